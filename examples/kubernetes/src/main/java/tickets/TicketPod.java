@@ -70,7 +70,10 @@ public final class TicketPod {
             () -> finishRequests(http, workers));
   }
 
-  /** Stops accepting HTTP requests, and closes the server when the running requests have finished, or after a minute. */
+  /**
+   * Stops accepting HTTP requests, and closes the server when the running requests have finished,
+   * or after a minute.
+   */
   private static CompletionStage<Done> finishRequests(HttpServer http, ExecutorService workers) {
     workers.shutdown();
     CompletableFuture<Done> closed = new CompletableFuture<>();

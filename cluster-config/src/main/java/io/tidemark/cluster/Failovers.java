@@ -11,15 +11,15 @@ import java.util.List;
  * {@code entity-failover.conf}.
  */
 public final class Failovers {
-  private final FailoverHistory log;
+  private final FailoverHistory history;
 
-  Failovers(FailoverHistory log) {
-    this.log = log;
+  Failovers(FailoverHistory history) {
+    this.history = history;
   }
 
   /** Returns up to 100 of the latest failovers, newest first. */
   public List<Failover> recent() {
-    return log.recent().stream()
+    return history.recent().stream()
         .<Failover>map(
             it ->
                 new Completed(
@@ -34,12 +34,12 @@ public final class Failovers {
 
   /** Returns the number of failovers since the node started. */
   public long count() {
-    return log.count();
+    return history.count();
   }
 
   /** Returns the sum of {@link Failover#downtime} over all failovers since the node started. */
   public Duration totalDowntime() {
-    return log.totalDowntime();
+    return history.totalDowntime();
   }
 
   private record Completed(

@@ -32,7 +32,7 @@ final class NodeAutoStart extends AbstractExtensionId<Extension> {
    */
   private static void reportSkipped(ExtendedActorSystem system, String reason) {
     LOG.debug("No Tidemark node starts with {}, because {}", system.name(), reason);
-    if (AutoStartPolicy.decidesForMember(system.settings().config())) {
+    if (AutoStartPolicy.isClusterMemberInAutoMode(system.settings().config())) {
       Cluster cluster = Cluster.get(system);
       Runnable warnUnlessAlone =
           () -> {

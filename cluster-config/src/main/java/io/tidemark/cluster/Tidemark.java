@@ -64,9 +64,12 @@ public final class Tidemark implements Extension {
   private Tidemark(Node node) {
     this.node = node;
     this.failovers = new Failovers(node.failovers());
-    FatalFailureMonitor supervisor = FatalFailureMonitor.get(node.system());
+    FatalFailureMonitor failureMonitor = FatalFailureMonitor.get(node.system());
     // On a new thread, because the failure may have blocked any dispatcher.
-    supervisor.failure().thenAcceptAsync(this::end, task -> supervisor.start("tidemark-end", task));
+    failureMonitor
+        .failure()
+        .thenAcceptAsync(
+            this::shutDownAfterFailure, task -> failureMonitor.startThread("tidemark-end", task));
   }
 
   /**
@@ -74,7 +77,7 @@ public final class Tidemark implements Extension {
    * failure callbacks run, so that they cannot replace its exit code, but waits for them, so that
    * the application learns the reason.
    */
-  private void end(NodeFailure failure) {
+  private void shutDownAfterFailure(NodeFailure failure) {
     LOG.error(
         "Node {} has failed, and terminates its actor system. {}", brokerId(), failure.message());
     CompletableFuture<Done> reported = new CompletableFuture<>();
@@ -178,11 +181,16 @@ public final class Tidemark implements Extension {
   }
 
   /**
-   * Forms the controller quorum with this node as its only voter, so that a new cluster can be started one node at a time. The other configured voters are added as they start. Call this method on one node, and only once in the life of a cluster. A node that has lost its disk must join the existing quorum instead.
+   * Forms the controller quorum with this node as its only voter, so that a new cluster can be
+   * started one node at a time. The other configured voters are added as they start. Call this
+   * method on one node, and only once in the life of a cluster. A node that has lost its disk must
+   * join the existing quorum instead.
    *
-   * <p>The method does not block. It has no effect if this node, or a voter that it can reach, already knows of a quorum.
+   * <p>The method does not block. It has no effect if this node, or a voter that it can reach,
+   * already knows of a quorum.
    *
-   * @throws IllegalStateException if {@code tidemark.controller.bootstrap} is not {@code manual}, or this node is not one of the configured voters
+   * @throws IllegalStateException if {@code tidemark.controller.bootstrap} is not {@code manual},
+   *     or this node is not one of the configured voters
    */
   public void createQuorum() {
     node.createQuorum();

@@ -119,7 +119,7 @@ class OneAkkaClusterTest {
   }
 
   private static long epochAt(Tidemark node) {
-    return Node.of(node.system()).broker().image().nodes().recognized().epoch();
+    return Node.of(node.system()).broker().image().nodes().recognizedCluster().epoch();
   }
 
   private static <T> T await(CompletionStage<T> stage) {

@@ -61,7 +61,7 @@ class StaleDnsAnswerTest {
 
     await(() -> !PeerContacts.get(newNode).requiredToJoin().isEmpty());
     String stalePeerOnly = "[127.0.0.1:%s]".formatted(ports.get(1));
-    await(() -> Node.of(newNode).readiness().awaitedToBeReady().orElse("").contains(stalePeerOnly));
+    await(() -> Node.of(newNode).readiness().reasonNotReady().orElse("").contains(stalePeerOnly));
     assertThat(isReady(newNode)).isFalse();
     assertThat(Cluster.get(controller).state().getMembers()).hasSize(2);
   }
@@ -115,11 +115,11 @@ class StaleDnsAnswerTest {
     CachePolicy.Ttl ttl = CachePolicy.Ttl$.MODULE$.fromPositive(Duration.ofHours(1));
     List<ResourceRecord> records = new ArrayList<>();
     addresses.forEach(address -> records.add(new ARecord(NEW_NODE_NAME, ttl, address)));
-    var answer = CollectionConverters.asScala(records).toList();
+    var scalaRecords = CollectionConverters.asScala(records).toList();
     ((SimpleDnsCache) Dns.get(system).cache())
         .put(
             new Tuple2<>(NEW_NODE_NAME, DnsProtocol.ipRequestType()),
-            new DnsProtocol.Resolved(NEW_NODE_NAME, answer, List$.MODULE$.empty()),
+            new DnsProtocol.Resolved(NEW_NODE_NAME, scalaRecords, List$.MODULE$.empty()),
             ttl);
   }
 

@@ -9,50 +9,50 @@ import io.tidemark.internal.journal.metrics.StorageCounters;
  * included in only some of the counters.
  */
 public final class StorageStatistics {
-  private final StorageCounters.Snapshot counted;
+  private final StorageCounters.Snapshot counters;
 
-  StorageStatistics(StorageCounters.Snapshot counted) {
-    this.counted = counted;
+  StorageStatistics(StorageCounters.Snapshot counters) {
+    this.counters = counters;
   }
 
   /** Returns the number of group commits, each of which writes one or more entries. */
   public long commits() {
-    return counted.commits();
+    return counters.commits();
   }
 
   /** Returns the number of entries in all commits. */
   public long entries() {
-    return counted.entries();
+    return counters.entries();
   }
 
   /** Returns the total size of all committed entries in bytes. */
   public long bytes() {
-    return counted.bytes();
+    return counters.bytes();
   }
 
   /** Returns the average number of entries per commit, or 0 before the first commit. */
   public double entriesPerCommit() {
-    return counted.entriesPerCommit();
+    return counters.entriesPerCommit();
   }
 
   /** Returns how many times a log was opened. */
   public long recoveries() {
-    return counted.recoveries();
+    return counters.recoveries();
   }
 
   /** Returns the total time spent opening logs, in nanoseconds. */
   public long recoveryNanos() {
-    return counted.recoveryNanos();
+    return counters.recoveryNanos();
   }
 
   /** Returns the number of bytes that were read and checked while opening logs. */
   public long recoveryBytes() {
-    return counted.recoveryBytes();
+    return counters.recoveryBytes();
   }
 
   /** Returns the current number of segments in open logs. */
   public long segments() {
-    return counted.segments();
+    return counters.segments();
   }
 
   /**
@@ -60,12 +60,12 @@ public final class StorageStatistics {
    * those of the flush policy {@code os}, are not counted.
    */
   public long flushes() {
-    return counted.flush().count();
+    return counters.flush().count();
   }
 
   /** Returns the total duration of the {@link #flushes} in nanoseconds. */
   public long flushNanos() {
-    return counted.flush().sumNanos();
+    return counters.flush().sumNanos();
   }
 
   /**
@@ -74,6 +74,6 @@ public final class StorageStatistics {
    * @param percentile above 0 and up to 100, for example 99.9
    */
   public long flushPercentileNanos(double percentile) {
-    return counted.flush().percentileNanos(percentile);
+    return counters.flush().percentileNanos(percentile);
   }
 }

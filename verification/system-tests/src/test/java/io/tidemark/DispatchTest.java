@@ -1,6 +1,5 @@
 package io.tidemark;
 
-import io.tidemark.internal.replication.ReplicaEffect;
 import static java.util.function.Predicate.not;
 import static java.util.stream.Collectors.toCollection;
 import static java.util.stream.Collectors.toSet;
@@ -15,6 +14,7 @@ import io.tidemark.internal.protocol.replica.BackupResponse;
 import io.tidemark.internal.protocol.replica.ForwardedRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.replication.ReplicaEffect;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -38,7 +38,8 @@ class DispatchTest {
           SessionRequest.class,
           SessionResponse.class,
           BackupRequest.class,
-          BackupResponse.class, ReplicaEffect.Maintenance.class);
+          BackupResponse.class,
+          ReplicaEffect.Maintenance.class);
 
   /**
    * A class that handles only some kinds of a sealed type.
@@ -139,7 +140,7 @@ class DispatchTest {
               "ControllerReplicaCore ReplicaEffect",
               "refused: a quorum does not want them",
               "DiskIsSlow Forward KeepFetch Maintenance ProposeIsr Push ReadStreamAndRespond"
-+ " SearchAndRespond VerifyTransaction"),
+                  + " SearchAndRespond VerifyTransaction"),
           new Exemption(
               "BrokerTickSchedule BrokerInput",
               "all others are news",

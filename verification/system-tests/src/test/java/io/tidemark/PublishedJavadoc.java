@@ -34,7 +34,11 @@ final class PublishedJavadoc {
       var task =
           (JavacTask)
               compiler.getTask(
-                  /* out= */ null, files, /* diagnosticListener= */ null, List.of("-proc:none"), /* classes= */ null,
+                  /* out= */ null,
+                  files,
+                  /* diagnosticListener= */ null,
+                  List.of("-proc:none"),
+                  /* classes= */ null,
                   files.getJavaFileObjectsFromPaths(sources));
       var javadoc = new PublishedJavadoc(Trees.instance(task));
       for (var unit : task.parse()) {

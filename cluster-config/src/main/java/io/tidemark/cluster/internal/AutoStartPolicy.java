@@ -21,20 +21,20 @@ public final class AutoStartPolicy {
    * the actor system.
    */
   public static Optional<String> reasonToSkip(Config config) {
-    return switch (mode(config)) {
+    return switch (readMode(config)) {
       case "on" -> Optional.empty();
       case "off" -> Optional.of("tidemark.auto-start is off");
-      default -> signOfUnitTest(config);
+      default -> detectUnitTest(config);
     };
   }
 
   /** Reads and validates {@code tidemark.auto-start}, which is "auto", "on" or "off". */
-  static String mode(Config config) {
-    return new SettingsReader(config).oneOf("tidemark.auto-start", List.of("auto", "on", "off"));
+  static String readMode(Config config) {
+    return new SettingsReader(config).getOneOf("tidemark.auto-start", List.of("auto", "on", "off"));
   }
 
   /** Returns why the actor system appears to belong to a unit test, or nothing if it does not. */
-  private static Optional<String> signOfUnitTest(Config config) {
+  private static Optional<String> detectUnitTest(Config config) {
     if (!isClustered(config)) {
       return Optional.of("akka.actor.provider is not cluster");
     }
@@ -45,11 +45,15 @@ public final class AutoStartPolicy {
     // Akka Projections brings it into production.
     boolean isTestKit =
         StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
-            .walk(all -> all.anyMatch(it -> isTestKit(it.getDeclaringClass())));
+            .walk(frames -> frames.anyMatch(it -> isTestKit(it.getDeclaringClass())));
     return isTestKit ? Optional.of("a test kit has created it") : Optional.empty();
   }
 
-  /** Returns whether a class on the call stack is, or extends, one of Akka's test kits. Superclasses count, because a test that extends a test kit creates its actor system before any of the kit's own code is called. */
+  /**
+   * Returns whether a class on the call stack is, or extends, one of Akka's test kits. Superclasses
+   * count, because a test that extends a test kit creates its actor system before any of the kit's
+   * own code is called.
+   */
   private static boolean isTestKit(Class<?> caller) {
     for (Class<?> type = caller; type != null; type = type.getSuperclass()) {
       String name = type.getName();
@@ -62,9 +66,12 @@ public final class AutoStartPolicy {
     return false;
   }
 
-  /** Returns whether the actor system uses Akka Cluster and {@code tidemark.auto-start} is {@code auto}. */
-  public static boolean decidesForMember(Config config) {
-    return isClustered(config) && mode(config).equals("auto");
+  /**
+   * Returns whether the actor system uses Akka Cluster and {@code tidemark.auto-start} is {@code
+   * auto}.
+   */
+  public static boolean isClusterMemberInAutoMode(Config config) {
+    return isClustered(config) && readMode(config).equals("auto");
   }
 
   /** Returns whether the default journal is Akka's in-memory journal or PersistenceTestKit's. */
@@ -78,8 +85,8 @@ public final class AutoStartPolicy {
   }
 
   /** Returns whether the persistence plugin with this ID is one of Akka's plugins for tests. */
-  public static boolean isTestPlugin(String plugin) {
-    return plugin.equals("akka.persistence.journal.inmem")
-        || plugin.startsWith("akka.persistence.testkit.");
+  public static boolean isTestPlugin(String pluginId) {
+    return pluginId.equals("akka.persistence.journal.inmem")
+        || pluginId.startsWith("akka.persistence.testkit.");
   }
 }

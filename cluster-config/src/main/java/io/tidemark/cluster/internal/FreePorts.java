@@ -18,23 +18,23 @@ import java.util.concurrent.ThreadLocalRandom;
 @SuppressWarnings("AddressSelection") // HOST is an IP address, so there is only one to select.
 public final class FreePorts {
   private static final String HOST = "127.0.0.1";
-  private static final int FIRST = 20_000;
-  private static final int BLOCKS = 24;
-  private static final int BLOCK_PORTS = 500;
+  private static final int FIRST_PORT = 20_000;
+  private static final int BLOCK_COUNT = 24;
+  private static final int PORTS_PER_BLOCK = 500;
 
   /**
    * The distance between the ports that are handed out. The test kit uses the two ports after a
    * configured port for its other nodes.
    */
-  private static final int STEP = 3;
+  private static final int PORTS_PER_SLOT = 3;
 
-  private static final int STEPS = BLOCK_PORTS / STEP - 1;
+  private static final int SLOTS_PER_BLOCK = PORTS_PER_BLOCK / PORTS_PER_SLOT - 1;
 
   /** Reserves this JVM's block by staying bound to its first port until the process exits. */
-  private static final Socket CLAIM = claimBlock();
+  private static final Socket BLOCK_RESERVATION = claimBlock();
 
   /** The slot in this JVM's block that was tried last. Slots are used round-robin. */
-  private static int turn;
+  private static int lastSlot;
 
   private FreePorts() {}
 
@@ -45,9 +45,9 @@ public final class FreePorts {
    */
   public static synchronized List<Integer> find(int count) {
     List<Integer> ports = new ArrayList<>();
-    for (int tries = 0; tries < STEPS && ports.size() < count; tries++) {
-      turn = turn % STEPS + 1;
-      int port = CLAIM.getLocalPort() + STEP * turn;
+    for (int tries = 0; tries < SLOTS_PER_BLOCK && ports.size() < count; tries++) {
+      lastSlot = lastSlot % SLOTS_PER_BLOCK + 1;
+      int port = BLOCK_RESERVATION.getLocalPort() + PORTS_PER_SLOT * lastSlot;
       if (isFree(port)) {
         ports.add(port);
       }
@@ -55,7 +55,7 @@ public final class FreePorts {
     if (ports.size() < count) {
       throw new IllegalStateException(
           "%s ports are needed, but only %s after port %s are free; stop other nodes"
-              .formatted(count, ports.size(), CLAIM.getLocalPort()));
+              .formatted(count, ports.size(), BLOCK_RESERVATION.getLocalPort()));
     }
     return List.copyOf(ports);
   }
@@ -69,7 +69,7 @@ public final class FreePorts {
     }
   }
 
-  private static boolean binds(Socket socket, int port) {
+  private static boolean tryBind(Socket socket, int port) {
     try {
       socket.bind(new InetSocketAddress(HOST, port));
       return true;
@@ -78,17 +78,20 @@ public final class FreePorts {
     }
   }
 
-  /** Reserves a block of ports for this JVM, and returns the socket that is bound to its first port. */
+  /**
+   * Reserves a block of ports for this JVM, and returns the socket that is bound to its first port.
+   */
   private static Socket claimBlock() {
-    int start = ThreadLocalRandom.current().nextInt(BLOCKS);
-    for (int i = 0; i < BLOCKS; i++) {
-      int port = FIRST + (start + i) % BLOCKS * BLOCK_PORTS;
+    int firstBlock = ThreadLocalRandom.current().nextInt(BLOCK_COUNT);
+    for (int i = 0; i < BLOCK_COUNT; i++) {
+      int port = FIRST_PORT + (firstBlock + i) % BLOCK_COUNT * PORTS_PER_BLOCK;
       Socket socket = new Socket();
-      if (binds(socket, port)) {
+      if (tryBind(socket, port)) {
         return socket;
       }
     }
     throw new IllegalStateException(
-        "%s processes already use the ports from %s; stop some of them".formatted(BLOCKS, FIRST));
+        "%s processes already use the ports from %s; stop some of them"
+            .formatted(BLOCK_COUNT, FIRST_PORT));
   }
 }

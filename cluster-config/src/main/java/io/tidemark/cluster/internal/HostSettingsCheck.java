@@ -33,14 +33,19 @@ public final class HostSettingsCheck {
   public static final String FAILOVER_EXTENSION =
       "io.tidemark.entities.internal.failover.FastFailover";
 
-  private static final String ROLES = "akka.cluster.roles";
-  private static final String JOIN_GUARD = "akka.actor.deployment.\"/cluster/core/daemon\".mailbox";
-  private static final String MAX_RESTARTS = "akka.remote.artery.advanced.outbound-max-restarts";
+  private static final String ROLES_PATH = "akka.cluster.roles";
+  private static final String JOIN_GUARD_PATH =
+      "akka.actor.deployment.\"/cluster/core/daemon\".mailbox";
+  private static final String MAX_RESTARTS_PATH =
+      "akka.remote.artery.advanced.outbound-max-restarts";
 
   /** The direct memory for Akka's socket buffers and the JDK's copies of heap buffers. */
   private static final long OTHER_DIRECT_BYTES = 3 << 20;
 
-  /** Matches the releases of the actor library with which either edition of Tidemark is tested. One pattern serves both editions, because their version numbers do not overlap. */
+  /**
+   * Matches the releases of the actor library with which either edition of Tidemark is tested. One
+   * pattern serves both editions, because their version numbers do not overlap.
+   */
   private static final String TESTED_VERSIONS = "2\\.8\\.5|2\\.6\\.21|1\\..*|2\\.0\\..*";
 
   private HostSettingsCheck() {}
@@ -51,7 +56,7 @@ public final class HostSettingsCheck {
    * @throws IllegalArgumentException if it cannot. The message says which setting to add or change
    */
   public static void check(Config config) {
-    if (!config.hasPath(JOIN_GUARD)) {
+    if (!config.hasPath(JOIN_GUARD_PATH)) {
       throw new IllegalArgumentException(
           "The Akka settings of a Tidemark node are missing. Add this line at the top of"
               + " application.conf: include required(classpath(\"tidemark-node.conf\"))");
@@ -63,7 +68,7 @@ public final class HostSettingsCheck {
     }
     requireEntries(
         config,
-        ROLES,
+        ROLES_PATH,
         List.of(ROLE, REPLICA_ROLE),
         "Tidemark's replicas run only on members with Tidemark's roles");
     if (config.getString("akka.cluster.sharding.role").equals(REPLICA_ROLE)) {
@@ -71,7 +76,7 @@ public final class HostSettingsCheck {
           "akka.cluster.sharding.role is %s, which is reserved for Tidemark's replicas and cannot remember entities durably. To run your entities on the same members, use the role %s"
               .formatted(REPLICA_ROLE, ROLE));
     }
-    if (config.getStringList(ROLES).contains(FAILOVER_ROLE)) {
+    if (config.getStringList(ROLES_PATH).contains(FAILOVER_ROLE)) {
       // Fast failover checks its other settings itself, but only if Akka loads it.
       requireEntry(
           config,
@@ -81,12 +86,13 @@ public final class HostSettingsCheck {
     }
     checkRecordBinding(config);
     ArterySettings.checkHeaderCompression(config);
-    AutoStartPolicy.mode(config);
+    AutoStartPolicy.readMode(config);
     checkDirectMemory(config, DirectMemory.LIMIT);
   }
 
   /**
-   * Checks that a list setting still contains the entry that one of Tidemark's configuration files adds to it. The entry is lost if the application assigns its own list.
+   * Checks that a list setting still contains the entry that one of Tidemark's configuration files
+   * adds to it. The entry is lost if the application assigns its own list.
    *
    * @param reason why the entry is needed, for the error message
    * @throws IllegalArgumentException with the line or the JVM option that restores the entry
@@ -111,14 +117,23 @@ public final class HostSettingsCheck {
     ConfigValue value = config.getValue(path);
     // Numbered system properties form an object, and override every line of application.conf.
     String remedy;
-if (value.valueType() == ConfigValueType.OBJECT) { remedy = "Add this to the JVM's options: " + String.join(" ", options); } else { remedy = "Add this line after your own list (%s): %s"
-                .formatted(value.origin().description(), String.join(", ", assignments)); }
+    if (value.valueType() == ConfigValueType.OBJECT) {
+      remedy = "Add this to the JVM's options: " + String.join(" ", options);
+    } else {
+      remedy =
+          "Add this line after your own list (%s): %s"
+              .formatted(value.origin().description(), String.join(", ", assignments));
+    }
     throw new IllegalArgumentException(
         "%s is %s, but must contain %s, because %s. %s"
             .formatted(path, entries, String.join(" and ", missing), reason, remedy));
   }
 
-  /** Rejects a serialization binding for {@code java.lang.Record}. Tidemark's messages are Java records that are bound through their interfaces, and Akka would choose arbitrarily between the two bindings. A binding to Java serialization is allowed, because Akka always ranks it last. */
+  /**
+   * Rejects a serialization binding for {@code java.lang.Record}. Tidemark's messages are Java
+   * records that are bound through their interfaces, and Akka would choose arbitrarily between the
+   * two bindings. A binding to Java serialization is allowed, because Akka always ranks it last.
+   */
   private static void checkRecordBinding(Config config) {
     String path = "akka.actor.serialization-bindings.\"java.lang.Record\"";
     if (config.hasPath(path) && !List.of("none", "java").contains(config.getString(path))) {
@@ -132,18 +147,18 @@ if (value.valueType() == ConfigValueType.OBJECT) { remedy = "Add this to the JVM
    * Checks that the JVM's direct memory suffices for the connections between voters. Each of
    * Artery's streams to a peer may hold a direct buffer of a whole frame.
    */
-  static void checkDirectMemory(Config config, long limit) {
+  static void checkDirectMemory(Config config, long limitBytes) {
     Config artery = config.getConfig("akka.remote.artery.advanced");
-    long perPeer = 2 * artery.getBytes("maximum-frame-size");
+    long bytesPerPeer = 2 * artery.getBytes("maximum-frame-size");
     if (ArterySettings.hasLargeStream(config)) {
-      perPeer += artery.getBytes("maximum-large-frame-size");
+      bytesPerPeer += artery.getBytes("maximum-large-frame-size");
     }
-    int voters = config.getStringList("tidemark.controller.voters").size();
-    long needed = (voters - 1) * perPeer + OTHER_DIRECT_BYTES;
-    if (limit < needed) {
+    int voterCount = config.getStringList("tidemark.controller.voters").size();
+    long neededBytes = (voterCount - 1) * bytesPerPeer + OTHER_DIRECT_BYTES;
+    if (limitBytes < neededBytes) {
       throw new IllegalArgumentException(
           "The JVM allows %s KiB of direct memory, but Akka's transport may need more between %s nodes. Set -XX:MaxDirectMemorySize=%sM or higher"
-              .formatted(limit >> 10, voters, (needed >> 20) + 1));
+              .formatted(limitBytes >> 10, voterCount, (neededBytes >> 20) + 1));
     }
   }
 
@@ -157,10 +172,10 @@ if (value.valueType() == ConfigValueType.OBJECT) { remedy = "Add this to the JVM
               + " or enable the split brain resolver");
     }
     long neededRestarts = restartsWhileAPeerIsDown(config);
-    if (config.getInt(MAX_RESTARTS) < neededRestarts) {
+    if (config.getInt(MAX_RESTARTS_PATH) < neededRestarts) {
       warnings.add(
           "%s is %s, which is too low for the outbound-restart-backoff, so Akka can terminate this node while another node is down. Set it to at least %s"
-              .formatted(MAX_RESTARTS, config.getInt(MAX_RESTARTS), neededRestarts));
+              .formatted(MAX_RESTARTS_PATH, config.getInt(MAX_RESTARTS_PATH), neededRestarts));
     }
     String version = config.getString("akka.version");
     if (!version.matches(TESTED_VERSIONS)) {

@@ -1,6 +1,5 @@
 package io.tidemark.cluster.internal;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.Address;
 import io.tidemark.internal.controller.healing.HealingSettings;
 import io.tidemark.internal.format.Voter;
@@ -13,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Holds a node's latest committed cluster metadata and the address of the active controller, so
@@ -24,7 +24,8 @@ public final class NodeMetadataCache {
    * An active controller writes periodically, so no new metadata for this long means that it is
    * unreachable.
    */
-  private static final long SILENCE_NANOS = 3 * HealingSettings.DEFAULT.seenInterval().toNanos();
+  private static final long CONTROLLER_SILENCE_NANOS =
+      3 * HealingSettings.DEFAULT.directoryOffsetInterval().toNanos();
 
   private final int brokerId;
   private final UUID incarnation;
@@ -35,8 +36,8 @@ public final class NodeMetadataCache {
 
   private volatile @Nullable String controllerAddress;
   private volatile List<Voter> voters = List.of();
-  private volatile boolean awaitsVote;
-  private volatile long changedAt;
+  private volatile boolean isPendingVoter;
+  private volatile long lastUpdateNanos;
 
   public NodeMetadataCache(int brokerId, UUID incarnation) {
     this.brokerId = brokerId;
@@ -52,47 +53,62 @@ public final class NodeMetadataCache {
     return controllerAddress;
   }
 
-  public void controllerMoved(@Nullable String address) {
+  public void setControllerAddress(@Nullable String address) {
     controllerAddress = address;
   }
 
   /** Stores newly committed metadata, and passes it to all observers. */
-  public void imageChanged(MetadataImage newer) {
+  public void handleMetadataChange(MetadataImage newImage) {
     synchronized (observers) {
-      changedAt = System.nanoTime();
-      image = newer;
-      observers.forEach(observer -> observer.metadataChanged(newer));
+      lastUpdateNanos = System.nanoTime();
+      image = newImage;
+      observers.forEach(observer -> observer.onMetadataChanged(newImage));
     }
   }
 
-  /** Stores the quorum's current voters, and determines whether this node is still waiting to become one of them. */
-  public void votersChanged(List<Voter> recorded, MetadataImage metadata, UUID ownDirectory) {
-    voters = recorded;
-    awaitsVote =
-        metadata.nodes().of(brokerId).takesVoteOf() == brokerId
-            || recorded.stream()
-                .anyMatch(it -> it.id() == brokerId && !it.directoryId().equals(ownDirectory));
+  /**
+   * Stores the quorum's current voters, and determines whether this node is still waiting to become
+   * one of them.
+   */
+  public void updateVoters(
+      List<Voter> recordedVoters, MetadataImage metadata, UUID ownDirectoryId) {
+    voters = recordedVoters;
+    isPendingVoter =
+        metadata.nodes().stateOf(brokerId).takesVoteOf() == brokerId
+            || recordedVoters.stream()
+                .anyMatch(it -> it.id() == brokerId && !it.directoryId().equals(ownDirectoryId));
   }
 
-  /** Returns a voter's {@code host:port}. It prefers the address that the broker has registered, because the address may have changed since the quorum recorded it. */
+  /**
+   * Returns a voter's {@code host:port}. It prefers the address that the broker has registered,
+   * because the address may have changed since the quorum recorded it.
+   */
   private static String addressOf(Voter voter, MetadataImage metadata) {
     RegisteredBroker broker = metadata.brokers().get(voter.id());
     return broker == null ? voter.address() : broker.address();
   }
 
-  /** Returns the addresses of the quorum's voters, or an empty list until this node has metadata. */
-  public List<String> voters() {
+  /**
+   * Returns the addresses of the quorum's voters, or an empty list until this node has metadata.
+   */
+  public List<String> voterAddresses() {
     return voters.stream().map(voter -> addressOf(voter, image)).toList();
   }
 
-  /** Returns the addresses of the quorum's voters, or the configured addresses until this node has metadata. */
-  public List<String> votersOr(List<String> configured) {
-    List<String> recorded = voters();
-    return recorded.isEmpty() ? configured : recorded;
+  /**
+   * Returns the addresses of the quorum's voters, or the configured addresses until this node has
+   * metadata.
+   */
+  public List<String> voterAddressesOr(List<String> configuredAddresses) {
+    List<String> recordedVoters = voterAddresses();
+    return recordedVoters.isEmpty() ? configuredAddresses : recordedVoters;
   }
 
-  /** Counts the voters that are unfenced and still have the storage directory with which they became voters. */
-  public long availableVoters() {
+  /**
+   * Counts the voters that are unfenced and still have the storage directory with which they became
+   * voters.
+   */
+  public long countAvailableVoters() {
     Map<Integer, RegisteredBroker> brokers = image.brokers();
     return voters.stream()
         .filter(
@@ -109,33 +125,40 @@ public final class NodeMetadataCache {
    * Returns whether this node is meant to be a voter but cannot vote yet, for example because its
    * storage directory is new.
    */
-  public boolean awaitsVote() {
-    return awaitsVote;
+  public boolean isPendingVoter() {
+    return isPendingVoter;
   }
 
-  /** Tells all observers that the broker process with this incarnation ID appears to have exited. */
-  public void processEnded(UUID ended) {
+  /**
+   * Tells all observers that the broker process with this incarnation ID appears to have exited.
+   */
+  public void notifyProcessExit(UUID exitedIncarnation) {
     synchronized (observers) {
-      observers.forEach(observer -> observer.processEnded(ended));
+      observers.forEach(observer -> observer.onProcessExited(exitedIncarnation));
     }
   }
 
   /** Adds an observer, and immediately passes it the current metadata. */
-  public void observe(NodeObserver observer) {
+  public void addObserver(NodeObserver observer) {
     synchronized (observers) {
       observers.add(observer);
-      observer.metadataChanged(image);
+      observer.onMetadataChanged(image);
     }
   }
 
-  /** Returns whether a controller is active, this broker is registered and unfenced, and the cluster is not being restored from a backup. */
+  /**
+   * Returns whether a controller is active, this broker is registered and unfenced, and the cluster
+   * is not being restored from a backup.
+   */
   public boolean isReady() {
-    MetadataImage known = image; RegisteredBroker self = known.brokers().get(brokerId);
+    MetadataImage metadata = image;
+    RegisteredBroker self = metadata.brokers().get(brokerId);
     return controllerAddress != null
         && !isControllerSilent()
-        && isRegistered(known)
-        && !known.backups().isClosed()
-        && self != null && !self.fenced();
+        && isRegistered(metadata)
+        && !metadata.backups().isClosedForRestore()
+        && self != null
+        && !self.fenced();
   }
 
   /**
@@ -144,7 +167,7 @@ public final class NodeMetadataCache {
    * is still active.
    */
   public boolean isControllerSilent() {
-    return System.nanoTime() - changedAt >= SILENCE_NANOS;
+    return System.nanoTime() - lastUpdateNanos >= CONTROLLER_SILENCE_NANOS;
   }
 
   /**
@@ -157,13 +180,16 @@ public final class NodeMetadataCache {
         && self.incarnation().getLeastSignificantBits() == incarnation.getLeastSignificantBits();
   }
 
-  /** Returns the UID of this node's actor system. It is the lower half of the incarnation ID, and stays the same when the broker registers again. */
-  public long process() {
+  /**
+   * Returns the UID of this node's actor system. It is the lower half of the incarnation ID, and
+   * stays the same when the broker registers again.
+   */
+  public long systemUid() {
     return incarnation.getLeastSignificantBits();
   }
 
   /** Returns the name of the partition's topic, or an empty string if the topic is unknown. */
-  public String topicOf(PartitionId partition) {
+  public String topicNameOf(PartitionId partition) {
     TopicImage topic = image.topicsById().get(partition.topicId());
     return topic == null ? "" : topic.name();
   }
@@ -172,7 +198,8 @@ public final class NodeMetadataCache {
    * Returns the other brokers that have a port for crash detection and have not shut down, by
    * broker ID.
    */
-  public Map<Integer, PeerCrashDetector.Peer> peersIn(MetadataImage metadata, Address self) {
+  public Map<Integer, PeerCrashDetector.Peer> peersToWatch(
+      MetadataImage metadata, Address selfAddress) {
     Map<Integer, PeerCrashDetector.Peer> peers = new HashMap<>();
     for (RegisteredBroker broker : metadata.brokers().values()) {
       if (broker.id() != brokerId && broker.livenessPort() > 0 && !broker.hasShutDown()) {
@@ -182,7 +209,8 @@ public final class NodeMetadataCache {
                 broker.incarnation(),
                 broker.host(),
                 broker.livenessPort(),
-                "%s://%s@%s".formatted(self.protocol(), self.system(), broker.address())));
+                "%s://%s@%s"
+                    .formatted(selfAddress.protocol(), selfAddress.system(), broker.address())));
       }
     }
     return peers;

@@ -9,11 +9,11 @@ import java.util.UUID;
  */
 public interface NodeObserver {
   /** Called with the current metadata when the observer is added, and then after each change. */
-  void metadataChanged(MetadataImage metadata);
+  void onMetadataChanged(MetadataImage metadata);
 
   /**
    * Called when the broker process with this incarnation ID appears to have exited, because it
    * refuses connections. A restarting proxy looks the same, so nothing may rely on this for safety.
    */
-  default void processEnded(UUID incarnation) {}
+  default void onProcessExited(UUID incarnation) {}
 }

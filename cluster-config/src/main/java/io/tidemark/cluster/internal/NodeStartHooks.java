@@ -29,7 +29,10 @@ public final class NodeStartHooks implements Extension {
     return ID.get(system);
   }
 
-  /** Registers a hook to run when the node begins to start, or runs it now if the start has already begun. The hook must not wait for the node. */
+  /**
+   * Registers a hook to run when the node begins to start, or runs it now if the start has already
+   * begun. The hook must not wait for the node.
+   */
   public synchronized void add(Runnable hook) {
     if (started) {
       hook.run();
@@ -39,7 +42,7 @@ public final class NodeStartHooks implements Extension {
   }
 
   /** Runs the registered hooks. If a hook throws, the node fails to start. */
-  public synchronized void nodeStarts() {
+  public synchronized void runAll() {
     started = true;
     hooks.forEach(Runnable::run);
     hooks.clear();

@@ -1,7 +1,7 @@
 package io.tidemark.cluster.internal;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.internal.channel.ConnectionsExtension;
 import io.tidemark.internal.channel.handshake.ConnectionTarget;
 import io.tidemark.internal.channel.handshake.PortKind;
@@ -19,6 +19,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Detects within milliseconds that another node's process has exited, so that failover need not
@@ -33,96 +34,109 @@ import java.util.function.Function;
  */
 public final class PeerCrashDetector {
   /** The maximum backoff between attempts to connect to a peer. */
-  private static final long RETRY_NANOS = MILLISECONDS.toNanos(500);
+  private static final long MAX_BACKOFF_NANOS = MILLISECONDS.toNanos(500);
 
-  private static final long FIRST_RETRY_NANOS = MILLISECONDS.toNanos(1);
+  private static final long MIN_BACKOFF_NANOS = MILLISECONDS.toNanos(1);
 
   /**
    * The port to watch for one run of a broker's process, which {@code incarnation} identifies.
    *
-   * @param node the address of the broker's actor system, which the handshake checks, because an
-   *     outdated DNS answer can lead to another node. An empty string accepts any node
+   * @param systemAddress the address of the broker's actor system, which the handshake checks,
+   *     because an outdated DNS answer can lead to another node. An empty string accepts any node
    */
-  public record Peer(UUID incarnation, String host, int port, String node) {}
+  public record Peer(UUID incarnation, String host, int port, String systemAddress) {}
 
   /** The state of the connection to one peer, across reconnections. */
   private static final class Link {
-    private final int broker;
+    private final int brokerId;
     private final Peer peer;
     private @Nullable FramedConnection connection;
 
-/** The address at which an earlier connection was accepted, or null if none has been. */
-private @Nullable InetSocketAddress reachedAddress;
+    /** The address at which an earlier connection was accepted, or null if none has been. */
+    private @Nullable InetSocketAddress reachedAddress;
+
     private boolean hasCompletedHandshake;
     private boolean isResolving;
-    private boolean isReported;
-    private final Backoff pause = new Backoff(FIRST_RETRY_NANOS, RETRY_NANOS);
+    private boolean isCrashReported;
+    private final Backoff backoff = new Backoff(MIN_BACKOFF_NANOS, MAX_BACKOFF_NANOS);
 
-    Link(int broker, Peer peer) {
-      this.broker = broker;
+    Link(int brokerId, Peer peer) {
+      this.brokerId = brokerId;
       this.peer = peer;
     }
 
-void closeConnection(String reason) { if (connection != null) { connection.close(reason); } }
+    void closeConnection(String reason) {
+      if (connection != null) {
+        connection.close(reason);
+      }
+    }
   }
 
   private final ConnectionsExtension connections;
   private final Function<Peer, CompletionStage<InetSocketAddress>> resolver;
   private final PortListener listener;
-  private final BiConsumer<Integer, UUID> died;
+  private final BiConsumer<Integer, UUID> crashListener;
 
-  /** The links to the watched peers, by broker ID. Only the handshake thread of {@link ConnectionsExtension} accesses them. */
+  /**
+   * The links to the watched peers, by broker ID. Only the handshake thread of {@link
+   * ConnectionsExtension} accesses them.
+   */
   private final Map<Integer, Link> links = new HashMap<>();
 
-  private final Set<Integer> dead = ConcurrentHashMap.newKeySet();
+  private final Set<Integer> deadBrokerIds = ConcurrentHashMap.newKeySet();
 
   /**
    * Creates a detector, and opens the port on which the peers watch this node.
    *
    * @param resolver resolves a peer's host name on another thread, because DNS can be slow
-   * @param died receives the broker ID and incarnation ID of a peer that has exited, and must not
-   *     block
+   * @param crashListener receives the broker ID and incarnation ID of a peer that has exited, and
+   *     must not block
    */
   public PeerCrashDetector(
       ConnectionsExtension connections,
       Function<Peer, CompletionStage<InetSocketAddress>> resolver,
-      BiConsumer<Integer, UUID> died) {
+      BiConsumer<Integer, UUID> crashListener) {
     this.resolver = resolver;
     this.connections = connections;
-    this.died = died;
+    this.crashListener = crashListener;
     this.listener = connections.listen(PortKind.LIVENESS);
-    listener.accept((connection, node) -> connection.keepIdle());
+    listener.startAccepting((connection, node) -> connection.keepIdle());
   }
 
   /** Returns the port on which the peers watch this node. */
   public int port() {
-    return listener.number();
+    return listener.localPort();
   }
 
-  /** Returns the IDs of the brokers whose ports refuse connections, including brokers that this node has never reached. */
-  public Set<Integer> dead() {
-    return Set.copyOf(dead);
+  /**
+   * Returns the IDs of the brokers whose ports refuse connections, including brokers that this node
+   * has never reached.
+   */
+  public Set<Integer> deadBrokerIds() {
+    return Set.copyOf(deadBrokerIds);
   }
 
-  /** Starts watching the given peers, which are keyed by broker ID, and stops watching all others. */
+  /**
+   * Starts watching the given peers, which are keyed by broker ID, and stops watching all others.
+   */
   public void watch(Map<Integer, Peer> peers) {
     Map<Integer, Peer> currentPeers = Map.copyOf(peers);
-    connections.schedule(0, () -> replace(currentPeers));
+    connections.schedule(0, () -> updateLinks(currentPeers));
   }
 
   /** Closes the links to peers that have disappeared or restarted, and connects to new peers. */
-  private void replace(Map<Integer, Peer> peers) {
+  private void updateLinks(Map<Integer, Peer> peers) {
     for (Link link : List.copyOf(links.values())) {
-      if (!link.peer.equals(peers.get(link.broker))) {
-        links.remove(link.broker);
-        dead.remove(link.broker);
+      if (!link.peer.equals(peers.get(link.brokerId))) {
+        links.remove(link.brokerId);
+        deadBrokerIds.remove(link.brokerId);
         link.closeConnection("the broker has shut down or registered again");
       }
     }
     peers.forEach(
-        (broker, peer) -> {
-          Link link = new Link(broker, peer);
-          if (links.putIfAbsent(broker, link) == null) {
+        (brokerId, peer) -> {
+          Link link = new Link(brokerId, peer);
+          if (links.putIfAbsent(brokerId, link) == null) {
             connect(link);
           }
         });
@@ -133,11 +147,11 @@ void closeConnection(String reason) { if (connection != null) { connection.close
    * keeps its address, and slow DNS would delay the detection of a crash.
    */
   private void connect(Link link) {
-    if (links.get(link.broker) != link) {
+    if (links.get(link.brokerId) != link) {
       return;
     }
     InetSocketAddress reachedAddress = link.reachedAddress;
-if (reachedAddress != null) {
+    if (reachedAddress != null) {
       if (!link.hasCompletedHandshake) {
         resolveInBackground(link);
       }
@@ -149,24 +163,33 @@ if (reachedAddress != null) {
     }
   }
 
-  /** Resolves the peer's host name again, without delaying the next connection attempt. The peer may have moved, in which case a proxy or another node accepted the earlier connection. */
+  /**
+   * Resolves the peer's host name again, without delaying the next connection attempt. The peer may
+   * have moved, in which case a proxy or another node accepted the earlier connection.
+   */
   private void resolveInBackground(Link link) {
     if (!link.isResolving) {
       link.isResolving = true;
       resolver
           .apply(link.peer)
-          .thenAccept(address -> connections.schedule(0, () -> resolved(link, address)));
+          .thenAccept(
+              address -> connections.schedule(0, () -> handleResolvedAddress(link, address)));
     }
   }
 
-  /** Reconnects to the resolved address if it has changed and no handshake has succeeded at the old address. */
-  private void resolved(Link link, InetSocketAddress address) {
+  /**
+   * Reconnects to the resolved address if it has changed and no handshake has succeeded at the old
+   * address.
+   */
+  private void handleResolvedAddress(Link link, InetSocketAddress address) {
     link.isResolving = false;
-    if (!link.hasCompletedHandshake && !address.isUnresolved() && !address.equals(link.reachedAddress)) {
+    if (!link.hasCompletedHandshake
+        && !address.isUnresolved()
+        && !address.equals(link.reachedAddress)) {
       // Start afresh, so that nothing that happened at the former address counts as a crash.
-      Link moved = new Link(link.broker, link.peer);
-      if (links.replace(link.broker, link, moved)) {
-        dead.remove(link.broker);
+      Link moved = new Link(link.brokerId, link.peer);
+      if (links.replace(link.brokerId, link, moved)) {
+        deadBrokerIds.remove(link.brokerId);
         link.closeConnection("the broker has another IP address");
         connect(moved, address);
       }
@@ -174,25 +197,26 @@ if (reachedAddress != null) {
   }
 
   private void connect(Link link, InetSocketAddress address) {
-    if (links.get(link.broker) != link) {
+    if (links.get(link.brokerId) != link) {
       return;
     }
-    try { FramedConnection connection =
+    try {
+      FramedConnection connection =
           connections.connect(
-              new ConnectionTarget(PortKind.LIVENESS, address, link.peer.node()),
+              new ConnectionTarget(PortKind.LIVENESS, address, link.peer.systemAddress()),
               opened -> {
                 opened.keepIdle();
                 link.hasCompletedHandshake = true;
-                dead.remove(link.broker);
+                deadBrokerIds.remove(link.brokerId);
                 // After a false alarm, a real crash must be reported again.
-                link.isReported = false;
-                link.pause.reset();
+                link.isCrashReported = false;
+                link.backoff.reset();
               });
       link.connection = connection;
-connection.closed().thenRun(() -> lost(link, connection, address));
+      connection.closed().thenRun(() -> handleDisconnect(link, connection, address));
     } catch (IOException e) {
       // A local failure, such as running out of sockets, does not mean that the peer has crashed.
-      connections.schedule(RETRY_NANOS, () -> connect(link));
+      connections.schedule(MAX_BACKOFF_NANOS, () -> connect(link));
     }
   }
 
@@ -201,19 +225,21 @@ connection.closed().thenRun(() -> lost(link, connection, address));
    * The first retries are quick, because an exiting process may close its listening port after its
    * connections.
    */
-  private void lost(Link link, FramedConnection connection, InetSocketAddress address) {
-if (connection.wasConnected()) { link.reachedAddress = address; }
-boolean refused = connection.wasRefused();
-    if (refused && links.get(link.broker) == link) {
-      dead.add(link.broker);
+  private void handleDisconnect(Link link, FramedConnection connection, InetSocketAddress address) {
+    if (connection.wasConnected()) {
+      link.reachedAddress = address;
+    }
+    boolean refused = connection.wasRefused();
+    if (refused && links.get(link.brokerId) == link) {
+      deadBrokerIds.add(link.brokerId);
     }
     // Report only a peer that was reachable before. Otherwise a firewall that rejects this port
     // would make a healthy node look crashed.
-    if (refused && link.reachedAddress != null && !link.isReported) {
-      link.isReported = true;
-      died.accept(link.broker, link.peer.incarnation());
+    if (refused && link.reachedAddress != null && !link.isCrashReported) {
+      link.isCrashReported = true;
+      crashListener.accept(link.brokerId, link.peer.incarnation());
     }
-    connections.schedule(link.pause.last(), () -> connect(link));
-    link.pause.next();
+    connections.schedule(link.backoff.lastDelay(), () -> connect(link));
+    link.backoff.nextDelay();
   }
 }

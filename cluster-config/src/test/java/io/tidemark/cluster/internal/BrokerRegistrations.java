@@ -8,6 +8,18 @@ public final class BrokerRegistrations {
   private BrokerRegistrations() {}
 
   public static BrokerRegistered of(int brokerId, UUID incarnation, String address) {
-    return new BrokerRegistered(brokerId, incarnation, /* directoryId= */ incarnation, address, /* livenessPort= */ 0, /* rack= */ "", /* maxMessageBytes= */ 1, /* kafkaAddress= */ "", /* clientPort= */ 0, /* version= */ "", /* minLevel= */ 0, /* maxLevel= */ 0);
+    return new BrokerRegistered(
+        brokerId,
+        incarnation,
+        /* directoryId= */ incarnation,
+        address,
+        /* livenessPort= */ 0,
+        /* rack= */ "",
+        /* maxMessageBytes= */ 1,
+        /* kafkaAddress= */ "",
+        /* clientPort= */ 0,
+        /* version= */ "",
+        /* minLevel= */ 0,
+        /* maxLevel= */ 0);
   }
 }

@@ -27,9 +27,9 @@ import org.junit.jupiter.api.Test;
 class PeerCrashDetectorTest {
   private static final String HOST = "127.0.0.1";
 
-  private record Death(int broker, UUID incarnation) {}
+  private record Crash(int broker, UUID incarnation) {}
 
-  private final BlockingQueue<Death> deaths = new LinkedBlockingQueue<>();
+  private final BlockingQueue<Crash> crashes = new LinkedBlockingQueue<>();
   private final ActorTestKit kit = startSystem();
   private volatile boolean nameServerHangs;
   private volatile InetSocketAddress outdatedAnswer;
@@ -46,7 +46,7 @@ class PeerCrashDetectorTest {
         new PeerCrashDetector(
             ConnectionsExtension.get(kit.system()),
             this::resolve,
-            (broker, incarnation) -> deaths.add(new Death(broker, incarnation)));
+            (broker, incarnation) -> crashes.add(new Crash(broker, incarnation)));
   }
 
   @AfterEach
@@ -76,7 +76,7 @@ class PeerCrashDetectorTest {
     peer.close();
     link.close();
 
-    assertEquals(new Death(2, incarnation), deaths.poll(60, TimeUnit.SECONDS));
+    assertEquals(new Crash(2, incarnation), crashes.poll(60, TimeUnit.SECONDS));
   }
 
   @Test
@@ -89,7 +89,7 @@ class PeerCrashDetectorTest {
     peer.close();
     link.close();
 
-    assertEquals(new Death(2, incarnation), deaths.poll(60, TimeUnit.SECONDS));
+    assertEquals(new Crash(2, incarnation), crashes.poll(60, TimeUnit.SECONDS));
   }
 
   @Test
@@ -111,7 +111,7 @@ class PeerCrashDetectorTest {
 
     other.shutdownTestKit();
 
-    assertEquals(new Death(2, incarnation), deathOf(2));
+    assertEquals(new Crash(2, incarnation), awaitCrashOf(2));
   }
 
   @Test
@@ -142,7 +142,7 @@ class PeerCrashDetectorTest {
 
       Socket again = peer.accept();
       assertTrue(again.isConnected());
-      assertEquals(0, deaths.size());
+      assertEquals(0, crashes.size());
     }
   }
 
@@ -155,19 +155,19 @@ class PeerCrashDetectorTest {
 
     ServerSocket late = listen(port);
     Socket link = late.accept();
-    assertEquals(0, deaths.size());
+    assertEquals(0, crashes.size());
     late.close();
     link.close();
 
-    assertEquals(new Death(2, incarnation), deaths.poll(60, TimeUnit.SECONDS));
+    assertEquals(new Crash(2, incarnation), crashes.poll(60, TimeUnit.SECONDS));
   }
 
-  private Death deathOf(int broker) throws InterruptedException {
-    Death death = deaths.poll(60, TimeUnit.SECONDS);
-    while (death != null && death.broker() != broker) {
-      death = deaths.poll(60, TimeUnit.SECONDS);
+  private Crash awaitCrashOf(int broker) throws InterruptedException {
+    Crash crash = crashes.poll(60, TimeUnit.SECONDS);
+    while (crash != null && crash.broker() != broker) {
+      crash = crashes.poll(60, TimeUnit.SECONDS);
     }
-    return death;
+    return crash;
   }
 
   private static ServerSocket listen(int port) throws IOException {
@@ -187,7 +187,7 @@ class PeerCrashDetectorTest {
     Socket link = proxy.accept();
     proxy.close();
     link.close();
-    assertEquals(new Death(2, incarnation), deathOf(2));
+    assertEquals(new Crash(2, incarnation), awaitCrashOf(2));
 
     ActorTestKit other =
         ActorTestKit.create(
@@ -197,11 +197,11 @@ class PeerCrashDetectorTest {
     try {
       new PeerCrashDetector(
           ConnectionsExtension.get(other.system()), this::resolve, (broker, id) -> {});
-      await().atMost(60, TimeUnit.SECONDS).until(() -> watcher.dead().isEmpty());
+      await().atMost(60, TimeUnit.SECONDS).until(() -> watcher.deadBrokerIds().isEmpty());
     } finally {
       other.shutdownTestKit();
     }
 
-    assertEquals(new Death(2, incarnation), deathOf(2));
+    assertEquals(new Crash(2, incarnation), awaitCrashOf(2));
   }
 }

@@ -1,7 +1,7 @@
 package io.tidemark.cluster.internal;
 
-import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -29,7 +29,7 @@ class TidemarkSettingsTest {
     assertEquals(7, settings.brokerId());
     assertEquals("", settings.rack());
     assertEquals(List.of("a:1", "b:2", "c:3"), settings.voters());
-    assertEquals("tidemark.log-journal.each-commit", settings.journal());
+    assertEquals("tidemark.log-journal.each-commit", settings.journalPluginId());
     assertEquals(2 << 20, settings.maxMessageBytes());
     assertEquals(List.of(), settings.warnings());
   }
@@ -108,17 +108,22 @@ class TidemarkSettingsTest {
   }
 
   @Test
-void only_the_broker_id_and_the_voters_are_required_to_parse_the_settings() {
-Config defaults = ConfigFactory.load();
-Config brokerId = ConfigFactory.parseString("tidemark.broker.id = 7");
-Config voters = ConfigFactory.parseString("tidemark.controller.voters = [\"a:1\"]");
+  void only_the_broker_id_and_the_voters_are_required_to_parse_the_settings() {
+    Config defaults = ConfigFactory.load();
+    Config brokerId = ConfigFactory.parseString("tidemark.broker.id = 7");
+    Config voters = ConfigFactory.parseString("tidemark.controller.voters = [\"a:1\"]");
 
-assertEquals(7, TidemarkSettings.from(brokerId.withFallback(voters).withFallback(defaults)).brokerId());
-assertThatIllegalArgumentException().isThrownBy(() -> TidemarkSettings.from(voters.withFallback(defaults))).withMessageStartingWith("tidemark.broker.id is nothing");
-assertThatIllegalArgumentException().isThrownBy(() -> TidemarkSettings.from(brokerId.withFallback(defaults))).withMessageStartingWith("tidemark.controller.voters is nothing");
-}
+    assertEquals(
+        7, TidemarkSettings.from(brokerId.withFallback(voters).withFallback(defaults)).brokerId());
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> TidemarkSettings.from(voters.withFallback(defaults)))
+        .withMessageStartingWith("tidemark.broker.id is nothing");
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> TidemarkSettings.from(brokerId.withFallback(defaults)))
+        .withMessageStartingWith("tidemark.controller.voters is nothing");
+  }
 
-private static Config config(String overrides) {
+  private static Config config(String overrides) {
     return ConfigFactory.parseString(overrides)
         .withFallback(ConfigFactory.parseString(COMPLETE))
         .withFallback(ConfigFactory.load())
@@ -127,23 +132,24 @@ private static Config config(String overrides) {
 
   @Test
   void an_unknown_setting_is_rejected_with_a_spelling_suggestion() {
-    IllegalArgumentException refused =
+    IllegalArgumentException rejection =
         assertThrows(
             IllegalArgumentException.class,
             () -> TidemarkSettings.check(config("tidemark.replication.flsh = os")));
 
     assertEquals(
         "tidemark.replication.flsh is not a setting; did you mean tidemark.replication.flush?",
-        refused.getMessage());
+        rejection.getMessage());
   }
 
   @Test
   void an_invalid_consumer_setting_is_rejected_before_startup() {
-    IllegalArgumentException refused =
+    IllegalArgumentException rejection =
         assertThrows(
             IllegalArgumentException.class,
             () -> TidemarkSettings.check(config("tidemark.consumer.prefetch = 0")));
 
-    assertTrue(refused.getMessage().contains("tidemark.consumer.prefetch"), refused.getMessage());
+    assertTrue(
+        rejection.getMessage().contains("tidemark.consumer.prefetch"), rejection.getMessage());
   }
 }

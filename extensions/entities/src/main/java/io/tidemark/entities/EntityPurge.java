@@ -33,19 +33,19 @@ import java.util.concurrent.CompletionStage;
  * Tidemark stores, has yet to process, even if the entity is still writing.
  */
 final class EntityPurge {
-  private static final Duration FIRST_PAUSE = Duration.ofMillis(50);
-  private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
+  private static final Duration MIN_BACKOFF = Duration.ofMillis(50);
+  private static final Duration MAX_BACKOFF = Duration.ofSeconds(1);
 
   /** The offsets of the last records of the entity's events and durable state, or −1 for none. */
-  private record LastRecords(long events, long state) {
-    static final LastRecords ANY = new LastRecords(JournalCommand.ANY, JournalCommand.ANY);
+  private record LastOffsets(long events, long state) {
+    static final LastOffsets ANY = new LastOffsets(JournalCommand.ANY, JournalCommand.ANY);
   }
 
   private final JournalStores stores;
   private final String persistenceId;
   private final OutboxBacklog outboxes;
   private final ProjectionOffsets projections;
-  private final long startedAt = System.nanoTime();
+  private final long startedAtNanos = System.nanoTime();
 
   EntityPurge(JournalStores stores, String persistenceId) {
     this.stores = stores;
@@ -55,42 +55,53 @@ final class EntityPurge {
   }
 
   /** Erases the entity at once, even if outboxes or projections have yet to process its events. */
-  CompletionStage<Done> withoutWaiting() {
-    return erase(LastRecords.ANY).thenCompose(erased -> awaitRunningQueries());
+  CompletionStage<Done> purgeWithoutWaiting() {
+    return erase(LastOffsets.ANY).thenCompose(erased -> awaitRunningQueries());
   }
 
-  /** Erases the entity once all outboxes and projections have processed its records. If they have not done so within the timeout, the stage fails and nothing is erased. */
-  CompletionStage<Done> afterReaders(Duration timeout) {
-    return attempt(timeout, FIRST_PAUSE);
+  /**
+   * Erases the entity once all outboxes and projections have processed its records. If they have
+   * not done so within the timeout, the stage fails and nothing is erased.
+   */
+  CompletionStage<Done> purgeAfterReaders(Duration timeout) {
+    return attemptPurge(timeout, MIN_BACKOFF);
   }
 
-  /** Erases the entity if all readers have passed its last records, and otherwise retries after the backoff. */
-  private CompletionStage<Done> attempt(Duration timeout, Duration pause) {
-    return lastOffsetOf(StreamId.Kind.EVENTS)
-        .thenCombine(lastOffsetOf(StreamId.Kind.STATE), LastRecords::new)
+  /**
+   * Erases the entity if all readers have passed its last records, and otherwise retries after the
+   * backoff.
+   */
+  private CompletionStage<Done> attemptPurge(Duration timeout, Duration backoff) {
+    return readLastOffset(StreamId.Kind.EVENTS)
+        .thenCombine(readLastOffset(StreamId.Kind.STATE), LastOffsets::new)
         .thenCompose(
-            last ->
-                readersBehind(last)
+            lastOffsets ->
+                findLaggingReaders(lastOffsets)
                     .thenCompose(
-                        behind -> {
-                          if (behind.isEmpty()) {
-                            return eraseOrRetry(last, timeout, pause);
+                        laggingReaders -> {
+                          if (laggingReaders.isEmpty()) {
+                            return eraseOrRetry(lastOffsets, timeout, backoff);
                           }
-                          return retry(timeout, pause, unprocessedBy(behind));
+                          return retry(timeout, backoff, describeLaggingReaders(laggingReaders));
                         }));
   }
 
-  private CompletionStage<Long> lastOffsetOf(StreamId.Kind kind) {
+  private CompletionStage<Long> readLastOffset(StreamId.Kind kind) {
     StreamId stream = kind.of(persistenceId);
     return stores
-        .call(started -> started.streams().head(stores.journal().partitionOf(stream), stream.key()))
+        .call(
+            started ->
+                started.partitions().readHead(stores.journal().partitionOf(stream), stream.key()))
         .thenApply(StreamHead::offset);
   }
 
-  /** Returns a description of each outbox and projection that has yet to process the entity's last records. */
-  private CompletionStage<List<String>> readersBehind(LastRecords last) {
+  /**
+   * Returns a description of each outbox and projection that has yet to process the entity's last
+   * records.
+   */
+  private CompletionStage<List<String>> findLaggingReaders(LastOffsets lastOffsets) {
     return outboxes
-        .outboxesBehind(last.events())
+        .outboxesBehind(lastOffsets.events())
         .thenCombine(
             projections.projectionsBehind(stores, persistenceId),
             (outboxNames, projectionNames) -> {
@@ -101,21 +112,26 @@ final class EntityPurge {
             });
   }
 
-  private static String unprocessedBy(List<String> readers) {
+  private static String describeLaggingReaders(List<String> readers) {
     return ("its events have not been processed by %s. Make sure that these run and do not fail"
             + " (see bin/tidemark status), or remove them if they are no longer needed")
         .formatted(String.join(", ", readers));
   }
 
   /** Erases the entity, or starts over if it has written since its last offsets were read. */
-  private CompletionStage<Done> eraseOrRetry(LastRecords last, Duration timeout, Duration pause) {
-    return erase(last)
+  private CompletionStage<Done> eraseOrRetry(
+      LastOffsets lastOffsets, Duration timeout, Duration backoff) {
+    return erase(lastOffsets)
         .thenCompose(
-            erased -> erased ? awaitRunningQueries() : continueAfterNewWrite(timeout, pause));
+            erased -> erased ? awaitRunningQueries() : continueAfterNewWrite(timeout, backoff));
   }
 
-  /** Continues a purge that was rejected because the entity has written again. If no outbox or projection could need the new events, the entity is erased unconditionally, so that an entity that never stops writing can still be purged. Otherwise, the purge is retried. */
-  private CompletionStage<Done> continueAfterNewWrite(Duration timeout, Duration pause) {
+  /**
+   * Continues a purge that was rejected because the entity has written again. If no outbox or
+   * projection could need the new events, the entity is erased unconditionally, so that an entity
+   * that never stops writing can still be purged. Otherwise, the purge is retried.
+   */
+  private CompletionStage<Done> continueAfterNewWrite(Duration timeout, Duration backoff) {
     return outboxes
         .outboxesBehind(Long.MAX_VALUE)
         .thenCombine(
@@ -124,11 +140,11 @@ final class EntityPurge {
         .thenCompose(
             hasNoReaders -> {
               if (hasNoReaders) {
-                return withoutWaiting();
+                return purgeWithoutWaiting();
               }
               return retry(
                   timeout,
-                  pause,
+                  backoff,
                   "it keeps writing events that outboxes or projections may need. Stop the entity");
             });
   }
@@ -136,28 +152,32 @@ final class EntityPurge {
   /**
    * Makes another attempt after the backoff, or fails if the purge has timed out.
    *
-   * @param obstacle why the last attempt did not succeed, for the timeout's error message
+   * @param reason why the last attempt did not succeed, for the timeout's error message
    */
-  private CompletionStage<Done> retry(Duration timeout, Duration pause, String obstacle) {
-    Duration remaining = timeout.minusNanos(System.nanoTime() - startedAt);
+  private CompletionStage<Done> retry(Duration timeout, Duration backoff, String reason) {
+    Duration remaining = timeout.minusNanos(System.nanoTime() - startedAtNanos);
     if (remaining.isNegative()) {
       throw new JournalException(
           ErrorCode.REQUEST_TIMED_OUT,
           ("Entity %s was not purged within %s ms, because %s. Then purge it again. To erase it"
                   + " although those events are lost, call purgeWithoutWaiting")
-              .formatted(persistenceId, timeout.toMillis(), obstacle));
+              .formatted(persistenceId, timeout.toMillis(), reason));
     }
-    Duration nextPause = Collections.min(List.of(pause.multipliedBy(2), LONGEST_PAUSE));
-    CompletionStage<Done> paused =
+    Duration nextBackoff = Collections.min(List.of(backoff.multipliedBy(2), MAX_BACKOFF));
+    CompletionStage<Done> backoffElapsed =
         Patterns.after(
-            Collections.min(List.of(pause, remaining)),
+            Collections.min(List.of(backoff, remaining)),
             stores.system(),
             () -> CompletableFuture.completedFuture(Done.done()));
-    return ForeignStages.detach(paused).thenCompose(done -> attempt(timeout, nextPause));
+    return ForeignStages.detach(backoffElapsed)
+        .thenCompose(done -> attemptPurge(timeout, nextBackoff));
   }
 
-  /** Sends the purge command to the partition's leader, and returns whether the entity was erased. Nothing is erased if the entity has newer records than expected. */
-  private CompletionStage<Boolean> erase(LastRecords expected) {
+  /**
+   * Sends the purge command to the partition's leader, and returns whether the entity was erased.
+   * Nothing is erased if the entity has newer records than expected.
+   */
+  private CompletionStage<Boolean> erase(LastOffsets expected) {
     return stores
         .call(started -> started.states().get(persistenceId))
         .thenApply(
@@ -172,6 +192,6 @@ final class EntityPurge {
 
   /** Waits until no running query on any node can emit the erased data from its buffers. */
   private CompletionStage<Done> awaitRunningQueries() {
-    return SharedJournalReader.of(stores).outwaitLeases();
+    return SharedJournalReader.of(stores).awaitPurgeLeaseExpiry();
   }
 }

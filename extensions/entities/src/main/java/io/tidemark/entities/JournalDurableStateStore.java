@@ -59,41 +59,42 @@ final class JournalDurableStateStore
   }
 
   @Override
-  public CompletionStage<GetObjectResult<Object>> getObject(String id) {
-    return operations.get(id);
+  public CompletionStage<GetObjectResult<Object>> getObject(String persistenceId) {
+    return operations.get(persistenceId);
   }
 
   @Override
-  public CompletionStage<Done> upsertObject(String id, long revision, Object value, String tag) {
-    return operations.put(id, revision, value, tag);
+  public CompletionStage<Done> upsertObject(
+      String persistenceId, long revision, Object value, String tag) {
+    return operations.put(persistenceId, revision, value, tag);
   }
 
   @Override
   @SuppressWarnings("deprecation")
-  public CompletionStage<Done> deleteObject(String id) {
-    return deleteObject(id, 0);
+  public CompletionStage<Done> deleteObject(String persistenceId) {
+    return deleteObject(persistenceId, 0);
   }
 
   @Override
-  public CompletionStage<Done> deleteObject(String id, long revision) {
-    return operations.delete(id, revision);
+  public CompletionStage<Done> deleteObject(String persistenceId, long revision) {
+    return operations.delete(persistenceId, revision);
   }
 
   @Override
   public Source<DurableStateChange<Object>, NotUsed> currentChanges(String tag, Offset offset) {
-    return byTag(tag, offset, QueryMode.CURRENT);
+    return queryByTag(tag, offset, QueryMode.CURRENT);
   }
 
   @Override
   public Source<DurableStateChange<Object>, NotUsed> changes(String tag, Offset offset) {
-    return byTag(tag, offset, QueryMode.LIVE);
+    return queryByTag(tag, offset, QueryMode.LIVE);
   }
 
-  private Source<DurableStateChange<Object>, NotUsed> byTag(
-      String tag, Offset from, QueryMode mode) {
-    return select(
+  private Source<DurableStateChange<Object>, NotUsed> queryByTag(
+      String tag, Offset startOffset, QueryMode mode) {
+    return queryChanges(
         ScanFilter.of(IndexKey.tag(StreamId.Kind.STATE, tag)),
-        from,
+        startOffset,
         mode,
         state -> state.tag().equals(tag));
   }
@@ -101,7 +102,7 @@ final class JournalDurableStateStore
   @Override
   public Source<DurableStateChange<Object>, NotUsed> currentChangesBySlices(
       String entityType, int minSlice, int maxSlice, Offset offset) {
-    return select(
+    return queryChanges(
         ScanFilter.of(IndexKey.type(StreamId.Kind.STATE, entityType)).inSlices(minSlice, maxSlice),
         offset,
         QueryMode.CURRENT,
@@ -111,7 +112,7 @@ final class JournalDurableStateStore
   @Override
   public Source<DurableStateChange<Object>, NotUsed> changesBySlices(
       String entityType, int minSlice, int maxSlice, Offset offset) {
-    return select(
+    return queryChanges(
         ScanFilter.of(IndexKey.type(StreamId.Kind.STATE, entityType)).inSlices(minSlice, maxSlice),
         offset,
         QueryMode.LIVE,
@@ -119,18 +120,23 @@ final class JournalDurableStateStore
   }
 
   /**
-   * Scans the journal for the durable states that pass the filter, and emits their latest revisions.
+   * Scans the journal for the durable states that pass the filter, and emits their latest
+   * revisions.
    *
-   * @param matches checks each revision again, because a newer revision may have another tag than the record that the scan found
+   * @param matches checks each revision again, because a newer revision may have another tag than
+   *     the record that the scan found
    */
-  private Source<DurableStateChange<Object>, NotUsed> select(
-      ScanFilter filter, Offset from, QueryMode mode, Predicate<State> matches) {
-    return new OffsetQuery(stores, filter, from, mode)
+  private Source<DurableStateChange<Object>, NotUsed> queryChanges(
+      ScanFilter filter, Offset startOffset, QueryMode mode, Predicate<State> matches) {
+    return new OffsetQuery(stores, filter, startOffset, mode)
         .source(
             () -> {
-              LatestRevisionLoader newest = new LatestRevisionLoader(stores);
-              return found ->
-                  newest.of(found).thenApply(it -> changeOf(found.requireRecord(), it.filter(matches)));
+              LatestRevisionLoader revisionLoader = new LatestRevisionLoader(stores);
+              return scanResult ->
+                  revisionLoader
+                      .stateToEmit(scanResult)
+                      .thenApply(
+                          it -> toChangeFactories(scanResult.requireRecord(), it.filter(matches)));
             });
   }
 
@@ -141,23 +147,32 @@ final class JournalDurableStateStore
   @Override
   public Source<String, NotUsed> currentPersistenceIds(Optional<String> afterId, long limit) {
     return new PersistenceIdSources(stores, StreamId.Kind.STATE)
-        .page(afterId, limit, id -> !id.entityType().equals(ProjectionStore.ENTITY_TYPE));
+        .pageOfIds(
+            afterId, limit, streamId -> !streamId.entityType().equals(ProjectionStore.ENTITY_TYPE));
   }
 
-  /** Deserializes a state, and returns a function that builds its update or deletion once the query's offset is known. The list is empty if there is no state to emit. */
-  private List<Function<Offset, DurableStateChange<Object>>> changeOf(
-      ScannedRecord entry, Optional<State> found) {
-    if (found.isEmpty()) {
+  /**
+   * Deserializes a state, and returns a function that builds its update or deletion once the
+   * query's offset is known. The list is empty if there is no state to emit.
+   */
+  private List<Function<Offset, DurableStateChange<Object>>> toChangeFactories(
+      ScannedRecord record, Optional<State> stateToEmit) {
+    if (stateToEmit.isEmpty()) {
       return List.of();
     }
-    State state = found.get();
-    String id = entry.id().persistenceId();
+    State state = stateToEmit.get();
+    String persistenceId = record.id().persistenceId();
     if (state.value().isEmpty()) {
-      return List.of(at -> new DeletedDurableState<>(id, state.revision(), at, state.timestamp()));
+      return List.of(
+          offset ->
+              new DeletedDurableState<>(
+                  persistenceId, state.revision(), offset, state.timestamp()));
     }
-    Object value = payloads.read(id, state.value().get());
+    Object value = payloads.deserialize(persistenceId, state.value().get());
     return List.of(
-        at -> new UpdatedDurableState<>(id, state.revision(), value, at, state.timestamp()));
+        offset ->
+            new UpdatedDurableState<>(
+                persistenceId, state.revision(), value, offset, state.timestamp()));
   }
 
   @Override

@@ -28,40 +28,46 @@ public final class JournalOffset extends Offset {
   }
 
   /**
-   * Converts the offset that the application has passed to a query into the query's start for an inclusive range of slices.
+   * Converts the offset that the application has passed to a query into the query's start for an
+   * inclusive range of slices.
    *
    * @throws IllegalArgumentException if the offset comes from another kind of journal, or does not
    *     cover all requested slices
    */
-  static JournalOffset startOf(Offset from, JournalTopic journal, int minSlice, int maxSlice) {
-    if (from.equals(Offset.noOffset())) {
+  static JournalOffset startOf(Offset requested, JournalTopic journal, int minSlice, int maxSlice) {
+    if (requested.equals(Offset.noOffset())) {
       return new JournalOffset(QueryPosition.beginning(journal, minSlice, maxSlice));
     }
-    if (!(from instanceof JournalOffset it)) {
+    if (!(requested instanceof JournalOffset journalOffset)) {
       throw new IllegalArgumentException(
           "%s is an offset of another journal. Give the projection a new name. To keep its read model after a journal migration, let it read from JournalQueries.AFTER_MIGRATION"
-              .formatted(from));
+              .formatted(requested));
     }
-    return new JournalOffset(it.position.narrowedTo(journal, minSlice, maxSlice));
+    return new JournalOffset(journalOffset.position.narrowedTo(journal, minSlice, maxSlice));
   }
 
-  static JournalOffset of(ByteBuffer bytes) {
+  static JournalOffset fromBytes(ByteBuffer bytes) {
     return new JournalOffset(QueryPosition.fromBytes(bytes));
   }
 
   /** Returns where a query resumes, by partition. */
-  Map<Integer, QueryStartPosition> starts() {
-    return position.starts();
+  Map<Integer, QueryStartPosition> startPositions() {
+    return position.startPositions();
   }
 
-  /** Returns how many elements a resumed query must skip in the record just before {@code after}, because it has already emitted them. */
-  int emitted(int partition, LogPosition after) {
-    return position.emitted(partition, after);
+  /**
+   * Returns how many elements a resumed query must skip in the record just before {@code
+   * nextPosition}, because it has already emitted them.
+   */
+  int emittedElements(int partition, LogPosition nextPosition) {
+    return position.emittedElements(partition, nextPosition);
   }
 
-  /** Returns a copy with a new position in one partition. See {@link QueryPosition#with}. */
-  JournalOffset with(int partition, LogPosition after, int emitted) {
-    return new JournalOffset(position.with(partition, after, emitted));
+  /**
+   * Returns a copy with a new position in one partition. See {@link QueryPosition#withPosition}.
+   */
+  JournalOffset withPosition(int partition, LogPosition nextPosition, int emittedElements) {
+    return new JournalOffset(position.withPosition(partition, nextPosition, emittedElements));
   }
 
   /** Returns whether the query has emitted the whole record at this log offset. */

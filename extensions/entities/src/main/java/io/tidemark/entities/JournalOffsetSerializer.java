@@ -15,7 +15,10 @@ final class JournalOffsetSerializer extends SerializerWithStringManifest {
   /** Creates the serializer. Akka calls this constructor through reflection. */
   public JournalOffsetSerializer() {}
 
-  /** Returns the serializer's ID. It has only two digits, because Akka's JDBC offset store has just four characters for the ID, a colon and the manifest. */
+  /**
+   * Returns the serializer's ID. It has only two digits, because Akka's JDBC offset store has just
+   * four characters for the ID, a colon and the manifest.
+   */
   @Override
   public int identifier() {
     return 77;
@@ -34,8 +37,8 @@ final class JournalOffsetSerializer extends SerializerWithStringManifest {
   @Override
   public Object fromBinary(byte[] bytes, String manifest) {
     if (!manifest.equals(VERSION)) {
-      throw NewerFormatException.ofKind("journal offset", manifest);
+      throw NewerFormatException.unknownKind("journal offset", manifest);
     }
-    return JournalOffset.of(ByteBuffer.wrap(bytes));
+    return JournalOffset.fromBytes(ByteBuffer.wrap(bytes));
   }
 }

@@ -122,52 +122,58 @@ public class JournalQueries
 
   @Override
   public Source<EventEnvelope, NotUsed> currentEventsByPersistenceId(
-      String id, long from, long to) {
-    return byId(id, from, to, /* live= */ false).map(JournalQueries::untyped);
+      String persistenceId, long fromSequenceNr, long toSequenceNr) {
+    return queryByPersistenceId(persistenceId, fromSequenceNr, toSequenceNr, /* live= */ false)
+        .map(JournalQueries::toUntypedEnvelope);
   }
 
   @Override
-  public Source<EventEnvelope, NotUsed> eventsByPersistenceId(String id, long from, long to) {
-    return byId(id, from, to, /* live= */ true).map(JournalQueries::untyped);
+  public Source<EventEnvelope, NotUsed> eventsByPersistenceId(
+      String persistenceId, long fromSequenceNr, long toSequenceNr) {
+    return queryByPersistenceId(persistenceId, fromSequenceNr, toSequenceNr, /* live= */ true)
+        .map(JournalQueries::toUntypedEnvelope);
   }
 
   /**
-   * Emits one entity's events in an inclusive range of sequence numbers, and fails if the entity is purged meanwhile.
+   * Emits one entity's events in an inclusive range of sequence numbers, and fails if the entity is
+   * purged meanwhile.
    *
    * @param live whether to wait for events that have not been written yet
    */
-  private <E> Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed> byId(
-      String persistenceId, long from, long to, boolean live) {
-    StreamId id = StreamId.Kind.EVENTS.of(persistenceId);
-    return sources.untilPurge(
-        id,
-        end ->
-            sources.events(id, end, from, to, live).mapConcat(it -> envelopes.<E>numbered(id, it)));
+  private <E> Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed> queryByPersistenceId(
+      String persistenceId, long fromSequenceNr, long toSequenceNr, boolean live) {
+    StreamId streamId = StreamId.Kind.EVENTS.of(persistenceId);
+    return sources.failOnPurge(
+        streamId,
+        logEnd ->
+            sources
+                .events(streamId, logEnd, fromSequenceNr, toSequenceNr, live)
+                .mapConcat(it -> envelopes.<E>withSequenceOffset(streamId, it)));
   }
 
   @Override
   public Source<EventEnvelope, NotUsed> currentEventsByTag(String tag, Offset offset) {
-    return byTag(tag, offset, QueryMode.CURRENT);
+    return queryByTag(tag, offset, QueryMode.CURRENT);
   }
 
   @Override
   public Source<EventEnvelope, NotUsed> eventsByTag(String tag, Offset offset) {
-    return byTag(tag, offset, QueryMode.LIVE);
+    return queryByTag(tag, offset, QueryMode.LIVE);
   }
 
-  private Source<EventEnvelope, NotUsed> byTag(String tag, Offset offset, QueryMode mode) {
-    return select(
+  private Source<EventEnvelope, NotUsed> queryByTag(String tag, Offset offset, QueryMode mode) {
+    return queryEvents(
             ScanFilter.of(IndexKey.tag(StreamId.Kind.EVENTS, tag)),
             offset,
             mode,
             event -> event.tags().contains(tag))
-        .map(JournalQueries::untyped);
+        .map(JournalQueries::toUntypedEnvelope);
   }
 
   @Override
   public <E> Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed> currentEventsBySlices(
       String entityType, int minSlice, int maxSlice, Offset offset) {
-    return select(
+    return queryEvents(
         ScanFilter.of(IndexKey.type(StreamId.Kind.EVENTS, entityType)).inSlices(minSlice, maxSlice),
         offset,
         QueryMode.CURRENT,
@@ -177,7 +183,7 @@ public class JournalQueries
   @Override
   public <E> Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed> eventsBySlices(
       String entityType, int minSlice, int maxSlice, Offset offset) {
-    return select(
+    return queryEvents(
         ScanFilter.of(IndexKey.type(StreamId.Kind.EVENTS, entityType)).inSlices(minSlice, maxSlice),
         offset,
         QueryMode.LIVE,
@@ -187,22 +193,27 @@ public class JournalQueries
   /**
    * Scans the journal for the records that pass the filter, and emits their events.
    *
-   * @param matches selects events within a record, because the events of one atomic write can have different tags
+   * @param matches selects events within a record, because the events of one atomic write can have
+   *     different tags
    */
-  private <E> Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed> select(
+  private <E> Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed> queryEvents(
       ScanFilter filter, Offset offset, QueryMode mode, Predicate<StoredEvent> matches) {
     SharedJournalReader reader = SharedJournalReader.of(stores);
     return new OffsetQuery(stores, filter, offset, mode)
         .source(
             () ->
-                found ->
+                scanResult ->
                     reader
-                        .eventsOf(found.requireRecord(), skipsMigrated)
+                        .loadEvents(scanResult.requireRecord(), skipsMigrated)
                         .thenApply(
                             events ->
                                 events.stream()
                                     .filter(matches)
-                                    .flatMap(it -> envelopes.<E>of(found.requireRecord().id(), it).stream())
+                                    .flatMap(
+                                        it ->
+                                            envelopes
+                                                .<E>forEvent(scanResult.requireRecord().id(), it)
+                                                .stream())
                                     .toList()));
   }
 
@@ -210,15 +221,16 @@ public class JournalQueries
   /** Like {@link #currentEventsByPersistenceId}, but emits typed envelopes. */
   public <E>
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
-          currentEventsByPersistenceIdTyped(String id, long from, long to) {
-    return byId(id, from, to, /* live= */ false);
+          currentEventsByPersistenceIdTyped(
+              String persistenceId, long fromSequenceNr, long toSequenceNr) {
+    return queryByPersistenceId(persistenceId, fromSequenceNr, toSequenceNr, /* live= */ false);
   }
 
   /** Like {@link #eventsByPersistenceId}, but emits typed envelopes. */
   public <E>
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed> eventsByPersistenceIdTyped(
-          String id, long from, long to) {
-    return byId(id, from, to, /* live= */ true);
+          String persistenceId, long fromSequenceNr, long toSequenceNr) {
+    return queryByPersistenceId(persistenceId, fromSequenceNr, toSequenceNr, /* live= */ true);
   }
 
   /**
@@ -228,8 +240,12 @@ public class JournalQueries
   public <S, E>
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
           currentEventsByPersistenceIdStartingFromSnapshot(
-              String id, long from, long to, Function<S, E> transform) {
-    return fromSnapshot(id, from, to, /* live= */ false, transform);
+              String persistenceId,
+              long fromSequenceNr,
+              long toSequenceNr,
+              Function<S, E> transform) {
+    return queryFromSnapshot(
+        persistenceId, fromSequenceNr, toSequenceNr, /* live= */ false, transform);
   }
 
   /**
@@ -238,8 +254,12 @@ public class JournalQueries
   public <S, E>
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
           eventsByPersistenceIdStartingFromSnapshot(
-              String id, long from, long to, Function<S, E> transform) {
-    return fromSnapshot(id, from, to, /* live= */ true, transform);
+              String persistenceId,
+              long fromSequenceNr,
+              long toSequenceNr,
+              Function<S, E> transform) {
+    return queryFromSnapshot(
+        persistenceId, fromSequenceNr, toSequenceNr, /* live= */ true, transform);
   }
 
   /**
@@ -249,61 +269,92 @@ public class JournalQueries
   public <S, E>
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
           currentEventsBySlicesStartingFromSnapshots(
-              String entityType, int min, int max, Offset offset, Function<S, E> transform) {
-    if (skipsMigrated) { return currentEventsBySlices(entityType, min, max, offset); }
-return new OffsetQuery(
-                stores, withSnapshots(entityType).inSlices(min, max), offset, QueryMode.CURRENT)
-            .source(() -> new FromSnapshotsQuery<>(stores, envelopes, transform)::of);
+              String entityType,
+              int minSlice,
+              int maxSlice,
+              Offset offset,
+              Function<S, E> transform) {
+    if (skipsMigrated) {
+      return currentEventsBySlices(entityType, minSlice, maxSlice, offset);
+    }
+    return new OffsetQuery(
+            stores,
+            eventsAndSnapshotsFilter(entityType).inSlices(minSlice, maxSlice),
+            offset,
+            QueryMode.CURRENT)
+        .source(() -> new FromSnapshotsQuery<>(stores, envelopes, transform)::convert);
   }
 
   /** Like {@link #currentEventsBySlicesStartingFromSnapshots}, but keeps emitting new events. */
   public <S, E>
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
           eventsBySlicesStartingFromSnapshots(
-              String entityType, int min, int max, Offset offset, Function<S, E> transform) {
-    if (skipsMigrated) { return eventsBySlices(entityType, min, max, offset); }
-return new OffsetQuery(
-                stores, withSnapshots(entityType).inSlices(min, max), offset, QueryMode.LIVE)
-            .source(() -> new FromSnapshotsQuery<>(stores, envelopes, transform)::of);
+              String entityType,
+              int minSlice,
+              int maxSlice,
+              Offset offset,
+              Function<S, E> transform) {
+    if (skipsMigrated) {
+      return eventsBySlices(entityType, minSlice, maxSlice, offset);
+    }
+    return new OffsetQuery(
+            stores,
+            eventsAndSnapshotsFilter(entityType).inSlices(minSlice, maxSlice),
+            offset,
+            QueryMode.LIVE)
+        .source(() -> new FromSnapshotsQuery<>(stores, envelopes, transform)::convert);
   }
 
-  private static ScanFilter withSnapshots(String entityType) {
+  private static ScanFilter eventsAndSnapshotsFilter(String entityType) {
     return ScanFilter.of(
         IndexKey.type(StreamId.Kind.EVENTS, entityType),
         IndexKey.type(StreamId.Kind.SNAPSHOTS, entityType));
   }
 
   /**
-   * Emits the entity's latest snapshot in the range of sequence numbers, if it has one, and then the events that follow.
+   * Emits the entity's latest snapshot in the range of sequence numbers, if it has one, and then
+   * the events that follow.
    *
    * @param live whether to wait for events that have not been written yet
    */
-  private <S, E> Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed> fromSnapshot(
-      String id, long from, long to, boolean live, Function<S, E> transform) {
-    var range = new JournalRecord.SnapshotRange(from, to, 0, Long.MAX_VALUE);
-    StreamId events = StreamId.Kind.EVENTS.of(id);
-    return sources.untilPurge(
-        events,
-        end ->
-            sources.later(
+  private <S, E> Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed> queryFromSnapshot(
+      String persistenceId,
+      long fromSequenceNr,
+      long toSequenceNr,
+      boolean live,
+      Function<S, E> transform) {
+    var range = new JournalRecord.SnapshotRange(fromSequenceNr, toSequenceNr, 0, Long.MAX_VALUE);
+    StreamId streamId = StreamId.Kind.EVENTS.of(persistenceId);
+    return sources.failOnPurge(
+        streamId,
+        logEnd ->
+            sources.lazySource(
                 started ->
                     started
                         .snapshots()
-                        .load(id, range)
+                        .load(persistenceId, range)
                         .thenApply(
-                            found -> {
-                              long next = found.map(last -> last.sequenceNr() + 1).orElse(from);
-                              var rest =
+                            snapshot -> {
+                              long nextSequenceNr =
+                                  snapshot
+                                      .map(last -> last.sequenceNr() + 1)
+                                      .orElse(fromSequenceNr);
+                              var laterEvents =
                                   sources
-                                      .eventsAfterSnapshot(events, end, next, to, live)
-                                      .mapConcat(stored -> envelopes.<E>numbered(events, stored));
-                              if (found.isEmpty()) {
-                                return rest;
+                                      .eventsAfterSnapshot(
+                                          streamId, logEnd, nextSequenceNr, toSequenceNr, live)
+                                      .mapConcat(
+                                          stored ->
+                                              envelopes.<E>withSequenceOffset(streamId, stored));
+                              if (snapshot.isEmpty()) {
+                                return laterEvents;
                               }
-                              long number = found.get().sequenceNr();
-                              var first = envelopes.of(events, found.get(), transform);
-                              return Source.single(first.apply(Offset.sequence(number)))
-                                  .concatLazy(rest);
+                              long snapshotSequenceNr = snapshot.get().sequenceNr();
+                              var snapshotEnvelope =
+                                  envelopes.forSnapshot(streamId, snapshot.get(), transform);
+                              return Source.single(
+                                      snapshotEnvelope.apply(Offset.sequence(snapshotSequenceNr)))
+                                  .concatLazy(laterEvents);
                             })));
   }
 
@@ -325,7 +376,7 @@ return new OffsetQuery(
    */
   @Override
   public Source<String, NotUsed> currentPersistenceIds() {
-    return new PersistenceIdSources(stores, StreamId.Kind.EVENTS).all(QueryMode.CURRENT);
+    return new PersistenceIdSources(stores, StreamId.Kind.EVENTS).allIds(QueryMode.CURRENT);
   }
 
   /**
@@ -337,7 +388,8 @@ return new OffsetQuery(
    */
   @Override
   public Source<String, NotUsed> currentPersistenceIds(Optional<String> afterId, long limit) {
-    return new PersistenceIdSources(stores, StreamId.Kind.EVENTS).page(afterId, limit, id -> true);
+    return new PersistenceIdSources(stores, StreamId.Kind.EVENTS)
+        .pageOfIds(afterId, limit, streamId -> true);
   }
 
   /**
@@ -346,7 +398,7 @@ return new OffsetQuery(
    */
   @Override
   public Source<String, NotUsed> persistenceIds() {
-    return new PersistenceIdSources(stores, StreamId.Kind.EVENTS).all(QueryMode.LIVE);
+    return new PersistenceIdSources(stores, StreamId.Kind.EVENTS).allIds(QueryMode.LIVE);
   }
 
   /**
@@ -355,11 +407,14 @@ return new OffsetQuery(
    */
   @Override
   public CompletionStage<Optional<Instant>> timestampOf(String persistenceId, long sequenceNr) {
-    StreamId id = StreamId.Kind.EVENTS.of(persistenceId);
+    StreamId streamId = StreamId.Kind.EVENTS.of(persistenceId);
     return ApplicationDispatcher.pool(system)
         .deliver(
             sources
-                .untilPurge(id, end -> sources.events(id, end, sequenceNr, sequenceNr, /* live= */ false))
+                .failOnPurge(
+                    streamId,
+                    logEnd ->
+                        sources.events(streamId, logEnd, sequenceNr, sequenceNr, /* live= */ false))
                 .map(it -> Instant.ofEpochMilli(it.timestamp()))
                 .runWith(ForeignStages.detachSink(Sink.headOption()), system));
   }
@@ -371,15 +426,16 @@ return new OffsetQuery(
   @Override
   public <E> CompletionStage<akka.persistence.query.typed.EventEnvelope<E>> loadEnvelope(
       String persistenceId, long sequenceNr) {
-    String missing = "Entity %s has no event %s".formatted(persistenceId, sequenceNr);
+    String notFoundMessage = "Entity %s has no event %s".formatted(persistenceId, sequenceNr);
     return ApplicationDispatcher.pool(system)
         .deliver(
-            this.<E>byId(persistenceId, sequenceNr, sequenceNr, /* live= */ false)
+            this.<E>queryByPersistenceId(persistenceId, sequenceNr, sequenceNr, /* live= */ false)
                 .runWith(ForeignStages.detachSink(Sink.headOption()), system)
-                .thenApply(found -> found.orElseThrow(() -> new NoSuchElementException(missing))));
+                .thenApply(
+                    found -> found.orElseThrow(() -> new NoSuchElementException(notFoundMessage))));
   }
 
-  private static EventEnvelope untyped(
+  private static EventEnvelope toUntypedEnvelope(
       akka.persistence.query.typed.EventEnvelope<Object> envelope) {
     EventEnvelope plain =
         new EventEnvelope(

@@ -32,36 +32,40 @@ import java.util.function.Supplier;
  * persistAll}. An offset therefore also counts the elements already emitted from the last record,
  * and a resumed query skips exactly those.
  */
-record OffsetQuery(JournalStores stores, ScanFilter filter, Offset from, QueryMode mode) {
+record OffsetQuery(JournalStores stores, ScanFilter filter, Offset startOffset, QueryMode mode) {
   /**
    * Converts a record into elements. An element must have the same index whenever the record is
    * read, because offsets refer to it. Null marks an element that is not emitted.
    */
-  interface Elements<T> {
-    /** Returns a function for each of the record's elements, which builds the element from its offset. */
-    CompletionStage<List<Function<Offset, T>>> of(ScanResult found);
+  interface RecordConverter<T> {
+    /**
+     * Returns a function for each of the record's elements, which builds the element from its
+     * offset.
+     */
+    CompletionStage<List<Function<Offset, T>>> convert(ScanResult scanResult);
   }
 
   /**
-   * Returns the query's stream. If a live query feeds a projection whose offsets Tidemark stores, it also reports its progress to that projection's {@link QueryObserver}.
+   * Returns the query's stream. If a live query feeds a projection whose offsets Tidemark stores,
+   * it also reports its progress to that projection's {@link QueryObserver}.
    *
-   * @param elements creates a converter for each materialization
+   * @param converterFactory creates a converter for each materialization
    */
-  <T> Source<T, NotUsed> source(Supplier<Elements<T>> elements) {
-    Source<T, NotUsed> plain =
-        startTimeOf(from)
-            .map(time -> sourceAt(time, elements))
-            .orElseGet(() -> sourceFrom(startOf(from), elements));
+  <T> Source<T, NotUsed> source(Supplier<RecordConverter<T>> converterFactory) {
+    Source<T, NotUsed> unobserved =
+        startTimeOf(startOffset)
+            .map(time -> sourceFromTime(time, converterFactory))
+            .orElseGet(() -> sourceFromOffset(startOf(startOffset), converterFactory));
     if (mode != QueryMode.LIVE) {
-      return plain;
+      return unobserved;
     }
     return Source.<T, NotUsed>fromMaterializer(
             (materializer, attributes) ->
                 attributes
                     .getAttribute(QueryObserver.class)
                     .filter(observer -> observer.attach(description()))
-                    .map(observer -> observedSource(observer, elements))
-                    .orElse(plain))
+                    .map(observer -> observedSource(observer, converterFactory))
+                    .orElse(unobserved))
         .mapMaterializedValue(started -> NotUsed.getInstance());
   }
 
@@ -73,21 +77,26 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset from, QueryMo
 
   /** Returns the source for a projection whose offsets Tidemark stores. */
   private <T> Source<T, NotUsed> observedSource(
-      QueryObserver observer, Supplier<Elements<T>> elements) {
-    Supplier<Elements<ObservedElement<T>>> observed =
+      QueryObserver observer, Supplier<RecordConverter<T>> converterFactory) {
+    Supplier<RecordConverter<ObservedElement<T>>> observed =
         () -> {
-          Elements<T> converter = elements.get();
-          return found -> converter.of(found).thenApply(ObservedElement::of);
+          RecordConverter<T> converter = converterFactory.get();
+          return scanResult ->
+              converter.convert(scanResult).thenApply(ObservedElement::wrapFactories);
         };
-    return Source.completionStage(observer.start(stores, description(), from, this::resolve))
-        .flatMapConcat(start -> sourceFrom(startOf(start), observed))
+    return Source.completionStage(
+            observer.determineStartOffset(stores, description(), startOffset, this::resolveOffset))
+        .flatMapConcat(start -> sourceFromOffset(startOf(start), observed))
         .mapConcat(element -> element.reportTo(observer));
   }
 
-  /** Translates any offset that the query accepts into a {@link JournalOffset}. For a timestamp, this scans the journal. */
-  private CompletionStage<Offset> resolve(Offset offset) {
+  /**
+   * Translates any offset that the query accepts into a {@link JournalOffset}. For a timestamp,
+   * this scans the journal.
+   */
+  private CompletionStage<Offset> resolveOffset(Offset offset) {
     return startTimeOf(offset)
-        .map(this::offsetAt)
+        .map(this::findOffsetAt)
         .orElseGet(() -> Source.single(startOf(offset)))
         .<Offset>map(start -> start)
         .runWith(ForeignStages.detachSink(Sink.head()), stores.system());
@@ -107,68 +116,100 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset from, QueryMo
     return JournalOffset.startOf(offset, stores.journal(), filter.minSlice(), filter.maxSlice());
   }
 
-  /** Returns the stream of a query that starts at a point in time. It finds the start in all partitions before it emits anything. Otherwise, a query that resumed from the first element's offset would emit the old events of the other partitions. */
-  private <T> Source<T, NotUsed> sourceAt(QueryStartTime time, Supplier<Elements<T>> elements) {
-    return offsetAt(time)
-        .flatMapConcat(start -> sourceFrom(start, () -> onceStarted(time, elements.get())));
+  /**
+   * Returns the stream of a query that starts at a point in time. It finds the start in all
+   * partitions before it emits anything. Otherwise, a query that resumed from the first element's
+   * offset would emit the old events of the other partitions.
+   */
+  private <T> Source<T, NotUsed> sourceFromTime(
+      QueryStartTime time, Supplier<RecordConverter<T>> converterFactory) {
+    return findOffsetAt(time)
+        .flatMapConcat(
+            start ->
+                sourceFromOffset(start, () -> skipUntilStartTime(time, converterFactory.get())));
   }
 
-  /** Scans past the records that precede the start time in each partition, and emits the resulting offset. */
-  private Source<JournalOffset, NotUsed> offsetAt(QueryStartTime time) {
+  /**
+   * Scans past the records that precede the start time in each partition, and emits the resulting
+   * offset.
+   */
+  private Source<JournalOffset, NotUsed> findOffsetAt(QueryStartTime time) {
     JournalOffset beginning = startOf(Offset.noOffset());
-    return time.recordsBefore(filter, beginning.starts().keySet())
-        .fold(beginning, (start, older) -> start.with(older.partition(), older.after(), 0));
+    return time.recordsBefore(filter, beginning.startPositions().keySet())
+        .fold(
+            beginning,
+            (start, older) -> start.withPosition(older.partition(), older.nextPosition(), 0));
   }
 
-  /** Wraps a converter so that it yields no elements for a partition until a record reaches the start time, which may lie in the future. */
-  private static <T> Elements<T> onceStarted(QueryStartTime time, Elements<T> elements) {
+  /**
+   * Wraps a converter so that it yields no elements for a partition until a record reaches the
+   * start time, which may lie in the future.
+   */
+  private static <T> RecordConverter<T> skipUntilStartTime(
+      QueryStartTime time, RecordConverter<T> converter) {
     Function<ScanResult, CompletionStage<Boolean>> hasStarted = time.newStartDetector();
-    return found ->
+    return scanResult ->
         hasStarted
-            .apply(found)
+            .apply(scanResult)
             .thenCompose(
                 started ->
-                    started ? elements.of(found) : CompletableFuture.completedFuture(List.of()));
+                    started
+                        ? converter.convert(scanResult)
+                        : CompletableFuture.completedFuture(List.of()));
   }
 
-  private <T> Source<T, NotUsed> sourceFrom(JournalOffset start, Supplier<Elements<T>> elements) {
+  private <T> Source<T, NotUsed> sourceFromOffset(
+      JournalOffset start, Supplier<RecordConverter<T>> converterFactory) {
     return SharedJournalReader.of(stores)
-        .elements(
+        .readElements(
             filter,
-            start.starts(),
+            start.startPositions(),
             mode,
             () -> {
-              Elements<T> converter = elements.get();
+              RecordConverter<T> converter = converterFactory.get();
               AtomicReference<JournalOffset> position = new AtomicReference<>(start);
-              return found ->
+              return scanResult ->
                   converter
-                      .of(found)
+                      .convert(scanResult)
                       .thenApply(
-                          all ->
-                              withOffsets(
-                                  all,
-                                  found,
+                          elementFactories ->
+                              buildElements(
+                                  elementFactories,
+                                  scanResult,
                                   position.getAndUpdate(
                                       previous ->
-                                          previous.with(found.partition(), found.after(), 0))));
+                                          previous.withPosition(
+                                              scanResult.partition(),
+                                              scanResult.nextPosition(),
+                                              0))));
             });
   }
 
   /**
-   * Builds the elements of one record, each with the offset from which the query resumes after it. Elements that were emitted before the query resumed are skipped.
+   * Builds the elements of one record, each with the offset from which the query resumes after it.
+   * Elements that were emitted before the query resumed are skipped.
    *
-   * @param before the query's offset before this record
+   * @param previousOffset the query's offset before this record
    */
-  private static <T> List<T> withOffsets(
-      List<Function<Offset, T>> all, ScanResult found, JournalOffset before) {
-    List<T> fresh = new ArrayList<>();
-    for (int i = before.emitted(found.partition(), found.after()); i < all.size(); i++) {
-      if (all.get(i) != null) {
+  private static <T> List<T> buildElements(
+      List<Function<Offset, T>> elementFactories,
+      ScanResult scanResult,
+      JournalOffset previousOffset) {
+    List<T> elements = new ArrayList<>();
+    for (int i = previousOffset.emittedElements(scanResult.partition(), scanResult.nextPosition());
+        i < elementFactories.size();
+        i++) {
+      if (elementFactories.get(i) != null) {
         // The last element completes the record, so a resumed query need not read it again.
-int emitted = i + 1 == all.size() ? 0 : i + 1;
-        fresh.add(all.get(i).apply(before.with(found.partition(), found.after(), emitted)));
+        int emittedElements = i + 1 == elementFactories.size() ? 0 : i + 1;
+        elements.add(
+            elementFactories
+                .get(i)
+                .apply(
+                    previousOffset.withPosition(
+                        scanResult.partition(), scanResult.nextPosition(), emittedElements)));
       }
     }
-    return fresh;
+    return elements;
   }
 }

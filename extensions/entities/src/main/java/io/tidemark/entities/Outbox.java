@@ -81,12 +81,12 @@ public final class Outbox {
    */
   private static final int REMOVE_ATTEMPTS = 60;
 
-  private static final Duration REMOVE_PAUSE = Duration.ofMillis(250);
+  private static final Duration REMOVE_BACKOFF = Duration.ofMillis(250);
 
   private final OutboxLog log;
-  private final Function<OwnedPartition, Source<OutboxLog.Read, NotUsed>> reader;
-  private final BiFunction<String, Long, CompletionStage<Done>> skips;
-  private final SharedKillSwitch running = KillSwitches.shared("outbox");
+  private final Function<OwnedPartition, Source<OutboxLog.MessageBatch, NotUsed>> partitionReader;
+  private final BiFunction<String, Long, CompletionStage<Done>> skipEvent;
+  private final SharedKillSwitch killSwitch = KillSwitches.shared("outbox");
   private final SerialHandlerInvoker invoker;
   private final CompletableFuture<Done> streamEnded = new CompletableFuture<>();
 
@@ -96,13 +96,13 @@ public final class Outbox {
 
   private Outbox(
       OutboxLog log,
-      Function<OwnedPartition, Source<OutboxLog.Read, NotUsed>> reader,
-      BiFunction<String, Long, CompletionStage<Done>> skips,
+      Function<OwnedPartition, Source<OutboxLog.MessageBatch, NotUsed>> partitionReader,
+      BiFunction<String, Long, CompletionStage<Done>> skipEvent,
       SerialHandlerInvoker invoker) {
     this.invoker = invoker;
     this.log = log;
-    this.reader = reader;
-    this.skips = skips;
+    this.partitionReader = partitionReader;
+    this.skipEvent = skipEvent;
   }
 
   /**
@@ -146,7 +146,7 @@ public final class Outbox {
       String entityType,
       ProducerSettings<K, V> producer,
       Function<EventEnvelope<E>, List<ProducerRecord<K, V>>> messages) {
-    JournalOutboxLog log = logOf(system, pluginId, name);
+    JournalOutboxLog log = journalLogOf(system, pluginId, name);
     var runner =
         new EventHandlerRunner<E, List<ProducerRecord<ByteBuffer, ByteBuffer>>>(
             log.stores(),
@@ -155,9 +155,9 @@ public final class Outbox {
             ReplicatedJournal.get(system, pluginId).settings(),
             envelope ->
                 CompletableFuture.completedFuture(
-                    checked(messages.apply(envelope), producer, log.system())));
+                    serializeAndValidate(messages.apply(envelope), producer, log.system())));
     return new Outbox(log, it -> log.read(it, runner), runner::skip, runner.invoker())
-        .keepRunning(producer);
+        .startPublishing(producer);
   }
 
   /**
@@ -189,32 +189,39 @@ public final class Outbox {
     // node sends further commands. The stream sets them again, and reports any failure.
     new CompactionLimitUpdater(log).setForAllPartitions(0);
     BiFunction<String, Object, List<ProducerRecord<ByteBuffer, ByteBuffer>>> convert =
-        (id, event) -> checked(messages.apply(id, (E) event), producer, log.system());
+        (id, event) -> serializeAndValidate(messages.apply(id, (E) event), producer, log.system());
     return new Outbox(log, it -> log.read(it, convert), log::skip, log.invoker())
-        .keepRunning(producer);
+        .startPublishing(producer);
   }
 
-  /** Serializes the messages for one event, and throws if a destination topic would reject one of them. */
-  private static <K, V> List<ProducerRecord<ByteBuffer, ByteBuffer>> checked(
+  /**
+   * Serializes the messages for one event, and throws if a destination topic would reject one of
+   * them.
+   */
+  private static <K, V> List<ProducerRecord<ByteBuffer, ByteBuffer>> serializeAndValidate(
       List<ProducerRecord<K, V>> messages, ProducerSettings<K, V> producer, ActorSystem<?> system) {
-    var all = messages.stream().map(producer::serialize).toList();
+    var serialized = messages.stream().map(producer::serialize).toList();
     long nowMs = ProducerClock.get(system).nowMs();
-    all.forEach(it -> OutboxMessageValidator.require(it, Node.of(system).broker().image(), nowMs));
-    return all;
+    serialized.forEach(
+        it -> OutboxMessageValidator.validate(it, Node.of(system).broker().image(), nowMs));
+    return serialized;
   }
 
-  /** Registers this outbox on the node, and starts the publishing stream, which restarts after each failure. */
-  private Outbox keepRunning(ProducerSettings<?, ?> producer) {
-    RunningOutboxes.get(log.system()).add(log, running);
+  /**
+   * Registers this outbox on the node, and starts the publishing stream, which restarts after each
+   * failure.
+   */
+  private Outbox startPublishing(ProducerSettings<?, ?> producer) {
+    RunningOutboxes.get(log.system()).register(log, killSwitch);
     ForeignStages.detach(
             ReaderRestarter.restartWithBackoff(
-                    "Outbox " + log.name(), () -> run(producer.forBytes()))
-                .via(running.flow())
+                    "Outbox " + log.name(), () -> publishingStream(producer.forBytes()))
+                .via(killSwitch.flow())
                 .run(log.system()))
         .exceptionally(
             failure -> {
               // The stream restarts after ordinary failures, so its own actor must have failed.
-              FatalFailureMonitor.get(log.system()).failed("outbox " + log.name(), failure);
+              FatalFailureMonitor.get(log.system()).reportFailure("outbox " + log.name(), failure);
               return Done.getInstance();
             })
         .thenAccept(streamEnded::complete);
@@ -230,8 +237,8 @@ public final class Outbox {
    *     invocation of your function has finished or has run for 30 seconds
    */
   public CompletionStage<Done> stop() {
-    running.shutdown();
-    RunningOutboxes.get(log.system()).remove(log, running);
+    killSwitch.shutdown();
+    RunningOutboxes.get(log.system()).unregister(log, killSwitch);
     return ApplicationDispatcher.pool(log.system())
         .deliver(
             invoker.stop().thenCompose(idle -> streamEnded).thenCompose(ended -> consumerEnded));
@@ -248,7 +255,7 @@ public final class Outbox {
    *     {@code MachineException}
    */
   public CompletionStage<Done> skip(String id, long sequenceNr) {
-    return skips.apply(id, sequenceNr);
+    return skipEvent.apply(id, sequenceNr);
   }
 
   /**
@@ -269,10 +276,10 @@ public final class Outbox {
    */
   public static CompletionStage<Done> remove(
       ClassicActorSystemProvider system, String pluginId, String name) {
-    JournalOutboxLog log = logOf(system, pluginId, name);
+    JournalOutboxLog log = journalLogOf(system, pluginId, name);
     return log.stores()
-        .pool()
-        .deliver(remove(log).thenCompose(removed -> log.forgetType("outbox/" + name)));
+        .applicationPool()
+        .deliver(remove(log).thenCompose(removed -> log.forgetEntityType("outbox/" + name)));
   }
 
   /**
@@ -283,7 +290,10 @@ public final class Outbox {
     return remove(new MachineOutboxLog(StartedMachineType.of(machines), name));
   }
 
-  /** Deletes the outbox's consumer group, and then lets compaction proceed without waiting for the outbox. */
+  /**
+   * Deletes the outbox's consumer group, and then lets compaction proceed without waiting for the
+   * outbox.
+   */
   private static CompletionStage<Done> remove(OutboxLog log) {
     return ApplicationDispatcher.pool(log.system())
         .deliver(
@@ -291,27 +301,30 @@ public final class Outbox {
                 .thenCompose(deleted -> new CompactionLimitUpdater(log).removeFromAllPartitions()));
   }
 
-  /** Deletes the outbox's consumer group with its offsets, and retries while the group still has members. It succeeds if the group does not exist. */
-  private static CompletionStage<Done> deleteGroup(OutboxLog log, int attempts) {
+  /**
+   * Deletes the outbox's consumer group with its offsets, and retries while the group still has
+   * members. It succeeds if the group does not exist.
+   */
+  private static CompletionStage<Done> deleteGroup(OutboxLog log, int remainingAttempts) {
     return log.client()
-        .thenCompose(it -> it.admin().deleteGroup(log.group()))
+        .thenCompose(it -> it.admin().deleteGroup(log.groupId()))
         .thenApply(deleted -> Done.getInstance())
         .exceptionallyCompose(
             failure -> {
               ErrorCode error =
-                  FailureCauses.cause(failure) instanceof GroupException it
+                  FailureCauses.unwrap(failure) instanceof GroupException it
                       ? it.error()
                       : ErrorCode.UNKNOWN_SERVER_ERROR;
-              if (error == ErrorCode.NON_EMPTY_GROUP && attempts > 1) {
+              if (error == ErrorCode.NON_EMPTY_GROUP && remainingAttempts > 1) {
                 return Patterns.after(
-                    REMOVE_PAUSE, log.system(), () -> deleteGroup(log, attempts - 1));
+                    REMOVE_BACKOFF, log.system(), () -> deleteGroup(log, remainingAttempts - 1));
               }
-              if (error == ErrorCode.INVALID_REQUEST && attempts > 1) {
+              if (error == ErrorCode.INVALID_REQUEST && remainingAttempts > 1) {
                 // An outbox's group cannot be deleted while it has offsets, to protect it from an
                 // operator's cleanup. Delete the offsets first.
                 return log.client()
-                    .thenCompose(it -> it.admin().deleteGroupOffsets(log.group(), log.topic()))
-                    .handle((done, failed) -> attempts - 1)
+                    .thenCompose(it -> it.admin().deleteGroupOffsets(log.groupId(), log.topic()))
+                    .handle((done, failed) -> remainingAttempts - 1)
                     .thenCompose(left -> deleteGroup(log, left));
               }
               return error == ErrorCode.GROUP_ID_NOT_FOUND
@@ -320,36 +333,43 @@ public final class Outbox {
             });
   }
 
-  private static JournalOutboxLog logOf(
+  private static JournalOutboxLog journalLogOf(
       ClassicActorSystemProvider system, String pluginId, String name) {
     JournalStores stores = ReplicatedJournal.get(system, pluginId).stores();
     return new JournalOutboxLog(stores, ReaderRestarter.uniqueName(stores, name));
   }
 
-  /** Returns one run of the publishing stream. It first protects unpublished events from compaction and, in a restored cluster, waits until an operator has confirmed the restore. */
-  private Source<Long, NotUsed> run(ProducerSettings<ByteBuffer, ByteBuffer> producer) {
+  /**
+   * Returns one run of the publishing stream. It first protects unpublished events from compaction
+   * and, in a restored cluster, waits until an operator has confirmed the restore.
+   */
+  private Source<Long, NotUsed> publishingStream(
+      ProducerSettings<ByteBuffer, ByteBuffer> producer) {
     CompactionLimitUpdater compactionLimits = new CompactionLimitUpdater(log);
     return Source.completionStage(
             compactionLimits
                 .setForAllPartitions(0)
-                .thenCompose(held -> Node.of(log.system()).whenReleased())
+                .thenCompose(limitsSet -> Node.of(log.system()).whenSideEffectsAllowed())
                 .thenCompose(released -> log.client()))
-        .mapError(CompletionException.class, FailureCauses::cause)
-        .flatMapConcat(client -> compactionLimits.follow(publish(client, producer)));
+        .mapError(CompletionException.class, FailureCauses::unwrap)
+        .flatMapConcat(client -> compactionLimits.followCommits(publish(client, producer)));
   }
 
-  /** Joins the outbox's consumer group, publishes the messages of the assigned partitions in transactions, and emits each committed offset. */
+  /**
+   * Joins the outbox's consumer group, publishes the messages of the assigned partitions in
+   * transactions, and emits each committed offset.
+   */
   private Source<PartitionOffset, NotUsed> publish(
       TidemarkClient client, ProducerSettings<ByteBuffer, ByteBuffer> producer) {
     var consumer =
         ConsumerSettings.create(client, Deserializer.byteBuffer(), Deserializer.byteBuffer())
-            .withGroupId(log.group());
+            .withGroupId(log.groupId());
     return Transactional.partitions(consumer, log.topic())
-        .flatMapMerge(2 * log.partitions(), this::messagesOf)
+        .flatMapMerge(2 * log.partitionCount(), this::messagesOf)
         .via(
             Transactional.flow(
                 producer.withParallelism(MAX_RECORDS_IN_TRANSACTION),
-                log.group() + "-" + Node.of(log.system()).brokerId()))
+                log.groupId() + "-" + Node.of(log.system()).brokerId()))
         .map(Transactional.Envelope::partitionOffset)
         .mapMaterializedValue(
             control -> {
@@ -358,16 +378,19 @@ public final class Outbox {
             });
   }
 
-  /** Emits the messages for one partition's events together with the offsets to commit, for as long as the partition is assigned to this node. */
+  /**
+   * Emits the messages for one partition's events together with the offsets to commit, for as long
+   * as the partition is assigned to this node.
+   */
   private Source<Transactional.Envelope<ByteBuffer, ByteBuffer>, NotUsed> messagesOf(
-      OwnedPartition owned) {
-    return reader
-        .apply(owned)
-        .via(owned.whileOwned())
+      OwnedPartition partition) {
+    return partitionReader
+        .apply(partition)
+        .via(partition.whileOwned())
         .mapConcat(
-            read ->
-                owned.readUpTo(read.offset(), read.epoch()).stream()
-                    .map(offset -> new Transactional.Envelope<>(read.messages(), offset))
+            batch ->
+                partition.readUpTo(batch.nextOffset(), batch.leaderEpoch()).stream()
+                    .map(offset -> new Transactional.Envelope<>(batch.messages(), offset))
                     .toList());
   }
 }

@@ -42,7 +42,10 @@ final class ReadJournalFactory {
   }
 
   // <!-- akka -->
-  /** Returns whether the application's version of Akka has all the newer query interfaces. It is enough to look for the interface that Akka added last. */
+  /**
+   * Returns whether the application's version of Akka has all the newer query interfaces. It is
+   * enough to look for the interface that Akka added last.
+   */
   private static boolean hasNewerInterfaces() {
     try {
       Class.forName(
@@ -89,47 +92,68 @@ final class ReadJournalFactory {
 
     @Override
     public <E> Source<EventEnvelope<E>, NotUsed> currentEventsByPersistenceIdTyped(
-        String id, long from, long to) {
-      return queries.<E>currentEventsByPersistenceIdTyped(id, from, to).asScala();
+        String persistenceId, long fromSequenceNr, long toSequenceNr) {
+      return queries
+          .<E>currentEventsByPersistenceIdTyped(persistenceId, fromSequenceNr, toSequenceNr)
+          .asScala();
     }
 
     @Override
     public <E> Source<EventEnvelope<E>, NotUsed> eventsByPersistenceIdTyped(
-        String id, long from, long to) {
-      return queries.<E>eventsByPersistenceIdTyped(id, from, to).asScala();
+        String persistenceId, long fromSequenceNr, long toSequenceNr) {
+      return queries
+          .<E>eventsByPersistenceIdTyped(persistenceId, fromSequenceNr, toSequenceNr)
+          .asScala();
     }
 
     @Override
     public <S, E>
         Source<EventEnvelope<E>, NotUsed> currentEventsByPersistenceIdStartingFromSnapshot(
-            String id, long from, long to, scala.Function1<S, E> transform) {
+            String persistenceId,
+            long fromSequenceNr,
+            long toSequenceNr,
+            scala.Function1<S, E> transform) {
       return queries
-          .<S, E>currentEventsByPersistenceIdStartingFromSnapshot(id, from, to, transform::apply)
+          .<S, E>currentEventsByPersistenceIdStartingFromSnapshot(
+              persistenceId, fromSequenceNr, toSequenceNr, transform::apply)
           .asScala();
     }
 
     @Override
     public <S, E> Source<EventEnvelope<E>, NotUsed> eventsByPersistenceIdStartingFromSnapshot(
-        String id, long from, long to, scala.Function1<S, E> transform) {
+        String persistenceId,
+        long fromSequenceNr,
+        long toSequenceNr,
+        scala.Function1<S, E> transform) {
       return queries
-          .<S, E>eventsByPersistenceIdStartingFromSnapshot(id, from, to, transform::apply)
+          .<S, E>eventsByPersistenceIdStartingFromSnapshot(
+              persistenceId, fromSequenceNr, toSequenceNr, transform::apply)
           .asScala();
     }
 
     @Override
     public <S, E> Source<EventEnvelope<E>, NotUsed> currentEventsBySlicesStartingFromSnapshots(
-        String entityType, int min, int max, Offset offset, scala.Function1<S, E> transform) {
+        String entityType,
+        int minSlice,
+        int maxSlice,
+        Offset offset,
+        scala.Function1<S, E> transform) {
       return queries
           .<S, E>currentEventsBySlicesStartingFromSnapshots(
-              entityType, min, max, offset, transform::apply)
+              entityType, minSlice, maxSlice, offset, transform::apply)
           .asScala();
     }
 
     @Override
     public <S, E> Source<EventEnvelope<E>, NotUsed> eventsBySlicesStartingFromSnapshots(
-        String entityType, int min, int max, Offset offset, scala.Function1<S, E> transform) {
+        String entityType,
+        int minSlice,
+        int maxSlice,
+        Offset offset,
+        scala.Function1<S, E> transform) {
       return queries
-          .<S, E>eventsBySlicesStartingFromSnapshots(entityType, min, max, offset, transform::apply)
+          .<S, E>eventsBySlicesStartingFromSnapshots(
+              entityType, minSlice, maxSlice, offset, transform::apply)
           .asScala();
     }
   }

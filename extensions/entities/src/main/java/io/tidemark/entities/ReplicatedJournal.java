@@ -52,7 +52,7 @@ public final class ReplicatedJournal {
   public static final String STATE_STORE = "tidemark.entities.state-store";
 
   private static final Duration PURGE_TIMEOUT = Duration.ofSeconds(30);
-  private static final Duration POLL = Duration.ofMillis(20);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
   private final ActorSystem<?> system;
   private final JournalPluginSettings settings;
@@ -120,7 +120,9 @@ public final class ReplicatedJournal {
    */
   public CompletionStage<Done> purge(String persistenceId, Duration timeout) {
     EntityPurge purge = new EntityPurge(stores, persistenceId);
-    return stores.pool().deliver(stores.call(started -> purge.afterReaders(timeout)));
+    return stores
+        .applicationPool()
+        .deliver(stores.call(started -> purge.purgeAfterReaders(timeout)));
   }
 
   /**
@@ -130,7 +132,7 @@ public final class ReplicatedJournal {
    */
   public CompletionStage<Done> purgeWithoutWaiting(String persistenceId) {
     EntityPurge purge = new EntityPurge(stores, persistenceId);
-    return stores.pool().deliver(stores.call(started -> purge.withoutWaiting()));
+    return stores.applicationPool().deliver(stores.call(started -> purge.purgeWithoutWaiting()));
   }
 
   /**
@@ -150,17 +152,17 @@ public final class ReplicatedJournal {
    */
   public <E, S> CompletionStage<S> stateAt(
       String persistenceId, Instant moment, S emptyState, BiFunction<S, E, S> eventHandler) {
-    PointInTimeFold<E, S> past =
+    PointInTimeFold<E, S> fold =
         new PointInTimeFold<>(StreamId.Kind.EVENTS.of(persistenceId), moment, eventHandler);
     return stores
-        .pool()
+        .applicationPool()
         .deliver(
             stores.call(
                 started ->
                     started
                         .events()
-                        .head(persistenceId)
-                        .thenCompose(head -> past.of(started, head, emptyState))));
+                        .readHead(persistenceId)
+                        .thenCompose(head -> fold.computeState(started, head, emptyState))));
   }
 
   /**
@@ -177,81 +179,105 @@ public final class ReplicatedJournal {
       Supplier<CompletionStage<Optional<Offset>>> storedOffset,
       Duration timeout) {
     int partition = stores.journal().partitionOf(StreamId.Kind.EVENTS.of(persistenceId));
-    String late =
+    String timeoutMessage =
         "Entity %s: the projection has not handled its events within %s; check that it runs"
             .formatted(persistenceId, timeout);
     return stores
-        .pool()
+        .applicationPool()
         .deliver(
             stores
                 .call(started -> started.events().lastEventOffset(persistenceId))
                 .thenCompose(
-                    last ->
-                        Source.tick(Duration.ZERO, POLL, last)
+                    lastEventOffset ->
+                        Source.tick(Duration.ZERO, POLL_INTERVAL, lastEventOffset)
                             .mapAsync(
                                 1,
                                 tick ->
-                                    CompletableFuture.supplyAsync(storedOffset, stores.pool())
+                                    CompletableFuture.supplyAsync(
+                                            storedOffset, stores.applicationPool())
                                         .thenCompose(it -> it))
-                            .filter(
-                                stored -> hasProcessed(stored, partition, last))
+                            .filter(stored -> hasProcessed(stored, partition, lastEventOffset))
                             .takeWithin(timeout)
                             .runWith(ForeignStages.detachSink(Sink.headOption()), system))
                 .thenApply(
-                    seen ->
-                        seen.map(it -> Done.getInstance())
+                    reachedOffset ->
+                        reachedOffset
+                            .map(it -> Done.getInstance())
                             .orElseThrow(
-                                () -> new JournalException(ErrorCode.REQUEST_TIMED_OUT, late))));
+                                () ->
+                                    new JournalException(
+                                        ErrorCode.REQUEST_TIMED_OUT, timeoutMessage))));
   }
 
-  /** Returns whether a projection's stored offset is past an entity's last event. A negative log offset means that the entity has no events to wait for. */
-private static boolean hasProcessed(Optional<Offset> projectionOffset, int partition, long lastEventOffset) {
-if (lastEventOffset < 0) { return true; }
-return projectionOffset.orElse(null) instanceof JournalOffset offset && offset.isAfter(partition, lastEventOffset);
-}
+  /**
+   * Returns whether a projection's stored offset is past an entity's last event. A negative log
+   * offset means that the entity has no events to wait for.
+   */
+  private static boolean hasProcessed(
+      Optional<Offset> projectionOffset, int partition, long lastEventOffset) {
+    if (lastEventOffset < 0) {
+      return true;
+    }
+    return projectionOffset.orElse(null) instanceof JournalOffset offset
+        && offset.isAfter(partition, lastEventOffset);
+  }
 
-/** Computes an entity's past state by applying its events up to a point in time. */
+  /** Computes an entity's past state by applying its events up to a point in time. */
   private final class PointInTimeFold<E, S> {
     private static final int EVENTS_PER_TASK = 16;
 
     private final EventEnvelopeFactory envelopes = new EventEnvelopeFactory(system, settings);
-    private final StreamId id;
+    private final StreamId streamId;
     private final Instant moment;
     private final BiFunction<S, E, S> handler;
 
-    PointInTimeFold(StreamId id, Instant moment, BiFunction<S, E, S> handler) {
-      this.id = id;
+    PointInTimeFold(StreamId streamId, Instant moment, BiFunction<S, E, S> handler) {
+      this.streamId = streamId;
       this.moment = moment;
       this.handler = handler;
     }
 
-    /** Loads the snapshot from which the replay must start, if any, and applies the later events to it. */
+    /**
+     * Loads the snapshot from which the replay must start, if any, and applies the later events to
+     * it.
+     */
     @SuppressWarnings("unchecked")
-    CompletionStage<S> of(JournalStores.Started started, StreamHead head, S empty) {
-      String entity = id.persistenceId();
-      EventReplay all = started.events().replay(entity, head, 1, Long.MAX_VALUE);
-      return JournalSources.of(all)
+    CompletionStage<S> computeState(JournalStores.Started started, StreamHead head, S emptyState) {
+      String persistenceId = streamId.persistenceId();
+      EventReplay fullReplay = started.events().replay(persistenceId, head, 1, Long.MAX_VALUE);
+      return JournalSources.fromReplay(fullReplay)
           .runWith(ForeignStages.detachSink(Sink.headOption()), system)
           .thenCompose(
-              first -> {
-if (first.filter(it -> it.sequenceNr() == 1).isEmpty()) {
-return insteadOfFirstEvents(started.snapshots(), all.deletedTo());
-}
-// All events exist, but a snapshot may have been saved before the first of them.
-var beforeFirstEvent = new SnapshotRange(/* minSequenceNr= */ 0, /* maxSequenceNr= */ 0, /* minTimestamp= */ 0, millis());
-return started.snapshots().load(entity, beforeFirstEvent);
-})
+              firstEvent -> {
+                if (firstEvent.filter(it -> it.sequenceNr() == 1).isEmpty()) {
+                  return loadSnapshotForMissingEvents(
+                      started.snapshots(), fullReplay.deletedToSequenceNr());
+                }
+                // All events exist, but a snapshot may have been saved before the first of them.
+                var beforeFirstEvent =
+                    new SnapshotRange(
+                        /* minSequenceNr= */ 0,
+                        /* maxSequenceNr= */ 0,
+                        /* minTimestamp= */ 0,
+                        momentEpochMs());
+                return started.snapshots().load(persistenceId, beforeFirstEvent);
+              })
           .thenComposeAsync(
-              found -> {
-                long from = found.map(Snapshot::sequenceNr).orElse(0L) + 1;
-                EventReplay rest = started.events().replay(entity, head, from, Long.MAX_VALUE);
+              snapshot -> {
+                long fromSequenceNr = snapshot.map(Snapshot::sequenceNr).orElse(0L) + 1;
+                EventReplay remainingReplay =
+                    started.events().replay(persistenceId, head, fromSequenceNr, Long.MAX_VALUE);
                 return fold(
-                    found
-                        .map(it -> (S) new PayloadSerialization(system).read(entity, it.state()))
-                        .orElse(empty),
-                    JournalSources.withoutGap(id, rest, from));
+                    snapshot
+                        .map(
+                            it ->
+                                (S)
+                                    new PayloadSerialization(system)
+                                        .deserialize(persistenceId, it.state()))
+                        .orElse(emptyState),
+                    JournalSources.fromReplayWithoutGap(streamId, remainingReplay, fromSequenceNr));
               },
-              stores.serializers());
+              stores.serializationExecutor());
     }
 
     /**
@@ -259,39 +285,51 @@ return started.snapshots().load(entity, beforeFirstEvent);
      * entity or one whose first writes were rejected. The stage fails if a snapshot is needed but
      * none is usable for the requested time.
      */
-    private CompletionStage<Optional<Snapshot>> insteadOfFirstEvents(
-        SnapshotStore snapshots, long deletedTo) {
-      String entity = id.persistenceId();
-      String lost =
+    private CompletionStage<Optional<Snapshot>> loadSnapshotForMissingEvents(
+        SnapshotStore snapshots, long deletedToSequenceNr) {
+      String persistenceId = streamId.persistenceId();
+      String errorMessage =
           "Entity %s: %s, and no usable snapshot is as old as %s"
               .formatted(
-                  entity,
-                  deletedTo > 0
-                      ? "its events up to %s are deleted".formatted(deletedTo)
+                  persistenceId,
+                  deletedToSequenceNr > 0
+                      ? "its events up to %s are deleted".formatted(deletedToSequenceNr)
                       : "it has no event 1",
                   moment);
       return snapshots
-          .load(entity, new SnapshotRange(deletedTo, Long.MAX_VALUE, 0, millis()))
+          .load(
+              persistenceId,
+              new SnapshotRange(deletedToSequenceNr, Long.MAX_VALUE, 0, momentEpochMs()))
           .thenCompose(
-              found -> {
-if (found.isPresent()) { return CompletableFuture.completedFuture(found); }
-return snapshots.load(entity, SnapshotRange.ALL).thenApply(later -> {
-if (deletedTo > 0 || later.isPresent()) { throw new JournalException(ErrorCode.SNAPSHOT_NOT_FOUND, lost); }
-return found;
-});
-});
+              snapshot -> {
+                if (snapshot.isPresent()) {
+                  return CompletableFuture.completedFuture(snapshot);
+                }
+                return snapshots
+                    .load(persistenceId, SnapshotRange.ALL)
+                    .thenApply(
+                        laterSnapshot -> {
+                          if (deletedToSequenceNr > 0 || laterSnapshot.isPresent()) {
+                            throw new JournalException(ErrorCode.SNAPSHOT_NOT_FOUND, errorMessage);
+                          }
+                          return snapshot;
+                        });
+              });
     }
 
     /**
      * Converts the moment to epoch milliseconds. {@link Instant#toEpochMilli} would overflow for
      * {@link Instant#MAX}.
      */
-    private long millis() {
+    private long momentEpochMs() {
       return TimeUnit.MILLISECONDS.convert(Duration.between(Instant.EPOCH, moment));
     }
 
-    /** Applies the events up to the requested time. The event handler runs on the application's threads, because it may block. */
-    private CompletionStage<S> fold(S start, Source<StoredEvent, NotUsed> events) {
+    /**
+     * Applies the events up to the requested time. The event handler runs on the application's
+     * threads, because it may block.
+     */
+    private CompletionStage<S> fold(S initialState, Source<StoredEvent, NotUsed> events) {
 
       // Wrap the state in a pair, because the empty state is often null, which streams forbid.
       return ForeignStages.detach(
@@ -299,19 +337,20 @@ return found;
                   .takeWhile(it -> !Instant.ofEpochMilli(it.timestamp()).isAfter(moment))
                   .grouped(EVENTS_PER_TASK)
                   .runFoldAsync(
-                      Pair.create(start, 0),
-                      (state, some) ->
+                      Pair.create(initialState, 0),
+                      (state, eventGroup) ->
                           CompletableFuture.supplyAsync(
-                              () -> Pair.create(after(state.first(), some), 0), stores.pool()),
+                              () -> Pair.create(applyEvents(state.first(), eventGroup), 0),
+                              stores.applicationPool()),
                       system))
           .thenApply(Pair::first);
     }
 
-    private S after(S start, List<StoredEvent> events) {
-      S state = start;
+    private S applyEvents(S initialState, List<StoredEvent> events) {
+      S state = initialState;
       for (StoredEvent stored : events) {
-        for (var it : envelopes.<E>numbered(id, stored)) {
-          state = handler.apply(state, it.event());
+        for (var envelope : envelopes.<E>withSequenceOffset(streamId, stored)) {
+          state = handler.apply(state, envelope.event());
         }
       }
       return state;

@@ -21,62 +21,64 @@ import scala.jdk.javaapi.OptionConverters;
  * interfaces. Java applications need it too, because {@code DurableStateBehavior} always calls the
  * Scala API internally.
  */
-record ScalaJournalDurableStateStore(JournalDurableStateStore states, Persistence persistence)
+record ScalaJournalDurableStateStore(JournalDurableStateStore delegate, Persistence persistence)
     implements DurableStateUpdateStore<Object>,
         DurableStateStoreQuery<Object>,
         DurableStateStorePagedPersistenceIdsQuery<Object>,
         DurableStateStoreBySliceQuery<Object> {
   @Override
-  public Future<GetObjectResult<Object>> getObject(String id) {
-    return ScalaJournalQueries.future(states.getObject(id).thenApply(it -> it.toScala()));
+  public Future<GetObjectResult<Object>> getObject(String persistenceId) {
+    return ScalaJournalQueries.toScalaFuture(
+        delegate.getObject(persistenceId).thenApply(it -> it.toScala()));
   }
 
   @Override
-  public Future<Done> upsertObject(String id, long revision, Object value, String tag) {
-    return ScalaJournalQueries.future(states.upsertObject(id, revision, value, tag));
+  public Future<Done> upsertObject(String persistenceId, long revision, Object value, String tag) {
+    return ScalaJournalQueries.toScalaFuture(
+        delegate.upsertObject(persistenceId, revision, value, tag));
   }
 
   @Override
   @SuppressWarnings("deprecation")
-  public Future<Done> deleteObject(String id) {
-    return deleteObject(id, 0);
+  public Future<Done> deleteObject(String persistenceId) {
+    return deleteObject(persistenceId, 0);
   }
 
   @Override
-  public Future<Done> deleteObject(String id, long revision) {
-    return ScalaJournalQueries.future(states.deleteObject(id, revision));
+  public Future<Done> deleteObject(String persistenceId, long revision) {
+    return ScalaJournalQueries.toScalaFuture(delegate.deleteObject(persistenceId, revision));
   }
 
   @Override
   public Source<DurableStateChange<Object>, NotUsed> currentChanges(String tag, Offset offset) {
-    return states.currentChanges(tag, offset).asScala();
+    return delegate.currentChanges(tag, offset).asScala();
   }
 
   @Override
   public Source<DurableStateChange<Object>, NotUsed> changes(String tag, Offset offset) {
-    return states.changes(tag, offset).asScala();
+    return delegate.changes(tag, offset).asScala();
   }
 
   @Override
   public Source<DurableStateChange<Object>, NotUsed> currentChangesBySlices(
-      String entityType, int min, int max, Offset offset) {
-    return states.currentChangesBySlices(entityType, min, max, offset).asScala();
+      String entityType, int minSlice, int maxSlice, Offset offset) {
+    return delegate.currentChangesBySlices(entityType, minSlice, maxSlice, offset).asScala();
   }
 
   @Override
   public Source<DurableStateChange<Object>, NotUsed> changesBySlices(
-      String entityType, int min, int max, Offset offset) {
-    return states.changesBySlices(entityType, min, max, offset).asScala();
+      String entityType, int minSlice, int maxSlice, Offset offset) {
+    return delegate.changesBySlices(entityType, minSlice, maxSlice, offset).asScala();
   }
 
   @Override
   public Source<String, NotUsed> currentPersistenceIds(scala.Option<String> afterId, long limit) {
-    return states.currentPersistenceIds(OptionConverters.toJava(afterId), limit).asScala();
+    return delegate.currentPersistenceIds(OptionConverters.toJava(afterId), limit).asScala();
   }
 
   @Override
   public int sliceForPersistenceId(String persistenceId) {
-    return states.sliceForPersistenceId(persistenceId);
+    return delegate.sliceForPersistenceId(persistenceId);
   }
 
   @Override

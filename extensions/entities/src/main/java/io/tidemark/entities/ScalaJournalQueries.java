@@ -51,13 +51,16 @@ class ScalaJournalQueries
 
   @Override
   public Source<EventEnvelope, NotUsed> currentEventsByPersistenceId(
-      String id, long from, long to) {
-    return queries.currentEventsByPersistenceId(id, from, to).asScala();
+      String persistenceId, long fromSequenceNr, long toSequenceNr) {
+    return queries
+        .currentEventsByPersistenceId(persistenceId, fromSequenceNr, toSequenceNr)
+        .asScala();
   }
 
   @Override
-  public Source<EventEnvelope, NotUsed> eventsByPersistenceId(String id, long from, long to) {
-    return queries.eventsByPersistenceId(id, from, to).asScala();
+  public Source<EventEnvelope, NotUsed> eventsByPersistenceId(
+      String persistenceId, long fromSequenceNr, long toSequenceNr) {
+    return queries.eventsByPersistenceId(persistenceId, fromSequenceNr, toSequenceNr).asScala();
   }
 
   @Override
@@ -72,14 +75,14 @@ class ScalaJournalQueries
 
   @Override
   public <E> Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed> currentEventsBySlices(
-      String entityType, int min, int max, Offset offset) {
-    return queries.<E>currentEventsBySlices(entityType, min, max, offset).asScala();
+      String entityType, int minSlice, int maxSlice, Offset offset) {
+    return queries.<E>currentEventsBySlices(entityType, minSlice, maxSlice, offset).asScala();
   }
 
   @Override
   public <E> Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed> eventsBySlices(
-      String entityType, int min, int max, Offset offset) {
-    return queries.<E>eventsBySlices(entityType, min, max, offset).asScala();
+      String entityType, int minSlice, int maxSlice, Offset offset) {
+    return queries.<E>eventsBySlices(entityType, minSlice, maxSlice, offset).asScala();
   }
 
   @Override
@@ -108,22 +111,25 @@ class ScalaJournalQueries
   }
 
   @Override
-  public Future<Option<Instant>> timestampOf(String id, long sequenceNr) {
-    return future(queries.timestampOf(id, sequenceNr).thenApply(OptionConverters::toScala));
+  public Future<Option<Instant>> timestampOf(String persistenceId, long sequenceNr) {
+    return toScalaFuture(
+        queries.timestampOf(persistenceId, sequenceNr).thenApply(OptionConverters::toScala));
   }
 
   @Override
   public <E> Future<akka.persistence.query.typed.EventEnvelope<E>> loadEnvelope(
-      String id, long sequenceNr) {
-    return future(queries.<E>loadEnvelope(id, sequenceNr));
+      String persistenceId, long sequenceNr) {
+    return toScalaFuture(queries.<E>loadEnvelope(persistenceId, sequenceNr));
   }
 
   /** Converts a stage to a Scala future, unwrapping the cause of a failure. */
-  static <T> Future<T> future(CompletionStage<T> stage) {
+  static <T> Future<T> toScalaFuture(CompletionStage<T> stage) {
     scala.concurrent.Promise<T> result = scala.concurrent.Promise.apply();
     stage.handle(
         (value, failure) ->
-            failure == null ? result.success(value) : result.failure(FailureCauses.cause(failure)));
+            failure == null
+                ? result.success(value)
+                : result.failure(FailureCauses.unwrap(failure)));
     return result.future();
   }
 }

@@ -59,11 +59,11 @@ public final class Counters {
   private static final EntityTypeKey<Ask> KEY = EntityTypeKey.create(Ask.class, "counter");
 
   /** All nodes are in this process, so one clock orders what they did. */
-  private static final ConcurrentLinkedQueue<Answer> ANSWERS = new ConcurrentLinkedQueue<>();
+  private static final ConcurrentLinkedQueue<Reply> REPLIES = new ConcurrentLinkedQueue<>();
 
-  record Ask(ActorRef<Answer> replyTo) implements Serializable {}
+  record Ask(ActorRef<Reply> replyTo) implements Serializable {}
 
-  public record Answer(String entity, long node, long nanos, String thread)
+  public record Reply(String entity, long node, long nanos, String thread)
       implements Serializable {}
 
   private Counters() {}
@@ -71,14 +71,14 @@ public final class Counters {
   private static Behavior<Ask> counter(String id) {
     return Behaviors.receive(
         (context, ask) -> {
-          Answer answer =
-              new Answer(
+          Reply reply =
+              new Reply(
                   id,
                   uidOf(context.getSystem()),
                   System.nanoTime(),
                   Thread.currentThread().getName());
-          ANSWERS.add(answer);
-          ask.replyTo().tell(answer);
+          REPLIES.add(reply);
+          ask.replyTo().tell(reply);
           return Behaviors.same();
         });
   }
@@ -87,7 +87,7 @@ public final class Counters {
     return Cluster.get(system).selfMember().uniqueAddress().longUid();
   }
 
-  public static void host(ActorSystem<?> node) {
+  public static void startOn(ActorSystem<?> node) {
     ClusterSharding.get(node).init(Entity.of(KEY, context -> counter(context.getEntityId())));
     refOf(node, SINGLETON);
   }
@@ -99,37 +99,37 @@ public final class Counters {
   }
 
   /** Asks until there is an answer, or for a minute. */
-  public static Answer ask(ActorSystem<?> from, String entity) {
+  public static Reply ask(ActorSystem<?> from, String entity) {
     return polling()
         .alias("an answer of " + entity)
         .ignoreExceptionsInstanceOf(CompletionException.class)
         .until(
             () ->
-                AskPattern.<Ask, Answer>ask(
+                AskPattern.<Ask, Reply>ask(
                         refOf(from, entity), Ask::new, Duration.ofMillis(200), from.scheduler())
                     .toCompletableFuture()
                     .join(),
             Objects::nonNull);
   }
 
-  public static Map<String, Answer> askAll(ActorSystem<?> from) {
-    Map<String, Answer> answers = new HashMap<>();
+  public static Map<String, Reply> askAll(ActorSystem<?> from) {
+    Map<String, Reply> replies = new HashMap<>();
     IntStream.range(0, ENTITIES)
         .mapToObj(i -> "entity-" + i)
-        .forEach(entity -> answers.put(entity, ask(from, entity)));
-    return answers;
+        .forEach(entity -> replies.put(entity, ask(from, entity)));
+    return replies;
   }
 
   /** Once another node has answered for an entity, the one that failed never does again. */
   public static void assertReplaced(long failed, long since) {
     Map<String, Long> replaced = new HashMap<>();
-    List<Answer> inOrder = new ArrayList<>(ANSWERS);
-    inOrder.sort(Comparator.comparingLong(Answer::nanos));
-    for (Answer answer : inOrder) {
-      if (answer.node() != failed && answer.nanos() - since > 0) {
-        replaced.putIfAbsent(answer.entity(), answer.node());
-      } else if (answer.node() == failed) {
-        assertFalse(replaced.containsKey(answer.entity()), answer + " after " + replaced);
+    List<Reply> inOrder = new ArrayList<>(REPLIES);
+    inOrder.sort(Comparator.comparingLong(Reply::nanos));
+    for (Reply reply : inOrder) {
+      if (reply.node() != failed && reply.nanos() - since > 0) {
+        replaced.putIfAbsent(reply.entity(), reply.node());
+      } else if (reply.node() == failed) {
+        assertFalse(replaced.containsKey(reply.entity()), reply + " after " + replaced);
       }
     }
   }
@@ -141,16 +141,16 @@ public final class Counters {
         () ->
             Patterns.ask(region, ShardRegion.getCurrentRegionsInstance(), Duration.ofSeconds(1))
                 .handle(
-                    (answer, failure) ->
-                        answer instanceof ShardRegion.CurrentRegions all
+                    (reply, failure) ->
+                        reply instanceof ShardRegion.CurrentRegions all
                             && all.getRegions().size() == 3)
                 .toCompletableFuture()
                 .join());
   }
 
   /** Asks a node's own region all the time, whatever the others think of that node. */
-  public static void askStubbornly(ActorSystem<Void> node) {
-    ActorRef<Answer> ignored = node.ignoreRef();
+  public static void sendContinuously(ActorSystem<Void> node) {
+    ActorRef<Reply> ignored = node.ignoreRef();
     node.scheduler()
         .scheduleAtFixedRate(
             Duration.ZERO,

@@ -5,7 +5,7 @@ import static io.tidemark.entities.Counters.SETTINGS;
 import static io.tidemark.entities.Counters.askAll;
 import static io.tidemark.entities.Counters.awaitRegions;
 import static io.tidemark.entities.Counters.failoversOf;
-import static io.tidemark.entities.Counters.host;
+import static io.tidemark.entities.Counters.startOn;
 import static io.tidemark.entities.Counters.uidOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -23,7 +23,7 @@ class EntityHandOverTest {
   void a_rolling_restart_hands_off_shards_without_triggering_a_failover() {
     try (TidemarkTestKit kit =
         TidemarkTestKit.threeNodes().withSettings(SETTINGS + LONG_TIMEOUTS).start()) {
-      IntStream.rangeClosed(1, 3).forEach(id -> host(kit.node(id)));
+      IntStream.rangeClosed(1, 3).forEach(id -> startOn(kit.node(id)));
       for (int id = 1; id <= 3; id++) {
         ActorSystem<Void> other = kit.node(id % 3 + 1);
         awaitRegions(other);
@@ -32,10 +32,10 @@ class EntityHandOverTest {
 
         kit.stop(id);
 
-        askAll(other).values().forEach(answer -> assertNotEquals(leaving, answer.node()));
+        askAll(other).values().forEach(reply -> assertNotEquals(leaving, reply.node()));
         assertEquals(List.of(), failoversOf(other));
         kit.restart(id);
-        host(kit.node(id));
+        startOn(kit.node(id));
         awaitRegions(kit.node(id));
       }
     }

@@ -1,6 +1,6 @@
 package io.tidemark.entities;
 
-import static io.tidemark.entities.SharedNode.assertSays;
+import static io.tidemark.entities.SharedNode.assertMessageContains;
 import static io.tidemark.entities.SharedNode.failureOf;
 import static io.tidemark.entities.SharedNode.kit;
 import static io.tidemark.entities.SharedNode.result;
@@ -82,7 +82,7 @@ class FailingEventsTest {
     IntStream.range(0, bad.size())
         .forEach(it -> awaitFailure("outbox/poisoned", idIn("Poison", it), 2));
     assertEquals(List.of("good"), SharedNode.awaitMessages(kit, "poisoned", 1));
-    assertSays(failureOf(outbox.skip(idIn("Poison", 0), 3)), "nothing was skipped");
+    assertMessageContains(failureOf(outbox.skip(idIn("Poison", 0), 3)), "nothing was skipped");
     result(outbox.skip(idIn("Poison", 0), 2));
     IntStream.range(1, bad.size())
         .mapToObj(it -> ReplicatedJournal.get(system).purgeWithoutWaiting(idIn("Poison", it)))
@@ -137,9 +137,9 @@ class FailingEventsTest {
     SharedNode.awaitMessages(kit, "retyped", 1);
     wrong.stop();
 
-    Outbox refused = retyped("Right");
+    Outbox rejected = retyped("Right");
     await().atMost(LONG).until(FailingEventsTest::failures, it -> it.contains("type 'Wrong'"));
-    refused.stop();
+    rejected.stop();
     result(Outbox.remove(system, "tenant.journal", "retyped"));
     Outbox right = retyped("Right");
 

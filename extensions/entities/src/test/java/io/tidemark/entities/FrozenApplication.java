@@ -246,7 +246,7 @@ final class FrozenApplication {
   private void writeEntities() {
     publishEntities();
     notebook("Note|a").write("1", new Tagged("2", Set.of("tag")));
-    notebook("Other|b").write("1", "2").save(LARGE.repeat(4)).delete(2).write("3");
+    notebook("Other|b").write("1", "2").storeSnapshot(LARGE.repeat(4)).deleteEventsTo(2).write("3");
     result(states().upsertObject("State|c", 1, "value", ""));
     awaitMessages(kit, "of-entities", 2);
     compact("__journal");

@@ -103,9 +103,9 @@ class IncludedSettingsTest {
                   }));
 
       for (String id : List.of("old", "new", "old")) {
-        CompletableFuture<String> answer = new CompletableFuture<>();
-        ClusterSharding.get(node).entityRefFor(key, id).tell(() -> answer.complete(id));
-        result(answer);
+        CompletableFuture<String> reply = new CompletableFuture<>();
+        ClusterSharding.get(node).entityRefFor(key, id).tell(() -> reply.complete(id));
+        result(reply);
       }
 
       assertEquals(2, starts.get());

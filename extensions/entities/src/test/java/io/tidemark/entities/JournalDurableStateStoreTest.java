@@ -1,6 +1,6 @@
 package io.tidemark.entities;
 
-import static io.tidemark.entities.SharedNode.assertSays;
+import static io.tidemark.entities.SharedNode.assertMessageContains;
 import static io.tidemark.entities.SharedNode.failureOf;
 import static io.tidemark.entities.SharedNode.result;
 import static io.tidemark.entities.SharedNode.system;
@@ -24,9 +24,9 @@ class JournalDurableStateStoreTest {
     JournalDurableStateStore states = new JournalDurableStateStore(JournalStores.of(system));
     result(states.upsertObject("Profile|1", 1, "a", ""));
 
-    assertSays(
+    assertMessageContains(
         failureOf(states.upsertObject("Profile|1", 1, "b", "")), "Profile|1", "a writer on node 1");
-    assertSays(
+    assertMessageContains(
         failureOf(states.upsertObject("Profile|1", 2, new byte[65 << 20], "")),
         "Profile|1",
         "limit");

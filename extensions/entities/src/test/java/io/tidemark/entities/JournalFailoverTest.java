@@ -129,7 +129,7 @@ class JournalFailoverTest {
         () -> {
           String id = "Letter|" + letters.size() * 7919;
           String snapshot = id + "x".repeat(20 << 20);
-          notebook(id).write(id).save(snapshot);
+          notebook(id).write(id).storeSnapshot(snapshot);
           letters.add(id);
           assertTrue(List.of(snapshot).equals(notebook(id).recovered()));
         });

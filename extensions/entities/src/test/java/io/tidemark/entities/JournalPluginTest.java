@@ -1,7 +1,7 @@
 package io.tidemark.entities;
 
 import static io.tidemark.entities.SharedNode.all;
-import static io.tidemark.entities.SharedNode.assertSays;
+import static io.tidemark.entities.SharedNode.assertMessageContains;
 import static io.tidemark.entities.SharedNode.failureOf;
 import static io.tidemark.entities.SharedNode.result;
 import static io.tidemark.entities.SharedNode.system;
@@ -119,7 +119,7 @@ class JournalPluginTest {
 
   @Test
   void plugins_whose_configuration_is_copied_to_other_plugin_ids_share_the_same_data() {
-    Notebook.of("copied").write("a").save("A").write("b");
+    Notebook.of("copied").write("a").storeSnapshot("A").write("b");
     result(states("tidemark.entities").upsertObject("copied", 1, "state", ""));
 
     Notebook copy = Notebook.of(system, "copied", "copied-journal", "copied-snapshots");
@@ -165,7 +165,7 @@ class JournalPluginTest {
 
   @Test
   void each_journal_name_has_its_own_data_and_adapters() {
-    Notebook.of("both").write("a").save("A").write(1L);
+    Notebook.of("both").write("a").storeSnapshot("A").write(1L);
     result(states("tidemark.entities").upsertObject("both", 1, "state", ""));
     tenant("both").write(2L);
 
@@ -188,15 +188,15 @@ class JournalPluginTest {
     assertEquals(
         written,
         all(tenantQueries().currentEventsByTag("shop", Offset.noOffset()).map(it -> it.event())));
-    assertSays(
-        failureOf(Node.of(system).journals().of(new JournalTopic(TOPIC, 2)).head(0, "")),
+    assertMessageContains(
+        failureOf(Node.of(system).journals().of(new JournalTopic(TOPIC, 2)).readHead(0, "")),
         "partitions = 2",
         "has 1");
   }
 
   @Test
   void an_entity_with_a_snapshot_but_no_events_in_the_journal_can_persist_and_recover() {
-    Notebook.of(system, "ahead", "tenant.journal", "").write(1, 2, 3).save("three");
+    Notebook.of(system, "ahead", "tenant.journal", "").write(1, 2, 3).storeSnapshot("three");
 
     Notebook.of("ahead").write(4);
 
@@ -208,7 +208,7 @@ class JournalPluginTest {
     Notebook notebook = tenant("thrown").write(1);
     Supplier<Object> bad = () -> Integer.valueOf("bad");
 
-    assertSays(failureOf(notebook.writeAsync(bad)), "bad");
+    assertMessageContains(failureOf(notebook.writeAsync(bad)), "bad");
     notebook.write(3);
 
     assertEquals(List.of(1, 3), tenant("thrown").recovered());
@@ -220,7 +220,7 @@ class JournalPluginTest {
     result(ReplicatedJournal.get(system).purge("outlived"));
     Notebook.of("outlived").write("new");
 
-    assertSays(failureOf(old.saveAsync("old")), "Entity outlived", "purged");
+    assertMessageContains(failureOf(old.storeSnapshotAsync("old")), "Entity outlived", "purged");
 
     assertEquals(List.of("new"), Notebook.of("outlived").recovered());
   }
@@ -262,7 +262,7 @@ class JournalPluginTest {
   @Tag("long")
   void
       compaction_removes_old_durable_state_revisions_at_once_but_retains_recently_deleted_events() {
-    tenant("stays").write((Object) new byte[500_000]).delete(1);
+    tenant("stays").write((Object) new byte[500_000]).deleteEventsTo(1);
     for (int revision = 1; revision <= 40; revision++) {
       result(states("tenant").upsertObject("cart", revision, new byte[100_000], ""));
     }
@@ -312,9 +312,10 @@ class JournalPluginTest {
   @ValueSource(strings = {"tidemark.entities.snapshot-store", "tidemark.snapshot-store"})
   void a_failed_snapshot_save_keeps_the_earlier_snapshot_with_the_same_sequence_number(
       String store) {
-    Notebook notebook = Notebook.of(system, store, "", store).write(1, 2).save("both").delete(2);
+    Notebook notebook =
+        Notebook.of(system, store, "", store).write(1, 2).storeSnapshot("both").deleteEventsTo(2);
 
-    failureOf(notebook.saveAsync(new Object()));
+    failureOf(notebook.storeSnapshotAsync(new Object()));
 
     assertEquals(List.of("both"), Notebook.of(system, store, "", store).recovered());
   }

@@ -1,7 +1,7 @@
 package io.tidemark.entities;
 
 import static io.tidemark.entities.SharedNode.all;
-import static io.tidemark.entities.SharedNode.assertSays;
+import static io.tidemark.entities.SharedNode.assertMessageContains;
 import static io.tidemark.entities.SharedNode.failureOf;
 import static io.tidemark.entities.SharedNode.result;
 import static io.tidemark.entities.SharedNode.system;
@@ -90,7 +90,7 @@ class JournalQueriesTest {
     assertEquals("d", result(queries.loadEnvelope("ById|1", 4)).event());
     assertTrue(result(queries.timestampOf("ById|1", 4)).isPresent());
     assertEquals(Optional.empty(), result(queries.timestampOf("ById|1", 7)));
-    assertSays(failureOf(queries.loadEnvelope("ById|1", 7)), "ById|1 has no event 7");
+    assertMessageContains(failureOf(queries.loadEnvelope("ById|1", 7)), "ById|1 has no event 7");
   }
 
   /** Checks scenario j09. */
@@ -122,7 +122,7 @@ class JournalQueriesTest {
     Notebook.of("Unlinked|1").write(Notebook.Twice.UNREADABLE);
     var query = JournalQueries.get(system).currentEventsByPersistenceId("Unlinked|1", 0, 1);
 
-    assertSays(failureOf(query.run(system)), "Unlinked|1", "Removed");
+    assertMessageContains(failureOf(query.run(system)), "Unlinked|1", "Removed");
   }
 
   @Test
@@ -151,7 +151,7 @@ class JournalQueriesTest {
   @Test
   void a_stored_offset_is_rejected_for_a_wider_slice_range_even_within_the_same_partition() {
     byte[] bytes = JournalOffset.startOf(Offset.noOffset(), JournalTopic.DEFAULT, 16, 31).toBytes();
-    Offset stored = JournalOffset.of(ByteBuffer.wrap(bytes));
+    Offset stored = JournalOffset.fromBytes(ByteBuffer.wrap(bytes));
 
     assertEquals(List.of(), all(queries.currentEventsBySlices("None", 16, 31, stored)));
     assertThrows(
@@ -162,7 +162,7 @@ class JournalQueriesTest {
 
   @Test
   void persistence_id_queries_emit_each_entity_once_and_omit_purged_entities() {
-    Notebook.of("Listed|1").write("a").write("b").delete(2);
+    Notebook.of("Listed|1").write("a").write("b").deleteEventsTo(2);
     Notebook.of("Listed|2").write("a");
     result(ReplicatedJournal.get(system).purge("Listed|2"));
     var live = queries.persistenceIds().filter("Listed|3"::equals).runWith(Sink.head(), system);
@@ -257,11 +257,14 @@ class JournalQueriesTest {
     JournalOffset offset = JournalOffset.startOf(Offset.noOffset(), JournalTopic.DEFAULT, 0, 1023);
     for (int i = 0; i < 16; i++) {
       offset =
-          offset.with(i, new LogPosition(-7, 1L << 40, Integer.MAX_VALUE), i < 3 ? 1_000_000 : 50);
+          offset.withPosition(
+              i, new LogPosition(-7, 1L << 40, Integer.MAX_VALUE), i < 3 ? 1_000_000 : 50);
     }
 
     assertThat(Base64.getEncoder().encode(offset.toBytes()).length).isLessThanOrEqualTo(255);
-    assertEquals(offset.starts(), JournalOffset.of(ByteBuffer.wrap(offset.toBytes())).starts());
+    assertEquals(
+        offset.startPositions(),
+        JournalOffset.fromBytes(ByteBuffer.wrap(offset.toBytes())).startPositions());
   }
 
   @Test
@@ -282,7 +285,7 @@ class JournalQueriesTest {
             .run(system);
     result(begun);
     result(ReplicatedJournal.get(system).purge("Gone|2"));
-    assertSays(failureOf(stalled), "Gone|2", "purged");
+    assertMessageContains(failureOf(stalled), "Gone|2", "purged");
 
     var found =
         all(
@@ -297,7 +300,7 @@ class JournalQueriesTest {
     Notebook.of("Gone|1").write("new");
 
     assertEquals(List.of("a"), found);
-    assertSays(failureOf(byId.pull()), "Gone|1", "purged");
+    assertMessageContains(failureOf(byId.pull()), "Gone|1", "purged");
     assertEquals(Optional.of("Gone|1"), result(ids.pull()));
     ids.cancel();
   }
@@ -333,7 +336,7 @@ class JournalQueriesTest {
     result(SharedNode.firstResults(runner, partition));
 
     assertEquals(List.of("a", "kept"), seen);
-    assertSays(failureOf(byId), "CutById|1", "purged");
+    assertMessageContains(failureOf(byId), "CutById|1", "purged");
   }
 
   @Test
@@ -378,20 +381,24 @@ class JournalQueriesTest {
 
   @Test
   void a_query_from_a_snapshot_fails_if_the_entity_is_purged_between_the_snapshot_and_the_events() {
-    Notebook.of("Between|1").write("a").save("a").write("b");
+    Notebook.of("Between|1").write("a").storeSnapshot("a").write("b");
     var query = queries.eventsByPersistenceIdStartingFromSnapshot("Between|1", 1, 9, it -> it);
 
-    assertSays(failureOf(countWithPurgeAtFirst("Between|1", query)), "Between|1", "purged");
+    assertMessageContains(
+        failureOf(countWithPurgeAtFirst("Between|1", query)), "Between|1", "purged");
   }
 
   @Test
   void a_query_from_a_snapshot_fails_instead_of_skipping_events_that_were_deleted_meanwhile() {
-    Notebook retained = Notebook.of("Gap|1").write("a").save("a").write("b");
+    Notebook retained = Notebook.of("Gap|1").write("a").storeSnapshot("a").write("b");
     var query =
         queries.currentEventsByPersistenceIdStartingFromSnapshot(
-            "Gap|1", 1, 9, it -> it.equals("a") ? retained.save("ab").delete(2).write("c") : it);
+            "Gap|1",
+            1,
+            9,
+            it -> it.equals("a") ? retained.storeSnapshot("ab").deleteEventsTo(2).write("c") : it);
 
-    assertSays(failureOf(query.run(system)), "Gap|1", "up to 2 were deleted");
+    assertMessageContains(failureOf(query.run(system)), "Gap|1", "up to 2 were deleted");
     assertEquals(List.of("ab", "c"), all(query.map(it -> it.event())));
   }
 
@@ -411,8 +418,8 @@ class JournalQueriesTest {
   @Tag("long")
   void
       a_query_from_snapshots_replaces_earlier_events_with_the_snapshot_after_compaction_and_from_any_offset() {
-    Notebook.of("Snap|1").write("a").write("b", "c").save("abc").write("d", "e");
-    Notebook.of("Snap|2").write("f").save("f!").delete(1);
+    Notebook.of("Snap|1").write("a").write("b", "c").storeSnapshot("abc").write("d", "e");
+    Notebook.of("Snap|2").write("f").storeSnapshot("f!").deleteEventsTo(1);
     Notebook.of("Snap|3").write("g");
     SharedNode.compact(SharedNode.kit);
     List<Object> expected = List.of("abc", "d", "e", "f!", "g");
@@ -457,7 +464,7 @@ class JournalQueriesTest {
     assertEquals(List.of("a"), SharedNode.awaitMessages(kit, "letters", 1));
     outbox.stop();
 
-    notebook.write("b", "c").write("d").delete(4);
+    notebook.write("b", "c").write("d").deleteEventsTo(4);
     SharedNode.compact(kit);
     Outbox again = startOutbox(system);
     notebook.write("e");

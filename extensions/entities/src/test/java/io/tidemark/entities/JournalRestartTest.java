@@ -37,8 +37,17 @@ class JournalRestartTest {
       new SerializedPayload(4, "", ByteBuffer.allocate(100));
 
   private static CompletionStage<Void> write(EventStore store, int entity) {
-    var event = new StoredEvent(/* sequenceNr= */ 1, /* timestamp= */ 0, "writer", /* adapterManifest= */ "", List.of(), EVENT, Optional.empty());
-    return store.append("E|" + entity, 0, List.of(store.entryOf("E|" + entity, List.of(event))));
+    var event =
+        new StoredEvent(
+            /* sequenceNr= */ 1,
+            /* timestamp= */ 0,
+            "writer",
+            /* adapterManifest= */ "",
+            List.of(),
+            EVENT,
+            Optional.empty());
+    return store.append(
+        "E|" + entity, 0, List.of(store.encodeWrite("E|" + entity, List.of(event))));
   }
 
   private static long sum(Node node, ToLongFunction<JournalReplicaStatus> part) {

@@ -1,6 +1,6 @@
 package io.tidemark.entities;
 
-import static io.tidemark.entities.SharedNode.assertSays;
+import static io.tidemark.entities.SharedNode.assertMessageContains;
 import static io.tidemark.entities.SharedNode.failureOf;
 import static io.tidemark.entities.SharedNode.kit;
 import static io.tidemark.entities.SharedNode.result;
@@ -76,7 +76,7 @@ class MachineOutboxTest {
     write(notes, "b", "1", "");
     assertEquals(List.of("b=1", "b="), SharedNode.awaitMessages(kit, type.name(), 2));
     await().atMost(LONG).until(() -> eventsAfterCompaction(type), it -> it == 5);
-    assertSays(failureOf(outbox.skip("a", 2)), "nothing was skipped");
+    assertMessageContains(failureOf(outbox.skip("a", 2)), "nothing was skipped");
     for (int number : List.of(1, 3)) {
       await()
           .atMost(LONG)
@@ -145,7 +145,7 @@ class MachineOutboxTest {
       write(Machines.get(node.node(1)).init(type), "a", "closed", "");
       restartWithoutTypes(node);
 
-      assertSays(
+      assertMessageContains(
           failureOf(node.client().admin().removeMachineType("retired")),
           "the outbox 'notes' has not published");
 

@@ -128,9 +128,11 @@ class MixedRecoveryTest {
   @Test
   void
       a_recovery_loses_no_events_when_another_instance_saves_a_snapshot_and_deletes_events_concurrently() {
-    Notebook other = Notebook.of("overtaken").write("a").save("a").write("b");
+    Notebook other = Notebook.of("overtaken").write("a").storeSnapshot("a").write("b");
 
     assertEquals(
-        "abc", new Text("overtaken", () -> other.save("ab").delete(2).write("c")).recover());
+        "abc",
+        new Text("overtaken", () -> other.storeSnapshot("ab").deleteEventsTo(2).write("c"))
+            .recover());
   }
 }

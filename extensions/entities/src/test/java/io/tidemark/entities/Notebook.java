@@ -78,16 +78,16 @@ public record Notebook(ActorRef actor, CompletionStage<Throwable> recoveryFailur
     return this;
   }
 
-  public Notebook save(Object snapshot) {
-    SharedNode.result(saveAsync(snapshot));
+  public Notebook storeSnapshot(Object snapshot) {
+    SharedNode.result(storeSnapshotAsync(snapshot));
     return this;
   }
 
-  CompletionStage<Object> saveAsync(Object snapshot) {
+  CompletionStage<Object> storeSnapshotAsync(Object snapshot) {
     return ask(new Save(snapshot));
   }
 
-  public Notebook delete(long to) {
+  public Notebook deleteEventsTo(long to) {
     SharedNode.result(ask(new Delete(to)));
     return this;
   }
@@ -152,16 +152,16 @@ public record Notebook(ActorRef actor, CompletionStage<Throwable> recoveryFailur
                 later(() -> deleteMessages(Long.MAX_VALUE));
                 persist(it.event(), event -> {});
               })
-          .match(SaveSnapshotSuccess.class, this::answer)
+          .match(SaveSnapshotSuccess.class, this::reply)
           .match(SaveSnapshotFailure.class, it -> fail(it.cause()))
-          .match(DeleteMessagesSuccess.class, this::answer)
+          .match(DeleteMessagesSuccess.class, this::reply)
           .matchEquals("recovered", it -> getSender().tell(recovered, getSelf()))
           .build();
     }
 
     private void write(Write write) {
       later(() -> persistAll(write.events(), event -> {}));
-      defer("written", it -> answer(it));
+      defer("written", it -> reply(it));
     }
 
     private void later(Runnable work) {
@@ -169,7 +169,7 @@ public record Notebook(ActorRef actor, CompletionStage<Throwable> recoveryFailur
       work.run();
     }
 
-    private void answer(Object result) {
+    private void reply(Object result) {
       if (caller != null) {
         caller.tell(result, getSelf());
       }
@@ -177,7 +177,7 @@ public record Notebook(ActorRef actor, CompletionStage<Throwable> recoveryFailur
     }
 
     private void fail(Throwable cause) {
-      answer(new akka.actor.Status.Failure(cause));
+      reply(new akka.actor.Status.Failure(cause));
     }
 
     @Override

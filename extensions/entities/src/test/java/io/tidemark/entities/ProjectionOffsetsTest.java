@@ -46,11 +46,11 @@ class ProjectionOffsetsTest {
   private StoredProjection save(StoredProjection old, Offset offset) {
     List<Position> positions =
         ((JournalOffset) offset)
-            .starts().entrySet().stream()
+            .startPositions().entrySet().stream()
                 .map(
                     it ->
                         new Position(
-                            it.getKey(), it.getValue().position(), it.getValue().emitted()))
+                            it.getKey(), it.getValue().position(), it.getValue().emittedElements()))
                 .toList();
     ProjectionRecord record = old.record().withProgress(Phase.SAVED, positions, List.of());
     return result(offsets.call(store -> store.replace(old, record)));
@@ -61,7 +61,7 @@ class ProjectionOffsetsTest {
   }
 
   private long lagOf(StoredProjection projection) {
-    return result(journal.call(it -> new ProjectionBacklog(it.streams()).lagOf(projection)))
+    return result(journal.call(it -> new ProjectionBacklog(it.partitions()).lagOf(projection)))
         .events();
   }
 
@@ -113,7 +113,7 @@ class ProjectionOffsetsTest {
     CompletionStage<Done> patient = entities.purge("Projected|1", Duration.ofSeconds(80));
     Throwable impatient = failureOf(entities.purge("Projected|1", Duration.ofMillis(200)));
 
-    SharedNode.assertSays(impatient, "Projected|1", "the projection 'mail'");
+    SharedNode.assertMessageContains(impatient, "Projected|1", "the projection 'mail'");
     List<EventEnvelope> events =
         all(JournalQueries.get(SharedNode.system).currentEventsByTag("closing", Offset.noOffset()));
     save(projection, events.get(0).offset());
@@ -128,10 +128,10 @@ class ProjectionOffsetsTest {
     StoredProjection first = start(id, query);
     StoredProjection second = start(id, query);
 
-    Throwable refusal =
+    Throwable rejection =
         failureOf(offsets.call(store -> store.replace(first, first.record().withPaused(true))));
 
-    assertTrue(ProjectionStore.isConflict(refusal), refusal::toString);
+    assertTrue(ProjectionStore.isConflict(rejection), rejection::toString);
     assertEquals(second, result(offsets.call(store -> store.read(id))));
   }
 }

@@ -1,6 +1,6 @@
 package io.tidemark.entities;
 
-import static io.tidemark.entities.SharedNode.assertSays;
+import static io.tidemark.entities.SharedNode.assertMessageContains;
 import static io.tidemark.entities.SharedNode.awaitMessages;
 import static io.tidemark.entities.SharedNode.failureOf;
 import static io.tidemark.entities.SharedNode.kit;
@@ -75,7 +75,7 @@ class PurgeTest {
     Notebook account = Notebook.of("Closing|1").write("opened");
     awaitMessages(kit, name, 1);
     result(outbox.stop());
-    account.write("closed").delete(2);
+    account.write("closed").deleteEventsTo(2);
 
     CompletionStage<Done> purged = journal.purge("Closing|1");
     startOutbox();
@@ -97,7 +97,8 @@ class PurgeTest {
 
     Throwable failure = failureOf(journal.purge("Stopped|unpublished", Duration.ofMillis(200)));
 
-    assertSays(failure, "Stopped|unpublished", "the outbox 'Stopped'", "purgeWithoutWaiting");
+    assertMessageContains(
+        failure, "Stopped|unpublished", "the outbox 'Stopped'", "purgeWithoutWaiting");
     assertThat(Notebook.of("Stopped|unpublished").recovered()).hasSize(1);
     result(journal.purge("Stopped|published"));
     result(journal.purge(otherTypeInPartitionOf("Stopped|published")));
@@ -119,7 +120,7 @@ class PurgeTest {
     createOutbox("Racing");
     Notebook entity = Notebook.of("Racing|1").write("checked");
     JournalStores stores = JournalStores.of(system);
-    long checked = result(stores.call(it -> it.events().head("Racing|1"))).offset();
+    long checked = result(stores.call(it -> it.events().readHead("Racing|1"))).offset();
     entity.write("unchecked");
 
     var purge = new JournalCommand.Purge("Racing|1", "", checked, -1);

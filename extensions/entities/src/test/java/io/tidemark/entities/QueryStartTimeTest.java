@@ -32,7 +32,7 @@ class QueryStartTimeTest {
 
   /** Stores an event as a node whose clock shows the given time would. */
   private static void write(String id, long sequenceNr, long timestamp, String event) {
-    var payload = result(new PayloadSerialization(system).writeAsync(id, event));
+    var payload = result(new PayloadSerialization(system).serializeAsync(id, event));
     List<StoredEvent> events =
         List.of(
             new StoredEvent(sequenceNr, timestamp, "", "", List.of(), payload, Optional.empty()));
@@ -41,7 +41,7 @@ class QueryStartTimeTest {
             .call(
                 it ->
                     it.events()
-                        .append(id, sequenceNr - 1, List.of(it.events().entryOf(id, events)))));
+                        .append(id, sequenceNr - 1, List.of(it.events().encodeWrite(id, events)))));
   }
 
   private static Offset at(long timestamp) {

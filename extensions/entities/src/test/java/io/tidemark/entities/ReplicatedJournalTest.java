@@ -1,7 +1,7 @@
 package io.tidemark.entities;
 
 import static io.tidemark.entities.SharedNode.all;
-import static io.tidemark.entities.SharedNode.assertSays;
+import static io.tidemark.entities.SharedNode.assertMessageContains;
 import static io.tidemark.entities.SharedNode.failureOf;
 import static io.tidemark.entities.SharedNode.result;
 import static io.tidemark.entities.SharedNode.system;
@@ -56,9 +56,10 @@ class ReplicatedJournalTest {
     other.recovered();
     one.write("a").write("b");
 
-    Throwable refusal = failureOf(other.writeAsync("x"));
+    Throwable rejection = failureOf(other.writeAsync("x"));
 
-    assertSays(refusal, "Entity j01", "refuses sequence number 1", "on node 1 has written up to 2");
+    assertMessageContains(
+        rejection, "Entity j01", "refuses sequence number 1", "on node 1 has written up to 2");
     assertEquals(List.of("a", "b"), Notebook.of("j01").recovered());
   }
 
@@ -66,7 +67,7 @@ class ReplicatedJournalTest {
   @Test
   @Tag("long")
   void deleting_up_to_the_middle_of_an_atomic_write_keeps_its_remaining_events() {
-    Notebook.of("j05").write("a").write("b", "c", "d").write("e").delete(3);
+    Notebook.of("j05").write("a").write("b", "c", "d").write("e").deleteEventsTo(3);
     assertEquals(List.of("d", "e"), Notebook.of("j05").recovered());
 
     SharedNode.compact(SharedNode.kit);
@@ -85,15 +86,15 @@ class ReplicatedJournalTest {
     notebook.write("good");
 
     assertInstanceOf(NotSerializableException.class, unknown);
-    assertSays(unknown, "Entity j06", "java.lang.Object", "serialization-bindings");
-    assertSays(large, "Entity j06", "the limit is", "Make it smaller");
+    assertMessageContains(unknown, "Entity j06", "java.lang.Object", "serialization-bindings");
+    assertMessageContains(large, "Entity j06", "the limit is", "Make it smaller");
     assertEquals(List.of("good"), Notebook.of("j06").recovered());
   }
 
   @Test
   void a_large_snapshot_and_a_history_of_several_pages_are_recovered() {
     String snapshot = "0123456".repeat(100_000);
-    Notebook notebook = Notebook.of("large").write("old").save(snapshot);
+    Notebook notebook = Notebook.of("large").write("old").storeSnapshot(snapshot);
     List<Object> expected = new ArrayList<>(List.of(snapshot));
     for (int i = 0; i < 10; i++) {
       expected.add(("" + i).repeat(50_000));
@@ -106,7 +107,7 @@ class ReplicatedJournalTest {
   @Test
   @Tag("long")
   void a_purged_entity_recovers_as_empty_and_compaction_erases_its_data_from_the_log() {
-    Notebook.of("purged").write("secret").save("secret");
+    Notebook.of("purged").write("secret").storeSnapshot("secret");
 
     result(journal.purge("purged"));
 
@@ -143,17 +144,17 @@ class ReplicatedJournalTest {
 
   @Test
   void state_at_starts_from_the_snapshot_if_the_history_of_an_entity_begins_with_a_snapshot() {
-    Notebook.of("seeded").save("A");
+    Notebook.of("seeded").storeSnapshot("A");
     Notebook.of(SharedNode.system, "imported", "akka.persistence.journal.inmem", "")
         .write("a")
-        .save("A");
+        .storeSnapshot("A");
 
     for (String id : List.of("seeded", "imported")) {
       assertEquals("A", result(journal.stateAt(id, Instant.MAX, "", String::concat)));
       Notebook.of(id).write("b");
       assertEquals("Ab", result(journal.stateAt(id, Instant.MAX, "", String::concat)));
     }
-    assertSays(
+    assertMessageContains(
         failureOf(journal.stateAt("imported", Instant.EPOCH, "", String::concat)), "no event 1");
   }
 
@@ -161,16 +162,16 @@ class ReplicatedJournalTest {
   void state_at_replays_events_and_falls_back_to_a_snapshot_if_the_events_are_deleted() {
     Notebook notebook = Notebook.of("past").write("a");
     Instant first = moment();
-    notebook.write("b").save("AB").write("c");
+    notebook.write("b").storeSnapshot("AB").write("c");
     Instant third = moment();
     notebook.write("d");
 
     assertEquals("", result(textAt(Instant.EPOCH)));
     assertEquals("a", result(textAt(first)));
     assertEquals("abc", result(textAt(third)));
-    notebook.delete(2);
+    notebook.deleteEventsTo(2);
     assertEquals("ABc", result(textAt(third)));
-    assertSays(failureOf(textAt(first)), "Entity past", "up to 2 are deleted");
+    assertMessageContains(failureOf(textAt(first)), "Entity past", "up to 2 are deleted");
   }
 
   private static final class Counter

@@ -93,7 +93,7 @@ class RestoredApplicationTest {
 
   @TempDir private Path store;
   private final Set<String> worked = ConcurrentHashMap.newKeySet();
-  private volatile CompletionStage<Integer> firstAnswer;
+  private volatile CompletionStage<Integer> firstReply;
 
   @Test
   void
@@ -115,7 +115,7 @@ class RestoredApplicationTest {
             .start()) {
       MachineRef<Boolean> alarm = Machines.get(next.node(1)).init(ALARM).refFor("morning");
       await(alarm.ask(new Arm()));
-      assertEquals(101, await(firstAnswer));
+      assertEquals(101, await(firstReply));
       // The lock of the lost cluster expires first, so the other work has had time to begin.
       var lock = Locks.get(next.node(1)).acquire("importer", TIME_TO_LIVE);
       await(lock.granted());
@@ -132,7 +132,7 @@ class RestoredApplicationTest {
   }
 
   private void startApplication(ActorSystem<Void> node) {
-    firstAnswer = deposit(node, 1);
+    firstReply = deposit(node, 1);
     ScheduledJob.start(
         Locks.get(node),
         "report",

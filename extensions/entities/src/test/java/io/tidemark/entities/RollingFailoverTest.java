@@ -86,7 +86,7 @@ class RollingFailoverTest {
       start(4, PLAIN, 2);
       rollFailoverOut();
     } finally {
-      nodes.discard();
+      nodes.killAllAndClose();
     }
   }
 
@@ -97,7 +97,7 @@ class RollingFailoverTest {
         "-XX:+UseSerialGC",
         "-Dlogback.configurationFile=" + dir.resolve("logback.xml"),
         "-Dconfig.file=" + dir.resolve(id + ".conf"),
-        "-Dtidemark.storage.directory=" + nodes.dataOf(id));
+        "-Dtidemark.storage.directory=" + nodes.dataDirectoryOf(id));
   }
 
   /** Each member joins through its neighbour, so Akka compares old and new settings both ways. */
@@ -151,10 +151,10 @@ class RollingFailoverTest {
                 address(seed),
                 STABLE_AFTER.toSeconds(),
                 id,
-                String.join("\", \"", nodes.addresses().subList(0, 3)));
+                String.join("\", \"", nodes.remotingAddresses().subList(0, 3)));
     Files.writeString(dir.resolve(id + ".conf"), includes + settings + Counters.LONG_TIMEOUTS);
-    if (Files.exists(nodes.logOf(id))) {
-      Files.move(nodes.logOf(id), nodes.directoryOf(id).resolve(System.nanoTime() + ".log"));
+    if (Files.exists(nodes.logFileOf(id))) {
+      Files.move(nodes.logFileOf(id), nodes.directoryOf(id).resolve(System.nanoTime() + ".log"));
     }
     nodes.start(id, List.of(dir.toString(), String.valueOf(id)));
     await("member " + id + " joins", () -> id == seed || log(id).contains("Welcome from"));
@@ -183,11 +183,11 @@ class RollingFailoverTest {
   }
 
   private String address(int id) {
-    return "akka://shop@" + nodes.addresses().get(id - 1);
+    return "akka://shop@" + nodes.remotingAddresses().get(id - 1);
   }
 
   private String log(int id) throws IOException {
-    return Files.readString(nodes.logOf(id));
+    return Files.readString(nodes.logFileOf(id));
   }
 
   private String logs() throws IOException {

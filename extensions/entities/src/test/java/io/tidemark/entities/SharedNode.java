@@ -96,7 +96,7 @@ public final class SharedNode implements BeforeAllCallback {
     return assertThrows(CompletionException.class, () -> result(stage)).getCause();
   }
 
-  public static void assertSays(Throwable failure, String... parts) {
+  public static void assertMessageContains(Throwable failure, String... parts) {
     for (String part : parts) {
       assertTrue(failure.getMessage().contains(part), failure::toString);
     }
@@ -121,8 +121,8 @@ public final class SharedNode implements BeforeAllCallback {
   /** Returns the handler's results for the first record of a partition that has any. */
   static <R> CompletionStage<List<R>> firstResults(EventHandlerRunner<?, R> runner, int partition) {
     return runner
-        .partition(partition, LogPosition.START)
-        .map(EventHandlerRunner.Handled::results)
+        .partitionSource(partition, LogPosition.START)
+        .map(EventHandlerRunner.HandledRecord::results)
         .filter(results -> !results.isEmpty())
         .runWith(Sink.head(), system);
   }

@@ -7,7 +7,7 @@ import static io.tidemark.entities.Counters.askAll;
 import static io.tidemark.entities.Counters.await;
 import static io.tidemark.entities.Counters.awaitRegions;
 import static io.tidemark.entities.Counters.failoversOf;
-import static io.tidemark.entities.Counters.host;
+import static io.tidemark.entities.Counters.startOn;
 import static io.tidemark.entities.Counters.uidOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -74,20 +74,20 @@ class SickNodeTest {
     // A daemon process reads its state from most nodes.
     nodesOf(kit).forEach(it -> DistributedData.get(it).replicator());
     // So does a shard coordinator, and a node answers only once it hosts some entity type.
-    nodesOf(kit).forEach(Counters::host);
-    workers.host(kit.node(oldest));
+    nodesOf(kit).forEach(Counters::startOn);
+    workers.startOn(kit.node(oldest));
     workers.awaitAllKinds(first, true);
-    nodesOf(kit).stream().filter(it -> uidOf(it) != first).forEach(workers::host);
+    nodesOf(kit).stream().filter(it -> uidOf(it) != first).forEach(workers::startOn);
     return oldest;
   }
 
   /** Returns when the new owners have all worked twice, so that the old one had time to. */
   private void assertMovedWithoutOverlap(long from) {
     workers.awaitAllKinds(from, false);
-    assertEquals(Set.of(), workers.lateOn(from));
-    workers.forget();
+    assertEquals(Set.of(), workers.kindsRunningAfterTakeover(from));
+    workers.clearHistory();
     workers.awaitAllKinds(from, false);
-    assertEquals(Set.of(), workers.kinds(from, true));
+    assertEquals(Set.of(), workers.kindsThatRan(from, true));
   }
 
   @Test
@@ -112,7 +112,7 @@ class SickNodeTest {
     try (TidemarkTestKit kit =
         TidemarkTestKit.singleNode().withSettings(SETTINGS + LONG_TIMEOUTS).start()) {
       ActorSystem<Void> node = kit.node(1);
-      host(node);
+      startOn(node);
       ask(node, "first");
       EntityLeaseGate gate = EntityLeaseGate.of(node.classicSystem());
       CompletableFuture<Boolean> wasOpen = new CompletableFuture<>();
@@ -135,7 +135,7 @@ class SickNodeTest {
   void
       blocked_dispatchers_and_a_full_network_outage_down_no_node_but_a_broken_link_downs_exactly_one() {
     try (TidemarkTestKit kit = threeNodes(PATIENT)) {
-      nodesOf(kit).forEach(Counters::host);
+      nodesOf(kit).forEach(Counters::startOn);
       awaitRegions(kit.node(1));
       askAll(kit.node(1));
       List<Long> uids = uidsOf(kit);

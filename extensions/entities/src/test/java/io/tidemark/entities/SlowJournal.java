@@ -14,7 +14,7 @@ import scala.jdk.javaapi.FutureConverters;
 
 /** A journal without events, which says so when the test lets it. */
 public final class SlowJournal extends AsyncWriteJournal {
-  public static final CountDownLatch MAY_ANSWER = new CountDownLatch(1);
+  public static final CountDownLatch MAY_RESPOND = new CountDownLatch(1);
 
   @Override
   public Future<Iterable<Optional<Exception>>> doAsyncWriteMessages(Iterable<AtomicWrite> writes) {
@@ -39,7 +39,7 @@ public final class SlowJournal extends AsyncWriteJournal {
 
   private static long emptyInTheEnd() {
     try {
-      MAY_ANSWER.await();
+      MAY_RESPOND.await();
       return 0;
     } catch (InterruptedException e) {
       throw new IllegalStateException(e);

@@ -48,7 +48,7 @@ class SlowSerializerTest {
     try (var kit = TidemarkTestKit.threeNodes().withSettings(SETTINGS + patient).start()) {
       List<ActorSystem<Void>> nodes = IntStream.rangeClosed(1, 3).mapToObj(kit::node).toList();
       nodes.forEach(Counters::awaitUp);
-      nodes.forEach(Counters::host);
+      nodes.forEach(Counters::startOn);
       askAll(kit.node(1));
 
       try {

@@ -86,7 +86,7 @@ final class Workers {
         });
   }
 
-  void host(ActorSystem<?> node) {
+  void startOn(ActorSystem<?> node) {
     Behavior<String> singleton =
         Behaviors.setup(
             context -> {
@@ -128,23 +128,23 @@ final class Workers {
             Duration.ZERO, TICK.multipliedBy(10), wake, node.executionContext());
   }
 
-  void forget() {
+  void clearHistory() {
     done.clear();
   }
 
-  void awaitAllKinds(long node, boolean onIt) {
-    Counters.polling().until(() -> kinds(node, onIt), it -> it.size() == KINDS);
+  void awaitAllKinds(long node, boolean onThatNode) {
+    Counters.polling().until(() -> kindsThatRan(node, onThatNode), it -> it.size() == KINDS);
   }
 
   /** The kinds that have worked on that node, or on any other. */
-  Set<String> kinds(long node, boolean onIt) {
+  Set<String> kindsThatRan(long node, boolean onThatNode) {
     Set<String> kinds = new TreeSet<>();
-    done.stream().filter(it -> it.node() == node == onIt).forEach(it -> kinds.add(it.kind()));
+    done.stream().filter(it -> it.node() == node == onThatNode).forEach(it -> kinds.add(it.kind()));
     return kinds;
   }
 
   /** The kinds that have worked on that node after they had begun on another one. */
-  Set<String> lateOn(long node) {
+  Set<String> kindsRunningAfterTakeover(long node) {
     Set<String> moved = new TreeSet<>();
     Set<String> late = new TreeSet<>();
     for (Work work : List.copyOf(done)) {

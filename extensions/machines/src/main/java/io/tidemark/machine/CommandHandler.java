@@ -24,7 +24,7 @@ public interface CommandHandler<E, S, C, R> {
    *
    * @param state the current state, which the handler must not modify
    * @param command the command to handle
-   * @param effect the factory for the returned effect, valid only for this invocation
+   * @param effects the factory for the returned effect, valid only for this invocation
    */
-  Effect<E, S, R> apply(S state, C command, Effects<E, S> effect);
+  Effect<E, S, R> apply(S state, C command, Effects<E, S> effects);
 }

@@ -1,6 +1,7 @@
 package io.tidemark.machine;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import akka.annotation.ApiMayChange;
 import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
 import io.tidemark.machine.internal.core.model.ExternalCallRecords;
@@ -44,23 +45,32 @@ public final class Effect<E, S, R> {
   record ExternalCallAction(String key, @Nullable ExternalCall<?> call) implements Action {}
 
   /** Starts a timer, or cancels it if the command is null. An unused delay or time is −1. */
-  record Timer(String key, @Nullable Command<?, ?> command, long delayMs, long atMs)
+  record Timer(String key, @Nullable Command<?, ?> command, long delayMs, long fireAtMs)
       implements Action {
     private static final long UNUSED = -1;
 
-Timer {
+    Timer {
       Objects.requireNonNull(key, "key");
     }
 
-static Timer afterDelay(String key, Command<?, ?> command, long delayMs) { return new Timer(key, command, delayMs, UNUSED); }
+    static Timer afterDelay(String key, Command<?, ?> command, long delayMs) {
+      return new Timer(key, command, delayMs, UNUSED);
+    }
 
-static Timer atTime(String key, Command<?, ?> command, long epochMs) { return new Timer(key, command, UNUSED, epochMs); }
+    static Timer atTime(String key, Command<?, ?> command, long epochMs) {
+      return new Timer(key, command, UNUSED, epochMs);
+    }
 
-static Timer cancellation(String key) { return new Timer(key, null, UNUSED, UNUSED); }
+    static Timer cancellation(String key) {
+      return new Timer(key, null, UNUSED, UNUSED);
+    }
   }
 
-  /** An immutable linked list of actions, newest first. Builders share its tail, so that adding an action copies nothing. */
-  record ActionChain(Action last, @Nullable ActionChain earlier) {}
+  /**
+   * An immutable linked list of actions, newest first. Builders share its tail, so that adding an
+   * action copies nothing.
+   */
+  record ActionChain(Action last, @Nullable ActionChain previous) {}
 
   /** The events and actions that one run of a handler has put into any builder. */
   static final class CreatedParts {
@@ -72,30 +82,30 @@ static Timer cancellation(String key) { return new Timer(key, null, UNUSED, UNUS
      */
     void requireAllIn(Effect<?, ?, ?> returned) {
       if (parts.size() > returned.events.size() + returned.actions.size()) {
-        List<Object> lost = new ArrayList<>(parts);
-        returned.events.forEach(lost::remove);
-        returned.actions.forEach(lost::remove);
+        List<Object> unusedParts = new ArrayList<>(parts);
+        returned.events.forEach(unusedParts::remove);
+        returned.actions.forEach(unusedParts::remove);
         throw new IllegalStateException(
             "this handler would lose the %s, which is not in the effect that it returns. To keep it, write effect = effect.send(...), and one persistAll for all events. If it is an unused alternative, do not build it. Decide first: validate and catch before you build, and replace orElse with orElseGet"
-                .formatted(nameOf(lost.get(0))));
+                .formatted(describe(unusedParts.get(0))));
       }
     }
 
     /** Describes an event, timer, message or external call for an error message. */
-    private static String nameOf(Object part) {
+    private static String describe(Object part) {
       if (part instanceof Send it) {
-        return "message " + TypeIntrospection.classOf(it.command()).getSimpleName();
+        return "message " + TypeIntrospection.storedClassOf(it.command()).getSimpleName();
       } else if (part instanceof ExternalCallAction it) {
         ExternalCall<?> call = it.call();
         if (call != null && it.key().isEmpty()) {
-          return "call " + TypeIntrospection.classOf(call).getSimpleName();
+          return "call " + TypeIntrospection.storedClassOf(call).getSimpleName();
         }
         return (call == null ? "cancellation of " : "") + "call '%.50s'".formatted(it.key());
       } else if (part instanceof Timer it) {
         return (it.command() == null ? "cancellation of " : "")
             + "timer '%.50s'".formatted(it.key());
       }
-      return "event " + TypeIntrospection.classOf(part).getSimpleName();
+      return "event " + TypeIntrospection.storedClassOf(part).getSimpleName();
     }
   }
 
@@ -124,15 +134,15 @@ static Timer cancellation(String key) { return new Timer(key, null, UNUSED, UNUS
   public static final class Builder<E, S> {
     private static final Duration MAX_DELAY = Duration.ofDays(36_500);
 
-/** Adding this before truncating to milliseconds rounds up, so that no timer fires early. */
-private static final long ROUND_UP_NANOS = MILLISECONDS.toNanos(1) - 1;
+    /** Adding this before truncating to milliseconds rounds up, so that no timer fires early. */
+    private static final long ROUND_UP_NANOS = MILLISECONDS.toNanos(1) - 1;
 
     private final List<E> events;
     private final @Nullable ActionChain actions;
-    private final CreatedParts tally;
+    private final CreatedParts createdParts;
 
-    Builder(List<E> events, @Nullable ActionChain actions, CreatedParts tally) {
-      this.tally = tally;
+    Builder(List<E> events, @Nullable ActionChain actions, CreatedParts createdParts) {
+      this.createdParts = createdParts;
       this.events = events;
       this.actions = actions;
     }
@@ -158,7 +168,7 @@ private static final long ROUND_UP_NANOS = MILLISECONDS.toNanos(1) - 1;
             "timer '%s' has the delay %s; allowed: zero to 100 years".formatted(key, delay));
       }
       long delayMs = delay.plusNanos(ROUND_UP_NANOS).toMillis();
-      return with(Timer.afterDelay(key, Objects.requireNonNull(command, "command"), delayMs));
+      return withAction(Timer.afterDelay(key, Objects.requireNonNull(command, "command"), delayMs));
     }
 
     /**
@@ -168,8 +178,8 @@ private static final long ROUND_UP_NANOS = MILLISECONDS.toNanos(1) - 1;
      * @param time when to fire, rounded up to milliseconds; a time in the past fires immediately
      */
     public Builder<E, S> startTimerAt(String key, Command<? super S, ?> command, Instant time) {
-      long atMs = Math.max(0, time.plusNanos(ROUND_UP_NANOS).toEpochMilli());
-      return with(Timer.atTime(key, Objects.requireNonNull(command, "command"), atMs));
+      long fireAtMs = Math.max(0, time.plusNanos(ROUND_UP_NANOS).toEpochMilli());
+      return withAction(Timer.atTime(key, Objects.requireNonNull(command, "command"), fireAtMs));
     }
 
     /**
@@ -177,7 +187,7 @@ private static final long ROUND_UP_NANOS = MILLISECONDS.toNanos(1) - 1;
      * effect. Does nothing if there is no such timer.
      */
     public Builder<E, S> cancelTimer(String key) {
-      return with(Timer.cancellation(key));
+      return withAction(Timer.cancellation(key));
     }
 
     /**
@@ -201,7 +211,7 @@ private static final long ROUND_UP_NANOS = MILLISECONDS.toNanos(1) - 1;
           type,
           "the receiver's type is null; read its constant in the handler, not before it is set");
       Objects.requireNonNull(command, "command");
-      return with(new Send(type, MachineCall.checked("machine ID", id), command));
+      return withAction(new Send(type, MachineCall.validateKeyPart("machine ID", id), command));
     }
 
     /**
@@ -216,7 +226,7 @@ private static final long ROUND_UP_NANOS = MILLISECONDS.toNanos(1) - 1;
      */
     @ApiMayChange
     public Builder<E, S> call(ExternalCall<?> call) {
-      return with(new ExternalCallAction("", Objects.requireNonNull(call, "call")));
+      return withAction(new ExternalCallAction("", Objects.requireNonNull(call, "call")));
     }
 
     /**
@@ -232,7 +242,7 @@ private static final long ROUND_UP_NANOS = MILLISECONDS.toNanos(1) - 1;
     @ApiMayChange
     public Builder<E, S> call(String key, ExternalCall<?> call) {
       Objects.requireNonNull(call, "call");
-      return with(new ExternalCallAction(ExternalCallRecords.checked(key), call));
+      return withAction(new ExternalCallAction(ExternalCallRecords.validateKey(key), call));
     }
 
     /**
@@ -255,12 +265,12 @@ private static final long ROUND_UP_NANOS = MILLISECONDS.toNanos(1) - 1;
      */
     @ApiMayChange
     public Builder<E, S> cancelCall(String key) {
-      return with(new ExternalCallAction(ExternalCallRecords.checked(key), null));
+      return withAction(new ExternalCallAction(ExternalCallRecords.validateKey(key), null));
     }
 
-    private Builder<E, S> with(Action action) {
-      tally.parts.add(action);
-      return new Builder<>(events, new ActionChain(action, actions), tally);
+    private Builder<E, S> withAction(Action action) {
+      createdParts.parts.add(action);
+      return new Builder<>(events, new ActionChain(action, actions), createdParts);
     }
 
     /**
@@ -275,7 +285,7 @@ private static final long ROUND_UP_NANOS = MILLISECONDS.toNanos(1) - 1;
         return new Effect<>(events, List.of(), reply);
       }
       List<Action> inOrder = new ArrayList<>();
-      for (ActionChain it = actions; it != null; it = it.earlier()) {
+      for (ActionChain it = actions; it != null; it = it.previous()) {
         inOrder.add(it.last());
       }
       Collections.reverse(inOrder);

@@ -13,7 +13,7 @@ import java.util.List;
  * @param <S> the type of the state
  */
 public final class Effects<E, S> {
-  final Effect.CreatedParts tally = new Effect.CreatedParts();
+  final Effect.CreatedParts createdParts = new Effect.CreatedParts();
   private final MachineLogic.Context context;
 
   Effects(MachineLogic.Context context) {
@@ -33,9 +33,9 @@ public final class Effects<E, S> {
    * empty.
    */
   public Effect.Builder<E, S> persistAll(List<? extends E> events) {
-    List<E> all = List.copyOf(events);
-    tally.parts.addAll(all);
-    return new Effect.Builder<>(all, null, tally);
+    List<E> eventsCopy = List.copyOf(events);
+    createdParts.parts.addAll(eventsCopy);
+    return new Effect.Builder<>(eventsCopy, null, createdParts);
   }
 
   /** Begins an effect without events, to which you can add timers, messages and external calls. */

@@ -31,17 +31,22 @@ import org.jspecify.annotations.Nullable;
 final class ExternalCallAdapter {
   private record Attempt(String callId, long number) implements CallAttempt {}
 
-  private final String name;
+  private final String typeName;
   private final ValueCodec.Factory codecs;
-  /** Whether a call without a registered function is rejected. It is false in handlers' unit tests. */
-  private final boolean needsFunctions;
+
+  /**
+   * Whether a call without a registered function is rejected. It is false in handlers' unit tests.
+   */
+  private final boolean requiresFunctions;
+
   private final Map<Class<?>, ExternalCalls.Chain.Entry> functions;
-  private final ValueCodec requests;
+  private final ValueCodec requestCodec;
+
   /** The codec for the result of each class of call that has a result handler. */
-  private final Map<Class<?>, ValueCodec> replies = new HashMap<>();
+  private final Map<Class<?>, ValueCodec> replyCodecs = new HashMap<>();
 
   /** Codecs created on demand when handlers run without functions, as in a unit test. */
-  private final Map<Class<?>, ValueCodec> undeclared = new ConcurrentHashMap<>();
+  private final Map<Class<?>, ValueCodec> undeclaredCodecs = new ConcurrentHashMap<>();
 
   /**
    * Creates the codecs for a type's external calls and their results.
@@ -50,19 +55,19 @@ final class ExternalCallAdapter {
    *     Handlers may then request any call
    */
   ExternalCallAdapter(
-      String name,
+      String typeName,
       ValueCodec.Factory codecs,
       @Nullable ExternalCalls calls,
       HandlerRegistry<?, ?> handlers) {
-    this.name = name;
+    this.typeName = typeName;
     this.codecs = codecs;
-    this.needsFunctions = calls != null;
+    this.requiresFunctions = calls != null;
     this.functions = calls instanceof ExternalCalls.Chain it ? it.entries : Map.of();
-    List<Class<?>> withResults =
+    List<Class<?>> callsWithResultHandler =
         handlers.results().keySet().stream().filter(ExternalCall.class::isAssignableFrom).toList();
-    withResults.forEach(it -> replies.put(it, newReplies(it)));
-    this.requests =
-        codecs.outsideCalls(
+    callsWithResultHandler.forEach(it -> replyCodecs.put(it, createReplyCodec(it)));
+    this.requestCodec =
+        codecs.forExternalCalls(
             Stream.of(functions.keySet(), handlers.results().keySet(), handlers.failures().keySet())
                 .flatMap(Set::stream)
                 .filter(ExternalCall.class::isAssignableFrom)
@@ -70,63 +75,68 @@ final class ExternalCallAdapter {
                 .toList());
   }
 
-  /** Serializes an external call that a handler has requested, or a cancellation if the call is null. */
+  /**
+   * Serializes an external call that a handler has requested, or a cancellation if the call is
+   * null.
+   */
   ExternalCallAction encode(String key, @Nullable ExternalCall<?> call) {
     if (call == null) {
       return new ExternalCallAction(key, null, false);
     }
-    Class<?> type = TypeIntrospection.classOf(call);
-    if (needsFunctions) {
-// Fail the effect now, rather than store a call that no function can perform.
-      entryOf(call);
+    Class<?> type = TypeIntrospection.storedClassOf(call);
+    if (requiresFunctions) {
+      // Fail the effect now, rather than store a call that no function can perform.
+      requireFunction(call);
     }
     ValueCodec codec =
-        needsFunctions
-            ? requests
-            : undeclared.computeIfAbsent(type, it -> codecs.outsideCalls(List.of(it)));
-    return new ExternalCallAction(key, codec.encode(call), replies.containsKey(type));
+        requiresFunctions
+            ? requestCodec
+            : undeclaredCodecs.computeIfAbsent(type, it -> codecs.forExternalCalls(List.of(it)));
+    return new ExternalCallAction(key, codec.encode(call), replyCodecs.containsKey(type));
   }
 
   Object decode(Payload request) {
-    return requests.decodeNonNull(request);
+    return requestCodec.decodeNonNull(request);
   }
 
   /** Deserializes a finished external call together with its result or failure. */
   RequestWithReply decode(ResultCommand result) {
     Object call = decode(result.request());
     return new RequestWithReply(
-        call, result.isFailure() ? result.failure() : repliesTo(call).decode(result.reply()));
+        call, result.isFailure() ? result.failure() : replyCodecFor(call).decode(result.reply()));
   }
 
   /** Returns the class name and the retry policy of a serialized external call. */
   CallClass callClassOf(Payload request) {
     Object call = decode(request);
-    return new CallClass(TypeIntrospection.classOf(call).getName(), entryOf(call).policy().values);
+    return new CallClass(
+        TypeIntrospection.storedClassOf(call).getName(), requireFunction(call).policy().settings);
   }
 
   /**
    * Invokes the application's function for a stored external call once.
    *
-   * @param outcome receives the serialized result or the exception
+   * @param onOutcome receives the serialized result or the exception
    * @return an action that cancels the attempt
    */
-  Runnable attempt(
+  Runnable startAttempt(
       ExternalCallAction stored,
       ExternalCallProgress progress,
-      BiConsumer<@Nullable Payload, @Nullable Throwable> outcome) {
+      BiConsumer<@Nullable Payload, @Nullable Throwable> onOutcome) {
     Object call = decode(stored.requireRequest());
-    ValueCodec codec = stored.wantsResult() ? repliesTo(call) : null;
+    ValueCodec codec = stored.wantsResult() ? replyCodecFor(call) : null;
     CompletionStage<?> stage =
         Objects.requireNonNull(
-            entryOf(call)
+            requireFunction(call)
                 .function()
-                .apply(call, new Attempt(progress.id().toString(), progress.failedAttempts() + 1)),
+                .apply(
+                    call, new Attempt(progress.callId().toString(), progress.failedAttempts() + 1)),
             "the function of an external call returned no stage");
     ForeignStages.detach(stage)
         .thenApply(reply -> codec == null ? Payload.NONE : encodeResult(codec, reply))
         .whenComplete(
             (reply, e) ->
-                outcome.accept(
+                onOutcome.accept(
                     reply,
                     e instanceof CompletionException && e.getCause() != null ? e.getCause() : e));
     return () -> cancel(stage);
@@ -145,29 +155,34 @@ final class ExternalCallAdapter {
       if (stage instanceof Future<?> it) {
         it.cancel(true);
       }
-    } catch (RuntimeException refused) {
+    } catch (RuntimeException unsupported) {
       // A stage need not support cancellation. Its outcome is ignored either way.
     }
   }
 
-  /** Returns the codec for an external call's result, and creates one if this release has no result handler for the call. A call that an earlier release stored must still run, and only its result is then parked. */
-  private ValueCodec repliesTo(Object call) {
-    ValueCodec known = replies.get(TypeIntrospection.classOf(call));
-    return known == null ? newReplies(TypeIntrospection.classOf(call)) : known;
+  /**
+   * Returns the codec for an external call's result, and creates one if this release has no result
+   * handler for the call. A call that an earlier release stored must still run, and only its result
+   * is then parked.
+   */
+  private ValueCodec replyCodecFor(Object call) {
+    ValueCodec codec = replyCodecs.get(TypeIntrospection.storedClassOf(call));
+    return codec == null ? createReplyCodec(TypeIntrospection.storedClassOf(call)) : codec;
   }
 
-  private ValueCodec newReplies(Class<?> call) {
-    return codecs.replies(call, TypeIntrospection.replyOf(call, ExternalCall.class));
+  private ValueCodec createReplyCodec(Class<?> callClass) {
+    return codecs.forReplies(
+        callClass, TypeIntrospection.replyTypeOf(callClass, ExternalCall.class));
   }
 
   /** Returns the function and retry policy registered for a call, or throws if there are none. */
-  private ExternalCalls.Chain.Entry entryOf(Object call) {
-    ExternalCalls.Chain.Entry found = functions.get(TypeIntrospection.classOf(call));
-    if (found == null) {
+  private ExternalCalls.Chain.Entry requireFunction(Object call) {
+    ExternalCalls.Chain.Entry entry = functions.get(TypeIntrospection.storedClassOf(call));
+    if (entry == null) {
       throw new IllegalArgumentException(
           "type '%s' has no function for the external call %2$s; start it with ExternalCalls.on(%2$s.class, ...)"
-              .formatted(name, TypeIntrospection.classOf(call).getSimpleName()));
+              .formatted(typeName, TypeIntrospection.storedClassOf(call).getSimpleName()));
     }
-    return found;
+    return entry;
   }
 }

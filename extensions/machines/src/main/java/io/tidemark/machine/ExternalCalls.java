@@ -120,7 +120,7 @@ public sealed interface ExternalCalls {
       Objects.requireNonNull(policy, "policy");
       Objects.requireNonNull(function, "function");
       Entry entry = new Entry(policy, (call, attempt) -> function.apply(type.cast(call), attempt));
-      return new Chain(HandlerRegistry.plus(entries, type, entry));
+      return new Chain(HandlerRegistry.withHandler(entries, type, entry));
     }
   }
 }

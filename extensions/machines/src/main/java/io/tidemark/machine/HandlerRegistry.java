@@ -28,7 +28,7 @@ record HandlerRegistry<E, S>(
     Map<Class<?>, ResultHandler<E, S, Object, RequestFailure>> failures,
     Map<String, Predicate<? super S>> lists,
     Set<Class<?>> operatorCommands,
-    SchemaHistory changes) {
+    SchemaHistory schemaHistory) {
 
   static <E, S> HandlerRegistry<E, S> none() {
     return new HandlerRegistry<>(
@@ -36,62 +36,62 @@ record HandlerRegistry<E, S>(
   }
 
   <R, C> HandlerRegistry<E, S> onCommand(Class<C> type, CommandHandler<E, S, C, R> handler) {
-    CommandHandler<E, S, Object, R> any =
-        (state, it, to) -> handler.apply(state, type.cast(it), to);
+    CommandHandler<E, S, Object, R> untyped =
+        (state, it, effects) -> handler.apply(state, type.cast(it), effects);
     return new HandlerRegistry<>(
-        plus(commands, type, any),
+        withHandler(commands, type, untyped),
         queries,
         events,
         results,
         failures,
         lists,
         operatorCommands,
-        changes);
+        schemaHistory);
   }
 
   <Q> HandlerRegistry<E, S> onQuery(Class<Q> type, BiFunction<S, Q, ?> handler) {
-    BiFunction<S, Object, ?> any = (state, it) -> handler.apply(state, type.cast(it));
+    BiFunction<S, Object, ?> untyped = (state, it) -> handler.apply(state, type.cast(it));
     return new HandlerRegistry<>(
         commands,
-        plus(queries, type, any),
+        withHandler(queries, type, untyped),
         events,
         results,
         failures,
         lists,
         operatorCommands,
-        changes);
+        schemaHistory);
   }
 
   <T> HandlerRegistry<E, S> onEvent(Class<T> type, BiFunction<S, T, S> handler) {
-    BiFunction<S, Object, S> any = (state, it) -> handler.apply(state, type.cast(it));
+    BiFunction<S, Object, S> untyped = (state, it) -> handler.apply(state, type.cast(it));
     return new HandlerRegistry<>(
         commands,
         queries,
-        plus(events, type, any),
+        withHandler(events, type, untyped),
         results,
         failures,
         lists,
         operatorCommands,
-        changes);
+        schemaHistory);
   }
 
   @SuppressWarnings("unchecked") // The handler only gets this class and its result type.
   HandlerRegistry<E, S> onResult(Class<?> type, ResultHandler<E, S, ?, ?> handler) {
-    var any = (ResultHandler<E, S, Object, Object>) handler;
+    var untyped = (ResultHandler<E, S, Object, Object>) handler;
     return new HandlerRegistry<>(
         commands,
         queries,
         events,
-        plus(results, type, any),
+        withHandler(results, type, untyped),
         failures,
         lists,
         operatorCommands,
-        changes);
+        schemaHistory);
   }
 
   <C> HandlerRegistry<E, S> onFailure(
       Class<C> type, ResultHandler<E, S, C, RequestFailure> handler) {
-    ResultHandler<E, S, Object, RequestFailure> any =
+    ResultHandler<E, S, Object, RequestFailure> untyped =
         (state, request, failure, effects) ->
             handler.apply(state, type.cast(request), failure, effects);
     return new HandlerRegistry<>(
@@ -99,43 +99,50 @@ record HandlerRegistry<E, S>(
         queries,
         events,
         results,
-        plus(failures, type, any),
+        withHandler(failures, type, untyped),
         lists,
         operatorCommands,
-        changes);
+        schemaHistory);
   }
 
   /** Returns whether a result or failure handler is registered for a message or external call. */
-  boolean awaits(Object request) {
-    Class<?> type = TypeIntrospection.classOf(request);
+  boolean hasResultOrFailureHandler(Object request) {
+    Class<?> type = TypeIntrospection.storedClassOf(request);
     return results.containsKey(type) || failures.containsKey(type);
   }
 
   HandlerRegistry<E, S> withList(String name, Predicate<? super S> condition) {
-    Map<String, Predicate<? super S>> all = new HashMap<>(lists);
-    if (all.put(name, condition) != null) {
+    Map<String, Predicate<? super S>> updated = new HashMap<>(lists);
+    if (updated.put(name, condition) != null) {
       throw new IllegalArgumentException(
           "the list '%s' is declared twice; keep one".formatted(name));
     }
     return new HandlerRegistry<>(
-        commands, queries, events, results, failures, Map.copyOf(all), operatorCommands, changes);
+        commands,
+        queries,
+        events,
+        results,
+        failures,
+        Map.copyOf(updated),
+        operatorCommands,
+        schemaHistory);
   }
 
   HandlerRegistry<E, S> withOperatorCommand(Class<?> type) {
-    Set<Class<?>> all = new HashSet<>(operatorCommands);
-    for (Class<?> each : classesOf(type).toList()) {
-      if (!commands.containsKey(each)) {
+    Set<Class<?>> updated = new HashSet<>(operatorCommands);
+    for (Class<?> concreteClass : concreteClassesOf(type).toList()) {
+      if (!commands.containsKey(concreteClass)) {
         throw new IllegalArgumentException(
             "The operator command %s has no handler. Call onCommand before withOperatorCommand."
-                .formatted(each.getName()));
+                .formatted(concreteClass.getName()));
       }
-      all.add(each);
+      updated.add(concreteClass);
     }
     return new HandlerRegistry<>(
-        commands, queries, events, results, failures, lists, Set.copyOf(all), changes);
+        commands, queries, events, results, failures, lists, Set.copyOf(updated), schemaHistory);
   }
 
-  HandlerRegistry<E, S> with(SchemaHistory schema) {
+  HandlerRegistry<E, S> withSchemaHistory(SchemaHistory schema) {
     return new HandlerRegistry<>(
         commands, queries, events, results, failures, lists, operatorCommands, schema);
   }
@@ -143,35 +150,39 @@ record HandlerRegistry<E, S>(
   /**
    * Returns the handler for a message's class, or throws an exception that says how to add one.
    *
-   * @param what the kind of handler for the error message, such as "Command" or "Event"
+   * @param handlerKind the kind of handler for the error message, such as "Command" or "Event"
    */
-  static <H> H find(String type, Map<Class<?>, H> all, String what, Object message) {
-    H found = all.get(TypeIntrospection.classOf(message));
-    if (found == null) {
+  static <H> H requireHandler(
+      String typeName, Map<Class<?>, H> handlers, String handlerKind, Object message) {
+    H handler = handlers.get(TypeIntrospection.storedClassOf(message));
+    if (handler == null) {
       throw new IllegalArgumentException(
           "type '%s' has no handler for the %s %s; add it with on%s"
               .formatted(
-                  type,
-                  what.toLowerCase(Locale.ROOT),
-                  TypeIntrospection.classOf(message).getSimpleName(),
-                  what));
+                  typeName,
+                  handlerKind.toLowerCase(Locale.ROOT),
+                  TypeIntrospection.storedClassOf(message).getSimpleName(),
+                  handlerKind));
     }
-    return found;
+    return handler;
   }
 
-  /** Returns a copy of the map with the handler added for a class, or for each implementation of a sealed type. Throws if one of those classes already has a handler. */
-  static <H> Map<Class<?>, H> plus(Map<Class<?>, H> known, Class<?> type, H handler) {
-    Map<Class<?>, H> all = new HashMap<>(known);
-    for (Class<?> each : classesOf(type).toList()) {
-      if (all.put(each, handler) != null) {
-        throw new IllegalArgumentException(each.getName() + " has two handlers; keep one");
+  /**
+   * Returns a copy of the map with the handler added for a class, or for each implementation of a
+   * sealed type. Throws if one of those classes already has a handler.
+   */
+  static <H> Map<Class<?>, H> withHandler(Map<Class<?>, H> handlers, Class<?> type, H handler) {
+    Map<Class<?>, H> updated = new HashMap<>(handlers);
+    for (Class<?> concreteClass : concreteClassesOf(type).toList()) {
+      if (updated.put(concreteClass, handler) != null) {
+        throw new IllegalArgumentException(concreteClass.getName() + " has two handlers; keep one");
       }
     }
-    return Map.copyOf(all);
+    return Map.copyOf(updated);
   }
 
   /** Returns the class itself if it is concrete, or all implementations if it is a sealed type. */
-  private static Stream<Class<?>> classesOf(Class<?> type) {
+  private static Stream<Class<?>> concreteClassesOf(Class<?> type) {
     if (EnumConstants.isEnum(type) || type.isArray() || !Modifier.isAbstract(type.getModifiers())) {
       return Stream.of(type);
     }
@@ -179,6 +190,8 @@ record HandlerRegistry<E, S>(
       throw new IllegalArgumentException(
           type.getName() + " is abstract; seal it, or add a handler for each of its classes");
     }
-    return Stream.of(type.getPermittedSubclasses()).flatMap(HandlerRegistry::classesOf).distinct();
+    return Stream.of(type.getPermittedSubclasses())
+        .flatMap(HandlerRegistry::concreteClassesOf)
+        .distinct();
   }
 }

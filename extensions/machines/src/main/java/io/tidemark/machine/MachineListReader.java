@@ -28,18 +28,20 @@ import java.util.function.IntUnaryOperator;
  * condition. Each partition indexes only its own state machines, so this client reads all
  * partitions page by page and merges them into one sorted stream.
  */
-record MachineListReader(StartedMachineType type, String list, String prefix, String after) {
-  /** The approximate number of IDs that one reader buffers, which is divided among the partitions. */
+record MachineListReader(StartedMachineType type, String listName, String prefix, String afterId) {
+  /**
+   * The approximate number of IDs that one reader buffers, which is divided among the partitions.
+   */
   private static final int BUFFERED_IDS = 16_000;
 
   /** The delay before a page is requested again from a leader that is still building the list. */
-  private static final Duration FILL_PAUSE = Duration.ofMillis(100);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
   /** Returns the sorted stream of IDs, which sends its first request when there is demand. */
   Source<String, NotUsed> source() {
-    return Source.lazyCompletionStage(this::start)
-        .flatMapConcat(all -> all)
-        .mapError(CompletionException.class, FailureCauses::cause)
+    return Source.lazyCompletionStage(this::mergePartitions)
+        .flatMapConcat(merged -> merged)
+        .mapError(CompletionException.class, FailureCauses::unwrap)
         // Always stop on a failure, because resuming the stream would silently skip IDs.
         .addAttributes(ActorAttributes.withSupervisionStrategy(Supervision.getStoppingDecider()));
   }
@@ -48,43 +50,51 @@ record MachineListReader(StartedMachineType type, String list, String prefix, St
    * Reads the first page of partition 0, and then merges all partitions. A client outside the
    * cluster learns the number of partitions only from that first request.
    */
-  private CompletionStage<Source<String, NotUsed>> start() {
-    AtomicInteger partitions = new AtomicInteger();
-    IntUnaryOperator toFirst =
+  private CompletionStage<Source<String, NotUsed>> mergePartitions() {
+    AtomicInteger partitionCount = new AtomicInteger();
+    IntUnaryOperator routeToFirstPartition =
         count -> {
-          partitions.set(count);
+          partitionCount.set(count);
           return 0;
         };
-    return page(toFirst, after, ListPage.MAX_IDS, System.nanoTime())
+    return fetchPage(routeToFirstPartition, afterId, ListPage.MAX_IDS, System.nanoTime())
         .thenApply(
-            first -> {
-              int limit = BUFFERED_IDS / partitions.get();
-              Deque<Source<String, NotUsed>> parts = new ArrayDeque<>();
-              parts.add(Source.from(first.ids()).concatLazy(idsOf(0, next(first), limit)));
-              for (int i = 1; i < partitions.get(); i++) {
-                parts.add(idsOf(i, Optional.of(after), limit));
+            firstPage -> {
+              int pageSize = BUFFERED_IDS / partitionCount.get();
+              Deque<Source<String, NotUsed>> sources = new ArrayDeque<>();
+              sources.add(
+                  Source.from(firstPage.ids())
+                      .concatLazy(streamPartition(0, nextPageCursor(firstPage), pageSize)));
+              for (int i = 1; i < partitionCount.get(); i++) {
+                sources.add(streamPartition(i, Optional.of(afterId), pageSize));
               }
-              while (parts.size() > 1) {
-                parts.add(parts.remove().mergeSorted(parts.remove(), Comparator.naturalOrder()));
+              while (sources.size() > 1) {
+                sources.add(
+                    sources.remove().mergeSorted(sources.remove(), Comparator.naturalOrder()));
               }
-              return parts.remove();
+              return sources.remove();
             });
   }
 
-  /** Streams one partition's IDs that sort after {@code start}, or nothing if that is empty. */
-  private Source<String, NotUsed> idsOf(int partition, Optional<String> start, int limit) {
+  /**
+   * Streams one partition's IDs that sort after {@code startAfterId}, or nothing if that is empty.
+   */
+  private Source<String, NotUsed> streamPartition(
+      int partition, Optional<String> startAfterId, int pageSize) {
     return Source.<Optional<String>, List<String>>unfoldAsync(
-            start,
-            last ->
-                {
-if (last.isEmpty()) { return CompletableFuture.completedFuture(Optional.empty()); }
-return page(count -> partition, last.get(), limit, System.nanoTime()).thenApply(it -> Optional.of(Pair.create(next(it), it.ids())));
-})
+            startAfterId,
+            lastId -> {
+              if (lastId.isEmpty()) {
+                return CompletableFuture.completedFuture(Optional.empty());
+              }
+              return fetchPage(count -> partition, lastId.get(), pageSize, System.nanoTime())
+                  .thenApply(it -> Optional.of(Pair.create(nextPageCursor(it), it.ids())));
+            })
         .mapConcat(ids -> ids);
   }
 
   /** Returns the ID after which the next page starts, or empty if this is the last page. */
-  private static Optional<String> next(ListPage page) {
+  private static Optional<String> nextPageCursor(ListPage page) {
     return page.hasMore() ? Optional.of(page.ids().get(page.ids().size() - 1)) : Optional.empty();
   }
 
@@ -93,23 +103,28 @@ return page(count -> partition, last.get(), limit, System.nanoTime()).thenApply(
    *
    * @param route maps the topic's number of partitions to the partition to read
    */
-  private CompletionStage<ListPage> page(
-      IntUnaryOperator route, String last, int limit, long beganAt) {
-    return type.calls()
-        .call(
-            "Reading the list '%s' of type '%s'".formatted(list, type.logic().name()),
+  private CompletionStage<ListPage> fetchPage(
+      IntUnaryOperator route, String lastId, int pageSize, long startNanos) {
+    return type.sender()
+        .send(
+            "Reading the list '%s' of type '%s'".formatted(listName, type.logic().name()),
             OperationKind.READ,
-            new ListPage.Request(list, prefix, last, limit).call(),
+            new ListPage.Request(listName, prefix, lastId, pageSize).toMachineCall(),
             route)
         .thenApply(ListPage::decode)
         .exceptionallyCompose(
-            failure ->
-                {
-boolean isBuilding = FailureCauses.cause(failure) instanceof MachineException rejected && rejected.error() == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
-if (isBuilding && System.nanoTime() - beganAt < type.calls().timeout().toNanos()) {
-return Patterns.after(FILL_PAUSE, type.system(), () -> page(route, last, limit, beganAt));
-}
-return CompletableFuture.failedFuture(failure);
-});
+            failure -> {
+              boolean isBuilding =
+                  FailureCauses.unwrap(failure) instanceof MachineException rejected
+                      && rejected.error() == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
+              if (isBuilding
+                  && System.nanoTime() - startNanos < type.sender().timeout().toNanos()) {
+                return Patterns.after(
+                    RETRY_DELAY,
+                    type.system(),
+                    () -> fetchPage(route, lastId, pageSize, startNanos));
+              }
+              return CompletableFuture.failedFuture(failure);
+            });
   }
 }

@@ -21,52 +21,58 @@ import java.util.concurrent.ConcurrentHashMap;
  * than at startup, because two types that send to each other could otherwise not be initialized.
  */
 final class MachineMessageCodec {
-  private final CodecContext codec;
+  private final CodecContext codecContext;
 
   /**
    * The codecs of receiving types that had not started on this node when they were first needed.
    */
-  private final Map<String, MachineTypeLogic<?>> unstarted = new ConcurrentHashMap<>();
+  private final Map<String, MachineTypeLogic<?>> unstartedTypes = new ConcurrentHashMap<>();
 
   private final ValueCodec.Factory senderCodecs;
-  private final List<Class<?>> withFailureHandler;
+  private final List<Class<?>> classesWithFailureHandler;
 
   MachineMessageCodec(
-      CodecContext codec, ValueCodec.Factory senderCodecs, Set<Class<?>> withFailureHandler) {
+      CodecContext codecContext,
+      ValueCodec.Factory senderCodecs,
+      Set<Class<?>> classesWithFailureHandler) {
     this.senderCodecs = senderCodecs;
-    this.withFailureHandler =
-        withFailureHandler.stream().filter(Command.class::isAssignableFrom).toList();
-    this.codec = codec;
+    this.classesWithFailureHandler =
+        classesWithFailureHandler.stream().filter(Command.class::isAssignableFrom).toList();
+    this.codecContext = codecContext;
   }
 
   /** Serializes a message with the codec of the receiving type. */
   Message encode(Effect.Send send, boolean wantsResult) {
     ReceiverType<?> type = send.type();
-    MachineTypeLogic<?> to = codec.started().get(type.name());
-    if (to == null) {
-      to = unstarted.computeIfAbsent(type.name(), it -> type.logic(codec));
+    MachineTypeLogic<?> receiver = codecContext.startedTypes().get(type.name());
+    if (receiver == null) {
+      receiver = unstartedTypes.computeIfAbsent(type.name(), it -> type.createLogic(codecContext));
     }
-    return new Message(type.name(), send.id(), to.encodeCall(send.command()), wantsResult);
+    return new Message(type.name(), send.id(), receiver.encodeCall(send.command()), wantsResult);
   }
 
   /** Deserializes a message that this type has sent, together with its reply or failure. */
   RequestWithReply decode(ResultCommand result) {
-    MachineTypeLogic<?> from =
-        codec.started().getOrDefault(result.source(), unstarted.get(result.source()));
+    MachineTypeLogic<?> receiver =
+        codecContext
+            .startedTypes()
+            .getOrDefault(result.responderType(), unstartedTypes.get(result.responderType()));
     if (result.isFailure()) {
       // A message may have failed because the receiving type is gone, and with it its codecs.
       Object request =
-          from == null
-              ? senderCodecs.calls(withFailureHandler).decodeNonNull(result.request())
-              : from.decodeCall(result.request());
+          receiver == null
+              ? senderCodecs
+                  .forCommandsAndQueries(classesWithFailureHandler)
+                  .decodeNonNull(result.request())
+              : receiver.decodeCall(result.request());
       return new RequestWithReply(request, result.failure());
     }
-    if (from == null) {
+    if (receiver == null) {
       throw new UnreadablePayloadException(
           "a result comes from machine type '%s', which has not started on this node; start it with Machines.init"
-              .formatted(result.source()));
+              .formatted(result.responderType()));
     }
-    Object request = from.decodeCall(result.request());
-    return new RequestWithReply(request, from.decodeReply(request, result.reply()));
+    Object request = receiver.decodeCall(result.request());
+    return new RequestWithReply(request, receiver.decodeReply(request, result.reply()));
   }
 }

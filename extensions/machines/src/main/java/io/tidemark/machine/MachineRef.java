@@ -41,12 +41,12 @@ import java.util.concurrent.atomic.AtomicReference;
  * @param <S> the type of the state
  */
 public final class MachineRef<S> {
-  private final MachineRequestSender calls;
+  private final MachineRequestSender sender;
   private final String id;
   private final Duration timeout;
 
-  MachineRef(MachineRequestSender calls, String id, Duration timeout) {
-    this.calls = calls;
+  MachineRef(MachineRequestSender sender, String id, Duration timeout) {
+    this.sender = sender;
     this.id = id;
     this.timeout = timeout;
   }
@@ -66,7 +66,7 @@ public final class MachineRef<S> {
     if (limit.toMillis() < 1 || limit.toDays() > 365) {
       throw new IllegalArgumentException("timeout " + limit + "; allowed: 1 ms to 365 days");
     }
-    return new MachineRef<>(calls, id, limit);
+    return new MachineRef<>(sender, id, limit);
   }
 
   /**
@@ -76,7 +76,7 @@ public final class MachineRef<S> {
    * @param <R> the type of the reply
    */
   public <R> CompletionStage<R> ask(Command<? super S, R> command) {
-    return call(OperationKind.COMMAND, "", command, 0);
+    return sendRequest(OperationKind.COMMAND, "", command, 0);
   }
 
   /**
@@ -93,8 +93,11 @@ public final class MachineRef<S> {
    * @throws IllegalArgumentException if the key is invalid
    */
   public <R> CompletionStage<R> ask(Command<? super S, R> command, String idempotencyKey) {
-    return call(
-        OperationKind.COMMAND, MachineCall.checked("idempotency key", idempotencyKey), command, 0);
+    return sendRequest(
+        OperationKind.COMMAND,
+        MachineCall.validateKeyPart("idempotency key", idempotencyKey),
+        command,
+        0);
   }
 
   /**
@@ -105,7 +108,7 @@ public final class MachineRef<S> {
    * @param <R> the type of the answer
    */
   public <R> CompletionStage<R> ask(Query<? super S, R> query) {
-    return call(OperationKind.READ, "", query, 0);
+    return sendRequest(OperationKind.READ, "", query, 0);
   }
 
   /**
@@ -119,13 +122,16 @@ public final class MachineRef<S> {
     CompletableFuture<MachineRequestSender.Reply<R>> result = new CompletableFuture<>();
     // Register the callback before sending, or a fast reply could reach the actor out of order.
     result.whenComplete(
-        (reply, failure) ->
-            {
-if (failure != null) { replyTo.tell(StatusReply.error(failure)); }
-else if (reply.value() == null) { replyTo.tell(StatusReply.error(calls.nullReply(id))); }
-else { replyTo.tell(StatusReply.success(reply.value())); }
-});
-    calls.start(
+        (reply, failure) -> {
+          if (failure != null) {
+            replyTo.tell(StatusReply.error(failure));
+          } else if (reply.value() == null) {
+            replyTo.tell(StatusReply.error(sender.nullReplyException(id)));
+          } else {
+            replyTo.tell(StatusReply.success(reply.value()));
+          }
+        });
+    sender.send(
         new MachineRequestSender.OutgoingRequest(
             OperationKind.COMMAND, id, "", command, 0, timeout),
         Delivery.ORDERED,
@@ -165,7 +171,7 @@ else { replyTo.tell(StatusReply.success(reply.value())); }
    * @param <R> the type of the answer
    */
   public <R> CompletionStage<R> askLocal(Query<? super S, R> query, long position) {
-    return call(OperationKind.READ_LOCAL, "", query, position);
+    return sendRequest(OperationKind.READ_LOCAL, "", query, position);
   }
 
   /**
@@ -173,7 +179,7 @@ else { replyTo.tell(StatusReply.success(reply.value())); }
    * can pass it to {@link #askLocal(Query, long)}.
    */
   public long position() {
-    return calls.position(id);
+    return sender.position(id);
   }
 
   /**
@@ -191,7 +197,7 @@ else { replyTo.tell(StatusReply.success(reply.value())); }
     return Source.<Long, Optional<MachineRequestSender.Reply<R>>>unfoldAsync(
             0L,
             position ->
-                calls
+                sender
                     .<R>awaitChange(id, query, position)
                     .thenApply(
                         it ->
@@ -202,9 +208,9 @@ else { replyTo.tell(StatusReply.success(reply.value())); }
         .mapConcat(it -> it.stream().toList())
         .statefulMapConcat(
             () -> {
-              AtomicReference<ByteBuffer> last = new AtomicReference<>();
+              AtomicReference<ByteBuffer> previousBytes = new AtomicReference<>();
               return reply ->
-                  reply.bytes().equals(last.getAndSet(reply.bytes()))
+                  reply.bytes().equals(previousBytes.getAndSet(reply.bytes()))
                       ? List.of()
                       : List.of(Objects.requireNonNull(reply.value(), "a watched answer is null"));
             });
@@ -213,15 +219,16 @@ else { replyTo.tell(StatusReply.success(reply.value())); }
   /**
    * Sends a command or query, and returns a stage whose cancellation abandons the request.
    *
-   * @param key the idempotency key, or empty if there is none
+   * @param idempotencyKey the idempotency key, or empty if there is none
    * @param position the log position that a local query must reflect, or 0
    */
-  private <R> CompletionStage<R> call(
-      OperationKind kind, String key, Object message, long position) {
+  private <R> CompletionStage<R> sendRequest(
+      OperationKind kind, String idempotencyKey, Object message, long position) {
     CompletableFuture<MachineRequestSender.Reply<R>> result = new CompletableFuture<>();
     CompletableFuture<R> value = result.thenApply(MachineRequestSender.Reply::value);
-    calls.start(
-        new MachineRequestSender.OutgoingRequest(kind, id, key, message, position, timeout),
+    sender.send(
+        new MachineRequestSender.OutgoingRequest(
+            kind, id, idempotencyKey, message, position, timeout),
         Delivery.POOLED,
         result,
         value);
@@ -230,6 +237,6 @@ else { replyTo.tell(StatusReply.success(reply.value())); }
 
   @Override
   public String toString() {
-    return calls.nameOf(id);
+    return sender.describeMachine(id);
   }
 }

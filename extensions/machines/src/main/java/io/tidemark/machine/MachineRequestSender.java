@@ -31,11 +31,16 @@ final class MachineRequestSender {
   /**
    * A command or query that is about to be sent to a state machine.
    *
-   * @param key the idempotency key, or empty if there is none
+   * @param idempotencyKey the idempotency key, or empty if there is none
    * @param position the log position that a local query or a watch waits for, or 0
    */
   record OutgoingRequest(
-      OperationKind kind, String id, String key, Object message, long position, Duration timeout) {}
+      OperationKind kind,
+      String machineId,
+      String idempotencyKey,
+      Object message,
+      long position,
+      Duration timeout) {}
 
   /** A deserialized reply, with its serialized bytes and the log position that it reflects. */
   record Reply<R>(@Nullable R value, ByteBuffer bytes, long position) {}
@@ -44,70 +49,78 @@ final class MachineRequestSender {
   private final SessionClient client;
 
   /** The type's topic as this node has declared it, or null in a client outside the cluster. */
-  private final @Nullable TopicDeclaration declared;
+  private final @Nullable TopicDeclaration declaredTopic;
 
   /** Describes the mismatch of partition counts that last prevented routing. */
-  private volatile String conflict = "";
+  private volatile String partitionCountConflict = "";
 
   MachineRequestSender(
-      MachineTypeLogic<?> logic, SessionClient client, @Nullable TopicDeclaration declared) {
-    this.declared = declared;
+      MachineTypeLogic<?> logic, SessionClient client, @Nullable TopicDeclaration declaredTopic) {
+    this.declaredTopic = declaredTopic;
     this.logic = logic;
     this.client = client;
   }
 
-  String nameOf(String id) {
-    return "state machine '" + id + "' of type '" + logic.name() + "'";
+  String describeMachine(String machineId) {
+    return "state machine '" + machineId + "' of type '" + logic.name() + "'";
   }
 
-  /** Returns the highest log position that this client has seen in the state machine's partition. */
-  long position(String id) {
-    return client.position(count -> MachineCall.partitionOf(id, count));
+  /**
+   * Returns the highest log position that this client has seen in the state machine's partition.
+   */
+  long position(String machineId) {
+    return client.position(count -> MachineCall.partitionOf(machineId, count));
   }
 
   /** Creates the error that an actor receives in place of a null reply. */
-  MachineException nullReply(String id) {
+  MachineException nullReplyException(String machineId) {
     return new MachineException(
         ErrorCode.HANDLER_FAILED,
         true,
-        nameOf(id) + " replied with null, which is no message for an actor; reply with Done");
+        describeMachine(machineId)
+            + " replied with null, which is no message for an actor; reply with Done");
   }
 
   /** Sends a request, and completes {@code result} with its reply or failure. */
-  <R> void start(
-      OutgoingRequest call,
+  <R> void send(
+      OutgoingRequest request,
       SessionOperation.Delivery delivery,
       CompletableFuture<Reply<R>> result) {
-    start(call, delivery, result, result);
+    send(request, delivery, result, result);
   }
 
   /**
    * Serializes and sends a request, and completes {@code result} with its reply or failure.
    *
-   * @param awaited the future that the caller holds. Completing or cancelling it abandons the
+   * @param callerFuture the future that the caller holds. Completing or cancelling it abandons the
    *     request
    */
-  <R> void start(
-      OutgoingRequest call,
+  <R> void send(
+      OutgoingRequest request,
       SessionOperation.Delivery delivery,
       CompletableFuture<Reply<R>> result,
-      CompletableFuture<?> awaited) {
-    Objects.requireNonNull(call.message(), "message");
+      CompletableFuture<?> callerFuture) {
+    Objects.requireNonNull(request.message(), "message");
     ByteBuffer body;
     try {
-      body = new MachineCall(call.id(), call.key(), logic.encodeCall(call.message())).encode();
+      body =
+          new MachineCall(
+                  request.machineId(),
+                  request.idempotencyKey(),
+                  logic.encodeCall(request.message()))
+              .encode();
     } catch (Throwable e) {
       result.completeExceptionally(
-          failure(call, ErrorCode.HANDLER_FAILED, false, e.toString()).initCause(e));
+          createException(request, ErrorCode.HANDLER_FAILED, false, e.toString()).initCause(e));
       return;
     }
-    client.call(
+    client.submit(
         new SessionOperation(
-            call.kind(),
-            count -> route(call.id(), count),
+            request.kind(),
+            count -> partitionFor(request.machineId(), count),
             body,
-            call.position(),
-            call.timeout().toNanos(),
+            request.position(),
+            request.timeout().toNanos(),
             new SessionOperation.Callback() {
               @Override
               public SessionOperation.Delivery delivery() {
@@ -116,18 +129,20 @@ final class MachineRequestSender {
 
               @Override
               public boolean isAbandoned() {
-                return awaited.isDone();
+                return callerFuture.isDone();
               }
 
               @Override
-              public void replied(ByteBuffer reply, long position) {
-                complete(call, reply, position, result);
+              public void onReply(ByteBuffer reply, long position) {
+                handleResponse(request, reply, position, result);
               }
 
               @Override
-              public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
-                String why = error == ErrorCode.INVALID_PARTITIONS ? conflict : reason;
-                result.completeExceptionally(failure(call, error, outcomeUnknown, why));
+              public void onFailure(ErrorCode error, boolean outcomeUnknown, String reason) {
+                String explanation =
+                    error == ErrorCode.INVALID_PARTITIONS ? partitionCountConflict : reason;
+                result.completeExceptionally(
+                    createException(request, error, outcomeUnknown, explanation));
               }
             }));
   }
@@ -136,52 +151,61 @@ final class MachineRequestSender {
    * Returns the state machine's partition, or −1 if the topic's partition count differs from the
    * declared one. The session then fails the request with {@code INVALID_PARTITIONS}.
    */
-  private int route(String id, int partitions) {
-    if (declared != null && declared.partitions() != partitions) {
-      conflict = declared.conflictWith(partitions);
+  private int partitionFor(String machineId, int partitionCount) {
+    if (declaredTopic != null && declaredTopic.partitions() != partitionCount) {
+      partitionCountConflict = declaredTopic.describeConflict(partitionCount);
       return -1;
     }
-    return MachineCall.partitionOf(id, partitions);
+    return MachineCall.partitionOf(machineId, partitionCount);
   }
 
   /** Deserializes a response, and completes {@code result} with the reply or the error in it. */
   @SuppressWarnings("unchecked")
-  private <R> void complete(
-      OutgoingRequest call, ByteBuffer bytes, long position, CompletableFuture<Reply<R>> result) {
+  private <R> void handleResponse(
+      OutgoingRequest request,
+      ByteBuffer bytes,
+      long position,
+      CompletableFuture<Reply<R>> result) {
     try {
       MachineReply reply = MachineReply.decode(bytes);
       if (reply.error() == ErrorCode.NONE) {
-        R value = (R) logic.decodeReply(call.message(), reply.requireValue());
+        R value = (R) logic.decodeReply(request.message(), reply.requireValue());
         result.complete(new Reply<>(value, bytes, position));
       } else {
         result.completeExceptionally(
-            failure(call, reply.error(), false, reply.reason())
+            createException(request, reply.error(), false, reply.reason())
                 .initCause(SerializedThrowable.toException(reply.thrown())));
       }
     } catch (Throwable e) {
       // A command whose reply is unreadable has still run, so the caller must not simply repeat it.
-boolean hasRun = call.kind() == OperationKind.COMMAND;
+      boolean hasRun = request.kind() == OperationKind.COMMAND;
       result.completeExceptionally(
-          failure(call, ErrorCode.HANDLER_FAILED, hasRun, "its reply cannot be read: " + e)
+          createException(
+                  request, ErrorCode.HANDLER_FAILED, hasRun, "its reply cannot be read: " + e)
               .initCause(e));
     }
   }
 
-  private MachineException failure(
-      OutgoingRequest call, ErrorCode error, boolean isUnknown, String reason) {
-    String what = call.message().getClass().getSimpleName() + " to " + nameOf(call.id());
-    String outcome = isUnknown ? "its outcome is unknown" : "has changed nothing";
-    return new MachineException(error, isUnknown, what + " failed, and " + outcome + ": " + reason);
+  private MachineException createException(
+      OutgoingRequest request, ErrorCode error, boolean isOutcomeUnknown, String reason) {
+    String description =
+        request.message().getClass().getSimpleName()
+            + " to "
+            + describeMachine(request.machineId());
+    String outcome = isOutcomeUnknown ? "its outcome is unknown" : "has changed nothing";
+    return new MachineException(
+        error, isOutcomeUnknown, description + " failed, and " + outcome + ": " + reason);
   }
 
   /**
    * Runs the query once the state machine has changed at or after the log position, or after a few
    * seconds without a change. The result is empty after a timeout.
    */
-  <R> CompletionStage<Optional<Reply<R>>> awaitChange(String id, Query<?, R> query, long position) {
+  <R> CompletionStage<Optional<Reply<R>>> awaitChange(
+      String machineId, Query<?, R> query, long position) {
     CompletableFuture<Reply<R>> result = new CompletableFuture<>();
-    start(
-        new OutgoingRequest(OperationKind.WATCH, id, "", query, position, WATCH_TIMEOUT),
+    send(
+        new OutgoingRequest(OperationKind.WATCH, machineId, "", query, position, WATCH_TIMEOUT),
         SessionOperation.Delivery.POOLED,
         result);
     return result.handle(

@@ -30,28 +30,28 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MachineSet<E, S> {
   static {
-    StartedMachineType.setReader(set -> ((MachineSet<?, ?>) set).type);
+    StartedMachineType.setAccessor(set -> ((MachineSet<?, ?>) set).type);
   }
 
   private final StartedMachineType type;
   private final MachineTypeLogic<?> logic;
-  private final MachineRequestSender calls;
+  private final MachineRequestSender sender;
   private final Duration timeout;
 
   MachineSet(
       ActorSystem<?> system,
       MachineTypeLogic<?> logic,
       SessionClient client,
-      @Nullable TopicDeclaration declared,
+      @Nullable TopicDeclaration declaredTopic,
       Duration timeout) {
     this.type =
         new StartedMachineType(
             system,
             logic,
-            declared,
-            new RuntimeRequestSender(client::call, timeout, MachineException::new));
+            declaredTopic,
+            new RuntimeRequestSender(client::submit, timeout, MachineException::new));
     this.logic = logic;
-    this.calls = new MachineRequestSender(logic, client, declared);
+    this.sender = new MachineRequestSender(logic, client, declaredTopic);
     this.timeout = timeout;
   }
 
@@ -64,7 +64,7 @@ public final class MachineSet<E, S> {
    * @throws IllegalArgumentException if the ID is invalid
    */
   public MachineRef<S> refFor(String id) {
-    return new MachineRef<>(calls, MachineCall.checked("machine ID", id), timeout);
+    return new MachineRef<>(sender, MachineCall.validateKeyPart("machine ID", id), timeout);
   }
 
   /**
@@ -102,13 +102,14 @@ public final class MachineSet<E, S> {
           "machine type '%s' has no list '%s', only %s; declare it with withList"
               .formatted(logic.name(), name, new TreeSet<>(logic.lists().keySet())));
     }
-    return new MachineListReader(type, name, bound("prefix", prefix), bound("machine ID", afterId))
+    return new MachineListReader(
+            type, name, validIdOrEmpty("prefix", prefix), validIdOrEmpty("machine ID", afterId))
         .source();
   }
 
   /** Validates an optional ID or ID prefix, and returns an empty string if there is none. */
-  private static String bound(String what, @Nullable String text) {
-    return text == null || text.isEmpty() ? "" : MachineCall.checked(what, text);
+  private static String validIdOrEmpty(String description, @Nullable String text) {
+    return text == null || text.isEmpty() ? "" : MachineCall.validateKeyPart(description, text);
   }
 
   /**

@@ -58,27 +58,28 @@ public final class MachineType<E, S> extends ReceiverType<S> {
   private static final int MAX_NAME_LENGTH = 200;
 
   static {
-    MachineTypeAccess.setReader(
-        (type, calls, codec) -> ((MachineType<?, ?>) type).start((ExternalCalls) calls, codec));
+    MachineTypeAccess.setAccessor(
+        (type, calls, codecContext) ->
+            ((MachineType<?, ?>) type).createAndRegisterLogic((ExternalCalls) calls, codecContext));
   }
 
   /** The settings of the type's topic. */
   record Storage(int partitions, Duration eventRetention) {}
 
   private final String name;
-  private final S empty;
+  private final S emptyState;
   private final HandlerRegistry<E, S> handlers;
   private final MachineSettings settings;
   private final Storage storage;
 
   private MachineType(
       String name,
-      S empty,
+      S emptyState,
       HandlerRegistry<E, S> handlers,
       MachineSettings settings,
       Storage storage) {
     this.name = name;
-    this.empty = empty;
+    this.emptyState = emptyState;
     this.handlers = handlers;
     this.settings = settings;
     this.storage = storage;
@@ -89,20 +90,20 @@ public final class MachineType<E, S> extends ReceiverType<S> {
    *
    * @param name identifies the type in the cluster, with 1 to 200 ASCII letters, digits, dots,
    *     underscores or hyphens
-   * @param empty the state of every state machine before its first event; not null
+   * @param emptyState the state of every state machine before its first event; not null
    * @param <E> the type of the events
    * @param <S> the type of the state
    * @throws IllegalArgumentException if the name is invalid
    */
-  public static <E, S> MachineType<E, S> of(String name, S empty) {
-    if (TopicName.problemOf(name) != null || name.length() > MAX_NAME_LENGTH) {
+  public static <E, S> MachineType<E, S> of(String name, S emptyState) {
+    if (TopicName.validationErrorOf(name) != null || name.length() > MAX_NAME_LENGTH) {
       throw new IllegalArgumentException(
           "invalid machine type '%s'; allowed: 1 to %s of a-z, A-Z, 0-9, '.', '_', '-'"
               .formatted(name, MAX_NAME_LENGTH));
     }
     return new MachineType<>(
         name,
-        Objects.requireNonNull(empty, "empty"),
+        Objects.requireNonNull(emptyState, "empty"),
         HandlerRegistry.none(),
         MachineSettings.DEFAULT,
         new Storage(DEFAULT_PARTITIONS, Duration.ZERO));
@@ -192,7 +193,7 @@ public final class MachineType<E, S> extends ReceiverType<S> {
    */
   @ApiMayChange
   public MachineType<E, S> withList(String list, Predicate<? super S> condition) {
-    return with(handlers.withList(MachineCall.checked("name of a list", list), condition));
+    return with(handlers.withList(MachineCall.validateKeyPart("name of a list", list), condition));
   }
 
   /**
@@ -283,7 +284,7 @@ public final class MachineType<E, S> extends ReceiverType<S> {
    *     schema change
    */
   public MachineType<E, S> withVersion(int version) {
-    requireAtLeast(handlers.changes().version(), version, "version");
+    requireAtLeast(handlers.schemaHistory().version(), version, "version");
     return with(settings.withVersion(version));
   }
 
@@ -294,7 +295,7 @@ public final class MachineType<E, S> extends ReceiverType<S> {
    * @throws IllegalArgumentException if the changes are not declared from oldest to newest
    */
   public MachineType<E, S> withSchemaChange(SchemaChange change) {
-    return with(handlers.with(handlers.changes().plus(change.steps)))
+    return with(handlers.withSchemaHistory(handlers.schemaHistory().plus(change.steps)))
         .withVersion(Math.max(settings.version(), change.version));
   }
 
@@ -310,19 +311,19 @@ public final class MachineType<E, S> extends ReceiverType<S> {
   public MachineType<E, S> withConverter(ValueConverter<?, ?> converter) {
     SchemaHistory schema =
         handlers
-            .changes()
+            .schemaHistory()
             .withConverter(
                 converter.type(),
                 converter.storedType(),
                 converter.toStored(),
                 converter.fromStored());
-    return with(handlers.with(schema));
+    return with(handlers.withSchemaHistory(schema));
   }
 
-  private void requireAtLeast(long least, long value, String what) {
-    if (value < least) {
+  private void requireAtLeast(long min, long value, String settingName) {
+    if (value < min) {
       throw new IllegalArgumentException(
-          "machine type '%s': %s = %s; allowed: from %s".formatted(name, what, value, least));
+          "machine type '%s': %s = %s; allowed: from %s".formatted(name, settingName, value, min));
     }
   }
 
@@ -345,8 +346,8 @@ public final class MachineType<E, S> extends ReceiverType<S> {
   }
 
   @Override
-  MachineTypeAdapter<E, S> logic(CodecContext codec) {
-    return logic(null, codec);
+  MachineTypeAdapter<E, S> createLogic(CodecContext codecContext) {
+    return createLogic(null, codecContext);
   }
 
   /**
@@ -354,16 +355,17 @@ public final class MachineType<E, S> extends ReceiverType<S> {
    *
    * @param calls the functions for external calls, or null if no external call will be performed
    */
-  MachineTypeAdapter<E, S> logic(@Nullable ExternalCalls calls, CodecContext codec) {
-    return new MachineTypeAdapter<>(name, empty, handlers, settings, calls, codec);
+  MachineTypeAdapter<E, S> createLogic(@Nullable ExternalCalls calls, CodecContext codecContext) {
+    return new MachineTypeAdapter<>(name, emptyState, handlers, settings, calls, codecContext);
   }
 
   /** Checks that each external call with a result or failure handler has a function. */
   void requireFunctions(ExternalCalls calls) {
-    Set<Class<?>> withFunction = ((ExternalCalls.Chain) calls).entries.keySet();
+    Set<Class<?>> callsWithFunction = ((ExternalCalls.Chain) calls).entries.keySet();
     List<String> missing =
         Stream.concat(handlers.results().keySet().stream(), handlers.failures().keySet().stream())
-            .filter(it -> ExternalCall.class.isAssignableFrom(it) && !withFunction.contains(it))
+            .filter(
+                it -> ExternalCall.class.isAssignableFrom(it) && !callsWithFunction.contains(it))
             .map(Class::getSimpleName)
             .distinct()
             .sorted()
@@ -375,22 +377,26 @@ public final class MachineType<E, S> extends ReceiverType<S> {
     }
   }
 
-  /** Creates the runtime's adapter for this type, and registers it so that other types can exchange messages with this one. */
-  private MachineTypeAdapter<E, S> start(@Nullable ExternalCalls calls, CodecContext codec) {
-    MachineTypeAdapter<E, S> logic = logic(calls, codec);
-    codec.started().put(name, logic);
+  /**
+   * Creates the runtime's adapter for this type, and registers it so that other types can exchange
+   * messages with this one.
+   */
+  private MachineTypeAdapter<E, S> createAndRegisterLogic(
+      @Nullable ExternalCalls calls, CodecContext codecContext) {
+    MachineTypeAdapter<E, S> logic = createLogic(calls, codecContext);
+    codecContext.startedTypes().put(name, logic);
     return logic;
   }
 
-  private MachineType<E, S> with(HandlerRegistry<E, S> others) {
-    return new MachineType<>(name, empty, others, settings, storage);
+  private MachineType<E, S> with(HandlerRegistry<E, S> updated) {
+    return new MachineType<>(name, emptyState, updated, settings, storage);
   }
 
-  private MachineType<E, S> with(MachineSettings others) {
-    return new MachineType<>(name, empty, handlers, others, storage);
+  private MachineType<E, S> with(MachineSettings updated) {
+    return new MachineType<>(name, emptyState, handlers, updated, storage);
   }
 
-  private MachineType<E, S> with(Storage other) {
-    return new MachineType<>(name, empty, handlers, settings, other);
+  private MachineType<E, S> with(Storage updated) {
+    return new MachineType<>(name, emptyState, handlers, settings, updated);
   }
 }

@@ -52,61 +52,71 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
   }
 
   private final String name;
-  private final S empty;
+  private final S emptyState;
   private final HandlerRegistry<E, S> handlers;
   private final MachineSettings settings;
-  private final List<SchemaChangeStep.EmptyState> formerEmpty;
+  private final List<SchemaChangeStep.EmptyState> formerEmptyStates;
+
   /** The codec for commands and queries. */
-  private final ValueCodec calls;
-  private final OperatorCommandCodec operatorCommands;
-  private final ValueCodec events;
-  private final StateCodec states;
+  private final ValueCodec requestCodec;
+
+  private final OperatorCommandCodec operatorCommandCodec;
+  private final ValueCodec eventCodec;
+  private final StateCodec stateCodec;
   private final String schemaFingerprint;
   private final StructuralEquality equality;
-  private final MachineMessageCodec messages;
-  private final ExternalCallAdapter outside;
+  private final MachineMessageCodec messageCodec;
+  private final ExternalCallAdapter externalCalls;
 
   /** The codecs for replies, by the class of the command or query. */
-  private final Map<Class<?>, ValueCodec> replies = new HashMap<>();
+  private final Map<Class<?>, ValueCodec> replyCodecs = new HashMap<>();
 
-  /** Creates the type's codecs, and throws if a declared class or the empty state cannot be stored. */
+  /**
+   * Creates the type's codecs, and throws if a declared class or the empty state cannot be stored.
+   */
   MachineTypeAdapter(
       String name,
-      S empty,
+      S emptyState,
       HandlerRegistry<E, S> handlers,
       MachineSettings settings,
       @Nullable ExternalCalls functions,
-      CodecContext codec) {
+      CodecContext codecContext) {
     this.name = name;
-    this.empty = empty;
+    this.emptyState = emptyState;
     this.handlers = handlers;
     this.settings = settings;
-    this.equality = StructuralEquality.CONTENT.using(converters());
+    this.equality = StructuralEquality.CONTENT.withConverters(converters());
     var codecs =
         new ValueCodec.Factory(
-            "machine type '%s'".formatted(name), handlers.changes(), codec.bindings());
+            "machine type '%s'".formatted(name), handlers.schemaHistory(), codecContext.bindings());
     for (Class<?> rawClass : handlers.queries().keySet()) {
-      replies.put(
-          rawClass, codecs.replies(rawClass, TypeIntrospection.replyOf(rawClass, Query.class)));
+      replyCodecs.put(
+          rawClass,
+          codecs.forReplies(rawClass, TypeIntrospection.replyTypeOf(rawClass, Query.class)));
     }
     for (Class<?> rawClass : handlers.commands().keySet()) {
-      replies.put(
-          rawClass, codecs.replies(rawClass, TypeIntrospection.replyOf(rawClass, Command.class)));
+      replyCodecs.put(
+          rawClass,
+          codecs.forReplies(rawClass, TypeIntrospection.replyTypeOf(rawClass, Command.class)));
     }
-    this.calls = codecs.calls(replies.keySet());
-    this.operatorCommands = new OperatorCommandCodec(codecs, calls, handlers.operatorCommands());
-    this.events = codecs.events(handlers.events().keySet());
-    this.states = new StateCodec(codecs, empty);
-    this.messages = new MachineMessageCodec(codec, codecs, handlers.failures().keySet());
-    this.outside = new ExternalCallAdapter(name, codecs, functions, handlers);
-    this.formerEmpty = handlers.changes().ofKind(SchemaChangeStep.EmptyState.class);
+    this.requestCodec = codecs.forCommandsAndQueries(replyCodecs.keySet());
+    this.operatorCommandCodec =
+        new OperatorCommandCodec(codecs, requestCodec, handlers.operatorCommands());
+    this.eventCodec = codecs.forEvents(handlers.events().keySet());
+    this.stateCodec = new StateCodec(codecs, emptyState);
+    this.messageCodec = new MachineMessageCodec(codecContext, codecs, handlers.failures().keySet());
+    this.externalCalls = new ExternalCallAdapter(name, codecs, functions, handlers);
+    this.formerEmptyStates =
+        handlers.schemaHistory().stepsOfKind(SchemaChangeStep.EmptyState.class);
     // Fail at startup, rather than at the first snapshot, if the state cannot be stored.
-snapshot(empty);
+    snapshot(emptyState);
     this.schemaFingerprint =
         SchemaFingerprint.of(
-                handlers.events().keySet(), TypeIntrospection.classOf(empty), handlers.changes())
+                handlers.events().keySet(),
+                TypeIntrospection.storedClassOf(emptyState),
+                handlers.schemaHistory())
             + "/"
-            + StateFingerprint.of(empty, 0, handlers.changes().converters());
+            + StateFingerprint.of(emptyState, 0, handlers.schemaHistory().converters());
   }
 
   @Override
@@ -126,12 +136,12 @@ snapshot(empty);
 
   @Override
   public S empty() {
-    return empty;
+    return emptyState;
   }
 
   @Override
   public ValueConverters converters() {
-    return handlers.changes().converters();
+    return handlers.schemaHistory().converters();
   }
 
   @Override
@@ -141,108 +151,121 @@ snapshot(empty);
 
   @Override
   public Map<String, String> operatorCommands() {
-    return operatorCommands.templates();
+    return operatorCommandCodec.templates();
   }
 
   @Override
   public Payload readOperatorCommand(Payload json) {
-    return operatorCommands.read(json);
+    return operatorCommandCodec.read(json);
   }
 
   @Override
-  public boolean wasEmpty(Payload snapshot) {
-    return matches(empty, snapshot)
-        || formerEmpty.stream().anyMatch(it -> equality.match(it.former(), restore(snapshot)));
+  public boolean isCurrentOrFormerEmptyState(Payload snapshot) {
+    return matchesSnapshot(emptyState, snapshot)
+        || formerEmptyStates.stream()
+            .anyMatch(it -> equality.areEqual(it.former(), restore(snapshot)));
   }
 
-  /** Returns whether a state machine may be deleted, because its state is the empty state. It compares fields, because the state's {@code equals} may ignore data that a deletion would lose. It also prevents deletion while a rollback to a version with another empty state is possible. */
+  /**
+   * Returns whether a state machine may be deleted, because its state is the empty state. It
+   * compares fields, because the state's {@code equals} may ignore data that a deletion would lose.
+   * It also prevents deletion while a rollback to a version with another empty state is possible.
+   */
   @Override
   public boolean mayDelete(S state, int version) {
-    return equality.match(state, empty)
-        && formerEmpty.stream().allMatch(it -> it.version() < version);
+    return equality.areEqual(state, emptyState)
+        && formerEmptyStates.stream().allMatch(it -> it.version() < version);
   }
 
-  private <H> H find(Map<Class<?>, H> all, String what, Object message) {
-    return HandlerRegistry.find(name, all, what, message);
+  private <H> H requireHandler(
+      Map<Class<?>, H> handlersByClass, String handlerKind, Object message) {
+    return HandlerRegistry.requireHandler(name, handlersByClass, handlerKind, message);
   }
 
   /** Returns the codec for the reply to a command or query, or throws if it has no handler. */
-  private ValueCodec repliesTo(Object call) {
-    return find(replies, call instanceof Command ? "Command" : "Query", call);
+  private ValueCodec replyCodecFor(Object request) {
+    return requireHandler(replyCodecs, request instanceof Command ? "Command" : "Query", request);
   }
 
   @Override
   public Payload encodeCall(Object message) {
     // Reject a command or query without a handler before it is sent or stored.
-repliesTo(message);
-    return calls.encode(message);
+    replyCodecFor(message);
+    return requestCodec.encode(message);
   }
 
   @Override
   public Object decodeCall(Payload call) {
-    return ResultCommand.isOne(call) ? decode(ResultCommand.of(call)) : calls.decodeNonNull(call);
+    return ResultCommand.isResultCommand(call)
+        ? decodeResult(ResultCommand.decode(call))
+        : requestCodec.decodeNonNull(call);
   }
 
-  /** Deserializes the result of a message or external call, and throws if this release has no handler for it. The result then counts as unreadable, so that leadership can move to a replica that has the handler. */
-  private RequestWithReply decode(ResultCommand result) {
+  /**
+   * Deserializes the result of a message or external call, and throws if this release has no
+   * handler for it. The result then counts as unreadable, so that leadership can move to a replica
+   * that has the handler.
+   */
+  private RequestWithReply decodeResult(ResultCommand result) {
     RequestWithReply outcome =
-        result.source().equals(ResultCommand.OUTSIDE)
-            ? outside.decode(result)
-            : messages.decode(result);
+        result.responderType().equals(ResultCommand.EXTERNAL_RESPONDER)
+            ? externalCalls.decode(result)
+            : messageCodec.decode(result);
     handlerOf(outcome);
     return outcome;
   }
 
   /** Returns the result or failure handler for a finished request, or throws if there is none. */
   private ResultHandler<E, S, Object, Object> handlerOf(RequestWithReply result) {
-    Object sent = result.request();
+    Object sentRequest = result.request();
     if (result.reply() instanceof StoredFailure failure) {
-      var handler = find(handlers.failures(), "Failure", sent);
+      var handler = requireHandler(handlers.failures(), "Failure", sentRequest);
       return (state, request, reply, effects) ->
           handler.apply(state, request, new Failure(failure), effects);
     }
     // A sender that has only a failure handler still receives successful replies. Ignore them
     // instead of parking them for lack of a result handler.
-    if (sent instanceof Command && handlers.awaits(sent)) {
+    if (sentRequest instanceof Command && handlers.hasResultOrFailureHandler(sentRequest)) {
       return handlers
           .results()
           .getOrDefault(
-              TypeIntrospection.classOf(sent), (state, request, reply, effects) -> effects.none());
+              TypeIntrospection.storedClassOf(sentRequest),
+              (state, request, reply, effects) -> effects.none());
     }
-    return find(handlers.results(), "Result", sent);
+    return requireHandler(handlers.results(), "Result", sentRequest);
   }
 
   @Override
-  public Object decodeRequest(Payload request) {
-    return outside.decode(request);
+  public Object decodeExternalCall(Payload request) {
+    return externalCalls.decode(request);
   }
 
   @Override
   public CallClass callClassOf(Payload request) {
-    return outside.callClassOf(request);
+    return externalCalls.callClassOf(request);
   }
 
   @Override
-  public Runnable attempt(
+  public Runnable attemptExternalCall(
       ExternalCallAction call,
       ExternalCallProgress progress,
-      BiConsumer<@Nullable Payload, @Nullable Throwable> outcome) {
-    return outside.attempt(call, progress, outcome);
+      BiConsumer<@Nullable Payload, @Nullable Throwable> onOutcome) {
+    return externalCalls.startAttempt(call, progress, onOutcome);
   }
 
   @Override
   public @Nullable Object decodeReply(Object message, Payload reply) {
-    return repliesTo(message).decode(reply);
+    return replyCodecFor(message).decode(reply);
   }
 
   @Override
-  public Set<Class<?>> queries() {
+  public Set<Class<?>> queryClasses() {
     return handlers.queries().keySet();
   }
 
   @Override
   public Object decodeEvent(Payload event) {
-    return events.decodeNonNull(event);
+    return eventCodec.decodeNonNull(event);
   }
 
   @Override
@@ -251,84 +274,92 @@ repliesTo(message);
     Effects<E, S> effects = new Effects<>(context);
     if (message instanceof RequestWithReply outcome) {
       // A null reply is passed on, because the application's reply type may allow it.
-Function<Object, Effect.Builder<E, S>> handleReply = reply -> handlerOf(outcome).apply(state, outcome.request(), reply, effects);
-Effect<E, S, Payload> effect = handleReply.apply(outcome.reply())
-              .thenReply(after -> Payload.NONE);
-      effects.tally.requireAllIn(effect);
-      return encode(effect.events, effect.actions, effect.reply);
+      Function<Object, Effect.Builder<E, S>> handleReply =
+          reply -> handlerOf(outcome).apply(state, outcome.request(), reply, effects);
+      Effect<E, S, Payload> effect =
+          handleReply.apply(outcome.reply()).thenReply(newState -> Payload.NONE);
+      effects.createdParts.requireAllIn(effect);
+      return encodeEffect(effect.events, effect.actions, effect.reply);
     }
     Effect<E, S, ?> effect =
-        find(handlers.commands(), "Command", message).apply(state, message, effects);
-    return encode(
+        requireHandler(handlers.commands(), "Command", message).apply(state, message, effects);
+    return encodeEffect(
         effect.events,
         effect.actions,
-        after -> {
-          Object reply = effect.reply.apply(after);
+        newState -> {
+          Object reply = effect.reply.apply(newState);
           // Check only after the reply function has run, because it could use a builder too.
-          effects.tally.requireAllIn(effect);
-          return repliesTo(message).encode(reply);
+          effects.createdParts.requireAllIn(effect);
+          return replyCodecFor(message).encode(reply);
         });
   }
 
   /** Serializes the events, timers, messages and external calls of a handler's effect. */
-  private Decision<S> encode(
+  private Decision<S> encodeEffect(
       List<E> persisted, List<Effect.Action> actions, Function<S, Payload> reply) {
-    List<Payload> written = new ArrayList<>(persisted.size());
+    List<Payload> eventPayloads = new ArrayList<>(persisted.size());
     for (E event : persisted) {
       // An event without a handler must not reach the log, because no replica could apply it.
-find(handlers.events(), "Event", event);
-      written.add(events.encode(event));
+      requireHandler(handlers.events(), "Event", event);
+      eventPayloads.add(eventCodec.encode(event));
     }
     if (actions.isEmpty()) {
-      return new Decision<>(written, List.of(), reply);
+      return new Decision<>(eventPayloads, List.of(), reply);
     }
-    Decision<S> all =
-        new Decision<>(written, new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), reply);
+    Decision<S> decision =
+        new Decision<>(
+            eventPayloads, new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), reply);
     for (Effect.Action action : actions) {
       if (action instanceof Effect.Timer timer) {
-        Command<?, ?> later = timer.command();
-        Payload command = later == null ? null : encodeCall(later);
-        all.timers().add(new Timer(timer.key(), command, timer.delayMs(), timer.atMs()));
+        Command<?, ?> timerCommand = timer.command();
+        Payload command = timerCommand == null ? null : encodeCall(timerCommand);
+        decision.timers().add(new Timer(timer.key(), command, timer.delayMs(), timer.fireAtMs()));
       } else if (action instanceof Effect.Send send) {
-        all.messages().add(messages.encode(send, handlers.awaits(send.command())));
+        decision
+            .messages()
+            .add(messageCodec.encode(send, handlers.hasResultOrFailureHandler(send.command())));
       } else if (action instanceof Effect.ExternalCallAction call) {
-        all.calls().add(outside.encode(call.key(), call.call()));
+        decision.calls().add(externalCalls.encode(call.key(), call.call()));
       } else {
         throw new IllegalArgumentException("unexpected " + action);
       }
     }
-    return all;
+    return decision;
   }
 
   @Override
   public boolean isSameCommand(Payload first, Payload second) {
     return StructuralEquality.ANY_ORDER
-        .using(converters())
-        .match(calls.decode(first), calls.decode(second));
+        .withConverters(converters())
+        .areEqual(requestCodec.decode(first), requestCodec.decode(second));
   }
 
   @Override
   public S apply(S state, Payload payload) {
-    Object event = events.decodeNonNull(payload);
+    Object event = eventCodec.decodeNonNull(payload);
     return Objects.requireNonNull(
-        find(handlers.events(), "Event", event).apply(state, event),
+        requireHandler(handlers.events(), "Event", event).apply(state, event),
         "an event handler returned null");
   }
 
   @Override
   public Payload query(S state, Payload payload) {
-    Object query = calls.decodeNonNull(payload);
-    return repliesTo(query).encode(find(handlers.queries(), "Query", query).apply(state, query));
+    Object query = requestCodec.decodeNonNull(payload);
+    return replyCodecFor(query)
+        .encode(requireHandler(handlers.queries(), "Query", query).apply(state, query));
   }
 
-  /** Serializes a state, and verifies the snapshot by reading it back. The codec should make that unnecessary, but a snapshot lets compaction delete the events, so a mistake would be permanent. */
+  /**
+   * Serializes a state, and verifies the snapshot by reading it back. The codec should make that
+   * unnecessary, but a snapshot lets compaction delete the events, so a mistake would be permanent.
+   */
   @Override
   public Payload snapshot(S state) {
-    Payload snapshot = states.encode(state);
+    Payload snapshot = stateCodec.encode(state);
     S copy = restore(snapshot);
     // If the restored state had a different hash, a replica that starts from the snapshot would
     // appear to diverge at the next event.
-    if (!equality.match(state, copy)
+    if (!equality.areEqual(state, copy)
         || StateFingerprint.of(state, 0, converters())
             != StateFingerprint.of(copy, 0, converters())) {
       throw new IllegalArgumentException(
@@ -341,11 +372,11 @@ find(handlers.events(), "Event", event);
   @Override
   @SuppressWarnings("unchecked")
   public S restore(Payload snapshot) {
-    return (S) states.decode(snapshot);
+    return (S) stateCodec.decode(snapshot);
   }
 
   @Override
-  public boolean matches(S state, Payload snapshot) {
-    return equality.match(state, restore(snapshot));
+  public boolean matchesSnapshot(S state, Payload snapshot) {
+    return equality.areEqual(state, restore(snapshot));
   }
 }

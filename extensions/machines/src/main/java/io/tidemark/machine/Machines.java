@@ -50,7 +50,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Machines implements Extension {
 
-  /** How long compaction keeps tombstones. It can be short, because a replica that has missed a tombstone notices that and reloads its state. */
+  /**
+   * How long compaction keeps tombstones. It can be short, because a replica that has missed a
+   * tombstone notices that and reloads its state.
+   */
   private static final Duration TOMBSTONE_RETENTION = Duration.ofMinutes(10);
 
   /**
@@ -58,7 +61,7 @@ public final class Machines implements Extension {
    * records of one deleted state machine among many live ones could stay on disk and in backups
    * indefinitely.
    */
-  private static final Duration ERASED_WITHIN = Duration.ofDays(7);
+  private static final Duration MAX_COMPACTION_LAG = Duration.ofDays(7);
 
   private static final class Id extends ExtensionId<Machines> {
     private static final Id INSTANCE = new Id();
@@ -70,35 +73,39 @@ public final class Machines implements Extension {
     }
   }
 
-  private record Started(MachineType<?, ?> type, ExternalCalls calls, MachineSet<?, ?> set) {}
+  private record StartedType(MachineType<?, ?> type, ExternalCalls calls, MachineSet<?, ?> set) {}
 
   private final ActorSystem<?> system;
+
   /** Hosts the state machines on this node. It is null in a client outside the cluster. */
   private final @Nullable StandbyHost standbys;
-  private final Function<String, SessionClient> clients;
+
+  private final Function<String, SessionClient> clientForTopic;
+
   /** The connections of a client outside the cluster, or null on a node. */
-  private final @Nullable ExternalSessions external;
-  private final CodecContext codec;
-  private final TimerCrashGuard guard;
+  private final @Nullable ExternalSessions externalSessions;
+
+  private final CodecContext codecContext;
+  private final TimerCrashGuard crashGuard;
   private final ElasticThreadPool pool;
   private final Duration timeout;
-  private final Map<String, Started> started = new HashMap<>();
+  private final Map<String, StartedType> startedTypes = new HashMap<>();
 
   private Machines(
       ActorSystem<?> system,
       @Nullable StandbyHost standbys,
-      Function<String, SessionClient> clients,
-      @Nullable ExternalSessions external) {
-    this.external = external;
+      Function<String, SessionClient> clientForTopic,
+      @Nullable ExternalSessions externalSessions) {
+    this.externalSessions = externalSessions;
     this.system = system;
     this.standbys = standbys;
-    this.clients = clients;
-    this.guard =
+    this.clientForTopic = clientForTopic;
+    this.crashGuard =
         standbys == null
             ? TimerCrashGuard.NONE
             : new ConfiguredTimerCrashGuard(system.settings().config());
     this.pool = ApplicationDispatcher.pool(system);
-    this.codec = new CodecContext(system);
+    this.codecContext = new CodecContext(system);
     this.timeout = system.settings().config().getDuration("tidemark.client.api-timeout");
   }
 
@@ -142,12 +149,12 @@ public final class Machines implements Extension {
    *     with the node
    */
   public CompletionStage<Done> stop() {
-    if (external == null) {
+    if (externalSessions == null) {
       return CompletableFuture.failedFuture(
           new IllegalStateException(
               "A node's state machines cannot be stopped separately, because the node hosts their replicas. Stop the whole node with Tidemark.stop() instead."));
     }
-    return pool.deliver(external.stop());
+    return pool.deliver(externalSessions.stop());
   }
 
   /**
@@ -184,19 +191,20 @@ public final class Machines implements Extension {
   @ApiMayChange
   public synchronized <E, S> MachineSet<E, S> init(MachineType<E, S> type, ExternalCalls calls) {
     Objects.requireNonNull(calls, "calls");
-    Started known =
-        started.computeIfAbsent(type.name(), name -> new Started(type, calls, start(type, calls)));
-    if (!known.type().equals(type)) {
+    StartedType existing =
+        startedTypes.computeIfAbsent(
+            type.name(), name -> new StartedType(type, calls, startType(type, calls)));
+    if (!existing.type().equals(type)) {
       throw new IllegalArgumentException(
           "another machine type with the name '%s' was started here; keep the type in a constant"
               .formatted(type.name()));
     }
-    if (!calls.equals(ExternalCalls.none()) && !calls.equals(known.calls())) {
+    if (!calls.equals(ExternalCalls.none()) && !calls.equals(existing.calls())) {
       throw new IllegalArgumentException(
           "machine type '%s' was started here without these ExternalCalls; pass them only to the first init"
               .formatted(type.name()));
     }
-    return (MachineSet<E, S>) known.set();
+    return (MachineSet<E, S>) existing.set();
   }
 
   /**
@@ -206,17 +214,19 @@ public final class Machines implements Extension {
    * @param type the name of the state machine type
    */
   public ParkedWork parkedWork(String type) {
-    return new ParkedWork(type, clients.apply(TopicName.MACHINES + type)::call, timeout);
+    return new ParkedWork(type, clientForTopic.apply(TopicName.MACHINES + type)::submit, timeout);
   }
 
-  /** Creates the client for a type and, on a node, declares its topic and hosts its state machines. */
-  private <E, S> MachineSet<E, S> start(MachineType<E, S> type, ExternalCalls calls) {
-    MachineTypeLogic<S> logic = type.logic(calls, codec);
+  /**
+   * Creates the client for a type and, on a node, declares its topic and hosts its state machines.
+   */
+  private <E, S> MachineSet<E, S> startType(MachineType<E, S> type, ExternalCalls calls) {
+    MachineTypeLogic<S> logic = type.createLogic(calls, codecContext);
     if (standbys == null) {
-      return new MachineSet<>(system, logic, clients.apply(type.topic()), null, timeout);
+      return new MachineSet<>(system, logic, clientForTopic.apply(type.topic()), null, timeout);
     }
     type.requireFunctions(calls);
-    TopicDeclaration declared =
+    TopicDeclaration declaredTopic =
         new TopicDeclaration(
             type.topic(),
             type.storage().partitions(),
@@ -224,21 +234,22 @@ public final class Machines implements Extension {
                 TopicConfig.DELETE_RETENTION,
                 String.valueOf(TOMBSTONE_RETENTION.toMillis()),
                 TopicConfig.MAX_COMPACTION_LAG,
-                String.valueOf(ERASED_WITHIN.toMillis())),
+                String.valueOf(MAX_COMPACTION_LAG.toMillis())),
             new DeclaredRetention(
                 logic.settings().version(),
                 type.storage().eventRetention().toMillis(),
                 logic.settings().idempotencyMs()));
     ExternalCallAttempts attempts =
-        new ExternalCallAttempts(logic, guard, new ExternalCallExecutor(pool));
+        new ExternalCallAttempts(logic, crashGuard, new ExternalCallExecutor(pool));
     standbys.host(
-        declared,
+        declaredTopic,
         ApplicationDispatcher.ID,
         host -> new MachineHost<>(logic, host, UUID.randomUUID(), attempts));
     if (!calls.equals(ExternalCalls.none())) {
       new ExternalCallShutdown(system, type.name(), attempts).register();
     }
-    codec.started().put(type.name(), logic);
-    return new MachineSet<>(system, logic, clients.apply(type.topic()), declared, timeout);
+    codecContext.startedTypes().put(type.name(), logic);
+    return new MachineSet<>(
+        system, logic, clientForTopic.apply(type.topic()), declaredTopic, timeout);
   }
 }

@@ -35,12 +35,12 @@ public final class ParkedWork {
   private record Item(String machineId, String key, String command, long attempts, String reason)
       implements ParkedWorkItem {}
 
-  private final String type;
-  private final RuntimeRequestSender calls;
+  private final String typeName;
+  private final RuntimeRequestSender sender;
 
-  ParkedWork(String type, Consumer<SessionOperation> client, Duration timeout) {
-    this.type = type;
-    this.calls = new RuntimeRequestSender(client, timeout, MachineException::new);
+  ParkedWork(String typeName, Consumer<SessionOperation> client, Duration timeout) {
+    this.typeName = typeName;
+    this.sender = new RuntimeRequestSender(client, timeout, MachineException::new);
   }
 
   /**
@@ -49,7 +49,7 @@ public final class ParkedWork {
    * items appear once earlier ones are resolved.
    */
   public CompletionStage<List<ParkedWorkItem>> list() {
-    return callEach(MachineOperation.LIST_PARKED, "", 0, new ArrayList<>())
+    return sendToEachPartition(MachineOperation.LIST_PARKED, "", 0, new ArrayList<>())
         .thenApply(
             lists ->
                 lists.stream()
@@ -58,8 +58,8 @@ public final class ParkedWork {
                     .toList());
   }
 
-  private static ParkedWorkItem itemOf(ParkedWorkEntry it) {
-    return new Item(it.id(), it.key(), it.command(), it.attempts(), it.reason());
+  private static ParkedWorkItem itemOf(ParkedWorkEntry entry) {
+    return new Item(entry.id(), entry.key(), entry.command(), entry.attempts(), entry.reason());
   }
 
   /**
@@ -76,31 +76,34 @@ public final class ParkedWork {
    */
   @ApiMayChange
   public CompletionStage<Long> discardMessagesTo(String receiver) {
-    MachineCall.checked("name of a type", receiver);
-    return callEach(MachineOperation.DISCARD_MESSAGES, receiver, 0, new ArrayList<>())
+    MachineCall.validateKeyPart("name of a type", receiver);
+    return sendToEachPartition(MachineOperation.DISCARD_MESSAGES, receiver, 0, new ArrayList<>())
         .thenApply(counts -> counts.stream().mapToLong(it -> Long.parseLong(it.type())).sum());
   }
 
-  /** Sends an operation to one partition after another, beginning with {@code partition}, and adds the replies to {@code found}. */
-  private CompletionStage<List<Payload>> callEach(
-      MachineOperation operation, String key, int partition, List<Payload> found) {
-    AtomicInteger partitions = new AtomicInteger();
+  /**
+   * Sends an operation to one partition after another, beginning with {@code partition}, and adds
+   * the replies to {@code replies}.
+   */
+  private CompletionStage<List<Payload>> sendToEachPartition(
+      MachineOperation operation, String key, int partition, List<Payload> replies) {
+    AtomicInteger partitionCount = new AtomicInteger();
     IntUnaryOperator route =
         count -> {
-          partitions.set(count);
+          partitionCount.set(count);
           return partition;
         };
-    return call(operation, "*", key, route)
+    return send(operation, "*", key, route)
         .thenCompose(
             reply -> {
-              found.add(reply);
+              replies.add(reply);
               if (operation == MachineOperation.DISCARD_MESSAGES && reply.bytes().hasRemaining()) {
                 // The partition has more messages than one request can discard.
-                return callEach(operation, key, partition, found);
+                return sendToEachPartition(operation, key, partition, replies);
               }
-              return partition + 1 < partitions.get()
-                  ? callEach(operation, key, partition + 1, found)
-                  : CompletableFuture.completedFuture(found);
+              return partition + 1 < partitionCount.get()
+                  ? sendToEachPartition(operation, key, partition + 1, replies)
+                  : CompletableFuture.completedFuture(replies);
             });
   }
 
@@ -112,7 +115,7 @@ public final class ParkedWork {
    * @throws IllegalArgumentException if the ID or the key does not have 1 to 1,000 characters
    */
   public CompletionStage<Boolean> retry(String machineId, String key) {
-    return change(MachineOperation.RETRY_TIMER, machineId, key);
+    return sendItemOperation(MachineOperation.RETRY_TIMER, machineId, key);
   }
 
   /**
@@ -126,23 +129,26 @@ public final class ParkedWork {
    * @throws IllegalArgumentException if the ID or the key does not have 1 to 1,000 characters
    */
   public CompletionStage<Boolean> discard(String machineId, String key) {
-    return change(MachineOperation.DISCARD_TIMER, machineId, key);
+    return sendItemOperation(MachineOperation.DISCARD_TIMER, machineId, key);
   }
 
   /** Retries or discards one parked item, and completes with whether the item was found. */
-  private CompletionStage<Boolean> change(MachineOperation operation, String id, String key) {
-    MachineCall.checked("machine ID", id);
-    MachineCall.checked("key of a timer", key);
-    return call(operation, id, key, count -> MachineCall.partitionOf(id, count))
-        .thenApply(found -> Boolean.valueOf(found.type()));
+  private CompletionStage<Boolean> sendItemOperation(
+      MachineOperation operation, String id, String key) {
+    MachineCall.validateKeyPart("machine ID", id);
+    MachineCall.validateKeyPart("key of a timer", key);
+    return send(operation, id, key, count -> MachineCall.partitionOf(id, count))
+        .thenApply(reply -> Boolean.valueOf(reply.type()));
   }
 
-  /** Sends an operation to the partition that {@code route} computes from the number of partitions. */
-  private CompletionStage<Payload> call(
+  /**
+   * Sends an operation to the partition that {@code route} computes from the number of partitions.
+   */
+  private CompletionStage<Payload> send(
       MachineOperation operation, String id, String key, IntUnaryOperator route) {
     OperationKind kind =
         operation == MachineOperation.LIST_PARKED ? OperationKind.READ : OperationKind.COMMAND;
-    String what = "A request for the parked work of type '%s'".formatted(type);
-    return calls.call(what, kind, new MachineCall(operation, id, key, Payload.NONE), route);
+    String description = "A request for the parked work of type '%s'".formatted(typeName);
+    return sender.send(description, kind, new MachineCall(operation, id, key, Payload.NONE), route);
   }
 }

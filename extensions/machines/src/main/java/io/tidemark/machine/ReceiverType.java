@@ -18,5 +18,5 @@ public abstract sealed class ReceiverType<S> permits MachineType {
   public abstract String name();
 
   /** Creates this type's handlers and codecs, with which a sender serializes its messages. */
-  abstract MachineTypeLogic<S> logic(CodecContext codec);
+  abstract MachineTypeLogic<S> createLogic(CodecContext codecContext);
 }

@@ -24,7 +24,7 @@ public interface ResultHandler<E, S, C, R> {
    * @param state the current state, which may have changed since the request was sent
    * @param request the command or external call that was sent
    * @param result the reply to that request
-   * @param effect the factory for the returned effect, valid only for this invocation
+   * @param effects the factory for the returned effect, valid only for this invocation
    */
-  Effect.Builder<E, S> apply(S state, C request, R result, Effects<E, S> effect);
+  Effect.Builder<E, S> apply(S state, C request, R result, Effects<E, S> effects);
 }

@@ -27,10 +27,10 @@ public final class RetryPolicy {
   private static final Duration MAX_DURATION = Duration.ofDays(365);
   private static final RetryPolicy DEFAULTS = new RetryPolicy(ExternalCallPolicy.DEFAULT);
 
-  final ExternalCallPolicy values;
+  final ExternalCallPolicy settings;
 
-  private RetryPolicy(ExternalCallPolicy values) {
-    this.values = values;
+  private RetryPolicy(ExternalCallPolicy settings) {
+    this.settings = settings;
   }
 
   /**
@@ -52,7 +52,7 @@ public final class RetryPolicy {
    * @throws IllegalArgumentException unless the timeout is between 1 ms and 365 days
    */
   public RetryPolicy withTimeout(Duration timeout) {
-    return new RetryPolicy(values.withTimeoutMs(checkedMillis("timeout", timeout)));
+    return new RetryPolicy(settings.withTimeoutMs(toValidMillis("timeout", timeout)));
   }
 
   /**
@@ -66,8 +66,8 @@ public final class RetryPolicy {
     require(
         initial.compareTo(max) <= 0, "initial backoff", initial, "at most the maximum of " + max);
     return new RetryPolicy(
-        values.withBackoffMs(
-            checkedMillis("initial backoff", initial), checkedMillis("maximum backoff", max)));
+        settings.withBackoffMs(
+            toValidMillis("initial backoff", initial), toValidMillis("maximum backoff", max)));
   }
 
   /**
@@ -79,7 +79,7 @@ public final class RetryPolicy {
    */
   public RetryPolicy withMaxAttempts(int attempts) {
     require(attempts >= 1, "maximum number of attempts", attempts, "at least 1");
-    return new RetryPolicy(values.withMaxAttempts(attempts));
+    return new RetryPolicy(settings.withMaxAttempts(attempts));
   }
 
   /**
@@ -87,7 +87,8 @@ public final class RetryPolicy {
    * class. Call this method once for each such class.
    */
   public RetryPolicy withNonRetryable(Class<? extends Throwable> exception) {
-    return new RetryPolicy(values.withNonRetryable(Objects.requireNonNull(exception, "exception")));
+    return new RetryPolicy(
+        settings.withNonRetryable(Objects.requireNonNull(exception, "exception")));
   }
 
   /**
@@ -104,11 +105,11 @@ public final class RetryPolicy {
         "concurrency",
         limit,
         "between 1 and " + MAX_CONCURRENCY);
-    return new RetryPolicy(values.withConcurrency(limit));
+    return new RetryPolicy(settings.withConcurrency(limit));
   }
 
   /** Converts a duration to milliseconds, and throws unless it is between 1 ms and 365 days. */
-  private static long checkedMillis(String name, Duration value) {
+  private static long toValidMillis(String name, Duration value) {
     boolean isInRange =
         value.compareTo(Duration.ofMillis(1)) >= 0 && value.compareTo(MAX_DURATION) <= 0;
     require(isInRange, name, value, "between 1 ms and 365 days");

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SchemaChange {
   static {
-    SchemaChangeAccess.setReader(change -> ((SchemaChange) change).steps);
+    SchemaChangeAccess.setAccessor(change -> ((SchemaChange) change).steps);
   }
 
   final int version;
@@ -65,27 +65,29 @@ public final class SchemaChange {
    * Declares a new field. Older releases reject a value in which the field differs from its initial
    * value.
    *
-   * @param initial the immutable value, possibly null, that the field has when older data is read
+   * @param initialValue the immutable value, possibly null, that the field has when older data is
+   *     read
    */
-  public SchemaChange addField(Class<?> type, String name, @Nullable Object initial) {
-    return with(new SchemaChangeStep.AddedField(version, type, name, initial));
+  public SchemaChange addField(Class<?> type, String name, @Nullable Object initialValue) {
+    return withStep(new SchemaChangeStep.AddedField(version, type, name, initialValue));
   }
 
   /** Declares that a field of the given class, or a constant of the given enum, was renamed. */
   public SchemaChange renameField(Class<?> type, String from, String to) {
-    return with(new SchemaChangeStep.RenamedField(version, type, from, to));
+    return withStep(new SchemaChangeStep.RenamedField(version, type, from, to));
   }
 
   /**
    * Declares that a field was removed. Its stored values are ignored.
    *
-   * @param declared the type that the field had
+   * @param declaredType the type that the field had
    * @param substitute the value that older releases read for the field. For a generic type, it must
    *     be empty or null
    */
   public SchemaChange removeField(
-      Class<?> type, String name, Class<?> declared, @Nullable Object substitute) {
-    return with(new SchemaChangeStep.RemovedField(version, type, name, declared, substitute));
+      Class<?> type, String name, Class<?> declaredType, @Nullable Object substitute) {
+    return withStep(
+        new SchemaChangeStep.RemovedField(version, type, name, declaredType, substitute));
   }
 
   /**
@@ -102,7 +104,7 @@ public final class SchemaChange {
     if (!from.matches("[\\p{javaJavaIdentifierPart}.]+")) {
       throw new IllegalArgumentException("'" + from + "' is not a class name");
     }
-    return with(new SchemaChangeStep.RenamedClass(version, to, from));
+    return withStep(new SchemaChangeStep.RenamedClass(version, to, from));
   }
 
   /**
@@ -112,18 +114,18 @@ public final class SchemaChange {
    * @param from a copy of the former class under any name. Earlier steps must refer to this copy
    *     from now on
    * @param to the current class
-   * @param up converts a value of the former class to the current class
-   * @param down converts a value for older releases. If it throws, or if {@code up} does not
-   *     restore the original from its result, older releases reject that value
+   * @param upgrade converts a value of the former class to the current class
+   * @param downgrade converts a value for older releases. If it throws, or if {@code upgrade} does
+   *     not restore the original from its result, older releases reject that value
    * @param <A> the former class
    * @param <B> today's class
    */
   @SuppressWarnings("unchecked") // Class.cast fails for a primitive type.
   public <A, B> SchemaChange convert(
-      Class<A> from, Class<B> to, Function<A, B> up, Function<B, A> down) {
-    return with(
+      Class<A> from, Class<B> to, Function<A, B> upgrade, Function<B, A> downgrade) {
+    return withStep(
         new SchemaChangeStep.Converted(
-            version, to, from, it -> up.apply((A) it), it -> down.apply(to.cast(it))));
+            version, to, from, it -> upgrade.apply((A) it), it -> downgrade.apply(to.cast(it))));
   }
 
   /**
@@ -139,10 +141,10 @@ public final class SchemaChange {
    * @param former the former empty state, expressed with the current classes
    */
   public SchemaChange changeEmptyState(Object former) {
-    return with(new SchemaChangeStep.EmptyState(version, former.getClass(), former));
+    return withStep(new SchemaChangeStep.EmptyState(version, former.getClass(), former));
   }
 
-  private SchemaChange with(SchemaChangeStep step) {
+  private SchemaChange withStep(SchemaChangeStep step) {
     return new SchemaChange(version, Stream.concat(steps.stream(), Stream.of(step)).toList());
   }
 }

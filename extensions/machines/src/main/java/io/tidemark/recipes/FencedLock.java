@@ -24,26 +24,28 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class FencedLock {
   private final String name;
   private final ElasticThreadPool pool;
-  private final long origin = System.nanoTime();
+  private final long originNanos = System.nanoTime();
 
   // The claim's actor uses these futures. The application gets their results only through the
   // thread pool, so that its callbacks cannot block the actor.
   final CompletableFuture<Long> granted = new CompletableFuture<>();
   final CompletableFuture<Done> ended = new CompletableFuture<>();
-  final CompletableFuture<Done> releaseWanted = new CompletableFuture<>();
+  final CompletableFuture<Done> releaseRequested = new CompletableFuture<>();
   final CompletableFuture<Done> released = new CompletableFuture<>();
-  /** When the lease expires on the clock of {@link #now}, or 0 if the lock is not held. */
-  private volatile long heldUntil;
+
+  /** When the lease expires on the clock of {@link #nowNanos}, or 0 if the lock is not held. */
+  private volatile long heldUntilNanos;
+
   private volatile long token;
 
   /** Whether the latest reply said that another claim holds the lock. */
-  private volatile boolean isTaken;
+  private volatile boolean isHeldByAnother;
 
   /**
    * Whether this is the lock of a scheduled job's run, which the job's code must not release.
    * Another node would repeat the run if it got the lock before the run was recorded.
    */
-  private volatile boolean isOfRun;
+  private volatile boolean isOwnedByJob;
 
   /** Whether a wait for the grant has timed out, and the caller has not used the claim since. */
   final AtomicBoolean isAbandoned = new AtomicBoolean();
@@ -67,7 +69,7 @@ public final class FencedLock {
    * again. If you do not, a lock that is granted later is not renewed.
    */
   public CompletionStage<Long> granted() {
-    return awaited(pool.deliver(granted.copy()));
+    return releaseIfAbandoned(pool.deliver(granted.copy()));
   }
 
   /**
@@ -90,7 +92,7 @@ public final class FencedLock {
    */
   public boolean isHeld() {
     isAbandoned.set(false);
-    return !releaseWanted.isDone() && now() < heldUntil;
+    return !releaseRequested.isDone() && nowNanos() < heldUntilNanos;
   }
 
   /**
@@ -98,7 +100,7 @@ public final class FencedLock {
    * time. It completes on one of Tidemark's threads, so a busy application cannot delay it.
    */
   public CompletionStage<Done> ended() {
-    return pool.urgent().deliver(ended);
+    return pool.urgentLane().deliver(ended);
   }
 
   /**
@@ -110,43 +112,51 @@ public final class FencedLock {
    *     reason, the release is retried in the background until the claim expires
    */
   public CompletionStage<Done> release() {
-    return isOfRun ? CompletableFuture.completedFuture(Done.done()) : end();
+    return isOwnedByJob ? CompletableFuture.completedFuture(Done.done()) : endClaim();
   }
 
   /** Releases the claim like {@link #release}, even if it belongs to a scheduled job's run. */
-  CompletionStage<Done> end() {
-    releaseWanted.complete(Done.done());
+  CompletionStage<Done> endClaim() {
+    releaseRequested.complete(Done.done());
     return pool.deliver(released.copy());
   }
 
   /** Wraps a stage so that the claim is released if the caller stops waiting for the grant. */
-  <T> CompletionStage<T> awaited(CompletionStage<T> result) {
+  <T> CompletionStage<T> releaseIfAbandoned(CompletionStage<T> result) {
     return LockClaimStage.of(new LockClaimStage.Claim(name, isAbandoned, this::release), result);
   }
 
   /** Records that the lock was granted or renewed, and completes the wait for the grant. */
-void markHeld(long fencingToken, long leaseDeadlineNanos) {
-// Set the token first, so that it is available as soon as isHeld returns true.
-token = fencingToken;
-heldUntil = leaseDeadlineNanos;
-granted.complete(fencingToken);
-}
+  void markHeld(long fencingToken, long leaseDeadlineNanos) {
+    // Set the token first, so that it is available as soon as isHeld returns true.
+    token = fencingToken;
+    heldUntilNanos = leaseDeadlineNanos;
+    granted.complete(fencingToken);
+  }
 
-/** Ends the lease, so that {@link #isHeld} returns false. */
-void markNotHeld() { heldUntil = 0; }
+  /** Ends the lease, so that {@link #isHeld} returns false. */
+  void markNotHeld() {
+    heldUntilNanos = 0;
+  }
 
-/** Records whether the reply to an acquire command says that another claim holds the lock. */
-void recordAcquireReply(long repliedToken) { isTaken = repliedToken == LockMachine.NO_TOKEN; }
+  /** Records whether the reply to an acquire command says that another claim holds the lock. */
+  void recordAcquireReply(long repliedToken) {
+    isHeldByAnother = repliedToken == LockMachine.NO_TOKEN;
+  }
 
-/** Returns whether the latest reply said that another claim holds the lock. */
-boolean isHeldByAnother() { return isTaken; }
+  /** Returns whether the latest reply said that another claim holds the lock. */
+  boolean isHeldByAnother() {
+    return isHeldByAnother;
+  }
 
-/** Disables {@link #release} before the lock is passed to a scheduled job's code. */
-void markOwnedByJob() { isOfRun = true; }
+  /** Disables {@link #release} before the lock is passed to a scheduled job's code. */
+  void markOwnedByJob() {
+    isOwnedByJob = true;
+  }
 
-/** Returns the monotonic time in nanoseconds since this claim was created. */
-long now() {
-    return System.nanoTime() - origin;
+  /** Returns the monotonic time in nanoseconds since this claim was created. */
+  long nowNanos() {
+    return System.nanoTime() - originNanos;
   }
 
   @Override

@@ -19,14 +19,17 @@ import java.time.Instant;
  * takes too long.
  */
 final class JobMachine {
-  static final String TIMER = "run";
+  static final String FAILED_RUN_TIMER = "run";
   static final String OVERDUE_TIMER = "overdue";
 
-  private static final Duration FIRST_RETRY = Duration.ofSeconds(1);
-  private static final Duration LAST_RETRY = Duration.ofMinutes(1);
+  private static final Duration MIN_BACKOFF = Duration.ofSeconds(1);
+  private static final Duration MAX_BACKOFF = Duration.ofMinutes(1);
 
-  /** The longest time between a node's checks of the plan, because the clock or the schedule may change. */
-  static final Duration LONGEST_WAIT = Duration.ofMinutes(1);
+  /**
+   * The longest time between a node's checks of the plan, because the clock or the schedule may
+   * change.
+   */
+  static final Duration MAX_CHECK_INTERVAL = Duration.ofMinutes(1);
 
   /**
    * When a job runs next.
@@ -44,18 +47,18 @@ final class JobMachine {
     /**
      * Plans the first run that is due after {@code since}.
      *
-     * @param start when the job was started on this node
+     * @param jobStartTime when the job was started on this node
      */
-    static Plan after(Instant since, Schedule schedule, Instant start) {
-      Instant due = next(schedule, since);
-      return new Plan(since, due, due, Duration.ZERO, start);
+    static Plan firstRunAfter(Instant since, Schedule schedule, Instant jobStartTime) {
+      Instant due = nextDueTime(schedule, since);
+      return new Plan(since, due, due, Duration.ZERO, jobStartTime);
     }
 
     /**
      * Returns the next due time, and throws unless it is later than {@code time}. A faulty schedule
      * would otherwise run the job in a tight loop.
      */
-    private static Instant next(Schedule schedule, Instant time) {
+    private static Instant nextDueTime(Schedule schedule, Instant time) {
       Instant due = schedule.nextAfter(time);
       if (due == null || !due.isAfter(time)) {
         throw new IllegalStateException(
@@ -70,10 +73,10 @@ final class JobMachine {
     }
 
     /** Returns the plan for retrying this run after a failure, with exponential backoff. */
-    Plan failedAt(Instant now) {
-      Duration doubled = hasFailed() ? backoff.multipliedBy(2) : FIRST_RETRY;
-      Duration pause = doubled.compareTo(LAST_RETRY) < 0 ? doubled : LAST_RETRY;
-      return new Plan(since, due, now.plus(pause), pause, plannerStart);
+    Plan afterFailure(Instant now) {
+      Duration doubled = hasFailed() ? backoff.multipliedBy(2) : MIN_BACKOFF;
+      Duration nextBackoff = doubled.compareTo(MAX_BACKOFF) < 0 ? doubled : MAX_BACKOFF;
+      return new Plan(since, due, now.plus(nextBackoff), nextBackoff, plannerStart);
     }
 
     /**
@@ -81,19 +84,21 @@ final class JobMachine {
      * schedule counts from now, so that it does not repeat the last period, and does not replace a
      * run that is already due.
      *
-     * @param start when the job was started on this node. If schedules differ during a deployment,
-     *     the node that started later wins, even if an older node has made a plan since then
+     * @param jobStartTime when the job was started on this node. If schedules differ during a
+     *     deployment, the node that started later wins, even if an older node has made a plan since
+     *     then
      */
-    Plan checked(Schedule schedule, Instant now, Instant start) {
+    Plan replanIfOutdated(Schedule schedule, Instant now, Instant jobStartTime) {
       if (hasFailed()) {
-// A retry beyond the maximum backoff means that the clock was set back.
-        return attemptAt.isAfter(now.plus(LAST_RETRY)) ? failedAt(now) : this;
+        // A retry beyond the maximum backoff means that the clock was set back.
+        return attemptAt.isAfter(now.plus(MAX_BACKOFF)) ? afterFailure(now) : this;
       }
-      boolean isNewer = start.isAfter(plannerStart) || start.equals(now);
-      boolean isChanged = isNewer && due.isAfter(now) && !due.equals(schedule.nextAfter(since));
-      boolean isAhead = since.isAfter(now.plus(LAST_RETRY));
-      return equals(NONE) || isChanged || isAhead || holdsUp(schedule, now)
-          ? after(now, schedule, start)
+      boolean startedAfterPlanner = jobStartTime.isAfter(plannerStart) || jobStartTime.equals(now);
+      boolean hasScheduleChanged =
+          startedAfterPlanner && due.isAfter(now) && !due.equals(schedule.nextAfter(since));
+      boolean wasClockSetBack = since.isAfter(now.plus(MAX_BACKOFF));
+      return equals(NONE) || hasScheduleChanged || wasClockSetBack || delaysSchedule(schedule, now)
+          ? firstRunAfter(now, schedule, jobStartTime)
           : this;
     }
 
@@ -102,10 +107,10 @@ final class JobMachine {
      * one run and would miss the next. The node that made the plan may be gone for good, such as a
      * canary that was rolled back. If that node is alive, it has enough time to plan again.
      */
-    private boolean holdsUp(Schedule schedule, Instant now) {
-      return due.isAfter(now.plus(LONGEST_WAIT.multipliedBy(2)))
-          && next(schedule, since).isBefore(now)
-          && next(schedule, now).isBefore(due);
+    private boolean delaysSchedule(Schedule schedule, Instant now) {
+      return due.isAfter(now.plus(MAX_CHECK_INTERVAL.multipliedBy(2)))
+          && nextDueTime(schedule, since).isBefore(now)
+          && nextDueTime(schedule, now).isBefore(due);
     }
   }
 
@@ -136,61 +141,72 @@ final class JobMachine {
 
   static final MachineType<Planned, Plan> TYPE =
       MachineType.<Planned, Plan>of(TopicName.JOBS_TYPE, Plan.NONE)
-          .onCommand(Look.class, (plan, look, effect) -> effect.reply(new Seen(plan, effect.now())))
-          .onCommand(Replace.class, JobMachine::replace)
-          .onCommand(Fail.class, JobMachine::fail)
+          .onCommand(
+              Look.class, (plan, look, effects) -> effects.reply(new Seen(plan, effects.now())))
+          .onCommand(Replace.class, JobMachine::handleReplace)
+          .onCommand(Fail.class, JobMachine::handleFail)
           .onCommand(
               FailedRun.class,
-              (plan, run, effect) -> {
+              (plan, run, effects) -> {
                 throw new IllegalStateException(
                     "the run of job '%s' that was due at %s failed: %s"
-                        .formatted(effect.machineId(), plan.due(), run.reason()));
+                        .formatted(effects.machineId(), plan.due(), run.reason()));
               })
-          .onCommand(ReportOverdue.class, JobMachine::reportOverdue)
+          .onCommand(ReportOverdue.class, JobMachine::handleReportOverdue)
           .onCommand(
               OverdueRun.class,
-              (plan, run, effect) -> {
+              (plan, run, effects) -> {
                 throw new IllegalStateException(
                     "the run of job '%s' that was due at %s has not finished"
-                        .formatted(effect.machineId(), plan.due()));
+                        .formatted(effects.machineId(), plan.due()));
               })
           .onEvent(Planned.class, (plan, planned) -> planned.plan())
           .withPartitions(1);
 
   private JobMachine() {}
 
-  /** Stores the next plan if the current one is as expected, and cancels the timers that no longer apply. */
-  private static Effect<Planned, Plan, Boolean> replace(
-      Plan plan, Replace replace, Effects<Planned, Plan> effect) {
+  /**
+   * Stores the next plan if the current one is as expected, and cancels the timers that no longer
+   * apply.
+   */
+  private static Effect<Planned, Plan, Boolean> handleReplace(
+      Plan plan, Replace replace, Effects<Planned, Plan> effects) {
     if (!plan.equals(replace.expected())) {
-      return effect.reply(false);
+      return effects.reply(false);
     }
     Effect.Builder<Planned, Plan> planned =
-        effect.persist(new Planned(replace.next())).cancelTimer(OVERDUE_TIMER);
-    if (!replace.next().hasFailed()) { planned = planned.cancelTimer(TIMER); }
-return planned
-        .thenReply(after -> true);
+        effects.persist(new Planned(replace.next())).cancelTimer(OVERDUE_TIMER);
+    if (!replace.next().hasFailed()) {
+      planned = planned.cancelTimer(FAILED_RUN_TIMER);
+    }
+    return planned.thenReply(after -> true);
   }
 
-  private static Effect<Planned, Plan, Boolean> reportOverdue(
-      Plan plan, ReportOverdue report, Effects<Planned, Plan> effect) {
-    if (!plan.equals(report.expected())) { return effect.reply(false); }
-return effect.none().startTimerAt(OVERDUE_TIMER, new OverdueRun(), Instant.EPOCH).thenReply(same -> true);
+  private static Effect<Planned, Plan, Boolean> handleReportOverdue(
+      Plan plan, ReportOverdue report, Effects<Planned, Plan> effects) {
+    if (!plan.equals(report.expected())) {
+      return effects.reply(false);
+    }
+    return effects
+        .none()
+        .startTimerAt(OVERDUE_TIMER, new OverdueRun(), Instant.EPOCH)
+        .thenReply(same -> true);
   }
 
   /**
    * Records a failed attempt. Only the first failure starts the timer, because a later one would
    * bring back a timer that an operator has discarded.
    */
-  private static Effect<Planned, Plan, Boolean> fail(
-      Plan plan, Fail fail, Effects<Planned, Plan> effect) {
+  private static Effect<Planned, Plan, Boolean> handleFail(
+      Plan plan, Fail fail, Effects<Planned, Plan> effects) {
     if (!plan.equals(fail.expected())) {
-      return effect.reply(false);
+      return effects.reply(false);
     }
     Effect.Builder<Planned, Plan> planned =
-        effect.persist(new Planned(plan.failedAt(effect.now()))).cancelTimer(OVERDUE_TIMER);
-    if (!plan.hasFailed()) { planned = planned.startTimerAt(TIMER, new FailedRun(fail.reason()), Instant.EPOCH); }
-return planned
-        .thenReply(after -> true);
+        effects.persist(new Planned(plan.afterFailure(effects.now()))).cancelTimer(OVERDUE_TIMER);
+    if (!plan.hasFailed()) {
+      planned = planned.startTimerAt(FAILED_RUN_TIMER, new FailedRun(fail.reason()), Instant.EPOCH);
+    }
+    return planned.thenReply(after -> true);
   }
 }

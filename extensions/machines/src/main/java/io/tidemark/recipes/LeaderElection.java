@@ -38,7 +38,7 @@ import org.slf4j.Logger;
  * A graceful shutdown hands over leadership immediately.
  */
 public final class LeaderElection {
-  private static final Duration PAUSE = Duration.ofSeconds(1);
+  private static final Duration CAMPAIGN_DELAY = Duration.ofSeconds(1);
 
   private enum Message {
     CAMPAIGN,
@@ -52,16 +52,19 @@ public final class LeaderElection {
   private final Locks locks;
   private final String name;
   private final Duration timeToLive;
-  private final Function<FencedLock, Behavior<?>> leader;
-  private final CompletableFuture<Done> resigning = new CompletableFuture<>();
+  private final Function<FencedLock, Behavior<?>> leaderBehavior;
+  private final CompletableFuture<Done> resignRequested = new CompletableFuture<>();
   private final CompletableFuture<Done> resigned = new CompletableFuture<>();
 
   private LeaderElection(
-      Locks locks, String name, Duration timeToLive, Function<FencedLock, Behavior<?>> leader) {
+      Locks locks,
+      String name,
+      Duration timeToLive,
+      Function<FencedLock, Behavior<?>> leaderBehavior) {
     this.locks = locks;
     this.name = name;
     this.timeToLive = timeToLive;
-    this.leader = Objects.requireNonNull(leader, "leader");
+    this.leaderBehavior = Objects.requireNonNull(leaderBehavior, "leader");
   }
 
   /**
@@ -69,18 +72,21 @@ public final class LeaderElection {
    *
    * @param name the name of the election and its lock, of 1 to 1,000 characters
    * @param timeToLive how long the others wait after a leader has crashed, from 100 ms to one day
-   * @param leader creates the actor's behavior each time this candidate is elected
+   * @param leaderBehavior creates the actor's behavior each time this candidate is elected
    * @throws IllegalArgumentException if the name or the time to live is invalid
    */
   public static LeaderElection start(
-      Locks locks, String name, Duration timeToLive, Function<FencedLock, Behavior<?>> leader) {
-    locks.check(name, timeToLive);
-    LeaderElection election = new LeaderElection(locks, name, timeToLive, leader);
-    Cancellable atShutdown =
+      Locks locks,
+      String name,
+      Duration timeToLive,
+      Function<FencedLock, Behavior<?>> leaderBehavior) {
+    locks.validate(name, timeToLive);
+    LeaderElection election = new LeaderElection(locks, name, timeToLive, leaderBehavior);
+    Cancellable shutdownTask =
         CoordinatedShutdown.get(locks.system)
             .addCancellableTask(
                 CoordinatedShutdown.PhaseServiceRequestsDone(), "tidemark-resign", election::stop);
-    election.resigned.thenRun(atShutdown::cancel);
+    election.resigned.thenRun(shutdownTask::cancel);
     locks
         .spawner
         .spawn(ActorFailurePolicy.FAIL_NODE.supervise(Behaviors.setup(election::candidate)))
@@ -99,19 +105,19 @@ public final class LeaderElection {
    *     also completes if the release fails, in which case the lock expires
    */
   public CompletionStage<Done> stop() {
-    resigning.complete(Done.done());
+    resignRequested.complete(Done.done());
     return locks.pool.deliver(resigned.copy());
   }
 
   /** Returns the initial behavior, which waits until this node may take part in the election. */
   private Behavior<Message> candidate(ActorContext<Message> context) {
     ActorRef<Message> self = context.getSelf();
-    resigning.thenRun(() -> self.tell(Message.RESIGN));
+    resignRequested.thenRun(() -> self.tell(Message.RESIGN));
     // Wait until any restore is finished. A leader in a restored copy of the cluster would have a
     // higher fencing token than the original cluster's leader, and lock that leader out.
-    locks.released.thenRun(() -> self.tell(Message.CAMPAIGN));
+    locks.restoreFinished.thenRun(() -> self.tell(Message.CAMPAIGN));
     return Behaviors.receive(Message.class)
-        .onMessageEquals(Message.CAMPAIGN, () -> waiting(context))
+        .onMessageEquals(Message.CAMPAIGN, () -> campaign(context))
         .onMessageEquals(Message.RESIGN, Behaviors::stopped)
         .onSignal(
             PostStop.class,
@@ -122,10 +128,13 @@ public final class LeaderElection {
         .build();
   }
 
-  /** Requests the lock and waits for it. Each request results in exactly one {@code TERM_ENDED}, and the next request is made only after that message. */
-  private Behavior<Message> waiting(ActorContext<Message> context) {
+  /**
+   * Requests the lock and waits for it. Each request results in exactly one {@code TERM_ENDED}, and
+   * the next request is made only after that message.
+   */
+  private Behavior<Message> campaign(ActorContext<Message> context) {
     ActorRef<Message> self = context.getSelf();
-    FencedLock lock = locks.acquireForOwner(name, timeToLive);
+    FencedLock lock = locks.acquireManaged(name, timeToLive);
     lock.granted()
         .whenComplete(
             (token, failure) -> {
@@ -133,42 +142,45 @@ public final class LeaderElection {
                 self.tell(Message.GRANTED);
               } else if (!(failure.getCause() instanceof CancellationException)) {
                 log.warn("Cannot join election '{}'; retrying: {}", name, failure.getMessage());
-                report(failure);
+                reportFailure(failure);
               }
               lock.ended().thenRun(() -> self.tell(Message.TERM_ENDED));
             });
     return Behaviors.receive(Message.class)
         .onMessageEquals(
-            Message.GRANTED, () -> lock.isHeld() ? leading(context, lock) : Behaviors.same())
-        .onMessageEquals(Message.TERM_ENDED, () -> between(context, lock))
+            Message.GRANTED, () -> lock.isHeld() ? becomeLeader(context, lock) : Behaviors.same())
+        .onMessageEquals(Message.TERM_ENDED, () -> betweenTerms(context, lock))
         .onMessageEquals(Message.RESIGN, () -> release(lock))
-        .onSignal(PostStop.class, signal -> stopped(lock))
+        .onSignal(PostStop.class, signal -> onPostStop(lock))
         .build();
   }
 
   /** Spawns and watches the application's actor, now that this candidate holds the lock. */
-  private Behavior<Message> leading(ActorContext<Message> context, FencedLock lock) {
+  private Behavior<Message> becomeLeader(ActorContext<Message> context, FencedLock lock) {
     log.info("This node leads election '{}' with token {}", name, lock.token());
     ActorRef<Object> child =
         context.spawnAnonymous(
             ActorFailurePolicy.OWNER_DECIDES.supervise(
                 Behaviors.intercept(
                     FatalErrorInterceptor::new,
-                    Behaviors.setup(own -> leader.apply(lock).unsafeCast()))));
+                    Behaviors.setup(childContext -> leaderBehavior.apply(lock).unsafeCast()))));
     context.watch(child);
-    return running(context, lock, child, false);
+    return leading(context, lock, child, false);
   }
 
-  /** Returns the behavior while the application's actor runs. The lock is released only after that actor has stopped. */
-  private Behavior<Message> running(
-      ActorContext<Message> context, FencedLock lock, ActorRef<Object> child, boolean lost) {
+  /**
+   * Returns the behavior while the application's actor runs. The lock is released only after that
+   * actor has stopped.
+   */
+  private Behavior<Message> leading(
+      ActorContext<Message> context, FencedLock lock, ActorRef<Object> child, boolean isLockLost) {
     return Behaviors.receive(Message.class)
         .onMessageEquals(
             Message.TERM_ENDED,
             () -> {
               log.warn("Lost the lock of election '{}'; stopping the leader's actor", name);
               context.stop(child);
-              return running(context, lock, child, true);
+              return leading(context, lock, child, true);
             })
         .onMessageEquals(
             Message.RESIGN,
@@ -181,19 +193,21 @@ public final class LeaderElection {
             signal -> {
               if (signal instanceof ChildFailed failed) {
                 Throwable cause = failed.getCause();
-                report(
+                reportFailure(
                     cause instanceof ActorInitializationException
                         ? Objects.requireNonNullElse(cause.getCause(), cause)
                         : cause);
               }
-              return lost ? between(context, lock) : releasing(context, lock);
+              return isLockLost ? betweenTerms(context, lock) : releasing(context, lock);
             })
-        .onSignal(PostStop.class, signal -> stopped(lock))
+        .onSignal(PostStop.class, signal -> onPostStop(lock))
         .build();
   }
 
-  /** Records a failure of the election or its actor, so that operators see it in the node's status. */
-  private void report(Throwable failure) {
+  /**
+   * Records a failure of the election or its actor, so that operators see it in the node's status.
+   */
+  private void reportFailure(Throwable failure) {
     BackgroundFailures.get(locks.system).reportBriefly("Election '%s'".formatted(name), failure);
   }
 
@@ -201,22 +215,22 @@ public final class LeaderElection {
   private Behavior<Message> releasing(ActorContext<Message> context, FencedLock lock) {
     lock.release();
     return Behaviors.receive(Message.class)
-        .onMessageEquals(Message.TERM_ENDED, () -> between(context, lock))
+        .onMessageEquals(Message.TERM_ENDED, () -> betweenTerms(context, lock))
         .onMessageEquals(Message.RESIGN, Behaviors::same)
-        .onSignal(PostStop.class, signal -> stopped(lock))
+        .onSignal(PostStop.class, signal -> onPostStop(lock))
         .build();
   }
 
   /** Waits for a second before campaigning again, or stops if this candidate has resigned. */
-  private Behavior<Message> between(ActorContext<Message> context, FencedLock last) {
-    context.scheduleOnce(PAUSE, context.getSelf(), Message.CAMPAIGN);
-    if (resigning.isDone()) {
+  private Behavior<Message> betweenTerms(ActorContext<Message> context, FencedLock previousLock) {
+    context.scheduleOnce(CAMPAIGN_DELAY, context.getSelf(), Message.CAMPAIGN);
+    if (resignRequested.isDone()) {
       context.getSelf().tell(Message.RESIGN);
     }
     return Behaviors.receive(Message.class)
-        .onMessageEquals(Message.CAMPAIGN, () -> waiting(context))
+        .onMessageEquals(Message.CAMPAIGN, () -> campaign(context))
         .onMessageEquals(Message.RESIGN, Behaviors::stopped)
-        .onSignal(PostStop.class, signal -> stopped(last))
+        .onSignal(PostStop.class, signal -> onPostStop(previousLock))
         .build();
   }
 
@@ -226,7 +240,7 @@ public final class LeaderElection {
   }
 
   /** Releases the lock when the candidate's actor stops, and then completes the resignation. */
-  private Behavior<Message> stopped(FencedLock lock) {
+  private Behavior<Message> onPostStop(FencedLock lock) {
     lock.release().whenComplete((done, failure) -> resigned.complete(Done.done()));
     return Behaviors.same();
   }

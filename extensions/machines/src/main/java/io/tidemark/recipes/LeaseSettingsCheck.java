@@ -11,14 +11,16 @@ import java.time.Duration;
  */
 final class LeaseSettingsCheck implements SettingsCheck {
   @Override
-  public void validate(Config config, ClassLoader classes) {
-    SettingsReader read = new SettingsReader(config);
-    read.checkClass("tidemark.lease.lease-class", classes);
+  public void validate(Config config, ClassLoader classLoader) {
+    SettingsReader settings = new SettingsReader(config);
+    settings.checkClass("tidemark.lease.lease-class", classLoader);
     long timeoutMs =
-        read.millis(
+        settings.getMillis(
             "tidemark.lease.heartbeat-timeout", Locks.MIN_TIME_TO_LIVE, Locks.MAX_TIME_TO_LIVE);
     Duration belowHalfTheTimeout = Duration.ofMillis((timeoutMs - 1) / 2);
-    read.millis("tidemark.lease.heartbeat-interval", Duration.ofMillis(1), belowHalfTheTimeout);
-    read.millis("tidemark.lease.lease-operation-timeout", Duration.ofMillis(1), Duration.ofDays(1));
+    settings.getMillis(
+        "tidemark.lease.heartbeat-interval", Duration.ofMillis(1), belowHalfTheTimeout);
+    settings.getMillis(
+        "tidemark.lease.lease-operation-timeout", Duration.ofMillis(1), Duration.ofDays(1));
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.recipes;
 
 import static io.tidemark.internal.time.Deadlines.NEVER;
+
 import akka.Done;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
@@ -34,30 +35,30 @@ import org.jspecify.annotations.Nullable;
 final class LockClaimActor {
   sealed interface Message {}
 
-  private record Answered(long token) implements Message {}
+  private record AcquireReplied(long token) implements Message {}
 
-  private record Failed(Throwable cause) implements Message {}
+  private record AcquireFailed(Throwable cause) implements Message {}
 
   private enum Notice implements Message {
-    DUE,
-    SEEN_FIRST,
+    TICK,
+    FIRST_IN_QUEUE,
     RELEASE
   }
 
   /**
    * What the actor needs to run one claim.
    *
-   * @param renewal the interval at which the claim is renewed
+   * @param renewalInterval the interval at which the claim is renewed
    */
   record Setup(
       MachineRef<LockMachine.Queue> machine,
       Acquire acquire,
-      Duration renewal,
+      Duration renewalInterval,
       FencedLock lock,
       LockWaiters waiters) {}
 
-  private static final long FIRST_PAUSE_MS = 100;
-  private static final long LAST_PAUSE_MS = 5_000;
+  private static final long MIN_BACKOFF_MS = 100;
+  private static final long MAX_BACKOFF_MS = 5_000;
 
   private final ActorContext<Message> context;
   private final TimerScheduler<Message> timers;
@@ -65,7 +66,9 @@ final class LockClaimActor {
   private final FencedLock lock;
   private final LockClaim claim;
 
-  /** The error with which the wait for the grant fails, or null if the claim has not been rejected. */
+  /**
+   * The error with which the wait for the grant fails, or null if the claim has not been rejected.
+   */
   private @Nullable Throwable rejection;
 
   private LockClaimActor(
@@ -74,7 +77,7 @@ final class LockClaimActor {
     this.timers = timers;
     this.setup = setup;
     this.lock = setup.lock();
-    this.claim = new LockClaim(setup.acquire(), setup.renewal().toNanos());
+    this.claim = new LockClaim(setup.acquire(), setup.renewalInterval().toNanos());
   }
 
   static Behavior<Message> create(Setup setup) {
@@ -85,28 +88,30 @@ final class LockClaimActor {
 
   private Behavior<Message> start() {
     ActorRef<Message> self = context.getSelf();
-    lock.releaseWanted.thenRun(() -> self.tell(Notice.RELEASE));
-    self.tell(Notice.DUE);
+    lock.releaseRequested.thenRun(() -> self.tell(Notice.RELEASE));
+    self.tell(Notice.TICK);
     return Behaviors.receive(Message.class)
-        .onMessage(Answered.class, it -> after(() -> answered(it.token())))
-        .onMessage(Failed.class, it -> after(() -> failed(it.cause())))
-        .onMessageEquals(Notice.DUE, () -> after(() -> {}))
-        .onMessageEquals(Notice.SEEN_FIRST, () -> after(claim::seenFirst))
-        .onMessageEquals(Notice.RELEASE, () -> after(claim::end))
-        .onSignal(PostStop.class, signal -> stopped())
+        .onMessage(AcquireReplied.class, it -> processInput(() -> handleAcquireReply(it.token())))
+        .onMessage(AcquireFailed.class, it -> processInput(() -> handleAcquireFailure(it.cause())))
+        .onMessageEquals(Notice.TICK, () -> processInput(() -> {}))
+        .onMessageEquals(Notice.FIRST_IN_QUEUE, () -> processInput(claim::handleFirstInQueue))
+        .onMessageEquals(Notice.RELEASE, () -> processInput(claim::end))
+        .onSignal(PostStop.class, signal -> onPostStop())
         .build();
   }
 
-  /** Handles the reply to an acquire command, and watches the lock's queue if the claim must wait. */
-  private void answered(long token) {
+  /**
+   * Handles the reply to an acquire command, and watches the lock's queue if the claim must wait.
+   */
+  private void handleAcquireReply(long token) {
     lock.recordAcquireReply(token);
-    claim.answered(token, lock.now());
+    claim.handleReply(token, lock.nowNanos());
     if (token == LockMachine.REJECTED) {
       rejection =
           new RejectedExecutionException(
               "Lock '%s' is overloaded: claims arrive faster than it is handed over, and waiters have timed out. Try again later, or spread the work over more locks."
                   .formatted(setup.machine().id()));
-    } else if (claim.isTooSlow()) {
+    } else if (claim.hasTooManyLateGrants()) {
       rejection =
           new TimeoutException(
               "%s was granted too late for its time to live of %s ms; choose a longer one"
@@ -117,7 +122,7 @@ final class LockClaimActor {
       // If the watch fails, the next renewal finds the grant.
       setup
           .waiters()
-          .add(setup.machine(), setup.acquire().claim(), () -> self.tell(Notice.SEEN_FIRST));
+          .add(setup.machine(), setup.acquire().claim(), () -> self.tell(Notice.FIRST_IN_QUEUE));
     } else {
       stopWaiting();
     }
@@ -128,12 +133,12 @@ final class LockClaimActor {
     setup.waiters().remove(setup.machine().id(), setup.acquire().claim());
   }
 
-  private void failed(Throwable failure) {
-    Throwable cause = FailureCauses.cause(failure);
+  private void handleAcquireFailure(Throwable failure) {
+    Throwable cause = FailureCauses.unwrap(failure);
     if (cause instanceof MachineException it && it.isOutcomeUnknown()) {
-      claim.outcomeUnknown();
+      claim.handleUnknownOutcome();
     }
-    claim.failed(isTransient(cause), lock.now());
+    claim.handleFailure(isTransient(cause), lock.nowNanos());
     rejection = claim.phase() == Phase.ENDED ? cause : null;
   }
 
@@ -142,29 +147,32 @@ final class LockClaimActor {
         && (rejected.isOutcomeUnknown() || rejected.error().isRetriable());
   }
 
-  /** Applies one input to the claim, and acts on the result: it sends an acquire command if one is due, updates the application's lock, and restarts the timer or stops. */
-  private Behavior<Message> after(Runnable input) {
+  /**
+   * Applies one input to the claim, and acts on the result: it sends an acquire command if one is
+   * due, updates the application's lock, and restarts the timer or stops.
+   */
+  private Behavior<Message> processInput(Runnable input) {
     input.run();
     if (lock.isAbandoned.get()) {
-      claim.abandoned(lock.now());
+      claim.handleAbandoned(lock.nowNanos());
     }
     claim
-        .poll(lock.now())
+        .poll(lock.nowNanos())
         .ifPresent(
             acquire ->
                 context.pipeToSelf(
                     setup.machine().ask(acquire),
                     (token, failure) ->
-                        failure == null ? new Answered(token) : new Failed(failure)));
+                        failure == null ? new AcquireReplied(token) : new AcquireFailed(failure)));
     if (claim.phase() == Phase.ENDED) {
       return Behaviors.stopped();
     }
     if (claim.phase() == Phase.HELD) {
-      lock.markHeld(claim.token(), claim.heldUntil());
+      lock.markHeld(claim.token(), claim.heldUntilNanos());
     }
-    if (claim.nextAt() != NEVER) {
+    if (claim.nextDeadlineNanos() != NEVER) {
       timers.startSingleTimer(
-          Notice.DUE, Duration.ofNanos(Math.max(1, claim.nextAt() - lock.now())));
+          Notice.TICK, Duration.ofNanos(Math.max(1, claim.nextDeadlineNanos() - lock.nowNanos())));
     }
     return Behaviors.same();
   }
@@ -173,7 +181,7 @@ final class LockClaimActor {
    * Completes the caller's stages and releases the claim. The release cannot overtake an acquire
    * command that is still in flight, because one caller's commands keep their order.
    */
-  private Behavior<Message> stopped() {
+  private Behavior<Message> onPostStop() {
     lock.markNotHeld();
     stopWaiting();
     long token = claim.token();
@@ -188,8 +196,10 @@ final class LockClaimActor {
       lock.granted.complete(token);
     }
     lock.ended.complete(Done.done());
-    long expiresAt = lock.now() + TimeUnit.MILLISECONDS.toNanos(setup.acquire().timeToLiveMs());
-    release(claim.mayBeQueued() ? expiresAt : 0, new Backoff(FIRST_PAUSE_MS, LAST_PAUSE_MS));
+    long expiresAtNanos =
+        lock.nowNanos() + TimeUnit.MILLISECONDS.toNanos(setup.acquire().timeToLiveMs());
+    sendRelease(
+        claim.mayBeQueued() ? expiresAtNanos : 0, new Backoff(MIN_BACKOFF_MS, MAX_BACKOFF_MS));
     return Behaviors.same();
   }
 
@@ -198,30 +208,33 @@ final class LockClaimActor {
    * until the claim expires. The caller's stage waits for retries only during a short overload, and
    * fails at once for other errors.
    */
-  private void release(long retryUntil, Backoff pauses) {
+  private void sendRelease(long retryDeadlineNanos, Backoff backoff) {
     setup
         .machine()
-        .ask(claim.release())
+        .ask(claim.releaseCommand())
         .whenComplete(
             (wasQueued, failure) -> {
               if (failure == null) {
                 lock.released.complete(Done.done());
               } else {
-                releaseFailed(FailureCauses.cause(failure), retryUntil, pauses);
+                handleReleaseFailure(FailureCauses.unwrap(failure), retryDeadlineNanos, backoff);
               }
             });
   }
 
-  /** Schedules a retry of the release after a transient failure, and fails the caller's stage unless the cause is a short overload. */
-  private void releaseFailed(Throwable cause, long retryUntil, Backoff pauses) {
-    boolean retries = isTransient(cause) && lock.now() < retryUntil;
+  /**
+   * Schedules a retry of the release after a transient failure, and fails the caller's stage unless
+   * the cause is a short overload.
+   */
+  private void handleReleaseFailure(Throwable cause, long retryDeadlineNanos, Backoff backoff) {
+    boolean shouldRetry = isTransient(cause) && lock.nowNanos() < retryDeadlineNanos;
     boolean isOverload = cause instanceof MachineException it && it.error() == ErrorCode.OVERLOADED;
-    if (!retries || !isOverload || pauses.last() == LAST_PAUSE_MS) {
+    if (!shouldRetry || !isOverload || backoff.lastDelay() == MAX_BACKOFF_MS) {
       lock.released.completeExceptionally(cause);
     }
-    if (retries) {
-      CompletableFuture.delayedExecutor(pauses.next(), TimeUnit.MILLISECONDS, Runnable::run)
-          .execute(() -> release(retryUntil, pauses));
+    if (shouldRetry) {
+      CompletableFuture.delayedExecutor(backoff.nextDelay(), TimeUnit.MILLISECONDS, Runnable::run)
+          .execute(() -> sendRelease(retryDeadlineNanos, backoff));
     }
   }
 }

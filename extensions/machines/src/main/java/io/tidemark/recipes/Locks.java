@@ -58,13 +58,13 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class Locks implements Extension {
   static final Duration MIN_TIME_TO_LIVE = Duration.ofMillis(100);
   static final Duration MAX_TIME_TO_LIVE = Duration.ofDays(1);
-  private static final int RENEWALS = 4;
+  private static final int RENEWALS_PER_TIME_TO_LIVE = 4;
 
   private static final ExtensionId<Locks> ID =
       new ExtensionId<>() {
         @Override
         public Locks createExtension(ActorSystem<?> system) {
-          return new Locks(system, Machines.get(system), Node.of(system).whenReleased());
+          return new Locks(system, Machines.get(system), Node.of(system).whenSideEffectsAllowed());
         }
       };
 
@@ -74,40 +74,44 @@ public final class Locks implements Extension {
   final Machines machines;
   final ActorSpawner spawner;
   final ElasticThreadPool pool;
-  private final MachineSet<?, LockMachine.Queue> locks;
+  private final MachineSet<?, LockMachine.Queue> lockMachines;
+
   /** The claims that the application has made directly. */
-  private final OpenLockClaims callers = new OpenLockClaims();
+  private final OpenLockClaims applicationClaims = new OpenLockClaims();
+
   private final LockWaiters waiters;
 
   /**
    * The claims of elections, jobs and leases. A shutdown releases them in a late phase, because the
    * work that they protect, such as a cluster singleton, must stop first.
    */
-  final OpenLockClaims owners = new OpenLockClaims();
+  final OpenLockClaims managedClaims = new OpenLockClaims();
 
   /** The started jobs, by name. */
   final Map<String, Object> jobs = new ConcurrentHashMap<>();
 
   /** Completes when this node's leader elections are not paused by an unfinished restore. */
-  final CompletionStage<Done> released;
+  final CompletionStage<Done> restoreFinished;
 
-  private Locks(ActorSystem<?> system, Machines machines, CompletionStage<Done> released) {
-    this.released = released;
+  private Locks(ActorSystem<?> system, Machines machines, CompletionStage<Done> restoreFinished) {
+    this.restoreFinished = restoreFinished;
     this.system = system;
     this.pool = ApplicationDispatcher.pool(system);
     this.machines = machines;
-    this.locks = machines.init(LockMachine.TYPE);
+    this.lockMachines = machines.init(LockMachine.TYPE);
     this.spawner =
         new ActorSpawner(
             system,
             "tidemark-locks-" + UUID.randomUUID(),
             DispatcherSelector.fromConfig("tidemark.control-dispatcher"));
     this.waiters = new LockWaiters(system);
-    LateShutdownTasks.get(system).add(callers::close);
+    LateShutdownTasks.get(system).add(applicationClaims::close);
     // A lease can also protect a shard coordinator, which outlives the entities and singletons.
     CoordinatedShutdown.get(system)
         .addTask(
-            CoordinatedShutdown.PhaseClusterExitingDone(), "tidemark-release-locks", owners::close);
+            CoordinatedShutdown.PhaseClusterExitingDone(),
+            "tidemark-release-locks",
+            managedClaims::close);
   }
 
   /**
@@ -141,14 +145,16 @@ public final class Locks implements Extension {
    * @throws IllegalArgumentException if the time to live is out of range
    */
   public FencedLock acquire(String name, Duration timeToLive) {
-    return claim(name, timeToLive, timeToLive.dividedBy(RENEWALS), true, callers);
+    return startClaim(
+        name, timeToLive, timeToLive.dividedBy(RENEWALS_PER_TIME_TO_LIVE), true, applicationClaims);
   }
 
   /**
    * Acquires a lock for an election or job, which releases it itself during a graceful shutdown.
    */
-  FencedLock acquireForOwner(String name, Duration timeToLive) {
-    return claim(name, timeToLive, timeToLive.dividedBy(RENEWALS), true, owners);
+  FencedLock acquireManaged(String name, Duration timeToLive) {
+    return startClaim(
+        name, timeToLive, timeToLive.dividedBy(RENEWALS_PER_TIME_TO_LIVE), true, managedClaims);
   }
 
   /**
@@ -159,12 +165,18 @@ public final class Locks implements Extension {
    * @return the granted lock, or empty if another claim holds it
    */
   public CompletionStage<Optional<FencedLock>> tryAcquire(String name, Duration timeToLive) {
-    FencedLock lock = claim(name, timeToLive, timeToLive.dividedBy(RENEWALS), false, callers);
+    FencedLock lock =
+        startClaim(
+            name,
+            timeToLive,
+            timeToLive.dividedBy(RENEWALS_PER_TIME_TO_LIVE),
+            false,
+            applicationClaims);
     // Report an empty result only if another claim holds the lock. A claim that was ended by a
     // shutdown must fail instead, because the lock may be free.
-    return lock.awaited(
+    return lock.releaseIfAbandoned(
         pool.deliver(
-            outcome(lock)
+            grantedOrEmpty(lock)
                 .thenCompose(
                     it ->
                         lock.isHeldByAnother()
@@ -172,8 +184,11 @@ public final class Locks implements Extension {
                             : lock.granted.thenApply(token -> it))));
   }
 
-  /** Returns a stage that completes with the lock when it is granted, or empty if the claim is cancelled first. */
-  static CompletionStage<Optional<FencedLock>> outcome(FencedLock lock) {
+  /**
+   * Returns a stage that completes with the lock when it is granted, or empty if the claim is
+   * cancelled first.
+   */
+  static CompletionStage<Optional<FencedLock>> grantedOrEmpty(FencedLock lock) {
     return lock.granted
         .thenApply(token -> Optional.of(lock))
         .exceptionallyCompose(
@@ -190,7 +205,7 @@ public final class Locks implements Extension {
    * @return the holder, or empty if the lock is free
    */
   public CompletionStage<Optional<LockHolder>> holder(String name) {
-    return locks.refFor(name).ask(new LockMachine.GetHead()).thenApply(Locks::holderOf);
+    return lockMachines.refFor(name).ask(new LockMachine.GetHead()).thenApply(Locks::holderOf);
   }
 
   /**
@@ -198,7 +213,7 @@ public final class Locks implements Extension {
    * free. Holders that follow each other quickly may be skipped.
    */
   public Source<Optional<LockHolder>, NotUsed> watch(String name) {
-    return locks.refFor(name).watch(new LockMachine.GetHead()).map(Locks::holderOf);
+    return lockMachines.refFor(name).watch(new LockMachine.GetHead()).map(Locks::holderOf);
   }
 
   /**
@@ -215,17 +230,17 @@ public final class Locks implements Extension {
    */
   public CompletionStage<Optional<LockHolder>> forceRelease(String name) {
     return pool.deliver(
-        locks
+        lockMachines
             .refFor(name)
             .ask(new LockMachine.Revoke())
             .thenApply(Locks::holderOf)
             .thenCompose(
-                former ->
+                formerHolder ->
                     ForeignStages.detach(
                             watch(name)
-                                .takeWhile(it -> it.isPresent() && it.equals(former))
+                                .takeWhile(it -> it.isPresent() && it.equals(formerHolder))
                                 .run(system))
-                        .thenApply(done -> former)));
+                        .thenApply(done -> formerHolder)));
   }
 
   private static Optional<LockHolder> holderOf(LockMachine.Head head) {
@@ -239,21 +254,25 @@ public final class Locks implements Extension {
    * lock for its own.
    *
    * @param waits whether the claim queues behind another holder
-   * @param open the set that releases the claim when the node shuts down
+   * @param openClaims the set that releases the claim when the node shuts down
    */
-  FencedLock claim(
-      String name, Duration timeToLive, Duration renewal, boolean waits, OpenLockClaims open) {
-    check(name, timeToLive);
-    MachineRef<LockMachine.Queue> machine = locks.refFor(name);
+  FencedLock startClaim(
+      String name,
+      Duration timeToLive,
+      Duration renewalInterval,
+      boolean waits,
+      OpenLockClaims openClaims) {
+    validate(name, timeToLive);
+    MachineRef<LockMachine.Queue> machine = lockMachines.refFor(name);
     String id = system.address() + " " + UUID.randomUUID();
     FencedLock lock = new FencedLock(name, pool);
     var acquire = new LockMachine.Acquire(id, timeToLive.toMillis(), waits);
-    open.add(lock);
+    openClaims.add(lock);
     spawner
         .spawn(
             ActorFailurePolicy.OWNER_DECIDES.supervise(
                 LockClaimActor.create(
-                    new LockClaimActor.Setup(machine, acquire, renewal, lock, waiters))))
+                    new LockClaimActor.Setup(machine, acquire, renewalInterval, lock, waiters))))
         .whenComplete(
             (actor, failure) -> {
               if (failure != null) {
@@ -266,8 +285,8 @@ public final class Locks implements Extension {
   }
 
   /** Validates a lock's name and time to live, so that a mistake throws on the caller's thread. */
-  void check(String name, Duration timeToLive) {
-    locks.refFor(name);
+  void validate(String name, Duration timeToLive) {
+    lockMachines.refFor(name);
     if (timeToLive.compareTo(MIN_TIME_TO_LIVE) < 0 || timeToLive.compareTo(MAX_TIME_TO_LIVE) > 0) {
       throw new IllegalArgumentException(
           "lock '%s' has the time to live %s; allowed: 100 ms to a day"

@@ -16,15 +16,15 @@ final class OpenLockClaims {
    * Bounds the wait for the releases, which cannot succeed if the whole cluster is shutting down.
    * The claims then expire by themselves.
    */
-  private static final long WAIT_SECONDS = 3;
+  private static final long RELEASE_TIMEOUT_SECONDS = 3;
 
-  private final Set<FencedLock> open = ConcurrentHashMap.newKeySet();
+  private final Set<FencedLock> claims = ConcurrentHashMap.newKeySet();
   private volatile boolean isClosed;
 
   /** Tracks a claim until it is released, and releases it at once if the shutdown has begun. */
   void add(FencedLock lock) {
-    open.add(lock);
-    lock.released.whenComplete((done, failure) -> open.remove(lock));
+    claims.add(lock);
+    lock.released.whenComplete((done, failure) -> claims.remove(lock));
     if (isClosed) {
       lock.release();
     }
@@ -34,10 +34,10 @@ final class OpenLockClaims {
   CompletionStage<Done> close() {
     isClosed = true;
     return CompletableFuture.allOf(
-            open.stream()
-                .map(lock -> lock.end().toCompletableFuture())
+            claims.stream()
+                .map(lock -> lock.endClaim().toCompletableFuture())
                 .toArray(CompletableFuture<?>[]::new))
-        .orTimeout(WAIT_SECONDS, TimeUnit.SECONDS)
+        .orTimeout(RELEASE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .handle((all, failure) -> Done.done());
   }
 }

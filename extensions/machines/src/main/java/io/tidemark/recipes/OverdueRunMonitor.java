@@ -25,30 +25,33 @@ import java.util.concurrent.CompletionStage;
  * timer disappears while that plan is unchanged, an operator must have discarded the timer.
  */
 final class OverdueRunMonitor {
-  /** The minimum time before a run is overdue, so that a job with a very short period is not reported for every run that is a little slow. */
+  /**
+   * The minimum time before a run is overdue, so that a job with a very short period is not
+   * reported for every run that is a little slow.
+   */
   private static final Duration MIN_DURATION = Duration.ofSeconds(10);
 
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
 
   private final Locks locks;
-  private final String job;
+  private final String jobName;
   private final Plan plan;
   private final FencedLock lock;
-  private final Duration allowed;
+  private final Duration overdueAfter;
   private final MachineRef<Plan> machine;
-  private final ParkedWork parked;
+  private final ParkedWork parkedWork;
   private final long startNanos = System.nanoTime();
   private final CompletableFuture<Done> discarded = new CompletableFuture<>();
   private volatile boolean isReported;
 
-  OverdueRunMonitor(Locks locks, String job, Plan plan, FencedLock lock, Duration period) {
+  OverdueRunMonitor(Locks locks, String jobName, Plan plan, FencedLock lock, Duration period) {
     this.locks = locks;
-    this.job = job;
+    this.jobName = jobName;
     this.plan = plan;
     this.lock = lock;
-    this.allowed = period.compareTo(MIN_DURATION) > 0 ? period : MIN_DURATION;
-    this.machine = locks.machines.init(JobMachine.TYPE).refFor(job);
-    this.parked = locks.machines.parkedWork(JobMachine.TYPE.name());
+    this.overdueAfter = period.compareTo(MIN_DURATION) > 0 ? period : MIN_DURATION;
+    this.machine = locks.machines.init(JobMachine.TYPE).refFor(jobName);
+    this.parkedWork = locks.machines.parkedWork(JobMachine.TYPE.name());
   }
 
   /** Monitors the run until its lock ends. The stage completes only if the run is discarded. */
@@ -61,15 +64,18 @@ final class OverdueRunMonitor {
     locks
         .system
         .scheduler()
-        .scheduleOnce(POLL_INTERVAL, this::check, locks.system.executionContext());
+        .scheduleOnce(POLL_INTERVAL, this::checkRun, locks.system.executionContext());
   }
 
-  /** Polls the list of failed work, and schedules the next poll unless the run has ended or was discarded. A request that fails, for example during a failover, is repeated by the next poll. */
-  private void check() {
+  /**
+   * Polls the list of failed work, and schedules the next poll unless the run has ended or was
+   * discarded. A request that fails, for example during a failover, is repeated by the next poll.
+   */
+  private void checkRun() {
     if (!lock.ended.isDone()) {
-      parked
+      parkedWork
           .list()
-          .thenCompose(this::isDiscarded)
+          .thenCompose(this::reportOrDetectDiscard)
           .whenComplete(
               (isDiscarded, failure) -> {
                 if (failure == null && isDiscarded) {
@@ -81,18 +87,22 @@ final class OverdueRunMonitor {
     }
   }
 
-  /** Reports the run if it has become overdue, and completes with whether an operator has discarded an earlier report. */
-  private CompletionStage<Boolean> isDiscarded(List<ParkedWorkItem> items) {
+  /**
+   * Reports the run if it has become overdue, and completes with whether an operator has discarded
+   * an earlier report.
+   */
+  private CompletionStage<Boolean> reportOrDetectDiscard(List<ParkedWorkItem> items) {
     if (items.stream()
-        .anyMatch(it -> it.machineId().equals(job) && it.key().equals(JobMachine.OVERDUE_TIMER))) {
+        .anyMatch(
+            it -> it.machineId().equals(jobName) && it.key().equals(JobMachine.OVERDUE_TIMER))) {
       // The report may also stem from an earlier attempt of this run.
       isReported = true;
     } else if (isReported) {
       // A new leader lists the timer only after it has failed there, but a retry finds it at once.
-      return parked
-          .retry(job, JobMachine.OVERDUE_TIMER)
+      return parkedWork
+          .retry(jobName, JobMachine.OVERDUE_TIMER)
           .thenCompose(exists -> exists ? completedFuture(false) : isPlanUnchanged());
-    } else if (Duration.ofNanos(System.nanoTime() - startNanos).compareTo(allowed) >= 0) {
+    } else if (Duration.ofNanos(System.nanoTime() - startNanos).compareTo(overdueAfter) >= 0) {
       return machine
           .ask(new JobMachine.ReportOverdue(plan))
           .thenAccept(isAccepted -> isReported = isAccepted)

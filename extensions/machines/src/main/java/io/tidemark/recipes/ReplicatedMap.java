@@ -42,17 +42,17 @@ import java.util.concurrent.CompletionStage;
  * @param <V> the type of the values; never null
  */
 public final class ReplicatedMap<V> {
-  private final MachineSet<?, MapMachine.Stored> keys;
+  private final MachineSet<?, MapMachine.Stored> keyMachines;
   private final String topic;
   private final Serializer<V> serializer;
   private final Deserializer<V> deserializer;
 
   private ReplicatedMap(
-      MachineSet<?, MapMachine.Stored> keys,
+      MachineSet<?, MapMachine.Stored> keyMachines,
       String topic,
       Serializer<V> serializer,
       Deserializer<V> deserializer) {
-    this.keys = keys;
+    this.keyMachines = keyMachines;
     this.topic = topic;
     this.serializer = Objects.requireNonNull(serializer, "serializer");
     this.deserializer = Objects.requireNonNull(deserializer, "deserializer");
@@ -64,14 +64,14 @@ public final class ReplicatedMap<V> {
    *
    * @param name 1 to 196 ASCII letters, digits, dots, underscores or hyphens. The map's topic is
    *     {@code __machines.map.NAME}
-   * @param values the class of the values
+   * @param valueClass the class of the values
    * @param changes the schema changes of the values' classes, oldest first
    * @throws IllegalArgumentException if the name is invalid, or the map exists with another number
    *     of partitions
    */
   public static <V> ReplicatedMap<V> of(
-      Machines machines, String name, Class<V> values, SchemaChange... changes) {
-    return of(machines, name, values, List.of(), changes);
+      Machines machines, String name, Class<V> valueClass, SchemaChange... changes) {
+    return of(machines, name, valueClass, List.of(), changes);
   }
 
   /**
@@ -81,10 +81,10 @@ public final class ReplicatedMap<V> {
   public static <V> ReplicatedMap<V> of(
       Machines machines,
       String name,
-      Class<V> values,
+      Class<V> valueClass,
       List<? extends ValueConverter<?, ?>> converters,
       SchemaChange... changes) {
-    return of(machines, name, MachineType.DEFAULT_PARTITIONS, values, converters, changes);
+    return of(machines, name, MachineType.DEFAULT_PARTITIONS, valueClass, converters, changes);
   }
 
   /**
@@ -97,10 +97,10 @@ public final class ReplicatedMap<V> {
       Machines machines,
       String name,
       int partitions,
-      Class<V> values,
+      Class<V> valueClass,
       List<? extends ValueConverter<?, ?>> converters,
       SchemaChange... changes) {
-    StrictJsonSerializer<V> json = StrictJsonSerializer.of(values, converters, changes);
+    StrictJsonSerializer<V> json = StrictJsonSerializer.of(valueClass, converters, changes);
     return of(machines, name, partitions, json, json);
   }
 
@@ -134,7 +134,7 @@ public final class ReplicatedMap<V> {
    * has completed for any caller.
    */
   public CompletionStage<Optional<Versioned<V>>> get(String key) {
-    return keys.refFor(key).ask(new MapMachine.Get()).thenApply(it -> decode(key, it));
+    return keyMachines.refFor(key).ask(new MapMachine.Get()).thenApply(it -> decode(key, it));
   }
 
   /**
@@ -142,14 +142,14 @@ public final class ReplicatedMap<V> {
    * reflects this node's completed writes.
    */
   public CompletionStage<Optional<Versioned<V>>> getLocal(String key) {
-    return keys.refFor(key).askLocal(new MapMachine.Get()).thenApply(it -> decode(key, it));
+    return keyMachines.refFor(key).askLocal(new MapMachine.Get()).thenApply(it -> decode(key, it));
   }
 
   /**
    * Stores a value unconditionally, and completes with its revision once the write is committed.
    */
   public CompletionStage<Long> put(String key, V value) {
-    return write(key, MapMachine.ANY, value).thenApply(OptionalLong::orElseThrow);
+    return write(key, MapMachine.ANY_REVISION, value).thenApply(OptionalLong::orElseThrow);
   }
 
   /**
@@ -169,12 +169,12 @@ public final class ReplicatedMap<V> {
    * @throws IllegalArgumentException if the revision is not positive
    */
   public CompletionStage<OptionalLong> compareAndSet(String key, long revision, V value) {
-    return write(key, checked(key, revision), value);
+    return write(key, requireValidRevision(key, revision), value);
   }
 
   /** Removes a key, and completes with true if it had a value. */
   public CompletionStage<Boolean> remove(String key) {
-    return keys.refFor(key).ask(new MapMachine.Remove(MapMachine.ANY));
+    return keyMachines.refFor(key).ask(new MapMachine.Remove(MapMachine.ANY_REVISION));
   }
 
   /**
@@ -184,7 +184,7 @@ public final class ReplicatedMap<V> {
    * @throws IllegalArgumentException if the revision is not positive
    */
   public CompletionStage<Boolean> remove(String key, long revision) {
-    return keys.refFor(key).ask(new MapMachine.Remove(checked(key, revision)));
+    return keyMachines.refFor(key).ask(new MapMachine.Remove(requireValidRevision(key, revision)));
   }
 
   /**
@@ -193,7 +193,7 @@ public final class ReplicatedMap<V> {
    * eventually emits the latest.
    */
   public Source<Optional<Versioned<V>>, NotUsed> watch(String key) {
-    return keys.refFor(key).watch(new MapMachine.Get()).map(it -> decode(key, it));
+    return keyMachines.refFor(key).watch(new MapMachine.Get()).map(it -> decode(key, it));
   }
 
   /**
@@ -204,17 +204,22 @@ public final class ReplicatedMap<V> {
    */
   @ApiMayChange
   public Source<String, NotUsed> keys(String prefix) {
-    return keys.list(MapMachine.KEYS, prefix, "");
+    return keyMachines.list(MapMachine.KEYS_LIST, prefix, "");
   }
 
-  /** Stores a value if the key has the expected revision, and completes with the new revision if so. */
-  private CompletionStage<OptionalLong> write(String key, long expected, V value) {
-    return keys.refFor(key)
-        .ask(new MapMachine.Put(encode(key, Objects.requireNonNull(value, "value")), expected))
+  /**
+   * Stores a value if the key has the expected revision, and completes with the new revision if so.
+   */
+  private CompletionStage<OptionalLong> write(String key, long expectedRevision, V value) {
+    return keyMachines
+        .refFor(key)
+        .ask(
+            new MapMachine.Put(
+                encode(key, Objects.requireNonNull(value, "value")), expectedRevision))
         .thenApply(it -> it == MapMachine.ABSENT ? OptionalLong.empty() : OptionalLong.of(it));
   }
 
-  private static long checked(String key, long revision) {
+  private static long requireValidRevision(String key, long revision) {
     if (revision < 1) {
       throw new IllegalArgumentException(
           "revision %s of key '%s' is not positive; for a new key, use putIfAbsent"

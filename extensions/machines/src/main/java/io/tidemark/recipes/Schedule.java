@@ -25,11 +25,12 @@ public interface Schedule {
    * @throws IllegalArgumentException if the interval is less than 1 ms
    */
   static Schedule every(Duration interval) {
-    long millis = interval.toMillis();
-    if (millis < 1) {
+    long intervalMs = interval.toMillis();
+    if (intervalMs < 1) {
       throw new IllegalArgumentException("interval " + interval + "; allowed: from 1 ms");
     }
-    return time -> Instant.ofEpochMilli((Math.floorDiv(time.toEpochMilli(), millis) + 1) * millis);
+    return time ->
+        Instant.ofEpochMilli((Math.floorDiv(time.toEpochMilli(), intervalMs) + 1) * intervalMs);
   }
 
   /**
@@ -37,11 +38,13 @@ public interface Schedule {
    * that time, the job runs later by the length of the gap. If the time occurs twice, the job runs
    * at the first occurrence.
    */
-  static Schedule dailyAt(LocalTime at, ZoneId zone) {
+  static Schedule dailyAt(LocalTime timeOfDay, ZoneId zone) {
     return time -> {
       LocalDate day = LocalDate.ofInstant(time, zone);
-      Instant today = day.atTime(at).atZone(zone).toInstant();
-      return today.isAfter(time) ? today : day.plusDays(1).atTime(at).atZone(zone).toInstant();
+      Instant today = day.atTime(timeOfDay).atZone(zone).toInstant();
+      return today.isAfter(time)
+          ? today
+          : day.plusDays(1).atTime(timeOfDay).atZone(zone).toInstant();
     };
   }
 }

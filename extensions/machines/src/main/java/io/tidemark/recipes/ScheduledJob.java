@@ -1,6 +1,6 @@
 package io.tidemark.recipes;
 
-import static io.tidemark.recipes.JobMachine.LONGEST_WAIT;
+import static io.tidemark.recipes.JobMachine.MAX_CHECK_INTERVAL;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import akka.Done;
@@ -52,8 +52,8 @@ import org.slf4j.Logger;
  */
 public final class ScheduledJob {
 
-  private static final Duration TIME_TO_LIVE = Duration.ofSeconds(10);
-  private static final Duration RETRY = Duration.ofSeconds(1);
+  private static final Duration LOCK_TIME_TO_LIVE = Duration.ofSeconds(10);
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
   /**
    * Describes one run of a job. Do not implement this interface, because later releases may add
@@ -84,24 +84,28 @@ public final class ScheduledJob {
   private final Executor executor;
 
   private final MachineRef<Plan> machine;
-  private final ParkedWork parked;
+  private final ParkedWork parkedWork;
 
-  private volatile Cancellable atShutdown = Cancellable.alreadyCancelled();
+  private volatile Cancellable shutdownTask = Cancellable.alreadyCancelled();
 
   /**
    * The lock claim of a run that has not begun. Either the run or {@link #stop} takes it out, so
    * that stopping never releases the lock of a run in progress.
    */
-  private final AtomicReference<@Nullable FencedLock> queued = new AtomicReference<>();
+  private final AtomicReference<@Nullable FencedLock> queuedClaim = new AtomicReference<>();
 
   /**
    * When this node first checked the job's plan, according to the majority of the nodes' clocks.
    */
-  private volatile Instant start = Instant.MAX;
+  private volatile Instant jobStartTime = Instant.MAX;
 
   private volatile boolean stopped;
-  /** Completes when the latest check of the schedule has finished, including any run that it started. */
-  private volatile CompletionStage<?> round = completedFuture(Done.done());
+
+  /**
+   * Completes when the latest check of the schedule has finished, including any run that it
+   * started.
+   */
+  private volatile CompletionStage<?> currentCheck = completedFuture(Done.done());
 
   private ScheduledJob(
       Locks locks, String name, Schedule schedule, Function<Run, CompletionStage<?>> job) {
@@ -111,7 +115,7 @@ public final class ScheduledJob {
     this.job = Objects.requireNonNull(job, "job");
     this.executor = locks.pool;
     this.machine = locks.machines.init(JobMachine.TYPE).refFor(name);
-    this.parked = locks.machines.parkedWork(JobMachine.TYPE.name());
+    this.parkedWork = locks.machines.parkedWork(JobMachine.TYPE.name());
   }
 
   /**
@@ -127,17 +131,17 @@ public final class ScheduledJob {
   public static ScheduledJob start(
       Locks locks, String name, Schedule schedule, Function<Run, CompletionStage<?>> job) {
     ScheduledJob scheduled = new ScheduledJob(locks, name, schedule, job);
-    locks.check(scheduled.lockName(), TIME_TO_LIVE);
+    locks.validate(scheduled.lockName(), LOCK_TIME_TO_LIVE);
     if (locks.jobs.putIfAbsent(name, scheduled) != null) {
       throw new IllegalArgumentException(
           "job '%s' was already started here, and only one of both would run; stop it, or choose another name"
               .formatted(name));
     }
-    scheduled.atShutdown =
+    scheduled.shutdownTask =
         CoordinatedShutdown.get(locks.system)
             .addCancellableTask(
                 CoordinatedShutdown.PhaseServiceRequestsDone(), "tidemark-job", scheduled::stop);
-    scheduled.checkAfter(Duration.ZERO);
+    scheduled.scheduleCheck(Duration.ZERO);
     return scheduled;
   }
 
@@ -154,13 +158,13 @@ public final class ScheduledJob {
     leaveQueue();
     // Keep the shutdown task until the run has ended. A shutdown would otherwise release the run's
     // lock early, and another node would repeat the run.
-    round.thenRun(() -> atShutdown.cancel());
-    return locks.pool.deliver(round.handle((result, failure) -> Done.done()));
+    currentCheck.thenRun(() -> shutdownTask.cancel());
+    return locks.pool.deliver(currentCheck.handle((result, failure) -> Done.done()));
   }
 
   /** Withdraws this node's request for the job's lock, unless the run has already begun. */
   private void leaveQueue() {
-    FencedLock lock = queued.getAndSet(null);
+    FencedLock lock = queuedClaim.getAndSet(null);
     if (lock != null) {
       lock.release();
     }
@@ -170,7 +174,7 @@ public final class ScheduledJob {
    * Returns the name under which scheduling failures are reported. A failed run appears as parked
    * work instead.
    */
-  private String work() {
+  private String failureReportName() {
     return "The schedule of job '%s'".formatted(name);
   }
 
@@ -179,91 +183,106 @@ public final class ScheduledJob {
   }
 
   /** Schedules the next check of whether the job is due, unless the actor system has terminated. */
-  private void checkAfter(Duration delay) {
+  private void scheduleCheck(Duration delay) {
     if (!ForeignStages.detachInline(locks.system.getWhenTerminated())
         .toCompletableFuture()
         .isDone()) {
-      locks.system.scheduler().scheduleOnce(delay, this::check, locks.system.executionContext());
+      locks
+          .system
+          .scheduler()
+          .scheduleOnce(delay, this::checkSchedule, locks.system.executionContext());
     }
   }
 
   /** Reads the job's stored plan, runs the job if it is due, and schedules the next check. */
-  private void check() {
+  private void checkSchedule() {
     CompletableFuture<Done> done = new CompletableFuture<>();
     // Publish the future before reading the stopped flag, so that a concurrent stop either prevents
     // this check or waits for it.
-    round = done;
+    currentCheck = done;
     if (stopped) {
-      BackgroundFailures.get(locks.system).clear(work());
+      BackgroundFailures.get(locks.system).clear(failureReportName());
       done.complete(Done.done());
       return;
     }
     machine
         .ask(new Look())
         .thenComposeAsync(this::runIfDue, executor)
-        .exceptionallyCompose(ScheduledJob::waitIfHeld)
+        .exceptionallyCompose(ScheduledJob::retryIfRestoring)
         .whenComplete(
             (delay, failure) -> {
               done.complete(Done.done());
               if (failure != null && !stopped) {
                 log.warn("Cannot schedule job '{}'; retrying: {}", name, failure.getMessage());
-                BackgroundFailures.get(locks.system).report(work(), failure);
+                BackgroundFailures.get(locks.system).report(failureReportName(), failure);
               } else {
-                BackgroundFailures.get(locks.system).clear(work());
+                BackgroundFailures.get(locks.system).clear(failureReportName());
               }
-              checkAfter(failure == null ? delay : RETRY);
+              scheduleCheck(failure == null ? delay : RETRY_DELAY);
             });
   }
 
-  /** Turns a {@code RESTORING} error into a delay before the next check, because an unfinished restore pauses all jobs on purpose. Other failures are passed on. */
-  private static CompletionStage<Duration> waitIfHeld(Throwable failure) {
+  /**
+   * Turns a {@code RESTORING} error into a delay before the next check, because an unfinished
+   * restore pauses all jobs on purpose. Other failures are passed on.
+   */
+  private static CompletionStage<Duration> retryIfRestoring(Throwable failure) {
     return failure.getCause() instanceof MachineException it && it.error() == ErrorCode.RESTORING
-        ? completedFuture(RETRY)
+        ? completedFuture(RETRY_DELAY)
         : CompletableFuture.failedFuture(failure);
   }
 
-  /** Updates the stored plan if it is outdated, or else acquires the lock and runs the job if it is due. Completes with the delay until the next check. */
-  private CompletionStage<Duration> runIfDue(Seen seen) {
-    Plan plan = seen.plan();
-    if (seen.now().isBefore(start)) {
-      start = seen.now();
+  /**
+   * Updates the stored plan if it is outdated, or else acquires the lock and runs the job if it is
+   * due. Completes with the delay until the next check.
+   */
+  private CompletionStage<Duration> runIfDue(Seen planAndTime) {
+    Plan plan = planAndTime.plan();
+    if (planAndTime.now().isBefore(jobStartTime)) {
+      jobStartTime = planAndTime.now();
     }
-    Plan checked = plan.checked(schedule, seen.now(), start);
-    if (!checked.equals(plan)) {
-      return replace(plan, checked);
+    Plan updatedPlan = plan.replanIfOutdated(schedule, planAndTime.now(), jobStartTime);
+    if (!updatedPlan.equals(plan)) {
+      return replacePlan(plan, updatedPlan);
     }
-    if (seen.now().isBefore(plan.attemptAt())) {
-      Duration left = Duration.between(seen.now(), plan.attemptAt());
-      return completedFuture(left.compareTo(LONGEST_WAIT) < 0 ? left : LONGEST_WAIT);
+    if (planAndTime.now().isBefore(plan.attemptAt())) {
+      Duration remaining = Duration.between(planAndTime.now(), plan.attemptAt());
+      return completedFuture(
+          remaining.compareTo(MAX_CHECK_INTERVAL) < 0 ? remaining : MAX_CHECK_INTERVAL);
     }
-    FencedLock lock = locks.acquireForOwner(lockName(), TIME_TO_LIVE);
-    queued.set(lock);
+    FencedLock lock = locks.acquireManaged(lockName(), LOCK_TIME_TO_LIVE);
+    queuedClaim.set(lock);
     if (stopped) {
       leaveQueue();
     }
     // Read the plan again under the lock, because another node may have done this run meanwhile.
-return lock.granted()
+    return lock.granted()
         .thenCompose(token -> machine.ask(new Look()))
         .thenComposeAsync(
             current ->
-                queued.compareAndSet(lock, null) && current.plan().equals(plan)
+                queuedClaim.compareAndSet(lock, null) && current.plan().equals(plan)
                     ? runUnlessDiscarded(current, lock)
                     : completedFuture(Duration.ZERO),
             executor)
-        .whenComplete((delay, failure) -> lock.end());
+        .whenComplete((delay, failure) -> lock.endClaim());
   }
 
-  /** Runs the job, or skips to the next run if this one has failed and an operator has discarded it. Completes with the delay until the next check. */
-  private CompletionStage<Duration> runUnlessDiscarded(Seen seen, FencedLock lock) {
-    Plan plan = seen.plan();
+  /**
+   * Runs the job, or skips to the next run if this one has failed and an operator has discarded it.
+   * Completes with the delay until the next check.
+   */
+  private CompletionStage<Duration> runUnlessDiscarded(Seen planAndTime, FencedLock lock) {
+    Plan plan = planAndTime.plan();
     if (!plan.hasFailed()) {
-      return run(seen, lock);
+      return runJob(planAndTime, lock);
     }
-    return parked
-        .retry(name, JobMachine.TIMER)
+    return parkedWork
+        .retry(name, JobMachine.FAILED_RUN_TIMER)
         .thenComposeAsync(
-            isKept ->
-                isKept ? run(seen, lock) : replace(plan, Plan.after(plan.due(), schedule, start)),
+            isStillParked ->
+                isStillParked
+                    ? runJob(planAndTime, lock)
+                    : replacePlan(plan, Plan.firstRunAfter(plan.due(), schedule, jobStartTime)),
             executor);
   }
 
@@ -271,15 +290,16 @@ return lock.granted()
    * Runs the job and records the outcome. A run that has lost its lock may have stopped halfway, so
    * it is not recorded and will be repeated.
    */
-  private CompletionStage<Duration> run(Seen seen, FencedLock lock) {
-    Plan plan = seen.plan();
+  private CompletionStage<Duration> runJob(Seen planAndTime, FencedLock lock) {
+    Plan plan = planAndTime.plan();
     if (!lock.isHeld()) {
-      return completedFuture(RETRY);
+      return completedFuture(RETRY_DELAY);
     }
     // Plan the next run first. If the schedule threw after the job had run, the run would never be
     // recorded and would be repeated.
-    Plan next = Plan.after(seen.now(), schedule, start);
-    Duration period = Duration.between(plan.due(), Plan.after(plan.due(), schedule, start).due());
+    Plan next = Plan.firstRunAfter(planAndTime.now(), schedule, jobStartTime);
+    Duration period =
+        Duration.between(plan.due(), Plan.firstRunAfter(plan.due(), schedule, jobStartTime).due());
     CompletionStage<Done> discarded =
         new OverdueRunMonitor(locks, name, plan, lock, period).start();
     lock.markOwnedByJob();
@@ -294,25 +314,32 @@ return lock.granted()
                 log.error("Job '{}', due at {}, failed; it is retried", name, plan.due(), failure);
               }
               if (lock.isHeld()) {
-                return record(plan, next, failure);
+                return recordOutcome(plan, next, failure);
               }
               log.warn("Job '{}', due at {}, lost its lock; it is repeated", name, plan.due());
-              return completedFuture(RETRY);
+              return completedFuture(RETRY_DELAY);
             })
         .thenCompose(Function.identity());
   }
 
-  /** Stores the next plan after a successful run, or else the failure. Completes with a zero delay until the next check. */
-  private CompletionStage<Duration> record(Plan plan, Plan next, @Nullable Throwable failure) {
+  /**
+   * Stores the next plan after a successful run, or else the failure. Completes with a zero delay
+   * until the next check.
+   */
+  private CompletionStage<Duration> recordOutcome(
+      Plan plan, Plan next, @Nullable Throwable failure) {
     if (failure == null) {
-      return replace(plan, next);
+      return replacePlan(plan, next);
     }
     String reason = "%.500s".formatted(Objects.requireNonNullElse(failure.getCause(), failure));
     return machine.ask(new JobMachine.Fail(plan, reason)).thenApply(it -> Duration.ZERO);
   }
 
-  /** Replaces the stored plan if it is still as expected. Completes with a zero delay until the next check. */
-  private CompletionStage<Duration> replace(Plan expected, Plan next) {
+  /**
+   * Replaces the stored plan if it is still as expected. Completes with a zero delay until the next
+   * check.
+   */
+  private CompletionStage<Duration> replacePlan(Plan expected, Plan next) {
     return machine.ask(new JobMachine.Replace(expected, next)).thenApply(it -> Duration.ZERO);
   }
 }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class TidemarkLease extends Lease {
   private final LeaseSettings settings;
-  private final TimeoutSettings times;
+  private final TimeoutSettings timeouts;
   private final Locks locks;
 
   /** The latest request for the lock, which may have ended, or null if it was released or lost. */
@@ -33,9 +33,9 @@ final class TidemarkLease extends Lease {
   /** Creates a lease that is not acquired yet. Akka invokes this constructor by reflection. */
   public TidemarkLease(LeaseSettings settings, ExtendedActorSystem system) {
     this.settings = settings;
-    this.times = settings.timeoutSettings();
+    this.timeouts = settings.timeoutSettings();
     this.locks = Locks.get(Adapter.toTyped(system));
-    locks.check(settings.leaseName(), times.getHeartbeatTimeout());
+    locks.validate(settings.leaseName(), timeouts.getHeartbeatTimeout());
   }
 
   @Override
@@ -51,36 +51,37 @@ final class TidemarkLease extends Lease {
   @Override
   public synchronized CompletionStage<Boolean> acquire(Consumer<Optional<Throwable>> onLost) {
     this.onLost = onLost;
-    FencedLock last = claim;
-    if (last != null && (last.isHeld() || !last.granted.isDone())) {
-      return limited(Locks.outcome(last).thenApply(Optional::isPresent), "acquire");
+    FencedLock previousClaim = claim;
+    if (previousClaim != null && (previousClaim.isHeld() || !previousClaim.granted.isDone())) {
+      return withOperationTimeout(
+          Locks.grantedOrEmpty(previousClaim).thenApply(Optional::isPresent), "acquire");
     }
-    if (last != null) {
-      last.release();
+    if (previousClaim != null) {
+      previousClaim.release();
     }
     FencedLock lock =
-        locks.claim(
+        locks.startClaim(
             settings.leaseName(),
-            times.getHeartbeatTimeout(),
-            times.getHeartbeatInterval(),
+            timeouts.getHeartbeatTimeout(),
+            timeouts.getHeartbeatInterval(),
             false,
-            locks.owners);
+            locks.managedClaims);
     claim = lock;
     CompletionStage<Boolean> result =
-        limited(Locks.outcome(lock).thenApply(Optional::isPresent), "acquire");
+        withOperationTimeout(Locks.grantedOrEmpty(lock).thenApply(Optional::isPresent), "acquire");
     result.whenComplete(
         (acquired, failure) -> {
           if (failure == null && acquired) {
-            lock.ended.thenRunAsync(() -> lost(lock), locks.pool.urgent());
+            lock.ended.thenRunAsync(() -> handleLockLost(lock), locks.pool.urgentLane());
           } else {
             // Release the claim, or a late grant would be renewed without the caller knowing.
-            forget(lock);
+            releaseClaim(lock);
           }
         });
-    return lock.awaited(result);
+    return lock.releaseIfAbandoned(result);
   }
 
-  private synchronized void forget(FencedLock lock) {
+  private synchronized void releaseClaim(FencedLock lock) {
     lock.release();
     if (claim == lock) {
       claim = null;
@@ -88,7 +89,7 @@ final class TidemarkLease extends Lease {
   }
 
   /** Tells Akka that the lease was lost, unless this lock was released or replaced on purpose. */
-  private void lost(FencedLock lock) {
+  private void handleLockLost(FencedLock lock) {
     Consumer<Optional<Throwable>> callback;
     synchronized (this) {
       if (claim != lock) {
@@ -101,16 +102,16 @@ final class TidemarkLease extends Lease {
         Optional.of(
             new LeaseTimeoutException(
                 "lease '%s' was not renewed within its heartbeat-timeout of %s ms"
-                    .formatted(settings.leaseName(), times.getHeartbeatTimeout().toMillis()))));
+                    .formatted(settings.leaseName(), timeouts.getHeartbeatTimeout().toMillis()))));
   }
 
   @Override
   public synchronized CompletionStage<Boolean> release() {
-    FencedLock last = claim;
+    FencedLock previousClaim = claim;
     claim = null;
-    return last == null
+    return previousClaim == null
         ? CompletableFuture.completedFuture(true)
-        : limited(last.release().thenApply(done -> true), "release");
+        : withOperationTimeout(previousClaim.release().thenApply(done -> true), "release");
   }
 
   /** Returns whether the lease is held. It reads only the local clock, and sends no request. */
@@ -119,20 +120,26 @@ final class TidemarkLease extends Lease {
     return claim != null && claim.isHeld();
   }
 
-  /** Returns a stage that fails with a {@link LeaseTimeoutException} if the result takes longer than {@code lease-operation-timeout}. */
-  private CompletionStage<Boolean> limited(CompletionStage<Boolean> result, String operation) {
-    long millis = times.getOperationTimeout().toMillis();
+  /**
+   * Returns a stage that fails with a {@link LeaseTimeoutException} if the result takes longer than
+   * {@code lease-operation-timeout}.
+   */
+  private CompletionStage<Boolean> withOperationTimeout(
+      CompletionStage<Boolean> result, String operation) {
+    long timeoutMs = timeouts.getOperationTimeout().toMillis();
     return locks.pool.deliver(
         result
             .toCompletableFuture()
-            .orTimeout(millis, TimeUnit.MILLISECONDS)
+            .orTimeout(timeoutMs, TimeUnit.MILLISECONDS)
             .exceptionallyCompose(
-                failure ->
-                    {
-if (failure instanceof TimeoutException) {
-return CompletableFuture.failedFuture(new LeaseTimeoutException("cannot %s lease '%s' within its lease-operation-timeout of %s ms".formatted(operation, settings.leaseName(), millis)));
-}
-return CompletableFuture.failedFuture(failure);
-}));
+                failure -> {
+                  if (failure instanceof TimeoutException) {
+                    return CompletableFuture.failedFuture(
+                        new LeaseTimeoutException(
+                            "cannot %s lease '%s' within its lease-operation-timeout of %s ms"
+                                .formatted(operation, settings.leaseName(), timeoutMs)));
+                  }
+                  return CompletableFuture.failedFuture(failure);
+                }));
   }
 }

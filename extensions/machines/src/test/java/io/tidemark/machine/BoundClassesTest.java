@@ -1,6 +1,6 @@
 package io.tidemark.machine;
 
-import static io.tidemark.machine.Release.assertRefused;
+import static io.tidemark.machine.Release.assertRejected;
 import static io.tidemark.machine.Release.assertUnreadable;
 import static io.tidemark.machine.Release.payload;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -179,7 +179,7 @@ class BoundClassesTest {
     return MachineType.of("bound", empty)
         .onQuery(Find.class, (state, it) -> 1L)
         .onQuery(Search.class, (state, it) -> 2L)
-        .logic(new CodecContext(SYSTEM));
+        .createLogic(new CodecContext(SYSTEM));
   }
 
   @Test
@@ -197,10 +197,10 @@ class BoundClassesTest {
   void a_state_is_rejected_if_its_bound_serializer_loses_a_time_zone_or_the_order_of_a_set() {
     MachineTypeLogic<Object> logic = logic(new Meeting(null, Set.of("a", "b")));
 
-    assertRefused(
+    assertRejected(
         () -> logic.snapshot(new Meeting(Instant.EPOCH.atZone(ZoneId.of("Asia/Tokyo")), null)),
         "changes Meeting");
-    assertRefused(
+    assertRejected(
         () ->
             logic.snapshot(
                 new Meeting(
@@ -244,7 +244,7 @@ class BoundClassesTest {
   private static MachineTypeLogic<Object> withQuery(ByJackson empty) {
     return MachineType.<Object, Object>of("bound", empty)
         .onQuery(empty.getClass(), (state, it) -> 1L)
-        .logic(new CodecContext(SYSTEM));
+        .createLogic(new CodecContext(SYSTEM));
   }
 
   @Test
@@ -268,6 +268,7 @@ class BoundClassesTest {
             .withSchemaChange(
                 SchemaChange.toVersion(2).convert(Report.class, Report.class, it -> it, it -> it));
 
-    assertRefused(() -> type.logic(new CodecContext(SYSTEM)), "Folder", "conversion of Report");
+    assertRejected(
+        () -> type.createLogic(new CodecContext(SYSTEM)), "Folder", "conversion of Report");
   }
 }

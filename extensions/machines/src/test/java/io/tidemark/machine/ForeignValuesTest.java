@@ -1,6 +1,6 @@
 package io.tidemark.machine;
 
-import static io.tidemark.machine.Release.assertRefused;
+import static io.tidemark.machine.Release.assertRejected;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -86,9 +86,9 @@ class ForeignValuesTest {
 
   @Test
   void an_unrestorable_class_is_rejected_by_its_declaration_before_any_instance_is_serialized() {
-    assertRefused(() -> restored(new Label(null)), "'tags' of Label", "withConverter");
-    assertRefused(() -> StrictJsonSerializer.of(JsonNode.class), "withConverter");
-    assertRefused(() -> StrictJsonSerializer.of(Unit.class), "constants", "withConverter");
+    assertRejected(() -> restored(new Label(null)), "'tags' of Label", "withConverter");
+    assertRejected(() -> StrictJsonSerializer.of(JsonNode.class), "withConverter");
+    assertRejected(() -> StrictJsonSerializer.of(Unit.class), "constants", "withConverter");
   }
 
   @Test
@@ -97,7 +97,7 @@ class ForeignValuesTest {
     assertThat(restored(draft)).isEqualTo(draft);
 
     draft.text = "unsaved";
-    assertRefused(() -> restored(draft), "transient", "withConverter");
+    assertRejected(() -> restored(draft), "transient", "withConverter");
   }
 
   @Test
@@ -115,8 +115,8 @@ class ForeignValuesTest {
   void a_map_with_its_own_comparator_or_with_identity_keys_is_rejected() {
     Map<String, Long> byLength = new ConcurrentSkipListMap<>(Comparator.comparing(String::length));
 
-    assertRefused(() -> restored(new Catalog(null, null, byLength)), "ValueConverter");
-    assertRefused(
+    assertRejected(() -> restored(new Catalog(null, null, byLength)), "ValueConverter");
+    assertRejected(
         () -> restored(new Catalog(null, null, new IdentityHashMap<>())), "ValueConverter");
   }
 
@@ -139,8 +139,8 @@ class ForeignValuesTest {
         };
 
     for (Map<String, Long> map : List.of(view, foreign, Collections.unmodifiableMap(foreign))) {
-      assertRefused(() -> restored(new Catalog(null, null, map)), "CASE_INSENSITIVE_ORDER");
-      assertRefused(() -> restored(new Catalog(null, map.keySet(), null)), "ignores the case");
+      assertRejected(() -> restored(new Catalog(null, null, map)), "CASE_INSENSITIVE_ORDER");
+      assertRejected(() -> restored(new Catalog(null, map.keySet(), null)), "ignores the case");
     }
     assertThat(restored(new Catalog(null, null, sorted)).prices().get("TEA")).isEqualTo(2);
     assertThat(restored(new Catalog(null, Set.of("tea", "TEA"), null)).tags()).hasSize(2);
@@ -150,7 +150,7 @@ class ForeignValuesTest {
   void
       a_private_singleton_is_deserialized_as_the_same_instance_and_a_second_instance_is_rejected() {
     assertThat(restored(new Card(Blocked.ONLY)).status()).isSameAs(Blocked.ONLY);
-    assertRefused(() -> restored(new Card(new Blocked())), "second instance");
+    assertRejected(() -> restored(new Card(new Blocked())), "second instance");
   }
 
   @Test
@@ -179,12 +179,12 @@ class ForeignValuesTest {
   void a_converter_that_loses_information_or_is_ambiguous_is_rejected() {
     var lossy = ValueConverter.of(Card.class, String.class, it -> "", it -> new Card(null));
 
-    assertRefused(() -> restored(new Card(Blocked.ONLY), lossy), "not equal");
-    assertRefused(() -> restored(0L, lossy, lossy), "two converters");
-    assertRefused(
+    assertRejected(() -> restored(new Card(Blocked.ONLY), lossy), "not equal");
+    assertRejected(() -> restored(0L, lossy, lossy), "two converters");
+    assertRejected(
         () -> restored(0L, ValueConverter.of(Card.class, Card.class, it -> it, it -> it)),
         "has a converter itself");
-    assertRefused(
+    assertRejected(
         () ->
             restored(
                 0L, ValueConverter.of(Long.class, String.class, String::valueOf, Long::valueOf)),

@@ -27,7 +27,8 @@ import org.pcollections.TreePVector;
 
 /** Handlers and serialization of a type, without a node. */
 class MachineTypeTest {
-  private static final MachineLogic.Context CONTEXT = new MachineLogic.Context("a", /* revision= */ 7, /* timestampMs= */ 0, /* version= */ 1);
+  private static final MachineLogic.Context CONTEXT =
+      new MachineLogic.Context("a", /* revision= */ 7, /* timestampMs= */ 0, /* version= */ 1);
 
   sealed interface Event {}
 
@@ -121,10 +122,10 @@ class MachineTypeTest {
 
     assertRejected(
         "no handler",
-        () -> logic.decide(0, new Payload("java.lang.Long", LengthPrefixedList.NONE), CONTEXT));
+        () -> logic.decide(0, new Payload("java.lang.Long", LengthPrefixedList.EMPTY), CONTEXT));
     assertRejected(
         "serializer 1",
-        () -> logic.decide(0, new Payload("Hold#1:", LengthPrefixedList.NONE), CONTEXT));
+        () -> logic.decide(0, new Payload("Hold#1:", LengthPrefixedList.EMPTY), CONTEXT));
   }
 
   @Test
@@ -138,7 +139,7 @@ class MachineTypeTest {
     assertRejected("invalid machine type 'a b'", () -> MachineType.of("a b", 0L));
     assertRejected("partitions = 0", () -> SEATS.withPartitions(0));
     for (String id : List.of("", "a\0b", "\uD800", "x".repeat(1_001))) {
-      assertRejected("invalid ID", () -> MachineCall.checked("ID", id));
+      assertRejected("invalid ID", () -> MachineCall.validateKeyPart("ID", id));
     }
   }
 }

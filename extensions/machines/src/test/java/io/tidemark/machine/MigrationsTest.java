@@ -1,6 +1,6 @@
 package io.tidemark.machine;
 
-import static io.tidemark.machine.Release.assertRefused;
+import static io.tidemark.machine.Release.assertRejected;
 import static io.tidemark.machine.Release.assertUnreadable;
 import static io.tidemark.machine.Release.payload;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -215,7 +215,7 @@ class MigrationsTest {
   @MethodSource("silent")
   void schema_changes_whose_later_removal_would_silently_alter_stored_values_are_rejected(
       List<SchemaChange> all) {
-    assertRefused(
+    assertRejected(
         () -> Release.withState(new Yes(), all.toArray(SchemaChange[]::new)), "a new name");
   }
 
@@ -235,10 +235,10 @@ class MigrationsTest {
     Release<Object> two =
         Release.withState(
             new Sum(0), SchemaChange.toVersion(2).convert(Sum.class, Sum.class, flip, flip));
-    Release<Object> cleaned = Release.withState(new Sum(0));
+    Release<Object> withoutSchemaChanges = Release.withState(new Sum(0));
 
-    assertEquals(new Sum(5), cleaned.read(two.write(new Sum(5))));
-    assertUnreadable(() -> cleaned.read(two.write(new Sum(4711))), "version 2");
+    assertEquals(new Sum(5), withoutSchemaChanges.read(two.write(new Sum(5))));
+    assertUnreadable(() -> withoutSchemaChanges.read(two.write(new Sum(4711))), "version 2");
   }
 
   @Test
@@ -279,16 +279,16 @@ class MigrationsTest {
     SchemaChange two = SchemaChange.toVersion(2);
     SchemaChange three = SchemaChange.toVersion(3).renameField(Sum.class, "a", "value");
 
-    assertRefused(
+    assertRejected(
         () -> Release.withState(0L, two.addField(Sum.class, "typo", 0L)), "'typo' of Sum");
-    assertRefused(
+    assertRejected(
         () -> Release.withState(0L, two.addField(Sum.class, "value", 0)), "is not of type long");
-    assertRefused(
+    assertRejected(
         () -> Release.withState(0L, two.removeField(Sum.class, "value", long.class, 0L)), "twice");
-    assertRefused(() -> Release.withState(0L, two.renameField(Tier.class, "A", "B")), "constants");
-    assertRefused(
+    assertRejected(() -> Release.withState(0L, two.renameField(Tier.class, "A", "B")), "constants");
+    assertRejected(
         () -> Release.withState(0L, three, two.renameClass("A", Sum.class)), "oldest first");
-    assertRefused(() -> MachineType.of("a", 0L).withSchemaChange(three).withVersion(2), "from 3");
+    assertRejected(() -> MachineType.of("a", 0L).withSchemaChange(three).withVersion(2), "from 3");
   }
 
   record Bill(List<Sum> sums) {
@@ -308,8 +308,8 @@ class MigrationsTest {
     SchemaChange entries =
         SchemaChange.toVersion(2).convert(One.Entry.class, One.Entry.class, it -> it, it -> it);
 
-    assertRefused(() -> StrictJsonSerializer.of(Bill.class, sums), "Bill", "conversion of Sum");
-    assertRefused(() -> StrictJsonSerializer.of(One.Entry.class, entries), "Paid", "convert each");
+    assertRejected(() -> StrictJsonSerializer.of(Bill.class, sums), "Bill", "conversion of Sum");
+    assertRejected(() -> StrictJsonSerializer.of(One.Entry.class, entries), "Paid", "convert each");
     StrictJsonSerializer.of(Bill.class, sums.convert(Bill.class, Bill.class, it -> it, it -> it));
     StrictJsonSerializer.of(One.Account.class, entries);
   }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.function.Executable;
 /** One release of a type, without a node. */
 record Release<S>(MachineTypeLogic<S> logic) {
   static <S> Release<S> of(MachineType<?, S> type) {
-    return new Release<>(type.logic(new CodecContext(Release.class.getClassLoader())));
+    return new Release<>(type.createLogic(new CodecContext(Release.class.getClassLoader())));
   }
 
   /** A release whose states have the class of this one. */
@@ -42,7 +42,7 @@ record Release<S>(MachineTypeLogic<S> logic) {
     return new Payload(type, UTF_8.encode(json));
   }
 
-  static void assertRefused(Executable code, String... parts) {
+  static void assertRejected(Executable code, String... parts) {
     assertNames(assertThrows(IllegalArgumentException.class, code), parts);
   }
 

@@ -30,26 +30,22 @@ class SameCommandTest {
               .onCommand(Credit.class, (state, it, effect) -> effect.reply(state)));
 
   private static MachineTypeLogic<Long> logicOf(MachineType<?, Long> type) {
-    return type.logic(new CodecContext(SameCommandTest.class.getClassLoader()));
+    return type.createLogic(new CodecContext(SameCommandTest.class.getClassLoader()));
   }
 
   private Payload ship(List<String> items, List<String> stops) {
-    return logic.encodeCall(
-        new Ship(
-            new LinkedHashSet<>(items),
-            stops,
-            new byte[] {1}));
+    return logic.encodeCall(new Ship(new LinkedHashSet<>(items), stops, new byte[] {1}));
   }
 
   @Test
   void command_comparison_respects_list_order_and_ignores_set_order() {
     Payload original = ship(List.of("a", "b"), List.of("x", "y"));
-Payload reorderedSet = ship(List.of("b", "a"), List.of("x", "y"));
-Payload reorderedList = ship(List.of("a", "b"), List.of("y", "x"));
+    Payload reorderedSet = ship(List.of("b", "a"), List.of("x", "y"));
+    Payload reorderedList = ship(List.of("a", "b"), List.of("y", "x"));
 
-assertNotEquals(original, reorderedSet);
-assertTrue(logic.isSameCommand(original, reorderedSet));
-assertFalse(logic.isSameCommand(original, reorderedList));
+    assertNotEquals(original, reorderedSet);
+    assertTrue(logic.isSameCommand(original, reorderedSet));
+    assertFalse(logic.isSameCommand(original, reorderedList));
   }
 
   @Test

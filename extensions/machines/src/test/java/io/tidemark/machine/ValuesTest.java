@@ -1,6 +1,6 @@
 package io.tidemark.machine;
 
-import static io.tidemark.machine.Release.assertRefused;
+import static io.tidemark.machine.Release.assertRejected;
 import static io.tidemark.machine.Release.assertUnreadable;
 import static io.tidemark.machine.Release.payload;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -201,26 +201,26 @@ class ValuesTest {
   void a_value_that_a_round_trip_would_change_is_rejected_on_write() {
     Release<Object> any = Release.withState(0L);
 
-    assertRefused(
+    assertRejected(
         () -> any.write(new Holder(new TreeSet<>(Comparator.comparing(Seat::row)))),
         "'value' of Holder",
         "comparator");
-    assertRefused(() -> any.write(new HasPlain(new Sub())), "would come back as a Plain");
-    assertRefused(
+    assertRejected(() -> any.write(new HasPlain(new Sub())), "would come back as a Plain");
+    assertRejected(
         () -> any.write(Collections.unmodifiableMap(new TreeMap<>(String.CASE_INSENSITIVE_ORDER))),
         "cannot be created");
-    assertRefused(() -> any.write(new Cents(1)), "the constructor changes");
-    assertRefused(() -> any.write(new Hidden(1, "lost")), "changes Hidden");
-    assertRefused(() -> any.write(new PriorityQueue<>(List.of(1))), "PriorityQueue");
-    assertRefused(() -> any.write(new HashMap<String, Long>() {}), "cannot be created");
-    assertRefused(
+    assertRejected(() -> any.write(new Cents(1)), "the constructor changes");
+    assertRejected(() -> any.write(new Hidden(1, "lost")), "changes Hidden");
+    assertRejected(() -> any.write(new PriorityQueue<>(List.of(1))), "PriorityQueue");
+    assertRejected(() -> any.write(new HashMap<String, Long>() {}), "cannot be created");
+    assertRejected(
         () -> any.write(MapPSet.from(OrderedPMap.<Integer, Object>empty()).plus(2).plus(1)),
         "MapPSet");
   }
 
   @Test
   void a_command_with_a_field_of_an_unsealed_interface_is_rejected_at_startup() {
-    assertRefused(
+    assertRejected(
         () ->
             Release.of(
                 MachineType.of("shop", 0L)
@@ -240,7 +240,7 @@ class ValuesTest {
     Holder holder = new Holder(new Seat(1, 1));
     Payload forged = Release.withState(holder).write(holder);
 
-    assertRefused(() -> logic.encodeCall(holder), "does not declare");
+    assertRejected(() -> logic.encodeCall(holder), "does not declare");
     assertUnreadable(() -> logic.decodeCall(forged), "Seat");
   }
 

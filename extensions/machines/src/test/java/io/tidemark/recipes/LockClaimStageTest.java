@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class LockClaimStageTest {
   private final FencedLock lock = new FencedLock("a", null);
   private final CompletableFuture<Long> impatient =
-      lock.awaited(lock.granted).toCompletableFuture();
+      lock.releaseIfAbandoned(lock.granted).toCompletableFuture();
 
   private void grantAfterTimeOut() {
     assertThrows(TimeoutException.class, () -> impatient.get(1, NANOSECONDS));
@@ -22,7 +22,7 @@ class LockClaimStageTest {
 
   @Test
   void a_lock_claim_with_a_waiting_callback_is_not_abandoned_when_another_wait_times_out() {
-    lock.awaited(lock.granted).thenRun(() -> {});
+    lock.releaseIfAbandoned(lock.granted).thenRun(() -> {});
 
     grantAfterTimeOut();
 

@@ -30,7 +30,7 @@ class LockLimitsTest {
   private long end;
 
   LockLimitsTest() {
-    leader.lead(runtime(ReplicatedStateLog.class));
+    leader.becomeLeader(runtime(ReplicatedStateLog.class));
   }
 
   private <T> T runtime(Class<T> type) {
@@ -55,7 +55,7 @@ class LockLimitsTest {
   }
 
   private void run(String lock, String key, Object command) {
-    leader.command(
+    leader.handleCommand(
         new MachineCall(MachineOperation.HANDLE, lock, key, logic.encodeCall(command)).encode());
   }
 
@@ -76,7 +76,7 @@ class LockLimitsTest {
   void
       with_full_memory_a_new_idempotency_key_is_accepted_only_for_a_command_that_deletes_the_state_machine() {
     run("a", "", new LockMachine.Acquire("c", 1_000, true));
-    memory.open(MemoryCategory.KEYS, "others").set(memory.total());
+    memory.open(MemoryCategory.KEYS, "others").set(memory.totalBytes());
     long before = end;
 
     run("a", "first", new LockMachine.Release("unknown"));

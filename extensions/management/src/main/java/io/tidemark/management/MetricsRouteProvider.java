@@ -22,47 +22,54 @@ import java.util.function.Supplier;
  * and the names of topics and consumer groups.
  */
 final class MetricsRouteProvider implements ManagementRouteProvider {
-  private static final String REGISTRY = "io.micrometer.prometheusmetrics.PrometheusMeterRegistry";
+  private static final String REGISTRY_CLASS =
+      "io.micrometer.prometheusmetrics.PrometheusMeterRegistry";
 
-  private final Supplier<Route> answer;
+  private final Supplier<Route> metricsRoute;
 
   /** The constructor that Akka Management calls by reflection. */
   MetricsRouteProvider(ExtendedActorSystem system) {
-    if (system.dynamicAccess().classIsOnClasspath(REGISTRY)) {
-      this.answer = new Scrape(system);
+    if (system.dynamicAccess().classIsOnClasspath(REGISTRY_CLASS)) {
+      this.metricsRoute = new ScrapeRoute(system);
     } else {
-      this.answer = MetricsRouteProvider::nameMissingDependency;
+      this.metricsRoute = MetricsRouteProvider::rejectForMissingDependency;
     }
   }
 
   @Override
   public Route routes(ManagementRouteProviderSettings settings) {
-    return Directives.path("metrics", () -> Directives.get(answer));
+    return Directives.path("metrics", () -> Directives.get(metricsRoute));
   }
 
-  /** Returns a route that rejects the request with the name of the missing dependency. It does not complete the request, because the application may have its own route for this path. */
-  private static Route nameMissingDependency() {
+  /**
+   * Returns a route that rejects the request with the name of the missing dependency. It does not
+   * complete the request, because the application may have its own route for this path.
+   */
+  private static Route rejectForMissingDependency() {
     return Directives.reject(
         Rejections.validationRejection(
             "To serve metrics here, add the dependency"
                 + " io.micrometer:micrometer-registry-prometheus, version 1.13 or later"));
   }
 
-  /** Responds with the current metrics. It is a separate class, so that the optional dependency is loaded only if it is present. */
-  private static final class Scrape implements Supplier<Route> {
+  /**
+   * Responds with the current metrics. It is a separate class, so that the optional dependency is
+   * loaded only if it is present.
+   */
+  private static final class ScrapeRoute implements Supplier<Route> {
     private final PrometheusMeterRegistry registry =
         new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-    private final Executor blocking;
+    private final Executor blockingExecutor;
 
-    Scrape(ExtendedActorSystem system) {
-      this.blocking = system.dispatchers().lookup("tidemark.blocking-dispatcher");
+    ScrapeRoute(ExtendedActorSystem system) {
+      this.blockingExecutor = system.dispatchers().lookup("tidemark.blocking-dispatcher");
       new TidemarkMetrics(Tidemark.get(system)).bindTo(registry);
     }
 
     @Override
     public Route get() {
       return Directives.onSuccess(
-          CompletableFuture.supplyAsync(registry::scrape, blocking),
+          CompletableFuture.supplyAsync(registry::scrape, blockingExecutor),
           text -> Directives.complete(text));
     }
   }

@@ -28,7 +28,7 @@ import java.util.concurrent.CompletionStage;
  * }</pre>
  */
 public final class TidemarkManagement {
-  private static final String HTTP = "akka.management.http.";
+  private static final String HTTP_SETTINGS_PREFIX = "akka.management.http.";
 
   private final LimitingProxies.HttpProxy proxy;
   private final CompletableFuture<Done> stopRequested = new CompletableFuture<>();
@@ -37,7 +37,9 @@ public final class TidemarkManagement {
   private TidemarkManagement(
       ActorSystem<?> system, InetSocketAddress address, ServerBinding server) {
     try {
-      this.proxy = LimitingProxies.forHttp(system, address, HTTP + "port", server.localAddress());
+      this.proxy =
+          LimitingProxies.startHttpProxy(
+              system, address, HTTP_SETTINGS_PREFIX + "port", server.localAddress());
     } catch (RuntimeException e) {
       server.unbind();
       throw e;
@@ -58,20 +60,22 @@ public final class TidemarkManagement {
    *     IllegalStateException} if the port is in use
    */
   public static CompletionStage<TidemarkManagement> start(ClassicActorSystemProvider system) {
-    ActorSystem<?> typed = Adapter.toTyped(system.classicSystem());
-    Config config = typed.settings().config();
-    String host = bound(config, "hostname");
+    ActorSystem<?> typedSystem = Adapter.toTyped(system.classicSystem());
+    Config config = typedSystem.settings().config();
+    String host = readBindSetting(config, "hostname");
     // Akka Management's default is the placeholder "<hostname>".
-boolean isHostUnset = host.isEmpty() || host.startsWith("<");
-InetSocketAddress address = new InetSocketAddress(isHostUnset ? typed.address().getHost().orElseThrow() : host,
-            Integer.parseInt(bound(config, "port")));
+    boolean isHostUnset = host.isEmpty() || host.startsWith("<");
+    InetSocketAddress address =
+        new InetSocketAddress(
+            isHostUnset ? typedSystem.address().getHost().orElseThrow() : host,
+            Integer.parseInt(readBindSetting(config, "port")));
     return ForeignStages.detach(
             Http.get(system)
                 .newServerAt("127.0.0.1", 0)
                 // Disable logging, so that unauthenticated clients cannot flood the log.
                 .logTo(NoLogging.getInstance())
                 .bind(AkkaManagement.get(system.classicSystem()).getRoutes()))
-        .thenApply(server -> new TidemarkManagement(typed, address, server));
+        .thenApply(server -> new TidemarkManagement(typedSystem, address, server));
   }
 
   /** Returns the number of the bound port, which is useful if the configured port is 0. */
@@ -90,9 +94,12 @@ InetSocketAddress address = new InetSocketAddress(isHostUnset ? typed.address().
     return stopped.copy();
   }
 
-  /** Returns one of Akka Management's {@code bind-} settings, such as {@code bind-port}. If that is empty, it returns the setting without the prefix. */
-  private static String bound(Config config, String setting) {
-    String bind = config.getString(HTTP + "bind-" + setting);
-    return bind.isEmpty() ? config.getString(HTTP + setting) : bind;
+  /**
+   * Returns one of Akka Management's {@code bind-} settings, such as {@code bind-port}. If that is
+   * empty, it returns the setting without the prefix.
+   */
+  private static String readBindSetting(Config config, String setting) {
+    String bindValue = config.getString(HTTP_SETTINGS_PREFIX + "bind-" + setting);
+    return bindValue.isEmpty() ? config.getString(HTTP_SETTINGS_PREFIX + setting) : bindValue;
   }
 }

@@ -53,7 +53,7 @@ public final class TidemarkMetrics implements MeterBinder {
   private final ClusterMonitor monitor;
   private final MemoryBudget memory;
   private final List<MeterRegistry> registries = new ArrayList<>();
-  private final List<Consumer<ClusterMonitor.Snapshot>> updates = new ArrayList<>();
+  private final List<Consumer<ClusterMonitor.Snapshot>> meterUpdaters = new ArrayList<>();
   private final Consumer<ClusterMonitor.Snapshot> listener = this::update;
 
   /** Creates the metrics for a node. Nothing is reported until you call {@link #bindTo}. */
@@ -70,26 +70,26 @@ public final class TidemarkMetrics implements MeterBinder {
   @Override
   public synchronized void bindTo(MeterRegistry registry) {
     if (registries.isEmpty()) {
-      monitor.onSnapshot(listener);
+      monitor.addListener(listener);
     }
     registries.add(registry);
     bindNode(registry);
     bindCluster(registry);
     bindEvents(registry);
     bindFailovers(registry);
-    updates.add(new ProblemMeters(registry)::update);
-    updates.add(new LagMeters(registry)::update);
-    updates.add(new ProjectionMeters(registry)::update);
-    updates.add(new CompactionMeters(registry)::update);
-    updates.add(new JournalMeters(registry, node)::update);
-    updates.add(new MachineMeters(registry)::update);
+    meterUpdaters.add(new ProblemMeters(registry)::update);
+    meterUpdaters.add(new LagMeters(registry)::update);
+    meterUpdaters.add(new ProjectionMeters(registry)::update);
+    meterUpdaters.add(new CompactionMeters(registry)::update);
+    meterUpdaters.add(new JournalMeters(registry, node)::update);
+    meterUpdaters.add(new MachineMeters(registry)::update);
     ResourceLimitMeters limits = new ResourceLimitMeters(registry, node, memory);
-    updates.add(snapshot -> limits.update());
+    meterUpdaters.add(snapshot -> limits.update());
     RequestMeters requests = new RequestMeters(registry, node);
-    updates.add(snapshot -> requests.update());
+    meterUpdaters.add(snapshot -> requests.update());
     CertificateMeters.bind(registry, node);
     StorageMeters storage = new StorageMeters(registry, node.storage());
-    updates.add(snapshot -> storage.update());
+    meterUpdaters.add(snapshot -> storage.update());
   }
 
   /**
@@ -100,7 +100,7 @@ public final class TidemarkMetrics implements MeterBinder {
    */
   public synchronized CompletionStage<Done> stop() {
     monitor.removeListener(listener);
-    updates.clear();
+    meterUpdaters.clear();
     for (MeterRegistry registry : registries) {
       registry.getMeters().stream()
           .filter(meter -> meter.getId().getName().startsWith("tidemark."))
@@ -110,32 +110,35 @@ public final class TidemarkMetrics implements MeterBinder {
     return CompletableFuture.completedFuture(Done.done());
   }
 
-  /** Updates the meters from the latest monitoring data. It is synchronized, because an update that overlaps with {@link #stop} would register meters again. */
+  /**
+   * Updates the meters from the latest monitoring data. It is synchronized, because an update that
+   * overlaps with {@link #stop} would register meters again.
+   */
   private synchronized void update(ClusterMonitor.Snapshot snapshot) {
-    updates.forEach(update -> update.accept(snapshot));
+    meterUpdaters.forEach(update -> update.accept(snapshot));
   }
 
   private void bindNode(MeterRegistry registry) {
-    gauge(
+    registerGauge(
         registry,
         "feature.level",
         "The cluster's feature level",
-        self -> self.broker().image().versions().level().number());
+        self -> self.broker().image().features().level().number());
     Gauge.builder("tidemark.feature.level.supported", BuildVersion.CURRENT, BuildVersion::maxLevel)
         .description("The highest feature level of this node's version")
         .tag("version", BuildVersion.CURRENT.version())
         .register(registry);
-    gauge(
+    registerGauge(
         registry,
         "ready",
         "1 when the controller has accepted this node",
         self -> self.isReady() ? 1 : 0);
-    gauge(
+    registerGauge(
         registry,
         "controller.active",
         "1 on the active controller",
         self -> self.isController() ? 1 : 0);
-    gauge(
+    registerGauge(
         registry,
         "backup.age.seconds",
         "Age of the last complete backup; NaN while backups are off",
@@ -143,58 +146,65 @@ public final class TidemarkMetrics implements MeterBinder {
           long ageMs = self.broker().image().backups().status().ageMs(System.currentTimeMillis());
           return ageMs < 0 ? Double.NaN : ageMs / 1_000.0;
         });
-    gauge(
+    registerGauge(
         registry,
         "voter.awaiting.promotion",
         "1 while this node is meant to vote, but cannot",
-        self -> self.awaitsVote() ? 1 : 0);
-    gauge(
+        self -> self.isPendingVoter() ? 1 : 0);
+    registerGauge(
         registry,
         "voters.available",
         "Voters that run with the directory that has their vote",
-        self -> self.isController() ? self.availableVoters() : 0);
-    gauge(
+        self -> self.isController() ? self.countAvailableVoters() : 0);
+    registerGauge(
         registry,
         "partitions.reassigning",
         "Partitions whose replicas move",
-        self -> self.isController() ? ClusterHealth.moving(self.broker().image()) : 0);
-    gauge(
+        self ->
+            self.isController()
+                ? ClusterHealth.countReassigningPartitions(self.broker().image())
+                : 0);
+    registerGauge(
         registry,
         "leaders",
         "Partitions that this node leads",
-        self -> ClusterHealth.ledBy(self.brokerId(), self.broker().image()));
-    gauge(
+        self -> ClusterHealth.countPartitionsLedBy(self.brokerId(), self.broker().image()));
+    registerGauge(
         registry,
         "replicas",
         "Replicas on this node",
-        self -> ClusterHealth.replicasOn(self.brokerId(), self.broker().image()));
+        self -> ClusterHealth.countReplicasOn(self.brokerId(), self.broker().image()));
   }
 
   private void bindCluster(MeterRegistry registry) {
-    cluster(registry, "brokers", "Registered brokers", ClusterHealth::brokers);
-    cluster(registry, "brokers.fenced", "Registered brokers that are down", ClusterHealth::fenced);
-    partitions(registry, "partitions", "Partitions", ClusterHealth::partitions);
-    partitions(
+    registerControllerGauge(registry, "brokers", "Registered brokers", ClusterHealth::brokers);
+    registerControllerGauge(
+        registry, "brokers.fenced", "Registered brokers that are down", ClusterHealth::fenced);
+    registerPartitionGauge(registry, "partitions", "Partitions", ClusterHealth::partitions);
+    registerPartitionGauge(
         registry, "partitions.offline", "Partitions without a leader", ClusterHealth::offline);
-    partitions(
+    registerPartitionGauge(
         registry,
         "partitions.under.replicated",
         "Partitions with replicas that are not in sync",
         ClusterHealth::underReplicated);
-    partitions(
+    registerPartitionGauge(
         registry,
         "partitions.under.min.isr",
         "Partitions with too few replicas in sync: they reject writes with acks = all",
         ClusterHealth::underMinIsr);
   }
 
-  /** Registers a gauge over the partitions that this node leads. On the active controller, it also covers the partitions without a leader. */
-  private void partitions(
+  /**
+   * Registers a gauge over the partitions that this node leads. On the active controller, it also
+   * covers the partitions without a leader.
+   */
+  private void registerPartitionGauge(
       MeterRegistry registry,
       String name,
       String description,
       ToLongFunction<ClusterHealth> value) {
-    gauge(
+    registerGauge(
         registry,
         name,
         description,
@@ -208,13 +218,16 @@ public final class TidemarkMetrics implements MeterBinder {
                             : leader == self.brokerId())));
   }
 
-  /** Registers a gauge that has the whole cluster's value on the active controller, and 0 on the other nodes. */
-  private void cluster(
+  /**
+   * Registers a gauge that has the whole cluster's value on the active controller, and 0 on the
+   * other nodes.
+   */
+  private void registerControllerGauge(
       MeterRegistry registry,
       String name,
       String description,
       ToLongFunction<ClusterHealth> value) {
-    gauge(
+    registerGauge(
         registry,
         name,
         description,
@@ -222,33 +235,37 @@ public final class TidemarkMetrics implements MeterBinder {
             self.isController() ? value.applyAsLong(ClusterHealth.of(self.broker().image())) : 0);
   }
 
-  private void gauge(
+  private void registerGauge(
       MeterRegistry registry, String name, String description, ToDoubleFunction<Node> value) {
     Gauge.builder("tidemark." + name, node, value).description(description).register(registry);
   }
 
   private void bindEvents(MeterRegistry registry) {
-    event(
+    registerEventCounter(
         registry,
         "leader.elections",
         "Leader elections",
         ClusterHistory.Kind.ELECTED,
         ClusterHistory.Kind.ELECTED_UNCLEANLY);
-    event(
+    registerEventCounter(
         registry,
         "leader.elections.unclean",
         "Elections of leaders that may lack acknowledged records",
         ClusterHistory.Kind.ELECTED_UNCLEANLY);
-    event(registry, "isr.shrinks", "Replicas that left the ISR", ClusterHistory.Kind.ISR_SHRANK);
-    event(
+    registerEventCounter(
+        registry, "isr.shrinks", "Replicas that left the ISR", ClusterHistory.Kind.ISR_SHRANK);
+    registerEventCounter(
         registry, "isr.expands", "Replicas that joined the ISR", ClusterHistory.Kind.ISR_EXPANDED);
   }
 
-  /** Registers a counter of the metadata changes of these kinds that occur while this node is the active controller. */
-  private void event(
+  /**
+   * Registers a counter of the metadata changes of these kinds that occur while this node is the
+   * active controller.
+   */
+  private void registerEventCounter(
       MeterRegistry registry, String name, String description, ClusterHistory.Kind... kinds) {
     FunctionCounter.builder(
-            "tidemark." + name, monitor, it -> Stream.of(kinds).mapToLong(it::count).sum())
+            "tidemark." + name, monitor, it -> Stream.of(kinds).mapToLong(it::changeCount).sum())
         .description(description)
         .register(registry);
   }
@@ -266,23 +283,27 @@ public final class TidemarkMetrics implements MeterBinder {
             TimeUnit.NANOSECONDS)
         .description("Failovers of entities, and how long the entities were unavailable")
         .register(registry);
-    lastFailover(registry, "broker", "The node that was fenced", FailoverHistory.Entry::brokerId);
-    lastFailover(
+    registerLastFailoverGauge(
+        registry, "broker", "The node that was fenced", FailoverHistory.Entry::brokerId);
+    registerLastFailoverGauge(
         registry, "controller", "The node that decided", FailoverHistory.Entry::controllerId);
-    lastFailover(
+    registerLastFailoverGauge(
         registry,
         "downtime.seconds",
         "Time without the entities",
         failover -> failover.downtime().toMillis() / 1e3);
   }
 
-  /** Registers a gauge that describes the most recent entity failover, and is NaN until there has been one. */
-  private void lastFailover(
+  /**
+   * Registers a gauge that describes the most recent entity failover, and is NaN until there has
+   * been one.
+   */
+  private void registerLastFailoverGauge(
       MeterRegistry registry,
       String name,
       String description,
       ToDoubleFunction<FailoverHistory.Entry> value) {
-    gauge(
+    registerGauge(
         registry,
         "entities.last.failover." + name,
         description + " in the last failover",

@@ -1,7 +1,5 @@
 package io.tidemark.management;
 
-import org.jspecify.annotations.Nullable;
-import io.tidemark.internal.dispatch.FailureCauses;
 import io.opentelemetry.api.OpenTelemetry;
 import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.SpanBuilder;
@@ -13,11 +11,12 @@ import io.tidemark.client.ConsumerRecord;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.RecordMetadata;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.management.internal.TraceHeaders;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Creates OpenTelemetry spans for sending and processing records. A record carries its trace
@@ -32,8 +31,8 @@ import java.util.function.Supplier;
  * }</pre>
  */
 public final class TidemarkTracing {
-  private static final String PARTITION = "messaging.destination.partition.id";
-  private static final String OFFSET = "messaging.tidemark.offset";
+  private static final String PARTITION_ATTRIBUTE = "messaging.destination.partition.id";
+  private static final String OFFSET_ATTRIBUTE = "messaging.tidemark.offset";
 
   private final Tracer tracer;
 
@@ -50,17 +49,17 @@ public final class TidemarkTracing {
    */
   public <K, V> CompletionStage<RecordMetadata> send(
       Producer<K, V> producer, ProducerRecord<K, V> record) {
-    Span span = span("send", record.topic(), SpanKind.PRODUCER).startSpan();
-    return within(
+    Span span = newSpanBuilder("send", record.topic(), SpanKind.PRODUCER).startSpan();
+    return runInSpan(
         span,
         () ->
             producer
                 .send(TraceHeaders.inject(span, record))
                 .thenApply(
-                    written -> {
-                      span.setAttribute(PARTITION, String.valueOf(written.partition()));
-                      span.setAttribute(OFFSET, written.offset());
-                      return written;
+                    metadata -> {
+                      span.setAttribute(PARTITION_ATTRIBUTE, String.valueOf(metadata.partition()));
+                      span.setAttribute(OFFSET_ATTRIBUTE, metadata.offset());
+                      return metadata;
                     }));
   }
 
@@ -69,7 +68,7 @@ public final class TidemarkTracing {
    * flow. The span marks only the creation of the record, and ends immediately.
    */
   public <K, V> ProducerRecord<K, V> traced(ProducerRecord<K, V> record) {
-    Span span = span("create", record.topic(), SpanKind.PRODUCER).startSpan();
+    Span span = newSpanBuilder("create", record.topic(), SpanKind.PRODUCER).startSpan();
     span.end();
     return TraceHeaders.inject(span, record);
   }
@@ -85,15 +84,15 @@ public final class TidemarkTracing {
   public <T> CompletionStage<T> process(
       ConsumerRecord<?, ?> record, Supplier<CompletionStage<T>> work) {
     Span span =
-        span("process", record.topic(), SpanKind.CONSUMER)
+        newSpanBuilder("process", record.topic(), SpanKind.CONSUMER)
             .setParent(TraceHeaders.extract(record.headers()))
-            .setAttribute(PARTITION, String.valueOf(record.partition()))
-            .setAttribute(OFFSET, record.offset())
+            .setAttribute(PARTITION_ATTRIBUTE, String.valueOf(record.partition()))
+            .setAttribute(OFFSET_ATTRIBUTE, record.offset())
             .startSpan();
-    return within(span, work);
+    return runInSpan(span, work);
   }
 
-  private SpanBuilder span(String operation, String topic, SpanKind kind) {
+  private SpanBuilder newSpanBuilder(String operation, String topic, SpanKind kind) {
     return tracer
         .spanBuilder(operation + " " + topic)
         .setSpanKind(kind)
@@ -103,21 +102,23 @@ public final class TidemarkTracing {
         .setAttribute("messaging.destination.name", topic);
   }
 
-  /** Starts the work with the span as the current span, and ends the span when the work completes or throws. */
-  private static <T> CompletionStage<T> within(Span span, Supplier<CompletionStage<T>> work) {
+  /**
+   * Starts the work with the span as the current span, and ends the span when the work completes or
+   * throws.
+   */
+  private static <T> CompletionStage<T> runInSpan(Span span, Supplier<CompletionStage<T>> work) {
     try {
       return ForeignStages.detach(Context.current().with(span).wrapSupplier(work).get())
-          .whenComplete((result, failure) -> end(span, failure));
+          .whenComplete((result, failure) -> endSpan(span, failure));
     } catch (RuntimeException e) {
-      end(span, e);
+      endSpan(span, e);
       throw e;
     }
   }
 
-  private static void end(Span span, @Nullable Throwable failure) {
+  private static void endSpan(Span span, @Nullable Throwable failure) {
     if (failure != null) {
-      Throwable cause =
-          FailureCauses.cause(failure);
+      Throwable cause = FailureCauses.unwrap(failure);
       span.recordException(cause)
           .setStatus(StatusCode.ERROR)
           .setAttribute("error.type", cause.getClass().getName());

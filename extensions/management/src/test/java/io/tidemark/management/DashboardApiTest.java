@@ -334,7 +334,7 @@ class DashboardApiTest {
             .mapToObj(it -> new StoredEvent(it, it, "", "", List.of(), paid, Optional.empty()))
             .toList();
     store
-        .append("Bill|1", 0, List.of(store.entryOf("Bill|1", events)))
+        .append("Bill|1", 0, List.of(store.encodeWrite("Bill|1", events)))
         .thenCompose(done -> store.delete("Bill|1", 10))
         .toCompletableFuture()
         .join();
@@ -397,7 +397,14 @@ class DashboardApiTest {
 
     Node.of(node.system())
         .failovers()
-        .add(new FailoverHistory.Entry(Instant.now(), /* brokerId= */ 3, "n3:1", /* silent= */ false, /* controllerId= */ 1, Duration.ofMillis(750)));
+        .add(
+            new FailoverHistory.Entry(
+                Instant.now(),
+                /* brokerId= */ 3,
+                "n3:1",
+                /* silent= */ false,
+                /* controllerId= */ 1,
+                Duration.ofMillis(750)));
 
     ada.await("status", it -> it.at("/failovers/0/downtimeMs").asInt() == 750);
     assertThat(registry.scrape()).contains("tidemark_entities_failovers_seconds_sum 0.75");

@@ -1,8 +1,5 @@
 package io.tidemark.management;
 
-import java.util.stream.Stream;
-import java.nio.file.Path;
-import java.nio.file.Files;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -17,7 +14,10 @@ import io.tidemark.management.internal.http.DashboardRouteProvider;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.io.IOException;
 import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Base64;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -122,17 +122,18 @@ class DashboardLoginTest {
     assertFalse(error.contains("sesame"), error);
   }
 
-@Test
-void every_script_module_is_served_but_only_with_the_password() throws IOException {
-int port = serve("0.0.0.0", "password = " + PASSWORD);
-Path folder = Path.of("src/main/resources/io/tidemark/management/internal/http/scripts");
+  @Test
+  void every_script_module_is_served_but_only_with_the_password() throws IOException {
+    int port = serve("0.0.0.0", "password = " + PASSWORD);
+    Path folder = Path.of("src/main/resources/io/tidemark/management/internal/http/scripts");
 
-try (Stream<Path> scripts = Files.list(folder)) {
-for (Path module : scripts.filter(it -> !it.endsWith("bootstrap.js")).toList()) {
-String request = "GET /tidemark/scripts/" + module.getFileName();
-assertEquals(401, status(port, request, LOCAL), request);
-assertEquals(200, status(port, request, LOCAL, basic(PASSWORD)), request);
-} }
-assertEquals(404, status(port, "GET /tidemark/scripts/..%2Fpage.css", LOCAL, basic(PASSWORD)));
-}
+    try (Stream<Path> scripts = Files.list(folder)) {
+      for (Path module : scripts.filter(it -> !it.endsWith("bootstrap.js")).toList()) {
+        String request = "GET /tidemark/scripts/" + module.getFileName();
+        assertEquals(401, status(port, request, LOCAL), request);
+        assertEquals(200, status(port, request, LOCAL, basic(PASSWORD)), request);
+      }
+    }
+    assertEquals(404, status(port, "GET /tidemark/scripts/..%2Fpage.css", LOCAL, basic(PASSWORD)));
+  }
 }

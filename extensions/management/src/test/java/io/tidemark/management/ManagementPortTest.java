@@ -34,8 +34,8 @@ class ManagementPortTest {
         probe
             .getOutputStream()
             .write("GET /alive HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n".getBytes(UTF_8));
-        String answer = new String(probe.getInputStream().readAllBytes(), UTF_8);
-        assertTrue(answer.startsWith("HTTP/1.1 200"), answer);
+        String response = new String(probe.getInputStream().readAllBytes(), UTF_8);
+        assertTrue(response.startsWith("HTTP/1.1 200"), response);
       }
       assertEquals(-1, idle.get(idle.size() - 1).getInputStream().read());
     } finally {

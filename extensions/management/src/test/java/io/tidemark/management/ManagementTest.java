@@ -242,7 +242,7 @@ class ManagementTest {
                         it, written, "", "", List.of("carts"), payload, Optional.empty()))
             .toList();
     events
-        .append("Cart|1", 0, List.of(events.entryOf("Cart|1", write)))
+        .append("Cart|1", 0, List.of(events.encodeWrite("Cart|1", write)))
         .toCompletableFuture()
         .join();
 

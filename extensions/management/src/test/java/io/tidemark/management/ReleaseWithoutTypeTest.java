@@ -76,6 +76,6 @@ class ReleaseWithoutTypeTest {
   private void awaitReason(Predicate<String> condition) {
     Awaitility.await()
         .atMost(Duration.ofMinutes(1))
-        .until(() -> Node.of(kit.node(1)).readiness().awaitedToBeReady().orElse(""), condition);
+        .until(() -> Node.of(kit.node(1)).readiness().reasonNotReady().orElse(""), condition);
   }
 }

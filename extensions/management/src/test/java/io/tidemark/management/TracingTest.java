@@ -99,7 +99,14 @@ class TracingTest {
       a_malformed_trace_header_starts_a_new_trace_and_a_processing_failure_sets_the_error_status() {
     var record =
         new ConsumerRecord<>(
-            "orders", /* partition= */ 0, /* offset= */ 0, /* nextOffset= */ 1, /* leaderEpoch= */ 0, /* timestamp= */ 0, /* key= */ "", /* value= */ "",
+            "orders",
+            /* partition= */ 0,
+            /* offset= */ 0,
+            /* nextOffset= */ 1,
+            /* leaderEpoch= */ 0,
+            /* timestamp= */ 0,
+            /* key= */ "",
+            /* value= */ "",
             List.of(new Header("traceparent", UTF_8.encode("?")), new Header("tracestate", null)));
 
     tracing.process(record, () -> CompletableFuture.failedFuture(new IOException("no tea")));

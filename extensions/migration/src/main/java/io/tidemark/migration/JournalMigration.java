@@ -75,8 +75,8 @@ public final class JournalMigration {
             "akka.persistence.r2dbc.query",
             "akka.persistence.r2dbc.snapshot");
 
-    MigrationPlan.Side side() {
-      return new MigrationPlan.Side(journal, query, snapshotStore);
+    MigrationPlan.PluginIds toPluginIds() {
+      return new MigrationPlan.PluginIds(journal, query, snapshotStore);
     }
   }
 
@@ -86,19 +86,19 @@ public final class JournalMigration {
     private final Set<String> tags;
     private final Set<String> projections;
     private final Set<String> ignoredProjections;
-    private final Set<Risk> accepted;
+    private final Set<Risk> acceptedRisks;
 
     private Options(
         Optional<Set<String>> ids,
         Set<String> tags,
         Set<String> projections,
         Set<String> ignoredProjections,
-        Set<Risk> accepted) {
+        Set<Risk> acceptedRisks) {
       this.ids = ids.map(Options::copyOf);
       this.tags = copyOf(tags);
       this.projections = copyOf(projections);
       this.ignoredProjections = copyOf(ignoredProjections);
-      this.accepted = accepted;
+      this.acceptedRisks = acceptedRisks;
     }
 
     /** Copies the names in the caller's order, so that messages list the names in that order. */
@@ -124,7 +124,7 @@ public final class JournalMigration {
      */
     public Options withPersistenceIds(Set<String> persistenceIds) {
       return new Options(
-          Optional.of(persistenceIds), tags, projections, ignoredProjections, accepted);
+          Optional.of(persistenceIds), tags, projections, ignoredProjections, acceptedRisks);
     }
 
     /**
@@ -132,7 +132,7 @@ public final class JournalMigration {
      * and R2DBC need this, because Akka's query API cannot list a journal's tags.
      */
     public Options withTags(Set<String> tags) {
-      return new Options(ids, tags, projections, ignoredProjections, accepted);
+      return new Options(ids, tags, projections, ignoredProjections, acceptedRisks);
     }
 
     /**
@@ -141,7 +141,7 @@ public final class JournalMigration {
      * among the projections that keep their read model.
      */
     public Options withIgnoredProjections(Set<String> names) {
-      return new Options(ids, tags, projections, names, accepted);
+      return new Options(ids, tags, projections, names, acceptedRisks);
     }
 
     /** Returns a copy that accepts exactly the given risks, replacing any accepted before. */
@@ -228,35 +228,36 @@ public final class JournalMigration {
    * Creates a migration. Nothing is copied until you call {@link #catchUp()} or {@link #finish()}.
    *
    * @param system the typed or classic actor system in which both journals are configured
-   * @param from the source journal
-   * @param to the target journal
+   * @param source the source journal
+   * @param target the target journal
    * @param options what to migrate, and which checks to relax
    * @param progress called after each entity and each batch of events, never concurrently
    * @throws IllegalArgumentException if the source and the target are the same journal
    */
   public static JournalMigration of(
       ClassicActorSystemProvider system,
-      Plugins from,
-      Plugins to,
+      Plugins source,
+      Plugins target,
       Options options,
       Consumer<Progress> progress) {
     Config config = system.classicSystem().settings().config();
-    if (from.side().storage(config).equals(to.side().storage(config))) {
-      throw new IllegalArgumentException("source and target are the same journal: " + to.journal());
+    if (source.toPluginIds().storageId(config).equals(target.toPluginIds().storageId(config))) {
+      throw new IllegalArgumentException(
+          "source and target are the same journal: " + target.journal());
     }
     return new JournalMigration(
         Adapter.toTyped(system.classicSystem()),
         new MigrationPlan(
-            from.side(),
-            to.side(),
+            source.toPluginIds(),
+            target.toPluginIds(),
             options.ids,
             options.tags,
-            options.accepted.contains(Risk.UNORDERED_TAGS),
+            options.acceptedRisks.contains(Risk.UNORDERED_TAGS),
             options.ignoredProjections,
             new SourceRequirements(
                 options.projections,
-                !options.accepted.contains(Risk.DELETED_WITHOUT_SNAPSHOT),
-                options.ids.isEmpty() && !options.accepted.contains(Risk.LEAVE_SOURCE_OPEN))),
+                !options.acceptedRisks.contains(Risk.DELETED_WITHOUT_SNAPSHOT),
+                options.ids.isEmpty() && !options.acceptedRisks.contains(Risk.LEAVE_SOURCE_OPEN))),
         progress);
   }
 
@@ -265,23 +266,26 @@ public final class JournalMigration {
    * stopped.
    *
    * @param system the typed or classic actor system in which both journals are configured
-   * @param from the source journal
-   * @param to the target journal
+   * @param source the source journal
+   * @param target the target journal
    * @param ids the persistence IDs to migrate
    * @param tags the event tags to preserve; see {@link Options#withTags}
    * @param progress called after each entity and each batch of events, never concurrently
    */
   public static CompletionStage<Progress> run(
       ClassicActorSystemProvider system,
-      Plugins from,
-      Plugins to,
+      Plugins source,
+      Plugins target,
       Source<String, NotUsed> ids,
       Set<String> tags,
       Consumer<Progress> progress) {
     return ids.runWith(ForeignStages.detachSink(Sink.seq()), system)
         .thenApply(
-            all -> Options.of(Set.of()).withPersistenceIds(new HashSet<>(all)).withTags(tags))
-        .thenCompose(options -> of(system, from, to, options, progress).finish());
+            persistenceIds ->
+                Options.of(Set.of())
+                    .withPersistenceIds(new HashSet<>(persistenceIds))
+                    .withTags(tags))
+        .thenCompose(options -> of(system, source, target, options, progress).finish());
   }
 
   /**
@@ -289,9 +293,13 @@ public final class JournalMigration {
    * Other plugins may omit an entity whose events were all deleted, even if it has a snapshot.
    */
   public static Source<String, NotUsed> idsOf(ClassicActorSystemProvider system, Plugins journal) {
-    return Source.single(journal.side())
-        .mapAsync(1, it -> onOwnThread(() -> it.allIds(Adapter.toTyped(system.classicSystem()))))
-        .mapConcat(all -> all);
+    return Source.single(journal.toPluginIds())
+        .mapAsync(
+            1,
+            it ->
+                runOnDedicatedThread(
+                    () -> it.listPersistenceIds(Adapter.toTyped(system.classicSystem()))))
+        .mapConcat(persistenceIds -> persistenceIds);
   }
 
   /**
@@ -299,7 +307,7 @@ public final class JournalMigration {
    * Later calls on the same instance copy only what has changed.
    */
   public CompletionStage<Progress> catchUp() {
-    return step(
+    return runExclusively(
         activeRunner -> {
           activeRunner.catchUp();
           return List.of();
@@ -321,33 +329,39 @@ public final class JournalMigration {
     return finish(Duration.ZERO);
   }
 
-  /** Finishes like {@link #finish()}, but only if the source stays unchanged for at least the given time. */
-  CompletionStage<Progress> finish(Duration quiet) {
-    return step(it -> it.finish(quiet));
-  }
-
-  /** Returns whether the source provides only the named entities and tags, and no durable states. */
-  synchronized boolean isPartial() {
-    return openRunner().isPartial();
+  /**
+   * Finishes like {@link #finish()}, but only if the source stays unchanged for at least the given
+   * time.
+   */
+  CompletionStage<Progress> finish(Duration quietPeriod) {
+    return runExclusively(it -> it.finish(quietPeriod));
   }
 
   /**
-   * Runs an operation in the background, never concurrently with another, and returns the progress afterwards.
+   * Returns whether the source provides only the named entities and tags, and no durable states.
+   */
+  synchronized boolean isSourcePartial() {
+    return getOrCreateRunner().isSourcePartial();
+  }
+
+  /**
+   * Runs an operation in the background, never concurrently with another, and returns the progress
+   * afterwards.
    *
    * @param work runs the operation, and returns the names of the projections that have caught up
    */
-  private CompletionStage<Progress> step(Function<MigrationRunner, List<String>> work) {
-    return onOwnThread(
+  private CompletionStage<Progress> runExclusively(Function<MigrationRunner, List<String>> work) {
+    return runOnDedicatedThread(
         () -> {
           synchronized (this) {
-            List<String> projections = work.apply(openRunner());
-            return progressOf(openRunner().counts(), projections);
+            List<String> projections = work.apply(getOrCreateRunner());
+            return progressOf(getOrCreateRunner().counts(), projections);
           }
         });
   }
 
   /** Returns the runner. The first call creates it, which connects to both journals and blocks. */
-  private MigrationRunner openRunner() {
+  private MigrationRunner getOrCreateRunner() {
     if (runner == null) {
       runner = new MigrationRunner(system, plan, it -> listener.accept(progressOf(it, List.of())));
     }
@@ -366,12 +380,12 @@ public final class JournalMigration {
   }
 
   /** Runs the work on a dedicated thread, because it may block for hours. */
-  private static <T> CompletionStage<T> onOwnThread(Supplier<T> work) {
-    ExecutorService thread = Executors.newSingleThreadExecutor();
+  private static <T> CompletionStage<T> runOnDedicatedThread(Supplier<T> work) {
+    ExecutorService executor = Executors.newSingleThreadExecutor();
     try {
-      return CompletableFuture.supplyAsync(work, thread);
+      return CompletableFuture.supplyAsync(work, executor);
     } finally {
-      thread.shutdown();
+      executor.shutdown();
     }
   }
 }

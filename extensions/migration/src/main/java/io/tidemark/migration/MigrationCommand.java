@@ -59,23 +59,23 @@ public final class MigrationCommand {
         --tag=TAG                  keeps this tag of another source than tidemark, jdbc and r2dbc
         @FILE                      copies only these persistence IDs, one in each line""";
 
-  private static final String OPTION =
+  private static final String OPTION_PATTERN =
       "--unordered-tags|--leave-source-open|--deleted-without-snapshot|(--projections=|--until=|--ignore-projection=|--tag=|@).+";
-  private static final Map<String, Plugins> NAMES =
+  private static final Map<String, Plugins> PLUGINS_BY_NAME =
       Map.of("tidemark", Plugins.TIDEMARK, "jdbc", Plugins.JDBC, "r2dbc", Plugins.R2DBC);
 
   /**
    * How long the source must stay unchanged before the migration finishes. The last round of
    * copying alone can be too short to notice that the application is still writing.
    */
-  private static final Duration QUIET = Duration.ofSeconds(2);
+  private static final Duration QUIET_PERIOD = Duration.ofSeconds(2);
 
   /** The pause between rounds of copying, and the minimum interval between progress lines. */
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final List<String> options;
   private final EscapingPrinter out;
-  private long shownAt = System.nanoTime();
+  private long progressPrintedAtNanos = System.nanoTime();
 
   private MigrationCommand(List<String> options, PrintStream out) {
     this.options = options;
@@ -96,12 +96,14 @@ public final class MigrationCommand {
   /** Runs the command, and returns its exit code. */
   static int run(List<String> args, Config config, PrintStream out) {
     if (args.equals(List.of("serve"))) {
-      ForeignStages.detach(start(config).getWhenTerminated()).toCompletableFuture().join();
+      ForeignStages.detach(startNode(config).getWhenTerminated()).toCompletableFuture().join();
       return 0;
     }
-    Plugins from = args.size() < 2 ? null : pluginsOf(args.get(0));
-    Plugins to = args.size() < 2 ? null : pluginsOf(args.get(1));
-    if (from == null || to == null || !args.stream().skip(2).allMatch(it -> it.matches(OPTION))) {
+    Plugins source = args.size() < 2 ? null : parsePlugins(args.get(0));
+    Plugins target = args.size() < 2 ? null : parsePlugins(args.get(1));
+    if (source == null
+        || target == null
+        || !args.stream().skip(2).allMatch(it -> it.matches(OPTION_PATTERN))) {
       out.println(USAGE);
       return 2;
     }
@@ -110,55 +112,57 @@ public final class MigrationCommand {
           "A projection that is behind would skip events. Add --projections=NAME,... with the names of all that keep their read model, or --projections=none");
       return 2;
     }
-    if (!adapted(config, to).containsAll(adapted(config, from))) {
+    if (!adaptedEventClasses(config, target).containsAll(adaptedEventClasses(config, source))) {
       out.printf(
           Locale.ROOT,
           "The application could not read its events. Copy event-adapters and event-adapter-bindings from %s to %s%n",
-          from.journal(),
-          to.journal());
+          source.journal(),
+          target.journal());
       return 1;
     }
-    ActorSystem<Void> system = start(adjusted(adjusted(config, from), to));
+    ActorSystem<Void> system =
+        startNode(adjustForMigration(adjustForMigration(config, source), target));
     String result;
-    int code = 0;
+    int exitCode = 0;
     try {
-      result = new MigrationCommand(args.subList(2, args.size()), out).migrate(system, from, to);
+      result =
+          new MigrationCommand(args.subList(2, args.size()), out).migrate(system, source, target);
     } catch (IOException | RuntimeException e) {
-      Throwable cause = FailureCauses.cause(e);
+      Throwable cause = FailureCauses.unwrap(e);
       result =
           "The migration is NOT complete. "
               + UntrustedText.escape(
                   String.valueOf(cause instanceof JournalException ? cause.getMessage() : cause));
-      code = 1;
+      exitCode = 1;
     } finally {
       system.terminate();
       ForeignStages.detach(system.getWhenTerminated()).toCompletableFuture().join();
     }
     // Print the result after the shutdown, so that the node's last log lines do not bury it.
     out.printf(Locale.ROOT, "%n%s%n", result);
-    return code;
+    return exitCode;
   }
 
   /** Runs the migration with the command line's options, and returns the summary for the user. */
-  private String migrate(ActorSystem<?> system, Plugins from, Plugins to) throws IOException {
+  private String migrate(ActorSystem<?> system, Plugins source, Plugins target) throws IOException {
     Set<String> ids = new HashSet<>();
-    for (String file : valuesOf("@")) {
+    for (String file : optionValues("@")) {
       ids.addAll(Files.readAllLines(Path.of(file)));
     }
     ids.remove("");
-    Optional<Path> signal = valuesOf("--until=").stream().findFirst().map(Path::of);
-    if (signal.filter(Files::exists).isPresent()) {
+    Optional<Path> signalFile = optionValues("--until=").stream().findFirst().map(Path::of);
+    if (signalFile.filter(Files::exists).isPresent()) {
       throw new JournalException(
           ErrorCode.INVALID_CONFIG,
-          "%s exists already. Remove it, or leave out --until".formatted(signal.get()));
+          "%s exists already. Remove it, or leave out --until".formatted(signalFile.get()));
     }
     Set<String> projections = new HashSet<>();
-    valuesOf("--projections=").forEach(it -> projections.addAll(List.of(it.split(",", -1))));
+    optionValues("--projections=").forEach(it -> projections.addAll(List.of(it.split(",", -1))));
     projections.remove("none");
-    Options chosen =
+    Options migrationOptions =
         Options.of(projections)
-            .withTags(valuesOf("--tag="))
-            .withIgnoredProjections(valuesOf("--ignore-projection="))
+            .withTags(optionValues("--tag="))
+            .withIgnoredProjections(optionValues("--ignore-projection="))
             .accepting(
                 Stream.of(Risk.values())
                     .filter(
@@ -166,40 +170,56 @@ public final class MigrationCommand {
                             options.contains(
                                 "--" + risk.name().toLowerCase(Locale.ROOT).replace('_', '-')))
                     .toArray(Risk[]::new));
-    if (!valuesOf("@").isEmpty()) {
-      chosen = chosen.withPersistenceIds(ids);
+    if (!optionValues("@").isEmpty()) {
+      migrationOptions = migrationOptions.withPersistenceIds(ids);
     }
-    JournalMigration migration = JournalMigration.of(system, from, to, chosen, this::show);
+    JournalMigration migration =
+        JournalMigration.of(system, source, target, migrationOptions, this::printProgress);
     out.println("Waiting for the cluster's nodes");
     Tidemark.get(system).whenReady().toCompletableFuture().join();
-    out.printf("Copying %s to %s%n", from.journal(), to.journal());
-    Progress all = signal.isPresent() ? follow(migration, signal.get()) : finish(migration);
-    String summary = "Done: %s entities with %s events, %s snapshots and %s durable states are equal. This run has copied %s events.%n"
+    out.printf("Copying %s to %s%n", source.journal(), target.journal());
+    Progress result =
+        signalFile.isPresent() ? copyUntilSignal(migration, signalFile.get()) : finish(migration);
+    String summary =
+        "Done: %s entities with %s events, %s snapshots and %s durable states are equal. This run has copied %s events.%n"
             .formatted(
-                all.entities(), all.events(), all.snapshots(), all.states(), all.copiedEvents())
-        ; if (migration.isPartial()) { summary += "This source gives no durable states, and only the tags %s.%n"
-                .formatted(valuesOf("--tag="))
-            ; } return summary + "Projections that have handled all their events: %s. Any other one may lack some."
-            .formatted(all.projections());
+                result.entities(),
+                result.events(),
+                result.snapshots(),
+                result.states(),
+                result.copiedEvents());
+    if (migration.isSourcePartial()) {
+      summary +=
+          "This source gives no durable states, and only the tags %s.%n"
+              .formatted(optionValues("--tag="));
+    }
+    return summary
+        + "Projections that have handled all their events: %s. Any other one may lack some."
+            .formatted(result.projections());
   }
 
-  /** Copies in rounds until the signal file appears, and then finishes the migration. If the source is not ready for that, copying continues until the file appears again. */
-  private Progress follow(JournalMigration migration, Path signal) throws IOException {
+  /**
+   * Copies in rounds until the signal file appears, and then finishes the migration. If the source
+   * is not ready for that, copying continues until the file appears again.
+   */
+  private Progress copyUntilSignal(JournalMigration migration, Path signalFile) throws IOException {
     while (true) {
-      long start = System.nanoTime();
-      Progress now = migration.catchUp().toCompletableFuture().join();
-      long end = System.nanoTime();
+      long startNanos = System.nanoTime();
+      Progress progress = migration.catchUp().toCompletableFuture().join();
+      long endNanos = System.nanoTime();
       out.printf(
           "Caught up in %s ms; %s events are copied. To finish, stop the application, and create the file %s%n",
-          TimeUnit.NANOSECONDS.toMillis(end - start), now.copiedEvents(), signal.toAbsolutePath());
-      while (!Files.exists(signal) && System.nanoTime() - end < PAUSE_NANOS) {
+          TimeUnit.NANOSECONDS.toMillis(endNanos - startNanos),
+          progress.copiedEvents(),
+          signalFile.toAbsolutePath());
+      while (!Files.exists(signalFile) && System.nanoTime() - endNanos < PAUSE_NANOS) {
         LockSupport.parkNanos(PAUSE_NANOS / 50);
       }
-      if (Files.deleteIfExists(signal)) {
+      if (Files.deleteIfExists(signalFile)) {
         try {
           return finish(migration);
         } catch (CompletionException e) {
-          if (!(FailureCauses.cause(e) instanceof JournalException it)
+          if (!(FailureCauses.unwrap(e) instanceof JournalException it)
               || it.error() != ErrorCode.MIGRATION_NOT_READY) {
             throw e;
           }
@@ -210,32 +230,38 @@ public final class MigrationCommand {
   }
 
   private static Progress finish(JournalMigration migration) {
-    return migration.finish(QUIET).toCompletableFuture().join();
+    return migration.finish(QUIET_PERIOD).toCompletableFuture().join();
   }
 
-  private Set<String> valuesOf(String prefix) {
+  private Set<String> optionValues(String prefix) {
     return options.stream()
         .filter(it -> it.startsWith(prefix))
         .map(it -> it.substring(prefix.length()))
         .collect(Collectors.toSet());
   }
 
-  private static ActorSystem<Void> start(Config config) {
+  private static ActorSystem<Void> startNode(Config config) {
     // Ignore the seed nodes, whose addresses contain the application's actor system name.
-    Config own = ConfigFactory.parseString("akka.cluster.seed-nodes = []").withFallback(config);
-    ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "migration", own);
+    Config nodeConfig =
+        ConfigFactory.parseString("akka.cluster.seed-nodes = []").withFallback(config);
+    ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "migration", nodeConfig);
     Tidemark.get(system).joinCluster(system::terminate);
     return system;
   }
 
-  /** Parses a journal's short name or its three comma-separated plugin IDs. Returns null for anything else. */
-  private static @Nullable Plugins pluginsOf(String argument) {
+  /**
+   * Parses a journal's short name or its three comma-separated plugin IDs. Returns null for
+   * anything else.
+   */
+  private static @Nullable Plugins parsePlugins(String argument) {
     String[] ids = argument.split(",", -1);
-    return ids.length == 3 ? new Plugins(ids[0], ids[1], ids[2]) : NAMES.get(argument);
+    return ids.length == 3 ? new Plugins(ids[0], ids[1], ids[2]) : PLUGINS_BY_NAME.get(argument);
   }
 
-  /** Returns the names of the event classes to which the journal's settings bind an event adapter. */
-  private static Set<String> adapted(Config config, Plugins plugins) {
+  /**
+   * Returns the names of the event classes to which the journal's settings bind an event adapter.
+   */
+  private static Set<String> adaptedEventClasses(Config config, Plugins plugins) {
     String path = plugins.journal() + ".event-adapter-bindings";
     return config.hasPath(path) ? config.getObject(path).keySet() : Set.of();
   }
@@ -244,7 +270,7 @@ public final class MigrationCommand {
    * Removes the event adapters, so that events are compared as stored, and shrinks the connection
    * pools, so that the running application keeps most of the database's connections.
    */
-  private static Config adjusted(Config config, Plugins plugins) {
+  private static Config adjustForMigration(Config config, Plugins plugins) {
     Config result = config;
     Config pool =
         ConfigFactory.parseString("numThreads = 4, maxConnections = 4, minConnections = 1");
@@ -264,9 +290,9 @@ public final class MigrationCommand {
   }
 
   /** Prints the progress, at most once every five seconds. */
-  private void show(Progress progress) {
-    if (System.nanoTime() - shownAt > PAUSE_NANOS) {
-      shownAt = System.nanoTime();
+  private void printProgress(Progress progress) {
+    if (System.nanoTime() - progressPrintedAtNanos > PAUSE_NANOS) {
+      progressPrintedAtNanos = System.nanoTime();
       out.printf(
           "%s events are copied; %s of %s entities are checked%n",
           progress.copiedEvents(), progress.entities(), progress.allEntities());

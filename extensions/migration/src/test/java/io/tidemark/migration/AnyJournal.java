@@ -45,7 +45,7 @@ record AnyJournal(Supplier<ActorSystem<?>> node, Plugins plugins, String stateSt
     return Notebook.of(system(), id, plugins.journal(), plugins.snapshotStore());
   }
 
-  PersistencePluginClient calls() {
+  PersistencePluginClient pluginClient() {
     return new PersistencePluginClient(
         system(), plugins.journal(), plugins.snapshotStore(), stateStore);
   }

@@ -1,6 +1,6 @@
 package io.tidemark.migration;
 
-import static io.tidemark.entities.SharedNode.assertSays;
+import static io.tidemark.entities.SharedNode.assertMessageContains;
 import static io.tidemark.entities.SharedNode.failureOf;
 import static io.tidemark.entities.SharedNode.result;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -134,8 +134,8 @@ class MigrationTest {
   void events_after_a_long_deleted_range_are_copied() {
     old("Retained|a")
         .write(IntStream.range(0, 2_001).boxed().toArray())
-        .save("all")
-        .delete(2_000)
+        .storeSnapshot("all")
+        .deleteEventsTo(2_000)
         .write("last");
 
     assertEquals(2, result(migrate("Retained|a", it -> {})).copiedEvents());
@@ -146,7 +146,7 @@ class MigrationTest {
   @Test
   void
       an_entity_whose_events_are_all_deleted_is_migrated_without_a_placeholder_event_and_can_continue() {
-    old("Emptied|a").write(1, 2, 3).save("all").delete(3);
+    old("Emptied|a").write(1, 2, 3).storeSnapshot("all").deleteEventsTo(3);
 
     result(migrate("Emptied|a", it -> {}));
     migrated("Emptied|a").write(4);
@@ -160,7 +160,7 @@ class MigrationTest {
   void verification_fails_the_migration_if_the_source_hid_events_from_the_copy() {
     old("Liar|a").write(1, 2, 3);
 
-    assertSays(failureOf(migrate("Liar|a", it -> {})), "Liar|a", "is 3 in the source");
+    assertMessageContains(failureOf(migrate("Liar|a", it -> {})), "Liar|a", "is 3 in the source");
   }
 
   @Test
@@ -177,7 +177,7 @@ class MigrationTest {
               }
             });
 
-    assertSays(failureOf(migration), "The source has changed");
+    assertMessageContains(failureOf(migration), "The source has changed");
   }
 
   @Test
@@ -207,10 +207,10 @@ class MigrationTest {
         JournalStores.of(own.system(), "adopted.journal").call(it -> it.events().purge("purged")));
     result(
         JournalStores.of(own.system(), "retired.journal").call(it -> it.events().purge("cleaned")));
-    own.notebook("retained").save("all").delete(1);
-    own.notebook("new").save("only");
+    own.notebook("retained").storeSnapshot("all").deleteEventsTo(1);
+    own.notebook("new").storeSnapshot("only");
 
-    assertSays(failureOf(old.migrationTo(own).finish()), "differ: 4", "keep the target");
+    assertMessageContains(failureOf(old.migrationTo(own).finish()), "differ: 4", "keep the target");
 
     assertEquals(List.of(), own.notebook("purged").recovered());
     assertEquals(List.of("all"), own.notebook("retained").recovered());
@@ -227,11 +227,11 @@ class MigrationTest {
     result(old.states().upsertObject("a", 1, "first", ""));
 
     result(old.migrationTo(own, options).catchUp());
-    assertSays(failureOf(own.states().getObject("a")), "has not finished");
-    assertSays(result(own.notebook("a").recoveryFailure()), "has not finished");
+    assertMessageContains(failureOf(own.states().getObject("a")), "has not finished");
+    assertMessageContains(result(own.notebook("a").recoveryFailure()), "has not finished");
 
     result(old.migrationTo(own, options).finish());
-    assertSays(result(old.notebook("a").recoveryFailure()), "moved to another");
+    assertMessageContains(result(old.notebook("a").recoveryFailure()), "moved to another");
     assertEquals(1, result(old.migrationTo(own, options).finish()).states());
     assertEquals(List.of(1), own.notebook("a").recovered());
   }
@@ -247,8 +247,8 @@ class MigrationTest {
     result(first.migrationTo(second).finish());
     result(second.migrationTo(third, JournalMigration.Options.of(Set.of())).finish());
 
-    assertSays(failureOf(first.migrationTo(second).finish()), "moved on");
-    assertSays(result(second.notebook("a").recoveryFailure()), "moved to another");
+    assertMessageContains(failureOf(first.migrationTo(second).finish()), "moved on");
+    assertMessageContains(result(second.notebook("a").recoveryFailure()), "moved to another");
   }
 
   @Test
@@ -258,17 +258,17 @@ class MigrationTest {
     stray.notebook("a").write(1);
     own.notebook("b").write(2);
 
-    assertSays(failureOf(stray.migrationTo(own).finish()), "Entity b");
+    assertMessageContains(failureOf(stray.migrationTo(own).finish()), "Entity b");
     assertEquals(List.of(), own.notebook("a").recovered());
   }
 
   @Test
   @Tag("long")
   void a_migration_fails_without_overwriting_an_entity_that_has_different_events_in_the_target() {
-    old("Twin|a").write(1, 2, 3).delete(2);
+    old("Twin|a").write(1, 2, 3).deleteEventsTo(2);
     migrated("Twin|a").write("own");
 
-    assertSays(failureOf(migrate("Twin|a", it -> {})), "Twin|a", "another event");
+    assertMessageContains(failureOf(migrate("Twin|a", it -> {})), "Twin|a", "another event");
     assertEquals(List.of("own"), migrated("Twin|a").recovered());
   }
 
@@ -287,7 +287,8 @@ class MigrationTest {
             options,
             it -> {});
     ON_REPLAY.put(
-        "Brief|b", () -> source.calls().save(new SnapshotMetadata("Brief|a", 1, 0), "brief"));
+        "Brief|b",
+        () -> source.pluginClient().saveSnapshot(new SnapshotMetadata("Brief|a", 1, 0), "brief"));
 
     result(migration.catchUp());
     source.deleteSnapshots("Brief|a");
@@ -301,7 +302,7 @@ class MigrationTest {
   void entities_can_be_migrated_from_tidemark_to_another_journal_plugin() {
     // The outboxes of other tests would be behind.
     AnyJournal own = AnyJournal.tidemark(() -> TIDEMARK.node(1), "leaving");
-    own.notebook("Leaving|a").write(1, 2).save("two").write(3).delete(2);
+    own.notebook("Leaving|a").write(1, 2).storeSnapshot("two").write(3).deleteEventsTo(2);
 
     result(
         JournalMigration.run(
@@ -360,9 +361,9 @@ class MigrationTest {
               return List.of();
             });
     result(published);
-    cart.write("late").save("all").delete(1);
+    cart.write("late").storeSnapshot("all").deleteEventsTo(1);
 
-    assertSays(failureOf(migration.finish()), "[outbox/mail@left] have not handled");
+    assertMessageContains(failureOf(migration.finish()), "[outbox/mail@left] have not handled");
 
     released.complete(true);
     own.notebook("Other|a").write("of no interest");

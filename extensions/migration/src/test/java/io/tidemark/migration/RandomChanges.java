@@ -41,7 +41,7 @@ final class RandomChanges {
     int index = random.nextInt(IDS.size());
     String id = IDS.get(index);
     int kind = index > 9 ? random.nextInt(3) : index == 9 ? 3 : 3 + random.nextInt(13);
-    long highest = journal.calls().highest(id);
+    long highest = journal.pluginClient().readHighestSequenceNr(id);
     switch (kind) {
       case 0, 1 ->
           result(
@@ -51,16 +51,17 @@ final class RandomChanges {
                       id, nextRevision(id), value(), random.nextInt(4) == 0 ? "" : tag()));
       case 3 ->
           journal
-              .calls()
-              .save(
+              .pluginClient()
+              .saveSnapshot(
                   new SnapshotMetadata(id, index == 9 ? 7 : highest, 0, Option.apply(value())),
                   value());
       case 2 -> deleteState(id);
-      case 4 -> entity(id).write(event()).save(value());
+      case 4 -> entity(id).write(event()).storeSnapshot(value());
       case 5 ->
           entity(id)
               .write(event())
-              .delete(random.nextBoolean() ? highest + 1 : 1 + random.nextLong(highest + 1));
+              .deleteEventsTo(
+                  random.nextBoolean() ? highest + 1 : 1 + random.nextLong(highest + 1));
       case 6 -> journal.deleteSnapshots(id);
       case 7 -> running.remove(id);
       case 8 -> {
@@ -78,13 +79,13 @@ final class RandomChanges {
     boolean isJdbc = journal.plugins().equals(JournalMigration.Plugins.JDBC);
     boolean isR2dbc = journal.plugins().equals(JournalMigration.Plugins.R2DBC);
     result(
-        isJdbc || (isR2dbc && !Answers.R2DBC_KEEPS_DELETED_STATES)
+        isJdbc || (isR2dbc && !JournalQueryResults.R2DBC_KEEPS_DELETED_STATES)
             ? journal.states().deleteObject(id)
             : journal.states().deleteObject(id, nextRevision(id)));
   }
 
   private long nextRevision(String id) {
-    return journal.calls().state(id).revision() + 1;
+    return journal.pluginClient().loadState(id).revision() + 1;
   }
 
   private Notebook entity(String id) {

@@ -1,6 +1,6 @@
 package io.tidemark.migration;
 
-import static io.tidemark.entities.SharedNode.assertSays;
+import static io.tidemark.entities.SharedNode.assertMessageContains;
 import static io.tidemark.entities.SharedNode.failureOf;
 import static io.tidemark.entities.SharedNode.result;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -118,29 +118,34 @@ class ReferenceJournalsTest {
     BiConsumer<Long, List<AnyJournal>> changeAndCompare =
         (seed, journals) -> {
           journals.forEach(it -> RandomChanges.apply(it, seed, CHANGES));
-          var answers = journals.stream().map(it -> Answers.of(it, isJdbc, false, seed)).toList();
-          answers.forEach(it -> Answers.assertSame(answers.get(0), it));
+          var results =
+              journals.stream().map(it -> JournalQueryResults.of(it, isJdbc, false, seed)).toList();
+          results.forEach(it -> JournalQueryResults.assertSame(results.get(0), it));
         };
 
     changeAndCompare.accept(SEED, List.of(reference, own));
     killMigration(reference, copy);
-    assertSays(
-        failureOf(copy.states().upsertObject("early", /* revision= */ 1, /* value= */ 1, /* tag= */ "")), "migration", "not finished");
+    assertMessageContains(
+        failureOf(
+            copy.states().upsertObject("early", /* revision= */ 1, /* value= */ 1, /* tag= */ "")),
+        "migration",
+        "not finished");
     changeAndCompare.accept(SEED + 1, List.of(reference, own));
-    Map<String, Object> original = Answers.of(reference, isJdbc, true, SEED);
+    Map<String, Object> original = JournalQueryResults.of(reference, isJdbc, true, SEED);
     result(reference.migrationTo(copy).finish());
-    Answers.assertSame(original, Answers.of(copy, isJdbc, true, SEED));
+    JournalQueryResults.assertSame(original, JournalQueryResults.of(copy, isJdbc, true, SEED));
 
     postgres.empty(name);
     killMigration(copy, reference);
     result(copy.migrationTo(reference).finish());
-    Answers.assertSame(original, Answers.of(reference, isJdbc, true, SEED));
+    JournalQueryResults.assertSame(original, JournalQueryResults.of(reference, isJdbc, true, SEED));
     changeAndCompare.accept(SEED + 2, List.of(reference, own, copy));
 
     postgres.empty(name);
     result(own.migrationTo(reference).finish());
-    Answers.assertSame(
-        Answers.of(own, isJdbc, false, SEED), Answers.of(reference, isJdbc, false, SEED));
+    JournalQueryResults.assertSame(
+        JournalQueryResults.of(own, isJdbc, false, SEED),
+        JournalQueryResults.of(reference, isJdbc, false, SEED));
   }
 
   /** Kills the node that runs the migration, after one of its first batches. */
@@ -202,8 +207,9 @@ class ReferenceJournalsTest {
     assertEquals(copied + 1, result(migration.finish()).copiedEvents());
     assertEquals(3, steps.get(), "one batch, one entity, and the end");
     assertEquals(List.of(), target.notebook("Gone|1").recovered());
-    Answers.assertSame(
-        Answers.of(source, isJdbc, true, SEED), Answers.of(target, isJdbc, true, SEED));
+    JournalQueryResults.assertSame(
+        JournalQueryResults.of(source, isJdbc, true, SEED),
+        JournalQueryResults.of(target, isJdbc, true, SEED));
   }
 
   @ParameterizedTest
@@ -212,7 +218,7 @@ class ReferenceJournalsTest {
       String name) {
     AnyJournal old = emptied(name);
     AnyJournal own = newJournal(true);
-    old.notebook("long").write(IntStream.range(0, 2_250).boxed().toArray()).delete(2_000);
+    old.notebook("long").write(IntStream.range(0, 2_250).boxed().toArray()).deleteEventsTo(2_000);
     old.notebook("gap").write("a");
     result(old.migrationTo(own).finish());
     Notebook gap = own.notebook("gap");
@@ -220,13 +226,15 @@ class ReferenceJournalsTest {
     gap.write("c");
     own.notebook("new").write("a");
 
-    assertSays(failureOf(old.migrationTo(own).finish()), "Entity gap", "Entity new", "differ: 2");
+    assertMessageContains(
+        failureOf(old.migrationTo(own).finish()), "Entity gap", "Entity new", "differ: 2");
     assertEquals(2, result(own.migrationTo(old).finish()).copiedEvents());
 
     assertEquals(250, own.notebook("long").recovered().size());
     assertEquals(List.of("a", "c"), old.notebook("gap").recovered());
     result(ReplicatedJournal.get(own.system(), own.plugins().journal()).purge("new"));
-    assertSays(failureOf(own.migrationTo(old).finish()), "Entity new", "other or newer data");
+    assertMessageContains(
+        failureOf(own.migrationTo(old).finish()), "Entity new", "other or newer data");
   }
 
   @ParameterizedTest
@@ -240,7 +248,7 @@ class ReferenceJournalsTest {
     JournalMigration migration = old.migrationTo(own);
     List.of("resting", "busy", "tagged", "metadata", "hole")
         .forEach(id -> old.notebook(id).write("a", "b", "c"));
-    old.notebook("saved").write("a").save("secret");
+    old.notebook("saved").write("a").storeSnapshot("secret");
     result(old.states().upsertObject("state", 1, "secret", ""));
     result(migration.catchUp());
 
@@ -261,11 +269,13 @@ class ReferenceJournalsTest {
                     : "update event_journal set tags = '{new}'"));
     old.notebook("busy").write("d");
 
-    Throwable refusal = failureOf(migration.finish());
+    Throwable rejection = failureOf(migration.finish());
     assertAll(
-        () -> assertSays(refusal, "differ: 5"),
-        () -> assertEquals("edited", own.calls().latestSnapshot("saved").orElseThrow().snapshot()),
-        () -> assertEquals(Optional.of("edited"), own.calls().state("state").value()));
+        () -> assertMessageContains(rejection, "differ: 5"),
+        () ->
+            assertEquals(
+                "edited", own.pluginClient().loadLatestSnapshot("saved").orElseThrow().snapshot()),
+        () -> assertEquals(Optional.of("edited"), own.pluginClient().loadState("state").value()));
   }
 
   @ParameterizedTest
@@ -280,7 +290,7 @@ class ReferenceJournalsTest {
     old.notebook("a").write(2);
     old.notebook("b").write(1);
 
-    assertSays(failureOf(migration.finish()), "[a, b]", "target");
+    assertMessageContains(failureOf(migration.finish()), "[a, b]", "target");
     assertEquals(List.of(1, 2), old.notebook("a").recovered());
   }
 
@@ -288,13 +298,13 @@ class ReferenceJournalsTest {
   void the_first_catch_up_round_fails_if_expected_projection_offsets_or_snapshots_are_missing() {
     AnyJournal old = emptied("jdbc");
     AnyJournal own = newJournal(true);
-    Notebook retained = old.notebook("a").write(1, 2, 3).delete(2);
+    Notebook retained = old.notebook("a").write(1, 2, 3).deleteEventsTo(2);
     Function<Set<String>, CompletionStage<Progress>> expecting =
         names -> old.migrationTo(own, Options.of(names)).catchUp();
 
-    assertSays(failureOf(expecting.apply(Set.of("totals"))), "[totals] may skip events");
-    assertSays(failureOf(expecting.apply(Set.of())), "[a]", "no snapshot");
-    retained.save("all");
+    assertMessageContains(failureOf(expecting.apply(Set.of("totals"))), "[totals] may skip events");
+    assertMessageContains(failureOf(expecting.apply(Set.of())), "[a]", "no snapshot");
+    retained.storeSnapshot("all");
     assertEquals(1, result(expecting.apply(Set.of())).snapshots());
   }
 
@@ -307,12 +317,13 @@ class ReferenceJournalsTest {
         "alter table event_journal rename to hidden; create view event_journal as select * from hidden");
     try {
       AnyJournal own = newJournal(true);
-      assertSays(failureOf(old.migrationTo(own, Options.of(Set.of())).catchUp()), "cannot close");
+      assertMessageContains(
+          failureOf(old.migrationTo(own, Options.of(Set.of())).catchUp()), "cannot close");
       JournalMigration migration = old.migrationTo(own);
       result(migration.catchUp());
       postgres.sql("jdbc", "update hidden set event_payload = 'x' where event_payload = 'a'");
 
-      assertSays(failureOf(migration.finish()), "another event at sequence number 1");
+      assertMessageContains(failureOf(migration.finish()), "another event at sequence number 1");
     } finally {
       postgres.sql("jdbc", "drop view event_journal; alter table hidden rename to event_journal");
     }
@@ -330,7 +341,9 @@ class ReferenceJournalsTest {
     result(
         JournalMigration.of(old.system(), old.plugins(), own.plugins(), some, it -> {}).finish());
 
-    assertSays(failureOf(own.states().upsertObject("b", /* revision= */ 1, /* value= */ 2, /* tag= */ "")), "not finished");
+    assertMessageContains(
+        failureOf(own.states().upsertObject("b", /* revision= */ 1, /* value= */ 2, /* tag= */ "")),
+        "not finished");
   }
 
   // <!-- r2dbc -->
@@ -347,7 +360,7 @@ class ReferenceJournalsTest {
         "r2dbc",
         "insert into akka_projection_timestamp_offset_store select 'totals', '', slice, persistence_id, seq_nr, db_timestamp, now() from event_journal where persistence_id = 'Cart|BB'");
     try {
-      assertSays(failureOf(migration.finish()), "[totals] have not handled");
+      assertMessageContains(failureOf(migration.finish()), "[totals] have not handled");
       postgres.sql(
           "r2dbc",
           "update event_journal set db_timestamp = '2020-01-01' where persistence_id = 'Cart|Aa'");
@@ -356,8 +369,8 @@ class ReferenceJournalsTest {
       assertEquals(List.of("totals"), result(migration.finish()).projections());
       assertCarriedOver(own, "totals");
       assertTrue(storedIn(own, new ProjectionRecordId.Instance("totals", "a")).isPaused());
-      old.notebook("Cart|BB").write(2).delete(2);
-      assertSays(
+      old.notebook("Cart|BB").write(2).deleteEventsTo(2);
+      assertMessageContains(
           failureOf(old.migrationTo(newJournal(true)).finish()), "[totals] have not handled");
     } finally {
       postgres.sql(
@@ -375,13 +388,13 @@ class ReferenceJournalsTest {
     Plugins plugins = new Plugins("tenant.journal", "tenant.query", "tenant.snapshot");
     AnyJournal old = new AnyJournal(() -> kit.node(1), plugins, "tenant.state");
     AnyJournal own = newJournal(true);
-    old.notebook("a").write(1).save(2).write(3);
+    old.notebook("a").write(1).storeSnapshot(2).write(3);
     result(old.states().upsertObject("Cart|a", /* revision= */ 1, /* value= */ 4, /* tag= */ ""));
 
     result(old.migrationTo(own).finish());
 
     assertEquals(List.of(2, 3), own.notebook("a").recovered());
-    assertEquals(Optional.of(4), own.calls().state("Cart|a").value());
+    assertEquals(Optional.of(4), own.pluginClient().loadState("Cart|a").value());
   }
 
   // <!-- /r2dbc -->
@@ -412,7 +425,7 @@ class ReferenceJournalsTest {
             "json.state");
     AnyJournal first = newJournal(true);
     AnyJournal last = newJournal(true);
-    first.notebook("a").write("[1]").save("[2]").write("[\"é\"]").delete(1);
+    first.notebook("a").write("[1]").storeSnapshot("[2]").write("[\"é\"]").deleteEventsTo(1);
     result(first.states().upsertObject("Cart|a", 1, "[4]", ""));
     result(first.states().deleteObject("Cart|b", 1));
 
@@ -420,8 +433,8 @@ class ReferenceJournalsTest {
     result(json.migrationTo(last).finish());
 
     assertEquals(List.of("[2]", "[\"é\"]"), last.notebook("a").recovered());
-    assertEquals(Optional.of("[4]"), last.calls().state("Cart|a").value());
-    assertEquals(1, last.calls().state("Cart|b").revision());
+    assertEquals(Optional.of("[4]"), last.pluginClient().loadState("Cart|a").value());
+    assertEquals(1, last.pluginClient().loadState("Cart|b").revision());
   }
 
   // <!-- /akka -->
@@ -467,8 +480,10 @@ class ReferenceJournalsTest {
                       it -> {})
                   .finish();
 
-      assertSays(failureOf(old.migrationTo(own).catchUp()), "'carts-1'", "partitions = 1");
-      assertSays(failureOf(ignoring.apply(Set.of())), "[dropped, totals] have not handled");
+      assertMessageContains(
+          failureOf(old.migrationTo(own).catchUp()), "'carts-1'", "partitions = 1");
+      assertMessageContains(
+          failureOf(ignoring.apply(Set.of())), "[dropped, totals] have not handled");
       postgres.sql("jdbc", offset.formatted("totals", "carts-2", "carts-2"));
       postgres.sql(
           "jdbc",
@@ -484,7 +499,7 @@ class ReferenceJournalsTest {
           storedIn(own, new ProjectionRecordId.Migrated("topic")).offset());
       postgres.sql(
           "jdbc", "insert into event_tag select min(event_id), 'forgotten' from event_tag");
-      assertSays(failureOf(ignoring.apply(Set.of("dropped"))), "Entity a", "forgotten");
+      assertMessageContains(failureOf(ignoring.apply(Set.of("dropped"))), "Entity a", "forgotten");
     } finally {
       postgres.sql("jdbc", "drop table akka_projection_offset_store");
     }
@@ -500,13 +515,13 @@ class ReferenceJournalsTest {
     result(old.migrationTo(own, Options.of(Set.of())).finish());
     failureOf(forgotten.writeAsync("lost"));
     // R2DBC has one text for each violated constraint.
-    assertSays(
+    assertMessageContains(
         failureOf(old.states().upsertObject("b", 1, "lost", "")),
         name.equals("jdbc") ? "closed_by_tidemark" : "Insert failed");
     forgotten = own.notebook("a").write(2);
 
     result(own.migrationTo(old, Options.of(Set.of())).finish());
-    assertSays(failureOf(forgotten.writeAsync("lost")), "moved to another");
+    assertMessageContains(failureOf(forgotten.writeAsync("lost")), "moved to another");
     old.notebook("a").write(3);
     assertEquals(List.of(1, 2, 3), old.notebook("a").recovered());
 
@@ -515,7 +530,7 @@ class ReferenceJournalsTest {
     try {
       Throwable stale = failureOf(own.migrationTo(old, Options.of(Set.of())).finish());
       failureOf(old.notebook("a").writeAsync("lost"));
-      assertSays(stale, "closed both");
+      assertMessageContains(stale, "closed both");
     } finally {
       // Other tests need the database open.
       result(next.migrationTo(old).catchUp());
@@ -532,7 +547,7 @@ class ReferenceJournalsTest {
           snapshot_ser_manifest, snapshot_payload) values ('Cart|1', 1, 1, 1, '', repeat('x', %s)::bytea)"""
             .formatted(Runtime.getRuntime().maxMemory() / 16));
 
-    assertSays(
+    assertMessageContains(
         failureOf(source.migrationTo(newJournal(true)).finish()), "snapshot", "has a row of");
   }
 }

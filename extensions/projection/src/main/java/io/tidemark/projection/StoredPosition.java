@@ -19,13 +19,13 @@ import org.jspecify.annotations.Nullable;
  * @param topicId null if unknown
  */
 record StoredPosition(long offset, int leaderEpoch, @Nullable UUID topicId) {
-  private static final int UNKNOWN = -1;
+  private static final int UNKNOWN_EPOCH = -1;
   private static final Pattern FORMAT =
       Pattern.compile(
           "(\\d{1,18})(?:@(\\d{1,9}))?(?:/(\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12}))?");
 
   StoredPosition {
-    if (offset < 0 || leaderEpoch < UNKNOWN) {
+    if (offset < 0 || leaderEpoch < UNKNOWN_EPOCH) {
       throw new IllegalArgumentException(
           "offset %s of epoch %s; both begin at 0, and an epoch that is not known is -1"
               .formatted(offset, leaderEpoch));
@@ -45,7 +45,7 @@ record StoredPosition(long offset, int leaderEpoch, @Nullable UUID topicId) {
                   + " leader epoch, like 41@3: update it, or clear it to begin with the earliest")
               .formatted(partition, text));
     }
-    int epoch = parts.group(2) == null ? UNKNOWN : Integer.parseInt(parts.group(2));
+    int epoch = parts.group(2) == null ? UNKNOWN_EPOCH : Integer.parseInt(parts.group(2));
     return new StoredPosition(
         Long.parseLong(parts.group(1)),
         epoch,
@@ -53,14 +53,14 @@ record StoredPosition(long offset, int leaderEpoch, @Nullable UUID topicId) {
   }
 
   /** Returns the position at which a consumer resumes, just after the processed record. */
-  StartPosition next() {
+  StartPosition resumePosition() {
     return new StartPosition.At(offset + 1, leaderEpoch, topicId);
   }
 
   @Override
   public String toString() {
     return offset
-        + (leaderEpoch == UNKNOWN ? "" : "@" + leaderEpoch)
+        + (leaderEpoch == UNKNOWN_EPOCH ? "" : "@" + leaderEpoch)
         + (topicId == null ? "" : "/" + topicId);
   }
 }

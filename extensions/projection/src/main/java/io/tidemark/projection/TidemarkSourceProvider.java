@@ -89,20 +89,23 @@ public final class TidemarkSourceProvider<K, V>
 
   @Override
   public CompletionStage<Source<ConsumerRecord<K, V>, NotUsed>> source(
-      Supplier<CompletionStage<Optional<MergeableOffset<String>>>> stored) {
-    return ForeignStages.detach(stored.get())
+      Supplier<CompletionStage<Optional<MergeableOffset<String>>>> storedOffset) {
+    return ForeignStages.detach(storedOffset.get())
         .thenApply(
-            found ->
+            offset ->
                 Consumer.plainSource(
-                        settings, new Subscription.Assignment(Map.of(partition, start(found))))
+                        settings,
+                        new Subscription.Assignment(Map.of(partition, startPositionAfter(offset))))
                     .mapMaterializedValue(control -> NotUsed.getInstance()));
   }
 
-  /** Returns the partition's records after the stored offset, for the Scala API of Akka Projections. */
+  /**
+   * Returns the partition's records after the stored offset, for the Scala API of Akka Projections.
+   */
   @Override
   public Future<akka.stream.scaladsl.Source<ConsumerRecord<K, V>, NotUsed>> source(
-      Function0<Future<Option<MergeableOffset<String>>>> stored) {
-    return AnySourceProvider.scalaSourceOf(this, stored);
+      Function0<Future<Option<MergeableOffset<String>>>> storedOffset) {
+    return AnySourceProvider.scalaSourceOf(this, storedOffset);
   }
 
   /** Returns the partition that this provider reads. */
@@ -110,12 +113,12 @@ public final class TidemarkSourceProvider<K, V>
     return partition;
   }
 
-  private StartPosition start(Optional<MergeableOffset<String>> stored) {
-    return stored
+  private StartPosition startPositionAfter(Optional<MergeableOffset<String>> storedOffset) {
+    return storedOffset
         .map(offsets -> offsets.entries().get(partition.toString()))
         .filter(Option::isDefined)
         .map(Option::get)
-        .<StartPosition>map(text -> StoredPosition.parse(partition, text).next())
+        .<StartPosition>map(text -> StoredPosition.parse(partition, text).resumePosition())
         .orElseGet(StartPosition.Earliest::new);
   }
 

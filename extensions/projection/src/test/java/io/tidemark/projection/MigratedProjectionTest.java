@@ -1,6 +1,6 @@
 package io.tidemark.projection;
 
-import static io.tidemark.entities.SharedNode.assertSays;
+import static io.tidemark.entities.SharedNode.assertMessageContains;
 import static io.tidemark.entities.SharedNode.failureOf;
 import static io.tidemark.entities.SharedNode.result;
 import static io.tidemark.projection.RunningProjections.eventually;
@@ -87,7 +87,7 @@ class MigratedProjectionTest {
     cart.write(event("late"));
     JournalMigration migration =
         JournalMigration.of(system, Plugins.TIDEMARK, NEW, Options.of(Set.of("by-tag")), it -> {});
-    assertSays(failureOf(migration.finish()), "[by-slices, by-tag] have not handled");
+    assertMessageContains(failureOf(migration.finish()), "[by-slices, by-tag] have not handled");
     start(JournalQueries.IDENTIFIER, 1);
     stopAfter("tag late", "slices late");
 

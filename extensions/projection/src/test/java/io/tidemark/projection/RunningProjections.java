@@ -32,7 +32,7 @@ import org.awaitility.core.ConditionFactory;
 
 /** Starts and stops the projections of one test. */
 final class RunningProjections {
-  static final Duration PATIENCE = Duration.ofSeconds(60);
+  static final Duration AWAIT_TIMEOUT = Duration.ofSeconds(60);
 
   private final ActorSystem<?> system;
   private final List<ActorRef<ProjectionBehavior.Command>> running = new ArrayList<>();
@@ -49,12 +49,12 @@ final class RunningProjections {
 
   /** Akka drops a request to an instance that has not registered yet, and repeats it much later. */
   void awaitManageable(ProjectionId id) {
-    CompletableFuture<Boolean> answer = new CompletableFuture<>();
+    CompletableFuture<Boolean> response = new CompletableFuture<>();
     eventually()
         .until(
             () -> {
-              ProjectionManagement.get(system).isPaused(id).thenAccept(answer::complete);
-              return answer.isDone();
+              ProjectionManagement.get(system).isPaused(id).thenAccept(response::complete);
+              return response.isDone();
             });
   }
 
@@ -63,19 +63,19 @@ final class RunningProjections {
     for (ActorRef<ProjectionBehavior.Command> instance : running) {
       result(
           Patterns.gracefulStop(
-              Adapter.toClassic(instance), PATIENCE, ProjectionBehavior.stopMessage()));
+              Adapter.toClassic(instance), AWAIT_TIMEOUT, ProjectionBehavior.stopMessage()));
     }
     running.clear();
   }
 
   /** Returns the projections for which a purge of the entity would wait. */
-  List<String> behind(String persistenceId) {
+  List<String> laggingProjections(String persistenceId) {
     return result(
         ProjectionOffsets.get(system).projectionsBehind(JournalStores.of(system), persistenceId));
   }
 
   void awaitCaughtUp(String persistenceId) {
-    eventually().until(() -> behind(persistenceId), List::isEmpty);
+    eventually().until(() -> laggingProjections(persistenceId), List::isEmpty);
   }
 
   /** Returns whether an instance has stored the positions at which its query begins. */
@@ -92,7 +92,7 @@ final class RunningProjections {
   }
 
   static ConditionFactory eventually() {
-    return Awaitility.await().atMost(PATIENCE).pollInterval(Duration.ofMillis(10));
+    return Awaitility.await().atMost(AWAIT_TIMEOUT).pollInterval(Duration.ofMillis(10));
   }
 
   static <E> Handler<E> handler(Consumer<E> action) {

@@ -24,7 +24,7 @@ class StoredPositionTest {
   void reading_resumes_after_the_stored_position(String stored, long next, int lastEpoch) {
     StoredPosition position = StoredPosition.parse(PARTITION, stored);
 
-    assertEquals(new StartPosition.At(next, lastEpoch), position.next());
+    assertEquals(new StartPosition.At(next, lastEpoch), position.resumePosition());
     assertEquals(stored, position.toString());
   }
 

@@ -1,10 +1,10 @@
 package io.tidemark.projection;
 
-import static io.tidemark.entities.SharedNode.failureOf;
-import static io.tidemark.entities.SharedNode.assertSays;
 import static io.tidemark.entities.JournalQueries.IDENTIFIER;
+import static io.tidemark.entities.SharedNode.assertMessageContains;
+import static io.tidemark.entities.SharedNode.failureOf;
 import static io.tidemark.entities.SharedNode.result;
-import static io.tidemark.projection.RunningProjections.PATIENCE;
+import static io.tidemark.projection.RunningProjections.AWAIT_TIMEOUT;
 import static io.tidemark.projection.RunningProjections.eventually;
 import static io.tidemark.projection.RunningProjections.handler;
 import static io.tidemark.projection.RunningProjections.idsInAllPartitions;
@@ -338,7 +338,7 @@ class TidemarkProjectionTest {
     calls.get(0).complete(Done.done());
 
     assertThat(result(observer.failure)).hasMessageContaining("another instance has taken it over");
-    assertEquals(List.of(type), projections.behind(type + "|1"));
+    assertEquals(List.of(type), projections.laggingProjections(type + "|1"));
     assertThat(projections.failures()).doesNotContain(type);
     calls.get(1).complete(Done.done());
     projections.awaitCaughtUp(type + "|1");
@@ -384,7 +384,7 @@ class TidemarkProjectionTest {
     Notebook entity = entity(name + "|1").write(new Tagged("a", Set.of(name)));
     result(
         ReplicatedJournal.get(system)
-            .awaitProjection(name + "|1", () -> management.getOffset(id), PATIENCE));
+            .awaitProjection(name + "|1", () -> management.getOffset(id), AWAIT_TIMEOUT));
     JournalOffset afterFirst = result(management.<JournalOffset>getOffset(id)).orElseThrow();
     entity.write(new Tagged("b", Set.of(name)));
     Instant beforeThird = nextMillisecond();
@@ -542,8 +542,7 @@ class TidemarkProjectionTest {
   }
 
   @Test
-  void
-      a_purge_waits_for_a_stopped_projection_that_began_with_a_finite_query() {
+  void a_purge_waits_for_a_stopped_projection_that_began_with_a_finite_query() {
     ProjectionId id = ProjectionId.of("Backfilled", "0");
     SourceProvider<Offset, EventEnvelope<String>> current =
         new QueryProvider<>(
@@ -559,9 +558,12 @@ class TidemarkProjectionTest {
 
     entity("Backfilled|1").write("closed");
 
-    assertEquals(List.of("Backfilled"), projections.behind("Backfilled|1"));
-assertPurgeWaitsFor(id, "Backfilled|1", () -> projections.start(projection(id, slices("Backfilled", 0, 1023), recording())));
-assertSeenOnceStopped(List.of("closed"));
+    assertEquals(List.of("Backfilled"), projections.laggingProjections("Backfilled|1"));
+    assertPurgeWaitsFor(
+        id,
+        "Backfilled|1",
+        () -> projections.start(projection(id, slices("Backfilled", 0, 1023), recording())));
+    assertSeenOnceStopped(List.of("closed"));
   }
 
   @ParameterizedTest
@@ -578,27 +580,35 @@ assertSeenOnceStopped(List.of("closed"));
     }
     projections.awaitManageable(id);
 
-    assertEquals(List.of(name), projections.behind(name + "|1"));
-    assertEquals(List.of(), projections.behind("Unrelated|1"));
+    assertEquals(List.of(name), projections.laggingProjections(name + "|1"));
+    assertEquals(List.of(), projections.laggingProjections("Unrelated|1"));
     assertPurgeWaitsFor(id, name + "|1", () -> mayStart.complete(Done.done()));
     assertEquals(List.of("processed"), seen);
   }
 
-  /** Checks that a purge erases nothing while the projection lags, and erases the entity once the projection has been allowed to catch up. */
-private void assertPurgeWaitsFor(ProjectionId id, String persistenceId, Runnable letCatchUp) {
-ReplicatedJournal journal = ReplicatedJournal.get(system);
-assertSays(failureOf(journal.purge(persistenceId, Duration.ZERO)), "was not purged", "the projection '" + id.name() + "'");
-assertThat(recoveredEvents(persistenceId)).isNotEmpty();
+  /**
+   * Checks that a purge erases nothing while the projection lags, and erases the entity once the
+   * projection has been allowed to catch up.
+   */
+  private void assertPurgeWaitsFor(ProjectionId id, String persistenceId, Runnable letCatchUp) {
+    ReplicatedJournal journal = ReplicatedJournal.get(system);
+    assertMessageContains(
+        failureOf(journal.purge(persistenceId, Duration.ZERO)),
+        "was not purged",
+        "the projection '" + id.name() + "'");
+    assertThat(recoveredEvents(persistenceId)).isNotEmpty();
 
-CompletionStage<Done> purged = journal.purge(persistenceId, PATIENCE);
-letCatchUp.run();
-result(purged);
-assertThat(recoveredEvents(persistenceId)).isEmpty();
-}
+    CompletionStage<Done> purged = journal.purge(persistenceId, AWAIT_TIMEOUT);
+    letCatchUp.run();
+    result(purged);
+    assertThat(recoveredEvents(persistenceId)).isEmpty();
+  }
 
-private List<?> recoveredEvents(String persistenceId) { return Notebook.of(system, persistenceId, "", "").recovered(); }
+  private List<?> recoveredEvents(String persistenceId) {
+    return Notebook.of(system, persistenceId, "", "").recovered();
+  }
 
-private <E> Handler<E> startingAt(CompletionStage<Done> mayStart) {
+  private <E> Handler<E> startingAt(CompletionStage<Done> mayStart) {
     return new Handler<>() {
       @Override
       public CompletionStage<Done> start() {
@@ -767,7 +777,7 @@ private <E> Handler<E> startingAt(CompletionStage<Done> mayStart) {
               () -> handler(it -> seen.add(((UpdatedDurableState<String>) it).value()))));
 
       assertSeenOnceStopped(List.of(id));
-      assertEquals(List.of(), projections.behind(name + "|" + id));
+      assertEquals(List.of(), projections.laggingProjections(name + "|" + id));
     }
   }
 

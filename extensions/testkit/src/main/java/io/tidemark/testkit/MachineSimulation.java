@@ -52,19 +52,26 @@ public final class MachineSimulation<S> {
    */
   @FunctionalInterface
   public interface AnswerRule<S, Q, R> {
-    /** Returns true if the query's reply is correct for the state. The reply has been serialized and deserialized, as it would be for a real caller. */
-    boolean holds(S state, Q query, @Nullable R answer);
+    /**
+     * Returns true if the query's reply is correct for the state. The reply has been serialized and
+     * deserialized, as it would be for a real caller.
+     */
+    boolean holds(S state, Q query, @Nullable R reply);
   }
 
   private final MachineSpec<S> spec;
-  /** The release with which a rolling deployment begins, or null if the test has only one release. */
-  private final @Nullable MachineSpec<?> older;
-  private final int seeds;
 
-  MachineSimulation(MachineSpec<S> spec, @Nullable MachineSpec<?> older, int seeds) {
+  /**
+   * The release with which a rolling deployment begins, or null if the test has only one release.
+   */
+  private final @Nullable MachineSpec<?> olderSpec;
+
+  private final int seedCount;
+
+  MachineSimulation(MachineSpec<S> spec, @Nullable MachineSpec<?> olderSpec, int seedCount) {
     this.spec = spec;
-    this.older = older;
-    this.seeds = seeds;
+    this.olderSpec = olderSpec;
+    this.seedCount = seedCount;
   }
 
   /**
@@ -72,7 +79,7 @@ public final class MachineSimulation<S> {
    * timers.
    */
   public MachineSimulation<S> withInvariant(BiPredicate<S, S> invariant) {
-    return with(
+    return withSpec(
         spec.withRule(
             "The invariant", Command.class, it -> invariant.test(it.before(), it.after())));
   }
@@ -86,11 +93,11 @@ public final class MachineSimulation<S> {
   @SuppressWarnings("unchecked") // The command's class declares R.
   public <R, C extends Command<? super S, R>> MachineSimulation<S> withReplyRule(
       Class<C> type, ReplyRule<S, C, R> rule) {
-    return with(
+    return withSpec(
         spec.withRule(
             "The rule for replies",
             type,
-            it -> rule.holds(it.before(), type.cast(it.call()), (R) it.reply(), it.after())));
+            it -> rule.holds(it.before(), type.cast(it.request()), (R) it.reply(), it.after())));
   }
 
   /**
@@ -102,11 +109,11 @@ public final class MachineSimulation<S> {
   @SuppressWarnings("unchecked") // The query's class declares R.
   public <R, Q extends Query<? super S, R>> MachineSimulation<S> withAnswerRule(
       Class<Q> type, AnswerRule<S, Q, R> rule) {
-    return with(
+    return withSpec(
         spec.withRule(
             "The rule for answers",
             type,
-            it -> rule.holds(it.after(), type.cast(it.call()), (R) it.reply())));
+            it -> rule.holds(it.after(), type.cast(it.request()), (R) it.reply())));
   }
 
   /**
@@ -116,7 +123,7 @@ public final class MachineSimulation<S> {
    * @param queries must use only the given {@code Random}, so that a seed can be reproduced
    */
   public MachineSimulation<S> withQueries(Function<Random, ? extends Query<? super S, ?>> queries) {
-    return with(spec.withQueries(Objects.requireNonNull(queries, "queries")));
+    return withSpec(spec.withQueries(Objects.requireNonNull(queries, "queries")));
   }
 
   /**
@@ -130,14 +137,14 @@ public final class MachineSimulation<S> {
    * @param release a simulation of the older type, with its own commands and rules
    */
   public MachineSimulation<S> withOlderRelease(MachineSimulation<?> release) {
-    return new MachineSimulation<>(spec, release.spec, seeds);
+    return new MachineSimulation<>(spec, release.spec, seedCount);
   }
 
   /**
    * Uses the serialization bindings of the given actor system, which need not be part of a cluster.
    */
   public MachineSimulation<S> withSerializers(ClassicActorSystemProvider system) {
-    return with(spec.withSystem(Adapter.toTyped(system.classicSystem())));
+    return withSpec(spec.withSystem(Adapter.toTyped(system.classicSystem())));
   }
 
   /**
@@ -146,11 +153,11 @@ public final class MachineSimulation<S> {
    * @throws IllegalArgumentException if the count is less than 1
    */
   public MachineSimulation<S> withSeeds(int count) {
-    return new MachineSimulation<>(spec, older, checkedSeeds(count));
+    return new MachineSimulation<>(spec, olderSpec, checkSeedCount(count));
   }
 
   /** Returns the number of seeds, or throws if it is less than 1. */
-  static int checkedSeeds(int count) {
+  static int checkSeedCount(int count) {
     if (count < 1) {
       throw new IllegalArgumentException("seeds = " + count + "; allowed: from 1");
     }
@@ -165,10 +172,10 @@ public final class MachineSimulation<S> {
    * @throws IllegalArgumentException if the type's classes cannot be serialized
    */
   public void run() {
-    new MachineSimulationRunner<>(spec, older).run(seeds);
+    new MachineSimulationRunner<>(spec, olderSpec).run(seedCount);
   }
 
-  private MachineSimulation<S> with(MachineSpec<S> other) {
-    return new MachineSimulation<>(other, older, seeds);
+  private MachineSimulation<S> withSpec(MachineSpec<S> newSpec) {
+    return new MachineSimulation<>(newSpec, olderSpec, seedCount);
   }
 }

@@ -68,17 +68,18 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MachineTestKit {
   /** The name of the system property that restricts simulations to one given seed. */
-  public static final String SEED = MachineSimulationRunner.SEED;
+  public static final String SEED = MachineSimulationRunner.SEED_PROPERTY;
 
-  private static final int SEEDS = 1_000;
+  private static final int DEFAULT_SEED_COUNT = 1_000;
 
   private final List<MachineType<?, ?>> types;
   private final List<Map.Entry<String, Predicate<MachineTestKit>>> rules = new ArrayList<>();
-  private ExternalCalls calls = ExternalCalls.none();
-  private int simulations = 100;
-  private @Nullable ActorSystem<?> serializers;
+  private ExternalCalls externalCallStubs = ExternalCalls.none();
+  private int seedCount = 100;
+  private @Nullable ActorSystem<?> serializationSystem;
+
   /** The simulation that runs the state machines, or null until the test first uses one of them. */
-  private @Nullable ModelApplication started;
+  private @Nullable ModelApplication application;
 
   private MachineTestKit(List<MachineType<?, ?>> types) {
     this.types = types;
@@ -107,7 +108,7 @@ public final class MachineTestKit {
    */
   @ApiMayChange
   public MachineTestKit withExternalCalls(ExternalCalls stubs) {
-    calls = Objects.requireNonNull(stubs, "stubs");
+    externalCallStubs = Objects.requireNonNull(stubs, "stubs");
     return this;
   }
 
@@ -129,8 +130,8 @@ public final class MachineTestKit {
    * @throws IllegalStateException if the kit's state machines have already been used
    */
   public MachineTestKit withSerializers(ClassicActorSystemProvider system) {
-    requireUnused("call withSerializers first");
-    serializers = Adapter.toTyped(system.classicSystem());
+    requireNotStarted("call withSerializers first");
+    serializationSystem = Adapter.toTyped(system.classicSystem());
     return this;
   }
 
@@ -140,29 +141,30 @@ public final class MachineTestKit {
    * @throws IllegalArgumentException if the count is less than 1
    */
   public MachineTestKit withSeeds(int count) {
-    simulations = MachineSimulation.checkedSeeds(count);
+    seedCount = MachineSimulation.checkSeedCount(count);
     return this;
   }
 
   /**
-   * Runs a command and returns its reply, which is null only if the handler replied with null. The command's messages and external calls may remain pending until
-   * you call {@link #settle}.
+   * Runs a command and returns its reply, which is null only if the handler replied with null. The
+   * command's messages and external calls may remain pending until you call {@link #settle}.
    *
    * @throws AssertionError if the command fails; the kit remains usable
    */
   @SuppressWarnings("unchecked") // The class of the command declares R.
   public <S, R> @Nullable R ask(MachineType<?, S> type, String id, Command<? super S, R> command) {
-    return (R) running().machines(type).ask(id, command);
+    return (R) ensureStarted().machines(type).ask(id, command);
   }
 
   /**
-   * Runs a query on the committed state and returns its reply, which is null only if the handler returned null.
+   * Runs a query on the committed state and returns its reply, which is null only if the handler
+   * returned null.
    *
    * @throws AssertionError if the query fails
    */
   @SuppressWarnings("unchecked") // The class of the query declares R.
   public <S, R> @Nullable R ask(MachineType<?, S> type, String id, Query<? super S, R> query) {
-    return (R) running().machines(type).ask(id, query);
+    return (R) ensureStarted().machines(type).ask(id, query);
   }
 
   /**
@@ -170,7 +172,7 @@ public final class MachineTestKit {
    * state machines.
    */
   public <S> void tell(MachineType<?, S> type, String id, Command<? super S, ?> command) {
-    running().machines(type).tell(id, command);
+    ensureStarted().machines(type).tell(id, command);
   }
 
   /**
@@ -179,11 +181,11 @@ public final class MachineTestKit {
    * pending. Within a simulation, however, time jumps ahead while calls are pending.
    *
    * @return true if only timers remain. The rules are checked only in that case
-   * @throws AssertionError if a rule is violated, a timer or message fails and is parked (set aside for a later retry), or messages cause further
-   *     messages without end
+   * @throws AssertionError if a rule is violated, a timer or message fails and is parked (set aside
+   *     for a later retry), or messages cause further messages without end
    */
   public boolean settle() {
-    boolean isSettled = running().settle();
+    boolean isSettled = ensureStarted().settle();
     if (isSettled) {
       checkRules();
     }
@@ -197,17 +199,17 @@ public final class MachineTestKit {
    * @throws IllegalArgumentException if the duration is negative, or the total exceeds 100 years
    */
   public void advance(Duration duration) {
-    running().advance(duration);
+    ensureStarted().advance(duration);
   }
 
   /** Returns the virtual time, which starts in the first seconds of the year 2030. */
   public Instant now() {
-    return running().now();
+    return ensureStarted().now();
   }
 
   /** Returns the committed state of a state machine, which is the empty state for an unused ID. */
   public <S> S state(MachineType<?, S> type, String id) {
-    return running().machines(type).state(id);
+    return ensureStarted().machines(type).state(id);
   }
 
   /**
@@ -215,13 +217,13 @@ public final class MachineTestKit {
    * state.
    */
   public <S> SortedMap<String, S> states(MachineType<?, S> type) {
-    return new TreeMap<>(running().machines(type).states());
+    return new TreeMap<>(ensureStarted().machines(type).states());
   }
 
   /** Returns the sorted IDs in a list that was declared with {@link MachineType#withList}. */
   @ApiMayChange
   public List<String> list(MachineType<?, ?> type, String name) {
-    return running().machines(type).list(name);
+    return ensureStarted().machines(type).list(name);
   }
 
   /**
@@ -236,19 +238,19 @@ public final class MachineTestKit {
    * @throws IllegalStateException if this kit's own state machines have already been used
    */
   public void simulate(BiConsumer<MachineTestKit, Random> scenario) {
-    requireUnused("simulate with a new kit, and send all commands in the scenario");
-    var factory = ModelApplication.factory(types, serializers);
+    requireNotStarted("simulate with a new kit, and send all commands in the scenario");
+    var factory = ModelApplication.factory(types, serializationSystem);
     MachineSimulationRunner.forEachSeed(
         "Machine types " + types.stream().map(MachineType::name).toList(),
-        simulations,
+        seedCount,
         (time, seed) -> {
-          MachineTestKit kit = new MachineTestKit(types).withExternalCalls(calls);
+          MachineTestKit kit = new MachineTestKit(types).withExternalCalls(externalCallStubs);
           kit.rules.addAll(rules);
-          kit.started = factory.apply(time, () -> kit.calls);
+          kit.application = factory.apply(time, () -> kit.externalCallStubs);
           scenario.accept(kit, time.random);
-          requireUnused("in a scenario, use the kit that it gets");
-          kit.running().finish();
-          kit.running().checkAtEnd(kit::checkRules);
+          requireNotStarted("in a scenario, use the kit that it gets");
+          kit.ensureStarted().finish();
+          kit.ensureStarted().checkRulesAtEnd(kit::checkRules);
         });
   }
 
@@ -270,8 +272,8 @@ public final class MachineTestKit {
    * @throws java.io.UncheckedIOException if the file cannot be read or written
    */
   public void checkSamples(Path file, Consumer<MachineTestKit> scenario) {
-    requireUnused("check samples with a new kit, and send all commands in the scenario");
-    running().checkSamples(file, () -> scenario.accept(this));
+    requireNotStarted("check samples with a new kit, and send all commands in the scenario");
+    ensureStarted().checkSamples(file, () -> scenario.accept(this));
   }
 
   private void checkRules() {
@@ -279,26 +281,27 @@ public final class MachineTestKit {
       if (!rule.getValue().test(this)) {
         throw new AssertionError(
             "The rule '%s' is false. The state machines:%s"
-                .formatted(rule.getKey(), running().describe()));
+                .formatted(rule.getKey(), ensureStarted().describeStates()));
       }
     }
   }
 
   /** Throws if the simulation has started, with a message that ends with the given remedy. */
-  private void requireUnused(String remedy) {
-    if (started != null) {
+  private void requireNotStarted(String remedy) {
+    if (application != null) {
       throw new IllegalStateException(
           "the state machines of this test kit are already running; " + remedy);
     }
   }
 
   /** Returns this kit's simulation. On first use, it starts a simulation without faults. */
-  private ModelApplication running() {
-    if (started == null) {
-      started =
-          ModelApplication.factory(types, serializers).apply(VirtualTime.withoutFaults(), () -> calls);
+  private ModelApplication ensureStarted() {
+    if (application == null) {
+      application =
+          ModelApplication.factory(types, serializationSystem)
+              .apply(VirtualTime.withoutFaults(), () -> externalCallStubs);
     }
-    return started;
+    return application;
   }
 
   /**
@@ -315,11 +318,12 @@ public final class MachineTestKit {
       MachineType<?, S> type,
       Function<Random, ? extends Command<? super S, ?>> commands,
       BiPredicate<S, S> invariant) {
-    simulate(type, commands, invariant, SEEDS);
+    simulate(type, commands, invariant, DEFAULT_SEED_COUNT);
   }
 
   /**
-   * Tests one type as {@link #simulate(MachineType, Function, BiPredicate)} does, with a given number of runs.
+   * Tests one type as {@link #simulate(MachineType, Function, BiPredicate)} does, with a given
+   * number of runs.
    *
    * @param <S> the type of the state
    * @throws IllegalArgumentException if {@code seeds} is less than 1
@@ -333,8 +337,8 @@ public final class MachineTestKit {
   }
 
   /**
-   * Tests one type as {@link #simulate(MachineType, Function, BiPredicate, int)} does. Use this variant if the type's classes have a binding in
-   * Akka's serialization.
+   * Tests one type as {@link #simulate(MachineType, Function, BiPredicate, int)} does. Use this
+   * variant if the type's classes have a binding in Akka's serialization.
    *
    * @param system provides the bindings, and need not be part of a cluster
    * @param <S> the type of the state
@@ -362,6 +366,6 @@ public final class MachineTestKit {
    */
   public static <S> MachineSimulation<S> simulation(
       MachineType<?, S> type, Function<Random, ? extends Command<? super S, ?>> commands) {
-    return new MachineSimulation<>(MachineSpec.of(type, commands), null, SEEDS);
+    return new MachineSimulation<>(MachineSpec.of(type, commands), null, DEFAULT_SEED_COUNT);
   }
 }

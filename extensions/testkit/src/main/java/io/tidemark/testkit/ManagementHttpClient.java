@@ -17,7 +17,7 @@ import java.util.Map;
  * real deployment's scripts.
  */
 record ManagementHttpClient(int port) {
-  static final String SETTING = "akka.management.http.port";
+  static final String PORT_SETTING = "akka.management.http.port";
 
   private static final int TIMEOUT_MILLIS = 10_000;
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -29,12 +29,15 @@ record ManagementHttpClient(int port) {
     try {
       get("/ready");
       return true;
-    } catch (IOException notYet) {
+    } catch (IOException unavailable) {
       return false;
     }
   }
 
-  /** Returns whether the status reports that all replicas have moved off the given node. If the management port does not respond, it returns false. */
+  /**
+   * Returns whether the status reports that all replicas have moved off the given node. If the
+   * management port does not respond, it returns false.
+   */
   boolean isDrained(int id) {
     try {
       for (JsonNode node : JSON.readTree(get("/tidemark/api/status")).required("nodes")) {
@@ -43,21 +46,24 @@ record ManagementHttpClient(int port) {
         }
       }
       return false;
-    } catch (IOException notYet) {
+    } catch (IOException unavailable) {
       return false;
     }
   }
 
-  /** Fetches the cluster's status. If the request fails, it returns an unhealthy status with the problem {@code NO_STATUS}. */
-  ClusterStatus status() {
+  /**
+   * Fetches the cluster's status. If the request fails, it returns an unhealthy status with the
+   * problem {@code NO_STATUS}.
+   */
+  ClusterStatus fetchStatus() {
     try {
       JsonNode status = JSON.readTree(get("/tidemark/api/status"));
       Map<String, String> problems = new HashMap<>();
-      for (JsonNode it : status.required("problems")) {
+      for (JsonNode problem : status.required("problems")) {
         problems.merge(
-            it.required("kind").asText(),
-            it.required("text").asText(),
-            (one, next) -> one + " " + next);
+            problem.required("kind").asText(),
+            problem.required("text").asText(),
+            (first, second) -> first + " " + second);
       }
       return new Status(
           status.required("healthy").asBoolean(),

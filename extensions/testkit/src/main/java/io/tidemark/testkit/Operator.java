@@ -3,7 +3,6 @@ package io.tidemark.testkit;
 import akka.annotation.ApiMayChange;
 import com.typesafe.config.ConfigUtil;
 import io.tidemark.client.TidemarkAdmin;
-import io.tidemark.testkit.internal.nodes.ApplicationLaunchSpec;
 import io.tidemark.testkit.internal.nodes.ConditionPoller;
 import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import io.tidemark.testkit.internal.nodes.TestNodeSettings;
@@ -50,8 +49,8 @@ public final class Operator {
   }
 
   /**
-   * Returns the cluster's status as the given node sees it. If the node does not respond, the status
-   * is unhealthy and has the problem {@code NO_STATUS}.
+   * Returns the cluster's status as the given node sees it. If the node does not respond, the
+   * status is unhealthy and has the problem {@code NO_STATUS}.
    *
    * <p>A node needs a few seconds to notice that it has lost contact with the others. Just after
    * {@link TidemarkProcesses#resume}, for example, it can still report a healthy cluster, although
@@ -59,12 +58,12 @@ public final class Operator {
    */
   public ClusterStatus status(int id) {
     cluster.checkNodes();
-    return cluster.management(id).status();
+    return cluster.managementClient(id).fetchStatus();
   }
 
   /** Waits until the node's {@link #status} meets a condition, and returns that status. */
   public ClusterStatus awaitStatus(int id, Predicate<ClusterStatus> condition) {
-    return ConditionPoller.until(
+    return ConditionPoller.pollUntil(
         "the expected status of node " + id,
         TidemarkProcesses.START_TIMEOUT,
         () -> status(id),
@@ -77,16 +76,16 @@ public final class Operator {
    * itself as a voter, so that node is restarted as well.
    */
   public List<Integer> addNodes(int count) {
-    List<Integer> before = List.copyOf(cluster.ids());
-    List<Integer> added = Stream.generate(cluster.nodes()::add).limit(count).toList();
-    cluster.forgetClient();
-    if (before.size() == 1 && count > 0) {
-      cluster.stop(before.get(0));
-      start(cluster.ids());
+    List<Integer> existingIds = List.copyOf(cluster.ids());
+    List<Integer> addedIds = Stream.generate(cluster.nodes()::addNode).limit(count).toList();
+    cluster.resetClient();
+    if (existingIds.size() == 1 && count > 0) {
+      cluster.stop(existingIds.get(0));
+      startAndAwaitReady(cluster.ids());
     } else {
-      start(added);
+      startAndAwaitReady(addedIds);
     }
-    return added;
+    return addedIds;
   }
 
   /**
@@ -95,21 +94,21 @@ public final class Operator {
    */
   public void removeNode(int id) {
     TidemarkAdmin admin = cluster.client().admin();
-    InProcessNodes.await(admin.drainBroker(cluster.checked(id)));
-    ConditionPoller.until(
+    InProcessNodes.await(admin.drainBroker(cluster.checkNodeId(id)));
+    ConditionPoller.pollUntil(
         "node " + id + " to be drained",
         TidemarkProcesses.START_TIMEOUT,
         () -> status(id),
-        status -> cluster.management(id).isDrained(id));
+        status -> cluster.managementClient(id).isDrained(id));
     cluster.stop(id);
-    cluster.nodes().remove(id);
+    cluster.nodes().removeNode(id);
     // Retry, because the controller rejects the request until the node's broker session has ended.
-    cluster.await(
+    cluster.awaitResponse(
         "node " + id + " to be unregistered",
         () ->
             admin
                 .unregisterBroker(id)
-                .exceptionally(refused -> null)
+                .exceptionally(rejection -> null)
                 .thenCompose(done -> admin.describeBrokers()),
         brokers -> brokers.stream().noneMatch(it -> it.id() == id));
   }
@@ -125,7 +124,7 @@ public final class Operator {
     cluster.nodes().useRelease(classPath);
     for (int id : cluster.ids()) {
       cluster.stop(id);
-      start(List.of(id));
+      startAndAwaitReady(List.of(id));
     }
   }
 
@@ -138,9 +137,9 @@ public final class Operator {
    * @param url the backup store, as in {@code tidemark.restore.from}
    */
   public void restore(String url) {
-    cluster.nodes().useSettings(restoring(url));
-    cluster.forgetClient();
-    start(cluster.ids());
+    cluster.nodes().useSettings(settingsForRestore(url));
+    cluster.resetClient();
+    startAndAwaitReady(cluster.ids());
   }
 
   /** Confirms a restore and resumes the paused work, like {@code tidemark restore --finish}. */
@@ -156,7 +155,7 @@ public final class Operator {
    * @return the new cluster, which you must close
    */
   public TidemarkProcesses startRestoreDrill(String url) {
-    TestNodeSettings settings = restoring(url).plus("tidemark.restore.drill = on");
+    TestNodeSettings settings = settingsForRestore(url).plus("tidemark.restore.drill = on");
     return new TidemarkProcesses(1, cluster.nodes().launchSpec(), settings).start();
   }
 
@@ -171,11 +170,14 @@ public final class Operator {
     cluster.nodes().restartWhenDowned(onRestart);
   }
 
-  private TestNodeSettings restoring(String url) {
-    return cluster.nodes().settings().plus("tidemark.restore.from = " + ConfigUtil.quoteString(url));
+  private TestNodeSettings settingsForRestore(String url) {
+    return cluster
+        .nodes()
+        .settings()
+        .plus("tidemark.restore.from = " + ConfigUtil.quoteString(url));
   }
 
-  private void start(List<Integer> ids) {
+  private void startAndAwaitReady(List<Integer> ids) {
     ids.forEach(cluster::restart);
     ids.forEach(cluster::awaitReady);
   }

@@ -49,44 +49,44 @@ public abstract class TestCluster
         BeforeEachCallback,
         AfterEachCallback,
         AutoCloseable {
-  final int size;
+  final int initialNodeCount;
 
   /**
    * The number of running test classes that share this cluster, including nested classes. It is 0
    * if each test gets its own cluster.
    */
-  private int classes;
+  private int activeTestClasses;
 
-  TestCluster(int size) {
-    this.size = size;
+  TestCluster(int initialNodeCount) {
+    this.initialNodeCount = initialNodeCount;
   }
 
   @Override
   public void beforeAll(ExtensionContext context) {
-    classes++;
-    if (classes == 1) {
+    activeTestClasses++;
+    if (activeTestClasses == 1) {
       start();
     }
   }
 
   @Override
   public void beforeEach(ExtensionContext context) {
-    if (classes == 0) {
+    if (activeTestClasses == 0) {
       start();
     }
   }
 
   @Override
   public void afterEach(ExtensionContext context) {
-    if (classes == 0) {
+    if (activeTestClasses == 0) {
       close();
     }
   }
 
   @Override
   public void afterAll(ExtensionContext context) {
-    classes--;
-    if (classes == 0) {
+    activeTestClasses--;
+    if (activeTestClasses == 0) {
       close();
     }
   }
@@ -104,7 +104,7 @@ public abstract class TestCluster
 
   /** Returns the IDs of all nodes, including those that were killed or stopped. */
   public List<Integer> ids() {
-    return IntStream.rangeClosed(1, size).boxed().toList();
+    return IntStream.rangeClosed(1, initialNodeCount).boxed().toList();
   }
 
   /**
@@ -154,7 +154,7 @@ public abstract class TestCluster
    * @throws IllegalStateException if this is a {@link TidemarkTestKit} that was created without
    *     {@link TidemarkTestKit#withNetworkFaults}
    */
-  public abstract void disconnect(int one, int other);
+  public abstract void disconnect(int firstId, int secondId);
 
   /**
    * Creates a network partition between a node and all other nodes, until you call {@link #heal}.
@@ -195,44 +195,46 @@ public abstract class TestCluster
    * @param <V> the type of the values
    */
   public <V> List<@Nullable V> read(
-      String topic, Deserializer<V> values, IsolationLevel isolation) {
-    int partitions = await(topic, found -> !found.partitions().isEmpty()).partitions().size();
-    List<@Nullable V> all = new ArrayList<>();
+      String topic, Deserializer<V> valueDeserializer, IsolationLevel isolation) {
+    int partitions =
+        awaitTopic(topic, description -> !description.partitions().isEmpty()).partitions().size();
+    List<@Nullable V> values = new ArrayList<>();
     for (int i = 0; i < partitions; i++) {
-      PartitionReader ends = InProcessNodes.await(client().reader(topic, i));
+      PartitionReader offsetReader = InProcessNodes.await(client().reader(topic, i));
       PartitionReader reader = InProcessNodes.await(client().reader(topic, i, isolation));
       try {
         var records =
             reader.source(
-                InProcessNodes.await(ends.earliest()), InProcessNodes.await(ends.latest()));
+                InProcessNodes.await(offsetReader.earliest()),
+                InProcessNodes.await(offsetReader.latest()));
         InProcessNodes.await(
             ForeignStages.detach(
                 records.runForeach(
                     it ->
-                        all.add(
+                        values.add(
                             KeyValueSerialization.deserialize(
                                 RecordPart.VALUE,
-                                values,
+                                valueDeserializer,
                                 topic,
                                 it.partition(),
                                 it.offset(),
                                 it.value())),
                     system())));
       } finally {
-        ends.stop();
+        offsetReader.stop();
         reader.stop();
       }
     }
-    return all;
+    return values;
   }
 
   /** Waits until every partition of the topic has a leader and all its replicas are in sync. */
   public void awaitInSync(String topic) {
-    await(
+    awaitTopic(
         topic,
-        found ->
-            !found.partitions().isEmpty()
-                && found.partitions().stream()
+        description ->
+            !description.partitions().isEmpty()
+                && description.partitions().stream()
                     .allMatch(it -> hasLeader(it) && it.isr().size() == it.replicas().size()));
   }
 
@@ -245,11 +247,11 @@ public abstract class TestCluster
    * Partitions are numbered from 0.
    */
   public int leader(String topic, int partition) {
-    return await(
+    return awaitTopic(
             topic,
-            found ->
-                found.partitions().size() > partition
-                    && hasLeader(found.partitions().get(partition)))
+            description ->
+                description.partitions().size() > partition
+                    && hasLeader(description.partitions().get(partition)))
         .partitions()
         .get(partition)
         .leader();
@@ -261,21 +263,23 @@ public abstract class TestCluster
    */
   public int leader(MachineType<?, ?> type, String id) {
     int partitions =
-        await(type.topic(), found -> !found.partitions().isEmpty()).partitions().size();
+        awaitTopic(type.topic(), description -> !description.partitions().isEmpty())
+            .partitions()
+            .size();
     return leader(type.topic(), MachineCall.partitionOf(id, partitions));
   }
 
   /**
    * Waits for a partition to fail over, and returns the ID of its new leader.
    *
-   * @param than the ID of the former leader
+   * @param formerLeader the ID of the former leader
    */
-  public int awaitOtherLeader(String topic, int partition, int than) {
-    return await(
+  public int awaitOtherLeader(String topic, int partition, int formerLeader) {
+    return awaitTopic(
             topic,
-            found -> {
-              PartitionDescription state = found.partitions().get(partition);
-              return hasLeader(state) && state.leader() != than;
+            description -> {
+              PartitionDescription state = description.partitions().get(partition);
+              return hasLeader(state) && state.leader() != formerLeader;
             })
         .partitions()
         .get(partition)
@@ -283,28 +287,30 @@ public abstract class TestCluster
   }
 
   /** Returns the ID, or throws if the cluster has no such node. */
-  final int checked(int id) {
+  final int checkNodeId(int id) {
     if (!ids().contains(id)) {
       throw new IllegalArgumentException("node " + id + "; there are " + ids());
     }
     return id;
   }
 
-  private TopicDescription await(String topic, Predicate<TopicDescription> condition) {
-    return await("topic " + topic, () -> client().describeTopic(topic), condition);
+  private TopicDescription awaitTopic(String topic, Predicate<TopicDescription> condition) {
+    return awaitResponse("topic " + topic, () -> client().describeTopic(topic), condition);
   }
 
   /**
-   * Repeats a request until its response meets the condition, and returns that response. A request that fails or takes more than five seconds is retried, too.
+   * Repeats a request until its response meets the condition, and returns that response. A request
+   * that fails or takes more than five seconds is retried, too.
    *
-   * @param what names the awaited condition in the error message after a timeout
+   * @param conditionName names the awaited condition in the error message after a timeout
    */
-  final <T> T await(String what, Supplier<CompletionStage<T>> description, Predicate<T> condition) {
-    return ConditionPoller.until(
-            what,
+  final <T> T awaitResponse(
+      String conditionName, Supplier<CompletionStage<T>> request, Predicate<T> condition) {
+    return ConditionPoller.pollUntil(
+            conditionName,
             () -> {
               checkNodes();
-              return description
+              return request
                   .get()
                   .thenApply(Optional::of)
                   .toCompletableFuture()
@@ -312,16 +318,16 @@ public abstract class TestCluster
                   .exceptionally(failure -> Optional.empty())
                   .join();
             },
-            found -> found.filter(condition).isPresent())
+            response -> response.filter(condition).isPresent())
         .orElseThrow();
   }
 
   /** Throws if a node has failed unexpectedly, so that a wait fails early instead of timing out. */
   abstract void checkNodes();
 
-  final void checkPair(int one, int other) {
-    if (checked(one) == checked(other)) {
-      throw new IllegalArgumentException("node " + one + " cannot be disconnected from itself");
+  final void checkDistinctNodes(int firstId, int secondId) {
+    if (checkNodeId(firstId) == checkNodeId(secondId)) {
+      throw new IllegalArgumentException("node " + firstId + " cannot be disconnected from itself");
     }
   }
 }

@@ -46,19 +46,22 @@ import org.jspecify.annotations.Nullable;
  * node's log.
  */
 public final class TidemarkProcesses extends TestCluster {
-  /** How long a node may take to become ready. It is generous, because several JVMs start at the same time, perhaps on a busy host. */
+  /**
+   * How long a node may take to become ready. It is generous, because several JVMs start at the
+   * same time, perhaps on a busy host.
+   */
   static final Duration START_TIMEOUT = Duration.ofMinutes(3);
 
-  private final ApplicationLaunchSpec application;
+  private final ApplicationLaunchSpec launchSpec;
   private final TestNodeSettings settings;
 
   private volatile @Nullable ApplicationNodes nodes;
   private @Nullable ActorSystem<Void> system;
   private @Nullable TidemarkClient client;
 
-  TidemarkProcesses(int size, ApplicationLaunchSpec application, TestNodeSettings settings) {
-    super(size);
-    this.application = application;
+  TidemarkProcesses(int nodeCount, ApplicationLaunchSpec launchSpec, TestNodeSettings settings) {
+    super(nodeCount);
+    this.launchSpec = launchSpec;
     this.settings = settings;
   }
 
@@ -72,7 +75,10 @@ public final class TidemarkProcesses extends TestCluster {
     return new TidemarkProcesses(3, ApplicationLaunchSpec.of(main), TestNodeSettings.NONE);
   }
 
-  /** Creates a cluster of one process, without starting it. See {@link #threeNodes} for the main class. */
+  /**
+   * Creates a cluster of one process, without starting it. See {@link #threeNodes} for the main
+   * class.
+   */
   public static TidemarkProcesses singleNode(Class<?> main) {
     return new TidemarkProcesses(1, ApplicationLaunchSpec.of(main), TestNodeSettings.NONE);
   }
@@ -83,7 +89,7 @@ public final class TidemarkProcesses extends TestCluster {
    * 127.0.0.1. Network partitions also apply to this port.
    */
   public TidemarkProcesses withPort(String setting) {
-    return with(application.plusPort(setting));
+    return withLaunchSpec(launchSpec.plusPort(setting));
   }
 
   /**
@@ -91,7 +97,7 @@ public final class TidemarkProcesses extends TestCluster {
    * only once its {@code /ready} check succeeds.
    */
   public TidemarkProcesses withManagement() {
-    return withPort(ManagementHttpClient.SETTING)
+    return withPort(ManagementHttpClient.PORT_SETTING)
         .withSettings("akka.management.http.hostname = " + ApplicationNodes.HOST);
   }
 
@@ -100,24 +106,24 @@ public final class TidemarkProcesses extends TestCluster {
    * path.
    */
   public TidemarkProcesses withRelease(Path... classPath) {
-    return with(application.withRelease(classPath));
+    return withLaunchSpec(launchSpec.withRelease(classPath));
   }
 
   /**
    * Sets {@code akka.cluster.seed-nodes} for an application whose actor system has the given name.
    */
   public TidemarkProcesses withSeedNodes(String systemName) {
-    return with(application.withSeedSystem(requireNonNull(systemName, "systemName")));
+    return withLaunchSpec(launchSpec.withSeedSystem(requireNonNull(systemName, "systemName")));
   }
 
   /** Sets a function that returns the arguments of {@code main} for each node ID. */
   public TidemarkProcesses withArguments(IntFunction<List<String>> ofNode) {
-    return with(application.withArguments(requireNonNull(ofNode, "ofNode")));
+    return withLaunchSpec(launchSpec.withArguments(requireNonNull(ofNode, "ofNode")));
   }
 
   /** Adds options for every node's JVM, such as {@code -Xmx256m}. */
   public TidemarkProcesses withJvmOptions(String... options) {
-    return with(application.plusJvmOptions(options));
+    return withLaunchSpec(launchSpec.plusJvmOptions(options));
   }
 
   /**
@@ -127,16 +133,19 @@ public final class TidemarkProcesses extends TestCluster {
    * @param settings HOCON text, as in {@code application.conf}
    */
   public TidemarkProcesses withSettings(String settings) {
-    return new TidemarkProcesses(size, application, this.settings.plus(settings));
+    return new TidemarkProcesses(initialNodeCount, launchSpec, this.settings.plus(settings));
   }
 
-  /** Overrides the application's settings separately for each node ID. These settings take precedence over those of {@link #withSettings(String)}, and have the same restrictions. */
-  public TidemarkProcesses withSettings(IntFunction<String> ofNode) {
-    return new TidemarkProcesses(size, application, settings.plus(ofNode));
+  /**
+   * Overrides the application's settings separately for each node ID. These settings take
+   * precedence over those of {@link #withSettings(String)}, and have the same restrictions.
+   */
+  public TidemarkProcesses withSettings(IntFunction<String> settingsByNode) {
+    return new TidemarkProcesses(initialNodeCount, launchSpec, settings.plus(settingsByNode));
   }
 
-  private TidemarkProcesses with(ApplicationLaunchSpec other) {
-    return new TidemarkProcesses(size, other, settings);
+  private TidemarkProcesses withLaunchSpec(ApplicationLaunchSpec newLaunchSpec) {
+    return new TidemarkProcesses(initialNodeCount, newLaunchSpec, settings);
   }
 
   @Override
@@ -145,11 +154,12 @@ public final class TidemarkProcesses extends TestCluster {
       throw new IllegalStateException(
           "the processes are already running; close them before the next start");
     }
-    ApplicationNodes started = new ApplicationNodes(newDirectory(), size, application, settings);
-    nodes = started;
+    ApplicationNodes startedNodes =
+        new ApplicationNodes(createRunDirectory(), initialNodeCount, launchSpec, settings);
+    nodes = startedNodes;
     try {
-      started.ids().forEach(started::start);
-      started.ids().forEach(this::awaitReady);
+      startedNodes.ids().forEach(startedNodes::start);
+      startedNodes.ids().forEach(this::awaitReady);
     } catch (RuntimeException e) {
       close();
       throw e;
@@ -157,10 +167,10 @@ public final class TidemarkProcesses extends TestCluster {
     return this;
   }
 
-  private Path newDirectory() {
+  private Path createRunDirectory() {
     try {
-      Path runs = Files.createDirectories(Path.of("target", "tidemark-processes"));
-      return Files.createTempDirectory(runs, application.main().getSimpleName() + "-")
+      Path parentDirectory = Files.createDirectories(Path.of("target", "tidemark-processes"));
+      return Files.createTempDirectory(parentDirectory, launchSpec.main().getSimpleName() + "-")
           .toAbsolutePath();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -169,29 +179,29 @@ public final class TidemarkProcesses extends TestCluster {
 
   @Override
   public synchronized void close() {
-    ApplicationNodes started = nodes;
-    ActorSystem<Void> own = system;
+    ApplicationNodes startedNodes = nodes;
+    ActorSystem<Void> clientSystem = system;
     nodes = null;
     system = null;
     client = null;
-    if (own != null) {
-      own.terminate();
+    if (clientSystem != null) {
+      clientSystem.terminate();
     }
-    if (started != null) {
-      started.close();
+    if (startedNodes != null) {
+      startedNodes.close();
     }
-    if (own != null) {
-      InProcessNodes.await(ForeignStages.detachInline(own.getWhenTerminated()));
+    if (clientSystem != null) {
+      InProcessNodes.await(ForeignStages.detachInline(clientSystem.getWhenTerminated()));
     }
   }
 
   ApplicationNodes nodes() {
-    ApplicationNodes started = nodes;
-    if (started == null) {
+    ApplicationNodes startedNodes = nodes;
+    if (startedNodes == null) {
       throw new IllegalStateException(
           "the processes are not running: they were not started, or have been closed");
     }
-    return started;
+    return startedNodes;
   }
 
   @Override
@@ -217,16 +227,16 @@ public final class TidemarkProcesses extends TestCluster {
   /**
    * Makes the next call of {@link #client} create a new client, after nodes were added or restored.
    */
-  synchronized void forgetClient() {
+  synchronized void resetClient() {
     client = null;
   }
 
   boolean hasManagement() {
-    return application.ports().contains(ManagementHttpClient.SETTING);
+    return launchSpec.ports().contains(ManagementHttpClient.PORT_SETTING);
   }
 
-  ManagementHttpClient management(int id) {
-    return new ManagementHttpClient(port(id, ManagementHttpClient.SETTING));
+  ManagementHttpClient managementClient(int id) {
+    return new ManagementHttpClient(port(id, ManagementHttpClient.PORT_SETTING));
   }
 
   @Override
@@ -245,7 +255,7 @@ public final class TidemarkProcesses extends TestCluster {
    * @throws IllegalArgumentException if the setting was not passed to {@link #withPort}
    */
   public int port(int id, String setting) {
-    return nodes().port(checked(id), setting);
+    return nodes().port(checkNodeId(id), setting);
   }
 
   /**
@@ -255,21 +265,21 @@ public final class TidemarkProcesses extends TestCluster {
    * @throws IllegalStateException if the node is not running
    */
   public ProcessHandle process(int id) {
-    return nodes().process(checked(id)).toHandle();
+    return nodes().process(checkNodeId(id)).toHandle();
   }
 
   /**
    * Returns what the node has written to standard output and standard error since its last start.
    */
   public String log(int id) {
-    return nodes().log(checked(id)).text();
+    return nodes().outputOf(checkNodeId(id)).text();
   }
 
   /** Waits until the node's {@link #log} contains the text. */
   public void awaitLog(int id, String text) {
-    ConditionPoller.until(
-        "'%s' in the log of node %s".formatted(text, checked(id)),
-        () -> checkedLog(id),
+    ConditionPoller.pollUntil(
+        "'%s' in the log of node %s".formatted(text, checkNodeId(id)),
+        () -> checkNodesAndGetOutput(id),
         log -> log.text().contains(text));
   }
 
@@ -279,52 +289,59 @@ public final class TidemarkProcesses extends TestCluster {
    */
   @Override
   public void awaitReady(int id) {
-// Fail at once if the test has stopped this node, because waiting could only time out.
-    nodes().process(checked(id));
-    ConditionPoller.until(
+    // Fail at once if the test has stopped this node, because waiting could only time out.
+    nodes().process(checkNodeId(id));
+    ConditionPoller.pollUntil(
         "node %s to be ready: it must call Tidemark.get, join the Akka cluster, and listen on %s"
-            .formatted(id, application.ports().isEmpty() ? "its ports" : application.ports()),
+            .formatted(id, launchSpec.ports().isEmpty() ? "its ports" : launchSpec.ports()),
         START_TIMEOUT,
-        () -> checkedLog(id),
+        () -> checkNodesAndGetOutput(id),
         log ->
-            isReady(id)
-                && nodes().applicationPortsOf(id).stream().allMatch(NodeProcesses::accepts)
-                && (!hasManagement() || management(id).isReady()));
+            queryReadiness(id)
+                && nodes().applicationPortsOf(id).stream()
+                    .allMatch(NodeProcesses::acceptsConnections)
+                && (!hasManagement() || managementClient(id).isReady()));
   }
 
   /** Returns the node's output, or throws if any node has exited unexpectedly. */
-  private NodeProcessOutput checkedLog(int id) {
+  private NodeProcessOutput checkNodesAndGetOutput(int id) {
     checkNodes();
-    return nodes().log(id);
+    return nodes().outputOf(id);
   }
 
-  /** Queries the fault injection agent in the node's JVM, and returns whether the node is ready. The response also confirms that all requested faults are in effect. For a node that is paused or not running, it returns false without waiting. */
-  private boolean isReady(int id) {
-    ApplicationNodes all = nodes();
-    Supplier<Optional<Boolean>> answer = all.faults(id).askIfReady();
-    return ConditionPoller.until(
-            "an answer of node " + id, answer, it -> it.isPresent() || !all.canAnswer(id))
+  /**
+   * Queries the fault injection agent in the node's JVM, and returns whether the node is ready. The
+   * response also confirms that all requested faults are in effect. For a node that is paused or
+   * not running, it returns false without waiting.
+   */
+  private boolean queryReadiness(int id) {
+    ApplicationNodes startedNodes = nodes();
+    Supplier<Optional<Boolean>> response = startedNodes.faults(id).requestReadiness();
+    return ConditionPoller.pollUntil(
+            "an answer of node " + id,
+            response,
+            it -> it.isPresent() || !startedNodes.canRespond(id))
         .orElse(false);
   }
 
   @Override
   void checkNodes() {
-    nodes().check();
+    nodes().checkNoUnexpectedExit();
   }
 
   @Override
   public void kill(int id) {
-    nodes().kill(checked(id));
+    nodes().kill(checkNodeId(id));
   }
 
   @Override
   public void stop(int id) {
-    nodes().stop(checked(id));
+    nodes().stop(checkNodeId(id));
   }
 
   @Override
   public void restart(int id) {
-    nodes().start(checked(id));
+    nodes().start(checkNodeId(id));
   }
 
   /**
@@ -332,12 +349,12 @@ public final class TidemarkProcesses extends TestCluster {
    * collection pause.
    */
   public void pause(int id) {
-    nodes().pause(checked(id));
+    nodes().pause(checkNodeId(id));
   }
 
   /** Lets a node continue after {@link #pause}. */
   public void resume(int id) {
-    nodes().resume(checked(id));
+    nodes().resume(checkNodeId(id));
   }
 
   /**
@@ -345,7 +362,7 @@ public final class TidemarkProcesses extends TestCluster {
    * After {@link #restart}, the node has an empty directory.
    */
   public void loseDisk(int id) {
-    nodes().wipe(List.of(checked(id)));
+    nodes().killAndDeleteData(List.of(checkNodeId(id)));
   }
 
   /**
@@ -353,7 +370,7 @@ public final class TidemarkProcesses extends TestCluster {
    * to recover from a backup.
    */
   public void loseSite() {
-    nodes().wipe(ids());
+    nodes().killAndDeleteData(ids());
   }
 
   /**
@@ -364,8 +381,8 @@ public final class TidemarkProcesses extends TestCluster {
    * @param shift positive to set the clock ahead, or negative to set it back
    */
   public void shiftClock(int id, Duration shift) {
-    nodes().faults(checked(id)).shiftClock(shift);
-    awaitFaults();
+    nodes().faults(checkNodeId(id)).shiftClock(shift);
+    awaitFaultsApplied();
   }
 
   /**
@@ -373,10 +390,10 @@ public final class TidemarkProcesses extends TestCluster {
    * packets are being lost.
    */
   @Override
-  public void disconnect(int one, int other) {
-    checkPair(one, other);
-    nodes().cut(one, other);
-    awaitFaults();
+  public void disconnect(int firstId, int secondId) {
+    checkDistinctNodes(firstId, secondId);
+    nodes().disconnect(firstId, secondId);
+    awaitFaultsApplied();
   }
 
   /**
@@ -385,20 +402,24 @@ public final class TidemarkProcesses extends TestCluster {
    */
   @Override
   public void isolate(int id) {
-    checked(id);
-    nodes().ids().stream().filter(other -> other != id).forEach(other -> nodes().cut(id, other));
-    awaitFaults();
+    checkNodeId(id);
+    nodes().ids().stream()
+        .filter(other -> other != id)
+        .forEach(other -> nodes().disconnect(id, other));
+    awaitFaultsApplied();
   }
 
   /** Ends all network partitions and clock shifts. */
   @Override
   public void heal() {
     nodes().ids().forEach(id -> nodes().faults(id).heal());
-    awaitFaults();
+    awaitFaultsApplied();
   }
 
-  /** Waits until each running node that is not paused has applied the latest change to its faults. */
-  private void awaitFaults() {
-    nodes().ids().forEach(this::isReady);
+  /**
+   * Waits until each running node that is not paused has applied the latest change to its faults.
+   */
+  private void awaitFaultsApplied() {
+    nodes().ids().forEach(this::queryReadiness);
   }
 }

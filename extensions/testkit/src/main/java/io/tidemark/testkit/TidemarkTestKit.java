@@ -40,28 +40,29 @@ import org.jspecify.annotations.Nullable;
 public final class TidemarkTestKit extends TestCluster {
   private final TestNodeSettings settings;
   private final boolean networkFaults;
-  private final BiConsumer<Integer, ActorSystem<Void>> application;
+  private final BiConsumer<Integer, ActorSystem<Void>> startupFunction;
 
   private @Nullable TestDirectory directory;
   private @Nullable InProcessNodes nodes;
   private @Nullable TidemarkClient client;
 
   private TidemarkTestKit(
-      int size,
+      int nodeCount,
       TestNodeSettings settings,
       boolean networkFaults,
-      BiConsumer<Integer, ActorSystem<Void>> application) {
-    super(size);
+      BiConsumer<Integer, ActorSystem<Void>> startupFunction) {
+    super(nodeCount);
     this.settings = settings;
     this.networkFaults = networkFaults;
-    this.application = application;
+    this.startupFunction = startupFunction;
   }
 
   /**
    * Creates a test kit with one node, without starting it. Use it for tests that need no failover.
    */
   public static TidemarkTestKit singleNode() {
-    return new TidemarkTestKit(1, TestNodeSettings.NONE, /* networkFaults= */ false, (id, system) -> {});
+    return new TidemarkTestKit(
+        1, TestNodeSettings.NONE, /* networkFaults= */ false, (id, system) -> {});
   }
 
   /**
@@ -69,7 +70,8 @@ public final class TidemarkTestKit extends TestCluster {
    * restarted. To test network partitions as well, add {@link #withNetworkFaults}.
    */
   public static TidemarkTestKit threeNodes() {
-    return new TidemarkTestKit(3, TestNodeSettings.NONE, /* networkFaults= */ false, (id, system) -> {});
+    return new TidemarkTestKit(
+        3, TestNodeSettings.NONE, /* networkFaults= */ false, (id, system) -> {});
   }
 
   /**
@@ -80,14 +82,16 @@ public final class TidemarkTestKit extends TestCluster {
    * @throws com.typesafe.config.ConfigException if the text cannot be parsed
    */
   public TidemarkTestKit withSettings(String settings) {
-    return new TidemarkTestKit(size, this.settings.plus(settings), networkFaults, application);
+    return new TidemarkTestKit(
+        initialNodeCount, this.settings.plus(settings), networkFaults, startupFunction);
   }
 
   /**
    * Adds separate settings for each node ID, which take precedence over the settings for all nodes.
    */
-  public TidemarkTestKit withSettings(IntFunction<String> ofNode) {
-    return new TidemarkTestKit(size, settings.plus(ofNode), networkFaults, application);
+  public TidemarkTestKit withSettings(IntFunction<String> settingsByNode) {
+    return new TidemarkTestKit(
+        initialNodeCount, settings.plus(settingsByNode), networkFaults, startupFunction);
   }
 
   /**
@@ -105,7 +109,8 @@ public final class TidemarkTestKit extends TestCluster {
    * despite it, {@link #start} throws an {@link IllegalArgumentException}.
    */
   public TidemarkTestKit withNetworkFaults() {
-    return new TidemarkTestKit(size, settings, /* networkFaults= */ true, application);
+    return new TidemarkTestKit(
+        initialNodeCount, settings, /* networkFaults= */ true, startupFunction);
   }
 
   /**
@@ -115,7 +120,8 @@ public final class TidemarkTestKit extends TestCluster {
    * functions run in the order in which they were added.
    */
   public TidemarkTestKit onStart(BiConsumer<Integer, ActorSystem<Void>> start) {
-    return new TidemarkTestKit(size, settings, networkFaults, application.andThen(start));
+    return new TidemarkTestKit(
+        initialNodeCount, settings, networkFaults, startupFunction.andThen(start));
   }
 
   @Override
@@ -125,14 +131,16 @@ public final class TidemarkTestKit extends TestCluster {
           "the test kit is already running; close it before the next start");
     }
     directory = new TestDirectory();
-    nodes = new InProcessNodes(directory.path(), size, settings, networkFaults, application);
+    nodes =
+        new InProcessNodes(
+            directory.path(), initialNodeCount, settings, networkFaults, startupFunction);
     try {
       nodes.startAll();
-      await(
+      awaitResponse(
           "all nodes",
-          Tidemark.get(nodes.get(1)).client()::describeCluster,
-          it -> it.unfenced().size() == size);
-      IntStream.rangeClosed(1, size).forEach(this::awaitReady);
+          Tidemark.get(nodes.systemOf(1)).client()::describeCluster,
+          it -> it.unfenced().size() == initialNodeCount);
+      IntStream.rangeClosed(1, initialNodeCount).forEach(this::awaitReady);
     } catch (RuntimeException e) {
       close();
       throw e;
@@ -161,13 +169,13 @@ public final class TidemarkTestKit extends TestCluster {
 
   @Override
   public ActorSystem<Void> system() {
-    return nodes().client();
+    return nodes().clientSystem();
   }
 
   @Override
   public synchronized TidemarkClient client() {
     if (client == null) {
-      client = TidemarkClient.connectByRemoting(system(), nodes().addresses());
+      client = TidemarkClient.connectByRemoting(system(), nodes().remotingAddresses());
     }
     return client;
   }
@@ -179,7 +187,7 @@ public final class TidemarkTestKit extends TestCluster {
    * @throws IllegalStateException if the node is not running
    */
   public ActorSystem<Void> node(int id) {
-    return nodes().get(checked(id));
+    return nodes().systemOf(checkNodeId(id));
   }
 
   @Override
@@ -192,28 +200,28 @@ public final class TidemarkTestKit extends TestCluster {
    * tidemark.controller.voters} uses.
    */
   public List<String> remotingAddresses() {
-    return nodes().addresses();
+    return nodes().remotingAddresses();
   }
 
   @Override
   public void kill(int id) {
-    nodes().kill(checked(id));
+    nodes().kill(checkNodeId(id));
   }
 
   @Override
   public void stop(int id) {
-    nodes().stop(checked(id));
+    nodes().stop(checkNodeId(id));
   }
 
   @Override
   public void restart(int id) {
-    nodes().start(checked(id));
+    nodes().start(checkNodeId(id));
   }
 
   @Override
   public void awaitReady(int id) {
-    checked(id);
-    ConditionPoller.until(
+    checkNodeId(id);
+    ConditionPoller.pollUntil(
         "node " + id + " to be ready",
         () -> {
           checkNodes();
@@ -233,9 +241,10 @@ public final class TidemarkTestKit extends TestCluster {
    * @throws IllegalStateException if the test kit was created without {@link #withNetworkFaults}
    */
   @Override
-  public void disconnect(int one, int other) {
-    checkPair(one, other);
-    nodesForNetworkFault("disconnect nodes " + one + " and " + other).cut(one, other);
+  public void disconnect(int firstId, int secondId) {
+    checkDistinctNodes(firstId, secondId);
+    nodesForNetworkFault("disconnect nodes " + firstId + " and " + secondId)
+        .disconnect(firstId, secondId);
   }
 
   /**
@@ -245,11 +254,11 @@ public final class TidemarkTestKit extends TestCluster {
    */
   @Override
   public void isolate(int id) {
-    checked(id);
-    InProcessNodes running = nodesForNetworkFault("isolate node " + id);
-    for (int other = InProcessNodes.CLIENT; other <= size; other++) {
+    checkNodeId(id);
+    InProcessNodes startedNodes = nodesForNetworkFault("isolate node " + id);
+    for (int other = InProcessNodes.CLIENT_ID; other <= initialNodeCount; other++) {
       if (other != id) {
-        running.cut(id, other);
+        startedNodes.disconnect(id, other);
       }
     }
   }
@@ -259,16 +268,16 @@ public final class TidemarkTestKit extends TestCluster {
    * would accept the command to drop messages but still deliver them.
    */
   private InProcessNodes nodesForNetworkFault(String action) {
-    InProcessNodes running = nodes();
+    InProcessNodes startedNodes = nodes();
     if (!networkFaults) {
       throw new IllegalStateException(
           ("Cannot %s, because this test kit was created without network faults. Its nodes use the"
                   + " same connections as in production, on which it cannot drop messages. Add"
                   + " withNetworkFaults() where you create the test kit, for example"
                   + " TidemarkTestKit.%s().withNetworkFaults().")
-              .formatted(action, size == 1 ? "singleNode" : "threeNodes"));
+              .formatted(action, initialNodeCount == 1 ? "singleNode" : "threeNodes"));
     }
-    return running;
+    return startedNodes;
   }
 
   /**

@@ -74,9 +74,9 @@ class ClaimsTest {
 
   private static long sessionRequests() {
     return Stream.of(1, 2, 3)
-        .flatMap(id -> Node.of(NODES.node(id)).requests().stream())
+        .flatMap(id -> Node.of(NODES.node(id)).requestStatistics().stream())
         .filter(it -> it.request().startsWith("Session"))
-        .mapToLong(it -> it.answered())
+        .mapToLong(it -> it.responseCount())
         .sum();
   }
 

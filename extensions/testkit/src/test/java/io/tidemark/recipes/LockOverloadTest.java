@@ -1,6 +1,5 @@
 package io.tidemark.recipes;
 
-
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -96,9 +95,9 @@ class LockOverloadTest {
 
   private void runAtLoad(int factor) {
     for (int i = 0; i < CAPACITY * factor; i++) {
-      time.after(i * HANDOVER / factor, () -> callers.add(new Caller(callers.size())));
+      time.schedule(i * HANDOVER / factor, () -> callers.add(new Caller(callers.size())));
     }
-    time.runUntil("the load ends", () -> time.now() >= CAPACITY * HANDOVER);
+    time.runUntil("the load ends", () -> time.nowNanos() >= CAPACITY * HANDOVER);
     System.out.printf("Load factor %s: %s of %s handovers%n", factor, holders.size(), CAPACITY);
   }
 
@@ -115,16 +114,16 @@ class LockOverloadTest {
   }
 
   private <R> void send(Command<Queue, R> command, Consumer<R> onReply) {
-    time.after(
+    time.schedule(
         LATENCY,
         () -> {
           String before = queue().head().claim();
           R reply = ask(command);
-          time.after(LATENCY, () -> onReply.accept(reply));
+          time.schedule(LATENCY, () -> onReply.accept(reply));
           String first = queue().head().claim();
           if (!first.isEmpty() && !first.equals(before)) {
             Caller next = callers.get(Integer.parseInt(first));
-            time.after(LATENCY, () -> next.handle(next.claim::seenFirst));
+            time.schedule(LATENCY, () -> next.handle(next.claim::handleFirstInQueue));
           }
         });
   }
@@ -137,7 +136,7 @@ class LockOverloadTest {
     Caller(int index) {
       this.index = index;
       this.claim = new LockClaim(acquire(index), DAY.toNanos() / 4);
-      time.after(TIMEOUT, () -> handle(claim::end));
+      time.schedule(TIMEOUT, () -> handle(claim::end));
       handle(() -> {});
     }
 
@@ -150,14 +149,14 @@ class LockOverloadTest {
         holders.add(index);
         claim.end();
       }
-      claim.poll(time.now()).ifPresent(acquire -> send(acquire, this::answered));
+      claim.poll(time.nowNanos()).ifPresent(acquire -> send(acquire, this::handleReply));
       if (claim.phase() == Phase.ENDED) {
-        send(claim.release(), wasQueued -> {});
+        send(claim.releaseCommand(), wasQueued -> {});
       }
     }
 
-    private void answered(long token) {
-      handle(() -> claim.answered(token, time.now()));
+    private void handleReply(long token) {
+      handle(() -> claim.handleReply(token, time.nowNanos()));
     }
   }
 }

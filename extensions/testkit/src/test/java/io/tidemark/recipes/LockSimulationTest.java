@@ -1,12 +1,10 @@
 package io.tidemark.recipes;
 
-
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.internal.protocol.OperationKind;
@@ -28,7 +26,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -42,8 +39,6 @@ class LockSimulationTest {
       MachineTypeAccess.logicOf(
           LockMachine.TYPE, new CodecContext(LockMachine.class.getClassLoader()));
 
-  
-
   @Test
   @Tag("long")
   void lock_holders_never_overlap_and_fencing_tokens_increase_under_faults() {
@@ -53,22 +48,22 @@ class LockSimulationTest {
         run.withFaults();
       } catch (AssertionError e) {
         throw new AssertionError(
-            "seed %s: %s%n%s".formatted(seed, e.getMessage(), run.time.story()), e);
+            "seed %s: %s%n%s".formatted(seed, e.getMessage(), run.time.formatTrace()), e);
       }
     }
   }
 
-  
-
   @Test
   void m10_a_paused_holder_loses_the_lock_to_a_holder_with_a_higher_fencing_token() {
     Run run = new Run(FIRST_SEED);
-    run.cluster.heal();
+    run.cluster.stopFaults();
     Run.Contender first = run.new Contender(1);
     run.time.runUntil("the first holds", first::holds);
     Run.Contender second = run.new Contender(2);
-    long start = run.time.now();
-    run.time.runUntil("time passes", () -> run.time.now() > start + MILLISECONDS.toNanos(5 * TIME_TO_LIVE_MS));
+    long start = run.time.nowNanos();
+    run.time.runUntil(
+        "time passes",
+        () -> run.time.nowNanos() > start + MILLISECONDS.toNanos(5 * TIME_TO_LIVE_MS));
     assertTrue(first.holds());
     LockClaim paused = first.claim;
 
@@ -106,12 +101,11 @@ class LockSimulationTest {
 
   private static Command<MapMachine.Stored, ?> anyWrite(Random random) {
     return random.nextInt(4) == 0
-        ? new MapMachine.Remove(MapMachine.ANY)
+        ? new MapMachine.Remove(MapMachine.ANY_REVISION)
         : new MapMachine.Put(
-            "v" + random.nextInt(), random.nextBoolean() ? MapMachine.ANY : MapMachine.ABSENT);
+            "v" + random.nextInt(),
+            random.nextBoolean() ? MapMachine.ANY_REVISION : MapMachine.ABSENT);
   }
-
-  
 
   private static final class Run {
     private final VirtualTime time;
@@ -123,24 +117,23 @@ class LockSimulationTest {
     Run(long seed) {
       this.time = new VirtualTime(seed);
       this.cluster = new ModelCluster(time, node -> LOGIC);
-      
     }
 
     void withFaults() {
       for (int node = 1; node <= 3; node++) {
         Contender contender = new Contender(node);
-        time.repeat(
+        time.repeatWhile(
             1_500,
-            () -> time.now() < SECONDS.toNanos(4),
+            () -> time.nowNanos() < SECONDS.toNanos(4),
             () -> contender.pause(time.random.nextLong(MILLISECONDS.toNanos(2 * TIME_TO_LIVE_MS))));
-        time.repeat(1_000, () -> true, () -> contender.input(contender::releaseIfHeld));
+        time.repeatWhile(1_000, () -> true, () -> contender.input(contender::releaseIfHeld));
       }
-      time.repeat(
+      time.repeatWhile(
           2_000,
-          () -> time.now() < SECONDS.toNanos(4),
+          () -> time.nowNanos() < SECONDS.toNanos(4),
           () -> contenders.get(0).call(new LockMachine.Revoke(), former -> {}));
-      time.runUntil("the faults end", () -> time.now() > SECONDS.toNanos(4));
-      cluster.heal();
+      time.runUntil("the faults end", () -> time.nowNanos() > SECONDS.toNanos(4));
+      cluster.stopFaults();
       for (Contender contender : contenders) {
         time.runUntil("each contender gets the lock after the faults", contender::holds);
       }
@@ -149,7 +142,7 @@ class LockSimulationTest {
     /** Makes one claim after the other. */
     final class Contender {
       private final int node;
-      private final ModelCluster.Caller caller;
+      private final ModelCluster.Client caller;
       private final double clockSpeed = 0.91 + 0.09 * time.random.nextDouble();
       private LockClaim claim;
       private String id;
@@ -157,29 +150,32 @@ class LockSimulationTest {
 
       Contender(int node) {
         this.node = node;
-        this.caller = cluster.new Caller(node);
+        this.caller = cluster.new Client(node);
         contenders.add(this);
         claimAgain();
-        time.repeat(40, () -> true, () -> input(() -> {}));
+        time.repeatWhile(40, () -> true, () -> input(() -> {}));
       }
 
       private long now() {
-        return (long) (time.now() * clockSpeed);
+        return (long) (time.nowNanos() * clockSpeed);
       }
 
       /** As {@link FencedLock#isHeld} does, it needs no input. */
       boolean holds() {
-        return now() < claim.heldUntil();
+        return now() < claim.heldUntilNanos();
       }
 
       void pause(long nanos) {
-        time.step(() -> "contender %s pauses for %s ms".formatted(node, NANOSECONDS.toMillis(nanos)));
-        pausedUntil = Math.max(pausedUntil, time.now() + nanos);
+        time.trace(
+            () -> "contender %s pauses for %s ms".formatted(node, NANOSECONDS.toMillis(nanos)));
+        pausedUntil = Math.max(pausedUntil, time.nowNanos() + nanos);
       }
 
       private void claimAgain() {
         id = "claim-" + nextClaim++;
-        claim = new LockClaim(new Acquire(id, TIME_TO_LIVE_MS, time.random.nextInt(4) > 0), RENEW_NANOS);
+        claim =
+            new LockClaim(
+                new Acquire(id, TIME_TO_LIVE_MS, time.random.nextInt(4) > 0), RENEW_NANOS);
       }
 
       private void releaseIfHeld() {
@@ -189,39 +185,40 @@ class LockSimulationTest {
       }
 
       void input(Runnable input) {
-        if (time.now() < pausedUntil) {
-          time.after(pausedUntil - time.now(), () -> input(input));
+        if (time.nowNanos() < pausedUntil) {
+          time.schedule(pausedUntil - time.nowNanos(), () -> input(input));
           return;
         }
         input.run();
         LockClaim own = claim;
-        own.poll(now()).ifPresent(acquire -> call(acquire, token -> answered(own, (Long) token)));
+        own.poll(now())
+            .ifPresent(acquire -> call(acquire, token -> handleReply(own, (Long) token)));
         if (own.phase() == Phase.ENDED) {
-          call(own.release(), released -> {});
+          call(own.releaseCommand(), released -> {});
           claimAgain();
         }
       }
 
-      private void answered(LockClaim own, Long token) {
+      private void handleReply(LockClaim own, Long token) {
         Phase before = own.phase();
         if (token == null) {
-          own.failed(true, now());
+          own.handleFailure(true, now());
         } else {
-          own.answered(token, now());
+          own.handleReply(token, now());
         }
         if (before == Phase.WAITING && own.phase() == Phase.HELD) {
-          time.step(() -> "contender %s holds the lock with token %s".formatted(node, token));
+          time.trace(() -> "contender %s holds the lock with token %s".formatted(node, token));
           if (contenders.stream().filter(Contender::holds).count() > 1) {
-            time.fail("two holders", null);
+            time.recordFailure("two holders", null);
           } else if (token <= lastToken) {
-            time.fail("two holders, or a token that does not rise", null);
+            time.recordFailure("two holders, or a token that does not rise", null);
           }
           lastToken = token;
         }
       }
 
       private void call(Command<LockMachine.Queue, ?> command, Consumer<Object> then) {
-        caller.call(
+        caller.send(
             OperationKind.COMMAND,
             new MachineCall("lock", "", LOGIC.encodeCall(command)),
             (reply, position) ->

@@ -48,7 +48,7 @@ class ScheduledJobTest {
             run -> {
               if (firstRun.complete(run.due())) {
                 return run.lock()
-                    .end()
+                    .endClaim()
                     .thenCompose(done -> hangs ? new CompletableFuture<>() : completedFuture(done));
               }
               return completedFuture(secondRun.complete(run.due()));

@@ -157,7 +157,8 @@ class SagaRecipesTest {
     kit.ask(Batch.TYPE, "import", new Batch.Start(10_000));
     kit.settle();
 
-    assertThat(kit.state(Batch.TYPE, "import")).isEqualTo(new Batch(/* items= */ 10_000, /* succeeded= */ 9_900, /* failed= */ 100));
+    assertThat(kit.state(Batch.TYPE, "import"))
+        .isEqualTo(new Batch(/* items= */ 10_000, /* succeeded= */ 9_900, /* failed= */ 100));
     assertThat(processed).hasSize(10_000);
     assertThat(Set.copyOf(processed)).hasSize(10_000);
   }
@@ -166,7 +167,8 @@ class SagaRecipesTest {
   void an_unbounded_fan_out_fails_the_test_with_advice_to_use_a_window() {
     Batch.ProcessItem item = new Batch.ProcessItem("import", 0);
     MachineType<Batch, Batch> type =
-        MachineType.<Batch, Batch>of("batch", new Batch(/* items= */ 0, /* succeeded= */ 0, /* failed= */ 0))
+        MachineType.<Batch, Batch>of(
+                "batch", new Batch(/* items= */ 0, /* succeeded= */ 0, /* failed= */ 0))
             .onCommand(Batch.Start.class, Batch::start)
             .onResult(
                 Batch.ProcessItem.class,

@@ -50,8 +50,8 @@ class ApplicationProcessesTest {
 
   private static long add(int node) throws IOException {
     URI counter = URI.create("http://127.0.0.1:" + NODES.port(node, "counter.port"));
-    try (InputStream answer = counter.toURL().openStream()) {
-      return Long.parseLong(new String(answer.readAllBytes(), UTF_8));
+    try (InputStream response = counter.toURL().openStream()) {
+      return Long.parseLong(new String(response.readAllBytes(), UTF_8));
     }
   }
 

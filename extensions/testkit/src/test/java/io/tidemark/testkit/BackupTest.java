@@ -128,7 +128,8 @@ class BackupTest {
     var event = new StoredEvent(sequenceNr, 0, "writer", "", List.of(), payload, Optional.empty());
     await(
         journal(kit)
-            .append("cart", sequenceNr - 1, List.of(journal(kit).entryOf("cart", List.of(event)))));
+            .append(
+                "cart", sequenceNr - 1, List.of(journal(kit).encodeWrite("cart", List.of(event)))));
   }
 
   @BeforeAll
@@ -306,7 +307,7 @@ class BackupTest {
       await(admin.setGroupOffsets("early", Map.of(new TopicPartition("orders", 0), 0L)));
 
       assertFails(admin.backups().restore(restore, it -> {}), "'__consumer_offsets' has records");
-      await(journal(target).head("cart"));
+      await(journal(target).readHead("cart"));
       assertFails(
           admin.backups().restore(restore, it -> {}),
           "entities have used",

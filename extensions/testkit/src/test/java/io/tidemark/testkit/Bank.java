@@ -61,7 +61,8 @@ public final class Bank {
     record Account(long cents, long timers, long points) {}
 
     MachineType<Paid, Account> TYPE =
-        MachineType.<Paid, Account>of("bank", new Account(/* cents= */ 0, /* timers= */ 0, /* points= */ 0))
+        MachineType.<Paid, Account>of(
+                "bank", new Account(/* cents= */ 0, /* timers= */ 0, /* points= */ 0))
             .onCommand(
                 Pay.class,
                 (state, it, effect) ->
@@ -95,7 +96,8 @@ public final class Bank {
     record Wallet(long cents, long timers, long bonus) {}
 
     MachineType<Two.Paid, Wallet> TYPE =
-        MachineType.<Two.Paid, Wallet>of("bank", new Wallet(/* cents= */ 0, /* timers= */ 0, /* bonus= */ 0))
+        MachineType.<Two.Paid, Wallet>of(
+                "bank", new Wallet(/* cents= */ 0, /* timers= */ 0, /* bonus= */ 0))
             .onCommand(
                 Pay.class,
                 (state, it, effect) ->

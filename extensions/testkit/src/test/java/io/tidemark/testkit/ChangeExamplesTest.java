@@ -142,12 +142,12 @@ class ChangeExamplesTest {
       pay(all, "emptied", 0, 1);
 
       all = deploy(node, UNDECLARED);
-      assertRefused(all, "busy", "renameClass");
-      assertRefused(all, "quiet", "renameClass");
+      assertRejected(all, "busy", "renameClass");
+      assertRejected(all, "quiet", "renameClass");
 
       all = deploy(node, first(50, 1));
       assertEquals(List.of(6_000L, 6_000L), balances(all, "busy", "quiet"));
-      assertRefused(all, "emptied", "changeEmptyState");
+      assertRejected(all, "emptied", "changeEmptyState");
 
       all = deploy(node, WALLET);
       pay(all, "busy", 100, 60);
@@ -180,7 +180,7 @@ class ChangeExamplesTest {
     return Stream.of(ids).map(it -> await(all.refFor(it).ask(new Balance()))).toList();
   }
 
-  private static void assertRefused(MachineSet<?, ?> all, String id, String remedy) {
+  private static void assertRejected(MachineSet<?, ?> all, String id, String remedy) {
     for (CompletionStage<?> call :
         List.of(all.refFor(id).ask(new Pay(1)), all.refFor(id).ask(new Balance()))) {
       String outcome = await(call.handle((reply, failure) -> reply + " " + failure));

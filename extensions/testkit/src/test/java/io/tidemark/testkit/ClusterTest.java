@@ -52,7 +52,7 @@ class ClusterTest {
 
     await(records.write(3_000));
 
-    records.assertAllThere();
+    records.assertAllStoredInOrder();
     assertEquals(3_000, records.acknowledged());
   }
 
@@ -60,7 +60,7 @@ class ClusterTest {
   void a_gracefully_stopping_node_leads_no_partition_and_is_in_no_isr_before_it_terminates() {
     NumberedRecords records = cluster.createTopic(topic, 3);
     await(records.write(300));
-    int stopped = cluster.awaitWhole(topic).partitions().get(0).leader();
+    int stopped = cluster.awaitInSync(topic).partitions().get(0).leader();
     CompletableFuture<TopicDescription> atTheEnd = describeWhenEnding(stopped);
 
     cluster.stop(stopped);
@@ -75,7 +75,7 @@ class ClusterTest {
   @Test
   void writes_continue_while_a_node_is_stopped_and_it_rejoins_the_isr_after_a_restart() {
     NumberedRecords records = cluster.createTopic(topic, 3);
-    int stopped = cluster.awaitWhole(topic).partitions().get(0).leader();
+    int stopped = cluster.awaitInSync(topic).partitions().get(0).leader();
 
     CompletableFuture<Void> before = records.write(300);
     cluster.stop(stopped);
@@ -83,10 +83,10 @@ class ClusterTest {
     await(before);
     await(without);
     cluster.start(stopped);
-    cluster.awaitWhole(topic);
+    cluster.awaitInSync(topic);
     await(records.write(300));
 
-    records.assertAllThere();
+    records.assertAllStoredInOrder();
     assertEquals(900, records.acknowledged());
   }
 
@@ -98,11 +98,11 @@ class ClusterTest {
     for (int id : LocalCluster.IDS) {
       cluster.stop(id);
       cluster.start(id);
-      cluster.awaitWhole(topic);
+      cluster.awaitInSync(topic);
     }
     await(records.write(300));
 
-    records.assertAllThere();
+    records.assertAllStoredInOrder();
     assertEquals(600, records.acknowledged());
   }
 
@@ -115,9 +115,9 @@ class ClusterTest {
     cluster.crashAll();
     LocalCluster.IDS.forEach(cluster::start);
 
-    cluster.awaitWhole(topic);
+    cluster.awaitInSync(topic);
     await(unfinished);
-    records.assertAllThere();
+    records.assertAllStoredInOrder();
     assertEquals(3_300, records.acknowledged());
   }
 

@@ -207,7 +207,7 @@ class ConsumerGroupClusterTest {
     third.end();
     assertEquals(60, late.size(), "records that were committed are read again: " + late);
     cluster.start(stopped);
-    cluster.awaitWhole(topic);
+    cluster.awaitInSync(topic);
   }
 
   /** As if everything below had been done before. */
@@ -228,13 +228,13 @@ class ConsumerGroupClusterTest {
   }
 
   private int coordinator() {
-    List<PartitionDescription> partitions = cluster.awaitWhole(TopicName.GROUPS).partitions();
+    List<PartitionDescription> partitions = cluster.awaitInSync(TopicName.GROUPS).partitions();
     return partitions.get(GroupRequestRules.partitionOf(group, partitions.size())).leader();
   }
 
   @Test
   void groups_that_are_created_while_the_groups_log_is_rewritten_keep_their_offsets() {
-    List<PartitionDescription> partitions = cluster.awaitWhole(TopicName.GROUPS).partitions();
+    List<PartitionDescription> partitions = cluster.awaitInSync(TopicName.GROUPS).partitions();
     int partition = GroupRequestRules.partitionOf(group, partitions.size());
     List<String> created =
         IntStream.iterate(0, i -> i + 1)
@@ -244,12 +244,12 @@ class ConsumerGroupClusterTest {
             .toList();
 
     cluster.createTopic(topic, 1);
-    UUID topicId = cluster.awaitWhole(topic).topicId();
+    UUID topicId = cluster.awaitInSync(topic).topicId();
 
     int coordinator;
     do {
       coordinator = coordinator();
-    } while (!new GroupLoad(system, cluster.nodes(), cluster.addressOf(coordinator), topicId)
+    } while (!new GroupLoad(system, cluster.brokerLookup(), cluster.addressOf(coordinator), topicId)
         .commit(group, created));
     cluster.stop(coordinator);
 
@@ -258,7 +258,7 @@ class ConsumerGroupClusterTest {
           1, await(cluster.client().admin().describeGroup(each)).partitions().size(), each);
     }
     cluster.start(coordinator);
-    cluster.awaitWhole(TopicName.GROUPS);
+    cluster.awaitInSync(TopicName.GROUPS);
   }
 
   @Test

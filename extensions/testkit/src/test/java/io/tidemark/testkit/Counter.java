@@ -42,13 +42,13 @@ public final class Counter {
     MachineRef<Long> visits = start(system);
     HttpServer http =
         HttpServer.create(new InetSocketAddress("127.0.0.1", config.getInt("counter.port")), 0);
-    http.createContext("/", exchange -> answer(exchange, visits));
+    http.createContext("/", exchange -> respond(exchange, visits));
     http.start();
     System.out.println(
         "Started " + config.getString("counter.name") + " " + String.join(" ", args));
   }
 
-  private static void answer(HttpExchange exchange, MachineRef<Long> visits) throws IOException {
+  private static void respond(HttpExchange exchange, MachineRef<Long> visits) throws IOException {
     try (exchange) {
       long sum = visits.ask(new Add()).toCompletableFuture().join();
       System.out.println("Counted " + sum);

@@ -31,9 +31,9 @@ class DamagedLogTest {
         Numbers toGood = new Numbers(TIDEMARK, "good")) {
       InProcessNodes.await(toBad.write(50));
       InProcessNodes.await(toGood.write(50));
-      Path directory = FlippedBit.directoryOf(TIDEMARK, 1);
+      Path directory = LogCorruption.directoryOf(TIDEMARK, 1);
       TIDEMARK.stop(1);
-      FlippedBit.withoutSnapshots(directory, bad.topicId());
+      LogCorruption.flipBitAndDeleteSnapshots(directory, bad.topicId());
 
       TIDEMARK.restart(1);
 
@@ -45,7 +45,7 @@ class DamagedLogTest {
       assertEquals(1, partition(client, "good").leader());
       ReplicaDescription damaged = InProcessNodes.await(client.admin().describeReplica(bad, 0, 1));
       assertTrue(damaged.failure().contains(".seg"), damaged.failure());
-      toGood.assertAllThere();
+      toGood.assertAllStored();
     }
   }
 

@@ -54,7 +54,7 @@ class DeletedTopicsTest {
       throws Exception {
     TIDEMARK.createTopic("stays", 1);
     write("stays");
-    Path directory = FlippedBit.directoryOf(TIDEMARK, 1);
+    Path directory = LogCorruption.directoryOf(TIDEMARK, 1);
     List<Path> folders = foldersIn(directory);
     Map<String, Long> objects = objects();
     createAndDelete(0);

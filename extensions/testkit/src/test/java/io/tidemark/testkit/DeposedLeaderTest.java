@@ -40,7 +40,7 @@ class DeposedLeaderTest {
       others.forEach(other -> TIDEMARK.disconnect(deposed, other));
       TIDEMARK.awaitOtherLeader("deposed", 0, deposed);
       InProcessNodes.await(numbers.write(10));
-      assertEquals(20, GroupRun.of(TIDEMARK, group, "deposed", 20).size());
+      assertEquals(20, GroupRun.consume(TIDEMARK, group, "deposed", 20).size());
 
       List<String> onlyDeposed = List.of(TIDEMARK.remotingAddresses().get(deposed - 1));
       TidemarkClient client = TidemarkClient.connectByRemoting(TIDEMARK.system(), onlyDeposed);

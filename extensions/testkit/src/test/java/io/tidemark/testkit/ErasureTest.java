@@ -41,7 +41,7 @@ class ErasureTest {
       TidemarkTestKit.threeNodes().withSettings("tidemark.replication.flush = each-commit");
 
   private final List<Path> directories =
-      IntStream.rangeClosed(1, 3).mapToObj(it -> FlippedBit.directoryOf(TIDEMARK, it)).toList();
+      IntStream.rangeClosed(1, 3).mapToObj(it -> LogCorruption.directoryOf(TIDEMARK, it)).toList();
   private final Producer<String, String> producer =
       Producer.create(
           ProducerSettings.create(TIDEMARK.client(), Serializer.string(), Serializer.string()));

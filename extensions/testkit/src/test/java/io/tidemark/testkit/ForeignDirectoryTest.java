@@ -38,7 +38,7 @@ class ForeignDirectoryTest {
       while (quorum.leaderEpoch() < HIGH_EPOCH) {
         cluster.stop(quorum.leaderId());
         cluster.start(quorum.leaderId());
-        cluster.awaitWhole("orders");
+        cluster.awaitInSync("orders");
         quorum = quorumOf(cluster);
       }
       cluster.crashAll();
@@ -86,7 +86,7 @@ class ForeignDirectoryTest {
       for (int leader; (leader = quorumOf(cluster).leaderId()) != formerLeader; ) {
         cluster.stop(leader);
         cluster.start(leader);
-        cluster.awaitWhole("payments");
+        cluster.awaitInSync("payments");
       }
       int id = formerLeader % 3 + 1;
       replaceDirectory(cluster, id);

@@ -99,14 +99,21 @@ class ForeignOffsetTest {
     var partition = new PartitionId(await(cluster.client().describeTopic(TOPIC)).topicId(), 0);
     var commit =
         new CommitOffsets(
-            group, /* memberId= */ "", /* generation= */ 0, /* version= */ 0, /* sequence= */ 0, List.of(new CommittedOffset(partition, 5, FOREIGN_EPOCH)));
+            group,
+            /* memberId= */ "",
+            /* generation= */ 0,
+            /* version= */ 0,
+            /* sequence= */ 0,
+            List.of(new CommittedOffset(partition, 5, FOREIGN_EPOCH)));
     cluster.awaitAssert(
         () -> {
-          TestProbe<GroupAnswered> answers = TestProbe.create(cluster.clientSystem());
+          TestProbe<GroupAnswered> responses = TestProbe.create(cluster.clientSystem());
           for (int id = 1; id <= 3; id++) {
-            cluster.nodes().tell(cluster.addressOf(id), new AskGroup(id, commit, answers.getRef()));
+            cluster
+                .brokerLookup()
+                .tell(cluster.addressOf(id), new AskGroup(id, commit, responses.getRef()));
           }
-          assertThat(answers.receiveSeveralMessages(3))
+          assertThat(responses.receiveSeveralMessages(3))
               .anyMatch(it -> it.response().error() == ErrorCode.NONE);
         });
   }

@@ -101,11 +101,13 @@ class FullDiskClusterTest {
     return Mounts.resize(disk, used);
   }
 
-  private void awaitRefusals() {
+  private void awaitRejections() {
     cluster.awaitAssert(
         () ->
             LocalCluster.IDS.forEach(
-                id -> assertNotNull(LocalStorage.get(cluster.node(id)).diskFull(), "node " + id)));
+                id ->
+                    assertNotNull(
+                        LocalStorage.get(cluster.node(id)).diskFullMessage(), "node " + id)));
   }
 
   /**
@@ -115,7 +117,7 @@ class FullDiskClusterTest {
   void the_metadata_offset_never_decreases_while_full_disks_make_the_quorum_logs_fail()
       throws Exception {
     List<String> stepsBack = new CopyOnWriteArrayList<>();
-    LocalCluster.IDS.forEach(id -> Node.of(cluster.node(id)).observe(watchFor(stepsBack)));
+    LocalCluster.IDS.forEach(id -> Node.of(cluster.node(id)).addObserver(watchFor(stepsBack)));
     AtomicInteger topics = new AtomicInteger();
 
     Awaitility.await("no node has a controller")
@@ -132,7 +134,7 @@ class FullDiskClusterTest {
     Files.delete(disk.resolve("ballast"));
 
     await(send());
-    cluster.awaitWhole(TOPIC);
+    cluster.awaitInSync(TOPIC);
     assertEquals(List.of(), stepsBack);
   }
 
@@ -141,7 +143,7 @@ class FullDiskClusterTest {
       private long last;
 
       @Override
-      public void metadataChanged(MetadataImage image) {
+      public void onMetadataChanged(MetadataImage image) {
         if (image.nextOffset() < last) {
           stepsBack.add(last + " to " + image.nextOffset());
         }
@@ -159,7 +161,7 @@ class FullDiskClusterTest {
     Files.write(
         disk.resolve("ballast"),
         new byte[(int) (Files.getFileStore(disk).getUsableSpace() - leftFree)]);
-    awaitRefusals();
+    awaitRejections();
 
     await(cluster.client().admin().setGroupOffsets("billing", Map.of(orders, 1L)));
   }
@@ -170,7 +172,7 @@ class FullDiskClusterTest {
       await(send());
     }
     Awaitility.await("the disk is full").until(this::shrinkToUsed);
-    awaitRefusals();
+    awaitRejections();
     CompletableFuture<RecordMetadata> waiting = send();
     cluster.stop(1);
     cluster.start(1);
@@ -181,7 +183,7 @@ class FullDiskClusterTest {
     assertEquals(36, await(cluster.client().admin().deleteRecords(TOPIC, 0, 36)));
 
     assertEquals(40, await(waiting).offset());
-    cluster.awaitWhole(TOPIC);
+    cluster.awaitInSync(TOPIC);
     for (long offset = 36; offset <= 40; offset++) {
       assertTrue(await(reader.fetch(offset)).records().hasRemaining(), "offset " + offset);
     }

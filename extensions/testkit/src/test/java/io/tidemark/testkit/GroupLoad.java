@@ -25,7 +25,7 @@ final class GroupLoad {
   private final BrokerActorLookup nodes;
   private final String coordinator;
   private final UUID topic;
-  private final TestProbe<GroupAnswered> answers;
+  private final TestProbe<GroupAnswered> responses;
 
   /**
    * @param coordinator its address
@@ -35,7 +35,7 @@ final class GroupLoad {
     this.topic = topic;
     this.nodes = nodes;
     this.coordinator = coordinator;
-    this.answers = TestProbe.create(system);
+    this.responses = TestProbe.create(system);
   }
 
   private void send(String group, long sequence, int partitions) {
@@ -43,8 +43,10 @@ final class GroupLoad {
         IntStream.range(0, partitions)
             .mapToObj(i -> new CommittedOffset(new PartitionId(topic, i), sequence, 0))
             .toList();
-    CommitOffsets commit = new CommitOffsets(group, /* memberId= */ "", /* generation= */ 0, /* version= */ 0, sequence, offsets);
-    nodes.tell(coordinator, new AskGroup(sequence, commit, answers.getRef()));
+    CommitOffsets commit =
+        new CommitOffsets(
+            group, /* memberId= */ "", /* generation= */ 0, /* version= */ 0, sequence, offsets);
+    nodes.tell(coordinator, new AskGroup(sequence, commit, responses.getRef()));
   }
 
   /**
@@ -55,7 +57,7 @@ final class GroupLoad {
   boolean commit(String large, List<String> created) {
     do {
       send(large, 0, 1);
-    } while (answers.receiveMessage(TIMEOUT).response().error().isRetriable());
+    } while (responses.receiveMessage(TIMEOUT).response().error().isRetriable());
     int sent = 0;
     for (String group : created) {
       if (sent++ % SMALL_FOR_EACH_LARGE == 0) {
@@ -66,7 +68,7 @@ final class GroupLoad {
     int expected = sent + (sent + SMALL_FOR_EACH_LARGE - 1) / SMALL_FOR_EACH_LARGE;
     boolean committed = true;
     for (int i = 0; i < expected; i++) {
-      ErrorCode error = answers.receiveMessage(TIMEOUT).response().error();
+      ErrorCode error = responses.receiveMessage(TIMEOUT).response().error();
       assertTrue(error == ErrorCode.NONE || error.isRetriable(), error::toString);
       committed &= error == ErrorCode.NONE;
     }

@@ -19,14 +19,19 @@ final class GroupRun {
   private final CompletableFuture<Void> assigned = new CompletableFuture<>();
   private final Pair<Consumer.Control, CompletionStage<List<String>>> run;
 
-  GroupRun(TidemarkTestKit tidemark, TidemarkClient client, String group, String topic, int take) {
+  GroupRun(
+      TidemarkTestKit tidemark,
+      TidemarkClient client,
+      String group,
+      String topic,
+      int recordCount) {
     ConsumerSettings<String, String> settings =
         ConsumerSettings.create(client, Deserializer.string(), Deserializer.string())
             .withGroupId(group)
-            .withListener(this::happened);
+            .withListener(this::handleEvent);
     run =
         Consumer.committableSource(settings, Subscriptions.topics(topic))
-            .take(take)
+            .take(recordCount)
             .mapAsync(
                 1,
                 it -> it.committableOffset().commit().thenApply(committed -> it.record().value()))
@@ -34,11 +39,12 @@ final class GroupRun {
             .run(tidemark.system());
   }
 
-  static List<String> of(TidemarkTestKit tidemark, String group, String topic, int take) {
-    return new GroupRun(tidemark, tidemark.client(), group, topic, take).values();
+  static List<String> consume(
+      TidemarkTestKit tidemark, String group, String topic, int recordCount) {
+    return new GroupRun(tidemark, tidemark.client(), group, topic, recordCount).values();
   }
 
-  private void happened(ConsumerEvent event) {
+  private void handleEvent(ConsumerEvent event) {
     if (event instanceof ConsumerEvent.Assigned) {
       assigned.complete(null);
     }

@@ -96,7 +96,7 @@ public final class LocalCluster implements AutoCloseable {
   /** A node that ends by itself starts again. */
   public ActorSystem<Void> start(int id) {
     nodes.start(id);
-    return nodes.get(id);
+    return nodes.systemOf(id);
   }
 
   /** The node gets neither an id nor a directory, and knows only voter 3. */
@@ -122,7 +122,7 @@ public final class LocalCluster implements AutoCloseable {
   }
 
   public ActorSystem<Void> node(int id) {
-    return nodes.get(id);
+    return nodes.systemOf(id);
   }
 
   static String rackOf(int id) {
@@ -140,11 +140,11 @@ public final class LocalCluster implements AutoCloseable {
   }
 
   String addressOf(int id) {
-    return nodes.addresses().get(id - 1);
+    return nodes.remotingAddresses().get(id - 1);
   }
 
   /** The way to its brokers. */
-  BrokerActorLookup nodes() {
+  BrokerActorLookup brokerLookup() {
     return new BrokerActorLookup(clientSystem);
   }
 
@@ -173,7 +173,7 @@ public final class LocalCluster implements AutoCloseable {
 
   NumberedRecords createTopic(String topic, int partitions, Map<String, String> configs) {
     await(client.createTopic(topic, partitions, IDS.size(), configs));
-    awaitWhole(topic);
+    awaitInSync(topic);
     return records(topic, partitions);
   }
 
@@ -182,7 +182,7 @@ public final class LocalCluster implements AutoCloseable {
   }
 
   /** Every partition has a leader, and all of its replicas in sync. */
-  public TopicDescription awaitWhole(String topic) {
+  public TopicDescription awaitInSync(String topic) {
     return awaitTopic(
         topic,
         it ->

@@ -43,9 +43,9 @@ class LogRepairTest {
       TIDEMARK.awaitInSync("orders");
       int damaged = TIDEMARK.leader("orders", 0);
       TopicDescription topic = InProcessNodes.await(TIDEMARK.client().describeTopic("orders"));
-      Path directory = FlippedBit.directoryOf(TIDEMARK, damaged);
+      Path directory = LogCorruption.directoryOf(TIDEMARK, damaged);
       TIDEMARK.stop(damaged);
-      FlippedBit.in(directory, topic.topicId());
+      LogCorruption.flipBit(directory, topic.topicId());
 
       TIDEMARK.restart(damaged);
       InProcessNodes.await(numbers.write(50));
@@ -55,7 +55,7 @@ class LogRepairTest {
           InProcessNodes.await(TIDEMARK.client().admin().describeReplica(topic, 0, damaged));
       assertNull(filled.failure());
       assertEquals(100, filled.endOffset());
-      numbers.assertAllThere();
+      numbers.assertAllStored();
     }
   }
 
@@ -67,13 +67,13 @@ class LogRepairTest {
       InProcessNodes.await(numbers.write(50));
       TopicDescription topic = InProcessNodes.await(TIDEMARK.client().describeTopic("events"));
       int damaged = TIDEMARK.leader("events", 0);
-      Path directory = FlippedBit.directoryOf(TIDEMARK, damaged);
+      Path directory = LogCorruption.directoryOf(TIDEMARK, damaged);
 
-      FlippedBit.in(directory, topic.topicId());
+      LogCorruption.flipBit(directory, topic.topicId());
 
       TIDEMARK.awaitOtherLeader("events", 0, damaged);
       TIDEMARK.awaitInSync("events");
-      numbers.assertAllThere();
+      numbers.assertAllStored();
     }
   }
 
@@ -86,7 +86,7 @@ class LogRepairTest {
       InProcessNodes.await(numbers.write(50));
       TopicDescription topic = InProcessNodes.await(TIDEMARK.client().describeTopic("sales"));
       int damaged = TIDEMARK.leader("sales", 0);
-      Path directory = FlippedBit.directoryOf(TIDEMARK, damaged);
+      Path directory = LogCorruption.directoryOf(TIDEMARK, damaged);
       TIDEMARK.stop(damaged);
       int other = TIDEMARK.awaitOtherLeader("sales", 0, damaged);
       TIDEMARK.restart(damaged);
@@ -95,13 +95,13 @@ class LogRepairTest {
       assertEquals(damaged, TIDEMARK.awaitOtherLeader("sales", 0, other));
       TIDEMARK.restart(other);
       TIDEMARK.awaitInSync("sales");
-      FlippedBit.in(directory, topic.topicId());
+      LogCorruption.flipBit(directory, topic.topicId());
 
-      numbers.assertAllThere();
+      numbers.assertAllStored();
 
       assertEquals(other, TIDEMARK.awaitOtherLeader("sales", 0, damaged));
       TIDEMARK.awaitInSync("sales");
-      numbers.assertAllThere();
+      numbers.assertAllStored();
     }
   }
 
@@ -120,11 +120,11 @@ class LogRepairTest {
     InProcessNodes.await(producer.close());
     awaitPrices();
     int damaged = TIDEMARK.leader("prices", 0);
-    Path directory = FlippedBit.directoryOf(TIDEMARK, damaged);
+    Path directory = LogCorruption.directoryOf(TIDEMARK, damaged);
     UUID id = InProcessNodes.await(TIDEMARK.client().describeTopic("prices")).topicId();
 
     for (Path file :
-        DamagedSegment.filesIn(directory.resolve("journal/" + id + "-0%40" + damaged))) {
+        DamagedSegment.listFiles(directory.resolve("journal/" + id + "-0%40" + damaged))) {
       Files.deleteIfExists(file);
     }
 

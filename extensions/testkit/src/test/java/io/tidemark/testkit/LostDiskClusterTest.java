@@ -46,9 +46,9 @@ class LostDiskClusterTest {
               cluster.node(controller),
               () -> {
                 cluster.start(wiped);
-                return cluster.awaitWhole("orders");
+                return cluster.awaitInSync("orders");
               });
-      cluster.awaitWhole("c");
+      cluster.awaitInSync("c");
       PartitionDescription alone =
           only(cluster.awaitTopic("alone", it -> hasLeader(only(it)) && !only(it).recovering()));
       assertEquals(wiped, alone.leader());
@@ -56,10 +56,10 @@ class LostDiskClusterTest {
 
       cluster.crashAll();
       LocalCluster.IDS.forEach(cluster::start);
-      cluster.awaitWhole("a");
-      cluster.awaitWhole("orders");
+      cluster.awaitInSync("a");
+      cluster.awaitInSync("orders");
       await(records.write(300));
-      records.assertAllThere();
+      records.assertAllStoredInOrder();
       assertEquals(600, records.acknowledged());
     }
   }
@@ -69,7 +69,7 @@ class LostDiskClusterTest {
       throws IOException {
     try (LocalCluster cluster = new LocalCluster(dir)) {
       NumberedRecords records = cluster.createTopic("orders", 1);
-      int leader = only(cluster.awaitWhole("orders")).leader();
+      int leader = only(cluster.awaitInSync("orders")).leader();
       await(records.write(300));
       cluster.crashAll();
       deleteReplicas(dir.resolve("node-" + leader).resolve("journal"));
@@ -78,8 +78,8 @@ class LostDiskClusterTest {
       cluster.start(leader % LocalCluster.IDS.size() + 1);
       cluster.awaitTopic("orders", it -> it.unfenced().size() == 2);
       cluster.start((leader + 1) % LocalCluster.IDS.size() + 1);
-      cluster.awaitWhole("orders");
-      records.assertAllThere();
+      cluster.awaitInSync("orders");
+      records.assertAllStoredInOrder();
       assertEquals(300, records.acknowledged());
     }
   }
@@ -93,7 +93,7 @@ class LostDiskClusterTest {
       Map<Integer, UUID> topicIds = new TreeMap<>();
       for (int node : LocalCluster.IDS) {
         records.put(node, cluster.createTopic("orders-" + node, 1));
-        topicIds.put(node, cluster.awaitWhole("orders-" + node).topicId());
+        topicIds.put(node, cluster.awaitInSync("orders-" + node).topicId());
         await(records.get(node).write(100));
       }
       cluster.crashAll();
@@ -102,7 +102,7 @@ class LostDiskClusterTest {
       }
       LocalCluster.IDS.forEach(cluster::start);
       for (int node : LocalCluster.IDS) {
-        cluster.awaitWhole("orders-" + node);
+        cluster.awaitInSync("orders-" + node);
         await(records.get(node).write(100));
       }
       cluster.crashAll();
@@ -113,8 +113,8 @@ class LostDiskClusterTest {
       LocalCluster.IDS.forEach(cluster::start);
 
       for (int node : LocalCluster.IDS) {
-        cluster.awaitWhole("orders-" + node);
-        records.get(node).assertAllThere();
+        cluster.awaitInSync("orders-" + node);
+        records.get(node).assertAllStoredInOrder();
       }
     }
   }

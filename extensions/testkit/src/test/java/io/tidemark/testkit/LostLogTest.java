@@ -47,17 +47,17 @@ class LostLogTest {
     TIDEMARK.createTopic(TOPIC, 1, Map.of("unclean-leader-election", "true"));
     try (Numbers numbers = new Numbers(TIDEMARK, TOPIC)) {
       InProcessNodes.await(numbers.write(10));
-      assertEquals(10, GroupRun.of(TIDEMARK, GROUP, TOPIC, 10).size());
+      assertEquals(10, GroupRun.consume(TIDEMARK, GROUP, TOPIC, 10).size());
     }
 
     loseLog();
     try (Numbers numbers = new Numbers(TIDEMARK, TOPIC)) {
       InProcessNodes.await(numbers.write(6));
 
-      assertEquals(List.of("0", "1", "2"), GroupRun.of(TIDEMARK, GROUP, TOPIC, 3));
+      assertEquals(List.of("0", "1", "2"), GroupRun.consume(TIDEMARK, GROUP, TOPIC, 3));
       GroupDescription group = InProcessNodes.await(TIDEMARK.client().admin().describeGroup(GROUP));
       assertEquals(3, group.partitions().get(new TopicPartition(TOPIC, 0)).committed());
-      assertEquals(List.of("3", "4", "5"), GroupRun.of(TIDEMARK, GROUP, TOPIC, 3));
+      assertEquals(List.of("3", "4", "5"), GroupRun.consume(TIDEMARK, GROUP, TOPIC, 3));
     }
   }
 }

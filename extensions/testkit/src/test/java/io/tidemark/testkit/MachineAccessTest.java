@@ -41,7 +41,8 @@ class MachineAccessTest {
 
   record Written(String text) {}
 
-private static final Write SMALL_WRITE = new Write(/* padding= */ "", /* eventBytes= */ 1, /* replyBytes= */ 1);
+  private static final Write SMALL_WRITE =
+      new Write(/* padding= */ "", /* eventBytes= */ 1, /* replyBytes= */ 1);
 
   private static final MachineType<Written, Integer> TEXTS =
       MachineType.<Written, Integer>of("texts", 0)
@@ -109,7 +110,9 @@ private static final Write SMALL_WRITE = new Write(/* padding= */ "", /* eventBy
             machine.ask(new Read(tooLarge)))) {
       assertEquals(ErrorCode.MESSAGE_TOO_LARGE, errorOf(call));
     }
-    assertEquals("1", await(machine.ask(new Write(/* padding= */ "", /* eventBytes= */ 1, /* replyBytes= */ 0))));
+    assertEquals(
+        "1",
+        await(machine.ask(new Write(/* padding= */ "", /* eventBytes= */ 1, /* replyBytes= */ 0))));
   }
 
   @Test
@@ -119,12 +122,12 @@ private static final Write SMALL_WRITE = new Write(/* padding= */ "", /* eventBy
 
     List<CompletionStage<String>> replies =
         IntStream.range(0, 80).mapToObj(i -> machine.ask(new Write("", bytes, bytes))).toList();
-    List<CompletionStage<String>> answers =
+    List<CompletionStage<String>> queryResults =
         IntStream.range(0, 80).mapToObj(i -> machine.ask(new Read(bytes + i))).toList();
 
     for (int i = 0; i < 80; i++) {
       assertEquals(String.valueOf(i + 1), await(replies.get(i)).substring(bytes));
-      assertEquals(bytes + i, await(answers.get(i)).length());
+      assertEquals(bytes + i, await(queryResults.get(i)).length());
     }
   }
 }

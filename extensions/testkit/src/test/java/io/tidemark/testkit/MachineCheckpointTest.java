@@ -57,7 +57,7 @@ class MachineCheckpointTest {
   void a_checkpoint_from_before_a_compaction_is_deleted_even_if_its_type_is_never_started_again()
       throws IOException {
     try (TidemarkTestKit kit = TidemarkTestKit.singleNode().start()) {
-      Path directory = FlippedBit.directoryOf(kit, 1);
+      Path directory = LogCorruption.directoryOf(kit, 1);
       add(kit, counter, "first");
       kit.stop(1);
       Path checkpoint;

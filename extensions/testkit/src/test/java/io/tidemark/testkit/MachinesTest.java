@@ -390,9 +390,9 @@ class MachinesTest {
     for (int id = 0; id < 12; id++) {
       assertEquals(1, await(set.refFor("m" + id).ask(new Add(1))));
     }
-for (int partition : List.of(0, 1, 2)) {
-polling().untilAsserted(() -> assertEquals(2, TIDEMARK.leader(type.topic(), partition)));
-}
+    for (int partition : List.of(0, 1, 2)) {
+      polling().untilAsserted(() -> assertEquals(2, TIDEMARK.leader(type.topic(), partition)));
+    }
   }
 
   @Test

@@ -51,7 +51,7 @@ class NodeByNodeStartTest {
     List<Integer> voters = new ArrayList<>();
     try {
       StorageInspection.open(dir.resolve("node-" + node))
-          .batches(
+          .forEachBatch(
               PartitionReplica.persistenceId(PartitionId.METADATA, node),
               batch -> {
                 List<Voter> recorded = batch.isControl() ? VotersRecord.read(batch) : List.of();

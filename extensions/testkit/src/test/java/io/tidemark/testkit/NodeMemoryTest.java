@@ -44,8 +44,10 @@ class NodeMemoryTest {
     }
     MemoryBudget memory = MemoryBudgetExtension.of(TIDEMARK.node(1));
     Awaitility.await()
-        .until(() -> memory.used(MemoryCategory.MACHINES) <= memory.limit(MemoryCategory.MACHINES));
-    assertThat(memory.used(MemoryCategory.MACHINES))
+        .until(
+            () ->
+                memory.usedBytes(MemoryCategory.MACHINES) <= memory.limit(MemoryCategory.MACHINES));
+    assertThat(memory.usedBytes(MemoryCategory.MACHINES))
         .isGreaterThan(memory.limit(MemoryCategory.MACHINES) / 2);
   }
 
@@ -73,10 +75,10 @@ class NodeMemoryTest {
         MemoryBudgetExtension.of(TIDEMARK.node(1)).open(MemoryCategory.KEYS, map("full").topic());
     keys.set(keys.limit() * 9 / 10);
 
-    Throwable refusal =
+    Throwable rejection =
         assertThrows(CompletionException.class, () -> await(map("full").put("new", "1")))
             .getCause();
-    assertEquals(ErrorCode.MEMORY_FULL, ((MachineException) refusal).error());
+    assertEquals(ErrorCode.MEMORY_FULL, ((MachineException) rejection).error());
     await(map("full").put("old", "2"));
     await(map("other").put("new", "1"));
 
@@ -92,7 +94,7 @@ class NodeMemoryTest {
     Awaitility.await()
         .untilAsserted(
             () ->
-                assertThat(memory.byOwner(MemoryCategory.PRODUCERS).keySet())
+                assertThat(memory.usedBytesByOwner(MemoryCategory.PRODUCERS).keySet())
                     .filteredOn(owner -> owner.contains("orders"))
                     .containsExactly("orders-2"));
   }

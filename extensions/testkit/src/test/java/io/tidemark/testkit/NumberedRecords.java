@@ -64,7 +64,7 @@ public final class NumberedRecords {
   }
 
   /** Every acknowledged number is there, once, and each partition has its numbers in order. */
-  public void assertAllThere() {
+  public void assertAllStoredInOrder() {
     Set<Integer> missing = new TreeSet<>(acknowledged);
     for (int partition = 0; partition < partitions; partition++) {
       List<Integer> found = read(partition);

@@ -42,7 +42,7 @@ final class Numbers implements AutoCloseable {
   }
 
   /** Each is there once, and in order. */
-  void assertAllThere() {
+  void assertAllStored() {
     PartitionReader reader = InProcessNodes.await(tidemark.client().reader(topic, 0));
     List<String> found =
         InProcessNodes.await(

@@ -125,7 +125,8 @@ class OperatingExamplesTest {
     Tidemark node = Tidemark.get(TIDEMARK.node(1));
 
     // The example gives up after 2 s, so the test repeats it, as a readiness probe would.
-    ConditionPoller.until("the example to report readiness", () -> isReady(node), ready -> ready);
+    ConditionPoller.pollUntil(
+        "the example to report readiness", () -> isReady(node), ready -> ready);
   }
 
   private static boolean isReady(Tidemark node) {

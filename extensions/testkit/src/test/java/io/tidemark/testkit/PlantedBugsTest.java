@@ -226,7 +226,7 @@ class PlantedBugsTest {
             "a wrong answer",
             "rule for answers",
             of(SUM.onQuery(Look.class, (s, it) -> (int) s.byteValue()))
-                .withAnswerRule(Look.class, (s, it, answer) -> answer == s.intValue())),
+                .withAnswerRule(Look.class, (s, it, response) -> response == s.intValue())),
         bug(
             "a wrong reply",
             "rule for replies",
@@ -235,7 +235,7 @@ class PlantedBugsTest {
         bug(
             "a rule that nothing reaches",
             "never checked",
-            of(SUM).withAnswerRule(Share.class, (s, it, answer) -> false).withSeeds(1)),
+            of(SUM).withAnswerRule(Share.class, (s, it, response) -> false).withSeeds(1)),
         bug(
             "the branch for version 2",
             "by zero",

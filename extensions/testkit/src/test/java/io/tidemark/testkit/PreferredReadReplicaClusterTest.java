@@ -25,7 +25,7 @@ class PreferredReadReplicaClusterTest {
     try (LocalCluster cluster = new LocalCluster(dir)) {
       NumberedRecords records = cluster.createTopic(TOPIC, 1);
       await(records.write(300));
-      int leader = cluster.awaitWhole(TOPIC).partitions().get(0).leader();
+      int leader = cluster.awaitInSync(TOPIC).partitions().get(0).leader();
       int preferred =
           LocalCluster.IDS.stream().filter(id -> id != leader).findFirst().orElseThrow();
       PartitionReader reader =
@@ -46,7 +46,7 @@ class PreferredReadReplicaClusterTest {
     long next = from;
     while (next < to) {
       PartitionReader.Batches response = await(reader.fetch(next));
-      List<RecordBatch> batches = RecordBatches.list(response.records().duplicate());
+      List<RecordBatch> batches = RecordBatches.parse(response.records().duplicate());
       for (RecordBatch batch : batches) {
         assertThat(batch.baseOffset()).as("a gap at offset " + next).isLessThanOrEqualTo(next);
         next = Math.max(next, Math.min(batch.nextOffset(), response.highWatermark()));

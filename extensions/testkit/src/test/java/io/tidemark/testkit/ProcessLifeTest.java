@@ -29,7 +29,7 @@ class ProcessLifeTest {
   void
       killing_the_test_jvm_terminates_all_node_processes_including_paused_nodes_and_child_processes()
           throws Exception {
-    List<String> command = new ArrayList<>(ApplicationLaunchSpec.java());
+    List<String> command = new ArrayList<>(ApplicationLaunchSpec.javaCommand());
     command.addAll(List.of("-cp", ApplicationLaunchSpec.of(Doomed.class).classPath()));
     command.addAll(List.of(Doomed.class.getName(), dir.toString()));
     Process test = new ProcessBuilder(command).redirectErrorStream(true).start();
@@ -76,7 +76,7 @@ class ProcessLifeTest {
       first.destroyForcibly();
       await().atMost(ConditionPoller.TIMEOUT).until(() -> nodes.process(1) != first);
       awaitIdle(nodes, 1);
-      nodes.check();
+      nodes.checkNoUnexpectedExit();
       Process second = nodes.process(1);
       ProcessHandle child = second.children().findAny().orElseThrow();
 
@@ -103,8 +103,8 @@ class ProcessLifeTest {
   }
 
   private static void awaitIdle(ApplicationNodes nodes, int id) {
-    ConditionPoller.until(
-        "the start", () -> nodes.log(id), log -> log.text().lines().anyMatch("idle"::equals));
+    ConditionPoller.pollUntil(
+        "the start", () -> nodes.outputOf(id), log -> log.text().lines().anyMatch("idle"::equals));
   }
 
   /** A test that never cleans up. */

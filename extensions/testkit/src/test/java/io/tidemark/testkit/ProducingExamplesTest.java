@@ -1,9 +1,7 @@
 package io.tidemark.testkit;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import io.tidemark.serialization.Deserializer;
-import io.tidemark.common.IsolationLevel;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
@@ -26,6 +24,8 @@ import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.RecordMetadata;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.common.Compression;
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
 import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.nio.ByteBuffer;
@@ -99,7 +99,7 @@ class ProducingExamplesTest {
   @Test
   void the_supervision_example_resumes_after_an_oversized_record_is_rejected() {
     Order oversized = new Order("customer-9", "x".repeat(2_000_000));
-List<Order> orders = List.of(ORDERS.get(0), oversized, new Order("customer-10", "coffee"));
+    List<Order> orders = List.of(ORDERS.get(0), oversized, new Order("customer-10", "coffee"));
     // docs: supervision
     CompletionStage<Done> written =
         Source.from(orders)
@@ -115,7 +115,9 @@ List<Order> orders = List.of(ORDERS.get(0), oversized, new Order("customer-10", 
             .runWith(Sink.ignore(), system);
     // docs: end
     InProcessNodes.await(written);
-assertThat(TIDEMARK.read("orders", Deserializer.string(), IsolationLevel.READ_UNCOMMITTED)).anyMatch(it -> it.contains("customer-10")).noneMatch(it -> it.contains("customer-9"));
+    assertThat(TIDEMARK.read("orders", Deserializer.string(), IsolationLevel.READ_UNCOMMITTED))
+        .anyMatch(it -> it.contains("customer-10"))
+        .noneMatch(it -> it.contains("customer-9"));
   }
 
   @Test

@@ -80,7 +80,7 @@ class RandomValuesTest {
       for (int i = 0; i < sources.size(); i++) {
         var put = (Command<Object, Boolean>) app.getMethod("value" + i).invoke(null);
         String id = (i % 2 == 0 ? "snapshot" : "event") + i;
-        Throwable refusal =
+        Throwable rejection =
             await(
                 Machines.get(node.node(1))
                     .init(type)
@@ -88,9 +88,9 @@ class RandomValuesTest {
                     .ask(put)
                     .handle((reply, failure) -> failure));
         assertTrue(
-            refusal == null || sources.get(i).contains(RandomTypes.DOUBTFUL),
-            seed + ": " + refusal + " for " + sources.get(i));
-        expected.put(id, describe(refusal == null ? put : null));
+            rejection == null || sources.get(i).contains(RandomTypes.DOUBTFUL),
+            seed + ": " + rejection + " for " + sources.get(i));
+        expected.put(id, describe(rejection == null ? put : null));
       }
 
       await(node.client().admin().compact(type.topic()));
@@ -122,7 +122,8 @@ class RandomValuesTest {
             directory.resolve("App.java"), APP.formatted(members + types.declarations()));
     assertEquals(
         0,
-        ToolProvider.getSystemJavaCompiler().run(/* in= */ null, /* out= */ null, /* err= */ null, "-proc:none", file.toString()));
+        ToolProvider.getSystemJavaCompiler()
+            .run(/* in= */ null, /* out= */ null, /* err= */ null, "-proc:none", file.toString()));
     return sources;
   }
 

@@ -75,7 +75,7 @@ class RangeRepairTest {
     topic = name;
     TIDEMARK.createTopic(topic, 1, settings);
     topicId = InProcessNodes.await(TIDEMARK.client().describeTopic(topic)).topicId();
-    NODES.forEach(node -> directories.put(node, FlippedBit.directoryOf(TIDEMARK, node)));
+    NODES.forEach(node -> directories.put(node, LogCorruption.directoryOf(TIDEMARK, node)));
     write(0, records);
     TIDEMARK.awaitInSync(topic);
   }
@@ -98,7 +98,7 @@ class RangeRepairTest {
 
   private Path segment(int node, int number) throws IOException {
     Path log = directories.get(node).resolve("journal").resolve(topicId + "-0%40" + node);
-    List<Path> all = DamagedSegment.filesIn(log);
+    List<Path> all = DamagedSegment.listFiles(log);
     return all.get(Math.floorMod(number, all.size()));
   }
 
@@ -144,17 +144,17 @@ class RangeRepairTest {
 
   /** {@code next} has the next offset and the next value. */
   private boolean readsAll(int node, int[] next, int records) throws Exception {
-    FetchResponse answer;
+    FetchResponse response;
     do {
-      CompletableFuture<FetchResponse> answered = new CompletableFuture<>();
+      CompletableFuture<FetchResponse> pendingResponse = new CompletableFuture<>();
       Node.of(TIDEMARK.node(node))
           .broker()
-          .ask(
+          .sendToReplica(
               Caller.APPLICATION,
-              FetchRequest.reader(new PartitionId(topicId, 0), -1, next[0], 0, 1 << 20),
-              answered::complete);
-      answer = answered.get(10, TimeUnit.SECONDS);
-      for (RecordBatch batch : RecordBatches.list(answer.records())) {
+              FetchRequest.forConsumer(new PartitionId(topicId, 0), -1, next[0], 0, 1 << 20),
+              pendingResponse::complete);
+      response = pendingResponse.get(10, TimeUnit.SECONDS);
+      for (RecordBatch batch : RecordBatches.parse(response.records())) {
         batch.records().stream()
             .filter(it -> it.offset() >= next[0])
             .map(it -> it.value().getInt(it.value().position()))
@@ -162,7 +162,7 @@ class RangeRepairTest {
             .forEach(it -> assertEquals(next[1]++, it));
         next[0] = (int) batch.nextOffset();
       }
-    } while (answer.records().hasRemaining());
+    } while (response.records().hasRemaining());
     return next[1] == records;
   }
 

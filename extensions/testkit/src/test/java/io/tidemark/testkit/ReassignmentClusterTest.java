@@ -77,7 +77,7 @@ class ReassignmentClusterTest {
   @Test
   void reassigning_the_leader_replica_away_and_back_under_load_loses_no_records() {
     createWithTwoReplicas("orders");
-    refusesUnknownBroker();
+    assertUnknownBrokerIsRejected();
     await(records.write(500));
     List<Integer> targetReplicas = List.of(other(), before.get(1));
 
@@ -92,17 +92,17 @@ class ReassignmentClusterTest {
     awaitMoved(before);
     await(back);
 
-    records.assertAllThere();
+    records.assertAllStoredInOrder();
     assertEquals(4_500, records.acknowledged());
   }
 
-  private void refusesUnknownBroker() {
+  private void assertUnknownBrokerIsRejected() {
     CompletionException failure =
         assertThrows(
             CompletionException.class,
             () -> await(cluster.client().admin().reassignPartition(topic, 0, List.of(9))));
-    TopicException refused = assertInstanceOf(TopicException.class, failure.getCause());
-    assertEquals(ErrorCode.INVALID_REPLICA_ASSIGNMENT, refused.error());
+    TopicException rejection = assertInstanceOf(TopicException.class, failure.getCause());
+    assertEquals(ErrorCode.INVALID_REPLICA_ASSIGNMENT, rejection.error());
   }
 
   /**
@@ -142,7 +142,7 @@ class ReassignmentClusterTest {
     cluster.start(down);
 
     cluster.awaitAssert(() -> assertEquals(0, segments(down)));
-    records.assertAllThere();
+    records.assertAllStoredInOrder();
   }
 
   /** Segment files of the topic's only partition on that node's disk. */

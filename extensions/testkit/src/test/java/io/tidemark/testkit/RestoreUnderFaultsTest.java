@@ -177,10 +177,11 @@ class RestoreUnderFaultsTest {
     }
   }
 
-  private static <A extends ReplicaResponse> A ask(TidemarkTestKit kit, ReplicaRequest<A> request) {
-    CompletableFuture<A> answer = new CompletableFuture<>();
-    Node.of(kit.node(1)).broker().ask(Caller.APPLICATION, request, answer::complete);
-    return await(answer);
+  private static <A extends ReplicaResponse> A sendRequest(
+      TidemarkTestKit kit, ReplicaRequest<A> request) {
+    CompletableFuture<A> response = new CompletableFuture<>();
+    Node.of(kit.node(1)).broker().sendToReplica(Caller.APPLICATION, request, response::complete);
+    return await(response);
   }
 
   /** Checks scenario a08. */
@@ -221,7 +222,16 @@ class RestoreUnderFaultsTest {
       polling().until(() -> earliest(target, "unrestored") > 0);
       assertEquals(List.of("old"), read(target, "orders"));
 
-      FetchResponse ahead = ask(target, FetchRequest.reader(orders, /* leaderEpoch= */ -1, /* offset= */ 10, /* maxWaitMs= */ 0, /* maxBytes= */ 1_000).after(7));
+      FetchResponse ahead =
+          sendRequest(
+              target,
+              FetchRequest.forConsumer(
+                      orders,
+                      /* leaderEpoch= */ -1,
+                      /* offset= */ 10,
+                      /* maxWaitMs= */ 0,
+                      /* maxBytes= */ 1_000)
+                  .withLastFetchedEpoch(7));
       assertEquals(
           await(await(target.client().reader("orders", 0)).latest()),
           ahead.diverging().endOffset());
@@ -231,11 +241,11 @@ class RestoreUnderFaultsTest {
       PartitionId coordinator =
           new PartitionId(
               await(target.client().describeTopic(TopicName.TRANSACTIONS)).topicId(),
-              abort.partitionOf(ControllerRequest.CreateInternalTopic.PARTITIONS));
+              abort.coordinatorPartition(ControllerRequest.CreateInternalTopic.PARTITIONS));
       polling()
           .until(
               () ->
-                  ask(target, new CoordinatorRequest(coordinator, abort))
+                  sendRequest(target, new CoordinatorRequest(coordinator, abort))
                       .toString()
                       .contains("restored from a backup"));
 

@@ -99,7 +99,7 @@ class RetentionClusterTest {
         id -> {
           cluster.stop(id);
           cluster.start(id);
-          cluster.awaitWhole(TOPIC);
+          cluster.awaitInSync(TOPIC);
         });
     writeLargeRecords();
 

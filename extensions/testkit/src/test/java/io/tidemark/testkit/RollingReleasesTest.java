@@ -52,12 +52,12 @@ class RollingReleasesTest {
       deploy(2, load);
       await(two.refFor("gold").ask(new Two.Pay(1, "first", 500)));
       deploy(1, load);
-      Throwable refusal =
+      Throwable rejection =
           await(
               one.refFor("gold")
                   .ask(new One.Pay(1, "refused"))
                   .handle((reply, failure) -> failure));
-      assertTrue(String.valueOf(refusal).contains("points"), String.valueOf(refusal));
+      assertTrue(String.valueOf(rejection).contains("points"), String.valueOf(rejection));
       deploy(2, load);
       deploy(3, load);
     } finally {

@@ -131,13 +131,13 @@ class SeveralMachinesTest {
 
   @Test
   void settle_completes_more_external_calls_than_their_concurrency_limit() {
-    CompletableFuture<Integer> answer = new CompletableFuture<>();
+    CompletableFuture<Integer> response = new CompletableFuture<>();
     kit.withExternalCalls(
-        ExternalCalls.on(Loan.class, RetryPolicy.defaults().withConcurrency(2), it -> answer));
+        ExternalCalls.on(Loan.class, RetryPolicy.defaults().withConcurrency(2), it -> response));
     IntStream.range(0, 10).forEach(it -> kit.tell(ACCOUNT, "a" + it, new Borrow()));
     assertFalse(kit.settle());
 
-    answer.complete(7);
+    response.complete(7);
 
     assertTrue(kit.settle());
     assertEquals(10, kit.states(ACCOUNT).size());

@@ -56,7 +56,7 @@ class SingleNodeTest {
     TIDEMARK.createTopic("written", 1);
     try (Numbers numbers = new Numbers(TIDEMARK, "written")) {
       InProcessNodes.await(numbers.write(100));
-      numbers.assertAllThere();
+      numbers.assertAllStored();
     }
   }
 
@@ -72,7 +72,7 @@ class SingleNodeTest {
       TIDEMARK.restart(1);
 
       InProcessNodes.await(more);
-      numbers.assertAllThere();
+      numbers.assertAllStored();
     }
   }
 
@@ -88,16 +88,16 @@ class SingleNodeTest {
     TidemarkClient client = TIDEMARK.client();
     TopicDescription well = InProcessNodes.await(client.describeTopic("well"));
 
-    CompletionException refused =
+    CompletionException rejection =
         assertThrows(
             CompletionException.class,
             () -> InProcessNodes.await(client.admin().describeReplica(well, -1, 1)));
 
-    assertInstanceOf(TopicException.class, refused.getCause());
+    assertInstanceOf(TopicException.class, rejection.getCause());
     assertThrows(IllegalArgumentException.class, () -> new PartitionId(null, 0));
     try (Numbers numbers = new Numbers(TIDEMARK, "well")) {
       InProcessNodes.await(numbers.write(10));
-      numbers.assertAllThere();
+      numbers.assertAllStored();
     }
   }
 
@@ -119,7 +119,7 @@ class SingleNodeTest {
 
       InProcessNodes.await(pendingDescription);
       InProcessNodes.await(waiting);
-      numbers.assertAllThere();
+      numbers.assertAllStored();
     }
   }
 
@@ -189,8 +189,8 @@ class SingleNodeTest {
             () -> kit.stop(1),
             () -> kit.restart(1),
             () -> kit.isolate(1))) {
-      IllegalStateException refused = assertThrows(IllegalStateException.class, method);
-      assertTrue(refused.getMessage().contains("not started"), refused.getMessage());
+      IllegalStateException rejection = assertThrows(IllegalStateException.class, method);
+      assertTrue(rejection.getMessage().contains("not started"), rejection.getMessage());
     }
     kit.close();
     assertThrows(IllegalStateException.class, TIDEMARK::start);

@@ -74,14 +74,22 @@ class StoredRecordsTest {
       EventStore journal = new EventStore(Node.of(kit.node(1)).journal());
       SerializedPayload payload =
           new SerializedPayload(4, "", StandardCharsets.UTF_8.encode("ENTITY"));
-      var event = new StoredEvent(/* sequenceNr= */ 1, /* timestamp= */ 0, "writer", /* adapterManifest= */ "", List.of(), payload, Optional.empty());
+      var event =
+          new StoredEvent(
+              /* sequenceNr= */ 1,
+              /* timestamp= */ 0,
+              "writer",
+              /* adapterManifest= */ "",
+              List.of(),
+              payload,
+              Optional.empty());
       List<String> texts = List.of("RECORD", "VALUE", "MACHINE", "ENTITY", "NEIGHBOUR");
       kit.createTopic("letters", 1);
       kit.createTopic("names", 1, Map.of("cleanup-policy", "compact"));
       write(kit, "letters", "RECORD", "NEIGHBOUR");
       write(kit, "names", "VALUE");
       await(people.refFor("anna").ask(new Rename("MACHINE")));
-      await(journal.append("anna", 0, List.of(journal.entryOf("anna", List.of(event)))));
+      await(journal.append("anna", 0, List.of(journal.encodeWrite("anna", List.of(event)))));
       await(admin.backups().take(it -> {}));
       until(() -> inStore(texts).equals(texts));
 
@@ -133,7 +141,7 @@ class StoredRecordsTest {
       until(
           () ->
               node.runsAllReplicas()
-                  && !node.findsTieredRecords()
+                  && !node.hasFoundTieredRecords()
                   && BackgroundFailures.get(kit.node(1))
                       .current()
                       .toString()
@@ -144,7 +152,7 @@ class StoredRecordsTest {
         }
       }
 
-      until(node::findsTieredRecords);
+      until(node::hasFoundTieredRecords);
       assertEquals(List.of("old", "new"), read(kit, "clicks"));
     }
   }

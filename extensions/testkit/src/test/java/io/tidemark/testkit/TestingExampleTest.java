@@ -65,7 +65,7 @@ class TestingExampleTest {
   }
 
   private static void awaitDataConnection(ActorSystem<?> from, int node) {
-    ConditionPoller.until(
+    ConditionPoller.pollUntil(
         "a data connection from " + from.address() + " to node " + node,
         () -> DataChannels.get(from).isConnectedTo(TIDEMARK.node(node).address()),
         connected -> connected);

@@ -1,10 +1,10 @@
 package io.tidemark.testkit;
 
-import org.awaitility.Awaitility;
-import java.time.Duration;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.testkit.internal.nodes.InProcessNodes;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -29,7 +29,7 @@ class ThreeNodesTest {
       TIDEMARK.awaitOtherLeader("killed", 0, leader);
       TIDEMARK.restart(leader);
       TIDEMARK.awaitInSync("killed");
-      numbers.assertAllThere();
+      numbers.assertAllStored();
     }
   }
 
@@ -48,7 +48,7 @@ class ThreeNodesTest {
       TIDEMARK.heal();
 
       TIDEMARK.awaitInSync("cut");
-      numbers.assertAllThere();
+      numbers.assertAllStored();
     }
   }
 
@@ -59,21 +59,26 @@ class ThreeNodesTest {
     TIDEMARK.createTopic("stopped", 1);
     try (Numbers numbers = new Numbers(TIDEMARK, "stopped")) {
       InProcessNodes.await(numbers.write(10));
-int leader = TIDEMARK.leader("stopped", 0);
+      int leader = TIDEMARK.leader("stopped", 0);
 
       TIDEMARK.stop(leader);
-int successor = TIDEMARK.awaitOtherLeader("stopped", 0, leader);
-awaitControlledShutdownOf(leader, Node.of(TIDEMARK.node(successor)));
+      int successor = TIDEMARK.awaitOtherLeader("stopped", 0, leader);
+      awaitControlledShutdownOf(leader, Node.of(TIDEMARK.node(successor)));
       InProcessNodes.await(numbers.write(10));
 
       TIDEMARK.restart(leader);
       TIDEMARK.awaitInSync("stopped");
-      numbers.assertAllThere();
+      numbers.assertAllStored();
     }
   }
 
-/** Waits until another node's metadata shows that the broker has requested a controlled shutdown. The controller records this together with the handover, and never after a crash. */
-private static void awaitControlledShutdownOf(int brokerId, Node other) {
-Awaitility.await("the controlled shutdown of node " + brokerId).atMost(Duration.ofMinutes(1)).until(() -> other.broker().image().brokers().get(brokerId).shuttingDown());
-}
+  /**
+   * Waits until another node's metadata shows that the broker has requested a controlled shutdown.
+   * The controller records this together with the handover, and never after a crash.
+   */
+  private static void awaitControlledShutdownOf(int brokerId, Node other) {
+    Awaitility.await("the controlled shutdown of node " + brokerId)
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> other.broker().image().brokers().get(brokerId).shuttingDown());
+  }
 }

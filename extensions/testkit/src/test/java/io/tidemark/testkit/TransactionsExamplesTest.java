@@ -90,7 +90,7 @@ class TransactionsExamplesTest {
         });
 
     RuntimeException overdrawn = new IllegalStateException("overdrawn");
-    var refused =
+    var rejected =
         bank.transactAsync(
             tx ->
                 tx.send(new ProducerRecord<>("accounts", "bob", "+5"))
@@ -105,7 +105,7 @@ class TransactionsExamplesTest {
     await(bank.close());
 
     assertEquals(new TransactionResult.Committed(), await(result));
-    assertSame(overdrawn, reasonOf(refused));
+    assertSame(overdrawn, reasonOf(rejected));
     assertEquals(ErrorCode.MESSAGE_TOO_LARGE, ((ProducerException) reasonOf(tooLarge)).error());
     assertTrue(
         TIDEMARK

@@ -38,7 +38,7 @@ public final class AclAdmin {
   public CompletionStage<Done> create(List<Acl> acls) {
     return pool.deliver(
         metadata
-            .require(null, new ControllerRequest.AlterAcls(acls, List.of()))
+            .sendOrFail(null, new ControllerRequest.AlterAcls(acls, List.of()))
             .thenApply(done -> Done.getInstance()));
   }
 
@@ -49,27 +49,27 @@ public final class AclAdmin {
   public CompletionStage<Done> delete(List<Acl> acls) {
     return pool.deliver(
         metadata
-            .require(null, new ControllerRequest.AlterAcls(List.of(), acls))
+            .sendOrFail(null, new ControllerRequest.AlterAcls(List.of(), acls))
             .thenApply(done -> Done.getInstance()));
   }
 
   /** Returns all rules, sorted by principal. */
   public CompletionStage<List<Acl>> list() {
-    return pool.deliver(list(new ArrayList<>()));
+    return pool.deliver(listRemaining(new ArrayList<>()));
   }
 
   /** Fetches the remaining rules page by page, and appends them to those fetched so far. */
-  private CompletionStage<List<Acl>> list(List<Acl> known) {
-    Acl after = known.isEmpty() ? null : known.get(known.size() - 1);
+  private CompletionStage<List<Acl>> listRemaining(List<Acl> acls) {
+    Acl after = acls.isEmpty() ? null : acls.get(acls.size() - 1);
     return metadata
-        .require(null, new ControllerRequest.ListAcls(after))
+        .sendOrFail(null, new ControllerRequest.ListAcls(after))
         .thenCompose(
             response -> {
               List<Acl> page = ((ControllerResponse.AclsListed) response).acls();
-              known.addAll(page);
+              acls.addAll(page);
               return page.size() < Acl.MAX_PER_MESSAGE
-                  ? CompletableFuture.completedFuture(known)
-                  : list(known);
+                  ? CompletableFuture.completedFuture(acls)
+                  : listRemaining(acls);
             });
   }
 }

@@ -39,7 +39,7 @@ import java.util.function.Consumer;
  */
 public final class BackupAdmin {
 
-  private static final Executor LATER =
+  private static final Executor POLL_DELAY_EXECUTOR =
       CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS, Runnable::run);
 
   private final MetadataClient metadata;
@@ -59,7 +59,7 @@ public final class BackupAdmin {
    */
   public CompletionStage<Backup> take(Consumer<BackupProgress> progress) {
     return pool.deliver(
-        run(new BackupTask(Kind.TAKE, ""), progress).thenApply(it -> it.backups().get(0)));
+        runTask(new BackupTask(Kind.TAKE, ""), progress).thenApply(it -> it.backups().get(0)));
   }
 
   /**
@@ -69,7 +69,8 @@ public final class BackupAdmin {
    */
   public CompletionStage<List<Backup>> list(String url) {
     return pool.deliver(
-        run(new BackupTask(Kind.LIST, url), progress -> {}).thenApply(BackupTaskState::backups));
+        runTask(new BackupTask(Kind.LIST, url), progress -> {})
+            .thenApply(BackupTaskState::backups));
   }
 
   /**
@@ -81,7 +82,7 @@ public final class BackupAdmin {
    */
   public CompletionStage<BackupCheckResult> verify(String url, Consumer<BackupProgress> progress) {
     return pool.deliver(
-        run(new BackupTask(Kind.VERIFY, url), progress).thenApply(BackupTaskState::check));
+        runTask(new BackupTask(Kind.VERIFY, url), progress).thenApply(BackupTaskState::check));
   }
 
   /**
@@ -95,8 +96,8 @@ public final class BackupAdmin {
    * {@code tidemark.restore.from} instead.
    */
   public CompletionStage<Backup> restore(
-      RestoreOptions restore, Consumer<BackupProgress> progress) {
-    return pool.deliver(run(restore.task(), progress).thenApply(it -> it.backups().get(0)));
+      RestoreOptions options, Consumer<BackupProgress> progress) {
+    return pool.deliver(runTask(options.task(), progress).thenApply(it -> it.backups().get(0)));
   }
 
   /**
@@ -107,7 +108,7 @@ public final class BackupAdmin {
    */
   public CompletionStage<Done> finishRestore() {
     return pool.deliver(
-        require(new ControllerRequest.FinishRestore()).thenApply(done -> Done.getInstance()));
+        sendOrFail(new ControllerRequest.FinishRestore()).thenApply(done -> Done.getInstance()));
   }
 
   /**
@@ -117,44 +118,45 @@ public final class BackupAdmin {
    */
   public CompletionStage<Done> cancelRestore() {
     return pool.deliver(
-        run(new BackupTask(Kind.CANCEL_RESTORE, ""), progress -> {})
+        runTask(new BackupTask(Kind.CANCEL_RESTORE, ""), progress -> {})
             .thenApply(done -> Done.getInstance()));
   }
 
   /** Returns whether continuous backup is enabled, and the time of the last complete backup. */
   public CompletionStage<ContinuousBackupStatus> status() {
     return pool.deliver(
-        require(new ControllerRequest.DescribeBackups())
+        sendOrFail(new ControllerRequest.DescribeBackups())
             .thenApply(it -> ((ControllerResponse.BackupsDescribed) it).status()));
   }
 
   /** Starts a task on the controller, and completes with the task's final state. */
-  private CompletionStage<BackupTaskState> run(BackupTask task, Consumer<BackupProgress> progress) {
-    Call call = new Call(task, progress);
-    call.poll();
-    return call.result;
+  private CompletionStage<BackupTaskState> runTask(
+      BackupTask task, Consumer<BackupProgress> progress) {
+    TaskPoller poller = new TaskPoller(task, progress);
+    poller.poll();
+    return poller.result;
   }
 
   /**
    * Polls the controller until one backup task is done. Each poll starts a new stage, because a
    * chain of stages would keep growing during a task that takes hours.
    */
-  private final class Call {
+  private final class TaskPoller {
     private final UUID id = UUID.randomUUID();
     private final CompletableFuture<BackupTaskState> result = new CompletableFuture<>();
     private final List<Backup> backups = new ArrayList<>();
     private final BackupTask task;
     private final Consumer<BackupProgress> progress;
 
-    private Call(BackupTask task, Consumer<BackupProgress> progress) {
+    private TaskPoller(BackupTask task, Consumer<BackupProgress> progress) {
       this.task = task;
       this.progress = progress;
     }
 
     private void poll() {
       Backup after = backups.isEmpty() ? null : backups.get(backups.size() - 1);
-      require(new ControllerRequest.RunBackupTask(id, task, after))
-          .thenAcceptAsync(it -> answered((BackupTaskState) it), pool)
+      sendOrFail(new ControllerRequest.RunBackupTask(id, task, after))
+          .thenAcceptAsync(it -> handleTaskState((BackupTaskState) it), pool)
           .exceptionally(
               failure -> {
                 result.completeExceptionally(failure);
@@ -162,7 +164,7 @@ public final class BackupAdmin {
               });
     }
 
-    private void answered(BackupTaskState state) {
+    private void handleTaskState(BackupTaskState state) {
       progress.accept(state.progress());
       backups.addAll(state.backups());
       if (state.done()) {
@@ -175,15 +177,15 @@ public final class BackupAdmin {
                 state.check(),
                 state.warning()));
       } else if (!result.isDone()) {
-        LATER.execute(this::poll);
+        POLL_DELAY_EXECUTOR.execute(this::poll);
       }
     }
   }
 
   /** Sends a request to the controller, and turns a rejection into a {@link BackupException}. */
-  private CompletionStage<ControllerResponse> require(ControllerRequest request) {
+  private CompletionStage<ControllerResponse> sendOrFail(ControllerRequest request) {
     return metadata
-        .ask(request, BackupException::new)
+        .sendToController(request, BackupException::new)
         .thenApply(
             response -> {
               if (response instanceof ControllerResponse.Failed failed) {

@@ -1,6 +1,7 @@
 package io.tidemark.client;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.client.internal.LoggerNames;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
@@ -28,30 +29,37 @@ final class BadRecordHandler {
   private static final Logger LOG = EscapingLogger.of(LoggerNames.CONSUMER);
 
   /** The minimum time between log lines, because a topic may have very many bad records. */
-  private static final long LOG_NANOS = SECONDS.toNanos(1);
+  private static final long LOG_INTERVAL_NANOS = SECONDS.toNanos(1);
 
-  /** The maximum length of the failure text in logs and headers, because an exception may quote the whole value. */
+  /**
+   * The maximum length of the failure text in logs and headers, because an exception may quote the
+   * whole value.
+   */
   private static final int MAX_REASON_LENGTH = 1_000;
 
   private final ConsumerSettings<?, ?> settings;
-  private @Nullable Producer<ByteBuffer, ByteBuffer> deadLetters;
-  private long loggedAt = System.nanoTime() - LOG_NANOS;
-  private long unlogged;
+  private @Nullable Producer<ByteBuffer, ByteBuffer> deadLetterProducer;
+  private long lastLoggedAtNanos = System.nanoTime() - LOG_INTERVAL_NANOS;
+  private long suppressedCount;
 
   BadRecordHandler(ConsumerSettings<?, ?> settings) {
     this.settings = settings;
   }
 
-  void skipped(SerializationException failure) {
-    log("Skipped a record", failure);
+  void logSkipped(SerializationException failure) {
+    logRateLimited("Skipped a record", failure);
   }
 
-  /** Copies a record to the dead-letter topic, and completes when the copy is acknowledged. Additional headers name the record's origin and the failure, unless they would make the record too large. */
-  CompletionStage<RecordMetadata> send(
+  /**
+   * Copies a record to the dead-letter topic, and completes when the copy is acknowledged.
+   * Additional headers name the record's origin and the failure, unless they would make the record
+   * too large.
+   */
+  CompletionStage<RecordMetadata> sendToDeadLetterTopic(
       ConsumerRecord<ByteBuffer, ByteBuffer> record, SerializationException failure) {
-    log("Sending a record to dead-letter topic " + settings.deadLetterTopic(), failure);
-    if (deadLetters == null) {
-      deadLetters =
+    logRateLimited("Sending a record to dead-letter topic " + settings.deadLetterTopic(), failure);
+    if (deadLetterProducer == null) {
+      deadLetterProducer =
           Producer.create(
               ProducerSettings.create(
                       settings.client(), Serializer.byteBuffer(), Serializer.byteBuffer())
@@ -66,7 +74,7 @@ final class BadRecordHandler {
     headers.add(header("tidemark.offset", record.offset()));
     headers.add(header("tidemark.timestamp", record.timestamp()));
     headers.add(header("tidemark.failure", reasonOf(failure)));
-    Producer<ByteBuffer, ByteBuffer> producer = deadLetters;
+    Producer<ByteBuffer, ByteBuffer> producer = deadLetterProducer;
     return producer
         .send(toDeadLetter(record, headers))
         .exceptionallyCompose(
@@ -91,9 +99,12 @@ final class BadRecordHandler {
         headers);
   }
 
-  private static boolean isTooLarge(Throwable failure) { return FailureCauses.cause(failure) instanceof ProducerException cause && cause.error() == ErrorCode.MESSAGE_TOO_LARGE; }
+  private static boolean isTooLarge(Throwable failure) {
+    return FailureCauses.unwrap(failure) instanceof ProducerException cause
+        && cause.error() == ErrorCode.MESSAGE_TOO_LARGE;
+  }
 
-private static String reasonOf(SerializationException failure) {
+  private static String reasonOf(SerializationException failure) {
     String reason = String.valueOf(failure.getMessage());
     return reason.substring(0, Math.min(reason.length(), MAX_REASON_LENGTH));
   }
@@ -102,21 +113,24 @@ private static String reasonOf(SerializationException failure) {
     return new Header(name, StandardCharsets.UTF_8.encode(value.toString()));
   }
 
-  private void log(String action, SerializationException failure) {
+  private void logRateLimited(String action, SerializationException failure) {
     long now = System.nanoTime();
-    if (now - loggedAt < LOG_NANOS) {
-      unlogged++;
+    if (now - lastLoggedAtNanos < LOG_INTERVAL_NANOS) {
+      suppressedCount++;
       return;
     }
-    String more = unlogged == 0 ? "" : "; " + unlogged + " similar failures since the last message";
-    LOG.warn("{}: {}{}", action, reasonOf(failure), more);
-    loggedAt = now;
-    unlogged = 0;
+    String suppressedNote =
+        suppressedCount == 0
+            ? ""
+            : "; " + suppressedCount + " similar failures since the last message";
+    LOG.warn("{}: {}{}", action, reasonOf(failure), suppressedNote);
+    lastLoggedAtNanos = now;
+    suppressedCount = 0;
   }
 
   void close() {
-    if (deadLetters != null) {
-      deadLetters.close();
+    if (deadLetterProducer != null) {
+      deadLetterProducer.close();
     }
   }
 }

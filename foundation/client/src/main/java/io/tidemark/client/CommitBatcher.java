@@ -19,17 +19,17 @@ import java.time.Duration;
  * <p>A batch is due after {@code max-batch} offsets or {@code max-interval}. It keeps growing while
  * it waits for the previous commit and for a pause of 20 ms between commits.
  *
- * <p>Invariant: a batch never exceeds {@link #MAX_GROWTH} times {@code max-batch} offsets. A batch
- * of that size skips the pause, so the pause does not limit throughput.
+ * <p>Invariant: a batch never exceeds {@link #MAX_GROWTH_FACTOR} times {@code max-batch} offsets. A
+ * batch of that size skips the pause, so the pause does not limit throughput.
  */
 final class CommitBatcher extends GraphStage<FlowShape<CommittableOffset, CommittableOffsetBatch>> {
-  private static final int MAX_GROWTH = 100;
+  private static final int MAX_GROWTH_FACTOR = 100;
 
   /**
    * The pause between commits. One commit costs the brokers as much as serving thousands of
    * records.
    */
-  private static final Duration BETWEEN_COMMITS = Duration.ofMillis(20);
+  private static final Duration PAUSE_BETWEEN_COMMITS = Duration.ofMillis(20);
 
   private enum Timer {
     INTERVAL,
@@ -38,16 +38,19 @@ final class CommitBatcher extends GraphStage<FlowShape<CommittableOffset, Commit
 
   private final Inlet<CommittableOffset> in = Inlet.create("CommitBatcher.in");
   private final Outlet<CommittableOffsetBatch> out = Outlet.create("CommitBatcher.out");
+
   /** The number of offsets at which a batch is committed at the next opportunity. */
   private final int dueSize;
+
   /** The number of offsets at which a batch stops growing, and the stage applies backpressure. */
   private final int fullSize;
+
   private final Duration interval;
   private final boolean allowsGaps;
 
   CommitBatcher(CommitterSettings settings) {
     this.dueSize = settings.maxBatch();
-    this.fullSize = MAX_GROWTH * dueSize;
+    this.fullSize = MAX_GROWTH_FACTOR * dueSize;
     this.interval = settings.maxInterval();
     this.allowsGaps = settings.allowsGaps();
   }
@@ -62,7 +65,7 @@ final class CommitBatcher extends GraphStage<FlowShape<CommittableOffset, Commit
     return new Logic();
   }
 
-  private static IllegalStateException gapBefore(CommittableOffset offset) {
+  private static IllegalStateException offsetGapException(CommittableOffset offset) {
     return new IllegalStateException(
         "%s has reached the Committer without the offset before it, so its commit could skip a record. Pass on each offset in order: use mapAsync, not mapAsyncUnordered. If the stream keeps the order and drops messages on purpose, use CommitterSettings.withGapsAllowed"
             .formatted(offset));
@@ -71,7 +74,7 @@ final class CommitBatcher extends GraphStage<FlowShape<CommittableOffset, Commit
   private final class Logic extends TimerGraphStageLogic {
     private CommittableOffsetBatch.Builder batch = new CommittableOffsetBatch.Builder();
     private boolean isDue;
-    private final CommitterRegistration stage = new CommitterRegistration();
+    private final CommitterRegistration registration = new CommitterRegistration();
 
     Logic() {
       super(CommitBatcher.this.shape());
@@ -85,7 +88,7 @@ final class CommitBatcher extends GraphStage<FlowShape<CommittableOffset, Commit
               if (allowsGaps || !offset.followsGap()) {
                 add(offset);
               } else {
-                onUpstreamFailure(gapBefore(offset));
+                onUpstreamFailure(offsetGapException(offset));
               }
             }
 
@@ -129,12 +132,12 @@ final class CommitBatcher extends GraphStage<FlowShape<CommittableOffset, Commit
 
     @Override
     public void postStop() {
-      stage.ended();
+      registration.deregister();
     }
 
     private void add(CommittableOffset offset) {
-      offset.warnIfLate();
-      stage.received(offset);
+      offset.warnIfAlreadyCovered();
+      registration.registerConsumerOf(offset);
       batch.add(offset);
       int size = batch.size();
       if (size == 1) {
@@ -158,14 +161,14 @@ final class CommitBatcher extends GraphStage<FlowShape<CommittableOffset, Commit
     private void pushIfDue() {
       boolean isFull = batch.size() == fullSize;
       boolean isPaused = isTimerActive(Timer.PAUSE) && !isFull;
-if (!isDue || !isAvailable(out) || isPaused) {
+      if (!isDue || !isAvailable(out) || isPaused) {
         return;
       }
       push(out, batch.build());
       batch = new CommittableOffsetBatch.Builder();
       isDue = false;
       cancelTimer(Timer.INTERVAL);
-      scheduleOnce(Timer.PAUSE, BETWEEN_COMMITS);
+      scheduleOnce(Timer.PAUSE, PAUSE_BETWEEN_COMMITS);
       if (isFull) {
         pull(in);
       }

@@ -18,24 +18,27 @@ public final class CommittableOffset implements Committable {
 
   private final TopicPartition partition;
   private final long offset;
-  private final CommittedOffset next;
+  private final CommittedOffset nextPosition;
   private final ConsumerHandle consumer;
-  private final OffsetGapDetector order;
-  /** The record's position among the records that the partition's source has emitted, starting at 1. */
-  private final long number;
+  private final OffsetGapDetector gapDetector;
+
+  /**
+   * The record's position among the records that the partition's source has emitted, starting at 1.
+   */
+  private final long sequenceNumber;
 
   CommittableOffset(
       TopicPartition partition,
       long offset,
-      CommittedOffset next,
+      CommittedOffset nextPosition,
       ConsumerHandle consumer,
-      OffsetGapDetector order) {
+      OffsetGapDetector gapDetector) {
     this.partition = partition;
     this.offset = offset;
-    this.next = next;
+    this.nextPosition = nextPosition;
     this.consumer = consumer;
-    this.order = order;
-    this.number = order.next();
+    this.gapDetector = gapDetector;
+    this.sequenceNumber = gapDetector.nextSequenceNumber();
   }
 
   /** Returns the partition from which the record was read. */
@@ -51,8 +54,8 @@ public final class CommittableOffset implements Committable {
   }
 
   /** Returns the position after the record, which is what the group's coordinator stores. */
-  CommittedOffset next() {
-    return next;
+  CommittedOffset nextPosition() {
+    return nextPosition;
   }
 
   ConsumerHandle consumer() {
@@ -61,36 +64,41 @@ public final class CommittableOffset implements Committable {
 
   /** Returns whether an earlier record of the partition has not been marked as processed yet. */
   boolean followsGap() {
-    return order.hasGapBefore(number);
+    return gapDetector.hasGapBefore(sequenceNumber);
   }
 
   /**
    * Warns if an earlier commit has already covered this offset. Failing the stream instead would
    * lose the unfinished work, because the earlier commit stays in effect.
    */
-  void warnIfLate() {
-    if (order.isFirstLate(number)) {
+  void warnIfAlreadyCovered() {
+    if (gapDetector.shouldWarnAlreadyProcessed(sequenceNumber)) {
       LOG.warn(
           "{} is committed after another commit has covered it. Unless this is a retry, a crash could skip unfinished work. Pass each offset to a Committer once, in order, when all of its work is done",
           this);
     }
   }
 
-  /** Tells the gap detector that the application has processed this record and all earlier records. */
-  void pass() {
-    order.pass(number);
+  /**
+   * Tells the gap detector that the application has processed this record and all earlier records.
+   */
+  void markProcessed() {
+    gapDetector.markProcessed(sequenceNumber);
   }
 
-  /** Returns whether both offsets come from the same {@link PartitionFeed}, and thus from the same consumer and partition. It compares references, because it runs for every record. */
-  boolean isOfSameFeed(CommittableOffset other) {
-    return consumer == other.consumer && next.partition() == other.next.partition();
+  /**
+   * Returns whether both offsets come from the same {@link PartitionFeed}, and thus from the same
+   * consumer and partition. It compares references, because it runs for every record.
+   */
+  boolean isFromSameFeed(CommittableOffset other) {
+    return consumer == other.consumer && nextPosition.partition() == other.nextPosition.partition();
   }
 
   @Override
   public CompletionStage<Done> commit() {
-    warnIfLate();
-    pass();
-    return consumer.commit(List.of(next));
+    warnIfAlreadyCovered();
+    markProcessed();
+    return consumer.commit(List.of(nextPosition));
   }
 
   @Override

@@ -15,11 +15,11 @@ import org.jspecify.annotations.Nullable;
  * offset of each partition is kept.
  */
 public final class CommittableOffsetBatch implements Committable {
-  private final Map<ConsumerHandle, Map<PartitionId, CommittedOffset>> furthest;
+  private final Map<ConsumerHandle, Map<PartitionId, CommittedOffset>> offsetsByConsumer;
   private final int size;
 
   private CommittableOffsetBatch(Builder builder) {
-    this.furthest = builder.furthest;
+    this.offsetsByConsumer = builder.offsetsByConsumer;
     this.size = builder.size;
   }
 
@@ -34,7 +34,8 @@ public final class CommittableOffsetBatch implements Committable {
   }
 
   static final class Builder {
-    private final Map<ConsumerHandle, Map<PartitionId, CommittedOffset>> furthest = new HashMap<>();
+    private final Map<ConsumerHandle, Map<PartitionId, CommittedOffset>> offsetsByConsumer =
+        new HashMap<>();
     private int size;
 
     /**
@@ -44,23 +45,23 @@ public final class CommittableOffsetBatch implements Committable {
     private @Nullable CommittableOffset furthestOfRun;
 
     void add(CommittableOffset offset) {
-      offset.pass();
+      offset.markProcessed();
       size++;
-      if (furthestOfRun == null || !offset.isOfSameFeed(furthestOfRun)) {
-        endRun();
+      if (furthestOfRun == null || !offset.isFromSameFeed(furthestOfRun)) {
+        mergeCurrentRun();
         furthestOfRun = offset;
-      } else if (offset.next().isBeyond(furthestOfRun.next())) {
+      } else if (offset.nextPosition().isBeyond(furthestOfRun.nextPosition())) {
         furthestOfRun = offset;
       }
     }
 
     /** Merges the furthest of the latest consecutive offsets from one partition into the batch. */
-    private void endRun() {
+    private void mergeCurrentRun() {
       if (furthestOfRun != null) {
-        CommittedOffset next = furthestOfRun.next();
-        furthest
+        CommittedOffset next = furthestOfRun.nextPosition();
+        offsetsByConsumer
             .computeIfAbsent(furthestOfRun.consumer(), key -> new HashMap<>())
-            .merge(next.partition(), next, CommittedOffset::further);
+            .merge(next.partition(), next, CommittedOffset::laterOf);
       }
     }
 
@@ -69,7 +70,7 @@ public final class CommittableOffsetBatch implements Committable {
     }
 
     CommittableOffsetBatch build() {
-      endRun();
+      mergeCurrentRun();
       return new CommittableOffsetBatch(this);
     }
   }
@@ -82,11 +83,12 @@ public final class CommittableOffsetBatch implements Committable {
   @Override
   public CompletionStage<Done> commit() {
     CompletableFuture<?>[] commits =
-        furthest.entrySet().stream()
+        offsetsByConsumer.entrySet().stream()
             .map(
-                each ->
-                    each.getKey()
-                        .commit(List.copyOf(each.getValue().values()))
+                entry ->
+                    entry
+                        .getKey()
+                        .commit(List.copyOf(entry.getValue().values()))
                         .toCompletableFuture())
             .toArray(CompletableFuture<?>[]::new);
     return CompletableFuture.allOf(commits).thenApply(all -> Done.getInstance());

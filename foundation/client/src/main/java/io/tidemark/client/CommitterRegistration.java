@@ -12,27 +12,27 @@ import org.jspecify.annotations.Nullable;
  */
 final class CommitterRegistration {
   private final List<ConsumerHandle> consumers = new ArrayList<>();
-  private @Nullable ConsumerHandle last;
+  private @Nullable ConsumerHandle lastConsumer;
 
   /** Registers with the offset's consumer if necessary. Only the stream may call this method. */
   @SuppressWarnings("ReferenceEquality") // Only a shortcut to avoid a lock for each record.
-  void received(CommittableOffset offset) {
-    if (offset.consumer() != last) {
-      last = offset.consumer();
-      join(offset.consumer());
+  void registerConsumerOf(CommittableOffset offset) {
+    if (offset.consumer() != lastConsumer) {
+      lastConsumer = offset.consumer();
+      register(offset.consumer());
     }
   }
 
-  private synchronized void join(ConsumerHandle handle) {
+  private synchronized void register(ConsumerHandle handle) {
     if (!consumers.contains(handle)) {
-      consumers.removeIf(it -> it.ended().isDone());
+      consumers.removeIf(it -> it.terminated().isDone());
       consumers.add(handle);
       handle.consumer().committers().add(1);
     }
   }
 
   /** Tells every registered consumer that this stage has stopped, and will commit nothing more. */
-  synchronized void ended() {
+  synchronized void deregister() {
     consumers.forEach(it -> it.consumer().committers().add(-1));
     consumers.clear();
   }

@@ -19,13 +19,13 @@ public final class CommitterSettings {
   public static final String CONFIG_PATH = CommitterConfig.CONFIG_PATH;
 
   private final Config config;
-  private final CommitterConfig checked;
+  private final CommitterConfig validated;
   private final boolean allowsGaps;
 
   private CommitterSettings(Config config, boolean allowsGaps) {
     this.allowsGaps = allowsGaps;
     this.config = config;
-    this.checked = new CommitterConfig(config);
+    this.validated = new CommitterConfig(config);
   }
 
   /**
@@ -75,10 +75,10 @@ public final class CommitterSettings {
   }
 
   int maxBatch() {
-    return checked.maxBatch();
+    return validated.maxBatch();
   }
 
   Duration maxInterval() {
-    return checked.maxInterval();
+    return validated.maxInterval();
   }
 }

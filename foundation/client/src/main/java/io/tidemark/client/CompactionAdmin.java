@@ -20,7 +20,10 @@ import java.util.concurrent.CompletionStage;
  * results.
  */
 final class CompactionAdmin {
-  /** The maximum number of concurrent requests. A node runs one compaction pass at a time, so more requests would only wait. */
+  /**
+   * The maximum number of concurrent requests. A node runs one compaction pass at a time, so more
+   * requests would only wait.
+   */
   private static final int PARALLELISM = 16;
 
   private final ActorSystem<?> system;
@@ -44,24 +47,28 @@ final class CompactionAdmin {
 
   CompletionStage<CompactionResult> compact(String name, TopicDescription topic) {
     return Source.range(0, topic.partitions().size() - 1)
-        .mapAsync(PARALLELISM, partition -> targets(name, topic, partition))
+        .mapAsync(PARALLELISM, partition -> findReplicasToCompact(name, topic, partition))
         .mapConcat(targets -> targets)
         .mapAsync(PARALLELISM, this::compact)
         .runWith(ForeignStages.detachSink(Sink.seq()), system)
         .thenApply(Results.Compaction::new);
   }
 
-  /** Returns a partition's replicas, each with the leader's current high watermark, which the replica must reach before it compacts. */
-  private CompletionStage<List<Target>> targets(
+  /**
+   * Returns a partition's replicas, each with the leader's current high watermark, which the
+   * replica must reach before it compacts.
+   */
+  private CompletionStage<List<Target>> findReplicasToCompact(
       String name, TopicDescription topic, int partition) {
     PartitionId id = new PartitionId(topic.topicId(), partition);
     return readers
-        .ofLeader(name, partition)
-        .thenCompose(leader -> leader.latest().whenComplete((end, failure) -> leader.stop()))
+        .openLeaderReader(name, partition)
+        .thenCompose(
+            leader -> leader.latest().whenComplete((highWatermark, failure) -> leader.stop()))
         .thenApply(
-            end ->
+            highWatermark ->
                 topic.partitions().get(partition).replicas().stream()
-                    .map(broker -> new Target(name, id, broker, end))
+                    .map(broker -> new Target(name, id, broker, highWatermark))
                     .toList());
   }
 

@@ -31,14 +31,15 @@ final class CompactionRequestActor extends AbstractBehavior<Object> {
   /**
    * The replica to compact.
    *
-   * @param committed the leader's high watermark, which the replica must reach before it compacts
+   * @param leaderHighWatermark the leader's high watermark, which the replica must reach before it
+   *     compacts
    */
-  record Target(String topic, PartitionId partition, int broker, long committed) {}
+  record Target(String topic, PartitionId partition, int broker, long leaderHighWatermark) {}
 
   private record Tick() {}
 
-  private static final Duration TICK = Duration.ofMillis(200);
-  private static final Duration LONGEST_PASS = Duration.ofHours(1);
+  private static final Duration TICK_INTERVAL = Duration.ofMillis(200);
+  private static final Duration MAX_COMPACTION_TIME = Duration.ofHours(1);
   private static final long FIRST_RESEND_NANOS = Duration.ofSeconds(5).toNanos();
 
   private final Target target;
@@ -47,14 +48,24 @@ final class CompactionRequestActor extends AbstractBehavior<Object> {
   private final CompletableFuture<CompactionResult.Replica> result;
   private final ActorRef<Object> self;
 
-  private final long origin = System.nanoTime();
-  /** The latest reason why the replica has not compacted, which is reported if the replica is skipped. */
-  private String obstacle = "its broker does not answer";
+  private final long originNanos = System.nanoTime();
+
+  /**
+   * The latest reason why the replica has not compacted, which is reported if the replica is
+   * skipped.
+   */
+  private String lastProblem = "its broker does not answer";
+
   private @Nullable String address;
-  /** When the replica last reported that it was online and had caught up. The timeout runs from this time. */
-  private long readyAt;
-  private long sendAt;
-  private boolean isRefused;
+
+  /**
+   * When the replica last reported that it was online and had caught up. The timeout runs from this
+   * time.
+   */
+  private long lastReadyAt;
+
+  private long nextSendAt;
+  private boolean wasRejected;
 
   private CompactionRequestActor(
       ActorContext<Object> context,
@@ -77,7 +88,7 @@ final class CompactionRequestActor extends AbstractBehavior<Object> {
       CompletableFuture<CompactionResult.Replica> result) {
     return Behaviors.withTimers(
         timers -> {
-          timers.startTimerWithFixedDelay(new Tick(), Duration.ZERO, TICK);
+          timers.startTimerWithFixedDelay(new Tick(), Duration.ZERO, TICK_INTERVAL);
           return Behaviors.setup(
               it -> new CompactionRequestActor(it, target, nodes, timeout, result));
         });
@@ -87,35 +98,36 @@ final class CompactionRequestActor extends AbstractBehavior<Object> {
   public Receive<Object> createReceive() {
     return newReceiveBuilder()
         .onMessage(Tick.class, tick -> onTick())
-        .onMessage(TopicDescribed.class, this::onTopic)
-        .onMessage(ReplicaMessage.Described.class, this::onReplica)
-        .onMessage(ReplicaMessage.Reply.class, it -> onAnswer((CompactResponse) it.response()))
+        .onMessage(TopicDescribed.class, this::onTopicDescribed)
+        .onMessage(ReplicaMessage.Described.class, this::onReplicaDescribed)
+        .onMessage(
+            ReplicaMessage.Reply.class, it -> onCompactResponse((CompactResponse) it.response()))
         .onSignal(PostStop.class, it -> fail(ErrorCode.CLIENT_CLOSED, "the client has stopped"))
         .build();
   }
 
   private Behavior<Object> onTick() {
-    if (now() > LONGEST_PASS.toNanos()) {
+    if (now() > MAX_COMPACTION_TIME.toNanos()) {
       return fail(
           ErrorCode.REQUEST_TIMED_OUT,
           "the compaction pass has not finished within an hour; it continues");
     }
-    if (now() - readyAt > timeout.toNanos()) {
-      return skip(obstacle);
+    if (now() - lastReadyAt > timeout.toNanos()) {
+      return completeAsSkipped(lastProblem);
     }
 
     nodes.describeShared(target.topic(), self.narrow());
     return this;
   }
 
-  private Behavior<Object> onTopic(TopicDescribed topic) {
+  private Behavior<Object> onTopicDescribed(TopicDescribed topic) {
     address = topic.brokers().get(target.broker());
     if (!target.partition().topicId().equals(topic.topicId())) {
-      obstacle = "the topic was deleted";
+      lastProblem = "the topic was deleted";
     } else if (address == null || !topic.unfenced().contains(target.broker())) {
-      return skip("its broker is down");
-    } else if (!hasReplica(topic)) {
-      return skip("it was moved to another broker");
+      return completeAsSkipped("its broker is down");
+    } else if (!isStillAssigned(topic)) {
+      return completeAsSkipped("it was moved to another broker");
     } else {
 
       nodes.tell(address, new DescribeReplica(target.partition(), self.narrow()));
@@ -123,23 +135,26 @@ final class CompactionRequestActor extends AbstractBehavior<Object> {
     return this;
   }
 
-  private boolean hasReplica(TopicDescribed topic) {
+  private boolean isStillAssigned(TopicDescribed topic) {
     int partition = target.partition().partition();
     // The responding broker may not know an added partition yet.
     return partition >= topic.partitions().size()
         || topic.partitions().get(partition).replicas().contains(target.broker());
   }
 
-  private Behavior<Object> onReplica(ReplicaMessage.Described replica) {
+  private Behavior<Object> onReplicaDescribed(ReplicaMessage.Described replica) {
     if (replica.failure() != null) {
-      obstacle = "it is offline: " + replica.failure();
-    } else if (replica.highWatermark() < target.committed()) {
-      obstacle = "it is behind its leader";
+      lastProblem = "it is offline: " + replica.failure();
+    } else if (replica.highWatermark() < target.leaderHighWatermark()) {
+      lastProblem = "it is behind its leader";
     } else {
-      // Do not restart the timeout after a rejection, or a replica that keeps rejecting the request would never be
+      // Do not restart the timeout after a rejection, or a replica that keeps rejecting the request
+      // would never be
       // skipped.
-      if (!isRefused) { readyAt = now(); }
-      isRefused = false;
+      if (!wasRejected) {
+        lastReadyAt = now();
+      }
+      wasRejected = false;
       sendIfDue();
     }
     return this;
@@ -150,37 +165,39 @@ final class CompactionRequestActor extends AbstractBehavior<Object> {
    * repeated request joins the running pass.
    */
   private void sendIfDue() {
-    if (now() >= sendAt) {
-      sendAt = 2 * now() + FIRST_RESEND_NANOS;
+    if (now() >= nextSendAt) {
+      nextSendAt = 2 * now() + FIRST_RESEND_NANOS;
 
       var request = new CompactRequest(target.partition(), -1);
       nodes.tellReplica(address, new ReplicaMessage.Ask(0, request, self.narrow()));
     }
   }
 
-  private Behavior<Object> onAnswer(CompactResponse answer) {
-    if (answer.error() == ErrorCode.NONE) {
-      return end(answer.freedBytes(), answer.remainingBytes(), null);
+  private Behavior<Object> onCompactResponse(CompactResponse response) {
+    if (response.error() == ErrorCode.NONE) {
+      return complete(response.freedBytes(), response.remainingBytes(), null);
     }
     // INVALID_CONFIG is retried too, because the replica learns of a new cleanup policy a moment
     // after the controller.
-    if (!answer.error().isRetriable() && answer.error() != ErrorCode.INVALID_CONFIG) {
-      return fail(answer.error(), answer.message());
+    if (!response.error().isRetriable() && response.error() != ErrorCode.INVALID_CONFIG) {
+      return fail(response.error(), response.message());
     }
-    obstacle = answer.error() + ": " + answer.message();
-    isRefused = true;
-    sendAt = 0;
+    lastProblem = response.error() + ": " + response.message();
+    wasRejected = true;
+    nextSendAt = 0;
     return this;
   }
 
-  private Behavior<Object> skip(String reason) {
-    return end(/* freedBytes= */ 0, /* remainingBytes= */ 0, reason);
+  private Behavior<Object> completeAsSkipped(String reason) {
+    return complete(/* freedBytes= */ 0, /* remainingBytes= */ 0, reason);
   }
 
-  private Behavior<Object> end(long freed, long remaining, @Nullable String skipped) {
+  private Behavior<Object> complete(
+      long freedBytes, long remainingBytes, @Nullable String skipReason) {
     int partition = target.partition().partition();
     result.complete(
-        new Results.CompactedReplica(partition, target.broker(), freed, remaining, skipped));
+        new Results.CompactedReplica(
+            partition, target.broker(), freedBytes, remainingBytes, skipReason));
     return Behaviors.stopped();
   }
 
@@ -193,6 +210,6 @@ final class CompactionRequestActor extends AbstractBehavior<Object> {
   }
 
   private long now() {
-    return System.nanoTime() - origin;
+    return System.nanoTime() - originNanos;
   }
 }

@@ -7,7 +7,7 @@ import akka.japi.Pair;
 import akka.stream.BoundedSourceQueue;
 import akka.stream.RestartSettings;
 import akka.stream.javadsl.Source;
-import io.tidemark.client.ConsumerActor.Commits;
+import io.tidemark.client.ConsumerActor.CommitMode;
 import io.tidemark.client.internal.LoggerNames;
 import io.tidemark.client.internal.consumer.ConsumerRestarts;
 import io.tidemark.client.internal.consumer.FetchMemoryLimiter;
@@ -42,7 +42,10 @@ import org.slf4j.Logger;
  * {@link ConsumerSettings#withBadRecords} for alternatives.
  */
 public final class Consumer {
-  /** The maximum number of partitions that one consumer reads, which is more than a cluster can have. */
+  /**
+   * The maximum number of partitions that one consumer reads, which is more than a cluster can
+   * have.
+   */
   static final int MAX_PARTITIONS = 16_384;
 
   private static final Logger LOG = EscapingLogger.of(LoggerNames.CONSUMER);
@@ -118,9 +121,9 @@ public final class Consumer {
    */
   public static <K, V> Source<ConsumerRecord<K, V>, Control> plainSource(
       ConsumerSettings<K, V> settings, Subscription subscription) {
-    return feeds(settings, subscription, Commits.NONE)
+    return partitionFeeds(settings, subscription, CommitMode.NONE)
         .flatMapMerge(MAX_PARTITIONS, PartitionFeed::source)
-        .via(new DeserializeStage<>(settings, (from, record) -> record));
+        .via(new DeserializeStage<>(settings, (fetched, record) -> record));
   }
 
   /**
@@ -131,9 +134,9 @@ public final class Consumer {
    */
   public static <K, V> Source<CommittableMessage<K, V>, Control> committableSource(
       ConsumerSettings<K, V> settings, Subscription subscription) {
-    return feeds(settings, subscription, Commits.BY_APPLICATION)
+    return partitionFeeds(settings, subscription, CommitMode.BY_APPLICATION)
         .flatMapMerge(MAX_PARTITIONS, PartitionFeed::source)
-        .via(committable(settings));
+        .via(committableStage(settings));
   }
 
   /**
@@ -146,7 +149,7 @@ public final class Consumer {
   public static <K, V>
       Source<Pair<TopicPartition, Source<CommittableMessage<K, V>, NotUsed>>, Control>
           committablePartitionedSource(ConsumerSettings<K, V> settings, Subscription subscription) {
-    return feeds(settings, subscription, Commits.BY_APPLICATION)
+    return partitionFeeds(settings, subscription, CommitMode.BY_APPLICATION)
         .map(feed -> Pair.create(feed.partition(), partitionSource(settings, feed)));
   }
 
@@ -157,7 +160,7 @@ public final class Consumer {
   private static <K, V> Source<CommittableMessage<K, V>, NotUsed> partitionSource(
       ConsumerSettings<K, V> settings, PartitionFeed feed) {
     return feed.source()
-        .via(committable(settings))
+        .via(committableStage(settings))
         .watchTermination(
             (notUsed, end) -> {
               ForeignStages.detach(end)
@@ -191,23 +194,29 @@ public final class Consumer {
         .mapMaterializedValue(RestartsControl::new);
   }
 
-  private static <K, V> DeserializeStage<K, V, CommittableMessage<K, V>> committable(
+  private static <K, V> DeserializeStage<K, V, CommittableMessage<K, V>> committableStage(
       ConsumerSettings<K, V> settings) {
     return new DeserializeStage<>(
         settings,
-        (from, record) ->
-            new CommittableMessage<>(record, from.feed().committable(record, from.run().order())));
+        (fetched, record) ->
+            new CommittableMessage<>(
+                record,
+                fetched
+                    .feed()
+                    .committableOffsetOf(record, fetched.materialization().gapDetector())));
   }
 
   /**
-   * Returns a source that starts a consumer when it is materialized, and emits a {@link PartitionFeed} for each partition that the consumer is to read.
+   * Returns a source that starts a consumer when it is materialized, and emits a {@link
+   * PartitionFeed} for each partition that the consumer is to read.
    *
    * @throws IllegalArgumentException when the subscription needs a group but the settings have none
    */
-  static Source<PartitionFeed, Control> feeds(
-      ConsumerSettings<?, ?> settings, Subscription subscription, Commits commits) {
-    boolean isAlone = settings.groupId().isEmpty();
-    if (isAlone && (commits != Commits.NONE || subscription instanceof Subscription.Topics)) {
+  static Source<PartitionFeed, Control> partitionFeeds(
+      ConsumerSettings<?, ?> settings, Subscription subscription, CommitMode commitMode) {
+    boolean hasNoGroup = settings.groupId().isEmpty();
+    if (hasNoGroup
+        && (commitMode != CommitMode.NONE || subscription instanceof Subscription.Topics)) {
       throw new IllegalArgumentException(
           "the consumer has no group id, which commits and subscriptions to topics need; set"
               + " tidemark.consumer.group-id, or call withGroupId");
@@ -215,17 +224,21 @@ public final class Consumer {
     return Source.<PartitionFeed>queue(MAX_PARTITIONS)
         .watchTermination(
             (queue, done) ->
-                start(settings, subscription, commits, queue, ForeignStages.detach(done)));
+                startConsumer(
+                    settings, subscription, commitMode, queue, ForeignStages.detach(done)));
   }
 
-  /** Spawns the consumer's actor, and arranges for the actor to be told when the stream ends or the client shuts down. */
-  private static Control start(
+  /**
+   * Spawns the consumer's actor, and arranges for the actor to be told when the stream ends or the
+   * client shuts down.
+   */
+  private static Control startConsumer(
       ConsumerSettings<?, ?> settings,
       Subscription subscription,
-      Commits commits,
+      CommitMode commitMode,
       BoundedSourceQueue<PartitionFeed> queue,
       CompletionStage<Done> streamEnd) {
-    CompletableFuture<Done> ended = new CompletableFuture<>();
+    CompletableFuture<Done> terminated = new CompletableFuture<>();
     CompletionStage<ActorRef<ConsumerActor.Command>> actor =
         settings
             .client()
@@ -235,41 +248,41 @@ public final class Consumer {
                         new ConsumerActor.Setup(
                             settings,
                             subscription,
-                            commits,
+                            commitMode,
                             queue,
                             new FetchMemoryLimiter(settings.bufferMemory()),
-                            ended))));
+                            terminated))));
     actor.whenComplete(
         (ref, failure) -> {
           if (failure != null) {
             queue.fail(failure);
-            ended.complete(Done.getInstance());
+            terminated.complete(Done.getInstance());
           }
         });
     streamEnd.whenComplete(
         (done, failure) ->
             actor.thenAccept(ref -> ref.tell(new ConsumerActor.StreamEnded(failure))));
-    if (commits != Commits.NONE || subscription instanceof Subscription.Topics) {
+    if (commitMode != CommitMode.NONE || subscription instanceof Subscription.Topics) {
       actor.thenAccept(
           ref ->
               settings
                   .client()
-                  .atShutdown()
-                  .addConsumer(() -> ref.tell(new ConsumerActor.SystemStops()), ended));
+                  .shutdownHooks()
+                  .addConsumer(() -> ref.tell(new ConsumerActor.ClientStopping()), terminated));
     }
-    return new RunningConsumer(actor, ended, settings.client().pool());
+    return new RunningConsumer(actor, terminated, settings.client().pool());
   }
 
   private record RunningConsumer(
       CompletionStage<ActorRef<ConsumerActor.Command>> actor,
-      CompletableFuture<Done> ended,
+      CompletableFuture<Done> terminated,
       ElasticThreadPool pool)
       implements Control {
 
     @Override
     public CompletionStage<Done> stop() {
       CompletableFuture<Done> stopped = new CompletableFuture<>();
-      ended.thenAccept(stopped::complete);
+      terminated.thenAccept(stopped::complete);
       actor.thenAccept(ref -> ref.tell(new ConsumerActor.Stop(stopped)));
       return pool.deliver(stopped);
     }
@@ -277,12 +290,12 @@ public final class Consumer {
     @Override
     public CompletionStage<Done> shutdown() {
       actor.thenAccept(ref -> ref.tell(new ConsumerActor.Shutdown()));
-      return pool.deliver(ended);
+      return pool.deliver(terminated);
     }
 
     @Override
     public CompletionStage<Done> isShutdown() {
-      return pool.deliver(ended);
+      return pool.deliver(terminated);
     }
   }
 
@@ -290,18 +303,18 @@ public final class Consumer {
       implements Control {
     @Override
     public CompletionStage<Done> stop() {
-      return restarts.thenCompose(it -> it.end(Control::stop));
+      return restarts.thenCompose(it -> it.stop(Control::stop));
     }
 
     @Override
     public CompletionStage<Done> shutdown() {
-      return restarts.thenCompose(it -> it.end(Control::shutdown));
+      return restarts.thenCompose(it -> it.stop(Control::shutdown));
     }
 
     @Override
     public CompletionStage<Done> isShutdown() {
       return restarts.thenCompose(
-          it -> it.streamEnded().thenCompose(done -> it.askCurrent(Control::isShutdown)));
+          it -> it.streamEnded().thenCompose(done -> it.applyToCurrent(Control::isShutdown)));
     }
   }
 }

@@ -63,13 +63,16 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
   record Commit(List<CommittedOffset> offsets, CompletableFuture<Done> result) implements Command {}
 
-  /** Moves the group's committed offset back, unless the partition's feed has been stopped meanwhile. */
+  /**
+   * Moves the group's committed offset back, unless the partition's feed has been stopped
+   * meanwhile.
+   */
   private record Rewind(
       BooleanSupplier isStopped, CommittedOffset offset, CompletableFuture<Done> result)
       implements Command {}
 
   /** Says who commits the consumer's offsets. */
-  enum Commits {
+  enum CommitMode {
     NONE,
     BY_APPLICATION,
     BY_TRANSACTIONS
@@ -92,7 +95,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   /**
    * Like {@link Shutdown}, but shortens the wait for commits to fit into the coordinated shutdown.
    */
-  record SystemStops() implements Command {}
+  record ClientStopping() implements Command {}
 
   /**
    * The stream has ended.
@@ -101,12 +104,15 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
    */
   record StreamEnded(@Nullable Throwable failure) implements Command {}
 
-  /** Reports that a revoked or lost partition has stopped, and that the application's listener has returned or timed out. */
+  /**
+   * Reports that a revoked or lost partition has stopped, and that the application's listener has
+   * returned or timed out.
+   */
   private record FeedEnded(PartitionId partition, PartitionFeed feed) implements Command {}
 
-  private record Described(TopicDescribed topic) implements Command {}
+  private record MetadataReceived(TopicDescribed topic) implements Command {}
 
-  private record Answered(GroupAnswered answer) implements Command {}
+  private record ResponseReceived(GroupAnswered reply) implements Command {}
 
   private record Tick() implements Command {}
 
@@ -122,18 +128,18 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   /**
    * The settings of a consumer, and its connections to its stream.
    *
-   * @param commits who commits offsets
+   * @param commitMode who commits offsets
    * @param feeds receives the partitions to read
    * @param memory shared by all partitions
-   * @param ended completes when the actor stops
+   * @param terminated completes when the actor stops
    */
   record Setup(
       ConsumerSettings<?, ?> settings,
       Subscription subscription,
-      Commits commits,
+      CommitMode commitMode,
       BoundedSourceQueue<PartitionFeed> feeds,
       FetchMemoryLimiter memory,
-      CompletableFuture<Done> ended) {}
+      CompletableFuture<Done> terminated) {}
 
   /** Turns the requests of committable offsets and transactions into messages to this actor. */
   record Mailbox(ActorRef<Command> actor, ActiveCommitterCount committers)
@@ -150,12 +156,13 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     }
 
     @Override
-    public void transactionEnded(List<CommittedOffset> offsets, @Nullable Throwable failure) {
+    public void reportTransactionResult(
+        List<CommittedOffset> offsets, @Nullable Throwable failure) {
       actor.tell(new TransactionEnded(offsets, failure));
     }
   }
 
-  private static final Duration TICK = Duration.ofMillis(50);
+  private static final Duration TICK_INTERVAL = Duration.ofMillis(50);
 
   /**
    * How long to wait for a final commit after the stream has ended. The source may learn of the end
@@ -173,19 +180,22 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   /** Whether the consumer needs a group coordinator. */
   private final boolean isGroupUsed;
 
-  private final ActorRef<TopicDescribed> descriptions;
-  private final ActorRef<GroupAnswered> answers;
+  private final ActorRef<TopicDescribed> metadataAdapter;
+  private final ActorRef<GroupAnswered> responseAdapter;
 
   /** The last feed of each partition that the group assigned. */
-  private final Map<PartitionId, PartitionFeed> reading = new HashMap<>();
+  private final Map<PartitionId, PartitionFeed> assignedFeeds = new HashMap<>();
 
   /** Feeds of the partitions that the subscription itself selects. */
   private final List<PartitionFeed> manuallyAssigned = new ArrayList<>();
 
-  /** The futures of the unfinished commits, by the token with which the core reports their results. */
-  private final Map<Long, CompletableFuture<Done>> commits = new HashMap<>();
-  private final long origin = System.nanoTime();
-  private Map<Integer, String> brokers = Map.of();
+  /**
+   * The futures of the unfinished commits, by the token with which the core reports their results.
+   */
+  private final Map<Long, CompletableFuture<Done>> pendingCommits = new HashMap<>();
+
+  private final long originNanos = System.nanoTime();
+  private Map<Integer, String> brokerAddresses = Map.of();
   private @Nullable ConsumerHandle handle;
   private long nextToken;
 
@@ -196,7 +206,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   private boolean hasLeftGroup;
 
   /** When the stream of a committing application failed; −1 while it has not. */
-  private long failedAt = -1;
+  private long streamFailedAt = -1;
 
   private boolean leavesAfterLastCommit;
 
@@ -216,37 +226,37 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     ConsumerSettings<?, ?> settings = setup.settings();
     this.groupId = settings.groupId();
     this.listenerExecutor = settings.client().pool().newOrderedLane();
-    this.awaitsCommits = setup.commits() != Commits.NONE;
-    this.descriptions = context.messageAdapter(TopicDescribed.class, Described::new);
-    this.answers = context.messageAdapter(GroupAnswered.class, Answered::new);
+    this.awaitsCommits = setup.commitMode() != CommitMode.NONE;
+    this.metadataAdapter = context.messageAdapter(TopicDescribed.class, MetadataReceived::new);
+    this.responseAdapter = context.messageAdapter(GroupAnswered.class, ResponseReceived::new);
     List<String> topics =
         setup.subscription() instanceof Subscription.Topics subscribed
             ? List.copyOf(subscribed.topics())
             : List.of();
     this.topicDiscovery = new TopicDiscovery(topics);
     this.initialOffsets = new InitialGroupOffsets(settings);
-    GroupMemberSettings own =
+    GroupMemberSettings memberSettings =
         new GroupMemberSettings(
             groupId,
-            topics.isEmpty() ? "" : settings.client().newInstance().toString(),
+            topics.isEmpty() ? "" : settings.client().newInstanceId().toString(),
             topics,
             settings.heartbeatIntervalMs(),
             settings.sessionTimeoutMs(),
             settings.drainTimeoutMs(),
             settings.commitTimeoutMs());
     this.member =
-        setup.commits() == Commits.BY_TRANSACTIONS
-            ? GroupMemberCore.transactional(own)
-            : new GroupMemberCore(own);
+        setup.commitMode() == CommitMode.BY_TRANSACTIONS
+            ? GroupMemberCore.transactional(memberSettings)
+            : new GroupMemberCore(memberSettings);
     if (setup.subscription() instanceof Subscription.Assignment assignment) {
       assignment
           .partitions()
-          .forEach((partition, start) -> manuallyAssigned.add(feed(partition, null, start)));
-      manuallyAssigned.forEach(this::offer);
+          .forEach((partition, start) -> manuallyAssigned.add(createFeed(partition, null, start)));
+      manuallyAssigned.forEach(this::offerToStream);
     }
-    this.isGroupUsed = setup.commits() != Commits.NONE || !topics.isEmpty();
+    this.isGroupUsed = setup.commitMode() != CommitMode.NONE || !topics.isEmpty();
     if (isGroupUsed) {
-      timers.startTimerWithFixedDelay(new Tick(), Duration.ZERO, TICK);
+      timers.startTimerWithFixedDelay(new Tick(), Duration.ZERO, TICK_INTERVAL);
     }
   }
 
@@ -260,31 +270,32 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     return newReceiveBuilder()
         .onMessage(Commit.class, this::onCommit)
         .onMessage(Rewind.class, this::onRewind)
-        .onMessage(Answered.class, this::onAnswered)
+        .onMessage(ResponseReceived.class, this::onResponseReceived)
         .onMessage(TransactionEnded.class, this::onTransactionEnded)
         .onMessage(Tick.class, this::onTick)
-        .onMessage(Described.class, this::onDescribed)
+        .onMessage(MetadataReceived.class, this::onMetadataReceived)
         .onMessage(FeedEnded.class, this::onFeedEnded)
-        .onMessage(ListenerCompleted.class, this::onListened)
+        .onMessage(ListenerCompleted.class, this::onListenerCompleted)
         .onMessage(Stop.class, this::onStop)
         .onMessage(Shutdown.class, this::onShutdown)
-        .onMessage(SystemStops.class, this::onSystemStops)
+        .onMessage(ClientStopping.class, this::onClientStopping)
         .onMessage(StreamEnded.class, this::onStreamEnded)
         .onSignal(PostStop.class, this::onPostStop)
         .build();
   }
 
   private Behavior<Command> onCommit(Commit commit) {
-    Map<PartitionId, CommittedOffset> handled = new HashMap<>();
-    commit.offsets().forEach(it -> handled.put(it.partition(), it));
-    for (PartitionFeed feed : manuallyAssigned.isEmpty() ? reading.values() : manuallyAssigned) {
-      CommittedOffset next = handled.get(feed.id());
+    Map<PartitionId, CommittedOffset> processedOffsets = new HashMap<>();
+    commit.offsets().forEach(it -> processedOffsets.put(it.partition(), it));
+    for (PartitionFeed feed :
+        manuallyAssigned.isEmpty() ? assignedFeeds.values() : manuallyAssigned) {
+      CommittedOffset next = processedOffsets.get(feed.partitionId());
       if (next != null) {
-        feed.handled(next);
+        feed.markProcessed(next);
       }
     }
     long token = nextToken++;
-    commits.put(token, commit.result());
+    pendingCommits.put(token, commit.result());
     return perform(member.commit(token, commit.offsets(), now()));
   }
 
@@ -302,24 +313,24 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
       failStream(ended.failure());
       return this;
     }
-    return perform(member.committedByTransaction(ended.offsets(), now()));
+    return perform(member.handleTransactionCommitted(ended.offsets(), now()));
   }
 
-  private Behavior<Command> onAnswered(Answered answered) {
-    GroupAnswered answer = answered.answer();
-    return perform(member.answered(answer.requestId(), answer.response(), now()));
+  private Behavior<Command> onResponseReceived(ResponseReceived received) {
+    GroupAnswered reply = received.reply();
+    return perform(member.handleResponse(reply.requestId(), reply.response(), now()));
   }
 
   private Behavior<Command> onTick(Tick tick) {
-    topicDiscovery.due(now()).forEach(this::ask);
+    topicDiscovery.pollTopicsToLookUp(now()).forEach(this::requestMetadata);
     topicDiscovery
-        .errorsToReport(now())
+        .pollWarnings(now())
         .forEach(
             problem ->
                 EscapingLogger.of(getContext().getLog())
                     .warn("consumer group '{}' is waiting: {}; it keeps trying", groupId, problem));
     topicDiscovery
-        .timeoutError(now())
+        .pollTimedOutTopic(now())
         .ifPresent(
             topic ->
                 failStream(
@@ -327,54 +338,55 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
                         ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
                         topic,
                         TopicDiscovery.NO_SUCH_TOPIC)));
-    endHopelessDrains();
-    Behavior<Command> next = perform(member.timePassed(now()));
-    return leavesAfterLastCommit ? leave() : next;
+    stopDrainingIfCancelled();
+    Behavior<Command> next = perform(member.handleTimePassed(now()));
+    return leavesAfterLastCommit ? leaveGroup() : next;
   }
 
   /**
    * Stops waiting for commits once the stream is cancelled and its committing stages have stopped.
    * The records that it dropped will never be committed, so waiting would only delay the rebalance.
    */
-  private void endHopelessDrains() {
-    if (!cancelled || !committers.haveEnded() || !commits.isEmpty()) {
+  private void stopDrainingIfCancelled() {
+    if (!cancelled || !committers.haveAllStopped() || !pendingCommits.isEmpty()) {
       committerSeenAt = now();
     } else if (now() - committerSeenAt >= LAST_COMMIT_DELAY.toNanos()) {
-      member.endDrainsAt(now());
+      member.setDrainDeadline(now());
     }
   }
 
-  private void ask(String topic) {
-    setup.settings().client().nodes().describe(topic, descriptions);
+  private void requestMetadata(String topic) {
+    setup.settings().client().nodes().describe(topic, metadataAdapter);
   }
 
-  private Behavior<Command> onDescribed(Described described) {
+  private Behavior<Command> onMetadataReceived(MetadataReceived described) {
     TopicDescribed topic = described.topic();
     if (topic.error() != ErrorCode.NONE) {
       failStream(new TopicException(topic.error(), topic.topic(), TopicException.NOT_AUTHORIZED));
       return this;
     }
     String topicName = requireNonNull(topic.topic(), "a consumer's metadata requests name a topic");
-topicDiscovery.described(topicName, topic.topicId() != null, now());
+    topicDiscovery.handleMetadata(topicName, topic.topicId() != null, now());
     if (!TopicName.GROUPS.equals(topicName)) {
       return this;
     }
     if (topic.partitions().isEmpty()) {
       return this;
     }
-    brokers = topic.brokers();
+    brokerAddresses = topic.brokers();
     PartitionState state =
         topic.partitions().get(GroupRequestRules.partitionOf(groupId, topic.partitions().size()));
-    return perform(member.coordinatorFound(state.leader(), state.leaderEpoch(), now()));
+    return perform(member.handleCoordinatorFound(state.leader(), state.leaderEpoch(), now()));
   }
 
   private Behavior<Command> onFeedEnded(FeedEnded ended) {
-    if (reading.get(ended.partition()) != ended.feed()) {
-// The partition was assigned again meanwhile, and its new feed must not be reported as stopped.
+    if (assignedFeeds.get(ended.partition()) != ended.feed()) {
+      // The partition was assigned again meanwhile, and its new feed must not be reported as
+      // stopped.
       return this;
     }
-    CommittedOffset awaited = awaitsCommits ? ended.feed().end() : null;
-    return perform(member.stopped(ended.partition(), awaited, now()));
+    CommittedOffset offsetToAwait = awaitsCommits ? ended.feed().finalPosition() : null;
+    return perform(member.handlePartitionStopped(ended.partition(), offsetToAwait, now()));
   }
 
   private Behavior<Command> onStop(Stop stop) {
@@ -385,26 +397,30 @@ topicDiscovery.described(topicName, topic.topicId() != null, now());
     return this;
   }
 
-  private Behavior<Command> onSystemStops(SystemStops stops) {
-    member.endDrainsAt(now() + Duration.ofMillis(ClientShutdown.DRAIN_MS).toNanos());
+  private Behavior<Command> onClientStopping(ClientStopping command) {
+    member.setDrainDeadline(now() + Duration.ofMillis(ClientShutdown.DRAIN_TIMEOUT_MS).toNanos());
     return onShutdown(new Shutdown());
   }
 
   private Behavior<Command> onShutdown(Shutdown shutdown) {
     onStop(new Stop(new CompletableFuture<>()));
-    return leave();
+    return leaveGroup();
   }
 
-  /** Logs the stream's failure, if any, and leaves the group. A consumer that the application has stopped stays in the group until {@link Shutdown} arrives, because offsets may still be committed. */
+  /**
+   * Logs the stream's failure, if any, and leaves the group. A consumer that the application has
+   * stopped stays in the group until {@link Shutdown} arrives, because offsets may still be
+   * committed.
+   */
   private Behavior<Command> onStreamEnded(StreamEnded ended) {
     awaitsCommits &= ended.failure() == null;
-    boolean systemEnds =
+    boolean isCausedByShutdown =
         CoordinatedShutdown.get(getContext().getSystem()).getShutdownReason().isPresent()
             && (ended.failure() instanceof AbruptStageTerminationException
                 // The shutdown closes producers, which fails the streams that use them.
                 || ended.failure() instanceof TransactionException
                 || ended.failure() instanceof ProducerException);
-    if (ended.failure() != null && !systemEnds) {
+    if (ended.failure() != null && !isCausedByShutdown) {
       EscapingLogger.of(getContext().getLog())
           .error(
               "Consumer of {}{} stopped because its stream failed: {}. {}",
@@ -415,11 +431,13 @@ topicDiscovery.described(topicName, topic.topicId() != null, now());
                   ? "To get past such records, set tidemark.consumer.bad-records"
                   : "It starts again only if it runs within Consumer.restartOnFailures");
     }
-    if (ended.failure() != null && !systemEnds && setup.commits() == Commits.BY_APPLICATION) {
-      failedAt = now();
+    if (ended.failure() != null
+        && !isCausedByShutdown
+        && setup.commitMode() == CommitMode.BY_APPLICATION) {
+      streamFailedAt = now();
     }
     cancelled = !stopping;
-    return stopping ? this : leave();
+    return stopping ? this : leaveGroup();
   }
 
   /**
@@ -427,13 +445,16 @@ topicDiscovery.described(topicName, topic.topicId() != null, now());
    * {@link Committer} still commits its open batch then.
    */
   private boolean awaitsLastCommit() {
-    long limit =
-        commits.isEmpty() ? LAST_COMMIT_DELAY.toMillis() : setup.settings().drainTimeoutMs();
-    return failedAt >= 0 && now() - failedAt < Duration.ofMillis(limit).toNanos();
+    long maxWaitMs =
+        pendingCommits.isEmpty() ? LAST_COMMIT_DELAY.toMillis() : setup.settings().drainTimeoutMs();
+    return streamFailedAt >= 0 && now() - streamFailedAt < Duration.ofMillis(maxWaitMs).toNanos();
   }
 
-  /** Begins to leave the group, or stops the actor if no group is used. If the last commit of a failed stream is still expected, leaving is postponed to a later tick. */
-  private Behavior<Command> leave() {
+  /**
+   * Begins to leave the group, or stops the actor if no group is used. If the last commit of a
+   * failed stream is still expected, leaving is postponed to a later tick.
+   */
+  private Behavior<Command> leaveGroup() {
     stopping = true;
     leavesAfterLastCommit = !hasLeftGroup && awaitsLastCommit();
     if (leavesAfterLastCommit) {
@@ -443,9 +464,9 @@ topicDiscovery.described(topicName, topic.topicId() != null, now());
       return Behaviors.stopped();
     }
     for (PartitionFeed feed : manuallyAssigned) {
-      PartitionId id = feed.id();
+      PartitionId id = feed.partitionId();
       if (id != null) {
-        reading.put(id, feed);
+        assignedFeeds.put(id, feed);
         member.assignManually(id);
       }
     }
@@ -459,29 +480,29 @@ topicDiscovery.described(topicName, topic.topicId() != null, now());
 
   private void perform(GroupMemberEffect effect) {
     if (effect instanceof GroupMemberEffect.FindCoordinator) {
-      ask(TopicName.GROUPS);
+      requestMetadata(TopicName.GROUPS);
     } else if (effect instanceof GroupMemberEffect.Send send) {
-      String address = brokers.get(send.broker());
+      String address = brokerAddresses.get(send.broker());
       if (address != null) {
         setup
             .settings()
             .client()
             .nodes()
-            .tell(address, new AskGroup(send.requestId(), send.request(), answers));
+            .tell(address, new AskGroup(send.requestId(), send.request(), responseAdapter));
       }
     } else if (effect instanceof GroupMemberEffect.Start start) {
-      start(start.partition());
+      startPartition(start.partition());
     } else if (effect instanceof GroupMemberEffect.Revoke revoke) {
-      end(revoke.partition(), ConsumerEvent.Revoked::new);
+      stopPartition(revoke.partition(), ConsumerEvent.Revoked::new);
     } else if (effect instanceof GroupMemberEffect.Lost lost) {
-      end(lost.partition(), ConsumerEvent.Lost::new);
+      stopPartition(lost.partition(), ConsumerEvent.Lost::new);
     } else if (effect instanceof GroupMemberEffect.Committed committed) {
       removePendingCommit(committed.token()).complete(Done.getInstance());
     } else if (effect instanceof GroupMemberEffect.CommitFailed failed) {
       removePendingCommit(failed.token())
           .completeExceptionally(new GroupException(failed.error(), groupId, failed.reason()));
-    } else if (effect instanceof GroupMemberEffect.Rejected refused) {
-      failStream(new GroupException(refused.error(), groupId, refused.reason()));
+    } else if (effect instanceof GroupMemberEffect.Rejected rejected) {
+      failStream(new GroupException(rejected.error(), groupId, rejected.reason()));
     } else if (effect instanceof GroupMemberEffect.Left) {
       hasLeftGroup = true;
     } else {
@@ -489,13 +510,16 @@ topicDiscovery.described(topicName, topic.topicId() != null, now());
     }
   }
 
-private CompletableFuture<Done> removePendingCommit(long token) { return requireNonNull(commits.remove(token), "the core reports one result for each commit"); }
+  private CompletableFuture<Done> removePendingCommit(long token) {
+    return requireNonNull(
+        pendingCommits.remove(token), "the core reports one result for each commit");
+  }
 
   /**
    * Calls the application's listener on another thread, so that heartbeats and commits continue
    * meanwhile. Afterwards, this actor runs {@code next}.
    */
-  private void tell(ConsumerEvent event, Runnable next) {
+  private void notifyListener(ConsumerEvent event, Runnable next) {
     ActorRef<Command> self = getContext().getSelf();
     listenerExecutor.execute(
         () -> {
@@ -508,53 +532,60 @@ private CompletableFuture<Done> removePendingCommit(long token) { return require
         });
   }
 
-  private Behavior<Command> onListened(ListenerCompleted listened) {
-    if (listened.failure() != null) {
+  private Behavior<Command> onListenerCompleted(ListenerCompleted completed) {
+    if (completed.failure() != null) {
       failStream(
           new GroupException(
                   ErrorCode.HANDLER_FAILED,
                   groupId,
-                  "its listener has thrown " + listened.failure())
-              .initCause(listened.failure()));
+                  "its listener has thrown " + completed.failure())
+              .initCause(completed.failure()));
     }
-    listened.next().run();
+    completed.next().run();
     return this;
   }
 
-  private void start(AssignedPartition assigned) {
+  private void startPartition(AssignedPartition assigned) {
     TopicPartition partition =
         new TopicPartition(assigned.topic(), assigned.partition().partition());
     StartPosition start =
         assigned.offset() < 0
             ? new StartPosition.Uncommitted()
             : new StartPosition.At(assigned.offset(), assigned.leaderEpoch());
-    PartitionFeed feed = feed(partition, assigned.partition().topicId(), start);
-    reading.put(assigned.partition(), feed);
+    PartitionFeed feed = createFeed(partition, assigned.partition().topicId(), start);
+    assignedFeeds.put(assigned.partition(), feed);
     // Offer the feed only after the listener has returned, so that no record precedes the event.
-    tell(new ConsumerEvent.Assigned(partition), () -> offer(feed));
+    notifyListener(new ConsumerEvent.Assigned(partition), () -> offerToStream(feed));
   }
 
-  private PartitionFeed feed(
+  private PartitionFeed createFeed(
       TopicPartition partition, @Nullable UUID topicId, StartPosition start) {
     if (handle == null) {
       handle =
           new ConsumerHandle(
               new Mailbox(getContext().getSelf(), committers),
-              setup.ended(),
+              setup.terminated(),
               setup.settings(),
               new ConsumerHandle.Membership(member.membership(), new AtomicBoolean()));
     }
-    boolean byHand = setup.subscription() instanceof Subscription.Assignment;
+    boolean isManuallyAssigned = setup.subscription() instanceof Subscription.Assignment;
     return new PartitionFeed(
         partition,
         topicId,
         start,
         new PartitionFeed.ConsumerContext(
-            handle, setup.memory(), initialOffsets, byHand, setup.commits() != Commits.NONE));
+            handle,
+            setup.memory(),
+            initialOffsets,
+            isManuallyAssigned,
+            setup.commitMode() != CommitMode.NONE));
   }
 
-  /** Passes a partition's feed to the stream, unless the consumer is stopping. Fails the stream if it does not accept the feed. */
-  private void offer(PartitionFeed feed) {
+  /**
+   * Passes a partition's feed to the stream, unless the consumer is stopping. Fails the stream if
+   * it does not accept the feed.
+   */
+  private void offerToStream(PartitionFeed feed) {
     if (!stopping && setup.feeds().offer(feed) != QueueOfferResult.enqueued()) {
       failStream(
           new GroupException(
@@ -564,13 +595,17 @@ private CompletableFuture<Done> removePendingCommit(long token) { return require
     }
   }
 
-  /** Stops reading a revoked or lost partition, and notifies the application's listener. The core learns of the stop when the listener returns, or at the latest after the drain timeout. */
-  private void end(PartitionId partition, Function<TopicPartition, ConsumerEvent> event) {
-    PartitionFeed feed = requireNonNull(reading.get(partition), "every assigned partition has a feed");
+  /**
+   * Stops reading a revoked or lost partition, and notifies the application's listener. The core
+   * learns of the stop when the listener returns, or at the latest after the drain timeout.
+   */
+  private void stopPartition(PartitionId partition, Function<TopicPartition, ConsumerEvent> event) {
+    PartitionFeed feed =
+        requireNonNull(assignedFeeds.get(partition), "every assigned partition has a feed");
     feed.stop();
     ActorRef<Command> self = getContext().getSelf();
     CompletableFuture<Done> listenerDone = new CompletableFuture<>();
-    tell(event.apply(feed.partition()), () -> listenerDone.complete(Done.getInstance()));
+    notifyListener(event.apply(feed.partition()), () -> listenerDone.complete(Done.getInstance()));
     // A listener that blocks must not keep the partition from the other members.
     listenerDone
         .completeOnTimeout(
@@ -597,11 +632,14 @@ private CompletableFuture<Done> removePendingCommit(long token) { return require
   }
 
   private void stopFeeds() {
-    reading.values().forEach(PartitionFeed::stop);
+    assignedFeeds.values().forEach(PartitionFeed::stop);
     manuallyAssigned.forEach(PartitionFeed::stop);
   }
 
-  /** Ends the stream and fails the pending commits. If the actor has stopped unexpectedly, the stream fails, so that it does not look complete. */
+  /**
+   * Ends the stream and fails the pending commits. If the actor has stopped unexpectedly, the
+   * stream fails, so that it does not look complete.
+   */
   private Behavior<Command> onPostStop(PostStop signal) {
     stopFeeds();
     if (stopping) {
@@ -613,18 +651,18 @@ private CompletableFuture<Done> removePendingCommit(long token) { return require
               groupId,
               "the consumer has failed; see its log for the reason"));
     }
-    GroupException ended =
+    GroupException failure =
         new GroupException(
             ErrorCode.CLIENT_CLOSED,
             groupId,
             "the consumer stopped before the offset was committed");
-    commits.values().forEach(result -> result.completeExceptionally(ended));
-    setup.ended().complete(Done.getInstance());
+    pendingCommits.values().forEach(result -> result.completeExceptionally(failure));
+    setup.terminated().complete(Done.getInstance());
     return this;
   }
 
   private long now() {
-    return System.nanoTime() - origin;
+    return System.nanoTime() - originNanos;
   }
 
   private static String describe(Subscription subscription) {

@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
  * stream stage, or a transaction, commit the offset through that consumer's group membership.
  *
  * @param consumer accepts commit requests on behalf of the consumer
- * @param ended completes when the consumer has stopped
+ * @param terminated completes when the consumer has stopped
  * @param membership identifies the consumer to its group's coordinator when a transaction commits
  *     offsets
  */
 record ConsumerHandle(
     Receiver consumer,
-    CompletableFuture<Done> ended,
+    CompletableFuture<Done> terminated,
     ConsumerSettings<?, ?> settings,
     Membership membership) {
 
@@ -41,37 +41,45 @@ record ConsumerHandle(
      *
      * @param failure null when the transaction has committed the offsets
      */
-    void transactionEnded(List<CommittedOffset> offsets, @Nullable Throwable failure);
+    void reportTransactionResult(List<CommittedOffset> offsets, @Nullable Throwable failure);
   }
 
   /**
    * The group membership with which transactions commit this consumer's offsets.
    *
-   * @param abandoned whether a transaction with offsets of this consumer was aborted or has an
-   *     unknown outcome. Committing later offsets could then skip that transaction's input records
+   * @param hasFailedTransaction whether a transaction with offsets of this consumer was aborted or
+   *     has an unknown outcome. Committing later offsets could then skip that transaction's input
+   *     records
    */
-  record Membership(GroupRequest.CommitOffsets identity, AtomicBoolean abandoned) {}
+  record Membership(GroupRequest.CommitOffsets identity, AtomicBoolean hasFailedTransaction) {}
 
-  /** How much longer than the commit timeout a caller waits, so that the consumer can report its own timeout first. */
-  private static final long MARGIN_MS = 5_000;
+  /**
+   * How much longer than the commit timeout a caller waits, so that the consumer can report its own
+   * timeout first.
+   */
+  private static final long TIMEOUT_MARGIN_MS = 5_000;
 
   CompletionStage<Done> commit(List<CommittedOffset> offsets) {
-    return ask(result -> consumer.commit(offsets, result));
+    return sendToConsumer(result -> consumer.commit(offsets, result));
   }
 
   /** Moves the group's committed offset back, unless the partition is no longer being read. */
   CompletionStage<Done> rewind(BooleanSupplier isStopped, CommittedOffset offset) {
-    return ask(result -> consumer.rewind(isStopped, offset, result));
+    return sendToConsumer(result -> consumer.rewind(isStopped, offset, result));
   }
 
-  /** Sends a request to the consumer and returns its result. The stage fails if the consumer stops or does not respond in time. */
-  private CompletionStage<Done> ask(java.util.function.Consumer<CompletableFuture<Done>> send) {
+  /**
+   * Sends a request to the consumer and returns its result. The stage fails if the consumer stops
+   * or does not respond in time.
+   */
+  private CompletionStage<Done> sendToConsumer(
+      java.util.function.Consumer<CompletableFuture<Done>> send) {
     CompletableFuture<Done> result = new CompletableFuture<>();
-    if (!ended.isDone()) {
+    if (!terminated.isDone()) {
       send.accept(result);
     }
     // The consumer may stop with the request still in its mailbox, and would then never respond.
-    CompletableFuture.anyOf(result, ended)
+    CompletableFuture.anyOf(result, terminated)
         .thenRun(
             () -> {
               if (!result.isDone()) {
@@ -86,14 +94,19 @@ record ConsumerHandle(
     return settings
         .client()
         .pool()
-        .deliver(result.orTimeout(settings.commitTimeoutMs() + MARGIN_MS, TimeUnit.MILLISECONDS));
+        .deliver(
+            result.orTimeout(
+                settings.commitTimeoutMs() + TIMEOUT_MARGIN_MS, TimeUnit.MILLISECONDS));
   }
 
-  /** Passes a transaction's outcome to the consumer. Unless the transaction was committed, all later transactions with offsets of this consumer are aborted, because they could skip records. */
-  void transactionEnded(List<CommittedOffset> offsets, TransactionResult result) {
+  /**
+   * Passes a transaction's outcome to the consumer. Unless the transaction was committed, all later
+   * transactions with offsets of this consumer are aborted, because they could skip records.
+   */
+  void reportTransactionResult(List<CommittedOffset> offsets, TransactionResult result) {
     Throwable failure = failureOf(result);
-    membership.abandoned().compareAndSet(false, failure != null);
-    consumer.transactionEnded(offsets, failure);
+    membership.hasFailedTransaction().compareAndSet(false, failure != null);
+    consumer.reportTransactionResult(offsets, failure);
   }
 
   /**

@@ -47,29 +47,29 @@ public final class ConsumerSettings<K, V> {
   }
 
   private final TidemarkClient client;
-  private final Deserializer<K> keys;
-  private final Deserializer<V> values;
+  private final Deserializer<K> keyDeserializer;
+  private final Deserializer<V> valueDeserializer;
   private final Config config;
   private final Consumer<ConsumerEvent> listener;
-  private final ConsumerConfig checked;
+  private final ConsumerConfig validated;
   private final OffsetReset offsetReset;
   private final BadRecords badRecords;
 
   private ConsumerSettings(
       TidemarkClient client,
-      Deserializer<K> keys,
-      Deserializer<V> values,
+      Deserializer<K> keyDeserializer,
+      Deserializer<V> valueDeserializer,
       Config config,
       Consumer<ConsumerEvent> listener) {
     this.client = client;
-    this.keys = keys;
-    this.values = values;
+    this.keyDeserializer = keyDeserializer;
+    this.valueDeserializer = valueDeserializer;
     this.config = config;
     this.listener = listener;
-    this.checked = new ConsumerConfig(config);
-    this.offsetReset = OffsetReset.valueOf(checked.offsetReset().toUpperCase(Locale.ROOT));
+    this.validated = new ConsumerConfig(config);
+    this.offsetReset = OffsetReset.valueOf(validated.offsetReset().toUpperCase(Locale.ROOT));
     this.badRecords =
-        BadRecords.valueOf(checked.badRecords().toUpperCase(Locale.ROOT).replace('-', '_'));
+        BadRecords.valueOf(validated.badRecords().toUpperCase(Locale.ROOT).replace('-', '_'));
   }
 
   /**
@@ -77,9 +77,9 @@ public final class ConsumerSettings<K, V> {
    * system.
    */
   public static <K, V> ConsumerSettings<K, V> create(
-      TidemarkClient client, Deserializer<K> keys, Deserializer<V> values) {
+      TidemarkClient client, Deserializer<K> keyDeserializer, Deserializer<V> valueDeserializer) {
     Config config = Objects.requireNonNull(client, "client").config().getConfig(CONFIG_PATH);
-    return create(client, config, keys, values);
+    return create(client, config, keyDeserializer, valueDeserializer);
   }
 
   /**
@@ -88,19 +88,22 @@ public final class ConsumerSettings<K, V> {
    * @param config a section with all the keys of {@code tidemark.consumer}
    */
   public static <K, V> ConsumerSettings<K, V> create(
-      TidemarkClient client, Config config, Deserializer<K> keys, Deserializer<V> values) {
+      TidemarkClient client,
+      Config config,
+      Deserializer<K> keyDeserializer,
+      Deserializer<V> valueDeserializer) {
     Objects.requireNonNull(config, "config");
-    Objects.requireNonNull(keys, "keys");
-    Objects.requireNonNull(values, "values");
-    return new ConsumerSettings<>(client, keys, values, config, event -> {});
+    Objects.requireNonNull(keyDeserializer, "keys");
+    Objects.requireNonNull(valueDeserializer, "values");
+    return new ConsumerSettings<>(client, keyDeserializer, valueDeserializer, config, event -> {});
   }
 
   private ConsumerSettings<K, V> with(String name, Object value) {
     Objects.requireNonNull(value, name);
     return new ConsumerSettings<>(
         client,
-        keys,
-        values,
+        keyDeserializer,
+        valueDeserializer,
         config.withValue(name, ConfigValueFactory.fromAnyRef(value)),
         listener);
   }
@@ -223,7 +226,11 @@ public final class ConsumerSettings<K, V> {
    */
   public ConsumerSettings<K, V> withListener(Consumer<ConsumerEvent> newListener) {
     return new ConsumerSettings<>(
-        client, keys, values, config, Objects.requireNonNull(newListener, "listener"));
+        client,
+        keyDeserializer,
+        valueDeserializer,
+        config,
+        Objects.requireNonNull(newListener, "listener"));
   }
 
   /** Sets whether the consumer sees the records of open and aborted transactions. */
@@ -234,19 +241,19 @@ public final class ConsumerSettings<K, V> {
   }
 
   IsolationLevel isolation() {
-    return checked.isolation();
+    return validated.isolation();
   }
 
   TidemarkClient client() {
     return client;
   }
 
-  Deserializer<K> keys() {
-    return keys;
+  Deserializer<K> keyDeserializer() {
+    return keyDeserializer;
   }
 
-  Deserializer<V> values() {
-    return values;
+  Deserializer<V> valueDeserializer() {
+    return valueDeserializer;
   }
 
   Consumer<ConsumerEvent> listener() {
@@ -254,11 +261,11 @@ public final class ConsumerSettings<K, V> {
   }
 
   String groupId() {
-    return checked.groupId();
+    return validated.groupId();
   }
 
   String rack() {
-    return checked.rack();
+    return validated.rack();
   }
 
   OffsetReset offsetReset() {
@@ -270,35 +277,38 @@ public final class ConsumerSettings<K, V> {
   }
 
   String deadLetterTopic() {
-    return checked.deadLetterTopic();
+    return validated.deadLetterTopic();
   }
 
-  /** Returns the maximum size of one fetch. It is capped at the transport's frame size, because a larger response would never arrive. */
+  /**
+   * Returns the maximum size of one fetch. It is capped at the transport's frame size, because a
+   * larger response would never arrive.
+   */
   int fetchMaxBytes() {
-    return Math.min(checked.fetchMaxBytes(), client.maxBatchBytes());
+    return Math.min(validated.fetchMaxBytes(), client.maxBatchBytes());
   }
 
   int prefetch() {
-    return checked.prefetch();
+    return validated.prefetch();
   }
 
   long bufferMemory() {
-    return checked.bufferMemory();
+    return validated.bufferMemory();
   }
 
   int heartbeatIntervalMs() {
-    return checked.heartbeatIntervalMs();
+    return validated.heartbeatIntervalMs();
   }
 
   int sessionTimeoutMs() {
-    return checked.sessionTimeoutMs();
+    return validated.sessionTimeoutMs();
   }
 
   int drainTimeoutMs() {
-    return checked.drainTimeoutMs();
+    return validated.drainTimeoutMs();
   }
 
   int commitTimeoutMs() {
-    return checked.commitTimeoutMs();
+    return validated.commitTimeoutMs();
   }
 }

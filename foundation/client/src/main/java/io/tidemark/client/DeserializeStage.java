@@ -29,7 +29,7 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
   /** Creates the element for the application. */
   @FunctionalInterface
   interface RecordMapper<K, V, T> {
-    T apply(Fetched from, ConsumerRecord<K, V> record);
+    T apply(Fetched fetch, ConsumerRecord<K, V> record);
   }
 
   private final Inlet<Fetched> in = Inlet.create("DeserializeStage.in");
@@ -55,7 +55,8 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
   private final class Logic extends GraphStageLogic {
     private final Attributes attributes;
     private final BadRecordHandler badRecords = new BadRecordHandler(settings);
-    private final AsyncCallback<Throwable> deadLetterSent = createAsyncCallback(this::resume);
+    private final AsyncCallback<Throwable> deadLetterSent =
+        createAsyncCallback(this::handleDeadLetterResult);
 
     /** The fetch that is being emitted; null when it is finished. */
     private @Nullable Fetched fetched;
@@ -92,28 +93,31 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
           });
     }
 
-    /** Deserializes and emits the next record, or pulls the next fetch response if there is none. The remaining records of a stopped partition are discarded. */
+    /**
+     * Deserializes and emits the next record, or pulls the next fetch response if there is none.
+     * The remaining records of a stopped partition are discarded.
+     */
     private void emitNext() {
       while (fetched != null) {
-        Fetched from = fetched;
-        PartitionFeed feed = from.feed();
+        Fetched fetch = fetched;
+        PartitionFeed feed = fetch.feed();
         ConsumerRecord<K, V> record;
         try {
-          record = fetched.records().peek(settings.keys(), settings.values());
+          record = fetched.records().peek(settings.keyDeserializer(), settings.valueDeserializer());
         } catch (SerializationException failure) {
-          ConsumerRecord<ByteBuffer, ByteBuffer> bytes = fetched.records().next();
+          ConsumerRecord<ByteBuffer, ByteBuffer> rawRecord = fetched.records().next();
           releaseIfFinished();
           if (feed.isStopped()) {
             fetched = null;
-          } else if (!isSkipped(bytes, failure)) {
+          } else if (!handleBadRecord(rawRecord, failure)) {
             return;
           }
           continue;
         }
         fetched.records().skip();
         releaseIfFinished();
-        if (feed.mayEmit(record)) {
-          push(out, mapper.apply(from, record));
+        if (feed.tryMarkEmitted(record)) {
+          push(out, mapper.apply(fetch, record));
           if (fetched == null && isClosed(in)) {
             completeStage();
           }
@@ -131,7 +135,7 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
     /** Releases the current fetch response and its buffer memory if it has no more records. */
     private void releaseIfFinished() {
       if (fetched != null && !fetched.records().hasNext()) {
-        fetched.run().share().markEmitted(fetched.lastOffset());
+        fetched.materialization().memoryShare().markEmitted(fetched.lastOffset());
         fetched = null;
       }
     }
@@ -139,47 +143,48 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
     /**
      * Applies the {@code bad-records} policy to a record that cannot be deserialized.
      *
-     * @return whether to continue with the next record now; false if the stage has failed, or is waiting for the write to the dead-letter topic
+     * @return whether to continue with the next record now; false if the stage has failed, or is
+     *     waiting for the write to the dead-letter topic
      */
-    private boolean isSkipped(
+    private boolean handleBadRecord(
         ConsumerRecord<ByteBuffer, ByteBuffer> record, SerializationException failure) {
       switch (settings.badRecords()) {
-        case SKIP -> badRecords.skipped(failure);
+        case SKIP -> badRecords.logSkipped(failure);
         case DEAD_LETTER -> {
           if (record.topic().equals(settings.deadLetterTopic())) {
             // The record comes from the dead-letter topic itself. A copy would be read and copied
             // again and again, until the disk is full.
-            badRecords.skipped(failure);
+            badRecords.logSkipped(failure);
             return true;
           }
           awaitsDeadLetter = true;
           badRecords
-              .send(record, failure)
-              .whenComplete((done, notSent) -> deadLetterSent.invoke(notSent));
+              .sendToDeadLetterTopic(record, failure)
+              .whenComplete((done, sendFailure) -> deadLetterSent.invoke(sendFailure));
           return false;
         }
         case STOP -> {
-          if (!isResumed(failure)) {
+          if (!supervisionResumes(failure)) {
             failStage(failure);
             return false;
           }
-          badRecords.skipped(failure);
+          badRecords.logSkipped(failure);
         }
       }
       return true;
     }
 
-    private boolean isResumed(SerializationException failure) {
+    private boolean supervisionResumes(SerializationException failure) {
       return attributes
           .getAttribute(ActorAttributes.SupervisionStrategy.class)
           .map(strategy -> !strategy.decider().apply(failure).equals(Supervision.stop()))
           .orElse(false);
     }
 
-    private void resume(@Nullable Throwable notSent) {
+    private void handleDeadLetterResult(@Nullable Throwable sendFailure) {
       awaitsDeadLetter = false;
-      if (notSent != null) {
-        failStage(FailureCauses.cause(notSent));
+      if (sendFailure != null) {
+        failStage(FailureCauses.unwrap(sendFailure));
       } else {
         emitNext();
       }

@@ -1,10 +1,8 @@
 package io.tidemark.client;
 
-import io.tidemark.common.Header;
-import static java.util.Objects.requireNonNull;
-
 import io.tidemark.client.internal.KeyValueSerialization;
 import io.tidemark.client.internal.core.consumer.CompactionGapHeader;
+import io.tidemark.common.Header;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.replica.AbortedTransactionFilter;
 import io.tidemark.internal.protocol.replica.FetchResponse;
@@ -31,16 +29,17 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
   private final String topic;
   private final UUID topicId;
   private final int partition;
-  private final long from;
-  private final long until;
-  private final List<RecordBatch> all;
-  private final List<RecordBatch> visible;
+  private final long fromOffset;
+  private final long untilOffset;
+  private final List<RecordBatch> batches;
+  private final List<RecordBatch> visibleBatches;
 
-  /** The index of the next batch in {@link #all}. */
-  private int nextOfAll;
+  /** The index of the next batch in {@link #batches}. */
+  private int nextBatchIndex;
 
-  /** The index of the next batch in {@link #visible}. */
-  private int nextVisible;
+  /** The index of the next batch in {@link #visibleBatches}. */
+  private int nextVisibleIndex;
+
   private @Nullable RecordReader reader;
   private int leaderEpoch;
 
@@ -48,7 +47,7 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
    * The offset at which to resume after the current batch. It skips directly following batches of
    * the same leader epoch that have no visible records.
    */
-  private long hiddenEnd;
+  private long offsetAfterBatch;
 
   /** Whether the reader is positioned at a record that the caller has not consumed yet. */
   private boolean isAtRecord;
@@ -57,20 +56,28 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
    * The offset that follows the last consumed record, carried over from earlier fetches. Null if
    * compaction gaps are not marked.
    */
-  private @Nullable AtomicLong expected;
+  private @Nullable AtomicLong expectedOffset;
 
-  /** Creates an iterator over the response's records from offset {@code from} up to, but excluding, {@code until}. It verifies the checksums of all batches first. */
+  /**
+   * Creates an iterator over the response's records from offset {@code fromOffset} up to, but
+   * excluding, {@code untilOffset}. It verifies the checksums of all batches first.
+   */
   FetchedRecords(
-      String topic, UUID topicId, int partition, FetchResponse response, long from, long until) {
-    this.all = RecordBatches.list(response.records());
-    all.forEach(RecordBatch::validate);
+      String topic,
+      UUID topicId,
+      int partition,
+      FetchResponse response,
+      long fromOffset,
+      long untilOffset) {
+    this.batches = RecordBatches.parse(response.records());
+    batches.forEach(RecordBatch::validate);
     this.topic = topic;
     this.topicId = topicId;
     this.partition = partition;
-    this.from = from;
-    this.until = Math.min(until, response.highWatermark());
-    this.visible =
-        AbortedTransactionFilter.drop(all, response.abortedTransactions()).stream()
+    this.fromOffset = fromOffset;
+    this.untilOffset = Math.min(untilOffset, response.highWatermark());
+    this.visibleBatches =
+        AbortedTransactionFilter.dropAborted(batches, response.abortedTransactions()).stream()
             .filter(batch -> batch.recordCount() > 0)
             .toList();
   }
@@ -79,8 +86,8 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
    * Enables the {@link CompactionGapHeader} on records next to a gap, if this is a state machine
    * topic.
    */
-  FetchedRecords markingGaps(AtomicLong ofReader) {
-    expected = TopicName.isOfMachines(topic) ? ofReader : null;
+  FetchedRecords withGapHeaders(AtomicLong sharedExpectedOffset) {
+    expectedOffset = TopicName.isStateMachineTopic(topic) ? sharedExpectedOffset : null;
     return this;
   }
 
@@ -88,8 +95,8 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
   public boolean hasNext() {
     while (!isAtRecord) {
       if (reader != null && reader.next()) {
-        isAtRecord = reader.offset() >= from && reader.offset() < until;
-      } else if (nextVisible < visible.size()) {
+        isAtRecord = reader.offset() >= fromOffset && reader.offset() < untilOffset;
+      } else if (nextVisibleIndex < visibleBatches.size()) {
         openNextBatch();
       } else {
         return false;
@@ -99,25 +106,30 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
   }
 
   private void openNextBatch() {
-    RecordBatch batch = visible.get(nextVisible++);
-    RecordBatch following = nextVisible < visible.size() ? visible.get(nextVisible) : null;
+    RecordBatch batch = visibleBatches.get(nextVisibleIndex++);
+    RecordBatch following =
+        nextVisibleIndex < visibleBatches.size() ? visibleBatches.get(nextVisibleIndex) : null;
     reader = batch.reader();
     leaderEpoch = batch.leaderEpoch();
-    for (; nextOfAll < all.size() && all.get(nextOfAll) != following; nextOfAll++) {
+    for (;
+        nextBatchIndex < batches.size() && batches.get(nextBatchIndex) != following;
+        nextBatchIndex++) {
       // Do not skip into a later leader epoch. That offset, combined with this record's epoch,
       // would look like a log truncation.
-      if (all.get(nextOfAll).leaderEpoch() == leaderEpoch) {
-        hiddenEnd = Math.min(until, all.get(nextOfAll).nextOffset());
+      if (batches.get(nextBatchIndex).leaderEpoch() == leaderEpoch) {
+        offsetAfterBatch = Math.min(untilOffset, batches.get(nextBatchIndex).nextOffset());
       }
     }
   }
 
   /**
-   * Deserializes the record that {@link #hasNext} has found, without consuming it. Call {@link #skip} to move on.
+   * Deserializes the record that {@link #hasNext} has found, without consuming it. Call {@link
+   * #skip} to move on.
    *
    * @throws SerializationException when a deserializer fails
    */
-  <K, V> ConsumerRecord<K, V> peek(Deserializer<K> keys, Deserializer<V> values) {
+  <K, V> ConsumerRecord<K, V> peek(
+      Deserializer<K> keyDeserializer, Deserializer<V> valueDeserializer) {
     RecordReader current = currentReader();
     long offset = current.offset();
     long next = nextOffset(current);
@@ -129,26 +141,40 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
         leaderEpoch,
         current.timestamp(),
         KeyValueSerialization.deserialize(
-            RecordPart.KEY, keys, topic, partition, offset, current.key()),
+            RecordPart.KEY, keyDeserializer, topic, partition, offset, current.key()),
         KeyValueSerialization.deserialize(
-            RecordPart.VALUE, values, topic, partition, offset, current.value()),
-        headersOf(current, next), topicId); }
+            RecordPart.VALUE, valueDeserializer, topic, partition, offset, current.value()),
+        headersOf(current, next),
+        topicId);
+  }
 
-/** Returns the current record's headers, plus a gap header if compaction has removed adjacent records and gaps are being marked. */
-private List<Header> headersOf(RecordReader current, long nextOffset) {
-if (expected != null && nextOffset - expected.get() > 1) { return CompactionGapHeader.addTo(current.headers(), partition, expected.get(), nextOffset); }
-return current.headers(); }
+  /**
+   * Returns the current record's headers, plus a gap header if compaction has removed adjacent
+   * records and gaps are being marked.
+   */
+  private List<Header> headersOf(RecordReader current, long nextOffset) {
+    if (expectedOffset != null && nextOffset - expectedOffset.get() > 1) {
+      return CompactionGapHeader.addTo(
+          current.headers(), partition, expectedOffset.get(), nextOffset);
+    }
+    return current.headers();
+  }
 
-  private RecordReader currentReader() { if (reader == null) { throw new IllegalStateException("hasNext must find a record before it is read"); } return reader; }
+  private RecordReader currentReader() {
+    if (reader == null) {
+      throw new IllegalStateException("hasNext must find a record before it is read");
+    }
+    return reader;
+  }
 
-private long nextOffset(RecordReader current) {
-    return current.isAtLast() ? hiddenEnd : current.offset() + 1;
+  private long nextOffset(RecordReader current) {
+    return current.isAtLast() ? offsetAfterBatch : current.offset() + 1;
   }
 
   /** Consumes the record that {@link #hasNext} has found. */
   void skip() {
-    if (expected != null) {
-      expected.set(nextOffset(currentReader()));
+    if (expectedOffset != null) {
+      expectedOffset.set(nextOffset(currentReader()));
     }
     isAtRecord = false;
   }

@@ -42,142 +42,176 @@ final class GroupAdmin {
   /** The maximum number of concurrent lookups of end offsets or topics. */
   private static final int PARALLELISM = 16;
 
-/** The description of a group that its coordinator does not know. */
-private static final GroupDescribed UNKNOWN_GROUP = new GroupDescribed(ErrorCode.NONE, GroupState.EMPTY, /* protocolType= */ "", /* protocol= */ "", /* members= */ List.of(), /* classicMembers= */ List.of(), /* consumers= */ List.of(), /* consumerEpoch= */ 0);
+  /** The description of a group that its coordinator does not know. */
+  private static final GroupDescribed UNKNOWN_GROUP =
+      new GroupDescribed(
+          ErrorCode.NONE,
+          GroupState.EMPTY,
+          /* protocolType= */ "",
+          /* protocol= */ "",
+          /* members= */ List.of(),
+          /* classicMembers= */ List.of(),
+          /* consumers= */ List.of(),
+          /* consumerEpoch= */ 0);
 
   private final ActorSystem<?> system;
   private final MetadataClient metadata;
   private final PartitionReaderFactory readers;
-  private final GroupCoordinatorClient groups;
+  private final GroupCoordinatorClient coordinators;
 
   GroupAdmin(
       ActorSystem<?> system,
       MetadataClient metadata,
       PartitionReaderFactory readers,
-      GroupCoordinatorClient groups) {
+      GroupCoordinatorClient coordinators) {
     this.system = system;
     this.metadata = metadata;
     this.readers = readers;
-    this.groups = groups;
+    this.coordinators = coordinators;
   }
 
   CompletionStage<SortedMap<String, GroupState>> list() {
     return metadata
-        .lookUp(TopicName.GROUPS)
+        .fetchMetadata(TopicName.GROUPS)
         .thenCompose(
             topic -> {
               CompletionStage<SortedMap<String, GroupState>> all =
                   CompletableFuture.completedFuture(new TreeMap<>());
               for (int i = 0; i < topic.partitions().size(); i++) {
                 ListGroups first = new ListGroups(i, "");
-                all = all.thenCompose(known -> list(first, known));
+                all = all.thenCompose(groupStates -> listRemaining(first, groupStates));
               }
               return all;
             });
   }
 
-  /** Fetches the groups of one coordinator partition page by page, and adds them to those fetched so far. */
-  private CompletionStage<SortedMap<String, GroupState>> list(
-      ListGroups request, SortedMap<String, GroupState> known) {
-    return groups
-        .ask(request, GroupsListed.class)
+  /**
+   * Fetches the groups of one coordinator partition page by page, and adds them to those fetched so
+   * far.
+   */
+  private CompletionStage<SortedMap<String, GroupState>> listRemaining(
+      ListGroups request, SortedMap<String, GroupState> groupStates) {
+    return coordinators
+        .send(request, GroupsListed.class)
         .thenCompose(
             page -> {
-              page.groups().forEach(it -> known.put(it.id(), it.state()));
-              if (!page.more()) { return CompletableFuture.completedFuture(known); }
-String lastGroupId = page.groups().get(page.groups().size() - 1).id();
-return list(new ListGroups(request.partition(), lastGroupId), known);
+              page.groups().forEach(it -> groupStates.put(it.id(), it.state()));
+              if (!page.more()) {
+                return CompletableFuture.completedFuture(groupStates);
+              }
+              String lastGroupId = page.groups().get(page.groups().size() - 1).id();
+              return listRemaining(new ListGroups(request.partition(), lastGroupId), groupStates);
             });
   }
 
   CompletionStage<GroupDescription> describe(String groupId) {
-    return groups
-        .committedOffsets(groupId)
+    return coordinators
+        .fetchCommittedOffsets(groupId)
         .thenCompose(
             offsets ->
                 metadata
                     .listTopics()
                     .thenCompose(
                         topics -> {
-                          Map<UUID, String> names = new HashMap<>();
-                          topics.forEach((name, id) -> names.put(id, name));
-                          return progress(offsets, names)
+                          Map<UUID, String> topicNames = new HashMap<>();
+                          topics.forEach((name, id) -> topicNames.put(id, name));
+                          return fetchProgress(offsets, topicNames)
                               .thenCombine(
-                                  membership(groupId),
+                                  describeMembership(groupId),
                                   (progress, group) ->
                                       new Results.Group(
                                           groupId,
                                           progress,
                                           group.state(),
-                                          membersOf(group, names)));
+                                          membersOf(group, topicNames)));
                         }));
   }
 
-  /** Fetches a group's state and members from its coordinator. An unknown group is described as empty. */
-  private CompletionStage<GroupDescribed> membership(String groupId) {
-    return groups
-        .ask(new DescribeGroup(groupId), GroupDescribed.class)
+  /**
+   * Fetches a group's state and members from its coordinator. An unknown group is described as
+   * empty.
+   */
+  private CompletionStage<GroupDescribed> describeMembership(String groupId) {
+    return coordinators
+        .send(new DescribeGroup(groupId), GroupDescribed.class)
         .exceptionallyCompose(
-            thrown ->
-                { if (FailureCauses.cause(thrown) instanceof GroupException cause && cause.error() == ErrorCode.GROUP_ID_NOT_FOUND) { return CompletableFuture.completedFuture(UNKNOWN_GROUP); }
-return CompletableFuture.failedFuture(thrown); });
+            thrown -> {
+              if (FailureCauses.unwrap(thrown) instanceof GroupException cause
+                  && cause.error() == ErrorCode.GROUP_ID_NOT_FOUND) {
+                return CompletableFuture.completedFuture(UNKNOWN_GROUP);
+              }
+              return CompletableFuture.failedFuture(thrown);
+            });
   }
 
   /** Returns each member's partitions by member ID, omitting the topics whose names are unknown. */
   private static Map<String, List<TopicPartition>> membersOf(
-      GroupDescribed group, Map<UUID, String> names) {
+      GroupDescribed group, Map<UUID, String> topicNames) {
     Map<String, List<TopicPartition>> members = new TreeMap<>();
     for (ListedMember member : group.members()) {
       members.put(
           member.id(),
           member.partitions().stream()
-              .filter(it -> names.containsKey(it.topicId()))
-              .map(it -> named(it, names))
+              .filter(it -> topicNames.containsKey(it.topicId()))
+              .map(it -> toTopicPartition(it, topicNames))
               .sorted(TopicPartition.ORDER)
               .toList());
     }
     return Collections.unmodifiableMap(members);
   }
 
-  private static TopicPartition named(PartitionId id, Map<UUID, String> names) {
-    return new TopicPartition(requireNonNull(names.get(id.topicId()), "callers omit unknown topics"), id.partition());
+  private static TopicPartition toTopicPartition(PartitionId id, Map<UUID, String> topicNames) {
+    return new TopicPartition(
+        requireNonNull(topicNames.get(id.topicId()), "callers omit unknown topics"),
+        id.partition());
   }
 
-  private CompletionStage<SortedMap<TopicPartition, GroupDescription.Progress>> progress(
-      List<CommittedOffset> offsets, Map<UUID, String> names) {
-    SortedMap<TopicPartition, GroupDescription.Progress> all = new TreeMap<>(TopicPartition.ORDER);
+  private CompletionStage<SortedMap<TopicPartition, GroupDescription.Progress>> fetchProgress(
+      List<CommittedOffset> offsets, Map<UUID, String> topicNames) {
+    SortedMap<TopicPartition, GroupDescription.Progress> progressByPartition =
+        new TreeMap<>(TopicPartition.ORDER);
     return ForeignStages.detach(
             Source.from(offsets)
-                .filter(it -> names.containsKey(it.partition().topicId()))
-                .mapAsync(PARALLELISM, it -> progress(named(it.partition(), names), it.offset()))
-                .runForeach(it -> all.put(it.getKey(), it.getValue()), system))
-        .thenApply(done -> Collections.unmodifiableSortedMap(all));
+                .filter(it -> topicNames.containsKey(it.partition().topicId()))
+                .mapAsync(
+                    PARALLELISM,
+                    it -> fetchProgress(toTopicPartition(it.partition(), topicNames), it.offset()))
+                .runForeach(it -> progressByPartition.put(it.getKey(), it.getValue()), system))
+        .thenApply(done -> Collections.unmodifiableSortedMap(progressByPartition));
   }
 
-  private CompletionStage<Map.Entry<TopicPartition, GroupDescription.Progress>> progress(
-      TopicPartition partition, long committed) {
+  private CompletionStage<Map.Entry<TopicPartition, GroupDescription.Progress>> fetchProgress(
+      TopicPartition partition, long committedOffset) {
     return readers
-        .ofLeader(partition.topic(), partition.partition())
+        .openLeaderReader(partition.topic(), partition.partition())
         .thenCompose(
-            reader -> progress(reader, committed).whenComplete((found, failure) -> reader.stop()))
+            reader ->
+                fetchProgress(reader, committedOffset)
+                    .whenComplete((found, failure) -> reader.stop()))
         .thenApply(progress -> Map.entry(partition, progress));
   }
 
-  /** Looks up a partition's end offset, and computes the group's lag. The lag is 0 if only offsets without records, such as transaction markers, remain, because a consumer would never commit past them. */
-  private static CompletionStage<GroupDescription.Progress> progress(
-      PartitionReader reader, long committed) {
+  /**
+   * Looks up a partition's end offset, and computes the group's lag. The lag is 0 if only offsets
+   * without records, such as transaction markers, remain, because a consumer would never commit
+   * past them.
+   */
+  private static CompletionStage<GroupDescription.Progress> fetchProgress(
+      PartitionReader reader, long committedOffset) {
     return reader
         .latest()
         .thenCompose(
-            latest ->
+            endOffset ->
                 reader
-                    .hasRecord(committed, latest)
+                    .mayContainRecord(committedOffset, endOffset)
                     // The caller may be allowed to describe the topic, but not to read it.
                     .exceptionally(failure -> true)
                     .thenApply(
-                        lags ->
+                        hasUnreadRecords ->
                             new Results.GroupProgress(
-                                committed, latest, lags ? Math.max(0, latest - committed) : 0)));
+                                committedOffset,
+                                endOffset,
+                                hasUnreadRecords ? Math.max(0, endOffset - committedOffset) : 0)));
   }
 
   CompletionStage<Done> setOffsets(String groupId, Map<TopicPartition, Long> offsets) {
@@ -194,13 +228,16 @@ return CompletableFuture.failedFuture(thrown); });
               List<CommittedOffset> commits = new ArrayList<>();
               requestedOffsets.forEach(
                   (partition, offset) ->
-                      commits.add(new CommittedOffset(idOf(partition, byName), offset, -1)));
-              return groups.commit(groupId, commits);
+                      commits.add(
+                          new CommittedOffset(toPartitionId(partition, byName), offset, -1)));
+              return coordinators.commit(groupId, commits);
             });
   }
 
-  private static PartitionId idOf(TopicPartition partition, Map<String, TopicDescription> topics) {
-    TopicDescription topic = requireNonNull(topics.get(partition.topic()), "every requested topic was described");
+  private static PartitionId toPartitionId(
+      TopicPartition partition, Map<String, TopicDescription> topics) {
+    TopicDescription topic =
+        requireNonNull(topics.get(partition.topic()), "every requested topic was described");
     int partitions = topic.partitions().size();
     if (partition.partition() < 0 || partition.partition() >= partitions) {
       throw new TopicException(
@@ -213,18 +250,18 @@ return CompletableFuture.failedFuture(thrown); });
   }
 
   CompletionStage<Done> delete(String groupId) {
-    return groups
-        .ask(new DeleteGroup(groupId), GroupResponse.Done.class)
+    return coordinators
+        .send(new DeleteGroup(groupId), GroupResponse.Done.class)
         .thenApply(done -> Done.getInstance());
   }
 
   CompletionStage<Done> deleteOffsets(String groupId, TopicDescription topic) {
-    List<PartitionId> all =
+    List<PartitionId> partitions =
         IntStream.range(0, topic.partitions().size())
             .mapToObj(i -> new PartitionId(topic.topicId(), i))
             .toList();
-    return groups
-        .ask(new DeleteOffsets(groupId, all), GroupResponse.Done.class)
+    return coordinators
+        .send(new DeleteOffsets(groupId, partitions), GroupResponse.Done.class)
         .thenApply(done -> Done.getInstance());
   }
 }

@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 
 /** Finds the coordinator of a consumer group, and sends requests to it. */
 final class GroupCoordinatorClient {
-  private static final Duration ANSWER = Duration.ofSeconds(3);
+  private static final Duration RETRY_AFTER = Duration.ofSeconds(3);
 
   private final ClusterNodes nodes;
   private final RequestRetrier retrier;
@@ -35,32 +35,48 @@ final class GroupCoordinatorClient {
     this.retrier = retrier;
   }
 
-  /** Fetches a group's committed offsets. The stage fails with {@link GroupException} if the request is rejected or times out. */
-  CompletionStage<List<CommittedOffset>> committedOffsets(String groupId) {
+  /**
+   * Fetches a group's committed offsets. The stage fails with {@link GroupException} if the request
+   * is rejected or times out.
+   */
+  CompletionStage<List<CommittedOffset>> fetchCommittedOffsets(String groupId) {
     // Kafka's clients commit a negative offset to say that they have no position.
-    return ask(new FetchOffsets(groupId), OffsetsFetched.class)
-        .thenApply(all -> all.offsets().stream().filter(it -> it.offset() >= 0).toList());
+    return send(new FetchOffsets(groupId), OffsetsFetched.class)
+        .thenApply(fetched -> fetched.offsets().stream().filter(it -> it.offset() >= 0).toList());
   }
 
-  /** Commits offsets for a group without being one of its members. The stage fails with {@link GroupException} if the request is rejected or times out. */
+  /**
+   * Commits offsets for a group without being one of its members. The stage fails with {@link
+   * GroupException} if the request is rejected or times out.
+   */
   CompletionStage<Done> commit(String groupId, List<CommittedOffset> offsets) {
-    var request = new CommitOffsets(groupId, /* memberId= */ "", /* generation= */ 0, /* version= */ 0, /* sequence= */ 0, offsets);
-return ask(request, GroupResponse.Done.class)
-        .thenApply(done -> Done.getInstance());
+    var request =
+        new CommitOffsets(
+            groupId,
+            /* memberId= */ "",
+            /* generation= */ 0,
+            /* version= */ 0,
+            /* sequence= */ 0,
+            offsets);
+    return send(request, GroupResponse.Done.class).thenApply(done -> Done.getInstance());
   }
 
-  /** Sends a request to its group's coordinator, and retries after retriable errors. The stage fails with {@link GroupException} unless a response of the expected type arrives in time. */
-  <T extends GroupResponse> CompletionStage<T> ask(GroupRequest request, Class<T> answer) {
-    return RequestRetrier.orFail(
+  /**
+   * Sends a request to its group's coordinator, and retries after retriable errors. The stage fails
+   * with {@link GroupException} unless a response of the expected type arrives in time.
+   */
+  <T extends GroupResponse> CompletionStage<T> send(GroupRequest request, Class<T> responseType) {
+    return RequestRetrier.mapNoResponse(
             retrier.retryUntilFinal(
-                left -> askCoordinator(request, left),
-                ANSWER,
+                remainingTime -> sendOnce(request, remainingTime),
+                RETRY_AFTER,
                 response -> !response.error().isRetriable()),
-            silence -> new GroupException(silence.error(), request.groupId(), silence.getMessage()))
+            noResponse ->
+                new GroupException(noResponse.error(), request.groupId(), noResponse.getMessage()))
         .thenCompose(
             response -> {
-              if (answer.isInstance(response)) {
-                return CompletableFuture.completedFuture(answer.cast(response));
+              if (responseType.isInstance(response)) {
+                return CompletableFuture.completedFuture(responseType.cast(response));
               }
               String reason =
                   response instanceof GroupResponse.Failed failed
@@ -75,23 +91,40 @@ return ask(request, GroupResponse.Done.class)
    * Finds the coordinator and sends the request, unless the caller already has a result. A late
    * attempt could otherwise undo the caller's next operation.
    */
-  private CompletionStage<GroupResponse> askCoordinator(
-      GroupRequest request, Supplier<Duration> left) {
+  private CompletionStage<GroupResponse> sendOnce(
+      GroupRequest request, Supplier<Duration> remainingTime) {
     return nodes
         .askAny(
             TopicDescribed.class,
             replyTo -> new DescribeTopic(TopicName.GROUPS, replyTo),
-            left.get())
+            remainingTime.get())
         .thenCompose(
             topic -> {
               String address = topic.brokers().get(coordinatorOf(request, topic.partitions()));
-if (address == null || left.get().isZero()) { return CompletableFuture.completedFuture(new GroupResponse.Failed(ErrorCode.LEADER_NOT_AVAILABLE, "the group has no coordinator at the moment; try again")); }
-return nodes.ask(address, GroupAnswered.class, replyTo -> new BrokerMessage.AskGroup(0, request, replyTo), left.get()).thenApply(GroupAnswered::response);
+              if (address == null || remainingTime.get().isZero()) {
+                return CompletableFuture.completedFuture(
+                    new GroupResponse.Failed(
+                        ErrorCode.LEADER_NOT_AVAILABLE,
+                        "the group has no coordinator at the moment; try again"));
+              }
+              return nodes
+                  .ask(
+                      address,
+                      GroupAnswered.class,
+                      replyTo -> new BrokerMessage.AskGroup(0, request, replyTo),
+                      remainingTime.get())
+                  .thenApply(GroupAnswered::response);
             });
   }
 
-/** Returns the ID of the broker that coordinates the request's group, or {@link PartitionState#NO_LEADER} if there is none. */
-private static int coordinatorOf(GroupRequest request, List<PartitionState> partitions) {
-if (partitions.isEmpty()) { return PartitionState.NO_LEADER; }
-return partitions.get(GroupRequestRules.partitionFor(request, partitions.size())).leader(); }
+  /**
+   * Returns the ID of the broker that coordinates the request's group, or {@link
+   * PartitionState#NO_LEADER} if there is none.
+   */
+  private static int coordinatorOf(GroupRequest request, List<PartitionState> partitions) {
+    if (partitions.isEmpty()) {
+      return PartitionState.NO_LEADER;
+    }
+    return partitions.get(GroupRequestRules.partitionFor(request, partitions.size())).leader();
+  }
 }

@@ -44,7 +44,7 @@ final class InitialGroupOffsets {
    * The running lookup of the group's offsets for each topic ID, which all partitions of the topic
    * share.
    */
-  private final Map<UUID, CompletableFuture<Map<Integer, Long>>> searches =
+  private final Map<UUID, CompletableFuture<Map<Integer, Long>>> pendingLookups =
       new ConcurrentHashMap<>();
 
   InitialGroupOffsets(ConsumerSettings<?, ?> settings) {
@@ -52,14 +52,20 @@ final class InitialGroupOffsets {
     this.client = settings.client();
   }
 
-  /** Returns the group's committed offsets in a topic by partition, after committing the end offsets if there are none. It retries while the topic is unavailable, until {@code isStopped} returns true. */
-  CompletionStage<Map<Integer, Long>> of(String topic, UUID id, BooleanSupplier isStopped) {
-    searches.values().removeIf(CompletableFuture::isDone);
-    return searches
-        .computeIfAbsent(id, it -> search(topic, id).toCompletableFuture())
+  /**
+   * Returns the group's committed offsets in a topic by partition, after committing the end offsets
+   * if there are none. It retries while the topic is unavailable, until {@code isStopped} returns
+   * true.
+   */
+  CompletionStage<Map<Integer, Long>> resolve(
+      String topic, UUID topicId, BooleanSupplier isStopped) {
+    pendingLookups.values().removeIf(CompletableFuture::isDone);
+    return pendingLookups
+        .computeIfAbsent(
+            topicId, it -> fetchOrInitializeOffsets(topic, topicId).toCompletableFuture())
         .exceptionallyCompose(
             thrown -> {
-              Throwable failure = FailureCauses.cause(thrown);
+              Throwable failure = FailureCauses.unwrap(thrown);
               if (isStopped.getAsBoolean() || !isTransient(failure)) {
                 return CompletableFuture.failedFuture(failure);
               }
@@ -67,7 +73,8 @@ final class InitialGroupOffsets {
                   "consumer group '{}' is waiting: {}; it keeps trying",
                   settings.groupId(),
                   failure.getMessage());
-              return Patterns.after(BACKOFF, client.system(), () -> of(topic, id, isStopped));
+              return Patterns.after(
+                  BACKOFF, client.system(), () -> resolve(topic, topicId, isStopped));
             });
   }
 
@@ -78,49 +85,53 @@ final class InitialGroupOffsets {
             && topic.error() != ErrorCode.TOPIC_AUTHORIZATION_FAILED);
   }
 
-  private CompletionStage<Map<Integer, Long>> search(String topic, UUID id) {
+  private CompletionStage<Map<Integer, Long>> fetchOrInitializeOffsets(String topic, UUID topicId) {
     return client
-        .groups()
-        .committedOffsets(settings.groupId())
+        .groupCoordinators()
+        .fetchCommittedOffsets(settings.groupId())
         .thenCompose(
-            all -> {
-              Map<Integer, Long> found =
-                  all.stream()
-                      .filter(it -> it.partition().topicId().equals(id))
+            committed -> {
+              Map<Integer, Long> offsets =
+                  committed.stream()
+                      .filter(it -> it.partition().topicId().equals(topicId))
                       .collect(
                           Collectors.toMap(
                               it -> it.partition().partition(), CommittedOffset::offset));
               // Read the offsets back after the commit, because another member's commit may have
               // won.
-              return found.isEmpty()
-                  ? commitEnds(topic, id).thenCompose(done -> search(topic, id))
-                  : CompletableFuture.completedFuture(found);
+              return offsets.isEmpty()
+                  ? commitEndOffsets(topic, topicId)
+                      .thenCompose(done -> fetchOrInitializeOffsets(topic, topicId))
+                  : CompletableFuture.completedFuture(offsets);
             });
   }
 
-  /** Commits the end offsets of all partitions. The coordinator ignores this commit if the group already has an offset in the topic. */
-  private CompletionStage<GroupResponse.Done> commitEnds(String topic, UUID id) {
+  /**
+   * Commits the end offsets of all partitions. The coordinator ignores this commit if the group
+   * already has an offset in the topic.
+   */
+  private CompletionStage<GroupResponse.Done> commitEndOffsets(String topic, UUID topicId) {
     return client
         .describeTopic(topic)
-        .thenCompose(described -> ends(topic, id, described))
-        .thenApply(ends -> CommitOffsets.first(settings.groupId(), ends))
-        .thenCompose(commit -> client.groups().ask(commit, GroupResponse.Done.class));
+        .thenCompose(described -> fetchEndOffsets(topic, topicId, described))
+        .thenApply(endOffsets -> CommitOffsets.ofInitialOffsets(settings.groupId(), endOffsets))
+        .thenCompose(commit -> client.groupCoordinators().send(commit, GroupResponse.Done.class));
   }
 
-  private CompletionStage<List<CommittedOffset>> ends(
-      String topic, UUID id, TopicDescription described) {
-    if (!id.equals(described.topicId())) {
+  private CompletionStage<List<CommittedOffset>> fetchEndOffsets(
+      String topic, UUID topicId, TopicDescription described) {
+    if (!topicId.equals(described.topicId())) {
       throw new TopicException(ErrorCode.UNKNOWN_TOPIC_ID, topic, "it was created again");
     }
     return Source.range(0, described.partitions().size() - 1)
-        .mapAsync(PARALLELISM, i -> end(topic, new PartitionId(id, i)))
+        .mapAsync(PARALLELISM, i -> fetchEndOffset(topic, new PartitionId(topicId, i)))
         .runWith(ForeignStages.detachSink(Sink.seq()), client.system());
   }
 
-  private CompletionStage<CommittedOffset> end(String topic, PartitionId partition) {
+  private CompletionStage<CommittedOffset> fetchEndOffset(String topic, PartitionId partition) {
     return client
         .reader(topic, partition.partition(), settings.isolation())
-        .thenCompose(reader -> reader.latest().whenComplete((end, failure) -> reader.stop()))
-        .thenApply(end -> new CommittedOffset(partition, end, -1));
+        .thenCompose(reader -> reader.latest().whenComplete((endOffset, failure) -> reader.stop()))
+        .thenApply(endOffset -> new CommittedOffset(partition, endOffset, -1));
   }
 }

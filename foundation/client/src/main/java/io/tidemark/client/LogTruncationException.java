@@ -15,14 +15,14 @@ public final class LogTruncationException extends TidemarkException {
   private final long divergesAt;
   private final int lastEpoch;
 
-  LogTruncationException(TopicPartition partition, ReaderEffect.Truncated found) {
+  LogTruncationException(TopicPartition partition, ReaderEffect.Truncated truncation) {
     super(
         ErrorCode.OFFSET_OUT_OF_RANGE,
         "%s was read up to offset %s, but an unclean leader election has replaced its records from offset %s on"
-            .formatted(partition, found.offset(), found.divergesAt()));
-    this.offset = found.offset();
-    this.divergesAt = found.divergesAt();
-    this.lastEpoch = found.lastEpoch();
+            .formatted(partition, truncation.offset(), truncation.divergesAt()));
+    this.offset = truncation.offset();
+    this.divergesAt = truncation.divergesAt();
+    this.lastEpoch = truncation.lastEpoch();
   }
 
   /** Returns the offset that would have been read next. */
@@ -35,7 +35,10 @@ public final class LogTruncationException extends TidemarkException {
     return divergesAt;
   }
 
-  /** Returns the leader epoch of the record before {@link #divergesAt}, or −1 if there is no such record. */
+  /**
+   * Returns the leader epoch of the record before {@link #divergesAt}, or −1 if there is no such
+   * record.
+   */
   int lastEpoch() {
     return lastEpoch;
   }

@@ -22,48 +22,52 @@ import java.util.function.Function;
  */
 final class MachineTypeRemovalCheck {
   private final PartitionReaderFactory readers;
-  private final Function<String, CompletionStage<GroupDescription>> groups;
+  private final Function<String, CompletionStage<GroupDescription>> describeGroup;
   private final String type;
   private final String topic;
-  private final int partitions;
+  private final int partitionCount;
 
   MachineTypeRemovalCheck(
       PartitionReaderFactory readers,
-      Function<String, CompletionStage<GroupDescription>> groups,
+      Function<String, CompletionStage<GroupDescription>> describeGroup,
       String type,
       TopicDescription topic) {
-    this.groups = groups;
+    this.describeGroup = describeGroup;
     this.readers = readers;
     this.type = type;
     this.topic = topic.topic();
-    this.partitions = topic.partitions().size();
+    this.partitionCount = topic.partitions().size();
   }
 
-  /** Checks all partitions, and fails with {@link TopicException} if the type must not be removed. */
+  /**
+   * Checks all partitions, and fails with {@link TopicException} if the type must not be removed.
+   */
   CompletionStage<Done> run() {
-    return checkFrom(0);
+    return checkPartitionsFrom(0);
   }
 
-  private CompletionStage<Done> checkFrom(int partition) {
-    if (partition == partitions) {
+  private CompletionStage<Done> checkPartitionsFrom(int partition) {
+    if (partition == partitionCount) {
       return CompletableFuture.completedFuture(Done.getInstance());
     }
     return readers
-        .ofLeader(topic, partition)
+        .openLeaderReader(topic, partition)
         .thenCompose(
-            reader -> findObstacle(reader, partition).whenComplete((it, failure) -> reader.stop()))
+            reader ->
+                findRejectionReason(reader, partition).whenComplete((it, failure) -> reader.stop()))
         .thenCompose(
-            obstacle ->
-                obstacle.isPresent()
-                    ? refuse(ErrorCode.INVALID_REQUEST, obstacle.get())
-                    : checkFrom(partition + 1));
+            rejectionReason ->
+                rejectionReason.isPresent()
+                    ? reject(ErrorCode.INVALID_REQUEST, rejectionReason.get())
+                    : checkPartitionsFrom(partition + 1));
   }
 
   /** Reads one partition, and returns the reason why it prevents the removal, if there is one. */
-  private CompletionStage<Optional<String>> findObstacle(PartitionReader reader, int partition) {
+  private CompletionStage<Optional<String>> findRejectionReason(
+      PartitionReader reader, int partition) {
     UnfinishedMessages messages = new UnfinishedMessages(type);
     UnpublishedEvents events = new UnpublishedEvents();
-    Consumer<Record> search =
+    Consumer<Record> visitor =
         record -> {
           messages.apply(record);
           events.apply(record);
@@ -72,25 +76,30 @@ final class MachineTypeRemovalCheck {
         .earliest()
         .thenCompose(
             start ->
-                reader.latest().thenCompose(end -> read(reader, partition, start, end, search)))
-        .thenCompose(done -> findOutboxBehind(partition, events))
-        .thenApply(outbox -> messages.obstacle().or(() -> outbox));
+                reader
+                    .latest()
+                    .thenCompose(endOffset -> scan(reader, partition, start, endOffset, visitor)))
+        .thenCompose(done -> findLaggingOutbox(partition, events))
+        .thenApply(outbox -> messages.describeProblem().or(() -> outbox));
   }
 
-  /** Compares each outbox's committed offset with the partition's last event, and returns an error message if an outbox has not published that event. */
-  private CompletionStage<Optional<String>> findOutboxBehind(
+  /**
+   * Compares each outbox's committed offset with the partition's last event, and returns an error
+   * message if an outbox has not published that event.
+   */
+  private CompletionStage<Optional<String>> findLaggingOutbox(
       int partition, UnpublishedEvents events) {
-    CompletionStage<Optional<String>> obstacle =
+    CompletionStage<Optional<String>> rejectionReason =
         CompletableFuture.completedFuture(Optional.empty());
     for (String outbox : events.outboxesToCheck()) {
       String groupId =
           GroupRequestRules.OUTBOX_PREFIX + GroupRequestRules.machineOutboxName(outbox, topic);
-      obstacle =
-          obstacle.thenCombine(
-              groups.apply(groupId),
+      rejectionReason =
+          rejectionReason.thenCombine(
+              describeGroup.apply(groupId),
               (earlier, group) -> {
                 var progress = group.partitions().get(new TopicPartition(topic, partition));
-                if (progress != null && progress.committed() > events.lastEvent()) {
+                if (progress != null && progress.committed() > events.lastEventOffset()) {
                   return earlier;
                 }
                 return Optional.of(
@@ -99,35 +108,44 @@ final class MachineTypeRemovalCheck {
                         .formatted(outbox));
               });
     }
-    return obstacle;
+    return rejectionReason;
   }
 
-  /** Fetches the batches from offset {@code from} until {@code end} is reached, and passes their records to {@code search}. */
-  private CompletionStage<Done> read(
-      PartitionReader reader, int partition, long from, long end, Consumer<Record> search) {
-    if (from >= end) {
+  /**
+   * Fetches the batches from offset {@code fromOffset} until {@code endOffset} is reached, and
+   * passes their records to {@code visitor}.
+   */
+  private CompletionStage<Done> scan(
+      PartitionReader reader,
+      int partition,
+      long fromOffset,
+      long endOffset,
+      Consumer<Record> visitor) {
+    if (fromOffset >= endOffset) {
       return CompletableFuture.completedFuture(Done.getInstance());
     }
     return reader
-        .fetch(from)
+        .fetch(fromOffset)
         .thenCompose(
             fetched -> {
-              long next = from;
-              for (RecordBatch batch : RecordBatches.list(fetched.records())) {
+              long nextOffset = fromOffset;
+              for (RecordBatch batch : RecordBatches.parse(fetched.records())) {
                 if (!batch.isControl()) {
-                  batch.records().forEach(search);
+                  batch.records().forEach(visitor);
                 }
-                next = batch.nextOffset();
+                nextOffset = batch.nextOffset();
               }
-              if (next > from) { return read(reader, partition, next, end, search); }
-return refuse(
-                      ErrorCode.REQUEST_TIMED_OUT,
-                      "partition %s returned no records during the search for unfinished messages. Try again"
-                          .formatted(partition));
+              if (nextOffset > fromOffset) {
+                return scan(reader, partition, nextOffset, endOffset, visitor);
+              }
+              return reject(
+                  ErrorCode.REQUEST_TIMED_OUT,
+                  "partition %s returned no records during the search for unfinished messages. Try again"
+                      .formatted(partition));
             });
   }
 
-  private <T> CompletionStage<T> refuse(ErrorCode error, String reason) {
+  private <T> CompletionStage<T> reject(ErrorCode error, String reason) {
     return CompletableFuture.failedFuture(
         new TopicException(
             error, topic, "machine type '%s' cannot be removed: %s".formatted(type, reason)));

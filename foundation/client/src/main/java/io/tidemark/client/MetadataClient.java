@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * topic. A failed request is reported as a {@link TopicException}.
  */
 final class MetadataClient {
-  private static final Duration ANSWER = Duration.ofSeconds(5);
-  private static final Duration DESCRIBE = Duration.ofSeconds(3);
+  private static final Duration CONTROLLER_RETRY_AFTER = Duration.ofSeconds(5);
+  private static final Duration METADATA_RETRY_AFTER = Duration.ofSeconds(3);
 
   private final RequestRetrier retrier;
 
@@ -37,7 +37,7 @@ final class MetadataClient {
     this.retrier = retrier;
   }
 
-  private static TopicException failure(@Nullable String topic, ControllerResponse response) {
+  private static TopicException toException(@Nullable String topic, ControllerResponse response) {
     String message =
         response instanceof ControllerResponse.Failed failed
             ? failed.message()
@@ -46,16 +46,18 @@ final class MetadataClient {
   }
 
   /**
-   * Sends a request to the controller, and fails with {@link TopicException} if the response has an error. The request is retried if no response arrives, so it must be safe to repeat.
+   * Sends a request to the controller, and fails with {@link TopicException} if the response has an
+   * error. The request is retried if no response arrives, so it must be safe to repeat.
    *
    * @param topic the topic to name in the exception, or null for a request about the whole cluster
    */
-  CompletionStage<ControllerResponse> require(@Nullable String topic, ControllerRequest request) {
-    return ask(topic, request, error -> true)
+  CompletionStage<ControllerResponse> sendOrFail(
+      @Nullable String topic, ControllerRequest request) {
+    return sendToController(topic, request, error -> true)
         .thenApply(
             response -> {
               if (response.error() != ErrorCode.NONE) {
-                throw failure(topic, response);
+                throw toException(topic, response);
               }
               return response;
             });
@@ -65,15 +67,17 @@ final class MetadataClient {
    * Sends a request to the controller, and retries after retriable errors, for example during a
    * controller failover. The request must be safe to repeat.
    */
-  CompletionStage<ControllerResponse> ask(
-      ControllerRequest request, BiFunction<ErrorCode, String, RuntimeException> silent) {
-    return RequestRetrier.orFail(
-            retrier.any(
+  CompletionStage<ControllerResponse> sendToController(
+      ControllerRequest request,
+      BiFunction<ErrorCode, String, RuntimeException> noResponseException) {
+    return RequestRetrier.mapNoResponse(
+            retrier.askAnyBroker(
                 ControllerAnswered.class,
                 replyTo -> new AskController(0, request, replyTo),
-                ANSWER,
-                answered -> !answered.response().error().isRetriable()),
-            silence -> silent.apply(silence.timedOutOrClosed(), silence.getMessage()))
+                CONTROLLER_RETRY_AFTER,
+                reply -> !reply.response().error().isRetriable()),
+            noResponse ->
+                noResponseException.apply(noResponse.timedOutOrClosed(), noResponse.getMessage()))
         .thenApply(ControllerAnswered::response);
   }
 
@@ -81,20 +85,20 @@ final class MetadataClient {
    * Sends a request to the controller, and retries until {@code isFinal} accepts the response's
    * error code. The request must be safe to repeat.
    */
-  private CompletionStage<ControllerResponse> ask(
+  private CompletionStage<ControllerResponse> sendToController(
       @Nullable String topic, ControllerRequest request, Predicate<ErrorCode> isFinal) {
-    return RequestRetrier.orFail(
-            retrier.any(
+    return RequestRetrier.mapNoResponse(
+            retrier.askAnyBroker(
                 ControllerAnswered.class,
                 replyTo -> new AskController(0, request, replyTo),
-                ANSWER,
-                answered -> isFinal.test(answered.response().error())),
-            silence ->
+                CONTROLLER_RETRY_AFTER,
+                reply -> isFinal.test(reply.response().error())),
+            noResponse ->
                 new TopicException(
-                    silence.timedOutOrClosed(),
+                    noResponse.timedOutOrClosed(),
                     topic,
                     "%s; it is unknown whether this %s was done"
-                        .formatted(silence.getMessage(), request.getClass().getSimpleName())))
+                        .formatted(noResponse.getMessage(), request.getClass().getSimpleName())))
         .thenApply(ControllerAnswered::response);
   }
 
@@ -103,13 +107,14 @@ final class MetadataClient {
     String topic = request.name();
     // At a cluster's first start, the other brokers may register later.
     boolean waitsForBrokers = request.replicationFactor() > 0;
-    return ask(topic, request, it -> !waitsForBrokers || it != ErrorCode.INVALID_REPLICATION_FACTOR)
+    return sendToController(
+            topic, request, it -> !waitsForBrokers || it != ErrorCode.INVALID_REPLICATION_FACTOR)
         .thenCompose(
             response ->
                 switch (response.error()) {
                   case NONE -> CompletableFuture.completedFuture(request.topicId());
-                  case TOPIC_ALREADY_EXISTS -> idOf(topic);
-                  default -> throw failure(topic, response);
+                  case TOPIC_ALREADY_EXISTS -> awaitTopicId(topic);
+                  default -> throw toException(topic, response);
                 });
   }
 
@@ -117,11 +122,12 @@ final class MetadataClient {
    * Looks up the ID of an existing topic. It retries while the topic is unknown, because the broker
    * that responds may learn of the topic later than the controller.
    */
-  private CompletionStage<UUID> idOf(String topic) {
-    return lookUp(topic, found -> found.topicId() != null || found.error() != ErrorCode.NONE)
+  private CompletionStage<UUID> awaitTopicId(String topic) {
+    return fetchMetadata(
+            topic, metadata -> metadata.topicId() != null || metadata.error() != ErrorCode.NONE)
         .thenApply(
-            found -> {
-              UUID id = found.topicId();
+            metadata -> {
+              UUID id = metadata.topicId();
               if (id == null) {
                 throw new TopicException(
                     ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, topic, "it was deleted meanwhile");
@@ -131,70 +137,72 @@ final class MetadataClient {
   }
 
   CompletionStage<TopicDescription> describeTopic(String topic) {
-    return lookUp(topic)
+    return fetchMetadata(topic)
         .thenApply(
-            found -> {
-              if (found.topicId() == null) {
+            metadata -> {
+              if (metadata.topicId() == null) {
                 throw new TopicException(
                     ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, topic, TopicDiscovery.NO_SUCH_TOPIC);
               }
               return new Results.Topic(
                   topic,
-                  found.topicId(),
-                  List.copyOf(found.partitions()),
-                  found.brokers(),
-                  found.unfenced(),
-                  found.controllerId());
+                  metadata.topicId(),
+                  List.copyOf(metadata.partitions()),
+                  metadata.brokers(),
+                  metadata.unfenced(),
+                  metadata.controllerId());
             });
   }
 
   /**
-   * Fetches a topic's metadata from any broker. An unknown topic is not an error, but has a null ID and no partitions.
+   * Fetches a topic's metadata from any broker. An unknown topic is not an error, but has a null ID
+   * and no partitions.
    *
    * @param topic null to ask only about the brokers
    */
-  CompletionStage<TopicDescribed> lookUp(@Nullable String topic) {
-    return lookUp(topic, found -> true);
+  CompletionStage<TopicDescribed> fetchMetadata(@Nullable String topic) {
+    return fetchMetadata(topic, metadata -> true);
   }
 
-  private CompletionStage<TopicDescribed> lookUp(
+  private CompletionStage<TopicDescribed> fetchMetadata(
       @Nullable String topic, Predicate<TopicDescribed> isFinal) {
-    return RequestRetrier.orFail(
-            retrier.any(
+    return RequestRetrier.mapNoResponse(
+            retrier.askAnyBroker(
                 TopicDescribed.class,
                 replyTo -> new DescribeTopic(topic, replyTo),
-                DESCRIBE,
+                METADATA_RETRY_AFTER,
                 isFinal),
-            silence -> new TopicException(silence.error(), topic, silence.getMessage()))
-        .thenApply(MetadataClient::authorized);
+            noResponse -> new TopicException(noResponse.error(), topic, noResponse.getMessage()))
+        .thenApply(MetadataClient::requireAuthorized);
   }
 
-  private static TopicDescribed authorized(TopicDescribed found) {
-    if (found.error() != ErrorCode.NONE) {
-      throw new TopicException(found.error(), found.topic(), TopicException.NOT_AUTHORIZED);
+  private static TopicDescribed requireAuthorized(TopicDescribed metadata) {
+    if (metadata.error() != ErrorCode.NONE) {
+      throw new TopicException(metadata.error(), metadata.topic(), TopicException.NOT_AUTHORIZED);
     }
-    return found;
+    return metadata;
   }
 
   CompletionStage<SortedMap<String, UUID>> listTopics() {
-    return listTopics(new TreeMap<>());
+    return listRemainingTopics(new TreeMap<>());
   }
 
-  private CompletionStage<SortedMap<String, UUID>> listTopics(SortedMap<String, UUID> known) {
-    String after = known.isEmpty() ? "" : known.lastKey();
-    return RequestRetrier.orFail(
-            retrier.any(
+  private CompletionStage<SortedMap<String, UUID>> listRemainingTopics(
+      SortedMap<String, UUID> topicIds) {
+    String after = topicIds.isEmpty() ? "" : topicIds.lastKey();
+    return RequestRetrier.mapNoResponse(
+            retrier.askAnyBroker(
                 TopicsListed.class,
                 replyTo -> new ListTopics(after, replyTo),
-                DESCRIBE,
+                METADATA_RETRY_AFTER,
                 listed -> true),
-            silence -> new TopicException(silence.error(), null, silence.getMessage()))
+            noResponse -> new TopicException(noResponse.error(), null, noResponse.getMessage()))
         .thenCompose(
             listed -> {
-              known.putAll(listed.topics());
+              topicIds.putAll(listed.topics());
               return listed.topics().size() < TopicsListed.MAX_TOPICS
-                  ? CompletableFuture.completedFuture(known)
-                  : listTopics(known);
+                  ? CompletableFuture.completedFuture(topicIds)
+                  : listRemainingTopics(topicIds);
             });
   }
 }

@@ -73,7 +73,7 @@ public record NewTopic(
     return new NewTopic(name, partitions, replicationFactor, assignment, settings);
   }
 
-  CreateTopic request(boolean validateOnly) {
+  CreateTopic toRequest(boolean validateOnly) {
     CreateTopic request =
         new CreateTopic(
             UUID.randomUUID(),
@@ -84,7 +84,7 @@ public record NewTopic(
             assignment,
             validateOnly);
     return replicationFactor == DEFAULT_REPLICAS
-        ? request.withReplicas(0, ReplicaCount.SAFE)
+        ? request.withReplicas(0, ReplicaCount.MIN_FAULT_TOLERANT)
         : request;
   }
 }

@@ -12,7 +12,7 @@ import io.tidemark.common.TidemarkException;
  */
 public final class OffsetOutOfRangeException extends TidemarkException {
   private final long offset;
-  private final boolean isForeign;
+  private final boolean hasForeignEpoch;
 
   OffsetOutOfRangeException(String topic, int partition, long offset) {
     super(
@@ -20,7 +20,7 @@ public final class OffsetOutOfRangeException extends TidemarkException {
         "%s-%s has no offset %s; find the available range with earliest() and latest(), and continue there"
             .formatted(topic, partition, offset));
     this.offset = offset;
-    this.isForeign = false;
+    this.hasForeignEpoch = false;
   }
 
   OffsetOutOfRangeException(String topic, int partition, ReaderEffect.ForeignOffset position) {
@@ -29,12 +29,12 @@ public final class OffsetOutOfRangeException extends TidemarkException {
         "%s-%s has never reached leader epoch %s, so offset %s probably comes from another cluster; reset the group's offset or the position that you have stored"
             .formatted(topic, partition, position.lastEpoch(), position.offset()));
     this.offset = position.offset();
-    this.isForeign = true;
+    this.hasForeignEpoch = true;
   }
 
   /** Returns whether the position has a leader epoch that the partition has never reached. */
-  boolean isForeign() {
-    return isForeign;
+  boolean hasForeignEpoch() {
+    return hasForeignEpoch;
   }
 
   /** Returns the requested offset, which is not in the log. */

@@ -27,12 +27,12 @@ public final class OwnedPartition {
 
   /** Returns the group's committed offset, at which reading should start, or 0 if there is none. */
   public long startOffset() {
-    return feed.start() instanceof StartPosition.At at ? at.offset() : 0;
+    return feed.startPosition() instanceof StartPosition.At position ? position.offset() : 0;
   }
 
   /** Returns the leader epoch of the record before {@link #startOffset}, or -1 if it is unknown. */
   public int startEpoch() {
-    return feed.start() instanceof StartPosition.At at ? at.lastEpoch() : -1;
+    return feed.startPosition() instanceof StartPosition.At position ? position.lastEpoch() : -1;
   }
 
   /**
@@ -52,14 +52,19 @@ public final class OwnedPartition {
    *     records must be discarded
    */
   public Optional<PartitionOffset> readUpTo(long offset, int leaderEpoch) {
-    ConsumerRecord<?, ?> last =
+    ConsumerRecord<?, ?> lastRecord =
         new ConsumerRecord<>(
             partition().topic(),
             partition().partition(),
             offset - 1,
             offset,
             leaderEpoch,
-            /* timestamp= */ 0, /* key= */ null, /* value= */ null, /* headers= */ List.of());
-    return feed.mayEmit(last) ? Optional.of(feed.forTransaction(last)) : Optional.empty();
+            /* timestamp= */ 0,
+            /* key= */ null,
+            /* value= */ null,
+            /* headers= */ List.of());
+    return feed.tryMarkEmitted(lastRecord)
+        ? Optional.of(feed.transactionalOffsetOf(lastRecord))
+        : Optional.empty();
   }
 }

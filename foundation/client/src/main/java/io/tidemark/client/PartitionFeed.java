@@ -1,6 +1,5 @@
 package io.tidemark.client;
 
-import io.tidemark.internal.dispatch.FailureCauses;
 import static java.util.Objects.requireNonNull;
 
 import akka.NotUsed;
@@ -14,6 +13,7 @@ import io.tidemark.client.PartitionReader.ReadPosition;
 import io.tidemark.client.internal.consumer.FetchMemoryLimiter;
 import io.tidemark.client.internal.consumer.OffsetGapDetector;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.group.CommittedOffset;
@@ -21,7 +21,6 @@ import io.tidemark.internal.protocol.replica.FetchResponse;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -36,12 +35,12 @@ import org.jspecify.annotations.Nullable;
  * thus continues at the log's start, because jumping to the end would skip more records with every
  * restart. A position from another cluster still moves to the end.
  *
- * <p>Invariant: after {@link #stop}, no further record is emitted, and {@link #end} is the position
- * after the last one. When a partition is revoked, the consumer therefore knows which commit to
- * wait for before another member takes over.
+ * <p>Invariant: after {@link #stop}, no further record is emitted, and {@link #finalPosition} is
+ * the position after the last one. When a partition is revoked, the consumer therefore knows which
+ * commit to wait for before another member takes over.
  */
 final class PartitionFeed {
-  private static final ReadPosition NOTHING = new ReadPosition(-1, -1);
+  private static final ReadPosition NOTHING_EMITTED = new ReadPosition(-1, -1);
   private static final ReadPosition STOPPED = new ReadPosition(-2, -1);
 
   /**
@@ -49,43 +48,51 @@ final class PartitionFeed {
    *
    * @param lastOffset the last fetched offset, which may be that of a marker or an aborted record
    */
-  record Fetched(PartitionFeed feed, FetchedRecords records, long lastOffset, Run run) {}
+  record Fetched(
+      PartitionFeed feed,
+      FetchedRecords records,
+      long lastOffset,
+      Materialization materialization) {}
 
   /**
    * The state of one materialization of {@link #source}. It is not shared, because a cancelled
    * stream may still emit records after the next one has started.
    *
-   * @param share accounts for the memory of the fetched records
-   * @param expected the offset that should come next, from which {@link FetchedRecords#markingGaps}
-   *     detects compaction gaps; −1 before the first fetch
+   * @param memoryShare accounts for the memory of the fetched records
+   * @param expectedOffset the offset that should come next, from which {@link
+   *     FetchedRecords#withGapHeaders} detects compaction gaps; −1 before the first fetch
    */
-  record Run(FetchMemoryLimiter.Share share, OffsetGapDetector order, AtomicLong expected) {
-    Run(FetchMemoryLimiter.Share share) {
-      this(share, new OffsetGapDetector(), new AtomicLong(-1));
+  record Materialization(
+      FetchMemoryLimiter.Share memoryShare,
+      OffsetGapDetector gapDetector,
+      AtomicLong expectedOffset) {
+    Materialization(FetchMemoryLimiter.Share memoryShare) {
+      this(memoryShare, new OffsetGapDetector(), new AtomicLong(-1));
     }
   }
 
   /**
    * What all feeds of one consumer share.
    *
-   * @param byHand whether the consumer's partitions were assigned manually rather than by a group
-   * @param commits whether the consumer commits offsets
+   * @param isManuallyAssigned whether the consumer's partitions were assigned manually rather than
+   *     by a group
+   * @param commitsOffsets whether the consumer commits offsets
    */
   record ConsumerContext(
       ConsumerHandle consumer,
       FetchMemoryLimiter memory,
-      InitialGroupOffsets first,
-      boolean byHand,
-      boolean commits) {}
+      InitialGroupOffsets initialOffsets,
+      boolean isManuallyAssigned,
+      boolean commitsOffsets) {}
 
   private final TopicPartition partition;
   private final TidemarkClient client;
   private final ConsumerSettings<?, ?> settings;
   private final ConsumerHandle consumer;
-  private final InitialGroupOffsets first;
+  private final InitialGroupOffsets initialOffsets;
   private final boolean commitsInGroup;
 
-  private final boolean commits;
+  private final boolean commitsOffsets;
 
   /**
    * Whether the consumer is a group member that commits offsets and has {@code offset-reset =
@@ -97,182 +104,214 @@ final class PartitionFeed {
    * Whether the feed fails if the topic is deleted and created again, because its positions are
    * stored with the old topic's ID.
    */
-  private final boolean keepsTopic;
+  private final boolean failsIfTopicRecreated;
 
   /**
    * The ID of the topic that the group has assigned, or null for a manually assigned partition. The
    * feed never reads a new topic of the same name, but waits for the group to revoke the partition.
    */
-  private final @Nullable UUID assigned;
+  private final @Nullable UUID assignedTopicId;
 
   private final int fetchMaxBytes;
   private final FetchMemoryLimiter memory;
-  private final SharedKillSwitch kill;
-  private final PartitionOffset.OffsetCounters counts = new PartitionOffset.OffsetCounters();
+  private final SharedKillSwitch killSwitch;
+  private final PartitionOffset.OffsetCounters counters = new PartitionOffset.OffsetCounters();
 
   /** Where the next run of {@link #source} begins. */
-  private volatile StartPosition start;
+  private volatile StartPosition startPosition;
 
   /** The partition with its topic's ID; null until the ID is known. */
-  private volatile @Nullable PartitionId id;
+  private volatile @Nullable PartitionId partitionId;
 
   /** The position after the last emitted record, or {@link #STOPPED}. */
-  private final AtomicReference<ReadPosition> emitted = new AtomicReference<>(NOTHING);
+  private final AtomicReference<ReadPosition> emittedPosition =
+      new AtomicReference<>(NOTHING_EMITTED);
 
-  private volatile ReadPosition end = NOTHING;
+  private volatile ReadPosition finalPosition = NOTHING_EMITTED;
 
   /**
    * Creates a feed, which fetches nothing until its {@link #source} is run.
    *
-   * @param topicId the topic ID from the group's assignment, or null for a manually assigned partition
+   * @param topicId the topic ID from the group's assignment, or null for a manually assigned
+   *     partition
    */
   PartitionFeed(
       TopicPartition partition,
       @Nullable UUID topicId,
-      StartPosition start,
-      ConsumerContext shared) {
+      StartPosition startPosition,
+      ConsumerContext context) {
     this.partition = partition;
-    UUID stored = start instanceof StartPosition.At at ? at.topicId() : null;
-    UUID known = topicId == null ? stored : topicId;
-    this.id = known == null ? null : new PartitionId(known, partition.partition());
-    this.assigned = shared.byHand() ? null : topicId;
-    this.start = start;
-    this.settings = shared.consumer().settings();
+    UUID storedTopicId =
+        startPosition instanceof StartPosition.At position ? position.topicId() : null;
+    UUID knownTopicId = topicId == null ? storedTopicId : topicId;
+    this.partitionId =
+        knownTopicId == null ? null : new PartitionId(knownTopicId, partition.partition());
+    this.assignedTopicId = context.isManuallyAssigned() ? null : topicId;
+    this.startPosition = startPosition;
+    this.settings = context.consumer().settings();
     this.client = settings.client();
     this.fetchMaxBytes = settings.fetchMaxBytes();
-    this.memory = shared.memory();
-    this.consumer = shared.consumer();
-    this.first = shared.first();
-    this.commits = shared.commits();
-    this.commitsInGroup = shared.commits() && assigned != null;
+    this.memory = context.memory();
+    this.consumer = context.consumer();
+    this.initialOffsets = context.initialOffsets();
+    this.commitsOffsets = context.commitsOffsets();
+    this.commitsInGroup = context.commitsOffsets() && assignedTopicId != null;
     this.usesInitialGroupOffsets =
         commitsInGroup && settings.offsetReset() == ConsumerSettings.OffsetReset.LATEST;
-    this.keepsTopic = (shared.byHand() && shared.commits()) || stored != null;
-    this.kill = KillSwitches.shared(partition.toString());
+    this.failsIfTopicRecreated =
+        (context.isManuallyAssigned() && context.commitsOffsets()) || storedTopicId != null;
+    this.killSwitch = KillSwitches.shared(partition.toString());
   }
 
   TopicPartition partition() {
     return partition;
   }
 
-  StartPosition start() {
-    return start;
+  StartPosition startPosition() {
+    return startPosition;
   }
 
   /**
    * Records that the application has processed everything before this position, so that the source
    * resumes there if it is run again.
    */
-  synchronized void handled(CommittedOffset next) {
-    if (!(start instanceof StartPosition.At at)
-        || next.isBeyond(new CommittedOffset(next.partition(), at.offset(), at.lastEpoch()))) {
-      start = new StartPosition.At(next.offset(), next.leaderEpoch());
+  synchronized void markProcessed(CommittedOffset next) {
+    if (!(startPosition instanceof StartPosition.At position)
+        || next.isBeyond(
+            new CommittedOffset(next.partition(), position.offset(), position.lastEpoch()))) {
+      startPosition = new StartPosition.At(next.offset(), next.leaderEpoch());
     }
   }
 
   /** Returns a flow that passes elements through, and completes when this feed is stopped. */
   <T> Flow<T, T, NotUsed> untilStopped() {
-    return Flow.<T>create().via(kill.flow());
+    return Flow.<T>create().via(killSwitch.flow());
   }
 
-  @Nullable PartitionId id() {
-    return id;
-  }
-
-  /** Returns the position after the last emitted record, or null if no record was emitted. Call this method only after {@link #stop}. */
-  @Nullable CommittedOffset end() {
-    ReadPosition last = end;
-    return last == NOTHING ? null : new CommittedOffset(requirePartitionId(), last.offset(), last.lastEpoch()); }
-
-private PartitionId requirePartitionId() { PartitionId knownId = id; if (knownId == null) { throw new IllegalStateException("the topic ID is known before the first record is emitted"); } return knownId; }
-
-  /** Stops the feed: it emits no further records. */
-  void stop() {
-    ReadPosition last = emitted.getAndSet(STOPPED);
-    if (last != STOPPED) {
-      end = last;
-    }
-    kill.shutdown();
-  }
-
-  boolean isStopped() {
-    return emitted.get() == STOPPED;
+  @Nullable PartitionId partitionId() {
+    return partitionId;
   }
 
   /**
-   * Advances the emitted position past a record, unless the feed has been stopped. Call this method directly before emitting the record.
+   * Returns the position after the last emitted record, or null if no record was emitted. Call this
+   * method only after {@link #stop}.
+   */
+  @Nullable CommittedOffset finalPosition() {
+    ReadPosition last = finalPosition;
+    return last == NOTHING_EMITTED
+        ? null
+        : new CommittedOffset(requirePartitionId(), last.offset(), last.lastEpoch());
+  }
+
+  private PartitionId requirePartitionId() {
+    PartitionId knownId = partitionId;
+    if (knownId == null) {
+      throw new IllegalStateException("the topic ID is known before the first record is emitted");
+    }
+    return knownId;
+  }
+
+  /** Stops the feed: it emits no further records. */
+  void stop() {
+    ReadPosition last = emittedPosition.getAndSet(STOPPED);
+    if (last != STOPPED) {
+      finalPosition = last;
+    }
+    killSwitch.shutdown();
+  }
+
+  boolean isStopped() {
+    return emittedPosition.get() == STOPPED;
+  }
+
+  /**
+   * Advances the emitted position past a record, unless the feed has been stopped. Call this method
+   * directly before emitting the record.
    *
    * @return false when the record must not be emitted, because another consumer may already have
    *     the partition
    */
-  boolean mayEmit(ConsumerRecord<?, ?> record) {
+  boolean tryMarkEmitted(ConsumerRecord<?, ?> record) {
     ReadPosition next = new ReadPosition(record.nextOffset(), record.leaderEpoch());
     // Update atomically, so that only a stop rejects the record, and not a concurrent update by a
     // cancelled run that is still emitting.
-    return emitted.accumulateAndGet(next, (old, now) -> old == STOPPED ? old : now) != STOPPED;
+    return emittedPosition.accumulateAndGet(next, (old, updated) -> old == STOPPED ? old : updated)
+        != STOPPED;
   }
 
-  CommittableOffset committable(ConsumerRecord<?, ?> record, OffsetGapDetector order) {
+  CommittableOffset committableOffsetOf(
+      ConsumerRecord<?, ?> record, OffsetGapDetector gapDetector) {
     return new CommittableOffset(
         partition,
         record.offset(),
         new CommittedOffset(requirePartitionId(), record.nextOffset(), record.leaderEpoch()),
         consumer,
-        order);
+        gapDetector);
   }
 
-  PartitionOffset forTransaction(ConsumerRecord<?, ?> record) {
-    return new PartitionOffset(committable(record, counts.order), counts);
+  PartitionOffset transactionalOffsetOf(ConsumerRecord<?, ?> record) {
+    return new PartitionOffset(committableOffsetOf(record, counters.gapDetector), counters);
   }
 
-  /** Returns a source of this partition's fetch responses, which completes when the feed is stopped. Each materialization opens a reader of its own. */
+  /**
+   * Returns a source of this partition's fetch responses, which completes when the feed is stopped.
+   * Each materialization opens a reader of its own.
+   */
   Source<Fetched, NotUsed> source() {
-    return Source.lazySource(this::open).via(kill.flow()).mapMaterializedValue(used -> notUsed());
+    return Source.lazySource(this::openReader)
+        .via(killSwitch.flow())
+        .mapMaterializedValue(ignored -> notUsed());
   }
 
   private static NotUsed notUsed() {
     return NotUsed.getInstance();
   }
 
-  private Source<Fetched, NotUsed> open() {
+  private Source<Fetched, NotUsed> openReader() {
     if (isStopped()) {
       return Source.empty();
     }
     return Source.completionStageSource(
             client
-                .retryingReader(partition, assigned, settings.rack(), settings.isolation())
-                .thenApply(this::fetches))
-        .mapMaterializedValue(used -> notUsed());
+                .retryingReader(partition, assignedTopicId, settings.rack(), settings.isolation())
+                .thenApply(this::fetchSource))
+        .mapMaterializedValue(ignored -> notUsed());
   }
 
-  private Source<Fetched, NotUsed> fetches(PartitionReader reader) {
-    Run run = new Run(memory.open());
-    return Source.completionStage(begin(reader, start))
+  private Source<Fetched, NotUsed> fetchSource(PartitionReader reader) {
+    Materialization materialization = new Materialization(memory.openShare());
+    return Source.completionStage(resolveStartPosition(reader, startPosition))
         .flatMapConcat(
-            place ->
-                Source.unfoldAsync(place, from -> next(reader, from, run).thenApply(Optional::of)))
+            position ->
+                Source.unfoldAsync(
+                    position,
+                    from -> fetchNext(reader, from, materialization).thenApply(Optional::of)))
         .filter(Optional::isPresent)
         .map(Optional::get)
         .buffer(settings.prefetch(), OverflowStrategy.backpressure())
         .watchTermination(
-            (used, done) -> {
+            (ignored, done) -> {
               ForeignStages.detach(done)
                   .whenComplete(
                       (ok, failure) -> {
-                        run.share().close();
+                        materialization.memoryShare().close();
                         reader.stop();
                       });
               return notUsed();
             });
   }
 
-  /** Resolves a start position, such as a timestamp or the log's end, to the first offset to fetch. */
-  private CompletionStage<ReadPosition> begin(PartitionReader reader, StartPosition start) {
-    if (start instanceof StartPosition.At at) {
-      return CompletableFuture.completedFuture(new ReadPosition(at.offset(), at.lastEpoch()));
+  /**
+   * Resolves a start position, such as a timestamp or the log's end, to the first offset to fetch.
+   */
+  private CompletionStage<ReadPosition> resolveStartPosition(
+      PartitionReader reader, StartPosition startPosition) {
+    if (startPosition instanceof StartPosition.At position) {
+      return CompletableFuture.completedFuture(
+          new ReadPosition(position.offset(), position.lastEpoch()));
     }
     CompletionStage<Long> offset;
-    if (start instanceof StartPosition.Since since) {
+    if (startPosition instanceof StartPosition.Since since) {
       // Read the end offset before searching. Otherwise a record that arrives between the two
       // requests would be skipped.
       offset =
@@ -280,167 +319,204 @@ private PartitionId requirePartitionId() { PartitionId knownId = id; if (knownId
               .latest()
               .thenCompose(
                   last -> reader.firstSince(since.time()).thenApply(found -> found.orElse(last)));
-    } else if (start instanceof StartPosition.Earliest) {
+    } else if (startPosition instanceof StartPosition.Earliest) {
       offset = reader.earliest();
-    } else if (start instanceof StartPosition.Latest) {
+    } else if (startPosition instanceof StartPosition.Latest) {
       offset = reader.latest();
-    } else if (start instanceof StartPosition.Uncommitted) {
+    } else if (startPosition instanceof StartPosition.Uncommitted) {
       offset =
           usesInitialGroupOffsets
-              ? firstOfGroup(reader)
-              : byPolicy(reader, new NoOffsetForPartitionException(partition));
+              ? initialGroupOffset(reader)
+              : offsetByResetPolicy(reader, new NoOffsetForPartitionException(partition));
     } else {
-      throw new IllegalArgumentException("unknown start " + start);
+      throw new IllegalArgumentException("unknown start " + startPosition);
     }
-    return offset.thenApply(this::begunAt);
+    return offset.thenApply(this::rememberStartOffset);
   }
 
   /**
    * Remembers the offset to which a start at the log's end was resolved. If a second run of the
    * source looked up the end again, it would skip the records written in between.
    */
-  private synchronized ReadPosition begunAt(long offset) {
-    if (start instanceof StartPosition.Latest) {
-      start = new StartPosition.At(offset, -1);
+  private synchronized ReadPosition rememberStartOffset(long offset) {
+    if (startPosition instanceof StartPosition.Latest) {
+      startPosition = new StartPosition.At(offset, -1);
     }
     return new ReadPosition(offset, -1);
   }
 
-  /** Returns the offset at which a group with {@code offset-reset = latest} starts in this partition. A partition that was added after the group first read the topic starts at its earliest offset. */
-  private CompletionStage<Long> firstOfGroup(PartitionReader reader) {
-    return first
-        .of(partition.topic(), requireNonNull(assigned, "only partitions that a group has assigned use its initial offsets"), this::isStopped)
+  /**
+   * Returns the offset at which a group with {@code offset-reset = latest} starts in this
+   * partition. A partition that was added after the group first read the topic starts at its
+   * earliest offset.
+   */
+  private CompletionStage<Long> initialGroupOffset(PartitionReader reader) {
+    return initialOffsets
+        .resolve(
+            partition.topic(),
+            requireNonNull(
+                assignedTopicId,
+                "only partitions that a group has assigned use its initial offsets"),
+            this::isStopped)
         .thenApply(offsets -> offsets.get(partition.partition()))
         .thenCompose(
-            own -> own == null ? reader.earliest() : CompletableFuture.completedFuture(own));
+            offset ->
+                offset == null ? reader.earliest() : CompletableFuture.completedFuture(offset));
   }
 
   /**
    * Returns the valid offset closest to one that is out of range. A forward jump is not committed,
    * so jumping to the log's end would skip more records with every restart.
    */
-  private CompletionStage<Long> nearest(PartitionReader reader, long missing) {
+  private CompletionStage<Long> nearestValidOffset(PartitionReader reader, long outOfRangeOffset) {
     return reader
         .earliest()
         .thenCompose(
             earliest ->
-                missing < earliest ? CompletableFuture.completedFuture(earliest) : reader.latest());
+                outOfRangeOffset < earliest
+                    ? CompletableFuture.completedFuture(earliest)
+                    : reader.latest());
   }
 
-  /** Returns the offset that the {@code offset-reset} policy selects, or fails with the given exception if the policy is {@code fail}. */
-  private CompletionStage<Long> byPolicy(PartitionReader reader, RuntimeException otherwise) {
+  /**
+   * Returns the offset that the {@code offset-reset} policy selects, or fails with the given
+   * exception if the policy is {@code fail}.
+   */
+  private CompletionStage<Long> offsetByResetPolicy(
+      PartitionReader reader, RuntimeException failure) {
     return switch (settings.offsetReset()) {
       case EARLIEST -> reader.earliest();
       case LATEST -> reader.latest();
-      case FAIL -> CompletableFuture.failedFuture(otherwise);
+      case FAIL -> CompletableFuture.failedFuture(failure);
     };
   }
 
-  /** Fetches once, as soon as the memory limit allows it. Returns the next position, which may result from an offset reset, and the fetched records, if any. */
-  private CompletionStage<Pair<ReadPosition, Optional<Fetched>>> next(
-      PartitionReader reader, ReadPosition from, Run run) {
-    return run.share()
-        .mayFetch()
+  /**
+   * Fetches once, as soon as the memory limit allows it. Returns the next position, which may
+   * result from an offset reset, and the fetched records, if any.
+   */
+  private CompletionStage<Pair<ReadPosition, Optional<Fetched>>> fetchNext(
+      PartitionReader reader, ReadPosition from, Materialization materialization) {
+    return materialization
+        .memoryShare()
+        .whenFetchAllowed()
         .thenCompose(
-            now ->
+            permitted ->
                 reader.fetch(
                     from.offset(),
                     from.lastEpoch(),
-                    run.share().fetchBytes(fetchMaxBytes, settings.prefetch() + 1)))
+                    materialization
+                        .memoryShare()
+                        .nextFetchBytes(fetchMaxBytes, settings.prefetch() + 1)))
         .handle(
-            (served, failure) -> {
+            (fetchResult, failure) -> {
               if (failure != null) {
-                Throwable cause =
-                    FailureCauses.cause(failure);
-                boolean isForeign = cause instanceof OffsetOutOfRangeException it && it.isForeign();
+                Throwable cause = FailureCauses.unwrap(failure);
+                boolean hasForeignEpoch =
+                    cause instanceof OffsetOutOfRangeException it && it.hasForeignEpoch();
                 return recoverPosition(reader, from, cause)
-                    .thenCompose(place -> rewindGroup(from, place, isForeign))
-                    .thenApply(place -> Pair.create(place, Optional.<Fetched>empty()));
+                    .thenCompose(position -> rewindGroupIfNeeded(from, position, hasForeignEpoch))
+                    .thenApply(position -> Pair.create(position, Optional.<Fetched>empty()));
               }
-              if (id == null) {
-                id = new PartitionId(served.topicId(), partition.partition());
-              } else if (keepsTopic && !id.topicId().equals(served.topicId())) {
+              if (partitionId == null) {
+                partitionId = new PartitionId(fetchResult.topicId(), partition.partition());
+              } else if (failsIfTopicRecreated
+                  && !partitionId.topicId().equals(fetchResult.topicId())) {
                 throw new ReadException(
                     ErrorCode.UNKNOWN_TOPIC_ID,
                     partition.topic(),
                     partition.partition(),
                     "the topic was deleted and created again, so the position belongs to another topic; restart the consumer, and clear a position that you have stored");
               }
-              return CompletableFuture.completedFuture(accept(served, from, run));
+              return CompletableFuture.completedFuture(
+                  handleFetchResult(fetchResult, from, materialization));
             })
         .thenCompose(result -> result);
   }
 
-  /** Charges a fetch response to the buffer memory, and returns the next position together with the response's records, if it has any. */
-  private Pair<ReadPosition, Optional<Fetched>> accept(
-      ReaderActor.FetchResult served, ReadPosition from, Run run) {
-    FetchResponse response = served.response();
-    run.expected().compareAndSet(-1, from.offset());
-    ReadPosition next = from.behind(response);
+  /**
+   * Charges a fetch response to the buffer memory, and returns the next position together with the
+   * response's records, if it has any.
+   */
+  private Pair<ReadPosition, Optional<Fetched>> handleFetchResult(
+      ReaderActor.FetchResult fetchResult, ReadPosition from, Materialization materialization) {
+    FetchResponse response = fetchResult.response();
+    materialization.expectedOffset().compareAndSet(-1, from.offset());
+    ReadPosition next = from.after(response);
     if (next.offset() <= from.offset()) {
       return Pair.create(next, Optional.empty());
     }
     var records =
         new FetchedRecords(
                 partition.topic(),
-                served.topicId(),
+                fetchResult.topicId(),
                 partition.partition(),
                 response,
                 from.offset(),
                 next.offset())
-            .markingGaps(run.expected());
-    run.share().fetched(next.offset() - 1, response.records().remaining());
-    return Pair.create(next, Optional.of(new Fetched(this, records, next.offset() - 1, run)));
+            .withGapHeaders(materialization.expectedOffset());
+    materialization.memoryShare().addResponse(next.offset() - 1, response.records().remaining());
+    return Pair.create(
+        next, Optional.of(new Fetched(this, records, next.offset() - 1, materialization)));
   }
 
-  /** Chooses where to continue after a log truncation or an out-of-range offset, and notifies the application's listener. Other failures are passed on, as are these two with {@code offset-reset = fail}. */
+  /**
+   * Chooses where to continue after a log truncation or an out-of-range offset, and notifies the
+   * application's listener. Other failures are passed on, as are these two with {@code offset-reset
+   * = fail}.
+   */
   private CompletionStage<ReadPosition> recoverPosition(
       PartitionReader reader, ReadPosition from, Throwable failure) {
     if (failure instanceof LogTruncationException truncated
         && settings.offsetReset() != ConsumerSettings.OffsetReset.FAIL) {
       long next = truncated.divergesAt();
-      return tell(
+      return notifyListener(
           new ConsumerEvent.Truncated(partition, from.offset(), next),
           new ReadPosition(next, truncated.lastEpoch()));
     }
     if (failure instanceof OffsetOutOfRangeException outOfRange) {
-      boolean movesToNearest = usesInitialGroupOffsets && !outOfRange.isForeign();
-CompletionStage<Long> resetOffset = movesToNearest ? nearest(reader, from.offset()) : byPolicy(reader, outOfRange);
-return resetOffset
-          .thenCompose(
-              next ->
-                  tell(
-                      new ConsumerEvent.OutOfRange(partition, from.offset(), next),
-                      new ReadPosition(next, -1)));
+      boolean movesToNearest = usesInitialGroupOffsets && !outOfRange.hasForeignEpoch();
+      CompletionStage<Long> resetOffset =
+          movesToNearest
+              ? nearestValidOffset(reader, from.offset())
+              : offsetByResetPolicy(reader, outOfRange);
+      return resetOffset.thenCompose(
+          next ->
+              notifyListener(
+                  new ConsumerEvent.OutOfRange(partition, from.offset(), next),
+                  new ReadPosition(next, -1)));
     }
     return CompletableFuture.failedFuture(failure);
   }
 
   /**
-   * Commits the new position after an offset reset, if the group's old offset lay beyond that position or came from another cluster. An offset beyond the log's end would
-   * make each restart skip the new records. The higher leader epoch of an offset from another
-   * cluster would make all later commits look outdated.
+   * Commits the new position after an offset reset, if the group's old offset lay beyond that
+   * position or came from another cluster. An offset beyond the log's end would make each restart
+   * skip the new records. The higher leader epoch of an offset from another cluster would make all
+   * later commits look outdated.
    */
-  private synchronized CompletionStage<ReadPosition> rewindGroup(
-      ReadPosition from, ReadPosition to, boolean isForeign) {
-    boolean mustReplaceOffset = isForeign || (commitsInGroup && to.offset() < from.offset());
-// Do not commit once records have been emitted, because they may not be processed yet.
-    if (emitted.get() != NOTHING
-        || !mustReplaceOffset) {
+  private synchronized CompletionStage<ReadPosition> rewindGroupIfNeeded(
+      ReadPosition from, ReadPosition to, boolean hasForeignEpoch) {
+    boolean mustReplaceOffset = hasForeignEpoch || (commitsInGroup && to.offset() < from.offset());
+    // Do not commit once records have been emitted, because they may not be processed yet.
+    if (emittedPosition.get() != NOTHING_EMITTED || !mustReplaceOffset) {
       return CompletableFuture.completedFuture(to);
     }
-    start = new StartPosition.At(to.offset(), to.lastEpoch());
-    if (!commits || id == null) {
+    startPosition = new StartPosition.At(to.offset(), to.lastEpoch());
+    if (!commitsOffsets || partitionId == null) {
       return CompletableFuture.completedFuture(to);
     }
     return consumer
-        .rewind(this::isStopped, new CommittedOffset(id, to.offset(), to.lastEpoch()))
+        .rewind(this::isStopped, new CommittedOffset(partitionId, to.offset(), to.lastEpoch()))
         .thenApply(done -> to);
   }
 
-  /** Calls the application's listener on the callback pool, and completes with the given position when the listener has returned. */
-  private CompletionStage<ReadPosition> tell(ConsumerEvent event, ReadPosition next) {
+  /**
+   * Calls the application's listener on the callback pool, and completes with the given position
+   * when the listener has returned.
+   */
+  private CompletionStage<ReadPosition> notifyListener(ConsumerEvent event, ReadPosition next) {
     return CompletableFuture.runAsync(() -> settings.listener().accept(event), client.pool())
-        .thenApply(told -> next);
+        .thenApply(done -> next);
   }
 }

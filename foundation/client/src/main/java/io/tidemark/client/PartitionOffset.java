@@ -13,53 +13,63 @@ public final class PartitionOffset {
    * record. Log offsets cannot show this, because compaction and markers leave gaps in them.
    */
   static final class OffsetCounters {
-    final OffsetGapDetector order = new OffsetGapDetector();
-    private final AtomicLong emitted = new AtomicLong();
-    private volatile long committed;
+    final OffsetGapDetector gapDetector = new OffsetGapDetector();
+    private final AtomicLong emittedCount = new AtomicLong();
+    private volatile long committedCount;
   }
 
-  final CommittableOffset read;
-  final OffsetCounters counts;
+  final CommittableOffset committable;
+  final OffsetCounters counters;
 
   /** The position among the records that the partition's feed has emitted, starting at 1. */
-  final long number;
+  final long sequenceNumber;
 
-  private boolean hasRecords;
+  private boolean hasOutput;
 
-  PartitionOffset(CommittableOffset read, OffsetCounters counts) {
-    this.read = read;
-    this.counts = counts;
-    this.number = counts.emitted.incrementAndGet();
+  PartitionOffset(CommittableOffset committable, OffsetCounters counters) {
+    this.committable = committable;
+    this.counters = counters;
+    this.sequenceNumber = counters.emittedCount.incrementAndGet();
   }
 
   /**
    * Notes that output records have been produced for this input record.
    *
-   * @throws IllegalStateException on a second call, because a transaction could commit this offset between the two sets of output records
+   * @throws IllegalStateException on a second call, because a transaction could commit this offset
+   *     between the two sets of output records
    */
-  synchronized void claim() {
-    if (hasRecords) {
+  synchronized void markOutputProduced() {
+    if (hasOutput) {
       throw new IllegalStateException(
           "produce was called twice for the message at %s. A transaction could end between its records, and lose the later ones. Pass all of them to one call of produce(List)"
               .formatted(this));
     }
-    hasRecords = true;
+    hasOutput = true;
   }
 
-/** Returns whether this record was emitted directly after the last record that a transaction has committed. */
-boolean followsLastCommitted() { return number == counts.committed + 1; }
+  /**
+   * Returns whether this record was emitted directly after the last record that a transaction has
+   * committed.
+   */
+  boolean followsLastCommitted() {
+    return sequenceNumber == counters.committedCount + 1;
+  }
 
-/** Records that a transaction has committed the partition's records up to and including this one. */
-void markCommitted() { counts.committed = number; }
+  /**
+   * Records that a transaction has committed the partition's records up to and including this one.
+   */
+  void markCommitted() {
+    counters.committedCount = sequenceNumber;
+  }
 
   /** Returns the partition from which the record was read. */
   public TopicPartition partition() {
-    return read.partition();
+    return committable.partition();
   }
 
   /** Returns the record's offset. */
   public long offset() {
-    return read.offset();
+    return committable.offset();
   }
 
   @Override

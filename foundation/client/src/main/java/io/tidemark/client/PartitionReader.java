@@ -38,9 +38,10 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>A reader is thread-safe, follows leader changes, and handles one request at a time. A request
- * that gets no response within {@code tidemark.client.api-timeout} fails with {@link ReadException},
- * but the streams from {@link #source(long)} wait without a time limit. Once the reader, its client
- * or the actor system has stopped, requests fail with {@link IllegalStateException}.
+ * that gets no response within {@code tidemark.client.api-timeout} fails with {@link
+ * ReadException}, but the streams from {@link #source(long)} wait without a time limit. Once the
+ * reader, its client or the actor system has stopped, requests fail with {@link
+ * IllegalStateException}.
  */
 public final class PartitionReader {
   private static final int FETCH_BYTES = 1 << 20;
@@ -51,13 +52,13 @@ public final class PartitionReader {
   private final ElasticThreadPool pool;
   private final @Nullable Duration timeout;
   private final ActorRef<ReaderActor.Command> actor;
-  private final CompletableFuture<Done> ended;
+  private final CompletableFuture<Done> terminated;
 
   /**
    * The pending requests. They are tracked here, so that they also fail if they reach the actor
    * after it has stopped.
    */
-  private final Set<CompletableFuture<?>> unanswered = ConcurrentHashMap.newKeySet();
+  private final Set<CompletableFuture<?>> pendingResults = ConcurrentHashMap.newKeySet();
 
   private volatile int servedBy = -1;
 
@@ -74,25 +75,29 @@ public final class PartitionReader {
     this.pool = pool;
     this.topic = setup.topic();
     this.partition = setup.partition();
-    this.ended = setup.ended();
+    this.terminated = setup.terminated();
     this.timeout = timeout;
     this.actor = actor;
-    ended.thenRun(() -> unanswered.forEach(this::failAsClosed));
+    terminated.thenRun(() -> pendingResults.forEach(this::failAsClosed));
   }
 
-  /** Sends a request to the reader's actor and returns its result. The stage fails if the reader stops first. */
+  /**
+   * Sends a request to the reader's actor and returns its result. The stage fails if the reader
+   * stops first.
+   */
   @SuppressWarnings("CollectionUndefinedEquality") // Futures are compared by identity.
-  private <T> CompletionStage<T> ask(Function<CompletableFuture<T>, ReaderActor.Call> call) {
+  private <T> CompletionStage<T> submit(
+      Function<CompletableFuture<T>, ReaderActor.ReaderRequest> createRequest) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    unanswered.add(result);
-    CompletionStage<T> answer =
-        result.whenComplete((answered, failure) -> unanswered.remove(result));
-    actor.tell(call.apply(result));
+    pendingResults.add(result);
+    CompletionStage<T> response =
+        result.whenComplete((value, failure) -> pendingResults.remove(result));
+    actor.tell(createRequest.apply(result));
     // The reader may have failed its pending requests before this request was added to them.
-if (ended.isDone()) {
+    if (terminated.isDone()) {
       failAsClosed(result);
     }
-    return answer;
+    return response;
   }
 
   private void failAsClosed(CompletableFuture<?> result) {
@@ -104,7 +109,7 @@ if (ended.isDone()) {
 
   /** Returns the first offset that is still in the log. */
   public CompletionStage<Long> earliest() {
-    return pool.deliver(find(Position.EARLIEST, -1));
+    return pool.deliver(listOffset(Position.EARLIEST, -1));
   }
 
   /**
@@ -112,7 +117,7 @@ if (ended.isDone()) {
    * does not go beyond the start of the first open transaction.
    */
   public CompletionStage<Long> latest() {
-    return pool.deliver(find(Position.LATEST, -1));
+    return pool.deliver(listOffset(Position.LATEST, -1));
   }
 
   /**
@@ -132,12 +137,12 @@ if (ended.isDone()) {
               e));
     }
     return pool.deliver(
-        find(Position.AT_TIME, timestamp)
+        listOffset(Position.AT_TIME, timestamp)
             .thenApply(offset -> offset < 0 ? OptionalLong.empty() : OptionalLong.of(offset)));
   }
 
-  private CompletionStage<Long> find(Position position, long timestamp) {
-    return ask(result -> new ReaderActor.Find(position, timestamp, timeout, result));
+  private CompletionStage<Long> listOffset(Position position, long timestamp) {
+    return submit(result -> new ReaderActor.ListOffset(position, timestamp, timeout, result));
   }
 
   /**
@@ -149,9 +154,9 @@ if (ended.isDone()) {
     return pool.deliver(
         fetch(offset, -1, FETCH_BYTES, timeout)
             .thenApply(
-                served ->
+                fetchResult ->
                     new FetchedBatches(
-                        served.response().records(), served.response().highWatermark())));
+                        fetchResult.response().records(), fetchResult.response().highWatermark())));
   }
 
   /** The raw result of a fetch. */
@@ -170,7 +175,9 @@ if (ended.isDone()) {
   private record FetchedBatches(ByteBuffer records, long highWatermark) implements Batches {}
 
   /**
-   * Fetches record batches from an offset, without a timeout. Fails with {@link OffsetOutOfRangeException} if the offset is not in the log, and with {@link LogTruncationException} if the preceding records have been replaced.
+   * Fetches record batches from an offset, without a timeout. Fails with {@link
+   * OffsetOutOfRangeException} if the offset is not in the log, and with {@link
+   * LogTruncationException} if the preceding records have been replaced.
    *
    * @param lastEpoch leader epoch of the record before the offset; −1 when unknown
    */
@@ -179,13 +186,13 @@ if (ended.isDone()) {
   }
 
   private CompletionStage<ReaderActor.FetchResult> fetch(
-      long offset, int lastEpoch, int maxBytes, @Nullable Duration limit) {
-    return this.<ReaderActor.FetchResult>ask(
-            result -> new ReaderActor.Read(offset, lastEpoch, maxBytes, limit, result))
+      long offset, int lastEpoch, int maxBytes, @Nullable Duration requestTimeout) {
+    return this.<ReaderActor.FetchResult>submit(
+            result -> new ReaderActor.Read(offset, lastEpoch, maxBytes, requestTimeout, result))
         .thenApply(
-            served -> {
-              servedBy = served.broker();
-              return served;
+            fetchResult -> {
+              servedBy = fetchResult.broker();
+              return fetchResult;
             });
   }
 
@@ -211,34 +218,37 @@ if (ended.isDone()) {
   public Source<ConsumerRecord<ByteBuffer, ByteBuffer>, NotUsed> source(long offset, long until) {
     return Source.lazySingle(() -> new AtomicLong(offset))
         .flatMapConcat(
-            expected ->
+            expectedOffset ->
                 Source.unfoldAsync(
-                    new ReadPosition(offset, -1), from -> next(from, until, expected)))
+                    new ReadPosition(offset, -1), from -> fetchNext(from, until, expectedOffset)))
         // Not mapConcat, which would decompress and build all records of a response at once.
         .flatMapConcat(records -> Source.fromIterator(() -> records))
         // A resuming supervision strategy would silently drop the rest of a fetch response.
         .addAttributes(ActorAttributes.withSupervisionStrategy(Supervision.getStoppingDecider()));
   }
 
-  /** Fetches once, and returns the next position with the records, or empty if the position has reached {@code until}. */
-  private CompletionStage<Optional<Pair<ReadPosition, FetchedRecords>>> next(
-      ReadPosition from, long until, AtomicLong expected) {
+  /**
+   * Fetches once, and returns the next position with the records, or empty if the position has
+   * reached {@code until}.
+   */
+  private CompletionStage<Optional<Pair<ReadPosition, FetchedRecords>>> fetchNext(
+      ReadPosition from, long until, AtomicLong expectedOffset) {
     if (from.offset() >= until) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
     return fetch(from.offset(), from.lastEpoch(), FETCH_BYTES)
         .thenApply(
-            served -> {
+            fetchResult -> {
               var records =
                   new FetchedRecords(
                           topic,
-                          served.topicId(),
+                          fetchResult.topicId(),
                           partition,
-                          served.response(),
+                          fetchResult.response(),
                           from.offset(),
                           until)
-                      .markingGaps(expected);
-              return Optional.of(Pair.create(from.behind(served.response()), records));
+                      .withGapHeaders(expectedOffset);
+              return Optional.of(Pair.create(from.after(fetchResult.response()), records));
             });
   }
 
@@ -248,9 +258,12 @@ if (ended.isDone()) {
    * @param lastEpoch leader epoch of the record before the offset; −1 when unknown
    */
   record ReadPosition(long offset, int lastEpoch) {
-    /** Returns the position that follows a fetch response. It advances even if the response contains only transaction markers and aborted records. */
-    ReadPosition behind(FetchResponse response) {
-      List<RecordBatch> batches = RecordBatches.list(response.records());
+    /**
+     * Returns the position that follows a fetch response. It advances even if the response contains
+     * only transaction markers and aborted records.
+     */
+    ReadPosition after(FetchResponse response) {
+      List<RecordBatch> batches = RecordBatches.parse(response.records());
       if (batches.isEmpty()) {
         return this;
       }
@@ -264,25 +277,31 @@ if (ended.isDone()) {
    * Returns whether a range of offsets may contain a record, as opposed to only transaction markers
    * and removed offsets.
    */
-  CompletionStage<Boolean> hasRecord(long from, long until) {
+  CompletionStage<Boolean> mayContainRecord(long from, long until) {
     if (from >= until) {
       return CompletableFuture.completedFuture(false);
     }
     return fetch(from, -1, PROBE_BYTES, timeout)
         .thenCompose(
-            served -> {
-              long next = new ReadPosition(from, -1).behind(served.response()).offset();
+            fetchResult -> {
+              long next = new ReadPosition(from, -1).after(fetchResult.response()).offset();
               // If the fetch made no progress, the rest of the range is unknown, so assume a
               // record.
-              if (next <= from) { return CompletableFuture.completedFuture(true); }
-var records = new FetchedRecords(topic, served.topicId(), partition, served.response(), from, until);
-return records.hasNext() ? CompletableFuture.completedFuture(true) : hasRecord(next, until);
+              if (next <= from) {
+                return CompletableFuture.completedFuture(true);
+              }
+              var records =
+                  new FetchedRecords(
+                      topic, fetchResult.topicId(), partition, fetchResult.response(), from, until);
+              return records.hasNext()
+                  ? CompletableFuture.completedFuture(true)
+                  : mayContainRecord(next, until);
             });
   }
 
   /** Deletes the records before the offset, and returns the log's new start offset. */
   CompletionStage<Long> deleteBefore(long offset) {
-    return ask(result -> new ReaderActor.DeleteBefore(offset, timeout, result));
+    return submit(result -> new ReaderActor.DeleteBefore(offset, timeout, result));
   }
 
   /**
@@ -290,8 +309,8 @@ return records.hasNext() ? CompletableFuture.completedFuture(true) : hasRecord(n
    * completes immediately. Calling this method again has no further effect.
    */
   public CompletionStage<Done> stop() {
-    ended.complete(Done.getInstance());
+    terminated.complete(Done.getInstance());
     actor.tell(new ReaderActor.Close());
-    return pool.deliver(ended.copy());
+    return pool.deliver(terminated.copy());
   }
 }

@@ -25,7 +25,7 @@ final class PartitionReaderFactory {
     this.apiTimeout = apiTimeout;
   }
 
-  CompletionStage<PartitionReader> ofLeader(String topic, int partition) {
+  CompletionStage<PartitionReader> openLeaderReader(String topic, int partition) {
     return open(topic, partition, new ReaderActor.Source(-1, ""), apiTimeout);
   }
 

@@ -12,42 +12,47 @@ import org.jspecify.annotations.Nullable;
  */
 final class PendingSend extends CompletableFuture<RecordMetadata> implements Runnable {
   /** The ID of the callback pool's task that sent the record, or 0 if the sender ran elsewhere. */
-  final long caller;
+  final long callerTaskId;
 
   private final ProducerMemoryLimiter memory;
-  private final @Nullable SendCallback counter;
-  private @Nullable RecordMetadata written;
+  private final @Nullable SendCallback transactionCallback;
+  private @Nullable RecordMetadata recordMetadata;
   private @Nullable Throwable failure;
-  private long bytes;
+  private long bytesToRelease;
 
   /**
    * Creates the future for one record.
    *
-   * @param counter tells the record's transaction the result before the application sees it; null
-   *     outside of transactions
+   * @param transactionCallback tells the record's transaction the result before the application
+   *     sees it; null outside of transactions
    */
-  PendingSend(long caller, ProducerMemoryLimiter memory, @Nullable SendCallback counter) {
-    this.caller = caller;
+  PendingSend(
+      long callerTaskId, ProducerMemoryLimiter memory, @Nullable SendCallback transactionCallback) {
+    this.callerTaskId = callerTaskId;
     this.memory = memory;
-    this.counter = counter;
+    this.transactionCallback = transactionCallback;
   }
 
-  /** Stores the record's result and reports it to the record's transaction, if any. The future is completed later, by {@link #run}. */
-  void settle(@Nullable RecordMetadata metadata, @Nullable Throwable thrown, long reservedBytes) {
-    written = metadata;
+  /**
+   * Stores the record's result and reports it to the record's transaction, if any. The future is
+   * completed later, by {@link #run}.
+   */
+  void storeResult(
+      @Nullable RecordMetadata metadata, @Nullable Throwable thrown, long reservedBytes) {
+    recordMetadata = metadata;
     failure = thrown;
-    bytes = reservedBytes;
-    if (counter != null) {
-      counter.onCompletion(metadata, thrown);
+    bytesToRelease = reservedBytes;
+    if (transactionCallback != null) {
+      transactionCallback.onCompletion(metadata, thrown);
     }
   }
 
   @Override
   public void run() {
     // Release the memory first, so that the producer can close even while a callback blocks.
-    memory.release(bytes);
+    memory.release(bytesToRelease);
     if (failure == null) {
-      complete(written);
+      complete(recordMetadata);
     } else {
       completeExceptionally(failure);
     }

@@ -41,16 +41,17 @@ public final class Producer<K, V> {
 
   private final ProducerSettings<K, V> settings;
   private final RecordSender<K, V> sender;
-  private final ClientShutdown.OpenProducer atShutdown =
+  private final ClientShutdown.OpenProducer shutdownHooks =
       new ClientShutdown.OpenProducer(this::flush, this::close);
 
   /** Runs this producer's transactions, or is null if the producer has no transactional ID. */
-  private final @Nullable TransactionRunner transactor;
+  private final @Nullable TransactionRunner transactionRunner;
 
   private Producer(ProducerSettings<K, V> settings) {
     this.settings = settings;
     this.sender = new RecordSender<>(settings);
-    this.transactor = settings.transactionalId().isEmpty() ? null : new TransactionRunner(settings);
+    this.transactionRunner =
+        settings.transactionalId().isEmpty() ? null : new TransactionRunner(settings);
   }
 
   /**
@@ -61,7 +62,7 @@ public final class Producer<K, V> {
    */
   public static <K, V> Producer<K, V> create(ProducerSettings<K, V> settings) {
     Producer<K, V> producer = new Producer<>(settings);
-    settings.client().atShutdown().addProducer(producer.atShutdown);
+    settings.client().shutdownHooks().addProducer(producer.shutdownHooks);
     return producer;
   }
 
@@ -93,7 +94,7 @@ public final class Producer<K, V> {
                   .watchTermination(
                       (notUsed, ended) ->
                           ForeignStages.detach(ended)
-                              .whenComplete((done, why) -> producer.close()));
+                              .whenComplete((done, failure) -> producer.close()));
             })
         .mapMaterializedValue(ended -> NotUsed.getInstance());
   }
@@ -112,16 +113,22 @@ public final class Producer<K, V> {
         .mapAsync(
             1,
             message ->
-                then(
-                    sender.sendWithRoom(message.record(), null, null),
+                mapWithoutWrapping(
+                    sender.sendWhenBufferHasRoom(message.record(), null, null),
                     it -> new InFlight<>(message, it)))
         .mapAsync(
             settings.parallelism(),
-            sent -> then(sent.result(), written -> new Result<>(written, sent.message())));
+            sent ->
+                mapWithoutWrapping(
+                    sent.result(), written -> new Result<>(written, sent.message())));
   }
 
-  /** Maps a stage's result like {@code thenApply}, but does not wrap a failure in a {@code CompletionException}, because the stream's supervision strategy checks the exception's class. */
-  private static <A, B> CompletionStage<B> then(CompletionStage<A> stage, Function<A, B> function) {
+  /**
+   * Maps a stage's result like {@code thenApply}, but does not wrap a failure in a {@code
+   * CompletionException}, because the stream's supervision strategy checks the exception's class.
+   */
+  private static <A, B> CompletionStage<B> mapWithoutWrapping(
+      CompletionStage<A> stage, Function<A, B> function) {
     CompletableFuture<B> result = new CompletableFuture<>();
     stage.whenComplete(
         (value, failure) -> {
@@ -135,15 +142,15 @@ public final class Producer<K, V> {
   }
 
   /**
-   * Sends a record, and completes when it is acknowledged according to the acks setting. Fails immediately with
-   * {@link BufferExhaustedException} when the buffer is full. The caller may then send more slowly
-   * and try this record again.
+   * Sends a record, and completes when it is acknowledged according to the acks setting. Fails
+   * immediately with {@link BufferExhaustedException} when the buffer is full. The caller may then
+   * send more slowly and try this record again.
    */
   public CompletionStage<RecordMetadata> send(ProducerRecord<K, V> record) {
-    PendingSend result = sender.newStage(null);
-    RuntimeException refusal = sender.offer(record, result, null);
-    if (refusal != null) {
-      result.completeExceptionally(refusal);
+    PendingSend result = sender.newPendingSend(null);
+    RuntimeException rejection = sender.trySend(record, result, null);
+    if (rejection != null) {
+      result.completeExceptionally(rejection);
     }
     return result;
   }
@@ -155,10 +162,10 @@ public final class Producer<K, V> {
    * released after its callback returns.
    */
   public void send(ProducerRecord<K, V> record, SendCallback callback) {
-    RuntimeException refusal =
-        sender.offer(record, Objects.requireNonNull(callback, "callback"), null);
-    if (refusal != null) {
-      sender.refuse(callback, refusal);
+    RuntimeException rejection =
+        sender.trySend(record, Objects.requireNonNull(callback, "callback"), null);
+    if (rejection != null) {
+      sender.rejectLater(callback, rejection);
     }
   }
 
@@ -182,21 +189,22 @@ public final class Producer<K, V> {
   /** Like {@link #transact}, but the transaction stays open until the body's stage completes. */
   public CompletionStage<TransactionResult> transactAsync(
       Function<Transaction<K, V>, ? extends CompletionStage<?>> body) {
-    if (transactor == null) {
+    if (transactionRunner == null) {
       throw new IllegalStateException(
           "the producer has no transactional id; call withTransactionalId on its settings");
     }
     Transaction<K, V> transaction = new Transaction<>(sender);
-    CompletionStage<TransactionResult> result = transactor.run(transaction);
+    CompletionStage<TransactionResult> result = transactionRunner.run(transaction);
     CompletableFuture.completedFuture(transaction)
         .thenCompose(it -> ForeignStages.detach(body.apply(it)).thenRun(() -> {}))
-        .whenComplete((done, failure) -> transaction.close(FailureCauses.cause(failure)));
-    return sender.stages.deliver(result);
+        .whenComplete((done, failure) -> transaction.endBody(FailureCauses.unwrap(failure)));
+    return sender.completionQueue.deliver(result);
   }
 
   /**
-   * Sends the buffered records without lingering, and completes when all records that were sent before this call are acknowledged or have failed.
-   * This does not cover transactions that have not begun; wait for their results.
+   * Sends the buffered records without lingering, and completes when all records that were sent
+   * before this call are acknowledged or have failed. This does not cover transactions that have
+   * not begun; wait for their results.
    */
   public CompletionStage<Done> flush() {
     return sender.flush();
@@ -208,15 +216,17 @@ public final class Producer<K, V> {
    * {@code stop()}, and is named as in Kafka.
    */
   public CompletionStage<Done> close() {
-    return transactor == null ? closeNow() : transactor.close().thenCompose(ended -> closeNow());
+    return transactionRunner == null
+        ? closeSender()
+        : transactionRunner.close().thenCompose(ended -> closeSender());
   }
 
-  private CompletionStage<Done> closeNow() {
+  private CompletionStage<Done> closeSender() {
     return sender
         .close()
         .thenApply(
             done -> {
-              settings.client().atShutdown().removeProducer(atShutdown);
+              settings.client().shutdownHooks().removeProducer(shutdownHooks);
               return done;
             });
   }

@@ -1,8 +1,8 @@
 package io.tidemark.client;
 
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static io.tidemark.internal.time.Deadlines.NEVER;
 import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
@@ -19,7 +19,7 @@ import io.tidemark.client.internal.core.producer.OutgoingRecord;
 import io.tidemark.client.internal.core.producer.ProducerCore;
 import io.tidemark.client.internal.core.producer.ProducerCoreSettings;
 import io.tidemark.client.internal.core.producer.ProducerEffect;
-import io.tidemark.client.internal.core.producer.ProducerEffect.Settled;
+import io.tidemark.client.internal.core.producer.ProducerEffect.CompletedRecords;
 import io.tidemark.client.internal.core.producer.SendQueueItem;
 import io.tidemark.client.internal.producer.ProducerMemoryLimiter;
 import io.tidemark.client.internal.producer.SendQueue;
@@ -53,59 +53,62 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   sealed interface Command {}
 
   /** The {@link SendQueue} has new records. */
-  record TakeSends() implements Command {}
+  record DrainSendQueue() implements Command {}
 
   record Close() implements Command {}
 
-  private record Described(TopicDescribed topic) implements Command {}
+  private record MetadataReceived(TopicDescribed topic) implements Command {}
 
-  private record IdAnswered(ControllerAnswered answer) implements Command {}
+  private record ProducerIdReceived(ControllerAnswered reply) implements Command {}
 
-  private record Produced(ReplicaMessage.Reply reply) implements Command {}
+  private record ProduceResponseReceived(ReplicaMessage.Reply reply) implements Command {}
 
   private record Tick() implements Command {}
 
   private record IdleTimeout() implements Command {}
 
-  private record Refresh() implements Command {}
+  private record RefreshMetadata() implements Command {}
 
   /** A batch has waited for the full linger time. Dead letters of this message are not logged. */
-  private record Lingered() implements Command, DeadLetterSuppression {}
+  private record LingerExpired() implements Command, DeadLetterSuppression {}
 
   /** Interval of ticks while records are unacknowledged; the core decides what is due. */
-  private static final Duration TICK = Duration.ofMillis(10);
+  private static final Duration TICK_INTERVAL = Duration.ofMillis(10);
 
   private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(1);
-  private static final long REPORT_NANOS = MILLISECONDS.toNanos(200);
+  private static final long WARNING_CHECK_INTERVAL_NANOS = MILLISECONDS.toNanos(200);
 
   private final String topic;
   private final ClusterNodes nodes;
   private final TimerScheduler<Command> timers;
-  private final PreciseTimer<Command> lingering;
+  private final PreciseTimer<Command> lingerTimer;
   private final ProducerCore core;
   private final TopicDiscovery topicDiscovery;
 
-  private final ActorRef<TopicDescribed> descriptions;
-  private final ActorRef<ControllerAnswered> ids;
-  private final ActorRef<ReplicaMessage.Reply> answers;
+  private final ActorRef<TopicDescribed> metadataAdapter;
+  private final ActorRef<ControllerAnswered> producerIdAdapter;
+  private final ActorRef<ReplicaMessage.Reply> produceResponseAdapter;
   private final ProducerMemoryLimiter memory;
-  private final SendQueue sends;
+  private final SendQueue sendQueue;
   private final SendResultDispatcher results;
-  private final int ownMaxBatchBytes;
-  private final Map<Long, CompletableFuture<Void>> flushes = new HashMap<>();
-  private final long origin = System.nanoTime();
+  private final int clientMaxBatchBytes;
+  private final Map<Long, CompletableFuture<Void>> pendingFlushes = new HashMap<>();
+  private final long originNanos = System.nanoTime();
 
-  /** When the actor began to drain the send queue. All drained records share this time, which saves reading the clock for each record. */
-  private long takenAt;
+  /**
+   * When the actor began to drain the send queue. All drained records share this time, which saves
+   * reading the clock for each record.
+   */
+  private long drainStartedAt;
 
-  private Map<Integer, String> brokers = Map.of();
-  private long nextFlush;
+  private Map<Integer, String> brokerAddresses = Map.of();
+  private long nextFlushToken;
 
   /** The number of records that have been passed to the core. */
-  private long submitted;
+  private long submittedCount;
 
   /** The number of records whose result has been reported. */
-  private long reported;
+  private long reportedCount;
 
   /**
    * The record for which the core threw an exception. The core may not have stored it, in which
@@ -113,15 +116,15 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
    */
   private @Nullable OutgoingRecord recordThatThrew;
 
-  private long reportAt;
-  private boolean ticking;
-  private long lingersUntil = NEVER;
+  private long nextWarningCheckAt;
+  private boolean isTickScheduled;
+  private long lingerDeadline = NEVER;
 
   private ProducerActor(
       ActorContext<Command> context,
       TimerScheduler<Command> timers,
       String topic,
-      SendQueue sends,
+      SendQueue sendQueue,
       Setup setup) {
     super(context);
     context.setLoggerName(LoggerNames.PRODUCER);
@@ -130,18 +133,20 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     this.topicDiscovery = new TopicDiscovery(List.of(topic));
     this.nodes = nodes;
     this.timers = timers;
-    this.lingering = new PreciseTimer<>(context.getSelf(), new Lingered());
+    this.lingerTimer = new PreciseTimer<>(context.getSelf(), new LingerExpired());
     this.memory = setup.memory();
-    this.sends = sends;
+    this.sendQueue = sendQueue;
     this.results = setup.results();
     int firstPartition = ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE);
     this.core = new ProducerCore(topic, setup.settings(), firstPartition);
 
-    this.ownMaxBatchBytes = setup.maxBatchBytes();
-    this.descriptions = context.messageAdapter(TopicDescribed.class, Described::new);
-    this.ids = context.messageAdapter(ControllerAnswered.class, IdAnswered::new);
-    this.answers = context.messageAdapter(ReplicaMessage.Reply.class, Produced::new);
-    timers.startSingleTimer(new Refresh(), core.metadataMaxAge());
+    this.clientMaxBatchBytes = setup.maxBatchBytes();
+    this.metadataAdapter = context.messageAdapter(TopicDescribed.class, MetadataReceived::new);
+    this.producerIdAdapter =
+        context.messageAdapter(ControllerAnswered.class, ProducerIdReceived::new);
+    this.produceResponseAdapter =
+        context.messageAdapter(ReplicaMessage.Reply.class, ProduceResponseReceived::new);
+    timers.startSingleTimer(new RefreshMetadata(), core.metadataMaxAge());
   }
 
   record Setup(
@@ -151,115 +156,119 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
       ProducerMemoryLimiter memory,
       SendResultDispatcher results) {}
 
-  static Behavior<Command> create(String topic, SendQueue sends, Setup setup) {
+  static Behavior<Command> create(String topic, SendQueue sendQueue, Setup setup) {
     return Behaviors.setup(
         context ->
             Behaviors.withTimers(
-                timers -> new ProducerActor(context, timers, topic, sends, setup)));
+                timers -> new ProducerActor(context, timers, topic, sendQueue, setup)));
   }
 
   @Override
   public Receive<Command> createReceive() {
     return newReceiveBuilder()
-        .onMessage(TakeSends.class, this::onTakeSends)
-        .onMessage(Produced.class, this::onProduced)
+        .onMessage(DrainSendQueue.class, this::onDrainSendQueue)
+        .onMessage(ProduceResponseReceived.class, this::onProduceResponseReceived)
         .onMessage(Tick.class, this::onTick)
-        .onMessage(Refresh.class, this::onRefresh)
+        .onMessage(RefreshMetadata.class, this::onRefreshMetadata)
         .onMessage(IdleTimeout.class, this::onIdleTimeout)
-        .onMessage(Lingered.class, this::onLingered)
-        .onMessage(Described.class, this::onDescribed)
-        .onMessage(IdAnswered.class, this::onIdAnswered)
+        .onMessage(LingerExpired.class, this::onLingerExpired)
+        .onMessage(MetadataReceived.class, this::onMetadataReceived)
+        .onMessage(ProducerIdReceived.class, this::onProducerIdReceived)
         .onMessage(Close.class, close -> Behaviors.stopped())
         .onSignal(PostStop.class, this::onPostStop)
         .build();
   }
 
-  private Behavior<Command> onTakeSends(TakeSends take) {
-    takenAt = now();
-    if (sends.take(this::take)) {
-      getContext().getSelf().tell(take);
+  private Behavior<Command> onDrainSendQueue(DrainSendQueue command) {
+    drainStartedAt = now();
+    if (sendQueue.drain(this::handleQueueItem)) {
+      getContext().getSelf().tell(command);
     }
-    return resume();
+    return scheduleTimers();
   }
 
-  private void take(SendQueueItem item) {
+  private void handleQueueItem(SendQueueItem item) {
     if (item instanceof OutgoingRecord record) {
-      submitted++;
+      submittedCount++;
       try {
-        performAll(core.send(record, takenAt));
+        performAll(core.send(record, drainStartedAt));
       } catch (RuntimeException e) {
         recordThatThrew = record;
         throw e;
       }
-    } else if (item instanceof SendQueue.Begin begin) {
-      core.begin(begin.producer);
+    } else if (item instanceof SendQueue.BeginTransaction begin) {
+      core.beginTransaction(begin.producer);
     } else if (item instanceof SendQueue.Flush flush) {
-      long token = nextFlush++;
-      flushes.put(token, flush.done);
-      performAll(core.flush(token, takenAt));
+      long token = nextFlushToken++;
+      pendingFlushes.put(token, flush.done);
+      performAll(core.flush(token, drainStartedAt));
     } else {
       throw new IllegalArgumentException("unknown item " + item);
     }
   }
 
-  private Behavior<Command> onProduced(Produced produced) {
-    ReplicaMessage.Reply reply = produced.reply();
-    return perform(core.answered(reply.requestId(), (ProduceResponse) reply.response(), now()));
-  }
-
-  private Behavior<Command> onDescribed(Described described) {
-    TopicDescribed found = described.topic();
-    if (found.error() != ErrorCode.NONE) {
-      return perform(core.denied(found.error(), TopicException.NOT_AUTHORIZED));
-    }
-    brokers = found.brokers();
-    topicDiscovery.described(topic, found.topicId() != null, now());
-
-    int maxBatchBytes = Math.min(found.maxBatchBytes(), ownMaxBatchBytes);
-    return perform(core.topicDescribed(found.topicId(), maxBatchBytes, found.partitions(), now()));
-  }
-
-  private Behavior<Command> onIdAnswered(IdAnswered answered) {
+  private Behavior<Command> onProduceResponseReceived(ProduceResponseReceived received) {
+    ReplicaMessage.Reply reply = received.reply();
     return perform(
-        core.idAnswered(answered.answer().requestId(), answered.answer().response(), now()));
+        core.handleProduceResponse(reply.requestId(), (ProduceResponse) reply.response(), now()));
+  }
+
+  private Behavior<Command> onMetadataReceived(MetadataReceived described) {
+    TopicDescribed metadata = described.topic();
+    if (metadata.error() != ErrorCode.NONE) {
+      return perform(
+          core.handleAuthorizationFailure(metadata.error(), TopicException.NOT_AUTHORIZED));
+    }
+    brokerAddresses = metadata.brokers();
+    topicDiscovery.handleMetadata(topic, metadata.topicId() != null, now());
+
+    int maxBatchBytes = Math.min(metadata.maxBatchBytes(), clientMaxBatchBytes);
+    return perform(
+        core.handleMetadata(metadata.topicId(), maxBatchBytes, metadata.partitions(), now()));
+  }
+
+  private Behavior<Command> onProducerIdReceived(ProducerIdReceived received) {
+    return perform(
+        core.handleProducerIdResponse(
+            received.reply().requestId(), received.reply().response(), now()));
   }
 
   private Behavior<Command> onTick(Tick tick) {
-    ticking = false;
+    isTickScheduled = false;
     long now = now();
-    if (now >= reportAt) {
-      reportAt = now + REPORT_NANOS;
+    if (now >= nextWarningCheckAt) {
+      nextWarningCheckAt = now + WARNING_CHECK_INTERVAL_NANOS;
 
       topicDiscovery
-          .errorsToReport(now)
+          .pollWarnings(now)
           .forEach(it -> EscapingLogger.of(getContext().getLog()).warn("Records wait for {}", it));
     }
-    performAll(core.timePassed(now));
+    performAll(core.handleTimePassed(now));
     if (core.isIdle() && !timers.isTimerActive(new IdleTimeout())) {
       timers.startSingleTimer(new IdleTimeout(), IDLE_TIMEOUT);
     }
-    return resume();
+    return scheduleTimers();
   }
 
-  private Behavior<Command> onIdleTimeout(IdleTimeout rested) {
+  private Behavior<Command> onIdleTimeout(IdleTimeout timeout) {
     core.releaseBuffers();
     return this;
   }
 
-  private Behavior<Command> onRefresh(Refresh refresh) {
-    nodes.describe(topic, descriptions);
+  private Behavior<Command> onRefreshMetadata(RefreshMetadata refresh) {
+    nodes.describe(topic, metadataAdapter);
     timers.startSingleTimer(refresh, core.metadataMaxAge());
     return this;
   }
 
-  private Behavior<Command> onLingered(Lingered lingered) {
-    lingersUntil = NEVER;
-    return perform(core.timePassed(now()));
+  private Behavior<Command> onLingerExpired(LingerExpired expired) {
+    lingerDeadline = NEVER;
+    return perform(core.handleTimePassed(now()));
   }
 
   private Behavior<Command> perform(List<ProducerEffect> effects) {
     performAll(effects);
-    return resume();
+    return scheduleTimers();
   }
 
   private void performAll(List<ProducerEffect> effects) {
@@ -269,15 +278,18 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     }
   }
 
-  /** Schedules the next tick if records are pending, and the linger timer if a batch is due earlier than before. */
-  private Behavior<Command> resume() {
-    if (!ticking && !core.isIdle()) {
-      ticking = true;
-      timers.startSingleTimer(new Tick(), TICK);
+  /**
+   * Schedules the next tick if records are pending, and the linger timer if a batch is due earlier
+   * than before.
+   */
+  private Behavior<Command> scheduleTimers() {
+    if (!isTickScheduled && !core.isIdle()) {
+      isTickScheduled = true;
+      timers.startSingleTimer(new Tick(), TICK_INTERVAL);
     }
-    if (core.lingersUntil() < lingersUntil) {
-      lingersUntil = core.lingersUntil();
-      lingering.scheduleIn(lingersUntil - now());
+    if (core.lingerDeadline() < lingerDeadline) {
+      lingerDeadline = core.lingerDeadline();
+      lingerTimer.scheduleIn(lingerDeadline - now());
     }
     return this;
   }
@@ -285,15 +297,15 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   private void perform(ProducerEffect effect) {
     if (effect instanceof ProducerEffect.SendBatch send) {
       nodes.tellReplica(
-          brokers.get(send.leaderId()),
-          new ReplicaMessage.Ask(send.requestId(), send.request(), answers));
+          brokerAddresses.get(send.leaderId()),
+          new ReplicaMessage.Ask(send.requestId(), send.request(), produceResponseAdapter));
     } else if (effect instanceof ProducerEffect.Succeeded success) {
-      tell(
+      reportResults(
           success.records(),
           i -> new Results.Written(topic, success.partition(), success.offset(i)),
           null);
     } else if (effect instanceof ProducerEffect.Failed failure) {
-      tell(
+      reportResults(
           failure.records(),
           i -> null,
           new ProducerException(
@@ -302,48 +314,59 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
               failure.partition(),
               failure.mayBeWritten(),
               failure.reason()));
-    } else if (effect instanceof ProducerEffect.AskTopic) {
-      nodes.describe(topic, descriptions);
-    } else if (effect instanceof ProducerEffect.AskProducerId ask) {
-      nodes.sendToAny(new AskController(ask.requestId(), new InitProducerId(), ids));
+    } else if (effect instanceof ProducerEffect.RequestMetadata) {
+      nodes.describe(topic, metadataAdapter);
+    } else if (effect instanceof ProducerEffect.RequestProducerId request) {
+      nodes.sendToAny(
+          new AskController(request.requestId(), new InitProducerId(), producerIdAdapter));
     } else if (effect instanceof ProducerEffect.Flushed flushed) {
-      results.flushed(requireNonNull(flushes.remove(flushed.token()), "the core completes each flush once"));
+      results.completeFlush(
+          requireNonNull(
+              pendingFlushes.remove(flushed.token()), "the core completes each flush once"));
     } else {
       throw new IllegalArgumentException("unknown effect " + effect);
     }
   }
 
-  private void tell(
-      Settled records,
-      IntFunction<@Nullable RecordMetadata> written,
+  private void reportResults(
+      CompletedRecords records,
+      IntFunction<@Nullable RecordMetadata> metadataAt,
       @Nullable ProducerException failure) {
-    reported += records.callbacks().size();
-    results.report(records, written, failure);
+    reportedCount += records.callbacks().size();
+    results.report(records, metadataAt, failure);
   }
 
-  /** Fails the records that have no result yet, and completes the pending flushes. Records remain only if this actor has failed, or the actor system has terminated without closing the producer. */
+  /**
+   * Fails the records that have no result yet, and completes the pending flushes. Records remain
+   * only if this actor has failed, or the actor system has terminated without closing the producer.
+   */
   private Behavior<Command> onPostStop(PostStop signal) {
     memory.close();
     String reason = "the actor system has terminated";
     performAll(core.failPending(reason));
     ProducerException failure =
-        new ProducerException(ErrorCode.CLIENT_CLOSED, topic, ProducerRecord.ANY_PARTITION, /* mayBeWritten= */ false, reason);
-    if (recordThatThrew != null && reported < submitted) {
+        new ProducerException(
+            ErrorCode.CLIENT_CLOSED,
+            topic,
+            ProducerRecord.ANY_PARTITION,
+            /* mayBeWritten= */ false,
+            reason);
+    if (recordThatThrew != null && reportedCount < submittedCount) {
       results.fail(recordThatThrew, failure);
     }
-    flushes.values().forEach(results::flushed);
-    sends.end(
+    pendingFlushes.values().forEach(results::completeFlush);
+    sendQueue.close(
         item -> {
           if (item instanceof OutgoingRecord record) {
             results.fail(record, failure);
           } else if (item instanceof SendQueue.Flush flush) {
-            results.flushed(flush.done);
+            results.completeFlush(flush.done);
           }
         });
     return this;
   }
 
   private long now() {
-    return System.nanoTime() - origin;
+    return System.nanoTime() - originNanos;
   }
 }

@@ -75,7 +75,7 @@ public final class ProducerBehavior {
           Producer<K, V> producer = Producer.create(settings);
           return Behaviors.receive(
               (same, command) -> {
-                perform(producer, command);
+                handleCommand(producer, command);
                 return Behaviors.same();
               },
               (same, signal) -> {
@@ -87,7 +87,7 @@ public final class ProducerBehavior {
         });
   }
 
-  private static <K, V> void perform(Producer<K, V> producer, Command<K, V> command) {
+  private static <K, V> void handleCommand(Producer<K, V> producer, Command<K, V> command) {
     if (command instanceof Send<K, V> send) {
       ProducerRecord<K, V> record = send.record();
       producer

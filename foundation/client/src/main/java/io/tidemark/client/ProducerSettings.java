@@ -30,18 +30,21 @@ public final class ProducerSettings<K, V> {
   public static final String CONFIG_PATH = ProducerConfig.CONFIG_PATH;
 
   private final TidemarkClient client;
-  private final Serializer<K> keys;
-  private final Serializer<V> values;
+  private final Serializer<K> keySerializer;
+  private final Serializer<V> valueSerializer;
   private final Config config;
-  private final ProducerConfig checked;
+  private final ProducerConfig validated;
 
   private ProducerSettings(
-      TidemarkClient client, Serializer<K> keys, Serializer<V> values, Config config) {
+      TidemarkClient client,
+      Serializer<K> keySerializer,
+      Serializer<V> valueSerializer,
+      Config config) {
     this.client = client;
-    this.keys = keys;
-    this.values = values;
+    this.keySerializer = keySerializer;
+    this.valueSerializer = valueSerializer;
     this.config = config;
-    this.checked = new ProducerConfig(config);
+    this.validated = new ProducerConfig(config);
   }
 
   /**
@@ -49,9 +52,9 @@ public final class ProducerSettings<K, V> {
    * system.
    */
   public static <K, V> ProducerSettings<K, V> create(
-      TidemarkClient client, Serializer<K> keys, Serializer<V> values) {
+      TidemarkClient client, Serializer<K> keySerializer, Serializer<V> valueSerializer) {
     Config config = Objects.requireNonNull(client, "client").config().getConfig(CONFIG_PATH);
-    return create(client, config, keys, values);
+    return create(client, config, keySerializer, valueSerializer);
   }
 
   /**
@@ -60,11 +63,14 @@ public final class ProducerSettings<K, V> {
    * @param config a section with all the keys of {@code tidemark.producer}
    */
   public static <K, V> ProducerSettings<K, V> create(
-      TidemarkClient client, Config config, Serializer<K> keys, Serializer<V> values) {
+      TidemarkClient client,
+      Config config,
+      Serializer<K> keySerializer,
+      Serializer<V> valueSerializer) {
     Objects.requireNonNull(config, "config");
-    Objects.requireNonNull(keys, "keys");
-    Objects.requireNonNull(values, "values");
-    return new ProducerSettings<>(client, keys, values, config);
+    Objects.requireNonNull(keySerializer, "keys");
+    Objects.requireNonNull(valueSerializer, "values");
+    return new ProducerSettings<>(client, keySerializer, valueSerializer, config);
   }
 
   /**
@@ -78,18 +84,19 @@ public final class ProducerSettings<K, V> {
     String topic = record.topic();
     int partition = record.partition();
     ByteBuffer key =
-        KeyValueSerialization.serialize(RecordPart.KEY, keys(), topic, partition, record.key());
+        KeyValueSerialization.serialize(
+            RecordPart.KEY, keySerializer(), topic, partition, record.key());
     ByteBuffer value =
         KeyValueSerialization.serialize(
-            RecordPart.VALUE, values(), topic, partition, record.value());
-    int bytes = RecordBatchBuilder.bytesOfOne(key, value, record.headers());
+            RecordPart.VALUE, valueSerializer(), topic, partition, record.value());
+    int bytes = RecordBatchBuilder.maxBytesForRecord(key, value, record.headers());
     if (bytes > bufferMemory()) {
-      throw exceedsMemory(record, bytes);
+      throw recordTooLargeException(record, bytes);
     }
     return new ProducerRecord<>(topic, partition, record.timestamp(), key, value, record.headers());
   }
 
-  ProducerException exceedsMemory(ProducerRecord<?, ?> record, long bytes) {
+  ProducerException recordTooLargeException(ProducerRecord<?, ?> record, long bytes) {
     return new ProducerException(
         ErrorCode.MESSAGE_TOO_LARGE,
         record.topic(),
@@ -111,7 +118,10 @@ public final class ProducerSettings<K, V> {
 
   private ProducerSettings<K, V> with(String name, Object value) {
     return create(
-        client, config.withValue(name, ConfigValueFactory.fromAnyRef(value)), keys, values);
+        client,
+        config.withValue(name, ConfigValueFactory.fromAnyRef(value)),
+        keySerializer,
+        valueSerializer);
   }
 
   private ProducerSettings<K, V> with(String name, Duration value) {
@@ -213,38 +223,38 @@ public final class ProducerSettings<K, V> {
   }
 
   String transactionalId() {
-    return checked.transactionalId();
+    return validated.transactionalId();
   }
 
   int transactionTimeoutMs() {
-    return checked.transactionTimeoutMs();
+    return validated.transactionTimeoutMs();
   }
 
   Duration commitInterval() {
-    return checked.commitInterval();
+    return validated.commitInterval();
   }
 
   TidemarkClient client() {
     return client;
   }
 
-  Serializer<K> keys() {
-    return keys;
+  Serializer<K> keySerializer() {
+    return keySerializer;
   }
 
-  Serializer<V> values() {
-    return values;
+  Serializer<V> valueSerializer() {
+    return valueSerializer;
   }
 
-  ProducerCoreSettings core() {
-    return checked.core();
+  ProducerCoreSettings coreSettings() {
+    return validated.core();
   }
 
   long bufferMemory() {
-    return checked.bufferMemory();
+    return validated.bufferMemory();
   }
 
   int parallelism() {
-    return checked.parallelism();
+    return validated.parallelism();
   }
 }

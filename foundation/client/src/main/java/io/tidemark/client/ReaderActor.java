@@ -46,7 +46,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
   sealed interface Command {}
 
   /** A request to the reader. Requests are handled one after the other. */
-  sealed interface Call extends Command {
+  sealed interface ReaderRequest extends Command {
     CompletableFuture<?> result();
 
     /** Returns the request's timeout, or null if it may wait indefinitely. */
@@ -60,105 +60,107 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
       int maxBytes,
       @Nullable Duration timeout,
       CompletableFuture<FetchResult> result)
-      implements Call {}
+      implements ReaderRequest {}
 
   /** A fetch response, with the broker that sent it and the ID of the topic that was read. */
   record FetchResult(FetchResponse response, int broker, UUID topicId) {}
 
   /** Looks up the earliest offset, the latest offset, or the offset for a timestamp. */
-  record Find(
+  record ListOffset(
       Position position, long timestamp, @Nullable Duration timeout, CompletableFuture<Long> result)
-      implements Call {}
+      implements ReaderRequest {}
 
   record DeleteBefore(long offset, @Nullable Duration timeout, CompletableFuture<Long> result)
-      implements Call {}
+      implements ReaderRequest {}
 
   record Close() implements Command {}
 
-  private record Described(TopicDescribed topic) implements Command {}
+  private record MetadataReceived(TopicDescribed topic) implements Command {}
 
-  private record Answered(ReplicaMessage.Reply reply) implements Command {}
+  private record ResponseReceived(ReplicaMessage.Reply reply) implements Command {}
 
-  private record EpochChecked(ControllerAnswered answer) implements Command {}
+  private record EpochChecked(ControllerAnswered reply) implements Command {}
 
   private record Tick() implements Command {}
 
   /**
    * A request in the reader's queue.
    *
-   * @param expiresAt deadline on the clock of {@link #now}
+   * @param deadlineNanos deadline on the clock of {@link #now}
    */
-  private record Waiting(Call call, long expiresAt) {}
+  private record QueuedRequest(ReaderRequest request, long deadlineNanos) {}
 
-  private static final Duration TICK = Duration.ofMillis(50);
-  private static final int MAX_CALLS = 1_000;
+  private static final Duration TICK_INTERVAL = Duration.ofMillis(50);
+  private static final int MAX_QUEUED_REQUESTS = 1_000;
 
   private final String topic;
   private final int partition;
-  private final @Nullable UUID onlyTopic;
+  private final @Nullable UUID requiredTopicId;
   private final ClusterNodes nodes;
   private final TimerScheduler<Command> timers;
   private final ReaderCore core;
 
-  private final ActorRef<TopicDescribed> descriptions;
-  private final ActorRef<ReplicaMessage.Reply> answers;
-  private final ActorRef<ControllerAnswered> epochChecks;
-  private final long origin = System.nanoTime();
-  private Map<Integer, String> brokers = Map.of();
+  private final ActorRef<TopicDescribed> metadataAdapter;
+  private final ActorRef<ReplicaMessage.Reply> responseAdapter;
+  private final ActorRef<ControllerAnswered> epochCheckAdapter;
+  private final long originNanos = System.nanoTime();
+  private Map<Integer, String> brokerAddresses = Map.of();
 
   /** The pending requests in order of arrival. The core is working on the first one. */
-  private final Deque<Waiting> calls = new ArrayDeque<>();
+  private final Deque<QueuedRequest> requests = new ArrayDeque<>();
 
-  private final CompletableFuture<Done> ended;
+  private final CompletableFuture<Done> terminated;
   private @Nullable UUID topicId;
 
-  private boolean ticking;
+  private boolean isTickScheduled;
 
   private ReaderActor(ActorContext<Command> context, TimerScheduler<Command> timers, Setup setup) {
     super(context);
     context.setLoggerName(ReaderActor.class);
     this.topic = setup.topic();
     this.partition = setup.partition();
-    this.onlyTopic = setup.source().onlyTopic();
+    this.requiredTopicId = setup.source().requiredTopicId();
     this.nodes = setup.nodes();
-    this.ended = setup.ended();
+    this.terminated = setup.terminated();
     this.timers = timers;
-    this.core = new ReaderCore(partition, setup.source().onlyBroker(), setup.source().rack());
+    this.core = new ReaderCore(partition, setup.source().fixedBrokerId(), setup.source().rack());
     core.setIsolation(setup.source().isolation());
 
-    this.descriptions = context.messageAdapter(TopicDescribed.class, Described::new);
-    this.answers = context.messageAdapter(ReplicaMessage.Reply.class, Answered::new);
-    this.epochChecks = context.messageAdapter(ControllerAnswered.class, EpochChecked::new);
+    this.metadataAdapter = context.messageAdapter(TopicDescribed.class, MetadataReceived::new);
+    this.responseAdapter =
+        context.messageAdapter(ReplicaMessage.Reply.class, ResponseReceived::new);
+    this.epochCheckAdapter = context.messageAdapter(ControllerAnswered.class, EpochChecked::new);
   }
 
   /**
    * The replica to read from.
    *
-   * @param onlyBroker the broker to read from; −1 for the leader or the replica that it proposes
+   * @param fixedBrokerId the broker to read from; −1 for the leader or the replica that it proposes
    * @param rack the reader's rack; empty to read only from the leader
-   * @param onlyTopic the ID of the topic to read; null for whichever has the name
+   * @param requiredTopicId the ID of the topic to read; null for whichever has the name
    */
-  record Source(int onlyBroker, String rack, IsolationLevel isolation, @Nullable UUID onlyTopic) {
-    Source(int onlyBroker, String rack, IsolationLevel isolation) {
-      this(onlyBroker, rack, isolation, null);
+  record Source(
+      int fixedBrokerId, String rack, IsolationLevel isolation, @Nullable UUID requiredTopicId) {
+    Source(int fixedBrokerId, String rack, IsolationLevel isolation) {
+      this(fixedBrokerId, rack, isolation, null);
     }
 
-    Source(int onlyBroker, String rack) {
-      this(onlyBroker, rack, IsolationLevel.READ_UNCOMMITTED);
+    Source(int fixedBrokerId, String rack) {
+      this(fixedBrokerId, rack, IsolationLevel.READ_UNCOMMITTED);
     }
   }
 
   /**
    * Says which partition the actor reads, and how it reaches the brokers.
    *
-   * @param ended completes when the actor stops
+   * @param terminated completes when the actor stops
    */
   record Setup(
       String topic,
       int partition,
       Source source,
       ClusterNodes nodes,
-      CompletableFuture<Done> ended) {}
+      CompletableFuture<Done> terminated) {}
 
   static Behavior<Command> create(Setup setup) {
     return Behaviors.setup(
@@ -168,9 +170,9 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
   @Override
   public Receive<Command> createReceive() {
     return newReceiveBuilder()
-        .onMessage(Call.class, this::onCall)
-        .onMessage(Answered.class, this::onAnswered)
-        .onMessage(Described.class, this::onDescribed)
+        .onMessage(ReaderRequest.class, this::onRequest)
+        .onMessage(ResponseReceived.class, this::onResponseReceived)
+        .onMessage(MetadataReceived.class, this::onMetadataReceived)
         .onMessage(EpochChecked.class, this::onEpochChecked)
         .onMessage(Tick.class, this::onTick)
         .onMessage(Close.class, close -> Behaviors.stopped())
@@ -178,88 +180,103 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
         .build();
   }
 
-  private Behavior<Command> onCall(Call call) {
-    if (calls.size() >= MAX_CALLS) {
-      String reason = MAX_CALLS + " requests of this reader are already waiting; try again later";
-      call.result()
+  private Behavior<Command> onRequest(ReaderRequest request) {
+    if (requests.size() >= MAX_QUEUED_REQUESTS) {
+      String reason =
+          MAX_QUEUED_REQUESTS + " requests of this reader are already waiting; try again later";
+      request
+          .result()
           .completeExceptionally(new ReadException(ErrorCode.OVERLOADED, topic, partition, reason));
       return this;
     }
-    Duration timeout = call.timeout();
-    calls.add(new Waiting(call, timeout == null ? NEVER : now() + timeout.toNanos()));
-    return calls.size() == 1 ? perform(begin(call)) : this;
+    Duration timeout = request.timeout();
+    requests.add(new QueuedRequest(request, timeout == null ? NEVER : now() + timeout.toNanos()));
+    return requests.size() == 1 ? perform(startRequest(request)) : this;
   }
 
-  /** Passes a request to the core, together with the newest leader epoch that any reader of this client has seen for the partition. */
-  private List<ReaderEffect> begin(Call call) {
+  /**
+   * Passes a request to the core, together with the newest leader epoch that any reader of this
+   * client has seen for the partition.
+   */
+  private List<ReaderEffect> startRequest(ReaderRequest request) {
     if (topicId != null) {
-      core.notBefore(nodes.epochs().seen(new PartitionId(topicId, partition), -1));
+      core.raiseMinLeaderEpoch(
+          nodes.lastSeenEpochs().updateAndGet(new PartitionId(topicId, partition), -1));
     }
-    if (call instanceof Read read) {
+    if (request instanceof Read read) {
       return core.read(read.offset(), read.lastEpoch(), read.maxBytes(), now());
-    } else if (call instanceof Find find) {
-      return core.find(find.position(), find.timestamp(), now());
-    } else if (call instanceof DeleteBefore delete) {
+    } else if (request instanceof ListOffset listOffset) {
+      return core.listOffset(listOffset.position(), listOffset.timestamp(), now());
+    } else if (request instanceof DeleteBefore delete) {
       return core.deleteBefore(delete.offset(), now());
     }
-    throw new IllegalArgumentException("unknown call " + call);
+    throw new IllegalArgumentException("unknown call " + request);
   }
 
-  private Behavior<Command> onAnswered(Answered answered) {
-    ReplicaMessage.Reply reply = answered.reply();
-    return perform(core.answered(reply.requestId(), reply.response(), now()));
+  private Behavior<Command> onResponseReceived(ResponseReceived received) {
+    ReplicaMessage.Reply reply = received.reply();
+    return perform(core.handleResponse(reply.requestId(), reply.response(), now()));
   }
 
-  private Behavior<Command> onEpochChecked(EpochChecked checked) {
-    ControllerAnswered answer = checked.answer();
-    return perform(core.controllerAnswered(answer.requestId(), answer.response().error(), now()));
+  private Behavior<Command> onEpochChecked(EpochChecked received) {
+    ControllerAnswered reply = received.reply();
+    return perform(
+        core.handleControllerResponse(reply.requestId(), reply.response().error(), now()));
   }
 
-  private Behavior<Command> onDescribed(Described described) {
-    TopicDescribed found = described.topic();
-    if (found.error() != ErrorCode.NONE) {
+  private Behavior<Command> onMetadataReceived(MetadataReceived described) {
+    TopicDescribed metadata = described.topic();
+    if (metadata.error() != ErrorCode.NONE) {
       core.cancelRead();
-      while (!calls.isEmpty()) {
-        fail(new ReadException(found.error(), topic, partition, TopicException.NOT_AUTHORIZED));
+      while (!requests.isEmpty()) {
+        failCurrentRequest(
+            new ReadException(metadata.error(), topic, partition, TopicException.NOT_AUTHORIZED));
       }
       return this;
     }
-    brokers = found.brokers();
-    UUID describedId = found.topicId();
-if (describedId == null || found.partitions().size() <= partition || (onlyTopic != null && !onlyTopic.equals(describedId))) {
-      return perform(core.described(null, null, now()));
+    brokerAddresses = metadata.brokers();
+    UUID describedId = metadata.topicId();
+    if (describedId == null
+        || metadata.partitions().size() <= partition
+        || (requiredTopicId != null && !requiredTopicId.equals(describedId))) {
+      return perform(core.handleMetadata(null, null, now()));
     }
-    core.topicIs(describedId); topicId = describedId;
-    PartitionState state = found.partitions().get(partition);
-    int known = Math.max(core.leastEpoch(), state.leaderEpoch());
-    core.notBefore(nodes.epochs().seen(new PartitionId(topicId, partition), known));
-    return perform(core.described(topicId, state, now()));
+    core.resetIfTopicRecreated(describedId);
+    topicId = describedId;
+    PartitionState state = metadata.partitions().get(partition);
+    int knownEpoch = Math.max(core.minLeaderEpoch(), state.leaderEpoch());
+    core.raiseMinLeaderEpoch(
+        nodes.lastSeenEpochs().updateAndGet(new PartitionId(topicId, partition), knownEpoch));
+    return perform(core.handleMetadata(topicId, state, now()));
   }
 
   private Behavior<Command> onTick(Tick tick) {
-    ticking = false;
+    isTickScheduled = false;
     expireOverdue(now());
 
-    return perform(core.timePassed(now()));
+    return perform(core.handleTimePassed(now()));
   }
 
-  /** Fails the requests whose deadlines have passed, and cancels the core's current request if it is among them. */
+  /**
+   * Fails the requests whose deadlines have passed, and cancels the core's current request if it is
+   * among them.
+   */
   private void expireOverdue(long now) {
-    Waiting first = calls.peek();
-    for (Waiting waiting : List.copyOf(calls)) {
-      if (now >= waiting.expiresAt()) {
-        calls.remove(waiting);
+    QueuedRequest first = requests.peek();
+    for (QueuedRequest queued : List.copyOf(requests)) {
+      if (now >= queued.deadlineNanos()) {
+        requests.remove(queued);
         ReaderEffect.ReadError lastFailure = core.lastFailure();
         String reason =
-            "no answer within " + waiting.call().timeout() + ": " + lastFailure.reason();
-        waiting
-            .call()
+            "no answer within " + queued.request().timeout() + ": " + lastFailure.reason();
+        queued
+            .request()
             .result()
             .completeExceptionally(
                 new ReadException(lastFailure.error(), topic, partition, reason));
       }
     }
-    if (first != null && calls.peek() != first) {
+    if (first != null && requests.peek() != first) {
       core.cancelRead();
     }
   }
@@ -269,12 +286,12 @@ if (describedId == null || found.partitions().size() <= partition || (onlyTopic 
     for (ReaderEffect effect : effects) {
       perform(effect);
     }
-    if (core.isIdle() && !calls.isEmpty()) {
-      return perform(begin(calls.peek().call()));
+    if (core.isIdle() && !requests.isEmpty()) {
+      return perform(startRequest(requests.peek().request()));
     }
-    if (!ticking && !core.isIdle()) {
-      ticking = true;
-      timers.startSingleTimer(new Tick(), TICK);
+    if (!isTickScheduled && !core.isIdle()) {
+      isTickScheduled = true;
+      timers.startSingleTimer(new Tick(), TICK_INTERVAL);
     }
     return this;
   }
@@ -282,62 +299,67 @@ if (describedId == null || found.partitions().size() <= partition || (onlyTopic 
   private void perform(ReaderEffect effect) {
     if (effect instanceof ReaderEffect.Send send) {
       nodes.tellReplica(
-          brokers.get(send.broker()),
-          new ReplicaMessage.Ask(send.requestId(), send.request(), answers));
-    } else if (effect instanceof ReaderEffect.AskTopic ask && ask.routine()) {
-      nodes.describeShared(topic, descriptions);
-    } else if (effect instanceof ReaderEffect.AskTopic) {
-      nodes.describe(topic, descriptions);
-    } else if (effect instanceof ReaderEffect.AskController ask) {
-      var request = new ConfirmForeignEpoch(topic, ask.partition(), ask.leaderEpoch());
-      nodes.sendToAny(new AskController(ask.requestId(), request, epochChecks));
+          brokerAddresses.get(send.broker()),
+          new ReplicaMessage.Ask(send.requestId(), send.request(), responseAdapter));
+    } else if (effect instanceof ReaderEffect.RequestMetadata lookup && lookup.routine()) {
+      nodes.describeShared(topic, metadataAdapter);
+    } else if (effect instanceof ReaderEffect.RequestMetadata) {
+      nodes.describe(topic, metadataAdapter);
+    } else if (effect instanceof ReaderEffect.CheckEpochWithController lookup) {
+      var request = new ConfirmForeignEpoch(topic, lookup.partition(), lookup.leaderEpoch());
+      nodes.sendToAny(new AskController(lookup.requestId(), request, epochCheckAdapter));
     } else if (effect instanceof ReaderEffect.Deliver deliver) {
-      ((Read) calls.remove().call())
+      ((Read) requests.remove().request())
           .result()
-          .complete(new FetchResult(deliver.response(), deliver.broker(), requireNonNull(topicId, "metadata arrives before the first fetch")));
+          .complete(
+              new FetchResult(
+                  deliver.response(),
+                  deliver.broker(),
+                  requireNonNull(topicId, "metadata arrives before the first fetch")));
     } else if (effect instanceof ReaderEffect.DeliverOffset deliver) {
-      Call call = calls.remove().call();
-      if (call instanceof Find find) {
-        find.result().complete(deliver.offset());
-      } else if (call instanceof DeleteBefore delete) {
+      ReaderRequest request = requests.remove().request();
+      if (request instanceof ListOffset listOffset) {
+        listOffset.result().complete(deliver.offset());
+      } else if (request instanceof DeleteBefore delete) {
         delete.result().complete(deliver.offset());
       } else {
-        throw new IllegalStateException("an offset does not answer " + call);
+        throw new IllegalStateException("an offset does not answer " + request);
       }
     } else if (effect instanceof ReaderEffect.OutOfRange outOfRange) {
-      fail(new OffsetOutOfRangeException(topic, partition, outOfRange.offset()));
+      failCurrentRequest(new OffsetOutOfRangeException(topic, partition, outOfRange.offset()));
     } else if (effect instanceof ReaderEffect.ForeignOffset foreign) {
-      fail(new OffsetOutOfRangeException(topic, partition, foreign));
+      failCurrentRequest(new OffsetOutOfRangeException(topic, partition, foreign));
     } else if (effect instanceof ReaderEffect.Truncated truncated) {
-      fail(new LogTruncationException(new TopicPartition(topic, partition), truncated));
-    } else if (effect instanceof ReaderEffect.Rejected refused) {
-      fail(
-          refused.error() == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-              ? new ReadException(refused.error(), topic, partition, core.lastFailure().reason())
-              : new ReadException(refused.error(), topic, partition));
-    } else if (effect instanceof ReaderEffect.ReportError complaint) {
+      failCurrentRequest(
+          new LogTruncationException(new TopicPartition(topic, partition), truncated));
+    } else if (effect instanceof ReaderEffect.Rejected rejected) {
+      failCurrentRequest(
+          rejected.error() == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+              ? new ReadException(rejected.error(), topic, partition, core.lastFailure().reason())
+              : new ReadException(rejected.error(), topic, partition));
+    } else if (effect instanceof ReaderEffect.ReportError warning) {
       EscapingLogger.of(getContext().getLog())
           .warn(
               "Cannot read {}-{}: {}: {}; the reader keeps trying",
               topic,
               partition,
-              complaint.lastFailure().error(),
-              complaint.lastFailure().reason());
+              warning.lastFailure().error(),
+              warning.lastFailure().reason());
     } else {
       throw new IllegalArgumentException("unknown effect " + effect);
     }
   }
 
-  private void fail(RuntimeException failure) {
-    calls.remove().call().result().completeExceptionally(failure);
+  private void failCurrentRequest(RuntimeException failure) {
+    requests.remove().request().result().completeExceptionally(failure);
   }
 
   private Behavior<Command> onPostStop(PostStop signal) {
-    ended.complete(Done.getInstance());
+    terminated.complete(Done.getInstance());
     return this;
   }
 
   private long now() {
-    return System.nanoTime() - origin;
+    return System.nanoTime() - originNanos;
   }
 }

@@ -31,15 +31,15 @@ import org.jspecify.annotations.Nullable;
  * This class is thread-safe.
  */
 final class RecordSender<K, V> {
-  private static final Executor LATER =
+  private static final Executor REJECTION_DELAY_EXECUTOR =
       CompletableFuture.delayedExecutor(1, TimeUnit.MILLISECONDS, Runnable::run);
 
   /** The queue, result dispatcher and actor with which the producer writes to one topic. */
-  record Topic(
-      SendQueue sends, SendResultDispatcher results, ActorRef<ProducerActor.Command> actor) {
+  record TopicWriter(
+      SendQueue sendQueue, SendResultDispatcher results, ActorRef<ProducerActor.Command> actor) {
     void add(SendQueueItem item) {
-      if (sends.add(item)) {
-        Uninterruptibly.tell(actor, new ProducerActor.TakeSends());
+      if (sendQueue.add(item)) {
+        Uninterruptibly.tell(actor, new ProducerActor.DrainSendQueue());
       }
     }
 
@@ -53,59 +53,65 @@ final class RecordSender<K, V> {
   /** Accepts the records of a transaction, and buffers them until the transaction has begun. */
   @FunctionalInterface
   interface OpenTransaction {
-    void add(Topic topic, OutgoingRecord record);
+    void add(TopicWriter topic, OutgoingRecord record);
   }
 
   private final ProducerSettings<K, V> settings;
   private final TidemarkClient client;
   private final ProducerMemoryLimiter memory;
-  private final ProducerClock time;
+  private final ProducerClock clock;
 
   /**
    * The queue through which the producer's stages are completed. Sharing it lets a flush complete
    * after the stages of its records.
    */
-  final ElasticThreadPool.TaskQueue stages;
+  final ElasticThreadPool.TaskQueue completionQueue;
 
-  private final Map<String, Topic> topics = new ConcurrentHashMap<>();
+  private final Map<String, TopicWriter> topics = new ConcurrentHashMap<>();
 
   RecordSender(ProducerSettings<K, V> settings) {
     this.settings = settings;
     this.client = settings.client();
-    this.time = ProducerClock.get(client.system());
-    this.stages = client.pool().newLane();
+    this.clock = ProducerClock.get(client.system());
+    this.completionQueue = client.pool().newLane();
     this.memory = new ProducerMemoryLimiter(settings.bufferMemory());
   }
 
   /**
-   * Reports a record's rejection to its callback after a delay of 1 ms. A caller that repeats a rejected record immediately would
-   * otherwise keep all threads busy, and the actor that frees the memory could not run.
+   * Reports a record's rejection to its callback after a delay of 1 ms. A caller that repeats a
+   * rejected record immediately would otherwise keep all threads busy, and the actor that frees the
+   * memory could not run.
    */
-  void refuse(SendCallback callback, RuntimeException refusal) {
-    LATER.execute(() -> stages.execute(() -> SendResultDispatcher.call(callback, null, refusal)));
+  void rejectLater(SendCallback callback, RuntimeException rejection) {
+    REJECTION_DELAY_EXECUTOR.execute(
+        () ->
+            completionQueue.execute(
+                () -> SendResultDispatcher.invokeCallback(callback, null, rejection)));
   }
 
   /**
    * Creates the future for a record that the current thread is sending.
    *
-   * @param counter reports the result to the record's transaction; null outside of transactions
+   * @param transactionCallback reports the result to the record's transaction; null outside of
+   *     transactions
    */
-  PendingSend newStage(@Nullable SendCallback counter) {
-    return new PendingSend(client.pool().currentTask(), memory, counter);
+  PendingSend newPendingSend(@Nullable SendCallback transactionCallback) {
+    return new PendingSend(client.pool().currentTaskId(), memory, transactionCallback);
   }
 
   /**
    * Serializes and queues a record if the buffer has room for it now.
    *
-   * @param callback a {@link SendCallback} or a {@link PendingSend}, which is notified only if the record is accepted
+   * @param callback a {@link SendCallback} or a {@link PendingSend}, which is notified only if the
+   *     record is accepted
    * @return the reason for rejecting the record, or null if it was accepted
    */
-  @Nullable RuntimeException offer(
+  @Nullable RuntimeException trySend(
       ProducerRecord<K, V> record, Object callback, @Nullable OpenTransaction transaction) {
     try {
-      OutgoingRecord outgoing = serialized(record, callback);
+      OutgoingRecord outgoing = serialize(record, callback);
       if (!memory.tryReserve(outgoing.bytes)) {
-        return bufferFullFailure(record, outgoing.bytes);
+        return reservationFailure(record, outgoing.bytes);
       }
       return enqueue(record, outgoing, transaction);
     } catch (RuntimeException e) {
@@ -113,40 +119,43 @@ final class RecordSender<K, V> {
     }
   }
 
-  /** Serializes a record, and queues it as soon as the buffer has room. The stage then completes with the future of the record's acknowledgement, or fails if the record is rejected. */
-  CompletionStage<PendingSend> sendWithRoom(
+  /**
+   * Serializes a record, and queues it as soon as the buffer has room. The stage then completes
+   * with the future of the record's acknowledgement, or fails if the record is rejected.
+   */
+  CompletionStage<PendingSend> sendWhenBufferHasRoom(
       ProducerRecord<K, V> record,
-      @Nullable SendCallback counter,
+      @Nullable SendCallback transactionCallback,
       @Nullable OpenTransaction transaction) {
-    PendingSend written = newStage(counter);
+    PendingSend pendingSend = newPendingSend(transactionCallback);
     OutgoingRecord outgoing;
     try {
-      outgoing = serialized(record, written);
+      outgoing = serialize(record, pendingSend);
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
     if (outgoing.bytes > memory.limit()) {
-      return CompletableFuture.failedFuture(bufferFullFailure(record, outgoing.bytes));
+      return CompletableFuture.failedFuture(reservationFailure(record, outgoing.bytes));
     }
     CompletableFuture<PendingSend> result = new CompletableFuture<>();
     memory
         .reserve(outgoing.bytes)
         .thenAccept(
             granted -> {
-              RuntimeException refusal =
+              RuntimeException rejection =
                   granted
                       ? enqueue(record, outgoing, transaction)
-                      : bufferFullFailure(record, outgoing.bytes);
-              if (refusal == null) {
-                result.complete(written);
+                      : reservationFailure(record, outgoing.bytes);
+              if (rejection == null) {
+                result.complete(pendingSend);
               } else {
-                result.completeExceptionally(refusal);
+                result.completeExceptionally(rejection);
               }
             });
     return result;
   }
 
-  private OutgoingRecord serialized(ProducerRecord<K, V> record, Object callback) {
+  private OutgoingRecord serialize(ProducerRecord<K, V> record, Object callback) {
     String topic = record.topic();
     int partition = record.partition();
     if (record.headers().size() > RecordReader.MAX_HEADERS) {
@@ -161,11 +170,11 @@ final class RecordSender<K, V> {
     }
     return new OutgoingRecord(
         partition,
-        record.timestamp() == ProducerRecord.SEND_TIME ? time.nowMs() : record.timestamp(),
+        record.timestamp() == ProducerRecord.SEND_TIME ? clock.nowMs() : record.timestamp(),
         KeyValueSerialization.serialize(
-            RecordPart.KEY, settings.keys(), topic, partition, record.key()),
+            RecordPart.KEY, settings.keySerializer(), topic, partition, record.key()),
         KeyValueSerialization.serialize(
-            RecordPart.VALUE, settings.values(), topic, partition, record.value()),
+            RecordPart.VALUE, settings.valueSerializer(), topic, partition, record.value()),
         record.headers().isEmpty()
             ? List.of()
             : record.headers().stream().map(RecordSender::copyOf).toList(),
@@ -178,9 +187,11 @@ final class RecordSender<K, V> {
    */
   private static Header copyOf(Header header) {
     ByteBuffer value = header.value();
-    if (value == null) { return header; }
-return new Header(
-            header.key(), ByteBuffer.allocate(value.remaining()).put(value.duplicate()).flip());
+    if (value == null) {
+      return header;
+    }
+    return new Header(
+        header.key(), ByteBuffer.allocate(value.remaining()).put(value.duplicate()).flip());
   }
 
   /**
@@ -191,48 +202,72 @@ return new Header(
       ProducerRecord<K, V> record, OutgoingRecord outgoing, @Nullable OpenTransaction transaction) {
     try {
       if (transaction != null) {
-        transaction.add(topic(record.topic()), outgoing);
+        transaction.add(writerFor(record.topic()), outgoing);
       } else if (settings.transactionalId().isEmpty()) {
-        topic(record.topic()).add(outgoing);
+        writerFor(record.topic()).add(outgoing);
       } else {
-        throw refusal(record, "a producer with a transactional id writes only within transact");
+        throw invalidRequestException(
+            record, "a producer with a transactional id writes only within transact");
       }
       return null;
     } catch (RuntimeException e) {
       memory.release(outgoing.bytes);
-      return e instanceof ProducerException ? e : refusal(record, e.toString());
+      return e instanceof ProducerException ? e : invalidRequestException(record, e.toString());
     }
   }
 
-  private Topic topic(String topic) {
-    Topic known = topics.get(topic);
-    return known != null ? known : topics.computeIfAbsent(topic, this::startTopicActor); }
+  private TopicWriter writerFor(String topic) {
+    TopicWriter writer = topics.get(topic);
+    return writer != null ? writer : topics.computeIfAbsent(topic, this::startTopicActor);
+  }
 
-/** Validates a topic's name, and starts the actor that writes to the topic. */
-private Topic startTopicActor(String name) {
-String problem = problemOf(name);
-if (problem != null) { throw new ProducerException(ErrorCode.INVALID_TOPIC_EXCEPTION, name, ProducerRecord.ANY_PARTITION, /* mayBeWritten= */ false, problem); }
-SendQueue sends = new SendQueue();
-SendResultDispatcher results = new SendResultDispatcher(client.pool(), stages, memory);
-return new Topic(sends, results, client.startProducer(name, sends, results, settings.core(), memory)); }
+  /** Validates a topic's name, and starts the actor that writes to the topic. */
+  private TopicWriter startTopicActor(String name) {
+    String problem = validationErrorOf(name);
+    if (problem != null) {
+      throw new ProducerException(
+          ErrorCode.INVALID_TOPIC_EXCEPTION,
+          name,
+          ProducerRecord.ANY_PARTITION,
+          /* mayBeWritten= */ false,
+          problem);
+    }
+    SendQueue sendQueue = new SendQueue();
+    SendResultDispatcher results = new SendResultDispatcher(client.pool(), completionQueue, memory);
+    return new TopicWriter(
+        sendQueue,
+        results,
+        client.startProducer(name, sendQueue, results, settings.coreSettings(), memory));
+  }
 
   /** Returns why a producer cannot write to a topic of this name, or null if the name is valid. */
-  private static @Nullable String problemOf(String topic) {
+  private static @Nullable String validationErrorOf(String topic) {
     return TopicName.isInternal(topic)
         ? "only brokers can write to the internal topic '" + topic + "'"
-        : TopicName.problemOf(topic);
+        : TopicName.validationErrorOf(topic);
   }
 
-  /** Returns the exception for a record that got no buffer memory, because the record is too large, the producer is closed or the buffer is full. */
-  private ProducerException bufferFullFailure(ProducerRecord<?, ?> record, long size) {
+  /**
+   * Returns the exception for a record that got no buffer memory, because the record is too large,
+   * the producer is closed or the buffer is full.
+   */
+  private ProducerException reservationFailure(ProducerRecord<?, ?> record, long size) {
     if (size > memory.limit()) {
-      return settings.exceedsMemory(record, size);
+      return settings.recordTooLargeException(record, size);
     }
-    if (memory.isClosed()) { return new ProducerException(ErrorCode.CLIENT_CLOSED, record.topic(), record.partition(), /* mayBeWritten= */ false, "the producer is closed"); }
-return new BufferExhaustedException(record.topic(), record.partition(), memory.limit());
+    if (memory.isClosed()) {
+      return new ProducerException(
+          ErrorCode.CLIENT_CLOSED,
+          record.topic(),
+          record.partition(),
+          /* mayBeWritten= */ false,
+          "the producer is closed");
+    }
+    return new BufferExhaustedException(record.topic(), record.partition(), memory.limit());
   }
 
-  private static ProducerException refusal(ProducerRecord<?, ?> record, String reason) {
+  private static ProducerException invalidRequestException(
+      ProducerRecord<?, ?> record, String reason) {
     return new ProducerException(
         ErrorCode.INVALID_REQUEST, record.topic(), record.partition(), false, reason);
   }
@@ -240,21 +275,29 @@ return new BufferExhaustedException(record.topic(), record.partition(), memory.l
   CompletionStage<Done> flush() {
     synchronized (topics) {
       CompletionStage<Void> flushed;
-if (memory.isClosed()) {
-// Closing has already flushed the topics, so only wait until the buffer is empty.
-flushed = memory.close(); } else { flushed = CompletableFuture.allOf(topics.values().stream().map(Topic::flush).toArray(CompletableFuture[]::new)); }
-      return stages.deliver(flushed.thenApply(nothing -> Done.getInstance()));
+      if (memory.isClosed()) {
+        // Closing has already flushed the topics, so only wait until the buffer is empty.
+        flushed = memory.close();
+      } else {
+        flushed =
+            CompletableFuture.allOf(
+                topics.values().stream().map(TopicWriter::flush).toArray(CompletableFuture[]::new));
+      }
+      return completionQueue.deliver(flushed.thenApply(nothing -> Done.getInstance()));
     }
   }
 
-  /** Rejects further records, waits for the results of the buffered records, and then stops the topics' actors. */
+  /**
+   * Rejects further records, waits for the results of the buffered records, and then stops the
+   * topics' actors.
+   */
   CompletionStage<Done> close() {
-    CompletionStage<Void> empty = memory.close();
-    topics.values().forEach(Topic::flush);
-    return empty.thenApplyAsync(nothing -> end(), stages);
+    CompletionStage<Void> drained = memory.close();
+    topics.values().forEach(TopicWriter::flush);
+    return drained.thenApplyAsync(nothing -> stopTopicActors(), completionQueue);
   }
 
-  private Done end() {
+  private Done stopTopicActors() {
     synchronized (topics) {
       topics
           .values()

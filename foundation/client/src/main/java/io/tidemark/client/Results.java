@@ -77,7 +77,7 @@ final class Results {
       NavigableMap<Long, Integer> epochsByStartOffset)
       implements ReplicaDescription {}
 
-  static QuorumInfo quorum(QuorumDescription description) {
+  static QuorumInfo toQuorumInfo(QuorumDescription description) {
     return new Quorum(
         description.leaderId(),
         description.leaderEpoch(),
@@ -86,7 +86,7 @@ final class Results {
         List.copyOf(description.observers()));
   }
 
-  static ReplicaDescription replica(ReplicaMessage.Described description) {
+  static ReplicaDescription toReplicaDescription(ReplicaMessage.Described description) {
     NavigableMap<Long, Integer> epochs = new TreeMap<>();
     description.details().epochs().forEach(epoch -> epochs.put(epoch.startOffset(), epoch.epoch()));
     return new ReplicaState(

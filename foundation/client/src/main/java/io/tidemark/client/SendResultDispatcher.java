@@ -2,7 +2,7 @@ package io.tidemark.client;
 
 import io.tidemark.client.internal.LoggerNames;
 import io.tidemark.client.internal.core.producer.OutgoingRecord;
-import io.tidemark.client.internal.core.producer.ProducerEffect.Settled;
+import io.tidemark.client.internal.core.producer.ProducerEffect.CompletedRecords;
 import io.tidemark.client.internal.producer.ProducerMemoryLimiter;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
 import io.tidemark.internal.text.EscapingLogger;
@@ -23,59 +23,63 @@ final class SendResultDispatcher {
   private static final Logger LOG = EscapingLogger.of(LoggerNames.PRODUCER);
 
   private final ElasticThreadPool pool;
-  private final ElasticThreadPool.TaskQueue stages;
-  private final ElasticThreadPool.TaskQueue callbacks;
+  private final ElasticThreadPool.TaskQueue completionQueue;
+  private final ElasticThreadPool.TaskQueue callbackQueue;
   private final ProducerMemoryLimiter memory;
   private volatile boolean hasCallbacks;
 
   SendResultDispatcher(
-      ElasticThreadPool pool, ElasticThreadPool.TaskQueue stages, ProducerMemoryLimiter memory) {
+      ElasticThreadPool pool,
+      ElasticThreadPool.TaskQueue completionQueue,
+      ProducerMemoryLimiter memory) {
     this.pool = pool;
-    this.stages = stages;
-    this.callbacks = pool.newOrderedLane();
+    this.completionQueue = completionQueue;
+    this.callbackQueue = pool.newOrderedLane();
     this.memory = memory;
   }
 
   /**
    * Schedules the futures and callbacks of records that have succeeded or failed together.
    *
-   * @param written returns a record's metadata by its index, or null if the records have failed
+   * @param metadataAt returns a record's metadata by its index, or null if the records have failed
    */
   void report(
-      Settled records, IntFunction<@Nullable RecordMetadata> written, @Nullable Throwable failure) {
+      CompletedRecords records,
+      IntFunction<@Nullable RecordMetadata> metadataAt,
+      @Nullable Throwable failure) {
     List<Runnable> batch = new ArrayList<>();
     boolean anyCallback = false;
     for (int i = 0; i < records.callbacks().size(); i++) {
-      if (records.callbacks().get(i) instanceof PendingSend stage) {
-        stage.settle(written.apply(i), failure, bytesOf(records, i));
-        if (pool.isRunning(stage.caller)) {
-// The sender may be blocked on this result, which must therefore not queue behind it.
-          pool.urgent().execute(stage);
+      if (records.callbacks().get(i) instanceof PendingSend pendingSend) {
+        pendingSend.storeResult(metadataAt.apply(i), failure, memoryShareOf(records, i));
+        if (pool.isRunning(pendingSend.callerTaskId)) {
+          // The sender may be blocked on this result, which must therefore not queue behind it.
+          pool.urgentLane().execute(pendingSend);
         } else {
-          batch.add(stage);
+          batch.add(pendingSend);
         }
       } else {
         anyCallback = true;
       }
     }
-    stages.drain(batch);
+    completionQueue.drainFrom(batch);
     if (anyCallback) {
       hasCallbacks = true;
-      callbacks.execute(() -> callAll(records, written, failure));
+      callbackQueue.execute(() -> invokeCallbacks(records, metadataAt, failure));
     }
   }
 
   void fail(OutgoingRecord record, Throwable failure) {
-    report(new Settled(List.of(record.callback), record.bytes), i -> null, failure);
+    report(new CompletedRecords(List.of(record.callback), record.bytes), i -> null, failure);
   }
 
   /** Completes a flush's future, after the results that were reported before it. */
-  void flushed(CompletableFuture<Void> flush) {
+  void completeFlush(CompletableFuture<Void> flush) {
     Runnable complete = () -> flush.complete(null);
     if (hasCallbacks) {
-      callbacks.execute(() -> stages.execute(complete));
+      callbackQueue.execute(() -> completionQueue.execute(complete));
     } else {
-      stages.execute(complete);
+      completionQueue.execute(complete);
     }
   }
 
@@ -84,31 +88,36 @@ final class SendResultDispatcher {
    * buffer means that every callback has returned. It is released before the next callback, which
    * may need the memory to send again.
    */
-  private void callAll(
-      Settled records, IntFunction<@Nullable RecordMetadata> written, @Nullable Throwable failure) {
+  private void invokeCallbacks(
+      CompletedRecords records,
+      IntFunction<@Nullable RecordMetadata> metadataAt,
+      @Nullable Throwable failure) {
     for (int i = 0; i < records.callbacks().size(); i++) {
       if (records.callbacks().get(i) instanceof SendCallback callback) {
-        call(callback, written.apply(i), failure);
-        memory.release(bytesOf(records, i));
+        invokeCallback(callback, metadataAt.apply(i), failure);
+        memory.release(memoryShareOf(records, i));
       }
     }
   }
 
-  /** Returns how much buffer memory to release for one record. Only the records' total is known, so each gets an equal share, and the first also gets the remainder. */
-  private static long bytesOf(Settled records, int index) {
+  /**
+   * Returns how much buffer memory to release for one record. Only the records' total is known, so
+   * each gets an equal share, and the first also gets the remainder.
+   */
+  private static long memoryShareOf(CompletedRecords records, int index) {
     int count = records.callbacks().size();
     return records.reservedBytes() / count + (index == 0 ? records.reservedBytes() % count : 0);
   }
 
   /** Invokes an application's callback, and logs anything that it throws. */
-  static void call(
-      SendCallback callback, @Nullable RecordMetadata written, @Nullable Throwable failure) {
+  static void invokeCallback(
+      SendCallback callback, @Nullable RecordMetadata metadata, @Nullable Throwable failure) {
     try {
-      callback.onCompletion(written, failure);
+      callback.onCompletion(metadata, failure);
     } catch (Throwable e) {
       LOG.error(
           "a send callback threw an exception for the result {}; the producer continues",
-          String.valueOf(failure == null ? written : failure),
+          String.valueOf(failure == null ? metadata : failure),
           e);
     }
   }

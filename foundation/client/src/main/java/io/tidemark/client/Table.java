@@ -52,13 +52,13 @@ public final class Table<K, V> implements AutoCloseable {
     this.actor =
         settings
             .client()
-            .spawnInPool(
+            .spawnOnApplicationDispatcher(
                 ActorFailurePolicy.OWNER_DECIDES.supervise(
                     TableActor.create(settings, topic, view)));
     actor.whenComplete(
         (started, failure) -> {
           if (failure != null) {
-            view.end(failure);
+            view.close(failure);
             view.actorStopped.complete(Done.getInstance());
           }
         });
@@ -77,12 +77,14 @@ public final class Table<K, V> implements AutoCloseable {
 
   /**
    * Completes when the table has all records that were committed before this call, up to each
-   * partition's first open transaction. It requests the end offsets from the partitions' leaders, and therefore waits while a partition has no leader. At most 10,000 calls can wait; further ones fail.
+   * partition's first open transaction. It requests the end offsets from the partitions' leaders,
+   * and therefore waits while a partition has no leader. At most 10,000 calls can wait; further
+   * ones fail.
    */
   public CompletionStage<Done> caughtUp() {
     CompletableFuture<Done> done = new CompletableFuture<>();
-    long call = view.awaitCatchUp(done);
-    actor.thenAccept(it -> it.tell(new TableActor.CatchUp(call)));
+    long sequenceNumber = view.addCatchUpWaiter(done);
+    actor.thenAccept(it -> it.tell(new TableActor.CatchUp(sequenceNumber)));
     return pool.deliver(done.copy());
   }
 
@@ -116,7 +118,7 @@ public final class Table<K, V> implements AutoCloseable {
    */
   @Override
   public void close() {
-    view.end(null);
+    view.close(null);
     actor.thenAccept(it -> it.tell(new TableActor.Close()));
   }
 

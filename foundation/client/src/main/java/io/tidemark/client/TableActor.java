@@ -35,14 +35,17 @@ import org.jspecify.annotations.Nullable;
 final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
   sealed interface Command {}
 
-  /** Requests that the table read all records that are committed now. Such requests are numbered from 1. */
-  record CatchUp(long call) implements Command {}
+  /**
+   * Requests that the table read all records that are committed now. Such requests are numbered
+   * from 1.
+   */
+  record CatchUp(long sequenceNumber) implements Command {}
 
   record Close() implements Command {}
 
   private record Tick() implements Command {}
 
-  private record Described(TopicDescribed topic) implements Command {}
+  private record MetadataReceived(TopicDescribed topic) implements Command {}
 
   private record LookupFailed(Throwable failure) implements Command {}
 
@@ -50,19 +53,21 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
    * The result of a read. It is ignored if the table has since replaced these readers in order to
    * reload.
    */
-  private record Answered(TableReaders<?, ?> readers, Answer answer) implements Command {}
+  private record ReadCompleted(TableReaders<?, ?> readers, ReadResult readResult)
+      implements Command {}
 
-  private sealed interface Answer {}
+  private sealed interface ReadResult {}
 
-  private record StartFound(int partition, long offset) implements Answer {}
+  private record StartOffsetFound(int partition, long offset) implements ReadResult {}
 
-  private record Fetched(int partition, ReadPosition from, FetchResult served) implements Answer {}
+  private record Fetched(int partition, ReadPosition from, FetchResult fetchResult)
+      implements ReadResult {}
 
-  private record EndsFound(List<Long> offsets) implements Answer {}
+  private record EndOffsetsFound(List<Long> offsets) implements ReadResult {}
 
-  private record ReadFailed(Throwable failure) implements Answer {}
+  private record ReadFailed(Throwable failure) implements ReadResult {}
 
-  private final LogThrottle lookupFailures = new LogThrottle();
+  private final LogThrottle lookupLogThrottle = new LogThrottle();
   private final ConsumerSettings<K, V> settings;
   private final String topic;
   private final TableView<K, V> view;
@@ -82,7 +87,7 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
     this.topic = topic;
     this.view = view;
     this.badRecords = new BadRecordHandler(settings);
-    this.readers = new TableReaders<>(settings, topic, badRecords::skipped);
+    this.readers = new TableReaders<>(settings, topic, badRecords::logSkipped);
   }
 
   static <K, V> Behavior<Command> create(
@@ -97,53 +102,55 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
   @Override
   public Receive<Command> createReceive() {
     return newReceiveBuilder()
-        .onMessage(Answered.class, it -> it.readers() == readers ? onAnswer(it.answer()) : this)
-        .onMessage(CatchUp.class, it -> perform(core.catchUp(it.call())))
-        .onMessage(Tick.class, tick -> perform(core.secondPassed()))
-        .onMessage(Described.class, this::onDescribed)
+        .onMessage(
+            ReadCompleted.class,
+            it -> it.readers() == readers ? onReadResult(it.readResult()) : this)
+        .onMessage(CatchUp.class, it -> perform(core.catchUp(it.sequenceNumber())))
+        .onMessage(Tick.class, tick -> perform(core.handleTick()))
+        .onMessage(MetadataReceived.class, this::onMetadataReceived)
         .onMessage(LookupFailed.class, this::onLookupFailed)
         .onMessage(Close.class, close -> Behaviors.stopped())
         .onSignal(PostStop.class, this::onPostStop)
         .build();
   }
 
-  private Behavior<Command> onDescribed(Described described) {
-    TopicDescribed found = described.topic();
-    return perform(core.described(found.topicId(), found.partitions().size()));
+  private Behavior<Command> onMetadataReceived(MetadataReceived described) {
+    TopicDescribed metadata = described.topic();
+    return perform(core.handleMetadata(metadata.topicId(), metadata.partitions().size()));
   }
 
   private Behavior<Command> onLookupFailed(LookupFailed failed) {
-    core.lookUpFailed();
-    if (isDenied(failed.failure())) {
+    core.handleMetadataFailure();
+    if (isAuthorizationFailure(failed.failure())) {
       return fail(failed.failure());
     }
-    EscapingLogger.of(getContext().getLog(), lookupFailures)
+    EscapingLogger.of(getContext().getLog(), lookupLogThrottle)
         .warn("Table of topic '{}' keeps trying: {}", topic, failed.failure().getMessage());
     return this;
   }
 
-  private Behavior<Command> onAnswer(Answer answer) {
-    if (answer instanceof Fetched fetched) {
+  private Behavior<Command> onReadResult(ReadResult readResult) {
+    if (readResult instanceof Fetched fetched) {
       return onFetched(fetched);
-    } else if (answer instanceof StartFound start) {
+    } else if (readResult instanceof StartOffsetFound start) {
       fetch(start.partition(), new ReadPosition(start.offset(), -1));
-      return perform(core.startFound(start.partition(), start.offset()));
-    } else if (answer instanceof EndsFound ends) {
-      return perform(core.endsFound(ends.offsets()));
-    } else if (answer instanceof ReadFailed failed) {
+      return perform(core.handleStartOffset(start.partition(), start.offset()));
+    } else if (readResult instanceof EndOffsetsFound ends) {
+      return perform(core.handleEndOffsets(ends.offsets()));
+    } else if (readResult instanceof ReadFailed failed) {
       return onReadFailed(failed.failure());
     }
-    throw new IllegalArgumentException("unknown answer " + answer);
+    throw new IllegalArgumentException("unknown answer " + readResult);
   }
 
   private Behavior<Command> onFetched(Fetched fetched) {
-    FetchResult served = fetched.served();
-    ReadPosition next = fetched.from().behind(served.response());
+    FetchResult fetchResult = fetched.fetchResult();
+    ReadPosition next = fetched.from().after(fetchResult.response());
     fetch(fetched.partition(), next);
     try {
       var rows =
-          readers.decode(fetched.partition(), served, fetched.from().offset(), next.offset());
-      return perform(core.fetched(rows));
+          readers.decode(fetched.partition(), fetchResult, fetched.from().offset(), next.offset());
+      return perform(core.handleFetch(rows));
     } catch (SerializationException | IllegalStateException e) {
       return fail(e);
     } catch (CorruptRecordException e) {
@@ -152,13 +159,15 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
   }
 
   private Behavior<Command> onReadFailed(Throwable failure) {
-    if (isDenied(failure)) { return fail(failure); }
-return perform(core.readFailed(String.valueOf(failure.getMessage())));
+    if (isAuthorizationFailure(failure)) {
+      return fail(failure);
+    }
+    return perform(core.handleReadFailure(String.valueOf(failure.getMessage())));
   }
 
-  private static boolean isDenied(Throwable failure) {
-    return failure instanceof TidemarkException known
-        && known.error() == ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+  private static boolean isAuthorizationFailure(Throwable failure) {
+    return failure instanceof TidemarkException exception
+        && exception.error() == ErrorCode.TOPIC_AUTHORIZATION_FAILED;
   }
 
   private Behavior<Command> perform(List<TableEffect<K, V>> effects) {
@@ -168,24 +177,26 @@ return perform(core.readFailed(String.valueOf(failure.getMessage())));
 
   private void perform(TableEffect<K, V> effect) {
     if (effect instanceof TableEffect.Changed<K, V> changed) {
-      view.change(changed.values());
+      view.applyChanges(changed.values());
     } else if (effect instanceof TableEffect.Loaded<K, V> loaded) {
       view.replace(loaded.values());
     } else if (effect instanceof TableEffect.CaughtUp<K, V> caughtUp) {
-      view.caughtUp(caughtUp.calls());
-    } else if (effect instanceof TableEffect.LookUp) {
-      getContext().pipeToSelf(settings.client().metadata().lookUp(topic), TableActor::described);
+      view.completeCatchUps(caughtUp.sequenceNumber());
+    } else if (effect instanceof TableEffect.RequestMetadata) {
+      getContext()
+          .pipeToSelf(
+              settings.client().metadata().fetchMetadata(topic), TableActor::toLookupResult);
     } else if (effect instanceof TableEffect.Read<K, V> read) {
-      await(
+      pipeReadResult(
           readers.open(read.topicId(), read.partition()),
-          offset -> new StartFound(read.partition(), offset));
-    } else if (effect instanceof TableEffect.FindEnds) {
-      await(readers.ends(), EndsFound::new);
+          offset -> new StartOffsetFound(read.partition(), offset));
+    } else if (effect instanceof TableEffect.FindEndOffsets) {
+      pipeReadResult(readers.fetchEndOffsets(), EndOffsetsFound::new);
     } else if (effect instanceof TableEffect.StopReading<K, V> stop) {
       EscapingLogger.of(getContext().getLog())
           .warn("Table of topic '{}' loads again: {}", topic, stop.reason());
       readers.close();
-      readers = new TableReaders<>(settings, topic, badRecords::skipped);
+      readers = new TableReaders<>(settings, topic, badRecords::logSkipped);
     } else if (effect instanceof TableEffect.NoSuchTopic) {
       ErrorCode error = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
       fail(new TopicException(error, topic, TopicDiscovery.NO_SUCH_TOPIC));
@@ -194,26 +205,32 @@ return perform(core.readFailed(String.valueOf(failure.getMessage())));
     }
   }
 
-  private static Command described(TopicDescribed found, @Nullable Throwable failure) {
-    return failure == null ? new Described(found) : new LookupFailed(FailureCauses.cause(failure));
+  private static Command toLookupResult(TopicDescribed metadata, @Nullable Throwable failure) {
+    return failure == null
+        ? new MetadataReceived(metadata)
+        : new LookupFailed(FailureCauses.unwrap(failure));
   }
 
   private void fetch(int partition, ReadPosition from) {
-    await(readers.fetch(partition, from), served -> new Fetched(partition, from, served));
+    pipeReadResult(
+        readers.fetch(partition, from), fetchResult -> new Fetched(partition, from, fetchResult));
   }
 
-  /** Sends the outcome of a read to this actor, tagged with the current readers so that it is ignored after a reload. */
-  private <T> void await(CompletionStage<T> call, Function<T, Answer> answer) {
-    TableReaders<K, V> asked = readers;
+  /**
+   * Sends the outcome of a read to this actor, tagged with the current readers so that it is
+   * ignored after a reload.
+   */
+  private <T> void pipeReadResult(CompletionStage<T> stage, Function<T, ReadResult> toReadResult) {
+    TableReaders<K, V> currentReaders = readers;
     getContext()
         .pipeToSelf(
-            call,
+            stage,
             (result, failure) ->
-                new Answered(
-                    asked,
+                new ReadCompleted(
+                    currentReaders,
                     failure == null
-                        ? answer.apply(result)
-                        : new ReadFailed(FailureCauses.cause(failure))));
+                        ? toReadResult.apply(result)
+                        : new ReadFailed(FailureCauses.unwrap(failure))));
   }
 
   private Behavior<Command> fail(Throwable failure) {
@@ -221,13 +238,14 @@ return perform(core.readFailed(String.valueOf(failure.getMessage())));
         .error("Table of topic '{}' has failed: {}", topic, failure.getMessage());
     BackgroundFailures.get(getContext().getSystem())
         .reportBriefly("The table of topic '%s'".formatted(topic), failure);
-    view.end(failure);
+    view.close(failure);
     hasFailed = true;
     return Behaviors.stopped();
   }
 
   private Behavior<Command> onPostStop(PostStop signal) {
-    view.end(new IllegalStateException("its actor system has terminated, or its actor has failed"));
+    view.close(
+        new IllegalStateException("its actor system has terminated, or its actor has failed"));
     readers.close();
     view.actorStopped.complete(Done.getInstance());
     return this;

@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * to another thread before they run application code.
  */
 final class TableView<K, V> {
-  private static final int MAX_WAITING = 10_000;
-  private static final int CHANGES_AT_ONCE = 256;
+  private static final int MAX_CATCH_UP_WAITERS = 10_000;
+  private static final int MAX_CHANGES_PER_BATCH = 256;
 
   /**
    * One stream of changes. Invariant: each pending key is in the table, or was emitted with a
@@ -41,7 +41,7 @@ final class TableView<K, V> {
      * The keys that are still to be emitted, each with whether the stream has already received a
      * value for it, and so must be told of a deletion.
      */
-    private final Map<K, Boolean> pending = new LinkedHashMap<>();
+    private final Map<K, Boolean> pendingKeys = new LinkedHashMap<>();
 
     private @Nullable CompletableFuture<Optional<List<TableChange<K, V>>>> demand;
   }
@@ -52,10 +52,10 @@ final class TableView<K, V> {
   private final String topic;
   private final Map<K, V> values = new ConcurrentHashMap<>();
   private final Set<Subscriber<K, V>> subscribers = new HashSet<>();
-  private final Deque<CompletableFuture<Done>> waiting = new ArrayDeque<>();
-  private long answeredCalls;
+  private final Deque<CompletableFuture<Done>> catchUpWaiters = new ArrayDeque<>();
+  private long completedCatchUps;
   private volatile @Nullable Throwable failure;
-  private volatile boolean hasEnded;
+  private volatile boolean isClosed;
 
   TableView(String topic) {
     this.topic = topic;
@@ -75,12 +75,12 @@ final class TableView<K, V> {
   }
 
   private void requireOpen() {
-    if (hasEnded) {
-      throw ended();
+    if (isClosed) {
+      throw closedException();
     }
   }
 
-  private IllegalStateException ended() {
+  private IllegalStateException closedException() {
     Throwable cause = failure;
     String state = cause == null ? "is closed" : "has failed: " + cause.getMessage();
     return new IllegalStateException("the table of topic '%s' %s".formatted(topic, state), cause);
@@ -90,24 +90,27 @@ final class TableView<K, V> {
    * Registers a caller that waits for the table to catch up. Returns the sequence number of the
    * latest registered caller, starting at 1.
    */
-  synchronized long awaitCatchUp(CompletableFuture<Done> call) {
-    if (hasEnded) {
-      call.completeExceptionally(ended());
-    } else if (waiting.size() == MAX_WAITING) {
-      call.completeExceptionally(
+  synchronized long addCatchUpWaiter(CompletableFuture<Done> waiter) {
+    if (isClosed) {
+      waiter.completeExceptionally(closedException());
+    } else if (catchUpWaiters.size() == MAX_CATCH_UP_WAITERS) {
+      waiter.completeExceptionally(
           new IllegalStateException(
               "%s requests are already waiting for the table of topic '%s'; check the topic's leaders"
-                  .formatted(MAX_WAITING, topic)));
+                  .formatted(MAX_CATCH_UP_WAITERS, topic)));
     } else {
-      waiting.add(call);
+      catchUpWaiters.add(waiter);
     }
-    return answeredCalls + waiting.size();
+    return completedCatchUps + catchUpWaiters.size();
   }
 
-  /** Completes the futures of the waiting callers, up to and including the one with this sequence number. */
-  synchronized void caughtUp(long calls) {
-    for (; answeredCalls < calls && !waiting.isEmpty(); answeredCalls++) {
-      waiting.remove().complete(Done.getInstance());
+  /**
+   * Completes the futures of the waiting callers, up to and including the one with this sequence
+   * number.
+   */
+  synchronized void completeCatchUps(long sequenceNumber) {
+    for (; completedCatchUps < sequenceNumber && !catchUpWaiters.isEmpty(); completedCatchUps++) {
+      catchUpWaiters.remove().complete(Done.getInstance());
     }
   }
 
@@ -124,25 +127,30 @@ final class TableView<K, V> {
             changes.put(key, loaded.get(key));
           }
         });
-    change(changes);
+    applyChanges(changes);
   }
 
   /** Applies changes and notifies the subscribers. A null value deletes its key. */
-  synchronized void change(Map<K, @Nullable V> changes) {
-    if (!hasEnded) {
-      changes.forEach(this::change);
+  synchronized void applyChanges(Map<K, @Nullable V> changes) {
+    if (!isClosed) {
+      changes.forEach(this::applyChange);
       subscribers.forEach(this::deliver);
     }
   }
 
-  private void change(K key, @Nullable V value) {
+  private void applyChange(K key, @Nullable V value) {
     V old;
-if (value == null) { old = values.remove(key); } else { old = values.put(key, value); }
+    if (value == null) {
+      old = values.remove(key);
+    } else {
+      old = values.put(key, value);
+    }
     for (Subscriber<K, V> subscriber : subscribers) {
-      boolean isKnown = subscriber.pending.computeIfAbsent(key, it -> old != null);
-      if (value == null && !isKnown) {
-// The stream never saw this key. Keeping its deletion would let a stalled stream fill the heap.
-        subscriber.pending.remove(key);
+      boolean hasSeenKey = subscriber.pendingKeys.computeIfAbsent(key, it -> old != null);
+      if (value == null && !hasSeenKey) {
+        // The stream never saw this key. Keeping its deletion would let a stalled stream fill the
+        // heap.
+        subscriber.pendingKeys.remove(key);
       }
     }
   }
@@ -150,7 +158,7 @@ if (value == null) { old = values.remove(key); } else { old = values.put(key, va
   /** Registers a stream of changes, which first receives the current value of every key. */
   synchronized Subscriber<K, V> subscribe() {
     Subscriber<K, V> subscriber = new Subscriber<>();
-    values.keySet().forEach(key -> subscriber.pending.put(key, false));
+    values.keySet().forEach(key -> subscriber.pendingKeys.put(key, false));
     subscribers.add(subscriber);
     return subscriber;
   }
@@ -172,24 +180,27 @@ if (value == null) { old = values.remove(key); } else { old = values.put(key, va
     return demand;
   }
 
-  /** Completes a subscriber's outstanding request if there are changes for it, or if the table has ended. */
+  /**
+   * Completes a subscriber's outstanding request if there are changes for it, or if the table has
+   * ended.
+   */
   private void deliver(Subscriber<K, V> subscriber) {
     var demand = subscriber.demand;
-    if (demand == null || (subscriber.pending.isEmpty() && !hasEnded)) {
+    if (demand == null || (subscriber.pendingKeys.isEmpty() && !isClosed)) {
       return;
     }
     subscriber.demand = null;
     if (failure != null) {
-      demand.completeExceptionally(ended());
+      demand.completeExceptionally(closedException());
     } else {
-      demand.complete(hasEnded ? Optional.empty() : Optional.of(takeChanges(subscriber)));
+      demand.complete(isClosed ? Optional.empty() : Optional.of(pollChanges(subscriber)));
     }
   }
 
-  private List<TableChange<K, V>> takeChanges(Subscriber<K, V> subscriber) {
+  private List<TableChange<K, V>> pollChanges(Subscriber<K, V> subscriber) {
     List<TableChange<K, V>> changes = new ArrayList<>();
-    Iterator<K> keys = subscriber.pending.keySet().iterator();
-    while (keys.hasNext() && changes.size() < CHANGES_AT_ONCE) {
+    Iterator<K> keys = subscriber.pendingKeys.keySet().iterator();
+    while (keys.hasNext() && changes.size() < MAX_CHANGES_PER_BATCH) {
       K key = keys.next();
       keys.remove();
       changes.add(new TableChange<>(key, values.get(key)));
@@ -203,13 +214,13 @@ if (value == null) { old = values.remove(key); } else { old = values.put(key, va
    *
    * @param cause the table's failure, or null if the application has closed the table
    */
-  synchronized void end(@Nullable Throwable cause) {
-    if (!hasEnded) {
+  synchronized void close(@Nullable Throwable cause) {
+    if (!isClosed) {
       failure = cause;
-      hasEnded = true;
+      isClosed = true;
       values.clear();
-      waiting.forEach(call -> call.completeExceptionally(ended()));
-      waiting.clear();
+      catchUpWaiters.forEach(waiter -> waiter.completeExceptionally(closedException()));
+      catchUpWaiters.clear();
       subscribers.forEach(this::deliver);
     }
   }

@@ -1,6 +1,5 @@
 package io.tidemark.client;
 
-import static java.util.Objects.requireNonNull;
 
 import akka.Done;
 import io.tidemark.client.internal.transport.ClusterNodes;
@@ -58,8 +57,8 @@ import org.jspecify.annotations.Nullable;
  * completes, so a description that is requested immediately may not show the change yet.
  */
 public final class TidemarkAdmin {
-  private static final Duration VOTERS = Duration.ofSeconds(35);
-  private static final Duration DESCRIBE = Duration.ofSeconds(3);
+  private static final Duration VOTER_CHANGE_TIMEOUT = Duration.ofSeconds(35);
+  private static final Duration DESCRIBE_REPLICA_TIMEOUT = Duration.ofSeconds(3);
 
   private final ClusterNodes nodes;
   private final MetadataClient metadata;
@@ -106,13 +105,13 @@ public final class TidemarkAdmin {
    * or settings are invalid.
    */
   public CompletionStage<UUID> createTopic(NewTopic topic) {
-    CreateTopic request = topic.request(/* validateOnly= */ false);
-    return pool.deliver(change(topic.name(), request).thenApply(done -> request.topicId()));
+    CreateTopic request = topic.toRequest(/* validateOnly= */ false);
+    return pool.deliver(sendChange(topic.name(), request).thenApply(done -> request.topicId()));
   }
 
   /** Fails as {@link #createTopic} would, but creates nothing. */
   public CompletionStage<Done> validateTopic(NewTopic topic) {
-    return pool.deliver(change(topic.name(), topic.request(/* validateOnly= */ true)));
+    return pool.deliver(sendChange(topic.name(), topic.toRequest(/* validateOnly= */ true)));
   }
 
   /**
@@ -133,7 +132,8 @@ public final class TidemarkAdmin {
   public CompletionStage<Done> deleteTopic(String topic) {
     return pool.deliver(
         describeTopic(topic)
-            .thenCompose(found -> change(topic, new DeleteTopic(topic, found.topicId()))));
+            .thenCompose(
+                described -> sendChange(topic, new DeleteTopic(topic, described.topicId()))));
   }
 
   /**
@@ -153,12 +153,13 @@ public final class TidemarkAdmin {
    */
   public CompletionStage<Done> removeMachineType(String type) {
     return pool.deliver(
-        describeTopic(TopicName.MACHINES + type).thenCompose(topic -> checkAndRemove(type, topic)));
+        describeTopic(TopicName.MACHINES + type)
+            .thenCompose(topic -> checkAndRemoveMachineType(type, topic)));
   }
 
-  private CompletionStage<Done> checkAndRemove(String type, TopicDescription topic) {
+  private CompletionStage<Done> checkAndRemoveMachineType(String type, TopicDescription topic) {
     return metadata
-        .require(
+        .sendOrFail(
             topic.topic(), new ControllerRequest.CheckMachineTypeRemoval(type, topic.topicId()))
         .thenCompose(
             allowed -> {
@@ -167,7 +168,7 @@ public final class TidemarkAdmin {
                       type, topic.topicId(), ((RemovalAllowed) allowed).formerHosts());
               return new MachineTypeRemovalCheck(readers, groups::describe, type, topic)
                   .run()
-                  .thenCompose(done -> change(topic.topic(), removal));
+                  .thenCompose(done -> sendChange(topic.topic(), removal));
             });
   }
 
@@ -182,7 +183,7 @@ public final class TidemarkAdmin {
    */
   public CompletionStage<Done> createPartitions(
       String topic, int total, List<List<Integer>> assignment) {
-    return pool.deliver(change(topic, new CreatePartitions(topic, total, assignment, false)));
+    return pool.deliver(sendChange(topic, new CreatePartitions(topic, total, assignment, false)));
   }
 
   /**
@@ -191,8 +192,8 @@ public final class TidemarkAdmin {
   public CompletionStage<Map<String, String>> describeTopicConfigs(String topic) {
     return pool.deliver(
         metadata
-            .require(topic, new DescribeTopicConfigs(topic))
-            .thenApply(found -> ((TopicConfigs) found).configs()));
+            .sendOrFail(topic, new DescribeTopicConfigs(topic))
+            .thenApply(described -> ((TopicConfigs) described).configs()));
   }
 
   /**
@@ -204,12 +205,12 @@ public final class TidemarkAdmin {
    */
   public CompletionStage<Done> alterTopicConfigs(
       String topic, Map<String, String> set, List<String> reset) {
-    return pool.deliver(change(topic, new AlterTopicConfigs(topic, set, reset, false)));
+    return pool.deliver(sendChange(topic, new AlterTopicConfigs(topic, set, reset, false)));
   }
 
   /** Makes the partition's first replica its leader. Fails when that replica is not in sync. */
   public CompletionStage<Done> electPreferredLeader(String topic, int partition) {
-    return pool.deliver(change(topic, new ElectLeader(topic, partition, false)));
+    return pool.deliver(sendChange(topic, new ElectLeader(topic, partition, false)));
   }
 
   /**
@@ -217,17 +218,24 @@ public final class TidemarkAdmin {
    * records can be lost.</b>
    */
   public CompletionStage<Done> electUncleanLeader(String topic, int partition) {
-    return pool.deliver(change(topic, new ElectLeader(topic, partition, true)));
+    return pool.deliver(sendChange(topic, new ElectLeader(topic, partition, true)));
   }
 
   /** Returns all registered brokers, including unavailable brokers, sorted by ID. */
   public CompletionStage<List<BrokerDescription>> describeBrokers() {
     return pool.deliver(
         metadata
-            .lookUp(null)
+            .fetchMetadata(null)
             .thenApply(
                 cluster ->
-                    cluster.brokers().entrySet().stream().sorted(Map.Entry.comparingByKey()).<BrokerDescription>map(broker -> new Results.Broker(broker.getKey(), broker.getValue(), !cluster.unfenced().contains(broker.getKey())))
+                    cluster.brokers().entrySet().stream()
+                        .sorted(Map.Entry.comparingByKey())
+                        .<BrokerDescription>map(
+                            broker ->
+                                new Results.Broker(
+                                    broker.getKey(),
+                                    broker.getValue(),
+                                    !cluster.unfenced().contains(broker.getKey())))
                         .toList()));
   }
 
@@ -237,12 +245,12 @@ public final class TidemarkAdmin {
    * restart. Fails if too few brokers would remain for a partition's replicas.
    */
   public CompletionStage<Done> drainBroker(int brokerId) {
-    return pool.deliver(change(null, new DrainBroker(brokerId)));
+    return pool.deliver(sendChange(null, new DrainBroker(brokerId)));
   }
 
   /** Undoes {@link #drainBroker}: the broker gets its share of replicas again. */
   public CompletionStage<Done> activateBroker(int brokerId) {
-    return pool.deliver(change(null, new ControllerRequest.ActivateBroker(brokerId)));
+    return pool.deliver(sendChange(null, new ControllerRequest.ActivateBroker(brokerId)));
   }
 
   /**
@@ -250,12 +258,12 @@ public final class TidemarkAdmin {
    * that are in progress continue.
    */
   public CompletionStage<Done> pauseMoves() {
-    return pool.deliver(change(null, ControllerRequest.AlterSettings.pauseMoves(true)));
+    return pool.deliver(sendChange(null, ControllerRequest.AlterSettings.pauseMoves(true)));
   }
 
   /** Undoes {@link #pauseMoves}. */
   public CompletionStage<Done> resumeMoves() {
-    return pool.deliver(change(null, ControllerRequest.AlterSettings.pauseMoves(false)));
+    return pool.deliver(sendChange(null, ControllerRequest.AlterSettings.pauseMoves(false)));
   }
 
   /**
@@ -263,7 +271,7 @@ public final class TidemarkAdmin {
    * their replicas are chosen manually, for example with {@link #reassignPartition}.
    */
   public CompletionStage<Done> unpinTopic(String topic) {
-    return pool.deliver(change(topic, new ControllerRequest.UnpinTopic(topic)));
+    return pool.deliver(sendChange(topic, new ControllerRequest.UnpinTopic(topic)));
   }
 
   /**
@@ -272,7 +280,7 @@ public final class TidemarkAdmin {
    * succeeds.
    */
   public CompletionStage<Done> unregisterBroker(int brokerId) {
-    return pool.deliver(change(null, new UnregisterBroker(brokerId)));
+    return pool.deliver(sendChange(null, new UnregisterBroker(brokerId)));
   }
 
   /**
@@ -283,8 +291,8 @@ public final class TidemarkAdmin {
   public CompletionStage<Integer> raiseFeatureLevel() {
     return pool.deliver(
         metadata
-            .require(null, new ControllerRequest.RaiseLevel())
-            .thenApply(answer -> ((ControllerResponse.LevelRaised) answer).level()));
+            .sendOrFail(null, new ControllerRequest.RaiseLevel())
+            .thenApply(response -> ((ControllerResponse.LevelRaised) response).level()));
   }
 
   /**
@@ -294,12 +302,12 @@ public final class TidemarkAdmin {
   public CompletionStage<QuorumInfo> describeQuorum() {
     return pool.deliver(
         metadata
-            .require(null, new DescribeQuorum())
-            .thenApply(found -> Results.quorum(((QuorumDescribed) found).quorum())));
+            .sendOrFail(null, new DescribeQuorum())
+            .thenApply(described -> Results.toQuorumInfo(((QuorumDescribed) described).quorum())));
   }
 
-  private CompletionStage<Done> change(@Nullable String topic, ControllerRequest request) {
-    return metadata.require(topic, request).thenApply(done -> Done.getInstance());
+  private CompletionStage<Done> sendChange(@Nullable String topic, ControllerRequest request) {
+    return metadata.sendOrFail(topic, request).thenApply(done -> Done.getInstance());
   }
 
   /**
@@ -324,7 +332,7 @@ public final class TidemarkAdmin {
    */
   public CompletionStage<Done> deleteGroupOffsets(String groupId, String topic) {
     return pool.deliver(
-        describeTopic(topic).thenCompose(found -> groups.deleteOffsets(groupId, found)));
+        describeTopic(topic).thenCompose(described -> groups.deleteOffsets(groupId, described)));
   }
 
   /**
@@ -341,7 +349,8 @@ public final class TidemarkAdmin {
    * members of the group first: a group with members is rejected. {@link PartitionReader} looks up
    * offsets by time.
    *
-   * <p>Fails with {@link GroupException} when the group has members or its coordinator does not respond, and with {@link TopicException} when a partition does not exist. Then no offset is
+   * <p>Fails with {@link GroupException} when the group has members or its coordinator does not
+   * respond, and with {@link TopicException} when a partition does not exist. Then no offset is
    * changed.
    *
    * @param offsets the next record to read in each partition, from 0; the group's other partitions
@@ -355,8 +364,8 @@ public final class TidemarkAdmin {
    * Deletes a partition's records below an offset (KIP-107). When the stage completes, the leader's
    * log starts there. The followers do the same soon after. Disk space is freed in whole segments.
    * Fails with {@link OffsetOutOfRangeException} when the offset is above the high watermark, and
-   * with {@link ReadException} when the partition does not exist, its leader does not respond, or it
-   * has too few in-sync replicas to confirm the deletion.
+   * with {@link ReadException} when the partition does not exist, its leader does not respond, or
+   * it has too few in-sync replicas to confirm the deletion.
    *
    * @param offset the first record that stays; −1 deletes all committed records
    * @return the first offset of the leader's log, which may be higher than the one asked for
@@ -364,7 +373,7 @@ public final class TidemarkAdmin {
   public CompletionStage<Long> deleteRecords(String topic, int partition, long offset) {
     return pool.deliver(
         readers
-            .ofLeader(topic, partition)
+            .openLeaderReader(topic, partition)
             .thenCompose(
                 leader ->
                     leader.deleteBefore(offset).whenComplete((start, failure) -> leader.stop())));
@@ -393,7 +402,7 @@ public final class TidemarkAdmin {
                   }
                   return describeTopic(topic);
                 })
-            .thenCompose(found -> compaction.compact(topic, found)));
+            .thenCompose(described -> compaction.compact(topic, described)));
   }
 
   /**
@@ -406,7 +415,8 @@ public final class TidemarkAdmin {
    */
   public CompletionStage<Done> reassignPartition(
       String topic, int partition, @Nullable List<Integer> brokers) {
-    return pool.deliver(change(topic, new AlterPartitionReassignment(topic, partition, brokers)));
+    return pool.deliver(
+        sendChange(topic, new AlterPartitionReassignment(topic, partition, brokers)));
   }
 
   /**
@@ -426,14 +436,17 @@ public final class TidemarkAdmin {
     return pool.deliver(changeVoters(new RemoveVoter(brokerId), brokerId));
   }
 
-  /** Sends a request to add or remove a voter. It is never retried, because repeating a change that has succeeded would report an error. */
+  /**
+   * Sends a request to add or remove a voter. It is never retried, because repeating a change that
+   * has succeeded would report an error.
+   */
   private CompletionStage<Done> changeVoters(ControllerRequest change, int brokerId) {
 
-    CompletionStage<ControllerAnswered> answer =
+    CompletionStage<ControllerAnswered> response =
         metadata
-            .lookUp(null)
+            .fetchMetadata(null)
             .exceptionallyCompose(
-                failure -> CompletableFuture.failedFuture(notSent(failure, brokerId)))
+                failure -> CompletableFuture.failedFuture(toVoterException(failure, brokerId)))
             .thenCompose(
                 cluster ->
                     nodes.ask(
@@ -442,36 +455,41 @@ public final class TidemarkAdmin {
                             .getOrDefault(cluster.controllerId(), nodes.bootstrap().get(0)),
                         ControllerAnswered.class,
                         replyTo -> new AskController(0, change, replyTo),
-                        VOTERS));
-    return RequestRetrier.orFail(
-            answer,
-            silence ->
+                        VOTER_CHANGE_TIMEOUT));
+    return RequestRetrier.mapNoResponse(
+            response,
+            noResponse ->
                 new VoterException(
-                    silence.timedOutOrClosed(),
+                    noResponse.timedOutOrClosed(),
                     brokerId,
-                    silence.getMessage() + "; the voters may or may not have been changed"))
+                    noResponse.getMessage() + "; the voters may or may not have been changed"))
         .thenCompose(
-            answered -> {
-              if (answered.response() instanceof ControllerResponse.Done) {
+            reply -> {
+              if (reply.response() instanceof ControllerResponse.Done) {
                 return CompletableFuture.completedFuture(Done.getInstance());
               }
               String reason =
-                  answered.response() instanceof ControllerResponse.Failed failed
+                  reply.response() instanceof ControllerResponse.Failed failed
                       ? failed.message()
-                      : "unexpected answer " + answered.response();
+                      : "unexpected answer " + reply.response();
               return CompletableFuture.failedFuture(
-                  new VoterException(answered.response().error(), brokerId, reason));
+                  new VoterException(reply.response().error(), brokerId, reason));
             });
   }
 
-  /** Converts the {@link TopicException} of a failed controller lookup to the {@link VoterException} that callers of a voter change expect. Other failures are returned unchanged. */
-  private static Throwable notSent(Throwable failure, int brokerId) {
-    if (FailureCauses.cause(failure) instanceof TopicException lookup) { return new VoterException(
-            lookup.error(),
-            brokerId,
-            "the change was not sent, because looking up the controller failed with "
-                + lookup.getMessage()); }
-return failure;
+  /**
+   * Converts the {@link TopicException} of a failed controller lookup to the {@link VoterException}
+   * that callers of a voter change expect. Other failures are returned unchanged.
+   */
+  private static Throwable toVoterException(Throwable failure, int brokerId) {
+    if (FailureCauses.unwrap(failure) instanceof TopicException lookup) {
+      return new VoterException(
+          lookup.error(),
+          brokerId,
+          "the change was not sent, because looking up the controller failed with "
+              + lookup.getMessage());
+    }
+    return failure;
   }
 
   /**
@@ -499,18 +517,18 @@ return failure;
     }
     PartitionId id = new PartitionId(topic.topicId(), partition);
     return pool.deliver(
-        RequestRetrier.orFail(
+        RequestRetrier.mapNoResponse(
                 nodes.ask(
                     address,
                     ReplicaMessage.Described.class,
                     replyTo -> new BrokerMessage.DescribeReplica(id, replyTo),
-                    RequestRetrier.least(DESCRIBE, apiTimeout)),
-                silence ->
+                    RequestRetrier.min(DESCRIBE_REPLICA_TIMEOUT, apiTimeout)),
+                noResponse ->
                     new TopicException(
-                        silence.timedOutOrClosed(),
+                        noResponse.timedOutOrClosed(),
                         topic.topic(),
                         "broker %s did not describe its replica of partition %s: %s"
-                            .formatted(broker, partition, silence.getMessage())))
-            .thenApply(Results::replica));
+                            .formatted(broker, partition, noResponse.getMessage())))
+            .thenApply(Results::toReplicaDescription));
   }
 }

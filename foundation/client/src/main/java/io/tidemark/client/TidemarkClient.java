@@ -63,8 +63,8 @@ import org.jspecify.annotations.Nullable;
  * terminates.
  */
 public final class TidemarkClient {
-  private static final String CLIENTS = "tidemark-clients";
-  private static final String API_TIMEOUT = "tidemark.client.api-timeout";
+  private static final String CLIENTS_NAME = "tidemark-clients";
+  private static final String API_TIMEOUT_PATH = "tidemark.client.api-timeout";
 
   private final ActorSystem<?> system;
   private final ClusterNodes nodes;
@@ -92,12 +92,13 @@ public final class TidemarkClient {
     this.nodes = nodes;
     this.maxBatchBytes = frameBytes - WireSerializer.OVERHEAD_BYTES;
     this.retrier = new RequestRetrier(nodes, apiTimeout);
-    this.spawner = new ActorSpawner(system, CLIENTS + "-" + UUID.randomUUID());
+    this.spawner = new ActorSpawner(system, CLIENTS_NAME + "-" + UUID.randomUUID());
     this.metadata = new MetadataClient(retrier);
     this.readers = new PartitionReaderFactory(nodes, spawner, pool, apiTimeout);
     this.shutdownTask =
         CoordinatedShutdown.get(system)
-            .addCancellableTask(CoordinatedShutdown.PhaseServiceStop(), CLIENTS, shutdown::drain);
+            .addCancellableTask(
+                CoordinatedShutdown.PhaseServiceStop(), CLIENTS_NAME, shutdown::drain);
     this.cancelLateShutdownTask = LateShutdownTasks.get(system).add(shutdown::closeProducers);
   }
 
@@ -133,7 +134,7 @@ public final class TidemarkClient {
     ArterySettings.checkHeaderCompression(config);
     ArteryConnectionMonitor.start(typed);
     return new TidemarkClient(
-        typed, new ClusterNodes(typed, bootstrap), ArterySettings.frameBytes(config));
+        typed, new ClusterNodes(typed, bootstrap), ArterySettings.maxFrameBytes(config));
   }
 
   /**
@@ -154,15 +155,19 @@ public final class TidemarkClient {
 
   private static Duration apiTimeout(Config config) {
     return Duration.ofMillis(
-        new SettingsReader(config).millis(API_TIMEOUT, Duration.ofMillis(10), Duration.ofHours(1)));
+        new SettingsReader(config)
+            .getMillis(API_TIMEOUT_PATH, Duration.ofMillis(10), Duration.ofHours(1)));
   }
 
-  /** Generates a random ID for a group member or a transactional producer. If this actor system has a remote address, the ID carries that address's {@link NodeTag}. */
-  UUID newInstance() {
+  /**
+   * Generates a random ID for a group member or a transactional producer. If this actor system has
+   * a remote address, the ID carries that address's {@link NodeTag}.
+   */
+  UUID newInstanceId() {
     Address self = system.address();
     UUID random = UUID.randomUUID();
     return self.hasGlobalScope()
-        ? NodeTag.of(self.host().get() + ":" + self.port().get()).mark(random)
+        ? NodeTag.of(self.host().get() + ":" + self.port().get()).embedIn(random)
         : random;
   }
 
@@ -175,13 +180,13 @@ public final class TidemarkClient {
     return maxBatchBytes;
   }
 
-  ClientShutdown atShutdown() {
+  ClientShutdown shutdownHooks() {
     return shutdown;
   }
 
   ActorRef<ProducerActor.Command> startProducer(
       String topic,
-      SendQueue sends,
+      SendQueue sendQueue,
       SendResultDispatcher results,
       ProducerCoreSettings settings,
       ProducerMemoryLimiter memory) {
@@ -189,7 +194,7 @@ public final class TidemarkClient {
         ActorFailurePolicy.OWNER_DECIDES.supervise(
             ProducerActor.create(
                 topic,
-                sends,
+                sendQueue,
                 new ProducerActor.Setup(settings, nodes, maxBatchBytes, memory, results))),
         "tidemark-producer-" + UUID.randomUUID(),
         Props.empty());
@@ -201,7 +206,7 @@ public final class TidemarkClient {
    * checked only by the reader's requests.
    */
   public CompletionStage<PartitionReader> reader(String topic, int partition) {
-    return pool.deliver(readers.ofLeader(topic, partition));
+    return pool.deliver(readers.openLeaderReader(topic, partition));
   }
 
   /**
@@ -240,7 +245,7 @@ public final class TidemarkClient {
     return readers.open(partition.topic(), partition.partition(), source, null);
   }
 
-  GroupCoordinatorClient groups() {
+  GroupCoordinatorClient groupCoordinators() {
     return new GroupCoordinatorClient(nodes, retrier);
   }
 
@@ -282,13 +287,13 @@ public final class TidemarkClient {
    * Spawns an actor on the application dispatcher, because the actor calls application code, which
    * may block.
    */
-  <T> CompletionStage<ActorRef<T>> spawnInPool(Behavior<T> behavior) {
+  <T> CompletionStage<ActorRef<T>> spawnOnApplicationDispatcher(Behavior<T> behavior) {
     return spawner.spawn(behavior, DispatcherSelector.fromConfig(ApplicationDispatcher.ID));
   }
 
   /** Returns the API for administration: groups, replicas, and the controller quorum's voters. */
   public TidemarkAdmin admin() {
-    GroupAdmin groups = new GroupAdmin(system, metadata, readers, groups());
+    GroupAdmin groups = new GroupAdmin(system, metadata, readers, groupCoordinators());
     CompactionAdmin compaction = new CompactionAdmin(system, nodes, spawner, readers, apiTimeout);
     return new TidemarkAdmin(nodes, metadata, readers, groups, compaction, apiTimeout, pool);
   }
@@ -311,7 +316,7 @@ public final class TidemarkClient {
     }
     CreateTopic request =
         new CreateTopic(UUID.randomUUID(), name, partitions, replicationFactor, configs);
-    return pool.deliver(metadata.require(name, request).thenApply(created -> request.topicId()));
+    return pool.deliver(metadata.sendOrFail(name, request).thenApply(created -> request.topicId()));
   }
 
   /**
@@ -323,7 +328,7 @@ public final class TidemarkClient {
    * @return the ID of the new or existing topic
    */
   public CompletionStage<UUID> ensureTopic(NewTopic topic) {
-    return pool.deliver(metadata.ensureTopic(topic.request(/* validateOnly= */ false)));
+    return pool.deliver(metadata.ensureTopic(topic.toRequest(/* validateOnly= */ false)));
   }
 
   /**
@@ -342,7 +347,7 @@ public final class TidemarkClient {
   public CompletionStage<ClusterDescription> describeCluster() {
     return pool.deliver(
         metadata
-            .lookUp(null)
+            .fetchMetadata(null)
             .thenApply(it -> new Results.Cluster(it.brokers(), it.unfenced(), it.controllerId())));
   }
 
@@ -359,7 +364,7 @@ public final class TidemarkClient {
    *     IllegalStateException} for the client of a node, which stops only together with the node
    */
   public synchronized CompletionStage<Done> stop() {
-    if (NodeOwnedClient.get(system).is(this)) {
+    if (NodeOwnedClient.get(system).isOwnedByNode(this)) {
       return CompletableFuture.failedFuture(
           new IllegalStateException(
               "The client of a node cannot be stopped, because the node's own services use it. Stop the whole node with Tidemark.stop() instead."));

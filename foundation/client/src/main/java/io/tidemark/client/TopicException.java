@@ -32,14 +32,16 @@ public final class TopicException extends TidemarkException {
   static final String NOT_AUTHORIZED = "this client is not authorized for the topic; add an ACL";
 
   TopicException(ErrorCode error, @Nullable String topic, String reason) {
-    super(error, text(error, topic == null ? "the cluster" : "topic '" + topic + "'", reason));
+    super(
+        error,
+        formatMessage(error, topic == null ? "the cluster" : "topic '" + topic + "'", reason));
   }
 
   /**
    * Builds the message, without repeating the topic if the controller's reason already starts with
    * it.
    */
-  private static String text(ErrorCode error, String subject, String reason) {
+  private static String formatMessage(ErrorCode error, String subject, String reason) {
     return reason.startsWith(subject)
         ? error + ": " + reason
         : "%s: %s: %s".formatted(error, subject, reason);

@@ -36,32 +36,34 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Transaction<K, V> {
   /** Consecutive records of one topic. */
-  private record BufferedRecords(RecordSender.Topic topic, List<OutgoingRecord> records) {}
+  private record BufferedRecords(RecordSender.TopicWriter topic, List<OutgoingRecord> records) {}
 
   private final RecordSender<K, V> sender;
-  private final RecordSender.OpenTransaction adding = this::add;
-  private final SendCallback counter = this::count;
-  private final Set<RecordSender.Topic> topics = Collections.newSetFromMap(new IdentityHashMap<>());
+  private final RecordSender.OpenTransaction recordSink = this::add;
+  private final SendCallback resultCallback = this::handleSendResult;
+  private final Set<RecordSender.TopicWriter> topics =
+      Collections.newSetFromMap(new IdentityHashMap<>());
   private final IdentityHashMap<ConsumerHandle, Map<PartitionId, CommittedOffset>> offsets =
       new IdentityHashMap<>();
-  private final Map<PartitionOffset.OffsetCounters, TransactionOffsetRange> runs = new HashMap<>();
+  private final Map<PartitionOffset.OffsetCounters, TransactionOffsetRange> offsetRanges =
+      new HashMap<>();
   private final AtomicReference<Throwable> failure = new AtomicReference<>();
-  private final AtomicLong acknowledged = new AtomicLong();
-  private final CompletableFuture<Void> closed = new CompletableFuture<>();
+  private final AtomicLong acknowledgedCount = new AtomicLong();
+  private final CompletableFuture<Void> bodyEnded = new CompletableFuture<>();
 
   /**
    * The records that wait for the previous transaction to end. Null once it is this transaction's
    * turn.
    */
-  private @Nullable List<BufferedRecords> held = new ArrayList<>();
+  private @Nullable List<BufferedRecords> buffered = new ArrayList<>();
 
   /**
    * The producer ID and epoch with which the records are written, or null unless the transaction
    * has begun.
    */
-  private @Nullable TransactionalProducer identity;
+  private @Nullable TransactionalProducer producer;
 
-  private long sent;
+  private long sentCount;
   private boolean open = true;
 
   Transaction(RecordSender<K, V> sender) {
@@ -74,22 +76,23 @@ public final class Transaction<K, V> {
    * aborts the transaction.
    */
   public CompletionStage<RecordMetadata> send(ProducerRecord<K, V> record) {
-    PendingSend result = sender.newStage(counter);
-    RuntimeException refusal = sender.offer(record, result, adding);
-    if (refusal != null) {
-      fail(refusal);
-      sender.refuse((written, failed) -> result.completeExceptionally(refusal), refusal);
+    PendingSend result = sender.newPendingSend(resultCallback);
+    RuntimeException rejection = sender.trySend(record, result, recordSink);
+    if (rejection != null) {
+      fail(rejection);
+      sender.rejectLater((metadata, cause) -> result.completeExceptionally(rejection), rejection);
     }
     return result;
   }
 
   /** Like {@link #send(ProducerRecord)}, with a callback for very high rates. */
   public void send(ProducerRecord<K, V> record, SendCallback callback) {
-    RuntimeException refusal =
-        sender.offer(record, counting(Objects.requireNonNull(callback, "callback")), adding);
-    if (refusal != null) {
-      fail(refusal);
-      sender.refuse(callback, refusal);
+    RuntimeException rejection =
+        sender.trySend(
+            record, withResultTracking(Objects.requireNonNull(callback, "callback")), recordSink);
+    if (rejection != null) {
+      fail(rejection);
+      sender.rejectLater(callback, rejection);
     }
   }
 
@@ -104,11 +107,13 @@ public final class Transaction<K, V> {
    */
   public synchronized void sendOffset(PartitionOffset offset) {
     requireOpen();
-    runs.computeIfAbsent(offset.counts, it -> new TransactionOffsetRange(offset)).add(offset);
-    CommittedOffset next = offset.read.next();
+    offsetRanges
+        .computeIfAbsent(offset.counters, it -> new TransactionOffsetRange(offset))
+        .add(offset);
+    CommittedOffset next = offset.committable.nextPosition();
     offsets
-        .computeIfAbsent(offset.read.consumer(), it -> new HashMap<>())
-        .merge(next.partition(), next, CommittedOffset::further);
+        .computeIfAbsent(offset.committable.consumer(), it -> new HashMap<>())
+        .merge(next.partition(), next, CommittedOffset::laterOf);
   }
 
   private void requireOpen() {
@@ -118,56 +123,67 @@ public final class Transaction<K, V> {
     }
   }
 
-  /** Adds a record to the transaction as soon as the producer's buffer has room. The stage completes when the record is accepted, and fails if it is rejected. */
-  CompletionStage<PendingSend> sendWithRoom(ProducerRecord<K, V> record) {
-    return sender.sendWithRoom(record, counter, adding);
+  /**
+   * Adds a record to the transaction as soon as the producer's buffer has room. The stage completes
+   * when the record is accepted, and fails if it is rejected.
+   */
+  CompletionStage<PendingSend> sendWhenBufferHasRoom(ProducerRecord<K, V> record) {
+    return sender.sendWhenBufferHasRoom(record, resultCallback, recordSink);
   }
 
   /** Wraps an application's callback so that this transaction learns the record's result first. */
-  private SendCallback counting(SendCallback callback) {
-    return (written, failed) -> {
-      count(written, failed);
-      callback.onCompletion(written, failed);
+  private SendCallback withResultTracking(SendCallback callback) {
+    return (metadata, cause) -> {
+      handleSendResult(metadata, cause);
+      callback.onCompletion(metadata, cause);
     };
   }
 
-  private void count(@Nullable RecordMetadata written, @Nullable Throwable failed) {
-    if (written != null) {
-      acknowledged.incrementAndGet();
+  private void handleSendResult(@Nullable RecordMetadata metadata, @Nullable Throwable cause) {
+    if (metadata != null) {
+      acknowledgedCount.incrementAndGet();
     } else {
-      fail(failed);
+      fail(cause);
     }
   }
 
-  /** Marks the transaction to be aborted. Only the first reason is kept, and a null reason has no effect. */
+  /**
+   * Marks the transaction to be aborted. Only the first reason is kept, and a null reason has no
+   * effect.
+   */
   void fail(@Nullable Throwable reason) {
     failure.compareAndSet(null, reason);
   }
 
   /** Sends a record, or buffers it while the previous transaction is still running. */
-  private synchronized void add(RecordSender.Topic topic, OutgoingRecord record) {
+  private synchronized void add(RecordSender.TopicWriter topic, OutgoingRecord record) {
     requireOpen();
-    if (held != null) {
-      if (held.isEmpty() || held.get(held.size() - 1).topic() != topic) {
-        held.add(new BufferedRecords(topic, new ArrayList<>()));
+    if (buffered != null) {
+      if (buffered.isEmpty() || buffered.get(buffered.size() - 1).topic() != topic) {
+        buffered.add(new BufferedRecords(topic, new ArrayList<>()));
       }
-      held.get(held.size() - 1).records().add(record);
+      buffered.get(buffered.size() - 1).records().add(record);
     } else {
-      pass(topic, record);
+      sendToTopic(topic, record);
     }
   }
 
-  /** Queues a record for its topic's actor, or fails the record if the transaction has already failed. */
-  private void pass(RecordSender.Topic topic, OutgoingRecord record) {
-    Throwable failed = failure.get();
-    if (failed != null) {
-      topic.results().fail(record, failed);
+  /**
+   * Queues a record for its topic's actor, or fails the record if the transaction has already
+   * failed.
+   */
+  private void sendToTopic(RecordSender.TopicWriter topic, OutgoingRecord record) {
+    Throwable cause = failure.get();
+    if (cause != null) {
+      topic.results().fail(record, cause);
       return;
     }
     if (topics.add(topic)) {
-      topic.add(new SendQueue.Begin(requireNonNull(identity, "a transaction that could not begin has a failure")));
+      topic.add(
+          new SendQueue.BeginTransaction(
+              requireNonNull(producer, "a transaction that could not begin has a failure")));
     }
-    sent++;
+    sentCount++;
     topic.add(record);
   }
 
@@ -176,67 +192,79 @@ public final class Transaction<K, V> {
    *
    * @param thrown the body's exception, or null if the body succeeded
    */
-  void close(@Nullable Throwable thrown) {
+  void endBody(@Nullable Throwable thrown) {
     fail(thrown);
     synchronized (this) {
       open = false;
     }
-    closed.complete(null);
+    bodyEnded.complete(null);
   }
 
   /**
-   * Sends the buffered records, and lets later records be sent directly. The stage completes when the body has ended and every record has a result.
+   * Sends the buffered records, and lets later records be sent directly. The stage completes when
+   * the body has ended and every record has a result.
    *
-   * @param begun the producer ID and epoch, or null if the transaction could not begin
+   * @param begunProducer the producer ID and epoch, or null if the transaction could not begin
    */
-  CompletionStage<Void> write(@Nullable TransactionalProducer begun) {
+  CompletionStage<Void> write(@Nullable TransactionalProducer begunProducer) {
     synchronized (this) {
-      List<BufferedRecords> waiting = requireNonNull(held, "a transaction is written only once");
-      identity = begun;
-      held = null;
-      waiting.forEach(each -> each.records().forEach(record -> pass(each.topic(), record)));
+      List<BufferedRecords> waiting =
+          requireNonNull(buffered, "a transaction is written only once");
+      producer = begunProducer;
+      buffered = null;
+      waiting.forEach(each -> each.records().forEach(record -> sendToTopic(each.topic(), record)));
     }
-    return closed.thenCompose(
+    return bodyEnded.thenCompose(
         done ->
             CompletableFuture.allOf(
-                topics.stream().map(RecordSender.Topic::flush).toArray(CompletableFuture[]::new)));
+                topics.stream()
+                    .map(RecordSender.TopicWriter::flush)
+                    .toArray(CompletableFuture[]::new)));
   }
 
   /**
    * Returns why the transaction must be aborted, or null if it may be committed. Call this method
    * after the records have been written.
    */
-  @Nullable Throwable failure() {
-    if (acknowledged.get() < sent) {
+  @Nullable Throwable findAbortReason() {
+    if (acknowledgedCount.get() < sentCount) {
       fail(new IllegalStateException("the producer has stopped"));
     }
-    if (offsets.keySet().stream().anyMatch(it -> it.membership().abandoned().get())) {
+    if (offsets.keySet().stream().anyMatch(it -> it.membership().hasFailedTransaction().get())) {
       fail(
           new IllegalStateException(
               "an earlier transaction with offsets of the same source was not committed"));
     }
-    runs.values().forEach(it -> fail(it.failure()));
+    offsetRanges.values().forEach(it -> fail(it.findOrderViolation()));
     return failure.get();
   }
 
   boolean hasRecords() {
-    return sent > 0;
+    return sentCount > 0;
   }
 
-  /** Returns one offset commit request for each consumer whose offsets are part of this transaction. */
-  List<GroupRequest.CommitOffsets> commits() {
+  /**
+   * Returns one offset commit request for each consumer whose offsets are part of this transaction.
+   */
+  List<GroupRequest.CommitOffsets> offsetCommits() {
     return offsets.entrySet().stream()
-        .map(it -> it.getKey().membership().identity().with(List.copyOf(it.getValue().values())))
+        .map(
+            it ->
+                it.getKey()
+                    .membership()
+                    .identity()
+                    .withOffsets(List.copyOf(it.getValue().values())))
         .toList();
   }
 
   /** Reports the outcome to the consumers whose offsets are part of this transaction. */
-  TransactionResult ended(TransactionResult result) {
+  TransactionResult reportResult(TransactionResult result) {
     if (result instanceof TransactionResult.Committed) {
-      runs.values().forEach(TransactionOffsetRange::committed);
+      offsetRanges.values().forEach(TransactionOffsetRange::markCommitted);
     }
     offsets.forEach(
-        (consumer, read) -> consumer.transactionEnded(List.copyOf(read.values()), result));
+        (consumer, consumedOffsets) ->
+            consumer.reportTransactionResult(List.copyOf(consumedOffsets.values()), result));
     return result;
   }
 }

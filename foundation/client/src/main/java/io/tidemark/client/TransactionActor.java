@@ -37,34 +37,37 @@ import org.jspecify.annotations.Nullable;
 final class TransactionActor extends AbstractBehavior<TransactionActor.Command> {
   sealed interface Command extends DeadLetterSuppression {}
 
-  /** Begins, commits or aborts a transaction. The sender must wait for the result before it sends the next operation. */
-  record Call(
-      BiFunction<TransactionCore, Long, List<TransactionEffect>> input,
+  /**
+   * Begins, commits or aborts a transaction. The sender must wait for the result before it sends
+   * the next operation.
+   */
+  record RunOperation(
+      BiFunction<TransactionCore, Long, List<TransactionEffect>> operation,
       CompletableFuture<TransactionEffect> result)
       implements Command {}
 
   record Close() implements Command {}
 
-  private record Described(TopicDescribed topic) implements Command {}
+  private record MetadataReceived(TopicDescribed topic) implements Command {}
 
-  private record Answered(long requestId, Response response) implements Command {}
+  private record ResponseReceived(long requestId, Response response) implements Command {}
 
   private record Tick() implements Command {}
 
-  private static final Duration TICK = Duration.ofMillis(50);
+  private static final Duration TICK_INTERVAL = Duration.ofMillis(50);
 
   private final TimerScheduler<Command> timers;
   private final CompletableFuture<Void> stopped;
   private final ClusterNodes nodes;
   private final TransactionCore core;
 
-  private final ActorRef<TopicDescribed> descriptions;
-  private final ActorRef<ReplicaMessage.Reply> replies;
-  private final ActorRef<GroupAnswered> groupAnswers;
-  private final Map<Integer, String> brokers = new HashMap<>();
-  private final long origin = System.nanoTime();
+  private final ActorRef<TopicDescribed> metadataAdapter;
+  private final ActorRef<ReplicaMessage.Reply> transactionResponseAdapter;
+  private final ActorRef<GroupAnswered> groupResponseAdapter;
+  private final Map<Integer, String> brokerAddresses = new HashMap<>();
+  private final long originNanos = System.nanoTime();
   private @Nullable CompletableFuture<TransactionEffect> result;
-  private boolean ticking;
+  private boolean isTickScheduled;
 
   private TransactionActor(
       ActorContext<Command> context,
@@ -75,24 +78,31 @@ final class TransactionActor extends AbstractBehavior<TransactionActor.Command> 
     this.timers = timers;
     this.stopped = stopped;
     this.nodes = settings.client().nodes();
-    TransactionalProducer unknown =
-        new TransactionalProducer(settings.transactionalId(), /* producerId= */ -1, /* epoch= */ (short) -1, /* legacy= */ false);
+    TransactionalProducer uninitializedProducer =
+        new TransactionalProducer(
+            settings.transactionalId(),
+            /* producerId= */ -1,
+            /* epoch= */ (short) -1,
+            /* legacy= */ false);
     String owner =
         "the producer in process %s of %s"
             .formatted(ProcessHandle.current().pid(), context.getSystem().address());
     this.core =
         new TransactionCore(
             new TransactionRequest.InitProducer(
-                unknown, settings.transactionTimeoutMs(), settings.client().newInstance(), owner),
-            settings.core());
+                uninitializedProducer,
+                settings.transactionTimeoutMs(),
+                settings.client().newInstanceId(),
+                owner),
+            settings.coreSettings());
 
-    this.descriptions = context.messageAdapter(TopicDescribed.class, Described::new);
-    this.replies =
+    this.metadataAdapter = context.messageAdapter(TopicDescribed.class, MetadataReceived::new);
+    this.transactionResponseAdapter =
         context.messageAdapter(
-            ReplicaMessage.Reply.class, it -> new Answered(it.requestId(), it.response()));
-    this.groupAnswers =
+            ReplicaMessage.Reply.class, it -> new ResponseReceived(it.requestId(), it.response()));
+    this.groupResponseAdapter =
         context.messageAdapter(
-            GroupAnswered.class, it -> new Answered(it.requestId(), it.response()));
+            GroupAnswered.class, it -> new ResponseReceived(it.requestId(), it.response()));
     onTick(new Tick());
   }
 
@@ -107,32 +117,33 @@ final class TransactionActor extends AbstractBehavior<TransactionActor.Command> 
   @Override
   public Receive<Command> createReceive() {
     return newReceiveBuilder()
-        .onMessage(Call.class, this::onCall)
+        .onMessage(RunOperation.class, this::onRunOperation)
         .onMessage(
-            Answered.class, it -> perform(core.answered(it.requestId(), it.response(), now())))
+            ResponseReceived.class,
+            it -> perform(core.handleResponse(it.requestId(), it.response(), now())))
         .onMessage(Tick.class, this::onTick)
-        .onMessage(Described.class, this::onDescribed)
+        .onMessage(MetadataReceived.class, this::onMetadataReceived)
         .onMessage(Close.class, close -> Behaviors.stopped())
         .onSignal(PostStop.class, this::onPostStop)
         .build();
   }
 
-  private Behavior<Command> onCall(Call call) {
-    result = call.result();
-    return perform(call.input().apply(core, now()));
+  private Behavior<Command> onRunOperation(RunOperation command) {
+    result = command.result();
+    return perform(command.operation().apply(core, now()));
   }
 
   private Behavior<Command> onTick(Tick tick) {
-    ticking = false;
+    isTickScheduled = false;
 
-    return perform(core.timePassed(now()));
+    return perform(core.handleTimePassed(now()));
   }
 
-  private Behavior<Command> onDescribed(Described described) {
+  private Behavior<Command> onMetadataReceived(MetadataReceived described) {
     TopicDescribed topic = described.topic();
-    brokers.putAll(topic.brokers());
+    brokerAddresses.putAll(topic.brokers());
 
-    return perform(core.described(topic.topic(), topic.topicId(), topic.partitions(), now()));
+    return perform(core.handleMetadata(topic.topic(), topic.topicId(), topic.partitions(), now()));
   }
 
   private Behavior<Command> onPostStop(PostStop signal) {
@@ -142,33 +153,38 @@ final class TransactionActor extends AbstractBehavior<TransactionActor.Command> 
 
   private Behavior<Command> perform(List<TransactionEffect> effects) {
     effects.forEach(this::perform);
-    if (!ticking && !core.isIdle()) {
-      ticking = true;
-      timers.startSingleTimer(new Tick(), TICK);
+    if (!isTickScheduled && !core.isIdle()) {
+      isTickScheduled = true;
+      timers.startSingleTimer(new Tick(), TICK_INTERVAL);
     }
     return this;
   }
 
   private void perform(TransactionEffect effect) {
-    if (effect instanceof TransactionEffect.AskCoordinator ask) {
+    if (effect instanceof TransactionEffect.SendTransactionRequest send) {
       nodes.tellReplica(
-          brokers.get(ask.broker()),
-          new ReplicaMessage.Ask(ask.requestId(), ask.request(), replies));
-    } else if (effect instanceof TransactionEffect.AskGroup ask) {
-      String address = requireNonNull(brokers.get(ask.broker()), "metadata that names a leader also has its address");
-nodes.tell(address,
-          new BrokerMessage.AskGroup(ask.requestId(), ask.request(), groupAnswers));
-    } else if (effect instanceof TransactionEffect.AskTopic ask) {
-      nodes.describe(ask.topic(), descriptions);
+          brokerAddresses.get(send.broker()),
+          new ReplicaMessage.Ask(send.requestId(), send.request(), transactionResponseAdapter));
+    } else if (effect instanceof TransactionEffect.SendGroupRequest send) {
+      String address =
+          requireNonNull(
+              brokerAddresses.get(send.broker()),
+              "metadata that names a leader also has its address");
+      nodes.tell(
+          address,
+          new BrokerMessage.AskGroup(send.requestId(), send.request(), groupResponseAdapter));
+    } else if (effect instanceof TransactionEffect.RequestMetadata send) {
+      nodes.describe(send.topic(), metadataAdapter);
 
     } else if (effect instanceof TransactionEffect.Result) {
-      requireNonNull(result, "the core reports results only for requested operations").complete(effect);
+      requireNonNull(result, "the core reports results only for requested operations")
+          .complete(effect);
     } else {
       throw new IllegalArgumentException("unknown effect " + effect);
     }
   }
 
   private long now() {
-    return System.nanoTime() - origin;
+    return System.nanoTime() - originNanos;
   }
 }

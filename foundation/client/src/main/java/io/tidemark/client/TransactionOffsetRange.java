@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 final class TransactionOffsetRange {
   private final PartitionOffset first;
   private PartitionOffset last;
-  private @Nullable PartitionOffset misplaced;
+  private @Nullable PartitionOffset firstOutOfOrder;
 
   TransactionOffsetRange(PartitionOffset first) {
     this.first = first;
@@ -18,8 +18,10 @@ final class TransactionOffsetRange {
   }
 
   void add(PartitionOffset next) {
-    if (misplaced == null && next.number != last.number && next.number != last.number + 1) {
-      misplaced = next;
+    if (firstOutOfOrder == null
+        && next.sequenceNumber != last.sequenceNumber
+        && next.sequenceNumber != last.sequenceNumber + 1) {
+      firstOutOfOrder = next;
     }
     last = next;
   }
@@ -28,15 +30,17 @@ final class TransactionOffsetRange {
    * Returns why these offsets must not be committed, or null if they may be. Call this method only
    * after the previous transaction has ended.
    */
-  @Nullable RuntimeException failure() {
-    PartitionOffset wrong = first.followsLastCommitted() ? misplaced : first;
-    if (wrong == null) { return null; }
-return new IllegalStateException(
-            "offset %s does not follow the one sent before it, so a commit would skip or repeat records. Send each message's offset once, in order. To filter a message out, use message.produce(List.of())"
-                .formatted(wrong));
+  @Nullable RuntimeException findOrderViolation() {
+    PartitionOffset outOfOrder = first.followsLastCommitted() ? firstOutOfOrder : first;
+    if (outOfOrder == null) {
+      return null;
+    }
+    return new IllegalStateException(
+        "offset %s does not follow the one sent before it, so a commit would skip or repeat records. Send each message's offset once, in order. To filter a message out, use message.produce(List.of())"
+            .formatted(outOfOrder));
   }
 
-  void committed() {
+  void markCommitted() {
     last.markCommitted();
   }
 }

@@ -22,20 +22,20 @@ import java.util.function.BiFunction;
  * commits it, or aborts it if anything has failed. This class is thread-safe.
  */
 final class TransactionRunner {
-  private static final int MAX_WAITING = 10_000;
+  private static final int MAX_QUEUED_TRANSACTIONS = 10_000;
   private static final TransactionEffect STOPPED =
       new TransactionEffect.Unknown(ErrorCode.CLIENT_CLOSED, "the actor system has terminated");
 
-  private final String id;
+  private final String transactionalId;
   private final ActorRef<TransactionActor.Command> actor;
   private final CompletableFuture<Void> stopped = new CompletableFuture<>();
-  private final AtomicInteger waiting = new AtomicInteger();
-  private volatile CompletableFuture<TransactionEffect> call = new CompletableFuture<>();
-  private CompletionStage<?> last = CompletableFuture.completedFuture(null);
+  private final AtomicInteger queuedCount = new AtomicInteger();
+  private volatile CompletableFuture<TransactionEffect> pendingResult = new CompletableFuture<>();
+  private CompletionStage<?> lastTransaction = CompletableFuture.completedFuture(null);
   private boolean closed;
 
   TransactionRunner(ProducerSettings<?, ?> settings) {
-    this.id = settings.transactionalId();
+    this.transactionalId = settings.transactionalId();
     this.actor =
         settings
             .client()
@@ -45,45 +45,56 @@ final class TransactionRunner {
                     TransactionActor.create(settings, stopped)),
                 "tidemark-transactions-" + UUID.randomUUID(),
                 Props.empty());
-    stopped.thenRun(() -> call.complete(STOPPED));
+    stopped.thenRun(() -> pendingResult.complete(STOPPED));
   }
 
-  /** Queues a transaction behind the earlier ones, and returns its outcome. The transaction is aborted if the producer is closed or too many transactions are waiting. */
+  /**
+   * Queues a transaction behind the earlier ones, and returns its outcome. The transaction is
+   * aborted if the producer is closed or too many transactions are waiting.
+   */
   synchronized CompletionStage<TransactionResult> run(Transaction<?, ?> transaction) {
-    if (closed || waiting.get() >= MAX_WAITING) {
+    if (closed || queuedCount.get() >= MAX_QUEUED_TRANSACTIONS) {
       String reason =
           closed
               ? "the producer is closed"
-              : MAX_WAITING + " transactions are waiting; wait for their results";
+              : MAX_QUEUED_TRANSACTIONS + " transactions are waiting; wait for their results";
       ErrorCode error = closed ? ErrorCode.CLIENT_CLOSED : ErrorCode.OVERLOADED;
-      return write(transaction, new TransactionEffect.Aborted(error, reason));
+      return writeAndEnd(transaction, new TransactionEffect.Aborted(error, reason));
     }
-    waiting.incrementAndGet();
+    queuedCount.incrementAndGet();
     CompletionStage<TransactionResult> result =
-        last.thenCompose(previous -> ask(TransactionCore::begin))
-            .thenCompose(begun -> write(transaction, begun));
-    last = result;
-    return result.whenComplete((ended, failure) -> waiting.decrementAndGet());
+        lastTransaction
+            .thenCompose(previous -> runOnActor(TransactionCore::begin))
+            .thenCompose(begun -> writeAndEnd(transaction, begun));
+    lastTransaction = result;
+    return result.whenComplete((ended, failure) -> queuedCount.decrementAndGet());
   }
 
-  /** Writes a transaction's records, and then commits or aborts it. If the transaction could not begin, its records fail instead of being sent. */
-  private CompletionStage<TransactionResult> write(
-      Transaction<?, ?> transaction, TransactionEffect begin) {
+  /**
+   * Writes a transaction's records, and then commits or aborts it. If the transaction could not
+   * begin, its records fail instead of being sent.
+   */
+  private CompletionStage<TransactionResult> writeAndEnd(
+      Transaction<?, ?> transaction, TransactionEffect beginResult) {
     TransactionalProducer producer =
-        begin instanceof TransactionEffect.Begun begun ? begun.producer() : null;
+        beginResult instanceof TransactionEffect.Begun begun ? begun.producer() : null;
     if (producer == null) {
-      transaction.fail(failureOf(begin));
+      transaction.fail(failureOf(beginResult));
     }
     return transaction
         .write(producer)
-        .thenCompose(written -> end(transaction))
-        .thenApply(transaction::ended);
+        .thenCompose(written -> commitOrAbort(transaction))
+        .thenApply(transaction::reportResult);
   }
 
-  /** Commits a transaction, or aborts it if anything has failed. The coordinator is not contacted if no records were sent and there are no offsets to commit. */
-  private CompletionStage<TransactionResult> end(Transaction<?, ?> transaction) {
-    Throwable failure = transaction.failure();
-    List<GroupRequest.CommitOffsets> commits = failure == null ? transaction.commits() : List.of();
+  /**
+   * Commits a transaction, or aborts it if anything has failed. The coordinator is not contacted if
+   * no records were sent and there are no offsets to commit.
+   */
+  private CompletionStage<TransactionResult> commitOrAbort(Transaction<?, ?> transaction) {
+    Throwable failure = transaction.findAbortReason();
+    List<GroupRequest.CommitOffsets> commits =
+        failure == null ? transaction.offsetCommits() : List.of();
     if (!transaction.hasRecords() && commits.isEmpty()) {
       return CompletableFuture.completedFuture(
           failure == null
@@ -91,14 +102,16 @@ final class TransactionRunner {
               : new TransactionResult.Aborted(failure));
     }
     if (failure == null) {
-      return ask((core, now) -> core.commit(commits, now)).thenApply(this::resultOf);
+      return runOnActor((core, now) -> core.commit(commits, now)).thenApply(this::resultOf);
     }
     // Prefer the coordinator's error to a record's, because it says more, such as who has fenced
     // this producer.
-    return ask(TransactionCore::abort)
+    return runOnActor(TransactionCore::abort)
         .thenApply(this::failureOf)
         .thenApply(
-            own -> new TransactionResult.Aborted(own.error() == ErrorCode.NONE ? failure : own));
+            coordinatorFailure ->
+                new TransactionResult.Aborted(
+                    coordinatorFailure.error() == ErrorCode.NONE ? failure : coordinatorFailure));
   }
 
   private TransactionResult resultOf(TransactionEffect effect) {
@@ -114,27 +127,30 @@ final class TransactionRunner {
 
   private TransactionException failureOf(TransactionEffect effect) {
     TransactionEffect.Failure failure = (TransactionEffect.Failure) effect;
-    return new TransactionException(failure.error(), id, failure.reason());
+    return new TransactionException(failure.error(), transactionalId, failure.reason());
   }
 
-  /** Runs an operation of the core on the transaction actor, and returns the result. The result is {@code Unknown} if the actor stops first. */
-  private CompletionStage<TransactionEffect> ask(
-      BiFunction<TransactionCore, Long, List<TransactionEffect>> input) {
-    CompletableFuture<TransactionEffect> answer = new CompletableFuture<>();
-    call = answer;
-    Uninterruptibly.tell(actor, new TransactionActor.Call(input, answer));
+  /**
+   * Runs an operation of the core on the transaction actor, and returns the result. The result is
+   * {@code Unknown} if the actor stops first.
+   */
+  private CompletionStage<TransactionEffect> runOnActor(
+      BiFunction<TransactionCore, Long, List<TransactionEffect>> operation) {
+    CompletableFuture<TransactionEffect> result = new CompletableFuture<>();
+    pendingResult = result;
+    Uninterruptibly.tell(actor, new TransactionActor.RunOperation(operation, result));
     if (stopped.isDone()) {
-      answer.complete(STOPPED);
+      result.complete(STOPPED);
     }
-    return answer;
+    return result;
   }
 
   /** Rejects further transactions, and completes when the earlier ones have ended. */
   synchronized CompletionStage<Void> close() {
     if (!closed) {
       closed = true;
-      last.thenRun(() -> Uninterruptibly.tell(actor, new TransactionActor.Close()));
+      lastTransaction.thenRun(() -> Uninterruptibly.tell(actor, new TransactionActor.Close()));
     }
-    return last.thenRun(() -> {});
+    return lastTransaction.thenRun(() -> {});
   }
 }

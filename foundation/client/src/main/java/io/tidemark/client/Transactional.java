@@ -48,7 +48,7 @@ public final class Transactional {
    * Divides the buffer memory among transactions, because a flow collects records for further
    * transactions while it writes one.
    */
-  private static final int BUFFER_PARTS = 4;
+  private static final int TRANSACTIONS_PER_BUFFER = 4;
 
   private Transactional() {}
 
@@ -77,7 +77,7 @@ public final class Transactional {
      */
     public <L, W> Envelope<L, W> produce(List<ProducerRecord<L, W>> results) {
       if (!results.isEmpty()) {
-        partitionOffset.claim();
+        partitionOffset.markOutputProduced();
       }
       return new Envelope<>(List.copyOf(results), partitionOffset);
     }
@@ -105,15 +105,16 @@ public final class Transactional {
       throw new IllegalArgumentException(
           "a transactional source must start at its group's offsets; use Subscriptions.topics");
     }
-    return Consumer.feeds(
+    return Consumer.partitionFeeds(
             settings.withIsolationLevel(IsolationLevel.READ_COMMITTED),
             subscription,
-            ConsumerActor.Commits.BY_TRANSACTIONS)
+            ConsumerActor.CommitMode.BY_TRANSACTIONS)
         .flatMapMerge(Consumer.MAX_PARTITIONS, PartitionFeed::source)
         .via(
             new DeserializeStage<>(
                 settings,
-                (from, record) -> new Message<>(record, from.feed().forTransaction(record))));
+                (fetched, record) ->
+                    new Message<>(record, fetched.feed().transactionalOffsetOf(record))));
   }
 
   /**
@@ -126,8 +127,8 @@ public final class Transactional {
   @ApiMayChange
   public static Source<OwnedPartition, Consumer.Control> partitions(
       ConsumerSettings<?, ?> settings, String topic) {
-    return Consumer.feeds(
-            settings, Subscriptions.topics(topic), ConsumerActor.Commits.BY_TRANSACTIONS)
+    return Consumer.partitionFeeds(
+            settings, Subscriptions.topics(topic), ConsumerActor.CommitMode.BY_TRANSACTIONS)
         .map(OwnedPartition::new);
   }
 
@@ -140,26 +141,27 @@ public final class Transactional {
    */
   public static <K, V> Flow<Envelope<K, V>, Envelope<K, V>, NotUsed> flow(
       ProducerSettings<K, V> settings, String transactionalId) {
-    ProducerSettings<K, V> own =
+    ProducerSettings<K, V> producerSettings =
         settings
             .withTransactionalId(transactionalId)
             .withTransactionTimeout(
                 Duration.ofMillis(Math.min(MAX_TIMEOUT_MS, settings.transactionTimeoutMs())));
     return Flow.fromMaterializer(
             (materializer, attributes) -> {
-              Producer<ByteBuffer, ByteBuffer> producer = Producer.create(own.forBytes());
-              CommitterRegistration stage = new CommitterRegistration();
+              Producer<ByteBuffer, ByteBuffer> producer =
+                  Producer.create(producerSettings.forBytes());
+              CommitterRegistration registration = new CommitterRegistration();
               return Flow.<Envelope<K, V>>create()
                   .map(
                       envelope -> {
-                        stage.received(envelope.partitionOffset().read);
-                        return Serialized.of(envelope, own);
+                        registration.registerConsumerOf(envelope.partitionOffset().committable);
+                        return Serialized.of(envelope, producerSettings);
                       })
                   .groupedWeightedWithin(
-                      Math.max(1, own.bufferMemory() / BUFFER_PARTS),
-                      own.parallelism(),
+                      Math.max(1, producerSettings.bufferMemory() / TRANSACTIONS_PER_BUFFER),
+                      producerSettings.parallelism(),
                       Serialized::bytes,
-                      own.commitInterval())
+                      producerSettings.commitInterval())
                   .mapAsync(1, envelopes -> commit(producer, envelopes, materializer))
                   .mapConcat(committed -> committed)
                   .map(Serialized::envelope)
@@ -169,12 +171,17 @@ public final class Transactional {
                   .watchTermination(
                       (notUsed, ended) ->
                           ForeignStages.detach(ended)
-                              .whenComplete((done, why) -> producer.close().thenRun(stage::ended)));
+                              .whenComplete(
+                                  (done, failure) ->
+                                      producer.close().thenRun(registration::deregister)));
             })
         .mapMaterializedValue(ended -> NotUsed.getInstance());
   }
 
-  /** Returns a sink that writes the envelopes in transactions, like {@link #flow}. Its stage completes when all envelopes are committed. */
+  /**
+   * Returns a sink that writes the envelopes in transactions, like {@link #flow}. Its stage
+   * completes when all envelopes are committed.
+   */
   public static <K, V> Sink<Envelope<K, V>, CompletionStage<Done>> sink(
       ProducerSettings<K, V> settings, String transactionalId) {
     return flow(settings, transactionalId)
@@ -208,13 +215,17 @@ public final class Transactional {
       for (ProducerRecord<K, V> it : envelope.records()) {
         ProducerRecord<ByteBuffer, ByteBuffer> record = settings.serialize(it);
         records.add(record);
-        bytes += RecordBatchBuilder.bytesOfOne(record.key(), record.value(), record.headers());
+        bytes +=
+            RecordBatchBuilder.maxBytesForRecord(record.key(), record.value(), record.headers());
       }
       return new Serialized<>(envelope, records, bytes, null);
     }
   }
 
-  /** Writes the envelopes' records and offsets in one transaction. The stage completes with the envelopes if the transaction is committed, and fails otherwise. */
+  /**
+   * Writes the envelopes' records and offsets in one transaction. The stage completes with the
+   * envelopes if the transaction is committed, and fails otherwise.
+   */
   private static <K, V> CompletionStage<List<Serialized<K, V>>> commit(
       Producer<ByteBuffer, ByteBuffer> producer,
       List<Serialized<K, V>> envelopes,
@@ -232,11 +243,18 @@ public final class Transactional {
               return ForeignStages.detach(
                   Source.from(envelopes)
                       .mapConcat(Serialized::records)
-                      .mapAsync(1, transaction::sendWithRoom)
+                      .mapAsync(1, transaction::sendWhenBufferHasRoom)
                       .run(materializer));
             })
         .thenApply(ConsumerHandle::failureOf)
-        .thenAccept(failure -> { if (failure == null) { committed.complete(envelopes); } else { committed.completeExceptionally(failure); } });
+        .thenAccept(
+            failure -> {
+              if (failure == null) {
+                committed.complete(envelopes);
+              } else {
+                committed.completeExceptionally(failure);
+              }
+            });
     return committed;
   }
 }

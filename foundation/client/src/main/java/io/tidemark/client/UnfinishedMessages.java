@@ -16,8 +16,8 @@ import java.util.TreeMap;
  * described in {@code docs/internals/storage-format.md}.
  */
 final class UnfinishedMessages {
-  private static final String PARKED_QUEUE = "\0q";
-  private static final String SENT_TO = "\0m\0";
+  private static final String PARKED_QUEUE_KEY_PREFIX = "\0q";
+  private static final String SENT_MESSAGE_KEY_PREFIX = "\0m\0";
 
   private final String type;
   private final Set<String> parkedQueues = new HashSet<>();
@@ -26,7 +26,7 @@ final class UnfinishedMessages {
    * The offset of the last message sent to each state machine type. An entry is removed once all
    * messages to that type are acknowledged.
    */
-  private final SortedMap<String, Long> lastSent = new TreeMap<>();
+  private final SortedMap<String, Long> lastSentOffsets = new TreeMap<>();
 
   UnfinishedMessages(String type) {
     this.type = type;
@@ -35,24 +35,28 @@ final class UnfinishedMessages {
   /** Updates the parked and undelivered messages from the partition's next record. */
   void apply(Record record) {
     String key = record.key() == null ? "" : UTF_8.decode(record.key().duplicate()).toString();
-    if (key.startsWith(PARKED_QUEUE)) {
+    if (key.startsWith(PARKED_QUEUE_KEY_PREFIX)) {
       if (record.value() == null) {
         parkedQueues.remove(key);
       } else {
         parkedQueues.add(key);
       }
-    } else if (key.startsWith(SENT_TO)) {
-      String receiver = key.substring(SENT_TO.length());
+    } else if (key.startsWith(SENT_MESSAGE_KEY_PREFIX)) {
+      String receiver = key.substring(SENT_MESSAGE_KEY_PREFIX.length());
       if (record.headers().stream().anyMatch(it -> it.key().equals(KeepFromHeader.KEEP_ALL))) {
-        lastSent.put(receiver, record.offset());
-      } else if (lastSent.getOrDefault(receiver, -1L) < KeepFromHeader.of(record)) {
-        lastSent.remove(receiver);
+        lastSentOffsets.put(receiver, record.offset());
+      } else if (lastSentOffsets.getOrDefault(receiver, -1L)
+          < KeepFromHeader.keepFromOffset(record)) {
+        lastSentOffsets.remove(receiver);
       }
     }
   }
 
-  /** Returns an error message that says which messages are parked or undelivered and what to do about them, or empty if there are none. */
-  Optional<String> obstacle() {
+  /**
+   * Returns an error message that says which messages are parked or undelivered and what to do
+   * about them, or empty if there are none.
+   */
+  Optional<String> describeProblem() {
     if (!parkedQueues.isEmpty()) {
       return Optional.of(
           ("it has parked messages, whose senders would never get an outcome. Run the type, list them"
@@ -60,7 +64,7 @@ final class UnfinishedMessages {
               .formatted(type));
     }
     // Ignore messages within the type, because their senders and receivers are removed together.
-    return lastSent.keySet().stream()
+    return lastSentOffsets.keySet().stream()
         .filter(receiver -> !receiver.equals(type))
         .findFirst()
         .map(

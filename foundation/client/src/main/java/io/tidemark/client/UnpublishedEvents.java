@@ -16,34 +16,37 @@ import java.util.TreeMap;
  * application's code.
  */
 final class UnpublishedEvents {
-  private static final String COMPACTION_LIMIT = "\0h\0";
+  private static final String COMPACTION_LIMIT_KEY_PREFIX = "\0h\0";
   private static final String EVENT_TYPE_HEADER = "type";
 
   /** The offset below which each outbox is known to have published everything. */
-  private final SortedMap<String, Long> limits = new TreeMap<>();
+  private final SortedMap<String, Long> compactionLimits = new TreeMap<>();
 
-  private long lastEvent = -1;
+  private long lastEventOffset = -1;
 
-  /** Updates the outboxes' compaction limits, or the offset of the last event, from the partition's next record. */
+  /**
+   * Updates the outboxes' compaction limits, or the offset of the last event, from the partition's
+   * next record.
+   */
   void apply(Record record) {
     String key = record.key() == null ? "" : UTF_8.decode(record.key().duplicate()).toString();
     ByteBuffer value = record.value();
-    if (key.startsWith(COMPACTION_LIMIT)) {
-      String outbox = key.substring(COMPACTION_LIMIT.length());
+    if (key.startsWith(COMPACTION_LIMIT_KEY_PREFIX)) {
+      String outbox = key.substring(COMPACTION_LIMIT_KEY_PREFIX.length());
       if (value == null) {
-        limits.remove(outbox);
+        compactionLimits.remove(outbox);
       } else {
-        limits.put(outbox, new FieldReader(value).number());
+        compactionLimits.put(outbox, new FieldReader(value).readVarlong());
       }
     } else if (!key.startsWith("\0")
         && record.headers().stream().anyMatch(it -> it.key().equals(EVENT_TYPE_HEADER))) {
-      lastEvent = record.offset();
+      lastEventOffset = record.offset();
     }
   }
 
   /** Returns the offset of the last event, or −1 if there is none. */
-  long lastEvent() {
-    return lastEvent;
+  long lastEventOffset() {
+    return lastEventOffset;
   }
 
   /**
@@ -51,8 +54,8 @@ final class UnpublishedEvents {
    * outbox's commits with a delay, so only its consumer group knows whether it is really behind.
    */
   List<String> outboxesToCheck() {
-    return limits.entrySet().stream()
-        .filter(limit -> limit.getValue() <= lastEvent)
+    return compactionLimits.entrySet().stream()
+        .filter(limit -> limit.getValue() <= lastEventOffset)
         .map(Map.Entry::getKey)
         .toList();
   }

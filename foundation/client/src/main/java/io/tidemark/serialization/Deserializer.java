@@ -76,8 +76,8 @@ public interface Deserializer<T> {
    */
   static <T> Deserializer<T> ofSystem(ClassicActorSystemProvider system, Class<T> type) {
     ActorSystem<?> typed = Adapter.toTyped(system.classicSystem());
-    ActorSystemCodec bytes = new ActorSystemCodec(typed);
+    ActorSystemCodec codec = new ActorSystemCodec(typed);
     ExpectedClassCheck expected = new ExpectedClassCheck(typed, type);
-    return (topic, data) -> type.cast(bytes.read(data, expected));
+    return (topic, data) -> type.cast(codec.decode(data, expected));
   }
 }

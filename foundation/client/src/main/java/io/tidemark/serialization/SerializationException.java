@@ -28,7 +28,7 @@ public final class SerializationException extends TidemarkException {
         "the %s of a record %s cannot be %s: %s"
             .formatted(
                 part.name().toLowerCase(Locale.ROOT),
-                place(topic, partition, offset),
+                describePosition(topic, partition, offset),
                 offset < 0 ? "serialized" : "deserialized",
                 cause.toString().lines().findFirst().orElse("")),
         cause);
@@ -38,9 +38,9 @@ public final class SerializationException extends TidemarkException {
     this.offset = offset;
   }
 
-  private static String place(String topic, int partition, long offset) {
-    String where = partition < 0 ? "topic " + topic : topic + "-" + partition;
-    return offset < 0 ? "for " + where : "of " + where + " at offset " + offset;
+  private static String describePosition(String topic, int partition, long offset) {
+    String location = partition < 0 ? "topic " + topic : topic + "-" + partition;
+    return offset < 0 ? "for " + location : "of " + location + " at offset " + offset;
   }
 
   /** Returns whether the key or the value failed. */

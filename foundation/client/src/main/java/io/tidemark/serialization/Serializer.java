@@ -71,12 +71,13 @@ public interface Serializer<T> {
   }
 
   /**
-   * Returns a serializer that delegates to the one in the actor system's {@code akka.actor.serialization-bindings}. Its ID
-   * and manifest precede the bytes, so that {@link Deserializer#ofSystem} can read them.
+   * Returns a serializer that delegates to the one in the actor system's {@code
+   * akka.actor.serialization-bindings}. Its ID and manifest precede the bytes, so that {@link
+   * Deserializer#ofSystem} can read them.
    */
   static <T> Serializer<T> ofSystem(ClassicActorSystemProvider system) {
     ActorSystem<?> typed = Adapter.toTyped(system.classicSystem());
-    ActorSystemCodec bytes = new ActorSystemCodec(typed);
-    return (topic, data) -> bytes.of(data);
+    ActorSystemCodec codec = new ActorSystemCodec(typed);
+    return (topic, data) -> codec.encode(data);
   }
 }

@@ -20,8 +20,8 @@ class ClientFrameTest {
   @Test
   void a_record_too_large_for_the_client_transport_is_rejected_at_once() {
     // A data connection could carry the record, but its fallback to Artery could not.
-    String akkasOwn = "akka.remote.artery.advanced.maximum-frame-size = 256 KiB";
-    ActorTestKit kit = ActorTestKit.create("client", FakeBroker.config(akkasOwn));
+    String defaultFrameSize = "akka.remote.artery.advanced.maximum-frame-size = 256 KiB";
+    ActorTestKit kit = ActorTestKit.create("client", FakeBroker.config(defaultFrameSize));
     try {
       FakeBroker broker = new FakeBroker(kit.system(), 1);
       broker.maxBatchBytes = 1 << 20;
@@ -33,9 +33,9 @@ class ClientFrameTest {
       CompletableFuture<?> sent =
           producer.send(new ProducerRecord<>("orders", "x".repeat(600_000))).toCompletableFuture();
 
-      ExecutionException refused =
+      ExecutionException rejection =
           assertThrows(ExecutionException.class, () -> sent.get(30, TimeUnit.SECONDS));
-      ProducerException failure = assertInstanceOf(ProducerException.class, refused.getCause());
+      ProducerException failure = assertInstanceOf(ProducerException.class, rejection.getCause());
       assertEquals(ErrorCode.MESSAGE_TOO_LARGE, failure.error());
       assertTrue(failure.getMessage().contains("maximum-frame-size"), failure.getMessage());
     } finally {

@@ -31,11 +31,11 @@ import org.junit.jupiter.api.Test;
 
 class CommitterTest {
   private static final UUID TOPIC = new UUID(7, 7);
-  private static final String PATIENT =
+  private static final String LONG_TIMEOUTS =
       "akka.actor.testkit.typed { single-expect-default = 60 s, filter-leeway = 60 s }";
 
   private final ActiveCommitterCount committers = new ActiveCommitterCount();
-  private final OffsetGapDetector order = new OffsetGapDetector();
+  private final OffsetGapDetector gapDetector = new OffsetGapDetector();
   private ActorTestKit kit;
   private TidemarkClient client;
   private TestProbe<ConsumerActor.Command> consumer;
@@ -43,7 +43,7 @@ class CommitterTest {
 
   @BeforeEach
   void startConsumer() {
-    kit = ActorTestKit.create("client", FakeBroker.config(PATIENT));
+    kit = ActorTestKit.create("client", FakeBroker.config(LONG_TIMEOUTS));
     client = new FakeBroker(kit.system(), 1).client(kit.system());
     consumer = kit.createTestProbe();
     handle =
@@ -63,20 +63,24 @@ class CommitterTest {
     return stage.toCompletableFuture().get(60, TimeUnit.SECONDS);
   }
 
-  private static CommittedOffset behind(int partition, long offset) {
+  private static CommittedOffset positionAfter(int partition, long offset) {
     return new CommittedOffset(new PartitionId(TOPIC, partition), offset + 1, 0);
   }
 
-  private CommittableOffset read(int partition, long offset) {
+  private CommittableOffset consumed(int partition, long offset) {
     return new CommittableOffset(
-        new TopicPartition("orders", partition), offset, behind(partition, offset), handle, order);
+        new TopicPartition("orders", partition),
+        offset,
+        positionAfter(partition, offset),
+        handle,
+        gapDetector);
   }
 
   @Test
   void offsets_that_arrive_during_a_commit_are_committed_right_after_it() throws Exception {
     var stream =
         Source.range(0, 104)
-            .map(offset -> read(0, offset))
+            .map(offset -> consumed(0, offset))
             .watchTermination(Keep.right())
             .via(Committer.batchFlow(CommitterSettings.create(client).withMaxBatch(10)))
             .map(CommittableOffsetBatch::size)
@@ -89,16 +93,16 @@ class CommitterTest {
     var second = consumer.expectMessageClass(ConsumerActor.Commit.class);
     second.result().complete(Done.getInstance());
 
-    assertEquals(List.of(behind(0, 9)), first.offsets());
-    assertEquals(List.of(behind(0, 104)), second.offsets());
+    assertEquals(List.of(positionAfter(0, 9)), first.offsets());
+    assertEquals(List.of(positionAfter(0, 104)), second.offsets());
     assertEquals(List.of(10, 95), get(stream.second()));
   }
 
   @Test
   void a_pending_commit_fails_when_its_consumer_stops() throws Exception {
-    var commit = read(0, 0).commit();
+    var commit = consumed(0, 0).commit();
 
-    handle.ended().complete(Done.getInstance());
+    handle.terminated().complete(Done.getInstance());
 
     String error = get(commit.handle((done, failure) -> failure.toString()));
     assertThat(error).contains("has already stopped");
@@ -106,11 +110,12 @@ class CommitterTest {
 
   @Test
   void a_batch_commits_the_furthest_offset_of_each_partition() {
-    CommittableOffsetBatch.of(List.of(read(0, 4), read(0, 5), read(1, 8), read(1, 7), read(0, 3)))
+    CommittableOffsetBatch.of(
+            List.of(consumed(0, 4), consumed(0, 5), consumed(1, 8), consumed(1, 7), consumed(0, 3)))
         .commit();
 
     var commit = consumer.expectMessageClass(ConsumerActor.Commit.class);
-    assertEquals(Set.of(behind(0, 5), behind(1, 8)), Set.copyOf(commit.offsets()));
+    assertEquals(Set.of(positionAfter(0, 5), positionAfter(1, 8)), Set.copyOf(commit.offsets()));
   }
 
   @Test
@@ -123,7 +128,7 @@ class CommitterTest {
                   if (offset == 202) {
                     isFull.complete(null);
                   }
-                  return read(0, offset);
+                  return consumed(0, offset);
                 })
             .via(Committer.batchFlow(CommitterSettings.create(client).withMaxBatch(2)))
             .map(CommittableOffsetBatch::size)
@@ -136,20 +141,21 @@ class CommitterTest {
     var last = consumer.expectMessageClass(ConsumerActor.Commit.class);
     last.result().complete(Done.getInstance());
 
-    assertEquals(List.of(behind(0, 250)), last.offsets());
+    assertEquals(List.of(positionAfter(0, 250)), last.offsets());
     assertEquals(List.of(2, 200, 48), get(sizes));
   }
 
   @Test
   void a_batch_that_stays_small_is_committed_after_max_interval() {
-    Source.single(read(0, 7))
+    Source.single(consumed(0, 7))
         .concat(Source.never())
         .runWith(
             Committer.sink(CommitterSettings.create(client).withMaxInterval(Duration.ofMillis(10))),
             kit.system());
 
     assertEquals(
-        List.of(behind(0, 7)), consumer.expectMessageClass(ConsumerActor.Commit.class).offsets());
+        List.of(positionAfter(0, 7)),
+        consumer.expectMessageClass(ConsumerActor.Commit.class).offsets());
   }
 
   @Test
@@ -158,7 +164,7 @@ class CommitterTest {
     var stream =
         Source.range(0, 1)
             .filter(offset -> offset == 0 || !hasFirst.complete(null))
-            .map(offset -> read(0, offset))
+            .map(offset -> consumed(0, offset))
             .concat(Source.never())
             .via(
                 Committer.flow(
@@ -171,27 +177,28 @@ class CommitterTest {
     stream.shutdown();
 
     assertEquals(
-        List.of(behind(0, 0)), consumer.expectMessageClass(ConsumerActor.Commit.class).offsets());
+        List.of(positionAfter(0, 0)),
+        consumer.expectMessageClass(ConsumerActor.Commit.class).offsets());
   }
 
   @Test
   void committers_count_as_finished_only_after_at_least_one_has_registered_and_all_have_stopped() {
-    assertFalse(committers.haveEnded());
+    assertFalse(committers.haveAllStopped());
     var stages = List.of(new CommitterRegistration(), new CommitterRegistration());
-    stages.forEach(it -> it.received(read(0, 0)));
-    stages.forEach(it -> it.received(read(1, 0)));
-    stages.get(0).ended();
-    assertFalse(committers.haveEnded());
+    stages.forEach(it -> it.registerConsumerOf(consumed(0, 0)));
+    stages.forEach(it -> it.registerConsumerOf(consumed(1, 0)));
+    stages.get(0).deregister();
+    assertFalse(committers.haveAllStopped());
 
-    stages.get(1).ended();
+    stages.get(1).deregister();
 
-    assertTrue(committers.haveEnded());
+    assertTrue(committers.haveAllStopped());
   }
 
   @Test
   void committing_an_offset_after_a_higher_offset_logs_a_warning() {
-    CommittableOffset slow = read(0, 0);
-    read(0, 1).commit();
+    CommittableOffset slow = consumed(0, 0);
+    consumed(0, 1).commit();
 
     LoggingTestKit.warn(slow + " is committed after").expect(kit.system(), slow::commit);
   }
@@ -200,7 +207,7 @@ class CommitterTest {
   void committing_each_offset_twice_logs_one_warning() {
     var parts =
         Source.range(0, 2)
-            .map(offset -> read(0, offset))
+            .map(offset -> consumed(0, offset))
             .mapConcat(it -> List.of(it, it))
             .to(Committer.sink(CommitterSettings.create(client)));
 
@@ -210,13 +217,14 @@ class CommitterTest {
   @Test
   void a_stream_that_allows_gaps_commits_past_dropped_messages() {
     Source.range(0, 2)
-        .map(offset -> read(0, offset))
+        .map(offset -> consumed(0, offset))
         .drop(2)
         .runWith(
             Committer.sink(CommitterSettings.create(client).withGapsAllowed().withMaxBatch(5)),
             kit.system());
 
     assertEquals(
-        List.of(behind(0, 2)), consumer.expectMessageClass(ConsumerActor.Commit.class).offsets());
+        List.of(positionAfter(0, 2)),
+        consumer.expectMessageClass(ConsumerActor.Commit.class).offsets());
   }
 }

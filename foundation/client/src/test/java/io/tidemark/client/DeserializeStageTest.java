@@ -57,7 +57,7 @@ class DeserializeStageTest {
       var settings = settings(kit);
       FetchMemoryLimiter memory = new FetchMemoryLimiter(1 << 20);
       PartitionFeed feed = feed(settings, memory);
-      var run = new PartitionFeed.Run(memory.open());
+      var run = new PartitionFeed.Materialization(memory.openShare());
       var counted =
           Source.range(1, 500)
               .map(
@@ -89,7 +89,8 @@ class DeserializeStageTest {
           FetchedRecordsTest.fetched(1_000, FetchedRecordsTest.batch(0, 1_000, EPOCH));
       SinkQueueWithCancel<Long> emitted =
           Source.single(
-                  new PartitionFeed.Fetched(feed, fetched, 0, new PartitionFeed.Run(memory.open())))
+                  new PartitionFeed.Fetched(
+                      feed, fetched, 0, new PartitionFeed.Materialization(memory.openShare())))
               .via(new DeserializeStage<>(settings, (from, record) -> record.offset()))
               .runWith(Sink.queue(), kit.system());
       long last = get(emitted.pull()).orElseThrow();
@@ -102,7 +103,7 @@ class DeserializeStageTest {
         last = next.get();
       }
       assertThat(last).as("all of them were emitted").isLessThan(999);
-      assertEquals(new CommittedOffset(ID, last + 1, EPOCH), feed.end());
+      assertEquals(new CommittedOffset(ID, last + 1, EPOCH), feed.finalPosition());
     } finally {
       kit.shutdownTestKit();
     }

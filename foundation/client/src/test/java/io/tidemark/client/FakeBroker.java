@@ -41,7 +41,7 @@ final class FakeBroker {
 
   private final int partitions;
   private final String address;
-  private final List<Ask> held = new ArrayList<>();
+  private final List<Ask> withheldRequests = new ArrayList<>();
   private final List<Record> written = new ArrayList<>();
   private final Map<Integer, Long> nextOffset = new HashMap<>();
 
@@ -49,12 +49,12 @@ final class FakeBroker {
   volatile int maxBatchBytes = MAX_BATCH_BYTES;
 
   /** Whether it answers a request for a producer ID only when the next one arrives. */
-  volatile boolean givesIdsLate;
+  volatile boolean delaysProducerIds;
 
   private final List<AskController> idRequests = new ArrayList<>();
-  private boolean holds;
-  private int unanswered;
-  private int mostUnanswered;
+  private boolean withholdsResponses;
+  private int pendingRecords;
+  private int maxPendingRecords;
   private long nextProducerId;
 
   /** What an actor system needs for it, before anything else. */
@@ -98,15 +98,15 @@ final class FakeBroker {
     return Behaviors.receive(BrokerMessage.class)
         .onMessage(
             DescribeTopic.class,
-            asked -> {
-              asked.replyTo().tell(description(asked.topic()));
+            request -> {
+              request.replyTo().tell(description(request.topic()));
               return Behaviors.same();
             })
         .onMessage(
             AskController.class,
-            asked -> {
-              idRequests.add(asked);
-              while (idRequests.size() > (givesIdsLate ? 1 : 0)) {
+            request -> {
+              idRequests.add(request);
+              while (idRequests.size() > (delaysProducerIds ? 1 : 0)) {
                 AskController oldest = idRequests.remove(0);
                 ProducerIdGiven given = new ProducerIdGiven(ErrorCode.NONE, nextProducerId++);
                 oldest.replyTo().tell(new ControllerAnswered(oldest.requestId(), given));
@@ -135,19 +135,19 @@ final class FakeBroker {
         .onMessage(
             Ask.class,
             produce -> {
-              produced(produce);
+              handleProduce(produce);
               return Behaviors.same();
             })
         .build();
   }
 
-  private synchronized void produced(Ask produce) {
-    unanswered += batchOf(produce).recordCount();
-    mostUnanswered = Math.max(mostUnanswered, unanswered);
-    if (holds) {
-      held.add(produce);
+  private synchronized void handleProduce(Ask produce) {
+    pendingRecords += batchOf(produce).recordCount();
+    maxPendingRecords = Math.max(maxPendingRecords, pendingRecords);
+    if (withholdsResponses) {
+      withheldRequests.add(produce);
     } else {
-      answer(produce);
+      acknowledge(produce);
     }
   }
 
@@ -155,9 +155,9 @@ final class FakeBroker {
     return RecordBatch.at(((ProduceRequest) produce.request()).batches(), 0);
   }
 
-  private void answer(Ask produce) {
+  private void acknowledge(Ask produce) {
     RecordBatch batch = batchOf(produce);
-    unanswered -= batch.recordCount();
+    pendingRecords -= batch.recordCount();
     batch.records().forEach(written::add);
     int partition = produce.request().partition().partition();
     long offset = nextOffset.merge(partition, (long) batch.recordCount(), Long::sum);
@@ -175,23 +175,23 @@ final class FakeBroker {
   }
 
   /** From now on requests are kept. */
-  synchronized void hold() {
-    holds = true;
+  synchronized void withholdResponses() {
+    withholdsResponses = true;
   }
 
-  synchronized void release() {
-    holds = false;
-    held.forEach(this::answer);
-    held.clear();
+  synchronized void releaseResponses() {
+    withholdsResponses = false;
+    withheldRequests.forEach(this::acknowledge);
+    withheldRequests.clear();
   }
 
-  synchronized int unanswered() {
-    return unanswered;
+  synchronized int pendingRecords() {
+    return pendingRecords;
   }
 
   /** The most records that were here without an answer at one time. */
-  synchronized int mostUnanswered() {
-    return mostUnanswered;
+  synchronized int maxPendingRecords() {
+    return maxPendingRecords;
   }
 
   /** In the order in which they were acknowledged. */

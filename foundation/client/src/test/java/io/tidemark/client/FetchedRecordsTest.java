@@ -27,12 +27,14 @@ class FetchedRecordsTest {
 
   private static ByteBuffer marker(long offset, int epoch) {
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 1_024);
-    batch.producer(/* producerId= */ 7, /* producerEpoch= */ (short) 0, /* baseSequence= */ -1).append(/* timestamp= */ 0, /* key= */ null, /* value= */ null, List.of());
+    batch
+        .setProducer(/* producerId= */ 7, /* producerEpoch= */ (short) 0, /* baseSequence= */ -1)
+        .append(/* timestamp= */ 0, /* key= */ null, /* value= */ null, List.of());
     return batch.buildControl(offset, epoch);
   }
 
   /** A batch that covers more offsets than it has records, as compaction leaves it. */
-  private static ByteBuffer cleaned(long baseOffset, int records, int offsets) {
+  private static ByteBuffer compactedBatch(long baseOffset, int records, int offsets) {
     ByteBuffer batch = batch(baseOffset, Math.max(1, records), /* epoch= */ 1).slice();
     if (records == 0) {
       batch.limit(RecordBatch.HEADER_BYTES).putInt(8, batch.limit() - 12).putInt(57, 0);
@@ -46,7 +48,10 @@ class FetchedRecordsTest {
   static FetchedRecords fetched(long highWatermark, ByteBuffer... batches) {
     ByteBuffer all = ByteBuffer.allocate(64 << 10);
     List.of(batches).forEach(all::put);
-    FetchResponse response = FetchResponse.of(highWatermark, /* logStartOffset= */ 0, /* leaderId= */ 1, /* leaderEpoch= */ 9).withRecords(all.flip());
+    FetchResponse response =
+        FetchResponse.of(
+                highWatermark, /* logStartOffset= */ 0, /* leaderId= */ 1, /* leaderEpoch= */ 9)
+            .withRecords(all.flip());
     return new FetchedRecords("orders", new UUID(1, 1), 0, response, 0, Long.MAX_VALUE);
   }
 
@@ -60,18 +65,42 @@ class FetchedRecordsTest {
   void the_next_offset_after_a_batch_skips_the_transaction_markers_that_follow() {
     assertEquals(
         List.of(1L, 4L, 5L),
-        nextOffsets(fetched(/* highWatermark= */ 5, batch(/* baseOffset= */ 0, /* records= */ 2, /* epoch= */ 1), marker(/* offset= */ 2, /* epoch= */ 1), marker(/* offset= */ 3, /* epoch= */ 1), batch(/* baseOffset= */ 4, /* records= */ 1, /* epoch= */ 1))));
+        nextOffsets(
+            fetched(
+                /* highWatermark= */ 5,
+                batch(/* baseOffset= */ 0, /* records= */ 2, /* epoch= */ 1),
+                marker(/* offset= */ 2, /* epoch= */ 1),
+                marker(/* offset= */ 3, /* epoch= */ 1),
+                batch(/* baseOffset= */ 4, /* records= */ 1, /* epoch= */ 1))));
   }
 
   @Test
   void the_next_offset_after_a_batch_skips_compacted_offsets_and_empty_batches() {
-    assertEquals(List.of(1L, 9L), nextOffsets(fetched(/* highWatermark= */ 9, cleaned(/* baseOffset= */ 0, /* records= */ 2, /* offsets= */ 5), cleaned(/* baseOffset= */ 5, /* records= */ 0, /* offsets= */ 4))));
+    assertEquals(
+        List.of(1L, 9L),
+        nextOffsets(
+            fetched(
+                /* highWatermark= */ 9,
+                compactedBatch(/* baseOffset= */ 0, /* records= */ 2, /* offsets= */ 5),
+                compactedBatch(/* baseOffset= */ 5, /* records= */ 0, /* offsets= */ 4))));
   }
 
   @Test
   void the_next_offset_does_not_skip_a_marker_in_a_later_leader_epoch_or_at_the_high_watermark() {
-    assertEquals(List.of(1L), nextOffsets(fetched(/* highWatermark= */ 2, batch(/* baseOffset= */ 0, /* records= */ 1, /* epoch= */ 1), marker(/* offset= */ 1, /* epoch= */ 2))));
-    assertEquals(List.of(1L), nextOffsets(fetched(/* highWatermark= */ 1, batch(/* baseOffset= */ 0, /* records= */ 1, /* epoch= */ 1), marker(/* offset= */ 1, /* epoch= */ 1))));
+    assertEquals(
+        List.of(1L),
+        nextOffsets(
+            fetched(
+                /* highWatermark= */ 2,
+                batch(/* baseOffset= */ 0, /* records= */ 1, /* epoch= */ 1),
+                marker(/* offset= */ 1, /* epoch= */ 2))));
+    assertEquals(
+        List.of(1L),
+        nextOffsets(
+            fetched(
+                /* highWatermark= */ 1,
+                batch(/* baseOffset= */ 0, /* records= */ 1, /* epoch= */ 1),
+                marker(/* offset= */ 1, /* epoch= */ 1))));
   }
 
   @Test

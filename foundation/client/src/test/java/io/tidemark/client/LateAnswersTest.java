@@ -13,7 +13,6 @@ import io.tidemark.client.internal.transport.ClusterNodes;
 import io.tidemark.client.internal.transport.RequestRetrier;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.group.GroupResponse;
-import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.BrokerMessage.GroupAnswered;
 import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
@@ -32,11 +31,20 @@ import org.junit.jupiter.api.Test;
 
 /** Brokers answer a request only after the client has begun its next attempt. */
 class LateAnswersTest implements BrokerTransport {
-  
-  private static final TopicDescribed TOPIC =
-      new TopicDescribed(ErrorCode.NONE, "orders", /* topicId= */ null, /* maxBatchBytes= */ 0, List.of(ClientFixtures.ONLY_ON_BROKER_1), Map.of(1, "a:1"), /* unfenced= */ List.of(1), /* controllerId= */ 1);
 
-  private final BlockingQueue<CompletableFuture<Object>> asked = new LinkedBlockingQueue<>();
+  private static final TopicDescribed TOPIC =
+      new TopicDescribed(
+          ErrorCode.NONE,
+          "orders",
+          /* topicId= */ null,
+          /* maxBatchBytes= */ 0,
+          List.of(ClientFixtures.ONLY_ON_BROKER_1),
+          Map.of(1, "a:1"),
+          /* unfenced= */ List.of(1),
+          /* controllerId= */ 1);
+
+  private final BlockingQueue<CompletableFuture<Object>> pendingRequests =
+      new LinkedBlockingQueue<>();
   private final ClusterNodes nodes = new ClusterNodes(this, List.of("a:1", "b:1"));
 
   @Test
@@ -44,8 +52,8 @@ class LateAnswersTest implements BrokerTransport {
       throws Exception {
     TestInbox<TopicDescribed> reader = TestInbox.create();
     nodes.describe("orders", reader.getRef());
-    var first = next();
-    assertNotNull(next());
+    var first = awaitRequest();
+    assertNotNull(awaitRequest());
 
     first.complete(TOPIC);
 
@@ -58,15 +66,15 @@ class LateAnswersTest implements BrokerTransport {
       throws Exception {
     var retrier = new RequestRetrier(nodes, Duration.ofMinutes(1));
     var commit = new GroupCoordinatorClient(nodes, retrier).commit("billing", List.of());
-    next().complete(TOPIC);
-    var firstCommit = next();
-    var secondLookUp = next();
+    awaitRequest().complete(TOPIC);
+    var firstCommit = awaitRequest();
+    var secondLookup = awaitRequest();
 
     firstCommit.complete(new GroupAnswered(0, new GroupResponse.Done(ErrorCode.NONE)));
     commit.toCompletableFuture().get(10, SECONDS);
-    secondLookUp.complete(TOPIC);
+    secondLookup.complete(TOPIC);
 
-    assertNull(asked.poll());
+    assertNull(pendingRequests.poll());
   }
 
   @Test
@@ -78,35 +86,37 @@ class LateAnswersTest implements BrokerTransport {
         new RequestRetrier(nodes, Duration.ofSeconds(1))
             .retryUntilFinal(
                 left -> {
-                  var answer =
+                  var response =
                       nodes.askAny(
                           TopicDescribed.class,
                           it -> new BrokerMessage.DescribeTopic("orders", it),
                           Duration.ofMinutes(1));
-                  asked.remove().complete(attempts.incrementAndGet() < 25 ? restoring : TOPIC);
-                  return answer;
+                  pendingRequests
+                      .remove()
+                      .complete(attempts.incrementAndGet() < 25 ? restoring : TOPIC);
+                  return response;
                 },
                 Duration.ofSeconds(1),
-                answer -> true);
+                response -> true);
 
     assertEquals(TOPIC, call.toCompletableFuture().get(30, SECONDS));
   }
 
-  private CompletableFuture<Object> next() throws InterruptedException {
-    return asked.poll(30, SECONDS);
+  private CompletableFuture<Object> awaitRequest() throws InterruptedException {
+    return pendingRequests.poll(30, SECONDS);
   }
 
   @Override
   public <T> CompletionStage<Object> ask(
-      String address, Function<ActorRef<T>, BrokerMessage> question, Duration timeout) {
-    var answer = new CompletableFuture<>().orTimeout(timeout.toNanos(), NANOSECONDS);
-    asked.add(answer);
-    return answer;
+      String address, Function<ActorRef<T>, BrokerMessage> createRequest, Duration timeout) {
+    var response = new CompletableFuture<>().orTimeout(timeout.toNanos(), NANOSECONDS);
+    pendingRequests.add(response);
+    return response;
   }
 
   @Override
   public void tell(String address, BrokerMessage message) {}
 
   @Override
-  public void tellReplica(String address, ReplicaMessage.Ask ask) {}
+  public void tellReplica(String address, ReplicaMessage.Ask request) {}
 }

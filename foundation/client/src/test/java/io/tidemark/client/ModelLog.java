@@ -10,7 +10,7 @@ import java.util.List;
  * of idempotence the batches that they came in. What is not committed may be lost with a leader.
  */
 public final class ModelLog {
-  private static final int REMEMBERED = 5;
+  private static final int BATCHES_PER_PRODUCER = 5;
 
   /** A leader knows this many batches of each producer. */
   private record Appended(long producerId, int sequence, int count, long offset) {}
@@ -29,27 +29,28 @@ public final class ModelLog {
    * @param error NONE when the batch is in the log
    * @param end the offset behind it
    */
-  public record Verdict(ErrorCode error, long offset, long end) {}
+  public record AppendResult(ErrorCode error, long offset, long end) {}
 
-  public Verdict append(RecordBatch batch, List<Long> itsTokens) {
+  public AppendResult append(RecordBatch batch, List<Long> batchTokens) {
     List<Appended> known =
         batches.stream().filter(it -> it.producerId() == batch.producerId()).toList();
     if (batch.hasProducerId() && !known.isEmpty()) {
-      for (Appended it : known.subList(Math.max(0, known.size() - REMEMBERED), known.size())) {
+      for (Appended it :
+          known.subList(Math.max(0, known.size() - BATCHES_PER_PRODUCER), known.size())) {
         if (it.sequence() == batch.baseSequence() && it.count() == batch.recordCount()) {
-          return new Verdict(ErrorCode.NONE, it.offset(), it.offset() + it.count());
+          return new AppendResult(ErrorCode.NONE, it.offset(), it.offset() + it.count());
         }
       }
       Appended last = known.get(known.size() - 1);
       if (batch.baseSequence() != last.sequence() + last.count()) {
-        return new Verdict(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, -1, -1);
+        return new AppendResult(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, -1, -1);
       }
     }
     long offset = tokens.size();
     batches.add(
         new Appended(batch.producerId(), batch.baseSequence(), batch.recordCount(), offset));
-    tokens.addAll(itsTokens);
-    return new Verdict(ErrorCode.NONE, offset, tokens.size());
+    tokens.addAll(batchTokens);
+    return new AppendResult(ErrorCode.NONE, offset, tokens.size());
   }
 
   public void commit() {
@@ -67,12 +68,13 @@ public final class ModelLog {
   }
 
   /**
-   * @param lost how many of the youngest batches, none of them committed, the new leader lacks
+   * @param lostBatches how many of the youngest batches, none of them committed, the new leader
+   *     lacks
    */
-  public void leaderIs(int newLeader, int lost) {
+  public void changeLeader(int newLeader, int lostBatches) {
     leader = newLeader;
     epoch++;
-    for (int i = 0; i < lost; i++) {
+    for (int i = 0; i < lostBatches; i++) {
       Appended last = batches.remove(batches.size() - 1);
       tokens.subList((int) last.offset(), tokens.size()).clear();
     }

@@ -21,7 +21,7 @@ class ProducerModelTest {
     Random seeds = new Random(SEED);
     int acknowledged = 0;
     int failed = 0;
-    int refused = 0;
+    int rejected = 0;
     for (int round = 0; round < ROUNDS; round++) {
       ProducerModel model = new ProducerModel(seeds.nextLong());
       try {
@@ -35,12 +35,13 @@ class ProducerModelTest {
       }
       acknowledged += model.acknowledged;
       failed += model.failed;
-      refused += model.refused;
+      rejected += model.rejected;
     }
-    String done = "acknowledged %s, failed %s, refused %s".formatted(acknowledged, failed, refused);
+    String done =
+        "acknowledged %s, failed %s, refused %s".formatted(acknowledged, failed, rejected);
     System.out.println(done);
     assertThat(acknowledged).as(done).isGreaterThan(ROUNDS);
     assertThat(failed).as(done).isGreaterThan(ROUNDS);
-    assertThat(refused).as(done).isGreaterThan(0);
+    assertThat(rejected).as(done).isGreaterThan(0);
   }
 }

@@ -36,7 +36,7 @@ class ProducerSettingsTest {
             Duration.ofSeconds(120),
             Duration.ofSeconds(3),
             Duration.ofMillis(50)),
-        DEFAULT.core());
+        DEFAULT.coreSettings());
     assertEquals(64 << 20, DEFAULT.bufferMemory());
     assertEquals(10_000, DEFAULT.parallelism());
   }
@@ -64,10 +64,10 @@ class ProducerSettingsTest {
             Duration.ofSeconds(9),
             Duration.ofMillis(800),
             Duration.ofMillis(11)),
-        changed.core());
+        changed.coreSettings());
     assertEquals(4_096, changed.bufferMemory());
     assertEquals(3, changed.parallelism());
-    assertEquals(Acks.NONE, DEFAULT.withAcks(Acks.NONE).core().acks());
+    assertEquals(Acks.NONE, DEFAULT.withAcks(Acks.NONE).coreSettings().acks());
     assertThrows(NullPointerException.class, () -> DEFAULT.withAcks(null));
   }
 
@@ -109,7 +109,11 @@ class ProducerSettingsTest {
     assertNamed("request-timeout", () -> DEFAULT.withRequestTimeout(null));
     assertNamed("retry-backoff", () -> DEFAULT.withRetryBackoff(null));
     assertNamed("client", () -> ProducerSettings.create(null, Serializer.string(), null));
-    assertNamed("config", () -> ProducerSettings.create(/* client= */ null, /* config= */ null, Serializer.string(), null));
+    assertNamed(
+        "config",
+        () ->
+            ProducerSettings.create(
+                /* client= */ null, /* config= */ null, Serializer.string(), null));
     assertNamed("max-interval", () -> committer().withMaxInterval(null));
   }
 

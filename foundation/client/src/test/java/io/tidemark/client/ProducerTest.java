@@ -64,7 +64,7 @@ class ProducerTest {
 
   @AfterEach
   void stop() {
-    broker.release();
+    broker.releaseResponses();
     kit.shutdownTestKit();
   }
 
@@ -91,12 +91,12 @@ class ProducerTest {
             });
   }
 
-  private ProducerSettings<String, String> small() {
+  private ProducerSettings<String, String> smallBufferSettings() {
     return settings.withBatchSize(1_024).withBufferMemory(1_024);
   }
 
   /** Numbered, as long as LARGE at least. */
-  private static List<String> large(int count) {
+  private static List<String> largeValues(int count) {
     return IntStream.range(0, count).mapToObj(i -> i + " " + LARGE).toList();
   }
 
@@ -122,7 +122,7 @@ class ProducerTest {
 
   @Test
   void a_record_without_a_timestamp_gets_the_time_of_its_node() throws Exception {
-    ProducerClock.get(kit.system()).follow(() -> 42);
+    ProducerClock.get(kit.system()).setSource(() -> 42);
 
     get(Producer.create(settings).send(new ProducerRecord<>("orders", "tea")));
 
@@ -156,7 +156,7 @@ class ProducerTest {
 
   @Test
   void a_producer_id_that_arrives_after_the_request_was_retried_is_accepted() throws Exception {
-    broker.givesIdsLate = true;
+    broker.delaysProducerIds = true;
 
     assertEquals(0, get(Producer.create(settings).send(record("tea"))).offset());
   }
@@ -208,10 +208,10 @@ class ProducerTest {
 
   @Test
   void callbacks_can_resend_rejected_records_until_the_buffer_has_room() throws Exception {
-    broker.hold();
-    Producer<String, String> producer = Producer.create(small());
+    broker.withholdResponses();
+    Producer<String, String> producer = Producer.create(smallBufferSettings());
     int records = 200;
-    AtomicInteger refused = new AtomicInteger();
+    AtomicInteger rejected = new AtomicInteger();
     CountDownLatch written = new CountDownLatch(records);
     CompletionStage<RecordMetadata> first = producer.send(record("x".repeat(800)));
     SendCallback again =
@@ -219,7 +219,7 @@ class ProducerTest {
           @Override
           public void onCompletion(RecordMetadata metadata, Throwable failure) {
             if (failure instanceof BufferExhaustedException) {
-              refused.incrementAndGet();
+              rejected.incrementAndGet();
               producer.send(record("y".repeat(800)), this);
             } else if (failure == null) {
               written.countDown();
@@ -229,8 +229,8 @@ class ProducerTest {
     for (int i = 0; i < records; i++) {
       producer.send(record("y".repeat(800)), again);
     }
-    await(() -> assertThat(refused.get()).as("refused " + refused).isGreaterThan(20_000));
-    broker.release();
+    await(() -> assertThat(rejected.get()).as("refused " + rejected).isGreaterThan(20_000));
+    broker.releaseResponses();
 
     assertEquals(0, get(first).offset());
     assertTrue(written.await(20, TimeUnit.SECONDS), written + " to come");
@@ -272,15 +272,15 @@ class ProducerTest {
 
   @Test
   void a_plain_sink_completes_only_after_all_records_are_acknowledged() throws Exception {
-    broker.hold();
+    broker.withholdResponses();
     CompletionStage<?> done =
         Source.from(List.of("tea", "cake"))
             .map(ProducerTest::record)
             .runWith(Producer.plainSink(settings), kit.system());
-    await(() -> assertThat(broker.unanswered()).isGreaterThan(0));
+    await(() -> assertThat(broker.pendingRecords()).isGreaterThan(0));
     assertFalse(done.toCompletableFuture().isDone());
 
-    broker.release();
+    broker.releaseResponses();
 
     get(done);
     assertEquals(List.of("tea", "cake"), broker.values());
@@ -288,37 +288,37 @@ class ProducerTest {
 
   @Test
   void a_stream_is_backpressured_while_the_buffer_memory_is_full() throws Exception {
-    broker.hold();
+    broker.withholdResponses();
     CompletionStage<?> done =
-        Source.from(large(20))
+        Source.from(largeValues(20))
             .map(ProducerTest::record)
-            .runWith(Producer.plainSink(small()), kit.system());
-    await(() -> assertThat(broker.unanswered()).isGreaterThan(0));
+            .runWith(Producer.plainSink(smallBufferSettings()), kit.system());
+    await(() -> assertThat(broker.pendingRecords()).isGreaterThan(0));
 
-    broker.release();
+    broker.releaseResponses();
 
     get(done);
-    assertEquals(large(20), broker.values());
-    assertThat(broker.mostUnanswered())
-        .as("unanswered: " + broker.mostUnanswered())
+    assertEquals(largeValues(20), broker.values());
+    assertThat(broker.maxPendingRecords())
+        .as("unanswered: " + broker.maxPendingRecords())
         .isLessThanOrEqualTo(2);
   }
 
   @Test
   void a_send_fails_at_once_while_the_buffer_memory_is_full_and_succeeds_after_it_drains()
       throws Exception {
-    Producer<String, String> producer = Producer.create(small());
-    broker.hold();
+    Producer<String, String> producer = Producer.create(smallBufferSettings());
+    broker.withholdResponses();
     List<CompletionStage<RecordMetadata>> fitting =
         List.of(producer.send(record(LARGE)), producer.send(record(LARGE)));
 
-    BufferExhaustedException refused =
+    BufferExhaustedException rejected =
         failureOf(BufferExhaustedException.class, producer.send(record(LARGE)));
-    assertEquals(ErrorCode.OVERLOADED, refused.error());
-    broker.release();
+    assertEquals(ErrorCode.OVERLOADED, rejected.error());
+    broker.releaseResponses();
 
-    assertFalse(refused.mayBeWritten());
-    assertTrue(refused.getMessage().contains("buffer-memory, 1024 bytes"), refused.getMessage());
+    assertFalse(rejected.mayBeWritten());
+    assertTrue(rejected.getMessage().contains("buffer-memory, 1024 bytes"), rejected.getMessage());
     for (CompletionStage<RecordMetadata> each : fitting) {
       get(each);
     }
@@ -331,7 +331,7 @@ class ProducerTest {
     CompletionStage<?> done =
         Source.single("x".repeat(2_000))
             .map(ProducerTest::record)
-            .runWith(Producer.plainSink(small()), kit.system());
+            .runWith(Producer.plainSink(smallBufferSettings()), kit.system());
 
     ProducerException failure = failureOf(ProducerException.class, done);
     assertEquals(ErrorCode.MESSAGE_TOO_LARGE, failure.error());
@@ -405,14 +405,14 @@ class ProducerTest {
   void close_waits_for_pending_sends_and_rejects_later_ones() throws Exception {
     Producer<String, String> producer =
         Producer.create(settings.withLinger(Duration.ofSeconds(60)));
-    broker.hold();
+    broker.withholdResponses();
     CompletionStage<RecordMetadata> before = producer.send(record("before"));
 
     CompletionStage<?> closed = producer.close();
     ProducerException late = failureOf(ProducerException.class, producer.send(record("after")));
-    await(() -> assertEquals(1, broker.unanswered()));
+    await(() -> assertEquals(1, broker.pendingRecords()));
     assertFalse(closed.toCompletableFuture().isDone());
-    broker.release();
+    broker.releaseResponses();
 
     get(closed);
     assertTrue(before.toCompletableFuture().isDone());
@@ -488,9 +488,9 @@ class ProducerTest {
   @Test
   void an_abrupt_system_termination_reports_an_unknown_outcome() throws Exception {
     Producer<String, String> producer = Producer.create(settings);
-    broker.hold();
+    broker.withholdResponses();
     CompletionStage<RecordMetadata> sent = producer.send(record("before"));
-    await(() -> assertEquals(1, broker.unanswered()));
+    await(() -> assertEquals(1, broker.pendingRecords()));
 
     kit.shutdownTestKit();
 
@@ -500,18 +500,18 @@ class ProducerTest {
 
   @Test
   void a_failed_stream_still_writes_the_records_it_accepted() {
-    broker.hold();
+    broker.withholdResponses();
     var stream =
         Source.<String>maybe()
             .prepend(Source.single("tea"))
             .map(ProducerTest::record)
             .toMat(Producer.plainSink(settings), Keep.both())
             .run(kit.system());
-    await(() -> assertEquals(1, broker.unanswered()));
+    await(() -> assertEquals(1, broker.pendingRecords()));
 
     stream.first().completeExceptionally(new IllegalStateException("on purpose"));
     failureOf(IllegalStateException.class, stream.second());
-    broker.release();
+    broker.releaseResponses();
 
     await(() -> assertEquals(List.of("tea"), broker.values()));
   }
@@ -521,28 +521,28 @@ class ProducerTest {
     var actor =
         kit.spawn(ProducerBehavior.create(settings.withLinger(Duration.ofSeconds(60))), "orders");
     TestProbe<ProducerBehavior.Reply> replies = kit.createTestProbe();
-    TestProbe<ProducerBehavior.Reply> refusals = kit.createTestProbe();
+    TestProbe<ProducerBehavior.Reply> rejections = kit.createTestProbe();
     TestProbe<Done> flushes = kit.createTestProbe();
     ProducerRecord<String, String> tea = record("tea");
     ProducerRecord<String, String> huge = record("x".repeat(5_000));
 
     actor.tell(new ProducerBehavior.Send<>(tea, replies.getRef()));
     actor.tell(new ProducerBehavior.Flush<>(flushes.getRef()));
-    actor.tell(new ProducerBehavior.Send<>(huge, refusals.getRef()));
+    actor.tell(new ProducerBehavior.Send<>(huge, rejections.getRef()));
 
     ProducerBehavior.Sent sent = replies.expectMessageClass(ProducerBehavior.Sent.class, TIMEOUT);
     assertEquals(tea, sent.record());
     assertEquals(0, sent.metadata().offset());
     ProducerBehavior.Failed failed =
-        refusals.expectMessageClass(ProducerBehavior.Failed.class, TIMEOUT);
+        rejections.expectMessageClass(ProducerBehavior.Failed.class, TIMEOUT);
     assertEquals(huge, failed.record());
     assertInstanceOf(ProducerException.class, failed.cause());
     flushes.receiveMessage(TIMEOUT);
 
     actor.tell(new ProducerBehavior.Send<>(record("cake"), replies.getRef()));
-    actor.tell(new ProducerBehavior.Send<>(huge, refusals.getRef()));
+    actor.tell(new ProducerBehavior.Send<>(huge, rejections.getRef()));
     // This reply proves that the previous send was accepted, so the stop cannot overtake it.
-    refusals.expectMessageClass(ProducerBehavior.Failed.class, TIMEOUT);
+    rejections.expectMessageClass(ProducerBehavior.Failed.class, TIMEOUT);
     kit.stop(actor, TIMEOUT);
 
     assertEquals(

@@ -38,24 +38,24 @@ final class ScriptedBroker {
   volatile int leaderEpoch = 1;
 
   /** How many questions find it not ready, as a broker is that has just started. */
-  final AtomicInteger notReady = new AtomicInteger();
+  final AtomicInteger notReadyResponsesLeft = new AtomicInteger();
 
   volatile ToLongFunction<ListOffsetsRequest.Position> offsets =
       it -> it == ListOffsetsRequest.Position.EARLIEST ? 3 : 8;
 
   /** The offset of the first fetch. */
-  final CompletableFuture<Long> fetched = new CompletableFuture<>();
+  final CompletableFuture<Long> firstFetchOffset = new CompletableFuture<>();
 
   ScriptedBroker(ActorSystem<?> system) {
     this.address = "127.0.0.1:" + system.address().getPort().orElseThrow();
-    DataChannels.get(system).listen(this::list);
+    DataChannels.get(system).listen(this::handleReplicaRequest);
     system.systemActorOf(
         Behaviors.<Void>setup(
             context -> {
               context.spawn(
                   Behaviors.<BrokerMessage>receiveMessage(
                       message -> {
-                        answer(message);
+                        handleMessage(message);
                         return Behaviors.same();
                       }),
                   "broker");
@@ -70,13 +70,13 @@ final class ScriptedBroker {
   }
 
   /** For all but the topic's description and its replica. */
-  void answering(Consumer<BrokerMessage> newScript) {
+  void respondWith(Consumer<BrokerMessage> newScript) {
     script = newScript;
   }
 
-  private void answer(BrokerMessage message) {
-    if (message instanceof DescribeTopic ask) {
-      ask.replyTo().tell(description(ask.topic()));
+  private void handleMessage(BrokerMessage message) {
+    if (message instanceof DescribeTopic request) {
+      request.replyTo().tell(description(request.topic()));
 
     } else {
       script.accept(message);
@@ -84,13 +84,12 @@ final class ScriptedBroker {
   }
 
   private TopicDescribed description(String topic) {
-    if (notReady.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
+    if (notReadyResponsesLeft.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
       return TopicDescribed.notReady(topic);
     }
     boolean isKnown = topic != null && !topic.equals("missing");
     List<Integer> all = List.of(ID);
-    PartitionState state =
-        ClientFixtures.allInSync(all, ID, leaderEpoch);
+    PartitionState state = ClientFixtures.allInSync(all, ID, leaderEpoch);
     return new TopicDescribed(
         ErrorCode.NONE,
         topic,
@@ -102,15 +101,18 @@ final class ScriptedBroker {
         ID);
   }
 
-  private void list(Ask ask) {
-    if (ask.request() instanceof FetchRequest fetch) {
-      fetched.complete(fetch.fetchOffset());
+  private void handleReplicaRequest(Ask envelope) {
+    if (envelope.request() instanceof FetchRequest fetch) {
+      firstFetchOffset.complete(fetch.fetchOffset());
     }
-    if (!(ask.request() instanceof ListOffsetsRequest request)) {
+    if (!(envelope.request() instanceof ListOffsetsRequest request)) {
       return;
     }
     long offset = offsets.applyAsLong(request.position());
-    ask.replyTo()
-        .tell(new Reply(ask.requestId(), ListOffsetsResponse.of(offset, new CurrentLeader(ID, 1))));
+    envelope
+        .replyTo()
+        .tell(
+            new Reply(
+                envelope.requestId(), ListOffsetsResponse.of(offset, new CurrentLeader(ID, 1))));
   }
 }

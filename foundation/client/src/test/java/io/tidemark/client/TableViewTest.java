@@ -30,10 +30,10 @@ class TableViewTest {
     var stream = view.subscribe();
     assertEquals(List.of(new TableChange<>("tea", "1")), next(stream).join().orElseThrow());
     for (int i = 0; i < 1_000; i++) {
-      view.change(Map.of("coffee", "" + i, "offer " + i, "0"));
-      view.change(singletonMap("offer " + i, null));
+      view.applyChanges(Map.of("coffee", "" + i, "offer " + i, "0"));
+      view.applyChanges(singletonMap("offer " + i, null));
     }
-    view.change(singletonMap("tea", null));
+    view.applyChanges(singletonMap("tea", null));
     assertEquals(
         List.of(new TableChange<>("coffee", "999"), new TableChange<>("tea", null)),
         next(stream).join().orElseThrow());
@@ -58,9 +58,9 @@ class TableViewTest {
   void a_table_failure_fails_reads_change_streams_and_pending_catch_up_requests() {
     var changes = next(view.subscribe());
     var call = new CompletableFuture<Done>();
-    view.awaitCatchUp(call);
+    view.addCatchUpWaiter(call);
     var failure = new IllegalArgumentException("bad record");
-    view.end(failure);
+    view.close(failure);
     assertSame(failure, assertThrows(IllegalStateException.class, () -> view.get("a")).getCause());
     assertTrue(changes.isCompletedExceptionally() && call.isCompletedExceptionally());
   }
@@ -68,8 +68,8 @@ class TableViewTest {
   @Test
   void catch_up_requests_complete_in_order_and_are_rejected_beyond_10_000_pending() {
     var calls = Stream.generate(CompletableFuture<Done>::new).limit(10_001).toList();
-    calls.forEach(view::awaitCatchUp);
-    view.caughtUp(1);
+    calls.forEach(view::addCatchUpWaiter);
+    view.completeCatchUps(1);
     assertEquals(Done.getInstance(), calls.get(0).getNow(null));
     assertFalse(calls.get(1).isDone());
     assertTrue(calls.get(10_000).isCompletedExceptionally());

@@ -100,9 +100,9 @@ class TidemarkClientTest {
   @BeforeEach
   void reset() {
     impatientBroker.leaderEpoch = 1;
-    impatientBroker.notReady.set(0);
-    broker.notReady.set(0);
-    broker.answering(message -> {});
+    impatientBroker.notReadyResponsesLeft.set(0);
+    broker.notReadyResponsesLeft.set(0);
+    broker.respondWith(message -> {});
   }
 
   private static TidemarkClient impatientClientOf(String... addresses) {
@@ -122,12 +122,12 @@ class TidemarkClientTest {
    * Sends a request of an impatient client again for as long as it times out without any answer
    * from the broker. Returns the completed stage of the first attempt with another outcome.
    */
-  private static <T> CompletionStage<T> repeatUntilAnswered(Supplier<CompletionStage<T>> request) {
+  private static <T> CompletionStage<T> retryUntilResponse(Supplier<CompletionStage<T>> request) {
     return polling().until(request::get, attempt -> !timesOut(attempt));
   }
 
   /** Does the same for several requests, which wait for their timeouts side by side. */
-  private static List<CompletionStage<?>> repeatUntilAllAnswered(
+  private static List<CompletionStage<?>> retryUntilAllResponses(
       Supplier<List<CompletionStage<?>>> requests) {
     return polling()
         .until(requests::get, attempts -> attempts.stream().noneMatch(it -> timesOut(it)));
@@ -144,7 +144,7 @@ class TidemarkClientTest {
   private static boolean timesOut(CompletionStage<?> attempt) {
     Throwable failure =
         attempt
-            .handle((result, thrown) -> FailureCauses.cause(thrown))
+            .handle((result, thrown) -> FailureCauses.unwrap(thrown))
             .toCompletableFuture()
             .orTimeout(30, TimeUnit.SECONDS)
             .join();
@@ -179,8 +179,8 @@ class TidemarkClientTest {
   void a_reader_of_a_missing_topic_fails_after_its_timeout() throws Exception {
     PartitionReader reader = get(impatientClient.reader("missing", 0));
 
-    for (CompletionStage<?> asked :
-        repeatUntilAllAnswered(
+    for (CompletionStage<?> result :
+        retryUntilAllResponses(
             () ->
                 List.of(
                     reader.latest(),
@@ -188,7 +188,7 @@ class TidemarkClientTest {
                     reader.firstSince(Instant.EPOCH),
                     reader.fetch(0),
                     reader.deleteBefore(-1)))) {
-      ReadException failure = failureOf(ReadException.class, asked);
+      ReadException failure = failureOf(ReadException.class, result);
       assertEquals(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, failure.error());
       assertMessageContains(failure, "missing-0", "PT0.3S", "create it");
     }
@@ -200,10 +200,10 @@ class TidemarkClientTest {
     PartitionReader reader = get(impatientClient.replicaReader(TOPIC, 0, 9));
 
     assertMessageContains(
-        failureOf(ReadException.class, repeatUntilAnswered(() -> reader.fetch(3))),
+        failureOf(ReadException.class, retryUntilResponse(() -> reader.fetch(3))),
         "broker 9",
         "[1]");
-    assertEquals(8, get(repeatUntilAnswered(reader::latest)));
+    assertEquals(8, get(retryUntilResponse(reader::latest)));
     reader.stop();
   }
 
@@ -214,11 +214,11 @@ class TidemarkClientTest {
       String address = "127.0.0.1:" + starting.system().address().getPort().orElseThrow();
       ClusterNodes nodes = new ClusterNodes(starting.system(), List.of(address));
 
-      CompletionStage<?> answer =
+      CompletionStage<?> response =
           nodes.askAny(
               TopicDescribed.class, replyTo -> new DescribeTopic(null, replyTo), LONG_TIMEOUT);
 
-      NoResponseException failure = failureOf(NoResponseException.class, answer);
+      NoResponseException failure = failureOf(NoResponseException.class, response);
       assertEquals(ErrorCode.BROKER_NOT_AVAILABLE, failure.error());
       assertMessageContains(failure, address);
     } finally {
@@ -242,15 +242,15 @@ class TidemarkClientTest {
       throws Exception {
     TidemarkClient fresh = impatientClientOf(impatientBroker.address());
     impatientBroker.leaderEpoch = 5;
-    assertEquals(8, get(repeatUntilAnswered(get(fresh.reader(TOPIC, 0))::latest)));
+    assertEquals(8, get(retryUntilResponse(get(fresh.reader(TOPIC, 0))::latest)));
 
     impatientBroker.leaderEpoch = 4;
     PartitionReader next = get(fresh.reader(TOPIC, 0));
 
-    for (CompletionStage<?> asked :
-        repeatUntilAllAnswered(
+    for (CompletionStage<?> result :
+        retryUntilAllResponses(
             () -> List.of(next.latest(), next.firstSince(Instant.EPOCH), next.fetch(3)))) {
-      ReadException failure = failureOf(ReadException.class, asked);
+      ReadException failure = failureOf(ReadException.class, result);
       assertEquals(ErrorCode.UNKNOWN_LEADER_EPOCH, failure.error());
       assertMessageContains(failure, "epoch 5", "epoch 4");
     }
@@ -261,9 +261,9 @@ class TidemarkClientTest {
       throws Exception {
     TidemarkClient fresh = impatientClientOf(impatientBroker.address());
     PartitionReader first = get(fresh.reader(TOPIC, 0));
-    assertEquals(8, get(repeatUntilAnswered(first::latest)));
+    assertEquals(8, get(retryUntilResponse(first::latest)));
     impatientBroker.leaderEpoch = 5;
-    assertEquals(8, get(repeatUntilAnswered(get(fresh.reader(TOPIC, 0))::latest)));
+    assertEquals(8, get(retryUntilResponse(get(fresh.reader(TOPIC, 0))::latest)));
 
     impatientBroker.leaderEpoch = 1;
 
@@ -273,65 +273,71 @@ class TidemarkClientTest {
 
   @Test
   void idle_readers_of_a_topic_share_their_metadata_lookups() throws Exception {
-    AtomicInteger asks = new AtomicInteger();
-    ClusterNodes nodes = new ClusterNodes(counting(asks), List.of(broker.address()));
+    AtomicInteger lookups = new AtomicInteger();
+    ClusterNodes nodes = new ClusterNodes(countingTransport(lookups), List.of(broker.address()));
     List<ActorRef<ReaderActor.Command>> readers = new ArrayList<>();
     for (int i = 0; i < 100; i++) {
       var source = new ReaderActor.Source(-1, "");
       var setup = new ReaderActor.Setup(TOPIC, 0, source, nodes, new CompletableFuture<>());
       readers.add(kit.spawn(ReaderActor.create(setup)));
       CompletableFuture<Long> found = new CompletableFuture<>();
-      readers.get(i).tell(new ReaderActor.Find(Position.LATEST, -1, null, found));
+      readers.get(i).tell(new ReaderActor.ListOffset(Position.LATEST, -1, null, found));
       get(found);
     }
-    asks.set(0);
+    lookups.set(0);
     long began = System.nanoTime();
 
     List<CompletableFuture<ReaderActor.FetchResult>> reads = new ArrayList<>();
     for (var reader : readers) {
       CompletableFuture<ReaderActor.FetchResult> read = new CompletableFuture<>();
-      reader.tell(new ReaderActor.Read(/* offset= */ 8, /* lastEpoch= */ -1, /* maxBytes= */ 100, Duration.ofMillis(400), read));
+      reader.tell(
+          new ReaderActor.Read(
+              /* offset= */ 8,
+              /* lastEpoch= */ -1,
+              /* maxBytes= */ 100,
+              Duration.ofMillis(400),
+              read));
       reads.add(read);
     }
     reads.forEach(read -> failureOf(ReadException.class, read));
 
-    long allowed = 1 + (System.nanoTime() - began) / SharedTopicLookups.SHARED_NANOS;
-    assertThat((long) asks.get())
-        .as(asks + " look-ups, allowed: " + allowed)
+    long allowed = 1 + (System.nanoTime() - began) / SharedTopicLookups.SHARING_WINDOW_NANOS;
+    assertThat((long) lookups.get())
+        .as(lookups + " look-ups, allowed: " + allowed)
         .isLessThanOrEqualTo(allowed);
     readers.forEach(kit::stop);
   }
 
   @Test
   void a_broker_response_completes_on_tidemarks_blocking_dispatcher() throws Exception {
-    CompletableFuture<ActorRef<Object>> asker = new CompletableFuture<>();
+    CompletableFuture<ActorRef<Object>> requester = new CompletableFuture<>();
     var thread =
         new ActorTransport(kit.system())
             .ask(
                 broker.address(),
                 replyTo -> {
-                  asker.complete(replyTo);
+                  requester.complete(replyTo);
                   return new BrokerMessage.DescribeTopic(TOPIC, kit.system().ignoreRef());
                 },
                 Duration.ofSeconds(60))
-            .thenApply(answer -> Thread.currentThread().getName());
+            .thenApply(response -> Thread.currentThread().getName());
     // A thread that waits for a stage may run its callbacks.
     CompletableFuture<String> name = new CompletableFuture<>();
     thread.thenAccept(name::complete);
 
-    get(asker).tell("answer");
+    get(requester).tell("answer");
 
     assertTrue(get(name).contains("tidemark.blocking-dispatcher"), get(name));
   }
 
-  private static BrokerTransport counting(AtomicInteger asks) {
+  private static BrokerTransport countingTransport(AtomicInteger lookups) {
     BrokerTransport real = new ActorTransport(kit.system());
     return new BrokerTransport() {
       @Override
       public <T> CompletionStage<Object> ask(
-          String address, Function<ActorRef<T>, BrokerMessage> question, Duration timeout) {
-        asks.incrementAndGet();
-        return real.ask(address, question, timeout);
+          String address, Function<ActorRef<T>, BrokerMessage> createRequest, Duration timeout) {
+        lookups.incrementAndGet();
+        return real.ask(address, createRequest, timeout);
       }
 
       @Override
@@ -340,8 +346,8 @@ class TidemarkClientTest {
       }
 
       @Override
-      public void tellReplica(String address, ReplicaMessage.Ask ask) {
-        real.tellReplica(address, ask);
+      public void tellReplica(String address, ReplicaMessage.Ask envelope) {
+        real.tellReplica(address, envelope);
       }
     };
   }
@@ -376,7 +382,7 @@ class TidemarkClientTest {
   void the_client_tries_the_next_bootstrap_broker_when_the_first_is_unreachable() throws Exception {
     // Each attempt has a new client, so that it begins with the unreachable broker.
     CompletionStage<TopicDescription> described =
-        repeatUntilAnswered(
+        retryUntilResponse(
             () ->
                 impatientClientOf(UNREACHABLE_ADDRESS, impatientBroker.address())
                     .describeTopic(TOPIC));
@@ -408,7 +414,7 @@ class TidemarkClientTest {
     TestProbe<TopicDescribed> requester = kit.createTestProbe();
     ClusterNodes nodes =
         new ClusterNodes(kit.system(), List.of(broker.address(), broker.address()));
-    broker.notReady.set(1);
+    broker.notReadyResponsesLeft.set(1);
 
     nodes.describe(TOPIC, requester.getRef());
 
@@ -417,18 +423,18 @@ class TidemarkClientTest {
 
   @Test
   void describing_a_topic_fails_while_all_brokers_are_still_starting() {
-    impatientBroker.notReady.set(Integer.MAX_VALUE);
+    impatientBroker.notReadyResponsesLeft.set(Integer.MAX_VALUE);
 
     TopicException failure =
         failureOf(
-            TopicException.class, repeatUntilAnswered(() -> impatientClient.describeTopic(TOPIC)));
+            TopicException.class, retryUntilResponse(() -> impatientClient.describeTopic(TOPIC)));
 
     assertEquals(ErrorCode.BROKER_NOT_AVAILABLE, failure.error());
   }
 
   @Test
   void a_failure_to_describe_a_replica_names_its_broker() throws Exception {
-    TopicDescription topic = get(repeatUntilAnswered(() -> impatientClient.describeTopic(TOPIC)));
+    TopicDescription topic = get(retryUntilResponse(() -> impatientClient.describeTopic(TOPIC)));
 
     assertMessageContains(
         failureOf(
@@ -444,7 +450,7 @@ class TidemarkClientTest {
     Map<String, UUID> all = new HashMap<>();
     IntStream.range(0, 2 * TopicsListed.MAX_TOPICS + 5)
         .forEach(i -> all.put("topic-" + i, new UUID(0, i)));
-    broker.answering(
+    broker.respondWith(
         message -> {
           if (message instanceof ListTopics list) {
             Map<String, UUID> page = new HashMap<>();
@@ -462,13 +468,14 @@ class TidemarkClientTest {
 
   @Test
   void a_controller_error_names_the_topic_only_once() {
-    broker.answering(
+    broker.respondWith(
         message -> {
-          if (message instanceof AskController ask) {
-            ask.replyTo()
+          if (message instanceof AskController envelope) {
+            envelope
+                .replyTo()
                 .tell(
                     new ControllerAnswered(
-                        ask.requestId(),
+                        envelope.requestId(),
                         new ControllerResponse.Failed(
                             ErrorCode.TOPIC_ALREADY_EXISTS, "topic 'orders' exists")));
           }
@@ -481,24 +488,26 @@ class TidemarkClientTest {
 
   @Test
   void describing_a_group_is_retried_after_coordinator_load_in_progress() throws Exception {
-    AtomicInteger asked = new AtomicInteger();
-    broker.answering(
+    AtomicInteger offsetRequests = new AtomicInteger();
+    broker.respondWith(
         message -> {
           if (message instanceof ListTopics list) {
             list.replyTo().tell(new TopicsListed(ErrorCode.NONE, Map.of()));
-          } else if (message instanceof AskGroup ask
-              && ask.request() instanceof GroupRequest.DescribeGroup) {
-            ask.replyTo()
+          } else if (message instanceof AskGroup envelope
+              && envelope.request() instanceof GroupRequest.DescribeGroup) {
+            envelope
+                .replyTo()
                 .tell(
                     new GroupAnswered(
-                        ask.requestId(),
-                        ask.request().refused(ErrorCode.GROUP_ID_NOT_FOUND, "none")));
-          } else if (message instanceof AskGroup ask) {
-            boolean isLoading = asked.incrementAndGet() == 1;
-            ask.replyTo()
+                        envelope.requestId(),
+                        envelope.request().errorResponse(ErrorCode.GROUP_ID_NOT_FOUND, "none")));
+          } else if (message instanceof AskGroup envelope) {
+            boolean isLoading = offsetRequests.incrementAndGet() == 1;
+            envelope
+                .replyTo()
                 .tell(
                     new GroupAnswered(
-                        ask.requestId(),
+                        envelope.requestId(),
                         isLoading
                             ? new GroupResponse.Failed(
                                 ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "reads")
@@ -508,7 +517,7 @@ class TidemarkClientTest {
         });
 
     assertEquals(Map.of(), get(client.admin().describeGroup("billing")).partitions());
-    assertEquals(2, asked.get());
+    assertEquals(2, offsetRequests.get());
   }
 
   @Test
@@ -545,7 +554,7 @@ class TidemarkClientTest {
                   Map.of(new TopicPartition(ScriptedBroker.TOPIC, 0), Instant.EPOCH)))
           .run(own.system());
 
-      assertEquals(8, get(growing.fetched));
+      assertEquals(8, get(growing.firstFetchOffset));
     } finally {
       own.shutdownTestKit();
     }
@@ -553,7 +562,7 @@ class TidemarkClientTest {
 
   @Test
   void a_voter_change_fails_with_a_voter_exception_if_the_controller_cannot_be_looked_up() {
-    impatientBroker.notReady.set(Integer.MAX_VALUE);
+    impatientBroker.notReadyResponsesLeft.set(Integer.MAX_VALUE);
 
     VoterException failure = failureOf(VoterException.class, impatientClient.admin().addVoter(2));
 
@@ -573,11 +582,11 @@ class TidemarkClientTest {
             List.of(1, 2),
             1);
 
-    for (var answer :
+    for (var response :
         List.of(
             client.admin().describeReplica(topic, 99, 1),
             client.admin().describeReplica(topic, 0, 2))) {
-      assertThat(failureOf(TopicException.class, answer).error())
+      assertThat(failureOf(TopicException.class, response).error())
           .isEqualTo(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
     }
   }

@@ -17,11 +17,15 @@ class UnfinishedMessagesTest {
   private final UnfinishedMessages messages = new UnfinishedMessages("stock");
   private long offset;
 
-  private static String keyOfMessagesTo(String machineType) { return "\0m\0" + machineType; }
+  private static String keyOfMessagesTo(String machineType) {
+    return "\0m\0" + machineType;
+  }
 
-private static String keyOfMessagesParkedAt(String machineId) { return "\0q" + machineId + "\0sender"; }
+  private static String keyOfMessagesParkedAt(String machineId) {
+    return "\0q" + machineId + "\0sender";
+  }
 
-private long append(String key, ByteBuffer value, Header... headers) {
+  private long append(String key, ByteBuffer value, Header... headers) {
     messages.apply(new Record(offset, 0, UTF_8.encode(key), value, List.of(headers)));
     return offset++;
   }
@@ -32,10 +36,11 @@ private long append(String key, ByteBuffer value, Header... headers) {
     long last = append(keyOfMessagesTo("order"), VALUE, MESSAGE);
 
     append(keyOfMessagesTo("order"), VALUE, KeepFromHeader.header(last));
-    assertThat(messages.obstacle().orElseThrow()).contains("stock --discard-messages-to order");
+    assertThat(messages.describeProblem().orElseThrow())
+        .contains("stock --discard-messages-to order");
 
     append(keyOfMessagesTo("order"), VALUE, KeepFromHeader.header(last + 1));
-    assertThat(messages.obstacle()).isEmpty();
+    assertThat(messages.describeProblem()).isEmpty();
   }
 
   @Test
@@ -45,16 +50,16 @@ private long append(String key, ByteBuffer value, Header... headers) {
     append(keyOfMessagesParkedAt("pears"), VALUE);
 
     append(keyOfMessagesParkedAt("pears"), null);
-    assertThat(messages.obstacle().orElseThrow()).contains("parked messages");
+    assertThat(messages.describeProblem().orElseThrow()).contains("parked messages");
 
     append(keyOfMessagesParkedAt("apples"), null);
-    assertThat(messages.obstacle()).isEmpty();
+    assertThat(messages.describeProblem()).isEmpty();
   }
 
   @Test
   void undelivered_messages_to_the_same_state_machine_type_do_not_block_its_removal() {
     append(keyOfMessagesTo("stock"), VALUE, MESSAGE);
 
-    assertThat(messages.obstacle()).isEmpty();
+    assertThat(messages.describeProblem()).isEmpty();
   }
 }

@@ -42,9 +42,10 @@ class SerializersTest {
     KIT.shutdownTestKit();
   }
 
-  private static <T> T through(Serializer<T> there, Deserializer<T> back, T data) {
-    ByteBuffer bytes = KeyValueSerialization.serialize(RecordPart.VALUE, there, "orders", -1, data);
-    return KeyValueSerialization.deserialize(RecordPart.VALUE, back, "orders", 0, 0, bytes);
+  private static <T> T roundTrip(Serializer<T> serializer, Deserializer<T> deserializer, T data) {
+    ByteBuffer bytes =
+        KeyValueSerialization.serialize(RecordPart.VALUE, serializer, "orders", -1, data);
+    return KeyValueSerialization.deserialize(RecordPart.VALUE, deserializer, "orders", 0, 0, bytes);
   }
 
   private static <T> SerializationException failureOf(Deserializer<T> deserializer, String bytes) {
@@ -60,10 +61,10 @@ class SerializersTest {
     byte[] bytes = {0, -1, 7};
     ByteBuffer middle = ByteBuffer.wrap(bytes).position(1).limit(2);
 
-    assertArrayEquals(bytes, through(Serializer.bytes(), Deserializer.bytes(), bytes));
-    assertEquals(middle, through(Serializer.byteBuffer(), Deserializer.byteBuffer(), middle));
-    assertEquals("tea ☕", through(Serializer.string(), Deserializer.string(), "tea ☕"));
-    assertEquals("", through(Serializer.string(), Deserializer.string(), ""));
+    assertArrayEquals(bytes, roundTrip(Serializer.bytes(), Deserializer.bytes(), bytes));
+    assertEquals(middle, roundTrip(Serializer.byteBuffer(), Deserializer.byteBuffer(), middle));
+    assertEquals("tea ☕", roundTrip(Serializer.string(), Deserializer.string(), "tea ☕"));
+    assertEquals("", roundTrip(Serializer.string(), Deserializer.string(), ""));
   }
 
   @Test
@@ -110,7 +111,7 @@ class SerializersTest {
 
     assertEquals(
         wish,
-        through(
+        roundTrip(
             Serializer.ofSystem(KIT.system()),
             Deserializer.ofSystem(KIT.system(), Wish.class),
             wish));
@@ -134,7 +135,7 @@ class SerializersTest {
 
   @Test
   void null_stays_null_and_no_serializer_sees_it() {
-    assertNull(through(Serializer.string(), Deserializer.string(), null));
+    assertNull(roundTrip(Serializer.string(), Deserializer.string(), null));
   }
 
   @Test
@@ -223,7 +224,7 @@ class SerializersTest {
     cup.tea = "green";
 
     assertEquals(
-        "green", through(Serializer.json(Cup.class), Deserializer.json(Cup.class), cup).tea());
+        "green", roundTrip(Serializer.json(Cup.class), Deserializer.json(Cup.class), cup).tea());
   }
 
   @Test
@@ -237,7 +238,7 @@ class SerializersTest {
   void json_keeps_the_subtype_of_a_polymorphic_type() {
     Drink tea = new Tea("green");
 
-    assertEquals(tea, through(Serializer.json(Drink.class), Deserializer.json(Drink.class), tea));
+    assertEquals(tea, roundTrip(Serializer.json(Drink.class), Deserializer.json(Drink.class), tea));
   }
 
   @Test

@@ -588,7 +588,7 @@ public enum ErrorCode {
   EXTERNAL_JOURNAL_FAILED(1067, false);
 
   /** Where Tidemark's own codes begin, far above any code that Kafka is likely to use. */
-  static final int OWN_CODES = 1_000;
+  static final int FIRST_TIDEMARK_CODE = 1_000;
 
   private static final Map<Short, ErrorCode> BY_CODE = new HashMap<>();
 

@@ -19,19 +19,19 @@ public interface StorageMetrics {
    *
    * @param entries the number of entries, at least 1
    * @param bytes the total size of the entries
-   * @param forceNanos the duration of the flush in nanoseconds, or 0 if there was none, as with the
+   * @param flushNanos the duration of the flush in nanoseconds, or 0 if there was none, as with the
    *     flush policy {@code os}
    */
-  default void committed(int entries, long bytes, long forceNanos) {}
+  default void committed(int entries, long bytes, long flushNanos) {}
 
   /**
    * Called when a log has been opened.
    *
    * @param persistenceId identifies the log
-   * @param nanos the duration of the recovery in nanoseconds
+   * @param durationNanos the duration of the recovery in nanoseconds
    * @param bytesScanned the number of bytes that were read and checked
    */
-  default void recovered(String persistenceId, long nanos, long bytesScanned) {}
+  default void recovered(String persistenceId, long durationNanos, long bytesScanned) {}
 
   /**
    * Called when the number of segments in open logs changes.

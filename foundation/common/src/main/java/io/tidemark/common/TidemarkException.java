@@ -1,9 +1,12 @@
 package io.tidemark.common;
 
-import org.jspecify.annotations.Nullable;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
-/** The base class of all exceptions of the API. The subclass says what has failed, and {@link #error} says why. */
+/**
+ * The base class of all exceptions of the API. The subclass says what has failed, and {@link
+ * #error} says why.
+ */
 public abstract class TidemarkException extends RuntimeException {
   private final ErrorCode error;
 

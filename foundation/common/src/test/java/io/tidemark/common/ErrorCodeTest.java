@@ -16,7 +16,7 @@ class ErrorCodeTest {
     Map<String, Errors> kafka = Stream.of(Errors.values()).collect(toMap(Errors::name, identity()));
 
     for (ErrorCode error : ErrorCode.values()) {
-      if (error.code() < ErrorCode.OWN_CODES) {
+      if (error.code() < ErrorCode.FIRST_TIDEMARK_CODE) {
         assertEquals(kafka.get(error.name()).code(), error.code(), error.name());
       } else {
         assertEquals(null, kafka.get(error.name()), error.name());

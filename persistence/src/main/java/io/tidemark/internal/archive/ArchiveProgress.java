@@ -1,6 +1,5 @@
 package io.tidemark.internal.archive;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.archive.format.ArchivedObject;
 import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.archive.format.ObjectName;
@@ -11,6 +10,7 @@ import io.tidemark.internal.log.producer.LogTransactions;
 import io.tidemark.internal.log.producer.ProducerStates;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Describes how much of a leader's log has been uploaded to the object store, so that the next
@@ -20,9 +20,9 @@ import java.util.List;
  * <p>It tracks both the continuous upload of new records and, for a compacted log, the upload of a
  * base, which is a full copy of the compacted records in several parts.
  *
- * @param cover the uploaded objects that belong to this log
- * @param offset the end of the uploaded records: the store has every record from the start of the
- *     local log up to this offset
+ * @param covering the uploaded objects that belong to this log
+ * @param uploadedEndOffset the end of the uploaded records: the store has every record from the
+ *     start of the local log up to this offset
  * @param producers the state of the idempotent producers at that offset
  * @param baseParts the uploaded parts of an unfinished base
  * @param baseProducers the state of the producers at the end of those parts
@@ -30,8 +30,8 @@ import java.util.List;
  * @param wallClockMs when this progress was determined, in ms since the epoch
  */
 public record ArchiveProgress(
-    CoveringObjects cover,
-    long offset,
+    CoveringObjects covering,
+    long uploadedEndOffset,
     ProducerStates producers,
     List<ObjectName> baseParts,
     ProducerStates baseProducers,
@@ -44,59 +44,82 @@ public record ArchiveProgress(
    *
    * @param uploaded the object just uploaded, whose trailer need not be downloaded; may be null
    */
-  static ArchiveProgress of(
+  static ArchiveProgress determine(
       PartitionFolder folder,
       LogState log,
-      CoveringObjects found,
+      CoveringObjects listed,
       @Nullable ArchivedObject uploaded,
       long wallClockMs) {
-    CoveringObjects cover = found;
-    List<ObjectName> lost = new ArrayList<>();
+    CoveringObjects covering = listed;
+    List<ObjectName> unreadable = new ArrayList<>();
     while (true) {
-      long offset = cover.firstMissingFrom(Math.max(cover.start(), log.localStartOffset()));
-ObjectName last = cover.objectAt(offset - 1);
-if (last == null) {
-return withoutPendingBase(cover, offset, ProducerStates.EMPTY, wallClockMs);
-}
-try {
-ArchivedObject lastObject = uploaded != null && uploaded.name().equals(last) ? uploaded : ArchivedObject.open(folder, last);
-return withoutPendingBase(cover, offset, lastObject.producersAt(last.end()), wallClockMs);
-} catch (ObjectStoreException e) {
-        if (!e.isLost()) {
+      long uploadedEndOffset =
+          covering.firstMissingFrom(Math.max(covering.startOffset(), log.localStartOffset()));
+      ObjectName last = covering.objectAt(uploadedEndOffset - 1);
+      if (last == null) {
+        return withoutPendingBase(covering, uploadedEndOffset, ProducerStates.EMPTY, wallClockMs);
+      }
+      try {
+        ArchivedObject lastObject =
+            uploaded != null && uploaded.name().equals(last)
+                ? uploaded
+                : ArchivedObject.open(folder, last);
+        return withoutPendingBase(
+            covering, uploadedEndOffset, lastObject.producersAt(last.endOffset()), wallClockMs);
+      } catch (ObjectStoreException e) {
+        if (!e.isMissingOrDamaged()) {
           throw e;
         }
         // List the folder again, because the controller may have merged the object meanwhile.
         List<ObjectName> others = new ArrayList<>(ArchiveListing.list(folder).names());
-        lost.add(last.whole());
-        others.removeAll(lost);
-        cover =
+        unreadable.add(last.whole());
+        others.removeAll(unreadable);
+        covering =
             new ArchiveListing(others)
-                .cover(new LogRange(cover.start(), cover.end(), log.epochs()));
+                .selectCovering(
+                    new LogRange(covering.startOffset(), covering.endOffset(), log.epochs()));
       }
     }
   }
 
   /** Creates the progress of a log for which no base is being uploaded. */
-private static ArchiveProgress withoutPendingBase(CoveringObjects cover, long offset, ProducerStates producers, long wallClockMs) {
-long bytesAfterBase = cover.objects().stream().filter(name -> name.base() == null).mapToLong(ObjectName::bytes).sum();
-return new ArchiveProgress(cover, offset, producers, List.of(), ProducerStates.EMPTY, bytesAfterBase, wallClockMs);
-}
-
-/** Returns a copy that records the parts of an unfinished base that have been uploaded so far. */
-ArchiveProgress withBase(List<ObjectName> parts, ProducerStates atTheirEnd) {
+  private static ArchiveProgress withoutPendingBase(
+      CoveringObjects covering,
+      long uploadedEndOffset,
+      ProducerStates producers,
+      long wallClockMs) {
+    long bytesAfterBase =
+        covering.objects().stream()
+            .filter(name -> name.base() == null)
+            .mapToLong(ObjectName::batchBytes)
+            .sum();
     return new ArchiveProgress(
-        cover, offset, producers, parts, atTheirEnd, bytesAfterBase, wallClockMs);
+        covering,
+        uploadedEndOffset,
+        producers,
+        List.of(),
+        ProducerStates.EMPTY,
+        bytesAfterBase,
+        wallClockMs);
+  }
+
+  /** Returns a copy that records the parts of an unfinished base that have been uploaded so far. */
+  ArchiveProgress withPendingBase(List<ObjectName> parts, ProducerStates producersAtEnd) {
+    return new ArchiveProgress(
+        covering, uploadedEndOffset, producers, parts, producersAtEnd, bytesAfterBase, wallClockMs);
   }
 
   /** Returns the last stable offset that a log would have if it held only the uploaded records. */
-  public long stableOffset(LogState log) {
-    LogTransactions known = log.transactions();
+  public long lastStableOffset(LogState log) {
+    LogTransactions transactions = log.transactions();
     return producers.transactions().open().entrySet().stream()
         // Ignore transactions that the log does not know. After an unclean election, one that began
         // before the log's start may never end, and would hold this offset back forever.
         .filter(
-            open -> known.isOpen(open.getKey()) || known.markerOf(open.getKey()).offset() >= offset)
+            open ->
+                transactions.isOpen(open.getKey())
+                    || transactions.lastMarkerOf(open.getKey()).offset() >= uploadedEndOffset)
         .mapToLong(open -> open.getValue().firstOffset())
-        .reduce(offset, Math::min);
+        .reduce(uploadedEndOffset, Math::min);
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.archive;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.archive.format.ArchivedObject;
 import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.archive.format.ObjectName;
@@ -11,6 +10,7 @@ import io.tidemark.internal.log.producer.ProducerStates;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A unit of blocking work with which a partition's leader copies its log to the object store:
@@ -36,80 +36,94 @@ public sealed interface ArchiveTask {
   /**
    * Lists the partition's folder to find out how much of the log has been uploaded.
    *
-   * @param before the earlier progress, from which a partly uploaded base is carried over; null for
-   *     the first listing
+   * @param previous the earlier progress, from which a partly uploaded base is carried over; null
+   *     for the first listing
    */
-  record Listing(LogState log, @Nullable ArchiveProgress before) implements ArchiveTask {
+  record Listing(LogState log, @Nullable ArchiveProgress previous) implements ArchiveTask {
     @Override
     public ArchiveProgress run(BatchSource source, PartitionFolder folder, long wallClockMs) {
       ArchiveListing listed = ArchiveListing.list(folder);
-      CoveringObjects cover = listed.cover(LogRange.ledAs(log));
-      if (cover.start() > log.localStartOffset()) {
+      CoveringObjects covering = listed.selectCovering(LogRange.unbounded(log));
+      if (covering.startOffset() > log.localStartOffset()) {
         // Ignore deletion markers for records that are still on disk, and upload them again.
-        cover =
-            new ArchiveListing(listed.names().stream().filter(it -> !it.isDeletionMark()).toList())
-                .cover(new LogRange(log.localStartOffset(), Long.MAX_VALUE, log.epochs()));
+        covering =
+            new ArchiveListing(
+                    listed.names().stream().filter(it -> !it.isDeletionMarker()).toList())
+                .selectCovering(new LogRange(log.localStartOffset(), Long.MAX_VALUE, log.epochs()));
       }
-      ArchiveProgress found = ArchiveProgress.of(folder, log, cover, null, wallClockMs);
-      return before == null ? found : found.withBase(before.baseParts(), before.baseProducers());
+      ArchiveProgress progress =
+          ArchiveProgress.determine(folder, log, covering, null, wallClockMs);
+      return previous == null
+          ? progress
+          : progress.withPendingBase(previous.baseParts(), previous.baseProducers());
     }
   }
 
   /**
    * Uploads the next object.
    *
-   * @param before the result of the previous task
-   * @param limit the offset at which the object must end at the latest
+   * @param previous the result of the previous task
+   * @param limitOffset the offset at which the object must end at the latest
    * @param base the full copy of the compacted log whose next part is to be uploaded, or null to
    *     upload the next new records
    */
   record Upload(
-      LogState log, ArchiveProgress before, long limit, ObjectName.@Nullable Base base, int maxBytes)
+      LogState log,
+      ArchiveProgress previous,
+      long limitOffset,
+      ObjectName.@Nullable Base base,
+      int maxBytes)
       implements ArchiveTask {
     @Override
     public ArchiveProgress run(BatchSource source, PartitionFolder folder, long wallClockMs) {
-      List<ObjectName> parts = new ArrayList<>(before.baseParts());
+      List<ObjectName> parts = new ArrayList<>(previous.baseParts());
       parts.removeIf(it -> base != null && !base.equals(it.base()));
-      long reached;
-ProducerStates producers;
-if (base == null) {
-reached = before.offset();
-producers = before.producers();
-} else {
-reached = parts.isEmpty() ? -1 : parts.get(parts.size() - 1).end();
-producers = before.baseProducers();
-}
+      long uploadedEndOffset;
+      ProducerStates producers;
+      if (base == null) {
+        uploadedEndOffset = previous.uploadedEndOffset();
+        producers = previous.producers();
+      } else {
+        uploadedEndOffset = parts.isEmpty() ? -1 : parts.get(parts.size() - 1).endOffset();
+        producers = previous.baseProducers();
+      }
       ArchivedObject uploaded =
           new ObjectUpload(
                   log,
-                  Math.max(reached, log.startOffset()),
-                  limit,
-                  reached < log.startOffset() ? ProducerStates.EMPTY : producers,
+                  Math.max(uploadedEndOffset, log.startOffset()),
+                  limitOffset,
+                  uploadedEndOffset < log.startOffset() ? ProducerStates.EMPTY : producers,
                   base,
                   maxBytes)
               .run(source, folder, wallClockMs);
       if (base == null) {
-        return with(List.of(uploaded.name()), uploaded, folder, wallClockMs)
-            .withBase(parts, before.baseProducers());
+        return progressAfterUpload(List.of(uploaded.name()), uploaded, folder, wallClockMs)
+            .withPendingBase(parts, previous.baseProducers());
       }
       parts.add(uploaded.name());
-      if (uploaded.name().end() < base.end()) {
-// Readers cannot use a base until its last part has been uploaded.
-return before.withBase(parts, uploaded.trailer().state().producers());
-}
-return with(parts, uploaded, folder, wallClockMs);
+      if (uploaded.name().endOffset() < base.endOffset()) {
+        // Readers cannot use a base until its last part has been uploaded.
+        return previous.withPendingBase(parts, uploaded.trailer().state().producers());
+      }
+      return progressAfterUpload(parts, uploaded, folder, wallClockMs);
     }
 
-    /** Returns the progress that results from adding the newly uploaded objects to the known ones. */
-    private ArchiveProgress with(
-        List<ObjectName> added, ArchivedObject last, PartitionFolder folder, long wallClockMs) {
-      List<ObjectName> names = new ArrayList<>(before.cover().objects());
+    /**
+     * Returns the progress that results from adding the newly uploaded objects to the known ones.
+     */
+    private ArchiveProgress progressAfterUpload(
+        List<ObjectName> added,
+        ArchivedObject lastUploaded,
+        PartitionFolder folder,
+        long wallClockMs) {
+      List<ObjectName> names = new ArrayList<>(previous.covering().objects());
       names.addAll(added);
-      names.sort(Comparator.comparingLong(ObjectName::end));
-      long start = Math.max(log.startOffset(), before.cover().start());
-      CoveringObjects cover =
-          new ArchiveListing(names).cover(new LogRange(start, Long.MAX_VALUE, log.epochs()));
-      return ArchiveProgress.of(folder, log, cover, last, wallClockMs);
+      names.sort(Comparator.comparingLong(ObjectName::endOffset));
+      long start = Math.max(log.startOffset(), previous.covering().startOffset());
+      CoveringObjects covering =
+          new ArchiveListing(names)
+              .selectCovering(new LogRange(start, Long.MAX_VALUE, log.epochs()));
+      return ArchiveProgress.determine(folder, log, covering, lastUploaded, wallClockMs);
     }
   }
 }

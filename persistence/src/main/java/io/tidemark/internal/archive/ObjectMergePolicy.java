@@ -1,6 +1,7 @@
 package io.tidemark.internal.archive;
 
 import static java.util.concurrent.TimeUnit.DAYS;
+
 import io.tidemark.internal.archive.format.ArchivedObject;
 import io.tidemark.internal.archive.format.ObjectName;
 import java.util.ArrayList;
@@ -23,7 +24,7 @@ import java.util.List;
 public record ObjectMergePolicy(int minObjects, long maxBytes, long periodMs) {
   private static final int MIN_OBJECTS = 8;
   private static final int MAX_OBJECTS = 256;
-  private static final long DAY_MS = DAYS.toMillis(1);
+  private static final long MAX_PERIOD_MS = DAYS.toMillis(1);
   private static final int OBJECTS_PER_RETENTION = 16;
 
   /** Limits the list of epoch ends in an object's name, which must fit into 255 characters. */
@@ -33,22 +34,25 @@ public record ObjectMergePolicy(int minObjects, long maxBytes, long periodMs) {
    * Returns the policy for a topic's retention limits, where a negative limit means unlimited.
    * Retention deletes whole objects, so a merged object may cover only a small share of each limit.
    */
-  public static ObjectMergePolicy forRetention(long bytes, long ms) {
+  public static ObjectMergePolicy forRetention(long retentionBytes, long retentionMs) {
     return new ObjectMergePolicy(
         MIN_OBJECTS,
         Math.min(
-            ArchivedObject.RANGE_BYTES, bytes < 0 ? Long.MAX_VALUE : bytes / OBJECTS_PER_RETENTION),
-        ms < 0 ? Long.MAX_VALUE : Math.min(DAY_MS, 1 + ms / OBJECTS_PER_RETENTION));
+            ArchivedObject.RANGE_BYTES,
+            retentionBytes < 0 ? Long.MAX_VALUE : retentionBytes / OBJECTS_PER_RETENTION),
+        retentionMs < 0
+            ? Long.MAX_VALUE
+            : Math.min(MAX_PERIOD_MS, 1 + retentionMs / OBJECTS_PER_RETENTION));
   }
 
   /** Returns the groups of objects to merge, each of which becomes one new object. */
-  List<List<ObjectName>> choose(CoveringObjects cover) {
+  List<List<ObjectName>> chooseMerges(CoveringObjects covering) {
     List<List<ObjectName>> merges = new ArrayList<>();
-    List<ObjectName> objects = cover.objects();
+    List<ObjectName> objects = covering.objects();
     // Never merge the first object after the log's start or after its compacted copy (base). That
     // object may be trimmed, and its age determines when the first base is due.
-    for (int i = cover.indexOf(cover.cleanedHighWatermark()) + 1; i < objects.size(); ) {
-      int count = mergedOf(objects.subList(i, Math.min(objects.size(), i + MAX_OBJECTS)));
+    for (int i = covering.indexOf(covering.cleanedHighWatermark()) + 1; i < objects.size(); ) {
+      int count = countMergeable(objects.subList(i, Math.min(objects.size(), i + MAX_OBJECTS)));
       if (count > 1) {
         merges.add(objects.subList(i, i + count));
       }
@@ -58,22 +62,25 @@ public record ObjectMergePolicy(int minObjects, long maxBytes, long periodMs) {
   }
 
   /** Returns how many objects at the start of the list to merge, or 1 for no merge. */
-  private int mergedOf(List<ObjectName> objects) {
+  private int countMergeable(List<ObjectName> objects) {
     ObjectName first = objects.get(0);
     List<ObjectName.End> ends = new ArrayList<>(first.ends().subList(0, 1));
     int count = 1;
     long bytes = 0;
-    long largest = 0;
+    long largestBytes = 0;
     for (int i = 0; i < objects.size(); i++) {
       ObjectName next = objects.get(i);
       ObjectRewrite.addEnds(next, ends);
-      bytes += next.bytes();
-      largest = Math.max(largest, next.bytes());
-      boolean followsGap = i > 0 && next.first() > objects.get(i - 1).end();
-if (bytes > maxBytes || followsGap || next.uploadedAt() / periodMs != first.uploadedAt() / periodMs || ObjectName.textOf(ends).length() > MAX_ENDS_LENGTH) {
+      bytes += next.batchBytes();
+      largestBytes = Math.max(largestBytes, next.batchBytes());
+      boolean followsGap = i > 0 && next.firstOffset() > objects.get(i - 1).endOffset();
+      if (bytes > maxBytes
+          || followsGap
+          || next.uploadedAtMs() / periodMs != first.uploadedAtMs() / periodMs
+          || ObjectName.formatEnds(ends).length() > MAX_ENDS_LENGTH) {
         break;
       }
-      if (i + 1 >= minObjects && 2 * bytes >= minObjects * largest) {
+      if (i + 1 >= minObjects && 2 * bytes >= minObjects * largestBytes) {
         count = i + 1;
       }
     }

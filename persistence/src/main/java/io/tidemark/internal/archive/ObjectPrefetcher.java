@@ -39,10 +39,11 @@ public final class ObjectPrefetcher {
   private final Executor executor;
   private final PartitionFolder folder;
   private final List<ObjectName> names;
-  private final Deque<CompletableFuture<ByteBuffer>> requests = new ArrayDeque<>();
-  private int opened;
+  private final Deque<CompletableFuture<ByteBuffer>> downloads = new ArrayDeque<>();
+  private int nextIndex;
+
   /** The total size of the record batches in the pending downloads. */
-  private long batchBytes;
+  private long pendingBatchBytes;
 
   /**
    * The size of the last object's trailer, as an estimate for the next ones. With thousands of
@@ -58,29 +59,32 @@ public final class ObjectPrefetcher {
 
   /** Waits for the next object and returns it. If that fails, the next call skips the object. */
   public ArchivedObject next() {
-    while (opened + requests.size() < names.size()
-        && requests.size() < MAX_REQUESTS
-        && batchBytes + trailerBytes * requests.size() < MAX_BYTES) {
-      ObjectName name = names.get(opened + requests.size());
-      batchBytes += name.bytes() - positionIn(name);
-      requests.add(
+    while (nextIndex + downloads.size() < names.size()
+        && downloads.size() < MAX_REQUESTS
+        && pendingBatchBytes + trailerBytes * downloads.size() < MAX_BYTES) {
+      ObjectName name = names.get(nextIndex + downloads.size());
+      pendingBatchBytes += name.batchBytes() - downloadPosition(name);
+      downloads.add(
           CompletableFuture.supplyAsync(
-              () -> ArchivedObject.download(folder, name, positionIn(name)), executor));
+              () -> ArchivedObject.download(folder, name, downloadPosition(name)), executor));
     }
-    ObjectName name = names.get(opened++);
-    int batches = name.bytes() - positionIn(name);
-    batchBytes -= batches;
+    ObjectName name = names.get(nextIndex++);
+    int downloadedBatchBytes = name.batchBytes() - downloadPosition(name);
+    pendingBatchBytes -= downloadedBatchBytes;
     try {
-      ByteBuffer bytes = requests.remove().join();
-      trailerBytes = Math.max(0, bytes.remaining() - batches);
-      return ArchivedObject.of(folder, name, positionIn(name), bytes);
+      ByteBuffer bytes = downloads.remove().join();
+      trailerBytes = Math.max(0, bytes.remaining() - downloadedBatchBytes);
+      return ArchivedObject.fromDownload(folder, name, downloadPosition(name), bytes);
     } catch (CompletionException e) {
       throw e.getCause() instanceof RuntimeException cause ? cause : e;
     }
   }
 
-  /** Returns the byte position from which to download an object: 0 for a small object, and the start of the metadata at its end for a large one. */
-  private static int positionIn(ObjectName name) {
-    return name.bytes() <= ArchivedObject.RANGE_BYTES ? 0 : name.bytes();
+  /**
+   * Returns the byte position from which to download an object: 0 for a small object, and the start
+   * of the metadata at its end for a large one.
+   */
+  private static int downloadPosition(ObjectName name) {
+    return name.batchBytes() <= ArchivedObject.RANGE_BYTES ? 0 : name.batchBytes();
   }
 }

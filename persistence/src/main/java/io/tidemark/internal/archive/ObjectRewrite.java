@@ -1,7 +1,7 @@
 package io.tidemark.internal.archive;
 
-import org.jspecify.annotations.Nullable;
 import static java.util.Objects.requireNonNull;
+
 import io.tidemark.internal.archive.format.ArchivedObject;
 import io.tidemark.internal.archive.format.ObjectName;
 import io.tidemark.internal.archive.format.ObjectName.End;
@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Builds a new object for the object store, in memory, from consecutive objects of one partition.
@@ -30,7 +31,7 @@ import java.util.TreeMap;
  * (see {@link ObjectName#replaces}).
  */
 public final class ObjectRewrite {
-  private final long from;
+  private final long fromOffset;
   private final List<End> ends = new ArrayList<>();
   private final List<ByteBuffer> content = new ArrayList<>();
   private final List<ObjectTrailer.Range> ranges = new ArrayList<>();
@@ -40,35 +41,44 @@ public final class ObjectRewrite {
   private final List<RecordBatch> batches = new ArrayList<>();
 
   private int rangeBytes;
-  private int bytes;
-  private long next;
-  private long logStart = Long.MAX_VALUE;
+  private int totalBytes;
+  private long nextOffset;
+  private long logStartOffset = Long.MAX_VALUE;
   private LeaderEpochs epochs = LeaderEpochs.EMPTY;
   private long maxTimestamp;
-  private long uploadedAt;
-  /** The producer state at the lowest offset at which a reader can stop using the new object, or null until the first source has been added. */
-  private @Nullable RemotePartInstalled earliest;
-  private @Nullable ArchivedObject last;
+  private long uploadedAtMs;
+
+  /**
+   * The producer state at the lowest offset at which a reader can stop using the new object, or
+   * null until the first source has been added.
+   */
+  private @Nullable RemotePartInstalled earliestState;
+
+  private @Nullable ArchivedObject lastSource;
 
   /**
    * Starts a new object that has no records yet.
    *
-   * @param from the new object's first offset, which must be in the first source object. Earlier records are left out
+   * @param fromOffset the new object's first offset, which must be in the first source object.
+   *     Earlier records are left out
    */
-  ObjectRewrite(long from) {
-    this.from = from;
-    this.next = from;
+  ObjectRewrite(long fromOffset) {
+    this.fromOffset = fromOffset;
+    this.nextOffset = fromOffset;
   }
 
   /**
    * Copies an object, possibly to another store. If the name refers to only the first part of a
    * merged object, the later batches are left out. Blocks on the store.
    */
-  public static void copy(ObjectName name, PartitionFolder from, PartitionFolder to) {
+  public static void copy(
+      ObjectName name, PartitionFolder sourceFolder, PartitionFolder targetFolder) {
     if (!name.equals(name.whole())) {
-      new ObjectRewrite(name.first()).add(ArchivedObject.open(from, name)).writeTo(to);
+      new ObjectRewrite(name.firstOffset())
+          .add(ArchivedObject.open(sourceFolder, name))
+          .writeTo(targetFolder);
     } else {
-      from.copyTo(name, to);
+      sourceFolder.copyTo(name, targetFolder);
     }
   }
 
@@ -77,115 +87,130 @@ public final class ObjectRewrite {
     ObjectName name = source.name();
     if (ends.isEmpty()) {
       End first = name.ends().get(0);
-      ends.add(first.offset() > from ? first : new End(from, name.epochAt(from)));
+      ends.add(first.offset() > fromOffset ? first : new End(fromOffset, name.epochAt(fromOffset)));
       long offset = ends.get(0).offset();
-      earliest =
+      earliestState =
           new RemotePartInstalled(offset, offset, LeaderEpochs.EMPTY, source.producersAt(offset));
     }
     addEnds(name, ends);
     RemotePartInstalled state = source.trailer().state();
     // Take the epochs from the source with the lowest log start, because a follower whose local log
     // begins within this object needs all epochs from its leader's log start on.
-    if (state.startOffset() <= logStart) {
-      logStart = state.startOffset();
-      epochs = state.epochs().truncateFromEnd(name.end());
+    if (state.startOffset() <= logStartOffset) {
+      logStartOffset = state.startOffset();
+      epochs = state.epochs().truncateFromEnd(name.endOffset());
     }
-    addAborted(source);
-    for (int i = source.rangeOf(next); next < name.end(); i++) {
-      addBatches(source, source.read(i));
+    addAbortedTransactions(source);
+    for (int i = source.rangeIndexOf(nextOffset); nextOffset < name.endOffset(); i++) {
+      addBatches(source, source.readRange(i));
     }
-    maxTimestamp = Math.max(maxTimestamp, Math.max(name.maxTimestamp(), name.agesFrom()));
-    uploadedAt = Math.max(uploadedAt, name.uploadedAt() + 1);
-    last = source;
+    maxTimestamp = Math.max(maxTimestamp, Math.max(name.maxTimestamp(), name.retentionTimestamp()));
+    uploadedAtMs = Math.max(uploadedAtMs, name.uploadedAtMs() + 1);
+    lastSource = source;
     return this;
   }
 
-  /** Adds the end offsets of a source object's leader epochs to the list for the new object's name ({@link ObjectName#ends}). The list's first element never changes. */
+  /**
+   * Adds the end offsets of a source object's leader epochs to the list for the new object's name
+   * ({@link ObjectName#ends}). The list's first element never changes.
+   */
   static void addEnds(ObjectName source, List<End> ends) {
-    for (End each : source.ends()) {
-      End known = ends.get(ends.size() - 1);
-      long offset = Math.min(each.offset(), source.end());
-      if (offset > known.offset()) {
-        if (ends.size() > 1 && known.epoch() == each.epoch()) {
+    for (End sourceEnd : source.ends()) {
+      End previousEnd = ends.get(ends.size() - 1);
+      long offset = Math.min(sourceEnd.offset(), source.endOffset());
+      if (offset > previousEnd.offset()) {
+        if (ends.size() > 1 && previousEnd.epoch() == sourceEnd.epoch()) {
           ends.remove(ends.size() - 1);
         }
-        ends.add(new End(offset, each.epoch()));
+        ends.add(new End(offset, sourceEnd.epoch()));
       }
     }
   }
 
-  private void addAborted(ArchivedObject source) {
+  private void addAbortedTransactions(ArchivedObject source) {
     // Prefer this source's aborted transactions, because an earlier source may list an abort marker
     // that an unclean election has since removed.
-    long knowsFrom = source.trailer().state().startOffset();
+    long sourceLogStartOffset = source.trailer().state().startOffset();
     abortedByMarker
         .values()
-        .removeIf(aborted -> aborted.markerOffset() >= next && aborted.firstOffset() >= knowsFrom);
+        .removeIf(
+            aborted ->
+                aborted.markerOffset() >= nextOffset
+                    && aborted.firstOffset() >= sourceLogStartOffset);
     for (AbortedTransactionIndex.Entry aborted :
-        source.trailer().aborted().overlapping(next, source.name().end())) {
+        source.trailer().aborted().overlapping(nextOffset, source.name().endOffset())) {
       abortedByMarker.putIfAbsent(aborted.markerOffset(), aborted);
     }
   }
 
-  /** Adds the batches of one downloaded byte range of a source, skipping those that the new object already has. */
+  /**
+   * Adds the batches of one downloaded byte range of a source, skipping those that the new object
+   * already has.
+   */
   private void addBatches(ArchivedObject source, ByteBuffer range) {
     if (rangeBytes > 0 && rangeBytes + range.remaining() > ArchivedObject.RANGE_BYTES) {
       finishRange();
     }
-    for (RecordBatch batch : RecordBatches.list(range)) {
-      if (batch.nextOffset() <= next || next >= source.name().end()) {
+    for (RecordBatch batch : RecordBatches.parse(range)) {
+      if (batch.nextOffset() <= nextOffset || nextOffset >= source.name().endOffset()) {
         continue;
       }
-      boolean isOutOfSequence = next > from && batch.baseOffset() != next;
-if (isOutOfSequence || batch.nextOffset() > source.name().end()) {
+      boolean isOutOfSequence = nextOffset > fromOffset && batch.baseOffset() != nextOffset;
+      if (isOutOfSequence || batch.nextOffset() > source.name().endOffset()) {
         throw new IllegalStateException(
             "the object %s%s does not fit the log at offset %s"
-                .formatted(source.folder().path(), source.name(), next));
+                .formatted(source.folder().path(), source.name(), nextOffset));
       }
-      RecordBatch kept = BatchRewriter.emptiedBelow(batch, from);
+      RecordBatch kept = BatchRewriter.eraseRecordsBelow(batch, fromOffset);
       if (kept.leaderEpoch() > epochs.latest()) {
-        epochs = epochs.assign(kept.leaderEpoch(), next);
+        epochs = epochs.assign(kept.leaderEpoch(), nextOffset);
       }
       batches.add(kept);
       rangeBytes += kept.sizeInBytes();
-      next = kept.nextOffset();
+      nextOffset = kept.nextOffset();
     }
   }
 
   /** Appends the collected batches to the object's content, and adds one index entry for them. */
   private void finishRange() {
     ByteBuffer range = RecordBatches.join(batches).slice();
-    long latest = batches.stream().mapToLong(RecordBatch::maxTimestamp).reduce(0, Math::max);
+    long rangeMaxTimestamp =
+        batches.stream().mapToLong(RecordBatch::maxTimestamp).reduce(0, Math::max);
     ranges.add(
         new ObjectTrailer.Range(
-            next, latest, bytes, rangeBytes, Crc32cCombiner.of(range, 0, rangeBytes)));
+            nextOffset,
+            rangeMaxTimestamp,
+            totalBytes,
+            rangeBytes,
+            Crc32cCombiner.checksum(range, 0, rangeBytes)));
     content.add(range);
-    bytes += rangeBytes;
+    totalBytes += rangeBytes;
     rangeBytes = 0;
     batches.clear();
   }
 
   /** Uploads the new object, blocking on the store. Call it once, after adding the last source. */
   void writeTo(PartitionFolder folder) {
-requireNonNull(last, "a source is added before the object is written");
+    requireNonNull(lastSource, "a source is added before the object is written");
     finishRange();
     content.add(
         new ObjectTrailer(
                 ranges,
                 AbortedTransactionIndex.of(List.copyOf(abortedByMarker.values())),
-                last.trailer().tombstonesRemovedBelow(),
-                new RemotePartInstalled(logStart, next, epochs, last.producersAt(next)),
-                ends.size() > 1 ? earliest : null)
+                lastSource.trailer().tombstonesRemovedBelow(),
+                new RemotePartInstalled(
+                    logStartOffset, nextOffset, epochs, lastSource.producersAt(nextOffset)),
+                ends.size() > 1 ? earliestState : null)
             .encode());
     ObjectName name =
         new ObjectName(
-            next,
-            from,
-            last.name().epoch(),
+            nextOffset,
+            fromOffset,
+            lastSource.name().epoch(),
             maxTimestamp,
-            uploadedAt,
-            bytes,
-            last.name().base(),
+            uploadedAtMs,
+            totalBytes,
+            lastSource.name().base(),
             List.copyOf(ends));
     folder.put(name, content);
   }

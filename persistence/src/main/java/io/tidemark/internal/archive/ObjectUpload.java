@@ -1,6 +1,5 @@
 package io.tidemark.internal.archive;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.archive.format.ArchivedObject;
 import io.tidemark.internal.archive.format.ObjectName;
 import io.tidemark.internal.archive.format.ObjectTrailer;
@@ -17,24 +16,25 @@ import io.tidemark.internal.record.encoding.Crc32cCombiner;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads record batches from a leader's local log, starting at {@code fromOffset}, and writes them
  * to the object store as one object. It appends an {@link ObjectTrailer} with an index and the
  * producer state, so that the object can be used without the local log.
  *
- * @param limit the offset at which to stop at the latest; not above the last stable offset, so that
- *     the log knows how each transaction of the object ends
- * @param before the state of the idempotent producers at {@code fromOffset}
+ * @param limitOffset the offset at which to stop at the latest; not above the last stable offset,
+ *     so that the log knows how each transaction of the object ends
+ * @param producersAtStart the state of the idempotent producers at {@code fromOffset}
  * @param base null unless the object is a part of a base, that is, of a full copy of a compacted
  *     log
  * @param maxBytes the size at which to stop adding batches. The object may be somewhat larger
  */
 public record ObjectUpload(
     LogState log,
-    long from,
-    long limit,
-    ProducerStates before,
+    long fromOffset,
+    long limitOffset,
+    ProducerStates producersAtStart,
     ObjectName.@Nullable Base base,
     int maxBytes) {
 
@@ -46,49 +46,56 @@ public record ObjectUpload(
   public ArchivedObject run(BatchSource source, PartitionFolder folder, long wallClockMs) {
     // End an ordinary upload with its leader epoch, so that the epoch in the object's name is
     // enough to tell which of its offsets belong to a given log.
-    long until =
+    long untilOffset =
         base != null
-            ? limit
-            : Math.min(limit, log.endOffsetFor(log.epochs().epochAt(from)).endOffset());
+            ? limitOffset
+            : Math.min(limitOffset, log.endOffsetFor(log.epochs().epochAt(fromOffset)).endOffset());
     List<ByteBuffer> content = new ArrayList<>();
     List<ObjectTrailer.Range> ranges = new ArrayList<>();
-    ProducerStates producers = before;
-    long next = from;
+    ProducerStates producers = producersAtStart;
+    long nextOffset = fromOffset;
     int bytes = 0;
-    while (next < until && bytes < maxBytes) {
-      ByteBuffer read =
-          source.read(next, until, Math.min(ArchivedObject.RANGE_BYTES, maxBytes / 2)).slice();
-      require(read.hasRemaining(), next);
-      if (base != null && next == from) {
-        read =
+    while (nextOffset < untilOffset && bytes < maxBytes) {
+      ByteBuffer batches =
+          source
+              .read(nextOffset, untilOffset, Math.min(ArchivedObject.RANGE_BYTES, maxBytes / 2))
+              .slice();
+      requireLogUnchanged(batches.hasRemaining(), nextOffset);
+      if (base != null && nextOffset == fromOffset) {
+        batches =
             RecordBatches.join(
-                    RecordBatches.list(read).stream()
-                        .map(batch -> BatchRewriter.emptiedBelow(batch, from))
+                    RecordBatches.parse(batches).stream()
+                        .map(batch -> BatchRewriter.eraseRecordsBelow(batch, fromOffset))
                         .toList())
                 .slice();
       }
       long maxTimestamp = 0;
-      for (RecordBatch batch : RecordBatches.list(read)) {
-        boolean follows = next == from ? batch.baseOffset() <= from : batch.baseOffset() == next;
-        require(follows && batch.leaderEpoch() == log.epochs().epochAt(batch.lastOffset()), next);
+      for (RecordBatch batch : RecordBatches.parse(batches)) {
+        boolean isContiguous =
+            nextOffset == fromOffset
+                ? batch.baseOffset() <= fromOffset
+                : batch.baseOffset() == nextOffset;
+        requireLogUnchanged(
+            isContiguous && batch.leaderEpoch() == log.epochs().epochAt(batch.lastOffset()),
+            nextOffset);
         producers = producers.append(batch, batch.baseOffset(), batch.baseOffset());
         maxTimestamp = Math.max(maxTimestamp, batch.maxTimestamp());
-        next = batch.nextOffset();
+        nextOffset = batch.nextOffset();
       }
-      int size = read.limit();
+      int size = batches.limit();
       ranges.add(
           new ObjectTrailer.Range(
-              next, maxTimestamp, bytes, size, Crc32cCombiner.of(read, 0, size)));
-      content.add(read);
+              nextOffset, maxTimestamp, bytes, size, Crc32cCombiner.checksum(batches, 0, size)));
+      content.add(batches);
       bytes += size;
     }
     ObjectName name =
         new ObjectName(
-            next,
+            nextOffset,
             // A base must not claim offsets below the log's start, where its first batch lacks
             // records that older backups need.
-            base != null ? from : RecordBatch.at(content.get(0), 0).baseOffset(),
-            log.epochs().epochAt(next - 1),
+            base != null ? fromOffset : RecordBatch.at(content.get(0), 0).baseOffset(),
+            log.epochs().epochAt(nextOffset - 1),
             ranges.stream().mapToLong(ObjectTrailer.Range::maxTimestamp).max().orElseThrow(),
             Math.max(0, wallClockMs),
             bytes,
@@ -96,21 +103,26 @@ public record ObjectUpload(
     ObjectTrailer trailer =
         new ObjectTrailer(
             List.copyOf(ranges),
-            AbortedTransactionIndex.of(log.transactions().aborted().overlapping(from, next)),
-            log.cleaning().range().tombstonesRemovedBelow(),
+            AbortedTransactionIndex.of(
+                log.transactions().aborted().overlapping(fromOffset, nextOffset)),
+            log.compaction().range().tombstonesRemovedBelow(),
             new RemotePartInstalled(
                 log.startOffset(),
-                next,
-                log.epochs().truncateFromEnd(next),
-                producers.truncateFromStart(next)), /* earliestState= */ null);
+                nextOffset,
+                log.epochs().truncateFromEnd(nextOffset),
+                producers.truncateFromStart(nextOffset)),
+            /* earliestState= */ null);
     content.add(trailer.encode());
     folder.put(name, content);
     return new ArchivedObject(folder, name, trailer, /* content= */ null);
   }
 
-  /** Fails the upload if a read did not return the expected batch, because the log has changed since the upload began. */
-  private static void require(boolean isNext, long offset) {
-    if (!isNext) {
+  /**
+   * Fails the upload if a read did not return the expected batch, because the log has changed since
+   * the upload began.
+   */
+  private static void requireLogUnchanged(boolean isExpectedBatch, long offset) {
+    if (!isExpectedBatch) {
       throw new IllegalStateException("the log has changed at offset " + offset + " meanwhile");
     }
   }

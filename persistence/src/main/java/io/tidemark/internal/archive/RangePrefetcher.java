@@ -1,7 +1,7 @@
 package io.tidemark.internal.archive;
 
-import org.jspecify.annotations.Nullable;
 import static java.util.Objects.requireNonNull;
+
 import io.tidemark.internal.archive.format.ArchivedObject;
 import io.tidemark.internal.archive.format.ObjectName;
 import io.tidemark.internal.archive.format.PartitionFolder;
@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a backup's objects of more than 4 MiB one byte range at a time, while the following ranges
@@ -34,6 +35,7 @@ public final class RangePrefetcher {
   private final Executor executor;
   private final Map<ObjectName, CompletableFuture<ArchivedObject>> trailers = new HashMap<>();
   private final Map<RangeId, CompletableFuture<ByteBuffer>> ranges = new HashMap<>();
+
   /** The object that was read last, or null before the first read. */
   private @Nullable ArchivedObject current;
 
@@ -56,74 +58,89 @@ public final class RangePrefetcher {
   }
 
   /**
-   * Returns the record batches of the byte range that contains the offset, after verifying their checksum. Blocks until they are downloaded.
+   * Returns the record batches of the byte range that contains the offset, after verifying their
+   * checksum. Blocks until they are downloaded.
    *
    * @param offset an offset that one of the objects contains
    */
-  public ByteBuffer read(PartitionFolder folder, CoveringObjects cover, long offset) {
-    ObjectName name = requireNonNull(cover.objectAt(offset), "the caller has found an object with the offset");
+  public ByteBuffer read(PartitionFolder folder, CoveringObjects covering, long offset) {
+    ObjectName name =
+        requireNonNull(covering.objectAt(offset), "the caller has found an object with the offset");
     try {
       if (current == null || !current.name().equals(name)) {
         CompletableFuture<ArchivedObject> trailer = trailers.remove(name);
         current = trailer == null ? ArchivedObject.open(folder, name) : trailer.join();
       }
-      int index = current.rangeOf(offset);
+      int index = current.rangeIndexOf(offset);
       CompletableFuture<ByteBuffer> range = ranges.remove(idOf(current, index));
       if (memory != null) {
-        readAhead(folder, cover, offset, current, memory);
+        readAhead(folder, covering, offset, current, memory);
       }
-      return range == null ? current.read(index) : range.join();
+      return range == null ? current.readRange(index) : range.join();
     } catch (RuntimeException e) {
       // The other requests have probably failed too, and must not fail the retry.
       discardAllBut(List.of(), List.of());
       if (e instanceof CompletionException && e.getCause() instanceof RuntimeException cause) {
-throw cause;
-}
-throw e;
+        throw cause;
+      }
+      throw e;
     }
   }
 
-  /** Starts downloading the byte ranges after the offset and the indexes of the next large objects, as far as the memory budget allows, and cancels all other downloads. */
-private void readAhead(PartitionFolder folder, CoveringObjects cover, long offset, ArchivedObject current, MemoryAccount memory) {
+  /**
+   * Starts downloading the byte ranges after the offset and the indexes of the next large objects,
+   * as far as the memory budget allows, and cancels all other downloads.
+   */
+  private void readAhead(
+      PartitionFolder folder,
+      CoveringObjects covering,
+      long offset,
+      ArchivedObject current,
+      MemoryAccount memory) {
     List<ObjectName> following =
-        cover.objects().subList(cover.indexOf(offset) + 1, cover.objects().size()).stream()
-            .filter(name -> name.bytes() > ArchivedObject.RANGE_BYTES)
+        covering.objects().subList(covering.indexOf(offset) + 1, covering.objects().size()).stream()
+            .filter(name -> name.batchBytes() > ArchivedObject.RANGE_BYTES)
             .limit(TRAILERS_AHEAD)
             .toList();
     Map<RangeId, ArchivedObject> wanted = new LinkedHashMap<>();
-    addRanges(wanted, current, current.rangeOf(offset) + 1, cover);
+    addRanges(wanted, current, current.rangeIndexOf(offset) + 1, covering);
     ArchivedObject previous = current;
     for (ObjectName name : following) {
-      ArchivedObject next = resultOf(trailers.get(name));
+      ArchivedObject next = resultIfReady(trailers.get(name));
       if (next == null) {
         break;
       }
-      addRanges(wanted, next, next.rangeOf(previous.name().end()), cover);
+      addRanges(wanted, next, next.rangeIndexOf(previous.name().endOffset()), covering);
       previous = next;
     }
     discardAllBut(following, wanted.keySet());
     for (ObjectName name : following) {
-      if (!trailers.containsKey(name) && reserve(memory, current.trailer().heapBytes())) {
+      if (!trailers.containsKey(name) && tryReserve(memory, current.trailer().heapBytes())) {
         trailers.put(
             name, CompletableFuture.supplyAsync(() -> ArchivedObject.open(folder, name), executor));
       }
     }
     wanted.forEach(
         (id, object) -> {
-          if (!ranges.containsKey(id) && reserve(memory, id.bytes())) {
-            ranges.put(id, CompletableFuture.supplyAsync(() -> object.read(id.index()), executor));
+          if (!ranges.containsKey(id) && tryReserve(memory, id.bytes())) {
+            ranges.put(
+                id, CompletableFuture.supplyAsync(() -> object.readRange(id.index()), executor));
           }
         });
   }
 
-  /** Adds an object's byte ranges, from the given index on, to those that should be prefetched, until there are enough. */
+  /**
+   * Adds an object's byte ranges, from the given index on, to those that should be prefetched,
+   * until there are enough.
+   */
   private static void addRanges(
       Map<RangeId, ArchivedObject> wanted,
       ArchivedObject object,
-      int first,
-      CoveringObjects cover) {
-    int last = object.rangeOf(Math.min(cover.end(), object.name().end()) - 1);
-    for (int index = first; index <= last && wanted.size() < RANGES_AHEAD; index++) {
+      int firstIndex,
+      CoveringObjects covering) {
+    int lastIndex =
+        object.rangeIndexOf(Math.min(covering.endOffset(), object.name().endOffset()) - 1);
+    for (int index = firstIndex; index <= lastIndex && wanted.size() < RANGES_AHEAD; index++) {
       wanted.put(idOf(object, index), object);
     }
   }
@@ -132,23 +149,29 @@ private void readAhead(PartitionFolder folder, CoveringObjects cover, long offse
     return new RangeId(object.name(), index, object.trailer().ranges().get(index).bytes());
   }
 
-  /** Returns the opened object if its index has been downloaded successfully, and otherwise null. */
-private static @Nullable ArchivedObject resultOf(@Nullable CompletableFuture<ArchivedObject> trailer) {
+  /**
+   * Returns the opened object if its index has been downloaded successfully, and otherwise null.
+   */
+  private static @Nullable ArchivedObject resultIfReady(
+      @Nullable CompletableFuture<ArchivedObject> trailer) {
     return trailer == null || !trailer.isDone() || trailer.isCompletedExceptionally()
         ? null
         : trailer.join();
   }
 
   /** Charges the bytes to the account if it has room for them, and returns whether it had. */
-private static boolean reserve(MemoryAccount memory, long bytes) {
+  private static boolean tryReserve(MemoryAccount memory, long bytes) {
     if (!memory.hasRoom(bytes)) {
-return false;
-}
-memory.add(bytes);
-return true;
+      return false;
+    }
+    memory.add(bytes);
+    return true;
   }
 
-  /** Discards all prefetched indexes and byte ranges except the given ones, and releases their memory. */
+  /**
+   * Discards all prefetched indexes and byte ranges except the given ones, and releases their
+   * memory.
+   */
   private void discardAllBut(Collection<ObjectName> keptTrailers, Collection<RangeId> keptRanges) {
     cancelAllBut(trailers, keptTrailers);
     cancelAllBut(ranges, keptRanges);
@@ -160,14 +183,17 @@ return true;
     }
   }
 
-  /** Cancels and removes all downloads except those with the given keys. A download that is still waiting for a thread never starts. */
+  /**
+   * Cancels and removes all downloads except those with the given keys. A download that is still
+   * waiting for a thread never starts.
+   */
   private static <K, V> void cancelAllBut(
-      Map<K, CompletableFuture<V>> requests, Collection<K> kept) {
-    for (var entries = requests.entrySet().iterator(); entries.hasNext(); ) {
-Map.Entry<K, CompletableFuture<V>> entry = entries.next();
-if (!kept.contains(entry.getKey())) {
-entry.getValue().cancel(false);
-entries.remove();
+      Map<K, CompletableFuture<V>> downloads, Collection<K> kept) {
+    for (var entries = downloads.entrySet().iterator(); entries.hasNext(); ) {
+      Map.Entry<K, CompletableFuture<V>> entry = entries.next();
+      if (!kept.contains(entry.getKey())) {
+        entry.getValue().cancel(false);
+        entries.remove();
       }
     }
   }

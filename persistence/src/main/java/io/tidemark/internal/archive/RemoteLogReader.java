@@ -1,6 +1,5 @@
 package io.tidemark.internal.archive;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.archive.format.ArchivedObject;
 import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.archive.format.ObjectName;
@@ -18,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the older records of a tiered partition, which have been deleted from the local disk and
@@ -29,47 +29,54 @@ import java.util.function.Supplier;
  * blocks.
  */
 public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
-  private static final int NAME_BYTES = 100;
+  private static final int HEAP_BYTES_PER_NAME = 100;
   private static final int RANGES_AHEAD = 2;
 
-  private static final int ATTEMPTS = 3;
+  private static final int MAX_ATTEMPTS = 3;
 
   /**
    * The record batches that a read has fetched from the object store.
    *
    * @param aborted includes all aborted transactions that overlap the batches
    */
-  public record Read(ByteBuffer batches, AbortedTransactionIndex aborted) {}
+  public record ReadResult(ByteBuffer batches, AbortedTransactionIndex aborted) {}
 
-  /** Reads at least one whole batch from a single object. All batches begin below {@code limit}. */
-  public CompletableFuture<Read> read(LogState log, long from, long limit, int maxBytes) {
-    return retried(ATTEMPTS, () -> readOnce(log, from, limit, maxBytes));
+  /**
+   * Reads at least one whole batch from a single object. All batches begin below {@code
+   * limitOffset}.
+   */
+  public CompletableFuture<ReadResult> read(
+      LogState log, long fromOffset, long limitOffset, int maxBytes) {
+    return withRetries(MAX_ATTEMPTS, () -> readOnce(log, fromOffset, limitOffset, maxBytes));
   }
 
-  private CompletableFuture<Read> readOnce(LogState log, long from, long limit, int maxBytes) {
-    return cover(log, objects -> has(objects, from, log))
+  private CompletableFuture<ReadResult> readOnce(
+      LogState log, long fromOffset, long limitOffset, int maxBytes) {
+    return listUnlessCached(log, objects -> containsOffset(objects, fromOffset, log))
         .thenCompose(
-            cover -> {
-              ObjectName name = findObject(cover, from, log);
-if (name == null) {
-                throw folder.lacks(from);
+            covering -> {
+              ObjectName name = findObject(covering, fromOffset, log);
+              if (name == null) {
+                throw folder.missingOffsetException(fromOffset);
               }
               return open(name)
                   .thenCompose(
                       object -> {
-                        int index = object.rangeOf(from);
-                        long until =
-                            Math.min(limit, Math.min(log.localStartOffset(), object.name().end()));
-                        CompletableFuture<ByteBuffer> range = range(object, index);
+                        int index = object.rangeIndexOf(fromOffset);
+                        long untilOffset =
+                            Math.min(
+                                limitOffset,
+                                Math.min(log.localStartOffset(), object.name().endOffset()));
+                        CompletableFuture<ByteBuffer> range = readRange(object, index);
                         // Read ahead only after a cache hit. If the cache is too small, prefetched
                         // ranges would be evicted before their use.
                         if (range.isDone()) {
-                          readAhead(cover, object, index + 1, RANGES_AHEAD);
+                          readAhead(covering, object, index + 1, RANGES_AHEAD);
                         }
                         return range.thenApply(
                             batches ->
-                                new Read(
-                                    copy(batches, from, until, maxBytes),
+                                new ReadResult(
+                                    copyBatches(batches, fromOffset, untilOffset, maxBytes),
                                     object.trailer().aborted()));
                       });
             });
@@ -79,41 +86,52 @@ if (name == null) {
    * Retries a read with a new listing if an object is missing or damaged, because it may have been
    * merged, trimmed or uploaded again since the cached listing.
    */
-  private <T> CompletableFuture<T> retried(int attempts, Supplier<CompletableFuture<T>> read) {
+  private <T> CompletableFuture<T> withRetries(
+      int attemptsLeft, Supplier<CompletableFuture<T>> read) {
     return read.get()
         .exceptionallyCompose(
             failure -> {
-              cache.forget(folder);
+              cache.invalidate(folder);
               Throwable cause =
                   failure instanceof CompletionException ? failure.getCause() : failure;
-              boolean isMissingOrDamaged = cause instanceof ObjectStoreException storeFailure && storeFailure.isLost();
-if (isMissingOrDamaged && attempts > 1) {
-return retried(attempts - 1, read);
-}
-return CompletableFuture.failedFuture(failure);
+              boolean isMissingOrDamaged =
+                  cause instanceof ObjectStoreException storeFailure
+                      && storeFailure.isMissingOrDamaged();
+              if (isMissingOrDamaged && attemptsLeft > 1) {
+                return withRetries(attemptsLeft - 1, read);
+              }
+              return CompletableFuture.failedFuture(failure);
             });
   }
 
-  private static boolean has(CoveringObjects cover, long offset, LogState log) {
-return findObject(cover, offset, log) != null;
-}
-
-/** Returns the object that holds the log's record at the offset, or null if there is none. The leader epoch is checked again, because the listing may have been cached before an unclean election. */
-private static @Nullable ObjectName findObject(CoveringObjects cover, long offset, LogState log) {
-ObjectName name = cover.objectAt(offset);
-return name != null && LogRange.of(log, log.endOffset()).includes(name) ? name : null;
+  private static boolean containsOffset(CoveringObjects covering, long offset, LogState log) {
+    return findObject(covering, offset, log) != null;
   }
 
-  /** Returns the log's objects from the cached listing if they satisfy the predicate, and otherwise from a new listing. */
-  private CompletableFuture<CoveringObjects> cover(
+  /**
+   * Returns the object that holds the log's record at the offset, or null if there is none. The
+   * leader epoch is checked again, because the listing may have been cached before an unclean
+   * election.
+   */
+  private static @Nullable ObjectName findObject(
+      CoveringObjects covering, long offset, LogState log) {
+    ObjectName name = covering.objectAt(offset);
+    return name != null && LogRange.of(log, log.endOffset()).includes(name) ? name : null;
+  }
+
+  /**
+   * Returns the log's objects from the cached listing if they satisfy the predicate, and otherwise
+   * from a new listing.
+   */
+  private CompletableFuture<CoveringObjects> listUnlessCached(
       LogState log, Predicate<CoveringObjects> suffices) {
-    return listed(log)
+    return cachedListing(log)
         .thenCompose(
-            known -> {
-              if (suffices.test(known)) {
-                return CompletableFuture.completedFuture(known);
+            cached -> {
+              if (suffices.test(cached)) {
+                return CompletableFuture.completedFuture(cached);
               }
-              return listedAgain(log);
+              return refreshListing(log);
             });
   }
 
@@ -121,22 +139,22 @@ return name != null && LogRange.of(log, log.endOffset()).includes(name) ? name :
    * Lists the folder again, and repeats that until the result reaches the start of the local log.
    * The call may join a listing that another reader began for an older state of the log.
    */
-  private CompletableFuture<CoveringObjects> listedAgain(LogState log) {
-    cache.forget(folder);
-    return listed(log)
+  private CompletableFuture<CoveringObjects> refreshListing(LogState log) {
+    cache.invalidate(folder);
+    return cachedListing(log)
         .thenCompose(
             objects ->
-                objects.end() < log.localStartOffset()
-                    ? listedAgain(log)
+                objects.endOffset() < log.localStartOffset()
+                    ? refreshListing(log)
                     : CompletableFuture.completedFuture(objects));
   }
 
   /** Returns the log's objects from the cache, or lists the folder if they are not cached. */
-  private CompletableFuture<CoveringObjects> listed(LogState log) {
+  private CompletableFuture<CoveringObjects> cachedListing(LogState log) {
     return cache.get(
         folder,
-        () -> ArchiveListing.list(folder).cover(LogRange.of(log, log.endOffset())),
-        listing -> (long) NAME_BYTES * listing.objects().size());
+        () -> ArchiveListing.list(folder).selectCovering(LogRange.of(log, log.endOffset())),
+        listing -> (long) HEAP_BYTES_PER_NAME * listing.objects().size());
   }
 
   private CompletableFuture<ArchivedObject> open(ObjectName name) {
@@ -146,22 +164,31 @@ return name != null && LogRange.of(log, log.endOffset()).includes(name) ? name :
         object -> object.trailer().heapBytes());
   }
 
-  /** Returns the batches of one entry of the object's index, from the cache or by downloading them. */
-  private CompletableFuture<ByteBuffer> range(ArchivedObject object, int index) {
+  /**
+   * Returns the batches of one entry of the object's index, from the cache or by downloading them.
+   */
+  private CompletableFuture<ByteBuffer> readRange(ArchivedObject object, int index) {
     return cache.get(
-        List.of(folder, object.name(), index), () -> object.read(index), ByteBuffer::remaining);
+        List.of(folder, object.name(), index),
+        () -> object.readRange(index),
+        ByteBuffer::remaining);
   }
 
-  /** Starts loading the given number of byte ranges into the cache, and continues in the next object if this one has too few. */
+  /**
+   * Starts loading the given number of byte ranges into the cache, and continues in the next object
+   * if this one has too few.
+   */
   @SuppressWarnings("FutureReturnValueIgnored") // A failed prefetch is repeated on demand.
-  private void readAhead(CoveringObjects cover, ArchivedObject object, int first, int ranges) {
-    int until = Math.min(first + ranges, object.ranges());
-    for (int i = first; i < until; i++) {
-      range(object, i);
+  private void readAhead(
+      CoveringObjects covering, ArchivedObject object, int firstIndex, int rangeCount) {
+    int endIndex = Math.min(firstIndex + rangeCount, object.rangeCount());
+    for (int i = firstIndex; i < endIndex; i++) {
+      readRange(object, i);
     }
-    ObjectName next = cover.objectAt(object.name().end());
-    if (until < first + ranges && next != null) {
-      open(next).thenAccept(opened -> readAhead(cover, opened, 0, first + ranges - until));
+    ObjectName next = covering.objectAt(object.name().endOffset());
+    if (endIndex < firstIndex + rangeCount && next != null) {
+      open(next)
+          .thenAccept(opened -> readAhead(covering, opened, 0, firstIndex + rangeCount - endIndex));
     }
   }
 
@@ -169,14 +196,15 @@ return name != null && LogRange.of(log, log.endOffset()).includes(name) ? name :
    * Copies the requested batches out of a range. A slice would keep the whole range in memory until
    * the response has been sent.
    */
-  private static ByteBuffer copy(ByteBuffer range, long from, long limit, int maxBytes) {
+  private static ByteBuffer copyBatches(
+      ByteBuffer range, long fromOffset, long limitOffset, int maxBytes) {
     int begin = 0;
     int end = 0;
     while (end < range.limit()) {
       RecordBatch batch = RecordBatch.at(range, end);
-      if (batch.nextOffset() <= from) {
+      if (batch.nextOffset() <= fromOffset) {
         begin = end + batch.sizeInBytes();
-      } else if (batch.baseOffset() >= limit
+      } else if (batch.baseOffset() >= limitOffset
           || (end > begin && end - begin + batch.sizeInBytes() > maxBytes)) {
         break;
       }
@@ -185,40 +213,58 @@ return name != null && LogRange.of(log, log.endOffset()).includes(name) ? name :
     return ByteBuffer.allocate(end - begin).put(range.slice(begin, end - begin)).flip();
   }
 
-  /** Finds the first record with this timestamp or a later one, among the records below {@code limit} that exist only in the object store. The future completes with null if there is no such record. */
-  public CompletableFuture<BatchReader.@Nullable OffsetAndTimestamp> find(
-      LogState log, long timestamp, long limit) {
-    long until = Math.min(limit, log.localStartOffset());
-    var key = List.of(folder, timestamp, log.startOffset(), until, log.epochs().epochAt(until - 1));
-    return retried(
-        ATTEMPTS,
+  /**
+   * Finds the first record with this timestamp or a later one, among the records below {@code
+   * limitOffset} that exist only in the object store. The future completes with null if there is no
+   * such record.
+   */
+  public CompletableFuture<BatchReader.@Nullable OffsetAndTimestamp> findByTimestamp(
+      LogState log, long timestamp, long limitOffset) {
+    long untilOffset = Math.min(limitOffset, log.localStartOffset());
+    var key =
+        List.of(
+            folder,
+            timestamp,
+            log.startOffset(),
+            untilOffset,
+            log.epochs().epochAt(untilOffset - 1));
+    return withRetries(
+        MAX_ATTEMPTS,
         () ->
-            cover(
+            listUnlessCached(
                     log,
                     objects ->
-                        objects.start() <= log.startOffset()
-                            && has(objects, log.localStartOffset() - 1, log))
+                        objects.startOffset() <= log.startOffset()
+                            && containsOffset(objects, log.localStartOffset() - 1, log))
                 .thenCompose(
-                    cover ->
+                    covering ->
                         cache.getUncached(
-                            key, () -> search(cover, timestamp, log.startOffset(), until))));
+                            key,
+                            () ->
+                                searchByTimestamp(
+                                    covering, timestamp, log.startOffset(), untilOffset))));
   }
 
-  /** Searches the offsets [{@code from}, {@code until}) for the first record with this timestamp or a later one, and returns null if there is none. It blocks on the store, so it runs on the cache's threads. */
-  private BatchReader.@Nullable OffsetAndTimestamp search(
-      CoveringObjects cover, long timestamp, long from, long until) {
-    for (long next = from; next < until; ) {
-      ObjectName name = cover.objectAt(next);
+  /**
+   * Searches the offsets [{@code fromOffset}, {@code untilOffset}) for the first record with this
+   * timestamp or a later one, and returns null if there is none. It blocks on the store, so it runs
+   * on the cache's threads.
+   */
+  private BatchReader.@Nullable OffsetAndTimestamp searchByTimestamp(
+      CoveringObjects covering, long timestamp, long fromOffset, long untilOffset) {
+    for (long nextOffset = fromOffset; nextOffset < untilOffset; ) {
+      ObjectName name = covering.objectAt(nextOffset);
       if (name == null) {
-        throw folder.lacks(next);
+        throw folder.missingOffsetException(nextOffset);
       }
       if (name.maxTimestamp() >= timestamp) {
         ArchivedObject object = ArchivedObject.open(folder, name);
-        for (int i = object.rangeOf(next); i < object.ranges(); i++) {
+        for (int i = object.rangeIndexOf(nextOffset); i < object.rangeCount(); i++) {
           if (object.trailer().ranges().get(i).maxTimestamp() >= timestamp) {
-            for (RecordBatch batch : RecordBatches.list(object.read(i))) {
+            for (RecordBatch batch : RecordBatches.parse(object.readRange(i))) {
               BatchReader.OffsetAndTimestamp found =
-                  BatchReader.firstIn(batch, timestamp, from, Math.min(until, name.end()));
+                  BatchReader.findByTimestampInBatch(
+                      batch, timestamp, fromOffset, Math.min(untilOffset, name.endOffset()));
               if (found != null) {
                 return found;
               }
@@ -226,7 +272,7 @@ return name != null && LogRange.of(log, log.endOffset()).includes(name) ? name :
           }
         }
       }
-      next = name.end();
+      nextOffset = name.endOffset();
     }
     return null;
   }
@@ -235,26 +281,36 @@ return name != null && LogRange.of(log, log.endOffset()).includes(name) ? name :
    * Builds the event with which a follower adopts the records that its leader has only in the
    * object store, without downloading them.
    *
-   * @param epoch the leader epoch of the record before {@code localStart}
+   * @param epoch the leader epoch of the record before {@code localStartOffset}
    */
-  public CompletableFuture<RemotePartInstalled> install(long start, long localStart, int epoch) {
-    var key = List.of(folder, start, localStart, epoch);
-    return retried(
-        ATTEMPTS, () -> cache.getUncached(key, () -> installOnce(start, localStart, epoch)));
+  public CompletableFuture<RemotePartInstalled> buildInstallEvent(
+      long logStartOffset, long localStartOffset, int epoch) {
+    var key = List.of(folder, logStartOffset, localStartOffset, epoch);
+    return withRetries(
+        MAX_ATTEMPTS,
+        () ->
+            cache.getUncached(
+                key, () -> buildInstallEventOnce(logStartOffset, localStartOffset, epoch)));
   }
 
-  /** Makes one attempt at {@link #install}: finds the object that reaches the leader's local start offset, and reads the leader epochs and the producer state from it. It blocks on the store, so it runs on the cache's threads. */
-  private RemotePartInstalled installOnce(long start, long localStart, int epoch) {
+  /**
+   * Makes one attempt at {@link #buildInstallEvent}: finds the object that reaches the leader's
+   * local start offset, and reads the leader epochs and the producer state from it. It blocks on
+   * the store, so it runs on the cache's threads.
+   */
+  private RemotePartInstalled buildInstallEventOnce(
+      long logStartOffset, long localStartOffset, int epoch) {
     ObjectName name =
-        folder.list(localStart, PartitionFolder.NAMES_AT_OFFSET).stream()
-            .filter(candidate -> candidate.base() == null && candidate.canEndAt(localStart))
-            .map(candidate -> candidate.upTo(localStart))
+        folder.list(localStartOffset, PartitionFolder.NAMES_AT_OFFSET).stream()
+            .filter(candidate -> candidate.base() == null && candidate.canEndAt(localStartOffset))
+            .map(candidate -> candidate.upTo(localStartOffset))
             .filter(candidate -> candidate.epoch() == epoch)
             .reduce((older, newer) -> newer)
-            .orElseThrow(() -> folder.lacks(localStart - 1));
+            .orElseThrow(() -> folder.missingOffsetException(localStartOffset - 1));
     ArchivedObject object = ArchivedObject.open(folder, name);
     RemotePartInstalled state = object.trailer().state();
-    return object.installFor(
-        new LogRange(Math.max(start, state.startOffset()), localStart, state.epochs()));
+    return object.buildInstallEvent(
+        new LogRange(
+            Math.max(logStartOffset, state.startOffset()), localStartOffset, state.epochs()));
   }
 }

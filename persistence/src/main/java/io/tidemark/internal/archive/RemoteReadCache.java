@@ -18,27 +18,29 @@ import java.util.function.ToLongFunction;
  * their timeout (KAFKA-15776).
  */
 public final class RemoteReadCache {
-  private static final long ENTRY_BYTES = 1 << 10;
+  private static final long ENTRY_OVERHEAD_BYTES = 1 << 10;
 
   private static final class Entry {
     final CompletableFuture<Object> result = new CompletableFuture<>();
-    long bytes = ENTRY_BYTES;
+    long bytes = ENTRY_OVERHEAD_BYTES;
   }
 
   /** Runs blocking reads. Each result must complete within a timeout, even if the store hangs. */
   @FunctionalInterface
-  public interface Reads {
+  public interface BlockingReadExecutor {
     CompletableFuture<Object> run(Supplier<Object> read);
   }
 
-  private final Reads reads;
+  private final BlockingReadExecutor executor;
   private final MemoryAccount memory;
 
   /** The cached and the pending reads by their keys, with the least recently used first. */
-  private final Map<Object, Entry> entries = new LinkedHashMap<>(/* initialCapacity= */ 16, /* loadFactor= */ 0.75f, /* accessOrder= */ true);
+  private final Map<Object, Entry> entries =
+      new LinkedHashMap<>(
+          /* initialCapacity= */ 16, /* loadFactor= */ 0.75f, /* accessOrder= */ true);
 
-  public RemoteReadCache(Reads reads, MemoryAccount memory) {
-    this.reads = reads;
+  public RemoteReadCache(BlockingReadExecutor executor, MemoryAccount memory) {
+    this.executor = executor;
     this.memory = memory;
   }
 
@@ -49,9 +51,9 @@ public final class RemoteReadCache {
   <T> CompletableFuture<T> get(Object key, Supplier<T> read, ToLongFunction<T> size) {
     Entry entry = new Entry();
     synchronized (this) {
-      Entry known = entries.putIfAbsent(key, entry);
-      if (known != null) {
-        return (CompletableFuture<T>) known.result;
+      Entry existing = entries.putIfAbsent(key, entry);
+      if (existing != null) {
+        return (CompletableFuture<T>) existing.result;
       }
       memory.add(entry.bytes);
     }
@@ -73,34 +75,37 @@ public final class RemoteReadCache {
   <T> CompletableFuture<T> getUncached(Object key, Supplier<T> read) {
     // Return a copy. If a caller completed the original future with a timeout, the callback would
     // be skipped and the result would stay in the cache.
-    return get(key, read, result -> 0).whenComplete((result, failure) -> forget(key)).copy();
+    return get(key, read, result -> 0).whenComplete((result, failure) -> invalidate(key)).copy();
   }
 
   @SuppressWarnings("unchecked")
   private <T> CompletableFuture<T> run(Supplier<T> read) {
-    return (CompletableFuture<T>) reads.run(read::get);
+    return (CompletableFuture<T>) executor.run(read::get);
   }
 
-  /** Charges a completed read to the memory account, and evicts the least recently used results while the cache exceeds its share of the memory. */
+  /**
+   * Charges a completed read to the memory account, and evicts the least recently used results
+   * while the cache exceeds its share of the memory.
+   */
   private synchronized void addSizeAndEvict(Object key, Entry entry, long size) {
     if (entries.get(key) == entry) {
       entry.bytes += size;
       memory.add(size);
     }
-    for (Iterator<Entry> all = entries.values().iterator();
-        memory.isAboveShare() && all.hasNext(); ) {
-      Entry oldest = all.next();
+    for (Iterator<Entry> iterator = entries.values().iterator();
+        memory.isAboveShare() && iterator.hasNext(); ) {
+      Entry oldest = iterator.next();
       if (oldest != entry && oldest.result.isDone()) {
         memory.add(-oldest.bytes);
-        all.remove();
+        iterator.remove();
       }
     }
   }
 
   /** Evicts the key's result, unless its read is still in progress. */
-  synchronized void forget(Object key) {
-    Entry known = entries.get(key);
-    if (known != null && known.result.isDone()) {
+  synchronized void invalidate(Object key) {
+    Entry existing = entries.get(key);
+    if (existing != null && existing.result.isDone()) {
       remove(key);
     }
   }
@@ -108,7 +113,7 @@ public final class RemoteReadCache {
   private synchronized void remove(Object key) {
     Entry removed = entries.remove(key);
     if (removed != null) {
-memory.add(-removed.bytes);
-}
+      memory.add(-removed.bytes);
+    }
   }
 }

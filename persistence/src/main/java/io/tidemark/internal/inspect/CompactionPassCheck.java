@@ -1,6 +1,6 @@
 package io.tidemark.internal.inspect;
 
-import io.tidemark.internal.log.CleanedRange;
+import io.tidemark.internal.log.CompactedRange;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.record.RecordBatch;
 
@@ -11,58 +11,63 @@ import io.tidemark.internal.record.RecordBatch;
  * lost.
  */
 final class CompactionPassCheck {
-  private static final long NONE = -1;
+  private static final long NO_OFFSET = -1;
 
   /** Whether the pass's first event was seen. If not, its first batches may have been deleted. */
   private boolean hasSeenStart;
 
-  private long first = NONE;
-  private long next = NONE;
+  private long firstOffset = NO_OFFSET;
+  private long nextOffset = NO_OFFSET;
 
   /**
    * Checks the log's next event, and ignores it unless it belongs to a compaction pass.
    *
    * @throws IllegalStateException if the compacted batches have a gap
    */
-  void accept(LogEvent event) {
-    if (event instanceof LogEvent.CleaningStarted) {
+  void check(LogEvent event) {
+    if (event instanceof LogEvent.CompactionStarted) {
       hasSeenStart = true;
-      first = NONE;
-      next = NONE;
-    } else if (event instanceof LogEvent.BatchesCleaned cleaned) {
-      cleaned.content().list().forEach(this::accept);
-      if (cleaned.completed() != null) {
-        requireCovered(cleaned.completed());
+      firstOffset = NO_OFFSET;
+      nextOffset = NO_OFFSET;
+    } else if (event instanceof LogEvent.BatchesCompacted compacted) {
+      compacted.content().list().forEach(this::check);
+      if (compacted.completedRange() != null) {
+        requireCovered(compacted.completedRange());
       }
     }
   }
 
-  private void accept(RecordBatch batch) {
+  private void check(RecordBatch batch) {
     batch.validate();
     // Decode the records too, because compaction wrote them and no leader has validated them.
     batch.records();
-    if (next != NONE && batch.baseOffset() != next) {
+    if (nextOffset != NO_OFFSET && batch.baseOffset() != nextOffset) {
       throw new IllegalStateException(
-          "a cleaned batch begins at offset %s instead of %s".formatted(batch.baseOffset(), next));
+          "a cleaned batch begins at offset %s instead of %s"
+              .formatted(batch.baseOffset(), nextOffset));
     }
-    if (first == NONE) {
-first = batch.baseOffset();
-}
-    next = batch.nextOffset();
+    if (firstOffset == NO_OFFSET) {
+      firstOffset = batch.baseOffset();
+    }
+    nextOffset = batch.nextOffset();
   }
 
-  /** Throws unless the batches of a completed pass cover the offsets that the pass claims to have compacted. */
-  private void requireCovered(CleanedRange range) {
+  /**
+   * Throws unless the batches of a completed pass cover the offsets that the pass claims to have
+   * compacted.
+   */
+  private void requireCovered(CompactedRange range) {
     boolean isCovered;
-if (next == NONE) {
-isCovered = !hasSeenStart || range.start() >= range.end();
-} else {
-isCovered = next == range.end() && (!hasSeenStart || first <= range.start());
-}
+    if (nextOffset == NO_OFFSET) {
+      isCovered = !hasSeenStart || range.startOffset() >= range.endOffset();
+    } else {
+      isCovered =
+          nextOffset == range.endOffset() && (!hasSeenStart || firstOffset <= range.startOffset());
+    }
     if (!isCovered) {
       throw new IllegalStateException(
           "the cleaned batches do not cover the offsets %s to %s of their pass"
-              .formatted(range.start(), range.end() - 1));
+              .formatted(range.startOffset(), range.endOffset() - 1));
     }
   }
 }

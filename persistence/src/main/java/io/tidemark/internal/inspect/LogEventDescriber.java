@@ -1,6 +1,5 @@
 package io.tidemark.internal.inspect;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.journal.segment.StoredEntry;
 import io.tidemark.internal.log.LogEvent;
@@ -22,6 +21,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Converts a journal entry and its {@link LogEvent} into an {@link InspectedEntry} with a readable
@@ -40,10 +40,11 @@ final class LogEventDescriber {
    *
    * @param event the decoded entry, or null if the entry is unreadable or is not a log event
    */
-  static InspectedEntry entryOf(StoredEntry entry, Path file, long position, @Nullable LogEvent event) {
+  static InspectedEntry describe(
+      StoredEntry entry, Path file, long position, @Nullable LogEvent event) {
     LogEventDescriber describer = new LogEventDescriber();
     if (event != null) {
-      describer.read(event);
+      describer.describeEvent(event);
     }
     return new InspectedEntry(
         entry.sequenceNr(),
@@ -58,75 +59,85 @@ final class LogEventDescriber {
         describer.batches);
   }
 
-  private void read(LogEvent event) {
+  private void describeEvent(LogEvent event) {
     if (event instanceof BatchesAppended e) {
-      kind("batches-appended").with("highWatermark", e.highWatermark());
+      withKind("batches-appended").withField("highWatermark", e.highWatermark());
       batches = batchesOf(e.content());
     } else if (event instanceof LeaderEpochStarted e) {
-      kind("leader-epoch-started").with("epoch", e.epoch()).with("startOffset", e.startOffset());
+      withKind("leader-epoch-started")
+          .withField("epoch", e.epoch())
+          .withField("startOffset", e.startOffset());
     } else if (event instanceof LogTruncated e) {
-      kind("log-truncated").with("endOffset", e.endOffset());
+      withKind("log-truncated").withField("endOffset", e.endOffset());
     } else if (event instanceof LogRestarted e) {
-      kind("log-restarted").with("startOffset", e.startOffset());
+      withKind("log-restarted").withField("startOffset", e.startOffset());
       if (e.cleanedHighWatermark() > 0) {
-        with("cleanedHighWatermark", e.cleanedHighWatermark());
+        withField("cleanedHighWatermark", e.cleanedHighWatermark());
       }
-    } else if (event instanceof LogEvent.CleaningStarted e) {
-      kind("cleaning-started").with("erases", e.erases());
-    } else if (event instanceof LogEvent.CleaningStopped) {
-      kind("cleaning-stopped");
-    } else if (event instanceof LogEvent.CleaningRecorded e) {
-      kind("cleaning-recorded")
-          .with("firstDirtyOffset", e.scan().firstDirty())
-          .with("erasedUntil", e.erasure().since());
-    } else if (event instanceof LogEvent.BatchesCleaned e) {
-      kind("batches-cleaned");
+    } else if (event instanceof LogEvent.CompactionStarted e) {
+      withKind("cleaning-started").withField("erases", e.erasesWriteAhead());
+    } else if (event instanceof LogEvent.CompactionStopped) {
+      withKind("cleaning-stopped");
+    } else if (event instanceof LogEvent.CompactionRecorded e) {
+      withKind("cleaning-recorded")
+          .withField("firstDirtyOffset", e.scan().firstDirtyOffset())
+          .withField("erasedUntil", e.erasure().erasedUntilMs());
+    } else if (event instanceof LogEvent.BatchesCompacted e) {
+      withKind("batches-cleaned");
       batches = batchesOf(e.content());
-      if (e.completed() != null) {
-        with("endOffset", e.completed().end())
-            .with("cleanedHighWatermark", e.completed().highWatermark());
+      if (e.completedRange() != null) {
+        withField("endOffset", e.completedRange().endOffset())
+            .withField("cleanedHighWatermark", e.completedRange().highWatermark());
       }
     } else if (event instanceof HighWatermarkCheckpointed e) {
-      kind("high-watermark-checkpointed").with("highWatermark", e.highWatermark());
+      withKind("high-watermark-checkpointed").withField("highWatermark", e.highWatermark());
     } else if (event instanceof LogEvent.ProducersLearned e) {
-      kind("producers-learned").with("producers", e.earlier().ids().size());
+      withKind("producers-learned").withField("producers", e.earlier().ids().size());
     } else if (event instanceof LogEvent.ProducersAged e) {
-      kind(e.forgets() ? "producers-expired" : "producers-aged")
-          .with("highWatermark", e.highWatermark());
+      withKind(e.expiresIdleProducers() ? "producers-expired" : "producers-aged")
+          .withField("highWatermark", e.highWatermark());
     } else if (event instanceof LogStartAdvanced e) {
-      kind("log-start-advanced").with("startOffset", e.startOffset());
+      withKind("log-start-advanced").withField("startOffset", e.startOffset());
     } else if (event instanceof LogEvent.LocalStartAdvanced e) {
-      kind("local-start-advanced").with("localStartOffset", e.localStartOffset());
+      withKind("local-start-advanced").withField("localStartOffset", e.localStartOffset());
     } else if (event instanceof LogEvent.RemotePartInstalled e) {
-      kind("remote-part-installed")
-          .with("startOffset", e.startOffset())
-          .with("endOffset", e.endOffset());
+      withKind("remote-part-installed")
+          .withField("startOffset", e.startOffset())
+          .withField("endOffset", e.endOffset());
     } else if (event instanceof SnapshotTaken e) {
-      kind("snapshot-taken").with("startOffset", e.startOffset()).snapshot(e.snapshot());
+      withKind("snapshot-taken")
+          .withField("startOffset", e.startOffset())
+          .addSnapshotFields(e.snapshot());
     } else if (event instanceof SnapshotInstalled e) {
-      kind("snapshot-installed").snapshot(e.snapshot());
+      withKind("snapshot-installed").addSnapshotFields(e.snapshot());
     } else if (event instanceof VoteRecorded e) {
-      kind("vote-recorded").with("epoch", e.vote().epoch()).with("leaderId", e.vote().leaderId());
-      with("votedFor", e.vote().votedFor()).with("votedDirectory", e.vote().votedDirectory());
+      withKind("vote-recorded")
+          .withField("epoch", e.vote().epoch())
+          .withField("leaderId", e.vote().leaderId());
+      withField("votedFor", e.vote().votedFor())
+          .withField("votedDirectory", e.vote().votedDirectory());
     } else if (event instanceof VotersRecorded e) {
-      kind("voters-recorded").voters(e.voters());
+      withKind("voters-recorded").addVotersField(e.voters());
     } else {
       throw new IllegalArgumentException("unknown event " + event);
     }
   }
 
-  private void snapshot(QuorumLogSnapshot snapshot) {
-    with("endOffset", snapshot.endOffset()).with("epoch", snapshot.epoch());
-    with("contentBytes", snapshot.content().remaining()).voters(snapshot.voters());
+  private void addSnapshotFields(QuorumLogSnapshot snapshot) {
+    withField("endOffset", snapshot.endOffset()).withField("epoch", snapshot.epoch());
+    withField("contentBytes", snapshot.content().remaining()).addVotersField(snapshot.voters());
   }
 
-  private void voters(List<Voter> voters) {
-    with(
+  private void addVotersField(List<Voter> voters) {
+    withField(
         "voters",
         voters.stream().map(it -> it.id() + " " + it.directoryId() + " " + it.address()).toList());
   }
 
-  /** Parses an event's record batches. Returns an empty list if they are corrupt, which the replay of the log reports as damage. */
+  /**
+   * Parses an event's record batches. Returns an empty list if they are corrupt, which the replay
+   * of the log reports as damage.
+   */
   private static List<RecordBatch> batchesOf(ParsedBatches content) {
     try {
       return content.list();
@@ -135,18 +146,21 @@ final class LogEventDescriber {
     }
   }
 
-  private LogEventDescriber kind(String name) {
+  private LogEventDescriber withKind(String name) {
     kind = name;
     return this;
   }
 
-  /** Adds a field to the description. Values other than numbers and lists are converted to strings. */
-  private LogEventDescriber with(String name, @Nullable Object value) {
-    fields.put(name, value instanceof Number || value instanceof List ? value : text(value));
+  /**
+   * Adds a field to the description. Values other than numbers and lists are converted to strings.
+   */
+  private LogEventDescriber withField(String name, @Nullable Object value) {
+    fields.put(
+        name, value instanceof Number || value instanceof List ? value : toStringOrNull(value));
     return this;
   }
 
-  private static @Nullable String text(@Nullable Object value) {
+  private static @Nullable String toStringOrNull(@Nullable Object value) {
     return value == null ? null : value.toString();
   }
 }

@@ -1,8 +1,5 @@
 package io.tidemark.internal.inspect;
 
-import io.tidemark.internal.record.encoding.NewerFormatException;
-import org.jspecify.annotations.Nullable;
-import java.nio.ByteBuffer;
 import io.tidemark.internal.journal.check.DamageReport;
 import io.tidemark.internal.journal.segment.StoredEntry;
 import io.tidemark.internal.journal.snapshot.StoredSnapshot;
@@ -12,10 +9,13 @@ import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.actor.LogSerializer;
 import io.tidemark.internal.record.CorruptRecordException;
 import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Rebuilds the {@link LogState} of a replica's log during an inspection of its files, to find
@@ -27,35 +27,47 @@ import java.util.Optional;
  */
 final class LogEventReplay {
   private final List<DamageReport> damages = new ArrayList<>();
-  private final CompactionPassCheck passes = new CompactionPassCheck();
+  private final CompactionPassCheck compactionCheck = new CompactionPassCheck();
+
   /** The newest readable snapshot, or null if there is none. */
-  private @Nullable StoredSnapshot newest;
-  private @Nullable LogState snapshot;
+  private @Nullable StoredSnapshot newestSnapshot;
+
+  private @Nullable LogState snapshotState;
+
   /** The state after the events replayed so far, or null before the first event. */
   private @Nullable LogState state;
+
   /** Whether an event was invalid. Later events are then decoded, but no longer applied. */
-  private boolean broken;
+  private boolean hasFailed;
 
-/** Says why an intact event or snapshot of a later release was not decoded, or is null if there was none. */
-private @Nullable NewerFormatException newerFormat;
+  /**
+   * Says why an intact event or snapshot of a later release was not decoded, or is null if there
+   * was none.
+   */
+  private @Nullable NewerFormatException newerFormat;
 
-  /** Checks a snapshot, and keeps its state if it is the newest readable one. Call this for all snapshots, newest first, before the first entry. */
-  void snapshot(StoredSnapshot found) {
-    ByteBuffer payload = found.payload();
-if (payload == null) {
-      damages.add(damage(found, "unreadable snapshot"));
-    } else if (snapshot == null && found.serializerId() == LogSerializer.IDENTIFIER) {
+  /**
+   * Checks a snapshot, and keeps its state if it is the newest readable one. Call this for all
+   * snapshots, newest first, before the first entry.
+   */
+  void checkSnapshot(StoredSnapshot stored) {
+    ByteBuffer payload = stored.payload();
+    if (payload == null) {
+      damages.add(snapshotDamage(stored, "unreadable snapshot"));
+    } else if (snapshotState == null && stored.serializerId() == LogSerializer.IDENTIFIER) {
       try {
-        snapshot = (LogState) LogSerializer.read(payload.duplicate(), found.manifest());
-        newest = found;
-      } catch (NewerFormatException e) { newerFormat = e; } catch (IllegalArgumentException | ClassCastException e) {
-        damages.add(damage(found, String.valueOf(e.getMessage())));
+        snapshotState = (LogState) LogSerializer.read(payload.duplicate(), stored.manifest());
+        newestSnapshot = stored;
+      } catch (NewerFormatException e) {
+        newerFormat = e;
+      } catch (IllegalArgumentException | ClassCastException e) {
+        damages.add(snapshotDamage(stored, String.valueOf(e.getMessage())));
       }
     }
   }
 
-  private static DamageReport damage(StoredSnapshot found, String what) {
-    return new DamageReport(found.file(), 0, found.sequenceNr(), what);
+  private static DamageReport snapshotDamage(StoredSnapshot stored, String description) {
+    return new DamageReport(stored.file(), 0, stored.sequenceNr(), description);
   }
 
   /**
@@ -63,7 +75,7 @@ if (payload == null) {
    *
    * @return the entry's log event, or empty if the entry is unreadable or is another kind of event
    */
-  Optional<LogEvent> entry(StoredEntry entry, Path file, long position) {
+  Optional<LogEvent> replayEntry(StoredEntry entry, Path file, long position) {
     if (entry.serializerId() != LogSerializer.IDENTIFIER) {
       return Optional.empty();
     }
@@ -73,47 +85,68 @@ if (payload == null) {
       if (event instanceof BatchesAppended appended) {
         appended.content().list().forEach(RecordBatch::validate);
       }
-      passes.accept(event);
-      if (!broken) {
-        follow(event, entry.sequenceNr());
+      compactionCheck.check(event);
+      if (!hasFailed) {
+        applyEvent(event, entry.sequenceNr());
       }
-    } catch (NewerFormatException e) { newerFormat = e; broken = true; } catch (IllegalArgumentException
+    } catch (NewerFormatException e) {
+      newerFormat = e;
+      hasFailed = true;
+    } catch (IllegalArgumentException
         | IllegalStateException
         | ClassCastException
         | CorruptRecordException e) {
-      if (!broken) {
-        broken = true;
-        damages.add(new DamageReport(file, position, entry.sequenceNr(), String.valueOf(e.getMessage())));
+      if (!hasFailed) {
+        hasFailed = true;
+        damages.add(
+            new DamageReport(file, position, entry.sequenceNr(), String.valueOf(e.getMessage())));
       }
     }
     return Optional.ofNullable(event);
   }
 
-  /** Applies an event to the replayed state. At the sequence number of the newest snapshot, it also compares the result with that snapshot. */
-  private void follow(LogEvent event, long sequenceNr) {
+  /**
+   * Applies an event to the replayed state. At the sequence number of the newest snapshot, it also
+   * compares the result with that snapshot.
+   */
+  private void applyEvent(LogEvent event, long sequenceNr) {
     if (state == null) {
-      state = sequenceNr == 1 ? LogState.EMPTY : snapshot;
-if (state == null) {
-throw new IllegalStateException("earlier events are deleted, and no snapshot covers them");
-}
+      state = sequenceNr == 1 ? LogState.EMPTY : snapshotState;
+      if (state == null) {
+        throw new IllegalStateException("earlier events are deleted, and no snapshot covers them");
+      }
     }
     if (sequenceNr > state.sequenceNr()) {
       state = state.apply(event);
     }
-    if (newest != null && sequenceNr == newest.sequenceNr() && !state.equals(snapshot)) {
-      damages.add(damage(newest, "the snapshot differs from the state that its events produce"));
+    if (newestSnapshot != null
+        && sequenceNr == newestSnapshot.sequenceNr()
+        && !state.equals(snapshotState)) {
+      damages.add(
+          snapshotDamage(
+              newestSnapshot, "the snapshot differs from the state that its events produce"));
     }
   }
 
-  /** Returns the log's state after the last event that could be applied, or empty if there was neither a log event nor a snapshot. */
+  /**
+   * Returns the log's state after the last event that could be applied, or empty if there was
+   * neither a log event nor a snapshot.
+   */
   Optional<LogState> state() {
-    return Optional.ofNullable(state == null ? snapshot : state);
+    return Optional.ofNullable(state == null ? snapshotState : state);
   }
 
   List<DamageReport> damages() {
     return damages;
   }
 
-/** Throws a {@link NewerFormatException} if only a later release can decode one of the events or snapshots. */
-void checkFormatVersions() { if (newerFormat != null) { throw newerFormat; } }
+  /**
+   * Throws a {@link NewerFormatException} if only a later release can decode one of the events or
+   * snapshots.
+   */
+  void checkFormatVersions() {
+    if (newerFormat != null) {
+      throw newerFormat;
+    }
+  }
 }

@@ -7,15 +7,15 @@ import java.util.Optional;
  * The size, offsets and damage that {@link StorageInspection} found in the journal and snapshot
  * files of one persistence ID. The {@code tidemark log} commands print it.
  *
- * @param deleted highest sequence number that is deleted
- * @param highest the last sequence number
+ * @param deletedToSequenceNr highest sequence number that is deleted
+ * @param highestSequenceNr the last sequence number
  * @param entries the number of readable events that are not deleted
  * @param segments number of segment files
  * @param bytes size of all segment files
- * @param unfinished the number of bytes that look like a write interrupted by a crash, which the
- *     node's next start will truncate
- * @param waiting the number of this ID's writes in the journal's shared write-ahead log, which the
- *     node's next start will copy into the segment files
+ * @param unfinishedBytes the number of bytes that look like a write interrupted by a crash, which
+ *     the node's next start will truncate
+ * @param writeAheadWrites the number of this ID's writes in the journal's shared write-ahead log,
+ *     which the node's next start will copy into the segment files
  * @param snapshots number of snapshots
  * @param offsets the record offsets if the persistence ID belongs to a replica's log; otherwise
  *     empty
@@ -24,13 +24,13 @@ import java.util.Optional;
  */
 public record LogInspectionReport(
     String persistenceId,
-    long deleted,
-    long highest,
+    long deletedToSequenceNr,
+    long highestSequenceNr,
     long entries,
     int segments,
     long bytes,
-    long unfinished,
-    int waiting,
+    long unfinishedBytes,
+    int writeAheadWrites,
     int snapshots,
     Optional<Offsets> offsets,
     List<Damaged> damages) {
@@ -38,14 +38,19 @@ public record LogInspectionReport(
   /**
    * The state of a replicated log after its last readable event.
    *
-   * @param start the log start offset
-   * @param end the log end offset: the offset of the next record
+   * @param startOffset the log start offset
+   * @param endOffset the log end offset: the offset of the next record
    * @param highWatermark the last high watermark checkpoint
-   * @param cleanedEnd compaction may have removed records below this offset; 0 if it never ran
+   * @param compactedEndOffset compaction may have removed records below this offset; 0 if it never
+   *     ran
    * @param epochs the leader epoch checkpoint, oldest epoch first
    */
   public record Offsets(
-      long start, long end, long highWatermark, long cleanedEnd, List<Epoch> epochs) {}
+      long startOffset,
+      long endOffset,
+      long highWatermark,
+      long compactedEndOffset,
+      List<Epoch> epochs) {}
 
   /** The start of a leader epoch. */
   public record Epoch(int epoch, long startOffset) {}

@@ -1,8 +1,5 @@
 package io.tidemark.internal.inspect;
 
-import io.tidemark.internal.journal.snapshot.SnapshotFiles;
-import io.tidemark.internal.journal.segment.SegmentHeader;
-import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.common.StorageException;
 import io.tidemark.internal.inspect.LogInspectionReport.Damaged;
 import io.tidemark.internal.inspect.LogInspectionReport.Epoch;
@@ -11,11 +8,14 @@ import io.tidemark.internal.journal.check.DamageReport;
 import io.tidemark.internal.journal.check.LogCheckResult;
 import io.tidemark.internal.journal.check.ReadOnlyStorage;
 import io.tidemark.internal.journal.directory.DirectoryIdentity;
+import io.tidemark.internal.journal.segment.SegmentHeader;
+import io.tidemark.internal.journal.snapshot.SnapshotFiles;
 import io.tidemark.internal.journal.snapshot.StoredSnapshot;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -39,12 +39,12 @@ public final class StorageInspection {
    * between.
    */
   public interface Listener {
-    default void snapshot(InspectedSnapshot snapshot) {}
+    default void onSnapshot(InspectedSnapshot snapshot) {}
 
-    default void entry(InspectedEntry entry) {}
+    default void onEntry(InspectedEntry entry) {}
 
     /** Reports how many further bytes of segments were read. */
-    default void read(long bytes) {}
+    default void onBytesRead(long bytes) {}
   }
 
   private final ReadOnlyStorage storage;
@@ -54,20 +54,23 @@ public final class StorageInspection {
   }
 
   /** Returns whether the path is the storage directory of a node. */
-  public static boolean isStorage(Path path) {
-    return ReadOnlyStorage.isOne(path);
+  public static boolean isStorageDirectory(Path path) {
+    return ReadOnlyStorage.isStorageDirectory(path);
   }
 
   /**
-   * Returns the reason why this build does not support the directory's format or feature level, or empty if it does.
+   * Returns the reason why this build does not support the directory's format or feature level, or
+   * empty if it does.
    *
    * @throws IOException when the directory's identity cannot be read
    */
-  public static Optional<String> levelRefusal(Path path) throws IOException {
+  public static Optional<String> unsupportedReason(Path path) throws IOException {
     try {
       Optional<String> newerFormat = DirectoryIdentity.findNewerFormatError(path);
-if (newerFormat.isPresent()) { return newerFormat; }
-return DirectoryIdentity.levelRefusal(path);
+      if (newerFormat.isPresent()) {
+        return newerFormat;
+      }
+      return DirectoryIdentity.findFeatureLevelError(path);
     } catch (StorageException e) {
       throw new IOException(e.getMessage(), e);
     }
@@ -87,20 +90,23 @@ return DirectoryIdentity.levelRefusal(path);
     }
   }
 
-  /** Returns the directory's format version and ID, and also the broker ID and the cluster ID if they are known. */
+  /**
+   * Returns the directory's format version and ID, and also the broker ID and the cluster ID if
+   * they are known.
+   */
   public Map<String, Object> identity() {
-    DirectoryIdentity found = storage.identity();
+    DirectoryIdentity stored = storage.identity();
     Map<String, Object> identity = new LinkedHashMap<>();
-    identity.put("formatVersion", found.formatVersion());
-    identity.put("directoryId", found.directoryId().toString());
-    found.brokerId().ifPresent(id -> identity.put("brokerId", id));
-    found.clusterId().ifPresent(id -> identity.put("clusterId", id.toString()));
+    identity.put("formatVersion", stored.formatVersion());
+    identity.put("directoryId", stored.directoryId().toString());
+    stored.brokerId().ifPresent(id -> identity.put("brokerId", id));
+    stored.clusterId().ifPresent(id -> identity.put("clusterId", id.toString()));
     return identity;
   }
 
   /** Returns whether a process uses the directory, and otherwise whether it was closed cleanly. */
-  public ReadOnlyStorage.UsageState use() throws IOException {
-    return storage.use();
+  public ReadOnlyStorage.UsageState usageState() throws IOException {
+    return storage.usageState();
   }
 
   /** Returns the persistence IDs of all logs in the directory, in ascending order. */
@@ -109,84 +115,112 @@ return DirectoryIdentity.levelRefusal(path);
   }
 
   /** Returns the folders that contain data but whose persistence ID is unknown. */
-  public List<String> namelessFolders() throws IOException {
-    return storage.namelessFolders().stream().map(Path::toString).toList();
+  public List<String> unidentifiedFolders() throws IOException {
+    return storage.unidentifiedFolders().stream().map(Path::toString).toList();
   }
 
-  /** Returns the write-ahead log files that lost data after it was flushed, each with the byte position of its first damage. */
-  public Map<Path, Long> damagedWriteAhead() throws IOException {
-    return storage.damagedWriteAhead();
+  /**
+   * Returns the write-ahead log files that lost data after it was flushed, each with the byte
+   * position of its first damage.
+   */
+  public Map<Path, Long> damagedWriteAheadFiles() throws IOException {
+    return storage.damagedWriteAheadFiles();
   }
 
-  /** Returns the total size of a log's segment files, which is how much {@link #inspect} will read. */
-  public long bytes(String persistenceId) throws IOException {
-    return storage.bytes(persistenceId);
+  /**
+   * Returns the total size of a log's segment files, which is how much {@link #inspect} will read.
+   */
+  public long segmentBytes(String persistenceId) throws IOException {
+    return storage.logSizeBytes(persistenceId);
   }
 
-  /** Passes each record batch that was appended to a replica's log to the consumer, followed by the batches in its metadata snapshot, if it has one. */
-  public void batches(String persistenceId, Consumer<RecordBatch> reader) throws IOException {
+  /**
+   * Passes each record batch that was appended to a replica's log to the consumer, followed by the
+   * batches in its metadata snapshot, if it has one.
+   */
+  public void forEachBatch(String persistenceId, Consumer<RecordBatch> consumer)
+      throws IOException {
     LogEventReplay replay = new LogEventReplay();
-    storage.snapshots(persistenceId, replay::snapshot);
+    storage.readSnapshots(persistenceId, replay::checkSnapshot);
     storage.check(
         persistenceId,
         (entry, file, position) ->
             replay
-                .entry(entry, file, position)
+                .replayEntry(entry, file, position)
                 .filter(BatchesAppended.class::isInstance)
                 .map(event -> ((BatchesAppended) event).batches().duplicate())
-                .ifPresent(batches -> RecordBatches.list(batches).forEach(reader)),
+                .ifPresent(batches -> RecordBatches.parse(batches).forEach(consumer)),
         bytes -> {});
     replay
         .state()
         .map(state -> state.snapshot().content().duplicate())
-        .ifPresent(content -> RecordBatches.list(content).forEach(reader));
+        .ifPresent(content -> RecordBatches.parse(content).forEach(consumer));
   }
 
-  /** Replays a whole log, and returns its state after the last readable event, or empty if the ID does not belong to a replica's log. */
-  public Optional<LogState> state(String persistenceId) throws IOException {
+  /**
+   * Replays a whole log, and returns its state after the last readable event, or empty if the ID
+   * does not belong to a replica's log.
+   */
+  public Optional<LogState> replayState(String persistenceId) throws IOException {
     LogEventReplay replay = new LogEventReplay();
-    storage.snapshots(persistenceId, replay::snapshot);
-    storage.check(persistenceId, replay::entry, bytes -> {});
+    storage.readSnapshots(persistenceId, replay::checkSnapshot);
+    storage.check(persistenceId, replay::replayEntry, bytes -> {});
     return replay.state();
   }
 
   /**
-   * Reads and verifies all snapshots and segments of a persistence ID, passes their contents to the listener, and returns a summary with any damage.
+   * Reads and verifies all snapshots and segments of a persistence ID, passes their contents to the
+   * listener, and returns a summary with any damage.
    *
-   * @throws NewerFormatException if only a later release can read a part of the log. Reporting that as damage could make an operator replace intact data
+   * @throws NewerFormatException if only a later release can read a part of the log. Reporting that
+   *     as damage could make an operator replace intact data
    */
   public LogInspectionReport inspect(String persistenceId, Listener listener) throws IOException {
     LogEventReplay replay = new LogEventReplay();
     List<InspectedSnapshot> snapshots = new ArrayList<>();
-    storage.snapshots(
+    storage.readSnapshots(
         persistenceId,
-        found -> {
-          replay.snapshot(found);
-          snapshots.add(snapshotOf(found)); });
-for (InspectedSnapshot snapshot : snapshots) {
-if (!snapshot.readable()) { SnapshotFiles.checkFormatVersion(Path.of(snapshot.file())); }
-listener.snapshot(snapshot);
-}
+        stored -> {
+          replay.checkSnapshot(stored);
+          snapshots.add(describeSnapshot(stored));
+        });
+    for (InspectedSnapshot snapshot : snapshots) {
+      if (!snapshot.readable()) {
+        SnapshotFiles.checkFormatVersion(Path.of(snapshot.file()));
+      }
+      listener.onSnapshot(snapshot);
+    }
     LogCheckResult check =
         storage.check(
             persistenceId,
             (entry, file, position) ->
-                listener.entry(
-                    LogEventDescriber.entryOf(
-                        entry, file, position, replay.entry(entry, file, position).orElse(null))),
-            listener::read);
+                listener.onEntry(
+                    LogEventDescriber.describe(
+                        entry,
+                        file,
+                        position,
+                        replay.replayEntry(entry, file, position).orElse(null))),
+            listener::onBytesRead);
     replay.checkFormatVersions();
-Optional<Path> newerSegment = check.damage().filter(it -> it.kind() == DamageReport.Kind.NEWER_FORMAT).map(DamageReport::file);
-if (newerSegment.isPresent()) { SegmentHeader.check(newerSegment.get(), SegmentHeader.bytesIn(newerSegment.get())); }
-List<DamageReport> damages = new ArrayList<>();
+    Optional<Path> newerSegment =
+        check
+            .damage()
+            .filter(it -> it.kind() == DamageReport.Kind.NEWER_FORMAT)
+            .map(DamageReport::file);
+    if (newerSegment.isPresent()) {
+      SegmentHeader.checkFormatVersion(
+          newerSegment.get(), SegmentHeader.readBytes(newerSegment.get()));
+    }
+    List<DamageReport> damages = new ArrayList<>();
     check.damage().ifPresent(damages::add);
     damages.addAll(replay.damages());
     if (check.damage().isEmpty()) {
       snapshots.stream()
-          .filter(snapshot -> snapshot.sequenceNr() > check.highest())
+          .filter(snapshot -> snapshot.sequenceNr() > check.highestSequenceNr())
           .map(
               snapshot ->
-                  new DamageReport(Path.of(snapshot.file()),
+                  new DamageReport(
+                      Path.of(snapshot.file()),
                       0,
                       snapshot.sequenceNr(),
                       "a snapshot beyond the end of the log"))
@@ -194,21 +228,19 @@ List<DamageReport> damages = new ArrayList<>();
     }
     return new LogInspectionReport(
         persistenceId,
-        check.deleted(),
-        check.highest(),
+        check.deletedSequenceNr(),
+        check.highestSequenceNr(),
         check.entries(),
         check.segments(),
         check.bytes(),
-        check.unfinished(),
-        check.waiting(),
+        check.unfinishedBytes(),
+        check.pendingWrites(),
         snapshots.size(),
         replay.state().map(StorageInspection::offsetsOf),
-        damages.stream().map(StorageInspection::damagedOf).toList());
+        damages.stream().map(StorageInspection::describeDamage).toList());
   }
 
-  
-
-  private static InspectedSnapshot snapshotOf(StoredSnapshot snapshot) {
+  private static InspectedSnapshot describeSnapshot(StoredSnapshot snapshot) {
     return new InspectedSnapshot(
         snapshot.file().toString(),
         snapshot.sequenceNr(),
@@ -224,14 +256,14 @@ List<DamageReport> damages = new ArrayList<>();
         state.startOffset(),
         state.endOffset(),
         state.highWatermark(),
-        state.cleaning().highWatermark(),
+        state.compaction().highWatermark(),
         state.epochs().entries().stream()
             .map(entry -> new Epoch(entry.epoch(), entry.startOffset()))
             .toList());
   }
 
-  private static Damaged damagedOf(DamageReport damage) {
+  private static Damaged describeDamage(DamageReport damage) {
     return new Damaged(
-        damage.file().toString(), damage.position(), damage.sequenceNr(), damage.what());
+        damage.file().toString(), damage.position(), damage.sequenceNr(), damage.description());
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.journal;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.AbstractExtensionId;
 import akka.actor.ClassicActorSystemProvider;
 import akka.actor.ExtendedActorSystem;
@@ -46,6 +45,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -72,17 +72,18 @@ public final class LocalStorage implements Extension {
     @Override
     public LocalStorage createExtension(ExtendedActorSystem system) {
       Config config = system.settings().config();
-      StorageCounters counters = new StorageCounters(StorageSettings.metrics(system, config));
+      StorageCounters counters =
+          new StorageCounters(StorageSettings.createMetricsListener(system, config));
       LocalStorage storage =
           new LocalStorage(
-              settings(config),
+              readSettings(config),
               counters,
               LatestLogStates.get(system),
               FatalFailureMonitor.get(system),
               BackgroundFailures.get(system));
       system.registerOnTermination(storage::close);
       storage.logs.limitIndexCache(
-          (long) (MemoryBudgetExtension.bytesIn(config) * INDEX_CACHE_SHARE));
+          (long) (MemoryBudgetExtension.configuredBytes(config) * INDEX_CACHE_SHARE));
       return storage;
     }
   }
@@ -93,31 +94,33 @@ public final class LocalStorage implements Extension {
   private final SegmentLogRegistry logs;
   private final SnapshotFiles snapshots;
   private final QuarantineDirectory quarantine;
-  private final LatestLogStates states;
+  private final LatestLogStates latestStates;
   private final FatalFailureMonitor fatalFailures;
-  private final BackgroundFailures failures;
+  private final BackgroundFailures backgroundFailures;
   private final TrashDirectory trash;
   private final ReplicaLogRepairer repairer;
-  private final WriteBufferPool buffers;
+  private final WriteBufferPool writeBuffers;
+
   /** The writer threads of each journal plugin, by the plugin's configuration path. */
-  private final ConcurrentMap<String, JournalWriterPool> writers = new ConcurrentHashMap<>();
+  private final ConcurrentMap<String, JournalWriterPool> writerPools = new ConcurrentHashMap<>();
+
   private final StorageThreads threads = StorageThreads.start();
   private final UnflushedLogs unflushedLogs = new UnflushedLogs(threads.background());
-  private final BackgroundDeleter deletions;
-  private final DiskSpaceMonitor space;
+  private final BackgroundDeleter deleter;
+  private final DiskSpaceMonitor diskSpace;
   private final StorageScrubber scrubber;
   private volatile DamageListener damageListener = (id, damage) -> {};
 
   private LocalStorage(
       StorageSettings settings,
       StorageCounters counters,
-      LatestLogStates states,
+      LatestLogStates latestStates,
       FatalFailureMonitor fatalFailures,
-      BackgroundFailures failures) {
-    this.deletions = new BackgroundDeleter(threads.background(), failures);
+      BackgroundFailures backgroundFailures) {
+    this.deleter = new BackgroundDeleter(threads.background(), backgroundFailures);
     this.fatalFailures = fatalFailures;
-    this.failures = failures;
-    this.states = states;
+    this.backgroundFailures = backgroundFailures;
+    this.latestStates = latestStates;
     this.settings = settings;
     this.counters = counters;
     this.directory =
@@ -126,17 +129,25 @@ public final class LocalStorage implements Extension {
                 ? TemporaryDirectory.createIn(settings.directory())
                 : settings.directory(),
             settings.brokerId());
-    this.quarantine = new QuarantineDirectory(directory.quarantine(), directory.snapshots());
+    this.quarantine =
+        new QuarantineDirectory(directory.quarantineFolder(), directory.snapshotFolder());
     ScheduledExecutorService background = threads.background();
     try {
-      WriteAheadReplay.all(directory.ahead(), directory.journal(), directory::lostFlushed);
+      WriteAheadReplay.replayAll(
+          directory.writeAheadFolder(),
+          directory.journalFolder(),
+          directory::recordLossOfFlushedWrites);
       this.logs =
           new SegmentLogRegistry(
-              directory.journal(), settings.segments(), settings.openFiles(), counters, background);
-      logs.reportTo(failures);
-      this.snapshots = new SnapshotFiles(directory.snapshots());
-      this.trash = new TrashDirectory(directory.path(), deletions);
-      this.space = new DiskSpaceMonitor(directory.path(), settings.minFreeBytes(), background);
+              directory.journalFolder(),
+              settings.segmentSizes(),
+              settings.maxOpenFiles(),
+              counters,
+              background);
+      logs.reportFailuresTo(backgroundFailures);
+      this.snapshots = new SnapshotFiles(directory.snapshotFolder());
+      this.trash = new TrashDirectory(directory.path(), deleter);
+      this.diskSpace = new DiskSpaceMonitor(directory.path(), settings.minFreeBytes(), background);
     } catch (IOException e) {
       threads.shutdown();
       closeDirectory(/* cleanShutdown= */ false);
@@ -144,26 +155,37 @@ public final class LocalStorage implements Extension {
           "Storage directory " + directory.path() + " cannot be used: " + e, e);
     }
     this.repairer =
-        new ReplicaLogRepairer(logs, snapshots, quarantine, states::of, states::reached);
+        new ReplicaLogRepairer(
+            logs, snapshots, quarantine, latestStates::stateOf, latestStates::update);
     this.scrubber =
-        new StorageScrubber(logs, snapshots, (id, damage) -> damageListener.damaged(id, damage));
-    this.buffers = new WriteBufferPool(settings.writeBufferBytes());
-    repeat(background, settings.flushInterval(), unflushedLogs::forceAll);
-    fatalFailures.start(
+        new StorageScrubber(logs, snapshots, (id, damage) -> damageListener.onDamage(id, damage));
+    this.writeBuffers = new WriteBufferPool(settings.writeBufferBytes());
+    schedulePeriodically(background, settings.flushInterval(), unflushedLogs::flushAll);
+    fatalFailures.startThread(
         "tidemark-scrub",
         () ->
             scrubber.run(
-                settings.scrubInterval(), settings.directory().resolve("scrub"), failures));
-    StorageDirectoryMonitor monitor = new StorageDirectoryMonitor(directory, logs, space);
-    repeat(background, Duration.ofSeconds(1), monitor::checkDirectory);
-    repeat(threads.watching(), DISK_SPACE_INTERVAL, monitor::checkDiskSpace);
-    repeat(threads.watching(), settings.queue().maxWait().dividedBy(10), this::expireWaitingWrites);
+                settings.scrubInterval(),
+                settings.directory().resolve("scrub"),
+                backgroundFailures));
+    StorageDirectoryMonitor monitor = new StorageDirectoryMonitor(directory, logs, diskSpace);
+    schedulePeriodically(background, Duration.ofSeconds(1), monitor::checkDirectory);
+    schedulePeriodically(threads.watchdog(), DISK_SPACE_INTERVAL, monitor::checkDiskSpace);
+    schedulePeriodically(
+        threads.watchdog(),
+        settings.queueLimits().maxWait().dividedBy(10),
+        this::expireWaitingWrites);
   }
 
-  /** Runs an action periodically. An exception from the action counts as a fatal failure of the node. */
-  private void repeat(ScheduledExecutorService on, Duration interval, Runnable action) {
-    long millis = Math.max(1, interval.toMillis());
-    on.scheduleWithFixedDelay(fatalFailures.vital(action), millis, millis, TimeUnit.MILLISECONDS);
+  /**
+   * Runs an action periodically. An exception from the action counts as a fatal failure of the
+   * node.
+   */
+  private void schedulePeriodically(
+      ScheduledExecutorService executor, Duration interval, Runnable action) {
+    long intervalMs = Math.max(1, interval.toMillis());
+    executor.scheduleWithFixedDelay(
+        fatalFailures.failNodeOnError(action), intervalMs, intervalMs, TimeUnit.MILLISECONDS);
   }
 
   /**
@@ -184,15 +206,15 @@ public final class LocalStorage implements Extension {
    * @throws StorageException with the setting's name, its value and the allowed values
    */
   public static void checkSettings(Config config) {
-    settings(config);
+    readSettings(config);
     try {
-      PluginSettings.check(config);
+      PluginSettings.validate(config);
     } catch (IllegalArgumentException e) {
       throw new StorageException(String.valueOf(e.getMessage()), e);
     }
   }
 
-  private static StorageSettings settings(Config config) {
+  private static StorageSettings readSettings(Config config) {
     try {
       SettingNameValidator.check(config);
       return StorageSettings.from(config);
@@ -211,38 +233,53 @@ public final class LocalStorage implements Extension {
    * start. Does not cover the logs in {@link StorageDirectory#missingLogs}.
    */
   public boolean replicasAreComplete() {
-    return directory.isComplete(PluginSettings.LOG_JOURNALS);
+    return directory.hasAllAcknowledgedWrites(PluginSettings.LOG_JOURNAL_PREFIX);
   }
 
-  /** Returns a reader for the serialized events of all logs. Its reads do not delay writes, but they block on the disk, so they must not run on actor threads. */
+  /**
+   * Returns a reader for the serialized events of all logs. Its reads do not delay writes, but they
+   * block on the disk, so they must not run on actor threads.
+   */
   public JournalEntrySource eventReader() {
     return logs;
   }
 
-  /** Returns the error message with which to reject producers' records while the disk is nearly full, or null while there is enough space. The remaining space is kept for writes that free space. */
-  public @Nullable String diskFull() {
-    return space.refusal();
+  /**
+   * Returns the error message with which to reject producers' records while the disk is nearly
+   * full, or null while there is enough space. The remaining space is kept for writes that free
+   * space.
+   */
+  public @Nullable String diskFullMessage() {
+    return diskSpace.diskFullMessage();
   }
 
-  /** Returns the free disk space in bytes, minus the reserve that is kept for deleting records from a full disk. It is measured four times a second. */
+  /**
+   * Returns the free disk space in bytes, minus the reserve that is kept for deleting records from
+   * a full disk. It is measured four times a second.
+   */
   public long freeBytes() {
-    return space.freeBytes();
+    return diskSpace.freeBytes();
   }
 
-  /** Returns how much of the disk is used, from 0 to 100, as {@code df} counts it. Does not block. */
+  /**
+   * Returns how much of the disk is used, from 0 to 100, as {@code df} counts it. Does not block.
+   */
   public int usedPercent() {
-    return space.usedPercent();
+    return diskSpace.usedPercent();
   }
 
-  /** Returns how long the oldest unfinished write or flush of any journal has been running, or 0 if there is none. A high value indicates a hanging disk. */
+  /**
+   * Returns how long the oldest unfinished write or flush of any journal has been running, or 0 if
+   * there is none. A high value indicates a hanging disk.
+   */
   public long busyNanos() {
-    long longest = 0;
-    for (JournalWriterPool each : writers.values()) {
-      for (JournalWriter writer : each.all()) {
-        longest = Math.max(longest, writer.commit().progress().busyNanos());
+    long maxNanos = 0;
+    for (JournalWriterPool pool : writerPools.values()) {
+      for (JournalWriter writer : pool.writers()) {
+        maxNanos = Math.max(maxNanos, writer.groupCommit().diskTimer().busyNanos());
       }
     }
-    return longest;
+    return maxNanos;
   }
 
   /** Returns whether the storage directory is deleted when the actor system terminates. */
@@ -250,16 +287,20 @@ public final class LocalStorage implements Extension {
     return settings.temporary();
   }
 
-  public DiskSpaceMonitor space() {
-    return space;
+  public DiskSpaceMonitor diskSpace() {
+    return diskSpace;
   }
 
-  /** Returns the statistics since the storage was opened. This is cheap enough to call every second. */
+  /**
+   * Returns the statistics since the storage was opened. This is cheap enough to call every second.
+   */
   public StorageCounters.Snapshot metrics() {
     return counters.snapshot();
   }
 
-  /** Lists the persistence IDs that have a log here, including those whose events are all deleted. */
+  /**
+   * Lists the persistence IDs that have a log here, including those whose events are all deleted.
+   */
   public List<String> persistenceIds() throws IOException {
     return logs.persistenceIds();
   }
@@ -271,8 +312,8 @@ public final class LocalStorage implements Extension {
    */
   public void quarantineLog(String persistenceId) throws IOException {
     repairer.abandon(persistenceId);
-    quarantine.take(logs.log(persistenceId));
-    forget(persistenceId);
+    quarantine.quarantine(logs.log(persistenceId));
+    forgetLog(persistenceId);
   }
 
   /**
@@ -283,32 +324,41 @@ public final class LocalStorage implements Extension {
     repairer.abandon(persistenceId);
     // Delete the snapshots first. If a crash left them behind, a new log with the same ID would
     // recover from them.
-    trash.take(directory.snapshots().resolve(LogFolderNames.encode(persistenceId)));
-    logs.remove(persistenceId, () -> trash.take(logs.folder(persistenceId)));
-    forget(persistenceId);
+    trash.moveToTrash(directory.snapshotFolder().resolve(LogFolderNames.encode(persistenceId)));
+    logs.remove(persistenceId, () -> trash.moveToTrash(logs.folder(persistenceId)));
+    forgetLog(persistenceId);
   }
 
-  /** Discards the cached state of a log that was deleted or quarantined. Also stops using the active write-ahead files, whose records must not be replayed into a new log with the same ID. */
-  private void forget(String persistenceId) {
-    states.forget(persistenceId);
-    for (JournalWriterPool each : writers.values()) {
-      each.all().forEach(writer -> writer.run(Executors.callable(writer.commit()::retireAhead)));
+  /**
+   * Discards the cached state of a log that was deleted or quarantined. Also stops using the active
+   * write-ahead files, whose records must not be replayed into a new log with the same ID.
+   */
+  private void forgetLog(String persistenceId) {
+    latestStates.forget(persistenceId);
+    for (JournalWriterPool pool : writerPools.values()) {
+      pool.writers()
+          .forEach(
+              writer ->
+                  writer.execute(Executors.callable(writer.groupCommit()::retireWriteAheadFile)));
     }
   }
 
   /** Deletes the damaged copy of a log that has been restored. Blocks on the disk. */
   public void deleteQuarantined(String persistenceId) throws IOException {
-    trash.take(directory.quarantine().resolve(LogFolderNames.encode(persistenceId)));
+    trash.moveToTrash(directory.quarantineFolder().resolve(LogFolderNames.encode(persistenceId)));
   }
 
-  /** Moves the damaged copy of a log to the folder {@code kept}, where it stays until an operator deletes it. Blocks on the disk. */
+  /**
+   * Moves the damaged copy of a log to the folder {@code kept}, where it stays until an operator
+   * deletes it. Blocks on the disk.
+   */
   public void keepQuarantined(String persistenceId) throws IOException {
-    quarantine.keep(LogFolderNames.encode(persistenceId));
+    quarantine.keepForOperator(LogFolderNames.encode(persistenceId));
   }
 
   /** Lists the persistence IDs whose damaged logs {@link #quarantineLog} has moved aside. */
   public List<String> quarantinedLogs() throws IOException {
-    return LogFolderNames.list(directory.quarantine());
+    return LogFolderNames.listPersistenceIds(directory.quarantineFolder());
   }
 
   public ReplicaLogRepairer repairer() {
@@ -319,9 +369,12 @@ public final class LocalStorage implements Extension {
     return logs;
   }
 
-  /** Deletes a log's entries up to and including the sequence number, in the background. The result completes when their disk space is free. */
-  public CompletionStage<Void> delete(SegmentLog log, long toSequenceNr) {
-    return deletions.delete(log, toSequenceNr);
+  /**
+   * Deletes a log's entries up to and including the sequence number, in the background. The result
+   * completes when their disk space is free.
+   */
+  public CompletionStage<Void> deleteEntriesTo(SegmentLog log, long toSequenceNr) {
+    return deleter.deleteEntriesTo(log, toSequenceNr);
   }
 
   public SnapshotFiles snapshots() {
@@ -336,17 +389,22 @@ public final class LocalStorage implements Extension {
     logs.log(persistenceId).chooseWriter(SegmentLog.WriterChoice.SHARED);
   }
 
-  public WriteBufferPool buffers() {
-    return buffers;
+  public WriteBufferPool writeBuffers() {
+    return writeBuffers;
   }
 
-  /** Returns the writer threads of a journal plugin, and starts them at the first call. They survive a restart of the plugin's actor. */
-  public JournalWriterPool writers(String plugin, int count, FlushPolicy policy) {
-    return writers.computeIfAbsent(
-        plugin,
+  /**
+   * Returns the writer threads of a journal plugin, and starts them at the first call. They survive
+   * a restart of the plugin's actor.
+   */
+  public JournalWriterPool writerPool(String pluginPath, int writerCount, FlushPolicy policy) {
+    return writerPools.computeIfAbsent(
+        pluginPath,
         path ->
             new JournalWriterPool(
-                IntStream.range(0, count).mapToObj(i -> writer(path + "-" + i, policy)).toList()));
+                IntStream.range(0, writerCount)
+                    .mapToObj(i -> startWriter(path + "-" + i, policy))
+                    .toList()));
   }
 
   /**
@@ -354,47 +412,56 @@ public final class LocalStorage implements Extension {
    *
    * @param name a unique name, also used for the writer's write-ahead files
    */
-  private JournalWriter writer(String name, FlushPolicy policy) {
+  private JournalWriter startWriter(String name, FlushPolicy policy) {
     WriteAheadLog writeAhead = null;
     if (policy == FlushPolicy.EACH_COMMIT) {
-      Path files = directory.ahead().resolve(LogFolderNames.encode(name));
-      writeAhead = new WriteAheadLog(files, settings.writeAheadBytes(), threads.settling());
-      writeAhead.reportTo(failures);
+      Path writeAheadFolder = directory.writeAheadFolder().resolve(LogFolderNames.encode(name));
+      writeAhead =
+          new WriteAheadLog(writeAheadFolder, settings.writeAheadBytes(), threads.logFlusher());
+      writeAhead.reportFailuresTo(backgroundFailures);
     }
     GroupCommit commit =
-        new GroupCommit(logs, buffers, policy, writeAhead, unflushedLogs::add, counters);
-    return new JournalWriter(fatalFailures, name, commit, settings.queue());
+        new GroupCommit(logs, writeBuffers, policy, writeAhead, unflushedLogs::add, counters);
+    return new JournalWriter(fatalFailures, name, commit, settings.queueLimits());
   }
 
-  /** Sets the listener that is notified when the background check finds a damaged file. Replaces the previous listener. */
-  public void onDamage(DamageListener listener) {
+  /**
+   * Sets the listener that is notified when the background check finds a damaged file. Replaces the
+   * previous listener.
+   */
+  public void setDamageListener(DamageListener listener) {
     damageListener = listener;
   }
 
   /** Fails the writes that have waited too long for space in a writer's queue. */
   private void expireWaitingWrites() {
     long now = System.nanoTime();
-    writers.values().forEach(pool -> pool.all().forEach(writer -> writer.expireHeld(now)));
+    writerPools
+        .values()
+        .forEach(pool -> pool.writers().forEach(writer -> writer.expireOverflowTasks(now)));
   }
 
-  /** Stops all threads, flushes all logs, and unlocks the directory. It records a clean shutdown if every flush succeeded. */
+  /**
+   * Stops all threads, flushes all logs, and unlocks the directory. It records a clean shutdown if
+   * every flush succeeded.
+   */
   private void close() {
-    boolean clean = false;
+    boolean cleanShutdown = false;
     scrubber.stop();
     try {
       repairer.close();
-      for (JournalWriterPool each : writers.values()) {
-        each.close();
+      for (JournalWriterPool pool : writerPools.values()) {
+        pool.close();
       }
       threads.close();
       // A crashed process may have left unflushed writes in logs that this one never opened.
-      if (!directory.wasFlushedBefore()) {
+      if (!directory.wereEarlierRunsFlushed()) {
         logs.openAll();
       }
-      clean = logs.close();
-      new LogStateRecovery(logs, snapshots).save(states.all());
-      for (JournalWriterPool each : writers.values()) {
-        each.closeAhead(clean);
+      cleanShutdown = logs.close();
+      new LogStateRecovery(logs, snapshots).saveSnapshots(latestStates.all());
+      for (JournalWriterPool pool : writerPools.values()) {
+        pool.closeWriteAheadLogs(cleanShutdown);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -404,16 +471,16 @@ public final class LocalStorage implements Extension {
           directory.path(),
           e);
     } finally {
-      closeDirectory(clean);
+      closeDirectory(cleanShutdown);
       if (settings.temporary()) {
         TemporaryDirectory.delete(directory.path());
       }
     }
   }
 
-  private void closeDirectory(boolean clean) {
+  private void closeDirectory(boolean cleanShutdown) {
     try {
-      if (clean) {
+      if (cleanShutdown) {
         directory.markCleanAndClose();
       } else {
         directory.close();

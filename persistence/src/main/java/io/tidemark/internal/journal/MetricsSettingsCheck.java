@@ -7,7 +7,7 @@ import io.tidemark.internal.settings.SettingsReader;
 /** Checks that the application's listener for storage metrics is on the class path. */
 final class MetricsSettingsCheck implements SettingsCheck {
   @Override
-  public void validate(Config config, ClassLoader classes) {
-    new SettingsReader(config).checkClass("tidemark.storage.metrics", classes, "");
+  public void validate(Config config, ClassLoader classLoader) {
+    new SettingsReader(config).checkClass("tidemark.storage.metrics", classLoader, "");
   }
 }

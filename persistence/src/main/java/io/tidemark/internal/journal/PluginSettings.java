@@ -17,13 +17,13 @@ public final class PluginSettings {
    * policy of the plugin with the same name below {@code tidemark.journal}. That link is made in
    * code, because a HOCON substitution would not see overrides of an already loaded configuration.
    */
-  public static final String LOG_JOURNALS = "tidemark.log-journal.";
+  public static final String LOG_JOURNAL_PREFIX = "tidemark.log-journal.";
 
   /** The snapshot store plugin for the logs of replicas. */
-  public static final String LOG_SNAPSHOTS = "tidemark.log-snapshot-store";
+  public static final String LOG_SNAPSHOT_STORE = "tidemark.log-snapshot-store";
 
   /** The journal plugin for the controller quorum's metadata log. */
-  public static final String QUORUM = "tidemark.journal.quorum";
+  public static final String QUORUM_JOURNAL = "tidemark.journal.quorum";
 
   private PluginSettings() {}
 
@@ -33,12 +33,12 @@ public final class PluginSettings {
    * @param config an actor system's whole configuration
    * @throws IllegalArgumentException with the setting's name, its value and the allowed values
    */
-  static void check(Config config) {
+  static void validate(Config config) {
     for (String name : config.getObject("tidemark.journal").keySet()) {
       String plugin = ConfigUtil.joinPath("tidemark", "journal", name);
       writerCount(config, plugin);
       FlushPolicy policy = flushPolicy(config, plugin);
-      if (plugin.equals(QUORUM) && policy != FlushPolicy.EACH_COMMIT) {
+      if (plugin.equals(QUORUM_JOURNAL) && policy != FlushPolicy.EACH_COMMIT) {
         throw new IllegalArgumentException(
             plugin
                 + ".flush-policy is os, so a crash could make this node forget a vote and vote"
@@ -46,7 +46,7 @@ public final class PluginSettings {
       }
     }
     snapshotsToKeep(config, "tidemark.snapshot-store");
-    snapshotsToKeep(config, LOG_SNAPSHOTS);
+    snapshotsToKeep(config, LOG_SNAPSHOT_STORE);
   }
 
   /**
@@ -54,15 +54,16 @@ public final class PluginSettings {
    *
    * @param config the configuration that contains the plugin's settings at this path
    */
-  public static FlushPolicy flushPolicy(Config config, String path) {
+  public static FlushPolicy flushPolicy(Config config, String pluginPath) {
     String name =
-        new SettingsReader(config).oneOf(path + ".flush-policy", List.of("each-commit", "os"));
+        new SettingsReader(config)
+            .getOneOf(pluginPath + ".flush-policy", List.of("each-commit", "os"));
     return name.equals("os") ? FlushPolicy.OS : FlushPolicy.EACH_COMMIT;
   }
 
   /** Reads how many writer threads a journal plugin has. */
-  public static int writerCount(Config config, String path) {
-    return new SettingsReader(config).number(path + ".writers", 1, 64);
+  public static int writerCount(Config config, String pluginPath) {
+    return new SettingsReader(config).getInt(pluginPath + ".writers", 1, 64);
   }
 
   /**
@@ -70,9 +71,9 @@ public final class PluginSettings {
    *
    * @param config the configuration that contains the plugin's settings at this path
    */
-  public static int snapshotsToKeep(Config config, String path) {
+  public static int snapshotsToKeep(Config config, String pluginPath) {
     // With a single snapshot, damage to it would lose the whole log.
-    int least = path.equals(LOG_SNAPSHOTS) ? 2 : 0;
-    return new SettingsReader(config).number(path + ".keep", least, Integer.MAX_VALUE);
+    int minSnapshots = pluginPath.equals(LOG_SNAPSHOT_STORE) ? 2 : 0;
+    return new SettingsReader(config).getInt(pluginPath + ".keep", minSnapshots, Integer.MAX_VALUE);
   }
 }

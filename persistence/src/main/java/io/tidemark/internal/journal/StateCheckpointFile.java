@@ -50,7 +50,11 @@ public final class StateCheckpointFile implements CheckpointStore {
     this.failures = failures;
   }
 
-  /** Reads the checkpoint, or returns empty if the file is missing or unreadable. Every call after the first also returns empty: it means that the replica's state has failed, and the checkpoint could make it fail again and again. */
+  /**
+   * Reads the checkpoint, or returns empty if the file is missing or unreadable. Every call after
+   * the first also returns empty: it means that the replica's state has failed, and the checkpoint
+   * could make it fail again and again.
+   */
   @Override
   public synchronized Optional<StateCheckpoint> read() {
     if (wasRead) {
@@ -71,16 +75,16 @@ public final class StateCheckpointFile implements CheckpointStore {
   @Override
   public synchronized boolean write(StateCheckpoint checkpoint) {
     Path path = location.get();
-    Path next = DurableFiles.next(path);
+    Path temporaryFile = DurableFiles.temporaryPathFor(path);
     try {
-      try (FileChannel channel = DurableFiles.openOrCreate(next)) {
+      try (FileChannel channel = DurableFiles.openOrCreate(temporaryFile)) {
         checkpoint.write(new BufferedOutputStream(Channels.newOutputStream(channel.truncate(0))));
         channel.force(true);
       }
-      DurableFiles.moveIntoPlace(next, path);
+      DurableFiles.moveIntoPlace(temporaryFile, path);
       return true;
     } catch (IOException e) {
-      DurableFiles.discard(next, e);
+      DurableFiles.discard(temporaryFile, e);
       // A missing folder means that the replica has left this node, which is not an error.
       if (!(e instanceof NoSuchFileException)) {
         failures.reportBriefly("Storing a checkpoint", e);
@@ -91,17 +95,17 @@ public final class StateCheckpointFile implements CheckpointStore {
   }
 
   /**
-   * Deletes the checkpoint if its offset is below the offset up to which the log is compacted, because it may contain replies and IDs that
-   * the log has erased. The log's replica calls this, since the application may never start the
-   * state machine type again. A race with a writer can at worst delete a newer checkpoint, which
-   * only costs time at the next start.
+   * Deletes the checkpoint if its offset is below the offset up to which the log is compacted,
+   * because it may contain replies and IDs that the log has erased. The log's replica calls this,
+   * since the application may never start the state machine type again. A race with a writer can at
+   * worst delete a newer checkpoint, which only costs time at the next start.
    */
-  public void deleteIfBelow(long compactedTo) {
+  public void deleteIfBelow(long compactedToOffset) {
     Path path = location.get();
-    for (Path file : List.of(DurableFiles.next(path), path)) {
+    for (Path file : List.of(DurableFiles.temporaryPathFor(path), path)) {
       try {
         // An empty file has nothing to erase, and a writer may just have created it.
-        if (Files.size(file) > 0 && offsetOf(file) < compactedTo) {
+        if (Files.size(file) > 0 && readOffset(file) < compactedToOffset) {
           Files.delete(file);
         }
       } catch (NoSuchFileException e) {
@@ -116,8 +120,11 @@ public final class StateCheckpointFile implements CheckpointStore {
     }
   }
 
-  /** Reads the log offset at which a checkpoint was taken. Returns 0 for an unreadable file, so that it gets deleted: it is useless, but may still contain erased data. */
-  private static long offsetOf(Path file) throws NoSuchFileException {
+  /**
+   * Reads the log offset at which a checkpoint was taken. Returns 0 for an unreadable file, so that
+   * it gets deleted: it is useless, but may still contain erased data.
+   */
+  private static long readOffset(Path file) throws NoSuchFileException {
     try (DataInputStream in = new DataInputStream(Files.newInputStream(file))) {
       return StateCheckpoint.readOrigin(in).offset();
     } catch (NoSuchFileException e) {
@@ -131,7 +138,7 @@ public final class StateCheckpointFile implements CheckpointStore {
   public synchronized boolean delete() {
     Path path = location.get();
     try {
-      Files.deleteIfExists(DurableFiles.next(path));
+      Files.deleteIfExists(DurableFiles.temporaryPathFor(path));
       Files.deleteIfExists(path);
       return true;
     } catch (IOException e) {

@@ -17,13 +17,13 @@ final class StorageDirectoryMonitor {
 
   private final StorageDirectory directory;
   private final SegmentLogRegistry logs;
-  private final DiskSpaceMonitor space;
+  private final DiskSpaceMonitor diskSpace;
 
   StorageDirectoryMonitor(
-      StorageDirectory directory, SegmentLogRegistry logs, DiskSpaceMonitor space) {
+      StorageDirectory directory, SegmentLogRegistry logs, DiskSpaceMonitor diskSpace) {
     this.directory = directory;
     this.logs = logs;
-    this.space = space;
+    this.diskSpace = diskSpace;
   }
 
   /** Updates the measurement of the free disk space. Call this several times a second. */
@@ -31,23 +31,26 @@ final class StorageDirectoryMonitor {
     try {
       // If the directory was removed or replaced, its path no longer leads to this node's files.
       if (logs.isUsable()) {
-        space.look();
+        diskSpace.measure();
       }
     } catch (IOException | RuntimeException e) {
       LOG.debug("Cannot read the free disk space of {}", directory.path(), e);
     }
   }
 
-  /** Makes all further reads and writes fail if the storage directory has been removed or replaced. Call this once a second. */
+  /**
+   * Makes all further reads and writes fail if the storage directory has been removed or replaced.
+   * Call this once a second.
+   */
   void checkDirectory() {
-    if (directory.isGone() && logs.isUsable()) {
-      String why =
+    if (directory.isRemovedOrReplaced() && logs.isUsable()) {
+      String message =
           "Storage directory "
               + directory.path()
               + " was removed or replaced while it was in use; this node stores no more data. Restore"
               + " the directory, then restart this node.";
-      LOG.error(why);
-      logs.markUnusable(new IOException(why));
+      LOG.error(message);
+      logs.markUnusable(new IOException(message));
     }
   }
 }

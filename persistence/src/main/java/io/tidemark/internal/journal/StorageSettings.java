@@ -32,14 +32,14 @@ record StorageSettings(
     Path directory,
     boolean temporary,
     OptionalInt brokerId,
-    SegmentSizes segments,
-    int openFiles,
+    SegmentSizes segmentSizes,
+    int maxOpenFiles,
     long minFreeBytes,
     long writeBufferBytes,
     long writeAheadBytes,
     Duration flushInterval,
     Duration scrubInterval,
-    WriteQueueLimits queue) {
+    WriteQueueLimits queueLimits) {
 
   private static final String PATH = "tidemark.storage.";
   private static final String BROKER_ID = "tidemark.broker.id";
@@ -52,32 +52,35 @@ record StorageSettings(
    *     it
    */
   static StorageSettings from(Config config) {
-    SettingsReader read = new SettingsReader(config);
-    String directory = read.text(PATH + "directory").trim();
-    boolean temporary = config.hasPath(HAS_STORAGE) && !read.isOn(HAS_STORAGE);
+    SettingsReader reader = new SettingsReader(config);
+    String directory = reader.getString(PATH + "directory").trim();
+    boolean temporary = config.hasPath(HAS_STORAGE) && !reader.isOn(HAS_STORAGE);
     if (directory.isEmpty() && temporary) {
       directory = System.getProperty("java.io.tmpdir");
     } else if (directory.isEmpty()) {
       throw new IllegalArgumentException(
           PATH + "directory is not set. Set it to a local directory that no other node uses.");
     }
-    long initial = read.bytes(PATH + "segment.initial-size", 4 << 10, 1 << 30);
+    long initialSegmentBytes = reader.getBytes(PATH + "segment.initial-size", 4 << 10, 1 << 30);
     return new StorageSettings(
         Path.of(directory),
         temporary,
-        brokerId(read, config),
-        new SegmentSizes(initial, read.bytes(PATH + "segment.max-size", initial, 1 << 30)),
-        openFiles(read),
-        read.bytes(PATH + "min-free-space", 0, 1L << 50),
-        read.bytes(PATH + "write-buffers", 0, 1L << 40),
-        read.bytes(PATH + "write-ahead-size", 1 << 20, 1 << 30),
-        duration(read, "os-flush-interval"),
+        readBrokerId(reader, config),
+        new SegmentSizes(
+            initialSegmentBytes,
+            reader.getBytes(PATH + "segment.max-size", initialSegmentBytes, 1 << 30)),
+        readMaxOpenFiles(reader),
+        reader.getBytes(PATH + "min-free-space", 0, 1L << 50),
+        reader.getBytes(PATH + "write-buffers", 0, 1L << 40),
+        reader.getBytes(PATH + "write-ahead-size", 1 << 20, 1 << 30),
+        readDuration(reader, "os-flush-interval"),
         Duration.ofMillis(
-            read.millis(PATH + "scrub-interval", Duration.ofSeconds(1), Duration.ofDays(3_650))),
+            reader.getMillis(
+                PATH + "scrub-interval", Duration.ofSeconds(1), Duration.ofDays(3_650))),
         new WriteQueueLimits(
-            read.number(PATH + "queue.max-entries", 1, Integer.MAX_VALUE),
-            read.bytes(PATH + "queue.max-size", 1, 1L << 40),
-            duration(read, "queue.max-wait")));
+            reader.getInt(PATH + "queue.max-entries", 1, Integer.MAX_VALUE),
+            reader.getBytes(PATH + "queue.max-size", 1, 1L << 40),
+            readDuration(reader, "queue.max-wait")));
   }
 
   /**
@@ -85,7 +88,7 @@ record StorageSettings(
    *
    * @throws StorageException when the configured class cannot be used
    */
-  static StorageMetrics metrics(ExtendedActorSystem system, Config config) {
+  static StorageMetrics createMetricsListener(ExtendedActorSystem system, Config config) {
     String name = config.getString(PATH + "metrics");
     if (name.isEmpty()) {
       return StorageMetrics.NONE;
@@ -102,26 +105,30 @@ record StorageSettings(
     }
   }
 
-  private static int openFiles(SettingsReader read) {
-    return read.text(PATH + "max-open-files").equals("auto")
-        ? automaticOpenFiles(ManagementFactory.getOperatingSystemMXBean())
-        : read.number(PATH + "max-open-files", 2, 1_000_000);
+  private static int readMaxOpenFiles(SettingsReader reader) {
+    return reader.getString(PATH + "max-open-files").equals("auto")
+        ? defaultMaxOpenFiles(ManagementFactory.getOperatingSystemMXBean())
+        : reader.getInt(PATH + "max-open-files", 2, 1_000_000);
   }
 
-  /** Returns how many files the journal may keep open by default: half of the process's limit, because the application needs open files too, but between 64 and 8,192. */
-  private static int automaticOpenFiles(OperatingSystemMXBean system) {
+  /**
+   * Returns how many files the journal may keep open by default: half of the process's limit,
+   * because the application needs open files too, but between 64 and 8,192.
+   */
+  private static int defaultMaxOpenFiles(OperatingSystemMXBean system) {
     long limit =
         system instanceof UnixOperatingSystemMXBean unix ? unix.getMaxFileDescriptorCount() : 1_024;
     return (int) Math.max(64, Math.min(8_192, limit / 2));
   }
 
-  private static OptionalInt brokerId(SettingsReader read, Config config) {
+  private static OptionalInt readBrokerId(SettingsReader reader, Config config) {
     return config.hasPath(BROKER_ID)
-        ? OptionalInt.of(read.number(BROKER_ID, 0, Integer.MAX_VALUE))
+        ? OptionalInt.of(reader.getInt(BROKER_ID, 0, Integer.MAX_VALUE))
         : OptionalInt.empty();
   }
 
-  private static Duration duration(SettingsReader read, String name) {
-    return Duration.ofMillis(read.millis(PATH + name, Duration.ofMillis(1), Duration.ofHours(1)));
+  private static Duration readDuration(SettingsReader reader, String name) {
+    return Duration.ofMillis(
+        reader.getMillis(PATH + name, Duration.ofMillis(1), Duration.ofHours(1)));
   }
 }

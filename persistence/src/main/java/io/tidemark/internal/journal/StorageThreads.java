@@ -12,41 +12,46 @@ import java.util.concurrent.TimeUnit;
  * detection of a full or hanging disk.
  *
  * @param background does disk work that writers should not wait for
- * @param settling flushes the logs, possibly thousands, whose latest writes are durable only in a
+ * @param logFlusher flushes the logs, possibly thousands, whose latest writes are durable only in a
  *     shared write-ahead file, so that this file can be reused
- * @param watching checks the free space and times out waiting writes; must keep running while the
+ * @param watchdog checks the free space and times out waiting writes; must keep running while the
  *     disk hangs
  */
 record StorageThreads(
     ScheduledExecutorService background,
-    ScheduledExecutorService settling,
-    ScheduledExecutorService watching) {
+    ScheduledExecutorService logFlusher,
+    ScheduledExecutorService watchdog) {
 
   static StorageThreads start() {
     return new StorageThreads(
-        thread("tidemark-flush"), thread("tidemark-settle"), thread("tidemark-expiry"));
+        newScheduler("tidemark-flush"),
+        newScheduler("tidemark-settle"),
+        newScheduler("tidemark-expiry"));
   }
 
-  private static ScheduledExecutorService thread(String name) {
-    return Executors.newSingleThreadScheduledExecutor(work -> daemon(name, work));
+  private static ScheduledExecutorService newScheduler(String name) {
+    return Executors.newSingleThreadScheduledExecutor(work -> newDaemonThread(name, work));
   }
 
-  private static Thread daemon(String name, Runnable work) {
+  private static Thread newDaemonThread(String name, Runnable work) {
     Thread thread = new Thread(work, name);
     thread.setDaemon(true);
     return thread;
   }
 
-  /** Stops the threads, and waits up to a minute for each of the two that write to the disk. Periodic tasks do not run again. */
+  /**
+   * Stops the threads, and waits up to a minute for each of the two that write to the disk.
+   * Periodic tasks do not run again.
+   */
   void close() throws InterruptedException {
     shutdown();
-    for (ExecutorService each : List.of(background, settling)) {
-      each.awaitTermination(1, TimeUnit.MINUTES);
+    for (ExecutorService executor : List.of(background, logFlusher)) {
+      executor.awaitTermination(1, TimeUnit.MINUTES);
     }
   }
 
   /** Tells the threads to stop after their submitted tasks, without waiting for them. */
   void shutdown() {
-    List.of(watching, background, settling).forEach(ExecutorService::shutdown);
+    List.of(watchdog, background, logFlusher).forEach(ExecutorService::shutdown);
   }
 }

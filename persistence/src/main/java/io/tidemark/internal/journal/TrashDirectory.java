@@ -15,26 +15,29 @@ final class TrashDirectory {
   private static final String SUFFIX = ".deleted";
 
   private final Path directory;
-  private final BackgroundDeleter deletions;
+  private final BackgroundDeleter deleter;
 
-  /** Opens the trash, and schedules the deletion of any folders that an earlier process has left in it. */
-  TrashDirectory(Path directory, BackgroundDeleter deletions) throws IOException {
+  /**
+   * Opens the trash, and schedules the deletion of any folders that an earlier process has left in
+   * it.
+   */
+  TrashDirectory(Path directory, BackgroundDeleter deleter) throws IOException {
     this.directory = directory;
-    this.deletions = deletions;
+    this.deleter = deleter;
     DurableFiles.list(directory).stream()
         .filter(folder -> folder.toString().endsWith(SUFFIX))
-        .forEach(deletions::delete);
+        .forEach(deleter::deleteFolder);
   }
 
   /** Renames the folder, if it exists, and schedules its deletion. */
-  void take(Path folder) throws IOException {
+  void moveToTrash(Path folder) throws IOException {
     if (DurableFiles.exists(folder)) {
       Path renamed = directory.resolve(UUID.randomUUID() + SUFFIX);
       DurableFiles.rename(folder, renamed);
       try {
-        DurableFiles.forceDirectory(DurableFiles.parentOf(folder));
+        DurableFiles.flushDirectory(DurableFiles.parentOf(folder));
       } finally {
-        deletions.delete(renamed);
+        deleter.deleteFolder(renamed);
       }
     }
   }

@@ -8,10 +8,10 @@ import java.nio.ByteBuffer;
  * pass is due to achieve that. The record is stored in the log, so that a restart neither postpones
  * the deadline nor causes another rewrite. Times are in ms since the epoch.
  *
- * @param since all deletions that this replica received before this time have been carried out; 0
- *     if no such time is known
- * @param firstDirty the first offset whose record has not yet been used to erase older values of
- *     its key
+ * @param erasedUntilMs all deletions that this replica received before this time have been carried
+ *     out; 0 if no such time is known
+ * @param firstDirtyOffset the first offset whose record has not yet been used to erase older values
+ *     of its key
  * @param completed the start time and log end offset of the newest pass whose removed records are
  *     gone from all files
  * @param pending the start time and log end offset of a pass that may have had to stop early, at an
@@ -21,14 +21,14 @@ import java.nio.ByteBuffer;
  *     that a later pass must erase
  */
 public record ErasureProgress(
-    long since, long firstDirty, Pass completed, Pass pending, Remains remains) {
+    long erasedUntilMs, long firstDirtyOffset, Pass completed, Pass pending, Remains remains) {
   public static final ErasureProgress NONE =
       new ErasureProgress(0, 0, Pass.NONE, Pass.NONE, new Remains(0, false));
 
   static final int BYTES = 7 * Long.BYTES + 1;
 
   /** The log's end offset and the time at the start of a compaction pass. */
-  public record Pass(long endOffset, long at) {
+  public record Pass(long endOffset, long startedAtMs) {
     static final Pass NONE = new Pass(0, 0);
   }
 
@@ -41,13 +41,16 @@ public record ErasureProgress(
    */
   public record Remains(long repliesBelow, boolean hasTombstones) {}
 
-  /** Returns a copy which records that all deletions received before this time have been carried out. */
-  public ErasureProgress withSince(long time) {
-    return new ErasureProgress(time, firstDirty, completed, pending, remains);
+  /**
+   * Returns a copy which records that all deletions received before this time have been carried
+   * out.
+   */
+  public ErasureProgress withErasedUntil(long timeMs) {
+    return new ErasureProgress(timeMs, firstDirtyOffset, completed, pending, remains);
   }
 
   public ErasureProgress with(Remains other) {
-    return new ErasureProgress(since, firstDirty, completed, pending, other);
+    return new ErasureProgress(erasedUntilMs, firstDirtyOffset, completed, pending, other);
   }
 
   /**
@@ -55,17 +58,17 @@ public record ErasureProgress(
    * that no pass has seen.
    */
   ErasureProgress truncatedTo(long endOffset) {
-    if (endOffset >= Math.max(firstDirty, pending.endOffset())) {
-return this;
-}
-return new ErasureProgress(
-            since, Math.min(firstDirty, endOffset), Pass.NONE, Pass.NONE, remains);
+    if (endOffset >= Math.max(firstDirtyOffset, pending.endOffset())) {
+      return this;
+    }
+    return new ErasureProgress(
+        erasedUntilMs, Math.min(firstDirtyOffset, endOffset), Pass.NONE, Pass.NONE, remains);
   }
 
   void put(ByteBuffer out) {
-    out.putLong(since).putLong(firstDirty);
-    out.putLong(completed.endOffset()).putLong(completed.at());
-    out.putLong(pending.endOffset()).putLong(pending.at());
+    out.putLong(erasedUntilMs).putLong(firstDirtyOffset);
+    out.putLong(completed.endOffset()).putLong(completed.startedAtMs());
+    out.putLong(pending.endOffset()).putLong(pending.startedAtMs());
     out.putLong(remains.repliesBelow()).put((byte) (remains.hasTombstones() ? 1 : 0));
   }
 

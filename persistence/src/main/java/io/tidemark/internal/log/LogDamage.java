@@ -8,7 +8,7 @@ package io.tidemark.internal.log;
 public interface LogDamage {
 
   /** Returns whether the failure was caused by damage to a log. */
-  static boolean isIn(Throwable failure) {
+  static boolean isCauseOf(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof LogDamage) {
         return true;

@@ -1,6 +1,5 @@
 package io.tidemark.internal.log;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.index.LeaderEpochs;
@@ -9,6 +8,7 @@ import io.tidemark.internal.record.ParsedBatches;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A change to one replica's log, such as an append, a truncation or the start of a leader epoch, as
@@ -23,7 +23,7 @@ public sealed interface LogEvent {
    *
    * @param wallClockMs the current time, in ms since the epoch
    */
-  default LogEvent at(long wallClockMs) {
+  default LogEvent withWriteTime(long wallClockMs) {
     return this;
   }
 
@@ -33,10 +33,10 @@ public sealed interface LogEvent {
    *
    * @param highWatermark the high watermark that this replica knew at the write; this checkpoint
    *     needs no extra write
-   * @param appendedAt time on this replica's clock, ms since the epoch; {@link #UNKNOWN} when it
+   * @param appendedAtMs time on this replica's clock, ms since the epoch; {@link #UNKNOWN} when it
    *     was not recorded
    */
-  record BatchesAppended(ParsedBatches content, long highWatermark, long appendedAt)
+  record BatchesAppended(ParsedBatches content, long highWatermark, long appendedAtMs)
       implements LogEvent {
     public static final long UNKNOWN = -1;
 
@@ -48,13 +48,16 @@ public sealed interface LogEvent {
       this(content, highWatermark, UNKNOWN);
     }
 
-    /** Returns the bytes of all batches. The buffer is shared, so read it through {@link ByteBuffer#duplicate()}. */
+    /**
+     * Returns the bytes of all batches. The buffer is shared, so read it through {@link
+     * ByteBuffer#duplicate()}.
+     */
     public ByteBuffer batches() {
       return content.buffer();
     }
 
     @Override
-    public BatchesAppended at(long wallClockMs) {
+    public BatchesAppended withWriteTime(long wallClockMs) {
       return new BatchesAppended(content, highWatermark, wallClockMs);
     }
   }
@@ -68,9 +71,9 @@ public sealed interface LogEvent {
   /**
    * All records were removed. The log is empty and starts again at {@code startOffset}.
    *
-   * @param cleanedHighWatermark the {@link CleanedRange#highWatermark} of the compacted log that
+   * @param cleanedHighWatermark the {@link CompactedRange#highWatermark} of the compacted log that
    *     this log now copies; 0 for none
-   * @param tombstonesRemovedBelow the same log's {@link CleanedRange#tombstonesRemovedBelow}
+   * @param tombstonesRemovedBelow the same log's {@link CompactedRange#tombstonesRemovedBelow}
    */
   record LogRestarted(long startOffset, long cleanedHighWatermark, long tombstonesRemovedBelow)
       implements LogEvent {
@@ -80,38 +83,41 @@ public sealed interface LogEvent {
   }
 
   /** An event of log compaction, which removes records but never changes a record's offset. */
-  sealed interface CleanerEvent extends LogEvent {}
+  sealed interface CompactionEvent extends LogEvent {}
 
   /**
    * Starts a compaction pass over the records before this event, and abandons any pass in progress.
    * The event begins a new segment file, so that all earlier files can be deleted after the pass.
    *
-   * @param erases whether the write-ahead files with copies of earlier events are deleted, too
+   * @param erasesWriteAhead whether the write-ahead files with copies of earlier events are
+   *     deleted, too
    */
-  record CleaningStarted(boolean erases) implements CleanerEvent {}
+  record CompactionStarted(boolean erasesWriteAhead) implements CompactionEvent {}
 
   /** Abandons the compaction pass in progress. */
-  record CleaningStopped() implements CleanerEvent {}
+  record CompactionStopped() implements CompactionEvent {}
 
   /**
    * Stores what a pass has found, or starts the erasure deadline of a log that has none yet.
    *
-   * @param pass the {@link CompactionState#pass} that the event describes. A log that has been
-   *     replaced meanwhile ignores the event
+   * @param passEndSequenceNr the {@link CompactionState#passEndSequenceNr} that the event
+   *     describes. A log that has been replaced meanwhile ignores the event
    */
-  record CleaningRecorded(long pass, CompactionHistory.Scan scan, ErasureProgress erasure)
-      implements CleanerEvent {}
+  record CompactionRecorded(
+      long passEndSequenceNr, CompactionHistory.Scan scan, ErasureProgress erasure)
+      implements CompactionEvent {}
 
   /**
    * The next batches that survive the compaction pass in progress. Reads switch to them only when
    * the pass has written its last event. The log ignores the event if a truncation has ended the
    * pass meanwhile.
    *
-   * @param writtenAt time on this replica's clock, ms since the epoch
-   * @param completed the result of the pass in its last event; null in all others
+   * @param writtenAtMs time on this replica's clock, ms since the epoch
+   * @param completedRange the result of the pass in its last event; null in all others
    */
-  record BatchesCleaned(ParsedBatches content, long writtenAt, @Nullable CleanedRange completed)
-      implements CleanerEvent {}
+  record BatchesCompacted(
+      ParsedBatches content, long writtenAtMs, @Nullable CompactedRange completedRange)
+      implements CompactionEvent {}
 
   /** The high watermark, recorded while no records are appended. */
   record HighWatermarkCheckpointed(long highWatermark) implements LogEvent {}
@@ -126,9 +132,9 @@ public sealed interface LogEvent {
    * The replica has run for another hour. Idle producers expire by the count of these events, which
    * survives restarts and does not depend on the wall clock.
    *
-   * @param forgets whether to forget the producers that have not written for a day
+   * @param expiresIdleProducers whether to forget the producers that have not written for a day
    */
-  record ProducersAged(long highWatermark, boolean forgets) implements LogEvent {}
+  record ProducersAged(long highWatermark, boolean expiresIdleProducers) implements LogEvent {}
 
   /** Records below {@code startOffset} are no longer served and may be deleted. */
   record LogStartAdvanced(long startOffset) implements LogEvent {}
@@ -184,6 +190,8 @@ public sealed interface LogEvent {
    * @param votedDirectory the candidate's directory ID (KIP-853); null when it has not voted
    */
   record QuorumVote(int epoch, int leaderId, int votedFor, @Nullable UUID votedDirectory) {
-    public static final QuorumVote NONE = new QuorumVote(/* epoch= */ 0, /* leaderId= */ -1, /* votedFor= */ -1, /* votedDirectory= */ null);
+    public static final QuorumVote NONE =
+        new QuorumVote(
+            /* epoch= */ 0, /* leaderId= */ -1, /* votedFor= */ -1, /* votedDirectory= */ null);
   }
 }

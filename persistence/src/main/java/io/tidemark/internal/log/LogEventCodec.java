@@ -2,7 +2,7 @@ package io.tidemark.internal.log;
 
 import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
-import io.tidemark.internal.log.LogEvent.BatchesCleaned;
+import io.tidemark.internal.log.LogEvent.BatchesCompacted;
 import io.tidemark.internal.log.LogEvent.HighWatermarkCheckpointed;
 import io.tidemark.internal.log.LogEvent.LeaderEpochStarted;
 import io.tidemark.internal.log.LogEvent.LogRestarted;
@@ -44,53 +44,58 @@ public final class LogEventCodec {
   private static final byte VOTERS = 8;
   private static final byte SNAPSHOT_TAKEN = 9;
   private static final byte SNAPSHOT_INSTALLED = 10;
-  private static final byte CLEANING_STARTED = 11;
-  private static final byte CLEANED = 12;
-  private static final byte CLEANING_STOPPED = 13;
+  private static final byte COMPACTION_STARTED = 11;
+  private static final byte COMPACTED = 12;
+  private static final byte COMPACTION_STOPPED = 13;
 
-  /** The type of a {@link LogRestarted} event that begins to copy a compacted log. It differs from {@code RESTARTED}, so that an older release cannot mistake a partial copy for a complete log. */
+  /**
+   * The type of a {@link LogRestarted} event that begins to copy a compacted log. It differs from
+   * {@code RESTARTED}, so that an older release cannot mistake a partial copy for a complete log.
+   */
   private static final byte COPY_STARTED = 14;
 
   private static final byte LOCAL_START_ADVANCED = 15;
   private static final byte REMOTE_PART_INSTALLED = 16;
   private static final byte PRODUCERS_LEARNED = 17;
   private static final byte PRODUCERS_AGED = 18;
-  private static final byte CLEANING_RECORDED = 19;
+  private static final byte COMPACTION_RECORDED = 19;
 
   private static final ParsedBatches NO_BATCHES = new ParsedBatches(ByteBuffer.allocate(0));
 
   /** The size of an event's header: the version, the type and the length of the fields. */
-  private static final int HEAD = 2 + 4;
+  private static final int HEADER_BYTES = 2 + 4;
 
   private LogEventCodec() {}
 
   /** Returns an upper bound for the number of bytes that {@link #encode} writes for the event. */
   public static int sizeOf(LogEvent event) {
     if (event instanceof BatchesAppended appended) {
-      return HEAD + 16 + appended.batches().remaining();
+      return HEADER_BYTES + 16 + appended.batches().remaining();
     }
-    if (event instanceof BatchesCleaned cleaned) {
-      return HEAD + 9 + CleanedRange.BYTES + cleaned.content().buffer().remaining();
+    if (event instanceof BatchesCompacted compacted) {
+      return HEADER_BYTES + 9 + CompactedRange.BYTES + compacted.content().buffer().remaining();
     }
     if (event instanceof VotersRecorded recorded) {
-      return HEAD + VoterCodec.sizeOf(recorded.voters());
+      return HEADER_BYTES + VoterCodec.sizeOf(recorded.voters());
     }
     if (event instanceof SnapshotTaken taken) {
-      return HEAD + 8 + taken.snapshot().sizeInBytes();
+      return HEADER_BYTES + 8 + taken.snapshot().sizeInBytes();
     }
     if (event instanceof SnapshotInstalled installed) {
-      return HEAD + installed.snapshot().sizeInBytes();
+      return HEADER_BYTES + installed.snapshot().sizeInBytes();
     }
     if (event instanceof RemotePartInstalled installed) {
-      return HEAD + 16 + EpochsAndProducersCodec.sizeOf(installed.epochs(), installed.producers());
+      return HEADER_BYTES
+          + 16
+          + EpochsAndProducersCodec.sizeOf(installed.epochs(), installed.producers());
     }
     if (event instanceof LogEvent.ProducersLearned learned) {
-      return HEAD + learned.earlier().sizeInBytes();
+      return HEADER_BYTES + learned.earlier().sizeInBytes();
     }
-    if (event instanceof LogEvent.CleaningRecorded) {
-      return HEAD + 8 + CompactionHistory.Scan.BYTES + ErasureProgress.BYTES;
+    if (event instanceof LogEvent.CompactionRecorded) {
+      return HEADER_BYTES + 8 + CompactionHistory.Scan.BYTES + ErasureProgress.BYTES;
     }
-    return HEAD + 40;
+    return HEADER_BYTES + 40;
   }
 
   public static void encode(LogEvent event, ByteBuffer out) {
@@ -100,7 +105,7 @@ public final class LogEventCodec {
           out,
           APPENDED,
           e,
-          (buffer, value) -> buffer.putLong(value.highWatermark()).putLong(value.appendedAt()));
+          (buffer, value) -> buffer.putLong(value.highWatermark()).putLong(value.appendedAtMs()));
       out.put(e.batches().duplicate());
     } else if (event instanceof LeaderEpochStarted e) {
       put(
@@ -110,17 +115,21 @@ public final class LogEventCodec {
           (buffer, value) -> buffer.putInt(value.epoch()).putLong(value.startOffset()));
     } else if (event instanceof LogTruncated e) {
       put(out, TRUNCATED, e, (buffer, value) -> buffer.putLong(value.endOffset()));
-    } else if (event instanceof LogEvent.CleaningStarted e) {
-      put(out, CLEANING_STARTED, e, (buffer, value) -> buffer.put((byte) (value.erases() ? 1 : 0)));
-    } else if (event instanceof LogEvent.CleaningStopped e) {
-      put(out, CLEANING_STOPPED, e, (buffer, value) -> {});
-    } else if (event instanceof LogEvent.CleaningRecorded e) {
-      put(out, CLEANING_RECORDED, e, LogEventCodec::putRecorded);
-    } else if (event instanceof BatchesCleaned e) {
-      put(out, CLEANED, e, LogEventCodec::putCleaned);
+    } else if (event instanceof LogEvent.CompactionStarted e) {
+      put(
+          out,
+          COMPACTION_STARTED,
+          e,
+          (buffer, value) -> buffer.put((byte) (value.erasesWriteAhead() ? 1 : 0)));
+    } else if (event instanceof LogEvent.CompactionStopped e) {
+      put(out, COMPACTION_STOPPED, e, (buffer, value) -> {});
+    } else if (event instanceof LogEvent.CompactionRecorded e) {
+      put(out, COMPACTION_RECORDED, e, LogEventCodec::putCompactionRecorded);
+    } else if (event instanceof BatchesCompacted e) {
+      put(out, COMPACTED, e, LogEventCodec::putBatchesCompacted);
       out.put(e.content().buffer().duplicate());
     } else if (event instanceof LogRestarted e && e.cleanedHighWatermark() > 0) {
-      put(out, COPY_STARTED, e, LogEventCodec::putCopy);
+      put(out, COPY_STARTED, e, LogEventCodec::putCopyStarted);
     } else if (event instanceof LogRestarted e) {
       put(out, RESTARTED, e, (buffer, value) -> buffer.putLong(value.startOffset()));
     } else if (event instanceof HighWatermarkCheckpointed e) {
@@ -134,16 +143,18 @@ public final class LogEventCodec {
           e,
           (buffer, value) -> buffer.putLong(value.localStartOffset()));
     } else if (event instanceof RemotePartInstalled e) {
-      put(out, REMOTE_PART_INSTALLED, e, LogEventCodec::putInstalled);
+      put(out, REMOTE_PART_INSTALLED, e, LogEventCodec::putRemotePartInstalled);
     } else if (event instanceof LogEvent.ProducersLearned e) {
-      put(out, PRODUCERS_LEARNED, e, (buffer, value) -> buffer.put(value.earlier().bytes()));
+      put(out, PRODUCERS_LEARNED, e, (buffer, value) -> buffer.put(value.earlier().encode()));
     } else if (event instanceof LogEvent.ProducersAged e) {
       put(
           out,
           PRODUCERS_AGED,
           e,
           (buffer, value) ->
-              buffer.putLong(value.highWatermark()).put((byte) (value.forgets() ? 1 : 0)));
+              buffer
+                  .putLong(value.highWatermark())
+                  .put((byte) (value.expiresIdleProducers() ? 1 : 0)));
     } else if (event instanceof VoteRecorded e) {
       put(out, VOTED, e, (buffer, value) -> putVote(buffer, value.vote()));
     } else if (event instanceof VotersRecorded e) {
@@ -161,25 +172,25 @@ public final class LogEventCodec {
     }
   }
 
-  private static void putCleaned(ByteBuffer out, BatchesCleaned event) {
-    out.putLong(event.writtenAt()).put((byte) (event.completed() == null ? 0 : 1));
-    if (event.completed() != null) {
-      event.completed().put(out);
+  private static void putBatchesCompacted(ByteBuffer out, BatchesCompacted event) {
+    out.putLong(event.writtenAtMs()).put((byte) (event.completedRange() == null ? 0 : 1));
+    if (event.completedRange() != null) {
+      event.completedRange().put(out);
     }
   }
 
-  private static void putRecorded(ByteBuffer out, LogEvent.CleaningRecorded event) {
-    event.scan().put(out.putLong(event.pass()));
+  private static void putCompactionRecorded(ByteBuffer out, LogEvent.CompactionRecorded event) {
+    event.scan().put(out.putLong(event.passEndSequenceNr()));
     event.erasure().put(out);
   }
 
-  private static void putInstalled(ByteBuffer out, RemotePartInstalled event) {
+  private static void putRemotePartInstalled(ByteBuffer out, RemotePartInstalled event) {
     out.putLong(event.startOffset()).putLong(event.endOffset());
     EpochsAndProducersCodec.put(out, event.epochs(), event.producers());
     LogTransactionsCodec.put(out, event.producers().transactions());
   }
 
-  private static void putCopy(ByteBuffer out, LogRestarted event) {
+  private static void putCopyStarted(ByteBuffer out, LogRestarted event) {
     out.putLong(event.startOffset()).putLong(event.cleanedHighWatermark());
     out.putLong(event.tombstonesRemovedBelow());
   }
@@ -191,87 +202,99 @@ public final class LogEventCodec {
   }
 
   /**
-   * Returns the CRC32C of the bytes that {@link #encode} wrote between the two positions. It combines the
-   * checksums of the batches, which were verified before the append.
+   * Returns the CRC32C of the bytes that {@link #encode} wrote between the two positions. It
+   * combines the checksums of the batches, which were verified before the append.
    */
   public static int checksum(BatchesAppended event, ByteBuffer encoded, int from, int to) {
     int crc = 0;
     int summedTo = from;
-    int at = to - event.batches().remaining();
+    int batchPosition = to - event.batches().remaining();
     for (RecordBatch batch : event.content().list()) {
-      if (batch.sizeInBytes() >= Crc32cCombiner.WORTH_JOINING) {
-        int covered = batch.coveredBytes();
-        int body = at + batch.sizeInBytes() - covered;
-        crc = Crc32cCombiner.join(crc, Crc32cCombiner.of(encoded, summedTo, body), body - summedTo);
-        crc = Crc32cCombiner.join(crc, batch.crc(), covered);
-        summedTo = body + covered;
+      if (batch.sizeInBytes() >= Crc32cCombiner.MIN_BYTES_TO_COMBINE) {
+        int coveredBytes = batch.checksummedBytes();
+        int bodyPosition = batchPosition + batch.sizeInBytes() - coveredBytes;
+        crc =
+            Crc32cCombiner.combine(
+                crc,
+                Crc32cCombiner.checksum(encoded, summedTo, bodyPosition),
+                bodyPosition - summedTo);
+        crc = Crc32cCombiner.combine(crc, batch.crc(), coveredBytes);
+        summedTo = bodyPosition + coveredBytes;
       }
-      at += batch.sizeInBytes();
+      batchPosition += batch.sizeInBytes();
     }
-    return Crc32cCombiner.join(crc, Crc32cCombiner.of(encoded, summedTo, to), to - summedTo);
+    return Crc32cCombiner.combine(
+        crc, Crc32cCombiner.checksum(encoded, summedTo, to), to - summedTo);
   }
 
   /**
    * Decodes an event.
    *
-   * @param in the encoded event, from the buffer's position to its limit. The event's batches share these bytes
+   * @param in the encoded event, from the buffer's position to its limit. The event's batches share
+   *     these bytes
    * @throws NewerFormatException if only a later release can read the event
    * @throws IllegalArgumentException if the bytes are not a log event
    */
   public static LogEvent decode(ByteBuffer in) {
     try {
-      NewerFormatException.check("log event", in.get(), VERSION);
+      NewerFormatException.checkVersion("log event", in.get(), VERSION);
       byte kind = in.get();
-      LogEvent event = ExtensibleFields.read(in, fields -> read(kind, fields));
-      if (event instanceof BatchesCleaned cleaned) {
-        return new BatchesCleaned(
-            new ParsedBatches(in.slice()), cleaned.writtenAt(), cleaned.completed());
+      LogEvent event = ExtensibleFields.read(in, fields -> readFields(kind, fields));
+      if (event instanceof BatchesCompacted compacted) {
+        return new BatchesCompacted(
+            new ParsedBatches(in.slice()), compacted.writtenAtMs(), compacted.completedRange());
       }
       if (event instanceof BatchesAppended appended) {
-return new BatchesAppended(new ParsedBatches(in.slice()), appended.highWatermark(), appended.appendedAt());
-}
-return event;
+        return new BatchesAppended(
+            new ParsedBatches(in.slice()), appended.highWatermark(), appended.appendedAtMs());
+      }
+      return event;
     } catch (BufferUnderflowException e) {
       throw new IllegalArgumentException("log event ends too early", e);
     }
   }
 
   /**
-   * Finds the record batches of an encoded event without decoding it. It is safe to call this with arbitrary bytes.
+   * Finds the record batches of an encoded event without decoding it. It is safe to call this with
+   * arbitrary bytes.
    *
    * @return the position of the first batch, or −1 if the bytes are not an event with batches
    */
   public static int positionOfBatches(ByteBuffer bytes, int from, int to) {
-    int room = to - from - HEAD - RecordBatch.HEADER_BYTES;
-    if (room < 0
+    int maxFieldBytes = to - from - HEADER_BYTES - RecordBatch.HEADER_BYTES;
+    if (maxFieldBytes < 0
         || bytes.get(from) != VERSION
-        || (bytes.get(from + 1) != APPENDED && !isCleaned(bytes, from))) {
+        || (bytes.get(from + 1) != APPENDED && !isCompacted(bytes, from))) {
       return -1;
     }
-    int fields = bytes.getInt(from + 2);
-    return fields < 0 || fields > room ? -1 : from + HEAD + fields;
+    int fieldBytes = bytes.getInt(from + 2);
+    return fieldBytes < 0 || fieldBytes > maxFieldBytes ? -1 : from + HEADER_BYTES + fieldBytes;
   }
 
-  /** Returns whether the encoded event at the position is a {@link BatchesCleaned}. */
-  public static boolean isCleaned(ByteBuffer bytes, int position) {
-    return bytes.get(position + 1) == CLEANED;
+  /** Returns whether the encoded event at the position is a {@link BatchesCompacted}. */
+  public static boolean isCompacted(ByteBuffer bytes, int position) {
+    return bytes.get(position + 1) == COMPACTED;
   }
 
-  /** Decodes the fields of an event of the given type. The caller adds any record batches, which follow the fields. */
-  private static LogEvent read(byte kind, ByteBuffer in) {
+  /**
+   * Decodes the fields of an event of the given type. The caller adds any record batches, which
+   * follow the fields.
+   */
+  private static LogEvent readFields(byte kind, ByteBuffer in) {
     return switch (kind) {
       case APPENDED -> new BatchesAppended(NO_BATCHES, in.getLong(), in.getLong());
       case EPOCH_STARTED -> new LeaderEpochStarted(in.getInt(), in.getLong());
       case TRUNCATED -> new LogTruncated(in.getLong());
       case RESTARTED -> new LogRestarted(in.getLong());
       case COPY_STARTED -> new LogRestarted(in.getLong(), in.getLong(), in.getLong());
-      case CLEANING_STARTED -> new LogEvent.CleaningStarted(in.get() != 0);
-      case CLEANING_STOPPED -> new LogEvent.CleaningStopped();
-      case CLEANING_RECORDED ->
-          new LogEvent.CleaningRecorded(
+      case COMPACTION_STARTED -> new LogEvent.CompactionStarted(in.get() != 0);
+      case COMPACTION_STOPPED -> new LogEvent.CompactionStopped();
+      case COMPACTION_RECORDED ->
+          new LogEvent.CompactionRecorded(
               in.getLong(), CompactionHistory.Scan.get(in), ErasureProgress.get(in));
-      case CLEANED ->
-          new BatchesCleaned(NO_BATCHES, in.getLong(), in.get() == 0 ? null : CleanedRange.get(in));
+      case COMPACTED ->
+          new BatchesCompacted(
+              NO_BATCHES, in.getLong(), in.get() == 0 ? null : CompactedRange.get(in));
       case HW_CHECKPOINTED -> new HighWatermarkCheckpointed(in.getLong());
       case START_ADVANCED -> new LogStartAdvanced(in.getLong());
       case LOCAL_START_ADVANCED -> new LogEvent.LocalStartAdvanced(in.getLong());
@@ -279,9 +302,9 @@ return event;
           new RemotePartInstalled(
               in.getLong(),
               in.getLong(),
-              EpochsAndProducersCodec.epochs(in),
-              EpochsAndProducersCodec.producers(in).with(LogTransactionsCodec.get(in)));
-      case PRODUCERS_LEARNED -> new LogEvent.ProducersLearned(EarlierProducers.get(in));
+              EpochsAndProducersCodec.getEpochs(in),
+              EpochsAndProducersCodec.getProducers(in).with(LogTransactionsCodec.get(in)));
+      case PRODUCERS_LEARNED -> new LogEvent.ProducersLearned(EarlierProducers.decode(in));
       case PRODUCERS_AGED -> new LogEvent.ProducersAged(in.getLong(), in.get() != 0);
       case VOTED -> new VoteRecorded(getVote(in));
       case VOTERS -> new VotersRecorded(VoterCodec.getVoters(in));
@@ -290,7 +313,7 @@ return event;
         yield new SnapshotTaken(QuorumLogSnapshot.get(in), start);
       }
       case SNAPSHOT_INSTALLED -> new SnapshotInstalled(QuorumLogSnapshot.get(in));
-      default -> throw NewerFormatException.ofKind("log event", kind);
+      default -> throw NewerFormatException.unknownKind("log event", kind);
     };
   }
 

@@ -38,7 +38,7 @@ import java.util.List;
  * @param endOffset the log end offset (LEO): the offset of the next record
  * @param highWatermark the last high watermark checkpoint, which may be older than the newest known
  *     high watermark
- * @param bytes total size of all batches that were ever appended
+ * @param appendedBytes total size of all batches that were ever appended
  * @param layout the index of the batches that compaction has not rewritten
  * @param localStartOffset the first offset on the local disk. Records from {@code startOffset} up
  *     to it exist only in the object store
@@ -48,12 +48,12 @@ public record LogState(
     long startOffset,
     long endOffset,
     long highWatermark,
-    long bytes,
+    long appendedBytes,
     LeaderEpochs epochs,
     ProducerStates producers,
     QuorumLogState quorum,
     LogLayout layout,
-    CompactionState cleaning,
+    CompactionState compaction,
     long localStartOffset) {
 
   public LogState {
@@ -66,28 +66,33 @@ public record LogState(
       long startOffset,
       long endOffset,
       long highWatermark,
-      long bytes,
+      long appendedBytes,
       LeaderEpochs epochs,
       ProducerStates producers,
       QuorumLogState quorum,
       LogLayout layout,
-      CompactionState cleaning) {
+      CompactionState compaction) {
     this(
         sequenceNr,
         startOffset,
         endOffset,
         highWatermark,
-        bytes,
+        appendedBytes,
         epochs,
         producers,
         quorum,
         layout,
-        cleaning,
+        compaction,
         startOffset);
   }
 
   public static final LogState EMPTY =
-      new LogState(/* sequenceNr= */ 0, /* startOffset= */ 0, /* endOffset= */ 0, /* highWatermark= */ 0, /* appendedBytes= */ 0,
+      new LogState(
+          /* sequenceNr= */ 0,
+          /* startOffset= */ 0,
+          /* endOffset= */ 0,
+          /* highWatermark= */ 0,
+          /* appendedBytes= */ 0,
           LeaderEpochs.EMPTY,
           ProducerStates.EMPTY,
           QuorumLogState.NONE,
@@ -99,12 +104,17 @@ public record LogState(
     return quorum.vote();
   }
 
-  /** Returns the controller quorum's voters as of this log's end, or an empty list if they are unknown. */
+  /**
+   * Returns the controller quorum's voters as of this log's end, or an empty list if they are
+   * unknown.
+   */
   public List<Voter> voters() {
     return quorum.voterSets().latest();
   }
 
-  /** Returns the metadata snapshot that replaces the records before the start of the metadata log. */
+  /**
+   * Returns the metadata snapshot that replaces the records before the start of the metadata log.
+   */
   public QuorumLogSnapshot snapshot() {
     return quorum.snapshot();
   }
@@ -120,26 +130,26 @@ public record LogState(
   public long lastStableOffset(long currentHighWatermark) {
     return Math.min(
         currentHighWatermark,
-        Math.max(startOffset, transactions().firstUnstable(currentHighWatermark)));
+        Math.max(startOffset, transactions().firstUnstableOffset(currentHighWatermark)));
   }
 
-  public LogState with(LogTransactions others) {
+  public LogState with(LogTransactions newTransactions) {
     return new LogState(
         sequenceNr,
         startOffset,
         endOffset,
         highWatermark,
-        bytes,
+        appendedBytes,
         epochs,
-        producers.with(others),
+        producers.with(newTransactions),
         quorum,
         layout,
-        cleaning,
+        compaction,
         localStartOffset);
   }
 
-  public LogState with(CompactionState other) {
-    return with(sequenceNr, producers, layout, other);
+  public LogState with(CompactionState newCompaction) {
+    return with(sequenceNr, producers, layout, newCompaction);
   }
 
   /**
@@ -147,25 +157,37 @@ public record LogState(
    * then lack both a key's removed value and the later record that superseded it, so its records
    * describe a state that never existed.
    */
-  public boolean isHalfCopied() {
-    return endOffset < cleaning.highWatermark();
+  public boolean isPartiallyCopied() {
+    return endOffset < compaction.highWatermark();
   }
 
-  /** Returns whether the journal's files may still contain deleted or truncated records, which only another compaction pass can erase. */
-  public boolean hasResidue() {
-    return startOffset > cleaning.range().start() || layout.hasDeadBatchesAround(cleaning.began());
+  /**
+   * Returns whether the journal's files may still contain deleted or truncated records, which only
+   * another compaction pass can erase.
+   */
+  public boolean mayHaveRemovedRecordsOnDisk() {
+    return startOffset > compaction.range().startOffset()
+        || layout.mayHaveDeadBatchesAfterPass(compaction.passStartSequenceNr());
   }
 
-  /** Returns whether deleted or overwritten data may still be on disk, because records were appended or removed since compaction last erased such data. */
+  /**
+   * Returns whether deleted or overwritten data may still be on disk, because records were appended
+   * or removed since compaction last erased such data.
+   */
   public boolean mayHaveDataToErase() {
-    return endOffset > cleaning.history().erasure().firstDirty() || hasResidue();
+    return endOffset > compaction.history().erasure().firstDirtyOffset()
+        || mayHaveRemovedRecordsOnDisk();
   }
 
   public boolean isEmpty() {
     return startOffset == endOffset;
   }
 
-  /** Returns the log's latest leader epoch, or −1 if none is known. A follower sends it as {@code lastFetchedEpoch}. Directly after a metadata snapshot, it may be the epoch of a record that the snapshot replaces. */
+  /**
+   * Returns the log's latest leader epoch, or −1 if none is known. A follower sends it as {@code
+   * lastFetchedEpoch}. Directly after a metadata snapshot, it may be the epoch of a record that the
+   * snapshot replaces.
+   */
   public int lastEpoch() {
     return epochs.isEmpty() ? quorum.startEpoch() : epochs.latest();
   }
@@ -183,46 +205,55 @@ public record LogState(
    * @param retentionBytes size of the records to keep; −1 keeps all
    * @param oldestTimestamp records with this timestamp or a later one are kept, in ms since the
    *     epoch; {@link Long#MIN_VALUE} keeps all
-   * @param limit the maximum for the result
+   * @param maxOffset the maximum for the result
    */
-  public long startAfterRetention(long retentionBytes, long oldestTimestamp, long limit) {
-    LogLayout cleaned = cleaning.layout();
-    long ofCleaned = retentionBytes < 0 ? -1 : Math.max(0, retentionBytes - layout.bytes());
-    long next = cleaned.offsetOf(cleaned.expiredSpans(ofCleaned, oldestTimestamp), cleaning.end());
-    int expired = layout.expiredSpans(retentionBytes, oldestTimestamp);
+  public long startAfterRetention(long retentionBytes, long oldestTimestamp, long maxOffset) {
+    LogLayout compacted = compaction.layout();
+    long compactedRetentionBytes =
+        retentionBytes < 0 ? -1 : Math.max(0, retentionBytes - layout.bytes());
+    long newStartOffset =
+        compacted.offsetOf(
+            compacted.expiredSpans(compactedRetentionBytes, oldestTimestamp),
+            compaction.endOffset());
+    int expiredSpans = layout.expiredSpans(retentionBytes, oldestTimestamp);
     // The compacted part is older, so it must have expired completely before anything else does.
-if (next == cleaning.end() && expired > 0) {
-      next = Math.max(next, layout.offsetOf(expired, endOffset));
+    if (newStartOffset == compaction.endOffset() && expiredSpans > 0) {
+      newStartOffset = Math.max(newStartOffset, layout.offsetOf(expiredSpans, endOffset));
     }
-    return Math.max(startOffset, Math.min(next, limit));
-  }
-
-  /** Returns the sequence number of the oldest event that reads or a running compaction pass need. */
-  public long firstLiveSequenceNr() {
-    long first = layout.index().isEmpty() ? sequenceNr + 1 : layout.index().point(0).sequenceNr();
-    return Math.min(first, cleaning.firstLiveSequenceNr());
+    return Math.max(startOffset, Math.min(newStartOffset, maxOffset));
   }
 
   /**
-   * Returns how many bytes must be appended or deleted before a new snapshot is worth its cost. Snapshots
-   * then take less than 1% of the log's size.
+   * Returns the sequence number of the oldest event that reads or a running compaction pass need.
    */
-  public long bytesWorthASnapshot() {
-    long spans = (long) layout.index().size() + cleaning.layout().index().size();
-    long index = OffsetIndex.POINT_BYTES * spans;
-    long aborted = transactions().aborted().estimatedBytes();
-    return Math.max(LogLayout.SMALLEST_SPAN, 100 * (index + aborted));
+  public long firstLiveSequenceNr() {
+    long first = layout.index().isEmpty() ? sequenceNr + 1 : layout.index().point(0).sequenceNr();
+    return Math.min(first, compaction.firstLiveSequenceNr());
   }
 
-  /** Returns the total size of the batches that no read needs any more, whether or not their events have been deleted. These are the batches before {@link #firstLiveSequenceNr}. */
+  /**
+   * Returns how many bytes must be appended or deleted before a new snapshot is worth its cost.
+   * Snapshots then take less than 1% of the log's size.
+   */
+  public long minBytesBetweenSnapshots() {
+    long spans = (long) layout.index().size() + compaction.layout().index().size();
+    long indexBytes = OffsetIndex.POINT_BYTES * spans;
+    long abortedBytes = transactions().aborted().estimatedBytes();
+    return Math.max(LogLayout.MIN_SPAN_BYTES, 100 * (indexBytes + abortedBytes));
+  }
+
+  /**
+   * Returns the total size of the batches that no read needs any more, whether or not their events
+   * have been deleted. These are the batches before {@link #firstLiveSequenceNr}.
+   */
   public long deadBytes() {
-    CompactionState.Running pass = cleaning.running();
-    return pass == null ? layout.firstPosition() + cleaning.deadBytes() : pass.deadBefore();
+    CompactionState.RunningPass pass = compaction.runningPass();
+    return pass == null ? layout.firstPosition() + compaction.deadBytes() : pass.deadBytesAtStart();
   }
 
   /** Returns the size of the batches that reads can return, as precisely as the index knows it. */
   public long liveBytes() {
-    return layout.bytes() + cleaning.bytes();
+    return layout.bytes() + compaction.bytes();
   }
 
   /**
@@ -232,72 +263,86 @@ if (next == cleaning.end() && expired > 0) {
    *     code that wrote it, and continuing would hide a gap in the log
    */
   public LogState apply(LogEvent event) {
-    long seq = sequenceNr + 1;
+    long eventSequenceNr = sequenceNr + 1;
     if (event instanceof BatchesAppended appended) {
-      return append(appended, seq);
+      return append(appended, eventSequenceNr);
     } else if (event instanceof LeaderEpochStarted started) {
       require(started.startOffset() == endOffset, event);
-      return with(
-          seq, startOffset, endOffset, highWatermark, epochs.assign(started.epoch(), endOffset));
+      return withOffsets(
+          eventSequenceNr,
+          startOffset,
+          endOffset,
+          highWatermark,
+          epochs.assign(started.epoch(), endOffset));
     } else if (event instanceof LogTruncated truncated) {
-      return truncate(truncated, seq);
+      return truncate(truncated, eventSequenceNr);
     } else if (event instanceof LogRestarted restarted) {
-      return restart(restarted, seq);
-    } else if (event instanceof LogEvent.CleaningStarted) {
-      CompactionState.Running pass =
-          new CompactionState.Running(seq, firstLiveSequenceNr(), deadBytes(), LogLayout.EMPTY);
-      return with(seq, producers, layout, cleaning.started(pass));
-    } else if (event instanceof LogEvent.CleaningStopped) {
-      return with(seq, producers, layout, cleaning.stopped());
-    } else if (event instanceof LogEvent.CleaningRecorded recorded) {
-      return with(seq, producers, layout, cleaning.recorded(recorded, endOffset));
-    } else if (event instanceof LogEvent.BatchesCleaned cleaned) {
-      return cleaned(cleaned, seq);
+      return restart(restarted, eventSequenceNr);
+    } else if (event instanceof LogEvent.CompactionStarted) {
+      CompactionState.RunningPass pass =
+          new CompactionState.RunningPass(
+              eventSequenceNr, firstLiveSequenceNr(), deadBytes(), LogLayout.EMPTY);
+      return with(eventSequenceNr, producers, layout, compaction.startPass(pass));
+    } else if (event instanceof LogEvent.CompactionStopped) {
+      return with(eventSequenceNr, producers, layout, compaction.abandonPass());
+    } else if (event instanceof LogEvent.CompactionRecorded recorded) {
+      return with(eventSequenceNr, producers, layout, compaction.applyScan(recorded, endOffset));
+    } else if (event instanceof LogEvent.BatchesCompacted compacted) {
+      return appendCompacted(compacted, eventSequenceNr);
     } else if (event instanceof SnapshotTaken taken) {
-      return snapshotTaken(taken, seq);
+      return applySnapshotTaken(taken, eventSequenceNr);
     } else if (event instanceof SnapshotInstalled installed) {
-      return installSnapshot(installed.snapshot(), seq);
+      return installSnapshot(installed.snapshot(), eventSequenceNr);
     } else if (event instanceof HighWatermarkCheckpointed checkpoint) {
-      return with(seq, startOffset, endOffset, clampHw(checkpoint.highWatermark()), epochs);
+      return withOffsets(
+          eventSequenceNr,
+          startOffset,
+          endOffset,
+          clampHighWatermark(checkpoint.highWatermark()),
+          epochs);
     } else if (event instanceof LogStartAdvanced advanced) {
-      return advanceStart(advanced, seq);
+      return advanceStart(advanced, eventSequenceNr);
     } else if (event instanceof LogEvent.LocalStartAdvanced advanced) {
-      return advanceLocalStart(advanced, seq);
+      return advanceLocalStart(advanced, eventSequenceNr);
     } else if (event instanceof LogEvent.RemotePartInstalled installed) {
-      return installRemotePart(installed, seq);
+      return installRemotePart(installed, eventSequenceNr);
     } else if (event instanceof LogEvent.ProducersLearned learned) {
-      return with(seq, producers.with(learned.earlier()), layout, cleaning);
+      return with(eventSequenceNr, producers.with(learned.earlier()), layout, compaction);
     } else if (event instanceof LogEvent.ProducersAged aged) {
       return with(
-          seq,
-          producers.aged(Math.min(aged.highWatermark(), endOffset), aged.forgets()),
+          eventSequenceNr,
+          producers.advanceHour(
+              Math.min(aged.highWatermark(), endOffset), aged.expiresIdleProducers()),
           layout,
-          cleaning);
+          compaction);
     } else if (event instanceof VoteRecorded recorded) {
-      return with(seq, quorum.with(recorded.vote()));
+      return withQuorum(eventSequenceNr, quorum.with(recorded.vote()));
     } else if (event instanceof VotersRecorded recorded) {
-      return with(seq, quorum.with(VoterSets.of(recorded.voters())));
+      return withQuorum(eventSequenceNr, quorum.with(VoterSets.of(recorded.voters())));
     }
     throw new IllegalStateException("unknown event " + event);
   }
 
   LogState with(EarlierProducers earlier) {
-    return with(sequenceNr, producers.with(earlier), layout, cleaning);
+    return with(sequenceNr, producers.with(earlier), layout, compaction);
   }
 
-  /** Returns a copy whose records on the local disk begin at the offset. The high watermark is at least that offset, because only committed records are uploaded. */
+  /**
+   * Returns a copy whose records on the local disk begin at the offset. The high watermark is at
+   * least that offset, because only committed records are uploaded.
+   */
   LogState withLocalStart(long offset) {
     return new LogState(
         sequenceNr,
         startOffset,
         endOffset,
         Math.max(highWatermark, offset),
-        bytes,
+        appendedBytes,
         epochs,
         producers,
         quorum,
         layout,
-        cleaning,
+        compaction,
         offset);
   }
 
@@ -306,73 +351,81 @@ if (next == cleaning.end() && expired > 0) {
     return startOffset < localStartOffset;
   }
 
-  /** Adds batches that compaction has written. If they complete the pass, the original batches of the compacted offsets are dropped. */
-  private LogState cleaned(LogEvent.BatchesCleaned event, long seq) {
-    CompactionState next = cleaning.cleaned(event, seq);
-    boolean completesPass = next.pass() == seq;
-if (!completesPass) {
-      return with(seq, producers, layout, next);
+  /**
+   * Adds batches that compaction has written. If they complete the pass, the original batches of
+   * the compacted offsets are dropped.
+   */
+  private LogState appendCompacted(LogEvent.BatchesCompacted event, long eventSequenceNr) {
+    CompactionState newCompaction = compaction.appendCompacted(event, eventSequenceNr);
+    boolean completesPass = newCompaction.passEndSequenceNr() == eventSequenceNr;
+    if (!completesPass) {
+      return with(eventSequenceNr, producers, layout, newCompaction);
     }
-    long end = next.end();
-    require(cleaning.end() <= end && end <= next.highWatermark(), event);
+    long end = newCompaction.endOffset();
+    require(compaction.endOffset() <= end && end <= newCompaction.highWatermark(), event);
     require(
-        cleaning.highWatermark() <= next.highWatermark() && next.highWatermark() <= endOffset,
+        compaction.highWatermark() <= newCompaction.highWatermark()
+            && newCompaction.highWatermark() <= endOffset,
         event);
     return with(
-        seq,
+        eventSequenceNr,
         producers.truncateFromStart(end),
         layout.dropBefore(end, endOffset),
-        next.truncateFromStart(startOffset));
+        newCompaction.truncateFromStart(startOffset));
   }
 
   /** Removes all records, and starts the log again at the event's offset. */
-  private LogState restart(LogRestarted event, long seq) {
+  private LogState restart(LogRestarted event, long eventSequenceNr) {
     // A log that skips batches cannot know which producers wrote them.
-boolean skipsBatches = event.startOffset() > 0 || event.cleanedHighWatermark() > 0;
-    return restart(event.startOffset(), LeaderEpochs.EMPTY, quorum, seq)
-        .with(cleaning.restarted(event, seq))
+    boolean skipsBatches = event.startOffset() > 0 || event.cleanedHighWatermark() > 0;
+    return restart(event.startOffset(), LeaderEpochs.EMPTY, quorum, eventSequenceNr)
+        .with(compaction.restart(event, eventSequenceNr))
         .with(skipsBatches ? EarlierProducers.UNKNOWN : EarlierProducers.NONE);
   }
 
   /** Returns a state without records or producers, whose next record gets the given offset. */
-  private LogState restart(long start, LeaderEpochs newEpochs, QuorumLogState part, long seq) {
+  private LogState restart(
+      long start, LeaderEpochs newEpochs, QuorumLogState newQuorum, long eventSequenceNr) {
     return new LogState(
-        seq,
+        eventSequenceNr,
         start,
         start,
         start,
-        bytes,
+        appendedBytes,
         newEpochs,
         ProducerStates.EMPTY,
-        part,
-        layout.restart(seq),
-        cleaning);
+        newQuorum,
+        layout.restart(eventSequenceNr),
+        compaction);
   }
 
   /** Stores a new metadata snapshot, and drops the records below the event's start offset. */
-  private LogState snapshotTaken(SnapshotTaken event, long seq) {
+  private LogState applySnapshotTaken(SnapshotTaken event, long eventSequenceNr) {
     QuorumLogSnapshot snapshot = event.snapshot();
     long start = event.startOffset();
-    boolean holds =
+    boolean isValid =
         startOffset <= start && start <= snapshot.endOffset() && snapshot.endOffset() <= endOffset;
-    require(holds, event);
-    int before = start > startOffset ? epochs.epochAt(start - 1) : quorum.startEpoch();
+    require(isValid, event);
+    int epochBeforeStart = start > startOffset ? epochs.epochAt(start - 1) : quorum.startEpoch();
     return new LogState(
-        seq,
+        eventSequenceNr,
         start,
         endOffset,
         Math.max(highWatermark, snapshot.endOffset()),
-        bytes,
+        appendedBytes,
         epochs.truncateFromStart(start),
         producers,
-        quorum.with(snapshot, before),
+        quorum.with(snapshot, epochBeforeStart),
         layout.truncateFromStart(start),
-        cleaning,
+        compaction,
         localStartOffset);
   }
 
-  /** Appends the event's batches, and updates the log end offset, the high watermark, the leader epochs, the producers and the index. */
-  private LogState append(BatchesAppended event, long seq) {
+  /**
+   * Appends the event's batches, and updates the log end offset, the high watermark, the leader
+   * epochs, the producers and the index.
+   */
+  private LogState append(BatchesAppended event, long eventSequenceNr) {
     long start = startOffset;
     long end = endOffset;
     LeaderEpochs newEpochs = epochs;
@@ -382,7 +435,7 @@ boolean skipsBatches = event.startOffset() > 0 || event.cleanedHighWatermark() >
     require(!batches.isEmpty(), event);
     for (RecordBatch batch : batches) {
       // The log start offset can be inside a batch, which a follower still fetches whole.
-boolean firstOfEmptyLog =
+      boolean firstOfEmptyLog =
           start == end && batch.baseOffset() <= start && start <= batch.lastOffset();
       require(batch.baseOffset() == end || firstOfEmptyLog, event);
       newEpochs = newEpochs.assign(batch.leaderEpoch(), Math.max(start, batch.baseOffset()));
@@ -391,160 +444,193 @@ boolean firstOfEmptyLog =
       end = batch.nextOffset();
     }
     int size = event.batches().remaining();
-    MaxTimestamp maxTimestamp = MaxTimestamp.of(batches, event.appendedAt());
-    boolean behindPass = layout.lastSpanPrecedes(cleaning.lastEvent());
+    MaxTimestamp maxTimestamp = MaxTimestamp.of(batches, event.appendedAtMs());
+    boolean followsCompactionEvent = layout.lastSpanPrecedes(compaction.lastEventSequenceNr());
     LogLayout newLayout =
-        layout.append(batches.get(0).baseOffset(), seq, size, maxTimestamp, behindPass);
-    long hw = Math.max(localStartOffset, Math.min(event.highWatermark(), end));
-    QuorumLogState newQuorum = quorum.with(newVoters.committed(hw));
+        layout.append(
+            batches.get(0).baseOffset(),
+            eventSequenceNr,
+            size,
+            maxTimestamp,
+            followsCompactionEvent);
+    long newHighWatermark = Math.max(localStartOffset, Math.min(event.highWatermark(), end));
+    QuorumLogState newQuorum = quorum.with(newVoters.dropSuperseded(newHighWatermark));
     return new LogState(
-        seq,
+        eventSequenceNr,
         start,
         end,
-        hw,
-        bytes + size,
+        newHighWatermark,
+        appendedBytes + size,
         newEpochs,
         newProducers,
         newQuorum,
         newLayout,
-        cleaning.with(historyAfter(event)),
+        compaction.with(historyAfter(event)),
         localStartOffset);
   }
 
-  /** Returns the compaction history after an append. It changes only if the log has a deadline for erasing deleted data ({@code max.compaction.lag.ms}). */
+  /**
+   * Returns the compaction history after an append. It changes only if the log has a deadline for
+   * erasing deleted data ({@code max.compaction.lag.ms}).
+   */
   private CompactionHistory historyAfter(BatchesAppended event) {
-    CompactionHistory history = cleaning.history();
-    boolean hasDeadline = history.erasure().since() > 0;
+    CompactionHistory history = compaction.history();
+    boolean hasDeadline = history.erasure().erasedUntilMs() > 0;
     if (!hasDeadline) {
-return history;
-}
-boolean isCatchingUp = event.highWatermark() > endOffset;
-return history.appended(event.content().list(), event.appendedAt(), isCatchingUp, !mayHaveDataToErase());
+      return history;
+    }
+    boolean isCatchingUp = event.highWatermark() > endOffset;
+    return history.afterAppend(
+        event.content().list(), event.appendedAtMs(), isCatchingUp, !mayHaveDataToErase());
   }
 
-  /** Removes the records from the event's offset on, together with their leader epochs and producer state. Truncating records that compaction has relied on empties the whole log. */
-  private LogState truncate(LogTruncated event, long seq) {
+  /**
+   * Removes the records from the event's offset on, together with their leader epochs and producer
+   * state. Truncating records that compaction has relied on empties the whole log.
+   */
+  private LogState truncate(LogTruncated event, long eventSequenceNr) {
     long end = event.endOffset();
     require(localStartOffset <= end && end <= endOffset, event);
-    if (end < cleaning.highWatermark()) {
+    if (end < compaction.highWatermark()) {
       // Compaction may have removed records in favour of later ones that are now being truncated.
       // The remaining log would lack both values, so it has to be fetched again.
-      return restart(new LogRestarted(startOffset), seq);
+      return restart(new LogRestarted(startOffset), eventSequenceNr);
     }
     if (end == endOffset) {
       // Only truncates the epochs: an epoch that started without a record has an entry at the
       // log's end.
-      return with(seq, startOffset, end, highWatermark, epochs.truncateFromEnd(end));
+      return withOffsets(
+          eventSequenceNr, startOffset, end, highWatermark, epochs.truncateFromEnd(end));
     }
     return new LogState(
-        seq,
+        eventSequenceNr,
         startOffset,
         end,
         Math.min(highWatermark, end),
-        bytes,
+        appendedBytes,
         epochs.truncateFromEnd(end),
         producers.truncateFromEnd(end),
         quorum.with(quorum.voterSets().truncateFromEnd(end)),
-        layout.truncateFromEnd(end, seq),
-        cleaning.stopped().with(cleaning.history().truncatedTo(end)),
+        layout.truncateFromEnd(end, eventSequenceNr),
+        compaction.abandonPass().with(compaction.history().truncatedTo(end)),
         localStartOffset);
   }
 
-  /** Raises the log start offset, and drops the epochs and index entries that are no longer needed. */
-  private LogState advanceStart(LogStartAdvanced event, long seq) {
+  /**
+   * Raises the log start offset, and drops the epochs and index entries that are no longer needed.
+   */
+  private LogState advanceStart(LogStartAdvanced event, long eventSequenceNr) {
     long start = event.startOffset();
     require(startOffset <= start && start <= endOffset, event);
     return new LogState(
-        seq,
+        eventSequenceNr,
         start,
         endOffset,
         Math.max(highWatermark, start),
-        bytes,
+        appendedBytes,
         epochs.truncateFromStart(start),
         producers.truncateFromStart(start),
         quorum,
         layout.truncateFromStart(start),
-        cleaning.truncateFromStart(start),
+        compaction.truncateFromStart(start),
         localStartOffset);
   }
 
   /** Drops the local copies of records that are read from the object store from now on. */
-private LogState advanceLocalStart(LogEvent.LocalStartAdvanced event, long seq) {
-long localStart = Math.max(localStartOffset, event.localStartOffset());
-require(localStart <= endOffset, event);
-return with(seq, producers.truncateFromStart(localStart), layout.dropBefore(localStart, endOffset), cleaning.truncateFromStart(localStart)).withLocalStart(localStart);
-}
+  private LogState advanceLocalStart(LogEvent.LocalStartAdvanced event, long eventSequenceNr) {
+    long localStart = Math.max(localStartOffset, event.localStartOffset());
+    require(localStart <= endOffset, event);
+    return with(
+            eventSequenceNr,
+            producers.truncateFromStart(localStart),
+            layout.dropBefore(localStart, endOffset),
+            compaction.truncateFromStart(localStart))
+        .withLocalStart(localStart);
+  }
 
-/** Replaces the whole log with records that exist only in the object store. */
-private LogState installRemotePart(LogEvent.RemotePartInstalled event, long seq) {
-long start = event.startOffset();
-long end = event.endOffset();
-require(start <= end, event);
-LogState empty = restart(new LogRestarted(start), seq);
-return empty.with(seq, start, end, end, event.epochs()).with(seq, event.producers().with(EarlierProducers.UNKNOWN), empty.layout, empty.cleaning).withLocalStart(end);
-}
+  /** Replaces the whole log with records that exist only in the object store. */
+  private LogState installRemotePart(LogEvent.RemotePartInstalled event, long eventSequenceNr) {
+    long start = event.startOffset();
+    long end = event.endOffset();
+    require(start <= end, event);
+    LogState empty = restart(new LogRestarted(start), eventSequenceNr);
+    return empty
+        .withOffsets(eventSequenceNr, start, end, end, event.epochs())
+        .with(
+            eventSequenceNr,
+            event.producers().with(EarlierProducers.UNKNOWN),
+            empty.layout,
+            empty.compaction)
+        .withLocalStart(end);
+  }
 
-/** Replaces the whole metadata log with a snapshot from another member of the quorum. */
-private LogState installSnapshot(QuorumLogSnapshot snapshot, long seq) {
-long start = snapshot.endOffset();
-QuorumLogState newQuorum = quorum.with(VoterSets.of(snapshot.voters())).with(snapshot, snapshot.epoch());
-return restart(start, LeaderEpochs.EMPTY.assign(snapshot.epoch(), start), newQuorum, seq);
-}
+  /** Replaces the whole metadata log with a snapshot from another member of the quorum. */
+  private LogState installSnapshot(QuorumLogSnapshot snapshot, long eventSequenceNr) {
+    long start = snapshot.endOffset();
+    QuorumLogState newQuorum =
+        quorum.with(VoterSets.of(snapshot.voters())).with(snapshot, snapshot.epoch());
+    return restart(
+        start, LeaderEpochs.EMPTY.assign(snapshot.epoch(), start), newQuorum, eventSequenceNr);
+  }
 
-private LogState with(long seq, long start, long end, long hw, LeaderEpochs newEpochs) {
+  private LogState withOffsets(
+      long eventSequenceNr, long start, long end, long newHighWatermark, LeaderEpochs newEpochs) {
     return new LogState(
-        seq,
+        eventSequenceNr,
         start,
         end,
-        hw,
-        bytes,
+        newHighWatermark,
+        appendedBytes,
         newEpochs,
         producers,
         quorum,
         layout,
-        cleaning,
+        compaction,
         localStartOffset);
   }
 
   private LogState with(
-      long seq, ProducerStates newProducers, LogLayout appended, CompactionState cleaned) {
+      long eventSequenceNr,
+      ProducerStates newProducers,
+      LogLayout newLayout,
+      CompactionState newCompaction) {
     return new LogState(
-        seq,
+        eventSequenceNr,
         startOffset,
         endOffset,
         highWatermark,
-        bytes,
+        appendedBytes,
         epochs,
         newProducers,
         quorum,
-        appended,
-        cleaned,
+        newLayout,
+        newCompaction,
         localStartOffset);
   }
 
-  private LogState with(long seq, QuorumLogState newQuorum) {
+  private LogState withQuorum(long eventSequenceNr, QuorumLogState newQuorum) {
     return new LogState(
-        seq,
+        eventSequenceNr,
         startOffset,
         endOffset,
         highWatermark,
-        bytes,
+        appendedBytes,
         epochs,
         producers,
         newQuorum,
         layout,
-        cleaning,
+        compaction,
         localStartOffset);
   }
 
   /** Limits a high watermark to the range from the local start offset to the log end offset. */
-  private long clampHw(long hw) {
-    return Math.max(localStartOffset, Math.min(hw, endOffset));
+  private long clampHighWatermark(long newHighWatermark) {
+    return Math.max(localStartOffset, Math.min(newHighWatermark, endOffset));
   }
 
   /** Throws an {@link IllegalStateException} if a precondition of the event does not hold. */
-  private void require(boolean holds, LogEvent event) {
-    if (!holds) {
+  private void require(boolean isValid, LogEvent event) {
+    if (!isValid) {
       throw new IllegalStateException(
           "event does not fit the log: "
               + event
@@ -557,11 +643,13 @@ private LogState with(long seq, long start, long end, long hw, LeaderEpochs newE
   }
 
   LogState with(CompactionHistory history) {
-    return with(cleaning.with(history));
+    return with(compaction.with(history));
   }
 
-  /** Returns a copy with the hourly high watermarks that show how long each producer has been idle. */
-  LogState withProducerHours(List<Long> hours) {
-    return with(sequenceNr, producers.withHours(hours), layout, cleaning);
+  /**
+   * Returns a copy with the hourly high watermarks that show how long each producer has been idle.
+   */
+  LogState withHourlyHighWatermarks(List<Long> highWatermarks) {
+    return with(sequenceNr, producers.withHourlyHighWatermarks(highWatermarks), layout, compaction);
   }
 }

@@ -30,18 +30,23 @@ public final class LogStateCodec {
   private static final byte VERSION = 3;
 
   /** The version for a log with compaction state. An older release would skip compacted records. */
-  private static final byte CLEANED = 2;
+  private static final byte VERSION_COMPACTED = 2;
 
-  private static final byte NEVER_CLEANED = 1;
+  private static final byte VERSION_NEVER_COMPACTED = 1;
 
   private LogStateCodec() {}
 
-  /** Returns the oldest format version that can represent the state, so that older releases can read as many snapshots as possible. */
+  /**
+   * Returns the oldest format version that can represent the state, so that older releases can read
+   * as many snapshots as possible.
+   */
   private static byte versionOf(LogState state) {
     if (state.hasRemotePart()) {
-return VERSION;
-}
-return state.cleaning().equals(CompactionState.NONE) ? NEVER_CLEANED : CLEANED;
+      return VERSION;
+    }
+    return state.compaction().equals(CompactionState.NONE)
+        ? VERSION_NEVER_COMPACTED
+        : VERSION_COMPACTED;
   }
 
   /** Returns an upper bound for the number of bytes that {@link #encode} writes for the state. */
@@ -53,27 +58,34 @@ return state.cleaning().equals(CompactionState.NONE) ? NEVER_CLEANED : CLEANED;
         + 33
         + sizeOf(state.quorum())
         + sizeOf(state.layout())
-        + (versionOf(state) >= CLEANED ? sizeOf(state.cleaning()) : 0)
+        + (versionOf(state) >= VERSION_COMPACTED ? sizeOf(state.compaction()) : 0)
         + (state.hasRemotePart() ? 8 : 0)
-        + (hasEarlierProducers(state) ? state.producers().earlier().sizeInBytes() : 0)
-        + 8 * state.producers().hours().size()
-        + (hasHours(state) ? 4 : 0)
-        + (hasHistory(state) ? CompactionHistory.BYTES : 0);
+        + (writesEarlierProducers(state) ? state.producers().earlier().sizeInBytes() : 0)
+        + 8 * state.producers().hourlyHighWatermarks().size()
+        + (writesHourlyHighWatermarks(state) ? 4 : 0)
+        + (writesCompactionHistory(state) ? CompactionHistory.BYTES : 0);
   }
 
-  /** Returns whether the optional field with the IDs of producers whose batches the log lacks is written. An optional field can be left out only if all later fields are left out too. */
-  private static boolean hasEarlierProducers(LogState state) {
-    return hasHours(state) || !state.producers().earlier().equals(EarlierProducers.NONE);
+  /**
+   * Returns whether the optional field with the IDs of producers whose batches the log lacks is
+   * written. An optional field can be left out only if all later fields are left out too.
+   */
+  private static boolean writesEarlierProducers(LogState state) {
+    return writesHourlyHighWatermarks(state)
+        || !state.producers().earlier().equals(EarlierProducers.NONE);
   }
 
-  /** Returns whether the optional field with the hourly high watermarks, by which idle producers expire, is written. */
-  private static boolean hasHours(LogState state) {
-    return hasHistory(state) || !state.producers().hours().isEmpty();
+  /**
+   * Returns whether the optional field with the hourly high watermarks, by which idle producers
+   * expire, is written.
+   */
+  private static boolean writesHourlyHighWatermarks(LogState state) {
+    return writesCompactionHistory(state) || !state.producers().hourlyHighWatermarks().isEmpty();
   }
 
   /** Returns whether the last optional field, the {@link CompactionHistory}, is written. */
-  private static boolean hasHistory(LogState state) {
-    return !state.cleaning().history().equals(CompactionHistory.NONE);
+  private static boolean writesCompactionHistory(LogState state) {
+    return !state.compaction().history().equals(CompactionHistory.NONE);
   }
 
   private static int sizeOf(LogLayout layout) {
@@ -82,10 +94,11 @@ return state.cleaning().equals(CompactionState.NONE) ? NEVER_CLEANED : CLEANED;
         + 3 * 8;
   }
 
-  private static int sizeOf(CompactionState cleaning) {
+  private static int sizeOf(CompactionState compaction) {
 
-    int running = cleaning.running() == null ? 0 : 3 * 8 + sizeOf(cleaning.running().written());
-    return sizeOf(cleaning.layout()) + CleanedRange.BYTES + 4 * 8 + 1 + running;
+    int running =
+        compaction.runningPass() == null ? 0 : 3 * 8 + sizeOf(compaction.runningPass().written());
+    return sizeOf(compaction.layout()) + CompactedRange.BYTES + 4 * 8 + 1 + running;
   }
 
   private static int sizeOf(QuorumLogState quorum) {
@@ -102,7 +115,7 @@ return state.cleaning().equals(CompactionState.NONE) ? NEVER_CLEANED : CLEANED;
 
   private static void put(ByteBuffer out, LogState state) {
     out.putLong(state.sequenceNr()).putLong(state.startOffset()).putLong(state.endOffset());
-    out.putLong(state.highWatermark()).putLong(state.bytes());
+    out.putLong(state.highWatermark()).putLong(state.appendedBytes());
     EpochsAndProducersCodec.put(out, state.epochs(), state.producers());
     LogEventCodec.putVote(out, state.vote());
     List<VoterSets.Entry> sets = state.quorum().voterSets().entries();
@@ -114,45 +127,50 @@ return state.cleaning().equals(CompactionState.NONE) ? NEVER_CLEANED : CLEANED;
     out.putInt(state.quorum().startEpoch());
     put(out, state.layout());
     LogTransactionsCodec.put(out, state.transactions());
-    if (versionOf(state) >= CLEANED) {
-      put(out, state.cleaning());
+    if (versionOf(state) >= VERSION_COMPACTED) {
+      put(out, state.compaction());
     }
     if (state.hasRemotePart()) {
       out.putLong(state.localStartOffset());
     }
-    if (hasEarlierProducers(state)) {
-      out.put(state.producers().earlier().bytes());
+    if (writesEarlierProducers(state)) {
+      out.put(state.producers().earlier().encode());
     }
-    if (hasHours(state)) {
-      out.putInt(state.producers().hours().size());
-      state.producers().hours().forEach(out::putLong);
+    if (writesHourlyHighWatermarks(state)) {
+      out.putInt(state.producers().hourlyHighWatermarks().size());
+      state.producers().hourlyHighWatermarks().forEach(out::putLong);
     }
-    if (hasHistory(state)) {
-      state.cleaning().history().put(out);
+    if (writesCompactionHistory(state)) {
+      state.compaction().history().put(out);
     }
   }
 
-  private static void put(ByteBuffer out, CompactionState cleaning) {
-    put(out, cleaning.layout());
-    cleaning.range().put(out);
-    CompactionState.Running running = cleaning.running();
-    out.putLong(cleaning.began()).putLong(cleaning.pass()).put((byte) (running == null ? 0 : 1));
+  private static void put(ByteBuffer out, CompactionState compaction) {
+    put(out, compaction.layout());
+    compaction.range().put(out);
+    CompactionState.RunningPass running = compaction.runningPass();
+    out.putLong(compaction.passStartSequenceNr())
+        .putLong(compaction.passEndSequenceNr())
+        .put((byte) (running == null ? 0 : 1));
     if (running != null) {
-      out.putLong(running.began()).putLong(running.pinned()).putLong(running.deadBefore());
+      out.putLong(running.startSequenceNr())
+          .putLong(running.pinnedSequenceNr())
+          .putLong(running.deadBytesAtStart());
       put(out, running.written());
     }
-    out.putLong(cleaning.lastEvent()).putLong(cleaning.deadBytes());
+    out.putLong(compaction.lastEventSequenceNr()).putLong(compaction.deadBytes());
   }
 
-  private static CompactionState cleaning(ByteBuffer in) {
+  private static CompactionState getCompactionState(ByteBuffer in) {
     return new CompactionState(
-        layout(in),
-        CleanedRange.get(in),
+        getLayout(in),
+        CompactedRange.get(in),
         in.getLong(),
         in.getLong(),
         in.get() == 0
             ? null
-            : new CompactionState.Running(in.getLong(), in.getLong(), in.getLong(), layout(in)),
+            : new CompactionState.RunningPass(
+                in.getLong(), in.getLong(), in.getLong(), getLayout(in)),
         in.getLong(),
         in.getLong(),
         CompactionHistory.NONE);
@@ -168,15 +186,16 @@ return state.cleaning().equals(CompactionState.NONE) ? NEVER_CLEANED : CLEANED;
     }
     List<Truncation> truncations = layout.truncations().list();
     out.putInt(truncations.size());
-    truncations.forEach(cut -> out.putLong(cut.offset()).putLong(cut.firstLiveSequenceNr()));
+    truncations.forEach(
+        truncation -> out.putLong(truncation.offset()).putLong(truncation.firstLiveSequenceNr()));
     put(out.putLong(layout.endPosition()), layout.maxTimestamp());
   }
 
   private static void put(ByteBuffer out, MaxTimestamp maxTimestamp) {
-    out.putLong(maxTimestamp.timestamp()).putLong(maxTimestamp.agesFrom());
+    out.putLong(maxTimestamp.timestamp()).putLong(maxTimestamp.retentionTimestamp());
   }
 
-  private static MaxTimestamp maxTimestamp(ByteBuffer in) {
+  private static MaxTimestamp getMaxTimestamp(ByteBuffer in) {
     return new MaxTimestamp(in.getLong(), in.getLong());
   }
 
@@ -189,7 +208,7 @@ return state.cleaning().equals(CompactionState.NONE) ? NEVER_CLEANED : CLEANED;
   public static LogState decode(ByteBuffer in) {
     try {
       byte version = in.get();
-      NewerFormatException.check("log snapshot", version, VERSION);
+      NewerFormatException.checkVersion("log snapshot", version, VERSION);
       return ExtensibleFields.read(
           in,
           fields ->
@@ -199,20 +218,25 @@ return state.cleaning().equals(CompactionState.NONE) ? NEVER_CLEANED : CLEANED;
                       fields.getLong(),
                       fields.getLong(),
                       fields.getLong(),
-                      EpochsAndProducersCodec.epochs(fields),
-                      EpochsAndProducersCodec.producers(fields),
-                      quorum(fields),
-                      layout(fields),
+                      EpochsAndProducersCodec.getEpochs(fields),
+                      EpochsAndProducersCodec.getProducers(fields),
+                      getQuorumState(fields),
+                      getLayout(fields),
                       CompactionState.NONE)
                   .with(
                       fields.hasRemaining()
                           ? LogTransactionsCodec.get(fields)
                           : LogTransactions.NONE)
-                  .with(version >= CLEANED ? cleaning(fields) : CompactionState.NONE)
+                  .with(
+                      version >= VERSION_COMPACTED
+                          ? getCompactionState(fields)
+                          : CompactionState.NONE)
                   .withLocalStart(version == VERSION ? fields.getLong() : 0)
                   .with(
-                      fields.hasRemaining() ? EarlierProducers.get(fields) : EarlierProducers.NONE)
-                  .withProducerHours(hours(fields))
+                      fields.hasRemaining()
+                          ? EarlierProducers.decode(fields)
+                          : EarlierProducers.NONE)
+                  .withHourlyHighWatermarks(getHourlyHighWatermarks(fields))
                   .with(
                       fields.hasRemaining()
                           ? CompactionHistory.get(fields)
@@ -222,34 +246,38 @@ return state.cleaning().equals(CompactionState.NONE) ? NEVER_CLEANED : CLEANED;
     }
   }
 
-  /** Reads the hourly high watermarks by which idle producers expire. Returns an empty list if the snapshot ends before this field. */
-  private static List<Long> hours(ByteBuffer in) {
-    List<Long> hours = new ArrayList<>();
-    for (int left = in.hasRemaining() ? in.getInt() : 0; left > 0; left--) {
-      hours.add(in.getLong());
+  /**
+   * Reads the hourly high watermarks by which idle producers expire. Returns an empty list if the
+   * snapshot ends before this field.
+   */
+  private static List<Long> getHourlyHighWatermarks(ByteBuffer in) {
+    List<Long> highWatermarks = new ArrayList<>();
+    for (int remaining = in.hasRemaining() ? in.getInt() : 0; remaining > 0; remaining--) {
+      highWatermarks.add(in.getLong());
     }
-    return hours;
+    return highWatermarks;
   }
 
-  private static QuorumLogState quorum(ByteBuffer in) {
+  private static QuorumLogState getQuorumState(ByteBuffer in) {
     QuorumVote vote = LogEventCodec.getVote(in);
     List<VoterSets.Entry> sets = new ArrayList<>();
-    for (int left = in.getInt(); left > 0; left--) {
+    for (int remaining = in.getInt(); remaining > 0; remaining--) {
       long offset = in.getLong();
       sets.add(new VoterSets.Entry(offset, VoterCodec.getVoters(in)));
     }
     return new QuorumLogState(vote, new VoterSets(sets), QuorumLogSnapshot.get(in), in.getInt());
   }
 
-  private static LogLayout layout(ByteBuffer in) {
+  private static LogLayout getLayout(ByteBuffer in) {
     OffsetIndex index = OffsetIndex.EMPTY;
-    for (int left = in.getInt(); left > 0; left--) {
-      index = index.plus(in.getLong(), in.getLong(), in.getLong(), maxTimestamp(in));
+    for (int remaining = in.getInt(); remaining > 0; remaining--) {
+      index = index.plus(in.getLong(), in.getLong(), in.getLong(), getMaxTimestamp(in));
     }
     List<Truncation> truncations = new ArrayList<>();
-    for (int left = in.getInt(); left > 0; left--) {
+    for (int remaining = in.getInt(); remaining > 0; remaining--) {
       truncations.add(new Truncation(in.getLong(), in.getLong()));
     }
-    return new LogLayout(index, new TruncationHistory(truncations), in.getLong(), maxTimestamp(in));
+    return new LogLayout(
+        index, new TruncationHistory(truncations), in.getLong(), getMaxTimestamp(in));
   }
 }

@@ -48,10 +48,10 @@ public record QuorumLogSnapshot(long endOffset, int epoch, List<Voter> voters, B
                 fields.getLong(),
                 fields.getInt(),
                 VoterCodec.getVoters(fields),
-                contentIn(fields)));
+                getContent(fields)));
   }
 
-  private static ByteBuffer contentIn(ByteBuffer in) {
+  private static ByteBuffer getContent(ByteBuffer in) {
     int size = in.getInt();
     if (size < 0 || size > in.remaining()) {
       throw new IllegalArgumentException("log snapshot: content of " + size + " bytes");

@@ -42,13 +42,16 @@ public record VoterSets(List<Entry> entries) {
     return entries.isEmpty() ? List.of() : entries.get(entries.size() - 1).voters();
   }
 
-  /** Returns the offset of the record with the current voters, or −1 if they do not come from a record. */
+  /**
+   * Returns the offset of the record with the current voters, or −1 if they do not come from a
+   * record.
+   */
   public long latestOffset() {
     return entries.isEmpty() ? BEFORE_THE_LOG : entries.get(entries.size() - 1).offset();
   }
 
   /** Returns the voters according to the records below an offset. */
-  public List<Voter> below(long offset) {
+  public List<Voter> votersBefore(long offset) {
     return truncateFromEnd(offset).latest();
   }
 
@@ -62,9 +65,9 @@ public record VoterSets(List<Entry> entries) {
     if (voters.isEmpty()) {
       return this;
     }
-    List<Entry> more = new ArrayList<>(entries);
-    more.add(new Entry(batch.baseOffset(), voters));
-    return new VoterSets(more);
+    List<Entry> newEntries = new ArrayList<>(entries);
+    newEntries.add(new Entry(batch.baseOffset(), voters));
+    return new VoterSets(newEntries);
   }
 
   /** Drops the voter sets whose records are at or above the log's new end offset. */
@@ -75,11 +78,11 @@ public record VoterSets(List<Entry> entries) {
   }
 
   /** Drops the voter sets before the last committed one, because no truncation can restore them. */
-  VoterSets committed(long highWatermark) {
-    int first = 0;
-    while (first + 1 < entries.size() && entries.get(first + 1).offset() < highWatermark) {
-      first++;
+  VoterSets dropSuperseded(long highWatermark) {
+    int firstKept = 0;
+    while (firstKept + 1 < entries.size() && entries.get(firstKept + 1).offset() < highWatermark) {
+      firstKept++;
     }
-    return first == 0 ? this : new VoterSets(entries.subList(first, entries.size()));
+    return firstKept == 0 ? this : new VoterSets(entries.subList(firstKept, entries.size()));
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.internal.log;
 
 import static java.util.Objects.requireNonNull;
+
 import io.tidemark.common.Compression;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.record.Record;
@@ -21,8 +22,11 @@ public final class VotersRecord {
 
   private VotersRecord() {}
 
-  /** Creates a control batch that lists the voters. The leader sets its base offset and leader epoch when it appends the batch. */
-  public static ByteBuffer batch(List<Voter> voters) {
+  /**
+   * Creates a control batch that lists the voters. The leader sets its base offset and leader epoch
+   * when it appends the batch.
+   */
+  public static ByteBuffer createBatch(List<Voter> voters) {
     ByteBuffer key = ByteBuffer.allocate(4).putShort(VERSION).putShort(TYPE).flip();
     ByteBuffer value = ByteBuffer.allocate(VoterCodec.sizeOf(voters));
     VoterCodec.putVoters(value, voters);
@@ -31,13 +35,16 @@ public final class VotersRecord {
     return builder.buildControl(0, 0);
   }
 
-  /** Returns the voters in a control batch, or an empty list if it has another type of control record. */
+  /**
+   * Returns the voters in a control batch, or an empty list if it has another type of control
+   * record.
+   */
   public static List<Voter> read(RecordBatch batch) {
     for (Record record : batch.records()) {
       ByteBuffer key = record.key();
       if (key != null && key.remaining() == 4 && key.getShort(key.position() + 2) == TYPE) {
         ByteBuffer value = requireNonNull(record.value(), "a voters record lists the voters");
-return VoterCodec.getVoters(value.duplicate());
+        return VoterCodec.getVoters(value.duplicate());
       }
     }
     return List.of();

@@ -24,32 +24,35 @@ public final class CheckpointReader {
   }
 
   /** Replaces the entries of an index with those of the checkpoint's next index. */
-  public void readIndex(StreamIndex into) {
-    into.takeOver(indexes.next());
+  public void readIndex(StreamIndex target) {
+    target.replaceWith(indexes.next());
   }
 
   /**
-   * Reads a list from the checkpoint's section for large data. It fails once the elements take twice the account's limit, so that a malformed list cannot fill the heap.
+   * Reads a list from the checkpoint's section for large data. It fails once the elements take
+   * twice the account's limit, so that a malformed list cannot fill the heap.
    *
-   * @param element reads one element, and counts it in the account
+   * @param elementReader reads one element, and counts it in the account
    */
-  public void readBulkList(MemoryAccount memory, Consumer<FieldReader> element) {
-    for (long left = bulk.number(); left > 0; left--) {
-      element.accept(bulk);
+  public void readBulkList(MemoryAccount memory, Consumer<FieldReader> elementReader) {
+    for (long remaining = bulk.readVarlong(); remaining > 0; remaining--) {
+      elementReader.accept(bulk);
       if (memory.bytes() / 2 > memory.limit()) {
-        throw new IllegalArgumentException(memory.refusal());
+        throw new IllegalArgumentException(memory.rejectionMessage());
       }
     }
   }
 
   public LeaderEpochs readEpochs() {
     return LeaderEpochs.of(
-        fields.list(it -> new LeaderEpochs.Entry((int) it.number(), it.number())));
+        fields.readList(it -> new LeaderEpochs.Entry((int) it.readVarlong(), it.readVarlong())));
   }
 
   /** Throws if the checkpoint contains fields or indexes that have not been read. */
   public void requireEnd() {
-    if (fields.rest().hasRemaining() || bulk.rest().hasRemaining() || indexes.hasNext()) {
+    if (fields.remainingBytes().hasRemaining()
+        || bulk.remainingBytes().hasRemaining()
+        || indexes.hasNext()) {
       throw new IllegalArgumentException("there are bytes after the last field");
     }
   }

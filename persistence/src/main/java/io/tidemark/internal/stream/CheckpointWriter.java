@@ -25,7 +25,9 @@ public final class CheckpointWriter {
   }
 
   public void addEpochs(LeaderEpochs epochs) {
-    fields.list(epochs.entries(), (to, it) -> to.number(it.epoch()).number(it.startOffset()));
+    fields.writeList(
+        epochs.entries(),
+        (writer, it) -> writer.writeVarlong(it.epoch()).writeVarlong(it.startOffset()));
   }
 
   /** Defers work on the copied data to {@link #finish}, so that it does not delay requests. */
@@ -33,7 +35,10 @@ public final class CheckpointWriter {
     deferred.add(work);
   }
 
-  /** Runs the deferred work and builds the checkpoint. This need not run on the thread that owns the indexes. */
+  /**
+   * Runs the deferred work and builds the checkpoint. This need not run on the thread that owns the
+   * indexes.
+   */
   public StateCheckpoint finish(StateCheckpoint.Origin origin) {
     deferred.forEach(Runnable::run);
     return new StateCheckpoint(origin, fields.toBuffer(), bulk.toBuffer(), indexes);

@@ -42,9 +42,12 @@ public record StateCheckpoint(
    */
   public record Origin(String log, String schema, long offset, int leaderEpoch) {}
 
-  /** Writes the checkpoint and its checksum in the format that docs/internals/storage-format.md describes. */
-  public void write(OutputStream to) throws IOException {
-    CheckedOutputStream checked = new CheckedOutputStream(to, new CRC32C());
+  /**
+   * Writes the checkpoint and its checksum in the format that docs/internals/storage-format.md
+   * describes.
+   */
+  public void write(OutputStream output) throws IOException {
+    CheckedOutputStream checked = new CheckedOutputStream(output, new CRC32C());
     DataOutputStream out = new DataOutputStream(checked);
     out.writeInt(VERSION);
     out.writeUTF(origin.log());
@@ -66,45 +69,50 @@ public record StateCheckpoint(
   /**
    * Reads a checkpoint that {@link #write} has written, and verifies its checksum.
    *
-   * @param bytes the length of the input
-   * @throws IOException if the read fails, or the checkpoint is damaged, is too large for the heap or has another format version
+   * @param inputBytes the length of the input
+   * @throws IOException if the read fails, or the checkpoint is damaged, is too large for the heap
+   *     or has another format version
    */
-  public static StateCheckpoint read(InputStream from, long bytes) throws IOException {
-    return read(from, bytes, Runtime.getRuntime().maxMemory());
+  public static StateCheckpoint read(InputStream input, long inputBytes) throws IOException {
+    return read(input, inputBytes, Runtime.getRuntime().maxMemory());
   }
 
   /** Reads a checkpoint, and rejects it if it is too large for a heap of the given size. */
-  static StateCheckpoint read(InputStream from, long bytes, long heapBytes) throws IOException {
-    CheckedInputStream checked = new CheckedInputStream(from, new CRC32C());
+  static StateCheckpoint read(InputStream input, long inputBytes, long heapBytes)
+      throws IOException {
+    CheckedInputStream checked = new CheckedInputStream(input, new CRC32C());
     DataInputStream in = new DataInputStream(checked);
     Origin origin = readOrigin(in);
     // Limit the sizes before allocating. The checksum is verified only at the end, so a damaged
     // file could otherwise exhaust the heap.
-    if (bytes > heapBytes / 4) {
-      throw new IOException("its %s bytes exceed a quarter of the heap".formatted(bytes));
+    if (inputBytes > heapBytes / 4) {
+      throw new IOException("its %s bytes exceed a quarter of the heap".formatted(inputBytes));
     }
-    int fieldBytes = readCount(in, bytes);
+    int fieldBytes = readCount(in, inputBytes);
     if (fieldBytes > heapBytes / 64) {
       throw new IOException(
           "its %s bytes outside the indexes exceed 1/64 of the heap".formatted(fieldBytes));
     }
     ByteBuffer fields = readSection(in, fieldBytes);
-    ByteBuffer bulk = readSection(in, readCount(in, bytes - fieldBytes));
-    long entriesLeft = (bytes - fieldBytes - bulk.remaining()) / StreamIndex.ENTRY_BYTES;
+    ByteBuffer bulk = readSection(in, readCount(in, inputBytes - fieldBytes));
+    long entriesLeft = (inputBytes - fieldBytes - bulk.remaining()) / StreamIndex.ENTRY_BYTES;
     List<StreamIndex> indexes = new ArrayList<>();
-    for (int left = readCount(in, MAX_INDEXES); left > 0; left--) {
+    for (int remaining = readCount(in, MAX_INDEXES); remaining > 0; remaining--) {
       int entries = readCount(in, entriesLeft);
       entriesLeft -= entries;
       indexes.add(StreamIndex.read(in, entries));
     }
-    int computed = (int) checked.getChecksum().getValue();
-    if (in.readInt() != computed) {
+    int computedChecksum = (int) checked.getChecksum().getValue();
+    if (in.readInt() != computedChecksum) {
       throw new IOException("its checksum does not match");
     }
     return new StateCheckpoint(origin, fields, bulk, indexes);
   }
 
-  /** Reads which log and offset a checkpoint was built from. It reads only the checkpoint's beginning, and therefore does not verify the checksum. */
+  /**
+   * Reads which log and offset a checkpoint was built from. It reads only the checkpoint's
+   * beginning, and therefore does not verify the checksum.
+   */
   public static Origin readOrigin(DataInputStream in) throws IOException {
     int version = in.readInt();
     if (version != VERSION) {
@@ -122,11 +130,14 @@ public record StateCheckpoint(
     return count;
   }
 
-  /** Reads the given number of bytes. It does so in chunks, because the JDK allocates direct memory of the size of each read. */
+  /**
+   * Reads the given number of bytes. It does so in chunks, because the JDK allocates direct memory
+   * of the size of each read.
+   */
   private static ByteBuffer readSection(DataInputStream in, int length) throws IOException {
     byte[] bytes = new byte[length];
-    for (long at = 0; at < length; at += CHUNK_BYTES) {
-      in.readFully(bytes, (int) at, (int) Math.min(CHUNK_BYTES, length - at));
+    for (long position = 0; position < length; position += CHUNK_BYTES) {
+      in.readFully(bytes, (int) position, (int) Math.min(CHUNK_BYTES, length - position));
     }
     return ByteBuffer.wrap(bytes);
   }

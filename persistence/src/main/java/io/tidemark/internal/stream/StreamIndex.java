@@ -1,6 +1,5 @@
 package io.tidemark.internal.stream;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.compaction.KeyHash;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -12,6 +11,7 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.LongBinaryOperator;
 import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Maps each key in a partition, such as an entity's ID, to the offset and sequence number of the
@@ -27,20 +27,20 @@ public final class StreamIndex {
    * The number of longs in a slot: two for the key's hash, the sequence number, and the offset plus
    * 1. All are 0 in a free slot.
    */
-  static final int WORDS = 4;
+  static final int LONGS_PER_SLOT = 4;
 
-  static final int ENTRY_BYTES = WORDS * Long.BYTES;
+  static final int ENTRY_BYTES = LONGS_PER_SLOT * Long.BYTES;
   private static final int CHUNK_ENTRIES = 2 << 10;
-  private static final int NUMBER = 2;
-  private static final int END = 3;
-  private static final int LEAST_SLOTS = 16;
-  private static final int MAX_SLOTS = (Integer.MAX_VALUE - 8) / WORDS;
+  private static final int SEQUENCE_NR_FIELD = 2;
+  private static final int END_OFFSET_FIELD = 3;
+  private static final int MIN_SLOTS = 16;
+  private static final int MAX_SLOTS = (Integer.MAX_VALUE - 8) / LONGS_PER_SLOT;
 
   private UUID salt;
   private KeyHash hash;
 
   /** Computes the group of a key; null if this index does not group its keys. */
-  private @Nullable ToIntFunction<ByteBuffer> groups;
+  private @Nullable ToIntFunction<ByteBuffer> groupOfKey;
 
   private long[] table;
   private int size;
@@ -51,7 +51,7 @@ public final class StreamIndex {
    * @param salt a secret for hashing, so that nobody can choose keys that collide
    */
   public StreamIndex(UUID salt) {
-    this(salt, new long[LEAST_SLOTS * WORDS], 0);
+    this(salt, new long[MIN_SLOTS * LONGS_PER_SLOT], 0);
   }
 
   StreamIndex(UUID salt, long[] table, int size) {
@@ -62,13 +62,13 @@ public final class StreamIndex {
   }
 
   /**
-   * Creates an index that assigns each key to a group, for {@link #forEachIn}. The group's number
-   * replaces 32 bits of the key's hash. A copy of such an index lacks the grouping function, so it
-   * can be written to a checkpoint but cannot look up keys.
+   * Creates an index that assigns each key to a group, for {@link #forEachInGroup}. The group's
+   * number replaces 32 bits of the key's hash. A copy of such an index lacks the grouping function,
+   * so it can be written to a checkpoint but cannot look up keys.
    */
-  public static StreamIndex grouped(UUID salt, ToIntFunction<ByteBuffer> groups) {
+  public static StreamIndex grouped(UUID salt, ToIntFunction<ByteBuffer> groupOfKey) {
     StreamIndex index = new StreamIndex(salt);
-    index.groups = groups;
+    index.groupOfKey = groupOfKey;
     return index;
   }
 
@@ -77,8 +77,11 @@ public final class StreamIndex {
    * Like all methods here, it leaves the key buffer's position unchanged.
    */
   public StreamHead get(ByteBuffer key) {
-    int at = find(key);
-    return isFree(at) ? StreamHead.NONE : new StreamHead(table[at + NUMBER], table[at + END] - 1);
+    int position = findSlot(key);
+    return isFree(position)
+        ? StreamHead.NONE
+        : new StreamHead(
+            table[position + SEQUENCE_NR_FIELD], table[position + END_OFFSET_FIELD] - 1);
   }
 
   /**
@@ -90,18 +93,18 @@ public final class StreamIndex {
     if (head.offset() < 0) {
       throw new IllegalArgumentException("a stream without records has no entry: " + head);
     }
-    if (size >= slots() * 85L / 100) {
+    if (size >= slotCount() * 85L / 100) {
       grow();
     }
-    int at = find(key);
-    if (isFree(at)) {
-size++;
-}
-    table[at] = hash.first();
-    table[at + 1] = secondOf(key);
-    long previous = table[at + NUMBER];
-    table[at + NUMBER] = head.number();
-    table[at + END] = head.offset() + 1;
+    int position = findSlot(key);
+    if (isFree(position)) {
+      size++;
+    }
+    table[position] = hash.firstHalf();
+    table[position + 1] = hashSecondHalfOf(key);
+    long previous = table[position + SEQUENCE_NR_FIELD];
+    table[position + SEQUENCE_NR_FIELD] = head.sequenceNr();
+    table[position + END_OFFSET_FIELD] = head.offset() + 1;
     return previous;
   }
 
@@ -110,46 +113,55 @@ size++;
    * (Knuth, volume 3, algorithm 6.4 R).
    */
   public void remove(ByteBuffer key) {
-    int gap = find(key);
+    int gap = findSlot(key);
     if (isFree(gap)) {
       return;
     }
-    for (int at = next(gap); !isFree(at); at = next(at)) {
-      if (distance(home(table[at]), at) >= distance(gap, at)) {
-        System.arraycopy(table, at, table, gap, WORDS);
-        gap = at;
+    for (int position = nextSlot(gap); !isFree(position); position = nextSlot(position)) {
+      if (distance(homeSlot(table[position]), position) >= distance(gap, position)) {
+        System.arraycopy(table, position, table, gap, LONGS_PER_SLOT);
+        gap = position;
       }
     }
-    Arrays.fill(table, gap, gap + WORDS, 0);
+    Arrays.fill(table, gap, gap + LONGS_PER_SLOT, 0);
     size--;
-    if (size < slots() / 4 && slots() >= 2 * LEAST_SLOTS) {
-      resize(slots() / 2);
+    if (size < slotCount() / 4 && slotCount() >= 2 * MIN_SLOTS) {
+      resize(slotCount() / 2);
     }
   }
 
   /** Visits all entries, in no order. */
   public void forEach(Consumer<StreamHead> visitor) {
-    for (int at = 0; at < table.length; at += WORDS) {
-      if (!isFree(at)) {
-        visitor.accept(new StreamHead(table[at + NUMBER], table[at + END] - 1));
+    for (int position = 0; position < table.length; position += LONGS_PER_SLOT) {
+      if (!isFree(position)) {
+        visitor.accept(
+            new StreamHead(
+                table[position + SEQUENCE_NR_FIELD], table[position + END_OFFSET_FIELD] - 1));
       }
     }
   }
 
   /** Visits the entries of one group, in no order. It searches the whole table. */
-  public void forEachIn(int group, Consumer<StreamHead> visitor) {
-    for (int at = 0; at < table.length; at += WORDS) {
-      if ((int) table[at + 1] == group && !isFree(at)) {
-        visitor.accept(new StreamHead(table[at + NUMBER], table[at + END] - 1));
+  public void forEachInGroup(int group, Consumer<StreamHead> visitor) {
+    for (int position = 0; position < table.length; position += LONGS_PER_SLOT) {
+      if ((int) table[position + 1] == group && !isFree(position)) {
+        visitor.accept(
+            new StreamHead(
+                table[position + SEQUENCE_NR_FIELD], table[position + END_OFFSET_FIELD] - 1));
       }
     }
   }
 
-  /** Replaces each entry's sequence number with the result of a function, which receives the old sequence number and the entry's offset. */
-  public void updateNumbers(LongBinaryOperator update) {
-    for (int at = 0; at < table.length; at += WORDS) {
-      if (!isFree(at)) {
-        table[at + NUMBER] = update.applyAsLong(table[at + NUMBER], table[at + END] - 1);
+  /**
+   * Replaces each entry's sequence number with the result of a function, which receives the old
+   * sequence number and the entry's offset.
+   */
+  public void updateSequenceNrs(LongBinaryOperator update) {
+    for (int position = 0; position < table.length; position += LONGS_PER_SLOT) {
+      if (!isFree(position)) {
+        table[position + SEQUENCE_NR_FIELD] =
+            update.applyAsLong(
+                table[position + SEQUENCE_NR_FIELD], table[position + END_OFFSET_FIELD] - 1);
       }
     }
   }
@@ -164,8 +176,8 @@ size++;
   }
 
   /** Returns the bytes that the next resize adds if this many new keys trigger one, or else 0. */
-  public long growthFor(int streams) {
-    return (long) size + streams >= slots() * 85L / 100 ? bytes() / 4 : 0;
+  public long growthBytesFor(int newKeys) {
+    return (long) size + newKeys >= slotCount() * 85L / 100 ? bytes() / 4 : 0;
   }
 
   /** Returns an independent copy, which another thread can write to a file. */
@@ -174,7 +186,7 @@ size++;
   }
 
   /** Adopts the salt and the entries of another index, which must not be used afterwards. */
-  void takeOver(StreamIndex other) {
+  void replaceWith(StreamIndex other) {
     salt = other.salt;
     hash = other.hash;
     table = other.table;
@@ -188,8 +200,8 @@ size++;
     out.writeLong(salt.getLeastSignificantBits());
     ByteBuffer chunk = ByteBuffer.allocate(Math.min(size + 1, CHUNK_ENTRIES) * ENTRY_BYTES);
     LongBuffer words = chunk.asLongBuffer();
-    for (int at = 0; at < table.length; at += WORDS) {
-      if (!isFree(at) && !words.put(table, at, WORDS).hasRemaining()) {
+    for (int position = 0; position < table.length; position += LONGS_PER_SLOT) {
+      if (!isFree(position) && !words.put(table, position, LONGS_PER_SLOT).hasRemaining()) {
         out.write(chunk.array());
         words.clear();
       }
@@ -202,83 +214,97 @@ size++;
     if (entries >= MAX_SLOTS) {
       throw new IOException("an index cannot have %s entries".formatted(entries));
     }
-    int slots = Math.min(MAX_SLOTS, Math.max(LEAST_SLOTS, entries + entries / 3));
+    int slots = Math.min(MAX_SLOTS, Math.max(MIN_SLOTS, entries + entries / 3));
     UUID salt = new UUID(in.readLong(), in.readLong());
-    StreamIndex index = new StreamIndex(salt, new long[slots * WORDS], entries);
+    StreamIndex index = new StreamIndex(salt, new long[slots * LONGS_PER_SLOT], entries);
     ByteBuffer chunk = ByteBuffer.allocate(Math.min(entries, CHUNK_ENTRIES) * ENTRY_BYTES);
-    for (int left = entries; left > 0; left -= CHUNK_ENTRIES) {
-      int count = Math.min(left, CHUNK_ENTRIES);
+    for (int remaining = entries; remaining > 0; remaining -= CHUNK_ENTRIES) {
+      int count = Math.min(remaining, CHUNK_ENTRIES);
       in.readFully(chunk.array(), 0, count * ENTRY_BYTES);
       LongBuffer words = chunk.asLongBuffer();
-      for (int from = 0; from < count * WORDS; from += WORDS) {
-        int at = index.find(words.get(from), words.get(from + 1));
-        if (!index.isFree(at) || words.get(from + END) <= 0) {
+      for (int from = 0; from < count * LONGS_PER_SLOT; from += LONGS_PER_SLOT) {
+        int position = index.findSlot(words.get(from), words.get(from + 1));
+        if (!index.isFree(position) || words.get(from + END_OFFSET_FIELD) <= 0) {
           throw new IOException("an entry of an index is repeated, or has no offset");
         }
-        words.get(from, index.table, at, WORDS);
+        words.get(from, index.table, position, LONGS_PER_SLOT);
       }
     }
     return index;
   }
 
-  /** Hashes the key, and returns the position of its slot, or of the free slot in which it belongs. */
-  private int find(ByteBuffer key) {
+  /**
+   * Hashes the key, and returns the position of its slot, or of the free slot in which it belongs.
+   */
+  private int findSlot(ByteBuffer key) {
     hash.hash(key);
-    return find(hash.first(), secondOf(key));
+    return findSlot(hash.firstHalf(), hashSecondHalfOf(key));
   }
 
-  /** Returns the second half of the key's hash, which must have just been computed. In an index that groups its keys, the group's number takes the lower 32 bits. */
-  private long secondOf(ByteBuffer key) {
-    return groups == null
-        ? hash.second()
-        : (hash.second() << Integer.SIZE) | Integer.toUnsignedLong(groups.applyAsInt(key));
+  /**
+   * Returns the second half of the key's hash, which must have just been computed. In an index that
+   * groups its keys, the group's number takes the lower 32 bits.
+   */
+  private long hashSecondHalfOf(ByteBuffer key) {
+    return groupOfKey == null
+        ? hash.secondHalf()
+        : (hash.secondHalf() << Integer.SIZE) | Integer.toUnsignedLong(groupOfKey.applyAsInt(key));
   }
 
   /** Returns the position of the slot with this hash, or of the free slot in which it belongs. */
-  private int find(long first, long second) {
-    int at = home(first);
-    while (!isFree(at) && (table[at] != first || table[at + 1] != second)) {
-      at = next(at);
+  private int findSlot(long hashFirstHalf, long hashSecondHalf) {
+    int position = homeSlot(hashFirstHalf);
+    while (!isFree(position)
+        && (table[position] != hashFirstHalf || table[position + 1] != hashSecondHalf)) {
+      position = nextSlot(position);
     }
-    return at;
+    return position;
   }
 
   private void grow() {
-    if (slots() == MAX_SLOTS) {
+    if (slotCount() == MAX_SLOTS) {
       throw new IllegalStateException("the index of a partition is full: " + size + " streams");
     }
-    resize(Math.min(MAX_SLOTS, slots() + slots() / 4));
+    resize(Math.min(MAX_SLOTS, slotCount() + slotCount() / 4));
   }
 
   private void resize(int slots) {
-    long[] old = table;
-    table = new long[slots * WORDS];
-    for (int at = 0; at < old.length; at += WORDS) {
-      if (old[at + END] != 0) {
-        System.arraycopy(old, at, table, find(old[at], old[at + 1]), WORDS);
+    long[] oldTable = table;
+    table = new long[slots * LONGS_PER_SLOT];
+    for (int position = 0; position < oldTable.length; position += LONGS_PER_SLOT) {
+      if (oldTable[position + END_OFFSET_FIELD] != 0) {
+        System.arraycopy(
+            oldTable,
+            position,
+            table,
+            findSlot(oldTable[position], oldTable[position + 1]),
+            LONGS_PER_SLOT);
       }
     }
   }
 
-  private int slots() {
-    return table.length / WORDS;
+  private int slotCount() {
+    return table.length / LONGS_PER_SLOT;
   }
 
   /** Returns the position of the slot at which the search for this hash begins. */
-  private int home(long first) {
-    return (int) (((first >>> 32) * slots()) >>> 32) * WORDS;
+  private int homeSlot(long hashFirstHalf) {
+    return (int) (((hashFirstHalf >>> 32) * slotCount()) >>> 32) * LONGS_PER_SLOT;
   }
 
-  private int next(int at) {
-    return at + WORDS == table.length ? 0 : at + WORDS;
+  private int nextSlot(int position) {
+    return position + LONGS_PER_SLOT == table.length ? 0 : position + LONGS_PER_SLOT;
   }
 
-  /** Returns how far a search moves from one position to another, wrapping around at the table's end. */
+  /**
+   * Returns how far a search moves from one position to another, wrapping around at the table's
+   * end.
+   */
   private int distance(int from, int to) {
     return Math.floorMod(to - from, table.length);
   }
 
-  private boolean isFree(int at) {
-    return table[at + END] == 0;
+  private boolean isFree(int position) {
+    return table[position + END_OFFSET_FIELD] == 0;
   }
 }

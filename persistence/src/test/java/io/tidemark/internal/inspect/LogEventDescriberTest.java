@@ -47,12 +47,13 @@ class LogEventDescriberTest {
           new LogStartAdvanced(2),
           new SnapshotTaken(SNAPSHOT, 30),
           new SnapshotInstalled(SNAPSHOT),
-          new VoteRecorded(new QuorumVote(/* epoch= */ 4, /* leaderId= */ -1, /* votedFor= */ 1, DIRECTORY)),
+          new VoteRecorded(
+              new QuorumVote(/* epoch= */ 4, /* leaderId= */ -1, /* votedFor= */ 1, DIRECTORY)),
           new VotersRecorded(VOTERS),
-          new LogEvent.CleaningStarted(true),
-          new LogEvent.CleaningStopped(),
-          new LogEvent.CleaningRecorded(0, CompactionHistory.Scan.NONE, ErasureProgress.NONE),
-          new LogEvent.BatchesCleaned(
+          new LogEvent.CompactionStarted(true),
+          new LogEvent.CompactionStopped(),
+          new LogEvent.CompactionRecorded(0, CompactionHistory.Scan.NONE, ErasureProgress.NONE),
+          new LogEvent.BatchesCompacted(
               new BatchesAppended(ByteBuffer.allocate(0), 8).content(), 8, null),
           new LogEvent.LocalStartAdvanced(4),
           new LogEvent.ProducersLearned(EarlierProducers.NONE),
@@ -60,8 +61,16 @@ class LogEventDescriberTest {
           new LogEvent.RemotePartInstalled(2, 4, LeaderEpochs.EMPTY, ProducerStates.EMPTY));
 
   private static InspectedEntry entry(LogEvent event) {
-    StoredEntry stored = new StoredEntry(/* sequenceNr= */ 1, /* timestamp= */ 2, /* serializerId= */ 3, /* manifest= */ "m", /* eventManifest= */ "", /* writerUuid= */ "w", ByteBuffer.allocate(0));
-    return LogEventDescriber.entryOf(stored, Path.of("segment"), 64, event);
+    StoredEntry stored =
+        new StoredEntry(
+            /* sequenceNr= */ 1,
+            /* timestamp= */ 2,
+            /* serializerId= */ 3,
+            /* manifest= */ "m",
+            /* eventManifest= */ "",
+            /* writerUuid= */ "w",
+            ByteBuffer.allocate(0));
+    return LogEventDescriber.describe(stored, Path.of("segment"), 64, event);
   }
 
   private static Stream<Class<?>> kindsOf(Class<?> type) {
@@ -80,7 +89,7 @@ class LogEventDescriberTest {
       InspectedEntry entry = entry(event);
       boolean hasContent =
           event.getClass().getRecordComponents().length > 0
-              && !(event instanceof LogEvent.BatchesCleaned);
+              && !(event instanceof LogEvent.BatchesCompacted);
       assertTrue(!entry.event().isEmpty(), event::toString);
       assertEquals(hasContent, !entry.fields().isEmpty(), event::toString);
     }

@@ -9,7 +9,7 @@ import io.tidemark.common.Compression;
 import io.tidemark.internal.inspect.LogInspectionReport.Damaged;
 import io.tidemark.internal.inspect.LogInspectionReport.Epoch;
 import io.tidemark.internal.inspect.LogInspectionReport.Offsets;
-import io.tidemark.internal.log.CleanedRange;
+import io.tidemark.internal.log.CompactedRange;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent.LeaderEpochStarted;
@@ -34,10 +34,16 @@ class StorageInspectionTest {
   private static final String ID = "orders-0@1";
   private static final RetentionCriteria NO_SNAPSHOTS = RetentionCriteria.disabled();
 
-  /** The offsets of a log after all events of {@link #life}. */
-private static final Offsets FINAL_OFFSETS = new Offsets(/* startOffset= */ 12, /* endOffset= */ 40, /* highWatermark= */ 38, /* compactedEndOffset= */ 0, List.of(new Epoch(0, 12), new Epoch(3, 38)));
+  /** The offsets of a log after all events of {@link #sampleEvents}. */
+  private static final Offsets FINAL_OFFSETS =
+      new Offsets(
+          /* startOffset= */ 12,
+          /* endOffset= */ 40,
+          /* highWatermark= */ 38,
+          /* compactedEndOffset= */ 0,
+          List.of(new Epoch(0, 12), new Epoch(3, 38)));
 
-@TempDir Path directory;
+  @TempDir Path directory;
 
   private static ByteBuffer batch(int epoch, long baseOffset, int count) {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 64);
@@ -51,7 +57,7 @@ private static final Offsets FINAL_OFFSETS = new Offsets(/* startOffset= */ 12, 
     return new BatchesAppended(batch(epoch, baseOffset, count), baseOffset);
   }
 
-  private static List<LogEvent> life() {
+  private static List<LogEvent> sampleEvents() {
     List<LogEvent> events = new ArrayList<>();
     events.add(new LeaderEpochStarted(0, 0));
     for (int i = 0; i < 10; i++) {
@@ -70,7 +76,7 @@ private static final Offsets FINAL_OFFSETS = new Offsets(/* startOffset= */ 12, 
             ID,
             new StorageInspection.Listener() {
               @Override
-              public void entry(InspectedEntry entry) {
+              public void onEntry(InspectedEntry entry) {
                 entries.add(entry);
               }
             });
@@ -95,18 +101,16 @@ private static final Offsets FINAL_OFFSETS = new Offsets(/* startOffset= */ 12, 
   @Test
   void inspecting_an_intact_partition_log_reports_its_events_offsets_and_leader_epochs()
       throws IOException {
-    EventWriter.write(directory, ID, LogState::apply, NO_SNAPSHOTS, life());
+    EventWriter.write(directory, ID, LogState::apply, NO_SNAPSHOTS, sampleEvents());
     List<InspectedEntry> entries = new ArrayList<>();
 
     LogInspectionReport report = inspect(entries);
 
     assertEquals(List.of(), report.damages());
-    assertEquals(15, report.highest());
+    assertEquals(15, report.highestSequenceNr());
     assertEquals(15, report.entries());
     assertThat(report.segments()).isGreaterThan(2);
-    assertEquals(
-        FINAL_OFFSETS,
-        report.offsets().orElseThrow());
+    assertEquals(FINAL_OFFSETS, report.offsets().orElseThrow());
     assertEquals("batches-appended", entries.get(1).event());
     assertEquals(3, entries.get(1).batches().get(0).lastOffset());
     assertEquals("log-truncated", entries.get(11).event());
@@ -117,21 +121,19 @@ private static final Offsets FINAL_OFFSETS = new Offsets(/* startOffset= */ 12, 
   void offsets_and_epochs_are_rebuilt_from_the_snapshot_when_the_first_events_are_deleted()
       throws IOException {
     RetentionCriteria deleting = RetentionCriteria.snapshotEvery(4, 1).withDeleteEventsOnSnapshot();
-    EventWriter.write(directory, ID, LogState::apply, deleting, life());
+    EventWriter.write(directory, ID, LogState::apply, deleting, sampleEvents());
 
     LogInspectionReport report = inspect();
 
     assertEquals(List.of(), report.damages());
-    assertThat(report.deleted()).as(report::toString).isGreaterThan(0);
-    assertEquals(
-        FINAL_OFFSETS,
-        report.offsets().orElseThrow());
+    assertThat(report.deletedToSequenceNr()).as(report::toString).isGreaterThan(0);
+    assertEquals(FINAL_OFFSETS, report.offsets().orElseThrow());
   }
 
   @Test
   void deleted_events_without_a_snapshot_are_reported_as_damage() throws IOException {
     RetentionCriteria deleting = RetentionCriteria.snapshotEvery(4, 1).withDeleteEventsOnSnapshot();
-    EventWriter.write(directory, ID, LogState::apply, deleting, life());
+    EventWriter.write(directory, ID, LogState::apply, deleting, sampleEvents());
     for (Path snapshot : files("snapshots")) {
       Files.delete(snapshot);
     }
@@ -140,27 +142,36 @@ private static final Offsets FINAL_OFFSETS = new Offsets(/* startOffset= */ 12, 
   }
 
   /** Cleans the offsets 0 to 7 into these batches. */
-  private void writePass(ByteBuffer... batches) {
-    List<LogEvent> events = new ArrayList<>(life().subList(0, 3));
-    events.add(new LogEvent.CleaningStarted(false));
+  private void writeCompactionPass(ByteBuffer... batches) {
+    List<LogEvent> events = new ArrayList<>(sampleEvents().subList(0, 3));
+    events.add(new LogEvent.CompactionStarted(false));
     for (ByteBuffer batch : batches) {
-      events.add(new LogEvent.BatchesCleaned(new ParsedBatches(batch), 0, null));
+      events.add(new LogEvent.BatchesCompacted(new ParsedBatches(batch), 0, null));
     }
-    var range = new CleanedRange(/* startOffset= */ 0, /* endOffset= */ 8, /* highWatermark= */ 8, /* firstDirtyOffset= */ 8, /* tombstonesRemovedBelow= */ 0, CleanedRange.Tombstones.NONE);
-    events.add(new LogEvent.BatchesCleaned(new ParsedBatches(ByteBuffer.allocate(0)), 0, range));
+    var range =
+        new CompactedRange(
+            /* startOffset= */ 0,
+            /* endOffset= */ 8,
+            /* highWatermark= */ 8,
+            /* firstDirtyOffset= */ 8,
+            /* tombstonesRemovedBelow= */ 0,
+            CompactedRange.Tombstones.NONE);
+    events.add(new LogEvent.BatchesCompacted(new ParsedBatches(ByteBuffer.allocate(0)), 0, range));
     EventWriter.write(directory, ID, LogState::apply, NO_SNAPSHOTS, events);
   }
 
   @Test
   void inspecting_a_compacted_log_lists_its_compacted_batches_and_finds_no_damage()
       throws IOException {
-    writePass(batch(/* epoch= */ 0, /* baseOffset= */ 0, /* count= */ 3), batch(/* epoch= */ 0, /* baseOffset= */ 3, /* count= */ 5));
+    writeCompactionPass(
+        batch(/* epoch= */ 0, /* baseOffset= */ 0, /* count= */ 3),
+        batch(/* epoch= */ 0, /* baseOffset= */ 3, /* count= */ 5));
     List<InspectedEntry> entries = new ArrayList<>();
 
     LogInspectionReport report = inspect(entries);
 
     assertEquals(List.of(), report.damages());
-    assertEquals(8, report.offsets().orElseThrow().cleanedEnd());
+    assertEquals(8, report.offsets().orElseThrow().compactedEndOffset());
     assertEquals("batches-cleaned", entries.get(5).event());
     assertEquals(7, entries.get(5).batches().get(0).lastOffset());
   }
@@ -173,7 +184,8 @@ private static final Offsets FINAL_OFFSETS = new Offsets(/* startOffset= */ 12, 
   })
   void an_offset_gap_in_the_compacted_batches_is_reported_as_damage(
       int first, int second, int count, String text) throws IOException {
-    writePass(batch(/* epoch= */ 0, first, /* count= */ 3), batch(/* epoch= */ 0, second, count));
+    writeCompactionPass(
+        batch(/* epoch= */ 0, first, /* count= */ 3), batch(/* epoch= */ 0, second, count));
 
     assertTrue(onlyDamage().what().contains(text), onlyDamage()::what);
   }
@@ -181,9 +193,9 @@ private static final Offsets FINAL_OFFSETS = new Offsets(/* startOffset= */ 12, 
   @Test
   void a_batch_with_a_wrong_checksum_inside_a_valid_journal_entry_is_reported_as_damage()
       throws IOException {
-    ByteBuffer rotten = batch(/* epoch= */ 0, /* baseOffset= */ 0, /* count= */ 2);
-    rotten.put(rotten.limit() - 1, (byte) 1);
-    List<LogEvent> events = List.of(new LeaderEpochStarted(0, 0), new BatchesAppended(rotten, 0));
+    ByteBuffer corrupt = batch(/* epoch= */ 0, /* baseOffset= */ 0, /* count= */ 2);
+    corrupt.put(corrupt.limit() - 1, (byte) 1);
+    List<LogEvent> events = List.of(new LeaderEpochStarted(0, 0), new BatchesAppended(corrupt, 0));
     EventWriter.write(directory, ID, LogState::apply, NO_SNAPSHOTS, events);
     List<InspectedEntry> entries = new ArrayList<>();
 
@@ -214,7 +226,7 @@ private static final Offsets FINAL_OFFSETS = new Offsets(/* startOffset= */ 12, 
   @Test
   void a_snapshot_that_does_not_match_its_events_is_reported_as_damage() throws IOException {
     RetentionCriteria snapshots = RetentionCriteria.snapshotEvery(4, 9);
-    EventWriter.write(directory, ID, (state, event) -> state, snapshots, life());
+    EventWriter.write(directory, ID, (state, event) -> state, snapshots, sampleEvents());
 
     Damaged damage = onlyDamage();
 
@@ -225,7 +237,7 @@ private static final Offsets FINAL_OFFSETS = new Offsets(/* startOffset= */ 12, 
   @Test
   void a_snapshot_beyond_the_end_of_the_log_is_reported_as_damage() throws IOException {
     RetentionCriteria snapshots = RetentionCriteria.snapshotEvery(14, 9);
-    EventWriter.write(directory, ID, LogState::apply, snapshots, life());
+    EventWriter.write(directory, ID, LogState::apply, snapshots, sampleEvents());
     for (Path file : files("journal")) {
       Files.delete(file);
     }
@@ -236,7 +248,7 @@ private static final Offsets FINAL_OFFSETS = new Offsets(/* startOffset= */ 12, 
   @Test
   void an_unreadable_snapshot_is_reported_as_damage() throws IOException {
     RetentionCriteria snapshots = RetentionCriteria.snapshotEvery(14, 9);
-    EventWriter.write(directory, ID, LogState::apply, snapshots, life());
+    EventWriter.write(directory, ID, LogState::apply, snapshots, sampleEvents());
     Path snapshot = files("snapshots").get(0);
     byte[] bytes = Files.readAllBytes(snapshot);
     bytes[bytes.length - 1] ^= 1;

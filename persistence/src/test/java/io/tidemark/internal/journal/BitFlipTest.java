@@ -15,7 +15,7 @@ import io.tidemark.internal.journal.files.ManualExecutor;
 import io.tidemark.internal.journal.files.QuietLogs;
 import io.tidemark.internal.journal.files.SimulatedDisk;
 import io.tidemark.internal.journal.log.DamagedLogException;
-import io.tidemark.internal.journal.log.LogFixture;
+import io.tidemark.internal.journal.log.SegmentLogFixture;
 import io.tidemark.internal.journal.log.SegmentLogRegistry;
 import io.tidemark.internal.journal.segment.SegmentSizes;
 import io.tidemark.internal.journal.segment.WriteBufferPool;
@@ -30,7 +30,6 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -53,9 +52,9 @@ class BitFlipTest {
   private static final SegmentSizes SIZES = new SegmentSizes(1024, 2048);
 
   private enum Outcome {
-    RIGHT,
+    INTACT,
     ERROR,
-    CUT
+    TRUNCATED
   }
 
   private final Random random = new Random(SEED);
@@ -64,38 +63,40 @@ class BitFlipTest {
   private long deletedOfB;
 
   @BeforeAll
-  static void silence() {
-    QuietLogs.begin();
+  static void muteLogging() {
+    QuietLogs.mute();
     System.out.println("BitFlipTest: -Dtidemark.bit-flip.seed=" + SEED);
   }
 
   @AfterAll
-  static void speak() {
-    QuietLogs.end();
+  static void restoreLogging() {
+    QuietLogs.restore();
   }
 
   @Test
   void recovery_handles_a_bit_flip_in_any_byte_after_a_kill() throws IOException {
-    SimulatedDisk left = history().copy();
+    SimulatedDisk left = writeSampleDirectory().copy();
     flipEveryByte(left, "boot", true);
   }
 
   @Test
   void recovery_handles_a_bit_flip_when_the_last_writes_are_only_in_the_write_ahead_file()
       throws IOException {
-    SimulatedDisk left = history().afterPowerLoss(options -> 0);
+    SimulatedDisk left = writeSampleDirectory().afterPowerLoss(options -> 0);
     flipEveryByte(left, "next boot", false);
   }
 
   /** Rolled segments, an index, marks, snapshots, and groups in a write-ahead file. */
-  private SimulatedDisk history() throws IOException {
+  private SimulatedDisk writeSampleDirectory() throws IOException {
     SimulatedDisk disk = new SimulatedDisk();
     StorageDirectory directory = StorageDirectory.open(disk.path(DATA), OptionalInt.of(1), "boot");
     SegmentLogRegistry logs =
-        new SegmentLogRegistry(directory.journal(), SIZES, 8, StorageMetrics.NONE, Runnable::run);
-    SnapshotFiles snapshots = new SnapshotFiles(directory.snapshots());
+        new SegmentLogRegistry(
+            directory.journalFolder(), SIZES, 8, StorageMetrics.NONE, Runnable::run);
+    SnapshotFiles snapshots = new SnapshotFiles(directory.snapshotFolder());
     ManualExecutor background = new ManualExecutor();
-    WriteAheadLog ahead = new WriteAheadLog(directory.ahead().resolve("writer"), 2048, background);
+    WriteAheadLog ahead =
+        new WriteAheadLog(directory.writeAheadFolder().resolve("writer"), 2048, background);
     GroupCommit commit =
         new GroupCommit(
             logs,
@@ -107,7 +108,7 @@ class BitFlipTest {
     GroupCommit os =
         new GroupCommit(
             logs, new WriteBufferPool(0), FlushPolicy.OS, null, log -> {}, StorageMetrics.NONE);
-    directory.acknowledgesUnflushed(OS);
+    directory.recordUnflushedJournal(OS);
     IDS.forEach(it -> events.put(it, new ArrayList<>()));
     commit(os, 20, OS);
     commit(os, 20, OS);
@@ -118,7 +119,7 @@ class BitFlipTest {
     commit(commit, 20, "c");
     commit(commit, 20, "b");
     commit(commit, 20, "b");
-    LogFixture.delete(logs.log("b"), 1);
+    SegmentLogFixture.delete(logs.log("b"), 1);
     deletedOfB = 1;
     for (long sequenceNr : new long[] {2, 4}) {
       snapshots.save(
@@ -138,23 +139,22 @@ class BitFlipTest {
     List<GroupCommit.Task> tasks = new ArrayList<>();
     for (String id : ids) {
       long next = events.get(id).size() + 1;
-      if (!tasks.stream().anyMatch(it -> it.entries().get(0).persistenceId().equals(id))) {
+      if (!tasks.stream().anyMatch(it -> it.writes().get(0).persistenceId().equals(id))) {
         lastGroupBegins.put(id, next);
       }
       String payload = id + random.nextInt() + "-".repeat(length);
       events.get(id).add(next + "=" + payload);
-      tasks.add(
-          LogFixture.writeTask(List.of(LogFixture.encoded(id, next, payload))));
+      tasks.add(SegmentLogFixture.writeTask(List.of(SegmentLogFixture.encoded(id, next, payload))));
     }
     commit.commit(tasks);
-    tasks.forEach(it -> it.done().join());
+    tasks.forEach(it -> it.result().join());
   }
 
   private void flipEveryByte(SimulatedDisk left, String boot, boolean killed) throws IOException {
     Map<String, Integer> outcomes = new HashMap<>();
     Map<String, Outcome> unharmed = outcomes(left.copy(), boot, "nothing");
-    assertEquals(killed ? Outcome.RIGHT : Outcome.CUT, unharmed.remove(OS));
-    assertEquals(Set.of(Outcome.RIGHT), new HashSet<>(unharmed.values()));
+    assertEquals(killed ? Outcome.INTACT : Outcome.TRUNCATED, unharmed.remove(OS));
+    assertEquals(Set.of(Outcome.INTACT), new HashSet<>(unharmed.values()));
     for (Map.Entry<String, byte[]> file : left.files().entrySet()) {
       String name = file.getKey();
       boolean marks = name.endsWith("/marks");
@@ -170,20 +170,20 @@ class BitFlipTest {
           if (id.equals(OS) && !killed) {
             continue;
           }
-          if (outcome != Outcome.RIGHT) {
+          if (outcome != Outcome.INTACT) {
             boolean shared = ahead || name.endsWith("properties");
             assertTrue(shared || name.contains("/" + id + "/"), context + " disturbs " + id);
           }
           if (killed && ahead || name.endsWith(".idx")) {
-            assertEquals(Outcome.RIGHT, outcome, context);
+            assertEquals(Outcome.INTACT, outcome, context);
           }
           if (marks) {
-            assertThat(outcome).as(context).isNotEqualTo(Outcome.CUT);
+            assertThat(outcome).as(context).isNotEqualTo(Outcome.TRUNCATED);
           }
         }
         if (name.startsWith(DATA + "/ahead")) {
           found.remove(OS);
-          long disturbed = found.values().stream().filter(it -> it != Outcome.RIGHT).count();
+          long disturbed = found.values().stream().filter(it -> it != Outcome.INTACT).count();
           assertThat(disturbed).as(context + ": " + found).isLessThanOrEqualTo(1);
         }
       }
@@ -216,17 +216,21 @@ class BitFlipTest {
       return found;
     }
     try {
-      WriteAheadReplay.all(directory.ahead(), directory.journal(), directory::lostFlushed);
+      WriteAheadReplay.replayAll(
+          directory.writeAheadFolder(),
+          directory.journalFolder(),
+          directory::recordLossOfFlushedWrites);
       SegmentLogRegistry logs =
-          new SegmentLogRegistry(directory.journal(), SIZES, 8, StorageMetrics.NONE, Runnable::run);
+          new SegmentLogRegistry(
+              directory.journalFolder(), SIZES, 8, StorageMetrics.NONE, Runnable::run);
       for (String id : IDS) {
         boolean reported =
             id.equals(OS)
-                ? !directory.isComplete(OS)
-                : directory.start() == StorageDirectory.StartCondition.UNCLEAN;
+                ? !directory.hasAllAcknowledgedWrites(OS)
+                : directory.startCondition() == StorageDirectory.StartCondition.UNCLEAN;
         found.put(id, outcome(logs, id, reported, context));
       }
-      snapshotsAreRight(new SnapshotFiles(directory.snapshots()), context);
+      assertSnapshotsAreIntactOrDetected(new SnapshotFiles(directory.snapshotFolder()), context);
     } finally {
       directory.close();
     }
@@ -250,15 +254,16 @@ class BitFlipTest {
               read.add(sequenceNr + "=" + StandardCharsets.UTF_8.decode(payload)));
       if (highest == all.size()) {
         assertEquals(expected, read, context);
-        return Outcome.RIGHT;
+        return Outcome.INTACT;
       }
       assertEquals(expected.subList(0, read.size()), read, context);
       assertThat(highest + 1)
           .as(context + ": ends at " + highest)
           .isGreaterThanOrEqualTo(lastGroupBegins.get(id));
       assertTrue(
-          reported || logs.cuts().containsKey(id), context + ": not reported, ends at " + highest);
-      return Outcome.CUT;
+          reported || logs.truncatedBytesByLog().containsKey(id),
+          context + ": not reported, ends at " + highest);
+      return Outcome.TRUNCATED;
     } catch (DamagedLogException e) {
       assertEquals(expected.subList(0, read.size()), read, context);
       assertTrue(e.getMessage().contains(DATA + "/journal/" + id), context + ": " + e);
@@ -268,7 +273,7 @@ class BitFlipTest {
     }
   }
 
-  private static void snapshotsAreRight(SnapshotFiles snapshots, String context)
+  private static void assertSnapshotsAreIntactOrDetected(SnapshotFiles snapshots, String context)
       throws IOException {
     List<SnapshotFiles.Key> newestFirst = snapshots.list("a");
     assertEquals(2, newestFirst.size(), context);

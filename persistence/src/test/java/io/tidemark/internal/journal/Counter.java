@@ -15,9 +15,9 @@ final class Counter extends EventSourcedBehavior<Counter.Command, String, Long> 
   record Add(String text, ActorRef<Long> replyTo) implements Command {}
 
   /** The counter takes a snapshot after each text that starts with this word. */
-static final String TAKE_SNAPSHOT = "snapshot";
+  static final String TAKE_SNAPSHOT = "snapshot";
 
-private final String journal;
+  private final String journal;
 
   private Counter(String id, String journal) {
     super(PersistenceId.ofUniqueId(id));

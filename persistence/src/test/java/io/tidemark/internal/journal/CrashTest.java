@@ -53,7 +53,7 @@ class CrashTest {
 
     void computeUpTo(long sequenceNr) {
       while (states.size() <= sequenceNr) {
-        int atOnce = writer.atOnce(states.size());
+        int atOnce = writer.atomicWriteSize(states.size());
         for (int i = 1; i <= atOnce; i++) {
           String event = writer.event(SEED, states.size());
           states.add(Writer.next(states.get(states.size() - 1), event));
@@ -152,20 +152,20 @@ class CrashTest {
   /** Recovers the files without Akka, and reads all that is there. */
   private void verify() throws IOException {
     try (StorageDirectory opened = StorageDirectory.open(directory, OptionalInt.empty())) {
-      assertEquals(StorageDirectory.StartCondition.SAME_BOOT, opened.start());
-      WriteAheadReplay.all(opened.ahead(), opened.journal(), () -> {});
+      assertEquals(StorageDirectory.StartCondition.SAME_BOOT, opened.startCondition());
+      WriteAheadReplay.replayAll(opened.writeAheadFolder(), opened.journalFolder(), () -> {});
       SegmentLogRegistry journal =
           new SegmentLogRegistry(
-              opened.journal(),
+              opened.journalFolder(),
               new SegmentSizes(64 * 1024, 1 << 20),
               64,
               new StorageCounters(StorageMetrics.NONE),
               Runnable::run);
-      SnapshotFiles snapshots = new SnapshotFiles(opened.snapshots());
+      SnapshotFiles snapshots = new SnapshotFiles(opened.snapshotFolder());
       for (Known log : logs.values()) {
         verify(log, journal, snapshots);
       }
-      journal.files().close();
+      journal.fileHandles().close();
     }
   }
 

@@ -26,14 +26,14 @@ final class CrashWriter {
   /**
    * A writer, whose events follow from its id, their sequence number and a seed.
    *
-   * @param large every how many events one has at least 64 KiB; 0 for none
+   * @param largeEventInterval every how many events one has at least 64 KiB; 0 for none
    * @param deletes whether it takes snapshots and deletes the events before them
    */
-  record Writer(String id, String journal, int large, boolean deletes) {
+  record Writer(String id, String journal, int largeEventInterval, boolean deletes) {
     String event(long seed, long sequenceNr) {
       SplittableRandom random =
           new SplittableRandom(seed ^ id.hashCode() * 0x9e3779b97f4a7c15L ^ sequenceNr);
-      boolean isLarge = large > 0 && sequenceNr % large == 0;
+      boolean isLarge = largeEventInterval > 0 && sequenceNr % largeEventInterval == 0;
       int length = isLarge ? 64 * 1024 + random.nextInt(64 * 1024) : random.nextInt(2_000);
       StringBuilder text = new StringBuilder(length + 32).append(id).append('/').append(sequenceNr);
       while (text.length() < length) {
@@ -43,7 +43,7 @@ final class CrashWriter {
     }
 
     /** How many events are written at once when the first has this sequence number. */
-    int atOnce(long firstSequenceNr) {
+    int atomicWriteSize(long firstSequenceNr) {
       return 1 + new SplittableRandom(id.hashCode() + firstSequenceNr).nextInt(3);
     }
 
@@ -148,7 +148,7 @@ final class CrashWriter {
               next -> {
                 long first = lastSequenceNumber(context) + 1;
                 List<String> events =
-                    LongStream.range(first, first + writer.atOnce(first))
+                    LongStream.range(first, first + writer.atomicWriteSize(first))
                         .mapToObj(it -> writer.event(seed, it))
                         .toList();
                 return Effect().persist(events).thenRun(() -> printLine("ok"));

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.internal.journal.log.LogFixture;
+import io.tidemark.internal.journal.log.SegmentLogFixture;
 import io.tidemark.internal.journal.snapshot.SnapshotFiles;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -16,7 +16,9 @@ import java.util.TreeSet;
 final class ExpectedLog {
   final String id;
 
-  /** All that was written, in the form of {@link LogFixture#read}; null for a rejected event. */
+  /**
+   * All that was written, in the form of {@link SegmentLogFixture#read}; null for a rejected event.
+   */
   final List<String> written = new ArrayList<>();
 
   private final TreeSet<Long> writeEnds = new TreeSet<>();
@@ -25,7 +27,7 @@ final class ExpectedLog {
   long acknowledged;
 
   /** Must be there after a power loss. */
-  long promised;
+  long durable;
 
   /** Must not be there. */
   long deleted;
@@ -43,18 +45,18 @@ final class ExpectedLog {
     writeEnds.add(0L);
   }
 
-  long next() {
+  long nextSequenceNr() {
     return written.size() + 1;
   }
 
-  void wrote(String... payloads) {
+  void recordWrite(String... payloads) {
     for (String payload : payloads) {
-      written.add(next() + "=" + payload);
+      written.add(nextSequenceNr() + "=" + payload);
     }
     writeEnds.add((long) written.size());
   }
 
-  void rejected() {
+  void recordRejection() {
     written.add(null);
   }
 
@@ -68,13 +70,13 @@ final class ExpectedLog {
   }
 
   /** The log's recovery has found this; from now on it is what there is. */
-  void found(long highest, List<String> read, String context) {
+  void checkRecovered(long highest, List<String> read, String context) {
     String log = context + " log " + id + ": ";
-    long least = Math.max(acknowledged, deleted);
-    least = lastEntryAt(least);
+    long minHighest = Math.max(acknowledged, deleted);
+    minHighest = lastEntryAt(minHighest);
     assertThat(highest)
-        .as(log + "ends at " + highest + ", must have " + least)
-        .isGreaterThanOrEqualTo(least);
+        .as(log + "ends at " + highest + ", must have " + minHighest)
+        .isGreaterThanOrEqualTo(minHighest);
     assertThat(highest)
         .as(log + "ends at " + highest + ", is " + written.size())
         .isLessThanOrEqualTo(written.size());
@@ -100,7 +102,7 @@ final class ExpectedLog {
     written.subList((int) highest, written.size()).clear();
     writeEnds.tailSet(highest + 1).clear();
     acknowledged = highest;
-    promised = highest;
+    durable = highest;
     deleted = Math.max(deleted, lastGone);
   }
 
@@ -109,7 +111,7 @@ final class ExpectedLog {
   }
 
   /** The id's snapshots, all of which could be loaded, in place of those that are expected. */
-  void foundSnapshots(Map<SnapshotFiles.Key, String> found, long highest, String context) {
+  void checkRecoveredSnapshots(Map<SnapshotFiles.Key, String> found, long highest, String context) {
     for (Map.Entry<SnapshotFiles.Key, String> each : snapshots.entrySet()) {
       if (!dropping.contains(each.getKey())) {
         assertEquals(each.getValue(), found.get(each.getKey()), context + " snapshot of " + id);

@@ -31,14 +31,14 @@ class FaultyDiskTest {
   }
 
   @BeforeAll
-  static void silence() {
-    QuietLogs.begin();
+  static void muteLogging() {
+    QuietLogs.mute();
     System.out.println("FaultyDiskTest: -Dtidemark.faulty-disk.seed=" + SEED);
   }
 
   @AfterAll
-  static void speak() {
-    QuietLogs.end();
+  static void restoreLogging() {
+    QuietLogs.restore();
   }
 
   @Test
@@ -49,7 +49,7 @@ class FaultyDiskTest {
 
   @Test
   void acknowledged_entries_survive_flush_errors_that_lose_unflushed_data() {
-    run(errors(EnumSet.of(Op.FORCE)));
+    run(errors(EnumSet.of(Op.FLUSH)));
   }
 
   @Test
@@ -61,20 +61,20 @@ class FaultyDiskTest {
   @Test
   @Tag("long")
   void acknowledged_entries_survive_errors_of_file_lookup_creation_rename_and_deletion() {
-    run(errors(EnumSet.of(Op.LOOK, Op.OPEN, Op.CREATE, Op.MOVE, Op.DELETE, Op.FORCE_DIRECTORY)));
+    run(errors(EnumSet.of(Op.STAT, Op.OPEN, Op.CREATE, Op.MOVE, Op.DELETE, Op.FLUSH_DIRECTORY)));
   }
 
   @Test
   @Tag("long")
   void acknowledged_entries_survive_a_full_disk() {
-    run((disk, random) -> disk.free(random.nextInt(30_000)));
+    run((disk, random) -> disk.setFreeBytes(random.nextInt(30_000)));
   }
 
   /** The more operations there are of a kind, the rarer one fails. */
   private static DiskFault errors(Set<Op> failing) {
     return (disk, random) -> {
       int every = 1 + random.nextInt(40);
-      disk.faults(
+      disk.injectFaults(
           (op, path) -> {
             if (failing.contains(op) && random.nextInt(every) == 0) {
               throw new IOException("Input/output error");
@@ -87,18 +87,19 @@ class FaultyDiskTest {
     for (int round = 0; round < ROUNDS; round++) {
       String context = "seed " + SEED + " round " + round;
       try {
-        lives(diskFault, new Random(SEED + round), context);
+        runWithRestarts(diskFault, new Random(SEED + round), context);
       } catch (IOException | RuntimeException e) {
         throw new AssertionError(context, e);
       }
     }
   }
 
-  private static void lives(DiskFault diskFault, Random random, String context) throws IOException {
+  private static void runWithRestarts(DiskFault diskFault, Random random, String context)
+      throws IOException {
     SimulatedStorage storage = new SimulatedStorage(new SimulatedDisk(), random, context);
     storage.open();
     for (int life = 0; life < 3; life++) {
-      storage.context(context + " life " + life);
+      storage.setContext(context + " life " + life);
       for (int i = random.nextInt(30); i > 0; i--) {
         storage.step();
       }
@@ -107,11 +108,11 @@ class FaultyDiskTest {
         storage.step();
       }
       if (random.nextBoolean()) {
-        storage.disk().well();
+        storage.disk().clearFaults();
         storage.recoverFailed();
         for (int i = random.nextInt(10); i > 0; i--) {
           storage.step();
-          storage.assertWell();
+          storage.assertNoLogFailed();
         }
       }
       boolean powerLoss = random.nextInt(3) > 0;
@@ -135,7 +136,7 @@ class FaultyDiskTest {
     } catch (IOException e) {
       assertFalse(e instanceof DamagedLogException, e.toString());
     }
-    storage.disk().well();
+    storage.disk().clearFaults();
     storage.restartOn(storage.disk(), false);
     storage.open();
     if (random.nextBoolean()) {

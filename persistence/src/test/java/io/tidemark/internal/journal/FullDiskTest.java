@@ -42,9 +42,9 @@ class FullDiskTest {
 
       // The node looks at its disk only a few times a second, and rejects writes until then.
       LocalStorage storage = LocalStorage.get(kit.system());
-      await().until(() -> storage.diskFull() != null);
+      await().until(() -> storage.diskFullMessage() != null);
       disk.empty();
-      await().until(() -> storage.diskFull() == null);
+      await().until(() -> storage.diskFullMessage() == null);
 
       assertContinuesAfter(acknowledged);
       stopActorSystem();
@@ -111,7 +111,7 @@ class FullDiskTest {
       try {
         probe.receiveMessage(Duration.ofMillis(50));
         return true;
-      } catch (AssertionError noAnswer) {
+      } catch (AssertionError noResponse) {
         if (hasStopped(kit, counter)) {
           return false;
         }

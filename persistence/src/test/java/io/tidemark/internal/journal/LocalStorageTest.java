@@ -15,7 +15,7 @@ import io.tidemark.internal.journal.commit.JournalWriter;
 import io.tidemark.internal.journal.commit.JournalWriterPool;
 import io.tidemark.internal.journal.directory.StorageDirectory;
 import io.tidemark.internal.journal.directory.StorageDirectory.StartCondition;
-import io.tidemark.internal.journal.log.LogFixture;
+import io.tidemark.internal.journal.log.SegmentLogFixture;
 import io.tidemark.internal.journal.snapshot.SnapshotFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,7 +58,7 @@ class LocalStorageTest {
 
     StorageDirectory opened = LocalStorage.get(again.system()).directory();
     assertEquals(id, opened.directoryId());
-    assertEquals(StartCondition.CLEAN_SHUTDOWN, opened.start());
+    assertEquals(StartCondition.CLEAN_SHUTDOWN, opened.startCondition());
     for (String journal : List.of("quorum", "each-commit", "os")) {
       add(again, 3, "id-" + journal, journal, "three");
     }
@@ -71,10 +71,10 @@ class LocalStorageTest {
     ActorTestKit second = ActorTestKit.create(config());
     LocalStorage.get(first.system());
 
-    StorageException refused =
+    StorageException rejection =
         assertThrows(StorageException.class, () -> LocalStorage.get(second.system()));
 
-    assertTrue(refused.getMessage().contains("in use"), refused.getMessage());
+    assertTrue(rejection.getMessage().contains("in use"), rejection.getMessage());
     second.shutdownTestKit();
     add(first, 1, "a", "each-commit", "one");
     first.shutdownTestKit();
@@ -99,10 +99,11 @@ class LocalStorageTest {
         ActorTestKit.create(
             ConfigFactory.parseString("tidemark.storage.directory = \"\"").withFallback(config()));
 
-    StorageException refused =
+    StorageException rejection =
         assertThrows(StorageException.class, () -> LocalStorage.get(kit.system()));
 
-    assertTrue(refused.getMessage().contains("tidemark.storage.directory"), refused.getMessage());
+    assertTrue(
+        rejection.getMessage().contains("tidemark.storage.directory"), rejection.getMessage());
     kit.shutdownTestKit();
   }
 
@@ -111,11 +112,11 @@ class LocalStorageTest {
     Config wrong =
         ConfigFactory.parseString("tidemark.storage.max-open-files = 1").withFallback(config());
 
-    StorageException refused =
+    StorageException rejection =
         assertThrows(StorageException.class, () -> LocalStorage.checkSettings(wrong));
 
     assertEquals(
-        "tidemark.storage.max-open-files is 1; allowed: 2 to 1000000", refused.getMessage());
+        "tidemark.storage.max-open-files is 1; allowed: 2 to 1000000", rejection.getMessage());
   }
 
   @Test
@@ -130,7 +131,7 @@ class LocalStorageTest {
       snapshots = files.sorted().toList();
     }
     assertEquals(2, snapshots.size());
-    LogFixture.damage(snapshots.get(1), Files.size(snapshots.get(1)) - 1);
+    SegmentLogFixture.damage(snapshots.get(1), Files.size(snapshots.get(1)) - 1);
 
     ActorTestKit again = ActorTestKit.create(config());
 
@@ -146,8 +147,8 @@ class LocalStorageTest {
       add(kit, i, "b", "each-commit", "text");
     }
     kit.shutdownTestKit();
-    Path segment = LogFixture.segmentsIn(directory.resolve("journal/a")).get(0);
-    LogFixture.damage(segment, LogFixture.entryPositions(segment).get(1) + 60);
+    Path segment = SegmentLogFixture.segmentsIn(directory.resolve("journal/a")).get(0);
+    SegmentLogFixture.damage(segment, SegmentLogFixture.entryPositions(segment).get(1) + 60);
 
     ActorTestKit again = ActorTestKit.create(config());
     ActorRef<Counter.Command> failing =
@@ -171,8 +172,8 @@ class LocalStorageTest {
 
     assertEquals(1, probe.receiveMessage());
     JournalWriterPool writers =
-        LocalStorage.get(kit.system()).writers("tidemark.journal.os", 1, FlushPolicy.OS);
-    assertEquals(5, writers.all().size());
+        LocalStorage.get(kit.system()).writerPool("tidemark.journal.os", 1, FlushPolicy.OS);
+    assertEquals(5, writers.writers().size());
     kit.shutdownTestKit();
   }
 
@@ -183,18 +184,21 @@ class LocalStorageTest {
     List<String> plugins = List.of("shop.journal", "billing.journal");
     for (String plugin : plugins) {
       JournalWriter writer =
-          LocalStorage.get(kit.system()).writers(plugin, 1, FlushPolicy.EACH_COMMIT).of("any id");
+          LocalStorage.get(kit.system())
+              .writerPool(plugin, 1, FlushPolicy.EACH_COMMIT)
+              .writerFor("any id");
       CountDownLatch submitted = new CountDownLatch(1);
-      writer.run(() -> submitted.await(1, TimeUnit.MINUTES));
-      writer.write(List.of(LogFixture.encoded("one of " + plugin, 1, "text")));
-      writer.write(List.of(LogFixture.encoded("other of " + plugin, 1, "text")));
+      writer.execute(() -> submitted.await(1, TimeUnit.MINUTES));
+      writer.write(List.of(SegmentLogFixture.encoded("one of " + plugin, 1, "text")));
+      writer.write(List.of(SegmentLogFixture.encoded("other of " + plugin, 1, "text")));
       submitted.countDown();
     }
 
     kit.createTestProbe()
         .awaitAssert(
             () -> {
-              try (Stream<Path> files = Files.list(directory.resolve(StorageDirectory.AHEAD))) {
+              try (Stream<Path> files =
+                  Files.list(directory.resolve(StorageDirectory.WRITE_AHEAD))) {
                 List<String> names = files.map(it -> it.getFileName().toString()).toList();
                 for (String plugin : plugins) {
                   assertTrue(names.stream().anyMatch(it -> it.startsWith(plugin)), names::toString);
@@ -251,10 +255,10 @@ class LocalStorageTest {
         }) {
       Config config = ConfigFactory.parseString(wrong[0]).withFallback(config());
 
-      StorageException refused =
+      StorageException rejection =
           assertThrows(StorageException.class, () -> LocalStorage.checkSettings(config));
 
-      assertTrue(refused.getMessage().contains(wrong[1]), refused.getMessage());
+      assertTrue(rejection.getMessage().contains(wrong[1]), rejection.getMessage());
     }
   }
 
@@ -266,17 +270,17 @@ class LocalStorageTest {
     storage.shareGroupCommits("a");
     storage.shareGroupCommits("c");
     JournalWriterPool writers =
-        storage.writers("tidemark.journal.each-commit", 2, FlushPolicy.EACH_COMMIT);
-    assertEquals(writers.of("a"), writers.of("c"));
+        storage.writerPool("tidemark.journal.each-commit", 2, FlushPolicy.EACH_COMMIT);
+    assertEquals(writers.writerFor("a"), writers.writerFor("c"));
 
-    whileBlocked(writers.shared(), () -> add(kit, 2, "a", "each-commit", "two"));
-    whileBlocked(writers.of("c"), () -> add(kit, 1, "c", "each-commit", "one"));
+    whileBlocked(writers.sharedWriter(), () -> add(kit, 2, "a", "each-commit", "two"));
+    whileBlocked(writers.writerFor("c"), () -> add(kit, 1, "c", "each-commit", "one"));
     kit.shutdownTestKit();
   }
 
   private static void whileBlocked(JournalWriter writer, Runnable action) {
     CompletableFuture<Void> release = new CompletableFuture<>();
-    writer.run(release::join);
+    writer.execute(release::join);
     try {
       action.run();
     } finally {

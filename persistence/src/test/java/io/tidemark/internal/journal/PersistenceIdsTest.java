@@ -103,10 +103,10 @@ class PersistenceIdsTest {
 
     for (String id : List.of("a\ud800", "a\udc00")) {
       TestProbe<Long> probe = kit.createTestProbe();
-      ActorRef<Counter.Command> refused =
+      ActorRef<Counter.Command> rejected =
           kit.spawn(Counter.create(id, "tidemark.journal.each-commit"));
-      refused.tell(new Counter.Add("text", probe.ref()));
-      probe.expectTerminated(refused);
+      rejected.tell(new Counter.Add("text", probe.ref()));
+      probe.expectTerminated(rejected);
     }
 
     add(kit, "a?", 2);

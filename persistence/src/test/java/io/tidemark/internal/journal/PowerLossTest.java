@@ -24,13 +24,13 @@ class PowerLossTest {
   private static final long SEED = Long.getLong("tidemark.power-loss.seed", System.nanoTime());
 
   @BeforeAll
-  static void silence() {
-    QuietLogs.begin();
+  static void muteLogging() {
+    QuietLogs.mute();
   }
 
   @AfterAll
-  static void speak() {
-    QuietLogs.end();
+  static void restoreLogging() {
+    QuietLogs.restore();
   }
 
   @Test
@@ -49,7 +49,7 @@ class PowerLossTest {
     for (int round = 0; round < rounds; round++) {
       String context = "seed " + SEED + " round " + round;
       try {
-        livesAndDeaths(new Random(SEED + round), context);
+        runWithRandomCrashes(new Random(SEED + round), context);
       } catch (IOException | RuntimeException e) {
         throw new AssertionError(context, e);
       }
@@ -67,23 +67,23 @@ class PowerLossTest {
       ExhaustiveChoices choices = new ExhaustiveChoices();
       boolean more = choices.next();
       for (int i = 0; i < LOSSES && more; i++) {
-        shortLife(changes, choices, context + choices);
+        runUntilPowerLoss(changes, choices, context + choices);
         more = choices.next();
       }
       exhausted += more ? 0 : 1;
       for (int i = 0; i < LOSSES && more; i++) {
-        shortLife(changes, any(new Random(SEED + i)), context + i);
+        runUntilPowerLoss(changes, randomLosses(new Random(SEED + i)), context + i);
       }
     }
     System.out.println("PowerLossTest: every loss at " + exhausted + " of " + CHANGES + " changes");
   }
 
-  private static void shortLife(int changes, IntUnaryOperator choices, String context)
+  private static void runUntilPowerLoss(int changes, IntUnaryOperator choices, String context)
       throws IOException {
     Random random = new Random(SEED);
     SimulatedStorage storage = new SimulatedStorage(new SimulatedDisk(), random, context);
     storage.open();
-    storage.dieAfter(changes);
+    storage.crashAfterChanges(changes);
     for (int i = 0; i < 8; i++) {
       storage.step();
     }
@@ -92,21 +92,21 @@ class PowerLossTest {
     for (int i = 0; i < 4; i++) {
       storage.step();
     }
-    storage.restartOn(storage.disk().afterPowerLoss(any(random)), true);
+    storage.restartOn(storage.disk().afterPowerLoss(randomLosses(random)), true);
     storage.open();
     storage.openAll();
     storage.restartOn(storage.disk(), false);
   }
 
   /** Each life ends at a random change to the disk, which may be one of its recovery. */
-  private static void livesAndDeaths(Random random, String context) throws IOException {
+  private static void runWithRandomCrashes(Random random, String context) throws IOException {
     SimulatedStorage storage = new SimulatedStorage(new SimulatedDisk(), random, context);
     for (int life = 0; life < 6; life++) {
-      storage.context(context + " life " + life);
+      storage.setContext(context + " life " + life);
       boolean diesEarly = random.nextInt(3) == 0;
       boolean opened = false;
       if (diesEarly) {
-        storage.dieAfter(random.nextInt(40));
+        storage.crashAfterChanges(random.nextInt(40));
       }
       try {
         storage.open();
@@ -116,7 +116,7 @@ class PowerLossTest {
       }
       if (opened) {
         if (!diesEarly) {
-          storage.dieAfter(random.nextInt(300));
+          storage.crashAfterChanges(random.nextInt(300));
         }
         for (int i = random.nextInt(60); i > 0; i--) {
           storage.step();
@@ -126,7 +126,8 @@ class PowerLossTest {
         }
       }
       boolean powerLoss = random.nextInt(4) > 0;
-      SimulatedDisk left = powerLoss ? storage.disk().afterPowerLoss(any(random)) : storage.disk();
+      SimulatedDisk left =
+          powerLoss ? storage.disk().afterPowerLoss(randomLosses(random)) : storage.disk();
       storage.restartOn(left, powerLoss);
     }
     storage.open();
@@ -143,7 +144,7 @@ class PowerLossTest {
   }
 
   /** Some power losses take much, some little. */
-  private static IntUnaryOperator any(Random random) {
+  private static IntUnaryOperator randomLosses(Random random) {
     int kept = random.nextInt(5);
     return options -> random.nextInt(4) < kept ? random.nextInt(options) : 0;
   }

@@ -64,7 +64,7 @@ class RemovedDirectoryTest {
             kit.system(),
             () -> {
               remove();
-              awaitRefused();
+              awaitStorageUnusable();
               return null;
             });
 
@@ -75,7 +75,7 @@ class RemovedDirectoryTest {
     assertFalse(Files.exists(directory));
   }
 
-  private void awaitRefused() {
+  private void awaitStorageUnusable() {
     kit.createTestProbe()
         .awaitAssert(
             LONG,
@@ -95,7 +95,7 @@ class RemovedDirectoryTest {
     Files.move(directory, parent.resolve("moved"));
     Files.createDirectory(directory);
     Files.createFile(directory.resolve("lock"));
-    awaitRefused();
+    awaitStorageUnusable();
 
     counter.tell(new Counter.Add("second", probe.ref()));
     kit.createTestProbe().expectTerminated(counter, LONG);

@@ -15,8 +15,8 @@ import io.tidemark.internal.journal.files.ManualExecutor;
 import io.tidemark.internal.journal.files.SimulatedDisk;
 import io.tidemark.internal.journal.files.SimulatedDisk.Op;
 import io.tidemark.internal.journal.log.DamagedLogException;
-import io.tidemark.internal.journal.log.LogFixture;
 import io.tidemark.internal.journal.log.SegmentLog;
+import io.tidemark.internal.journal.log.SegmentLogFixture;
 import io.tidemark.internal.journal.log.SegmentLogRegistry;
 import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
 import io.tidemark.internal.journal.segment.WriteBufferPool;
@@ -35,7 +35,6 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 
 /**
  * A storage directory on a simulated disk that is used at random, on one thread, and that knows
@@ -48,7 +47,7 @@ final class SimulatedStorage {
   static final String DIRECTORY = "/data";
   private static final long WRITE_AHEAD_BYTES = 16 * 1024;
   private static final Set<Op> CHANGES =
-      EnumSet.of(Op.WRITE, Op.FORCE, Op.CREATE, Op.MOVE, Op.DELETE, Op.FORCE_DIRECTORY);
+      EnumSet.of(Op.WRITE, Op.FLUSH, Op.CREATE, Op.MOVE, Op.DELETE, Op.FLUSH_DIRECTORY);
 
   private final Random random;
   private final Map<String, ExpectedLog> expected = new TreeMap<>();
@@ -61,7 +60,7 @@ final class SimulatedStorage {
   private StorageDirectory directory;
   private SegmentLogRegistry logs;
   private SnapshotFiles snapshots;
-  private WriteAheadLog ahead;
+  private WriteAheadLog writeAheadLog;
   private GroupCommit eachCommit;
   private GroupCommit os;
   private ManualExecutor background;
@@ -88,14 +87,14 @@ final class SimulatedStorage {
     return disk;
   }
 
-  void context(String next) {
+  void setContext(String next) {
     context = next;
   }
 
   /** From now on every operation fails, once this many changes have been made. */
-  void dieAfter(int changes) {
+  void crashAfterChanges(int changes) {
     int[] left = {changes};
-    disk.faults(
+    disk.injectFaults(
         (op, path) -> {
           if (CHANGES.contains(op)) {
             left[0]--;
@@ -106,7 +105,7 @@ final class SimulatedStorage {
         });
   }
 
-  void assertWell() {
+  void assertNoLogFailed() {
     assertTrue(failed.isEmpty(), () -> context + ": failed on a good disk: " + failed);
   }
 
@@ -124,7 +123,7 @@ final class SimulatedStorage {
     if (directory != null) {
       directory.close();
     }
-    next.well();
+    next.clearFaults();
     disk = next;
     powerLost |= lost;
     boots += lost ? 1 : 0;
@@ -136,28 +135,37 @@ final class SimulatedStorage {
   void open() throws IOException {
     directory = StorageDirectory.open(disk.path(DIRECTORY), OptionalInt.empty(), "boot " + boots);
     checkIdentity();
-    WriteAheadReplay.all(directory.ahead(), directory.journal(), directory::lostFlushed);
+    WriteAheadReplay.replayAll(
+        directory.writeAheadFolder(),
+        directory.journalFolder(),
+        directory::recordLossOfFlushedWrites);
     StorageMetrics metrics = StorageMetrics.NONE;
-    logs = new SegmentLogRegistry(directory.journal(), LogFixture.SMALL, 8, metrics, Runnable::run);
-    snapshots = new SnapshotFiles(directory.snapshots());
+    logs =
+        new SegmentLogRegistry(
+            directory.journalFolder(), SegmentLogFixture.SMALL_SEGMENTS, 8, metrics, Runnable::run);
+    snapshots = new SnapshotFiles(directory.snapshotFolder());
     background = new ManualExecutor();
-    ahead = new WriteAheadLog(directory.ahead().resolve("writer-0"), WRITE_AHEAD_BYTES, background);
+    writeAheadLog =
+        new WriteAheadLog(
+            directory.writeAheadFolder().resolve("writer-0"), WRITE_AHEAD_BYTES, background);
     WriteBufferPool buffers = new WriteBufferPool(0);
-    eachCommit = new GroupCommit(logs, buffers, FlushPolicy.EACH_COMMIT, ahead, log -> {}, metrics);
+    eachCommit =
+        new GroupCommit(logs, buffers, FlushPolicy.EACH_COMMIT, writeAheadLog, log -> {}, metrics);
     os = new GroupCommit(logs, buffers, FlushPolicy.OS, null, unflushed::add, metrics);
     List<String> missing = directory.missingLogs();
     for (ExpectedLog log : expected.values()) {
-      boolean complete = directory.isComplete(OS_JOURNAL) && !missing.contains(log.id);
+      boolean complete =
+          directory.hasAllAcknowledgedWrites(OS_JOURNAL) && !missing.contains(log.id);
       if (OS.contains(log.id) && !complete) {
         // The owner is notified, and has it filled again.
-        log.acknowledged = Math.min(log.acknowledged, log.promised);
+        log.acknowledged = Math.min(log.acknowledged, log.durable);
       }
       unopened.add(log.id);
     }
     powerLost = false;
-    directory.acknowledgesUnflushed(OS_JOURNAL);
+    directory.recordUnflushedJournal(OS_JOURNAL);
     if (random.nextBoolean()) {
-      directory.acceptStart();
+      directory.confirmLossesReported();
     }
     for (ExpectedLog log : expected.values()) {
       if (random.nextBoolean()) {
@@ -179,14 +187,15 @@ final class SimulatedStorage {
     }
     directoryId = directory.directoryId();
     if (powerLost && wasOpen) {
-      assertNotEquals(StorageDirectory.StartCondition.CLEAN_SHUTDOWN, directory.start(), context);
+      assertNotEquals(
+          StorageDirectory.StartCondition.CLEAN_SHUTDOWN, directory.startCondition(), context);
     }
     wasOpen = true;
   }
 
   private void recover(ExpectedLog log) throws IOException {
     long highest = commitOf(log.id).recover(log.id);
-    log.found(highest, read(log.id), context);
+    log.checkRecovered(highest, read(log.id), context);
     Map<SnapshotFiles.Key, String> found = new HashMap<>();
     for (SnapshotFiles.Key key : snapshots.list(log.id)) {
       SnapshotFiles.Content content = snapshots.load(log.id, key).orElse(null);
@@ -195,7 +204,7 @@ final class SimulatedStorage {
           .isNotNull();
       found.put(key, new String(content.payload(), StandardCharsets.UTF_8));
     }
-    log.foundSnapshots(found, highest, context);
+    log.checkRecoveredSnapshots(found, highest, context);
     failed.remove(log.id);
     unopened.remove(log.id);
   }
@@ -222,13 +231,13 @@ final class SimulatedStorage {
         recover(any);
       }
       switch (random.nextInt(18)) {
-        case 16, 17 -> flush();
+        case 16, 17 -> flushInBackground();
         case 0 -> background.runAll();
         case 1 -> delete(any);
         case 2 -> logs.log(any.id).checkpoint();
         case 3 -> saveSnapshot(any);
         case 4 -> dropSnapshot(any);
-        case 5 -> force(any);
+        case 5 -> flushLog(any);
         case 6, 7, 8 -> commit(os, OS);
         default -> commit(eachCommit, EACH_COMMIT);
       }
@@ -241,13 +250,13 @@ final class SimulatedStorage {
   }
 
   /** As the storage does now and then; what fails is tried again. */
-  private void flush() {
+  private void flushInBackground() {
     for (SegmentLog log : List.copyOf(unflushed)) {
       ExpectedLog known = expected.get(log.persistenceId);
       try {
-        log.settle();
+        log.flushOrRecover();
         unflushed.remove(log);
-        known.promised = Math.max(known.promised, known.acknowledged);
+        known.durable = Math.max(known.durable, known.acknowledged);
       } catch (IOException e) {
         assertFalse(e instanceof DamagedLogException, context + ": " + e);
       }
@@ -261,8 +270,8 @@ final class SimulatedStorage {
     return from.get(random.nextInt(from.size()));
   }
 
-  private void force(ExpectedLog log) throws IOException {
-    log.promised = Math.max(log.promised, logs.log(log.id).force());
+  private void flushLog(ExpectedLog log) throws IOException {
+    log.durable = Math.max(log.durable, logs.log(log.id).flush());
   }
 
   private void delete(ExpectedLog log) throws IOException {
@@ -271,7 +280,7 @@ final class SimulatedStorage {
     }
     long to = log.lastEntryAt(log.acknowledged - random.nextInt(4));
     log.deleting = Math.max(log.deleting, Math.min(to, log.acknowledged));
-    LogFixture.delete(logs.log(log.id), to);
+    SegmentLogFixture.delete(logs.log(log.id), to);
     log.deleted = Math.max(log.deleted, to);
   }
 
@@ -285,7 +294,7 @@ final class SimulatedStorage {
         new SnapshotFiles.Content(1, "m", state.getBytes(StandardCharsets.UTF_8));
     snapshots.save(log.id, key, content, () -> logs.log(log.id).checkpoint());
     log.snapshots.put(key, state);
-    log.promised = Math.max(log.promised, key.sequenceNr());
+    log.durable = Math.max(log.durable, key.sequenceNr());
   }
 
   private void dropSnapshot(ExpectedLog log) throws IOException {
@@ -317,43 +326,43 @@ final class SimulatedStorage {
     commit.commit(tasks);
     for (int i = 0; i < tasks.size(); i++) {
       ExpectedLog log = logsOfTasks.get(i);
-      if (tasks.get(i).done().isCompletedExceptionally()) {
+      if (tasks.get(i).result().isCompletedExceptionally()) {
         failed.add(log.id);
       } else {
         log.acknowledged = Math.max(log.acknowledged, ends.get(i));
-        log.promised = commit == eachCommit ? log.acknowledged : log.promised;
+        log.durable = commit == eachCommit ? log.acknowledged : log.durable;
       }
     }
   }
 
   private GroupCommit.Task task(ExpectedLog log) {
-    long first = log.next();
+    long first = log.nextSequenceNr();
     EncodedAtomicWrite entries;
     if (random.nextInt(20) == 0) {
-      log.rejected();
-      entries = LogFixture.rejectedWrite(log.id, first);
+      log.recordRejection();
+      entries = SegmentLogFixture.rejectedWrite(log.id, first);
     } else {
       String[] payloads = new String[1 + random.nextInt(3)];
       for (int i = 0; i < payloads.length; i++) {
         int length = random.nextInt(random.nextInt(25) == 0 ? 40_000 : 700);
         payloads[i] = boots + "." + random.nextInt() + "-".repeat(length);
       }
-      log.wrote(payloads);
-      entries = LogFixture.encoded(log.id, first, payloads);
+      log.recordWrite(payloads);
+      entries = SegmentLogFixture.encoded(log.id, first, payloads);
     }
-    return LogFixture.writeTask(List.of(entries));
+    return SegmentLogFixture.writeTask(List.of(entries));
   }
 
   /** Closes in order, as an ActorSystem does at its end. */
   void close() throws IOException {
     background.runAll();
-    if (!directory.wasFlushedBefore()) {
+    if (!directory.wereEarlierRunsFlushed()) {
       logs.openAll();
     }
     boolean clean = logs.close();
-    ahead.close(clean);
+    writeAheadLog.close(clean);
     if (clean) {
-      expected.values().forEach(log -> log.promised = log.acknowledged);
+      expected.values().forEach(log -> log.durable = log.acknowledged);
       // When the power fails at the marker it may be there or not, and is right: all is forced.
       wasOpen = false;
       directory.markCleanAndClose();

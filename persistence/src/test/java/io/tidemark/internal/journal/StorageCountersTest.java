@@ -49,7 +49,8 @@ class StorageCountersTest {
           CompletableFuture.runAsync(
               () -> {
                 for (int i = 0; i < 10_000; i++) {
-                  counters.committed(/* entries= */ 3, /* bytes= */ 100, /* flushNanos= */ 1_000_000);
+                  counters.committed(
+                      /* entries= */ 3, /* bytes= */ 100, /* flushNanos= */ 1_000_000);
                 }
               }));
     }
@@ -112,8 +113,8 @@ class StorageCountersTest {
         new StorageCounters(
             new StorageMetrics() {
               @Override
-              public void committed(int entries, long bytes, long forceNanos) {
-                reported.add(entries + " entries " + bytes + " bytes " + forceNanos + " ns");
+              public void committed(int entries, long bytes, long flushNanos) {
+                reported.add(entries + " entries " + bytes + " bytes " + flushNanos + " ns");
               }
 
               @Override
@@ -150,7 +151,7 @@ class StorageCountersTest {
         new StorageCounters(
             new StorageMetrics() {
               @Override
-              public void committed(int entries, long bytes, long forceNanos) {
+              public void committed(int entries, long bytes, long flushNanos) {
                 calls[0]++;
                 if (lacksItsLibrary) {
                   throw new NoClassDefFoundError("some/Library");
@@ -175,13 +176,13 @@ class StorageCountersTest {
     kit.shutdownTestKit();
 
     for (String wrong : List.of("no.such.Class", "java.lang.String")) {
-      ActorTestKit refused = ActorTestKit.create(config(wrong));
+      ActorTestKit misconfigured = ActorTestKit.create(config(wrong));
       StorageException e =
-          assertThrows(StorageException.class, () -> LocalStorage.get(refused.system()));
+          assertThrows(StorageException.class, () -> LocalStorage.get(misconfigured.system()));
       assertTrue(
           e.getMessage().startsWith("Cannot create tidemark.storage.metrics \"" + wrong),
           e::toString);
-      refused.shutdownTestKit();
+      misconfigured.shutdownTestKit();
     }
   }
 
@@ -201,7 +202,9 @@ class StorageCountersTest {
 
     assertEquals(20, seen.entries());
     assertThat(seen.commits()).as(seen::toString).isGreaterThan(0).isLessThanOrEqualTo(20);
-    assertThat(seen.bytes()).as(seen::toString).isGreaterThanOrEqualTo(20 * EntryFormat.FIXED);
+    assertThat(seen.bytes())
+        .as(seen::toString)
+        .isGreaterThanOrEqualTo(20 * EntryFormat.HEADER_SIZE);
     assertEquals(1, seen.recoveries());
     assertEquals(1, seen.segments());
     assertEquals(policy.equals("os") ? 0 : seen.commits(), seen.flushes());

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.internal.journal.log.DamagedLogException;
-import io.tidemark.internal.journal.log.LogFixture;
+import io.tidemark.internal.journal.log.SegmentLogFixture;
 import io.tidemark.internal.log.read.BatchReader;
 import io.tidemark.internal.record.FileRegion;
 import io.tidemark.internal.record.RecordBatch;
@@ -29,13 +29,13 @@ class FileRegionsTest {
 
   private final Random random = new Random(SEED);
   private LogState state = LogState.EMPTY;
-  private LogFixture files;
+  private SegmentLogFixture files;
   private BatchReader reader;
 
   @BeforeEach
   void open(@TempDir Path directory) throws IOException {
     System.out.println("-Dtidemark.regions.seed=" + SEED);
-    files = new LogFixture(directory);
+    files = new SegmentLogFixture(directory);
     reader = new BatchReader(files.logs(), ID);
   }
 
@@ -63,7 +63,7 @@ class FileRegionsTest {
 
   /** To a target that takes a random part each time. */
   private ByteBuffer send(List<FileRegion> regions) throws IOException {
-    ByteBuffer sent = ByteBuffer.allocate(FileRegion.bytesOf(regions));
+    ByteBuffer sent = ByteBuffer.allocate(FileRegion.totalBytes(regions));
     for (int done = 0; done < sent.capacity(); ) {
       done +=
           FileRegion.transfer(
@@ -101,7 +101,7 @@ class FileRegionsTest {
     append(1, 200_000);
     reader.batchAt(state, 0);
 
-    LogFixture.damage(files.segments(ID).get(0), 150_000);
+    SegmentLogFixture.damage(files.segments(ID).get(0), 150_000);
 
     assertThrows(DamagedLogException.class, () -> reader.batchAt(state, 0));
   }
@@ -117,7 +117,7 @@ class FileRegionsTest {
   @Test
   void damage_is_found_before_anything_is_sent() throws IOException {
     append(4, 50_000);
-    LogFixture.damage(files.segments(ID).get(0), 150_000);
+    SegmentLogFixture.damage(files.segments(ID).get(0), 150_000);
     assertThrows(DamagedLogException.class, this::locateAll);
   }
 
@@ -135,7 +135,7 @@ class FileRegionsTest {
     append(4, 50_000);
     append(4, 50_000);
     List<FileRegion> regions = locateAll();
-    LogFixture.delete(files.log(ID), 1);
+    SegmentLogFixture.delete(files.log(ID), 1);
     assertEquals(List.of(), locateAll());
     assertThrows(NoSuchFileException.class, () -> send(regions));
   }

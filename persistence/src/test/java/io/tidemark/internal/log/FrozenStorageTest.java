@@ -55,9 +55,11 @@ class FrozenStorageTest {
           new SnapshotInstalled(snapshot(3)),
           new LogRestarted(5),
           new VotersRecorded(VOTERS),
-          new VoteRecorded(new QuorumVote(/* epoch= */ 9, /* leaderId= */ 1, /* votedFor= */ 2, new UUID(4, 5))),
+          new VoteRecorded(
+              new QuorumVote(/* epoch= */ 9, /* leaderId= */ 1, /* votedFor= */ 2, new UUID(4, 5))),
           new LeaderEpochStarted(2, 5),
-          new BatchesAppended(records(3).at(5).fromProducer(77, /* baseSequence= */ 0).inEpoch(2), 5),
+          new BatchesAppended(
+              records(3).at(5).fromProducer(77, /* baseSequence= */ 0).inEpoch(2), 5),
           new BatchesAppended(records(2).at(8).inEpoch(2), 5),
           new HighWatermarkCheckpointed(8),
           new LogTruncated(8),
@@ -140,11 +142,11 @@ class FrozenStorageTest {
                   .state();
           JournalEntrySource disk =
               (id, first, visitor) ->
-                  LocalStorage.get(kit.system()).eventReader().read(id, first, visitor::entry);
+                  LocalStorage.get(kit.system()).eventReader().read(id, first, visitor::visit);
           ByteBuffer records = new BatchReader(disk, "topic-0@1").read(state, 7, 12, 1 << 20);
           assertEquals(
               List.of(5L, 8L),
-              RecordBatches.list(records).stream().map(RecordBatch::baseOffset).toList());
+              RecordBatches.parse(records).stream().map(RecordBatch::baseOffset).toList());
           return state;
         });
   }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.log;
 
-import io.tidemark.internal.supervision.BackgroundFailures;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -21,6 +20,7 @@ import io.tidemark.internal.log.read.BatchReader;
 import io.tidemark.internal.log.read.JournalEntrySource;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.supervision.BackgroundFailures;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -41,8 +41,8 @@ class FullDiskLogTest {
   private static final String JOURNAL = "tidemark.log-journal.each-commit";
   private static final String SNAPSHOTS = "tidemark.log-snapshot-store";
   private static final String ID = "topic-0@1";
-  private static final int BATCH = 256 << 10;
-  private static final Duration SOON = Duration.ofSeconds(20);
+  private static final int BATCH_BYTES = 256 << 10;
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @TempDir Path parent;
   private Path directory;
@@ -65,7 +65,7 @@ class FullDiskLogTest {
                 .withFallback(ConfigFactory.load()));
     owner = kit.createTestProbe(Notice.class);
     log = kit.spawn(PartitionLog.create(ID, JOURNAL, SNAPSHOTS, owner.getRef()));
-    state = owner.expectMessageClass(Recovered.class, SOON).state();
+    state = owner.expectMessageClass(Recovered.class, TIMEOUT).state();
   }
 
   @AfterEach
@@ -77,13 +77,13 @@ class FullDiskLogTest {
 
   private void persist(LogEvent event) {
     log.tell(new PartitionLog.Persist(event));
-    state = owner.expectMessageClass(Persisted.class, SOON).state();
+    state = owner.expectMessageClass(Persisted.class, TIMEOUT).state();
   }
 
   private void append(int batches) {
     for (int i = 0; i < batches; i++) {
       long offset = state.endOffset();
-      persist(new BatchesAppended(LogFixtures.largeBatch(0, offset, BATCH), offset));
+      persist(new BatchesAppended(LogFixtures.largeBatch(0, offset, BATCH_BYTES), offset));
     }
   }
 
@@ -93,7 +93,7 @@ class FullDiskLogTest {
 
   private void await(Check check) {
     owner.awaitAssert(
-        SOON,
+        TIMEOUT,
         () -> {
           try {
             assertTrue(check.holds());
@@ -110,9 +110,12 @@ class FullDiskLogTest {
     }
   }
 
-  private boolean hasSnapshotRetryFailed() { return BackgroundFailures.get(kit.system()).current().stream().anyMatch(failure -> failure.work().equals("Storing snapshots")); }
+  private boolean hasSnapshotRetryFailed() {
+    return BackgroundFailures.get(kit.system()).current().stream()
+        .anyMatch(failure -> failure.work().equals("Storing snapshots"));
+  }
 
-private long size(Path file) {
+  private long size(Path file) {
     try {
       return Files.size(file);
     } catch (IOException e) {
@@ -123,10 +126,10 @@ private long size(Path file) {
   private List<Long> offsets() throws IOException {
     JournalEntrySource disk =
         (id, first, visitor) ->
-            LocalStorage.get(kit.system()).eventReader().read(id, first, visitor::entry);
+            LocalStorage.get(kit.system()).eventReader().read(id, first, visitor::visit);
     ByteBuffer found =
         new BatchReader(disk, ID).read(state, state.startOffset(), state.endOffset(), 1 << 30);
-    return RecordBatches.list(found).stream().map(RecordBatch::baseOffset).toList();
+    return RecordBatches.parse(found).stream().map(RecordBatch::baseOffset).toList();
   }
 
   @Test
@@ -139,12 +142,13 @@ private long size(Path file) {
       append(64);
       await(() -> Files.size(reserve) == 4 << 20);
       disk.fill();
-      await(() -> !Files.exists(reserve) && LocalStorage.get(kit.system()).diskFull() != null);
+      await(
+          () -> !Files.exists(reserve) && LocalStorage.get(kit.system()).diskFullMessage() != null);
 
       persist(new LogStartAdvanced(60));
 
       await(() -> bytesOfSegments() < 4 << 20);
-      await(() -> LocalStorage.get(kit.system()).diskFull() == null);
+      await(() -> LocalStorage.get(kit.system()).diskFullMessage() == null);
       append(8);
       await(() -> Files.size(reserve) == 4 << 20);
 
@@ -161,7 +165,7 @@ private long size(Path file) {
   }
 
   /** Makes every snapshot fail, by replacing the snapshots' folder with a file. */
-  private void takeNoSnapshots() throws IOException {
+  private void makeSnapshotsFail() throws IOException {
     Path folder = directory.resolve("snapshots");
     try (Stream<Path> all = Files.exists(folder) ? Files.walk(folder) : Stream.<Path>empty()) {
       for (Path each : all.sorted((one, other) -> other.compareTo(one)).toList()) {
@@ -177,10 +181,10 @@ private long size(Path file) {
       throws IOException {
     start(parent.resolve("data"));
     append(40);
-    takeNoSnapshots();
+    makeSnapshotsFail();
     persist(new LogStartAdvanced(38));
     await(this::hasSnapshotRetryFailed);
-owner.expectNoMessage(Duration.ZERO);
+    owner.expectNoMessage(Duration.ZERO);
     assertThat(bytesOfSegments()).isGreaterThan(9 << 20);
 
     Files.delete(directory.resolve("snapshots"));
@@ -193,7 +197,7 @@ owner.expectNoMessage(Duration.ZERO);
     start(parent.resolve("data"));
     append(4);
     log.tell(new PartitionLog.Stop());
-    owner.expectTerminated(log, SOON);
+    owner.expectTerminated(log, TIMEOUT);
     LocalStorage storage = LocalStorage.get(kit.system());
 
     storage.deleteLog(storage.persistenceIds().get(0));
@@ -202,25 +206,26 @@ owner.expectNoMessage(Duration.ZERO);
     assertThat(bytesOfSegments()).isLessThanOrEqualTo(0);
   }
 
-@Test
-@Tag("long")
-void a_stopped_log_can_be_deleted_while_the_full_disk_rejects_writes_and_its_space_is_freed() throws IOException {
-try (TinyDisk disk = new TinyDisk(parent, 64)) {
-Path reserve = disk.root().resolve("data/reserve");
-start(disk.root().resolve("data"));
-LocalStorage storage = LocalStorage.get(kit.system());
-append(64);
-log.tell(new PartitionLog.Stop());
-owner.expectTerminated(log, SOON);
-await(() -> Files.size(reserve) == 4 << 20);
-disk.fill();
-await(() -> !Files.exists(reserve) && storage.diskFull() != null);
+  @Test
+  @Tag("long")
+  void a_stopped_log_can_be_deleted_while_the_full_disk_rejects_writes_and_its_space_is_freed()
+      throws IOException {
+    try (TinyDisk disk = new TinyDisk(parent, 64)) {
+      Path reserve = disk.root().resolve("data/reserve");
+      start(disk.root().resolve("data"));
+      LocalStorage storage = LocalStorage.get(kit.system());
+      append(64);
+      log.tell(new PartitionLog.Stop());
+      owner.expectTerminated(log, TIMEOUT);
+      await(() -> Files.size(reserve) == 4 << 20);
+      disk.fill();
+      await(() -> !Files.exists(reserve) && storage.diskFullMessage() != null);
 
-storage.deleteLog(ID);
+      storage.deleteLog(ID);
 
-assertEquals(0, bytesOfSegments());
-await(() -> storage.diskFull() == null);
-stop();
-}
-}
+      assertEquals(0, bytesOfSegments());
+      await(() -> storage.diskFullMessage() == null);
+      stop();
+    }
+  }
 }

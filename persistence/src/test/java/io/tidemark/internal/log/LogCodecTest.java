@@ -17,7 +17,7 @@ import io.tidemark.internal.log.LogEvent.SnapshotInstalled;
 import io.tidemark.internal.log.LogEvent.SnapshotTaken;
 import io.tidemark.internal.log.LogEvent.VoteRecorded;
 import io.tidemark.internal.log.LogEvent.VotersRecorded;
-import io.tidemark.internal.log.LogFixtures.Memory;
+import io.tidemark.internal.log.LogFixtures.InMemoryLog;
 import io.tidemark.internal.log.actor.LogSerializer;
 import io.tidemark.internal.record.encoding.Crc32cCombiner;
 import io.tidemark.internal.record.encoding.NewerFormatException;
@@ -38,7 +38,7 @@ class LogCodecTest {
   static Stream<Arguments> frozen() {
     return Stream.of(
         Arguments.of(
-            new BatchesAppended(records(1).at(5).inEpoch(3), 4).at(6),
+            new BatchesAppended(records(1).at(5).inEpoch(3), 4).withWriteTime(6),
             "01"
                 + "01"
                 + "00000010"
@@ -67,7 +67,8 @@ class LogCodecTest {
             new HighWatermarkCheckpointed(12), "01" + "05" + "00000008" + "000000000000000c"),
         Arguments.of(new LogStartAdvanced(12), "01" + "06" + "00000008" + "000000000000000c"),
         Arguments.of(
-            new VoteRecorded(new QuorumVote(/* epoch= */ 9, /* leaderId= */ 1, /* votedFor= */ 2, DIRECTORY)),
+            new VoteRecorded(
+                new QuorumVote(/* epoch= */ 9, /* leaderId= */ 1, /* votedFor= */ 2, DIRECTORY)),
             "01"
                 + "07"
                 + "00000021"
@@ -78,7 +79,12 @@ class LogCodecTest {
                 + "01"
                 + "0102030405060708090a0b0c0d0e0f10"),
         Arguments.of(
-            new VoteRecorded(new QuorumVote(/* epoch= */ 9, /* leaderId= */ -1, /* votedFor= */ -1, /* votedDirectory= */ null)),
+            new VoteRecorded(
+                new QuorumVote(
+                    /* epoch= */ 9,
+                    /* leaderId= */ -1,
+                    /* votedFor= */ -1,
+                    /* votedDirectory= */ null)),
             "01" + "07" + "00000011" + "0000000d" + "00000009" + "ffffffff" + "ffffffff" + "00"),
         Arguments.of(
             new VotersRecorded(List.of(new Voter(1, DIRECTORY, "a:1"))),
@@ -176,15 +182,21 @@ class LogCodecTest {
     }
   }
 
-  private static Memory written() {
-    Memory log = new Memory();
+  private static InMemoryLog written() {
+    InMemoryLog log = new InMemoryLog();
     log.add(new VotersRecorded(List.of(new Voter(1, DIRECTORY, "host:1"))));
     log.add(new LeaderEpochStarted(1, 0));
-    log.add(new BatchesAppended(records(3).at(0).fromProducer(77, /* baseSequence= */ 0).inEpoch(1), 0));
-    log.add(new BatchesAppended(records(2).at(3).fromProducer(77, /* baseSequence= */ 3).inEpoch(1), 3));
+    log.add(
+        new BatchesAppended(
+            records(3).at(0).fromProducer(77, /* baseSequence= */ 0).inEpoch(1), 0));
+    log.add(
+        new BatchesAppended(
+            records(2).at(3).fromProducer(77, /* baseSequence= */ 3).inEpoch(1), 3));
     log.add(new LogTruncated(3));
     log.add(new BatchesAppended(records(4).at(3).inEpoch(2), 3));
-    log.add(new VoteRecorded(new QuorumVote(/* epoch= */ 9, /* leaderId= */ 1, /* votedFor= */ 2, DIRECTORY)));
+    log.add(
+        new VoteRecorded(
+            new QuorumVote(/* epoch= */ 9, /* leaderId= */ 1, /* votedFor= */ 2, DIRECTORY)));
     return log;
   }
 
@@ -278,8 +290,10 @@ class LogCodecTest {
 
   static Stream<ByteBuffer> mixtures() {
     ByteBuffer small = records(3).at(0).inEpoch(1);
-    ByteBuffer large = LogFixtures.largeBatch(/* epoch= */ 1, /* baseOffset= */ 3, /* bytes= */ 40_000);
-    ByteBuffer larger = LogFixtures.largeBatch(/* epoch= */ 1, /* baseOffset= */ 4, /* bytes= */ 300_001);
+    ByteBuffer large =
+        LogFixtures.largeBatch(/* epoch= */ 1, /* baseOffset= */ 3, /* bytes= */ 40_000);
+    ByteBuffer larger =
+        LogFixtures.largeBatch(/* epoch= */ 1, /* baseOffset= */ 4, /* bytes= */ 300_001);
     return Stream.of(
         small,
         large,
@@ -296,15 +310,17 @@ class LogCodecTest {
 
     int sum = new LogSerializer(null).checksum(event, bytes, 7, bytes.position());
 
-    assertEquals(Crc32cCombiner.of(bytes, 7, bytes.position()), sum);
+    assertEquals(Crc32cCombiner.checksum(bytes, 7, bytes.position()), sum);
   }
 
   @Test
   void bytes_corrupted_after_batch_validation_do_not_get_a_matching_checksum() {
-    BatchesAppended event = new BatchesAppended(LogFixtures.largeBatch(/* epoch= */ 1, /* baseOffset= */ 0, /* bytes= */ 40_000), 0);
+    BatchesAppended event =
+        new BatchesAppended(
+            LogFixtures.largeBatch(/* epoch= */ 1, /* baseOffset= */ 0, /* bytes= */ 40_000), 0);
     ByteBuffer bytes = ByteBuffer.allocate(LogEventCodec.sizeOf(event));
     LogEventCodec.encode(event, bytes);
-    int checked = Crc32cCombiner.of(bytes, 0, bytes.position());
+    int checked = Crc32cCombiner.checksum(bytes, 0, bytes.position());
     bytes.put(20_000, (byte) ~bytes.get(20_000));
 
     assertEquals(checked, new LogSerializer(null).checksum(event, bytes, 0, bytes.position()));

@@ -1,8 +1,8 @@
 package io.tidemark.internal.log;
 
-import io.tidemark.internal.journal.log.LogFixture;
 import io.tidemark.common.Compression;
 import io.tidemark.internal.journal.log.SegmentLog;
+import io.tidemark.internal.journal.log.SegmentLogFixture;
 import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
 import io.tidemark.internal.journal.segment.EntryEncoder;
 import io.tidemark.internal.journal.segment.WriteBufferPool;
@@ -12,7 +12,6 @@ import io.tidemark.internal.record.RecordBatchBuilder;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -30,17 +29,20 @@ public final class LogFixtures {
   }
 
   /** Appends an event to real files, and makes it visible to readers. */
-  public static void write(SegmentLog log, long number, LogEvent event) throws IOException {
+  public static void write(SegmentLog log, long sequenceNr, LogEvent event) throws IOException {
     EntryEncoder encoder = new EntryEncoder(new WriteBufferPool(0), 0);
-    LogFixture.addEntry(encoder, number, /* continuesAtomicWrite= */ false, into -> LogEventCodec.encode(event, into));
-    log.append(new EncodedAtomicWrite(log.persistenceId, number, number, encoder.finish()), false);
-    log.acknowledge(number);
+    SegmentLogFixture.addEntry(
+        encoder,
+        sequenceNr,
+        /* continuesAtomicWrite= */ false,
+        into -> LogEventCodec.encode(event, into));
+    log.append(
+        new EncodedAtomicWrite(log.persistenceId, sequenceNr, sequenceNr, encoder.finish()), false);
+    log.acknowledge(sequenceNr);
   }
 
-  
-
   /** Its events as bytes, and the state that they fold into. */
-  public static final class Memory implements JournalEntrySource {
+  public static final class InMemoryLog implements JournalEntrySource {
     private final List<ByteBuffer> entries = new ArrayList<>();
     private LogState state = LogState.EMPTY;
 
@@ -68,7 +70,7 @@ public final class LogFixtures {
     }
 
     /** Everything from an offset on, as it was then. */
-    public ByteBuffer readUnder(LogState then, long from) {
+    public ByteBuffer readAsOf(LogState then, long from) {
       return read(then, from, Long.MAX_VALUE, Integer.MAX_VALUE);
     }
 
@@ -83,7 +85,7 @@ public final class LogFixtures {
     @Override
     public void read(String persistenceId, long fromSequenceNr, Visitor visitor) {
       for (int i = (int) fromSequenceNr; i <= entries.size(); i++) {
-        if (!visitor.entry(i, entries.get(i - 1).duplicate())) {
+        if (!visitor.visit(i, entries.get(i - 1).duplicate())) {
           return;
         }
       }

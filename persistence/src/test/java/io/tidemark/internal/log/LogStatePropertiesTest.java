@@ -10,7 +10,7 @@ import io.tidemark.internal.log.LogEvent.LeaderEpochStarted;
 import io.tidemark.internal.log.LogEvent.LogRestarted;
 import io.tidemark.internal.log.LogEvent.LogStartAdvanced;
 import io.tidemark.internal.log.LogEvent.LogTruncated;
-import io.tidemark.internal.log.LogFixtures.Memory;
+import io.tidemark.internal.log.LogFixtures.InMemoryLog;
 import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.log.producer.ProducerStates.Batch;
 import io.tidemark.internal.record.RecordBatch;
@@ -33,7 +33,7 @@ class LogStatePropertiesTest {
     APPEND,
     APPEND_MORE,
     NEW_EPOCH,
-    CUT,
+    TRUNCATE,
     ADVANCE_START,
     CHECKPOINT,
     RESTART_EMPTY,
@@ -44,7 +44,7 @@ class LogStatePropertiesTest {
   private record Written(int epoch, long base, long next, long producer, int sequence) {}
 
   private static final class Model {
-    final Memory log = new Memory();
+    final InMemoryLog log = new InMemoryLog();
     final List<Written> batches = new ArrayList<>();
     int epoch;
     long start;
@@ -59,7 +59,7 @@ class LogStatePropertiesTest {
           epoch += 1 + a % 2;
           log.add(new LeaderEpochStarted(epoch, end));
         }
-        case CUT -> cut(a);
+        case TRUNCATE -> truncate(a);
         case ADVANCE_START -> {
           start += (highWatermark - start) * (a % 4) / 4;
           log.add(new LogStartAdvanced(start));
@@ -90,7 +90,10 @@ class LogStatePropertiesTest {
         int sequence = identified ? nextSequence(id) : -1;
         ByteBuffer part =
             identified
-                ? records(count).at(end).fromProducer(id, /* baseSequence= */ sequence).inEpoch(epoch)
+                ? records(count)
+                    .at(end)
+                    .fromProducer(id, /* baseSequence= */ sequence)
+                    .inEpoch(epoch)
                 : records(count).at(end).inEpoch(epoch);
         parts.add(RecordBatch.at(part, 0));
         batches.add(new Written(epoch, end, end + count, identified ? id : -1, sequence));
@@ -111,7 +114,7 @@ class LogStatePropertiesTest {
     }
 
     /** Never below the high watermark, and always between batches. */
-    private void cut(int howMany) {
+    private void truncate(int howMany) {
       while (howMany-- > 0 && !batches.isEmpty()) {
         Written last = batches.get(batches.size() - 1);
         if (last.base() < highWatermark || last.base() < start) {
@@ -135,7 +138,7 @@ class LogStatePropertiesTest {
                 Tuple.of(6, Kind.APPEND),
                 Tuple.of(2, Kind.APPEND_MORE),
                 Tuple.of(2, Kind.NEW_EPOCH),
-                Tuple.of(3, Kind.CUT),
+                Tuple.of(3, Kind.TRUNCATE),
                 Tuple.of(1, Kind.ADVANCE_START),
                 Tuple.of(2, Kind.CHECKPOINT),
                 Tuple.of(1, Kind.RESTART_EMPTY),
@@ -176,7 +179,7 @@ class LogStatePropertiesTest {
 
     for (long from = model.start; from <= model.end; from++) {
       List<RecordBatch> found =
-          RecordBatches.list(model.log.read(from, model.end, Integer.MAX_VALUE));
+          RecordBatches.parse(model.log.read(from, model.end, Integer.MAX_VALUE));
       List<Written> expected = model.live(from);
 
       assertEquals(expected.size(), found.size());
@@ -194,7 +197,7 @@ class LogStatePropertiesTest {
     Model model = run(steps);
 
     for (long from = model.start; from < model.end; from++) {
-      assertEquals(1, RecordBatches.list(model.log.read(from, model.end, 1)).size());
+      assertEquals(1, RecordBatches.parse(model.log.read(from, model.end, 1)).size());
       assertThat(model.log.read(from, from, Integer.MAX_VALUE).remaining()).isEqualTo(0);
     }
   }

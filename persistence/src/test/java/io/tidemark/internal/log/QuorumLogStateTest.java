@@ -31,23 +31,24 @@ class QuorumLogStateTest {
         .toList();
   }
 
-  private void append(List<Voter> voters, long highWatermark) {
-    ByteBuffer batch = ParsedBatches.stampBuffer(VotersRecord.batch(voters), log.endOffset(), 1);
+  private void appendVoters(List<Voter> voters, long highWatermark) {
+    ByteBuffer batch =
+        ParsedBatches.parseAndAssignOffsets(VotersRecord.createBatch(voters), log.endOffset(), 1);
     log = log.apply(new BatchesAppended(batch, highWatermark));
   }
 
-  private void records(int count, long highWatermark) {
+  private void appendRecords(int count, long highWatermark) {
     ByteBuffer batch = TestBatch.records(count).at(log.endOffset()).inEpoch(1);
     log = log.apply(new BatchesAppended(batch, highWatermark));
   }
 
   @Test
   void a_voter_set_applies_from_its_record_until_that_record_is_truncated() {
-    records(3, /* highWatermark= */ 0);
-    append(TWO, /* highWatermark= */ 0);
+    appendRecords(3, /* highWatermark= */ 0);
+    appendVoters(TWO, /* highWatermark= */ 0);
     assertEquals(TWO, log.voters());
     assertEquals(3, log.quorum().voterSets().latestOffset());
-    assertEquals(ONE, log.quorum().voterSets().below(3));
+    assertEquals(ONE, log.quorum().voterSets().votersBefore(3));
 
     log = log.apply(new LogTruncated(3));
 
@@ -56,9 +57,9 @@ class QuorumLogStateTest {
 
   @Test
   void only_the_latest_committed_voter_set_is_kept() {
-    append(TWO, /* highWatermark= */ 0);
-    append(THREE, /* highWatermark= */ 1);
-    records(1, /* highWatermark= */ 2);
+    appendVoters(TWO, /* highWatermark= */ 0);
+    appendVoters(THREE, /* highWatermark= */ 1);
+    appendRecords(1, /* highWatermark= */ 2);
 
     assertEquals(THREE, log.voters());
     assertEquals(1, log.quorum().voterSets().entries().size());
@@ -66,7 +67,7 @@ class QuorumLogStateTest {
 
   @Test
   void a_snapshot_event_stores_the_snapshot_and_advances_the_log_start_offset() {
-    records(10, /* highWatermark= */ 10);
+    appendRecords(10, /* highWatermark= */ 10);
     QuorumLogSnapshot snapshot = new QuorumLogSnapshot(8, 1, ONE, ByteBuffer.wrap(new byte[] {1}));
 
     log = log.apply(new SnapshotTaken(snapshot, 5));
@@ -79,7 +80,7 @@ class QuorumLogStateTest {
 
   @Test
   void only_records_covered_by_the_snapshot_can_be_deleted() {
-    records(10, /* highWatermark= */ 10);
+    appendRecords(10, /* highWatermark= */ 10);
     QuorumLogSnapshot snapshot = new QuorumLogSnapshot(8, 1, ONE, ByteBuffer.allocate(0));
 
     assertThrows(IllegalStateException.class, () -> log.apply(new SnapshotTaken(snapshot, 9)));
@@ -92,9 +93,11 @@ class QuorumLogStateTest {
 
   @Test
   void a_log_restarts_at_the_end_of_an_installed_snapshot_and_keeps_its_vote() {
-    QuorumVote vote = new QuorumVote(/* epoch= */ 4, /* leaderId= */ 2, /* votedFor= */ -1, /* votedDirectory= */ null);
-    records(3, /* highWatermark= */ 0);
-    append(TWO, /* highWatermark= */ 0);
+    QuorumVote vote =
+        new QuorumVote(
+            /* epoch= */ 4, /* leaderId= */ 2, /* votedFor= */ -1, /* votedDirectory= */ null);
+    appendRecords(3, /* highWatermark= */ 0);
+    appendVoters(TWO, /* highWatermark= */ 0);
     log = log.apply(new VoteRecorded(vote));
     QuorumLogSnapshot snapshot =
         new QuorumLogSnapshot(100, 3, THREE, ByteBuffer.wrap(new byte[] {1}));
@@ -114,7 +117,7 @@ class QuorumLogStateTest {
     QuorumLogSnapshot snapshot =
         new QuorumLogSnapshot(100, 3, THREE, ByteBuffer.wrap(new byte[] {1}));
     log = log.apply(new SnapshotInstalled(snapshot));
-    append(TWO, /* highWatermark= */ 100);
+    appendVoters(TWO, /* highWatermark= */ 100);
 
     log = log.apply(new LogTruncated(100));
 

@@ -11,7 +11,7 @@ import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent.LogRestarted;
 import io.tidemark.internal.log.LogEvent.LogStartAdvanced;
 import io.tidemark.internal.log.LogEvent.LogTruncated;
-import io.tidemark.internal.log.LogFixtures.Memory;
+import io.tidemark.internal.log.LogFixtures.InMemoryLog;
 import io.tidemark.internal.log.read.BatchReader;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import java.io.IOException;
@@ -24,15 +24,15 @@ import org.junit.jupiter.api.Test;
  * index entries (a span) holds two batches.
  */
 class RetentionTest {
-  private static final int HALF = (1 << 19) + 1_000;
+  private static final int BATCH_BYTES = (1 << 19) + 1_000;
   private static final long NO_TIME_LIMIT = Long.MIN_VALUE;
-private static final long NO_SIZE_LIMIT = -1;
+  private static final long NO_SIZE_LIMIT = -1;
 
-  private final Memory log = new Memory();
+  private final InMemoryLog log = new InMemoryLog();
 
   /** One record with this timestamp. */
   private void append(long timestamp) {
-    append(timestamp, HALF);
+    append(timestamp, BATCH_BYTES);
   }
 
   private void append(long timestamp, int bytes) {
@@ -43,22 +43,26 @@ private static final long NO_SIZE_LIMIT = -1;
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, bytes);
     builder.append(timestamp, null, ByteBuffer.allocate(bytes), List.of());
     long end = log.state().endOffset();
-    log.add(new BatchesAppended(builder.build(end, 1), end).at(appendedAt));
+    log.add(new BatchesAppended(builder.build(end, 1), end).withWriteTime(appendedAt));
   }
 
-  private void appendAll(long... timestamps) {
+  private void appendWithTimestamps(long... timestamps) {
     for (long timestamp : timestamps) {
       append(timestamp);
     }
   }
 
-  private long logStartRetainingSince(long oldestTimestamp, long highWatermark) { return log.state().startAfterRetention(NO_SIZE_LIMIT, oldestTimestamp, highWatermark); }
+  private long logStartRetainingSince(long oldestTimestamp, long highWatermark) {
+    return log.state().startAfterRetention(NO_SIZE_LIMIT, oldestTimestamp, highWatermark);
+  }
 
-private long logStartRetainingBytes(long retentionBytes, long highWatermark) { return log.state().startAfterRetention(retentionBytes, NO_TIME_LIMIT, highWatermark); }
+  private long logStartRetainingBytes(long retentionBytes, long highWatermark) {
+    return log.state().startAfterRetention(retentionBytes, NO_TIME_LIMIT, highWatermark);
+  }
 
   private BatchReader.OffsetAndTimestamp find(long timestamp, long limit) {
     try {
-      return new BatchReader(log, "log").find(log.state(), timestamp, limit);
+      return new BatchReader(log, "log").findByTimestamp(log.state(), timestamp, limit);
     } catch (IOException e) {
       throw new AssertionError(e);
     }
@@ -66,24 +70,25 @@ private long logStartRetainingBytes(long retentionBytes, long highWatermark) { r
 
   @Test
   void retention_without_limits_deletes_nothing() {
-    appendAll(1, 2, 3, 4, 5, 6);
+    appendWithTimestamps(1, 2, 3, 4, 5, 6);
 
-    assertEquals(0, log.state().startAfterRetention(NO_SIZE_LIMIT, NO_TIME_LIMIT, /* maxOffset= */ 6));
+    assertEquals(
+        0, log.state().startAfterRetention(NO_SIZE_LIMIT, NO_TIME_LIMIT, /* maxOffset= */ 6));
   }
 
   @Test
   void size_retention_keeps_the_configured_size_plus_at_most_one_index_interval() {
-    appendAll(1, 2, 3, 4, 5, 6, 7, 8);
+    appendWithTimestamps(1, 2, 3, 4, 5, 6, 7, 8);
 
     assertEquals(6, logStartRetainingBytes(1, /* highWatermark= */ 8));
-    assertEquals(4, logStartRetainingBytes(2L * HALF + 200, /* highWatermark= */ 8));
-    assertEquals(4, logStartRetainingBytes(4L * HALF, /* highWatermark= */ 8));
-    assertEquals(0, logStartRetainingBytes(8L * HALF, /* highWatermark= */ 8));
+    assertEquals(4, logStartRetainingBytes(2L * BATCH_BYTES + 200, /* highWatermark= */ 8));
+    assertEquals(4, logStartRetainingBytes(4L * BATCH_BYTES, /* highWatermark= */ 8));
+    assertEquals(0, logStartRetainingBytes(8L * BATCH_BYTES, /* highWatermark= */ 8));
   }
 
   @Test
   void time_retention_deletes_expired_records_in_whole_index_intervals() {
-    appendAll(10, 20, 30, 40, 50, 60);
+    appendWithTimestamps(10, 20, 30, 40, 50, 60);
 
     assertEquals(0, logStartRetainingSince(20, /* highWatermark= */ 6));
     assertEquals(2, logStartRetainingSince(21, /* highWatermark= */ 6));
@@ -93,7 +98,7 @@ private long logStartRetainingBytes(long retentionBytes, long highWatermark) { r
 
   @Test
   void records_above_the_high_watermark_are_never_deleted() {
-    appendAll(10, 20, 30, 40);
+    appendWithTimestamps(10, 20, 30, 40);
 
     assertEquals(3, logStartRetainingSince(99, /* highWatermark= */ 3));
     assertEquals(1, logStartRetainingBytes(1, /* highWatermark= */ 1));
@@ -101,7 +106,7 @@ private long logStartRetainingBytes(long retentionBytes, long highWatermark) { r
 
   @Test
   void one_recent_record_among_old_ones_retains_all_later_records() {
-    appendAll(10, 20, 99, 10, 20, 30);
+    appendWithTimestamps(10, 20, 99, 10, 20, 30);
 
     assertEquals(2, logStartRetainingSince(50, /* highWatermark= */ 6));
   }
@@ -115,22 +120,22 @@ private long logStartRetainingBytes(long retentionBytes, long highWatermark) { r
 
   @Test
   void size_and_time_retention_stay_correct_after_the_log_start_advances_and_the_log_recovers() {
-    appendAll(10, 20, 30, 40, 50, 60);
+    appendWithTimestamps(10, 20, 30, 40, 50, 60);
     log.add(new LogStartAdvanced(2));
     log.restart();
 
     assertEquals(4, logStartRetainingSince(41, /* highWatermark= */ 6));
-    assertEquals(4, logStartRetainingBytes(2L * HALF, /* highWatermark= */ 6));
-    assertEquals(2, logStartRetainingBytes(5L * HALF, /* highWatermark= */ 6));
+    assertEquals(4, logStartRetainingBytes(2L * BATCH_BYTES, /* highWatermark= */ 6));
+    assertEquals(2, logStartRetainingBytes(5L * BATCH_BYTES, /* highWatermark= */ 6));
   }
 
   @Test
   void records_of_a_truncated_index_interval_affect_neither_size_nor_time_retention() {
-    appendAll(10, 20, 30, 99);
+    appendWithTimestamps(10, 20, 30, 99);
     log.add(new LogTruncated(2));
-    appendAll(40, 50);
+    appendWithTimestamps(40, 50);
 
-    assertEquals(0, logStartRetainingBytes(4L * HALF, /* highWatermark= */ 4));
+    assertEquals(0, logStartRetainingBytes(4L * BATCH_BYTES, /* highWatermark= */ 4));
     assertEquals(4, logStartRetainingSince(51, /* highWatermark= */ 4));
   }
 
@@ -151,51 +156,58 @@ private long logStartRetainingBytes(long retentionBytes, long highWatermark) { r
 
   @Test
   void a_timestamp_lookup_finds_the_first_record_at_or_after_the_timestamp() {
-    appendAll(10, 30, 20, 50, 40);
+    appendWithTimestamps(10, 30, 20, 50, 40);
 
-    assertEquals(new BatchReader.OffsetAndTimestamp(0, 10), find(/* timestamp= */ 0, /* limit= */ 5));
-    assertEquals(new BatchReader.OffsetAndTimestamp(1, 30), find(/* timestamp= */ 11, /* limit= */ 5));
-    assertEquals(new BatchReader.OffsetAndTimestamp(3, 50), find(/* timestamp= */ 31, /* limit= */ 5));
+    assertEquals(
+        new BatchReader.OffsetAndTimestamp(0, 10), find(/* timestamp= */ 0, /* limit= */ 5));
+    assertEquals(
+        new BatchReader.OffsetAndTimestamp(1, 30), find(/* timestamp= */ 11, /* limit= */ 5));
+    assertEquals(
+        new BatchReader.OffsetAndTimestamp(3, 50), find(/* timestamp= */ 31, /* limit= */ 5));
     assertNull(find(/* timestamp= */ 51, /* limit= */ 5));
   }
 
   @Test
   void a_timestamp_lookup_finds_only_records_between_the_log_start_and_the_offset_limit() {
-    appendAll(10, 30, 20, 50, 40);
+    appendWithTimestamps(10, 30, 20, 50, 40);
     log.add(new LogStartAdvanced(2));
 
-    assertEquals(new BatchReader.OffsetAndTimestamp(2, 20), find(/* timestamp= */ 0, /* limit= */ 5));
+    assertEquals(
+        new BatchReader.OffsetAndTimestamp(2, 20), find(/* timestamp= */ 0, /* limit= */ 5));
     assertNull(find(/* timestamp= */ 31, /* limit= */ 3));
   }
 
   @Test
   void a_timestamp_lookup_ignores_truncated_records() {
-    appendAll(10, 90, 20);
+    appendWithTimestamps(10, 90, 20);
     log.add(new LogTruncated(1));
-    appendAll(30, 40);
+    appendWithTimestamps(30, 40);
 
-    assertEquals(new BatchReader.OffsetAndTimestamp(1, 30), find(/* timestamp= */ 11, /* limit= */ 3));
+    assertEquals(
+        new BatchReader.OffsetAndTimestamp(1, 30), find(/* timestamp= */ 11, /* limit= */ 3));
     assertNull(find(/* timestamp= */ 90, /* limit= */ 3));
   }
 
   @Test
   void a_record_with_a_future_timestamp_expires_by_its_append_time() {
-    append(/* timestamp= */ 1_000_000, HALF, /* appendedAt= */ 10);
-    append(/* timestamp= */ 20, HALF, /* appendedAt= */ 20);
-    append(/* timestamp= */ 30, HALF, /* appendedAt= */ 30);
-    append(/* timestamp= */ 40, HALF, /* appendedAt= */ 40);
+    append(/* timestamp= */ 1_000_000, BATCH_BYTES, /* appendedAt= */ 10);
+    append(/* timestamp= */ 20, BATCH_BYTES, /* appendedAt= */ 20);
+    append(/* timestamp= */ 30, BATCH_BYTES, /* appendedAt= */ 30);
+    append(/* timestamp= */ 40, BATCH_BYTES, /* appendedAt= */ 40);
 
     assertEquals(0, logStartRetainingSince(20, /* highWatermark= */ 4));
     assertEquals(2, logStartRetainingSince(21, /* highWatermark= */ 4));
-    assertEquals(new BatchReader.OffsetAndTimestamp(0, 1_000_000), find(/* timestamp= */ 41, /* limit= */ 4));
+    assertEquals(
+        new BatchReader.OffsetAndTimestamp(0, 1_000_000),
+        find(/* timestamp= */ 41, /* limit= */ 4));
   }
 
   @Test
   void late_records_with_old_timestamps_do_not_expire_newer_records() {
-    append(/* timestamp= */ 100, HALF, /* appendedAt= */ 100);
-    append(/* timestamp= */ 101, HALF, /* appendedAt= */ 101);
-    append(/* timestamp= */ 1, HALF, /* appendedAt= */ 102);
-    append(/* timestamp= */ 2, HALF, /* appendedAt= */ 103);
+    append(/* timestamp= */ 100, BATCH_BYTES, /* appendedAt= */ 100);
+    append(/* timestamp= */ 101, BATCH_BYTES, /* appendedAt= */ 101);
+    append(/* timestamp= */ 1, BATCH_BYTES, /* appendedAt= */ 102);
+    append(/* timestamp= */ 2, BATCH_BYTES, /* appendedAt= */ 103);
 
     assertEquals(0, logStartRetainingSince(100, /* highWatermark= */ 4));
     assertEquals(4, logStartRetainingSince(102, /* highWatermark= */ 4));
@@ -203,7 +215,7 @@ private long logStartRetainingBytes(long retentionBytes, long highWatermark) { r
 
   @Test
   void a_record_without_a_timestamp_expires_by_its_append_time() {
-    append(/* timestamp= */ -1, HALF, /* appendedAt= */ 10);
+    append(/* timestamp= */ -1, BATCH_BYTES, /* appendedAt= */ 10);
 
     assertEquals(0, logStartRetainingSince(10, /* highWatermark= */ 1));
     assertEquals(1, logStartRetainingSince(11, /* highWatermark= */ 1));
@@ -211,10 +223,11 @@ private long logStartRetainingBytes(long retentionBytes, long highWatermark) { r
 
   @Test
   void a_timestamp_lookup_ignores_a_deleted_record_with_a_later_timestamp() {
-    appendAll(10, 99, 20, 30, 40, 50);
+    appendWithTimestamps(10, 99, 20, 30, 40, 50);
     log.add(new LogStartAdvanced(2));
 
-    assertEquals(new BatchReader.OffsetAndTimestamp(5, 50), find(/* timestamp= */ 41, /* limit= */ 6));
+    assertEquals(
+        new BatchReader.OffsetAndTimestamp(5, 50), find(/* timestamp= */ 41, /* limit= */ 6));
     assertNull(find(/* timestamp= */ 51, /* limit= */ 6));
   }
 
@@ -228,7 +241,9 @@ private long logStartRetainingBytes(long retentionBytes, long highWatermark) { r
     assertTrue(fromSnapshot().producers().earlier().mayInclude(5));
     log.add(new LogRestarted(0));
     assertFalse(fromSnapshot().producers().earlier().mayInclude(5));
-    log.add(new LogRestarted(/* startOffset= */ 0, /* cleanedHighWatermark= */ 3, /* tombstonesRemovedBelow= */ 0));
+    log.add(
+        new LogRestarted(
+            /* startOffset= */ 0, /* cleanedHighWatermark= */ 3, /* tombstonesRemovedBelow= */ 0));
     assertTrue(fromSnapshot().producers().earlier().mayInclude(5));
     log.add(new LogEvent.ProducersLearned(EarlierProducers.of(List.of(6L, 4L))));
     assertEquals(new EarlierProducers(true, List.of(4L, 6L)), fromSnapshot().producers().earlier());
@@ -242,7 +257,7 @@ private long logStartRetainingBytes(long retentionBytes, long highWatermark) { r
     LogEventCodec.encode(aged, bytes);
     assertEquals(aged, LogEventCodec.decode(bytes.flip()));
     log.add(aged);
-    assertEquals(List.of(1L), fromSnapshot().producers().hours());
+    assertEquals(List.of(1L), fromSnapshot().producers().hourlyHighWatermarks());
   }
 
   private LogState fromSnapshot() {

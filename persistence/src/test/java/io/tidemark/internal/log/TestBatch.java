@@ -33,7 +33,7 @@ public final class TestBatch {
 
   /** Makes this the batch of an idempotent producer. */
   public TestBatch fromProducer(long producerId, int baseSequence) {
-    builder.producer(producerId, /* producerEpoch= */ (short) 0, baseSequence);
+    builder.setProducer(producerId, /* producerEpoch= */ (short) 0, baseSequence);
     return this;
   }
 

@@ -26,14 +26,14 @@ class SettingNameValidatorTest {
         "tidemark.broker.idd | tidemark.broker.id",
         "tidemark.journal.os.flush-polici | tidemark.journal.os.flush-policy"
       })
-  void a_misspelled_setting_is_reported_with_a_suggestion(String slip, String closestMatch) {
-    IllegalArgumentException refused =
+  void a_misspelled_setting_is_reported_with_a_suggestion(String typo, String closestMatch) {
+    IllegalArgumentException rejection =
         assertThrows(
             IllegalArgumentException.class,
-            () -> SettingNameValidator.check(config(slip + " = 1")));
+            () -> SettingNameValidator.check(config(typo + " = 1")));
 
     assertEquals(
-        slip + " is not a setting; did you mean " + closestMatch + "?", refused.getMessage());
+        typo + " is not a setting; did you mean " + closestMatch + "?", rejection.getMessage());
   }
 
   @Test
@@ -42,13 +42,13 @@ class SettingNameValidatorTest {
     System.setProperty("tidemark.shop.region", "north");
     try {
       ConfigFactory.invalidateCaches();
-      IllegalArgumentException refused =
+      IllegalArgumentException rejection =
           assertThrows(
               IllegalArgumentException.class, () -> SettingNameValidator.check(config("")));
 
       assertEquals(
           "tidemark.storage.directry is not a setting; did you mean tidemark.storage.directory?",
-          refused.getMessage());
+          rejection.getMessage());
     } finally {
       System.clearProperty("tidemark.storage.directry");
       System.clearProperty("tidemark.shop.region");
@@ -58,7 +58,7 @@ class SettingNameValidatorTest {
 
   @Test
   void every_unknown_setting_is_reported() {
-    IllegalArgumentException refused =
+    IllegalArgumentException rejection =
         assertThrows(
             IllegalArgumentException.class,
             () ->
@@ -67,7 +67,7 @@ class SettingNameValidatorTest {
 
     assertEquals(
         "tidemark.another.thing is not a setting; tidemark.one.thing is not a setting",
-        refused.getMessage());
+        rejection.getMessage());
   }
 
   /**
@@ -82,12 +82,12 @@ class SettingNameValidatorTest {
 
   @Test
   void a_misspelled_setting_in_a_plugin_with_a_quoted_name_is_reported() {
-    IllegalArgumentException refused =
+    IllegalArgumentException rejection =
         assertThrows(
             IllegalArgumentException.class,
             () -> SettingNameValidator.check(config("tidemark.journal.\"my.own\".writer = 1")));
 
-    assertEquals("tidemark.journal.\"my.own\".writer is not a setting", refused.getMessage());
+    assertEquals("tidemark.journal.\"my.own\".writer is not a setting", rejection.getMessage());
   }
 
   @Test
@@ -126,7 +126,7 @@ class SettingNameValidatorTest {
 
   @Test
   void a_setting_of_a_missing_module_names_the_dependency() {
-    IllegalArgumentException refused =
+    IllegalArgumentException rejection =
         assertThrows(
             IllegalArgumentException.class,
             () -> SettingNameValidator.check(config("tidemark.kafka.port = 9092")));
@@ -134,6 +134,6 @@ class SettingNameValidatorTest {
     assertEquals(
         "The settings of tidemark.kafka need the dependency tidemark-kafka-protocol. If you build a"
             + " single jar, let the build merge all files named reference.conf",
-        refused.getMessage());
+        rejection.getMessage());
   }
 }

@@ -97,7 +97,7 @@ class StreamIndexTest {
 
   @Test
   void a_checkpoint_with_a_repeated_entry_is_rejected() throws IOException {
-    long[] full = new long[16 * StreamIndex.WORDS];
+    long[] full = new long[16 * StreamIndex.LONGS_PER_SLOT];
     Arrays.fill(full, 1);
     byte[] bytes = bytesOf(new StreamIndex(new UUID(1, 1), full, 16), new byte[0]);
 

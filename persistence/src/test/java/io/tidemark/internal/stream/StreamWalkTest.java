@@ -42,12 +42,16 @@ class StreamWalkTest {
   }
 
   private StreamPage read(StreamWalk walk) throws IOException {
-    return walk.read(offset -> offset < log.firstKey() ? null : log.floorEntry(offset).getValue());
+    return walk.readPage(
+        offset -> offset < log.firstKey() ? null : log.floorEntry(offset).getValue());
   }
 
   private List<Long> offsets(long minNumber, int maxBytes) throws IOException {
     List<Long> found = new ArrayList<>();
-    for (var walk = new StreamWalk(end - 1, /* minOffset= */ 0, minNumber, maxBytes, /* maxValueBytes= */ 100); !walk.hasEnded(); ) {
+    for (var walk =
+            new StreamWalk(
+                end - 1, /* minOffset= */ 0, minNumber, maxBytes, /* maxValueBytes= */ 100);
+        !walk.hasEnded(); ) {
       StreamPage page = read(walk);
       page.records().forEach(it -> found.add(it.offset()));
       walk = walk.after(page);
@@ -84,7 +88,14 @@ class StreamWalkTest {
     append("a", /* previous= */ 9, /* number= */ 5, /* keepFrom= */ 0);
 
     for (long head : new long[] {5, 7, 9}) {
-      assertNull(read(new StreamWalk(head, /* minOffset= */ 0, /* minSequenceNr= */ 0, /* maxBytes= */ 1 << 20, /* maxValueBytes= */ 100)));
+      assertNull(
+          read(
+              new StreamWalk(
+                  head,
+                  /* minOffset= */ 0,
+                  /* minSequenceNr= */ 0,
+                  /* maxBytes= */ 1 << 20,
+                  /* maxValueBytes= */ 100)));
     }
   }
 
@@ -92,7 +103,15 @@ class StreamWalkTest {
   void values_are_truncated_to_the_size_limit_and_the_record_keeps_its_key() throws IOException {
     appendHistory(2);
 
-    Record oldest = read(new StreamWalk(/* offset= */ 3, /* minOffset= */ 0, /* minSequenceNr= */ 0, /* maxBytes= */ 1 << 20, /* maxValueBytes= */ 10)).records().get(1);
+    Record oldest =
+        read(new StreamWalk(
+                /* offset= */ 3,
+                /* minOffset= */ 0,
+                /* minSequenceNr= */ 0,
+                /* maxBytes= */ 1 << 20,
+                /* maxValueBytes= */ 10))
+            .records()
+            .get(1);
 
     assertEquals(10, oldest.value().remaining());
     assertEquals(UTF_8.encode("a"), oldest.key());

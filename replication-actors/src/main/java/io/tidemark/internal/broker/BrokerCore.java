@@ -2,12 +2,11 @@ package io.tidemark.internal.broker;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
-import io.tidemark.internal.clock.AgreedClock;
-import java.util.Optional;
+
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.broker.BrokerEffect.AskController;
 import io.tidemark.internal.broker.BrokerEffect.Report;
+import io.tidemark.internal.broker.BrokerEffect.SendToController;
+import io.tidemark.internal.clock.AgreedClock;
 import io.tidemark.internal.clock.AgreedTimeOffsets;
 import io.tidemark.internal.controller.config.FeatureLevelChanges;
 import io.tidemark.internal.metadata.FeaturesImage;
@@ -36,16 +35,17 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Makes the decisions of a node's broker, which manages the node's partition replicas. It registers
  * with the controller, sends heartbeats, starts and removes replicas as the cluster metadata
  * changes, reacts to log and disk failures, and forwards requests to the controller.
  *
- * <p>The controller does not send its decisions to the replicas. When it elects a partition leader or changes an ISR,
- * it writes a record to the metadata log. Each broker sees that record once it is committed, and
- * sends its own replica a {@link PartitionView}, which has the partition's leader, ISR and settings.
- * The replica then leads or follows accordingly.
+ * <p>The controller does not send its decisions to the replicas. When it elects a partition leader
+ * or changes an ISR, it writes a record to the metadata log. Each broker sees that record once it
+ * is committed, and sends its own replica a {@link PartitionView}, which has the partition's
+ * leader, ISR and settings. The replica then leads or follows accordingly.
  *
  * <p>This class turns each {@link BrokerInput} into a list of effects and has no clock, randomness
  * or I/O of its own, so the same code runs in {@code BrokerActor} and in the simulator. Start with
@@ -53,19 +53,19 @@ import java.util.function.Supplier;
  */
 public final class BrokerCore {
   /** The interval between {@link BrokerInput.TimePassed} inputs while the broker is busy. */
-  public static final long TICK_NANOS = BrokerTickSchedule.BUSY_NANOS;
+  public static final long TICK_NANOS = BrokerTickSchedule.BUSY_INTERVAL_NANOS;
 
   /** The interval at which a report of a storage problem is repeated if it gets no response. */
-  private static final long REPORT_AGAIN_NANOS = SECONDS.toNanos(1);
+  private static final long REPORT_RETRY_NANOS = SECONDS.toNanos(1);
 
   /** The pause after the response to such a report, in which its result can reach the metadata. */
-  private static final long ASK_AGAIN_NANOS = MILLISECONDS.toNanos(100);
+  private static final long REPORT_BACKOFF_NANOS = MILLISECONDS.toNanos(100);
 
   /**
    * The minimum time between requests to create an internal topic, which lets the controller
    * respond first.
    */
-  private static final long CREATE_AGAIN_NANOS = SECONDS.toNanos(2);
+  private static final long TOPIC_CREATION_INTERVAL_NANOS = SECONDS.toNanos(2);
 
   /**
    * The identity, settings and disk contents with which a broker starts.
@@ -73,7 +73,8 @@ public final class BrokerCore {
    * @param registration the request with which this broker registers with the controller
    * @param stored the partitions that have a log on this broker's disk
    * @param quarantined the partitions whose damaged log has been moved to the quarantine folder
-   * @param voters the number of voters in the controller quorum, which is the minimum number of brokers
+   * @param voterCount the number of voters in the controller quorum, which is the minimum number of
+   *     brokers
    * @param flushTimeMaxMs how long a write or flush may last before the disk counts as hanging
    * @param uuids generates the random IDs of registrations and topics
    */
@@ -81,17 +82,17 @@ public final class BrokerCore {
       RegisterBroker registration,
       Collection<PartitionId> stored,
       Collection<PartitionId> quarantined,
-      int voters,
+      int voterCount,
       long flushTimeMaxMs,
       Supplier<UUID> uuids) {}
 
-  private final int voters;
+  private final int voterCount;
   private final Supplier<UUID> uuids;
   private final BrokerLifecycle lifecycle;
   private final PartitionViewTracker views;
   private final LogFailureTracker logFailures;
   private final DamagedLogRepairer repairs;
-  private final DiskHealthMonitor disk;
+  private final DiskHealthMonitor diskHealth;
   private final ControllerRequestForwarder forwarder;
   private final BrokerMetadataCache metadataCache = new BrokerMetadataCache();
   private final ReadinessReporter readiness;
@@ -104,167 +105,170 @@ public final class BrokerCore {
   /** The latest committed cluster metadata that this broker has received. */
   private MetadataImage image = MetadataImage.EMPTY;
 
-  private final RequestIdGenerator ids = new RequestIdGenerator(1);
+  private final RequestIdGenerator requestIds = new RequestIdGenerator(1);
 
   // The last report of storage problems that was sent to the controller, and its retries.
-  private final RetryState reporting = new RetryState(ids);
+  private final RetryState reportRetry = new RetryState(requestIds);
   private @Nullable ControllerRequest lastReport;
 
-  private long resignAt;
-  private long createInternalAt;
+  private long nextResignRequestNanos;
+  private long nextTopicCreationNanos;
 
   /** Whether a controlled shutdown has been requested, and its completion not yet announced. */
-  private boolean leaveRequested;
+  private boolean isShutdownPending;
 
-  private @Nullable ControllerResponse lastRefusal;
+  private @Nullable ControllerResponse lastLoggedRejection;
 
   public BrokerCore(Setup setup) {
     int self = setup.registration().brokerId();
-    this.voters = setup.voters();
+    this.voterCount = setup.voterCount();
     this.uuids = setup.uuids();
-    this.lifecycle = new BrokerLifecycle(setup.registration(), ids);
-    this.views = new PartitionViewTracker(self, setup.stored(), this::mayTake);
+    this.lifecycle = new BrokerLifecycle(setup.registration(), requestIds);
+    this.views = new PartitionViewTracker(self, setup.stored(), this::mayApplyView);
     this.logFailures = new LogFailureTracker(self);
     this.repairs = new DamagedLogRepairer(self, setup.quarantined());
-    this.disk = new DiskHealthMonitor(self, MILLISECONDS.toNanos(setup.flushTimeMaxMs()));
-    this.forwarder = new ControllerRequestForwarder(ids);
-    this.readiness = new ReadinessReporter(self, voters);
+    this.diskHealth = new DiskHealthMonitor(self, MILLISECONDS.toNanos(setup.flushTimeMaxMs()));
+    this.forwarder = new ControllerRequestForwarder(requestIds);
+    this.readiness = new ReadinessReporter(self, voterCount);
   }
 
   /**
    * Handles one input, and returns the effects that the caller must execute in order.
    *
-   * @param now the time on a monotonic clock, which must not be negative
+   * @param nowNanos the time on a monotonic clock, which must not be negative
    */
-  public List<BrokerEffect> on(BrokerInput input, long now) {
-    List<BrokerEffect> out = new ArrayList<>();
+  public List<BrokerEffect> on(BrokerInput input, long nowNanos) {
+    List<BrokerEffect> effects = new ArrayList<>();
     if (input instanceof BrokerInput.MetadataChanged changed) {
-      metadataChanged(changed.change().since(image), now, out);
+      handleMetadataChange(changed.change().since(image), nowNanos, effects);
     } else if (input instanceof BrokerInput.TimePassed) {
-      timePassed(now, out);
+      runDueWork(nowNanos, effects);
     } else if (input instanceof BrokerInput.ControllerMoved moved) {
-      controllerMoved(moved, now, out);
-    } else if (input instanceof BrokerInput.ControllerAnswered received) {
-      answered(received.requestId(), received.response(), now, out);
+      handleControllerChange(moved, nowNanos, effects);
+    } else if (input instanceof BrokerInput.ControllerResponded received) {
+      handleControllerResponse(received.requestId(), received.response(), nowNanos, effects);
     } else if (input instanceof BrokerInput.ClockRead reading) {
-      handleClockReading(reading.wallClockMs(), now, out);
+      handleClockReading(reading.wallClockMs(), nowNanos, effects);
     } else if (input instanceof BrokerInput.StandbysLoaded standbys) {
-      lifecycle.setLoaded(standbys.partitions(), standbys.calling());
-    } else if (input instanceof BrokerInput.LeaveRequested) {
-      beginControlledShutdown(now, out);
-    } else if (input instanceof BrokerInput.Requested received) {
-      requested(received.token(), received.request(), now, out);
+      lifecycle.setStandbyStatus(standbys.partitions(), standbys.withExternalCalls());
+    } else if (input instanceof BrokerInput.ShutdownRequested) {
+      beginControlledShutdown(nowNanos, effects);
+    } else if (input instanceof BrokerInput.ForwardRequested received) {
+      forwardToController(received.token(), received.request(), nowNanos, effects);
     } else if (input instanceof BrokerInput.TopicRequested lookup) {
-      autoCreateTopic(lookup.topic(), now, out);
+      maybeCreateInternalTopic(lookup.topic(), nowNanos, effects);
     } else if (input instanceof BrokerInput.PeerDied died) {
-      reportDead(died.brokerId(), died.incarnation(), now, out);
+      reportDeadBroker(died.brokerId(), died.incarnation(), nowNanos, effects);
     } else {
-      handleStorageInput(input, now, out);
+      handleStorageInput(input, nowNanos, effects);
     }
-    ticks.ran(input, out, now);
-    return out;
+    ticks.recordActivity(input, effects, nowNanos);
+    return effects;
   }
 
   /** Handles the inputs about the disk's health, and about deleting and repairing logs. */
-  private void handleStorageInput(BrokerInput input, long now, List<BrokerEffect> out) {
+  private void handleStorageInput(BrokerInput input, long nowNanos, List<BrokerEffect> effects) {
     if (input instanceof BrokerInput.ReplicaErased erased) {
-      erased(erased.partition(), out);
+      handleLogErased(erased.partition(), effects);
     } else if (input instanceof BrokerInput.DiskChecked check) {
-      diskChecked(check, now, out);
+      handleDiskCheck(check, nowNanos, effects);
     } else if (input instanceof BrokerInput.RepairProgressed progress) {
-      repairProgressed(progress, now, out);
+      handleRepairProgress(progress, nowNanos, effects);
     } else if (input instanceof BrokerInput.RangeRequested request) {
-      DamagedLogRepairer.supply(request, image, out);
+      DamagedLogRepairer.handleRangeRequest(request, image, effects);
     } else if (input instanceof BrokerInput.RangeFetched response) {
-      repairs.fetched(response, image, now, out);
+      repairs.handleRangeResponse(response, image, nowNanos, effects);
     } else if (input instanceof BrokerInput.LogQuarantined log) {
-      logQuarantined(log.partition(), now, out);
+      handleLogQuarantined(log.partition(), nowNanos, effects);
     } else {
       throw new IllegalArgumentException("unknown input " + input);
     }
   }
 
-  /** Handles a notice from one of this broker's replicas, and returns the effects like {@link #on}. */
-  public List<BrokerEffect> noticed(ReplicaNotice notice, long now) {
-    List<BrokerEffect> out = new ArrayList<>();
-    ticks.busy(now);
-    if (notice instanceof ReplicaNotice.ViewTaken applied) {
-      views.confirmed(applied.partition(), applied.view());
+  /**
+   * Handles a notice from one of this broker's replicas, and returns the effects like {@link #on}.
+   */
+  public List<BrokerEffect> handleReplicaNotice(ReplicaNotice notice, long nowNanos) {
+    List<BrokerEffect> effects = new ArrayList<>();
+    ticks.markBusy(nowNanos);
+    if (notice instanceof ReplicaNotice.ViewReceived applied) {
+      views.recordConfirmation(applied.partition(), applied.view());
       // The number of unconfirmed views is limited, so another view may have been waiting.
-      sendViews(now, out);
+      sendViews(nowNanos, effects);
     } else if (notice instanceof ReplicaNotice.ReplicaRemoved removed) {
-      replicaRemoved(removed, out);
+      handleReplicaRemoved(removed, effects);
     } else if (notice instanceof ReplicaNotice.ReplicaFailed failure) {
-      replicaFailed(failure, now, out);
+      handleReplicaFailed(failure, nowNanos, effects);
     } else if (notice instanceof ReplicaNotice.ReplicaRecovered recovered) {
-      replicaRecovered(recovered.partition(), now, out);
+      handleReplicaRecovered(recovered.partition(), nowNanos, effects);
     } else if (notice instanceof ReplicaNotice.DiskIsSlow) {
-      disk.onSlowWrite(now);
+      diskHealth.handleSlowWrite(nowNanos);
     } else if (notice instanceof ReplicaNotice.DamageFound damage) {
-      damageFound(damage, now, out);
+      handleDamageFound(damage, nowNanos, effects);
     } else {
       throw new IllegalArgumentException("unknown notice " + notice);
     }
-    return out;
+    return effects;
   }
 
   /**
-   * Does all periodic work and all retries that are due. This runs on each tick, and after the inputs
-   * that make such work due at once.
+   * Does all periodic work and all retries that are due. This runs on each tick, and after the
+   * inputs that make such work due at once.
    */
-  private void timePassed(long now, List<BrokerEffect> out) {
-    maybeRegisterOrHeartbeat(now, out);
-    reportReplicas(now, out);
-    forwarder.timePassed(now, out);
-    repair(now, out);
-    restartFailedReplicas(now);
-    notifyReplicas(now, out);
-    if (!leaveRequested && !isGone()) {
-      readiness.report(image, brokerEpoch(), now).ifPresent(out::add);
+  private void runDueWork(long nowNanos, List<BrokerEffect> effects) {
+    maybeRegisterOrHeartbeat(nowNanos, effects);
+    maybeReportStorageStatus(nowNanos, effects);
+    forwarder.handleTimePassed(nowNanos, effects);
+    advanceRepairs(nowNanos, effects);
+    restartFailedReplicas(nowNanos);
+    reconcileReplicas(nowNanos, effects);
+    if (!isShutdownPending && !isShutDown()) {
+      readiness.nextReport(image, brokerEpoch(), nowNanos).ifPresent(effects::add);
     }
-    maybeCompleteShutdown(out);
+    maybeCompleteShutdown(effects);
   }
 
   // Applying the metadata to the replicas
 
-  private void metadataChanged(MetadataChange change, long now, List<BrokerEffect> out) {
+  private void handleMetadataChange(
+      MetadataChange change, long nowNanos, List<BrokerEffect> effects) {
     image = change.after();
-    metadataCache.imageChanged(image, self(), lifecycle.incarnation());
-    deletedTopics.changed(change);
-    views.changed(change);
-    logFailures.changed(change);
-    readiness.changed(change);
-    notifyReplicas(now, out);
+    metadataCache.handleMetadataChange(image, brokerId(), lifecycle.incarnation());
+    deletedTopics.handleMetadataChange(change);
+    views.handleMetadataChange(change);
+    logFailures.handleMetadataChange(change);
+    readiness.handleMetadataChange(change);
+    reconcileReplicas(nowNanos, effects);
   }
 
   /**
    * Brings the local replicas in line with the metadata: removes those that are no longer assigned
    * to this broker, and starts or updates the others.
    */
-  private void notifyReplicas(long now, List<BrokerEffect> out) {
-    if (isGone()) {
+  private void reconcileReplicas(long nowNanos, List<BrokerEffect> effects) {
+    if (isShutDown()) {
       return;
     }
     // A removal first stops the replica and then erases its log. Each of the two steps is repeated
     // until it is confirmed.
-    for (PartitionId partition : views.obsolete(image, brokerEpoch(), now)) {
+    for (PartitionId partition : views.pollRemovals(image, brokerEpoch(), nowNanos)) {
       if (views.isErasing(partition)) {
-        out.add(new BrokerEffect.EraseLog(partition, logsToKeep.contains(partition)));
+        effects.add(new BrokerEffect.EraseLog(partition, logsToKeep.contains(partition)));
       } else {
-        out.add(new BrokerEffect.Remove(partition));
+        effects.add(new BrokerEffect.RemoveReplica(partition));
       }
     }
-    sendViews(now, out);
+    sendViews(nowNanos, effects);
   }
 
   /** Sends a replica its leader, ISR and settings if they have changed or are still unconfirmed. */
-  private void sendViews(long now, List<BrokerEffect> out) {
-    if (isGone()) {
+  private void sendViews(long nowNanos, List<BrokerEffect> effects) {
+    if (isShutDown()) {
       // A view would start its replica again after the shutdown has stopped it.
       return;
     }
-    for (PartitionView view : views.due(image, brokerEpoch(), now).values()) {
-      out.add(new BrokerEffect.TakeView(view));
+    for (PartitionView view : views.pollViews(image, brokerEpoch(), nowNanos).values()) {
+      effects.add(new BrokerEffect.ApplyView(view));
     }
   }
 
@@ -272,16 +276,17 @@ public final class BrokerCore {
    * Returns whether a replica may be sent this view, which starts the replica if it is not running.
    * A recent failure, a repair or the deletion of its log can require it to stay stopped.
    */
-  private boolean mayTake(PartitionView view) {
-    return logFailures.mayTake(view)
-        && !repairs.holdsBack(view.partition())
+  private boolean mayApplyView(PartitionView view) {
+    return logFailures.mayApplyView(view)
+        && !repairs.blocksReplicaStart(view.partition())
         && !views.isErasing(view.partition());
   }
 
   /** Erases the log of a removed replica, now that the replica has stopped. */
-  private void replicaRemoved(ReplicaNotice.ReplicaRemoved removed, List<BrokerEffect> out) {
+  private void handleReplicaRemoved(
+      ReplicaNotice.ReplicaRemoved removed, List<BrokerEffect> effects) {
     PartitionId partition = removed.partition();
-    if (!views.stopped(partition)) {
+    if (!views.tryBeginErasing(partition)) {
       // The notice is a duplicate, or the partition has been assigned to this broker again.
       return;
     }
@@ -289,87 +294,94 @@ public final class BrokerCore {
       logsToKeep.add(partition);
       String message =
           "The replica of %s was removed from broker %s, but has committed records that its leader lacks. The broker moves its log to the folder 'kept' in its storage directory, and never deletes it";
-      out.add(Report.error(message.formatted(nameOf(partition), self())));
+      effects.add(Report.error(message.formatted(nameOf(partition), brokerId())));
     }
-    repairs.removed(partition, out);
-    out.add(new BrokerEffect.EraseLog(partition, logsToKeep.contains(partition)));
+    repairs.handleReplicaRemoved(partition, effects);
+    effects.add(new BrokerEffect.EraseLog(partition, logsToKeep.contains(partition)));
   }
 
   /** Forgets a removed replica once its log is erased, so that a new one can start in its place. */
-  private void erased(PartitionId partition, List<BrokerEffect> out) {
+  private void handleLogErased(PartitionId partition, List<BrokerEffect> effects) {
     logsToKeep.remove(partition);
-    views.removed(partition);
-    logFailures.removed(partition);
-    repairs.removed(partition, out);
+    views.completeRemoval(partition);
+    logFailures.remove(partition);
+    repairs.handleReplicaRemoved(partition, effects);
   }
 
   // Registration, heartbeats and controlled shutdown
 
-  private void maybeRegisterOrHeartbeat(long now, List<BrokerEffect> out) {
+  private void maybeRegisterOrHeartbeat(long nowNanos, List<BrokerEffect> effects) {
     // While no controller is reachable, the request is treated as lost and is repeated later.
     lifecycle
-        .due(image.nextOffset(), now)
-        .filter(attempt -> forwarder.isReachable())
-        .ifPresent(attempt -> out.add(new AskController(attempt.requestId(), attempt.request())));
+        .pollRequest(image.nextOffset(), nowNanos)
+        .filter(attempt -> forwarder.isControllerReachable())
+        .ifPresent(
+            attempt -> effects.add(new SendToController(attempt.requestId(), attempt.request())));
   }
 
-  /** Resends all outstanding requests to a new controller, because the old one may never respond. */
-  private void controllerMoved(
-      BrokerInput.ControllerMoved moved, long now, List<BrokerEffect> out) {
-    metadataCache.controllerMoved(moved.leader());
-    forwarder.controllerMoved(moved.reachable(), now, out);
+  /**
+   * Resends all outstanding requests to a new controller, because the old one may never respond.
+   */
+  private void handleControllerChange(
+      BrokerInput.ControllerMoved moved, long nowNanos, List<BrokerEffect> effects) {
+    metadataCache.setControllerId(moved.leader());
+    forwarder.handleControllerChange(moved.reachable(), nowNanos, effects);
     if (moved.reachable()) {
-      lifecycle.askAgain(now);
-      reporting.retryAt(now);
-      timePassed(now, out);
+      lifecycle.retryNow(nowNanos);
+      reportRetry.retryAt(nowNanos);
+      runDueWork(nowNanos, effects);
     }
   }
 
   /** Passes the controller's response to the part of the broker that sent the request. */
-  private void answered(
-      long requestId, ControllerResponse response, long now, List<BrokerEffect> out) {
-    if (reporting.awaits(requestId)) {
+  private void handleControllerResponse(
+      long requestId, ControllerResponse response, long nowNanos, List<BrokerEffect> effects) {
+    if (reportRetry.awaitsResponse(requestId)) {
       // Errors need no handling, because the report is repeated until the metadata reflects it.
-      reporting.end(now + ASK_AGAIN_NANOS);
+      reportRetry.complete(nowNanos + REPORT_BACKOFF_NANOS);
     } else if (lifecycle.awaits(requestId)) {
-      handleLifecycleResponse(requestId, response, now, out);
+      handleLifecycleResponse(requestId, response, nowNanos, effects);
     } else {
-      forwarder.answered(requestId, response, now, out);
+      forwarder.handleResponse(requestId, response, nowNanos, effects);
     }
   }
 
   /** Handles the controller's response to a registration or a heartbeat. */
   private void handleLifecycleResponse(
-      long requestId, ControllerResponse response, long now, List<BrokerEffect> out) {
+      long requestId, ControllerResponse response, long nowNanos, List<BrokerEffect> effects) {
     BrokerLifecycle.Phase previousPhase = lifecycle.phase();
     if (previousPhase == BrokerLifecycle.Phase.REGISTERING
         && response instanceof ControllerResponse.Failed rejection) {
-      reportRejection(rejection, out);
+      handleRejectedRegistration(rejection, effects);
     }
-    lifecycle.answered(requestId, response, anotherIncarnation(), now);
+    lifecycle.handleResponse(requestId, response, newIncarnationId(), nowNanos);
     if (lifecycle.phase() != previousPhase) {
-      if (isGone()) {
-        out.add(Report.info("Node %s has handed over its leaderships and stops".formatted(self())));
+      if (isShutDown()) {
+        effects.add(
+            Report.info("Node %s has handed over its leaderships and stops".formatted(brokerId())));
       }
       // Replicas start only once the broker knows its broker epoch, and the metadata with the
       // registration may have arrived before this response.
-      notifyReplicas(now, out);
+      reconcileReplicas(nowNanos, effects);
     }
-    timePassed(now, out);
+    runDueWork(nowNanos, effects);
   }
 
-  /** Logs why the controller rejects the registration, and tells the node if retries cannot help. */
-  private void reportRejection(ControllerResponse.Failed rejection, List<BrokerEffect> out) {
+  /**
+   * Logs why the controller rejects the registration, and tells the node if retries cannot help.
+   */
+  private void handleRejectedRegistration(
+      ControllerResponse.Failed rejection, List<BrokerEffect> effects) {
     ErrorCode error = rejection.error();
-    boolean needsAttention = isPermanentRejection(error) || isTemporary(error);
+    boolean needsAttention = isPermanentRejection(error) || isTemporaryRejection(error);
     // The registration is retried several times a second, so log each reason only once.
-    if (!needsAttention || rejection.equals(lastRefusal)) {
+    if (!needsAttention || rejection.equals(lastLoggedRejection)) {
       return;
     }
-    lastRefusal = rejection;
-    out.add(Report.error("the controller rejects this broker: " + rejection.message()));
+    lastLoggedRejection = rejection;
+    effects.add(Report.error("the controller rejects this broker: " + rejection.message()));
     if (isPermanentRejection(error)) {
-      out.add(new BrokerEffect.RegistrationRejected(error, rejection.message()));
+      effects.add(new BrokerEffect.RegistrationRejected(error, rejection.message()));
     }
   }
 
@@ -380,7 +392,7 @@ public final class BrokerCore {
   }
 
   /** Returns whether a registration is rejected only until another node stops or restarts. */
-  private static boolean isTemporary(ErrorCode error) {
+  private static boolean isTemporaryRejection(ErrorCode error) {
     return error == ErrorCode.DUPLICATE_BROKER_REGISTRATION
         || error == ErrorCode.INCONSISTENT_VOTER_SET;
   }
@@ -389,7 +401,7 @@ public final class BrokerCore {
    * Generates the incarnation ID to use if this broker has to register again. Its lower 64 bits
    * identify the process, and stay the same.
    */
-  private UUID anotherIncarnation() {
+  private UUID newIncarnationId() {
     UUID random = uuids.get();
     return new UUID(
         random.getMostSignificantBits() ^ random.getLeastSignificantBits(),
@@ -397,24 +409,28 @@ public final class BrokerCore {
   }
 
   /** Records the wall clock for the next heartbeat, and logs if it drifts from the other nodes'. */
-  private void handleClockReading(long wallClockMs, long now, List<BrokerEffect> out) {
+  private void handleClockReading(long wallClockMs, long nowNanos, List<BrokerEffect> effects) {
     AgreedClock clock = lifecycle.clock;
-    clock.read(wallClockMs, now).ifPresent(message -> out.add(new Report(clock.isWrong(), message)));
+    clock
+        .recordWallClock(wallClockMs, nowNanos)
+        .ifPresent(message -> effects.add(new Report(clock.isSkewed(), message)));
   }
 
   /** Asks the controller, through the heartbeats, to move this broker's leaderships elsewhere. */
-  private void beginControlledShutdown(long now, List<BrokerEffect> out) {
-    leaveRequested = true;
-    lifecycle.leave(now);
-    timePassed(now, out);
+  private void beginControlledShutdown(long nowNanos, List<BrokerEffect> effects) {
+    isShutdownPending = true;
+    lifecycle.beginShutdown(nowNanos);
+    runDueWork(nowNanos, effects);
   }
 
   /** Stops the replicas once the controller has allowed the requested shutdown. */
-  private void maybeCompleteShutdown(List<BrokerEffect> out) {
-    if (isGone() && leaveRequested) {
-      leaveRequested = false;
-      views.started().forEach(partition -> out.add(new BrokerEffect.Stop(partition)));
-      out.add(new BrokerEffect.Left());
+  private void maybeCompleteShutdown(List<BrokerEffect> effects) {
+    if (isShutDown() && isShutdownPending) {
+      isShutdownPending = false;
+      views
+          .startedReplicas()
+          .forEach(partition -> effects.add(new BrokerEffect.StopReplica(partition)));
+      effects.add(new BrokerEffect.ShutdownCompleted());
     }
   }
 
@@ -425,28 +441,35 @@ public final class BrokerCore {
    * controller. A request that is too new for the cluster's feature level is rejected here, because
    * a controller of an older release would never respond to it.
    */
-  private void requested(long token, ControllerRequest request, long now, List<BrokerEffect> out) {
+  private void forwardToController(
+      long token, ControllerRequest request, long nowNanos, List<BrokerEffect> effects) {
     int requiredLevel = RequiredFeatureLevel.of(request);
-    FeaturesImage features = image.versions();
+    FeaturesImage features = image.features();
     boolean isTooNew =
-        metadataCache.isCurrent() && !features.allows(requiredLevel) && requiredLevel > features.commonLevel();
+        metadataCache.isCurrent()
+            && !features.allows(requiredLevel)
+            && requiredLevel > features.commonLevel();
     if (isTooNew) {
       String requestName = request.getClass().getSimpleName();
-      out.add(new BrokerEffect.Answer(token, FeatureLevelChanges.tooEarly(requestName, requiredLevel, features)));
+      effects.add(
+          new BrokerEffect.Respond(
+              token, FeatureLevelChanges.rejectForLowLevel(requestName, requiredLevel, features)));
     } else {
-      forwarder.ask(token, request, now, out);
+      forwarder.forward(token, request, nowNanos, effects);
     }
   }
 
   /** Creates an internal topic, such as that of consumer groups, when a client first needs it. */
-  private void autoCreateTopic(@Nullable String topic, long now, List<BrokerEffect> out) {
+  private void maybeCreateInternalTopic(
+      @Nullable String topic, long nowNanos, List<BrokerEffect> effects) {
     if (topic == null || !TopicName.INTERNAL.contains(topic)) {
       return;
     }
-    if (metadataCache.lacks(topic) && now >= createInternalAt) {
-      createInternalAt = now + CREATE_AGAIN_NANOS;
-      var request = new CreateInternalTopic(topic, uuids.get(), CreateInternalTopic.PARTITIONS, voters);
-      forwarder.ask(ControllerRequestForwarder.NO_TOKEN, request, now, out);
+    if (metadataCache.mayLackTopic(topic) && nowNanos >= nextTopicCreationNanos) {
+      nextTopicCreationNanos = nowNanos + TOPIC_CREATION_INTERVAL_NANOS;
+      var request =
+          new CreateInternalTopic(topic, uuids.get(), CreateInternalTopic.PARTITIONS, voterCount);
+      forwarder.forward(ControllerRequestForwarder.NO_TOKEN, request, nowNanos, effects);
     }
   }
 
@@ -454,124 +477,138 @@ public final class BrokerCore {
    * Tells the controller that another broker's process has exited, so that the failover need not
    * wait for missed heartbeats.
    */
-  private void reportDead(int brokerId, UUID incarnation, long now, List<BrokerEffect> out) {
-    forwarder.ask(ControllerRequestForwarder.NO_TOKEN, new BrokerDied(brokerId, incarnation), now, out);
+  private void reportDeadBroker(
+      int brokerId, UUID incarnation, long nowNanos, List<BrokerEffect> effects) {
+    forwarder.forward(
+        ControllerRequestForwarder.NO_TOKEN,
+        new BrokerDied(brokerId, incarnation),
+        nowNanos,
+        effects);
   }
 
   // Failed logs and degraded disks
 
   /** Takes a replica offline because its log has failed, and schedules its restart. */
-  private void replicaFailed(
-      ReplicaNotice.ReplicaFailed failure, long now, List<BrokerEffect> out) {
+  private void handleReplicaFailed(
+      ReplicaNotice.ReplicaFailed failure, long nowNanos, List<BrokerEffect> effects) {
     PartitionId partition = failure.partition();
     if (failure.damaged()) {
-      repairs.failed(partition);
+      repairs.recordStoppedByDamage(partition);
     }
-    boolean isNewFailure = logFailures.failed(partition, failure.ledEpoch(), failure.reason(), now);
+    boolean isNewFailure =
+        logFailures.recordFailure(partition, failure.ledEpoch(), failure.reason(), nowNanos);
     if (isNewFailure) {
       String message =
           "Replica of %s on broker %s is offline because its log failed: %s. All other replicas"
               + " keep working. The broker retries this one after 1 s, then less often, up to once"
               + " a minute";
-      out.add(Report.error(message.formatted(nameOf(partition), self(), failure.reason())));
+      effects.add(Report.error(message.formatted(nameOf(partition), brokerId(), failure.reason())));
     }
-    reportReplicas(now, out);
+    maybeReportStorageStatus(nowNanos, effects);
   }
 
   /** Restarts the failed replicas whose backoff has expired, by having their views sent again. */
-  private void restartFailedReplicas(long now) {
-    for (PartitionId partition : logFailures.dueForRestart(now)) {
-      if (!repairs.hasBegun(partition)) {
-        views.forget(partition);
+  private void restartFailedReplicas(long nowNanos) {
+    for (PartitionId partition : logFailures.pollRestarts(nowNanos)) {
+      if (!repairs.isBeingQuarantined(partition)) {
+        views.scheduleResend(partition);
       }
     }
   }
 
   /** Records that a replica has recovered its log, at its first start or after a failure. */
-  private void replicaRecovered(PartitionId partition, long now, List<BrokerEffect> out) {
-    repairs.recovered(partition);
-    if (repairs.hasBegun(partition)) {
+  private void handleReplicaRecovered(
+      PartitionId partition, long nowNanos, List<BrokerEffect> effects) {
+    repairs.recordRecovery(partition);
+    if (repairs.isBeingQuarantined(partition)) {
       // The log is about to be replaced by an empty one, so the replica must stay offline.
       return;
     }
-    boolean wasOffline = logFailures.recovered(partition, now);
+    boolean wasOffline = logFailures.recordRecovery(partition, nowNanos);
     if (wasOffline) {
       String message = "Replica of %s on broker %s is online again: its log was recovered";
-      out.add(Report.info(message.formatted(nameOf(partition), self())));
+      effects.add(Report.info(message.formatted(nameOf(partition), brokerId())));
     }
   }
 
   /** Reacts to the periodic check of whether the disk is full or its writes hang. */
-  private void diskChecked(BrokerInput.DiskChecked check, long now, List<BrokerEffect> out) {
-    boolean hasHealthChanged = disk.checked(check, now, out);
+  private void handleDiskCheck(
+      BrokerInput.DiskChecked check, long nowNanos, List<BrokerEffect> effects) {
+    boolean hasHealthChanged = diskHealth.update(check, nowNanos, effects);
     if (hasHealthChanged) {
-      logFailures.changed();
+      logFailures.scheduleRecheck();
     }
     if (check.full()) {
-      repairs.makeRoom(now, out);
+      repairs.trimQuarantinedLogs(nowNanos, effects);
     }
-    if (disk.hasNewSpace(check)) {
-      logFailures.retryAll(now);
+    if (diskHealth.detectFreedSpace(check)) {
+      logFailures.retryAll(nowNanos);
     }
     // The metadata log is on the same disk. If this node stayed the controller, it could not commit
     // the records that move its partition leaderships to healthy brokers.
-    boolean isController = forwarder.isReachable() && metadataCache.controller() == self();
-    if (isController && disk.isUnfitForController() && now >= resignAt) {
-      resignAt = now + REPORT_AGAIN_NANOS;
-      out.add(new AskController(ids.next(), new ResignController(self())));
+    boolean isController =
+        forwarder.isControllerReachable() && metadataCache.controllerId() == brokerId();
+    if (isController && diskHealth.isUnfitForController() && nowNanos >= nextResignRequestNanos) {
+      nextResignRequestNanos = nowNanos + REPORT_RETRY_NANOS;
+      effects.add(new SendToController(requestIds.next(), new ResignController(brokerId())));
     }
   }
 
   /**
-   * Tells the controller of failed and recovered replicas, or asks it to move leaderships away from a
-   * degraded disk. The report is derived from what the metadata does not show yet, so a report that
-   * is lost in a controller failover is sent again.
+   * Tells the controller of failed and recovered replicas, or asks it to move leaderships away from
+   * a degraded disk. The report is derived from what the metadata does not show yet, so a report
+   * that is lost in a controller failover is sent again.
    */
-  private void reportReplicas(long now, List<BrokerEffect> out) {
+  private void maybeReportStorageStatus(long nowNanos, List<BrokerEffect> effects) {
     boolean isRegistered = brokerEpoch() >= 0;
-    if (!reporting.isDue(now) || !forwarder.isReachable() || !isRegistered) {
+    if (!reportRetry.isDue(nowNanos) || !forwarder.isControllerReachable() || !isRegistered) {
       return;
     }
     logFailures
-        .unreported(image, brokerEpoch(), repairs, disk)
+        .nextReport(image, brokerEpoch(), repairs, diskHealth)
         .map(ControllerRequest.class::cast)
-        .or(() -> disk.handOver(image, brokerEpoch()))
-        .ifPresent(report -> sendStorageReport(report, now, out));
+        .or(() -> diskHealth.handoverRequest(image, brokerEpoch()))
+        .ifPresent(report -> sendStorageReport(report, nowNanos, effects));
   }
 
-  private void sendStorageReport(ControllerRequest report, long now, List<BrokerEffect> out) {
+  private void sendStorageReport(
+      ControllerRequest report, long nowNanos, List<BrokerEffect> effects) {
     if (!report.equals(lastReport)) {
       // Use a new request ID, so that the previous report's response does not count for this one.
-      reporting.end(now);
+      reportRetry.complete(nowNanos);
     }
     lastReport = report;
-    long requestId = reporting.send(now + REPORT_AGAIN_NANOS);
-    out.add(new AskController(requestId, report));
+    long requestId = reportRetry.beginAttempt(nowNanos + REPORT_RETRY_NANOS);
+    effects.add(new SendToController(requestId, report));
   }
 
   // Repairing damaged logs
 
   /** Schedules the repair of a log in which corrupt records have been found. */
-  private void damageFound(ReplicaNotice.DamageFound damage, long now, List<BrokerEffect> out) {
+  private void handleDamageFound(
+      ReplicaNotice.DamageFound damage, long nowNanos, List<BrokerEffect> effects) {
     PartitionId partition = damage.partition();
-    boolean isNewDamage = repairs.found(partition);
+    boolean isNewDamage = repairs.recordDamage(partition);
     if (isNewDamage) {
-      logFailures.changed();
+      logFailures.scheduleRecheck();
       String message =
           "Log of %s on broker %s is damaged: %s. The broker repairs it from the other replicas";
-      out.add(Report.error(message.formatted(nameOf(partition), self(), damage.reason())));
-      reportReplicas(now, out);
+      effects.add(Report.error(message.formatted(nameOf(partition), brokerId(), damage.reason())));
+      maybeReportStorageStatus(nowNanos, effects);
     }
   }
 
-  /** Continues the repair of damaged logs, and marks those as failed that must be replaced whole. */
-  private void repair(long now, List<BrokerEffect> out) {
+  /**
+   * Continues the repair of damaged logs, and marks those as failed that must be replaced whole.
+   */
+  private void advanceRepairs(long nowNanos, List<BrokerEffect> effects) {
     if (!views.isCurrent(image, brokerEpoch())) {
       // Outdated metadata could cause a log to be replaced that is by now the last complete copy.
       return;
     }
-    for (PartitionId partition : repairs.step(image, now, out)) {
-      logFailures.failed(partition, /* ledEpoch= */ -1, "its log is damaged and is being restored", now);
+    for (PartitionId partition : repairs.advance(image, nowNanos, effects)) {
+      logFailures.recordFailure(
+          partition, /* ledEpoch= */ -1, "its log is damaged and is being restored", nowNanos);
     }
   }
 
@@ -579,16 +616,17 @@ public final class BrokerCore {
    * Handles the result of one repair step. The replica goes offline if the repair needs exclusive
    * access to its log, and restarts once the log is repaired.
    */
-  private void repairProgressed(
-      BrokerInput.RepairProgressed progress, long now, List<BrokerEffect> out) {
-    boolean hasAttemptEnded = repairs.onProgress(progress, image, now, out);
+  private void handleRepairProgress(
+      BrokerInput.RepairProgressed progress, long nowNanos, List<BrokerEffect> effects) {
+    boolean hasAttemptEnded = repairs.handleProgress(progress, image, nowNanos, effects);
     if (!hasAttemptEnded) {
       return;
     }
-    logFailures.changed();
+    logFailures.scheduleRecheck();
     PartitionId partition = progress.partition();
-    if (repairs.stopsReplica(partition)) {
-      logFailures.failed(partition, /* ledEpoch= */ -1, "its log is damaged and is being repaired", now);
+    if (repairs.needsReplicaStopped(partition)) {
+      logFailures.recordFailure(
+          partition, /* ledEpoch= */ -1, "its log is damaged and is being repaired", nowNanos);
     } else if (!repairs.isDamaged(partition) && logFailures.failureOf(partition) != null) {
       restartWithoutBackoff(partition);
     }
@@ -598,10 +636,11 @@ public final class BrokerCore {
    * Restarts a replica with an empty log after its damaged log has been moved aside. The replica
    * then copies its leader's log like any new follower.
    */
-  private void logQuarantined(PartitionId partition, long now, List<BrokerEffect> out) {
-    repairs.onQuarantined(partition);
+  private void handleLogQuarantined(
+      PartitionId partition, long nowNanos, List<BrokerEffect> effects) {
+    repairs.recordQuarantined(partition);
     PartitionState state = image.partition(partition);
-    if (state == null || !state.replicas().contains(self())) {
+    if (state == null || !state.replicas().contains(brokerId())) {
       // The replica is being removed.
       return;
     }
@@ -609,13 +648,13 @@ public final class BrokerCore {
     String message =
         "Log of %s on broker %s was damaged and is being restored from broker %s. The old log"
             + " is kept until the new one is in sync";
-    out.add(Report.info(message.formatted(nameOf(partition), self(), state.leader())));
-    notifyReplicas(now, out);
+    effects.add(Report.info(message.formatted(nameOf(partition), brokerId(), state.leader())));
+    reconcileReplicas(nowNanos, effects);
   }
 
   private void restartWithoutBackoff(PartitionId partition) {
-    logFailures.startNow(partition);
-    views.forget(partition);
+    logFailures.skipBackoff(partition);
+    views.scheduleResend(partition);
   }
 
   // Queries
@@ -624,8 +663,8 @@ public final class BrokerCore {
    * Returns how long the caller may wait before it sends {@link BrokerInput.TimePassed}. Call this
    * after each input, because any input can shorten the wait.
    */
-  public long nanosToTick(long now) {
-    return ticks.nanosToNext(lifecycle.dueAt(), now);
+  public long nanosUntilNextTick(long nowNanos) {
+    return ticks.nanosUntilNextTick(lifecycle.nextRequestNanos(), nowNanos);
   }
 
   /**
@@ -633,13 +672,13 @@ public final class BrokerCore {
    *
    * @param name the topic's name, or null to describe only the brokers
    */
-  public TopicDescribed describe(@Nullable String name) {
-    return metadataCache.describe(name);
+  public TopicDescribed describeTopic(@Nullable String name) {
+    return metadataCache.describeTopic(name);
   }
 
   /** Returns one page of the topics whose names sort after the given name. */
-  public TopicsListed topics(String after) {
-    return metadataCache.topics(after);
+  public TopicsListed listTopics(String after) {
+    return metadataCache.listTopics(after);
   }
 
   /** Returns a partition's name for log lines, even if its topic has recently been deleted. */
@@ -648,7 +687,7 @@ public final class BrokerCore {
   }
 
   /** Returns why this broker's replica of the partition is offline, or null if it is not. */
-  public @Nullable String failureOf(PartitionId partition) {
+  public @Nullable String offlineReasonOf(PartitionId partition) {
     if (image.isDeleted(partition)) {
       return "its topic was deleted";
     }
@@ -664,21 +703,23 @@ public final class BrokerCore {
   }
 
   /** Returns whether no forwarded request is waiting for the controller's response. */
-  public boolean hasAskedAll() {
+  public boolean isForwarderIdle() {
     return forwarder.isIdle();
   }
 
   /** Returns whether the controlled shutdown has finished, so that no replica starts any more. */
-  public boolean isGone() {
-    return lifecycle.phase() == BrokerLifecycle.Phase.GONE;
+  public boolean isShutDown() {
+    return lifecycle.phase() == BrokerLifecycle.Phase.SHUT_DOWN;
   }
 
   /** Returns how far the median of the nodes' wall clocks is from this node's monotonic clock. */
-  public AgreedTimeOffsets clock() {
+  public AgreedTimeOffsets clockOffsets() {
     return lifecycle.clock.offsets();
   }
 
-  /** Returns the random ID by which the controller recognizes this broker's current registration. */
+  /**
+   * Returns the random ID by which the controller recognizes this broker's current registration.
+   */
   public UUID incarnation() {
     return lifecycle.incarnation();
   }
@@ -688,7 +729,7 @@ public final class BrokerCore {
     return lifecycle.brokerEpoch();
   }
 
-  private int self() {
+  private int brokerId() {
     return lifecycle.brokerId();
   }
 }

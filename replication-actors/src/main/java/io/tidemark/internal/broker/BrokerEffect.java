@@ -21,26 +21,30 @@ public sealed interface BrokerEffect {
   }
 
   /** Sends a request to the leader of the quorum. */
-  record AskController(long requestId, ControllerRequest request) implements BrokerEffect {}
+  record SendToController(long requestId, ControllerRequest request) implements BrokerEffect {}
 
   /** Responds to the {@code BrokerInput.ForwardRequested} that has this token. */
-  record Answer(long token, ControllerResponse response) implements BrokerEffect {}
+  record Respond(long token, ControllerResponse response) implements BrokerEffect {}
 
   /** Gives a replica its metadata, and starts the replica if necessary. */
-  record TakeView(PartitionView view) implements BrokerEffect {}
-
-  /** Stops a replica that is no longer assigned to this broker. This effect is repeated until {@code ReplicaNotice.ReplicaRemoved} confirms it. */
-  record Remove(PartitionId partition) implements BrokerEffect {}
+  record ApplyView(PartitionView view) implements BrokerEffect {}
 
   /**
-   * Deletes a removed replica's log. This effect is repeated until {@code BrokerInput.ReplicaErased} confirms it.
+   * Stops a replica that is no longer assigned to this broker. This effect is repeated until {@code
+   * ReplicaNotice.ReplicaRemoved} confirms it.
+   */
+  record RemoveReplica(PartitionId partition) implements BrokerEffect {}
+
+  /**
+   * Deletes a removed replica's log. This effect is repeated until {@code
+   * BrokerInput.ReplicaErased} confirms it.
    *
    * @param keepsFiles whether the files move to the folder {@code kept}, for an operator to inspect
    */
   record EraseLog(PartitionId partition, boolean keepsFiles) implements LogFileEffect {}
 
   /** Stops a replica gracefully, and keeps its log. */
-  record Stop(PartitionId partition) implements BrokerEffect {}
+  record StopReplica(PartitionId partition) implements BrokerEffect {}
 
   /**
    * Moves a replica's log to a quarantine folder, so that the replica starts with an empty one. If
@@ -77,7 +81,7 @@ public sealed interface BrokerEffect {
   record DeleteQuarantined(PartitionId partition) implements LogFileEffect {}
 
   /** The broker leads no partition and is in no ISR, so it can stop. */
-  record Left() implements BrokerEffect {}
+  record ShutdownCompleted() implements BrokerEffect {}
 
   /**
    * This broker can never join: its directory is another cluster's, or its version is incompatible.
@@ -89,9 +93,9 @@ public sealed interface BrokerEffect {
    *
    * @param inHistory whether the message also appears among the cluster's recent events
    */
-  record Report(boolean error, String message, boolean inHistory) implements BrokerEffect {
-    public Report(boolean error, String message) {
-      this(error, message, /* inHistory= */ true);
+  record Report(boolean isError, String message, boolean inHistory) implements BrokerEffect {
+    public Report(boolean isError, String message) {
+      this(isError, message, /* inHistory= */ true);
     }
 
     public static Report error(String message) {
@@ -102,7 +106,10 @@ public sealed interface BrokerEffect {
       return new Report(/* isError= */ false, message);
     }
 
-    /** Creates a log line that is left out of the cluster's recent events, because those already show the change in more detail. */
+    /**
+     * Creates a log line that is left out of the cluster's recent events, because those already
+     * show the change in more detail.
+     */
     static Report logOnly(String message) {
       return new Report(/* isError= */ false, message, /* inHistory= */ false);
     }

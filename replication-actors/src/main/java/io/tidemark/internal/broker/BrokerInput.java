@@ -1,6 +1,5 @@
 package io.tidemark.internal.broker;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.repair.MissingRange;
 import io.tidemark.internal.log.repair.RepairProgress;
 import io.tidemark.internal.metadata.MetadataChange;
@@ -10,6 +9,7 @@ import io.tidemark.internal.protocol.controller.ControllerResponse;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An event to which a broker's decision logic, {@code BrokerCore}, reacts. Clock readings and the
@@ -28,17 +28,20 @@ public sealed interface BrokerInput {
    */
   record ControllerMoved(int leader, boolean reachable) implements BrokerInput {}
 
-  /** The response to a {@link BrokerEffect.AskController}. */
-  record ControllerAnswered(long requestId, ControllerResponse response) implements BrokerInput {}
+  /** The response to a {@link BrokerEffect.SendToController}. */
+  record ControllerResponded(long requestId, ControllerResponse response) implements BrokerInput {}
 
   /**
    * A request to forward to the controller.
    *
-   * @param token returned in {@link BrokerEffect.Answer}
+   * @param token returned in {@link BrokerEffect.Respond}
    */
-  record Requested(long token, ControllerRequest request) implements BrokerInput {}
+  record ForwardRequested(long token, ControllerRequest request) implements BrokerInput {}
 
-  /** A client needs this topic, which the broker creates if it is a missing internal topic. The topic is null if the client has asked only for the brokers. */
+  /**
+   * A client needs this topic, which the broker creates if it is a missing internal topic. The
+   * topic is null if the client has asked only for the brokers.
+   */
   record TopicRequested(@Nullable String topic) implements BrokerInput {}
 
   /** The result of a {@link BrokerEffect.RepairLog}. */
@@ -51,11 +54,11 @@ public sealed interface BrokerInput {
   /**
    * The response to a {@link BrokerEffect.FetchRange}.
    *
-   * @param from the first offset of the requested range
-   * @param cleaned whether that broker's compaction may have removed the first batch
+   * @param fromOffset the first offset of the requested range
+   * @param compacted whether that broker's compaction may have removed the first batch
    */
   record RangeFetched(
-      PartitionId partition, int brokerId, long from, ByteBuffer batches, boolean cleaned)
+      PartitionId partition, int brokerId, long fromOffset, ByteBuffer batches, boolean compacted)
       implements BrokerInput {}
 
   /** The replica's log was moved to the quarantine folder. */
@@ -79,7 +82,7 @@ public sealed interface BrokerInput {
   record PeerDied(int brokerId, UUID incarnation) implements BrokerInput {}
 
   /** The node is about to shut down, so the broker must hand over its leaderships. */
-  record LeaveRequested() implements BrokerInput {}
+  record ShutdownRequested() implements BrokerInput {}
 
   /** The periodic timer has fired. {@code BrokerCore.nanosUntilNextTick} gives the interval. */
   record TimePassed() implements BrokerInput {}
@@ -88,6 +91,6 @@ public sealed interface BrokerInput {
    * All partitions whose hot standbys on this broker could lead at once, and all that may be
    * running external calls.
    */
-  record StandbysLoaded(List<PartitionId> partitions, List<PartitionId> calling)
+  record StandbysLoaded(List<PartitionId> partitions, List<PartitionId> withExternalCalls)
       implements BrokerInput {}
 }

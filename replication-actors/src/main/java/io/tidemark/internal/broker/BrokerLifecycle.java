@@ -2,6 +2,7 @@ package io.tidemark.internal.broker;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.clock.AgreedClock;
 import io.tidemark.internal.protocol.PartitionId;
@@ -30,24 +31,24 @@ import java.util.UUID;
  * response grants no time-limited right that could have expired in transit.
  */
 final class BrokerLifecycle {
-  static final long HEARTBEAT_NANOS = MILLISECONDS.toNanos(400);
+  static final long HEARTBEAT_INTERVAL_NANOS = MILLISECONDS.toNanos(400);
 
   /**
-   * The maximum number of partitions with loaded standbys that a heartbeat lists, so that it fits into any
-   * frame.
+   * The maximum number of partitions with loaded standbys that a heartbeat lists, so that it fits
+   * into any frame.
    */
-  private static final int MAX_LOADED = 2_000;
+  private static final int MAX_LOADED_STANDBYS = 2_000;
 
-  private static final int MAX_CALLING = 500;
+  private static final int MAX_PARTITIONS_WITH_CALLS = 500;
 
-  private static final long ANSWER_NANOS = SECONDS.toNanos(1);
-  private static final long RETRY_NANOS = MILLISECONDS.toNanos(100);
+  private static final long REQUEST_TIMEOUT_NANOS = SECONDS.toNanos(1);
+  private static final long RETRY_BACKOFF_NANOS = MILLISECONDS.toNanos(100);
 
   enum Phase {
     REGISTERING,
     ALIVE,
-    LEAVING,
-    GONE
+    SHUTTING_DOWN,
+    SHUT_DOWN
   }
 
   private final RetryState request;
@@ -61,86 +62,101 @@ final class BrokerLifecycle {
 
   private Phase phase = Phase.REGISTERING;
   private long brokerEpoch = -1;
-  private boolean leaveRequested;
-  private List<PartitionId> loaded = List.of();
-  private List<PartitionId> calling = List.of();
+  private boolean isShutdownRequested;
+  private List<PartitionId> loadedStandbys = List.of();
+  private List<PartitionId> partitionsWithCalls = List.of();
 
-  BrokerLifecycle(RegisterBroker registration, RequestIdGenerator ids) {
+  BrokerLifecycle(RegisterBroker registration, RequestIdGenerator requestIds) {
     this.registration = registration;
-    this.request = new RetryState(ids);
+    this.request = new RetryState(requestIds);
   }
 
   /** A request with the ID that its response must have. */
-  record Ask(long requestId, ControllerRequest request) {}
+  record OutgoingRequest(long requestId, ControllerRequest request) {}
 
   /** Returns the registration or heartbeat that is due now, if any, and starts its timeout. */
-  Optional<Ask> due(long metadataOffset, long now) {
-    if (phase == Phase.GONE || !request.isDue(now)) {
+  Optional<OutgoingRequest> pollRequest(long metadataOffset, long nowNanos) {
+    if (phase == Phase.SHUT_DOWN || !request.isDue(nowNanos)) {
       return Optional.empty();
     }
     if (!request.isOpen()) {
-      clock.asked(now);
+      clock.recordHeartbeatSent(nowNanos);
     }
-    long attemptId = request.send(now + ANSWER_NANOS);
+    long attemptId = request.beginAttempt(nowNanos + REQUEST_TIMEOUT_NANOS);
     if (phase == Phase.REGISTERING) {
-      return Optional.of(new Ask(attemptId, registration.at(metadataOffset)));
+      return Optional.of(
+          new OutgoingRequest(attemptId, registration.withMetadataOffset(metadataOffset)));
     }
     Heartbeat heartbeat =
-        new Heartbeat(registration.brokerId(), brokerEpoch, metadataOffset, phase == Phase.LEAVING, loaded, clock.reading(now), calling);
-    return Optional.of(new Ask(attemptId, heartbeat));
+        new Heartbeat(
+            registration.brokerId(),
+            brokerEpoch,
+            metadataOffset,
+            phase == Phase.SHUTTING_DOWN,
+            loadedStandbys,
+            clock.readingForHeartbeat(nowNanos),
+            partitionsWithCalls);
+    return Optional.of(new OutgoingRequest(attemptId, heartbeat));
   }
 
-  /** Sets the partitions that the next heartbeats list: those whose standbys are ready to lead, and those that may be running external calls. */
-  void setLoaded(Collection<PartitionId> standbys, Collection<PartitionId> withCalls) {
-    calling = withCalls.stream().limit(MAX_CALLING).toList();
-    loaded = standbys.stream().limit(MAX_LOADED).toList();
+  /**
+   * Sets the partitions that the next heartbeats list: those whose standbys are ready to lead, and
+   * those that may be running external calls.
+   */
+  void setStandbyStatus(Collection<PartitionId> standbys, Collection<PartitionId> withCalls) {
+    partitionsWithCalls = withCalls.stream().limit(MAX_PARTITIONS_WITH_CALLS).toList();
+    loadedStandbys = standbys.stream().limit(MAX_LOADED_STANDBYS).toList();
   }
 
   /**
    * Handles the response to a registration or heartbeat, and schedules the next request.
    *
-   * @param freshIncarnation the ID with which to register again if the controller no longer accepts the current registration
+   * @param freshIncarnation the ID with which to register again if the controller no longer accepts
+   *     the current registration
    */
-  void answered(long answeredId, ControllerResponse response, UUID freshIncarnation, long now) {
-    if (!awaits(answeredId)) {
+  void handleResponse(
+      long requestId, ControllerResponse response, UUID freshIncarnation, long nowNanos) {
+    if (!awaits(requestId)) {
       return;
     }
-    request.retryAt(now + RETRY_NANOS);
+    request.retryAt(nowNanos + RETRY_BACKOFF_NANOS);
     if (response instanceof BrokerRegistered registered && registered.error() == ErrorCode.NONE) {
       brokerEpoch = registered.brokerEpoch();
-      phase = leaveRequested ? Phase.LEAVING : Phase.ALIVE;
-      request.end(now);
+      phase = isShutdownRequested ? Phase.SHUTTING_DOWN : Phase.ALIVE;
+      request.complete(nowNanos);
     } else if (response instanceof HeartbeatAnswered heartbeat
         && heartbeat.error() == ErrorCode.NONE) {
-      clock.answered(heartbeat.time(), now);
-      if (phase == Phase.LEAVING && heartbeat.mayShutdown()) {
-        phase = Phase.GONE;
+      clock.handleMedian(heartbeat.time(), nowNanos);
+      if (phase == Phase.SHUTTING_DOWN && heartbeat.mayShutdown()) {
+        phase = Phase.SHUT_DOWN;
       }
       // Each step towards unfencing or shutting down needs a heartbeat, so send them faster then.
-      boolean isInTransition = phase == Phase.LEAVING || heartbeat.fenced();
-      request.end(now + (isInTransition ? RETRY_NANOS : HEARTBEAT_NANOS));
+      boolean isInTransition = phase == Phase.SHUTTING_DOWN || heartbeat.fenced();
+      request.complete(
+          nowNanos + (isInTransition ? RETRY_BACKOFF_NANOS : HEARTBEAT_INTERVAL_NANOS));
     } else if (response.error() == ErrorCode.STALE_BROKER_EPOCH
         || response.error() == ErrorCode.BROKER_ID_NOT_REGISTERED) {
       if (phase == Phase.REGISTERING) {
-        register(freshIncarnation, registration.clean(), registration.lost(), now);
+        registerAgain(freshIncarnation, registration.clean(), registration.lost(), nowNanos);
       } else {
         // Report no lost logs this time. The first registration reported them, and they may have
         // been restored since.
-        register(freshIncarnation, /* clean= */ true, List.of(), now);
+        registerAgain(freshIncarnation, /* clean= */ true, List.of(), nowNanos);
       }
     }
   }
 
   /** Returns whether this request is outstanding. */
-  boolean awaits(long answeredId) {
-    return request.awaits(answeredId);
+  boolean awaits(long requestId) {
+    return request.awaitsResponse(requestId);
   }
 
   /**
    * Registers again. Other brokers take over this broker's leaderships, or it leads again in a
    * newer epoch.
    */
-  private void register(UUID freshIncarnation, boolean clean, List<PartitionId> lost, long now) {
+  private void registerAgain(
+      UUID freshIncarnation, boolean clean, List<PartitionId> lostLogs, long nowNanos) {
     registration =
         new RegisterBroker(
             registration.brokerId(),
@@ -152,7 +168,7 @@ final class BrokerLifecycle {
             registration.rack(),
             registration.maxMessageBytes(),
             clean,
-            lost,
+            lostLogs,
             registration.kafkaAddress(),
             registration.clientPort(),
             registration.withoutStorage(),
@@ -163,30 +179,36 @@ final class BrokerLifecycle {
             registration.restore());
     phase = Phase.REGISTERING;
     brokerEpoch = -1;
-    request.end(now);
+    request.complete(nowNanos);
   }
 
-  /** Starts a controlled shutdown. A broker that is not registered has nothing to hand over, and finishes at once. */
-  void leave(long now) {
-    leaveRequested = true;
+  /**
+   * Starts a controlled shutdown. A broker that is not registered has nothing to hand over, and
+   * finishes at once.
+   */
+  void beginShutdown(long nowNanos) {
+    isShutdownRequested = true;
     if (phase == Phase.ALIVE) {
-      phase = Phase.LEAVING;
-      request.end(now);
+      phase = Phase.SHUTTING_DOWN;
+      request.complete(nowNanos);
     } else if (phase == Phase.REGISTERING) {
-      phase = Phase.GONE;
-      request.end(now);
+      phase = Phase.SHUT_DOWN;
+      request.complete(nowNanos);
     }
   }
 
-  /** Makes the outstanding request due again, because the controller has changed and the old controller may never respond. */
-  void askAgain(long now) {
+  /**
+   * Makes the outstanding request due again, because the controller has changed and the old
+   * controller may never respond.
+   */
+  void retryNow(long nowNanos) {
     if (request.isOpen()) {
-      request.retryAt(now);
+      request.retryAt(nowNanos);
     }
   }
 
-  long dueAt() {
-    return request.dueAt();
+  long nextRequestNanos() {
+    return request.nextSendAt();
   }
 
   Phase phase() {

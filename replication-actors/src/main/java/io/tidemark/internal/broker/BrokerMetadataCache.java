@@ -1,6 +1,5 @@
 package io.tidemark.internal.broker;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
@@ -14,35 +13,36 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Responds to clients' requests for topics, partition leaders and broker addresses from this broker's
- * copy of the cluster metadata. After a restart, that copy may be stale, so clients get
+ * Responds to clients' requests for topics, partition leaders and broker addresses from this
+ * broker's copy of the cluster metadata. After a restart, that copy may be stale, so clients get
  * BROKER_NOT_AVAILABLE until it contains this process's own registration.
  */
 final class BrokerMetadataCache {
   private MetadataImage image = MetadataImage.EMPTY;
   private boolean isCurrent;
-  private int controller = -1;
+  private int controllerId = -1;
 
   /**
    * Stores new metadata, which counts as current once it contains this process's registration. The
    * previous process is fenced before that record, so the metadata can no longer show leaderships
    * or ISR memberships from before the restart.
    */
-  void imageChanged(MetadataImage newer, int self, UUID incarnation) {
-    image = newer;
-    RegisteredBroker me = image.brokers().get(self);
-    isCurrent |= me != null && me.incarnation().equals(incarnation);
+  void handleMetadataChange(MetadataImage newImage, int self, UUID incarnation) {
+    image = newImage;
+    RegisteredBroker registration = image.brokers().get(self);
+    isCurrent |= registration != null && registration.incarnation().equals(incarnation);
   }
 
-  void controllerMoved(int leader) {
-    controller = leader;
+  void setControllerId(int leaderId) {
+    controllerId = leaderId;
   }
 
   /** Returns the active controller's broker ID, or −1 if it is unknown. */
-  int controller() {
-    return controller;
+  int controllerId() {
+    return controllerId;
   }
 
   /** Returns whether the metadata has caught up with this process's registration. */
@@ -51,7 +51,7 @@ final class BrokerMetadataCache {
   }
 
   /** Returns whether the topic does not exist, or the metadata is too old to tell. */
-  boolean lacks(String topic) {
+  boolean mayLackTopic(String topic) {
     return !isCurrent || !image.topicsByName().containsKey(topic);
   }
 
@@ -60,11 +60,11 @@ final class BrokerMetadataCache {
    *
    * @param after the last name that the client already has
    */
-  TopicsListed topics(String after) {
+  TopicsListed listTopics(String after) {
     if (!isCurrent) {
       return new TopicsListed(ErrorCode.BROKER_NOT_AVAILABLE, Map.of());
     }
-    if (image.backups().isClosed()) {
+    if (image.backups().isClosedForRestore()) {
       return new TopicsListed(ErrorCode.RESTORING, Map.of());
     }
     Map<String, UUID> topics = new HashMap<>();
@@ -76,12 +76,15 @@ final class BrokerMetadataCache {
     return new TopicsListed(ErrorCode.NONE, topics);
   }
 
-  /** Describes the brokers and, unless the name is null, a topic's partitions. Until this broker has joined the cluster, the result is BROKER_NOT_AVAILABLE, so that the client asks another broker. */
-  TopicDescribed describe(@Nullable String name) {
+  /**
+   * Describes the brokers and, unless the name is null, a topic's partitions. Until this broker has
+   * joined the cluster, the result is BROKER_NOT_AVAILABLE, so that the client asks another broker.
+   */
+  TopicDescribed describeTopic(@Nullable String name) {
     if (!isCurrent) {
       return TopicDescribed.notReady(name);
     }
-    if (name != null && image.backups().isClosed()) {
+    if (name != null && image.backups().isClosedForRestore()) {
       return TopicDescribed.failed(ErrorCode.RESTORING, name);
     }
     TopicImage topic = name == null ? null : image.topicsByName().get(name);
@@ -104,6 +107,6 @@ final class BrokerMetadataCache {
         partitions,
         brokers,
         unfenced,
-        controller);
+        controllerId);
   }
 }

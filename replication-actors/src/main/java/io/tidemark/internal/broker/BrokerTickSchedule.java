@@ -2,6 +2,7 @@ package io.tidemark.internal.broker;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.internal.protocol.controller.ControllerRequest.Heartbeat;
 import io.tidemark.internal.protocol.controller.ControllerResponse.HeartbeatAnswered;
 import java.util.List;
@@ -12,27 +13,30 @@ import java.util.List;
  * fires only for each heartbeat and once in between.
  */
 final class BrokerTickSchedule {
-  static final long BUSY_NANOS = MILLISECONDS.toNanos(50);
-  private static final long IDLE_NANOS = BrokerLifecycle.HEARTBEAT_NANOS / 2;
+  static final long BUSY_INTERVAL_NANOS = MILLISECONDS.toNanos(50);
+  private static final long IDLE_INTERVAL_NANOS = BrokerLifecycle.HEARTBEAT_INTERVAL_NANOS / 2;
   private static final long IDLE_AFTER_NANOS = SECONDS.toNanos(3);
 
-  private long busyUntil;
+  private long busyUntilNanos;
 
-  /** Switches to the short interval if the input or its effects show any activity other than heartbeats. */
-  void ran(BrokerInput input, List<BrokerEffect> effects, long now) {
+  /**
+   * Switches to the short interval if the input or its effects show any activity other than
+   * heartbeats.
+   */
+  void recordActivity(BrokerInput input, List<BrokerEffect> effects, long nowNanos) {
     if (!isRoutine(input)) {
-      busy(now);
+      markBusy(nowNanos);
     }
     for (BrokerEffect effect : effects) {
-      if (!(effect instanceof BrokerEffect.AskController ask
-          && ask.request() instanceof Heartbeat)) {
-        busy(now);
+      if (!(effect instanceof BrokerEffect.SendToController send
+          && send.request() instanceof Heartbeat)) {
+        markBusy(nowNanos);
       }
     }
   }
 
-  void busy(long now) {
-    busyUntil = now + IDLE_AFTER_NANOS;
+  void markBusy(long nowNanos) {
+    busyUntilNanos = nowNanos + IDLE_AFTER_NANOS;
   }
 
   private static boolean isRoutine(BrokerInput input) {
@@ -40,13 +44,13 @@ final class BrokerTickSchedule {
         || input instanceof BrokerInput.ClockRead
         || input instanceof BrokerInput.StandbysLoaded
         || (input instanceof BrokerInput.DiskChecked disk && disk.busyNanos() == 0)
-        || (input instanceof BrokerInput.ControllerAnswered answered
-            && answered.response() instanceof HeartbeatAnswered);
+        || (input instanceof BrokerInput.ControllerResponded received
+            && received.response() instanceof HeartbeatAnswered);
   }
 
-  long nanosToNext(long heartbeatAt, long now) {
-    return now < busyUntil || heartbeatAt <= now + BUSY_NANOS
-        ? BUSY_NANOS
-        : Math.min(IDLE_NANOS, heartbeatAt - now);
+  long nanosUntilNextTick(long nextHeartbeatNanos, long nowNanos) {
+    return nowNanos < busyUntilNanos || nextHeartbeatNanos <= nowNanos + BUSY_INTERVAL_NANOS
+        ? BUSY_INTERVAL_NANOS
+        : Math.min(IDLE_INTERVAL_NANOS, nextHeartbeatNanos - nowNanos);
   }
 }

@@ -2,6 +2,7 @@ package io.tidemark.internal.broker;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
@@ -25,19 +26,19 @@ final class ControllerRequestForwarder {
   static final long NO_TOKEN = -1;
 
   /** The token of the batch of ISR changes from {@link IsrProposalBatcher}. */
-  private static final long PROPOSALS = -2;
+  private static final long ISR_BATCH_TOKEN = -2;
 
   private static final int MAX_PENDING = 10_000;
   private static final long TIMEOUT_NANOS = SECONDS.toNanos(30);
-  private static final long RETRY_NANOS = MILLISECONDS.toNanos(100);
-  private static final long ANSWER_NANOS = SECONDS.toNanos(2);
+  private static final long RETRY_BACKOFF_NANOS = MILLISECONDS.toNanos(100);
+  private static final long ATTEMPT_TIMEOUT_NANOS = SECONDS.toNanos(2);
 
-  private static final ControllerResponse UNANSWERED =
+  private static final ControllerResponse TIMED_OUT =
       new ControllerResponse.Failed(
           ErrorCode.REQUEST_TIMED_OUT,
           "no controller answered in time; it is unknown whether the request was done");
 
-  private static final class Pending {
+  private static final class PendingRequest {
     private final long token;
     private final ControllerRequest request;
 
@@ -45,63 +46,78 @@ final class ControllerRequestForwarder {
      * The response to give at the timeout: the last retriable error, or that the outcome is
      * unknown.
      */
-    private ControllerResponse last = UNANSWERED;
+    private ControllerResponse timeoutResponse = TIMED_OUT;
 
-    Pending(long token, ControllerRequest request) {
+    PendingRequest(long token, ControllerRequest request) {
       this.token = token;
       this.request = request;
     }
   }
 
-  private final InFlightRequests<Pending> pending;
+  private final InFlightRequests<PendingRequest> pending;
   private final IsrProposalBatcher proposals = new IsrProposalBatcher();
   private boolean reachable;
 
-  ControllerRequestForwarder(RequestIdGenerator ids) {
+  ControllerRequestForwarder(RequestIdGenerator requestIds) {
     // The extra slot is reserved for the batch of ISR proposals, so that other requests cannot
     // crowd it out.
-    this.pending = new InFlightRequests<>(ids, MAX_PENDING + 1);
+    this.pending = new InFlightRequests<>(requestIds, MAX_PENDING + 1);
   }
 
-  /** Sends a request to the controller, or rejects it if too many are pending. ISR changes are sent in batches. The response is returned as an effect with the same token. */
-  void ask(long token, ControllerRequest request, long now, List<BrokerEffect> out) {
+  /**
+   * Sends a request to the controller, or rejects it if too many are pending. ISR changes are sent
+   * in batches. The response is returned as an effect with the same token.
+   */
+  void forward(long token, ControllerRequest request, long nowNanos, List<BrokerEffect> effects) {
     if (request instanceof ControllerRequest.AlterPartition proposal) {
-      proposals.add(token, proposal, out);
-      sendProposals(now, out);
+      proposals.add(token, proposal, effects);
+      sendProposals(nowNanos, effects);
       return;
     }
-    Pending asked = new Pending(token, request);
+    PendingRequest forwarded = new PendingRequest(token, request);
     if (pending.size() >= MAX_PENDING) {
-      answer(
-          asked,
+      respond(
+          forwarded,
           new ControllerResponse.Failed(
               ErrorCode.REQUEST_TIMED_OUT,
               MAX_PENDING + " requests are already waiting for the controller; try again later"),
-          out);
+          effects);
       return;
     }
-    start(asked, now, out);
+    sendFirstAttempt(forwarded, nowNanos, effects);
   }
 
-  private void sendProposals(long now, List<BrokerEffect> out) {
-    proposals.nextBatch().ifPresent(batch -> start(new Pending(PROPOSALS, batch), now, out));
+  private void sendProposals(long nowNanos, List<BrokerEffect> effects) {
+    proposals
+        .nextBatch()
+        .ifPresent(
+            batch ->
+                sendFirstAttempt(new PendingRequest(ISR_BATCH_TOKEN, batch), nowNanos, effects));
   }
 
-  private void start(Pending asked, long now, List<BrokerEffect> out) {
-    send(pending.add(asked, now + TIMEOUT_NANOS), now, out);
+  private void sendFirstAttempt(
+      PendingRequest forwarded, long nowNanos, List<BrokerEffect> effects) {
+    send(pending.add(forwarded, nowNanos + TIMEOUT_NANOS), nowNanos, effects);
   }
 
-  private void send(Entry<Pending> call, long now, List<BrokerEffect> out) {
-    long id = call.state().send(now + (reachable ? ANSWER_NANOS : RETRY_NANOS));
+  private void send(Entry<PendingRequest> entry, long nowNanos, List<BrokerEffect> effects) {
+    long id =
+        entry
+            .state()
+            .beginAttempt(nowNanos + (reachable ? ATTEMPT_TIMEOUT_NANOS : RETRY_BACKOFF_NANOS));
     if (reachable) {
-      out.add(new BrokerEffect.AskController(id, call.value().request));
+      effects.add(new BrokerEffect.SendToController(id, entry.value().request));
     }
   }
 
-  /** Passes the controller's response to the request's sender, or schedules a retry after a retriable error. */
-  void answered(long requestId, ControllerResponse response, long now, List<BrokerEffect> out) {
-    Entry<Pending> call = pending.get(requestId);
-    if (call == null) {
+  /**
+   * Passes the controller's response to the request's sender, or schedules a retry after a
+   * retriable error.
+   */
+  void handleResponse(
+      long requestId, ControllerResponse response, long nowNanos, List<BrokerEffect> effects) {
+    Entry<PendingRequest> entry = pending.get(requestId);
+    if (entry == null) {
       return;
     }
     ErrorCode error = response.error();
@@ -112,18 +128,18 @@ final class ControllerRequestForwarder {
             || error == ErrorCode.RESTORING
             || error == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     if (!isFinal) {
-      call.state().retryAt(now + RETRY_NANOS);
+      entry.state().retryAt(nowNanos + RETRY_BACKOFF_NANOS);
       // NOT_CONTROLLER leaves the outcome unknown, because that node may have carried out an
       // earlier attempt before it was deposed.
-      call.value().last = error == ErrorCode.NOT_CONTROLLER ? UNANSWERED : response;
+      entry.value().timeoutResponse = error == ErrorCode.NOT_CONTROLLER ? TIMED_OUT : response;
       return;
     }
     pending.remove(requestId);
-    answer(call.value(), response, out);
-    sendProposals(now, out);
+    respond(entry.value(), response, effects);
+    sendProposals(nowNanos, effects);
   }
 
-  boolean isReachable() {
+  boolean isControllerReachable() {
     return reachable;
   }
 
@@ -132,24 +148,28 @@ final class ControllerRequestForwarder {
   }
 
   /** Sends all waiting requests to the new controller. */
-  void controllerMoved(boolean isReachable, long now, List<BrokerEffect> out) {
+  void handleControllerChange(boolean isReachable, long nowNanos, List<BrokerEffect> effects) {
     reachable = isReachable;
     if (reachable) {
-      pending.forEach(call -> send(call, now, out));
+      pending.forEach(entry -> send(entry, nowNanos, effects));
     }
   }
 
   /** Resends the requests that are due for a retry, and fails those that have timed out. */
-  void timePassed(long now, List<BrokerEffect> out) {
-    pending.timePassed(now, call -> send(call, now, out), it -> answer(it, it.last, out));
-    sendProposals(now, out);
+  void handleTimePassed(long nowNanos, List<BrokerEffect> effects) {
+    pending.retryOrExpire(
+        nowNanos,
+        entry -> send(entry, nowNanos, effects),
+        it -> respond(it, it.timeoutResponse, effects));
+    sendProposals(nowNanos, effects);
   }
 
-  private void answer(Pending asked, ControllerResponse response, List<BrokerEffect> out) {
-    if (asked.token == PROPOSALS) {
-      proposals.answered(response, out);
-    } else if (asked.token != NO_TOKEN) {
-      out.add(new BrokerEffect.Answer(asked.token, response));
+  private void respond(
+      PendingRequest forwarded, ControllerResponse response, List<BrokerEffect> effects) {
+    if (forwarded.token == ISR_BATCH_TOKEN) {
+      proposals.handleResponse(response, effects);
+    } else if (forwarded.token != NO_TOKEN) {
+      effects.add(new BrokerEffect.Respond(forwarded.token, response));
     }
   }
 }

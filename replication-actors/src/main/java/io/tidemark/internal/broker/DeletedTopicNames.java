@@ -18,7 +18,7 @@ final class DeletedTopicNames {
 
   private final Map<UUID, String> names = new LinkedHashMap<>();
 
-  void changed(MetadataChange change) {
+  void handleMetadataChange(MetadataChange change) {
     for (PartitionId partition : change.partitions()) {
       TopicImage topic = change.before().topicsById().get(partition.topicId());
       if (topic != null && !change.after().topicsById().containsKey(partition.topicId())) {
@@ -30,7 +30,10 @@ final class DeletedTopicNames {
     }
   }
 
-  /** Returns a partition's name like {@link MetadataImage#nameOf}, even if its topic has been deleted. */
+  /**
+   * Returns a partition's name like {@link MetadataImage#nameOf}, even if its topic has been
+   * deleted.
+   */
   String nameOf(PartitionId partition, MetadataImage image) {
     String deleted = names.get(partition.topicId());
     return deleted == null ? image.nameOf(partition) : partition.describe(deleted);

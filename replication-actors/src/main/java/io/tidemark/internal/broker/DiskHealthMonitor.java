@@ -1,9 +1,9 @@
 package io.tidemark.internal.broker;
 
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.internal.broker.BrokerEffect.Report;
 import io.tidemark.internal.controller.partition.OfflineReplicas;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -12,6 +12,7 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.StepAside;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Detects that a broker's disk is hanging, slow or full, and asks the controller to move the
@@ -26,8 +27,11 @@ final class DiskHealthMonitor {
   /** How many bytes must be freed on a full disk before the failed logs are retried. */
   private static final long NEW_SPACE_BYTES = 1 << 20;
 
-  /** The duration from which a write or flush counts as slow. After such an operation, leaders' reports of a slow disk are believed for {@link #SUSPECT_NANOS}. */
-  private static final long SLOW_STEP_NANOS = MILLISECONDS.toNanos(100);
+  /**
+   * The duration from which a write or flush counts as slow. After such an operation, leaders'
+   * reports of a slow disk are believed for {@link #SUSPECT_NANOS}.
+   */
+  private static final long SLOW_OPERATION_NANOS = MILLISECONDS.toNanos(100);
 
   private static final long SUSPECT_NANOS = SECONDS.toNanos(1);
 
@@ -39,21 +43,24 @@ final class DiskHealthMonitor {
   }
 
   private final int self;
-  private final long limitNanos;
+  private final long maxFlushNanos;
   private State state = State.HEALTHY;
   private long busyNanos;
-  private long suspectUntil = Long.MIN_VALUE;
-  private long slowUntil = Long.MIN_VALUE;
+  private long suspectUntilNanos = Long.MIN_VALUE;
+  private long slowUntilNanos = Long.MIN_VALUE;
 
-  /** The minimum free space since the failed logs were last retried, or {@link Long#MAX_VALUE} while the disk is not full. */
-  private long leastFreeBytes = Long.MAX_VALUE;
+  /**
+   * The minimum free space since the failed logs were last retried, or {@link Long#MAX_VALUE} while
+   * the disk is not full.
+   */
+  private long minFreeBytes = Long.MAX_VALUE;
 
   /** The last metadata in which no leadership could be moved, so that it is not searched again. */
-  private @Nullable MetadataImage settled;
+  private @Nullable MetadataImage lastSearchedImage;
 
-  DiskHealthMonitor(int self, long limitNanos) {
+  DiskHealthMonitor(int self, long maxFlushNanos) {
     this.self = self;
-    this.limitNanos = limitNanos;
+    this.maxFlushNanos = maxFlushNanos;
   }
 
   /**
@@ -61,38 +68,41 @@ final class DiskHealthMonitor {
    * time, so the report counts only if a disk operation was recently slow too. The verdict expires
    * after a while, and the replicas must then keep up as followers before they lead again.
    */
-  void onSlowWrite(long now) {
-    if (now < suspectUntil) {
-      slowUntil = now + 2 * limitNanos;
+  void handleSlowWrite(long nowNanos) {
+    if (nowNanos < suspectUntilNanos) {
+      slowUntilNanos = nowNanos + 2 * maxFlushNanos;
     }
   }
 
-  /** Classifies the disk as healthy, full, slow or hanging, and returns whether that has changed. A change is also logged. */
-  boolean checked(BrokerInput.DiskChecked disk, long now, List<BrokerEffect> out) {
+  /**
+   * Classifies the disk as healthy, full, slow or hanging, and returns whether that has changed. A
+   * change is also logged.
+   */
+  boolean update(BrokerInput.DiskChecked disk, long nowNanos, List<BrokerEffect> effects) {
     // Require two checks in a row. If the previous one saw no slow write, the whole process was
     // paused, and the disk is not to blame.
-    boolean hangs = disk.busyNanos() >= limitNanos && busyNanos >= limitNanos / 2;
+    boolean hangs = disk.busyNanos() >= maxFlushNanos && busyNanos >= maxFlushNanos / 2;
     busyNanos = disk.busyNanos();
-    if (busyNanos >= SLOW_STEP_NANOS) {
-      suspectUntil = now + SUSPECT_NANOS;
+    if (busyNanos >= SLOW_OPERATION_NANOS) {
+      suspectUntilNanos = nowNanos + SUSPECT_NANOS;
     }
     State before = state;
     if (hangs) {
       state = State.HANGING;
-    } else if (now < slowUntil) {
+    } else if (nowNanos < slowUntilNanos) {
       state = State.SLOW;
     } else {
       state = disk.full() ? State.FULL : State.HEALTHY;
     }
     if (state != before) {
-      settled = null;
-      out.add(new Report(state != State.HEALTHY, describe()));
+      lastSearchedImage = null;
+      effects.add(new Report(state != State.HEALTHY, describe()));
     }
     return state != before;
   }
 
   private String describe() {
-    long limitMs = NANOSECONDS.toMillis(limitNanos);
+    long limitMs = NANOSECONDS.toMillis(maxFlushNanos);
     String limit = limitMs + " ms (tidemark.replication.flush-time-max)";
     String handsOver = "The broker hands over its leaderships";
     String keepsMin = handsOver + " where enough other replicas are in sync";
@@ -116,12 +126,11 @@ final class DiskHealthMonitor {
   }
 
   /** Returns whether space was freed on a full disk since this method last returned true. */
-  boolean hasNewSpace(BrokerInput.DiskChecked disk) {
-    boolean wasFull = leastFreeBytes != Long.MAX_VALUE;
-    boolean freed =
-        wasFull && (!disk.full() || disk.freeBytes() - leastFreeBytes >= NEW_SPACE_BYTES);
-    long least = freed ? disk.freeBytes() : Math.min(leastFreeBytes, disk.freeBytes());
-    leastFreeBytes = disk.full() ? least : Long.MAX_VALUE;
+  boolean detectFreedSpace(BrokerInput.DiskChecked disk) {
+    boolean wasFull = minFreeBytes != Long.MAX_VALUE;
+    boolean freed = wasFull && (!disk.full() || disk.freeBytes() - minFreeBytes >= NEW_SPACE_BYTES);
+    long newMinFreeBytes = freed ? disk.freeBytes() : Math.min(minFreeBytes, disk.freeBytes());
+    minFreeBytes = disk.full() ? newMinFreeBytes : Long.MAX_VALUE;
     return freed;
   }
 
@@ -130,28 +139,34 @@ final class DiskHealthMonitor {
    * counts as hanging, so that a successor is ready to move its partition leaderships.
    */
   boolean isUnfitForController() {
-    return busyNanos >= limitNanos / 5 * 4 || state == State.SLOW;
+    return busyNanos >= maxFlushNanos / 5 * 4 || state == State.SLOW;
   }
 
-  /** Returns a request that the controller move this broker's leaderships, if the disk is degraded and at least one leadership can move. */
-  Optional<StepAside> handOver(MetadataImage image, long brokerEpoch) {
-    if (state == State.HEALTHY || image == settled) {
+  /**
+   * Returns a request that the controller move this broker's leaderships, if the disk is degraded
+   * and at least one leadership can move.
+   */
+  Optional<StepAside> handoverRequest(MetadataImage image, long brokerEpoch) {
+    if (state == State.HEALTHY || image == lastSearchedImage) {
       return Optional.empty();
     }
     StepAside request = new StepAside(self, brokerEpoch, state != State.HANGING);
     for (PartitionId partition : image.partitionsOn(self)) {
-      if (OfflineReplicas.handsOver(request, partition, image)) {
+      if (OfflineReplicas.wouldMoveLeadership(request, partition, image)) {
         return Optional.of(request);
       }
     }
-    settled = image;
+    lastSearchedImage = image;
     return Optional.empty();
   }
 
-  /** Returns whether an offline replica whose log works may go online. On a slow or full disk, it may do so only if its ISR is below the minimum. */
-  boolean mayReturn(MetadataImage image, PartitionId partition) {
-    PartitionState now = image.requirePartition(partition);
-    boolean isNeeded = now.isr().size() < OfflineReplicas.minInsync(image, partition);
+  /**
+   * Returns whether an offline replica whose log works may go online. On a slow or full disk, it
+   * may do so only if its ISR is below the minimum.
+   */
+  boolean mayGoOnline(MetadataImage image, PartitionId partition) {
+    PartitionState partitionState = image.requirePartition(partition);
+    boolean isNeeded = partitionState.isr().size() < OfflineReplicas.minIsr(image, partition);
     return state == State.HEALTHY || (state != State.HANGING && isNeeded);
   }
 }

@@ -44,9 +44,9 @@ final class IsrProposalBatcher {
    * Queues a proposal. A retry of the proposal in flight is not sent again, but takes over its
    * response.
    */
-  void add(long token, AlterPartition request, List<BrokerEffect> out) {
+  void add(long token, AlterPartition request, List<BrokerEffect> effects) {
     if (waiting.size() >= MAX_WAITING) {
-      out.add(new BrokerEffect.Answer(token, FULL));
+      effects.add(new BrokerEffect.Respond(token, FULL));
       return;
     }
     Proposal sent = inFlight.get(request.partition());
@@ -54,7 +54,7 @@ final class IsrProposalBatcher {
     Proposal older =
         (isRepeated ? inFlight : waiting).put(request.partition(), new Proposal(token, request));
     if (older != null) {
-      out.add(new BrokerEffect.Answer(older.token(), REPLACED));
+      effects.add(new BrokerEffect.Respond(older.token(), REPLACED));
     }
   }
 
@@ -79,14 +79,14 @@ final class IsrProposalBatcher {
    * Distributes the controller's response. If the whole batch has failed, every proposal gets that
    * error.
    */
-  void answered(ControllerResponse response, List<BrokerEffect> out) {
+  void handleResponse(ControllerResponse response, List<BrokerEffect> effects) {
     int index = 0;
     for (Proposal proposal : inFlight.values()) {
-      ControllerResponse answer =
-          response instanceof ControllerResponse.PartitionsAltered all
-              ? all.answers().get(index++)
+      ControllerResponse partitionResponse =
+          response instanceof ControllerResponse.PartitionsAltered batchResponse
+              ? batchResponse.answers().get(index++)
               : response;
-      out.add(new BrokerEffect.Answer(proposal.token(), answer));
+      effects.add(new BrokerEffect.Respond(proposal.token(), partitionResponse));
     }
     inFlight.clear();
   }

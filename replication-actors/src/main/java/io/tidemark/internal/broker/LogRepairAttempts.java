@@ -2,7 +2,7 @@ package io.tidemark.internal.broker;
 
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.internal.log.repair.MissingRange;
 import io.tidemark.internal.log.repair.RepairProgress;
 import io.tidemark.internal.log.repair.ReplacementBatches;
@@ -16,6 +16,7 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Drives the repair of one corrupt partition log with batches from other replicas. An attempt scans
@@ -28,22 +29,22 @@ final class LogRepairAttempts {
    * The base timeout for another broker's response. The current backoff is added, so that a broker
    * with a slow disk eventually gets enough time.
    */
-  static final long ANSWER_NANOS = SECONDS.toNanos(3);
+  static final long RESPONSE_TIMEOUT_NANOS = SECONDS.toNanos(3);
 
-  /** The initial delay between attempts, which doubles up to {@link #LAST_PAUSE_NANOS}. */
-  static final long FIRST_PAUSE_NANOS = SECONDS.toNanos(1);
+  /** The initial delay between attempts, which doubles up to {@link #MAX_BACKOFF_NANOS}. */
+  static final long MIN_BACKOFF_NANOS = SECONDS.toNanos(1);
 
-  static final long LAST_PAUSE_NANOS = MINUTES.toNanos(1);
+  static final long MAX_BACKOFF_NANOS = MINUTES.toNanos(1);
 
   /**
    * The minimum pause after an attempt, as a multiple of its disk time, because each attempt reads
    * the whole log.
    */
-  private static final int REST = 10;
+  private static final int MIN_PAUSE_FACTOR = 10;
 
   private enum Phase {
     PAUSED,
-    AT_DISK,
+    AWAITING_DISK,
     FETCHING
   }
 
@@ -56,12 +57,15 @@ final class LogRepairAttempts {
   private final int self;
   private final PartitionId partition;
   private Phase phase = Phase.PAUSED;
+
   /** When the next attempt starts or, during a fetch, when that fetch times out. */
-  private long dueAt;
-  private final Backoff pause = new Backoff(FIRST_PAUSE_NANOS, LAST_PAUSE_NANOS);
-  private long diskSince;
+  private long deadlineNanos;
+
+  private final Backoff backoff = new Backoff(MIN_BACKOFF_NANOS, MAX_BACKOFF_NANOS);
+  private long diskStepStartNanos;
   private long diskNanos;
-  private long restsUntil;
+  private long earliestAttemptNanos;
+
   /** The lost range that the scan has found last, or null before the first. */
   private @Nullable MissingRange range;
 
@@ -73,12 +77,12 @@ final class LogRepairAttempts {
   private int lastSupplier = -1;
 
   /** The leader's response that it lacks the range, or null if it has not sent one. */
-  private BrokerInput.@Nullable RangeFetched refusal;
+  private BrokerInput.@Nullable RangeFetched emptyLeaderResponse;
 
-  private boolean leaderCleanedSkipped;
-  private boolean skipped;
-  private boolean leaderLacksSkipped;
-  private boolean stopsReplica;
+  private boolean leaderCompactedSkippedRange;
+  private boolean hasSkippedRange;
+  private boolean leaderLacksSkippedRange;
+  private boolean needsReplicaStopped;
 
   LogRepairAttempts(int self, PartitionId partition) {
     this.self = self;
@@ -93,30 +97,30 @@ final class LogRepairAttempts {
    * Returns whether the current or next attempt needs the replica stopped, for exclusive access to
    * the log.
    */
-  boolean stopsReplica() {
-    return stopsReplica;
+  boolean needsReplicaStopped() {
+    return needsReplicaStopped;
   }
 
   /** Returns whether the last attempt has skipped a range. */
-  boolean hasSkipped() {
-    return skipped;
+  boolean hasSkippedRange() {
+    return hasSkippedRange;
   }
 
   /** Returns whether the leader has responded that it has no copy of a skipped range. */
-  boolean leaderLacksSkipped() {
-    return leaderLacksSkipped;
+  boolean leaderLacksSkippedRange() {
+    return leaderLacksSkippedRange;
   }
 
   /** Returns whether the leader lacks a skipped range because of compaction rather than damage. */
-  boolean leaderCleanedSkipped() {
-    return leaderCleanedSkipped;
+  boolean leaderCompactedSkippedRange() {
+    return leaderCompactedSkippedRange;
   }
 
   /**
    * Resets the backoff when another replica has restarted or changed its status, because it may now
    * have the missing records.
    */
-  void notePeers(MetadataImage image, long now) {
+  void updatePeers(MetadataImage image, long nowNanos) {
     PartitionState state = image.partition(partition);
     if (state == null) {
       peers = List.of();
@@ -125,7 +129,7 @@ final class LogRepairAttempts {
     List<Peer> before = peers;
     peers =
         sourcesIn(image).stream()
-            .filter(broker -> broker.id() != self && broker.eligible())
+            .filter(broker -> broker.id() != self && broker.isEligible())
             .map(
                 broker ->
                     new Peer(
@@ -134,56 +138,62 @@ final class LogRepairAttempts {
                         state.isr().contains(broker.id())))
             .toList();
     if (!before.containsAll(peers)) {
-      pause.reset();
-      dueAt = Math.min(dueAt, Math.max(restsUntil, now + ANSWER_NANOS));
+      backoff.reset();
+      deadlineNanos =
+          Math.min(
+              deadlineNanos, Math.max(earliestAttemptNanos, nowNanos + RESPONSE_TIMEOUT_NANOS));
     }
   }
 
-  void startIfDue(long now, List<BrokerEffect> out) {
-    if (phase == Phase.PAUSED && now >= dueAt) {
-      skipped = false;
-      leaderLacksSkipped = false;
-      leaderCleanedSkipped = false;
+  void startIfDue(long nowNanos, List<BrokerEffect> effects) {
+    if (phase == Phase.PAUSED && nowNanos >= deadlineNanos) {
+      hasSkippedRange = false;
+      leaderLacksSkippedRange = false;
+      leaderCompactedSkippedRange = false;
       diskNanos = 0;
-      continueRepair(ReplacementBatches.NONE, now, out);
+      continueRepair(ReplacementBatches.NONE, nowNanos, effects);
     }
   }
 
-  private void continueRepair(ReplacementBatches batches, long now, List<BrokerEffect> out) {
-    phase = Phase.AT_DISK;
-    diskSince = now;
-    out.add(new BrokerEffect.RepairLog(partition, batches, stopsReplica));
+  private void continueRepair(
+      ReplacementBatches batches, long nowNanos, List<BrokerEffect> effects) {
+    phase = Phase.AWAITING_DISK;
+    diskStepStartNanos = nowNanos;
+    effects.add(new BrokerEffect.RepairLog(partition, batches, needsReplicaStopped));
   }
 
-  /** Continues the attempt after a step on the local disk, by running the next step or fetching a lost range. Returns whether the attempt has ended instead. */
-  boolean onProgress(
-      RepairProgress progress, MetadataImage image, long now, List<BrokerEffect> out) {
-    if (phase != Phase.AT_DISK) {
+  /**
+   * Continues the attempt after a step on the local disk, by running the next step or fetching a
+   * lost range. Returns whether the attempt has ended instead.
+   */
+  boolean handleProgress(
+      RepairProgress progress, MetadataImage image, long nowNanos, List<BrokerEffect> effects) {
+    if (phase != Phase.AWAITING_DISK) {
       return false;
     }
-    diskNanos += now - diskSince;
+    diskNanos += nowNanos - diskStepStartNanos;
     if (progress instanceof RepairProgress.Advanced) {
-      continueRepair(ReplacementBatches.NONE, now, out);
-    } else if (progress instanceof RepairProgress.NeedsRecords lacks) {
-      range = lacks.range();
-      refusal = null;
+      continueRepair(ReplacementBatches.NONE, nowNanos, effects);
+    } else if (progress instanceof RepairProgress.NeedsRecords missing) {
+      range = missing.range();
+      emptyLeaderResponse = null;
       sources.clear();
       sources.addAll(sourcesIn(image));
-      askNext(now, out);
+      fetchFromNextSource(nowNanos, effects);
     } else if (progress instanceof RepairProgress.Rejected) {
       // Drop the broker that supplied the rejected batches. After a late response, that is not the
       // broker that was asked last.
       sources.removeIf(broker -> broker.id() == lastSupplier);
-      askNext(now, out);
+      fetchFromNextSource(nowNanos, effects);
     } else if (progress instanceof RepairProgress.NeedsStop) {
-      stopsReplica = true;
+      needsReplicaStopped = true;
       phase = Phase.PAUSED;
-      dueAt = now + FIRST_PAUSE_NANOS;
+      deadlineNanos = nowNanos + MIN_BACKOFF_NANOS;
     } else {
-      stopsReplica = false;
+      needsReplicaStopped = false;
       phase = Phase.PAUSED;
-      restsUntil = now + REST * diskNanos;
-      dueAt = Math.max(now + pause.next(), restsUntil);
+      earliestAttemptNanos = nowNanos + MIN_PAUSE_FACTOR * diskNanos;
+      deadlineNanos = Math.max(nowNanos + backoff.nextDelay(), earliestAttemptNanos);
     }
     return phase == Phase.PAUSED;
   }
@@ -200,22 +210,22 @@ final class LogRepairAttempts {
             .filter(Objects::nonNull)
             .sorted(
                 Comparator.comparing((RegisteredBroker broker) -> broker.id() != lastSupplier)
-                    .thenComparing(broker -> !broker.eligible())
+                    .thenComparing(broker -> !broker.isEligible())
                     .thenComparing(broker -> broker.id() == self))
             .toList();
   }
 
   /** Requests the lost range from the next broker, or skips the range if no broker is left. */
-  private void askNext(long now, List<BrokerEffect> out) {
+  private void fetchFromNextSource(long nowNanos, List<BrokerEffect> effects) {
     if (sources.isEmpty()) {
-      skipped = true;
-      leaderLacksSkipped |= refusal != null;
-      leaderCleanedSkipped |= refusal != null && refusal.cleaned();
-      continueRepair(ReplacementBatches.NONE, now, out);
+      hasSkippedRange = true;
+      leaderLacksSkippedRange |= emptyLeaderResponse != null;
+      leaderCompactedSkippedRange |= emptyLeaderResponse != null && emptyLeaderResponse.compacted();
+      continueRepair(ReplacementBatches.NONE, nowNanos, effects);
     } else {
       phase = Phase.FETCHING;
-      dueAt = now + ANSWER_NANOS + pause.last();
-      out.add(new BrokerEffect.FetchRange(partition, sources.getFirst(), requireRange()));
+      deadlineNanos = nowNanos + RESPONSE_TIMEOUT_NANOS + backoff.lastDelay();
+      effects.add(new BrokerEffect.FetchRange(partition, sources.getFirst(), requireRange()));
     }
   }
 
@@ -223,32 +233,33 @@ final class LogRepairAttempts {
    * Handles a response for the missing range. Matching batches are accepted even from a broker
    * whose request has timed out.
    */
-  void fetched(BrokerInput.RangeFetched answer, int leader, long now, List<BrokerEffect> out) {
-    if (phase != Phase.FETCHING || answer.from() != requireRange().from()) {
+  void handleRangeResponse(
+      BrokerInput.RangeFetched response, int leader, long nowNanos, List<BrokerEffect> effects) {
+    if (phase != Phase.FETCHING || response.fromOffset() != requireRange().fromOffset()) {
       return;
     }
-    ReplacementBatches batches = requireRange().batchesIn(answer.batches());
+    ReplacementBatches batches = requireRange().parseResponse(response.batches());
     if (!batches.isEmpty()) {
-      lastSupplier = answer.brokerId();
-      continueRepair(batches, now, out);
-    } else if (answer.brokerId() == sources.getFirst().id()) {
-      if (answer.brokerId() == leader && !answer.batches().hasRemaining()) {
-        refusal = answer;
+      lastSupplier = response.brokerId();
+      continueRepair(batches, nowNanos, effects);
+    } else if (response.brokerId() == sources.getFirst().id()) {
+      if (response.brokerId() == leader && !response.batches().hasRemaining()) {
+        emptyLeaderResponse = response;
       }
       sources.removeFirst();
-      askNext(now, out);
+      fetchFromNextSource(nowNanos, effects);
     }
   }
 
   /** Moves on to the next broker if the current one has not responded in time. */
-  void timePassed(long now, List<BrokerEffect> out) {
-    if (phase == Phase.FETCHING && now >= dueAt) {
+  void handleTimePassed(long nowNanos, List<BrokerEffect> effects) {
+    if (phase == Phase.FETCHING && nowNanos >= deadlineNanos) {
       sources.removeFirst();
-      askNext(now, out);
+      fetchFromNextSource(nowNanos, effects);
     }
   }
 
-private MissingRange requireRange() {
+  private MissingRange requireRange() {
     if (range == null) {
       throw new IllegalStateException("batches are fetched only after a lost range has been found");
     }

@@ -1,6 +1,7 @@
 package io.tidemark.internal.broker;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.internal.metadata.MetadataChange;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
@@ -47,7 +48,7 @@ final class PartitionViewTracker {
   private record SentView(PartitionView view, boolean confirmed) {}
 
   private final int self;
-  private final Predicate<PartitionView> mayTake;
+  private final Predicate<PartitionView> mayApplyView;
   private final Map<PartitionId, SentView> sentViews = new HashMap<>();
 
   /** Replicas with data on the disk at the start. */
@@ -79,21 +80,22 @@ final class PartitionViewTracker {
   /** When each view was withheld because its replica could not apply it, oldest first. */
   private final Map<PartitionId, Long> heldBack = new LinkedHashMap<>();
 
-  private long newestOffset;
+  private long newestMetadataOffset;
 
   /**
    * Creates the tracker for a broker that has not started any replica yet.
    *
    * @param stored replicas with data on this broker's disk
-   * @param mayTake whether the state of a replica's log allows it to apply a view
+   * @param mayApplyView whether the state of a replica's log allows it to apply a view
    */
-  PartitionViewTracker(int self, Collection<PartitionId> stored, Predicate<PartitionView> mayTake) {
+  PartitionViewTracker(
+      int self, Collection<PartitionId> stored, Predicate<PartitionView> mayApplyView) {
     this.self = self;
     this.stored = new HashSet<>(stored);
-    this.mayTake = mayTake;
+    this.mayApplyView = mayApplyView;
   }
 
-  void changed(MetadataChange change) {
+  void handleMetadataChange(MetadataChange change) {
     if (!allChanged) {
       changed.addAll(change.partitions());
       allChanged = change.changesBrokers() || change.changesRestore();
@@ -101,7 +103,7 @@ final class PartitionViewTracker {
   }
 
   /** Finds out which of the changed partitions need a view, and which must be removed. */
-  private void sortChanged(MetadataImage image) {
+  private void classifyChangedPartitions(MetadataImage image) {
     if (allChanged) {
       allChanged = false;
       changed.addAll(image.partitionsOn(self));
@@ -117,7 +119,7 @@ final class PartitionViewTracker {
         }
       } else if (started.contains(partition)
           || (stored.contains(partition) && isOfThisCluster(image, partition))) {
-        remove(partition);
+        beginRemoval(partition);
       }
     }
     // Replace the set, because clearing it takes time in proportion to its largest earlier size.
@@ -128,71 +130,77 @@ final class PartitionViewTracker {
     return image.topicsById().containsKey(partition.topicId()) || image.isDeleted(partition);
   }
 
-  /** Returns the new and the overdue views, and records them as sent. Nothing is returned until the metadata contains this broker's current registration, because older metadata may still name this broker as the leader of an epoch from before its restart. */
-  Map<PartitionId, PartitionView> due(MetadataImage image, long brokerEpoch, long now) {
+  /**
+   * Returns the new and the overdue views, and records them as sent. Nothing is returned until the
+   * metadata contains this broker's current registration, because older metadata may still name
+   * this broker as the leader of an epoch from before its restart.
+   */
+  Map<PartitionId, PartitionView> pollViews(MetadataImage image, long brokerEpoch, long nowNanos) {
     if (!isCurrent(image, brokerEpoch)) {
       return Map.of();
     }
-    sortChanged(image);
-    repeatOverdue(unconfirmed, now);
-    repeatOverdue(heldBack, now);
-    Map<PartitionId, PartitionView> due = new LinkedHashMap<>();
+    classifyChangedPartitions(image);
+    requeueOverdue(unconfirmed, nowNanos);
+    requeueOverdue(heldBack, nowNanos);
+    Map<PartitionId, PartitionView> viewsToSend = new LinkedHashMap<>();
     Iterator<PartitionId> next = waiting.iterator();
     while (next.hasNext() && unconfirmed.size() < MAX_UNCONFIRMED) {
       PartitionId partition = next.next();
       next.remove();
       PartitionView view = viewOf(image, partition, brokerEpoch);
-      if (isNeeded(view)) {
+      if (needsSending(view)) {
         forgetSent(partition);
         sentViews.put(partition, new SentView(view, false));
-        if (mayTake.test(view)) {
-          unconfirmed.put(partition, now);
-          due.put(partition, view);
+        if (mayApplyView.test(view)) {
+          unconfirmed.put(partition, nowNanos);
+          viewsToSend.put(partition, view);
         } else {
-          heldBack.put(partition, now);
+          heldBack.put(partition, nowNanos);
         }
       }
     }
-    return due;
+    return viewsToSend;
   }
 
-  private void repeatOverdue(Map<PartitionId, Long> sentAt, long now) {
-    for (var all = sentAt.entrySet().iterator(); all.hasNext(); ) {
-      Map.Entry<PartitionId, Long> oldest = all.next();
-      if (now - oldest.getValue() < RESEND_NANOS) {
+  private void requeueOverdue(Map<PartitionId, Long> sentAtNanos, long nowNanos) {
+    for (var entries = sentAtNanos.entrySet().iterator(); entries.hasNext(); ) {
+      Map.Entry<PartitionId, Long> oldest = entries.next();
+      if (nowNanos - oldest.getValue() < RESEND_NANOS) {
         return;
       }
       waiting.add(oldest.getKey());
-      all.remove();
+      entries.remove();
     }
   }
 
   /** Returns whether the view differs from the last one sent, or its confirmation is overdue. */
-  private boolean isNeeded(PartitionView view) {
+  private boolean needsSending(PartitionView view) {
     PartitionId partition = view.partition();
-    SentView before = sentViews.get(partition);
+    SentView lastSent = sentViews.get(partition);
     boolean isPending = unconfirmed.containsKey(partition) || heldBack.containsKey(partition);
-    return before == null || !before.view().equals(view) || (!before.confirmed() && !isPending);
+    return lastSent == null
+        || !lastSent.view().equals(view)
+        || (!lastSent.confirmed() && !isPending);
   }
 
   /**
-   * Returns the replicas that are no longer assigned to this broker. Each is returned once a second until its log is deleted. Data of topics
-   * that this cluster has never had is kept, because the disk may come from another cluster by
-   * mistake.
+   * Returns the replicas that are no longer assigned to this broker. Each is returned once a second
+   * until its log is deleted. Data of topics that this cluster has never had is kept, because the
+   * disk may come from another cluster by mistake.
    */
-  List<PartitionId> obsolete(MetadataImage image, long brokerEpoch, long now) {
+  List<PartitionId> pollRemovals(MetadataImage image, long brokerEpoch, long nowNanos) {
     if (!isCurrent(image, brokerEpoch)) {
       return List.of();
     }
-    sortChanged(image);
-    List<PartitionId> due = new ArrayList<>();
+    classifyChangedPartitions(image);
+    List<PartitionId> toRemove = new ArrayList<>();
     for (Map.Entry<PartitionId, Long> entry : removing.entrySet()) {
-      if (now >= entry.getValue()) {
-        entry.setValue(now + RESEND_NANOS);
-        due.add(entry.getKey());
+      if (nowNanos >= entry.getValue()) {
+        entry.setValue(nowNanos + RESEND_NANOS);
+        toRemove.add(entry.getKey());
       }
     }
-    return due;
+    return toRemove;
   }
 
   /**
@@ -202,15 +210,17 @@ final class PartitionViewTracker {
    * could delete that replica's log.
    */
   boolean isCurrent(MetadataImage image, long brokerEpoch) {
-    RegisteredBroker me = image.brokers().get(self);
-    if (me == null || me.epoch() != brokerEpoch || image.nextOffset() < newestOffset) {
+    RegisteredBroker registration = image.brokers().get(self);
+    if (registration == null
+        || registration.epoch() != brokerEpoch
+        || image.nextOffset() < newestMetadataOffset) {
       return false;
     }
-    newestOffset = image.nextOffset();
+    newestMetadataOffset = image.nextOffset();
     return true;
   }
 
-  private void remove(PartitionId partition) {
+  private void beginRemoval(PartitionId partition) {
     forgetSent(partition);
     waiting.remove(partition);
     started.remove(partition);
@@ -223,8 +233,11 @@ final class PartitionViewTracker {
     return state != null && state.replicas().contains(self);
   }
 
-  /** Marks the log of a stopped replica as being deleted. Returns false if the replica is not being removed, or the deletion has already begun. */
-  boolean stopped(PartitionId partition) {
+  /**
+   * Marks the log of a stopped replica as being deleted. Returns false if the replica is not being
+   * removed, or the deletion has already begun.
+   */
+  boolean tryBeginErasing(PartitionId partition) {
     return removing.containsKey(partition) && erasing.add(partition);
   }
 
@@ -232,7 +245,7 @@ final class PartitionViewTracker {
     return erasing.contains(partition);
   }
 
-  void removed(PartitionId partition) {
+  void completeRemoval(PartitionId partition) {
     removing.remove(partition);
     erasing.remove(partition);
   }
@@ -245,11 +258,11 @@ final class PartitionViewTracker {
     for (int replica : state.replicas()) {
       RegisteredBroker broker = image.brokers().get(replica);
       if (replica != self && broker != null) {
-        boolean eligible = broker.eligible() && !state.offline().contains(replica);
+        boolean eligible = broker.isEligible() && !state.offline().contains(replica);
         peers.put(replica, new Peer(broker.epoch(), eligible, broker.rack()));
       }
     }
-    TopicRestoreState restore = image.backups().of(topic.id());
+    TopicRestoreState restore = image.backups().restoreStateOf(topic.id());
     return new PartitionView(
         partition,
         state,
@@ -258,8 +271,8 @@ final class PartitionViewTracker {
         new ReplicaTopicConfig(
             config.minInsyncReplicas(),
             maxBatchBytes(image, config),
-            restore.kept() ? ReplicaTopicConfig.UNLIMITED : config.retentionBytes(),
-            restore.kept() ? ReplicaTopicConfig.UNLIMITED : config.retentionMs(),
+            restore.retentionPaused() ? ReplicaTopicConfig.UNLIMITED : config.retentionBytes(),
+            restore.retentionPaused() ? ReplicaTopicConfig.UNLIMITED : config.retentionMs(),
             config.timestamps(),
             TopicName.isInternal(topic.name()),
             config.compaction(),
@@ -269,23 +282,27 @@ final class PartitionViewTracker {
   }
 
   /**
-   * Returns a topic's maximum batch size, limited to what the transport of every broker accepts, because larger batches could not be replicated.
+   * Returns a topic's maximum batch size, limited to what the transport of every broker accepts,
+   * because larger batches could not be replicated.
    */
   static int maxBatchBytes(MetadataImage image, TopicConfig config) {
     return Math.min(config.maxMessageBytes(), image.maxBatchBytes());
   }
 
-  /** Stops resending a view that the replica has applied. The confirmation of an older view is ignored. */
-  void confirmed(PartitionId partition, PartitionView view) {
-    SentView before = sentViews.get(partition);
-    if (before != null && before.view().equals(view)) {
+  /**
+   * Stops resending a view that the replica has applied. The confirmation of an older view is
+   * ignored.
+   */
+  void recordConfirmation(PartitionId partition, PartitionView view) {
+    SentView lastSent = sentViews.get(partition);
+    if (lastSent != null && lastSent.view().equals(view)) {
       sentViews.put(partition, new SentView(view, true));
       unconfirmed.remove(partition);
     }
   }
 
   /** Forgets what was sent to the replica, so that its view is sent again. */
-  void forget(PartitionId partition) {
+  void scheduleResend(PartitionId partition) {
     forgetSent(partition);
     changed.add(partition);
   }
@@ -296,7 +313,7 @@ final class PartitionViewTracker {
     heldBack.remove(partition);
   }
 
-  Iterable<PartitionId> started() {
+  Iterable<PartitionId> startedReplicas() {
     return sentViews.keySet();
   }
 }

@@ -16,7 +16,9 @@ public final class TruncationSummarizer {
   private int truncations;
   private long summarizedRecords;
 
-  /** Counts a truncation of this many records, and returns whether it gets a log line of its own. */
+  /**
+   * Counts a truncation of this many records, and returns whether it gets a log line of its own.
+   */
   public boolean add(long records) {
     if (++truncations <= MAX_LINES) {
       return true;
@@ -25,7 +27,10 @@ public final class TruncationSummarizer {
     return false;
   }
 
-  /** Starts a new interval, and returns a summary of the truncations that got no log line, if there were any. */
+  /**
+   * Starts a new interval, and returns a summary of the truncations that got no log line, if there
+   * were any.
+   */
   public Optional<String> endInterval(int node) {
     int summarized = truncations - MAX_LINES;
     String summary =

@@ -1,6 +1,5 @@
 package io.tidemark.internal.catalog;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Backup;
 import io.tidemark.internal.archive.format.PartitionFolder;
 import io.tidemark.internal.archive.store.ObjectStore;
@@ -17,6 +16,7 @@ import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lists, reads, writes and deletes the backups in one object store. Each backup is represented by a
@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  */
 public record BackupCatalog(ObjectStore store) {
 
-  private static final String WHOLE = "/cuts/";
+  private static final String COMPLETE = "/cuts/";
   private static final String PARTIAL = "/partial/";
   private static final String ID = "(\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12})";
   private static final Pattern CLUSTER = Pattern.compile(ID + "/");
@@ -47,17 +47,23 @@ public record BackupCatalog(ObjectStore store) {
       "it exceeds the %s bytes that this node's heap allows for a backup manifest"
           .formatted(StoreLimits.MAX_METADATA_BYTES);
 
-  /** Lists the complete backups of all clusters in the store, from the oldest timestamp to the newest. */
+  /**
+   * Lists the complete backups of all clusters in the store, from the oldest timestamp to the
+   * newest.
+   */
   public List<Backup> list() {
-    return matching(CLUSTER, store.folders(""))
+    return matching(CLUSTER, store.listFolders(""))
         .flatMap(it -> list(UUID.fromString(it.group(1))).stream())
         .sorted(Comparator.comparingLong(Backup::timeMs))
         .toList();
   }
 
-  /** Lists one cluster's complete backups in the order in which they were taken, even if a wrong clock has given them timestamps in another order. */
+  /**
+   * Lists one cluster's complete backups in the order in which they were taken, even if a wrong
+   * clock has given them timestamps in another order.
+   */
   public List<Backup> list(UUID cluster) {
-    return list(cluster, WHOLE);
+    return list(cluster, COMPLETE);
   }
 
   /** Lists one cluster's backups that omit some topics, in the order in which they were taken. */
@@ -65,21 +71,24 @@ public record BackupCatalog(ObjectStore store) {
     return list(cluster, PARTIAL);
   }
 
-  private List<Backup> list(UUID cluster, String kind) {
-    return matching(MANIFEST, store.list(cluster + kind, "", Integer.MAX_VALUE))
+  private List<Backup> list(UUID cluster, String subfolder) {
+    return matching(MANIFEST, store.list(cluster + subfolder, "", Integer.MAX_VALUE))
         .map(it -> new Backup(cluster, Long.parseLong(it.group(2)), Long.parseLong(it.group(3))))
         .toList();
   }
 
-  /** Lists a cluster's partitions that have a folder in the store, including those of deleted topics. */
+  /**
+   * Lists a cluster's partitions that have a folder in the store, including those of deleted
+   * topics.
+   */
   public List<PartitionId> partitions(UUID cluster) {
-    return matching(PARTITION, store.folders(cluster + "/"))
+    return matching(PARTITION, store.listFolders(cluster + "/"))
         .map(it -> new PartitionId(UUID.fromString(it.group(2)), Integer.parseInt(it.group(3))))
         .toList();
   }
 
-  private static Stream<Matcher> matching(Pattern form, List<String> names) {
-    return names.stream().map(form::matcher).filter(Matcher::matches);
+  private static Stream<Matcher> matching(Pattern pattern, List<String> names) {
+    return names.stream().map(pattern::matcher).filter(Matcher::matches);
   }
 
   public PartitionFolder folder(UUID cluster, PartitionId partition) {
@@ -89,9 +98,9 @@ public record BackupCatalog(ObjectStore store) {
   /** Reads the manifest of a complete or a partial backup. */
   public BackupManifest read(Backup backup) {
     try {
-      return read(backup, WHOLE);
+      return read(backup, COMPLETE);
     } catch (ObjectStoreException e) {
-      if (e.isLost() && listPartial(backup.clusterId()).contains(backup)) {
+      if (e.isMissingOrDamaged() && listPartial(backup.clusterId()).contains(backup)) {
         return read(backup, PARTIAL);
       }
       throw e;
@@ -103,25 +112,25 @@ public record BackupCatalog(ObjectStore store) {
     try {
       return read(backup);
     } catch (ObjectStoreException e) {
-      if (e.isLost()) {
+      if (e.isMissingOrDamaged()) {
         return null;
       }
       throw e;
     }
   }
 
-  private BackupManifest read(Backup backup, String kind) {
-    BackupManifest manifest = decode(nameOf(backup, kind));
+  private BackupManifest read(Backup backup, String subfolder) {
+    BackupManifest manifest = downloadManifest(nameOf(backup, subfolder));
     if (manifest == null || !manifest.backup().equals(backup)) {
       throw ObjectStoreException.damaged(
-          store.urlOf(nameOf(backup, kind)),
+          store.urlOf(nameOf(backup, subfolder)),
           manifest == null ? "it has a wrong checksum" : "it has the content of another backup");
     }
     return manifest;
   }
 
   /** Downloads and decodes a manifest. Returns null if its checksum is wrong. */
-  private @Nullable BackupManifest decode(String name) {
+  private @Nullable BackupManifest downloadManifest(String name) {
     ByteBuffer bytes = store.get(name, 0, USUAL_MANIFEST_BYTES);
     if (bytes.remaining() == USUAL_MANIFEST_BYTES) {
       if (store.get(name, StoreLimits.MAX_METADATA_BYTES, 1).hasRemaining()) {
@@ -142,8 +151,8 @@ public record BackupCatalog(ObjectStore store) {
     }
   }
 
-  private void put(BackupManifest manifest, String kind) {
-    String name = nameOf(manifest.backup(), kind);
+  private void put(BackupManifest manifest, String subfolder) {
+    String name = nameOf(manifest.backup(), subfolder);
     ByteBuffer bytes = manifest.encode();
     if (bytes.remaining() > StoreLimits.MAX_METADATA_BYTES) {
       throw new ObjectStoreException(
@@ -155,11 +164,11 @@ public record BackupCatalog(ObjectStore store) {
   }
 
   public void write(BackupManifest manifest) {
-    put(manifest, WHOLE);
+    put(manifest, COMPLETE);
   }
 
   public void delete(Backup backup) {
-    store.delete(nameOf(backup, WHOLE));
+    store.delete(nameOf(backup, COMPLETE));
   }
 
   public void writePartial(BackupManifest manifest) {
@@ -170,8 +179,8 @@ public record BackupCatalog(ObjectStore store) {
     store.delete(nameOf(backup, PARTIAL));
   }
 
-  private static String nameOf(Backup backup, String kind) {
+  private static String nameOf(Backup backup, String subfolder) {
     return String.format(
-        Locale.ROOT, "%s%018d-%d", backup.clusterId() + kind, backup.id(), backup.timeMs());
+        Locale.ROOT, "%s%018d-%d", backup.clusterId() + subfolder, backup.id(), backup.timeMs());
   }
 }

@@ -14,20 +14,24 @@ public interface BackupCatalogProvider {
   /**
    * Returns the catalog of the object store at this URL.
    *
-   * @throws IllegalArgumentException if the URL is invalid, or is empty although the node has no store of its own
+   * @throws IllegalArgumentException if the URL is invalid, or is empty although the node has no
+   *     store of its own
    */
-  BackupCatalog at(String url);
+  BackupCatalog catalogAt(String url);
 
   /**
    * Reads the manifest of the backup that is being restored. Every replica needs it, so
    * implementations should cache it.
    */
-  default BackupManifest cutOf(RestoreState restore) {
-    return at(restore.url()).read(restore.backup());
+  default BackupManifest manifestOf(RestoreState restore) {
+    return catalogAt(restore.url()).read(restore.backup());
   }
 
-  /** Returns the threads that download objects in advance during a restore. By default there are none. */
-  default ObjectPrefetcher.Threads readers() {
+  /**
+   * Returns the threads that download objects in advance during a restore. By default there are
+   * none.
+   */
+  default ObjectPrefetcher.Threads prefetchThreads() {
     return ObjectPrefetcher.Threads.NONE;
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.internal.catalog;
 
 import static java.util.concurrent.TimeUnit.DAYS;
+
 import io.tidemark.common.Backup;
 import io.tidemark.internal.protocol.metadata.StoreOwnership;
 import java.nio.ByteBuffer;
@@ -23,7 +24,7 @@ public record BackupExpiryConstraints(BackupCatalog catalog, UUID cluster) {
   private static final Pattern PIN = Pattern.compile(".*_(\\d{1,18})_(\\d{1,18})");
 
   /** A pin that has not been renewed for this long is considered abandoned, and is deleted. */
-  private static final long ABANDONED_MS = DAYS.toMillis(1);
+  private static final long PIN_EXPIRY_MS = DAYS.toMillis(1);
 
   private List<String> list(String folder) {
     return catalog.store().list(cluster + folder, "", Integer.MAX_VALUE);
@@ -34,37 +35,38 @@ public record BackupExpiryConstraints(BackupCatalog catalog, UUID cluster) {
    * running time of the cluster that owns the backup, so the owner can tell the pin's age without
    * comparing wall clocks.
    */
-  public void pin(UUID reader, Backup backup) {
-    StoreOwnership.FencingToken now = new FencingTokenFolder(catalog.store(), cluster).list().top();
+  public void pin(UUID restoringCluster, Backup backup) {
+    StoreOwnership.FencingToken latestToken =
+        new FencingTokenFolder(catalog.store(), cluster).list().highestToken();
     String name =
         cluster
             + "/readers/"
-            + reader
+            + restoringCluster
             + "_"
             + backup.id()
             + "_"
-            + (now == null ? backup.id() : now.number());
+            + (latestToken == null ? backup.id() : latestToken.number());
     catalog.store().put(name, List.of());
-    pinsOf(reader).filter(it -> !it.equals(name)).forEach(catalog.store()::delete);
+    pinsOf(restoringCluster).filter(it -> !it.equals(name)).forEach(catalog.store()::delete);
   }
 
-  public void unpin(UUID reader) {
-    pinsOf(reader).forEach(catalog.store()::delete);
+  public void unpin(UUID restoringCluster) {
+    pinsOf(restoringCluster).forEach(catalog.store()::delete);
   }
 
-  private Stream<String> pinsOf(UUID reader) {
-    return list("/readers/").stream().filter(it -> it.contains(reader + "_"));
+  private Stream<String> pinsOf(UUID restoringCluster) {
+    return list("/readers/").stream().filter(it -> it.contains(restoringCluster + "_"));
   }
 
   /**
    * Returns the lowest pinned backup ID, or {@link Long#MAX_VALUE} if there is none. Also deletes
    * abandoned pins.
    */
-  public long pinnedFrom(Backup newest) {
+  public long lowestPinnedBackupId(Backup newest) {
     long lowest = Long.MAX_VALUE;
     for (String name : list("/readers/")) {
       Matcher pin = PIN.matcher(name);
-      if (pin.matches() && newest.id() - Long.parseLong(pin.group(2)) <= ABANDONED_MS) {
+      if (pin.matches() && newest.id() - Long.parseLong(pin.group(2)) <= PIN_EXPIRY_MS) {
         lowest = Math.min(lowest, Long.parseLong(pin.group(1)));
       } else {
         catalog.store().delete(name);
@@ -74,22 +76,25 @@ public record BackupExpiryConstraints(BackupCatalog catalog, UUID cluster) {
   }
 
   /** Stores the backup retention period that is configured on one node. */
-  public void setRetention(int node, long ms) {
+  public void setRetention(int node, long retentionMs) {
     catalog
         .store()
         .put(
             cluster + "/retention/" + node,
-            List.of(ByteBuffer.allocate(Long.BYTES).putLong(0, ms)));
+            List.of(ByteBuffer.allocate(Long.BYTES).putLong(0, retentionMs)));
   }
 
-  /** Returns the longest backup retention period among this node and the given nodes, so that one mistyped setting deletes nothing. */
-  public long retentionMs(Collection<Integer> nodes, long ownMs) {
+  /**
+   * Returns the longest backup retention period among this node and the given nodes, so that one
+   * mistyped setting deletes nothing.
+   */
+  public long maxRetentionMs(Collection<Integer> nodes, long localRetentionMs) {
     return nodes.stream()
         .map(it -> cluster + "/retention/" + it)
         .filter(list("/retention/")::contains)
         .map(it -> catalog.store().get(it, 0, Long.BYTES))
         .filter(it -> it.remaining() == Long.BYTES)
         .mapToLong(ByteBuffer::getLong)
-        .reduce(ownMs, Math::max);
+        .reduce(localRetentionMs, Math::max);
   }
 }

@@ -1,7 +1,5 @@
 package io.tidemark.internal.catalog;
 
-import org.jspecify.annotations.Nullable;
-import java.util.function.Function;
 import io.tidemark.internal.archive.ArchiveListing;
 import io.tidemark.internal.archive.CoveringObjects;
 import io.tidemark.internal.archive.ObjectPrefetcher;
@@ -28,7 +26,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.function.Supplier;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads one partition from a backup during a restore, and returns its records as events for a
@@ -45,10 +44,10 @@ public final class BackupLogReader {
    * Set in the producer IDs of a topic that is restored under a new name. No running producer's ID
    * has this bit, so a producer's first writes to the new topic are not mistaken for duplicates.
    */
-  private static final long COPIED_PRODUCER = 1L << 39;
+  private static final long COPIED_PRODUCER_BIT = 1L << 39;
 
   private static final int MAX_OBJECTS_PER_EVENT = 1_024;
-  private static final int ATTEMPTS = 3;
+  private static final int MAX_ATTEMPTS = 3;
 
   private final BackupCatalogProvider catalogs;
   private final RestoreState restore;
@@ -65,7 +64,10 @@ public final class BackupLogReader {
    * @param tieredObjects the first of those objects, which stay in the store as tiered storage
    */
   private record Listing(
-      BackupManifest.PartitionRange backedUpRange, PartitionFolder folder, CoveringObjects cover, List<ObjectName> tieredObjects) {}
+      BackupManifest.PartitionRange backedUpRange,
+      PartitionFolder folder,
+      CoveringObjects cover,
+      List<ObjectName> tieredObjects) {}
 
   /**
    * Creates a reader for one partition, without accessing the store yet.
@@ -78,7 +80,7 @@ public final class BackupLogReader {
     this.catalogs = catalogs;
     this.restore = restore;
     this.partition = partition;
-    this.largeObjects = new RangePrefetcher(catalogs.readers());
+    this.largeObjects = new RangePrefetcher(catalogs.prefetchThreads());
   }
 
   /** Allows downloading the batches of later events in advance, as far as the account has room. */
@@ -94,72 +96,77 @@ public final class BackupLogReader {
   /** Returns the ID that a restored partition has in the backup. */
   public static PartitionId sourceOf(
       PartitionId partition, RestoreState restore, BackupManifest manifest) {
-    return restore.whole()
+    return restore.coversWholeCluster()
         ? partition
         : manifest.metadata().partitionsOf(restore.copy().topic()).get(partition.partition());
   }
 
-  /** Returns whether the topic's old records stay in the store as tiered storage, instead of being downloaded. */
+  /**
+   * Returns whether the topic's old records stay in the store as tiered storage, instead of being
+   * downloaded.
+   */
   public static boolean staysTiered(UUID topicId, RestoreState restore, BackupManifest manifest) {
-    return restore.tiers()
-        && manifest.metadata().requireTopic(topicId).config().tiering() != null;
+    return restore.tiers() && manifest.metadata().requireTopic(topicId).config().tiering() != null;
   }
 
   /**
    * Runs a read, and retries it with a fresh listing if an object is missing. The source cluster
    * may still be running, and may have merged that object into a larger one.
    */
-  private <T> T withObjects(Function<Listing, T> read) {
+  private <T> T withListing(Function<Listing, T> read) {
     for (int attempt = 1; ; attempt++) {
       try {
         if (lastListing == null || attempt > 1) {
-          lastListing = list();
+          lastListing = listObjects();
         }
         return read.apply(lastListing);
       } catch (ObjectStoreException e) {
-        if (!e.isLost() || attempt == ATTEMPTS) {
+        if (!e.isMissingOrDamaged() || attempt == MAX_ATTEMPTS) {
           throw e;
         }
       }
     }
   }
 
-  private Listing list() {
-    BackupManifest manifest = catalogs.cutOf(restore);
+  private Listing listObjects() {
+    BackupManifest manifest = catalogs.manifestOf(restore);
     PartitionId source = sourceOf(partition, restore, manifest);
     BackupManifest.PartitionRange backedUpRange =
-        Objects.requireNonNull(manifest.partitions().get(source), "only backed-up partitions are restored");
+        Objects.requireNonNull(
+            manifest.partitions().get(source), "only backed-up partitions are restored");
     CoveringObjects previous = lastListing == null ? null : lastListing.cover();
-    PartitionFolder folder = catalogs.at(restore.url()).folder(manifest.backup().clusterId(), source);
+    PartitionFolder folder =
+        catalogs.catalogAt(restore.url()).folder(manifest.backup().clusterId(), source);
     // When listing again, stay with the same compacted version (base) of the log, because the parts
     // of two versions must not be mixed.
     List<ObjectName> names =
         ArchiveListing.list(folder).names().stream()
-            .filter(it -> previous == null || it.base() == null || it.base().equals(previous.base()))
+            .filter(
+                it -> previous == null || it.base() == null || it.base().equals(previous.base()))
             .toList();
-    CoveringObjects found = new ArchiveListing(names).cover(backedUpRange.range());
-    if (previous != null && found.start() != previous.start()) {
-      throw folder.lacks(previous.start());
+    CoveringObjects found = new ArchiveListing(names).selectCovering(backedUpRange.range());
+    if (previous != null && found.startOffset() != previous.startOffset()) {
+      throw folder.missingOffsetException(previous.startOffset());
     }
     if (!found.isComplete()) {
-      throw folder.lacks(found.firstMissingFrom(found.start()));
+      throw folder.missingOffsetException(found.firstMissingFrom(found.startOffset()));
     }
     // Only objects up to the last stable offset stay in the store. A later object's trailer may
     // record the outcome of a transaction that is still open in the backup.
-    boolean tiers =
+    boolean staysTiered =
         staysTiered(source.topicId(), restore, manifest) && found.cleanedHighWatermark() == 0;
-    List<ObjectName> stable = tiers ? found.upTo(backedUpRange.stable()) : List.of();
+    List<ObjectName> stable = staysTiered ? found.upTo(backedUpRange.stable()) : List.of();
     int count = stable.size();
     // A new follower takes its log start offset from the last remote object's trailer. Exclude
     // objects whose trailers reflect a deletion after the backup, which would hide restored
     // records.
-    while (count > 0 && startIn(folder, stable.get(count - 1)) > found.start()) {
+    while (count > 0 && logStartOffsetIn(folder, stable.get(count - 1)) > found.startOffset()) {
       count--;
     }
     return new Listing(backedUpRange, folder, found, stable.subList(0, count));
   }
 
-  private static long startIn(PartitionFolder folder,ObjectName name) {
+  private static long logStartOffsetIn(PartitionFolder folder, ObjectName name) {
     return ArchivedObject.open(folder, name).trailer().state().startOffset();
   }
 
@@ -167,80 +174,97 @@ public final class BackupLogReader {
    * Returns the objects of a topic with tiered storage that are not downloaded. The replica later
    * reads their records from the restored cluster's own store.
    */
-  public List<ObjectName> remote() {
-    return withObjects(Listing::tieredObjects);
+  public List<ObjectName> tieredObjects() {
+    return withListing(Listing::tieredObjects);
   }
 
-  /** Reads the next event that the replica must write to its log, or returns null if the log is completely restored. */
-  public @Nullable LogEvent next(LogState log) {
-    return withObjects(listing -> eventAfter(log, listing));
+  /**
+   * Reads the next event that the replica must write to its log, or returns null if the log is
+   * completely restored.
+   */
+  public @Nullable LogEvent readNextEvent(LogState log) {
+    return withListing(listing -> eventAfter(log, listing));
   }
 
   private @Nullable LogEvent eventAfter(LogState log, Listing listing) {
     PartitionFolder folder = listing.folder();
     CoveringObjects cover = listing.cover();
-    List<ObjectName> remote = listing.tieredObjects();
-    ObjectName last = remote.isEmpty() ? null : remote.get(remote.size() - 1);
-    if (last != null && log.endOffset() < last.end()) {
+    List<ObjectName> tieredObjects = listing.tieredObjects();
+    ObjectName last = tieredObjects.isEmpty() ? null : tieredObjects.get(tieredObjects.size() - 1);
+    if (last != null && log.endOffset() < last.endOffset()) {
       return ArchivedObject.open(folder, last)
-          .installFor(new LogRange(cover.start(), cover.end(), listing.backedUpRange().range().epochs()));
+          .buildInstallEvent(
+              new LogRange(
+                  cover.startOffset(),
+                  cover.endOffset(),
+                  listing.backedUpRange().range().epochs()));
     }
-    long cleaned = cover.cleanedHighWatermark();
-    boolean hasOtherCompactedVersion = log.endOffset() < cleaned && log.cleaning().highWatermark() != cleaned;
-    if (log.startOffset() != cover.start() || hasOtherCompactedVersion) {
-      return cover.firstEvent(folder);
+    long compactedHighWatermark = cover.cleanedHighWatermark();
+    boolean hasOtherCompactedVersion =
+        log.endOffset() < compactedHighWatermark
+            && log.compaction().highWatermark() != compactedHighWatermark;
+    if (log.startOffset() != cover.startOffset() || hasOtherCompactedVersion) {
+      return cover.buildRestartEvent(folder);
     }
-    return log.endOffset() < cover.end() ? batchesAfter(log, listing) : markers(log);
+    return log.endOffset() < cover.endOffset()
+        ? batchesAfter(log, listing)
+        : endOpenTransactions(log);
   }
 
   private LogEvent batchesAfter(LogState log, Listing listing) {
     PartitionFolder folder = listing.folder();
     CoveringObjects cover = listing.cover();
-    long from = log.endOffset();
-    List<RecordBatch> batches = read(folder, cover, from).stream().map(this::withRestoredProducerId).toList();
+    long fromOffset = log.endOffset();
+    List<RecordBatch> batches =
+        readBatches(folder, cover, fromOffset).stream().map(this::withRestoredProducerId).toList();
     FollowerLogRules.ValidatedBatches checked =
-        FollowerLogRules.check(
+        FollowerLogRules.validateBatches(
             log, RecordBatches.join(batches), listing.backedUpRange().range().epochs().latest());
     if (checked.problem() != null || batches.isEmpty()) {
-      List<RecordBatch> good = checked.good().list();
+      List<RecordBatch> validBatches = checked.valid().list();
       ObjectName name =
-          cover.objectAt(good.isEmpty() ? from : good.get(good.size() - 1).nextOffset());
+          cover.objectAt(
+              validBatches.isEmpty()
+                  ? fromOffset
+                  : validBatches.get(validBatches.size() - 1).nextOffset());
       throw ObjectStoreException.damaged(
           folder.store().urlOf(folder.path() + name),
-          Objects.requireNonNullElse(checked.problem(), "it lacks offset " + from));
+          Objects.requireNonNullElse(checked.problem(), "it lacks offset " + fromOffset));
     }
-    return appended(checked.good());
+    return appendEventOf(checked.valid());
   }
 
-  /** Sets {@link #COPIED_PRODUCER} in a batch of a topic that is restored under a new name. */
+  /** Sets {@link #COPIED_PRODUCER_BIT} in a batch of a topic that is restored under a new name. */
   private RecordBatch withRestoredProducerId(RecordBatch batch) {
     // Leave a corrupt batch unchanged, because a new checksum would hide the damage.
-    if (restore.whole() || !batch.hasProducerId() || !batch.checksumMatches()) {
+    if (restore.coversWholeCluster() || !batch.hasProducerId() || !batch.checksumMatches()) {
       return batch;
     }
-    return batch.withProducerId(batch.producerId() | COPIED_PRODUCER);
+    return batch.withProducerId(batch.producerId() | COPIED_PRODUCER_BIT);
   }
 
   /**
    * Reads one range of a large object, or small objects up to the same total size, so that they can
    * be written to disk together.
    */
-  private List<RecordBatch> read(PartitionFolder folder, CoveringObjects cover, long from) {
-    List<ObjectName> small = smallObjectsAt(cover, from);
+  private List<RecordBatch> readBatches(
+      PartitionFolder folder, CoveringObjects cover, long fromOffset) {
+    List<ObjectName> small = smallObjectsAt(cover, fromOffset);
     if (small.isEmpty()) {
-      ObjectName large = Objects.requireNonNull(cover.objectAt(from), "the listing has no gaps");
-      return batchesIn(cover, large, largeObjects.read(folder, cover, from), from);
+      ObjectName large =
+          Objects.requireNonNull(cover.objectAt(fromOffset), "the listing has no gaps");
+      return batchesIn(cover, large, largeObjects.read(folder, cover, fromOffset), fromOffset);
     }
-    ObjectPrefetcher objects = catalogs.readers().open(folder, small);
+    ObjectPrefetcher objects = catalogs.prefetchThreads().open(folder, small);
     List<RecordBatch> batches = new ArrayList<>();
     try {
-      long next = from;
+      long next = fromOffset;
       for (ObjectName name : small) {
         ArchivedObject object = objects.next();
-        for (int i = object.rangeOf(next); i < object.ranges(); i++) {
-          batches.addAll(batchesIn(cover, name, object.read(i), next));
+        for (int i = object.rangeIndexOf(next); i < object.rangeCount(); i++) {
+          batches.addAll(batchesIn(cover, name, object.readRange(i), next));
         }
-        next = name.end();
+        next = name.endOffset();
       }
     } catch (ObjectStoreException e) {
       // Return the batches read so far, so that the restore progresses even if the store fails
@@ -252,13 +276,16 @@ public final class BackupLogReader {
     return batches;
   }
 
-  private static List<ObjectName> smallObjectsAt(CoveringObjects cover,long from) {
-    long until = from < cover.cleanedHighWatermark() ? cover.cleanedHighWatermark() : cover.end();
+  private static List<ObjectName> smallObjectsAt(CoveringObjects cover, long fromOffset) {
+    long endOffset =
+        fromOffset < cover.cleanedHighWatermark()
+            ? cover.cleanedHighWatermark()
+            : cover.endOffset();
     List<ObjectName> rest =
-        cover.objects().subList(cover.indexOf(from), cover.indexOf(until - 1) + 1);
+        cover.objects().subList(cover.indexOf(fromOffset), cover.indexOf(endOffset - 1) + 1);
     int count = 0;
     for (long bytes = 0; count < Math.min(rest.size(), MAX_OBJECTS_PER_EVENT); count++) {
-      bytes += rest.get(count).bytes();
+      bytes += rest.get(count).batchBytes();
       if (bytes > ArchivedObject.RANGE_BYTES) {
         break;
       }
@@ -266,10 +293,11 @@ public final class BackupLogReader {
     return rest.subList(0, count);
   }
 
-  private static List<RecordBatch> batchesIn(CoveringObjects cover,ObjectName object, ByteBuffer range, long from) {
-    long until = Math.min(cover.end(), object.end());
-    return RecordBatches.list(range).stream()
-        .filter(it -> it.nextOffset() > from && it.baseOffset() < until)
+  private static List<RecordBatch> batchesIn(
+      CoveringObjects cover, ObjectName object, ByteBuffer range, long fromOffset) {
+    long endOffset = Math.min(cover.endOffset(), object.endOffset());
+    return RecordBatches.parse(range).stream()
+        .filter(it -> it.nextOffset() > fromOffset && it.baseOffset() < endOffset)
         .toList();
   }
 
@@ -277,8 +305,8 @@ public final class BackupLogReader {
    * Returns the markers that end the open transactions of a topic restored under a new name, or
    * null. No transaction coordinator knows that topic, so they would otherwise stay open forever.
    */
-  private @Nullable LogEvent markers(LogState log) {
-    if (restore.whole() || log.transactions().open().isEmpty()) {
+  private @Nullable LogEvent endOpenTransactions(LogState log) {
+    if (restore.coversWholeCluster() || log.transactions().open().isEmpty()) {
       return null;
     }
     PendingBatches markers = new PendingBatches(log.lastEpoch(), log.endOffset());
@@ -286,15 +314,16 @@ public final class BackupLogReader {
         .forEach(
             (id, open) -> {
               boolean commit =
-                  restore.copy().commits().stream().anyMatch(it -> (it | COPIED_PRODUCER) == id);
+                  restore.copy().commits().stream()
+                      .anyMatch(it -> (it | COPIED_PRODUCER_BIT) == id);
               markers.add(
                   new TransactionMarker(id, open.producerEpoch(), commit, 0)
-                      .batch(restore.backup().timeMs()));
+                      .toBatch(restore.backup().timeMs()));
             });
-    return appended(markers.take());
+    return appendEventOf(markers.drainNextWrite());
   }
 
-  private static LogEvent appended(ParsedBatches batches) {
+  private static LogEvent appendEventOf(ParsedBatches batches) {
     return new LogEvent.BatchesAppended(
         batches, batches.list().get(batches.list().size() - 1).nextOffset());
   }

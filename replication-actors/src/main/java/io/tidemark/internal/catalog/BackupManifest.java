@@ -1,6 +1,5 @@
 package io.tidemark.internal.catalog;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Backup;
 import io.tidemark.common.Compression;
 import io.tidemark.internal.archive.format.LogRange;
@@ -22,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Defines one backup: the cluster's metadata, and the range of committed offsets in each partition,
@@ -41,8 +41,8 @@ public record BackupManifest(
     Map<PartitionId, Long> older) {
 
   private static final byte VERSION = 4;
-  private static final int HEAD_BYTES = 1 + 4 * Long.BYTES + 2 * Integer.BYTES;
-  private static final int PART_BYTES = 6 * Long.BYTES + 2 * Integer.BYTES;
+  private static final int HEADER_BYTES = 1 + 4 * Long.BYTES + 2 * Integer.BYTES;
+  private static final int PARTITION_BYTES = 6 * Long.BYTES + 2 * Integer.BYTES;
   private static final int EPOCH_BYTES = Integer.BYTES + Long.BYTES;
 
   /**
@@ -58,17 +58,24 @@ public record BackupManifest(
     this(backup, metadata, partitions, Map.of());
   }
 
-/**
- * Returns the offsets of a partition that must be in this backup.
- *
- * @throws IllegalStateException if the backup does not contain the partition
- */
-public PartitionRange requirePartition(PartitionId partition) {
-PartitionRange range = partitions.get(partition);
-if (range == null) { throw new IllegalStateException("the backup of %s has no partition %s".formatted(backup.time(), partition)); }
-return range; }
+  /**
+   * Returns the offsets of a partition that must be in this backup.
+   *
+   * @throws IllegalStateException if the backup does not contain the partition
+   */
+  public PartitionRange requirePartition(PartitionId partition) {
+    PartitionRange range = partitions.get(partition);
+    if (range == null) {
+      throw new IllegalStateException(
+          "the backup of %s has no partition %s".formatted(backup.time(), partition));
+    }
+    return range;
+  }
 
-  /** Returns a copy of this manifest that omits every topic to which one of these partitions belongs. */
+  /**
+   * Returns a copy of this manifest that omits every topic to which one of these partitions
+   * belongs.
+   */
   public BackupManifest withoutTopicsOf(Collection<PartitionId> ids) {
     Set<UUID> topics = ids.stream().map(PartitionId::topicId).collect(Collectors.toSet());
     Map<PartitionId, PartitionRange> others = new LinkedHashMap<>(partitions);
@@ -77,9 +84,10 @@ return range; }
   }
 
   /**
-   * Describes, for operators, up to five partitions whose range comes from an earlier backup. The text is empty if there are none.
+   * Describes, for operators, up to five partitions whose range comes from an earlier backup. The
+   * text is empty if there are none.
    */
-  public String olderText() {
+  public String describeOlderPartitions() {
     return older.entrySet().stream()
         .limit(5)
         .map(
@@ -103,13 +111,13 @@ return range; }
         .toList();
   }
 
-  public static ByteBuffer encode(LeaderEpochs epochs) {
+  public static ByteBuffer encodeEpochs(LeaderEpochs epochs) {
     ByteBuffer out = ByteBuffer.allocate(EPOCH_BYTES * epochs.entries().size());
     epochs.entries().forEach(it -> out.putInt(it.epoch()).putLong(it.startOffset()));
     return out.flip();
   }
 
-  public static LeaderEpochs epochsIn(ByteBuffer bytes) {
+  public static LeaderEpochs decodeEpochs(ByteBuffer bytes) {
     List<LeaderEpochs.Entry> entries = new ArrayList<>();
     for (ByteBuffer in = bytes.duplicate(); in.hasRemaining(); ) {
       entries.add(new LeaderEpochs.Entry(in.getInt(), in.getLong()));
@@ -122,19 +130,21 @@ return range; }
    * fields.
    */
   ByteBuffer encode() {
-    ByteBuffer snapshot = MetadataSnapshotCodec.of(metadata);
-    int bytes = Integer.BYTES + HEAD_BYTES + snapshot.remaining();
-    for (PartitionRange part : partitions.values()) {
-      bytes += PART_BYTES + EPOCH_BYTES * part.range().epochs().entries().size();
+    ByteBuffer snapshot = MetadataSnapshotCodec.encode(metadata);
+    int bytes = Integer.BYTES + HEADER_BYTES + snapshot.remaining();
+    for (PartitionRange partitionRange : partitions.values()) {
+      bytes += PARTITION_BYTES + EPOCH_BYTES * partitionRange.range().epochs().entries().size();
     }
     ByteBuffer out = ByteBuffer.allocate(bytes).putInt(0).put(VERSION);
-    put(out, backup.clusterId()).putLong(backup.id()).putLong(backup.timeMs());
+    putUuid(out, backup.clusterId()).putLong(backup.id()).putLong(backup.timeMs());
     out.putInt(snapshot.remaining()).put(snapshot).putInt(partitions.size());
     partitions.forEach(
-        (id, part) -> {
-          ByteBuffer epochs = encode(part.range().epochs());
-          put(out, id.topicId()).putInt(id.partition()).putLong(older.getOrDefault(id, -1L));
-          out.putLong(part.range().start()).putLong(part.stable()).putLong(part.range().end());
+        (id, partitionRange) -> {
+          ByteBuffer epochs = encodeEpochs(partitionRange.range().epochs());
+          putUuid(out, id.topicId()).putInt(id.partition()).putLong(older.getOrDefault(id, -1L));
+          out.putLong(partitionRange.range().startOffset())
+              .putLong(partitionRange.stable())
+              .putLong(partitionRange.range().endOffset());
           out.putInt(epochs.remaining()).put(epochs);
         });
     return out.putInt(0, checksumOf(out.flip()));
@@ -143,7 +153,7 @@ return range; }
   /** Deserializes a manifest, or returns null if it is too short or its checksum is wrong. */
   static @Nullable BackupManifest decode(ByteBuffer object) {
     ByteBuffer in = object.slice();
-    if (in.remaining() < Integer.BYTES + HEAD_BYTES) {
+    if (in.remaining() < Integer.BYTES + HEADER_BYTES) {
       return null;
     }
     int checksum = in.getInt();
@@ -156,22 +166,22 @@ return range; }
       return null;
     }
     byte version = in.get();
-    NewerFormatException.check("backup", version, VERSION);
+    NewerFormatException.checkVersion("backup", version, VERSION);
     if (version < VERSION) {
       throw new OlderBackupFormatException("format version " + version);
     }
-    Backup backup = new Backup(uuid(in), in.getLong(), in.getLong());
-    ByteBuffer snapshot = bytes(in);
+    Backup backup = new Backup(readUuid(in), in.getLong(), in.getLong());
+    ByteBuffer snapshot = readBytes(in);
     // Reject compressed metadata, which could expand far beyond the limit on a manifest's size.
-    if (RecordBatches.list(snapshot).stream()
+    if (RecordBatches.parse(snapshot).stream()
         .anyMatch(it -> it.compression() != Compression.NONE)) {
       throw new IllegalArgumentException("its metadata is compressed");
     }
     MetadataImage metadata = MetadataSnapshotCodec.load(snapshot, backup.id());
     Map<PartitionId, PartitionRange> partitions = new LinkedHashMap<>();
     Map<PartitionId, Long> older = new LinkedHashMap<>();
-    for (int left = in.getInt(); left > 0; left--) {
-      PartitionId id = new PartitionId(uuid(in), in.getInt());
+    for (int remaining = in.getInt(); remaining > 0; remaining--) {
+      PartitionId id = new PartitionId(readUuid(in), in.getInt());
       long olderMs = in.getLong();
       if (olderMs >= 0) {
         older.put(id, olderMs);
@@ -182,24 +192,25 @@ return range; }
       if (start < 0 || end < start) {
         throw new IllegalArgumentException("%s has the offsets %s to %s".formatted(id, start, end));
       }
-      partitions.put(id, new PartitionRange(new LogRange(start, end, epochsIn(bytes(in))), stable));
+      partitions.put(
+          id, new PartitionRange(new LogRange(start, end, decodeEpochs(readBytes(in))), stable));
     }
     return new BackupManifest(backup, metadata, partitions, older);
   }
 
   private static int checksumOf(ByteBuffer object) {
-    return Crc32cCombiner.of(object, Integer.BYTES, object.limit());
+    return Crc32cCombiner.checksum(object, Integer.BYTES, object.limit());
   }
 
-  private static ByteBuffer put(ByteBuffer out, UUID id) {
+  private static ByteBuffer putUuid(ByteBuffer out, UUID id) {
     return out.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
   }
 
-  private static UUID uuid(ByteBuffer in) {
+  private static UUID readUuid(ByteBuffer in) {
     return new UUID(in.getLong(), in.getLong());
   }
 
-  private static ByteBuffer bytes(ByteBuffer in) {
+  private static ByteBuffer readBytes(ByteBuffer in) {
     int length = in.getInt();
     return in.position(in.position() + length).slice(in.position() - length, length);
   }

@@ -20,23 +20,23 @@ public record DamagedObjects(ObjectStore store, UUID cluster) {
     return cluster + "/damaged/";
   }
 
-  private String noteOf(String object) {
-    return path() + object.substring(object.indexOf('/') + 1);
+  private String markerNameOf(String objectName) {
+    return path() + objectName.substring(objectName.indexOf('/') + 1);
   }
 
   /**
    * Reads the object with this full name, and adds it to or removes it from the list accordingly.
    * Returns whether it is corrupt.
    */
-  public boolean check(String object) {
-    int split = object.lastIndexOf('/') + 1;
-    PartitionFolder folder = new PartitionFolder(store, object.substring(0, split));
-    ObjectName name = ObjectName.parse(object.substring(split));
-    boolean isDamaged = name != null && !isIntact(folder, name) && folder.has(name);
+  public boolean checkAndRecord(String objectName) {
+    int split = objectName.lastIndexOf('/') + 1;
+    PartitionFolder folder = new PartitionFolder(store, objectName.substring(0, split));
+    ObjectName name = ObjectName.parse(objectName.substring(split));
+    boolean isDamaged = name != null && !isIntact(folder, name) && folder.exists(name);
     if (isDamaged) {
-      store.put(noteOf(object), List.of());
+      store.put(markerNameOf(objectName), List.of());
     } else {
-      store.delete(noteOf(object));
+      store.delete(markerNameOf(objectName));
     }
     return isDamaged;
   }
@@ -47,7 +47,7 @@ public record DamagedObjects(ObjectStore store, UUID cluster) {
       ArchivedObject.open(folder, name.whole()).verify();
       return true;
     } catch (ObjectStoreException e) {
-      if (e.isLost()) {
+      if (e.isMissingOrDamaged()) {
         return false;
       }
       throw e;
@@ -64,11 +64,11 @@ public record DamagedObjects(ObjectStore store, UUID cluster) {
   /**
    * Reads the object again, and deletes it if it is still corrupt. Returns whether it was deleted.
    */
-  public boolean delete(String object) {
-    boolean isDamaged = check(object);
+  public boolean deleteIfDamaged(String objectName) {
+    boolean isDamaged = checkAndRecord(objectName);
     if (isDamaged) {
-      store.delete(object);
-      store.delete(noteOf(object));
+      store.delete(objectName);
+      store.delete(markerNameOf(objectName));
     }
     return isDamaged;
   }

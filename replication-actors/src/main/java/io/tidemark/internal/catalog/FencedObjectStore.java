@@ -31,8 +31,10 @@ public final class FencedObjectStore implements ObjectStore {
   public interface Host {
     MetadataImage image();
 
-    /** Returns the ID of this run of the node's process: the lower 64 bits of its incarnation ID. */
-    long process();
+    /**
+     * Returns the ID of this run of the node's process: the lower 64 bits of its incarnation ID.
+     */
+    long processId();
 
     /**
      * Runs the ownership check, or skips it if a successful check began less than one lease period
@@ -42,7 +44,10 @@ public final class FencedObjectStore implements ObjectStore {
       check.run();
     }
 
-    /** Blocks until the condition holds or a timeout expires. The caller must check the condition again. */
+    /**
+     * Blocks until the condition holds or a timeout expires. The caller must check the condition
+     * again.
+     */
     void await(BooleanSupplier condition);
   }
 
@@ -54,17 +59,17 @@ public final class FencedObjectStore implements ObjectStore {
     this.host = host;
   }
 
-  private StoreOwnership writer() {
-    return host.image().backups().writer();
+  private StoreOwnership ownership() {
+    return host.image().backups().storeOwnership();
   }
 
   /** Returns whether the cluster's metadata lists this process as a permitted writer. */
-  public boolean isAdmitted() {
-    return writer().admits(host.process());
+  public boolean isPermittedWriter() {
+    return ownership().mayWrite(host.processId());
   }
 
   private boolean isFenced() {
-    return writer().standing() == StoreOwnership.Status.FENCED;
+    return ownership().standing() == StoreOwnership.Status.FENCED;
   }
 
   /**
@@ -78,62 +83,69 @@ public final class FencedObjectStore implements ObjectStore {
     return result;
   }
 
-  private FencingTokenFolder folder() {
+  private FencingTokenFolder tokenFolder() {
     return new FencingTokenFolder(store, host.image().clusterId());
   }
 
-  /** Throws unless this process is a permitted writer and its cluster still owns the folder. If the controller has not decided that yet, this first waits for a limited time. */
+  /**
+   * Throws unless this process is a permitted writer and its cluster still owns the folder. If the
+   * controller has not decided that yet, this first waits for a limited time.
+   */
   private void requireWriter() {
-    if (!isAdmitted() && !isFenced()) {
+    if (!isPermittedWriter() && !isFenced()) {
       // Probe the store before waiting, so that a broken store fails at once with its own, more
       // useful error.
-      folder().list();
-      host.await(() -> isAdmitted() || isFenced());
+      tokenFolder().list();
+      host.await(() -> isPermittedWriter() || isFenced());
     }
 
-    if (!isAdmitted()) {
-      throw refusal();
+    if (!isPermittedWriter()) {
+      throw notOwnerException();
     }
     host.renewLease(
         () -> {
-          StoreOwnership.FencingToken top = folder().list().top();
-          if (top == null || top.term() != writer().mark().term()) {
-            throw refusal();
+          StoreOwnership.FencingToken latestToken = tokenFolder().list().highestToken();
+          if (latestToken == null || latestToken.term() != ownership().currentToken().term()) {
+            throw notOwnerException();
           }
         });
   }
 
-  private ObjectStoreException refusal() {
+  private ObjectStoreException notOwnerException() {
     if (isFenced()) {
       return new ObjectStoreException(FENCED, null);
     }
-    return new ObjectStoreException( "the controller has not confirmed that this cluster owns %s. All nodes need the same tidemark.backup.url"
-                .formatted(store.urlOf(host.image().clusterId() + "/")),
+    return new ObjectStoreException(
+        "the controller has not confirmed that this cluster owns %s. All nodes need the same tidemark.backup.url"
+            .formatted(store.urlOf(host.image().clusterId() + "/")),
         null);
   }
 
-  /** Checks the ownership before an object in this cluster's folder is changed. The fencing tokens are exempt, because they are how the ownership is acquired. */
-  private void beforeChangeOf(String name) {
-    if (name.startsWith(host.image().clusterId() + "/") && !name.startsWith(folder().path())) {
+  /**
+   * Checks the ownership before an object in this cluster's folder is changed. The fencing tokens
+   * are exempt, because they are how the ownership is acquired.
+   */
+  private void checkMayChange(String name) {
+    if (name.startsWith(host.image().clusterId() + "/") && !name.startsWith(tokenFolder().path())) {
       requireWriter();
     }
   }
 
   @Override
   public void put(String name, List<ByteBuffer> content) {
-    beforeChangeOf(name);
+    checkMayChange(name);
     store.put(name, content);
   }
 
   @Override
   public void delete(String name) {
-    beforeChangeOf(name);
+    checkMayChange(name);
     store.delete(name);
   }
 
   @Override
   public void copy(String from, String to) {
-    beforeChangeOf(to);
+    checkMayChange(to);
     store.copy(from, to);
   }
 
@@ -143,8 +155,8 @@ public final class FencedObjectStore implements ObjectStore {
   }
 
   @Override
-  public List<String> folders(String folder) {
-    return store.folders(folder);
+  public List<String> listFolders(String folder) {
+    return store.listFolders(folder);
   }
 
   @Override

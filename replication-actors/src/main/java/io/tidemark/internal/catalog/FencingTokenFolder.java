@@ -1,6 +1,5 @@
 package io.tidemark.internal.catalog;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.archive.store.ObjectStore;
 import io.tidemark.internal.protocol.metadata.StoreOwnership.FencingToken;
 import java.util.ArrayList;
@@ -10,6 +9,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and writes the empty objects in {@code <cluster id>/writer/} that determine which cluster
@@ -21,7 +21,8 @@ import java.util.regex.Pattern;
  * the tokens: a claim asks the owner to prove that it still runs, and a rival note gives the
  * address of a cluster that has been locked out. The owner deletes the notes after reading them.
  *
- * @param cluster the cluster's ID. It is null if a node that has no metadata yet lists the folder only to test the store
+ * @param cluster the cluster's ID. It is null if a node that has no metadata yet lists the folder
+ *     only to test the store
  */
 public record FencingTokenFolder(ObjectStore store, @Nullable UUID cluster) {
   private static final Pattern TOKEN_NAME = Pattern.compile(".*/(\\d{18})-(\\p{XDigit}{16})");
@@ -29,8 +30,8 @@ public record FencingTokenFolder(ObjectStore store, @Nullable UUID cluster) {
   private static final String RIVAL = "rival-";
 
   /**
-   * The number of old tokens to keep. Several are needed, because listing a directory is not atomic, and a listing that
-   * missed all tokens would make the folder look unowned.
+   * The number of old tokens to keep. Several are needed, because listing a directory is not
+   * atomic, and a listing that missed all tokens would make the folder look unowned.
    */
   private static final int KEPT_TOKENS = 3;
 
@@ -42,7 +43,7 @@ public record FencingTokenFolder(ObjectStore store, @Nullable UUID cluster) {
    */
   public record Listing(List<FencingToken> tokens, List<String> notes) {
     /** Returns the highest fencing token, or null if the folder has no owner. */
-    public @Nullable FencingToken top() {
+    public @Nullable FencingToken highestToken() {
       return tokens.isEmpty() ? null : tokens.get(tokens.size() - 1);
     }
 
@@ -52,7 +53,7 @@ public record FencingTokenFolder(ObjectStore store, @Nullable UUID cluster) {
     }
 
     /** Returns the address of a cluster that has been locked out, if one has left a note. */
-    public Optional<String> rival() {
+    public Optional<String> rivalAddress() {
       return notes.stream()
           .filter(it -> it.startsWith(RIVAL))
           .map(it -> it.substring(RIVAL.length()).replace('_', ':'))
@@ -80,29 +81,36 @@ public record FencingTokenFolder(ObjectStore store, @Nullable UUID cluster) {
     return new Listing(tokens, notes);
   }
 
-  /** Writes the owner's fencing token, and deletes the notes and the oldest tokens of the given listing. */
-  public void mark(FencingToken mark, Listing read) {
-    if (!mark.equals(read.top())) {
-      store.put(nameOf(mark), List.of());
+  /**
+   * Writes the owner's fencing token, and deletes the notes and the oldest tokens of the given
+   * listing.
+   */
+  public void writeToken(FencingToken token, Listing listing) {
+    if (!token.equals(listing.highestToken())) {
+      store.put(nameOf(token), List.of());
     }
-    read.tokens().stream()
-        .limit(Math.max(0, read.tokens().size() - KEPT_TOKENS))
+    listing.tokens().stream()
+        .limit(Math.max(0, listing.tokens().size() - KEPT_TOKENS))
         .forEach(it -> store.delete(nameOf(it)));
-    read.notes().forEach(it -> store.delete(path() + it));
+    listing.notes().forEach(it -> store.delete(path() + it));
   }
 
-  /** Leaves a note that asks the owner to prove that it still runs, by writing a new fencing token. */
-  public void claim() {
+  /**
+   * Leaves a note that asks the owner to prove that it still runs, by writing a new fencing token.
+   */
+  public void writeClaim() {
     store.put(path() + CLAIM, List.of());
   }
 
-  /** Leaves a note that tells the owner that a fenced cluster with the same ID runs at this address. */
-  public void protest(String address) {
+  /**
+   * Leaves a note that tells the owner that a fenced cluster with the same ID runs at this address.
+   */
+  public void writeRivalNote(String address) {
     store.put(
         path() + RIVAL + "%.200s".formatted(address).replaceAll("[^A-Za-z0-9.-]", "_"), List.of());
   }
 
-  private String nameOf(FencingToken mark) {
-    return String.format(Locale.ROOT, "%s%018d-%016x", path(), mark.number(), mark.term());
+  private String nameOf(FencingToken token) {
+    return String.format(Locale.ROOT, "%s%018d-%016x", path(), token.number(), token.term());
   }
 }

@@ -1,11 +1,10 @@
 package io.tidemark.internal.clock;
 
-
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static io.tidemark.internal.clock.AgreedTimeOffsets.UNKNOWN;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.MINUTES;
-import static io.tidemark.internal.clock.AgreedTimeOffsets.UNKNOWN;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.tidemark.internal.protocol.controller.ClockReading;
 import io.tidemark.internal.protocol.controller.MedianTime;
@@ -24,13 +23,13 @@ import java.util.Optional;
  * itself: each {@code nowNanos} is the caller's monotonic time.
  */
 public final class AgreedClock {
-  private static final long JUMP_NANOS = SECONDS.toNanos(5);
+  private static final long JUMP_DELAY_NANOS = SECONDS.toNanos(5);
 
   /**
    * How long a forward jump must persist if only one clock shows it. This is longer, because a
    * forward jump makes data expire.
    */
-  private static final long LONE_JUMP_NANOS = MINUTES.toNanos(1);
+  private static final long SINGLE_CLOCK_JUMP_DELAY_NANOS = MINUTES.toNanos(1);
 
   private AgreedTimeOffsets offsets = UNKNOWN;
 
@@ -38,25 +37,25 @@ public final class AgreedClock {
   private boolean isConfirmed;
 
   /** The offsets before the last jump. */
-  private AgreedTimeOffsets earlier = UNKNOWN;
+  private AgreedTimeOffsets offsetsBeforeJump = UNKNOWN;
 
   /** The offsets of a jump that has not yet persisted long enough to be accepted. */
   private AgreedTimeOffsets candidate = UNKNOWN;
 
-  private long candidateSince;
+  private long candidateSinceNanos;
   private long wallClockMs;
 
   /** When the wall clock was last read, on the monotonic clock; −1 before the first reading. */
-  private long readAt = -1;
+  private long readAtNanos = -1;
 
-  private long reportedMs;
+  private long reportedSkewMs;
 
   /** When the outstanding heartbeat was first sent. */
-  private long askedAt;
+  private long heartbeatSentNanos;
 
   /**
-   * Whether the last heartbeat's response was late. The next heartbeat then carries no clock reading, because a
-   * delayed reading would distort the median.
+   * Whether the last heartbeat's response was late. The next heartbeat then carries no clock
+   * reading, because a delayed reading would distort the median.
    */
   private boolean isDelayed;
 
@@ -64,83 +63,98 @@ public final class AgreedClock {
    * Records a reading of the node's wall clock. Returns a log message if its distance from the
    * agreed time has changed noticeably.
    */
-  public Optional<String> read(long ownMs, long now) {
-    wallClockMs = ownMs;
-    readAt = now;
-    long aheadMs = ClockSkew.of(ownMs, offsets.at(now, ownMs)).aheadMs();
-    if (Math.abs(aheadMs - reportedMs) <= ClockSkew.REPORTED_MS) {
+  public Optional<String> recordWallClock(long localMs, long nowNanos) {
+    wallClockMs = localMs;
+    readAtNanos = nowNanos;
+    long aheadMs = ClockSkew.of(localMs, offsets.timeAt(nowNanos, localMs)).aheadMs();
+    if (Math.abs(aheadMs - reportedSkewMs) <= ClockSkew.WARNING_THRESHOLD_MS) {
       return Optional.empty();
     }
-    reportedMs = aheadMs;
+    reportedSkewMs = aheadMs;
     if (aheadMs == 0) {
       return Optional.of("This node's clock agrees with the cluster's time again");
     }
-    return Optional.of( ("This node's clock is %s s %s the cluster's time, which timers and retention use."
-                    + " Synchronize the clocks of all nodes, for example with NTP")
-                .formatted(MILLISECONDS.toSeconds(Math.abs(aheadMs)), aheadMs > 0 ? "ahead of" : "behind"));
+    return Optional.of(
+        ("This node's clock is %s s %s the cluster's time, which timers and retention use."
+                + " Synchronize the clocks of all nodes, for example with NTP")
+            .formatted(
+                MILLISECONDS.toSeconds(Math.abs(aheadMs)), aheadMs > 0 ? "ahead of" : "behind"));
   }
 
   /**
    * Records when a heartbeat is first sent. Do not call this for retries, because the response may
    * belong to the first attempt.
    */
-  public void asked(long now) {
-    askedAt = now;
+  public void recordHeartbeatSent(long nowNanos) {
+    heartbeatSentNanos = nowNanos;
   }
 
-  /** Returns the node's wall-clock time for a heartbeat, or {@link ClockReading#NONE} if the clock has not been read yet or heartbeats are being delayed. */
-  public ClockReading reading(long now) {
-    if (readAt < 0 || isDelayed || now - askedAt > AgreedTimeOffsets.MAX_DELAY_NANOS) {
+  /**
+   * Returns the node's wall-clock time for a heartbeat, or {@link ClockReading#NONE} if the clock
+   * has not been read yet or heartbeats are being delayed.
+   */
+  public ClockReading readingForHeartbeat(long nowNanos) {
+    if (readAtNanos < 0
+        || isDelayed
+        || nowNanos - heartbeatSentNanos > AgreedTimeOffsets.MAX_DELAY_NANOS) {
       return ClockReading.NONE;
     }
-    long ownMs = wallClockMs + NANOSECONDS.toMillis(now - readAt);
-    return new ClockReading(ownMs, isConfirmed && offsets.at(now, ownMs).earliestMs() == ownMs);
+    long localMs = wallClockMs + NANOSECONDS.toMillis(nowNanos - readAtNanos);
+    return new ClockReading(
+        localMs, isConfirmed && offsets.timeAt(nowNanos, localMs).earliestMs() == localMs);
   }
 
   /**
    * Follows the median in a heartbeat response. A late response is ignored, because its outdated
    * median would make this node's clock seem ahead.
    */
-  public void answered(MedianTime median, long now) {
-    isDelayed = now - askedAt > AgreedTimeOffsets.MAX_DELAY_NANOS;
+  public void handleMedian(MedianTime median, long nowNanos) {
+    isDelayed = nowNanos - heartbeatSentNanos > AgreedTimeOffsets.MAX_DELAY_NANOS;
     if (isDelayed || median.clocks() == 0) {
       return;
     }
-    long nowMs = NANOSECONDS.toMillis(now);
-    boolean isLone = median.clocks() == 1;
-    AgreedTimeOffsets heard =
-        new AgreedTimeOffsets(median.earliestMs() - nowMs, median.latestMs() - nowMs, /* isKnown= */ true, isLone);
+    long nowMs = NANOSECONDS.toMillis(nowNanos);
+    boolean isSingleClock = median.clocks() == 1;
+    AgreedTimeOffsets received =
+        new AgreedTimeOffsets(
+            median.earliestMs() - nowMs,
+            median.latestMs() - nowMs,
+            /* isKnown= */ true,
+            isSingleClock);
 
-    if (!heard.isNear(offsets)) {
-      if (!heard.isNear(candidate)) {
-        candidateSince = now;
+    if (!received.isNear(offsets)) {
+      if (!received.isNear(candidate)) {
+        candidateSinceNanos = nowNanos;
       }
-      candidate = heard;
-      if (now - candidateSince < waitBefore(heard, isLone)) {
+      candidate = received;
+      if (nowNanos - candidateSinceNanos < jumpDelayNanos(received, isSingleClock)) {
         return;
       }
-      earlier = offsets;
+      offsetsBeforeJump = offsets;
       isConfirmed = false;
     }
-    offsets = heard;
+    offsets = received;
     candidate = UNKNOWN;
-    if (!isLone) {
+    if (!isSingleClock) {
       isConfirmed = median.earliestMs() == median.latestMs();
     }
   }
 
   /** Returns how long a jump of the median must persist before it is accepted. */
-  private long waitBefore(AgreedTimeOffsets jump, boolean isLone) {
-    if (!offsets.isKnown() || (!isConfirmed && !isLone)) {
+  private long jumpDelayNanos(AgreedTimeOffsets jump, boolean isSingleClock) {
+    if (!offsets.isKnown() || (!isConfirmed && !isSingleClock)) {
       return 0;
     }
-    boolean isAhead = jump.earliestMs() > offsets.earliestMs() && !jump.isNear(earlier);
-    return isLone && isAhead ? LONE_JUMP_NANOS : JUMP_NANOS;
+    boolean isAhead = jump.earliestMs() > offsets.earliestMs() && !jump.isNear(offsetsBeforeJump);
+    return isSingleClock && isAhead ? SINGLE_CLOCK_JUMP_DELAY_NANOS : JUMP_DELAY_NANOS;
   }
 
-  /** Returns whether {@link #read} has last reported that this node's wall clock differs from the agreed time. */
-  public boolean isWrong() {
-    return reportedMs != 0;
+  /**
+   * Returns whether {@link #recordWallClock} has last reported that this node's wall clock differs
+   * from the agreed time.
+   */
+  public boolean isSkewed() {
+    return reportedSkewMs != 0;
   }
 
   public AgreedTimeOffsets offsets() {

@@ -18,21 +18,21 @@ public record AgreedTime(long earliestMs, long latestMs, boolean isKnown, boolea
     this(earliestMs, latestMs, isKnown, false);
   }
 
-  public static AgreedTime exactly(long ms) {
-    return new AgreedTime(ms, ms, true);
+  public static AgreedTime exactly(long timeMs) {
+    return new AgreedTime(timeMs, timeMs, true);
   }
 
   /**
-   * Returns the time to use for expiry, which a majority of the clocks has reached. It is 0 while the time
-   * is unknown or doubted, so that nothing expires.
+   * Returns the time to use for expiry, which a majority of the clocks has reached. It is 0 while
+   * the time is unknown or doubted, so that nothing expires.
    */
   public long reachedMs() {
     return reachedMs(false);
   }
 
   /**
-   * Returns the time to use for expiry like {@link #reachedMs()}, but an urgent caller also accepts a doubted time, because a nearly
-   * full disk cannot wait until the jump is accepted.
+   * Returns the time to use for expiry like {@link #reachedMs()}, but an urgent caller also accepts
+   * a doubted time, because a nearly full disk cannot wait until the jump is accepted.
    */
   public long reachedMs(boolean isUrgent) {
     return isKnown && (isUrgent || !isDoubted) ? earliestMs : 0;

@@ -1,6 +1,7 @@
 package io.tidemark.internal.clock;
 
 import static java.util.concurrent.TimeUnit.HOURS;
+
 import io.tidemark.internal.journal.directory.ClockCheckpoint;
 import java.util.OptionalLong;
 
@@ -27,10 +28,10 @@ public record ClockJumpGuard(long trustedOffsetMs, OptionalLong pausedSinceMs) {
   public static final ClockJumpGuard NONE = trusting(Long.MAX_VALUE / 2);
 
   /** Continues from the checkpoint of an earlier run, with the monotonic clock at 0. */
-  public static ClockJumpGuard resume(ClockCheckpoint last) {
-    return last.pausedMs() > 0
-        ? new ClockJumpGuard(last.trustedTimeMs(), OptionalLong.of(-last.pausedMs()))
-        : trusting(last.trustedTimeMs());
+  public static ClockJumpGuard resume(ClockCheckpoint checkpoint) {
+    return checkpoint.pausedMs() > 0
+        ? new ClockJumpGuard(checkpoint.trustedTimeMs(), OptionalLong.of(-checkpoint.pausedMs()))
+        : trusting(checkpoint.trustedTimeMs());
   }
 
   private static ClockJumpGuard trusting(long offsetMs) {
@@ -41,23 +42,26 @@ public record ClockJumpGuard(long trustedOffsetMs, OptionalLong pausedSinceMs) {
     return pausedSinceMs.isPresent();
   }
 
-  /** Returns the state to store, so that the node's next run can detect a jump or continue a pause. */
+  /**
+   * Returns the state to store, so that the node's next run can detect a jump or continue a pause.
+   */
   public ClockCheckpoint checkpoint(long nowMs) {
     return new ClockCheckpoint(trustedOffsetMs + nowMs, nowMs - pausedSinceMs.orElse(nowMs));
   }
 
   /**
-   * Returns the guard's state after a new estimate of the time, which it either accepts or pauses for.
+   * Returns the guard's state after a new estimate of the time, which it either accepts or pauses
+   * for.
    *
    * @param nowMs the time on the monotonic clock
    */
-  public ClockJumpGuard with(AgreedTimeOffsets agreed, long nowMs) {
+  public ClockJumpGuard updated(AgreedTimeOffsets agreed, long nowMs) {
     if (!agreed.isKnown()) {
       return this;
     }
     long sinceMs = pausedSinceMs.orElse(nowMs);
     boolean isAccepted =
-        !agreed.isLone()
+        !agreed.isSingleClock()
             || agreed.earliestMs() - trustedOffsetMs <= TOLERATED_JUMP_MS
             || nowMs - sinceMs >= PAUSE_MS;
     return isAccepted

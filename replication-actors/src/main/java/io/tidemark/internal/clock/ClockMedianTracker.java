@@ -1,10 +1,9 @@
 package io.tidemark.internal.clock;
 
-
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static io.tidemark.internal.clock.AgreedTimeOffsets.TOLERANCE_MS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.tidemark.internal.protocol.controller.ClockReading;
 import io.tidemark.internal.protocol.controller.MedianTime;
@@ -26,48 +25,49 @@ public final class ClockMedianTracker {
   /**
    * How long a node's clock reading counts. A running node sends several heartbeats in this time.
    */
-  private static final long VALID_NANOS = SECONDS.toNanos(3);
+  private static final long SAMPLE_LIFETIME_NANOS = SECONDS.toNanos(3);
 
   private record Sample(long offsetMs, boolean confirmed, long atNanos) {}
 
   private final Map<Integer, Sample> samples = new TreeMap<>();
   private final long startNanos;
   private boolean isOnlyVoter;
-  private long heardAt;
+  private long lastHeartbeatNanos;
 
   /**
    * Readings are ignored until this time after a pause of the controller, because the heartbeats
    * that queued up during the pause carry outdated times.
    */
-  private long staleUntil = Long.MIN_VALUE;
+  private long staleUntilNanos = Long.MIN_VALUE;
 
   public ClockMedianTracker(long nowNanos) {
     this.startNanos = nowNanos;
   }
 
-  public void setVoters(int voters) {
-    isOnlyVoter = voters == 1;
+  public void setVoterCount(int voterCount) {
+    isOnlyVoter = voterCount == 1;
   }
 
   /**
    * Records a node's clock reading, and returns the median for the heartbeat response.
    *
-   * @param nodes the number of registered nodes, including those that are down
+   * @param nodeCount the number of registered nodes, including those that are down
    */
-  public MedianTime on(int node, ClockReading reading, int nodes, long nowNanos) {
-    if (!samples.isEmpty() && nowNanos - heardAt > AgreedTimeOffsets.MAX_DELAY_NANOS) {
-      staleUntil = nowNanos + MILLISECONDS.toNanos(TOLERANCE_MS);
+  public MedianTime recordReading(int node, ClockReading reading, int nodeCount, long nowNanos) {
+    if (!samples.isEmpty() && nowNanos - lastHeartbeatNanos > AgreedTimeOffsets.MAX_DELAY_NANOS) {
+      staleUntilNanos = nowNanos + MILLISECONDS.toNanos(TOLERANCE_MS);
     }
-    heardAt = nowNanos;
-    if (reading.equals(ClockReading.NONE) || nowNanos < staleUntil) {
+    lastHeartbeatNanos = nowNanos;
+    if (reading.equals(ClockReading.NONE) || nowNanos < staleUntilNanos) {
       return MedianTime.NONE;
     }
     long nowMs = NANOSECONDS.toMillis(nowNanos);
     samples.put(node, new Sample(reading.wallClockMs() - nowMs, reading.confirmed(), nowNanos));
-    samples.values().removeIf(it -> nowNanos - it.atNanos() > VALID_NANOS);
+    samples.values().removeIf(it -> nowNanos - it.atNanos() > SAMPLE_LIFETIME_NANOS);
     // Do not trust a single clock while others can be expected. With several voters, a second node
     // must be running, but a sole voter may stay alone indefinitely.
-    boolean mayBeAlone = nodes == 1 || (isOnlyVoter && nowNanos - startNanos > VALID_NANOS);
+    boolean mayBeAlone =
+        nodeCount == 1 || (isOnlyVoter && nowNanos - startNanos > SAMPLE_LIFETIME_NANOS);
     if (samples.size() == 1 && !mayBeAlone) {
       return MedianTime.NONE;
     }
@@ -76,7 +76,8 @@ public final class ClockMedianTracker {
     Sample low = sorted.get((sorted.size() - 1) / 2);
     Sample high = sorted.get(sorted.size() / 2);
     // If the two middle clocks disagree, prefer the one that still matches the time last agreed on.
-    if (high.offsetMs() - low.offsetMs() <= TOLERANCE_MS || (low.confirmed() && !high.confirmed())) {
+    if (high.offsetMs() - low.offsetMs() <= TOLERANCE_MS
+        || (low.confirmed() && !high.confirmed())) {
       high = low;
     } else if (high.confirmed() && !low.confirmed()) {
       low = high;

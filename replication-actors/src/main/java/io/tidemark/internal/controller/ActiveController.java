@@ -1,8 +1,8 @@
 package io.tidemark.internal.controller;
 
-import static io.tidemark.internal.controller.ControllerExceptionGuard.answer;
-import static io.tidemark.internal.controller.ControllerExceptionGuard.attempt;
-import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+import static io.tidemark.internal.controller.ControllerExceptionGuard.decideOrRollBack;
+import static io.tidemark.internal.controller.ControllerExceptionGuard.runOrRollBack;
+import static io.tidemark.internal.controller.decision.ControllerRejections.reject;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.clock.ClockMedianTracker;
@@ -15,7 +15,7 @@ import io.tidemark.internal.controller.decision.ControllerEffect.Reply;
 import io.tidemark.internal.controller.decision.ControllerInput;
 import io.tidemark.internal.controller.decision.ControllerInput.Activated;
 import io.tidemark.internal.controller.decision.ControllerInput.LogEndReported;
-import io.tidemark.internal.controller.decision.ControllerInput.Requested;
+import io.tidemark.internal.controller.decision.ControllerInput.RequestReceived;
 import io.tidemark.internal.controller.decision.LoadedStandbys;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.controller.decision.PartitionLeaderElection;
@@ -84,18 +84,18 @@ final class ActiveController {
   private final BrokerLiveness liveness;
   private final ClusterRecognition recognition;
   private final ProducerIdAllocator producerIds;
-  private final PendingReplies pending;
+  private final PendingReplies pendingReplies;
   private final LogComparisonElections elections;
   private final LeaderRebalancer leaderRebalancer;
   private final SelfHealing healing;
   private final FeatureLevelChanges featureLevels;
   private final UnlimitedRetentionWarning unlimitedRetention = new UnlimitedRetentionWarning();
   private final Map<String, String> topicDefaults;
-  private MetadataImage latest;
+  private MetadataImage latestImage;
   private long highWatermark;
 
   /** The metadata log's end offset after the most recent records that self-healing appended. */
-  private long healedAt;
+  private long healingEndOffset;
 
   ActiveController(
       Activated activated,
@@ -109,17 +109,17 @@ final class ActiveController {
               .formatted(activated.committed().nextOffset(), activated.nextOffset()));
     }
     epoch = activated.epoch();
-    latest = activated.committed();
+    latestImage = activated.committed();
     highWatermark = activated.nextOffset();
     sessions = new BrokerSessions(settings.sessionTimeout().toNanos(), nowNanos);
-    latest.brokers().keySet().forEach(id -> sessions.takeOver(id, nowNanos));
+    latestImage.brokers().keySet().forEach(id -> sessions.inheritSession(id, nowNanos));
     registration = new BrokerRegistration(sessions);
     clocks = new ClockMedianTracker(nowNanos);
     recognition = new ClusterRecognition(sessions, nowNanos);
     liveness = new BrokerLiveness(sessions, standbys, clocks, recognition, activated.nextOffset());
-    producerIds = new ProducerIdAllocator(latest.nextProducerId());
-    pending = new PendingReplies(settings.maxPendingReplies());
-    elections = new LogComparisonElections(latest, settings.sessionTimeout().toNanos());
+    producerIds = new ProducerIdAllocator(latestImage.nextProducerId());
+    pendingReplies = new PendingReplies(settings.maxPendingReplies());
+    elections = new LogComparisonElections(latestImage, settings.sessionTimeout().toNanos());
     leaderRebalancer = new LeaderRebalancer(settings.leaderBalanceInterval().toNanos(), nowNanos);
     healing = new SelfHealing(settings.healing(), registration, planner);
     featureLevels =
@@ -127,108 +127,132 @@ final class ActiveController {
     topicDefaults = settings.topicDefaults();
   }
 
-  /** Handles a request from a broker or client, and appends the resulting records. The reply is held back until the records that it depends on are committed. */
-  void requested(Requested requested, long nowNanos, List<ControllerEffect> effects) {
-    if (pending.isFull()) {
+  /**
+   * Handles a request from a broker or client, and appends the resulting records. The reply is held
+   * back until the records that it depends on are committed.
+   */
+  void handleRequest(RequestReceived received, long nowNanos, List<ControllerEffect> effects) {
+    if (pendingReplies.isFull()) {
       // The quorum is the reason for the delay, not the broker, so the broker must not lose its
       // session.
-      if (requested.request() instanceof Heartbeat heartbeat) {
-        heartbeatWhileFull(requested, heartbeat, nowNanos, effects);
+      if (received.request() instanceof Heartbeat heartbeat) {
+        handleHeartbeatWhileOverloaded(received, heartbeat, nowNanos, effects);
       }
-      effects.add(new Reply(requested.token(), overloaded()));
+      effects.add(new Reply(received.token(), overloadedResponse()));
       return;
     }
-    MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
-    FeaturesImage versions = latest.versions();
+    MetadataBatchBuilder changes = new MetadataBatchBuilder(latestImage, standbys);
+    FeaturesImage features = latestImage.features();
     ControllerResponse response = null;
-if (versions.allowsAllOf(requested.request())) { response = answer(changes, effects, batch -> decide(requested, batch, nowNanos, effects)); }
-if (response == null || !versions.allowsAllOf(changes.records())) {
-// Nodes with an older release could not read the request or its records, so discard the batch.
-      int needed = RequiredFeatureLevel.of(List.of(requested.request(), changes.records()));
+    if (features.allowsAllOf(received.request())) {
       response =
-          FeatureLevelChanges.tooEarly(
-              requested.request().getClass().getSimpleName(), needed, versions);
-      changes = new MetadataBatchBuilder(latest, standbys);
-    } else if (requested.request().validateOnly()) {
-      changes = new MetadataBatchBuilder(latest, standbys);
+          decideOrRollBack(
+              changes, effects, batch -> dispatchRequest(received, batch, nowNanos, effects));
     }
-    if (requested.request() instanceof CreateTopic topic && !changes.isEmpty()) {
-      unlimitedRetention.created(topic, changes.image(), effects);
+    if (response == null || !features.allowsAllOf(changes.records())) {
+      // Nodes with an older release could not read the request or its records, so discard the
+      // batch.
+      int requiredLevel = RequiredFeatureLevel.of(List.of(received.request(), changes.records()));
+      response =
+          FeatureLevelChanges.rejectForLowLevel(
+              received.request().getClass().getSimpleName(), requiredLevel, features);
+      changes = new MetadataBatchBuilder(latestImage, standbys);
+    } else if (received.request().validateOnly()) {
+      changes = new MetadataBatchBuilder(latestImage, standbys);
+    }
+    if (received.request() instanceof CreateTopic topic && !changes.isEmpty()) {
+      unlimitedRetention.warnIfUnlimited(topic, changes.image(), effects);
     }
     append(changes, effects);
-    Reply reply = new Reply(requested.token(), response);
+    Reply reply = new Reply(received.token(), response);
     // Cap the offset at the log end. A decision that threw may have recorded an offset for records
     // that were then discarded, and the reply must not wait for those.
-    if (Math.min(dependsOn(requested.request()), latest.nextOffset()) <= highWatermark) {
+    if (Math.min(requiredHighWatermark(received.request()), latestImage.nextOffset())
+        <= highWatermark) {
       effects.add(reply);
     } else {
-      pending.add(latest.nextOffset(), reply);
+      pendingReplies.add(latestImage.nextOffset(), reply);
     }
   }
 
-  /** Runs a metadata change that other code on this node has submitted, and replies once its records are committed. */
-  void decided(ControllerInput.Decide input, List<ControllerEffect> effects) {
-    if (pending.isFull()) {
-      effects.add(new Reply(input.token(), overloaded()));
+  /**
+   * Runs a metadata change that other code on this node has submitted, and replies once its records
+   * are committed.
+   */
+  void handleLocalDecision(ControllerInput.LocalDecision input, List<ControllerEffect> effects) {
+    if (pendingReplies.isFull()) {
+      effects.add(new Reply(input.token(), overloadedResponse()));
       return;
     }
-    MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
-    Reply reply = new Reply(input.token(), answer(changes, effects, input.decision()));
-    if (!latest.versions().allowsAllOf(changes.records())) {
-      int needed = RequiredFeatureLevel.of(changes.records());
+    MetadataBatchBuilder changes = new MetadataBatchBuilder(latestImage, standbys);
+    Reply reply = new Reply(input.token(), decideOrRollBack(changes, effects, input.decision()));
+    if (!latestImage.features().allowsAllOf(changes.records())) {
+      int requiredLevel = RequiredFeatureLevel.of(changes.records());
       effects.add(
           new Reply(
-              input.token(), FeatureLevelChanges.tooEarly("restore", needed, latest.versions())));
+              input.token(),
+              FeatureLevelChanges.rejectForLowLevel(
+                  "restore", requiredLevel, latestImage.features())));
       return;
     }
     append(changes, effects);
-    pending.add(latest.nextOffset(), reply);
-    pending.release(highWatermark, effects);
+    pendingReplies.add(latestImage.nextOffset(), reply);
+    pendingReplies.releaseCommitted(highWatermark, effects);
   }
 
   /** Returns the metadata including all appended records, whether they are committed or not. */
-  MetadataImage latest() {
-    return latest;
+  MetadataImage latestImage() {
+    return latestImage;
   }
 
-  /** Detects whether the controller was paused since its previous input, so that the pause does not count against the brokers' sessions. */
-  void runs(long nowNanos) {
-    sessions.controllerRuns(nowNanos);
+  /**
+   * Detects whether the controller was paused since its previous input, so that the pause does not
+   * count against the brokers' sessions.
+   */
+  void detectPause(long nowNanos) {
+    sessions.detectPause(nowNanos);
   }
 
   /** Advances the metadata log's high watermark, and sends the replies that were waiting for it. */
-  void committed(long offset, List<ControllerEffect> effects) {
-    highWatermark = Math.max(highWatermark, offset);
-    pending.release(highWatermark, effects);
+  void handleCommitted(long newHighWatermark, List<ControllerEffect> effects) {
+    highWatermark = Math.max(highWatermark, newHighWatermark);
+    pendingReplies.releaseCommitted(highWatermark, effects);
   }
 
-  /** Returns whether some broker will be due for fencing by the given time if no further heartbeat arrives. */
-  boolean fencesBy(long nanos) {
-    return !sessions.failed(latest, nanos).isEmpty();
+  /**
+   * Returns whether some broker will be due for fencing by the given time if no further heartbeat
+   * arrives.
+   */
+  boolean hasFencingDueBy(long deadlineNanos) {
+    return !sessions.failedBrokers(latestImage, deadlineNanos).isEmpty();
   }
 
-  /** Fences failed brokers, elects leaders for partitions that need one, and advances reassignments and the balancing of leaderships. If one of these steps throws, the others still take effect. */
-  void tick(long nowNanos, List<ControllerEffect> effects) {
-    MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
-    attempt(changes, effects, () -> liveness.fenceFailedBrokers(changes, nowNanos));
-    attempt(changes, effects, () -> liveness.expireSuspectedBrokers(changes, nowNanos));
-    attempt(
+  /**
+   * Fences failed brokers, elects leaders for partitions that need one, and advances reassignments
+   * and the balancing of leaderships. If one of these steps throws, the others still take effect.
+   */
+  void handleTick(long nowNanos, List<ControllerEffect> effects) {
+    MetadataBatchBuilder changes = new MetadataBatchBuilder(latestImage, standbys);
+    runOrRollBack(changes, effects, () -> liveness.fenceFailedBrokers(changes, nowNanos));
+    runOrRollBack(changes, effects, () -> liveness.expireSuspectedBrokers(changes, nowNanos));
+    runOrRollBack(
         changes,
         effects,
         () ->
             standbys
-                .toMove(changes.image(), nowNanos)
+                .findLeadershipsToMove(changes.image(), nowNanos)
                 .forEach(
-                    partition -> changes.reelect(partition, PartitionLeaderElection::preferFirst)));
-    attempt(
+                    partition ->
+                        changes.reelect(partition, PartitionLeaderElection::electPreferred)));
+    runOrRollBack(
         changes,
         effects,
         () ->
             standbys
                 .reviewReassignments(changes.image(), nowNanos)
                 .forEach(partition -> changes.reelect(partition, PartitionLeaderElection::elect)));
-    attempt(changes, effects, () -> elections.advance(changes, nowNanos, effects));
-    attempt(changes, effects, () -> leaderRebalancer.step(changes, nowNanos));
+    runOrRollBack(changes, effects, () -> elections.advance(changes, nowNanos, effects));
+    runOrRollBack(changes, effects, () -> leaderRebalancer.rebalanceIfDue(changes, nowNanos));
     append(changes, effects);
   }
 
@@ -236,41 +260,52 @@ if (response == null || !versions.allowsAllOf(changes.records())) {
    * Runs self-healing, unless the records of its previous run are still uncommitted. A slow quorum
    * thus gets no extra work.
    */
-  void heal(ControllerInput.Heal input, long nowNanos, List<ControllerEffect> effects) {
-    clocks.setVoters(input.voters().size());
-    if (highWatermark >= healedAt) {
-      MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
-      List<ControllerEffect> afterwards = new ArrayList<>();
-      attempt(changes, effects, () -> afterwards.addAll(healing.step(input, changes, nowNanos)));
+  void runSelfHealing(ControllerInput.Heal input, long nowNanos, List<ControllerEffect> effects) {
+    clocks.setVoterCount(input.voters().size());
+    if (highWatermark >= healingEndOffset) {
+      MetadataBatchBuilder changes = new MetadataBatchBuilder(latestImage, standbys);
+      List<ControllerEffect> effectsAfterAppend = new ArrayList<>();
+      runOrRollBack(
+          changes,
+          effects,
+          () -> effectsAfterAppend.addAll(healing.runChecks(input, changes, nowNanos)));
       append(changes, effects);
-      if (!changes.isEmpty()) { healedAt = latest.nextOffset(); }
-      effects.addAll(afterwards);
+      if (!changes.isEmpty()) {
+        healingEndOffset = latestImage.nextOffset();
+      }
+      effects.addAll(effectsAfterAppend);
     }
   }
 
   /** Sets or raises the cluster's feature level, if that is due. */
-  void checkLevel(ControllerInput.CheckLevel input, long nowNanos, List<ControllerEffect> effects) {
-    MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
-    attempt(changes, effects, () -> featureLevels.step(input.voters(), changes, nowNanos, effects));
+  void checkFeatureLevel(
+      ControllerInput.CheckFeatureLevel input, long nowNanos, List<ControllerEffect> effects) {
+    MetadataBatchBuilder changes = new MetadataBatchBuilder(latestImage, standbys);
+    runOrRollBack(
+        changes,
+        effects,
+        () -> featureLevels.raiseIfDue(input.voters(), changes, nowNanos, effects));
     append(changes, effects);
   }
 
   void handleLogEnd(LogEndReported report, long nowNanos) {
-    elections.handleLogEnd(report.logEnd(), latest, nowNanos);
+    elections.handleLogEnd(report.logEnd(), latestImage, nowNanos);
   }
 
   /**
    * Advances the latest image past a record that the quorum appended itself. Such a record changes
    * no metadata, but occupies an offset.
    */
-  void controlRecordAppended(long offset) {
-    latest = latest.apply(offset, new LeaderStarted(-1, epoch));
+  void handleControlRecordAppended(long offset) {
+    latestImage = latestImage.apply(offset, new LeaderStarted(-1, epoch));
   }
 
-  /** Fails all requests that are waiting for a commit, because this node no longer leads the quorum. */
-  void deactivated(List<ControllerEffect> effects) {
-    pending.failAll(
-        refuse(
+  /**
+   * Fails all requests that are waiting for a commit, because this node no longer leads the quorum.
+   */
+  void failPendingReplies(List<ControllerEffect> effects) {
+    pendingReplies.failAll(
+        reject(
             ErrorCode.NOT_CONTROLLER,
             "the controller of epoch %s was replaced, and it is unknown whether this request was done; ask"
                 + " the new controller",
@@ -278,17 +313,22 @@ if (response == null || !versions.allowsAllOf(changes.records())) {
         effects);
   }
 
-  /** Passes the request to the class with the relevant rules, which adds its records to the batch, and returns the response. */
-  private ControllerResponse decide(
-      Requested requested,
+  /**
+   * Passes the request to the class with the relevant rules, which adds its records to the batch,
+   * and returns the response.
+   */
+  private ControllerResponse dispatchRequest(
+      RequestReceived received,
       MetadataBatchBuilder changes,
       long nowNanos,
       List<ControllerEffect> effects) {
-    ControllerRequest request = requested.request();
-    ControllerResponse refusal = StateTopicGuard.refusal(request, changes.image());
-    if (refusal == null) { refusal = StartupRestoreChanges.refusal(request, changes.image()); }
-    if (refusal != null) {
-      return refusal;
+    ControllerRequest request = received.request();
+    ControllerResponse rejection = StateTopicGuard.checkRequest(request, changes.image());
+    if (rejection == null) {
+      rejection = StartupRestoreChanges.checkRequest(request, changes.image());
+    }
+    if (rejection != null) {
+      return rejection;
     }
     if (request instanceof RegisterBroker r) {
       return registration.register(r, changes, nowNanos);
@@ -297,34 +337,34 @@ if (response == null || !versions.allowsAllOf(changes.records())) {
       return registration.unregister(r.brokerId(), changes, nowNanos);
     }
     if (request instanceof Heartbeat r) {
-      return liveness.heartbeat(r, changes, highWatermark, nowNanos);
+      return liveness.handleHeartbeat(r, changes, highWatermark, nowNanos);
     }
     if (request instanceof BrokerDied r) {
-      return liveness.died(r, changes);
+      return liveness.handleBrokerDied(r, changes);
     }
     if (request instanceof ConfirmSession r) {
-      return liveness.confirm(r, changes, nowNanos);
+      return liveness.confirmSession(r, changes, nowNanos);
     }
     if (request instanceof ControllerRequest.RevokeLease r) {
-      return liveness.revoke(r, changes);
+      return liveness.revokeLease(r, changes);
     }
     if (request instanceof ControllerRequest.ClaimRecognition r) {
-      return recognition.claim(r, changes, nowNanos);
+      return recognition.handleClaim(r, changes, nowNanos);
     }
     if (request instanceof ControllerRequest.AddClusterMember r) {
-      return recognition.add(r, changes);
+      return recognition.addMember(r, changes);
     }
     if (request instanceof ControllerRequest.RemoveClusterMembers r) {
-      return recognition.remove(r, changes);
+      return recognition.removeMembers(r, changes);
     }
     if (request instanceof ReportReplicas r) {
-      return OfflineReplicas.report(r, changes);
+      return OfflineReplicas.handleReport(r, changes);
     }
     if (request instanceof ControllerRequest.StepAside r) {
-      return OfflineReplicas.stepAside(r, changes);
+      return OfflineReplicas.handleStepAside(r, changes);
     }
     if (request instanceof ControllerRequest.FinishRestore) {
-      return BackupChanges.finish(changes);
+      return BackupChanges.finishRestore(changes);
     }
     if (request instanceof ControllerRequest.DescribeBackups) {
       return new ControllerResponse.BackupsDescribed(
@@ -334,13 +374,13 @@ if (response == null || !versions.allowsAllOf(changes.records())) {
       return TopicCreation.createRequested(r, topicDefaults, healing.expectedVoters(), changes);
     }
     if (request instanceof ControllerRequest.HostState r) {
-      return StateTopicChanges.host(r, changes);
+      return StateTopicChanges.registerHost(r, changes);
     }
     if (request instanceof ControllerRequest.CheckMachineTypeRemoval r) {
       return StateTopicChanges.checkRemoval(r.type(), r.topicId(), changes.image());
     }
     if (request instanceof ControllerRequest.RemoveMachineType r) {
-      return StateTopicChanges.remove(r, changes);
+      return StateTopicChanges.removeMachineType(r, changes);
     }
     if (request instanceof CreateInternalTopic r) {
       return TopicCreation.createInternal(r, healing.expectedVoters(), changes);
@@ -349,13 +389,13 @@ if (response == null || !versions.allowsAllOf(changes.records())) {
       return TopicChanges.delete(r, changes);
     }
     if (request instanceof ControllerRequest.CreatePartitions r) {
-      return TopicChanges.extend(r, changes);
+      return TopicChanges.addPartitions(r, changes);
     }
     if (request instanceof ControllerRequest.AlterTopicConfigs r) {
-      return TopicChanges.configure(r, changes);
+      return TopicChanges.alterConfigs(r, changes);
     }
     if (request instanceof ControllerRequest.DescribeTopicConfigs r) {
-      return TopicChanges.configs(r.topic(), changes.image());
+      return TopicChanges.describeConfigs(r.topic(), changes.image());
     }
     if (request instanceof ControllerRequest.ConfirmForeignEpoch r) {
       return ForeignEpochCheck.confirm(r, changes);
@@ -382,10 +422,10 @@ if (response == null || !versions.allowsAllOf(changes.records())) {
       return SettingsChanges.alter(r, changes);
     }
     if (request instanceof AlterPartition r) {
-      return alter(r, changes, nowNanos);
+      return alterPartition(r, changes, nowNanos);
     }
     if (request instanceof ControllerRequest.AlterPartitions r) {
-      return IsrAlteration.alterAll(r, each -> alter(each, changes, nowNanos));
+      return IsrAlteration.alterAll(r, proposal -> alterPartition(proposal, changes, nowNanos));
     }
     if (request instanceof AlterPartitionReassignment r) {
       return PartitionReassignment.alter(r, changes);
@@ -397,16 +437,17 @@ if (response == null || !versions.allowsAllOf(changes.records())) {
       return AclChanges.list(r, changes.image());
     }
     if (request instanceof ControllerRequest.InitProducerId) {
-      return producerIds.give(changes);
+      return producerIds.allocate(changes);
     }
     throw new IllegalArgumentException("the controller does not decide " + request);
   }
 
-  private ControllerResponse alter(AlterPartition request, MetadataBatchBuilder changes, long now) {
+  private ControllerResponse alterPartition(
+      AlterPartition request, MetadataBatchBuilder changes, long nowNanos) {
     ControllerResponse response = IsrAlteration.alter(request, changes);
     if (response instanceof ControllerResponse.PartitionAltered altered
         && altered.error() == ErrorCode.NONE) {
-      leaderRebalancer.isrChanged(altered.state(), now);
+      leaderRebalancer.handleIsrChange(altered.state(), nowNanos);
     }
     return response;
   }
@@ -416,45 +457,55 @@ if (response == null || !versions.allowsAllOf(changes.records())) {
    * heartbeat's response depends only on the records about its own broker. Any other response may
    * depend on all earlier records.
    */
-  private long dependsOn(ControllerRequest request) {
+  private long requiredHighWatermark(ControllerRequest request) {
     return request instanceof Heartbeat heartbeat
         ? sessions.statusOffset(heartbeat.brokerId())
-        : latest.nextOffset();
+        : latestImage.nextOffset();
   }
 
-  /** Adds the effect that appends the batch to the metadata log, and makes its records visible to later decisions. An empty batch is ignored. */
+  /**
+   * Adds the effect that appends the batch to the metadata log, and makes its records visible to
+   * later decisions. An empty batch is ignored.
+   */
   private void append(MetadataBatchBuilder changes, List<ControllerEffect> effects) {
     if (!changes.isEmpty()) {
-      if (!latest.versions().allowsAllOf(changes.records())) {
+      if (!latestImage.features().allowsAllOf(changes.records())) {
         // A record above the cluster's feature level would make the metadata log permanently
         // unreadable for nodes that run an older release.
         throw new IllegalStateException(
-            "%s is too low for %s".formatted(latest.versions().level(), changes.records()));
+            "%s is too low for %s".formatted(latestImage.features().level(), changes.records()));
       }
-      effects.add(new Append(latest.nextOffset(), changes.records()));
-      latest = changes.image();
+      effects.add(new Append(latestImage.nextOffset(), changes.records()));
+      latestImage = changes.image();
       changes.records().forEach(elections::handleRecord);
     }
   }
 
-  /** Renews a broker's session although its heartbeat is rejected because too many replies are waiting for a commit. */
-  private void heartbeatWhileFull(
-      Requested requested, Heartbeat heartbeat, long nowNanos, List<ControllerEffect> effects) {
-    RegisteredBroker broker = latest.brokers().get(heartbeat.brokerId());
+  /**
+   * Renews a broker's session although its heartbeat is rejected because too many replies are
+   * waiting for a commit.
+   */
+  private void handleHeartbeatWhileOverloaded(
+      RequestReceived received,
+      Heartbeat heartbeat,
+      long nowNanos,
+      List<ControllerEffect> effects) {
+    RegisteredBroker broker = latestImage.brokers().get(heartbeat.brokerId());
     if (broker != null && broker.epoch() == heartbeat.brokerEpoch()) {
       sessions.recordHeartbeat(broker.id(), nowNanos);
       if (broker.fenced() && !heartbeat.wantShutdown()) {
         // Unfence the broker despite the overload, because other nodes down a node that stays
         // fenced for silence. The broker learns the result from the metadata.
-        MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
-        answer(changes, effects, batch -> decide(requested, batch, nowNanos, effects));
+        MetadataBatchBuilder changes = new MetadataBatchBuilder(latestImage, standbys);
+        decideOrRollBack(
+            changes, effects, batch -> dispatchRequest(received, batch, nowNanos, effects));
         append(changes, effects);
       }
     }
   }
 
-  private static ControllerResponse overloaded() {
-    return refuse(
+  private static ControllerResponse overloadedResponse() {
+    return reject(
         ErrorCode.REQUEST_TIMED_OUT,
         "too many requests are waiting for the controller quorum; nothing was done, try again");
   }

@@ -14,12 +14,12 @@ import java.util.function.ToDoubleFunction;
  */
 public final class ClusterLimits {
   /** For each limit's name, a function that returns the used fraction of the limit, from 0 to 1. */
-  public static final Map<String, ToDoubleFunction<MetadataImage>> RATIOS =
+  public static final Map<String, ToDoubleFunction<MetadataImage>> USAGE_RATIOS =
       Map.of(
           "partitions",
               image ->
-                  (double) NewPartitions.ofApplications(image)
-                      / NewPartitions.MAX_PARTITIONS_IN_ALL,
+                  (double) NewPartitions.countApplicationPartitions(image)
+                      / NewPartitions.MAX_PARTITIONS_PER_CLUSTER,
           "nodes", image -> (double) image.brokers().size() / BrokerRegistration.MAX_BROKERS,
           "acls", image -> (double) image.acls().all().size() / AclChanges.MAX_ACLS,
           "users", image -> (double) image.settings().all().size() / SettingsChanges.MAX_OWNERS);

@@ -1,21 +1,20 @@
 package io.tidemark.internal.controller;
 
-import org.jspecify.annotations.Nullable;
-import io.tidemark.internal.controller.decision.ControllerInput.Decide;
-import io.tidemark.internal.controller.decision.ControllerInput.CheckLevel;
-import io.tidemark.internal.controller.decision.ControllerInput.Heal;
-import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+import static io.tidemark.internal.controller.decision.ControllerRejections.reject;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.decision.ControllerEffect;
 import io.tidemark.internal.controller.decision.ControllerEffect.Reply;
 import io.tidemark.internal.controller.decision.ControllerInput;
 import io.tidemark.internal.controller.decision.ControllerInput.Activated;
+import io.tidemark.internal.controller.decision.ControllerInput.CheckFeatureLevel;
 import io.tidemark.internal.controller.decision.ControllerInput.Committed;
 import io.tidemark.internal.controller.decision.ControllerInput.ControlRecordAppended;
 import io.tidemark.internal.controller.decision.ControllerInput.Deactivated;
+import io.tidemark.internal.controller.decision.ControllerInput.Heal;
+import io.tidemark.internal.controller.decision.ControllerInput.LocalDecision;
 import io.tidemark.internal.controller.decision.ControllerInput.LogEndReported;
-import io.tidemark.internal.controller.decision.ControllerInput.Requested;
+import io.tidemark.internal.controller.decision.ControllerInput.RequestReceived;
 import io.tidemark.internal.controller.decision.ControllerInput.Tick;
 import io.tidemark.internal.controller.placement.ReassignmentPlan;
 import io.tidemark.internal.controller.placement.ReassignmentPlanner;
@@ -23,28 +22,41 @@ import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.version.BuildVersion;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The entry point to the controller, which decides where each partition's replicas are, which of them are in sync (the ISR), and which one leads. It turns requests and timer ticks into metadata records and replies. It uses no clock, randomness or I/O, so it also runs in the deterministic simulator. This class is not thread-safe.
+ * The entry point to the controller, which decides where each partition's replicas are, which of
+ * them are in sync (the ISR), and which one leads. It turns requests and timer ticks into metadata
+ * records and replies. It uses no clock, randomness or I/O, so it also runs in the deterministic
+ * simulator. This class is not thread-safe.
  *
- * <p>The controller never tells a broker directly to lead or follow. Instead, it appends its decisions to the metadata log, which the controller quorum commits and every broker reads. For example, a failover takes these steps:
+ * <p>The controller never tells a broker directly to lead or follow. Instead, it appends its
+ * decisions to the metadata log, which the controller quorum commits and every broker reads. For
+ * example, a failover takes these steps:
  *
  * <ol>
- * <li>The broker that leads a partition crashes, so its heartbeats stop arriving as {@link Requested} inputs.
- * <li>On a {@link Tick} after the session timeout, {@code BrokerLiveness} fences that broker, that is, takes it out of service. {@code PartitionLeaderElection} chooses a new leader from the remaining ISR, and increases the leader epoch.
- * <li>Both changes are returned as one atomic {@link ControllerEffect.Append}.
- * <li>Once the quorum has committed these records, the brokers apply them, and the followers begin to fetch from the new leader.
+ *   <li>The broker that leads a partition crashes, so its heartbeats stop arriving as {@link
+ *       RequestReceived} inputs.
+ *   <li>On a {@link Tick} after the session timeout, {@code BrokerLiveness} fences that broker,
+ *       that is, takes it out of service. {@code PartitionLeaderElection} chooses a new leader from
+ *       the remaining ISR, and increases the leader epoch.
+ *   <li>Both changes are returned as one atomic {@link ControllerEffect.Append}.
+ *   <li>Once the quorum has committed these records, the brokers apply them, and the followers
+ *       begin to fetch from the new leader.
  * </ol>
  *
- * <p>Every node has an instance of this class, but only the one on the quorum's leader is active. The others reject requests with {@code NOT_CONTROLLER}. Each leadership gets a new {@link ActiveController}, so only the metadata log carries state from one quorum epoch to the next.
+ * <p>Every node has an instance of this class, but only the one on the quorum's leader is active.
+ * The others reject requests with {@code NOT_CONTROLLER}. Each leadership gets a new {@link
+ * ActiveController}, so only the metadata log carries state from one quorum epoch to the next.
  */
 public final class ControllerCore {
   private final ControllerSettings settings;
   private final BuildVersion build;
+
   /** Plans the partition reassignments that repair and balance the cluster. */
-  private final Function<MetadataImage, ReassignmentPlan> planner;
+  private final Function<MetadataImage, ReassignmentPlan> reassignmentPlanner;
+
   /** The controller of the current quorum epoch, or null while this node is not active. */
   private @Nullable ActiveController active;
 
@@ -54,7 +66,8 @@ public final class ControllerCore {
   }
 
   /**
-   * Creates an inactive controller that behaves like the given release, for example to simulate a rolling upgrade.
+   * Creates an inactive controller that behaves like the given release, for example to simulate a
+   * rolling upgrade.
    *
    * @param build this node's release and the feature levels that it supports
    */
@@ -66,10 +79,10 @@ public final class ControllerCore {
   ControllerCore(
       ControllerSettings settings,
       BuildVersion build,
-      Function<MetadataImage, ReassignmentPlan> planner) {
+      Function<MetadataImage, ReassignmentPlan> reassignmentPlanner) {
     this.settings = settings;
     this.build = build;
-    this.planner = planner;
+    this.reassignmentPlanner = reassignmentPlanner;
   }
 
   /**
@@ -79,11 +92,11 @@ public final class ControllerCore {
    */
   public List<ControllerEffect> on(ControllerInput input, long nowNanos) {
     List<ControllerEffect> effects = new ArrayList<>();
-    MetadataImage before = active == null ? MetadataImage.EMPTY : active.latest();
+    MetadataImage imageBefore = active == null ? MetadataImage.EMPTY : active.latestImage();
     if (active != null) {
       // The controller reads no heartbeats while it is paused, for example by garbage collection.
       // If that time counted against the brokers' sessions, the next tick would fence them all.
-      active.runs(nowNanos);
+      active.detectPause(nowNanos);
     }
 
     if (input instanceof Activated activated) {
@@ -98,7 +111,7 @@ public final class ControllerCore {
 
     // Check the new records before they reach the log, because every broker would act on a wrong
     // leader or ISR, and no restart could undo that.
-    MetadataInvariants.checkStep(before, input, effects);
+    MetadataInvariants.checkStep(imageBefore, input, effects);
     return effects;
   }
 
@@ -106,7 +119,7 @@ public final class ControllerCore {
   private void activate(Activated activated, long nowNanos, List<ControllerEffect> effects) {
     // Requests that are still waiting from an earlier epoch would otherwise never get a response.
     deactivate(effects);
-    active = new ActiveController(activated, settings, planner, build, nowNanos);
+    active = new ActiveController(activated, settings, reassignmentPlanner, build, nowNanos);
   }
 
   /**
@@ -116,37 +129,41 @@ public final class ControllerCore {
    */
   private void deactivate(List<ControllerEffect> effects) {
     if (active != null) {
-      active.deactivated(effects);
+      active.failPendingReplies(effects);
       active = null;
     }
   }
 
   /** Passes the input to the active controller. The first three cases are its everyday work. */
-  private static void handleWhileActive(ActiveController controller, ControllerInput input, long nowNanos, List<ControllerEffect> effects) {
-    if (input instanceof Requested received) {
+  private static void handleWhileActive(
+      ActiveController controller,
+      ControllerInput input,
+      long nowNanos,
+      List<ControllerEffect> effects) {
+    if (input instanceof RequestReceived received) {
       // For example, a broker's heartbeat, or a leader's proposal to shrink or expand its ISR.
-      controller.requested(received, nowNanos, effects);
+      controller.handleRequest(received, nowNanos, effects);
     } else if (input instanceof Committed committed) {
       // The metadata log has its own high watermark, which releases the replies to those requests.
-      controller.committed(committed.highWatermark(), effects);
+      controller.handleCommitted(committed.highWatermark(), effects);
     } else if (input instanceof Tick) {
       // Detects failed brokers, and elects new leaders for their partitions.
-      controller.tick(nowNanos, effects);
+      controller.handleTick(nowNanos, effects);
     } else if (input instanceof LogEndReported report) {
       // A partition without a live in-sync replica gets its leader by a comparison of the logs.
       controller.handleLogEnd(report, nowNanos);
     } else if (input instanceof Heal heal) {
       // Replaces nodes that have been down for too long, and balances the replicas.
-      controller.heal(heal, nowNanos, effects);
-    } else if (input instanceof CheckLevel check) {
+      controller.runSelfHealing(heal, nowNanos, effects);
+    } else if (input instanceof CheckFeatureLevel check) {
       // Enables new record and message formats once all nodes support them.
-      controller.checkLevel(check, nowNanos, effects);
-    } else if (input instanceof Decide decision) {
+      controller.checkFeatureLevel(check, nowNanos, effects);
+    } else if (input instanceof LocalDecision decision) {
       // A change that comes from this node itself, such as the next step of a restore.
-      controller.decided(decision, effects);
+      controller.handleLocalDecision(decision, effects);
     } else if (input instanceof ControlRecordAppended appended) {
       // The quorum has recorded a change of its voters, which occupies an offset in the same log.
-      controller.controlRecordAppended(appended.offset());
+      controller.handleControlRecordAppended(appended.offset());
     } else {
       throw new IllegalArgumentException("unknown input " + input);
     }
@@ -154,23 +171,26 @@ public final class ControllerCore {
 
   /** Rejects the inputs whose senders are waiting for a response, and ignores all others. */
   private static void handleWhileInactive(ControllerInput input, List<ControllerEffect> effects) {
-    if (input instanceof Requested received) {
+    if (input instanceof RequestReceived received) {
       effects.add(notControllerReply(received.token()));
-    } else if (input instanceof Decide decision) {
+    } else if (input instanceof LocalDecision decision) {
       effects.add(notControllerReply(decision.token()));
     }
   }
 
   private static Reply notControllerReply(long token) {
-    return new Reply(token, refuse(ErrorCode.NOT_CONTROLLER,
-        "this node is not the active controller, so it did nothing; ask the quorum's leader"));
+    return new Reply(
+        token,
+        reject(
+            ErrorCode.NOT_CONTROLLER,
+            "this node is not the active controller, so it did nothing; ask the quorum's leader"));
   }
 
   /**
    * Returns whether some broker will be due for fencing by the given time if no further heartbeat
    * arrives. The caller then sends ticks more often, so that the failover is not delayed.
    */
-  public boolean fencesBy(long deadlineNanos) {
-    return active != null && active.fencesBy(deadlineNanos);
+  public boolean hasFencingDueBy(long deadlineNanos) {
+    return active != null && active.hasFencingDueBy(deadlineNanos);
   }
 }

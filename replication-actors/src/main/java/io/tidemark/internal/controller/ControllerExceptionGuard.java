@@ -16,24 +16,31 @@ import java.util.List;
 final class ControllerExceptionGuard {
   private ControllerExceptionGuard() {}
 
-  /** Runs the decision and returns its response. If it throws, this removes the records and effects that it has added, and returns an error response. */
-  static ControllerResponse answer(
+  /**
+   * Runs the decision and returns its response. If it throws, this removes the records and effects
+   * that it has added, and returns an error response.
+   */
+  static ControllerResponse decideOrRollBack(
       MetadataBatchBuilder changes, List<ControllerEffect> effects, MetadataDecision decision) {
     Runnable rollBack = changes.savepoint();
-    int earlier = effects.size();
+    int effectCountBefore = effects.size();
     try {
       return decision.decide(changes);
     } catch (RuntimeException e) {
       rollBack.run();
-      effects.subList(earlier, effects.size()).clear();
+      effects.subList(effectCountBefore, effects.size()).clear();
       effects.add(new ControllerEffect.Fault(e));
-      return ControllerRejections.after(e);
+      return ControllerRejections.fromException(e);
     }
   }
 
-  /** Runs a step of the controller's periodic work, and undoes it if it throws. No requester awaits a response. */
-  static void attempt(MetadataBatchBuilder changes, List<ControllerEffect> effects, Runnable step) {
-    answer(
+  /**
+   * Runs a step of the controller's periodic work, and undoes it if it throws. No requester awaits
+   * a response.
+   */
+  static void runOrRollBack(
+      MetadataBatchBuilder changes, List<ControllerEffect> effects, Runnable step) {
+    decideOrRollBack(
         changes,
         effects,
         it -> {

@@ -45,7 +45,10 @@ public record ControllerSettings(
     }
   }
 
-  /** Creates settings with the default delays for self-healing, in which the feature level is never raised automatically. */
+  /**
+   * Creates settings with the default delays for self-healing, in which the feature level is never
+   * raised automatically.
+   */
   public ControllerSettings(
       Duration sessionTimeout,
       int maxPendingReplies,

@@ -1,6 +1,5 @@
 package io.tidemark.internal.controller;
 
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.invariant.Invariant.CONTROLLER_RESPONDS_AFTER_COMMIT;
 import static io.tidemark.internal.invariant.Invariant.ONLY_LEADER_EXPANDS_ISR;
 import static io.tidemark.internal.invariant.Invariant.PARTITION_EPOCHS_INCREASE;
@@ -21,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the records of one step of the active controller before they are appended to the metadata
@@ -34,13 +34,13 @@ final class MetadataInvariants {
   /** The request that caused this step; null for other inputs. */
   private final @Nullable ControllerRequest request;
 
-  private final Map<PartitionId, PartitionState> changed = new HashMap<>();
+  private final Map<PartitionId, PartitionState> statesInBatch = new HashMap<>();
   private final Set<UUID> deletedTopics = new HashSet<>();
 
   private MetadataInvariants(MetadataImage image, ControllerInput input) {
     this.image = image;
     this.request =
-        input instanceof ControllerInput.Requested requested ? requested.request() : null;
+        input instanceof ControllerInput.RequestReceived requested ? requested.request() : null;
   }
 
   /** Checks the effects of a step, given the metadata before that step. */
@@ -75,14 +75,14 @@ final class MetadataInvariants {
     if (record instanceof MetadataRecord.PartitionChanged change) {
       PartitionId partition = change.partition();
       PartitionState after = change.state();
-      PartitionState before = changed.getOrDefault(partition, image.partition(partition));
-      changed.put(partition, after);
+      PartitionState before = statesInBatch.getOrDefault(partition, image.partition(partition));
+      statesInBatch.put(partition, after);
       PARTITION_STATE_IS_CONSISTENT.check(isConsistent(after), CHANGE, partition, before, after);
       if (before != null && !deletedTopics.contains(partition.topicId())) {
         PARTITION_EPOCHS_INCREASE.check(
             hasNewerEpochs(before, after), CHANGE, partition, before, after);
         ONLY_LEADER_EXPANDS_ISR.check(
-            electsByLogs(before, after) || trustsOnlyCompleteReplicas(partition, before, after),
+            isElectionByLogs(before, after) || trustsOnlyCompleteReplicas(partition, before, after),
             CHANGE,
             partition,
             before,
@@ -91,7 +91,10 @@ final class MetadataInvariants {
     }
   }
 
-  /** Returns whether the ISR and the eligible leader replicas (ELR) are disjoint subsets of the replicas, and the leader, if any, is in the ISR. */
+  /**
+   * Returns whether the ISR and the eligible leader replicas (ELR) are disjoint subsets of the
+   * replicas, and the leader, if any, is in the ISR.
+   */
   private static boolean isConsistent(PartitionState state) {
     return state.replicas().containsAll(state.isr())
         && state.replicas().containsAll(state.elr())
@@ -111,13 +114,16 @@ final class MetadataInvariants {
    * Either the controller has compared the replicas' logs and elects a single replica, or the
    * replicas have restored a backup.
    */
-  private static boolean electsByLogs(PartitionState before, PartitionState after) {
+  private static boolean isElectionByLogs(PartitionState before, PartitionState after) {
     boolean hadNoCompleteReplica = before.isr().isEmpty() && before.elr().isEmpty();
     return before.leader() == PartitionState.NO_LEADER
         && (hadNoCompleteReplica || after.isr().equals(List.of(after.leader())));
   }
 
-  /** Returns whether each member of the new ISR and ELR was already in one of them, or was proposed by the partition's leader. Any other replica may lack committed records. */
+  /**
+   * Returns whether each member of the new ISR and ELR was already in one of them, or was proposed
+   * by the partition's leader. Any other replica may lack committed records.
+   */
   private boolean trustsOnlyCompleteReplicas(
       PartitionId partition, PartitionState before, PartitionState after) {
     for (Integer replica : after.replicas()) {
@@ -134,7 +140,10 @@ final class MetadataInvariants {
     return state.isr().contains(replica) || state.elr().contains(replica);
   }
 
-  /** Returns whether the partition's current leader has proposed this replica for the ISR in the request. The request may also contain malformed proposals, with null in any field. */
+  /**
+   * Returns whether the partition's current leader has proposed this replica for the ISR in the
+   * request. The request may also contain malformed proposals, with null in any field.
+   */
   private boolean isProposed(int replica, PartitionId partition, PartitionState state) {
     return proposals().stream()
         .filter(it -> partition.equals(it.partition()) && it.isr() != null)

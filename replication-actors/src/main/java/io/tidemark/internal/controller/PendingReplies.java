@@ -12,11 +12,11 @@ import java.util.Queue;
  * committed. An earlier reply could confirm a change that a controller failover then loses.
  */
 final class PendingReplies {
-  private final int limit;
-  private final Queue<Waiting> waiting = new ArrayDeque<>();
+  private final int capacity;
+  private final Queue<PendingReply> waiting = new ArrayDeque<>();
 
-  PendingReplies(int limit) {
-    this.limit = limit;
+  PendingReplies(int capacity) {
+    this.capacity = capacity;
   }
 
   /**
@@ -24,25 +24,25 @@ final class PendingReplies {
    *
    * @param endOffset the answer may be sent when the high watermark reaches this offset
    */
-  private record Waiting(long endOffset, Reply reply) {}
+  private record PendingReply(long endOffset, Reply reply) {}
 
   boolean isFull() {
-    return waiting.size() >= limit;
+    return waiting.size() >= capacity;
   }
 
   void add(long endOffset, Reply reply) {
-    waiting.add(new Waiting(endOffset, reply));
+    waiting.add(new PendingReply(endOffset, reply));
   }
 
   /** Sends the replies whose records are now committed, in the order in which they were queued. */
-  void release(long highWatermark, List<ControllerEffect> effects) {
+  void releaseCommitted(long highWatermark, List<ControllerEffect> effects) {
     while (!waiting.isEmpty() && waiting.peek().endOffset() <= highWatermark) {
       effects.add(waiting.remove().reply());
     }
   }
 
   void failAll(ControllerResponse response, List<ControllerEffect> effects) {
-    waiting.forEach(w -> effects.add(new Reply(w.reply().token(), response)));
+    waiting.forEach(pending -> effects.add(new Reply(pending.reply().token(), response)));
     waiting.clear();
   }
 }

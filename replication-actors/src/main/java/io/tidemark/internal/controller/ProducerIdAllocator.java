@@ -13,24 +13,27 @@ import io.tidemark.internal.protocol.metadata.MetadataRecord.ProducerIdsGiven;
  * (KIP-730).
  */
 final class ProducerIdAllocator {
-  static final int BLOCK = 1_000;
+  static final int BLOCK_SIZE = 1_000;
 
-  private long next;
-  private long end;
+  private long nextId;
+  private long blockEnd;
 
-  ProducerIdAllocator(long reserved) {
-    next = reserved;
-    end = reserved;
+  ProducerIdAllocator(long firstUnreservedId) {
+    nextId = firstUnreservedId;
+    blockEnd = firstUnreservedId;
   }
 
-  /** Returns a response with an unused producer ID, after reserving a new block if the current one is used up. */
-  ControllerResponse give(MetadataBatchBuilder changes) {
-    if (next == end) {
+  /**
+   * Returns a response with an unused producer ID, after reserving a new block if the current one
+   * is used up.
+   */
+  ControllerResponse allocate(MetadataBatchBuilder changes) {
+    if (nextId == blockEnd) {
       // A restore may have advanced the next ID past those that the backup's producers used.
-      next = Math.max(next, changes.image().nextProducerId());
-      end = next + BLOCK;
-      changes.add(new ProducerIdsGiven(end));
+      nextId = Math.max(nextId, changes.image().nextProducerId());
+      blockEnd = nextId + BLOCK_SIZE;
+      changes.add(new ProducerIdsGiven(blockEnd));
     }
-    return new ProducerIdGiven(ErrorCode.NONE, next++);
+    return new ProducerIdGiven(ErrorCode.NONE, nextId++);
   }
 }

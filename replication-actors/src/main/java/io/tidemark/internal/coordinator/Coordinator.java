@@ -1,10 +1,10 @@
 package io.tidemark.internal.coordinator;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import org.jspecify.annotations.Nullable;
-import static java.util.Objects.requireNonNull;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.CoordinatorEffect.Append;
 import io.tidemark.internal.coordinator.CoordinatorEffect.DeleteBefore;
@@ -27,6 +27,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Makes an in-memory state, such as a set of consumer groups, durable in one partition of an
@@ -47,7 +48,7 @@ import java.util.function.Supplier;
  */
 public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   private static final long MEMORY_ESTIMATE_INTERVAL_NANOS = SECONDS.toNanos(1);
-  private static final int MAX_RECORDS = 1_000;
+  private static final int MAX_RECORDS_PER_APPEND = 1_000;
 
   private static final long NO_REQUEST = -1;
 
@@ -68,45 +69,47 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   /**
    * An action, such as sending a response, that waits until earlier writes are committed.
    *
-   * @param after how many queued writes, counted from the coordinator's start, must be committed
-   *     before the action runs
+   * @param requiredWrites how many queued writes, counted from the coordinator's start, must be
+   *     committed before the action runs
    */
-  private record Deferred(long after, Runnable action) {}
+  private record DeferredAction(long requiredWrites, Runnable action) {}
 
   /**
    * Records that the shard has added, and that are not part of an append yet.
    *
-   * @param cause the token of the request that has added the records
+   * @param requestToken the token of the request that has added the records
    */
-  private record Unwritten<R>(long cause, Supplier<List<R>> records) {}
+  private record QueuedWrite<R>(long requestToken, Supplier<List<R>> records) {}
 
   /**
    * An append that has been issued, but is not committed yet.
    *
-   * @param written how many queued writes are committed in total once this append is committed
+   * @param appendedCount how many queued writes are committed in total once this append is
+   *     committed
    */
-  private record InFlight<R>(List<R> records, long written) {}
+  private record InFlightAppend<R>(List<R> records, long appendedCount) {}
 
   private final class Log implements CoordinatorLog<R> {
     @Override
     public void appendAll(Supplier<List<R>> records) {
-      unwritten.add(new Unwritten<>(currentToken, records));
-      enqueued++;
+      queuedWrites.add(new QueuedWrite<>(currentToken, records));
+      enqueuedCount++;
     }
 
     @Override
     @SuppressWarnings("unchecked")
-    public <T extends Response> void ask(Request<T> request, Consumer<T> answer) {
+    public <T extends Response> void sendAfterCommit(Request<T> request, Consumer<T> callback) {
       long id = nextRequestId++;
-      long cause = currentToken;
-      responseHandlers.put(id, response -> decide(cause, () -> answer.accept((T) response)));
-      afterCommit(() -> effects.add(new CoordinatorEffect.Ask<>(id, request)));
+      long requestToken = currentToken;
+      responseHandlers.put(
+          id, response -> runForRequest(requestToken, () -> callback.accept((T) response)));
+      afterCommit(() -> effects.add(new CoordinatorEffect.SendRequest<>(id, request)));
     }
 
     @Override
-    public Runnable ofThisRequest(Runnable work) {
-      long cause = currentToken;
-      return () -> decide(cause, work);
+    public Runnable bindToCurrentRequest(Runnable work) {
+      long requestToken = currentToken;
+      return () -> runForRequest(requestToken, work);
     }
 
     @Override
@@ -115,19 +118,19 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     }
 
     @Override
-    public @Nullable String reserve(long heapBytes) {
+    public @Nullable String reserveHeap(long heapBytes) {
       if (memory == null || heapBytes <= 0) {
         return null;
       }
       if (!memory.hasRoom(heapBytes)) {
-        return memory.refusal();
+        return memory.rejectionMessage();
       }
       memory.add(heapBytes);
       return null;
     }
 
     void afterCommit(Runnable action) {
-      deferred.add(new Deferred(enqueued, action));
+      deferred.add(new DeferredAction(enqueuedCount, action));
     }
   }
 
@@ -137,18 +140,20 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   private final CoordinatorShard<Q, A, R> shard;
   private final CoordinatorLogRewriter<R> rewriter;
   private final Function<CoordinatorLog<R>, CoordinatorShard<Q, A, R>> shardFactory;
-  private final Deque<Unwritten<R>> unwritten = new ArrayDeque<>();
-  private final Deque<Deferred> deferred = new ArrayDeque<>();
-  private final Set<Long> unanswered = new LinkedHashSet<>();
+  private final Deque<QueuedWrite<R>> queuedWrites = new ArrayDeque<>();
+  private final Deque<DeferredAction> deferred = new ArrayDeque<>();
+  private final Set<Long> pendingTokens = new LinkedHashSet<>();
   private List<CoordinatorEffect<A, R>> effects = new ArrayList<>();
   private final Map<Long, Consumer<Response>> responseHandlers = new HashMap<>();
   private long nextRequestId;
-  private final Deque<NodeTag> fenced = new ArrayDeque<>();
+  private final Deque<NodeTag> fencedNodes = new ArrayDeque<>();
   private Phase phase = Phase.STARTING;
+
   /** The offset of this coordinator's first record, or −1 until that record is committed. */
   private long firstOffset = -1;
-  private final Deque<InFlight<R>> inFlight = new ArrayDeque<>();
-  private long retryAt = NEVER;
+
+  private final Deque<InFlightAppend<R>> inFlight = new ArrayDeque<>();
+  private long retryAtNanos = NEVER;
 
   /**
    * The account that is charged for the shard's heap usage; null if the shard does its own
@@ -156,7 +161,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
    */
   private @Nullable MemoryAccount memory;
 
-  private long countAt = Long.MIN_VALUE;
+  private long nextMemoryEstimateNanos = Long.MIN_VALUE;
 
   /**
    * The token of the request that is being processed. It deliberately stays set after an exception,
@@ -165,16 +170,16 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   private long currentToken = NO_REQUEST;
 
   /** For each record in flight, the token of the request that added it. */
-  private final IdentityHashMap<R, Long> causes = new IdentityHashMap<>();
+  private final IdentityHashMap<R, Long> requestTokens = new IdentityHashMap<>();
 
   /**
-   * The total number of writes added to {@link #unwritten}. The next two fields count how many of
-   * them have been appended and committed.
+   * The total number of writes added to {@link #queuedWrites}. The next two fields count how many
+   * of them have been appended and committed.
    */
-  private long enqueued;
+  private long enqueuedCount;
 
-  private long written;
-  private long committed;
+  private long appendedCount;
+  private long committedCount;
 
   /**
    * Creates a coordinator with an empty shard. It does nothing until {@link #start} is called.
@@ -192,14 +197,17 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     this.rewriter = new CoordinatorLogRewriter<>(settings.rewriteBytes());
   }
 
-  /** Appends this coordinator's first record. The replay of the log begins when that record is committed. */
+  /**
+   * Appends this coordinator's first record. The replay of the log begins when that record is
+   * committed.
+   */
   public List<CoordinatorEffect<A, R>> start() {
-    inFlight.add(new InFlight<>(List.of(shard.started()), 0));
+    inFlight.add(new InFlightAppend<>(List.of(shard.startRecord()), 0));
     return List.of(new Append<>(inFlight.peek().records()));
   }
 
   /** Charges the shard's heap usage to this account, which is closed when the coordinator stops. */
-  public void countIn(MemoryAccount account) {
+  public void chargeMemoryTo(MemoryAccount account) {
     memory = account;
   }
 
@@ -216,39 +224,45 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
    * Handles the confirmation that the oldest append in flight was committed in this leader epoch,
    * starting at the given offset.
    */
-  public List<CoordinatorEffect<A, R>> appended(long baseOffset) {
-    InFlight<R> oldest = inFlight.poll();
+  public List<CoordinatorEffect<A, R>> handleAppendCommitted(long baseOffset) {
+    InFlightAppend<R> oldest = inFlight.poll();
     if (phase == Phase.STARTING) {
       phase = Phase.LOADING;
       firstOffset = baseOffset;
       effects.add(new Read<>(-1));
     } else if (phase == Phase.ACTIVE) {
-      oldest.records().forEach(causes::remove);
-      committed = oldest.written();
-      oldest.records().forEach(rewriter::written);
-      rewriter.appended(baseOffset).ifPresent(offset -> effects.add(new DeleteBefore<>(offset)));
+      oldest.records().forEach(requestTokens::remove);
+      committedCount = oldest.appendedCount();
+      oldest.records().forEach(rewriter::countWritten);
+      rewriter
+          .handleBatchCommitted(baseOffset)
+          .ifPresent(offset -> effects.add(new DeleteBefore<>(offset)));
     }
-    return finish();
+    return completeInput();
   }
 
   /** Appends the next batch of queued records; see {@link CoordinatorShard#pacesAppends}. */
   public List<CoordinatorEffect<A, R>> appendNext() {
     append();
-    return finish();
-  }
-
-  /** Schedules a retry of the append in flight, which the leader has rejected, usually because too few replicas are in sync. */
-  public void appendRefused(long now) {
-    retryAt = now + MILLISECONDS.toNanos(settings.retryBackoffMs());
+    return completeInput();
   }
 
   /**
-   * Replays committed records into the shard, and requests the next ones. When the replay has reached this coordinator's own first record, the coordinator starts to accept requests.
+   * Schedules a retry of the append in flight, which the leader has rejected, usually because too
+   * few replicas are in sync.
+   */
+  public void handleAppendRejected(long nowNanos) {
+    retryAtNanos = nowNanos + MILLISECONDS.toNanos(settings.retryBackoffMs());
+  }
+
+  /**
+   * Replays committed records into the shard, and requests the next ones. When the replay has
+   * reached this coordinator's own first record, the coordinator starts to accept requests.
    *
    * @param nextOffset the next offset to read
    */
-  public List<CoordinatorEffect<A, R>> read(
-      List<StoredRecord<R>> records, long nextOffset, long now) {
+  public List<CoordinatorEffect<A, R>> replay(
+      List<StoredRecord<R>> records, long nextOffset, long nowNanos) {
     if (phase != Phase.LOADING) {
       return List.of();
     }
@@ -256,7 +270,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
       // Skip a record that an earlier coordinator created but that was appended in a later leader
       // epoch, because it is based on outdated state.
       if (stored.record().epoch() == stored.batchEpoch() && stored.offset() < firstOffset) {
-        rewriter.written(stored.record());
+        rewriter.countWritten(stored.record());
         shard.load(stored.record());
       }
     }
@@ -264,50 +278,59 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
       return List.of(new Read<>(nextOffset));
     }
     phase = Phase.ACTIVE;
-    shard.lead(firstOffset, now);
-    return finish();
+    shard.activate(firstOffset, nowNanos);
+    return completeInput();
   }
 
   /**
-   * Passes a request to the shard, or rejects it if the coordinator is loading, overloaded or stopped.
+   * Passes a request to the shard, or rejects it if the coordinator is loading, overloaded or
+   * stopped.
    *
    * @param token identifies the request, and is returned in its {@link Reply}
    */
-  public List<CoordinatorEffect<A, R>> on(long token, Q request, long now) {
+  public List<CoordinatorEffect<A, R>> on(long token, Q request, long nowNanos) {
     if (phase == Phase.STOPPED) {
-      reply(token, notCoordinator());
+      reply(token, notCoordinatorResponse());
     } else if (phase != Phase.ACTIVE) {
       reply(
           token,
-          shard.refused(
+          shard.errorResponse(
               ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
               "the coordinator is still reading its log; try again"));
-    } else if (unanswered.size() >= settings.maxPendingReplies()) {
+    } else if (pendingTokens.size() >= settings.maxPendingReplies()) {
       String reason = "%s requests are already waiting for the coordinator's log; try again later";
-      reply(token, shard.refused(ErrorCode.REQUEST_TIMED_OUT, reason.formatted(unanswered.size())));
-    } else {
-      unanswered.add(token);
-      decide(
+      reply(
           token,
-          () -> shard.on(request, answer -> log.afterCommit(() -> reply(token, answer)), now));
+          shard.errorResponse(ErrorCode.REQUEST_TIMED_OUT, reason.formatted(pendingTokens.size())));
+    } else {
+      pendingTokens.add(token);
+      runForRequest(
+          token,
+          () ->
+              shard.on(
+                  request, response -> log.afterCommit(() -> reply(token, response)), nowNanos));
     }
-    return finish();
+    return completeInput();
   }
 
-  /** Handles the response to a {@link CoordinatorEffect.Ask}. */
-  public List<CoordinatorEffect<A, R>> answered(long requestId, Response response) {
+  /** Handles the response to a {@link CoordinatorEffect.SendRequest}. */
+  public List<CoordinatorEffect<A, R>> handleResponse(long requestId, Response response) {
     if (phase == Phase.ACTIVE) {
-      requireNonNull(responseHandlers.remove(requestId), "each request gets exactly one response").accept(response);
+      requireNonNull(responseHandlers.remove(requestId), "each request gets exactly one response")
+          .accept(response);
     }
-    return finish();
+    return completeInput();
   }
 
-  /** Runs work on behalf of a request, so that an exception from the work or from its records fails that request. */
-  private void decide(long token, Runnable work) {
-    long outer = currentToken;
+  /**
+   * Runs work on behalf of a request, so that an exception from the work or from its records fails
+   * that request.
+   */
+  private void runForRequest(long token, Runnable work) {
+    long outerToken = currentToken;
     currentToken = token;
     work.run();
-    currentToken = outer;
+    currentToken = outerToken;
   }
 
   /**
@@ -323,71 +346,74 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
    * be loaded thus fails now, instead of preventing all later coordinators from starting. The shard
    * is empty because, after a deletion, the log may begin at any record.
    */
-  Deque<byte[]> encode(List<R> records, Function<R, byte[]> encoder, Function<byte[], R> decoder) {
-    CoordinatorShard<Q, A, R> trial = shardFactory.apply(new DryRunCoordinatorLog<>());
+  Deque<byte[]> encodeAndVerify(
+      List<R> records, Function<R, byte[]> encoder, Function<byte[], R> decoder) {
+    CoordinatorShard<Q, A, R> dryRunShard = shardFactory.apply(new DryRunCoordinatorLog<>());
     Deque<byte[]> encoded = new ArrayDeque<>();
     for (R record : records) {
-      decide(
-          causes.getOrDefault(record, NO_REQUEST),
+      runForRequest(
+          requestTokens.getOrDefault(record, NO_REQUEST),
           () -> {
             encoded.add(encoder.apply(record));
-            trial.load(decoder.apply(encoded.getLast()));
+            dryRunShard.load(decoder.apply(encoded.getLast()));
           });
     }
     return encoded;
   }
 
-  private void reply(long token, A answer) {
-    unanswered.remove(token);
-    effects.add(new Reply<>(token, answer));
+  private void reply(long token, A response) {
+    pendingTokens.remove(token);
+    effects.add(new Reply<>(token, response));
   }
 
-  private A notCoordinator() {
-    return shard.refused(
+  private A notCoordinatorResponse() {
+    return shard.errorResponse(
         ErrorCode.NOT_COORDINATOR,
         "this broker is no longer the coordinator; find the new one, and try again");
   }
 
-  void restoreChanged(TopicRestoreState restore) {
-    shard.restoreChanged(restore);
+  void handleRestoreChange(TopicRestoreState restore) {
+    shard.handleRestoreChange(restore);
   }
 
   /**
-   * Passes fenced nodes to {@link CoordinatorShard#nodeFenced}. They are queued until the log has
-   * been replayed.
+   * Passes fenced nodes to {@link CoordinatorShard#handleNodeFenced}. They are queued until the log
+   * has been replayed.
    */
-  public List<CoordinatorEffect<A, R>> nodesFenced(List<NodeTag> nodes) {
-    fenced.removeAll(nodes);
-    fenced.addAll(nodes);
-    return finish();
+  public List<CoordinatorEffect<A, R>> handleNodesFenced(List<NodeTag> nodes) {
+    fencedNodes.removeAll(nodes);
+    fencedNodes.addAll(nodes);
+    return completeInput();
   }
 
   /** Gives the shard all topics that now exist, keyed by name. */
-  public List<CoordinatorEffect<A, R>> topicsChanged(Map<String, TopicIdAndPartitionCount> topics) {
-    shard.topicsChanged(topics);
-    return finish();
+  public List<CoordinatorEffect<A, R>> handleTopicsChanged(
+      Map<String, TopicIdAndPartitionCount> topics) {
+    shard.handleTopicsChanged(topics);
+    return completeInput();
   }
 
   /**
-   * Updates the estimate of the heap usage, retries a rejected append, and runs the shard's timeouts, as far as each is due.
+   * Updates the estimate of the heap usage, retries a rejected append, and runs the shard's
+   * timeouts, as far as each is due.
    *
    * @param wallClockMs the wall-clock time on which the nodes agree, in ms since 1970; −1 while it
    *     is unknown
    */
-  public List<CoordinatorEffect<A, R>> timePassed(long now, long wallClockMs) {
-    if (memory != null && now >= countAt) {
-      countAt = now + MEMORY_ESTIMATE_INTERVAL_NANOS;
+  public List<CoordinatorEffect<A, R>> handleTimePassed(long nowNanos, long wallClockMs) {
+    if (memory != null && nowNanos >= nextMemoryEstimateNanos) {
+      nextMemoryEstimateNanos = nowNanos + MEMORY_ESTIMATE_INTERVAL_NANOS;
       memory.set(shard.heapBytes());
       shard.usedRatios().forEach(memory::report);
     }
-    if (retryAt <= now && !inFlight.isEmpty()) {
-      retryAt = NEVER;
+    if (retryAtNanos <= nowNanos && !inFlight.isEmpty()) {
+      retryAtNanos = NEVER;
       effects.add(new Append<>(inFlight.peek().records()));
     }
     if (phase == Phase.ACTIVE) {
-      shard.timePassed(now, wallClockMs);
+      shard.handleTimePassed(nowNanos, wallClockMs);
     }
-    return finish();
+    return completeInput();
   }
 
   /**
@@ -401,58 +427,64 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     }
 
     inFlight.clear();
-    List.copyOf(unanswered).forEach(token -> reply(token, notCoordinator()));
-    return finish();
+    List.copyOf(pendingTokens).forEach(token -> reply(token, notCoordinatorResponse()));
+    return completeInput();
   }
 
-  /** Releases the responses whose writes are committed, starts the next append if possible, and returns the effects of the current input. */
-  private List<CoordinatorEffect<A, R>> finish() {
+  /**
+   * Releases the responses whose writes are committed, starts the next append if possible, and
+   * returns the effects of the current input.
+   */
+  private List<CoordinatorEffect<A, R>> completeInput() {
     if (phase == Phase.ACTIVE) {
-      while (!fenced.isEmpty()) {
-        shard.nodeFenced(fenced.poll());
+      while (!fencedNodes.isEmpty()) {
+        shard.handleNodeFenced(fencedNodes.poll());
       }
-      while (!deferred.isEmpty() && deferred.peek().after() <= committed) {
+      while (!deferred.isEmpty() && deferred.peek().requiredWrites() <= committedCount) {
         deferred.poll().action().run();
       }
       if (inFlight.isEmpty() && !shard.pacesAppends()) {
         append();
       }
     }
-    List<CoordinatorEffect<A, R>> done = effects;
+    List<CoordinatorEffect<A, R>> result = effects;
     effects = new ArrayList<>();
-    return done;
+    return result;
   }
 
   private void append() {
-    rewriter.nextBatch(shard.keys());
+    rewriter.maybeStartRewrite(shard.keys());
     List<R> records = new ArrayList<>();
     // Reserve half of each batch for rewriting the state, so that heavy load cannot starve the
     // rewrite and keep old records from being deleted.
     int bytes = rewriteUpTo(settings.appendBytes() / 2, records);
-    while (!unwritten.isEmpty()
-        && !rewriter.isWithinKey()
+    while (!queuedWrites.isEmpty()
+        && !rewriter.hasPartlyRewrittenKey()
         && bytes < settings.appendBytes()
-        && records.size() < MAX_RECORDS) {
-      Unwritten<R> next = unwritten.poll();
-      currentToken = next.cause();
+        && records.size() < MAX_RECORDS_PER_APPEND) {
+      QueuedWrite<R> next = queuedWrites.poll();
+      currentToken = next.requestToken();
       for (R record : next.records().get()) {
-        causes.put(record, currentToken);
+        requestTokens.put(record, currentToken);
         records.add(record);
         bytes += record.estimatedBytes();
       }
       currentToken = NO_REQUEST;
-      written++;
+      appendedCount++;
     }
     if (!records.isEmpty()) {
-      inFlight.add(new InFlight<>(records, written));
+      inFlight.add(new InFlightAppend<>(records, appendedCount));
       effects.add(new Append<>(records));
     }
   }
 
-  /** Adds records of an ongoing rewrite of the state to the batch, and returns their estimated size in bytes. */
+  /**
+   * Adds records of an ongoing rewrite of the state to the batch, and returns their estimated size
+   * in bytes.
+   */
   private int rewriteUpTo(int maxBytes, List<R> records) {
     int bytes = 0;
-    while (rewriter.hasNext() && bytes < maxBytes && records.size() < MAX_RECORDS / 2) {
+    while (rewriter.hasNext() && bytes < maxBytes && records.size() < MAX_RECORDS_PER_APPEND / 2) {
       R record = rewriter.next(shard::stateOf);
       if (record != null) {
         records.add(record);

@@ -1,6 +1,7 @@
 package io.tidemark.internal.coordinator;
 
 import static io.tidemark.internal.time.Deadlines.NEVER;
+
 import io.tidemark.internal.clock.AgreedTime;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.Request;
@@ -20,32 +21,35 @@ public interface CoordinatorCore {
   /**
    * Sets the time of the next input.
    *
-   * @param now monotonic time in nanoseconds
+   * @param nowNanos monotonic time in nanoseconds
    */
-  CoordinatorCore at(long now, AgreedTime time);
+  CoordinatorCore atTime(long nowNanos, AgreedTime time);
 
-  List<CoordinatorRuntimeEffect> imageChanged(MetadataImage image);
+  List<CoordinatorRuntimeEffect> handleMetadataChange(MetadataImage image);
 
   /**
    * Handles a request from a client or another node, and returns the effects to execute.
    *
-   * @param answer called exactly once, with the response
+   * @param callback called exactly once, with the response
    */
-  List<CoordinatorRuntimeEffect> asked(Request<?> request, Consumer<Response> answer);
-
-  /** Handles the response to a request, or the result of background work, that an earlier effect has started. */
-  List<CoordinatorRuntimeEffect> answered(long requestId, Response response);
-
-  List<CoordinatorRuntimeEffect> timePassed();
+  List<CoordinatorRuntimeEffect> handleRequest(Request<?> request, Consumer<Response> callback);
 
   /**
-   * Returns the longest allowed delay before the next call of {@link #timePassed}, or 0 if the core
-   * is idle.
+   * Handles the response to a request, or the result of background work, that an earlier effect has
+   * started.
+   */
+  List<CoordinatorRuntimeEffect> handleResponse(long requestId, Response response);
+
+  List<CoordinatorRuntimeEffect> handleTimePassed();
+
+  /**
+   * Returns the longest allowed delay before the next call of {@link #handleTimePassed}, or 0 if
+   * the core is idle.
    */
   int tickMs();
 
   /**
-   * Returns when {@link #deadlineReached} must be called, for work that needs more precise timing
+   * Returns when {@link #handleDeadline} must be called, for work that needs more precise timing
    * than ticks provide. {@code NEVER} means that there is no deadline.
    */
   default long nextDeadline() {
@@ -53,7 +57,7 @@ public interface CoordinatorCore {
   }
 
   /** Does the work that is due by {@link #nextDeadline}. Calling it too early is harmless. */
-  default List<CoordinatorRuntimeEffect> deadlineReached() {
+  default List<CoordinatorRuntimeEffect> handleDeadline() {
     return List.of();
   }
 

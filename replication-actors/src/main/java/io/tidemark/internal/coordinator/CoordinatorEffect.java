@@ -11,16 +11,20 @@ import java.util.List;
 public sealed interface CoordinatorEffect<A, R> {
 
   /**
-   * Writes these records in order with acks=all. Report the result with {@code handleAppendCommitted} or {@code handleAppendRejected}, or with {@code stop} when it is unknown. Report them in order. Only {@link
-   * CoordinatorShard#pacesAppends} allows several at a time.
+   * Writes these records in order with acks=all. Report the result with {@code
+   * handleAppendCommitted} or {@code handleAppendRejected}, or with {@code stop} when it is
+   * unknown. Report them in order. Only {@link CoordinatorShard#pacesAppends} allows several at a
+   * time.
    */
   record Append<A, R>(List<R> records) implements CoordinatorEffect<A, R> {}
 
-  /** Reads committed records from this offset on, or from the log start offset if the offset is −1. */
+  /**
+   * Reads committed records from this offset on, or from the log start offset if the offset is −1.
+   */
   record Read<A, R>(long offset) implements CoordinatorEffect<A, R> {}
 
   /** Sends a request to its handler. Report exactly one response with {@code handleResponse}. */
-  record Ask<A, R>(long requestId, Request<?> request) implements CoordinatorEffect<A, R> {}
+  record SendRequest<A, R>(long requestId, Request<?> request) implements CoordinatorEffect<A, R> {}
 
   record Reply<A, R>(long token, A response) implements CoordinatorEffect<A, R> {}
 

@@ -28,27 +28,29 @@ public interface CoordinatorKind<Q, A, R extends CoordinatorRecord> {
   /**
    * Passes a request on if it is for a coordinator of this kind on this broker.
    *
-   * @param to receives the request and its callback, converted to this kind's own types
+   * @param handler receives the request and its callback, converted to this kind's own types
    * @return whether the request was passed on; if not, neither callback was called
    */
-  boolean route(Request<?> request, Consumer<Response> answer, BiConsumer<Q, Consumer<A>> to);
+  boolean route(
+      Request<?> request, Consumer<Response> callback, BiConsumer<Q, Consumer<A>> handler);
 
   /**
    * Returns a function that wraps the request for the leader of the responsible partition of {@link
-   * #topic}, so that it can reach a coordinator on any broker. The result is empty if this kind does not forward
-   * such requests.
+   * #topic}, so that it can reach a coordinator on any broker. The result is empty if this kind
+   * does not forward such requests.
    */
-  default Optional<Function<TopicImage, ReplicaRequest<?>>> addressing(Request<?> request) {
+  default Optional<Function<TopicImage, ReplicaRequest<?>>> forwardingFunction(Request<?> request) {
     return Optional.empty();
   }
 
   /** Returns the partition of the internal topic whose leader handles the request. */
-  int partitionOf(Q request, int partitions);
+  int partitionOf(Q request, int partitionCount);
 
   /**
    * Creates the coordinator for one partition and leader epoch.
    *
-   * @param maxBatchBytes the size of the largest batch that the log accepts. Each record must fit into one batch
+   * @param maxBatchBytes the size of the largest batch that the log accepts. Each record must fit
+   *     into one batch
    */
   Coordinator<Q, A, R> create(PartitionId partition, int leaderEpoch, int maxBatchBytes);
 
@@ -56,11 +58,11 @@ public interface CoordinatorKind<Q, A, R extends CoordinatorRecord> {
    * Returns whether the cluster's agreed wall-clock time is reliable enough for this kind's
    * coordinators to act on.
    */
-  default boolean believes(AgreedTime time) {
+  default boolean trustsTime(AgreedTime time) {
     return time.isKnown();
   }
 
-  A refused(ErrorCode error, String reason);
+  A errorResponse(ErrorCode error, String reason);
 
   byte[] encode(R record);
 

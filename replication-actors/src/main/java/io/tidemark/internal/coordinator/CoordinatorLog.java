@@ -1,11 +1,11 @@
 package io.tidemark.internal.coordinator;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.Request;
 import io.tidemark.internal.protocol.Response;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lets the logic of a coordinator ({@code CoordinatorShard}), for example for consumer groups or
@@ -25,23 +25,27 @@ public interface CoordinatorLog<R> {
     appendAll(() -> List.of(record.get()));
   }
 
-  /** Queues one or more consecutive records, like {@link #append}. They are not written atomically, so a crash may keep only the first of them. */
+  /**
+   * Queues one or more consecutive records, like {@link #append}. They are not written atomically,
+   * so a crash may keep only the first of them.
+   */
   void appendAll(Supplier<List<R>> records);
 
   /**
    * Sends a request to the controller, a leader or another coordinator, when all records appended
    * so far are committed.
    *
-   * @param answer gets exactly one response, perhaps a timeout, unless this coordinator stops first
+   * @param callback gets exactly one response, perhaps a timeout, unless this coordinator stops
+   *     first
    * @param <T> type of the response
    */
-  <T extends Response> void ask(Request<T> request, Consumer<T> answer);
+  <T extends Response> void sendAfterCommit(Request<T> request, Consumer<T> callback);
 
   /**
    * Wraps deferred work so that it is attributed to the current request. If the work throws, that
    * request fails.
    */
-  default Runnable ofThisRequest(Runnable work) {
+  default Runnable bindToCurrentRequest(Runnable work) {
     return work;
   }
 
@@ -52,7 +56,7 @@ public interface CoordinatorLog<R> {
    * Reserves heap before the state grows. Returns null on success, or the reason why the node has
    * no memory left.
    */
-  default @Nullable String reserve(long heapBytes) {
+  default @Nullable String reserveHeap(long heapBytes) {
     return null;
   }
 }

@@ -1,12 +1,12 @@
 package io.tidemark.internal.coordinator;
 
-import org.jspecify.annotations.Nullable;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the log of a consumer group or transaction coordinator short, so that replaying it after a
@@ -30,13 +30,13 @@ final class CoordinatorLogRewriter<R> {
   private final Deque<R> remainingRecordsOfKey = new ArrayDeque<>();
 
   /** The number of bytes that have been written since the last rewrite began. */
-  private long written;
+  private long writtenBytes;
 
-  private long threshold;
-  private boolean underWay;
+  private long thresholdBytes;
+  private boolean isRewriting;
 
   /** Offset of the first batch of this rewrite; −1 until it is committed. */
-  private long cutOff = -1;
+  private long cutOffOffset = -1;
 
   /**
    * Creates a rewriter that starts its first rewrite when the log has reached the minimum size.
@@ -45,11 +45,11 @@ final class CoordinatorLogRewriter<R> {
    */
   CoordinatorLogRewriter(long minBytes) {
     this.minBytes = minBytes;
-    this.threshold = minBytes;
+    this.thresholdBytes = minBytes;
   }
 
-  void written(CoordinatorRecord record) {
-    written += record.estimatedBytes();
+  void countWritten(CoordinatorRecord record) {
+    writtenBytes += record.estimatedBytes();
   }
 
   /**
@@ -58,27 +58,30 @@ final class CoordinatorLogRewriter<R> {
    *
    * @param keys all existing keys
    */
-  void nextBatch(Collection<String> keys) {
-    if (!underWay && written >= threshold) {
-      underWay = true;
-      written = 0;
+  void maybeStartRewrite(Collection<String> keys) {
+    if (!isRewriting && writtenBytes >= thresholdBytes) {
+      isRewriting = true;
+      writtenBytes = 0;
       remainingKeys.addAll(keys);
     }
   }
 
   boolean hasNext() {
-    return !remainingKeys.isEmpty() || isWithinKey();
+    return !remainingKeys.isEmpty() || hasPartlyRewrittenKey();
   }
 
   /**
    * Returns whether a key is only partly rewritten. Newer records must wait, or the key's
    * remaining, older records would overwrite them on replay.
    */
-  boolean isWithinKey() {
+  boolean hasPartlyRewrittenKey() {
     return !remainingRecordsOfKey.isEmpty();
   }
 
-  /** Returns the next record to rewrite, or null if the next key has been deleted since the rewrite began. */
+  /**
+   * Returns the next record to rewrite, or null if the next key has been deleted since the rewrite
+   * began.
+   */
   @Nullable R next(Function<String, List<R>> stateOf) {
     if (remainingRecordsOfKey.isEmpty()) {
       remainingRecordsOfKey.addAll(stateOf.apply(remainingKeys.poll()));
@@ -91,20 +94,20 @@ final class CoordinatorLogRewriter<R> {
    *
    * @return the offset before which the log can be deleted, if it has just become known
    */
-  OptionalLong appended(long baseOffset) {
-    if (!underWay) {
+  OptionalLong handleBatchCommitted(long baseOffset) {
+    if (!isRewriting) {
       return OptionalLong.empty();
     }
-    if (cutOff < 0) {
-      cutOff = baseOffset;
+    if (cutOffOffset < 0) {
+      cutOffOffset = baseOffset;
     }
     if (hasNext()) {
       return OptionalLong.empty();
     }
-    long needed = cutOff;
-    underWay = false;
-    cutOff = -1;
-    threshold = Math.max(minBytes, 2 * written);
-    return OptionalLong.of(needed);
+    long firstNeededOffset = cutOffOffset;
+    isRewriting = false;
+    cutOffOffset = -1;
+    thresholdBytes = Math.max(minBytes, 2 * writtenBytes);
+    return OptionalLong.of(firstNeededOffset);
   }
 }

@@ -1,9 +1,10 @@
 package io.tidemark.internal.coordinator;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import static java.util.Objects.requireNonNull;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.common.Acks;
 import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
@@ -70,11 +71,11 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
 
   private long nextToken;
 
-  private long readFrom;
-  private long readAgainAt = NEVER;
+  private long readOffset;
+  private long readRetryAtNanos = NEVER;
   private boolean unreadable;
   private boolean stopped;
-  private long restartAt = Long.MIN_VALUE;
+  private long restartAtNanos = Long.MIN_VALUE;
 
   CoordinatorPartition(
       PartitionId id, int epoch, CoordinatorKind<Q, A, R> kind, CoordinatorRequestSender sender) {
@@ -92,124 +93,128 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
     return core.epoch();
   }
 
-  void restoreChanged() {
-    core.restoreChanged(sender.image().backups().of(id.topicId()));
+  void handleRestoreChange() {
+    core.handleRestoreChange(sender.image().backups().restoreStateOf(id.topicId()));
   }
 
-  void nodesFenced(List<NodeTag> nodes) {
+  void handleNodesFenced(List<NodeTag> nodes) {
     if (!nodes.isEmpty()) {
-      run(() -> core.nodesFenced(nodes));
+      runCore(() -> core.handleNodesFenced(nodes));
     }
   }
 
   void start(MemoryBudget memory) {
-    core.countIn(memory.open(MemoryCategory.COORDINATORS, kind.topic()));
-    restoreChanged();
-    run(() -> core.start());
+    core.chargeMemoryTo(memory.open(MemoryCategory.COORDINATORS, kind.topic()));
+    handleRestoreChange();
+    runCore(() -> core.start());
   }
 
   boolean isDueForRestart() {
-    return stopped && sender.nowNanos() >= restartAt;
+    return stopped && sender.nowNanos() >= restartAtNanos;
   }
 
   void stop() {
     stopped = true;
-    perform(core.stop());
+    execute(core.stop());
   }
 
-  void topicsChanged(Map<String, TopicIdAndPartitionCount> topics) {
-    run(() -> core.topicsChanged(topics));
+  void handleTopicsChanged(Map<String, TopicIdAndPartitionCount> topics) {
+    runCore(() -> core.handleTopicsChanged(topics));
   }
 
-  void asked(Q request, Consumer<A> answer) {
+  void handleRequest(Q request, Consumer<A> callback) {
     long token = nextToken++;
-    responseHandlers.put(token, answer);
-    run(() -> core.on(token, request, sender.nowNanos()));
+    responseHandlers.put(token, callback);
+    runCore(() -> core.on(token, request, sender.nowNanos()));
   }
 
-  void timePassed() {
-    if (sender.nowNanos() >= readAgainAt) {
-      readAgainAt = NEVER;
-      read(readFrom);
+  void handleTimePassed() {
+    if (sender.nowNanos() >= readRetryAtNanos) {
+      readRetryAtNanos = NEVER;
+      read(readOffset);
     }
-    run(
+    runCore(
         () ->
-            core.timePassed(
-                sender.nowNanos(), kind.believes(sender.agreedTime()) ? sender.agreedTime().earliestMs() : -1));
+            core.handleTimePassed(
+                sender.nowNanos(),
+                kind.trustsTime(sender.agreedTime()) ? sender.agreedTime().earliestMs() : -1));
   }
 
-  /** Continues an append after the leader's response to one of its batches. After an error, the append is retried if that is safe, and otherwise the coordinator stops. */
-  private void produced(ProduceResponse response, Deque<byte[]> rest, long firstOffset) {
+  /**
+   * Continues an append after the leader's response to one of its batches. After an error, the
+   * append is retried if that is safe, and otherwise the coordinator stops.
+   */
+  private void handleProduceResponse(
+      ProduceResponse response, Deque<byte[]> remainingRecords, long firstOffset) {
     if (response.error() == ErrorCode.NONE) {
       long first = firstOffset < 0 ? response.baseOffset() : firstOffset;
-      if (rest.isEmpty()) {
-        run(() -> core.appended(first));
+      if (remainingRecords.isEmpty()) {
+        runCore(() -> core.handleAppendCommitted(first));
       } else {
-        append(rest, first);
+        append(remainingRecords, first);
       }
     } else if ((response.error() == ErrorCode.NOT_ENOUGH_REPLICAS && firstOffset < 0)
         || core.isStarting()) {
       // Retrying is safe: either nothing was written, or this is the coordinator's first record,
       // which changes no state.
-      core.appendRefused(sender.nowNanos());
+      core.handleAppendRejected(sender.nowNanos());
     } else {
       if (response.error() == ErrorCode.MESSAGE_TOO_LARGE) {
         sender.warn(
             "Coordinator for %s-%s cannot write a record of more than %s bytes, and restarts; on all nodes, set"
                 + " akka.remote.artery.advanced.maximum-frame-size to 2 MiB",
-            kind.topic(),
-            id.partition(),
-            sender.maxBatchBytes(id));
+            kind.topic(), id.partition(), sender.maxBatchBytes(id));
       }
       stop();
     }
   }
 
-  private void listed(ListOffsetsResponse response) {
+  private void handleListOffsetsResponse(ListOffsetsResponse response) {
     if (response.error() == ErrorCode.NONE) {
       read(response.offset());
     } else {
-      readAgainAt = sender.nowNanos() + RETRY_NANOS;
+      readRetryAtNanos = sender.nowNanos() + RETRY_NANOS;
     }
   }
 
-  private void fetched(FetchResponse response) {
+  private void handleFetchResponse(FetchResponse response) {
     ErrorCode error = response.error();
     if (error == ErrorCode.NONE) {
       loadBatches(response.records(), response.highWatermark());
     } else if (error.isRetriable()) {
-      readAgainAt = sender.nowNanos() + RETRY_NANOS;
+      readRetryAtNanos = sender.nowNanos() + RETRY_NANOS;
     } else if (error == ErrorCode.OFFSET_OUT_OF_RANGE) {
       stop();
     } else {
-      waitUnreadable(error);
+      retryUnreadableLog(error);
     }
   }
 
   /**
-   * Schedules another attempt to read the log, and warns at the first failure. Unreadable records are not skipped, because they may contain
-   * committed state. Only the requests for this partition have to wait.
+   * Schedules another attempt to read the log, and warns at the first failure. Unreadable records
+   * are not skipped, because they may contain committed state. Only the requests for this partition
+   * have to wait.
    */
-  private void waitUnreadable(Object reason) {
+  private void retryUnreadableLog(Object reason) {
     if (!unreadable) {
       sender.warn(
           "Coordinator for %s-%s cannot start in epoch %s, and retries every 5 s: its"
               + " log cannot be read: %s",
-          kind.topic(),
-          id.partition(),
-          epoch(),
-          reason);
+          kind.topic(), id.partition(), epoch(), reason);
     }
     unreadable = true;
-    readAgainAt = sender.nowNanos() + UNREADABLE_RETRY_NANOS;
+    readRetryAtNanos = sender.nowNanos() + UNREADABLE_RETRY_NANOS;
   }
 
-  /** Validates and decodes the committed batches, and passes their records to the coordinator for replay. */
+  /**
+   * Validates and decodes the committed batches, and passes their records to the coordinator for
+   * replay.
+   */
   private void loadBatches(ByteBuffer batches, long highWatermark) {
     List<StoredRecord<R>> records = new ArrayList<>();
-    long next = readFrom;
+    long next = readOffset;
     try {
-      for (RecordBatch batch : RecordBatches.list(batches.duplicate())) {
+      for (RecordBatch batch : RecordBatches.parse(batches.duplicate())) {
         batch.validate();
         if (batch.baseOffset() > next) {
           throw new CorruptRecordException(
@@ -220,20 +225,20 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
           break;
         }
         for (Record record : batch.records()) {
-          records.add(stored(record, batch.leaderEpoch()));
+          records.add(decodeRecord(record, batch.leaderEpoch()));
         }
         next = batch.nextOffset();
       }
     } catch (IllegalArgumentException | CorruptRecordException e) {
-      waitUnreadable(e);
+      retryUnreadableLog(e);
       return;
     }
     unreadable = false;
     long end = next;
-    run(() -> core.read(records, end, sender.nowNanos()));
+    runCore(() -> core.replay(records, end, sender.nowNanos()));
   }
 
-  private StoredRecord<R> stored(Record record, int batchEpoch) {
+  private StoredRecord<R> decodeRecord(Record record, int batchEpoch) {
     if (record.value() == null) {
       throw new IllegalArgumentException("record without a value at offset " + record.offset());
     }
@@ -242,12 +247,15 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
     return new StoredRecord<>(record.offset(), batchEpoch, kind.decode(bytes));
   }
 
-  /** Passes an input to the coordinator and executes the effects. An exception stops the coordinator. */
-  private void run(Supplier<List<CoordinatorEffect<A, R>>> input) {
+  /**
+   * Passes an input to the coordinator and executes the effects. An exception stops the
+   * coordinator.
+   */
+  private void runCore(Supplier<List<CoordinatorEffect<A, R>>> input) {
     try {
-      perform(input.get());
+      execute(input.get());
     } catch (RuntimeException e) {
-      failed(e);
+      handleException(e);
     }
   }
 
@@ -256,36 +264,41 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
    * be partly updated. The request that caused the exception fails, and all others get a retriable
    * error.
    */
-  private void failed(RuntimeException cause) {
-    sender.fault(kind.topic(), cause);
+  private void handleException(RuntimeException cause) {
+    sender.reportFault(kind.topic(), cause);
     stopped = true;
     core.stop();
-    Consumer<A> culprit = responseHandlers.remove(core.failedToken());
-    if (culprit == null) {
-      restartAt = sender.nowNanos() + FAULT_PAUSE_NANOS;
+    Consumer<A> failedCallback = responseHandlers.remove(core.failedToken());
+    if (failedCallback == null) {
+      restartAtNanos = sender.nowNanos() + FAULT_PAUSE_NANOS;
     } else {
-      culprit.accept(
-          kind.refused(UnexpectedServerError.ERROR, UnexpectedServerError.reasonOf(cause)));
+      failedCallback.accept(
+          kind.errorResponse(UnexpectedServerError.ERROR, UnexpectedServerError.reasonOf(cause)));
     }
-    A retry = kind.refused(ErrorCode.NOT_COORDINATOR, "the coordinator restarts; try again");
+    A retry = kind.errorResponse(ErrorCode.NOT_COORDINATOR, "the coordinator restarts; try again");
     responseHandlers.values().forEach(handler -> handler.accept(retry));
     responseHandlers.clear();
   }
 
-  private void perform(List<CoordinatorEffect<A, R>> effects) {
+  private void execute(List<CoordinatorEffect<A, R>> effects) {
     for (CoordinatorEffect<A, R> effect : effects) {
       if (effect instanceof CoordinatorEffect.Append<A, R> append) {
-        append(core.encode(append.records(), kind::encode, kind::decode), -1);
+        append(core.encodeAndVerify(append.records(), kind::encode, kind::decode), -1);
       } else if (effect instanceof CoordinatorEffect.Read<A, R> read) {
         read(read.offset());
       } else if (effect instanceof CoordinatorEffect.Reply<A, R> reply) {
-        requireNonNull(responseHandlers.remove(reply.token()), "each request gets exactly one response").accept(reply.response());
+        requireNonNull(
+                responseHandlers.remove(reply.token()), "each request gets exactly one response")
+            .accept(reply.response());
       } else if (effect instanceof CoordinatorEffect.DeleteBefore<A, R> delete) {
-        ask(new DeleteRecordsRequest(id, core.epoch(), delete.offset()), deleted -> {});
-      } else if (effect instanceof CoordinatorEffect.Ask<A, R> ask) {
-        sender.ask(ask.request(), response -> run(() -> core.answered(ask.requestId(), response)));
+        sendToLocalReplica(
+            new DeleteRecordsRequest(id, core.epoch(), delete.offset()), deleted -> {});
+      } else if (effect instanceof CoordinatorEffect.SendRequest<A, R> send) {
+        sender.sendWithRetries(
+            send.request(),
+            response -> runCore(() -> core.handleResponse(send.requestId(), response)));
       } else if (effect instanceof CoordinatorEffect.Warn<A, R> warn) {
-        sender.warn( "%s", warn.message());
+        sender.warn("%s", warn.message());
       } else {
         throw new IllegalArgumentException("unknown effect " + effect);
       }
@@ -299,34 +312,43 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
    */
   private void append(Deque<byte[]> records, long firstOffset) {
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 1_024);
-    int room = sender.maxBatchBytes(id) - RECORD_OVERHEAD_BYTES;
+    int maxBytes = sender.maxBatchBytes(id) - RECORD_OVERHEAD_BYTES;
     do {
-      batch.append(sender.agreedTime().earliestMs(), null, ByteBuffer.wrap(records.remove()), List.of());
-    } while (!records.isEmpty() && batch.estimatedBytes() + records.peek().length <= room);
-    ask(
+      batch.append(
+          sender.agreedTime().earliestMs(), null, ByteBuffer.wrap(records.remove()), List.of());
+    } while (!records.isEmpty() && batch.estimatedBytes() + records.peek().length <= maxBytes);
+    sendToLocalReplica(
         new ProduceRequest(id, core.epoch(), Acks.ALL, batch.build(0, -1)),
-        response -> produced(response, records, firstOffset));
+        response -> handleProduceResponse(response, records, firstOffset));
   }
 
-  /** Fetches records from this offset on. For a negative offset, it first looks up the log start offset. */
+  /**
+   * Fetches records from this offset on. For a negative offset, it first looks up the log start
+   * offset.
+   */
   private void read(long offset) {
-    readFrom = offset;
+    readOffset = offset;
     if (offset < 0) {
-      ask(
+      sendToLocalReplica(
           new ListOffsetsRequest(id, epoch(), ListOffsetsRequest.Position.EARLIEST, -1),
-          this::listed);
+          this::handleListOffsetsResponse);
     } else {
-      ask(FetchRequest.reader(id, epoch(), offset, 0, FETCH_BYTES), this::fetched);
+      sendToLocalReplica(
+          FetchRequest.forConsumer(id, epoch(), offset, 0, FETCH_BYTES), this::handleFetchResponse);
     }
   }
 
-  /** Sends a request to the local replica, and ignores the response if the coordinator has stopped by then. */
-  private <T extends ReplicaResponse> void ask(ReplicaRequest<T> request, Consumer<T> answer) {
-    sender.askLog(
+  /**
+   * Sends a request to the local replica, and ignores the response if the coordinator has stopped
+   * by then.
+   */
+  private <T extends ReplicaResponse> void sendToLocalReplica(
+      ReplicaRequest<T> request, Consumer<T> callback) {
+    sender.sendToLocalReplica(
         request,
         response -> {
           if (!stopped) {
-            answer.accept(response);
+            callback.accept(response);
           }
         });
   }

@@ -1,9 +1,8 @@
 package io.tidemark.internal.coordinator;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
-import static java.util.Objects.requireNonNull;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.clock.AgreedTime;
@@ -26,6 +25,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends requests to partition leaders and the controller on behalf of a broker's consumer group and
@@ -39,17 +39,21 @@ import java.util.function.Supplier;
  * a receiver whose disk is slower than the retry interval would always respond too late.
  */
 public final class CoordinatorRequestSender {
-  private static final long REPEAT_NANOS = SECONDS.toNanos(1);
+  private static final long RETRY_INTERVAL_NANOS = SECONDS.toNanos(1);
   private static final long TIMEOUT_NANOS = SECONDS.toNanos(25);
 
   /**
    * A request or a local task whose callback has not been called yet.
    *
-   * @param request the request, or null for a local task, which is never retried and never times out
-   * @param leader the partition's state when the request was sent to its leader, or null if the request is not addressed to a leader
+   * @param request the request, or null for a local task, which is never retried and never times
+   *     out
+   * @param partitionState the partition's state when the request was sent to its leader, or null if
+   *     the request is not addressed to a leader
    */
   private record PendingRequest(
-      @Nullable Request<?> request, Consumer<Response> answer, @Nullable PartitionState leader) {
+      @Nullable Request<?> request,
+      Consumer<Response> callback,
+      @Nullable PartitionState partitionState) {
     static PendingRequest localTask(Consumer<Response> callback) {
       return new PendingRequest(/* request= */ null, callback, /* partitionState= */ null);
     }
@@ -63,14 +67,14 @@ public final class CoordinatorRequestSender {
   }
 
   /** The request ID for work from {@link #launch}, which may never finish and so is not tracked. */
-  private static final long LAUNCHED = Long.MIN_VALUE;
+  private static final long LAUNCHED_REQUEST_ID = Long.MIN_VALUE;
 
   public final int self;
   private MetadataImage image = MetadataImage.EMPTY;
-  private long now;
-  private AgreedTime time = AgreedTime.exactly(0);
+  private long nowNanos;
+  private AgreedTime agreedTime = AgreedTime.exactly(0);
 
-  private LongSupplier sinceInput = () -> 0;
+  private LongSupplier nanosSinceInput = () -> 0;
 
   private final List<CoordinatorKind<?, ?, ?>> kinds;
   private final InFlightRequests<PendingRequest> inFlight;
@@ -87,9 +91,9 @@ public final class CoordinatorRequestSender {
   }
 
   /** Sets the monotonic time and the cluster's wall-clock time for the next input. */
-  public void beginInput(long now, AgreedTime time) {
-    this.now = now;
-    this.time = time;
+  public void beginInput(long nowNanos, AgreedTime agreedTime) {
+    this.nowNanos = nowNanos;
+    this.agreedTime = agreedTime;
   }
 
   public void updateImage(MetadataImage image) {
@@ -97,8 +101,8 @@ public final class CoordinatorRequestSender {
   }
 
   /** Sets the source of {@link #nanosSinceInput}, which is otherwise always 0. */
-  public void measureInputsWith(LongSupplier sinceInput) {
-    this.sinceInput = sinceInput;
+  public void measureInputsWith(LongSupplier nanosSinceInput) {
+    this.nanosSinceInput = nanosSinceInput;
   }
 
   public MetadataImage image() {
@@ -107,25 +111,27 @@ public final class CoordinatorRequestSender {
 
   /** Returns the monotonic time at which the handling of the current input began. */
   public long nowNanos() {
-    return now;
+    return nowNanos;
   }
 
   /** Returns the median of the nodes' wall clocks when the handling of the current input began. */
   public AgreedTime agreedTime() {
-    return time;
+    return agreedTime;
   }
 
   /** Returns how long the handling of the current input has taken so far. */
   public long nanosSinceInput() {
-    return sinceInput.getAsLong();
+    return nanosSinceInput.getAsLong();
   }
 
   /**
    * Sends a request to the local replica that stores a coordinator's log. It needs no timeout,
    * because local messages are not lost.
    */
-  public <A extends ReplicaResponse> void askLog(ReplicaRequest<A> request, Consumer<A> answer) {
-    long id = inFlight.add(new PendingRequest(request, ofAny(answer), null), NEVER).id();
+  public <A extends ReplicaResponse> void sendToLocalReplica(
+      ReplicaRequest<A> request, Consumer<A> callback) {
+    long id =
+        inFlight.add(new PendingRequest(request, uncheckedCallback(callback), null), NEVER).id();
     effects.add(new CoordinatorRuntimeEffect.Send(id, self, request));
   }
 
@@ -133,10 +139,14 @@ public final class CoordinatorRequestSender {
    * Sends a request to one broker's replica, whether or not it is the leader. The request is not
    * retried, so a lost message results in a timeout.
    */
-  public <A extends ReplicaResponse> void askOnce(
-      int broker, ReplicaRequest<A> request, Consumer<A> answer) {
+  public <A extends ReplicaResponse> void sendOnce(
+      int broker, ReplicaRequest<A> request, Consumer<A> callback) {
     long id =
-        inFlight.add(new PendingRequest(request, ofAny(answer), null), now + TIMEOUT_NANOS).id();
+        inFlight
+            .add(
+                new PendingRequest(request, uncheckedCallback(callback), null),
+                nowNanos + TIMEOUT_NANOS)
+            .id();
     effects.add(new CoordinatorRuntimeEffect.Send(id, broker, request));
   }
 
@@ -144,31 +154,39 @@ public final class CoordinatorRequestSender {
    * Sends a request to the controller, a partition's leader or another coordinator. The request is
    * retried, so it must be idempotent.
    */
-  public <A extends Response> void ask(Request<A> request, Consumer<A> answer) {
+  public <A extends Response> void sendWithRetries(Request<A> request, Consumer<A> callback) {
     if (request instanceof ControllerRequest) {
-      send(inFlight.add(new PendingRequest(request, ofAny(answer), null), now + TIMEOUT_NANOS));
+      sendAttempt(
+          inFlight.add(
+              new PendingRequest(request, uncheckedCallback(callback), null),
+              nowNanos + TIMEOUT_NANOS));
       return;
     }
     ReplicaRequest<?> addressed =
-        request instanceof ReplicaRequest<?> direct ? direct : toCoordinator(request);
+        request instanceof ReplicaRequest<?> direct ? direct : wrapForCoordinator(request);
     PartitionState state = addressed == null ? null : image.partition(addressed.partition());
     if (state == null || state.leader() == PartitionState.NO_LEADER) {
       // There is nobody to send to. Let the request time out at the next tick instead of failing it
       // here, because its callback must not run before this method returns.
-      inFlight.add(new PendingRequest(request, ofAny(answer), null), now);
+      inFlight.add(new PendingRequest(request, uncheckedCallback(callback), null), nowNanos);
     } else {
-      send(inFlight.add(new PendingRequest(addressed, ofAny(answer), state), now + TIMEOUT_NANOS));
+      sendAttempt(
+          inFlight.add(
+              new PendingRequest(addressed, uncheckedCallback(callback), state),
+              nowNanos + TIMEOUT_NANOS));
     }
   }
 
-  private void send(Entry<PendingRequest> call) {
-    long id = call.state().send(now + REPEAT_NANOS);
-    Request<?> request = call.value().requireRequest();
+  private void sendAttempt(Entry<PendingRequest> entry) {
+    long id = entry.state().beginAttempt(nowNanos + RETRY_INTERVAL_NANOS);
+    Request<?> request = entry.value().requireRequest();
     if (request instanceof ControllerRequest controllerRequest) {
-      effects.add(new CoordinatorRuntimeEffect.AskController(id, controllerRequest));
+      effects.add(new CoordinatorRuntimeEffect.SendToController(id, controllerRequest));
     } else {
-      PartitionState state = requireNonNull(call.value().leader(), "other retried requests go to a leader");
-      effects.add(new CoordinatorRuntimeEffect.Send(id, state.leader(), (ReplicaRequest<?>) request));
+      PartitionState state =
+          requireNonNull(entry.value().partitionState(), "other retried requests go to a leader");
+      effects.add(
+          new CoordinatorRuntimeEffect.Send(id, state.leader(), (ReplicaRequest<?>) request));
     }
   }
 
@@ -176,9 +194,10 @@ public final class CoordinatorRequestSender {
    * Wraps a request for the partition of its coordinator. Returns null if the coordinator's
    * internal topic does not exist yet.
    */
-  private @Nullable ReplicaRequest<?> toCoordinator(Request<?> request) {
+  private @Nullable ReplicaRequest<?> wrapForCoordinator(Request<?> request) {
     for (CoordinatorKind<?, ?, ?> kind : kinds) {
-      Optional<Function<TopicImage, ReplicaRequest<?>>> addressing = kind.addressing(request);
+      Optional<Function<TopicImage, ReplicaRequest<?>>> addressing =
+          kind.forwardingFunction(request);
       if (addressing.isPresent()) {
         TopicImage topic = image.topicsByName().get(kind.topic());
         return topic == null ? null : addressing.get().apply(topic);
@@ -188,19 +207,22 @@ public final class CoordinatorRequestSender {
   }
 
   @SuppressWarnings("unchecked")
-  private static Consumer<Response> ofAny(Consumer<? extends Response> answer) {
-    return (Consumer<Response>) answer;
+  private static Consumer<Response> uncheckedCallback(Consumer<? extends Response> callback) {
+    return (Consumer<Response>) callback;
   }
 
-  /** Passes a response, or the result of background work, to its callback. A response to a request that has already completed is ignored. */
-  public void answered(long requestId, Response response) {
-    if (requestId == LAUNCHED) {
-      ((Runnable) ((Offloaded) response).result()).run();
+  /**
+   * Passes a response, or the result of background work, to its callback. A response to a request
+   * that has already completed is ignored.
+   */
+  public void handleResponse(long requestId, Response response) {
+    if (requestId == LAUNCHED_REQUEST_ID) {
+      ((Runnable) ((TaskResult) response).result()).run();
       return;
     }
-    Entry<PendingRequest> call = inFlight.remove(requestId);
-    if (call != null) {
-      call.value().answer().accept(response);
+    Entry<PendingRequest> entry = inFlight.remove(requestId);
+    if (entry != null) {
+      entry.value().callback().accept(response);
     }
   }
 
@@ -208,28 +230,31 @@ public final class CoordinatorRequestSender {
    * Fails the requests that have timed out or whose partition has a new leader epoch, and resends
    * those that are due for a retry.
    */
-  public void failLostCalls() {
+  public void retryOrExpireRequests() {
     inFlight.forEach(
-        call -> {
-          if (now >= call.deadline() || hasMoved(call.value())) {
-            fail(call);
-          } else if (call.state().isDue(now)) {
-            send(call);
+        entry -> {
+          if (nowNanos >= entry.deadline() || hasLeaderChanged(entry.value())) {
+            fail(entry);
+          } else if (entry.state().isDue(nowNanos)) {
+            sendAttempt(entry);
           }
         });
   }
 
-  private boolean hasMoved(PendingRequest asked) {
-    if (asked.leader() == null) {
+  private boolean hasLeaderChanged(PendingRequest pending) {
+    if (pending.partitionState() == null) {
       return false;
     }
-    PartitionState state = image.partition(((ReplicaRequest<?>) asked.requireRequest()).partition());
-    return state == null || state.leaderEpoch() != asked.leader().leaderEpoch();
+    PartitionState state =
+        image.partition(((ReplicaRequest<?>) pending.requireRequest()).partition());
+    return state == null || state.leaderEpoch() != pending.partitionState().leaderEpoch();
   }
 
-  private void fail(Entry<PendingRequest> call) {
+  private void fail(Entry<PendingRequest> entry) {
     String reason = "the coordinator or the leader does not answer";
-    answered(call.id(), call.value().requireRequest().refused(ErrorCode.REQUEST_TIMED_OUT, reason));
+    handleResponse(
+        entry.id(),
+        entry.value().requireRequest().errorResponse(ErrorCode.REQUEST_TIMED_OUT, reason));
   }
 
   void failAll() {
@@ -242,9 +267,9 @@ public final class CoordinatorRequestSender {
    */
   @SuppressWarnings("unchecked")
   public <T> void offload(Supplier<T> work, Consumer<T> then) {
-    Consumer<Response> answer = done -> then.accept((T) ((Offloaded) done).result());
-    long id = inFlight.add(PendingRequest.localTask(answer), NEVER).id();
-    effects.add(new CoordinatorRuntimeEffect.Offload(id, () -> new Offloaded(work.get())));
+    Consumer<Response> callback = done -> then.accept((T) ((TaskResult) done).result());
+    long id = inFlight.add(PendingRequest.localTask(callback), NEVER).id();
+    effects.add(new CoordinatorRuntimeEffect.Offload(id, () -> new TaskResult(work.get())));
   }
 
   /**
@@ -254,18 +279,20 @@ public final class CoordinatorRequestSender {
   public void launch(Consumer<Consumer<Runnable>> work) {
     effects.add(
         new CoordinatorRuntimeEffect.Launch(
-            LAUNCHED, answer -> work.accept(task -> answer.accept(new Offloaded(task)))));
+            LAUNCHED_REQUEST_ID,
+            callback -> work.accept(task -> callback.accept(new TaskResult(task)))));
   }
 
   /** Runs the action after the messages that are already in the actor's mailbox. */
   public void yieldThen(Runnable then) {
     long id = inFlight.add(PendingRequest.localTask(done -> then.run()), NEVER).id();
-    effects.add(new CoordinatorRuntimeEffect.Yield(id, Offloaded.DONE));
+    effects.add(new CoordinatorRuntimeEffect.Yield(id, TaskResult.DONE));
   }
 
   /** Wraps the result of a local task, so that it returns to the core like a response. */
-  private record Offloaded(Object result) implements Response {
-    static final Offloaded DONE = new Offloaded(new Object());
+  private record TaskResult(Object result) implements Response {
+    static final TaskResult DONE = new TaskResult(new Object());
+
     @Override
     public ErrorCode error() {
       return ErrorCode.NONE;
@@ -275,16 +302,17 @@ public final class CoordinatorRequestSender {
   /**
    * Keeps the local replica from compacting any record from this offset on.
    *
-   * @param noLagBytes the total size so far of the records that replace older records without waiting for the minimum compaction lag
+   * @param noLagBytes the total size so far of the records that replace older records without
+   *     waiting for the minimum compaction lag
    */
-  public void limitCompaction(PartitionId log, long offset, long noLagBytes) {
-    effects.add(new CoordinatorRuntimeEffect.LimitCompaction(log, offset, noLagBytes));
+  public void limitCompaction(PartitionId partition, long offset, long noLagBytes) {
+    effects.add(new CoordinatorRuntimeEffect.LimitCompaction(partition, offset, noLagBytes));
   }
 
   /** Returns the size of the largest batch that can be written to the partition. */
-  public int maxBatchBytes(PartitionId log) {
+  public int maxBatchBytes(PartitionId partition) {
     return Math.min(
-        image.requireTopic(log.topicId()).config().maxMessageBytes(), image.maxBatchBytes());
+        image.requireTopic(partition.topicId()).config().maxMessageBytes(), image.maxBatchBytes());
   }
 
   public void warn(String format, Object... values) {
@@ -292,7 +320,8 @@ public final class CoordinatorRequestSender {
   }
 
   public void info(String format, Object... values) {
-    effects.add(new CoordinatorRuntimeEffect.Report(/* warning= */ false, format.formatted(values)));
+    effects.add(
+        new CoordinatorRuntimeEffect.Report(/* warning= */ false, format.formatted(values)));
   }
 
   /**
@@ -300,7 +329,7 @@ public final class CoordinatorRequestSender {
    *
    * @param topic the topic that stores the state of the failed coordinator or standby
    */
-  public void fault(String topic, RuntimeException cause) {
+  public void reportFault(String topic, RuntimeException cause) {
     effects.add(new CoordinatorRuntimeEffect.Fault(topic, cause));
   }
 
@@ -308,9 +337,9 @@ public final class CoordinatorRequestSender {
     return inFlight.isEmpty();
   }
 
-  public List<CoordinatorRuntimeEffect> takeEffects() {
-    List<CoordinatorRuntimeEffect> taken = effects;
+  public List<CoordinatorRuntimeEffect> drainEffects() {
+    List<CoordinatorRuntimeEffect> drained = effects;
     effects = new ArrayList<>();
-    return taken;
+    return drained;
   }
 }

@@ -46,8 +46,8 @@ public final class CoordinatorRuntime implements CoordinatorCore {
   }
 
   @Override
-  public CoordinatorRuntime at(long now, AgreedTime time) {
-    sender.beginInput(now, time);
+  public CoordinatorRuntime atTime(long nowNanos, AgreedTime time) {
+    sender.beginInput(nowNanos, time);
     return this;
   }
 
@@ -56,48 +56,49 @@ public final class CoordinatorRuntime implements CoordinatorCore {
    * because recently created topics would appear to be deleted.
    */
   @Override
-  public List<CoordinatorRuntimeEffect> imageChanged(MetadataImage image) {
+  public List<CoordinatorRuntimeEffect> handleMetadataChange(MetadataImage image) {
     MetadataImage before = sender.image();
     if (image.nextOffset() >= before.nextOffset()) {
       sender.updateImage(image);
-      sets.forEach(set -> set.imageChanged(before));
-      sender.failLostCalls();
+      sets.forEach(set -> set.handleMetadataChange(before));
+      sender.retryOrExpireRequests();
     }
-    return sender.takeEffects();
+    return sender.drainEffects();
   }
 
   /**
    * Handles a request for a coordinator of this broker, or forwards it to the responsible broker if
-   * its kind provides a {@link CoordinatorKind#addressing}.
+   * its kind provides a {@link CoordinatorKind#forwardingFunction}.
    *
-   * @param answer called exactly once, with the response
+   * @param callback called exactly once, with the response
    * @throws IllegalArgumentException if no kind of coordinator handles the request
    */
   @Override
-  public List<CoordinatorRuntimeEffect> asked(Request<?> request, Consumer<Response> answer) {
+  public List<CoordinatorRuntimeEffect> handleRequest(
+      Request<?> request, Consumer<Response> callback) {
     for (CoordinatorSet<?, ?, ?> set : sets) {
-      if (set.offer(request, answer)) {
-        return sender.takeEffects();
+      if (set.tryHandleRequest(request, callback)) {
+        return sender.drainEffects();
       }
     }
-    if (kinds.stream().allMatch(kind -> kind.addressing(request).isEmpty())) {
+    if (kinds.stream().allMatch(kind -> kind.forwardingFunction(request).isEmpty())) {
       throw new IllegalArgumentException("no coordinator handles " + request);
     }
-    sender.ask(request, answer::accept);
-    return sender.takeEffects();
+    sender.sendWithRetries(request, callback::accept);
+    return sender.drainEffects();
   }
 
   @Override
-  public List<CoordinatorRuntimeEffect> answered(long requestId, Response response) {
-    sender.answered(requestId, response);
-    return sender.takeEffects();
+  public List<CoordinatorRuntimeEffect> handleResponse(long requestId, Response response) {
+    sender.handleResponse(requestId, response);
+    return sender.drainEffects();
   }
 
   @Override
-  public List<CoordinatorRuntimeEffect> timePassed() {
-    sender.failLostCalls();
-    sets.forEach(CoordinatorSet::timePassed);
-    return sender.takeEffects();
+  public List<CoordinatorRuntimeEffect> handleTimePassed() {
+    sender.retryOrExpireRequests();
+    sets.forEach(CoordinatorSet::handleTimePassed);
+    return sender.drainEffects();
   }
 
   @Override

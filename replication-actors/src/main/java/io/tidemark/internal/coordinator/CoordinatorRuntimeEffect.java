@@ -21,10 +21,13 @@ public sealed interface CoordinatorRuntimeEffect {
   record Send(long requestId, int broker, ReplicaRequest<?> request)
       implements CoordinatorRuntimeEffect {}
 
-  record AskController(long requestId, ControllerRequest request)
+  record SendToController(long requestId, ControllerRequest request)
       implements CoordinatorRuntimeEffect {}
 
-  /** Runs work on a thread that may block, and reports its result as the response with this request ID. */
+  /**
+   * Runs work on a thread that may block, and reports its result as the response with this request
+   * ID.
+   */
   record Offload(long requestId, Supplier<Response> work) implements CoordinatorRuntimeEffect {}
 
   /**
@@ -38,14 +41,14 @@ public sealed interface CoordinatorRuntimeEffect {
    * Delivers this response back to the core after the messages that are already in the actor's
    * mailbox.
    */
-  record Yield(long requestId, Response answer) implements CoordinatorRuntimeEffect {}
+  record Yield(long requestId, Response response) implements CoordinatorRuntimeEffect {}
 
   /** Keeps this broker's replica from compacting any record from this offset on. */
   record LimitCompaction(PartitionId partition, long offset, long noLagBytes)
       implements CoordinatorRuntimeEffect {}
 
   /** Reports an exception that the core has caught. The core keeps running. */
-  record Fault(String decider, RuntimeException cause) implements CoordinatorRuntimeEffect {}
+  record Fault(String source, RuntimeException cause) implements CoordinatorRuntimeEffect {}
 
   /** Writes a message to the node's application log. */
   record Report(boolean warning, String message) implements CoordinatorRuntimeEffect {}

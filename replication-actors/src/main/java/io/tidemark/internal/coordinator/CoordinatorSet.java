@@ -37,8 +37,11 @@ final class CoordinatorSet<Q, A, R extends CoordinatorRecord> {
     this.sender = sender;
   }
 
-  /** Starts and stops coordinators to match the new metadata, and tells them which nodes have been fenced and which topics exist. */
-  void imageChanged(MetadataImage before) {
+  /**
+   * Starts and stops coordinators to match the new metadata, and tells them which nodes have been
+   * fenced and which topics exist.
+   */
+  void handleMetadataChange(MetadataImage previousImage) {
     TopicImage topic = sender.image().topicsByName().get(kind.topic());
     if (topic == null) {
       stop();
@@ -57,30 +60,31 @@ final class CoordinatorSet<Q, A, R extends CoordinatorRecord> {
         start(id, state.leaderEpoch());
       }
     }
-    coordinators.values().forEach(CoordinatorPartition::restoreChanged);
-    if (!coordinators.isEmpty() && before.brokers() != sender.image().brokers()) {
-      List<NodeTag> fenced = tagsOf(before, broker -> !broker.fenced() && hasEnded(broker));
-      coordinators.values().forEach(coordinator -> coordinator.nodesFenced(fenced));
+    coordinators.values().forEach(CoordinatorPartition::handleRestoreChange);
+    if (!coordinators.isEmpty() && previousImage.brokers() != sender.image().brokers()) {
+      List<NodeTag> fenced =
+          tagsOf(previousImage, broker -> !broker.fenced() && hasSessionEnded(broker));
+      coordinators.values().forEach(coordinator -> coordinator.handleNodesFenced(fenced));
     }
-    if (!coordinators.isEmpty() && before.topicsByName() != sender.image().topicsByName()) {
+    if (!coordinators.isEmpty() && previousImage.topicsByName() != sender.image().topicsByName()) {
       Map<String, TopicIdAndPartitionCount> topics = topics();
-      coordinators.values().forEach(coordinator -> coordinator.topicsChanged(topics));
+      coordinators.values().forEach(coordinator -> coordinator.handleTopicsChanged(topics));
     }
   }
 
   private void start(PartitionId id, int epoch) {
     CoordinatorPartition<Q, A, R> coordinator = new CoordinatorPartition<>(id, epoch, kind, sender);
     coordinators.put(id.partition(), coordinator);
-    coordinator.topicsChanged(topics());
+    coordinator.handleTopicsChanged(topics());
     coordinator.start(memory);
-    coordinator.nodesFenced(tagsOf(sender.image(), RegisteredBroker::fenced));
+    coordinator.handleNodesFenced(tagsOf(sender.image(), RegisteredBroker::fenced));
   }
 
   /**
    * Returns whether the broker has since been fenced, unregistered or restarted. The epoch is
    * compared because a single metadata update can contain both the fencing and the restart.
    */
-  private boolean hasEnded(RegisteredBroker earlier) {
+  private boolean hasSessionEnded(RegisteredBroker earlier) {
     RegisteredBroker current = sender.image().brokers().get(earlier.id());
     return current == null || current.fenced() || current.epoch() != earlier.epoch();
   }
@@ -105,20 +109,20 @@ final class CoordinatorSet<Q, A, R extends CoordinatorRecord> {
   }
 
   /** Handles a request if it is meant for this kind of coordinator, and returns whether it is. */
-  boolean offer(Request<?> request, Consumer<Response> answer) {
-    return kind.route(request, answer, this::asked);
+  boolean tryHandleRequest(Request<?> request, Consumer<Response> callback) {
+    return kind.route(request, callback, this::handleRequest);
   }
 
-  private void asked(Q request, Consumer<A> answer) {
+  private void handleRequest(Q request, Consumer<A> callback) {
     TopicImage topic = sender.image().topicsByName().get(kind.topic());
     CoordinatorPartition<Q, A, R> coordinator =
         topic == null ? null : coordinators.get(kind.partitionOf(request, topic.partitions()));
     if (coordinator == null) {
       String reason =
           "broker %s is not the coordinator for this id; find the new one, and try again";
-      answer.accept(kind.refused(ErrorCode.NOT_COORDINATOR, reason.formatted(sender.self)));
+      callback.accept(kind.errorResponse(ErrorCode.NOT_COORDINATOR, reason.formatted(sender.self)));
     } else {
-      coordinator.asked(request, answer);
+      coordinator.handleRequest(request, callback);
     }
   }
 
@@ -126,19 +130,17 @@ final class CoordinatorSet<Q, A, R extends CoordinatorRecord> {
    * Passes a tick to the coordinators, and restarts stopped ones in the same leader epoch. A
    * restarted coordinator learns the outcome of earlier writes by replaying the log.
    */
-  void timePassed() {
+  void handleTimePassed() {
     for (CoordinatorPartition<Q, A, R> coordinator : List.copyOf(coordinators.values())) {
       if (coordinator.isDueForRestart()) {
         // This is not a warning, because a graceful shutdown can also cause it by failing a write
         // in flight.
         sender.info(
             "Coordinator for %s-%s restarted in epoch %s",
-            kind.topic(),
-            coordinator.id().partition(),
-            coordinator.epoch());
+            kind.topic(), coordinator.id().partition(), coordinator.epoch());
         start(coordinator.id(), coordinator.epoch());
       } else {
-        coordinator.timePassed();
+        coordinator.handleTimePassed();
       }
     }
   }

@@ -29,13 +29,17 @@ public record CoordinatorSettings(
   }
 
   public static final CoordinatorSettings DEFAULT =
-      new CoordinatorSettings(/* maxPendingReplies= */ 10_000, /* appendBytes= */ 256 << 10, /* rewriteBytes= */ 4 << 20, /* retryBackoffMs= */ 100);
+      new CoordinatorSettings(
+          /* maxPendingReplies= */ 10_000,
+          /* appendBytes= */ 256 << 10,
+          /* rewriteBytes= */ 4 << 20,
+          /* retryBackoffMs= */ 100);
 
   /**
    * Returns these settings with the maximum record size lowered, if necessary, to fit the given
    * batch size.
    */
-  public CoordinatorSettings within(int maxBatchBytes) {
+  public CoordinatorSettings limitedToBatchSize(int maxBatchBytes) {
     return new CoordinatorSettings(
         maxPendingReplies,
         appendBytes,

@@ -24,8 +24,11 @@ import java.util.function.Consumer;
  * @param <R> type of records
  */
 public interface CoordinatorShard<Q, A, R extends CoordinatorRecord> {
-  /** Creates the record that a new coordinator writes before it replays the log. The record changes no state. */
-  R started();
+  /**
+   * Creates the record that a new coordinator writes before it replays the log. The record changes
+   * no state.
+   */
+  R startRecord();
 
   /** Applies a committed record of an earlier coordinator. Records come in the log's order. */
   void load(R record);
@@ -33,32 +36,35 @@ public interface CoordinatorShard<Q, A, R extends CoordinatorRecord> {
   /**
    * Prepares the shard to serve requests. This is called once, when the log has been replayed.
    *
-   * @param firstOffset offset of the record from {@link #started}; higher for each later
+   * @param firstOffset offset of the record from {@link #startRecord}; higher for each later
    *     coordinator
    */
-  void lead(long firstOffset, long now);
+  void activate(long firstOffset, long nowNanos);
 
   /**
    * Handles a request. The response is sent only when the records appended before it are committed.
    *
-   * @param answer must be called once with the response, now or during a later input
+   * @param callback must be called once with the response, now or during a later input
    */
-  void on(Q request, Consumer<A> answer, long now);
+  void on(Q request, Consumer<A> callback, long nowNanos);
 
-  /** Receives all topics that now exist, keyed by name. This may be called before {@link #lead}. */
-  void topicsChanged(Map<String, TopicIdAndPartitionCount> topics);
+  /**
+   * Receives all topics that now exist, keyed by name. This may be called before {@link #activate}.
+   */
+  void handleTopicsChanged(Map<String, TopicIdAndPartitionCount> topics);
 
   /**
    * Tells the shard how a restore from a backup affects its topic. Called before {@link #load}, and
    * after each change.
    */
-  default void restoreChanged(TopicRestoreState restore) {}
+  default void handleRestoreChange(TopicRestoreState restore) {}
 
   /**
-   * Tells the shard that the controller has fenced a node. This is called after {@link #lead}, once for each fencing. The node
-   * may still run, so only do what a timeout of its clients would do.
+   * Tells the shard that the controller has fenced a node. This is called after {@link #activate},
+   * once for each fencing. The node may still run, so only do what a timeout of its clients would
+   * do.
    */
-  default void nodeFenced(NodeTag node) {}
+  default void handleNodeFenced(NodeTag node) {}
 
   /**
    * Runs the timeouts and the other periodic work that is due.
@@ -66,9 +72,9 @@ public interface CoordinatorShard<Q, A, R extends CoordinatorRecord> {
    * @param wallClockMs the wall-clock time on which the nodes agree, in ms since 1970; −1 while it
    *     is unknown
    */
-  void timePassed(long now, long wallClockMs);
+  void handleTimePassed(long nowNanos, long wallClockMs);
 
-  A refused(ErrorCode error, String reason);
+  A errorResponse(ErrorCode error, String reason);
 
   /** Returns an estimate of the state's heap usage. Called once a second. */
   default long heapBytes() {
@@ -89,7 +95,10 @@ public interface CoordinatorShard<Q, A, R extends CoordinatorRecord> {
    */
   Collection<String> keys();
 
-  /** Returns the records that restore the current state of one key, or an empty list if the key no longer exists. */
+  /**
+   * Returns the records that restore the current state of one key, or an empty list if the key no
+   * longer exists.
+   */
   List<R> stateOf(String key);
 
   /** Returns the used fraction of each of the shard's limits, from 0 to 1. Called once a second. */

@@ -16,7 +16,7 @@ final class DryRunCoordinatorLog<R> implements CoordinatorLog<R> {
   public void appendAll(Supplier<List<R>> records) {}
 
   @Override
-  public <T extends Response> void ask(Request<T> request, Consumer<T> answer) {}
+  public <T extends Response> void sendAfterCommit(Request<T> request, Consumer<T> callback) {}
 
   @Override
   public void warn(String message) {}

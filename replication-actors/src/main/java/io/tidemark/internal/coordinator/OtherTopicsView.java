@@ -1,11 +1,11 @@
 package io.tidemark.internal.coordinator;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.metadata.TopicImage;
 import java.util.AbstractMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A read-only map from topic names to IDs and partition counts, in which a coordinator, such as
@@ -15,16 +15,16 @@ import java.util.stream.Collectors;
  */
 final class OtherTopicsView extends AbstractMap<String, TopicIdAndPartitionCount> {
   private final Map<String, TopicImage> topics;
-  private final String own;
+  private final String hiddenTopic;
 
-  OtherTopicsView(Map<String, TopicImage> topics, String own) {
+  OtherTopicsView(Map<String, TopicImage> topics, String hiddenTopic) {
     this.topics = topics;
-    this.own = own;
+    this.hiddenTopic = hiddenTopic;
   }
 
   @Override
   public @Nullable TopicIdAndPartitionCount get(@Nullable Object name) {
-    TopicImage topic = name == null || own.equals(name) ? null : topics.get(name);
+    TopicImage topic = name == null || hiddenTopic.equals(name) ? null : topics.get(name);
     return topic == null ? null : summarize(topic);
   }
 
@@ -36,12 +36,12 @@ final class OtherTopicsView extends AbstractMap<String, TopicIdAndPartitionCount
   @Override
   public Set<Entry<String, TopicIdAndPartitionCount>> entrySet() {
     return topics.entrySet().stream()
-        .filter(entry -> !own.equals(entry.getKey()))
+        .filter(entry -> !hiddenTopic.equals(entry.getKey()))
         .map(entry -> Map.entry(entry.getKey(), summarize(entry.getValue())))
         .collect(Collectors.toSet());
   }
 
-private static TopicIdAndPartitionCount summarize(TopicImage topic) {
+  private static TopicIdAndPartitionCount summarize(TopicImage topic) {
     return new TopicIdAndPartitionCount(topic.id(), topic.partitions());
   }
 }

@@ -51,17 +51,17 @@ public final class PrincipalLimits {
   /**
    * Returns whether the principal may create another group or transactional ID.
    *
-   * @param free how many more IDs the coordinator can hold in total
+   * @param freeCapacity how many more IDs the coordinator can hold in total
    */
-  public boolean hasRoom(int principal, int free) {
-    return countOf(principal) < free;
+  public boolean hasRoom(int principal, int freeCapacity) {
+    return countOf(principal) < freeCapacity;
   }
 
   /**
    * Returns the usage from 0 to 1. At 1, the principal that uses the most has reached its limit.
    */
   public double usedRatio(int used, int max) {
-    int most = counts.values().stream().reduce(0, Math::max);
-    return Math.min(1, (double) (used + most) / max);
+    int maxPerPrincipal = counts.values().stream().reduce(0, Math::max);
+    return Math.min(1, (double) (used + maxPerPrincipal) / max);
   }
 }

@@ -26,7 +26,7 @@ import org.pcollections.TreePSet;
 public final class AclsImage {
   static final AclsImage NONE = new AclsImage(TreePSet.empty(), HashTreePMap.empty());
 
-  private static final String EVERYBODY = Acl.USER + Acl.ANY;
+  private static final String WILDCARD_PRINCIPAL = Acl.USER + Acl.ANY;
   private static final Map<Operation, Set<Operation>> IMPLIED_BY =
       Map.of(
           Operation.DESCRIBE,
@@ -37,7 +37,8 @@ public final class AclsImage {
   /**
    * The key under which a rule is indexed.
    *
-   * @param name the resource's name, or {@link Acl#ANY} for a rule that can match more than one name
+   * @param name the resource's name, or {@link Acl#ANY} for a rule that can match more than one
+   *     name
    */
   private record Key(String principal, Resource resource, String name) {
     static Key of(Acl acl) {
@@ -66,16 +67,17 @@ public final class AclsImage {
 
   AclsImage plus(Acl acl) {
     Key key = Key.of(acl);
-    return new AclsImage(all.plus(acl), index.plus(key, at(key).plus(acl)));
+    return new AclsImage(all.plus(acl), index.plus(key, rulesFor(key).plus(acl)));
   }
 
   AclsImage minus(Acl acl) {
     Key key = Key.of(acl);
-    PSet<Acl> left = at(key).minus(acl);
-    return new AclsImage(all.minus(acl), left.isEmpty() ? index.minus(key) : index.plus(key, left));
+    PSet<Acl> remaining = rulesFor(key).minus(acl);
+    return new AclsImage(
+        all.minus(acl), remaining.isEmpty() ? index.minus(key) : index.plus(key, remaining));
   }
 
-  private PSet<Acl> at(Key key) {
+  private PSet<Acl> rulesFor(Key key) {
     return index.getOrDefault(key, HashTreePSet.empty());
   }
 
@@ -84,13 +86,14 @@ public final class AclsImage {
    *
    * @param principal the user's name, including the prefix {@link Acl#USER}
    */
-  public boolean allow(String principal, String host, RequiredPermission access) {
-    if (allowExactly(principal, host, access)) {
+  public boolean allows(String principal, String host, RequiredPermission access) {
+    if (allowsOnResource(principal, host, access)) {
       return true;
     }
     return switch (access.operation()) {
-      case CREATE -> allowExactly(principal, host, RequiredPermission.cluster(Operation.CREATE));
-      case IDEMPOTENT_WRITE -> allowAnyWrite(principal, host);
+      case CREATE ->
+          allowsOnResource(principal, host, RequiredPermission.cluster(Operation.CREATE));
+      case IDEMPOTENT_WRITE -> allowsWriteToAnyTopic(principal, host);
       default -> false;
     };
   }
@@ -99,9 +102,10 @@ public final class AclsImage {
    * Returns whether the client may write to at least one topic, which entitles it to a producer ID
    * (KIP-679).
    */
-  private boolean allowAnyWrite(String principal, String host) {
+  private boolean allowsWriteToAnyTopic(String principal, String host) {
     return all.stream()
-        .filter(acl -> acl.principal().equals(principal) || acl.principal().equals(EVERYBODY))
+        .filter(
+            acl -> acl.principal().equals(principal) || acl.principal().equals(WILDCARD_PRINCIPAL))
         .filter(acl -> acl.resource() == Resource.TOPIC)
         // Test a prefix rule with the prefix plus "*". No topic has such a name, so a rule that
         // denies one particular topic cannot match it.
@@ -110,19 +114,23 @@ public final class AclsImage {
                 acl.patternType() == Acl.PatternType.PREFIXED ? acl.name() + Acl.ANY : acl.name())
         .anyMatch(
             topic ->
-                allowExactly(principal, host, RequiredPermission.topic(Operation.WRITE, topic)));
+                allowsOnResource(
+                    principal, host, RequiredPermission.topic(Operation.WRITE, topic)));
   }
 
-  /** Returns whether the rules for the requested resource allow the access. It ignores permissions on other resources that would also suffice, such as CREATE on the cluster. */
-  private boolean allowExactly(String principal, String host, RequiredPermission access) {
+  /**
+   * Returns whether the rules for the requested resource allow the access. It ignores permissions
+   * on other resources that would also suffice, such as CREATE on the cluster.
+   */
+  private boolean allowsOnResource(String principal, String host, RequiredPermission access) {
     String name = access.resource() == Resource.CLUSTER ? Acl.CLUSTER : access.name();
     if (name == null || name.isEmpty()) {
       return false;
     }
     boolean allowed = false;
-    for (String who : List.of(principal, EVERYBODY)) {
-      for (String what : List.of(name, Acl.ANY)) {
-        PSet<Acl> rules = index.get(new Key(who, access.resource(), what));
+    for (String rulePrincipal : List.of(principal, WILDCARD_PRINCIPAL)) {
+      for (String ruleName : List.of(name, Acl.ANY)) {
+        PSet<Acl> rules = index.get(new Key(rulePrincipal, access.resource(), ruleName));
         // Avoid iterating an empty persistent set, which allocates many objects, because one
         // request can name thousands of resources.
         for (Acl acl : rules == null ? Set.<Acl>of() : rules) {
@@ -138,7 +146,10 @@ public final class AclsImage {
     return allowed;
   }
 
-  /** Returns whether the rule matches the client's host and the operation. As in Kafka, allowing an operation such as READ also allows DESCRIBE. */
+  /**
+   * Returns whether the rule matches the client's host and the operation. As in Kafka, allowing an
+   * operation such as READ also allows DESCRIBE.
+   */
   private static boolean applies(Acl acl, String host, Operation operation) {
     boolean isImplied =
         acl.permission() == Permission.ALLOW

@@ -17,20 +17,20 @@ import org.pcollections.TreePMap;
  * continue this work after a failover, and tells every node which requests and background tasks
  * must wait for a restore.
  *
- * @param topics the topics of a restore that is not finished yet, each mapped to whether its
- *     replicas are still downloading records
- * @param orders each node's {@code tidemark.restore} settings, by broker ID, until the new cluster
- *     is restored
+ * @param restoredTopics the topics of a restore that is not finished yet, each mapped to whether
+ *     its replicas are still downloading records
+ * @param restoreOrders each node's {@code tidemark.restore} settings, by broker ID, until the new
+ *     cluster is restored
  * @param origin the cluster from whose backup this cluster was restored, if any
- * @param writer this cluster's right to write to its folder in the backup store
+ * @param storeOwnership this cluster's right to write to its folder in the backup store
  */
 public record BackupsImage(
     BackupStatus status,
     RestoreState restore,
-    PMap<UUID, Boolean> topics,
-    PMap<Integer, RestoreOrder> orders,
+    PMap<UUID, Boolean> restoredTopics,
+    PMap<Integer, RestoreOrder> restoreOrders,
     RestoreOrigin origin,
-    StoreOwnership writer) {
+    StoreOwnership storeOwnership) {
 
   static final BackupsImage NONE =
       new BackupsImage(
@@ -45,8 +45,8 @@ public record BackupsImage(
    * Returns whether the cluster rejects applications' requests, because its restore at startup is
    * incomplete, or a restore was cancelled.
    */
-  public boolean isClosed() {
-    return !orders.isEmpty() || restore.cancelled();
+  public boolean isClosedForRestore() {
+    return !restoreOrders.isEmpty() || restore.cancelled();
   }
 
   /**
@@ -55,84 +55,98 @@ public record BackupsImage(
    */
   public boolean hasHadStore() {
     return status.enabled()
-        || writer.mark().number() > 0
-        || writer.standing() == StoreOwnership.Status.FENCED;
+        || storeOwnership.currentToken().number() > 0
+        || storeOwnership.standing() == StoreOwnership.Status.FENCED;
   }
 
-  /** Returns whether a restore has paused the application's timers, external calls, jobs, outboxes, projections and leader elections. The original cluster may still be running them. */
+  /**
+   * Returns whether a restore has paused the application's timers, external calls, jobs, outboxes,
+   * projections and leader elections. The original cluster may still be running them.
+   */
   public boolean pausesSideEffects() {
-    return isClosed() || origin.paused();
+    return isClosedForRestore() || origin.paused();
   }
 
   /**
    * Returns whether the topic's replicas are still downloading the backup. Its partitions have no
    * leaders until they finish.
    */
-  public boolean fills(UUID topicId) {
-    return topics.getOrDefault(topicId, false);
+  public boolean isDownloading(UUID topicId) {
+    return restoredTopics.getOrDefault(topicId, false);
   }
 
   /** Returns how the current or most recent restore affects the topic's replicas. */
-  public TopicRestoreState of(UUID topicId) {
+  public TopicRestoreState restoreStateOf(UUID topicId) {
     return new TopicRestoreState(
-        fills(topicId) && !restore.cancelled() ? restore : null,
-        restore.seals(),
-        topics.containsKey(topicId),
+        isDownloading(topicId) && !restore.cancelled() ? restore : null,
+        restore.blocksWrites(),
+        restoredTopics.containsKey(topicId),
         restore.fencedBelow());
   }
 
   BackupsImage with(BackupStatus newer) {
-    return new BackupsImage(newer, restore, topics, orders, origin, writer);
+    return new BackupsImage(newer, restore, restoredTopics, restoreOrders, origin, storeOwnership);
   }
 
   BackupsImage with(RestoreState newer) {
     return new BackupsImage(
         status,
         newer,
-        newer.phase() == RestoreState.Phase.NONE ? NONE.topics : topics,
-        newer.phase() == RestoreState.Phase.OPEN ? NONE.orders : orders,
+        newer.phase() == RestoreState.Phase.NONE ? NONE.restoredTopics : restoredTopics,
+        newer.phase() == RestoreState.Phase.OPEN ? NONE.restoreOrders : restoreOrders,
         origin,
-        writer);
+        storeOwnership);
   }
 
   BackupsImage with(MetadataRecord.RestoreOrdered ordered) {
     return new BackupsImage(
         status,
         restore,
-        topics,
+        restoredTopics,
         !ordered.order().exists()
-            ? orders.minus(ordered.brokerId())
-            : orders.plus(ordered.brokerId(), ordered.order()),
+            ? restoreOrders.minus(ordered.brokerId())
+            : restoreOrders.plus(ordered.brokerId(), ordered.order()),
         origin,
-        writer);
+        storeOwnership);
   }
 
   BackupsImage with(RestoreOrigin newer) {
-    return new BackupsImage(status, restore, topics, orders, newer, writer);
+    return new BackupsImage(status, restore, restoredTopics, restoreOrders, newer, storeOwnership);
   }
 
   BackupsImage with(MetadataRecord.TopicRestored topic) {
     return new BackupsImage(
-        status, restore, topics.plus(topic.topicId(), topic.filling()), orders, origin, writer);
+        status,
+        restore,
+        restoredTopics.plus(topic.topicId(), topic.filling()),
+        restoreOrders,
+        origin,
+        storeOwnership);
   }
 
   BackupsImage with(StoreOwnership newer) {
-    return new BackupsImage(status, restore, topics, orders, origin, newer);
+    return new BackupsImage(status, restore, restoredTopics, restoreOrders, origin, newer);
   }
 
   BackupsImage without(UUID topicId) {
-    return new BackupsImage(status, restore, topics.minus(topicId), orders, origin, writer);
+    return new BackupsImage(
+        status, restore, restoredTopics.minus(topicId), restoreOrders, origin, storeOwnership);
   }
 
-  /** Returns the records that rebuild this part of the metadata in a snapshot. There are none if the cluster has never had a backup or a restore. */
-  List<MetadataRecord> records() {
+  /**
+   * Returns the records that rebuild this part of the metadata in a snapshot. There are none if the
+   * cluster has never had a backup or a restore.
+   */
+  List<MetadataRecord> snapshotRecords() {
     List<MetadataRecord> records = new ArrayList<>();
     if (!equals(NONE)) {
       records.add(new MetadataRecord.BackupsChanged(status));
-      records.add(new MetadataRecord.StoreWriterChanged(writer));
+      records.add(new MetadataRecord.StoreWriterChanged(storeOwnership));
       records.add(new MetadataRecord.RestoreChanged(restore));
-      topics.forEach((id, filling) -> records.add(new MetadataRecord.TopicRestored(id, filling)));
-      orders.forEach((id, order) -> records.add(new MetadataRecord.RestoreOrdered(id, order)));
+      restoredTopics.forEach(
+          (id, filling) -> records.add(new MetadataRecord.TopicRestored(id, filling)));
+      restoreOrders.forEach(
+          (id, order) -> records.add(new MetadataRecord.RestoreOrdered(id, order)));
       records.add(new MetadataRecord.OriginChanged(origin));
     }
     return records;

@@ -18,7 +18,10 @@ import org.pcollections.TreePMap;
 public record FeaturesImage(FeatureLevel level, PMap<Integer, BuildVersion> builds) {
   static final FeaturesImage NONE = new FeaturesImage(FeatureLevel.NONE, TreePMap.empty());
 
-  /** Returns whether the formats of the given feature level may be used. Those of level 1 are allowed even before the cluster has a level. */
+  /**
+   * Returns whether the formats of the given feature level may be used. Those of level 1 are
+   * allowed even before the cluster has a level.
+   */
   public boolean allows(int neededLevel) {
     return neededLevel <= Math.max(1, level.number());
   }
@@ -32,7 +35,9 @@ public record FeaturesImage(FeatureLevel level, PMap<Integer, BuildVersion> buil
     return allows(BuildVersion.CURRENT.maxLevel()) || allows(RequiredFeatureLevel.of(value));
   }
 
-  /** Returns the highest feature level that all registered brokers support, or 0 if there is none. */
+  /**
+   * Returns the highest feature level that all registered brokers support, or 0 if there is none.
+   */
   public int commonLevel() {
     int highest = builds.values().stream().mapToInt(BuildVersion::maxLevel).min().orElse(0);
     return builds.values().stream().allMatch(it -> it.supports(highest)) ? highest : 0;
@@ -43,8 +48,11 @@ public record FeaturesImage(FeatureLevel level, PMap<Integer, BuildVersion> buil
     return builds.values().stream().mapToInt(BuildVersion::maxLevel).max().orElse(0);
   }
 
-  /** Returns a broker's release and supported feature levels, or {@link BuildVersion#UNKNOWN} if it is not registered. */
-  public BuildVersion of(int brokerId) {
+  /**
+   * Returns a broker's release and supported feature levels, or {@link BuildVersion#UNKNOWN} if it
+   * is not registered.
+   */
+  public BuildVersion buildOf(int brokerId) {
     return builds.getOrDefault(brokerId, BuildVersion.UNKNOWN);
   }
 

@@ -20,7 +20,7 @@ public final class MatchingPartitions {
     this.condition = condition;
   }
 
-  public void changed(MetadataChange change) {
+  public void update(MetadataChange change) {
     for (PartitionId partition : change.partitions()) {
       PartitionState state = change.after().partition(partition);
       if (state != null && condition.test(state)) {

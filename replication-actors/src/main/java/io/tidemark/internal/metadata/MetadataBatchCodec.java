@@ -1,6 +1,7 @@
 package io.tidemark.internal.metadata;
 
 import static java.util.Objects.requireNonNull;
+
 import io.tidemark.common.Compression;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
@@ -30,31 +31,33 @@ public final class MetadataBatchCodec {
    * Applies the committed records of these batches to the image, and returns which partitions have
    * changed.
    *
-   * @param limit the offset of the first uncommitted record
-   * @throws UnsupportedFeatureLevelException if a record sets a feature level that is too new for this release
+   * @param highWatermark the offset of the first uncommitted record
+   * @throws UnsupportedFeatureLevelException if a record sets a feature level that is too new for
+   *     this release
    */
-  public static MetadataChange change(MetadataImage image, ByteBuffer batches, long limit) {
-    return change(image, batches, limit, MetadataRecordCodec::decode);
+  public static MetadataChange applyBatches(
+      MetadataImage image, ByteBuffer batches, long highWatermark) {
+    return applyBatches(image, batches, highWatermark, MetadataRecordCodec::decode);
   }
 
-  public static MetadataChange change(
+  public static MetadataChange applyBatches(
       MetadataImage image,
       ByteBuffer batches,
-      long limit,
+      long highWatermark,
       Function<byte[], MetadataRecord> decoder) {
     Set<PartitionId> partitions = new LinkedHashSet<>();
     MetadataImage next = image;
-    for (RecordBatch batch : RecordBatches.list(batches.duplicate())) {
-      if (batch.baseOffset() >= limit) {
+    for (RecordBatch batch : RecordBatches.parse(batches.duplicate())) {
+      if (batch.baseOffset() >= highWatermark) {
         break;
       }
       batch.validate();
       for (RecordReader records = batch.reader(); records.next(); ) {
         Record record = records.record();
         if (record.offset() >= next.nextOffset()) {
-          MetadataRecord decoded = recordOf(batch, record, decoder);
-          checkLevel(decoded);
-          partitions.addAll(touchedBy(decoded, next));
+          MetadataRecord decoded = decodeRecord(batch, record, decoder);
+          checkFeatureLevel(decoded);
+          partitions.addAll(partitionsChangedBy(decoded, next));
           next = next.apply(record.offset(), decoded);
         }
       }
@@ -63,16 +66,21 @@ public final class MetadataBatchCodec {
     return new MetadataChange(image, next, partitions);
   }
 
-  /** Throws if the record sets a feature level that is too new for this release, which could misread the following records. A level that is too old is accepted here, because a later record may raise it. */
-  private static void checkLevel(MetadataRecord record) {
+  /**
+   * Throws if the record sets a feature level that is too new for this release, which could misread
+   * the following records. A level that is too old is accepted here, because a later record may
+   * raise it.
+   */
+  private static void checkFeatureLevel(MetadataRecord record) {
     if (record instanceof MetadataRecord.FeatureLevelSet set
         && set.level().number() > BuildVersion.CURRENT.maxLevel()) {
       throw new UnsupportedFeatureLevelException(
-          BuildVersion.CURRENT.misfit("the cluster", set.level()).orElseThrow());
+          BuildVersion.CURRENT.describeIncompatibility("the cluster", set.level()).orElseThrow());
     }
   }
 
-  private static List<PartitionId> touchedBy(MetadataRecord record, MetadataImage before) {
+  private static List<PartitionId> partitionsChangedBy(
+      MetadataRecord record, MetadataImage before) {
     if (record instanceof MetadataRecord.PartitionChanged changed) {
       return List.of(changed.partition());
     }
@@ -84,21 +92,23 @@ public final class MetadataBatchCodec {
    * Decodes a record. The quorum's control records contain no metadata, so they become placeholders
    * that only advance the offset.
    */
-  private static MetadataRecord recordOf(
+  private static MetadataRecord decodeRecord(
       RecordBatch batch, Record record, Function<byte[], MetadataRecord> decoder) {
     if (batch.isControl()) {
       return new MetadataRecord.LeaderStarted(-1, batch.leaderEpoch());
     }
-    ByteBuffer value = requireNonNull(record.value(), "the metadata log has no tombstones"); byte[] bytes = new byte[value.remaining()]; value.duplicate().get(bytes);
+    ByteBuffer value = requireNonNull(record.value(), "the metadata log has no tombstones");
+    byte[] bytes = new byte[value.remaining()];
+    value.duplicate().get(bytes);
     return decoder.apply(bytes);
   }
 
   /** Encodes the records as a single batch, so that they are appended atomically. */
-  public static ByteBuffer batchOf(List<MetadataRecord> records, long timestamp) {
+  public static ByteBuffer encodeBatch(List<MetadataRecord> records, long timestampMs) {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, INITIAL_BYTES);
     for (MetadataRecord record : records) {
       ByteBuffer value = ByteBuffer.wrap(MetadataRecordCodec.encode(record));
-      builder.append(timestamp, null, value, List.of());
+      builder.append(timestampMs, null, value, List.of());
     }
     return builder.build(0, -1);
   }

@@ -20,11 +20,14 @@ public record MetadataChange(
   /**
    * Returns a change from empty metadata to the given image, for example after loading a snapshot.
    */
-  public static MetadataChange to(MetadataImage image) {
+  public static MetadataChange fromEmpty(MetadataImage image) {
     return new MetadataChange(MetadataImage.EMPTY, image, image.partitions().keySet());
   }
 
-  /** Computes the change between two images by comparing all of their partitions. Either image may be the newer one. */
+  /**
+   * Computes the change between two images by comparing all of their partitions. Either image may
+   * be the newer one.
+   */
   public static MetadataChange between(MetadataImage before, MetadataImage after) {
     Set<PartitionId> changed = new LinkedHashSet<>(before.partitions().keySet());
     changed.addAll(after.partitions().keySet());
@@ -40,12 +43,12 @@ public record MetadataChange(
   }
 
   /**
-   * Returns the change relative to the image {@code known}, for a subscriber that may have missed
-   * earlier changes.
+   * Returns the change relative to the image {@code lastSeen}, for a subscriber that may have
+   * missed earlier changes.
    */
   @SuppressWarnings("ReferenceEquality") // Comparing the contents would visit all partitions.
-  public MetadataChange since(MetadataImage known) {
-    return before == known ? this : between(known, after);
+  public MetadataChange since(MetadataImage lastSeen) {
+    return before == lastSeen ? this : between(lastSeen, after);
   }
 
   /** Returns whether a broker has registered or left, or has changed its state. */

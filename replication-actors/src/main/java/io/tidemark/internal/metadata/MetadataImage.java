@@ -1,6 +1,5 @@
 package io.tidemark.internal.metadata;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerFenced;
@@ -25,6 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.pcollections.HashTreePMap;
 import org.pcollections.HashTreePSet;
 import org.pcollections.OrderedPSet;
@@ -56,7 +56,7 @@ import org.pcollections.TreePMap;
  * @param deletedTopics IDs of the last deleted topics, oldest first. A broker that was down deletes
  *     their logs when it returns
  * @param backups the state of backups and restores
- * @param versions the release that each broker runs, and the feature level, which determines the
+ * @param features the release that each broker runs, and the feature level, which determines the
  *     record and message formats that the cluster may use
  * @param nodes facts about nodes that survive their restarts, such as whether an operator is
  *     emptying a node in order to remove it
@@ -77,14 +77,16 @@ public record MetadataImage(
     AclsImage acls,
     PSet<UUID> deletedTopics,
     BackupsImage backups,
-    FeaturesImage versions,
+    FeaturesImage features,
     NodesImage nodes,
     RuntimeSettings settings,
     PMap<String, StateMachineHosts> hostings) {
   static final int MAX_DELETED_TOPICS = 10_000;
 
   public static final MetadataImage EMPTY =
-      new MetadataImage(/* nextOffset= */ 0, /* clusterId= */ null,
+      new MetadataImage(
+          /* nextOffset= */ 0,
+          /* clusterId= */ null,
           TreePMap.empty(),
           TreePMap.empty(),
           HashTreePMap.empty(),
@@ -119,40 +121,48 @@ public record MetadataImage(
       draft.clusterId = r.clusterId();
     } else if (record instanceof MetadataRecord.FeatureLevelSet r) {
       require(
-          r.level().number() > versions.level().number(),
+          r.level().number() > features.level().number(),
           "%s is not above %s",
           r.level(),
-          versions.level());
-      draft.versions = versions.with(r.level());
+          features.level());
+      draft.features = features.with(r.level());
     } else if (record instanceof BrokerSnapshot r) {
-      draft.brokers = brokers.plus(r.brokerId(), restored(r));
-      draft.versions = versions.with(r.brokerId(), r.build());
+      draft.brokers = brokers.plus(r.brokerId(), brokerFromSnapshot(r));
+      draft.features = features.with(r.brokerId(), r.buildVersion());
     } else if (record instanceof BrokerRegistered r) {
-      draft.brokers = brokers.plus(r.brokerId(), registered(offset, r));
-      draft.versions = versions.with(r.brokerId(), r.build());
+      draft.brokers = brokers.plus(r.brokerId(), brokerFromRegistration(offset, r));
+      draft.features = features.with(r.brokerId(), r.buildVersion());
       if (clusterId == null) {
-// The controller has no source of randomness, so the cluster borrows its first broker's random ID.
-draft.clusterId = r.incarnation(); }
+        // The controller has no source of randomness, so the cluster borrows its first broker's
+        // random ID.
+        draft.clusterId = r.incarnation();
+      }
     } else if (record instanceof BrokerFenced r) {
-      RegisteredBroker fenced = broker(r.brokerId(), r.brokerEpoch()).asFenced(r.expired());
+      RegisteredBroker fenced =
+          requireBrokerWithEpoch(r.brokerId(), r.brokerEpoch()).asFenced(r.expired());
       draft.brokers = brokers.plus(r.brokerId(), fenced);
     } else if (record instanceof MetadataRecord.SessionExpired r) {
-      RegisteredBroker suspected = broker(r.brokerId(), r.brokerEpoch());
+      RegisteredBroker suspected = requireBrokerWithEpoch(r.brokerId(), r.brokerEpoch());
       require(suspected.isSuspected(), "broker %s was not reported dead", r.brokerId());
       draft.brokers = brokers.plus(r.brokerId(), suspected.asExpiredWhileFenced());
     } else if (record instanceof BrokerUnfenced r) {
       draft.brokers =
-          brokers.plus(r.brokerId(), broker(r.brokerId(), r.brokerEpoch()).asUnfenced());
+          brokers.plus(
+              r.brokerId(), requireBrokerWithEpoch(r.brokerId(), r.brokerEpoch()).asUnfenced());
     } else if (record instanceof MetadataRecord.LeaseRevoked r) {
-      draft.brokers = brokers.plus(r.brokerId(), broker(r.brokerId(), r.brokerEpoch()).asRevoked());
+      draft.brokers =
+          brokers.plus(
+              r.brokerId(), requireBrokerWithEpoch(r.brokerId(), r.brokerEpoch()).asRevoked());
     } else if (record instanceof BrokerShuttingDown r) {
       draft.brokers =
-          brokers.plus(r.brokerId(), broker(r.brokerId(), r.brokerEpoch()).withShuttingDown());
+          brokers.plus(
+              r.brokerId(),
+              requireBrokerWithEpoch(r.brokerId(), r.brokerEpoch()).withShuttingDown());
     } else if (record instanceof MetadataRecord.BrokerUnregistered r) {
       require(partitionsOn(r.brokerId()).isEmpty(), "broker %s has replicas", r.brokerId());
-      draft.brokers = brokers.minus(broker(r.brokerId(), r.brokerEpoch()).id());
+      draft.brokers = brokers.minus(requireBrokerWithEpoch(r.brokerId(), r.brokerEpoch()).id());
       draft.assignments = assignments.minus(r.brokerId());
-      draft.versions = versions.without(r.brokerId());
+      draft.features = features.without(r.brokerId());
       draft.nodes = nodes.with(r.brokerId(), NodeState.ACTIVE);
       draft.settings = settings.with(SettingsOwner.broker(r.brokerId()), Map.of());
     } else if (record instanceof MetadataRecord.NodeChanged r) {
@@ -161,7 +171,7 @@ draft.clusterId = r.incarnation(); }
     } else if (record instanceof MetadataRecord.DirectoriesSeen r) {
       draft.nodes = nodes.with(r);
     } else if (record instanceof MetadataRecord.QuorumRecovered r) {
-      draft.nodes = nodes.recoveredOn(r.brokerId());
+      draft.nodes = nodes.afterForcedRecovery(r.brokerId());
     } else if (record instanceof MetadataRecord.RecognizedClusterChanged r) {
       draft.nodes = nodes.with(r.cluster());
     } else if (record instanceof MetadataRecord.SettingsChanged r) {
@@ -176,7 +186,7 @@ draft.clusterId = r.incarnation(); }
       require(topicsById.containsKey(r.topicId()), "topic id %s does not exist", r.topicId());
       draft.put(requireTopic(r.topicId()).withConfigs(r.configs()));
     } else if (record instanceof MetadataRecord.TopicDeleted r) {
-      draft.delete(r.topicId());
+      draft.deleteTopic(r.topicId());
     } else if (record instanceof PartitionChanged r) {
       draft.put(r.partition(), r.state());
     } else if (record instanceof MetadataRecord.BackupsChanged r) {
@@ -202,7 +212,7 @@ draft.clusterId = r.incarnation(); }
         || record instanceof MetadataRecord.NoOperation)) {
       throw new IllegalArgumentException("unknown record " + record);
     }
-    return draft.image(offset + 1);
+    return draft.build(offset + 1);
   }
 
   /** Returns whether the partition's topic is known to be deleted. */
@@ -220,8 +230,8 @@ draft.clusterId = r.incarnation(); }
     return state.isr().isEmpty()
         && state.elr().isEmpty()
         && (state.lastKnownElr().isEmpty() || !state.offline().isEmpty())
-        && !backups.fills(partition.topicId())
-        && state.replicas().stream().allMatch(it -> requireBroker(it).eligible());
+        && !backups.isDownloading(partition.topicId())
+        && state.replicas().stream().allMatch(it -> requireBroker(it).isEligible());
   }
 
   /** Returns the state of a partition, or null if the partition does not exist. */
@@ -238,14 +248,18 @@ draft.clusterId = r.incarnation(); }
     return requireEntry(partitions, partition, "partition");
   }
 
-/**
- * Returns the ID of a cluster in which a broker is known to have registered.
- *
- * @throws IllegalStateException if the cluster has no ID yet
- */
-public UUID requireClusterId() {
-if (clusterId == null) { throw new IllegalStateException("the cluster has no ID until its first broker has registered"); }
-return clusterId; }
+  /**
+   * Returns the ID of a cluster in which a broker is known to have registered.
+   *
+   * @throws IllegalStateException if the cluster has no ID yet
+   */
+  public UUID requireClusterId() {
+    if (clusterId == null) {
+      throw new IllegalStateException(
+          "the cluster has no ID until its first broker has registered");
+    }
+    return clusterId;
+  }
 
   /**
    * Returns a topic that must exist, such as the topic of one of this image's partitions.
@@ -283,7 +297,10 @@ return clusterId; }
     return value;
   }
 
-  /** Describes a partition for errors and log lines, by its number and its topic's name. If the name is unknown, the topic's ID is used instead. */
+  /**
+   * Describes a partition for errors and log lines, by its number and its topic's name. If the name
+   * is unknown, the topic's ID is used instead.
+   */
   public String nameOf(PartitionId partition) {
     return partition.describe(topicNameOf(partition));
   }
@@ -294,22 +311,34 @@ return clusterId; }
     return topic == null ? partition.topicId().toString() : topic.name();
   }
 
-  /** Returns a topic's partitions in ascending order, or an empty list if the topic does not exist. */
+  /**
+   * Returns a topic's partitions in ascending order, or an empty list if the topic does not exist.
+   */
   public List<PartitionId> partitionsOf(@Nullable String topic) {
-    TopicImage known = topic == null ? null : topicsByName.get(topic);
-    if (known == null) { return List.of(); } return IntStream.range(0, known.partitions())
-            .mapToObj(number -> new PartitionId(known.id(), number))
-            .toList();
+    TopicImage topicImage = topic == null ? null : topicsByName.get(topic);
+    if (topicImage == null) {
+      return List.of();
+    }
+    return IntStream.range(0, topicImage.partitions())
+        .mapToObj(number -> new PartitionId(topicImage.id(), number))
+        .toList();
   }
 
-  /** Returns the partitions that have a replica on this broker, sorted by topic ID and partition number. */
+  /**
+   * Returns the partitions that have a replica on this broker, sorted by topic ID and partition
+   * number.
+   */
   public List<PartitionId> partitionsOn(int brokerId) {
     return assignments.getOrDefault(brokerId, HashTreePSet.empty()).stream()
         .sorted(BY_TOPIC_AND_NUMBER)
         .toList();
   }
 
-  /** Returns what nodes have declared about running the state machine type or journal that this topic stores. Unlike {@link #hostsOf}, the result can include processes that have since been replaced. */
+  /**
+   * Returns what nodes have declared about running the state machine type or journal that this
+   * topic stores. Unlike {@link #hostsOf}, the result can include processes that have since been
+   * replaced.
+   */
   public StateMachineHosts hosting(String topic) {
     return hostings.getOrDefault(topic, StateMachineHosts.NONE);
   }
@@ -322,7 +351,9 @@ return clusterId; }
     return hosting(topic).hosts().stream().filter(this::isRegistered).toList();
   }
 
-  /** Returns whether the given process is the one that is currently registered with its broker ID. */
+  /**
+   * Returns whether the given process is the one that is currently registered with its broker ID.
+   */
   public boolean isRegistered(StateMachineHosts.Host host) {
     RegisteredBroker broker = brokers.get(host.brokerId());
     return broker != null && host.isProcessOf(broker.incarnation());
@@ -334,7 +365,7 @@ return clusterId; }
    */
   public List<RegisteredBroker> activeBrokers() {
     return brokers.values().stream()
-        .filter(it -> nodes.of(it.id()).mode() == NodeState.Mode.ACTIVE)
+        .filter(it -> nodes.stateOf(it.id()).mode() == NodeState.Mode.ACTIVE)
         .toList();
   }
 
@@ -345,12 +376,18 @@ return clusterId; }
     return byUid;
   }
 
-  /** Returns the initial and the target replication factor of the partition's topic, which must exist. */
+  /**
+   * Returns the initial and the target replication factor of the partition's topic, which must
+   * exist.
+   */
   public ReplicaCount replicaCountOf(PartitionId partition) {
     return requireTopic(partition.topicId()).replicas();
   }
 
-  /** Returns the size of the largest Akka remoting message that all registered brokers accept, or {@link Integer#MAX_VALUE} if there are no brokers. */
+  /**
+   * Returns the size of the largest Akka remoting message that all registered brokers accept, or
+   * {@link Integer#MAX_VALUE} if there are no brokers.
+   */
   public int smallestMaxMessageBytes() {
     return brokers.values().stream()
         .mapToInt(RegisteredBroker::maxMessageBytes)
@@ -363,11 +400,11 @@ return clusterId; }
     return smallestMaxMessageBytes() - WireSerializer.OVERHEAD_BYTES;
   }
 
-  MetadataImage at(long offset) {
-    return new Draft(this).image(offset);
+  MetadataImage withNextOffset(long offset) {
+    return new Draft(this).build(offset);
   }
 
-  private static RegisteredBroker restored(BrokerSnapshot r) {
+  private static RegisteredBroker brokerFromSnapshot(BrokerSnapshot r) {
     return new RegisteredBroker(
         r.brokerId(),
         r.brokerEpoch(),
@@ -387,8 +424,11 @@ return clusterId; }
         /* expiredWhileFenced= */ false);
   }
 
-  /** Creates the entry of a newly registered broker, which is fenced until it has caught up with the metadata log. The record's offset becomes the broker epoch. */
-  private static RegisteredBroker registered(long offset, BrokerRegistered r) {
+  /**
+   * Creates the entry of a newly registered broker, which is fenced until it has caught up with the
+   * metadata log. The record's offset becomes the broker epoch.
+   */
+  private static RegisteredBroker brokerFromRegistration(long offset, BrokerRegistered r) {
     return new RegisteredBroker(
         r.brokerId(),
         offset,
@@ -398,18 +438,27 @@ return clusterId; }
         r.livenessPort(),
         Objects.requireNonNullElse(r.rack(), ""),
         r.maxMessageBytes(),
-        /* fenced= */ true, /* shuttingDown= */ false, /* interrupted= */ false, /* expired= */ false, r.kafkaAddress(), r.clientPort(), /* revoked= */ false,
+        /* fenced= */ true,
+        /* shuttingDown= */ false,
+        /* interrupted= */ false,
+        /* expired= */ false,
+        r.kafkaAddress(),
+        r.clientPort(),
+        /* revoked= */ false,
         /* expiredWhileFenced= */ false);
   }
 
-  private RegisteredBroker broker(int id, long epoch) {
+  private RegisteredBroker requireBrokerWithEpoch(int id, long epoch) {
     RegisteredBroker broker = brokers.get(id);
-    if (broker == null || broker.epoch() != epoch) { throw new IllegalArgumentException("broker %s is not registered with epoch %s".formatted(id, epoch)); }
+    if (broker == null || broker.epoch() != epoch) {
+      throw new IllegalArgumentException(
+          "broker %s is not registered with epoch %s".formatted(id, epoch));
+    }
     return broker;
   }
 
-  private static void require(boolean holds, String message, Object... arguments) {
-    if (!holds) {
+  private static void require(boolean condition, String message, Object... arguments) {
+    if (!condition) {
       throw new IllegalArgumentException(message.formatted(arguments));
     }
   }
@@ -427,7 +476,7 @@ return clusterId; }
     private AclsImage acls;
     private PSet<UUID> deletedTopics;
     private BackupsImage backups;
-    private FeaturesImage versions;
+    private FeaturesImage features;
     private NodesImage nodes;
     private RuntimeSettings settings;
     private PMap<String, StateMachineHosts> hostings;
@@ -444,7 +493,7 @@ return clusterId; }
       acls = image.acls;
       deletedTopics = image.deletedTopics;
       backups = image.backups;
-      versions = image.versions;
+      features = image.features;
       nodes = image.nodes;
       settings = image.settings;
       hostings = image.hostings;
@@ -455,32 +504,37 @@ return clusterId; }
       topicsById = topicsById.plus(topic.id(), topic);
     }
 
-    private void put(PartitionId id, PartitionState next) {
+    private void put(PartitionId id, PartitionState newState) {
       TopicImage topic = topicsById.get(id.topicId());
-      if (topic == null) { throw new IllegalArgumentException("partition %s belongs to a topic that does not exist".formatted(id)); }
+      if (topic == null) {
+        throw new IllegalArgumentException(
+            "partition %s belongs to a topic that does not exist".formatted(id));
+      }
       if (id.partition() >= topic.partitions()) {
         put(topic.withPartitions(id.partition() + 1));
       }
-      PartitionState before = partitions.get(id);
-      List<Integer> left = before == null ? List.of() : before.replicas();
-      if (!left.equals(next.replicas())) {
-        countPreferred(left, -1);
-        countPreferred(next.replicas(), 1);
-        left.forEach(broker -> assignments = assignments.plus(broker, on(broker).minus(id)));
-        next.replicas()
-            .forEach(broker -> assignments = assignments.plus(broker, on(broker).plus(id)));
+      PartitionState oldState = partitions.get(id);
+      List<Integer> oldReplicas = oldState == null ? List.of() : oldState.replicas();
+      if (!oldReplicas.equals(newState.replicas())) {
+        adjustPreferredLeaderCount(oldReplicas, -1);
+        adjustPreferredLeaderCount(newState.replicas(), 1);
+        oldReplicas.forEach(
+            broker -> assignments = assignments.plus(broker, assignedTo(broker).minus(id)));
+        newState
+            .replicas()
+            .forEach(broker -> assignments = assignments.plus(broker, assignedTo(broker).plus(id)));
       }
-      partitions = partitions.plus(id, next);
+      partitions = partitions.plus(id, newState);
     }
 
-    private void delete(UUID topicId) {
+    private void deleteTopic(UUID topicId) {
       deletedTopics = deletedTopics.plus(topicId);
       if (deletedTopics.size() > MAX_DELETED_TOPICS) {
         deletedTopics = deletedTopics.minus(deletedTopics.iterator().next());
       }
       TopicImage topic = topicsById.get(topicId);
       if (topic == null) {
-// A snapshot lists the IDs of deleted topics without creating those topics first.
+        // A snapshot lists the IDs of deleted topics without creating those topics first.
         return;
       }
       topicsByName = topicsByName.minus(topic.name());
@@ -488,27 +542,31 @@ return clusterId; }
       backups = backups.without(topicId);
       for (int i = 0; i < topic.partitions(); i++) {
         PartitionId id = new PartitionId(topicId, i);
-        List<Integer> replicas = requireEntry(partitions, id, "partition").replicas(); countPreferred(replicas, -1); for (int broker : replicas) {
-          assignments = assignments.plus(broker, on(broker).minus(id));
+        List<Integer> replicas = requireEntry(partitions, id, "partition").replicas();
+        adjustPreferredLeaderCount(replicas, -1);
+        for (int broker : replicas) {
+          assignments = assignments.plus(broker, assignedTo(broker).minus(id));
         }
         partitions = partitions.minus(id);
       }
     }
 
-    private void countPreferred(List<Integer> replicas, int change) {
+    private void adjustPreferredLeaderCount(List<Integer> replicas, int delta) {
       if (!replicas.isEmpty()) {
-        int first = replicas.get(0);
-        int count = preferredLeaders.getOrDefault(first, 0) + change;
+        int preferredLeader = replicas.get(0);
+        int count = preferredLeaders.getOrDefault(preferredLeader, 0) + delta;
         preferredLeaders =
-            count == 0 ? preferredLeaders.minus(first) : preferredLeaders.plus(first, count);
+            count == 0
+                ? preferredLeaders.minus(preferredLeader)
+                : preferredLeaders.plus(preferredLeader, count);
       }
     }
 
-    private PSet<PartitionId> on(int broker) {
+    private PSet<PartitionId> assignedTo(int broker) {
       return assignments.getOrDefault(broker, HashTreePSet.empty());
     }
 
-    private MetadataImage image(long nextOffset) {
+    private MetadataImage build(long nextOffset) {
       return new MetadataImage(
           nextOffset,
           clusterId,
@@ -522,7 +580,7 @@ return clusterId; }
           acls,
           deletedTopics,
           backups,
-          versions,
+          features,
           nodes,
           settings,
           hostings);

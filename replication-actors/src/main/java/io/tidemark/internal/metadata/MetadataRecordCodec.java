@@ -83,8 +83,8 @@ public final class MetadataRecordCodec {
   private interface Kinds {}
 
   /**
-   * Makes Jackson write a {@link PartitionState} as an array without field names. A broker failure changes all of that broker's partitions in one
-   * batch, which must stay small.
+   * Makes Jackson write a {@link PartitionState} as an array without field names. A broker failure
+   * changes all of that broker's partitions in one batch, which must stay small.
    */
   @JsonFormat(shape = JsonFormat.Shape.ARRAY)
   @JsonPropertyOrder({

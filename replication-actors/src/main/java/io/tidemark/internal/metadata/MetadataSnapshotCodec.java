@@ -22,16 +22,16 @@ import java.util.UUID;
 public final class MetadataSnapshotCodec {
   private MetadataSnapshotCodec() {}
 
-  public static ByteBuffer of(MetadataImage image) {
+  public static ByteBuffer encode(MetadataImage image) {
     List<MetadataRecord> records = new ArrayList<>();
-    if (image.versions().level().number() > 0) {
-      records.add(new MetadataRecord.FeatureLevelSet(image.versions().level()));
+    if (image.features().level().number() > 0) {
+      records.add(new MetadataRecord.FeatureLevelSet(image.features().level()));
     }
     if (image.clusterId() != null) {
       records.add(new ClusterNamed(image.clusterId()));
     }
     for (RegisteredBroker broker : image.brokers().values()) {
-      BuildVersion build = image.versions().of(broker.id());
+      BuildVersion build = image.features().buildOf(broker.id());
       records.add(
           new BrokerSnapshot(
               broker.id(),
@@ -67,8 +67,8 @@ public final class MetadataSnapshotCodec {
     image
         .hostings()
         .forEach((topic, hosts) -> records.add(new MetadataRecord.HostingChanged(topic, hosts)));
-    records.addAll(image.backups().records());
-    records.addAll(image.nodes().records());
+    records.addAll(image.backups().snapshotRecords());
+    records.addAll(image.nodes().snapshotRecords());
     image
         .settings()
         .all()
@@ -76,20 +76,24 @@ public final class MetadataSnapshotCodec {
     image.acls().all().forEach(acl -> records.add(new MetadataRecord.AclCreated(acl)));
     image.deletedTopics().forEach(id -> records.add(new MetadataRecord.TopicDeleted(id)));
     records.add(new ProducerIdsGiven(image.nextProducerId()));
-    return MetadataBatchCodec.batchOf(records, 0);
+    return MetadataBatchCodec.encodeBatch(records, 0);
   }
 
   /**
    * Rebuilds the metadata from a snapshot's content.
    *
-   * @param endOffset the offset of the first record in the metadata log that the snapshot does not cover
+   * @param endOffset the offset of the first record in the metadata log that the snapshot does not
+   *     cover
    */
   public static MetadataImage load(ByteBuffer content, long endOffset) {
     Map<UUID, Integer> partitionCounts = new HashMap<>();
-    return MetadataBatchCodec.change(
-            MetadataImage.EMPTY, content, Long.MAX_VALUE, bytes -> decode(bytes, partitionCounts))
+    return MetadataBatchCodec.applyBatches(
+            MetadataImage.EMPTY,
+            content,
+            Long.MAX_VALUE,
+            bytes -> decodeRecord(bytes, partitionCounts))
         .after()
-        .at(endOffset);
+        .withNextOffset(endOffset);
   }
 
   /**
@@ -97,7 +101,7 @@ public final class MetadataSnapshotCodec {
    * determines the partition count, so one record in a forged backup could otherwise create a topic
    * with two billion partitions.
    */
-  private static MetadataRecord decode(byte[] bytes, Map<UUID, Integer> partitionCounts) {
+  private static MetadataRecord decodeRecord(byte[] bytes, Map<UUID, Integer> partitionCounts) {
     MetadataRecord record = MetadataRecordCodec.decode(bytes);
     if (record instanceof PartitionChanged changed) {
       int expected = partitionCounts.merge(changed.partition().topicId(), 1, Integer::sum) - 1;

@@ -64,7 +64,10 @@ public record RegisteredBroker(
     return incarnation.getLeastSignificantBits();
   }
 
-  /** Returns a hash of the broker's ID and address. It helps to recognize a cloned cluster, whose brokers have the same IDs at other addresses. */
+  /**
+   * Returns a hash of the broker's ID and address. It helps to recognize a cloned cluster, whose
+   * brokers have the same IDs at other addresses.
+   */
   public int addressHash() {
     return (id + "@" + address).hashCode();
   }
@@ -74,44 +77,56 @@ public record RegisteredBroker(
   }
 
   /** Returns whether the broker may join an ISR and become leader. */
-  public boolean eligible() {
+  public boolean isEligible() {
     return !fenced && !shuttingDown;
   }
 
   /**
-   * Returns whether the broker has announced its shutdown and has stopped since. Nobody should contact it,
-   * because its IP address may already belong to another host.
+   * Returns whether the broker has announced its shutdown and has stopped since. Nobody should
+   * contact it, because its IP address may already belong to another host.
    */
   public boolean hasShutDown() {
     return shuttingDown && fenced;
   }
 
-  /** Returns whether the broker may hold a lease for running entities, and so may get shards and take over from other nodes. It must not be fenced, and its lease must not have been revoked. */
+  /**
+   * Returns whether the broker may hold a lease for running entities, and so may get shards and
+   * take over from other nodes. It must not be fenced, and its lease must not have been revoked.
+   */
   public boolean mayHoldLease() {
     return !fenced && !revoked;
   }
 
-  /** Returns whether the broker is fenced and its session has timed out. It has no valid lease then. */
-  public boolean isSilent() {
+  /**
+   * Returns whether the broker is fenced and its session has timed out. It has no valid lease then.
+   */
+  public boolean hasSessionExpired() {
     return fenced && (expired || expiredWhileFenced);
   }
 
   /**
-   * Returns whether the broker is fenced only because it was reported dead, for example after a refused
-   * connection. The report may be wrong, so the broker keeps its ID and its lease until its session
-   * times out.
+   * Returns whether the broker is fenced only because it was reported dead, for example after a
+   * refused connection. The report may be wrong, so the broker keeps its ID and its lease until its
+   * session times out.
    */
   public boolean isSuspected() {
-    return fenced && interrupted && !isSilent();
+    return fenced && interrupted && !hasSessionExpired();
   }
 
   /**
    * Returns a copy of this entry in which the broker is fenced.
    *
-   * @param forSilence whether the reason is that its heartbeats have stopped for a session timeout
+   * @param sessionExpired whether the reason is that its heartbeats have stopped for a session
+   *     timeout
    */
-  public RegisteredBroker asFenced(boolean forSilence) {
-    return with(/* isFenced= */ true, shuttingDown, forSilence, revoked, /* wasFenced= */ true, /* hasExpiredWhileFenced= */ false);
+  public RegisteredBroker asFenced(boolean sessionExpired) {
+    return with(
+        /* isFenced= */ true,
+        shuttingDown,
+        sessionExpired,
+        revoked,
+        /* wasFenced= */ true,
+        /* hasExpiredWhileFenced= */ false);
   }
 
   public RegisteredBroker asExpiredWhileFenced() {

@@ -30,20 +30,23 @@ public record RuntimeSettings(PMap<SettingsOwner, Map<String, String>> all) {
     return all.getOrDefault(owner, Map.of());
   }
 
-  /** Returns all settings of one kind, such as quotas, keyed by the user name or broker ID to which they apply. */
+  /**
+   * Returns all settings of one kind, such as quotas, keyed by the user name or broker ID to which
+   * they apply.
+   */
   public Map<String, Map<String, String>> of(SettingsOwner.Kind kind) {
-    Map<String, Map<String, String>> found = new TreeMap<>();
+    Map<String, Map<String, String>> byOwnerName = new TreeMap<>();
     all.forEach(
         (owner, values) -> {
           if (owner.kind() == kind) {
-            found.put(owner.name(), values);
+            byOwnerName.put(owner.name(), values);
           }
         });
-    return found;
+    return byOwnerName;
   }
 
   /** Returns the throttle rate that is set for this broker, or else the cluster-wide rate. */
-  public Optional<Long> rate(int brokerId, String name) {
+  public Optional<Long> throttleRate(int brokerId, String name) {
     return Optional.ofNullable(of(SettingsOwner.broker(brokerId)).get(name))
         .or(() -> Optional.ofNullable(of(SettingsOwner.ALL_BROKERS).get(name)))
         .map(Long::valueOf);
@@ -59,7 +62,10 @@ public record RuntimeSettings(PMap<SettingsOwner, Map<String, String>> all) {
     return new RuntimeSettings(values.isEmpty() ? all.minus(owner) : all.plus(owner, values));
   }
 
-  /** Lists the brokers and users that have settings. The values are omitted, because they may contain credentials. */
+  /**
+   * Lists the brokers and users that have settings. The values are omitted, because they may
+   * contain credentials.
+   */
   @Override
   public String toString() {
     return "settings of " + all.keySet();

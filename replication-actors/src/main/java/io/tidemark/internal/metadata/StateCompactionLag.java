@@ -1,6 +1,5 @@
 package io.tidemark.internal.metadata;
 
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.metadata.TopicConfig.MAX_COMPACTION_LAG;
 import static io.tidemark.internal.metadata.TopicConfig.MIN_COMPACTION_LAG;
 
@@ -8,6 +7,7 @@ import io.tidemark.internal.protocol.TopicName;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Derives the maximum compaction lag of a state machine or journal topic from its retention, which
@@ -28,23 +28,24 @@ final class StateCompactionLag {
   /**
    * Returns the maximum lag that replaces the stored one, if the retention requires a longer lag.
    *
-   * @param own the topic's explicit settings, which need not be valid
+   * @param explicitConfigs the topic's explicit settings, which need not be valid
    */
-  static OptionalLong raisedMaxMs(
-      String topic, Map<String, String> own, Map<String, String> defaults) {
+  static OptionalLong raisedMaxLagMs(
+      String topic, Map<String, String> explicitConfigs, Map<String, String> defaults) {
     if (!TopicName.hasStandbys(topic)) {
       return OptionalLong.empty();
     }
-    boolean isSetByOperator = own.containsKey(MAX_COMPACTION_LAG);
-    long retentionMs = millis(own.get(MIN_COMPACTION_LAG));
-    long storedMs = millis((isSetByOperator ? own : defaults).get(MAX_COMPACTION_LAG));
+    boolean isSetByOperator = explicitConfigs.containsKey(MAX_COMPACTION_LAG);
+    long retentionMs = parseMillis(explicitConfigs.get(MIN_COMPACTION_LAG));
+    long storedMs =
+        parseMillis((isSetByOperator ? explicitConfigs : defaults).get(MAX_COMPACTION_LAG));
     if (retentionMs <= 0 || storedMs <= 0) {
       return OptionalLong.empty();
     }
     long neededMs = storedMs;
     if (!isSetByOperator) {
       neededMs = retentionMs + Math.min(TIME_FOR_ERASURE_MS, Long.MAX_VALUE - retentionMs);
-    } else if (TopicName.isOfMachines(topic)) {
+    } else if (TopicName.isStateMachineTopic(topic)) {
       // A deployment may declare a retention beyond the operator's deadline. For a journal, the
       // operator sets both lags, so such a conflict is rejected instead.
       neededMs = retentionMs;
@@ -52,8 +53,11 @@ final class StateCompactionLag {
     return neededMs > storedMs ? OptionalLong.of(neededMs) : OptionalLong.empty();
   }
 
-  /** Parses a setting in milliseconds. Returns 0 if the value is missing or malformed, and leaves it to {@link TopicConfig} to report a malformed one. */
-  private static long millis(@Nullable String value) {
+  /**
+   * Parses a setting in milliseconds. Returns 0 if the value is missing or malformed, and leaves it
+   * to {@link TopicConfig} to report a malformed one.
+   */
+  private static long parseMillis(@Nullable String value) {
     try {
       return value == null ? 0 : Long.parseLong(value);
     } catch (NumberFormatException e) {

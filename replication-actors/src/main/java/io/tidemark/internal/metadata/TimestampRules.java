@@ -1,8 +1,8 @@
 package io.tidemark.internal.metadata;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordReader;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A topic's rules for the timestamps of produced records, which the partition's leader applies
@@ -20,8 +20,11 @@ public record TimestampRules(long beforeMaxMs, long afterMaxMs, boolean logAppen
 
   private static final long NO_TIMESTAMP = -1;
 
-  /** Returns rules that keep the producers' timestamps, and only limit how far they may be in the future. */
-  public static TimestampRules upTo(long afterMaxMs) {
+  /**
+   * Returns rules that keep the producers' timestamps, and only limit how far they may be in the
+   * future.
+   */
+  public static TimestampRules withFutureLimit(long afterMaxMs) {
     return new TimestampRules(UNLIMITED, afterMaxMs, false);
   }
 
@@ -44,13 +47,17 @@ public record TimestampRules(long beforeMaxMs, long afterMaxMs, boolean logAppen
     if (afterMaxMs != UNLIMITED
         && timestamp > wallClockMs
         && timestamp - wallClockMs > afterMaxMs) {
-      return problem(timestamp, afterMaxMs, "ahead of", wallClockMs);
+      return describeViolation(timestamp, afterMaxMs, "ahead of", wallClockMs);
     }
-    if (beforeMaxMs != UNLIMITED && timestamp < wallClockMs - beforeMaxMs) { return problem(timestamp, beforeMaxMs, "behind", wallClockMs); } return null;
+    if (beforeMaxMs != UNLIMITED && timestamp < wallClockMs - beforeMaxMs) {
+      return describeViolation(timestamp, beforeMaxMs, "behind", wallClockMs);
+    }
+    return null;
   }
 
-  private static String problem(long timestamp, long limitMs, String where, long wallClockMs) {
+  private static String describeViolation(
+      long timestamp, long limitMs, String direction, long wallClockMs) {
     return "timestamp %s is more than %s ms %s the leader's clock (%s); check the record's timestamp and both clocks"
-        .formatted(timestamp, limitMs, where, wallClockMs);
+        .formatted(timestamp, limitMs, direction, wallClockMs);
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.metadata;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.compaction.CompactionSettings;
 import io.tidemark.internal.wire.WireSerializer;
 import java.util.List;
@@ -10,6 +9,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The parsed and validated settings of one topic, which are part of the cluster's metadata.
@@ -90,12 +90,15 @@ public record TopicConfig(
           "segment.ms");
 
   /**
-   * The maximum length of a setting's value. Values are stored verbatim in a batch of the
-   * metadata log, which must fit into one message.
+   * The maximum length of a setting's value. Values are stored verbatim in a batch of the metadata
+   * log, which must fit into one message.
    */
   public static final int MAX_VALUE_LENGTH = 100;
 
-  /** The default settings, which allow a record of 1 MiB plus the overhead of its batch, and keep records forever. */
+  /**
+   * The default settings, which allow a record of 1 MiB plus the overhead of its batch, and keep
+   * records forever.
+   */
   public static final TopicConfig DEFAULT =
       new TopicConfig(
           2, false, 1_048_576 + 4_096, UNLIMITED, UNLIMITED, TimeUnit.HOURS.toMillis(1));
@@ -103,9 +106,11 @@ public record TopicConfig(
   private static final String NO_LIMIT = "unlimited";
 
   private static final Pattern DURATION = Pattern.compile("(\\d{1,19}) ?(ms|s|m|h|d)");
-  
 
-  /** Creates the settings of a topic that keeps the producers' timestamps, and is neither compacted nor tiered. */
+  /**
+   * Creates the settings of a topic that keeps the producers' timestamps, and is neither compacted
+   * nor tiered.
+   */
   public TopicConfig(
       int minInsyncReplicas,
       boolean uncleanLeaderElection,
@@ -119,21 +124,24 @@ public record TopicConfig(
         maxMessageBytes,
         retentionBytes,
         retentionMs,
-        TimestampRules.upTo(timestampAfterMaxMs),
-        /* compaction= */ null, /* tiering= */ null);
+        TimestampRules.withFutureLimit(timestampAfterMaxMs),
+        /* compaction= */ null,
+        /* tiering= */ null);
   }
 
   /**
-   * Parses and validates a topic's settings. Missing settings get their values from {@link #DEFAULT}.
+   * Parses and validates a topic's settings. Missing settings get their values from {@link
+   * #DEFAULT}.
    *
-   * @throws IllegalArgumentException if a setting is unknown or invalid; the message has its name, its value and the allowed values
+   * @throws IllegalArgumentException if a setting is unknown or invalid; the message has its name,
+   *     its value and the allowed values
    */
   public static TopicConfig parse(Map<String, String> configs) {
     TopicConfig parsed = DEFAULT;
     for (Map.Entry<String, String> entry : new TreeMap<>(configs).entrySet()) {
       parsed = parsed.with(entry.getKey(), entry.getValue());
     }
-    CompactionSettings compaction = compactionOf(configs);
+    CompactionSettings compaction = parseCompaction(configs);
     String policy = configs.getOrDefault(CLEANUP_POLICY, "delete");
     boolean deletes = policy.contains("delete");
     return new TopicConfig(
@@ -144,52 +152,57 @@ public record TopicConfig(
         deletes ? parsed.retentionMs : UNLIMITED,
         parsed.timestamps,
         policy.contains("compact") ? compaction : null,
-        tieringOf(configs, policy));
+        parseTiering(configs, policy));
   }
 
   /**
-   * Parses the settings of tiered storage, and returns null if it is disabled. Kafka's default local retention, −2, means "as long as the
-   * topic's retention", so it is treated as no separate local limit.
+   * Parses the settings of tiered storage, and returns null if it is disabled. Kafka's default
+   * local retention, −2, means "as long as the topic's retention", so it is treated as no separate
+   * local limit.
    */
-  private static @Nullable TieredStorageConfig tieringOf(Map<String, String> configs, String policy) {
+  private static @Nullable TieredStorageConfig parseTiering(
+      Map<String, String> configs, String policy) {
     TieredStorageConfig tiering =
         new TieredStorageConfig(
-            Math.max(UNLIMITED, numberIn(configs, LOCAL_RETENTION_BYTES, -2, UNLIMITED)),
-            Math.max(UNLIMITED, numberIn(configs, LOCAL_RETENTION_TIME, -2, UNLIMITED)));
-    boolean enabled = flag(REMOTE_STORAGE, configs.getOrDefault(REMOTE_STORAGE, "false"));
+            Math.max(UNLIMITED, parseLongOrDefault(configs, LOCAL_RETENTION_BYTES, -2, UNLIMITED)),
+            Math.max(UNLIMITED, parseLongOrDefault(configs, LOCAL_RETENTION_TIME, -2, UNLIMITED)));
+    boolean enabled = parseBoolean(REMOTE_STORAGE, configs.getOrDefault(REMOTE_STORAGE, "false"));
     if (enabled && policy.contains("compact")) {
-      throw refused(REMOTE_STORAGE, "true", "false, because the topic is compacted");
+      throw invalidSetting(REMOTE_STORAGE, "true", "false, because the topic is compacted");
     }
     return enabled ? tiering : null;
   }
 
-  private static CompactionSettings compactionOf(Map<String, String> configs) {
+  private static CompactionSettings parseCompaction(Map<String, String> configs) {
     CompactionSettings defaults = CompactionSettings.DEFAULT;
-    long minLag = numberIn(configs, MIN_COMPACTION_LAG, 0, defaults.minLagMs());
+    long minLag = parseLongOrDefault(configs, MIN_COMPACTION_LAG, 0, defaults.minLagMs());
     String ratio = configs.get(MIN_CLEANABLE_DIRTY_RATIO);
     return new CompactionSettings(
-        numberIn(configs, DELETE_RETENTION, 0, defaults.deleteRetentionMs()),
-        ratio == null ? defaults.minCleanableDirtyRatio() : ratio(MIN_CLEANABLE_DIRTY_RATIO, ratio),
+        parseLongOrDefault(configs, DELETE_RETENTION, 0, defaults.deleteRetentionMs()),
+        ratio == null
+            ? defaults.minCleanableDirtyRatio()
+            : parseRatio(MIN_CLEANABLE_DIRTY_RATIO, ratio),
         minLag,
-        numberIn(configs, MAX_COMPACTION_LAG, Math.max(1, minLag), defaults.maxLagMs()));
+        parseLongOrDefault(configs, MAX_COMPACTION_LAG, Math.max(1, minLag), defaults.maxLagMs()));
   }
 
-  private static long numberIn(Map<String, String> configs, String key, long least, long absent) {
+  private static long parseLongOrDefault(
+      Map<String, String> configs, String key, long min, long defaultValue) {
     return configs.containsKey(key)
-        ? number(key, configs.get(key), least, Long.MAX_VALUE, "")
-        : absent;
+        ? parseLong(key, configs.get(key), min, Long.MAX_VALUE, "")
+        : defaultValue;
   }
 
-  private static double ratio(String key, String value) {
+  private static double parseRatio(String key, String value) {
     String allowed = "a number from 0 to 1";
     try {
       double ratio = Double.parseDouble(value);
       if (!(ratio >= 0 && ratio <= 1)) {
-        throw refused(key, value, allowed);
+        throw invalidSetting(key, value, allowed);
       }
       return ratio;
     } catch (NumberFormatException e) {
-      throw refused(key, value, allowed);
+      throw invalidSetting(key, value, allowed);
     }
   }
 
@@ -229,24 +242,25 @@ public record TopicConfig(
   private TopicConfig with(String key, String value) {
     int minInsync = minInsyncReplicas;
     boolean unclean = uncleanLeaderElection;
-    int largest = maxMessageBytes;
-    long bytes = retentionBytes;
-    long ms = retentionMs;
+    int messageLimitBytes = maxMessageBytes;
+    long retainedBytes = retentionBytes;
+    long retainedMs = retentionMs;
     long beforeMax = timestamps.beforeMaxMs();
     long afterMax = timestamps.afterMaxMs();
     boolean logAppendTime = timestamps.logAppendTime();
     switch (key) {
-      case MIN_INSYNC_REPLICAS -> minInsync = (int) number(key, value, 1, Integer.MAX_VALUE, "");
-      case UNCLEAN_LEADER_ELECTION -> unclean = flag(key, value);
-      case MAX_MESSAGE_BYTES -> largest = (int) number(key, value, 0, Integer.MAX_VALUE, "");
-      case RETENTION_BYTES -> bytes = retentionBytes(key, value);
-      case RETENTION_TIME -> ms = duration(key, value);
-      case TIMESTAMP_AFTER_MAX -> afterMax = duration(key, value);
+      case MIN_INSYNC_REPLICAS -> minInsync = (int) parseLong(key, value, 1, Integer.MAX_VALUE, "");
+      case UNCLEAN_LEADER_ELECTION -> unclean = parseBoolean(key, value);
+      case MAX_MESSAGE_BYTES ->
+          messageLimitBytes = (int) parseLong(key, value, 0, Integer.MAX_VALUE, "");
+      case RETENTION_BYTES -> retainedBytes = parseRetentionBytes(key, value);
+      case RETENTION_TIME -> retainedMs = parseDurationMs(key, value);
+      case TIMESTAMP_AFTER_MAX -> afterMax = parseDurationMs(key, value);
       case CLEANUP_POLICY ->
-          oneOf(key, value, "delete", "compact", "compact,delete", "delete,compact", "");
-      case TIMESTAMP_BEFORE_MAX -> beforeMax = duration(key, value);
+          requireOneOf(key, value, "delete", "compact", "compact,delete", "delete,compact", "");
+      case TIMESTAMP_BEFORE_MAX -> beforeMax = parseDurationMs(key, value);
       case TIMESTAMP_TYPE -> {
-        oneOf(key, value, "CreateTime", "LogAppendTime");
+        requireOneOf(key, value, "CreateTime", "LogAppendTime");
         logAppendTime = value.equals("LogAppendTime");
       }
       default -> requireKnown(key, value);
@@ -254,16 +268,17 @@ public record TopicConfig(
     return new TopicConfig(
         minInsync,
         unclean,
-        largest,
-        bytes,
-        ms,
+        messageLimitBytes,
+        retainedBytes,
+        retainedMs,
         new TimestampRules(beforeMax, afterMax, logAppendTime),
-        /* compaction= */ null, /* tiering= */ null);
+        /* compaction= */ null,
+        /* tiering= */ null);
   }
 
   private static void requireKnown(String key, String value) {
     if (!WITHOUT_EFFECT.contains(key) && !COMPACTION.contains(key) && !TIERING.contains(key)) {
-      throw refused(
+      throw invalidSetting(
           "unknown setting " + key,
           value,
           String.join(
@@ -287,75 +302,85 @@ public record TopicConfig(
     }
   }
 
-  private static void oneOf(String key, String value, String... allowed) {
+  private static void requireOneOf(String key, String value, String... allowed) {
     if (!List.of(allowed).contains(value)) {
-      throw refused(key, value, "'" + String.join("' or '", allowed) + "'");
+      throw invalidSetting(key, value, "'" + String.join("' or '", allowed) + "'");
     }
   }
 
-  private static long retentionBytes(String key, String value) {
+  private static long parseRetentionBytes(String key, String value) {
     return value.equals(NO_LIMIT)
         ? UNLIMITED
-        : number(key, value, 0, Long.MAX_VALUE, ", or " + NO_LIMIT);
+        : parseLong(key, value, 0, Long.MAX_VALUE, ", or " + NO_LIMIT);
   }
 
-  private static long duration(String key, String value) {
+  private static long parseDurationMs(String key, String value) {
     if (value.equals(NO_LIMIT)) {
       return UNLIMITED;
     }
     Matcher duration = DURATION.matcher(value);
-    long ms = -1; if (duration.matches()) { ms = unitOf(duration.group(2)).toMillis(Long.parseUnsignedLong(duration.group(1))); }
+    long ms = -1;
+    if (duration.matches()) {
+      ms = unitOf(duration.group(2)).toMillis(Long.parseUnsignedLong(duration.group(1)));
+    }
     if (ms < 0) {
-      throw refused(key, value, "a number from 0, and ms, s, m, h or d; or " + NO_LIMIT);
+      throw invalidSetting(key, value, "a number from 0, and ms, s, m, h or d; or " + NO_LIMIT);
     }
     return ms;
   }
 
-private static TimeUnit unitOf(String symbol) { return switch (symbol) {
-case "ms" -> TimeUnit.MILLISECONDS; case "s" -> TimeUnit.SECONDS; case "m" -> TimeUnit.MINUTES; case "h" -> TimeUnit.HOURS; case "d" -> TimeUnit.DAYS;
-default -> throw new IllegalArgumentException("unknown unit of time " + symbol); }; }
+  private static TimeUnit unitOf(String symbol) {
+    return switch (symbol) {
+      case "ms" -> TimeUnit.MILLISECONDS;
+      case "s" -> TimeUnit.SECONDS;
+      case "m" -> TimeUnit.MINUTES;
+      case "h" -> TimeUnit.HOURS;
+      case "d" -> TimeUnit.DAYS;
+      default -> throw new IllegalArgumentException("unknown unit of time " + symbol);
+    };
+  }
 
-  private static long number(String key, String value, long from, long to, String orElse) {
-    String allowed = "an integer from " + from + " to " + to + orElse;
+  private static long parseLong(
+      String key, String value, long min, long max, String otherAllowedValues) {
+    String allowed = "an integer from " + min + " to " + max + otherAllowedValues;
     try {
       long number = Long.parseLong(value);
-      if (number < from || number > to) {
-        throw refused(key, value, allowed);
+      if (number < min || number > max) {
+        throw invalidSetting(key, value, allowed);
       }
       return number;
     } catch (NumberFormatException e) {
-      throw refused(key, value, allowed);
+      throw invalidSetting(key, value, allowed);
     }
   }
 
-  private static boolean flag(String key, String value) {
+  private static boolean parseBoolean(String key, String value) {
     if ("true".equals(value) || "false".equals(value)) {
       return Boolean.parseBoolean(value);
     }
-    throw refused(key, value, "true or false");
+    throw invalidSetting(key, value, "true or false");
   }
 
-  private static IllegalArgumentException refused(String key, String value, String allowed) {
+  private static IllegalArgumentException invalidSetting(String key, String value, String allowed) {
     return new IllegalArgumentException("%s = %s; allowed: %s".formatted(key, value, allowed));
   }
 
   /**
-   * Returns an error message if {@code max-message-bytes} allows larger batches than the brokers can replicate, and otherwise null. {@link Integer#MAX_VALUE} is accepted, and means that the topic has no limit of its own.
+   * Returns an error message if {@code max-message-bytes} allows larger batches than the brokers
+   * can replicate, and otherwise null. {@link Integer#MAX_VALUE} is accepted, and means that the
+   * topic has no limit of its own.
    *
    * @param configs settings that have already passed {@link #problemOf}
    * @param transportBytes the size of the largest batch that all brokers can replicate
    */
   public static @Nullable String sizeProblemOf(Map<String, String> configs, int transportBytes) {
-    int asked = Integer.parseInt(configs.getOrDefault(MAX_MESSAGE_BYTES, "0"));
-    if (asked <= transportBytes || asked == Integer.MAX_VALUE) {
+    int requestedBytes = Integer.parseInt(configs.getOrDefault(MAX_MESSAGE_BYTES, "0"));
+    if (requestedBytes <= transportBytes || requestedBytes == Integer.MAX_VALUE) {
       return null;
     }
-    long frameSizeMib = (((long) asked + WireSerializer.OVERHEAD_BYTES) >> 20) + 1; return ("%s = %s, but the nodes can replicate batches of at most %s bytes; on all nodes and native clients, set"
+    long frameSizeMib = (((long) requestedBytes + WireSerializer.OVERHEAD_BYTES) >> 20) + 1;
+    return ("%s = %s, but the nodes can replicate batches of at most %s bytes; on all nodes and native clients, set"
             + " akka.remote.artery.advanced.maximum-frame-size to at least %s MiB")
-        .formatted(
-            MAX_MESSAGE_BYTES,
-            asked,
-            transportBytes,
-            frameSizeMib);
+        .formatted(MAX_MESSAGE_BYTES, requestedBytes, transportBytes, frameSizeMib);
   }
 }

@@ -1,11 +1,11 @@
 package io.tidemark.internal.metadata;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.ReplicaCount;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A topic's entry in the cluster's metadata, with its partition count and settings. A topic that is
@@ -40,7 +40,10 @@ public record TopicImage(
         .withConfigs(created.configs());
   }
 
-  /** Returns the topic that the record configures or deletes, or null if it does neither or the topic is unknown. */
+  /**
+   * Returns the topic that the record configures or deletes, or null if it does neither or the
+   * topic is unknown.
+   */
   static @Nullable TopicImage changedBy(MetadataRecord record, Map<UUID, TopicImage> topics) {
     if (record instanceof MetadataRecord.TopicConfigured configured) {
       return topics.get(configured.topicId());
@@ -53,18 +56,27 @@ public record TopicImage(
     return withDefaults(configs);
   }
 
-  /** Returns all settings that the topic would have with the given explicit settings, including its defaults and the maximum compaction lag that {@link StateCompactionLag} derives. */
-  public Map<String, String> withDefaults(Map<String, String> own) {
+  /**
+   * Returns all settings that the topic would have with the given explicit settings, including its
+   * defaults and the maximum compaction lag that {@link StateCompactionLag} derives.
+   */
+  public Map<String, String> withDefaults(Map<String, String> explicitConfigs) {
     Map<String, String> all = new TreeMap<>(defaults);
-    all.putAll(own);
-    StateCompactionLag.raisedMaxMs(name, own, defaults)
+    all.putAll(explicitConfigs);
+    StateCompactionLag.raisedMaxLagMs(name, explicitConfigs, defaults)
         .ifPresent(ms -> all.put(TopicConfig.MAX_COMPACTION_LAG, String.valueOf(ms)));
     return all;
   }
 
-  public TopicImage withConfigs(Map<String, String> own) {
+  public TopicImage withConfigs(Map<String, String> explicitConfigs) {
     return new TopicImage(
-        name, id, partitions, replicas, own, defaults, TopicConfig.parse(withDefaults(own)));
+        name,
+        id,
+        partitions,
+        replicas,
+        explicitConfigs,
+        defaults,
+        TopicConfig.parse(withDefaults(explicitConfigs)));
   }
 
   TopicImage withPartitions(int count) {

@@ -1,8 +1,8 @@
 package io.tidemark.internal.metadata;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.metadata.RestoreState;
 import io.tidemark.internal.record.ProducerIds;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tells a topic's replicas, and the group or transaction coordinators that store their state in the
@@ -13,20 +13,27 @@ import io.tidemark.internal.record.ProducerIds;
  * @param source the running restore, which names the backup that the replicas must download; null
  *     if they have nothing to download
  * @param sealed whether leaders reject writes, because a restore may replace the topic
- * @param kept whether retention, compaction and the expiry of consumer groups are paused. They
- *     could otherwise delete the records of an old backup within seconds of the restore
+ * @param retentionPaused whether retention, compaction and the expiry of consumer groups are
+ *     paused. They could otherwise delete the records of an old backup within seconds of the
+ *     restore
  */
 public record TopicRestoreState(
-    @Nullable RestoreState source, boolean sealed, boolean kept, long fencedBelow) {
+    @Nullable RestoreState source, boolean sealed, boolean retentionPaused, long fencedBelow) {
 
-  public static final TopicRestoreState NONE = new TopicRestoreState(/* source= */ null, /* sealed= */ false, /* kept= */ false, /* fencedBelow= */ 0);
+  public static final TopicRestoreState NONE =
+      new TopicRestoreState(
+          /* source= */ null,
+          /* sealed= */ false,
+          /* retentionPaused= */ false,
+          /* fencedBelow= */ 0);
 
-  public static final String FENCED =
+  public static final String FENCED_MESSAGE =
       "the cluster was restored from a backup since this producer began; create a new producer";
 
   /**
-   * Returns whether the producer must be rejected because it got its ID before the restore. Such a producer may be ahead of the backup, and
-   * could commit a transaction whose earlier batches are lost.
+   * Returns whether the producer must be rejected because it got its ID before the restore. Such a
+   * producer may be ahead of the backup, and could commit a transaction whose earlier batches are
+   * lost.
    */
   public boolean fences(long producerId) {
     return producerId >= 0 && ProducerIds.of(ProducerIds.NO_PRINCIPAL, producerId) < fencedBelow;

@@ -1,12 +1,11 @@
 package io.tidemark.internal.quorum;
 
-import org.jspecify.annotations.Nullable;
-import static java.util.Objects.requireNonNull;
 import static io.tidemark.internal.invariant.Invariant.LEADER_NEEDS_MAJORITY_OF_VOTES;
 import static io.tidemark.internal.invariant.Invariant.ONE_VOTE_PER_EPOCH;
 import static io.tidemark.internal.invariant.Invariant.QUORUM_EPOCH_NEVER_DECREASES;
 import static io.tidemark.internal.invariant.Invariant.VOTE_IS_DURABLE_BEFORE_IT_IS_SENT;
 import static io.tidemark.internal.invariant.Invariant.VOTE_NEEDS_UP_TO_DATE_LOG;
+import static java.util.Objects.requireNonNull;
 
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.LogEvent.QuorumVote;
@@ -20,6 +19,7 @@ import java.util.HashSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks a quorum member's part in elections, so that a bug cannot produce two leaders in one
@@ -30,7 +30,7 @@ final class ElectionInvariants {
   /** A request for this member's vote, with the member's state when the request was processed. */
   private record Candidacy(VoteRequest request, QuorumVote vote, int lastEpoch, long endOffset) {}
 
-  private final QuorumMember me;
+  private final QuorumMember member;
 
   /** The members that have voted for this member in the current epoch. */
   private final Set<Integer> supporters = new HashSet<>();
@@ -38,11 +38,14 @@ final class ElectionInvariants {
   private QuorumVote previousVote = QuorumVote.NONE;
   private boolean wasLeader;
 
-  /** The latest vote request, or null before the first. Further requests are queued until the response to this one is sent. */
+  /**
+   * The latest vote request, or null before the first. Further requests are queued until the
+   * response to this one is sent.
+   */
   private @Nullable Candidacy candidacy;
 
-  ElectionInvariants(QuorumMember me) {
-    this.me = me;
+  ElectionInvariants(QuorumMember member) {
+    this.member = member;
   }
 
   /** Records the vote requests and the granted votes among the inputs, for the later checks. */
@@ -52,19 +55,22 @@ final class ElectionInvariants {
       previousVote = log.vote();
       supporters.clear();
     }
-    if (input instanceof QuorumInput.VoteArrived arrived) {
+    if (input instanceof QuorumInput.VoteRequestReceived arrived) {
       // An append in flight may extend the log before the response, but is never acknowledged.
       candidacy = new Candidacy(arrived.request(), previousVote, log.lastEpoch(), log.endOffset());
     }
-    if (input instanceof QuorumInput.VoteAnswered answered) {
-      VoteResponse response = answered.response();
+    if (input instanceof QuorumInput.VoteResponseReceived received) {
+      VoteResponse response = received.response();
       if (response.granted() && !response.preVote() && response.epoch() == previousVote.epoch()) {
         supporters.add(response.voter());
       }
     }
   }
 
-  /** Checks that the epoch has not decreased, that the vote has not changed within an epoch, and that a new leader was elected by a majority. */
+  /**
+   * Checks that the epoch has not decreased, that the vote has not changed within an epoch, and
+   * that a new leader was elected by a majority.
+   */
   void checkState(QuorumVote vote, boolean isLeader, LogState log) {
     QUORUM_EPOCH_NEVER_DECREASES.check(
         vote.epoch() >= previousVote.epoch(), "from %s to %s", previousVote, vote);
@@ -72,7 +78,7 @@ final class ElectionInvariants {
       supporters.clear();
     } else if (previousVote.votedFor() != RoleTransitions.NO_NODE) {
       ONE_VOTE_PER_EPOCH.check(
-          isFor(vote, previousVote.votedFor(), previousVote.votedDirectory()),
+          isVoteFor(vote, previousVote.votedFor(), previousVote.votedDirectory()),
           "%s is replaced by %s",
           previousVote,
           vote);
@@ -92,12 +98,13 @@ final class ElectionInvariants {
 
   /** Checks an outgoing vote or vote request against the durable log. Other effects are ignored. */
   void checkEffect(QuorumEffect effect, LogState log) {
-    if (effect instanceof QuorumEffect.AnswerVote answer && answer.response().granted()) {
-      checkGrant(requireNonNull(candidacy, "a vote is granted only on request"), answer.response(), log);
+    if (effect instanceof QuorumEffect.RespondToVote respond && respond.response().granted()) {
+      checkGrant(
+          requireNonNull(candidacy, "a vote is granted only on request"), respond.response(), log);
     }
-    if (effect instanceof QuorumEffect.SendVote send && !send.request().preVote()) {
+    if (effect instanceof QuorumEffect.SendVoteRequest send && !send.request().preVote()) {
       VoteRequest request = send.request();
-      checkDurable(request, log);
+      checkVoteIsDurable(request, log);
       VOTE_NEEDS_UP_TO_DATE_LOG.check(
           request.lastEpoch() == log.lastEpoch() && request.endOffset() == log.endOffset(),
           "sending %s, but the log ends in epoch %s at offset %s",
@@ -124,35 +131,36 @@ final class ElectionInvariants {
     }
     // The directory that this member has replaced may already have voted in this epoch.
     ONE_VOTE_PER_EPOCH.check(
-        me.directoryId().equals(request.voterDirectory()),
+        member.directoryId().equals(request.voterDirectory()),
         "granting %s with directory %s",
         request,
-        me.directoryId());
+        member.directoryId());
     QuorumVote before = candidacy.vote();
     ONE_VOTE_PER_EPOCH.check(
         request.epoch() > before.epoch() || before.leaderId() == RoleTransitions.NO_NODE,
         "granting %s, but the epoch already has a leader: %s",
         request,
         before);
-    checkDurable(request, log);
+    checkVoteIsDurable(request, log);
   }
 
-  private static void checkDurable(VoteRequest request, LogState log) {
+  private static void checkVoteIsDurable(VoteRequest request, LogState log) {
     QuorumVote stored = log.vote();
     VOTE_IS_DURABLE_BEFORE_IT_IS_SENT.check(
         stored.epoch() == request.epoch()
-            && isFor(stored, request.candidateId(), request.candidateDirectory()),
+            && isVoteFor(stored, request.candidateId(), request.candidateDirectory()),
         "voting for %s, but the disk has %s",
         request,
         stored);
   }
 
   private boolean hasVotedForMe(Voter voter) {
-    boolean isMe = voter.id() == me.self() && voter.directoryId().equals(me.directoryId());
+    boolean isMe =
+        voter.id() == member.brokerId() && voter.directoryId().equals(member.directoryId());
     return isMe || supporters.contains(voter.id());
   }
 
-  private static boolean isFor(QuorumVote vote, int candidate, @Nullable UUID directory) {
+  private static boolean isVoteFor(QuorumVote vote, int candidate, @Nullable UUID directory) {
     return vote.votedFor() == candidate && Objects.equals(vote.votedDirectory(), directory);
   }
 }

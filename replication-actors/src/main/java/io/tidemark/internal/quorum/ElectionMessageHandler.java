@@ -40,14 +40,14 @@ final class ElectionMessageHandler {
    * Voters that see the leader die stagger their candidacies over the election timeout divided by
    * this value, to avoid a split vote.
    */
-  private static final int SUSPICION_SPREAD = 5;
+  private static final int STAGGER_DIVISOR = 5;
 
-  private final QuorumMember me;
+  private final QuorumMember member;
   private final QuorumSettings settings;
   private final RoleTransitions roles;
 
-  ElectionMessageHandler(QuorumMember me, QuorumSettings settings, RoleTransitions roles) {
-    this.me = me;
+  ElectionMessageHandler(QuorumMember member, QuorumSettings settings, RoleTransitions roles) {
+    this.member = member;
     this.settings = settings;
     this.roles = roles;
   }
@@ -56,10 +56,10 @@ final class ElectionMessageHandler {
    * Handles a request for a vote or pre-vote, with the checks in the order of
    * docs/internals/protocol.md. A pre-vote does not change this member's election state.
    */
-  void voteArrived(long token, VoteRequest request, QuorumStep step) {
+  void handleVoteRequest(long token, VoteRequest request, QuorumStep step) {
     if (!isAddressedToMe(request)) {
       reject(token, request, ErrorCode.INCONSISTENT_VOTER_SET, step);
-    } else if (!roles.isReachable(request.epoch(), step)
+    } else if (!roles.checkEpochPlausible(request.epoch(), step)
         || EpochLimits.isDamaged(roles.log())) {
       reject(token, request, ErrorCode.INVALID_REQUEST, step);
     } else if (request.epoch() < roles.epoch()) {
@@ -68,10 +68,12 @@ final class ElectionMessageHandler {
       // Deny the pre-vote while the leader works, so that one member with a bad connection cannot
       // force an election.
       boolean hasLiveLeader =
-          roles.state() == LEADER || (roles.state() == FOLLOWER && roles.requireFollowerRole().trustsLeader());
-      answer(token, request, ErrorCode.NONE, !hasLiveLeader && isUpToDate(request), step);
+          roles.state() == LEADER
+              || (roles.state() == FOLLOWER && roles.requireFollowerRole().hasLiveLeader());
+      respond(
+          token, request, ErrorCode.NONE, !hasLiveLeader && isCandidateLogUpToDate(request), step);
     } else {
-      vote(token, request, step);
+      decideVote(token, request, step);
     }
   }
 
@@ -83,62 +85,76 @@ final class ElectionMessageHandler {
    */
   private boolean isAddressedToMe(VoteRequest request) {
     return roles.state() != FORMING
-        && request.voter() == me.self()
-        && me.directoryId().equals(request.voterDirectory());
+        && request.voter() == member.brokerId()
+        && member.directoryId().equals(request.voterDirectory());
   }
 
-  /** Grants or denies a binding vote. If that changes this member's epoch or vote, the response is sent only when the change is durable. */
-  private void vote(long token, VoteRequest request, QuorumStep step) {
-    QuorumVote own = roles.voteStore.vote();
-    boolean isNewerEpoch = request.epoch() > own.epoch();
+  /**
+   * Grants or denies a binding vote. If that changes this member's epoch or vote, the response is
+   * sent only when the change is durable.
+   */
+  private void decideVote(long token, VoteRequest request, QuorumStep step) {
+    QuorumVote currentVote = roles.voteStore.vote();
+    boolean isNewerEpoch = request.epoch() > currentVote.epoch();
     boolean isRepeatedRequest =
         !isNewerEpoch
-            && own.votedFor() == request.candidateId()
-            && request.candidateDirectory().equals(own.votedDirectory());
-    boolean isVoteAvailable = isNewerEpoch || isRepeatedRequest || own.votedFor() == NO_NODE;
-    boolean leaderless = isNewerEpoch || own.leaderId() == NO_NODE;
-    boolean granted = isVoteAvailable && leaderless && isUpToDate(request);
+            && currentVote.votedFor() == request.candidateId()
+            && request.candidateDirectory().equals(currentVote.votedDirectory());
+    boolean isVoteAvailable =
+        isNewerEpoch || isRepeatedRequest || currentVote.votedFor() == NO_NODE;
+    boolean leaderless = isNewerEpoch || currentVote.leaderId() == NO_NODE;
+    boolean granted = isVoteAvailable && leaderless && isCandidateLogUpToDate(request);
     if (!isNewerEpoch && (isRepeatedRequest || !granted)) {
-      answer(token, request, ErrorCode.NONE, granted, step);
+      respond(token, request, ErrorCode.NONE, granted, step);
       return;
     }
-    QuorumVote promise;
+    QuorumVote newVote;
     if (granted) {
-      promise = new QuorumVote(request.epoch(), NO_NODE, request.candidateId(), request.candidateDirectory());
+      newVote =
+          new QuorumVote(
+              request.epoch(), NO_NODE, request.candidateId(), request.candidateDirectory());
     } else {
-      promise = RoleTransitions.inEpoch(request.epoch());
+      newVote = RoleTransitions.noVoteInEpoch(request.epoch());
     }
-    long standAt = roles.electionDeadline(step);
+    long electionDeadlineNanos = roles.electionDeadline(step);
     if (!granted && roles.state() == UNATTACHED) {
       // Keep the earlier election deadline. Otherwise a candidate whose log is too short could keep
       // postponing the candidacy of a member that can win.
-      standAt = Math.min(standAt, roles.deadlineNanos());
+      electionDeadlineNanos = Math.min(electionDeadlineNanos, roles.deadlineNanos());
     }
-    roles.unattached(
-        promise, standAt, step, then -> answer(token, request, ErrorCode.NONE, granted, then));
+    roles.becomeUnattached(
+        newVote,
+        electionDeadlineNanos,
+        step,
+        durableStep -> respond(token, request, ErrorCode.NONE, granted, durableStep));
   }
 
   /**
    * Returns whether the candidate's log is at least as up to date as this member's, which ensures
    * that a leader has all committed records (Raft §5.4.1).
    */
-  private boolean isUpToDate(VoteRequest request) {
+  private boolean isCandidateLogUpToDate(VoteRequest request) {
     LogState log = roles.log();
     return request.lastEpoch() > log.lastEpoch()
         || (request.lastEpoch() == log.lastEpoch() && request.endOffset() >= log.endOffset());
   }
 
   private void reject(long token, VoteRequest request, ErrorCode error, QuorumStep step) {
-    answer(token, request, error, /* granted= */ false, step);
+    respond(token, request, error, /* granted= */ false, step);
   }
 
-  private void answer(
+  private void respond(
       long token, VoteRequest request, ErrorCode error, boolean granted, QuorumStep step) {
     step.add(
-        new QuorumEffect.AnswerVote(
+        new QuorumEffect.RespondToVote(
             token,
             new VoteResponse(
-                error, me.self(), roles.epoch(), roles.leaderId(), granted, request.preVote())));
+                error,
+                member.brokerId(),
+                roles.epoch(),
+                roles.leaderId(),
+                granted,
+                request.preVote())));
   }
 
   /**
@@ -146,60 +162,69 @@ final class ElectionMessageHandler {
    * ignored. That member may still trust a dead leader, and following its response could keep this
    * member from ever standing for election.
    */
-  void voteAnswered(VoteResponse response, QuorumStep step) {
-    boolean asked =
+  void handleVoteResponse(VoteResponse response, QuorumStep step) {
+    boolean isForCurrentElection =
         response.preVote()
             ? roles.state() == PROSPECTIVE
             : roles.state() == CANDIDATE && response.epoch() >= roles.epoch();
-    boolean stands = roles.state() == PROSPECTIVE || roles.state() == CANDIDATE;
-    if (!asked && stands && response.granted() && !response.preVote()) {
-      roles.voteWasLate();
+    boolean isCampaigning = roles.state() == PROSPECTIVE || roles.state() == CANDIDATE;
+    if (!isForCurrentElection && isCampaigning && response.granted() && !response.preVote()) {
+      roles.recordLateVote();
     }
-    if (!asked || response.error() == ErrorCode.INCONSISTENT_VOTER_SET) {
+    if (!isForCurrentElection || response.error() == ErrorCode.INCONSISTENT_VOTER_SET) {
       return;
     }
     VoteTally tally = roles.requireTally();
-    if (!tally.answered(response.voter())) {
+    if (!tally.recordResponse(response.voter())) {
       return;
     }
-    if (!response.granted() && observeEpoch(response.epoch(), response.leaderId(), step)) {
+    if (!response.granted() && maybeAdoptEpoch(response.epoch(), response.leaderId(), step)) {
       // The voter knows a leader or a newer epoch, so this election is over.
       return;
     }
     if (response.granted() && response.epoch() <= roles.epoch()) {
-      tally.grant(response.voter());
+      tally.recordGrantedVote(response.voter());
     }
     // This member has a higher epoch than the live leader, so it cannot follow that leader. It
     // must force the quorum into a newer epoch.
-    boolean stranded =
+    boolean isAheadOfLeader =
         !response.granted() && response.leaderId() != NO_NODE && response.epoch() < roles.epoch();
-    if (roles.state() == PROSPECTIVE && (stranded || tally.isWon())) {
-      roles.candidate(step);
+    if (roles.state() == PROSPECTIVE && (isAheadOfLeader || tally.isWon())) {
+      roles.becomeCandidate(step);
     } else if (roles.state() == CANDIDATE && tally.isWon()) {
-      roles.lead(step);
+      roles.becomeLeader(step);
     }
   }
 
-  /** Adopts the epoch and leader that a message names if they are new to this member, and returns whether it did so. An observer ignores epochs without a leader. Such an epoch may belong to a single voter that never gets a majority, and would separate the observer from the real leader. */
-  boolean observeEpoch(int epoch, int leader, QuorumStep step) {
-    boolean known = leader != NO_NODE && leader != me.self();
-    if (roles.state() == FORMING || epoch < roles.epoch() || !roles.isReachable(epoch, step)) {
+  /**
+   * Adopts the epoch and leader that a message names if they are new to this member, and returns
+   * whether it did so. An observer ignores epochs without a leader. Such an epoch may belong to a
+   * single voter that never gets a majority, and would separate the observer from the real leader.
+   */
+  boolean maybeAdoptEpoch(int epoch, int leader, QuorumStep step) {
+    boolean namesOtherLeader = leader != NO_NODE && leader != member.brokerId();
+    if (roles.state() == FORMING
+        || epoch < roles.epoch()
+        || !roles.checkEpochPlausible(epoch, step)) {
       return false;
     }
     if (epoch > roles.epoch()) {
-      boolean stands = roles.mayBeElected();
-      if (known) {
-        roles.follow(epoch, leader, step);
-      } else if (stands) {
-        roles.unattached(
-            RoleTransitions.inEpoch(epoch), roles.electionDeadline(step), step, then -> {});
+      boolean mayBeElected = roles.mayBeElected();
+      if (namesOtherLeader) {
+        roles.becomeFollower(epoch, leader, step);
+      } else if (mayBeElected) {
+        roles.becomeUnattached(
+            RoleTransitions.noVoteInEpoch(epoch),
+            roles.electionDeadline(step),
+            step,
+            durableStep -> {});
       }
-      return known || stands;
+      return namesOtherLeader || mayBeElected;
     }
-    boolean seeking =
+    boolean isLeaderless =
         roles.state() == UNATTACHED || roles.state() == PROSPECTIVE || roles.state() == CANDIDATE;
-    if (known && seeking) {
-      roles.follow(epoch, leader, step);
+    if (namesOtherLeader && isLeaderless) {
+      roles.becomeFollower(epoch, leader, step);
       return true;
     }
     return false;
@@ -209,16 +234,16 @@ final class ElectionMessageHandler {
    * Makes a leader of an older epoch stand for election again. This member can never follow it, and
    * a removed voter cannot start a newer epoch itself.
    */
-  void endOlderEpoch(HelloResponse response, QuorumStep step) {
+  void maybeEndOlderEpoch(HelloResponse response, QuorumStep step) {
     if (response.epoch() >= roles.epoch()
         || roles.leaderId() != NO_NODE
         || EpochLimits.isDamaged(roles.log())) {
       return;
     }
     for (Voter voter : response.voters()) {
-      if (voter.id() == response.leaderId() && voter.id() != me.self()) {
+      if (voter.id() == response.leaderId() && voter.id() != member.brokerId()) {
         step.add(
-            new QuorumEffect.SendEnd(
+            new QuorumEffect.SendEndEpoch(
                 voter.id(),
                 new EndQuorumEpoch(
                     roles.epoch(),
@@ -230,10 +255,13 @@ final class ElectionMessageHandler {
     }
   }
 
-  /** Follows a newly elected leader, unless its announcement is outdated or is addressed to an earlier data directory of this node. */
-  void beginArrived(BeginQuorumEpoch message, QuorumStep step) {
-    if (me.directoryId().equals(message.voterDirectory())) {
-      observeEpoch(message.epoch(), message.leaderId(), step);
+  /**
+   * Follows a newly elected leader, unless its announcement is outdated or is addressed to an
+   * earlier data directory of this node.
+   */
+  void handleBeginQuorumEpoch(BeginQuorumEpoch message, QuorumStep step) {
+    if (member.directoryId().equals(message.voterDirectory())) {
+      maybeAdoptEpoch(message.epoch(), message.leaderId(), step);
     }
   }
 
@@ -241,27 +269,32 @@ final class ElectionMessageHandler {
    * Handles a leader's resignation. Its preferred successor stands for election at once, and each
    * further successor waits longer, to avoid a split vote.
    */
-  void endArrived(EndQuorumEpoch message, QuorumStep step) {
+  void handleEndQuorumEpoch(EndQuorumEpoch message, QuorumStep step) {
     if (roles.state() == FORMING
-        || !me.directoryId().equals(message.voterDirectory())
+        || !member.directoryId().equals(message.voterDirectory())
         || message.epoch() < roles.epoch()
-        || !roles.isReachable(message.epoch(), step)) {
+        || !roles.checkEpochPlausible(message.epoch(), step)) {
       return;
     }
     // A member that ends an outdated epoch sends this message to the leader, and names no leader.
-    int resigned = message.leaderId() == NO_NODE ? me.self() : message.leaderId();
+    int resignedLeaderId = message.leaderId() == NO_NODE ? member.brokerId() : message.leaderId();
     if (roles.state() != LEADER || message.epoch() > roles.epoch()) {
-      roles.reasons.leaderResigned(resigned, message.cause());
+      roles.electionReasons.recordResignation(resignedLeaderId, message.cause());
     }
-    int turn = message.successors().indexOf(me.self());
-    long standAt =
-        turn < 0
+    int successorRank = message.successors().indexOf(member.brokerId());
+    long electionDeadlineNanos =
+        successorRank < 0
             ? roles.electionDeadline(step)
-            : step.now() + turn * settings.electionTimeoutNanos() / 2;
+            : step.now() + successorRank * settings.electionTimeoutNanos() / 2;
     if (message.epoch() > roles.epoch() && roles.mayBeElected()) {
-      roles.unattached(RoleTransitions.inEpoch(message.epoch()), standAt, step, then -> {});
-    } else if (roles.state() == FOLLOWER && roles.requireFollowerRole().leader() == message.leaderId()) {
-      roles.requireFollowerRole().suspect(standAt);
+      roles.becomeUnattached(
+          RoleTransitions.noVoteInEpoch(message.epoch()),
+          electionDeadlineNanos,
+          step,
+          durableStep -> {});
+    } else if (roles.state() == FOLLOWER
+        && roles.requireFollowerRole().leaderId() == message.leaderId()) {
+      roles.requireFollowerRole().suspectLeader(electionDeadlineNanos);
     }
   }
 
@@ -269,13 +302,17 @@ final class ElectionMessageHandler {
    * Handles a report that a voter's process has died. If that voter is the leader, this member
    * starts a pre-vote early, which also guards against a false report.
    */
-  void suspected(int voter, QuorumStep step) {
+  void handleVoterSuspected(int voter, QuorumStep step) {
     if (roles.leaderRole() != null) {
-      roles.leaderRole().suspected(voter);
-    } else if (roles.state() == FOLLOWER && roles.requireFollowerRole().leader() == voter) {
-      roles.reasons.leaderLost(new ElectionReason.ConnectionRefused(voter));
-      long spread = settings.electionTimeoutNanos() / SUSPICION_SPREAD;
-      roles.requireFollowerRole().suspect(step.now() + roles.voters().turnOf(me.self(), spread, step));
+      roles.leaderRole().suspectVoter(voter);
+    } else if (roles.state() == FOLLOWER && roles.requireFollowerRole().leaderId() == voter) {
+      roles.electionReasons.recordLeaderLost(new ElectionReason.ConnectionRefused(voter));
+      long staggerRangeNanos = settings.electionTimeoutNanos() / STAGGER_DIVISOR;
+      roles
+          .requireFollowerRole()
+          .suspectLeader(
+              step.now()
+                  + roles.voters().electionDelayNanos(member.brokerId(), staggerRangeNanos, step));
     }
   }
 }

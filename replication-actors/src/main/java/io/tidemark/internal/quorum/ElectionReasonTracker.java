@@ -1,8 +1,8 @@
 package io.tidemark.internal.quorum;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.controller.QuorumMessage.ResignationCause;
 import io.tidemark.internal.quorum.model.ElectionReason;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers why a quorum member lost its last leader, until it has a leader again. An election can
@@ -13,24 +13,24 @@ final class ElectionReasonTracker {
   /** Why the last leader was lost, or null while this member has no sign that it is lost. */
   private @Nullable ElectionReason reason = new ElectionReason.Startup();
 
-  void leaderLost(ElectionReason sign) {
+  void recordLeaderLost(ElectionReason cause) {
     if (reason == null) {
-      reason = sign;
+      reason = cause;
     }
   }
 
-  void leaderResigned(int leaderId, ResignationCause cause) {
+  void recordResignation(int leaderId, ResignationCause cause) {
     reason = new ElectionReason.LeaderResigned(leaderId, cause);
   }
 
-  void leaderFound() {
+  void recordLeaderFound() {
     reason = null;
   }
 
   /** Returns the reason for the election that this member has won, and forgets it. */
-  ElectionReason won() {
+  ElectionReason getAndClear() {
     ElectionReason result = reason == null ? new ElectionReason.NewerEpoch() : reason;
-    leaderFound();
+    recordLeaderFound();
     return result;
   }
 }

@@ -15,7 +15,7 @@ public final class EpochLimits {
    * Maximum increase of a member's epoch by one message. With one election per second, it takes
    * half a year to get this far.
    */
-  static final int MAX_LEAP = 1 << 24;
+  static final int MAX_INCREASE = 1 << 24;
 
   /**
    * Maximum distance between a member's epoch and the epoch of its log. It is reached only after
@@ -31,9 +31,11 @@ public final class EpochLimits {
 
   private EpochLimits() {}
 
-  /** Returns whether elections can have raised the epoch from {@code from} to {@code epoch}. */
-  static boolean isReachable(int from, int epoch) {
-    return (long) epoch - from <= MAX_LEAP;
+  /**
+   * Returns whether elections can have raised the epoch from {@code currentEpoch} to {@code epoch}.
+   */
+  static boolean isPlausible(int currentEpoch, int epoch) {
+    return (long) epoch - currentEpoch <= MAX_INCREASE;
   }
 
   /**
@@ -41,15 +43,19 @@ public final class EpochLimits {
    * not vote.
    */
   public static boolean isDamaged(LogState log) {
-    return (long) log.vote().epoch() - lastOf(log) > MAX_ABOVE_LOG;
+    return (long) log.vote().epoch() - lastEpochOf(log) > MAX_ABOVE_LOG;
   }
 
-  /** Returns the epoch that replaces a member's corrupt stored epoch. It is above every epoch in which the member has voted, so that the member never votes twice in an epoch, but low enough for the other voters to accept it. */
-  public static int repaired(LogState log) {
-    return lastOf(log) + REPAIRED_ABOVE_LOG;
+  /**
+   * Returns the epoch that replaces a member's corrupt stored epoch. It is above every epoch in
+   * which the member has voted, so that the member never votes twice in an epoch, but low enough
+   * for the other voters to accept it.
+   */
+  public static int repairedEpoch(LogState log) {
+    return lastEpochOf(log) + REPAIRED_ABOVE_LOG;
   }
 
-  private static int lastOf(LogState log) {
+  private static int lastEpochOf(LogState log) {
     return Math.max(0, log.lastEpoch());
   }
 }

@@ -1,8 +1,8 @@
 package io.tidemark.internal.quorum;
 
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.QuorumLogSnapshot;
@@ -25,6 +25,7 @@ import io.tidemark.internal.retry.RetryState;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Fetches metadata from the controller quorum's leader straight into memory while this node's copy
@@ -56,28 +57,30 @@ final class FallbackMetadataFetcher {
   private final QuorumSettings settings;
   private final RoleTransitions roles;
 
-  /** The offset below which the node has all committed records. Nothing is fetched while it is 0. */
-  private long offset;
+  /**
+   * The offset below which the node has all committed records. Nothing is fetched while it is 0.
+   */
+  private long fetchOffset;
 
   /**
    * Whether this node has led or fetched successfully since it started. Until then, its directory
    * may be an outdated copy, which must not receive metadata.
    */
-  private boolean accepted;
+  private boolean wasAcceptedByQuorum;
 
   private boolean active;
   private boolean backingOff;
   private int targetVoter = RoleTransitions.NO_NODE;
-  private int leader = RoleTransitions.NO_NODE;
+  private int leaderId = RoleTransitions.NO_NODE;
   private int epoch;
-  private final RequestIdGenerator ids = new RequestIdGenerator(FIRST_REQUEST_ID);
-  private final RetryState fetching = new RetryState(ids);
+  private final RequestIdGenerator requestIds = new RequestIdGenerator(FIRST_REQUEST_ID);
+  private final RetryState fetchRetry = new RetryState(requestIds);
 
   /**
    * When the current fetch was first sent. A response to any of its retries is accepted, because
    * committed records are the same on all voters.
    */
-  private long askedAt;
+  private long firstSentNanos;
 
   /**
    * Multiplies the request timeout. It doubles with each late response, so that a slow leader is
@@ -86,7 +89,7 @@ final class FallbackMetadataFetcher {
   private int timeoutFactor = 1;
 
   /** The snapshot download in progress; null unless the leader has deleted the next records. */
-  private @Nullable SnapshotFetcher snapshot;
+  private @Nullable SnapshotFetcher snapshotFetcher;
 
   FallbackMetadataFetcher(int self, QuorumSettings settings, RoleTransitions roles) {
     this.self = self;
@@ -94,18 +97,24 @@ final class FallbackMetadataFetcher {
     this.roles = roles;
   }
 
-  static boolean isOwn(long requestId) {
+  static boolean ownsRequestId(long requestId) {
     return requestId >= FIRST_REQUEST_ID;
   }
 
-  /** Records that the node has applied the metadata below this offset, so that it is not fetched again. */
-  void applied(long endOffset) {
-    offset = Math.max(offset, endOffset);
+  /**
+   * Records that the node has applied the metadata below this offset, so that it is not fetched
+   * again.
+   */
+  void recordAppliedOffset(long endOffset) {
+    fetchOffset = Math.max(fetchOffset, endOffset);
   }
 
-  /** Returns the leader from which metadata is being fetched, or −1 while the fallback is inactive or is looking for the leader. */
-  int leader() {
-    return leader;
+  /**
+   * Returns the leader from which metadata is being fetched, or −1 while the fallback is inactive
+   * or is looking for the leader.
+   */
+  int leaderId() {
+    return leaderId;
   }
 
   int epoch() {
@@ -118,51 +127,54 @@ final class FallbackMetadataFetcher {
    *
    * @param knownLeader the leader that the node knows, in {@code knownEpoch}
    */
-  void step(int knownLeader, int knownEpoch, QuorumStep step) {
+  void poll(int knownLeader, int knownEpoch, QuorumStep step) {
     QuorumFollower follower = roles.followerRole();
-    if (roles.leaderRole() != null || (follower != null && follower.trustsLeader())) {
-      accepted = true;
+    if (roles.leaderRole() != null || (follower != null && follower.hasLiveLeader())) {
+      wasAcceptedByQuorum = true;
     }
     boolean isBehind =
-        roles.voteStore.isPending() || roles.highWatermark() < offset || roles.epoch() < epoch;
-    boolean isNeeded = mayRead() && (step.now() >= neededAt() || (active && isBehind));
+        roles.voteStore.isPending() || roles.highWatermark() < fetchOffset || roles.epoch() < epoch;
+    boolean isNeeded = mayFetch() && (step.now() >= activationTimeNanos() || (active && isBehind));
     if (!isNeeded) {
       active = false;
-      leader = RoleTransitions.NO_NODE;
-      snapshot = null;
-      fetching.end(NEVER);
+      leaderId = RoleTransitions.NO_NODE;
+      snapshotFetcher = null;
+      fetchRetry.complete(NEVER);
     } else if (!active) {
       active = true;
       timeoutFactor = 1;
-      leader = knownLeader == self ? RoleTransitions.NO_NODE : knownLeader;
-      epoch = leader == RoleTransitions.NO_NODE ? 0 : knownEpoch;
-      targetVoter = leader == RoleTransitions.NO_NODE ? nextVoter() : leader;
-      fetch(step);
-    } else if (fetching.isDue(step.now())) {
+      leaderId = knownLeader == self ? RoleTransitions.NO_NODE : knownLeader;
+      epoch = leaderId == RoleTransitions.NO_NODE ? 0 : knownEpoch;
+      targetVoter = leaderId == RoleTransitions.NO_NODE ? nextVoter() : leaderId;
+      sendFetch(step);
+    } else if (fetchRetry.isDue(step.now())) {
       if (!backingOff) {
         // The request has timed out, so try the next voter.
-        leader = RoleTransitions.NO_NODE;
+        leaderId = RoleTransitions.NO_NODE;
         targetVoter = nextVoter();
       }
-      fetch(step);
+      sendFetch(step);
     }
   }
 
-  private boolean mayRead() {
-    return accepted
-        && offset > 0
+  private boolean mayFetch() {
+    return wasAcceptedByQuorum
+        && fetchOffset > 0
         && roles.leaderRole() == null
         && roles.state() != QuorumState.STOPPED
         && !roles.voters().without(self).isEmpty();
   }
 
-  /** Returns when the fallback must start: at once if the log has failed, and otherwise when the current write has lasted a quarter of the fetch timeout. */
-  private long neededAt() {
+  /**
+   * Returns when the fallback must start: at once if the log has failed, and otherwise when the
+   * current write has lasted a quarter of the fetch timeout.
+   */
+  private long activationTimeNanos() {
     LogWriter writer = roles.voteStore.writer();
     if (roles.state() == QuorumState.FAILED) {
       return 0;
     }
-    return writer.isBusy() ? writer.startedAt() + settings.fetchTimeoutNanos() / 4 : NEVER;
+    return writer.isBusy() ? writer.writeStartNanos() + settings.fetchTimeoutNanos() / 4 : NEVER;
   }
 
   private int nextVoter() {
@@ -172,83 +184,93 @@ final class FallbackMetadataFetcher {
         : others.get((others.indexOf(targetVoter) + 1) % others.size());
   }
 
-  private void fetch(QuorumStep step) {
+  private void sendFetch(QuorumStep step) {
     FetchRequest request =
-        FetchRequest.reader(
-            PartitionId.METADATA, -1, offset, settings.fetchMaxWaitMs(), settings.fetchMaxBytes());
-    long id = await(step);
+        FetchRequest.forConsumer(
+            PartitionId.METADATA,
+            -1,
+            fetchOffset,
+            settings.fetchMaxWaitMs(),
+            settings.fetchMaxBytes());
+    long id = startRequestTimeout(step);
     step.replicate(out -> out.add(new Send(id, targetVoter, request)));
   }
 
   /** Starts the timeout of the request that is being sent, and returns the ID for a fetch. */
-  private long await(QuorumStep step) {
-    if (!fetching.isOpen()) {
-      askedAt = step.now();
+  private long startRequestTimeout(QuorumStep step) {
+    if (!fetchRetry.isOpen()) {
+      firstSentNanos = step.now();
     }
     backingOff = false;
-    return fetching.send(step.now() + timeoutFactor * timeoutNanos());
+    return fetchRetry.beginAttempt(step.now() + timeoutFactor * timeoutNanos());
   }
 
   private long timeoutNanos() {
     return MILLISECONDS.toNanos(settings.fetchMaxWaitMs()) + settings.requestTimeoutNanos();
   }
 
-  void answered(long answeredId, ReplicaResponse response, QuorumStep step) {
-    if (snapshot != null && snapshot.isAnswerTo(answeredId)) {
-      snapshotAnswered(snapshot, (FetchSnapshotResponse) response, step);
-    } else if (fetching.awaits(answeredId)) {
-      fetchAnswered((FetchResponse) response, step);
+  void handleResponse(long requestId, ReplicaResponse response, QuorumStep step) {
+    if (snapshotFetcher != null && snapshotFetcher.awaitsResponse(requestId)) {
+      handleFetchSnapshotResponse(snapshotFetcher, (FetchSnapshotResponse) response, step);
+    } else if (fetchRetry.awaitsResponse(requestId)) {
+      handleFetchResponse((FetchResponse) response, step);
     }
   }
 
-  private void fetchAnswered(FetchResponse response, QuorumStep step) {
+  private void handleFetchResponse(FetchResponse response, QuorumStep step) {
     ErrorCode error = response.error();
     if (error != ErrorCode.NONE && error != ErrorCode.SNAPSHOT_NEEDED) {
-      int named = response.currentLeader().leaderId();
-      leader = RoleTransitions.NO_NODE;
-      boolean isUsefulHint = named != RoleTransitions.NO_NODE && named != self && named != targetVoter;
-      targetVoter = isUsefulHint ? named : nextVoter();
+      int hintedLeaderId = response.currentLeader().leaderId();
+      leaderId = RoleTransitions.NO_NODE;
+      boolean isUsefulHint =
+          hintedLeaderId != RoleTransitions.NO_NODE
+              && hintedLeaderId != self
+              && hintedLeaderId != targetVoter;
+      targetVoter = isUsefulHint ? hintedLeaderId : nextVoter();
       backOff(step);
       return;
     }
-    heardFrom(response.currentLeader(), step);
+    recordLeaderResponse(response.currentLeader(), step);
     if (error == ErrorCode.SNAPSHOT_NEEDED) {
-      FollowerIdentity reader =
-          new FollowerIdentity(PartitionId.METADATA, self, -1, NO_DIRECTORY, leader, epoch);
-      if (snapshot == null || !snapshot.who.equals(reader)) {
-        snapshot = new SnapshotFetcher(reader, settings, ids);
+      FollowerIdentity identity =
+          new FollowerIdentity(PartitionId.METADATA, self, -1, NO_DIRECTORY, leaderId, epoch);
+      if (snapshotFetcher == null || !snapshotFetcher.identity.equals(identity)) {
+        snapshotFetcher = new SnapshotFetcher(identity, settings, requestIds);
       }
-      snapshot.ask(step);
-      await(step);
+      snapshotFetcher.requestNextPart(step);
+      startRequestTimeout(step);
       return;
     }
-    snapshot = null;
+    snapshotFetcher = null;
     if (acceptRecords(response.records(), step)) {
-      fetch(step);
+      sendFetch(step);
     } else {
       backOff(step);
     }
   }
 
-  /** Completes the outstanding request, remembers the leader that responded, and adapts the timeout to the response time. */
-  private void heardFrom(FetchResponse.CurrentLeader current, QuorumStep step) {
-    long missed = (step.now() - askedAt) / timeoutNanos();
-    if (missed == 0) {
+  /**
+   * Completes the outstanding request, remembers the leader that responded, and adapts the timeout
+   * to the response time.
+   */
+  private void recordLeaderResponse(FetchResponse.CurrentLeader current, QuorumStep step) {
+    long elapsedTimeouts = (step.now() - firstSentNanos) / timeoutNanos();
+    if (elapsedTimeouts == 0) {
       timeoutFactor = 1;
-    } else if (missed >= timeoutFactor) {
+    } else if (elapsedTimeouts >= timeoutFactor) {
       timeoutFactor = Math.min(2 * timeoutFactor, MAX_TIMEOUT_FACTOR);
     }
-    fetching.end(step.now());
-    leader = current.leaderId();
-    targetVoter = leader;
+    fetchRetry.complete(step.now());
+    leaderId = current.leaderId();
+    targetVoter = leaderId;
     epoch = current.leaderEpoch();
   }
 
   /** Passes new records on to the node, or returns false if they are corrupt or leave a gap. */
   private boolean acceptRecords(ByteBuffer records, QuorumStep step) {
-    long end = offset;
+    long end = fetchOffset;
     try {
-      for (RecordBatch batch : RecordBatches.list(records.duplicate())) {
+      for (RecordBatch batch : RecordBatches.parse(records.duplicate())) {
         batch.validate();
         if (batch.baseOffset() > end) {
           return false;
@@ -258,8 +280,8 @@ final class FallbackMetadataFetcher {
     } catch (CorruptRecordException e) {
       return false;
     }
-    if (end > offset) {
-      offset = end;
+    if (end > fetchOffset) {
+      fetchOffset = end;
       step.add(new QuorumEffect.RecordsRead(records, end));
     }
     return true;
@@ -268,33 +290,34 @@ final class FallbackMetadataFetcher {
   /**
    * Handles a part of the snapshot. After an error, the download starts again from the beginning.
    */
-  private void snapshotAnswered(SnapshotFetcher download,FetchSnapshotResponse response, QuorumStep step) {
+  private void handleFetchSnapshotResponse(
+      SnapshotFetcher download, FetchSnapshotResponse response, QuorumStep step) {
     if (response.error() != ErrorCode.NONE) {
-      snapshot = null;
+      snapshotFetcher = null;
       backOff(step);
       return;
     }
-    heardFrom(response.currentLeader(), step);
-    QuorumLogSnapshot whole = download.answered(response, step);
-    if (whole == null) {
-      await(step);
+    recordLeaderResponse(response.currentLeader(), step);
+    QuorumLogSnapshot completeSnapshot = download.handleResponse(response, step);
+    if (completeSnapshot == null) {
+      startRequestTimeout(step);
     } else {
-      snapshot = null;
-      applied(whole.endOffset());
-      step.add(new QuorumEffect.SnapshotRead(whole));
-      fetch(step);
+      snapshotFetcher = null;
+      recordAppliedOffset(completeSnapshot.endOffset());
+      step.add(new QuorumEffect.SnapshotRead(completeSnapshot));
+      sendFetch(step);
     }
   }
 
   private void backOff(QuorumStep step) {
     backingOff = true;
-    fetching.retryAt(step.now() + settings.retryBackoffNanos());
+    fetchRetry.retryAt(step.now() + settings.retryBackoffNanos());
   }
 
   long nextDeadline() {
     if (active) {
-      return fetching.dueAt();
+      return fetchRetry.nextSendAt();
     }
-    return mayRead() ? neededAt() : NEVER;
+    return mayFetch() ? activationTimeNanos() : NEVER;
   }
 }

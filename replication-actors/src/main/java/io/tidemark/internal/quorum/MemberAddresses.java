@@ -1,6 +1,5 @@
 package io.tidemark.internal.quorum;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.quorum.model.VoterSet;
 import java.util.HashMap;
@@ -8,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Looks up the network addresses of the controller quorum's members. A node may restart at a new
@@ -26,7 +26,7 @@ final class MemberAddresses {
    * Records the address that a member has advertised for itself. A member with a voter's broker ID
    * but another directory is ignored, so that it cannot divert that voter's messages.
    */
-  void advertisedBy(int id, @Nullable UUID directory, String address) {
+  void recordAdvertisedAddress(int id, @Nullable UUID directory, String address) {
     if (!voters.get().contains(id) || voters.get().contains(id, directory)) {
       advertised.put(id, address);
     }
@@ -36,30 +36,35 @@ final class MemberAddresses {
    * Records a voter's address as reported by a third member, unless a new address is already known.
    */
   void learnFromPeer(Voter voter) {
-    String known = of(voter.id());
-    if (known == null
-        || voters.get().list().contains(new Voter(voter.id(), voter.directoryId(), known))) {
+    String knownAddress = addressOf(voter.id());
+    if (knownAddress == null
+        || voters.get().list().contains(new Voter(voter.id(), voter.directoryId(), knownAddress))) {
       advertised.put(voter.id(), voter.address());
     }
   }
 
   /** Returns a member's current address, or null if it is unknown. */
-  @Nullable String of(int id) {
-    String last = advertised.get(id);
-    if (last != null) {
-      return last;
+  @Nullable String addressOf(int id) {
+    String advertisedAddress = advertised.get(id);
+    if (advertisedAddress != null) {
+      return advertisedAddress;
     }
     return voters.get().list().stream()
-            .filter(voter -> voter.id() == id)
-            .map(Voter::address)
-            .findFirst()
-            .orElse(null);
+        .filter(voter -> voter.id() == id)
+        .map(Voter::address)
+        .findFirst()
+        .orElse(null);
   }
 
   /** Returns the voters, each with its current address instead of the one in the log. */
-  List<Voter> ofVoters() {
+  List<Voter> votersWithCurrentAddresses() {
     return voters.get().list().stream()
-        .map(voter -> new Voter(voter.id(), voter.directoryId(), advertised.getOrDefault(voter.id(), voter.address())))
+        .map(
+            voter ->
+                new Voter(
+                    voter.id(),
+                    voter.directoryId(),
+                    advertised.getOrDefault(voter.id(), voter.address())))
         .toList();
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.internal.quorum;
 
 import static io.tidemark.internal.time.Deadlines.NEVER;
+
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloResponse;
 import io.tidemark.internal.quorum.model.QuorumMember;
@@ -26,56 +27,65 @@ import java.util.Map;
  * ID.
  */
 final class QuorumBootstrap {
-  private final QuorumMember me;
+  private final QuorumMember member;
+
   /** The configured voters that have reported an empty data directory, by address. */
   private final Map<String, Voter> emptyVoters = new HashMap<>();
 
   /** When this member forms the quorum alone, unless another member reports an existing one. */
-  private long aloneAt = NEVER;
+  private long formAloneAtNanos = NEVER;
 
-  QuorumBootstrap(QuorumMember me) {
-    this.me = me;
-    if (me.isAmongFirstVoters()) {
-      emptyVoters.put(me.address(), own());
+  QuorumBootstrap(QuorumMember member) {
+    this.member = member;
+    if (member.isConfiguredVoter()) {
+      emptyVoters.put(member.address(), selfAsVoter());
     }
   }
 
-  private Voter own() {
-    return new Voter(me.self(), me.directoryId(), me.address());
+  private Voter selfAsVoter() {
+    return new Voter(member.brokerId(), member.directoryId(), member.address());
   }
 
-  void neverFormAlone() {
-    aloneAt = NEVER;
+  void cancelFormingAlone() {
+    formAloneAtNanos = NEVER;
   }
 
   /**
    * Schedules forming the quorum alone, because an operator has confirmed that there never was a
    * quorum, or because no other voter is configured.
    */
-  void formAloneAt(long nanos) {
-    aloneAt = Math.min(aloneAt, nanos);
+  void formAloneAt(long timeNanos) {
+    formAloneAtNanos = Math.min(formAloneAtNanos, timeNanos);
   }
 
-  /** Returns this member as the only voter if the time has come to form the quorum alone, and otherwise an empty list. */
-  List<Voter> ifAloneAndDue(long now) {
-    return now >= aloneAt ? List.of(own()) : List.of();
+  /**
+   * Returns this member as the only voter if the time has come to form the quorum alone, and
+   * otherwise an empty list.
+   */
+  List<Voter> soleVoterIfDue(long nowNanos) {
+    return nowNanos >= formAloneAtNanos ? List.of(selfAsVoter()) : List.of();
   }
 
-  /** Records what another member knows of the quorum. Returns the voters if they are now decided, and otherwise an empty list. */
-  List<Voter> answered(HelloResponse response) {
+  /**
+   * Records what another member knows of the quorum. Returns the voters if they are now decided,
+   * and otherwise an empty list.
+   */
+  List<Voter> handleHelloResponse(HelloResponse response) {
     if (!response.voters().isEmpty()) {
       return response.voters();
     }
-    if (response.blank() && me.voterAddresses().contains(response.address())) {
+    if (response.blank() && member.voterAddresses().contains(response.address())) {
       emptyVoters.put(
           response.address(), new Voter(response.id(), response.directoryId(), response.address()));
     }
-    return ifAllBlank();
+    return votersIfAllEmpty();
   }
 
-  /** Returns the addresses of the configured voters that have not yet reported an empty directory. */
-  List<String> missing() {
-    return me.voterAddresses().stream()
+  /**
+   * Returns the addresses of the configured voters that have not yet reported an empty directory.
+   */
+  List<String> missingAddresses() {
+    return member.voterAddresses().stream()
         .filter(address -> !emptyVoters.containsKey(address))
         .toList();
   }
@@ -84,14 +94,14 @@ final class QuorumBootstrap {
    * Returns the voters if all of them have empty directories. Only a voter can form the quorum; an
    * observer waits.
    */
-  private List<Voter> ifAllBlank() {
-    long ids = emptyVoters.values().stream().map(Voter::id).distinct().count();
-    boolean all =
-        emptyVoters.containsKey(me.address())
-            && !me.namesOnlyItself()
-            && emptyVoters.keySet().containsAll(me.voterAddresses())
-            && ids == emptyVoters.size();
-    return all && me.bootstrap() == Bootstrap.TOGETHER
+  private List<Voter> votersIfAllEmpty() {
+    long distinctIds = emptyVoters.values().stream().map(Voter::id).distinct().count();
+    boolean allAreEmpty =
+        emptyVoters.containsKey(member.address())
+            && !member.isOnlyConfiguredVoter()
+            && emptyVoters.keySet().containsAll(member.voterAddresses())
+            && distinctIds == emptyVoters.size();
+    return allAreEmpty && member.bootstrap() == Bootstrap.TOGETHER
         ? emptyVoters.values().stream().sorted(Comparator.comparingInt(Voter::id)).toList()
         : List.of();
   }

@@ -1,11 +1,10 @@
 package io.tidemark.internal.quorum;
 
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
-import io.tidemark.internal.quorum.leader.QuorumLeader;
 import static io.tidemark.internal.quorum.RoleTransitions.NO_NODE;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.LogEvent;
@@ -22,6 +21,7 @@ import io.tidemark.internal.protocol.replica.FetchSnapshotResponse;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.quorum.leader.QuorumLeader;
 import io.tidemark.internal.quorum.model.QuorumEffect;
 import io.tidemark.internal.quorum.model.QuorumInput;
 import io.tidemark.internal.quorum.model.QuorumMember;
@@ -34,16 +34,17 @@ import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implements one node's part of the Raft protocol that replicates the metadata log and elects the
  * active controller (KIP-595, KIP-853, KIP-996). The node is either a voter or an observer, which
  * only copies the log. {@link QuorumState} lists its roles.
  *
- * <p>The metadata log is replicated like a partition: followers fetch from the leader, and use leader
- * epochs to truncate where their logs diverge. But no controller can appoint this log's leader or
- * manage its in-sync replicas. The voters therefore elect the leader themselves, and a record is
- * committed once a majority of them has flushed it.
+ * <p>The metadata log is replicated like a partition: followers fetch from the leader, and use
+ * leader epochs to truncate where their logs diverge. But no controller can appoint this log's
+ * leader or manage its in-sync replicas. The voters therefore elect the leader themselves, and a
+ * record is committed once a majority of them has flushed it.
  *
  * <p>This class converts inputs to effects and performs no I/O, so the same code runs in an actor
  * and in the deterministic simulator. Start with {@link #on}, which passes each input to the {@link
@@ -58,18 +59,18 @@ import java.util.Objects;
  */
 public final class QuorumCore {
   /** The maximum number of queued inputs. Further inputs are dropped, like lost messages. */
-  private static final int MAX_WAITING = 10_000;
+  private static final int MAX_QUEUED_INPUTS = 10_000;
 
   /** The delay before a failed log is recovered while the quorum may need this member's vote. */
-  private static final long RECOVER_NANOS = MILLISECONDS.toNanos(500);
+  private static final long URGENT_RECOVERY_DELAY_NANOS = MILLISECONDS.toNanos(500);
 
   /** The delay before a failed log is recovered while the other members have a leader. */
-  private static final long RECOVER_LATER_NANOS = SECONDS.toNanos(2);
+  private static final long RECOVERY_DELAY_NANOS = SECONDS.toNanos(2);
 
   private static final long NOT_FAILED = -1;
   private static final String NOT_LEADER = "this member does not lead the quorum";
 
-  private final QuorumMember me;
+  private final QuorumMember member;
   private final RoleTransitions roles;
   private final ElectionMessageHandler elections;
   private final QuorumTimeoutHandler timeouts;
@@ -79,27 +80,27 @@ public final class QuorumCore {
   private final RaftInvariants invariants;
 
   /** The inputs that wait until the log is recovered and the election state is durable. */
-  private final Deque<QuorumInput> waiting = new ArrayDeque<>();
+  private final Deque<QuorumInput> queuedInputs = new ArrayDeque<>();
 
   /** When the log failed, or {@link #NOT_FAILED} while it works or is being recovered. */
-  private long failedAt = NOT_FAILED;
+  private long logFailedAtNanos = NOT_FAILED;
 
   // What the node was last told, so that only changes are published.
   private boolean wasLeader;
-  private int reportedLeader = NO_NODE;
-  private int reportedEpoch = -1;
-  private @Nullable String reportedAddress;
-  private long reportedHighWatermark;
+  private int publishedLeaderId = NO_NODE;
+  private int publishedEpoch = -1;
+  private @Nullable String publishedAddress;
+  private long publishedHighWatermark;
 
-  public QuorumCore(QuorumMember me, QuorumSettings settings) {
-    this.me = me;
-    this.roles = new RoleTransitions(me, settings);
-    this.elections = new ElectionMessageHandler(me, settings, roles);
-    this.timeouts = new QuorumTimeoutHandler(me, settings, roles);
+  public QuorumCore(QuorumMember member, QuorumSettings settings) {
+    this.member = member;
+    this.roles = new RoleTransitions(member, settings);
+    this.elections = new ElectionMessageHandler(member, settings, roles);
+    this.timeouts = new QuorumTimeoutHandler(member, settings, roles);
     this.snapshots = new SnapshotScheduler(settings.snapshotIntervalBytes(), roles);
     this.addresses = new MemberAddresses(roles::voters);
-    this.fallbackFetcher = new FallbackMetadataFetcher(me.self(), settings, roles);
-    this.invariants = new RaftInvariants(me, roles);
+    this.fallbackFetcher = new FallbackMetadataFetcher(member.brokerId(), settings, roles);
+    this.invariants = new RaftInvariants(member, roles);
   }
 
   /**
@@ -114,7 +115,7 @@ public final class QuorumCore {
     }
     QuorumStep step = new QuorumStep(nowNanos, entropy);
     handleOrEnqueue(input, step);
-    processWaiting(step);
+    processQueuedInputs(step);
 
     QuorumLeader leader = roles.leaderRole();
     if (leader != null) {
@@ -124,7 +125,7 @@ public final class QuorumCore {
     workAroundDiskProblems(step);
 
     publishLeader(step);
-    publishChanges(step);
+    publishProgress(step);
     return step.effects();
   }
 
@@ -134,44 +135,44 @@ public final class QuorumCore {
    */
   private void handleOrEnqueue(QuorumInput input, QuorumStep step) {
     if (input instanceof QuorumInput.LogRecovered recovered) {
-      roles.recovered(recovered.log(), step);
+      roles.handleLogRecovered(recovered.log(), step);
       invariants.checkInput(input, step.effects(), /* firstEffect= */ 0);
     } else if (input instanceof QuorumInput.LogPersisted persisted) {
-      persisted(persisted.log(), step);
+      handlePersisted(persisted.log(), step);
       invariants.checkInput(input, step.effects(), /* firstEffect= */ 0);
     } else if (input instanceof QuorumInput.LogFailed) {
-      roles.fail(step);
-      failedAt = step.now();
-    } else if (input instanceof QuorumInput.Answered received
-        && FallbackMetadataFetcher.isOwn(received.requestId())) {
-      fallbackFetcher.answered(received.requestId(), received.response(), step);
-    } else if (input instanceof QuorumInput.TimePassed && !isListening()) {
+      roles.handleLogFailure(step);
+      logFailedAtNanos = step.now();
+    } else if (input instanceof QuorumInput.ResponseReceived received
+        && FallbackMetadataFetcher.ownsRequestId(received.requestId())) {
+      fallbackFetcher.handleResponse(received.requestId(), received.response(), step);
+    } else if (input instanceof QuorumInput.TimePassed && !canProcessInputs()) {
       // Drop the tick, so that ticks cannot fill the queue while the disk hangs. An expired
       // deadline causes a new tick as soon as inputs are processed again.
     } else {
-      waiting.add(input);
+      queuedInputs.add(input);
     }
   }
 
   /** Processes the queued inputs in order, until one of them has to wait for the disk. */
-  private void processWaiting(QuorumStep step) {
-    while (isListening() && !waiting.isEmpty()) {
-      QuorumInput input = waiting.remove();
+  private void processQueuedInputs(QuorumStep step) {
+    while (canProcessInputs() && !queuedInputs.isEmpty()) {
+      QuorumInput input = queuedInputs.remove();
       int firstEffect = step.effects().size();
       process(input, step);
       invariants.checkInput(input, step.effects(), firstEffect);
       stopOnFatalError(step);
     }
     if (roles.state() == QuorumState.STOPPED) {
-      waiting.clear();
+      queuedInputs.clear();
     }
-    while (waiting.size() > MAX_WAITING) {
-      waiting.removeLast();
+    while (queuedInputs.size() > MAX_QUEUED_INPUTS) {
+      queuedInputs.removeLast();
     }
   }
 
   /** Returns whether this member is running, its log works, and its election state is durable. */
-  private boolean isListening() {
+  private boolean canProcessInputs() {
     return !roles.voteStore.isPending()
         && roles.state() != QuorumState.STOPPED
         && roles.state() != QuorumState.FAILED;
@@ -180,12 +181,12 @@ public final class QuorumCore {
   private void process(QuorumInput input, QuorumStep step) {
     if (input instanceof QuorumInput.AppendRequested append) {
       handleAppend(append, step);
-    } else if (input instanceof QuorumInput.Asked received) {
-      asked(received.token(), received.request(), step);
-    } else if (input instanceof QuorumInput.Answered received) {
-      answered(received.requestId(), received.response(), step);
-    } else if (input instanceof QuorumInput.SnapshotMade snapshot) {
-      snapshots.made(snapshot, step);
+    } else if (input instanceof QuorumInput.RequestReceived received) {
+      handleRequest(received.token(), received.request(), step);
+    } else if (input instanceof QuorumInput.ResponseReceived received) {
+      handleResponse(received.requestId(), received.response(), step);
+    } else if (input instanceof QuorumInput.SnapshotCreated snapshot) {
+      snapshots.storeSnapshot(snapshot, step);
     } else {
       processElectionInput(input, step);
     }
@@ -194,19 +195,19 @@ public final class QuorumCore {
   /** Processes the inputs that start, decide or announce an election, and passes the others on. */
   private void processElectionInput(QuorumInput input, QuorumStep step) {
     if (input instanceof QuorumInput.TimePassed) {
-      timeouts.timePassed(step);
-    } else if (input instanceof QuorumInput.Suspected suspected) {
-      elections.suspected(suspected.voterId(), step);
-    } else if (input instanceof QuorumInput.VoteArrived vote) {
-      elections.voteArrived(vote.token(), vote.request(), step);
-    } else if (input instanceof QuorumInput.VoteAnswered vote) {
-      elections.voteAnswered(vote.response(), step);
-    } else if (input instanceof QuorumInput.BeginArrived begin) {
-      elections.beginArrived(begin.message(), step);
-    } else if (input instanceof QuorumInput.EndArrived end) {
-      elections.endArrived(end.message(), step);
+      timeouts.handleTimePassed(step);
+    } else if (input instanceof QuorumInput.VoterSuspected suspected) {
+      elections.handleVoterSuspected(suspected.voterId(), step);
+    } else if (input instanceof QuorumInput.VoteRequestReceived vote) {
+      elections.handleVoteRequest(vote.token(), vote.request(), step);
+    } else if (input instanceof QuorumInput.VoteResponseReceived vote) {
+      elections.handleVoteResponse(vote.response(), step);
+    } else if (input instanceof QuorumInput.BeginEpochReceived begin) {
+      elections.handleBeginQuorumEpoch(begin.message(), step);
+    } else if (input instanceof QuorumInput.EndEpochReceived end) {
+      elections.handleEndQuorumEpoch(end.message(), step);
     } else if (input instanceof QuorumInput.ResignRequested) {
-      timeouts.retire(step);
+      timeouts.prepareForShutdown(step);
     } else if (input instanceof QuorumInput.DiskHangs hangs) {
       handleHangingDisk(hangs.brokerId(), step);
     } else {
@@ -216,18 +217,18 @@ public final class QuorumCore {
 
   /** Processes the inputs by which members find each other, form a quorum and change its voters. */
   private void processMembershipInput(QuorumInput input, QuorumStep step) {
-    if (input instanceof QuorumInput.HelloArrived hello) {
-      helloArrived(hello.token(), hello.request(), step);
-    } else if (input instanceof QuorumInput.HelloAnswered hello) {
-      helloAnswered(hello.response(), step);
-    } else if (input instanceof QuorumInput.Moved moved) {
-      addresses.advertisedBy(moved.id(), moved.directory(), moved.address());
-    } else if (input instanceof QuorumInput.Claimed cluster) {
-      timeouts.claimedBy(cluster.address());
+    if (input instanceof QuorumInput.HelloRequestReceived hello) {
+      handleHelloRequest(hello.token(), hello.request(), step);
+    } else if (input instanceof QuorumInput.HelloResponseReceived hello) {
+      handleHelloResponse(hello.response(), step);
+    } else if (input instanceof QuorumInput.AddressChanged moved) {
+      addresses.recordAdvertisedAddress(moved.id(), moved.directory(), moved.address());
+    } else if (input instanceof QuorumInput.ExistingClusterFound cluster) {
+      timeouts.handleExistingCluster(cluster.address());
     } else if (input instanceof QuorumInput.CreateRequested) {
       timeouts.createQuorum(step);
     } else if (input instanceof QuorumInput.VoterChangeRequested request) {
-      voterChangeRequested(request.token(), request.change(), step);
+      handleVoterChange(request.token(), request.change(), step);
     } else {
       throw new IllegalArgumentException("unknown input " + input);
     }
@@ -248,22 +249,23 @@ public final class QuorumCore {
    * Passes a request for the metadata log, usually a fetch, to the leader role. A member that does
    * not lead rejects the request and names the leader, so that the sender can retry there.
    */
-  private void asked(long token, ReplicaRequest<?> request, QuorumStep step) {
+  private void handleRequest(long token, ReplicaRequest<?> request, QuorumStep step) {
     QuorumLeader leader = roles.leaderRole();
     if (leader != null) {
-      leader.asked(token, request, step);
+      leader.handleRequest(token, request, step);
       return;
     }
-    ErrorCode error = checkAsNonLeader(request.partition(), request.leaderEpoch());
-    step.answer(token, request.refused(error, new CurrentLeader(leaderId(), epoch()), NOT_LEADER));
+    ErrorCode error = nonLeaderError(request.partition(), request.leaderEpoch());
+    step.respond(
+        token, request.errorResponse(error, new CurrentLeader(leaderId(), epoch()), NOT_LEADER));
   }
 
   /**
-   * Returns the error with which a member that does not lead rejects a request. A mismatch of epochs
-   * takes priority, because it tells the sender which side is out of date (part 1 of
+   * Returns the error with which a member that does not lead rejects a request. A mismatch of
+   * epochs takes priority, because it tells the sender which side is out of date (part 1 of
    * docs/internals/protocol.md).
    */
-  private ErrorCode checkAsNonLeader(PartitionId partition, int requestEpoch) {
+  private ErrorCode nonLeaderError(PartitionId partition, int requestEpoch) {
     if (!partition.equals(PartitionId.METADATA)) {
       return ErrorCode.UNKNOWN_TOPIC_ID;
     }
@@ -278,33 +280,33 @@ public final class QuorumCore {
   }
 
   /** Passes the leader's response to the follower role, or drops it if that role has ended. */
-  private void answered(long requestId, ReplicaResponse response, QuorumStep step) {
+  private void handleResponse(long requestId, ReplicaResponse response, QuorumStep step) {
     if (response instanceof FetchResponse fetched) {
-      fetchAnswered(requestId, fetched, step);
+      handleFetchResponse(requestId, fetched, step);
     } else if (response instanceof FetchSnapshotResponse snapshotPart) {
-      fetchSnapshotAnswered(requestId, snapshotPart, step);
+      handleFetchSnapshotResponse(requestId, snapshotPart, step);
     } else if (response instanceof OffsetsForLeaderEpochResponse epochEnd) {
       QuorumFollower follower = roles.followerRole();
       if (follower != null) {
-        follower.offsetsForLeaderEpochAnswered(requestId, epochEnd, step);
+        follower.handleOffsetsForLeaderEpochResponse(requestId, epochEnd, step);
       }
     } else {
       throw new IllegalArgumentException("unexpected answer " + response);
     }
   }
 
-  private void fetchAnswered(long requestId, FetchResponse response, QuorumStep step) {
+  private void handleFetchResponse(long requestId, FetchResponse response, QuorumStep step) {
     QuorumFollower follower = roles.followerRole();
     if (follower == null || !follower.awaitsFetch(requestId)) {
       return;
     }
-    if (handleNewerEpoch(response.currentLeader(), step)) {
+    if (maybeHandleNewerEpoch(response.currentLeader(), step)) {
       return;
     }
-    follower.fetchAnswered(requestId, response, step);
-    if (follower.trustsLeader()) {
+    follower.handleFetchResponse(requestId, response, step);
+    if (follower.hasLiveLeader()) {
       // The leader is alive, so an earlier timeout must not be logged as the next election's cause.
-      roles.reasons.leaderFound();
+      roles.electionReasons.recordLeaderFound();
     }
     if (response.error() == ErrorCode.FENCED_LEADER_EPOCH && !roles.mayBeElected()) {
       // The old leader does not know its successor yet. Fetching has stopped, and a new leader
@@ -313,38 +315,38 @@ public final class QuorumCore {
     }
   }
 
-  private void fetchSnapshotAnswered(
+  private void handleFetchSnapshotResponse(
       long requestId, FetchSnapshotResponse response, QuorumStep step) {
     QuorumFollower follower = roles.followerRole();
     if (follower == null || !follower.awaitsSnapshot(requestId)) {
       return;
     }
-    if (handleNewerEpoch(response.currentLeader(), step)) {
+    if (maybeHandleNewerEpoch(response.currentLeader(), step)) {
       return;
     }
-    follower.snapshotAnswered(response, step);
+    follower.handleFetchSnapshotResponse(response, step);
   }
 
   /**
-   * Adopts the epoch that a response names if it is newer than this member's, which ends the current
-   * follower role. Returns whether the rest of the response must be ignored.
+   * Adopts the epoch that a response names if it is newer than this member's, which ends the
+   * current follower role. Returns whether the rest of the response must be ignored.
    */
-  private boolean handleNewerEpoch(CurrentLeader current, QuorumStep step) {
+  private boolean maybeHandleNewerEpoch(CurrentLeader current, QuorumStep step) {
     if (current.leaderEpoch() <= epoch()) {
       return false;
     }
-    if (!roles.isReachable(current.leaderEpoch(), step)) {
+    if (!roles.checkEpochPlausible(current.leaderEpoch(), step)) {
       // The response is corrupt. If the follower saw it, it would wait forever for that epoch.
       return true;
     }
-    return elections.observeEpoch(current.leaderEpoch(), current.leaderId(), step);
+    return elections.maybeAdoptEpoch(current.leaderEpoch(), current.leaderId(), step);
   }
 
   /** Continues the change of role, the leader or the follower that was waiting for a write. */
-  private void persisted(LogState log, QuorumStep step) {
+  private void handlePersisted(LogState log, QuorumStep step) {
     // The write may have appended or truncated a record that changes the voters.
-    roles.votersAreIn(log, step);
-    LogEvent event = roles.voteStore.persisted(log, step);
+    roles.refreshVoters(log, step);
+    LogEvent event = roles.voteStore.handlePersisted(log, step);
     if (event == null) {
       // The write was issued before the current role began, so that role must not see it.
       return;
@@ -352,16 +354,16 @@ public final class QuorumCore {
     QuorumLeader leader = roles.leaderRole();
     QuorumFollower follower = roles.followerRole();
     if (leader != null) {
-      leader.persisted(event, step);
+      leader.handlePersisted(event, step);
     } else if (follower != null) {
-      follower.persisted(event, step);
+      follower.handlePersisted(event, step);
     }
   }
 
   /** Stops this member permanently if following the leader would discard committed records. */
   private void stopOnFatalError(QuorumStep step) {
     QuorumFollower follower = roles.followerRole();
-    String fatalError = follower == null ? null : follower.broken();
+    String fatalError = follower == null ? null : follower.fatalError();
     if (fatalError != null) {
       step.add(new QuorumEffect.Fatal(fatalError));
       roles.stop(step);
@@ -372,7 +374,7 @@ public final class QuorumCore {
 
   /** Resigns if this leader has been removed from the voters, or if its disk delays commits. */
   private void maybeResign(QuorumLeader leader, QuorumStep step) {
-    if (leader.isRemoved()) {
+    if (leader.isRemovedFromVoters()) {
       roles.resign(ResignationCause.REMOVED_AS_VOTER, step);
     } else if (leader.isHeldUpByDisk(step.now())) {
       roles.resignForDisk("holds up records that the other voters have flushed", step);
@@ -382,7 +384,7 @@ public final class QuorumCore {
   /** Resigns if the hanging disk is this leader's, and the other voters can elect a successor. */
   private void handleHangingDisk(int brokerId, QuorumStep step) {
     QuorumLeader leader = roles.leaderRole();
-    if (brokerId == me.self() && leader != null && leader.canBeReplaced(step.now())) {
+    if (brokerId == member.brokerId() && leader != null && leader.canBeReplaced(step.now())) {
       roles.resignForDisk("hangs", step);
     }
   }
@@ -390,48 +392,54 @@ public final class QuorumCore {
   // Finding and changing the voters
 
   /** Responds to a Hello request, with which another member asks for the voters and the leader. */
-  private void helloArrived(long token, HelloRequest request, QuorumStep step) {
-    addresses.advertisedBy(request.id(), request.directoryId(), request.address());
+  private void handleHelloRequest(long token, HelloRequest request, QuorumStep step) {
+    addresses.recordAdvertisedAddress(request.id(), request.directoryId(), request.address());
     if (request.invites()) {
-      timeouts.invitedBy(request.address());
+      timeouts.recordInvitation(request.address());
     }
     // A new quorum forms only if all voters report that they have never been in one. Otherwise
     // nodes that have lost their disks could start a second cluster beside the existing one.
     boolean canFormNewQuorum =
-        me.bootstrap() == Bootstrap.TOGETHER
+        member.bootstrap() == Bootstrap.TOGETHER
             && voters().isEmpty()
             && roles.voteStore.vote().equals(QuorumVote.NONE);
     HelloResponse response =
         new HelloResponse(
-            me.self(), me.directoryId(), me.address(), canFormNewQuorum, addresses.ofVoters(), leaderId(), epoch());
-    step.add(new QuorumEffect.AnswerHello(token, response));
+            member.brokerId(),
+            member.directoryId(),
+            member.address(),
+            canFormNewQuorum,
+            addresses.votersWithCurrentAddresses(),
+            leaderId(),
+            epoch());
+    step.add(new QuorumEffect.RespondToHello(token, response));
   }
 
   /**
    * Learns from another member who the voters are if this member does not know that yet, and
    * otherwise who leads.
    */
-  private void helloAnswered(HelloResponse response, QuorumStep step) {
-    if (!timeouts.helloAnswered()) {
+  private void handleHelloResponse(HelloResponse response, QuorumStep step) {
+    if (!timeouts.acceptHelloResponse()) {
       return;
     }
-    addresses.advertisedBy(response.id(), response.directoryId(), response.address());
+    addresses.recordAdvertisedAddress(response.id(), response.directoryId(), response.address());
     response.voters().forEach(addresses::learnFromPeer);
     QuorumBootstrap bootstrap = roles.bootstrap();
     if (bootstrap != null) {
-      List<Voter> initialVoters = bootstrap.answered(response);
-      roles.form(initialVoters, step);
+      List<Voter> initialVoters = bootstrap.handleHelloResponse(response);
+      roles.maybeFormQuorum(initialVoters, step);
     } else {
-      elections.observeEpoch(response.epoch(), response.leaderId(), step);
-      elections.endOlderEpoch(response, step);
+      elections.maybeAdoptEpoch(response.epoch(), response.leaderId(), step);
+      elections.maybeEndOlderEpoch(response, step);
     }
   }
 
-  private void voterChangeRequested(long token, VoterChange change, QuorumStep step) {
+  private void handleVoterChange(long token, VoterChange change, QuorumStep step) {
     QuorumLeader leader = roles.leaderRole();
     if (leader == null) {
       step.add(
-          new QuorumEffect.AnswerVoterChange(
+          new QuorumEffect.RespondToVoterChange(
               token,
               ErrorCode.NOT_CONTROLLER,
               "this member does not lead the quorum, so it changed nothing; ask its leader"));
@@ -439,7 +447,7 @@ public final class QuorumCore {
     }
     leader.changeVoters(token, change, step);
     // The new voters apply before their record is committed, because their majority commits it.
-    roles.votersAreIn(roles.log(), step);
+    roles.refreshVoters(roles.log(), step);
   }
 
   // Working around a hanging or failed disk
@@ -449,12 +457,12 @@ public final class QuorumCore {
    * failed log when that is due. This has no effect while the disk is healthy.
    */
   private void workAroundDiskProblems(QuorumStep step) {
-    fallbackFetcher.step(reportedLeader, reportedEpoch, step);
-    if (!isListening() && fallbackFetcher.leader() != NO_NODE) {
-      referToLeader(step);
+    fallbackFetcher.poll(publishedLeaderId, publishedEpoch, step);
+    if (!canProcessInputs() && fallbackFetcher.leaderId() != NO_NODE) {
+      redirectQueuedRequests(step);
     }
-    if (step.now() >= recoverAt()) {
-      failedAt = NOT_FAILED;
+    if (step.now() >= logRecoveryDeadlineNanos()) {
+      logFailedAtNanos = NOT_FAILED;
       step.add(new QuorumEffect.RecoverLog());
     }
   }
@@ -464,25 +472,26 @@ public final class QuorumCore {
    * learn of an election from the old leader, and its hanging disk must not delay that. The
    * redirect is safe because it depends on no election state that must be durable.
    */
-  private void referToLeader(QuorumStep step) {
-    CurrentLeader leader = new CurrentLeader(fallbackFetcher.leader(), fallbackFetcher.epoch());
-    for (Iterator<QuorumInput> inputs = waiting.iterator(); inputs.hasNext(); ) {
-      if (inputs.next() instanceof QuorumInput.Asked received) {
+  private void redirectQueuedRequests(QuorumStep step) {
+    CurrentLeader leader = new CurrentLeader(fallbackFetcher.leaderId(), fallbackFetcher.epoch());
+    for (Iterator<QuorumInput> inputs = queuedInputs.iterator(); inputs.hasNext(); ) {
+      if (inputs.next() instanceof QuorumInput.RequestReceived received) {
         inputs.remove();
-        step.answer(
+        step.respond(
             received.token(),
-            received.request().refused(ErrorCode.NOT_LEADER_OR_FOLLOWER, leader, NOT_LEADER));
+            received.request().errorResponse(ErrorCode.NOT_LEADER_OR_FOLLOWER, leader, NOT_LEADER));
       }
     }
   }
 
   /** Returns when to recover the failed log, or {@code NEVER} if no recovery has to be started. */
-  private long recoverAt() {
-    if (failedAt == NOT_FAILED) {
+  private long logRecoveryDeadlineNanos() {
+    if (logFailedAtNanos == NOT_FAILED) {
       return NEVER;
     }
-    boolean othersHaveLeader = fallbackFetcher.leader() != NO_NODE;
-    return failedAt + (othersHaveLeader ? RECOVER_LATER_NANOS : RECOVER_NANOS);
+    boolean othersHaveLeader = fallbackFetcher.leaderId() != NO_NODE;
+    return logFailedAtNanos
+        + (othersHaveLeader ? RECOVERY_DELAY_NANOS : URGENT_RECOVERY_DELAY_NANOS);
   }
 
   // Telling the node what has changed
@@ -493,52 +502,56 @@ public final class QuorumCore {
    */
   private void publishLeader(QuorumStep step) {
     boolean isOwnViewStale =
-        !isListening() || leaderId() == NO_NODE || fallbackFetcher.epoch() > epoch();
-    if (fallbackFetcher.leader() != NO_NODE && isOwnViewStale) {
-      publishLeader(fallbackFetcher.leader(), fallbackFetcher.epoch(), step);
+        !canProcessInputs() || leaderId() == NO_NODE || fallbackFetcher.epoch() > epoch();
+    if (fallbackFetcher.leaderId() != NO_NODE && isOwnViewStale) {
+      publishLeaderIfChanged(fallbackFetcher.leaderId(), fallbackFetcher.epoch(), step);
     } else if (!roles.voteStore.isPending()) {
-      publishLeader(leaderId(), epoch(), step);
+      publishLeaderIfChanged(leaderId(), epoch(), step);
     }
   }
 
-  private void publishLeader(int leaderId, int epoch, QuorumStep step) {
+  private void publishLeaderIfChanged(int leaderId, int epoch, QuorumStep step) {
     String address = addressOf(leaderId);
-    if (leaderId == reportedLeader && epoch == reportedEpoch && Objects.equals(address, reportedAddress)) {
+    if (leaderId == publishedLeaderId
+        && epoch == publishedEpoch
+        && Objects.equals(address, publishedAddress)) {
       return;
     }
-    reportedLeader = leaderId;
-    reportedEpoch = epoch;
-    reportedAddress = address;
+    publishedLeaderId = leaderId;
+    publishedEpoch = epoch;
+    publishedAddress = address;
     if (leaderId != NO_NODE && address == null) {
       // This leader became a voter in a record that this log does not have yet. Other members
       // know its address.
       timeouts.sendHello(/* blank= */ false, step);
     }
-    step.add(new QuorumEffect.LeaderKnown(leaderId, epoch));
+    step.add(new QuorumEffect.LeaderChanged(leaderId, epoch));
   }
 
   /**
-   * Tells the node which metadata is newly committed, whether a snapshot is due, and whether the node
-   * has become the active controller.
+   * Tells the node which metadata is newly committed, whether a snapshot is due, and whether the
+   * node has become the active controller.
    */
-  private void publishChanges(QuorumStep step) {
+  private void publishProgress(QuorumStep step) {
     if (roles.voteStore.isPending() || roles.state() == QuorumState.FAILED) {
       return;
     }
     LogState log = roles.log();
     // The snapshot comes first, because the records that it replaces may have been deleted.
-    if (log.snapshot().endOffset() > reportedHighWatermark) {
-      reportedHighWatermark = log.snapshot().endOffset();
+    if (log.snapshot().endOffset() > publishedHighWatermark) {
+      publishedHighWatermark = log.snapshot().endOffset();
       step.add(new QuorumEffect.SnapshotLoaded(log.snapshot()));
     }
-    if (roles.highWatermark() > reportedHighWatermark) {
-      reportedHighWatermark = roles.highWatermark();
-      step.add(new QuorumEffect.HighWatermarkMoved(reportedHighWatermark));
+    if (roles.highWatermark() > publishedHighWatermark) {
+      publishedHighWatermark = roles.highWatermark();
+      step.add(new QuorumEffect.HighWatermarkMoved(publishedHighWatermark));
     }
-    snapshots.askWhenDue(step);
+    snapshots.maybeRequestSnapshot(step);
     if (isLeader() && !wasLeader) {
       QuorumLeader leader = roles.requireLeaderRole();
-      step.add(new QuorumEffect.BecameLeader(leader.epoch(), leader.endOffset(), roles.reasons.won()));
+      step.add(
+          new QuorumEffect.BecameLeader(
+              leader.epoch(), leader.endOffset(), roles.electionReasons.getAndClear()));
     }
     wasLeader = isLeader();
   }
@@ -549,8 +562,8 @@ public final class QuorumCore {
    * Records that the node has applied the committed metadata below this offset. If the local log
    * hangs or fails, this member fetches the following records straight from the leader.
    */
-  public void applied(long endOffset) {
-    fallbackFetcher.applied(endOffset);
+  public void recordAppliedOffset(long endOffset) {
+    fallbackFetcher.recordAppliedOffset(endOffset);
   }
 
   /**
@@ -559,13 +572,13 @@ public final class QuorumCore {
    * read, so the pause must not count as their silence. This is safe, because the quorum's timeouts
    * affect only its availability.
    */
-  public void paused(long pauseNanos) {
+  public void handleProcessPause(long pauseNanos) {
     QuorumLeader leader = roles.leaderRole();
     QuorumFollower follower = roles.followerRole();
     if (leader != null) {
-      leader.paused(pauseNanos);
+      leader.handleProcessPause(pauseNanos);
     } else if (follower != null) {
-      follower.paused(pauseNanos);
+      follower.handleProcessPause(pauseNanos);
     }
   }
 
@@ -574,8 +587,9 @@ public final class QuorumCore {
     if (roles.state() == QuorumState.STOPPED) {
       return NEVER;
     }
-    long fallbackDeadlineNanos = Math.min(fallbackFetcher.nextDeadline(), recoverAt());
-    if (!isListening()) {
+    long fallbackDeadlineNanos =
+        Math.min(fallbackFetcher.nextDeadline(), logRecoveryDeadlineNanos());
+    if (!canProcessInputs()) {
       // The role's timeouts cannot be handled now, so an expired one would make the caller spin.
       return fallbackDeadlineNanos;
     }
@@ -586,8 +600,8 @@ public final class QuorumCore {
    * Returns whether too many inputs are waiting for the disk. A further request would be dropped
    * without a response, so the caller must not remember its sender.
    */
-  public boolean dropsInputs() {
-    return waiting.size() >= MAX_WAITING;
+  public boolean isInputQueueFull() {
+    return queuedInputs.size() >= MAX_QUEUED_INPUTS;
   }
 
   /**
@@ -597,7 +611,7 @@ public final class QuorumCore {
    */
   public boolean isLeader() {
     QuorumLeader leader = roles.leaderRole();
-    return leader != null && leader.isUsable();
+    return leader != null && leader.hasCommittedInEpoch();
   }
 
   /** Returns the leader's broker ID, or −1 if this member knows no leader. */
@@ -628,7 +642,7 @@ public final class QuorumCore {
    * Returns null if neither is known.
    */
   public @Nullable String addressOf(int brokerId) {
-    return addresses.of(brokerId);
+    return addresses.addressOf(brokerId);
   }
 
   /** Describes how far each member has replicated. Call this only if {@link #isLeader} is true. */

@@ -1,8 +1,8 @@
 package io.tidemark.internal.quorum;
 
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.LogRestarted;
@@ -24,6 +24,7 @@ import io.tidemark.internal.replication.follower.FollowerCore;
 import io.tidemark.internal.replication.follower.FollowerIdentity;
 import io.tidemark.internal.retry.RequestIdGenerator;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The follower role of a controller quorum member during one epoch. It copies the leader's metadata
@@ -37,7 +38,8 @@ import java.util.function.Consumer;
 final class QuorumFollower {
   /**
    * For how many fetch timeouts a newly elected leader is safe from being timed out. A process that
-   * becomes the controller for the first time loads and links the controller's code, and sends no responses meanwhile. With little CPU time that can take a second, and its successor would need
+   * becomes the controller for the first time loads and links the controller's code, and sends no
+   * responses meanwhile. With little CPU time that can take a second, and its successor would need
    * just as long.
    */
   private static final int NEW_LEADER_TIMEOUTS = 3;
@@ -46,39 +48,46 @@ final class QuorumFollower {
   private final VoterSet voters;
   private final QuorumSettings settings;
   private final LogWriter writer;
-  private final long committed;
-  private final RequestIdGenerator ids;
-  private long fetchDeadline;
-  private long heardAt;
+  private final long initialHighWatermark;
+  private final RequestIdGenerator requestIds;
+  private long fetchDeadlineNanos;
+  private long lastContactNanos;
 
   /** The end of a new leader's grace period, before which the fetch timeout does not expire. */
-  private long graceEndsAt;
+  private long graceEndNanos;
 
-  private boolean fetched;
+  private boolean hasFetched;
+
   /** Whether the leader has resigned or was reported dead. */
-  private boolean suspected;
+  private boolean isLeaderSuspected;
 
   /** The current fetch of the leader's snapshot, or null. The log does not change meanwhile. */
-  private @Nullable SnapshotFetcher snapshot;
+  private @Nullable SnapshotFetcher snapshotFetcher;
 
   private @Nullable String fatalError;
 
-  QuorumFollower(FollowerIdentity who, VoterSet voters, QuorumSettings settings, Start from) {
+  QuorumFollower(
+      FollowerIdentity identity, VoterSet voters, QuorumSettings settings, InitialState initial) {
     this.core =
-        new FollowerCore(who, settings.replication(), from.writer(), from.committed(), from.ids());
-    this.ids = from.ids();
+        new FollowerCore(
+            identity,
+            settings.replication(),
+            initial.writer(),
+            initial.initialHighWatermark(),
+            initial.requestIds());
+    this.requestIds = initial.requestIds();
     this.voters = voters;
     this.settings = settings;
-    this.writer = from.writer();
-    this.committed = from.committed();
+    this.writer = initial.writer();
+    this.initialHighWatermark = initial.initialHighWatermark();
   }
 
   /**
    * The state that a new follower inherits from the member's earlier roles.
    *
-   * @param committed the highest high watermark that this member has ever known
+   * @param initialHighWatermark the highest high watermark that this member has ever known
    */
-  record Start(LogWriter writer, long committed, RequestIdGenerator ids) {}
+  record InitialState(LogWriter writer, long initialHighWatermark, RequestIdGenerator requestIds) {}
 
   /**
    * Starts the fetch timeout and sends the first fetch.
@@ -87,14 +96,14 @@ final class QuorumFollower {
    */
   void start(boolean isNewLeader, QuorumStep step) {
     if (isNewLeader) {
-      graceEndsAt = step.now() + NEW_LEADER_TIMEOUTS * settings.fetchTimeoutNanos();
+      graceEndNanos = step.now() + NEW_LEADER_TIMEOUTS * settings.fetchTimeoutNanos();
     }
     renewFetchDeadline(step);
-    run(step, out -> core.start(out));
+    replicate(step, out -> core.start(out));
   }
 
-  int leader() {
-    return core.following().leader();
+  int leaderId() {
+    return core.identity().leader();
   }
 
   long highWatermark() {
@@ -105,45 +114,51 @@ final class QuorumFollower {
    * Returns whether the leader is known to be alive. If so, this member does not support an
    * election (KIP-996).
    */
-  boolean trustsLeader() {
-    return fetched && !suspected;
+  boolean hasLiveLeader() {
+    return hasFetched && !isLeaderSuspected;
   }
 
   /** Returns why this member must stop taking part in the quorum, or null if it can continue. */
-  @Nullable String broken() {
+  @Nullable String fatalError() {
     return fatalError;
   }
 
-  /** Returns whether this fetch is outstanding. Responses to unknown or abandoned fetches must be ignored. */
+  /**
+   * Returns whether this fetch is outstanding. Responses to unknown or abandoned fetches must be
+   * ignored.
+   */
   boolean awaitsFetch(long requestId) {
-    return snapshot == null && core.awaits(requestId);
+    return snapshotFetcher == null && core.awaits(requestId);
   }
 
   boolean awaitsSnapshot(long requestId) {
-    return snapshot != null && snapshot.isAnswerTo(requestId);
+    return snapshotFetcher != null && snapshotFetcher.awaitsResponse(requestId);
   }
 
-  /** Replicates the leader's response, or starts to download a snapshot if the leader no longer has the requested records. */
-  void fetchAnswered(long requestId, FetchResponse response, QuorumStep step) {
-    if (core.isAnswerTo(requestId) && response.error() == ErrorCode.SNAPSHOT_NEEDED) {
+  /**
+   * Replicates the leader's response, or starts to download a snapshot if the leader no longer has
+   * the requested records.
+   */
+  void handleFetchResponse(long requestId, FetchResponse response, QuorumStep step) {
+    if (core.isReadyForResponse(requestId) && response.error() == ErrorCode.SNAPSHOT_NEEDED) {
       renewFetchDeadline(step);
-      snapshot = new SnapshotFetcher(core.following(), settings, ids);
-      snapshot.ask(step);
+      snapshotFetcher = new SnapshotFetcher(core.identity(), settings, requestIds);
+      snapshotFetcher.requestNextPart(step);
       return;
     }
-    if (core.isAnswerTo(requestId) && response.error() == ErrorCode.NONE) {
-      fetched = true;
+    if (core.isReadyForResponse(requestId) && response.error() == ErrorCode.NONE) {
+      hasFetched = true;
       renewFetchDeadline(step);
     }
-    FetchResponse own = withOwnStart(response);
-    run(step, out -> core.fetchAnswered(requestId, own, out));
+    FetchResponse adjusted = withLocalLogStartOffset(response);
+    replicate(step, out -> core.handleFetchResponse(requestId, adjusted, out));
   }
 
   /**
    * Replaces the leader's log start offset by this member's own. A member deletes records only
    * after its own snapshot, not because the leader has deleted them.
    */
-  private FetchResponse withOwnStart(FetchResponse response) {
+  private FetchResponse withLocalLogStartOffset(FetchResponse response) {
     return new FetchResponse(
         response.error(),
         response.highWatermark(),
@@ -156,88 +171,99 @@ final class QuorumFollower {
         response.records());
   }
 
-  /** Adds a part to the snapshot download, and replaces the log by the snapshot once it is complete. Call this only if {@link #awaitsSnapshot} is true. */
-  void snapshotAnswered(FetchSnapshotResponse response, QuorumStep step) {
+  /**
+   * Adds a part to the snapshot download, and replaces the log by the snapshot once it is complete.
+   * Call this only if {@link #awaitsSnapshot} is true.
+   */
+  void handleFetchSnapshotResponse(FetchSnapshotResponse response, QuorumStep step) {
     if (writer.isBusy()) {
       return;
     }
     if (response.error() == ErrorCode.NONE) {
       renewFetchDeadline(step);
     }
-    if (snapshot == null) {
+    if (snapshotFetcher == null) {
       throw new IllegalStateException("no snapshot is being fetched");
     }
-    QuorumLogSnapshot whole = snapshot.answered(response, step);
-    if (whole == null) {
+    QuorumLogSnapshot completeSnapshot = snapshotFetcher.handleResponse(response, step);
+    if (completeSnapshot == null) {
       return;
     }
-    long known = Math.max(committed, core.highWatermark());
-    if (whole.endOffset() < known) {
+    long committedOffset = Math.max(initialHighWatermark, core.highWatermark());
+    if (completeSnapshot.endOffset() < committedOffset) {
       fatalError =
           "leader %s of epoch %s wants to replace this log by a %s, but this log is committed up to offset %s"
-              .formatted(leader(), core.following().leaderEpoch(), whole, known);
+              .formatted(
+                  leaderId(), core.identity().leaderEpoch(), completeSnapshot, committedOffset);
     } else {
-      step.replicate(out -> writer.write(new SnapshotInstalled(whole), out));
+      step.replicate(out -> writer.write(new SnapshotInstalled(completeSnapshot), out));
     }
   }
 
-  void offsetsForLeaderEpochAnswered(
+  void handleOffsetsForLeaderEpochResponse(
       long requestId, OffsetsForLeaderEpochResponse response, QuorumStep step) {
-    run(step, out -> core.offsetsForLeaderEpochAnswered(requestId, response, out));
+    replicate(step, out -> core.handleOffsetsForLeaderEpochResponse(requestId, response, out));
   }
 
   /**
    * Handles a finished write. It restarts the fetch timeout, so that a slow local disk is not
    * mistaken for a silent leader.
    */
-  void persisted(LogEvent event, QuorumStep step) {
+  void handlePersisted(LogEvent event, QuorumStep step) {
     renewFetchDeadline(step);
-    run(step, out -> core.persisted(out));
+    replicate(step, out -> core.handlePersisted(out));
     if (event instanceof SnapshotInstalled) {
-      snapshot = null;
-      run(step, out -> core.start(out));
+      snapshotFetcher = null;
+      replicate(step, out -> core.start(out));
     }
   }
 
-  void timePassed(QuorumStep step) {
-    if (snapshot != null) {
-      snapshot.timePassed(step);
+  void handleTimePassed(QuorumStep step) {
+    if (snapshotFetcher != null) {
+      snapshotFetcher.retryIfDue(step);
       return;
     }
-    run(step, out -> core.timePassed(out));
+    replicate(step, out -> core.handleTimePassed(out));
   }
 
   /**
    * Brings the fetch timeout forward, because the leader has resigned or was reported dead. A late
    * response from the leader does not extend the timeout again.
    */
-  void suspect(long standAt) {
-    suspected = true;
-    fetchDeadline = Math.min(fetchDeadline, standAt);
+  void suspectLeader(long electionDeadlineNanos) {
+    isLeaderSuspected = true;
+    fetchDeadlineNanos = Math.min(fetchDeadlineNanos, electionDeadlineNanos);
   }
 
   /** Returns whether the leader has been silent for too long or was reported dead. */
-  boolean isFetchTimedOut(long now) {
-    return now >= fetchDeadline && !writer.isBusy();
+  boolean isFetchTimedOut(long nowNanos) {
+    return nowNanos >= fetchDeadlineNanos && !writer.isBusy();
   }
 
-  /** Postpones the fetch timeout by the duration of a process pause, during which this member could not receive responses. */
-  void paused(long nanos) {
-    if (!suspected) {
-      fetchDeadline += nanos;
+  /**
+   * Postpones the fetch timeout by the duration of a process pause, during which this member could
+   * not receive responses.
+   */
+  void handleProcessPause(long pauseNanos) {
+    if (!isLeaderSuspected) {
+      fetchDeadlineNanos += pauseNanos;
     }
   }
 
   /** Returns an election reason that states for how long the leader has not responded. */
-  ElectionReason silence(long now) {
+  ElectionReason fetchTimeoutReason(long nowNanos) {
     return new ElectionReason.LeaderSilent(
-        leader(), NANOSECONDS.toMillis(now - heardAt), settings.fetchTimeoutMs());
+        leaderId(), NANOSECONDS.toMillis(nowNanos - lastContactNanos), settings.fetchTimeoutMs());
   }
 
-  /** Sets a new fetch deadline, and stops treating the silent leader as alive, so that this member grants pre-votes. It may be a new voter whose log does not say so yet, and the others may need its vote. */
-  void resetFetchTimeout(long at) {
-    fetched = false;
-    fetchDeadline = at;
+  /**
+   * Sets a new fetch deadline, and stops treating the silent leader as alive, so that this member
+   * grants pre-votes. It may be a new voter whose log does not say so yet, and the others may need
+   * its vote.
+   */
+  void resetFetchTimeout(long deadlineNanos) {
+    hasFetched = false;
+    fetchDeadlineNanos = deadlineNanos;
   }
 
   /**
@@ -245,12 +271,13 @@ final class QuorumFollower {
    * so that they do not split the vote when the leader dies.
    */
   private void renewFetchDeadline(QuorumStep step) {
-    if (!suspected) {
-      heardAt = step.now();
-      long timeout = settings.fetchTimeoutNanos();
-      int self = core.following().self();
-      fetchDeadline =
-          Math.max(step.now() + timeout, graceEndsAt) + voters.turnOf(self, timeout / 4, step);
+    if (!isLeaderSuspected) {
+      lastContactNanos = step.now();
+      long timeoutNanos = settings.fetchTimeoutNanos();
+      int self = core.identity().self();
+      fetchDeadlineNanos =
+          Math.max(step.now() + timeoutNanos, graceEndNanos)
+              + voters.electionDelayNanos(self, timeoutNanos / 4, step);
     }
   }
 
@@ -259,7 +286,8 @@ final class QuorumFollower {
       return NEVER;
     }
     return Math.min(
-        fetchDeadline, snapshot == null ? core.nextDeadline() : snapshot.nextDeadline());
+        fetchDeadlineNanos,
+        snapshotFetcher == null ? core.nextDeadline() : snapshotFetcher.nextDeadline());
   }
 
   /**
@@ -267,7 +295,7 @@ final class QuorumFollower {
    * legitimate leader has those records, so such a truncation proves that some member has lost
    * votes or acknowledged records, and carrying it out would hide the loss.
    */
-  private void run(QuorumStep step, Consumer<ReplicaStep> work) {
+  private void replicate(QuorumStep step, Consumer<ReplicaStep> work) {
     ReplicaStep out = new ReplicaStep(step.now());
     work.accept(out);
     core.checkInvariants(out);
@@ -280,19 +308,26 @@ final class QuorumFollower {
     out.effects().forEach(effect -> step.add(new QuorumEffect.Replicate(effect)));
   }
 
-  /** Returns whether writing the event would discard committed records, and if so, records a fatal error. */
+  /**
+   * Returns whether writing the event would discard committed records, and if so, records a fatal
+   * error.
+   */
   private boolean discardsCommittedRecords(LogEvent event) {
-    long known = Math.max(committed, core.highWatermark());
-    if (event instanceof LogTruncated truncation && truncation.endOffset() < known) {
+    long committedOffset = Math.max(initialHighWatermark, core.highWatermark());
+    if (event instanceof LogTruncated truncation && truncation.endOffset() < committedOffset) {
       fatalError =
           "leader %s of epoch %s wants to truncate this log to offset %s, but it is committed up to offset %s"
-              .formatted(leader(), core.following().leaderEpoch(), truncation.endOffset(), known);
+              .formatted(
+                  leaderId(),
+                  core.identity().leaderEpoch(),
+                  truncation.endOffset(),
+                  committedOffset);
     } else if (event instanceof LogRestarted restarted) {
       fatalError =
           "leader %s of epoch %s has no records before offset %s, but this log ends at offset %s"
               .formatted(
-                  leader(),
-                  core.following().leaderEpoch(),
+                  leaderId(),
+                  core.identity().leaderEpoch(),
                   restarted.startOffset(),
                   writer.log().endOffset());
     }

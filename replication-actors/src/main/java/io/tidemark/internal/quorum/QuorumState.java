@@ -26,10 +26,13 @@ enum QuorumState {
   RESIGNED,
   /** The member's log has failed, so it takes no part until the log is recovered. */
   FAILED,
-  /** The member has stopped permanently, because following the leader would have discarded committed records. */
+  /**
+   * The member has stopped permanently, because following the leader would have discarded committed
+   * records.
+   */
   STOPPED;
 
-  private static final Map<QuorumState, Set<QuorumState>> LEGAL =
+  private static final Map<QuorumState, Set<QuorumState>> LEGAL_TRANSITIONS =
       Map.of(
           RECOVERING, EnumSet.of(FORMING, UNATTACHED, FOLLOWER, RESIGNED, FAILED, STOPPED),
           FORMING, EnumSet.of(UNATTACHED, FAILED, STOPPED),
@@ -47,8 +50,8 @@ enum QuorumState {
    *
    * @throws IllegalStateException when the protocol does not allow this transition
    */
-  QuorumState to(QuorumState next) {
-    if (!LEGAL.getOrDefault(this, Set.of()).contains(next)) {
+  QuorumState transitionTo(QuorumState next) {
+    if (!LEGAL_TRANSITIONS.getOrDefault(this, Set.of()).contains(next)) {
       throw new IllegalStateException(
           "illegal state change of a quorum member from " + this + " to " + next);
     }

@@ -1,10 +1,9 @@
 package io.tidemark.internal.quorum;
 
-import org.jspecify.annotations.Nullable;
-import io.tidemark.internal.quorum.leader.QuorumLeader;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;
 import io.tidemark.internal.protocol.controller.QuorumMessage.ResignationCause;
+import io.tidemark.internal.quorum.leader.QuorumLeader;
 import io.tidemark.internal.quorum.model.QuorumEffect;
 import io.tidemark.internal.quorum.model.QuorumMember;
 import io.tidemark.internal.quorum.model.QuorumMember.Bootstrap;
@@ -12,6 +11,7 @@ import io.tidemark.internal.quorum.model.QuorumSettings;
 import io.tidemark.internal.quorum.model.QuorumStep;
 import java.util.LinkedHashSet;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides what a member of the controller quorum does when the timeout of its current role expires.
@@ -21,11 +21,11 @@ import java.util.Set;
  * leader.
  */
 final class QuorumTimeoutHandler {
-  private final QuorumMember me;
+  private final QuorumMember member;
   private final QuorumSettings settings;
   private final RoleTransitions roles;
   private final ElectionStallReporter stallReporter;
-  private boolean retiring;
+  private boolean isShuttingDown;
 
   /** The number of members that have not responded to the last Hello request. */
   private int awaitedHellos;
@@ -34,18 +34,21 @@ final class QuorumTimeoutHandler {
    * The address of the last node that invited this member to its cluster, or null. It receives
    * Hello requests in addition to the voters.
    */
-  private @Nullable String inviter;
+  private @Nullable String inviterAddress;
 
-  QuorumTimeoutHandler(QuorumMember me, QuorumSettings settings, RoleTransitions roles) {
-    this.me = me;
+  QuorumTimeoutHandler(QuorumMember member, QuorumSettings settings, RoleTransitions roles) {
+    this.member = member;
     this.settings = settings;
     this.roles = roles;
-    this.stallReporter = new ElectionStallReporter(me);
+    this.stallReporter = new ElectionStallReporter(member);
   }
 
-  /** Resigns if this member leads, and keeps it from standing for election again, because the node is about to shut down. */
-  void retire(QuorumStep step) {
-    retiring = true;
+  /**
+   * Resigns if this member leads, and keeps it from standing for election again, because the node
+   * is about to shut down.
+   */
+  void prepareForShutdown(QuorumStep step) {
+    isShuttingDown = true;
     if (roles.leaderRole() != null) {
       roles.resign(ResignationCause.SHUTDOWN, step);
     }
@@ -56,56 +59,58 @@ final class QuorumTimeoutHandler {
    * can report an existing quorum.
    */
   void createQuorum(QuorumStep step) {
-    if (roles.bootstrap() != null && me.bootstrap() == Bootstrap.MANUAL && me.isAmongFirstVoters()) {
+    if (roles.bootstrap() != null
+        && member.bootstrap() == Bootstrap.MANUAL
+        && member.isConfiguredVoter()) {
       roles.bootstrap().formAloneAt(step.now() + 2 * settings.helloIntervalNanos());
     }
   }
 
-  void timePassed(QuorumStep step) {
+  void handleTimePassed(QuorumStep step) {
     if (roles.leaderId() != RoleTransitions.NO_NODE) {
-      stallReporter.ends();
+      stallReporter.reset();
     }
     switch (roles.state()) {
-      case LEADER -> leaderTime(roles.requireLeaderRole(), step);
-      case FOLLOWER -> followerTime(roles.requireFollowerRole(), step);
+      case LEADER -> pollLeader(roles.requireLeaderRole(), step);
+      case FOLLOWER -> pollFollower(roles.requireFollowerRole(), step);
       case RECOVERING, FAILED, STOPPED -> {}
       default -> {
         if (step.now() >= roles.deadlineNanos()) {
-          deadlineExpired(step);
+          handleLeaderlessTimeout(step);
         }
       }
     }
   }
 
   /** Handles the timeout of a member that neither leads nor follows. */
-  private void deadlineExpired(QuorumStep step) {
+  private void handleLeaderlessTimeout(QuorumStep step) {
     switch (roles.state()) {
       case FORMING -> {
         QuorumBootstrap bootstrap = roles.requireBootstrap();
-        stallReporter.bootstrapStalled(bootstrap, step);
+        stallReporter.reportStalledBootstrap(bootstrap, step);
         sendHello(/* blank= */ true, step);
         roles.scheduleNextHello(step);
-        roles.form(bootstrap.ifAloneAndDue(step.now()), step);
+        roles.maybeFormQuorum(bootstrap.soleVoterIfDue(step.now()), step);
       }
       case UNATTACHED -> {
         if (mayBecomeCandidate()) {
-          roles.prospective(step);
+          roles.becomeProspective(step);
         } else {
-          if (!retiring) {
-            stallReporter.leaderSearchStalled(roles.voters(), step);
+          if (!isShuttingDown) {
+            stallReporter.reportStalledLeaderSearch(roles.voters(), step);
           }
           sendHello(/* blank= */ false, step);
           roles.scheduleNextHello(step);
         }
       }
-      case RESIGNED -> roles.afterResigning(step);
+      case RESIGNED -> roles.leaveResignedEpoch(step);
       default -> {
         // The election has timed out. Ask for the leader before standing again, because a new voter
         // may be leading whose address only other members know.
         sendHello(/* blank= */ false, step);
         if (mayBecomeCandidate()) {
-          stallReporter.electionStalled(roles.requireTally(), step);
-          roles.prospective(step);
+          stallReporter.reportStalledElection(roles.requireTally(), step);
+          roles.becomeProspective(step);
         } else {
           roles.withdrawFromElection(step);
         }
@@ -113,8 +118,8 @@ final class QuorumTimeoutHandler {
     }
   }
 
-  private void leaderTime(QuorumLeader leader, QuorumStep step) {
-    leader.timePassed(step);
+  private void pollLeader(QuorumLeader leader, QuorumStep step) {
+    leader.handleTimePassed(step);
     if (leader.hasLostMajority(step.now())) {
       roles.resignWithoutMajority(step);
     }
@@ -124,56 +129,64 @@ final class QuorumTimeoutHandler {
    * Starts a pre-vote when the fetch timeout expires. A member that cannot be elected asks for the
    * new leader instead, and keeps trying the known leader too.
    */
-  private void followerTime(QuorumFollower follower,QuorumStep step) {
+  private void pollFollower(QuorumFollower follower, QuorumStep step) {
     boolean fetchTimedOut = follower.isFetchTimedOut(step.now());
     if (fetchTimedOut && mayBecomeCandidate()) {
-      roles.reasons.leaderLost(follower.silence(step.now()));
-      roles.prospective(step);
+      roles.electionReasons.recordLeaderLost(follower.fetchTimeoutReason(step.now()));
+      roles.becomeProspective(step);
       return;
     }
     if (fetchTimedOut) {
       sendHello(/* blank= */ false, step);
       follower.resetFetchTimeout(step.now() + settings.helloIntervalNanos());
     }
-    follower.timePassed(step);
+    follower.handleTimePassed(step);
   }
 
   private boolean mayBecomeCandidate() {
-    return roles.mayBeElected() && !retiring;
-  }
-
-  /** Cancels forming a quorum alone, because the node at this address belongs to an existing cluster that lists this node as its voter. The local directory is therefore empty because it was lost, and this node must not form a second cluster. */
-  void claimedBy(String address) {
-    if (roles.bootstrap() != null) {
-      roles.bootstrap().neverFormAlone();
-      invitedBy(address);
-    }
-  }
-
-  /** Remembers a node that has invited this member to its cluster, so that it also receives the Hello requests. */
-  void invitedBy(String address) {
-    inviter = address;
+    return roles.mayBeElected() && !isShuttingDown;
   }
 
   /**
-   * Sends a Hello request to all known voters, including those that have responded before, because they may know a leader by now.
+   * Cancels forming a quorum alone, because the node at this address belongs to an existing cluster
+   * that lists this node as its voter. The local directory is therefore empty because it was lost,
+   * and this node must not form a second cluster.
+   */
+  void handleExistingCluster(String address) {
+    if (roles.bootstrap() != null) {
+      roles.bootstrap().cancelFormingAlone();
+      recordInvitation(address);
+    }
+  }
+
+  /**
+   * Remembers a node that has invited this member to its cluster, so that it also receives the
+   * Hello requests.
+   */
+  void recordInvitation(String address) {
+    inviterAddress = address;
+  }
+
+  /**
+   * Sends a Hello request to all known voters, including those that have responded before, because
+   * they may know a leader by now.
    *
    * @param blank whether this directory has never been part of a quorum
    */
   void sendHello(boolean blank, QuorumStep step) {
-    HelloRequest hello = roles.hello(blank);
-    Set<String> addresses = new LinkedHashSet<>(me.voterAddresses());
+    HelloRequest hello = roles.helloRequest(blank);
+    Set<String> addresses = new LinkedHashSet<>(member.voterAddresses());
     roles.voters().list().stream().map(Voter::address).forEach(addresses::add);
-    if (inviter != null) {
-      addresses.add(inviter);
+    if (inviterAddress != null) {
+      addresses.add(inviterAddress);
     }
-    addresses.remove(me.address());
+    addresses.remove(member.address());
     awaitedHellos = addresses.size();
     addresses.forEach(address -> step.add(new QuorumEffect.SendHello(address, hello)));
   }
 
   /** Counts a response to a Hello request, and returns whether a response was still expected. */
-  boolean helloAnswered() {
+  boolean acceptHelloResponse() {
     if (awaitedHellos == 0) {
       return false;
     }
@@ -181,9 +194,9 @@ final class QuorumTimeoutHandler {
     return true;
   }
 
-  long nextDeadline(long now) {
+  long nextDeadline(long nowNanos) {
     if (roles.leaderRole() != null) {
-      return roles.leaderRole().nextDeadline(now);
+      return roles.leaderRole().nextDeadline(nowNanos);
     }
     QuorumFollower follower = roles.followerRole();
     return follower != null ? follower.nextDeadline() : roles.deadlineNanos();

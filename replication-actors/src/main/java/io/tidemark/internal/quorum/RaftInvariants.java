@@ -1,6 +1,5 @@
 package io.tidemark.internal.quorum;
 
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.invariant.Invariant.COMMIT_NEEDS_MAJORITY;
 import static io.tidemark.internal.invariant.Invariant.COMMIT_NEEDS_RECORD_OF_OWN_EPOCH;
 import static io.tidemark.internal.invariant.Invariant.NEW_ROLE_COMMITS_NOTHING;
@@ -17,6 +16,7 @@ import io.tidemark.internal.quorum.model.QuorumMember;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.replication.leader.LeaderInvariants;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks a member of the controller quorum before its effects are executed: what it commits, what
@@ -31,17 +31,17 @@ final class RaftInvariants {
   private final ElectionInvariants elections;
   private @Nullable QuorumLeader leader;
   private @Nullable QuorumFollower follower;
-  private long epochStart;
+  private long epochStartOffset;
   private long leaderHighWatermark;
   private long committedBeforeFollowing;
 
   /** The highest high watermark in any role, or in the log. */
   private long highestCommitted;
 
-  RaftInvariants(QuorumMember me, RoleTransitions roles) {
-    this.self = me.self();
+  RaftInvariants(QuorumMember member, RoleTransitions roles) {
+    this.self = member.brokerId();
     this.roles = roles;
-    this.elections = new ElectionInvariants(me);
+    this.elections = new ElectionInvariants(member);
   }
 
   /** Checks the state after an input, and the effects from the index {@code firstEffect} on. */
@@ -62,17 +62,19 @@ final class RaftInvariants {
     }
   }
 
-  /** Records the member's current role, and checks the high watermark with which a new role starts. */
+  /**
+   * Records the member's current role, and checks the high watermark with which a new role starts.
+   */
   private void observeRole(LogState log) {
     highestCommitted = Math.max(highestCommitted, log.highWatermark());
     if (roles.leaderRole() != null && roles.leaderRole() != leader) {
-      epochStart = log.endOffset();
+      epochStartOffset = log.endOffset();
       leaderHighWatermark = roles.leaderRole().highWatermark();
-      checkInherited(leaderHighWatermark);
+      checkInheritedHighWatermark(leaderHighWatermark);
     }
     if (roles.followerRole() != null && roles.followerRole() != follower) {
       committedBeforeFollowing = roles.followerRole().highWatermark();
-      checkInherited(committedBeforeFollowing);
+      checkInheritedHighWatermark(committedBeforeFollowing);
     }
     leader = roles.leaderRole();
     follower = roles.followerRole();
@@ -81,7 +83,7 @@ final class RaftInvariants {
     }
   }
 
-  private void checkInherited(long highWatermark) {
+  private void checkInheritedHighWatermark(long highWatermark) {
     NEW_ROLE_COMMITS_NOTHING.check(
         highWatermark <= highestCommitted,
         "high watermark %s, but %s before this role",
@@ -89,8 +91,11 @@ final class RaftInvariants {
         highestCommitted);
   }
 
-  /** Checks that the leader commits only what a majority has flushed, together with the first record of its epoch. */
-  private void checkLeader(QuorumLeader leader,LogState log) {
+  /**
+   * Checks that the leader commits only what a majority has flushed, together with the first record
+   * of its epoch.
+   */
+  private void checkLeader(QuorumLeader leader, LogState log) {
     long highWatermark = leader.highWatermark();
     LeaderInvariants.checkHighWatermark(leaderHighWatermark, highWatermark, log);
     if (highWatermark > leaderHighWatermark) {
@@ -104,23 +109,23 @@ final class RaftInvariants {
           voters.size());
       // The high watermark itself may stop before that record, if the followers have flushed it
       // while this leader is still writing it.
-      int copiesOfFirstRecord = countCopies(leader, voters, epochStart + 1, log);
+      int copiesOfFirstRecord = countCopies(leader, voters, epochStartOffset + 1, log);
       COMMIT_NEEDS_RECORD_OF_OWN_EPOCH.check(
           2 * copiesOfFirstRecord > voters.size(),
           "%s of %s voters have the epoch's first record at offset %s",
           copiesOfFirstRecord,
           voters.size(),
-          epochStart);
+          epochStartOffset);
     }
     leaderHighWatermark = highWatermark;
     highestCommitted = Math.max(highestCommitted, highWatermark);
   }
 
   /** Counts the voters that have flushed all records below {@code endOffset}. */
-  private int countCopies(QuorumLeader leader,List<Voter> voters, long endOffset, LogState log) {
+  private int countCopies(QuorumLeader leader, List<Voter> voters, long endOffset, LogState log) {
     int copies = 0;
     for (Voter voter : voters) {
-      long flushed = voter.id() == self ? log.endOffset() : leader.flushed(voter);
+      long flushed = voter.id() == self ? log.endOffset() : leader.flushedOffsetOf(voter);
       if (flushed >= endOffset) {
         copies++;
       }
@@ -130,14 +135,14 @@ final class RaftInvariants {
 
   private void checkWrite(LogEvent event) {
     if (event instanceof LogEvent.LogTruncated truncated) {
-      checkNewEnd(truncated.endOffset());
+      checkTruncation(truncated.endOffset());
     }
     if (event instanceof LogEvent.SnapshotInstalled installed) {
-      checkNewEnd(installed.snapshot().endOffset());
+      checkTruncation(installed.snapshot().endOffset());
     }
   }
 
-  private void checkNewEnd(long endOffset) {
+  private void checkTruncation(long endOffset) {
     ONLY_FOLLOWERS_TRUNCATE.check(
         follower != null, "truncating to offset %s as %s", endOffset, roles.state());
     if (follower != null) {

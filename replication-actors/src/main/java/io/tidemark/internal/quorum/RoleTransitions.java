@@ -1,8 +1,5 @@
 package io.tidemark.internal.quorum;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
-import static io.tidemark.internal.time.Deadlines.NEVER;
 import static io.tidemark.internal.quorum.QuorumState.CANDIDATE;
 import static io.tidemark.internal.quorum.QuorumState.FOLLOWER;
 import static io.tidemark.internal.quorum.QuorumState.FORMING;
@@ -11,6 +8,8 @@ import static io.tidemark.internal.quorum.QuorumState.PROSPECTIVE;
 import static io.tidemark.internal.quorum.QuorumState.RESIGNED;
 import static io.tidemark.internal.quorum.QuorumState.STOPPED;
 import static io.tidemark.internal.quorum.QuorumState.UNATTACHED;
+import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.LogEvent.QuorumVote;
@@ -35,6 +34,7 @@ import io.tidemark.internal.replication.leader.CommitRule;
 import io.tidemark.internal.retry.RequestIdGenerator;
 import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Holds the current Raft role of a controller quorum member, such as follower, candidate or leader,
@@ -48,22 +48,22 @@ final class RoleTransitions {
   static final int NO_NODE = -1;
   private static final long MAX_SLOW_VOTERS_NANOS = SECONDS.toNanos(15);
 
-  private final QuorumMember me;
+  private final QuorumMember member;
   private final QuorumSettings settings;
   final VoteStore voteStore = new VoteStore();
-  final ElectionReasonTracker reasons = new ElectionReasonTracker();
+  final ElectionReasonTracker electionReasons = new ElectionReasonTracker();
   private QuorumState state = QuorumState.RECOVERING;
   private VoterSet voters = VoterSet.UNKNOWN;
 
   // At most one of these four is set, depending on the state. All are null while a new role waits
   // for its epoch and vote to be written.
   private @Nullable QuorumBootstrap bootstrap;
-  private @Nullable VoteTally ballot;
-  private @Nullable QuorumLeader leading;
-  private @Nullable QuorumFollower following;
+  private @Nullable VoteTally tally;
+  private @Nullable QuorumLeader leaderRole;
+  private @Nullable QuorumFollower followerRole;
 
   /** When the current state times out. Leaders and followers have their own deadlines. */
-  private long deadline = NEVER;
+  private long deadlineNanos = NEVER;
 
   /**
    * Extra time that a candidate waits for votes, and a leader for fetches. It grows with each late
@@ -72,15 +72,15 @@ final class RoleTransitions {
   private long slowVotersNanos;
 
   private long highWatermark;
-  private final RequestIdGenerator ids = new RequestIdGenerator(1);
+  private final RequestIdGenerator requestIds = new RequestIdGenerator(1);
 
   /**
    * The last epoch that was logged as impossible, so that repeated messages cause only one warning.
    */
   private int rejectedEpoch;
 
-  RoleTransitions(QuorumMember me, QuorumSettings settings) {
-    this.me = me;
+  RoleTransitions(QuorumMember member, QuorumSettings settings) {
+    this.member = member;
     this.settings = settings;
   }
 
@@ -99,12 +99,12 @@ final class RoleTransitions {
 
   /** Returns the running leader role, or null if this member does not lead. */
   @Nullable QuorumLeader leaderRole() {
-    return leading;
+    return leaderRole;
   }
 
   /** Returns the running follower role, or null if this member does not follow. */
   @Nullable QuorumFollower followerRole() {
-    return following;
+    return followerRole;
   }
 
   /** Returns the search for the initial voters, or null unless the quorum is being formed. */
@@ -113,11 +113,11 @@ final class RoleTransitions {
   }
 
   QuorumLeader requireLeaderRole() {
-    return requireStarted(leading, "leader role");
+    return requireStarted(leaderRole, "leader role");
   }
 
   QuorumFollower requireFollowerRole() {
-    return requireStarted(following, "follower role");
+    return requireStarted(followerRole, "follower role");
   }
 
   QuorumBootstrap requireBootstrap() {
@@ -125,7 +125,7 @@ final class RoleTransitions {
   }
 
   VoteTally requireTally() {
-    return requireStarted(ballot, "election");
+    return requireStarted(tally, "election");
   }
 
   /**
@@ -141,12 +141,12 @@ final class RoleTransitions {
 
   /** Returns when the current state times out, unless this member leads or follows. */
   long deadlineNanos() {
-    return deadline;
+    return deadlineNanos;
   }
 
   /** Sets the current state's deadline to the time at which the Hello requests are repeated. */
   void scheduleNextHello(QuorumStep step) {
-    deadline = step.now() + settings.helloIntervalNanos();
+    deadlineNanos = step.now() + settings.helloIntervalNanos();
   }
 
   int epoch() {
@@ -154,7 +154,7 @@ final class RoleTransitions {
   }
 
   boolean isVoter() {
-    return voters.contains(me.self(), me.directoryId());
+    return voters.contains(member.brokerId(), member.directoryId());
   }
 
   /**
@@ -164,43 +164,50 @@ final class RoleTransitions {
    */
   boolean mayBeElected() {
     LogState log = log();
-    VoterSet committed = new VoterSet(log.quorum().voterSets().below(highWatermark()));
-    boolean votes = isVoter() || committed.contains(me.self(), me.directoryId());
-    return votes && !EpochLimits.isDamaged(log) && epoch() < Integer.MAX_VALUE;
+    VoterSet committedVoters = new VoterSet(log.quorum().voterSets().votersBefore(highWatermark()));
+    boolean isOrWasVoter =
+        isVoter() || committedVoters.contains(member.brokerId(), member.directoryId());
+    return isOrWasVoter && !EpochLimits.isDamaged(log) && epoch() < Integer.MAX_VALUE;
   }
 
-  /** Returns whether elections can have reached the epoch that a message names. If not, the message is corrupt, and a warning is logged. */
-  boolean isReachable(int named, QuorumStep step) {
-    boolean reachable = EpochLimits.isReachable(epoch(), named);
-    if (!reachable && named != rejectedEpoch) {
-      rejectedEpoch = named;
+  /**
+   * Returns whether elections can have reached the epoch that a message names. If not, the message
+   * is corrupt, and a warning is logged.
+   */
+  boolean checkEpochPlausible(int messageEpoch, QuorumStep step) {
+    boolean isPlausible = EpochLimits.isPlausible(epoch(), messageEpoch);
+    if (!isPlausible && messageEpoch != rejectedEpoch) {
+      rejectedEpoch = messageEpoch;
       warn(
           "rejected a message with epoch %s: elections cannot have reached it from epoch %s"
-              .formatted(named, epoch()),
+              .formatted(messageEpoch, epoch()),
           step);
     }
-    return reachable;
+    return isPlausible;
   }
 
   private static void warn(String message, QuorumStep step) {
-    step.replicate(out -> out.add(ReplicaEffect.Report.warning( message)));
+    step.replicate(out -> out.add(ReplicaEffect.Report.warning(message)));
   }
 
   /** Returns the current leader's broker ID, or −1 unless this member is leading or following. */
   int leaderId() {
     return switch (state) {
-      case LEADER -> me.self();
+      case LEADER -> member.brokerId();
       case FOLLOWER -> voteStore.vote().leaderId();
       default -> NO_NODE;
     };
   }
 
-  /** Returns the highest high watermark that this member has known in any role. It does not decrease when a new leader knows a lower one at first. */
+  /**
+   * Returns the highest high watermark that this member has known in any role. It does not decrease
+   * when a new leader knows a lower one at first.
+   */
   long highWatermark() {
-    if (leading != null) {
-      highWatermark = Math.max(highWatermark, leading.highWatermark());
-    } else if (following != null) {
-      highWatermark = Math.max(highWatermark, following.highWatermark());
+    if (leaderRole != null) {
+      highWatermark = Math.max(highWatermark, leaderRole.highWatermark());
+    } else if (followerRole != null) {
+      highWatermark = Math.max(highWatermark, followerRole.highWatermark());
     } else if (voteStore.isRecovered()) {
       // A follower's last write may finish after its role has ended. Publish that write's high
       // watermark too, because no vote is requested until the metadata is applied that far.
@@ -210,20 +217,20 @@ final class RoleTransitions {
   }
 
   /** Resumes from the recovered log, or starts to look for the voters if the log names none. */
-  void recovered(LogState log, QuorumStep step) {
+  void handleLogRecovered(LogState log, QuorumStep step) {
     if (state == QuorumState.FAILED) {
-      become(QuorumState.RECOVERING, step);
+      transitionTo(QuorumState.RECOVERING, step);
     }
-    voteStore.recovered(log);
+    voteStore.handleLogRecovered(log);
     highWatermark = Math.max(log.highWatermark(), Math.min(highWatermark, log.endOffset()));
     if (log.voters().isEmpty()) {
-      become(FORMING, step);
-      bootstrap = new QuorumBootstrap(me);
-      deadline = step.now();
-      if (me.bootstrapsAlone()) {
+      transitionTo(FORMING, step);
+      bootstrap = new QuorumBootstrap(member);
+      deadlineNanos = step.now();
+      if (member.bootstrapsAlone()) {
         bootstrap.formAloneAt(step.now() + settings.singleNodeBootstrapDelayNanos());
       }
-      form(bootstrap.ifAloneAndDue(step.now()), step);
+      maybeFormQuorum(bootstrap.soleVoterIfDue(step.now()), step);
     } else {
       resume(step);
     }
@@ -233,18 +240,18 @@ final class RoleTransitions {
    * Updates the voters from the log. A voter set is valid while its record is in the log; on the
    * leader, from the append on.
    */
-  void votersAreIn(LogState log, QuorumStep step) {
-    votersAre(leading == null ? new VoterSet(log.voters()) : leading.voters(), step);
+  void refreshVoters(LogState log, QuorumStep step) {
+    setVoters(leaderRole == null ? new VoterSet(log.voters()) : leaderRole.voters(), step);
   }
 
-  private void votersAre(VoterSet newer, QuorumStep step) {
-    boolean hadLostVote = hasLostVote();
-    voters = newer;
-    if (hasLostVote() && !hadLostVote) {
+  private void setVoters(VoterSet newVoters, QuorumStep step) {
+    boolean hadLostVote = isVoterWithOtherDirectory();
+    voters = newVoters;
+    if (isVoterWithOtherDirectory() && !hadLostVote) {
       String message =
           "broker %s was a voter with another directory. It cannot vote until it has caught up; the"
               + " controller then makes it a voter again";
-      warn(message.formatted(me.self()), step);
+      warn(message.formatted(member.brokerId()), step);
     }
   }
 
@@ -252,45 +259,51 @@ final class RoleTransitions {
    * Returns whether this broker is listed as a voter with another directory, and so cannot vote
    * (KIP-853).
    */
-  private boolean hasLostVote() {
-    return voters.contains(me.self()) && !isVoter();
+  private boolean isVoterWithOtherDirectory() {
+    return voters.contains(member.brokerId()) && !isVoter();
   }
 
-  /** Stores the initial voters, and then starts to take part in the quorum. An empty list means that the voters are not decided yet, and has no effect. */
-  void form(List<Voter> agreed, QuorumStep step) {
-    if (!agreed.isEmpty()) {
-      voteStore.record(new VotersRecorded(agreed), step, this::resume);
+  /**
+   * Stores the initial voters, and then starts to take part in the quorum. An empty list means that
+   * the voters are not decided yet, and has no effect.
+   */
+  void maybeFormQuorum(List<Voter> initialVoters, QuorumStep step) {
+    if (!initialVoters.isEmpty()) {
+      voteStore.persist(new VotersRecorded(initialVoters), step, this::resume);
     }
   }
 
   /** Continues with the recorded voters after a restart or after the quorum has formed. */
   private void resume(QuorumStep step) {
     LogState log = log();
-    votersAre(new VoterSet(log.voters()), step);
+    setVoters(new VoterSet(log.voters()), step);
     QuorumVote vote = voteStore.vote();
     if (EpochLimits.isDamaged(log)) {
       String message =
           "the stored quorum epoch %s is damaged, because the log ends in epoch %s; broker %s does not"
               + " take part in the controller quorum. Stop it and run 'tidemark quorum repair' on its"
               + " directory";
-      warn(message.formatted(vote.epoch(), log.lastEpoch(), me.self()), step);
+      warn(message.formatted(vote.epoch(), log.lastEpoch(), member.brokerId()), step);
     }
     if (log.lastEpoch() > vote.epoch()) {
-      unattached(inEpoch(log.lastEpoch()), electionDeadline(step), step, then -> {});
-    } else if (vote.leaderId() == me.self()) {
+      becomeUnattached(
+          noVoteInEpoch(log.lastEpoch()), electionDeadline(step), step, durableStep -> {});
+    } else if (vote.leaderId() == member.brokerId()) {
       // This member may have confirmed a record that its disk has lost, so it must not continue
       // to lead that epoch.
-      become(RESIGNED, step);
-      deadline = electionDeadline(step);
+      transitionTo(RESIGNED, step);
+      deadlineNanos = electionDeadline(step);
     } else if (vote.leaderId() != NO_NODE) {
-      follow(vote.epoch(), vote.leaderId(), step);
+      becomeFollower(vote.epoch(), vote.leaderId(), step);
     } else {
-      unattached(vote, electionDeadline(step), step, then -> {});
+      becomeUnattached(vote, electionDeadline(step), step, durableStep -> {});
     }
   }
 
-  /** Returns the election state of a member that has not voted in this epoch and knows no leader. */
-  static QuorumVote inEpoch(int epoch) {
+  /**
+   * Returns the election state of a member that has not voted in this epoch and knows no leader.
+   */
+  static QuorumVote noVoteInEpoch(int epoch) {
     return new QuorumVote(epoch, NO_NODE, NO_NODE, null);
   }
 
@@ -300,108 +313,120 @@ final class RoleTransitions {
    * vote, so it acts at once.
    */
   long electionDeadline(QuorumStep step) {
-    long timeout = settings.electionTimeoutNanos();
-    boolean alone = !mayBeElected() || (isVoter() && voters.list().size() == 1);
-    return alone
+    long timeoutNanos = settings.electionTimeoutNanos();
+    boolean cannotSplitVote = !mayBeElected() || (isVoter() && voters.list().size() == 1);
+    return cannotSplitVote
         ? step.now()
-        : step.now() + timeout + voteStore.slowDiskNanos() + step.random(timeout);
+        : step.now() + timeoutNanos + voteStore.slowDiskNanos() + step.random(timeoutNanos);
   }
 
   /**
-   * Stores the vote and waits for a leader. The wait until {@code standAt} starts only when the
-   * vote is durable and can be sent. Otherwise a slow disk would use up the time that the candidate
-   * needs to win.
+   * Stores the vote and waits for a leader. The wait until {@code electionDeadlineNanos} starts
+   * only when the vote is durable and can be sent. Otherwise a slow disk would use up the time that
+   * the candidate needs to win.
    */
-  void unattached(QuorumVote vote, long standAt, QuorumStep step, Consumer<QuorumStep> then) {
-    become(UNATTACHED, step);
-    long wait = standAt - step.now();
-    voteStore.keep(
+  void becomeUnattached(
+      QuorumVote vote,
+      long electionDeadlineNanos,
+      QuorumStep step,
+      Consumer<QuorumStep> whenDurable) {
+    transitionTo(UNATTACHED, step);
+    long waitNanos = electionDeadlineNanos - step.now();
+    voteStore.persistVote(
         vote,
         step,
-        durable -> {
-          deadline = durable.now() + wait;
-          then.accept(durable);
+        durableStep -> {
+          deadlineNanos = durableStep.now() + waitNanos;
+          whenDurable.accept(durableStep);
         });
   }
 
-  /** Requests pre-votes in the current epoch (KIP-996). A sole voter becomes a candidate at once. */
-  void prospective(QuorumStep step) {
-    become(PROSPECTIVE, step);
+  /**
+   * Requests pre-votes in the current epoch (KIP-996). A sole voter becomes a candidate at once.
+   */
+  void becomeProspective(QuorumStep step) {
+    transitionTo(PROSPECTIVE, step);
     startVoteTally(step);
     if (requireTally().isWon()) {
-      candidate(step);
+      becomeCandidate(step);
     } else {
       requestVotes(/* preVote= */ true, step);
     }
   }
 
-  /** Starts the next epoch, votes for this member, and requests the other votes once that is durable. */
-  void candidate(QuorumStep step) {
-    become(CANDIDATE, step);
-    QuorumVote own = new QuorumVote(epoch() + 1, NO_NODE, me.self(), me.directoryId());
-    voteStore.keep(
-        own,
+  /**
+   * Starts the next epoch, votes for this member, and requests the other votes once that is
+   * durable.
+   */
+  void becomeCandidate(QuorumStep step) {
+    transitionTo(CANDIDATE, step);
+    QuorumVote ownVote =
+        new QuorumVote(epoch() + 1, NO_NODE, member.brokerId(), member.directoryId());
+    voteStore.persistVote(
+        ownVote,
         step,
-        then -> {
-          startVoteTally(then);
+        durableStep -> {
+          startVoteTally(durableStep);
           if (requireTally().isWon()) {
-            lead(then);
+            becomeLeader(durableStep);
           } else {
-            requestVotes(/* preVote= */ false, then);
+            requestVotes(/* preVote= */ false, durableStep);
           }
         });
   }
 
   private void startVoteTally(QuorumStep step) {
-    ballot = new VoteTally(voters);
+    tally = new VoteTally(voters);
     if (isVoter()) {
-      ballot.grant(me.self());
+      tally.recordGrantedVote(member.brokerId());
     }
-    deadline = electionDeadline(step) + (state == CANDIDATE ? slowVotersNanos : 0);
+    deadlineNanos = electionDeadline(step) + (state == CANDIDATE ? slowVotersNanos : 0);
   }
 
   /**
    * Extends future election timeouts, because a vote was granted after its election had timed out.
    */
-  void voteWasLate() {
+  void recordLateVote() {
     long doubled = Math.max(2 * slowVotersNanos, 2 * settings.electionTimeoutNanos());
     slowVotersNanos = Math.min(doubled, MAX_SLOW_VOTERS_NANOS);
   }
 
   private void requestVotes(boolean preVote, QuorumStep step) {
     LogState log = log();
-    for (Voter voter : voters.without(me.self())) {
+    for (Voter voter : voters.without(member.brokerId())) {
       VoteRequest request =
           new VoteRequest(
               epoch(),
-              me.self(),
-              me.directoryId(),
+              member.brokerId(),
+              member.directoryId(),
               voter.id(),
               voter.directoryId(),
               log.lastEpoch(),
               log.endOffset(),
               preVote);
-      step.add(new QuorumEffect.SendVote(voter.id(), request));
+      step.add(new QuorumEffect.SendVoteRequest(voter.id(), request));
     }
   }
 
-  /** Stores that this member has won the election, and starts the leader role once that is durable. */
-  void lead(QuorumStep step) {
-    become(LEADER, step);
-    voteStore.keep(
-        new QuorumVote(epoch(), me.self(), me.self(), me.directoryId()),
+  /**
+   * Stores that this member has won the election, and starts the leader role once that is durable.
+   */
+  void becomeLeader(QuorumStep step) {
+    transitionTo(LEADER, step);
+    voteStore.persistVote(
+        new QuorumVote(epoch(), member.brokerId(), member.brokerId(), member.directoryId()),
         step,
-        then -> {
-          QuorumLeader.Start from =
-              new QuorumLeader.Start(
+        durableStep -> {
+          QuorumLeader.InitialState initial =
+              new QuorumLeader.InitialState(
                   voteStore,
                   commitRule(),
                   highWatermark,
-                  new VoterLivenessTracker(me.self(), settings, then.now()),
-                  hello(/* blank= */ false),
+                  new VoterLivenessTracker(member.brokerId(), settings, durableStep.now()),
+                  helloRequest(/* blank= */ false),
                   slowVotersNanos);
-          leading = new QuorumLeader(me.self(), epoch(), voters, settings, from);
-          leading.start(then);
+          leaderRole = new QuorumLeader(member.brokerId(), epoch(), voters, settings, initial);
+          leaderRole.start(durableStep);
         });
   }
 
@@ -410,37 +435,35 @@ final class RoleTransitions {
    *
    * @param blank whether this directory has never been part of a quorum
    */
-  HelloRequest hello(boolean blank) {
-    return new HelloRequest(me.self(), me.directoryId(), me.address(), blank);
+  HelloRequest helloRequest(boolean blank) {
+    return new HelloRequest(member.brokerId(), member.directoryId(), member.address(), blank);
   }
 
   /** Creates the commit rule for a leader whose epoch begins at the current log end offset. */
   private CommitRule commitRule() {
-    return new MajorityCommitRule(me.self(), () -> voters, log().endOffset());
+    return new MajorityCommitRule(member.brokerId(), () -> voters, log().endOffset());
   }
 
-  
-
   /** Follows a leader. If the epoch is the same, this member keeps its vote. */
-  void follow(int epoch, int leader, QuorumStep step) {
-    become(FOLLOWER, step);
+  void becomeFollower(int epoch, int leader, QuorumStep step) {
+    transitionTo(FOLLOWER, step);
     slowVotersNanos = 0;
     if (epoch != epoch() || leader != voteStore.vote().leaderId()) {
-      reasons.leaderFound();
+      electionReasons.recordLeaderFound();
     }
-    QuorumVote vote = epoch == epoch() ? voteStore.vote() : inEpoch(epoch);
+    QuorumVote vote = epoch == epoch() ? voteStore.vote() : noVoteInEpoch(epoch);
     boolean sawElection = epoch == epoch() && vote.leaderId() == NO_NODE && isVoter();
-    voteStore.keep(
+    voteStore.persistVote(
         new QuorumVote(epoch, leader, vote.votedFor(), vote.votedDirectory()),
         step,
-        then -> {
-          FollowerIdentity who =
+        durableStep -> {
+          FollowerIdentity identity =
               new FollowerIdentity(
-                  PartitionId.METADATA, me.self(), -1, me.directoryId(), leader, epoch);
-          QuorumFollower.Start from =
-              new QuorumFollower.Start(voteStore.writer(), highWatermark, ids);
-          following = new QuorumFollower(who, voters, settings, from);
-          following.start(sawElection, then);
+                  PartitionId.METADATA, member.brokerId(), -1, member.directoryId(), leader, epoch);
+          QuorumFollower.InitialState initial =
+              new QuorumFollower.InitialState(voteStore.writer(), highWatermark, requestIds);
+          followerRole = new QuorumFollower(identity, voters, settings, initial);
+          followerRole.start(sawElection, durableStep);
         });
   }
 
@@ -448,7 +471,7 @@ final class RoleTransitions {
   void resignForDisk(String problem, QuorumStep step) {
     warn(
         "broker %s resigns as the controller, and another voter takes over: its disk %s"
-            .formatted(me.self(), problem),
+            .formatted(member.brokerId(), problem),
         step);
     resign(ResignationCause.SLOW_DISK, step);
   }
@@ -461,70 +484,79 @@ final class RoleTransitions {
   void resignWithoutMajority(QuorumStep step) {
     String message =
         "broker %s resigns as the controller, because no majority of the voters has fetched from it for %s ms. The voters elect a controller when a majority of them is connected again";
-    String line = message.formatted(me.self(), requireLeaderRole().majoritySilenceMs(step.now()));
-    step.replicate(out -> out.add(ReplicaEffect.Report.info( line)));
+    String line =
+        message.formatted(member.brokerId(), requireLeaderRole().majoritySilenceMs(step.now()));
+    step.replicate(out -> out.add(ReplicaEffect.Report.info(line)));
     resign(ResignationCause.LOST_MAJORITY, step);
   }
 
-  /** Gives up the leadership, and tells the other voters, so that they elect a successor at once. */
+  /**
+   * Gives up the leadership, and tells the other voters, so that they elect a successor at once.
+   */
   void resign(ResignationCause cause, QuorumStep step) {
-    reasons.leaderResigned(me.self(), cause);
-    requireLeaderRole().sendEnd(cause, step);
-    become(RESIGNED, step);
-    deadline = electionDeadline(step);
+    electionReasons.recordResignation(member.brokerId(), cause);
+    requireLeaderRole().sendEndQuorumEpoch(cause, step);
+    transitionTo(RESIGNED, step);
+    deadlineNanos = electionDeadline(step);
   }
 
-  /** Leaves the election to the other members, because this one is shutting down or may no longer be elected. */
+  /**
+   * Leaves the election to the other members, because this one is shutting down or may no longer be
+   * elected.
+   */
   void withdrawFromElection(QuorumStep step) {
-    unattached(voteStore.vote(), electionDeadline(step), step, then -> {});
+    becomeUnattached(voteStore.vote(), electionDeadline(step), step, durableStep -> {});
   }
 
   /**
    * Handles a failure of the log. A leader first announces its resignation, so that the other
    * voters need not wait for a timeout.
    */
-  void fail(QuorumStep step) {
-    if (leading != null) {
-      reasons.leaderResigned(me.self(), ResignationCause.FAILED_LOG);
-      leading.sendEnd(ResignationCause.FAILED_LOG, step);
+  void handleLogFailure(QuorumStep step) {
+    if (leaderRole != null) {
+      electionReasons.recordResignation(member.brokerId(), ResignationCause.FAILED_LOG);
+      leaderRole.sendEndQuorumEpoch(ResignationCause.FAILED_LOG, step);
     }
-    become(QuorumState.FAILED, step);
-    voteStore.abandon();
+    transitionTo(QuorumState.FAILED, step);
+    voteStore.cancelPendingAction();
   }
 
   /** Stops taking part in the quorum permanently. */
   void stop(QuorumStep step) {
-    become(STOPPED, step);
-    voteStore.abandon();
+    transitionTo(STOPPED, step);
+    voteStore.cancelPendingAction();
   }
 
   /**
    * Moves on to the next epoch, because a former leader must neither lead nor vote again in its
    * own.
    */
-  void afterResigning(QuorumStep step) {
+  void leaveResignedEpoch(QuorumStep step) {
     if (epoch() == Integer.MAX_VALUE) {
-      deadline = NEVER;
+      deadlineNanos = NEVER;
       return;
     }
-    unattached(inEpoch(epoch() + 1), electionDeadline(step), step, then -> {});
+    becomeUnattached(noVoteInEpoch(epoch() + 1), electionDeadline(step), step, durableStep -> {});
   }
 
-  /** Ends the current role, discards its queued writes, and enters the next state. The caller starts the new role. */
-  private void become(QuorumState next, QuorumStep step) {
-    state = state.to(next);
+  /**
+   * Ends the current role, discards its queued writes, and enters the next state. The caller starts
+   * the new role.
+   */
+  private void transitionTo(QuorumState next, QuorumStep step) {
+    state = state.transitionTo(next);
     highWatermark = highWatermark();
-    if (leading != null) {
-      leading.end(step);
+    if (leaderRole != null) {
+      leaderRole.stopLeading(step);
     }
-    leading = null;
-    following = null;
-    ballot = null;
+    leaderRole = null;
+    followerRole = null;
+    tally = null;
     bootstrap = null;
-    deadline = NEVER;
-    voteStore.dropQueued();
+    deadlineNanos = NEVER;
+    voteStore.dropQueuedWrites();
     if (voteStore.isRecovered()) {
-      votersAreIn(log(), step);
+      refreshVoters(log(), step);
     }
   }
 }

@@ -1,8 +1,8 @@
 package io.tidemark.internal.quorum;
 
-import static java.util.Objects.requireNonNull;
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.Objects.requireNonNull;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.QuorumLogSnapshot;
 import io.tidemark.internal.protocol.replica.FetchSnapshotRequest;
@@ -18,6 +18,7 @@ import io.tidemark.internal.replication.follower.FollowerIdentity;
 import io.tidemark.internal.retry.RequestIdGenerator;
 import io.tidemark.internal.retry.RetryState;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Downloads the metadata snapshot from the controller quorum's leader in parts (KIP-630). A member
@@ -34,47 +35,51 @@ final class SnapshotFetcher {
    */
   static final int MAX_BYTES = 256 << 20;
 
-  final FollowerIdentity who;
+  final FollowerIdentity identity;
   private final QuorumSettings settings;
-  private final RetryState part;
+  private final RetryState partRetry;
 
   /** The first response, which identifies the snapshot, or null until it has arrived. */
   private @Nullable FetchSnapshotResponse firstResponse;
 
   private ByteBuffer received = ByteBuffer.allocate(0);
 
-  SnapshotFetcher(FollowerIdentity who, QuorumSettings settings, RequestIdGenerator ids) {
-    this.who = who;
+  SnapshotFetcher(
+      FollowerIdentity identity, QuorumSettings settings, RequestIdGenerator requestIds) {
+    this.identity = identity;
     this.settings = settings;
-    this.part = new RetryState(ids);
+    this.partRetry = new RetryState(requestIds);
   }
 
-  void ask(QuorumStep step) {
-    long requestId = part.send(step.now() + settings.requestTimeoutNanos());
+  void requestNextPart(QuorumStep step) {
+    long requestId = partRetry.beginAttempt(step.now() + settings.requestTimeoutNanos());
     FetchSnapshotRequest request =
         new FetchSnapshotRequest(
-            who.self(),
-            requireNonNull(who.directoryId(), "every quorum member has a directory ID"),
-            who.leaderEpoch(),
+            identity.self(),
+            requireNonNull(identity.directoryId(), "every quorum member has a directory ID"),
+            identity.leaderEpoch(),
             firstResponse == null ? FetchSnapshotRequest.LATEST : firstResponse.snapshotEnd(),
             firstResponse == null ? -1 : firstResponse.snapshotEpoch(),
             received.position(),
             settings.fetchMaxBytes());
-    step.replicate(out -> out.add(new Send(requestId, who.leader(), request)));
+    step.replicate(out -> out.add(new Send(requestId, identity.leader(), request)));
   }
 
-  boolean isAnswerTo(long answeredId) {
-    return part.awaits(answeredId);
+  boolean awaitsResponse(long requestId) {
+    return partRetry.awaitsResponse(requestId);
   }
 
-  /** Adds a part to the download and requests the next one. Returns the snapshot once it is complete and valid, and null until then. */
-  @Nullable QuorumLogSnapshot answered(FetchSnapshotResponse response, QuorumStep step) {
-    part.end(step.now() + settings.retryBackoffNanos());
-    boolean isGone =
+  /**
+   * Adds a part to the download and requests the next one. Returns the snapshot once it is complete
+   * and valid, and null until then.
+   */
+  @Nullable QuorumLogSnapshot handleResponse(FetchSnapshotResponse response, QuorumStep step) {
+    partRetry.complete(step.now() + settings.retryBackoffNanos());
+    boolean isSnapshotReplaced =
         response.error() == ErrorCode.SNAPSHOT_NOT_FOUND
             || response.error() == ErrorCode.POSITION_OUT_OF_RANGE;
-    if (isGone) {
-      drop();
+    if (isSnapshotReplaced) {
+      discardReceivedParts();
     }
     if (response.error() != ErrorCode.NONE) {
       return null;
@@ -87,17 +92,17 @@ final class SnapshotFetcher {
       return null;
     }
     if (received.hasRemaining()) {
-      ask(step);
+      requestNextPart(step);
       return null;
     }
     received.flip();
     if (!isValidContent(received)) {
       String message = "rejected a damaged snapshot from broker %s; fetching it again";
-      step.replicate(out -> out.add(Report.warning( message.formatted(who.leader()))));
-      drop();
+      step.replicate(out -> out.add(Report.warning(message.formatted(identity.leader()))));
+      discardReceivedParts();
       return null;
     }
-    part.end(NEVER);
+    partRetry.complete(NEVER);
     return new QuorumLogSnapshot(
         firstResponse.snapshotEnd(),
         firstResponse.snapshotEpoch(),
@@ -105,25 +110,28 @@ final class SnapshotFetcher {
         received);
   }
 
-  private void drop() {
+  private void discardReceivedParts() {
     firstResponse = null;
     received = ByteBuffer.allocate(0);
   }
 
   /**
-   * Returns whether all batches of the snapshot are intact. A member that stored a damaged snapshot could never start again,
-   * because it has no other records.
+   * Returns whether all batches of the snapshot are intact. A member that stored a damaged snapshot
+   * could never start again, because it has no other records.
    */
   private static boolean isValidContent(ByteBuffer content) {
     try {
-      RecordBatches.list(content.duplicate()).forEach(RecordBatch::validate);
+      RecordBatches.parse(content.duplicate()).forEach(RecordBatch::validate);
       return true;
     } catch (CorruptRecordException e) {
       return false;
     }
   }
 
-  /** Appends the part if it continues the snapshot that began with {@code first}, and returns whether it does. */
+  /**
+   * Appends the part if it continues the snapshot that began with {@code first}, and returns
+   * whether it does.
+   */
   private boolean appendPart(FetchSnapshotResponse response, FetchSnapshotResponse first) {
     boolean fits =
         response.snapshotEnd() == first.snapshotEnd()
@@ -147,17 +155,17 @@ final class SnapshotFetcher {
         && response.size() <= MAX_BYTES
         && response.snapshotEnd() > 0
         && response.snapshotEpoch() >= 0
-        && response.snapshotEpoch() <= who.leaderEpoch()
+        && response.snapshotEpoch() <= identity.leaderEpoch()
         && !response.voters().isEmpty();
   }
 
-  void timePassed(QuorumStep step) {
-    if (part.isDue(step.now())) {
-      ask(step);
+  void retryIfDue(QuorumStep step) {
+    if (partRetry.isDue(step.now())) {
+      requestNextPart(step);
     }
   }
 
   long nextDeadline() {
-    return part.dueAt();
+    return partRetry.nextSendAt();
   }
 }

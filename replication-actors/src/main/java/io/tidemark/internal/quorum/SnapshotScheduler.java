@@ -19,22 +19,28 @@ final class SnapshotScheduler {
   private final long intervalBytes;
   private final RoleTransitions roles;
 
-  /** The total number of appended bytes at which the next snapshot is due, or −1 until the log is recovered. */
-  private long dueBytes = -1;
+  /**
+   * The total number of appended bytes at which the next snapshot is due, or −1 until the log is
+   * recovered.
+   */
+  private long nextSnapshotAtBytes = -1;
 
   SnapshotScheduler(long intervalBytes, RoleTransitions roles) {
     this.intervalBytes = intervalBytes;
     this.roles = roles;
   }
 
-  /** Requests a snapshot of the metadata if the log has grown enough since the last one. Call this after the log's recovery and after each change. */
-  void askWhenDue(QuorumStep step) {
+  /**
+   * Requests a snapshot of the metadata if the log has grown enough since the last one. Call this
+   * after the log's recovery and after each change.
+   */
+  void maybeRequestSnapshot(QuorumStep step) {
     LogWriter writer = roles.voteStore.writer();
     LogState log = writer.log();
-    if (dueBytes < 0) {
-      dueBytes = log.deadBytes() + intervalBytes;
-    } else if (log.bytes() >= dueBytes && mayWrite()) {
-      dueBytes = log.bytes() + intervalBytes;
+    if (nextSnapshotAtBytes < 0) {
+      nextSnapshotAtBytes = log.deadBytes() + intervalBytes;
+    } else if (log.appendedBytes() >= nextSnapshotAtBytes && mayWrite()) {
+      nextSnapshotAtBytes = log.appendedBytes() + intervalBytes;
       step.add(new QuorumEffect.TakeSnapshot());
     }
   }
@@ -53,24 +59,25 @@ final class SnapshotScheduler {
    * members that are a little behind need no snapshot. If the snapshot cannot be stored now, it is
    * dropped, and the next one replaces it.
    */
-  void made(QuorumInput.SnapshotMade made, QuorumStep step) {
+  void storeSnapshot(QuorumInput.SnapshotCreated created, QuorumStep step) {
     LogWriter writer = roles.voteStore.writer();
     LogState log = writer.log();
-    long end = made.endOffset();
-    boolean isNews = end > log.snapshot().endOffset() && end > log.startOffset();
+    long endOffset = created.endOffset();
+    boolean isNewer = endOffset > log.snapshot().endOffset() && endOffset > log.startOffset();
     // The log keeps the voters only from the latest committed change on. A snapshot that ends
     // before that change gets no voters, and is dropped.
-    List<Voter> voters = log.quorum().voterSets().below(end);
-    if (!isNews
-        || end > roles.highWatermark()
-        || end > log.endOffset()
+    List<Voter> voters = log.quorum().voterSets().votersBefore(endOffset);
+    if (!isNewer
+        || endOffset > roles.highWatermark()
+        || endOffset > log.endOffset()
         || voters.isEmpty()
         || !mayWrite()) {
       return;
     }
     QuorumLogSnapshot snapshot =
-        new QuorumLogSnapshot(end, log.epochs().epochAt(end - 1), voters, made.content());
-    long start = Math.max(log.startOffset(), log.snapshot().endOffset());
-    step.replicate(out -> writer.write(new SnapshotTaken(snapshot, start), out));
+        new QuorumLogSnapshot(
+            endOffset, log.epochs().epochAt(endOffset - 1), voters, created.content());
+    long newStartOffset = Math.max(log.startOffset(), log.snapshot().endOffset());
+    step.replicate(out -> writer.write(new SnapshotTaken(snapshot, newStartOffset), out));
   }
 }

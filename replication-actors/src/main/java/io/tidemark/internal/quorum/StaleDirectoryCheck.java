@@ -1,7 +1,7 @@
 package io.tidemark.internal.quorum;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps data directories with outdated Raft state out of the controller quorum.
@@ -59,7 +60,7 @@ public final class StaleDirectoryCheck {
   /** This member must stop, and start again with a new directory ID in this generation. */
   public record Renew(long generation, String reason) implements Verdict {}
 
-  private static final long GREET_AGAIN_NANOS = SECONDS.toNanos(1);
+  private static final long HELLO_INTERVAL_NANOS = SECONDS.toNanos(1);
 
   private final UUID directoryId;
   private final LongSupplier generation;
@@ -72,7 +73,7 @@ public final class StaleDirectoryCheck {
    */
   private long highWatermarkAtStart = -1;
 
-  private long greetAt;
+  private long nextHelloNanos;
 
   /**
    * Creates the check for the member that has this data directory.
@@ -93,9 +94,10 @@ public final class StaleDirectoryCheck {
 
   /**
    * Returns the generation and the log end offset that a voter's directory must have for its vote
-   * to count. The result is empty while this member is still applying its own log. For a null directory, any offset is enough.
+   * to count. The result is empty while this member is still applying its own log. For a null
+   * directory, any offset is enough.
    */
-  public Optional<Expectation> expectationOf(@Nullable UUID voter) {
+  public Optional<Expectation> expectationOf(@Nullable UUID voterDirectoryId) {
     if (highWatermarkAtStart < 0 && log.get() != null) {
       highWatermarkAtStart = log.get().highWatermark();
     }
@@ -103,7 +105,10 @@ public final class StaleDirectoryCheck {
       return Optional.empty();
     }
     return Optional.of(
-        new Expectation(generation.getAsLong(), voter, image.get().nodes().seenOffset(voter)));
+        new Expectation(
+            generation.getAsLong(),
+            voterDirectoryId,
+            image.get().nodes().seenOffset(voterDirectoryId)));
   }
 
   /**
@@ -112,26 +117,28 @@ public final class StaleDirectoryCheck {
    * former observer now leads. And a node that is its own only configured voter has nobody to ask
    * after losing its disk.
    *
-   * @param voterAddresses the configured voter addresses. They are contacted if no running broker has one of them, because a node that is missing from the recovered metadata would otherwise never find the controller
+   * @param voterAddresses the configured voter addresses. They are contacted if no running broker
+   *     has one of them, because a node that is missing from the recovered metadata would otherwise
+   *     never find the controller
    */
-  public List<String> toGreet(long now, List<String> voterAddresses) {
+  public List<String> pollAddressesToContact(long nowNanos, List<String> voterAddresses) {
     boolean wasRecovered = generation.getAsLong() > 0;
-    if ((!wasRecovered && voterAddresses.size() > 1) || now < greetAt) {
+    if ((!wasRecovered && voterAddresses.size() > 1) || nowNanos < nextHelloNanos) {
       return List.of();
     }
-    greetAt = now + GREET_AGAIN_NANOS;
+    nextHelloNanos = nowNanos + HELLO_INTERVAL_NANOS;
     Set<String> absent = new LinkedHashSet<>();
-    boolean isFound = !wasRecovered && image.get().brokers().isEmpty();
+    boolean isControllerDiscoverable = !wasRecovered && image.get().brokers().isEmpty();
     for (RegisteredBroker broker : image.get().brokers().values()) {
       if (broker.fenced() && !broker.directoryId().equals(directoryId)) {
         if (wasRecovered) {
           absent.add(broker.address());
         }
       } else {
-        isFound |= voterAddresses.contains(broker.address());
+        isControllerDiscoverable |= voterAddresses.contains(broker.address());
       }
     }
-    if (!isFound) {
+    if (!isControllerDiscoverable) {
       absent.addAll(voterAddresses);
     }
     return List.copyOf(absent);
@@ -141,13 +148,13 @@ public final class StaleDirectoryCheck {
    * Checks the generation of a request for the metadata log and, for a fetch, whether its sender
    * was rolled back.
    */
-  public Verdict asked(long senderGeneration, ReplicaRequest<?> request) {
+  public Verdict checkRequest(long senderGeneration, ReplicaRequest<?> request) {
     if (senderGeneration != generation.getAsLong() || !(request instanceof FetchRequest fetch)) {
-      return greeted(senderGeneration);
+      return checkGeneration(senderGeneration);
     }
-    UUID sender =
+    UUID senderDirectoryId =
         fetch.fetcher() instanceof Fetcher.Follower follower ? follower.directoryId() : null;
-    return expectationOf(sender)
+    return expectationOf(senderDirectoryId)
         .<Verdict>map(
             expected ->
                 fetch.fetchOffset() < expected.endOffset() ? new Reject(expected) : new Accept())
@@ -155,40 +162,40 @@ public final class StaleDirectoryCheck {
   }
 
   /** Checks only the sender's generation, as for a Hello request. */
-  public Verdict greeted(long senderGeneration) {
-    return expected(new Expectation(senderGeneration, null, 0));
+  public Verdict checkGeneration(long senderGeneration) {
+    return checkOwnDirectory(new Expectation(senderGeneration, null, 0));
   }
 
   /**
    * Checks this member's own directory against what a vote request or a rejection expects of it. A
    * rejection alone does not prove a rollback, because it may refer to an old, delayed fetch.
    */
-  public Verdict expected(Expectation expected) {
-    long own = generation.getAsLong();
-    if (expected.generation() < own) {
-      return new Reject(new Expectation(own, null, 0));
+  public Verdict checkOwnDirectory(Expectation expected) {
+    long ownGeneration = generation.getAsLong();
+    if (expected.generation() < ownGeneration) {
+      return new Reject(new Expectation(ownGeneration, null, 0));
     }
     boolean namesOffset = directoryId.equals(expected.directoryId()) && expected.endOffset() > 0;
-    if (expected.generation() == own && !namesOffset) {
+    if (expected.generation() == ownGeneration && !namesOffset) {
       return new Accept();
     }
     LogState state = log.get();
     if (state == null) {
       return new Drop();
     }
-    if (expected.generation() > own) {
+    if (expected.generation() > ownGeneration) {
       if (state.voters().isEmpty()) {
         return new Adopt(expected.generation());
       }
       return new Renew(
-              expected.generation(), "is from before a forced recovery of the controller quorum");
+          expected.generation(), "is from before a forced recovery of the controller quorum");
     }
     if (state.endOffset() >= expected.endOffset()) {
       return new Accept();
     }
     return new Renew(
-            own,
-            "is an old copy: its metadata ends at offset %s, but it has had offset %s"
-                .formatted(state.endOffset(), expected.endOffset()));
+        ownGeneration,
+        "is an old copy: its metadata ends at offset %s, but it has had offset %s"
+            .formatted(state.endOffset(), expected.endOffset()));
   }
 }

@@ -22,32 +22,35 @@ final class VoteTally {
     voters.list().forEach(voter -> awaited.add(voter.id()));
   }
 
-  /** Records that a member has responded. Returns false for a duplicate response, or if the member is not a voter. */
-  boolean answered(int voter) {
+  /**
+   * Records that a member has responded. Returns false for a duplicate response, or if the member
+   * is not a voter.
+   */
+  boolean recordResponse(int voter) {
     return awaited.remove(voter);
   }
 
   /** Counts a granted vote, unless it comes from a member that is not a voter. */
-  void grant(int voter) {
+  void recordGrantedVote(int voter) {
     if (voters.contains(voter)) {
       granted.add(voter);
     }
   }
 
   boolean isWon() {
-    return granted.size() >= needed();
+    return granted.size() >= votesNeeded();
   }
 
-  int needed() {
+  int votesNeeded() {
     return voters.majority();
   }
 
-  int voters() {
+  int voterCount() {
     return voters.list().size();
   }
 
   /** Returns the voters that have not granted their vote. */
-  List<Voter> missing() {
+  List<Voter> missingVoters() {
     return voters.list().stream().filter(voter -> !granted.contains(voter.id())).toList();
   }
 }

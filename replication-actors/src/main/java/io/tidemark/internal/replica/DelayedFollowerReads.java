@@ -1,14 +1,13 @@
 package io.tidemark.internal.replica;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.Fetcher;
-import io.tidemark.internal.replication.ReplicaEffect.Answer;
-import io.tidemark.internal.replication.ReplicaEffect.ReadAndAnswer;
-import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.replication.ReplicaEffect.ReadAndRespond;
 import io.tidemark.internal.replication.ReplicaStep;
 import io.tidemark.internal.replication.leader.DelayedFetches;
 import io.tidemark.internal.replication.leader.DelayedFetches.DelayedFetch;
@@ -28,7 +27,7 @@ final class DelayedFollowerReads {
    *
    * @param emptyResponse a response with the follower's current offsets and no records
    */
-  void fetch(
+  void handleFetch(
       long token,
       FetchRequest request,
       Fetcher.Consumer consumer,
@@ -38,75 +37,84 @@ final class DelayedFollowerReads {
 
     long offset = request.fetchOffset();
     if (offset < log.startOffset() || offset > log.endOffset()) {
-      step.answer(token, outOfRange(emptyResponse));
+      step.respond(token, outOfRangeResponse(emptyResponse));
       return;
     }
-    long deadline = step.now() + MILLISECONDS.toNanos(request.maxWaitMs());
+    long deadlineNanos = step.now() + MILLISECONDS.toNanos(request.maxWaitMs());
     DelayedFetch<Fetcher.Consumer> fetch =
-        new DelayedFetch<>(token, request, consumer, deadline, log.bytes());
-    if (offset < limitOf(consumer, emptyResponse)
+        new DelayedFetch<>(token, request, consumer, deadlineNanos, log.appendedBytes());
+    if (offset < readableEndOffset(consumer, emptyResponse)
         || request.maxWaitMs() <= 0
         || !delayed.addConsumer(fetch)) {
-      answer(fetch, emptyResponse, log, step);
+      respond(fetch, emptyResponse, log, step);
     }
   }
 
-  /** Responds to the fetches that are ready or have expired. This runs after every input, and usually finds none. */
-  void answer(Supplier<FetchResponse> emptyResponse, LogState log, ReplicaStep step) {
+  /**
+   * Responds to the fetches that are ready or have expired. This runs after every input, and
+   * usually finds none.
+   */
+  void completeReadyFetches(Supplier<FetchResponse> emptyResponse, LogState log, ReplicaStep step) {
     for (DelayedFetch<Fetcher.Consumer> fetch :
-        delayed.takeConsumers(
+        delayed.removeConsumers(
             waiting ->
                 waiting.isExpired(step.now())
                     || (waiting.hasMinBytes(log)
                         && waiting.request().fetchOffset()
-                            < limitOf(waiting.fetcher(), emptyResponse.get())))) {
-      answer(fetch, emptyResponse.get(), log, step);
+                            < readableEndOffset(waiting.fetcher(), emptyResponse.get())))) {
+      respond(fetch, emptyResponse.get(), log, step);
     }
   }
 
-  private static void answer(
+  private static void respond(
       DelayedFetch<Fetcher.Consumer> fetch,
       FetchResponse emptyResponse,
       LogState log,
       ReplicaStep step) {
     FetchRequest request = fetch.request();
     Fetcher.Consumer consumer = fetch.fetcher();
-    long limit = limitOf(consumer, emptyResponse);
+    long limit = readableEndOffset(consumer, emptyResponse);
     if (request.fetchOffset() < log.startOffset()) {
       // The records were deleted while the consumer waited.
-      step.answer(fetch.token(), outOfRange(emptyResponse));
+      step.respond(fetch.token(), outOfRangeResponse(emptyResponse));
       return;
     }
-    if (request.fetchOffset() >= limit) { step.answer(fetch.token(), emptyResponse); return; }
-step.add(new ReadAndAnswer(
-                fetch.token(),
-                emptyResponse,
-                request.fetchOffset(),
-                limit,
-                request.maxBytes(),
-                log, /* throttled= */ false,
-                consumer.readsCommitted(),
-                consumer.zeroCopy(),
-                consumer.untilRecord())
-            );
+    if (request.fetchOffset() >= limit) {
+      step.respond(fetch.token(), emptyResponse);
+      return;
+    }
+    step.add(
+        new ReadAndRespond(
+            fetch.token(),
+            emptyResponse,
+            request.fetchOffset(),
+            limit,
+            request.maxBytes(),
+            log,
+            /* throttled= */ false,
+            consumer.readsCommitted(),
+            consumer.zeroCopy(),
+            consumer.untilRecord()));
   }
 
   /** Returns the offset below which the consumer may read, which depends on its isolation level. */
-  private static long limitOf(Fetcher.Consumer consumer, FetchResponse emptyResponse) {
+  private static long readableEndOffset(Fetcher.Consumer consumer, FetchResponse emptyResponse) {
     return consumer.readsCommitted()
         ? emptyResponse.lastStableOffset()
         : emptyResponse.highWatermark();
   }
 
-  private static FetchResponse outOfRange(FetchResponse emptyResponse) {
+  private static FetchResponse outOfRangeResponse(FetchResponse emptyResponse) {
     FetchResponse.CurrentLeader leader = emptyResponse.currentLeader();
     return FetchResponse.failed(
         ErrorCode.OFFSET_OUT_OF_RANGE, leader.leaderId(), leader.leaderEpoch());
   }
 
   /** Sends this error response to all waiting fetches. */
-  void end(FetchResponse failed, ReplicaStep step) {
-    delayed.takeConsumers(waiting -> true).forEach(waiting -> step.answer(waiting.token(), failed));
+  void failAll(FetchResponse errorResponse, ReplicaStep step) {
+    delayed
+        .removeConsumers(waiting -> true)
+        .forEach(waiting -> step.respond(waiting.token(), errorResponse));
   }
 
   boolean isEmpty() {
@@ -114,7 +122,7 @@ step.add(new ReadAndAnswer(
   }
 
   /** Returns whether a consumer waits for the very next record, and not for a larger batch. */
-  boolean awaitNextRecord() {
+  boolean hasConsumerOfNextRecord() {
     return delayed.hasConsumerOfNextRecord();
   }
 

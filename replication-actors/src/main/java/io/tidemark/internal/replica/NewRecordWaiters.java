@@ -1,7 +1,7 @@
 package io.tidemark.internal.replica;
 
-import io.tidemark.internal.log.LogState;
 import io.tidemark.common.IsolationLevel;
+import io.tidemark.internal.log.LogState;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -18,38 +18,41 @@ public final class NewRecordWaiters {
     void wake();
 
     /** Returns whether the caller no longer waits. */
-    boolean isOver();
+    boolean isDone();
   }
 
-  private record Waiting(long beyond, IsolationLevel isolation, WakeUp wakeUp) {}
+  private record Waiter(long offset, IsolationLevel isolation, WakeUp wakeUp) {}
 
   private final ReplicaCore core;
-  private List<Waiting> waiting = new ArrayList<>();
+  private List<Waiter> waiters = new ArrayList<>();
 
   public NewRecordWaiters(ReplicaCore core) {
     this.core = core;
   }
 
-  /** Notifies the caller as soon as the record at this offset is readable. It also removes the callers that another replica has already notified, so that the list stays short. */
-  public void add(long beyond, IsolationLevel isolation, WakeUp wakeUp) {
-    waiting.removeIf(each -> each.wakeUp().isOver());
-    if (readableEnd(isolation) > beyond) {
+  /**
+   * Notifies the caller as soon as the record at this offset is readable. It also removes the
+   * callers that another replica has already notified, so that the list stays short.
+   */
+  public void add(long offset, IsolationLevel isolation, WakeUp wakeUp) {
+    waiters.removeIf(waiter -> waiter.wakeUp().isDone());
+    if (readableEnd(isolation) > offset) {
       wakeUp.wake();
     } else {
-      waiting.add(new Waiting(beyond, isolation, wakeUp));
+      waiters.add(new Waiter(offset, isolation, wakeUp));
     }
   }
 
   /** Notifies the callers whose records have become readable. */
-  public void advanced() {
-    if (!waiting.isEmpty()) {
-      waiting.removeIf(
-          each -> {
-            boolean isDue = readableEnd(each.isolation()) > each.beyond();
-            if (isDue) {
-              each.wakeUp().wake();
+  public void wakeReady() {
+    if (!waiters.isEmpty()) {
+      waiters.removeIf(
+          waiter -> {
+            boolean isReadable = readableEnd(waiter.isolation()) > waiter.offset();
+            if (isReadable) {
+              waiter.wakeUp().wake();
             }
-            return isDue;
+            return isReadable;
           });
     }
   }
@@ -57,14 +60,16 @@ public final class NewRecordWaiters {
   /** Returns the offset below which consumers with this isolation level may read. */
   private long readableEnd(IsolationLevel isolation) {
     LogState log = core.log();
-if (isolation == IsolationLevel.READ_COMMITTED && log != null) { return log.lastStableOffset(core.highWatermark()); }
-return core.highWatermark();
+    if (isolation == IsolationLevel.READ_COMMITTED && log != null) {
+      return log.lastStableOffset(core.highWatermark());
+    }
+    return core.highWatermark();
   }
 
   /** Notifies all callers, so that they fetch again and notice a change of the replica's role. */
-  public void all() {
-    List<Waiting> woken = waiting;
-    waiting = new ArrayList<>();
-    woken.forEach(each -> each.wakeUp().wake());
+  public void wakeAll() {
+    List<Waiter> woken = waiters;
+    waiters = new ArrayList<>();
+    woken.forEach(waiter -> waiter.wakeUp().wake());
   }
 }

@@ -26,7 +26,7 @@ import java.util.List;
  * the proposed members from the requests that the leader sends to the controller.
  */
 final class PartitionLeaderInvariants {
-  private final PartitionLeaderCore role;
+  private final PartitionLeaderRole role;
   private final LeaderCore leader;
   private final long epochStart;
 
@@ -36,14 +36,17 @@ final class PartitionLeaderInvariants {
   private int partitionEpoch;
   private long previousHighWatermark;
 
-  PartitionLeaderInvariants(PartitionLeaderCore role, LogState log) {
+  PartitionLeaderInvariants(PartitionLeaderRole role, LogState log) {
     this.role = role;
     this.leader = role.leader();
     this.epochStart = log.endOffset();
     this.previousHighWatermark = leader.highWatermark();
   }
 
-  /** Checks the leader's high watermark, and the writes and ISR proposals that it has just decided on. */
+  /**
+   * Checks the leader's high watermark, and the writes and ISR proposals that it has just decided
+   * on.
+   */
   void checkStep(LogState log, List<ReplicaEffect> effects) {
     PartitionView view = role.inSyncReplicas().view();
     if (view.state().partitionEpoch() != partitionEpoch) {
@@ -71,7 +74,10 @@ final class PartitionLeaderInvariants {
     previousHighWatermark = leader.highWatermark();
   }
 
-  /** Checks that the ISR has its minimum size, and that all current and proposed members have the newly committed records. */
+  /**
+   * Checks that the ISR has its minimum size, and that all current and proposed members have the
+   * newly committed records.
+   */
   private void checkCommit(PartitionView view) {
     List<Integer> isr = view.state().isr();
     int minIsr = Math.min(view.topic().minInsyncReplicas(), view.state().replicationFactor());
@@ -128,7 +134,10 @@ final class PartitionLeaderInvariants {
     }
   }
 
-  /** Returns the offset that the follower has acknowledged. The ID is passed as an object, because boxing a large broker ID again would allocate. */
+  /**
+   * Returns the offset that the follower has acknowledged. The ID is passed as an object, because
+   * boxing a large broker ID again would allocate.
+   */
   private long acknowledgedBy(Integer replica) {
     FollowerProgress progress = leader.followers().get(replica);
     return progress == null ? FollowerProgress.UNKNOWN : progress.endOffset();

@@ -12,8 +12,8 @@ import java.util.function.Consumer;
  * records without waiting for another fetch.
  */
 public final class PendingRequests {
-  private final Map<Long, Consumer<?>> callers = new HashMap<>();
-  private final Map<Integer, Consumer<?>> followers = new HashMap<>();
+  private final Map<Long, Consumer<?>> callbacks = new HashMap<>();
+  private final Map<Integer, Consumer<?>> pushCallbacks = new HashMap<>();
   private long nextToken;
 
   /**
@@ -21,27 +21,30 @@ public final class PendingRequests {
    *
    * @param <T> type of the response
    */
-  public <T> long remember(Consumer<T> caller) {
+  public <T> long register(Consumer<T> callback) {
     long token = nextToken++;
-    callers.put(token, caller);
+    callbacks.put(token, callback);
     return token;
   }
 
   /** Keeps the callback of a follower's pending fetch as the destination of later pushes. */
-  public void keep(ReplicaEffect.KeepFetch fetch) {
-    followers.put(fetch.follower(), callers.get(fetch.token()));
+  public void keepForPushes(ReplicaEffect.KeepFetch fetch) {
+    pushCallbacks.put(fetch.follower(), callbacks.get(fetch.token()));
   }
 
   /** Sends an additional response to the follower's kept fetch. */
   @SuppressWarnings("unchecked")
   public void push(ReplicaEffect.Push push) {
-    Consumer<Object> callback = (Consumer<Object>) followers.get(push.follower());
-if (callback == null) { throw new IllegalStateException("no fetch of broker " + push.follower() + " was kept for pushes"); }
-callback.accept(push.response());
+    Consumer<Object> callback = (Consumer<Object>) pushCallbacks.get(push.follower());
+    if (callback == null) {
+      throw new IllegalStateException(
+          "no fetch of broker " + push.follower() + " was kept for pushes");
+    }
+    callback.accept(push.response());
   }
 
-  public void answer(long token, Object response) {
-    take(token).accept(response);
+  public void respond(long token, Object response) {
+    remove(token).accept(response);
   }
 
   /**
@@ -50,11 +53,11 @@ callback.accept(push.response());
    * @throws IllegalStateException if the request already has its response
    */
   @SuppressWarnings("unchecked")
-  public Consumer<Object> take(long token) {
-    Consumer<Object> caller = (Consumer<Object>) callers.remove(token);
-    if (caller == null) {
+  public Consumer<Object> remove(long token) {
+    Consumer<Object> callback = (Consumer<Object>) callbacks.remove(token);
+    if (callback == null) {
       throw new IllegalStateException("second answer to request " + token);
     }
-    return caller;
+    return callback;
   }
 }

@@ -1,9 +1,8 @@
 package io.tidemark.internal.replica;
 
-import io.tidemark.internal.protocol.metadata.RestoreState;
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.time.Deadlines.NEVER;
 import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.archive.ArchiveSettings;
 import io.tidemark.internal.log.LogEvent;
@@ -14,6 +13,7 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ReplicaLogEnd;
 import io.tidemark.internal.protocol.controller.ReplicaLogEnd.EpochStart;
 import io.tidemark.internal.protocol.metadata.PartitionState;
+import io.tidemark.internal.protocol.metadata.RestoreState;
 import io.tidemark.internal.protocol.replica.BackupRequest;
 import io.tidemark.internal.protocol.replica.CompactRequest;
 import io.tidemark.internal.protocol.replica.ConfirmEpochRequest;
@@ -29,7 +29,7 @@ import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.protocol.replica.WakeFollowerRequest;
 import io.tidemark.internal.protocol.replica.WakeFollowerResponse;
-import io.tidemark.internal.replica.PartitionLeaderCore.LeaderStart;
+import io.tidemark.internal.replica.PartitionLeaderRole.LeaderContext;
 import io.tidemark.internal.replica.ReplicaRole.Active;
 import io.tidemark.internal.replica.ReplicaRole.Idle;
 import io.tidemark.internal.replica.compaction.CompactionStatus;
@@ -55,6 +55,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Makes all decisions for one replica of a partition. It turns each {@link ReplicaInput}, such as a
@@ -63,8 +64,8 @@ import java.util.function.Supplier;
  *
  * <p>Whenever the cluster metadata shows a new leader epoch, or the broker has registered with the
  * controller again, the replica ends its role and takes a new one: leader ({@link
- * PartitionLeaderCore}), follower ({@link PartitionFollowerCore}), restoring a backup ({@link
- * RestoringCore}), or idle. The log and its compaction outlive these roles. Once the log has failed
+ * PartitionLeaderRole}), follower ({@link PartitionFollowerRole}), restoring a backup ({@link
+ * RestoringRole}), or idle. The log and its compaction outlive these roles. Once the log has failed
  * or the replica was removed, this instance takes no further role.
  *
  * <p>Invariant: a role begins only when no write of the previous role is in progress. Otherwise it
@@ -80,30 +81,40 @@ public final class ReplicaCore {
   private final ReplicationThrottle throttle;
 
   /** The settings for uploads to the object store; null if the node has no store. */
-  private final @Nullable ArchiveSettings archive;
+  private final @Nullable ArchiveSettings archiveSettings;
 
-  private Supplier<ReplicaInput.Disk> disk = () -> ReplicaInput.Disk.EMPTY;
+  private Supplier<ReplicaInput.DiskSpace> diskSpace = () -> ReplicaInput.DiskSpace.UNLIMITED;
   private ReplicaMemoryAccount memory = new ReplicaMemoryAccount(MemoryBudget.unlimited(), "");
-  /** Holds the log's durable state, and orders the writes to it; null until the log is recovered. */
+
+  /**
+   * Holds the log's durable state, and orders the writes to it; null until the log is recovered.
+   */
   private @Nullable LogWriter writer;
 
   /** Compacts the log in every role; null until the log is recovered. */
-  private @Nullable ReplicaCompactor compaction;
+  private @Nullable ReplicaCompactor compactor;
 
   /** The latest {@link ReplicaInput.LimitCompaction}. Its offset is −1 until one has arrived. */
   private ReplicaInput.LimitCompaction compactionLimit = new ReplicaInput.LimitCompaction(-1, 0);
 
   /** The partition's latest metadata; null until the broker first sends it. */
   private @Nullable PartitionView view;
+
   private ReplicaRole role = Idle.UNATTACHED;
-  /** The offset below which this replica knows records to be committed. Each role starts from the previous role's value. */
+
+  /**
+   * The offset below which this replica knows records to be committed. Each role starts from the
+   * previous role's value.
+   */
   private long highWatermark;
-  private final RequestIdGenerator ids = new RequestIdGenerator(1);
+
+  private final RequestIdGenerator requestIds = new RequestIdGenerator(1);
   private final UnknownProducerPolicy unknownProducers = new UnknownProducerPolicy();
   private final ReplicaInvariants invariants = new ReplicaInvariants();
-  private long nextCheckpoint;
+  private long nextCheckpointNanos;
+
   /** The number of invalid batches that this replica has fetched in its earlier roles. */
-  private long refusedBatches;
+  private long rejectedBatches;
 
   /** Creates a replica on a node without an object store. */
   public ReplicaCore(
@@ -112,7 +123,8 @@ public final class ReplicaCore {
   }
 
   /**
-   * Creates a replica that stays idle until it has both its recovered log and the partition's metadata.
+   * Creates a replica that stays idle until it has both its recovered log and the partition's
+   * metadata.
    *
    * @param throttle shared by all replicas of the node
    */
@@ -121,8 +133,8 @@ public final class ReplicaCore {
       PartitionId partition,
       ReplicaSettings settings,
       ReplicationThrottle throttle,
-      @Nullable ArchiveSettings archive) {
-    this.archive = archive;
+      @Nullable ArchiveSettings archiveSettings) {
+    this.archiveSettings = archiveSettings;
     this.self = self;
     this.throttle = throttle;
     this.partition = partition;
@@ -136,170 +148,268 @@ public final class ReplicaCore {
    */
   public List<ReplicaEffect> on(ReplicaInput input, long now) {
     ReplicaStep step = new ReplicaStep(now);
-handleInput(input, step);
-afterInput(step);
-if (writer != null) {
-int uncleanEpoch = view == null ? -1 : view.state().uncleanEpoch();
-invariants.checkStep(role, highWatermark, uncleanEpoch, writer.log(), step); }
-return step.effects(); }
+    handleInput(input, step);
+    propagateChanges(step);
+    if (writer != null) {
+      int uncleanEpoch = view == null ? -1 : view.state().uncleanEpoch();
+      invariants.checkStep(role, highWatermark, uncleanEpoch, writer.log(), step);
+    }
+    return step.effects();
+  }
 
   private void handleInput(ReplicaInput input, ReplicaStep step) {
-if (input instanceof ReplicaInput.Asked ask) { asked(ask, step);
-} else if (input instanceof ReplicaInput.LogPersisted persisted) { persisted(persisted.log(), step);
-} else if (input instanceof ReplicaInput.Answered reply) {
-if (role instanceof Active active) { active.answered(reply.requestId(), reply.response(), step); }
-} else if (input instanceof ReplicaInput.IsrAnswered response) {
-if (role instanceof PartitionLeaderCore leading) { leading.isrAnswered(response.requestId(), response.error(), response.state(), step); }
-} else if (input instanceof ReplicaInput.RecordsSent sent) { throttle.toFollowers().take(sent.bytes(), step.now());
-} else if (input instanceof ReplicaInput.TimePassed) { timePassed(step);
-} else if (input instanceof ReplicaInput.ViewChanged changed) { viewChanged(changed.view(), step);
-} else if (input instanceof ReplicaInput.LogRecovered recovered) { recovered(recovered.log(), step);
-} else if (input instanceof ReplicaInput.LogFailed) { end("the leader's disk failed; it is unknown whether the record was written", step);
-} else if (input instanceof ReplicaInput.Removed) { end("the partition has moved; it is unknown whether the record was written", step);
-} else if (input instanceof ReplicaInput.Maintenance maintenance) { handleMaintenance(maintenance, step);
-} else { throw new IllegalArgumentException("unknown input " + input); } }
+    if (input instanceof ReplicaInput.RequestReceived received) {
+      handleRequest(received, step);
+    } else if (input instanceof ReplicaInput.LogPersisted persisted) {
+      handlePersisted(persisted.log(), step);
+    } else if (input instanceof ReplicaInput.ResponseReceived reply) {
+      if (role instanceof Active active) {
+        active.handleResponse(reply.requestId(), reply.response(), step);
+      }
+    } else if (input instanceof ReplicaInput.IsrResponseReceived response) {
+      if (role instanceof PartitionLeaderRole leaderRole) {
+        leaderRole.handleIsrResponse(
+            response.requestId(), response.error(), response.state(), step);
+      }
+    } else if (input instanceof ReplicaInput.RecordsSent sent) {
+      throttle.toFollowers().consume(sent.bytes(), step.now());
+    } else if (input instanceof ReplicaInput.TimePassed) {
+      handleTimePassed(step);
+    } else if (input instanceof ReplicaInput.ViewChanged changed) {
+      handleViewChange(changed.view(), step);
+    } else if (input instanceof ReplicaInput.LogRecovered recovered) {
+      handleLogRecovered(recovered.log(), step);
+    } else if (input instanceof ReplicaInput.LogFailed) {
+      stop("the leader's disk failed; it is unknown whether the record was written", step);
+    } else if (input instanceof ReplicaInput.Removed) {
+      stop("the partition has moved; it is unknown whether the record was written", step);
+    } else if (input instanceof ReplicaInput.Maintenance maintenance) {
+      handleMaintenance(maintenance, step);
+    } else {
+      throw new IllegalArgumentException("unknown input " + input);
+    }
+  }
 
-  /** Lets waiting consumers, compaction and uploads react to the log and the high watermark, which any input may have changed. */
-  private void afterInput(ReplicaStep step) {
+  /**
+   * Lets waiting consumers, compaction and uploads react to the log and the high watermark, which
+   * any input may have changed.
+   */
+  private void propagateChanges(ReplicaStep step) {
     if (writer != null) {
-      memory.count(writer.log().producers(), step.now());
+      memory.updateProducerBytes(writer.log().producers(), step.now());
     }
     if (role instanceof Active active) {
       highWatermark = active.highWatermark();
     }
-    if (role instanceof PartitionFollowerCore following) {
-      following.answerReaders(step); }
-advanceMaintenance(step); }
+    if (role instanceof PartitionFollowerRole followerRole) {
+      followerRole.completeConsumerFetches(step);
+    }
+    advanceMaintenance(step);
+  }
 
   // Becoming a leader or a follower
 
-  /** Starts from the log that was recovered from disk, and begins a role if the metadata has already arrived. */
-  private void recovered(LogState log, ReplicaStep step) {
+  /**
+   * Starts from the log that was recovered from disk, and begins a role if the metadata has already
+   * arrived.
+   */
+  private void handleLogRecovered(LogState log, ReplicaStep step) {
     writer = new LogWriter(log);
-    compaction = new ReplicaCompactor(writer, throttle.cleaning(), settings.retentionCheckMs());
+    compactor = new ReplicaCompactor(writer, throttle.compaction(), settings.retentionCheckMs());
     highWatermark = log.highWatermark();
-    nextCheckpoint = step.now() + CHECKPOINT_INTERVAL_NANOS;
+    nextCheckpointNanos = step.now() + CHECKPOINT_INTERVAL_NANOS;
     if (view != null && role != Idle.ENDED) {
-      takeRole(step);
+      beginRole(step);
     }
   }
 
-  /** Applies the partition's metadata, unless it is older than what the replica already has. A new leader epoch or broker epoch replaces the role, and any other change is passed to the current role. */
-  private void viewChanged(PartitionView newer, ReplicaStep step) {
-    PartitionView older = view;
+  /**
+   * Applies the partition's metadata, unless it is older than what the replica already has. A new
+   * leader epoch or broker epoch replaces the role, and any other change is passed to the current
+   * role.
+   */
+  private void handleViewChange(PartitionView newView, ReplicaStep step) {
+    PartitionView oldView = view;
     if (role == Idle.ENDED
-        || (older != null && newer.state().partitionEpoch() < older.state().partitionEpoch())) {
+        || (oldView != null
+            && newView.state().partitionEpoch() < oldView.state().partitionEpoch())) {
       return;
     }
-    view = newer;
+    view = newView;
     if (writer == null) {
-// The role begins when the log has been recovered.
+      // The role begins when the log has been recovered.
       return;
     }
     boolean sameRole =
-        older != null
-            && newer.state().leaderEpoch() == older.state().leaderEpoch()
-            && newer.brokerEpoch() == older.brokerEpoch();
+        oldView != null
+            && newView.state().leaderEpoch() == oldView.state().leaderEpoch()
+            && newView.brokerEpoch() == oldView.brokerEpoch();
     // A restore usually ends with a new leader epoch. After a forced quorum recovery, it ends
-// without one, and the replica must become idle to take part in the election.
-    boolean restoreHasEnded = role instanceof RestoringCore && newer.restore().source() == null;
+    // without one, and the replica must become idle to take part in the election.
+    boolean restoreHasEnded = role instanceof RestoringRole && newView.restore().source() == null;
     if (!sameRole || restoreHasEnded) {
       endRole("the leadership has moved; it is unknown whether the record was written", step);
       writer.dropQueued();
-      takeRole(step);
+      beginRole(step);
     } else if (role instanceof Active active) {
-      active.viewChanged(newer, step);
+      active.handleViewChange(newView, step);
     }
   }
 
   /** Ends the current role, whose waiting requests fail with this message. */
   private void endRole(String message, ReplicaStep step) {
-    refusedBatches = refusedBatches();
+    rejectedBatches = rejectedBatches();
     if (role instanceof Active active) {
       active.end(currentLeader(), message, step);
     }
     role = Idle.UNATTACHED;
   }
 
-  /** Begins the role that the metadata assigns to this replica, or waits until the write in progress is durable. */
-private void takeRole(ReplicaStep step) {
-LogState log = writer().log();
-// Discard an unfinished copy of a compacted log. It may lack keys, so it must not lead, and
-// only the leader that it was copied from could complete it.
-if (!writer().isBusy() && log.isHalfCopied()) { writer().write(new LogEvent.LogRestarted(log.startOffset()), step); }
-if (writer().isBusy()) { role = Idle.AWAITING_WRITE; return; }
-// Only committed records are compacted or deleted, so the high watermark covers both.
-highWatermark = Math.max(highWatermark, log.cleaning().highWatermark());
-highWatermark = Math.max(log.startOffset(), Math.min(highWatermark, log.endOffset()));
+  /**
+   * Begins the role that the metadata assigns to this replica, or waits until the write in progress
+   * is durable.
+   */
+  private void beginRole(ReplicaStep step) {
+    LogState log = writer().log();
+    // Discard an unfinished copy of a compacted log. It may lack keys, so it must not lead, and
+    // only the leader that it was copied from could complete it.
+    if (!writer().isBusy() && log.isPartiallyCopied()) {
+      writer().write(new LogEvent.LogRestarted(log.startOffset()), step);
+    }
+    if (writer().isBusy()) {
+      role = Idle.AWAITING_WRITE;
+      return;
+    }
+    // Only committed records are compacted or deleted, so the high watermark covers both.
+    highWatermark = Math.max(highWatermark, log.compaction().highWatermark());
+    highWatermark = Math.max(log.startOffset(), Math.min(highWatermark, log.endOffset()));
 
-RestoreState restore = view().restore().source();
-if (leaderId() == self) { becomeLeader(step);
-} else if (leaderId() != PartitionState.NO_LEADER) { becomeFollower(step);
-} else if (restore != null) { beginRestore(restore, step);
-} else { role = Idle.UNATTACHED; } }
+    RestoreState restore = view().restore().source();
+    if (leaderId() == self) {
+      becomeLeader(step);
+    } else if (leaderId() != PartitionState.NO_LEADER) {
+      becomeFollower(step);
+    } else if (restore != null) {
+      beginRestore(restore, step);
+    } else {
+      role = Idle.UNATTACHED;
+    }
+  }
 
   /** Starts leading. The leader keeps its whole log, and the followers adapt their logs to it. */
-private void becomeLeader(ReplicaStep step) {
-var isr = new InSyncReplicas(self, view(), settings, ids);
-var slowFollowers = new SlowFollowerDetector(isr, settings);
-var context = new LeaderStart(highWatermark, unknownProducers, memory, throttle.toFollowers(), archive, ids, step.now());
-var leading = new PartitionLeaderCore(isr, slowFollowers, settings, writer(), context);
-role = leading;
-leading.start(step);
-reportRole("leading", step); }
+  private void becomeLeader(ReplicaStep step) {
+    var isr = new InSyncReplicas(self, view(), settings, requestIds);
+    var slowFollowers = new SlowFollowerDetector(isr, settings);
+    var context =
+        new LeaderContext(
+            highWatermark,
+            unknownProducers,
+            memory,
+            throttle.toFollowers(),
+            archiveSettings,
+            requestIds,
+            step.now());
+    var leaderRole = new PartitionLeaderRole(isr, slowFollowers, settings, writer(), context);
+    role = leaderRole;
+    leaderRole.start(step);
+    reportRole("leading", step);
+  }
 
-  /** Starts fetching from the leader. The log is not truncated to the high watermark first, because later records may be committed too. Instead, the first fetch reveals where the logs diverge (KIP-101). */
-private void becomeFollower(ReplicaStep step) {
-var identity = new FollowerIdentity(partition, self, view().brokerEpoch(), /* directoryId= */ null, leaderId(), leaderEpoch());
-var follower = new FollowerCore(identity, settings, writer(), highWatermark, ids);
-var following = new PartitionFollowerCore(follower, writer(), throttle, disk);
-role = following;
-following.start(view(), step);
-reportRole("following broker " + leaderId(), step); }
+  /**
+   * Starts fetching from the leader. The log is not truncated to the high watermark first, because
+   * later records may be committed too. Instead, the first fetch reveals where the logs diverge
+   * (KIP-101).
+   */
+  private void becomeFollower(ReplicaStep step) {
+    var identity =
+        new FollowerIdentity(
+            partition,
+            self,
+            view().brokerEpoch(),
+            /* directoryId= */ null,
+            leaderId(),
+            leaderEpoch());
+    var follower = new FollowerCore(identity, settings, writer(), highWatermark, requestIds);
+    var followerRole = new PartitionFollowerRole(follower, writer(), throttle, diskSpace);
+    role = followerRole;
+    followerRole.start(view(), step);
+    reportRole("following broker " + leaderId(), step);
+  }
 
   /** Starts filling the log from a backup, while the partition has no leader. */
-private void beginRestore(RestoreState restore, ReplicaStep step) {
-var restoring = new RestoringCore(restore, writer(), throttle.restores(), disk, ids);
-role = restoring;
-restoring.timePassed(step); }
+  private void beginRestore(RestoreState restore, ReplicaStep step) {
+    var restoringRole =
+        new RestoringRole(restore, writer(), throttle.restores(), diskSpace, requestIds);
+    role = restoringRole;
+    restoringRole.handleTimePassed(step);
+  }
 
   private void reportRole(String activity, ReplicaStep step) {
-step.add(ReplicaEffect.Report.info(activity + " from offset " + writer().log().endOffset())); }
+    step.add(ReplicaEffect.Report.info(activity + " from offset " + writer().log().endOffset()));
+  }
 
   // Requests
 
-  /** Handles the requests that a replica serves in any role, and passes the others to its current role. A client's write is rejected here if the disk is nearly full. */
-private void asked(ReplicaInput.Asked ask, ReplicaStep step) {
-ReplicaRequest<?> request = ask.request();
-boolean isClientWrite = request instanceof ProduceRequest && !ask.internal();
-String diskFullReason = isClientWrite && isLeader() ? disk.get().refusal() : null;
-if (diskFullReason != null) { reject(ask, ErrorCode.DISK_FULL, diskFullReason, step);
-} else if (request instanceof ConfirmEpochRequest confirm) { step.answer(ask.token(), confirmEpoch(confirm));
-} else if (request instanceof WakeFollowerRequest wakeUp) { wakeFollower(ask.token(), wakeUp, step);
-} else if (request instanceof CompactRequest && isForThisPartition(request) && mayCompact()) { compactor().request(ask.token(), step);
-} else if (request instanceof ReadStreamRequest read && isForThisPartition(request)) { readStream(ask.token(), read, step);
-} else { passToRole(ask, step); } }
-
-  /** Lets the current role serve a request, or rejects the request if only the leader could serve it. */
-private void passToRole(ReplicaInput.Asked ask, ReplicaStep step) {
-ReplicaRequest<?> request = ask.request();
-if (role instanceof PartitionLeaderCore leading && isForThisPartition(request)) { leading.asked(ask, step); return; }
-// Do not report restore progress while the replica is marked offline, because the broker may
-// still replace its log.
-if (role instanceof RestoringCore restoring && !view().state().offline().contains(self) && request.equals(new BackupRequest.DescribeRestore(partition, leaderEpoch()))) {
-step.answer(ask.token(), restoring.progress()); return; }
-// The epoch is checked before the role, because a sender with a newer epoch must wait until
-// this replica has learned of that epoch.
-ErrorCode error = checkPartitionAndEpoch(request);
-if (error == ErrorCode.NONE) {
-if (role instanceof PartitionFollowerCore following && request instanceof FetchRequest fetch && fetch.fetcher() instanceof Fetcher.Consumer consumer) {
-following.read(ask, fetch, consumer, step); return; }
-error = ErrorCode.NOT_LEADER_OR_FOLLOWER; }
-String reason = "broker " + self + " is not the leader of this partition; nothing was written";
-reject(ask, error, reason, step); }
+  /**
+   * Handles the requests that a replica serves in any role, and passes the others to its current
+   * role. A client's write is rejected here if the disk is nearly full.
+   */
+  private void handleRequest(ReplicaInput.RequestReceived received, ReplicaStep step) {
+    ReplicaRequest<?> request = received.request();
+    boolean isClientWrite = request instanceof ProduceRequest && !received.internal();
+    String diskFullReason = isClientWrite && isLeader() ? diskSpace.get().rejectionReason() : null;
+    if (diskFullReason != null) {
+      reject(received, ErrorCode.DISK_FULL, diskFullReason, step);
+    } else if (request instanceof ConfirmEpochRequest confirm) {
+      step.respond(received.token(), confirmEpoch(confirm));
+    } else if (request instanceof WakeFollowerRequest wakeUp) {
+      handleWakeFollower(received.token(), wakeUp, step);
+    } else if (request instanceof CompactRequest && isForThisPartition(request) && mayCompact()) {
+      compactor().handleCompactRequest(received.token(), step);
+    } else if (request instanceof ReadStreamRequest read && isForThisPartition(request)) {
+      handleReadStream(received.token(), read, step);
+    } else {
+      passToRole(received, step);
+    }
+  }
 
   /**
-   * Checks that the request is for this partition, and names either the current leader epoch or no epoch. Returns the error to respond with, or NONE.
+   * Lets the current role serve a request, or rejects the request if only the leader could serve
+   * it.
+   */
+  private void passToRole(ReplicaInput.RequestReceived received, ReplicaStep step) {
+    ReplicaRequest<?> request = received.request();
+    if (role instanceof PartitionLeaderRole leaderRole && isForThisPartition(request)) {
+      leaderRole.handleRequest(received, step);
+      return;
+    }
+    // Do not report restore progress while the replica is marked offline, because the broker may
+    // still replace its log.
+    if (role instanceof RestoringRole restoringRole
+        && !view().state().offline().contains(self)
+        && request.equals(new BackupRequest.DescribeRestore(partition, leaderEpoch()))) {
+      step.respond(received.token(), restoringRole.progress());
+      return;
+    }
+    // The epoch is checked before the role, because a sender with a newer epoch must wait until
+    // this replica has learned of that epoch.
+    ErrorCode error = checkPartitionAndEpoch(request);
+    if (error == ErrorCode.NONE) {
+      if (role instanceof PartitionFollowerRole followerRole
+          && request instanceof FetchRequest fetch
+          && fetch.fetcher() instanceof Fetcher.Consumer consumer) {
+        followerRole.handleConsumerFetch(received, fetch, consumer, step);
+        return;
+      }
+      error = ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    }
+    String reason = "broker " + self + " is not the leader of this partition; nothing was written";
+    reject(received, error, reason, step);
+  }
+
+  /**
+   * Checks that the request is for this partition, and names either the current leader epoch or no
+   * epoch. Returns the error to respond with, or NONE.
    */
   private ErrorCode checkPartitionAndEpoch(ReplicaRequest<?> request) {
     int requestEpoch = request.leaderEpoch();
@@ -312,22 +422,30 @@ reject(ask, error, reason, step); }
     return requestEpoch > leaderEpoch() ? ErrorCode.UNKNOWN_LEADER_EPOCH : ErrorCode.NONE;
   }
 
-  /** Returns whether the request names this partition. The comparison includes the topic ID, so a request for a deleted topic cannot reach a new topic of the same name. */
-private boolean isForThisPartition(ReplicaRequest<?> request) { return request.partition().equals(partition); }
+  /**
+   * Returns whether the request names this partition. The comparison includes the topic ID, so a
+   * request for a deleted topic cannot reach a new topic of the same name.
+   */
+  private boolean isForThisPartition(ReplicaRequest<?> request) {
+    return request.partition().equals(partition);
+  }
 
   /** Responds with an error that names the current leader. */
-private void reject(ReplicaInput.Asked ask, ErrorCode error, String reason, ReplicaStep step) {
-// Remember a rejected batch, so that a new producer's next batch cannot overtake its retry.
-unknownProducers.refused(ask.request(), log(), step.now());
-step.answer(ask.token(), ask.request().refused(error, currentLeader(), reason)); }
+  private void reject(
+      ReplicaInput.RequestReceived received, ErrorCode error, String reason, ReplicaStep step) {
+    // Remember a rejected batch, so that a new producer's next batch cannot overtake its retry.
+    unknownProducers.recordRejection(received.request(), log(), step.now());
+    step.respond(
+        received.token(), received.request().errorResponse(error, currentLeader(), reason));
+  }
 
   /**
    * Returns the response of a broker that runs no replica of the partition. If the request names an
    * epoch, the error is UNKNOWN_LEADER_EPOCH, because the broker may not yet have learned that it
    * has a replica in that epoch.
    */
-  public static <A extends ReplicaResponse> A refusedWithoutReplica(ReplicaRequest<A> request) {
-    return request.refused(
+  public static <A extends ReplicaResponse> A rejectionWithoutReplica(ReplicaRequest<A> request) {
+    return request.errorResponse(
         request.leaderEpoch() >= 0
             ? ErrorCode.UNKNOWN_LEADER_EPOCH
             : ErrorCode.NOT_LEADER_OR_FOLLOWER,
@@ -346,115 +464,172 @@ step.answer(ask.token(), ask.request().refused(error, currentLeader(), reason));
   }
 
   /** Makes an idle follower fetch again, because its leader is waiting for an acknowledgement. */
-  private void wakeFollower(long token, WakeFollowerRequest request, ReplicaStep step) {
+  private void handleWakeFollower(long token, WakeFollowerRequest request, ReplicaStep step) {
     ErrorCode error = checkPartitionAndEpoch(request);
-    if (error == ErrorCode.NONE && role instanceof PartitionFollowerCore following) {
-      following.wakeUp(step);
+    if (error == ErrorCode.NONE && role instanceof PartitionFollowerRole followerRole) {
+      followerRole.wakeUp(step);
     }
-    step.answer(token, new WakeFollowerResponse(error));
+    step.respond(token, new WakeFollowerResponse(error));
   }
 
-  /** Starts reading a page of the records of one entity or state machine, provided that this replica knows the requested offset to be committed. */
-  private void readStream(long token, ReadStreamRequest request, ReplicaStep step) {
+  /**
+   * Starts reading a page of the records of one entity or state machine, provided that this replica
+   * knows the requested offset to be committed.
+   */
+  private void handleReadStream(long token, ReadStreamRequest request, ReplicaStep step) {
     LogState log = role == Idle.ENDED ? null : log();
     long readableEnd = 0;
-// An unfinished copy of a compacted log may lack some of the requested records.
-if (log != null && !log.isHalfCopied()) { readableEnd = Math.min(highWatermark, log.endOffset()); }
-if (log == null || request.walk().offset() >= readableEnd) {
-      step.answer(token, ReadStreamResponse.failed(ErrorCode.OFFSET_NOT_AVAILABLE));
+    // An unfinished copy of a compacted log may lack some of the requested records.
+    if (log != null && !log.isPartiallyCopied()) {
+      readableEnd = Math.min(highWatermark, log.endOffset());
+    }
+    if (log == null || request.walk().offset() >= readableEnd) {
+      step.respond(token, ReadStreamResponse.failed(ErrorCode.OFFSET_NOT_AVAILABLE));
     } else {
-      step.add(new ReplicaEffect.WalkAndAnswer(token, request.walk(), request.maxWaitMs(), log));
+      step.add(
+          new ReplicaEffect.ReadStreamAndRespond(token, request.walk(), request.maxWaitMs(), log));
     }
   }
 
   // Completed writes and timeouts
 
-  /** Continues after a write has become durable. If the next role was waiting for that write, it begins now. */
-  private void persisted(LogState log, ReplicaStep step) {
-    LogState before = writer().log(); LogEvent event = writer().persisted(log, step);
-// The write may have removed records at either end of the log.
+  /**
+   * Continues after a write has become durable. If the next role was waiting for that write, it
+   * begins now.
+   */
+  private void handlePersisted(LogState log, ReplicaStep step) {
+    LogState before = writer().log();
+    LogEvent event = writer().completeWrite(log, step);
+    // The write may have removed records at either end of the log.
     highWatermark = Math.max(log.localStartOffset(), Math.min(highWatermark, log.endOffset()));
-    compactor().persisted(event, before, step);
+    compactor().handlePersisted(event, before, step);
     if (role instanceof Active active) {
-      active.persisted(event, step);
+      active.handlePersisted(event, step);
     } else if (role == Idle.AWAITING_WRITE) {
-      takeRole(step);
+      beginRole(step);
     }
-    nextCheckpoint = step.now() + CHECKPOINT_INTERVAL_NANOS;
+    nextCheckpointNanos = step.now() + CHECKPOINT_INTERVAL_NANOS;
   }
 
-  /** Runs the role's timeouts, and writes the high watermark and the age of the producer state to the log when they are due. */
-  private void timePassed(ReplicaStep step) {
+  /**
+   * Runs the role's timeouts, and writes the high watermark and the age of the producer state to
+   * the log when they are due.
+   */
+  private void handleTimePassed(ReplicaStep step) {
     if (role instanceof Active active) {
-      active.timePassed(step);
+      active.handleTimePassed(step);
     }
-    if (isCheckpointDue() && step.now() >= nextCheckpoint && !writer().isBusy()) {
+    if (hasUnsavedHighWatermark() && step.now() >= nextCheckpointNanos && !writer().isBusy()) {
       writer().write(new HighWatermarkCheckpointed(highWatermark), step);
     }
-    if (role instanceof Active && step.now() >= memory.agesAt()) {
-      writer().write(memory.age(highWatermark, step.now()), step);
+    if (role instanceof Active && step.now() >= memory.nextAgingNanos()) {
+      writer().write(memory.ageProducers(highWatermark, step.now()), step);
     }
   }
 
-  /** Returns whether the high watermark has changed since it was stored. Every append stores it, so only an idle log needs an extra write. */
-  private boolean isCheckpointDue() {
+  /**
+   * Returns whether the high watermark has changed since it was stored. Every append stores it, so
+   * only an idle log needs an extra write.
+   */
+  private boolean hasUnsavedHighWatermark() {
     return role instanceof Active && highWatermark != writer().log().highWatermark();
   }
 
   /** Returns when {@link ReplicaInput.TimePassed} is due, on the clock of {@code now}. */
   public long nextDeadline(long now) {
     long next = NEVER;
-if (role instanceof Active active) { next = Math.min(active.nextDeadline(now), memory.agesAt()); }
-if (mayCompact()) { next = Math.min(next, compactor().nextDeadline()); }
-if (isCheckpointDue() && !writer().isBusy()) { next = Math.min(next, nextCheckpoint); }
-return next;
+    if (role instanceof Active active) {
+      next = Math.min(active.nextDeadline(now), memory.nextAgingNanos());
+    }
+    if (mayCompact()) {
+      next = Math.min(next, compactor().nextDeadline());
+    }
+    if (hasUnsavedHighWatermark() && !writer().isBusy()) {
+      next = Math.min(next, nextCheckpointNanos);
+    }
+    return next;
   }
 
   // Retention, compaction, tiered storage and backups
 
-  /** Passes an input for background work to the role or the compactor. An input for a role that has ended is dropped. */
-private void handleMaintenance(ReplicaInput.Maintenance input, ReplicaStep step) {
-if (input instanceof ReplicaInput.CheckRetention check) {
-if (role instanceof PartitionLeaderCore leading) { leading.checkRetention(check, step); }
-} else if (input instanceof ReplicaInput.CheckCompaction check) {
-if (mayCompact()) { compactor().check(check, followers(), step); }
-} else if (input instanceof ReplicaInput.Cleaned result) { compactor().cleaned(result, step);
-} else if (input instanceof ReplicaInput.LimitCompaction limit) { compactionLimit = limit;
-} else if (input instanceof ReplicaInput.ArchiveUsed result) {
-if (role instanceof PartitionLeaderCore leading) { leading.archiveUsed(result, step); }
-} else if (input instanceof ReplicaInput.TrailerRead read) {
-if (role instanceof PartitionFollowerCore following) { following.follower().trailerRead(read.requestId(), read.event(), read.failure(), step); }
-} else if (input instanceof ReplicaInput.BackupRead read) {
-if (role instanceof RestoringCore restoring) { restoring.read(read, step); }
-} else { throw new IllegalArgumentException("unknown input " + input); } }
+  /**
+   * Passes an input for background work to the role or the compactor. An input for a role that has
+   * ended is dropped.
+   */
+  private void handleMaintenance(ReplicaInput.Maintenance input, ReplicaStep step) {
+    if (input instanceof ReplicaInput.CheckRetention check) {
+      if (role instanceof PartitionLeaderRole leaderRole) {
+        leaderRole.checkRetention(check, step);
+      }
+    } else if (input instanceof ReplicaInput.CheckCompaction check) {
+      if (mayCompact()) {
+        compactor().maybeStartPass(check, followers(), step);
+      }
+    } else if (input instanceof ReplicaInput.CompactionStepCompleted result) {
+      compactor().handleStepResult(result, step);
+    } else if (input instanceof ReplicaInput.LimitCompaction limit) {
+      compactionLimit = limit;
+    } else if (input instanceof ReplicaInput.ArchiveTaskCompleted result) {
+      if (role instanceof PartitionLeaderRole leaderRole) {
+        leaderRole.handleArchiveResult(result, step);
+      }
+    } else if (input instanceof ReplicaInput.TrailerRead read) {
+      if (role instanceof PartitionFollowerRole followerRole) {
+        followerRole
+            .follower()
+            .handleTrailerRead(read.requestId(), read.event(), read.failure(), step);
+      }
+    } else if (input instanceof ReplicaInput.BackupRead read) {
+      if (role instanceof RestoringRole restoringRole) {
+        restoringRole.handleBackupRead(read, step);
+      }
+    } else {
+      throw new IllegalArgumentException("unknown input " + input);
+    }
+  }
 
   /** Continues compaction and, on a leader, starts the upload to the object store that is due. */
-private void advanceMaintenance(ReplicaStep step) {
-if (mayCompact()) {
-if (archive != null) { compactor().limitBy(uploadLimit(archive.uploadIntervalMs())); }
-compactor().advance(view(), highWatermark, compactionLimit, step); }
-if (archive != null && role instanceof PartitionLeaderCore leading) { leading.uploadUpTo(compactor().awaitedUpload(), step); } }
+  private void advanceMaintenance(ReplicaStep step) {
+    if (mayCompact()) {
+      if (archiveSettings != null) {
+        compactor().setUploadLimit(uploadLimit(archiveSettings.uploadIntervalMs()));
+      }
+      compactor().advance(view(), highWatermark, compactionLimit, step);
+    }
+    if (archiveSettings != null && role instanceof PartitionLeaderRole leaderRole) {
+      leaderRole.uploadUpTo(compactor().awaitedUploadOffset(), step);
+    }
+  }
 
-  /** Returns how far this replica knows the log to be uploaded, which limits how far it may compact. */
-private UploadCompactionLimit uploadLimit(long uploadIntervalMs) {
-if (role instanceof PartitionLeaderCore leading) { return new UploadCompactionLimit(leading.leader().archived(), uploadIntervalMs, leading.uploads().isUploadingBase()); }
-FetchResponse.Archived archived = FetchResponse.Archived.UNKNOWN;
-if (role instanceof PartitionFollowerCore following) { archived = following.follower().archived(); }
-return new UploadCompactionLimit(archived, /* uploadIntervalMs= */ 0, /* isUploadingBase= */ false); }
+  /**
+   * Returns how far this replica knows the log to be uploaded, which limits how far it may compact.
+   */
+  private UploadCompactionLimit uploadLimit(long uploadIntervalMs) {
+    if (role instanceof PartitionLeaderRole leaderRole) {
+      return new UploadCompactionLimit(
+          leaderRole.leader().archived(), uploadIntervalMs, leaderRole.uploads().isUploadingBase());
+    }
+    FetchResponse.Archived archived = FetchResponse.Archived.UNKNOWN;
+    if (role instanceof PartitionFollowerRole followerRole) {
+      archived = followerRole.follower().archived();
+    }
+    return new UploadCompactionLimit(
+        archived, /* uploadIntervalMs= */ 0, /* isUploadingBase= */ false);
+  }
 
   /** Returns whether the replica has its log and its metadata, and has not stopped. */
   private boolean mayCompact() {
-    return compaction != null && view != null && role != Idle.ENDED;
+    return compactor != null && view != null && role != Idle.ENDED;
   }
 
   /** Returns whether {@link ReplicaInput.CheckRetention} is needed at intervals. */
-  public boolean checksRetention() {
+  public boolean needsRetentionChecks() {
     return leaderId() == self && view().topic().hasRetention();
   }
 
   /** Returns whether it is this replica's turn to read its backup. Only then may it read ahead. */
   public boolean hasRestoreTurn() {
-    return role instanceof RestoringCore restoring && restoring.hasTurn();
+    return role instanceof RestoringRole restoringRole && restoringRole.hasTurn();
   }
 
   // Setting up and stopping
@@ -462,32 +637,33 @@ return new UploadCompactionLimit(archived, /* uploadIntervalMs= */ 0, /* isUploa
   /**
    * Sets the source of disk space readings. Call this before the first input.
    *
-   * @param space returns the node's last measurement, and does no I/O
+   * @param source returns the node's last measurement, and does no I/O
    */
-  public void watchDisk(Supplier<ReplicaInput.Disk> space) {
-    disk = space;
+  public void setDiskSpaceSource(Supplier<ReplicaInput.DiskSpace> source) {
+    diskSpace = source;
   }
 
   /**
    * Sets the account that is charged for this replica's heap usage. Call this once, before the
    * first metadata arrives.
    */
-  public void countIn(ReplicaMemoryAccount ofNode) {
-    memory = ofNode;
+  public void setMemoryAccount(ReplicaMemoryAccount account) {
+    memory = account;
   }
 
   /** Stops the replica for good, and fails all waiting requests. */
-  private void end(String message, ReplicaStep step) {
+  private void stop(String message, ReplicaStep step) {
     endRole(message, step);
     role = Idle.ENDED;
     if (writer != null) {
       writer.close();
-      compactor().releaseTurn(); compactor().fail(ErrorCode.NOT_LEADER_OR_FOLLOWER, "the replica has stopped", step);
+      compactor().dropPass();
+      compactor().failRequests(ErrorCode.NOT_LEADER_OR_FOLLOWER, "the replica has stopped", step);
     }
   }
 
   /** Returns the notice that tells the broker that this replica has failed. */
-  public ReplicaNotice failure(String reason, boolean damaged) {
+  public ReplicaNotice failureNotice(String reason, boolean damaged) {
     int ledEpoch = leaderId() == self ? leaderEpoch() : -1;
     return new ReplicaNotice.ReplicaFailed(partition, ledEpoch, reason, damaged);
   }
@@ -498,13 +674,13 @@ return new UploadCompactionLimit(archived, /* uploadIntervalMs= */ 0, /* isUploa
    */
   public void close() {
     memory.close();
-    if (role instanceof PartitionFollowerCore following) {
-      following.releaseTurn();
-    } else if (role instanceof RestoringCore restoring) {
-      restoring.releaseTurn();
+    if (role instanceof PartitionFollowerRole followerRole) {
+      followerRole.releaseTurn();
+    } else if (role instanceof RestoringRole restoringRole) {
+      restoringRole.releaseTurn();
     }
-    if (compaction != null) {
-      compaction.releaseTurn();
+    if (compactor != null) {
+      compactor.dropPass();
     }
   }
 
@@ -523,7 +699,10 @@ return new UploadCompactionLimit(archived, /* uploadIntervalMs= */ 0, /* isUploa
     return view == null ? PartitionState.NO_LEADER : view.state().leader();
   }
 
-  /** Returns the newest leader epoch that this replica knows, or −1 until the first metadata has arrived. */
+  /**
+   * Returns the newest leader epoch that this replica knows, or −1 until the first metadata has
+   * arrived.
+   */
   public int leaderEpoch() {
     return view == null ? -1 : view.state().leaderEpoch();
   }
@@ -534,31 +713,37 @@ return new UploadCompactionLimit(archived, /* uploadIntervalMs= */ 0, /* isUploa
 
   /** Returns whether this replica leads, and has durably recorded the start of its epoch. */
   public boolean isLeader() {
-    return role instanceof PartitionLeaderCore leading && leading.leader().isStarted();
+    return role instanceof PartitionLeaderRole leaderRole && leaderRole.leader().isStarted();
   }
 
   /** Returns the leader role, or null while this replica is not the leader. */
-  public @Nullable PartitionLeaderCore leading() {
-    return role instanceof PartitionLeaderCore leading ? leading : null;
+  public @Nullable PartitionLeaderRole leaderRole() {
+    return role instanceof PartitionLeaderRole leaderRole ? leaderRole : null;
   }
 
-  /** Returns the progress of the followers by broker ID; empty unless this replica is the leader. */
+  /**
+   * Returns the progress of the followers by broker ID; empty unless this replica is the leader.
+   */
   public Map<Integer, FollowerProgress> followers() {
-    return role instanceof PartitionLeaderCore leading ? leading.leader().followers() : Map.of();
+    return role instanceof PartitionLeaderRole leaderRole
+        ? leaderRole.leader().followers()
+        : Map.of();
   }
 
-  /** Returns when the longest lag of a follower began; {@link Long#MAX_VALUE} if no follower lags. */
-  public long followersLagSince() {
-    long since = Long.MAX_VALUE;
-    if (role instanceof PartitionLeaderCore leading) {
+  /**
+   * Returns when the longest lag of a follower began; {@link Long#MAX_VALUE} if no follower lags.
+   */
+  public long followersLagSinceNanos() {
+    long sinceNanos = Long.MAX_VALUE;
+    if (role instanceof PartitionLeaderRole leaderRole) {
       for (int replica : view().state().replicas()) {
-        FollowerProgress progress = leading.leader().followers().get(replica);
+        FollowerProgress progress = leaderRole.leader().followers().get(replica);
         if (progress != null) {
-          since = Math.min(since, progress.lagsSince(writer().log().endOffset()));
+          sinceNanos = Math.min(sinceNanos, progress.laggingSinceNanos(writer().log().endOffset()));
         }
       }
     }
-    return since;
+    return sinceNanos;
   }
 
   /**
@@ -588,36 +773,62 @@ return new UploadCompactionLimit(archived, /* uploadIntervalMs= */ 0, /* isUploa
 
   /** Returns whether this replica keeps committed records that its leader lacks. */
   public boolean isAheadOfLeader() {
-    return role instanceof PartitionFollowerCore following && following.isAheadOfLeader();
+    return role instanceof PartitionFollowerRole followerRole && followerRole.isAheadOfLeader();
   }
 
   /**
-   * Returns the number of fetched batches that were rejected since the start, because they were damaged or
-   * misplaced.
+   * Returns the number of fetched batches that were rejected since the start, because they were
+   * damaged or misplaced.
    */
-  public long refusedBatches() {
-    if (role instanceof PartitionFollowerCore following) { return refusedBatches + following.badBatches(); }
-return refusedBatches;
+  public long rejectedBatches() {
+    if (role instanceof PartitionFollowerRole followerRole) {
+      return rejectedBatches + followerRole.rejectedBatches();
+    }
+    return rejectedBatches;
   }
 
   public CompactionStatus compactionStatus() {
-    return compaction == null ? CompactionStatus.NONE : compaction.status();
+    return compactor == null ? CompactionStatus.NONE : compactor.status();
   }
 
-  /** Returns why this replica cannot use the object store, or null if the store works or is not needed. */
+  /**
+   * Returns why this replica cannot use the object store, or null if the store works or is not
+   * needed.
+   */
   public @Nullable String archiveFailure() {
-    if (role instanceof PartitionFollowerCore following) {
-      return following.follower().trailerFailure();
+    if (role instanceof PartitionFollowerRole followerRole) {
+      return followerRole.follower().trailerFailure();
     }
-    if (role instanceof PartitionLeaderCore leading) {
-if (archive != null) { return leading.uploads().failure(); }
-if (view().topic().tiering() != null || writer().log().hasRemotePart()) { return "the topic is tiered, but tidemark.backup.url is not set on this node"; } }
-return null;
+    if (role instanceof PartitionLeaderRole leaderRole) {
+      if (archiveSettings != null) {
+        return leaderRole.uploads().failure();
+      }
+      if (view().topic().tiering() != null || writer().log().hasRemotePart()) {
+        return "the topic is tiered, but tidemark.backup.url is not set on this node";
+      }
+    }
+    return null;
   }
 
-  private LogWriter writer() { if (writer == null) { throw new IllegalStateException("a replica has no role and no writes before its log is recovered"); } return writer; }
+  private LogWriter writer() {
+    if (writer == null) {
+      throw new IllegalStateException(
+          "a replica has no role and no writes before its log is recovered");
+    }
+    return writer;
+  }
 
-  private ReplicaCompactor compactor() { if (compaction == null) { throw new IllegalStateException("a replica does not compact before its log is recovered"); } return compaction; }
+  private ReplicaCompactor compactor() {
+    if (compactor == null) {
+      throw new IllegalStateException("a replica does not compact before its log is recovered");
+    }
+    return compactor;
+  }
 
-  private PartitionView view() { if (view == null) { throw new IllegalStateException("a replica has no role before its first metadata"); } return view; }
+  private PartitionView view() {
+    if (view == null) {
+      throw new IllegalStateException("a replica has no role before its first metadata");
+    }
+    return view;
+  }
 }

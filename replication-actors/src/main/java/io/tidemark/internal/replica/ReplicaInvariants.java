@@ -1,14 +1,13 @@
 package io.tidemark.internal.replica;
 
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.invariant.Invariant.NEW_ROLE_COMMITS_NOTHING;
 import static io.tidemark.internal.invariant.Invariant.TRUNCATION_KEEPS_COMMITTED_RECORDS;
 
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
-import io.tidemark.internal.replica.model.PartitionView;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.replication.ReplicaStep;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks a partition replica at the end of each step, before any effect of that step is executed. A
@@ -19,7 +18,7 @@ final class ReplicaInvariants {
   private long previousHighWatermark;
 
   /** The checks for the current leader epoch; null unless this replica leads. */
-  private @Nullable PartitionLeaderInvariants leadership;
+  private @Nullable PartitionLeaderInvariants leaderInvariants;
 
   /**
    * Checks the replica's state, and the effects of the input that it has just handled.
@@ -31,11 +30,11 @@ final class ReplicaInvariants {
     if (role != previousRole) {
       beginRole(role, highWatermark, log);
     }
-    if (leadership != null) {
-      leadership.checkStep(log, step.effects());
+    if (leaderInvariants != null) {
+      leaderInvariants.checkStep(log, step.effects());
     }
-    if (role instanceof PartitionFollowerCore following) {
-      following.follower().checkInvariants(step);
+    if (role instanceof PartitionFollowerRole followerRole) {
+      followerRole.follower().checkInvariants(step);
       for (int i = 0; i < step.effects().size(); i++) {
         if (step.effects().get(i) instanceof ReplicaEffect.Persist persist) {
           checkFollowerWrite(persist.event(), log, highWatermark, uncleanEpoch);
@@ -46,18 +45,21 @@ final class ReplicaInvariants {
     previousHighWatermark = highWatermark;
   }
 
-  /** Checks that a change of role has not raised the high watermark, and starts the checks for the new role. */
+  /**
+   * Checks that a change of role has not raised the high watermark, and starts the checks for the
+   * new role.
+   */
   private void beginRole(ReplicaRole role, long highWatermark, LogState log) {
-    long stored = Math.max(log.highWatermark(), log.cleaning().highWatermark());
+    long stored = Math.max(log.highWatermark(), log.compaction().highWatermark());
     NEW_ROLE_COMMITS_NOTHING.check(
         highWatermark <= Math.max(previousHighWatermark, stored),
         "high watermark %s, but %s in the previous role and %s in the log",
         highWatermark,
         previousHighWatermark,
         stored);
-    leadership =
-        role instanceof PartitionLeaderCore leading
-            ? new PartitionLeaderInvariants(leading, log)
+    leaderInvariants =
+        role instanceof PartitionLeaderRole leaderRole
+            ? new PartitionLeaderInvariants(leaderRole, log)
             : null;
   }
 

@@ -30,26 +30,32 @@ sealed interface ReplicaRole {
 
   /** The replica leads, follows, or reads a backup. */
   sealed interface Active extends ReplicaRole
-      permits PartitionLeaderCore, PartitionFollowerCore, RestoringCore {
-    /** Handles the response to a request that this replica has sent. It ignores responses to requests of an earlier role. */
-    void answered(long requestId, ReplicaResponse response, ReplicaStep step);
+      permits PartitionLeaderRole, PartitionFollowerRole, RestoringRole {
+    /**
+     * Handles the response to a request that this replica has sent. It ignores responses to
+     * requests of an earlier role.
+     */
+    void handleResponse(long requestId, ReplicaResponse response, ReplicaStep step);
 
     /** Continues after this event has become durable in the log. */
-    void persisted(LogEvent event, ReplicaStep step);
+    void handlePersisted(LogEvent event, ReplicaStep step);
 
     /** Applies metadata with the same leader epoch. */
-    void viewChanged(PartitionView newer, ReplicaStep step);
+    void handleViewChange(PartitionView newView, ReplicaStep step);
 
     /** Carries out the timeouts, retries and periodic checks that are due. */
-    void timePassed(ReplicaStep step);
+    void handleTimePassed(ReplicaStep step);
 
-    /** Returns the monotonic time in nanoseconds at which {@link #timePassed} must be called next. */
+    /**
+     * Returns the monotonic time in nanoseconds at which {@link #handleTimePassed} must be called
+     * next.
+     */
     long nextDeadline(long now);
 
     long highWatermark();
 
     /** Ends the role and fails all waiting requests, so that their senders find the next leader. */
-    void end(CurrentLeader next, String reason, ReplicaStep step);
+    void end(CurrentLeader nextLeader, String reason, ReplicaStep step);
   }
 
   /**

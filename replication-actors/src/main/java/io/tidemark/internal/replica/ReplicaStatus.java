@@ -1,8 +1,8 @@
 package io.tidemark.internal.replica;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replica.compaction.CompactionStatus;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The offsets and health of one partition replica, for monitoring. The offsets are −1 while the

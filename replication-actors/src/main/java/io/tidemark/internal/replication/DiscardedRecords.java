@@ -21,24 +21,24 @@ import java.util.Optional;
 public record DiscardedRecords(long fromOffset, long untilOffset, String reason) {
 
   /** Returns what the event removes from the log, if it removes any records. */
-  public static Optional<DiscardedRecords> by(LogEvent event, LogState log) {
+  public static Optional<DiscardedRecords> causedBy(LogEvent event, LogState log) {
     if (event instanceof LogEvent.LogTruncated truncated) {
       // A truncation into the compacted part empties the log, so the event's offset is not enough.
-      return from(
+      return startingAt(
           log.apply(event).endOffset(),
           log,
           "its log diverged from the leader's in epoch "
               + log.epochs().epochAt(truncated.endOffset()));
     } else if (event instanceof LogEvent.LogRestarted restarted) {
-      return from(log.localStartOffset(), log, reasonFor(restarted, log));
+      return startingAt(log.localStartOffset(), log, reasonFor(restarted, log));
     } else if (event instanceof LogEvent.RemotePartInstalled installed) {
-      return from(
+      return startingAt(
           log.localStartOffset(),
           log,
           "the records before offset %s have moved to the object store"
               .formatted(installed.endOffset()));
     } else if (event instanceof LogEvent.SnapshotInstalled installed) {
-      return from(
+      return startingAt(
           log.localStartOffset(),
           log,
           "the leader's snapshot replaces the records before offset "
@@ -48,7 +48,7 @@ public record DiscardedRecords(long fromOffset, long untilOffset, String reason)
   }
 
   /** Describes the records from this offset to the log's end, if there are any. */
-  private static Optional<DiscardedRecords> from(long offset, LogState log, String reason) {
+  private static Optional<DiscardedRecords> startingAt(long offset, LogState log, String reason) {
     return offset < log.endOffset()
         ? Optional.of(new DiscardedRecords(offset, log.endOffset(), reason))
         : Optional.empty();
@@ -58,7 +58,7 @@ public record DiscardedRecords(long fromOffset, long untilOffset, String reason)
   private static String reasonFor(LogEvent.LogRestarted restarted, LogState log) {
     if (restarted.cleanedHighWatermark() > 0) {
       return "it has to copy the leader's compacted log from the start";
-    } else if (log.isHalfCopied()) {
+    } else if (log.isPartiallyCopied()) {
       return "its copy of a compacted log was interrupted";
     } else if (restarted.startOffset() >= log.endOffset()) {
       return "the leader's log starts at offset " + restarted.startOffset();
@@ -67,7 +67,10 @@ public record DiscardedRecords(long fromOffset, long untilOffset, String reason)
         .formatted(log.lastEpoch(), restarted.startOffset());
   }
 
-  /** Returns the number of discarded offsets. In a compacted log, some of them no longer had a record. */
+  /**
+   * Returns the number of discarded offsets. In a compacted log, some of them no longer had a
+   * record.
+   */
   public long count() {
     return untilOffset - fromOffset;
   }
@@ -79,9 +82,14 @@ public record DiscardedRecords(long fromOffset, long untilOffset, String reason)
    */
   public String describe(int node, String partition, int leader, int leaderEpoch) {
     String offsets = "offset " + fromOffset;
-if (count() != 1) { offsets = "offsets %s to %s".formatted(fromOffset, untilOffset - 1); }
-String purpose = "";
-if (leader >= 0 && leader != node) { purpose = " to follow node %s in leader epoch %s".formatted(leader, leaderEpoch); }
-return "Node %s truncated %s of %s%s, because %s".formatted(node, offsets, partition, purpose, reason);
+    if (count() != 1) {
+      offsets = "offsets %s to %s".formatted(fromOffset, untilOffset - 1);
+    }
+    String purpose = "";
+    if (leader >= 0 && leader != node) {
+      purpose = " to follow node %s in leader epoch %s".formatted(leader, leaderEpoch);
+    }
+    return "Node %s truncated %s of %s%s, because %s"
+        .formatted(node, offsets, partition, purpose, reason);
   }
 }

@@ -16,7 +16,10 @@ import io.tidemark.internal.log.LogState;
 final class LogInvariants {
   private LogInvariants() {}
 
-  /** Checks that the log's offsets, vote and leader epochs after a write are what the written event should have produced. */
+  /**
+   * Checks that the log's offsets, vote and leader epochs after a write are what the written event
+   * should have produced.
+   */
   static void checkWrite(LogState before, LogEvent event, LogState after) {
     LOG_OFFSETS_ARE_ORDERED.check(
         after.localStartOffset() <= after.highWatermark()
@@ -53,7 +56,7 @@ final class LogInvariants {
       return after.endOffset() > before.endOffset();
     }
     if (event instanceof LogEvent.LogTruncated truncated) {
-      boolean reachesCompactedPart = truncated.endOffset() < before.cleaning().highWatermark();
+      boolean reachesCompactedPart = truncated.endOffset() < before.compaction().highWatermark();
       return reachesCompactedPart ? after.isEmpty() : after.endOffset() == truncated.endOffset();
     }
     boolean replacesLog =

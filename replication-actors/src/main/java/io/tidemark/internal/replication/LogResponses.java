@@ -32,7 +32,7 @@ public final class LogResponses {
    * The maximum number of aborted transactions that one response lists. The records are cut short
    * at that point, so that the response's header stays small.
    */
-  private static final int MAX_NAMED = 64;
+  private static final int MAX_ABORTED_TRANSACTIONS = 64;
 
   private static final ByteBuffer NO_RECORDS = ByteBuffer.allocate(0);
 
@@ -51,20 +51,23 @@ public final class LogResponses {
         -1,
         NO_RECORDS,
         List.of(),
-        compactedPart(log.cleaning()),
+        compactedPart(log.compaction()),
         Archived.NONE);
   }
 
-  /** Describes the compacted part of the log, so that a follower can tell whether it has missed tombstones or transaction markers. */
+  /**
+   * Describes the compacted part of the log, so that a follower can tell whether it has missed
+   * tombstones or transaction markers.
+   */
   private static Cleaned compactedPart(CompactionState compaction) {
     if (compaction.highWatermark() == 0) {
       return Cleaned.NONE;
     }
     return new Cleaned(
         compaction.highWatermark(),
-        compaction.pass(),
+        compaction.passEndSequenceNr(),
         compaction.range().tombstonesRemovedBelow(),
-        compaction.range().firstDirty());
+        compaction.range().firstDirtyOffset());
   }
 
   /** Returns a copy of {@code archived} that says where the log starts on the local disk. */
@@ -81,45 +84,53 @@ public final class LogResponses {
    * Adds records to a response, and lists the aborted transactions that they belong to (KIP-98).
    */
   public static FetchResponse withAbortedTransactions(
-      FetchResponse head, ByteBuffer records, AbortedTransactionIndex index) {
+      FetchResponse emptyResponse, ByteBuffer records, AbortedTransactionIndex index) {
     if (index.entries().isEmpty() || !records.hasRemaining()) {
-      return head.withRecords(records);
+      return emptyResponse.withRecords(records);
     }
-    List<RecordBatch> batches = RecordBatches.list(records);
-    Map<Long, Deque<AbortedTransactionIndex.Entry>> unnamed = new HashMap<>();
+    List<RecordBatch> batches = RecordBatches.parse(records);
+    Map<Long, Deque<AbortedTransactionIndex.Entry>> unlistedByProducer = new HashMap<>();
     index
         .overlapping(batches.get(0).baseOffset(), batches.get(batches.size() - 1).nextOffset())
-        .forEach(it -> unnamed.computeIfAbsent(it.producerId(), id -> new ArrayDeque<>()).add(it));
-    List<AbortedTransaction> named = new ArrayList<>();
+        .forEach(
+            it ->
+                unlistedByProducer
+                    .computeIfAbsent(it.producerId(), id -> new ArrayDeque<>())
+                    .add(it));
+    List<AbortedTransaction> listed = new ArrayList<>();
     int bytes = 0;
     for (RecordBatch batch : batches) {
-      Deque<AbortedTransactionIndex.Entry> own = unnamed.get(batch.producerId());
-      if (own != null && !own.isEmpty() && own.peek().firstOffset() <= batch.baseOffset()) {
-        if (named.size() == MAX_NAMED) {
+      Deque<AbortedTransactionIndex.Entry> unlisted = unlistedByProducer.get(batch.producerId());
+      if (unlisted != null
+          && !unlisted.isEmpty()
+          && unlisted.peek().firstOffset() <= batch.baseOffset()) {
+        if (listed.size() == MAX_ABORTED_TRANSACTIONS) {
           break;
         }
-        named.add(new AbortedTransaction(batch.producerId(), own.poll().firstOffset()));
+        listed.add(new AbortedTransaction(batch.producerId(), unlisted.poll().firstOffset()));
       }
       bytes += batch.sizeInBytes();
     }
-    return head.withRecords(records.slice(records.position(), bytes), named);
+    return emptyResponse.withRecords(records.slice(records.position(), bytes), listed);
   }
 
   /** Lists the log's producers and their open transactions (KIP-664). */
   public static DescribeProducersResponse describeProducers(ProducerStates states) {
     LogTransactions transactions = states.transactions();
-    List<ActiveProducer> all = new ArrayList<>();
+    List<ActiveProducer> producers = new ArrayList<>();
     states
         .asMap()
         .forEach(
             (id, batches) ->
-                all.add(
+                producers.add(
                     new ActiveProducer(
                         id,
                         states.epochOf(id),
                         batches.get(batches.size() - 1).lastSequence(),
-                        transactions.markerOf(id).coordinatorEpoch(),
-                        transactions.isOpen(id) ? transactions.openOf(id).firstOffset() : -1)));
-    return new DescribeProducersResponse(ErrorCode.NONE, all);
+                        transactions.lastMarkerOf(id).coordinatorEpoch(),
+                        transactions.isOpen(id)
+                            ? transactions.openTransactionOf(id).firstOffset()
+                            : -1)));
+    return new DescribeProducersResponse(ErrorCode.NONE, producers);
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.replication;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogState;
@@ -11,6 +10,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Queues the changes to a replica's log, such as appends, truncations and compaction results, and
@@ -25,15 +25,18 @@ import java.util.List;
 public final class LogWriter {
   private final Deque<LogEvent> queue = new ArrayDeque<>();
   private LogState log;
+
   /** The event that is being written; null while the writer is idle. */
   private @Nullable LogEvent inFlight;
 
-  /** The cached result of {@link #withInFlight}; null until it is needed for the append in flight. */
-  private @Nullable LogState ahead;
+  /**
+   * The cached result of {@link #withInFlight}; null until it is needed for the append in flight.
+   */
+  private @Nullable LogState logWithInFlight;
 
-  private long startedAt;
+  private long writeStartNanos;
   private long lastWriteNanos;
-  private long earlierWriteNanos;
+  private long previousWriteNanos;
 
   public LogWriter(LogState recovered) {
     this.log = recovered;
@@ -45,35 +48,37 @@ public final class LogWriter {
   }
 
   /**
-   * Returns the log's state including the append in flight, which lets replication overlap with the local
-   * write. That append can still fail, so this state must not be acknowledged or shown to
+   * Returns the log's state including the append in flight, which lets replication overlap with the
+   * local write. That append can still fail, so this state must not be acknowledged or shown to
    * consumers.
    */
   public LogState withInFlight() {
-    if (ahead == null && inFlight instanceof BatchesAppended) {
-      ahead = log.apply(inFlight);
+    if (logWithInFlight == null && inFlight instanceof BatchesAppended) {
+      logWithInFlight = log.apply(inFlight);
     }
-    return ahead == null ? log : ahead;
+    return logWithInFlight == null ? log : logWithInFlight;
   }
 
   /**
    * Returns batches of the append that is being written, which readers cannot find on the disk yet.
    * Call this only while an append is in flight.
    */
-  public ByteBuffer inFlight(long from, int maxBytes) {
-    if (!(inFlight instanceof BatchesAppended append)) { throw new IllegalStateException("no append is being written"); }
-List<RecordBatch> found = new ArrayList<>();
+  public ByteBuffer readInFlight(long fromOffset, int maxBytes) {
+    if (!(inFlight instanceof BatchesAppended append)) {
+      throw new IllegalStateException("no append is being written");
+    }
+    List<RecordBatch> batches = new ArrayList<>();
     int bytes = 0;
     for (RecordBatch batch : append.content().list()) {
       if (bytes > 0 && bytes + batch.sizeInBytes() > maxBytes) {
         break;
       }
-      if (batch.nextOffset() > from) {
-        found.add(batch);
+      if (batch.nextOffset() > fromOffset) {
+        batches.add(batch);
         bytes += batch.sizeInBytes();
       }
     }
-    return RecordBatches.join(found);
+    return RecordBatches.join(batches);
   }
 
   /** Returns the size of the append that is being written, or 0 if there is none. */
@@ -87,8 +92,8 @@ List<RecordBatch> found = new ArrayList<>();
   }
 
   /** Returns when the write in flight began. The value is meaningful only while {@link #isBusy}. */
-  public long startedAt() {
-    return startedAt;
+  public long writeStartNanos() {
+    return writeStartNanos;
   }
 
   /** Returns how long the last finished write took. */
@@ -96,36 +101,42 @@ List<RecordBatch> found = new ArrayList<>();
     return lastWriteNanos;
   }
 
-  /** Returns the shorter of the last two write durations, so that a single slow write does not count. */
+  /**
+   * Returns the shorter of the last two write durations, so that a single slow write does not
+   * count.
+   */
   public long usualWriteNanos() {
-    return Math.min(lastWriteNanos, earlierWriteNanos);
+    return Math.min(lastWriteNanos, previousWriteNanos);
   }
 
   /** Returns whether an event of log compaction is queued or being written. */
-  public boolean hasCleanerEvent() {
-    return inFlight instanceof LogEvent.CleanerEvent
-        || queue.stream().anyMatch(LogEvent.CleanerEvent.class::isInstance);
+  public boolean hasPendingCompactionEvent() {
+    return inFlight instanceof LogEvent.CompactionEvent
+        || queue.stream().anyMatch(LogEvent.CompactionEvent.class::isInstance);
   }
 
   /** Writes the event after all earlier ones. */
   public void write(LogEvent event, ReplicaStep step) {
     queue.add(event);
-    next(step);
+    maybeStartNextWrite(step);
   }
 
-  /** Completes the write in flight, which has produced the given state, and starts the next queued write. Returns the event that is now durable. */
-  public LogEvent persisted(LogState state, ReplicaStep step) {
+  /**
+   * Completes the write in flight, which has produced the given state, and starts the next queued
+   * write. Returns the event that is now durable.
+   */
+  public LogEvent completeWrite(LogState state, ReplicaStep step) {
     LogEvent written = inFlight;
     if (written == null) {
       throw new IllegalStateException("no event was being written");
     }
     LogInvariants.checkWrite(log, written, state);
     log = state;
-    earlierWriteNanos = lastWriteNanos;
-    lastWriteNanos = Math.max(0, step.now() - startedAt);
+    previousWriteNanos = lastWriteNanos;
+    lastWriteNanos = Math.max(0, step.now() - writeStartNanos);
     inFlight = null;
-    ahead = null;
-    next(step);
+    logWithInFlight = null;
+    maybeStartNextWrite(step);
     return written;
   }
 
@@ -134,7 +145,7 @@ List<RecordBatch> found = new ArrayList<>();
    * because compaction continues across roles.
    */
   public void dropQueued() {
-    queue.removeIf(event -> !(event instanceof LogEvent.CleanerEvent));
+    queue.removeIf(event -> !(event instanceof LogEvent.CompactionEvent));
   }
 
   /**
@@ -144,10 +155,10 @@ List<RecordBatch> found = new ArrayList<>();
     queue.clear();
   }
 
-  private void next(ReplicaStep step) {
+  private void maybeStartNextWrite(ReplicaStep step) {
     if (inFlight == null && !queue.isEmpty()) {
       inFlight = queue.poll();
-      startedAt = step.now();
+      writeStartNanos = step.now();
       step.add(new ReplicaEffect.Persist(inFlight));
     }
   }

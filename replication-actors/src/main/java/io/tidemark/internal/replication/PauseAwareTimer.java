@@ -15,39 +15,46 @@ public final class PauseAwareTimer {
    * After the other replicas have finished, a replica may take this multiple of their duration
    * before it counts as slow.
    */
-  private static final int SLOWER = 2;
+  private static final int SLOWNESS_FACTOR = 2;
 
-  private long limitNanos;
+  private long lastTimeoutNanos;
   private long waitedNanos;
-  private long polledAt;
+  private long lastPollNanos;
 
-  /** Returns how long to wait for one replica after the other replicas have finished in {@code othersNanos}. */
-  public static long limit(long leastNanos, long othersNanos) {
-    return Math.max(leastNanos, SLOWER * othersNanos);
+  /**
+   * Returns how long to wait for one replica after the other replicas have finished in {@code
+   * othersNanos}.
+   */
+  public static long timeoutNanosAfter(long minTimeoutNanos, long othersNanos) {
+    return Math.max(minTimeoutNanos, SLOWNESS_FACTOR * othersNanos);
   }
 
   /** Starts measuring a new wait. */
   public void start(long now) {
     waitedNanos = 0;
-    polledAt = now;
+    lastPollNanos = now;
   }
 
-  /** Polls the timer, and returns whether the wait has reached the timeout, which may differ from one call to the next. */
-  public boolean isOver(long limit, long now) {
-    limitNanos = limit;
+  /**
+   * Polls the timer, and returns whether the wait has reached the timeout, which may differ from
+   * one call to the next.
+   */
+  public boolean hasExpired(long timeoutNanos, long now) {
+    lastTimeoutNanos = timeoutNanos;
     waitedNanos = waitedNanos(now);
-    polledAt = now;
-    return waitedNanos >= limit;
+    lastPollNanos = now;
+    return waitedNanos >= timeoutNanos;
   }
 
   /** Returns the time since the timer was started, without the pauses of this process. */
   public long waitedNanos(long now) {
     return waitedNanos
-        + Math.max(0, Math.min(now - polledAt, limitNanos / POLLS_PER_TIMEOUT * 3 / 2));
+        + Math.max(0, Math.min(now - lastPollNanos, lastTimeoutNanos / POLLS_PER_TIMEOUT * 3 / 2));
   }
 
-  /** Returns when {@link #isOver} must be called again. */
-  public long nextLook() {
-    return polledAt + Math.min(limitNanos / POLLS_PER_TIMEOUT, limitNanos - waitedNanos);
+  /** Returns when {@link #hasExpired} must be called again. */
+  public long nextPollNanos() {
+    return lastPollNanos
+        + Math.min(lastTimeoutNanos / POLLS_PER_TIMEOUT, lastTimeoutNanos - waitedNanos);
   }
 }

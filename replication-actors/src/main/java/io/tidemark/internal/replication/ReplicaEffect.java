@@ -1,12 +1,11 @@
 package io.tidemark.internal.replication;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.archive.ArchiveTask;
 import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
-import io.tidemark.internal.log.compaction.LogCleaner;
+import io.tidemark.internal.log.compaction.LogCompactor;
 import io.tidemark.internal.log.producer.AbortedTransactionIndex;
 import io.tidemark.internal.log.read.BatchReader;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition;
@@ -18,6 +17,7 @@ import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.protocol.replica.TransactionRequest;
 import io.tidemark.internal.record.RecordBatches;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An action, such as writing to the log or sending a response, that the replication logic returns
@@ -26,11 +26,14 @@ import java.nio.ByteBuffer;
  */
 public sealed interface ReplicaEffect {
 
-  /** Writes the event to the log. A later input reports that it is durable, and no other write starts before then. */
+  /**
+   * Writes the event to the log. A later input reports that it is durable, and no other write
+   * starts before then.
+   */
   record Persist(LogEvent event) implements ReplicaEffect {}
 
   /** Responds to the request that the token identifies. Tokens in other effects mean the same. */
-  record Answer(long token, ReplicaResponse response) implements ReplicaEffect {}
+  record Respond(long token, ReplicaResponse response) implements ReplicaEffect {}
 
   /**
    * Remembers the sender of this pending fetch as the destination of each later {@link Push} to
@@ -42,20 +45,22 @@ public sealed interface ReplicaEffect {
   record Push(int follower, FetchResponse response) implements ReplicaEffect {}
 
   /**
-   * Reads the records from {@code from} up to but excluding {@code limit}, and responds to a fetch with them.
+   * Reads the records from {@code fromOffset} up to but excluding {@code limitOffset}, and responds
+   * to a fetch with them.
    *
-   * @param head the response without records. Its offsets are determined before the records are read
+   * @param emptyResponse the response without records. Its offsets are determined before the
+   *     records are read
    * @param log the state of the log in which to read
    * @param throttled whether {@code ReplicaInput.RecordsSent} must report the number of bytes
    * @param readsCommitted whether the response must list the aborted transactions
    * @param zeroCopy whether the records may be sent directly from their files
    * @param untilRecord whether the response may exceed the size limit until it contains a record
    */
-  record ReadAndAnswer(
+  record ReadAndRespond(
       long token,
-      FetchResponse head,
-      long from,
-      long limit,
+      FetchResponse emptyResponse,
+      long fromOffset,
+      long limitOffset,
       int maxBytes,
       LogState log,
       boolean throttled,
@@ -67,25 +72,26 @@ public sealed interface ReplicaEffect {
      * How many offsets a zero-copy read_committed fetch may span, which bounds the search for
      * aborted transactions.
      */
-    private static final int REGION_OFFSETS = 50_000;
+    private static final int MAX_ZERO_COPY_OFFSETS = 50_000;
 
     /**
-     * Returns the offset below which batches can be sent directly from their files (zero-copy). That is
-     * impossible where the response must list aborted transactions, which requires reading the
-     * batches.
+     * Returns the offset below which batches can be sent directly from their files (zero-copy).
+     * That is impossible where the response must list aborted transactions, which requires reading
+     * the batches.
      */
-    public long regionLimit() {
-      long near = Math.min(limit, from + REGION_OFFSETS);
+    public long zeroCopyLimit() {
+      long searchLimit = Math.min(limitOffset, fromOffset + MAX_ZERO_COPY_OFFSETS);
       if (!zeroCopy
-          || (readsCommitted && !log.transactions().aborted().overlapping(from, near).isEmpty())) {
-        return from;
+          || (readsCommitted
+              && !log.transactions().aborted().overlapping(fromOffset, searchLimit).isEmpty())) {
+        return fromOffset;
       }
-      return readsCommitted ? near : limit;
+      return readsCommitted ? searchLimit : limitOffset;
     }
 
     /** Returns whether the first records are only in the object store. */
     public boolean isRemote() {
-      return log.startOffset() <= from && from < log.localStartOffset();
+      return log.startOffset() <= fromOffset && fromOffset < log.localStartOffset();
     }
 
     /**
@@ -93,24 +99,30 @@ public sealed interface ReplicaEffect {
      * until it finds a record, so the result is trimmed to fit into a message, unless the fetch
      * asked for that behaviour.
      */
-    public FetchResponse answerWith(ByteBuffer read) {
-      return answerWith(read, log.transactions().aborted());
+    public FetchResponse responseWith(ByteBuffer batches) {
+      return responseWith(batches, log.transactions().aborted());
     }
 
-    /** Builds the response from the batches that were read, and looks up their aborted transactions in the given index. */
-    public FetchResponse answerWith(ByteBuffer read, AbortedTransactionIndex aborted) {
-      ByteBuffer records = untilRecord ? read : RecordBatches.atMost(read, maxBytes);
+    /**
+     * Builds the response from the batches that were read, and looks up their aborted transactions
+     * in the given index.
+     */
+    public FetchResponse responseWith(ByteBuffer batches, AbortedTransactionIndex aborted) {
+      ByteBuffer records = untilRecord ? batches : RecordBatches.limitToBytes(batches, maxBytes);
       return readsCommitted
-          ? LogResponses.withAbortedTransactions(head, records, aborted)
-          : head.withRecords(records);
+          ? LogResponses.withAbortedTransactions(emptyResponse, records, aborted)
+          : emptyResponse.withRecords(records);
     }
 
-    /** Builds the response from the batches before the first gap in their offsets. A gap means that records were deleted while the disk was being read. */
-    public FetchResponse answerUpToGap(ByteBuffer records) {
-      ByteBuffer whole = RecordBatches.upToGap(records, from);
-      return records.hasRemaining() && !whole.hasRemaining()
-          ? failed(ErrorCode.OFFSET_OUT_OF_RANGE)
-          : answerWith(whole);
+    /**
+     * Builds the response from the batches before the first gap in their offsets. A gap means that
+     * records were deleted while the disk was being read.
+     */
+    public FetchResponse responseUpToGap(ByteBuffer records) {
+      ByteBuffer contiguous = RecordBatches.upToGap(records, fromOffset);
+      return records.hasRemaining() && !contiguous.hasRemaining()
+          ? errorResponse(ErrorCode.OFFSET_OUT_OF_RANGE)
+          : responseWith(contiguous);
     }
 
     /**
@@ -118,52 +130,59 @@ public sealed interface ReplicaEffect {
      * the stored batches, the offset still exists, so the sender gets an empty response instead of
      * OFFSET_OUT_OF_RANGE, and fetches again.
      *
-     * @param now the log after the read
+     * @param currentLog the log after the read
      */
-    public FetchResponse checked(FetchResponse response, LogState now) {
+    public FetchResponse revalidate(FetchResponse response, LogState currentLog) {
       boolean replaced =
-          now.cleaning().pass() != log.cleaning().pass()
-              || (now.startOffset() <= from && from < now.localStartOffset());
-      return replaced && response.error() == ErrorCode.OFFSET_OUT_OF_RANGE ? head : response;
+          currentLog.compaction().passEndSequenceNr() != log.compaction().passEndSequenceNr()
+              || (currentLog.startOffset() <= fromOffset
+                  && fromOffset < currentLog.localStartOffset());
+      return replaced && response.error() == ErrorCode.OFFSET_OUT_OF_RANGE
+          ? emptyResponse
+          : response;
     }
 
-    public FetchResponse failed(ErrorCode error) {
-      FetchResponse.CurrentLeader leader = head.currentLeader();
+    public FetchResponse errorResponse(ErrorCode error) {
+      FetchResponse.CurrentLeader leader = emptyResponse.currentLeader();
       return FetchResponse.failed(error, leader.leaderId(), leader.leaderEpoch());
     }
   }
 
   /**
-   * Finds the first record below {@code limit} with this {@code timestamp} (ms since the epoch) or
-   * a later one. Responds with that record's offset, or with {@code notFound}.
+   * Finds the first record below {@code limitOffset} with this {@code timestamp} (ms since the
+   * epoch) or a later one. Responds with that record's offset, or with {@code notFound}.
    */
-  record FindAndAnswer(
-      long token, ListOffsetsResponse notFound, long timestamp, long limit, LogState log)
+  record SearchAndRespond(
+      long token, ListOffsetsResponse notFound, long timestamp, long limitOffset, LogState log)
       implements ReplicaEffect {
     /**
      * Builds the response to the timestamp search.
      *
      * @param found the matching record; null if there is none
      */
-    public ListOffsetsResponse answerWith(BatchReader.@Nullable OffsetAndTimestamp found) {
-      if (found == null) { return notFound; }
-return new ListOffsetsResponse(
-              ErrorCode.NONE,
-              found.offset(),
-              found.timestamp(),
-              log.epochs().epochAt(found.offset()),
-              notFound.currentLeader());
+    public ListOffsetsResponse responseWith(BatchReader.@Nullable OffsetAndTimestamp found) {
+      if (found == null) {
+        return notFound;
+      }
+      return new ListOffsetsResponse(
+          ErrorCode.NONE,
+          found.offset(),
+          found.timestamp(),
+          log.epochs().epochAt(found.offset()),
+          notFound.currentLeader());
     }
 
     /**
      * Replaces the result with a retriable error if compaction or tiering deleted batches during
      * the search, because the search may then have missed the matching record.
      *
-     * @param now the log after the search
+     * @param currentLog the log after the search
      */
-    public ListOffsetsResponse checked(ListOffsetsResponse response, LogState now) {
-      boolean tiered = now.hasRemotePart() && now.localStartOffset() > log.localStartOffset();
-      return now.cleaning().pass() == log.cleaning().pass() && !tiered
+    public ListOffsetsResponse revalidate(ListOffsetsResponse response, LogState currentLog) {
+      boolean tiered =
+          currentLog.hasRemotePart() && currentLog.localStartOffset() > log.localStartOffset();
+      return currentLog.compaction().passEndSequenceNr() == log.compaction().passEndSequenceNr()
+              && !tiered
           ? response
           : ListOffsetsResponse.failed(ErrorCode.OFFSET_NOT_AVAILABLE, notFound.currentLeader());
     }
@@ -173,7 +192,7 @@ return new ListOffsetsResponse(
    * Reads a page of the records of one entity or state machine, beginning at a committed offset,
    * and responds with that page.
    */
-  record WalkAndAnswer(long token, StreamWalk walk, int maxWaitMs, LogState log)
+  record ReadStreamAndRespond(long token, StreamWalk walk, int maxWaitMs, LogState log)
       implements ReplicaEffect {}
 
   /**
@@ -183,58 +202,78 @@ return new ListOffsetsResponse(
    */
   record Send(long requestId, int to, ReplicaRequest<?> request) implements ReplicaEffect {}
 
-  /** Requests the transaction coordinator's confirmation that this partition is part of a transaction. The response arrives as a {@code ReplicaInput.ResponseReceived}. */
-  record Verify(long requestId, TransactionRequest.AddPartitions request)
+  /**
+   * Requests the transaction coordinator's confirmation that this partition is part of a
+   * transaction. The response arrives as a {@code ReplicaInput.ResponseReceived}.
+   */
+  record VerifyTransaction(long requestId, TransactionRequest.AddPartitions request)
       implements ReplicaEffect {}
 
   /** Passes a request to this partition's coordinator on the same broker, which responds to it. */
   record Forward(long token, ReplicaRequest<?> request) implements ReplicaEffect {}
 
-  /** Proposes a new set of in-sync replicas to the controller. The response arrives as a {@code ReplicaInput.IsrResponseReceived}. */
+  /**
+   * Proposes a new set of in-sync replicas to the controller. The response arrives as a {@code
+   * ReplicaInput.IsrResponseReceived}.
+   */
   record ProposeIsr(long requestId, AlterPartition request) implements ReplicaEffect {}
 
   /** Tells the broker that this leader's disk has long been much slower than its followers'. */
   record DiskIsSlow() implements ReplicaEffect {}
 
-/** Writes a line for operators to the application's logger. */
-record Report(boolean warning, String message) implements ReplicaEffect {
-/** Reports something that an operator may have to act on. */
-public static Report warning(String message) { return new Report(true, message); }
+  /** Writes a line for operators to the application's logger. */
+  record Report(boolean warning, String message) implements ReplicaEffect {
+    /** Reports something that an operator may have to act on. */
+    public static Report warning(String message) {
+      return new Report(true, message);
+    }
 
-/** Reports a routine event, such as a change of the replica's role. */
-public static Report info(String message) { return new Report(false, message); }
-}
+    /** Reports a routine event, such as a change of the replica's role. */
+    public static Report info(String message) {
+      return new Report(false, message);
+    }
+  }
 
-/** Background work on a partition's log: retention, compaction, tiered storage and backups. */
-sealed interface Maintenance extends ReplicaEffect {}
+  /** Background work on a partition's log: retention, compaction, tiered storage and backups. */
+  sealed interface Maintenance extends ReplicaEffect {}
 
   /** Triggers a {@code ReplicaInput.CheckRetention} now, without waiting for the next interval. */
   record CheckRetention() implements Maintenance {}
 
-  /** Triggers a {@code ReplicaInput.CheckCompaction}, which supplies the time and the free disk space. */
+  /**
+   * Triggers a {@code ReplicaInput.CheckCompaction}, which supplies the time and the free disk
+   * space.
+   */
   record CheckCompaction() implements Maintenance {}
 
-  /** Runs one step of a compaction pass on a thread that may block. {@code ReplicaInput.CompactionStepCompleted} has the result. */
-  record Clean(LogCleaner cleaner) implements Maintenance {}
-
-  /** Uploads records to the object store, or lists its objects, on a thread that may block. {@code ReplicaInput.ArchiveTaskCompleted} has the result. */
-  record UseArchive(ArchiveTask task) implements Maintenance {}
+  /**
+   * Runs one step of a compaction pass on a thread that may block. {@code
+   * ReplicaInput.CompactionStepCompleted} has the result.
+   */
+  record RunCompactionStep(LogCompactor compactor) implements Maintenance {}
 
   /**
-   * Reads the log's state at the leader's local start offset from the object store, where it is the trailer of an uploaded object. {@code
-   * ReplicaInput.TrailerRead} has the result.
+   * Uploads records to the object store, or lists its objects, on a thread that may block. {@code
+   * ReplicaInput.ArchiveTaskCompleted} has the result.
+   */
+  record RunArchiveTask(ArchiveTask task) implements Maintenance {}
+
+  /**
+   * Reads the log's state at the leader's local start offset from the object store, where it is the
+   * trailer of an uploaded object. {@code ReplicaInput.TrailerRead} has the result.
    *
    * @param epoch the leader epoch of the record before the local start offset
    */
-  record ReadTrailer(long requestId, long startOffset, long localStartOffset, int epoch) implements Maintenance {}
+  record ReadTrailer(long requestId, long startOffset, long localStartOffset, int epoch)
+      implements Maintenance {}
 
   /**
    * Reads the next event for this log from a backup, on a thread that may block. {@code
    * ReplicaInput.BackupRead} has the result.
    *
-   * @param begins the restore whose backup must be opened, in the first read; null in later reads
+   * @param restoreToOpen the restore whose backup must be opened, in the first read; null in later
+   *     reads
    */
-  record ReadBackup(long requestId, @Nullable RestoreState begins, LogState log) implements Maintenance {}
-
-  
+  record ReadBackup(long requestId, @Nullable RestoreState restoreToOpen, LogState log)
+      implements Maintenance {}
 }

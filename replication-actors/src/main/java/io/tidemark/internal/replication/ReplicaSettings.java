@@ -7,7 +7,8 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
  *
  * @param fetchMaxBytes maximum size of a fetch in bytes; the first batch may exceed it
  * @param fetchMaxWaitMs how long a fetch waits at the leader for data, in ms
- * @param fetchMinBytes the leader responds to a waiting fetch as soon as this many bytes are available
+ * @param fetchMinBytes the leader responds to a waiting fetch as soon as this many bytes are
+ *     available
  * @param lagTimeMaxMs how long a follower may fail to catch up before it is removed from the ISR,
  *     in ms
  * @param requestTimeoutMs how long to wait for a response before the request counts as lost, in
@@ -36,26 +37,41 @@ public record ReplicaSettings(
   /** While no data arrives, the wait of each fetch is doubled up to this limit. */
   public static final int IDLE_WAIT_MAX_MS = 10_000;
 
-  /** The minimum time from a follower's last update of the high watermark to an empty response with the next update. Without it, empty responses would double the number of messages under light load. */
+  /**
+   * The minimum time from a follower's last update of the high watermark to an empty response with
+   * the next update. Without it, empty responses would double the number of messages under light
+   * load.
+   */
   public static final long HIGH_WATERMARK_INTERVAL_NANOS = MILLISECONDS.toNanos(100);
 
   /**
    * The minimum time between high watermark updates for a follower that may be serving consumers.
    */
-  public static final long HIGH_WATERMARK_READERS_INTERVAL_NANOS = MILLISECONDS.toNanos(5);
+  public static final long HIGH_WATERMARK_CONSUMER_INTERVAL_NANOS = MILLISECONDS.toNanos(5);
 
   /**
    * A single write counts as slow if it is late by {@link #slowFollowerTimeMaxMs} divided by this
    * number.
    */
-  public static final int SLOW_WRITES = 4;
-
-  
+  public static final int SLOW_WRITES_PER_TIMEOUT = 4;
 
   public static final ReplicaSettings DEFAULT =
-      new ReplicaSettings(/* fetchMaxBytes= */ 1 << 20, /* fetchMaxWaitMs= */ 500, /* fetchMinBytes= */ 1, /* lagTimeMaxMs= */ 30_000, /* requestTimeoutMs= */ 2_000, /* retryBackoffMs= */ 50, /* pendingMaxBytes= */ 16 << 20, /* retentionCheckMs= */ 30_000, /* slowFollowerTimeMaxMs= */ 800, /* flushTimeMaxMs= */ 5_000);
+      new ReplicaSettings(
+          /* fetchMaxBytes= */ 1 << 20,
+          /* fetchMaxWaitMs= */ 500,
+          /* fetchMinBytes= */ 1,
+          /* lagTimeMaxMs= */ 30_000,
+          /* requestTimeoutMs= */ 2_000,
+          /* retryBackoffMs= */ 50,
+          /* pendingMaxBytes= */ 16 << 20,
+          /* retentionCheckMs= */ 30_000,
+          /* slowFollowerTimeMaxMs= */ 800,
+          /* flushTimeMaxMs= */ 5_000);
 
-  /** Creates settings that do not detect slow disks, so that a slow follower leaves the ISR only after the maximum lag time. */
+  /**
+   * Creates settings that do not detect slow disks, so that a slow follower leaves the ISR only
+   * after the maximum lag time.
+   */
   public ReplicaSettings(
       int fetchMaxBytes,
       int fetchMaxWaitMs,
@@ -79,15 +95,17 @@ public record ReplicaSettings(
   }
 
   /**
-   * Returns how long the fetch of an idle follower may wait at the leader. It is much shorter than the lag time, so that the follower
-   * does not seem to lag.
+   * Returns how long the fetch of an idle follower may wait at the leader. It is much shorter than
+   * the lag time, so that the follower does not seem to lag.
    */
   public int idleWaitMaxMs() {
     return (int) Math.max(fetchMaxWaitMs, Math.min(IDLE_WAIT_MAX_MS, lagTimeMaxMs / 3 - 1));
   }
 
-  /** Returns by how much a replica's write must outlast the other replicas' writes to count as slow. */
+  /**
+   * Returns by how much a replica's write must outlast the other replicas' writes to count as slow.
+   */
   public long slowWriteNanos() {
-    return MILLISECONDS.toNanos(slowFollowerTimeMaxMs) / SLOW_WRITES;
+    return MILLISECONDS.toNanos(slowFollowerTimeMaxMs) / SLOW_WRITES_PER_TIMEOUT;
   }
 }

@@ -32,8 +32,8 @@ public final class ReplicaStep {
   }
 
   /** Adds the effect that responds to the request which the token identifies. */
-  public void answer(long token, ReplicaResponse response) {
-    add(new ReplicaEffect.Answer(token, response));
+  public void respond(long token, ReplicaResponse response) {
+    add(new ReplicaEffect.Respond(token, response));
   }
 
   /** Returns the effects, in the order in which they must be executed. */

@@ -22,7 +22,11 @@ class ArchiveListingTest {
 
   ArchiveListingTest() {
     folder.put(objectUpToOffset10(/* firstOffset= */ 0, /* base= */ null), List.of());
-    folder.put(objectUpToOffset10(/* firstOffset= */ 4, new ObjectName.Base(/* endOffset= */ 10, /* leaderEpoch= */ 1, /* compactedAtMs= */ 1)), List.of());
+    folder.put(
+        objectUpToOffset10(
+            /* firstOffset= */ 4,
+            new ObjectName.Base(/* endOffset= */ 10, /* leaderEpoch= */ 1, /* compactedAtMs= */ 1)),
+        List.of());
   }
 
   @Test
@@ -41,12 +45,19 @@ class ArchiveListingTest {
   }
 
   private void assertLaterLeaderFindsAllFrom(long start) {
-    CoveringObjects cover = ArchiveListing.list(folder).cover(OF_A_LATER_LEADER);
+    CoveringObjects cover = ArchiveListing.list(folder).selectCovering(OF_A_LATER_LEADER);
     assertTrue(cover.isComplete(), cover::toString);
-    assertEquals(start, cover.start());
+    assertEquals(start, cover.startOffset());
   }
 
-private static ObjectName objectUpToOffset10(long firstOffset, ObjectName.Base base) {
-    return new ObjectName(/* end= */ 10, firstOffset, FIRST_LEADER.epoch(), /* maxTimestamp= */ 0, /* uploadedAt= */ 0, /* bytes= */ 0, base);
+  private static ObjectName objectUpToOffset10(long firstOffset, ObjectName.Base base) {
+    return new ObjectName(
+        /* endOffset= */ 10,
+        firstOffset,
+        FIRST_LEADER.epoch(),
+        /* maxTimestamp= */ 0,
+        /* uploadedAtMs= */ 0,
+        /* batchBytes= */ 0,
+        base);
   }
 }

@@ -52,7 +52,7 @@ public class MemoryStore implements ObjectStore {
   }
 
   @Override
-  public List<String> folders(String folder) {
+  public List<String> listFolders(String folder) {
     return list(folder, "", Integer.MAX_VALUE).stream()
         .map(it -> it.substring(0, it.indexOf('/', folder.length()) + 1))
         .filter(it -> !it.isEmpty())

@@ -79,7 +79,7 @@ class RangePrefetcherTest {
       new ObjectUpload(log, first, log.endOffset(), ProducerStates.EMPTY, null, 16 << 20)
           .run((from, limit, maxBytes) -> batches.get(from), folderIn(STORE), 0);
     }
-    return ArchiveListing.list(folderIn(STORE)).cover(LogRange.of(log, RANGES));
+    return ArchiveListing.list(folderIn(STORE)).selectCovering(LogRange.of(log, RANGES));
   }
 
   @AfterAll

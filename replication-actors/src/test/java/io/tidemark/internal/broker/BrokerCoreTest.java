@@ -49,20 +49,21 @@ class BrokerCoreTest {
 
   @BeforeEach
   void inService() {
-    give(new BrokerInput.ControllerMoved(1, true));
-    BrokerEffect.AskController ask = (BrokerEffect.AskController) effects.get(0);
+    handle(new BrokerInput.ControllerMoved(1, true));
+    BrokerEffect.SendToController sent = (BrokerEffect.SendToController) effects.get(0);
     apply(
-        BrokerFixtures.registered(SELF, registration.incarnation(), new UUID(2, 2), "host:1"),
+        BrokerFixtures.registrationRecord(
+            SELF, registration.incarnation(), new UUID(2, 2), "host:1"),
         new MetadataRecord.BrokerUnfenced(SELF, 0),
         new MetadataRecord.TopicCreated("orders", TOPIC, Map.of()),
         led(BAD, 1, List.of()),
         led(GOOD, 1, List.of()));
-    give(
-        new BrokerInput.ControllerAnswered(
-            ask.requestId(), new BrokerRegistered(ErrorCode.NONE, 0)));
+    handle(
+        new BrokerInput.ControllerResponded(
+            sent.requestId(), new BrokerRegistered(ErrorCode.NONE, 0)));
     assertEquals(List.of(BAD, GOOD), views());
-    give(new ReplicaNotice.ReplicaRecovered(BAD));
-    give(new ReplicaNotice.ReplicaRecovered(GOOD));
+    handle(new ReplicaNotice.ReplicaRecovered(BAD));
+    handle(new ReplicaNotice.ReplicaRecovered(GOOD));
     confirmViews();
     effects.clear();
   }
@@ -89,54 +90,56 @@ class BrokerCoreTest {
     for (MetadataRecord record : records) {
       image = image.apply(image.nextOffset(), record);
     }
-    give(new BrokerInput.MetadataChanged(MetadataChange.to(image)));
+    handle(new BrokerInput.MetadataChanged(MetadataChange.fromEmpty(image)));
   }
 
-  private void give(BrokerInput input) {
+  private void handle(BrokerInput input) {
     effects.addAll(core.on(input, now));
   }
 
-  private void give(ReplicaNotice notice) {
-    effects.addAll(core.noticed(notice, now));
+  private void handle(ReplicaNotice notice) {
+    effects.addAll(core.handleReplicaNotice(notice, now));
   }
 
   /** Every tick until then. */
   private void passTo(long ms) {
     for (; now < ms * MS; now += BrokerCore.TICK_NANOS) {
-      give(new BrokerInput.TimePassed());
+      handle(new BrokerInput.TimePassed());
     }
   }
 
   @Test
   void an_idle_broker_ticks_less_often_until_a_disk_operation_is_in_progress() {
     passTo(4_500);
-    assertEquals(4 * BrokerCore.TICK_NANOS, core.nanosToTick(now));
+    assertEquals(4 * BrokerCore.TICK_NANOS, core.nanosUntilNextTick(now));
 
-    give(diskBusyFor(1));
+    handle(diskBusyFor(1));
 
-    assertEquals(BrokerCore.TICK_NANOS, core.nanosToTick(now));
+    assertEquals(BrokerCore.TICK_NANOS, core.nanosUntilNextTick(now));
   }
 
   @Test
   void the_broker_rejects_a_request_above_the_cluster_feature_level_without_forwarding_it() {
     apply(new MetadataRecord.FeatureLevelSet(FeatureLevel.of(1)));
 
-    give(new BrokerInput.Requested(7, ControllerRequest.AlterSettings.pauseMoves(true)));
+    handle(new BrokerInput.ForwardRequested(7, ControllerRequest.AlterSettings.pauseMoves(true)));
 
-    assertEquals(List.of(), asked(ControllerRequest.AlterSettings.class));
+    assertEquals(List.of(), sentRequests(ControllerRequest.AlterSettings.class));
     assertEquals(
-        ErrorCode.UNSUPPORTED_VERSION, ((BrokerEffect.Answer) effects.get(0)).response().error());
+        ErrorCode.UNSUPPORTED_VERSION, ((BrokerEffect.Respond) effects.get(0)).response().error());
   }
 
   @Test
   void a_failed_log_is_retried_as_soon_as_a_full_disk_has_more_space() {
-    give(fullDisk(/* freeBytes= */ 0));
-    give(new ReplicaNotice.ReplicaFailed(BAD, /* ledEpoch= */ -1, "No space left on device", /* damaged= */ false));
+    handle(fullDisk(/* freeBytes= */ 0));
+    handle(
+        new ReplicaNotice.ReplicaFailed(
+            BAD, /* ledEpoch= */ -1, "No space left on device", /* damaged= */ false));
     passTo(100);
     assertEquals(List.of(), views());
 
-    give(fullDisk(/* freeBytes= */ 2 << 20));
-    give(new BrokerInput.TimePassed());
+    handle(fullDisk(/* freeBytes= */ 2 << 20));
+    handle(new BrokerInput.TimePassed());
 
     assertEquals(List.of(BAD), views());
   }
@@ -144,11 +147,11 @@ class BrokerCoreTest {
   @Test
   void
       a_hanging_disk_is_reported_only_at_the_second_check_so_that_a_process_pause_is_not_blamed_on_it() {
-    give(diskBusyFor(6_000 * MS));
+    handle(diskBusyFor(6_000 * MS));
     assertEquals(
         List.of(), effects.stream().filter(BrokerEffect.Report.class::isInstance).toList());
 
-    give(diskBusyFor(6_050 * MS));
+    handle(diskBusyFor(6_050 * MS));
 
     assertThat(effects.toString())
         .contains("hangs: a write or flush has not completed for 5000 ms");
@@ -156,36 +159,36 @@ class BrokerCoreTest {
 
   @Test
   void slow_writes_are_reported_as_a_slow_disk_only_if_the_disk_check_also_measures_high_latency() {
-    give(diskBusyFor(20 * MS));
-    give(new ReplicaNotice.DiskIsSlow());
-    give(diskBusyFor(150 * MS));
+    handle(diskBusyFor(20 * MS));
+    handle(new ReplicaNotice.DiskIsSlow());
+    handle(diskBusyFor(150 * MS));
     assertThat(effects.toString()).doesNotContain("is slow");
 
-    give(new ReplicaNotice.DiskIsSlow());
-    give(diskBusyFor(0));
+    handle(new ReplicaNotice.DiskIsSlow());
+    handle(diskBusyFor(0));
     assertThat(effects.toString()).contains("is slow");
   }
 
   private List<PartitionId> views() {
     return effects.stream()
-        .filter(BrokerEffect.TakeView.class::isInstance)
-        .map(it -> ((BrokerEffect.TakeView) it).view().partition())
+        .filter(BrokerEffect.ApplyView.class::isInstance)
+        .map(it -> ((BrokerEffect.ApplyView) it).view().partition())
         .sorted(java.util.Comparator.comparingInt(PartitionId::partition))
         .toList();
   }
 
   private void confirmViews() {
     for (BrokerEffect effect : List.copyOf(effects)) {
-      if (effect instanceof BrokerEffect.TakeView take) {
-        give(new ReplicaNotice.ViewTaken(take.view().partition(), take.view()));
+      if (effect instanceof BrokerEffect.ApplyView take) {
+        handle(new ReplicaNotice.ViewReceived(take.view().partition(), take.view()));
       }
     }
   }
 
-  private <T extends ControllerRequest> List<T> asked(Class<T> kind) {
+  private <T extends ControllerRequest> List<T> sentRequests(Class<T> kind) {
     return effects.stream()
-        .filter(BrokerEffect.AskController.class::isInstance)
-        .map(it -> ((BrokerEffect.AskController) it).request())
+        .filter(BrokerEffect.SendToController.class::isInstance)
+        .map(it -> ((BrokerEffect.SendToController) it).request())
         .filter(kind::isInstance)
         .map(kind::cast)
         .toList();
@@ -193,21 +196,25 @@ class BrokerCoreTest {
 
   @Test
   void s38_one_failed_log_is_reported_at_once_and_the_broker_keeps_its_incarnation() {
-    give(new ReplicaNotice.ReplicaFailed(BAD, /* ledEpoch= */ 1, "a bit flipped", /* damaged= */ false));
+    handle(
+        new ReplicaNotice.ReplicaFailed(
+            BAD, /* ledEpoch= */ 1, "a bit flipped", /* damaged= */ false));
 
     assertEquals(
         List.of(new ReportReplicas(SELF, 0, List.of(BAD), List.of(), List.of())),
-        asked(ReportReplicas.class));
-    assertEquals("a bit flipped", core.failureOf(BAD));
-    assertNull(core.failureOf(GOOD));
+        sentRequests(ReportReplicas.class));
+    assertEquals("a bit flipped", core.offlineReasonOf(BAD));
+    assertNull(core.offlineReasonOf(GOOD));
     passTo(3_000);
-    assertThat(asked(Heartbeat.class).size()).isGreaterThan(1);
-    assertEquals(List.of(), asked(RegisterBroker.class));
+    assertThat(sentRequests(Heartbeat.class).size()).isGreaterThan(1);
+    assertEquals(List.of(), sentRequests(RegisterBroker.class));
   }
 
   @Test
   void a_leader_whose_log_failed_never_leads_that_epoch_again() {
-    give(new ReplicaNotice.ReplicaFailed(BAD, /* ledEpoch= */ 1, "a write failed", /* damaged= */ false));
+    handle(
+        new ReplicaNotice.ReplicaFailed(
+            BAD, /* ledEpoch= */ 1, "a write failed", /* damaged= */ false));
 
     passTo(10_000);
     assertEquals(List.of(), views());
@@ -218,30 +225,33 @@ class BrokerCoreTest {
 
   @Test
   void a_log_that_never_recovers_is_retried_with_backoff_and_reported_once() {
-    give(new ReplicaNotice.ReplicaFailed(BAD, /* ledEpoch= */ 1, "a bit flipped", /* damaged= */ false));
+    handle(
+        new ReplicaNotice.ReplicaFailed(
+            BAD, /* ledEpoch= */ 1, "a bit flipped", /* damaged= */ false));
     apply(led(BAD, 2, List.of(SELF)));
     int tries = 0;
     while (now < 600_000 * MS) {
       passTo(now / MS + 50);
       if (!views().isEmpty()) {
         confirmViews();
-        effects.removeIf(BrokerEffect.TakeView.class::isInstance);
+        effects.removeIf(BrokerEffect.ApplyView.class::isInstance);
         tries++;
-        give(new ReplicaNotice.ReplicaFailed(BAD, /* ledEpoch= */ -1, "a bit flipped", /* damaged= */ false));
+        handle(
+            new ReplicaNotice.ReplicaFailed(
+                BAD, /* ledEpoch= */ -1, "a bit flipped", /* damaged= */ false));
       }
     }
 
     assertThat(tries).as("tries: " + tries).isGreaterThanOrEqualTo(12).isLessThanOrEqualTo(16);
     assertEquals(1, effects.stream().filter(BrokerEffect.Report.class::isInstance).count());
-    assertEquals(1, asked(ReportReplicas.class).size());
+    assertEquals(1, sentRequests(ReportReplicas.class).size());
   }
 
   @Test
   void a_replica_reassigned_back_to_the_broker_starts_only_after_its_old_log_is_deleted() {
-    PartitionState elsewhere =
-        partitionOn(4).leaderEpoch(2).partitionEpoch(2).build();
+    PartitionState elsewhere = partitionOn(4).leaderEpoch(2).partitionEpoch(2).build();
     apply(new MetadataRecord.PartitionChanged(BAD, elsewhere));
-    give(new ReplicaNotice.ReplicaRemoved(BAD, /* wasAheadOfLeader= */ false));
+    handle(new ReplicaNotice.ReplicaRemoved(BAD, /* wasAheadOfLeader= */ false));
 
     apply(led(BAD, 3, List.of()));
     passTo(3_000);
@@ -252,18 +262,17 @@ class BrokerCoreTest {
                 .count())
         .isGreaterThan(1);
 
-    give(new BrokerInput.ReplicaErased(BAD));
+    handle(new BrokerInput.ReplicaErased(BAD));
     passTo(4_100);
     assertTrue(views().contains(BAD));
   }
 
   @Test
   void a_removed_replica_keeps_its_files_if_it_has_committed_records_that_the_leader_lacks() {
-    PartitionState elsewhere =
-        partitionOn(4).leaderEpoch(2).partitionEpoch(2).build();
+    PartitionState elsewhere = partitionOn(4).leaderEpoch(2).partitionEpoch(2).build();
     apply(new MetadataRecord.PartitionChanged(BAD, elsewhere));
 
-    give(new ReplicaNotice.ReplicaRemoved(BAD, /* wasAheadOfLeader= */ true));
+    handle(new ReplicaNotice.ReplicaRemoved(BAD, /* wasAheadOfLeader= */ true));
     passTo(3_000);
 
     assertThat(effects)
@@ -274,15 +283,16 @@ class BrokerCoreTest {
 
   @Test
   void the_damaged_log_of_a_replica_that_was_reassigned_away_is_deleted() {
-    PartitionState elsewhere =
-        partitionOn(4).leaderEpoch(2).partitionEpoch(2).build();
-    give(new ReplicaNotice.ReplicaFailed(BAD, /* ledEpoch= */ -1, "a bit flipped", /* damaged= */ true));
+    PartitionState elsewhere = partitionOn(4).leaderEpoch(2).partitionEpoch(2).build();
+    handle(
+        new ReplicaNotice.ReplicaFailed(
+            BAD, /* ledEpoch= */ -1, "a bit flipped", /* damaged= */ true));
     apply(new MetadataRecord.PartitionChanged(BAD, elsewhere));
-    assertTrue(effects.contains(new BrokerEffect.Remove(BAD)));
+    assertTrue(effects.contains(new BrokerEffect.RemoveReplica(BAD)));
 
-    give(new ReplicaNotice.ReplicaRemoved(BAD, /* wasAheadOfLeader= */ false));
+    handle(new ReplicaNotice.ReplicaRemoved(BAD, /* wasAheadOfLeader= */ false));
     assertTrue(effects.contains(new BrokerEffect.EraseLog(BAD, /* keepsFiles= */ false)));
-    give(new BrokerInput.ReplicaErased(BAD));
+    handle(new BrokerInput.ReplicaErased(BAD));
 
     assertFalse(core.isDamaged(BAD));
     effects.clear();
@@ -292,14 +302,14 @@ class BrokerCoreTest {
   }
 
   private void cannotBeRepaired() {
-    give(new BrokerInput.TimePassed());
-    give(
+    handle(new BrokerInput.TimePassed());
+    handle(
         new BrokerInput.RepairProgressed(
             BAD, new RepairProgress.Impossible("its records are unknown")));
   }
 
   private static boolean isRequest(BrokerEffect effect) {
-    return effect instanceof BrokerEffect.AskController;
+    return effect instanceof BrokerEffect.SendToController;
   }
 
   @Test
@@ -308,49 +318,60 @@ class BrokerCoreTest {
         new MetadataRecord.TopicRestored(BAD.topicId(), true),
         new MetadataRecord.PartitionChanged(
             BAD,
-            partitionOn(SELF).isr(List.of()).leader(PartitionState.NO_LEADER).leaderEpoch(2).partitionEpoch(2).build()));
+            partitionOn(SELF)
+                .isr(List.of())
+                .leader(PartitionState.NO_LEADER)
+                .leaderEpoch(2)
+                .partitionEpoch(2)
+                .build()));
     effects.clear();
 
-    give(new ReplicaNotice.DamageFound(BAD, "a bit flipped"));
+    handle(new ReplicaNotice.DamageFound(BAD, "a bit flipped"));
 
     assertEquals(
         List.of(new ReportReplicas(SELF, 0, List.of(BAD), List.of(), List.of())),
-        asked(ReportReplicas.class));
+        sentRequests(ReportReplicas.class));
   }
 
   @Test
   void repeatedly_detected_damage_is_reported_once_and_the_unrepairable_log_is_quarantined_once() {
     List<Integer> both = List.of(SELF, 4);
     apply(
-        BrokerFixtures.registered(/* id= */ 4, new UUID(4, 4), new UUID(4, 5), "host:4"),
+        BrokerFixtures.registrationRecord(/* id= */ 4, new UUID(4, 4), new UUID(4, 5), "host:4"),
         new MetadataRecord.BrokerUnfenced(4, image.nextOffset()),
         new MetadataRecord.PartitionChanged(
             BAD, partitionOn(both).leader(SELF).leaderEpoch(2).partitionEpoch(2).build()));
     effects.clear();
 
-    give(new ReplicaNotice.DamageFound(BAD, "a bit flipped"));
-    give(new ReplicaNotice.DamageFound(BAD, "a bit flipped"));
+    handle(new ReplicaNotice.DamageFound(BAD, "a bit flipped"));
+    handle(new ReplicaNotice.DamageFound(BAD, "a bit flipped"));
 
     assertEquals(
         List.of(new ReportReplicas(SELF, 0, List.of(BAD), List.of(), List.of())),
-        asked(ReportReplicas.class));
+        sentRequests(ReportReplicas.class));
     cannotBeRepaired();
     passTo(1_050);
     assertEquals(
         new ReportReplicas(SELF, 0, List.of(), List.of(BAD), List.of()),
-        asked(ReportReplicas.class).get(1));
+        sentRequests(ReportReplicas.class).get(1));
     apply(
         new MetadataRecord.PartitionChanged(
             BAD,
-            partitionOn(both).isr(List.of(4)).leader(4).leaderEpoch(3).partitionEpoch(3).offline(List.of(SELF)).build()));
+            partitionOn(both)
+                .isr(List.of(4))
+                .leader(4)
+                .leaderEpoch(3)
+                .partitionEpoch(3)
+                .offline(List.of(SELF))
+                .build()));
     cannotBeRepaired();
-    give(new BrokerInput.TimePassed());
-    give(new ReplicaNotice.DamageFound(BAD, "a bit flipped"));
-    give(new BrokerInput.LogQuarantined(BAD));
+    handle(new BrokerInput.TimePassed());
+    handle(new ReplicaNotice.DamageFound(BAD, "a bit flipped"));
+    handle(new BrokerInput.LogQuarantined(BAD));
 
     List<BrokerEffect> repair =
         effects.stream()
-            .filter(it -> !isRequest(it) && !(it instanceof BrokerEffect.TakeView))
+            .filter(it -> !isRequest(it) && !(it instanceof BrokerEffect.ApplyView))
             .filter(it -> !(it instanceof BrokerEffect.RepairLog))
             .filter(it -> !it.equals(BrokerEffect.Report.logOnly("2 of 2 nodes are running")))
             .toList();
@@ -367,14 +388,22 @@ class BrokerCoreTest {
   void stale_metadata_does_not_cause_a_damaged_log_to_be_quarantined() {
     List<Integer> both = List.of(SELF, 4);
     PartitionState abandoned =
-        partitionOn(both).isr(List.of(4)).leader(4).leaderEpoch(2).partitionEpoch(2).offline(List.of(SELF)).build();
+        partitionOn(both)
+            .isr(List.of(4))
+            .leader(4)
+            .leaderEpoch(2)
+            .partitionEpoch(2)
+            .offline(List.of(SELF))
+            .build();
     apply(new MetadataRecord.PartitionChanged(BAD, abandoned));
     MetadataImage older = image;
     apply(led(BAD, 3, List.of()));
 
-    give(new ReplicaNotice.ReplicaFailed(BAD, /* ledEpoch= */ 3, "a bit flipped", /* damaged= */ true));
+    handle(
+        new ReplicaNotice.ReplicaFailed(
+            BAD, /* ledEpoch= */ 3, "a bit flipped", /* damaged= */ true));
     cannotBeRepaired();
-    give(new BrokerInput.MetadataChanged(MetadataChange.to(older)));
+    handle(new BrokerInput.MetadataChanged(MetadataChange.fromEmpty(older)));
     passTo(10_000);
     assertTrue(effects.stream().noneMatch(BrokerEffect.QuarantineLog.class::isInstance));
 
@@ -385,37 +414,41 @@ class BrokerCoreTest {
 
   @Test
   void a_recovered_replica_is_reported_repeatedly_until_the_metadata_shows_it_online() {
-    give(new ReplicaNotice.ReplicaFailed(BAD, /* ledEpoch= */ 1, "disk full", /* damaged= */ false));
+    handle(
+        new ReplicaNotice.ReplicaFailed(BAD, /* ledEpoch= */ 1, "disk full", /* damaged= */ false));
     apply(led(BAD, 2, List.of(SELF)));
     passTo(1_100);
-    give(new ReplicaNotice.ReplicaRecovered(BAD));
+    handle(new ReplicaNotice.ReplicaRecovered(BAD));
     effects.clear();
 
     passTo(3_500);
-    int reports = asked(ReportReplicas.class).size();
+    int reports = sentRequests(ReportReplicas.class).size();
     assertEquals(
         new ReportReplicas(SELF, 0, List.of(), List.of(), List.of(BAD)),
-        asked(ReportReplicas.class).get(0));
+        sentRequests(ReportReplicas.class).get(0));
     assertThat(reports).isGreaterThan(1);
     apply(led(BAD, 3, List.of()));
     passTo(9_000);
 
-    assertEquals(reports, asked(ReportReplicas.class).size());
+    assertEquals(reports, sentRequests(ReportReplicas.class).size());
     assertTrue(views().contains(BAD));
   }
 
   @Test
   void a_late_response_to_a_replica_report_allows_the_next_report_to_be_sent() {
-    give(new ReplicaNotice.ReplicaFailed(BAD, /* ledEpoch= */ 1, "disk full", /* damaged= */ false));
-    long first = ((BrokerEffect.AskController) effects.get(1)).requestId();
+    handle(
+        new ReplicaNotice.ReplicaFailed(BAD, /* ledEpoch= */ 1, "disk full", /* damaged= */ false));
+    long first = ((BrokerEffect.SendToController) effects.get(1)).requestId();
     passTo(1_200);
     effects.clear();
-    give(new ReplicaNotice.ReplicaFailed(GOOD, /* ledEpoch= */ 1, "disk full", /* damaged= */ false));
+    handle(
+        new ReplicaNotice.ReplicaFailed(
+            GOOD, /* ledEpoch= */ 1, "disk full", /* damaged= */ false));
 
-    give(new BrokerInput.ControllerAnswered(first, new ControllerResponse.Done(ErrorCode.NONE)));
+    handle(new BrokerInput.ControllerResponded(first, new ControllerResponse.Done(ErrorCode.NONE)));
     passTo(1_400);
 
-    assertEquals(1, asked(ReportReplicas.class).size());
+    assertEquals(1, sentRequests(ReportReplicas.class).size());
   }
 
   @Test
@@ -424,15 +457,15 @@ class BrokerCoreTest {
         new BrokerCore(
             new BrokerCore.Setup(
                 registration, List.of(), List.of(), 1, 5_000, () -> new UUID(5, 5)));
-    var ask =
-        (BrokerEffect.AskController)
+    var sent =
+        (BrokerEffect.SendToController)
             joining.on(new BrokerInput.ControllerMoved(1, true), now).get(0);
-    var refusal =
+    var rejection =
         new ControllerResponse.Failed(ErrorCode.INCONSISTENT_VOTER_SET, "it cannot grow yet");
 
-    assertThat(joining.on(new BrokerInput.ControllerAnswered(ask.requestId(), refusal), now))
+    assertThat(joining.on(new BrokerInput.ControllerResponded(sent.requestId(), rejection), now))
         .contains(
-            BrokerEffect.Report.error( "the controller rejects this broker: it cannot grow yet"))
+            BrokerEffect.Report.error("the controller rejects this broker: it cannot grow yet"))
         .noneMatch(BrokerEffect.RegistrationRejected.class::isInstance);
   }
 }

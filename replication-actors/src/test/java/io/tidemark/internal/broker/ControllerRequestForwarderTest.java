@@ -21,101 +21,114 @@ import org.junit.jupiter.api.Test;
 class ControllerRequestForwarderTest {
   private static final long SECOND = 1_000_000_000;
 
-  private final ControllerRequestForwarder link =
+  private final ControllerRequestForwarder forwarder =
       new ControllerRequestForwarder(new RequestIdGenerator(1));
   private final List<BrokerEffect> out = new ArrayList<>();
 
   @BeforeEach
   void controllerKnown() {
-    link.controllerMoved(true, 0, out);
+    forwarder.handleControllerChange(true, 0, out);
   }
 
   @Test
   void a_request_is_retried_after_not_controller_but_not_after_unknown_topic() {
     AlterPartitionReassignment request = new AlterPartitionReassignment("none", 0, List.of(1));
     ControllerResponse unknown = new Failed(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "");
-    link.ask(7, request, 0, out);
+    forwarder.forward(7, request, 0, out);
 
-    link.answered(1, new Failed(ErrorCode.NOT_CONTROLLER, ""), 0, out);
-    link.timePassed(SECOND, out);
-    link.answered(1, unknown, SECOND, out);
+    forwarder.handleResponse(1, new Failed(ErrorCode.NOT_CONTROLLER, ""), 0, out);
+    forwarder.handleTimePassed(SECOND, out);
+    forwarder.handleResponse(1, unknown, SECOND, out);
 
     assertEquals(
         List.of(
-            new BrokerEffect.AskController(1, request),
-            new BrokerEffect.AskController(1, request),
-            new BrokerEffect.Answer(7, unknown)),
+            new BrokerEffect.SendToController(1, request),
+            new BrokerEffect.SendToController(1, request),
+            new BrokerEffect.Respond(7, unknown)),
         out);
   }
 
   @Test
   void a_retried_request_fails_with_a_timeout_if_only_a_deposed_controller_responds() {
-    link.ask(7, new AlterPartitionReassignment("orders", 0, List.of(1)), 0, out);
-    link.timePassed(3 * SECOND, out);
-    link.answered(1, new Failed(ErrorCode.NOT_CONTROLLER, "it did nothing"), 3 * SECOND, out);
+    forwarder.forward(7, new AlterPartitionReassignment("orders", 0, List.of(1)), 0, out);
+    forwarder.handleTimePassed(3 * SECOND, out);
+    forwarder.handleResponse(
+        1, new Failed(ErrorCode.NOT_CONTROLLER, "it did nothing"), 3 * SECOND, out);
     out.clear();
 
-    link.timePassed(31 * SECOND, out);
+    forwarder.handleTimePassed(31 * SECOND, out);
 
     assertEquals(
-        ErrorCode.REQUEST_TIMED_OUT, ((BrokerEffect.Answer) out.get(0)).response().error());
+        ErrorCode.REQUEST_TIMED_OUT, ((BrokerEffect.Respond) out.get(0)).response().error());
   }
 
   private static AlterPartition proposal(int partition) {
-    return new AlterPartition(new PartitionId(new UUID(1, 1), partition), /* leaderId= */ 3, /* brokerEpoch= */ 5, /* leaderEpoch= */ 1, /* partitionEpoch= */ 1, /* isr= */ List.of(), /* recovering= */ false);
+    return new AlterPartition(
+        new PartitionId(new UUID(1, 1), partition),
+        /* leaderId= */ 3,
+        /* brokerEpoch= */ 5,
+        /* leaderEpoch= */ 1,
+        /* partitionEpoch= */ 1,
+        /* isr= */ List.of(),
+        /* recovering= */ false);
   }
 
-  private static BrokerEffect asks(long requestId, AlterPartition... proposals) {
-    return new BrokerEffect.AskController(requestId, new AlterPartitions(List.of(proposals)));
+  private static BrokerEffect controllerRequest(long requestId, AlterPartition... proposals) {
+    return new BrokerEffect.SendToController(requestId, new AlterPartitions(List.of(proposals)));
   }
 
   @Test
   void an_isr_proposal_without_a_response_is_retried_and_then_fails_with_a_timeout() {
-    link.ask(7, proposal(0), 0, out);
+    forwarder.forward(7, proposal(0), 0, out);
 
-    link.timePassed(2 * SECOND, out);
-    link.timePassed(40 * SECOND, out);
+    forwarder.handleTimePassed(2 * SECOND, out);
+    forwarder.handleTimePassed(40 * SECOND, out);
 
-    assertEquals(List.of(asks(1, proposal(0)), asks(1, proposal(0))), out.subList(0, 2));
-    BrokerEffect.Answer answer = (BrokerEffect.Answer) out.get(2);
-    assertEquals(7, answer.token());
-    assertEquals(ErrorCode.REQUEST_TIMED_OUT, answer.response().error());
+    assertEquals(
+        List.of(controllerRequest(1, proposal(0)), controllerRequest(1, proposal(0))),
+        out.subList(0, 2));
+    BrokerEffect.Respond response = (BrokerEffect.Respond) out.get(2);
+    assertEquals(7, response.token());
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, response.response().error());
   }
 
   @Test
   void isr_proposals_wait_for_the_batch_in_flight_and_each_gets_its_own_response() {
     ControllerResponse first = new Failed(ErrorCode.INELIGIBLE_REPLICA, "");
     ControllerResponse second = new Failed(ErrorCode.FENCED_LEADER_EPOCH, "");
-    link.ask(7, proposal(0), 0, out);
-    link.ask(8, proposal(1), 0, out);
-    link.ask(9, proposal(2), 0, out);
+    forwarder.forward(7, proposal(0), 0, out);
+    forwarder.forward(8, proposal(1), 0, out);
+    forwarder.forward(9, proposal(2), 0, out);
 
-    link.answered(1, new PartitionsAltered(ErrorCode.NONE, List.of(first)), 0, out);
-    link.answered(2, new PartitionsAltered(ErrorCode.NONE, List.of(first, second)), 0, out);
+    forwarder.handleResponse(1, new PartitionsAltered(ErrorCode.NONE, List.of(first)), 0, out);
+    forwarder.handleResponse(
+        2, new PartitionsAltered(ErrorCode.NONE, List.of(first, second)), 0, out);
 
     assertEquals(
         List.of(
-            asks(1, proposal(0)),
-            new BrokerEffect.Answer(7, first),
-            asks(2, proposal(1), proposal(2)),
-            new BrokerEffect.Answer(8, first),
-            new BrokerEffect.Answer(9, second)),
+            controllerRequest(1, proposal(0)),
+            new BrokerEffect.Respond(7, first),
+            controllerRequest(2, proposal(1), proposal(2)),
+            new BrokerEffect.Respond(8, first),
+            new BrokerEffect.Respond(9, second)),
         out);
-    assertTrue(link.isIdle());
+    assertTrue(forwarder.isIdle());
   }
 
   @Test
   void retried_isr_proposals_cause_no_extra_controller_requests_and_receive_the_late_response() {
-    ControllerResponse answer = new Failed(ErrorCode.INELIGIBLE_REPLICA, "");
+    ControllerResponse response = new Failed(ErrorCode.INELIGIBLE_REPLICA, "");
     for (int token = 0; token < 6; token++) {
-      link.ask(token, proposal(token % 2), 0, out);
+      forwarder.forward(token, proposal(token % 2), 0, out);
     }
-    assertEquals(1, out.stream().filter(BrokerEffect.AskController.class::isInstance).count());
-    assertEquals(4, out.stream().filter(BrokerEffect.Answer.class::isInstance).count());
+    assertEquals(1, out.stream().filter(BrokerEffect.SendToController.class::isInstance).count());
+    assertEquals(4, out.stream().filter(BrokerEffect.Respond.class::isInstance).count());
     out.clear();
 
-    link.answered(1, new PartitionsAltered(ErrorCode.NONE, List.of(answer)), SECOND, out);
+    forwarder.handleResponse(
+        1, new PartitionsAltered(ErrorCode.NONE, List.of(response)), SECOND, out);
 
-    assertEquals(List.of(new BrokerEffect.Answer(4, answer), asks(2, proposal(1))), out);
+    assertEquals(
+        List.of(new BrokerEffect.Respond(4, response), controllerRequest(2, proposal(1))), out);
   }
 }

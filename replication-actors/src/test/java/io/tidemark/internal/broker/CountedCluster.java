@@ -65,7 +65,7 @@ final class CountedCluster {
   private final Queue<Event> events =
       new PriorityQueue<>(Comparator.comparingLong(Event::at).thenComparingLong(Event::number));
   private final ControllerCore controller = new ControllerCore(ControllerSettings.DEFAULT);
-  private final PendingRequests askers = new PendingRequests();
+  private final PendingRequests pendingRequests = new PendingRequests();
   private final MatchingPartitions outOfSync = new MatchingPartitions(it -> it.isr().size() < 3);
   private final MatchingPartitions ledByOthers =
       new MatchingPartitions(it -> it.leader() != it.replicas().get(0));
@@ -78,9 +78,9 @@ final class CountedCluster {
     control(new ControllerInput.Activated(1, image, 0));
     tickController();
     List.of(1, 2, 3).forEach(id -> nodes.put(id, new Node(id, new HashMap<>())));
-    pass(SECOND);
+    advanceNanos(SECOND);
     for (int topic = 0; topic < partitions / TOPIC_SIZE; topic++) {
-      ask(
+      sendToController(
           new ControllerRequest.CreateTopic(uuid(), "t" + topic, TOPIC_SIZE, 3, Map.of()),
           it -> {});
     }
@@ -94,7 +94,7 @@ final class CountedCluster {
   void kill(int id) {
     Node dead = nodes.get(id);
     dead.up = false;
-    ask(new ControllerRequest.BrokerDied(id, dead.core.incarnation()), answer -> {});
+    sendToController(new ControllerRequest.BrokerDied(id, dead.core.incarnation()), respond -> {});
   }
 
   /** Returns when the node is in sync, and leads its share again. */
@@ -108,9 +108,16 @@ final class CountedCluster {
     PartitionState state = image.partition(partition);
     long epoch = image.brokers().get(state.leader()).epoch();
     var alone = List.of(new ControllerRequest.IsrMember(state.leader(), epoch));
-    ask(
-        new ControllerRequest.AlterPartition(partition, state.leader(), epoch, state.leaderEpoch(), state.partitionEpoch(), alone, /* recovering= */ false),
-        answer -> {});
+    sendToController(
+        new ControllerRequest.AlterPartition(
+            partition,
+            state.leader(),
+            epoch,
+            state.leaderEpoch(),
+            state.partitionEpoch(),
+            alone,
+            /* recovering= */ false),
+        respond -> {});
     runUntil(() -> !outOfSync.all().isEmpty());
     runUntil(() -> outOfSync.all().isEmpty());
   }
@@ -118,7 +125,7 @@ final class CountedCluster {
   /** Runs until no replica has had an input for longer than any pause. */
   void settle() {
     long deadline = now + 600 * SECOND;
-    for (long before = -1; before != steps; pass(15 * SECOND)) {
+    for (long before = -1; before != steps; advanceNanos(15 * SECOND)) {
       before = steps;
       if (now > deadline) {
         throw new AssertionError("the replicas never come to rest");
@@ -126,7 +133,7 @@ final class CountedCluster {
     }
   }
 
-  void pass(long nanos) {
+  void advanceNanos(long nanos) {
     long until = now + nanos;
     runUntil(() -> now >= until);
   }
@@ -152,14 +159,16 @@ final class CountedCluster {
     at(now + BrokerCore.TICK_NANOS, this::tickController);
   }
 
-  private void ask(ControllerRequest request, Consumer<ControllerResponse> answer) {
+  private void sendToController(ControllerRequest request, Consumer<ControllerResponse> respond) {
     if (!(request instanceof ControllerRequest.Heartbeat)) {
       messages++;
       controllerRequests++;
     }
     at(
         now + NETWORK_NANOS,
-        () -> control(new ControllerInput.Requested(askers.remember(answer), request)));
+        () ->
+            control(
+                new ControllerInput.RequestReceived(pendingRequests.register(respond), request)));
   }
 
   private void control(ControllerInput input) {
@@ -167,19 +176,19 @@ final class CountedCluster {
       if (effect instanceof ControllerEffect.Append append) {
         at(now + 10 * DISK_NANOS, () -> commit(append.records()));
       } else if (effect instanceof ControllerEffect.Reply reply) {
-        at(now + NETWORK_NANOS, () -> askers.answer(reply.token(), reply.response()));
+        at(now + NETWORK_NANOS, () -> pendingRequests.respond(reply.token(), reply.response()));
       }
     }
   }
 
   private void commit(List<MetadataRecord> records) {
     // The base offset is the batch's first field, and outside of its checksum.
-    ByteBuffer batch = MetadataBatchCodec.batchOf(records, 0).putLong(0, image.nextOffset());
-    MetadataChange change = MetadataBatchCodec.change(image, batch, Long.MAX_VALUE);
+    ByteBuffer batch = MetadataBatchCodec.encodeBatch(records, 0).putLong(0, image.nextOffset());
+    MetadataChange change = MetadataBatchCodec.applyBatches(image, batch, Long.MAX_VALUE);
     image = change.after();
-    outOfSync.changed(change);
-    ledByOthers.changed(change);
-    nodes.values().forEach(node -> node.give(new BrokerInput.MetadataChanged(change)));
+    outOfSync.update(change);
+    ledByOthers.update(change);
+    nodes.values().forEach(node -> node.handle(new BrokerInput.MetadataChanged(change)));
     control(new ControllerInput.Committed(image.nextOffset()));
   }
 
@@ -187,7 +196,7 @@ final class CountedCluster {
     private final int id;
     private final Map<PartitionId, LogState> logs;
     private final BrokerCore core;
-    private final ReplicationThrottle throttle = ReplicationThrottle.at(0, 1);
+    private final ReplicationThrottle throttle = ReplicationThrottle.create(0, 1);
     private final PendingRequests leaders = new PendingRequests();
     private final Map<PartitionId, Replica> replicas = new HashMap<>();
     private boolean up = true;
@@ -197,56 +206,62 @@ final class CountedCluster {
     Node(int id, Map<PartitionId, LogState> logs) {
       this.id = id;
       this.logs = logs;
-      var registration =
-          BrokerFixtures.registration(id, uuid(), new UUID(id, id), "host:" + id);
+      var registration = BrokerFixtures.registration(id, uuid(), new UUID(id, id), "host:" + id);
       this.core =
           new BrokerCore(
               new BrokerCore.Setup(
                   registration, logs.keySet(), List.of(), 3, 5_000, CountedCluster.this::uuid));
-      give(new BrokerInput.MetadataChanged(MetadataChange.to(image)));
-      give(new BrokerInput.ControllerMoved(1, true));
+      handle(new BrokerInput.MetadataChanged(MetadataChange.fromEmpty(image)));
+      handle(new BrokerInput.ControllerMoved(1, true));
       tick();
     }
 
     private void tick() {
       if (up) {
-        give(new BrokerInput.TimePassed());
+        handle(new BrokerInput.TimePassed());
         at(now + BrokerCore.TICK_NANOS, this::tick);
       }
     }
 
-    void give(BrokerInput input) {
+    void handle(BrokerInput input) {
       perform(up ? core.on(input, now) : List.of());
     }
 
-    void give(ReplicaNotice notice) {
-      perform(up ? core.noticed(notice, now) : List.of());
+    void handle(ReplicaNotice notice) {
+      perform(up ? core.handleReplicaNotice(notice, now) : List.of());
     }
 
     private void perform(List<BrokerEffect> effects) {
       for (BrokerEffect effect : effects) {
-        if (effect instanceof BrokerEffect.AskController ask) {
-          ask(ask.request(), it -> give(new BrokerInput.ControllerAnswered(ask.requestId(), it)));
-        } else if (effect instanceof BrokerEffect.Answer answer) {
-          leaders.answer(answer.token(), answer.response());
-        } else if (effect instanceof BrokerEffect.TakeView take) {
-          work(() -> take(take.view()));
+        if (effect instanceof BrokerEffect.SendToController send) {
+          sendToController(
+              send.request(),
+              it -> handle(new BrokerInput.ControllerResponded(send.requestId(), it)));
+        } else if (effect instanceof BrokerEffect.Respond respond) {
+          leaders.respond(respond.token(), respond.response());
+        } else if (effect instanceof BrokerEffect.ApplyView update) {
+          work(() -> applyView(update.view()));
         }
       }
     }
 
-    private void take(PartitionView view) {
+    private void applyView(PartitionView view) {
       Replica replica = replicas.computeIfAbsent(view.partition(), it -> new Replica(this, it));
       replica.step(new ReplicaInput.ViewChanged(view));
-      give(new ReplicaNotice.ViewTaken(view.partition(), view));
+      handle(new ReplicaNotice.ViewReceived(view.partition(), view));
     }
 
-    void asked(ReplicaRequest<?> request, Consumer<ReplicaResponse> answer) {
+    void handleRequest(ReplicaRequest<?> request, Consumer<ReplicaResponse> respond) {
       Replica replica = replicas.get(request.partition());
       if (replica == null) {
-        answer.accept(ReplicaCore.refusedWithoutReplica(request));
+        respond.accept(ReplicaCore.rejectionWithoutReplica(request));
       } else {
-        replica.step(new ReplicaInput.Asked(replica.askers.remember(answer), request, /* internal= */ false, /* wallClockMs= */ 0));
+        replica.step(
+            new ReplicaInput.RequestReceived(
+                replica.pendingRequests.register(respond),
+                request,
+                /* internal= */ false,
+                /* wallClockMs= */ 0));
       }
     }
 
@@ -271,7 +286,7 @@ final class CountedCluster {
     private final Node node;
     private final PartitionId partition;
     private final ReplicaCore core;
-    private final PendingRequests askers = new PendingRequests();
+    private final PendingRequests pendingRequests = new PendingRequests();
     private long timerAt = Long.MAX_VALUE;
 
     Replica(Node node, PartitionId partition) {
@@ -281,7 +296,7 @@ final class CountedCluster {
       LogState log = node.logs.computeIfAbsent(partition, it -> LogState.EMPTY);
       node.useDisk(
           () -> {
-            node.give(new ReplicaNotice.ReplicaRecovered(partition));
+            node.handle(new ReplicaNotice.ReplicaRecovered(partition));
             step(new ReplicaInput.LogRecovered(log));
           });
     }
@@ -315,21 +330,23 @@ final class CountedCluster {
         Node peer = nodes.get(send.to());
         peer.work(
             () ->
-                peer.asked(
+                peer.handleRequest(
                     send.request(),
-                    it -> node.work(() -> step(new ReplicaInput.Answered(send.requestId(), it)))));
-      } else if (effect instanceof ReplicaEffect.Answer answer) {
-        askers.answer(answer.token(), answer.response());
+                    it ->
+                        node.work(
+                            () -> step(new ReplicaInput.ResponseReceived(send.requestId(), it)))));
+      } else if (effect instanceof ReplicaEffect.Respond respond) {
+        pendingRequests.respond(respond.token(), respond.response());
       } else if (effect instanceof ReplicaEffect.ProposeIsr propose) {
         long token =
-            node.leaders.<ControllerResponse>remember(
-                it -> node.work(() -> answered(propose.requestId(), it)));
-        node.give(new BrokerInput.Requested(token, propose.request()));
+            node.leaders.<ControllerResponse>register(
+                it -> node.work(() -> handleIsrResponse(propose.requestId(), it)));
+        node.handle(new BrokerInput.ForwardRequested(token, propose.request()));
       }
     }
 
-    private void answered(long requestId, ControllerResponse response) {
-      step(ReplicaInput.IsrAnswered.of(requestId, response));
+    private void handleIsrResponse(long requestId, ControllerResponse response) {
+      step(ReplicaInput.IsrResponseReceived.of(requestId, response));
     }
   }
 }

@@ -32,8 +32,9 @@ class DamagedLogRepairerTest {
   private static final int OTHER = 2;
   private static final PartitionId ID = new PartitionId(new UUID(7, 7), 0);
 
-  private static final MissingRange RANGE = new MissingRange(/* fromOffset= */ 5, /* untilOffset= */ 9, /* epoch= */ 3);
-  private static final BrokerEffect GO_ON =
+  private static final MissingRange RANGE =
+      new MissingRange(/* fromOffset= */ 5, /* untilOffset= */ 9, /* epoch= */ 3);
+  private static final BrokerEffect CONTINUE_REPAIR =
       new BrokerEffect.RepairLog(ID, ReplacementBatches.NONE, false);
   private static final ByteBuffer NONE = ByteBuffer.allocate(0);
 
@@ -44,7 +45,14 @@ class DamagedLogRepairerTest {
 
   private void state(int leader, List<Integer> isr, List<Integer> elr, List<Integer> offline) {
     PartitionState state =
-        partitionOn(SELF, OTHER).isr(isr).elr(elr).leader(leader).leaderEpoch(1).partitionEpoch(1).offline(offline).build();
+        partitionOn(SELF, OTHER)
+            .isr(isr)
+            .elr(elr)
+            .leader(leader)
+            .leaderEpoch(1)
+            .partitionEpoch(1)
+            .offline(offline)
+            .build();
     image = image.apply(image.nextOffset(), new PartitionChanged(ID, state));
   }
 
@@ -54,7 +62,8 @@ class DamagedLogRepairerTest {
       image =
           image.apply(
               image.nextOffset(),
-              BrokerFixtures.registered(id, new UUID(id, 1), new UUID(id, 2), "host:" + id));
+              BrokerFixtures.registrationRecord(
+                  id, new UUID(id, 1), new UUID(id, 2), "host:" + id));
     }
     state(OTHER, List.of(OTHER), List.of(), List.of(SELF));
   }
@@ -62,26 +71,29 @@ class DamagedLogRepairerTest {
   /** Starts an attempt, whose first step has this result. */
   private void attempt(long now, RepairProgress progress) {
     out.clear();
-    repairs.step(image, now, out);
-    assertEquals(List.of(GO_ON), out);
+    repairs.advance(image, now, out);
+    assertEquals(List.of(CONTINUE_REPAIR), out);
     reportProgress(now, progress);
   }
 
   private void reportProgress(long now, RepairProgress progress) {
     out.clear();
-    repairs.onProgress(new BrokerInput.RepairProgressed(ID, progress), image, now, out);
+    repairs.handleProgress(new BrokerInput.RepairProgressed(ID, progress), image, now, out);
   }
 
   private void cannotBeRepaired() {
-    repairs.found(ID);
+    repairs.recordDamage(ID);
     attempt(0, new RepairProgress.Impossible("its records are unknown"));
     out.clear();
   }
 
-  private void answer(int broker, ByteBuffer batches) {
+  private void respond(int broker, ByteBuffer batches) {
     out.clear();
-    repairs.fetched(
-        new BrokerInput.RangeFetched(ID, broker, RANGE.from(), batches, false), image, 0, out);
+    repairs.handleRangeResponse(
+        new BrokerInput.RangeFetched(ID, broker, RANGE.fromOffset(), batches, false),
+        image,
+        0,
+        out);
   }
 
   private static ByteBuffer batch(long offset, int epoch) {
@@ -90,15 +102,15 @@ class DamagedLogRepairerTest {
     return builder.build(offset, epoch);
   }
 
-  private void assertAsked(int broker) {
+  private void assertRangeRequestedFrom(int broker) {
     assertEquals(List.of(new BrokerEffect.FetchRange(ID, image.brokers().get(broker), RANGE)), out);
   }
 
   private void nobodyHasTheRange() {
     attempt(0, new RepairProgress.NeedsRecords(RANGE));
-    answer(OTHER, NONE);
-    answer(SELF, NONE);
-    assertEquals(List.of(GO_ON), out);
+    respond(OTHER, NONE);
+    respond(SELF, NONE);
+    assertEquals(List.of(CONTINUE_REPAIR), out);
     reportProgress(0, new RepairProgress.Finished());
   }
 
@@ -106,27 +118,27 @@ class DamagedLogRepairerTest {
   void an_unrepairable_log_without_a_leader_is_replaced_only_while_its_topic_is_being_restored() {
     state(PartitionState.NO_LEADER, List.of(), List.of(), List.of(SELF));
     cannotBeRepaired();
-    assertEquals(List.of(), repairs.step(image, 0, out));
+    assertEquals(List.of(), repairs.advance(image, 0, out));
 
     image = image.apply(image.nextOffset(), new MetadataRecord.TopicRestored(ID.topicId(), true));
 
-    assertEquals(List.of(ID), repairs.step(image, 0, out));
+    assertEquals(List.of(ID), repairs.advance(image, 0, out));
     assertTrue(out.contains(new BrokerEffect.QuarantineLog(ID)));
   }
 
   @Test
   void a_late_response_repairs_the_log_even_after_the_range_was_requested_from_the_next_broker() {
-    repairs.found(ID);
+    repairs.recordDamage(ID);
     attempt(0, new RepairProgress.NeedsRecords(RANGE));
-    assertAsked(OTHER);
+    assertRangeRequestedFrom(OTHER);
     out.clear();
-    repairs.step(image, LogRepairAttempts.ANSWER_NANOS, out);
-    assertAsked(SELF);
+    repairs.advance(image, LogRepairAttempts.RESPONSE_TIMEOUT_NANOS, out);
+    assertRangeRequestedFrom(SELF);
 
-    answer(OTHER, batch(5, 3));
+    respond(OTHER, batch(5, 3));
     assertEquals(
         batch(5, 3), ((BrokerEffect.RepairLog) out.get(0)).supplied().batches().get(0).buffer());
-    answer(OTHER, batch(5, 3));
+    respond(OTHER, batch(5, 3));
     assertEquals(List.of(), out);
 
     reportProgress(0, new RepairProgress.Finished());
@@ -138,65 +150,65 @@ class DamagedLogRepairerTest {
     ByteBuffer flipped = batch(5, 3);
     flipped.put(flipped.limit() - 3, (byte) 1);
     for (ByteBuffer wrong : List.of(batch(5, 2), batch(6, 3), flipped, ByteBuffer.allocate(7))) {
-      repairs.removed(ID, out);
-      repairs.found(ID);
+      repairs.handleReplicaRemoved(ID, out);
+      repairs.recordDamage(ID);
       attempt(0, new RepairProgress.NeedsRecords(RANGE));
 
-      answer(OTHER, wrong);
+      respond(OTHER, wrong);
 
-      assertAsked(SELF);
+      assertRangeRequestedFrom(SELF);
     }
   }
 
   @Test
   void the_range_is_requested_from_the_next_broker_if_the_log_rejects_the_supplied_batches() {
-    repairs.found(ID);
+    repairs.recordDamage(ID);
     attempt(0, new RepairProgress.NeedsRecords(RANGE));
-    answer(OTHER, batch(5, 3));
+    respond(OTHER, batch(5, 3));
 
     reportProgress(0, new RepairProgress.Rejected());
 
-    assertAsked(SELF);
+    assertRangeRequestedFrom(SELF);
   }
 
   @Test
   void a_late_response_that_the_log_rejects_does_not_skip_the_next_broker() {
-    repairs.found(ID);
+    repairs.recordDamage(ID);
     attempt(0, new RepairProgress.NeedsRecords(RANGE));
-    repairs.step(image, LogRepairAttempts.ANSWER_NANOS, out);
-    answer(OTHER, batch(5, 3));
+    repairs.advance(image, LogRepairAttempts.RESPONSE_TIMEOUT_NANOS, out);
+    respond(OTHER, batch(5, 3));
 
-    reportProgress(LogRepairAttempts.ANSWER_NANOS, new RepairProgress.Rejected());
+    reportProgress(LogRepairAttempts.RESPONSE_TIMEOUT_NANOS, new RepairProgress.Rejected());
 
-    assertAsked(SELF);
+    assertRangeRequestedFrom(SELF);
   }
 
   @Test
   void a_replica_that_must_stop_for_a_repair_stays_stopped_until_the_next_attempt_ends() {
-    repairs.found(ID);
+    repairs.recordDamage(ID);
     attempt(0, new RepairProgress.NeedsStop());
-    assertTrue(repairs.holdsBack(ID));
+    assertTrue(repairs.blocksReplicaStart(ID));
 
     out.clear();
-    repairs.step(image, LogRepairAttempts.FIRST_PAUSE_NANOS, out);
+    repairs.advance(image, LogRepairAttempts.MIN_BACKOFF_NANOS, out);
     assertEquals(List.of(new BrokerEffect.RepairLog(ID, ReplacementBatches.NONE, true)), out);
-    assertTrue(repairs.holdsBack(ID));
+    assertTrue(repairs.blocksReplicaStart(ID));
 
     reportProgress(
-        LogRepairAttempts.FIRST_PAUSE_NANOS, new RepairProgress.Failed("the disk is full"));
-    assertFalse(repairs.holdsBack(ID));
+        LogRepairAttempts.MIN_BACKOFF_NANOS, new RepairProgress.Failed("the disk is full"));
+    assertFalse(repairs.blocksReplicaStart(ID));
   }
 
   @Test
   void
       a_usable_log_stays_in_service_and_retries_the_repair_if_no_replica_has_the_missing_records() {
-    repairs.found(ID);
+    repairs.recordDamage(ID);
 
     nobodyHasTheRange();
 
     assertTrue(repairs.isDamaged(ID));
-    assertFalse(repairs.stepsAside(ID));
-    attempt(LogRepairAttempts.FIRST_PAUSE_NANOS, new RepairProgress.NeedsRecords(RANGE));
+    assertFalse(repairs.shouldGoOffline(ID));
+    attempt(LogRepairAttempts.MIN_BACKOFF_NANOS, new RepairProgress.NeedsRecords(RANGE));
   }
 
   /** Returns when the last attempt has ended. The longest pause follows it. */
@@ -206,14 +218,17 @@ class DamagedLogRepairerTest {
             image.nextOffset(),
             new MetadataRecord.BrokerUnfenced(OTHER, image.brokers().get(OTHER).epoch()));
     state(SELF, List.of(SELF), List.of(), List.of());
-    repairs.found(ID);
+    repairs.recordDamage(ID);
     long now = 0;
     for (int i = 0; i < 8; i++) {
-      now += LogRepairAttempts.LAST_PAUSE_NANOS;
+      now += LogRepairAttempts.MAX_BACKOFF_NANOS;
       attempt(now, new RepairProgress.NeedsRecords(RANGE));
       for (int broker : List.of(OTHER, SELF)) {
-        repairs.fetched(
-            new BrokerInput.RangeFetched(ID, broker, RANGE.from(), NONE, false), image, now, out);
+        repairs.handleRangeResponse(
+            new BrokerInput.RangeFetched(ID, broker, RANGE.fromOffset(), NONE, false),
+            image,
+            now,
+            out);
       }
       reportProgress(now, new RepairProgress.Finished());
     }
@@ -223,73 +238,73 @@ class DamagedLogRepairerTest {
 
   @Test
   void a_long_repair_backoff_is_shortened_when_another_replica_joins_the_isr() {
-    long now = failOften() + LogRepairAttempts.LAST_PAUSE_NANOS / 2;
-    repairs.step(image, now, out);
+    long now = failOften() + LogRepairAttempts.MAX_BACKOFF_NANOS / 2;
+    repairs.advance(image, now, out);
     assertEquals(List.of(), out);
 
     state(SELF, List.of(SELF, OTHER), List.of(), List.of());
-    repairs.step(image, now, out);
+    repairs.advance(image, now, out);
 
-    attempt(now + LogRepairAttempts.ANSWER_NANOS, new RepairProgress.NeedsRecords(RANGE));
-    assertAsked(OTHER);
+    attempt(now + LogRepairAttempts.RESPONSE_TIMEOUT_NANOS, new RepairProgress.NeedsRecords(RANGE));
+    assertRangeRequestedFrom(OTHER);
   }
 
   @Test
   void a_long_response_timeout_is_shortened_when_another_replica_joins_the_isr() {
-    long now = failOften() + LogRepairAttempts.LAST_PAUSE_NANOS;
+    long now = failOften() + LogRepairAttempts.MAX_BACKOFF_NANOS;
     attempt(now, new RepairProgress.NeedsRecords(RANGE));
     out.clear();
 
     state(SELF, List.of(SELF, OTHER), List.of(), List.of());
-    repairs.step(image, now, out);
-    repairs.step(image, now + LogRepairAttempts.ANSWER_NANOS, out);
+    repairs.advance(image, now, out);
+    repairs.advance(image, now + LogRepairAttempts.RESPONSE_TIMEOUT_NANOS, out);
 
-    assertAsked(SELF);
+    assertRangeRequestedFrom(SELF);
   }
 
   @Test
   void a_log_that_cannot_be_recovered_is_replaced_when_its_leader_lacks_the_records() {
-    repairs.failed(ID);
+    repairs.recordStoppedByDamage(ID);
 
     nobodyHasTheRange();
 
-    assertEquals(List.of(ID), repairs.step(image, 0, out));
+    assertEquals(List.of(ID), repairs.advance(image, 0, out));
   }
 
   @Test
   void a_usable_log_is_replaced_when_the_leader_has_compacted_the_lost_batches() {
-    repairs.found(ID);
+    repairs.recordDamage(ID);
     attempt(0, new RepairProgress.NeedsRecords(RANGE));
 
-    repairs.fetched(
-        new BrokerInput.RangeFetched(ID, OTHER, RANGE.from(), NONE, true), image, 0, out);
-    answer(SELF, NONE);
+    repairs.handleRangeResponse(
+        new BrokerInput.RangeFetched(ID, OTHER, RANGE.fromOffset(), NONE, true), image, 0, out);
+    respond(SELF, NONE);
     reportProgress(0, new RepairProgress.Finished());
 
-    assertEquals(List.of(ID), repairs.step(image, 0, out));
+    assertEquals(List.of(ID), repairs.advance(image, 0, out));
   }
 
   @Test
   void a_log_is_not_replaced_merely_because_the_leader_does_not_respond_or_the_disk_is_full() {
-    repairs.failed(ID);
+    repairs.recordStoppedByDamage(ID);
     attempt(0, new RepairProgress.NeedsRecords(RANGE));
-    repairs.step(image, LogRepairAttempts.ANSWER_NANOS, out);
-    answer(SELF, NONE);
+    repairs.advance(image, LogRepairAttempts.RESPONSE_TIMEOUT_NANOS, out);
+    respond(SELF, NONE);
     reportProgress(0, new RepairProgress.Finished());
     attempt(
-        LogRepairAttempts.LAST_PAUSE_NANOS, new RepairProgress.Failed("No space left on device"));
+        LogRepairAttempts.MAX_BACKOFF_NANOS, new RepairProgress.Failed("No space left on device"));
 
-    assertFalse(repairs.isReplaceable(ID));
+    assertFalse(repairs.needsReplacement(ID));
   }
 
   @Test
   void a_repaired_log_that_still_fails_recovery_is_replaced() {
-    repairs.failed(ID);
+    repairs.recordStoppedByDamage(ID);
     attempt(0, new RepairProgress.Finished());
 
-    repairs.failed(ID);
+    repairs.recordStoppedByDamage(ID);
 
-    assertEquals(List.of(ID), repairs.step(image, 0, out));
+    assertEquals(List.of(ID), repairs.advance(image, 0, out));
   }
 
   @Test
@@ -297,12 +312,14 @@ class DamagedLogRepairerTest {
     image =
         image.apply(
             image.nextOffset(),
-            BrokerFixtures.registered(/* id= */ 9, new UUID(9, 1), new UUID(9, 2), "host:9"));
+            BrokerFixtures.registrationRecord(
+                /* id= */ 9, new UUID(9, 1), new UUID(9, 2), "host:9"));
 
-    DamagedLogRepairer.supply(new BrokerInput.RangeRequested(ID, 9, RANGE), image, out);
+    DamagedLogRepairer.handleRangeRequest(new BrokerInput.RangeRequested(ID, 9, RANGE), image, out);
     assertEquals(List.of(), out);
 
-    DamagedLogRepairer.supply(new BrokerInput.RangeRequested(ID, OTHER, RANGE), image, out);
+    DamagedLogRepairer.handleRangeRequest(
+        new BrokerInput.RangeRequested(ID, OTHER, RANGE), image, out);
     assertEquals(1, out.size());
   }
 
@@ -312,15 +329,15 @@ class DamagedLogRepairerTest {
     cannotBeRepaired();
 
     state(SELF, List.of(SELF, OTHER), List.of(), List.of());
-    repairs.step(image, 0, out);
+    repairs.advance(image, 0, out);
     state(OTHER, List.of(OTHER), List.of(SELF), List.of(SELF));
-    repairs.step(image, 0, out);
+    repairs.advance(image, 0, out);
     state(PartitionState.NO_LEADER, List.of(), List.of(OTHER), List.of(SELF));
-    repairs.step(image, 0, out);
+    repairs.advance(image, 0, out);
     assertEquals(List.of(), out);
 
     state(OTHER, List.of(OTHER), List.of(), List.of(SELF));
-    repairs.step(image, 0, out);
+    repairs.advance(image, 0, out);
     assertEquals(List.of(new BrokerEffect.QuarantineLog(ID)), out);
   }
 
@@ -329,23 +346,23 @@ class DamagedLogRepairerTest {
     cannotBeRepaired();
     state(OTHER, List.of(OTHER), List.of(), List.of(SELF));
 
-    assertEquals(List.of(ID), repairs.step(image, 0, out));
-    assertTrue(repairs.hasBegun(ID));
-    assertEquals(List.of(), repairs.step(image, DamagedLogRepairer.AGAIN_NANOS, out));
-    repairs.onQuarantined(ID);
+    assertEquals(List.of(ID), repairs.advance(image, 0, out));
+    assertTrue(repairs.isBeingQuarantined(ID));
+    assertEquals(List.of(), repairs.advance(image, DamagedLogRepairer.RETRY_INTERVAL_NANOS, out));
+    repairs.recordQuarantined(ID);
 
     assertEquals(
         List.of(new BrokerEffect.QuarantineLog(ID), new BrokerEffect.QuarantineLog(ID)), out);
-    assertFalse(repairs.hasBegun(ID));
+    assertFalse(repairs.isBeingQuarantined(ID));
   }
 
   @Test
   void on_a_full_disk_a_quarantined_log_is_trimmed_once_instead_of_deleted() {
-    repairs.onQuarantined(ID);
+    repairs.recordQuarantined(ID);
 
-    repairs.makeRoom(0, out);
-    repairs.makeRoom(1, out);
-    repairs.step(image, 1, out);
+    repairs.trimQuarantinedLogs(0, out);
+    repairs.trimQuarantinedLogs(1, out);
+    repairs.advance(image, 1, out);
 
     assertEquals(List.of(new BrokerEffect.TrimQuarantined(ID)), out);
   }
@@ -354,27 +371,27 @@ class DamagedLogRepairerTest {
   void the_quarantined_log_is_deleted_when_the_replica_rejoins_the_isr() {
     cannotBeRepaired();
     state(OTHER, List.of(OTHER), List.of(), List.of(SELF));
-    repairs.step(image, 0, out);
-    repairs.onQuarantined(ID);
+    repairs.advance(image, 0, out);
+    repairs.recordQuarantined(ID);
     out.clear();
 
-    repairs.step(image, 1, out);
+    repairs.advance(image, 1, out);
     assertEquals(List.of(), out);
     state(OTHER, List.of(OTHER, SELF), List.of(), List.of());
-    repairs.step(image, 2, out);
-    repairs.step(image, 3, out);
+    repairs.advance(image, 2, out);
+    repairs.advance(image, 3, out);
 
     assertEquals(List.of(new BrokerEffect.DeleteQuarantined(ID)), out);
   }
 
   @Test
   void a_quarantined_log_is_kept_permanently_if_its_incomplete_replacement_becomes_the_leader() {
-    repairs.onQuarantined(ID);
+    repairs.recordQuarantined(ID);
     state(SELF, List.of(SELF), List.of(), List.of());
-    repairs.step(image, 0, out);
+    repairs.advance(image, 0, out);
     state(SELF, List.of(SELF, OTHER), List.of(), List.of());
-    repairs.step(image, 1, out);
-    repairs.makeRoom(1, out);
+    repairs.advance(image, 1, out);
+    repairs.trimQuarantinedLogs(1, out);
 
     out.removeIf(BrokerEffect.Report.class::isInstance);
     assertEquals(List.of(new BrokerEffect.KeepQuarantined(ID)), out);
@@ -391,22 +408,22 @@ class DamagedLogRepairerTest {
             image.nextOffset(),
             new MetadataRecord.BrokerUnfenced(OTHER, image.brokers().get(OTHER).epoch()));
     long epoch = image.brokers().get(SELF).epoch();
-    repairs.found(ID);
+    repairs.recordDamage(ID);
 
     state(OTHER, List.of(SELF, OTHER), List.of(), List.of());
     assertEquals(
         Optional.empty(),
         new LogFailureTracker(SELF)
-            .unreported(image, epoch, repairs, new DiskHealthMonitor(SELF, 1)));
+            .nextReport(image, epoch, repairs, new DiskHealthMonitor(SELF, 1)));
 
     state(SELF, List.of(SELF, OTHER), List.of(), List.of());
     assertEquals(
         List.of(ID),
         new LogFailureTracker(SELF)
-            .unreported(image, epoch, repairs, new DiskHealthMonitor(SELF, 1))
+            .nextReport(image, epoch, repairs, new DiskHealthMonitor(SELF, 1))
             .orElseThrow()
             .offline());
     attempt(0, new RepairProgress.Failed("No space left on device"));
-    assertFalse(repairs.stepsAside(ID));
+    assertFalse(repairs.shouldGoOffline(ID));
   }
 }

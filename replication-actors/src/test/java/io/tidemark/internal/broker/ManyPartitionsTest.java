@@ -32,7 +32,7 @@ class ManyPartitionsTest {
   private static Story storyOf(int partitions) {
     CountedCluster cluster = new CountedCluster(partitions);
     return new Story(
-        count(cluster, () -> cluster.pass(60 * CountedCluster.SECOND)),
+        count(cluster, () -> cluster.advanceNanos(60 * CountedCluster.SECOND)),
         bytesOfAChange(cluster),
         count(cluster, () -> cluster.kill(3)),
         count(cluster, () -> cluster.restart(3)));
@@ -89,6 +89,8 @@ class ManyPartitionsTest {
 
   @Test
   void idle_replicas_send_no_messages_and_do_no_work_for_a_minute() {
-    assertEquals(new Counts(/* messages= */ 0, /* controllerRequests= */ 0, /* steps= */ 0), large.idleMinute());
+    assertEquals(
+        new Counts(/* messages= */ 0, /* controllerRequests= */ 0, /* steps= */ 0),
+        large.idleMinute());
   }
 }

@@ -36,12 +36,19 @@ class PartitionViewTrackerTest {
   private void apply(MetadataRecord record) {
     MetadataImage before = image;
     image = image.apply(image.nextOffset(), record);
-    views.changed(MetadataChange.between(before, image));
+    views.handleMetadataChange(MetadataChange.between(before, image));
   }
 
   private void register(int broker, int frame) {
     apply(
-        BrokerFixtures.registered(broker, new UUID(broker, image.nextOffset()), new UUID(broker, 0), "h:1", /* livenessPort= */ 0, /* rack= */ "", frame));
+        BrokerFixtures.registrationRecord(
+            broker,
+            new UUID(broker, image.nextOffset()),
+            new UUID(broker, 0),
+            "h:1",
+            /* livenessPort= */ 0,
+            /* rack= */ "",
+            frame));
   }
 
   private void topic() {
@@ -54,63 +61,64 @@ class PartitionViewTrackerTest {
 
   private static PartitionChanged state(int partitionEpoch) {
     return new PartitionChanged(
-        PARTITION,
-        partitionOn(1, 2).leader(1).partitionEpoch(partitionEpoch).build());
+        PARTITION, partitionOn(1, 2).leader(1).partitionEpoch(partitionEpoch).build());
   }
 
   @Test
   void a_replica_receives_its_metadata_state_once() {
     topic();
 
-    PartitionView view = views.due(image, 0, 0).get(PARTITION);
-    views.confirmed(PARTITION, view);
+    PartitionView view = views.pollViews(image, 0, 0).get(PARTITION);
+    views.recordConfirmation(PARTITION, view);
 
-    assertEquals(Map.of(2, new Peer(/* brokerEpoch= */ 1, /* eligible= */ true, /* rack= */ "")), view.peers());
+    assertEquals(
+        Map.of(2, new Peer(/* brokerEpoch= */ 1, /* eligible= */ true, /* rack= */ "")),
+        view.peers());
     assertEquals(0, view.brokerEpoch());
-    assertTrue(views.due(image, 0, PartitionViewTracker.RESEND_NANOS * 5).isEmpty());
+    assertTrue(views.pollViews(image, 0, PartitionViewTracker.RESEND_NANOS * 5).isEmpty());
   }
 
   @Test
   void an_unconfirmed_update_is_resent() {
     topic();
-    views.due(image, 0, 0);
+    views.pollViews(image, 0, 0);
 
-    assertTrue(views.due(image, 0, PartitionViewTracker.RESEND_NANOS - 1).isEmpty());
-    assertFalse(views.due(image, 0, PartitionViewTracker.RESEND_NANOS).isEmpty());
+    assertTrue(views.pollViews(image, 0, PartitionViewTracker.RESEND_NANOS - 1).isEmpty());
+    assertFalse(views.pollViews(image, 0, PartitionViewTracker.RESEND_NANOS).isEmpty());
   }
 
   @Test
   void every_metadata_change_is_sent_to_the_replica() {
     topic();
-    views.confirmed(PARTITION, views.due(image, 0, 0).get(PARTITION));
+    views.recordConfirmation(PARTITION, views.pollViews(image, 0, 0).get(PARTITION));
 
     apply(state(1));
 
-    assertEquals(1, views.due(image, 0, 1).get(PARTITION).state().partitionEpoch());
+    assertEquals(1, views.pollViews(image, 0, 1).get(PARTITION).state().partitionEpoch());
   }
 
   @Test
   void no_update_is_sent_before_the_metadata_contains_this_incarnation() {
     topic();
 
-    assertTrue(views.due(image, 9, 0).isEmpty());
+    assertTrue(views.pollViews(image, 9, 0).isEmpty());
   }
 
   @Test
   void a_failed_replica_receives_its_state_again() {
     topic();
-    views.confirmed(PARTITION, views.due(image, 0, 0).get(PARTITION));
+    views.recordConfirmation(PARTITION, views.pollViews(image, 0, 0).get(PARTITION));
 
-    views.forget(PARTITION);
+    views.scheduleResend(PARTITION);
 
-    assertFalse(views.due(image, 0, 1).isEmpty());
+    assertFalse(views.pollViews(image, 0, 1).isEmpty());
   }
 
   @Test
   void the_maximum_batch_size_fits_the_smallest_frame_size_of_all_brokers() {
     topic();
 
-    int largest = views.due(image, 0, 0).get(PARTITION).topic().maxBatchBytes();
+    int largest = views.pollViews(image, 0, 0).get(PARTITION).topic().maxBatchBytes();
 
     assertEquals(FRAME - WireSerializer.OVERHEAD_BYTES, largest);
   }
@@ -122,72 +130,71 @@ class PartitionViewTrackerTest {
       apply(new PartitionChanged(new PartitionId(TOPIC, i), state(0).state()));
     }
 
-    Map<PartitionId, PartitionView> first = views.due(image, 0, 0);
+    Map<PartitionId, PartitionView> first = views.pollViews(image, 0, 0);
     assertEquals(PartitionViewTracker.MAX_UNCONFIRMED, first.size());
-    assertEquals(Map.of(), views.due(image, 0, 0));
-    views.confirmed(PARTITION, first.get(PARTITION));
-    assertEquals(1, views.due(image, 0, 0).size());
+    assertEquals(Map.of(), views.pollViews(image, 0, 0));
+    views.recordConfirmation(PARTITION, first.get(PARTITION));
+    assertEquals(1, views.pollViews(image, 0, 0).size());
 
     PartitionId last = new PartitionId(TOPIC, PartitionViewTracker.MAX_UNCONFIRMED + 1);
-    assertTrue(views.due(image, 0, PartitionViewTracker.RESEND_NANOS).containsKey(last));
+    assertTrue(views.pollViews(image, 0, PartitionViewTracker.RESEND_NANOS).containsKey(last));
   }
 
   private void moveAway(int partitionEpoch) {
-    PartitionState elsewhere =
-        partitionOn(2).leaderEpoch(1).partitionEpoch(partitionEpoch).build();
+    PartitionState elsewhere = partitionOn(2).leaderEpoch(1).partitionEpoch(partitionEpoch).build();
     apply(new PartitionChanged(PARTITION, elsewhere));
   }
 
   @Test
   void removal_of_an_unassigned_replica_is_retried_until_it_is_confirmed() {
     topic();
-    views.due(image, 0, 0);
-    views.obsolete(image, 0, 0).forEach(views::removed);
+    views.pollViews(image, 0, 0);
+    views.pollRemovals(image, 0, 0).forEach(views::completeRemoval);
 
     moveAway(1);
 
-    assertTrue(views.due(image, 0, 1).isEmpty());
-    assertEquals(List.of(PARTITION), views.obsolete(image, 0, 1));
-    assertEquals(List.of(), views.obsolete(image, 0, 2));
+    assertTrue(views.pollViews(image, 0, 1).isEmpty());
+    assertEquals(List.of(PARTITION), views.pollRemovals(image, 0, 1));
+    assertEquals(List.of(), views.pollRemovals(image, 0, 2));
     assertEquals(
-        List.of(PARTITION), views.obsolete(image, 0, 1 + PartitionViewTracker.RESEND_NANOS));
-    views.removed(PARTITION);
-    assertEquals(List.of(), views.obsolete(image, 0, 5 * PartitionViewTracker.RESEND_NANOS));
+        List.of(PARTITION), views.pollRemovals(image, 0, 1 + PartitionViewTracker.RESEND_NANOS));
+    views.completeRemoval(PARTITION);
+    assertEquals(List.of(), views.pollRemovals(image, 0, 5 * PartitionViewTracker.RESEND_NANOS));
   }
 
   @Test
   void a_replica_reassigned_back_to_the_broker_is_started_and_its_removal_is_cancelled() {
     topic();
-    views.due(image, 0, 0);
+    views.pollViews(image, 0, 0);
     moveAway(1);
-    views.obsolete(image, 0, 1);
+    views.pollRemovals(image, 0, 1);
 
     apply(state(2));
 
     assertFalse(
-        views.obsolete(image, 0, 5 * PartitionViewTracker.RESEND_NANOS).contains(PARTITION));
-    assertEquals(2, views.due(image, 0, 2).get(PARTITION).state().partitionEpoch());
+        views.pollRemovals(image, 0, 5 * PartitionViewTracker.RESEND_NANOS).contains(PARTITION));
+    assertEquals(2, views.pollViews(image, 0, 2).get(PARTITION).state().partitionEpoch());
   }
 
   @Test
   void data_of_a_replica_reassigned_while_this_broker_was_down_is_deleted() {
     topic();
 
-    assertEquals(List.of(STORED), views.obsolete(image, 0, 0));
+    assertEquals(List.of(STORED), views.pollRemovals(image, 0, 0));
   }
 
   @Test
   void data_of_a_topic_unknown_to_this_cluster_is_kept() {
     topic();
 
-    assertFalse(views.obsolete(image, 0, 0).contains(FOREIGN));
+    assertFalse(views.pollRemovals(image, 0, 0).contains(FOREIGN));
   }
 
   @Test
   void no_replica_is_removed_before_the_metadata_contains_this_incarnation() {
     topic();
 
-    assertEquals(List.of(), views.obsolete(image, 9, 0));
+    assertEquals(List.of(), views.pollRemovals(image, 9, 0));
   }
 
   @Test
@@ -197,10 +204,10 @@ class PartitionViewTrackerTest {
     register(2, FRAME);
     apply(new TopicCreated("orders", TOPIC, Map.of()));
     apply(state(0));
-    views.due(image, 0, 0);
-    views.obsolete(image, 0, 0).forEach(views::removed);
+    views.pollViews(image, 0, 0);
+    views.pollRemovals(image, 0, 0).forEach(views::completeRemoval);
 
-    assertEquals(Map.of(), views.due(older, 0, 5 * PartitionViewTracker.RESEND_NANOS));
-    assertEquals(List.of(), views.obsolete(older, 0, 5 * PartitionViewTracker.RESEND_NANOS));
+    assertEquals(Map.of(), views.pollViews(older, 0, 5 * PartitionViewTracker.RESEND_NANOS));
+    assertEquals(List.of(), views.pollRemovals(older, 0, 5 * PartitionViewTracker.RESEND_NANOS));
   }
 }

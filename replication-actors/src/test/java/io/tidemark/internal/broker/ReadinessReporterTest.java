@@ -13,7 +13,6 @@ import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerFenced;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerUnfenced;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.PartitionChanged;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicCreated;
-import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,13 +33,14 @@ class ReadinessReporterTest {
     partition(0, List.of(1, 2));
     partition(1, List.of(2));
 
-    assertEquals(Optional.empty(), readiness.report(image, epoch, 0).map(Report::message));
+    assertEquals(Optional.empty(), readiness.nextReport(image, epoch, 0).map(Report::message));
     partition(1, List.of(1, 2));
-    assertEquals(Optional.empty(), readiness.report(image, epoch, SECOND).map(Report::message));
+    assertEquals(Optional.empty(), readiness.nextReport(image, epoch, SECOND).map(Report::message));
     starts(3);
     Optional<String> ready = Optional.of("Node 1 ready: 3 of 3 nodes, 2 of its 2 replicas in sync");
-    assertEquals(ready, readiness.report(image, epoch, 2 * SECOND).map(Report::message));
-    assertEquals(Optional.empty(), readiness.report(image, epoch, 3 * SECOND).map(Report::message));
+    assertEquals(ready, readiness.nextReport(image, epoch, 2 * SECOND).map(Report::message));
+    assertEquals(
+        Optional.empty(), readiness.nextReport(image, epoch, 3 * SECOND).map(Report::message));
   }
 
   @Test
@@ -48,9 +48,9 @@ class ReadinessReporterTest {
     long epoch = starts(1);
     starts(2);
 
-    assertEquals(Optional.empty(), readiness.report(image, epoch, 0).map(Report::message));
+    assertEquals(Optional.empty(), readiness.nextReport(image, epoch, 0).map(Report::message));
     Optional<String> ready = Optional.of("Node 1 ready: 2 of 3 nodes, 0 of its 0 replicas in sync");
-    assertEquals(ready, readiness.report(image, epoch, 5 * SECOND).map(Report::message));
+    assertEquals(ready, readiness.nextReport(image, epoch, 5 * SECOND).map(Report::message));
   }
 
   @Test
@@ -59,7 +59,7 @@ class ReadinessReporterTest {
     starts(2);
     starts(3);
     Optional<String> ready = Optional.of("Node 1 ready: 3 of 3 nodes, 0 of its 0 replicas in sync");
-    assertEquals(ready, readiness.report(image, epoch, 0).map(Report::message));
+    assertEquals(ready, readiness.nextReport(image, epoch, 0).map(Report::message));
 
     apply(new BrokerFenced(1, epoch, false));
 
@@ -67,10 +67,10 @@ class ReadinessReporterTest {
         Optional.of(
             "Node 1 is out of service, because the controller received no heartbeat in time. It returns"
                 + " to service automatically"),
-        readiness.report(image, epoch, SECOND).map(Report::message));
-    assertEquals(Optional.empty(), readiness.report(image, epoch, SECOND).map(Report::message));
+        readiness.nextReport(image, epoch, SECOND).map(Report::message));
+    assertEquals(Optional.empty(), readiness.nextReport(image, epoch, SECOND).map(Report::message));
     apply(new BrokerUnfenced(1, epoch));
-    assertEquals(ready, readiness.report(image, epoch, 2 * SECOND).map(Report::message));
+    assertEquals(ready, readiness.nextReport(image, epoch, 2 * SECOND).map(Report::message));
   }
 
   @Test
@@ -78,18 +78,18 @@ class ReadinessReporterTest {
     long epoch = starts(1);
     starts(2);
     long other = starts(3);
-    readiness.report(image, epoch, 0);
+    readiness.nextReport(image, epoch, 0);
 
     apply(new BrokerFenced(3, other, false));
 
     assertEquals(
         Optional.of("2 of 3 nodes are running, not running: [3]"),
-        readiness.report(image, epoch, SECOND).map(Report::message));
-    assertEquals(Optional.empty(), readiness.report(image, epoch, SECOND).map(Report::message));
+        readiness.nextReport(image, epoch, SECOND).map(Report::message));
+    assertEquals(Optional.empty(), readiness.nextReport(image, epoch, SECOND).map(Report::message));
     apply(new BrokerUnfenced(3, other));
     assertEquals(
         Optional.of(Report.logOnly("3 of 3 nodes are running")),
-        readiness.report(image, epoch, SECOND));
+        readiness.nextReport(image, epoch, SECOND));
   }
 
   @Test
@@ -98,11 +98,11 @@ class ReadinessReporterTest {
     starts(2);
     starts(3);
 
-    assertEquals(Optional.empty(), readiness.report(image, epoch, 0));
+    assertEquals(Optional.empty(), readiness.nextReport(image, epoch, 0));
     joinsAkkaCluster(1);
     assertEquals(
         Optional.of("Node 1 ready: 3 of 3 nodes, 0 of its 0 replicas in sync"),
-        readiness.report(image, epoch, SECOND).map(Report::message));
+        readiness.nextReport(image, epoch, SECOND).map(Report::message));
   }
 
   /** Returns the broker's epoch. */
@@ -114,14 +114,17 @@ class ReadinessReporterTest {
 
   private void joinsAkkaCluster(int broker) {
     long uid = image.brokers().get(broker).uid();
-    apply(new MetadataRecord.RecognizedClusterChanged(image.nodes().recognized().withMember(uid)));
+    apply(
+        new MetadataRecord.RecognizedClusterChanged(
+            image.nodes().recognizedCluster().withMember(uid)));
   }
 
   /** Returns the broker's epoch. */
   private long registers(int broker) {
     long epoch = image.nextOffset();
     apply(
-        BrokerFixtures.registered(broker, new UUID(1, broker), new UUID(2, broker), "host:" + broker));
+        BrokerFixtures.registrationRecord(
+            broker, new UUID(1, broker), new UUID(2, broker), "host:" + broker));
     apply(new BrokerUnfenced(broker, epoch));
     return epoch;
   }
@@ -132,13 +135,12 @@ class ReadinessReporterTest {
     }
     apply(
         new PartitionChanged(
-            new PartitionId(TOPIC, number),
-            partitionOn(1, 2).isr(isr).leader(2).build()));
+            new PartitionId(TOPIC, number), partitionOn(1, 2).isr(isr).leader(2).build()));
   }
 
   private void apply(MetadataRecord record) {
     MetadataImage before = image;
     image = image.apply(image.nextOffset(), record);
-    readiness.changed(MetadataChange.between(before, image));
+    readiness.handleMetadataChange(MetadataChange.between(before, image));
   }
 }

@@ -12,7 +12,6 @@ import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.MetadataRecordCodec;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
-import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.record.encoding.Crc32cCombiner;
 import java.io.IOException;
@@ -37,7 +36,9 @@ class BackupManifestTest {
     MemoryStore store = new MemoryStore();
     BackupCatalog catalog = new BackupCatalog(store);
     ByteBuffer older = ByteBuffer.wrap(store.bytesOf(writeEmptyBackup(catalog)));
-    older.put(4, version).putInt(0, Crc32cCombiner.of(older, 4, older.limit() - uncheckedBytes));
+    older
+        .put(4, version)
+        .putInt(0, Crc32cCombiner.checksum(older, 4, older.limit() - uncheckedBytes));
 
     assertThatThrownBy(() -> catalog.read(BACKUP))
         .hasMessageContainingAll(difference, "Restore it with the build that wrote it")
@@ -67,7 +68,7 @@ class BackupManifestTest {
 
     stored.putInt(stored.limit() - 4, Integer.MAX_VALUE);
     assertThatThrownBy(() -> catalog.read(BACKUP)).hasMessageContaining("wrong checksum");
-    stored.putInt(0, Crc32cCombiner.of(stored, 4, stored.limit()));
+    stored.putInt(0, Crc32cCombiner.checksum(stored, 4, stored.limit()));
     assertThatThrownBy(() -> catalog.read(BACKUP)).hasMessageContaining("damaged: it is malformed");
   }
 
@@ -106,7 +107,7 @@ class BackupManifestTest {
     forged.putInt(metadata.remaining()).put(metadata).putInt(0).flip();
     catalog
         .store()
-        .put(name, List.of(forged.putInt(0, Crc32cCombiner.of(forged, 4, forged.limit()))));
+        .put(name, List.of(forged.putInt(0, Crc32cCombiner.checksum(forged, 4, forged.limit()))));
     return catalog;
   }
 }

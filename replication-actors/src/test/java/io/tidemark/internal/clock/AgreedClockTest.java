@@ -41,15 +41,16 @@ class AgreedClockTest {
       now += 500 * MS;
       for (int id = 0; id < running.size(); id++) {
         AgreedClock node = running.get(id);
-        node.read(trueMs() + errors[id], now).ifPresent(logged::add);
-        node.asked(now);
-        node.answered(poll.on(id, node.reading(now), registered, now), now);
+        node.recordWallClock(trueMs() + errors[id], now).ifPresent(logged::add);
+        node.recordHeartbeatSent(now);
+        node.handleMedian(
+            poll.recordReading(id, node.readingForHeartbeat(now), registered, now), now);
       }
     }
   }
 
   private AgreedTime timeOn(int id) {
-    return running.get(id).offsets().at(now, trueMs() + errors[id]);
+    return running.get(id).offsets().timeAt(now, trueMs() + errors[id]);
   }
 
   private void assertRightFor(int seconds) {
@@ -110,13 +111,13 @@ class AgreedClockTest {
 
   @Test
   void the_first_node_to_start_waits_for_a_second_clock_unless_it_is_the_only_voter() {
-    poll.setVoters(3);
+    poll.setVoterCount(3);
     start(1, 3);
     pass(100);
     assertFalse(timeOn(0).isKnown());
     assertEquals(0, timeOn(0).reachedMs());
 
-    poll.setVoters(1);
+    poll.setVoterCount(1);
     assertRightFor(1);
   }
 
@@ -150,7 +151,7 @@ class AgreedClockTest {
   void a_late_heartbeat_response_does_not_move_the_agreed_time_back() {
     start(3, 3);
 
-    running.get(0).answered(new MedianTime(trueMs() - 30_000, trueMs() - 30_000, 3), now);
+    running.get(0).handleMedian(new MedianTime(trueMs() - 30_000, trueMs() - 30_000, 3), now);
 
     assertEquals(AgreedTime.exactly(trueMs()), timeOn(0));
   }
@@ -161,13 +162,13 @@ class AgreedClockTest {
     AgreedClock node = running.get(0);
 
     for (int beat = 0; beat < 3; beat++) {
-      node.asked(now);
+      node.recordHeartbeatSent(now);
       now += 37_000 * MS;
-      node.answered(new MedianTime(trueMs() - 37_000, trueMs() - 37_000, 3), now);
+      node.handleMedian(new MedianTime(trueMs() - 37_000, trueMs() - 37_000, 3), now);
     }
-    node.asked(now);
+    node.recordHeartbeatSent(now);
 
-    assertEquals(ClockReading.NONE, node.reading(now));
+    assertEquals(ClockReading.NONE, node.readingForHeartbeat(now));
     assertRightFor(10);
     assertEquals(List.of(), logged);
   }
@@ -175,18 +176,18 @@ class AgreedClockTest {
   @Test
   void clock_readings_queued_during_a_controller_pause_are_excluded_from_the_median() {
     start(3, 3);
-    ClockReading old = running.get(0).reading(now);
+    ClockReading old = running.get(0).readingForHeartbeat(now);
 
     now += 37_000 * MS;
-    poll.on(0, old, 3, now);
-    poll.on(1, old, 3, now);
+    poll.recordReading(0, old, 3, now);
+    poll.recordReading(1, old, 3, now);
 
-    assertEquals(MedianTime.NONE, poll.on(2, new ClockReading(trueMs(), false), 3, now));
+    assertEquals(MedianTime.NONE, poll.recordReading(2, new ClockReading(trueMs(), false), 3, now));
   }
 
   private ClockJumpGuard doubtAfter(ClockJumpGuard before, int seconds) {
     pass(seconds);
-    return before.with(running.get(0).offsets(), now / MS);
+    return before.updated(running.get(0).offsets(), now / MS);
   }
 
   @Test
@@ -198,7 +199,7 @@ class AgreedClockTest {
       long quarterOfAnHourMs = 900_000;
 
       ClockJumpGuard guard =
-          ClockJumpGuard.resume(stored).with(clock, 0).with(clock, quarterOfAnHourMs);
+          ClockJumpGuard.resume(stored).updated(clock, 0).updated(clock, quarterOfAnHourMs);
 
       assertEquals(run < 4, guard.isPaused(), "run " + run);
       assertTrue(guard.checkpoint(quarterOfAnHourMs).supersedes(stored));

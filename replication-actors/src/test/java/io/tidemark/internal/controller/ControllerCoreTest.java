@@ -46,15 +46,17 @@ class ControllerCoreTest {
     controller.send(new ControllerInput.ControlRecordAppended(offset));
     controller.start(2);
 
-    assertEquals(offset + 1, controller.epoch(2), "a broker's epoch is its record's offset");
+    assertEquals(offset + 1, controller.brokerEpoch(2), "a broker's epoch is its record's offset");
   }
 
   @Test
   void an_inactive_controller_rejects_requests_with_not_controller() {
     ControllerFixture controller = new ControllerFixture();
     controller.send(new Deactivated());
-    assertEquals(ErrorCode.NOT_CONTROLLER, controller.error(new InitProducerId()));
-    assertEquals(ErrorCode.NOT_CONTROLLER, controller.register(1, /* incarnation= */ 1, /* clean= */ true).error());
+    assertEquals(ErrorCode.NOT_CONTROLLER, controller.errorOf(new InitProducerId()));
+    assertEquals(
+        ErrorCode.NOT_CONTROLLER,
+        controller.register(1, /* incarnation= */ 1, /* clean= */ true).error());
   }
 
   @Test
@@ -63,7 +65,9 @@ class ControllerCoreTest {
     UUID foreign = new UUID(9, 9);
     assertEquals(
         ErrorCode.INCONSISTENT_CLUSTER_ID,
-        controller.error(ControllerFixture.registration(1, /* incarnation= */ 1, /* clean= */ true, /* directory= */ 1, foreign)));
+        controller.errorOf(
+            ControllerFixture.registration(
+                1, /* incarnation= */ 1, /* clean= */ true, /* directory= */ 1, foreign)));
     assertNull(controller.image.clusterId());
 
     controller.register(1, /* incarnation= */ 1, /* clean= */ true);
@@ -72,9 +76,14 @@ class ControllerCoreTest {
     assertEquals(new UUID(1, 1), own);
     assertEquals(
         ErrorCode.INCONSISTENT_CLUSTER_ID,
-        controller.error(ControllerFixture.registration(2, /* incarnation= */ 1, /* clean= */ true, /* directory= */ 2, foreign)));
+        controller.errorOf(
+            ControllerFixture.registration(
+                2, /* incarnation= */ 1, /* clean= */ true, /* directory= */ 2, foreign)));
     assertEquals(
-        ErrorCode.NONE, controller.error(ControllerFixture.registration(2, /* incarnation= */ 1, /* clean= */ true, /* directory= */ 2, own)));
+        ErrorCode.NONE,
+        controller.errorOf(
+            ControllerFixture.registration(
+                2, /* incarnation= */ 1, /* clean= */ true, /* directory= */ 2, own)));
     controller.register(1, /* incarnation= */ 2, /* clean= */ true);
     assertEquals(own, controller.image.clusterId());
   }
@@ -83,74 +92,77 @@ class ControllerCoreTest {
   void a_response_is_sent_only_after_its_records_are_committed() {
     ControllerFixture controller = new ControllerFixture();
     controller.holdCommits();
-    long token = controller.post(new InitProducerId());
-    assertNull(controller.replies.get(token));
+    long token = controller.submit(new InitProducerId());
+    assertNull(controller.responses.get(token));
     controller.commitAll();
-    assertEquals(new ProducerIdGiven(ErrorCode.NONE, 0), controller.replies.get(token));
+    assertEquals(new ProducerIdGiven(ErrorCode.NONE, 0), controller.responses.get(token));
   }
 
   @Test
   void a_response_without_a_change_waits_until_the_state_it_reports_is_committed() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     controller.holdCommits();
-    controller.post(new CreateTopic(controller.topicId(), "orders", 1, 1, Map.of()));
-    long again = controller.post(new CreateTopic(controller.topicId(), "orders", 1, 1, Map.of()));
-    assertNull(controller.replies.get(again));
+    controller.submit(new CreateTopic(controller.newTopicId(), "orders", 1, 1, Map.of()));
+    long again =
+        controller.submit(new CreateTopic(controller.newTopicId(), "orders", 1, 1, Map.of()));
+    assertNull(controller.responses.get(again));
     controller.commitAll();
-    assertEquals(ErrorCode.TOPIC_ALREADY_EXISTS, controller.replies.get(again).error());
+    assertEquals(ErrorCode.TOPIC_ALREADY_EXISTS, controller.responses.get(again).error());
   }
 
   @Test
   void a_heartbeat_is_answered_at_once_unless_it_reports_an_uncommitted_change() {
     ControllerFixture controller = ControllerFixture.withBrokers(1, 2);
     controller.holdCommits();
-    controller.post(new InitProducerId());
-    assertEquals(answered(/* fenced= */ false, /* mayStop= */ false), controller.beat(1));
-    assertNull(controller.leave(1));
-    assertNull(controller.leave(1), "the repeated one tells of the same record");
-    assertEquals(answered(/* fenced= */ false, /* mayStop= */ false), controller.beat(2));
+    controller.submit(new InitProducerId());
+    assertEquals(
+        heartbeatResponse(/* fenced= */ false, /* mayStop= */ false), controller.heartbeat(1));
+    assertNull(controller.requestShutdown(1));
+    assertNull(controller.requestShutdown(1), "the repeated one tells of the same record");
+    assertEquals(
+        heartbeatResponse(/* fenced= */ false, /* mayStop= */ false), controller.heartbeat(2));
   }
 
   @Test
   void a_session_is_confirmed_only_after_the_quorum_commits_a_record() {
     ControllerFixture controller = ControllerFixture.withBrokers(1).withAkkaClusterOf(1);
     controller.holdCommits();
-    long token = controller.post(new ConfirmSession(1, new UUID(1, 1)));
-    assertNull(controller.replies.get(token), "a controller that was replaced must not answer");
+    long token = controller.submit(new ConfirmSession(1, new UUID(1, 1)));
+    assertNull(controller.responses.get(token), "a controller that was replaced must not answer");
     controller.commitAll();
-    assertEquals(new SessionConfirmed(ErrorCode.NONE, 2_000), controller.replies.get(token));
+    assertEquals(new SessionConfirmed(ErrorCode.NONE, 2_000), controller.responses.get(token));
   }
 
   @Test
   void a_leader_epoch_is_confirmed_as_foreign_only_after_the_quorum_commits_a_record() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
-    PartitionId orders = controller.create("orders", 1, Map.of());
+    PartitionId orders = controller.createTopic("orders", 1, Map.of());
     int next = controller.state(orders).leaderEpoch() + 1;
     controller.holdCommits();
-    long token = controller.post(new ConfirmForeignEpoch("orders", orders, next));
-    assertNull(controller.replies.get(token), "a controller that was replaced must not answer");
+    long token = controller.submit(new ConfirmForeignEpoch("orders", orders, next));
+    assertNull(controller.responses.get(token), "a controller that was replaced must not answer");
     controller.commitAll();
-    assertEquals(ErrorCode.NONE, controller.replies.get(token).error());
+    assertEquals(ErrorCode.NONE, controller.responses.get(token).error());
   }
 
   @Test
   void an_epoch_is_not_confirmed_as_foreign_if_it_was_reached_or_the_topic_does_not_match() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
-    PartitionId orders = controller.create("orders", 1, Map.of());
+    PartitionId orders = controller.createTopic("orders", 1, Map.of());
     int epoch = controller.state(orders).leaderEpoch();
     assertEquals(
         ErrorCode.INVALID_REQUEST,
-        controller.error(new ConfirmForeignEpoch("orders", orders, epoch)));
+        controller.errorOf(new ConfirmForeignEpoch("orders", orders, epoch)));
     assertEquals(
         ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-        controller.error(new ConfirmForeignEpoch("other", orders, epoch + 1)));
+        controller.errorOf(new ConfirmForeignEpoch("other", orders, epoch + 1)));
   }
 
   @Test
   void confirming_a_session_restarts_its_timeout() {
     ControllerFixture controller = ControllerFixture.withBrokers(1).withAkkaClusterOf(1);
     controller.now += SECOND;
-    controller.ask(new ConfirmSession(1, new UUID(1, 1)));
+    controller.request(new ConfirmSession(1, new UUID(1, 1)));
     controller.tickAt(controller.now + 2 * SECOND);
     assertFalse(controller.image.brokers().get(1).fenced());
     controller.tickAt(controller.now + 1);
@@ -162,29 +174,29 @@ class ControllerCoreTest {
     ControllerFixture controller = ControllerFixture.withBrokers(1).withAkkaClusterOf(1);
     assertEquals(
         ErrorCode.BROKER_ID_NOT_REGISTERED,
-        controller.error(new ConfirmSession(1, new UUID(1, 2))));
+        controller.errorOf(new ConfirmSession(1, new UUID(1, 2))));
     assertEquals(
         ErrorCode.BROKER_ID_NOT_REGISTERED,
-        controller.error(new ConfirmSession(2, new UUID(2, 1))));
+        controller.errorOf(new ConfirmSession(2, new UUID(2, 1))));
     controller.tickAt(controller.now + 3 * SECOND);
     assertEquals(
-        ErrorCode.STALE_BROKER_EPOCH, controller.error(new ConfirmSession(1, new UUID(1, 1))));
-    controller.beat(1);
+        ErrorCode.STALE_BROKER_EPOCH, controller.errorOf(new ConfirmSession(1, new UUID(1, 1))));
+    controller.heartbeat(1);
     assertEquals(
         ErrorCode.NONE,
-        controller.error(new ConfirmSession(1, new UUID(1, 1))),
+        controller.errorOf(new ConfirmSession(1, new UUID(1, 1))),
         "nobody has taken over");
   }
 
   @Test
   void the_metadata_says_whether_a_broker_was_fenced_for_missed_heartbeats() {
     ControllerFixture controller = ControllerFixture.withBrokers(1, 2);
-    controller.die(1);
+    controller.reportCrash(1);
     assertTrue(controller.image.brokers().get(1).interrupted());
     assertFalse(controller.image.brokers().get(1).expired());
     controller.tickAt(controller.now + 3 * SECOND);
     assertTrue(controller.image.brokers().get(2).expired());
-    controller.beat(2);
+    controller.heartbeat(2);
     assertFalse(controller.image.brokers().get(2).fenced());
     assertTrue(controller.image.brokers().get(2).expired(), "until it registers again");
     controller.start(1);
@@ -197,9 +209,9 @@ class ControllerCoreTest {
   void a_deposed_controller_fails_pending_requests() {
     ControllerFixture controller = new ControllerFixture();
     controller.holdCommits();
-    long token = controller.post(new InitProducerId());
+    long token = controller.submit(new InitProducerId());
     controller.send(new Deactivated());
-    assertEquals(ErrorCode.NOT_CONTROLLER, controller.replies.get(token).error());
+    assertEquals(ErrorCode.NOT_CONTROLLER, controller.responses.get(token).error());
     controller.commitAll();
   }
 
@@ -214,12 +226,13 @@ class ControllerCoreTest {
                 Map.of()));
     controller.start(1);
     controller.holdCommits();
-    controller.post(new InitProducerId());
-    controller.post(new InitProducerId());
-    assertEquals(ErrorCode.REQUEST_TIMED_OUT, controller.error(new InitProducerId()));
+    controller.submit(new InitProducerId());
+    controller.submit(new InitProducerId());
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, controller.errorOf(new InitProducerId()));
     controller.now += SECOND;
     assertEquals(
-        ErrorCode.REQUEST_TIMED_OUT, controller.error(heartbeat(1, controller.epoch(1), /* offset= */ 0)));
+        ErrorCode.REQUEST_TIMED_OUT,
+        controller.errorOf(heartbeat(1, controller.brokerEpoch(1), /* offset= */ 0)));
     controller.tickAt(controller.now + 2 * SECOND);
     assertEquals(false, controller.image.brokers().get(1).fenced());
   }
@@ -230,20 +243,21 @@ class ControllerCoreTest {
     controller.tickAt(controller.now + 60 * SECOND);
     controller.holdCommits();
     for (int i = 0; i < ControllerSettings.DEFAULT.maxPendingReplies(); i++) {
-      controller.post(new InitProducerId());
+      controller.submit(new InitProducerId());
     }
     assertTrue(controller.image.brokers().get(1).fenced());
 
-    var heartbeat = heartbeat(1, controller.epoch(1), controller.image.nextOffset());
+    var heartbeat = heartbeat(1, controller.brokerEpoch(1), controller.image.nextOffset());
 
-    assertEquals(ErrorCode.REQUEST_TIMED_OUT, controller.error(heartbeat));
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, controller.errorOf(heartbeat));
     assertFalse(controller.image.brokers().get(1).fenced());
   }
 
   @Test
   void a_repeated_registration_of_the_same_incarnation_is_idempotent() {
     ControllerFixture controller = new ControllerFixture();
-    BrokerRegistered first = (BrokerRegistered) controller.register(1, /* incarnation= */ 1, /* clean= */ true);
+    BrokerRegistered first =
+        (BrokerRegistered) controller.register(1, /* incarnation= */ 1, /* clean= */ true);
     assertEquals(first, controller.register(1, /* incarnation= */ 1, /* clean= */ true));
     assertEquals(1, controller.batches.size());
     assertEquals(1, first.brokerEpoch());
@@ -253,22 +267,28 @@ class ControllerCoreTest {
   void a_registration_with_another_directory_is_rejected_while_the_broker_is_alive() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     assertEquals(
-        ErrorCode.DUPLICATE_BROKER_REGISTRATION, controller.register(1, /* incarnation= */ 2, /* clean= */ true, /* directory= */ 9).error());
+        ErrorCode.DUPLICATE_BROKER_REGISTRATION,
+        controller
+            .register(1, /* incarnation= */ 2, /* clean= */ true, /* directory= */ 9)
+            .error());
     controller.now += 3 * SECOND;
-    assertEquals(ErrorCode.NONE, controller.register(1, /* incarnation= */ 2, /* clean= */ true, /* directory= */ 9).error());
+    assertEquals(
+        ErrorCode.NONE,
+        controller
+            .register(1, /* incarnation= */ 2, /* clean= */ true, /* directory= */ 9)
+            .error());
   }
 
   @Test
   void
       a_duplicate_broker_id_is_rejected_permanently_once_the_original_stays_alive_for_a_full_session() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
-    var copy =
-        BrokerFixtures.registration(/* id= */ 1, new UUID(1, 2), new UUID(9, 0), "other:1");
+    var copy = BrokerFixtures.registration(/* id= */ 1, new UUID(1, 2), new UUID(9, 0), "other:1");
 
     for (int tenths = 0; tenths <= 20; tenths++) {
       assertEquals(ErrorCode.DUPLICATE_BROKER_REGISTRATION, controller.register(copy).error());
       controller.now += SECOND / 10;
-      controller.beat(1);
+      controller.heartbeat(1);
     }
 
     assertEquals(ErrorCode.FENCED_INSTANCE_ID, controller.register(copy).error());
@@ -277,8 +297,8 @@ class ControllerCoreTest {
   @Test
   void a_registration_with_another_directory_is_never_a_clean_restart() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
-    PartitionId partition = controller.create("orders", 1, Map.of());
-    controller.die(1);
+    PartitionId partition = controller.createTopic("orders", 1, Map.of());
+    controller.reportCrash(1);
     assertEquals(List.of(1), controller.state(partition).elr());
     controller.tickAt(controller.now + 3 * SECOND);
     controller.register(1, /* incarnation= */ 2, /* clean= */ true, /* directory= */ 9);
@@ -288,13 +308,13 @@ class ControllerCoreTest {
   @Test
   void a_new_incarnation_never_leads_in_an_old_epoch() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
-    PartitionId partition = controller.create("orders", 1, Map.of());
+    PartitionId partition = controller.createTopic("orders", 1, Map.of());
     PartitionState before = controller.state(partition);
     controller.register(1, /* incarnation= */ 2, /* clean= */ true);
     List<MetadataRecord> batch = controller.batches.get(controller.batches.size() - 1);
     assertEquals(3, batch.size(), "fenced, partition changed and registered in one batch");
     assertEquals(PartitionState.NO_LEADER, controller.state(partition).leader());
-    controller.beat(1);
+    controller.heartbeat(1);
     controller.compareEqualLogs(1);
     assertEquals(1, controller.state(partition).leader());
     assertEquals(before.leaderEpoch() + 2, controller.state(partition).leaderEpoch());
@@ -303,25 +323,32 @@ class ControllerCoreTest {
   @Test
   void heartbeats_of_unknown_and_old_incarnations_are_rejected() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
-    assertEquals(ErrorCode.BROKER_ID_NOT_REGISTERED, controller.error(heartbeat(7, /* epoch= */ 0, /* offset= */ 99)));
-    long old = controller.epoch(1);
+    assertEquals(
+        ErrorCode.BROKER_ID_NOT_REGISTERED,
+        controller.errorOf(heartbeat(7, /* epoch= */ 0, /* offset= */ 99)));
+    long old = controller.brokerEpoch(1);
     controller.register(1, /* incarnation= */ 2, /* clean= */ true);
-    assertEquals(ErrorCode.STALE_BROKER_EPOCH, controller.error(heartbeat(1, old, /* offset= */ 99)));
+    assertEquals(
+        ErrorCode.STALE_BROKER_EPOCH, controller.errorOf(heartbeat(1, old, /* offset= */ 99)));
   }
 
   @Test
   void a_broker_stays_fenced_until_it_has_read_its_registration() {
     ControllerFixture controller = new ControllerFixture();
     controller.register(1, /* incarnation= */ 1, /* clean= */ true);
-    long epoch = controller.epoch(1);
-    assertEquals(answered(/* fenced= */ true, /* mayStop= */ false), controller.ask(heartbeat(1, epoch, epoch)));
-    assertEquals(answered(/* fenced= */ false, /* mayStop= */ false), controller.ask(heartbeat(1, epoch, epoch + 1)));
+    long epoch = controller.brokerEpoch(1);
+    assertEquals(
+        heartbeatResponse(/* fenced= */ true, /* mayStop= */ false),
+        controller.request(heartbeat(1, epoch, epoch)));
+    assertEquals(
+        heartbeatResponse(/* fenced= */ false, /* mayStop= */ false),
+        controller.request(heartbeat(1, epoch, epoch + 1)));
   }
 
   @Test
   void a_broker_that_misses_its_heartbeats_is_fenced_and_loses_its_leaderships() {
     ControllerFixture controller = ControllerFixture.withBrokers(1, 2, 3);
-    PartitionId partition = controller.create("orders", 3, Map.of());
+    PartitionId partition = controller.createTopic("orders", 3, Map.of());
     int leader = controller.state(partition).leader();
     controller.run(2 * SECOND + 1, IntStream.of(1, 2, 3).filter(id -> id != leader).toArray());
     assertTrue(controller.image.brokers().get(leader).fenced());
@@ -332,7 +359,7 @@ class ControllerCoreTest {
   @Test
   void brokers_whose_sessions_expire_together_are_fenced_in_one_step() {
     ControllerFixture controller = ControllerFixture.withBrokers(1, 2, 3);
-    PartitionId partition = controller.create("orders", 3, Map.of());
+    PartitionId partition = controller.createTopic("orders", 3, Map.of());
     int epoch = controller.state(partition).partitionEpoch();
     controller.tickAt(controller.now + 3 * SECOND);
     assertEquals(List.of(), controller.state(partition).isr());
@@ -356,42 +383,45 @@ class ControllerCoreTest {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     UUID old = controller.image.brokers().get(1).incarnation();
     controller.restartCleanly(1, /* incarnation= */ 2);
-    assertEquals(ErrorCode.NONE, controller.error(new BrokerDied(1, old)));
+    assertEquals(ErrorCode.NONE, controller.errorOf(new BrokerDied(1, old)));
     assertEquals(false, controller.image.brokers().get(1).fenced());
   }
 
   @Test
   void a_late_heartbeat_does_not_unfence_a_dead_broker() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
-    Heartbeat underWay = heartbeat(1, controller.epoch(1), controller.image.nextOffset());
-    controller.die(1);
-    controller.ask(underWay);
+    Heartbeat underWay = heartbeat(1, controller.brokerEpoch(1), controller.image.nextOffset());
+    controller.reportCrash(1);
+    controller.request(underWay);
     assertEquals(true, controller.image.brokers().get(1).fenced());
-    controller.beat(1);
+    controller.heartbeat(1);
     assertEquals(false, controller.image.brokers().get(1).fenced());
   }
 
   @Test
   void a_stopping_broker_hands_over_its_leaderships_and_then_may_shut_down() {
     ControllerFixture controller = ControllerFixture.withBrokers(1, 2, 3);
-    PartitionId partition = controller.create("orders", 3, Map.of());
+    PartitionId partition = controller.createTopic("orders", 3, Map.of());
     int leader = controller.state(partition).leader();
-    assertEquals(answered(/* fenced= */ false, /* mayStop= */ true), controller.leave(leader));
+    assertEquals(
+        heartbeatResponse(/* fenced= */ false, /* mayStop= */ true),
+        controller.requestShutdown(leader));
     assertNotEquals(leader, controller.state(partition).leader());
     assertEquals(false, controller.state(partition).isr().contains(leader));
-    controller.beat(leader);
+    controller.heartbeat(leader);
     assertEquals(true, controller.image.brokers().get(leader).shuttingDown());
-    assertEquals(ErrorCode.INELIGIBLE_REPLICA, controller.propose(partition, List.of(1, 2, 3)));
+    assertEquals(ErrorCode.INELIGIBLE_REPLICA, controller.proposeIsr(partition, List.of(1, 2, 3)));
   }
 
   @Test
   void the_only_isr_member_may_shut_down_and_joins_the_elr_once_it_is_fenced() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
-    PartitionId partition = controller.create("orders", 1, Map.of());
-    assertEquals(answered(/* fenced= */ false, /* mayStop= */ true), controller.leave(1));
+    PartitionId partition = controller.createTopic("orders", 1, Map.of());
+    assertEquals(
+        heartbeatResponse(/* fenced= */ false, /* mayStop= */ true), controller.requestShutdown(1));
     assertEquals(List.of(1), controller.state(partition).isr());
     assertEquals(1, controller.state(partition).leader());
-    controller.die(1);
+    controller.reportCrash(1);
     assertEquals(List.of(1), controller.state(partition).elr());
     controller.restartCleanly(1, /* incarnation= */ 2);
     controller.compareEqualLogs(1);
@@ -401,21 +431,28 @@ class ControllerCoreTest {
   @Test
   void producer_ids_are_never_given_twice_across_controllers() {
     ControllerFixture controller = new ControllerFixture();
-    assertEquals(new ProducerIdGiven(ErrorCode.NONE, 0), controller.ask(new InitProducerId()));
-    assertEquals(new ProducerIdGiven(ErrorCode.NONE, 1), controller.ask(new InitProducerId()));
+    assertEquals(new ProducerIdGiven(ErrorCode.NONE, 0), controller.request(new InitProducerId()));
+    assertEquals(new ProducerIdGiven(ErrorCode.NONE, 1), controller.request(new InitProducerId()));
     assertEquals(1, controller.batches.size());
     controller.send(new Activated(2, controller.image, controller.image.nextOffset()));
     for (int id = 1_000; id <= 2_000; id++) {
-      assertEquals(new ProducerIdGiven(ErrorCode.NONE, id), controller.ask(new InitProducerId()));
+      assertEquals(
+          new ProducerIdGiven(ErrorCode.NONE, id), controller.request(new InitProducerId()));
     }
     assertEquals(3, controller.batches.size());
   }
 
   private static Heartbeat heartbeat(int broker, long epoch, long offset) {
-    return new Heartbeat(broker, epoch, offset, /* wantShutdown= */ false, /* loaded= */ List.of(), ClockReading.NONE);
+    return new Heartbeat(
+        broker,
+        epoch,
+        offset,
+        /* wantShutdown= */ false,
+        /* loaded= */ List.of(),
+        ClockReading.NONE);
   }
 
-  private static HeartbeatAnswered answered(boolean fenced, boolean mayStop) {
+  private static HeartbeatAnswered heartbeatResponse(boolean fenced, boolean mayStop) {
     return new HeartbeatAnswered(ErrorCode.NONE, fenced, mayStop, MedianTime.NONE);
   }
 }

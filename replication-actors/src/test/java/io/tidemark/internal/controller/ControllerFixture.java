@@ -12,7 +12,7 @@ import io.tidemark.internal.controller.decision.ControllerInput;
 import io.tidemark.internal.controller.decision.ControllerInput.Activated;
 import io.tidemark.internal.controller.decision.ControllerInput.Committed;
 import io.tidemark.internal.controller.decision.ControllerInput.LogEndReported;
-import io.tidemark.internal.controller.decision.ControllerInput.Requested;
+import io.tidemark.internal.controller.decision.ControllerInput.RequestReceived;
 import io.tidemark.internal.controller.decision.ControllerInput.Tick;
 import io.tidemark.internal.controller.decision.MetadataDecision;
 import io.tidemark.internal.controller.placement.ReassignmentPlan;
@@ -60,11 +60,11 @@ public final class ControllerFixture {
   public static final long SECOND = Duration.ofSeconds(1).toNanos();
 
   /** A voter without which the quorum would have no working majority; −1 for none. */
-  public int refusesRemovalOf = -1;
+  public int rejectsRemovalOf = -1;
 
-  public final Map<Long, ControllerResponse> replies = new HashMap<>();
+  public final Map<Long, ControllerResponse> responses = new HashMap<>();
   public final List<List<MetadataRecord>> batches = new ArrayList<>();
-  public final List<RequestLogEnd> asked = new ArrayList<>();
+  public final List<RequestLogEnd> logEndRequests = new ArrayList<>();
   public final List<String> warnings = new ArrayList<>();
   public final List<Voter> voters = new ArrayList<>();
   public final List<String> lateVoters = new ArrayList<>();
@@ -78,9 +78,9 @@ public final class ControllerFixture {
   private long topics;
   public MetadataImage image;
   public long now = 100 * SECOND;
-  private long ranAt = now;
+  private long lastRunNanos = now;
   private final Map<Integer, Long> epochs = new HashMap<>();
-  private boolean commits = true;
+  private boolean commitsAtOnce = true;
   private long token;
 
   ControllerFixture() {
@@ -127,47 +127,54 @@ public final class ControllerFixture {
   /** Makes this broker form the recognized Akka cluster, so that it can get a lease. */
   public ControllerFixture withAkkaClusterOf(int id) {
     long uid = image.brokers().get(id).uid();
-    long epoch = image.nodes().recognized().epoch();
-    ask(new ControllerRequest.ClaimRecognition(uid, epoch, /* hasJoined= */ false, /* refusingConnections= */ List.of(), /* downingTimeMs= */ 30_000, /* hasFastFailover= */ true));
+    long epoch = image.nodes().recognizedCluster().epoch();
+    request(
+        new ControllerRequest.ClaimRecognition(
+            uid,
+            epoch,
+            /* hasJoined= */ false,
+            /* refusingConnections= */ List.of(),
+            /* downingTimeMs= */ 30_000,
+            /* hasFastFailover= */ true));
     return this;
   }
 
   void holdCommits() {
-    commits = false;
+    commitsAtOnce = false;
   }
 
   void commitAll() {
-    commits = true;
+    commitsAtOnce = true;
     send(new Committed(image.nextOffset()));
   }
 
   /** The controller's process stands still for so long. */
   public void pause(long nanos) {
     now += nanos;
-    ranAt = now;
+    lastRunNanos = now;
   }
 
   public void send(ControllerInput input) {
     // Inputs without an effect, so that the controller does not take the time for its own pause.
-    for (; ranAt + SECOND / 10 < now; ranAt += SECOND / 10) {
-      core.on(new Committed(0), ranAt + SECOND / 10);
+    for (; lastRunNanos + SECOND / 10 < now; lastRunNanos += SECOND / 10) {
+      core.on(new Committed(0), lastRunNanos + SECOND / 10);
     }
-    ranAt = now;
+    lastRunNanos = now;
     for (ControllerEffect effect : core.on(input, now)) {
       if (effect instanceof Append append) {
         assertEquals(image.nextOffset(), append.baseOffset());
         batches.add(append.records());
         append.records().forEach(r -> image = image.apply(image.nextOffset(), r));
       } else if (effect instanceof Reply reply) {
-        assertEquals(null, replies.put(reply.token(), reply.response()), "answered twice");
-      } else if (effect instanceof RequestLogEnd ask) {
-        asked.add(ask);
-        answer(ask);
+        assertEquals(null, responses.put(reply.token(), reply.response()), "answered twice");
+      } else if (effect instanceof RequestLogEnd request) {
+        logEndRequests.add(request);
+        respondToLogEndRequest(request);
       } else if (effect instanceof ControllerEffect.ChangeVoters change) {
         if (change.change() instanceof VoterChange.Add add) {
           voters.add(add.voter());
         } else if (change.change() instanceof VoterChange.Remove remove) {
-          voters.removeIf(it -> it.id() == remove.id() && it.id() != refusesRemovalOf);
+          voters.removeIf(it -> it.id() == remove.id() && it.id() != rejectsRemovalOf);
         }
       } else if (effect instanceof Warn warning) {
         warnings.add(warning.message());
@@ -175,14 +182,14 @@ public final class ControllerFixture {
         onFault.accept(fault.cause());
       }
     }
-    if (commits && !(input instanceof Committed)) {
+    if (commitsAtOnce && !(input instanceof Committed)) {
       send(new Committed(image.nextOffset()));
     }
   }
 
   private record Log(long endOffset, List<EpochStart> epochs) {}
 
-  private void answer(RequestLogEnd request) {
+  private void respondToLogEndRequest(RequestLogEnd request) {
     if (logEnds.containsKey(request.broker().id())) {
       core.on(logEndReport(request.partition(), request.broker().id()), now);
     }
@@ -207,7 +214,7 @@ public final class ControllerFixture {
    * Lets the broker's replicas report a log with this single epoch, or without an epoch for −1.
    * Until then, they do not respond.
    */
-  public void logEnds(int broker, int lastEpoch, long endOffset) {
+  public void setLogEnd(int broker, int lastEpoch, long endOffset) {
     logEnds.put(
         broker,
         new Log(endOffset, lastEpoch < 0 ? List.of() : List.of(new EpochStart(lastEpoch, 0))));
@@ -224,14 +231,14 @@ public final class ControllerFixture {
   /** Lets time pass with the controller's usual ticks, while these brokers send heartbeats. */
   public void run(long nanos, int... running) {
     for (long end = now + nanos; now < end; ) {
-      Arrays.stream(running).forEach(this::beat);
+      Arrays.stream(running).forEach(this::heartbeat);
       tickAt(Math.min(end, now + SECOND / 20));
     }
   }
 
   /** Lets these brokers report equal logs, and runs the elections that need no further reports. */
   public void compareEqualLogs(int... brokers) {
-    Arrays.stream(brokers).forEach(id -> logEnds(id, /* lastEpoch= */ 0, /* endOffset= */ 10));
+    Arrays.stream(brokers).forEach(id -> setLogEnd(id, /* lastEpoch= */ 0, /* endOffset= */ 10));
     tick();
   }
 
@@ -247,7 +254,7 @@ public final class ControllerFixture {
   }
 
   /** The registered brokers with these ids vote with their present directories. */
-  public void vote(int... ids) {
+  public void addVoters(int... ids) {
     for (int id : ids) {
       RegisteredBroker broker = image.brokers().get(id);
       voters.add(new Voter(id, broker.directoryId(), broker.address()));
@@ -260,26 +267,26 @@ public final class ControllerFixture {
     send(new ControllerInput.Heal(List.copyOf(voters), quorum, lateVoters));
   }
 
-  long post(ControllerRequest request) {
+  long submit(ControllerRequest request) {
     long sent = ++token;
-    send(new Requested(sent, request));
+    send(new RequestReceived(sent, request));
     return sent;
   }
 
-  public ControllerResponse ask(ControllerRequest request) {
-    return replies.get(post(request));
+  public ControllerResponse request(ControllerRequest request) {
+    return responses.get(submit(request));
   }
 
   public void decide(MetadataDecision decision) {
-    send(new ControllerInput.Decide(++token, decision));
+    send(new ControllerInput.LocalDecision(++token, decision));
   }
 
-  public ErrorCode error(ControllerRequest request) {
-    return ask(request).error();
+  public ErrorCode errorOf(ControllerRequest request) {
+    return request(request).error();
   }
 
-  public String message(ControllerRequest request) {
-    return ((Failed) ask(request)).message();
+  public String errorMessageOf(ControllerRequest request) {
+    return ((Failed) request(request)).message();
   }
 
   public void tickAt(long nanos) {
@@ -298,7 +305,7 @@ public final class ControllerFixture {
 
   public ControllerResponse register(RegisterBroker request) {
     int id = request.brokerId();
-    ControllerResponse response = ask(request);
+    ControllerResponse response = request(request);
     if (response instanceof BrokerRegistered registered) {
       epochs.put(id, registered.brokerEpoch());
     }
@@ -321,7 +328,17 @@ public final class ControllerFixture {
       int directory,
       UUID clusterId,
       List<PartitionId> lost) {
-    return BrokerFixtures.registration(id, new UUID(id, incarnation), new UUID(directory, 0), clusterId, "host" + id + ":1", /* livenessPort= */ 0, /* rack= */ "", /* maxMessageBytes= */ 1 << 20, clean, lost);
+    return BrokerFixtures.registration(
+        id,
+        new UUID(id, incarnation),
+        new UUID(directory, 0),
+        clusterId,
+        "host" + id + ":1",
+        /* livenessPort= */ 0,
+        /* rack= */ "",
+        /* maxMessageBytes= */ 1 << 20,
+        clean,
+        lost);
   }
 
   public void start(int id) {
@@ -329,56 +346,76 @@ public final class ControllerFixture {
   }
 
   /** Starts a new process of a broker whose logs have all acknowledged writes. */
-  public void restartCleanly(int id, int incarnation) { restart(id, incarnation, /* clean= */ true); }
+  public void restartCleanly(int id, int incarnation) {
+    restart(id, incarnation, /* clean= */ true);
+  }
 
   /** Starts a new process of a broker that may have lost unflushed writes. */
-  public void restartUncleanly(int id, int incarnation) { restart(id, incarnation, /* clean= */ false); }
+  public void restartUncleanly(int id, int incarnation) {
+    restart(id, incarnation, /* clean= */ false);
+  }
 
   public void restart(int id, int incarnation, boolean clean) {
     register(id, incarnation, clean);
-    beat(id);
+    heartbeat(id);
   }
 
   /** The logs of these partitions were removed from its directory meanwhile. */
-  public void restartWithout(int id, int incarnation, List<PartitionId> lost) {
+  public void restartWithoutLogs(int id, int incarnation, List<PartitionId> lost) {
     register(registration(id, incarnation, true, id, null, lost));
-    beat(id);
+    heartbeat(id);
   }
 
-  public long epoch(int id) {
+  public long brokerEpoch(int id) {
     return epochs.getOrDefault(id, -1L);
   }
 
-  public HeartbeatAnswered beat(int id) {
+  public HeartbeatAnswered heartbeat(int id) {
     return (HeartbeatAnswered)
-        ask(new Heartbeat(id, epoch(id), image.nextOffset(), /* wantShutdown= */ false, /* loaded= */ List.of(), ClockReading.NONE));
+        request(
+            new Heartbeat(
+                id,
+                brokerEpoch(id),
+                image.nextOffset(),
+                /* wantShutdown= */ false,
+                /* loaded= */ List.of(),
+                ClockReading.NONE));
   }
 
-  public HeartbeatAnswered leave(int id) {
+  public HeartbeatAnswered requestShutdown(int id) {
     return (HeartbeatAnswered)
-        ask(new Heartbeat(id, epoch(id), image.nextOffset(), /* wantShutdown= */ true, /* loaded= */ List.of(), ClockReading.NONE));
+        request(
+            new Heartbeat(
+                id,
+                brokerEpoch(id),
+                image.nextOffset(),
+                /* wantShutdown= */ true,
+                /* loaded= */ List.of(),
+                ClockReading.NONE));
   }
 
-  public void die(int id) {
-    ask(new BrokerDied(id, image.brokers().get(id).incarnation()));
+  public void reportCrash(int id) {
+    request(new BrokerDied(id, image.brokers().get(id).incarnation()));
   }
 
   /** Lets the sessions of the fenced brokers expire, which frees their IDs for new directories. */
   public void expireFencedBrokers() {
     for (int second = 0; second < 3; second++) {
-      image.brokers().values().stream().filter(it -> !it.fenced()).forEach(it -> beat(it.id()));
+      image.brokers().values().stream()
+          .filter(it -> !it.fenced())
+          .forEach(it -> heartbeat(it.id()));
       tickAt(now + SECOND);
     }
   }
 
-  public PartitionId create(String name, int replicationFactor, Map<String, String> configs) {
+  public PartitionId createTopic(String name, int replicationFactor, Map<String, String> configs) {
     TopicCreated created =
-        (TopicCreated) ask(new CreateTopic(topicId(), name, 1, replicationFactor, configs));
+        (TopicCreated) request(new CreateTopic(newTopicId(), name, 1, replicationFactor, configs));
     return new PartitionId(created.topicId(), 0);
   }
 
   /** Another one each time. */
-  public UUID topicId() {
+  public UUID newTopicId() {
     topics++;
     return new UUID(topics, topics);
   }
@@ -388,13 +425,20 @@ public final class ControllerFixture {
   }
 
   /** What the leader would propose now. */
-  public AlterPartition proposal(PartitionId partition, List<Integer> isr) {
+  public AlterPartition isrProposal(PartitionId partition, List<Integer> isr) {
     PartitionState state = state(partition);
-    return new AlterPartition(partition, state.leader(), epoch(state.leader()), state.leaderEpoch(), state.partitionEpoch(), isr.stream().map(id -> new IsrMember(id, epoch(id))).toList(), /* recovering= */ false);
+    return new AlterPartition(
+        partition,
+        state.leader(),
+        brokerEpoch(state.leader()),
+        state.leaderEpoch(),
+        state.partitionEpoch(),
+        isr.stream().map(id -> new IsrMember(id, brokerEpoch(id))).toList(),
+        /* recovering= */ false);
   }
 
-  public ErrorCode propose(PartitionId partition, List<Integer> isr) {
-    return error(proposal(partition, isr));
+  public ErrorCode proposeIsr(PartitionId partition, List<Integer> isr) {
+    return errorOf(isrProposal(partition, isr));
   }
 
   /** All running replicas catch up. */
@@ -405,10 +449,10 @@ public final class ControllerFixture {
             (id, state) -> {
               List<Integer> running =
                   state.replicas().stream()
-                      .filter(it -> image.brokers().get(it).eligible())
+                      .filter(it -> image.brokers().get(it).isEligible())
                       .toList();
               if (state.leader() >= 0 && !state.isr().containsAll(running)) {
-                assertEquals(ErrorCode.NONE, propose(id, running));
+                assertEquals(ErrorCode.NONE, proposeIsr(id, running));
               }
             });
   }

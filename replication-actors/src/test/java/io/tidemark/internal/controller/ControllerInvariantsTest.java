@@ -27,7 +27,10 @@ import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.Tag;
 import org.junit.jupiter.api.Assertions;
 
-/** Checks after each of many random steps that epochs never decrease, that the ISR and the ELR are well formed, and that their members have all committed records. */
+/**
+ * Checks after each of many random steps that epochs never decrease, that the ISR and the ELR are
+ * well formed, and that their members have all committed records.
+ */
 class ControllerInvariantsTest {
   private static final int BROKERS = 5;
   private static final int STEPS = 150;
@@ -64,7 +67,7 @@ class ControllerInvariantsTest {
             Map.of(
                 TopicConfig.MIN_INSYNC_REPLICAS, String.valueOf(1 + random.nextInt(3)),
                 TopicConfig.UNCLEAN_LEADER_ELECTION, String.valueOf(topic == 3));
-        partitions.add(controller.create("t" + topic, 1 + random.nextInt(4), configs));
+        partitions.add(controller.createTopic("t" + topic, 1 + random.nextInt(4), configs));
         logs.put(partitions.get(topic), new ReplicaLogOracle());
       }
     }
@@ -85,11 +88,11 @@ class ControllerInvariantsTest {
       switch (random.nextInt(12)) {
         case 0 -> restart(broker, true);
         case 1 -> restart(broker, false);
-        case 2 -> controller.die(broker);
-        case 3 -> controller.leave(broker);
+        case 2 -> controller.reportCrash(broker);
+        case 3 -> controller.requestShutdown(broker);
         case 4 -> controller.tickAt(controller.now + random.nextLong(2 * SECOND));
         case 5 -> activateAnother();
-        case 6, 7 -> controller.beat(broker);
+        case 6, 7 -> controller.heartbeat(broker);
         case 8 -> reassign(partitions.get(random.nextInt(partitions.size())));
         default -> propose(partitions.get(random.nextInt(partitions.size())));
       }
@@ -100,7 +103,7 @@ class ControllerInvariantsTest {
       ErrorCode error = controller.register(broker, incarnation, clean).error();
       assertThat(error).isIn(ErrorCode.NONE, ErrorCode.BROKER_NOT_AVAILABLE);
       if (error == ErrorCode.NONE && !clean) {
-        logs.values().forEach(log -> log.lostSome(broker));
+        logs.values().forEach(log -> log.loseRecords(broker));
       }
     }
 
@@ -113,7 +116,7 @@ class ControllerInvariantsTest {
       List<Integer> target = new ArrayList<>(List.of(1, 2, 3, 4, 5));
       Collections.shuffle(target, random);
       target = target.subList(0, 1 + random.nextInt(4));
-      controller.ask(
+      controller.request(
           new AlterPartitionReassignment(
               controller.image.topicsById().get(partition.topicId()).name(),
               partition.partition(),
@@ -127,8 +130,8 @@ class ControllerInvariantsTest {
       }
       List<Integer> isr = new ArrayList<>(state.replicas());
       isr.removeIf(id -> id != state.leader() && random.nextBoolean());
-      if (controller.propose(partition, isr) == ErrorCode.NONE) {
-        logs.get(partition).caughtUp(isr);
+      if (controller.proposeIsr(partition, isr) == ErrorCode.NONE) {
+        logs.get(partition).markCaughtUp(isr);
       }
     }
 
@@ -179,7 +182,7 @@ class ControllerInvariantsTest {
           state.leader() == PartitionState.NO_LEADER || state.isr().contains(state.leader()),
           "leader in ISR: " + state);
       boolean candidates =
-          state.isr().stream().anyMatch(id -> controller.image.brokers().get(id).eligible());
+          state.isr().stream().anyMatch(id -> controller.image.brokers().get(id).isEligible());
       assertFalse(
           candidates && state.leader() == PartitionState.NO_LEADER, "needlessly offline: " + state);
     }

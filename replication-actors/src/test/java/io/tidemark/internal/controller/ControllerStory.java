@@ -22,7 +22,7 @@ public final class ControllerStory implements Story {
   public ControllerStory(List<Integer> brokers) {
     brokers.forEach(controller::start);
     partition =
-        controller.create(
+        controller.createTopic(
             "orders", brokers.size(), Map.of(TopicConfig.UNCLEAN_LEADER_ELECTION, "true"));
   }
 
@@ -39,13 +39,13 @@ public final class ControllerStory implements Story {
     switch (command.verb()) {
       case "controller" -> {}
       case "start" -> command.numbers().forEach(controller::start);
-      case "die" -> command.numbers().forEach(controller::die);
+      case "die" -> command.numbers().forEach(controller::reportCrash);
       case "restart" -> restart(command.numbers(), !command.line().contains("unclean"));
-      case "log" -> controller.logEnds(command.number(0), command.number(1), command.number(2));
+      case "log" -> controller.setLogEnd(command.number(0), command.number(1), command.number(2));
       case "tick" -> controller.tick();
       case "reassign" ->
-          controller.ask(new AlterPartitionReassignment("orders", 0, command.numbers()));
-      case "isr" -> controller.propose(partition, command.numbers());
+          controller.request(new AlterPartitionReassignment("orders", 0, command.numbers()));
+      case "isr" -> controller.proposeIsr(partition, command.numbers());
       default -> throw command.unknown();
     }
   }
@@ -53,7 +53,7 @@ public final class ControllerStory implements Story {
   private void restart(List<Integer> brokers, boolean clean) {
     incarnation++;
     brokers.forEach(id -> controller.register(id, incarnation, clean));
-    brokers.forEach(controller::beat);
+    brokers.forEach(controller::heartbeat);
   }
 
   private static void show(MetadataRecord record, Consumer<String> trace) {

@@ -13,31 +13,34 @@ import java.util.Set;
 final class ReplicaLogOracle {
   private static final long LOST = -1;
 
-  private final Map<Integer, Long> ends = new HashMap<>();
+  private final Map<Integer, Long> endOffsets = new HashMap<>();
   private long trueHighWatermark;
 
   /** The leader commits a record, if its ISR is large enough; every member has it then. */
   void commit(PartitionState state, int minIsr) {
     if (state.leader() != PartitionState.NO_LEADER && state.isr().size() >= minIsr) {
       trueHighWatermark++;
-      caughtUp(state.isr());
+      markCaughtUp(state.isr());
     }
   }
 
-  void caughtUp(List<Integer> members) {
-    members.forEach(id -> ends.put(id, trueHighWatermark));
+  void markCaughtUp(List<Integer> members) {
+    members.forEach(id -> endOffsets.put(id, trueHighWatermark));
   }
 
-  void lostSome(int broker) {
-    ends.put(broker, LOST);
+  void loseRecords(int broker) {
+    endOffsets.put(broker, LOST);
   }
 
-  /** Checks that the members of the ISR and the ELR have all committed records. An unclean election starts another history. */
+  /**
+   * Checks that the members of the ISR and the ELR have all committed records. An unclean election
+   * starts another history.
+   */
   void check(PartitionState state) {
     boolean leads = state.leader() != PartitionState.NO_LEADER;
     if (leads && state.recovering() && end(state.leader()) < trueHighWatermark) {
       trueHighWatermark++;
-      caughtUp(List.of(state.leader()));
+      markCaughtUp(List.of(state.leader()));
     }
     Set<Integer> complete = new HashSet<>(state.isr());
     complete.addAll(state.elr());
@@ -49,6 +52,6 @@ final class ReplicaLogOracle {
   }
 
   private long end(int broker) {
-    return ends.getOrDefault(broker, 0L);
+    return endOffsets.getOrDefault(broker, 0L);
   }
 }

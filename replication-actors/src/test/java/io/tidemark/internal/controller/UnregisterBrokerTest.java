@@ -15,7 +15,7 @@ class UnregisterBrokerTest {
   private final UnregisterBroker request = new UnregisterBroker(2);
 
   private void stopForLong() {
-    cluster.die(2);
+    cluster.reportCrash(2);
     cluster.now += 600 * ControllerFixture.SECOND;
   }
 
@@ -23,26 +23,26 @@ class UnregisterBrokerTest {
   void a_stopped_broker_can_be_unregistered_and_may_register_again() {
     stopForLong();
 
-    assertEquals(ErrorCode.NONE, cluster.error(request));
-    assertEquals(ErrorCode.NONE, cluster.error(request));
+    assertEquals(ErrorCode.NONE, cluster.errorOf(request));
+    assertEquals(ErrorCode.NONE, cluster.errorOf(request));
     assertEquals(Set.of(1), cluster.image.brokers().keySet());
 
     cluster.restartCleanly(2, /* incarnation= */ 2);
-    assertTrue(cluster.image.brokers().get(2).eligible());
+    assertTrue(cluster.image.brokers().get(2).isEligible());
   }
 
   @Test
   void a_broker_cannot_be_unregistered_before_its_session_has_expired() {
-    assertThat(cluster.message(request)).contains("may still run");
-    cluster.die(2);
-    assertThat(cluster.message(request)).contains("may still run");
+    assertThat(cluster.errorMessageOf(request)).contains("may still run");
+    cluster.reportCrash(2);
+    assertThat(cluster.errorMessageOf(request)).contains("may still run");
   }
 
   @Test
   void a_broker_with_replicas_cannot_be_unregistered() {
-    cluster.create("orders", 2, Map.of());
+    cluster.createTopic("orders", 2, Map.of());
     stopForLong();
 
-    assertThat(cluster.message(request)).contains("partition 0 of topic 'orders'");
+    assertThat(cluster.errorMessageOf(request)).contains("partition 0 of topic 'orders'");
   }
 }

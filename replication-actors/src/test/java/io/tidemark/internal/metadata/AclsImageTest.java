@@ -35,7 +35,7 @@ class AclsImageTest {
   }
 
   private boolean may(RequiredPermission access) {
-    return changes.image().acls().allow(ALICE, HOST, access);
+    return changes.image().acls().allows(ALICE, HOST, access);
   }
 
   @Test
@@ -43,9 +43,9 @@ class AclsImageTest {
     AclsImage wildcard = AclsImage.NONE.plus(Acl.allow(ALICE, ALL, TOPIC, "*"));
     for (String topic : List.of(TopicName.LOCKS, TopicName.JOBS)) {
       RequiredPermission write = RequiredPermission.topic(Acl.Operation.WRITE, topic);
-      assertFalse(wildcard.allow(ALICE, "10.0.0.1", write));
+      assertFalse(wildcard.allows(ALICE, "10.0.0.1", write));
       assertTrue(
-          wildcard.plus(Acl.allow(ALICE, ALL, TOPIC, topic)).allow(ALICE, "10.0.0.1", write));
+          wildcard.plus(Acl.allow(ALICE, ALL, TOPIC, topic)).allows(ALICE, "10.0.0.1", write));
     }
   }
 
@@ -92,7 +92,8 @@ class AclsImageTest {
     create(READS, READS);
     create(READS);
     assertEquals(
-        changes.image(), MetadataSnapshotCodec.load(MetadataSnapshotCodec.of(changes.image()), 1));
+        changes.image(),
+        MetadataSnapshotCodec.load(MetadataSnapshotCodec.encode(changes.image()), 1));
 
     AclChanges.alter(new AlterAcls(List.of(), List.of(READS, READS)), changes);
 
@@ -128,8 +129,8 @@ class AclsImageTest {
       AclsImage rules =
           AclsImage.NONE.plus(READS).plus(Acl.deny(ALICE, READ, TOPIC, "orders").from(address));
 
-      assertFalse(rules.allow(ALICE, "fd00:0:0:0:0:0:0:a", read));
-      assertTrue(rules.allow(ALICE, "fd00:0:0:0:0:0:0:b", read));
+      assertFalse(rules.allows(ALICE, "fd00:0:0:0:0:0:0:a", read));
+      assertTrue(rules.allows(ALICE, "fd00:0:0:0:0:0:0:b", read));
     }
   }
 }

@@ -33,16 +33,23 @@ class AdministrationTest {
   private final PartitionId orders = new PartitionId(creation.topicId(), 0);
 
   private CreateTopic assigned(String name, List<Integer> replicas, boolean validateOnly) {
-    return new CreateTopic(cluster.topicId(), name, /* partitions= */ 1, replicas.size(), Map.of(), List.of(replicas), validateOnly);
+    return new CreateTopic(
+        cluster.newTopicId(),
+        name,
+        /* partitions= */ 1,
+        replicas.size(),
+        Map.of(),
+        List.of(replicas),
+        validateOnly);
   }
 
   private void succeeds(ControllerRequest request) {
-    assertEquals(ErrorCode.NONE, cluster.error(request));
+    assertEquals(ErrorCode.NONE, cluster.errorOf(request));
   }
 
   private void changesNothing(ErrorCode expected, ControllerRequest request) {
     MetadataImage before = cluster.image;
-    assertEquals(expected, cluster.error(request));
+    assertEquals(expected, cluster.errorOf(request));
     assertSame(before, cluster.image);
   }
 
@@ -61,7 +68,7 @@ class AdministrationTest {
 
   @Test
   void an_assignment_with_duplicate_unknown_or_only_fenced_brokers_is_rejected() {
-    cluster.die(3);
+    cluster.reportCrash(3);
     for (List<Integer> wrong : List.of(List.of(1, 1), List.of(1, 9), List.of(3))) {
       changesNothing(ErrorCode.INVALID_REPLICA_ASSIGNMENT, assigned("other", wrong, false));
     }
@@ -80,18 +87,18 @@ class AdministrationTest {
     succeeds(deletion);
     assertEquals(List.of(), cluster.image.partitionsOn(1));
     changesNothing(ErrorCode.INVALID_REQUEST, creation);
-    cluster.create("orders", 3, Map.of());
+    cluster.createTopic("orders", 3, Map.of());
     changesNothing(ErrorCode.NONE, deletion);
     assertEquals(
         cluster.image,
         MetadataSnapshotCodec.load(
-            MetadataSnapshotCodec.of(cluster.image), cluster.image.nextOffset()));
+            MetadataSnapshotCodec.encode(cluster.image), cluster.image.nextOffset()));
   }
 
   @Test
   void a_topic_without_a_leader_can_be_deleted() {
-    cluster.die(1);
-    cluster.die(2);
+    cluster.reportCrash(1);
+    cluster.reportCrash(2);
     succeeds(new DeleteTopic("orders", orders.topicId()));
     cluster.tick();
     assertNull(cluster.state(orders));
@@ -108,7 +115,7 @@ class AdministrationTest {
 
   @Test
   void the_group_offsets_topic_cannot_be_deleted() {
-    UUID id = cluster.topicId();
+    UUID id = cluster.newTopicId();
     succeeds(new CreateInternalTopic(TopicName.GROUPS, id, 1, 3));
     changesNothing(ErrorCode.INVALID_TOPIC_EXCEPTION, new DeleteTopic(TopicName.GROUPS, id));
   }
@@ -134,7 +141,7 @@ class AdministrationTest {
 
   @Test
   void lowering_min_isr_to_the_isr_size_clears_the_elr() {
-    cluster.die(2);
+    cluster.reportCrash(2);
     assertEquals(List.of(2), cluster.state(orders).elr());
     succeeds(set("min-insync-replicas", "1"));
     assertEquals(List.of(), cluster.state(orders).elr());
@@ -143,7 +150,7 @@ class AdministrationTest {
   @Test
   void an_isr_shrink_proposed_before_min_isr_was_raised_is_rejected() {
     succeeds(set("min-insync-replicas", "1"));
-    AlterPartition shrink = cluster.proposal(orders, List.of(1));
+    AlterPartition shrink = cluster.isrProposal(orders, List.of(1));
     succeeds(set("min-insync-replicas", "2"));
     changesNothing(ErrorCode.INVALID_UPDATE_VERSION, shrink);
   }
@@ -153,7 +160,7 @@ class AdministrationTest {
     ElectLeader election = new ElectLeader("orders", 0, false);
     cluster.restartCleanly(1, /* incarnation= */ 2);
     changesNothing(ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE, election);
-    cluster.propose(orders, List.of(1, 2));
+    cluster.proposeIsr(orders, List.of(1, 2));
     succeeds(election);
     assertEquals(1, cluster.state(orders).leader());
   }
@@ -161,33 +168,33 @@ class AdministrationTest {
   @Test
   void a_requested_unclean_election_picks_the_longest_log_and_does_not_apply_to_later_outages() {
     ElectLeader election = new ElectLeader("orders", 0, true);
-    cluster.die(1);
-    cluster.die(2);
+    cluster.reportCrash(1);
+    cluster.reportCrash(2);
     changesNothing(ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE, election);
-    cluster.restartWithout(1, /* incarnation= */ 2, List.of(orders));
+    cluster.restartWithoutLogs(1, /* incarnation= */ 2, List.of(orders));
     cluster.restartUncleanly(2, /* incarnation= */ 2);
-    cluster.logEnds(1, /* lastEpoch= */ 0, /* endOffset= */ 5);
-    cluster.logEnds(2, /* lastEpoch= */ 0, /* endOffset= */ 9);
+    cluster.setLogEnd(1, /* lastEpoch= */ 0, /* endOffset= */ 5);
+    cluster.setLogEnd(2, /* lastEpoch= */ 0, /* endOffset= */ 9);
     changesNothing(ErrorCode.LEADER_NOT_AVAILABLE, election);
     cluster.tick();
     succeeds(election);
     assertEquals(2, cluster.state(orders).leader());
 
-    cluster.restartWithout(2, /* incarnation= */ 3, List.of(orders));
+    cluster.restartWithoutLogs(2, /* incarnation= */ 3, List.of(orders));
     cluster.tick();
     assertEquals(PartitionState.NO_LEADER, cluster.state(orders).leader());
   }
 
   @Test
   void a_drain_is_rejected_unless_all_replicas_can_move_and_then_empties_the_broker() {
-    PartitionId wide = cluster.create("wide", 3, Map.of());
+    PartitionId wide = cluster.createTopic("wide", 3, Map.of());
     changesNothing(ErrorCode.INVALID_REPLICA_ASSIGNMENT, new DrainBroker(1));
     cluster.start(4);
     succeeds(new DrainBroker(1));
     changesNothing(ErrorCode.NONE, new DrainBroker(1));
     cluster.heal();
     for (PartitionId partition : List.of(orders, wide)) {
-      cluster.propose(partition, cluster.state(partition).replicas());
+      cluster.proposeIsr(partition, cluster.state(partition).replicas());
     }
     assertEquals(List.of(), cluster.image.partitionsOn(1));
   }
@@ -197,7 +204,14 @@ class AdministrationTest {
     succeeds(set("remote.storage.enable", "true"));
     succeeds(set("remote.storage.enable", "false"));
     succeeds(set("remote.storage.enable", "true"));
-    cluster.decide(BackupChanges.report(new BackupStatus(/* sinceMs= */ 1, /* lastCompleteMs= */ 0, /* overdueMs= */ 0, /* holdMs= */ 0, /* problem= */ "")));
+    cluster.decide(
+        BackupChanges.recordStatus(
+            new BackupStatus(
+                /* sinceMs= */ 1,
+                /* lastCompleteMs= */ 0,
+                /* overdueMs= */ 0,
+                /* holdMs= */ 0,
+                /* problem= */ "")));
 
     changesNothing(ErrorCode.INVALID_CONFIG, set("remote.storage.enable", "false"));
     changesNothing(
@@ -205,8 +219,8 @@ class AdministrationTest {
         new AlterTopicConfigs("orders", Map.of(), List.of("remote.storage.enable"), false));
     succeeds(set("local.retention.bytes", "-1"));
 
-    cluster.decide(BackupChanges.writer(it -> it.advancedTo(1)));
-    cluster.decide(BackupChanges.report(BackupStatus.OFF));
+    cluster.decide(BackupChanges.updateStoreOwnership(it -> it.advancedTo(1)));
+    cluster.decide(BackupChanges.recordStatus(BackupStatus.OFF));
     changesNothing(ErrorCode.INVALID_CONFIG, set("remote.storage.enable", "false"));
   }
 }

@@ -18,7 +18,19 @@ public final class BrokerFixtures {
 
   /** Returns a broker that is not shutting down, and whose broker epoch equals its ID. */
   public static RegisteredBroker brokerInRack(int id, String rack, boolean fenced) {
-    return broker(id, /* epoch= */ id, new UUID(id, 1), new UUID(id, 0), "h:1", NO_PORT, rack, MAX_MESSAGE_BYTES, fenced, /* shuttingDown= */ false, /* interrupted= */ false, /* expired= */ false);
+    return broker(
+        id,
+        /* epoch= */ id,
+        new UUID(id, 1),
+        new UUID(id, 0),
+        "h:1",
+        NO_PORT,
+        rack,
+        MAX_MESSAGE_BYTES,
+        fenced,
+        /* shuttingDown= */ false,
+        /* interrupted= */ false,
+        /* expired= */ false);
   }
 
   public static RegisteredBroker broker(
@@ -34,12 +46,39 @@ public final class BrokerFixtures {
       boolean shuttingDown,
       boolean interrupted,
       boolean expired) {
-    return new RegisteredBroker(id, epoch, incarnation, directoryId, address, livenessPort, rack, maxMessageBytes, fenced, shuttingDown, interrupted, expired, /* kafkaAddress= */ "", /* clientPort= */ 0, /* revoked= */ false, /* expiredWhileFenced= */ false);
+    return new RegisteredBroker(
+        id,
+        epoch,
+        incarnation,
+        directoryId,
+        address,
+        livenessPort,
+        rack,
+        maxMessageBytes,
+        fenced,
+        shuttingDown,
+        interrupted,
+        expired,
+        /* kafkaAddress= */ "",
+        /* clientPort= */ 0,
+        /* revoked= */ false,
+        /* expiredWhileFenced= */ false);
   }
 
   /** Returns the request of a broker that has lost no data, and knows no cluster ID yet. */
-  public static RegisterBroker registration(int id, UUID incarnation, UUID directoryId, String address) {
-    return registration(id, incarnation, directoryId, /* clusterId= */ null, address, NO_PORT, NO_RACK, MAX_MESSAGE_BYTES, /* clean= */ true, /* lost= */ List.of());
+  public static RegisterBroker registration(
+      int id, UUID incarnation, UUID directoryId, String address) {
+    return registration(
+        id,
+        incarnation,
+        directoryId,
+        /* clusterId= */ null,
+        address,
+        NO_PORT,
+        NO_RACK,
+        MAX_MESSAGE_BYTES,
+        /* clean= */ true,
+        /* lost= */ List.of());
   }
 
   public static RegisterBroker registration(
@@ -53,15 +92,35 @@ public final class BrokerFixtures {
       int maxMessageBytes,
       boolean clean,
       List<PartitionId> lost) {
-    return new RegisterBroker(id, incarnation, directoryId, clusterId, address, livenessPort, rack, maxMessageBytes, clean, lost, /* kafkaAddress= */ "", /* clientPort= */ 0, /* withoutStorage= */ false, /* metadataOffset= */ Long.MAX_VALUE, BuildVersion.CURRENT.version(), BuildVersion.CURRENT.minLevel(), BuildVersion.CURRENT.maxLevel(), RestoreOrder.NONE);
+    return new RegisterBroker(
+        id,
+        incarnation,
+        directoryId,
+        clusterId,
+        address,
+        livenessPort,
+        rack,
+        maxMessageBytes,
+        clean,
+        lost,
+        /* kafkaAddress= */ "",
+        /* clientPort= */ 0,
+        /* withoutStorage= */ false,
+        /* metadataOffset= */ Long.MAX_VALUE,
+        BuildVersion.CURRENT.version(),
+        BuildVersion.CURRENT.minLevel(),
+        BuildVersion.CURRENT.maxLevel(),
+        RestoreOrder.NONE);
   }
 
   /** Returns the metadata record that registers a broker without a rack. */
-  public static BrokerRegistered registered(int id, UUID incarnation, UUID directoryId, String address) {
-    return registered(id, incarnation, directoryId, address, NO_PORT, NO_RACK, MAX_MESSAGE_BYTES);
+  public static BrokerRegistered registrationRecord(
+      int id, UUID incarnation, UUID directoryId, String address) {
+    return registrationRecord(
+        id, incarnation, directoryId, address, NO_PORT, NO_RACK, MAX_MESSAGE_BYTES);
   }
 
-  public static BrokerRegistered registered(
+  public static BrokerRegistered registrationRecord(
       int id,
       UUID incarnation,
       UUID directoryId,
@@ -69,23 +128,54 @@ public final class BrokerFixtures {
       int livenessPort,
       String rack,
       int maxMessageBytes) {
-    return new BrokerRegistered(id, incarnation, directoryId, address, livenessPort, rack, maxMessageBytes, /* kafkaAddress= */ "", /* clientPort= */ 0, /* version= */ "", /* minLevel= */ 0, /* maxLevel= */ 0);
+    return new BrokerRegistered(
+        id,
+        incarnation,
+        directoryId,
+        address,
+        livenessPort,
+        rack,
+        maxMessageBytes,
+        /* kafkaAddress= */ "",
+        /* clientPort= */ 0,
+        /* version= */ "",
+        /* minLevel= */ 0,
+        /* maxLevel= */ 0);
   }
 
-  public static RegisterBroker withoutStorage(RegisterBroker r) {
-    return changed(r, true, r.build(), r.restore());
+  public static RegisterBroker withoutStorage(RegisterBroker registration) {
+    return copyWith(registration, true, registration.buildVersion(), registration.restore());
   }
 
-  public static RegisterBroker running(BuildVersion build, RegisterBroker r) {
-    return changed(r, r.withoutStorage(), build, r.restore());
+  public static RegisterBroker withBuild(BuildVersion build, RegisterBroker registration) {
+    return copyWith(registration, registration.withoutStorage(), build, registration.restore());
   }
 
-  public static RegisterBroker ordering(RestoreOrder order, RegisterBroker r) {
-    return changed(r, r.withoutStorage(), r.build(), order);
+  public static RegisterBroker withRestoreOrder(RestoreOrder order, RegisterBroker registration) {
+    return copyWith(
+        registration, registration.withoutStorage(), registration.buildVersion(), order);
   }
 
-  private static RegisterBroker changed(
-      RegisterBroker r, boolean withoutStorage, BuildVersion build, RestoreOrder order) {
-    return new RegisterBroker(r.brokerId(), r.incarnation(), r.directoryId(), r.clusterId(), r.address(), r.livenessPort(), r.rack(), r.maxMessageBytes(), r.clean(), r.lost(), /* kafkaAddress= */ "", /* clientPort= */ 0, withoutStorage, r.metadataOffset(), build.version(), build.minLevel(), build.maxLevel(), order);
+  private static RegisterBroker copyWith(
+      RegisterBroker registration, boolean withoutStorage, BuildVersion build, RestoreOrder order) {
+    return new RegisterBroker(
+        registration.brokerId(),
+        registration.incarnation(),
+        registration.directoryId(),
+        registration.clusterId(),
+        registration.address(),
+        registration.livenessPort(),
+        registration.rack(),
+        registration.maxMessageBytes(),
+        registration.clean(),
+        registration.lost(),
+        /* kafkaAddress= */ "",
+        /* clientPort= */ 0,
+        withoutStorage,
+        registration.metadataOffset(),
+        build.version(),
+        build.minLevel(),
+        build.maxLevel(),
+        order);
   }
 }

@@ -32,22 +32,24 @@ class MetadataImageTest {
     assertEquals(true, image.brokers().get(1).fenced());
     assertEquals("", image.brokers().get(1).rack());
     MetadataImage unfenced = image.apply(2, new BrokerUnfenced(1, 1));
-    assertEquals(true, unfenced.brokers().get(1).eligible());
+    assertEquals(true, unfenced.brokers().get(1).isEligible());
     assertEquals(
-        false, unfenced.apply(3, new BrokerShuttingDown(1, 1)).brokers().get(1).eligible());
+        false, unfenced.apply(3, new BrokerShuttingDown(1, 1)).brokers().get(1).isEligible());
     assertEquals(true, image.brokers().get(1).fenced(), "an image never changes");
   }
 
   @Test
   void a_record_at_a_wrong_offset_or_that_contradicts_the_image_is_rejected() {
     MetadataImage image = fold(registered(1, 100), new TopicCreated("t", TOPIC, Map.of()));
-    refused(image, 1, new LeaderStarted(1, 1));
-    refused(image, 3, new LeaderStarted(1, 1));
-    refused(image, 2, new BrokerFenced(/* brokerId= */ 1, /* brokerEpoch= */ 5, /* expired= */ false));
-    refused(image, 2, new BrokerFenced(/* brokerId= */ 2, /* brokerEpoch= */ 0, /* expired= */ false));
-    refused(image, 2, new TopicCreated("t", new UUID(8, 8), Map.of()));
-    refused(image, 2, new TopicCreated("u", TOPIC, Map.of()));
-    refused(image, 2, new PartitionChanged(new PartitionId(new UUID(8, 8), 0), on(1)));
+    assertRejected(image, 1, new LeaderStarted(1, 1));
+    assertRejected(image, 3, new LeaderStarted(1, 1));
+    assertRejected(
+        image, 2, new BrokerFenced(/* brokerId= */ 1, /* brokerEpoch= */ 5, /* expired= */ false));
+    assertRejected(
+        image, 2, new BrokerFenced(/* brokerId= */ 2, /* brokerEpoch= */ 0, /* expired= */ false));
+    assertRejected(image, 2, new TopicCreated("t", new UUID(8, 8), Map.of()));
+    assertRejected(image, 2, new TopicCreated("u", TOPIC, Map.of()));
+    assertRejected(image, 2, new PartitionChanged(new PartitionId(new UUID(8, 8), 0), on(1)));
   }
 
   @Test
@@ -83,7 +85,7 @@ class MetadataImageTest {
     assertEquals(3, fold(log).nextOffset());
   }
 
-  private static void refused(MetadataImage image, long offset, MetadataRecord record) {
+  private static void assertRejected(MetadataImage image, long offset, MetadataRecord record) {
     assertThrows(IllegalArgumentException.class, () -> image.apply(offset, record));
   }
 
@@ -96,7 +98,14 @@ class MetadataImageTest {
   }
 
   private static BrokerRegistered registered(int id, int maxMessageBytes) {
-    return BrokerFixtures.registered(id, new UUID(id, 1), new UUID(id, 0), "host:1", /* livenessPort= */ 0, /* rack= */ null, maxMessageBytes);
+    return BrokerFixtures.registrationRecord(
+        id,
+        new UUID(id, 1),
+        new UUID(id, 0),
+        "host:1",
+        /* livenessPort= */ 0,
+        /* rack= */ null,
+        maxMessageBytes);
   }
 
   private static PartitionState on(Integer... replicas) {

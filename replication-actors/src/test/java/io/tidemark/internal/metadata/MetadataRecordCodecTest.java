@@ -49,13 +49,39 @@ class MetadataRecordCodecTest {
   private static final List<MetadataRecord> ONE_OF_EACH =
       List.of(
           new LeaderStarted(3, 7),
-          BrokerFixtures.registered(/* id= */ 1, ID, new UUID(1, 2), "host:25520", /* livenessPort= */ 7001, "rack-a", /* maxMessageBytes= */ 2 << 20),
-          new BrokerFenced(/* brokerId= */ 1, /* brokerEpoch= */ Long.MAX_VALUE, /* expired= */ true),
+          BrokerFixtures.registrationRecord(
+              /* id= */ 1,
+              ID,
+              new UUID(1, 2),
+              "host:25520",
+              /* livenessPort= */ 7001,
+              "rack-a",
+              /* maxMessageBytes= */ 2 << 20),
+          new BrokerFenced(
+              /* brokerId= */ 1, /* brokerEpoch= */ Long.MAX_VALUE, /* expired= */ true),
           new BrokerUnfenced(1, 0),
           new BrokerShuttingDown(2, 1L << 40),
           new MetadataRecord.BrokerUnregistered(2, 5),
           new ClusterNamed(new UUID(6, 7)),
-          new BrokerSnapshot(/* brokerId= */ 1, /* brokerEpoch= */ 9, ID, new UUID(1, 2), "host:25520", /* livenessPort= */ 7001, "rack-a", /* maxMessageBytes= */ 2 << 20, /* fenced= */ true, /* shuttingDown= */ false, /* interrupted= */ true, /* expired= */ true, "k:9092", /* clientPort= */ 7002, /* revoked= */ true, "1.2.3", /* minLevel= */ 1, /* maxLevel= */ 2),
+          new BrokerSnapshot(
+              /* brokerId= */ 1,
+              /* brokerEpoch= */ 9,
+              ID,
+              new UUID(1, 2),
+              "host:25520",
+              /* livenessPort= */ 7001,
+              "rack-a",
+              /* maxMessageBytes= */ 2 << 20,
+              /* fenced= */ true,
+              /* shuttingDown= */ false,
+              /* interrupted= */ true,
+              /* expired= */ true,
+              "k:9092",
+              /* clientPort= */ 7002,
+              /* revoked= */ true,
+              "1.2.3",
+              /* minLevel= */ 1,
+              /* maxLevel= */ 2),
           new MetadataRecord.FeatureLevelSet(FeatureLevel.of(1)),
           new MetadataRecord.LeaseRevoked(2, 9),
           new MetadataRecord.SessionExpired(2, 9),
@@ -64,7 +90,17 @@ class MetadataRecordCodecTest {
           new TopicCreated("orders", ID, Map.of("min-insync-replicas", "2")),
           new PartitionChanged(
               new PartitionId(ID, 5),
-              new PartitionState(List.of(1, 2, 3), List.of(1), List.of(3), /* leader= */ 1, /* leaderEpoch= */ 4, /* partitionEpoch= */ 9, /* recovering= */ true, List.of(2), List.of(3), List.of(2))),
+              new PartitionState(
+                  List.of(1, 2, 3),
+                  List.of(1),
+                  List.of(3),
+                  /* leader= */ 1,
+                  /* leaderEpoch= */ 4,
+                  /* partitionEpoch= */ 9,
+                  /* recovering= */ true,
+                  List.of(2),
+                  List.of(3),
+                  List.of(2))),
           new MetadataRecord.TopicConfigured(ID, Map.of("retention-time", "1 h")),
           new MetadataRecord.TopicDeleted(ID),
           new MetadataRecord.NodeChanged(
@@ -76,9 +112,15 @@ class MetadataRecordCodecTest {
           new MetadataRecord.QuorumRecovered(3),
           new MetadataRecord.RecognizedClusterChanged(
               new RecognizedCluster(2, List.of(-5L, 6L), List.of(7L), true)),
-          new MetadataRecord.BackupsChanged(new BackupStatus(/* sinceMs= */ 1, /* lastCompleteMs= */ 2, /* overdueMs= */ 3, /* holdMs= */ 4, "away")),
+          new MetadataRecord.BackupsChanged(
+              new BackupStatus(
+                  /* sinceMs= */ 1,
+                  /* lastCompleteMs= */ 2,
+                  /* overdueMs= */ 3,
+                  /* holdMs= */ 4,
+                  "away")),
           new MetadataRecord.StoreWriterChanged(
-              StoreOwnership.NONE.admitting(List.of(7L), List.of(8), "staging:2551")),
+              StoreOwnership.NONE.withWriters(List.of(7L), List.of(8), "staging:2551")),
           new MetadataRecord.RestoreOrdered(1, RestoreOrder.NONE),
           new MetadataRecord.OriginChanged(RestoreOrigin.NONE),
           new MetadataRecord.RestoreChanged(RestoreState.NONE),
@@ -86,7 +128,8 @@ class MetadataRecordCodecTest {
               "__machines.cart",
               new StateMachineHosts(
                   1,
-                  new DeclaredRetention(/* version= */ 2, /* eventsMs= */ 3, /* idempotencyMs= */ 4),
+                  new DeclaredRetention(
+                      /* version= */ 2, /* eventsMs= */ 3, /* idempotencyMs= */ 4),
                   List.of(new StateMachineHosts.Host(5, new UUID(6, 7), DeclaredRetention.NONE)))),
           new MetadataRecord.TopicRestored(ID, true),
           new NoOperation(),
@@ -112,11 +155,16 @@ class MetadataRecordCodecTest {
   @Test
   void changes_to_the_maximum_number_of_partitions_fit_one_batch_of_two_mebibytes() {
     PartitionState large =
-        partitionOn(1_001, 1_002, 1_003).isr(List.of(1_001, 1_002)).leader(1_001).leaderEpoch(70_000).partitionEpoch(70_000).build();
+        partitionOn(1_001, 1_002, 1_003)
+            .isr(List.of(1_001, 1_002))
+            .leader(1_001)
+            .leaderEpoch(70_000)
+            .partitionEpoch(70_000)
+            .build();
     int size =
         MetadataRecordCodec.encode(new PartitionChanged(new PartitionId(ID, 999), large)).length;
     int overheadOfARecord = 16;
-    assertThat(NewPartitions.MAX_PARTITIONS_IN_ALL * (size + overheadOfARecord))
+    assertThat(NewPartitions.MAX_PARTITIONS_PER_CLUSTER * (size + overheadOfARecord))
         .as("size " + size)
         .isLessThan(2 << 20);
   }
@@ -125,22 +173,23 @@ class MetadataRecordCodecTest {
   void a_newer_version_is_rejected_with_an_error_that_names_it() {
     byte[] bytes = MetadataRecordCodec.encode(new ProducerIdsGiven(1));
     bytes[0] = 2;
-    assertThat(refusal(bytes)).contains("version 2, but this release reads versions up to 1");
+    assertThat(rejectionOf(bytes)).contains("version 2, but this release reads versions up to 1");
   }
 
   @Test
   void bytes_that_are_not_a_record_are_rejected() {
     byte[] whole = MetadataRecordCodec.encode(ONE_OF_EACH.get(1));
-    assertThat(refusal(new byte[0])).contains("empty");
+    assertThat(rejectionOf(new byte[0])).contains("empty");
     for (int length = 1; length < whole.length; length++) {
-      assertThat(refusal(Arrays.copyOf(whole, length))).contains("not a metadata record");
+      assertThat(rejectionOf(Arrays.copyOf(whole, length))).contains("not a metadata record");
     }
-    assertThat(refusal(Arrays.copyOf(whole, whole.length + 1))).contains("not a metadata record");
+    assertThat(rejectionOf(Arrays.copyOf(whole, whole.length + 1)))
+        .contains("not a metadata record");
     byte cborNull = (byte) 0xf6;
-    assertThat(refusal(new byte[] {1, cborNull})).contains("not a metadata record");
+    assertThat(rejectionOf(new byte[] {1, cborNull})).contains("not a metadata record");
   }
 
-  private static String refusal(byte[] bytes) {
+  private static String rejectionOf(byte[] bytes) {
     return assertThrows(IllegalArgumentException.class, () -> MetadataRecordCodec.decode(bytes))
         .getMessage();
   }

@@ -18,16 +18,16 @@ class MetadataSnapshotCodecTest {
 
   private MetadataImage loaded() {
     return MetadataSnapshotCodec.load(
-        MetadataSnapshotCodec.of(controller.image), controller.image.nextOffset());
+        MetadataSnapshotCodec.encode(controller.image), controller.image.nextOffset());
   }
 
   @Test
   void a_metadata_image_survives_a_snapshot_round_trip() {
-    controller.create("orders", 3, Map.of(TopicConfig.MIN_INSYNC_REPLICAS, "1"));
-    controller.create("payments", 2, Map.of());
-    controller.ask(new InitProducerId());
-    controller.die(2);
-    controller.leave(3);
+    controller.createTopic("orders", 3, Map.of(TopicConfig.MIN_INSYNC_REPLICAS, "1"));
+    controller.createTopic("payments", 2, Map.of());
+    controller.request(new InitProducerId());
+    controller.reportCrash(2);
+    controller.requestShutdown(3);
 
     assertEquals(controller.image, loaded());
   }
@@ -36,24 +36,24 @@ class MetadataSnapshotCodecTest {
   void an_empty_metadata_image_survives_a_snapshot_round_trip() {
     MetadataImage empty = MetadataImage.EMPTY;
 
-    assertEquals(empty, MetadataSnapshotCodec.load(MetadataSnapshotCodec.of(empty), 0));
+    assertEquals(empty, MetadataSnapshotCodec.load(MetadataSnapshotCodec.encode(empty), 0));
   }
 
   @Test
   void a_controller_started_from_a_snapshot_removes_a_crashed_leader_from_the_isr() {
-    PartitionId partition = controller.create("orders", 3, Map.of());
+    PartitionId partition = controller.createTopic("orders", 3, Map.of());
     MetadataImage image = loaded();
 
     controller.image = image;
     controller.send(new ControllerInput.Activated(2, image, image.nextOffset()));
-    controller.die(controller.state(partition).leader());
+    controller.reportCrash(controller.state(partition).leader());
 
     assertEquals(2, controller.state(partition).isr().size());
   }
 
   @Test
   void a_damaged_snapshot_is_rejected() {
-    ByteBuffer content = MetadataSnapshotCodec.of(controller.image);
+    ByteBuffer content = MetadataSnapshotCodec.encode(controller.image);
     content.put(content.limit() - 3, (byte) (content.get(content.limit() - 3) + 1));
 
     assertThrows(CorruptRecordException.class, () -> MetadataSnapshotCodec.load(content, 9));

@@ -3,7 +3,10 @@ package io.tidemark.internal.metadata;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.List;
 
-/** Lets a test name only the parts of a partition's state that matter to it. By default, all replicas are in sync, the first replica leads, and both epochs are 0. */
+/**
+ * Lets a test name only the parts of a partition's state that matter to it. By default, all
+ * replicas are in sync, the first replica leads, and both epochs are 0.
+ */
 public final class PartitionStateBuilder {
   private final List<Integer> replicas;
   private List<Integer> isr;
@@ -19,23 +22,55 @@ public final class PartitionStateBuilder {
     this.leader = replicas.get(0);
   }
 
-  public static PartitionStateBuilder partitionOn(List<Integer> replicas) { return new PartitionStateBuilder(replicas); }
+  public static PartitionStateBuilder partitionOn(List<Integer> replicas) {
+    return new PartitionStateBuilder(replicas);
+  }
 
-  public static PartitionStateBuilder partitionOn(Integer... replicas) { return partitionOn(List.of(replicas)); }
+  public static PartitionStateBuilder partitionOn(Integer... replicas) {
+    return partitionOn(List.of(replicas));
+  }
 
-  public PartitionStateBuilder isr(List<Integer> value) { isr = value; return this; }
+  public PartitionStateBuilder isr(List<Integer> value) {
+    isr = value;
+    return this;
+  }
 
-  public PartitionStateBuilder elr(List<Integer> value) { elr = value; return this; }
+  public PartitionStateBuilder elr(List<Integer> value) {
+    elr = value;
+    return this;
+  }
 
-  public PartitionStateBuilder offline(List<Integer> value) { offline = value; return this; }
+  public PartitionStateBuilder offline(List<Integer> value) {
+    offline = value;
+    return this;
+  }
 
-  public PartitionStateBuilder leader(int value) { leader = value; return this; }
+  public PartitionStateBuilder leader(int value) {
+    leader = value;
+    return this;
+  }
 
-  public PartitionStateBuilder leaderEpoch(int value) { leaderEpoch = value; return this; }
+  public PartitionStateBuilder leaderEpoch(int value) {
+    leaderEpoch = value;
+    return this;
+  }
 
-  public PartitionStateBuilder partitionEpoch(int value) { partitionEpoch = value; return this; }
+  public PartitionStateBuilder partitionEpoch(int value) {
+    partitionEpoch = value;
+    return this;
+  }
 
   public PartitionState build() {
-    return new PartitionState(replicas, isr, elr, leader, leaderEpoch, partitionEpoch, /* recovering= */ false, /* adding= */ List.of(), /* removing= */ List.of(), offline);
+    return new PartitionState(
+        replicas,
+        isr,
+        elr,
+        leader,
+        leaderEpoch,
+        partitionEpoch,
+        /* recovering= */ false,
+        /* adding= */ List.of(),
+        /* removing= */ List.of(),
+        offline);
   }
 }

@@ -23,7 +23,8 @@ class ClusterIdentityCheckTest {
   private static final UUID OTHER = new UUID(2, 2);
   private static final List<String> HOME = List.of("a1", "a2", "a3");
 
-  private NodeIdentity self = node(OWN, /* generation= */ 0, /* id= */ 2, "a2", HOME, /* end= */ 100);
+  private NodeIdentity self =
+      node(OWN, /* generation= */ 0, /* id= */ 2, "a2", HOME, /* end= */ 100);
   private MetadataImage image = MetadataImage.EMPTY;
   private Map<Integer, String> metAt = Map.of();
   private boolean works;
@@ -31,14 +32,25 @@ class ClusterIdentityCheckTest {
 
   ClusterIdentityCheckTest() {
     for (int id = 1; id <= 3; id++) {
-      apply(
-          registered(id, new UUID(9, id), "a" + id));
+      apply(registered(id, new UUID(9, id), "a" + id));
     }
-    apply(io.tidemark.internal.metadata.NodesImage.recordOf(Map.of(new UUID(9, 1), 100L)));
+    apply(io.tidemark.internal.metadata.NodesImage.toDirectoriesSeen(Map.of(new UUID(9, 1), 100L)));
   }
 
   private static MetadataRecord registered(int id, UUID directory, String address) {
-    return new MetadataRecord.BrokerRegistered(id, /* incarnation= */ OWN, directory, address, /* livenessPort= */ 0, /* rack= */ "", /* maxMessageBytes= */ 1, /* kafkaAddress= */ "", /* clientPort= */ 0, /* version= */ "", /* minLevel= */ 1, /* maxLevel= */ 1);
+    return new MetadataRecord.BrokerRegistered(
+        id,
+        /* incarnation= */ OWN,
+        directory,
+        address,
+        /* livenessPort= */ 0,
+        /* rack= */ "",
+        /* maxMessageBytes= */ 1,
+        /* kafkaAddress= */ "",
+        /* clientPort= */ 0,
+        /* version= */ "",
+        /* minLevel= */ 1,
+        /* maxLevel= */ 1);
   }
 
   private void apply(MetadataRecord record) {
@@ -47,7 +59,15 @@ class ClusterIdentityCheckTest {
 
   private static NodeIdentity node(
       UUID cluster, long generation, int id, String address, List<String> voters, long end) {
-    return new NodeIdentity(cluster, generation, /* restoredFrom= */ null, id, new UUID(9, id), address, NodeIdentity.hashesOf(voters), end);
+    return new NodeIdentity(
+        cluster,
+        generation,
+        /* restoredFrom= */ null,
+        id,
+        new UUID(9, id),
+        address,
+        NodeIdentity.hashesOf(voters),
+        end);
   }
 
   private ClusterIdentityCheck check() {
@@ -83,36 +103,54 @@ class ClusterIdentityCheckTest {
           String voters,
           long end,
           boolean accepted) {
-    assertEquals(accepted, accepts(node(OWN, generation, id, address, List.of(voters.split(" ")), end)));
+    assertEquals(
+        accepted, accepts(node(OWN, generation, id, address, List.of(voters.split(" ")), end)));
     assertFalse(accepts(node(OTHER, generation, id, address, List.of(voters.split(" ")), end)));
   }
 
   @Test
   void
       a_force_recovered_node_at_a_new_address_is_accepted_if_the_local_settings_list_that_address() {
-    self = node(OWN, /* generation= */ 0, /* id= */ 2, "a2", List.of("b1", "a2", "a3"), /* end= */ 100);
+    self =
+        node(
+            OWN, /* generation= */ 0, /* id= */ 2, "a2", List.of("b1", "a2", "a3"), /* end= */ 100);
 
-    assertTrue(accepts(node(OWN, /* generation= */ 7, /* id= */ 1, "b1", List.of("b1"), /* end= */ 999)));
+    assertTrue(
+        accepts(node(OWN, /* generation= */ 7, /* id= */ 1, "b1", List.of("b1"), /* end= */ 999)));
   }
 
   @Test
   void
       a_node_without_metadata_rejects_a_moved_force_recovered_peer_that_the_local_settings_do_not_list() {
     image = MetadataImage.EMPTY;
-    NodeIdentity moved = node(OWN, /* generation= */ 7, /* id= */ 1, "b1", List.of("b1", "a2", "a3"), /* end= */ 999);
+    NodeIdentity moved =
+        node(
+            OWN, /* generation= */ 7, /* id= */ 1, "b1", List.of("b1", "a2", "a3"), /* end= */ 999);
 
     for (UUID cluster : new UUID[] {null, OWN}) {
       self = node(cluster, /* generation= */ 0, /* id= */ 2, "a2", HOME, /* end= */ 0);
       assertFalse(accepts(moved));
-      assertTrue(accepts(node(OWN, /* generation= */ 7, /* id= */ 4, "a4", HOME, /* end= */ 999)), "a survivor that was no voter");
-      self = node(cluster, /* generation= */ 0, /* id= */ 2, "a2", List.of("b1", "a2", "a3"), /* end= */ 0);
+      assertTrue(
+          accepts(node(OWN, /* generation= */ 7, /* id= */ 4, "a4", HOME, /* end= */ 999)),
+          "a survivor that was no voter");
+      self =
+          node(
+              cluster,
+              /* generation= */ 0,
+              /* id= */ 2,
+              "a2",
+              List.of("b1", "a2", "a3"),
+              /* end= */ 0);
       assertTrue(accepts(moved));
     }
   }
 
   @Test
   void a_peer_of_another_generation_fails_the_check_for_non_quorum_connections() {
-    assertTrue(check().check(node(OWN, /* generation= */ 7, /* id= */ 1, "a1", HOME, /* end= */ 999)).isPresent());
+    assertTrue(
+        check()
+            .check(node(OWN, /* generation= */ 7, /* id= */ 1, "a1", HOME, /* end= */ 999))
+            .isPresent());
   }
 
   @Test
@@ -120,7 +158,8 @@ class ClusterIdentityCheckTest {
       a_voter_at_a_new_address_is_rejected_while_its_original_runs_unless_it_is_known_to_have_moved() {
     apply(new MetadataRecord.BrokerUnfenced(1, 0));
     works = true;
-    NodeIdentity elsewhere = node(OWN, /* generation= */ 0, /* id= */ 1, "b1", HOME, /* end= */ 100);
+    NodeIdentity elsewhere =
+        node(OWN, /* generation= */ 0, /* id= */ 1, "b1", HOME, /* end= */ 100);
 
     assertFalse(accepts(elsewhere));
     metAt = Map.of(1, "b1");
@@ -131,13 +170,22 @@ class ClusterIdentityCheckTest {
   void
       a_new_node_accepts_a_cluster_with_different_voter_settings_only_if_most_voters_vouch_for_it() {
     self = node(/* cluster= */ null, /* generation= */ 0, /* id= */ 2, "a2", HOME, /* end= */ 0);
-    NodeIdentity atOneVoter = node(OTHER, /* generation= */ 0, /* id= */ 1, "a3", List.of("a3"), /* end= */ 100);
+    NodeIdentity atOneVoter =
+        node(OTHER, /* generation= */ 0, /* id= */ 1, "a3", List.of("a3"), /* end= */ 100);
 
     assertTrue(accepts(node(OWN, /* generation= */ 0, /* id= */ 1, "a1", HOME, /* end= */ 100)));
     assertFalse(accepts(atOneVoter));
     isVouched = true;
     assertTrue(accepts(atOneVoter));
-    assertFalse(accepts(node(OTHER, /* generation= */ 7, /* id= */ 1, "b1", List.of("b1", "a2", "b3"), /* end= */ 100)));
+    assertFalse(
+        accepts(
+            node(
+                OTHER,
+                /* generation= */ 7,
+                /* id= */ 1,
+                "b1",
+                List.of("b1", "a2", "b3"),
+                /* end= */ 100)));
   }
 
   /** Node 1 has registered again at offset 4, with process 1. */
@@ -159,6 +207,16 @@ class ClusterIdentityCheckTest {
 
     assertEquals(
         accepted,
-        accepts(new NodeIdentity(OWN, /* generation= */ 0, /* restoredFrom= */ null, /* id= */ 1, directory, "a1", self.voters(), end, last)));
+        accepts(
+            new NodeIdentity(
+                OWN,
+                /* generation= */ 0,
+                /* restoredFrom= */ null,
+                /* id= */ 1,
+                directory,
+                "a1",
+                self.voters(),
+                end,
+                last)));
   }
 }

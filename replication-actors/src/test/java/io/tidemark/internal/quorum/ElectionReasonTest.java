@@ -1,12 +1,11 @@
 package io.tidemark.internal.quorum;
 
-import static io.tidemark.internal.quorum.LoneMember.fetchBy;
-import static io.tidemark.internal.quorum.LoneMember.voteGrantedBy;
-import static io.tidemark.internal.quorum.LoneMember.preVoteGrantedBy;
-import static io.tidemark.internal.quorum.VoteRequestBuilder.candidate;
 import static io.tidemark.internal.quorum.LoneMember.directory;
-import static io.tidemark.internal.quorum.LoneMember.fetch;
+import static io.tidemark.internal.quorum.LoneMember.fetchBy;
 import static io.tidemark.internal.quorum.LoneMember.knewLeader;
+import static io.tidemark.internal.quorum.LoneMember.preVoteGrantedBy;
+import static io.tidemark.internal.quorum.LoneMember.voteGrantedBy;
+import static io.tidemark.internal.quorum.VoteRequestBuilder.candidate;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -26,26 +25,33 @@ import org.junit.jupiter.api.Test;
 class ElectionReasonTest {
   /** Returns member 1, which has just fetched from member 3, the leader of epoch 5. */
   private static LoneMember follower() {
-    return answerFetch(LoneMember.restartedWith(knewLeader(5, 3)));
+    return respondToFetch(LoneMember.restartedWith(knewLeader(5, 3)));
   }
 
-  private static LoneMember answerFetch(LoneMember member) {
-    long id = member.sent(FetchRequest.class).get(0).requestId();
-    return member.give(new QuorumInput.Answered(id, FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, /* leaderId= */ 3, /* leaderEpoch= */ 5)));
+  private static LoneMember respondToFetch(LoneMember member) {
+    long id = member.sentRequests(FetchRequest.class).get(0).requestId();
+    return member.handle(
+        new QuorumInput.ResponseReceived(
+            id,
+            FetchResponse.of(
+                /* highWatermark= */ 0,
+                /* logStartOffset= */ 0,
+                /* leaderId= */ 3,
+                /* leaderEpoch= */ 5)));
   }
 
   /** Lets member 2 elect a member that has asked for pre-votes, and follow it. */
   private static ElectionReason win(LoneMember member) {
     int epoch = member.core.epoch() + 1;
-    member.give(preVoteGrantedBy(2, epoch - 1));
-    member.give(voteGrantedBy(2, epoch));
+    member.handle(preVoteGrantedBy(2, epoch - 1));
+    member.handle(voteGrantedBy(2, epoch));
     long end = member.core.log().endOffset();
-    member.give(new QuorumInput.Asked(9, fetchBy(2, epoch, end, epoch)));
-    return member.only(QuorumEffect.BecameLeader.class).reason();
+    member.handle(new QuorumInput.RequestReceived(9, fetchBy(2, epoch, end, epoch)));
+    return member.onlyEffect(QuorumEffect.BecameLeader.class).reason();
   }
 
   private static List<ResignationCause> announcedCauses(LoneMember leader) {
-    return leader.all(QuorumEffect.SendEnd.class).stream()
+    return leader.effects(QuorumEffect.SendEndEpoch.class).stream()
         .map(it -> it.message().cause())
         .distinct()
         .toList();
@@ -53,7 +59,7 @@ class ElectionReasonTest {
 
   @Test
   void a_fetch_timeout_is_reported_with_the_measured_silence_even_after_a_second_round() {
-    ElectionReason reason = win(follower().pass(1_300).pass(1_100));
+    ElectionReason reason = win(follower().advanceMs(1_300).advanceMs(1_100));
 
     assertEquals(
         "the controller on broker 3 did not answer for 1300 ms (tidemark.controller.fetch-timeout is 1000 ms)",
@@ -62,7 +68,7 @@ class ElectionReasonTest {
 
   @Test
   void a_refused_connection_is_not_reported_as_a_timeout() {
-    LoneMember member = follower().give(new QuorumInput.Suspected(3)).pass(100);
+    LoneMember member = follower().handle(new QuorumInput.VoterSuspected(3)).advanceMs(100);
 
     assertEquals(new ElectionReason.ConnectionRefused(3), win(member));
   }
@@ -70,43 +76,53 @@ class ElectionReasonTest {
   @Test
   void a_resignation_is_reported_with_its_cause_although_the_leader_then_exits() {
     var end = new EndQuorumEpoch(5, 3, directory(1), List.of(1, 2), ResignationCause.SHUTDOWN);
-    LoneMember member = follower().give(new QuorumInput.EndArrived(end));
-    member.give(new QuorumInput.Suspected(3)).pass(0);
+    LoneMember member = follower().handle(new QuorumInput.EndEpochReceived(end));
+    member.handle(new QuorumInput.VoterSuspected(3)).advanceMs(0);
 
     assertEquals("the controller on broker 3 resigned to shut down", win(member).describe());
   }
 
   @Test
   void a_refused_connection_is_dropped_as_the_election_reason_when_the_leader_responds_again() {
-    LoneMember member = follower().give(new QuorumInput.Suspected(3)).pass(100);
-    member.give(
-        new QuorumInput.VoteAnswered(new VoteResponse(ErrorCode.NONE, /* voter= */ 3, /* epoch= */ 5, /* leaderId= */ 3, /* granted= */ false, /* preVote= */ true)));
+    LoneMember member = follower().handle(new QuorumInput.VoterSuspected(3)).advanceMs(100);
+    member.handle(
+        new QuorumInput.VoteResponseReceived(
+            new VoteResponse(
+                ErrorCode.NONE,
+                /* voter= */ 3,
+                /* epoch= */ 5,
+                /* leaderId= */ 3,
+                /* granted= */ false,
+                /* preVote= */ true)));
 
-    answerFetch(member).pass(1_400);
+    respondToFetch(member).advanceMs(1_400);
 
-    assertEquals(new ElectionReason.LeaderSilent(/* leaderId= */ 3, /* silenceMs= */ 1_400, /* fetchTimeoutMs= */ 1_000), win(member));
+    assertEquals(
+        new ElectionReason.LeaderSilent(
+            /* leaderId= */ 3, /* silenceMs= */ 1_400, /* fetchTimeoutMs= */ 1_000),
+        win(member));
   }
 
   @Test
   void a_failed_election_of_another_voter_is_reported_as_a_newer_epoch() {
     LoneMember member = follower();
-    member.vote(candidate(2).inEpoch(6).lastEpoch(5).endOffset(0).voteRequest());
+    member.requestVote(candidate(2).inEpoch(6).lastEpoch(5).endOffset(0).voteRequest());
 
-    assertEquals(new ElectionReason.NewerEpoch(), win(member.pass(1_100)));
+    assertEquals(new ElectionReason.NewerEpoch(), win(member.advanceMs(1_100)));
   }
 
   @Test
   void a_restarted_voter_reports_startup_as_the_reason_instead_of_a_fetch_timeout() {
-    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3)).pass(1_300);
+    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3)).advanceMs(1_300);
 
     assertEquals(new ElectionReason.Startup(), win(member));
   }
 
   @Test
   void a_leader_that_loses_its_majority_logs_the_silence_and_tells_the_voters() {
-    LoneMember leader = LoneMember.leading().pass(1_600);
+    LoneMember leader = LoneMember.leading().advanceMs(1_600);
 
-    assertThat(leader.replica(ReplicaEffect.Report.class))
+    assertThat(leader.replicaEffects(ReplicaEffect.Report.class))
         .anyMatch(
             it ->
                 it.message().contains("no majority of the voters has fetched from it for 1600 ms"))
@@ -115,16 +131,16 @@ class ElectionReasonTest {
     assertEquals(List.of(ResignationCause.LOST_MAJORITY), announcedCauses(leader));
     assertEquals(
         new ElectionReason.LeaderResigned(1, ResignationCause.LOST_MAJORITY),
-        win(leader.pass(1_100).pass(1_100)));
+        win(leader.advanceMs(1_100).advanceMs(1_100)));
   }
 
   @Test
   void a_leader_tells_the_voters_that_it_shuts_down_or_that_its_log_failed() {
     assertEquals(
         List.of(ResignationCause.SHUTDOWN),
-        announcedCauses(LoneMember.leading().give(new QuorumInput.ResignRequested())));
+        announcedCauses(LoneMember.leading().handle(new QuorumInput.ResignRequested())));
     assertEquals(
         List.of(ResignationCause.FAILED_LOG),
-        announcedCauses(LoneMember.leading().give(new QuorumInput.LogFailed())));
+        announcedCauses(LoneMember.leading().handle(new QuorumInput.LogFailed())));
   }
 }

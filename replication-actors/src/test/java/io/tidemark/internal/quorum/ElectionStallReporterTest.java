@@ -17,8 +17,8 @@ class ElectionStallReporterTest {
   @Test
   void a_first_start_reports_after_5_s_and_then_each_minute_which_voters_are_missing() {
     LoneMember member = LoneMember.withEmptyDisk();
-    member.pass(100);
-    member.give(new QuorumInput.HelloAnswered(blank(3, "host3:1")));
+    member.advanceMs(100);
+    member.handle(new QuorumInput.HelloResponseReceived(blank(3, "host3:1")));
 
     List<String> reports = reportsOf(member, 70);
 
@@ -46,9 +46,9 @@ class ElectionStallReporterTest {
   @Test
   void two_voters_with_the_same_broker_id_are_reported() {
     LoneMember member = LoneMember.withEmptyDisk();
-    member.pass(100);
-    member.give(new QuorumInput.HelloAnswered(blank(3, "host2:1")));
-    member.give(new QuorumInput.HelloAnswered(blank(3, "host3:1")));
+    member.advanceMs(100);
+    member.handle(new QuorumInput.HelloResponseReceived(blank(3, "host2:1")));
+    member.handle(new QuorumInput.HelloResponseReceived(blank(3, "host3:1")));
 
     List<String> reports = reportsOf(member, 10);
 
@@ -69,7 +69,9 @@ class ElectionStallReporterTest {
         "no controller for %s s: 2 of 3 votes are needed, but these voters did not answer:"
             + " broker 2 at host2:1, broker 3 at host3:1. This node's address is host1:1";
     assertEquals(List.of(report.formatted(5), report.formatted(65)), reports);
-    member.give(new QuorumInput.BeginArrived(new BeginQuorumEpoch(5, 3, directory(1)))).pass(10);
+    member
+        .handle(new QuorumInput.BeginEpochReceived(new BeginQuorumEpoch(5, 3, directory(1))))
+        .advanceMs(10);
     assertEquals(3, member.core.leaderId());
     assertEquals(List.of(), reportsOf(member, 5));
   }
@@ -88,14 +90,21 @@ class ElectionStallReporterTest {
   }
 
   private static HelloResponse blank(int id, String address) {
-    return new HelloResponse(id, directory(id), address, /* blank= */ true, /* voters= */ List.of(), /* leaderId= */ -1, /* epoch= */ 0);
+    return new HelloResponse(
+        id,
+        directory(id),
+        address,
+        /* blank= */ true,
+        /* voters= */ List.of(),
+        /* leaderId= */ -1,
+        /* epoch= */ 0);
   }
 
   private static List<String> reportsOf(LoneMember member, int seconds) {
     List<String> reports = new ArrayList<>();
     for (int second = 0; second < seconds; second++) {
-      member.pass(1_000);
-      member.replica(ReplicaEffect.Report.class).forEach(it -> reports.add(it.message()));
+      member.advanceMs(1_000);
+      member.replicaEffects(ReplicaEffect.Report.class).forEach(it -> reports.add(it.message()));
     }
     return reports;
   }

@@ -1,12 +1,11 @@
 package io.tidemark.internal.quorum;
 
-import static io.tidemark.internal.quorum.LoneMember.fetchBy;
-import static io.tidemark.internal.quorum.VoteRequestBuilder.candidate;
 import static io.tidemark.internal.quorum.LoneMember.directory;
-import static io.tidemark.internal.quorum.LoneMember.fetch;
+import static io.tidemark.internal.quorum.LoneMember.fetchBy;
 import static io.tidemark.internal.quorum.LoneMember.knewLeader;
 import static io.tidemark.internal.quorum.LoneMember.records;
 import static io.tidemark.internal.quorum.LoneMember.votedFor;
+import static io.tidemark.internal.quorum.VoteRequestBuilder.candidate;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -25,7 +24,7 @@ import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchSnapshotResponse;
 import io.tidemark.internal.quorum.QuorumSimulation.Node;
-import io.tidemark.internal.quorum.model.QuorumEffect.SendVote;
+import io.tidemark.internal.quorum.model.QuorumEffect.SendVoteRequest;
 import io.tidemark.internal.quorum.model.QuorumInput;
 import io.tidemark.internal.replication.ReplicaEffect.Report;
 import java.util.List;
@@ -38,32 +37,47 @@ class EpochLimitsTest {
   @Test
   void a_response_to_a_request_that_was_never_sent_is_ignored() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
-    long sent = member.sent(FetchRequest.class).get(0).requestId();
+    long sent = member.sentRequests(FetchRequest.class).get(0).requestId();
 
-    member.give(
-        new QuorumInput.Answered(
+    member.handle(
+        new QuorumInput.ResponseReceived(
             sent + 1, FetchResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, 2, 6)));
-    member.give(
-        new QuorumInput.Answered(
+    member.handle(
+        new QuorumInput.ResponseReceived(
             sent, FetchSnapshotResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, 2, 6)));
-    member.give(
-        new QuorumInput.VoteAnswered(new VoteResponse(ErrorCode.NONE, /* voter= */ 2, /* epoch= */ 6, /* leaderId= */ 2, /* granted= */ false, /* preVote= */ false)));
-    member.give(new QuorumInput.HelloAnswered(hello(6)));
+    member.handle(
+        new QuorumInput.VoteResponseReceived(
+            new VoteResponse(
+                ErrorCode.NONE,
+                /* voter= */ 2,
+                /* epoch= */ 6,
+                /* leaderId= */ 2,
+                /* granted= */ false,
+                /* preVote= */ false)));
+    member.handle(new QuorumInput.HelloResponseReceived(hello(6)));
 
     assertEquals(5, member.core.epoch());
     assertEquals(3, member.core.leaderId());
   }
 
   private static HelloResponse hello(int epoch) {
-    return new HelloResponse(/* id= */ 2, directory(2), "host2:1", /* blank= */ false, LoneMember.VOTERS, /* leaderId= */ 2, epoch);
+    return new HelloResponse(
+        /* id= */ 2,
+        directory(2),
+        "host2:1",
+        /* blank= */ false,
+        LoneMember.VOTERS,
+        /* leaderId= */ 2,
+        epoch);
   }
 
   @Test
   void a_leader_ignores_a_higher_epoch_in_an_unsolicited_fetch_response() {
     LoneMember leader = LoneMember.leading();
 
-    leader.give(
-        new QuorumInput.Answered(0, FetchResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, 2, 7)));
+    leader.handle(
+        new QuorumInput.ResponseReceived(
+            0, FetchResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, 2, 7)));
 
     assertEquals(1, leader.core.leaderId());
   }
@@ -71,27 +85,40 @@ class EpochLimitsTest {
   @Test
   void no_message_raises_the_epoch_to_an_implausible_value() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
-    long sent = member.sent(FetchRequest.class).get(0).requestId();
+    long sent = member.sentRequests(FetchRequest.class).get(0).requestId();
     for (QuorumInput message :
         List.of(
-            new QuorumInput.Answered(
+            new QuorumInput.ResponseReceived(
                 sent, FetchResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, 2, NEAR_THE_END)),
-            new QuorumInput.BeginArrived(new BeginQuorumEpoch(NEAR_THE_END, 2, directory(1))),
-            new QuorumInput.EndArrived(
+            new QuorumInput.BeginEpochReceived(new BeginQuorumEpoch(NEAR_THE_END, 2, directory(1))),
+            new QuorumInput.EndEpochReceived(
                 new EndQuorumEpoch(
                     NEAR_THE_END, 2, directory(1), List.of(1), ResignationCause.SHUTDOWN)))) {
-      member.give(message);
+      member.handle(message);
       assertEquals(5, member.core.epoch(), message.toString());
     }
     assertEquals(
-        ErrorCode.INVALID_REQUEST, member.vote(candidate(2).inEpoch(NEAR_THE_END).lastEpoch(9).endOffset(9).voteRequest()).error());
-    assertFalse(member.vote(candidate(2).inEpoch(NEAR_THE_END).lastEpoch(9).endOffset(9).preVoteRequest()).granted());
+        ErrorCode.INVALID_REQUEST,
+        member
+            .requestVote(candidate(2).inEpoch(NEAR_THE_END).lastEpoch(9).endOffset(9).voteRequest())
+            .error());
+    assertFalse(
+        member
+            .requestVote(
+                candidate(2).inEpoch(NEAR_THE_END).lastEpoch(9).endOffset(9).preVoteRequest())
+            .granted());
 
-    member.pass(10_000);
-    member.give(
-        new QuorumInput.VoteAnswered(
-            new VoteResponse(ErrorCode.FENCED_LEADER_EPOCH, /* voter= */ 2, NEAR_THE_END, /* leaderId= */ 2, /* granted= */ false, /* preVote= */ true)));
-    member.pass(10_000).give(new QuorumInput.HelloAnswered(hello(NEAR_THE_END)));
+    member.advanceMs(10_000);
+    member.handle(
+        new QuorumInput.VoteResponseReceived(
+            new VoteResponse(
+                ErrorCode.FENCED_LEADER_EPOCH,
+                /* voter= */ 2,
+                NEAR_THE_END,
+                /* leaderId= */ 2,
+                /* granted= */ false,
+                /* preVote= */ true)));
+    member.advanceMs(10_000).handle(new QuorumInput.HelloResponseReceived(hello(NEAR_THE_END)));
 
     assertEquals(5, member.disk.state().vote().epoch());
   }
@@ -99,50 +126,59 @@ class EpochLimitsTest {
   @Test
   void an_observer_retries_its_leader_after_a_response_with_an_implausible_epoch() {
     LoneMember observer = LoneMember.restarted(directory(9), knewLeader(5, 3));
-    long sent = observer.sent(FetchRequest.class).get(0).requestId();
+    long sent = observer.sentRequests(FetchRequest.class).get(0).requestId();
 
-    observer.give(
-        new QuorumInput.Answered(
+    observer.handle(
+        new QuorumInput.ResponseReceived(
             sent, FetchResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, 2, NEAR_THE_END)));
 
-    assertEquals(3, observer.pass(10_000).sent(FetchRequest.class).get(0).to());
+    assertEquals(3, observer.advanceMs(10_000).sentRequests(FetchRequest.class).get(0).to());
   }
 
   @Test
   void the_same_implausible_epoch_is_reported_once() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
     QuorumInput begin =
-        new QuorumInput.BeginArrived(new BeginQuorumEpoch(NEAR_THE_END, 2, directory(1)));
+        new QuorumInput.BeginEpochReceived(new BeginQuorumEpoch(NEAR_THE_END, 2, directory(1)));
 
-    assertEquals(1, member.give(begin).replica(Report.class).size());
-    assertEquals(0, member.give(begin).replica(Report.class).size());
+    assertEquals(1, member.handle(begin).replicaEffects(Report.class).size());
+    assertEquals(0, member.handle(begin).replicaEffects(Report.class).size());
   }
 
   @Test
   void a_member_with_a_damaged_epoch_reports_it_and_does_not_become_a_candidate() {
-    LoneMember member = LoneMember.restartedWith(records(/* epoch= */ 7, /* from= */ 0, /* count= */ 1, /* highWatermark= */ 1), knewLeader(NEAR_THE_END, 2));
-    String report = member.replica(Report.class).get(0).message();
+    LoneMember member =
+        LoneMember.restartedWith(
+            records(/* epoch= */ 7, /* from= */ 0, /* count= */ 1, /* highWatermark= */ 1),
+            knewLeader(NEAR_THE_END, 2));
+    String report = member.replicaEffects(Report.class).get(0).message();
     assertTrue(report.contains("epoch " + NEAR_THE_END), report);
     assertTrue(report.contains("tidemark quorum repair"), report);
 
     for (int second = 0; second < 10; second++) {
-      assertEquals(List.of(), member.pass(1_000).all(SendVote.class));
+      assertEquals(List.of(), member.advanceMs(1_000).effects(SendVoteRequest.class));
     }
   }
 
   @Test
   void the_epoch_does_not_overflow_beyond_integer_max_value() {
     int highest = Integer.MAX_VALUE;
-    LoneMember voted = LoneMember.restartedWith(records(highest, /* from= */ 0, /* count= */ 1, /* highWatermark= */ 1), votedFor(highest, 2));
+    LoneMember voted =
+        LoneMember.restartedWith(
+            records(highest, /* from= */ 0, /* count= */ 1, /* highWatermark= */ 1),
+            votedFor(highest, 2));
     LoneMember led =
         LoneMember.restartedWith(
             records(highest, /* from= */ 0, /* count= */ 1, /* highWatermark= */ 1),
-            new VoteRecorded(new QuorumVote(highest, /* leaderId= */ 1, /* votedFor= */ 1, directory(1))));
+            new VoteRecorded(
+                new QuorumVote(highest, /* leaderId= */ 1, /* votedFor= */ 1, directory(1))));
 
-    assertEquals(highest, voted.pass(10_000).core.epoch());
-    assertEquals(highest, led.pass(10_000).core.epoch());
-    assertFalse(led.vote(candidate(2).inEpoch(highest).lastEpoch(highest).endOffset(9).voteRequest()).granted());
-    led.give(new QuorumInput.Asked(1, fetchBy(2, highest, /* offset= */ 1, highest)));
+    assertEquals(highest, voted.advanceMs(10_000).core.epoch());
+    assertEquals(highest, led.advanceMs(10_000).core.epoch());
+    assertFalse(
+        led.requestVote(candidate(2).inEpoch(highest).lastEpoch(highest).endOffset(9).voteRequest())
+            .granted());
+    led.handle(new QuorumInput.RequestReceived(1, fetchBy(2, highest, /* offset= */ 1, highest)));
     assertEquals(-1, led.core.leaderId());
   }
 
@@ -150,7 +186,10 @@ class EpochLimitsTest {
   private static void damage(QuorumSimulation simulation, int id) {
     Node node = simulation.node(id);
     simulation.crash(id);
-    node.disk.write(new VoteRecorded(new QuorumVote(NEAR_THE_END, /* leaderId= */ 2, /* votedFor= */ -1, /* votedDirectory= */ null)));
+    node.disk.write(
+        new VoteRecorded(
+            new QuorumVote(
+                NEAR_THE_END, /* leaderId= */ 2, /* votedFor= */ -1, /* votedDirectory= */ null)));
     node.disk.flush();
   }
 
@@ -158,13 +197,15 @@ class EpochLimitsTest {
     Node node = simulation.node(id);
     assertTrue(EpochLimits.isDamaged(node.disk.state()));
     node.disk.write(
-        new VoteRecorded(RoleTransitions.inEpoch(EpochLimits.repaired(node.disk.state()))));
+        new VoteRecorded(
+            RoleTransitions.noVoteInEpoch(EpochLimits.repairedEpoch(node.disk.state()))));
     node.disk.flush();
     assertFalse(EpochLimits.isDamaged(node.disk.state()));
   }
 
   private static QuorumSimulation withRecords() {
-    QuorumSimulation simulation = new QuorumSimulation(/* seed= */ 31, /* voters= */ 3, /* observers= */ 0);
+    QuorumSimulation simulation =
+        new QuorumSimulation(/* seed= */ 31, /* voters= */ 3, /* observers= */ 0);
     assertTrue(simulation.runUntil(5_000, () -> simulation.leader() != null));
     simulation.append(simulation.leader());
     simulation.run(500);

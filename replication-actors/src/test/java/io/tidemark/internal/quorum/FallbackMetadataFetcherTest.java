@@ -24,42 +24,42 @@ class FallbackMetadataFetcherTest {
   private static final int LEADER = 3;
   private static final int EPOCH = 5;
 
-  private record Asked(int at, Send send) {}
+  private record SentFetch(int at, Send send) {}
 
   private final LoneMember member = LoneMember.restartedWith(knewLeader(EPOCH, LEADER));
-  private final Deque<Asked> unanswered = new ArrayDeque<>();
+  private final Deque<SentFetch> outstanding = new ArrayDeque<>();
   private int now;
 
   @BeforeEach
   void failTheLog() {
-    answer(member.sent(FetchRequest.class).get(0));
-    member.core.applied(1);
-    member.give(new QuorumInput.LogFailed());
+    respond(member.sentRequests(FetchRequest.class).get(0));
+    member.core.recordAppliedOffset(1);
+    member.handle(new QuorumInput.LogFailed());
     collect();
   }
 
-  private void answer(Send send) {
+  private void respond(Send send) {
     FetchResponse response =
         send.to() == LEADER
             ? FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, LEADER, EPOCH)
             : FetchResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, LEADER, EPOCH);
-    member.give(new QuorumInput.Answered(send.requestId(), response));
+    member.handle(new QuorumInput.ResponseReceived(send.requestId(), response));
   }
 
   private int collect() {
-    member.sent(FetchRequest.class).forEach(it -> unanswered.add(new Asked(now, it)));
-    return member.sent(FetchRequest.class).size();
+    member.sentRequests(FetchRequest.class).forEach(it -> outstanding.add(new SentFetch(now, it)));
+    return member.sentRequests(FetchRequest.class).size();
   }
 
   /** Returns how many answers counted: only those are followed by a fetch at once. */
-  private int answerAfter(int delayMs, int forMs) {
+  private int respondAfter(int delayMs, int forMs) {
     int counted = 0;
     for (int end = now + forMs; now < end; ) {
       now += 10;
-      member.pass(10);
+      member.advanceMs(10);
       collect();
-      while (!unanswered.isEmpty() && unanswered.peek().at() + delayMs <= now) {
-        answer(unanswered.poll().send());
+      while (!outstanding.isEmpty() && outstanding.peek().at() + delayMs <= now) {
+        respond(outstanding.poll().send());
         counted += collect();
       }
     }
@@ -68,20 +68,20 @@ class FallbackMetadataFetcherTest {
 
   @Test
   void fetching_continues_from_a_leader_whose_responses_always_take_2_seconds() {
-    assertThat(answerAfter(2_000, 30_000)).isGreaterThanOrEqualTo(10);
+    assertThat(respondAfter(2_000, 30_000)).isGreaterThanOrEqualTo(10);
   }
 
   @Test
   void the_request_timeout_shrinks_again_when_the_leader_responds_quickly() {
-    answerAfter(2_000, 30_000);
-    answerAfter(10, 1_000);
+    respondAfter(2_000, 30_000);
+    respondAfter(10, 1_000);
 
-    assertEquals(2, member.pass(650).sent(FetchRequest.class).get(0).to());
+    assertEquals(2, member.advanceMs(650).sentRequests(FetchRequest.class).get(0).to());
   }
 
   @Test
   void a_voter_whose_log_has_failed_refers_an_observer_to_the_leader() {
-    answerAfter(10, 20);
+    respondAfter(10, 20);
 
     assertEquals(List.of(new CurrentLeader(LEADER, EPOCH)), toldToObserver(member));
   }
@@ -89,46 +89,61 @@ class FallbackMetadataFetcherTest {
   @Test
   void a_voter_whose_vote_is_not_flushed_yet_refers_an_observer_to_the_new_leader() {
     LoneMember slow = LoneMember.restartedWith(knewLeader(EPOCH, LEADER));
-    answerFetch(slow, FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, LEADER, EPOCH));
-    slow.core.applied(1);
+    respondToFetch(
+        slow, FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, LEADER, EPOCH));
+    slow.core.recordAppliedOffset(1);
     slow.flushesAtOnce = false;
-    answerFetch(slow, FetchResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, 2, EPOCH + 1));
-    answerFetch(
-        slow.pass(500), FetchResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, 2, EPOCH + 1));
-    answerFetch(slow.pass(100), FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, /* leaderId= */ 2, EPOCH + 1));
+    respondToFetch(slow, FetchResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, 2, EPOCH + 1));
+    respondToFetch(
+        slow.advanceMs(500), FetchResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, 2, EPOCH + 1));
+    respondToFetch(
+        slow.advanceMs(100),
+        FetchResponse.of(
+            /* highWatermark= */ 0, /* logStartOffset= */ 0, /* leaderId= */ 2, EPOCH + 1));
 
     assertEquals(List.of(new CurrentLeader(2, EPOCH + 1)), toldToObserver(slow));
   }
 
-  private static void answerFetch(LoneMember voter, FetchResponse response) {
-    voter.give(
-        new QuorumInput.Answered(voter.sent(FetchRequest.class).get(0).requestId(), response));
+  private static void respondToFetch(LoneMember voter, FetchResponse response) {
+    voter.handle(
+        new QuorumInput.ResponseReceived(
+            voter.sentRequests(FetchRequest.class).get(0).requestId(), response));
   }
 
   private static List<CurrentLeader> toldToObserver(LoneMember voter) {
-    voter.give(new QuorumInput.Asked(9, LoneMember.fetchBy(4, /* epoch= */ 1, /* offset= */ 0, /* lastEpoch= */ -1)));
-    return voter.answers(FetchResponse.class).stream().map(FetchResponse::currentLeader).toList();
+    voter.handle(
+        new QuorumInput.RequestReceived(
+            9, LoneMember.fetchBy(4, /* epoch= */ 1, /* offset= */ 0, /* lastEpoch= */ -1)));
+    return voter.responses(FetchResponse.class).stream().map(FetchResponse::currentLeader).toList();
   }
 
   @Test
   void a_late_fetch_response_is_accepted_even_after_other_voters_were_tried() {
-    assertEquals(1, answerAfter(1_000, 1_000));
+    assertEquals(1, respondAfter(1_000, 1_000));
   }
 
   @Test
   void a_late_snapshot_chunk_is_accepted_even_after_newer_fetches_have_completed() {
     FetchResponse needed = FetchResponse.failed(ErrorCode.SNAPSHOT_NEEDED, LEADER, EPOCH);
-    member.give(new QuorumInput.Answered(unanswered.poll().send().requestId(), needed));
-    long slow = member.sent(FetchSnapshotRequest.class).get(0).requestId();
-    answer(member.pass(650).sent(FetchRequest.class).get(0));
-    long again = member.pass(100).sent(FetchRequest.class).get(0).requestId();
-    member.give(new QuorumInput.Answered(again, needed));
+    member.handle(new QuorumInput.ResponseReceived(outstanding.poll().send().requestId(), needed));
+    long slow = member.sentRequests(FetchSnapshotRequest.class).get(0).requestId();
+    respond(member.advanceMs(650).sentRequests(FetchRequest.class).get(0));
+    long again = member.advanceMs(100).sentRequests(FetchRequest.class).get(0).requestId();
+    member.handle(new QuorumInput.ResponseReceived(again, needed));
 
     ByteBuffer half = ByteBuffer.allocate(4);
     var part =
-        new FetchSnapshotResponse(ErrorCode.NONE, needed.currentLeader(), /* snapshotEnd= */ 90, /* snapshotEpoch= */ 3, LoneMember.VOTERS, /* size= */ 8, /* position= */ 0, half);
-    member.give(new QuorumInput.Answered(slow, part));
+        new FetchSnapshotResponse(
+            ErrorCode.NONE,
+            needed.currentLeader(),
+            /* snapshotEnd= */ 90,
+            /* snapshotEpoch= */ 3,
+            LoneMember.VOTERS,
+            /* size= */ 8,
+            /* position= */ 0,
+            half);
+    member.handle(new QuorumInput.ResponseReceived(slow, part));
 
-    assertEquals(1, member.sent(FetchSnapshotRequest.class).size());
+    assertEquals(1, member.sentRequests(FetchSnapshotRequest.class).size());
   }
 }

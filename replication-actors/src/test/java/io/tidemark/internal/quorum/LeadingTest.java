@@ -1,12 +1,12 @@
 package io.tidemark.internal.quorum;
 
-import static io.tidemark.internal.quorum.LoneMember.fetchBy;
-import static io.tidemark.internal.quorum.LoneMember.voteGrantedBy;
-import static io.tidemark.internal.quorum.LoneMember.preVoteGrantedBy;
 import static io.tidemark.internal.quorum.LoneMember.directory;
 import static io.tidemark.internal.quorum.LoneMember.fetch;
+import static io.tidemark.internal.quorum.LoneMember.fetchBy;
 import static io.tidemark.internal.quorum.LoneMember.knewLeader;
+import static io.tidemark.internal.quorum.LoneMember.preVoteGrantedBy;
 import static io.tidemark.internal.quorum.LoneMember.records;
+import static io.tidemark.internal.quorum.LoneMember.voteGrantedBy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -31,12 +31,14 @@ import org.junit.jupiter.api.Test;
 class LeadingTest {
 
   private static QuorumInput append(int epoch, int count) {
-    BatchesAppended batches = (BatchesAppended) records(/* epoch= */ -1, /* from= */ 0, count, /* highWatermark= */ 0);
+    BatchesAppended batches =
+        (BatchesAppended) records(/* epoch= */ -1, /* from= */ 0, count, /* highWatermark= */ 0);
     return new QuorumInput.AppendRequested(epoch, batches.batches());
   }
 
   private static QuorumInput fetched(int id, UUID directory, long offset) {
-    return new QuorumInput.Asked(9, fetch(id, directory, /* epoch= */ 1, offset, offset == 0 ? -1 : 1));
+    return new QuorumInput.RequestReceived(
+        9, fetch(id, directory, /* epoch= */ 1, offset, offset == 0 ? -1 : 1));
   }
 
   @Test
@@ -44,33 +46,40 @@ class LeadingTest {
     LoneMember leader = LoneMember.leading();
     assertEquals(1, leader.core.leaderId());
     assertFalse(leader.core.isLeader());
-    leader.give(fetched(2, directory(2), 0));
+    leader.handle(fetched(2, directory(2), 0));
     assertFalse(leader.core.isLeader());
-    leader.give(fetched(2, directory(2), 1));
+    leader.handle(fetched(2, directory(2), 1));
     assertEquals(
         new QuorumEffect.BecameLeader(1, 1, new ElectionReason.Startup()),
-        leader.only(QuorumEffect.BecameLeader.class));
-    assertEquals(1, leader.only(QuorumEffect.HighWatermarkMoved.class).highWatermark());
+        leader.onlyEffect(QuorumEffect.BecameLeader.class));
+    assertEquals(1, leader.onlyEffect(QuorumEffect.HighWatermarkMoved.class).highWatermark());
     assertTrue(leader.core.isLeader());
   }
 
   @Test
   void the_first_record_of_an_epoch_is_a_control_record() {
     LoneMember leader = LoneMember.leading();
-    List<RecordBatch> batches = RecordBatches.list(leader.disk.read(0, 1, 1 << 20));
+    List<RecordBatch> batches = RecordBatches.parse(leader.disk.read(0, 1, 1 << 20));
     assertTrue(batches.get(0).isControl());
     assertEquals(1, batches.get(0).leaderEpoch());
   }
 
   @Test
   void records_of_an_older_epoch_are_not_committed_by_a_majority_alone() {
-    LoneMember leader = LoneMember.restartedWith(knewLeader(1, 3), records(/* epoch= */ 1, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 0));
-    leader.pass(1_300);
-    leader.give(preVoteGrantedBy(2, /* epoch= */ 1));
-    leader.give(voteGrantedBy(2, /* epoch= */ 2));
-    leader.give(new QuorumInput.Asked(9, fetchBy(2, /* epoch= */ 2, /* offset= */ 5, /* lastEpoch= */ 1)));
+    LoneMember leader =
+        LoneMember.restartedWith(
+            knewLeader(1, 3),
+            records(/* epoch= */ 1, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 0));
+    leader.advanceMs(1_300);
+    leader.handle(preVoteGrantedBy(2, /* epoch= */ 1));
+    leader.handle(voteGrantedBy(2, /* epoch= */ 2));
+    leader.handle(
+        new QuorumInput.RequestReceived(
+            9, fetchBy(2, /* epoch= */ 2, /* offset= */ 5, /* lastEpoch= */ 1)));
     assertEquals(0, leader.core.highWatermark());
-    leader.give(new QuorumInput.Asked(9, fetchBy(2, /* epoch= */ 2, /* offset= */ 6, /* lastEpoch= */ 2)));
+    leader.handle(
+        new QuorumInput.RequestReceived(
+            9, fetchBy(2, /* epoch= */ 2, /* offset= */ 6, /* lastEpoch= */ 2)));
     assertEquals(6, leader.core.highWatermark());
   }
 
@@ -78,11 +87,11 @@ class LeadingTest {
   void
       fetches_from_observers_or_from_a_voter_id_with_another_directory_do_not_advance_the_high_watermark() {
     LoneMember leader = LoneMember.leading();
-    leader.give(fetched(2, new UUID(8, 8), 1));
+    leader.handle(fetched(2, new UUID(8, 8), 1));
     assertEquals(0, leader.core.highWatermark());
-    leader.give(fetched(7, new UUID(7, 7), 1));
+    leader.handle(fetched(7, new UUID(7, 7), 1));
     assertEquals(0, leader.core.highWatermark());
-    leader.give(fetched(3, directory(3), 1));
+    leader.handle(fetched(3, directory(3), 1));
     assertEquals(1, leader.core.highWatermark());
   }
 
@@ -90,12 +99,12 @@ class LeadingTest {
   void appends_are_batched_while_the_disk_is_busy() {
     LoneMember leader = LoneMember.leading();
     leader.flushesAtOnce = false;
-    leader.give(append(1, 2));
-    assertEquals(1, leader.replica(Persist.class).size());
-    leader.give(append(1, 1)).give(append(1, 3));
-    assertEquals(0, leader.replica(Persist.class).size());
+    leader.handle(append(1, 2));
+    assertEquals(1, leader.replicaEffects(Persist.class).size());
+    leader.handle(append(1, 1)).handle(append(1, 3));
+    assertEquals(0, leader.replicaEffects(Persist.class).size());
     leader.flush();
-    BatchesAppended event = (BatchesAppended) leader.replica(Persist.class).get(0).event();
+    BatchesAppended event = (BatchesAppended) leader.replicaEffects(Persist.class).get(0).event();
     List<RecordBatch> batches = event.content().list();
     assertEquals(List.of(3L, 4L), batches.stream().map(RecordBatch::baseOffset).toList());
     assertEquals(3, leader.core.log().endOffset());
@@ -104,24 +113,24 @@ class LeadingTest {
   @Test
   void an_appended_record_is_not_committed_until_a_follower_has_also_fetched_it() {
     LoneMember leader = LoneMember.leading();
-    leader.give(fetched(2, directory(2), 1));
+    leader.handle(fetched(2, directory(2), 1));
     leader.flushesAtOnce = false;
-    leader.give(append(1, 1));
+    leader.handle(append(1, 1));
     assertEquals(1, leader.core.highWatermark());
     leader.flush();
     assertEquals(1, leader.core.highWatermark());
-    leader.give(fetched(3, directory(3), 2));
+    leader.handle(fetched(3, directory(3), 2));
     assertEquals(2, leader.core.highWatermark());
   }
 
   @Test
   void the_leader_counts_towards_the_majority_for_a_record_only_after_it_has_flushed_the_record() {
     LoneMember leader = LoneMember.leading();
-    leader.give(fetched(2, directory(2), 1));
+    leader.handle(fetched(2, directory(2), 1));
     leader.flushesAtOnce = false;
-    leader.give(append(1, 1));
+    leader.handle(append(1, 1));
 
-    leader.give(fetched(2, directory(2), 2));
+    leader.handle(fetched(2, directory(2), 2));
     assertEquals(1, leader.core.highWatermark(), "only one of three voters has flushed the record");
 
     leader.flush();
@@ -131,70 +140,89 @@ class LeadingTest {
   @Test
   void an_append_for_another_epoch_is_dropped() {
     LoneMember leader = LoneMember.leading();
-    leader.give(append(0, 1));
-    assertEquals(0, leader.replica(Persist.class).size());
+    leader.handle(append(0, 1));
+    assertEquals(0, leader.replicaEffects(Persist.class).size());
     assertEquals(1, leader.core.log().endOffset());
   }
 
   @Test
   void the_leader_resends_begin_quorum_epoch_to_silent_voters() {
     LoneMember leader = LoneMember.leading();
-    assertEquals(2, leader.all(QuorumEffect.SendBegin.class).size());
-    leader.give(fetched(2, directory(2), 0));
-    leader.pass(250);
-    assertEquals(3, leader.only(QuorumEffect.SendBegin.class).to());
+    assertEquals(2, leader.effects(QuorumEffect.SendBeginEpoch.class).size());
+    leader.handle(fetched(2, directory(2), 0));
+    leader.advanceMs(250);
+    assertEquals(3, leader.onlyEffect(QuorumEffect.SendBeginEpoch.class).to());
   }
 
   @Test
   void
       a_resigning_leader_names_the_voter_with_the_longest_log_as_first_successor_and_does_not_run_again() {
     LoneMember leader = LoneMember.leading();
-    leader.give(fetched(3, directory(3), 1)).give(fetched(2, directory(2), 0));
-    leader.give(new QuorumInput.ResignRequested());
+    leader.handle(fetched(3, directory(3), 1)).handle(fetched(2, directory(2), 0));
+    leader.handle(new QuorumInput.ResignRequested());
     assertEquals(
-        List.of(3, 2), leader.all(QuorumEffect.SendEnd.class).get(0).message().successors());
-    assertEquals(1, leader.only(QuorumEffect.LostLeadership.class).epoch());
-    leader.pass(1_000).pass(10_000);
-    assertEquals(List.of(), leader.all(QuorumEffect.SendVote.class));
+        List.of(3, 2),
+        leader.effects(QuorumEffect.SendEndEpoch.class).get(0).message().successors());
+    assertEquals(1, leader.onlyEffect(QuorumEffect.LostLeadership.class).epoch());
+    leader.advanceMs(1_000).advanceMs(10_000);
+    assertEquals(List.of(), leader.effects(QuorumEffect.SendVoteRequest.class));
   }
 
   @Test
   void a_leader_whose_disk_fails_loses_leadership_and_stops_responding() {
     LoneMember leader = LoneMember.leading();
-    leader.give(new QuorumInput.LogFailed());
-    assertEquals(1, leader.only(QuorumEffect.LostLeadership.class).epoch());
-    leader.give(fetched(2, directory(2), 1));
-    assertEquals(0, leader.answers(FetchResponse.class).size());
+    leader.handle(new QuorumInput.LogFailed());
+    assertEquals(1, leader.onlyEffect(QuorumEffect.LostLeadership.class).epoch());
+    leader.handle(fetched(2, directory(2), 1));
+    assertEquals(0, leader.responses(FetchResponse.class).size());
   }
 
   @Test
   void a_member_with_a_failed_log_signals_that_it_drops_inputs_after_10000_queued_requests() {
     LoneMember leader = LoneMember.leading();
-    leader.give(new QuorumInput.LogFailed());
+    leader.handle(new QuorumInput.LogFailed());
     for (int i = 0; i < 10_000; i++) {
-      assertFalse(leader.core.dropsInputs());
-      leader.give(fetched(2, directory(2), 1));
+      assertFalse(leader.core.isInputQueueFull());
+      leader.handle(fetched(2, directory(2), 1));
     }
-    assertTrue(leader.core.dropsInputs());
+    assertTrue(leader.core.isInputQueueFull());
   }
 
   @Test
   void a_truncation_below_the_high_watermark_is_fatal() {
-    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3), records(/* epoch= */ 5, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 4));
-    FetchResponse diverging = FetchResponse.of(/* highWatermark= */ 2, /* logStartOffset= */ 0, /* leaderId= */ 3, /* leaderEpoch= */ 5).divergingAt(4, 2);
-    member.give(new QuorumInput.Answered(1, diverging));
-    assertThat(member.only(QuorumEffect.Fatal.class).message())
+    LoneMember member =
+        LoneMember.restartedWith(
+            knewLeader(5, 3),
+            records(/* epoch= */ 5, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 4));
+    FetchResponse diverging =
+        FetchResponse.of(
+                /* highWatermark= */ 2,
+                /* logStartOffset= */ 0,
+                /* leaderId= */ 3,
+                /* leaderEpoch= */ 5)
+            .divergingAt(4, 2);
+    member.handle(new QuorumInput.ResponseReceived(1, diverging));
+    assertThat(member.onlyEffect(QuorumEffect.Fatal.class).message())
         .contains("committed up to offset 4");
-    assertEquals(0, member.replica(Persist.class).size());
-    assertEquals(0, member.pass(10_000).replica(Persist.class).size());
+    assertEquals(0, member.replicaEffects(Persist.class).size());
+    assertEquals(0, member.advanceMs(10_000).replicaEffects(Persist.class).size());
   }
 
   @Test
   void a_truncation_above_the_high_watermark_is_applied() {
-    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3), records(/* epoch= */ 4, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 3));
-    FetchResponse diverging = FetchResponse.of(/* highWatermark= */ 3, /* logStartOffset= */ 0, /* leaderId= */ 3, /* leaderEpoch= */ 5).divergingAt(4, 4);
-    member.give(new QuorumInput.Answered(1, diverging));
-    assertEquals(new LogTruncated(4), member.replica(Persist.class).get(0).event());
+    LoneMember member =
+        LoneMember.restartedWith(
+            knewLeader(5, 3),
+            records(/* epoch= */ 4, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 3));
+    FetchResponse diverging =
+        FetchResponse.of(
+                /* highWatermark= */ 3,
+                /* logStartOffset= */ 0,
+                /* leaderId= */ 3,
+                /* leaderEpoch= */ 5)
+            .divergingAt(4, 4);
+    member.handle(new QuorumInput.ResponseReceived(1, diverging));
+    assertEquals(new LogTruncated(4), member.replicaEffects(Persist.class).get(0).event());
     assertEquals(4, member.core.log().endOffset());
   }
 
@@ -203,8 +231,8 @@ class LeadingTest {
     LoneMember leader = LoneMember.leading();
     PartitionId other = new PartitionId(new UUID(5, 5), 0);
     FetchRequest own = fetchBy(2, /* epoch= */ 1, /* offset= */ 0, /* lastEpoch= */ -1);
-    leader.give(
-        new QuorumInput.Asked(
+    leader.handle(
+        new QuorumInput.RequestReceived(
             9,
             FetchRequest.of(
                 own.fetcher(),
@@ -213,6 +241,6 @@ class LeadingTest {
                 /* offset= */ 0,
                 /* maxWaitMs= */ 0,
                 /* maxBytes= */ 1)));
-    assertEquals(ErrorCode.UNKNOWN_TOPIC_ID, leader.answers(FetchResponse.class).get(0).error());
+    assertEquals(ErrorCode.UNKNOWN_TOPIC_ID, leader.responses(FetchResponse.class).get(0).error());
   }
 }

@@ -39,7 +39,7 @@ public final class LoneMember {
   public final SimulatedDisk disk = new SimulatedDisk();
   public boolean flushesAtOnce = true;
   private long now;
-  private List<QuorumEffect> last = List.of();
+  private List<QuorumEffect> lastEffects = List.of();
 
   private LoneMember(UUID ownDirectory) {
     this(ownDirectory, "host1:1");
@@ -74,7 +74,7 @@ public final class LoneMember {
 
   static LoneMember withEmptyDisk(String address, Bootstrap bootstrap) {
     LoneMember member = new LoneMember(directory(1), address, bootstrap);
-    member.give(new QuorumInput.LogRecovered(member.disk.state()));
+    member.handle(new QuorumInput.LogRecovered(member.disk.state()));
     return member;
   }
 
@@ -85,29 +85,31 @@ public final class LoneMember {
 
   public static LoneMember restarted(UUID directory, LogEvent... events) {
     LoneMember member = new LoneMember(directory);
-    member.onDisk(new VotersRecorded(VOTERS));
+    member.writeAndFlush(new VotersRecorded(VOTERS));
     for (LogEvent event : events) {
-      member.onDisk(event);
+      member.writeAndFlush(event);
     }
-    member.give(new QuorumInput.LogRecovered(member.disk.state()));
+    member.handle(new QuorumInput.LogRecovered(member.disk.state()));
     return member;
   }
 
   /** Elected in epoch 1 by member 2, with its own first record on its own disk only. */
   public static LoneMember leading() {
     LoneMember member = restartedWith();
-    member.pass(1_000);
-    member.give(preVoteGrantedBy(2, /* epoch= */ 0));
-    member.give(voteGrantedBy(2, /* epoch= */ 1));
+    member.advanceMs(1_000);
+    member.handle(preVoteGrantedBy(2, /* epoch= */ 0));
+    member.handle(voteGrantedBy(2, /* epoch= */ 1));
     return member;
   }
 
   static LogEvent votedFor(int epoch, int candidate) {
-    return new VoteRecorded(new QuorumVote(epoch, /* leaderId= */ -1, candidate, directory(candidate)));
+    return new VoteRecorded(
+        new QuorumVote(epoch, /* leaderId= */ -1, candidate, directory(candidate)));
   }
 
   public static LogEvent knewLeader(int epoch, int leader) {
-    return new VoteRecorded(new QuorumVote(epoch, leader, /* votedFor= */ -1, /* votedDirectory= */ null));
+    return new VoteRecorded(
+        new QuorumVote(epoch, leader, /* votedFor= */ -1, /* votedDirectory= */ null));
   }
 
   public static LogEvent records(int epoch, long from, int count, long highWatermark) {
@@ -118,18 +120,27 @@ public final class LoneMember {
     return new BatchesAppended(builder.build(from, epoch), highWatermark);
   }
 
-  public static QuorumInput preVoteGrantedBy(int voter, int epoch) { return voteResponse(voter, epoch, /* granted= */ true, /* preVote= */ true); }
+  public static QuorumInput preVoteGrantedBy(int voter, int epoch) {
+    return voteResponse(voter, epoch, /* granted= */ true, /* preVote= */ true);
+  }
 
-  public static QuorumInput voteGrantedBy(int voter, int epoch) { return voteResponse(voter, epoch, /* granted= */ true, /* preVote= */ false); }
+  public static QuorumInput voteGrantedBy(int voter, int epoch) {
+    return voteResponse(voter, epoch, /* granted= */ true, /* preVote= */ false);
+  }
 
-  static QuorumInput voteRejectedBy(int voter, int epoch) { return voteResponse(voter, epoch, /* granted= */ false, /* preVote= */ false); }
+  static QuorumInput voteRejectedBy(int voter, int epoch) {
+    return voteResponse(voter, epoch, /* granted= */ false, /* preVote= */ false);
+  }
 
   private static QuorumInput voteResponse(int voter, int epoch, boolean granted, boolean preVote) {
-    return new QuorumInput.VoteAnswered(new VoteResponse(ErrorCode.NONE, voter, epoch, /* leaderId= */ -1, granted, preVote));
+    return new QuorumInput.VoteResponseReceived(
+        new VoteResponse(ErrorCode.NONE, voter, epoch, /* leaderId= */ -1, granted, preVote));
   }
 
   /** Returns the fetch request of a member that still has its original directory. */
-  public static FetchRequest fetchBy(int id, int epoch, long offset, int lastEpoch) { return fetch(id, directory(id), epoch, offset, lastEpoch); }
+  public static FetchRequest fetchBy(int id, int epoch, long offset, int lastEpoch) {
+    return fetch(id, directory(id), epoch, offset, lastEpoch);
+  }
 
   public static FetchRequest fetch(int id, UUID directory, int epoch, long offset, int lastEpoch) {
     return new FetchRequest(
@@ -144,20 +155,20 @@ public final class LoneMember {
         /* maxBytes= */ 1 << 20);
   }
 
-  private void onDisk(LogEvent event) {
+  private void writeAndFlush(LogEvent event) {
     disk.write(event);
     disk.flush();
   }
 
-  public LoneMember give(QuorumInput input) {
-    last = new ArrayList<>();
+  public LoneMember handle(QuorumInput input) {
+    lastEffects = new ArrayList<>();
     step(input);
     return this;
   }
 
   private void step(QuorumInput input) {
     List<QuorumEffect> effects = core.on(input, now, 42);
-    last.addAll(effects);
+    lastEffects.addAll(effects);
     for (QuorumEffect effect : effects) {
       if (effect instanceof QuorumEffect.Replicate replicate
           && replicate.effect() instanceof ReplicaEffect.Persist persist) {
@@ -172,34 +183,34 @@ public final class LoneMember {
 
   LoneMember flush() {
     disk.flush();
-    return give(new QuorumInput.LogPersisted(disk.state()));
+    return handle(new QuorumInput.LogPersisted(disk.state()));
   }
 
-  public LoneMember pass(long ms) {
+  public LoneMember advanceMs(long ms) {
     now += ms * 1_000_000;
-    return give(new QuorumInput.TimePassed());
+    return handle(new QuorumInput.TimePassed());
   }
 
-  public VoteResponse vote(VoteRequest request) {
-    give(new QuorumInput.VoteArrived(7, request));
-    return only(QuorumEffect.AnswerVote.class).response();
+  public VoteResponse requestVote(VoteRequest request) {
+    handle(new QuorumInput.VoteRequestReceived(7, request));
+    return onlyEffect(QuorumEffect.RespondToVote.class).response();
   }
 
   /** What the last input brought about. */
-  public <E extends QuorumEffect> List<E> all(Class<E> type) {
-    return last.stream().filter(type::isInstance).map(type::cast).toList();
+  public <E extends QuorumEffect> List<E> effects(Class<E> type) {
+    return lastEffects.stream().filter(type::isInstance).map(type::cast).toList();
   }
 
-  public <E extends QuorumEffect> E only(Class<E> type) {
-    List<E> found = all(type);
+  public <E extends QuorumEffect> E onlyEffect(Class<E> type) {
+    List<E> found = effects(type);
     if (found.size() != 1) {
-      throw new AssertionError("expected one " + type.getSimpleName() + " in " + last);
+      throw new AssertionError("expected one " + type.getSimpleName() + " in " + lastEffects);
     }
     return found.get(0);
   }
 
-  public <E extends ReplicaEffect> List<E> replica(Class<E> type) {
-    return all(QuorumEffect.Replicate.class).stream()
+  public <E extends ReplicaEffect> List<E> replicaEffects(Class<E> type) {
+    return effects(QuorumEffect.Replicate.class).stream()
         .map(QuorumEffect.Replicate::effect)
         .filter(type::isInstance)
         .map(type::cast)
@@ -207,25 +218,25 @@ public final class LoneMember {
   }
 
   /** What the last input made it ask other members of that kind. */
-  public List<ReplicaEffect.Send> sent(Class<? extends ReplicaRequest<?>> type) {
-    return replica(ReplicaEffect.Send.class).stream()
+  public List<ReplicaEffect.Send> sentRequests(Class<? extends ReplicaRequest<?>> type) {
+    return replicaEffects(ReplicaEffect.Send.class).stream()
         .filter(send -> type.isInstance(send.request()))
         .toList();
   }
 
   /** The one request of that kind. */
-  <Q extends ReplicaRequest<?>> Q asked(Class<Q> type) {
-    List<ReplicaEffect.Send> found = sent(type);
+  <Q extends ReplicaRequest<?>> Q onlySentRequest(Class<Q> type) {
+    List<ReplicaEffect.Send> found = sentRequests(type);
     if (found.size() != 1) {
-      throw new AssertionError("expected one " + type.getSimpleName() + " in " + last);
+      throw new AssertionError("expected one " + type.getSimpleName() + " in " + lastEffects);
     }
     return type.cast(found.get(0).request());
   }
 
   /** What it answered of that kind. */
-  <A extends ReplicaResponse> List<A> answers(Class<A> type) {
-    return replica(ReplicaEffect.Answer.class).stream()
-        .map(ReplicaEffect.Answer::response)
+  <A extends ReplicaResponse> List<A> responses(Class<A> type) {
+    return replicaEffects(ReplicaEffect.Respond.class).stream()
+        .map(ReplicaEffect.Respond::response)
         .filter(type::isInstance)
         .map(type::cast)
         .toList();

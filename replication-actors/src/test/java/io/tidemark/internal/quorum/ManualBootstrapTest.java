@@ -20,10 +20,10 @@ class ManualBootstrapTest {
 
   @Test
   void a_single_voter_bootstraps_the_quorum_only_when_create_quorum_is_requested() {
-    member.pass(1_000);
+    member.advanceMs(1_000);
     assertEquals(List.of(), member.core.voters());
 
-    member.give(new QuorumInput.CreateRequested());
+    member.handle(new QuorumInput.CreateRequested());
     pass();
 
     assertEquals(List.of(VOTERS.get(0)), member.core.voters());
@@ -33,9 +33,9 @@ class ManualBootstrapTest {
   /** All voters may have lost their disks. Only an operator can tell that from a first start. */
   @Test
   void voters_with_empty_directories_do_not_bootstrap_a_quorum_automatically() {
-    member.pass(100);
-    member.give(new QuorumInput.HelloAnswered(answer(2, List.of())));
-    member.give(new QuorumInput.HelloAnswered(answer(3, List.of())));
+    member.advanceMs(100);
+    member.handle(new QuorumInput.HelloResponseReceived(helloResponse(2, List.of())));
+    member.handle(new QuorumInput.HelloResponseReceived(helloResponse(3, List.of())));
     pass();
 
     assertEquals(List.of(), member.core.voters());
@@ -45,9 +45,9 @@ class ManualBootstrapTest {
   @Test
   void a_voter_joins_an_existing_quorum_instead_of_forming_a_second_one() {
     List<Voter> existing = VOTERS.subList(1, 3);
-    member.pass(100);
-    member.give(new QuorumInput.CreateRequested());
-    member.give(new QuorumInput.HelloAnswered(answer(2, existing)));
+    member.advanceMs(100);
+    member.handle(new QuorumInput.CreateRequested());
+    member.handle(new QuorumInput.HelloResponseReceived(helloResponse(2, existing)));
     pass();
 
     assertEquals(existing, member.core.voters());
@@ -57,8 +57,8 @@ class ManualBootstrapTest {
   void a_voter_waiting_for_a_manual_bootstrap_logs_how_to_create_the_quorum() {
     List<String> reports = new ArrayList<>();
     for (int i = 0; i < 7; i++) {
-      member.pass(1_000);
-      member.replica(ReplicaEffect.Report.class).forEach(it -> reports.add(it.message()));
+      member.advanceMs(1_000);
+      member.replicaEffects(ReplicaEffect.Report.class).forEach(it -> reports.add(it.message()));
     }
 
     assertEquals(
@@ -71,11 +71,18 @@ class ManualBootstrapTest {
 
   private void pass() {
     for (int i = 0; i < 20; i++) {
-      member.pass(200);
+      member.advanceMs(200);
     }
   }
 
-  private static HelloResponse answer(int id, List<Voter> voters) {
-    return new HelloResponse(id, directory(id), "host" + id + ":1", voters.isEmpty(), voters, /* leaderId= */ -1, /* epoch= */ 0);
+  private static HelloResponse helloResponse(int id, List<Voter> voters) {
+    return new HelloResponse(
+        id,
+        directory(id),
+        "host" + id + ":1",
+        voters.isEmpty(),
+        voters,
+        /* leaderId= */ -1,
+        /* epoch= */ 0);
   }
 }

@@ -18,40 +18,43 @@ import java.util.stream.Stream;
 /** What happens to a simulated quorum, from one seed. */
 final class QuorumFaultInjector {
   /** Until then a leader may take a voter whose disk is gone for a living one. */
-  private static final long NOTICED_MS = 1_500;
+  private static final long DISK_LOSS_DETECTION_MS = 1_500;
 
   private final QuorumSimulation simulation;
   private final Random random;
   private final int voters;
-  private final boolean changes;
-  private long wipedAt = -NOTICED_MS;
+  private final boolean changesVoters;
+  private long wipedAt = -DISK_LOSS_DETECTION_MS;
 
   /**
-   * @param changes whether voters come and go
+   * @param changesVoters whether voters come and go
    */
-  QuorumFaultInjector(QuorumSimulation simulation, Random random, int voters, boolean changes) {
+  QuorumFaultInjector(
+      QuorumSimulation simulation, Random random, int voters, boolean changesVoters) {
     this.simulation = simulation;
     this.random = random;
     this.voters = voters;
-    this.changes = changes;
+    this.changesVoters = changesVoters;
   }
 
   void run() {
     simulation.run(random.nextInt(3_000));
-    simulation.dropped = random.nextInt(3) * 0.05;
-    simulation.duplicated = random.nextInt(3) * 0.1;
+    simulation.dropProbability = random.nextInt(3) * 0.05;
+    simulation.duplicateProbability = random.nextInt(3) * 0.1;
     simulation.maxDelayMs = 1 + random.nextInt(60);
     simulation.maxFlushMs = 1 + random.nextInt(60);
-    simulation.crashHazard = random.nextInt(3) * 0.05;
-    simulation.failingSnapshots = random.nextInt(3) * 0.4;
+    simulation.crashProbability = random.nextInt(3) * 0.05;
+    simulation.snapshotFailureProbability = random.nextInt(3) * 0.4;
     for (int round = 0; round < 40; round++) {
       int id = 1 + random.nextInt(voters + 1);
       if (random.nextBoolean() && simulation.leader() != null) {
         id = simulation.leader().id;
       }
       injectFault(simulation.node(id));
-      if (changes && simulation.nowMs() - wipedAt > NOTICED_MS && random.nextInt(3) == 0) {
-        change(simulation.node(1 + random.nextInt(voters + 1)));
+      if (changesVoters
+          && simulation.nowMs() - wipedAt > DISK_LOSS_DETECTION_MS
+          && random.nextInt(3) == 0) {
+        changeVoters(simulation.node(1 + random.nextInt(voters + 1)));
       }
       for (int i = random.nextInt(5); i >= 0; i--) {
         for (Node other : simulation.nodes()) {
@@ -78,20 +81,20 @@ final class QuorumFaultInjector {
         if (node.isUp()) {
           simulation.crash(node.id);
         }
-        if (random.nextInt(4) == 0 && mayLose(node)) {
+        if (random.nextInt(4) == 0 && mayLoseDisk(node)) {
           simulation.wipe(node.id);
           wipedAt = simulation.nowMs();
         }
         simulation.restart(node.id);
       }
       case 3 -> simulation.isolate(node.id);
-      case 4 -> simulation.cut(node.id, 1 + random.nextInt(voters));
+      case 4 -> simulation.blockLink(node.id, 1 + random.nextInt(voters));
       case 5, 6 -> simulation.heal();
       case 7 -> suspect(node.id);
-      case 8 -> stray(node);
+      case 8 -> sendStrayMessage(node);
       default -> {
         if (node.isUp() && random.nextInt(4) == 0) {
-          simulation.give(node, new QuorumInput.ResignRequested());
+          simulation.deliver(node, new QuorumInput.ResignRequested());
           simulation.run(100);
           simulation.crash(node.id);
           simulation.restart(node.id);
@@ -100,17 +103,17 @@ final class QuorumFaultInjector {
     }
   }
 
-  private void change(Node node) {
+  private void changeVoters(Node node) {
     Node leader = simulation.leader();
     if (leader != null) {
       boolean votes = leader.core.voters().stream().anyMatch(voter -> voter.id() == node.id);
-      simulation.change(
+      simulation.changeVoters(
           leader, votes ? new VoterChange.Remove(node.id) : new VoterChange.Add(node.voter()));
     }
   }
 
   /** Whether any set of voters that may count keeps a majority with whole disks without it. */
-  private boolean mayLose(Node lost) {
+  private boolean mayLoseDisk(Node lost) {
     for (Node node : simulation.nodes()) {
       List<Voter> stored = node.disk.state().voters();
       if (stored.isEmpty()) {
@@ -119,7 +122,11 @@ final class QuorumFaultInjector {
       Stream<List<Voter>> sets =
           Stream.of(
               stored,
-              node.disk.state().quorum().voterSets().below(node.disk.state().highWatermark()),
+              node.disk
+                  .state()
+                  .quorum()
+                  .voterSets()
+                  .votersBefore(node.disk.state().highWatermark()),
               node.isUp() ? node.core.voters() : stored);
       if (!sets.allMatch(set -> keepsMajority(set, lost))) {
         return false;
@@ -140,26 +147,26 @@ final class QuorumFaultInjector {
   void suspect(int id) {
     for (Node other : simulation.nodes()) {
       if (other.isUp() && other.id != id) {
-        simulation.give(other, new QuorumInput.Suspected(id));
+        simulation.deliver(other, new QuorumInput.VoterSuspected(id));
       }
     }
   }
 
   /** A message that no member has sent: damaged, or an answer that nobody waits for. */
-  private void stray(Node node) {
+  private void sendStrayMessage(Node node) {
     int epoch = Integer.MAX_VALUE - random.nextInt(3);
     int from = 1 + random.nextInt(voters);
     FetchResponse fenced = FetchResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, from, epoch);
     Voter voter = simulation.node(from).voter();
-    simulation.give(
+    simulation.deliver(
         node,
         switch (random.nextInt(5)) {
-          case 0 -> new QuorumInput.Answered(random.nextInt(100), fenced);
+          case 0 -> new QuorumInput.ResponseReceived(random.nextInt(100), fenced);
           case 1 ->
-              new QuorumInput.BeginArrived(
+              new QuorumInput.BeginEpochReceived(
                   new BeginQuorumEpoch(epoch, from, node.member.directoryId()));
           case 2 ->
-              new QuorumInput.EndArrived(
+              new QuorumInput.EndEpochReceived(
                   new EndQuorumEpoch(
                       epoch,
                       from,
@@ -167,11 +174,24 @@ final class QuorumFaultInjector {
                       List.of(),
                       ResignationCause.SHUTDOWN));
           case 3 ->
-              new QuorumInput.VoteAnswered(
-                  new VoteResponse(ErrorCode.NONE, from, epoch, from, /* granted= */ false, random.nextBoolean()));
+              new QuorumInput.VoteResponseReceived(
+                  new VoteResponse(
+                      ErrorCode.NONE,
+                      from,
+                      epoch,
+                      from,
+                      /* granted= */ false,
+                      random.nextBoolean()));
           default ->
-              new QuorumInput.HelloAnswered(
-                  new HelloResponse(from, voter.directoryId(), voter.address(), /* blank= */ false, simulation.agreedVoters(), from, epoch));
+              new QuorumInput.HelloResponseReceived(
+                  new HelloResponse(
+                      from,
+                      voter.directoryId(),
+                      voter.address(),
+                      /* blank= */ false,
+                      simulation.agreedVoters(),
+                      from,
+                      epoch));
         });
   }
 }

@@ -14,14 +14,17 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 
-/** Checks, with a view of all disks, that the controller quorum has at most one leader in each epoch and never loses a committed record. */
+/**
+ * Checks, with a view of all disks, that the controller quorum has at most one leader in each epoch
+ * and never loses a committed record.
+ */
 public final class QuorumInvariants {
   private final QuorumSimulation simulation;
   private final Map<Integer, UUID> leaders = new HashMap<>();
   private final Map<Integer, Long> reportedHighWatermarks = new HashMap<>();
   private final Map<Integer, Integer> epochs = new HashMap<>();
   private final List<String> committed = new ArrayList<>();
-  private final Set<List<Voter>> known = new HashSet<>();
+  private final Set<List<Voter>> knownVoterSets = new HashSet<>();
   private List<Voter> voters = List.of();
 
   QuorumInvariants(QuorumSimulation simulation) {
@@ -46,24 +49,24 @@ public final class QuorumInvariants {
       if (effect instanceof QuorumEffect.Fatal fatal) {
         fail(node, "stopped: " + fatal.message());
       } else if (effect instanceof QuorumEffect.SnapshotLoaded loaded) {
-        isCommitted(node, loaded.snapshot().endOffset());
+        checkSnapshotIsCommitted(node, loaded.snapshot().endOffset());
       } else if (effect instanceof QuorumEffect.VotersAppended) {
-        changedByOne(node);
+        checkOneVoterChanged(node);
       } else if (effect instanceof QuorumEffect.HighWatermarkMoved moved) {
-        committedUpTo(node, moved.highWatermark());
+        checkHighWatermark(node, moved.highWatermark());
       } else if (effect instanceof QuorumEffect.BecameLeader led) {
-        holdsAllCommitted(node, led.epoch());
+        checkLeaderHasCommittedRecords(node, led.epoch());
       } else if (effect instanceof QuorumEffect.Replicate replicate
           && replicate.effect() instanceof ReplicaEffect.Persist persist) {
         if (persist.event() instanceof VotersRecorded recorded) {
-          knownVoters(node, recorded.voters());
-        } else if (persist.event() instanceof LogTruncated cut
-            && cut.endOffset() < reportedHighWatermarks.getOrDefault(node.id, 0L)) {
-          fail(node, "truncates to " + cut.endOffset() + ", below its high watermark");
+          checkVotersAreKnown(node, recorded.voters());
+        } else if (persist.event() instanceof LogTruncated truncation
+            && truncation.endOffset() < reportedHighWatermarks.getOrDefault(node.id, 0L)) {
+          fail(node, "truncates to " + truncation.endOffset() + ", below its high watermark");
         }
       }
     }
-    epochIsNewer(node);
+    checkEpochNeverDecreases(node);
     if (node.core.leaderId() == node.id) {
       UUID before = leaders.putIfAbsent(node.core.epoch(), node.member.directoryId());
       if (before != null && !before.equals(node.member.directoryId())) {
@@ -72,7 +75,7 @@ public final class QuorumInvariants {
     }
   }
 
-  private void epochIsNewer(Node node) {
+  private void checkEpochNeverDecreases(Node node) {
     int epoch = node.core.epoch();
     if (epochs.getOrDefault(node.id, 0) > epoch) {
       fail(node, "went back to epoch " + epoch);
@@ -81,20 +84,20 @@ public final class QuorumInvariants {
   }
 
   /** A member learns voters that were agreed at the formation, or that a leader appended. */
-  private void knownVoters(Node node, List<Voter> recorded) {
+  private void checkVotersAreKnown(Node node, List<Voter> recorded) {
     if (voters.isEmpty()) {
       voters = recorded;
-      known.add(recorded);
-    } else if (!known.contains(recorded)) {
+      knownVoterSets.add(recorded);
+    } else if (!knownVoterSets.contains(recorded)) {
       fail(node, "records voters that never were: " + recorded);
     }
   }
 
   /** Any two sets in a row have a majority in common when they differ in one voter. */
-  private void changedByOne(Node node) {
+  private void checkOneVoterChanged(Node node) {
     List<Voter> next = node.core.voters();
     boolean one =
-        known.stream()
+        knownVoterSets.stream()
             .anyMatch(
                 before ->
                     Math.abs(before.size() - next.size()) == 1
@@ -102,11 +105,11 @@ public final class QuorumInvariants {
     if (!one) {
       fail(node, "changes more than one voter, to " + next);
     }
-    known.add(next);
+    knownVoterSets.add(next);
   }
 
   /** A snapshot stands for exactly what was committed. */
-  private void isCommitted(Node node, long endOffset) {
+  private void checkSnapshotIsCommitted(Node node, long endOffset) {
     long reported = reportedHighWatermarks.getOrDefault(node.id, 0L);
     if (endOffset < reported || endOffset > committed.size()) {
       fail(node, "loads a snapshot up to " + endOffset + " at high watermark " + reported);
@@ -117,13 +120,13 @@ public final class QuorumInvariants {
     reportedHighWatermarks.put(node.id, endOffset);
   }
 
-  private void committedUpTo(Node node, long highWatermark) {
+  private void checkHighWatermark(Node node, long highWatermark) {
     long reported = reportedHighWatermarks.getOrDefault(node.id, 0L);
     if (highWatermark < reported) {
       fail(node, "its high watermark went back from " + reported + " to " + highWatermark);
     }
     for (long offset = reported; offset < highWatermark; offset++) {
-      String record = node.disk.identity(offset);
+      String record = node.disk.recordIdAt(offset);
       if (record == null) {
         fail(node, "calls offset " + offset + " committed, which is not on its disk");
       }
@@ -132,28 +135,28 @@ public final class QuorumInvariants {
           fail(node, "has another record committed at offset " + offset);
         }
       } else {
-        isFlushedByMajority(node, offset, record);
+        checkFlushedByMajority(node, offset, record);
         committed.add(record);
       }
     }
     reportedHighWatermarks.put(node.id, highWatermark);
   }
 
-  private void isFlushedByMajority(Node node, long offset, String record) {
+  private void checkFlushedByMajority(Node node, long offset, String record) {
     List<Voter> now = node.core.voters();
     long holders =
         now.stream()
-            .filter(voter -> record.equals(simulation.disk(voter.directoryId()).identity(offset)))
+            .filter(voter -> record.equals(simulation.disk(voter.directoryId()).recordIdAt(offset)))
             .count();
     if (holders <= now.size() / 2) {
       fail(node, "calls offset " + offset + " committed, which " + holders + " voters have");
     }
   }
 
-  private void holdsAllCommitted(Node node, int epoch) {
+  private void checkLeaderHasCommittedRecords(Node node, int epoch) {
     for (int offset = 0; offset < committed.size(); offset++) {
       boolean inSnapshot = offset < node.disk.state().startOffset();
-      String held = inSnapshot ? node.applied.get(offset) : node.disk.identity(offset);
+      String held = inSnapshot ? node.applied.get(offset) : node.disk.recordIdAt(offset);
       if (!committed.get(offset).equals(held)) {
         fail(node, "leads epoch " + epoch + " without the committed record " + offset);
       }

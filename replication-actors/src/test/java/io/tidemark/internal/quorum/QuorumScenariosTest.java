@@ -1,9 +1,8 @@
 package io.tidemark.internal.quorum;
 
+import static io.tidemark.internal.quorum.LoneMember.directory;
 import static io.tidemark.internal.quorum.LoneMember.fetchBy;
 import static io.tidemark.internal.quorum.VoteRequestBuilder.candidate;
-import static io.tidemark.internal.quorum.LoneMember.directory;
-import static io.tidemark.internal.quorum.LoneMember.fetch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -21,8 +20,8 @@ import io.tidemark.internal.quorum.QuorumSimulation.Node;
 import io.tidemark.internal.quorum.model.QuorumEffect;
 import io.tidemark.internal.quorum.model.QuorumInput;
 import io.tidemark.internal.quorum.model.QuorumSettings;
-import io.tidemark.internal.replication.ReplicaEffect.Answer;
 import io.tidemark.internal.replication.ReplicaEffect.Persist;
+import io.tidemark.internal.replication.ReplicaEffect.Respond;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -71,18 +70,24 @@ class QuorumScenariosTest {
   @Test
   void s45_a_restarted_leader_neither_leads_nor_votes_again_in_its_old_epoch() {
     LoneMember member =
-        LoneMember.restartedWith(new VoteRecorded(new QuorumVote(/* epoch= */ 7, /* leaderId= */ 1, /* votedFor= */ 1, directory(1))));
-    VoteResponse response = member.vote(candidate(2).inEpoch(7).lastEpoch(99).endOffset(99).voteRequest());
+        LoneMember.restartedWith(
+            new VoteRecorded(
+                new QuorumVote(
+                    /* epoch= */ 7, /* leaderId= */ 1, /* votedFor= */ 1, directory(1))));
+    VoteResponse response =
+        member.requestVote(candidate(2).inEpoch(7).lastEpoch(99).endOffset(99).voteRequest());
     assertFalse(response.granted());
     assertEquals(-1, response.leaderId());
-    member.give(new QuorumInput.AppendRequested(7, ByteBuffer.allocate(0)));
-    assertEquals(List.of(), member.replica(Persist.class));
-    member.give(new QuorumInput.Asked(1, fetchBy(2, /* epoch= */ 7, /* offset= */ 0, /* lastEpoch= */ -1)));
+    member.handle(new QuorumInput.AppendRequested(7, ByteBuffer.allocate(0)));
+    assertEquals(List.of(), member.replicaEffects(Persist.class));
+    member.handle(
+        new QuorumInput.RequestReceived(
+            1, fetchBy(2, /* epoch= */ 7, /* offset= */ 0, /* lastEpoch= */ -1)));
     assertEquals(
-        ErrorCode.NOT_LEADER_OR_FOLLOWER, member.answers(FetchResponse.class).get(0).error());
+        ErrorCode.NOT_LEADER_OR_FOLLOWER, member.responses(FetchResponse.class).get(0).error());
     assertEquals(7, member.core.epoch());
 
-    member.pass(1_000);
+    member.advanceMs(1_000);
     assertEquals(8, member.disk.state().vote().epoch());
     assertEquals(-1, member.disk.state().vote().votedFor());
   }
@@ -102,17 +107,25 @@ class QuorumScenariosTest {
   @Test
   void s46_an_isolated_leader_resigns_and_answers_its_parked_fetches() {
     LoneMember leader = LoneMember.leading();
-    leader.give(new QuorumInput.Asked(5, fetchBy(2, /* epoch= */ 1, /* offset= */ 1, /* lastEpoch= */ 1)));
-    leader.give(new QuorumInput.Asked(6, fetchBy(9, /* epoch= */ 1, /* offset= */ 1, /* lastEpoch= */ 1)));
+    leader.handle(
+        new QuorumInput.RequestReceived(
+            5, fetchBy(2, /* epoch= */ 1, /* offset= */ 1, /* lastEpoch= */ 1)));
+    leader.handle(
+        new QuorumInput.RequestReceived(
+            6, fetchBy(9, /* epoch= */ 1, /* offset= */ 1, /* lastEpoch= */ 1)));
     leader.flushesAtOnce = false;
-    leader.pass(1_400).give(new QuorumInput.Asked(7, fetchBy(9, /* epoch= */ 1, /* offset= */ 1, /* lastEpoch= */ 1)));
-    leader.pass(100);
+    leader
+        .advanceMs(1_400)
+        .handle(
+            new QuorumInput.RequestReceived(
+                7, fetchBy(9, /* epoch= */ 1, /* offset= */ 1, /* lastEpoch= */ 1)));
+    leader.advanceMs(100);
 
-    List<Answer> answers = leader.replica(Answer.class);
-    assertEquals(List.of(7L), answers.stream().map(Answer::token).toList());
-    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, answers.get(0).response().error());
-    assertEquals(1, leader.only(QuorumEffect.LostLeadership.class).epoch());
-    assertEquals(-1, leader.only(QuorumEffect.LeaderKnown.class).leaderId());
+    List<Respond> responses = leader.replicaEffects(Respond.class);
+    assertEquals(List.of(7L), responses.stream().map(Respond::token).toList());
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, responses.get(0).response().error());
+    assertEquals(1, leader.onlyEffect(QuorumEffect.LostLeadership.class).epoch());
+    assertEquals(-1, leader.onlyEffect(QuorumEffect.LeaderChanged.class).leaderId());
     assertEquals(-1, leader.core.leaderId());
   }
 
@@ -176,7 +189,7 @@ class QuorumScenariosTest {
       simulation.crash(dead);
       for (Node node : simulation.nodes()) {
         if (node.isUp()) {
-          simulation.give(node, new QuorumInput.Suspected(dead));
+          simulation.deliver(node, new QuorumInput.VoterSuspected(dead));
         }
       }
       if (!simulation.runUntil(250, () -> simulation.leader() != null)) {
@@ -190,7 +203,7 @@ class QuorumScenariosTest {
   void a_false_crash_report_about_the_leader_causes_no_leader_change() {
     QuorumSimulation simulation = withLeader(/* seed= */ 48, /* voters= */ 3, /* observers= */ 1);
     Node leader = simulation.leader();
-    simulation.give(follower(simulation), new QuorumInput.Suspected(leader.id));
+    simulation.deliver(follower(simulation), new QuorumInput.VoterSuspected(leader.id));
     simulation.run(3_000);
     assertEquals(leader, simulation.leader());
     assertEquals(List.of(), leader.effects(QuorumEffect.LostLeadership.class));
@@ -198,7 +211,8 @@ class QuorumScenariosTest {
 
   @Test
   void a_single_voter_forms_the_quorum_and_leads_it() {
-    QuorumSimulation simulation = new QuorumSimulation(/* seed= */ 1, /* voters= */ 1, /* observers= */ 1);
+    QuorumSimulation simulation =
+        new QuorumSimulation(/* seed= */ 1, /* voters= */ 1, /* observers= */ 1);
     simulation.run(QuorumSettings.DEFAULT.singleNodeBootstrapDelayMs() - 1);
     assertNull(simulation.leader());
     assertTrue(simulation.runUntil(100, () -> simulation.leader() != null));
@@ -211,7 +225,8 @@ class QuorumScenariosTest {
 
   @Test
   void no_quorum_forms_until_all_voters_are_present() {
-    QuorumSimulation simulation = new QuorumSimulation(/* seed= */ 2, /* voters= */ 3, /* observers= */ 1);
+    QuorumSimulation simulation =
+        new QuorumSimulation(/* seed= */ 2, /* voters= */ 3, /* observers= */ 1);
     simulation.crash(3);
     simulation.run(10_000);
     assertNull(simulation.leader());
@@ -242,7 +257,7 @@ class QuorumScenariosTest {
     Node moved = follower(simulation);
     int thirdVoter = 6 - oldLeader.id - moved.id;
     simulation.crash(moved.id);
-    simulation.move(moved.id);
+    simulation.moveToNewAddress(moved.id);
     simulation.restart(moved.id);
     simulation.run(3_000);
 
@@ -272,7 +287,7 @@ class QuorumScenariosTest {
   void a_leader_that_resigns_gracefully_is_replaced_within_200_ms() {
     QuorumSimulation simulation = withLeader(/* seed= */ 4, /* voters= */ 3, /* observers= */ 0);
     Node stopping = simulation.leader();
-    simulation.give(stopping, new QuorumInput.ResignRequested());
+    simulation.deliver(stopping, new QuorumInput.ResignRequested());
     assertTrue(simulation.runUntil(200, () -> simulation.leader() != null));
     assertFalse(stopping.core.isLeader());
   }

@@ -39,7 +39,7 @@ public final class QuorumSimulation {
     }
   }
 
-  private record Cut(int from, int to) {}
+  private record BlockedLink(int from, int to) {}
 
   /** One process and its disk. */
   public final class Node {
@@ -61,7 +61,7 @@ public final class QuorumSimulation {
 
     void apply(long highWatermark) {
       while (applied.size() < highWatermark) {
-        applied.add(disk.identity(applied.size()));
+        applied.add(disk.recordIdAt(applied.size()));
       }
     }
 
@@ -78,7 +78,7 @@ public final class QuorumSimulation {
     }
 
     public Voter voter() {
-      return new Voter(member.self(), member.directoryId(), member.address());
+      return new Voter(member.brokerId(), member.directoryId(), member.address());
     }
 
     boolean isUp() {
@@ -95,7 +95,7 @@ public final class QuorumSimulation {
   private final List<String> voterAddresses = new ArrayList<>();
   private final Map<Integer, Node> nodes = new HashMap<>();
   private final Map<UUID, SimulatedDisk> disks = new HashMap<>();
-  private final Set<Cut> cuts = new HashSet<>();
+  private final Set<BlockedLink> blockedLinks = new HashSet<>();
   private final PriorityQueue<Event> events = new PriorityQueue<>();
   private final SimulatedShell shell = new SimulatedShell(this);
   private final QuorumInvariants invariants = new QuorumInvariants(this);
@@ -103,14 +103,14 @@ public final class QuorumSimulation {
   private long order;
   private int appended;
   private int changes;
-  double dropped;
-  double duplicated;
+  double dropProbability;
+  double duplicateProbability;
 
   /** How likely a member crashes just after it promised or sent something. */
-  double crashHazard;
+  double crashProbability;
 
   /** How likely no snapshot comes when one is due. */
-  double failingSnapshots;
+  double snapshotFailureProbability;
 
   long maxDelayMs = 5;
   long maxFlushMs = 5;
@@ -182,7 +182,7 @@ public final class QuorumSimulation {
     invariants.restarted(node);
     int incarnation = node.incarnation;
     LogState state = node.disk.state();
-    after(1, () -> give(node, incarnation, new QuorumInput.LogRecovered(state)));
+    after(1, () -> deliver(node, incarnation, new QuorumInput.LogRecovered(state)));
   }
 
   /** The disk of a member that is down is replaced by an empty one. */
@@ -191,7 +191,7 @@ public final class QuorumSimulation {
   }
 
   /** A member that is down will be reached at another address. */
-  void move(int id) {
+  void moveToNewAddress(int id) {
     Node node = nodes.get(id);
     QuorumMember old = node.member;
     node.hasMoved = true;
@@ -204,22 +204,22 @@ public final class QuorumSimulation {
             QuorumMember.Bootstrap.TOGETHER);
   }
 
-  void cut(int from, int to) {
-    cuts.add(new Cut(from, to));
+  void blockLink(int from, int to) {
+    blockedLinks.add(new BlockedLink(from, to));
   }
 
   void isolate(int id) {
     for (int other : nodes.keySet()) {
-      cut(id, other);
-      cut(other, id);
+      blockLink(id, other);
+      blockLink(other, id);
     }
   }
 
   void heal() {
-    cuts.clear();
-    dropped = 0;
-    duplicated = 0;
-    failingSnapshots = 0;
+    blockedLinks.clear();
+    dropProbability = 0;
+    duplicateProbability = 0;
+    snapshotFailureProbability = 0;
   }
 
   /** The leader of the newest epoch that thinks so itself; null when there is none. */
@@ -238,7 +238,7 @@ public final class QuorumSimulation {
   /** Lets that member append, as the controller that it thinks it is. */
   public void append(Node node) {
     ByteBuffer batch = batchOf("value " + appended++);
-    give(node, new QuorumInput.AppendRequested(node.core.epoch(), batch));
+    deliver(node, new QuorumInput.AppendRequested(node.core.epoch(), batch));
   }
 
   private static ByteBuffer batchOf(String text) {
@@ -249,12 +249,12 @@ public final class QuorumSimulation {
   }
 
   /** Lets that member change the voters, as far as it may. */
-  public void change(Node node, VoterChange change) {
-    give(node, new QuorumInput.VoterChangeRequested(changes++, change));
+  public void changeVoters(Node node, VoterChange change) {
+    deliver(node, new QuorumInput.VoterChangeRequested(changes++, change));
   }
 
-  void give(Node node, QuorumInput input) {
-    give(node, node.incarnation, input);
+  void deliver(Node node, QuorumInput input) {
+    deliver(node, node.incarnation, input);
   }
 
   public void run(long ms) {
@@ -280,7 +280,7 @@ public final class QuorumSimulation {
     events.add(new Event(now + nanos, order++, action));
   }
 
-  void give(Node node, int incarnation, QuorumInput input) {
+  void deliver(Node node, int incarnation, QuorumInput input) {
     if (!node.isUp() || node.incarnation != incarnation) {
       return;
     }
@@ -288,7 +288,7 @@ public final class QuorumSimulation {
     node.effects.addAll(effects);
     effects.forEach(effect -> shell.run(node, effect));
     invariants.check(node, effects);
-    double hazard = effects.stream().mapToDouble(this::hazardAfter).max().orElse(0);
+    double hazard = effects.stream().mapToDouble(this::crashProbabilityAfter).max().orElse(0);
     if (random.nextDouble() < hazard) {
       after(1 + random.nextLong(10 * MS), () -> crashBriefly(node, incarnation));
     }
@@ -300,20 +300,22 @@ public final class QuorumSimulation {
             Math.max(0, next - now),
             () -> {
               node.timerAt = Long.MAX_VALUE;
-              give(node, incarnation, new QuorumInput.TimePassed());
+              deliver(node, incarnation, new QuorumInput.TimePassed());
             });
       }
     }
   }
 
-  private double hazardAfter(QuorumEffect effect) {
-    if (effect instanceof QuorumEffect.AnswerVote answer) {
-      return answer.response().granted() && !answer.response().preVote() ? 10 * crashHazard : 0;
+  private double crashProbabilityAfter(QuorumEffect effect) {
+    if (effect instanceof QuorumEffect.RespondToVote response) {
+      return response.response().granted() && !response.response().preVote()
+          ? 10 * crashProbability
+          : 0;
     }
     boolean sendsMessage =
         effect instanceof QuorumEffect.HighWatermarkMoved
-            || effect instanceof QuorumEffect.SendBegin;
-    return sendsMessage ? crashHazard : 0;
+            || effect instanceof QuorumEffect.SendBeginEpoch;
+    return sendsMessage ? crashProbability : 0;
   }
 
   private void crashBriefly(Node node, int incarnation) {
@@ -335,20 +337,20 @@ public final class QuorumSimulation {
 
   /** It may fail, and it may come when the log has changed. */
   void afterSnapshot(Runnable action) {
-    if (random.nextDouble() >= failingSnapshots) {
-      after(1 + (failingSnapshots > 0 ? random.nextLong(200 * MS) : 0), action);
+    if (random.nextDouble() >= snapshotFailureProbability) {
+      after(1 + (snapshotFailureProbability > 0 ? random.nextLong(200 * MS) : 0), action);
     }
   }
 
   void send(int from, int to, BiConsumer<Node, Integer> delivery) {
     Node target = nodes.get(to);
-    int copies = random.nextDouble() < duplicated ? 2 : 1;
+    int copies = random.nextDouble() < duplicateProbability ? 2 : 1;
     for (int i = 0; i < copies; i++) {
-      if (random.nextDouble() >= dropped) {
+      if (random.nextDouble() >= dropProbability) {
         after(
             1 + random.nextLong(maxDelayMs * MS),
             () -> {
-              if (!cuts.contains(new Cut(from, to))) {
+              if (!blockedLinks.contains(new BlockedLink(from, to))) {
                 delivery.accept(target, target.incarnation);
               }
             });

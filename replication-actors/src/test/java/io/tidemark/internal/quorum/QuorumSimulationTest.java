@@ -85,7 +85,8 @@ class QuorumSimulationTest {
   void lagging_members_catch_up_despite_frequent_snapshots_and_leader_changes() {
     for (long seed = FIRST; seed < FIRST + RUNS; seed++) {
       QuorumSettings settings = seed % 2 == 0 ? MANY_SNAPSHOTS : ONE_BATCH_A_FETCH;
-      QuorumSimulation simulation = new QuorumSimulation(seed, /* voters= */ 3, /* observers= */ 1, settings);
+      QuorumSimulation simulation =
+          new QuorumSimulation(seed, /* voters= */ 3, /* observers= */ 1, settings);
       try {
         lag(simulation, new Random(seed));
         recovers(simulation);
@@ -129,7 +130,8 @@ class QuorumSimulationTest {
   private void simulate(long seed, int voters) {
     try {
       QuorumSettings settings = seed % 2 == 0 ? MANY_SNAPSHOTS : ONE_BATCH_A_FETCH;
-      QuorumSimulation simulation = new QuorumSimulation(seed, voters, /* observers= */ 1, settings);
+      QuorumSimulation simulation =
+          new QuorumSimulation(seed, voters, /* observers= */ 1, settings);
       new QuorumFaultInjector(simulation, new Random(seed), voters, seed % 3 == 0).run();
       recovers(simulation);
       for (Node node : simulation.nodes()) {
@@ -143,7 +145,7 @@ class QuorumSimulationTest {
 
   private static void recovers(QuorumSimulation simulation) {
     simulation.heal();
-    simulation.crashHazard = 0;
+    simulation.crashProbability = 0;
     simulation.maxDelayMs = 5;
     simulation.maxFlushMs = 5;
     for (Node node : simulation.nodes()) {

@@ -38,12 +38,13 @@ class QuorumStateTest {
     for (QuorumState from : QuorumState.values()) {
       for (QuorumState to : QuorumState.values()) {
         if (WAYS.get(from).contains(to)) {
-          assertEquals(to, from.to(to));
+          assertEquals(to, from.transitionTo(to));
         } else {
           String way = from + " to " + to;
           assertEquals(
               "illegal state change of a quorum member from " + way,
-              assertThrows(IllegalStateException.class, () -> from.to(to), way).getMessage());
+              assertThrows(IllegalStateException.class, () -> from.transitionTo(to), way)
+                  .getMessage());
         }
       }
     }
@@ -53,10 +54,10 @@ class QuorumStateTest {
   void a_leader_must_have_been_a_candidate_and_a_candidate_must_have_requested_pre_votes() {
     for (QuorumState from : QuorumState.values()) {
       if (from != CANDIDATE) {
-        assertThrows(IllegalStateException.class, () -> from.to(LEADER));
+        assertThrows(IllegalStateException.class, () -> from.transitionTo(LEADER));
       }
       if (from != PROSPECTIVE) {
-        assertThrows(IllegalStateException.class, () -> from.to(CANDIDATE));
+        assertThrows(IllegalStateException.class, () -> from.transitionTo(CANDIDATE));
       }
     }
   }

@@ -32,9 +32,9 @@ public final class QuorumStory implements Story {
       case "restart" -> simulation.restart(command.number(0));
       case "add" -> {
         Voter voter = simulation.node(command.number(0)).voter();
-        simulation.change(leader, new VoterChange.Add(voter));
+        simulation.changeVoters(leader, new VoterChange.Add(voter));
       }
-      case "remove" -> simulation.change(leader, new VoterChange.Remove(command.number(0)));
+      case "remove" -> simulation.changeVoters(leader, new VoterChange.Remove(command.number(0)));
       default -> throw command.unknown();
     }
     simulation.runUntil(3_000, () -> showNew(trace));
@@ -56,16 +56,16 @@ public final class QuorumStory implements Story {
   }
 
   private static String describe(Node node, QuorumEffect effect) {
-    if (effect instanceof QuorumEffect.SendVote vote) {
+    if (effect instanceof QuorumEffect.SendVoteRequest vote) {
       String kind = vote.request().preVote() ? "pre-vote" : "vote";
       return " asks %s for a %s in epoch %s".formatted(vote.to(), kind, vote.request().epoch());
-    } else if (effect instanceof QuorumEffect.AnswerVote answer) {
-      return answer.response().granted() ? " grants it" : " refuses it";
+    } else if (effect instanceof QuorumEffect.RespondToVote response) {
+      return response.response().granted() ? " grants it" : " refuses it";
     } else if (effect instanceof QuorumEffect.BecameLeader led) {
       return " leads epoch " + led.epoch();
     } else if (effect instanceof QuorumEffect.LostLeadership lost) {
       return " no longer leads epoch " + lost.epoch();
-    } else if (effect instanceof QuorumEffect.LeaderKnown known
+    } else if (effect instanceof QuorumEffect.LeaderChanged known
         && known.leaderId() >= 0
         && known.leaderId() != node.id) {
       return " follows " + known.leaderId() + " in epoch " + known.epoch();
@@ -73,8 +73,8 @@ public final class QuorumStory implements Story {
       return " has high watermark " + moved.highWatermark();
     } else if (effect instanceof QuorumEffect.VotersAppended) {
       return " appends voters " + node.core.voters().stream().map(Voter::id).toList();
-    } else if (effect instanceof QuorumEffect.AnswerVoterChange answer) {
-      return " answers the request: " + answer.error();
+    } else if (effect instanceof QuorumEffect.RespondToVoterChange response) {
+      return " answers the request: " + response.error();
     }
     return "";
   }

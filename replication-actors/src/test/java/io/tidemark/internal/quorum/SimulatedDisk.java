@@ -37,8 +37,8 @@ public final class SimulatedDisk {
       for (RecordBatch batch : appended.content().list()) {
         batches.put(batch.baseOffset(), batch);
       }
-    } else if (inFlight instanceof LogTruncated cut) {
-      batches.tailMap(cut.endOffset(), true).clear();
+    } else if (inFlight instanceof LogTruncated truncation) {
+      batches.tailMap(truncation.endOffset(), true).clear();
     } else if (inFlight instanceof SnapshotTaken taken) {
       batches.headMap(taken.startOffset(), false).clear();
     } else if (inFlight instanceof SnapshotInstalled) {
@@ -71,7 +71,7 @@ public final class SimulatedDisk {
   /**
    * What is at that offset, distinguished from anything else that may be there; null for nothing.
    */
-  String identity(long offset) {
+  String recordIdAt(long offset) {
     var entry = batches.floorEntry(offset);
     if (entry == null || entry.getValue().nextOffset() <= offset) {
       return null;

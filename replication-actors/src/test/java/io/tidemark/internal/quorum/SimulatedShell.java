@@ -12,10 +12,10 @@ import java.util.function.LongFunction;
 /** Does what a member's core wants done, as the actor around it will. */
 final class SimulatedShell {
   /** What a token stands for: how the answer gets back. */
-  private record Asked(int by, int incarnation, long requestId) {}
+  private record PendingRequest(int by, int incarnation, long requestId) {}
 
   private final QuorumSimulation simulation;
-  private final Map<Long, Asked> asked = new HashMap<>();
+  private final Map<Long, PendingRequest> pendingRequests = new HashMap<>();
   private long nextToken;
 
   SimulatedShell(QuorumSimulation simulation) {
@@ -25,34 +25,37 @@ final class SimulatedShell {
   void run(Node node, QuorumEffect effect) {
     if (effect instanceof QuorumEffect.Replicate replicate) {
       run(node, replicate.effect());
-    } else if (effect instanceof QuorumEffect.SendVote vote) {
-      ask(node, vote.to(), -1, token -> new QuorumInput.VoteArrived(token, vote.request()));
-    } else if (effect instanceof QuorumEffect.AnswerVote answer) {
-      Asked by = asked.get(answer.token());
-      QuorumInput input = new QuorumInput.VoteAnswered(answer.response());
+    } else if (effect instanceof QuorumEffect.SendVoteRequest vote) {
+      sendRequest(
+          node, vote.to(), -1, token -> new QuorumInput.VoteRequestReceived(token, vote.request()));
+    } else if (effect instanceof QuorumEffect.RespondToVote respond) {
+      PendingRequest by = pendingRequests.get(respond.token());
+      QuorumInput input = new QuorumInput.VoteResponseReceived(respond.response());
       simulation.send(
-          node.id, by.by(), (to, incarnation) -> simulation.give(to, incarnation, input));
+          node.id, by.by(), (to, incarnation) -> simulation.deliver(to, incarnation, input));
     } else if (effect instanceof QuorumEffect.HighWatermarkMoved moved) {
       node.apply(moved.highWatermark());
     } else if (effect instanceof QuorumEffect.SnapshotLoaded loaded) {
       node.load(loaded.snapshot());
     } else if (effect instanceof QuorumEffect.TakeSnapshot) {
       int incarnation = node.incarnation;
-      QuorumInput made = new QuorumInput.SnapshotMade(node.applied.size(), node.content());
-      simulation.afterSnapshot(() -> simulation.give(node, incarnation, made));
-    } else if (effect instanceof QuorumEffect.SendBegin begin) {
-      QuorumInput input = new QuorumInput.BeginArrived(begin.message());
+      QuorumInput made = new QuorumInput.SnapshotCreated(node.applied.size(), node.content());
+      simulation.afterSnapshot(() -> simulation.deliver(node, incarnation, made));
+    } else if (effect instanceof QuorumEffect.SendBeginEpoch begin) {
+      QuorumInput input = new QuorumInput.BeginEpochReceived(begin.message());
       tell(node, begin.to(), input);
-    } else if (effect instanceof QuorumEffect.SendEnd end) {
-      QuorumInput input = new QuorumInput.EndArrived(end.message());
+    } else if (effect instanceof QuorumEffect.SendEndEpoch end) {
+      QuorumInput input = new QuorumInput.EndEpochReceived(end.message());
       tell(node, end.to(), input);
     } else if (effect instanceof QuorumEffect.SendHello hello) {
       int to = Integer.parseInt(hello.address().substring(4, hello.address().indexOf(':')));
       if (simulation.node(to).member.address().equals(hello.address())) {
-        askAt(node, to, -1, token -> new QuorumInput.HelloArrived(token, hello.request()));
+        sendRequestToKnownAddress(
+            node, to, -1, token -> new QuorumInput.HelloRequestReceived(token, hello.request()));
       }
-    } else if (effect instanceof QuorumEffect.AnswerHello answer) {
-      answer(node, answer.token(), by -> new QuorumInput.HelloAnswered(answer.response()));
+    } else if (effect instanceof QuorumEffect.RespondToHello respond) {
+      respond(
+          node, respond.token(), by -> new QuorumInput.HelloResponseReceived(respond.response()));
     }
   }
 
@@ -64,16 +67,25 @@ final class SimulatedShell {
           () -> {
             if (node.isUp() && node.incarnation == incarnation) {
               node.disk.flush();
-              simulation.give(node, incarnation, new QuorumInput.LogPersisted(node.disk.state()));
+              simulation.deliver(
+                  node, incarnation, new QuorumInput.LogPersisted(node.disk.state()));
             }
           });
     } else if (effect instanceof ReplicaEffect.Send send) {
-      ask(node, send.to(), send.requestId(), token -> new QuorumInput.Asked(token, send.request()));
-    } else if (effect instanceof ReplicaEffect.Answer answer) {
-      answer(node, answer.token(), id -> new QuorumInput.Answered(id, answer.response()));
-    } else if (effect instanceof ReplicaEffect.ReadAndAnswer read) {
-      ByteBuffer records = node.disk.read(read.from(), read.limit(), read.maxBytes());
-      answer(node, read.token(), id -> new QuorumInput.Answered(id, read.answerWith(records)));
+      sendRequest(
+          node,
+          send.to(),
+          send.requestId(),
+          token -> new QuorumInput.RequestReceived(token, send.request()));
+    } else if (effect instanceof ReplicaEffect.Respond respond) {
+      respond(
+          node, respond.token(), id -> new QuorumInput.ResponseReceived(id, respond.response()));
+    } else if (effect instanceof ReplicaEffect.ReadAndRespond read) {
+      ByteBuffer records = node.disk.read(read.fromOffset(), read.limitOffset(), read.maxBytes());
+      respond(
+          node,
+          read.token(),
+          id -> new QuorumInput.ResponseReceived(id, read.responseWith(records)));
     }
   }
 
@@ -85,33 +97,41 @@ final class SimulatedShell {
   private void tell(Node by, int to, QuorumInput message) {
     if (knowsAddress(by, to)) {
       simulation.send(
-          by.id, to, (node, incarnation) -> {
-  if (by.hasMoved && message instanceof QuorumInput.BeginArrived) {
-    // In production, QuorumMessageFilter takes the new address from the sender's identity.
-    simulation.give(node, incarnation, new QuorumInput.Moved(by.id, by.member.directoryId(), by.member.address()));
-  }
-  simulation.give(node, incarnation, message);
-});
+          by.id,
+          to,
+          (node, incarnation) -> {
+            if (by.hasMoved && message instanceof QuorumInput.BeginEpochReceived) {
+              // In production, QuorumMessageFilter takes the new address from the sender's
+              // identity.
+              simulation.deliver(
+                  node,
+                  incarnation,
+                  new QuorumInput.AddressChanged(
+                      by.id, by.member.directoryId(), by.member.address()));
+            }
+            simulation.deliver(node, incarnation, message);
+          });
     }
   }
 
-  private void ask(Node by, int to, long requestId, LongFunction<QuorumInput> request) {
+  private void sendRequest(Node by, int to, long requestId, LongFunction<QuorumInput> request) {
     if (knowsAddress(by, to)) {
-      askAt(by, to, requestId, request);
+      sendRequestToKnownAddress(by, to, requestId, request);
     }
   }
 
-  private void askAt(Node by, int to, long requestId, LongFunction<QuorumInput> request) {
+  private void sendRequestToKnownAddress(
+      Node by, int to, long requestId, LongFunction<QuorumInput> request) {
     long token = nextToken++;
-    asked.put(token, new Asked(by.id, by.incarnation, requestId));
+    pendingRequests.put(token, new PendingRequest(by.id, by.incarnation, requestId));
     QuorumInput input = request.apply(token);
-    simulation.send(by.id, to, (node, incarnation) -> simulation.give(node, incarnation, input));
+    simulation.send(by.id, to, (node, incarnation) -> simulation.deliver(node, incarnation, input));
   }
 
-  private void answer(Node from, long token, LongFunction<QuorumInput> response) {
-    Asked by = asked.get(token);
+  private void respond(Node from, long token, LongFunction<QuorumInput> response) {
+    PendingRequest by = pendingRequests.get(token);
     QuorumInput input = response.apply(by.requestId());
     simulation.send(
-        from.id, by.by(), (node, incarnation) -> simulation.give(node, by.incarnation(), input));
+        from.id, by.by(), (node, incarnation) -> simulation.deliver(node, by.incarnation(), input));
   }
 }

@@ -1,12 +1,11 @@
 package io.tidemark.internal.quorum;
 
-import static io.tidemark.internal.quorum.LoneMember.fetchBy;
-import static io.tidemark.internal.quorum.LoneMember.voteGrantedBy;
-import static io.tidemark.internal.quorum.LoneMember.preVoteGrantedBy;
 import static io.tidemark.internal.quorum.LoneMember.directory;
-import static io.tidemark.internal.quorum.LoneMember.fetch;
+import static io.tidemark.internal.quorum.LoneMember.fetchBy;
 import static io.tidemark.internal.quorum.LoneMember.knewLeader;
+import static io.tidemark.internal.quorum.LoneMember.preVoteGrantedBy;
 import static io.tidemark.internal.quorum.LoneMember.records;
+import static io.tidemark.internal.quorum.LoneMember.voteGrantedBy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -47,48 +46,59 @@ class SnapshotTest {
     return bytes;
   }
 
-  private static FetchSnapshotResponse piece(long end, int position, int length) {
-    return new FetchSnapshotResponse(ErrorCode.NONE, new CurrentLeader(2, 4), end, /* snapshotEpoch= */ 3, LoneMember.VOTERS, CONTENT.length, position, ByteBuffer.wrap(CONTENT, position, length).slice());
+  private static FetchSnapshotResponse chunk(long end, int position, int length) {
+    return new FetchSnapshotResponse(
+        ErrorCode.NONE,
+        new CurrentLeader(2, 4),
+        end,
+        /* snapshotEpoch= */ 3,
+        LoneMember.VOTERS,
+        CONTENT.length,
+        position,
+        ByteBuffer.wrap(CONTENT, position, length).slice());
   }
 
   /** All from that position on. */
-  private static FetchSnapshotResponse rest(long end, int position) {
-    return piece(end, position, CONTENT.length - position);
+  private static FetchSnapshotResponse lastChunk(long end, int position) {
+    return chunk(end, position, CONTENT.length - position);
   }
 
-  private static LoneMember answered(LoneMember member, FetchSnapshotResponse response) {
-    long id = member.sent(FetchSnapshotRequest.class).get(0).requestId();
-    return member.give(new QuorumInput.Answered(id, response));
+  private static LoneMember respond(LoneMember member, FetchSnapshotResponse response) {
+    long id = member.sentRequests(FetchSnapshotRequest.class).get(0).requestId();
+    return member.handle(new QuorumInput.ResponseReceived(id, response));
   }
 
   /** Member 1 follows 2, which has just answered that its log starts behind member 1's end. */
   private static LoneMember sentToTheSnapshot() {
-    LoneMember member = LoneMember.restartedWith(records(/* epoch= */ 1, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 2), knewLeader(4, 2));
-    long id = member.sent(FetchRequest.class).get(0).requestId();
+    LoneMember member =
+        LoneMember.restartedWith(
+            records(/* epoch= */ 1, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 2),
+            knewLeader(4, 2));
+    long id = member.sentRequests(FetchRequest.class).get(0).requestId();
     FetchResponse needed = FetchResponse.failed(ErrorCode.SNAPSHOT_NEEDED, 2, 4);
-    return member.give(new QuorumInput.Answered(id, needed));
+    return member.handle(new QuorumInput.ResponseReceived(id, needed));
   }
 
   @Test
   void a_snapshot_is_fetched_in_chunks_and_the_log_restarts_at_its_end_offset() {
     LoneMember member = sentToTheSnapshot();
-    FetchSnapshotRequest first = member.asked(FetchSnapshotRequest.class);
+    FetchSnapshotRequest first = member.onlySentRequest(FetchSnapshotRequest.class);
     assertEquals(FetchSnapshotRequest.LATEST, first.snapshotEnd());
     assertEquals(0, first.position());
 
-    answered(member, piece(/* end= */ 90, /* position= */ 0, /* length= */ 2));
-    FetchSnapshotRequest second = member.asked(FetchSnapshotRequest.class);
+    respond(member, chunk(/* end= */ 90, /* position= */ 0, /* length= */ 2));
+    FetchSnapshotRequest second = member.onlySentRequest(FetchSnapshotRequest.class);
     assertEquals(90, second.snapshotEnd());
     assertEquals(2, second.position());
     assertEquals(5, member.disk.state().endOffset(), "nothing is dropped before it is whole");
 
-    answered(member, rest(/* end= */ 90, /* position= */ 2));
+    respond(member, lastChunk(/* end= */ 90, /* position= */ 2));
     assertEquals(90, member.disk.state().startOffset());
     assertEquals(90, member.disk.state().endOffset());
     assertEquals(ByteBuffer.wrap(CONTENT), member.disk.state().snapshot().content());
-    assertEquals(90, member.only(SnapshotLoaded.class).snapshot().endOffset());
+    assertEquals(90, member.onlyEffect(SnapshotLoaded.class).snapshot().endOffset());
     assertEquals(90, member.core.highWatermark());
-    FetchRequest next = member.asked(FetchRequest.class);
+    FetchRequest next = member.onlySentRequest(FetchRequest.class);
     assertEquals(90, next.fetchOffset());
     assertEquals(3, next.lastFetchedEpoch());
   }
@@ -96,21 +106,21 @@ class SnapshotTest {
   @Test
   void a_snapshot_chunk_for_another_position_is_ignored() {
     LoneMember member = sentToTheSnapshot();
-    answered(member, piece(/* end= */ 90, /* position= */ 0, /* length= */ 2));
+    respond(member, chunk(/* end= */ 90, /* position= */ 0, /* length= */ 2));
 
-    answered(member, rest(/* end= */ 90, /* position= */ 3));
-    assertEquals(List.of(), member.sent(FetchSnapshotRequest.class));
+    respond(member, lastChunk(/* end= */ 90, /* position= */ 3));
+    assertEquals(List.of(), member.sentRequests(FetchSnapshotRequest.class));
 
-    member.pass(50);
-    assertEquals(2, member.asked(FetchSnapshotRequest.class).position());
+    member.advanceMs(50);
+    assertEquals(2, member.onlySentRequest(FetchSnapshotRequest.class).position());
   }
 
   @Test
   void a_chunk_of_another_snapshot_is_ignored() {
     LoneMember member = sentToTheSnapshot();
-    answered(member, piece(/* end= */ 90, /* position= */ 0, /* length= */ 2));
+    respond(member, chunk(/* end= */ 90, /* position= */ 0, /* length= */ 2));
 
-    answered(member, rest(/* end= */ 95, /* position= */ 2));
+    respond(member, lastChunk(/* end= */ 95, /* position= */ 2));
 
     assertEquals(5, member.disk.state().endOffset());
   }
@@ -118,12 +128,12 @@ class SnapshotTest {
   @Test
   void a_snapshot_fetch_restarts_when_the_leader_has_a_different_snapshot() {
     LoneMember member = sentToTheSnapshot();
-    answered(member, piece(/* end= */ 90, /* position= */ 0, /* length= */ 2));
-    answered(member, FetchSnapshotResponse.failed(ErrorCode.SNAPSHOT_NOT_FOUND, 2, 4));
+    respond(member, chunk(/* end= */ 90, /* position= */ 0, /* length= */ 2));
+    respond(member, FetchSnapshotResponse.failed(ErrorCode.SNAPSHOT_NOT_FOUND, 2, 4));
 
-    member.pass(50);
+    member.advanceMs(50);
 
-    FetchSnapshotRequest again = member.asked(FetchSnapshotRequest.class);
+    FetchSnapshotRequest again = member.onlySentRequest(FetchSnapshotRequest.class);
     assertEquals(FetchSnapshotRequest.LATEST, again.snapshotEnd());
     assertEquals(0, again.position());
   }
@@ -131,34 +141,38 @@ class SnapshotTest {
   @Test
   void an_unanswered_request_for_a_snapshot_chunk_is_repeated() {
     LoneMember member = sentToTheSnapshot();
-    answered(member, piece(/* end= */ 90, /* position= */ 0, /* length= */ 2));
+    respond(member, chunk(/* end= */ 90, /* position= */ 0, /* length= */ 2));
 
-    member.pass(QuorumSettings.DEFAULT.requestTimeoutMs());
+    member.advanceMs(QuorumSettings.DEFAULT.requestTimeoutMs());
 
-    assertEquals(2, member.asked(FetchSnapshotRequest.class).position());
+    assertEquals(2, member.onlySentRequest(FetchSnapshotRequest.class).position());
   }
 
   @Test
   void a_snapshot_chunk_that_arrives_after_its_request_was_retried_is_accepted() {
     LoneMember member = sentToTheSnapshot();
-    long first = member.sent(FetchSnapshotRequest.class).get(0).requestId();
-    member.pass(QuorumSettings.DEFAULT.requestTimeoutMs());
+    long first = member.sentRequests(FetchSnapshotRequest.class).get(0).requestId();
+    member.advanceMs(QuorumSettings.DEFAULT.requestTimeoutMs());
 
-    member.give(new QuorumInput.Answered(first, rest(/* end= */ 90, /* position= */ 0)));
+    member.handle(
+        new QuorumInput.ResponseReceived(first, lastChunk(/* end= */ 90, /* position= */ 0)));
 
     assertEquals(90, member.disk.state().endOffset());
   }
 
   @Test
   void a_snapshot_below_the_local_high_watermark_is_fatal() {
-    LoneMember member = LoneMember.restartedWith(records(/* epoch= */ 1, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 5), knewLeader(4, 2));
-    long id = member.sent(FetchRequest.class).get(0).requestId();
+    LoneMember member =
+        LoneMember.restartedWith(
+            records(/* epoch= */ 1, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 5),
+            knewLeader(4, 2));
+    long id = member.sentRequests(FetchRequest.class).get(0).requestId();
     FetchResponse needed = FetchResponse.failed(ErrorCode.SNAPSHOT_NEEDED, 2, 4);
-    member.give(new QuorumInput.Answered(id, needed));
+    member.handle(new QuorumInput.ResponseReceived(id, needed));
 
-    answered(member, rest(/* end= */ 3, /* position= */ 0));
+    respond(member, lastChunk(/* end= */ 3, /* position= */ 0));
 
-    assertThat(member.only(QuorumEffect.Fatal.class).message())
+    assertThat(member.onlyEffect(QuorumEffect.Fatal.class).message())
         .contains("this log is committed up to offset 5");
   }
 
@@ -168,9 +182,11 @@ class SnapshotTest {
         new QuorumLogSnapshot(4, 1, LoneMember.VOTERS, ByteBuffer.wrap(CONTENT));
 
     LoneMember member =
-        LoneMember.restartedWith(records(/* epoch= */ 1, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 4), new SnapshotTaken(snapshot, 0));
+        LoneMember.restartedWith(
+            records(/* epoch= */ 1, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 4),
+            new SnapshotTaken(snapshot, 0));
 
-    assertEquals(snapshot, member.only(SnapshotLoaded.class).snapshot());
+    assertEquals(snapshot, member.onlyEffect(SnapshotLoaded.class).snapshot());
   }
 
   /** Leads epoch 1 with [2, 6) of epoch 0 and 1 in its log, and a snapshot up to 4. */
@@ -181,16 +197,19 @@ class SnapshotTest {
         new QuorumLogSnapshot(4, 0, LoneMember.VOTERS, ByteBuffer.wrap(CONTENT));
     LoneMember member =
         LoneMember.restartedWith(
-            records(/* epoch= */ 0, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 5), new SnapshotTaken(older, 0), new SnapshotTaken(newer, 2));
-    member.pass(1_000);
-    member.give(preVoteGrantedBy(2, /* epoch= */ 0));
-    member.give(voteGrantedBy(2, /* epoch= */ 1));
+            records(/* epoch= */ 0, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 5),
+            new SnapshotTaken(older, 0),
+            new SnapshotTaken(newer, 2));
+    member.advanceMs(1_000);
+    member.handle(preVoteGrantedBy(2, /* epoch= */ 0));
+    member.handle(voteGrantedBy(2, /* epoch= */ 1));
     return member;
   }
 
   private static ErrorCode errorOfFetch(LoneMember leader, long offset, int lastEpoch) {
-    leader.give(new QuorumInput.Asked(9, fetchBy(2, /* epoch= */ 1, offset, lastEpoch)));
-    return leader.answers(FetchResponse.class).stream()
+    leader.handle(
+        new QuorumInput.RequestReceived(9, fetchBy(2, /* epoch= */ 1, offset, lastEpoch)));
+    return leader.responses(FetchResponse.class).stream()
         .map(FetchResponse::error)
         .findFirst()
         .orElse(ErrorCode.NONE);
@@ -217,9 +236,19 @@ class SnapshotTest {
   void a_leader_answers_with_the_requested_snapshot_chunk() {
     LoneMember leader = leadingWithSnapshot();
 
-    leader.give(new QuorumInput.Asked(3, new FetchSnapshotRequest(/* replicaId= */ 2, directory(2), /* leaderEpoch= */ 1, /* snapshotEnd= */ 4, /* snapshotEpoch= */ 0, /* position= */ 2, /* maxBytes= */ 2)));
+    leader.handle(
+        new QuorumInput.RequestReceived(
+            3,
+            new FetchSnapshotRequest(
+                /* replicaId= */ 2,
+                directory(2),
+                /* leaderEpoch= */ 1,
+                /* snapshotEnd= */ 4,
+                /* snapshotEpoch= */ 0,
+                /* position= */ 2,
+                /* maxBytes= */ 2)));
 
-    FetchSnapshotResponse response = leader.answers(FetchSnapshotResponse.class).get(0);
+    FetchSnapshotResponse response = leader.responses(FetchSnapshotResponse.class).get(0);
     assertEquals(ErrorCode.NONE, response.error());
     assertEquals(4, response.snapshotEnd());
     assertEquals(CONTENT.length, response.size());
@@ -227,21 +256,39 @@ class SnapshotTest {
     assertEquals(ByteBuffer.wrap(CONTENT, 2, 2), response.bytes());
   }
 
-  private static ErrorCode errorOfPiece(int epoch, long end, long position) {
+  private static ErrorCode errorOfChunkRequest(int epoch, long end, long position) {
     LoneMember leader = leadingWithSnapshot();
-    leader.give(
-        new QuorumInput.Asked(
-            3, new FetchSnapshotRequest(/* replicaId= */ 2, directory(2), epoch, end, /* snapshotEpoch= */ 0, position, /* maxBytes= */ 2)));
-    return leader.answers(FetchSnapshotResponse.class).get(0).error();
+    leader.handle(
+        new QuorumInput.RequestReceived(
+            3,
+            new FetchSnapshotRequest(
+                /* replicaId= */ 2,
+                directory(2),
+                epoch,
+                end,
+                /* snapshotEpoch= */ 0,
+                position,
+                /* maxBytes= */ 2)));
+    return leader.responses(FetchSnapshotResponse.class).get(0).error();
   }
 
   @Test
   void a_leader_rejects_a_snapshot_fetch_with_a_wrong_epoch_snapshot_id_or_position() {
-    assertEquals(ErrorCode.FENCED_LEADER_EPOCH, errorOfPiece(/* epoch= */ 0, /* end= */ 4, /* position= */ 0));
-    assertEquals(ErrorCode.UNKNOWN_LEADER_EPOCH, errorOfPiece(/* epoch= */ 2, /* end= */ 4, /* position= */ 0));
-    assertEquals(ErrorCode.SNAPSHOT_NOT_FOUND, errorOfPiece(/* epoch= */ 1, /* end= */ 2, /* position= */ 0));
-    assertEquals(ErrorCode.POSITION_OUT_OF_RANGE, errorOfPiece(/* epoch= */ 1, /* end= */ 4, CONTENT.length));
-    assertEquals(ErrorCode.POSITION_OUT_OF_RANGE, errorOfPiece(/* epoch= */ 1, /* end= */ 4, /* position= */ -1));
+    assertEquals(
+        ErrorCode.FENCED_LEADER_EPOCH,
+        errorOfChunkRequest(/* epoch= */ 0, /* end= */ 4, /* position= */ 0));
+    assertEquals(
+        ErrorCode.UNKNOWN_LEADER_EPOCH,
+        errorOfChunkRequest(/* epoch= */ 2, /* end= */ 4, /* position= */ 0));
+    assertEquals(
+        ErrorCode.SNAPSHOT_NOT_FOUND,
+        errorOfChunkRequest(/* epoch= */ 1, /* end= */ 2, /* position= */ 0));
+    assertEquals(
+        ErrorCode.POSITION_OUT_OF_RANGE,
+        errorOfChunkRequest(/* epoch= */ 1, /* end= */ 4, CONTENT.length));
+    assertEquals(
+        ErrorCode.POSITION_OUT_OF_RANGE,
+        errorOfChunkRequest(/* epoch= */ 1, /* end= */ 4, /* position= */ -1));
   }
 
   @Test
@@ -249,48 +296,69 @@ class SnapshotTest {
       a_snapshot_with_a_newer_epoch_than_the_leader_or_without_voters_is_rejected_and_fetched_again() {
     for (FetchSnapshotResponse wrong :
         List.of(
-            new FetchSnapshotResponse(ErrorCode.NONE, new CurrentLeader(2, 4), /* snapshotEnd= */ 90, /* snapshotEpoch= */ 5, LoneMember.VOTERS, CONTENT.length, /* position= */ 0, ByteBuffer.wrap(CONTENT)),
-            new FetchSnapshotResponse(ErrorCode.NONE, new CurrentLeader(2, 4), /* snapshotEnd= */ 90, /* snapshotEpoch= */ 3, /* voters= */ List.of(), CONTENT.length, /* position= */ 0, ByteBuffer.wrap(CONTENT)))) {
+            new FetchSnapshotResponse(
+                ErrorCode.NONE,
+                new CurrentLeader(2, 4),
+                /* snapshotEnd= */ 90,
+                /* snapshotEpoch= */ 5,
+                LoneMember.VOTERS,
+                CONTENT.length,
+                /* position= */ 0,
+                ByteBuffer.wrap(CONTENT)),
+            new FetchSnapshotResponse(
+                ErrorCode.NONE,
+                new CurrentLeader(2, 4),
+                /* snapshotEnd= */ 90,
+                /* snapshotEpoch= */ 3,
+                /* voters= */ List.of(),
+                CONTENT.length,
+                /* position= */ 0,
+                ByteBuffer.wrap(CONTENT)))) {
       LoneMember member = sentToTheSnapshot();
 
-      answered(member, wrong);
+      respond(member, wrong);
 
       assertEquals(QuorumLogSnapshot.NONE, member.disk.state().snapshot());
-      assertEquals(1, member.pass(1_000).sent(FetchSnapshotRequest.class).size(), "it asks again");
+      assertEquals(
+          1,
+          member.advanceMs(1_000).sentRequests(FetchSnapshotRequest.class).size(),
+          "it asks again");
     }
   }
 
   @Test
   void a_damaged_snapshot_is_not_installed_but_fetched_again() {
     LoneMember member = sentToTheSnapshot();
-    FetchSnapshotResponse piece = rest(/* end= */ 90, /* position= */ 0);
+    FetchSnapshotResponse chunk = lastChunk(/* end= */ 90, /* position= */ 0);
     byte[] damaged = CONTENT.clone();
     damaged[damaged.length - 1] ^= 1;
 
-    answered(
+    respond(
         member,
         new FetchSnapshotResponse(
-            piece.error(),
-            piece.currentLeader(),
-            piece.snapshotEnd(),
-            piece.snapshotEpoch(),
-            piece.voters(),
-            piece.size(),
-            piece.position(),
+            chunk.error(),
+            chunk.currentLeader(),
+            chunk.snapshotEnd(),
+            chunk.snapshotEpoch(),
+            chunk.voters(),
+            chunk.size(),
+            chunk.position(),
             ByteBuffer.wrap(damaged)));
 
     assertEquals(QuorumLogSnapshot.NONE, member.disk.state().snapshot());
-    assertEquals(0, member.pass(50).asked(FetchSnapshotRequest.class).position());
+    assertEquals(0, member.advanceMs(50).onlySentRequest(FetchSnapshotRequest.class).position());
   }
 
   @Test
   void a_snapshot_beyond_the_high_watermark_is_not_stored() {
-    LoneMember member = LoneMember.restartedWith(records(/* epoch= */ 1, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 3));
+    LoneMember member =
+        LoneMember.restartedWith(
+            records(/* epoch= */ 1, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 3));
 
-    member.give(new QuorumInput.SnapshotMade(4, ByteBuffer.wrap(CONTENT)));
+    member.handle(new QuorumInput.SnapshotCreated(4, ByteBuffer.wrap(CONTENT)));
     assertEquals(QuorumLogSnapshot.NONE, member.disk.state().snapshot());
 
-    member.give(new QuorumInput.SnapshotMade(3, ByteBuffer.wrap(CONTENT)));
+    member.handle(new QuorumInput.SnapshotCreated(3, ByteBuffer.wrap(CONTENT)));
     assertEquals(3, member.disk.state().snapshot().endOffset());
     assertEquals(1, member.disk.state().snapshot().epoch());
     assertEquals(LoneMember.VOTERS, member.disk.state().snapshot().voters());
@@ -301,27 +369,34 @@ class SnapshotTest {
   void a_late_snapshot_whose_voter_set_is_no_longer_known_is_dropped() {
     BatchesAppended change =
         new BatchesAppended(
-            ParsedBatches.stampBuffer(VotersRecord.batch(LoneMember.VOTERS.subList(0, 2)), 3, 1),
+            ParsedBatches.parseAndAssignOffsets(
+                VotersRecord.createBatch(LoneMember.VOTERS.subList(0, 2)), 3, 1),
             3);
-    LoneMember member = LoneMember.restartedWith(records(/* epoch= */ 1, /* from= */ 0, /* count= */ 3, /* highWatermark= */ 0), change, records(/* epoch= */ 1, /* from= */ 4, /* count= */ 1, /* highWatermark= */ 4));
+    LoneMember member =
+        LoneMember.restartedWith(
+            records(/* epoch= */ 1, /* from= */ 0, /* count= */ 3, /* highWatermark= */ 0),
+            change,
+            records(/* epoch= */ 1, /* from= */ 4, /* count= */ 1, /* highWatermark= */ 4));
 
-    member.give(new QuorumInput.SnapshotMade(2, ByteBuffer.wrap(CONTENT)));
+    member.handle(new QuorumInput.SnapshotCreated(2, ByteBuffer.wrap(CONTENT)));
     assertEquals(QuorumLogSnapshot.NONE, member.disk.state().snapshot());
 
-    member.give(new QuorumInput.SnapshotMade(4, ByteBuffer.wrap(CONTENT)));
+    member.handle(new QuorumInput.SnapshotCreated(4, ByteBuffer.wrap(CONTENT)));
     assertEquals(2, member.disk.state().snapshot().voters().size());
   }
 
   @Test
   void a_leader_takes_its_snapshot_even_if_its_disk_is_always_busy() {
     LoneMember leader = LoneMember.leading();
-    leader.give(new QuorumInput.Asked(1, fetchBy(2, /* epoch= */ 1, /* offset= */ 1, /* lastEpoch= */ 1)));
+    leader.handle(
+        new QuorumInput.RequestReceived(
+            1, fetchBy(2, /* epoch= */ 1, /* offset= */ 1, /* lastEpoch= */ 1)));
     leader.flushesAtOnce = false;
     ByteBuffer batch = ByteBuffer.wrap(CONTENT);
-    leader.give(new QuorumInput.AppendRequested(1, batch));
+    leader.handle(new QuorumInput.AppendRequested(1, batch));
 
-    leader.give(new QuorumInput.SnapshotMade(1, ByteBuffer.wrap(CONTENT)));
-    leader.give(new QuorumInput.AppendRequested(1, batch));
+    leader.handle(new QuorumInput.SnapshotCreated(1, ByteBuffer.wrap(CONTENT)));
+    leader.handle(new QuorumInput.AppendRequested(1, batch));
     leader.flush().flush();
 
     assertEquals(1, leader.disk.state().snapshot().endOffset());
@@ -329,10 +404,20 @@ class SnapshotTest {
 
   @Test
   void a_follower_does_not_advance_its_log_start_to_that_of_the_leader() {
-    LoneMember member = LoneMember.restartedWith(records(/* epoch= */ 1, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 5), knewLeader(4, 2));
-    long id = member.sent(FetchRequest.class).get(0).requestId();
+    LoneMember member =
+        LoneMember.restartedWith(
+            records(/* epoch= */ 1, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 5),
+            knewLeader(4, 2));
+    long id = member.sentRequests(FetchRequest.class).get(0).requestId();
 
-    member.give(new QuorumInput.Answered(id, FetchResponse.of(/* highWatermark= */ 5, /* logStartOffset= */ 3, /* leaderId= */ 2, /* leaderEpoch= */ 4)));
+    member.handle(
+        new QuorumInput.ResponseReceived(
+            id,
+            FetchResponse.of(
+                /* highWatermark= */ 5,
+                /* logStartOffset= */ 3,
+                /* leaderId= */ 2,
+                /* leaderEpoch= */ 4)));
 
     assertEquals(0, member.disk.state().startOffset());
   }
@@ -350,7 +435,8 @@ class SnapshotTest {
             /* fetchMaxBytes= */ 64,
             /* snapshotIntervalBytes= */ 500,
             /* singleNodeBootstrapDelayMs= */ 0);
-    QuorumSimulation simulation = new QuorumSimulation(/* seed= */ 630, /* voters= */ 3, /* observers= */ 1, settings);
+    QuorumSimulation simulation =
+        new QuorumSimulation(/* seed= */ 630, /* voters= */ 3, /* observers= */ 1, settings);
     simulation.crash(4);
     assertTrue(simulation.runUntil(5_000, () -> simulation.leader() != null));
     for (int i = 0; i < 60; i++) {

@@ -15,11 +15,11 @@ class StaleDirectoryCheckTest {
     ControllerFixture cluster = ControllerFixture.withBrokers(4);
     var survivor =
         new StaleDirectoryCheck(new UUID(4, 0), () -> 1, () -> null, () -> cluster.image);
-    assertEquals(VOTERS, survivor.toGreet(0, VOTERS));
+    assertEquals(VOTERS, survivor.pollAddressesToContact(0, VOTERS));
 
     cluster.start(1);
 
-    assertEquals(List.of(), survivor.toGreet(2_000_000_000, VOTERS));
+    assertEquals(List.of(), survivor.pollAddressesToContact(2_000_000_000, VOTERS));
   }
 
   @Test
@@ -29,10 +29,10 @@ class StaleDirectoryCheckTest {
         new StaleDirectoryCheck(new UUID(4, 0), () -> 0, () -> null, () -> cluster.image);
     List<String> first = List.of("host1:1");
 
-    assertEquals(List.of(), controller.toGreet(0, VOTERS));
-    assertEquals(first, controller.toGreet(0, first));
+    assertEquals(List.of(), controller.pollAddressesToContact(0, VOTERS));
+    assertEquals(first, controller.pollAddressesToContact(0, first));
 
     cluster.start(1);
-    assertEquals(List.of(), controller.toGreet(2_000_000_000, first));
+    assertEquals(List.of(), controller.pollAddressesToContact(2_000_000_000, first));
   }
 }

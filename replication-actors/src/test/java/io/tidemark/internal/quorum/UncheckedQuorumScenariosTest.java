@@ -1,15 +1,14 @@
 package io.tidemark.internal.quorum;
 
-import static io.tidemark.internal.quorum.LoneMember.fetchBy;
-import static io.tidemark.internal.quorum.LoneMember.voteGrantedBy;
-import static io.tidemark.internal.quorum.LoneMember.preVoteGrantedBy;
-import static io.tidemark.internal.quorum.LoneMember.voteRejectedBy;
-import static io.tidemark.internal.quorum.VoteRequestBuilder.candidate;
-import static io.tidemark.internal.quorum.LoneMember.directory;
 import static io.tidemark.internal.quorum.LoneMember.fetch;
+import static io.tidemark.internal.quorum.LoneMember.fetchBy;
 import static io.tidemark.internal.quorum.LoneMember.knewLeader;
+import static io.tidemark.internal.quorum.LoneMember.preVoteGrantedBy;
 import static io.tidemark.internal.quorum.LoneMember.records;
+import static io.tidemark.internal.quorum.LoneMember.voteGrantedBy;
+import static io.tidemark.internal.quorum.LoneMember.voteRejectedBy;
 import static io.tidemark.internal.quorum.LoneMember.votedFor;
+import static io.tidemark.internal.quorum.VoteRequestBuilder.candidate;
 
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
@@ -21,8 +20,8 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 /**
- * Scenarios without assertions, which only the production checks can fail. {@code
- * ProtocolBugsTest} runs them again with deliberate bugs.
+ * Scenarios without assertions, which only the production checks can fail. {@code ProtocolBugsTest}
+ * runs them again with deliberate bugs.
  */
 class UncheckedQuorumScenariosTest {
   private static final int EPOCH = 2;
@@ -51,16 +50,13 @@ class UncheckedQuorumScenariosTest {
   @Test
   void winning_an_election_with_uncommitted_records_causes_no_violation() {
     becomeCandidate();
-    member.give(
-        voteGrantedBy(PEER, EPOCH));
-    member.give(
-        voteRejectedBy(OTHER_PEER, EPOCH + 1));
-    member.give(
-        voteGrantedBy(PEER, EPOCH + 1));
+    member.handle(voteGrantedBy(PEER, EPOCH));
+    member.handle(voteRejectedBy(OTHER_PEER, EPOCH + 1));
+    member.handle(voteGrantedBy(PEER, EPOCH + 1));
 
-    member.give(new QuorumInput.Asked(1, fetchBy(PEER, EPOCH + 1, LOG_END, EPOCH)));
-    member.give(
-        new QuorumInput.Asked(
+    member.handle(new QuorumInput.RequestReceived(1, fetchBy(PEER, EPOCH + 1, LOG_END, EPOCH)));
+    member.handle(
+        new QuorumInput.RequestReceived(
             2, fetch(OTHER_PEER, new UUID(9, 9), EPOCH + 1, LOG_END + 1, EPOCH + 1)));
   }
 
@@ -68,41 +64,46 @@ class UncheckedQuorumScenariosTest {
   void a_leader_whose_disk_lost_committed_records_causes_no_violation() {
     LoneMember follower =
         LoneMember.restartedWith(
-            knewLeader(EPOCH + 1, PEER), records(EPOCH, /* from= */ 0, LOG_END, /* highWatermark= */ LOG_END));
-    long requestId = follower.sent(FetchRequest.class).get(0).requestId();
+            knewLeader(EPOCH + 1, PEER),
+            records(EPOCH, /* from= */ 0, LOG_END, /* highWatermark= */ LOG_END));
+    long requestId = follower.sentRequests(FetchRequest.class).get(0).requestId();
 
-    follower.give(
-        new QuorumInput.Answered(
-            requestId, FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, PEER, EPOCH + 1).divergingAt(EPOCH, 0)));
+    follower.handle(
+        new QuorumInput.ResponseReceived(
+            requestId,
+            FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, PEER, EPOCH + 1)
+                .divergingAt(EPOCH, 0)));
   }
 
   @Test
   void followers_that_flush_the_first_record_before_the_leader_cause_no_violation() {
     becomeCandidate();
     member.flushesAtOnce = false;
-    member.give(
-        voteGrantedBy(PEER, EPOCH + 1));
+    member.handle(voteGrantedBy(PEER, EPOCH + 1));
     // Only the election's result and the start of the epoch become durable.
     member.flush().flush();
 
     for (int peer : List.of(PEER, OTHER_PEER)) {
-      member.give(
-          new QuorumInput.Asked(
-              peer, fetchBy(peer, EPOCH + 1, LOG_END + 1, EPOCH + 1)));
+      member.handle(
+          new QuorumInput.RequestReceived(peer, fetchBy(peer, EPOCH + 1, LOG_END + 1, EPOCH + 1)));
     }
 
-    member.only(QuorumEffect.HighWatermarkMoved.class);
+    member.onlyEffect(QuorumEffect.HighWatermarkMoved.class);
   }
 
   private void becomeCandidate() {
-    member.pass(2L * QuorumSettings.DEFAULT.electionTimeoutMs());
-    member.give(
-        preVoteGrantedBy(PEER, EPOCH));
+    member.advanceMs(2L * QuorumSettings.DEFAULT.electionTimeoutMs());
+    member.handle(preVoteGrantedBy(PEER, EPOCH));
   }
 
   private void requestVote(int candidate, int epoch, int lastEpoch, long endOffset) {
-    member.give(
-        new QuorumInput.VoteArrived(
-            1, candidate(candidate).inEpoch(epoch).lastEpoch(lastEpoch).endOffset(endOffset).voteRequest()));
+    member.handle(
+        new QuorumInput.VoteRequestReceived(
+            1,
+            candidate(candidate)
+                .inEpoch(epoch)
+                .lastEpoch(lastEpoch)
+                .endOffset(endOffset)
+                .voteRequest()));
   }
 }

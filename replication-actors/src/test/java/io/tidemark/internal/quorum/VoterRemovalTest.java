@@ -1,12 +1,10 @@
 package io.tidemark.internal.quorum;
 
 import static io.tidemark.internal.quorum.LoneMember.fetchBy;
-import static io.tidemark.internal.quorum.LoneMember.voteGrantedBy;
-import static io.tidemark.internal.quorum.LoneMember.preVoteGrantedBy;
-import static io.tidemark.internal.quorum.LoneMember.directory;
-import static io.tidemark.internal.quorum.LoneMember.fetch;
 import static io.tidemark.internal.quorum.LoneMember.knewLeader;
+import static io.tidemark.internal.quorum.LoneMember.preVoteGrantedBy;
 import static io.tidemark.internal.quorum.LoneMember.records;
+import static io.tidemark.internal.quorum.LoneMember.voteGrantedBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -16,8 +14,8 @@ import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.VotersRecord;
 import io.tidemark.internal.quorum.QuorumSimulation.Node;
-import io.tidemark.internal.quorum.model.QuorumEffect.AnswerVoterChange;
-import io.tidemark.internal.quorum.model.QuorumEffect.SendVote;
+import io.tidemark.internal.quorum.model.QuorumEffect.RespondToVoterChange;
+import io.tidemark.internal.quorum.model.QuorumEffect.SendVoteRequest;
 import io.tidemark.internal.quorum.model.QuorumInput;
 import io.tidemark.internal.quorum.model.VoterChange;
 import io.tidemark.internal.record.ParsedBatches;
@@ -28,7 +26,8 @@ import org.junit.jupiter.api.Test;
 class VoterRemovalTest {
 
   private static QuorumSimulation withLeader(int voters) {
-    QuorumSimulation simulation = new QuorumSimulation(/* seed= */ 2091, voters, /* observers= */ 1);
+    QuorumSimulation simulation =
+        new QuorumSimulation(/* seed= */ 2091, voters, /* observers= */ 1);
     assertTrue(simulation.runUntil(5_000, () -> simulation.leader() != null));
     simulation.run(500);
     return simulation;
@@ -43,7 +42,7 @@ class VoterRemovalTest {
   private static Node leaderRemovesItselfAlone(QuorumSimulation simulation) {
     Node leader = simulation.leader();
     simulation.isolate(leader.id);
-    simulation.change(leader, new VoterChange.Remove(leader.id));
+    simulation.changeVoters(leader, new VoterChange.Remove(leader.id));
     simulation.run(50);
     return leader;
   }
@@ -90,25 +89,28 @@ class VoterRemovalTest {
     List<Voter> others = LoneMember.VOTERS.subList(1, 3);
     BatchesAppended record =
         new BatchesAppended(
-            ParsedBatches.stampBuffer(VotersRecord.batch(others), 3, 2),
+            ParsedBatches.parseAndAssignOffsets(VotersRecord.createBatch(others), 3, 2),
             Math.min(3, highWatermark));
     return LoneMember.restartedWith(
-        records(/* epoch= */ 1, /* from= */ 0, /* count= */ 3, /* highWatermark= */ 0), record, records(/* epoch= */ 2, /* from= */ 4, /* count= */ 1, highWatermark), knewLeader(2, 2));
+        records(/* epoch= */ 1, /* from= */ 0, /* count= */ 3, /* highWatermark= */ 0),
+        record,
+        records(/* epoch= */ 2, /* from= */ 4, /* count= */ 1, highWatermark),
+        knewLeader(2, 2));
   }
 
   @Test
   void a_removed_voter_can_be_a_candidate_until_the_commit_but_does_not_count_its_own_vote() {
     LoneMember member = removed(3);
 
-    member.pass(10_000);
-    assertEquals(2, member.all(SendVote.class).size());
-    member.give(preVoteGrantedBy(2, /* epoch= */ 2));
+    member.advanceMs(10_000);
+    assertEquals(2, member.effects(SendVoteRequest.class).size());
+    member.handle(preVoteGrantedBy(2, /* epoch= */ 2));
     assertEquals(2, member.core.epoch(), "one of two voters is no majority");
-    member.give(preVoteGrantedBy(3, /* epoch= */ 2));
+    member.handle(preVoteGrantedBy(3, /* epoch= */ 2));
     assertEquals(3, member.core.epoch());
-    member.give(voteGrantedBy(2, /* epoch= */ 3));
+    member.handle(voteGrantedBy(2, /* epoch= */ 3));
     assertEquals(-1, member.core.leaderId());
-    member.give(voteGrantedBy(3, /* epoch= */ 3));
+    member.handle(voteGrantedBy(3, /* epoch= */ 3));
     assertEquals(1, member.core.leaderId());
   }
 
@@ -116,9 +118,9 @@ class VoterRemovalTest {
   void a_voter_whose_removal_is_committed_does_not_become_a_candidate() {
     LoneMember member = removed(4);
 
-    member.pass(10_000);
+    member.advanceMs(10_000);
 
-    assertEquals(List.of(), member.all(SendVote.class));
+    assertEquals(List.of(), member.effects(SendVoteRequest.class));
   }
 
   @Test
@@ -130,32 +132,37 @@ class VoterRemovalTest {
     simulation.crash(dead);
     simulation.run(3_000);
 
-    simulation.change(leader, new VoterChange.Remove(living));
+    simulation.changeVoters(leader, new VoterChange.Remove(living));
     simulation.run(10_000);
 
-    AnswerVoterChange answer = leader.effects(AnswerVoterChange.class).get(0);
-    assertEquals(ErrorCode.INVALID_REQUEST, answer.error());
-    assertTrue(answer.message().contains("broker " + dead + " at host" + dead), answer.message());
+    RespondToVoterChange response = leader.effects(RespondToVoterChange.class).get(0);
+    assertEquals(ErrorCode.INVALID_REQUEST, response.error());
+    assertTrue(
+        response.message().contains("broker " + dead + " at host" + dead), response.message());
     assertEquals(leader, simulation.leader());
 
-    simulation.change(leader, new VoterChange.Remove(dead));
+    simulation.changeVoters(leader, new VoterChange.Remove(dead));
     simulation.run(500);
-    assertEquals(ErrorCode.NONE, leader.effects(AnswerVoterChange.class).get(1).error());
+    assertEquals(ErrorCode.NONE, leader.effects(RespondToVoterChange.class).get(1).error());
   }
 
   @Test
   void a_voter_suspected_of_a_crash_blocks_the_removal_of_another_voter_until_it_fetches_again() {
     LoneMember leader = LoneMember.leading();
     for (int id = 2; id <= 3; id++) {
-      leader.give(new QuorumInput.Asked(id, fetchBy(id, /* epoch= */ 1, /* offset= */ 1, /* lastEpoch= */ 1)));
+      leader.handle(
+          new QuorumInput.RequestReceived(
+              id, fetchBy(id, /* epoch= */ 1, /* offset= */ 1, /* lastEpoch= */ 1)));
     }
-    leader.give(new QuorumInput.Suspected(3));
+    leader.handle(new QuorumInput.VoterSuspected(3));
     QuorumInput removal = new QuorumInput.VoterChangeRequested(7, new VoterChange.Remove(2));
 
-    assertFalse(leader.give(removal).only(AnswerVoterChange.class).message().isEmpty());
+    assertFalse(leader.handle(removal).onlyEffect(RespondToVoterChange.class).message().isEmpty());
 
-    leader.give(new QuorumInput.Asked(4, fetchBy(3, /* epoch= */ 1, /* offset= */ 1, /* lastEpoch= */ 1)));
-    assertEquals(List.of(), leader.give(removal).all(AnswerVoterChange.class));
+    leader.handle(
+        new QuorumInput.RequestReceived(
+            4, fetchBy(3, /* epoch= */ 1, /* offset= */ 1, /* lastEpoch= */ 1)));
+    assertEquals(List.of(), leader.handle(removal).effects(RespondToVoterChange.class));
     assertEquals(2, leader.core.voters().size());
   }
 }

@@ -1,8 +1,8 @@
 package io.tidemark.internal.replica;
 
 import static io.tidemark.internal.replica.ScenarioBatches.batch;
-import static io.tidemark.internal.replica.ScenarioBatches.batchOf;
-import static io.tidemark.internal.replica.ScenarioBatches.stored;
+import static io.tidemark.internal.replica.ScenarioBatches.idempotentBatch;
+import static io.tidemark.internal.replica.ScenarioBatches.storedBatch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -113,19 +113,19 @@ class ActorTrapsTest {
                 .pendingMaxBytes(1 << 20)
                 .retentionCheckMs(60_000)
                 .build(),
-            ThreadSafeThrottle.at(0, 2, MemoryBudget.unlimited()),
+            ThreadSafeThrottle.create(0, 2, MemoryBudget.unlimited()),
             disk.storage(() -> diskFull),
             (id, request) -> peer.getRef().tell(request),
             new LocalReplicas(),
             broker.getRef(),
             PartitionId::toString,
-            new RequestGate(Authorizer.ALL, partition -> ""),
+            new RequestGate(Authorizer.ALLOW_ALL, partition -> ""),
             null,
             url -> null);
     replica = kit.spawn(PartitionReplica.create(node, PARTITION));
   }
 
-  private void tell(int leader, int leaderEpoch, Integer... isr) {
+  private void sendView(int leader, int leaderEpoch, Integer... isr) {
     PartitionState state =
         new PartitionState(
             List.of(SELF, PEER),
@@ -136,18 +136,19 @@ class ActorTrapsTest {
             ++partitionEpoch,
             false);
     replica.tell(
-        new PartitionReplica.TakeView(
+        new PartitionReplica.UpdateView(
             new PartitionView(
                 PARTITION,
                 state,
                 10,
                 "",
                 ReplicaTopicConfig.keepingAll(1, 1 << 20),
-                Map.of(PEER, new Peer(/* brokerEpoch= */ 20, /* eligible= */ true, /* rack= */ "")))));
+                Map.of(
+                    PEER, new Peer(/* brokerEpoch= */ 20, /* eligible= */ true, /* rack= */ "")))));
   }
 
   private void lead(int epoch, Integer... isr) {
-    tell(SELF, epoch, isr);
+    sendView(SELF, epoch, isr);
     awaitDescribed(
         it -> {
           assertThat(it.leader()).as(it::toString).isTrue();
@@ -185,7 +186,7 @@ class ActorTrapsTest {
             nextRequest++, new ProduceRequest(PARTITION, acks, batch), produced.getRef()));
   }
 
-  private ProduceResponse answer() {
+  private ProduceResponse produceResponse() {
     return (ProduceResponse) produced.receiveMessage().response();
   }
 
@@ -252,7 +253,7 @@ class ActorTrapsTest {
   private void awaitHeldWrite() {
     broker.awaitAssert(
         () -> {
-          assertTrue(disk.isHolding());
+          assertTrue(disk.hasPausedWrite());
           return null;
         });
   }
@@ -264,25 +265,33 @@ class ActorTrapsTest {
 
     produce(Acks.LEADER, batch("m"));
 
-    ProduceResponse refused = answer();
-    assertEquals(ErrorCode.DISK_FULL, refused.error());
-    assertEquals("9 MiB left", refused.message());
+    ProduceResponse rejected = produceResponse();
+    assertEquals(ErrorCode.DISK_FULL, rejected.error());
+    assertEquals("9 MiB left", rejected.message());
     replica.tell(
         new LocalReplicas.Request(
             new ProduceRequest(PARTITION, Acks.LEADER, batch("commit")),
             true,
             response -> produced.getRef().tell(new ReplicaMessage.Reply(0, response))));
-    assertEquals(ErrorCode.NONE, answer().error());
+    assertEquals(ErrorCode.NONE, produceResponse().error());
   }
 
   @Test
   void a_follower_with_a_full_disk_still_adopts_the_log_start_offset_of_its_leader() {
-    tell(PEER, 0, SELF, PEER);
-    respondTo(ownFetch(), FetchResponse.of(/* highWatermark= */ 2, /* logStartOffset= */ 0, PEER, /* leaderEpoch= */ 0).withRecords(stored(0, 0, "m0", "m1")));
+    sendView(PEER, 0, SELF, PEER);
+    respondTo(
+        ownFetch(),
+        FetchResponse.of(
+                /* highWatermark= */ 2, /* logStartOffset= */ 0, PEER, /* leaderEpoch= */ 0)
+            .withRecords(storedBatch(0, 0, "m0", "m1")));
     ReplicaMessage.Ask fetchAfterAppend = ownFetch();
     diskFull = "9 MiB left";
 
-    respondTo(fetchAfterAppend, FetchResponse.of(/* highWatermark= */ 2, /* logStartOffset= */ 1, PEER, /* leaderEpoch= */ 0).withRecords(stored(0, 2, "m2")));
+    respondTo(
+        fetchAfterAppend,
+        FetchResponse.of(
+                /* highWatermark= */ 2, /* logStartOffset= */ 1, PEER, /* leaderEpoch= */ 0)
+            .withRecords(storedBatch(0, 2, "m2")));
     FetchRequest fetchAfterDeletion = (FetchRequest) ownFetch().request();
 
     assertEquals(2, fetchAfterDeletion.fetchOffset(), "the new record was not appended");
@@ -291,9 +300,12 @@ class ActorTrapsTest {
 
   @Test
   void a_follower_with_a_full_disk_appends_no_records_until_space_is_available() {
-    tell(PEER, 0, SELF, PEER);
+    sendView(PEER, 0, SELF, PEER);
     ReplicaMessage.Ask fetch = ownFetch();
-    FetchResponse records = FetchResponse.of(/* highWatermark= */ 1, /* logStartOffset= */ 0, PEER, /* leaderEpoch= */ 0).withRecords(stored(0, 0, "m0"));
+    FetchResponse records =
+        FetchResponse.of(
+                /* highWatermark= */ 1, /* logStartOffset= */ 0, PEER, /* leaderEpoch= */ 0)
+            .withRecords(storedBatch(0, 0, "m0"));
     diskFull = "9 MiB left";
 
     respondTo(fetch, records);
@@ -309,7 +321,7 @@ class ActorTrapsTest {
   @Test
   void an_append_is_neither_acknowledged_nor_committed_until_the_leader_has_stored_it() {
     lead(0, SELF, PEER);
-    disk.hold();
+    disk.pauseWrites();
 
     produce(Acks.LEADER, batch("m"));
     awaitHeldWrite();
@@ -317,34 +329,41 @@ class ActorTrapsTest {
     FetchResponse shown = fetchedByPeer(/* epoch= */ 0, /* offset= */ 0, /* lastEpoch= */ 0);
     assertTrue(shown.records().hasRemaining());
     assertEquals(0, shown.highWatermark());
-    assertEquals(0, fetchedByPeer(/* epoch= */ 0, /* offset= */ 1, /* lastEpoch= */ 0).highWatermark());
+    assertEquals(
+        0, fetchedByPeer(/* epoch= */ 0, /* offset= */ 1, /* lastEpoch= */ 0).highWatermark());
     assertEquals(0, describe().endOffset());
     produced.expectNoMessage(Duration.ZERO);
-    disk.release();
-    assertEquals(0, answer().baseOffset());
+    disk.resumeWrites();
+    assertEquals(0, produceResponse().baseOffset());
     assertEquals(1, describe().endOffset());
-    assertTrue(fetchedByPeer(/* epoch= */ 0, /* offset= */ 0, /* lastEpoch= */ 0).records().hasRemaining());
+    assertTrue(
+        fetchedByPeer(/* epoch= */ 0, /* offset= */ 0, /* lastEpoch= */ 0)
+            .records()
+            .hasRemaining());
   }
 
   /** Checks rule (b) of "Rules for actors" in docs/internals/protocol.md. */
   @Test
   void a_promoted_follower_starts_leading_only_after_its_write_in_flight_completes() {
-    tell(PEER, 0, SELF, PEER);
+    sendView(PEER, 0, SELF, PEER);
     ReplicaMessage.Ask fetch = ownFetch();
-    disk.hold();
-    FetchResponse records = FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, PEER, /* leaderEpoch= */ 0).withRecords(stored(0, 0, "m0"));
+    disk.pauseWrites();
+    FetchResponse records =
+        FetchResponse.of(
+                /* highWatermark= */ 0, /* logStartOffset= */ 0, PEER, /* leaderEpoch= */ 0)
+            .withRecords(storedBatch(0, 0, "m0"));
     respondTo(fetch, records);
     awaitHeldWrite();
 
-    tell(SELF, 1, SELF);
+    sendView(SELF, 1, SELF);
     produce(Acks.LEADER, batch("too early"));
-    assertTrue(answer().error().isRetriable());
+    assertTrue(produceResponse().error().isRetriable());
     assertFalse(describe().leader());
-    disk.release();
+    disk.resumeWrites();
 
     awaitDescribed(it -> assertTrue(it.leader()));
     produce(Acks.LEADER, batch("m1"));
-    assertEquals(1, answer().baseOffset());
+    assertEquals(1, produceResponse().baseOffset());
   }
 
   /** Checks rule (c) of "Rules for actors" in docs/internals/protocol.md. */
@@ -356,31 +375,35 @@ class ActorTrapsTest {
     spawnWithRequestTimeout(200);
     lead(0, SELF);
     fetchAsPeer(/* epoch= */ 0, /* offset= */ 0, /* lastEpoch= */ -1);
-    BrokerMessage.AskController ask = expectSent(BrokerMessage.AskController.class);
-    assertEquals(2, ((AlterPartition) ask.request()).isr().size());
+    BrokerMessage.AskController proposal = expectSent(BrokerMessage.AskController.class);
+    assertEquals(2, ((AlterPartition) proposal.request()).isr().size());
 
-    ask.replyTo()
+    proposal
+        .replyTo()
         .tell(
             new ReplicaMessage.ControllerAnswered(
-                ask.requestId(),
+                proposal.requestId(),
                 new ControllerResponse.Failed(ErrorCode.REQUEST_TIMED_OUT, "unknown")));
     BrokerMessage.AskController again = expectSent(BrokerMessage.AskController.class);
     produce(Acks.ALL, batch("m"));
     awaitDescribed(it -> assertEquals(1, it.endOffset()));
 
-    assertEquals(ask.request(), again.request());
+    assertEquals(proposal.request(), again.request());
     assertEquals(0, describe().highWatermark());
     produced.expectNoMessage(Duration.ZERO);
     fetchAsPeer(/* epoch= */ 0, /* offset= */ 1, /* lastEpoch= */ 0);
-    assertEquals(ErrorCode.NONE, answer().error());
+    assertEquals(ErrorCode.NONE, produceResponse().error());
   }
 
   /** Checks rule (d) of "Rules for actors" in docs/internals/protocol.md. */
   @Test
   void stale_and_duplicate_fetch_responses_are_ignored() {
-    tell(PEER, 0, SELF, PEER);
+    sendView(PEER, 0, SELF, PEER);
     ReplicaMessage.Ask fetch = ownFetch();
-    FetchResponse records = FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, PEER, /* leaderEpoch= */ 0).withRecords(stored(0, 0, "m0"));
+    FetchResponse records =
+        FetchResponse.of(
+                /* highWatermark= */ 0, /* logStartOffset= */ 0, PEER, /* leaderEpoch= */ 0)
+            .withRecords(storedBatch(0, 0, "m0"));
 
     fetch.replyTo().tell(new ReplicaMessage.Reply(fetch.requestId() - 1, records));
     assertEquals(0, describe().endOffset());
@@ -396,35 +419,41 @@ class ActorTrapsTest {
   @Tag("long")
   void recovery_restores_leader_epochs_producer_state_and_the_high_watermark() {
     lead(3, SELF);
-    produce(Acks.ALL, batchOf(/* producerId= */ 9, /* producerEpoch= */ 0, /* sequence= */ 0, "once"));
-    assertEquals(0, answer().baseOffset());
+    produce(
+        Acks.ALL,
+        idempotentBatch(/* producerId= */ 9, /* producerEpoch= */ 0, /* sequence= */ 0, "once"));
+    assertEquals(0, produceResponse().baseOffset());
     kit.stop(replica);
 
     spawn();
     lead(4, SELF);
-    produce(Acks.ALL, batchOf(/* producerId= */ 9, /* producerEpoch= */ 0, /* sequence= */ 0, "once"));
+    produce(
+        Acks.ALL,
+        idempotentBatch(/* producerId= */ 9, /* producerEpoch= */ 0, /* sequence= */ 0, "once"));
 
-    assertEquals(0, answer().baseOffset());
+    assertEquals(0, produceResponse().baseOffset());
     ReplicaMessage.Described now = describe();
     assertEquals(1, now.endOffset());
     assertEquals(1, now.highWatermark());
     assertEquals(
-        new FetchResponse.Diverging(3, 1), fetchedByPeer(/* epoch= */ 4, /* offset= */ 2, /* lastEpoch= */ 3).diverging(), "epoch 3 ends at 1");
+        new FetchResponse.Diverging(3, 1),
+        fetchedByPeer(/* epoch= */ 4, /* offset= */ 2, /* lastEpoch= */ 3).diverging(),
+        "epoch 3 ends at 1");
   }
 
   /** Checks rule (f) of "Rules for actors" in docs/internals/protocol.md. */
   @Test
   void a_failed_write_stops_the_leader_and_fails_the_pending_produce_with_not_leader() {
     lead(0, SELF);
-    disk.hold();
+    disk.pauseWrites();
     produce(Acks.LEADER, batch("in flight"));
     awaitHeldWrite();
     produce(Acks.LEADER, batch("gathered"));
-    disk.fail();
-    disk.release();
+    disk.failWrites();
+    disk.resumeWrites();
 
-    assertEquals(ErrorCode.NONE, answer().error());
-    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, answer().error());
+    assertEquals(ErrorCode.NONE, produceResponse().error());
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, produceResponse().error());
     assertEquals(0, expectSent(ReplicaNotice.ReplicaFailed.class).ledEpoch());
     broker.expectTerminated(replica);
   }
@@ -432,10 +461,13 @@ class ActorTrapsTest {
   /** Checks rule (f) of "Rules for actors" in docs/internals/protocol.md. */
   @Test
   void a_follower_whose_write_fails_notifies_its_broker_and_stops() {
-    tell(PEER, 0, SELF, PEER);
+    sendView(PEER, 0, SELF, PEER);
     ReplicaMessage.Ask fetch = ownFetch();
-    disk.fail();
-    FetchResponse records = FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, PEER, /* leaderEpoch= */ 0).withRecords(stored(0, 0, "m0"));
+    disk.failWrites();
+    FetchResponse records =
+        FetchResponse.of(
+                /* highWatermark= */ 0, /* logStartOffset= */ 0, PEER, /* leaderEpoch= */ 0)
+            .withRecords(storedBatch(0, 0, "m0"));
     respondTo(fetch, records);
 
     assertEquals(-1, expectSent(ReplicaNotice.ReplicaFailed.class).ledEpoch());
@@ -462,12 +494,12 @@ class ActorTrapsTest {
   void a_leader_that_violates_an_invariant_acknowledges_nothing_and_is_reported_to_its_broker()
       throws ReflectiveOperationException {
     lead(3, SELF);
-    disk.hold();
+    disk.pauseWrites();
     produce(Acks.ALL, batch("m"));
     awaitHeldWrite();
 
     LogState ofLaterEpoch =
-        LogState.EMPTY.apply(ScenarioBatches.appended(0, stored(/* epoch= */ 4, 0, "m")));
+        LogState.EMPTY.apply(ScenarioBatches.appended(0, storedBatch(/* epoch= */ 4, 0, "m")));
     replica.tell(ForgedLogNotices.persisted(PartitionReplica.class, ofLaterEpoch));
 
     ReplicaNotice.ReplicaFailed failure = expectSent(ReplicaNotice.ReplicaFailed.class);
@@ -483,13 +515,13 @@ class ActorTrapsTest {
   void the_leader_does_not_modify_the_buffer_of_a_produce_request() {
     lead(5, SELF);
     produce(Acks.LEADER, batch("before"));
-    answer();
+    produceResponse();
     ByteBuffer sent = batch("m");
     byte[] before = sent.array().clone();
 
     produce(Acks.LEADER, sent);
 
-    assertEquals(1, answer().baseOffset());
+    assertEquals(1, produceResponse().baseOffset());
     assertArrayEquals(before, sent.array());
   }
 
@@ -498,11 +530,11 @@ class ActorTrapsTest {
   void s38_a_failed_append_stops_the_replica_and_is_absent_after_the_restart() {
     lead(0, SELF);
     produce(Acks.LEADER, batch("kept"));
-    assertEquals(0, answer().baseOffset());
-    disk.fail();
+    assertEquals(0, produceResponse().baseOffset());
+    disk.failWrites();
 
     produce(Acks.LEADER, batch("lost"));
-    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, answer().error());
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, produceResponse().error());
     produce(Acks.LEADER, batch("later"));
     assertEquals(0, expectSent(ReplicaNotice.ReplicaFailed.class).ledEpoch());
     broker.expectTerminated(replica);
@@ -513,7 +545,7 @@ class ActorTrapsTest {
 
     assertEquals(1, describe().endOffset());
     produce(Acks.LEADER, batch("after the repair"));
-    assertEquals(1, answer().baseOffset());
+    assertEquals(1, produceResponse().baseOffset());
   }
 
   @Test
@@ -521,13 +553,13 @@ class ActorTrapsTest {
   void a_disk_read_error_is_reported_once_despite_repeated_requests() {
     lead(0, SELF);
     produce(Acks.LEADER, batch("m0"));
-    answer();
+    produceResponse();
     produce(Acks.LEADER, batch("m1"));
-    answer();
+    produceResponse();
     kit.stop(replica);
     spawn();
     lead(1, SELF);
-    disk.losesAll();
+    disk.failReads();
 
     LoggingTestKit.error("cannot read")
         .withOccurrences(1)
@@ -535,7 +567,9 @@ class ActorTrapsTest {
             kit.system(),
             () -> {
               for (int offset : new int[] {0, 1, 0, 1}) {
-                assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, fetchedByPeer(/* epoch= */ 1, offset, /* lastEpoch= */ 0).error());
+                assertEquals(
+                    ErrorCode.KAFKA_STORAGE_ERROR,
+                    fetchedByPeer(/* epoch= */ 1, offset, /* lastEpoch= */ 0).error());
               }
               return null;
             });

@@ -1,18 +1,17 @@
 package io.tidemark.internal.replica;
 
+import static io.tidemark.internal.replica.ArchivedPartition.INTERVAL_MS;
+import static io.tidemark.internal.replica.ArchivedPartition.UNLIMITED;
 import static io.tidemark.internal.replica.ArchivedPartition.baseObjectBetween;
-import static io.tidemark.internal.replica.ArchivedPartition.objectBetween;
-import static io.tidemark.internal.replica.CompactedPartition.abortMarker;
-import static io.tidemark.internal.replica.CompactedPartition.commitMarker;
 import static io.tidemark.internal.replica.ArchivedPartition.compacted;
 import static io.tidemark.internal.replica.ArchivedPartition.keepingAll;
-import static io.tidemark.internal.replica.ArchivedPartition.ALL;
-import static io.tidemark.internal.replica.ArchivedPartition.INTERVAL_MS;
-import static io.tidemark.internal.replica.ArchivedPartition.rules;
+import static io.tidemark.internal.replica.ArchivedPartition.objectBetween;
 import static io.tidemark.internal.replica.ArchivedPartition.tiered;
+import static io.tidemark.internal.replica.ArchivedPartition.topicConfig;
+import static io.tidemark.internal.replica.CompactedPartition.abortMarker;
 import static io.tidemark.internal.replica.CompactedPartition.builder;
+import static io.tidemark.internal.replica.CompactedPartition.commitMarker;
 import static io.tidemark.internal.replica.CompactedPartition.inTransaction;
-import static io.tidemark.internal.replica.CompactedPartition.marker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -29,7 +28,7 @@ import io.tidemark.internal.archive.format.ArchivedObject;
 import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.archive.format.ObjectName;
 import io.tidemark.internal.archive.store.ObjectStoreException;
-import io.tidemark.internal.log.CleanedRange;
+import io.tidemark.internal.log.CompactedRange;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.compaction.CompactionSettings;
 import io.tidemark.internal.metadata.TieredStorageConfig;
@@ -64,13 +63,19 @@ class ArchiveScenariosTest {
     scenario = partition.scenario;
   }
 
-  private void leadAlone(int leader, int epoch) { scenario.electAlone(leader, epoch); partition.pump(); }
+  private void leadAlone(int leader, int epoch) {
+    scenario.electAlone(leader, epoch);
+    partition.runUntilIdle();
+  }
 
-  private void leadWithBothInSync(int leader, int epoch) { scenario.elect(leader, epoch, /* isr...= */ 1, 2); partition.pump(); }
+  private void leadWithBothInSync(int leader, int epoch) {
+    scenario.elect(leader, epoch, /* isr...= */ 1, 2);
+    partition.runUntilIdle();
+  }
 
   private void writeAndUpload(String... values) {
     partition.write(values);
-    partition.pass(2 * INTERVAL_MS);
+    partition.advanceMs(2 * INTERVAL_MS);
   }
 
   private void store(int id, ByteBuffer... batches) {
@@ -78,8 +83,8 @@ class ArchiveScenariosTest {
     for (ByteBuffer batch : batches) {
       replica.with(
           new LogEvent.BatchesAppended(
-              ParsedBatches.stampBuffer(
-                  batch, replica.end(), Math.max(0, partition.log(id).lastEpoch())),
+              ParsedBatches.parseAndAssignOffsets(
+                  batch, replica.endOffset(), Math.max(0, partition.log(id).lastEpoch())),
               Long.MAX_VALUE));
     }
   }
@@ -90,14 +95,16 @@ class ArchiveScenariosTest {
     leadAlone(1, /* epoch= */ 1);
 
     partition.write("a", "b");
-    partition.pass(INTERVAL_MS - 100);
+    partition.advanceMs(INTERVAL_MS - 100);
     assertEquals(List.of(), partition.objects());
-    partition.pass(100);
+    partition.advanceMs(100);
     assertEquals(List.of(objectBetween(0, 2, /* epoch= */ 1)), partition.objects());
     partition.write("x".repeat(1 << 10));
-    partition.pump();
+    partition.runUntilIdle();
 
-    assertEquals(List.of(objectBetween(0, 2, /* epoch= */ 1), objectBetween(2, 3, /* epoch= */ 1)), partition.objects());
+    assertEquals(
+        List.of(objectBetween(0, 2, /* epoch= */ 1), objectBetween(2, 3, /* epoch= */ 1)),
+        partition.objects());
   }
 
   @Test
@@ -106,7 +113,7 @@ class ArchiveScenariosTest {
     store(1, builder("a").build(0, -1), inTransaction(/* producerId= */ 7, /* sequence= */ 0, "b"));
 
     leadAlone(1, /* epoch= */ 1);
-    partition.pass(3 * INTERVAL_MS);
+    partition.advanceMs(3 * INTERVAL_MS);
 
     assertEquals(List.of(objectBetween(0, 1, /* epoch= */ 0)), partition.objects());
   }
@@ -117,7 +124,7 @@ class ArchiveScenariosTest {
     given(tiered(), 1, 2);
     leadWithBothInSync(1, /* epoch= */ 1);
     partition.write("a", "b");
-    scenario.pass(INTERVAL_MS);
+    scenario.advanceMs(INTERVAL_MS);
     ArchivedPartition.Task late = partition.tasks.poll();
     partition.write("c");
 
@@ -126,8 +133,14 @@ class ArchiveScenariosTest {
     scenario.input(1, partition.run(late));
     writeAndUpload("e");
 
-    assertEquals(List.of(objectBetween(0, 2, /* epoch= */ 1), objectBetween(0, 3, /* epoch= */ 1), objectBetween(3, 4, /* epoch= */ 2), objectBetween(4, 5, /* epoch= */ 2)), partition.objects());
-    assertEquals(3, partition.coverOf(2).objects().size());
+    assertEquals(
+        List.of(
+            objectBetween(0, 2, /* epoch= */ 1),
+            objectBetween(0, 3, /* epoch= */ 1),
+            objectBetween(3, 4, /* epoch= */ 2),
+            objectBetween(4, 5, /* epoch= */ 2)),
+        partition.objects());
+    assertEquals(3, partition.coveringObjectsOf(2).objects().size());
     assertEquals(5, partition.log(1).localStartOffset());
     assertEquals(List.of("0@1 a", "1@1 b", "2@1 c", "3@2 d", "4@2 e"), partition.readAll(1));
   }
@@ -146,13 +159,18 @@ class ArchiveScenariosTest {
 
     scenario.electUncleanly(2, /* leaderEpoch= */ 3);
     scenario.restart(2);
-    partition.pump();
+    partition.runUntilIdle();
     writeAndUpload("b", "c", "d");
     scenario.restart(1);
-    partition.pass(2 * INTERVAL_MS);
+    partition.advanceMs(2 * INTERVAL_MS);
 
     List<String> kept = List.of("0@1 a", "1@3 b", "2@3 c", "3@3 d");
-    assertEquals(List.of(objectBetween(0, 1, /* epoch= */ 1), objectBetween(1, 3, /* epoch= */ 2), objectBetween(1, 4, /* epoch= */ 3)), partition.objects());
+    assertEquals(
+        List.of(
+            objectBetween(0, 1, /* epoch= */ 1),
+            objectBetween(1, 3, /* epoch= */ 2),
+            objectBetween(1, 4, /* epoch= */ 3)),
+        partition.objects());
     assertEquals(4, partition.log(1).localStartOffset());
     assertEquals(kept, partition.readAll(2));
     assertEquals(kept, partition.readAll(1));
@@ -167,14 +185,14 @@ class ArchiveScenariosTest {
     scenario.crash(2);
     leadAlone(1, /* epoch= */ 2);
     scenario.deleteBefore(1, 1);
-    partition.pump();
+    partition.runUntilIdle();
     LogRange backup = LogRange.of(partition.log(1), 2);
     ArchiveListing.list(partition.folder).deleteUnneeded(partition.folder, backup, backup);
     scenario.crash(1);
 
     scenario.electUncleanly(2, /* leaderEpoch= */ 3);
     scenario.restart(2);
-    partition.pass(INTERVAL_MS);
+    partition.advanceMs(INTERVAL_MS);
 
     assertEquals(List.of("1@1 b"), partition.readAll(2));
   }
@@ -182,23 +200,29 @@ class ArchiveScenariosTest {
   /** Checks scenario a06 of docs/internals/archive.md. */
   @Test
   void while_the_object_store_is_unreachable_producers_continue_and_nothing_is_deleted() {
-    given(rules(/* retentionMs= */ 1, /* compaction= */ null, new TieredStorageConfig(/* localBytes= */ 0, /* localMs= */ 0)), 1, 2);
+    given(
+        topicConfig(
+            /* retentionMs= */ 1,
+            /* compaction= */ null,
+            new TieredStorageConfig(/* localBytes= */ 0, /* localMs= */ 0)),
+        1,
+        2);
     leadWithBothInSync(1, /* epoch= */ 1);
-    partition.storeIsAway = true;
+    partition.storeIsUnreachable = true;
 
     for (int minutes = 0; minutes < 60; minutes++) {
       partition.write("a");
-      scenario.pass(60_000);
+      scenario.advanceMs(60_000);
       partition.checkRetention(1);
-      partition.pump();
+      partition.runUntilIdle();
     }
 
     assertEquals(0, partition.log(1).localStartOffset());
     assertEquals("the store is away", scenario.replica(1).core.archiveFailure());
     assertEquals(
         1, scenario.replica(1).warnings.stream().filter(it -> it.contains("upload")).count());
-    partition.storeIsAway = false;
-    partition.pass(2 * INTERVAL_MS);
+    partition.storeIsUnreachable = false;
+    partition.advanceMs(2 * INTERVAL_MS);
     assertEquals(60, partition.log(1).startOffset());
     assertNull(scenario.replica(1).core.archiveFailure());
   }
@@ -211,7 +235,7 @@ class ArchiveScenariosTest {
 
     for (int i = 0; i < 10; i++) {
       partition.write("x".repeat(1 << 10));
-      scenario.pass(INTERVAL_MS);
+      scenario.advanceMs(INTERVAL_MS);
     }
 
     assertEquals(1, partition.tasks.size());
@@ -224,12 +248,12 @@ class ArchiveScenariosTest {
     given(tiered(), 1);
     leadAlone(1, /* epoch= */ 1);
     partition.write("a");
-    scenario.pass(INTERVAL_MS);
+    scenario.advanceMs(INTERVAL_MS);
     ArchivedPartition.Task upload = partition.tasks.poll();
 
     partition.run(upload);
-    scenario.input(1, new ReplicaInput.ArchiveUsed(upload.task(), null, "no answer"));
-    partition.pass(2 * INTERVAL_MS);
+    scenario.input(1, new ReplicaInput.ArchiveTaskCompleted(upload.task(), null, "no answer"));
+    partition.advanceMs(2 * INTERVAL_MS);
 
     assertEquals(List.of(objectBetween(0, 1, /* epoch= */ 1)), partition.objects());
     assertEquals(1, partition.log(1).localStartOffset());
@@ -240,17 +264,17 @@ class ArchiveScenariosTest {
   void on_a_nearly_full_disk_a_requested_deletion_proceeds_without_waiting_for_the_upload() {
     given(tiered(), 1);
     leadAlone(1, /* epoch= */ 1);
-    partition.storeIsAway = true;
+    partition.storeIsUnreachable = true;
     partition.write("a", "b", "c");
     long deletion = scenario.deleteBefore(1, 1);
-    partition.pass(INTERVAL_MS);
-    assertNull(scenario.deletion(deletion));
+    partition.advanceMs(INTERVAL_MS);
+    assertNull(scenario.deleteRecordsResponse(deletion));
 
-    scenario.replica(1).space = new ReplicaInput.Disk(0, "full");
+    scenario.replica(1).diskSpace = new ReplicaInput.DiskSpace(0, "full");
     partition.checkRetention(1);
-    partition.pump();
+    partition.runUntilIdle();
 
-    assertEquals(ErrorCode.NONE, scenario.deletion(deletion).error());
+    assertEquals(ErrorCode.NONE, scenario.deleteRecordsResponse(deletion).error());
     assertEquals(1, partition.log(1).localStartOffset());
     assertThat(scenario.replica(1).warnings.toString()).contains("deleted before their upload");
   }
@@ -262,10 +286,10 @@ class ArchiveScenariosTest {
     partition.write("a", "b");
 
     long deletion = scenario.deleteBefore(1, 1);
-    partition.pump();
+    partition.runUntilIdle();
 
     assertEquals(List.of(objectBetween(0, 2, /* epoch= */ 1)), partition.objects());
-    assertEquals(ErrorCode.NONE, scenario.deletion(deletion).error());
+    assertEquals(ErrorCode.NONE, scenario.deleteRecordsResponse(deletion).error());
   }
 
   /** Checks scenario a09 of docs/internals/archive.md. */
@@ -273,34 +297,52 @@ class ArchiveScenariosTest {
   void
       a_new_replica_copies_only_local_records_but_leads_with_the_full_transaction_and_producer_state() {
     given(tiered(), 1, 2);
-    ByteBuffer last = builder("c").producer(9, (short) 0, 0).build(0, -1);
-    store(1, inTransaction(/* producerId= */ 7, /* sequence= */ 0, "a"), abortMarker(/* producerId= */ 7), inTransaction(/* producerId= */ 8, /* sequence= */ 0, "b"));
+    ByteBuffer last = builder("c").setProducer(9, (short) 0, 0).build(0, -1);
+    store(
+        1,
+        inTransaction(/* producerId= */ 7, /* sequence= */ 0, "a"),
+        abortMarker(/* producerId= */ 7),
+        inTransaction(/* producerId= */ 8, /* sequence= */ 0, "b"));
     store(1, commitMarker(/* producerId= */ 8), last);
     scenario.isolate(2);
     leadAlone(1, /* epoch= */ 1);
     partition.write("local");
     scenario
-        .ruledBy(
-            rules(ALL, /* compaction= */ null, new TieredStorageConfig(/* localBytes= */ ALL, /* localMs= */ ALL)))
+        .withTopicConfig(
+            topicConfig(
+                UNLIMITED,
+                /* compaction= */ null,
+                new TieredStorageConfig(/* localBytes= */ UNLIMITED, /* localMs= */ UNLIMITED)))
         .sendViews();
 
     scenario.heal(2);
-    partition.pass(5 * INTERVAL_MS);
+    partition.advanceMs(5 * INTERVAL_MS);
     assertEquals(List.of(1, 2), scenario.state().isr());
     leadAlone(2, /* epoch= */ 2);
 
     assertEquals(5, partition.log(2).localStartOffset());
-    assertEquals(partition.log(1).liveBytes(), partition.log(2).bytes());
-    FetchRequest fetch = FetchRequest.reader(ReplicaScenario.PARTITION, /* leaderEpoch= */ -1, /* offset= */ 0, /* maxWaitMs= */ 0, /* maxBytes= */ 1 << 20);
+    assertEquals(partition.log(1).liveBytes(), partition.log(2).appendedBytes());
+    FetchRequest fetch =
+        FetchRequest.forConsumer(
+            ReplicaScenario.PARTITION,
+            /* leaderEpoch= */ -1,
+            /* offset= */ 0,
+            /* maxWaitMs= */ 0,
+            /* maxBytes= */ 1 << 20);
     FetchResponse read =
         scenario.fetch(
             2, fetch.withFetcher(new Fetcher.Consumer("", IsolationLevel.READ_COMMITTED)));
     assertEquals(List.of(new FetchResponse.AbortedTransaction(7, 0)), read.abortedTransactions());
     assertEquals(
-        0, partition.remote().find(partition.log(2), ScenarioBatches.TIMESTAMP, 6).join().offset());
+        0,
+        partition
+            .remoteReader()
+            .findByTimestamp(partition.log(2), ScenarioBatches.TIMESTAMP, 6)
+            .join()
+            .offset());
     long retry = scenario.produce(2, Acks.ALL, last);
-    partition.pump();
-    assertEquals(4, scenario.answerTo(retry).baseOffset());
+    partition.runUntilIdle();
+    assertEquals(4, scenario.produceResponse(retry).baseOffset());
   }
 
   /** Checks scenario a10 of docs/internals/archive.md. */
@@ -309,7 +351,7 @@ class ArchiveScenariosTest {
     given(tiered(), 1);
     leadAlone(1, /* epoch= */ 1);
     writeAndUpload("a", "b");
-    ObjectName name = partition.coverOf(1).objects().get(0);
+    ObjectName name = partition.coveringObjectsOf(1).objects().get(0);
     byte[] bytes = partition.store.bytesOf(partition.folder.path() + name);
 
     for (int i = 0; i < bytes.length; i++) {
@@ -327,7 +369,8 @@ class ArchiveScenariosTest {
     given(tiered(), 1);
     leadAlone(1, /* epoch= */ 1);
     writeAndUpload("a");
-    partition.store.delete(partition.folder.path() + partition.coverOf(1).objects().get(0));
+    partition.store.delete(
+        partition.folder.path() + partition.coveringObjectsOf(1).objects().get(0));
 
     leadAlone(1, /* epoch= */ 2);
     writeAndUpload("b");
@@ -345,10 +388,10 @@ class ArchiveScenariosTest {
     LogRange cleared = new LogRange(2, 2, partition.log(1).epochs());
     ArchiveListing.list(partition.folder).deleteUnneeded(partition.folder, cleared, cleared);
 
-    partition.pass(15 * ArchivedPartition.INTERVAL_MS);
+    partition.advanceMs(15 * ArchivedPartition.INTERVAL_MS);
 
     assertEquals(2, partition.readAll(1).size());
-    assertEquals(0, partition.coverOf(1).start());
+    assertEquals(0, partition.coveringObjectsOf(1).startOffset());
   }
 
   @Test
@@ -357,7 +400,10 @@ class ArchiveScenariosTest {
     given(tiered(), 1);
     leadAlone(1, /* epoch= */ 1);
     writeAndUpload("a");
-    partition.store.list(/* folder= */ "", /* startAfter= */ "", /* limit= */ 10).forEach(partition.store::delete);
+    partition
+        .store
+        .list(/* folder= */ "", /* startAfter= */ "", /* limit= */ 10)
+        .forEach(partition.store::delete);
 
     leadAlone(1, /* epoch= */ 2);
     writeAndUpload("b");
@@ -375,9 +421,17 @@ class ArchiveScenariosTest {
     Throwable failure =
         assertThrows(
                 CompletionException.class,
-                () -> partition.remote().read(partition.log(1), /* from= */ 0, /* limit= */ 1, /* maxBytes= */ 100).join())
+                () ->
+                    partition
+                        .remoteReader()
+                        .read(
+                            partition.log(1),
+                            /* fromOffset= */ 0,
+                            /* limitOffset= */ 1,
+                            /* maxBytes= */ 100)
+                        .join())
             .getCause();
-    assertTrue(((ObjectStoreException) failure).isLost());
+    assertTrue(((ObjectStoreException) failure).isMissingOrDamaged());
     assertTrue(failure.getMessage().startsWith(message), failure::getMessage);
   }
 
@@ -387,18 +441,22 @@ class ArchiveScenariosTest {
     leadAlone(1, /* epoch= */ 1);
     writeAndUpload("a");
     writeAndUpload("b");
-    partition.store.delete(partition.folder.path() + partition.coverOf(1).objects().get(0));
-    assertFalse(partition.coverOf(1).isComplete());
+    partition.store.delete(
+        partition.folder.path() + partition.coveringObjectsOf(1).objects().get(0));
+    assertFalse(partition.coveringObjectsOf(1).isComplete());
 
-    partition.pass(13 * INTERVAL_MS);
+    partition.advanceMs(13 * INTERVAL_MS);
 
-    assertTrue(partition.coverOf(1).isComplete());
+    assertTrue(partition.coveringObjectsOf(1).isComplete());
   }
 
   @Test
   void retention_also_deletes_records_that_exist_only_in_the_object_store() {
     given(
-        rules(/* retentionMs= */ 5 * INTERVAL_MS, /* compaction= */ null, new TieredStorageConfig(/* localBytes= */ 0, /* localMs= */ ALL)),
+        topicConfig(
+            /* retentionMs= */ 5 * INTERVAL_MS,
+            /* compaction= */ null,
+            new TieredStorageConfig(/* localBytes= */ 0, /* localMs= */ UNLIMITED)),
         1);
     leadAlone(1, /* epoch= */ 1);
     writeAndUpload("a");
@@ -406,9 +464,9 @@ class ArchiveScenariosTest {
         List.of(0L, 1L),
         List.of(partition.log(1).startOffset(), partition.log(1).localStartOffset()));
 
-    partition.pass(5 * INTERVAL_MS);
+    partition.advanceMs(5 * INTERVAL_MS);
     partition.checkRetention(1);
-    partition.pump();
+    partition.runUntilIdle();
 
     assertEquals(1, partition.log(1).startOffset());
   }
@@ -416,7 +474,7 @@ class ArchiveScenariosTest {
   private void writeKeys(String... records) {
     for (String record : records) {
       scenario.produce(1, Acks.ALL, builder(record).build(0, -1));
-      scenario.pump();
+      scenario.runUntilIdle();
     }
   }
 
@@ -424,18 +482,19 @@ class ArchiveScenariosTest {
   void no_replica_compacts_records_before_they_are_uploaded() {
     given(compacted(EAGER), 1, 2);
     leadWithBothInSync(1, /* epoch= */ 1);
-    partition.storeIsAway = true;
+    partition.storeIsUnreachable = true;
     writeKeys("k=1", "k=2");
 
-    partition.pass(5 * INTERVAL_MS);
+    partition.advanceMs(5 * INTERVAL_MS);
     assertEquals(
         0,
-        partition.log(1).cleaning().highWatermark() + partition.log(2).cleaning().highWatermark());
+        partition.log(1).compaction().highWatermark()
+            + partition.log(2).compaction().highWatermark());
     assertEquals(
         "the record at offset 0 is not uploaded",
         scenario.replica(1).core.compactionStatus().overdueReason());
-    partition.storeIsAway = false;
-    partition.pass(5 * INTERVAL_MS);
+    partition.storeIsUnreachable = false;
+    partition.advanceMs(5 * INTERVAL_MS);
 
     assertEquals(List.of(objectBetween(0, 2, /* epoch= */ 1)), partition.objects());
     assertEquals(List.of("1@1 2"), scenario.replica(2).log());
@@ -447,14 +506,14 @@ class ArchiveScenariosTest {
     leadWithBothInSync(1, /* epoch= */ 1);
     writeKeys("k=1", "k=2");
     for (int i = 0; i < 50; i++) {
-      scenario.pass(100);
-      scenario.pump();
+      scenario.advanceMs(100);
+      scenario.runUntilIdle();
     }
 
     scenario.isolate(2);
-    partition.pump();
+    partition.runUntilIdle();
     scenario.heal(2);
-    partition.pass(25 * INTERVAL_MS);
+    partition.advanceMs(25 * INTERVAL_MS);
 
     assertEquals(List.of("1@1 2"), scenario.replica(2).log());
   }
@@ -462,7 +521,11 @@ class ArchiveScenariosTest {
   @Test
   void a_compaction_limited_by_pending_uploads_keeps_the_producer_state_as_of_its_end_offset() {
     given(compacted(EAGER), 1);
-    store(1, inTransaction(/* producerId= */ 7, /* sequence= */ 0, "k=1"), commitMarker(/* producerId= */ 7), builder("k=2").build(0, -1));
+    store(
+        1,
+        inTransaction(/* producerId= */ 7, /* sequence= */ 0, "k=1"),
+        commitMarker(/* producerId= */ 7),
+        builder("k=2").build(0, -1));
 
     leadAlone(1, /* epoch= */ 1);
     scenario.crash(1);
@@ -472,16 +535,20 @@ class ArchiveScenariosTest {
 
     scenario.decide(/* leader= */ 1, /* leaderEpoch= */ 2, /* isr...= */ 1);
     scenario.restart(1);
-    scenario.pump();
+    scenario.runUntilIdle();
     scenario.input(1, partition.run(partition.tasks.poll()));
-    partition.storeIsAway = true;
+    partition.storeIsUnreachable = true;
 
-    partition.pass(5 * INTERVAL_MS);
+    partition.advanceMs(5 * INTERVAL_MS);
 
-    assertEquals(3, partition.log(1).cleaning().highWatermark());
-    List<RecordBatch> cleaned =
-        RecordBatches.list(scenario.replica(1).disk.read(partition.log(1), /* from= */ 0, /* limit= */ 3, /* maxBytes= */ 1 << 20));
-    assertEquals(List.of(7L, 7L, -1L), cleaned.stream().map(RecordBatch::producerId).toList());
+    assertEquals(3, partition.log(1).compaction().highWatermark());
+    List<RecordBatch> compacted =
+        RecordBatches.parse(
+            scenario
+                .replica(1)
+                .disk
+                .read(partition.log(1), /* from= */ 0, /* limit= */ 3, /* maxBytes= */ 1 << 20));
+    assertEquals(List.of(7L, 7L, -1L), compacted.stream().map(RecordBatch::producerId).toList());
   }
 
   @Test
@@ -489,23 +556,30 @@ class ArchiveScenariosTest {
     given(compacted(CompactionSettings.DEFAULT), 1);
     leadAlone(1, /* epoch= */ 1);
     writeKeys("k=1");
-    partition.pass(2 * INTERVAL_MS);
+    partition.advanceMs(2 * INTERVAL_MS);
     LogRange earlier = LogRange.of(partition.log(1), 1);
-    partition.storeIsAway = true;
+    partition.storeIsUnreachable = true;
     writeKeys("k=2", "k=3");
 
     long request = scenario.compact(1);
-    partition.pass(5 * INTERVAL_MS);
-    assertNotNull(scenario.compacted(request));
-    partition.storeIsAway = false;
+    partition.advanceMs(5 * INTERVAL_MS);
+    assertNotNull(scenario.compactResponse(request));
+    partition.storeIsUnreachable = false;
     writeKeys("k=4");
-    partition.pass(3 * INTERVAL_MS);
+    partition.advanceMs(3 * INTERVAL_MS);
 
-    assertEquals(List.of(objectBetween(0, 1, /* epoch= */ 1), baseObjectBetween(0, 3, /* epoch= */ 1), objectBetween(3, 4, /* epoch= */ 1)), partition.objects());
-    assertEquals(3, partition.coverOf(1).cleanedHighWatermark());
-    assertTrue(ArchiveListing.list(partition.folder).cover(earlier).isComplete());
+    assertEquals(
+        List.of(
+            objectBetween(0, 1, /* epoch= */ 1),
+            baseObjectBetween(0, 3, /* epoch= */ 1),
+            objectBetween(3, 4, /* epoch= */ 1)),
+        partition.objects());
+    assertEquals(3, partition.coveringObjectsOf(1).cleanedHighWatermark());
+    assertTrue(ArchiveListing.list(partition.folder).selectCovering(earlier).isComplete());
     assertFalse(
-        ArchiveListing.list(partition.folder).cover(LogRange.of(partition.log(1), 2)).isComplete());
+        ArchiveListing.list(partition.folder)
+            .selectCovering(LogRange.of(partition.log(1), 2))
+            .isComplete());
   }
 
   @Test
@@ -513,11 +587,11 @@ class ArchiveScenariosTest {
     given(compacted(EAGER), 1);
     leadAlone(1, /* epoch= */ 1);
     writeKeys("k=1", "k=2");
-    partition.pass(5 * INTERVAL_MS);
+    partition.advanceMs(5 * INTERVAL_MS);
     assertEquals(List.of(objectBetween(0, 2, /* epoch= */ 1)), partition.objects());
 
-    scenario.pass(CompactedPartition.DAY);
-    partition.pump();
+    scenario.advanceMs(CompactedPartition.DAY);
+    partition.runUntilIdle();
     LogRange backup = LogRange.of(partition.log(1), 2);
     ArchiveListing.list(partition.folder).deleteUnneeded(partition.folder, backup, backup);
 
@@ -532,11 +606,13 @@ class ArchiveScenariosTest {
     partition.write("c");
     LogRange backup = LogRange.of(partition.log(1), 3);
     scenario.deleteBefore(1, 1);
-    partition.pass(2 * INTERVAL_MS);
-    assertEquals(List.of(objectBetween(0, 2, /* epoch= */ 1), objectBetween(2, 3, /* epoch= */ 1)), partition.objects());
+    partition.advanceMs(2 * INTERVAL_MS);
+    assertEquals(
+        List.of(objectBetween(0, 2, /* epoch= */ 1), objectBetween(2, 3, /* epoch= */ 1)),
+        partition.objects());
 
     List<Long> startsForLateReplicas =
-        partition.restored(backup, true).remote().stream()
+        partition.restored(backup, true).tieredObjects().stream()
             .map(it -> ArchivedObject.open(partition.folder, it).trailer().state().startOffset())
             .toList();
 
@@ -554,10 +630,10 @@ class ArchiveScenariosTest {
       scenario.deleteBefore(1, offset);
     }
     scenario.produce(1, Acks.ALL, "f");
-    scenario.persisted(1);
-    scenario.persisted(1);
+    scenario.completeWrite(1);
+    scenario.completeWrite(1);
     assertEquals(6, partition.log(1).endOffset(), "the append has waited for a second deletion");
-    scenario.pump();
+    scenario.runUntilIdle();
 
     assertEquals(5, partition.log(1).startOffset());
     assertEquals(3, partition.log(1).sequenceNr() - writesBefore);
@@ -567,13 +643,21 @@ class ArchiveScenariosTest {
   private void storeRewritten(int id, long end, long day) {
     store(id, builder("a=1").build(0, -1), builder("b=1").build(0, -1));
     ScenarioReplica replica = scenario.replica(id);
-    var survivors = new ParsedBatches(replica.disk.read(partition.log(id), /* from= */ 0, end, /* maxBytes= */ 1 << 10));
-    replica.with(new LogEvent.CleaningStarted(false));
+    var survivors =
+        new ParsedBatches(
+            replica.disk.read(partition.log(id), /* from= */ 0, end, /* maxBytes= */ 1 << 10));
+    replica.with(new LogEvent.CompactionStarted(false));
     replica.with(
-        new LogEvent.BatchesCleaned(
+        new LogEvent.BatchesCompacted(
             survivors,
             scenario.wallClockMs() + day * CompactedPartition.DAY,
-            new CleanedRange(/* startOffset= */ 0, end, end, end, /* tombstonesRemovedBelow= */ 0, CleanedRange.Tombstones.NONE)));
+            new CompactedRange(
+                /* startOffset= */ 0,
+                end,
+                end,
+                end,
+                /* tombstonesRemovedBelow= */ 0,
+                CompactedRange.Tombstones.NONE)));
   }
 
   private boolean secondLeaderUploadsBase(long firstLeadersDay, Runnable storeSecondLog) {
@@ -581,20 +665,28 @@ class ArchiveScenariosTest {
     storeRewritten(1, /* end= */ 1, firstLeadersDay);
     storeSecondLog.run();
     leadAlone(1, /* epoch= */ 1);
-    partition.pass(3 * INTERVAL_MS);
+    partition.advanceMs(3 * INTERVAL_MS);
 
     leadAlone(2, /* epoch= */ 2);
-    scenario.pass(2 * CompactedPartition.DAY);
-    partition.pump();
-    return partition.coverOf(2).base().leaderEpoch() == 2;
+    scenario.advanceMs(2 * CompactedPartition.DAY);
+    partition.runUntilIdle();
+    return partition.coveringObjectsOf(2).base().leaderEpoch() == 2;
   }
 
   @Test
   void a_new_leader_uploads_a_base_object_if_its_log_may_be_compacted_further() {
-    assertFalse(secondLeaderUploadsBase(-2, () -> storeRewritten(2, /* end= */ 1, /* day= */ -3)), "an earlier rewrite");
-    assertTrue(secondLeaderUploadsBase(-2, () -> storeRewritten(2, /* end= */ 1, /* day= */ -1)), "a later rewrite");
-    assertTrue(secondLeaderUploadsBase(-2, () -> storeRewritten(2, /* end= */ 2, /* day= */ -3)), "a longer rewrite");
-    assertTrue(secondLeaderUploadsBase(9, () -> storeRewritten(2, /* end= */ 1, /* day= */ -1)), "a clock was ahead");
+    assertFalse(
+        secondLeaderUploadsBase(-2, () -> storeRewritten(2, /* end= */ 1, /* day= */ -3)),
+        "an earlier rewrite");
+    assertTrue(
+        secondLeaderUploadsBase(-2, () -> storeRewritten(2, /* end= */ 1, /* day= */ -1)),
+        "a later rewrite");
+    assertTrue(
+        secondLeaderUploadsBase(-2, () -> storeRewritten(2, /* end= */ 2, /* day= */ -3)),
+        "a longer rewrite");
+    assertTrue(
+        secondLeaderUploadsBase(9, () -> storeRewritten(2, /* end= */ 1, /* day= */ -1)),
+        "a clock was ahead");
     assertTrue(secondLeaderUploadsBase(-2, () -> {}), "a copied log");
   }
 
@@ -603,34 +695,42 @@ class ArchiveScenariosTest {
     given(compacted(EAGER), 1);
     leadAlone(1, /* epoch= */ 1);
     writeKeys("k=1", "k=2");
-    partition.pass(5 * INTERVAL_MS);
-    scenario.pass(CompactedPartition.DAY);
-    partition.pump();
-    assertEquals(1, partition.coverOf(1).base().leaderEpoch());
+    partition.advanceMs(5 * INTERVAL_MS);
+    scenario.advanceMs(CompactedPartition.DAY);
+    partition.runUntilIdle();
+    assertEquals(1, partition.coveringObjectsOf(1).base().leaderEpoch());
 
     leadAlone(1, /* epoch= */ 2);
-    scenario.pass(2 * CompactedPartition.DAY);
-    partition.pump();
-    assertEquals(1, partition.coverOf(1).base().leaderEpoch());
+    scenario.advanceMs(2 * CompactedPartition.DAY);
+    partition.runUntilIdle();
+    assertEquals(1, partition.coveringObjectsOf(1).base().leaderEpoch());
 
     writeKeys("k=3");
-    partition.pass(5 * INTERVAL_MS);
-    assertEquals(2, partition.coverOf(1).base().leaderEpoch());
+    partition.advanceMs(5 * INTERVAL_MS);
+    assertEquals(2, partition.coveringObjectsOf(1).base().leaderEpoch());
   }
 
   @Test
   void replicas_of_a_busy_log_wait_for_the_upload_so_that_one_compaction_sweep_leaves_no_residue() {
-    given(compacted(new CompactionSettings(/* deleteRetentionMs= */ 0, /* minCleanableDirtyRatio= */ 0.5, /* minLagMs= */ 0, /* maxLagMs= */ 100 * INTERVAL_MS)), 1, 2);
+    given(
+        compacted(
+            new CompactionSettings(
+                /* deleteRetentionMs= */ 0,
+                /* minCleanableDirtyRatio= */ 0.5,
+                /* minLagMs= */ 0,
+                /* maxLagMs= */ 100 * INTERVAL_MS)),
+        1,
+        2);
     leadWithBothInSync(1, /* epoch= */ 1);
     writeKeys("k=1", "k=2");
     for (int i = 0; i < 100; i++) {
       writeKeys("other" + i + "=1");
-      partition.pass(INTERVAL_MS / 5);
+      partition.advanceMs(INTERVAL_MS / 5);
     }
 
     for (int id : List.of(1, 2)) {
-      assertTrue(partition.log(id).cleaning().end() > 0);
-      assertFalse(partition.log(id).hasResidue());
+      assertTrue(partition.log(id).compaction().endOffset() > 0);
+      assertFalse(partition.log(id).mayHaveRemovedRecordsOnDisk());
     }
   }
 }

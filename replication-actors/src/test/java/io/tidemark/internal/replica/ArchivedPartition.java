@@ -45,7 +45,7 @@ import org.junit.jupiter.api.Assertions;
 final class ArchivedPartition {
   static final long INTERVAL_MS = 1_000;
   static final UUID CLUSTER = new UUID(1, 1);
-  static final long ALL = ReplicaTopicConfig.UNLIMITED;
+  static final long UNLIMITED = ReplicaTopicConfig.UNLIMITED;
 
   /** A task that the store has not begun. */
   record Task(ScenarioReplica replica, ArchiveTask task) {}
@@ -59,11 +59,11 @@ final class ArchivedPartition {
   final PartitionFolder folder = catalog.folder(CLUSTER, ReplicaScenario.PARTITION);
   final Deque<Task> tasks = new ArrayDeque<>();
   private final Deque<Runnable> reads = new ArrayDeque<>();
-  boolean storeIsAway;
+  boolean storeIsUnreachable;
 
-  ArchivedPartition(ReplicaTopicConfig rules, int... ids) {
-    scenario = new ReplicaScenario(ids).ruledBy(rules);
-    scenario.shell = this::perform;
+  ArchivedPartition(ReplicaTopicConfig config, int... ids) {
+    scenario = new ReplicaScenario(ids).withTopicConfig(config);
+    scenario.effectInterceptor = this::perform;
     for (int id : ids) {
       scenario.replica(id).archive =
           new ArchiveSettings(
@@ -71,14 +71,14 @@ final class ArchivedPartition {
     }
   }
 
-  static ReplicaTopicConfig rules(
+  static ReplicaTopicConfig topicConfig(
       long retentionMs, CompactionSettings compaction, TieredStorageConfig tiering) {
     return new ReplicaTopicConfig(
         /* minInsyncReplicas= */ 1,
         /* maxBatchBytes= */ 1 << 20,
-        /* retentionBytes= */ ALL,
+        /* retentionBytes= */ UNLIMITED,
         retentionMs,
-        TimestampRules.upTo(ALL),
+        TimestampRules.withFutureLimit(UNLIMITED),
         /* internal= */ false,
         compaction,
         tiering);
@@ -86,20 +86,29 @@ final class ArchivedPartition {
 
   /** Nothing stays on the disk after its upload. */
   static ReplicaTopicConfig tiered() {
-    return rules(ALL, null, new TieredStorageConfig(/* localBytes= */ 0, /* localMs= */ ALL));
+    return topicConfig(
+        UNLIMITED, null, new TieredStorageConfig(/* localBytes= */ 0, /* localMs= */ UNLIMITED));
   }
 
   /** Returns the settings of a topic without retention, compaction and tiering. */
-  static ReplicaTopicConfig keepingAll() { return rules(ALL, /* compaction= */ null, /* tiering= */ null); }
+  static ReplicaTopicConfig keepingAll() {
+    return topicConfig(UNLIMITED, /* compaction= */ null, /* tiering= */ null);
+  }
 
-  static ReplicaTopicConfig compacted(CompactionSettings compaction) { return rules(ALL, compaction, /* tiering= */ null); }
+  static ReplicaTopicConfig compacted(CompactionSettings compaction) {
+    return topicConfig(UNLIMITED, compaction, /* tiering= */ null);
+  }
 
-  static StoredObject objectBetween(long firstOffset, long endOffset, int epoch) { return new StoredObject(firstOffset, endOffset, epoch, /* isBase= */ false); }
+  static StoredObject objectBetween(long firstOffset, long endOffset, int epoch) {
+    return new StoredObject(firstOffset, endOffset, epoch, /* isBase= */ false);
+  }
 
   /** Describes an object that is part of a base, which is a full copy of a compacted log. */
-  static StoredObject baseObjectBetween(long firstOffset, long endOffset, int epoch) { return new StoredObject(firstOffset, endOffset, epoch, /* isBase= */ true); }
+  static StoredObject baseObjectBetween(long firstOffset, long endOffset, int epoch) {
+    return new StoredObject(firstOffset, endOffset, epoch, /* isBase= */ true);
+  }
 
-  RemoteLogReader remote() {
+  RemoteLogReader remoteReader() {
     return new RemoteLogReader(
         folder,
         new RemoteReadCache(
@@ -108,19 +117,23 @@ final class ArchivedPartition {
   }
 
   private boolean perform(ScenarioReplica replica, ReplicaEffect effect) {
-    if (effect instanceof ReplicaEffect.UseArchive use) {
+    if (effect instanceof ReplicaEffect.RunArchiveTask use) {
       tasks.add(new Task(replica, use.task()));
     } else if (effect instanceof ReplicaEffect.ReadTrailer read) {
-      var event = remote().install(read.startOffset(), read.localStartOffset(), read.epoch());
+      var event =
+          remoteReader()
+              .buildInstallEvent(read.startOffset(), read.localStartOffset(), read.epoch());
       reads.add(
           () ->
               scenario.input(
                   replica.id, new ReplicaInput.TrailerRead(read.requestId(), event.join(), null)));
-    } else if (effect instanceof ReplicaEffect.ReadAndAnswer read && read.isRemote()) {
-      RemoteLogReader.Read found =
-          remote().read(read.log(), read.from(), read.limit(), read.maxBytes()).join();
-      scenario.answered(
-          replica.id, read.token(), read.answerWith(found.batches(), found.aborted()));
+    } else if (effect instanceof ReplicaEffect.ReadAndRespond read && read.isRemote()) {
+      RemoteLogReader.ReadResult found =
+          remoteReader()
+              .read(read.log(), read.fromOffset(), read.limitOffset(), read.maxBytes())
+              .join();
+      scenario.respond(
+          replica.id, read.token(), read.responseWith(found.batches(), found.aborted()));
     } else if (effect instanceof ReplicaEffect.CheckRetention) {
       reads.add(() -> checkRetention(replica.id));
     } else {
@@ -130,7 +143,7 @@ final class ArchivedPartition {
   }
 
   void checkRetention(int id) {
-    boolean full = scenario.replica(id).space.nearlyFull();
+    boolean full = scenario.replica(id).diskSpace.nearlyFull();
     scenario.input(id, new ReplicaInput.CheckRetention(scenario.wallClockMs(), full));
   }
 
@@ -138,10 +151,10 @@ final class ArchivedPartition {
   ReplicaInput run(Task next) {
     ArchiveTask task = next.task();
     try {
-      if (storeIsAway) {
+      if (storeIsUnreachable) {
         throw new ObjectStoreException("the store is away", null);
       }
-      return new ReplicaInput.ArchiveUsed(
+      return new ReplicaInput.ArchiveTaskCompleted(
           task,
           task.run(
               (from, limit, bytes) -> next.replica().disk.read(task.log(), from, limit, bytes),
@@ -149,13 +162,13 @@ final class ArchivedPartition {
               scenario.wallClockMs()),
           null);
     } catch (ObjectStoreException e) {
-      return new ReplicaInput.ArchiveUsed(task, null, e.getMessage());
+      return new ReplicaInput.ArchiveTaskCompleted(task, null, e.getMessage());
     }
   }
 
   /** Everything that can happen without time passing, also in the store. */
-  void pump() {
-    for (scenario.pump(); !tasks.isEmpty() || !reads.isEmpty(); scenario.pump()) {
+  void runUntilIdle() {
+    for (scenario.runUntilIdle(); !tasks.isEmpty() || !reads.isEmpty(); scenario.runUntilIdle()) {
       if (reads.isEmpty()) {
         Task next = tasks.poll();
         scenario.input(next.replica().id, run(next));
@@ -165,19 +178,19 @@ final class ArchivedPartition {
     }
   }
 
-  void pass(long millis) {
+  void advanceMs(long millis) {
     for (long passed = 0; passed < millis; passed += 100) {
-      pump();
-      scenario.pass(100);
+      runUntilIdle();
+      scenario.advanceMs(100);
     }
-    pump();
+    runUntilIdle();
   }
 
   /** Each value in a batch of its own. The store does nothing meanwhile. */
   void write(String... values) {
     for (String value : values) {
       long token = scenario.produce(scenario.state().leader(), Acks.ALL, value);
-      scenario.pump();
+      scenario.runUntilIdle();
       Assertions.assertEquals(ErrorCode.NONE, scenario.errorOf(token));
     }
   }
@@ -186,22 +199,27 @@ final class ArchivedPartition {
     return scenario.replica(id).disk.state();
   }
 
-  CoveringObjects coverOf(int id) {
-    return ArchiveListing.list(folder).cover(LogRange.of(log(id), log(id).endOffset()));
+  CoveringObjects coveringObjectsOf(int id) {
+    return ArchiveListing.list(folder).selectCovering(LogRange.of(log(id), log(id).endOffset()));
   }
 
   /** Lists the partition's objects in the store. */
   List<StoredObject> objects() {
-    return ArchiveListing.list(folder).names().stream().map(name -> new StoredObject(name.first(), name.end(), name.epoch(), name.base() != null)).toList();
+    return ArchiveListing.list(folder).names().stream()
+        .map(
+            name ->
+                new StoredObject(
+                    name.firstOffset(), name.endOffset(), name.epoch(), name.base() != null))
+        .toList();
   }
 
   /** What a reader of that replica gets, as {@code offset@epoch value}. */
   List<String> readAll(int id) {
     List<String> all = new ArrayList<>();
     for (long next = log(id).startOffset(); next < log(id).endOffset(); ) {
-      FetchResponse answer = scenario.fetchedBy(scenario.read(id, next, /* maxWaitMs= */ 0));
-      List<String> records = ScenarioBatches.records(answer.records());
-      Assertions.assertFalse(records.isEmpty(), answer::toString);
+      FetchResponse response = scenario.fetchResponse(scenario.read(id, next, /* maxWaitMs= */ 0));
+      List<String> records = ScenarioBatches.records(response.records());
+      Assertions.assertFalse(records.isEmpty(), response::toString);
       all.addAll(records);
       next += records.size();
     }
@@ -218,9 +236,16 @@ final class ArchivedPartition {
         new BackupManifest(
             backup,
             MetadataImage.EMPTY.apply(0, topic),
-            Map.of(id, new BackupManifest.PartitionRange(range, range.end()))));
+            Map.of(id, new BackupManifest.PartitionRange(range, range.endOffset()))));
     var restore =
-        new RestoreState(RestoreState.Phase.FILLING, /* url= */ "", backup, /* askedMs= */ 0, RestoreState.TopicCopy.NONE, tiers, /* fencedBelow= */ 0);
+        new RestoreState(
+            RestoreState.Phase.FILLING,
+            /* url= */ "",
+            backup,
+            /* askedMs= */ 0,
+            RestoreState.TopicCopy.NONE,
+            tiers,
+            /* fencedBelow= */ 0);
     return new BackupLogReader(url -> catalog, restore, id);
   }
 }

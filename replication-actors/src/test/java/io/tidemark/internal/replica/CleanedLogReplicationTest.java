@@ -1,15 +1,15 @@
 package io.tidemark.internal.replica;
 
-import static io.tidemark.internal.replica.CompactedPartition.tombstone;
-import static io.tidemark.internal.replica.CompactedPartition.recordAt;
-import static io.tidemark.internal.replica.CompactedPartition.abortMarker;
-import static io.tidemark.internal.replica.CompactedPartition.commitMarker;
 import static io.tidemark.internal.log.compaction.CompactionSettings.DEFAULT;
 import static io.tidemark.internal.replica.CompactedPartition.DAY;
-import static io.tidemark.internal.replica.CompactedPartition.TINY;
+import static io.tidemark.internal.replica.CompactedPartition.TINY_BUFFERS;
+import static io.tidemark.internal.replica.CompactedPartition.abortMarker;
 import static io.tidemark.internal.replica.CompactedPartition.builder;
+import static io.tidemark.internal.replica.CompactedPartition.commitMarker;
 import static io.tidemark.internal.replica.CompactedPartition.inTransaction;
 import static io.tidemark.internal.replica.CompactedPartition.marker;
+import static io.tidemark.internal.replica.CompactedPartition.recordAt;
+import static io.tidemark.internal.replica.CompactedPartition.tombstone;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -31,7 +31,7 @@ class CleanedLogReplicationTest {
   private static final int A = 1;
   private static final int B = 2;
 
-  private final CompactedPartition partition = new CompactedPartition(DEFAULT, TINY, A, B);
+  private final CompactedPartition partition = new CompactedPartition(DEFAULT, TINY_BUFFERS, A, B);
   private final ReplicaScenario scenario = partition.scenario;
 
   /** B has the first two records, and is then away while A goes on alone. */
@@ -41,7 +41,7 @@ class CleanedLogReplicationTest {
     partition.write("gone=1", "kept=1");
     scenario.crash(B);
     scenario.elect(A, /* leaderEpoch= */ 2, A);
-    scenario.pump();
+    scenario.runUntilIdle();
     partition.write(later);
     partition.compact(A);
   }
@@ -52,7 +52,8 @@ class CleanedLogReplicationTest {
             .mapToObj(i -> "k" + i % 10 + "=" + "v".repeat(30))
             .toArray(String[]::new));
     scenario.restart(B);
-    partition.runUntil(() -> partition.log(B).isHalfCopied() && partition.log(B).endOffset() > 12);
+    partition.runUntil(
+        () -> partition.log(B).isPartiallyCopied() && partition.log(B).endOffset() > 12);
   }
 
   private void catchUp() {
@@ -64,7 +65,7 @@ class CleanedLogReplicationTest {
   @Test
   void a_follower_that_missed_an_expired_tombstone_does_not_resurrect_the_key() {
     leaveBehind(tombstone("gone"));
-    partition.pass(2 * DAY);
+    partition.advanceMs(2 * DAY);
     partition.compact(A);
     assertEquals(List.of(recordAt(1, "kept", "1")), partition.records(A));
 
@@ -77,7 +78,7 @@ class CleanedLogReplicationTest {
     assertEquals(
         3,
         scenario
-            .fetchedBy(scenario.read(B, /* offset= */ 0, /* maxWaitMs= */ 0))
+            .fetchResponse(scenario.read(B, /* offset= */ 0, /* maxWaitMs= */ 0))
             .cleaned()
             .tombstonesRemovedBelow());
   }
@@ -86,7 +87,11 @@ class CleanedLogReplicationTest {
   @Test
   void a_follower_that_missed_compacted_transaction_markers_has_no_open_transaction() {
     for (int id : List.of(A, B)) {
-      partition.store(id, 0, inTransaction(/* producerId= */ 7, /* sequence= */ 0, "a=committed"), inTransaction(/* producerId= */ 8, /* sequence= */ 0, "b=aborted"));
+      partition.store(
+          id,
+          0,
+          inTransaction(/* producerId= */ 7, /* sequence= */ 0, "a=committed"),
+          inTransaction(/* producerId= */ 8, /* sequence= */ 0, "b=aborted"));
     }
     partition.store(A, 0, commitMarker(/* producerId= */ 7), abortMarker(/* producerId= */ 8));
     for (int i = 1; i <= 2; i++) {
@@ -100,14 +105,15 @@ class CleanedLogReplicationTest {
     }
     scenario.isolate(B);
     scenario.elect(A, /* leaderEpoch= */ 1, A);
-    scenario.pump();
+    scenario.runUntilIdle();
     partition.compact(A);
     assertThat(partition.batches(A)).noneMatch(it -> it.isControl() && it.baseOffset() < 4);
 
     scenario.heal(B);
     catchUp();
 
-    assertEquals(List.of(recordAt(0, "a", "committed"), recordAt(10, "d", "2")), partition.records(B));
+    assertEquals(
+        List.of(recordAt(0, "a", "committed"), recordAt(10, "d", "2")), partition.records(B));
     assertEquals(12, partition.log(B).lastStableOffset(12));
   }
 
@@ -118,7 +124,7 @@ class CleanedLogReplicationTest {
     scenario.isolate(B);
     partition.write(tombstone("kept"), "k9=new");
     partition.compact(A);
-    partition.pass(2 * DAY);
+    partition.advanceMs(2 * DAY);
     partition.compact(A);
 
     scenario.heal(B);
@@ -181,13 +187,13 @@ class CleanedLogReplicationTest {
   void a_compaction_in_progress_during_a_truncation_removes_no_record_of_the_new_leader() {
     leaveBehind("other=1");
     partition.write("gone=2");
-    scenario.cleanersHold = true;
+    scenario.compactionPaused = true;
     scenario.compact(A);
-    partition.runUntil(() -> scenario.replica(A).cleaning != null);
+    partition.runUntil(() -> scenario.replica(A).runningCompaction != null);
 
     followUncleanLeader();
     catchUp();
-    scenario.cleanersHold = false;
+    scenario.compactionPaused = false;
     scenario.settle();
 
     assertEquals(List.of(recordAt(0, "gone", "1"), recordAt(1, "kept", "1")), partition.records(A));
@@ -196,7 +202,7 @@ class CleanedLogReplicationTest {
   /** Checks scenario c07 of docs/internals/protocol.md. */
   @Test
   void a_replica_that_copied_a_compacted_log_recognizes_a_retry_and_a_fenced_producer() {
-    ByteBuffer batch = builder("a=1", "a=2").producer(5, (short) 0, 0).build(0, -1);
+    ByteBuffer batch = builder("a=1", "a=2").setProducer(5, (short) 0, 0).build(0, -1);
     partition.store(
         A,
         0,
@@ -207,7 +213,7 @@ class CleanedLogReplicationTest {
         builder("a=4").build(0, -1));
     scenario.isolate(B);
     scenario.elect(A, /* leaderEpoch= */ 1, A);
-    scenario.pump();
+    scenario.runUntilIdle();
     partition.compact(A);
     scenario.heal(B);
     catchUp();
@@ -217,7 +223,7 @@ class CleanedLogReplicationTest {
     assertEquals(1, partition.write(batch).baseOffset());
     assertEquals(
         ErrorCode.INVALID_PRODUCER_EPOCH,
-        partition.write(builder("a=5").producer(7, (short) 0, 1).build(0, -1)).error());
+        partition.write(builder("a=5").setProducer(7, (short) 0, 1).build(0, -1)).error());
     assertEquals(List.of(recordAt(5, "a", "4")), partition.records(B));
   }
 
@@ -225,24 +231,24 @@ class CleanedLogReplicationTest {
   void compaction_waits_up_to_an_hour_for_an_out_of_sync_replica() {
     leaveBehind("other=1");
     partition.write("gone=2", "gone=3", "gone=4", "gone=5", "gone=6");
-    partition.pass(600_000);
-    partition.pass(3_000_000);
-    assertEquals(0, partition.log(A).cleaning().end());
+    partition.advanceMs(600_000);
+    partition.advanceMs(3_000_000);
+    assertEquals(0, partition.log(A).compaction().endOffset());
 
-    partition.pass(700_000);
+    partition.advanceMs(700_000);
 
-    assertEquals(8, partition.log(A).cleaning().end());
+    assertEquals(8, partition.log(A).compaction().endOffset());
   }
 
   @Test
   void compaction_does_not_wait_for_an_out_of_sync_replica_on_a_nearly_full_disk() {
     leaveBehind("other=1");
     partition.write("gone=2", "gone=3", "gone=4", "gone=5", "gone=6");
-    scenario.replica(A).space = new ReplicaInput.Disk(10_000, "full");
+    scenario.replica(A).diskSpace = new ReplicaInput.DiskSpace(10_000, "full");
 
-    partition.pass(600_000);
+    partition.advanceMs(600_000);
 
-    assertEquals(8, partition.log(A).cleaning().end());
+    assertEquals(8, partition.log(A).compaction().endOffset());
   }
 
   @Test
@@ -250,15 +256,15 @@ class CleanedLogReplicationTest {
     scenario.elect(A, /* leaderEpoch= */ 1, A, B);
     scenario.settle();
     partition.write("a=1", "a=2");
-    scenario.cleanersHold = true;
+    scenario.compactionPaused = true;
     long token = scenario.compact(B);
-    partition.runUntil(() -> scenario.replica(B).cleaning != null);
+    partition.runUntil(() -> scenario.replica(B).runningCompaction != null);
 
     scenario.elect(B, /* leaderEpoch= */ 3, A, B);
-    scenario.cleanersHold = false;
+    scenario.compactionPaused = false;
     scenario.settle();
 
-    assertEquals(ErrorCode.NONE, scenario.compacted(token).error());
+    assertEquals(ErrorCode.NONE, scenario.compactResponse(token).error());
     assertEquals(List.of(recordAt(1, "a", "2")), partition.records(B));
     assertEquals(List.of(recordAt(0, "a", "1"), recordAt(1, "a", "2")), partition.records(A));
   }
@@ -267,31 +273,35 @@ class CleanedLogReplicationTest {
   void a_compaction_is_aborted_when_the_high_watermark_decreases() {
     partition.store(B, 0, builder("a=1").build(0, -1), builder("a=2").build(0, -1));
     scenario.isolate(A);
-    scenario.cleanersHold = true;
+    scenario.compactionPaused = true;
     scenario.elect(A, /* leaderEpoch= */ 1, A, B);
     scenario.compact(B);
-    partition.runUntil(() -> scenario.replica(B).cleaning != null);
+    partition.runUntil(() -> scenario.replica(B).runningCompaction != null);
     scenario.replica(A).isolated = false;
-    partition.scenario.pass(3_000);
-    long fetch = ((ReplicaInput.Asked) scenario.intercept(it -> it.from() == B).input()).token();
-    scenario.answered(A, fetch, FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, A, /* leaderEpoch= */ 1));
+    partition.scenario.advanceMs(3_000);
+    long fetch =
+        ((ReplicaInput.RequestReceived) scenario.intercept(it -> it.from() == B).input()).token();
+    scenario.respond(
+        A,
+        fetch,
+        FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, A, /* leaderEpoch= */ 1));
     scenario.deliver(scenario.intercept(it -> it.to() == B));
     scenario.isolate(A);
     assertEquals(0, scenario.replica(B).highWatermark());
 
     scenario.elect(B, /* leaderEpoch= */ 2, A, B);
-    scenario.cleanersHold = false;
+    scenario.compactionPaused = false;
     scenario.settle();
 
-    assertEquals(0, partition.log(B).cleaning().highWatermark());
+    assertEquals(0, partition.log(B).compaction().highWatermark());
   }
 
   @Test
   void a_follower_finishes_copying_even_if_that_takes_longer_than_the_max_compaction_lag() {
     copyHalf();
     scenario
-        .ruledBy(
-            CompactedPartition.rules(
+        .withTopicConfig(
+            CompactedPartition.topicConfig(
                 new CompactionSettings(
                     /* deleteRetentionMs= */ DAY,
                     /* minCleanableDirtyRatio= */ 0.5,
@@ -300,20 +310,20 @@ class CleanedLogReplicationTest {
                 1 << 20,
                 false))
         .sendViews();
-    scenario.holdDisks();
+    scenario.pauseDisks();
 
     for (int writes = 0; scenario.state().isr().size() < 2; writes++) {
       assertThat(writes).as("the copy never ends").isLessThan(100);
       scenario.produce(A, Acks.LEADER, builder("k0=" + writes).build(0, -1));
       for (int i = 0; i < 3; i++) {
-        scenario.pass(30);
-        scenario.pump();
+        scenario.advanceMs(30);
+        scenario.runUntilIdle();
         while (scenario.replica(A).disk.isWriting()) {
-          scenario.persisted(A);
-          scenario.pump();
+          scenario.completeWrite(A);
+          scenario.runUntilIdle();
         }
         if (scenario.replica(B).disk.isWriting()) {
-          scenario.persisted(B);
+          scenario.completeWrite(B);
         }
       }
     }
@@ -323,8 +333,8 @@ class CleanedLogReplicationTest {
   void a_restarted_leader_with_a_long_max_compaction_lag_still_waits_for_an_out_of_sync_replica() {
     leaveBehind("other=1");
     partition.write("gone=2");
-    scenario.ruledBy(
-        CompactedPartition.rules(
+    scenario.withTopicConfig(
+        CompactedPartition.topicConfig(
             new CompactionSettings(
                 /* deleteRetentionMs= */ DAY,
                 /* minCleanableDirtyRatio= */ 0.5,
@@ -335,10 +345,10 @@ class CleanedLogReplicationTest {
     scenario.crash(A);
     scenario.restart(A);
 
-    partition.pass(600_000);
-    partition.pass(600_000);
-    assertEquals(0, partition.log(A).cleaning().end());
-    partition.pass(DAY);
-    assertEquals(4, partition.log(A).cleaning().end());
+    partition.advanceMs(600_000);
+    partition.advanceMs(600_000);
+    assertEquals(0, partition.log(A).compaction().endOffset());
+    partition.advanceMs(DAY);
+    assertEquals(4, partition.log(A).compaction().endOffset());
   }
 }

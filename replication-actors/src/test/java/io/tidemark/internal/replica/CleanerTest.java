@@ -1,16 +1,15 @@
 package io.tidemark.internal.replica;
 
-import static io.tidemark.internal.replica.CompactedPartition.tombstone;
-import static io.tidemark.internal.replica.CompactedPartition.tombstoneAt;
-import static io.tidemark.internal.replica.CompactedPartition.recordAt;
-import static io.tidemark.internal.replica.CompactedPartition.abortMarker;
-import static io.tidemark.internal.replica.CompactedPartition.commitMarker;
 import static io.tidemark.internal.log.compaction.CompactionSettings.DEFAULT;
 import static io.tidemark.internal.replica.CompactedPartition.DAY;
-import static io.tidemark.internal.replica.CompactedPartition.TINY;
+import static io.tidemark.internal.replica.CompactedPartition.TINY_BUFFERS;
+import static io.tidemark.internal.replica.CompactedPartition.abortMarker;
 import static io.tidemark.internal.replica.CompactedPartition.builder;
+import static io.tidemark.internal.replica.CompactedPartition.commitMarker;
 import static io.tidemark.internal.replica.CompactedPartition.inTransaction;
-import static io.tidemark.internal.replica.CompactedPartition.marker;
+import static io.tidemark.internal.replica.CompactedPartition.recordAt;
+import static io.tidemark.internal.replica.CompactedPartition.tombstone;
+import static io.tidemark.internal.replica.CompactedPartition.tombstoneAt;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -25,8 +24,8 @@ import io.tidemark.internal.format.KeepFromHeader;
 import io.tidemark.internal.format.StreamLinkHeader;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
-import io.tidemark.internal.log.compaction.CleanerSizes;
 import io.tidemark.internal.log.compaction.CompactionSettings;
+import io.tidemark.internal.log.compaction.CompactionSizes;
 import io.tidemark.internal.protocol.replica.CompactResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
@@ -60,9 +59,10 @@ class CleanerTest {
   private static final long TIME = ScenarioBatches.TIMESTAMP;
   private static final int LOG_APPEND_TIME_ATTRIBUTE = 8;
 
-  private CompactedPartition partition = CompactedPartition.alone(DEFAULT, TINY);
+  private CompactedPartition partition =
+      CompactedPartition.withSingleReplica(DEFAULT, TINY_BUFFERS);
 
-  private void startWith(CleanerSizes sizes, ByteBuffer... batches) {
+  private void startWith(CompactionSizes sizes, ByteBuffer... batches) {
     partition = new CompactedPartition(DEFAULT, sizes, 1);
     partition.store(1, 0, batches);
     partition.scenario.electAlone(1, /* leaderEpoch= */ 1);
@@ -76,7 +76,9 @@ class CleanerTest {
 
     CompactResponse response = partition.compact(1);
 
-    assertEquals(List.of(recordAt(2, "a", "2"), recordAt(3, "c", "1"), tombstoneAt(4, "b")), partition.records(1));
+    assertEquals(
+        List.of(recordAt(2, "a", "2"), recordAt(3, "c", "1"), tombstoneAt(4, "b")),
+        partition.records(1));
     assertEquals(before - partition.log(1).liveBytes(), response.freedBytes());
     assertEquals(partition.log(1).liveBytes(), response.remainingBytes());
     assertThat(response.freedBytes()).isGreaterThan(0);
@@ -84,11 +86,16 @@ class CleanerTest {
 
   @Test
   void compaction_keeps_records_without_a_key() {
-    startWith(TINY, builder("x", "a=1", "", "a=2").build(0, -1));
+    startWith(TINY_BUFFERS, builder("x", "a=1", "", "a=2").build(0, -1));
 
     partition.compact(1);
 
-    assertEquals(List.of(recordAt(0, /* key= */ null, "x"), recordAt(2, /* key= */ null, /* value= */ null), recordAt(3, "a", "2")), partition.records(1));
+    assertEquals(
+        List.of(
+            recordAt(0, /* key= */ null, "x"),
+            recordAt(2, /* key= */ null, /* value= */ null),
+            recordAt(3, "a", "2")),
+        partition.records(1));
   }
 
   @ParameterizedTest
@@ -101,7 +108,7 @@ class CleanerTest {
           UTF_8.encode("k" + i),
           UTF_8.encode("v"),
           List.of(new Header("h", UTF_8.encode("" + i))));
-      partition.write(builder.producer(9, (short) 0, 2 * i).build(0, -1));
+      partition.write(builder.setProducer(9, (short) 0, 2 * i).build(0, -1));
     }
     List<Record> before =
         partition.batches(1).stream().flatMap(it -> it.records().stream()).toList();
@@ -122,19 +129,22 @@ class CleanerTest {
       RecordBatch batch = RecordBatch.at(builder(record).build(0, -1), 0);
       batches.add(batch.withLogAppendTime(TIME + batches.size()).buffer());
     }
-    startWith(TINY, batches.toArray(ByteBuffer[]::new));
+    startWith(TINY_BUFFERS, batches.toArray(ByteBuffer[]::new));
 
     partition.compact(1);
 
     assertEquals(List.of(recordAt(1, "a", "2"), recordAt(2, "b", "1")), partition.records(1));
-    assertThat(partition.batches(1)).allMatch(batch -> batch.attributes() == LOG_APPEND_TIME_ATTRIBUTE);
-    assertEquals(List.of(TIME + 1, TIME + 2), partition.batches(1).stream().map(batch -> batch.records().get(0).timestamp()).toList());
+    assertThat(partition.batches(1))
+        .allMatch(batch -> batch.attributes() == LOG_APPEND_TIME_ATTRIBUTE);
+    assertEquals(
+        List.of(TIME + 1, TIME + 2),
+        partition.batches(1).stream().map(batch -> batch.records().get(0).timestamp()).toList());
   }
 
   @Test
   void records_of_aborted_and_open_transactions_do_not_supersede_earlier_values() {
     startWith(
-        TINY,
+        TINY_BUFFERS,
         builder("a=1", "b=1", "c=1").build(0, -1),
         inTransaction(/* producerId= */ 7, /* sequence= */ 0, "a=aborted"),
         inTransaction(/* producerId= */ 8, /* sequence= */ 0, "b=2"),
@@ -144,7 +154,13 @@ class CleanerTest {
 
     partition.compact(1);
 
-    assertEquals(List.of(recordAt(0, "a", "1"), recordAt(2, "c", "1"), recordAt(4, "b", "2"), recordAt(7, "c", "open")), partition.records(1));
+    assertEquals(
+        List.of(
+            recordAt(0, "a", "1"),
+            recordAt(2, "c", "1"),
+            recordAt(4, "b", "2"),
+            recordAt(7, "c", "open")),
+        partition.records(1));
     assertEquals(7, partition.log(1).lastStableOffset(8));
     assertEquals(List.of(), partition.log(1).transactions().aborted().overlapping(0, 8));
   }
@@ -163,15 +179,18 @@ class CleanerTest {
     partition.write(tombstone("gone"));
 
     partition.compact(1);
-    partition.pass(2 * DAY);
+    partition.advanceMs(2 * DAY);
 
-    assertEquals(List.of(recordAt(2, "id", "event"), tombstoneAt(3, "id"), recordAt(4, "id", "event")), partition.records(1));
+    assertEquals(
+        List.of(recordAt(2, "id", "event"), tombstoneAt(3, "id"), recordAt(4, "id", "event")),
+        partition.records(1));
   }
 
   @Test
   void a_stream_link_header_retains_earlier_records_of_its_key_only_in_an_internal_topic() {
     CompactedPartition internal =
-        CompactedPartition.internal(CompactionSettings.DEFAULT, CompactedPartition.TINY);
+        CompactedPartition.ofInternalTopic(
+            CompactionSettings.DEFAULT, CompactedPartition.TINY_BUFFERS);
     for (CompactedPartition each : List.of(partition, internal)) {
       for (int i = 0; i < 4; i++) {
         RecordBatchBuilder builder = builder();
@@ -185,7 +204,9 @@ class CleanerTest {
       each.compact(1);
     }
 
-    assertEquals(List.of(recordAt(1, "id", "e"), recordAt(2, "id", "e"), recordAt(3, "id", "e")), internal.records(1));
+    assertEquals(
+        List.of(recordAt(1, "id", "e"), recordAt(2, "id", "e"), recordAt(3, "id", "e")),
+        internal.records(1));
     assertEquals(List.of(recordAt(3, "id", "e")), partition.records(1));
   }
 
@@ -194,7 +215,9 @@ class CleanerTest {
     partition.write("a=1", "a=2", "a=3", "a=4");
     partition.scenario.input(1, new ReplicaInput.LimitCompaction(2, 0));
     partition.compact(1);
-    assertEquals(List.of(recordAt(1, "a", "2"), recordAt(2, "a", "3"), recordAt(3, "a", "4")), partition.records(1));
+    assertEquals(
+        List.of(recordAt(1, "a", "2"), recordAt(2, "a", "3"), recordAt(3, "a", "4")),
+        partition.records(1));
 
     partition.scenario.input(1, new ReplicaInput.LimitCompaction(4, 0));
     partition.compact(1);
@@ -207,23 +230,29 @@ class CleanerTest {
   void a_one_byte_disk_read_continues_past_empty_compacted_batches_until_it_has_a_record() {
     for (int producer = 0; producer < 5; producer++) {
       partition.write(
-          builder("p" + producer + "=1", "a=1").producer(producer, (short) 0, 0).build(0, -1));
-      partition.write(builder("a=2").producer(producer, (short) 0, 2).build(0, -1));
+          builder("p" + producer + "=1", "a=1").setProducer(producer, (short) 0, 0).build(0, -1));
+      partition.write(builder("a=2").setProducer(producer, (short) 0, 2).build(0, -1));
     }
     partition.write(tombstone("a"));
     partition.compact(1);
-    partition.pass(2 * DAY);
+    partition.advanceMs(2 * DAY);
     partition.write("z=1");
     LogState log = partition.log(1);
 
     for (long offset = 0; offset < log.endOffset(); offset++) {
       long from = offset;
       List<RecordBatch> read =
-          RecordBatches.list(
+          RecordBatches.parse(
               partition.scenario.replica(1).disk.read(log, from, log.endOffset(), 1));
       FetchResponse toOwnClient =
           partition.scenario.fetch(
-              1, FetchRequest.reader(ReplicaScenario.PARTITION, /* leaderEpoch= */ -1, from, /* maxWaitMs= */ 0, /* maxBytes= */ 1));
+              1,
+              FetchRequest.forConsumer(
+                  ReplicaScenario.PARTITION,
+                  /* leaderEpoch= */ -1,
+                  from,
+                  /* maxWaitMs= */ 0,
+                  /* maxBytes= */ 1));
 
       assertThat(read.get(0).baseOffset()).isLessThanOrEqualTo(from);
       assertEquals(
@@ -243,7 +272,7 @@ class CleanerTest {
         IntStream.range(0, 30).mapToObj(i -> "k" + i % 15 + "=" + i).toArray(String[]::new);
     Set<List<CompactedPartition.StoredRecord>> seen = new LinkedHashSet<>();
     for (int events = 1; seen.size() < 2; events++) {
-      partition = CompactedPartition.alone(DEFAULT, TINY);
+      partition = CompactedPartition.withSingleReplica(DEFAULT, TINY_BUFFERS);
       partition.write(records);
       seen.add(partition.records(1));
       long crashAt = partition.log(1).sequenceNr() + events;
@@ -270,17 +299,28 @@ class CleanerTest {
     partition.write("a=1", "a=2");
     LogState before = partition.log(1);
     FetchResponse head = LogResponses.emptyFetch(before, 2, FetchResponse.CurrentLeader.UNKNOWN);
-    ReplicaEffect.ReadAndAnswer read =
-        new ReplicaEffect.ReadAndAnswer(/* token= */ 1, head, /* fromOffset= */ 0, /* limitOffset= */ 2, /* maxBytes= */ 100, before, /* throttled= */ false, /* readsCommitted= */ false, /* zeroCopy= */ false, /* untilRecord= */ false);
-    FetchResponse late = read.answerUpToGap(builder("a=2").build(1, 1));
+    ReplicaEffect.ReadAndRespond read =
+        new ReplicaEffect.ReadAndRespond(
+            /* token= */ 1,
+            head,
+            /* fromOffset= */ 0,
+            /* limitOffset= */ 2,
+            /* maxBytes= */ 100,
+            before,
+            /* throttled= */ false,
+            /* readsCommitted= */ false,
+            /* zeroCopy= */ false,
+            /* untilRecord= */ false);
+    FetchResponse late = read.responseUpToGap(builder("a=2").build(1, 1));
     ListOffsetsResponse none = ListOffsetsResponse.of(-1, FetchResponse.CurrentLeader.UNKNOWN);
     partition.compact(1);
 
-    assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, read.checked(late, before).error());
-    assertEquals(head, read.checked(late, partition.log(1)));
+    assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, read.revalidate(late, before).error());
+    assertEquals(head, read.revalidate(late, partition.log(1)));
     assertTrue(
-        new ReplicaEffect.FindAndAnswer(/* token= */ 1, none, /* timestamp= */ 0, /* limitOffset= */ 2, before)
-            .checked(none, partition.log(1))
+        new ReplicaEffect.SearchAndRespond(
+                /* token= */ 1, none, /* timestamp= */ 0, /* limitOffset= */ 2, before)
+            .revalidate(none, partition.log(1))
             .error()
             .isRetriable());
   }
@@ -293,10 +333,10 @@ class CleanerTest {
               .build(0, -1));
     }
     long token = partition.scenario.compact(1);
-    partition.runUntil(() -> partition.log(1).cleaning().running() != null);
+    partition.runUntil(() -> partition.log(1).compaction().runningPass() != null);
     long started = partition.log(1).sequenceNr();
     partition.runUntil(() -> partition.log(1).sequenceNr() > started);
-    assertNotNull(partition.log(1).cleaning().running());
+    assertNotNull(partition.log(1).compaction().runningPass());
     return token;
   }
 
@@ -311,7 +351,7 @@ class CleanerTest {
     assertEquals(pinned, partition.log(1).firstLiveSequenceNr());
     partition.scenario.settle();
 
-    assertEquals(20, partition.log(1).cleaning().end());
+    assertEquals(20, partition.log(1).compaction().endOffset());
     assertEquals(2, partition.records(1).size());
   }
 
@@ -319,13 +359,13 @@ class CleanerTest {
   @Test
   void records_appended_during_a_compaction_are_readable_in_order_during_and_after_it() {
     sweeping();
-    partition.scenario.cleanersHold = true;
-    while (partition.log(1).cleaning().running() != null) {
+    partition.scenario.compactionPaused = true;
+    while (partition.log(1).compaction().runningPass() != null) {
       partition.write("new=1");
       partition.batches(1);
-      partition.pass(1_000);
-      partition.scenario.stepCleaner(1);
-      partition.scenario.pump();
+      partition.advanceMs(1_000);
+      partition.scenario.stepCompaction(1);
+      partition.scenario.runUntilIdle();
     }
 
     assertThat(partition.log(1).endOffset()).isGreaterThan(22);
@@ -337,11 +377,11 @@ class CleanerTest {
   void switching_the_cleanup_policy_to_delete_aborts_the_compaction_and_keeps_all_records() {
     long token = sweeping();
 
-    partition.scenario.ruledBy(ReplicaTopicConfig.keepingAll(1, 1 << 20)).sendViews();
-    partition.pass(DAY);
+    partition.scenario.withTopicConfig(ReplicaTopicConfig.keepingAll(1, 1 << 20)).sendViews();
+    partition.advanceMs(DAY);
 
-    assertEquals(ErrorCode.INVALID_CONFIG, partition.scenario.compacted(token).error());
-    assertNull(partition.log(1).cleaning().running());
+    assertEquals(ErrorCode.INVALID_CONFIG, partition.scenario.compactResponse(token).error());
+    assertNull(partition.log(1).compaction().runningPass());
     assertEquals(20, partition.records(1).size());
   }
 
@@ -359,7 +399,7 @@ class CleanerTest {
                 it ->
                     partition
                         .scenario
-                        .list(1, ListOffsetsRequest.Position.AT_TIME, TIME + it)
+                        .listOffsets(1, ListOffsetsRequest.Position.AT_TIME, TIME + it)
                         .offset())
             .toList());
   }
@@ -371,7 +411,7 @@ class CleanerTest {
     partition.scenario.settle();
     partition.write(builder(Compression.NONE, TIME + 500, "new=1").build(0, -1));
     LogState log = partition.log(1);
-    long appended = log.liveBytes() - log.cleaning().bytes();
+    long appended = log.liveBytes() - log.compaction().bytes();
 
     assertEquals(0, log.startAfterRetention(log.liveBytes(), TIME - 1, 21));
     assertEquals(15, log.startAfterRetention(-1, TIME + 141, 21));
@@ -397,7 +437,12 @@ class CleanerTest {
   @Test
   void compaction_takes_several_passes_when_the_memory_for_marking_records_runs_out() {
     startWith(
-        new CleanerSizes(/* keyMapBytes= */ 240, /* replacedRecordsBytes= */ 1, /* readBytes= */ 200, /* eventBytes= */ 100, /* batchBytes= */ 100),
+        new CompactionSizes(
+            /* keyMapBytes= */ 240,
+            /* replacedRecordsBytes= */ 1,
+            /* readBytes= */ 200,
+            /* eventBytes= */ 100,
+            /* batchBytes= */ 100),
         builder(IntStream.range(0, 60).mapToObj(i -> "k" + i % 2 + "=" + i).toArray(String[]::new))
             .build(0, -1));
 
@@ -414,7 +459,11 @@ class CleanerTest {
         RecordBatch.at(commitMarker(/* producerId= */ 7), 0).records().get(0).key(),
         UTF_8.encode("mine"),
         List.of());
-    startWith(TINY, builder.build(0, -1), inTransaction(/* producerId= */ 7, /* sequence= */ 0, "a=4"), commitMarker(/* producerId= */ 7));
+    startWith(
+        TINY_BUFFERS,
+        builder.build(0, -1),
+        inTransaction(/* producerId= */ 7, /* sequence= */ 0, "a=4"),
+        commitMarker(/* producerId= */ 7));
 
     partition.compact(1);
 
@@ -435,12 +484,16 @@ class CleanerTest {
     large.putInt(17, (int) crc.getValue());
     partition.write("a=1", "a=2");
     partition.write(large);
-    partition.scenario.ruledBy(CompactedPartition.rules(DEFAULT, 100, false)).sendViews();
+    partition
+        .scenario
+        .withTopicConfig(CompactedPartition.topicConfig(DEFAULT, 100, false))
+        .sendViews();
 
     partition.compact(1);
 
     assertEquals(2, partition.batches(1).size());
-    assertEquals(ParsedBatches.stampBuffer(large, 2, 1), partition.batches(1).get(1).buffer());
+    assertEquals(
+        ParsedBatches.parseAndAssignOffsets(large, 2, 1), partition.batches(1).get(1).buffer());
   }
 
   /** Checks scenario c14 of docs/internals/protocol.md. */
@@ -449,27 +502,34 @@ class CleanerTest {
     BatchRewriter removed = new BatchRewriter(0, 100);
     removed.merge(RecordBatch.at(builder("a=1").build(0, 0), 0), record -> true);
     removed.coverTo(1L << 32);
-    partition = new CompactedPartition(DEFAULT, TINY, 1);
-    partition.scenario.replica(1).with(new LogEvent.BatchesAppended(removed.take(1_000), 1L << 32));
+    partition = new CompactedPartition(DEFAULT, TINY_BUFFERS, 1);
+    partition
+        .scenario
+        .replica(1)
+        .with(new LogEvent.BatchesAppended(removed.takeFinished(1_000), 1L << 32));
     partition.scenario.electAlone(1, /* leaderEpoch= */ 1);
     partition.scenario.settle();
     partition.write("b=1", "a=2");
 
     partition.compact(1);
 
-    assertEquals(List.of(recordAt(4294967296L, "b", "1"), recordAt(4294967297L, "a", "2")), partition.records(1));
+    assertEquals(
+        List.of(recordAt(4294967296L, "b", "1"), recordAt(4294967297L, "a", "2")),
+        partition.records(1));
   }
 
   @Test
   void no_compacted_batch_spans_two_leader_epochs() {
     partition.write("a=1", "b=1");
     partition.scenario.electAlone(1, /* leaderEpoch= */ 2);
-    partition.scenario.pump();
+    partition.scenario.runUntilIdle();
     partition.write("a=2", "b=2");
 
     partition.compact(1);
 
-    assertEquals(List.of(0L, 2L), partition.batches(1).stream().map(RecordBatch::baseOffset).toList());
-    assertEquals(List.of(1, 2), partition.batches(1).stream().map(RecordBatch::leaderEpoch).toList());
+    assertEquals(
+        List.of(0L, 2L), partition.batches(1).stream().map(RecordBatch::baseOffset).toList());
+    assertEquals(
+        List.of(1, 2), partition.batches(1).stream().map(RecordBatch::leaderEpoch).toList());
   }
 }

@@ -8,8 +8,8 @@ import io.tidemark.common.Acks;
 import io.tidemark.common.Compression;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
-import io.tidemark.internal.log.compaction.CleanerSizes;
 import io.tidemark.internal.log.compaction.CompactionSettings;
+import io.tidemark.internal.log.compaction.CompactionSizes;
 import io.tidemark.internal.metadata.TimestampRules;
 import io.tidemark.internal.protocol.replica.CompactResponse;
 import io.tidemark.internal.protocol.replica.ProduceResponse;
@@ -24,16 +24,25 @@ import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replica.model.ReplicaTopicConfig;
 import io.tidemark.internal.replication.ReplicaScenario;
 import io.tidemark.internal.replication.ReplicaSettingsBuilder;
-import io.tidemark.internal.replication.throttle.CleanerPermit;
+import io.tidemark.internal.replication.throttle.CompactionPermit;
 import io.tidemark.internal.replication.throttle.ReplicationThrottle;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The replicas of a compacted partition. Tests write a record as {@code key=value}, a record without a key as only its value, and a deletion with {@link #tombstone}. */
+/**
+ * The replicas of a compacted partition. Tests write a record as {@code key=value}, a record
+ * without a key as only its value, and a deletion with {@link #tombstone}.
+ */
 public final class CompactedPartition {
   public static final long DAY = 86_400_000;
-  public static final CleanerSizes TINY = new CleanerSizes(/* keyMapBytes= */ 24 * 10, /* replacedRecordsBytes= */ 4_096, /* readBytes= */ 200, /* eventBytes= */ 100, /* batchBytes= */ 100);
+  public static final CompactionSizes TINY_BUFFERS =
+      new CompactionSizes(
+          /* keyMapBytes= */ 24 * 10,
+          /* replacedRecordsBytes= */ 4_096,
+          /* readBytes= */ 200,
+          /* eventBytes= */ 100,
+          /* batchBytes= */ 100);
 
   /** A record in a replica's log. Its key or value is null if the record has none. */
   public record StoredRecord(long offset, String key, String value) {}
@@ -42,19 +51,26 @@ public final class CompactedPartition {
   private boolean isInternal;
 
   /** Each fetch of a follower gets one batch. */
-  public CompactedPartition(CompactionSettings settings, CleanerSizes sizes, int... ids) {
+  public CompactedPartition(CompactionSettings settings, CompactionSizes sizes, int... ids) {
     scenario = new ReplicaScenario(new ReplicaSettingsBuilder().oneBatchPerFetch().build(), ids);
-    scenario.ruledBy(rules(settings, 1 << 20, false));
+    scenario.withTopicConfig(topicConfig(settings, 1 << 20, false));
     for (int id : ids) {
 
-      scenario.replica(id).throttle = ReplicationThrottle.at(0, 2).with(new CleanerPermit(sizes));
+      scenario.replica(id).throttle =
+          ReplicationThrottle.create(0, 2).with(new CompactionPermit(sizes));
     }
   }
 
-  /** Returns settings with these lags, which keep tombstones for a day and compact a log that is half dirty. */
-  public static CompactionSettings compactionLags(long minLagMs, long maxLagMs) { return new CompactionSettings(/* deleteRetentionMs= */ DAY, /* minCleanableDirtyRatio= */ 0.5, minLagMs, maxLagMs); }
+  /**
+   * Returns settings with these lags, which keep tombstones for a day and compact a log that is
+   * half dirty.
+   */
+  public static CompactionSettings compactionLags(long minLagMs, long maxLagMs) {
+    return new CompactionSettings(
+        /* deleteRetentionMs= */ DAY, /* minCleanableDirtyRatio= */ 0.5, minLagMs, maxLagMs);
+  }
 
-  public static ReplicaTopicConfig rules(
+  public static ReplicaTopicConfig topicConfig(
       CompactionSettings settings, int maxBatchBytes, boolean internal) {
     long all = ReplicaTopicConfig.UNLIMITED;
     return new ReplicaTopicConfig(
@@ -62,28 +78,30 @@ public final class CompactedPartition {
         maxBatchBytes,
         all,
         all,
-        TimestampRules.upTo(all),
+        TimestampRules.withFutureLimit(all),
         internal,
         settings,
         /* tiering= */ null);
   }
 
   /** One replica, which leads. */
-  public static CompactedPartition alone(CompactionSettings settings, CleanerSizes sizes) {
+  public static CompactedPartition withSingleReplica(
+      CompactionSettings settings, CompactionSizes sizes) {
     CompactedPartition partition = new CompactedPartition(settings, sizes, 1);
     partition.scenario.electAlone(1, /* leaderEpoch= */ 1);
-    partition.scenario.pump();
+    partition.scenario.runUntilIdle();
     return partition;
   }
 
   /** The same for an internal topic, whose state has applied all records. */
-  public static CompactedPartition internal(CompactionSettings settings, CleanerSizes sizes) {
+  public static CompactedPartition ofInternalTopic(
+      CompactionSettings settings, CompactionSizes sizes) {
     CompactedPartition partition = new CompactedPartition(settings, sizes, 1);
     partition.isInternal = true;
-    partition.scenario.ruledBy(rules(settings, 1 << 20, true));
+    partition.scenario.withTopicConfig(topicConfig(settings, 1 << 20, true));
     partition.scenario.electAlone(1, /* leaderEpoch= */ 1);
     partition.scenario.input(1, new ReplicaInput.LimitCompaction(Long.MAX_VALUE, 0));
-    partition.scenario.pump();
+    partition.scenario.runUntilIdle();
     return partition;
   }
 
@@ -106,23 +124,33 @@ public final class CompactedPartition {
   }
 
   /** Returns the record to write in order to delete this key. */
-  public static String tombstone(String key) { return key + "="; }
-
-  public static StoredRecord recordAt(long offset, String key, String value) { return new StoredRecord(offset, key, value); }
-
-  public static StoredRecord tombstoneAt(long offset, String key) { return new StoredRecord(offset, key, /* value= */ null); }
-
-  public static ByteBuffer inTransaction(long producerId, int sequence, String... records) {
-    return builder(records).producer(producerId, (short) 0, sequence).buildTransactional();
+  public static String tombstone(String key) {
+    return key + "=";
   }
 
-  public static ByteBuffer commitMarker(long producerId) { return marker(producerId, /* producerEpoch= */ 0, /* commit= */ true); }
+  public static StoredRecord recordAt(long offset, String key, String value) {
+    return new StoredRecord(offset, key, value);
+  }
 
-  public static ByteBuffer abortMarker(long producerId) { return marker(producerId, /* producerEpoch= */ 0, /* commit= */ false); }
+  public static StoredRecord tombstoneAt(long offset, String key) {
+    return new StoredRecord(offset, key, /* value= */ null);
+  }
+
+  public static ByteBuffer inTransaction(long producerId, int sequence, String... records) {
+    return builder(records).setProducer(producerId, (short) 0, sequence).buildTransactional();
+  }
+
+  public static ByteBuffer commitMarker(long producerId) {
+    return marker(producerId, /* producerEpoch= */ 0, /* commit= */ true);
+  }
+
+  public static ByteBuffer abortMarker(long producerId) {
+    return marker(producerId, /* producerEpoch= */ 0, /* commit= */ false);
+  }
 
   public static ByteBuffer marker(long producerId, int producerEpoch, boolean commit) {
     return new TransactionMarker(producerId, (short) producerEpoch, commit, 0)
-        .batch(ScenarioBatches.TIMESTAMP)
+        .toBatch(ScenarioBatches.TIMESTAMP)
         .buffer();
   }
 
@@ -132,7 +160,8 @@ public final class CompactedPartition {
     for (ByteBuffer batch : batches) {
       replica.with(
           new LogEvent.BatchesAppended(
-              ParsedBatches.stampBuffer(batch, replica.end(), epoch), Long.MAX_VALUE));
+              ParsedBatches.parseAndAssignOffsets(batch, replica.endOffset(), epoch),
+              Long.MAX_VALUE));
     }
   }
 
@@ -145,14 +174,14 @@ public final class CompactedPartition {
 
   public ProduceResponse write(ByteBuffer batch) {
     long token = scenario.produce(scenario.state().leader(), Acks.ALL, batch, isInternal);
-    scenario.pump();
-    return scenario.answerTo(token);
+    scenario.runUntilIdle();
+    return scenario.produceResponse(token);
   }
 
   public CompactResponse compact(int id) {
     long token = scenario.compact(id);
-    runUntil(() -> scenario.compacted(token) != null);
-    return scenario.compacted(token);
+    runUntil(() -> scenario.compactResponse(token) != null);
+    return scenario.compactResponse(token);
   }
 
   /** Advances by one message, write or step of the cleaner at a time. */
@@ -160,7 +189,7 @@ public final class CompactedPartition {
     for (int steps = 0; !condition.getAsBoolean(); steps++) {
       assertThat(steps).as("it did not happen").isLessThan(100_000);
       if (!stepOnce()) {
-        scenario.pass(5);
+        scenario.advanceMs(5);
       }
     }
   }
@@ -169,11 +198,11 @@ public final class CompactedPartition {
     for (int id : scenario.state().replicas()) {
       ScenarioReplica replica = scenario.replica(id);
       if (replica.up && replica.disk.isWriting()) {
-        scenario.persisted(id);
+        scenario.completeWrite(id);
         return true;
       }
-      if (replica.up && replica.cleaning != null && !scenario.cleanersHold) {
-        scenario.stepCleaner(id);
+      if (replica.up && replica.runningCompaction != null && !scenario.compactionPaused) {
+        scenario.stepCompaction(id);
         return true;
       }
     }
@@ -189,8 +218,8 @@ public final class CompactedPartition {
   }
 
   /** Lets the time pass at once, and then everything run that has become due. */
-  public void pass(long millis) {
-    scenario.pass(millis);
+  public void advanceMs(long millis) {
+    scenario.advanceMs(millis);
     scenario.settle();
   }
 
@@ -206,7 +235,7 @@ public final class CompactedPartition {
   List<RecordBatch> batches(int id) {
     LogState log = log(id);
     List<RecordBatch> batches =
-        RecordBatches.list(
+        RecordBatches.parse(
             scenario
                 .replica(id)
                 .disk
@@ -238,9 +267,13 @@ public final class CompactedPartition {
     return all;
   }
 
-  public List<String> keys(int id) { return records(id).stream().map(StoredRecord::key).toList(); }
+  public List<String> keys(int id) {
+    return records(id).stream().map(StoredRecord::key).toList();
+  }
 
-  public List<String> values(int id) { return records(id).stream().map(StoredRecord::value).toList(); }
+  public List<String> values(int id) {
+    return records(id).stream().map(StoredRecord::value).toList();
+  }
 
   private static String text(ByteBuffer bytes) {
     return bytes == null ? null : UTF_8.decode(bytes.duplicate()).toString();

@@ -1,8 +1,8 @@
 package io.tidemark.internal.replica;
 
-import static io.tidemark.internal.metadata.PartitionStateBuilder.partitionOn;
 import static io.tidemark.internal.invariant.Invariant.LOG_STATE_MATCHES_WRITE;
 import static io.tidemark.internal.invariant.Invariant.PARTITION_STATE_IS_CONSISTENT;
+import static io.tidemark.internal.metadata.PartitionStateBuilder.partitionOn;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
@@ -76,8 +76,7 @@ class ControllerReplicaViolationTest {
   void a_decision_that_violates_an_invariant_stops_the_controller_and_is_never_stored() {
     startController();
     PartitionId partition = new PartitionId(new UUID(1, 1), 0);
-    PartitionState leaderOutsideIsr =
-        partitionOn(1, 2).isr(List.of(2)).leader(1).build();
+    PartitionState leaderOutsideIsr = partitionOn(1, 2).isr(List.of(2)).leader(1).build();
 
     assertStopsWithoutResponse(
         PARTITION_STATE_IS_CONSISTENT,
@@ -86,7 +85,7 @@ class ControllerReplicaViolationTest {
             new MetadataRecord.PartitionChanged(partition, leaderOutsideIsr)));
 
     startController();
-    controller.tell(deciding(changes -> TopicChanges.configs("orders", changes.image())));
+    controller.tell(deciding(changes -> TopicChanges.describeConfigs("orders", changes.image())));
     assertThat(responses.receiveMessage(TIMEOUT).error())
         .isEqualTo(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
   }
@@ -95,7 +94,7 @@ class ControllerReplicaViolationTest {
   void a_metadata_log_state_that_does_not_match_the_write_stops_the_quorum_member()
       throws ReflectiveOperationException {
     startController();
-    disk.hold();
+    disk.pauseWrites();
     controller.tell(appending(new MetadataRecord.NoOperation()));
 
     assertStopsWithoutResponse(

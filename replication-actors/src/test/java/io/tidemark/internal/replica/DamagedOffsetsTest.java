@@ -31,14 +31,20 @@ class DamagedOffsetsTest {
 
   private final FollowerCore follower =
       new FollowerCore(
-          new FollowerIdentity(PartitionId.METADATA, /* self= */ 1, /* brokerEpoch= */ 7, /* directoryId= */ null, /* leader= */ 2, /* leaderEpoch= */ 4),
+          new FollowerIdentity(
+              PartitionId.METADATA,
+              /* self= */ 1,
+              /* brokerEpoch= */ 7,
+              /* directoryId= */ null,
+              /* leader= */ 2,
+              /* leaderEpoch= */ 4),
           ReplicaSettings.DEFAULT,
           new LogWriter(logWithOneRecord()),
           1,
           new RequestIdGenerator(0));
   private final ReplicaStep step = new ReplicaStep(0);
   private final List<ReplicaEffect> effects = step.effects();
-  private long asked;
+  private long fetchRequestId;
 
   private static LogState logWithOneRecord() {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 64);
@@ -49,44 +55,58 @@ class DamagedOffsetsTest {
   @BeforeEach
   void fetch() {
     follower.start(step);
-    asked = assertInstanceOf(Send.class, effects.remove(0)).requestId();
+    fetchRequestId = assertInstanceOf(Send.class, effects.remove(0)).requestId();
   }
 
-  private void assertRefused() {
+  private void assertRejected() {
     assertEquals(1, effects.size(), effects.toString());
     assertInstanceOf(Report.class, effects.remove(0));
     ReplicaStep later = new ReplicaStep(follower.nextDeadline());
-    follower.timePassed(later);
+    follower.handleTimePassed(later);
     assertInstanceOf(Send.class, later.effects().get(0));
   }
 
   @Test
   void a_follower_rejects_a_log_start_offset_above_the_high_watermark() {
-    follower.fetchAnswered(asked, FetchResponse.of(/* highWatermark= */ 1, FAR, /* leaderId= */ 2, /* leaderEpoch= */ 4), step);
+    follower.handleFetchResponse(
+        fetchRequestId,
+        FetchResponse.of(/* highWatermark= */ 1, FAR, /* leaderId= */ 2, /* leaderEpoch= */ 4),
+        step);
 
-    assertRefused();
+    assertRejected();
   }
 
   @Test
   void a_follower_rejects_a_log_start_offset_above_the_log_end_offset_of_the_leader() {
     FetchResponse outOfRange = FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 2, 4);
-    follower.fetchAnswered(asked, outOfRange, step);
+    follower.handleFetchResponse(fetchRequestId, outOfRange, step);
     long id = assertInstanceOf(Send.class, effects.remove(0)).requestId();
 
-    follower.offsetsForLeaderEpochAnswered(
-        id, new OffsetsForLeaderEpochResponse(ErrorCode.NONE, /* epoch= */ 4, /* endOffset= */ 1, FAR, /* logEndOffset= */ 1), step);
+    follower.handleOffsetsForLeaderEpochResponse(
+        id,
+        new OffsetsForLeaderEpochResponse(
+            ErrorCode.NONE, /* epoch= */ 4, /* endOffset= */ 1, FAR, /* logEndOffset= */ 1),
+        step);
 
-    assertRefused();
+    assertRejected();
   }
 
   @Test
   void a_follower_applies_a_valid_log_start_offset_even_after_the_request_was_retried() {
-    follower.fetchAnswered(asked, FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 2, 4), step);
+    follower.handleFetchResponse(
+        fetchRequestId, FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 2, 4), step);
     long id = assertInstanceOf(Send.class, effects.remove(0)).requestId();
-    follower.timePassed(new ReplicaStep(follower.nextDeadline()));
+    follower.handleTimePassed(new ReplicaStep(follower.nextDeadline()));
 
-    follower.offsetsForLeaderEpochAnswered(
-        id, new OffsetsForLeaderEpochResponse(ErrorCode.NONE, /* epoch= */ 4, /* endOffset= */ 9, /* logStartOffset= */ 5, /* logEndOffset= */ 9), step);
+    follower.handleOffsetsForLeaderEpochResponse(
+        id,
+        new OffsetsForLeaderEpochResponse(
+            ErrorCode.NONE,
+            /* epoch= */ 4,
+            /* endOffset= */ 9,
+            /* logStartOffset= */ 5,
+            /* logEndOffset= */ 9),
+        step);
 
     assertEquals(1, effects.stream().filter(ReplicaEffect.Persist.class::isInstance).count());
   }

@@ -1,8 +1,7 @@
 package io.tidemark.internal.replica;
 
-import java.util.List;
+import static io.tidemark.internal.replica.ScenarioBatches.storedBatch;
 import static io.tidemark.internal.replica.ScenarioReplica.epochEntry;
-import static io.tidemark.internal.replica.ScenarioBatches.stored;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -12,9 +11,10 @@ import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
-import io.tidemark.internal.replica.model.ReplicaInput.Answered;
+import io.tidemark.internal.replica.model.ReplicaInput.ResponseReceived;
 import io.tidemark.internal.replication.ReplicaScenario;
 import java.nio.ByteBuffer;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Scenario 51, and what disks and leaders that are not as they should be do to a replica. */
@@ -40,20 +40,24 @@ class FailureScenariosTest {
     a.inEpoch(0).withBatchUpTo(4).inEpoch(2).withBatchUpTo(6);
     b.inEpoch(0).withBatchUpTo(4).inEpoch(1).withBatchUpTo(8);
     scenario.elect(A, /* leaderEpoch= */ 2, A);
-    scenario.persisted(A);
+    scenario.completeWrite(A);
     scenario.deliver(scenario.intercept(p -> p.from() == B));
     scenario.deliver(scenario.intercept(p -> p.to() == B));
-    scenario.persisted(B);
+    scenario.completeWrite(B);
     assertEquals(List.of(epochEntry(0, /* startOffset= */ 0)), b.epochs());
 
     scenario.crash(B);
-    b.disk.lose(1);
-    assertEquals(List.of(epochEntry(0, /* startOffset= */ 0), epochEntry(1, /* startOffset= */ 4)), b.epochs());
+    b.disk.loseNewestEvents(1);
+    assertEquals(
+        List.of(epochEntry(0, /* startOffset= */ 0), epochEntry(1, /* startOffset= */ 4)),
+        b.epochs());
     assertEpochsWithin(b.disk.state());
     scenario.restart(B);
     scenario.settle();
 
-    assertEquals(List.of(epochEntry(0, /* startOffset= */ 0), epochEntry(2, /* startOffset= */ 4)), b.epochs());
+    assertEquals(
+        List.of(epochEntry(0, /* startOffset= */ 0), epochEntry(2, /* startOffset= */ 4)),
+        b.epochs());
     assertEquals(a.log(), b.log());
   }
 
@@ -66,8 +70,8 @@ class FailureScenariosTest {
     assertEquals(a.log(), b.log());
 
     scenario.crash(B);
-    while (b.end() > 4) {
-      b.disk.lose(1);
+    while (b.endOffset() > 4) {
+      b.disk.loseNewestEvents(1);
     }
     assertEquals(List.of(epochEntry(0, /* startOffset= */ 0)), b.epochs());
     assertEpochsWithin(b.disk.state());
@@ -82,19 +86,25 @@ class FailureScenariosTest {
     a.inEpoch(0).withBatchUpTo(8);
     b.inEpoch(0).withBatchUpTo(6).inEpoch(1).withBatchUpTo(12);
     scenario.elect(A, /* leaderEpoch= */ 2, A);
-    scenario.persisted(A);
-    scenario.deliver(scenario.intercept(p -> p.asks(FetchRequest.class) && p.from() == B));
-    Answered answer =
-        (Answered) scenario.intercept(p -> p.answers(FetchResponse.class) && p.to() == B).input();
+    scenario.completeWrite(A);
+    scenario.deliver(scenario.intercept(p -> p.isRequest(FetchRequest.class) && p.from() == B));
+    ResponseReceived response =
+        (ResponseReceived)
+            scenario.intercept(p -> p.isResponse(FetchResponse.class) && p.to() == B).input();
     FetchResponse outOfRange = FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, A, 2);
-    scenario.input(B, new Answered(answer.requestId(), outOfRange));
+    scenario.input(B, new ResponseReceived(response.requestId(), outOfRange));
 
     OffsetsForLeaderEpochResponse leader =
-        new OffsetsForLeaderEpochResponse(ErrorCode.NONE, /* epoch= */ 0, /* endOffset= */ 8, /* logStartOffset= */ 0, /* logEndOffset= */ 8);
-    scenario.input(B, new Answered(answer.requestId() + 1, leader));
-    scenario.persisted(B);
+        new OffsetsForLeaderEpochResponse(
+            ErrorCode.NONE,
+            /* epoch= */ 0,
+            /* endOffset= */ 8,
+            /* logStartOffset= */ 0,
+            /* logEndOffset= */ 8);
+    scenario.input(B, new ResponseReceived(response.requestId() + 1, leader));
+    scenario.completeWrite(B);
 
-    assertEquals(6, b.end());
+    assertEquals(6, b.endOffset());
   }
 
   @Test
@@ -102,18 +112,24 @@ class FailureScenariosTest {
     b.inEpoch(0).withBatchUpTo(5);
     a.inEpoch(0).withBatchUpTo(6);
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
-    scenario.persisted(A);
-    scenario.deliver(scenario.intercept(p -> p.asks(FetchRequest.class) && p.from() == B));
-    Answered answer =
-        (Answered) scenario.intercept(p -> p.answers(FetchResponse.class) && p.to() == B).input();
-    ByteBuffer damaged = stored(0, 5, "m5");
+    scenario.completeWrite(A);
+    scenario.deliver(scenario.intercept(p -> p.isRequest(FetchRequest.class) && p.from() == B));
+    ResponseReceived response =
+        (ResponseReceived)
+            scenario.intercept(p -> p.isResponse(FetchResponse.class) && p.to() == B).input();
+    ByteBuffer damaged = storedBatch(0, 5, "m5");
     damaged.putInt(CHECKSUM, 1);
     scenario.input(
-        B, new Answered(answer.requestId(), FetchResponse.of(/* highWatermark= */ 5, /* logStartOffset= */ 0, A, /* leaderEpoch= */ 0).withRecords(damaged)));
-    assertEquals(1, b.core.refusedBatches());
+        B,
+        new ResponseReceived(
+            response.requestId(),
+            FetchResponse.of(
+                    /* highWatermark= */ 5, /* logStartOffset= */ 0, A, /* leaderEpoch= */ 0)
+                .withRecords(damaged)));
+    assertEquals(1, b.core.rejectedBatches());
 
     scenario.elect(B, /* leaderEpoch= */ 1, A, B);
 
-    assertEquals(1, b.core.refusedBatches());
+    assertEquals(1, b.core.rejectedBatches());
   }
 }

@@ -10,7 +10,7 @@ import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
-import io.tidemark.internal.replica.model.ReplicaInput.Answered;
+import io.tidemark.internal.replica.model.ReplicaInput.ResponseReceived;
 import io.tidemark.internal.replication.ReplicaScenario;
 import io.tidemark.internal.replication.ReplicaScenario.Packet;
 import io.tidemark.internal.replication.ReplicaSettingsBuilder;
@@ -43,43 +43,43 @@ class FetchAheadTest {
   /** A leads alone; B has nothing, and its first answer is being written. */
   private void begin() {
     scenario.elect(A, /* leaderEpoch= */ 1, A);
-    scenario.persisted(A);
-    scenario.holdDisks();
-    askHowFar();
-    scenario.deliver(fetch());
-    scenario.deliver(answer());
+    scenario.completeWrite(A);
+    scenario.pauseDisks();
+    fetchLeaderOffsets();
+    scenario.deliver(interceptFetch());
+    scenario.deliver(interceptResponse());
     assertTrue(b.disk.isWriting());
-    assertEquals(0, b.end());
+    assertEquals(0, b.endOffset());
   }
 
-  private void askHowFar() {
-    scenario.deliver(fetch());
-    scenario.deliver(answer());
+  private void fetchLeaderOffsets() {
+    scenario.deliver(interceptFetch());
+    scenario.deliver(interceptResponse());
   }
 
-  private Packet fetch() {
-    return scenario.intercept(p -> p.from() == B && p.asks(FetchRequest.class));
+  private Packet interceptFetch() {
+    return scenario.intercept(p -> p.from() == B && p.isRequest(FetchRequest.class));
   }
 
-  private Packet answer() {
-    return scenario.intercept(p -> p.to() == B && p.answers(FetchResponse.class));
+  private Packet interceptResponse() {
+    return scenario.intercept(p -> p.to() == B && p.isResponse(FetchResponse.class));
   }
 
   private static FetchRequest requestIn(Packet packet) {
     return packet.fetch();
   }
 
-  private static Packet answeredInstead(Packet answer, FetchResponse response) {
-    long requestId = answer.requestId();
-    return new Packet(answer.from(), answer.to(), new Answered(requestId, response));
+  private static Packet withResponse(Packet original, FetchResponse response) {
+    long requestId = original.requestId();
+    return new Packet(original.from(), original.to(), new ResponseReceived(requestId, response));
   }
 
   @Test
   void a_follower_fetches_ahead_of_its_append_and_acknowledges_only_durable_records() {
     begin();
 
-    FetchRequest first = requestIn(fetch());
-    scenario.persisted(B);
+    FetchRequest first = requestIn(interceptFetch());
+    scenario.completeWrite(B);
 
     assertEquals(1, first.fetchOffset());
     assertEquals(0, ackOffsetOf(first));
@@ -91,16 +91,16 @@ class FetchAheadTest {
   @Test
   void a_fetch_response_that_arrives_during_a_write_is_appended_after_that_write() {
     begin();
-    scenario.deliver(fetch());
-    scenario.deliver(answer());
-    assertEquals(0, b.end());
+    scenario.deliver(interceptFetch());
+    scenario.deliver(interceptResponse());
+    assertEquals(0, b.endOffset());
     assertTrue(scenario.network.isEmpty());
 
-    scenario.persisted(B);
+    scenario.completeWrite(B);
 
-    assertEquals(1, b.end());
+    assertEquals(1, b.endOffset());
     assertTrue(b.disk.isWriting());
-    FetchRequest next = requestIn(fetch());
+    FetchRequest next = requestIn(interceptFetch());
     assertEquals(2, next.fetchOffset());
     assertEquals(1, ackOffsetOf(next));
   }
@@ -108,30 +108,30 @@ class FetchAheadTest {
   @Test
   void a_fetch_response_that_arrives_while_the_disk_is_idle_is_appended_at_once() {
     begin();
-    scenario.deliver(fetch());
-    scenario.persisted(B);
+    scenario.deliver(interceptFetch());
+    scenario.completeWrite(B);
     assertFalse(b.disk.isWriting());
 
-    scenario.deliver(answer());
-    scenario.persisted(B);
+    scenario.deliver(interceptResponse());
+    scenario.completeWrite(B);
 
-    assertEquals(2, b.end());
+    assertEquals(2, b.endOffset());
   }
 
   @Test
   void a_follower_stops_fetching_ahead_at_the_high_watermark_and_then_acknowledges_everything() {
     begin();
-    while (b.end() < 9) {
-      scenario.deliver(fetch());
-      scenario.deliver(answer());
-      scenario.persisted(B);
+    while (b.endOffset() < 9) {
+      scenario.deliver(interceptFetch());
+      scenario.deliver(interceptResponse());
+      scenario.completeWrite(B);
     }
     assertTrue(b.disk.isWriting());
     assertTrue(scenario.network.isEmpty());
 
-    scenario.persisted(B);
+    scenario.completeWrite(B);
 
-    FetchRequest last = requestIn(fetch());
+    FetchRequest last = requestIn(interceptFetch());
     assertEquals(10, last.fetchOffset());
     assertEquals(10, ackOffsetOf(last));
     assertEquals(500, last.maxWaitMs());
@@ -140,30 +140,30 @@ class FetchAheadTest {
   @Test
   void an_in_sync_follower_does_not_fetch_ahead_of_its_write() {
     scenario.elect(A, /* leaderEpoch= */ 1, A, B);
-    scenario.releaseDisks();
+    scenario.resumeDisks();
     scenario.settle();
-    scenario.holdDisks();
+    scenario.pauseDisks();
     scenario.produce(A, Acks.ALL, "1");
-    scenario.persisted(A);
+    scenario.completeWrite(A);
     scenario.produce(A, Acks.ALL, "2");
-    scenario.pump();
+    scenario.runUntilIdle();
 
     assertTrue(b.disk.isWriting());
-    assertEquals(10, b.end());
+    assertEquals(10, b.endOffset());
     assertTrue(scenario.network.isEmpty());
   }
 
   @Test
   void fetched_but_unwritten_records_do_not_bring_a_follower_into_the_isr() {
     begin();
-    scenario.deliver(fetch());
-    scenario.deliver(answer());
+    scenario.deliver(interceptFetch());
+    scenario.deliver(interceptResponse());
 
-    scenario.pump();
+    scenario.runUntilIdle();
 
     assertTrue(scenario.proposals.isEmpty());
     assertEquals(1, scenario.state().isr().size());
-    scenario.releaseDisks();
+    scenario.resumeDisks();
     scenario.settle();
     assertEquals(2, scenario.state().isr().size());
     assertEquals(a.log(), b.log());
@@ -172,14 +172,14 @@ class FetchAheadTest {
   @Test
   void a_lost_fetch_is_retried_only_after_the_pending_write_completes() {
     begin();
-    fetch();
-    scenario.pass(5_000);
+    interceptFetch();
+    scenario.advanceMs(5_000);
     assertTrue(scenario.network.isEmpty(), "the log is still being written");
 
-    scenario.persisted(B);
-    scenario.pass(1);
+    scenario.completeWrite(B);
+    scenario.advanceMs(1);
 
-    FetchRequest again = requestIn(fetch());
+    FetchRequest again = requestIn(interceptFetch());
     assertEquals(1, again.fetchOffset());
     assertEquals(1, ackOffsetOf(again));
   }
@@ -187,15 +187,16 @@ class FetchAheadTest {
   @Test
   void a_fetch_error_is_handled_after_the_pending_write_completes() {
     begin();
-    scenario.deliver(fetch());
+    scenario.deliver(interceptFetch());
     FetchResponse failed = FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, A, 1);
-    scenario.deliver(answeredInstead(answer(), failed));
+    scenario.deliver(withResponse(interceptResponse(), failed));
     assertTrue(scenario.network.isEmpty());
 
-    scenario.persisted(B);
+    scenario.completeWrite(B);
 
-    assertTrue(scenario.network.stream().anyMatch(p -> p.asks(OffsetsForLeaderEpochRequest.class)));
-    scenario.releaseDisks();
+    assertTrue(
+        scenario.network.stream().anyMatch(p -> p.isRequest(OffsetsForLeaderEpochRequest.class)));
+    scenario.resumeDisks();
     scenario.settle();
     assertEquals(a.log(), b.log());
   }
@@ -204,36 +205,38 @@ class FetchAheadTest {
   void the_log_is_not_truncated_while_a_write_is_pending() {
     scenario.uncleanEpoch = 1;
     begin();
-    scenario.deliver(fetch());
-    FetchResponse diverging = FetchResponse.of(/* highWatermark= */ 10, /* logStartOffset= */ 0, A, /* leaderEpoch= */ 1).divergingAt(0, 0);
-    scenario.deliver(answeredInstead(answer(), diverging));
+    scenario.deliver(interceptFetch());
+    FetchResponse diverging =
+        FetchResponse.of(/* highWatermark= */ 10, /* logStartOffset= */ 0, A, /* leaderEpoch= */ 1)
+            .divergingAt(0, 0);
+    scenario.deliver(withResponse(interceptResponse(), diverging));
 
-    scenario.persisted(B);
+    scenario.completeWrite(B);
     assertTrue(b.disk.isWriting());
-    scenario.persisted(B);
+    scenario.completeWrite(B);
 
-    assertEquals(0, b.end());
+    assertEquals(0, b.endOffset());
   }
 
   @Test
   void a_buffered_response_from_an_earlier_leader_epoch_is_dropped() {
     begin();
-    scenario.deliver(fetch());
-    scenario.deliver(answer());
+    scenario.deliver(interceptFetch());
+    scenario.deliver(interceptResponse());
 
     scenario.elect(A, /* leaderEpoch= */ 2, A);
-    scenario.persisted(B);
+    scenario.completeWrite(B);
 
-    assertEquals(1, b.end());
+    assertEquals(1, b.endOffset());
     assertFalse(b.disk.isWriting());
-    FetchRequest repeatedFetch = requestIn(fetch());
+    FetchRequest repeatedFetch = requestIn(interceptFetch());
     assertEquals(1, ackOffsetOf(repeatedFetch));
     assertEquals(2, repeatedFetch.leaderEpoch());
   }
 
   @Test
   void a_throttled_follower_does_not_fetch_ahead() {
-    b.throttle = ReplicationThrottle.at(RECORD / 2, 2);
+    b.throttle = ReplicationThrottle.create(RECORD / 2, 2);
     begin();
 
     assertTrue(scenario.network.isEmpty());
@@ -242,13 +245,14 @@ class FetchAheadTest {
   @Test
   void an_empty_response_to_a_fetch_ahead_does_not_increase_the_next_max_wait() {
     begin();
-    scenario.deliver(fetch());
-    FetchResponse empty = FetchResponse.of(/* highWatermark= */ 1, /* logStartOffset= */ 0, A, /* leaderEpoch= */ 1);
-    scenario.deliver(answeredInstead(answer(), empty));
+    scenario.deliver(interceptFetch());
+    FetchResponse empty =
+        FetchResponse.of(/* highWatermark= */ 1, /* logStartOffset= */ 0, A, /* leaderEpoch= */ 1);
+    scenario.deliver(withResponse(interceptResponse(), empty));
 
-    scenario.persisted(B);
+    scenario.completeWrite(B);
 
-    assertEquals(500, requestIn(fetch()).maxWaitMs());
+    assertEquals(500, requestIn(interceptFetch()).maxWaitMs());
   }
 
   private static long ackOffsetOf(FetchRequest request) {

@@ -1,7 +1,7 @@
 package io.tidemark.internal.replica;
 
+import static io.tidemark.internal.replica.ScenarioBatches.storedBatch;
 import static io.tidemark.internal.replica.ScenarioReplica.epochEntry;
-import static io.tidemark.internal.replica.ScenarioBatches.stored;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -13,7 +13,7 @@ import io.tidemark.internal.log.LogEvent.LogStartAdvanced;
 import io.tidemark.internal.protocol.replica.BackupResponse.LogOffsets;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
-import io.tidemark.internal.replica.model.ReplicaInput.Answered;
+import io.tidemark.internal.replica.model.ReplicaInput.ResponseReceived;
 import io.tidemark.internal.replication.ReplicaScenario;
 import io.tidemark.internal.replication.ReplicaScenario.Packet;
 import io.tidemark.internal.replication.ReplicaSettings;
@@ -39,35 +39,35 @@ class FetchScenariosTest {
   private final ScenarioReplica a = scenario.replica(A);
   private final ScenarioReplica b = scenario.replica(B);
 
-  private static FetchResponse answer(long highWatermark, int epoch) {
+  private static FetchResponse response(long highWatermark, int epoch) {
     return FetchResponse.of(highWatermark, /* logStartOffset= */ 0, A, epoch);
   }
 
   private Packet fetchOf(int follower) {
-    return scenario.intercept(p -> p.from() == follower && p.asks(FetchRequest.class));
+    return scenario.intercept(p -> p.from() == follower && p.isRequest(FetchRequest.class));
   }
 
-  private Packet answerTo(int follower) {
-    return scenario.intercept(p -> p.to() == follower && p.answers(FetchResponse.class));
+  private Packet responseTo(int follower) {
+    return scenario.intercept(p -> p.to() == follower && p.isResponse(FetchResponse.class));
   }
 
-  private static long requestIdOf(Packet answer) {
-    return answer.requestId();
+  private static long requestIdOf(Packet response) {
+    return response.requestId();
   }
 
   @Test
   void s11_a_diverging_fetch_does_not_advance_the_high_watermark() {
-    scenario.holdController();
+    scenario.pauseController();
     a.inEpoch(0).withBatchUpTo(17);
     scenario.elect(A, /* leaderEpoch= */ 1, A, B);
     scenario.crash(B);
     scenario.crash(C);
-    scenario.pump();
+    scenario.runUntilIdle();
     scenario.fetchAs(B, A, /* offset= */ 10, /* lastEpoch= */ 0);
 
-    FetchResponse answer = scenario.fetchAs(B, A, /* offset= */ 18, /* lastEpoch= */ 0);
+    FetchResponse response = scenario.fetchAs(B, A, /* offset= */ 18, /* lastEpoch= */ 0);
 
-    assertEquals(17, answer.diverging().endOffset());
+    assertEquals(17, response.diverging().endOffset());
     assertEquals(10, a.highWatermark());
   }
 
@@ -76,14 +76,14 @@ class FetchScenariosTest {
     a.inEpoch(0).withBatchUpTo(7).inEpoch(1).withBatch("x", "y", "z");
     b.inEpoch(0).withBatchUpTo(10).withHighWatermark(5);
     scenario.elect(A, /* leaderEpoch= */ 1, A, B);
-    scenario.persisted(A);
+    scenario.completeWrite(A);
     scenario.deliver(fetchOf(B));
-    long requestId = requestIdOf(answerTo(B));
+    long requestId = requestIdOf(responseTo(B));
 
-    scenario.input(B, new Answered(requestId, answer(9, 1).divergingAt(0, 7)));
-    scenario.persisted(B);
+    scenario.input(B, new ResponseReceived(requestId, response(9, 1).divergingAt(0, 7)));
+    scenario.completeWrite(B);
 
-    assertEquals(7, b.end());
+    assertEquals(7, b.endOffset());
     assertEquals(5, b.highWatermark());
   }
 
@@ -92,15 +92,15 @@ class FetchScenariosTest {
     b.inEpoch(1).withBatchUpTo(5);
     a.inEpoch(1).withBatchUpTo(6);
     scenario.elect(A, /* leaderEpoch= */ 1, A, B);
-    scenario.persisted(A);
+    scenario.completeWrite(A);
     scenario.deliver(fetchOf(B));
-    long requestId = requestIdOf(answerTo(B));
-    ByteBuffer both = ScenarioBatches.joined(stored(1, 5, "own"), stored(2, 6, "newer"));
+    long requestId = requestIdOf(responseTo(B));
+    ByteBuffer both = ScenarioBatches.joined(storedBatch(1, 5, "own"), storedBatch(2, 6, "newer"));
 
-    scenario.input(B, new Answered(requestId, answer(5, 1).withRecords(both)));
-    scenario.persisted(B);
+    scenario.input(B, new ResponseReceived(requestId, response(5, 1).withRecords(both)));
+    scenario.completeWrite(B);
 
-    assertEquals(6, b.end());
+    assertEquals(6, b.endOffset());
     assertTrue(b.warnings.get(0).contains("epoch 2"), b.warnings.toString());
   }
 
@@ -109,19 +109,19 @@ class FetchScenariosTest {
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.settle();
     scenario.produce(A, Acks.LEADER, "m0");
-    scenario.pump();
+    scenario.runUntilIdle();
     scenario.produce(A, Acks.LEADER, "late");
-    scenario.persisted(A);
-    Packet late = answerTo(B);
-    long endBefore = b.end();
+    scenario.completeWrite(A);
+    Packet late = responseTo(B);
+    long endBefore = b.endOffset();
 
     scenario.elect(B, /* leaderEpoch= */ 1, B);
-    scenario.pump();
+    scenario.runUntilIdle();
     scenario.deliver(late);
-    scenario.pump();
+    scenario.runUntilIdle();
 
     assertTrue(b.core.isLeader());
-    assertEquals(endBefore, b.end());
+    assertEquals(endBefore, b.endOffset());
   }
 
   @Test
@@ -131,17 +131,17 @@ class FetchScenariosTest {
     scenario.produce(A, Acks.LEADER, "m0");
 
     for (int follower : List.of(B, C)) {
-      scenario.deliver(answerTo(follower));
-      scenario.persisted(follower);
+      scenario.deliver(responseTo(follower));
+      scenario.completeWrite(follower);
       scenario.deliver(fetchOf(follower));
-      assertEquals(1, scenario.replica(follower).end());
+      assertEquals(1, scenario.replica(follower).endOffset());
     }
 
     assertTrue(a.disk.isWriting());
-    assertEquals(0, a.end());
+    assertEquals(0, a.endOffset());
     assertEquals(0, a.highWatermark());
 
-    scenario.persisted(A);
+    scenario.completeWrite(A);
 
     assertEquals(1, a.highWatermark());
   }
@@ -152,19 +152,19 @@ class FetchScenariosTest {
     scenario.settle();
     long before = a.highWatermark();
     scenario.produce(A, Acks.LEADER, "lost");
-    scenario.deliver(answerTo(B));
-    scenario.persisted(B);
-    assertEquals(before + 1, b.end());
+    scenario.deliver(responseTo(B));
+    scenario.completeWrite(B);
+    assertEquals(before + 1, b.endOffset());
 
     scenario.crash(A);
     scenario.restart(A);
     scenario.elect(A, /* leaderEpoch= */ 1, A);
-    scenario.pump();
+    scenario.runUntilIdle();
     scenario.produce(A, Acks.LEADER, "new");
     scenario.settle();
 
     assertEquals(a.log(), b.log());
-    assertEquals(before + 1, b.end());
+    assertEquals(before + 1, b.endOffset());
   }
 
   @Test
@@ -172,16 +172,18 @@ class FetchScenariosTest {
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.settle();
     scenario.produce(A, Acks.LEADER, "m0");
-    scenario.persisted(A);
-    scenario.deliver(answerTo(B));
+    scenario.completeWrite(A);
+    scenario.deliver(responseTo(B));
     assertTrue(b.disk.isWriting());
 
     scenario.elect(B, /* leaderEpoch= */ 1, B);
     assertFalse(b.core.isLeader());
-    scenario.pump();
+    scenario.runUntilIdle();
 
     assertTrue(b.core.isLeader());
-    assertEquals(List.of(epochEntry(0, /* startOffset= */ 0), epochEntry(1, /* startOffset= */ 1)), b.epochs());
+    assertEquals(
+        List.of(epochEntry(0, /* startOffset= */ 0), epochEntry(1, /* startOffset= */ 1)),
+        b.epochs());
   }
 
   @Test
@@ -189,17 +191,17 @@ class FetchScenariosTest {
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.settle();
     scenario.produce(A, Acks.LEADER, "m0");
-    scenario.persisted(A);
-    Packet answer = answerTo(B);
+    scenario.completeWrite(A);
+    Packet response = responseTo(B);
 
-    scenario.deliver(answer);
-    scenario.deliver(answer);
+    scenario.deliver(response);
+    scenario.deliver(response);
     scenario.settle();
-    scenario.deliver(answer);
+    scenario.deliver(response);
     scenario.settle();
 
     assertEquals(a.log(), b.log());
-    assertEquals(1, b.end());
+    assertEquals(1, b.endOffset());
   }
 
   @Test
@@ -209,15 +211,17 @@ class FetchScenariosTest {
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.settle();
     scenario.produce(A, Acks.LEADER, "m5");
-    scenario.persisted(A);
-    Packet five = answerTo(B);
-    scenario.pass(ReplicaSettings.DEFAULT.requestTimeoutMs() + 10_000);
+    scenario.completeWrite(A);
+    Packet five = responseTo(B);
+    scenario.advanceMs(ReplicaSettings.DEFAULT.requestTimeoutMs() + 10_000);
 
     scenario.input(
-        B, new Answered(requestIdOf(five), answer(9, 0).withRecords(stored(0, 9, "m9"))));
+        B,
+        new ResponseReceived(
+            requestIdOf(five), response(9, 0).withRecords(storedBatch(0, 9, "m9"))));
     scenario.deliver(five);
 
-    assertEquals(5, b.end());
+    assertEquals(5, b.endOffset());
     scenario.settle();
     assertEquals(a.log(), b.log());
   }
@@ -228,7 +232,7 @@ class FetchScenariosTest {
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.crash(B);
     scenario.crash(C);
-    scenario.pump();
+    scenario.runUntilIdle();
     scenario.fetchAs(B, A, /* offset= */ 12, /* lastEpoch= */ 0);
 
     scenario.fetchAs(B, A, /* offset= */ 8, /* lastEpoch= */ 0);
@@ -239,20 +243,20 @@ class FetchScenariosTest {
   @Test
   void
       s16_a_fetch_with_an_older_broker_epoch_is_rejected_and_does_not_advance_the_high_watermark() {
-    scenario.holdController();
+    scenario.pauseController();
     a.inEpoch(0).withBatchUpTo(12);
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.crash(B);
     scenario.crash(C);
-    scenario.pump();
+    scenario.runUntilIdle();
     FetchRequest old =
-        scenario.request(B, /* offset= */ 12, /* lastEpoch= */ 0, /* maxWaitMs= */ 0);
+        scenario.followerFetchRequest(B, /* offset= */ 12, /* lastEpoch= */ 0, /* maxWaitMs= */ 0);
     b.brokerEpoch++;
     scenario.fetchAs(B, A, /* offset= */ 4, /* lastEpoch= */ 0);
 
-    FetchResponse answer = scenario.fetch(A, old);
+    FetchResponse response = scenario.fetch(A, old);
 
-    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, answer.error());
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, response.error());
     assertEquals(4, a.highWatermark());
   }
 
@@ -279,14 +283,14 @@ class FetchScenariosTest {
     b.inEpoch(0).withBatchUpTo(10).withHighWatermark(10);
     scenario.elect(A, /* leaderEpoch= */ 1, A, B, C);
     scenario.crash(C);
-    scenario.holdController();
+    scenario.pauseController();
     scenario.settle();
-    scenario.pass(ReplicaSettings.DEFAULT.fetchMaxWaitMs());
+    scenario.advanceMs(ReplicaSettings.DEFAULT.fetchMaxWaitMs());
     scenario.settle();
 
     assertEquals(8, a.highWatermark());
     assertEquals(8, b.highWatermark());
-    assertEquals(10, b.end());
+    assertEquals(10, b.endOffset());
   }
 
   @Test
@@ -294,12 +298,12 @@ class FetchScenariosTest {
     a.inEpoch(0).withBatchUpTo(5).withHighWatermark(2);
     b.inEpoch(0).withBatchUpTo(5).withHighWatermark(5);
     scenario.elect(A, /* leaderEpoch= */ 1, A, B);
-    scenario.persisted(A);
+    scenario.completeWrite(A);
 
-    assertEquals(ErrorCode.OFFSET_NOT_AVAILABLE, scenario.latest(A).error());
+    assertEquals(ErrorCode.OFFSET_NOT_AVAILABLE, scenario.latestOffset(A).error());
     scenario.settle();
 
-    assertEquals(5, scenario.latest(A).offset());
+    assertEquals(5, scenario.latestOffset(A).offset());
   }
 
   @Test
@@ -307,12 +311,12 @@ class FetchScenariosTest {
     a.inEpoch(0).withBatchUpTo(5).withHighWatermark(2);
     b.inEpoch(0).withBatchUpTo(5).withHighWatermark(5);
     scenario.elect(A, /* leaderEpoch= */ 1, A, B);
-    scenario.persisted(A);
+    scenario.completeWrite(A);
 
-    assertEquals(ErrorCode.OFFSET_NOT_AVAILABLE, scenario.holdForBackup(A, 1).error());
+    assertEquals(ErrorCode.OFFSET_NOT_AVAILABLE, scenario.pauseCommitsForBackup(A, 1).error());
     scenario.settle();
 
-    assertEquals(5, ((LogOffsets) scenario.holdForBackup(A, 1)).highWatermark());
+    assertEquals(5, ((LogOffsets) scenario.pauseCommitsForBackup(A, 1)).highWatermark());
   }
 
   @Test
@@ -320,10 +324,10 @@ class FetchScenariosTest {
     a.inEpoch(0).withBatchUpTo(10).withHighWatermark(10);
     scenario.isolate(A);
     scenario.minInsync(2).electProvisionally(A, /* leaderEpoch= */ 1);
-    scenario.tell(A);
+    scenario.sendViewTo(A);
     scenario.settle();
 
-    assertEquals(ErrorCode.OFFSET_NOT_AVAILABLE, scenario.holdForBackup(A, 1).error());
+    assertEquals(ErrorCode.OFFSET_NOT_AVAILABLE, scenario.pauseCommitsForBackup(A, 1).error());
   }
 
   @Test
@@ -331,16 +335,16 @@ class FetchScenariosTest {
     a.inEpoch(0).withBatchUpTo(5);
     b.inEpoch(0).withBatchUpTo(5);
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
-    scenario.persisted(A);
+    scenario.completeWrite(A);
     scenario.deliver(fetchOf(B));
-    long requestId = requestIdOf(answerTo(B));
-    ByteBuffer backwards = stored(0, 5, "m");
+    long requestId = requestIdOf(responseTo(B));
+    ByteBuffer backwards = storedBatch(0, 5, "m");
     backwards.putInt(LAST_OFFSET_DELTA, -1).putInt(RECORD_COUNT, 0);
     CRC32C crc = new CRC32C();
     crc.update(backwards.slice(ATTRIBUTES, backwards.limit() - ATTRIBUTES));
     backwards.putInt(CRC, (int) crc.getValue());
 
-    scenario.input(B, new Answered(requestId, answer(5, 0).withRecords(backwards)));
+    scenario.input(B, new ResponseReceived(requestId, response(5, 0).withRecords(backwards)));
 
     assertFalse(b.disk.isWriting());
     assertEquals(1, b.warnings.size());
@@ -351,16 +355,16 @@ class FetchScenariosTest {
     a.inEpoch(0).withBatchUpTo(5).withBatchUpTo(6);
     b.inEpoch(0).withBatchUpTo(5);
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
-    scenario.persisted(A);
+    scenario.completeWrite(A);
     scenario.deliver(fetchOf(B));
-    long requestId = requestIdOf(answerTo(B));
-    ByteBuffer damaged = stored(0, 5, "m5");
+    long requestId = requestIdOf(responseTo(B));
+    ByteBuffer damaged = storedBatch(0, 5, "m5");
     damaged.put(damaged.limit() - 2, (byte) 'x');
 
-    scenario.input(B, new Answered(requestId, answer(5, 0).withRecords(damaged)));
+    scenario.input(B, new ResponseReceived(requestId, response(5, 0).withRecords(damaged)));
 
     assertFalse(b.disk.isWriting());
-    assertEquals(5, b.end());
+    assertEquals(5, b.endOffset());
     assertTrue(b.warnings.get(0).startsWith("rejected"), b.warnings.toString());
     assertFollowerFetchesAgainFrom(5);
   }
@@ -371,7 +375,9 @@ class FetchScenariosTest {
     long requestId = fetchAtFiveOfEightCommittedRecords();
 
     scenario.input(
-        B, new Answered(requestId, answer(8, 0).withRecords(stored(0, baseOffset, "x"))));
+        B,
+        new ResponseReceived(
+            requestId, response(8, 0).withRecords(storedBatch(0, baseOffset, "x"))));
 
     assertFalse(b.disk.isWriting());
     assertThat(b.warnings).anyMatch(it -> it.contains(baseOffset + " where 5 is expected"));
@@ -382,10 +388,11 @@ class FetchScenariosTest {
   void a_followers_high_watermark_is_capped_at_its_log_end_while_it_catches_up() {
     long requestId = fetchAtFiveOfEightCommittedRecords();
 
-    scenario.input(B, new Answered(requestId, answer(8, 0).withRecords(stored(0, 5, "m5"))));
+    scenario.input(
+        B, new ResponseReceived(requestId, response(8, 0).withRecords(storedBatch(0, 5, "m5"))));
     assertEquals(5, b.highWatermark());
-    scenario.persisted(B);
-    assertEquals(6, b.end());
+    scenario.completeWrite(B);
+    assertEquals(6, b.endOffset());
     assertEquals(6, b.highWatermark());
 
     scenario.settle();
@@ -397,20 +404,20 @@ class FetchScenariosTest {
     a.inEpoch(0).withBatchUpTo(5).withBatchUpTo(6).withBatchUpTo(8).withHighWatermark(8);
     b.inEpoch(0).withBatchUpTo(5).withHighWatermark(5);
     scenario.elect(A, /* leaderEpoch= */ 0, A);
-    scenario.persisted(A);
+    scenario.completeWrite(A);
     scenario.deliver(fetchOf(B));
-    return requestIdOf(answerTo(B));
+    return requestIdOf(responseTo(B));
   }
 
   private void assertFollowerFetchesAgainFrom(long offset) {
     List<Long> offsets = new ArrayList<>();
     scenario.onSend =
         packet -> {
-          if (packet.from() == B && packet.asks(FetchRequest.class)) {
+          if (packet.from() == B && packet.isRequest(FetchRequest.class)) {
             offsets.add(packet.fetch().fetchOffset());
           }
         };
-    scenario.pass(ReplicaSettings.DEFAULT.fetchMaxWaitMs());
+    scenario.advanceMs(ReplicaSettings.DEFAULT.fetchMaxWaitMs());
     scenario.settle();
 
     assertThat(offsets).startsWith(offset);

@@ -43,18 +43,18 @@ public final class HeldJournal extends AsyncWriteJournal {
           (persistenceId, offset) -> {});
     }
 
-    synchronized void hold() {
+    synchronized void pauseWrites() {
       holding = true;
     }
 
     /** Lets go of what is held, and holds no more. */
-    synchronized void release() {
+    synchronized void resumeWrites() {
       holding = false;
       held.forEach(write -> write.complete(null));
       held.clear();
     }
 
-    synchronized void fail() {
+    synchronized void failWrites() {
       failing = true;
     }
 
@@ -63,11 +63,11 @@ public final class HeldJournal extends AsyncWriteJournal {
     }
 
     /** From now on it gives nothing back. */
-    void losesAll() {
+    void failReads() {
       unreadable = true;
     }
 
-    synchronized boolean isHolding() {
+    synchronized boolean hasPausedWrite() {
       return !held.isEmpty();
     }
 
@@ -104,7 +104,7 @@ public final class HeldJournal extends AsyncWriteJournal {
           LogEvent event = (LogEvent) entry.payload();
           ByteBuffer bytes = ByteBuffer.allocate(LogEventCodec.sizeOf(event));
           LogEventCodec.encode(event, bytes);
-          if (!visitor.entry(entry.sequenceNr(), bytes.flip())) {
+          if (!visitor.visit(entry.sequenceNr(), bytes.flip())) {
             return;
           }
         }

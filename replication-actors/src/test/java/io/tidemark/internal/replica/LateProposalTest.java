@@ -25,32 +25,32 @@ class LateProposalTest {
   /** The first proposal with B is still on its way, and a copy of it is rejected. */
   @BeforeEach
   void aCopyOfAProposalIsRejected() {
-    scenario.holdController();
+    scenario.pauseController();
     scenario.elect(A, /* leaderEpoch= */ 1, A);
     scenario.settle();
     late = scenario.proposals.poll();
     assertEquals(List.of(A, B), late.isr());
     while (scenario.proposals.isEmpty()) {
-      scenario.pass(100);
-      scenario.pump();
+      scenario.advanceMs(100);
+      scenario.runUntilIdle();
     }
     b.eligible = false;
     scenario.isolate(B);
-    scenario.tell(A);
-    scenario.answer(scenario.proposals.poll(), ErrorCode.INELIGIBLE_REPLICA);
+    scenario.sendViewTo(A);
+    scenario.respondToProposal(scenario.proposals.poll(), ErrorCode.INELIGIBLE_REPLICA);
   }
 
   @Test
   void a_late_isr_expansion_adds_no_replica_that_lacks_committed_records() {
     long token = scenario.produce(A, Acks.ALL, "m");
     scenario.settle();
-    assertNull(scenario.answerTo(token));
+    assertNull(scenario.produceResponse(token));
     b.eligible = true;
 
     scenario.accept(late);
 
     assertEquals(List.of(A, B), scenario.state().isr());
-    assertThat(b.end()).isGreaterThanOrEqualTo(a.highWatermark());
+    assertThat(b.endOffset()).isGreaterThanOrEqualTo(a.highWatermark());
   }
 
   @Test
@@ -69,15 +69,15 @@ class LateProposalTest {
   @Test
   void
       a_retried_isr_proposal_keeps_its_id_and_a_timeout_of_the_first_attempt_causes_no_extra_retry() {
-    scenario.pass(100);
+    scenario.advanceMs(100);
     Proposal first = scenario.proposals.poll();
     while (scenario.proposals.isEmpty()) {
-      scenario.pass(100);
+      scenario.advanceMs(100);
     }
     assertEquals(first, scenario.proposals.poll());
 
-    scenario.answer(first, ErrorCode.REQUEST_TIMED_OUT);
-    scenario.pass(100);
+    scenario.respondToProposal(first, ErrorCode.REQUEST_TIMED_OUT);
+    scenario.advanceMs(100);
 
     assertNull(scenario.proposals.poll());
   }

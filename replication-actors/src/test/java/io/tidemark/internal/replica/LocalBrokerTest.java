@@ -65,7 +65,7 @@ class LocalBrokerTest {
 
   private final HeldJournal.Disk disk = new HeldJournal.Disk();
   private final LocalReplicas replicas = new LocalReplicas();
-  private final RequestGate gate = new RequestGate(Authorizer.ALL, partition -> "orders");
+  private final RequestGate gate = new RequestGate(Authorizer.ALLOW_ALL, partition -> "orders");
   private ActorTestKit kit;
   private LocalBroker broker;
   private ActorRef<ReplicaMessage> replica;
@@ -92,7 +92,7 @@ class LocalBrokerTest {
                         .pendingMaxBytes(1 << 20)
                         .retentionCheckMs(60_000)
                         .build(),
-                    ThreadSafeThrottle.at(0, 2, MemoryBudget.unlimited()),
+                    ThreadSafeThrottle.create(0, 2, MemoryBudget.unlimited()),
                     new LogAccess.StorageContext(
                         "test.journal",
                         "akka.persistence.no-snapshot-store",
@@ -113,7 +113,7 @@ class LocalBrokerTest {
     node.awaitAssert(
         Duration.ofSeconds(20),
         () -> {
-          assertEquals(ErrorCode.NONE, answer(fetch(0)).error());
+          assertEquals(ErrorCode.NONE, responseTo(fetch(0)).error());
           return null;
         });
   }
@@ -126,7 +126,7 @@ class LocalBrokerTest {
   private void lead(int epoch) {
     List<Integer> self = List.of(SELF);
     replica.tell(
-        new PartitionReplica.TakeView(
+        new PartitionReplica.UpdateView(
             new PartitionView(
                 PARTITION,
                 new PartitionState(self, self, List.of(), SELF, epoch, epoch, false),
@@ -137,84 +137,87 @@ class LocalBrokerTest {
   }
 
   private static FetchRequest fetch(long offset) {
-    return FetchRequest.reader(PARTITION, /* leaderEpoch= */ -1, offset, /* maxWaitMs= */ 0, /* maxBytes= */ 1 << 20);
+    return FetchRequest.forConsumer(
+        PARTITION, /* leaderEpoch= */ -1, offset, /* maxWaitMs= */ 0, /* maxBytes= */ 1 << 20);
   }
 
   private static ProduceRequest produce(PartitionId partition) {
     return new ProduceRequest(partition, Acks.ALL, batch("m"));
   }
 
-  private <A extends ReplicaResponse> CompletableFuture<A> ask(ReplicaRequest<A> request) {
-    CompletableFuture<A> answer = new CompletableFuture<>();
-    broker.ask(Caller.APPLICATION, request, answer::complete);
-    return answer;
+  private <A extends ReplicaResponse> CompletableFuture<A> send(ReplicaRequest<A> request) {
+    CompletableFuture<A> response = new CompletableFuture<>();
+    broker.sendToReplica(Caller.APPLICATION, request, response::complete);
+    return response;
   }
 
-  private <A extends ReplicaResponse> A answer(ReplicaRequest<A> request) {
-    return got(ask(request));
+  private <A extends ReplicaResponse> A responseTo(ReplicaRequest<A> request) {
+    return resultOf(send(request));
   }
 
-  private static <T> T got(CompletableFuture<T> future) {
+  private static <T> T resultOf(CompletableFuture<T> future) {
     return future.orTimeout(20, TimeUnit.SECONDS).join();
   }
 
   private CompletableFuture<Optional<PartitionId>> await(PartitionId partition, Duration limit) {
     CompletableFuture<Optional<PartitionId>> ready = new CompletableFuture<>();
-    broker.await(Map.of(partition, 0L), IsolationLevel.READ_UNCOMMITTED, limit, ready::complete);
+    broker.awaitRecords(
+        Map.of(partition, 0L), IsolationLevel.READ_UNCOMMITTED, limit, ready::complete);
     return ready;
   }
 
   @Test
   void a_local_produce_and_fetch_succeed_and_the_produce_request_is_counted() {
-    ProduceResponse produced = answer(produce(PARTITION));
+    ProduceResponse produced = responseTo(produce(PARTITION));
 
     assertEquals(ErrorCode.NONE, produced.error());
-    FetchResponse fetched = answer(fetch(produced.baseOffset()));
+    FetchResponse fetched = responseTo(fetch(produced.baseOffset()));
     assertEquals(1, fetched.highWatermark());
     assertEquals(
         1,
-        gate.counts().stream()
+        gate.statistics().stream()
             .filter(count -> count.request().equals("Produce"))
             .findFirst()
             .orElseThrow()
-            .answered());
+            .responseCount());
   }
 
   @Test
   void an_exception_in_a_response_callback_does_not_stop_the_replica() {
-    broker.ask(
+    broker.sendToReplica(
         Caller.APPLICATION,
         produce(PARTITION),
         produced -> {
           throw new IllegalStateException("a fault of the module");
         });
 
-    assertEquals(1, answer(produce(PARTITION)).baseOffset());
+    assertEquals(1, responseTo(produce(PARTITION)).baseOffset());
   }
 
   @Test
   void requests_to_a_stopped_or_absent_replica_fail_with_not_leader_or_follower() {
-    disk.hold();
-    CompletableFuture<ProduceResponse> held = ask(produce(PARTITION));
+    disk.pauseWrites();
+    CompletableFuture<ProduceResponse> held = send(produce(PARTITION));
 
     kit.stop(replica);
 
-    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, got(held).error());
-    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, answer(produce(PARTITION)).error());
-    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, answer(produce(ELSEWHERE)).error());
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, resultOf(held).error());
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, responseTo(produce(PARTITION)).error());
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, responseTo(produce(ELSEWHERE)).error());
   }
 
   @Test
   void a_waiting_caller_is_notified_of_new_records_and_of_its_timeout() {
     CompletableFuture<Optional<PartitionId>> records = await(PARTITION, LONG);
-    assertEquals(Optional.empty(), got(await(PARTITION, Duration.ofMillis(1))));
+    assertEquals(Optional.empty(), resultOf(await(PARTITION, Duration.ofMillis(1))));
     assertFalse(records.isDone());
 
-    answer(produce(PARTITION));
+    responseTo(produce(PARTITION));
 
-    assertEquals(Optional.of(PARTITION), got(records));
-    assertEquals(Optional.of(PARTITION), got(await(PARTITION, LONG)), "there are some already");
-    assertEquals(Optional.of(ELSEWHERE), got(await(ELSEWHERE, LONG)), "not led here");
+    assertEquals(Optional.of(PARTITION), resultOf(records));
+    assertEquals(
+        Optional.of(PARTITION), resultOf(await(PARTITION, LONG)), "there are some already");
+    assertEquals(Optional.of(ELSEWHERE), resultOf(await(ELSEWHERE, LONG)), "not led here");
   }
 
   @Test
@@ -223,6 +226,6 @@ class LocalBrokerTest {
 
     lead(2);
 
-    assertEquals(Optional.of(PARTITION), got(ready));
+    assertEquals(Optional.of(PARTITION), resultOf(ready));
   }
 }

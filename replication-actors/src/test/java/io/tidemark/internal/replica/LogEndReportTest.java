@@ -33,10 +33,12 @@ class LogEndReportTest {
 
   @Test
   void a_replica_reports_its_log_end_when_its_restore_ends_without_a_new_leader_epoch() {
-    scenario.shell = (replica, effect) -> effect instanceof ReplicaEffect.ReadBackup;
-    RestoreState source = RestoreState.NONE.in(RestoreState.Phase.FILLING, /* newFencedBelow= */ 0);
+    scenario.effectInterceptor = (replica, effect) -> effect instanceof ReplicaEffect.ReadBackup;
+    RestoreState source =
+        RestoreState.NONE.withPhase(RestoreState.Phase.FILLING, /* newFencedBelow= */ 0);
     scenario.restore =
-        new TopicRestoreState(source, /* sealed= */ false, /* kept= */ false, /* fencedBelow= */ 0);
+        new TopicRestoreState(
+            source, /* sealed= */ false, /* retentionPaused= */ false, /* fencedBelow= */ 0);
     scenario.elect(NO_LEADER, /* leaderEpoch= */ 2);
     assertThat(scenario.replica(LEADER).core.logEnd()).isEmpty();
 
@@ -48,13 +50,13 @@ class LogEndReportTest {
 
   @Test
   void a_deposed_leader_reports_its_log_end_only_after_its_last_write_has_completed() {
-    scenario.holdDisks();
+    scenario.pauseDisks();
     scenario.produce(LEADER, Acks.ALL, "last");
     scenario.elect(NO_LEADER, /* leaderEpoch= */ 2);
     assertThat(scenario.replica(LEADER).core.logEnd()).isEmpty();
 
-    scenario.releaseDisks();
-    scenario.pump();
+    scenario.resumeDisks();
+    scenario.runUntilIdle();
 
     ReplicaLogEnd report = scenario.replica(LEADER).core.logEnd().orElseThrow();
     assertThat(report.endOffset()).isEqualTo(1);

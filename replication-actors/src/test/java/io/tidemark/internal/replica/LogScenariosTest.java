@@ -1,10 +1,10 @@
 package io.tidemark.internal.replica;
 
-import static io.tidemark.internal.replica.ScenarioReplica.epochEntry;
 import static io.tidemark.internal.replica.ScenarioBatches.appended;
-import static io.tidemark.internal.replica.ScenarioBatches.batchOf;
-import static io.tidemark.internal.replica.ScenarioBatches.numbered;
+import static io.tidemark.internal.replica.ScenarioBatches.idempotentBatch;
+import static io.tidemark.internal.replica.ScenarioBatches.numberedBatch;
 import static io.tidemark.internal.replica.ScenarioBatches.records;
+import static io.tidemark.internal.replica.ScenarioReplica.epochEntry;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -48,7 +48,7 @@ class LogScenariosTest {
     long kept = scenario.produce(B, Acks.ALL, "kept");
     scenario.settle();
     assertEquals(1, a.highWatermark());
-    assertNull(scenario.answerTo(lost));
+    assertNull(scenario.produceResponse(lost));
     assertEquals(ErrorCode.NONE, scenario.errorOf(kept));
     scenario.heal(A);
     scenario.settle();
@@ -62,10 +62,10 @@ class LogScenariosTest {
   void s32_a_follower_with_an_empty_disk_starts_at_the_log_start_offset_of_the_leader() {
     a.startingAt(100);
     a.inEpoch(0).withBatchUpTo(110).withHighWatermark(110);
-    scenario.holdController();
+    scenario.pauseController();
     scenario.elect(A, /* leaderEpoch= */ 1, A);
-    scenario.pump();
-    assertEquals(100, b.start());
+    scenario.runUntilIdle();
+    assertEquals(100, b.startOffset());
     scenario.settle();
 
     assertEquals(a.log(), b.log());
@@ -77,11 +77,11 @@ class LogScenariosTest {
     a.startingAt(100);
     a.inEpoch(0).withBatchUpTo(105).withBatchUpTo(110).withHighWatermark(110);
     b.startingAt(100);
-    scenario.holdController();
+    scenario.pauseController();
     scenario.elect(A, /* leaderEpoch= */ 1, A);
     scenario.crash(B);
     scenario.crash(C);
-    scenario.pump();
+    scenario.runUntilIdle();
 
     scenario.fetchAs(B, A, /* offset= */ 100, /* lastEpoch= */ -1);
     scenario.fetchAs(B, A, /* offset= */ 105, /* lastEpoch= */ 0);
@@ -99,8 +99,8 @@ class LogScenariosTest {
 
     scenario.settle();
 
-    assertEquals(5, b.start());
-    assertEquals(9, b.end());
+    assertEquals(5, b.startOffset());
+    assertEquals(9, b.endOffset());
     assertEquals(List.of(epochEntry(0, /* startOffset= */ 5)), b.epochs());
     assertEquals(a.log(), b.log());
   }
@@ -114,7 +114,7 @@ class LogScenariosTest {
 
     scenario.settle();
 
-    assertEquals(5, b.start());
+    assertEquals(5, b.startOffset());
     assertEquals(a.log(), b.log());
   }
 
@@ -125,9 +125,9 @@ class LogScenariosTest {
     b.inEpoch(0).withBatchUpTo(9).withHighWatermark(3);
     scenario.elect(A, /* leaderEpoch= */ 2, A);
     scenario.produce(A, Acks.LEADER, "next");
-    scenario.pump();
+    scenario.runUntilIdle();
 
-    assertEquals(9, b.start());
+    assertEquals(9, b.startOffset());
     assertEquals(a.log(), b.log());
   }
 
@@ -141,7 +141,7 @@ class LogScenariosTest {
     scenario.produce(A, Acks.LEADER, "next");
     scenario.settle();
 
-    assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, scenario.fetchedBy(waiting).error());
+    assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, scenario.fetchResponse(waiting).error());
   }
 
   @Test
@@ -153,7 +153,7 @@ class LogScenariosTest {
 
     scenario.settle();
 
-    assertEquals(5, b.start());
+    assertEquals(5, b.startOffset());
     assertEquals(a.log(), b.log());
   }
 
@@ -164,13 +164,13 @@ class LogScenariosTest {
     b.with(new LogStartAdvanced(4));
     scenario.elect(A, /* leaderEpoch= */ 1, A, B);
     scenario.settle();
-    assertEquals(4, b.start());
+    assertEquals(4, b.startOffset());
 
     scenario.elect(B, /* leaderEpoch= */ 2, B);
     scenario.settle();
 
     long below = scenario.read(B, /* offset= */ 3, /* maxWaitMs= */ 0);
-    assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, scenario.fetchedBy(below).error());
+    assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, scenario.fetchResponse(below).error());
   }
 
   @Test
@@ -181,7 +181,7 @@ class LogScenariosTest {
 
     scenario.settle();
 
-    assertEquals(8, b.end());
+    assertEquals(8, b.endOffset());
     assertThat(b.warnings.toString()).contains("4 records below the high watermark are lost");
     scenario.produce(A, Acks.LEADER, "goes on");
     scenario.settle();
@@ -198,7 +198,7 @@ class LogScenariosTest {
 
     scenario.settle();
 
-    assertEquals(8, b.end());
+    assertEquals(8, b.endOffset());
     scenario.produce(A, Acks.LEADER, "goes on");
     scenario.settle();
     assertEquals(a.log(), b.log());
@@ -207,20 +207,32 @@ class LogScenariosTest {
   @Test
   void s40_a_rejected_produce_changes_neither_the_log_nor_the_expected_sequence_number() {
     scenario.elect(A, /* leaderEpoch= */ 0, A);
-    scenario.pump();
-    scenario.produce(A, Acks.LEADER, batchOf(/* producerId= */ 9, /* producerEpoch= */ 0, /* sequence= */ 0, "first"));
-    scenario.pump();
+    scenario.runUntilIdle();
+    scenario.produce(
+        A,
+        Acks.LEADER,
+        idempotentBatch(/* producerId= */ 9, /* producerEpoch= */ 0, /* sequence= */ 0, "first"));
+    scenario.runUntilIdle();
     var before = a.disk.state();
 
-    long gap = scenario.produce(A, Acks.LEADER, batchOf(/* producerId= */ 9, /* producerEpoch= */ 0, /* sequence= */ 5, "gap"));
+    long gap =
+        scenario.produce(
+            A,
+            Acks.LEADER,
+            idempotentBatch(/* producerId= */ 9, /* producerEpoch= */ 0, /* sequence= */ 5, "gap"));
     long large = scenario.produce(A, Acks.LEADER, "x".repeat(2 << 20));
-    scenario.pump();
+    scenario.runUntilIdle();
 
     assertEquals(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, scenario.errorOf(gap));
     assertEquals(ErrorCode.MESSAGE_TOO_LARGE, scenario.errorOf(large));
     assertEquals(before, a.disk.state());
-    long next = scenario.produce(A, Acks.LEADER, batchOf(/* producerId= */ 9, /* producerEpoch= */ 0, /* sequence= */ 1, "next"));
-    scenario.pump();
+    long next =
+        scenario.produce(
+            A,
+            Acks.LEADER,
+            idempotentBatch(
+                /* producerId= */ 9, /* producerEpoch= */ 0, /* sequence= */ 1, "next"));
+    scenario.runUntilIdle();
     assertEquals(ErrorCode.NONE, scenario.errorOf(next));
   }
 
@@ -228,17 +240,25 @@ class LogScenariosTest {
   void s42_a_produce_retried_after_a_failover_gets_the_original_offset() {
     scenario.elect(A, /* leaderEpoch= */ 0, A, B, C);
     scenario.settle();
-    scenario.produce(A, Acks.ALL, batchOf(/* producerId= */ 9, /* producerEpoch= */ 0, /* sequence= */ 0, "once"));
+    scenario.produce(
+        A,
+        Acks.ALL,
+        idempotentBatch(/* producerId= */ 9, /* producerEpoch= */ 0, /* sequence= */ 0, "once"));
     scenario.settle();
     scenario.crash(A);
     scenario.elect(B, /* leaderEpoch= */ 1, B, C);
     scenario.settle();
 
-    long retry = scenario.produce(B, Acks.ALL, batchOf(/* producerId= */ 9, /* producerEpoch= */ 0, /* sequence= */ 0, "once"));
+    long retry =
+        scenario.produce(
+            B,
+            Acks.ALL,
+            idempotentBatch(
+                /* producerId= */ 9, /* producerEpoch= */ 0, /* sequence= */ 0, "once"));
     scenario.settle();
 
     assertEquals(ErrorCode.NONE, scenario.errorOf(retry));
-    assertEquals(0, scenario.answerTo(retry).baseOffset());
+    assertEquals(0, scenario.produceResponse(retry).baseOffset());
     assertEquals(List.of("0@0 once"), b.log());
   }
 
@@ -254,12 +274,12 @@ class LogScenariosTest {
     long between = scenario.read(B, /* offset= */ 10, /* maxWaitMs= */ 0);
     long beyond = scenario.read(B, /* offset= */ 13, /* maxWaitMs= */ 500);
 
-    assertNull(scenario.fetchedBy(waiting));
-    assertEquals(ErrorCode.NONE, scenario.fetchedBy(between).error());
-    assertFalse(scenario.fetchedBy(between).records().hasRemaining());
-    assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, scenario.fetchedBy(beyond).error());
-    scenario.pass(500);
-    assertFalse(scenario.fetchedBy(waiting).records().hasRemaining());
+    assertNull(scenario.fetchResponse(waiting));
+    assertEquals(ErrorCode.NONE, scenario.fetchResponse(between).error());
+    assertFalse(scenario.fetchResponse(between).records().hasRemaining());
+    assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, scenario.fetchResponse(beyond).error());
+    scenario.advanceMs(500);
+    assertFalse(scenario.fetchResponse(waiting).records().hasRemaining());
   }
 
   @Test
@@ -268,31 +288,42 @@ class LogScenariosTest {
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.crash(B);
     scenario.crash(C);
-    scenario.pump();
+    scenario.runUntilIdle();
     scenario.fetchAs(B, A, /* offset= */ 10, /* lastEpoch= */ 0);
     scenario.produce(A, Acks.LEADER, "r10", "r11", "r12");
-    scenario.pump();
+    scenario.runUntilIdle();
 
     long reader = scenario.read(A, /* offset= */ 10, /* maxWaitMs= */ 0);
 
     assertEquals(10, a.highWatermark());
-    assertFalse(scenario.fetchedBy(reader).records().hasRemaining());
+    assertFalse(scenario.fetchResponse(reader).records().hasRemaining());
   }
 
   @Test
   void a_request_with_another_topic_id_is_rejected() {
     PartitionId other = new PartitionId(new UUID(8, 8), 0);
     scenario.elect(A, /* leaderEpoch= */ 0, A);
-    scenario.pump();
+    scenario.runUntilIdle();
 
-    long fetch = scenario.ask(A, FetchRequest.reader(other, /* leaderEpoch= */ 0, /* offset= */ 0, /* maxWaitMs= */ 0, /* maxBytes= */ 1));
+    long fetch =
+        scenario.sendRequest(
+            A,
+            FetchRequest.forConsumer(
+                other,
+                /* leaderEpoch= */ 0,
+                /* offset= */ 0,
+                /* maxWaitMs= */ 0,
+                /* maxBytes= */ 1));
     ProduceRequest request = new ProduceRequest(other, Acks.LEADER, ScenarioBatches.batch("m"));
-    scenario.input(A, new ReplicaInput.Asked(/* token= */ -1, request, /* internal= */ false, /* wallClockMs= */ 0));
-    scenario.pump();
+    scenario.input(
+        A,
+        new ReplicaInput.RequestReceived(
+            /* token= */ -1, request, /* internal= */ false, /* wallClockMs= */ 0));
+    scenario.runUntilIdle();
 
-    assertEquals(ErrorCode.UNKNOWN_TOPIC_ID, scenario.fetchedBy(fetch).error());
+    assertEquals(ErrorCode.UNKNOWN_TOPIC_ID, scenario.fetchResponse(fetch).error());
     assertEquals(ErrorCode.UNKNOWN_TOPIC_ID, scenario.errorOf(-1));
-    assertEquals(0, a.end());
+    assertEquals(0, a.endOffset());
   }
 
   @Test
@@ -302,7 +333,7 @@ class LogScenariosTest {
     scenario.produce(A, Acks.ALL, "kept");
     scenario.settle();
     scenario.crash(B);
-    b.disk.lose(1);
+    b.disk.loseNewestEvents(1);
     scenario.elect(A, /* leaderEpoch= */ 1, A, C);
     scenario.restart(B);
 
@@ -313,13 +344,17 @@ class LogScenariosTest {
 
   @Test
   void a_fetch_can_start_at_the_second_batch_of_a_journal_event() {
-    a.with(appended(0, numbered(/* epoch= */ 0, /* baseOffset= */ 0, /* count= */ 4), numbered(/* epoch= */ 0, /* baseOffset= */ 4, /* count= */ 3)));
+    a.with(
+        appended(
+            0,
+            numberedBatch(/* epoch= */ 0, /* baseOffset= */ 0, /* count= */ 4),
+            numberedBatch(/* epoch= */ 0, /* baseOffset= */ 4, /* count= */ 3)));
     scenario.elect(A, /* leaderEpoch= */ 1, A);
     scenario.settle();
 
     long reader = scenario.read(A, /* offset= */ 4, /* maxWaitMs= */ 0);
 
     assertEquals(
-        List.of("4@0 r4", "5@0 r5", "6@0 r6"), records(scenario.fetchedBy(reader).records()));
+        List.of("4@0 r4", "5@0 r5", "6@0 r6"), records(scenario.fetchResponse(reader).records()));
   }
 }

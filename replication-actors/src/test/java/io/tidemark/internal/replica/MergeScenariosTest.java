@@ -1,18 +1,15 @@
 package io.tidemark.internal.replica;
 
+import static io.tidemark.internal.replica.ArchivedPartition.INTERVAL_MS;
 import static io.tidemark.internal.replica.ArchivedPartition.baseObjectBetween;
-import static io.tidemark.internal.replica.ArchivedPartition.objectBetween;
-import static io.tidemark.internal.replica.CompactedPartition.abortMarker;
-import static io.tidemark.internal.replica.CompactedPartition.commitMarker;
 import static io.tidemark.internal.replica.ArchivedPartition.compacted;
 import static io.tidemark.internal.replica.ArchivedPartition.keepingAll;
-import static io.tidemark.internal.replica.ArchivedPartition.ALL;
-import static io.tidemark.internal.replica.ArchivedPartition.INTERVAL_MS;
-import static io.tidemark.internal.replica.ArchivedPartition.rules;
+import static io.tidemark.internal.replica.ArchivedPartition.objectBetween;
 import static io.tidemark.internal.replica.ArchivedPartition.tiered;
+import static io.tidemark.internal.replica.CompactedPartition.abortMarker;
 import static io.tidemark.internal.replica.CompactedPartition.builder;
+import static io.tidemark.internal.replica.CompactedPartition.commitMarker;
 import static io.tidemark.internal.replica.CompactedPartition.inTransaction;
-import static io.tidemark.internal.replica.CompactedPartition.marker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -60,9 +57,15 @@ class MergeScenariosTest {
     scenario = partition.scenario;
   }
 
-  private void leadAlone(int leader, int epoch) { scenario.electAlone(leader, epoch); partition.pump(); }
+  private void leadAlone(int leader, int epoch) {
+    scenario.electAlone(leader, epoch);
+    partition.runUntilIdle();
+  }
 
-  private void leadWithBothInSync(int leader, int epoch) { scenario.elect(leader, epoch, /* isr...= */ 1, 2); partition.pump(); }
+  private void leadWithBothInSync(int leader, int epoch) {
+    scenario.elect(leader, epoch, /* isr...= */ 1, 2);
+    partition.runUntilIdle();
+  }
 
   private void uploadEach(String... values) {
     for (String value : values) {
@@ -72,7 +75,7 @@ class MergeScenariosTest {
 
   private void upload(ByteBuffer batch) {
     scenario.produce(scenario.state().leader(), Acks.ALL, batch);
-    partition.pass(2 * INTERVAL_MS);
+    partition.advanceMs(2 * INTERVAL_MS);
   }
 
   private LogRange backup() {
@@ -108,7 +111,9 @@ class MergeScenariosTest {
   private static List<String> recordsOf(BackupLogReader source) {
     List<String> records = new ArrayList<>();
     LogState log = LogState.EMPTY;
-    for (LogEvent event = source.next(log); event != null; event = source.next(log)) {
+    for (LogEvent event = source.readNextEvent(log);
+        event != null;
+        event = source.readNextEvent(log)) {
       log = log.apply(event);
       if (event instanceof LogEvent.BatchesAppended it) {
         records.addAll(ScenarioBatches.records(RecordBatches.join(it.content().list())));
@@ -124,13 +129,15 @@ class MergeScenariosTest {
     leadAlone(1, /* epoch= */ 1);
     uploadEach("a", "b", "c");
     BackupLogReader running = partition.restored(backup(), false);
-    running.remote();
+    running.tieredObjects();
     leadAlone(1, /* epoch= */ 2);
     uploadEach("d");
 
     merge(backup());
 
-    assertEquals(List.of(objectBetween(0, 1, /* epoch= */ 1), objectBetween(1, 4, /* epoch= */ 2)), partition.objects());
+    assertEquals(
+        List.of(objectBetween(0, 1, /* epoch= */ 1), objectBetween(1, 4, /* epoch= */ 2)),
+        partition.objects());
     assertEquals(List.of("0@1 a", "1@1 b", "2@1 c"), recordsOf(running));
   }
 
@@ -140,14 +147,24 @@ class MergeScenariosTest {
     given(tiered(), 1);
     leadAlone(1, /* epoch= */ 1);
     uploadEach("a", "b", "c", "d", "e");
-    RemoteLogReader reader = partition.remote();
-    reader.read(partition.log(1), /* from= */ 0, /* limit= */ 5, /* maxBytes= */ 100).join();
+    RemoteLogReader reader = partition.remoteReader();
+    reader
+        .read(partition.log(1), /* fromOffset= */ 0, /* limitOffset= */ 5, /* maxBytes= */ 100)
+        .join();
 
     merge(backup());
 
     assertEquals(
         List.of("4@1 e"),
-        ScenarioBatches.records(reader.read(partition.log(1), /* from= */ 4, /* limit= */ 5, /* maxBytes= */ 100).join().batches()));
+        ScenarioBatches.records(
+            reader
+                .read(
+                    partition.log(1),
+                    /* fromOffset= */ 4,
+                    /* limitOffset= */ 5,
+                    /* maxBytes= */ 100)
+                .join()
+                .batches()));
   }
 
   /** Checks scenario a11 of docs/internals/archive.md. */
@@ -163,12 +180,18 @@ class MergeScenariosTest {
     scenario.crash(1);
     scenario.electUncleanly(2, /* leaderEpoch= */ 3);
     scenario.restart(2);
-    partition.pass(INTERVAL_MS);
+    partition.advanceMs(INTERVAL_MS);
     uploadEach("d", "e");
 
     merge(lost);
 
-    assertEquals(List.of(objectBetween(0, 1, /* epoch= */ 1), objectBetween(1, 4, /* epoch= */ 2), objectBetween(3, 4, /* epoch= */ 3), objectBetween(4, 5, /* epoch= */ 3)), partition.objects());
+    assertEquals(
+        List.of(
+            objectBetween(0, 1, /* epoch= */ 1),
+            objectBetween(1, 4, /* epoch= */ 2),
+            objectBetween(3, 4, /* epoch= */ 3),
+            objectBetween(4, 5, /* epoch= */ 3)),
+        partition.objects());
     assertEquals(List.of("0@1 a", "1@1 b", "2@1 c", "3@3 d", "4@3 e"), partition.readAll(2));
   }
 
@@ -189,23 +212,36 @@ class MergeScenariosTest {
           .replica(1)
           .with(
               new LogEvent.BatchesAppended(
-                  ParsedBatches.stampBuffer(batch, scenario.replica(1).end(), 0), Long.MAX_VALUE));
+                  ParsedBatches.parseAndAssignOffsets(batch, scenario.replica(1).endOffset(), 0),
+                  Long.MAX_VALUE));
     }
     leadAlone(1, /* epoch= */ 1);
     Supplier<List<Object>> states =
         () ->
             LongStream.of(2, 3, 5, 6)
-                .<Object>mapToObj(it -> partition.remote().install(0, it, 0).join())
+                .<Object>mapToObj(it -> partition.remoteReader().buildInstallEvent(0, it, 0).join())
                 .toList();
     List<Object> before = states.get();
 
     merge(backup());
 
-    assertEquals(List.of(objectBetween(0, 1, /* epoch= */ 0), objectBetween(1, 6, /* epoch= */ 0)), partition.objects());
+    assertEquals(
+        List.of(objectBetween(0, 1, /* epoch= */ 0), objectBetween(1, 6, /* epoch= */ 0)),
+        partition.objects());
     assertEquals(before, states.get());
     assertEquals(
-        List.of(new AbortedTransactionIndex.Entry(/* producerId= */ 7, /* firstOffset= */ 0, /* markerOffset= */ 3, /* lastStableOffset= */ 1)),
-        partition.remote().read(partition.log(1), /* from= */ 2, /* limit= */ 6, /* maxBytes= */ 100).join().aborted().entries());
+        List.of(
+            new AbortedTransactionIndex.Entry(
+                /* producerId= */ 7,
+                /* firstOffset= */ 0,
+                /* markerOffset= */ 3,
+                /* lastStableOffset= */ 1)),
+        partition
+            .remoteReader()
+            .read(partition.log(1), /* fromOffset= */ 2, /* limitOffset= */ 6, /* maxBytes= */ 100)
+            .join()
+            .aborted()
+            .entries());
   }
 
   @Test
@@ -220,11 +256,12 @@ class MergeScenariosTest {
 
     partition
         .restored(older, true)
-        .remote()
+        .tieredObjects()
         .forEach(it -> ObjectRewrite.copy(it, partition.folder, own));
 
     assertEquals(
-        List.of(1L, 3L), ArchiveListing.list(own).names().stream().map(ObjectName::end).toList());
+        List.of(1L, 3L),
+        ArchiveListing.list(own).names().stream().map(ObjectName::endOffset).toList());
   }
 
   @Test
@@ -233,11 +270,19 @@ class MergeScenariosTest {
     leadAlone(1, /* epoch= */ 1);
     uploadEach("a", "b", "c");
     pass(null, backup());
-    partition.store.bytesOf(partition.folder.path() + partition.coverOf(1).objectAt(1))[70] ^= 1;
+    partition
+            .store
+            .bytesOf(partition.folder.path() + partition.coveringObjectsOf(1).objectAt(1))[70] ^=
+        1;
 
     assertThrows(ObjectStoreException.class, () -> pass(null, backup()));
 
-    assertEquals(List.of(objectBetween(0, 1, /* epoch= */ 1), objectBetween(1, 2, /* epoch= */ 1), objectBetween(2, 3, /* epoch= */ 1)), partition.objects());
+    assertEquals(
+        List.of(
+            objectBetween(0, 1, /* epoch= */ 1),
+            objectBetween(1, 2, /* epoch= */ 1),
+            objectBetween(2, 3, /* epoch= */ 1)),
+        partition.objects());
   }
 
   /** Checks scenario a12 of docs/internals/archive.md. */
@@ -246,10 +291,10 @@ class MergeScenariosTest {
     given(keepingAll(), 1);
     leadAlone(1, /* epoch= */ 1);
     partition.write("SECRET-1");
-    upload(builder("SECRET-2", "kept").producer(9, (short) 0, 0).build(0, -1));
+    upload(builder("SECRET-2", "kept").setProducer(9, (short) 0, 0).build(0, -1));
     LogRange before = backup();
     scenario.deleteBefore(1, 2);
-    partition.pump();
+    partition.runUntilIdle();
 
     expireBefore(before);
     assertEquals(
@@ -269,17 +314,22 @@ class MergeScenariosTest {
     leadAlone(1, /* epoch= */ 1);
     uploadEach("a=DELETED", "k=REPLACED", "k=new");
     scenario.compact(1);
-    partition.pass(5 * INTERVAL_MS);
+    partition.advanceMs(5 * INTERVAL_MS);
     uploadEach("b=kept");
     merge(backup());
-    scenario.pass(CompactedPartition.DAY);
-    partition.pump();
-    assertEquals(List.of(objectBetween(0, 1, /* epoch= */ 1), baseObjectBetween(0, 3, /* epoch= */ 1), objectBetween(1, 4, /* epoch= */ 1)), partition.objects());
+    scenario.advanceMs(CompactedPartition.DAY);
+    partition.runUntilIdle();
+    assertEquals(
+        List.of(
+            objectBetween(0, 1, /* epoch= */ 1),
+            baseObjectBetween(0, 3, /* epoch= */ 1),
+            objectBetween(1, 4, /* epoch= */ 1)),
+        partition.objects());
 
     expireBefore(backup());
     assertFalse(storeHas("REPLACED"));
     scenario.deleteBefore(1, 1);
-    partition.pump();
+    partition.runUntilIdle();
     expireBefore(backup());
 
     assertFalse(storeHas("DELETED"));
@@ -292,18 +342,18 @@ class MergeScenariosTest {
       a_backup_from_before_a_record_deletion_is_not_restored_from_a_base_object_that_lacks_the_record() {
     given(compacted(CompactionSettings.DEFAULT), 1);
     leadAlone(1, /* epoch= */ 1);
-    upload(builder("a=deleted", "b=kept").producer(9, (short) 0, 0).build(0, -1));
+    upload(builder("a=deleted", "b=kept").setProducer(9, (short) 0, 0).build(0, -1));
     uploadEach("k=1", "k=2");
     LogRange before = backup();
     scenario.deleteBefore(1, 1);
-    partition.pump();
+    partition.runUntilIdle();
 
     scenario.compact(1);
-    partition.pass(5 * INTERVAL_MS);
-    scenario.pass(CompactedPartition.DAY);
-    partition.pump();
+    partition.advanceMs(5 * INTERVAL_MS);
+    scenario.advanceMs(CompactedPartition.DAY);
+    partition.runUntilIdle();
 
-    assertEquals(4, partition.coverOf(1).cleanedHighWatermark());
+    assertEquals(4, partition.coveringObjectsOf(1).cleanedHighWatermark());
     assertEquals("0@1 deleted", recordsOf(partition.restored(before, false)).get(0));
   }
 }

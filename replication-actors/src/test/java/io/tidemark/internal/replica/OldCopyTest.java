@@ -38,17 +38,30 @@ class OldCopyTest {
         LogState.EMPTY.apply(new LogEvent.BatchesAppended(builder.build(0, 4), highWatermark));
     FollowerCore follower =
         new FollowerCore(
-            new FollowerIdentity(PartitionId.METADATA, /* self= */ 1, /* brokerEpoch= */ 7, /* directoryId= */ null, /* leader= */ 2, /* leaderEpoch= */ 6),
+            new FollowerIdentity(
+                PartitionId.METADATA,
+                /* self= */ 1,
+                /* brokerEpoch= */ 7,
+                /* directoryId= */ null,
+                /* leader= */ 2,
+                /* leaderEpoch= */ 6),
             ReplicaSettings.DEFAULT,
             new LogWriter(log),
             highWatermark,
             new RequestIdGenerator(0));
     follower.keepCommittedSince(uncleanEpoch);
     follower.start(step);
-    follower.fetchAnswered(
+    follower.handleFetchResponse(
         lastRequest(), FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 2, 6), step);
-    follower.offsetsForLeaderEpochAnswered(
-        lastRequest(), new OffsetsForLeaderEpochResponse(ErrorCode.NONE, /* epoch= */ 4, /* endOffset= */ 0, /* logStartOffset= */ 0, /* logEndOffset= */ 0), step);
+    follower.handleOffsetsForLeaderEpochResponse(
+        lastRequest(),
+        new OffsetsForLeaderEpochResponse(
+            ErrorCode.NONE,
+            /* epoch= */ 4,
+            /* endOffset= */ 0,
+            /* logStartOffset= */ 0,
+            /* logEndOffset= */ 0),
+        step);
     return follower;
   }
 

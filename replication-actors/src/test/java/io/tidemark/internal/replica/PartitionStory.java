@@ -54,7 +54,8 @@ public final class PartitionStory implements Story {
       showNew("controller: ", decision(), trace);
       ids.forEach(id -> showNew(id + " has ", log(scenario.replica(id)), trace));
     }
-    writes.forEach((token, write) -> showNew(write, answer(scenario.answerTo(token)), trace));
+    writes.forEach(
+        (token, write) -> showNew(write, describeOutcome(scenario.produceResponse(token)), trace));
   }
 
   private void perform(Command command) {
@@ -63,7 +64,9 @@ public final class PartitionStory implements Story {
       case "partition" -> {}
       case "elect" -> elect(id, scenario.state().leaderEpoch() + 1, command.numbers());
       case "write" -> {
-        batch = ScenarioBatches.batchOf(++producerId, /* producerEpoch= */ 0, /* sequence= */ 0, command.word(1));
+        batch =
+            ScenarioBatches.idempotentBatch(
+                ++producerId, /* producerEpoch= */ 0, /* sequence= */ 0, command.word(1));
         produce(id, command);
       }
       case "retry" -> produce(id, command);
@@ -74,7 +77,7 @@ public final class PartitionStory implements Story {
       case "restart" -> restart(id, command.line().endsWith("with an empty disk"));
       case "wait" -> {
         for (int second = 0; second < id; second++) {
-          scenario.pass(750);
+          scenario.advanceMs(750);
           scenario.settle();
         }
       }
@@ -84,7 +87,7 @@ public final class PartitionStory implements Story {
 
   private void restart(int id, boolean empty) {
     ScenarioDisk disk = scenario.replica(id).disk;
-    disk.lose(empty ? (int) disk.state().sequenceNr() : 0);
+    disk.loseNewestEvents(empty ? (int) disk.state().sequenceNr() : 0);
     scenario.restart(id);
   }
 
@@ -111,7 +114,7 @@ public final class PartitionStory implements Story {
     return replica.log() + ", high watermark " + replica.highWatermark();
   }
 
-  private static String answer(ProduceResponse response) {
+  private static String describeOutcome(ProduceResponse response) {
     if (response == null) {
       return "no answer yet";
     }
@@ -120,10 +123,10 @@ public final class PartitionStory implements Story {
   }
 
   private static String describe(ReplicaInput message) {
-    if (message instanceof ReplicaInput.Asked ask) {
-      return describe(ask.request());
-    } else if (message instanceof ReplicaInput.Answered answer) {
-      return describe(answer.response());
+    if (message instanceof ReplicaInput.RequestReceived received) {
+      return describe(received.request());
+    } else if (message instanceof ReplicaInput.ResponseReceived received) {
+      return describe(received.response());
     }
     throw new IllegalArgumentException("Unknown message: " + message);
   }
@@ -133,8 +136,8 @@ public final class PartitionStory implements Story {
       return "wake up";
     } else if (request instanceof FetchProducerIdsRequest) {
       return "which producers wrote before the log's start?";
-    } else if (request instanceof OffsetsForLeaderEpochRequest ask) {
-      return "where does epoch " + ask.epoch() + " end?";
+    } else if (request instanceof OffsetsForLeaderEpochRequest received) {
+      return "where does epoch " + received.epoch() + " end?";
     }
     return describe((FetchRequest) request);
   }

@@ -29,7 +29,7 @@ class PreferredReadReplicaProposalTest {
     scenario.replica(B).rack = "west";
     scenario.replica(C).rack = "west";
     scenario.replica(A).inEpoch(0).withBatchUpTo(10).withHighWatermark(10);
-    scenario.holdController();
+    scenario.pauseController();
   }
 
   /** Followers fetch only by the test's hand. */
@@ -37,11 +37,17 @@ class PreferredReadReplicaProposalTest {
     scenario.elect(A, /* leaderEpoch= */ 1, isr);
     scenario.crash(B);
     scenario.crash(C);
-    scenario.pump();
+    scenario.runUntilIdle();
   }
 
   private FetchResponse read(long offset, String rack) {
-    FetchRequest request = FetchRequest.reader(ReplicaScenario.PARTITION, /* leaderEpoch= */ 1, offset, /* maxWaitMs= */ 0, /* maxBytes= */ 1 << 20);
+    FetchRequest request =
+        FetchRequest.forConsumer(
+            ReplicaScenario.PARTITION,
+            /* leaderEpoch= */ 1,
+            offset,
+            /* maxWaitMs= */ 0,
+            /* maxBytes= */ 1 << 20);
     return scenario.fetch(
         A, request.withFetcher(new Fetcher.Consumer(rack, IsolationLevel.READ_UNCOMMITTED)));
   }
@@ -52,10 +58,10 @@ class PreferredReadReplicaProposalTest {
     scenario.fetchAs(B, A, /* offset= */ 8, /* lastEpoch= */ 0);
     scenario.fetchAs(C, A, /* offset= */ 9, /* lastEpoch= */ 0);
 
-    FetchResponse answer = read(5, "west");
+    FetchResponse response = read(5, "west");
 
-    assertEquals(C, answer.preferredReadReplica());
-    assertFalse(answer.records().hasRemaining());
+    assertEquals(C, response.preferredReadReplica());
+    assertFalse(response.records().hasRemaining());
   }
 
   @Test
@@ -64,9 +70,9 @@ class PreferredReadReplicaProposalTest {
     scenario.fetchAs(B, A, /* offset= */ 10, /* lastEpoch= */ 0);
 
     for (String rack : new String[] {"east", "", "north"}) {
-      FetchResponse answer = read(5, rack);
-      assertEquals(-1, answer.preferredReadReplica());
-      assertTrue(answer.records().hasRemaining());
+      FetchResponse response = read(5, rack);
+      assertEquals(-1, response.preferredReadReplica());
+      assertTrue(response.records().hasRemaining());
     }
   }
 
@@ -112,13 +118,13 @@ class PreferredReadReplicaProposalTest {
   private int newsReachBAfter() {
     scenario.settle();
     scenario.produce(A, Acks.ALL, "first");
-    scenario.pump();
+    scenario.runUntilIdle();
     scenario.produce(A, Acks.ALL, "second");
-    scenario.pump();
+    scenario.runUntilIdle();
     int waited = 0;
     while (scenario.replica(B).highWatermark() < scenario.replica(A).highWatermark()) {
-      scenario.pass(1);
-      scenario.pump();
+      scenario.advanceMs(1);
+      scenario.runUntilIdle();
       waited++;
     }
     return waited;
@@ -129,7 +135,14 @@ class PreferredReadReplicaProposalTest {
     scenario.elect(A, /* leaderEpoch= */ 1, A, B, C);
     int withoutReaders = newsReachBAfter();
 
-    scenario.fetch(B, FetchRequest.reader(ReplicaScenario.PARTITION, /* leaderEpoch= */ 1, /* offset= */ 10, /* maxWaitMs= */ 0, /* maxBytes= */ 1 << 20));
+    scenario.fetch(
+        B,
+        FetchRequest.forConsumer(
+            ReplicaScenario.PARTITION,
+            /* leaderEpoch= */ 1,
+            /* offset= */ 10,
+            /* maxWaitMs= */ 0,
+            /* maxBytes= */ 1 << 20));
     int withReaders = newsReachBAfter();
 
     assertEquals(List.of(100, 5), List.of(withoutReaders, withReaders));

@@ -18,14 +18,14 @@ class RecoveringLeaderTest {
   @Test
   void an_unclean_leader_clears_the_recovering_flag_once_its_epoch_is_flushed() {
     ReplicaScenario scenario = new ReplicaScenario(A, B);
-    scenario.holdDisks();
+    scenario.pauseDisks();
     scenario.electUncleanly(A, /* leaderEpoch= */ 3);
-    scenario.pump();
+    scenario.runUntilIdle();
     assertTrue(scenario.state().recovering());
     assertTrue(scenario.proposals.isEmpty(), "not before");
 
-    scenario.releaseDisks();
-    scenario.pump();
+    scenario.resumeDisks();
+    scenario.runUntilIdle();
 
     assertFalse(scenario.state().recovering());
     assertEquals(A, scenario.state().leader());
@@ -36,7 +36,7 @@ class RecoveringLeaderTest {
     ReplicaScenario scenario = new ReplicaScenario(A);
 
     scenario.electUncleanly(A, /* leaderEpoch= */ 3);
-    scenario.pump();
+    scenario.runUntilIdle();
 
     assertFalse(scenario.state().recovering());
     assertEquals(List.of(A), scenario.state().isr());
@@ -45,14 +45,14 @@ class RecoveringLeaderTest {
   @Test
   void a_leader_reports_its_recovery_again_after_a_not_controller_error() {
     ReplicaScenario scenario = new ReplicaScenario(A);
-    scenario.holdController();
+    scenario.pauseController();
     scenario.electUncleanly(A, /* leaderEpoch= */ 3);
-    scenario.pump();
-    scenario.answer(scenario.proposals.poll(), ErrorCode.NOT_CONTROLLER);
-    scenario.releaseController();
+    scenario.runUntilIdle();
+    scenario.respondToProposal(scenario.proposals.poll(), ErrorCode.NOT_CONTROLLER);
+    scenario.resumeController();
 
-    scenario.pass(ReplicaSettings.DEFAULT.retryBackoffMs() + 1);
-    scenario.pump();
+    scenario.advanceMs(ReplicaSettings.DEFAULT.retryBackoffMs() + 1);
+    scenario.runUntilIdle();
 
     assertFalse(scenario.state().recovering());
   }
@@ -62,7 +62,7 @@ class RecoveringLeaderTest {
     ReplicaScenario scenario = new ReplicaScenario(A);
 
     scenario.elect(A, /* leaderEpoch= */ 3, A);
-    scenario.pump();
+    scenario.runUntilIdle();
 
     assertEquals(1, scenario.state().partitionEpoch());
   }

@@ -26,32 +26,32 @@ public final class ScenarioBatches {
   }
 
   /** As an idempotent producer sends it. */
-  public static ByteBuffer batchOf(
+  public static ByteBuffer idempotentBatch(
       long producerId, int producerEpoch, int sequence, String... values) {
-    return builderOf(values).producer(producerId, (short) producerEpoch, sequence).build(0, -1);
+    return builderOf(values).setProducer(producerId, (short) producerEpoch, sequence).build(0, -1);
   }
 
-  public static ByteBuffer batchAt(long timestamp) {
+  public static ByteBuffer batchWithTimestamp(long timestamp) {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 64);
     builder.append(timestamp, null, ByteBuffer.wrap(new byte[8]), List.of());
     return builder.build(0, -1);
   }
 
   /** As it lies in a log. */
-  public static ByteBuffer stored(int epoch, long baseOffset, String... values) {
+  public static ByteBuffer storedBatch(int epoch, long baseOffset, String... values) {
     return builderOf(values).build(baseOffset, epoch);
   }
 
   /** So many records, numbered by their offsets. */
-  public static ByteBuffer numbered(int epoch, long baseOffset, int count) {
+  public static ByteBuffer numberedBatch(int epoch, long baseOffset, int count) {
     String[] values = new String[count];
     Arrays.setAll(values, i -> "r" + (baseOffset + i));
-    return stored(epoch, baseOffset, values);
+    return storedBatch(epoch, baseOffset, values);
   }
 
   public static ByteBuffer joined(ByteBuffer... batches) {
     return RecordBatches.join(
-        Stream.of(batches).flatMap(each -> RecordBatches.list(each).stream()).toList());
+        Stream.of(batches).flatMap(each -> RecordBatches.parse(each).stream()).toList());
   }
 
   static BatchesAppended appended(long highWatermark, ByteBuffer... batches) {
@@ -61,7 +61,7 @@ public final class ScenarioBatches {
   /** Each record as {@code offset@epoch value}. */
   public static List<String> records(ByteBuffer batches) {
     List<String> found = new ArrayList<>();
-    for (RecordBatch batch : RecordBatches.list(batches)) {
+    for (RecordBatch batch : RecordBatches.parse(batches)) {
       for (Record record : batch.records()) {
         String value = StandardCharsets.UTF_8.decode(record.value().duplicate()).toString();
         found.add(record.offset() + "@" + batch.leaderEpoch() + " " + value);

@@ -27,7 +27,7 @@ public final class ScenarioDisk implements JournalEntrySource {
     return state;
   }
 
-  public void begin(LogEvent event) {
+  public void beginWrite(LogEvent event) {
     if (writing != null) {
       throw new IllegalStateException("two writes at once: " + writing + ", " + event);
     }
@@ -44,7 +44,7 @@ public final class ScenarioDisk implements JournalEntrySource {
   }
 
   public void persist(long wallClockMs) {
-    put(writing.at(wallClockMs));
+    put(writing.withWriteTime(wallClockMs));
     writing = null;
   }
 
@@ -62,7 +62,7 @@ public final class ScenarioDisk implements JournalEntrySource {
   }
 
   /** A power loss takes the newest events too. */
-  void lose(int events) {
+  void loseNewestEvents(int events) {
     entries.subList(entries.size() - events, entries.size()).clear();
     state = LogState.EMPTY;
     for (ByteBuffer entry : entries) {
@@ -78,10 +78,11 @@ public final class ScenarioDisk implements JournalEntrySource {
     }
   }
 
-  public ListOffsetsResponse find(ReplicaEffect.FindAndAnswer find) {
+  public ListOffsetsResponse find(ReplicaEffect.SearchAndRespond find) {
     try {
       BatchReader.OffsetAndTimestamp found =
-          new BatchReader(this, "log").find(find.log(), find.timestamp(), find.limit());
+          new BatchReader(this, "log")
+              .findByTimestamp(find.log(), find.timestamp(), find.limitOffset());
       return found == null
           ? find.notFound()
           : new ListOffsetsResponse(
@@ -94,7 +95,7 @@ public final class ScenarioDisk implements JournalEntrySource {
   @Override
   public void read(String persistenceId, long fromSequenceNr, Visitor visitor) {
     for (int i = (int) fromSequenceNr; i <= entries.size(); i++) {
-      if (!visitor.entry(i, entries.get(i - 1).duplicate())) {
+      if (!visitor.visit(i, entries.get(i - 1).duplicate())) {
         return;
       }
     }

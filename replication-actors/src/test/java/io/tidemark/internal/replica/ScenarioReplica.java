@@ -1,14 +1,14 @@
 package io.tidemark.internal.replica;
 
 import static io.tidemark.internal.replica.ScenarioBatches.appended;
-import static io.tidemark.internal.replica.ScenarioBatches.numbered;
+import static io.tidemark.internal.replica.ScenarioBatches.numberedBatch;
 import static io.tidemark.internal.replica.ScenarioBatches.records;
-import static io.tidemark.internal.replica.ScenarioBatches.stored;
+import static io.tidemark.internal.replica.ScenarioBatches.storedBatch;
 
 import io.tidemark.internal.archive.ArchiveSettings;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
-import io.tidemark.internal.log.compaction.LogCleaner;
+import io.tidemark.internal.log.compaction.LogCompactor;
 import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replica.model.ReplicaInput;
@@ -16,7 +16,6 @@ import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.throttle.ReplicationThrottle;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /** One replica of a scenario: a core and its disk, and the metadata that it receives. */
 public final class ScenarioReplica {
@@ -28,19 +27,19 @@ public final class ScenarioReplica {
   public boolean up;
   public boolean eligible = true;
   public String rack = "";
-  public ReplicationThrottle throttle = ReplicationThrottle.at(0, 2);
+  public ReplicationThrottle throttle = ReplicationThrottle.create(0, 2);
   public boolean isolated;
 
   /** Null without an object store. */
   public ArchiveSettings archive;
 
-  public ReplicaInput.Disk space = new ReplicaInput.Disk(Long.MAX_VALUE, null);
+  public ReplicaInput.DiskSpace diskSpace = new ReplicaInput.DiskSpace(Long.MAX_VALUE, null);
 
   /** Why each step of a cleaning pass fails; null if none does. */
-  public String cleanerFailure;
+  public String compactionFailure;
 
   /** The cleaner whose step is outstanding; null for none. */
-  public LogCleaner cleaning;
+  public LogCompactor runningCompaction;
 
   private int batchEpoch;
 
@@ -51,9 +50,9 @@ public final class ScenarioReplica {
 
   public void newCore(PartitionId partition, ReplicaSettings settings) {
     core = new ReplicaCore(id, partition, settings, throttle, archive);
-    core.watchDisk(() -> space);
+    core.setDiskSpaceSource(() -> diskSpace);
     up = true;
-    cleaning = null;
+    runningCompaction = null;
   }
 
   /** Sets the leader epoch of the batches that the following calls put into the initial log. */
@@ -65,14 +64,14 @@ public final class ScenarioReplica {
   /** Appends one batch with the given values to the log, before the replica starts. */
   public ScenarioReplica withBatch(String... values) {
     LogState log = disk.state();
-    return with(appended(log.highWatermark(), stored(batchEpoch, log.endOffset(), values)));
+    return with(appended(log.highWatermark(), storedBatch(batchEpoch, log.endOffset(), values)));
   }
 
   /** Appends one batch of numbered records, so that the log end offset becomes {@code end}. */
   public ScenarioReplica withBatchUpTo(long end) {
     LogState log = disk.state();
     int count = (int) (end - log.endOffset());
-    return with(appended(log.highWatermark(), numbered(batchEpoch, log.endOffset(), count)));
+    return with(appended(log.highWatermark(), numberedBatch(batchEpoch, log.endOffset(), count)));
   }
 
   public ScenarioReplica with(LogEvent event) {
@@ -88,11 +87,11 @@ public final class ScenarioReplica {
     return with(new LogEvent.LogRestarted(offset));
   }
 
-  public long end() {
+  public long endOffset() {
     return disk.state().endOffset();
   }
 
-  public long start() {
+  public long startOffset() {
     return disk.state().startOffset();
   }
 
@@ -111,5 +110,7 @@ public final class ScenarioReplica {
     return List.copyOf(disk.state().epochs().entries());
   }
 
-public static LeaderEpochs.Entry epochEntry(int epoch, long startOffset) { return new LeaderEpochs.Entry(epoch, startOffset); }
+  public static LeaderEpochs.Entry epochEntry(int epoch, long startOffset) {
+    return new LeaderEpochs.Entry(epoch, startOffset);
+  }
 }

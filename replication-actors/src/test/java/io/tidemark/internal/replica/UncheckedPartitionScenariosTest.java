@@ -7,8 +7,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Scenarios without assertions, which only the production checks can fail. {@code
- * ProtocolBugsTest} runs them again with deliberate bugs.
+ * Scenarios without assertions, which only the production checks can fail. {@code ProtocolBugsTest}
+ * runs them again with deliberate bugs.
  */
 class UncheckedPartitionScenariosTest {
   private static final int A = 1;
@@ -33,17 +33,17 @@ class UncheckedPartitionScenariosTest {
 
   @Test
   void too_few_in_sync_replicas_cause_no_violation() {
-    scenario.holdController();
+    scenario.pauseController();
     lead(A);
     produceAndRead();
   }
 
   @Test
   void a_pending_isr_proposal_causes_no_violation() {
-    scenario.holdController();
+    scenario.pauseController();
     lead(A, B);
     scenario.isolate(C);
-    scenario.pass(2L * ReplicaSettings.DEFAULT.requestTimeoutMs());
+    scenario.advanceMs(2L * ReplicaSettings.DEFAULT.requestTimeoutMs());
     produceAndRead();
   }
 

@@ -82,7 +82,8 @@ class UncleanHistoryTest {
     long read = scenario.read(A, /* offset= */ 8, /* maxWaitMs= */ 0);
     scenario.settle();
 
-    assertEquals("8@1 new3", ScenarioBatches.records(scenario.fetchedBy(read).records()).get(0));
+    assertEquals(
+        "8@1 new3", ScenarioBatches.records(scenario.fetchResponse(read).records()).get(0));
   }
 
   /** A has reset its log to an earlier leader's log start offset, and has fetched nothing since. */
@@ -114,7 +115,7 @@ class UncleanHistoryTest {
     three.elect(B, /* leaderEpoch= */ 1, A, B);
     three.settle();
 
-    assertEquals(10, three.replica(A).start());
+    assertEquals(10, three.replica(A).startOffset());
     assertTrue(three.state().isr().contains(A));
   }
 }

@@ -13,10 +13,22 @@ import org.junit.jupiter.api.Test;
 
 class DiscardedRecordsTest {
   private static final LogState LOG =
-      new LogState(/* sequenceNr= */ 1, /* startOffset= */ 100, /* endOffset= */ 1011, /* highWatermark= */ 1009, /* bytes= */ 0, LeaderEpochs.EMPTY.assign(0, 100).assign(1, 1000), ProducerStates.EMPTY, QuorumLogState.NONE, LogLayout.EMPTY, CompactionState.NONE);
+      new LogState(
+          /* sequenceNr= */ 1,
+          /* startOffset= */ 100,
+          /* endOffset= */ 1011,
+          /* highWatermark= */ 1009,
+          /* appendedBytes= */ 0,
+          LeaderEpochs.EMPTY.assign(0, 100).assign(1, 1000),
+          ProducerStates.EMPTY,
+          QuorumLogState.NONE,
+          LogLayout.EMPTY,
+          CompactionState.NONE);
 
   private static String describe(LogEvent event) {
-    return DiscardedRecords.by(event, LOG).orElseThrow().describe(/* node= */ 1, "orders-0", /* leader= */ 2, /* leaderEpoch= */ 3);
+    return DiscardedRecords.causedBy(event, LOG)
+        .orElseThrow()
+        .describe(/* node= */ 1, "orders-0", /* leader= */ 2, /* leaderEpoch= */ 3);
   }
 
   @Test
@@ -31,7 +43,13 @@ class DiscardedRecordsTest {
     String all = "offsets 100 to 1010";
     assertThat(describe(new LogEvent.LogRestarted(2000))).contains(all, "starts at offset 2000");
     assertThat(describe(new LogEvent.LogRestarted(0))).contains(all, "does not match");
-    assertThat(describe(new LogEvent.LogRestarted(/* startOffset= */ 0, /* cleanedHighWatermark= */ 2000, /* tombstonesRemovedBelow= */ 0))).contains(all, "compacted");
+    assertThat(
+            describe(
+                new LogEvent.LogRestarted(
+                    /* startOffset= */ 0,
+                    /* cleanedHighWatermark= */ 2000,
+                    /* tombstonesRemovedBelow= */ 0)))
+        .contains(all, "compacted");
     assertThat(
             describe(
                 new LogEvent.RemotePartInstalled(
@@ -42,8 +60,8 @@ class DiscardedRecordsTest {
 
   @Test
   void retention_and_events_that_remove_no_record_are_not_reported() {
-    assertThat(DiscardedRecords.by(new LogEvent.LogStartAdvanced(500), LOG)).isEmpty();
-    assertThat(DiscardedRecords.by(new LogEvent.LogTruncated(1011), LOG)).isEmpty();
-    assertThat(DiscardedRecords.by(new LogEvent.LogRestarted(7), LogState.EMPTY)).isEmpty();
+    assertThat(DiscardedRecords.causedBy(new LogEvent.LogStartAdvanced(500), LOG)).isEmpty();
+    assertThat(DiscardedRecords.causedBy(new LogEvent.LogTruncated(1011), LOG)).isEmpty();
+    assertThat(DiscardedRecords.causedBy(new LogEvent.LogRestarted(7), LogState.EMPTY)).isEmpty();
   }
 }

@@ -19,12 +19,26 @@ class FollowerRestartTest {
   private final LogWriter writer =
       new LogWriter(
           LogState.EMPTY
-              .apply(new LogEvent.BatchesAppended(ScenarioBatches.numbered(/* epoch= */ 0, /* baseOffset= */ 0, /* count= */ 2), 0))
-              .apply(new LogEvent.BatchesAppended(ScenarioBatches.numbered(/* epoch= */ 0, /* baseOffset= */ 2, /* count= */ 3), 2))
-              .apply(new LogEvent.CleaningStarted(false)));
+              .apply(
+                  new LogEvent.BatchesAppended(
+                      ScenarioBatches.numberedBatch(
+                          /* epoch= */ 0, /* baseOffset= */ 0, /* count= */ 2),
+                      0))
+              .apply(
+                  new LogEvent.BatchesAppended(
+                      ScenarioBatches.numberedBatch(
+                          /* epoch= */ 0, /* baseOffset= */ 2, /* count= */ 3),
+                      2))
+              .apply(new LogEvent.CompactionStarted(false)));
   private final FollowerCore follower =
       new FollowerCore(
-          new FollowerIdentity(ReplicaScenario.PARTITION, /* self= */ 2, /* brokerEpoch= */ 1, /* directoryId= */ null, /* leader= */ 1, /* leaderEpoch= */ 3),
+          new FollowerIdentity(
+              ReplicaScenario.PARTITION,
+              /* self= */ 2,
+              /* brokerEpoch= */ 1,
+              /* directoryId= */ null,
+              /* leader= */ 1,
+              /* leaderEpoch= */ 3),
           ReplicaSettings.DEFAULT,
           writer,
           2,
@@ -32,14 +46,21 @@ class FollowerRestartTest {
 
   @Test
   void a_compaction_event_does_not_advance_the_high_watermark_of_a_log_that_is_about_to_be_reset() {
-    writer.write(new LogEvent.CleaningStopped(), step);
+    writer.write(new LogEvent.CompactionStopped(), step);
     follower.start(step);
-    follower.fetchAnswered(
+    follower.handleFetchResponse(
         lastRequest(), FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 1, 3), step);
-    follower.offsetsForLeaderEpochAnswered(
-        lastRequest(), new OffsetsForLeaderEpochResponse(ErrorCode.NONE, /* epoch= */ -1, /* endOffset= */ -1, /* logStartOffset= */ 20, /* logEndOffset= */ 30), step);
+    follower.handleOffsetsForLeaderEpochResponse(
+        lastRequest(),
+        new OffsetsForLeaderEpochResponse(
+            ErrorCode.NONE,
+            /* epoch= */ -1,
+            /* endOffset= */ -1,
+            /* logStartOffset= */ 20,
+            /* logEndOffset= */ 30),
+        step);
 
-    assertEquals(2, highWatermarkAfter(new LogEvent.CleaningStopped()));
+    assertEquals(2, highWatermarkAfter(new LogEvent.CompactionStopped()));
     assertEquals(20, highWatermarkAfter(new LogEvent.LogRestarted(20)));
   }
 
@@ -48,8 +69,8 @@ class FollowerRestartTest {
   }
 
   private long highWatermarkAfter(LogEvent event) {
-    assertEquals(event, writer.persisted(writer.log().apply(event), step));
-    follower.persisted(step);
+    assertEquals(event, writer.completeWrite(writer.log().apply(event), step));
+    follower.handlePersisted(step);
     return follower.highWatermark();
   }
 }

@@ -25,13 +25,14 @@ class ParkedFetchTest {
   private static final int FOLLOWER = 2;
   private static final long SILENCE_MS = ReplicaSettings.DEFAULT.requestTimeoutMs();
 
-  private final ReplicaScenario scenario = new ReplicaScenario(LEADER, FOLLOWER).keeping(-1, 1);
+  private final ReplicaScenario scenario =
+      new ReplicaScenario(LEADER, FOLLOWER).withRetention(-1, 1);
   private final List<Packet> sent = new ArrayList<>();
 
   @BeforeEach
   void idle() {
     scenario.elect(LEADER, /* leaderEpoch= */ 0, LEADER, FOLLOWER);
-    scenario.pump();
+    scenario.runUntilIdle();
     scenario.produce(LEADER, Acks.ALL, "first");
     passSeconds(120);
     scenario.onSend = sent::add;
@@ -39,16 +40,16 @@ class ParkedFetchTest {
 
   private void passSeconds(int seconds) {
     for (int i = 0; i < 4 * seconds; i++) {
-      scenario.pump();
-      scenario.pass(250);
+      scenario.runUntilIdle();
+      scenario.advanceMs(250);
     }
-    scenario.pump();
+    scenario.runUntilIdle();
   }
 
   private void loseNext(Predicate<Packet> which) {
     while (scenario.network.stream().noneMatch(which)) {
       if (scenario.network.isEmpty()) {
-        scenario.pass(1_000);
+        scenario.advanceMs(1_000);
       } else {
         scenario.deliver(scenario.network.poll());
       }
@@ -70,7 +71,7 @@ class ParkedFetchTest {
   @Test
   void a_write_to_an_idle_partition_is_committed_without_waiting_for_a_timer() {
     long write = scenario.produce(LEADER, Acks.ALL, "second");
-    scenario.pump();
+    scenario.runUntilIdle();
 
     assertEquals(ErrorCode.NONE, scenario.errorOf(write));
   }
@@ -89,7 +90,7 @@ class ParkedFetchTest {
 
   @Test
   void after_a_lost_fetch_the_next_write_wakes_the_follower_at_once() {
-    loseNext(it -> it.asks(FetchRequest.class));
+    loseNext(it -> it.isRequest(FetchRequest.class));
     passSeconds(60);
 
     long write = scenario.produce(LEADER, Acks.ALL, "second");
@@ -101,14 +102,14 @@ class ParkedFetchTest {
   @Test
   void after_a_lost_fetch_response_and_a_lost_wakeup_the_leader_retries_the_wakeup() {
     long write = scenario.produce(LEADER, Acks.ALL, "second");
-    scenario.intercept(it -> it.answers(FetchResponse.class));
-    scenario.pump();
-    scenario.pass(SILENCE_MS);
-    scenario.intercept(it -> it.asks(WakeFollowerRequest.class));
-    assertNull(scenario.answerTo(write));
+    scenario.intercept(it -> it.isResponse(FetchResponse.class));
+    scenario.runUntilIdle();
+    scenario.advanceMs(SILENCE_MS);
+    scenario.intercept(it -> it.isRequest(WakeFollowerRequest.class));
+    assertNull(scenario.produceResponse(write));
 
-    scenario.pass(2 * SILENCE_MS);
-    scenario.pump();
+    scenario.advanceMs(2 * SILENCE_MS);
+    scenario.runUntilIdle();
 
     assertEquals(ErrorCode.NONE, scenario.errorOf(write));
   }
@@ -124,16 +125,16 @@ class ParkedFetchTest {
   @Test
   void a_new_log_start_offset_reaches_a_parked_follower_at_once() {
     scenario.input(LEADER, new ReplicaInput.CheckRetention(Long.MAX_VALUE / 2, false));
-    scenario.pump();
+    scenario.runUntilIdle();
 
-    assertEquals(1, scenario.replica(FOLLOWER).start());
+    assertEquals(1, scenario.replica(FOLLOWER).startOffset());
   }
 
   @Test
   void a_latest_offset_request_leaves_the_fetch_parked() {
-    assertEquals(1, scenario.latest(LEADER).offset());
+    assertEquals(1, scenario.latestOffset(LEADER).offset());
 
-    assertTrue(sent.stream().noneMatch(it -> it.asks(FetchRequest.class)));
+    assertTrue(sent.stream().noneMatch(it -> it.isRequest(FetchRequest.class)));
   }
 
   @Test
@@ -144,7 +145,8 @@ class ParkedFetchTest {
 
     scenario.input(
         FOLLOWER,
-        new ReplicaInput.Asked(/* token= */ -1, request, /* internal= */ false, scenario.wallClockMs()));
+        new ReplicaInput.RequestReceived(
+            /* token= */ -1, request, /* internal= */ false, scenario.wallClockMs()));
 
     assertEquals(List.of(), sent);
   }

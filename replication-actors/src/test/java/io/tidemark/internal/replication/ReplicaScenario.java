@@ -1,12 +1,13 @@
 package io.tidemark.internal.replication;
 
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.compaction.BatchSource;
-import io.tidemark.internal.log.compaction.CleanerProgress;
-import io.tidemark.internal.log.compaction.LogCleaner;
+import io.tidemark.internal.log.compaction.CompactionStepResult;
+import io.tidemark.internal.log.compaction.LogCompactor;
 import io.tidemark.internal.metadata.TopicRestoreState;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition;
@@ -58,16 +59,18 @@ public final class ReplicaScenario {
 
   /** A message between replicas. */
   public record Packet(int from, int to, ReplicaInput input) {
-    public boolean asks(Class<? extends ReplicaRequest<?>> type) {
-      return input instanceof ReplicaInput.Asked ask && type.isInstance(ask.request());
+    public boolean isRequest(Class<? extends ReplicaRequest<?>> type) {
+      return input instanceof ReplicaInput.RequestReceived received
+          && type.isInstance(received.request());
     }
 
-    public boolean answers(Class<? extends ReplicaResponse> type) {
-      return input instanceof ReplicaInput.Answered answer && type.isInstance(answer.response());
+    public boolean isResponse(Class<? extends ReplicaResponse> type) {
+      return input instanceof ReplicaInput.ResponseReceived response
+          && type.isInstance(response.response());
     }
 
     public FetchRequest fetch() {
-      return (FetchRequest) ((ReplicaInput.Asked) input).request();
+      return (FetchRequest) ((ReplicaInput.RequestReceived) input).request();
     }
 
     public Fetcher.Follower follower() {
@@ -76,7 +79,7 @@ public final class ReplicaScenario {
 
     /** Of the request that this answers. */
     public long requestId() {
-      return ((ReplicaInput.Answered) input).requestId();
+      return ((ReplicaInput.ResponseReceived) input).requestId();
     }
   }
 
@@ -94,19 +97,19 @@ public final class ReplicaScenario {
   public Consumer<Packet> onSend = packet -> {};
   private final Map<Integer, ScenarioReplica> replicas = new LinkedHashMap<>();
   private final Map<Long, Requester> pendingRequests = new HashMap<>();
-  private final Map<Long, ReplicaResponse> answers = new HashMap<>();
-  private final Map<List<Integer>, Requester> kept = new HashMap<>();
+  private final Map<Long, ReplicaResponse> responses = new HashMap<>();
+  private final Map<List<Integer>, Requester> fetchesForPushes = new HashMap<>();
   private final ReplicaSettings settings;
   private PartitionState state;
   private ReplicaTopicConfig topic = ReplicaTopicConfig.keepingAll(1, 1 << 20);
-  private boolean controllerHolds;
-  private boolean disksHold;
+  private boolean controllerPaused;
+  private boolean disksPaused;
 
-  /** Whether cleaners wait for {@link #stepCleaner}. */
-  public boolean cleanersHold;
+  /** Whether cleaners wait for {@link #stepCompaction}. */
+  public boolean compactionPaused;
 
   /** Gets each effect first, and returns whether it has carried it out. */
-  public BiPredicate<ScenarioReplica, ReplicaEffect> shell = (replica, effect) -> false;
+  public BiPredicate<ScenarioReplica, ReplicaEffect> effectInterceptor = (replica, effect) -> false;
 
   private long nextToken = 1;
   private long now = 1_000 * MS;
@@ -128,7 +131,15 @@ public final class ReplicaScenario {
       replicas.put(id, new ScenarioReplica(id));
       assignment.add(id);
     }
-    state = new PartitionState(assignment, assignment, /* elr= */ List.of(), /* leader= */ -1, /* leaderEpoch= */ -1, /* partitionEpoch= */ 0, /* recovering= */ false);
+    state =
+        new PartitionState(
+            assignment,
+            assignment,
+            /* elr= */ List.of(),
+            /* leader= */ -1,
+            /* leaderEpoch= */ -1,
+            /* partitionEpoch= */ 0,
+            /* recovering= */ false);
   }
 
   public ReplicaScenario minInsync(int replicasInSync) {
@@ -136,7 +147,7 @@ public final class ReplicaScenario {
     return this;
   }
 
-  public ReplicaScenario keeping(long bytes, long millis) {
+  public ReplicaScenario withRetention(long bytes, long millis) {
     topic =
         new ReplicaTopicConfig(
             /* minInsyncReplicas= */ 1,
@@ -148,8 +159,8 @@ public final class ReplicaScenario {
     return this;
   }
 
-  public ReplicaScenario ruledBy(ReplicaTopicConfig rules) {
-    topic = rules;
+  public ReplicaScenario withTopicConfig(ReplicaTopicConfig config) {
+    topic = config;
     return this;
   }
 
@@ -174,7 +185,9 @@ public final class ReplicaScenario {
   }
 
   /** Elects a leader as the only in-sync replica. */
-  public void electAlone(int leader, int leaderEpoch) { elect(leader, leaderEpoch, leader); }
+  public void electAlone(int leader, int leaderEpoch) {
+    elect(leader, leaderEpoch, leader);
+  }
 
   /** Elects a leader as the only in-sync replica, in an election that may be repeated. */
   public void electProvisionally(int leader, int leaderEpoch) {
@@ -239,7 +252,7 @@ public final class ReplicaScenario {
   }
 
   /** The replica leaves the ISR for the ELR: it has all that is committed. */
-  public void eligible(int id) {
+  public void moveToElr(int id) {
     List<Integer> isr = state.isr().stream().filter(member -> member != id).toList();
     state =
         new PartitionState(
@@ -255,10 +268,10 @@ public final class ReplicaScenario {
 
   public void sendViews() {
     replicas.values().stream().filter(r -> r.core == null).forEach(this::start);
-    replicas.values().stream().filter(r -> r.up && !r.isolated).forEach(r -> tell(r.id));
+    replicas.values().stream().filter(r -> r.up && !r.isolated).forEach(r -> sendViewTo(r.id));
   }
 
-  public void tell(int id) {
+  public void sendViewTo(int id) {
     input(id, new ReplicaInput.ViewChanged(view(id)));
   }
 
@@ -299,23 +312,23 @@ public final class ReplicaScenario {
 
   public void heal(int id) {
     replicas.get(id).isolated = false;
-    tell(id);
+    sendViewTo(id);
   }
 
-  public void holdController() {
-    controllerHolds = true;
+  public void pauseController() {
+    controllerPaused = true;
   }
 
-  public void releaseController() {
-    controllerHolds = false;
+  public void resumeController() {
+    controllerPaused = false;
   }
 
-  public void holdDisks() {
-    disksHold = true;
+  public void pauseDisks() {
+    disksPaused = true;
   }
 
-  public void releaseDisks() {
-    disksHold = false;
+  public void resumeDisks() {
+    disksPaused = false;
   }
 
   public void input(int id, ReplicaInput input) {
@@ -326,30 +339,31 @@ public final class ReplicaScenario {
   }
 
   private void perform(ScenarioReplica replica, ReplicaEffect effect) {
-    if (shell.test(replica, effect)) {
+    if (effectInterceptor.test(replica, effect)) {
       return;
     }
     if (effect instanceof ReplicaEffect.Persist persist) {
-      replica.disk.begin(persist.event());
+      replica.disk.beginWrite(persist.event());
     } else if (effect instanceof ReplicaEffect.Send send) {
       pendingRequests.put(nextToken, new Requester(replica.id, send.requestId()));
-      transmit(replica.id, send.to(), asked(nextToken++, send.request(), false));
-    } else if (effect instanceof ReplicaEffect.Answer answer) {
-      answered(replica.id, answer.token(), answer.response());
-    } else if (effect instanceof ReplicaEffect.ReadAndAnswer read) {
+      transmit(replica.id, send.to(), requestInput(nextToken++, send.request(), false));
+    } else if (effect instanceof ReplicaEffect.Respond response) {
+      respond(replica.id, response.token(), response.response());
+    } else if (effect instanceof ReplicaEffect.ReadAndRespond read) {
       ByteBuffer records =
-          replica.disk.read(read.log(), read.from(), read.limit(), read.maxBytes());
-      answered(replica.id, read.token(), read.answerWith(records));
+          replica.disk.read(read.log(), read.fromOffset(), read.limitOffset(), read.maxBytes());
+      respond(replica.id, read.token(), read.responseWith(records));
       if (read.throttled()) {
         input(replica.id, new ReplicaInput.RecordsSent(records.remaining()));
       }
-    } else if (effect instanceof ReplicaEffect.FindAndAnswer find) {
-      answered(replica.id, find.token(), replica.disk.find(find));
+    } else if (effect instanceof ReplicaEffect.SearchAndRespond find) {
+      respond(replica.id, find.token(), replica.disk.find(find));
     } else if (effect instanceof ReplicaEffect.KeepFetch fetch) {
-      kept.put(List.of(replica.id, fetch.follower()), pendingRequests.get(fetch.token()));
+      fetchesForPushes.put(
+          List.of(replica.id, fetch.follower()), pendingRequests.get(fetch.token()));
     } else if (effect instanceof ReplicaEffect.Push push) {
-      long id = kept.get(List.of(replica.id, push.follower())).requestId();
-      transmit(replica.id, push.follower(), new ReplicaInput.Answered(id, push.response()));
+      long id = fetchesForPushes.get(List.of(replica.id, push.follower())).requestId();
+      transmit(replica.id, push.follower(), new ReplicaInput.ResponseReceived(id, push.response()));
     } else if (effect instanceof ReplicaEffect.ProposeIsr propose) {
       proposals.add(new Proposal(replica.id, propose));
     } else if (effect instanceof ReplicaEffect.CheckRetention) {
@@ -357,9 +371,9 @@ public final class ReplicaScenario {
     } else if (effect instanceof ReplicaEffect.CheckCompaction) {
       input(
           replica.id,
-          new ReplicaInput.CheckCompaction(wallClockMs(), replica.space, new UUID(1, 2)));
-    } else if (effect instanceof ReplicaEffect.Clean clean) {
-      replica.cleaning = clean.cleaner();
+          new ReplicaInput.CheckCompaction(wallClockMs(), replica.diskSpace, new UUID(1, 2)));
+    } else if (effect instanceof ReplicaEffect.RunCompactionStep compact) {
+      replica.runningCompaction = compact.compactor();
     } else if (effect instanceof ReplicaEffect.Report report) {
       if (report.warning()) {
         replica.warnings.add(report.message());
@@ -367,16 +381,18 @@ public final class ReplicaScenario {
     }
   }
 
-  private static ReplicaInput asked(long token, ReplicaRequest<?> request, boolean internal) {
-    return new ReplicaInput.Asked(token, request, internal, ScenarioBatches.TIMESTAMP);
+  private static ReplicaInput requestInput(
+      long token, ReplicaRequest<?> request, boolean internal) {
+    return new ReplicaInput.RequestReceived(token, request, internal, ScenarioBatches.TIMESTAMP);
   }
 
-  public void answered(int from, long token, ReplicaResponse response) {
+  public void respond(int from, long token, ReplicaResponse response) {
     Requester caller = pendingRequests.remove(token);
     if (caller == null) {
-      answers.put(token, response);
+      responses.put(token, response);
     } else {
-      transmit(from, caller.replica(), new ReplicaInput.Answered(caller.requestId(), response));
+      transmit(
+          from, caller.replica(), new ReplicaInput.ResponseReceived(caller.requestId(), response));
     }
   }
 
@@ -400,7 +416,7 @@ public final class ReplicaScenario {
   }
 
   /** Everything that can happen without time passing. */
-  public void pump() {
+  public void runUntilIdle() {
     boolean busy = true;
     for (int steps = 0; busy; steps++) {
       if (steps > MAX_STEPS) {
@@ -408,12 +424,12 @@ public final class ReplicaScenario {
       }
       busy = false;
       for (ScenarioReplica replica : replicas.values()) {
-        if (replica.up && replica.disk.isWriting() && !disksHold) {
-          persisted(replica.id);
+        if (replica.up && replica.disk.isWriting() && !disksPaused) {
+          completeWrite(replica.id);
           busy = true;
         }
-        if (replica.up && replica.cleaning != null && !cleanersHold) {
-          stepCleaner(replica.id);
+        if (replica.up && replica.runningCompaction != null && !compactionPaused) {
+          stepCompaction(replica.id);
           busy = true;
         }
       }
@@ -421,39 +437,42 @@ public final class ReplicaScenario {
         deliver(network.poll());
         busy = true;
       }
-      if (!proposals.isEmpty() && !controllerHolds) {
+      if (!proposals.isEmpty() && !controllerPaused) {
         accept(proposals.poll());
         busy = true;
       }
     }
   }
 
-  public void stepCleaner(int id) {
+  public void stepCompaction(int id) {
     ScenarioReplica replica = replicas.get(id);
-    LogCleaner cleaner = replica.cleaning;
-    replica.cleaning = null;
+    LogCompactor cleaner = replica.runningCompaction;
+    replica.runningCompaction = null;
     BatchSource source =
         (from, limit, bytes) -> replica.disk.read(cleaner.plan().log(), from, limit, bytes);
-    CleanerProgress progress =
-        replica.cleanerFailure == null ? cleaner.step(source, wallClockMs()) : null;
-    input(id, new ReplicaInput.Cleaned(progress, replica.cleanerFailure, replica.space));
+    CompactionStepResult progress =
+        replica.compactionFailure == null ? cleaner.step(source, wallClockMs()) : null;
+    input(
+        id,
+        new ReplicaInput.CompactionStepCompleted(
+            progress, replica.compactionFailure, replica.diskSpace));
   }
 
   public long wallClockMs() {
     return ScenarioBatches.TIMESTAMP + now / MS;
   }
 
-  /** {@link #compacted} tells the answer. */
+  /** {@link #compactResponse} tells the answer. */
   public long compact(int replica) {
-    return ask(replica, new CompactRequest(PARTITION, -1), false);
+    return sendRequest(replica, new CompactRequest(PARTITION, -1), false);
   }
 
   /** Null while there is no answer. */
-  public CompactResponse compacted(long token) {
-    return (CompactResponse) answers.get(token);
+  public CompactResponse compactResponse(long token) {
+    return (CompactResponse) responses.get(token);
   }
 
-  public void persisted(int id) {
+  public void completeWrite(int id) {
     replicas.get(id).disk.persist(wallClockMs());
     input(id, new ReplicaInput.LogPersisted(replicas.get(id).disk.state()));
   }
@@ -465,14 +484,14 @@ public final class ReplicaScenario {
       return;
     }
     if (request.leaderEpoch() != state.leaderEpoch()) {
-      answer(proposal, ErrorCode.FENCED_LEADER_EPOCH);
+      respondToProposal(proposal, ErrorCode.FENCED_LEADER_EPOCH);
     } else if (request.partitionEpoch() != state.partitionEpoch()) {
-      answer(proposal, ErrorCode.INVALID_UPDATE_VERSION);
+      respondToProposal(proposal, ErrorCode.INVALID_UPDATE_VERSION);
     } else if (!request.isr().stream().allMatch(this::isCurrent)) {
-      answer(proposal, ErrorCode.INELIGIBLE_REPLICA);
+      respondToProposal(proposal, ErrorCode.INELIGIBLE_REPLICA);
     } else {
       decide(state.leader(), state.leaderEpoch(), proposal.isr().toArray(new Integer[0]));
-      answer(proposal, ErrorCode.NONE);
+      respondToProposal(proposal, ErrorCode.NONE);
     }
   }
 
@@ -481,14 +500,14 @@ public final class ReplicaScenario {
     return replica.eligible && replica.brokerEpoch == member.brokerEpoch();
   }
 
-  public void answer(Proposal proposal, ErrorCode error) {
+  public void respondToProposal(Proposal proposal, ErrorCode error) {
     PartitionState accepted = error == ErrorCode.NONE ? state : null;
     input(
         proposal.from(),
-        new ReplicaInput.IsrAnswered(proposal.effect().requestId(), error, accepted));
+        new ReplicaInput.IsrResponseReceived(proposal.effect().requestId(), error, accepted));
   }
 
-  public void pass(long millis) {
+  public void advanceMs(long millis) {
     now += millis * MS;
     replicas.keySet().forEach(id -> input(id, new ReplicaInput.TimePassed()));
   }
@@ -496,10 +515,10 @@ public final class ReplicaScenario {
   /** Runs until nothing that was asked for is still on its way. */
   public void settle() {
     for (int waited = 0; waited < SETTLE_MS; waited += 5) {
-      pump();
-      pass(5);
+      runUntilIdle();
+      advanceMs(5);
     }
-    pump();
+    runUntilIdle();
   }
 
   public long produce(int leader, Acks acks, String... values) {
@@ -514,24 +533,25 @@ public final class ReplicaScenario {
    * @param internal whether a coordinator of the leader's broker writes
    */
   public long produce(int leader, Acks acks, ByteBuffer batch, boolean internal) {
-    return ask(leader, new ProduceRequest(PARTITION, acks, batch), internal);
+    return sendRequest(leader, new ProduceRequest(PARTITION, acks, batch), internal);
   }
 
   /** Null while there is no answer. */
-  public ProduceResponse answerTo(long token) {
-    return (ProduceResponse) answers.get(token);
+  public ProduceResponse produceResponse(long token) {
+    return (ProduceResponse) responses.get(token);
   }
 
   public ErrorCode errorOf(long token) {
-    return answers.get(token).error();
+    return responses.get(token).error();
   }
 
   /** A follower's fetch that does not wait, answered at once. */
   public FetchResponse fetchAs(int follower, int leader, long offset, int lastEpoch) {
-    return fetch(leader, request(follower, offset, lastEpoch, 0));
+    return fetch(leader, followerFetchRequest(follower, offset, lastEpoch, 0));
   }
 
-  public FetchRequest request(int follower, long offset, int lastEpoch, int maxWaitMs) {
+  public FetchRequest followerFetchRequest(
+      int follower, long offset, int lastEpoch, int maxWaitMs) {
     long brokerEpoch = replicas.get(follower).brokerEpoch;
     return new FetchRequest(
         new Fetcher.Follower(
@@ -539,7 +559,7 @@ public final class ReplicaScenario {
             brokerEpoch,
             /* directoryId= */ null,
             offset,
-            replicas.get(follower).start(),
+            replicas.get(follower).startOffset(),
             /* highWatermark= */ Long.MAX_VALUE),
         PARTITION,
         state.leaderEpoch(),
@@ -551,26 +571,29 @@ public final class ReplicaScenario {
   }
 
   public FetchResponse fetch(int leader, FetchRequest request) {
-    return fetchedBy(ask(leader, request));
+    return fetchResponse(sendRequest(leader, request));
   }
 
   /** Sends a request from outside the node, and returns the token of its response. */
-  public long ask(int leader, ReplicaRequest<?> request) {
-    return ask(leader, request, false);
+  public long sendRequest(int leader, ReplicaRequest<?> request) {
+    return sendRequest(leader, request, false);
   }
 
-  public long ask(int leader, ReplicaRequest<?> request, boolean internal) {
+  public long sendRequest(int leader, ReplicaRequest<?> request, boolean internal) {
     long token = nextToken++;
-    input(leader, asked(token, request, internal));
+    input(leader, requestInput(token, request, internal));
     return token;
   }
 
-  public FetchResponse fetchedBy(long token) {
-    return (FetchResponse) answers.get(token);
+  public FetchResponse fetchResponse(long token) {
+    return (FetchResponse) responses.get(token);
   }
 
   public long read(int replica, long offset, int maxWaitMs) {
-    return ask(replica, FetchRequest.reader(PARTITION, /* leaderEpoch= */ -1, offset, maxWaitMs, /* maxBytes= */ 1 << 20));
+    return sendRequest(
+        replica,
+        FetchRequest.forConsumer(
+            PARTITION, /* leaderEpoch= */ -1, offset, maxWaitMs, /* maxBytes= */ 1 << 20));
   }
 
   public long deleteBefore(int leader, long offset) {
@@ -578,44 +601,47 @@ public final class ReplicaScenario {
   }
 
   public long deleteBefore(int leader, long offset, boolean internal) {
-    return ask(leader, new DeleteRecordsRequest(PARTITION, -1, offset), internal);
+    return sendRequest(leader, new DeleteRecordsRequest(PARTITION, -1, offset), internal);
   }
 
   /** Null while there is no answer. */
-  public DeleteRecordsResponse deletion(long token) {
-    return (DeleteRecordsResponse) answers.get(token);
+  public DeleteRecordsResponse deleteRecordsResponse(long token) {
+    return (DeleteRecordsResponse) responses.get(token);
   }
 
-  public ListOffsetsResponse latest(int leader) {
-    return list(leader, ListOffsetsRequest.Position.LATEST, -1);
+  public ListOffsetsResponse latestOffset(int leader) {
+    return listOffsets(leader, ListOffsetsRequest.Position.LATEST, -1);
   }
 
   /** With all that the leader asks of its followers for that. */
-  public ListOffsetsResponse list(
+  public ListOffsetsResponse listOffsets(
       int leader, ListOffsetsRequest.Position position, long timestamp) {
-    long token = askOffset(leader, position, timestamp);
-    if (!answers.containsKey(token)) {
-      pump();
+    long token = requestOffset(leader, position, timestamp);
+    if (!responses.containsKey(token)) {
+      runUntilIdle();
     }
-    return (ListOffsetsResponse) answers.get(token);
+    return (ListOffsetsResponse) responses.get(token);
   }
 
-  /** Like a leading standby that measures the round trip. {@link #listed} tells the answer. */
+  /**
+   * Like a leading standby that measures the round trip. {@link #listOffsetsResponse} tells the
+   * answer.
+   */
   public long probe(int leader, int epoch) {
-    return ask(leader, ListOffsetsRequest.probe(PARTITION, epoch), true);
+    return sendRequest(leader, ListOffsetsRequest.probe(PARTITION, epoch), true);
   }
 
-  public long askOffset(int leader, ListOffsetsRequest.Position position, long timestamp) {
-    return ask(leader, new ListOffsetsRequest(PARTITION, -1, position, timestamp), false);
+  public long requestOffset(int leader, ListOffsetsRequest.Position position, long timestamp) {
+    return sendRequest(leader, new ListOffsetsRequest(PARTITION, -1, position, timestamp), false);
   }
 
   /** Null while there is no answer. */
-  public ListOffsetsResponse listed(long token) {
-    return (ListOffsetsResponse) answers.get(token);
+  public ListOffsetsResponse listOffsetsResponse(long token) {
+    return (ListOffsetsResponse) responses.get(token);
   }
 
-  public BackupResponse holdForBackup(int leader, int epoch) {
+  public BackupResponse pauseCommitsForBackup(int leader, int epoch) {
     var request = new BackupRequest.PauseCommits(PARTITION, epoch, 1_000);
-    return (BackupResponse) answers.get(ask(leader, request, true));
+    return (BackupResponse) responses.get(sendRequest(leader, request, true));
   }
 }

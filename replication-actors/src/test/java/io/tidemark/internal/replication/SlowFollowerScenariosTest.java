@@ -27,14 +27,14 @@ class SlowFollowerScenariosTest {
 
   private long write() {
     long token = scenario.produce(A, Acks.ALL, "record");
-    scenario.pump();
+    scenario.runUntilIdle();
     return token;
   }
 
   private void pass(int millis) {
     for (int passed = 0; passed < millis; passed += 10) {
-      scenario.pass(10);
-      scenario.pump();
+      scenario.advanceMs(10);
+      scenario.runUntilIdle();
     }
   }
 
@@ -49,12 +49,12 @@ class SlowFollowerScenariosTest {
   /** Returns when the follower has the record, which it missed for this time. */
   private void holdUpOneWrite(int follower, int millis) {
     scenario.produce(A, Acks.ALL, "record");
-    scenario.persisted(A);
+    scenario.completeWrite(A);
     ReplicaScenario.Packet late = scenario.intercept(it -> it.to() == follower);
-    scenario.pump();
+    scenario.runUntilIdle();
     pass(millis);
     scenario.deliver(late);
-    scenario.pump();
+    scenario.runUntilIdle();
   }
 
   @Test
@@ -64,7 +64,7 @@ class SlowFollowerScenariosTest {
     long token = write();
 
     pass(790);
-    assertNull(scenario.answerTo(token));
+    assertNull(scenario.produceResponse(token));
     pass(10);
 
     assertEquals(ErrorCode.NONE, scenario.errorOf(token));
@@ -76,14 +76,14 @@ class SlowFollowerScenariosTest {
   void a_follower_is_removed_from_the_isr_after_delaying_a_latest_offset_request_for_800_ms() {
     lead(2);
     scenario.isolate(C);
-    long token = scenario.askOffset(A, ListOffsetsRequest.Position.LATEST, 0);
-    scenario.pump();
+    long token = scenario.requestOffset(A, ListOffsetsRequest.Position.LATEST, 0);
+    scenario.runUntilIdle();
 
     pass(790);
-    assertNull(scenario.listed(token));
+    assertNull(scenario.listOffsetsResponse(token));
     pass(10);
 
-    assertEquals(ErrorCode.NONE, scenario.listed(token).error());
+    assertEquals(ErrorCode.NONE, scenario.listOffsetsResponse(token).error());
     pass(1_000);
     assertEquals(Set.of(A, B), isr());
   }
@@ -117,8 +117,8 @@ class SlowFollowerScenariosTest {
     scenario.isolate(C);
     write();
 
-    scenario.pass(1_000);
-    scenario.pump();
+    scenario.advanceMs(1_000);
+    scenario.runUntilIdle();
 
     assertEquals(Set.of(A, B, C), isr());
   }
@@ -128,11 +128,11 @@ class SlowFollowerScenariosTest {
       a_process_pause_of_the_leader_during_a_latest_offset_request_does_not_remove_a_follower_from_the_isr() {
     lead(2);
     scenario.isolate(C);
-    scenario.askOffset(A, ListOffsetsRequest.Position.LATEST, 0);
-    scenario.pump();
+    scenario.requestOffset(A, ListOffsetsRequest.Position.LATEST, 0);
+    scenario.runUntilIdle();
 
-    scenario.pass(1_000);
-    scenario.pump();
+    scenario.advanceMs(1_000);
+    scenario.runUntilIdle();
 
     assertEquals(Set.of(A, B, C), isr());
   }
@@ -146,10 +146,10 @@ class SlowFollowerScenariosTest {
     long token = write();
 
     pass(1_990);
-    assertNull(scenario.answerTo(token));
+    assertNull(scenario.produceResponse(token));
     pass(10);
 
-    assertNotNull(scenario.answerTo(token));
+    assertNotNull(scenario.produceResponse(token));
   }
 
   @Test
@@ -158,14 +158,14 @@ class SlowFollowerScenariosTest {
     scenario.isolate(C);
     scenario.elect(A, /* leaderEpoch= */ 2, A, B, C);
     scenario.settle();
-    long token = scenario.askOffset(A, ListOffsetsRequest.Position.LATEST, 0);
+    long token = scenario.requestOffset(A, ListOffsetsRequest.Position.LATEST, 0);
 
     pass(1_100);
     assertEquals(Set.of(A, B, C), isr());
     scenario.heal(C);
     pass(100);
 
-    assertEquals(ErrorCode.NONE, scenario.listed(token).error());
+    assertEquals(ErrorCode.NONE, scenario.listOffsetsResponse(token).error());
     assertEquals(Set.of(A, B, C), isr());
   }
 
@@ -176,11 +176,11 @@ class SlowFollowerScenariosTest {
     scenario.isolate(C);
     scenario.elect(A, /* leaderEpoch= */ 2, A, B, C);
     pass(1_000);
-    long token = scenario.askOffset(A, ListOffsetsRequest.Position.LATEST, 0);
+    long token = scenario.requestOffset(A, ListOffsetsRequest.Position.LATEST, 0);
 
     pass(1_600);
 
-    assertEquals(ErrorCode.NONE, scenario.listed(token).error());
+    assertEquals(ErrorCode.NONE, scenario.listOffsetsResponse(token).error());
     assertEquals(Set.of(A, B), isr());
   }
 
@@ -230,7 +230,7 @@ class SlowFollowerScenariosTest {
     scenario.replica(B).eligible = false;
 
     scenario.elect(A, /* leaderEpoch= */ 1, A);
-    scenario.pump();
+    scenario.runUntilIdle();
 
     assertEquals(Set.of(A, C), isr());
   }
@@ -306,13 +306,13 @@ class SlowFollowerScenariosTest {
     scenario.isolate(C);
     scenario.probe(A, 1);
     pass(1_600);
-    long token = scenario.askOffset(A, ListOffsetsRequest.Position.LATEST, 0);
+    long token = scenario.requestOffset(A, ListOffsetsRequest.Position.LATEST, 0);
 
     pass(790);
     assertEquals(Set.of(A, B, C), isr());
     pass(10);
 
-    assertEquals(ErrorCode.NONE, scenario.listed(token).error());
+    assertEquals(ErrorCode.NONE, scenario.listOffsetsResponse(token).error());
   }
 
   @Test
@@ -346,8 +346,8 @@ class SlowFollowerScenariosTest {
   private void allNeed(int millis) {
     for (int i = 0; i < 2; i++) {
       scenario.produce(A, Acks.ALL, "record");
-      scenario.pass(millis);
-      scenario.pump();
+      scenario.advanceMs(millis);
+      scenario.runUntilIdle();
     }
   }
 }

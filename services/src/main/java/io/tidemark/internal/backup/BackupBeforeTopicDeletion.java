@@ -1,7 +1,7 @@
 package io.tidemark.internal.backup;
 
-import org.jspecify.annotations.Nullable;
 import static java.util.Objects.requireNonNull;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.backup.context.BackupPort;
 import io.tidemark.internal.backup.context.BackupSettings;
@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Delays the deletion of a topic until its last records are in a backup. Uploads stop when a topic
@@ -41,12 +42,15 @@ import java.util.function.Supplier;
  * retention-bytes} to 0.
  */
 final class BackupBeforeTopicDeletion {
-  /** How many request timeouts to wait without progress while an upload fails or a partition is unavailable. */
+  /**
+   * How many request timeouts to wait without progress while an upload fails or a partition is
+   * unavailable.
+   */
   private static final int TIMEOUTS_AFTER_FAILURE = 5;
 
   /**
-   * How many request timeouts to wait without progress while nothing has failed. The rejection should
-   * arrive before the client times out.
+   * How many request timeouts to wait without progress while nothing has failed. The rejection
+   * should arrive before the client times out.
    */
   private static final int TIMEOUTS_FOR_BACKUP = 20;
 
@@ -55,7 +59,7 @@ final class BackupBeforeTopicDeletion {
      * The last stable offset that each leader first reported. Records written after that may be
      * deleted without a backup.
      */
-    final Map<PartitionId, Long> ends = new HashMap<>();
+    final Map<PartitionId, Long> endOffsets = new HashMap<>();
 
     final Set<PartitionId> uploaded = new HashSet<>();
 
@@ -66,20 +70,30 @@ final class BackupBeforeTopicDeletion {
 
     /** Why a leader failed in the last round of requests, or null if none did. */
     @Nullable String failure;
+
     /** Why the backup is not complete yet, for the error message after a timeout. */
-    String obstacle = "the backup is not complete";
+    String waitReason = "the backup is not complete";
+
     /** Whether requests to the leaders or the metadata change are in flight. */
     boolean busy;
-    /** Whether the deletion was submitted to the controller, after which it must not be reported as rejected. */
-    boolean isDecided;
-    long askedAt;
+
+    /**
+     * Whether the deletion was submitted to the controller, after which it must not be reported as
+     * rejected.
+     */
+    boolean isSubmitted;
+
+    long lastRequestMs;
 
     /** When the uploads last showed a sign of progress. */
-    long progressAt;
+    long lastProgressMs;
 
-    /** Creates the request for a partition's offsets or, once they are known, for the upload of its records. */
+    /**
+     * Creates the request for a partition's offsets or, once they are known, for the upload of its
+     * records.
+     */
     BackupRequest nextRequest(PartitionId partition, int leaderEpoch) {
-      Long end = ends.get(partition);
+      Long end = endOffsets.get(partition);
       return end == null
           ? new DescribeLog(partition, leaderEpoch)
           : new UploadRecords(partition, leaderEpoch, end);
@@ -91,7 +105,7 @@ final class BackupBeforeTopicDeletion {
   private final BackupSettings settings;
   private final Supplier<@Nullable BackupManifest> lastBackup;
   private final Supplier<Supplier<ControllerResponse>> takeBackup;
-  private final Map<UUID, PendingDeletion> waiting = new HashMap<>();
+  private final Map<UUID, PendingDeletion> pendingDeletions = new HashMap<>();
 
   /**
    * Creates an instance with no pending deletions.
@@ -113,34 +127,35 @@ final class BackupBeforeTopicDeletion {
   }
 
   /**
-   * Starts or advances the backup and deletion of a topic. Returns a retriable error while that work continues, and a final error if it has stalled.
+   * Starts or advances the backup and deletion of a topic. Returns a retriable error while that
+   * work continues, and a final error if it has stalled.
    *
    * @param deletion the requested deletion; null if a metadata change has overtaken the request
    */
-  ControllerResponse answer(@Nullable TopicDeletion deletion) {
-    long now = port.nowMs();
-    waiting.values().removeIf(it -> now - it.askedAt > patienceMs());
+  ControllerResponse handleDeletion(@Nullable TopicDeletion deletion) {
+    long nowMs = port.nowMs();
+    pendingDeletions.values().removeIf(it -> nowMs - it.lastRequestMs > abandonTimeoutMs());
     if (deletion == null) {
       return new ControllerResponse.Failed(
           ErrorCode.LEADER_NOT_AVAILABLE, "the topic has just changed; try again");
     }
     TopicImage topic = deletion.topic();
-    PendingDeletion state = waiting.get(topic.id());
+    PendingDeletion state = pendingDeletions.get(topic.id());
     if (state == null) {
       state = new PendingDeletion();
-      state.progressAt = now;
-      waiting.put(topic.id(), state);
+      state.lastProgressMs = nowMs;
+      pendingDeletions.put(topic.id(), state);
     }
-    state.askedAt = now;
-    if (!state.isDecided && hasTimedOut(state)) {
-      waiting.remove(topic.id());
+    state.lastRequestMs = nowMs;
+    if (!state.isSubmitted && hasTimedOut(state)) {
+      pendingDeletions.remove(topic.id());
       return new ControllerResponse.Failed(
           ErrorCode.INVALID_REQUEST,
           "topic '%s' was not deleted, because no backup has its last records: %s. Try again when backups work. To give up the records, first set the topic's retention-bytes to 0, with cleanup-policy = delete"
-              .formatted(topic.name(), state.failure == null ? state.obstacle : state.failure));
+              .formatted(topic.name(), state.failure == null ? state.waitReason : state.failure));
     }
     if (!state.busy) {
-      askLeaders(deletion, state);
+      pollLeaders(deletion, state);
     }
     return new ControllerResponse.Failed(
         ErrorCode.REQUEST_TIMED_OUT,
@@ -148,16 +163,19 @@ final class BackupBeforeTopicDeletion {
             .formatted(topic.name()));
   }
 
-  /** Sends the next request to the leaders whose records are not uploaded yet, and proceeds to the deletion when none is left. */
-  private void askLeaders(TopicDeletion deletion, PendingDeletion state) {
+  /**
+   * Sends the next request to the leaders whose records are not uploaded yet, and proceeds to the
+   * deletion when none is left.
+   */
+  private void pollLeaders(TopicDeletion deletion, PendingDeletion state) {
     MetadataImage image = port.image();
-    List<PartitionId> asked =
+    List<PartitionId> partitions =
         image.partitionsOf(deletion.topic().name()).stream()
             .filter(it -> !state.uploaded.contains(it))
             .toList();
     state.busy = true;
-    rounds.askOnce(
-        asked.stream()
+    rounds.sendOnce(
+        partitions.stream()
             .map(
                 partition ->
                     ReplicaRequestRounds.AddressedRequest.toLeader(
@@ -165,33 +183,36 @@ final class BackupBeforeTopicDeletion {
             .toList(),
         BackupResponse.class,
         settings.timeoutMs(),
-        answers -> {
+        responses -> {
           state.busy = false;
           state.failure = null;
-          for (int i = 0; i < asked.size(); i++) {
-            if (answers.get(i) instanceof LogOffsets log) {
-              onOffsets(asked.get(i), log, state);
-            } else if (answers.get(i) instanceof UploadProgress upload) {
-              onUploadProgress(asked.get(i), upload, state);
-            } else if (answers.get(i).error() == ErrorCode.REQUEST_TIMED_OUT) {
+          for (int i = 0; i < partitions.size(); i++) {
+            if (responses.get(i) instanceof LogOffsets log) {
+              handleLogOffsets(partitions.get(i), log, state);
+            } else if (responses.get(i) instanceof UploadProgress upload) {
+              handleUploadProgress(partitions.get(i), upload, state);
+            } else if (responses.get(i).error() == ErrorCode.REQUEST_TIMED_OUT) {
               // A timeout does not count as a failure, because the leader will either answer a
               // retry or be replaced.
-              state.progressAt = port.nowMs();
+              state.lastProgressMs = port.nowMs();
             } else {
-              state.failure = image.nameOf(asked.get(i)) + " is unavailable";
+              state.failure = image.nameOf(partitions.get(i)) + " is unavailable";
             }
           }
           if (state.uploaded.size() == deletion.topic().partitions()
-              && waiting.containsValue(state)) {
-            deleteIfDone(deletion, state);
+              && pendingDeletions.containsValue(state)) {
+            deleteIfBackedUp(deletion, state);
           }
         });
   }
 
-  /** Records the offset up to which a partition must be uploaded, and starts a backup unless the last one already has the partition's records. */
-  private void onOffsets(PartitionId id, LogOffsets log, PendingDeletion state) {
-    state.ends.put(id, log.stableOffset());
-    state.progressAt = port.nowMs();
+  /**
+   * Records the offset up to which a partition must be uploaded, and starts a backup unless the
+   * last one already has the partition's records.
+   */
+  private void handleLogOffsets(PartitionId id, LogOffsets log, PendingDeletion state) {
+    state.endOffsets.put(id, log.stableOffset());
+    state.lastProgressMs = port.nowMs();
     if (isBackedUp(id, log)) {
       state.uploaded.add(id);
     } else {
@@ -199,13 +220,15 @@ final class BackupBeforeTopicDeletion {
     }
   }
 
-  private void onUploadProgress(PartitionId id, UploadProgress upload, PendingDeletion state) {
-    long endOffset = requireNonNull(state.ends.get(id), "an upload is requested only for a known end offset");
-if (upload.uploadedOffset() >= endOffset) {
+  private void handleUploadProgress(PartitionId id, UploadProgress upload, PendingDeletion state) {
+    long endOffset =
+        requireNonNull(
+            state.endOffsets.get(id), "an upload is requested only for a known end offset");
+    if (upload.uploadedOffset() >= endOffset) {
       state.uploaded.add(id);
-      state.progressAt = port.nowMs();
+      state.lastProgressMs = port.nowMs();
     } else if (upload.failure().isEmpty()) {
-      state.progressAt = port.nowMs();
+      state.lastProgressMs = port.nowMs();
     } else {
       state.failure = upload.failure();
     }
@@ -214,19 +237,22 @@ if (upload.uploadedOffset() >= endOffset) {
   /** Returns whether the last backup has all committed records of the partition. */
   private boolean isBackedUp(PartitionId id, LogOffsets log) {
     BackupManifest last = lastBackup.get();
-    BackupManifest.PartitionRange part = last == null ? null : last.partitions().get(id);
-    return log.highWatermark() == (part == null ? 0 : part.range().end());
+    BackupManifest.PartitionRange backedUp = last == null ? null : last.partitions().get(id);
+    return log.highWatermark() == (backedUp == null ? 0 : backedUp.range().endOffset());
   }
 
-  /** Deletes the topic if its backup is complete or none was needed. Starts another backup if the last one has failed or may lack records. */
-  private void deleteIfDone(TopicDeletion deletion, PendingDeletion state) {
+  /**
+   * Deletes the topic if its backup is complete or none was needed. Starts another backup if the
+   * last one has failed or may lack records.
+   */
+  private void deleteIfBackedUp(TopicDeletion deletion, PendingDeletion state) {
     ControllerResponse backup = state.backup == null ? null : state.backup.get();
     if (backup instanceof ControllerResponse.Failed failed) {
-      state.obstacle = failed.message();
+      state.waitReason = failed.message();
       state.backup = takeBackup.get();
     } else if (backup instanceof ControllerResponse.BackupTaskState task && !task.done()) {
-      state.obstacle = "the backup is " + task.progress().step();
-    } else if (backup != null && hasOlderParts(state)) {
+      state.waitReason = "the backup is " + task.progress().step();
+    } else if (backup != null && hasOutdatedRanges(state)) {
       state.backup = takeBackup.get();
     } else {
       if (backup instanceof ControllerResponse.BackupTaskState task) {
@@ -235,8 +261,8 @@ if (upload.uploadedOffset() >= endOffset) {
                 .formatted(deletion.topic().name(), task.backups().get(0).time()));
       }
       state.busy = true;
-      state.isDecided = true;
-      port.decide(deletion.decision(), answer -> state.busy = false);
+      state.isSubmitted = true;
+      port.submitChange(deletion.decision(), response -> state.busy = false);
     }
   }
 
@@ -244,18 +270,23 @@ if (upload.uploadedOffset() >= endOffset) {
    * Returns whether the last backup reused an older offset range for one of the topic's partitions,
    * because it was unavailable. Such a backup may lack the topic's last records.
    */
-  private boolean hasOlderParts(PendingDeletion state) {
+  private boolean hasOutdatedRanges(PendingDeletion state) {
     BackupManifest last = lastBackup.get();
     return last != null && state.uploaded.stream().anyMatch(last.older()::containsKey);
   }
 
   private boolean hasTimedOut(PendingDeletion state) {
-    return port.nowMs() - state.progressAt
-        >= (state.failure != null ? patienceMs() : TIMEOUTS_FOR_BACKUP * settings.timeoutMs());
+    return port.nowMs() - state.lastProgressMs
+        >= (state.failure != null
+            ? abandonTimeoutMs()
+            : TIMEOUTS_FOR_BACKUP * settings.timeoutMs());
   }
 
-  /** Returns how long a deletion may keep failing, or go without a retry from its client, before it is abandoned. */
-  private long patienceMs() {
+  /**
+   * Returns how long a deletion may keep failing, or go without a retry from its client, before it
+   * is abandoned.
+   */
+  private long abandonTimeoutMs() {
     return TIMEOUTS_AFTER_FAILURE * settings.timeoutMs();
   }
 }

@@ -1,7 +1,7 @@
 package io.tidemark.internal.backup;
 
 import static java.util.concurrent.TimeUnit.MINUTES;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.common.Backup;
 import io.tidemark.common.BackupProgress;
 import io.tidemark.common.ErrorCode;
@@ -31,6 +31,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Coordinates all backup work on the active controller. It drives the periodic backups, and handles
@@ -52,7 +53,7 @@ public final class BackupCore {
    */
   private static final int MAX_READS = 4;
 
-  private static final int PAGE = 1_000;
+  private static final int BACKUPS_PER_PAGE = 1_000;
 
   /** A request is forgotten when its client has not polled for this long. */
   private static final long REQUEST_EXPIRY_MS = MINUTES.toMillis(1);
@@ -61,16 +62,16 @@ public final class BackupCore {
    * A client that has not polled for this long has probably stopped waiting, so its request is
    * evicted first.
    */
-  private static final long SILENT_MS = 2_000;
+  private static final long INACTIVE_CLIENT_MS = 2_000;
 
   /** Holds the response that a client currently gets when it polls a task. */
   private static final class TaskProgress {
-    private ControllerResponse answer =
+    private ControllerResponse response =
         BackupResponses.running(new BackupProgress("listing the backups", 0, 0));
   }
 
   private record TaskRequest(
-      BackupTask.Kind kind, Supplier<ControllerResponse> answer, long askedAt) {}
+      BackupTask.Kind kind, Supplier<ControllerResponse> response, long lastPollMs) {}
 
   private final BackupPort port;
   private final ReplicaRequestRounds rounds;
@@ -91,7 +92,7 @@ public final class BackupCore {
   private final Map<String, Optional<TaskProgress>> listings = new LinkedHashMap<>();
 
   /** The verifications that start as soon as no expired backups are being deleted. */
-  private final Deque<Runnable> afterExpiry = new ArrayDeque<>();
+  private final Deque<Runnable> queuedVerifications = new ArrayDeque<>();
 
   public BackupCore(BackupSettings settings, BackupPort port) {
     this.port = port;
@@ -104,34 +105,41 @@ public final class BackupCore {
             port, rounds, settings, () -> verifications.isEmpty() && restores.isIdle());
     this.deletions =
         new BackupBeforeTopicDeletion(
-            port, rounds, settings, continuousBackup::last, continuousBackup::take);
+            port, rounds, settings, continuousBackup::lastBackup, continuousBackup::takeBackup);
   }
 
-  /** Handles a client's request to run a backup task, or to delete a topic that must be backed up first ({@link TopicDeletion}). */
-  public ControllerResponse asked(ControllerRequest request) {
+  /**
+   * Handles a client's request to run a backup task, or to delete a topic that must be backed up
+   * first ({@link TopicDeletion}).
+   */
+  public ControllerResponse handleRequest(ControllerRequest request) {
     return request instanceof ControllerRequest.RunBackupTask task
-        ? run(task)
-        : deletions.answer(TopicDeletion.of(request, port.image()));
+        ? handleTaskRequest(task)
+        : deletions.handleDeletion(TopicDeletion.of(request, port.image()));
   }
 
-  /** Starts the requested task unless the client is polling for it already, and returns the task's progress or result. */
-  private ControllerResponse run(ControllerRequest.RunBackupTask request) {
+  /**
+   * Starts the requested task unless the client is polling for it already, and returns the task's
+   * progress or result.
+   */
+  private ControllerResponse handleTaskRequest(ControllerRequest.RunBackupTask request) {
     BackupTask task = request.task();
     if (task.kind() == BackupTask.Kind.RESTORE) {
-      return restores.answer(request.id(), task);
+      return restores.handleRequest(request.id(), task);
     }
-    TaskRequest known = requests.remove(request.id());
-    if (known == null && exceedsReadLimit(task)) {
+    TaskRequest previous = requests.remove(request.id());
+    if (previous == null && exceedsReadLimit(task)) {
       return new ControllerResponse.Failed(
           ErrorCode.REQUEST_TIMED_OUT,
           "%s other stores are being read; try again later".formatted(MAX_READS));
     }
-    Supplier<ControllerResponse> answer = known != null ? known.answer() : start(task);
-if (requests.size() >= MAX_REQUESTS) {
+    Supplier<ControllerResponse> response =
+        previous != null ? previous.response() : startTask(task);
+    if (requests.size() >= MAX_REQUESTS) {
       evictOneRequest();
     }
-    requests.put(request.id(), new TaskRequest(task.kind(), answer, port.nowMs()));
-    return pageOf(answer.get(), request.after());
+    requests.put(request.id(), new TaskRequest(task.kind(), response, port.nowMs()));
+    return pageOf(response.get(), request.after());
   }
 
   /**
@@ -141,129 +149,165 @@ if (requests.size() >= MAX_REQUESTS) {
    */
   private void evictOneRequest() {
     Comparator<TaskRequest> order =
-        Comparator.comparing((TaskRequest it) -> port.nowMs() - it.askedAt() < SILENT_MS)
+        Comparator.comparing(
+                (TaskRequest it) -> port.nowMs() - it.lastPollMs() < INACTIVE_CLIENT_MS)
             .thenComparing(it -> it.kind() != BackupTask.Kind.LIST);
     requests.remove(
         Collections.min(requests.entrySet(), Map.Entry.comparingByValue(order)).getKey());
   }
 
   /** Starts a task or joins an equal one, and returns a supplier of its current response. */
-  private Supplier<ControllerResponse> start(BackupTask task) {
+  private Supplier<ControllerResponse> startTask(BackupTask task) {
     if (task.kind() == BackupTask.Kind.TAKE) {
-      return continuousBackup.take();
+      return continuousBackup.takeBackup();
     }
     if (task.kind() == BackupTask.Kind.CANCEL_RESTORE) {
       return restores.cancel();
     }
-    TaskProgress work =
-        task.kind() == BackupTask.Kind.LIST ? joinListing(task.url()) : joinCheck(task);
-    return () -> work.answer; }
+    TaskProgress progress =
+        task.kind() == BackupTask.Kind.LIST ? joinListing(task.url()) : joinVerification(task);
+    return () -> progress.response;
+  }
 
-/** Returns whether the task needs a new listing or verification, although the maximum number is already running. */
-private boolean exceedsReadLimit(BackupTask task) {
-return switch (task.kind()) {
-case TAKE, RESTORE, CANCEL_RESTORE -> false;
-case LIST -> !listings.containsKey(task.url()) && listings.size() >= MAX_READS;
-case VERIFY -> !verifications.containsKey(task) && verifications.size() >= MAX_READS;
-}; }
+  /**
+   * Returns whether the task needs a new listing or verification, although the maximum number is
+   * already running.
+   */
+  private boolean exceedsReadLimit(BackupTask task) {
+    return switch (task.kind()) {
+      case TAKE, RESTORE, CANCEL_RESTORE -> false;
+      case LIST -> !listings.containsKey(task.url()) && listings.size() >= MAX_READS;
+      case VERIFY -> !verifications.containsKey(task) && verifications.size() >= MAX_READS;
+    };
+  }
 
-  /** Starts listing a store's backups or, if a listing is already running, joins the one that is queued behind it. */
+  /**
+   * Starts listing a store's backups or, if a listing is already running, joins the one that is
+   * queued behind it.
+   */
   private TaskProgress joinListing(String url) {
     if (listings.containsKey(url)) {
       TaskProgress next = listings.get(url).orElseGet(TaskProgress::new);
       listings.put(url, Optional.of(next));
       return next;
     }
-    return list(url, new TaskProgress());
-  }
-
-  /** Returns the progress of an equal verification, and queues a new verification if there is none. */
-  private TaskProgress joinCheck(BackupTask task) {
-    TaskProgress existing = verifications.get(task);
-if (existing != null) { return existing; }
-TaskProgress work = new TaskProgress();
-verifications.put(task, work);
-afterExpiry.add(() -> verify(task, new BackupVerification(), work));
-return work;
-  }
-
-  /** Lists a store's backups in the background, and then starts the queued listing, if any. Returns {@code work}, which receives the result. */
-  private TaskProgress list(String url, TaskProgress work) {
-    listings.put(url, Optional.empty());
-    Consumer<ControllerResponse> ended =
-        answer -> {
-          work.answer = answer;
-          listings.remove(url).ifPresent(next -> list(url, next));
-        };
-    port.offload(
-        catalogs -> catalogs.at(url).list(),
-        all -> ended.accept(BackupResponses.done(all, all.size())),
-        failure -> ended.accept(BackupResponses.failed(failure)));
-    return work;
-  }
-
-  /** Runs a verification in the background, and updates its progress after each step. */
-  private void verify(BackupTask task, BackupVerification check, TaskProgress work) {
-    port.offload(
-        catalogs -> check.step(catalogs.at(task.url()), catalogs.readers()),
-        ended -> {
-          if (ended) {
-            verified(task, check, work);
-          } else {
-            work.answer = BackupResponses.running(check.progress());
-            verify(task, check, work);
-          }
-        },
-        failure -> { verifications.remove(task); work.answer = BackupResponses.failed(failure); });
-  }
-
-  /** Starts the repair of the missing or corrupt objects that a verification has found, and then publishes its result. */
-  private void verified(BackupTask task, BackupVerification check, TaskProgress work) {
-    continuousBackup.suspect(check.losses(), () -> { verifications.remove(task);
-work.answer = new BackupTaskState(ErrorCode.NONE, /* done= */ true, check.progress(), List.of(), check.result(), /* warning= */ false); });
+    return startListing(url, new TaskProgress());
   }
 
   /**
-   * Limits the backups in a finished task's response to one page. Other responses are returned unchanged.
+   * Returns the progress of an equal verification, and queues a new verification if there is none.
+   */
+  private TaskProgress joinVerification(BackupTask task) {
+    TaskProgress existing = verifications.get(task);
+    if (existing != null) {
+      return existing;
+    }
+    TaskProgress progress = new TaskProgress();
+    verifications.put(task, progress);
+    queuedVerifications.add(() -> verify(task, new BackupVerification(), progress));
+    return progress;
+  }
+
+  /**
+   * Lists a store's backups in the background, and then starts the queued listing, if any. Returns
+   * {@code progress}, which receives the result.
+   */
+  private TaskProgress startListing(String url, TaskProgress progress) {
+    listings.put(url, Optional.empty());
+    Consumer<ControllerResponse> complete =
+        response -> {
+          progress.response = response;
+          listings.remove(url).ifPresent(next -> startListing(url, next));
+        };
+    port.offload(
+        catalogs -> catalogs.catalogAt(url).list(),
+        all -> complete.accept(BackupResponses.done(all, all.size())),
+        failure -> complete.accept(BackupResponses.failed(failure)));
+    return progress;
+  }
+
+  /** Runs a verification in the background, and updates its progress after each step. */
+  private void verify(BackupTask task, BackupVerification verification, TaskProgress progress) {
+    port.offload(
+        catalogs -> verification.step(catalogs.catalogAt(task.url()), catalogs.prefetchThreads()),
+        isFinished -> {
+          if (isFinished) {
+            completeVerification(task, verification, progress);
+          } else {
+            progress.response = BackupResponses.running(verification.progress());
+            verify(task, verification, progress);
+          }
+        },
+        failure -> {
+          verifications.remove(task);
+          progress.response = BackupResponses.failed(failure);
+        });
+  }
+
+  /**
+   * Starts the repair of the missing or corrupt objects that a verification has found, and then
+   * publishes its result.
+   */
+  private void completeVerification(
+      BackupTask task, BackupVerification verification, TaskProgress progress) {
+    continuousBackup.handleLosses(
+        verification.losses(),
+        () -> {
+          verifications.remove(task);
+          progress.response =
+              new BackupTaskState(
+                  ErrorCode.NONE,
+                  /* done= */ true,
+                  verification.progress(),
+                  List.of(),
+                  verification.result(),
+                  /* warning= */ false);
+        });
+  }
+
+  /**
+   * Limits the backups in a finished task's response to one page. Other responses are returned
+   * unchanged.
    *
    * @param after the last backup of the previous page, or null for the first page
    */
-  private static ControllerResponse pageOf(ControllerResponse answer, @Nullable Backup after) {
-    if (!(answer instanceof BackupTaskState state) || !state.done()) {
-      return answer;
+  private static ControllerResponse pageOf(ControllerResponse response, @Nullable Backup after) {
+    if (!(response instanceof BackupTaskState state) || !state.done()) {
+      return response;
     }
     List<Backup> all = state.backups();
     int from = after == null ? 0 : all.indexOf(after) + 1;
-    int until = Math.min(all.size(), from + PAGE);
+    int until = Math.min(all.size(), from + BACKUPS_PER_PAGE);
     return new BackupTaskState(
         state.error(),
         until == all.size(),
         state.progress(),
         List.copyOf(all.subList(from, until)),
-        state.check(), /* warning= */ false);
+        state.check(),
+        /* warning= */ false);
   }
 
   /** Returns the IDs of the clients' requests that are being worked on. */
-  Set<UUID> openCalls() {
+  Set<UUID> openRequestIds() {
     Set<UUID> all = new HashSet<>(requests.keySet());
-    all.addAll(restores.openCalls());
+    all.addAll(restores.openRequestIds());
     return all;
   }
 
   /** Handles a replica's response to a request that was sent with {@link BackupPort#send}. */
-  public void answered(long requestId, ReplicaResponse response) {
-    rounds.answered(requestId, response);
+  public void handleResponse(long requestId, ReplicaResponse response) {
+    rounds.handleResponse(requestId, response);
   }
 
   /** Handles timeouts, and starts the verifications, restore steps and backups that are due. */
   public void step() {
-    rounds.endRounds();
-    requests.values().removeIf(it -> port.nowMs() - it.askedAt() > REQUEST_EXPIRY_MS);
+    rounds.completeOrRetryRounds();
+    requests.values().removeIf(it -> port.nowMs() - it.lastPollMs() > REQUEST_EXPIRY_MS);
     // Wait while old backups are being deleted, so that a verification or restore does not select
     // one of them.
     if (!continuousBackup.isExpiring()) {
-      while (!afterExpiry.isEmpty()) {
-        afterExpiry.remove().run();
+      while (!queuedVerifications.isEmpty()) {
+        queuedVerifications.remove().run();
       }
       startupRestore.step();
       restores.step();
@@ -277,6 +321,6 @@ work.answer = new BackupTaskState(ErrorCode.NONE, /* done= */ true, check.progre
         && rounds.isIdle()
         && continuousBackup.isIdle()
         && restores.isIdle()
-        && !port.image().backups().isClosed();
+        && !port.image().backups().isClosedForRestore();
   }
 }

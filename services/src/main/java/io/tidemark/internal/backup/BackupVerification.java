@@ -1,6 +1,7 @@
 package io.tidemark.internal.backup;
 
 import static java.util.Objects.requireNonNull;
+
 import io.tidemark.common.Backup;
 import io.tidemark.common.BackupProgress;
 import io.tidemark.internal.archive.ArchiveListing;
@@ -38,37 +39,47 @@ final class BackupVerification {
 
   private final Map<String, ObjectStoreException> problems = new LinkedHashMap<>();
   private final Map<String, ArchiveListing> listings = new HashMap<>();
-  /** The offset range that was last checked in each partition folder, so that an idle partition is not checked again for every backup. */
+
+  /**
+   * The offset range that was last checked in each partition folder, so that an idle partition is
+   * not checked again for every backup.
+   */
   private final Map<String, LogRange> lastRanges = new HashMap<>();
 
   /** The objects to read, each with the lowest offset that some backup needs from it. */
-  private final Map<RequiredObject, Long> needed = new HashMap<>();
+  private final Map<RequiredObject, Long> requiredOffsets = new HashMap<>();
 
-  private final Map<String, Deque<ObjectName>> unread = new LinkedHashMap<>();
+  private final Map<String, Deque<ObjectName>> unreadByFolder = new LinkedHashMap<>();
   private List<Backup> backups = List.of();
-private boolean hasListedBackups;
+  private boolean hasListedBackups;
 
   private int checkedManifests;
-  private long objects;
-  private long bytes;
+  private long objectsRead;
+  private long bytesRead;
 
   /** Performs the next blocking step, and returns whether the verification has finished. */
   boolean step(BackupCatalog catalog, ObjectPrefetcher.Threads threads) {
-    if (!hasListedBackups) { backups = catalog.list(); hasListedBackups = true;
+    if (!hasListedBackups) {
+      backups = catalog.list();
+      hasListedBackups = true;
     } else if (checkedManifests < backups.size()) {
       Backup backup = backups.get(checkedManifests++);
-      recordingLosses(() -> cover(catalog.read(backup), catalog));
-    } else if (unread.isEmpty()) {
+      runAndRecordLoss(() -> checkCoverage(catalog.read(backup), catalog));
+    } else if (unreadByFolder.isEmpty()) {
       return true;
     } else {
-      Map.Entry<String, Deque<ObjectName>> next = unread.entrySet().iterator().next();
-read(new PartitionFolder(catalog.store(), next.getKey()), next.getValue(), threads);
+      Map.Entry<String, Deque<ObjectName>> next = unreadByFolder.entrySet().iterator().next();
+      readNextObjects(
+          new PartitionFolder(catalog.store(), next.getKey()), next.getValue(), threads);
     }
     return problems.size() >= BackupCheck.MAX_PROBLEMS;
   }
 
-  /** Checks that the stored objects cover each offset range of the manifest, and queues those objects for reading. */
-  private void cover(BackupManifest manifest, BackupCatalog catalog) {
+  /**
+   * Checks that the stored objects cover each offset range of the manifest, and queues those
+   * objects for reading.
+   */
+  private void checkCoverage(BackupManifest manifest, BackupCatalog catalog) {
     manifest
         .partitions()
         .forEach(
@@ -78,7 +89,7 @@ read(new PartitionFolder(catalog.store(), next.getKey()), next.getValue(), threa
                 CoveringObjects cover =
                     listings
                         .computeIfAbsent(folder.path(), it -> ArchiveListing.list(folder))
-                        .cover(part.range());
+                        .selectCovering(part.range());
                 cover
                     .objects()
                     .forEach(
@@ -87,50 +98,66 @@ read(new PartitionFolder(catalog.store(), next.getKey()), next.getValue(), threa
                                 folder,
                                 name.whole(),
                                 Math.max(
-                                    cover.start(),
+                                    cover.startOffset(),
                                     name.base() == null ? cover.cleanedHighWatermark() : 0)));
                 if (!cover.isComplete()) {
-                  note(folder.lacks(cover.firstMissingFrom(cover.start())));
+                  recordProblem(
+                      folder.missingOffsetException(cover.firstMissingFrom(cover.startOffset())));
                 }
               }
             });
   }
 
-  /** Queues an object for reading unless it was queued before, and records the lowest offset that is needed from it. */
-  private void requireObject(PartitionFolder folder, ObjectName name, long from) {
+  /**
+   * Queues an object for reading unless it was queued before, and records the lowest offset that is
+   * needed from it.
+   */
+  private void requireObject(PartitionFolder folder, ObjectName name, long fromOffset) {
     RequiredObject object = new RequiredObject(folder.path(), name);
-    if (!needed.containsKey(object)) {
-      unread.computeIfAbsent(folder.path(), it -> new ArrayDeque<>()).add(name);
+    if (!requiredOffsets.containsKey(object)) {
+      unreadByFolder.computeIfAbsent(folder.path(), it -> new ArrayDeque<>()).add(name);
     }
-    needed.merge(object, from, Math::min);
+    requiredOffsets.merge(object, fromOffset, Math::min);
   }
 
   /** Reads and verifies as many of a folder's unread objects as fit into one step. */
-  private void read(PartitionFolder folder, Deque<ObjectName> waiting, ObjectPrefetcher.Threads threads) {
+  private void readNextObjects(
+      PartitionFolder folder, Deque<ObjectName> unread, ObjectPrefetcher.Threads threads) {
     List<ObjectName> names = new ArrayList<>();
-    long byteLimit = bytes + BYTES_PER_STEP;
-while (!waiting.isEmpty() && names.size() < OBJECTS_PER_STEP && bytes < byteLimit) {
-ObjectName name = waiting.remove(); names.add(name); bytes += name.bytes(); objects++;
+    long byteLimit = bytesRead + BYTES_PER_STEP;
+    while (!unread.isEmpty() && names.size() < OBJECTS_PER_STEP && bytesRead < byteLimit) {
+      ObjectName name = unread.remove();
+      names.add(name);
+      bytesRead += name.batchBytes();
+      objectsRead++;
     }
-    ObjectPrefetcher opened = threads.open(folder, names);
-    names.forEach(name -> recordingLosses(() -> verify(opened, folder, name)));
-    if (waiting.isEmpty()) {
-      unread.remove(folder.path());
+    ObjectPrefetcher prefetcher = threads.open(folder, names);
+    names.forEach(name -> runAndRecordLoss(() -> verify(prefetcher, folder, name)));
+    if (unread.isEmpty()) {
+      unreadByFolder.remove(folder.path());
     }
   }
 
-  /** Verifies the prefetcher's next object. If the object was merged or trimmed since the listing, its replacement is queued instead. */
-  private void verify(ObjectPrefetcher opened, PartitionFolder folder, ObjectName name) {
+  /**
+   * Verifies the prefetcher's next object. If the object was merged or trimmed since the listing,
+   * its replacement is queued instead.
+   */
+  private void verify(ObjectPrefetcher prefetcher, PartitionFolder folder, ObjectName name) {
     try {
-      opened.next().verify();
+      prefetcher.next().verify();
     } catch (ObjectStoreException e) {
-      if (!e.isLost() || folder.has(name)) { throw e; }
-long from = requireNonNull(needed.get(new RequiredObject(folder.path(), name)), "only required objects are read");
-ObjectName replacement = ArchiveListing.list(folder).replacementOf(name, from);
+      if (!e.isMissingOrDamaged() || folder.exists(name)) {
+        throw e;
+      }
+      long fromOffset =
+          requireNonNull(
+              requiredOffsets.get(new RequiredObject(folder.path(), name)),
+              "only required objects are read");
+      ObjectName replacement = ArchiveListing.list(folder).findReplacement(name, fromOffset);
       if (replacement == null) {
         throw e;
       }
-      requireObject(folder, replacement, from);
+      requireObject(folder, replacement, fromOffset);
     }
   }
 
@@ -138,31 +165,32 @@ ObjectName replacement = ArchiveListing.list(folder).replacementOf(name, from);
    * Runs a read, and records a corrupt or missing object as a finding. Any other failure of the
    * store aborts the verification.
    */
-  private void recordingLosses(Runnable read) {
+  private void runAndRecordLoss(Runnable read) {
     try {
       read.run();
     } catch (ObjectStoreException e) {
-      if (!e.isLost()) {
+      if (!e.isMissingOrDamaged()) {
         throw e;
       }
-      note(e);
+      recordProblem(e);
     }
   }
 
-  private void note(ObjectStoreException problem) {
+  private void recordProblem(ObjectStoreException problem) {
     if (problems.size() < BackupCheck.MAX_PROBLEMS) {
-      problems.put(BackupResponses.shortened(problem.getMessage()), problem);
+      problems.put(BackupResponses.truncate(problem.getMessage()), problem);
     }
   }
 
   BackupProgress progress() {
-    return objects == 0
+    return objectsRead == 0
         ? new BackupProgress("checking the backups", checkedManifests, backups.size())
-        : new BackupProgress("reading the objects", objects, needed.size());
+        : new BackupProgress("reading the objects", objectsRead, requiredOffsets.size());
   }
 
   BackupCheck result() {
-    return new BackupCheck(checkedManifests, objects, bytes, List.copyOf(problems.keySet()));
+    return new BackupCheck(
+        checkedManifests, objectsRead, bytesRead, List.copyOf(problems.keySet()));
   }
 
   /** Returns an exception for each missing or corrupt object that was found. */

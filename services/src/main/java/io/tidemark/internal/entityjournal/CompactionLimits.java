@@ -16,15 +16,16 @@ import java.util.TreeMap;
 public record CompactionLimits(Map<String, Long> byReader) {
   public ByteBuffer encode() {
     return new FieldWriter()
-        .list(
-            byReader.entrySet(), (out, limit) -> out.text(limit.getKey()).number(limit.getValue()))
+        .writeList(
+            byReader.entrySet(),
+            (out, limit) -> out.writeString(limit.getKey()).writeVarlong(limit.getValue()))
         .toBuffer();
   }
 
   public static CompactionLimits decode(ByteBuffer bytes) {
     Map<String, Long> byReader = new TreeMap<>();
     new FieldReader(bytes)
-        .list(in -> Map.entry(in.text(), in.number()))
+        .readList(in -> Map.entry(in.readString(), in.readVarlong()))
         .forEach(limit -> byReader.put(limit.getKey(), limit.getValue()));
     return new CompactionLimits(byReader);
   }

@@ -37,17 +37,26 @@ public record IndexKey(StreamId.Kind kind, Attribute by, String name) {
     return new IndexKey(kind, Attribute.TAG, tag);
   }
 
-  /** Returns the hash under which this key is indexed, which is the same in every JVM. A key for one entity has the hash of its entity type, because indexing each entity would take too much memory. */
-  public int indexKey() {
-    if (by == Attribute.ENTITY) { return type(kind, kind.of(name).entityType()).indexKey(); }
-return 31 * (31 * name.hashCode() + kind.name().hashCode()) + by.name().hashCode();
+  /**
+   * Returns the hash under which this key is indexed, which is the same in every JVM. A key for one
+   * entity has the hash of its entity type, because indexing each entity would take too much
+   * memory.
+   */
+  public int indexHash() {
+    if (by == Attribute.ENTITY) {
+      return type(kind, kind.of(name).entityType()).indexHash();
+    }
+    return 31 * (31 * name.hashCode() + kind.name().hashCode()) + by.name().hashCode();
   }
 
   public static void write(FieldWriter out, IndexKey key) {
-    out.text(key.kind.name()).text(key.by.name()).text(key.name);
+    out.writeString(key.kind.name()).writeString(key.by.name()).writeString(key.name);
   }
 
   public static IndexKey read(FieldReader in) {
-    return new IndexKey(StreamId.Kind.valueOf(in.text()), Attribute.valueOf(in.text()), in.text());
+    return new IndexKey(
+        StreamId.Kind.valueOf(in.readString()),
+        Attribute.valueOf(in.readString()),
+        in.readString());
   }
 }

@@ -23,7 +23,7 @@ public sealed interface JournalCommand {
   long ANY = -2;
 
   /** The maximum overhead of a record in the log, beyond its key and value. */
-  int RECORD_BYTES = 160;
+  int RECORD_OVERHEAD_BYTES = 160;
 
   /**
    * Appends all entries to a stream, or none if its head is not the expected one.
@@ -48,8 +48,15 @@ public sealed interface JournalCommand {
     }
 
     /** Creates an append that neither an earlier purge nor a running journal migration prevents. */
-    public static Append unfenced(String key, long number, long offset, List<Entry> entries) {
-      return new Append(key, number, offset, /* since= */ Long.MAX_VALUE, /* allowedWhileClosed= */ true, entries);
+    public static Append unfenced(
+        String key, long expectedSequenceNr, long expectedOffset, List<Entry> entries) {
+      return new Append(
+          key,
+          expectedSequenceNr,
+          expectedOffset,
+          /* since= */ Long.MAX_VALUE,
+          /* allowedWhileClosed= */ true,
+          entries);
     }
   }
 
@@ -64,8 +71,11 @@ public sealed interface JournalCommand {
   record Entry(long number, long keepFrom, long previous, ByteBuffer value) {
     /** The value of {@code keepFrom} that preserves all earlier records of the stream. */
     public static final long KEEP_ALL = 0;
-    /** The value of {@code keepFrom} that lets compaction remove all earlier records of the stream. */
-public static final long KEEP_NONE = Long.MAX_VALUE;
+
+    /**
+     * The value of {@code keepFrom} that lets compaction remove all earlier records of the stream.
+     */
+    public static final long KEEP_NONE = Long.MAX_VALUE;
 
     public Entry(long number, long keepFrom, ByteBuffer value) {
       this(number, keepFrom, ANY, value);
@@ -99,7 +109,8 @@ public static final long KEEP_NONE = Long.MAX_VALUE;
   /**
    * A command that must not run once its caller may have given up (J3).
    *
-   * @param deadlineMs the time from which the leader rejects the command, on the clock that the leader uses for record timestamps
+   * @param deadlineMs the time from which the leader rejects the command, on the clock that the
+   *     leader uses for record timestamps
    */
   record WithDeadline(long deadlineMs, JournalCommand command) implements JournalCommand {}
 
@@ -149,42 +160,47 @@ public static final long KEEP_NONE = Long.MAX_VALUE;
     }
 
     public ByteBuffer encode() {
-      FieldWriter out = new FieldWriter().number(ErrorCode.NONE.code());
+      FieldWriter out = new FieldWriter().writeVarlong(ErrorCode.NONE.code());
       int flags = accepted ? ACCEPTED : 0;
-      if (position >= 0) { flags |= HAS_POSITION; }
-if (compactionLimit >= 0) { flags |= HAS_LIMIT; }
-      out.number(flags).number(head.number()).number(head.offset());
       if (position >= 0) {
-        out.number(position).number(timeMs);
+        flags |= HAS_POSITION;
       }
       if (compactionLimit >= 0) {
-        out.number(compactionLimit);
+        flags |= HAS_LIMIT;
+      }
+      out.writeVarlong(flags).writeVarlong(head.sequenceNr()).writeVarlong(head.offset());
+      if (position >= 0) {
+        out.writeVarlong(position).writeVarlong(timeMs);
+      }
+      if (compactionLimit >= 0) {
+        out.writeVarlong(compactionLimit);
       }
       return ByteBuffer.wrap(out.toArray());
     }
 
     /** Encodes the error reply to a command or query that did not run. */
-    public static ByteBuffer failure(ErrorCode error, String reason) {
-      return ByteBuffer.wrap(new FieldWriter().number(error.code()).text(reason).toArray());
+    public static ByteBuffer encodeFailure(ErrorCode error, String reason) {
+      return ByteBuffer.wrap(
+          new FieldWriter().writeVarlong(error.code()).writeString(reason).toArray());
     }
 
     /**
      * Decodes the leader's reply.
      *
-     * @throws JournalException if the reply is an error that {@link #failure} has encoded
+     * @throws JournalException if the reply is an error that {@link #encodeFailure} has encoded
      */
     public static Result decode(ByteBuffer bytes) {
       FieldReader in = new FieldReader(bytes);
-      ErrorCode error = ErrorCode.of((short) in.number());
+      ErrorCode error = ErrorCode.of((short) in.readVarlong());
       if (error != ErrorCode.NONE) {
-        throw new JournalException(error, in.text());
+        throw new JournalException(error, in.readString());
       }
-      long flags = in.number();
-      StreamHead head = new StreamHead(in.number(), in.number());
+      long flags = in.readVarlong();
+      StreamHead head = new StreamHead(in.readVarlong(), in.readVarlong());
       boolean hasPosition = (flags & HAS_POSITION) != 0;
-      long position = hasPosition ? in.number() : ABSENT;
-      long timeMs = hasPosition ? in.number() : 0;
-      long limit = (flags & HAS_LIMIT) != 0 ? in.number() : ABSENT;
+      long position = hasPosition ? in.readVarlong() : ABSENT;
+      long timeMs = hasPosition ? in.readVarlong() : 0;
+      long limit = (flags & HAS_LIMIT) != 0 ? in.readVarlong() : ABSENT;
       return new Result((flags & ACCEPTED) != 0, head, position, timeMs, limit);
     }
   }
@@ -197,29 +213,33 @@ if (compactionLimit >= 0) { flags |= HAS_LIMIT; }
 
   private void write(FieldWriter out) {
     if (this instanceof Append append) {
-      out.number(1)
-          .text(append.key())
-          .number(append.number())
-          .number(append.offset())
-          .number(append.since())
-          .number(append.allowedWhileClosed() ? 1 : 0);
-      out.list(
+      out.writeVarlong(1)
+          .writeString(append.key())
+          .writeVarlong(append.number())
+          .writeVarlong(append.offset())
+          .writeVarlong(append.since())
+          .writeVarlong(append.allowedWhileClosed() ? 1 : 0);
+      out.writeList(
           append.entries(),
-          (to, e) ->
-              to.number(e.number()).number(e.keepFrom()).number(e.previous()).bytes(e.value()));
+          (entryOut, entry) ->
+              entryOut
+                  .writeVarlong(entry.number())
+                  .writeVarlong(entry.keepFrom())
+                  .writeVarlong(entry.previous())
+                  .writeBytes(entry.value()));
     } else if (this instanceof Purge purge) {
-      out.number(2).text(purge.persistenceId()).text(purge.stateTag());
-      out.number(purge.eventsOffset()).number(purge.stateOffset());
+      out.writeVarlong(2).writeString(purge.persistenceId()).writeString(purge.stateTag());
+      out.writeVarlong(purge.eventsOffset()).writeVarlong(purge.stateOffset());
     } else if (this instanceof Recover recover) {
-      out.number(4).text(recover.key());
-    } else if (this instanceof WithDeadline timed) {
-      timed.command().write(out.number(5).number(timed.deadlineMs()));
+      out.writeVarlong(4).writeString(recover.key());
+    } else if (this instanceof WithDeadline withDeadline) {
+      withDeadline.command().write(out.writeVarlong(5).writeVarlong(withDeadline.deadlineMs()));
     } else if (this instanceof SetCompactionLimit limit) {
-      out.number(3).text(limit.reader()).number(limit.offset());
+      out.writeVarlong(3).writeString(limit.reader()).writeVarlong(limit.offset());
     } else if (this instanceof RemoveCompactionLimit removal) {
-      out.number(6).text(removal.reader());
+      out.writeVarlong(6).writeString(removal.reader());
     } else if (this instanceof SetClosed change) {
-      out.number(7).number(change.closed() ? 1 : 0);
+      out.writeVarlong(7).writeVarlong(change.closed() ? 1 : 0);
     } else {
       throw new IllegalArgumentException("unknown command " + this);
     }
@@ -232,28 +252,33 @@ if (compactionLimit >= 0) { flags |= HAS_LIMIT; }
    */
   static JournalCommand decode(ByteBuffer bytes) {
     FieldReader in = new FieldReader(bytes);
-    int kind = (int) in.number();
+    int kind = (int) in.readVarlong();
     // Only the outermost command may have a deadline, so malformed bytes cannot nest without limit.
-if (kind == 5) { return new WithDeadline(in.number(), read((int) in.number(), in)); }
-return read(kind, in);
+    if (kind == 5) {
+      return new WithDeadline(in.readVarlong(), readFields((int) in.readVarlong(), in));
+    }
+    return readFields(kind, in);
   }
 
-  private static JournalCommand read(int kind, FieldReader in) {
+  private static JournalCommand readFields(int kind, FieldReader in) {
     return switch (kind) {
       case 1 ->
           new Append(
-              in.text(),
-              in.number(),
-              in.number(),
-              in.number(),
-              in.number() != 0,
-              in.list(it -> new Entry(it.number(), it.number(), it.number(), it.bytes())));
-      case 2 -> new Purge(in.text(), in.text(), in.number(), in.number());
-      case 3 -> new SetCompactionLimit(in.text(), in.number());
-      case 4 -> new Recover(in.text());
-      case 6 -> new RemoveCompactionLimit(in.text());
-      case 7 -> new SetClosed(in.number() != 0);
-      default -> throw NewerFormatException.ofKind("journal command", kind);
+              in.readString(),
+              in.readVarlong(),
+              in.readVarlong(),
+              in.readVarlong(),
+              in.readVarlong() != 0,
+              in.readList(
+                  it ->
+                      new Entry(
+                          it.readVarlong(), it.readVarlong(), it.readVarlong(), it.readBytes())));
+      case 2 -> new Purge(in.readString(), in.readString(), in.readVarlong(), in.readVarlong());
+      case 3 -> new SetCompactionLimit(in.readString(), in.readVarlong());
+      case 4 -> new Recover(in.readString());
+      case 6 -> new RemoveCompactionLimit(in.readString());
+      case 7 -> new SetClosed(in.readVarlong() != 0);
+      default -> throw NewerFormatException.unknownKind("journal command", kind);
     };
   }
 }

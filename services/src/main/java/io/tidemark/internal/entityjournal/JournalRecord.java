@@ -16,7 +16,7 @@ public sealed interface JournalRecord {
    * The length of a value's prefix that suffices to decode its leading numeric fields, for readers
    * that do not need the payload.
    */
-  int FIELDS_BYTES = 64;
+  int LEADING_FIELDS_BYTES = 64;
 
   /**
    * One atomic write. Without events, it only raises the entity's highest sequence number.
@@ -91,30 +91,30 @@ public sealed interface JournalRecord {
   default ByteBuffer encode() {
     FieldWriter out = new FieldWriter();
     if (this instanceof Events write) {
-      out.number(1).number(write.node()).list(write.events(), StoredEvent::write);
+      out.writeVarlong(1).writeVarlong(write.node()).writeList(write.events(), StoredEvent::write);
     } else if (this instanceof EventsDeleted deletion) {
-      out.number(2).number(deletion.toSequenceNr());
+      out.writeVarlong(2).writeVarlong(deletion.toSequenceNr());
     } else if (this instanceof SnapshotPart part) {
-      out.number(3).number(part.sequenceNr()).number(part.timestamp());
-      out.number(part.index()).number(part.count()).rest(part.bytes());
+      out.writeVarlong(3).writeVarlong(part.sequenceNr()).writeVarlong(part.timestamp());
+      out.writeVarlong(part.index()).writeVarlong(part.count()).writeRaw(part.bytes());
     } else if (this instanceof SnapshotRange range) {
-      out.number(4).number(range.minSequenceNr()).number(range.maxSequenceNr());
-      out.number(range.minTimestamp()).number(range.maxTimestamp());
+      out.writeVarlong(4).writeVarlong(range.minSequenceNr()).writeVarlong(range.maxSequenceNr());
+      out.writeVarlong(range.minTimestamp()).writeVarlong(range.maxTimestamp());
     } else if (this instanceof State state) {
-      out.number(5)
-          .number(state.node())
-          .number(state.revision())
-          .number(state.timestamp())
-          .text(state.tag());
+      out.writeVarlong(5)
+          .writeVarlong(state.node())
+          .writeVarlong(state.revision())
+          .writeVarlong(state.timestamp())
+          .writeString(state.tag());
       SerializedPayload.writeOptional(out, state.value());
     } else if (this instanceof LargeValuePart part) {
-      out.number(6).rest(part.bytes());
+      out.writeVarlong(6).writeRaw(part.bytes());
     } else if (this instanceof LargeValueCommit commit) {
-      out.number(7)
-          .number(commit.firstPart())
-          .number(commit.lastPart())
-          .number(commit.migrated() ? 1 : 0);
-      out.list(commit.tags(), FieldWriter::text);
+      out.writeVarlong(7)
+          .writeVarlong(commit.firstPart())
+          .writeVarlong(commit.lastPart())
+          .writeVarlong(commit.migrated() ? 1 : 0);
+      out.writeList(commit.tags(), FieldWriter::writeString);
     } else {
       throw new IllegalArgumentException("unknown record " + this);
     }
@@ -123,40 +123,50 @@ public sealed interface JournalRecord {
 
   /**
    * Decodes a record of an event stream but leaves out its events and tags, so the value may be
-   * truncated to {@link #FIELDS_BYTES}.
+   * truncated to {@link #LEADING_FIELDS_BYTES}.
    */
-  static JournalRecord fieldsOf(ByteBuffer value) {
+  static JournalRecord decodeLeadingFields(ByteBuffer value) {
     FieldReader in = new FieldReader(value);
-    int kind = (int) in.number();
+    int kind = (int) in.readVarlong();
     return switch (kind) {
-      case 1 -> new Events((int) in.number(), List.of());
-      case 7 -> new LargeValueCommit(in.number(), in.number(), in.number() == 1, List.of());
+      case 1 -> new Events((int) in.readVarlong(), List.of());
+      case 7 ->
+          new LargeValueCommit(
+              in.readVarlong(), in.readVarlong(), in.readVarlong() == 1, List.of());
       default -> decode(value);
     };
   }
 
   static JournalRecord decode(ByteBuffer value) {
     FieldReader in = new FieldReader(value);
-    int kind = (int) in.number();
+    int kind = (int) in.readVarlong();
     return switch (kind) {
-      case 1 -> new Events((int) in.number(), in.list(StoredEvent::read));
-      case 2 -> new EventsDeleted(in.number());
+      case 1 -> new Events((int) in.readVarlong(), in.readList(StoredEvent::read));
+      case 2 -> new EventsDeleted(in.readVarlong());
       case 3 ->
           new SnapshotPart(
-              in.number(), in.number(), (int) in.number(), (int) in.number(), in.rest());
-      case 4 -> new SnapshotRange(in.number(), in.number(), in.number(), in.number());
+              in.readVarlong(),
+              in.readVarlong(),
+              (int) in.readVarlong(),
+              (int) in.readVarlong(),
+              in.remainingBytes());
+      case 4 ->
+          new SnapshotRange(in.readVarlong(), in.readVarlong(), in.readVarlong(), in.readVarlong());
       case 5 ->
           new State(
-              (int) in.number(),
-              in.number(),
-              in.number(),
-              in.text(),
+              (int) in.readVarlong(),
+              in.readVarlong(),
+              in.readVarlong(),
+              in.readString(),
               SerializedPayload.readOptional(in));
-      case 6 -> new LargeValuePart(in.rest());
+      case 6 -> new LargeValuePart(in.remainingBytes());
       case 7 ->
           new LargeValueCommit(
-              in.number(), in.number(), in.number() == 1, in.list(FieldReader::text));
-      default -> throw NewerFormatException.ofKind("journal record", kind);
+              in.readVarlong(),
+              in.readVarlong(),
+              in.readVarlong() == 1,
+              in.readList(FieldReader::readString));
+      default -> throw NewerFormatException.unknownKind("journal record", kind);
     };
   }
 }

@@ -5,8 +5,8 @@ package io.tidemark.internal.entityjournal;
  *
  * @param streams the number of entries in the replica's in-memory index, in which an entity's
  *     events, snapshots and durable state count as one entry each
- * @param refusedWrites how many appends the replica has rejected since it loaded that index,
+ * @param rejectedWrites how many appends the replica has rejected since it loaded that index,
  *     because the entity's history was not as the writer expected, which usually indicates a second
  *     writer
  */
-public record JournalReplicaStatus(int streams, long indexBytes, long refusedWrites) {}
+public record JournalReplicaStatus(int streams, long indexBytes, long rejectedWrites) {}

@@ -15,13 +15,14 @@ import io.tidemark.internal.format.FieldWriter;
  * @param epoch the leader epoch of the record before {@code offset}, or −1 if unknown
  */
 public record LogPosition(int journal, long offset, int epoch) {
-  public static final LogPosition START = new LogPosition(/* journal= */ 0, /* offset= */ 0, /* epoch= */ -1);
+  public static final LogPosition START =
+      new LogPosition(/* journal= */ 0, /* offset= */ 0, /* epoch= */ -1);
 
   FieldWriter write(FieldWriter out) {
-    return out.number(journal).number(offset).number(epoch);
+    return out.writeVarlong(journal).writeVarlong(offset).writeVarlong(epoch);
   }
 
   static LogPosition read(FieldReader in) {
-    return new LogPosition((int) in.number(), in.number(), (int) in.number());
+    return new LogPosition((int) in.readVarlong(), in.readVarlong(), (int) in.readVarlong());
   }
 }

@@ -18,21 +18,21 @@ import java.util.function.Supplier;
  * otherwise recover from a partly copied history. This wrapper marks each append so that the leader
  * accepts it anyway, even if the entity was purged (erased) earlier.
  */
-public record MigrationJournalPartitions(JournalPartitions streams) implements JournalPartitions {
+public record MigrationJournalPartitions(JournalPartitions delegate) implements JournalPartitions {
   /**
    * The name of the compaction limit that marks a partition as closed. While it exists, the
    * partition accepts no recovery, and only a migration's appends.
    */
-  public static final String HOLD = "migration";
+  public static final String CLOSED_LIMIT_NAME = "migration";
 
   /** Closes a partition to entities' recoveries and appends, or reopens it. */
   public CompletionStage<JournalCommand.Result> setClosed(int partition, boolean isClosed) {
-    return run(partition, new JournalCommand.SetClosed(isClosed));
+    return runCommand(partition, new JournalCommand.SetClosed(isClosed));
   }
 
   @Override
-  public CompletionStage<JournalCommand.Result> run(int partition, JournalCommand command) {
-    return streams.run(
+  public CompletionStage<JournalCommand.Result> runCommand(int partition, JournalCommand command) {
+    return delegate.runCommand(
         partition,
         command instanceof Append append
             ? Append.unfenced(append.key(), append.number(), append.offset(), append.entries())
@@ -41,41 +41,42 @@ public record MigrationJournalPartitions(JournalPartitions streams) implements J
 
   @Override
   public JournalTopic journal() {
-    return streams.journal();
+    return delegate.journal();
   }
 
   @Override
-  public CompletionStage<Optional<EntityHeads>> settledHeads(int partition, String persistenceId) {
-    return streams.settledHeads(partition, persistenceId);
+  public CompletionStage<Optional<EntityHeads>> readEntityHeads(
+      int partition, String persistenceId) {
+    return delegate.readEntityHeads(partition, persistenceId);
   }
 
   @Override
-  public CompletionStage<StreamHead> head(int partition, String key) {
-    return streams.head(partition, key);
+  public CompletionStage<StreamHead> readHead(int partition, String key) {
+    return delegate.readHead(partition, key);
   }
 
   @Override
-  public CompletionStage<ScanPage> scan(OperationKind kind, int partition, ScanRequest scan) {
-    return streams.scan(kind, partition, scan);
+  public CompletionStage<ScanPage> scan(OperationKind kind, int partition, ScanRequest request) {
+    return delegate.scan(kind, partition, request);
   }
 
   @Override
-  public CompletionStage<ReadStreamResponse> read(int partition, StreamWalk walk) {
-    return streams.read(partition, walk);
+  public CompletionStage<ReadStreamResponse> readStream(int partition, StreamWalk walk) {
+    return delegate.readStream(partition, walk);
   }
 
   @Override
-  public <T> CompletionStage<T> withMemory(long bytes, Supplier<CompletionStage<T>> load) {
-    return streams.withMemory(bytes, load);
+  public <T> CompletionStage<T> withReservedMemory(long bytes, Supplier<CompletionStage<T>> load) {
+    return delegate.withReservedMemory(bytes, load);
   }
 
   @Override
   public int maxBytes() {
-    return streams.maxBytes();
+    return delegate.maxBytes();
   }
 
   @Override
-  public int node() {
-    return streams.node();
+  public int brokerId() {
+    return delegate.brokerId();
   }
 }

@@ -12,21 +12,21 @@ import java.util.List;
  *     persistence IDs, so that the replica may omit them
  */
 public record ScanFilter(List<IndexKey> terms, int minSlice, int maxSlice, boolean needsValues) {
-  private static final int MAX_TERMS = 4;
+  private static final int MAX_INDEX_KEYS = 4;
 
   public ScanFilter {
     if (minSlice < 0 || maxSlice < minSlice || maxSlice >= StreamId.SLICES) {
       throw new IllegalArgumentException(
           "slices %s to %s; allowed: a range within 0 to 1023".formatted(minSlice, maxSlice));
     }
-    if (terms.size() > MAX_TERMS) {
+    if (terms.size() > MAX_INDEX_KEYS) {
       throw new IllegalArgumentException(
-          "%s terms; allowed: %s".formatted(terms.size(), MAX_TERMS));
+          "%s terms; allowed: %s".formatted(terms.size(), MAX_INDEX_KEYS));
     }
   }
 
-  public static ScanFilter of(IndexKey... terms) {
-    return new ScanFilter(List.of(terms), 0, StreamId.SLICES - 1, true);
+  public static ScanFilter of(IndexKey... indexKeys) {
+    return new ScanFilter(List.of(indexKeys), 0, StreamId.SLICES - 1, true);
   }
 
   public ScanFilter inSlices(int min, int max) {
@@ -39,11 +39,11 @@ public record ScanFilter(List<IndexKey> terms, int minSlice, int maxSlice, boole
   }
 
   /** Returns whether the entity's slice is within this filter's range of slices. */
-  public boolean hasSliceOf(StreamId id) {
+  public boolean includesSliceOf(StreamId id) {
     return minSlice <= id.slice() && id.slice() <= maxSlice;
   }
 
   public boolean matches(ScannedRecord entry) {
-    return hasSliceOf(entry.id()) && !Collections.disjoint(entry.terms(), terms);
+    return includesSliceOf(entry.id()) && !Collections.disjoint(entry.indexKeys(), terms);
   }
 }

@@ -37,22 +37,33 @@ public record ScanPage(
     List<ScannedRecord> entries) {
 
   /**
- * Creates the response to a query that has read records that this log does not contain.
- *
- * @param commonEnd the position up to which the query's history and this log agree
- */
-public static ScanPage diverging(LogPosition commonEnd, LogPosition end) {
-return new ScanPage(/* diverges= */ true, /* isCut= */ false, commonEnd, end, /* lastEntry= */ -1, /* lastPurge= */ -1, /* cleanedTo= */ 0, List.of());
-}
+   * Creates the response to a query that has read records that this log does not contain.
+   *
+   * @param commonEnd the position up to which the query's history and this log agree
+   */
+  public static ScanPage diverging(LogPosition commonEnd, LogPosition end) {
+    return new ScanPage(
+        /* diverges= */ true,
+        /* isCut= */ false,
+        commonEnd,
+        end,
+        /* lastEntry= */ -1,
+        /* lastPurge= */ -1,
+        /* cleanedTo= */ 0,
+        List.of());
+  }
 
-public ByteBuffer encode() {
+  public ByteBuffer encode() {
     FieldWriter out =
         new FieldWriter()
-            .number(ErrorCode.NONE.code())
-            .number(diverges ? 1 : 0)
-            .number(isCut ? 1 : 0);
-    end.write(next.write(out)).number(lastEntry).number(lastPurge).number(cleanedTo);
-    return out.list(entries, ScannedRecord::write).toBuffer();
+            .writeVarlong(ErrorCode.NONE.code())
+            .writeVarlong(diverges ? 1 : 0)
+            .writeVarlong(isCut ? 1 : 0);
+    end.write(next.write(out))
+        .writeVarlong(lastEntry)
+        .writeVarlong(lastPurge)
+        .writeVarlong(cleanedTo);
+    return out.writeList(entries, ScannedRecord::write).toBuffer();
   }
 
   /**
@@ -62,18 +73,18 @@ public ByteBuffer encode() {
    */
   public static ScanPage decode(ByteBuffer bytes) {
     FieldReader in = new FieldReader(bytes);
-    ErrorCode error = ErrorCode.of((short) in.number());
+    ErrorCode error = ErrorCode.of((short) in.readVarlong());
     if (error != ErrorCode.NONE) {
-      throw new JournalException(error, in.text());
+      throw new JournalException(error, in.readString());
     }
     return new ScanPage(
-        in.number() == 1,
-        in.number() == 1,
+        in.readVarlong() == 1,
+        in.readVarlong() == 1,
         LogPosition.read(in),
         LogPosition.read(in),
-        in.number(),
-        in.number(),
-        in.number(),
-        in.list(ScannedRecord::read));
+        in.readVarlong(),
+        in.readVarlong(),
+        in.readVarlong(),
+        in.readList(ScannedRecord::read));
   }
 }

@@ -20,12 +20,18 @@ public record ScanRequest(
     this(filter, from, until, maxBytes, /* findsLastPurge= */ false);
   }
 
-  /** Creates a request that returns no records, and only checks that the position exists in the replica's log. */
-  public static ScanRequest check(LogPosition position) {
+  /**
+   * Creates a request that returns no records, and only checks that the position exists in the
+   * replica's log.
+   */
+  public static ScanRequest positionCheck(LogPosition position) {
     return new ScanRequest(ScanFilter.of(), position, position.offset(), /* maxBytes= */ 0);
   }
 
-  /** Creates a request for the offset at which the entity was last purged (erased). The response has no entry if the replica knows of no purge. */
+  /**
+   * Creates a request for the offset at which the entity was last purged (erased). The response has
+   * no entry if the replica knows of no purge.
+   */
   public static ScanRequest lastPurgeOf(StreamId id) {
     return new ScanRequest(
         ScanFilter.of(IndexKey.entity(id)),
@@ -35,15 +41,24 @@ public record ScanRequest(
         /* findsLastPurge= */ true);
   }
 
-  /** Returns whether an encoded query is a scan request. Only a scan request begins with a zero byte, because the journal's other queries are texts, such as the key of an entity's records. */
+  /**
+   * Returns whether an encoded query is a scan request. Only a scan request begins with a zero
+   * byte, because the journal's other queries are texts, such as the key of an entity's records.
+   */
   public static boolean isScan(ByteBuffer query) {
     return query.hasRemaining() && query.get(query.position()) == 0;
   }
 
   public ByteBuffer encode() {
-    FieldWriter out = new FieldWriter().number(0).list(filter.terms(), IndexKey::write);
-    out.number(filter.minSlice()).number(filter.maxSlice()).number(filter.needsValues() ? 1 : 0);
-    return from.write(out).number(until).number(maxBytes).number(findsLastPurge ? 1 : 0).toBuffer();
+    FieldWriter out = new FieldWriter().writeVarlong(0).writeList(filter.terms(), IndexKey::write);
+    out.writeVarlong(filter.minSlice())
+        .writeVarlong(filter.maxSlice())
+        .writeVarlong(filter.needsValues() ? 1 : 0);
+    return from.write(out)
+        .writeVarlong(until)
+        .writeVarlong(maxBytes)
+        .writeVarlong(findsLastPurge ? 1 : 0)
+        .toBuffer();
   }
 
   /**
@@ -53,12 +68,19 @@ public record ScanRequest(
    */
   public static ScanRequest decode(ByteBuffer bytes) {
     FieldReader in = new FieldReader(bytes);
-// Skip the zero that marks the query as a scan.
-in.number();
+    // Skip the zero that marks the query as a scan.
+    in.readVarlong();
     ScanFilter filter =
         new ScanFilter(
-            in.list(IndexKey::read), (int) in.number(), (int) in.number(), in.number() == 1);
+            in.readList(IndexKey::read),
+            (int) in.readVarlong(),
+            (int) in.readVarlong(),
+            in.readVarlong() == 1);
     return new ScanRequest(
-        filter, LogPosition.read(in), in.number(), (int) in.number(), in.number() == 1);
+        filter,
+        LogPosition.read(in),
+        in.readVarlong(),
+        (int) in.readVarlong(),
+        in.readVarlong() == 1);
   }
 }

@@ -1,7 +1,7 @@
 package io.tidemark.internal.entityjournal;
 
-import org.jspecify.annotations.Nullable;
 import static java.util.Objects.requireNonNull;
+
 import io.tidemark.common.Header;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A record that a replica of the replicated journal returns to a query such as {@code eventsByTag},
@@ -28,12 +29,12 @@ public record ScannedRecord(
   /**
    * The header in which the tombstone of a purged durable state describes the deletion to queries.
    */
-  private static final String PURGE_NOTE = "tidemark.purged";
+  private static final String PURGE_HEADER = "tidemark.purged";
 
   public static final ByteBuffer NO_VALUE = ByteBuffer.allocate(0);
 
-  private static final int OBJECT_BYTES = 224;
-  private static final int MAX_NOTED_TAG_CHARS = 4_000;
+  private static final int HEAP_OVERHEAD_BYTES = 224;
+  private static final int MAX_PURGE_TAG_CHARS = 4_000;
 
   /** The record's meaning at the time of the scan. */
   public enum Status {
@@ -45,37 +46,47 @@ public record ScannedRecord(
   }
 
   /** Returns the tombstone header that makes queries report a purged durable state as deleted. */
-  public static Header purgeNote(long revision, long timestamp, String tag) {
-    String noted = tag.length() > MAX_NOTED_TAG_CHARS ? "" : tag;
+  public static Header purgeHeader(long revision, long timestamp, String tag) {
+    String storedTag = tag.length() > MAX_PURGE_TAG_CHARS ? "" : tag;
     return new Header(
-        PURGE_NOTE,
-        new JournalRecord.State(0, revision, timestamp, noted, Optional.empty()).encode());
+        PURGE_HEADER,
+        new JournalRecord.State(0, revision, timestamp, storedTag, Optional.empty()).encode());
   }
 
-  /** Converts a record of the journal's log, or returns null if the record belongs to no entity. A tombstone becomes a purge. */
+  /**
+   * Converts a record of the journal's log, or returns null if the record belongs to no entity. A
+   * tombstone becomes a purge.
+   */
   public static @Nullable ScannedRecord of(Record record, int epoch) {
     StreamId id = StreamId.parse(record.key());
     if (id == null) {
       return null;
     }
-    StreamLinkHeader link = record.value() == null ? null : StreamLinkHeader.in(record.headers());
+    StreamLinkHeader link =
+        record.value() == null ? null : StreamLinkHeader.findIn(record.headers());
     if (link != null) {
-      return new ScannedRecord(id, record.offset(), epoch, link, Status.VALID, record.requireValue());
+      return new ScannedRecord(
+          id, record.offset(), epoch, link, Status.VALID, record.requireValue());
     }
-    ByteBuffer note = NO_VALUE;
+    ByteBuffer deletion = NO_VALUE;
     for (Header header : record.headers()) {
-      if (header.key().equals(PURGE_NOTE)) { note = requireNonNull(header.value(), "the leader writes every purge header with a value"); }
+      if (header.key().equals(PURGE_HEADER)) {
+        deletion =
+            requireNonNull(header.value(), "the leader writes every purge header with a value");
+      }
     }
-    return purge(id, record.offset(), epoch, note);
+    return purge(id, record.offset(), epoch, deletion);
   }
 
   /**
    * Creates the entry that reports an entity's purge at an offset.
    *
-   * @param note the encoded deletion if a durable state was purged, and otherwise {@link #NO_VALUE}
+   * @param deletion the encoded deletion if a durable state was purged, and otherwise {@link
+   *     #NO_VALUE}
    */
-  public static ScannedRecord purge(StreamId id, long offset, int epoch, ByteBuffer note) {
-    return new ScannedRecord(id, offset, epoch, new StreamLinkHeader(-1, 0), Status.PURGE, note);
+  public static ScannedRecord purge(StreamId id, long offset, int epoch, ByteBuffer deletion) {
+    return new ScannedRecord(
+        id, offset, epoch, new StreamLinkHeader(-1, 0), Status.PURGE, deletion);
   }
 
   public ScannedRecord with(Status newStatus, ByteBuffer newValue) {
@@ -84,8 +95,9 @@ public record ScannedRecord(
 
   /** Returns whether a journal migration copied this record's events from another journal. */
   public boolean isMigrated() {
-    JournalRecord fields = value.hasRemaining() ? JournalRecord.fieldsOf(value) : null;
-    return (fields instanceof JournalRecord.Events write && write.migrated()) || (fields instanceof JournalRecord.LargeValueCommit large && large.migrated());
+    JournalRecord fields = value.hasRemaining() ? JournalRecord.decodeLeadingFields(value) : null;
+    return (fields instanceof JournalRecord.Events write && write.migrated())
+        || (fields instanceof JournalRecord.LargeValueCommit commit && commit.migrated());
   }
 
   public boolean isPurge() {
@@ -93,23 +105,23 @@ public record ScannedRecord(
   }
 
   /** Decodes the value, or returns null if it is empty. */
-  public @Nullable JournalRecord content() {
+  public @Nullable JournalRecord decodeValue() {
     return value.hasRemaining() ? JournalRecord.decode(value) : null;
   }
 
   /** Estimates this record's heap usage. The estimate exceeds its encoded size. */
-  public int bytes() {
-    return OBJECT_BYTES + 3 * id.persistenceId().length() + value.remaining();
+  public int estimatedHeapBytes() {
+    return HEAP_OVERHEAD_BYTES + 3 * id.persistenceId().length() + value.remaining();
   }
 
   /**
    * Returns the keys under which queries find this record, possibly with duplicates. Chunks of an
    * incomplete snapshot or large value have none.
    */
-  public List<IndexKey> terms() {
+  public List<IndexKey> indexKeys() {
     JournalRecord content;
     try {
-      content = content();
+      content = decodeValue();
     } catch (IllegalArgumentException e) {
       // The leader does not validate values, so a malformed one must not crash every replica. Only
       // the readers of this entity fail.
@@ -119,36 +131,39 @@ public record ScannedRecord(
         || (content instanceof JournalRecord.SnapshotPart part && !part.isLast())) {
       return List.of();
     }
-    List<IndexKey> terms = new ArrayList<>();
-    terms.add(IndexKey.all(id.kind()));
-    terms.add(IndexKey.type(id.kind(), id.entityType()));
-    terms.add(IndexKey.entity(id));
-    Consumer<String> addTag = tag -> terms.add(IndexKey.tag(id.kind(), tag));
+    List<IndexKey> indexKeys = new ArrayList<>();
+    indexKeys.add(IndexKey.all(id.kind()));
+    indexKeys.add(IndexKey.type(id.kind(), id.entityType()));
+    indexKeys.add(IndexKey.entity(id));
+    Consumer<String> addTag = tag -> indexKeys.add(IndexKey.tag(id.kind(), tag));
     if (content instanceof JournalRecord.Events write) {
       write.events().forEach(it -> it.tags().forEach(addTag));
-    } else if (content instanceof JournalRecord.LargeValueCommit large) {
-      large.tags().forEach(addTag);
+    } else if (content instanceof JournalRecord.LargeValueCommit commit) {
+      commit.tags().forEach(addTag);
     } else if (content instanceof JournalRecord.State state) {
       addTag.accept(state.tag());
     }
-    return terms;
+    return indexKeys;
   }
 
   static void write(FieldWriter out, ScannedRecord record) {
-    out.text(record.id.key()).number(record.offset).number(record.epoch);
-    out.number(record.link.previous()).number(record.link.number());
-    out.text(record.status.name()).bytes(record.value);
+    out.writeString(record.id.key()).writeVarlong(record.offset).writeVarlong(record.epoch);
+    out.writeVarlong(record.link.previousOffset()).writeVarlong(record.link.sequenceNr());
+    out.writeString(record.status.name()).writeBytes(record.value);
   }
 
   static ScannedRecord read(FieldReader in) {
-    StreamId id = StreamId.parse(in.bytes());
-if (id == null) { throw new IllegalArgumentException("a scanned record must have the key of an entity"); }
-return new ScannedRecord(id,
-        in.number(),
-        (int) in.number(),
-        new StreamLinkHeader(in.number(), in.number()),
-        Status.valueOf(in.text()),
-        copyOf(in.bytes()));
+    StreamId id = StreamId.parse(in.readBytes());
+    if (id == null) {
+      throw new IllegalArgumentException("a scanned record must have the key of an entity");
+    }
+    return new ScannedRecord(
+        id,
+        in.readVarlong(),
+        (int) in.readVarlong(),
+        new StreamLinkHeader(in.readVarlong(), in.readVarlong()),
+        Status.valueOf(in.readString()),
+        copyOf(in.readBytes()));
   }
 
   /** Copies a value, because a slice would keep the whole response buffer in memory. */

@@ -11,18 +11,18 @@ import java.util.Optional;
  */
 public record SerializedPayload(int serializerId, String manifest, ByteBuffer bytes) {
   public static void write(FieldWriter out, SerializedPayload payload) {
-    out.number(payload.serializerId).text(payload.manifest).bytes(payload.bytes);
+    out.writeVarlong(payload.serializerId).writeString(payload.manifest).writeBytes(payload.bytes);
   }
 
   public static SerializedPayload read(FieldReader in) {
-    return new SerializedPayload((int) in.number(), in.text(), in.bytes());
+    return new SerializedPayload((int) in.readVarlong(), in.readString(), in.readBytes());
   }
 
   public static void writeOptional(FieldWriter out, Optional<SerializedPayload> payload) {
-    out.list(payload.stream().toList(), SerializedPayload::write);
+    out.writeList(payload.stream().toList(), SerializedPayload::write);
   }
 
   public static Optional<SerializedPayload> readOptional(FieldReader in) {
-    return in.list(SerializedPayload::read).stream().findFirst();
+    return in.readList(SerializedPayload::read).stream().findFirst();
   }
 }

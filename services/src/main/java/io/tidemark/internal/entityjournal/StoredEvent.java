@@ -25,22 +25,25 @@ public record StoredEvent(
     Optional<SerializedPayload> metadata) {
 
   /** Writes the event with a length prefix, so that a later release can add fields. */
-  static void write(FieldWriter to, StoredEvent event) {
-    FieldWriter out = new FieldWriter().number(event.sequenceNr).number(event.timestamp);
-    out.text(event.writer).text(event.adapterManifest).list(event.tags, FieldWriter::text);
+  static void write(FieldWriter recordOut, StoredEvent event) {
+    FieldWriter out =
+        new FieldWriter().writeVarlong(event.sequenceNr).writeVarlong(event.timestamp);
+    out.writeString(event.writer)
+        .writeString(event.adapterManifest)
+        .writeList(event.tags, FieldWriter::writeString);
     SerializedPayload.write(out, event.payload);
     SerializedPayload.writeOptional(out, event.metadata);
-    to.bytes(out.toBuffer());
+    recordOut.writeBytes(out.toBuffer());
   }
 
-  static StoredEvent read(FieldReader from) {
-    FieldReader in = new FieldReader(from.bytes());
+  static StoredEvent read(FieldReader recordIn) {
+    FieldReader in = new FieldReader(recordIn.readBytes());
     return new StoredEvent(
-        in.number(),
-        in.number(),
-        in.text(),
-        in.text(),
-        in.list(FieldReader::text),
+        in.readVarlong(),
+        in.readVarlong(),
+        in.readString(),
+        in.readString(),
+        in.readList(FieldReader::readString),
         SerializedPayload.read(in),
         SerializedPayload.readOptional(in));
   }

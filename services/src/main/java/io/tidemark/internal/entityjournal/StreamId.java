@@ -1,9 +1,9 @@
 package io.tidemark.internal.entityjournal;
 
-import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Identifies a stream in the replicated journal, that is, the sequence of records that holds one
@@ -34,7 +34,10 @@ public record StreamId(Kind kind, String persistenceId) {
     }
   }
 
-  /** Parses a record's key. Returns null if the record belongs to no entity, such as the record of a client session. */
+  /**
+   * Parses a record's key. Returns null if the record belongs to no entity, such as the record of a
+   * client session.
+   */
   public static @Nullable StreamId parse(@Nullable ByteBuffer key) {
     String text = key == null ? "" : UTF_8.decode(key.duplicate()).toString();
     for (Kind kind : Kind.values()) {

@@ -17,30 +17,39 @@ final class ApplyBatching {
   /** How long a follower is given to catch up after the batching has ended. */
   static final long CATCH_UP_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** How long batching stays off after a query, so that a steady stream of queries does not switch it on and off each time. */
+  /**
+   * How long batching stays off after a query, so that a steady stream of queries does not switch
+   * it on and off each time.
+   */
   private static final long AFTER_QUERY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** How long batching stays off after a local read, which does not consult the leader. The time is long, because such a read is fast only if the state is already up to date. */
+  /**
+   * How long batching stays off after a local read, which does not consult the leader. The time is
+   * long, because such a read is fast only if the state is already up to date.
+   */
   static final long AFTER_LOCAL_READ_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-  private long promptUntil = Long.MIN_VALUE;
+  private long suspendedUntilNanos = Long.MIN_VALUE;
   private boolean isBusy;
 
   /** Until when the state may still be catching up after a query has ended the batching. */
-  private long mayLagUntil = Long.MIN_VALUE;
+  private long mayLagUntilNanos = Long.MIN_VALUE;
 
   /** Suspends batching for a second, because a query is waiting on this replica. */
-  void queryWaits(long now) {
-    if (isActive(now)) {
-      mayLagUntil = now + CATCH_UP_NANOS;
+  void suspendForQuery(long nowNanos) {
+    if (isActive(nowNanos)) {
+      mayLagUntilNanos = nowNanos + CATCH_UP_NANOS;
     }
-    promptUntil = Math.max(promptUntil, now + AFTER_QUERY_NANOS);
+    suspendedUntilNanos = Math.max(suspendedUntilNanos, nowNanos + AFTER_QUERY_NANOS);
   }
 
-  /** Suspends batching for ten minutes, because a client reads this replica's state without consulting the leader. */
-  void localReadArrived(long now) {
-    promptUntil = now + AFTER_LOCAL_READ_NANOS;
-    mayLagUntil = Long.MIN_VALUE;
+  /**
+   * Suspends batching for ten minutes, because a client reads this replica's state without
+   * consulting the leader.
+   */
+  void suspendForLocalRead(long nowNanos) {
+    suspendedUntilNanos = nowNanos + AFTER_LOCAL_READ_NANOS;
+    mayLagUntilNanos = Long.MIN_VALUE;
   }
 
   /** Sets whether this replica is an in-sync follower whose last fetch has brought records. */
@@ -49,12 +58,12 @@ final class ApplyBatching {
   }
 
   /** Returns whether the follower should now wait for several commits and apply them together. */
-  boolean isActive(long now) {
-    return isBusy && now >= promptUntil;
+  boolean isActive(long nowNanos) {
+    return isBusy && nowNanos >= suspendedUntilNanos;
   }
 
   /** Returns whether batching may have left committed records unapplied. */
-  boolean mayLag(long now) {
-    return isActive(now) || now < mayLagUntil;
+  boolean mayLag(long nowNanos) {
+    return isActive(nowNanos) || nowNanos < mayLagUntilNanos;
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.internal.standby;
 
 import static java.util.concurrent.TimeUnit.MINUTES;
+
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
@@ -26,54 +27,61 @@ public final class InitialLoadTracker {
    * How long to wait without progress, so that one unreadable log cannot keep all nodes out of
    * service.
    */
-  static final long STALL_NANOS = MINUTES.toNanos(5);
+  static final long STALL_TIMEOUT_NANOS = MINUTES.toNanos(5);
 
   /**
    * How far one partition has loaded.
    *
-   * @param target the offset that must be reached, or {@link Long#MAX_VALUE} while it is unknown
-   * @param since when {@code applied} last grew
+   * @param targetOffset the offset that must be reached, or {@link Long#MAX_VALUE} while it is
+   *     unknown
+   * @param lastProgressNanos when {@code appliedOffset} last grew
    */
-  private record Progress(long target, long applied, long since) {}
+  private record Progress(long targetOffset, long appliedOffset, long lastProgressNanos) {}
 
-  private final int self;
-  private final ToLongFunction<PartitionId> logEnd;
-  private final ToLongFunction<PartitionId> applied;
+  private final int brokerId;
+  private final ToLongFunction<PartitionId> logEndOffset;
+  private final ToLongFunction<PartitionId> appliedOffset;
   private Map<PartitionId, Progress> progress = Map.of();
 
   /**
    * Creates a tracker for the partitions that have a replica on this broker.
    *
-   * @param logEnd returns the local replica's log end offset, or −1 while the replica is not
+   * @param logEndOffset returns the local replica's log end offset, or −1 while the replica is not
    *     running
-   * @param applied returns the offset that the local standby has applied, or −1 while it is not
-   *     running
+   * @param appliedOffset returns the offset that the local standby has applied, or −1 while it is
+   *     not running
    */
   public InitialLoadTracker(
-      int self, ToLongFunction<PartitionId> logEnd, ToLongFunction<PartitionId> applied) {
-    this.self = self;
-    this.logEnd = logEnd;
-    this.applied = applied;
+      int brokerId,
+      ToLongFunction<PartitionId> logEndOffset,
+      ToLongFunction<PartitionId> appliedOffset) {
+    this.brokerId = brokerId;
+    this.logEndOffset = logEndOffset;
+    this.appliedOffset = appliedOffset;
   }
 
   /**
-   * Updates the progress of each partition, and returns whether the node has no partition left to wait for.
+   * Updates the progress of each partition, and returns whether the node has no partition left to
+   * wait for.
    *
-   * @param hosted the topics whose states this process has started
+   * @param hostedTopics the topics whose states this process has started
    */
-  public boolean isDone(MetadataImage image, Set<String> hosted, long now) {
-    Map<PartitionId, Progress> next = new HashMap<>();
+  public boolean isDone(MetadataImage image, Set<String> hostedTopics, long nowNanos) {
+    Map<PartitionId, Progress> updated = new HashMap<>();
     boolean isDone = true;
-    for (PartitionId id : image.partitionsOn(self)) {
+    for (PartitionId id : image.partitionsOn(brokerId)) {
       TopicImage topic = image.requireTopic(id.topicId());
-      boolean runs = hosted.contains(topic.name()) || TopicName.isOfJournal(topic.name());
-      if (runs && canLoad(topic, image.requirePartition(id))) {
-        Progress current = advanced(id, now);
-        next.put(id, current);
-        isDone &= current.applied() >= current.target() || now - current.since() >= STALL_NANOS;
+      boolean hasStandby =
+          hostedTopics.contains(topic.name()) || TopicName.isJournalTopic(topic.name());
+      if (hasStandby && canLoad(topic, image.requirePartition(id))) {
+        Progress current = currentProgress(id, nowNanos);
+        updated.put(id, current);
+        isDone &=
+            current.appliedOffset() >= current.targetOffset()
+                || nowNanos - current.lastProgressNanos() >= STALL_TIMEOUT_NANOS;
       }
     }
-    progress = next;
+    progress = updated;
     return isDone;
   }
 
@@ -82,18 +90,18 @@ public final class InitialLoadTracker {
    * because their nodes may start only when this node is ready.
    */
   private boolean canLoad(TopicImage topic, PartitionState state) {
-    return state.isr().contains(self)
+    return state.isr().contains(brokerId)
         && state.isr().size() >= topic.config().minIsr(state.replicationFactor());
   }
 
   /** Returns a partition's progress, updated with its current log end offset and applied offset. */
-  private Progress advanced(PartitionId id, long now) {
-    Progress before = progress.getOrDefault(id, new Progress(Long.MAX_VALUE, 0, now));
-    long end = logEnd.applyAsLong(id);
-    long reached = Math.max(before.applied(), applied.applyAsLong(id));
+  private Progress currentProgress(PartitionId id, long nowNanos) {
+    Progress previous = progress.getOrDefault(id, new Progress(Long.MAX_VALUE, 0, nowNanos));
+    long endOffset = logEndOffset.applyAsLong(id);
+    long reachedOffset = Math.max(previous.appliedOffset(), appliedOffset.applyAsLong(id));
     return new Progress(
-        end < 0 ? before.target() : Math.min(before.target(), end),
-        reached,
-        reached > before.applied() ? now : before.since());
+        endOffset < 0 ? previous.targetOffset() : Math.min(previous.targetOffset(), endOffset),
+        reachedOffset,
+        reachedOffset > previous.appliedOffset() ? nowNanos : previous.lastProgressNanos());
   }
 }

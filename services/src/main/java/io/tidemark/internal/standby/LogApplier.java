@@ -1,10 +1,9 @@
 package io.tidemark.internal.standby;
 
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.invariant.Invariant.RECORDS_ARE_APPLIED_IN_ORDER;
 import static io.tidemark.internal.invariant.Invariant.STATE_HAS_ONLY_COMMITTED_RECORDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.CoordinatorRequestSender;
@@ -39,6 +38,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the committed records of a state machine or journal partition, in order, to the state
@@ -63,45 +63,51 @@ final class LogApplier
   /** The shorter wait outside the ISR, so that a replica counts as loaded soon after it joins. */
   private static final int JOINING_FETCH_WAIT_MS = 250;
 
-  /** A state that has not reached the high watermark for this long counts as loading. The time includes the wait of an idle fetch. */
-  private static final long BEHIND_NANOS = SECONDS.toNanos(1) + MILLISECONDS.toNanos(FETCH_WAIT_MS);
+  /**
+   * A state that has not reached the high watermark for this long counts as loading. The time
+   * includes the wait of an idle fetch.
+   */
+  private static final long MAX_LAG_NANOS =
+      SECONDS.toNanos(1) + MILLISECONDS.toNanos(FETCH_WAIT_MS);
 
   private static final long UNREADABLE_RETRY_NANOS = SECONDS.toNanos(5);
 
-  final StandbyRuntimeRecords runtime = new StandbyRuntimeRecords();
+  final StandbyRuntimeRecords runtimeRecords = new StandbyRuntimeRecords();
   final ApplyBatching batching = new ApplyBatching();
   final ReplicatedState state;
   final MemoryAccount sessionMemory;
-  final StateExceptionGuard guarded;
+  final StateExceptionGuard guardedState;
   private final PartitionId partition;
   private final CoordinatorRequestSender sender;
-  private final boolean isReload;
-  private final Supplier<@Nullable String> diskFull;
+  private final boolean isRebuild;
+  private final Supplier<@Nullable String> diskFullReason;
   private final MemoryBudget memory;
   private final List<MemoryAccount> accounts = new ArrayList<>();
   private final MemoryAccount fetchMemory;
   private final MemoryAccount checkpointMemory;
   private final CheckpointScheduler checkpoints;
-  /** The leader epoch of the partition's last unclean election when this state was created. */
-private final int uncleanEpoch;
 
-private int maxBytes;
+  /** The leader epoch of the partition's last unclean election when this state was created. */
+  private final int uncleanEpoch;
+
+  private int maxBytes;
   private int appliedEpoch;
+
   /** The offset of the next record to apply. */
-  private long applied;
+  private long appliedOffset;
 
   /**
    * The state is incomplete until this offset is applied, because compaction may have removed
    * records whose replacements come later.
    */
-  private long completeAt;
+  private long completeAtOffset;
 
   /**
    * The lowest offset below which tombstones had been removed, over all applied fetch responses. If
    * a later response exceeds both this and the applied offset, the state may have missed a
    * deletion.
    */
-  private long leastRemovedBelow = Long.MAX_VALUE;
+  private long minTombstonesRemovedBelow = Long.MAX_VALUE;
 
   /**
    * Loads the checkpoint at startup; null once it has been loaded or rejected, or if there is none.
@@ -114,13 +120,17 @@ private int maxBytes;
   /** Counts the fetches, so that the response to a superseded one can be ignored. */
   private long fetchCount;
 
-  /** The earliest time of the next fetch. A delay of one nanosecond postpones a retry until a later input, which avoids a busy loop. */
-  private long fetchAt;
-  private boolean unreadable;
+  /**
+   * The earliest time of the next fetch. A delay of one nanosecond postpones a retry until a later
+   * input, which avoids a busy loop.
+   */
+  private long nextFetchNanos;
+
+  private boolean isLogUnreadable;
   private boolean caughtUp;
-  private long caughtUpAt;
-  private boolean leads;
-  private boolean woken;
+  private long lastCaughtUpNanos;
+  private boolean leading;
+  private boolean wakeUpPending;
 
   /** Whether this replica was in the ISR when the latest fetch was sent. */
   private boolean fetchedInSync;
@@ -128,30 +138,30 @@ private int maxBytes;
   private boolean hasCaughtUpInSync;
 
   /** Why this state must be rebuilt from the log; null while it is valid. */
-  private @Nullable String reloadReason;
+  private @Nullable String rebuildReason;
 
   LogApplier(
       PartitionId partition,
       CoordinatorRequestSender sender,
-      Function<ReplicatedStateContext, ReplicatedState> create,
-      Supplier<@Nullable String> diskFull,
+      Function<ReplicatedStateContext, ReplicatedState> stateFactory,
+      Supplier<@Nullable String> diskFullReason,
       MemoryBudget memory,
       CheckpointScheduler checkpoints,
-      boolean isReload) {
+      boolean isRebuild) {
     this.checkpoints = checkpoints;
     this.partition = partition;
     this.sender = sender;
-    this.isReload = isReload;
-    this.diskFull = diskFull;
+    this.isRebuild = isRebuild;
+    this.diskFullReason = diskFullReason;
     this.memory = memory;
-    this.sessionMemory = memory(MemoryCategory.SESSIONS);
-    this.checkpointMemory = memory(MemoryCategory.COMPACTION);
-    this.fetchMemory = memory(MemoryCategory.READS);
+    this.sessionMemory = openMemoryAccount(MemoryCategory.SESSIONS);
+    this.checkpointMemory = openMemoryAccount(MemoryCategory.COMPACTION);
+    this.fetchMemory = openMemoryAccount(MemoryCategory.READS);
     this.uncleanEpoch = sender.image().requirePartition(partition).uncleanEpoch();
-    imageChanged();
-    this.state = create.apply(this);
-    this.guarded = new StateExceptionGuard(state, this::fault);
-    if (isReload) {
+    handleMetadataChange();
+    this.state = stateFactory.apply(this);
+    this.guardedState = new StateExceptionGuard(state, this::reportFault);
+    if (isRebuild) {
       checkpoints.invalidate();
     } else {
       loader = checkpoints.newLoader(partition, this);
@@ -160,7 +170,7 @@ private int maxBytes;
 
   @Override
   public StateCheckpoint.Origin origin() {
-    String log =
+    String logId =
         sender.image().clusterId()
             + "/"
             + partition.topicId()
@@ -168,7 +178,7 @@ private int maxBytes;
             + partition.partition()
             + "/"
             + uncleanEpoch;
-    return new StateCheckpoint.Origin(log, state.checkpointSchema(), applied, appliedEpoch);
+    return new StateCheckpoint.Origin(logId, state.checkpointSchema(), appliedOffset, appliedEpoch);
   }
 
   @Override
@@ -179,7 +189,7 @@ private int maxBytes;
   @Override
   public Supplier<StateCheckpoint> capture() {
     CheckpointWriter out = new CheckpointWriter();
-    out.fields.bytes(runtime.checkpoint());
+    out.fields.writeBytes(runtimeRecords.encodeCheckpoint());
     state.writeCheckpoint(out);
     StateCheckpoint.Origin origin = origin();
     return () -> out.finish(origin);
@@ -187,8 +197,8 @@ private int maxBytes;
 
   /** Writes or deletes the state's checkpoint on disk if either is due. */
   void checkpointIfDue() {
-    if (leads) {
-      checkpoints.pollLog(partition, applied);
+    if (leading) {
+      checkpoints.pollCompactionProgress(partition, appliedOffset);
     }
     checkpoints.advance(this, checkpointMemory);
   }
@@ -200,29 +210,27 @@ private int maxBytes;
     if (reason != null) {
       sender.info(
           "Broker %s reads the whole log of %s instead of its checkpoint, because %s",
-          sender.self,
-          sender.image().nameOf(partition),
-          reason);
+          sender.self, sender.image().nameOf(partition), reason);
     }
   }
 
   @Override
-  public void restore(StateCheckpoint checkpoint, FetchResponse.Cleaned cleaned) {
+  public void restore(StateCheckpoint checkpoint, FetchResponse.Cleaned compaction) {
     loader = null;
-    if (reloadReason != null) {
+    if (rebuildReason != null) {
       return;
     }
     try {
       CheckpointReader in = new CheckpointReader(checkpoint);
-      runtime.restore(in.fields.bytes());
+      runtimeRecords.restoreCheckpoint(in.fields.readBytes());
       state.readCheckpoint(in);
       in.requireEnd();
-      applied = checkpoint.origin().offset();
+      appliedOffset = checkpoint.origin().offset();
       appliedEpoch = checkpoint.origin().leaderEpoch();
-      completeAt = cleaned.highWatermark();
-      leastRemovedBelow = 0;
-      checkpoints.restored(applied);
-      checkpoints.observe(cleaned);
+      completeAtOffset = compaction.highWatermark();
+      minTombstonesRemovedBelow = 0;
+      checkpoints.markRestored(appliedOffset);
+      checkpoints.updateCompactionProgress(compaction);
     } catch (RuntimeException e) {
       // A checkpoint is only a cache. Part of it may have been loaded, so the state is replaced.
       String reason =
@@ -230,53 +238,75 @@ private int maxBytes;
               ? "its checkpoint is from a later release"
               : "its checkpoint is damaged";
       warn("%s, so it reads the whole log instead: %.300s".formatted(reason, e));
-      discard(reason);
+      markForRebuild(reason);
     }
   }
 
-  /** Switches the source of the records. While this replica leads, {@code StandbyLeader} passes the records in, and fetched records are ignored. */
+  /**
+   * Switches the source of the records. While this replica leads, {@code StandbyLeader} passes the
+   * records in, and fetched records are ignored.
+   */
   void setLeading(boolean isLeading) {
-    leads = isLeading;
+    leading = isLeading;
     caughtUp |= isLeading;
     hasCaughtUpInSync |= isLeading;
-    caughtUpAt = sender.nowNanos();
+    lastCaughtUpNanos = sender.nowNanos();
   }
 
-  /** Continues loading the checkpoint, or fetches the next records from the local log. It fetches nothing while this replica runs commands as the leader. */
-  void follow() {
+  /**
+   * Continues loading the checkpoint, or fetches the next records from the local log. It fetches
+   * nothing while this replica runs commands as the leader.
+   */
+  void maybeFetch() {
     if (loader != null) {
       loader.advance();
       return;
     }
-    // Once batching has ended, replace a fetch that waits for many bytes, or it would delay queries.
-boolean awaitsBatch = pendingFetch != null && pendingFetch.minBytes() > 1;
-    boolean needsFetch = pendingFetch == null || (awaitsBatch && !batching.isActive(sender.nowNanos()));
-    if (needsFetch && !leads && sender.nowNanos() >= fetchAt) {
-      fetch();
+    // Once batching has ended, replace a fetch that waits for many bytes, or it would delay
+    // queries.
+    boolean awaitsBatch = pendingFetch != null && pendingFetch.minBytes() > 1;
+    boolean needsFetch =
+        pendingFetch == null || (awaitsBatch && !batching.isActive(sender.nowNanos()));
+    if (needsFetch && !leading && sender.nowNanos() >= nextFetchNanos) {
+      sendFetch();
     }
   }
 
-  /** Requests the records after the applied offset from the local replica. The request supersedes any outstanding fetch. */
-  private void fetch() {
+  /**
+   * Requests the records after the applied offset from the local replica. The request supersedes
+   * any outstanding fetch.
+   */
+  private void sendFetch() {
     fetchedInSync = sender.image().requirePartition(partition).isr().contains(sender.self);
     // Use small fetches when memory is short, because all of the node's partitions load at once
     // after a start.
-    int bytes = fetchMemory.hasRoom(FETCH_BYTES) ? FETCH_BYTES : SMALL_FETCH_BYTES;
-    fetchMemory.set(caughtUp ? 0 : bytes);
+    int fetchBytes = fetchMemory.hasRoom(FETCH_BYTES) ? FETCH_BYTES : SMALL_FETCH_BYTES;
+    fetchMemory.set(caughtUp ? 0 : fetchBytes);
     if (batching.isActive(sender.nowNanos())) {
       pendingFetch =
-          FetchRequest.reader(partition, /* leaderEpoch= */ -1, applied, ApplyBatching.MAX_WAIT_MS, bytes)
+          FetchRequest.forConsumer(
+                  partition,
+                  /* leaderEpoch= */ -1,
+                  appliedOffset,
+                  ApplyBatching.MAX_WAIT_MS,
+                  fetchBytes)
               .withMinBytes(ApplyBatching.MIN_BYTES);
     } else {
       int idleWaitMs = hasCaughtUpInSync ? FETCH_WAIT_MS : JOINING_FETCH_WAIT_MS;
-      pendingFetch = FetchRequest.reader(partition, /* leaderEpoch= */ -1, applied, caughtUp ? idleWaitMs : 0, bytes);
+      pendingFetch =
+          FetchRequest.forConsumer(
+              partition,
+              /* leaderEpoch= */ -1,
+              appliedOffset,
+              caughtUp ? idleWaitMs : 0,
+              fetchBytes);
     }
-    long number = ++fetchCount;
-    askLog(
+    long fetchNumber = ++fetchCount;
+    sendToLocalReplica(
         pendingFetch,
         response -> {
-          if (number == fetchCount) {
-            fetched(response);
+          if (fetchNumber == fetchCount) {
+            handleFetchResponse(response);
           }
         });
   }
@@ -285,175 +315,197 @@ boolean awaitsBatch = pendingFetch != null && pendingFetch.minBytes() > 1;
     return sender.image().requirePartition(partition).leader() != sender.self;
   }
 
-  /** Adapts to new cluster metadata. It updates the size limit for commands, and marks the state to be rebuilt after an unclean election. */
-  void imageChanged() {
+  /**
+   * Adapts to new cluster metadata. It updates the size limit for commands, and marks the state to
+   * be rebuilt after an unclean election.
+   */
+  void handleMetadataChange() {
     // A command may use three quarters of a batch. The rest is reserved for the records of smaller
     // commands that precede it.
     maxBytes = sender.maxBatchBytes(partition) / 4 * 3;
     if (sender.image().requirePartition(partition).uncleanEpoch() != uncleanEpoch) {
-      discard("an unclean election may have removed records that it had applied");
+      markForRebuild("an unclean election may have removed records that it had applied");
     }
     if (!isFollower()) {
       batching.setBusy(false);
     }
-    retryNow();
+    resetFetchBackoff();
   }
 
-  /** Ends the backoff after a failed fetch, because the replica's role may have changed. The backoff for a damaged log remains. */
-  void retryNow() {
-    if (!unreadable) { fetchAt = 0; }
+  /**
+   * Ends the backoff after a failed fetch, because the replica's role may have changed. The backoff
+   * for a damaged log remains.
+   */
+  void resetFetchBackoff() {
+    if (!isLogUnreadable) {
+      nextFetchNanos = 0;
+    }
   }
 
-  /** Applies the records that the local replica has returned, or schedules a retry if the fetch failed. */
-  private void fetched(FetchResponse response) {
+  /**
+   * Applies the records that the local replica has returned, or schedules a retry if the fetch
+   * failed.
+   */
+  private void handleFetchResponse(FetchResponse response) {
     pendingFetch = null;
     batching.setBusy(false);
     fetchMemory.set(0);
     ErrorCode error = response.error();
-    if (leads) {
+    if (leading) {
       return;
     }
     if (error == ErrorCode.NONE) {
-      long before = applied;
-      applyFetched(response);
-      batching.setBusy(applied > before && isLoaded() && isFollower());
+      long previousOffset = appliedOffset;
+      applyFetchedRecords(response);
+      batching.setBusy(appliedOffset > previousOffset && isLoaded() && isFollower());
     } else if (error.isRetriable() || error == ErrorCode.OFFSET_OUT_OF_RANGE) {
       // OFFSET_OUT_OF_RANGE is temporary while the replica copies its leader's log again.
       caughtUp &= error.isRetriable();
-      fetchAt = sender.nowNanos() + 1;
+      nextFetchNanos = sender.nowNanos() + 1;
     } else {
-      waitUnreadable(error);
+      backOffFromUnreadableLog(error);
     }
   }
 
-  /** Applies the fetched batches below the high watermark, and notes whether the state has caught up. If compaction may have removed a tombstone that the state needs, it marks the state to be rebuilt instead. */
-  private void applyFetched(FetchResponse response) {
-    FetchResponse.Cleaned cleaned = response.cleaned();
-    if (cleaned.tombstonesRemovedBelow() > Math.max(applied, leastRemovedBelow)) {
-      discard("the cleaner has removed deletions that it had not applied");
+  /**
+   * Applies the fetched batches below the high watermark, and notes whether the state has caught
+   * up. If compaction may have removed a tombstone that the state needs, it marks the state to be
+   * rebuilt instead.
+   */
+  private void applyFetchedRecords(FetchResponse response) {
+    FetchResponse.Cleaned compaction = response.cleaned();
+    if (compaction.tombstonesRemovedBelow() > Math.max(appliedOffset, minTombstonesRemovedBelow)) {
+      markForRebuild("the cleaner has removed deletions that it had not applied");
       return;
     }
-    checkpoints.observe(cleaned);
-    long before = applied;
-    for (RecordBatch batch : validBatches(response.records())) {
+    checkpoints.updateCompactionProgress(compaction);
+    long previousOffset = appliedOffset;
+    for (RecordBatch batch : parseAndValidateBatches(response.records())) {
       if (batch.nextOffset() > response.highWatermark()) {
         break;
       }
       appliedEpoch = batch.leaderEpoch();
-      state.epochAt(batch.leaderEpoch(), batch.baseOffset());
+      state.recordLeaderEpoch(batch.leaderEpoch(), batch.baseOffset());
       for (RecordReader reader = batch.reader(); reader.next(); ) {
-        if (reader.offset() >= applied) {
+        if (reader.offset() >= appliedOffset) {
           apply(reader.record(), /* attachment= */ null);
         }
       }
-      applied = Math.max(applied, batch.nextOffset());
+      appliedOffset = Math.max(appliedOffset, batch.nextOffset());
     }
-    if (applied > before) {
+    if (appliedOffset > previousOffset) {
       STATE_HAS_ONLY_COMMITTED_RECORDS.check(
-          applied <= response.highWatermark(),
+          appliedOffset <= response.highWatermark(),
           "applied up to offset %s, high watermark %s",
-          applied,
+          appliedOffset,
           response.highWatermark());
-      leastRemovedBelow = Math.min(leastRemovedBelow, cleaned.tombstonesRemovedBelow());
-      completeAt = Math.max(completeAt, cleaned.highWatermark());
+      minTombstonesRemovedBelow =
+          Math.min(minTombstonesRemovedBelow, compaction.tombstonesRemovedBelow());
+      completeAtOffset = Math.max(completeAtOffset, compaction.highWatermark());
       state.afterApply();
-    } else if (applied < response.highWatermark()) {
-      fetchAt = Math.max(fetchAt, sender.nowNanos() + 1);
+    } else if (appliedOffset < response.highWatermark()) {
+      nextFetchNanos = Math.max(nextFetchNanos, sender.nowNanos() + 1);
     }
-    if (applied >= response.highWatermark()) {
+    if (appliedOffset >= response.highWatermark()) {
       caughtUp = true;
       hasCaughtUpInSync = fetchedInSync;
-      caughtUpAt = sender.nowNanos();
-    } else if (sender.nowNanos() - caughtUpAt > BEHIND_NANOS ) {
+      lastCaughtUpNanos = sender.nowNanos();
+    } else if (sender.nowNanos() - lastCaughtUpNanos > MAX_LAG_NANOS) {
       caughtUp = false;
     }
   }
 
-  /** Parses fetched bytes into batches. If a checksum is wrong or offsets are missing, it schedules a retry and returns no batches. */
-  private List<RecordBatch> validBatches(ByteBuffer bytes) {
+  /**
+   * Parses fetched bytes into batches. If a checksum is wrong or offsets are missing, it schedules
+   * a retry and returns no batches.
+   */
+  private List<RecordBatch> parseAndValidateBatches(ByteBuffer bytes) {
     try {
-      List<RecordBatch> batches = RecordBatches.list(bytes.duplicate());
-      long next = applied;
+      List<RecordBatch> batches = RecordBatches.parse(bytes.duplicate());
+      long expectedOffset = appliedOffset;
       for (RecordBatch batch : batches) {
-        if (!batch.checksumMatches() || batch.baseOffset() > next) {
-          throw new CorruptRecordException("offset %s is damaged or missing".formatted(next));
+        if (!batch.checksumMatches() || batch.baseOffset() > expectedOffset) {
+          throw new CorruptRecordException(
+              "offset %s is damaged or missing".formatted(expectedOffset));
         }
-        next = batch.nextOffset();
+        expectedOffset = batch.nextOffset();
       }
-      unreadable = false;
+      isLogUnreadable = false;
       return batches;
     } catch (CorruptRecordException e) {
-      waitUnreadable(e.getMessage());
+      backOffFromUnreadableLog(e.getMessage());
       return List.of();
     }
   }
 
   /**
-   * Delays the next fetch after the log could not be read, so that the broker can repair the log. Skipping unreadable records would make this
-   * state differ from the other replicas'.
+   * Delays the next fetch after the log could not be read, so that the broker can repair the log.
+   * Skipping unreadable records would make this state differ from the other replicas'.
    */
-  private void waitUnreadable(@Nullable Object reason) {
-    if (!unreadable) {
+  private void backOffFromUnreadableLog(@Nullable Object reason) {
+    if (!isLogUnreadable) {
       warn(
-          "cannot read its log at offset %s, and retries every 5 s: %s".formatted(applied, reason));
+          "cannot read its log at offset %s, and retries every 5 s: %s"
+              .formatted(appliedOffset, reason));
     }
-    unreadable = true;
+    isLogUnreadable = true;
     caughtUp = false;
-    fetchAt = sender.nowNanos() + UNREADABLE_RETRY_NANOS;
+    nextFetchNanos = sender.nowNanos() + UNREADABLE_RETRY_NANOS;
   }
 
   /**
-   * Applies one committed record, either to the bookkeeping such as client sessions or to the state itself.
+   * Applies one committed record, either to the bookkeeping such as client sessions or to the state
+   * itself.
    *
    * @param attachment the object that this leader passed when it appended the record, or null
    */
   void apply(Record record, @Nullable Object attachment) {
     // Compaction leaves gaps between fetched records, but a leader applies every record it writes.
     RECORDS_ARE_APPLIED_IN_ORDER.check(
-        leads ? record.offset() == applied : record.offset() >= applied,
+        leading ? record.offset() == appliedOffset : record.offset() >= appliedOffset,
         "applying offset %s, but the next offset is %s",
         record.offset(),
-        applied);
-    applied = record.offset() + 1;
+        appliedOffset);
+    appliedOffset = record.offset() + 1;
     ByteBuffer value = record.value();
-int valueBytes = value == null ? 0 : value.remaining();
-checkpoints.applied(record.requireKey().remaining() + valueBytes);
-    if (!runtime.apply(record, attachment)) {
+    int valueBytes = value == null ? 0 : value.remaining();
+    checkpoints.recordAppliedBytes(record.requireKey().remaining() + valueBytes);
+    if (!runtimeRecords.tryApply(record, attachment)) {
       state.apply(record, attachment);
     }
   }
 
   @Override
   public boolean isComplete() {
-    return loader == null && applied >= completeAt && reloadReason == null;
+    return loader == null && appliedOffset >= completeAtOffset && rebuildReason == null;
   }
 
   /**
    * Marks this state to be rebuilt. Results of its outstanding requests and background work are
    * dropped.
    */
-  void discard(String reason) {
-    reloadReason = reason;
+  void markForRebuild(String reason) {
+    rebuildReason = reason;
   }
 
   /** Returns why the state must be rebuilt from the log, or null while it is valid. */
-  @Nullable String reloadReason() {
-    return reloadReason;
+  @Nullable String rebuildReason() {
+    return rebuildReason;
   }
 
   /**
    * Returns whether a read or other background work has finished since the last call, so that
    * waiting commands should be tried again.
    */
-  boolean takeWakeUp() {
-    boolean was = woken;
-    woken = false;
-    return was;
+  boolean consumeWakeUp() {
+    boolean wasPending = wakeUpPending;
+    wakeUpPending = false;
+    return wasPending;
   }
 
   /** Signals that the leader should try its waiting commands again. */
   void wakeUp() {
-    woken = true;
+    wakeUpPending = true;
   }
 
   @Override
@@ -462,13 +514,13 @@ checkpoints.applied(record.requireKey().remaining() + valueBytes);
   }
 
   @Override
-  public long now() {
+  public long nowNanos() {
     return sender.nowNanos();
   }
 
   @Override
-  public long applied() {
-    return applied;
+  public long appliedOffset() {
+    return appliedOffset;
   }
 
   @Override
@@ -491,18 +543,20 @@ checkpoints.applied(record.requireKey().remaining() + valueBytes);
   }
 
   @Override
-  public <A extends ReplicaResponse> void askLog(ReplicaRequest<A> request, Consumer<A> answer) {
-    sender.askLog(request, whileInUse(answer));
+  public <A extends ReplicaResponse> void sendToLocalReplica(
+      ReplicaRequest<A> request, Consumer<A> onResponse) {
+    sender.sendToLocalReplica(request, unlessDiscarded(onResponse));
   }
 
   @Override
-  public void runQuery(Consumer<@Nullable ByteBuffer> answer, Consumer<Consumer<@Nullable ByteBuffer>> step) {
-    guarded.runQuery(answer, step);
+  public void runQueryStep(
+      Consumer<@Nullable ByteBuffer> respond, Consumer<Consumer<@Nullable ByteBuffer>> step) {
+    guardedState.runQueryStep(respond, step);
   }
 
   /** Reports an unexpected exception from a command or query to the enclosing actor. */
-  void fault(RuntimeException cause) {
-    sender.fault(sender.image().nameOf(partition), cause);
+  void reportFault(RuntimeException cause) {
+    sender.reportFault(sender.image().nameOf(partition), cause);
   }
 
   @Override
@@ -513,11 +567,12 @@ checkpoints.applied(record.requireKey().remaining() + valueBytes);
   }
 
   @Override
-  public void askPeer(int broker, ByteBuffer question, Consumer<ByteBuffer> answer) {
-    sender.askOnce(
+  public void queryPeer(int broker, ByteBuffer query, Consumer<ByteBuffer> onResponse) {
+    sender.sendOnce(
         broker,
-        new QueryPeer(partition, applied, question),
-        whileInUse(response -> LengthPrefixedList.split(response.replies()).forEach(answer)));
+        new QueryPeer(partition, appliedOffset, query),
+        unlessDiscarded(
+            response -> LengthPrefixedList.split(response.replies()).forEach(onResponse)));
   }
 
   @Override
@@ -526,18 +581,19 @@ checkpoints.applied(record.requireKey().remaining() + valueBytes);
   }
 
   @Override
-  public void deliver(PartitionId to, ByteBuffer delivery, Consumer<SessionResponse> answer) {
-    sender.ask(new DeliverMessages(to, delivery), whileInUse(answer));
+  public void deliver(
+      PartitionId destination, ByteBuffer delivery, Consumer<SessionResponse> onResponse) {
+    sender.sendWithRetries(new DeliverMessages(destination, delivery), unlessDiscarded(onResponse));
   }
 
   @Override
-  public int version() {
-    return runtime.committedVersion();
+  public int committedVersion() {
+    return runtimeRecords.committedVersion();
   }
 
   @Override
-  public <T> void offload(Supplier<T> work, Consumer<T> then) {
-    sender.offload(work, whileInUse(then));
+  public <T> void offload(Supplier<T> work, Consumer<T> onResult) {
+    sender.offload(work, unlessDiscarded(onResult));
   }
 
   @Override
@@ -545,37 +601,42 @@ checkpoints.applied(record.requireKey().remaining() + valueBytes);
     sender.launch(work);
   }
 
-  /** Wraps a callback so that it does nothing once the state is marked to be rebuilt. Until then, each result also makes the leader retry its waiting commands. */
-  private <T> Consumer<T> whileInUse(Consumer<T> then) {
+  /**
+   * Wraps a callback so that it does nothing once the state is marked to be rebuilt. Until then,
+   * each result also makes the leader retry its waiting commands.
+   */
+  private <T> Consumer<T> unlessDiscarded(Consumer<T> onResult) {
     return result -> {
-      if (reloadReason == null) {
-        woken = true;
-        then.accept(result);
+      if (rebuildReason == null) {
+        wakeUpPending = true;
+        onResult.accept(result);
       }
     };
   }
 
   @Override
-  public boolean isReload() {
-    return isReload;
+  public boolean isRebuild() {
+    return isRebuild;
   }
 
   @Override
-  public @Nullable String diskFull() {
-    return diskFull.get();
+  public @Nullable String diskFullReason() {
+    return diskFullReason.get();
   }
 
   @Override
-  public MemoryAccount memory(MemoryCategory use) {
-    MemoryAccount account = memory.open(use, topicName());
-accounts.add(account);
-return account;
+  public MemoryAccount openMemoryAccount(MemoryCategory category) {
+    MemoryAccount account = memory.open(category, topicName());
+    accounts.add(account);
+    return account;
   }
 
-  String topicName() { return sender.image().requireTopic(partition.topicId()).name(); }
+  String topicName() {
+    return sender.image().requireTopic(partition.topicId()).name();
+  }
 
-/** Returns all memory that this state has reserved to the node's budget. */
-void freeMemory() {
+  /** Returns all memory that this state has reserved to the node's budget. */
+  void releaseMemory() {
     accounts.forEach(MemoryAccount::close);
   }
 
@@ -593,9 +654,6 @@ void freeMemory() {
   public void warn(String message) {
     sender.warn(
         "State of %s-%s on broker %s: %s",
-        topicName(),
-        partition.partition(),
-        sender.self,
-        message);
+        topicName(), partition.partition(), sender.self, message);
   }
 }

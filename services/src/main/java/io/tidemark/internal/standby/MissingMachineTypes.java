@@ -21,18 +21,18 @@ public final class MissingMachineTypes {
   /**
    * Returns the names of the missing types in alphabetical order.
    *
-   * @param hosted the topics whose states this process has started
-   * @param retired the names of the types that this release has given up on purpose
+   * @param hostedTopics the topics whose states this process has started
+   * @param retiredTypes the names of the types that this release has given up on purpose
    */
-  public static List<String> on(
-      int node, MetadataImage image, Set<String> hosted, Set<String> retired) {
-    return image.partitionsOn(node).stream()
+  public static List<String> find(
+      int brokerId, MetadataImage image, Set<String> hostedTopics, Set<String> retiredTypes) {
+    return image.partitionsOn(brokerId).stream()
         .map(partition -> image.requireTopic(partition.topicId()).name())
         .distinct()
-        .filter(topic -> TopicName.isOfMachines(topic) && !hosted.contains(topic))
-        .filter(topic -> image.hosting(topic).hasRunOn(node))
+        .filter(topic -> TopicName.isStateMachineTopic(topic) && !hostedTopics.contains(topic))
+        .filter(topic -> image.hosting(topic).hasRunOn(brokerId))
         .map(topic -> topic.substring(TopicName.MACHINES.length()))
-        .filter(type -> !retired.contains(type))
+        .filter(type -> !retiredTypes.contains(type))
         .sorted()
         .toList();
   }

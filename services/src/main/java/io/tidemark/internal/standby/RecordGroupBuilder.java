@@ -1,6 +1,5 @@
 package io.tidemark.internal.standby;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Header;
 import io.tidemark.internal.coordinator.CoordinatorLog;
 import io.tidemark.internal.coordinator.CoordinatorRecord;
@@ -13,6 +12,7 @@ import io.tidemark.internal.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the records that state machines or the replicated journal append on their partition's
@@ -21,7 +21,7 @@ import java.util.List;
  * with the reply that is stored for retries, so that they are committed together or not at all.
  */
 final class RecordGroupBuilder implements ReplicatedStateLog {
-  private static final long BUSY_BYTES = 8 << 20;
+  private static final long MAX_UNCOMMITTED_BYTES = 8 << 20;
 
   /** A record, and what the state has attached to it. */
   record Entry(Record record, @Nullable Object attachment) {}
@@ -31,13 +31,14 @@ final class RecordGroupBuilder implements ReplicatedStateLog {
 
   private final int epoch;
   private final CoordinatorLog<Group> log;
-  private final StandbyRuntimeRecords committed;
+  private final StandbyRuntimeRecords runtimeRecords;
   private final CoordinatorRequestSender sender;
   private RecordTimestampClock clock;
-  private List<Entry> open = new ArrayList<>();
-  private int openBytes;
+  private List<Entry> currentGroup = new ArrayList<>();
+  private int currentGroupBytes;
   private long uncommittedBytes;
   private long nextOffset;
+
   /** The partition's metadata when this leader took over, or null until then. */
   private @Nullable PartitionState partition;
 
@@ -47,30 +48,36 @@ final class RecordGroupBuilder implements ReplicatedStateLog {
   RecordGroupBuilder(
       int epoch,
       CoordinatorLog<Group> log,
-      StandbyRuntimeRecords committed,
+      StandbyRuntimeRecords runtimeRecords,
       CoordinatorRequestSender sender) {
     this.epoch = epoch;
     this.log = log;
-    this.committed = committed;
+    this.runtimeRecords = runtimeRecords;
     this.sender = sender;
-    this.clock = new RecordTimestampClock(committed.lastTimestamp(), sender.nowNanos());
+    this.clock = new RecordTimestampClock(runtimeRecords.lastTimestamp(), sender.nowNanos());
   }
 
-  /** Creates the group with the empty record that a new leader appends first. Once that record is committed, so are the records of all earlier leaders. */
-  Group marker() {
+  /**
+   * Creates the group with the empty record that a new leader appends first. Once that record is
+   * committed, so are the records of all earlier leaders.
+   */
+  Group newMarkerGroup() {
     Record marker =
         new Record(
-            -1, timestamp(), StandbyRuntimeRecords.MARKER_KEY, LengthPrefixedList.NONE, List.of());
-    return new Group(epoch, List.of(new Entry(marker, /* attachment= */ null)), /* estimatedBytes= */ 0);
+            -1, timestamp(), StandbyRuntimeRecords.MARKER_KEY, LengthPrefixedList.EMPTY, List.of());
+    return new Group(
+        epoch, List.of(new Entry(marker, /* attachment= */ null)), /* estimatedBytes= */ 0);
   }
 
-  /** Starts assigning offsets at the given one, once the new leader has applied all earlier records. */
+  /**
+   * Starts assigning offsets at the given one, once the new leader has applied all earlier records.
+   */
   void startAt(long offset, PartitionState state) {
     partition = state;
     nextOffset = offset;
     // Restart the clock from the log's last timestamp, which is known only now that the records of
     // all earlier leaders are applied.
-    clock = new RecordTimestampClock(committed.lastTimestamp(), sender.nowNanos());
+    clock = new RecordTimestampClock(runtimeRecords.lastTimestamp(), sender.nowNanos());
   }
 
   @Override
@@ -81,21 +88,35 @@ final class RecordGroupBuilder implements ReplicatedStateLog {
   @Override
   public long nextRevision() {
     if (revisions == null) {
-      if (partition == null) { throw new IllegalStateException("a leader assigns revisions only after it has taken over"); }
-revisions = committed.revisionMapping().next(partition, nextOffset, sender.agreedTime().earliestMs());
-      append(StandbyRuntimeRecords.REVISIONS_KEY, revisions.bytes(), List.of(), /* attachment= */ null);
+      if (partition == null) {
+        throw new IllegalStateException("a leader assigns revisions only after it has taken over");
+      }
+      revisions =
+          runtimeRecords
+              .revisionMapping()
+              .forNewLeader(partition, nextOffset, sender.agreedTime().earliestMs());
+      append(
+          StandbyRuntimeRecords.REVISIONS_KEY,
+          revisions.encode(),
+          List.of(),
+          /* attachment= */ null);
     }
     return revisions.base() + nextOffset;
   }
 
   @Override
-  public long append(ByteBuffer key, @Nullable ByteBuffer value, List<Header> headers, @Nullable Object attachment) {
+  public long append(
+      ByteBuffer key,
+      @Nullable ByteBuffer value,
+      List<Header> headers,
+      @Nullable Object attachment) {
     if (!key.hasRemaining()) {
       throw new IllegalArgumentException("no replica can apply a record with an empty key");
     }
-    open.add(new Entry(new Record(nextOffset, timestamp(), key, value, headers), attachment));
-    openBytes +=
-        RecordBatchBuilder.bytesOfOne(key, value, headers)
+    currentGroup.add(
+        new Entry(new Record(nextOffset, timestamp(), key, value, headers), attachment));
+    currentGroupBytes +=
+        RecordBatchBuilder.maxBytesForRecord(key, value, headers)
             - RecordBatch.HEADER_BYTES
             + Integer.BYTES;
     return nextOffset++;
@@ -103,36 +124,36 @@ revisions = committed.revisionMapping().next(partition, nextOffset, sender.agree
 
   @Override
   public void replaceAttachment(long offset, @Nullable Object attachment) {
-    long index = offset - (nextOffset - open.size());
+    long index = offset - (nextOffset - currentGroup.size());
     if (index >= 0) {
-      open.set((int) index, new Entry(open.get((int) index).record(), attachment));
+      currentGroup.set((int) index, new Entry(currentGroup.get((int) index).record(), attachment));
     }
   }
 
   @Override
-  public int openBytes() {
-    return openBytes;
+  public int currentGroupBytes() {
+    return currentGroupBytes;
   }
 
   @Override
   public void endGroup() {
-    if (!open.isEmpty()) {
-      Group group = new Group(epoch, open, openBytes);
-      uncommittedBytes += openBytes;
-      open = new ArrayList<>();
-      openBytes = 0;
+    if (!currentGroup.isEmpty()) {
+      Group group = new Group(epoch, currentGroup, currentGroupBytes);
+      uncommittedBytes += currentGroupBytes;
+      currentGroup = new ArrayList<>();
+      currentGroupBytes = 0;
       log.append(() -> group);
     }
   }
 
   /** Subtracts a group that has been committed from the count of uncommitted bytes. */
-  void committed(Group group) {
+  void markCommitted(Group group) {
     uncommittedBytes -= group.estimatedBytes();
   }
 
   @Override
-  public boolean isBusy() {
-    return uncommittedBytes >= BUSY_BYTES;
+  public boolean isBacklogged() {
+    return uncommittedBytes >= MAX_UNCOMMITTED_BYTES;
   }
 
   @Override
@@ -141,17 +162,17 @@ revisions = committed.revisionMapping().next(partition, nextOffset, sender.agree
   }
 
   @Override
-  public TimeSlice newTurn(Runnable resumed) {
-    return new TimeSlice(sender, resumed);
+  public TimeSlice newTimeSlice(Runnable onResume) {
+    return new TimeSlice(sender, onResume);
   }
 
   @Override
   public long timestamp() {
-    return clock.next(sender.agreedTime(), sender.nowNanos());
+    return clock.nextTimestamp(sender.agreedTime(), sender.nowNanos());
   }
 
   @Override
-  public int version() {
-    return committed.committedVersion();
+  public int committedVersion() {
+    return runtimeRecords.committedVersion();
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.internal.standby;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
 import io.tidemark.internal.clock.AgreedTime;
 
 /**
@@ -14,30 +15,32 @@ import io.tidemark.internal.clock.AgreedTime;
  */
 final class RecordTimestampClock {
   /** How far the last timestamp may be ahead of the agreed time before timestamps jump back. */
-  private static final long MAX_WAIT_MS = 10_000;
+  private static final long MAX_AHEAD_MS = 10_000;
 
-  private long lastMs;
+  private long lastTimestampMs;
 
   /** When the last timestamp was produced, on the monotonic clock. */
-  private long lastAtMs;
+  private long lastMonotonicMs;
 
-  RecordTimestampClock(long logMs, long now) {
-    lastMs = logMs;
-    lastAtMs = NANOSECONDS.toMillis(now);
+  RecordTimestampClock(long lastLogTimestampMs, long nowNanos) {
+    lastTimestampMs = lastLogTimestampMs;
+    lastMonotonicMs = NANOSECONDS.toMillis(nowNanos);
   }
 
   /** Returns the timestamp for the next record, in milliseconds since the epoch. */
-  long next(AgreedTime agreed, long now) {
-    long nowMs = NANOSECONDS.toMillis(now);
-    if (lastMs > agreed.latestMs() + MAX_WAIT_MS) {
-      lastMs = agreed.earliestMs();
+  long nextTimestamp(AgreedTime agreedTime, long nowNanos) {
+    long nowMs = NANOSECONDS.toMillis(nowNanos);
+    if (lastTimestampMs > agreedTime.latestMs() + MAX_AHEAD_MS) {
+      lastTimestampMs = agreedTime.earliestMs();
     } else {
       // If the nodes' clocks disagree, the agreed time is a range. Advance within it by the elapsed
       // monotonic time.
-      long runOn = Math.min(lastMs + nowMs - lastAtMs, agreed.latestMs());
-      lastMs = Math.max(lastMs, Math.max(runOn, agreed.earliestMs()));
+      long extrapolatedMs =
+          Math.min(lastTimestampMs + nowMs - lastMonotonicMs, agreedTime.latestMs());
+      lastTimestampMs =
+          Math.max(lastTimestampMs, Math.max(extrapolatedMs, agreedTime.earliestMs()));
     }
-    lastAtMs = nowMs;
-    return lastMs;
+    lastMonotonicMs = nowMs;
+    return lastTimestampMs;
   }
 }

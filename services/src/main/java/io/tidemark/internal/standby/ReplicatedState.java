@@ -1,6 +1,5 @@
 package io.tidemark.internal.standby;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.internal.record.Record;
@@ -8,6 +7,7 @@ import io.tidemark.internal.stream.CheckpointReader;
 import io.tidemark.internal.stream.CheckpointWriter;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * State that every replica of a partition derives from the partition's log, so that a follower can
@@ -38,31 +38,45 @@ public interface ReplicatedState {
    * Announces the leader epoch of the records from this offset on. The same epoch may be announced
    * repeatedly.
    */
-  default void epochAt(int leaderEpoch, long offset) {}
+  default void recordLeaderEpoch(int leaderEpoch, long offset) {}
 
-  /** Finishes a series of {@link #apply} calls. Respond to waiting queries here, because during {@code apply} only some of a command's records may have been applied. */
+  /**
+   * Finishes a series of {@link #apply} calls. Respond to waiting queries here, because during
+   * {@code apply} only some of a command's records may have been applied.
+   */
   default void afterApply() {}
 
-  /** Tells the state that its replica has become the leader. All earlier records are applied, and no command has run yet. The state may append to the given log until it steps down. */
-  void lead(ReplicatedStateLog log);
+  /**
+   * Tells the state that its replica has become the leader. All earlier records are applied, and no
+   * command has run yet. The state may append to the given log until it steps down.
+   */
+  void becomeLeader(ReplicatedStateLog log);
 
-  /** Ends the leadership, and discards all changes that were appended but not applied. If they are committed after all, they arrive through {@link #apply}. */
+  /**
+   * Ends the leadership, and discards all changes that were appended but not applied. If they are
+   * committed after all, they arrive through {@link #apply}.
+   */
   void stepDown();
 
   /**
-   * Runs a command on the leader, once and in the order in which its client sent it. The runtime stores the reply in
-   * the batch of the command's records, and sends it when they are committed (M6).
+   * Runs a command on the leader, once and in the order in which its client sent it. The runtime
+   * stores the reply in the batch of the command's records, and sends it when they are committed
+   * (M6).
    *
    * @param command bytes from a client, which may be invalid
-   * @return the reply, which must not be empty and, together with the command's records, must not exceed {@link ReplicatedStateContext#maxBytes}. The result is null if there is no reply yet and nothing was done, because the command must wait for {@link ReplicatedStateContext#askLog}, {@link ReplicatedStateContext#offload} or another leader. The runtime then calls again, and the client's later commands wait
+   * @return the reply, which must not be empty and, together with the command's records, must not
+   *     exceed {@link ReplicatedStateContext#maxBytes}. The result is null if there is no reply yet
+   *     and nothing was done, because the command must wait for {@link
+   *     ReplicatedStateContext#sendToLocalReplica}, {@link ReplicatedStateContext#offload} or
+   *     another leader. The runtime then calls again, and the client's later commands wait
    */
-  @Nullable ByteBuffer command(ByteBuffer command);
+  @Nullable ByteBuffer handleCommand(ByteBuffer command);
 
   /**
    * Encodes the error reply for a command or query that the runtime rejects. That request has had
    * no effect.
    */
-  ByteBuffer refusal(ErrorCode error, String reason);
+  ByteBuffer encodeRejection(ErrorCode error, String reason);
 
   /**
    * Announces a command that is queued behind a waiting command, so that the data for both can be
@@ -74,43 +88,51 @@ public interface ReplicatedState {
    * Reads the committed state, on any replica.
    *
    * @param query bytes from a client, which may be invalid
-   * @param answer must be called once, now or later, with a result of at most {@link ReplicatedStateContext#maxBytes}, or with null to make the client retry at the leader
+   * @param respond must be called once, now or later, with a result of at most {@link
+   *     ReplicatedStateContext#maxBytes}, or with null to make the client retry at the leader
    */
-  void query(ByteBuffer query, Consumer<@Nullable ByteBuffer> answer);
+  void handleQuery(ByteBuffer query, Consumer<@Nullable ByteBuffer> respond);
 
   /**
-   * Registers a callback for the time when a record at or above an offset may have changed the result of a query.
+   * Registers a callback for the time when a record at or above an offset may have changed the
+   * result of a query.
    *
-   * @param changed the callback to run when such a record is applied, or at once if it already is
+   * @param onChange the callback to run when such a record is applied, or at once if it already is
    * @return an action that cancels the watch, which the runtime calls when the watch ends for any
    *     reason
    */
-  default Runnable watch(ByteBuffer query, long offset, Runnable changed) {
-    changed.run();
+  default Runnable watch(ByteBuffer query, long offset, Runnable onChange) {
+    onChange.run();
     return () -> {};
   }
 
-  /** Handles a query that the state on another replica has sent with {@link ReplicatedStateContext#askPeer}. The callback works like that of {@link #query}. */
-  default void askedByPeer(ByteBuffer question, Consumer<@Nullable ByteBuffer> answer) {
-    answer.accept(null);
+  /**
+   * Handles a query that the state on another replica has sent with {@link
+   * ReplicatedStateContext#queryPeer}. The callback works like that of {@link #handleQuery}.
+   */
+  default void handlePeerQuery(ByteBuffer query, Consumer<@Nullable ByteBuffer> respond) {
+    respond.accept(null);
   }
 
   /**
-   * Handles, on the leader, encoded messages for this partition's state machines, which were sent with {@link
-   * ReplicatedStateContext#deliver}.
+   * Handles, on the leader, encoded messages for this partition's state machines, which were sent
+   * with {@link ReplicatedStateContext#deliver}.
    *
-   * @param answer must be called once, now or later, but not after {@link #stepDown}. The runtime sends
-   *     the response when all records that were appended before it are committed (E4)
+   * @param respond must be called once, now or later, but not after {@link #stepDown}. The runtime
+   *     sends the response when all records that were appended before it are committed (E4)
    */
-  default void delivered(ByteBuffer delivery, Consumer<SessionResponse> answer) {
-    answer.accept(SessionResponse.failed(ErrorCode.INVALID_REQUEST, "it takes no messages"));
+  default void handleDelivery(ByteBuffer delivery, Consumer<SessionResponse> respond) {
+    respond.accept(SessionResponse.failed(ErrorCode.INVALID_REQUEST, "it takes no messages"));
   }
 
-  /** Does periodic work, such as firing timers. The runtime calls it at least once a second, and on a leader every 50 ms while commands are in progress or {@link #isDueSoon} is true. */
-  default void timePassed() {}
+  /**
+   * Does periodic work, such as firing timers. The runtime calls it at least once a second, and on
+   * a leader every 50 ms while commands are in progress or {@link #hasWorkDueSoon} is true.
+   */
+  default void handleTimePassed() {}
 
-  /** Returns whether {@link #timePassed} may have work within the next two seconds. */
-  default boolean isDueSoon() {
+  /** Returns whether {@link #handleTimePassed} may have work within the next two seconds. */
+  default boolean hasWorkDueSoon() {
     return false;
   }
 
@@ -130,21 +152,27 @@ public interface ReplicatedState {
     return true;
   }
 
-  /** Returns the version of the application's code on this replica, which is at least 1. {@link ReplicatedStateLog#version} returns the version that all replicas have reached. */
-  default int version() {
+  /**
+   * Returns the version of the application's code on this replica, which is at least 1. {@link
+   * ReplicatedStateLog#committedVersion} returns the version that all replicas have reached.
+   */
+  default int codeVersion() {
     return 1;
   }
 
-  /** Returns the offset from which log compaction must keep all records. It must not exceed {@code applied}. */
-  default long compactionLimit(long applied) {
-    return applied;
+  /**
+   * Returns the offset from which log compaction must keep all records. It must not exceed {@code
+   * appliedOffset}.
+   */
+  default long compactionLimit(long appliedOffset) {
+    return appliedOffset;
   }
 
   /**
-   * Returns the total size so far of the compactable records that are exempt from the minimum compaction
-   * lag ({@code KeepFromHeader.NO_LAG}). Its growth triggers compaction.
+   * Returns the total size so far of the compactable records that are exempt from the minimum
+   * compaction lag ({@code KeepFromHeader.NO_LAG}). Its growth triggers compaction.
    */
-  default long noLagBytes() {
+  default long lagExemptBytes() {
     return 0;
   }
 
@@ -165,12 +193,18 @@ public interface ReplicatedState {
     return 0;
   }
 
-  /** Returns a text that identifies the code that interprets the records. A checkpoint that was saved with another text is ignored, and the log is replayed instead. */
+  /**
+   * Returns a text that identifies the code that interprets the records. A checkpoint that was
+   * saved with another text is ignored, and the log is replayed instead.
+   */
   default String checkpointSchema() {
     return "";
   }
 
-  /** Returns an immutable value for monitoring, which becomes part of the replica's status, or null if there is nothing to report. */
+  /**
+   * Returns an immutable value for monitoring, which becomes part of the replica's status, or null
+   * if there is nothing to report.
+   */
   default @Nullable Object status() {
     return null;
   }

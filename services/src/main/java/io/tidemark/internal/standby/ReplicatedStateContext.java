@@ -1,6 +1,5 @@
 package io.tidemark.internal.standby;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -13,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Gives a {@code ReplicatedState}, the in-memory state and logic of one replica of a partition that
@@ -27,38 +27,47 @@ import java.util.function.Supplier;
 public interface ReplicatedStateContext {
   PartitionId partition();
 
-  /** Returns the nodes that have started this state machine type, and the retention times they declared. */
+  /**
+   * Returns the nodes that have started this state machine type, and the retention times they
+   * declared.
+   */
   StateMachineHosts hosting();
 
   /** Returns the monotonic time in nanoseconds. */
-  long now();
+  long nowNanos();
 
   /** Returns the offset below which all records are applied. */
-  long applied();
+  long appliedOffset();
 
-  /** Returns whether the state has applied the whole compacted part of the log, and has recently reached the local high watermark. */
+  /**
+   * Returns whether the state has applied the whole compacted part of the log, and has recently
+   * reached the local high watermark.
+   */
   boolean isCaughtUp();
 
   /**
-   * Returns the size limit for a query's result, and for a command's records and reply together. Count a record
-   * with {@code RecordBatchBuilder.bytesOfOne}.
+   * Returns the size limit for a query's result, and for a command's records and reply together.
+   * Count a record with {@code RecordBatchBuilder.bytesOfOne}.
    */
   int maxBytes();
 
   /**
    * Sends a request to the local replica, for example to read older records.
    *
-   * @param answer receives exactly one response on the state's thread, unless the state has been discarded
+   * @param onResponse receives exactly one response on the state's thread, unless the state has
+   *     been discarded
    */
-  <A extends ReplicaResponse> void askLog(ReplicaRequest<A> request, Consumer<A> answer);
+  <A extends ReplicaResponse> void sendToLocalReplica(
+      ReplicaRequest<A> request, Consumer<A> onResponse);
 
   /**
-   * Continues a query, for example in the callback of {@link #askLog}, so that an exception fails
-   * only that query.
+   * Continues a query, for example in the callback of {@link #sendToLocalReplica}, so that an
+   * exception fails only that query.
    *
    * @param step the code to run, which receives the callback for the query's result
    */
-  void runQuery(Consumer<@Nullable ByteBuffer> answer, Consumer<Consumer<@Nullable ByteBuffer>> step);
+  void runQueryStep(
+      Consumer<@Nullable ByteBuffer> respond, Consumer<Consumer<@Nullable ByteBuffer>> step);
 
   /** Returns the IDs of the brokers with the partition's other replicas. */
   List<Integer> peers();
@@ -67,34 +76,36 @@ public interface ReplicatedStateContext {
    * Sends a query to the state on another replica, which responds once it has applied the log as
    * far as this replica.
    *
-   * @param answer runs on the state's thread. It may never run, because a lost query is not
+   * @param onResponse runs on the state's thread. It may never run, because a lost query is not
    *     retried
    */
-  void askPeer(int broker, ByteBuffer question, Consumer<ByteBuffer> answer);
+  void queryPeer(int broker, ByteBuffer query, Consumer<ByteBuffer> onResponse);
 
   /**
-   * Returns the cluster metadata. It is kept current only for this partition and, on a state machine
-   * leader, for the leaders of all state machine partitions.
+   * Returns the cluster metadata. It is kept current only for this partition and, on a state
+   * machine leader, for the leaders of all state machine partitions.
    */
   MetadataImage image();
 
   /**
-   * Sends encoded messages between state machines to {@link ReplicatedState#delivered} on a partition's leader. The request is retried, so it may arrive more than once.
+   * Sends encoded messages between state machines to {@link ReplicatedState#handleDelivery} on a
+   * partition's leader. The request is retried, so it may arrive more than once.
    *
-   * @param answer receives exactly one response on the state's thread, unless the state has been discarded
+   * @param onResponse receives exactly one response on the state's thread, unless the state has
+   *     been discarded
    */
-  void deliver(PartitionId to, ByteBuffer delivery, Consumer<SessionResponse> answer);
+  void deliver(PartitionId destination, ByteBuffer delivery, Consumer<SessionResponse> onResponse);
 
   /** Returns the highest version of the state's code that all replicas have reached (M17). */
-  int version();
+  int committedVersion();
 
   /**
    * Runs work on another thread, where it may block.
    *
    * @param work must not throw, or touch the mutable state
-   * @param then gets the result on the state's thread, unless the state has been discarded
+   * @param onResult gets the result on the state's thread, unless the state has been discarded
    */
-  <T> void offload(Supplier<T> work, Consumer<T> then);
+  <T> void offload(Supplier<T> work, Consumer<T> onResult);
 
   /**
    * Starts asynchronous work that may finish on another thread, or never.
@@ -109,19 +120,19 @@ public interface ReplicatedStateContext {
    * Returns whether this state is being rebuilt because its predecessor no longer matched the log
    * (J7, M11).
    */
-  boolean isReload();
+  boolean isRebuild();
 
   /**
    * Returns why this node's disk counts as full, or null if it has space. The runtime keeps writing
    * regardless, so the state must itself reject commands that do not free space.
    */
-  @Nullable String diskFull();
+  @Nullable String diskFullReason();
 
   /**
    * Opens an account for this topic in the node's memory budget. The runtime closes it when it
    * discards the state.
    */
-  MemoryAccount memory(MemoryCategory use);
+  MemoryAccount openMemoryAccount(MemoryCategory category);
 
   /**
    * Returns whether timers, external calls and jobs are paused because of a restore from a backup.

@@ -1,9 +1,9 @@
 package io.tidemark.internal.standby;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Header;
 import java.nio.ByteBuffer;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lets a {@code ReplicatedState}, the in-memory state and logic of a state machine or journal
@@ -15,8 +15,8 @@ import java.util.List;
  */
 public interface ReplicatedStateLog {
   /**
-   * Returns the offset that the next record will get. The leader steps down if the log assigns another
-   * offset (J5).
+   * Returns the offset that the next record will get. The leader steps down if the log assigns
+   * another offset (J5).
    */
   long nextOffset();
 
@@ -31,16 +31,22 @@ public interface ReplicatedStateLog {
    * Appends a record. It replaces all older ones of its key, unless it has a {@code KeepFromHeader}
    * header. Do not change the buffers afterwards.
    *
-   * @param key the record's key, which must not be empty. Keys that begin with two zero bytes are reserved for bookkeeping records
+   * @param key the record's key, which must not be empty. Keys that begin with two zero bytes are
+   *     reserved for bookkeeping records
    * @param value the record's value, or null for a tombstone
-   * @param attachment an optional object that is passed to {@code ReplicatedState.apply} with the committed record, so that the leader need not decode the record
+   * @param attachment an optional object that is passed to {@code ReplicatedState.apply} with the
+   *     committed record, so that the leader need not decode the record
    * @return the record's offset
    */
-  long append(ByteBuffer key, @Nullable ByteBuffer value, List<Header> headers, @Nullable Object attachment);
+  long append(
+      ByteBuffer key,
+      @Nullable ByteBuffer value,
+      List<Header> headers,
+      @Nullable Object attachment);
 
   /**
-   * Replaces the object that was passed to {@link #append} along with a record of the current group. It has no effect if the record's
-   * group has ended.
+   * Replaces the object that was passed to {@link #append} along with a record of the current
+   * group. It has no effect if the record's group has ended.
    */
   void replaceAttachment(long offset, @Nullable Object attachment);
 
@@ -51,10 +57,10 @@ public interface ReplicatedStateLog {
   void endGroup();
 
   /** Returns the estimated size in bytes of the current group. */
-  int openBytes();
+  int currentGroupBytes();
 
   /** Returns whether so much is uncommitted that work in the background should wait. */
-  boolean isBusy();
+  boolean isBacklogged();
 
   /** Returns the size of the ended groups that are not committed yet. */
   long uncommittedBytes();
@@ -62,16 +68,19 @@ public interface ReplicatedStateLog {
   /**
    * Creates a time slice that keeps a kind of background work from monopolizing the state's thread.
    *
-   * @param resumed runs when the work may continue after a pause
+   * @param onResume runs when the work may continue after a pause
    */
-  TimeSlice newTurn(Runnable resumed);
+  TimeSlice newTimeSlice(Runnable onResume);
 
-  /** Returns the timestamp for the next record, in milliseconds since the epoch. It follows the wall-clock time on which the nodes agree (M18). */
+  /**
+   * Returns the timestamp for the next record, in milliseconds since the epoch. It follows the
+   * wall-clock time on which the nodes agree (M18).
+   */
   long timestamp();
 
   /**
-   * Returns the highest version of the state's code that all replicas have reached. It does not decrease
-   * after a rollback of that code (M17).
+   * Returns the highest version of the state's code that all replicas have reached. It does not
+   * decrease after a rollback of that code (M17).
    */
-  int version();
+  int committedVersion();
 }

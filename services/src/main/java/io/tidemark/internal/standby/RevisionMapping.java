@@ -1,7 +1,8 @@
 package io.tidemark.internal.standby;
 
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.DAYS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.nio.ByteBuffer;
 
@@ -24,27 +25,28 @@ record RevisionMapping(int leaderEpoch, long base) {
   static final int BYTES = Integer.BYTES + Long.BYTES;
 
   /** The margin that is added after a known loss of records. */
-  private static final long MARGIN = DAYS.toMicros(30);
+  private static final long MARGIN_MICROS = DAYS.toMicros(30);
 
   /** Returns the mapping for the partition's new leader, whose next record gets this offset. */
-  RevisionMapping next(PartitionState partition, long offset, long timeMs) {
+  RevisionMapping forNewLeader(PartitionState partition, long offset, long timeMs) {
     // A leap of the leader epoch shows that the partition was restored or recovered by force.
-boolean hasLost =
+    boolean hasLostRecords =
         partition.uncleanEpoch() > leaderEpoch
             || partition.leaderEpoch() - leaderEpoch >= PartitionState.EPOCH_LEAP;
-    long margin = hasLost ? MARGIN : 0;
-    long byClock = MILLISECONDS.toMicros(timeMs) + margin - offset;
+    long margin = hasLostRecords ? MARGIN_MICROS : 0;
+    long baseFromClock = MILLISECONDS.toMicros(timeMs) + margin - offset;
     // Prefer the clock-based value, so that margins do not accumulate while the clocks are right. A
     // later restore of an older backup, which knows none of those margins, then still gets higher
     // revisions.
-    return new RevisionMapping(partition.leaderEpoch(), byClock > base ? byClock : base + margin);
+    return new RevisionMapping(
+        partition.leaderEpoch(), baseFromClock > base ? baseFromClock : base + margin);
   }
 
-  ByteBuffer bytes() {
+  ByteBuffer encode() {
     return ByteBuffer.allocate(BYTES).putInt(leaderEpoch).putLong(base).flip();
   }
 
-  static RevisionMapping get(ByteBuffer in) {
+  static RevisionMapping decode(ByteBuffer in) {
     return new RevisionMapping(in.getInt(), in.getLong());
   }
 }

@@ -1,9 +1,9 @@
 package io.tidemark.internal.standby;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.clock.AgreedTime;
 import io.tidemark.internal.coordinator.CoordinatorCore;
@@ -32,6 +32,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the in-memory {@link ReplicatedState} of a state machine or journal partition up to date on
@@ -50,17 +51,18 @@ import java.util.function.Supplier;
  * </ul>
  *
  * <p>This class decides which of these parts run, and performs no I/O. The enclosing actor passes
- * in one input at a time: new metadata, a request, a response, a periodic tick or a deadline. Handling an input ends with {@link #advance}, which does the work that has become possible and returns the
- * effects, such as requests to send, for the actor to execute.
+ * in one input at a time: new metadata, a request, a response, a periodic tick or a deadline.
+ * Handling an input ends with {@link #advance}, which does the work that has become possible and
+ * returns the effects, such as requests to send, for the actor to execute.
  *
  * <p>Invariant: only committed records are applied, so truncating a divergent log after a failover
  * never undoes any of the state. An unclean election can lose even committed records, so the state
  * is then rebuilt. The exact rules are M1 to M11 in docs/internals/protocol.md.
  */
 public final class Standby implements CoordinatorCore {
-  private static final int FAST_TICK_MS = 10;
-  private static final int LEADER_TICK_MS = 50;
-  private static final int FOLLOWER_TICK_MS = 250;
+  private static final int MIN_TICK_MS = 10;
+  private static final int BUSY_LEADER_TICK_MS = 50;
+  private static final int DEFAULT_TICK_MS = 250;
   private static final int IDLE_TICK_MS = 1_000;
 
   /** A standby counts as idle after this time without a request or a new record. */
@@ -69,42 +71,42 @@ public final class Standby implements CoordinatorCore {
   /** How long the local replica is given to act on a change of the partition's metadata. */
   private static final long REPLICA_TRANSITION_NANOS = SECONDS.toNanos(1);
 
-  private static final long REPEAT_LIMIT_NANOS = SECONDS.toNanos(10);
+  private static final long COMPACTION_LIMIT_RESEND_NANOS = SECONDS.toNanos(10);
   private static final long REPORT_INTERVAL_NANOS = SECONDS.toNanos(1);
 
   /**
    * Says which state a standby maintains, and which of the node's resources it uses.
    *
-   * @param self the ID of the broker on which the standby runs
-   * @param state creates an empty state, at the start and whenever the state must be rebuilt
-   * @param status receives the standby's status at each tick
+   * @param brokerId the ID of the broker on which the standby runs
+   * @param stateFactory creates an empty state, at the start and whenever the state must be rebuilt
+   * @param statusListener receives the standby's status at each tick
    * @param sessionTimeoutNanos how long a silent client keeps its session, which holds the replies
    *     for its retries
-   * @param diskFull returns why the node's disk counts as full, or null if it has space
+   * @param diskFullReason returns why the node's disk counts as full, or null if it has space
    * @param checkpoints where and how often the state is saved, so that a restart need not replay
    *     the whole log
    */
   public record Setup(
-      int self,
+      int brokerId,
       PartitionId partition,
-      Function<ReplicatedStateContext, ReplicatedState> state,
-      Consumer<StandbyStatus> status,
+      Function<ReplicatedStateContext, ReplicatedState> stateFactory,
+      Consumer<StandbyStatus> statusListener,
       long sessionTimeoutNanos,
-      Supplier<@Nullable String> diskFull,
+      Supplier<@Nullable String> diskFullReason,
       MemoryBudget memory,
       CheckpointScheduler.Setup checkpoints) {
     /** Creates a setup without disk limits, memory limits or checkpoints. */
     public Setup(
-        int self,
+        int brokerId,
         PartitionId partition,
-        Function<ReplicatedStateContext, ReplicatedState> state,
-        Consumer<StandbyStatus> status,
+        Function<ReplicatedStateContext, ReplicatedState> stateFactory,
+        Consumer<StandbyStatus> statusListener,
         long sessionTimeoutNanos) {
       this(
-          self,
+          brokerId,
           partition,
-          state,
-          status,
+          stateFactory,
+          statusListener,
           sessionTimeoutNanos,
           /* diskFullReason= */ () -> null,
           MemoryBudget.unlimited(),
@@ -129,7 +131,7 @@ public final class Standby implements CoordinatorCore {
   private final CoordinatorRequestSender sender;
 
   private final CheckpointScheduler checkpoints;
-  private final LongSupplier work;
+  private final LongSupplier handlerClock;
   private RoundPacerSettings pacing = RoundPacerSettings.DEFAULT;
 
   /** The current instance of the state, or null until metadata with the partition has arrived. */
@@ -142,18 +144,18 @@ public final class Standby implements CoordinatorCore {
    * Whether the local log may have records that an unclean election has lost. They can lie below
    * the local high watermark, so nothing is fetched until the replica has rejoined the ISR.
    */
-  private boolean mayDiverge;
+  private boolean logMayHaveDiverged;
 
   /** The last compaction limit that was sent to the local replica, or −1 before the first one. */
-  private long compactionLimit = -1;
+  private long sentCompactionLimit = -1;
 
-  private long limitAgainAt;
-  private long nextSecond;
-  private long epochAt;
-  private long busyUntil;
+  private long resendCompactionLimitAtNanos;
+  private long nextReportNanos;
+  private long leaderEpochStartNanos;
+  private long busyUntilNanos;
 
-  /** The reading of {@link #work} when the current input began. */
-  private long workAtInput;
+  /** The reading of {@link #handlerClock} when the current input began. */
+  private long inputStartNanos;
 
   /** Creates a standby that does not measure how long the state's handlers run. */
   public Standby(Setup setup, long firstRequestId) {
@@ -165,19 +167,22 @@ public final class Standby implements CoordinatorCore {
    *
    * @param firstRequestId an ID above all that the enclosing actor has used before, so that a late
    *     response to an earlier standby cannot match a new request
-   * @param work a clock in nanoseconds that measures how long the state's handlers run, so that
-   *     slow handlers can be made to yield to other messages
+   * @param handlerClock a clock in nanoseconds that measures how long the state's handlers run, so
+   *     that slow handlers can be made to yield to other messages
    */
-  public Standby(Setup setup, long firstRequestId, LongSupplier work) {
+  public Standby(Setup setup, long firstRequestId, LongSupplier handlerClock) {
     this.setup = setup;
-    this.work = work;
-    this.sender = new CoordinatorRequestSender(setup.self(), List.of(), firstRequestId);
+    this.handlerClock = handlerClock;
+    this.sender = new CoordinatorRequestSender(setup.brokerId(), List.of(), firstRequestId);
     this.checkpoints = new CheckpointScheduler(setup.checkpoints(), sender);
-    sender.measureInputsWith(() -> work.getAsLong() - workAtInput);
+    sender.measureInputsWith(() -> handlerClock.getAsLong() - inputStartNanos);
   }
 
-  /** Overrides, for a simulation, the limits on how many appends and how many requests for the leader's latest offset may be in flight. Call this before the first input. */
-  public Standby pacedBy(RoundPacerSettings limits) {
+  /**
+   * Overrides, for a simulation, the limits on how many appends and how many requests for the
+   * leader's latest offset may be in flight. Call this before the first input.
+   */
+  public Standby withPacing(RoundPacerSettings limits) {
     pacing = limits;
     return this;
   }
@@ -186,9 +191,9 @@ public final class Standby implements CoordinatorCore {
 
   /** Sets the monotonic time and the cluster's wall-clock time for the next input. */
   @Override
-  public Standby at(long now, AgreedTime time) {
-    workAtInput = work.getAsLong();
-    sender.beginInput(now, time);
+  public Standby atTime(long nowNanos, AgreedTime agreedTime) {
+    inputStartNanos = handlerClock.getAsLong();
+    sender.beginInput(nowNanos, agreedTime);
     return this;
   }
 
@@ -198,39 +203,39 @@ public final class Standby implements CoordinatorCore {
    * case the caller must stop this standby.
    */
   @Override
-  public List<CoordinatorRuntimeEffect> imageChanged(MetadataImage image) {
+  public List<CoordinatorRuntimeEffect> handleMetadataChange(MetadataImage image) {
     PartitionState previous = sender.image().partition(setup.partition());
-    PartitionState newer = image.partition(setup.partition());
-    if (newer == null || image.nextOffset() < sender.image().nextOffset()) {
+    PartitionState latest = image.partition(setup.partition());
+    if (latest == null || image.nextOffset() < sender.image().nextOffset()) {
       return List.of();
     }
     sender.updateImage(image);
     if (current == null) {
-      current = load(/* isRebuild= */ false);
+      current = createState(/* isRebuild= */ false);
     }
 
-    if (previous == null || newer.leaderEpoch() != previous.leaderEpoch()) {
+    if (previous == null || latest.leaderEpoch() != previous.leaderEpoch()) {
       // Even if this broker leads the new epoch too, it must take over again, because another
       // leader may have appended records in between.
-      epochAt = sender.nowNanos();
+      leaderEpochStartNanos = sender.nowNanos();
       stopLeading();
     }
 
     int previousUncleanEpoch = previous == null ? 0 : previous.uncleanEpoch();
-    if (newer.isr().contains(setup.self())) {
-      mayDiverge = false;
-    } else if (newer.uncleanEpoch() > previousUncleanEpoch) {
-      mayDiverge = true;
+    if (latest.isr().contains(setup.brokerId())) {
+      logMayHaveDiverged = false;
+    } else if (latest.uncleanEpoch() > previousUncleanEpoch) {
+      logMayHaveDiverged = true;
     }
 
-    if (!newer.equals(previous)) {
+    if (!latest.equals(previous)) {
       // The local replica may have restarted, and forgotten how far it may compact its log.
-      limitAgainAt = sender.nowNanos() + REPLICA_TRANSITION_NANOS;
+      resendCompactionLimitAtNanos = sender.nowNanos() + REPLICA_TRANSITION_NANOS;
     }
 
     // Fail the requests to a former leader now, instead of waiting for their timeout.
-    sender.failLostCalls();
-    current.applier().imageChanged();
+    sender.retryOrExpireRequests();
+    current.applier().handleMetadataChange();
     return advance(/* mayStartLeading= */ true);
   }
 
@@ -239,24 +244,25 @@ public final class Standby implements CoordinatorCore {
    * commands and all other requests need the leader.
    */
   @Override
-  public List<CoordinatorRuntimeEffect> asked(Request<?> asked, Consumer<Response> answer) {
-    SessionRequest request = (SessionRequest) asked;
+  public List<CoordinatorRuntimeEffect> handleRequest(
+      Request<?> received, Consumer<Response> respond) {
+    SessionRequest request = (SessionRequest) received;
     markBusy();
-    String problem = problemOf(request);
-    if (problem != null) {
-      answer.accept(SessionResponse.failed(ErrorCode.INVALID_REQUEST, problem));
+    String validationError = validateRequest(request);
+    if (validationError != null) {
+      respond.accept(SessionResponse.failed(ErrorCode.INVALID_REQUEST, validationError));
     } else if (current != null && request instanceof RunQueries queries) {
-      current.reads().add(queries, answer::accept);
+      current.reads().enqueue(queries, respond::accept);
     } else if (current != null && request instanceof QueryPeer query) {
-      current.reads().add(query, answer::accept);
+      current.reads().enqueue(query, respond::accept);
     } else if (current != null && request instanceof WatchQuery watch) {
-      current.watches().add(watch, answer::accept);
+      current.watches().enqueue(watch, respond::accept);
     } else if (leader != null) {
-      leader.asked(request, answer::accept);
+      leader.handleRequest(request, respond::accept);
     } else {
       // Like NOT_LEADER_OR_FOLLOWER for a producer, this error makes the client retry.
-      String reason = "broker %s does not lead this partition".formatted(setup.self());
-      answer.accept(SessionResponse.failed(ErrorCode.NOT_COORDINATOR, reason));
+      String reason = "broker %s does not lead this partition".formatted(setup.brokerId());
+      respond.accept(SessionResponse.failed(ErrorCode.NOT_COORDINATOR, reason));
     }
     return advance(/* mayStartLeading= */ false);
   }
@@ -266,15 +272,15 @@ public final class Standby implements CoordinatorCore {
    * applied: on a follower when a fetch returns, and on the leader when an append is committed.
    */
   @Override
-  public List<CoordinatorRuntimeEffect> answered(long requestId, Response response) {
+  public List<CoordinatorRuntimeEffect> handleResponse(long requestId, Response response) {
     if (current == null) {
       // After a restart of the actor, responses to the previous standby can precede the metadata.
       return List.of();
     }
     LogApplier applier = current.applier();
-    long before = applier.applied();
-    sender.answered(requestId, response);
-    if (applier.applied() != before) {
+    long previousOffset = applier.appliedOffset();
+    sender.handleResponse(requestId, response);
+    if (applier.appliedOffset() != previousOffset) {
       markBusy();
     }
     return advance(/* mayStartLeading= */ false);
@@ -282,24 +288,24 @@ public final class Standby implements CoordinatorCore {
 
   /** Handles a periodic tick, which drives retries, timeouts, checkpoints and status reports. */
   @Override
-  public List<CoordinatorRuntimeEffect> timePassed() {
+  public List<CoordinatorRuntimeEffect> handleTimePassed() {
     if (current == null) {
       return List.of();
     }
     LogApplier applier = current.applier();
-    sender.failLostCalls();
+    sender.retryOrExpireRequests();
     if (leader != null) {
-      leader.timePassed(partitionState().replicas());
+      leader.handleTimePassed(partitionState().replicas());
     }
-    applier.state.timePassed();
-    current.reads().timePassed();
-    current.watches().timePassed();
+    applier.state.handleTimePassed();
+    current.reads().handleTimePassed();
+    current.watches().handleTimePassed();
 
     maybeSendCompactionLimit(applier);
-    if (sender.nowNanos() >= nextSecond) {
-      nextSecond = sender.nowNanos() + REPORT_INTERVAL_NANOS;
+    if (sender.nowNanos() >= nextReportNanos) {
+      nextReportNanos = sender.nowNanos() + REPORT_INTERVAL_NANOS;
       reportSessionUsage(applier);
-      reportVersion(applier);
+      maybeReportCodeVersion(applier);
     }
     applier.checkpointIfDue();
     publishStatus(applier);
@@ -308,7 +314,7 @@ public final class Standby implements CoordinatorCore {
 
   /** Continues the appends and queries that were delayed until {@link #nextDeadline}. */
   @Override
-  public List<CoordinatorRuntimeEffect> deadlineReached() {
+  public List<CoordinatorRuntimeEffect> handleDeadline() {
     return advance(/* mayStartLeading= */ false);
   }
 
@@ -319,18 +325,18 @@ public final class Standby implements CoordinatorCore {
    * over if this broker was elected, runs the queries that are ready, and then appends new records
    * as the leader or fetches them as a follower.
    *
-   * @param mayLead whether a takeover may begin. Only new metadata and ticks allow it, so that a
-   *     takeover that fails at once is not repeated in a busy loop
+   * @param mayStartLeading whether a takeover may begin. Only new metadata and ticks allow it, so
+   *     that a takeover that fails at once is not repeated in a busy loop
    */
-  private List<CoordinatorRuntimeEffect> advance(boolean mayLead) {
+  private List<CoordinatorRuntimeEffect> advance(boolean mayStartLeading) {
     if (current == null) {
-      return sender.takeEffects();
+      return sender.drainEffects();
     }
-    String rebuildReason = current.applier().reloadReason();
+    String rebuildReason = current.applier().rebuildReason();
     if (rebuildReason != null) {
       current = rebuildState(current, rebuildReason);
     }
-    if (mayLead) {
+    if (mayStartLeading) {
       maybeStartLeading(current.applier());
     }
 
@@ -344,14 +350,18 @@ public final class Standby implements CoordinatorCore {
         leader = null;
       }
     }
-    if (!mayDiverge) {
+    if (!logMayHaveDiverged) {
       // A new leader fetches too, until it has applied all records of the earlier leaders.
-      current.applier().follow();
+      current.applier().maybeFetch();
     }
-    return sender.takeEffects();
+    return sender.drainEffects();
   }
 
-  /** Begins a takeover if the controller has elected this broker and it is not leading yet. The new leader appends an empty record, and runs commands once it has applied the log up to that record, because its state then includes everything that earlier leaders have committed. */
+  /**
+   * Begins a takeover if the controller has elected this broker and it is not leading yet. The new
+   * leader appends an empty record, and runs commands once it has applied the log up to that
+   * record, because its state then includes everything that earlier leaders have committed.
+   */
   private void maybeStartLeading(LogApplier applier) {
     // The leader timestamps its records, so it waits until the nodes have agreed on the time.
     if (leader == null && isElectedLeader() && sender.agreedTime().isKnown()) {
@@ -371,9 +381,11 @@ public final class Standby implements CoordinatorCore {
     }
   }
 
-  /** Returns whether the metadata names this broker as the leader, even if it has yet to take over. */
+  /**
+   * Returns whether the metadata names this broker as the leader, even if it has yet to take over.
+   */
   private boolean isElectedLeader() {
-    return partitionState().leader() == setup.self();
+    return partitionState().leader() == setup.brokerId();
   }
 
   /** Returns the partition's leader, replicas and ISR. The first metadata must have arrived. */
@@ -386,19 +398,19 @@ public final class Standby implements CoordinatorCore {
   /**
    * Creates an empty state, which later inputs fill from the last checkpoint and the log.
    *
-   * @param isReload whether the state replaces an invalid one. The checkpoint may then be invalid
+   * @param isRebuild whether the state replaces an invalid one. The checkpoint may then be invalid
    *     too, so the whole log is replayed
    */
-  private StateInstance load(boolean isReload) {
+  private StateInstance createState(boolean isRebuild) {
     LogApplier applier =
         new LogApplier(
             setup.partition(),
             sender,
-            setup.state(),
-            setup.diskFull(),
+            setup.stateFactory(),
+            setup.diskFullReason(),
             setup.memory(),
             checkpoints,
-            isReload);
+            isRebuild);
     StandbyReadQueue reads = new StandbyReadQueue(applier, sender, pacing);
     StandbyReadQueue watches = new StandbyReadQueue(applier, sender, pacing);
     return new StateInstance(applier, reads, watches);
@@ -409,30 +421,30 @@ public final class Standby implements CoordinatorCore {
    * requests that wait for it. Returns an empty state that replays the log from its start.
    */
   private StateInstance rebuildState(StateInstance invalid, String reason) {
-    if (invalid.applier().applied() > 0) {
+    if (invalid.applier().appliedOffset() > 0) {
       invalid.applier().warn("loads again from the start of its log, because " + reason);
     }
     stopLeading();
     invalid.reads().stop();
     invalid.watches().stop();
-    invalid.applier().freeMemory();
-    return load(/* isRebuild= */ true);
+    invalid.applier().releaseMemory();
+    return createState(/* isRebuild= */ true);
   }
 
   // Validating requests
 
   /** Returns why a client's request is malformed, or null if it is valid. */
-  private static @Nullable String problemOf(SessionRequest request) {
+  private static @Nullable String validateRequest(SessionRequest request) {
     if (request instanceof RunCommands commands) {
       if (commands.acknowledgedBelow() < 0) {
         return "the acknowledged sequence number is negative";
       }
-      return problemOfBatch(commands.payload());
+      return validatePayload(commands.payload());
     } else if (request instanceof RunQueries queries) {
       if (queries.minOffset() < 0) {
         return "the position is negative";
       }
-      return problemOfBatch(queries.payload());
+      return validatePayload(queries.payload());
     } else if (request instanceof WatchQuery watch && watch.fromOffset() < 0) {
       return "the position is negative";
     }
@@ -440,9 +452,9 @@ public final class Standby implements CoordinatorCore {
   }
 
   /** Returns why a payload cannot be split into its commands or queries, or null if it can. */
-  private static @Nullable String problemOfBatch(ByteBuffer batch) {
+  private static @Nullable String validatePayload(ByteBuffer payload) {
     try {
-      LengthPrefixedList.split(batch);
+      LengthPrefixedList.split(payload);
       return null;
     } catch (IllegalArgumentException e) {
       return e.getMessage();
@@ -457,35 +469,39 @@ public final class Standby implements CoordinatorCore {
    * yet to publish to another topic.
    */
   private void maybeSendCompactionLimit(LogApplier applier) {
-    long limit = applier.state.compactionLimit(applier.applied());
+    long limit = applier.state.compactionLimit(applier.appliedOffset());
     // Send no limit while the state is first loading. It does not know all outboxes yet, so
     // compaction could remove records that they still need.
-    boolean hasLoaded = compactionLimit >= 0 || applier.isCaughtUp();
+    boolean hasLoaded = sentCompactionLimit >= 0 || applier.isCaughtUp();
     // An unchanged limit is resent periodically, because a replica forgets it when it restarts.
-    boolean needsSending = limit != compactionLimit || sender.nowNanos() >= limitAgainAt;
+    boolean needsSending =
+        limit != sentCompactionLimit || sender.nowNanos() >= resendCompactionLimitAtNanos;
     if (hasLoaded && needsSending) {
-      limitAgainAt = sender.nowNanos() + REPEAT_LIMIT_NANOS;
-      compactionLimit = limit;
-      sender.limitCompaction(setup.partition(), limit, applier.state.noLagBytes());
+      resendCompactionLimitAtNanos = sender.nowNanos() + COMPACTION_LIMIT_RESEND_NANOS;
+      sentCompactionLimit = limit;
+      sender.limitCompaction(setup.partition(), limit, applier.state.lagExemptBytes());
     }
   }
 
   /** Reports the heap usage and the number of client sessions to the node's memory budget. */
   private static void reportSessionUsage(LogApplier applier) {
-    applier.sessionMemory.set(applier.runtime.sessionBytes());
+    applier.sessionMemory.set(applier.runtimeRecords.sessionBytes());
     double usedRatio =
-        (double) applier.runtime.sessions.size() / SessionCommandProcessor.MAX_SESSIONS;
+        (double) applier.runtimeRecords.sessions.size() / SessionCommandProcessor.MAX_SESSIONS;
     applier.sessionMemory.report(CapacityLimit.SESSIONS, usedRatio);
   }
 
   /**
-   * Tells the leader if this follower runs a newer version of the application's code than the version stored in the log. In a rolling upgrade, the leader raises that version once all replicas have it (M17).
+   * Tells the leader if this follower runs a newer version of the application's code than the
+   * version stored in the log. In a rolling upgrade, the leader raises that version once all
+   * replicas have it (M17).
    */
-  private void reportVersion(LogApplier applier) {
-    int own = applier.state.version();
-    if (own > applier.runtime.committedVersion() && !isElectedLeader()) {
+  private void maybeReportCodeVersion(LogApplier applier) {
+    int localVersion = applier.state.codeVersion();
+    if (localVersion > applier.runtimeRecords.committedVersion() && !isElectedLeader()) {
       // The response does not matter, because the report is repeated until the log has the version.
-      sender.ask(new ReportVersion(setup.partition(), setup.self(), own), response -> {});
+      sender.sendWithRetries(
+          new ReportVersion(setup.partition(), setup.brokerId(), localVersion), response -> {});
     }
   }
 
@@ -503,11 +519,11 @@ public final class Standby implements CoordinatorCore {
             isRunningCommands,
             isReadyToLead,
             applier.state.mayRunExternalCalls(),
-            applier.applied(),
-            applier.runtime.sessions.size(),
+            applier.appliedOffset(),
+            applier.runtimeRecords.sessions.size(),
             sender.agreedTime().earliestMs(),
             applier.state.status());
-    setup.status().accept(snapshot);
+    setup.statusListener().accept(snapshot);
   }
 
   // Scheduling the next deadline and tick
@@ -518,8 +534,8 @@ public final class Standby implements CoordinatorCore {
     if (current == null) {
       return NEVER;
     }
-    long next = Math.min(current.reads().nextDeadline(), current.watches().nextDeadline());
-    return leader == null ? next : Math.min(next, leader.nextDeadline());
+    long queryDeadline = Math.min(current.reads().nextDeadline(), current.watches().nextDeadline());
+    return leader == null ? queryDeadline : Math.min(queryDeadline, leader.nextDeadline());
   }
 
   /**
@@ -529,27 +545,27 @@ public final class Standby implements CoordinatorCore {
   @Override
   public int tickMs() {
     if (current == null) {
-      return FOLLOWER_TICK_MS;
+      return DEFAULT_TICK_MS;
     }
     if (checkpoints.isStopping()) {
-      return FAST_TICK_MS;
+      return MIN_TICK_MS;
     }
     LogApplier applier = current.applier();
-    long epochAgeNanos = sender.nowNanos() - epochAt;
+    long epochAgeNanos = sender.nowNanos() - leaderEpochStartNanos;
     if (isElectedLeader()) {
       if (leader == null || !leader.isActive()) {
         // Clients wait for the takeover, so a leader backs off more slowly than a follower.
         boolean nextTickTakesOver = leader == null && sender.agreedTime().isKnown();
-        int most = nextTickTakesOver ? LEADER_TICK_MS : FOLLOWER_TICK_MS;
-        return failoverTickMs(epochAgeNanos / 8, most);
+        int maxTickMs = nextTickTakesOver ? BUSY_LEADER_TICK_MS : DEFAULT_TICK_MS;
+        return failoverTickMs(epochAgeNanos / 8, maxTickMs);
       }
-      if (!leader.isIdle() || applier.state.isDueSoon()) {
-        return LEADER_TICK_MS;
+      if (!leader.isIdle() || applier.state.hasWorkDueSoon()) {
+        return BUSY_LEADER_TICK_MS;
       }
     } else if (epochAgeNanos < REPLICA_TRANSITION_NANOS) {
-      return failoverTickMs(epochAgeNanos, FOLLOWER_TICK_MS);
+      return failoverTickMs(epochAgeNanos, DEFAULT_TICK_MS);
     }
-    return isIdle(applier) ? IDLE_TICK_MS : FOLLOWER_TICK_MS;
+    return isIdle(applier) ? IDLE_TICK_MS : DEFAULT_TICK_MS;
   }
 
   /**
@@ -558,16 +574,20 @@ public final class Standby implements CoordinatorCore {
    * quick. They then slow down, or hundreds of standbys would keep their replicas from starting.
    */
   private static int failoverTickMs(long backoffNanos, int maxTickMs) {
-    return (int) Math.max(FAST_TICK_MS, Math.min(maxTickMs, NANOSECONDS.toMillis(backoffNanos)));
+    return (int) Math.max(MIN_TICK_MS, Math.min(maxTickMs, NANOSECONDS.toMillis(backoffNanos)));
   }
 
-  /** Returns whether the state is up to date, has had no recent traffic, and has no work due soon. */
+  /**
+   * Returns whether the state is up to date, has had no recent traffic, and has no work due soon.
+   */
   private boolean isIdle(LogApplier applier) {
-    return sender.nowNanos() >= busyUntil && applier.isLoaded() && !applier.state.isDueSoon();
+    return sender.nowNanos() >= busyUntilNanos
+        && applier.isLoaded()
+        && !applier.state.hasWorkDueSoon();
   }
 
   private void markBusy() {
-    busyUntil = sender.nowNanos() + IDLE_AFTER_NANOS;
+    busyUntilNanos = sender.nowNanos() + IDLE_AFTER_NANOS;
   }
 
   // Shutting down
@@ -576,24 +596,24 @@ public final class Standby implements CoordinatorCore {
    * Saves the state in a checkpoint before a graceful shutdown, so that the next start has little
    * of the log to replay. The standby keeps serving requests meanwhile.
    *
-   * @param done runs when the write has ended, or when no checkpoint will be written
+   * @param onDone runs when the write has ended, or when no checkpoint will be written
    */
   @Override
-  public List<CoordinatorRuntimeEffect> prepareStop(Runnable done) {
+  public List<CoordinatorRuntimeEffect> prepareStop(Runnable onDone) {
     if (current == null) {
-      done.run();
+      onDone.run();
     } else {
-      checkpoints.prepareStop(done);
+      checkpoints.prepareStop(onDone);
       current.applier().checkpointIfDue();
     }
-    return sender.takeEffects();
+    return sender.drainEffects();
   }
 
   /** Releases the state's memory, and fails all pending commands and queries. */
   @Override
   public void stop() {
     if (current != null) {
-      current.applier().freeMemory();
+      current.applier().releaseMemory();
       stopLeading();
       current.reads().stop();
       current.watches().stop();

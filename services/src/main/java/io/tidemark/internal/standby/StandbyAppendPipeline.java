@@ -1,8 +1,8 @@
 package io.tidemark.internal.standby;
 
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import io.tidemark.common.Acks;
 import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
@@ -21,6 +21,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the records that commands have produced on the leader of a state machine or journal
@@ -39,43 +40,49 @@ import java.util.function.BiConsumer;
 final class StandbyAppendPipeline {
   static final int RETRY_BACKOFF_MS = 5;
 
-  /** The minimum number of appends between two measurements of the round-trip time, each of which takes as many messages as an append. */
+  /**
+   * The minimum number of appends between two measurements of the round-trip time, each of which
+   * takes as many messages as an append.
+   */
   private static final int APPENDS_PER_PROBE = 32;
 
   private static final class Append {
     private final List<Group> groups;
     private final int bytes;
-    private final long startedAt;
+    private final long startNanos;
 
     /** The replica's response; null while the produce request is outstanding. */
     private @Nullable ProduceResponse response;
 
-    Append(List<Group> groups, long now) {
+    Append(List<Group> groups, long nowNanos) {
       this.groups = groups;
       this.bytes = groups.stream().mapToInt(Group::estimatedBytes).sum();
-      this.startedAt = now;
+      this.startNanos = nowNanos;
     }
 
-    /** Returns whether the replica wrote nothing because too few replicas are in sync, so that the append can safely be retried. */
-    boolean isRefused() {
+    /**
+     * Returns whether the replica wrote nothing because too few replicas are in sync, so that the
+     * append can safely be retried.
+     */
+    boolean needsRetry() {
       return response != null && response.error() == ErrorCode.NOT_ENOUGH_REPLICAS;
     }
   }
 
-  private final int epoch;
+  private final int leaderEpoch;
   private final LogApplier applier;
   private final CoordinatorRequestSender sender;
   private final RoundPacer pacer;
-  private final BiConsumer<List<Group>, ProduceResponse> ended;
+  private final BiConsumer<List<Group>, ProduceResponse> onResult;
   private final Deque<Append> inFlight = new ArrayDeque<>();
   private long inFlightBytes;
-  private long retryAt = NEVER;
+  private long retryAtNanos = NEVER;
 
   /** The number of commands received since the last append began. */
-  private int commands;
+  private int waitingCommands;
 
   /** The number of replies that the last commit has released. */
-  private int replies;
+  private int releasedReplies;
 
   /**
    * Whether work has arrived during an append since the last probe. Pipelining cannot help
@@ -89,51 +96,56 @@ final class StandbyAppendPipeline {
   /**
    * Creates a pipeline for one leader epoch.
    *
-   * @param ended receives the result of each append in order, except for the rejections that this class retries
+   * @param onResult receives the result of each append in order, except for the rejections that
+   *     this class retries
    */
   StandbyAppendPipeline(
-      int epoch,
+      int leaderEpoch,
       LogApplier applier,
       CoordinatorRequestSender sender,
       RoundPacerSettings pacing,
-      BiConsumer<List<Group>, ProduceResponse> ended) {
-    this.epoch = epoch;
+      BiConsumer<List<Group>, ProduceResponse> onResult) {
+    this.leaderEpoch = leaderEpoch;
     this.applier = applier;
     this.sender = sender;
     this.pacer = new RoundPacer(pacing);
-    this.ended = ended;
+    this.onResult = onResult;
   }
 
   /** Returns the size at which an append counts as full, and takes no further group of records. */
-  int fullBytes() {
+  int fullAppendBytes() {
     return applier.maxBytes() / 6;
   }
 
   /** Counts newly received commands, which the pacer considers when it times the next append. */
-  void asked(int count) {
-    commands += count;
+  void countCommands(int count) {
+    waitingCommands += count;
     hasOverlapped |= !inFlight.isEmpty();
   }
 
-  /** Counts the replies that a commit has released, from which the pacer estimates how many new commands will follow. */
-  void replied(int count) {
-    replies += count;
+  /**
+   * Counts the replies that a commit has released, from which the pacer estimates how many new
+   * commands will follow.
+   */
+  void countReplies(int count) {
+    releasedReplies += count;
   }
 
   /**
-   * Returns whether the next append may start now. If so, the caller must {@link #add} its records.
+   * Returns whether the next append may start now. If so, the caller must {@link #startAppend} its
+   * records.
    */
   boolean tryStart(long uncommittedBytes) {
-    long waiting = uncommittedBytes - inFlightBytes;
-    return waiting > 0
-        && retryAt == NEVER
-        && pacer.tryStart(commands, waiting >= fullBytes(), sender.nowNanos());
+    long unsentBytes = uncommittedBytes - inFlightBytes;
+    return unsentBytes > 0
+        && retryAtNanos == NEVER
+        && pacer.tryStart(waitingCommands, unsentBytes >= fullAppendBytes(), sender.nowNanos());
   }
 
   /** Starts an append that writes these groups of records in one batch. */
-  void add(List<Group> groups) {
+  void startAppend(List<Group> groups) {
     Append append = new Append(groups, sender.nowNanos());
-    commands = 0;
+    waitingCommands = 0;
     hasOverlapped |= !inFlight.isEmpty();
     appendsUntilProbe = Math.max(0, appendsUntilProbe - 1);
     inFlight.add(append);
@@ -141,7 +153,9 @@ final class StandbyAppendPipeline {
     send(append);
   }
 
-  /** Sends or resends an append to the local replica, as a produce request with {@code acks=all}. */
+  /**
+   * Sends or resends an append to the local replica, as a produce request with {@code acks=all}.
+   */
   private void send(Append append) {
     RecordBatchBuilder batch =
         new RecordBatchBuilder(Compression.NONE, RecordBatch.HEADER_BYTES + append.bytes);
@@ -152,57 +166,65 @@ final class StandbyAppendPipeline {
       }
     }
     ProduceRequest request =
-        new ProduceRequest(applier.partition(), epoch, Acks.ALL, batch.build(0, -1));
+        new ProduceRequest(applier.partition(), leaderEpoch, Acks.ALL, batch.build(0, -1));
     if (append != inFlight.peek()) {
-// These records build on the earlier appends, and must not be written if one of those fails.
+      // These records build on the earlier appends, and must not be written if one of those fails.
       request = request.withExpectedOffset(append.groups.get(0).entries().get(0).record().offset());
     }
     append.response = null;
-    sender.askLog(request, response -> answered(append, response));
+    sender.sendToLocalReplica(request, response -> handleProduceResponse(append, response));
   }
 
-  /** Stores the replica's response to an append, and reports the results of all finished appends that no unfinished append precedes. */
-  private void answered(Append append, ProduceResponse response) {
+  /**
+   * Stores the replica's response to an append, and reports the results of all finished appends
+   * that no unfinished append precedes.
+   */
+  private void handleProduceResponse(Append append, ProduceResponse response) {
     append.response = response;
-    if (append.isRefused()) {
-      retryAt = sender.nowNanos() + MILLISECONDS.toNanos(RETRY_BACKOFF_MS);
+    if (append.needsRetry()) {
+      retryAtNanos = sender.nowNanos() + MILLISECONDS.toNanos(RETRY_BACKOFF_MS);
     }
     while (!inFlight.isEmpty()) {
-Append oldest = inFlight.element();
-if (oldest.response == null || oldest.isRefused()) { break; }
-inFlight.remove();
+      Append oldest = inFlight.element();
+      if (oldest.response == null || oldest.needsRetry()) {
+        break;
+      }
+      inFlight.remove();
       inFlightBytes -= oldest.bytes;
-      replies = 0;
-      ended.accept(oldest.groups, oldest.response);
-      pacer.ended(oldest.startedAt, replies, commands, sender.nowNanos());
+      releasedReplies = 0;
+      onResult.accept(oldest.groups, oldest.response);
+      pacer.completeRound(oldest.startNanos, releasedReplies, waitingCommands, sender.nowNanos());
     }
   }
 
-  /** Resends the appends that were rejected for lack of in-sync replicas, once the backoff has passed. */
-  void retryRefused() {
-    if (sender.nowNanos() >= retryAt) {
-      retryAt = NEVER;
-      inFlight.stream().filter(Append::isRefused).forEach(this::send);
+  /**
+   * Resends the appends that were rejected for lack of in-sync replicas, once the backoff has
+   * passed.
+   */
+  void retryRejectedAppends() {
+    if (sender.nowNanos() >= retryAtNanos) {
+      retryAtNanos = NEVER;
+      inFlight.stream().filter(Append::needsRetry).forEach(this::send);
     }
   }
 
   /**
    * Measures the network round trip, to find out whether pipelining would help. Append times also
-   * depend on disks and batch sizes, so this instead times a request for which the followers only confirm the leader epoch. Call this at each
-   * tick.
+   * depend on disks and batch sizes, so this instead times a request for which the followers only
+   * confirm the leader epoch. Call this at each tick.
    */
-  void probe() {
-    if (hasOverlapped && !isProbing && appendsUntilProbe == 0 && pacer.isFar()) {
+  void maybeProbeLatency() {
+    if (hasOverlapped && !isProbing && appendsUntilProbe == 0 && pacer.isNetworkSlow()) {
       appendsUntilProbe = APPENDS_PER_PROBE;
       hasOverlapped = false;
       isProbing = true;
-      long sentAt = sender.nowNanos();
-      sender.askLog(
-          ListOffsetsRequest.probe(applier.partition(), epoch),
+      long sentAtNanos = sender.nowNanos();
+      sender.sendToLocalReplica(
+          ListOffsetsRequest.probe(applier.partition(), leaderEpoch),
           response -> {
             isProbing = false;
             if (response.error() == ErrorCode.NONE) {
-              pacer.probed(sentAt, sender.nowNanos());
+              pacer.recordProbe(sentAtNanos, sender.nowNanos());
             }
           });
     }

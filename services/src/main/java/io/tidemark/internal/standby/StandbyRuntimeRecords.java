@@ -1,12 +1,12 @@
 package io.tidemark.internal.standby;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Defines and applies the bookkeeping records that share a partition's log with the records of a
@@ -22,37 +22,51 @@ public final class StandbyRuntimeRecords {
   private static final byte SESSION = 's';
   private static final byte REVISIONS = 'r';
   private static final int PREFIX_BYTES = 3;
-  private static final int SESSION_BYTES = 400;
+  private static final int SESSION_OVERHEAD_BYTES = 400;
   private static final byte CHECKPOINT_VERSION = 1;
 
   /** The key of the empty record with which each leader starts. It does not change the state. */
-  static final ByteBuffer MARKER_KEY = key(MARKER, 0).asReadOnlyBuffer();
+  static final ByteBuffer MARKER_KEY = newKey(MARKER, 0).asReadOnlyBuffer();
 
-  static final ByteBuffer VERSION_KEY = key(VERSION, 0).asReadOnlyBuffer();
-  static final ByteBuffer REVISIONS_KEY = key(REVISIONS, 0).asReadOnlyBuffer();
+  static final ByteBuffer VERSION_KEY = newKey(VERSION, 0).asReadOnlyBuffer();
+  static final ByteBuffer REVISIONS_KEY = newKey(REVISIONS, 0).asReadOnlyBuffer();
 
   final Map<Long, ReplicatedSession> sessions = new LinkedHashMap<>();
-  private int version = 1;
-private long timestamp;
-private RevisionMapping revisions = RevisionMapping.NONE;
+  private int committedVersion = 1;
+  private long lastTimestamp;
+  private RevisionMapping revisionMapping = RevisionMapping.NONE;
 
-StandbyRuntimeRecords() {}
+  StandbyRuntimeRecords() {}
 
-/** Returns the highest version of the application's code that, according to the log, all replicas have reached. */
-int committedVersion() { return version; }
-
-/** Returns the timestamp of the last applied record, ignoring the empty record with which each leader starts. */
-long lastTimestamp() { return timestamp; }
-
-RevisionMapping revisionMapping() { return revisions; }
-
-  /** Creates the key for a kind of bookkeeping record, with room for further bytes after the prefix. */
-  private static ByteBuffer key(byte kind, int moreBytes) {
-    return ByteBuffer.allocate(PREFIX_BYTES + moreBytes).put(PREFIX_BYTES - 1, kind);
+  /**
+   * Returns the highest version of the application's code that, according to the log, all replicas
+   * have reached.
+   */
+  int committedVersion() {
+    return committedVersion;
   }
 
-  static ByteBuffer sessionKey(long id) {
-    return key(SESSION, Long.BYTES).putLong(PREFIX_BYTES, id);
+  /**
+   * Returns the timestamp of the last applied record, ignoring the empty record with which each
+   * leader starts.
+   */
+  long lastTimestamp() {
+    return lastTimestamp;
+  }
+
+  RevisionMapping revisionMapping() {
+    return revisionMapping;
+  }
+
+  /**
+   * Creates the key for a kind of bookkeeping record, with room for further bytes after the prefix.
+   */
+  private static ByteBuffer newKey(byte kind, int suffixBytes) {
+    return ByteBuffer.allocate(PREFIX_BYTES + suffixBytes).put(PREFIX_BYTES - 1, kind);
+  }
+
+  static ByteBuffer sessionKey(long sessionId) {
+    return newKey(SESSION, Long.BYTES).putLong(PREFIX_BYTES, sessionId);
   }
 
   /**
@@ -63,12 +77,13 @@ RevisionMapping revisionMapping() { return revisions; }
   public static boolean isBookkeeping(Record record) {
     ByteBuffer key = record.requireKey();
     int start = key.position();
-    boolean belongsToNoMachine = key.remaining() > 2 && key.get(start) == 0 && key.get(start + 2) == 0;
-return isOwn(record) || belongsToNoMachine;
+    boolean belongsToNoMachine =
+        key.remaining() > 2 && key.get(start) == 0 && key.get(start + 2) == 0;
+    return isRuntimeRecord(record) || belongsToNoMachine;
   }
 
   /** Returns whether the record is one of this class's, rather than the replicated state's. */
-  private static boolean isOwn(Record record) {
+  private static boolean isRuntimeRecord(Record record) {
     ByteBuffer key = record.requireKey();
     return key.remaining() >= PREFIX_BYTES && key.getShort(key.position()) == 0;
   }
@@ -76,81 +91,90 @@ return isOwn(record) || belongsToNoMachine;
   /**
    * Applies a bookkeeping record, or returns false if the replicated state must apply the record.
    */
-  boolean apply(Record record, @Nullable Object attachment) {
+  boolean tryApply(Record record, @Nullable Object attachment) {
     ByteBuffer key = record.requireKey();
     // Ignore the timestamp of a leader's first record. It is written before the earlier records are
     // all applied, so it could move the time backwards.
-    if (!key.equals(MARKER_KEY)) { timestamp = record.timestamp(); }
-    if (!isOwn(record)) {
+    if (!key.equals(MARKER_KEY)) {
+      lastTimestamp = record.timestamp();
+    }
+    if (!isRuntimeRecord(record)) {
       return false;
     }
     byte kind = key.get(key.position() + PREFIX_BYTES - 1);
     if (kind == SESSION) {
-      long id = key.getLong(key.position() + PREFIX_BYTES);
+      long sessionId = key.getLong(key.position() + PREFIX_BYTES);
       if (attachment instanceof ReplicatedSession session) {
-        sessions.put(id, session);
+        sessions.put(sessionId, session);
       } else if (record.value() == null) {
-        sessions.remove(id);
+        sessions.remove(sessionId);
       } else {
-        add(id, record.offset(), record.value());
+        addSessionRecord(sessionId, record.offset(), record.value());
       }
     } else if (kind == VERSION) {
       ByteBuffer value = record.requireValue();
-version = Math.max(version, value.getInt(value.position()));
+      committedVersion = Math.max(committedVersion, value.getInt(value.position()));
     } else if (kind == REVISIONS) {
-      revisions = RevisionMapping.get(record.requireValue().duplicate());
+      revisionMapping = RevisionMapping.decode(record.requireValue().duplicate());
     } else if (kind != MARKER) {
-      throw NewerFormatException.ofKind("record of the runtime", kind);
+      throw NewerFormatException.unknownKind("record of the runtime", kind);
     }
     return true;
   }
 
-  /** Adds a record with stored replies to a client session, and creates the session if it is new. */
-  private void add(long id, long offset, ByteBuffer value) {
+  /**
+   * Adds a record with stored replies to a client session, and creates the session if it is new.
+   */
+  private void addSessionRecord(long sessionId, long offset, ByteBuffer value) {
     sessions.put(
-        id,
-        ReplicatedSession.after(
-            sessions.get(id), id, ReplicatedSession.Replies.read(offset, value)));
+        sessionId,
+        ReplicatedSession.withRecord(
+            sessions.get(sessionId), sessionId, ReplicatedSession.Replies.read(offset, value)));
   }
 
   /** Returns the estimated heap size of the sessions, in bytes. */
   long sessionBytes() {
-    return sessions.values().stream().mapToLong(it -> SESSION_BYTES + it.bytesFrom(0)).sum();
+    return sessions.values().stream()
+        .mapToLong(it -> SESSION_OVERHEAD_BYTES + it.retainedBytesFrom(0))
+        .sum();
   }
 
-  /** Encodes the last timestamp, the version, the revision mapping and all sessions for a checkpoint. */
-  ByteBuffer checkpoint() {
+  /**
+   * Encodes the last timestamp, the version, the revision mapping and all sessions for a
+   * checkpoint.
+   */
+  ByteBuffer encodeCheckpoint() {
     int bytes = 1 + Long.BYTES + Integer.BYTES + RevisionMapping.BYTES;
     for (ReplicatedSession session : sessions.values()) {
-      for (ReplicatedSession.Replies each : session.kept()) {
-        bytes += 2 * Long.BYTES + LengthPrefixedList.bytesOf(each.value());
+      for (ReplicatedSession.Replies replies : session.retained()) {
+        bytes += 2 * Long.BYTES + LengthPrefixedList.encodedSizeOf(replies.value());
       }
     }
     ByteBuffer out = ByteBuffer.allocate(bytes).put(CHECKPOINT_VERSION);
-    out.putLong(timestamp).putInt(version);
-    out.put(revisions.bytes());
+    out.putLong(lastTimestamp).putInt(committedVersion);
+    out.put(revisionMapping.encode());
     for (ReplicatedSession session : sessions.values()) {
-      for (ReplicatedSession.Replies each : session.kept()) {
-        out.putLong(session.id()).putLong(each.offset());
-        out.putInt(each.value().remaining()).put(each.value().duplicate());
+      for (ReplicatedSession.Replies replies : session.retained()) {
+        out.putLong(session.id()).putLong(replies.offset());
+        out.putInt(replies.value().remaining()).put(replies.value().duplicate());
       }
     }
     return out.flip();
   }
 
-  /** Loads what {@link #checkpoint} has encoded, and throws if the bytes are malformed. */
-  void restore(ByteBuffer checkpoint) {
+  /** Loads what {@link #encodeCheckpoint} has encoded, and throws if the bytes are malformed. */
+  void restoreCheckpoint(ByteBuffer checkpoint) {
     ByteBuffer in = checkpoint.duplicate();
-    NewerFormatException.check("checkpoint of sessions", in.get(), CHECKPOINT_VERSION);
-    timestamp = in.getLong();
-    version = in.getInt();
-    revisions = RevisionMapping.get(in);
+    NewerFormatException.checkVersion("checkpoint of sessions", in.get(), CHECKPOINT_VERSION);
+    lastTimestamp = in.getLong();
+    committedVersion = in.getInt();
+    revisionMapping = RevisionMapping.decode(in);
     while (in.hasRemaining()) {
-      long id = in.getLong();
+      long sessionId = in.getLong();
       long offset = in.getLong();
       int length = in.getInt();
       ByteBuffer value = in.slice(in.position(), length);
-      add(id, offset, value);
+      addSessionRecord(sessionId, offset, value);
       new ReplicatedSession.Replies(offset, value).checkSizes();
       in.position(in.position() + length);
     }

@@ -1,7 +1,8 @@
 package io.tidemark.internal.standby;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
@@ -26,58 +27,70 @@ import java.util.stream.Stream;
  * with their logs, so that the controller can prefer them as leaders.
  */
 public final class StandbySet {
-  private static final long LOADED_NANOS = SECONDS.toNanos(3);
+  private static final long LOADED_REPORT_TTL_NANOS = SECONDS.toNanos(3);
 
   /**
    * What the node must do to bring its standbys in line with the metadata.
    *
-   * @param stopped the standbys to stop
-   * @param told the standbys to which {@link StandbySet#image} must be sent, after starting any that are not running
+   * @param toStop the standbys to stop
+   * @param toUpdate the standbys to which {@link StandbySet#image} must be sent, after starting any
+   *     that are not running
    */
-  public record Changes(List<PartitionId> stopped, List<PartitionId> told) {}
+  public record Changes(List<PartitionId> toStop, List<PartitionId> toUpdate) {}
 
-  private final int self;
+  private final int brokerId;
   private final UUID incarnation;
-  private final Set<String> topics = new LinkedHashSet<>();
+  private final Set<String> hostedTopics = new LinkedHashSet<>();
 
   /** The running standbys, each with the last metadata that it got. */
   private final Map<PartitionId, MetadataImage> running = new LinkedHashMap<>();
 
-  private final Map<PartitionId, Long> loadedUntil = new HashMap<>();
-  private final Set<PartitionId> calling = new LinkedHashSet<>();
+  private final Map<PartitionId, Long> loadedUntilNanos = new HashMap<>();
+  private final Set<PartitionId> withExternalCalls = new LinkedHashSet<>();
   private MetadataImage image = MetadataImage.EMPTY;
 
-  public StandbySet(int self, UUID incarnation) {
-    this.self = self;
+  public StandbySet(int brokerId, UUID incarnation) {
+    this.brokerId = brokerId;
     this.incarnation = incarnation;
   }
 
-  /** Notes that the application has started the state machine type or journal that this topic stores, and returns the standbys to start. */
-  public Changes host(String topic) {
-    topics.add(topic);
-    return imageChanged(image);
+  /**
+   * Notes that the application has started the state machine type or journal that this topic
+   * stores, and returns the standbys to start.
+   */
+  public Changes hostTopic(String topic) {
+    hostedTopics.add(topic);
+    return handleMetadataChange(image);
   }
 
-  /** Applies new cluster metadata, and returns which standbys to stop, start or update. Outdated metadata is ignored. */
-  public Changes imageChanged(MetadataImage newer) {
-    MetadataImage before = image;
-    if (newer.nextOffset() >= image.nextOffset()) { image = newer; }
-    boolean hasNewRoutes = !running.isEmpty() && !routesIn(before).equals(routesIn(image));
-    List<PartitionId> stopped =
-        running.keySet().stream().filter(partitionId -> !isHere(partitionId)).toList();
-    stopped.forEach(running::remove);
-    stopped.forEach(loadedUntil::remove);
-    stopped.forEach(calling::remove);
-    List<PartitionId> told =
-        topics.stream()
+  /**
+   * Applies new cluster metadata, and returns which standbys to stop, start or update. Outdated
+   * metadata is ignored.
+   */
+  public Changes handleMetadataChange(MetadataImage newImage) {
+    MetadataImage previousImage = image;
+    if (newImage.nextOffset() >= image.nextOffset()) {
+      image = newImage;
+    }
+    boolean hasNewLeaders =
+        !running.isEmpty()
+            && !machineLeaderEpochs(previousImage).equals(machineLeaderEpochs(image));
+    List<PartitionId> toStop =
+        running.keySet().stream().filter(partitionId -> !hasLocalReplica(partitionId)).toList();
+    toStop.forEach(running::remove);
+    toStop.forEach(loadedUntilNanos::remove);
+    toStop.forEach(withExternalCalls::remove);
+    List<PartitionId> toUpdate =
+        hostedTopics.stream()
             .flatMap(this::runnablePartitions)
             .filter(
                 partitionId ->
-                    isHere(partitionId)
-                        && (hasNews(partitionId) || (hasNewRoutes && sendsMessages(partitionId))))
+                    hasLocalReplica(partitionId)
+                        && (hasRelevantChange(partitionId)
+                            || (hasNewLeaders && leadsMachinePartition(partitionId))))
             .toList();
-    told.forEach(partitionId -> running.put(partitionId, image));
-    return new Changes(stopped, told);
+    toUpdate.forEach(partitionId -> running.put(partitionId, image));
+    return new Changes(toStop, toUpdate);
   }
 
   /**
@@ -87,46 +100,50 @@ public final class StandbySet {
    */
   private Stream<PartitionId> runnablePartitions(String topic) {
     boolean mayStart =
-        !TopicName.isOfMachines(topic)
+        !TopicName.isStateMachineTopic(topic)
             || image.hostsOf(topic).stream()
-                .anyMatch(host -> host.brokerId() == self && host.isProcessOf(incarnation));
+                .anyMatch(host -> host.brokerId() == brokerId && host.isProcessOf(incarnation));
     return image.partitionsOf(topic).stream().filter(id -> mayStart || running.containsKey(id));
   }
 
   /** Returns the leader epoch of each partition to which state machines can send messages. */
-  private static Map<PartitionId, Integer> routesIn(MetadataImage image) {
+  private static Map<PartitionId, Integer> machineLeaderEpochs(MetadataImage image) {
     Map<PartitionId, Integer> epochs = new HashMap<>();
     for (String topic : image.hostings().keySet()) {
-      if (TopicName.isOfMachines(topic)) {
+      if (TopicName.isStateMachineTopic(topic)) {
         image
             .partitionsOf(topic)
             .forEach(
-                partitionId -> epochs.put(partitionId, image.requirePartition(partitionId).leaderEpoch()));
+                partitionId ->
+                    epochs.put(partitionId, image.requirePartition(partitionId).leaderEpoch()));
       }
     }
     return epochs;
   }
 
-  /** Returns whether this node leads the partition and it stores state machines. Its standby then sends their messages, and must know the leaders of other partitions. */
-  private boolean sendsMessages(PartitionId id) {
-    return image.requirePartition(id).leader() == self
-        && TopicName.isOfMachines(image.requireTopic(id.topicId()).name());
+  /**
+   * Returns whether this node leads the partition and it stores state machines. Its standby then
+   * sends their messages, and must know the leaders of other partitions.
+   */
+  private boolean leadsMachinePartition(PartitionId id) {
+    return image.requirePartition(id).leader() == brokerId
+        && TopicName.isStateMachineTopic(image.requireTopic(id.topicId()).name());
   }
 
-  private boolean isHere(PartitionId partition) {
+  private boolean hasLocalReplica(PartitionId partition) {
     PartitionState state = image.partition(partition);
-    return state != null && state.replicas().contains(self);
+    return state != null && state.replicas().contains(brokerId);
   }
 
   /** Returns whether metadata that concerns this standby has changed since it was last sent any. */
-  private boolean hasNews(PartitionId id) {
-    MetadataImage told = running.getOrDefault(id, MetadataImage.EMPTY);
+  private boolean hasRelevantChange(PartitionId id) {
+    MetadataImage lastSent = running.getOrDefault(id, MetadataImage.EMPTY);
     String topic = image.requireTopic(id.topicId()).name();
-    return !image.requirePartition(id).equals(told.partition(id))
-        || !image.brokers().equals(told.brokers())
-        || image.backups().pausesSideEffects() != told.backups().pausesSideEffects()
-        || !image.hosting(topic).equals(told.hosting(topic))
-        || !image.requireTopic(id.topicId()).equals(told.topicsById().get(id.topicId()));
+    return !image.requirePartition(id).equals(lastSent.partition(id))
+        || !image.brokers().equals(lastSent.brokers())
+        || image.backups().pausesSideEffects() != lastSent.backups().pausesSideEffects()
+        || !image.hosting(topic).equals(lastSent.hosting(topic))
+        || !image.requireTopic(id.topicId()).equals(lastSent.topicsById().get(id.topicId()));
   }
 
   /**
@@ -134,29 +151,30 @@ public final class StandbySet {
    * blocks is no longer preferred as a leader. A leader's report does not expire, because the
    * blocking command would be retried on the next leader and block that too.
    */
-  public void reported(StandbyStatus status, long now) {
-    if (status.calling() && running.containsKey(status.partition())) {
-      calling.add(status.partition());
+  public void recordStatus(StandbyStatus status, long nowNanos) {
+    if (status.mayRunExternalCalls() && running.containsKey(status.partition())) {
+      withExternalCalls.add(status.partition());
     } else {
-      calling.remove(status.partition());
+      withExternalCalls.remove(status.partition());
     }
     if (status.loaded() && running.containsKey(status.partition())) {
-      loadedUntil.put(status.partition(), status.leads() ? NEVER : now + LOADED_NANOS);
+      loadedUntilNanos.put(
+          status.partition(), status.leads() ? NEVER : nowNanos + LOADED_REPORT_TTL_NANOS);
     } else {
-      loadedUntil.remove(status.partition());
+      loadedUntilNanos.remove(status.partition());
     }
   }
 
   /** Returns the partitions whose standbys could lead at once. */
-  public List<PartitionId> loaded(long now) {
+  public List<PartitionId> loadedPartitions(long nowNanos) {
     return running.keySet().stream()
-        .filter(partitionId -> loadedUntil.getOrDefault(partitionId, now) > now)
+        .filter(partitionId -> loadedUntilNanos.getOrDefault(partitionId, nowNanos) > nowNanos)
         .toList();
   }
 
   /** Returns the partitions whose standbys may be running external calls. */
-  public List<PartitionId> calling() {
-    return List.copyOf(calling);
+  public List<PartitionId> partitionsWithExternalCalls() {
+    return List.copyOf(withExternalCalls);
   }
 
   /** Returns the newest metadata. */

@@ -1,7 +1,7 @@
 package io.tidemark.internal.standby;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.PartitionId;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A monitoring snapshot of the in-memory state on one replica of a state machine or journal
@@ -10,10 +10,11 @@ import io.tidemark.internal.protocol.PartitionId;
  * @param leads whether this replica is the partition's leader and is ready to run commands
  * @param loaded whether the state is healthy and has caught up with the log, so that this replica
  *     could take over as leader at once
- * @param calling whether state machines on this replica may have external calls in progress
- * @param applied all records below this offset are applied
- * @param atMs when this snapshot was taken, in ms since the epoch. No new snapshot is taken while
- *     one of the application's handlers blocks
+ * @param mayRunExternalCalls whether state machines on this replica may have external calls in
+ *     progress
+ * @param appliedOffset all records below this offset are applied
+ * @param timestampMs when this snapshot was taken, in ms since the epoch. No new snapshot is taken
+ *     while one of the application's handlers blocks
  * @param state further monitoring data that is specific to state machines or to the journal, from
  *     {@code ReplicatedState.status}, or null if there is none
  */
@@ -22,8 +23,8 @@ public record StandbyStatus(
     PartitionId partition,
     boolean leads,
     boolean loaded,
-    boolean calling,
-    long applied,
+    boolean mayRunExternalCalls,
+    long appliedOffset,
     int sessions,
-    long atMs,
+    long timestampMs,
     @Nullable Object state) {}

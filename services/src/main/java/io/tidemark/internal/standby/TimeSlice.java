@@ -1,6 +1,7 @@
 package io.tidemark.internal.standby;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import io.tidemark.internal.coordinator.CoordinatorRequestSender;
 
 /**
@@ -10,37 +11,37 @@ import io.tidemark.internal.coordinator.CoordinatorRequestSender;
  * docs/internals/protocol.md). A running handler is never interrupted.
  */
 public final class TimeSlice {
-  public static final long NANOS = MILLISECONDS.toNanos(20);
+  public static final long DURATION_NANOS = MILLISECONDS.toNanos(20);
 
   private final CoordinatorRequestSender sender;
-  private final Runnable resumed;
-  private long used;
-  private long beganAt;
+  private final Runnable onResume;
+  private long usedNanos;
+  private long runStartNanos;
 
   /**
    * Creates an unused time slice for one kind of work.
    *
-   * @param resumed runs when the work may continue after a pause
+   * @param onResume runs when the work may continue after a pause
    */
-  public TimeSlice(CoordinatorRequestSender sender, Runnable resumed) {
+  public TimeSlice(CoordinatorRequestSender sender, Runnable onResume) {
     this.sender = sender;
-    this.resumed = resumed;
+    this.onResume = onResume;
   }
 
   /**
-   * Runs the work and charges its duration. Work with several steps must check {@link #isOver}
+   * Runs the work and charges its duration. Work with several steps must check {@link #isExhausted}
    * before each.
    */
   public void run(Runnable work) {
     boolean hasYielded = isPaused();
-    beganAt = now();
+    runStartNanos = nowNanos();
     work.run();
-    used += now() - beganAt;
-    if (used >= NANOS && !hasYielded) {
+    usedNanos += nowNanos() - runStartNanos;
+    if (usedNanos >= DURATION_NANOS && !hasYielded) {
       sender.yieldThen(
           () -> {
-            used = 0;
-            resumed.run();
+            usedNanos = 0;
+            onResume.run();
           });
     }
   }
@@ -50,16 +51,16 @@ public final class TimeSlice {
    * #run}.
    */
   public boolean isPaused() {
-    return used >= NANOS;
+    return usedNanos >= DURATION_NANOS;
   }
 
   /** Returns the current monotonic time, including the time spent on the current input so far. */
-  long now() {
+  long nowNanos() {
     return sender.nowNanos() + sender.nanosSinceInput();
   }
 
   /** Returns whether the time is used up, counting the call of {@link #run} that is in progress. */
-  boolean isOver(long now) {
-    return used + now - beganAt >= NANOS;
+  boolean isExhausted(long nowNanos) {
+    return usedNanos + nowNanos - runStartNanos >= DURATION_NANOS;
   }
 }

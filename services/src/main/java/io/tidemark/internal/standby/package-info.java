@@ -8,8 +8,8 @@
  *
  * <p>Commands run only on the leader. Because a client may retry after a timeout or a failover, it
  * opens a session and gives each command a sequence number. The reply is committed atomically with
- * the command's records, so any later leader can respond to a retry without running the command again
- * ({@code SessionCommandProcessor}). Queries run on any replica and see only committed state
+ * the command's records, so any later leader can respond to a retry without running the command
+ * again ({@code SessionCommandProcessor}). Queries run on any replica and see only committed state
  * ({@code StandbyReadQueue}).
  *
  * <p>Start with {@code ReplicatedState}, the interface that users of this package implement, and

@@ -35,14 +35,15 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /** The topic has ten records that no backup has. A broker repeats its deletion every 100 ms. */
-class BackupBeforeTopicDeletionTest extends QuietPort {
+class BackupBeforeTopicDeletionTest extends StubBackupPort {
   private static final long RECORDS = 10;
-private static final String DELETED = "deleted";
-private static final String WAITING = "waits";
+  private static final String DELETED = "deleted";
+  private static final String WAITING = "waits";
   private static final PartitionId ID = new PartitionId(new UUID(1, 1), 0);
 
   private final ReplicaRequestRounds rounds = new ReplicaRequestRounds(this);
-  private ControllerResponse backup = BackupResponses.running(new BackupProgress(/* step= */ "", /* done= */ 0, /* total= */ 0));
+  private ControllerResponse backup =
+      BackupResponses.running(new BackupProgress(/* step= */ "", /* done= */ 0, /* total= */ 0));
   private final BackupBeforeTopicDeletion deletions =
       new BackupBeforeTopicDeletion(
           this, rounds, BackupSchedules.EVERY_SECOND, () -> null, () -> () -> backup);
@@ -53,18 +54,23 @@ private static final String WAITING = "waits";
   BackupBeforeTopicDeletionTest() {
     image = ControllerFixture.withBrokers(1).image;
     apply(new MetadataRecord.TopicCreated("orders", ID.topicId(), Map.of()));
-    apply(new MetadataRecord.BackupsChanged(new BackupStatus(/* sinceMs= */ 1, /* lastCompleteMs= */ 0, /* overdueMs= */ 0, /* holdMs= */ 0, /* problem= */ "")));
-    lead(1);
+    apply(
+        new MetadataRecord.BackupsChanged(
+            new BackupStatus(
+                /* sinceMs= */ 1,
+                /* lastCompleteMs= */ 0,
+                /* overdueMs= */ 0,
+                /* holdMs= */ 0,
+                /* problem= */ "")));
+    setLeader(1);
   }
 
   private void apply(MetadataRecord record) {
     image = image.apply(image.nextOffset(), record);
   }
 
-  private void lead(int leader) {
-    apply(
-        new MetadataRecord.PartitionChanged(
-            ID, SingleReplicaStates.ledBy(leader)));
+  private void setLeader(int leader) {
+    apply(new MetadataRecord.PartitionChanged(ID, SingleReplicaStates.ledBy(leader)));
   }
 
   @Override
@@ -73,25 +79,28 @@ private static final String WAITING = "waits";
         request instanceof UploadRecords
             ? new UploadProgress(0, uploaded, failure)
             : new LogOffsets(0, RECORDS, RECORDS, RECORDS, false, ByteBuffer.allocate(0));
-    responses.add(() -> rounds.answered(requestId, response));
+    responses.add(() -> rounds.handleResponse(requestId, response));
   }
 
   @Override
-  public void decide(MetadataDecision decision, Consumer<ControllerResponse> answer) {
+  public void submitChange(MetadataDecision decision, Consumer<ControllerResponse> respond) {
     MetadataBatchBuilder changes = new MetadataBatchBuilder(image);
     ControllerResponse response = decision.decide(changes);
     image = changes.image();
-    answer.accept(response);
+    respond.accept(response);
   }
 
-  /** Repeats the deletion for this long. Returns {@link #DELETED}, {@link #WAITING}, or the reason for a rejection. */
+  /**
+   * Repeats the deletion for this long. Returns {@link #DELETED}, {@link #WAITING}, or the reason
+   * for a rejection.
+   */
   private String deleteFor(long ms) {
     for (long until = nowMs + ms; nowMs < until && !image.isDeleted(ID); nowMs += 100) {
-      ControllerResponse answer =
-          deletions.answer(
+      ControllerResponse response =
+          deletions.handleDeletion(
               TopicDeletion.of(new ControllerRequest.DeleteTopic("orders", ID.topicId()), image));
-      if (!answer.error().isRetriable()) {
-        return ((ControllerResponse.Failed) answer).message();
+      if (!response.error().isRetriable()) {
+        return ((ControllerResponse.Failed) response).message();
       }
       while (!responses.isEmpty()) {
         responses.remove().run();
@@ -124,7 +133,7 @@ private static final String WAITING = "waits";
 
   @Test
   void deleting_a_leaderless_topic_waits_for_an_election_and_is_then_rejected() {
-    lead(PartitionState.NO_LEADER);
+    setLeader(PartitionState.NO_LEADER);
     assertEquals(WAITING, deleteFor(4_000));
     assertThat(deleteFor(2_000)).contains("'orders' is unavailable");
   }

@@ -16,14 +16,16 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-class BackupCoreSupervisorTest extends QuietPort {
+class BackupCoreSupervisorTest extends StubBackupPort {
   private final List<RuntimeException> faults = new ArrayList<>();
-  private final BackupCoreSupervisor runs =
+  private final BackupCoreSupervisor supervisor =
       new BackupCoreSupervisor(BackupSchedules.EVERY_SECOND, this, faults::add);
 
-  private ErrorCode ask(int call, BackupTask.Kind kind) {
-    return runs.asked(
-            new ControllerRequest.RunBackupTask(new UUID(0, call), new BackupTask(kind, ""), null))
+  private ErrorCode requestTask(int requestId, BackupTask.Kind kind) {
+    return supervisor
+        .handleRequest(
+            new ControllerRequest.RunBackupTask(
+                new UUID(0, requestId), new BackupTask(kind, ""), null))
         .error();
   }
 
@@ -37,24 +39,24 @@ class BackupCoreSupervisorTest extends QuietPort {
 
   @Test
   void an_exception_fails_its_own_request_and_gives_other_requests_a_retriable_error() {
-    ask(1, BackupTask.Kind.TAKE);
+    requestTask(1, BackupTask.Kind.TAKE);
 
-    assertEquals(UnexpectedServerError.ERROR, ask(2, BackupTask.Kind.LIST));
-    assertTrue(ask(1, BackupTask.Kind.TAKE).isRetriable());
+    assertEquals(UnexpectedServerError.ERROR, requestTask(2, BackupTask.Kind.LIST));
+    assertTrue(requestTask(1, BackupTask.Kind.TAKE).isRetriable());
   }
 
   @Test
   void a_task_whose_step_throws_does_not_start_again_and_its_callbacks_are_dropped() {
     List<String> late = new ArrayList<>();
-    Consumer<String> callback = runs.bound(late::add);
-    ask(1, BackupTask.Kind.VERIFY);
+    Consumer<String> callback = supervisor.bindToCurrentRun(late::add);
+    requestTask(1, BackupTask.Kind.VERIFY);
 
-    runs.step();
+    supervisor.step();
     nowMs += 5_000;
     callback.accept("done");
 
-    assertEquals(UnexpectedServerError.ERROR, ask(1, BackupTask.Kind.VERIFY));
-    assertEquals(ErrorCode.NONE, ask(2, BackupTask.Kind.TAKE));
+    assertEquals(UnexpectedServerError.ERROR, requestTask(1, BackupTask.Kind.VERIFY));
+    assertEquals(ErrorCode.NONE, requestTask(2, BackupTask.Kind.TAKE));
     assertEquals(1, faults.size());
     assertEquals(List.of(), late);
   }

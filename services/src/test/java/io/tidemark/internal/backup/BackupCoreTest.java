@@ -20,7 +20,7 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 /** A controller whose store answers only when the test says so. */
-class BackupCoreTest extends QuietPort {
+class BackupCoreTest extends StubBackupPort {
   private final Deque<Runnable> storeCalls = new ArrayDeque<>();
   private final BackupCore core = new BackupCore(BackupSchedules.EVERY_SECOND, this);
 
@@ -32,46 +32,53 @@ class BackupCoreTest extends QuietPort {
     storeCalls.add(() -> done.accept(work.apply(url -> new BackupCatalog(new MemoryStore()))));
   }
 
-  private BackupTaskState ask(int call, BackupTask.Kind kind) {
-    BackupTask task = new BackupTask(kind, /* url= */ "", /* clusterId= */ null, /* timeMs= */ 0, /* topic= */ "", /* newName= */ "");
+  private BackupTaskState requestTask(int requestId, BackupTask.Kind kind) {
+    BackupTask task =
+        new BackupTask(
+            kind,
+            /* url= */ "",
+            /* clusterId= */ null,
+            /* timeMs= */ 0,
+            /* topic= */ "",
+            /* newName= */ "");
     return (BackupTaskState)
-        core.asked(new ControllerRequest.RunBackupTask(new UUID(0, call), task, null));
+        core.handleRequest(new ControllerRequest.RunBackupTask(new UUID(0, requestId), task, null));
   }
 
   @Test
   void many_list_requests_start_only_one_store_listing_and_do_not_block_a_backup_request() {
-    for (int call = 1; call <= 1_000; call++) {
-      ask(call, BackupTask.Kind.LIST);
+    for (int requestId = 1; requestId <= 1_000; requestId++) {
+      requestTask(requestId, BackupTask.Kind.LIST);
     }
 
     assertEquals(1, storeCalls.size());
-    assertEquals(ErrorCode.NONE, ask(0, BackupTask.Kind.TAKE).error());
+    assertEquals(ErrorCode.NONE, requestTask(0, BackupTask.Kind.TAKE).error());
   }
 
   @Test
   void abandoned_backup_requests_expire_so_that_list_requests_are_accepted() {
-    for (int call = 10; call < 50; call++) {
-      ask(call, BackupTask.Kind.TAKE);
+    for (int requestId = 10; requestId < 50; requestId++) {
+      requestTask(requestId, BackupTask.Kind.TAKE);
     }
     nowMs += 5_000;
-    ask(1, BackupTask.Kind.LIST);
-    ask(2, BackupTask.Kind.LIST);
+    requestTask(1, BackupTask.Kind.LIST);
+    requestTask(2, BackupTask.Kind.LIST);
 
     storeCalls.remove().run();
 
-    assertTrue(ask(1, BackupTask.Kind.LIST).done());
+    assertTrue(requestTask(1, BackupTask.Kind.LIST).done());
   }
 
   @Test
   void a_list_request_is_completed_only_by_a_store_listing_that_began_after_the_request() {
-    ask(1, BackupTask.Kind.LIST);
-    ask(2, BackupTask.Kind.LIST);
+    requestTask(1, BackupTask.Kind.LIST);
+    requestTask(2, BackupTask.Kind.LIST);
 
     storeCalls.remove().run();
-    assertTrue(ask(1, BackupTask.Kind.LIST).done());
-    assertFalse(ask(2, BackupTask.Kind.LIST).done());
+    assertTrue(requestTask(1, BackupTask.Kind.LIST).done());
+    assertFalse(requestTask(2, BackupTask.Kind.LIST).done());
     storeCalls.remove().run();
 
-    assertTrue(ask(2, BackupTask.Kind.LIST).done());
+    assertTrue(requestTask(2, BackupTask.Kind.LIST).done());
   }
 }

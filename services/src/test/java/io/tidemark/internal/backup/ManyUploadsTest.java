@@ -45,7 +45,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A quiet log uploads one record at a time, and the controller merges the objects. */
-class ManyUploadsTest extends QuietPort {
+class ManyUploadsTest extends StubBackupPort {
   private static final long INTERVAL_MS = 300_000;
   private static final int UPLOADS_PER_LEADER = 288;
   private static final UUID CLUSTER = new UUID(1, 1);
@@ -78,7 +78,7 @@ class ManyUploadsTest extends QuietPort {
             public void put(String name, List<ByteBuffer> content) {
               String file = name.substring(folder.path().length());
               assertThat(file.length()).as(file).isLessThanOrEqualTo(255);
-              rewrittenBytes += ObjectName.parse(file).bytes();
+              rewrittenBytes += ObjectName.parse(file).batchBytes();
               super.put(name, content);
             }
           });
@@ -88,7 +88,7 @@ class ManyUploadsTest extends QuietPort {
           /* intervalMs= */ 60_000,
           /* retentionMs= */ Long.MAX_VALUE,
           /* overdueMs= */ 0,
-          /* holdMs= */ 200,
+          /* commitPauseMs= */ 200,
           INTERVAL_MS,
           /* newClusterAddress= */ "");
   private final BackupHealth health = new BackupHealth(this, settings);
@@ -124,7 +124,7 @@ class ManyUploadsTest extends QuietPort {
         .run((from, limit, bytes) -> batch, folder, nowMs);
   }
 
-  private BackupManifest cut() {
+  private BackupManifest manifest() {
     return new BackupManifest(
         new Backup(CLUSTER, nowMs, nowMs),
         image,
@@ -134,10 +134,17 @@ class ManyUploadsTest extends QuietPort {
   }
 
   private BackupLogReader restore(BackupCatalogProvider catalogs) {
-    new BackupCatalog(store).write(cut());
+    new BackupCatalog(store).write(manifest());
     return new BackupLogReader(
         catalogs,
-        new RestoreState(RestoreState.Phase.FILLING, /* url= */ "", cut().backup(), /* askedMs= */ 0, RestoreState.TopicCopy.NONE, /* tiers= */ false, /* fencedBelow= */ 0),
+        new RestoreState(
+            RestoreState.Phase.FILLING,
+            /* url= */ "",
+            manifest().backup(),
+            /* askedMs= */ 0,
+            RestoreState.TopicCopy.NONE,
+            /* tiers= */ false,
+            /* fencedBelow= */ 0),
         ID);
   }
 
@@ -154,13 +161,15 @@ class ManyUploadsTest extends QuietPort {
   void a_year_of_100_000_uploads_with_a_new_leader_each_day_is_restored_with_200_requests() {
     for (int i = 0; i < 100_000; i++) {
       upload();
-      merges.step(null, cut());
+      merges.step(null, manifest());
     }
 
     requests.set(0);
     BackupLogReader source = restore(url -> counted);
     LogState restored = LogState.EMPTY;
-    for (LogEvent it = source.next(restored); it != null; it = source.next(restored)) {
+    for (LogEvent it = source.readNextEvent(restored);
+        it != null;
+        it = source.readNextEvent(restored)) {
       restored = restored.apply(it);
     }
     long toRestore = requests.getAndSet(0);
@@ -185,16 +194,16 @@ class ManyUploadsTest extends QuietPort {
         restore(
             new BackupCatalogProvider() {
               @Override
-              public BackupCatalog at(String url) {
+              public BackupCatalog catalogAt(String url) {
                 return counted;
               }
 
               @Override
-              public ObjectPrefetcher.Threads readers() {
+              public ObjectPrefetcher.Threads prefetchThreads() {
                 return new ObjectPrefetcher.Threads(it -> new Thread(it).start());
               }
             });
-    source.remote();
+    source.tieredObjects();
     requests.set(0);
     CountDownLatch together = new CountDownLatch(16);
     beforeRead =
@@ -203,7 +212,7 @@ class ManyUploadsTest extends QuietPort {
           assertTrue(assertDoesNotThrow(() -> together.await(30, TimeUnit.SECONDS)));
         };
 
-    assertEquals(100, LogState.EMPTY.apply(source.next(LogState.EMPTY)).endOffset());
+    assertEquals(100, LogState.EMPTY.apply(source.readNextEvent(LogState.EMPTY)).endOffset());
     assertEquals(100, requests.get());
   }
 
@@ -211,15 +220,15 @@ class ManyUploadsTest extends QuietPort {
   void
       verification_tolerates_a_concurrent_merge_and_reports_only_the_object_that_is_really_missing() {
     IntStream.range(0, 20).forEach(it -> upload());
-    new BackupCatalog(store).write(cut());
+    new BackupCatalog(store).write(manifest());
     BackupVerification check = new BackupVerification();
     check.step(counted, ObjectPrefetcher.Threads.NONE);
     check.step(counted, ObjectPrefetcher.Threads.NONE);
 
-    merges.step(null, cut());
+    merges.step(null, manifest());
     assertEquals(21, ArchiveListing.list(folder).names().size());
     nowMs += INTERVAL_MS;
-    merges.step(null, cut());
+    merges.step(null, manifest());
     assertEquals(2, ArchiveListing.list(folder).names().size());
     String lost = folder.path() + ArchiveListing.list(folder).names().get(0);
     store.delete(lost);
@@ -235,11 +244,11 @@ class ManyUploadsTest extends QuietPort {
           throw new ObjectStoreException("access denied", null);
         };
 
-    merges.step(null, cut());
+    merges.step(null, manifest());
     assertEquals("cannot merge or trim objects: access denied", health.status().problem());
     beforeRead = () -> {};
     nowMs += settings.intervalMs();
-    merges.step(null, cut());
+    merges.step(null, manifest());
 
     assertEquals("", health.status().problem());
   }

@@ -19,7 +19,6 @@ import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.metadata.BackupTask;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
-import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.BackupRequest.DescribeRestore;
 import io.tidemark.internal.protocol.replica.BackupRequest.PauseCommits;
 import io.tidemark.internal.protocol.replica.BackupRequest.UploadRecords;
@@ -43,28 +42,28 @@ import java.util.stream.Stream;
 /**
  * A controller's work on backups in virtual time, with a store and with leaders that only answer.
  */
-public final class ScriptedCluster extends QuietPort {
+public final class ScriptedCluster extends StubBackupPort {
   public static final BackupSettings SETTINGS =
       new BackupSettings(
           /* enabled= */ true,
           /* intervalMs= */ 1_000,
           /* retentionMs= */ 10_000,
           /* overdueMs= */ 20_000,
-          /* holdMs= */ 200,
+          /* commitPauseMs= */ 200,
           /* uploadIntervalMs= */ 1_000,
           "moved:1");
   private static final long TICK_MS = 50;
   private static final AtomicLong IDS = new AtomicLong();
 
   public final BackupCatalog catalog;
-  public final Map<PartitionId, Long> ends = new HashMap<>();
-  public final Map<Integer, Long> delays = new HashMap<>();
-  public final Map<Integer, Long> longestHold = new HashMap<>();
+  public final Map<PartitionId, Long> endOffsets = new HashMap<>();
+  public final Map<Integer, Long> responseDelaysMs = new HashMap<>();
+  public final Map<Integer, Long> longestPauseMs = new HashMap<>();
   public BackupSettings settings = SETTINGS;
   public int uploadRequests;
   public long localStart;
   public long clockAheadMs;
-  public FencedObjectStore fenced;
+  public FencedObjectStore fencedStore;
   private final TreeMap<Long, List<Runnable>> events = new TreeMap<>();
   private long process;
   private BackupCore core;
@@ -86,13 +85,25 @@ public final class ScriptedCluster extends QuietPort {
   public void restartAt(String address) {
     process = IDS.incrementAndGet();
     apply(
-        new MetadataRecord.BrokerRegistered(/* brokerId= */ 1, /* incarnation= */ new UUID(0, process), /* directoryId= */ new UUID(0, 1), address, /* livenessPort= */ 0, /* rack= */ "", /* maxMessageBytes= */ 1 << 20, /* kafkaAddress= */ "", /* clientPort= */ 0, /* version= */ "", /* minLevel= */ 1, /* maxLevel= */ 2));
+        new MetadataRecord.BrokerRegistered(
+            /* brokerId= */ 1,
+            /* incarnation= */ new UUID(0, process),
+            /* directoryId= */ new UUID(0, 1),
+            address,
+            /* livenessPort= */ 0,
+            /* rack= */ "",
+            /* maxMessageBytes= */ 1 << 20,
+            /* kafkaAddress= */ "",
+            /* clientPort= */ 0,
+            /* version= */ "",
+            /* minLevel= */ 1,
+            /* maxLevel= */ 2));
     apply(new MetadataRecord.BrokerUnfenced(1, image.brokers().get(1).epoch()));
-    fenced = new FencedObjectStore(catalog.store(), new Host());
-    newController();
+    fencedStore = new FencedObjectStore(catalog.store(), new Host());
+    failOverController();
   }
 
-  public void newController() {
+  public void failOverController() {
     events.clear();
     core = new BackupCore(settings, this);
   }
@@ -101,18 +112,16 @@ public final class ScriptedCluster extends QuietPort {
     image = image.apply(image.nextOffset(), record);
   }
 
-  public PartitionId create(String topic, int leader) {
+  public PartitionId createTopic(String topic, int leader) {
     PartitionId id = new PartitionId(new UUID(2, IDS.incrementAndGet()), 0);
     apply(new MetadataRecord.TopicCreated(topic, id.topicId(), Map.of()));
-    lead(id, leader);
+    setLeader(id, leader);
     return id;
   }
 
-  public void lead(PartitionId id, int leader) {
-    
-    apply(
-        new MetadataRecord.PartitionChanged(
-            id, SingleReplicaStates.ledBy(leader)));
+  public void setLeader(PartitionId id, int leader) {
+
+    apply(new MetadataRecord.PartitionChanged(id, SingleReplicaStates.ledBy(leader)));
   }
 
   public static void run(long ms, ScriptedCluster... clusters) {
@@ -131,19 +140,19 @@ public final class ScriptedCluster extends QuietPort {
   }
 
   /** The answer when the task has ended, or after 20 s. */
-  public ControllerResponse await(BackupTask task) {
+  public ControllerResponse awaitTask(BackupTask task) {
     UUID id = new UUID(3, IDS.incrementAndGet());
     long end = nowMs + 20_000;
-    while (ask(id, task) instanceof ControllerResponse.BackupTaskState it
+    while (requestTask(id, task) instanceof ControllerResponse.BackupTaskState it
         && !it.done()
         && nowMs < end) {
       tick();
     }
-    return ask(id, task);
+    return requestTask(id, task);
   }
 
-  public ControllerResponse ask(UUID id, BackupTask task) {
-    return core.asked(new ControllerRequest.RunBackupTask(id, task, null));
+  public ControllerResponse requestTask(UUID id, BackupTask task) {
+    return core.handleRequest(new ControllerRequest.RunBackupTask(id, task, null));
   }
 
   public List<Backup> backups() {
@@ -154,7 +163,7 @@ public final class ScriptedCluster extends QuietPort {
     return image.backups().status().problem();
   }
 
-  public static void assertHas(String part, Object text) {
+  public static void assertContains(String part, Object text) {
     assertTrue(text.toString().contains(part), text::toString);
   }
 
@@ -163,7 +172,7 @@ public final class ScriptedCluster extends QuietPort {
   }
 
   @Override
-  public long process() {
+  public long processId() {
     return process;
   }
 
@@ -176,32 +185,33 @@ public final class ScriptedCluster extends QuietPort {
   @Override
   public void send(int broker, long requestId, ReplicaRequest<?> request) {
     BackupResponse response = respond(broker, request);
-    after(delays.getOrDefault(broker, 0L), () -> core.answered(requestId, response));
+    after(
+        responseDelaysMs.getOrDefault(broker, 0L), () -> core.handleResponse(requestId, response));
   }
 
   private BackupResponse respond(int broker, ReplicaRequest<?> request) {
-    long end = ends.getOrDefault(request.partition(), 0L);
+    long end = endOffsets.getOrDefault(request.partition(), 0L);
     if (request instanceof UploadRecords) {
       uploadRequests++;
       return new UploadProgress(localStart, end, "");
     } else if (request instanceof DescribeRestore) {
       return RestoreProgress.copyingAt(end);
     } else if (request instanceof PauseCommits pause) {
-      longestHold.merge(broker, pause.maxPauseMs(), Math::max);
+      longestPauseMs.merge(broker, pause.maxPauseMs(), Math::max);
     }
     return new LogOffsets(
-        0, end, end, end, true, BackupManifest.encode(LeaderEpochs.EMPTY.assign(0, 0)));
+        0, end, end, end, true, BackupManifest.encodeEpochs(LeaderEpochs.EMPTY.assign(0, 0)));
   }
 
   @Override
-  public void decide(MetadataDecision decision, Consumer<ControllerResponse> answer) {
+  public void submitChange(MetadataDecision decision, Consumer<ControllerResponse> respond) {
     after(
         0,
         () -> {
           MetadataBatchBuilder changes = new MetadataBatchBuilder(image);
           ControllerResponse response = decision.decide(changes);
           image = changes.image();
-          answer.accept(response);
+          respond.accept(response);
         });
   }
 
@@ -214,7 +224,7 @@ public final class ScriptedCluster extends QuietPort {
         0,
         () -> {
           try {
-            T result = work.apply(url -> new BackupCatalog(fenced));
+            T result = work.apply(url -> new BackupCatalog(fencedStore));
             after(0, () -> done.accept(result));
           } catch (ObjectStoreException | IllegalArgumentException e) {
             failed.accept(e);
@@ -229,7 +239,7 @@ public final class ScriptedCluster extends QuietPort {
     }
 
     @Override
-    public long process() {
+    public long processId() {
       return process;
     }
 

@@ -10,6 +10,13 @@ public final class SingleReplicaStates {
   /** Returns a partition in its first epoch. If it has no leader, its replica is on broker 1. */
   public static PartitionState ledBy(int leader) {
     List<Integer> replicas = List.of(Math.max(1, leader));
-    return new PartitionState(replicas, /* isr= */ replicas, /* elr= */ List.of(), leader, /* leaderEpoch= */ 0, /* partitionEpoch= */ 0, /* recovering= */ false);
+    return new PartitionState(
+        replicas,
+        /* isr= */ replicas,
+        /* elr= */ List.of(),
+        leader,
+        /* leaderEpoch= */ 0,
+        /* partitionEpoch= */ 0,
+        /* recovering= */ false);
   }
 }

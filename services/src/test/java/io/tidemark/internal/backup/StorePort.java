@@ -9,8 +9,10 @@ import java.util.Queue;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** A {@link QuietPort} with an object store. The test decides when the background work runs. */
-public final class StorePort extends QuietPort {
+/**
+ * A {@link StubBackupPort} with an object store. The test decides when the background work runs.
+ */
+public final class StorePort extends StubBackupPort {
   public final BackupCatalog catalog;
   private final Queue<Runnable> offloaded = new ArrayDeque<>();
 

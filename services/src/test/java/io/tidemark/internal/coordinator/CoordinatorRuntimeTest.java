@@ -44,7 +44,7 @@ class CoordinatorRuntimeTest {
 
   private final MemoryReplica replica = new MemoryReplica();
   private final Deque<CoordinatorRuntimeEffect> effects = new ArrayDeque<>();
-  private final List<Response> answers = new ArrayList<>();
+  private final List<Response> responses = new ArrayList<>();
   private final CoordinatorRuntime runtime = new CoordinatorRuntime(SELF, kinds(), 0);
   private MetadataImage image =
       MetadataImage.EMPTY.apply(
@@ -61,18 +61,18 @@ class CoordinatorRuntimeTest {
     List<Integer> all = List.of(SELF, OTHER);
     PartitionState state = new PartitionState(all, all, List.of(), leader, epoch, epoch, false);
     image = image.apply(image.nextOffset(), new MetadataRecord.PartitionChanged(PARTITION, state));
-    replica.leadsIn(epoch);
-    effects.addAll(runtime.imageChanged(image));
+    replica.setLeaderEpoch(epoch);
+    effects.addAll(runtime.handleMetadataChange(image));
   }
 
-  private void ask(Request<?> request) {
-    effects.addAll(runtime.asked(request, answers::add));
+  private void submit(Request<?> request) {
+    effects.addAll(runtime.handleRequest(request, responses::add));
   }
 
   private void runReplica() {
     while (!effects.isEmpty()) {
       if (effects.poll() instanceof Send send) {
-        effects.addAll(runtime.answered(send.requestId(), replica.answer(send.request())));
+        effects.addAll(runtime.handleResponse(send.requestId(), replica.handle(send.request())));
       }
     }
   }
@@ -83,23 +83,23 @@ class CoordinatorRuntimeTest {
   }
 
   private void add(long amount) {
-    ask(new Add(amount));
+    submit(new Add(amount));
     runReplica();
   }
 
   private List<ErrorCode> errors() {
-    return answers.stream().map(Response::error).toList();
+    return responses.stream().map(Response::error).toList();
   }
 
   @Test
   void a_response_is_sent_only_after_its_record_is_committed() {
     lead(1);
 
-    ask(new Add(5));
-    assertEquals(List.of(), answers);
+    submit(new Add(5));
+    assertEquals(List.of(), responses);
     runReplica();
 
-    assertEquals(List.of(new Sum(ErrorCode.NONE, 5)), answers);
+    assertEquals(List.of(new Sum(ErrorCode.NONE, 5)), responses);
   }
 
   @Test
@@ -110,14 +110,14 @@ class CoordinatorRuntimeTest {
     lead(2);
     add(2);
 
-    assertEquals(new Sum(ErrorCode.NONE, 7), answers.get(1));
+    assertEquals(new Sum(ErrorCode.NONE, 7), responses.get(1));
   }
 
   @Test
   void a_coordinator_rejects_requests_while_it_loads_its_log() {
     elect(SELF, 1);
 
-    ask(new Add(5));
+    submit(new Add(5));
 
     assertEquals(List.of(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS), errors());
   }
@@ -125,7 +125,7 @@ class CoordinatorRuntimeTest {
   @Test
   void a_deposed_coordinator_rejects_pending_and_new_requests_with_not_coordinator() {
     lead(1);
-    ask(new Add(5));
+    submit(new Add(5));
 
     elect(OTHER, 2);
     add(1);
@@ -137,21 +137,21 @@ class CoordinatorRuntimeTest {
   @Test
   void a_write_that_timed_out_but_was_stored_is_applied_when_the_coordinator_reloads() {
     lead(1);
-    replica.fails(ErrorCode.REQUEST_TIMED_OUT);
+    replica.failNextWrites(ErrorCode.REQUEST_TIMED_OUT);
     add(5);
 
-    effects.addAll(runtime.timePassed());
+    effects.addAll(runtime.handleTimePassed());
     runReplica();
     add(2);
 
     assertEquals(
-        List.of(new Sum(ErrorCode.NOT_COORDINATOR, -1), new Sum(ErrorCode.NONE, 7)), answers);
+        List.of(new Sum(ErrorCode.NOT_COORDINATOR, -1), new Sum(ErrorCode.NONE, 7)), responses);
   }
 
   @Test
   void stopping_the_runtime_rejects_pending_requests_with_not_coordinator() {
     lead(1);
-    ask(new Add(5));
+    submit(new Add(5));
 
     runtime.stop();
 
@@ -162,9 +162,9 @@ class CoordinatorRuntimeTest {
   void a_group_request_is_not_routed_to_a_coordinator_of_another_type() {
     lead(1);
 
-    ask(new GroupRequest.DescribeGroup("readers"));
+    submit(new GroupRequest.DescribeGroup("readers"));
 
-    assertInstanceOf(GroupResponse.class, answers.get(0));
+    assertInstanceOf(GroupResponse.class, responses.get(0));
     assertEquals(List.of(ErrorCode.NOT_COORDINATOR), errors());
   }
 
@@ -172,7 +172,7 @@ class CoordinatorRuntimeTest {
   void a_request_for_a_remote_coordinator_is_sent_to_the_leader_of_its_partition() {
     elect(OTHER, 1);
 
-    ask(new CounterKind.Ping());
+    submit(new CounterKind.Ping());
 
     Send send = assertInstanceOf(Send.class, effects.poll());
     assertEquals(OTHER, send.broker());
@@ -181,9 +181,9 @@ class CoordinatorRuntimeTest {
 
   @Test
   void a_request_for_a_missing_topic_times_out() {
-    ask(new CounterKind.Ping());
+    submit(new CounterKind.Ping());
 
-    runtime.timePassed();
+    runtime.handleTimePassed();
 
     assertEquals(List.of(ErrorCode.REQUEST_TIMED_OUT), errors());
   }
@@ -191,12 +191,13 @@ class CoordinatorRuntimeTest {
   @Test
   void an_unanswered_request_to_a_remote_coordinator_is_retried_until_it_times_out() {
     elect(OTHER, 1);
-    ask(new CounterKind.Ping());
+    submit(new CounterKind.Ping());
     CoordinatorRuntimeEffect first = effects.poll();
 
-    assertTrue(runtime.at(24_000_000_000L, AgreedTime.exactly(0)).timePassed().contains(first));
+    assertTrue(
+        runtime.atTime(24_000_000_000L, AgreedTime.exactly(0)).handleTimePassed().contains(first));
     assertEquals(List.of(), errors());
-    runtime.at(25_000_000_000L, AgreedTime.exactly(0)).timePassed();
+    runtime.atTime(25_000_000_000L, AgreedTime.exactly(0)).handleTimePassed();
     assertEquals(List.of(ErrorCode.REQUEST_TIMED_OUT), errors());
   }
 
@@ -208,12 +209,12 @@ class CoordinatorRuntimeTest {
             image.nextOffset(), new MetadataRecord.TopicConfigured(PARTITION.topicId(), small));
     lead(1);
 
-    IntStream.range(0, 50).forEach(i -> ask(new Add(1)));
+    IntStream.range(0, 50).forEach(i -> submit(new Add(1)));
     runReplica();
     lead(2);
     add(1);
 
-    assertEquals(new Sum(ErrorCode.NONE, 51), answers.get(50));
+    assertEquals(new Sum(ErrorCode.NONE, 51), responses.get(50));
     assertThat(replica.largestBatch())
         .as(replica.largestBatch() + " bytes")
         .isLessThanOrEqualTo(200);
@@ -221,7 +222,8 @@ class CoordinatorRuntimeTest {
 
   @Test
   void a_request_that_no_coordinator_type_handles_throws_an_exception() {
-    assertThrows(IllegalArgumentException.class, () -> ask(new ControllerRequest.DescribeQuorum()));
+    assertThrows(
+        IllegalArgumentException.class, () -> submit(new ControllerRequest.DescribeQuorum()));
   }
 
   @Test
@@ -237,18 +239,18 @@ class CoordinatorRuntimeTest {
       long amount) {
     List<ErrorCode> ofBad = new ArrayList<>();
     lead(1);
-    ask(new Add(5));
-    ask(new Add(0));
+    submit(new Add(5));
+    submit(new Add(0));
 
-    effects.addAll(runtime.asked(new Add(amount), it -> ofBad.add(it.error())));
+    effects.addAll(runtime.handleRequest(new Add(amount), it -> ofBad.add(it.error())));
     runReplica();
-    effects.addAll(runtime.timePassed());
+    effects.addAll(runtime.handleTimePassed());
     runReplica();
     add(2);
 
     assertEquals(List.of(UnexpectedServerError.ERROR), ofBad);
     assertEquals(
         List.of(new Sum(ErrorCode.NOT_COORDINATOR, -1), new Sum(ErrorCode.NONE, 7)),
-        answers.subList(1, 3));
+        responses.subList(1, 3));
   }
 }

@@ -29,7 +29,7 @@ final class CounterKind
 
   record Add(long amount) implements Request<Sum> {
     @Override
-    public Sum refused(ErrorCode error, String reason) {
+    public Sum errorResponse(ErrorCode error, String reason) {
       return new Sum(error, -1);
     }
   }
@@ -37,7 +37,7 @@ final class CounterKind
   /** Goes to the coordinator's broker, whichever it is. */
   record Ping() implements Request<Sum> {
     @Override
-    public Sum refused(ErrorCode error, String reason) {
+    public Sum errorResponse(ErrorCode error, String reason) {
       return new Sum(error, -1);
     }
   }
@@ -65,7 +65,7 @@ final class CounterKind
     }
 
     @Override
-    public Stored started() {
+    public Stored startRecord() {
       return new Stored(epoch, -1);
     }
 
@@ -78,27 +78,27 @@ final class CounterKind
     }
 
     @Override
-    public void lead(long firstOffset, long now) {}
+    public void activate(long firstOffset, long now) {}
 
     @Override
-    public void on(Add request, Consumer<Sum> answer, long now) {
+    public void on(Add request, Consumer<Sum> respond, long now) {
       sum += request.amount();
       Stored changed = new Stored(epoch, sum);
       log.append(() -> changed);
       if (request.amount() == THROWS) {
         throw new IllegalStateException("a bug");
       }
-      answer.accept(new Sum(ErrorCode.NONE, sum));
+      respond.accept(new Sum(ErrorCode.NONE, sum));
     }
 
     @Override
-    public void topicsChanged(Map<String, TopicIdAndPartitionCount> topics) {}
+    public void handleTopicsChanged(Map<String, TopicIdAndPartitionCount> topics) {}
 
     @Override
-    public void timePassed(long now, long wallClockMs) {}
+    public void handleTimePassed(long now, long wallClockMs) {}
 
     @Override
-    public Sum refused(ErrorCode error, String reason) {
+    public Sum errorResponse(ErrorCode error, String reason) {
       return new Sum(error, -1);
     }
 
@@ -120,16 +120,16 @@ final class CounterKind
 
   @Override
   public boolean route(
-      Request<?> request, Consumer<Response> answer, BiConsumer<Add, Consumer<Sum>> to) {
+      Request<?> request, Consumer<Response> respond, BiConsumer<Add, Consumer<Sum>> to) {
     if (request instanceof Add add) {
-      to.accept(add, answer::accept);
+      to.accept(add, respond::accept);
       return true;
     }
     return false;
   }
 
   @Override
-  public Optional<Function<TopicImage, ReplicaRequest<?>>> addressing(Request<?> request) {
+  public Optional<Function<TopicImage, ReplicaRequest<?>>> forwardingFunction(Request<?> request) {
     return request instanceof Ping
         ? Optional.of(topic -> new DescribeProducersRequest(new PartitionId(topic.id(), 0)))
         : Optional.empty();
@@ -148,7 +148,7 @@ final class CounterKind
   }
 
   @Override
-  public Sum refused(ErrorCode error, String reason) {
+  public Sum errorResponse(ErrorCode error, String reason) {
     return new Sum(error, -1);
   }
 

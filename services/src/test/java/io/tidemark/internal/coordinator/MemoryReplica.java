@@ -27,15 +27,15 @@ public final class MemoryReplica {
   private long start;
   private int epoch = 1;
   private long end;
-  private int refused;
+  private int rejectedWrites;
   private int fetches;
   private boolean damaged;
 
-  public synchronized void fails(ErrorCode... next) {
+  public synchronized void failNextWrites(ErrorCode... next) {
     errors.addAll(List.of(next));
   }
 
-  public synchronized void leadsIn(int newEpoch) {
+  public synchronized void setLeaderEpoch(int newEpoch) {
     epoch = newEpoch;
   }
 
@@ -47,11 +47,11 @@ public final class MemoryReplica {
     return batches.stream().mapToInt(ByteBuffer::remaining).max().orElse(0);
   }
 
-  public synchronized int refused() {
-    return refused;
+  public synchronized int rejectedWrites() {
+    return rejectedWrites;
   }
 
-  public synchronized ReplicaResponse answer(ReplicaRequest<?> request) {
+  public synchronized ReplicaResponse handle(ReplicaRequest<?> request) {
     CurrentLeader leader = new CurrentLeader(SELF, epoch);
     if (request instanceof ProduceRequest produce) {
       ErrorCode error = errors.isEmpty() ? ErrorCode.NONE : errors.poll();
@@ -62,7 +62,7 @@ public final class MemoryReplica {
       if (error == ErrorCode.NONE || error == ErrorCode.REQUEST_TIMED_OUT) {
         append(produce.batches());
       }
-      refused += error == ErrorCode.NONE ? 0 : 1;
+      rejectedWrites += error == ErrorCode.NONE ? 0 : 1;
       return new ProduceResponse(error, base, 0, leader, "");
     } else if (request instanceof FetchRequest fetch) {
       fetches++;
@@ -73,29 +73,29 @@ public final class MemoryReplica {
     return ListOffsetsResponse.of(start, leader);
   }
 
-  public synchronized void holds(ByteBuffer batch) {
+  public synchronized void addBatch(ByteBuffer batch) {
     append(batch);
   }
 
-  public synchronized void deletesItsFirstBatch() {
+  public synchronized void deleteFirstBatch() {
     start = RecordBatch.at(batches.remove(0), 0).nextOffset();
   }
 
   /** Its disk has lost it. */
-  public synchronized ByteBuffer losesItsFirstBatch() {
+  public synchronized ByteBuffer loseFirstBatch() {
     return batches.remove(0);
   }
 
-  public synchronized void findsItsFirstBatch(ByteBuffer lost) {
+  public synchronized void restoreFirstBatch(ByteBuffer lost) {
     batches.add(0, lost);
   }
 
   /** Until it is not any more, its disk gives nothing back. */
-  public synchronized void isDamaged(boolean now) {
-    damaged = now;
+  public synchronized void setDamaged(boolean isDamaged) {
+    damaged = isDamaged;
   }
 
-  public synchronized long end() {
+  public synchronized long endOffset() {
     return end;
   }
 

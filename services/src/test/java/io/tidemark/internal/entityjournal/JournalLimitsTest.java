@@ -1,9 +1,5 @@
 package io.tidemark.internal.entityjournal;
 
-import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.Arguments;
-import java.util.stream.Stream;
-import java.util.ArrayList;
 import static io.tidemark.internal.entityjournal.JournalCommand.ANY;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -26,12 +22,14 @@ import io.tidemark.internal.stream.CheckpointWriter;
 import io.tidemark.internal.stream.StreamIndex;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 class JournalLimitsTest {
   private final MemoryBudget memory = new MemoryBudget(16 << 20);
@@ -40,7 +38,7 @@ class JournalLimitsTest {
   private long end;
 
   JournalLimitsTest() {
-    state.lead(runtime(ReplicatedStateLog.class));
+    state.becomeLeader(runtime(ReplicatedStateLog.class));
   }
 
   private <T> T runtime(Class<T> type) {
@@ -69,7 +67,8 @@ class JournalLimitsTest {
   }
 
   private ErrorCode run(JournalCommand command) {
-    return ErrorCode.of((short) new FieldReader(state.command(command.encode())).number());
+    return ErrorCode.of(
+        (short) new FieldReader(state.handleCommand(command.encode())).readVarlong());
   }
 
   private ErrorCode write(String entity) {
@@ -99,59 +98,91 @@ class JournalLimitsTest {
     for (int i = 0; i < 750; i++) {
       run(new JournalCommand.SetCompactionLimit("outbox" + i, 0));
     }
-    state.timePassed();
+    state.handleTimePassed();
 
     assertEquals(0.75, memory.usedRatio(CapacityLimit.OUTBOXES));
   }
 
   /** Collects the numbers of a checkpoint in the order of the calls, without validating them. */
-private static final class CheckpointFields {
-private static final long TAG_HASH = 7;
+  private static final class CheckpointFields {
+    private static final long TAG_HASH = 7;
 
-private final List<Long> numbers = new ArrayList<>();
+    private final List<Long> numbers = new ArrayList<>();
 
-CheckpointFields purgeCount(long count) { return add(count); }
+    CheckpointFields purgeCount(long count) {
+      return add(count);
+    }
 
-CheckpointFields epochCount(long count) { return add(count); }
+    CheckpointFields epochCount(long count) {
+      return add(count);
+    }
 
-CheckpointFields epoch(int epoch, long startOffset) { return add(epoch).add(startOffset); }
+    CheckpointFields epoch(int epoch, long startOffset) {
+      return add(epoch).add(startOffset);
+    }
 
-CheckpointFields tagCount(long count) { return add(count); }
+    CheckpointFields tagCount(long count) {
+      return add(count);
+    }
 
-CheckpointFields oneTagWithGap(long gap) { return tagCount(1).add(TAG_HASH).add(gap); }
+    CheckpointFields oneTagWithGap(long gap) {
+      return tagCount(1).add(TAG_HASH).add(gap);
+    }
 
-CheckpointFields rangeCount(long count) { return add(count); }
+    CheckpointFields rangeCount(long count) {
+      return add(count);
+    }
 
-CheckpointFields oneRange(long start, long end) { return rangeCount(1).add(start).add(end); }
+    CheckpointFields oneRange(long start, long end) {
+      return rangeCount(1).add(start).add(end);
+    }
 
-CheckpointFields lastOffset(long offset) { return add(offset); }
+    CheckpointFields lastOffset(long offset) {
+      return add(offset);
+    }
 
-CheckpointFields add(long number) { numbers.add(number); return this; }
+    CheckpointFields add(long number) {
+      numbers.add(number);
+      return this;
+    }
 
-Arguments failsWith(String reason) { return Arguments.of(numbers, reason); }
-}
+    Arguments failsWith(String reason) {
+      return Arguments.of(numbers, reason);
+    }
+  }
 
-private static CheckpointFields compactionLimitCount(long count) { return new CheckpointFields().add(count); }
+  private static CheckpointFields compactionLimitCount(long count) {
+    return new CheckpointFields().add(count);
+  }
 
-private static CheckpointFields emptyUpToTags() { return compactionLimitCount(0).purgeCount(0).epochCount(0); }
+  private static CheckpointFields emptyUpToTags() {
+    return compactionLimitCount(0).purgeCount(0).epochCount(0);
+  }
 
-static Stream<Arguments> malformedCheckpoints() { return Stream.of(
-compactionLimitCount(-1).failsWith("length -1"),
-compactionLimitCount(2_000_000_000).failsWith("length 2000000000"),
-compactionLimitCount(0).purgeCount(2_000_000_000).failsWith("length 2000000000"),
-compactionLimitCount(0).purgeCount(0).epochCount(2).epoch(5, /* startOffset= */ 5).epoch(4, /* startOffset= */ 4).failsWith("not increasing"),
-emptyUpToTags().tagCount(4_097).failsWith("value 4097"),
-emptyUpToTags().oneTagWithGap(0).oneRange(0, 1).lastOffset(0).failsWith("value 0"),
-emptyUpToTags().oneTagWithGap(128).rangeCount(32_769).failsWith("value 32769"),
-emptyUpToTags().oneTagWithGap(128).oneRange(9, 8).lastOffset(0).failsWith("value 8"),
-emptyUpToTags().tagCount(0).failsWith("end inside a number"),
-emptyUpToTags().tagCount(0).lastOffset(0).add(0).failsWith("after the last field")); }
+  static Stream<Arguments> malformedCheckpoints() {
+    return Stream.of(
+        compactionLimitCount(-1).failsWith("length -1"),
+        compactionLimitCount(2_000_000_000).failsWith("length 2000000000"),
+        compactionLimitCount(0).purgeCount(2_000_000_000).failsWith("length 2000000000"),
+        compactionLimitCount(0)
+            .purgeCount(0)
+            .epochCount(2)
+            .epoch(5, /* startOffset= */ 5)
+            .epoch(4, /* startOffset= */ 4)
+            .failsWith("not increasing"),
+        emptyUpToTags().tagCount(4_097).failsWith("value 4097"),
+        emptyUpToTags().oneTagWithGap(0).oneRange(0, 1).lastOffset(0).failsWith("value 0"),
+        emptyUpToTags().oneTagWithGap(128).rangeCount(32_769).failsWith("value 32769"),
+        emptyUpToTags().oneTagWithGap(128).oneRange(9, 8).lastOffset(0).failsWith("value 8"),
+        emptyUpToTags().tagCount(0).failsWith("end inside a number"),
+        emptyUpToTags().tagCount(0).lastOffset(0).add(0).failsWith("after the last field"));
+  }
 
-@ParameterizedTest
-@MethodSource("malformedCheckpoints")
-void a_malformed_checkpoint_fails_its_restore(List<Long> fields, String reason) {
+  @ParameterizedTest
+  @MethodSource("malformedCheckpoints")
+  void a_malformed_checkpoint_fails_its_restore(List<Long> fields, String reason) {
     CheckpointWriter out = new CheckpointWriter();
-    fields.stream().mapToLong(Long::longValue).forEach(out.fields::number);
+    fields.stream().mapToLong(Long::longValue).forEach(out.fields::writeVarlong);
     out.addIndex(new StreamIndex(new UUID(1, 1)));
     CheckpointReader in = new CheckpointReader(out.finish(null));
 

@@ -21,9 +21,9 @@ class InitialLoadTrackerTest {
   private final InitialLoadTracker load = new InitialLoadTracker(1, id -> end, id -> applied);
 
   private void declare(String topic, int node) {
-    cluster.ask(
+    cluster.request(
         new ControllerRequest.HostState(
-            new ControllerRequest.CreateTopic(cluster.topicId(), topic, 1, 3, Map.of()),
+            new ControllerRequest.CreateTopic(cluster.newTopicId(), topic, 1, 3, Map.of()),
             new StateMachineHosts.Host(
                 node, cluster.image.brokers().get(node).incarnation(), DeclaredRetention.NONE)));
   }
@@ -48,8 +48,8 @@ class InitialLoadTrackerTest {
     declare(TopicName.JOURNAL, 2);
     assertFalse(isDone(0));
     applied = 50;
-    assertFalse(isDone(InitialLoadTracker.STALL_NANOS));
-    assertTrue(isDone(2 * InitialLoadTracker.STALL_NANOS));
+    assertFalse(isDone(InitialLoadTracker.STALL_TIMEOUT_NANOS));
+    assertTrue(isDone(2 * InitialLoadTracker.STALL_TIMEOUT_NANOS));
   }
 
   @Test
@@ -59,11 +59,11 @@ class InitialLoadTrackerTest {
   }
 
   private List<String> missingOn(int node, Set<String> hosted, String... retired) {
-    return MissingMachineTypes.on(node, cluster.image, hosted, Set.of(retired));
+    return MissingMachineTypes.find(node, cluster.image, hosted, Set.of(retired));
   }
 
   private void restart(int node) {
-    cluster.die(node);
+    cluster.reportCrash(node);
     cluster.restart(node, 2, true);
   }
 
@@ -95,8 +95,8 @@ class InitialLoadTrackerTest {
   void the_initial_load_waits_neither_for_topic_creation_nor_for_nodes_that_are_down() {
     assertTrue(isDone(0, TopicName.LOCKS));
     declare(TopicName.LOCKS, 1);
-    cluster.die(2);
-    cluster.die(3);
+    cluster.reportCrash(2);
+    cluster.reportCrash(3);
     assertTrue(isDone(0, TopicName.LOCKS));
   }
 }

@@ -18,7 +18,17 @@ class RevisionMappingTest {
   private static RevisionMapping after(RevisionMapping last, int epochs, long timeMs) {
     List<Integer> one = List.of(1);
     int epoch = last.leaderEpoch() + epochs;
-    return last.next(new PartitionState(one, one, /* elr= */ List.of(), /* leader= */ 1, epoch, /* partitionEpoch= */ 0, /* recovering= */ false), 100, timeMs);
+    return last.forNewLeader(
+        new PartitionState(
+            one,
+            one,
+            /* elr= */ List.of(),
+            /* leader= */ 1,
+            epoch,
+            /* partitionEpoch= */ 0,
+            /* recovering= */ false),
+        100,
+        timeMs);
   }
 
   private static RevisionMapping restored(RevisionMapping last, long timeMs) {

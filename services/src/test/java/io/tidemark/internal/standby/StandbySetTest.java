@@ -17,39 +17,41 @@ import org.junit.jupiter.api.Test;
 class StandbySetTest {
   private final ControllerFixture cluster = ControllerFixture.withBrokers(1);
   private final MetadataImage before = cluster.image;
-  private final PartitionId partition = cluster.create("hosted", 1, Map.of());
+  private final PartitionId partition = cluster.createTopic("hosted", 1, Map.of());
   private final UUID incarnation = cluster.image.brokers().get(1).incarnation();
   private final StandbySet set = new StandbySet(1, incarnation);
 
   @Test
   void a_standby_gets_only_the_metadata_that_concerns_it() {
-    assertEquals(List.of(), set.imageChanged(cluster.image).told());
-    assertEquals(List.of(partition), set.host("hosted").told());
-    assertEquals(List.of(), set.imageChanged(before).stopped());
-    cluster.create("other", 1, Map.of());
-    assertEquals(List.of(), set.imageChanged(cluster.image).told());
+    assertEquals(List.of(), set.handleMetadataChange(cluster.image).toUpdate());
+    assertEquals(List.of(partition), set.hostTopic("hosted").toUpdate());
+    assertEquals(List.of(), set.handleMetadataChange(before).toStop());
+    cluster.createTopic("other", 1, Map.of());
+    assertEquals(List.of(), set.handleMetadataChange(cluster.image).toUpdate());
     cluster.start(2);
-    assertEquals(List.of(partition), set.imageChanged(cluster.image).told());
+    assertEquals(List.of(partition), set.handleMetadataChange(cluster.image).toUpdate());
   }
 
   @Test
   void a_leading_standby_gets_new_metadata_when_another_state_machine_type_is_created() {
-    set.host(TopicName.MACHINES + "order");
+    set.hostTopic(TopicName.MACHINES + "order");
     MetadataImage withOne = withMachines(cluster.image, "order");
-    List<PartitionId> orders = set.imageChanged(withOne).told();
+    List<PartitionId> orders = set.handleMetadataChange(withOne).toUpdate();
 
     assertEquals(1, orders.size());
-    assertEquals(orders, set.imageChanged(withMachines(withOne, "stock")).told());
+    assertEquals(orders, set.handleMetadataChange(withMachines(withOne, "stock")).toUpdate());
   }
 
   @Test
   void a_state_machine_type_does_not_start_before_the_metadata_lists_this_process_as_its_host() {
-    set.host(TopicName.MACHINES + "order");
+    set.hostTopic(TopicName.MACHINES + "order");
 
     assertEquals(
         List.of(),
-        set.imageChanged(withMachines(cluster.image, "order", UUID.randomUUID())).told());
-    assertEquals(1, set.imageChanged(withMachines(cluster.image, "order")).told().size());
+        set.handleMetadataChange(withMachines(cluster.image, "order", UUID.randomUUID()))
+            .toUpdate());
+    assertEquals(
+        1, set.handleMetadataChange(withMachines(cluster.image, "order")).toUpdate().size());
   }
 
   private MetadataImage withMachines(MetadataImage image, String type) {
@@ -74,15 +76,26 @@ class StandbySetTest {
 
   @Test
   void a_followers_loaded_status_expires_after_3_seconds_but_a_leaders_status_does_not() {
-    set.host("hosted");
-    set.imageChanged(cluster.image);
-    set.reported(loadedStatus(/* leads= */ false), 0);
-    assertEquals(List.of(partition), set.loaded(2_999_999_999L));
-    assertEquals(List.of(), set.loaded(3_000_000_000L));
-    set.reported(loadedStatus(/* leads= */ true), 0);
-    assertEquals(List.of(partition), set.calling());
-    assertEquals(List.of(partition), set.loaded(3_000_000_000L));
+    set.hostTopic("hosted");
+    set.handleMetadataChange(cluster.image);
+    set.recordStatus(loadedStatus(/* leads= */ false), 0);
+    assertEquals(List.of(partition), set.loadedPartitions(2_999_999_999L));
+    assertEquals(List.of(), set.loadedPartitions(3_000_000_000L));
+    set.recordStatus(loadedStatus(/* leads= */ true), 0);
+    assertEquals(List.of(partition), set.partitionsWithExternalCalls());
+    assertEquals(List.of(partition), set.loadedPartitions(3_000_000_000L));
   }
 
-private StandbyStatus loadedStatus(boolean leads) { return new StandbyStatus("hosted", partition, leads, /* loaded= */ true, /* mayRunExternalCalls= */ leads, /* appliedOffset= */ 0, /* sessions= */ 0, /* timestampMs= */ 0, /* state= */ null); }
+  private StandbyStatus loadedStatus(boolean leads) {
+    return new StandbyStatus(
+        "hosted",
+        partition,
+        leads,
+        /* loaded= */ true,
+        /* mayRunExternalCalls= */ leads,
+        /* appliedOffset= */ 0,
+        /* sessions= */ 0,
+        /* timestampMs= */ 0,
+        /* state= */ null);
+  }
 }

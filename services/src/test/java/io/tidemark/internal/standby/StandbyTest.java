@@ -84,7 +84,7 @@ class StandbyTest {
     public void apply(Record record, Object attachment) {}
 
     @Override
-    public void lead(ReplicatedStateLog log) {
+    public void becomeLeader(ReplicatedStateLog log) {
       throw new UnsupportedOperationException("it only follows");
     }
 
@@ -94,18 +94,18 @@ class StandbyTest {
     }
 
     @Override
-    public ByteBuffer command(ByteBuffer command) {
+    public ByteBuffer handleCommand(ByteBuffer command) {
       throw new UnsupportedOperationException("it only follows");
     }
 
     @Override
-    public ByteBuffer refusal(ErrorCode error, String reason) {
+    public ByteBuffer encodeRejection(ErrorCode error, String reason) {
       throw new UnsupportedOperationException("no call fails");
     }
 
     @Override
-    public void query(ByteBuffer query, Consumer<ByteBuffer> answer) {
-      slowQueries.add(() -> answer.accept(query));
+    public void handleQuery(ByteBuffer query, Consumer<ByteBuffer> respond) {
+      slowQueries.add(() -> respond.accept(query));
     }
   }
 
@@ -127,8 +127,8 @@ class StandbyTest {
   StandbyTest() {
     add(new MetadataRecord.TopicCreated("__journal", PARTITION.topicId(), Map.of()));
     start();
-    elected(/* uncleanEpoch= */ 0, /* isr= */ List.of(1, 2));
-    fetched(0, 2, FetchResponse.Cleaned.NONE);
+    changePartition(/* uncleanEpoch= */ 0, /* isr= */ List.of(1, 2));
+    deliverRecords(0, 2, FetchResponse.Cleaned.NONE);
     tickAt(0);
   }
 
@@ -151,7 +151,7 @@ class StandbyTest {
             0);
   }
 
-  private void take(List<CoordinatorRuntimeEffect> effects) {
+  private void perform(List<CoordinatorRuntimeEffect> effects) {
     for (CoordinatorRuntimeEffect effect : effects) {
       if (effect instanceof CoordinatorRuntimeEffect.Send send && send.broker() == 2) {
         requestToLeader = send;
@@ -162,39 +162,59 @@ class StandbyTest {
       } else if (effect instanceof CoordinatorRuntimeEffect.LimitCompaction limit) {
         compactionLimits.add(limit.offset());
       } else if (effect instanceof CoordinatorRuntimeEffect.Offload it) {
-        take(standby.answered(it.requestId(), it.work().get()));
+        perform(standby.handleResponse(it.requestId(), it.work().get()));
       }
     }
   }
 
-  private void elected(int uncleanEpoch, List<Integer> isr) {
+  private void changePartition(int uncleanEpoch, List<Integer> isr) {
     add(
         new MetadataRecord.PartitionChanged(
             PARTITION,
-            new PartitionState(/* replicas= */ List.of(1, 2), isr, /* elr= */ List.of(), /* leader= */ 2, /* leaderEpoch= */ uncleanEpoch, /* partitionEpoch= */ (int) image.nextOffset(), /* recovering= */ false, /* adding= */ List.of(), /* removing= */ List.of(), /* offline= */ List.of(), uncleanEpoch, /* pinned= */ false, /* lastKnownElr= */ List.of(), /* provisional= */ false)));
+            new PartitionState(
+                /* replicas= */ List.of(1, 2),
+                isr,
+                /* elr= */ List.of(),
+                /* leader= */ 2,
+                /* leaderEpoch= */ uncleanEpoch,
+                /* partitionEpoch= */ (int) image.nextOffset(),
+                /* recovering= */ false,
+                /* adding= */ List.of(),
+                /* removing= */ List.of(),
+                /* offline= */ List.of(),
+                uncleanEpoch,
+                /* pinned= */ false,
+                /* lastKnownElr= */ List.of(),
+                /* provisional= */ false)));
     fetch = null;
-    take(standby.imageChanged(image));
+    perform(standby.handleMetadataChange(image));
   }
 
-  private void answer(FetchResponse response) {
+  private void respondToFetch(FetchResponse response) {
     long id = fetch.requestId();
     fetch = null;
-    take(standby.answered(id, response));
+    perform(standby.handleResponse(id, response));
   }
 
-  private void fetched(long from, long to, FetchResponse.Cleaned cleaned) {
+  private void deliverRecords(long from, long to, FetchResponse.Cleaned compacted) {
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 256);
     for (long offset = from; offset < to; offset++) {
-      batch.append(0, ByteBuffer.wrap(new byte[] {1}), LengthPrefixedList.NONE, List.of());
+      batch.append(0, ByteBuffer.wrap(new byte[] {1}), LengthPrefixedList.EMPTY, List.of());
     }
-    answer(responseWithHighWatermark(to).withRecords(batch.build(from, 0)).with(cleaned));
+    respondToFetch(responseWithHighWatermark(to).withRecords(batch.build(from, 0)).with(compacted));
   }
 
-  private static FetchResponse responseWithHighWatermark(long highWatermark) { return FetchResponse.of(highWatermark, /* logStartOffset= */ 0, /* leaderId= */ 2, /* leaderEpoch= */ 0); }
+  private static FetchResponse responseWithHighWatermark(long highWatermark) {
+    return FetchResponse.of(
+        highWatermark, /* logStartOffset= */ 0, /* leaderId= */ 2, /* leaderEpoch= */ 0);
+  }
 
-private static FetchResponse.Cleaned compactedTo(long end, long tombstonesRemovedBelow) { return new FetchResponse.Cleaned(/* highWatermark= */ end, /* pass= */ 1, tombstonesRemovedBelow, end); }
+  private static FetchResponse.Cleaned compactedTo(long end, long tombstonesRemovedBelow) {
+    return new FetchResponse.Cleaned(
+        /* highWatermark= */ end, /* pass= */ 1, tombstonesRemovedBelow, end);
+  }
 
-private long fetchOffset() {
+  private long fetchOffset() {
     return ((FetchRequest) fetch.request()).fetchOffset();
   }
 
@@ -205,10 +225,10 @@ private long fetchOffset() {
   @Test
   void
       after_an_unclean_election_the_standby_reloads_from_offset_0_once_its_replica_is_in_the_isr() {
-    elected(/* uncleanEpoch= */ 1, /* isr= */ List.of(2));
+    changePartition(/* uncleanEpoch= */ 1, /* isr= */ List.of(2));
     assertNull(fetch);
 
-    elected(/* uncleanEpoch= */ 1, /* isr= */ List.of(1, 2));
+    changePartition(/* uncleanEpoch= */ 1, /* isr= */ List.of(1, 2));
 
     assertEquals(0, fetchOffset());
     assertEquals(2, hosts.size());
@@ -218,19 +238,19 @@ private long fetchOffset() {
   void a_new_replica_has_loaded_only_when_it_has_caught_up_after_joining_the_isr() {
     checkpoint = null;
     start();
-    elected(/* uncleanEpoch= */ 0, /* isr= */ List.of(2));
-    answer(responseWithHighWatermark(0));
+    changePartition(/* uncleanEpoch= */ 0, /* isr= */ List.of(2));
+    respondToFetch(responseWithHighWatermark(0));
     tickAt(0);
     assertFalse(isLoaded, "its log is still empty");
 
     CoordinatorRuntimeEffect.Send earlier = fetch;
-    elected(/* uncleanEpoch= */ 0, /* isr= */ List.of(1, 2));
+    changePartition(/* uncleanEpoch= */ 0, /* isr= */ List.of(1, 2));
     fetch = earlier;
-    fetched(0, 2, FetchResponse.Cleaned.NONE);
+    deliverRecords(0, 2, FetchResponse.Cleaned.NONE);
     tickAt(0);
     assertFalse(isLoaded, "this fetch may have read a partial copy");
 
-    fetched(2, 4, FetchResponse.Cleaned.NONE);
+    deliverRecords(2, 4, FetchResponse.Cleaned.NONE);
     tickAt(0);
     assertTrue(isLoaded);
   }
@@ -239,11 +259,11 @@ private long fetchOffset() {
   void a_replica_that_has_left_the_isr_stops_counting_as_loaded() {
     assertTrue(isLoaded);
     CoordinatorRuntimeEffect.Send earlier = fetch;
-    elected(/* uncleanEpoch= */ 0, /* isr= */ List.of(2));
+    changePartition(/* uncleanEpoch= */ 0, /* isr= */ List.of(2));
     fetch = earlier;
 
-    answer(responseWithHighWatermark(2));
-    answer(responseWithHighWatermark(2));
+    respondToFetch(responseWithHighWatermark(2));
+    respondToFetch(responseWithHighWatermark(2));
     tickAt(0);
 
     assertFalse(isLoaded);
@@ -251,10 +271,10 @@ private long fetchOffset() {
 
   @Test
   void the_standby_is_not_caught_up_until_it_reaches_the_high_watermark_of_the_last_compaction() {
-    fetched(2, 4, compactedTo(6, /* tombstonesRemovedBelow= */ 0));
+    deliverRecords(2, 4, compactedTo(6, /* tombstonesRemovedBelow= */ 0));
     assertFalse(host().isCaughtUp());
 
-    fetched(4, 6, compactedTo(6, /* tombstonesRemovedBelow= */ 0));
+    deliverRecords(4, 6, compactedTo(6, /* tombstonesRemovedBelow= */ 0));
     assertTrue(host().isCaughtUp());
   }
 
@@ -264,12 +284,13 @@ private long fetchOffset() {
     List<ErrorCode> results = new ArrayList<>();
     for (int i = 0; i < 2; i++) {
       ByteBuffer query = LengthPrefixedList.join(List.of(ByteBuffer.allocate(1)));
-      standby.asked(new RunQueries(PARTITION, false, 0, query), it -> results.add(it.error()));
+      standby.handleRequest(
+          new RunQueries(PARTITION, false, 0, query), it -> results.add(it.error()));
     }
 
-    standby.at(20_000_000_000L, AgreedTime.exactly(0)).timePassed();
+    standby.atTime(20_000_000_000L, AgreedTime.exactly(0)).handleTimePassed();
     slowQueries.get(0).run();
-    standby.at(30_000_000_000L, AgreedTime.exactly(0)).timePassed();
+    standby.atTime(30_000_000_000L, AgreedTime.exactly(0)).handleTimePassed();
 
     assertEquals(List.of(ErrorCode.NONE, ErrorCode.REQUEST_TIMED_OUT), results);
   }
@@ -281,9 +302,9 @@ private long fetchOffset() {
     for (int i = 0; i <= SessionRequest.MAX_WATCHES + 1; i++) {
       SessionRequest request =
           i <= SessionRequest.MAX_WATCHES
-              ? new WatchQuery(PARTITION, 0, LengthPrefixedList.NONE)
-              : new RunQueries(PARTITION, false, 0, LengthPrefixedList.NONE);
-      standby.asked(request, it -> results.add(it.error()));
+              ? new WatchQuery(PARTITION, 0, LengthPrefixedList.EMPTY)
+              : new RunQueries(PARTITION, false, 0, LengthPrefixedList.EMPTY);
+      standby.handleRequest(request, it -> results.add(it.error()));
     }
 
     assertEquals(List.of(ErrorCode.OVERLOADED, ErrorCode.NONE), results);
@@ -291,7 +312,7 @@ private long fetchOffset() {
 
   /** Ends the waiting fetch without records. */
   private void becomeIdle() {
-    answer(responseWithHighWatermark(host().applied()));
+    respondToFetch(responseWithHighWatermark(host().appliedOffset()));
   }
 
   private boolean fetchesBatch() {
@@ -301,14 +322,14 @@ private long fetchOffset() {
   /** Sends a local read, and returns a list that receives the offset that its response reflects. */
   private List<Long> readLocally() {
     List<Long> position = new ArrayList<>();
-    var read = new RunQueries(PARTITION, /* linearizable= */ false, 0, LengthPrefixedList.NONE);
-    take(standby.asked(read, response -> position.add(host().applied())));
+    var read = new RunQueries(PARTITION, /* linearizable= */ false, 0, LengthPrefixedList.EMPTY);
+    perform(standby.handleRequest(read, response -> position.add(host().appliedOffset())));
     return position;
   }
 
   private void leaderReportsHighWatermark(long offset) {
     var response = responseWithHighWatermark(offset);
-    take(standby.answered(requestToLeader.requestId(), response));
+    perform(standby.handleResponse(requestToLeader.requestId(), response));
   }
 
   @Test
@@ -325,12 +346,14 @@ private long fetchOffset() {
   void a_watch_supersedes_the_batch_fetch_whose_late_response_is_then_ignored() {
     CoordinatorRuntimeEffect.Send batchFetch = fetch;
 
-    take(standby.asked(new WatchQuery(PARTITION, 2, LengthPrefixedList.NONE), response -> {}));
+    perform(
+        standby.handleRequest(
+            new WatchQuery(PARTITION, 2, LengthPrefixedList.EMPTY), response -> {}));
     assertFalse(fetchesBatch());
 
     fetch = batchFetch;
-    fetched(2, 4, FetchResponse.Cleaned.NONE);
-    assertEquals(2, host().applied());
+    deliverRecords(2, 4, FetchResponse.Cleaned.NONE);
+    assertEquals(2, host().appliedOffset());
     assertNull(fetch);
   }
 
@@ -341,19 +364,21 @@ private long fetchOffset() {
     leaderReportsHighWatermark(4);
     assertThat(first).isEmpty();
 
-    fetched(2, 4, FetchResponse.Cleaned.NONE);
+    deliverRecords(2, 4, FetchResponse.Cleaned.NONE);
     assertEquals(List.of(4L), first);
     assertEquals(List.of(4L), second);
 
     tickAt(60);
-    fetched(4, 6, FetchResponse.Cleaned.NONE);
+    deliverRecords(4, 6, FetchResponse.Cleaned.NONE);
     assertFalse(fetchesBatch());
     assertEquals(List.of(6L), readLocally());
   }
 
   @Test
   void a_local_read_also_waits_if_a_watch_has_only_just_ended_the_batching() {
-    take(standby.asked(new WatchQuery(PARTITION, 2, LengthPrefixedList.NONE), response -> {}));
+    perform(
+        standby.handleRequest(
+            new WatchQuery(PARTITION, 2, LengthPrefixedList.EMPTY), response -> {}));
 
     assertThat(readLocally()).isEmpty();
   }
@@ -363,7 +388,7 @@ private long fetchOffset() {
     List<Long> position = readLocally();
     assertEquals(ApplyBatching.CATCH_UP_NANOS, standby.nextDeadline());
 
-    take(standby.at(standby.nextDeadline(), AgreedTime.exactly(0)).deadlineReached());
+    perform(standby.atTime(standby.nextDeadline(), AgreedTime.exactly(0)).handleDeadline());
 
     assertEquals(List.of(2L), position);
   }
@@ -373,37 +398,37 @@ private long fetchOffset() {
     becomeIdle();
     readLocally();
 
-    standby.at(ApplyBatching.AFTER_LOCAL_READ_NANOS, AgreedTime.exactly(0));
-    fetched(2, 4, FetchResponse.Cleaned.NONE);
+    standby.atTime(ApplyBatching.AFTER_LOCAL_READ_NANOS, AgreedTime.exactly(0));
+    deliverRecords(2, 4, FetchResponse.Cleaned.NONE);
 
     assertTrue(fetchesBatch());
   }
 
   private void restartFromCheckpoint() {
-    take(standby.prepareStop(() -> {}));
+    perform(standby.prepareStop(() -> {}));
     start();
   }
 
-  private void answerChecksOfCheckpoint(FetchResponse.Cleaned cleaned) {
-    elected(/* uncleanEpoch= */ 0, /* isr= */ List.of(1, 2));
-    answer(responseWithHighWatermark(2));
-    fetched(0, 2, cleaned);
+  private void respondToCheckpointValidation(FetchResponse.Cleaned compacted) {
+    changePartition(/* uncleanEpoch= */ 0, /* isr= */ List.of(1, 2));
+    respondToFetch(responseWithHighWatermark(2));
+    deliverRecords(0, 2, compacted);
   }
 
   private void tickAt(long seconds) {
-    take(standby.at(seconds * 1_000_000_000L, AgreedTime.exactly(0)).timePassed());
+    perform(standby.atTime(seconds * 1_000_000_000L, AgreedTime.exactly(0)).handleTimePassed());
   }
 
   @Test
   void compaction_is_allowed_only_after_the_standby_has_loaded() {
     compactionLimits.clear();
     start();
-    elected(/* uncleanEpoch= */ 0, /* isr= */ List.of(1, 2));
+    changePartition(/* uncleanEpoch= */ 0, /* isr= */ List.of(1, 2));
 
     tickAt(1);
     assertThat(compactionLimits).isEmpty();
 
-    fetched(0, 2, FetchResponse.Cleaned.NONE);
+    deliverRecords(0, 2, FetchResponse.Cleaned.NONE);
     tickAt(2);
     assertThat(compactionLimits).hasSize(1);
   }
@@ -411,9 +436,9 @@ private long fetchOffset() {
   @Test
   void after_a_graceful_stop_the_standby_resumes_from_its_checkpoint() {
     restartFromCheckpoint();
-    answerChecksOfCheckpoint(FetchResponse.Cleaned.NONE);
+    respondToCheckpointValidation(FetchResponse.Cleaned.NONE);
 
-    assertEquals(2, host().applied());
+    assertEquals(2, host().appliedOffset());
     assertEquals(2, fetchOffset());
   }
 
@@ -422,16 +447,16 @@ private long fetchOffset() {
     tickAt(1);
     assertNull(checkpoint);
 
-    fetched(2, 100, FetchResponse.Cleaned.NONE);
+    deliverRecords(2, 100, FetchResponse.Cleaned.NONE);
     tickAt(2);
     assertEquals(100, checkpoint.origin().offset());
   }
 
   @Test
   void a_checkpoint_older_than_the_last_compaction_is_deleted_if_it_cannot_be_replaced() {
-    take(standby.prepareStop(() -> {}));
+    perform(standby.prepareStop(() -> {}));
     isDiskFull = true;
-    fetched(2, 4, compactedTo(4, /* tombstonesRemovedBelow= */ 0));
+    deliverRecords(2, 4, compactedTo(4, /* tombstonesRemovedBelow= */ 0));
     tickAt(1);
     tickAt(31);
 
@@ -441,8 +466,8 @@ private long fetchOffset() {
   @Test
   void a_checkpoint_beyond_the_log_end_is_deleted_and_the_whole_log_is_replayed() {
     restartFromCheckpoint();
-    elected(/* uncleanEpoch= */ 0, /* isr= */ List.of(1, 2));
-    answer(FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 2, 0));
+    changePartition(/* uncleanEpoch= */ 0, /* isr= */ List.of(1, 2));
+    respondToFetch(FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 2, 0));
     tickAt(1);
 
     assertEquals(0, fetchOffset());
@@ -452,33 +477,33 @@ private long fetchOffset() {
   @Test
   void a_checkpoint_above_the_high_watermark_is_abandoned_only_after_a_timeout() {
     restartFromCheckpoint();
-    elected(/* uncleanEpoch= */ 0, /* isr= */ List.of(1, 2));
-    answer(responseWithHighWatermark(1));
+    changePartition(/* uncleanEpoch= */ 0, /* isr= */ List.of(1, 2));
+    respondToFetch(responseWithHighWatermark(1));
     tickAt(60);
     assertEquals(2, fetchOffset());
     assertFalse(host().isCaughtUp());
 
-    answer(responseWithHighWatermark(1));
+    respondToFetch(responseWithHighWatermark(1));
     assertEquals(0, fetchOffset());
   }
 
   @Test
   void while_the_log_serves_no_records_the_checkpoint_is_abandoned_only_after_a_timeout() {
     restartFromCheckpoint();
-    elected(/* uncleanEpoch= */ 0, /* isr= */ List.of(1, 2));
-    answer(responseWithHighWatermark(2));
-    answer(responseWithHighWatermark(1));
+    changePartition(/* uncleanEpoch= */ 0, /* isr= */ List.of(1, 2));
+    respondToFetch(responseWithHighWatermark(2));
+    respondToFetch(responseWithHighWatermark(1));
     tickAt(60);
     assertEquals(2, fetchOffset());
 
-    answer(FetchResponse.failed(ErrorCode.OFFSET_NOT_AVAILABLE, 2, 0));
+    respondToFetch(FetchResponse.failed(ErrorCode.OFFSET_NOT_AVAILABLE, 2, 0));
     assertEquals(0, fetchOffset());
   }
 
   @Test
   void a_checkpoint_from_before_an_unclean_election_is_ignored() {
     restartFromCheckpoint();
-    elected(/* uncleanEpoch= */ 1, /* isr= */ List.of(1, 2));
+    changePartition(/* uncleanEpoch= */ 1, /* isr= */ List.of(1, 2));
 
     assertEquals(0, fetchOffset());
   }
@@ -486,7 +511,7 @@ private long fetchOffset() {
   @Test
   void a_checkpoint_from_before_a_tombstone_that_compaction_removed_is_ignored() {
     restartFromCheckpoint();
-    answerChecksOfCheckpoint(compactedTo(4, /* tombstonesRemovedBelow= */ 3));
+    respondToCheckpointValidation(compactedTo(4, /* tombstonesRemovedBelow= */ 3));
 
     assertEquals(0, fetchOffset());
   }
@@ -517,19 +542,26 @@ private long fetchOffset() {
   void
       a_checkpoint_with_an_invalid_length_or_count_is_reported_as_damaged_and_the_whole_log_is_replayed(
           String damage, int position, int value) {
-    var replies = ReplicatedSession.Replies.of(/* offset= */ 1, /* secret= */ 7, /* acknowledgedBelow= */ 0, /* firstSequence= */ 0, List.of(ByteBuffer.allocate(3)));
-    ((LogApplier) host()).runtime.sessions.put(1L, ReplicatedSession.after(null, 1, replies));
+    var replies =
+        ReplicatedSession.Replies.of(
+            /* offset= */ 1,
+            /* secret= */ 7,
+            /* acknowledgedBelow= */ 0,
+            /* firstSequence= */ 0,
+            List.of(ByteBuffer.allocate(3)));
+    ((LogApplier) host())
+        .runtimeRecords.sessions.put(1L, ReplicatedSession.withRecord(null, 1, replies));
     restartFromCheckpoint();
-    new CheckpointReader(checkpoint).fields.bytes().putInt(position, value);
+    new CheckpointReader(checkpoint).fields.readBytes().putInt(position, value);
 
     assertRestartReportsDamageAndReadsWholeLog();
   }
 
   private void assertRestartReportsDamageAndReadsWholeLog() {
-    answerChecksOfCheckpoint(FetchResponse.Cleaned.NONE);
+    respondToCheckpointValidation(FetchResponse.Cleaned.NONE);
 
     assertEquals(0, fetchOffset());
-    assertTrue(host().isReload());
+    assertTrue(host().isRebuild());
     assertThat(warnings).singleElement().asString().contains("its checkpoint is damaged");
   }
 }

@@ -64,16 +64,16 @@ class StateExceptionGuardTest {
   private static final PartitionId PARTITION = new PartitionId(new UUID(1, 1), 0);
 
   // These commands and queries get special treatment from the state under test.
-private static final String DEFERS_ITS_REPLY = "wait";
-private static final String WRITES_OVERSIZED_RECORD = "huge";
-private static final String VIOLATES_INVARIANT = "violation";
-private static final String THROWS = "bug";
+  private static final String DEFERS_ITS_REPLY = "wait";
+  private static final String WRITES_OVERSIZED_RECORD = "huge";
+  private static final String VIOLATES_INVARIANT = "violation";
+  private static final String THROWS = "bug";
 
-/** The reply to a command or query that was rejected. */
-private static final String REJECTION = "refused";
+  /** The reply to a command or query that was rejected. */
+  private static final String REJECTION = "refused";
 
-/** Stores each command as a record's key, and echoes commands and queries in its replies. */
-  private class Words implements ReplicatedState {
+  /** Stores each command as a record's key, and echoes commands and queries in its replies. */
+  private class EchoState implements ReplicatedState {
     private ReplicatedStateLog log;
 
     @Override
@@ -88,7 +88,7 @@ private static final String REJECTION = "refused";
     public void readCheckpoint(CheckpointReader in) {}
 
     @Override
-    public void lead(ReplicatedStateLog led) {
+    public void becomeLeader(ReplicatedStateLog led) {
       log = led;
     }
 
@@ -98,9 +98,9 @@ private static final String REJECTION = "refused";
     }
 
     @Override
-    public ByteBuffer command(ByteBuffer word) {
+    public ByteBuffer handleCommand(ByteBuffer word) {
       if (text(word).equals(DEFERS_ITS_REPLY)) {
-        log.append(word.slice(), LengthPrefixedList.NONE, List.of(), null);
+        log.append(word.slice(), LengthPrefixedList.EMPTY, List.of(), null);
         return null;
       }
       log.append(
@@ -112,8 +112,8 @@ private static final String REJECTION = "refused";
     }
 
     @Override
-    public void query(ByteBuffer word, Consumer<ByteBuffer> answer) {
-      answer.accept(echo(word));
+    public void handleQuery(ByteBuffer word, Consumer<ByteBuffer> respond) {
+      respond.accept(echo(word));
     }
 
     private ByteBuffer echo(ByteBuffer word) {
@@ -126,7 +126,7 @@ private static final String REJECTION = "refused";
     }
 
     @Override
-    public ByteBuffer refusal(ErrorCode error, String reason) {
+    public ByteBuffer encodeRejection(ErrorCode error, String reason) {
       return UTF_8.encode(REJECTION);
     }
   }
@@ -142,7 +142,7 @@ private static final String REJECTION = "refused";
               PARTITION,
               it -> {
                 host = it;
-                return new Words();
+                return new EchoState();
               },
               status -> {},
               SessionRequest.SESSION_TIMEOUT_NANOS,
@@ -157,9 +157,17 @@ private static final String REJECTION = "refused";
   private int faults;
 
   StateExceptionGuardTest() {
-    var state = new PartitionState(/* replicas= */ List.of(1), /* isr= */ List.of(1), /* elr= */ List.of(), /* leader= */ 1, /* leaderEpoch= */ 1, /* partitionEpoch= */ 1, /* recovering= */ false);
+    var state =
+        new PartitionState(
+            /* replicas= */ List.of(1),
+            /* isr= */ List.of(1),
+            /* elr= */ List.of(),
+            /* leader= */ 1,
+            /* leaderEpoch= */ 1,
+            /* partitionEpoch= */ 1,
+            /* recovering= */ false);
     effects.addAll(
-        standby.imageChanged(
+        standby.handleMetadataChange(
             MetadataImage.EMPTY
                 .apply(
                     0, new MetadataRecord.TopicCreated("__journal", PARTITION.topicId(), Map.of()))
@@ -173,12 +181,12 @@ private static final String REJECTION = "refused";
 
   private void step() {
     now += 1_000_000;
-    effects.addAll(standby.at(now, AgreedTime.exactly(0)).timePassed());
+    effects.addAll(standby.atTime(now, AgreedTime.exactly(0)).handleTimePassed());
     for (int left = effects.size(); left > 0; left--) {
       CoordinatorRuntimeEffect effect = effects.remove(0);
       faults += effect instanceof CoordinatorRuntimeEffect.Fault ? 1 : 0;
       if (effect instanceof CoordinatorRuntimeEffect.Send it) {
-        effects.addAll(standby.answered(it.requestId(), replica.answer(it.request())));
+        effects.addAll(standby.handleResponse(it.requestId(), replica.handle(it.request())));
       }
     }
   }
@@ -206,15 +214,15 @@ private static final String REJECTION = "refused";
 
   /** Retries as a client does. */
   private SessionResponse send(SessionRequest request) {
-    List<Response> answers = new ArrayList<>();
-    for (int i = 0; i < 100 && answers.isEmpty(); i++) {
-      effects.addAll(standby.asked(request, answers::add));
+    List<Response> responses = new ArrayList<>();
+    for (int i = 0; i < 100 && responses.isEmpty(); i++) {
+      effects.addAll(standby.handleRequest(request, responses::add));
       step();
       if (i < 99) {
-        answers.removeIf(it -> it.error().isRetriable());
+        responses.removeIf(it -> it.error().isRetriable());
       }
     }
-    return (SessionResponse) answers.get(0);
+    return (SessionResponse) responses.get(0);
   }
 
   private List<String> replies(OperationKind kind, String... words) {
@@ -240,12 +248,12 @@ private static final String REJECTION = "refused";
       ActorTestKit kit = ActorTestKit.create(ConfigFactory.load());
       try {
         ActorRef<CoordinatorRuntimeActor.Command> actor = spawnStandby(kit);
-        askUntilAccepted(kit, actor, "before");
+        retryUntilAccepted(kit, actor, "before");
 
         Response response =
             LoggingTestKit.error(InvariantError.class)
-                .expect(kit.system(), () -> ask(kit, actor, "before", VIOLATES_INVARIANT));
-        askUntilAccepted(kit, actor, "before", "after");
+                .expect(kit.system(), () -> runCommands(kit, actor, "before", VIOLATES_INVARIANT));
+        retryUntilAccepted(kit, actor, "before", "after");
 
         assertEquals(ErrorCode.NOT_COORDINATOR, response.error());
         assertThat(applied)
@@ -258,12 +266,27 @@ private static final String REJECTION = "refused";
 
     private ActorRef<CoordinatorRuntimeActor.Command> spawnStandby(ActorTestKit kit) {
       ClusterClock.get(kit.system())
-          .set(new AgreedTimeOffsets(/* earliestMs= */ 0, /* latestMs= */ 0, /* isKnown= */ true, /* isLone= */ false));
+          .update(
+              new AgreedTimeOffsets(
+                  /* earliestMs= */ 0,
+                  /* latestMs= */ 0,
+                  /* isKnown= */ true,
+                  /* isSingleClock= */ false));
       var words =
           new Standby.Setup(
-              1, PARTITION, it -> new Words(), status -> {}, SessionRequest.SESSION_TIMEOUT_NANOS);
+              1,
+              PARTITION,
+              it -> new EchoState(),
+              status -> {},
+              SessionRequest.SESSION_TIMEOUT_NANOS);
       var setup =
-          new CoordinatorRuntimeActor.Setup(/* self= */ 1, firstRequestId -> new Standby(words, firstRequestId), (request, answer) -> answer.accept(replica.answer(request)), /* remote= */ null, /* controller= */ null, (partition, limit) -> {});
+          new CoordinatorRuntimeActor.Setup(
+              /* self= */ 1,
+              firstRequestId -> new Standby(words, firstRequestId),
+              (request, respond) -> respond.accept(replica.handle(request)),
+              /* remote= */ null,
+              /* controller= */ null,
+              (partition, limit) -> {});
       var actor =
           kit.spawn(
               ActorFailurePolicy.KEEP_RESTARTING.supervise(CoordinatorRuntimeActor.create(setup)));
@@ -271,18 +294,20 @@ private static final String REJECTION = "refused";
       return actor;
     }
 
-    private void askUntilAccepted(
+    private void retryUntilAccepted(
         ActorTestKit kit, ActorRef<CoordinatorRuntimeActor.Command> actor, String... words) {
       kit.createTestProbe()
           .awaitAssert(
-              TIMEOUT, () -> assertThat(ask(kit, actor, words).error()).isEqualTo(ErrorCode.NONE));
+              TIMEOUT,
+              () -> assertThat(runCommands(kit, actor, words).error()).isEqualTo(ErrorCode.NONE));
     }
 
-    private Response ask(
+    private Response runCommands(
         ActorTestKit kit, ActorRef<CoordinatorRuntimeActor.Command> actor, String... words) {
       TestProbe<Response> client = kit.createTestProbe();
       actor.tell(
-          new CoordinatorRuntimeActor.Asked(commands(batchOf(words)), client.getRef()::tell));
+          new CoordinatorRuntimeActor.RequestReceived(
+              commands(batchOf(words)), client.getRef()::tell));
       return client.receiveMessage(TIMEOUT);
     }
   }
@@ -291,9 +316,13 @@ private static final String REJECTION = "refused";
   void a_restarted_standby_ignores_a_stale_response_that_arrives_before_the_metadata() {
     var setup =
         new Standby.Setup(
-            1, PARTITION, it -> new Words(), status -> {}, SessionRequest.SESSION_TIMEOUT_NANOS);
+            1,
+            PARTITION,
+            it -> new EchoState(),
+            status -> {},
+            SessionRequest.SESSION_TIMEOUT_NANOS);
 
-    assertThat(new Standby(setup, 100).answered(99, Replied.of(0, List.of()))).isEmpty();
+    assertThat(new Standby(setup, 100).handleResponse(99, Replied.of(0, List.of()))).isEmpty();
   }
 
   @ParameterizedTest
@@ -307,17 +336,17 @@ private static final String REJECTION = "refused";
 
   @Test
   void only_the_last_thousand_failed_commands_are_rejected_without_running_again() {
-    Words broken =
-        new Words() {
+    EchoState broken =
+        new EchoState() {
           @Override
-          public ByteBuffer command(ByteBuffer word) {
+          public ByteBuffer handleCommand(ByteBuffer word) {
             throw new IllegalStateException("a bug");
           }
         };
     StateExceptionGuard calls = new StateExceptionGuard(broken, fault -> {});
     IntFunction<ByteBuffer> run =
         sequenceNumber ->
-            calls.command(session, sequenceNumber, LengthPrefixedList.NONE, size -> {});
+            calls.handleCommand(session, sequenceNumber, LengthPrefixedList.EMPTY, size -> {});
     IntStream.rangeClosed(1, 1_000)
         .forEach(it -> assertThrows(IllegalStateException.class, () -> run.apply(it)));
     assertEquals(REJECTION, text(run.apply(1)));
@@ -337,10 +366,12 @@ private static final String REJECTION = "refused";
   @Test
   void a_partial_response_to_a_batch_with_a_waiting_command_carries_a_committed_log_position() {
     List<Long> uncommitted = new ArrayList<>();
-    ByteBuffer calls = LengthPrefixedList.join(List.of(UTF_8.encode("a"), UTF_8.encode(DEFERS_ITS_REPLY)));
+    ByteBuffer calls =
+        LengthPrefixedList.join(List.of(UTF_8.encode("a"), UTF_8.encode(DEFERS_ITS_REPLY)));
     effects.addAll(
-        standby.asked(
-            commands(calls), it -> uncommitted.add(((Replied) it).position() - host.applied())));
+        standby.handleRequest(
+            commands(calls),
+            it -> uncommitted.add(((Replied) it).position() - host.appliedOffset())));
     passSeconds(3);
 
     assertEquals(List.of(0L), uncommitted);
@@ -356,7 +387,7 @@ private static final String REJECTION = "refused";
   @Test
   void a_session_opens_although_stored_data_fills_the_memory() {
     replies(OperationKind.COMMAND, "x".repeat(4_500));
-    memory.open(MemoryCategory.INDEXES, "__journal").set(memory.total());
+    memory.open(MemoryCategory.INDEXES, "__journal").set(memory.totalBytes());
     passSeconds(2);
 
     assertEquals(
@@ -379,15 +410,16 @@ private static final String REJECTION = "refused";
   void an_idle_session_keeps_even_a_small_reply_only_until_it_is_acknowledged() {
     call(OperationKind.COMMAND, "x".repeat(1_000));
     call(OperationKind.COMMAND);
-    assertThat(((LogApplier) host).runtime.checkpoint().remaining()).isGreaterThan(1_000);
+    assertThat(((LogApplier) host).runtimeRecords.encodeCheckpoint().remaining())
+        .isGreaterThan(1_000);
 
     acknowledged = 1;
     call(OperationKind.COMMAND);
 
-    assertThat(((LogApplier) host).runtime.checkpoint().remaining()).isLessThan(1_000);
-    long applied = host.applied();
+    assertThat(((LogApplier) host).runtimeRecords.encodeCheckpoint().remaining()).isLessThan(1_000);
+    long applied = host.appliedOffset();
     call(OperationKind.COMMAND);
-    assertThat(host.applied()).as("further renewals write nothing").isEqualTo(applied);
+    assertThat(host.appliedOffset()).as("further renewals write nothing").isEqualTo(applied);
     assertEquals(List.of("a"), replies(OperationKind.COMMAND, "a"));
   }
 }

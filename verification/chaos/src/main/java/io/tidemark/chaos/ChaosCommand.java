@@ -90,7 +90,7 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
       paramLabel = "LOAD",
       split = ",",
       description = "The workloads to run, for example native,entities (default: all).")
-  private List<String> loads;
+  private List<String> workloads;
 
   @Option(
       names = "--max-stall",
@@ -98,13 +98,13 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
       description =
           "Also fails when a workload stalls for longer than this while only one node is"
               + " degraded.")
-  private int maxStall = Integer.MAX_VALUE;
+  private int maxStallMs = Integer.MAX_VALUE;
 
   @Option(
       names = "--recovery",
       paramLabel = "S",
       description = "The time allowed for recovering from a fault (default: ${DEFAULT-VALUE}).")
-  private int recovery = 90;
+  private int recoverySeconds = 90;
 
   @Option(
       names = "--output",
@@ -116,7 +116,7 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
   @Option(
       names = "--plant",
       description = "Tests the checks: breaks the guarantees on purpose, so that the run fails.")
-  private boolean plant;
+  private boolean plantsViolations;
 
   @Option(
       names = "--upgrade-from",
@@ -132,26 +132,26 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
   public Integer call() throws Exception {
     cluster.check();
     cluster.require("--seconds", seconds, 1, MAX_SECONDS);
-    cluster.require("--recovery", recovery, 1, 3_600);
-    cluster.require("--max-stall", maxStall, 1, Integer.MAX_VALUE);
+    cluster.require("--recovery", recoverySeconds, 1, 3_600);
+    cluster.require("--max-stall", maxStallMs, 1, Integer.MAX_VALUE);
     cluster.require(cluster.runs() == 1, "--runs must be 1; raise --seconds instead");
     cluster.require(
         cluster.security() == ClusterSecurity.Mode.NONE, "the workloads need --security none");
-    loads =
+    workloads =
         cluster.choose(
-            "--loads", loads, ChaosWorkloads.all().stream().map(ChaosWorkload::name).toList());
+            "--loads", workloads, ChaosWorkloads.all().stream().map(ChaosWorkload::name).toList());
     ChaosRun.Plan plan =
         new ChaosRun.Plan(
             seed,
             seconds,
             chosenKinds(),
-            recovery,
-            plant,
+            recoverySeconds,
+            plantsViolations,
             upgradeFrom == null ? null : new RollingUpgrade(upgradeFrom));
     output =
         Files.createDirectories(
             output == null ? cluster.parent().resolve("chaos-" + seed) : output);
-    HostsFile names = HostsFile.install(output.resolve("hosts"), BenchCluster.NODES);
+    HostsFile hostsFile = HostsFile.install(output.resolve("hosts"), BenchCluster.NODES);
     cluster.require(
         plan.upgrade() != null
             || plan.kinds().stream().noneMatch(FaultKind::changesAddress)
@@ -161,22 +161,23 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
     Map<String, Object> parameters = new LinkedHashMap<>();
     parameters.put("seed", seed);
     parameters.put("seconds", seconds);
-    parameters.put("loads", String.join(",", loads));
+    parameters.put("loads", String.join(",", workloads));
     cluster.addTo(parameters);
     parameters.put("svg", output.resolve("chaos.svg").toString());
     System.out.println("seed " + seed);
-    return BenchmarkRunner.execute(cluster, parameters, nodeOptions(plan, names), this::measure);
+    return BenchmarkRunner.execute(
+        cluster, parameters, nodeOptions(plan, hostsFile), this::measure);
   }
 
   private List<FaultKind> chosenKinds() {
-    List<String> known =
+    List<String> validNames =
         Stream.concat(Arrays.stream(FaultKind.values()).map(String::valueOf), Stream.of(NONE))
             .toList();
-    List<String> chosen = cluster.choose("--faults", faults, known);
+    List<String> chosen = cluster.choose("--faults", faults, validNames);
     return Arrays.stream(FaultKind.values()).filter(it -> chosen.contains(it.toString())).toList();
   }
 
-  private BenchCluster.NodeOptions nodeOptions(ChaosRun.Plan plan, HostsFile names) {
+  private BenchCluster.NodeOptions nodeOptions(ChaosRun.Plan plan, HostsFile hostsFile) {
     return new BenchCluster.NodeOptions() {
       @Override
       public void prepare(NodeProcesses nodes) throws IOException {
@@ -184,14 +185,14 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
         for (int id : BenchCluster.IDS) {
           Path log = Files.writeString(output.resolve("node-" + id + ".log"), "");
           Files.createDirectories(nodes.directoryOf(id));
-          Files.createSymbolicLink(nodes.logOf(id), log.toAbsolutePath());
+          Files.createSymbolicLink(nodes.logFileOf(id), log.toAbsolutePath());
         }
         chaos =
             new ChaosRun(
                 plan,
-                ChaosWorkloads.all().stream().filter(it -> loads.contains(it.name())).toList(),
+                ChaosWorkloads.all().stream().filter(it -> workloads.contains(it.name())).toList(),
                 nodes,
-                names);
+                hostsFile);
       }
 
       @Override
@@ -210,56 +211,69 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
 
   private RunResults measure(BenchCluster bench) throws Exception {
     try {
-      chaos.run(bench.processes(), id -> resourcesOf(bench, id), bench.progress());
+      chaos.run(bench.processes(), id -> sampleResources(bench, id), bench.progress());
     } finally {
       Files.writeString(
           output.resolve("chaos.svg"),
-          ChaosChart.of(chaos.log(), "bin/tidemark chaos --seed " + seed));
+          ChaosChart.render(chaos.log(), "bin/tidemark chaos --seed " + seed));
       Files.writeString(output.resolve("resources.csv"), chaos.log().resourcesAsCsv());
-      bench.progress().report("the chart, the resources and the nodes' logs are in " + output);
+      bench
+          .progress()
+          .printMessage("the chart, the resources and the nodes' logs are in " + output);
     }
-    return figuresOf(chaos.log());
+    return buildResults(chaos.log());
   }
 
-  private static NodeResourceSample resourcesOf(BenchCluster bench, int id) throws Exception {
-    JvmCounters now = bench.processCountsOf(id, true);
+  private static NodeResourceSample sampleResources(BenchCluster bench, int id) throws Exception {
+    JvmCounters counters = bench.processCountsOf(id, true);
     return new NodeResourceSample(
-        System.nanoTime(), id, now.heapBytes(), now.threads(), now.openFiles());
+        System.nanoTime(), id, counters.heapBytes(), counters.threads(), counters.openFiles());
   }
 
-  private RunResults figuresOf(ChaosRunLog log) {
-    RunResults figures = new RunResults().add("faults", "faults", log.faults(), 0);
+  private RunResults buildResults(ChaosRunLog log) {
+    RunResults results = new RunResults().add("faults", "faults", log.faultCount(), 0);
     // A stuck run may have skipped the final checks, so report a count of 0 as unknown.
-boolean isChecked = countOf(log, ViolationKind.STUCK) == 0;
-    for (ViolationKind check : ViolationKind.values()) {
-      long count = countOf(log, check);
-      figures.add(check.field(), check.label(), count > 0 || isChecked ? count : Double.NaN, 0);
+    boolean isChecked = countViolations(log, ViolationKind.STUCK) == 0;
+    for (ViolationKind kind : ViolationKind.values()) {
+      long count = countViolations(log, kind);
+      results.add(kind.jsonField(), kind.label(), count > 0 || isChecked ? count : Double.NaN, 0);
     }
-    log.findings()
+    log.violations()
         .forEach(
-            (name, found) ->
-                found.describe().forEach(it -> figures.faultIf(true, name + ": " + it)));
-    long ended = log.outcomes().stream().mapToLong(it -> it.ended().size()).sum();
-    figures.add("nodesEnded", "nodes that exited by themselves", ended, 0);
-    addFailures(log, figures);
-    addStalls(log, figures);
-    return figures
-        .add("maxHeapMiB", "most heap of a node, MiB", most(log, it -> it.heapBytes() >> 20), 0)
-        .add("maxThreads", "most threads of a node", most(log, NodeResourceSample::threads), 0)
+            (name, violations) ->
+                violations.describe().forEach(it -> results.faultIf(true, name + ": " + it)));
+    long exitCount = log.outcomes().stream().mapToLong(it -> it.exitedNodes().size()).sum();
+    results.add("nodesEnded", "nodes that exited by themselves", exitCount, 0);
+    addFailures(log, results);
+    addStalls(log, results);
+    return results
+        .add(
+            "maxHeapMiB",
+            "most heap of a node, MiB",
+            maxResourceUsage(log, it -> it.heapBytes() >> 20),
+            0)
+        .add(
+            "maxThreads",
+            "most threads of a node",
+            maxResourceUsage(log, NodeResourceSample::threads),
+            0)
         .add(
             "maxOpenFiles",
             "most open files of a node",
-            most(log, NodeResourceSample::openFiles),
+            maxResourceUsage(log, NodeResourceSample::openFiles),
             0);
   }
 
-  private static long countOf(ChaosRunLog log, ViolationKind check) {
-    return log.findings().values().stream().mapToLong(it -> it.count(check)).sum();
+  private static long countViolations(ChaosRunLog log, ViolationKind kind) {
+    return log.violations().values().stream().mapToLong(it -> it.count(kind)).sum();
   }
 
-  /** Adds the number of failed requests to the report. They fail the run only in an upgrade test, because injected faults may make requests fail. */
-  private void addFailures(ChaosRunLog log, RunResults figures) {
-    figures.add(
+  /**
+   * Adds the number of failed requests to the report. They fail the run only in an upgrade test,
+   * because injected faults may make requests fail.
+   */
+  private void addFailures(ChaosRunLog log, RunResults results) {
+    results.add(
         "failedRequests",
         "requests that failed",
         log.timelines().values().stream().mapToLong(OperationTimeline::failures).sum(),
@@ -267,40 +281,48 @@ boolean isChecked = countOf(log, ViolationKind.STUCK) == 0;
     log.timelines()
         .forEach(
             (name, it) ->
-                figures.faultIf(
+                results.faultIf(
                     upgradeFrom != null && it.failures() > 0,
                     "%s: %s requests failed; first: %s"
                         .formatted(name, it.failures(), it.firstFailure())));
   }
 
-  /** Adds the longest times without progress to the report, and fails the run if a fault of a single node caused a stall above {@code --max-stall}. */
-  private void addStalls(ChaosRunLog log, RunResults figures) {
-    List<ChaosRunLog.Outcome> all = log.outcomes();
-    long oneSick =
-        longestStall(all.stream().filter(ChaosRunLog.Outcome::oneSickNode).toList(), loads);
-    figures
-        .add("longestStallMs", "longest stall, ms", longestStall(all, loads), 0)
-        .add("longestStallOneSickNodeMs", "  with one degraded node", oneSick, 0)
-        .faultIf(oneSick > maxStall, "a stall of %s ms exceeds --max-stall".formatted(oneSick));
+  /**
+   * Adds the longest times without progress to the report, and fails the run if a fault of a single
+   * node caused a stall above {@code --max-stall}.
+   */
+  private void addStalls(ChaosRunLog log, RunResults results) {
+    List<ChaosRunLog.Outcome> outcomes = log.outcomes();
+    long singleNodeStallMs =
+        longestStallMs(
+            outcomes.stream().filter(ChaosRunLog.Outcome::affectedAtMostOneNode).toList(),
+            workloads);
+    results
+        .add("longestStallMs", "longest stall, ms", longestStallMs(outcomes, workloads), 0)
+        .add("longestStallOneSickNodeMs", "  with one degraded node", singleNodeStallMs, 0)
+        .faultIf(
+            singleNodeStallMs > maxStallMs,
+            "a stall of %s ms exceeds --max-stall".formatted(singleNodeStallMs));
     log.timelines()
         .forEach(
             (name, timeline) ->
-                figures
+                results
                     .add(name + "Operations", name + ": operations", timeline.successes(), 0)
                     .add(
                         name + "StallMs",
                         "  longest stall, ms",
-                        longestStall(all, List.of(name)),
+                        longestStallMs(outcomes, List.of(name)),
                         0));
   }
 
-  private static long longestStall(List<ChaosRunLog.Outcome> outcomes, List<String> names) {
+  private static long longestStallMs(
+      List<ChaosRunLog.Outcome> outcomes, List<String> workloadNames) {
     return outcomes.stream()
-        .flatMap(it -> names.stream().map(it.stallsMs()::get))
+        .flatMap(it -> workloadNames.stream().map(it.stallsMs()::get))
         .reduce(0L, Math::max);
   }
 
-  private static long most(ChaosRunLog log, ToLongFunction<NodeResourceSample> value) {
+  private static long maxResourceUsage(ChaosRunLog log, ToLongFunction<NodeResourceSample> value) {
     return log.resources().stream().mapToLong(value).max().orElse(0);
   }
 }

@@ -43,7 +43,7 @@ public final class ChaosRun {
    * @param seconds no episode begins after this time
    * @param recoverySeconds how long the cluster and the workloads may take to recover from an
    *     episode
-   * @param plants whether to violate guarantees on purpose, in order to test the checks
+   * @param plantsViolations whether to violate guarantees on purpose, in order to test the checks
    * @param upgrade a rolling upgrade to run instead of the faults, or null
    */
   public record Plan(
@@ -51,7 +51,7 @@ public final class ChaosRun {
       int seconds,
       List<FaultKind> kinds,
       int recoverySeconds,
-      boolean plants,
+      boolean plantsViolations,
       RollingUpgrade upgrade) {}
 
   private static final String CLUSTER = "cluster";
@@ -63,33 +63,37 @@ public final class ChaosRun {
    * How long the cluster must stay healthy to count as recovered. This exceeds the broker session
    * timeout, so that a node which is about to be fenced does not pass as healthy.
    */
-  private static final long CALM_NANOS = MILLISECONDS.toNanos(2_500);
+  private static final long STABLE_PERIOD_NANOS = MILLISECONDS.toNanos(2_500);
 
-  private static final long REPORT_NANOS = SECONDS.toNanos(10);
-  private static final long SAMPLE_NANOS = SECONDS.toNanos(120);
+  private static final long REPORT_INTERVAL_NANOS = SECONDS.toNanos(10);
+  private static final long SAMPLE_INTERVAL_NANOS = SECONDS.toNanos(120);
   private static final int INTERVALS = 1_000;
   private static final long MIN_INTERVAL_NANOS = MILLISECONDS.toNanos(250);
 
   private final Plan plan;
-  private final List<ChaosWorkload> loads;
+  private final List<ChaosWorkload> workloads;
   private final NodeProcesses nodes;
   private final Nemesis nemesis;
   private final ChaosRunLog log = new ChaosRunLog();
   private ProgressBar progress;
-  private ClusterRecoveryCheck health;
-  private NodeResourceSample.Source resources;
-  private long sampledAt;
+  private ClusterRecoveryCheck recoveryCheck;
+  private NodeResourceSample.Source resourceSampler;
+  private long lastSampleNanos;
 
-  /** Gives the nodes their host names and the settings that the workloads need. The nodes must not have started yet. */
-  public ChaosRun(Plan plan, List<ChaosWorkload> loads, NodeProcesses nodes, HostsFile names)
+  /**
+   * Gives the nodes their host names and the settings that the workloads need. The nodes must not
+   * have started yet.
+   */
+  public ChaosRun(
+      Plan plan, List<ChaosWorkload> workloads, NodeProcesses nodes, HostsFile hostsFile)
       throws IOException {
     this.plan = plan;
-    this.loads = loads;
+    this.workloads = workloads;
     this.nodes = nodes;
-    this.nemesis = new Nemesis(nodes, names);
+    this.nemesis = new Nemesis(nodes, hostsFile);
     List<String> settings = new ArrayList<>();
-    for (ChaosWorkload load : loads) {
-      settings.add(load.nodeSettings());
+    for (ChaosWorkload workload : workloads) {
+      settings.add(workload.nodeSettings());
     }
     settings.add("akka.extensions += \"" + ShutdownRecorder.class.getName() + "\"");
     nodes.withSettings(String.join("\n", settings));
@@ -111,62 +115,63 @@ public final class ChaosRun {
     return log;
   }
 
-  public void run(ProcessCluster cluster, NodeResourceSample.Source source, ProgressBar reports)
+  public void run(ProcessCluster cluster, NodeResourceSample.Source source, ProgressBar progressBar)
       throws Exception {
-    progress = reports;
-    resources = source;
-    health = new ClusterRecoveryCheck(cluster, log.timelines);
-    log.start = System.nanoTime();
+    progress = progressBar;
+    resourceSampler = source;
+    recoveryCheck = new ClusterRecoveryCheck(cluster, log.timelines);
+    log.startNanos = System.nanoTime();
     try {
-      start(cluster);
+      startWorkloads(cluster);
       if (plan.upgrade() != null) {
         plan.upgrade()
-            .play(cluster, nemesis, () -> conclude(new FaultEpisode(List.of())), this::report);
-        checkLoads();
-      } else if (playEpisodes()) {
-        checkLoads();
+            .run(cluster, nemesis, () -> finishEpisode(new FaultEpisode(List.of())), this::report);
+        stopAndCheckWorkloads();
+      } else if (runEpisodes()) {
+        stopAndCheckWorkloads();
       }
     } finally {
       nemesis.close();
     }
     for (int id = 1; id <= nodes.count(); id++) {
-      InvariantLogScan.scan(id, nodes.logOf(id), log.findingsOf(CLUSTER));
+      InvariantLogScan.scan(id, nodes.logFileOf(id), log.violationsOf(CLUSTER));
     }
   }
 
-  private void start(ProcessCluster cluster) throws Exception {
-    long interval = Math.max(MIN_INTERVAL_NANOS, SECONDS.toNanos(plan.seconds()) / INTERVALS);
-    for (ChaosWorkload load : loads) {
-      log.timelines.put(load.name(), new OperationTimeline(System::nanoTime, interval));
-      load.start(cluster, log.timelines.get(load.name()));
+  private void startWorkloads(ProcessCluster cluster) throws Exception {
+    long intervalNanos = Math.max(MIN_INTERVAL_NANOS, SECONDS.toNanos(plan.seconds()) / INTERVALS);
+    for (ChaosWorkload workload : workloads) {
+      log.timelines.put(workload.name(), new OperationTimeline(System::nanoTime, intervalNanos));
+      workload.start(cluster, log.timelines.get(workload.name()));
     }
     if (!awaitRecovery("the start")) {
       throw new IllegalStateException("the workloads fail even without faults");
     }
-    nemesis.takeEnded();
-    log.start = System.nanoTime();
+    nemesis.drainUnrequestedExits();
+    log.startNanos = System.nanoTime();
     sampleResources();
   }
 
   /** Runs episodes until the time is up. Returns false as soon as the cluster fails to recover. */
-  private boolean playEpisodes() throws Exception {
-    // Count the time from here, because sampling the nodes' resource usage can take as long as a short run.
-    double end = log.secondsAt(System.nanoTime()) + plan.seconds();
-    if (plan.plants()) {
-      for (ChaosWorkload load : loads) {
-        load.plant();
+  private boolean runEpisodes() throws Exception {
+    // Count the time from here, because sampling the nodes' resource usage can take as long as a
+    // short run.
+    double endSeconds = log.secondsAt(System.nanoTime()) + plan.seconds();
+    if (plan.plantsViolations()) {
+      for (ChaosWorkload workload : workloads) {
+        workload.plantViolations();
       }
       nodes.process(1).destroyForcibly().waitFor();
-      if (!conclude(new FaultEpisode(List.of()))) {
+      if (!finishEpisode(new FaultEpisode(List.of()))) {
         return false;
       }
     }
     FaultSchedule schedule = new FaultSchedule(plan.seed(), plan.kinds(), nodes.count());
-    while (log.secondsAt(System.nanoTime()) < end) {
+    while (log.secondsAt(System.nanoTime()) < endSeconds) {
       FaultEpisode episode = schedule.next();
-      report(episode + "; the controller is on node " + health.controller());
-      play(episode);
-      if (!conclude(episode)) {
+      report(episode + "; the controller is on node " + recoveryCheck.controllerId());
+      runEpisode(episode);
+      if (!finishEpisode(episode)) {
         return false;
       }
     }
@@ -174,24 +179,26 @@ public final class ChaosRun {
   }
 
   /** Injects and removes an episode's faults at their scheduled times. */
-  private void play(FaultEpisode episode) throws Exception {
-    long start = System.nanoTime();
-    Map<ChaosFault, Nemesis.Cure> cures = new HashMap<>();
-    long[] moments =
+  private void runEpisode(FaultEpisode episode) throws Exception {
+    long startNanos = System.nanoTime();
+    Map<ChaosFault, Nemesis.ActiveFault> activeFaults = new HashMap<>();
+    long[] eventTimesMs =
         episode.faults().stream()
             .flatMapToLong(it -> LongStream.of(it.startMs(), it.endMs()))
             .distinct()
             .sorted()
             .toArray();
-    for (long moment : moments.length == 0 ? new long[] {EMPTY_EPISODE_MILLIS} : moments) {
-      superviseUntil(start + MILLISECONDS.toNanos(moment));
+    for (long eventTimeMs :
+        eventTimesMs.length == 0 ? new long[] {EMPTY_EPISODE_MILLIS} : eventTimesMs) {
+      superviseUntil(startNanos + MILLISECONDS.toNanos(eventTimeMs));
       for (ChaosFault fault : episode.faults()) {
-        if (fault.startMs() == moment) {
-          cures.put(fault, nemesis.inject(fault));
-        } else if (fault.endMs() == moment) {
-          cures.get(fault).apply();
-          long begun = start + MILLISECONDS.toNanos(fault.startMs());
-          log.spans.add(new ChaosRunLog.Span(fault, begun, System.nanoTime()));
+        if (fault.startMs() == eventTimeMs) {
+          activeFaults.put(fault, nemesis.inject(fault));
+        } else if (fault.endMs() == eventTimeMs) {
+          activeFaults.get(fault).end();
+          long faultStartNanos = startNanos + MILLISECONDS.toNanos(fault.startMs());
+          log.faultPeriods.add(
+              new ChaosRunLog.FaultPeriod(fault, faultStartNanos, System.nanoTime()));
         }
       }
     }
@@ -200,124 +207,138 @@ public final class ChaosRun {
   /**
    * Waits for recovery, records the episode's outcome, and returns whether the cluster recovered.
    */
-  private boolean conclude(FaultEpisode episode) throws Exception {
-    long healedAt = System.nanoTime();
+  private boolean finishEpisode(FaultEpisode episode) throws Exception {
+    long healedAtNanos = System.nanoTime();
     boolean recovered = awaitRecovery(episode.toString());
-    Map<String, Long> stalls = new LinkedHashMap<>();
+    Map<String, Long> stallsMs = new LinkedHashMap<>();
     log.timelines.forEach(
         (name, it) -> {
-          long stall = Math.max(it.takeLongestStall(), recovered ? 0 : it.openStall());
-          stalls.put(name, NANOSECONDS.toMillis(stall));
+          long stallNanos =
+              Math.max(it.getAndResetLongestStallNanos(), recovered ? 0 : it.currentStallNanos());
+          stallsMs.put(name, NANOSECONDS.toMillis(stallNanos));
         });
-    Set<Integer> ended = nemesis.takeEnded();
-    log.outcomes.add(new ChaosRunLog.Outcome(episode.hasOneSickNode(), stalls, ended));
-    log.findingsOf(CLUSTER)
+    Set<Integer> exitedNodes = nemesis.drainUnrequestedExits();
+    log.outcomes.add(
+        new ChaosRunLog.Outcome(episode.affectsAtMostOneNode(), stallsMs, exitedNodes));
+    log.violationsOf(CLUSTER)
         .add(
             ViolationKind.HEALTHY_NODES_ENDED,
-            episode.healthyAmong(ended),
-            "nodes %s exited after %s".formatted(ended, episode));
+            episode.countUnjustifiedExits(exitedNodes),
+            "nodes %s exited after %s".formatted(exitedNodes, episode));
     if (recovered) {
       report(
           String.format(
               Locale.ROOT,
               "  recovered in %.1f s; nodes that exited: %s; longest stalls in ms: %s",
-              (System.nanoTime() - healedAt - CALM_NANOS) / 1e9,
-              ended,
-              stalls));
+              (System.nanoTime() - healedAtNanos - STABLE_PERIOD_NANOS) / 1e9,
+              exitedNodes,
+              stallsMs));
     }
-    log.end = System.nanoTime();
-    if (recovered && log.end - sampledAt >= SAMPLE_NANOS) {
+    log.endNanos = System.nanoTime();
+    if (recovered && log.endNanos - lastSampleNanos >= SAMPLE_INTERVAL_NANOS) {
       sampleResources();
     }
     return recovered;
   }
 
-  /** Waits until the cluster has stayed healthy for {@link #CALM_NANOS} and all workloads make progress. After the recovery timeout, it records a violation and returns false. Time that a starting node spends waiting for a CPU extends the timeout. */
+  /**
+   * Waits until the cluster has stayed healthy for {@link #STABLE_PERIOD_NANOS} and all workloads
+   * make progress. After the recovery timeout, it records a violation and returns false. Time that
+   * a starting node spends waiting for a CPU extends the timeout.
+   */
   private boolean awaitRecovery(String cause) throws Exception {
-    long start = System.nanoTime();
-    health.reset();
-    long calmSince = start;
-    long reportedAt = start;
+    long startNanos = System.nanoTime();
+    recoveryCheck.reset();
+    long healthySinceNanos = startNanos;
+    long lastReportNanos = startNanos;
     String problem = "";
-    StartupCpuWaitMeter starts = new StartupCpuWaitMeter(Path.of("/proc"));
-    long starved = 0;
-    while (calmSince - start - starved < SECONDS.toNanos(plan.recoverySeconds())) {
-      starved = starts.longestWait(nemesis.pids());
+    StartupCpuWaitMeter cpuWaitMeter = new StartupCpuWaitMeter(Path.of("/proc"));
+    long cpuWaitNanos = 0;
+    while (healthySinceNanos - startNanos - cpuWaitNanos
+        < SECONDS.toNanos(plan.recoverySeconds())) {
+      cpuWaitNanos = cpuWaitMeter.longestWaitNanos(nemesis.pids());
       long now = System.nanoTime();
-      String found = nemesis.supervise() ? health.problem(start) : nemesis.missing();
-      if (found != null) {
-        if (now - reportedAt >= REPORT_NANOS) {
-          reportedAt = now;
-          long seconds = NANOSECONDS.toSeconds(starved);
+      String currentProblem =
+          nemesis.restartExitedNodes()
+              ? recoveryCheck.findProblem(startNanos)
+              : nemesis.describeMissingNodes();
+      if (currentProblem != null) {
+        if (now - lastReportNanos >= REPORT_INTERVAL_NANOS) {
+          lastReportNanos = now;
+          long seconds = NANOSECONDS.toSeconds(cpuWaitNanos);
           String note = "; a starting node has waited %s s for CPU time".formatted(seconds);
-          report("  waiting: " + found + (seconds > 0 ? note : ""));
+          report("  waiting: " + currentProblem + (seconds > 0 ? note : ""));
         }
-        problem = found;
-        calmSince = System.nanoTime();
-      } else if (now - calmSince >= CALM_NANOS && health.haveLoadsWorkedSince(calmSince)) {
+        problem = currentProblem;
+        healthySinceNanos = System.nanoTime();
+      } else if (now - healthySinceNanos >= STABLE_PERIOD_NANOS
+          && recoveryCheck.haveWorkloadsProgressedSince(healthySinceNanos)) {
         return true;
-      } else if (now - calmSince >= SECONDS.toNanos(plan.recoverySeconds())) {
-        problem = health.problem(calmSince);
+      } else if (now - healthySinceNanos >= SECONDS.toNanos(plan.recoverySeconds())) {
+        problem = recoveryCheck.findProblem(healthySinceNanos);
         break;
       }
       superviseUntil(now + MILLISECONDS.toNanos(HEALTH_POLL_MILLIS));
     }
     String text = "%s, %s s after %s".formatted(problem, plan.recoverySeconds(), cause);
     report("  not recovered: " + text);
-    log.findingsOf(CLUSTER).add(ViolationKind.STUCK, 1, text);
+    log.violationsOf(CLUSTER).add(ViolationKind.STUCK, 1, text);
     dumpThreads();
     return false;
   }
 
-  /** Appends a thread dump to each node's log. Call it only after the run has failed, because on a busy host the dump can pause a node until its lease expires. */
+  /**
+   * Appends a thread dump to each node's log. Call it only after the run has failed, because on a
+   * busy host the dump can pause a node until its lease expires.
+   */
   private void dumpThreads() throws IOException, InterruptedException {
     nemesis.dumpThreads();
     report("  thread dumps are in the nodes' logs");
   }
 
   /** Waits until the deadline, and meanwhile restarts nodes that have exited. */
-  private void superviseUntil(long time) throws IOException, InterruptedException {
+  private void superviseUntil(long deadlineNanos) throws IOException, InterruptedException {
     do {
-      nemesis.supervise();
+      nemesis.restartExitedNodes();
       MILLISECONDS.sleep(POLL_MILLIS);
-    } while (System.nanoTime() - time < 0);
+    } while (System.nanoTime() - deadlineNanos < 0);
   }
 
   private void sampleResources() throws Exception {
-    sampledAt = System.nanoTime();
+    lastSampleNanos = System.nanoTime();
     try {
       for (int id = 1; id <= nodes.count(); id++) {
-        log.resources.add(resources.of(id));
+        log.resources.add(resourceSampler.sample(id));
       }
     } catch (IllegalStateException | IOException e) {
       // A node has just exited. The run must go on, so that the exit is counted.
       report("  no sample of the resources: " + e.getMessage());
     }
     // A stall that has ended before the next episode begins must not count for that episode.
-    log.timelines.values().forEach(OperationTimeline::takeLongestStall);
-    log.end = System.nanoTime();
+    log.timelines.values().forEach(OperationTimeline::getAndResetLongestStallNanos);
+    log.endNanos = System.nanoTime();
   }
 
-  private void checkLoads() throws IOException, InterruptedException {
-    for (ChaosWorkload load : loads) {
+  private void stopAndCheckWorkloads() throws IOException, InterruptedException {
+    for (ChaosWorkload workload : workloads) {
       try {
-        load.stopAndCheck(log.findingsOf(load.name()));
+        workload.stopAndCheck(log.violationsOf(workload.name()));
       } catch (Exception e) {
-        log.findingsOf(load.name()).add(ViolationKind.STUCK, 1, "the check failed with " + e);
+        log.violationsOf(workload.name()).add(ViolationKind.STUCK, 1, "the check failed with " + e);
         dumpThreads();
       }
     }
-    Set<Integer> ended = nemesis.takeEnded();
-    log.findingsOf(CLUSTER)
+    Set<Integer> exitedNodes = nemesis.drainUnrequestedExits();
+    log.violationsOf(CLUSTER)
         .add(
             ViolationKind.HEALTHY_NODES_ENDED,
-            ended.size(),
-            "nodes " + ended + " exited during the checks");
+            exitedNodes.size(),
+            "nodes " + exitedNodes + " exited during the checks");
   }
 
   /** Prints progress with the time of day, so that it can be matched with the nodes' logs. */
   private void report(String text) {
-    progress.report(
+    progress.printMessage(
         String.format(
             Locale.ROOT,
             "%1$tT.%1$tL %2$4.0f s  %3$s",

@@ -16,33 +16,37 @@ import java.util.Set;
  */
 public final class ChaosRunLog {
   /** An injected fault with the times at which it began and was removed. */
-  record Span(ChaosFault fault, long start, long end) {}
+  record FaultPeriod(ChaosFault fault, long startNanos, long endNanos) {}
 
   /**
    * The effects of one episode of faults, from their injection until the cluster had recovered.
    *
-   * @param oneSickNode whether the faults affected at most one node
+   * @param affectedAtMostOneNode whether the faults affected at most one node
    * @param stallsMs each workload's longest time without progress
-   * @param ended the nodes that shut down or crashed without being stopped by the test
+   * @param exitedNodes the nodes that shut down or crashed without being stopped by the test
    */
-  public record Outcome(boolean oneSickNode, Map<String, Long> stallsMs, Set<Integer> ended) {}
+  public record Outcome(
+      boolean affectedAtMostOneNode, Map<String, Long> stallsMs, Set<Integer> exitedNodes) {}
 
   final Map<String, OperationTimeline> timelines = new LinkedHashMap<>();
-  final Map<String, ViolationLog> findings = new LinkedHashMap<>();
-  final List<Span> spans = new ArrayList<>();
+  final Map<String, ViolationLog> violations = new LinkedHashMap<>();
+  final List<FaultPeriod> faultPeriods = new ArrayList<>();
   final List<Outcome> outcomes = new ArrayList<>();
   final List<NodeResourceSample> resources = new ArrayList<>();
-  long start;
-  long end;
+  long startNanos;
+  long endNanos;
 
   /** Returns the latencies and failures of each workload, by the workload's name. */
   public Map<String, OperationTimeline> timelines() {
     return timelines;
   }
 
-  /** Returns the violated guarantees by workload name. Those that concern no particular workload have the name {@code cluster}. */
-  public Map<String, ViolationLog> findings() {
-    return findings;
+  /**
+   * Returns the violated guarantees by workload name. Those that concern no particular workload
+   * have the name {@code cluster}.
+   */
+  public Map<String, ViolationLog> violations() {
+    return violations;
   }
 
   public List<Outcome> outcomes() {
@@ -53,17 +57,20 @@ public final class ChaosRunLog {
     return resources;
   }
 
-  public int faults() {
-    return spans.size();
+  public int faultCount() {
+    return faultPeriods.size();
   }
 
-  ViolationLog findingsOf(String name) {
-    return findings.computeIfAbsent(name, it -> new ViolationLog());
+  ViolationLog violationsOf(String name) {
+    return violations.computeIfAbsent(name, it -> new ViolationLog());
   }
 
-  /** Converts a value of {@link System#nanoTime} to seconds since the workloads first ran successfully, just before the first fault. */
-  double secondsAt(long time) {
-    return (time - start) / 1e9;
+  /**
+   * Converts a value of {@link System#nanoTime} to seconds since the workloads first ran
+   * successfully, just before the first fault.
+   */
+  double secondsAt(long timeNanos) {
+    return (timeNanos - startNanos) / 1e9;
   }
 
   public String resourcesAsCsv() {
@@ -72,7 +79,7 @@ public final class ChaosRunLog {
       csv.append(
           "%s,%s,%s,%s,%s\n"
               .formatted(
-                  Math.round(secondsAt(it.at())),
+                  Math.round(secondsAt(it.timeNanos())),
                   it.node(),
                   it.heapBytes(),
                   it.threads(),

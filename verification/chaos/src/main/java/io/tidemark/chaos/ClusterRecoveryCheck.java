@@ -16,12 +16,12 @@ import java.util.concurrent.TimeoutException;
  * completes operations again.
  */
 final class ClusterRecoveryCheck {
-  private static final long ANSWER_SECONDS = 2;
+  private static final long RESPONSE_TIMEOUT_SECONDS = 2;
 
   private final ProcessCluster cluster;
   private final Map<String, OperationTimeline> timelines;
-  private final InSyncReplicaTracker inSync = new InSyncReplicaTracker();
-  private int controller = -1;
+  private final InSyncReplicaTracker isrTracker = new InSyncReplicaTracker();
+  private int controllerId = -1;
 
   ClusterRecoveryCheck(ProcessCluster cluster, Map<String, OperationTimeline> timelines) {
     this.cluster = cluster;
@@ -29,64 +29,69 @@ final class ClusterRecoveryCheck {
   }
 
   /** Returns the active controller's node ID as of the last check, or -1. */
-  int controller() {
-    return controller;
+  int controllerId() {
+    return controllerId;
   }
 
   /**
    * Describes what has not yet recovered since the given time, or returns null if everything has.
    */
-  String problem(long since) throws InterruptedException {
+  String findProblem(long sinceNanos) throws InterruptedException {
     try {
-      var nodes = answer(cluster.client().describeCluster());
-      controller = nodes.controllerId();
-      if (controller < 0 || nodes.unfenced().size() < cluster.nodes().count()) {
-        inSync.forget();
-        return "the controller is %s, and nodes %s serve".formatted(controller, nodes.unfenced());
+      var nodes = awaitResponse(cluster.client().describeCluster());
+      controllerId = nodes.controllerId();
+      if (controllerId < 0 || nodes.unfenced().size() < cluster.nodes().count()) {
+        isrTracker.reset();
+        return "the controller is %s, and nodes %s serve".formatted(controllerId, nodes.unfenced());
       }
-      String behind = null;
-      for (String topic : answer(cluster.client().admin().listTopics()).keySet()) {
-        behind = hasRecovered(topic) ? behind : topic;
+      String laggingTopic = null;
+      for (String topic : awaitResponse(cluster.client().admin().listTopics()).keySet()) {
+        laggingTopic = hasRecovered(topic) ? laggingTopic : topic;
       }
-      if (behind != null) {
-        return "a replica of " + behind + " is not in sync";
+      if (laggingTopic != null) {
+        return "a replica of " + laggingTopic + " is not in sync";
       }
     } catch (ExecutionException | TimeoutException e) {
       return "the request to describe the cluster failed: " + e;
     }
-    return haveLoadsWorkedSince(since) ? null : "the workloads " + stalled(since) + " stall";
+    return haveWorkloadsProgressedSince(sinceNanos)
+        ? null
+        : "the workloads " + stalledWorkloads(sinceNanos) + " stall";
   }
 
-  /** Forgets which replicas have been in sync. Call it after each fault, so that every replica has to be seen in the ISR again. */
+  /**
+   * Forgets which replicas have been in sync. Call it after each fault, so that every replica has
+   * to be seen in the ISR again.
+   */
   void reset() {
-    inSync.forget();
+    isrTracker.reset();
   }
 
   private boolean hasRecovered(String topic)
       throws InterruptedException, ExecutionException, TimeoutException {
-    var partitions = answer(cluster.client().describeTopic(topic)).partitions();
-    boolean all = true;
+    var partitions = awaitResponse(cluster.client().describeTopic(topic)).partitions();
+    boolean allRecovered = true;
     for (int i = 0; i < partitions.size(); i++) {
       var state = partitions.get(i);
-      all &=
+      allRecovered &=
           state.leader() >= 0
-              && inSync.hasRecovered(topic + "-" + i, state.replicas(), state.isr());
+              && isrTracker.hasRecovered(topic + "-" + i, state.replicas(), state.isr());
     }
-    return all;
+    return allRecovered;
   }
 
-  boolean haveLoadsWorkedSince(long time) {
-    return stalled(time).isEmpty();
+  boolean haveWorkloadsProgressedSince(long sinceNanos) {
+    return stalledWorkloads(sinceNanos).isEmpty();
   }
 
-  private List<String> stalled(long since) {
+  private List<String> stalledWorkloads(long sinceNanos) {
     return timelines.keySet().stream()
-        .filter(it -> !timelines.get(it).hasWorkedSince(since))
+        .filter(it -> !timelines.get(it).hasProgressedSince(sinceNanos))
         .toList();
   }
 
-  private static <T> T answer(CompletionStage<T> stage)
+  private static <T> T awaitResponse(CompletionStage<T> stage)
       throws InterruptedException, ExecutionException, TimeoutException {
-    return stage.toCompletableFuture().get(ANSWER_SECONDS, TimeUnit.SECONDS);
+    return stage.toCompletableFuture().get(RESPONSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 }

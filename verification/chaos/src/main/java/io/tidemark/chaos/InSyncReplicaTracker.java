@@ -14,14 +14,17 @@ import java.util.Set;
 final class InSyncReplicaTracker {
   private final Map<String, Set<Integer>> brokersByPartition = new HashMap<>();
 
-  /** Records a partition's current ISR, and returns whether each of its replicas has been in the ISR since the last fault. */
+  /**
+   * Records a partition's current ISR, and returns whether each of its replicas has been in the ISR
+   * since the last fault.
+   */
   boolean hasRecovered(String partition, Collection<Integer> replicas, Collection<Integer> isr) {
     Set<Integer> seen = brokersByPartition.computeIfAbsent(partition, it -> new HashSet<>());
     seen.addAll(isr);
     return seen.containsAll(replicas);
   }
 
-  void forget() {
+  void reset() {
     brokersByPartition.clear();
   }
 }

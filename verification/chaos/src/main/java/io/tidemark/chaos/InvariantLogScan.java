@@ -16,12 +16,13 @@ import java.util.stream.Stream;
 final class InvariantLogScan {
   private InvariantLogScan() {}
 
-  static void scan(int node, Path logFile, ViolationLog findings) throws IOException {
+  static void scan(int node, Path logFile, ViolationLog violations) throws IOException {
     // A killed process can leave half a character, which a UTF-8 decoder would reject.
     try (Stream<String> lines = Files.lines(logFile, StandardCharsets.ISO_8859_1)) {
       lines
           .filter(line -> line.contains(InvariantError.PREFIX))
-          .forEach(line -> findings.add(ViolationKind.INVARIANTS, 1, "node " + node + ": " + line));
+          .forEach(
+              line -> violations.add(ViolationKind.INVARIANTS, 1, "node " + node + ": " + line));
     }
   }
 }

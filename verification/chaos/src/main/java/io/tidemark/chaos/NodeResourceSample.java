@@ -4,13 +4,14 @@ package io.tidemark.chaos;
  * One node's heap usage, thread count and open files, which the chaos test samples between faults
  * to reveal leaks. Without a leak, the values level off in a long run.
  *
- * @param at the time of the sample, from {@link System#nanoTime}
+ * @param timeNanos the time of the sample, from {@link System#nanoTime}
  * @param heapBytes the heap in use after a concurrent garbage collection
  * @param openFiles the number of file descriptors, including sockets
  */
-public record NodeResourceSample(long at, int node, long heapBytes, long threads, long openFiles) {
+public record NodeResourceSample(
+    long timeNanos, int node, long heapBytes, long threads, long openFiles) {
   /** Measures the current resource usage of a running node. */
   public interface Source {
-    NodeResourceSample of(int node) throws Exception;
+    NodeResourceSample sample(int node) throws Exception;
   }
 }

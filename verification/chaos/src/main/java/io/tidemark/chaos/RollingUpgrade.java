@@ -38,17 +38,18 @@ import java.util.stream.Stream;
  * longer start.
  */
 public final class RollingUpgrade {
-  private static final long EXIT_SECONDS = 120;
+  private static final long EXIT_TIMEOUT_SECONDS = 120;
 
   /**
-   * Starts the nodes that are down, and returns whether the cluster and the workloads have recovered.
+   * Starts the nodes that are down, and returns whether the cluster and the workloads have
+   * recovered.
    */
   interface Recovery {
     boolean await() throws Exception;
   }
 
   private final String olderClassPath;
-  private final Set<Integer> upgraded = new HashSet<>();
+  private final Set<Integer> upgradedNodes = new HashSet<>();
   private ProcessCluster cluster;
   private NodeProcesses nodes;
   private Recovery recovery;
@@ -64,30 +65,38 @@ public final class RollingUpgrade {
     this.olderClassPath = olderClassPath;
   }
 
-  /** Returns the JVM options that select a node's build. The older build's class path overrides the default, because Java uses the last {@code -cp} option. */
+  /**
+   * Returns the JVM options that select a node's build. The older build's class path overrides the
+   * default, because Java uses the last {@code -cp} option.
+   */
   List<String> jvmOptions(int id) {
-    return upgraded.contains(id) ? List.of() : List.of("-cp", olderClassPath);
+    return upgradedNodes.contains(id) ? List.of() : List.of("-cp", olderClassPath);
   }
 
   /**
-   * Upgrades the cluster, rolls it back and upgrades it again, and then raises the feature level if this build has a higher one.
+   * Upgrades the cluster, rolls it back and upgrades it again, and then raises the feature level if
+   * this build has a higher one.
    *
    * @throws IllegalStateException if a step does not have its documented result
    */
-  void play(ProcessCluster started, Nemesis nemesis, Recovery recovers, Consumer<String> reports)
+  void run(
+      ProcessCluster startedCluster,
+      Nemesis nemesis,
+      Recovery recoveryCheck,
+      Consumer<String> reporter)
       throws Exception {
-    cluster = started;
-    nodes = started.nodes();
-    recovery = recovers;
-    report = reports;
+    cluster = startedCluster;
+    nodes = startedCluster.nodes();
+    recovery = recoveryCheck;
+    report = reporter;
     oldLevel = await(admin().raiseFeatureLevel());
     report.accept("the older build runs at feature level " + oldLevel);
-    roll(true);
-    roll(false);
-    roll(true);
+    restartAllNodes(true);
+    restartAllNodes(false);
+    restartAllNodes(true);
     if (BuildVersion.CURRENT.maxLevel() > oldLevel) {
-      raiseLevel();
-      checkThatTheOlderBuildIsRefused(nemesis);
+      raiseFeatureLevel();
+      checkOlderBuildIsRejected(nemesis);
     }
   }
 
@@ -95,7 +104,7 @@ public final class RollingUpgrade {
     return cluster.client().admin();
   }
 
-  private int controller() throws Exception {
+  private int awaitControllerId() throws Exception {
     return cluster.awaitCluster("a controller", it -> it.controllerId() >= 0).controllerId();
   }
 
@@ -103,59 +112,67 @@ public final class RollingUpgrade {
    * Restarts all nodes with the other build. The active controller goes last, so that each build
    * gets to control brokers of the other build.
    */
-  private void roll(boolean up) throws Exception {
-    List<Integer> waiting =
+  private void restartAllNodes(boolean useNewerBuild) throws Exception {
+    List<Integer> remainingNodes =
         new ArrayList<>(IntStream.rangeClosed(1, nodes.count()).boxed().toList());
-    while (!waiting.isEmpty()) {
-      int controller = controller();
-      Integer id = waiting.stream().filter(it -> it != controller).findFirst().orElse(controller);
-      waiting.remove(id);
-      restart(id, up);
+    while (!remainingNodes.isEmpty()) {
+      int controller = awaitControllerId();
+      Integer id =
+          remainingNodes.stream().filter(it -> it != controller).findFirst().orElse(controller);
+      remainingNodes.remove(id);
+      restart(id, useNewerBuild);
       // On a busy host, the first node may win an election as soon as it has started.
-      for (int i = 0; waiting.size() == nodes.count() - 1 && controller() == id; i++) {
+      for (int i = 0;
+          remainingNodes.size() == nodes.count() - 1 && awaitControllerId() == id;
+          i++) {
         require(i < 3, "node " + id + " became the controller after each start");
-        restart(id, up);
+        restart(id, useNewerBuild);
       }
       report.accept(
           "the controller runs the %s build; nodes %s run the newer one"
-              .formatted(upgraded.contains(controller()) ? "newer" : "older", upgraded));
-      checkThatTheLevelHolds();
+              .formatted(
+                  upgradedNodes.contains(awaitControllerId()) ? "newer" : "older", upgradedNodes));
+      checkFeatureLevelIsEnforced();
     }
   }
 
-  private void restart(int id, boolean up) throws Exception {
-    stop(id, up);
+  private void restart(int id, boolean useNewerBuild) throws Exception {
+    stopAndSelectBuild(id, useNewerBuild);
     require(recovery.await(), "the cluster has not recovered from the restart of node " + id);
   }
 
-  private void stop(int id, boolean up) throws InterruptedException {
-    report.accept("node %s changes to the %s build".formatted(id, up ? "newer" : "older"));
+  private void stopAndSelectBuild(int id, boolean useNewerBuild) throws InterruptedException {
+    report.accept(
+        "node %s changes to the %s build".formatted(id, useNewerBuild ? "newer" : "older"));
     nodes.stop(id);
-    choose(id, up);
+    selectBuild(id, useNewerBuild);
   }
 
-  private void choose(int id, boolean up) {
-    if (up) {
-      upgraded.add(id);
+  private void selectBuild(int id, boolean useNewerBuild) {
+    if (useNewerBuild) {
+      upgradedNodes.add(id);
     } else {
-      upgraded.remove(id);
+      upgradedNodes.remove(id);
     }
   }
 
-  /** Checks that the cluster rejects a request that needs a higher feature level, and does not raise the level while the nodes run different builds. */
-  private void checkThatTheLevelHolds() throws Exception {
+  /**
+   * Checks that the cluster rejects a request that needs a higher feature level, and does not raise
+   * the level while the nodes run different builds.
+   */
+  private void checkFeatureLevelIsEnforced() throws Exception {
     if (RequiredFeatureLevel.of(ControllerRequest.AlterSettings.pauseMoves(true)) > oldLevel) {
-      requireTooEarly(admin().pauseMoves());
+      requireUnsupportedVersion(admin().pauseMoves());
     }
-    boolean isMixed = !upgraded.isEmpty() && upgraded.size() < nodes.count();
+    boolean isMixed = !upgradedNodes.isEmpty() && upgradedNodes.size() < nodes.count();
     if (isMixed && BuildVersion.CURRENT.maxLevel() > oldLevel) {
-      requireTooEarly(admin().raiseFeatureLevel());
+      requireUnsupportedVersion(admin().raiseFeatureLevel());
     }
   }
 
-  private void requireTooEarly(CompletionStage<?> call) throws Exception {
+  private void requireUnsupportedVersion(CompletionStage<?> response) throws Exception {
     try {
-      await(call);
+      await(response);
       require(false, "a request has succeeded before its feature level");
     } catch (TopicException e) {
       require(e.error() == ErrorCode.UNSUPPORTED_VERSION, "an unexpected refusal: " + e);
@@ -163,19 +180,19 @@ public final class RollingUpgrade {
     }
   }
 
-  private void raiseLevel() throws Exception {
+  private void raiseFeatureLevel() throws Exception {
     int level = await(admin().raiseFeatureLevel());
     require(
         level == BuildVersion.CURRENT.maxLevel(), "the feature level has risen only to " + level);
     await(admin().pauseMoves());
     await(admin().resumeMoves());
     report.accept("the feature level is " + level);
-    cluster.awaitCluster("the level on disk", any -> storedLevel(1) == level);
+    cluster.awaitCluster("the level on disk", any -> readStoredFeatureLevel(1) == level);
   }
 
-  private int storedLevel(int id) {
+  private int readStoredFeatureLevel(int id) {
     try {
-      return DirectoryIdentity.read(nodes.dataOf(id)).level().number();
+      return DirectoryIdentity.read(nodes.dataDirectoryOf(id)).level().number();
     } catch (IOException e) {
       throw new IllegalStateException("cannot read the directory of node " + id, e);
     }
@@ -185,42 +202,45 @@ public final class RollingUpgrade {
    * Checks that the older build exits both on its upgraded data directory and, with an empty
    * directory, when it contacts the cluster.
    */
-  private void checkThatTheOlderBuildIsRefused(Nemesis nemesis) throws Exception {
-    Path data = nodes.dataOf(1);
-    stop(1, false);
-    Map<Path, String> before = filesIn(data);
-    requireRefusal(1, "the storage directory");
-    require(before.equals(filesIn(data)), "the refused build has changed files in " + data);
+  private void checkOlderBuildIsRejected(Nemesis nemesis) throws Exception {
+    Path data = nodes.dataDirectoryOf(1);
+    stopAndSelectBuild(1, false);
+    Map<Path, String> filesBefore = readFileSizesAndTimes(data);
+    requireStartRejected(1, "the storage directory");
+    require(
+        filesBefore.equals(readFileSizesAndTimes(data)),
+        "the refused build has changed files in " + data);
 
-    Path aside = Files.move(data, data.resolveSibling("data-aside"));
-    requireRefusal(1, "the cluster");
+    Path movedData = Files.move(data, data.resolveSibling("data-aside"));
+    requireStartRejected(1, "the cluster");
     TemporaryDirectories.delete(data);
-    Files.move(aside, data);
-    nemesis.excuseShutdown(1);
-    choose(1, true);
+    Files.move(movedData, data);
+    nemesis.ignoreShutdown(1);
+    selectBuild(1, true);
     require(recovery.await(), "the cluster has not recovered after the refusals");
   }
 
   /**
-   * Starts a node with the older build, and checks that it exits and logs that the feature level is too high.
+   * Starts a node with the older build, and checks that it exits and logs that the feature level is
+   * too high.
    *
-   * @param owner what the log must name as having the higher level, such as "the cluster"
+   * @param levelSource what the log must name as having the higher level, such as "the cluster"
    */
-  private void requireRefusal(int id, String owner) throws Exception {
+  private void requireStartRejected(int id, String levelSource) throws Exception {
     nodes.start(id);
     Process process = nodes.process(id);
-    boolean hasEnded = process.waitFor(EXIT_SECONDS, TimeUnit.SECONDS);
+    boolean hasExited = process.waitFor(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     nodes.kill(id);
-    require(hasEnded && process.exitValue() == 1, "the older build did not exit with code 1");
-    String last =
-        Files.readAllLines(nodes.logOf(id)).stream()
-            .filter(it -> it.contains("but " + owner) && it.contains("Run Tidemark"))
+    require(hasExited && process.exitValue() == 1, "the older build did not exit with code 1");
+    String errorLine =
+        Files.readAllLines(nodes.logFileOf(id)).stream()
+            .filter(it -> it.contains("but " + levelSource) && it.contains("Run Tidemark"))
             .reduce("", (earlier, later) -> later);
-    require(!last.isEmpty(), "the older build does not say why it exited");
-    report.accept("  refused: " + last);
+    require(!errorLine.isEmpty(), "the older build does not say why it exited");
+    report.accept("  refused: " + errorLine);
   }
 
-  private static Map<Path, String> filesIn(Path directory) throws IOException {
+  private static Map<Path, String> readFileSizesAndTimes(Path directory) throws IOException {
     Map<Path, String> files = new HashMap<>();
     try (Stream<Path> all = Files.walk(directory)) {
       for (Path file : all.toList()) {
@@ -230,8 +250,8 @@ public final class RollingUpgrade {
     return files;
   }
 
-  private static void require(boolean holds, String problem) {
-    if (!holds) {
+  private static void require(boolean condition, String problem) {
+    if (!condition) {
       throw new IllegalStateException(problem);
     }
   }

@@ -19,8 +19,8 @@ import java.util.stream.Stream;
  */
 final class StartupCpuWaitMeter {
   private final Path proc;
-  private final Map<Long, Long> before = new HashMap<>();
-  private long longest;
+  private final Map<Long, Long> initialWaitNanosByPid = new HashMap<>();
+  private long longestWaitNanos;
 
   /**
    * Creates a meter that reads Linux's scheduler statistics.
@@ -31,19 +31,28 @@ final class StartupCpuWaitMeter {
     this.proc = proc;
   }
 
-  /** Returns the longest total time for which any process's main thread has waited for a CPU. Each process is measured from the first call that names it. */
-  long longestWait(List<Long> pids) {
+  /**
+   * Returns the longest total time for which any process's main thread has waited for a CPU. Each
+   * process is measured from the first call that names it.
+   */
+  long longestWaitNanos(List<Long> pids) {
     for (long pid : pids) {
-      long waited = waitOfMainThread(pid);
-      if (waited >= 0) {
-        longest = Math.max(longest, waited - before.computeIfAbsent(pid, it -> waited));
+      long waitNanos = readMainThreadWaitNanos(pid);
+      if (waitNanos >= 0) {
+        longestWaitNanos =
+            Math.max(
+                longestWaitNanos,
+                waitNanos - initialWaitNanosByPid.computeIfAbsent(pid, it -> waitNanos));
       }
     }
-    return longest;
+    return longestWaitNanos;
   }
 
-  /** Returns how long the process's main thread has waited for a CPU, or −1 if that is unknown. Linux lists the launcher's thread first, and then the main thread. */
-  private long waitOfMainThread(long pid) {
+  /**
+   * Returns how long the process's main thread has waited for a CPU, or −1 if that is unknown.
+   * Linux lists the launcher's thread first, and then the main thread.
+   */
+  private long readMainThreadWaitNanos(long pid) {
     try (Stream<Path> threads = Files.list(proc.resolve(pid + "/task"))) {
       Path main = threads.filter(it -> !it.endsWith(Long.toString(pid))).findFirst().orElse(null);
       return main == null

@@ -21,7 +21,7 @@ class InSyncReplicaTrackerTest {
   @Test
   void after_a_reset_earlier_isr_membership_does_not_count_towards_recovery() {
     seen.hasRecovered("a-0", REPLICAS, REPLICAS);
-    seen.forget();
+    seen.reset();
 
     assertFalse(seen.hasRecovered("a-0", REPLICAS, List.of(1, 2)));
   }

@@ -17,12 +17,12 @@ class StartupCpuWaitMeterTest {
     StartupCpuWaitMeter starts = new StartupCpuWaitMeter(proc);
     waited("10/task/11", 500);
     waited("20/task/21", 1);
-    assertEquals(0, starts.longestWait(List.of(10L, 20L, 30L)));
+    assertEquals(0, starts.longestWaitNanos(List.of(10L, 20L, 30L)));
 
     waited("20/task/20", 900);
     waited("20/task/21", 81);
 
-    assertEquals(80, starts.longestWait(List.of(10L, 20L, 30L)));
+    assertEquals(80, starts.longestWaitNanos(List.of(10L, 20L, 30L)));
   }
 
   private void waited(String thread, long nanos) throws IOException {

@@ -2,6 +2,7 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.engine.ClusterInvariant.LISTS_MATCH_STATE;
 import static io.tidemark.simulation.engine.ClusterInvariant.MESSAGES_ARE_NOT_LOST;
+
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
@@ -27,9 +28,8 @@ import java.util.function.Predicate;
  * accounts, to compute the balances that every replica must have.
  *
  * <p>A backup or a failover can happen between any two batches, so each batch must be consistent by
- * itself. It must contain the outgoing messages of its events. Afterwards, each
- * fully built list, which is an index such as "rich", must name exactly the accounts that meet its
- * condition.
+ * itself. It must contain the outgoing messages of its events. Afterwards, each fully built list,
+ * which is an index such as "rich", must name exactly the accounts that meet its condition.
  */
 public final class AccountLogChecker {
   public final PartitionId partition;
@@ -42,29 +42,33 @@ public final class AccountLogChecker {
   private final Map<String, Set<String>> entries = new HashMap<>();
 
   /** The version of the code that has filled each list. */
-  private final Map<String, Integer> filled = new TreeMap<>();
+  private final Map<String, Integer> listVersions = new TreeMap<>();
 
-  private long read;
+  private long nextOffset;
 
   /** Messages that the events of this batch have sent, and whose records are still missing. */
-  private int unwritten;
+  private int missingMessageRecords;
 
   AccountLogChecker(PartitionId partition, LogOracle log) {
     this.partition = partition;
     this.log = log;
   }
 
-  /** Applies and checks the batches that were committed since the last call, and passes each of their records to the reader. */
+  /**
+   * Applies and checks the batches that were committed since the last call, and passes each of
+   * their records to the reader.
+   */
   void update(Consumer<Record> reader) {
-    while (read < log.end()) {
-      RecordBatch batch = log.at(read).batch();
+    while (nextOffset < log.end()) {
+      RecordBatch batch = log.batchAt(nextOffset).batch();
       batch.records().forEach(reader.andThen(this::add));
-      read = batch.nextOffset();
-      if (unwritten != 0) {
+      nextOffset = batch.nextOffset();
+      if (missingMessageRecords != 0) {
         throw new InvariantViolation(
-            MESSAGES_ARE_NOT_LOST, "%s lacks %s messages at %s".formatted(partition, unwritten, read));
+            MESSAGES_ARE_NOT_LOST,
+            "%s lacks %s messages at %s".formatted(partition, missingMessageRecords, nextOffset));
       }
-      filled.keySet().forEach(it -> checkList(it, List.copyOf(entriesOf(it)), "the log"));
+      listVersions.keySet().forEach(it -> checkList(it, List.copyOf(entriesOf(it)), "the log"));
     }
   }
 
@@ -79,19 +83,20 @@ public final class AccountLogChecker {
     ListRecord entry = ListRecord.of(record);
     if (event != null) {
       balances.merge(event.account(), (long) event.verb().amount, Long::sum);
-      unwritten += event.verb().messages;
+      missingMessageRecords += event.verb().messages;
     } else if (SimMachines.isMessage(record)) {
       MessageEnvelope sent = MessageEnvelope.read(record.value());
       pending.add(sent);
       // A failure is sent by an operator's discard, and not by an event.
-      unwritten -= AccountPosting.of(sent.payload()).verb() == AccountPosting.Verb.BOUNCED ? 0 : 1;
-    } else if (entry != null && entry.id().isEmpty()) {
+      missingMessageRecords -=
+          AccountPosting.of(sent.payload()).verb() == AccountPosting.Verb.BOUNCED ? 0 : 1;
+    } else if (entry != null && entry.machineId().isEmpty()) {
       int version = SimMachines.listVersionOf(record);
-      filled.compute(entry.list(), (list, old) -> version > 0 ? version : null);
+      listVersions.compute(entry.listName(), (list, old) -> version > 0 ? version : null);
     } else if (entry != null && entry.isPresent()) {
-      entriesOf(entry.list()).add(entry.id());
+      entriesOf(entry.listName()).add(entry.machineId());
     } else if (entry != null) {
-      entriesOf(entry.list()).remove(entry.id());
+      entriesOf(entry.listName()).remove(entry.machineId());
     }
   }
 
@@ -100,7 +105,7 @@ public final class AccountLogChecker {
   }
 
   void checkList(String list, List<String> found, Object holder) {
-    Predicate<? super Long> condition = AccountMachine.listsOf(filled.get(list)).get(list);
+    Predicate<? super Long> condition = AccountMachine.listsOf(listVersions.get(list)).get(list);
     List<String> expected =
         balances.keySet().stream()
             .filter(it -> balanceOf(it) != 0 && condition.test(balanceOf(it)))
@@ -109,13 +114,13 @@ public final class AccountLogChecker {
       throw new InvariantViolation(
           LISTS_MATCH_STATE,
           "%s lists %s as '%s', but %s is committed at %s"
-              .formatted(holder, found, list, balances, read));
+              .formatted(holder, found, list, balances, nextOffset));
     }
   }
 
   boolean hasListsOf(int version) {
-    return filled.keySet().equals(AccountMachine.listsOf(version).keySet())
-        && filled.values().stream().allMatch(it -> it == version);
+    return listVersions.keySet().equals(AccountMachine.listsOf(version).keySet())
+        && listVersions.values().stream().allMatch(it -> it == version);
   }
 
   long balanceOf(String id) {
@@ -123,6 +128,6 @@ public final class AccountLogChecker {
   }
 
   long end() {
-    return read;
+    return nextOffset;
   }
 }

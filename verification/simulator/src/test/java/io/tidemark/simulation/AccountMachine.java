@@ -37,7 +37,10 @@ public record AccountMachine(String name, MachineSettings settings, SimulatedNod
     return TYPES.get(id.startsWith("c") ? 0 : 1);
   }
 
-  /** Returns the condition of each list in this version of the code. Version 2 changes one list, removes one, and adds one. */
+  /**
+   * Returns the condition of each list in this version of the code. Version 2 changes one list,
+   * removes one, and adds one.
+   */
   static Map<String, Predicate<? super Long>> listsOf(int version) {
     Map<String, Predicate<? super Long>> lists = new TreeMap<>();
     lists.put("rich", it -> it >= version);
@@ -66,7 +69,7 @@ public record AccountMachine(String name, MachineSettings settings, SimulatedNod
 
   @Override
   public Decision<Long> decide(Long state, Payload command, Context context) {
-    node.sim.machines.work += node.sim.machines.handlerNanos;
+    node.sim.machines.totalHandlerNanos += node.sim.machines.handlerNanos;
     AccountPosting it = decodeCall(command);
     if (it.bug().verb() == it.verb() && node.sim.now < it.bug().untilMs() * MS) {
       node.sim.coverage.count("poison-" + it.verb());
@@ -79,24 +82,26 @@ public record AccountMachine(String name, MachineSettings settings, SimulatedNod
 
   private static List<Message> messagesOf(AccountPosting it) {
     return switch (it.verb()) {
-      case GIVE, LOAN -> send(it.atOther(Verb.GIFT));
-      case PAY -> send(it.atOther(Verb.CREDIT));
-      case LEND -> send(it.atOther(Verb.LOAN));
+      case GIVE, LOAN -> messageFor(it.atOther(Verb.GIFT));
+      case PAY -> messageFor(it.atOther(Verb.CREDIT));
+      case LEND -> messageFor(it.atOther(Verb.LOAN));
       default -> List.of();
     };
   }
 
-  private static List<Message> send(AccountPosting it) {
+  private static List<Message> messageFor(AccountPosting it) {
     return List.of(
         new Message(typeOf(it.account()), it.account(), it.payload(), it.verb() != Verb.GIFT));
   }
 
   private static List<Timer> timersOf(AccountPosting it) {
     if (it.verb() == Verb.CHARGE && it.deadlineMs() > 0) {
-      return List.of(new Timer(it.other(), it.then(Verb.ANNUL).payload(), it.deadlineMs(), /* atMs= */ -1));
+      return List.of(
+          new Timer(it.other(), it.then(Verb.ANNUL).payload(), it.deadlineMs(), /* atMs= */ -1));
     }
     return switch (it.verb()) {
-      case CHARGE, CHARGED, DECLINED, CANCEL -> List.of(CommandRecordingMachine.timerCancellation(it.other()));
+      case CHARGE, CHARGED, DECLINED, CANCEL ->
+          List.of(CommandRecordingMachine.timerCancellation(it.other()));
       default -> List.of();
     };
   }
@@ -115,9 +120,11 @@ public record AccountMachine(String name, MachineSettings settings, SimulatedNod
     };
   }
 
-  private static ExternalCallAction callCancellation(String key) { return new ExternalCallAction(key, /* request= */ null, /* wantsResult= */ false); }
+  private static ExternalCallAction callCancellation(String key) {
+    return new ExternalCallAction(key, /* request= */ null, /* wantsResult= */ false);
+  }
 
-@Override
+  @Override
   public CallClass callClassOf(Payload request) {
     ExternalCallPolicy policy =
         ExternalCallPolicy.DEFAULT.withConcurrency(2).withBackoffMs(200, 2_000);
@@ -132,13 +139,12 @@ public record AccountMachine(String name, MachineSettings settings, SimulatedNod
   }
 
   @Override
-  public Runnable attempt(
+  public Runnable attemptExternalCall(
       ExternalCallAction call,
       ExternalCallProgress progress,
       BiConsumer<Payload, Throwable> outcome) {
     AccountPosting it = AccountPosting.of(call.request());
-    node.sim.transfers.attempt(
-        node, it, progress.id(), outcome);
+    node.sim.transfers.attempt(node, it, progress.callId(), outcome);
     return () -> {};
   }
 
@@ -163,7 +169,7 @@ public record AccountMachine(String name, MachineSettings settings, SimulatedNod
   }
 
   @Override
-  public boolean matches(Long state, Payload snapshot) {
+  public boolean matchesSnapshot(Long state, Payload snapshot) {
     return state.equals(restore(snapshot));
   }
 }

@@ -1,9 +1,9 @@
 package io.tidemark.simulation;
 
-import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
 import static io.tidemark.simulation.SimulatedClients.ANY_LEADER_EPOCH;
-import static io.tidemark.simulation.engine.ClusterInvariant.ARCHIVE_KEEPS_NEEDED_RECORDS;
+import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
 import static io.tidemark.simulation.Simulation.MS;
+import static io.tidemark.simulation.engine.ClusterInvariant.ARCHIVE_KEEPS_NEEDED_RECORDS;
 
 import io.tidemark.internal.archive.ArchiveListing;
 import io.tidemark.internal.archive.ArchiveSettings;
@@ -47,9 +47,8 @@ import java.util.UUID;
 
 /**
  * Provides a simulation's object store, and checks that tiered storage and backups never lose
- * records that are still needed. Uploads may contain only committed records of
- * finished transactions, and a replica normally must not delete or compact records before they are
- * uploaded.
+ * records that are still needed. Uploads may contain only committed records of finished
+ * transactions, and a replica normally must not delete or compact records before they are uploaded.
  *
  * <p>In runs without the controller's real backups, this class imitates them. It periodically notes
  * each leader's log, deletes and merges objects as the controller would, and verifies that the
@@ -66,12 +65,12 @@ public final class ArchiveChecker implements Workload {
   /**
    * An imitated backup of one partition: the leader's offset range and the batches written in it.
    */
-  private static final class Noted {
+  private static final class ImitatedBackup {
     final LogRange range;
     final List<RecordBatch> written;
     boolean isComplete;
 
-    Noted(LogRange range, List<RecordBatch> written) {
+    ImitatedBackup(LogRange range, List<RecordBatch> written) {
       this.range = range;
       this.written = written;
     }
@@ -82,21 +81,24 @@ public final class ArchiveChecker implements Workload {
      * replaced by a compacted copy of the log.
      */
     boolean mustStay() {
-      return range.epochs().entries().stream().allMatch(it -> it.startOffset() <= range.end());
+      return range.epochs().entries().stream()
+          .allMatch(it -> it.startOffset() <= range.endOffset());
     }
   }
 
   private static final class Partition {
-    final List<Noted> kept = new ArrayList<>();
+    final List<ImitatedBackup> retainedBackups = new ArrayList<>();
 
     /** Every combination of offset and leader epoch that was ever uploaded, packed into a long. */
     final Set<Long> uploaded = new HashSet<>();
 
-    /** The offset below which objects may be deleted, because a leader has deleted their records. */
+    /**
+     * The offset below which objects may be deleted, because a leader has deleted their records.
+     */
     long deletedTo;
 
     /** Whether a request or a full disk has allowed a replica to run ahead of the uploads. */
-    boolean mayCleanAhead;
+    boolean mayCompactAhead;
 
     boolean mayDeleteAhead;
 
@@ -110,13 +112,16 @@ public final class ArchiveChecker implements Workload {
   private final Simulation sim;
   private final Map<PartitionId, Partition> partitions = new HashMap<>();
   private ArchiveSettings settings;
-  private long awayUntil;
+  private long unavailableUntil;
 
   ArchiveChecker(Simulation sim) {
     this.sim = sim;
   }
 
-  /** Returns the archive settings, which are drawn on the first call, or null in a run without an object store. */
+  /**
+   * Returns the archive settings, which are drawn on the first call, or null in a run without an
+   * object store.
+   */
   ArchiveSettings settings() {
     if (settings == null && sim.mix.has(SimulationFeature.ARCHIVE)) {
       settings =
@@ -132,40 +137,40 @@ public final class ArchiveChecker implements Workload {
     return PartitionFolder.of(store, cluster, id.topicId(), id.partition());
   }
 
-  private Partition of(PartitionId id) {
+  private Partition stateOf(PartitionId id) {
     return partitions.computeIfAbsent(id, it -> new Partition());
   }
 
-  void mayFail() {
+  void maybeFail() {
     if (sim.faults.isHealed()) {
       return;
     }
     if (sim.random.happens(0.005)) {
-      awayUntil = sim.now + sim.random.below(1_500 * MS);
+      unavailableUntil = sim.now + sim.random.below(1_500 * MS);
     }
-    if (sim.now < awayUntil || sim.random.happens(0.05)) {
+    if (sim.now < unavailableUntil || sim.random.happens(0.05)) {
       throw new ObjectStoreException("the store is away", null);
     }
   }
 
-  void mayDeleteBelow(PartitionId id, long offset) {
-    of(id).deletedTo = Math.max(of(id).deletedTo, offset);
+  void allowDeletionBelow(PartitionId id, long offset) {
+    stateOf(id).deletedTo = Math.max(stateOf(id).deletedTo, offset);
   }
 
   boolean isDeleted(PartitionId id, long offset) {
-    return offset < of(id).deletedTo;
+    return offset < stateOf(id).deletedTo;
   }
 
   private static List<RecordBatch> batchesOf(List<ByteBuffer> object) {
     return object.subList(0, object.size() - 1).stream()
-        .flatMap(it -> RecordBatches.list(it).stream())
+        .flatMap(it -> RecordBatches.parse(it).stream())
         .toList();
   }
 
   /** Checks that an object contains only committed records, and none of an open transaction. */
-  void uploads(SimulatedReplica by, ArchiveTask task, List<ByteBuffer> object) {
-    PartitionChecker checker = sim.invariants.partition(by.partition);
-    if (!checker.holdsSince(task.log().lastEpoch())) {
+  void checkUpload(SimulatedReplica replica, ArchiveTask task, List<ByteBuffer> object) {
+    PartitionChecker checker = sim.invariants.partition(replica.partition);
+    if (!checker.isHistoryIntactSince(task.log().lastEpoch())) {
       return;
     }
     for (RecordBatch batch : batchesOf(object)) {
@@ -182,7 +187,8 @@ public final class ArchiveChecker implements Workload {
       if (batch.nextOffset() > checker.oracle().end() || !hasEnded) {
         throw new InvariantViolation(
             ARCHIVE_KEEPS_NEEDED_RECORDS,
-            "%s uploads offset %s, which is not stable".formatted(by.node, batch.baseOffset()));
+            "%s uploads offset %s, which is not stable"
+                .formatted(replica.node, batch.baseOffset()));
       }
     }
   }
@@ -192,46 +198,47 @@ public final class ArchiveChecker implements Workload {
     sim.coverage.count(name.endsWith(".base") ? "base-uploaded" : "object-uploaded");
     for (RecordBatch batch : batchesOf(object)) {
       for (long offset = batch.baseOffset(); offset < batch.nextOffset(); offset++) {
-        of(id).uploaded.add(offset << 24 | batch.leaderEpoch());
+        stateOf(id).uploaded.add(offset << 24 | batch.leaderEpoch());
       }
     }
   }
 
-  void receives(SimulatedReplica replica, ReplicaInput input) {
-    Partition partition = of(replica.partition);
+  void observeInput(SimulatedReplica replica, ReplicaInput input) {
+    Partition partition = stateOf(replica.partition);
     partition.mayDeleteAhead |=
         input instanceof ReplicaInput.CheckRetention it && it.diskNearlyFull();
-    partition.mayCleanAhead |=
-        input instanceof ReplicaInput.Asked ask && ask.request() instanceof CompactRequest
+    partition.mayCompactAhead |=
+        input instanceof ReplicaInput.RequestReceived received
+                && received.request() instanceof CompactRequest
             || input instanceof ReplicaInput.CheckCompaction it && it.disk().nearlyFull();
   }
 
   /** Checks that a replica deletes or compacts only records that have been uploaded. */
-  void persists(SimulatedReplica replica, LogEvent event) {
+  void checkLogEvent(SimulatedReplica replica, LogEvent event) {
     if (settings == null) {
       return;
     }
-    Partition partition = of(replica.partition);
+    Partition partition = stateOf(replica.partition);
     if (event instanceof LogEvent.LocalStartAdvanced it) {
       sim.coverage.count("local-start-advanced");
-      isUploadedTo(replica, it.localStartOffset());
+      checkUploadedTo(replica, it.localStartOffset());
     } else if (event instanceof LogEvent.RemotePartInstalled) {
       sim.coverage.count("remote-part-installed");
     } else if (event instanceof LogEvent.LogStartAdvanced it
         && replica.core().isLeader()
         && !partition.mayDeleteAhead) {
-      isUploadedTo(replica, it.startOffset());
-    } else if (event instanceof LogEvent.BatchesCleaned it
-        && it.completed() != null
-        && !partition.mayCleanAhead
+      checkUploadedTo(replica, it.startOffset());
+    } else if (event instanceof LogEvent.BatchesCompacted it
+        && it.completedRange() != null
+        && !partition.mayCompactAhead
         && !partition.mayDeleteAhead
         && !sim.invariants.partition(replica.partition).wasUnclean()) {
-      isUploadedTo(replica, it.completed().highWatermark());
+      checkUploadedTo(replica, it.completedRange().highWatermark());
     }
   }
 
-  private void isUploadedTo(SimulatedReplica replica, long end) {
-    Partition partition = of(replica.partition);
+  private void checkUploadedTo(SimulatedReplica replica, long end) {
+    Partition partition = stateOf(replica.partition);
     LogState log = replica.log.state();
     long from = Math.max(log.localStartOffset(), partition.deletedTo);
     // A follower may begin below its leader, which has never had the records to upload them.
@@ -271,13 +278,13 @@ public final class ArchiveChecker implements Workload {
       return;
     }
     for (PartitionId id : sim.invariants.partitions().keySet()) {
-      Partition partition = of(id);
+      Partition partition = stateOf(id);
       if (partition.oldListing != null) {
         merge(id, partition.oldListing, null, partition.oldRange);
       }
       if (leaderOf(id) != null) {
         partition.oldListing = ArchiveListing.list(folderOf(id));
-        partition.oldRange = LogRange.ledAs(leaderOf(id).log.state());
+        partition.oldRange = LogRange.unbounded(leaderOf(id).log.state());
       }
     }
     if (!sim.faults.isHealed()) {
@@ -285,24 +292,32 @@ public final class ArchiveChecker implements Workload {
     }
   }
 
-  /** Merges a partition's objects in a store that may fail at any request. Runs have few objects, so as few as two are enough for a merge. */
+  /**
+   * Merges a partition's objects in a store that may fail at any request. Runs have few objects, so
+   * as few as two are enough for a merge.
+   */
   private void merge(PartitionId id, ArchiveListing listing, LogRange oldest, LogRange newest) {
     PartitionFolder folder =
         new PartitionFolder(sim.backups.catalog(/* faulty= */ true).store(), folderOf(id).path());
     try {
-      new ObjectMergePass(folder, listing, ObjectPrefetcher.Threads.NONE).run(
-          oldest,
-          newest,
-          new ObjectMergePolicy(2 + sim.random.below(3), 4_000, Long.MAX_VALUE));
+      new ObjectMergePass(folder, listing, ObjectPrefetcher.Threads.NONE)
+          .run(
+              oldest,
+              newest,
+              new ObjectMergePolicy(2 + sim.random.below(3), 4_000, Long.MAX_VALUE));
     } catch (ObjectStoreException e) {
-      if (e.isLost()) {
-        throw new InvariantViolation(ARCHIVE_KEEPS_NEEDED_RECORDS, "a merge fails: " + e.getMessage());
+      if (e.isMissingOrDamaged()) {
+        throw new InvariantViolation(
+            ARCHIVE_KEEPS_NEEDED_RECORDS, "a merge fails: " + e.getMessage());
       }
     }
     for (ObjectName name : ArchiveListing.list(folderOf(id)).names()) {
-      if (!name.isDeletionMark()
+      if (!name.isDeletionMarker()
           && listing.names().stream()
-              .anyMatch(it -> it.first() < name.first() && name.replaces(it, name.first()))) {
+              .anyMatch(
+                  it ->
+                      it.firstOffset() < name.firstOffset()
+                          && name.replaces(it, name.firstOffset()))) {
         sim.coverage.count("object-trimmed");
       } else if (name.ends().size() > 1) {
         sim.coverage.count(
@@ -318,16 +333,24 @@ public final class ArchiveChecker implements Workload {
     for (PartitionId id : sim.invariants.partitions().keySet()) {
       SimulatedReplica leader = leaderOf(id);
       if (leader != null) {
-        note(leader, leader.core().highWatermark());
+        takeBackup(leader, leader.core().highWatermark());
         expire(id);
         long offset = sim.random.below(leader.log.state().localStartOffset() + 1);
         if (leader.log.state().hasRemotePart()) {
           int any = sim.random.oneOf(sim.invariants.partition(id).state().replicas());
-          sim.askReplica(CLIENT_ENDPOINT, any, FetchRequest.reader(id, ANY_LEADER_EPOCH, offset, /* maxWaitMs= */ 0, /* maxBytes= */ 300), it -> readBack(id, offset, it));
+          sim.sendToReplica(
+              CLIENT_ENDPOINT,
+              any,
+              FetchRequest.forConsumer(
+                  id, ANY_LEADER_EPOCH, offset, /* maxWaitMs= */ 0, /* maxBytes= */ 300),
+              it -> checkTieredRead(id, offset, it));
           var search =
               new ListOffsetsRequest(
-                  id, ANY_LEADER_EPOCH, ListOffsetsRequest.Position.AT_TIME, sim.random.below(sim.now / MS + 1));
-          sim.askReplica(CLIENT_ENDPOINT, leader.node.id, search, it -> {});
+                  id,
+                  ANY_LEADER_EPOCH,
+                  ListOffsetsRequest.Position.AT_TIME,
+                  sim.random.below(sim.now / MS + 1));
+          sim.sendToReplica(CLIENT_ENDPOINT, leader.node.id, search, it -> {});
         }
       }
     }
@@ -336,11 +359,12 @@ public final class ArchiveChecker implements Workload {
     }
   }
 
-  private void readBack(PartitionId id, long from, Object response) {
+  private void checkTieredRead(PartitionId id, long from, Object response) {
     PartitionChecker checker = sim.invariants.partition(id);
     if (!checker.wasUnclean()) {
-      for (RecordBatch batch : RecordBatches.list(((FetchResponse) response).records())) {
-        CompactionChecker.hasWrittenRecords(batch, from, checker.oracle()::at, "a reader");
+      for (RecordBatch batch : RecordBatches.parse(((FetchResponse) response).records())) {
+        CompactionChecker.checkOnlyWrittenRecords(
+            batch, from, checker.oracle()::batchAt, "a reader");
       }
     }
   }
@@ -358,104 +382,121 @@ public final class ArchiveChecker implements Workload {
         : null;
   }
 
-  private Noted note(SimulatedReplica leader, long end) {
+  private ImitatedBackup takeBackup(SimulatedReplica leader, long end) {
     LogRange range = LogRange.of(leader.log.state(), end);
     List<RecordBatch> written =
         leader.log.batches().stream()
-            .filter(it -> it.end() > range.start() && it.end() <= end)
+            .filter(it -> it.end() > range.startOffset() && it.end() <= end)
             .map(SimulatedBatch::batch)
             .toList();
-    Noted noted = new Noted(range, written);
-    of(leader.partition).kept.add(noted);
-    return noted;
+    ImitatedBackup backup = new ImitatedBackup(range, written);
+    stateOf(leader.partition).retainedBackups.add(backup);
+    return backup;
   }
 
-  /** Expires the backups before the last two complete backups, and deletes and merges objects. It then checks that the remaining backups can still be restored. */
+  /**
+   * Expires the backups before the last two complete backups, and deletes and merges objects. It
+   * then checks that the remaining backups can still be restored.
+   */
   private void expire(PartitionId id) {
-    List<Noted> kept = of(id).kept;
+    List<ImitatedBackup> retainedBackups = stateOf(id).retainedBackups;
     PartitionFolder folder = folderOf(id);
     ArchiveListing before = ArchiveListing.list(folder);
-    kept.stream()
+    retainedBackups.stream()
         .filter(it -> !it.isComplete)
-        .forEach(it -> it.isComplete = restores(id, before, it));
-    while (kept.stream().skip(1).filter(it -> it.isComplete).count() >= 2) {
-      kept.remove(0);
+        .forEach(it -> it.isComplete = checkRestoreIfComplete(id, before, it));
+    while (retainedBackups.stream().skip(1).filter(it -> it.isComplete).count() >= 2) {
+      retainedBackups.remove(0);
     }
-    LogRange oldest = kept.get(0).range;
-    LogRange newest = kept.get(kept.size() - 1).range;
+    LogRange oldest = retainedBackups.get(0).range;
+    LogRange newest = retainedBackups.get(retainedBackups.size() - 1).range;
     before.deleteUnneeded(folder, oldest, newest);
-    of(id).deletedTo = Math.max(of(id).deletedTo, Math.min(oldest.start(), newest.start()));
+    stateOf(id).deletedTo =
+        Math.max(stateOf(id).deletedTo, Math.min(oldest.startOffset(), newest.startOffset()));
     merge(id, ArchiveListing.list(folder), oldest, newest);
     ArchiveListing after = ArchiveListing.list(folder);
     if (!after.equals(before)) {
       sim.coverage.count("objects-deleted");
-      for (Noted noted : kept) {
-        if (noted.isComplete && !restores(id, after, noted) && noted.mustStay()) {
+      for (ImitatedBackup backup : retainedBackups) {
+        if (backup.isComplete && !checkRestoreIfComplete(id, after, backup) && backup.mustStay()) {
           throw new InvariantViolation(
-              ARCHIVE_KEEPS_NEEDED_RECORDS, "the backup %s is no longer in %s".formatted(noted.range, after));
+              ARCHIVE_KEEPS_NEEDED_RECORDS,
+              "the backup %s is no longer in %s".formatted(backup.range, after));
         }
       }
     }
   }
 
-  /** Restores an imitated backup, and checks that the result equals the log from which it was taken. Returns false if some of its objects are missing. */
-  private boolean restores(PartitionId id, ArchiveListing listing, Noted noted) {
-    CoveringObjects cover = listing.cover(noted.range);
+  /**
+   * Restores an imitated backup, and checks that the result equals the log from which it was taken.
+   * Returns false if some of its objects are missing.
+   */
+  private boolean checkRestoreIfComplete(
+      PartitionId id, ArchiveListing listing, ImitatedBackup backup) {
+    CoveringObjects cover = listing.selectCovering(backup.range);
     if (!cover.isComplete()) {
       return false;
     }
-    if (cover.start() > Math.max(noted.range.start(), of(id).deletedTo)) {
+    if (cover.startOffset() > Math.max(backup.range.startOffset(), stateOf(id).deletedTo)) {
       throw new InvariantViolation(
-          ARCHIVE_KEEPS_NEEDED_RECORDS, "the backup %s begins at %s".formatted(noted.range, cover.start()));
+          ARCHIVE_KEEPS_NEEDED_RECORDS,
+          "the backup %s begins at %s".formatted(backup.range, cover.startOffset()));
     }
-    LogState log = LogState.EMPTY.apply(cover.firstEvent(folderOf(id)));
+    LogState log = LogState.EMPTY.apply(cover.buildRestartEvent(folderOf(id)));
     List<RecordBatch> restored = new ArrayList<>();
     for (ObjectName name : cover.objects()) {
       ArchivedObject object = ArchivedObject.open(folderOf(id), name);
-      for (int i = 0; i < object.ranges(); i++) {
+      for (int i = 0; i < object.rangeCount(); i++) {
         long from = log.endOffset();
         List<RecordBatch> next =
-            RecordBatches.list(object.read(i)).stream()
+            RecordBatches.parse(object.readRange(i)).stream()
                 .filter(
                     it ->
                         it.nextOffset() > from
-                            && it.baseOffset() < Math.min(name.end(), cover.end()))
+                            && it.baseOffset() < Math.min(name.endOffset(), cover.endOffset()))
                 .toList();
-        if (!next.isEmpty() && from < cover.end()) {
-          var checked = FollowerLogRules.check(log, RecordBatches.join(next), Integer.MAX_VALUE);
+        if (!next.isEmpty() && from < cover.endOffset()) {
+          var checked =
+              FollowerLogRules.validateBatches(log, RecordBatches.join(next), Integer.MAX_VALUE);
           if (checked.problem() != null) {
-            throw new InvariantViolation(ARCHIVE_KEEPS_NEEDED_RECORDS, "%s in %s".formatted(checked.problem(), cover));
+            throw new InvariantViolation(
+                ARCHIVE_KEEPS_NEEDED_RECORDS, "%s in %s".formatted(checked.problem(), cover));
           }
-          log = log.apply(new LogEvent.BatchesAppended(checked.good(), 0));
+          log = log.apply(new LogEvent.BatchesAppended(checked.valid(), 0));
           restored.addAll(next);
         }
       }
     }
     List<RecordBatch> written =
-        noted.written.stream()
-            .filter(it -> it.nextOffset() > cover.start() && cover.start() < cover.end())
+        backup.written.stream()
+            .filter(
+                it ->
+                    it.nextOffset() > cover.startOffset()
+                        && cover.startOffset() < cover.endOffset())
             .toList();
     boolean isSame =
         cover.cleanedHighWatermark() == 0
-            ? buffersOf(written, cover.start()).equals(buffersOf(restored, cover.start()))
-            : CompactedTopicModel.live(written, cover.start())
-                .equals(CompactedTopicModel.live(restored, cover.start()));
-    if (!isSame || log.endOffset() != cover.end()) {
+            ? buffersOf(written, cover.startOffset())
+                .equals(buffersOf(restored, cover.startOffset()))
+            : CompactedTopicModel.liveOffsets(written, cover.startOffset())
+                .equals(CompactedTopicModel.liveOffsets(restored, cover.startOffset()));
+    if (!isSame || log.endOffset() != cover.endOffset()) {
       throw new InvariantViolation(
-          ARCHIVE_KEEPS_NEEDED_RECORDS, "%s gives another log than %s was".formatted(cover, noted.range));
+          ARCHIVE_KEEPS_NEEDED_RECORDS,
+          "%s gives another log than %s was".formatted(cover, backup.range));
     }
     sim.coverage.count(cover.cleanedHighWatermark() == 0 ? "log-restored" : "base-restored");
     return true;
   }
 
   private static List<ByteBuffer> buffersOf(List<RecordBatch> batches, long start) {
-    return batches.stream().map(it -> BatchRewriter.emptiedBelow(it, start).buffer()).toList();
+    return batches.stream().map(it -> BatchRewriter.eraseRecordsBelow(it, start).buffer()).toList();
   }
 
   /** Waits until the store has every leader's records up to the last stable offset. */
   @Override
-  public void atRest() {
-    long end = sim.now + sim.timeout();
+  public void checkAfterRecovery() {
+    long end = sim.now + sim.recoveryTimeoutNanos();
     for (PartitionId id : sim.invariants.image().partitions().keySet()) {
       while (leaderOf(id) != null && !isUploaded(leaderOf(id))) {
         if (sim.now > end) {
@@ -474,10 +515,10 @@ public final class ArchiveChecker implements Workload {
   private boolean isUploaded(SimulatedReplica leader) {
     LogState log = leader.log.state();
     long stable = log.lastStableOffset(leader.core().highWatermark());
-    return stable < log.cleaning().highWatermark()
-        || restores(
+    return stable < log.compaction().highWatermark()
+        || checkRestoreIfComplete(
             leader.partition,
             ArchiveListing.list(folderOf(leader.partition)),
-            note(leader, stable));
+            takeBackup(leader, stable));
   }
 }

@@ -1,9 +1,9 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.Simulation.MS;
 import static io.tidemark.simulation.engine.ClusterInvariant.ARCHIVE_KEEPS_NEEDED_RECORDS;
 import static io.tidemark.simulation.engine.ClusterInvariant.BACKUP_SHOWS_ONE_INSTANT;
 import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTER_RECOVERS;
-import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.common.Backup;
 import io.tidemark.internal.archive.MemoryStore;
@@ -34,8 +34,8 @@ import java.util.UUID;
  *
  * <p>A backup must show all partitions at the same instant. To achieve this, the controller briefly
  * pauses commits on all leaders. This class records what is really committed when that pause ends,
- * and compares each backup manifest with it. It also checks that backups do not
- * expire early when wall clocks jump, and that every retained backup still has its objects.
+ * and compares each backup manifest with it. It also checks that backups do not expire early when
+ * wall clocks jump, and that every retained backup still has its objects.
  */
 public final class BackupChecker implements Workload {
 
@@ -66,10 +66,10 @@ public final class BackupChecker implements Workload {
 
   private final Simulation sim;
   private String newClusterAddress = "";
-  private final Map<Long, List<Moment>> byTime = new HashMap<>();
-  private final Map<Backup, Moment> written = new HashMap<>();
+  private final Map<Long, List<Moment>> momentsByTimeMs = new HashMap<>();
+  private final Map<Backup, Moment> momentsByBackup = new HashMap<>();
   private final Map<Backup, BackupManifest> manifests = new HashMap<>();
-  private long lastInstant = -1;
+  private long lastRecordedStep = -1;
 
   /** When all clocks that date the backups jump a week ahead, in ms. */
   private long jumpAtMs = Long.MAX_VALUE;
@@ -83,7 +83,13 @@ public final class BackupChecker implements Workload {
     // outlast that.
     long retentionMs = sim.mix.has(SimulationFeature.TRANSFERS) ? 6_000 : 1_500;
     return new BackupSettings(
-        sim.mix.has(SimulationFeature.BACKUP), /* intervalMs= */ 300, retentionMs, /* overdueMs= */ 5_000, /* holdMs= */ 40, /* uploadIntervalMs= */ 50, newClusterAddress);
+        sim.mix.has(SimulationFeature.BACKUP),
+        /* intervalMs= */ 300,
+        retentionMs,
+        /* overdueMs= */ 5_000,
+        /* commitPauseMs= */ 40,
+        /* uploadIntervalMs= */ 50,
+        newClusterAddress);
   }
 
   /**
@@ -91,7 +97,7 @@ public final class BackupChecker implements Workload {
    * happens when all nodes that the backup folder names are dead, so that the remaining nodes look
    * like a clone.
    */
-  void confirmMoveIfAsked() {
+  void confirmMoveIfRequired() {
     var backups = sim.invariants.image().backups();
     if (newClusterAddress.isEmpty()
         && backups.status().problem().contains("new-cluster-address")
@@ -99,13 +105,16 @@ public final class BackupChecker implements Workload {
             .filter(it -> it.isDead)
             .map(it -> (it.id + "@" + it.address).hashCode())
             .toList()
-            .containsAll(backups.writer().addresses())) {
+            .containsAll(backups.storeOwnership().addresses())) {
       newClusterAddress =
           sim.nodes().stream().filter(SimulatedNode::isUp).findFirst().orElseThrow().address;
     }
   }
 
-  /** Returns the catalog of backups in the object store. The requests of a faulty catalog fail at random. */
+  /**
+   * Returns the catalog of backups in the object store. The requests of a faulty catalog fail at
+   * random.
+   */
   BackupCatalog catalog(boolean faulty) {
     return new BackupCatalog(
         !faulty
@@ -113,22 +122,22 @@ public final class BackupChecker implements Workload {
             : new MemoryStore(sim.archive.store) {
               @Override
               public void put(String name, List<ByteBuffer> content) {
-                sim.archive.mayFail();
-                sim.second.changes(name);
+                sim.archive.maybeFail();
+                sim.second.recordObjectChange(name);
                 super.put(name, content);
-                sim.archive.mayFail();
+                sim.archive.maybeFail();
               }
 
               @Override
               public ByteBuffer get(String name, long position, int maxBytes) {
-                sim.archive.mayFail();
+                sim.archive.maybeFail();
                 return super.get(name, position, maxBytes);
               }
 
               @Override
               public void delete(String name) {
-                sim.archive.mayFail();
-                sim.second.changes(name);
+                sim.archive.maybeFail();
+                sim.second.recordObjectChange(name);
                 super.delete(name);
               }
             });
@@ -138,7 +147,7 @@ public final class BackupChecker implements Workload {
     return url -> catalog(faulty);
   }
 
-  void mayShiftClocks() {
+  void maybeShiftClocks() {
     if (settings().enabled() && !sim.faults.isHealed() && sim.random.happens(0.005)) {
       jumpAtMs = Math.min(jumpAtMs, sim.now / MS + 1);
     }
@@ -158,11 +167,11 @@ public final class BackupChecker implements Workload {
   }
 
   /** Records what is committed at this moment, at which the controller ends a backup's pause. */
-  void instant() {
-    if (lastInstant == sim.trace.steps()) {
+  void recordMoment() {
+    if (lastRecordedStep == sim.trace.steps()) {
       return;
     }
-    lastInstant = sim.trace.steps();
+    lastRecordedStep = sim.trace.steps();
     Moment now =
         new Moment(
             sim.invariants.image(),
@@ -178,33 +187,33 @@ public final class BackupChecker implements Workload {
         now.unclean().add(id);
       }
     }
-    byTime.computeIfAbsent(sim.now / MS, time -> new ArrayList<>()).add(now);
+    momentsByTimeMs.computeIfAbsent(sim.now / MS, time -> new ArrayList<>()).add(now);
   }
 
   /** Lists this cluster's backups that are now in the object store. */
-  public List<Backup> kept() {
+  public List<Backup> retainedBackups() {
     return catalog(/* faulty= */ false).list(sim.invariants.image().clusterId());
   }
 
   public Moment momentOf(Backup backup) {
-    return written.get(backup);
+    return momentsByBackup.get(backup);
   }
 
-  void checkNewCuts() {
+  void checkNewBackups() {
     if (sim.second.sharesFolder) {
       // The backups in this folder belong to the cluster from which this one was cloned.
       return;
     }
-    List<Backup> kept = kept();
-    for (Backup backup : kept) {
-      if (!written.containsKey(backup)) {
+    List<Backup> retained = retainedBackups();
+    for (Backup backup : retained) {
+      if (!momentsByBackup.containsKey(backup)) {
         BackupManifest manifest = catalog(/* faulty= */ false).read(backup);
         // A backup without partitions pauses no leader, so no moment was recorded for it.
         List<Moment> moments =
             manifest.partitions().isEmpty()
                 ? List.of(new Moment(manifest.metadata(), Map.of(), Map.of(), Set.of(), Set.of()))
-                : byTime.getOrDefault(trueTimeOf(backup), List.of());
-        written.put(
+                : momentsByTimeMs.getOrDefault(trueTimeOf(backup), List.of());
+        momentsByBackup.put(
             backup,
             moments.stream()
                 .filter(it -> isStateAt(it, manifest))
@@ -234,7 +243,8 @@ public final class BackupChecker implements Workload {
                                       .get(id)
                                       .equals(it.partitions().get(id)))) {
                     throw new InvariantViolation(
-                        BACKUP_SHOWS_ONE_INSTANT, "%s has %s as no earlier backup".formatted(backup, id));
+                        BACKUP_SHOWS_ONE_INSTANT,
+                        "%s has %s as no earlier backup".formatted(backup, id));
                   }
                 });
         sim.coverage.count("cut-written");
@@ -243,18 +253,21 @@ public final class BackupChecker implements Workload {
     }
     // Allow 20 % for the drift of the nodes' monotonic clocks.
     long horizonMs = sim.now / MS - settings().retentionMs() * 8 / 10;
-    if (written.size() > kept.size() && trueTimeOf(kept.get(0)) > horizonMs) {
+    if (momentsByBackup.size() > retained.size() && trueTimeOf(retained.get(0)) > horizonMs) {
       throw new InvariantViolation(
-          ARCHIVE_KEEPS_NEEDED_RECORDS, "the backups before %s have expired early".formatted(kept.get(0)));
+          ARCHIVE_KEEPS_NEEDED_RECORDS,
+          "the backups before %s have expired early".formatted(retained.get(0)));
     }
-    kept.stream()
+    retained.stream()
         .findFirst()
         .ifPresent(
             oldest ->
                 manifests
                     .get(oldest)
                     .partitions()
-                    .forEach((id, part) -> sim.archive.mayDeleteBelow(id, part.range().start())));
+                    .forEach(
+                        (id, part) ->
+                            sim.archive.allowDeletionBelow(id, part.range().startOffset())));
   }
 
   private static boolean isStateAt(Moment moment, BackupManifest manifest) {
@@ -263,14 +276,17 @@ public final class BackupChecker implements Workload {
             .filter(id -> !manifest.older().containsKey(id))
             .allMatch(
                 id ->
-                    manifest.partitions().get(id).range().end() == moment.ends().get(id)
+                    manifest.partitions().get(id).range().endOffset() == moment.ends().get(id)
                         && manifest.metadata().partition(id).leaderEpoch()
                             == moment.image().partition(id).leaderEpoch());
   }
 
-  /** Checks that a healthy cluster completes a new backup, and that all retained backups still have their objects. */
+  /**
+   * Checks that a healthy cluster completes a new backup, and that all retained backups still have
+   * their objects.
+   */
   @Override
-  public void atRest() {
+  public void checkAfterRecovery() {
     MetadataImage image = sim.invariants.image();
     boolean canComplete =
         image.partitions().keySet().stream()
@@ -278,7 +294,10 @@ public final class BackupChecker implements Workload {
                 id ->
                     image.partition(id).leader() != PartitionState.NO_LEADER
                         && image.partition(id).isr().size() == image.partition(id).replicas().size()
-                        && sim.node(image.partition(id).leader()).log(id).unreadable().isEmpty()
+                        && sim.node(image.partition(id).leader())
+                            .log(id)
+                            .unreadableBatches()
+                            .isEmpty()
                         && sim.node(image.partition(id).leader())
                             .log(id)
                             .state()
@@ -290,15 +309,19 @@ public final class BackupChecker implements Workload {
     }
     List<String> problems = await(new BackupTask(BackupTask.Kind.VERIFY, "")).check().problems();
     if (!problems.isEmpty()) {
-      throw new InvariantViolation(ARCHIVE_KEEPS_NEEDED_RECORDS, "a backup that is kept cannot be restored: " + problems);
+      throw new InvariantViolation(
+          ARCHIVE_KEEPS_NEEDED_RECORDS, "a backup that is kept cannot be restored: " + problems);
     }
-    if (written.size() > kept().size()) {
+    if (momentsByBackup.size() > retainedBackups().size()) {
       sim.coverage.count("cut-expired");
     }
   }
 
-  /** Plays an operator who requests an unclean election when a restore waits for a partition that has lost its only disk. The restore cannot know whether that partition was empty. */
-  private void electLeadersIfAsked(ControllerResponse last) {
+  /**
+   * Plays an operator who requests an unclean election when a restore waits for a partition that
+   * has lost its only disk. The restore cannot know whether that partition was empty.
+   */
+  private void electLeadersIfRequired(ControllerResponse last) {
     MetadataImage image = sim.invariants.image();
     String step = last instanceof ControllerResponse.BackupTaskState it ? it.progress().step() : "";
     image
@@ -309,8 +332,8 @@ public final class BackupChecker implements Workload {
                   && state.elr().isEmpty()
                   && step.contains("is empty; " + image.nameOf(id))) {
                 String topic = image.topicsById().get(id.topicId()).name();
-                sim.clients.askController(
-                    new ControllerRequest.ElectLeader(topic, id.partition(), true), answer -> {});
+                sim.clients.sendToController(
+                    new ControllerRequest.ElectLeader(topic, id.partition(), true), response -> {});
               }
             });
   }
@@ -319,32 +342,33 @@ public final class BackupChecker implements Workload {
   ControllerResponse.BackupTaskState await(BackupTask task) {
     ControllerResponse[] last = {null};
     UUID id = sim.random.uuid();
-    long askAt = 0;
+    long nextRequestAt = 0;
     long began = sim.now;
     while (!(last[0] instanceof ControllerResponse.BackupTaskState it && it.done())) {
       // A configured restore must start by itself, so do not send a request that could start it.
-      boolean mayAsk = !sim.restoreOrder().exists() || sim.invariants.image().nextProducerId() > 0;
-      if (mayAsk && sim.now >= askAt) {
-        askAt = sim.now + 100 * MS;
+      boolean maySendRequest =
+          !sim.restoreOrder().exists() || sim.invariants.image().nextProducerId() > 0;
+      if (maySendRequest && sim.now >= nextRequestAt) {
+        nextRequestAt = sim.now + 100 * MS;
         // A failed task does not run again under the same ID, so a retry needs a new one.
         id = last[0] instanceof ControllerResponse.Failed ? sim.random.uuid() : id;
-        sim.clients.askController(
-            new ControllerRequest.RunBackupTask(id, task, null), answer -> last[0] = answer);
+        sim.clients.sendToController(
+            new ControllerRequest.RunBackupTask(id, task, null), response -> last[0] = response);
         if (task.kind() == BackupTask.Kind.RESTORE && sim.faults.isHealed()) {
-          electLeadersIfAsked(last[0]);
+          electLeadersIfRequired(last[0]);
         }
       }
       if (!sim.faults.isHealed() && sim.trace.steps() >= sim.mix.steps()) {
         sim.faults.heal();
       }
       if (sim.faults.isHealed()
-          && sim.now > Math.max(began, sim.faults.healedAt()) + sim.timeout()) {
+          && sim.now > Math.max(began, sim.faults.healedAt()) + sim.recoveryTimeoutNanos()) {
         throw new InvariantViolation(
             CLUSTER_RECOVERS,
             "%s never ends: %s in %s"
                 .formatted(task.kind(), last[0], sim.invariants.image().partitions()));
       }
-      sim.faults.due(sim.trace.steps());
+      sim.faults.scheduleDueFaults(sim.trace.steps());
       sim.step();
     }
     return it;

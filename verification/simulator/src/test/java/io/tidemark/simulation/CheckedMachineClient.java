@@ -1,9 +1,8 @@
 package io.tidemark.simulation;
 
-import io.tidemark.simulation.model.CommandVerb;
+import static io.tidemark.simulation.Simulation.MS;
 import static io.tidemark.simulation.engine.ClusterInvariant.QUERIES_ARE_CONSISTENT;
 import static io.tidemark.simulation.engine.ClusterInvariant.REPLIES_MATCH_LOG;
-import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.client.internal.core.session.SessionOperation;
 import io.tidemark.common.ErrorCode;
@@ -14,6 +13,7 @@ import io.tidemark.machine.internal.core.model.MachineReply;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.engine.SeededRandom;
 import io.tidemark.simulation.model.CommandRecordingMachine;
+import io.tidemark.simulation.model.CommandVerb;
 import io.tidemark.simulation.plan.SimulationFeature;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -27,16 +27,24 @@ import java.util.TreeMap;
  * machines, and compares every result with the committed log ({@link MachineHistory}).
  *
  * <p>A command's reply must match what was committed, and a command that is reported as not
- * executed must never appear in the log. A read must return a committed state that
- * is recent enough for its consistency level.
+ * executed must never appear in the log. A read must return a committed state that is recent enough
+ * for its consistency level.
  */
 public final class CheckedMachineClient extends SimulatedMachineSession {
-private static final String NO_IDEMPOTENCY_KEY = "";
+  private static final String NO_IDEMPOTENCY_KEY = "";
 
-// A verb that appears twice in one of these lists is drawn twice as often.
-private static final List<CommandVerb> TIMER_VERBS = List.of(CommandVerb.START_TIMER, CommandVerb.START_TIMER, CommandVerb.START_FAILING_TIMER);
-private static final List<CommandVerb> RARE_VERBS = List.of(CommandVerb.CANCEL_TIMER, CommandVerb.CLEAR, CommandVerb.THROW);
-private static final List<CommandVerb> RELEASE_VERBS = List.of(CommandVerb.APPEND_IN_VERSION_2, CommandVerb.APPEND_IF_VERSION_2_IS_ACTIVE, CommandVerb.APPEND, CommandVerb.CLEAR);
+  // A verb that appears twice in one of these lists is drawn twice as often.
+  private static final List<CommandVerb> TIMER_VERBS =
+      List.of(CommandVerb.START_TIMER, CommandVerb.START_TIMER, CommandVerb.START_FAILING_TIMER);
+  private static final List<CommandVerb> RARE_VERBS =
+      List.of(CommandVerb.CANCEL_TIMER, CommandVerb.CLEAR, CommandVerb.THROW);
+  private static final List<CommandVerb> RELEASE_VERBS =
+      List.of(
+          CommandVerb.APPEND_IN_VERSION_2,
+          CommandVerb.APPEND_IF_VERSION_2_IS_ACTIVE,
+          CommandVerb.APPEND,
+          CommandVerb.CLEAR);
+
   /** A command, read or watch request, and its result once that has arrived. */
   public static final class Call {
     private final OperationKind kind;
@@ -44,17 +52,17 @@ private static final List<CommandVerb> RELEASE_VERBS = List.of(CommandVerb.APPEN
     private final String text;
 
     /** The result must include the records below this offset. */
-    private long floor;
+    private long minPosition;
 
     private long earlierRevision;
-    private long madeAt;
+    private long sentAtNanos;
 
     public String reply;
     public ErrorCode error;
     public boolean outcomeUnknown;
     public long tookNanos;
     private long position;
-    private Runnable then = () -> {};
+    private Runnable onCompletion = () -> {};
 
     private Call(OperationKind kind, String id, String text) {
       this.kind = kind;
@@ -63,12 +71,18 @@ private static final List<CommandVerb> RELEASE_VERBS = List.of(CommandVerb.APPEN
     }
 
     /** Returns this command's verb. Reads and watches have none. */
-public CommandVerb verb() { return CommandVerb.of(text); }
+    public CommandVerb verb() {
+      return CommandVerb.of(text);
+    }
 
-/** Returns the unique tag by which this command appears in a state. Reads and watches have none. */
-public String tag() { return CommandRecordingMachine.tagOf(text); }
+    /**
+     * Returns the unique tag by which this command appears in a state. Reads and watches have none.
+     */
+    public String tag() {
+      return CommandRecordingMachine.tagOf(text);
+    }
 
-public boolean hasEnded() {
+    public boolean isDone() {
       return reply != null || error != null;
     }
 
@@ -81,9 +95,9 @@ public boolean hasEnded() {
   private final MachineChecker checker;
   private final char name;
   private final List<Call> notRun = new ArrayList<>();
-  private final Map<Integer, Long> seen = new HashMap<>();
-  private final Map<String, String> watched = new TreeMap<>();
-  private int numbers;
+  private final Map<Integer, Long> seenPositions = new HashMap<>();
+  private final Map<String, String> watchedStates = new TreeMap<>();
+  private int commandCount;
   public long timeoutNanos = 30_000 * MS;
 
   /**
@@ -104,69 +118,109 @@ public boolean hasEnded() {
     }
     timeoutNanos = random.oneOf(List.of(300L, 3_000L, 10_000L)) * MS;
     // The first caller overloads slow handlers.
-    boolean floods = name == 'A' && checker.handlerNanos == TimeSlice.NANOS;
-    for (int i = random.below(floods ? 10 : 3); i >= 0 && open < (floods ? 80 : 12); i--) {
+    boolean floods = name == 'A' && checker.handlerNanos == TimeSlice.DURATION_NANOS;
+    for (int i = random.below(floods ? 10 : 3);
+        i >= 0 && pendingRequests < (floods ? 80 : 12);
+        i--) {
       String id = "m" + random.below(MachineChecker.MACHINES);
       String timerKey = "t" + random.below(2);
       switch (random.below(16)) {
         case 0, 1, 2 -> read(OperationKind.READ, id);
         case 3, 4 -> read(OperationKind.READ_LOCAL, id);
         case 5, 6, 7 -> appendOrReject(id);
-case 8 -> appendTwoEvents(id);
-case 9 -> sendCommand(id, random.oneOf(TIMER_VERBS), timerKey, random.below(400));
-case 10 -> sendCommand(id, random.oneOf(RARE_VERBS), timerKey);
-case 11, 13 -> appendOnce(id, "k" + random.below(3), random.below(2));
-case 12 -> sendCommand(id, sim.mix.has(SimulationFeature.RELEASES) ? random.oneOf(RELEASE_VERBS) : CommandVerb.APPEND);
-default -> append(id);
+        case 8 -> appendTwoEvents(id);
+        case 9 -> sendCommand(id, random.oneOf(TIMER_VERBS), timerKey, random.below(400));
+        case 10 -> sendCommand(id, random.oneOf(RARE_VERBS), timerKey);
+        case 11, 13 -> appendOnce(id, "k" + random.below(3), random.below(2));
+        case 12 ->
+            sendCommand(
+                id,
+                sim.mix.has(SimulationFeature.RELEASES)
+                    ? random.oneOf(RELEASE_VERBS)
+                    : CommandVerb.APPEND);
+        default -> append(id);
       }
     }
     sim.clients.after(random.below(80 * MS), "a caller's turn", () -> start(random));
   }
 
   /** Sends a command that appends its tag to the state, and replies with the new state. */
-public Call append(String id) { return sendCommand(id, CommandVerb.APPEND); }
+  public Call append(String id) {
+    return sendCommand(id, CommandVerb.APPEND);
+  }
 
-/** Sends a command that is rejected if the state has an odd number of tags. */
-public Call appendOrReject(String id) { return sendCommand(id, CommandVerb.APPEND_OR_REJECT); }
+  /** Sends a command that is rejected if the state has an odd number of tags. */
+  public Call appendOrReject(String id) {
+    return sendCommand(id, CommandVerb.APPEND_OR_REJECT);
+  }
 
-/** Sends a command that stores two events, which must become visible together. */
-public Call appendTwoEvents(String id) { return sendCommand(id, CommandVerb.APPEND_TWO_EVENTS); }
+  /** Sends a command that stores two events, which must become visible together. */
+  public Call appendTwoEvents(String id) {
+    return sendCommand(id, CommandVerb.APPEND_TWO_EVENTS);
+  }
 
-/** Sends a command with an idempotency key. A later command with that key is a retry if it has the same argument, and otherwise a reuse of the key. */
-public Call appendOnce(String id, String idempotencyKey, int argument) {
-Call call = newCommand(id, CommandVerb.APPEND_ONCE, idempotencyKey, argument);
-checker.keyAges.sent(call.text);
-return submit(call, idempotencyKey, /* position= */ 0);
-}
+  /**
+   * Sends a command with an idempotency key. A later command with that key is a retry if it has the
+   * same argument, and otherwise a reuse of the key.
+   */
+  public Call appendOnce(String id, String idempotencyKey, int argument) {
+    Call call = newCommand(id, CommandVerb.APPEND_ONCE, idempotencyKey, argument);
+    checker.keyExpiry.recordSent(call.text);
+    return submit(call, idempotencyKey, /* position= */ 0);
+  }
 
-/** Sends a command that only version 2 of the code can decode. The same is true of its event. */
-public Call appendInVersion2(String id) { return sendCommand(id, CommandVerb.APPEND_IN_VERSION_2); }
+  /** Sends a command that only version 2 of the code can decode. The same is true of its event. */
+  public Call appendInVersion2(String id) {
+    return sendCommand(id, CommandVerb.APPEND_IN_VERSION_2);
+  }
 
-/** Sends a command that every version can decode. It stores an event of version 2 if that version is active, and is otherwise rejected. */
-public Call appendIfVersion2IsActive(String id) { return sendCommand(id, CommandVerb.APPEND_IF_VERSION_2_IS_ACTIVE); }
+  /**
+   * Sends a command that every version can decode. It stores an event of version 2 if that version
+   * is active, and is otherwise rejected.
+   */
+  public Call appendIfVersion2IsActive(String id) {
+    return sendCommand(id, CommandVerb.APPEND_IF_VERSION_2_IS_ACTIVE);
+  }
 
-/** Sends a command that starts a timer, whose delay does not depend on any wall clock. */
-public Call startTimer(String id, String timerKey, long delayMs) { return sendCommand(id, CommandVerb.START_TIMER, timerKey, delayMs); }
+  /** Sends a command that starts a timer, whose delay does not depend on any wall clock. */
+  public Call startTimer(String id, String timerKey, long delayMs) {
+    return sendCommand(id, CommandVerb.START_TIMER, timerKey, delayMs);
+  }
 
-/** Sends a command that starts a timer for a time of day: the command's timestamp plus the delay. */
-public Call startWallClockTimer(String id, String timerKey, long delayMs) { return sendCommand(id, CommandVerb.START_WALL_CLOCK_TIMER, timerKey, delayMs); }
+  /**
+   * Sends a command that starts a timer for a time of day: the command's timestamp plus the delay.
+   */
+  public Call startWallClockTimer(String id, String timerKey, long delayMs) {
+    return sendCommand(id, CommandVerb.START_WALL_CLOCK_TIMER, timerKey, delayMs);
+  }
 
-/** Sends a command that starts a timer which is due at once, but whose handler throws for the given time. */
-public Call startFailingTimer(String id, String timerKey, long failForMs) { return sendCommand(id, CommandVerb.START_FAILING_TIMER, timerKey, failForMs); }
+  /**
+   * Sends a command that starts a timer which is due at once, but whose handler throws for the
+   * given time.
+   */
+  public Call startFailingTimer(String id, String timerKey, long failForMs) {
+    return sendCommand(id, CommandVerb.START_FAILING_TIMER, timerKey, failForMs);
+  }
 
-/** Sends a command that empties the state, which deletes the state machine. */
-public Call clear(String id) { return sendCommand(id, CommandVerb.CLEAR); }
+  /** Sends a command that empties the state, which deletes the state machine. */
+  public Call clear(String id) {
+    return sendCommand(id, CommandVerb.CLEAR);
+  }
 
-/** Sends a command whose handler throws an exception. */
-public Call throwInHandler(String id) { return sendCommand(id, CommandVerb.THROW); }
+  /** Sends a command whose handler throws an exception. */
+  public Call throwInHandler(String id) {
+    return sendCommand(id, CommandVerb.THROW);
+  }
 
-private Call sendCommand(String id, CommandVerb verb, Object... arguments) { return submit(newCommand(id, verb, arguments), NO_IDEMPOTENCY_KEY, /* position= */ 0); }
+  private Call sendCommand(String id, CommandVerb verb, Object... arguments) {
+    return submit(newCommand(id, verb, arguments), NO_IDEMPOTENCY_KEY, /* position= */ 0);
+  }
 
-private Call newCommand(String id, CommandVerb verb, Object... arguments) {
-numbers++;
-String tag = String.valueOf(name) + numbers;
-return new Call(OperationKind.COMMAND, id, verb.format(tag, arguments));
-}
+  private Call newCommand(String id, CommandVerb verb, Object... arguments) {
+    commandCount++;
+    String tag = String.valueOf(name) + commandCount;
+    return new Call(OperationKind.COMMAND, id, verb.format(tag, arguments));
+  }
 
   public Call readAt(OperationKind kind, String id, long position) {
     return submit(new Call(kind, id, ""), NO_IDEMPOTENCY_KEY, position);
@@ -178,10 +232,10 @@ return new Call(OperationKind.COMMAND, id, verb.format(tag, arguments));
 
   void watch(String id, long position) {
     Call call = new Call(OperationKind.WATCH, id, "");
-    watched.putIfAbsent(id, "nothing");
-    call.then =
+    watchedStates.putIfAbsent(id, "nothing");
+    call.onCompletion =
         () -> {
-          watched.compute(id, (same, old) -> call.reply == null ? old : call.reply);
+          watchedStates.compute(id, (same, old) -> call.reply == null ? old : call.reply);
           // An error shows no state, so the caller has seen nothing at its position.
           long seenAt = call.reply == null ? position : call.position;
           sim.clients.after(MS, "a watch goes on", () -> watch(id, seenAt));
@@ -190,29 +244,29 @@ return new Call(OperationKind.COMMAND, id, verb.format(tag, arguments));
   }
 
   private Call submit(Call call, String key, long position) {
-    call.floor =
+    call.minPosition =
         call.kind == OperationKind.READ_LOCAL
-            ? seen.getOrDefault(checker.partitionOf(call.id), 0L)
+            ? seenPositions.getOrDefault(checker.partitionOf(call.id), 0L)
             : checker.history(call.id).end();
-    call.madeAt = sim.now;
+    call.sentAtNanos = sim.now;
     call.earlierRevision = checker.revisions.getOrDefault(call.id, -1L);
-    open += call.kind == OperationKind.WATCH ? 0 : 1;
+    pendingRequests += call.kind == OperationKind.WATCH ? 0 : 1;
     SessionOperation.Callback callback =
         new SessionOperation.Callback() {
           @Override
-          public void replied(ByteBuffer bytes, long at) {
+          public void onReply(ByteBuffer bytes, long at) {
             MachineReply reply = MachineReply.decode(bytes);
             call.position = at;
             call.reply = reply.value() == null ? null : CommandRecordingMachine.text(reply.value());
             if (call.reply != null && CommandVerb.APPEND.isVerbOf(call.text)) {
               checkRevision(call, Long.parseLong(reply.value().type()));
             }
-            ended(call, reply.value() == null ? reply.error() : null, false);
+            complete(call, reply.value() == null ? reply.error() : null, false);
           }
 
           @Override
-          public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
-            ended(call, error, outcomeUnknown);
+          public void onFailure(ErrorCode error, boolean outcomeUnknown, String reason) {
+            complete(call, error, outcomeUnknown);
           }
         };
     ByteBuffer body =
@@ -231,15 +285,16 @@ return new Call(OperationKind.COMMAND, id, verb.format(tag, arguments));
   private void checkRevision(Call call, long revision) {
     if (revision <= call.earlierRevision) {
       throw new InvariantViolation(
-          REPLIES_MATCH_LOG, "%s got revision %s after %s".formatted(call, revision, call.earlierRevision));
+          REPLIES_MATCH_LOG,
+          "%s got revision %s after %s".formatted(call, revision, call.earlierRevision));
     }
     checker.revisions.merge(call.id, revision, Math::max);
   }
 
-  private void ended(Call call, ErrorCode error, boolean outcomeUnknown) {
-    open -= call.kind == OperationKind.WATCH ? 0 : 1;
+  private void complete(Call call, ErrorCode error, boolean outcomeUnknown) {
+    pendingRequests -= call.kind == OperationKind.WATCH ? 0 : 1;
     call.error = error;
-    call.tookNanos = sim.now - call.madeAt;
+    call.tookNanos = sim.now - call.sentAtNanos;
     call.outcomeUnknown = outcomeUnknown;
     sim.coverage.count(
         "machine-"
@@ -247,26 +302,28 @@ return new Call(OperationKind.COMMAND, id, verb.format(tag, arguments));
             + "-"
             + (outcomeUnknown ? "unknown-" : "")
             + (error == null ? "replied" : error));
-    boolean isRefused = error == ErrorCode.IDEMPOTENCY_KEY_REUSED;
+    boolean isRejected = error == ErrorCode.IDEMPOTENCY_KEY_REUSED;
     if (CommandVerb.APPEND_ONCE.isVerbOf(call.text)
-        && (isRefused || error == null)
-        && !checker.history(call.id).hasUsedKey(call.id, call.text, !isRefused)) {
+        && (isRejected || error == null)
+        && !checker.history(call.id).hasUsedKey(call.id, call.text, !isRejected)) {
       throw new InvariantViolation(
           REPLIES_MATCH_LOG,
           call
-              + (isRefused ? " was refused, but is a retry" : " got the reply of another command"));
+              + (isRejected
+                  ? " was refused, but is a retry"
+                  : " got the reply of another command"));
     }
     if (error == null) {
-      check(call, checker.history(call.id));
-      seen.merge(checker.partitionOf(call.id), call.position, Math::max);
+      checkReply(call, checker.history(call.id));
+      seenPositions.merge(checker.partitionOf(call.id), call.position, Math::max);
     } else if (call.kind == OperationKind.COMMAND && !outcomeUnknown) {
       notRun.add(call);
     }
-    call.then.run();
+    call.onCompletion.run();
   }
 
-  private void check(Call call, MachineHistory history) {
-    String state = call.reply.replace(CommandRecordingMachine.REJECTED, "");
+  private void checkReply(Call call, MachineHistory history) {
+    String state = call.reply.replace(CommandRecordingMachine.REJECTION_PREFIX, "");
     boolean hasEvent = call.kind == OperationKind.COMMAND && state.equals(call.reply);
     String ownState = hasEvent ? history.stateAfter(call.tag()) : null;
     boolean isRight;
@@ -274,7 +331,7 @@ return new Call(OperationKind.COMMAND, id, verb.format(tag, arguments));
       isRight = state.equals(ownState);
     } else {
       // The first command with an idempotency key may have run long ago.
-      isRight = history.had(call.id, state, hasEvent ? 0 : call.floor, call.position);
+      isRight = history.hadState(call.id, state, hasEvent ? 0 : call.minPosition, call.position);
     }
     if (!isRight || call.position > history.end()) {
       throw new InvariantViolation(
@@ -284,7 +341,7 @@ return new Call(OperationKind.COMMAND, id, verb.format(tag, arguments));
                   call,
                   call.reply,
                   call.position,
-                  call.floor,
+                  call.minPosition,
                   history.stateOf(call.id),
                   history.end()));
     }
@@ -296,19 +353,25 @@ return new Call(OperationKind.COMMAND, id, verb.format(tag, arguments));
   void checkFailedCommandsDidNotRun() {
     for (Call call : notRun) {
       if (checker.history(call.id).stateAfter(call.tag()) != null) {
-        throw new InvariantViolation(REPLIES_MATCH_LOG, call + " has run, although its result says otherwise");
+        throw new InvariantViolation(
+            REPLIES_MATCH_LOG, call + " has run, although its result says otherwise");
       }
     }
   }
 
-  /** Describes what this client still waits for. Returns null once all requests have completed and each watch has seen the latest state. */
-  String missing() {
-    for (Map.Entry<String, String> each : watched.entrySet()) {
+  /**
+   * Describes what this client still waits for. Returns null once all requests have completed and
+   * each watch has seen the latest state.
+   */
+  String describePending() {
+    for (Map.Entry<String, String> each : watchedStates.entrySet()) {
       String id = each.getKey();
       if (checker.hasLeader(id) && !each.getValue().equals(checker.history(id).stateOf(id))) {
         return "the watch of %s stays at '%s'".formatted(id, each.getValue());
       }
     }
-    return open == 0 ? null : "caller %s waits for %s results".formatted(name, open);
+    return pendingRequests == 0
+        ? null
+        : "caller %s waits for %s results".formatted(name, pendingRequests);
   }
 }

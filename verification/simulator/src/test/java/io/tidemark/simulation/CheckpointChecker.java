@@ -1,8 +1,9 @@
 package io.tidemark.simulation;
 
-import io.tidemark.internal.memory.MemoryAccount;
 import static io.tidemark.simulation.engine.ClusterInvariant.JOURNAL_INDEX_MATCHES_LOG;
 import static io.tidemark.simulation.engine.ClusterInvariant.STATE_MACHINE_REPLICAS_AGREE;
+
+import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.record.Record;
@@ -31,8 +32,8 @@ import java.util.UUID;
 
 /**
  * Checks that a replica which starts from a checkpoint has the same state as if it had replayed its
- * whole, uncompacted log. A checkpoint is a local file with the in-memory
- * indexes of a partition of state machines or of the entity journal.
+ * whole, uncompacted log. A checkpoint is a local file with the in-memory indexes of a partition of
+ * state machines or of the entity journal.
  *
  * <p>The check reads the indexes by reflection, because comparing two checkpoints would miss
  * whatever both leave out.
@@ -48,8 +49,8 @@ final class CheckpointChecker {
       return;
     }
     LogOracle oracle = sim.invariants.partition(standby.partition).oracle();
-    long end = standby.host.applied();
-    if (oracle.at(0) == null || oracle.end() < end) {
+    long end = standby.host.appliedOffset();
+    if (oracle.batchAt(0) == null || oracle.end() < end) {
       return;
     }
     ReplicatedState full = standby.newState(withoutEffects(standby.host), new UUID(1, 1));
@@ -57,7 +58,7 @@ final class CheckpointChecker {
     for (SimulatedBatch batch : oracle.committed()) {
       for (RecordReader reader = batch.batch().reader(); reader.next() && reader.offset() < end; ) {
         Record record = reader.record();
-        if (!MachineRecords.text(record.key()).startsWith("\0\0")) {
+        if (!MachineRecords.decodeUtf8(record.key()).startsWith("\0\0")) {
           full.apply(record, null);
           records.add(record);
         }
@@ -69,7 +70,9 @@ final class CheckpointChecker {
             (name, expected) -> {
               if (!Objects.equals(expected, found.get(name))) {
                 throw new InvariantViolation(
-                    full instanceof MachineHost ? STATE_MACHINE_REPLICAS_AGREE : JOURNAL_INDEX_MATCHES_LOG,
+                    full instanceof MachineHost
+                        ? STATE_MACHINE_REPLICAS_AGREE
+                        : JOURNAL_INDEX_MATCHES_LOG,
                     "%s has %s for %s after its checkpoint, but a full load has %s"
                         .formatted(standby.broker.node(), found.get(name), name, expected));
               }
@@ -83,12 +86,15 @@ final class CheckpointChecker {
         Proxy.newProxyInstance(
             ReplicatedStateContext.class.getClassLoader(),
             new Class<?>[] {ReplicatedStateContext.class},
-            (proxy, method, args) ->
-                {
-if (method.getReturnType() == MemoryAccount.class) { return memory.open((MemoryCategory) args[0], "full load"); }
-if (method.getName().equals("isCaughtUp")) { return false; }
-return method.getReturnType() == void.class ? null : method.invoke(real, args);
-});
+            (proxy, method, args) -> {
+              if (method.getReturnType() == MemoryAccount.class) {
+                return memory.open((MemoryCategory) args[0], "full load");
+              }
+              if (method.getName().equals("isCaughtUp")) {
+                return false;
+              }
+              return method.getReturnType() == void.class ? null : method.invoke(real, args);
+            });
   }
 
   private static Map<String, Object> describe(ReplicatedState state, List<Record> records) {
@@ -122,19 +128,19 @@ return method.getReturnType() == void.class ? null : method.invoke(real, args);
 
   private static Object entryOf(MachineHost<?> state, Record record) {
     return switch (MachineRecords.kindOf(record.key())) {
-      case 0 -> state.parts.store.lastOffset(MachineRecords.text(record.key()));
+      case 0 -> state.parts.store.lastOffset(MachineRecords.decodeUtf8(record.key()));
       case TimerRecord.KIND ->
           ((StreamIndex) field(state, "parts.timers.index")).get(record.key()).offset();
       case ParkedMessages.KIND ->
           ((StreamIndex) field(state, "parts.parkedMessages.queues")).get(record.key());
       case ListRecord.KIND -> {
         ListRecord entry = ListRecord.of(record);
-        Object list = ((Map<?, ?>) field(state, "parts.lists.stored")).get(entry.list());
-        if (entry.id().isEmpty()) {
+        Object list = ((Map<?, ?>) field(state, "parts.lists.stored")).get(entry.listName());
+        if (entry.machineId().isEmpty()) {
           yield list == null ? -1 : field(list, "version");
         }
         yield list != null
-            && (Boolean) call(field(list, "ids"), "contains", String.class, entry.id());
+            && (Boolean) call(field(list, "ids"), "contains", String.class, entry.machineId());
       }
       case IdempotencyKeyRecord.KIND ->
           record.value() != null
@@ -143,7 +149,7 @@ return method.getReturnType() == void.class ? null : method.invoke(real, args);
                           field(state, "parts.keys.index"),
                           "candidates",
                           ByteBuffer.class,
-                          IdempotencyKeyRecord.read(record.value()).name()))
+                          IdempotencyKeyRecord.read(record.value()).qualifiedKey()))
                   .contains(record.offset());
       default -> null;
     };

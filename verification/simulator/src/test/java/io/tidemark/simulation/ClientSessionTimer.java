@@ -8,13 +8,14 @@ import io.tidemark.client.internal.core.session.SessionCore;
  * a real client's timer with an event in virtual time.
  */
 public final class ClientSessionTimer {
-  private long due;
+  private long scheduledAtNanos;
 
   public void set(Simulation sim, SessionCore core, Runnable flush) {
-    long at = core.nextDeadline();
-    if (at != Long.MAX_VALUE && (at < due || due <= sim.now)) {
-      due = at;
-      sim.clients.after(at - sim.now, "a request is due", flush);
+    long deadlineNanos = core.nextDeadline();
+    if (deadlineNanos != Long.MAX_VALUE
+        && (deadlineNanos < scheduledAtNanos || scheduledAtNanos <= sim.now)) {
+      scheduledAtNanos = deadlineNanos;
+      sim.clients.after(deadlineNanos - sim.now, "a request is due", flush);
     }
   }
 }

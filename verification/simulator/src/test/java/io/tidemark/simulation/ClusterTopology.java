@@ -45,10 +45,10 @@ public record ClusterTopology(
   static final long RETENTION_CHECK_MS = 400;
 
   /** The names of plain topics begin with this. */
-  static final String RECORDS = "records";
+  static final String PLAIN_TOPIC_PREFIX = "records";
 
   private static final String UNLIMITED_RETENTION = "unlimited";
-private static final int HOST = "host".length();
+  private static final int HOST_PREFIX_LENGTH = "host".length();
 
   record TopicSpec(
       String name,
@@ -59,7 +59,16 @@ private static final int HOST = "host".length();
       String retentionTime,
       Map<String, String> compaction) {
     /** Describes a topic that keeps all its records, and allows no unclean elections. */
-static TopicSpec keepingAll(String name, int partitions, int replicas, int minInsync) { return new TopicSpec(name, partitions, replicas, minInsync, /* unclean= */ false, UNLIMITED_RETENTION, Map.of()); }
+    static TopicSpec keepingAll(String name, int partitions, int replicas, int minInsync) {
+      return new TopicSpec(
+          name,
+          partitions,
+          replicas,
+          minInsync,
+          /* unclean= */ false,
+          UNLIMITED_RETENTION,
+          Map.of());
+    }
 
     /** Returns the topic's settings sorted by name, so that every replay prints the same text. */
     Map<String, String> configs() {
@@ -96,20 +105,22 @@ static TopicSpec keepingAll(String name, int partitions, int replicas, int minIn
     boolean heals = mix.has(SimulationFeature.OPERATIONS);
     List<TopicSpec> topics = topics(mix, heals ? 3 : nodes, random);
     if (mix.has(SimulationFeature.ENDLESS)) {
-      return withDefaults(nodes, /* partitions= */ 1, /* minInsync= */ 2).with(topics);
+      return withDefaults(nodes, /* partitions= */ 1, /* minInsync= */ 2).withTopics(topics);
     }
     boolean oneBatchAFetch = random.happens(0.4);
     int fetchBytes = oneBatchAFetch ? 1 : 1 << 16;
     long lagMs = 200 + random.below(400);
     int pendingBytes =
-        topics.stream().allMatch(it -> it.name().startsWith(RECORDS)) && random.happens(0.2)
+        topics.stream().allMatch(it -> it.name().startsWith(PLAIN_TOPIC_PREFIX))
+                && random.happens(0.2)
             ? 500
             : 1 << 20;
     return new ClusterTopology(
         heals ? NodeLifecycleFaults.NODES : nodes,
         heals ? 3 : voters,
-        /* eachCommit= */ random.happens(0.5), topics, /* throttleBytes= */
-        mix.has(SimulationFeature.ODD) && random.happens(0.2) ? 2_000 : 0,
+        /* eachCommit= */ random.happens(0.5),
+        topics,
+        /* throttleBytes= */ mix.has(SimulationFeature.ODD) && random.happens(0.2) ? 2_000 : 0,
         /* catchUps= */ random.happens(0.5) ? 1 : 8,
         new ReplicaSettings(
             fetchBytes,
@@ -149,13 +160,18 @@ static TopicSpec keepingAll(String name, int partitions, int replicas, int minIn
                 : ControllerSettings.NEVER));
   }
 
-  /** Draws a cluster without topics, for testing leases. The quorum's fetches are large, so that its members keep up with the metadata records that leases cause. */
+  /**
+   * Draws a cluster without topics, for testing leases. The quorum's fetches are large, so that its
+   * members keep up with the metadata records that leases cause.
+   */
   private static ClusterTopology withoutTopics(int nodes, SeededRandom random) {
     ClusterTopology usual = of(SimulationProfile.LEASES.mix(random), random);
     return new ClusterTopology(
         nodes,
         nodes == 5 && random.happens(0.2) ? 5 : Math.min(3, nodes),
-        /* eachCommit= */ true, /* topics= */ List.of(), /* throttleBytes= */ 0,
+        /* eachCommit= */ true,
+        /* topics= */ List.of(),
+        /* throttleBytes= */ 0,
         usual.catchUps(),
         usual.replication(),
         new QuorumSettings(
@@ -171,10 +187,21 @@ static TopicSpec keepingAll(String name, int partitions, int replicas, int minIn
         usual.controller());
   }
 
-  /** Describes a cluster with the default settings and two topics. The first has three replicas, and the second has one unreplicated partition per node. */
+  /**
+   * Describes a cluster with the default settings and two topics. The first has three replicas, and
+   * the second has one unreplicated partition per node.
+   */
   static ClusterTopology withDefaults(int nodes, int partitions, int minInsync) {
     return new ClusterTopology(
-        nodes, /* voters= */ 3, /* eachCommit= */ true, List.of(TopicSpec.keepingAll("topic0", partitions, /* replicas= */ 3, minInsync), TopicSpec.keepingAll("single", /* partitions= */ nodes, /* replicas= */ 1, /* minInsync= */ 1)), /* throttleBytes= */ 0, /* catchUps= */ 8,
+        nodes,
+        /* voters= */ 3,
+        /* eachCommit= */ true,
+        List.of(
+            TopicSpec.keepingAll("topic0", partitions, /* replicas= */ 3, minInsync),
+            TopicSpec.keepingAll(
+                "single", /* partitions= */ nodes, /* replicas= */ 1, /* minInsync= */ 1)),
+        /* throttleBytes= */ 0,
+        /* catchUps= */ 8,
         ReplicaSettings.DEFAULT,
         QuorumSettings.DEFAULT,
         ControllerSettings.DEFAULT);
@@ -186,26 +213,33 @@ static TopicSpec keepingAll(String name, int partitions, int replicas, int minIn
       topics.add(topic(TransactionChecker.TOPIC, mix, nodes, random));
     }
     if (mix.has(SimulationFeature.MACHINES)) {
-      topics.add(withStandbys(MachineChecker.TOPIC, mix, random));
+      topics.add(topicWithStandbys(MachineChecker.TOPIC, mix, random));
     }
     if (mix.has(SimulationFeature.TRANSFERS)) {
-      TransferChecker.TOPICS.forEach(it -> topics.add(withStandbys(it, mix, random)));
+      TransferChecker.TOPICS.forEach(it -> topics.add(topicWithStandbys(it, mix, random)));
     }
     if (mix.has(SimulationFeature.JOURNAL)) {
-      topics.add(withStandbys(TopicName.JOURNAL, mix, random));
+      topics.add(topicWithStandbys(TopicName.JOURNAL, mix, random));
     }
     if (mix.has(SimulationFeature.RECORDS)) {
       for (int i = topics.isEmpty() ? random.below(2) : 0; i >= 0; i--) {
-        topics.add(topic(RECORDS + i, mix, nodes, random));
+        topics.add(topic(PLAIN_TOPIC_PREFIX + i, mix, nodes, random));
       }
     }
     return topics;
   }
 
-  private static TopicSpec withStandbys(String name, WorkloadAndFaultMix mix, SeededRandom random) {
+  private static TopicSpec topicWithStandbys(
+      String name, WorkloadAndFaultMix mix, SeededRandom random) {
     int partitions = mix.has(SimulationFeature.SCRIPTED) || random.happens(0.7) ? 1 : 2;
     return new TopicSpec(
-        name, partitions, /* replicas= */ 3, /* minInsync= */ 2, /* unclean= */ false, UNLIMITED_RETENTION, Map.of(TopicConfig.DELETE_RETENTION, "0"));
+        name,
+        partitions,
+        /* replicas= */ 3,
+        /* minInsync= */ 2,
+        /* unclean= */ false,
+        UNLIMITED_RETENTION,
+        Map.of(TopicConfig.DELETE_RETENTION, "0"));
   }
 
   private static TopicSpec topic(
@@ -241,7 +275,10 @@ static TopicSpec keepingAll(String name, int partitions, int replicas, int minIn
         TopicConfig.RETENTION_BYTES, random.oneOf(List.of("unlimited", "unlimited", "3000")));
   }
 
-  /** Draws the settings of a compacted topic. If it gets no maximum compaction lag, most of its passes happen at a client's request. */
+  /**
+   * Draws the settings of a compacted topic. If it gets no maximum compaction lag, most of its
+   * passes happen at a client's request.
+   */
   private static Map<String, String> compaction(SeededRandom random) {
     return Map.of(
         TopicConfig.CLEANUP_POLICY, "compact,delete",
@@ -251,7 +288,7 @@ static TopicSpec keepingAll(String name, int partitions, int replicas, int minIn
             random.oneOf(List.of("800", "2000", "2000", "" + Long.MAX_VALUE)));
   }
 
-  ClusterTopology with(List<TopicSpec> others) {
+  ClusterTopology withTopics(List<TopicSpec> others) {
     return new ClusterTopology(
         nodes,
         voters,
@@ -277,7 +314,7 @@ static TopicSpec keepingAll(String name, int partitions, int replicas, int minIn
   }
 
   static int idOf(String address) {
-    return address.charAt(HOST) - '0';
+    return address.charAt(HOST_PREFIX_LENGTH) - '0';
   }
 
   List<String> voterAddresses() {

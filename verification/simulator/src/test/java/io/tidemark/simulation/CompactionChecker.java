@@ -2,17 +2,17 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.SimulatedClients.ANY_LEADER_EPOCH;
 import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
+import static io.tidemark.simulation.Simulation.MS;
 import static io.tidemark.simulation.engine.ClusterInvariant.COMPACTION_ALTERS_NO_RECORD;
 import static io.tidemark.simulation.engine.ClusterInvariant.COMPACTION_FINISHES;
 import static io.tidemark.simulation.engine.ClusterInvariant.COMPACTION_KEEPS_LATEST_VALUES;
 import static io.tidemark.simulation.engine.ClusterInvariant.COMPACTION_KEEPS_PRODUCER_STATE;
-import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.client.internal.core.producer.SimProducer;
-import io.tidemark.internal.log.CleanedRange;
+import io.tidemark.internal.log.CompactedRange;
 import io.tidemark.internal.log.LogState;
-import io.tidemark.internal.log.compaction.CleanerSizes;
 import io.tidemark.internal.log.compaction.CompactionSettings;
+import io.tidemark.internal.log.compaction.CompactionSizes;
 import io.tidemark.internal.log.producer.LogTransactions;
 import io.tidemark.internal.log.producer.ProducerStates;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -40,7 +40,8 @@ import java.util.function.LongFunction;
  * batches that a replica serves.
  *
  * <p>The latest values, the offsets and leader epochs, and the producers' sequence numbers must
- * survive. After the faults end, every compaction pass must finish. The class also requests passes at random times.
+ * survive. After the faults end, every compaction pass must finish. The class also requests passes
+ * at random times.
  */
 public final class CompactionChecker implements Workload {
   private final Simulation sim;
@@ -52,14 +53,13 @@ public final class CompactionChecker implements Workload {
 
   SimulatedLog newLog(PartitionId id) {
     return sim.mix.rewritesLogs()
-        ? new SimulatedLog(
-            id, written.computeIfAbsent(id, it -> new UncompactedBatches()))
+        ? new SimulatedLog(id, written.computeIfAbsent(id, it -> new UncompactedBatches()))
         : new SimulatedLog(id);
   }
 
-  void giveKeys(SimProducer producer) {
+  void assignKeys(SimProducer producer) {
     if (sim.mix.rewritesLogs()) {
-      producer.keys = CompactedTopicModel::keyed;
+      producer.keyAssigner = CompactedTopicModel::keyed;
     }
   }
 
@@ -67,19 +67,22 @@ public final class CompactionChecker implements Workload {
    * Returns limits so small that passes need several rounds and writes, and sometimes run out of
    * memory for marking obsolete records.
    */
-  CleanerSizes sizes() {
+  CompactionSizes drawCleanerSizes() {
     SeededRandom random = sim.random;
     return sim.mix.rewritesLogs() && sim.mix.hasTinyLimits()
-        ? new CleanerSizes(
+        ? new CompactionSizes(
             24 * (4 + random.below(16)),
             random.happens(0.2) ? 2 : 4_096,
             300 + random.below(3_000),
             1 + random.below(800),
             1 + random.below(400))
-        : CleanerSizes.DEFAULT;
+        : CompactionSizes.DEFAULT;
   }
 
-  /** Starts requesting compaction passes. Most runs with an object store skip this, because a requested pass does not wait long for uploads. */
+  /**
+   * Starts requesting compaction passes. Most runs with an object store skip this, because a
+   * requested pass does not wait long for uploads.
+   */
   @Override
   public void start(SeededRandom random) {
     if (!sim.mix.has(SimulationFeature.ARCHIVE) || random.happens(0.4)) {
@@ -87,11 +90,15 @@ public final class CompactionChecker implements Workload {
     }
   }
 
-  /** Keeps requesting compaction passes from random replicas until fault injection ends. Such passes do not wait for replicas that are out of sync. */
+  /**
+   * Keeps requesting compaction passes from random replicas until fault injection ends. Such passes
+   * do not wait for replicas that are out of sync.
+   */
   private void requestPasses() {
     List<PartitionId> ids = List.copyOf(sim.invariants.partitions().keySet());
     if (!ids.isEmpty()) {
-      sim.askReplica(CLIENT_ENDPOINT,
+      sim.sendToReplica(
+          CLIENT_ENDPOINT,
           sim.random.oneOf(sim.nodes()).id,
           new CompactRequest(sim.random.oneOf(ids), ANY_LEADER_EPOCH),
           it -> sim.coverage.count("compact-" + it.error()));
@@ -104,23 +111,23 @@ public final class CompactionChecker implements Workload {
   /**
    * Checks a log when a pass, a copy or a truncation has changed it, and when it begins to lead.
    */
-  void stepped(SimulatedReplica replica) {
+  void checkStep(SimulatedReplica replica) {
     if (replica.core().log() == null) {
       return;
     }
-    LogState before = replica.seen.cleaned;
+    LogState before = replica.seen.atCompactionCheck;
     LogState log = replica.log.state();
-    replica.seen.cleaned = log;
+    replica.seen.atCompactionCheck = log;
     count(before, log);
     boolean leads = replica.core().isLeader();
     boolean changed =
-        log.cleaning().pass() != before.cleaning().pass()
-            || before.isHalfCopied()
+        log.compaction().passEndSequenceNr() != before.compaction().passEndSequenceNr()
+            || before.isPartiallyCopied()
             || log.endOffset() < before.endOffset()
             || leads && !replica.seen.leads;
-    if (log.isHalfCopied() && !leads) {
-      sim.faults.partitions().cleaning.copies(replica);
-    } else if (changed && log.cleaning().highWatermark() > 0) {
+    if (log.isPartiallyCopied() && !leads) {
+      sim.faults.partitions().compaction.observeCopy(replica);
+    } else if (changed && log.compaction().highWatermark() > 0) {
       check(replica.log, replica.node);
     }
   }
@@ -129,18 +136,18 @@ public final class CompactionChecker implements Workload {
     if (log.sequenceNr() != before.sequenceNr() + 1) {
       return;
     }
-    CleanedRange range = log.cleaning().range();
-    boolean switched = log.cleaning().pass() == log.sequenceNr();
-    if (switched && log.cleaning().began() > 0) {
+    CompactedRange range = log.compaction().range();
+    boolean switched = log.compaction().passEndSequenceNr() == log.sequenceNr();
+    if (switched && log.compaction().passStartSequenceNr() > 0) {
       sim.coverage.count("sweep-finished");
-      if (range.tombstonesRemovedBelow() > before.cleaning().range().tombstonesRemovedBelow()) {
+      if (range.tombstonesRemovedBelow() > before.compaction().range().tombstonesRemovedBelow()) {
         sim.coverage.count("tombstones-removed");
       }
     } else if (switched) {
-      sim.coverage.count(before.isHalfCopied() ? "copy-begun-again" : "copy-begun");
-    } else if (range.highWatermark() < before.cleaning().highWatermark()) {
-      sim.coverage.count(before.isHalfCopied() ? "half-copy-dropped" : "cleaned-log-dropped");
-    } else if (before.cleaning().running() != null && log.endOffset() < before.endOffset()) {
+      sim.coverage.count(before.isPartiallyCopied() ? "copy-begun-again" : "copy-begun");
+    } else if (range.highWatermark() < before.compaction().highWatermark()) {
+      sim.coverage.count(before.isPartiallyCopied() ? "half-copy-dropped" : "cleaned-log-dropped");
+    } else if (before.compaction().runningPass() != null && log.endOffset() < before.endOffset()) {
       sim.coverage.count("pass-truncated");
     }
   }
@@ -155,16 +162,17 @@ public final class CompactionChecker implements Workload {
         break;
       }
       batch.validate();
-      hasWrittenRecords(batch, start, log::at, holder);
+      checkOnlyWrittenRecords(batch, start, log::batchContaining, holder);
       next = batch.nextOffset();
     }
     if (next != state.endOffset()) {
       throw new InvariantViolation(
-          COMPACTION_ALTERS_NO_RECORD, "%s serves no batch for offset %s of %s".formatted(holder, next, log));
+          COMPACTION_ALTERS_NO_RECORD,
+          "%s serves no batch for offset %s of %s".formatted(holder, next, log));
     }
     List<RecordBatch> originals = log.batches().stream().map(SimulatedBatch::batch).toList();
-    List<Long> expected = CompactedTopicModel.live(originals, start);
-    List<Long> found = CompactedTopicModel.live(served, start);
+    List<Long> expected = CompactedTopicModel.liveOffsets(originals, start);
+    List<Long> found = CompactedTopicModel.liveOffsets(served, start);
     if (!expected.equals(found)) {
       throw new InvariantViolation(
           COMPACTION_KEEPS_LATEST_VALUES,
@@ -173,20 +181,20 @@ public final class CompactionChecker implements Workload {
     }
     // Deleted records and unclean elections make a log forget producers without any cleaning.
     if (start == 0 && !sim.invariants.partition(log.partition()).wasUnclean()) {
-      knowsProducers(log, originals, holder);
+      checkProducerState(log, originals, holder);
     }
   }
 
   public static List<RecordBatch> servedBy(SimulatedLog log) {
     LogState state = log.state();
-    return RecordBatches.list(log.read(state.startOffset(), state.endOffset(), Integer.MAX_VALUE));
+    return RecordBatches.parse(log.read(state.startOffset(), state.endOffset(), Integer.MAX_VALUE));
   }
 
   /**
    * Checks that, from the given offset on, the batch has only records that were written, in their
    * original leader epoch.
    */
-  static void hasWrittenRecords(
+  static void checkOnlyWrittenRecords(
       RecordBatch batch, long from, LongFunction<SimulatedBatch> written, Object holder) {
     for (long offset : List.of(Math.max(from, batch.baseOffset()), batch.lastOffset())) {
       SimulatedBatch original = written.apply(offset);
@@ -204,12 +212,13 @@ public final class CompactionChecker implements Workload {
       if (record.offset() >= from
           && !written.apply(record.offset()).batch().records().contains(record)) {
         throw new InvariantViolation(
-            COMPACTION_ALTERS_NO_RECORD, "%s has another record at offset %s".formatted(holder, record.offset()));
+            COMPACTION_ALTERS_NO_RECORD,
+            "%s has another record at offset %s".formatted(holder, record.offset()));
       }
     }
   }
 
-  private static void knowsProducers(
+  private static void checkProducerState(
       SimulatedLog log, List<RecordBatch> originals, SimulatedNode holder) {
     ProducerStates all = ProducerStates.EMPTY;
     for (RecordBatch batch : originals) {
@@ -241,20 +250,20 @@ public final class CompactionChecker implements Workload {
 
   /** Checks that every pass ends, and that with a maximum lag every log loses all dead records. */
   @Override
-  public void atRest() {
-    long end = sim.now + sim.timeout();
+  public void checkAfterRecovery() {
+    long end = sim.now + sim.recoveryTimeoutNanos();
     for (SimulatedNode node : sim.nodes()) {
       for (PartitionId id : sim.invariants.image().partitionsOn(node.id)) {
         long reached = 0;
-        long leastBytes = Long.MAX_VALUE;
-        while (!isAtRest(node, id)) {
+        long minBytes = Long.MAX_VALUE;
+        while (!hasFinishedCompaction(node, id)) {
           // A cleaner with tiny limits needs many passes. It has time while they get further,
           // or free bytes: a pass that has used up its marks keeps the first dirty offset.
           LogState log = node.log(id).state();
-          long firstDirty = log.cleaning().range().firstDirty();
-          boolean advances = firstDirty > reached || log.liveBytes() < leastBytes;
-          end = advances ? sim.now + sim.timeout() : end;
-          leastBytes = Math.min(leastBytes, log.liveBytes());
+          long firstDirty = log.compaction().range().firstDirtyOffset();
+          boolean advances = firstDirty > reached || log.liveBytes() < minBytes;
+          end = advances ? sim.now + sim.recoveryTimeoutNanos() : end;
+          minBytes = Math.min(minBytes, log.liveBytes());
           reached = Math.max(reached, firstDirty);
           if (sim.now > end) {
             throw new InvariantViolation(
@@ -268,7 +277,7 @@ public final class CompactionChecker implements Workload {
     }
   }
 
-  private boolean isAtRest(SimulatedNode node, PartitionId id) {
+  private boolean hasFinishedCompaction(SimulatedNode node, PartitionId id) {
     MetadataImage image = sim.invariants.image();
     CompactionSettings settings = image.topicsById().get(id.topicId()).config().compaction();
     // The controller may have moved the replica meanwhile.
@@ -279,7 +288,7 @@ public final class CompactionChecker implements Workload {
     }
     SimulatedLog log = node.log(id);
     LogState state = log.state();
-    if (state.cleaning().running() != null || state.isHalfCopied()) {
+    if (state.compaction().runningPass() != null || state.isPartiallyCopied()) {
       return false;
     }
     check(log, node);
@@ -288,8 +297,8 @@ public final class CompactionChecker implements Workload {
     }
     List<RecordBatch> served = servedBy(log);
     int records = served.stream().mapToInt(it -> it.isControl() ? 0 : it.recordCount()).sum();
-    return records == CompactedTopicModel.live(served, state.startOffset()).size()
-        && !state.hasResidue();
+    return records == CompactedTopicModel.liveOffsets(served, state.startOffset()).size()
+        && !state.mayHaveRemovedRecordsOnDisk();
   }
 
   void inherit(CompactionChecker source) {

@@ -39,7 +39,7 @@ final class CompactionFaults {
    * Crashes the leader when a follower has copied part of its log, so that an incomplete copy can
    * win the election.
    */
-  boolean leaderFailsDuringCopy(SeededRandom salt) {
+  boolean crashLeaderDuringCopy(SeededRandom salt) {
     return leaveFollowersBehind(
         salt,
         (id, leader) -> {
@@ -52,56 +52,67 @@ final class CompactionFaults {
         });
   }
 
-  /** Makes the leader compact again while a follower copies its log, so that it removes tombstones whose older values the follower already has. */
-  boolean leaderCleansDuringCopy(SeededRandom salt) {
+  /**
+   * Makes the leader compact again while a follower copies its log, so that it removes tombstones
+   * whose older values the follower already has.
+   */
+  boolean compactLeaderDuringCopy(SeededRandom salt) {
     return leaveFollowersBehind(
         salt,
         (id, leader) -> {
           copied = id;
           duringCopy =
               () -> {
-                faults.partitions().stall(id, PartitionFaults.ALL, 700 * MS);
+                faults.partitions().stall(id, PartitionFaults.ALL_FOLLOWERS, 700 * MS);
                 for (long ms = 200; ms < 700; ms += 200) {
                   sim.clients.after(
                       ms * MS,
                       "a pass during a copy",
-                      () -> sim.askReplica(CLIENT_ENDPOINT, leader.id, new CompactRequest(id, ANY_LEADER_EPOCH), answer -> {}));
+                      () ->
+                          sim.sendToReplica(
+                              CLIENT_ENDPOINT,
+                              leader.id,
+                              new CompactRequest(id, ANY_LEADER_EPOCH),
+                              response -> {}));
                 }
               };
         });
   }
 
-  void copies(SimulatedReplica follower) {
+  void observeCopy(SimulatedReplica follower) {
     if (follower.partition.equals(copied) && !follower.log.state().isEmpty()) {
       copied = null;
       sim.scheduler.add(sim.now + 1, Kind.FAULT, 0, "a fault during a copy", duringCopy);
     }
   }
 
-  /** Isolates the leader until an unclean election has replaced it, so that it must truncate its log. Its compaction pass either finishes first, or hangs until after the truncation. */
-  boolean cleanedLogDiverges(SeededRandom salt) {
+  /**
+   * Isolates the leader until an unclean election has replaced it, so that it must truncate its
+   * log. Its compaction pass either finishes first, or hangs until after the truncation.
+   */
+  boolean divergeCompactedLog(SeededRandom salt) {
     return leaveFollowersBehind(
         salt,
         (id, leader) -> {
-          long away = 1_200 * MS + salt.below(400 * MS);
+          long isolationNanos = 1_200 * MS + salt.below(400 * MS);
           if (salt.happens(0.5)) {
-            leader.cleanerHangsUntil = sim.now + away + 300 * MS;
+            leader.cleanerHangsUntil = sim.now + isolationNanos + 300 * MS;
           }
-          faults.depose(leader, away);
+          faults.depose(leader, isolationNanos);
         });
   }
 
   private boolean leaveFollowersBehind(
       SeededRandom salt, java.util.function.BiConsumer<PartitionId, SimulatedNode> then) {
-    List<PartitionId> possible = faults.partitions().mayElectUncleanly();
+    List<PartitionId> possible = faults.partitions().uncleanElectionCandidates();
     if (possible.isEmpty() || busyUntil > 0) {
       return false;
     }
     PartitionId id = salt.oneOf(possible);
     SimulatedNode leader = sim.node(sim.invariants.image().partition(id).leader());
-    long nanos = (2 * sim.shape.replication().lagTimeMaxMs() + 50) * MS;
+    long nanos = (2 * sim.topology.replication().lagTimeMaxMs() + 50) * MS;
     busyUntil = sim.now + nanos + 2_000 * MS;
-    faults.partitions().stall(id, PartitionFaults.ALL, nanos + 50 * MS);
+    faults.partitions().stall(id, PartitionFaults.ALL_FOLLOWERS, nanos + 50 * MS);
     leader.after(
         nanos,
         Kind.FAULT,
@@ -109,7 +120,7 @@ final class CompactionFaults {
         () -> {
           SimulatedReplica replica = sim.replicaAt(leader.id, id);
           if (replica != null && !faults.isHealed()) {
-            replica.asked(new CompactRequest(id, ANY_LEADER_EPOCH), answer -> {});
+            replica.handleRequest(new CompactRequest(id, ANY_LEADER_EPOCH), response -> {});
             then.accept(id, leader);
           }
         });

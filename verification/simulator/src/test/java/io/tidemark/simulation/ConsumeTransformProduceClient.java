@@ -1,8 +1,8 @@
 package io.tidemark.simulation;
 
 import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
-import static io.tidemark.simulation.engine.ClusterInvariant.TRANSACTIONS_END;
 import static io.tidemark.simulation.Simulation.MS;
+import static io.tidemark.simulation.engine.ClusterInvariant.TRANSACTIONS_END;
 
 import io.tidemark.client.internal.core.consumer.GroupMemberCore;
 import io.tidemark.client.internal.core.consumer.GroupMemberEffect;
@@ -66,13 +66,13 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
   private final SimProducer records;
 
   /** The next offset of each partition that it reads. */
-  private final Map<PartitionId, Long> next = new LinkedHashMap<>();
+  private final Map<PartitionId, Long> nextInputOffsets = new LinkedHashMap<>();
 
   private final Map<PartitionId, CommittedOffset> emitted = new LinkedHashMap<>();
   private CommitOffsets membership;
   private TransactionChecker.Attempt attempt;
   private boolean hasWritten;
-  private int unanswered;
+  private int requestsInFlight;
   private boolean busy;
   private int unacknowledged;
   private boolean failed;
@@ -96,11 +96,15 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
                 GROUP,
                 instance.toString(),
                 List.of(TransactionChecker.TOPIC),
-                /* heartbeatIntervalMs= */ 250, /* sessionTimeoutMs= */ 1_000, /* drainTimeoutMs= */ 300, /* commitTimeoutMs= */ 1_000));
+                /* heartbeatIntervalMs= */ 250,
+                /* sessionTimeoutMs= */ 1_000,
+                /* drainTimeoutMs= */ 300,
+                /* commitTimeoutMs= */ 1_000));
     this.core =
         new TransactionCore(
             new TransactionRequest.InitProducer(
-                new TransactionalProducer(id, /* producerId= */ -1, /* epoch= */ (short) -1, legacy),
+                new TransactionalProducer(
+                    id, /* producerId= */ -1, /* epoch= */ (short) -1, legacy),
                 isProbe ? PROBE_TIMEOUT_MS : TIMEOUT_MS,
                 instance,
                 "a copier"),
@@ -115,7 +119,7 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
     this.records =
         new SimProducer(
             TransactionChecker.TOPIC, Acks.ALL, random.happens(0.5) ? 1 : 1_024, timeout, this);
-    sim.compaction.giveKeys(records);
+    sim.compaction.assignKeys(records);
   }
 
   void start() {
@@ -124,13 +128,13 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
   }
 
   private void tick() {
-    if (!sim.transactions.goesOn() && !busy) {
+    if (!sim.transactions.needsMoreTransactions() && !busy) {
       die();
       return;
     }
-    follow(member.timePassed(sim.now));
+    performGroupEffects(member.handleTimePassed(sim.now));
     records.timePassed(sim.now);
-    perform(core.timePassed(sim.now));
+    perform(core.handleTimePassed(sim.now));
     begin();
     clients.after(50 * MS, "copier ticks", () -> run(this::tick));
   }
@@ -161,14 +165,14 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
   }
 
   private void replace() {
-    if (!replaced && sim.transactions.goesOn()) {
+    if (!replaced && sim.transactions.needsMoreTransactions()) {
       replaced = true;
       new ConsumeTransformProduceClient(clients, random.happens(0.8) ? id : id + "'").start();
     }
   }
 
   private void begin() {
-    if (!busy && sim.transactions.goesOn()) {
+    if (!busy && sim.transactions.needsMoreTransactions()) {
       busy = true;
       perform(core.begin(sim.now));
     }
@@ -180,27 +184,31 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
         List.of(
             new PartitionId(topic, 0),
             new PartitionId(topic, 1),
-            sim.transactions.first(TopicName.GROUPS));
+            sim.transactions.firstPartitionOf(TopicName.GROUPS));
     var request =
         new CoordinatorRequest(
-            sim.transactions.first(TopicName.TRANSACTIONS),
+            sim.transactions.firstPartitionOf(TopicName.TRANSACTIONS),
             new TransactionRequest.AddPartitions(producer, all, /* verifyOnly= */ false));
     int coordinator = Math.max(1, sim.transactions.leaderOf(TopicName.TRANSACTIONS));
     CompletableFuture<ErrorCode> result = new CompletableFuture<>();
     clients.after(timeout.toNanos(), "copier gives up", () -> result.complete(null));
-    askReplica(coordinator, request, it -> result.complete(it.error()));
+    sendToReplica(coordinator, request, it -> result.complete(it.error()));
     result.thenAccept(
         error ->
             clients.after(
-                MS, "partitions added", () -> run(() -> added(producer, error, deadline))));
+                MS,
+                "partitions added",
+                () -> run(() -> handlePartitionsAdded(producer, error, deadline))));
   }
 
   /**
-   * Handles the result of adding partitions to the transaction: writes the records, retries, or gives up.
+   * Handles the result of adding partitions to the transaction: writes the records, retries, or
+   * gives up.
    *
    * @param error null if the request has timed out
    */
-  private void added(TransactionalProducer producer, ErrorCode error, long deadline) {
+  private void handlePartitionsAdded(
+      TransactionalProducer producer, ErrorCode error, long deadline) {
     if (error == ErrorCode.NONE) {
       write(producer);
     } else if (error != null && error.isRetriable() && sim.now < deadline) {
@@ -210,29 +218,34 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
     }
   }
 
-  private void askReplica(int broker, ReplicaRequest<?> request, Consumer<Response> answer) {
-    ask(counted -> sim.askReplica(CLIENT_ENDPOINT, broker, request, counted::accept), answer);
+  private void sendToReplica(int broker, ReplicaRequest<?> request, Consumer<Response> onResponse) {
+    sendRequest(
+        counted -> sim.sendToReplica(CLIENT_ENDPOINT, broker, request, counted::accept),
+        onResponse);
   }
 
-  private void ask(Consumer<Consumer<Response>> sending, Consumer<Response> answer) {
+  private void sendRequest(Consumer<Consumer<Response>> sending, Consumer<Response> onResponse) {
     if (!legacy) {
-      sending.accept(answer);
+      sending.accept(onResponse);
       return;
     }
-    unanswered++;
+    requestsInFlight++;
     AtomicBoolean first = new AtomicBoolean(true);
     sim.network.withoutDuplicates(
         () ->
             sending.accept(
                 response -> {
                   if (first.getAndSet(false)) {
-                    unanswered--;
-                    answer.accept(response);
+                    requestsInFlight--;
+                    onResponse.accept(response);
                   }
                 }));
   }
 
-  /** Sends the one to three records of a transaction. If they copy no input, the transaction has no consumer offsets. */
+  /**
+   * Sends the one to three records of a transaction. If they copy no input, the transaction has no
+   * consumer offsets.
+   */
   private void write(TransactionalProducer producer) {
     if (legacy && hasWritten) {
       sim.coverage.count("transaction-in-the-same-epoch");
@@ -242,13 +255,14 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
     hasWritten = true;
     failed = false;
     unacknowledged = 1 + random.below(3);
-    attempt = sim.transactions.begun(unacknowledged);
-    boolean copies = !sim.transactions.needsCommit && !next.isEmpty() && random.happens(0.7);
+    attempt = sim.transactions.beginAttempt(unacknowledged);
+    boolean copies =
+        !sim.transactions.needsCommit && !nextInputOffsets.isEmpty() && random.happens(0.7);
     for (int i = 0; i < attempt.records; i++) {
       ByteBuffer value = ByteBuffer.allocate(20).putInt(attempt.number).putInt(i);
       if (copies) {
-        PartitionId input = random.oneOf(List.copyOf(next.keySet()));
-        long after = next.merge(input, 1L, Long::sum);
+        PartitionId input = random.oneOf(List.copyOf(nextInputOffsets.keySet()));
+        long after = nextInputOffsets.merge(input, 1L, Long::sum);
         emitted.put(input, new CommittedOffset(input, after, 0));
         value.putInt(input.partition()).putLong(after - 1);
       } else {
@@ -258,7 +272,7 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
     }
   }
 
-  private void settled() {
+  private void handleRecordCompleted() {
     if (--unacknowledged > 0) {
       return;
     }
@@ -270,62 +284,65 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
           core.commit(
               emitted.isEmpty()
                   ? List.of()
-                  : List.of(membership.with(List.copyOf(emitted.values()))),
+                  : List.of(membership.withOffsets(List.copyOf(emitted.values()))),
               sim.now));
     }
   }
 
   private void perform(List<TransactionEffect> effects) {
     for (TransactionEffect effect : effects) {
-      if (effect instanceof TransactionEffect.AskTopic ask) {
+      if (effect instanceof TransactionEffect.RequestMetadata send) {
         clients.describe(
-            ask.topic(),
+            send.topic(),
             it ->
                 run(
                     () ->
                         perform(
-                            core.described(ask.topic(), it.topicId(), it.partitions(), sim.now))));
-      } else if (effect instanceof TransactionEffect.AskCoordinator ask) {
-        askReplica(ask.broker(), ask.request(), it -> answered(ask.requestId(), it));
-      } else if (effect instanceof TransactionEffect.AskGroup ask) {
-        ask(
-            counted -> sim.askGroup(ask.broker(), ask.request(), counted::accept),
-            it -> answered(ask.requestId(), it));
+                            core.handleMetadata(
+                                send.topic(), it.topicId(), it.partitions(), sim.now))));
+      } else if (effect instanceof TransactionEffect.SendTransactionRequest send) {
+        sendToReplica(send.broker(), send.request(), it -> handleResponse(send.requestId(), it));
+      } else if (effect instanceof TransactionEffect.SendGroupRequest send) {
+        sendRequest(
+            counted -> sim.sendToGroupCoordinator(send.broker(), send.request(), counted::accept),
+            it -> handleResponse(send.requestId(), it));
       } else if (effect instanceof TransactionEffect.Begun begun && legacy) {
         addPartitions(begun.producer(), sim.now + timeout.toNanos());
       } else if (effect instanceof TransactionEffect.Begun begun) {
         write(begun.producer());
       } else {
-        ended(effect);
+        handleTransactionEnded(effect);
       }
     }
   }
 
-  private void answered(long requestId, Response response) {
-    run(() -> perform(core.answered(requestId, response, sim.now)));
+  private void handleResponse(long requestId, Response response) {
+    run(() -> perform(core.handleResponse(requestId, response, sim.now)));
   }
 
-  private void ended(TransactionEffect result) {
+  private void handleTransactionEnded(TransactionEffect result) {
     ErrorCode error = result instanceof TransactionEffect.Aborted aborted ? aborted.error() : null;
     sim.coverage.count(
         "transaction-" + result.getClass().getSimpleName() + (error == null ? "" : "-" + error));
     if ((error == ErrorCode.INVALID_TXN_STATE || error == ErrorCode.INVALID_PRODUCER_ID_MAPPING)
         && !sim.transactions.mayHaveLostState()) {
-      throw new InvariantViolation(TRANSACTIONS_END, "a producer that keeps the rules was ended: " + result);
+      throw new InvariantViolation(
+          TRANSACTIONS_END, "a producer that keeps the rules was ended: " + result);
     }
     if (attempt != null) {
-      attempt.ended(result);
+      attempt.recordOutcome(result);
     }
     attempt = null;
     busy = false;
     if (result instanceof TransactionEffect.Committed) {
       sim.transactions.needsCommit = false;
-      follow(member.committedByTransaction(List.copyOf(emitted.values()), sim.now));
+      performGroupEffects(
+          member.handleTransactionCommitted(List.copyOf(emitted.values()), sim.now));
       emitted.clear();
     }
-    boolean mayBeLate = legacy && (failed || unanswered > 0 || !core.isIdle());
+    boolean mayBeLate = legacy && (failed || requestsInFlight > 0 || !core.isIdle());
     if (!emitted.isEmpty() || error == ErrorCode.PRODUCER_FENCED || mayBeLate) {
-      sim.askGroup(
+      sim.sendToGroupCoordinator(
           Math.max(1, sim.transactions.leaderOf(TopicName.GROUPS)),
           new GroupRequest.Leave(GROUP, member.membership().memberId()),
           left -> {});
@@ -335,23 +352,29 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
     }
   }
 
-  private void follow(List<GroupMemberEffect> effects) {
+  private void performGroupEffects(List<GroupMemberEffect> effects) {
     for (GroupMemberEffect effect : effects) {
       if (effect instanceof GroupMemberEffect.FindCoordinator) {
-        clients.describe(TopicName.GROUPS, it -> found(it.partitions().get(0)));
+        clients.describe(TopicName.GROUPS, it -> handleCoordinatorFound(it.partitions().get(0)));
       } else if (effect instanceof GroupMemberEffect.Send send) {
-        sim.askGroup(
+        sim.sendToGroupCoordinator(
             send.broker(),
             send.request(),
-            it -> run(() -> follow(member.answered(send.requestId(), it, sim.now))));
+            it ->
+                run(
+                    () ->
+                        performGroupEffects(member.handleResponse(send.requestId(), it, sim.now))));
       } else if (effect instanceof GroupMemberEffect.Start start) {
         membership = member.membership();
-        next.put(start.partition().partition(), Math.max(0, start.partition().offset()));
+        nextInputOffsets.put(
+            start.partition().partition(), Math.max(0, start.partition().offset()));
       } else if (effect instanceof GroupMemberEffect.Revoke revoke) {
-        next.remove(revoke.partition());
-        follow(member.stopped(revoke.partition(), emitted.get(revoke.partition()), sim.now));
+        nextInputOffsets.remove(revoke.partition());
+        performGroupEffects(
+            member.handlePartitionStopped(
+                revoke.partition(), emitted.get(revoke.partition()), sim.now));
       } else if (effect instanceof GroupMemberEffect.Lost lost) {
-        next.remove(lost.partition());
+        nextInputOffsets.remove(lost.partition());
       } else if (effect instanceof GroupMemberEffect.Rejected) {
         // Its open transaction goes on for a while, as in a stream that has not yet seen the
         // failure.
@@ -361,41 +384,45 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
     }
   }
 
-  private void found(PartitionState state) {
-    run(() -> follow(member.coordinatorFound(state.leader(), state.leaderEpoch(), sim.now)));
+  private void handleCoordinatorFound(PartitionState state) {
+    run(
+        () ->
+            performGroupEffects(
+                member.handleCoordinatorFound(state.leader(), state.leaderEpoch(), sim.now)));
   }
 
   @Override
   public void send(long requestId, int broker, ProduceRequest request) {
-    askReplica(
+    sendToReplica(
         broker,
-        ProducerClient.received(request),
-        it -> run(() -> records.answered(requestId, (ProduceResponse) it, sim.now)));
+        ProducerClient.copyOf(request),
+        it -> run(() -> records.handleProduceResponse(requestId, (ProduceResponse) it, sim.now)));
   }
 
   @Override
   public void succeeded(long token, int partition, long offset) {
-    settled();
+    handleRecordCompleted();
   }
 
   @Override
   public void failed(long token, ErrorCode error, int partition, boolean mayBeWritten) {
     failed = true;
-    settled();
+    handleRecordCompleted();
   }
 
   @Override
-  public void askTopic() {
+  public void requestTopicMetadata() {
     clients.describe(
         TransactionChecker.TOPIC,
         it ->
             run(
                 () ->
-                    records.described(it.topicId(), it.maxBatchBytes(), it.partitions(), sim.now)));
+                    records.handleTopicMetadata(
+                        it.topicId(), it.maxBatchBytes(), it.partitions(), sim.now)));
   }
 
   @Override
-  public void askProducerId(long requestId) {
+  public void requestProducerId(long requestId) {
     throw new IllegalStateException("a transaction has its producer id");
   }
 }

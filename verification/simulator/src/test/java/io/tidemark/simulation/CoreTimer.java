@@ -10,16 +10,16 @@ import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
  * takes the place of their actor's timer. Only the earliest pending deadline is kept.
  */
 final class CoreTimer {
-  private static final long SOONEST = 100 * US;
+  private static final long MIN_DELAY_NANOS = 100 * US;
 
   private final SimulatedNode node;
-  private final Object what;
+  private final Object description;
   private final Runnable action;
-  private long due = Long.MAX_VALUE;
+  private long scheduledAtNanos = Long.MAX_VALUE;
 
-  CoreTimer(SimulatedNode node, Object what, Runnable action) {
+  CoreTimer(SimulatedNode node, Object description, Runnable action) {
     this.node = node;
-    this.what = what;
+    this.description = description;
     this.action = action;
   }
 
@@ -27,19 +27,19 @@ final class CoreTimer {
     if (deadline == Long.MAX_VALUE) {
       return;
     }
-    long at = Math.max(node.sim.now + SOONEST, node.worldTime(deadline));
-    if (at >= due && due > node.sim.now) {
+    long fireAtNanos = Math.max(node.sim.now + MIN_DELAY_NANOS, node.virtualTimeOf(deadline));
+    if (fireAtNanos >= scheduledAtNanos && scheduledAtNanos > node.sim.now) {
       return;
     }
-    due = at;
+    scheduledAtNanos = fireAtNanos;
     node.after(
-        at - node.sim.now,
+        fireAtNanos - node.sim.now,
         Kind.TIMER,
-        what,
+        description,
         () -> {
-          due = Long.MAX_VALUE;
+          scheduledAtNanos = Long.MAX_VALUE;
           action.run();
         },
-        () -> due == at);
+        () -> scheduledAtNanos == fireAtNanos);
   }
 }

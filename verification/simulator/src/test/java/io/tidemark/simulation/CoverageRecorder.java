@@ -17,7 +17,7 @@ import io.tidemark.internal.protocol.replica.ProduceResponse;
 import io.tidemark.internal.protocol.replica.WakeFollowerResponse;
 import io.tidemark.internal.quorum.model.QuorumEffect;
 import io.tidemark.internal.replica.model.ReplicaInput;
-import io.tidemark.internal.replica.model.ReplicaInput.Answered;
+import io.tidemark.internal.replica.model.ReplicaInput.ResponseReceived;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.replication.ReplicaEffect.Persist;
 import io.tidemark.internal.replication.ReplicaEffect.Send;
@@ -55,10 +55,10 @@ final class CoverageRecorder {
     return names;
   }
 
-  void replica(SimulatedReplica replica, ReplicaInput input, ReplicaEffect effect) {
+  void countReplicaEffect(SimulatedReplica replica, ReplicaInput input, ReplicaEffect effect) {
     if (effect instanceof Persist persist) {
       if (persist.event() instanceof LogTruncated truncation) {
-        coverage.count(truncation(replica, input, truncation));
+        coverage.count(truncationCounter(replica, input, truncation));
       } else if (persist.event() instanceof LogRestarted) {
         coverage.count("truncation-restart");
       }
@@ -74,29 +74,29 @@ final class CoverageRecorder {
     }
   }
 
-  private static String truncation(
+  private static String truncationCounter(
       SimulatedReplica replica, ReplicaInput input, LogTruncated truncation) {
     if (truncation.endOffset() == replica.log.state().endOffset()) {
       return "truncation-of-epochs-only";
     }
-    return input instanceof Answered answer
-            && answer.response() instanceof OffsetsForLeaderEpochResponse
+    return input instanceof ResponseReceived received
+            && received.response() instanceof OffsetsForLeaderEpochResponse
         ? "truncation-to-leader-end"
         : "truncation-at-divergence";
   }
 
-  void quorum(QuorumEffect effect) {
-    if (effect instanceof QuorumEffect.SendVote vote) {
+  void countQuorumEffect(QuorumEffect effect) {
+    if (effect instanceof QuorumEffect.SendVoteRequest vote) {
       coverage.count(vote.request().preVote() ? "quorum-pre-vote" : "quorum-vote");
     } else if (effect instanceof QuorumEffect.BecameLeader) {
       coverage.count("quorum-led");
     } else if (effect instanceof QuorumEffect.LostLeadership) {
       coverage.count("quorum-leadership-lost");
-    } else if (effect instanceof QuorumEffect.SendEnd) {
+    } else if (effect instanceof QuorumEffect.SendEndEpoch) {
       coverage.count("quorum-resigned");
     } else if (effect instanceof QuorumEffect.SnapshotLoaded) {
       coverage.count("quorum-snapshot-loaded");
-    } else if (effect instanceof QuorumEffect.AnswerVoterChange change) {
+    } else if (effect instanceof QuorumEffect.RespondToVoterChange change) {
       coverage.count("voter-change-" + change.error());
     } else if (effect instanceof QuorumEffect.Replicate replicate
         && replicate.effect() instanceof Persist persist
@@ -105,7 +105,7 @@ final class CoverageRecorder {
     }
   }
 
-  void answer(Object response) {
+  void countResponse(Object response) {
     if (response instanceof FetchResponse fetch) {
       coverage.count(
           fetch.diverging() == null ? FETCH[fetch.error().ordinal()] : "fetch-diverging");

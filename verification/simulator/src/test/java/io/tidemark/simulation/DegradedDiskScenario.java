@@ -1,9 +1,9 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.Simulation.MS;
 import static io.tidemark.simulation.engine.ClusterInvariant.DEGRADED_DISK_DELAY_IS_BOUNDED;
 import static io.tidemark.simulation.engine.ClusterInvariant.DEGRADED_DISK_KEEPS_MIN_ISR;
 import static io.tidemark.simulation.engine.ClusterInvariant.ISR_DOES_NOT_FLAP;
-import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
@@ -23,9 +23,8 @@ import java.util.function.BooleanSupplier;
  * hang or fill up, or when nodes pause. It injects a single fault into a healthy cluster, because
  * the time limits do not hold for combinations of faults.
  *
- * <p>The in-sync replicas (ISR) must not needlessly fall below their minimum, writes
- * may wait only for a limited time, and the ISR may shrink only as often as the fault
- * justifies.
+ * <p>The in-sync replicas (ISR) must not needlessly fall below their minimum, writes may wait only
+ * for a limited time, and the ISR may shrink only as often as the fault justifies.
  */
 final class DegradedDiskScenario {
   static final long FOLLOWER_WAIT = 1_000 * MS;
@@ -77,28 +76,28 @@ final class DegradedDiskScenario {
   private MetadataImage seen;
   private SimulatedNode controllerBefore;
   private Kind kind;
-  private SimulatedNode sick;
+  private SimulatedNode degradedNode;
 
   /** Waits until the cluster is healthy, and starts two writers for each partition. */
   private DegradedDiskScenario(Simulation sim, SeededRandom salt) {
     this.sim = sim;
     this.salt = salt;
-    await("the start", () -> image().topicsByName().size() == sim.shape.topics().size());
-    LivenessChecker whole = new LivenessChecker(sim);
-    await("the start", whole::isReached);
+    await("the start", () -> image().topicsByName().size() == sim.topology.topics().size());
+    LivenessChecker liveness = new LivenessChecker(sim);
+    await("the start", liveness::hasRecovered);
     // New partitions move to their preferred leaders, and a lost first fetch is repeated.
-    pass(3_000 * MS);
+    runForNanos(3_000 * MS);
     partitions = image().partitionsOf("topic0");
     for (PartitionId partition : partitions) {
       writers.add(
           new WriteLatencyProbe(sim, partition, sim.node(image().partition(partition).leader())));
       writers.add(new WriteLatencyProbe(sim, partition, sim.random.oneOf(sim.nodes())));
     }
-    pass(500 * MS + sim.random.below(1_000 * MS));
+    runForNanos(500 * MS + sim.random.below(1_000 * MS));
   }
 
-  static void strikeAny(Simulation sim, SeededRandom salt) {
-    new DegradedDiskScenario(sim, salt).strike(salt.oneOf(List.of(Kind.values())));
+  static void injectRandomFault(Simulation sim, SeededRandom salt) {
+    new DegradedDiskScenario(sim, salt).inject(salt.oneOf(List.of(Kind.values())));
   }
 
   private MetadataImage image() {
@@ -110,7 +109,7 @@ final class DegradedDiskScenario {
     return sim.nodes().stream().filter(it -> it.quorum().isActive()).findFirst().orElse(null);
   }
 
-  private void strike(Kind fault) {
+  private void inject(Kind fault) {
     kind = fault;
     SimulatedNode leader = sim.node(image().partition(partitions.get(0)).leader());
     SimulatedNode other =
@@ -118,39 +117,40 @@ final class DegradedDiskScenario {
             .filter(it -> it != leader && it != controller())
             .findFirst()
             .orElseThrow();
-    sick = fault == Kind.LEADER_PAUSES ? leader : salt.oneOf(List.of(controller(), leader, other));
-    sim.coverage.count("sick-" + CoverageCounters.title(fault));
-    sim.trace.note("%s: %s".formatted(sick, fault));
+    degradedNode =
+        fault == Kind.LEADER_PAUSES ? leader : salt.oneOf(List.of(controller(), leader, other));
+    sim.coverage.count("sick-" + CoverageCounters.displayName(fault));
+    sim.trace.note("%s: %s".formatted(degradedNode, fault));
     before = image();
     seen = before;
     controllerBefore = controller();
-    bring();
+    runFault();
     sim.nodes().forEach(each -> each.flushNanos = 0);
-    pass(SPACE_WAIT + 500 * MS);
+    runForNanos(SPACE_WAIT + 500 * MS);
   }
 
-  private void bring() {
+  private void runFault() {
     switch (kind) {
       case HANGS -> {
-        sick.hangsUntil = sim.now + 1_000 * MS + salt.below(DURATION);
-        pass(sick.hangsUntil - sim.now);
+        degradedNode.diskHangsUntil = sim.now + 1_000 * MS + salt.below(DURATION);
+        runForNanos(degradedNode.diskHangsUntil - sim.now);
       }
       case SLOW -> {
-        sick.flushNanos = salt.between(100, salt.happens(0.5) ? 500 : 2_400) * MS;
-        pass(DURATION);
-        endsAsFollower();
+        degradedNode.flushNanos = salt.between(100, salt.happens(0.5) ? 500 : 2_400) * MS;
+        runForNanos(DURATION);
+        checkLeadershipGivenUp();
       }
       case FULL -> {
-        sick.fullUntil = sim.now + DURATION;
-        pass(DURATION);
+        degradedNode.diskFullUntil = sim.now + DURATION;
+        runForNanos(DURATION);
       }
-      case SUSPENDED -> pause(sick, 3_000 * MS, 3_000 * MS);
-      case LONG_PAUSES -> repeat(() -> pause(sick, 900 * MS, 3_000 * MS));
+      case SUSPENDED -> pause(degradedNode, 3_000 * MS, 3_000 * MS);
+      case LONG_PAUSES -> repeat(() -> pause(degradedNode, 900 * MS, 3_000 * MS));
       case SHORT_PAUSES ->
           repeat(() -> pause(salt.oneOf(sim.nodes()), salt.below(600 * MS), 900 * MS));
       case LEADER_PAUSES -> {
-        sim.node(sick.id % 3 + 1).flushNanos = 40 * MS;
-        repeat(() -> pause(sick, salt.between(600, 950) * MS, 1_500 * MS));
+        sim.node(degradedNode.id % 3 + 1).flushNanos = 40 * MS;
+        repeat(() -> pause(degradedNode, salt.between(600, 950) * MS, 1_500 * MS));
       }
       case ALL_SLOW -> slowAll(salt.between(100, 700) * MS, DURATION);
       case SLOW_ELECTION -> slowElection();
@@ -166,7 +166,7 @@ final class DegradedDiskScenario {
 
   private void pause(SimulatedNode node, long nanos, long untilNext) {
     node.pausedUntil = sim.now + nanos;
-    pass(untilNext);
+    runForNanos(untilNext);
   }
 
   /**
@@ -177,40 +177,41 @@ final class DegradedDiskScenario {
     await(
         "a moment without writes", () -> writers.stream().noneMatch(WriteLatencyProbe::isWaiting));
     sim.nodes().forEach(each -> each.flushNanos = flushNanos);
-    pass(nanos);
+    runForNanos(nanos);
   }
 
   private void slowElection() {
     slowAll(salt.between(1_000, 1_200) * MS, 0);
-    controllerBefore.quorum().give(new QuorumInput.DiskHangs(controllerBefore.id));
+    controllerBefore.quorum().handle(new QuorumInput.DiskHangs(controllerBefore.id));
     await("an election on slow disks", () -> controller() != null);
   }
 
   private void fillAll() {
     long nanos = salt.between(1_000, 20_000) * MS;
-    sim.nodes().forEach(each -> each.fullUntil = sim.now + nanos);
+    sim.nodes().forEach(each -> each.diskFullUntil = sim.now + nanos);
     sim.nodes().forEach(each -> each.metadataHasRoom = salt.happens(0.6));
-    pass(nanos);
-    writers.forEach(WriteLatencyProbe::resetClock);
+    runForNanos(nanos);
+    writers.forEach(WriteLatencyProbe::resetMeasurement);
   }
 
   /**
    * Checks that a node whose flushes take 0.5 s or more has given up its leaderships, even if no
    * write has exceeded its time limit.
    */
-  private void endsAsFollower() {
+  private void checkLeadershipGivenUp() {
     for (PartitionId partition : partitions) {
-      if (sick.flushNanos >= 500 * MS
+      if (degradedNode.flushNanos >= 500 * MS
           && hasSpareReplica()
-          && image().partition(partition).leader() == sick.id) {
+          && image().partition(partition).leader() == degradedNode.id) {
         throw new InvariantViolation(
-            DEGRADED_DISK_DELAY_IS_BOUNDED, "%s still leads %s with a slow disk".formatted(sick, partition));
+            DEGRADED_DISK_DELAY_IS_BOUNDED,
+            "%s still leads %s with a slow disk".formatted(degradedNode, partition));
       }
     }
   }
 
   private boolean hasSpareReplica() {
-    return sim.shape.topics().get(0).minInsync() < 3;
+    return sim.topology.topics().get(0).minInsync() < 3;
   }
 
   private void await(String what, BooleanSupplier condition) {
@@ -223,7 +224,7 @@ final class DegradedDiskScenario {
     }
   }
 
-  private void pass(long nanos) {
+  private void runForNanos(long nanos) {
     boolean[] over = {false};
     sim.clients.after(nanos, "the next phase", () -> over[0] = true);
     while (!over[0]) {
@@ -237,25 +238,26 @@ final class DegradedDiskScenario {
       return;
     }
     if (seen != image()) {
-      noNodeIsFenced();
-      partitions.forEach(this::isrChanged);
-      image().partitionsOf("single").forEach(this::lastReplicaStays);
+      checkNoNodeIsFenced();
+      partitions.forEach(this::checkIsrChange);
+      image().partitionsOf("single").forEach(this::checkLastReplicaIsOnline);
       seen = image();
     }
     for (WriteLatencyProbe writer : writers) {
-      if (writer.longestWait() > boundFor(writer.partition)) {
+      if (writer.longestWaitNanos() > maxWaitNanosFor(writer.partition)) {
         throw new InvariantViolation(
             DEGRADED_DISK_DELAY_IS_BOUNDED,
             "a write to %s has waited for %s ms (%s: %s)"
-                .formatted(writer.partition, writer.longestWait() / MS, sick, kind));
+                .formatted(writer.partition, writer.longestWaitNanos() / MS, degradedNode, kind));
       }
     }
   }
 
-  private long boundFor(PartitionId partition) {
-    boolean leads = before.partition(partition).leader() == sick.id || controllerBefore == sick;
+  private long maxWaitNanosFor(PartitionId partition) {
+    boolean leads =
+        before.partition(partition).leader() == degradedNode.id || controllerBefore == degradedNode;
     return switch (kind) {
-      case ALL_FULL -> sick.fullUntil > sim.now - 1 ? UNBOUNDED : SPACE_WAIT;
+      case ALL_FULL -> degradedNode.diskFullUntil > sim.now - 1 ? UNBOUNDED : SPACE_WAIT;
       case ALL_SLOW, SLOW_ELECTION -> UNBOUNDED;
       case SHORT_PAUSES -> FOLLOWER_WAIT;
       default -> !hasSpareReplica() ? UNBOUNDED : leads ? LEADER_WAIT : FOLLOWER_WAIT;
@@ -263,15 +265,18 @@ final class DegradedDiskScenario {
   }
 
   /** Checks that the controller has not fenced any node because of a disk problem. */
-  private void noNodeIsFenced() {
+  private void checkNoNodeIsFenced() {
     for (SimulatedNode node : sim.nodes()) {
-      if (image().brokers().get(node.id).fenced() && !(kind == Kind.SUSPENDED && node == sick)) {
-        throw new InvariantViolation(DEGRADED_DISK_DELAY_IS_BOUNDED, "%s is fenced (%s: %s)".formatted(node, sick, kind));
+      if (image().brokers().get(node.id).fenced()
+          && !(kind == Kind.SUSPENDED && node == degradedNode)) {
+        throw new InvariantViolation(
+            DEGRADED_DISK_DELAY_IS_BOUNDED,
+            "%s is fenced (%s: %s)".formatted(node, degradedNode, kind));
       }
     }
   }
 
-  private void isrChanged(PartitionId partition) {
+  private void checkIsrChange(PartitionId partition) {
     PartitionState was = seen.partition(partition);
     PartitionState now = image().partition(partition);
     if (now.isr().containsAll(was.isr())) {
@@ -282,15 +287,16 @@ final class DegradedDiskScenario {
         kind == Kind.FULL
             || kind == Kind.ALL_FULL
             || kind == Kind.SUSPENDED
-            || (kind == Kind.HANGS && was.leader() == sick.id);
-    if (now.isr().size() < sim.shape.topics().get(0).minInsync() && !mustLeave) {
+            || (kind == Kind.HANGS && was.leader() == degradedNode.id);
+    if (now.isr().size() < sim.topology.topics().get(0).minInsync() && !mustLeave) {
       throw new InvariantViolation(
-          DEGRADED_DISK_KEEPS_MIN_ISR, "%s went below min ISR: %s (%s: %s)".formatted(partition, now, sick, kind));
+          DEGRADED_DISK_KEEPS_MIN_ISR,
+          "%s went below min ISR: %s (%s: %s)".formatted(partition, now, degradedNode, kind));
     }
-    boolean followsPausedNode = kind == Kind.LEADER_PAUSES && was.leader() != sick.id;
+    boolean followsPausedNode = kind == Kind.LEADER_PAUSES && was.leader() != degradedNode.id;
     sim.coverage.count(
         "sick-"
-            + CoverageCounters.title(kind)
+            + CoverageCounters.displayName(kind)
             + (followsPausedNode ? "-follower" : "")
             + "-isr-shrunk");
     int count = shrinks.merge(partition, 1, Integer::sum);
@@ -300,15 +306,17 @@ final class DegradedDiskScenario {
     if (!isRetried && count > allowed) {
       throw new InvariantViolation(
           ISR_DOES_NOT_FLAP,
-          "the ISR of %s has shrunk %s times (%s: %s)".formatted(partition, count, sick, kind));
+          "the ISR of %s has shrunk %s times (%s: %s)"
+              .formatted(partition, count, degradedNode, kind));
     }
   }
 
-  private void lastReplicaStays(PartitionId partition) {
+  private void checkLastReplicaIsOnline(PartitionId partition) {
     boolean works = kind != Kind.SUSPENDED && kind != Kind.FULL && kind != Kind.ALL_FULL;
     if (works && image().partition(partition).leader() == PartitionState.NO_LEADER) {
       throw new InvariantViolation(
-          DEGRADED_DISK_KEEPS_MIN_ISR, "the last replica of %s is offline (%s: %s)".formatted(partition, sick, kind));
+          DEGRADED_DISK_KEEPS_MIN_ISR,
+          "the last replica of %s is offline (%s: %s)".formatted(partition, degradedNode, kind));
     }
   }
 }

@@ -15,7 +15,7 @@ import io.tidemark.simulation.plan.SimulationFeature;
 record EntityLeaseWorkload(Simulation sim) implements Workload {
 
   /** Creates the broker's lease holder, or returns null in a run without leases. */
-  SimulatedLeaseHolder sessionOf(SimulatedBroker broker) {
+  SimulatedLeaseHolder newLeaseHolder(SimulatedBroker broker) {
     return sim.mix.has(SimulationFeature.LEASES) ? new SimulatedLeaseHolder(broker) : null;
   }
 
@@ -23,25 +23,31 @@ record EntityLeaseWorkload(Simulation sim) implements Workload {
     return sim.mix.has(SimulationFeature.LEASES) ? 0.98 + sim.random.below(40) * 0.001 : 1;
   }
 
-  /** Keeps revoking the leases of random nodes, because a lease must be safe whoever revokes it, and for whatever reason. */
+  /**
+   * Keeps revoking the leases of random nodes, because a lease must be safe whoever revokes it, and
+   * for whatever reason.
+   */
   @Override
   public void start(SeededRandom random) {
-    if (sim.faults.isHealed() || sim.links.isJudging()) {
+    if (sim.faults.isHealed() || sim.links.isEnabled()) {
       return;
     }
-    SimulatedNode by = random.oneOf(sim.nodes());
-    if (by.isUp()) {
-      long offset = by.quorum().image().nextOffset();
-      by.broker().ask(new RevokeLease(random.oneOf(sim.nodes()).id, by.id, offset), answer -> {});
+    SimulatedNode revoker = random.oneOf(sim.nodes());
+    if (revoker.isUp()) {
+      long offset = revoker.quorum().image().nextOffset();
+      revoker
+          .broker()
+          .forwardToController(
+              new RevokeLease(random.oneOf(sim.nodes()).id, revoker.id, offset), response -> {});
     }
     sim.clients.after(random.below(2_500 * MS), "a revocation", () -> start(random));
   }
 
-  void lostBy(SimulatedNode node) {
-    if (sim.links.isJudging()) {
-      sim.links.ends(node);
+  void handleLeaseLost(SimulatedNode node) {
+    if (sim.links.isEnabled()) {
+      sim.links.handleShutdown(node);
     } else {
-      sim.faults.left(node);
+      sim.faults.stopAndRestartLater(node);
     }
   }
 }

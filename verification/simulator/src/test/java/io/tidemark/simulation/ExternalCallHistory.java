@@ -1,6 +1,7 @@
 package io.tidemark.simulation;
 
 import static io.tidemark.simulation.engine.ClusterInvariant.EXTERNAL_CALLS_HAVE_ONE_OUTCOME;
+
 import io.tidemark.internal.record.Record;
 import io.tidemark.machine.internal.core.call.ExternalCallEnding;
 import io.tidemark.machine.internal.core.messaging.SimMachines.Work;
@@ -31,7 +32,7 @@ import java.util.UUID;
 final class ExternalCallHistory {
   private record Stored(AccountPosting call, TimerRecord record) {}
 
-  private final Set<AccountPosting> answered;
+  private final Set<AccountPosting> callsWithResponse;
   private final CoverageCounters coverage;
 
   /** The calls that no event has ended, by state machine and key. */
@@ -43,12 +44,12 @@ final class ExternalCallHistory {
   private final Map<Work, Stored> stored = new LinkedHashMap<>();
   private final Map<UUID, AccountPosting> byId = new HashMap<>();
 
-  ExternalCallHistory(Set<AccountPosting> answered, CoverageCounters coverage) {
-    this.answered = answered;
+  ExternalCallHistory(Set<AccountPosting> callsWithResponse, CoverageCounters coverage) {
+    this.callsWithResponse = callsWithResponse;
     this.coverage = coverage;
   }
 
-  void ran(AccountPosting event) {
+  void applyEvent(AccountPosting event) {
     ExternalCallEnding.Kind ending =
         switch (event.verb()) {
           case CHARGED -> ExternalCallEnding.Kind.RESULT;
@@ -78,7 +79,7 @@ final class ExternalCallHistory {
     Stored before = stored.remove(work);
     if (record.value() == null) {
       require(before != null, "the call %s has ended twice", work);
-      removed(before.call(), ExternalCallEnding.in(record.headers()));
+      checkRemoval(before.call(), ExternalCallEnding.fromHeaders(record.headers()));
       return;
     }
     TimerRecord timer = TimerRecord.read(record.value());
@@ -86,16 +87,17 @@ final class ExternalCallHistory {
         before == null ? AccountPosting.of(timer.timer().command()) : before.call();
     if (before == null) {
       require(call.equals(open.get(call.pair())), "'%s' is stored, but is not open", call);
-      require(byId.put(timer.progress().id(), call) == null, "'%s' reuses an ID", call);
+      require(byId.put(timer.progress().callId(), call) == null, "'%s' reuses an ID", call);
     } else {
-      rewritten(before, timer);
+      checkRewrite(before, timer);
     }
     stored.put(work, new Stored(call, timer));
   }
 
-  private void rewritten(Stored before, TimerRecord after) {
+  private void checkRewrite(Stored before, TimerRecord after) {
     AccountPosting call = before.call();
-    require(hasId(call, after.progress().id()), "'%s' was replaced without a cancellation", call);
+    require(
+        hasId(call, after.progress().callId()), "'%s' was replaced without a cancellation", call);
     if (ExternalCallRecords.isCall(after)) {
       coverage.count("call-retried");
       long failed = after.progress().failedAttempts();
@@ -117,7 +119,7 @@ final class ExternalCallHistory {
     }
   }
 
-  private void removed(AccountPosting call, ExternalCallEnding ending) {
+  private void checkRemoval(AccountPosting call, ExternalCallEnding ending) {
     ExternalCallEnding.Kind expected = ended.remove(call);
     // An annulment has no result handler, so no event shows its success.
     if (call.verb() == Verb.ANNUL && open.remove(call.pair(), call)) {
@@ -130,7 +132,7 @@ final class ExternalCallHistory {
         ending,
         expected);
     require(
-        expected != ExternalCallEnding.Kind.RESULT || answered.contains(call),
+        expected != ExternalCallEnding.Kind.RESULT || callsWithResponse.contains(call),
         "'%s' has a result that the service never gave",
         call);
     if (ending.detail().startsWith("discarded")) {
@@ -156,7 +158,7 @@ final class ExternalCallHistory {
         .filter(it -> it.call().verb() == Verb.CHARGE)
         .map(Stored::record)
         .filter(ExternalCallRecords::isFailedCall)
-        .map(it -> new Work(it.id(), ParkedWorkEntry.shownKey(it, -1)))
+        .map(it -> new Work(it.machineId(), ParkedWorkEntry.displayKey(it, -1)))
         .toList();
   }
 

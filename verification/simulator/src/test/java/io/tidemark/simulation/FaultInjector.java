@@ -44,10 +44,10 @@ final class FaultInjector {
           }
         }
       }
-      case CUT_ONE_WAY -> sim.network.disconnect(any().id, any().id, duration());
-      case CUT_BOTH_WAYS -> disconnectBothWays(any(), any(), duration());
+      case CUT_ONE_WAY -> sim.network.disconnect(randomNode().id, randomNode().id, duration());
+      case CUT_BOTH_WAYS -> disconnectBothWays(randomNode(), randomNode(), duration());
       case STORM ->
-          sim.network.storm(
+          sim.network.startStorm(
               salt.below(4) * 0.1, salt.below(4) * 0.15, 1 + salt.below(150 * MS), duration());
       case MISDIRECT -> faults.misdirect(duration());
       case DAMAGE -> faults.damage(duration());
@@ -55,40 +55,40 @@ final class FaultInjector {
         return lagBeforeCrash();
       }
       case LAST_REPLICA_FAILS -> {
-        return faults.partitions().lastReplicaFails(salt);
+        return faults.partitions().crashLastInSyncReplica(salt);
       }
       case LEADER_FAILS_DURING_COPY -> {
-        return faults.partitions().cleaning.leaderFailsDuringCopy(salt);
+        return faults.partitions().compaction.crashLeaderDuringCopy(salt);
       }
       case LEADER_CLEANS_DURING_COPY -> {
-        return faults.partitions().cleaning.leaderCleansDuringCopy(salt);
+        return faults.partitions().compaction.compactLeaderDuringCopy(salt);
       }
       case CLEANED_LOG_DIVERGES -> {
-        return faults.partitions().cleaning.cleanedLogDiverges(salt);
+        return faults.partitions().compaction.divergeCompactedLog(salt);
       }
       case LATE_PROPOSAL -> faults.partitions().armLateProposal(salt);
       case OVERRULED_CONTROLLER -> {
-        return faults.overrule(salt);
+        return faults.startFigure8Fault(salt);
       }
       case REASSIGN -> {
         return reassign();
       }
       case FAIL_SNAPSHOTS -> faults.voters().failSnapshots(10 * duration());
       case CHANGE_VOTERS -> {
-        return faults.voters().change(faults, salt);
+        return faults.voters().addOrRemoveVoter(faults, salt);
       }
       case REMOVE_CONTROLLER -> {
         return faults.voters().removeController(faults, salt);
       }
       case STRAY_MESSAGE -> {
-        return faults.voters().strayMessage(salt);
+        return faults.voters().deliverStrayMessage(salt);
       }
       case JOIN, DRAIN, DIE_FOR_GOOD, RETURN_FROM_OLD_COPY, FORCED_RECOVERY -> {
         return faults.operations.inject(kind, salt);
       }
       case CREATE_TOPIC -> sim.clients.create(faults.newTopic(salt));
       default -> {
-        SimulatedNode target = target(kind);
+        SimulatedNode target = chooseTarget(kind);
         return target != null && injectFault(kind, target);
       }
     }
@@ -111,46 +111,46 @@ final class FaultInjector {
         faults.restartAfter(node, downtime());
       }
       case REMOVE_LOG -> {
-        List<PartitionId> stored = List.copyOf(node.stored());
+        List<PartitionId> stored = List.copyOf(node.storedPartitions());
         if (stored.isEmpty()) {
           return false;
         }
         faults.crash(node, /* losesPower= */ false, salt);
-        node.remove(salt.oneOf(stored));
+        node.deleteLog(salt.oneOf(stored));
         faults.restartAfter(node, downtime());
       }
       case DAMAGE_LOG -> {
-        List<PartitionId> stored = List.copyOf(node.stored());
+        List<PartitionId> stored = List.copyOf(node.storedPartitions());
         if (stored.isEmpty()) {
           return false;
         }
         damageLog(node, salt.oneOf(stored));
       }
       case FULL_DISK -> {
-        node.fullUntil = sim.now + duration();
+        node.diskFullUntil = sim.now + duration();
         node.showsFreeSpace = salt.happens(0.5);
       }
       case SLOW_DISK -> node.slowDiskUntil = sim.now + 2 * duration();
-      case HANGING_DISK -> node.hangsUntil = sim.now + 300 * MS + duration();
+      case HANGING_DISK -> node.diskHangsUntil = sim.now + 300 * MS + duration();
       case SLOW_NODE -> node.slowUntil = sim.now + 2 * duration();
       case PAUSE -> node.pausedUntil = sim.now + duration();
       case LEAVE -> {
-        node.quorum().give(new QuorumInput.ResignRequested());
+        node.quorum().handle(new QuorumInput.ResignRequested());
         node.broker().leave();
         node.after(
             500 * MS + salt.below(2_000 * MS),
             VirtualTimeScheduler.Kind.FAULT,
             "it waits no longer to leave",
-            () -> faults.left(node));
+            () -> faults.stopAndRestartLater(node));
       }
       case ISOLATE, ISOLATE_LEADER, ISOLATE_CONTROLLER -> isolate(node);
       case DEPOSE_LEADER -> faults.depose(node, 400 * MS + duration());
       case FALSE_SUSPICION -> {
-        SimulatedNode by = any();
+        SimulatedNode by = randomNode();
         if (!by.isUp() || by == node) {
           return false;
         }
-        faults.seen(by, node, node.broker().core().incarnation());
+        faults.reportDeath(by, node, node.broker().core().incarnation());
       }
       case CLOCK_JUMP ->
           node.setClock(
@@ -158,7 +158,7 @@ final class FaultInjector {
                   ? salt.below(salt.happens(0.3) ? 60_000 * MS : 500 * MS)
                   : -salt.below(50 * MS),
               1);
-      case WRONG_CLOCK -> sim.clocks.strike(node, salt);
+      case WRONG_CLOCK -> sim.clocks.injectWrongClock(node, salt);
       case CLOCK_DRIFT -> node.setClock(0, 0.7 + salt.below(60) * 0.01);
       default -> throw new IllegalStateException("no target is meant for " + kind);
     }
@@ -187,30 +187,36 @@ final class FaultInjector {
     }
   }
 
-  /** Chooses the node for this kind of fault, or returns null if the chosen node is down or does not exist. */
-  private SimulatedNode target(Kind kind) {
+  /**
+   * Chooses the node for this kind of fault, or returns null if the chosen node is down or does not
+   * exist.
+   */
+  private SimulatedNode chooseTarget(Kind kind) {
     SimulatedNode node =
         switch (kind) {
-          case CRASH_LEADER, ISOLATE_LEADER, DEPOSE_LEADER -> leader();
-          case PAUSE -> salt.happens(0.6) ? leader() : any();
+          case CRASH_LEADER, ISOLATE_LEADER, DEPOSE_LEADER -> randomLeader();
+          case PAUSE -> salt.happens(0.6) ? randomLeader() : randomNode();
           case ISOLATE_CONTROLLER -> controller();
-          case WIPE_DISK -> any();
-          default -> salt.happens(0.3) ? leader() : any();
+          case WIPE_DISK -> randomNode();
+          default -> salt.happens(0.3) ? randomLeader() : randomNode();
         };
     return node != null && (node.isUp() || kind == Kind.WIPE_DISK) ? node : null;
   }
 
-  /** Isolates a node for long enough to fall out of sync, and crashes a leader just as that node returns. */
+  /**
+   * Isolates a node for long enough to fall out of sync, and crashes a leader just as that node
+   * returns.
+   */
   private boolean lagBeforeCrash() {
-    SimulatedNode leader = leader();
+    SimulatedNode leader = randomLeader();
     if (leader == null || !leader.isUp()) {
       return false;
     }
-    SimulatedNode follower = any();
+    SimulatedNode follower = randomNode();
     if (follower == leader || !follower.isUp()) {
       return false;
     }
-    long nanos = (sim.shape.replication().lagTimeMaxMs() * 3 / 2 + 50) * MS;
+    long nanos = (sim.topology.replication().lagTimeMaxMs() * 3 / 2 + 50) * MS;
     sim.network.isolate(follower.id, nanos);
     leader.after(
         nanos - salt.below(3 * MS),
@@ -236,16 +242,16 @@ final class FaultInjector {
     }
     PartitionId moved = salt.oneOf(ids);
     String topic = sim.invariants.image().topicsById().get(moved.topicId()).name();
-    sim.clients.askController(
-        new AlterPartitionReassignment(topic, moved.partition(), replicas), answer -> {});
+    sim.clients.sendToController(
+        new AlterPartitionReassignment(topic, moved.partition(), replicas), response -> {});
     return true;
   }
 
-  private SimulatedNode any() {
+  private SimulatedNode randomNode() {
     return salt.oneOf(sim.nodes());
   }
 
-  private SimulatedNode leader() {
+  private SimulatedNode randomLeader() {
     List<PartitionId> ids = List.copyOf(sim.invariants.partitions().keySet());
     if (ids.isEmpty()) {
       return null;
@@ -272,8 +278,8 @@ final class FaultInjector {
     return 5 * MS + salt.below(salt.happens(0.7) ? 150 * MS : 1_500 * MS);
   }
 
-  private void crash(SimulatedNode node, boolean power) {
-    faults.crash(node, power, salt);
+  private void crash(SimulatedNode node, boolean losesPower) {
+    faults.crash(node, losesPower, salt);
     faults.restartAfter(node, downtime());
   }
 

@@ -46,11 +46,11 @@ public final class FaultScheduler {
   private final PartitionFaults partitions;
   private boolean healed;
   private long healedAt;
-  int created;
+  int createdTopics;
   private SeededRandom crashAfterAck;
   private SeededRandom crashAfterVote;
   private SeededRandom crashAfterCommit;
-  private RaftFigure8Fault overruled;
+  private RaftFigure8Fault figure8Fault;
   private long misdirectUntil;
   private long damageUntil;
 
@@ -83,7 +83,7 @@ public final class FaultScheduler {
   }
 
   /** Schedules the faults that are planned for this step or an earlier one. */
-  void due(long step) {
+  void scheduleDueFaults(long step) {
     while (next < plan.size() && plan.get(next).step() <= step) {
       PlannedFault fault = plan.get(next++);
       if (filter.keeps(fault.index())) {
@@ -117,9 +117,9 @@ public final class FaultScheduler {
   /**
    * Starts a {@link RaftFigure8Fault}, and returns false if the quorum is not in a suitable state.
    */
-  boolean overrule(SeededRandom salt) {
-    overruled = new RaftFigure8Fault(sim, this, salt);
-    return overruled.begin();
+  boolean startFigure8Fault(SeededRandom salt) {
+    figure8Fault = new RaftFigure8Fault(sim, this, salt);
+    return figure8Fault.begin();
   }
 
   void misdirect(long nanos) {
@@ -136,19 +136,23 @@ public final class FaultScheduler {
 
   ClusterTopology.TopicSpec newTopic(SeededRandom salt) {
     int replicas = 1 + salt.below(3);
-    return ClusterTopology.TopicSpec.keepingAll(UNUSED_TOPIC + created++, /* partitions= */ 1, replicas, /* minInsync= */ 1 + salt.below(replicas));
+    return ClusterTopology.TopicSpec.keepingAll(
+        UNUSED_TOPIC + createdTopics++,
+        /* partitions= */ 1,
+        replicas,
+        /* minInsync= */ 1 + salt.below(replicas));
   }
 
   /**
    * Crashes the node, with a power loss if requested. Each other node may or may not notice
    * promptly. Does nothing after fault injection has ended.
    */
-  void crash(SimulatedNode node, boolean power, SeededRandom salt) {
+  void crash(SimulatedNode node, boolean losesPower, SeededRandom salt) {
     if (healed || !node.isUp()) {
       return;
     }
     java.util.UUID incarnation = node.broker().core().incarnation();
-    if (power) {
+    if (losesPower) {
       node.losePower();
     } else {
       node.crash();
@@ -159,7 +163,7 @@ public final class FaultScheduler {
             1 + salt.below(20 * MS),
             Kind.LOCAL,
             node + " is gone",
-            () -> seen(other, node, incarnation));
+            () -> reportDeath(other, node, incarnation));
       }
     }
   }
@@ -171,15 +175,17 @@ public final class FaultScheduler {
     sim.network.isolate(leader.id, nanos);
     for (SimulatedNode other : sim.nodes()) {
       if (other != leader && other.isUp()) {
-        seen(other, leader, leader.broker().core().incarnation());
+        reportDeath(other, leader, leader.broker().core().incarnation());
       }
     }
   }
 
-  /** Makes one node believe that this incarnation of another node has died, which need not be true. */
-  void seen(SimulatedNode by, SimulatedNode gone, java.util.UUID incarnation) {
-    by.broker().peerDied(gone.id, incarnation);
-    by.quorum().give(new QuorumInput.Suspected(gone.id));
+  /**
+   * Makes one node believe that this incarnation of another node has died, which need not be true.
+   */
+  void reportDeath(SimulatedNode observer, SimulatedNode gone, java.util.UUID incarnation) {
+    observer.broker().peerDied(gone.id, incarnation);
+    observer.quorum().handle(new QuorumInput.VoterSuspected(gone.id));
   }
 
   void restartAfter(SimulatedNode node, long nanos) {
@@ -196,19 +202,22 @@ public final class FaultScheduler {
   }
 
   /** Stops a node that has finished shutting down, and restarts it later. */
-  void left(SimulatedNode node) {
+  void stopAndRestartLater(SimulatedNode node) {
     sim.coverage.count("broker-left");
     node.crash();
     restartAfter(node, 50 * MS + random.below(800 * MS));
   }
 
-  /** Crashes the leader that has just acknowledged a write with {@code acks=all}, if a fault is waiting for that moment. */
-  void acknowledged(SimulatedReplica by) {
+  /**
+   * Crashes the leader that has just acknowledged a write with {@code acks=all}, if a fault is
+   * waiting for that moment.
+   */
+  void handleWriteAcknowledged(SimulatedReplica leader) {
     SeededRandom salt = crashAfterAck;
     if (salt != null && !healed) {
       crashAfterAck = null;
       sim.coverage.count("crashed-after-ack");
-      soon(by.node, salt, salt.happens(0.5), 600 * MS);
+      crashSoon(leader.node, salt, salt.happens(0.5), 600 * MS);
     }
   }
 
@@ -216,19 +225,19 @@ public final class FaultScheduler {
     if (healed) {
       return;
     }
-    if (overruled != null) {
-      overruled.stepped(member, effects);
+    if (figure8Fault != null) {
+      figure8Fault.observeStep(member, effects);
     }
     for (QuorumEffect effect : effects) {
       boolean voted =
-          effect instanceof QuorumEffect.AnswerVote answer
-              && answer.response().granted()
-              && !answer.response().preVote();
+          effect instanceof QuorumEffect.RespondToVote vote
+              && vote.response().granted()
+              && !vote.response().preVote();
       if (crashAfterVote != null && voted) {
         SeededRandom salt = crashAfterVote;
         crashAfterVote = null;
         sim.coverage.count("crashed-after-vote");
-        soon(member.node, salt, salt.happens(0.5), 15 * MS);
+        crashSoon(member.node, salt, salt.happens(0.5), 15 * MS);
       }
       if (crashAfterCommit != null
           && effect instanceof QuorumEffect.HighWatermarkMoved
@@ -236,19 +245,19 @@ public final class FaultScheduler {
         SeededRandom salt = crashAfterCommit;
         crashAfterCommit = null;
         sim.coverage.count("crashed-after-commit");
-        soon(member.node, salt, true, 400 * MS);
+        crashSoon(member.node, salt, true, 400 * MS);
       }
     }
   }
 
-  private void soon(SimulatedNode node, SeededRandom salt, boolean power, long downFor) {
+  private void crashSoon(SimulatedNode node, SeededRandom salt, boolean losesPower, long downFor) {
     long down = 1 + salt.below(downFor);
     node.after(
         1 + salt.below(salt.happens(0.5) ? MS / 20 : 2 * MS),
         Kind.FAULT,
         "crash",
         () -> {
-          crash(node, power, salt);
+          crash(node, losesPower, salt);
           restartAfter(node, down);
         });
   }
@@ -256,7 +265,7 @@ public final class FaultScheduler {
   /**
    * Returns the replica that receives a message, which during a fault can be another partition's.
    */
-  SimulatedReplica misdirected(SimulatedBroker broker, PartitionId partition) {
+  SimulatedReplica maybeMisdirect(SimulatedBroker broker, PartitionId partition) {
     if (misdirectUntil > sim.now && random.happens(0.4)) {
       for (SimulatedReplica other : broker.replicas()) {
         if (!other.partition.equals(partition)) {
@@ -269,18 +278,18 @@ public final class FaultScheduler {
   }
 
   /** Returns the message as it arrives, which during a fault can be with corrupt records. */
-  Object damaged(Object message) {
+  Object maybeCorrupt(Object message) {
     if (damageUntil <= sim.now || !random.happens(0.3)) {
       return message;
     }
     if (message instanceof FetchResponse response && response.records().hasRemaining()) {
       sim.coverage.count("message-damaged");
-      return response.withRecords(damaged(response.records(), random));
+      return response.withRecords(corrupt(response.records(), random));
     }
     if (message instanceof ProduceRequest request) {
       sim.coverage.count("message-damaged");
       return new ProduceRequest(
-          request.partition(), request.acks(), damaged(request.batches(), random));
+          request.partition(), request.acks(), corrupt(request.batches(), random));
     }
     return message;
   }
@@ -289,10 +298,10 @@ public final class FaultScheduler {
    * Flips bits in the part of the batches that their checksums cover. The transport protects the
    * rest.
    */
-  static ByteBuffer damaged(ByteBuffer batches, SeededRandom random) {
+  static ByteBuffer corrupt(ByteBuffer batches, SeededRandom random) {
     ByteBuffer copy = ByteBuffer.allocate(batches.remaining()).put(batches.duplicate()).flip();
     int start = 0;
-    for (RecordBatch batch : RecordBatches.list(copy)) {
+    for (RecordBatch batch : RecordBatches.parse(copy)) {
       if (start > 0 && random.happens(0.5)) {
         break;
       }
@@ -303,25 +312,36 @@ public final class FaultScheduler {
     return copy;
   }
 
-  /** Sends the registration of a process that claims this broker's ID with another data directory. */
-  void impersonating(int broker) {
-    int to = sim.node(1 + random.below(sim.shape.nodes())).id;
+  /**
+   * Sends the registration of a process that claims this broker's ID with another data directory.
+   */
+  void impersonate(int broker) {
+    int to = sim.node(1 + random.below(sim.topology.nodes())).id;
     RegisterBroker request =
         BrokerFixtures.registration(
             broker,
-            /* incarnation= */ random.uuid(), /* directoryId= */ random.uuid(), /* clusterId= */ null, ClusterTopology.address(broker), /* livenessPort= */ 0, /* rack= */ "", /* maxMessageBytes= */ 1 << 20, /* clean= */ false, /* lost= */ List.of());
+            /* incarnation= */ random.uuid(),
+            /* directoryId= */ random.uuid(),
+            /* clusterId= */ null,
+            ClusterTopology.address(broker),
+            /* livenessPort= */ 0,
+            /* rack= */ "",
+            /* maxMessageBytes= */ 1 << 20,
+            /* clean= */ false,
+            /* lost= */ List.of());
     SimulatedNode node = sim.node(to);
     if (node.quorum() != null && node.quorum().isActive()) {
-      sim.network.send(CLIENT_ENDPOINT,
+      sim.network.send(
+          CLIENT_ENDPOINT,
           to,
           request,
           () -> {
             if (node.quorum() != null && node.quorum().isActive()) {
               node.quorum()
-                  .asked(
-                      BrokerFixtures.ordering(
-                          sim.restoreOrder(), BrokerFixtures.running(node.build, request)),
-                      answer -> {});
+                  .handleRequest(
+                      BrokerFixtures.withRestoreOrder(
+                          sim.restoreOrder(), BrokerFixtures.withBuild(node.build, request)),
+                      response -> {});
             }
           });
     }
@@ -337,8 +357,8 @@ public final class FaultScheduler {
       node.pausedUntil = 0;
       node.slowUntil = 0;
       node.slowDiskUntil = 0;
-      node.fullUntil = 0;
-      node.hangsUntil = 0;
+      node.diskFullUntil = 0;
+      node.diskHangsUntil = 0;
       node.cleanerHangsUntil = 0;
       node.setClock(0, 1);
       node.hasJoined = true;

@@ -1,8 +1,8 @@
 package io.tidemark.simulation;
 
-import io.tidemark.simulation.model.CommandRecordingMachine;
 import static io.tidemark.simulation.Simulation.MS;
 
+import io.tidemark.simulation.model.CommandRecordingMachine;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -24,30 +24,30 @@ final class IdempotencyKeyExpiryModel {
    */
   private final Map<String, Long> sentAt = new HashMap<>();
 
-  private long jumped;
+  private long jumpedNanos;
 
   /** Whether keys expire after {@link #SHORT_RETENTION_MS}. Otherwise they outlast any run. */
-  boolean areShort;
+  boolean hasShortRetention;
 
   IdempotencyKeyExpiryModel(Simulation sim) {
     this.sim = sim;
   }
 
   void clockJumped(long nanos) {
-    jumped += Math.max(0, nanos);
+    jumpedNanos += Math.max(0, nanos);
   }
 
   private long now() {
-    return (long) (sim.now * FASTEST_RATE) + jumped;
+    return (long) (sim.now * FASTEST_RATE) + jumpedNanos;
   }
 
-  void sent(String command) {
+  void recordSent(String command) {
     sentAt.put(CommandRecordingMachine.tagOf(command), now());
   }
 
   boolean mayHaveExpired(String command) {
     sim.coverage.count("key-used-again");
     Long at = sentAt.get(CommandRecordingMachine.tagOf(command));
-    return areShort && (at == null || now() - at >= SHORT_RETENTION_MS * MS);
+    return hasShortRetention && (at == null || now() - at >= SHORT_RETENTION_MS * MS);
   }
 }

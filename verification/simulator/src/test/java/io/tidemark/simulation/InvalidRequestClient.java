@@ -37,11 +37,11 @@ import java.util.UUID;
 final class InvalidRequestClient {
   private static final long FIRST_PRODUCER = 1L << 40;
   private static final int UNKNOWN_BROKER = 99;
-private static final long NO_PRODUCER_ID = -1;
-private static final int SMALL_VALUE_BYTES = 8;
+  private static final long NO_PRODUCER_ID = -1;
+  private static final int SMALL_VALUE_BYTES = 8;
 
-/** Exceeds the maximum message size of the simulation's plain topics. */
-private static final int OVERSIZED_VALUE_BYTES = 3_000;
+  /** Exceeds the maximum message size of the simulation's plain topics. */
+  private static final int OVERSIZED_VALUE_BYTES = 3_000;
 
   private final Simulation sim;
   private final SimulatedClients clients;
@@ -63,51 +63,74 @@ private static final int OVERSIZED_VALUE_BYTES = 3_000;
       return;
     }
     if (random.happens(0.4)) {
-      askController();
+      sendRandomControllerRequest();
     } else {
-      askReplica();
+      sendRandomReplicaRequest();
     }
     start();
   }
 
-  private void askController() {
+  private void sendRandomControllerRequest() {
     UUID id = random.uuid();
-    String known = sim.shape.topics().get(0).name();
+    String known = sim.topology.topics().get(0).name();
     Map<Integer, RegisteredBroker> brokers = sim.invariants.image().brokers();
     boolean exists = sim.invariants.image().topicsByName().containsKey(known);
-    int broker = 1 + random.below(sim.shape.nodes());
+    int broker = 1 + random.below(sim.topology.nodes());
     ControllerRequest request =
         switch (random.below(8)) {
           case 0 -> createTopic(id, "no name?", /* replicas= */ 1, Map.of());
-case 1 -> createTopic(id, "strange", /* replicas= */ 1, Map.of("colour", "blue"));
-case 2 -> createTopic(id, "wide", /* replicas= */ 99, Map.of());
-case 3 -> createTopic(id, exists ? known : "", /* replicas= */ 1, Map.of());
-case 4 -> heartbeat(UNKNOWN_BROKER, /* brokerEpoch= */ 1, /* metadataOffset= */ 1);
-case 5 -> registrationWithInvalidPort(broker, id);
-case 6 -> heartbeat(broker, /* brokerEpoch= */ random.below(3), /* metadataOffset= */ 0);
-default -> alteration(brokers);
+          case 1 -> createTopic(id, "strange", /* replicas= */ 1, Map.of("colour", "blue"));
+          case 2 -> createTopic(id, "wide", /* replicas= */ 99, Map.of());
+          case 3 -> createTopic(id, exists ? known : "", /* replicas= */ 1, Map.of());
+          case 4 -> heartbeat(UNKNOWN_BROKER, /* brokerEpoch= */ 1, /* metadataOffset= */ 1);
+          case 5 -> registrationWithInvalidPort(broker, id);
+          case 6 -> heartbeat(broker, /* brokerEpoch= */ random.below(3), /* metadataOffset= */ 0);
+          default -> invalidAlterPartition(brokers);
         };
     if (request instanceof RegisterBroker && random.happens(0.5)) {
       impersonate(broker, brokers);
     }
-    toController(request);
+    sendToController(request);
   }
 
-  private static CreateTopic createTopic(UUID id, String name, int replicas, Map<String, String> configs) { return new CreateTopic(id, name, /* partitions= */ 1, replicas, configs); }
+  private static CreateTopic createTopic(
+      UUID id, String name, int replicas, Map<String, String> configs) {
+    return new CreateTopic(id, name, /* partitions= */ 1, replicas, configs);
+  }
 
-private static Heartbeat heartbeat(int broker, long brokerEpoch, long metadataOffset) { return new Heartbeat(broker, brokerEpoch, metadataOffset, /* wantShutdown= */ false, /* loaded= */ List.of(), ClockReading.NONE); }
+  private static Heartbeat heartbeat(int broker, long brokerEpoch, long metadataOffset) {
+    return new Heartbeat(
+        broker,
+        brokerEpoch,
+        metadataOffset,
+        /* wantShutdown= */ false,
+        /* loaded= */ List.of(),
+        ClockReading.NONE);
+  }
 
-private static RegisterBroker registrationWithInvalidPort(int broker, UUID id) { return BrokerFixtures.registration(broker, /* incarnation= */ id, /* directoryId= */ id, /* clusterId= */ null, ClusterTopology.address(broker), /* livenessPort= */ -1, /* rack= */ "", /* maxMessageBytes= */ 1 << 20, /* clean= */ false, /* lost= */ List.of()); }
+  private static RegisterBroker registrationWithInvalidPort(int broker, UUID id) {
+    return BrokerFixtures.registration(
+        broker,
+        /* incarnation= */ id,
+        /* directoryId= */ id,
+        /* clusterId= */ null,
+        ClusterTopology.address(broker),
+        /* livenessPort= */ -1,
+        /* rack= */ "",
+        /* maxMessageBytes= */ 1 << 20,
+        /* clean= */ false,
+        /* lost= */ List.of());
+  }
 
-/** Tries to register another data directory under the ID of a running broker. */
+  /** Tries to register another data directory under the ID of a running broker. */
   private void impersonate(int broker, Map<Integer, RegisteredBroker> brokers) {
     RegisteredBroker known = brokers.get(broker);
     if (known != null && !known.fenced() && sim.node(broker).isUp()) {
-      sim.faults.impersonating(broker);
+      sim.faults.impersonate(broker);
     }
   }
 
-  private ControllerRequest alteration(Map<Integer, RegisteredBroker> brokers) {
+  private ControllerRequest invalidAlterPartition(Map<Integer, RegisteredBroker> brokers) {
     List<PartitionId> ids = List.copyOf(sim.invariants.partitions().keySet());
     if (ids.isEmpty()) {
       return alterUnknownPartition();
@@ -124,23 +147,36 @@ private static RegisterBroker registrationWithInvalidPort(int broker, UUID id) {
         state.leader(),
         epoch,
         state.leaderEpoch() + ahead,
-        state.partitionEpoch(), /* isr= */ List.of(), /* recovering= */ false); }
+        state.partitionEpoch(),
+        /* isr= */ List.of(),
+        /* recovering= */ false);
+  }
 
-private AlterPartition alterUnknownPartition() { return new AlterPartition(new PartitionId(random.uuid(), 0), /* leaderId= */ 1, /* brokerEpoch= */ 1, /* leaderEpoch= */ 1, /* partitionEpoch= */ 1, /* isr= */ List.of(), /* recovering= */ false); }
+  private AlterPartition alterUnknownPartition() {
+    return new AlterPartition(
+        new PartitionId(random.uuid(), 0),
+        /* leaderId= */ 1,
+        /* brokerEpoch= */ 1,
+        /* leaderEpoch= */ 1,
+        /* partitionEpoch= */ 1,
+        /* isr= */ List.of(),
+        /* recovering= */ false);
+  }
 
-  private void toController(ControllerRequest request) {
+  private void sendToController(ControllerRequest request) {
     SimulatedNode node = random.oneOf(sim.nodes());
-    sim.network.send(CLIENT_ENDPOINT,
+    sim.network.send(
+        CLIENT_ENDPOINT,
         node.id,
         request,
         () -> {
           if (node.quorum() != null) {
-            node.quorum().asked(request, answer -> {});
+            node.quorum().handleRequest(request, response -> {});
           }
         });
   }
 
-  private void askReplica() {
+  private void sendRandomReplicaRequest() {
     SimulatedNode node = random.oneOf(sim.nodes());
     List<PartitionId> ids = List.copyOf(sim.invariants.partitions().keySet());
     if (ids.isEmpty()) {
@@ -161,12 +197,12 @@ private AlterPartition alterUnknownPartition() { return new AlterPartition(new P
       case 3 -> {
         long next = producer++;
         // A valid batch, then a stale producer epoch, and then a gap in the sequence numbers.
-produce(node, id, idempotentBatch(next, /* epoch= */ 1, /* sequence= */ 0));
-produce(node, id, idempotentBatch(next, /* epoch= */ 0, /* sequence= */ 0));
-produce(node, id, idempotentBatch(next, /* epoch= */ 1, /* sequence= */ 7));
+        produce(node, id, idempotentBatch(next, /* epoch= */ 1, /* sequence= */ 0));
+        produce(node, id, idempotentBatch(next, /* epoch= */ 0, /* sequence= */ 0));
+        produce(node, id, idempotentBatch(next, /* epoch= */ 1, /* sequence= */ 7));
       }
       case 4 ->
-          ask(
+          sendToReplica(
               node,
               id,
               new ListOffsetsRequest(
@@ -174,20 +210,23 @@ produce(node, id, idempotentBatch(next, /* epoch= */ 1, /* sequence= */ 7));
                   epoch,
                   random.oneOf(List.of(ListOffsetsRequest.Position.values())),
                   random.below(6_000)));
-      case 5 -> ask(node, id, new OffsetsForLeaderEpochRequest(id, epoch, random.below(8) - 2));
+      case 5 ->
+          sendToReplica(node, id, new OffsetsForLeaderEpochRequest(id, epoch, random.below(8) - 2));
       case 6 -> fetch(node, id, consumerFetch(id, epoch, /* offset= */ random.below(400)));
-      case 7 -> ask(node, id, new DeleteRecordsRequest(id, epoch, random.below(200) - 1));
+      case 7 -> sendToReplica(node, id, new DeleteRecordsRequest(id, epoch, random.below(200) - 1));
       case 8 -> clients.deleteRecords(id);
-      case 9 -> fetch(node, id, stranger(id, Math.max(0, epoch)));
+      case 9 -> fetch(node, id, fetchOfUnknownBroker(id, Math.max(0, epoch)));
       default -> fetch(node, id, consumerFetch(unknown, epoch, /* offset= */ 0));
     }
   }
 
-  private static FetchRequest consumerFetch(PartitionId id, int epoch, long offset) { return FetchRequest.reader(id, epoch, offset, /* maxWaitMs= */ 0, /* maxBytes= */ 1); }
+  private static FetchRequest consumerFetch(PartitionId id, int epoch, long offset) {
+    return FetchRequest.forConsumer(id, epoch, offset, /* maxWaitMs= */ 0, /* maxBytes= */ 1);
+  }
 
-private static FetchRequest stranger(PartitionId id, int epoch) {
+  private static FetchRequest fetchOfUnknownBroker(PartitionId id, int epoch) {
     return FetchRequest.of(
-        Fetcher.Follower.at(UNKNOWN_BROKER, /* brokerEpoch= */ 1, /* offset= */ 0),
+        Fetcher.Follower.caughtUpTo(UNKNOWN_BROKER, /* brokerEpoch= */ 1, /* offset= */ 0),
         id,
         epoch,
         /* offset= */ 0,
@@ -196,36 +235,41 @@ private static FetchRequest stranger(PartitionId id, int epoch) {
   }
 
   private void fetch(SimulatedNode node, PartitionId id, FetchRequest request) {
-    ask(node, id, request);
+    sendToReplica(node, id, request);
   }
 
   private void produce(SimulatedNode node, PartitionId id, ByteBuffer batches) {
-    ask(node, id, new ProduceRequest(id, Acks.ALL, batches));
+    sendToReplica(node, id, new ProduceRequest(id, Acks.ALL, batches));
   }
 
-  private void ask(SimulatedNode node, PartitionId id, ReplicaRequest<?> request) {
-    sim.network.send(CLIENT_ENDPOINT,
+  private void sendToReplica(SimulatedNode node, PartitionId id, ReplicaRequest<?> request) {
+    sim.network.send(
+        CLIENT_ENDPOINT,
         node.id,
         request,
         () -> {
           SimulatedReplica replica = sim.replicaAt(node.id, id);
           if (replica != null) {
-            replica.asked(request, answer -> {});
+            replica.handleRequest(request, response -> {});
           }
         });
   }
 
-  private ByteBuffer batchWithoutProducer(int bytes) { return batch(NO_PRODUCER_ID, /* epoch= */ 0, /* sequence= */ 0, bytes); }
+  private ByteBuffer batchWithoutProducer(int bytes) {
+    return batch(NO_PRODUCER_ID, /* epoch= */ 0, /* sequence= */ 0, bytes);
+  }
 
-private ByteBuffer idempotentBatch(long producerId, int epoch, int sequence) { return batch(producerId, epoch, sequence, /* bytes= */ 9); }
+  private ByteBuffer idempotentBatch(long producerId, int epoch, int sequence) {
+    return batch(producerId, epoch, sequence, /* bytes= */ 9);
+  }
 
-private ByteBuffer batch(long producerId, int epoch, int sequence, int bytes) {
+  private ByteBuffer batch(long producerId, int epoch, int sequence, int bytes) {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 64);
     ByteBuffer value = ByteBuffer.allocate(bytes + 1);
     value.putLong(0, random.next() & Long.MAX_VALUE);
     builder.append(sim.now / MS, null, value, List.of());
     if (producerId >= 0) {
-      builder.producer(producerId, (short) epoch, sequence);
+      builder.setProducer(producerId, (short) epoch, sequence);
     }
     return builder.build(0, -1);
   }
@@ -238,6 +282,6 @@ private ByteBuffer batch(long producerId, int epoch, int sequence, int bytes) {
   }
 
   private ByteBuffer damaged(ByteBuffer batch) {
-    return FaultScheduler.damaged(batch, random);
+    return FaultScheduler.corrupt(batch, random);
   }
 }

@@ -4,6 +4,7 @@ import static io.tidemark.simulation.engine.ClusterInvariant.ONE_LEADER_PER_EPOC
 import static io.tidemark.simulation.engine.ClusterInvariant.ONLY_ACTIVE_NODES_GET_REPLICAS;
 import static io.tidemark.simulation.engine.ClusterInvariant.REPLICA_WITH_DATA_LOSS_IS_NOT_ELECTABLE;
 import static io.tidemark.simulation.engine.ClusterInvariant.STALE_DIRECTORY_IS_DETECTED;
+
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.PartitionId;
@@ -16,9 +17,9 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Checks the safety of replication and metadata in a simulation, against the invariants in
- * {@code docs/internals/protocol.md}. Unlike any node, it sees all disks and processes at once, and
- * so always knows what is committed.
+ * Checks the safety of replication and metadata in a simulation, against the invariants in {@code
+ * docs/internals/protocol.md}. Unlike any node, it sees all disks and processes at once, and so
+ * always knows what is committed.
  *
  * <p>Simulated replicas and quorum members report each of their steps here, so only what has
  * changed is checked. This class checks broker registrations and replica placement, and delegates
@@ -48,20 +49,20 @@ public final class InvariantChecker {
     return partitions.computeIfAbsent(id, key -> new PartitionChecker(sim, key));
   }
 
-  void newDisk(UUID directory, SimulatedLog metadata) {
-    quorum.newDisk(directory, metadata);
+  void registerDisk(UUID directory, SimulatedLog metadata) {
+    quorum.registerDisk(directory, metadata);
   }
 
-  void replicaStepped(SimulatedReplica replica) {
-    partition(replica.partition).stepped(replica);
+  void checkReplicaStep(SimulatedReplica replica) {
+    partition(replica.partition).checkStep(replica);
   }
 
-  void quorumEffect(SimulatedQuorumMember member, QuorumEffect effect) {
-    quorum.of(member.node).effect(member, effect);
+  void checkQuorumEffect(SimulatedQuorumMember member, QuorumEffect effect) {
+    quorum.of(member.node).checkEffect(member, effect);
   }
 
-  void quorumStepped(SimulatedQuorumMember member) {
-    quorum.of(member.node).stepped(member);
+  void checkQuorumStep(SimulatedQuorumMember member) {
+    quorum.of(member.node).checkStep(member);
   }
 
   MetadataImage imageAt(SimulatedQuorumMember member, long highWatermark) {
@@ -69,24 +70,27 @@ public final class InvariantChecker {
   }
 
   /** Records in the run's hash that the node's process has stopped. */
-  void ended(SimulatedNode node) {
+  void recordProcessExit(SimulatedNode node) {
     sim.trace.mix(node.id);
   }
 
   /** Makes the survivor's metadata log the reference for all checks after a forced recovery. */
-  void recovered(SimulatedLog log, MetadataImage newer) {
-    quorum = quorum.recovered(log, newer);
+  void handleForcedRecovery(SimulatedLog log, MetadataImage newer) {
+    quorum = quorum.afterForcedRecovery(log, newer);
     MetadataImage older = image;
     image = newer;
-    newer.partitions().forEach((id, state) -> partition(id).changed(older.partition(id), state));
+    newer
+        .partitions()
+        .forEach((id, state) -> partition(id).checkStateChange(older.partition(id), state));
   }
 
-  private void usesOnlyActiveNodes(PartitionState before, PartitionState after) {
+  private void checkUsesOnlyActiveNodes(PartitionState before, PartitionState after) {
     for (int node : after.replicas()) {
-      NodeState.Mode mode = image.nodes().of(node).mode();
+      NodeState.Mode mode = image.nodes().stateOf(node).mode();
       if (mode != NodeState.Mode.ACTIVE && (before == null || !before.replicas().contains(node))) {
         throw new InvariantViolation(
-            ONLY_ACTIVE_NODES_GET_REPLICAS, "node %s is %s, and gets a replica: %s".formatted(node, mode, after));
+            ONLY_ACTIVE_NODES_GET_REPLICAS,
+            "node %s is %s, and gets a replica: %s".formatted(node, mode, after));
       }
     }
   }
@@ -95,15 +99,17 @@ public final class InvariantChecker {
     RegisteredBroker broker = image.brokers().get(node.id);
     boolean isKnown = broker != null && broker.directoryId().equals(node.directory());
     if (!isKnown && image.nodes().seenOffset(node.directory()) == 0) {
-      node.forgotten();
+      node.markDirectoryForgotten();
     }
   }
 
-  /** Checks the changes to brokers and partitions in a newly committed batch of the metadata log. */
-  void committed(MetadataImage newer) {
+  /**
+   * Checks the changes to brokers and partitions in a newly committed batch of the metadata log.
+   */
+  void checkCommittedMetadata(MetadataImage newer) {
     MetadataImage older = image;
     image = newer;
-    sim.upgrades.committed(older, newer);
+    sim.upgrades.checkCommittedMetadata(older, newer);
     for (SimulatedNode node : sim.nodes()) {
       RegisteredBroker broker = newer.brokers().get(node.id);
       RegisteredBroker before = older.brokers().get(node.id);
@@ -115,37 +121,39 @@ public final class InvariantChecker {
     for (Map.Entry<PartitionId, PartitionState> entry : newer.partitions().entrySet()) {
       PartitionState before = older.partition(entry.getKey());
       if (entry.getValue() != before) {
-        usesOnlyActiveNodes(before, entry.getValue());
-        partition(entry.getKey()).changed(before, entry.getValue());
+        checkUsesOnlyActiveNodes(before, entry.getValue());
+        partition(entry.getKey()).checkStateChange(before, entry.getValue());
       }
     }
     if (newer.brokers() != older.brokers()) {
-      newer.partitions().keySet().forEach(id -> partition(id).isWellFormed());
+      newer.partitions().keySet().forEach(id -> partition(id).checkWellFormed());
     }
   }
 
   private void brokerChanged(SimulatedNode node, RegisteredBroker before, RegisteredBroker broker) {
     if (before != null && broker.epoch() < before.epoch()) {
-      throw new InvariantViolation(ONE_LEADER_PER_EPOCH, "the epoch of broker %s went back".formatted(node.id));
+      throw new InvariantViolation(
+          ONE_LEADER_PER_EPOCH, "the epoch of broker %s went back".formatted(node.id));
     }
     if (node.isOldCopy
         && node.isUp()
-        && broker.eligible()
+        && broker.isEligible()
         && broker.incarnation().equals(node.broker().core().incarnation())) {
-      throw new InvariantViolation(STALE_DIRECTORY_IS_DETECTED, node + " is in service on an old copy of its directory");
+      throw new InvariantViolation(
+          STALE_DIRECTORY_IS_DETECTED, node + " is in service on an old copy of its directory");
     }
     sim.coverage.count(broker.fenced() ? "broker-fenced" : "broker-unfenced");
     if (before != null && before.epoch() == broker.epoch()) {
       return;
     }
     if (node.broker() != null && node.broker().core().incarnation().equals(broker.incarnation())) {
-      image.partitionsOn(node.id).forEach(id -> isNotTrusted(node, id));
+      image.partitionsOn(node.id).forEach(id -> checkNotElectableAfterLoss(node, id));
     }
     node.registered(broker.incarnation());
   }
 
   /** Checks that a replica which may have lost records is neither in sync nor eligible to lead. */
-  private void isNotTrusted(SimulatedNode node, PartitionId id) {
+  private void checkNotElectableAfterLoss(SimulatedNode node, PartitionId id) {
     boolean removed = node.removed().contains(id);
     if (!node.isUnclean() && !removed) {
       return;
@@ -154,7 +162,8 @@ public final class InvariantChecker {
     PartitionState state = image.partition(id);
     if (state.isr().contains(node.id) || state.elr().contains(node.id)) {
       throw new InvariantViolation(
-          REPLICA_WITH_DATA_LOSS_IS_NOT_ELECTABLE, "%s may have lost records and is in sync in %s".formatted(node, state));
+          REPLICA_WITH_DATA_LOSS_IS_NOT_ELECTABLE,
+          "%s may have lost records and is in sync in %s".formatted(node, state));
     }
   }
 
@@ -165,7 +174,7 @@ public final class InvariantChecker {
   }
 
   /** Verifies all partitions' logs once more, after the cluster has recovered. */
-  void atRest() {
-    partitions.values().forEach(PartitionChecker::atRest);
+  void checkAfterRecovery() {
+    partitions.values().forEach(PartitionChecker::checkAfterRecovery);
   }
 }

@@ -31,20 +31,23 @@ import java.util.stream.Stream;
  * three {@link SimulatedEntities} that compete for the same persistence IDs, and provides the
  * {@link JournalHistory} against which they check their results.
  *
- * <p>After the faults end, it checks that no rejected write was committed, that
- * every replica's index matches the log, and that entities can recover and write again.
+ * <p>After the faults end, it checks that no rejected write was committed, that every replica's
+ * index matches the log, and that entities can recover and write again.
  */
 public final class JournalChecker implements Workload {
-  /** The persistence IDs in use. If the topic has two partitions, the last ID is in another partition than the rest. */
+  /**
+   * The persistence IDs in use. If the topic has two partitions, the last ID is in another
+   * partition than the rest.
+   */
   static final List<String> ENTITIES = List.of("a", "b", "A0");
 
   private final Simulation sim;
   private final Map<Integer, JournalHistory> histories = new HashMap<>();
-  private final List<SimulatedEntities> users = new ArrayList<>();
-  private JournalTailReader tail;
+  private final List<SimulatedEntities> clients = new ArrayList<>();
+  private JournalTailReader outboxReader;
 
   /** The writes that must never be committed, with their streams. */
-  final Map<String, StreamId> refused = new TreeMap<>();
+  final Map<String, StreamId> rejectedWrites = new TreeMap<>();
 
   /** The "disk full" message that a scenario test makes all replicas see; null for enough space. */
   public String diskFull;
@@ -65,28 +68,36 @@ public final class JournalChecker implements Workload {
     }
 
     for (int i = 0; i < 3; i++) {
-      newUser(nextName++, i == 0 ? -1 : 1 + random.below(sim.shape.nodes())).start(random);
+      newClient(nextName++, i == 0 ? -1 : 1 + random.below(sim.topology.nodes())).start(random);
     }
     if (random.happens(0.4)) {
-      tail = new JournalTailReader(sim);
-      tail.start(random);
+      outboxReader = new JournalTailReader(sim);
+      outboxReader.start(random);
     }
   }
 
   /** Creates the entities of one application process, which read from the leader. */
-public SimulatedEntities newUser(char name) { return newUser(name, /* localBroker= */ -1); }
-
-/** Creates the entities of one application process, which read from the given broker, or from the leader if that is −1. */
-public SimulatedEntities newUser(char name, int localBroker) {
-    users.add(new SimulatedEntities(sim, name, localBroker));
-    return users.get(users.size() - 1);
+  public SimulatedEntities newClient(char name) {
+    return newClient(name, /* localBroker= */ -1);
   }
 
-  /** Maps a partition number of the journal to a partition of the simulated topic, which has fewer partitions. */
+  /**
+   * Creates the entities of one application process, which read from the given broker, or from the
+   * leader if that is −1.
+   */
+  public SimulatedEntities newClient(char name, int localBroker) {
+    clients.add(new SimulatedEntities(sim, name, localBroker));
+    return clients.get(clients.size() - 1);
+  }
+
+  /**
+   * Maps a partition number of the journal to a partition of the simulated topic, which has fewer
+   * partitions.
+   */
   public PartitionId partition(int journalPartition) {
     return new PartitionId(
         sim.clients.topicId(TopicName.JOURNAL),
-        journalPartition % sim.shape.topic(TopicName.JOURNAL).partitions());
+        journalPartition % sim.topology.topic(TopicName.JOURNAL).partitions());
   }
 
   public JournalHistory history(StreamId id) {
@@ -119,25 +130,32 @@ public SimulatedEntities newUser(char name, int localBroker) {
     return sim.invariants.image().partition(partition(journalPartition));
   }
 
-  /** Describes what still has to recover: a request, a replica or the outbox. Null if nothing does. */
+  /**
+   * Describes what still has to recover: a request, a replica or the outbox. Null if nothing does.
+   */
   @Override
-  public String missing() {
-    for (int i = 0; i < sim.shape.topic(TopicName.JOURNAL).partitions(); i++) {
+  public String describePending() {
+    for (int i = 0; i < sim.topology.topic(TopicName.JOURNAL).partitions(); i++) {
       for (int replica :
           stateOf(i) == null || stateOf(i).leader() < 0
               ? List.<Integer>of()
               : stateOf(i).replicas()) {
         SimulatedBroker broker = sim.node(replica).broker();
         SimulatedStandby standby = broker == null ? null : broker.standby(partition(i));
-        if (standby == null || !standby.isLoaded() || standby.host.applied() < history(i).end()) {
+        if (standby == null
+            || !standby.isLoaded()
+            || standby.host.appliedOffset() < history(i).end()) {
           return "%s has not loaded %s".formatted(sim.node(replica), partition(i));
         }
       }
     }
-    if (tail != null && stateOf(0) != null && stateOf(0).leader() >= 0 && !tail.hasReadAll()) {
+    if (outboxReader != null
+        && stateOf(0) != null
+        && stateOf(0).leader() >= 0
+        && !outboxReader.hasReadAll()) {
       return "the outbox has not read all";
     }
-    return users.stream().anyMatch(it -> it.open > 0)
+    return clients.stream().anyMatch(it -> it.pendingRequests > 0)
         ? "calls to the journal have not ended"
         : null;
   }
@@ -154,55 +172,59 @@ public SimulatedEntities newUser(char name, int localBroker) {
   /** Checks that every entity whose partition has a leader can recover and write. */
   @Override
   public void probe() {
-    SimulatedEntities last = newUser(nextName++);
+    SimulatedEntities last = newClient(nextName++);
     for (String id : entitiesWithLeader()) {
-      succeed(last.snapshot(id));
-      succeed(last.state(id));
+      awaitSuccess(last.loadSnapshot(id));
+      awaitSuccess(last.loadState(id));
       recoverAndWrite(last, id);
     }
   }
 
   /** Checks that each replica's index matches the log. */
   @Override
-  public void atRest() {
-    until(() -> missing() == null);
+  public void checkAfterRecovery() {
+    runUntil(() -> describePending() == null);
     for (String id : entitiesWithLeader()) {
       Stream.of(StreamId.Kind.values()).forEach(kind -> requireIndexed(kind.of(id)));
     }
-    refused.forEach(
+    rejectedWrites.forEach(
         (text, id) -> {
           if (history(id).offsetOf(text) != null) {
             throw new InvariantViolation(
-                JOURNAL_RESPONSES_MATCH_LOG, text + " was refused or missed by a recovery, but is committed");
+                JOURNAL_RESPONSES_MATCH_LOG,
+                text + " was refused or missed by a recovery, but is committed");
           }
         });
   }
 
-  /** Recovers an entity and writes an event. If an earlier, timed-out write arrives in between, the new write is rightly rejected, and the entity starts again. */
-  private void recoverAndWrite(SimulatedEntities user, String id) {
+  /**
+   * Recovers an entity and writes an event. If an earlier, timed-out write arrives in between, the
+   * new write is rightly rejected, and the entity starts again.
+   */
+  private void recoverAndWrite(SimulatedEntities client, String id) {
     StreamId stream = StreamId.Kind.EVENTS.of(id);
-    long highest = succeed(user.recover(id));
-    CompletableFuture<Long> write = user.writeAfter(id, highest);
+    long highest = awaitSuccess(client.recover(id));
+    CompletableFuture<Long> write = client.writeAfter(id, highest);
     CompletableFuture<ErrorCode> error = write.handle((done, it) -> SimulatedEntities.errorOf(it));
-    if (succeed(error) == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER
-        && history(stream).last(stream).head().number() != highest) {
-      recoverAndWrite(user, id);
+    if (awaitSuccess(error) == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER
+        && history(stream).latestVersion(stream).head().sequenceNr() != highest) {
+      recoverAndWrite(client, id);
     } else {
-      succeed(write);
+      awaitSuccess(write);
     }
   }
 
   private void requireIndexed(StreamId id) {
-    StreamHead expected = history(id).last(id).head();
+    StreamHead expected = history(id).latestVersion(id).head();
     for (int replica : stateOf(JournalTopic.DEFAULT.partitionOf(id)).replicas()) {
       sim.node(replica)
           .broker()
           .standby(partition(JournalTopic.DEFAULT.partitionOf(id)))
           .state
-          .query(
+          .handleQuery(
               UTF_8.encode(id.key()),
-              answer -> {
-                StreamHead found = JournalCommand.Result.decode(answer).head();
+              response -> {
+                StreamHead found = JournalCommand.Result.decode(response).head();
                 if (!found.equals(expected)) {
                   throw new InvariantViolation(
                       JOURNAL_INDEX_MATCHES_LOG,
@@ -213,23 +235,28 @@ public SimulatedEntities newUser(char name, int localBroker) {
     }
   }
 
-  /** Runs the simulation until the request completes, and returns its result. A failure is a violation. */
-  public <T> T succeed(CompletableFuture<T> call) {
-    until(call::isDone);
+  /**
+   * Runs the simulation until the request completes, and returns its result. A failure is a
+   * violation.
+   */
+  public <T> T awaitSuccess(CompletableFuture<T> call) {
+    runUntil(call::isDone);
     // A check that failed in a callback is thrown by the next step.
     sim.step();
     try {
       return call.join();
     } catch (CompletionException e) {
-      throw new InvariantViolation(JOURNAL_RECOVERS, "a call failed without a fault: " + e.getCause(), e);
+      throw new InvariantViolation(
+          JOURNAL_RECOVERS, "a call failed without a fault: " + e.getCause(), e);
     }
   }
 
-  public void until(BooleanSupplier condition) {
-    long end = sim.now + sim.timeout();
+  public void runUntil(BooleanSupplier condition) {
+    long end = sim.now + sim.recoveryTimeoutNanos();
     while (!condition.getAsBoolean()) {
       if (sim.now > end) {
-        throw new InvariantViolation(JOURNAL_RECOVERS, "the journal does not get there: " + missing());
+        throw new InvariantViolation(
+            JOURNAL_RECOVERS, "the journal does not get there: " + describePending());
       }
       sim.step();
     }
@@ -241,19 +268,22 @@ public SimulatedEntities newUser(char name, int localBroker) {
     return new JournalHistory(log);
   }
 
-  /** Stops the clients, whose expectations may no longer hold, and starts new clients once it is known which logs have survived. */
+  /**
+   * Stops the clients, whose expectations may no longer hold, and starts new clients once it is
+   * known which logs have survived.
+   */
   @Override
   public void recordsMayBeLost(Predicate<String> topics) {
-    if (!topics.test(TopicName.JOURNAL) || users.isEmpty()) {
+    if (!topics.test(TopicName.JOURNAL) || clients.isEmpty()) {
       return;
     }
-    users.forEach(it -> it.port.stopped = true);
-    if (tail != null) {
-      tail.port.stopped = true;
-      tail = null;
+    clients.forEach(it -> it.port.stopped = true);
+    if (outboxReader != null) {
+      outboxReader.port.stopped = true;
+      outboxReader = null;
     }
-    refused.clear();
-    users.clear();
+    rejectedWrites.clear();
+    clients.clear();
     sim.clients.whenDecided(
         List.of(TopicName.JOURNAL),
         () -> {

@@ -71,12 +71,17 @@ public final class JournalHistory {
     return end;
   }
 
-  /** Returns the offset of the committed event, snapshot or state with this payload, or null if there is none. */
+  /**
+   * Returns the offset of the committed event, snapshot or state with this payload, or null if
+   * there is none.
+   */
   public Long offsetOf(String text) {
     return offsetsByText.get(text);
   }
 
-  /** Returns whether the stream of the write at the first offset was purged between the two offsets. */
+  /**
+   * Returns whether the stream of the write at the first offset was purged between the two offsets.
+   */
   boolean isPurged(long write, long below) {
     return versions.values().stream()
         .filter(all -> all.stream().anyMatch(it -> it.from() == write))
@@ -89,13 +94,16 @@ public final class JournalHistory {
     return writes.subSet(Math.min(from, until), until);
   }
 
-  public Version last(StreamId id) {
+  public Version latestVersion(StreamId id) {
     List<Version> all = versions.getOrDefault(id.key(), List.of(NONE));
     return all.get(all.size() - 1);
   }
 
-  /** Returns the version that the stream had when the log ended at this offset, and all later versions. */
-  List<Version> since(StreamId id, long offset) {
+  /**
+   * Returns the version that the stream had when the log ended at this offset, and all later
+   * versions.
+   */
+  List<Version> versionsSince(StreamId id, long offset) {
     List<Version> all = versions.getOrDefault(id.key(), List.of(NONE));
     int first = all.size() - 1;
     while (all.get(first).from() >= offset && first > 0) {
@@ -109,12 +117,12 @@ public final class JournalHistory {
     if (id == null) {
       return;
     }
-    Version before = last(id);
+    Version before = latestVersion(id);
     SortedMap<Long, String> items = new TreeMap<>();
     StreamHead head = StreamHead.NONE;
     if (record.value() != null) {
       items.putAll(before.items());
-      head = new StreamHead(apply(id, record, before.head().number(), items), record.offset());
+      head = new StreamHead(apply(id, record, before.head().sequenceNr(), items), record.offset());
     }
     versions
         .computeIfAbsent(id.key(), key -> new ArrayList<>(List.of(NONE)))

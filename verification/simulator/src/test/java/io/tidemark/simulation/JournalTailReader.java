@@ -1,7 +1,7 @@
 package io.tidemark.simulation;
 
-import static io.tidemark.simulation.engine.ClusterInvariant.OUTBOX_MISSES_NO_WRITE;
 import static io.tidemark.simulation.Simulation.MS;
+import static io.tidemark.simulation.engine.ClusterInvariant.OUTBOX_MISSES_NO_WRITE;
 
 import io.tidemark.internal.entityjournal.IndexKey;
 import io.tidemark.internal.entityjournal.JournalCommand;
@@ -28,10 +28,10 @@ public final class JournalTailReader {
   final SimulatedJournalClient port;
 
   /** The end of the log when the first compaction limit was committed; −1 before that. */
-  private long heldSince = -1;
+  private long limitSetAtOffset = -1;
 
   private LogPosition position = LogPosition.START;
-  private boolean reads;
+  private boolean isReading;
 
   public JournalTailReader(Simulation sim) {
     this.sim = sim;
@@ -42,7 +42,7 @@ public final class JournalTailReader {
     if (port.stopped) {
       return;
     }
-    if (heldSince >= 0) {
+    if (limitSetAtOffset >= 0) {
       read();
     } else {
       setCompactionLimit();
@@ -54,39 +54,43 @@ public final class JournalTailReader {
   }
 
   public CompletableFuture<?> setCompactionLimit() {
-    return port.run(0, new JournalCommand.SetCompactionLimit("outbox", position.offset()))
-        .thenRun(() -> heldSince = heldSince < 0 ? history().end() : heldSince)
+    return port.runCommand(0, new JournalCommand.SetCompactionLimit("outbox", position.offset()))
+        .thenRun(() -> limitSetAtOffset = limitSetAtOffset < 0 ? history().end() : limitSetAtOffset)
         .toCompletableFuture();
   }
 
-  /** Returns whether the reader has set its compaction limit, and its position is past all committed writes. */
+  /**
+   * Returns whether the reader has set its compaction limit, and its position is past all committed
+   * writes.
+   */
   public boolean hasReadAll() {
-    return heldSince >= 0 && history().writesIn(position.offset(), Long.MAX_VALUE).isEmpty();
+    return limitSetAtOffset >= 0 && history().writesIn(position.offset(), Long.MAX_VALUE).isEmpty();
   }
 
   public void read() {
-    if (!reads && !hasReadAll()) {
-      reads = true;
+    if (!isReading && !hasReadAll()) {
+      isReading = true;
       ScanRequest scan =
           new ScanRequest(
               ScanFilter.of(IndexKey.all(StreamId.Kind.EVENTS)), position, Long.MAX_VALUE, 1 << 20);
       port.scan(OperationKind.READ, 0, scan)
           .whenComplete(
               (page, failure) -> {
-                reads = false;
+                isReading = false;
                 if (page != null && !port.stopped) {
-                  sim.journal.check(() -> take(page));
+                  sim.journal.check(() -> handlePage(page));
                 }
               });
     }
   }
 
-  private void take(ScanPage page) {
+  private void handlePage(ScanPage page) {
     if (page.diverges()) {
-      throw new InvariantViolation(OUTBOX_MISSES_NO_WRITE, "a replica denies the position " + position);
+      throw new InvariantViolation(
+          OUTBOX_MISSES_NO_WRITE, "a replica denies the position " + position);
     }
     for (long write :
-        history().writesIn(Math.max(position.offset(), heldSince), page.next().offset())) {
+        history().writesIn(Math.max(position.offset(), limitSetAtOffset), page.next().offset())) {
       boolean isFound = page.entries().stream().anyMatch(it -> it.offset() == write);
       if (isFound == history().isPurged(write, page.end().offset())) {
         throw new InvariantViolation(

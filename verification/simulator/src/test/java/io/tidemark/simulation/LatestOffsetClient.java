@@ -18,7 +18,7 @@ import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
 final class LatestOffsetClient {
   private final SimulatedClients clients;
   private final String topic;
-  private TopicDescribed known;
+  private TopicDescribed metadata;
 
   LatestOffsetClient(SimulatedClients clients, String topic) {
     this.clients = clients;
@@ -26,26 +26,26 @@ final class LatestOffsetClient {
   }
 
   void start() {
-    clients.after(1 + clients.random().below(80 * MS), "latest offset?", this::ask);
+    clients.after(1 + clients.random().below(80 * MS), "latest offset?", this::requestLatestOffset);
   }
 
-  private void ask() {
+  private void requestLatestOffset() {
     if (clients.sim().faults.isHealed()) {
       return;
     }
-    if (known == null) {
-      clients.describe(topic, described -> known = described);
+    if (metadata == null) {
+      clients.describe(topic, described -> metadata = described);
     } else {
-      int partition = clients.random().below(known.partitions().size());
-      PartitionState state = known.partitions().get(partition);
+      int partition = clients.random().below(metadata.partitions().size());
+      PartitionState state = metadata.partitions().get(partition);
       if (state.leader() >= 0) {
-        PartitionId id = new PartitionId(known.topicId(), partition);
+        PartitionId id = new PartitionId(metadata.topicId(), partition);
         clients.listOffsets(
             state.leader(),
             new ListOffsetsRequest(id, state.leaderEpoch(), Position.LATEST, -1),
-            response -> known = response.error() == ErrorCode.NONE ? known : null);
+            response -> metadata = response.error() == ErrorCode.NONE ? metadata : null);
       } else {
-        known = null;
+        metadata = null;
       }
     }
     start();

@@ -1,9 +1,9 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.SimulatedLeaseHolder.STABLE_NANOS;
+import static io.tidemark.simulation.Simulation.MS;
 import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTER_RECOVERS;
 import static io.tidemark.simulation.engine.ClusterInvariant.HEALTHY_NODES_STAY_UP;
-import static io.tidemark.simulation.SimulatedLeaseHolder.STABLE;
-import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.entities.internal.lease.ClusterMembershipView;
 import io.tidemark.entities.internal.lease.OtherMember;
@@ -47,32 +47,36 @@ public final class LinkFaults {
   }
 
   private static final int EPISODES = 2;
-  private static final long FOR_EVER = 1_000 * STABLE;
+  private static final long FOR_EVER = 1_000 * STABLE_NANOS;
 
   private final Simulation sim;
   private SeededRandom random;
   private Episode episode;
-  private List<SimulatedNode> sick = List.of();
-  private int mayEnd;
+  private List<SimulatedNode> affectedNodes = List.of();
+  private int allowedShutdowns;
 
   LinkFaults(Simulation sim) {
     this.sim = sim;
   }
 
-  /** Runs random episodes, one after the other. They depend only on the seed, so a seed keeps its episodes when the cores change. */
-  void strikeAny(SeededRandom salt) {
+  /**
+   * Runs random episodes, one after the other. They depend only on the seed, so a seed keeps its
+   * episodes when the cores change.
+   */
+  void runRandomEpisodes(SeededRandom salt) {
     for (int i = 0; i < EPISODES; i++) {
       Episode any = salt.oneOf(List.of(Episode.values()));
-      strike(sim.shape.nodes() == 1 ? Episode.PAUSE_OF_ALL : any, new SeededRandom(salt.next()));
+      runEpisode(
+          sim.topology.nodes() == 1 ? Episode.PAUSE_OF_ALL : any, new SeededRandom(salt.next()));
     }
   }
 
-  public void strike(Episode next, SeededRandom salt) {
+  public void runEpisode(Episode next, SeededRandom salt) {
     random = salt;
-    await("all nodes run entities", this::isWhole);
-    pass(STABLE + random.below(STABLE / 3));
+    await("all nodes run entities", this::isClusterHealthy);
+    runForNanos(STABLE_NANOS + random.below(STABLE_NANOS / 3));
     episode = next;
-    sim.coverage.count("episode-" + CoverageCounters.title(next));
+    sim.coverage.count("episode-" + CoverageCounters.displayName(next));
     sim.scheduler.add(sim.now, VirtualTimeScheduler.Kind.FAULT, 0, next, () -> {});
     switch (next) {
       case BROKEN_LINK -> breakLink();
@@ -87,131 +91,143 @@ public final class LinkFaults {
       case LATE_REVOCATION -> revokeLate();
     }
     sim.network.heal();
-    pass(STABLE / 2);
+    runForNanos(STABLE_NANOS / 2);
     await(
         "all nodes run entities",
         () -> {
           sim.nodes().stream().filter(it -> !it.isUp()).forEach(SimulatedNode::start);
-          return isWhole();
+          return isClusterHealthy();
         });
-    mayEnd = 0;
+    allowedShutdowns = 0;
   }
 
-  /** Returns whether the episodes are this run's only faults, so that it is known which nodes may shut down. */
-  boolean isJudging() {
+  /**
+   * Returns whether the episodes are this run's only faults, so that it is known which nodes may
+   * shut down.
+   */
+  boolean isEnabled() {
     return sim.mix.has(SimulationFeature.LINKS);
   }
 
   /**
    * Checks that this node was allowed to shut down, and keeps it down until the episode is over.
    */
-  void ends(SimulatedNode node) {
-    if (!sick.contains(node) || mayEnd-- <= 0) {
+  void handleShutdown(SimulatedNode node) {
+    if (!affectedNodes.contains(node) || allowedShutdowns-- <= 0) {
       throw new InvariantViolation(
           HEALTHY_NODES_STAY_UP, "%s is healthy, and ends after %s".formatted(node, episode));
     }
     sim.faults.crash(node, /* losesPower= */ false, random);
   }
 
-  private void expect(int ends, List<SimulatedNode> among) {
-    mayEnd = ends;
-    sick = among;
+  private void allowShutdowns(int count, List<SimulatedNode> among) {
+    allowedShutdowns = count;
+    affectedNodes = among;
   }
 
   private void breakLink() {
-    List<SimulatedNode> two = some(2, sim.nodes());
-    expect(1, two);
+    List<SimulatedNode> two = chooseNodes(2, sim.nodes());
+    allowShutdowns(1, two);
     sim.network.disconnect(two.get(0).id, two.get(1).id, FOR_EVER);
     if (random.happens(0.5)) {
       sim.network.disconnect(two.get(1).id, two.get(0).id, FOR_EVER);
     }
-    awaitOneEnd();
+    awaitOneShutdown();
   }
 
   /** Disconnects one node from all others except the active controller. */
   private void breakLinksOfOne() {
     List<SimulatedNode> others = new ArrayList<>(followers());
     SimulatedNode node = others.remove(random.below(others.size()));
-    expect(1, others.size() == 1 ? followers() : List.of(node));
+    allowShutdowns(1, others.size() == 1 ? followers() : List.of(node));
     others.forEach(other -> disconnectBothWays(node, other, FOR_EVER));
-    awaitOneEnd();
+    awaitOneShutdown();
   }
 
-  private void awaitOneEnd() {
-    await("one node has ended, and the others run entities", () -> mayEnd == 0 && isWhole());
+  private void awaitOneShutdown() {
+    await(
+        "one node has ended, and the others run entities",
+        () -> allowedShutdowns == 0 && isClusterHealthy());
   }
 
   private void silenceOne(boolean pause) {
     SimulatedNode node = random.oneOf(sim.nodes());
-    long nanos = random.below(random.happens(0.5) ? STABLE : 4 * STABLE);
-    expect(1, List.of(node));
+    long nanos = random.below(random.happens(0.5) ? STABLE_NANOS : 4 * STABLE_NANOS);
+    allowShutdowns(1, List.of(node));
     if (pause) {
       node.pausedUntil = sim.now + nanos;
     } else {
       sim.network.isolate(node.id, nanos);
     }
-    pass(nanos);
+    runForNanos(nanos);
   }
 
   /** Pauses all nodes together, as when their common host is suspended. */
   private void pauseAll() {
-    long until = sim.now + random.below(2 * STABLE);
+    long until = sim.now + random.below(2 * STABLE_NANOS);
     sim.nodes().forEach(node -> node.pausedUntil = until);
-    while (sim.now < until + STABLE) {
+    while (sim.now < until + STABLE_NANOS) {
       sim.step();
       if (sim.invariants.image().brokers().values().stream().anyMatch(RegisteredBroker::fenced)) {
-        throw new InvariantViolation(HEALTHY_NODES_STAY_UP, "a healthy node is fenced after a pause of all nodes");
+        throw new InvariantViolation(
+            HEALTHY_NODES_STAY_UP, "a healthy node is fenced after a pause of all nodes");
       }
     }
   }
 
   /** Disconnects all nodes, as when a switch restarts, and reconnects them one after the other. */
   private void outage() {
-    long nanos = STABLE + random.below(3 * STABLE);
-    long spread = random.below(2 * STABLE / 3);
-    List<SimulatedNode> inOrder = some(sim.shape.nodes(), sim.nodes());
+    long nanos = STABLE_NANOS + random.below(3 * STABLE_NANOS);
+    long spread = random.below(2 * STABLE_NANOS / 3);
+    List<SimulatedNode> inOrder = chooseNodes(sim.topology.nodes(), sim.nodes());
     for (int i = 0; i < inOrder.size(); i++) {
       sim.network.isolate(inOrder.get(i).id, nanos + i * spread / inOrder.size());
     }
-    if (sim.shape.voters() == sim.shape.nodes()) {
-      inOrder.get(0).broker().sessions().member.disconnectedUntil =
-          sim.now + nanos + 5 * STABLE / 3;
+    if (sim.topology.voters() == sim.topology.nodes()) {
+      inOrder.get(0).broker().leaseHolder().member.disconnectedUntil =
+          sim.now + nanos + 5 * STABLE_NANOS / 3;
     }
-    pass(nanos + spread);
+    runForNanos(nanos + spread);
   }
 
   private void splitVotersOff() {
-    if (sim.shape.nodes() != 5 || sim.shape.voters() != 3) {
+    if (sim.topology.nodes() != 5 || sim.topology.voters() != 3) {
       outage();
       return;
     }
-    List<SimulatedNode> smaller = some(2, voters());
-    long nanos = STABLE + random.below(5 * STABLE);
-    expect(2, smaller);
+    List<SimulatedNode> smaller = chooseNodes(2, voters());
+    long nanos = STABLE_NANOS + random.below(5 * STABLE_NANOS);
+    allowShutdowns(2, smaller);
     for (SimulatedNode node : smaller) {
       sim.nodes().stream()
           .filter(it -> !smaller.contains(it))
           .forEach(it -> disconnectBothWays(node, it, nanos));
-      node.broker().sessions().member.disconnectedUntil = sim.now + nanos + STABLE / 3;
+      node.broker().leaseHolder().member.disconnectedUntil = sim.now + nanos + STABLE_NANOS / 3;
     }
-    pass(nanos);
+    runForNanos(nanos);
   }
 
-  /** Cuts the power of two voters, so that no other node sees their processes exit, and at first restarts only one of them. */
+  /**
+   * Cuts the power of two voters, so that no other node sees their processes exit, and at first
+   * restarts only one of them.
+   */
   private void loseTwoVoters() {
-    List<SimulatedNode> lost = some(2, voters());
+    List<SimulatedNode> lost = chooseNodes(2, voters());
     lost.forEach(SimulatedNode::losePower);
-    pass(random.below(4 * STABLE));
+    runForNanos(random.below(4 * STABLE_NANOS));
     lost.get(0).start();
-    await("the others run entities", this::isWhole);
+    await("the others run entities", this::isClusterHealthy);
   }
 
   private void reportFalsely() {
-    List<SimulatedNode> two = some(2, sim.nodes());
-    sim.faults.seen(two.get(0), two.get(1), two.get(1).broker().core().incarnation());
+    List<SimulatedNode> two = chooseNodes(2, sim.nodes());
+    sim.faults.reportDeath(two.get(0), two.get(1), two.get(1).broker().core().incarnation());
   }
 
-  /** Crashes a node while it registers, and delivers that registration after the restarted process has registered. */
+  /**
+   * Crashes a node while it registers, and delivers that registration after the restarted process
+   * has registered.
+   */
   private void registerLate() {
     SimulatedNode node = random.oneOf(followers());
     node.crash();
@@ -221,24 +237,27 @@ public final class LinkFaults {
     node.crash();
     sim.network.hold(what -> false);
     node.start();
-    await("its successor runs entities", this::isWhole);
+    await("its successor runs entities", this::isClusterHealthy);
     sim.network.release();
   }
 
   /** Pauses a node, and delays the revocation of its lease until the node runs entities again. */
   private void revokeLate() {
     sim.network.hold(RevokeLease.class::isInstance);
-    random.oneOf(followers()).pausedUntil = sim.now + STABLE;
-    pass(STABLE + MS);
-    await("it runs entities again", this::isWhole);
+    random.oneOf(followers()).pausedUntil = sim.now + STABLE_NANOS;
+    runForNanos(STABLE_NANOS + MS);
+    await("it runs entities again", this::isClusterHealthy);
     sim.network.release();
   }
 
-  /** Returns whether the running nodes form one Akka cluster, in which all are reachable and have leases. */
-  private boolean isWhole() {
+  /**
+   * Returns whether the running nodes form one Akka cluster, in which all are reachable and have
+   * leases.
+   */
+  private boolean isClusterHealthy() {
     List<SimulatedNode> running = sim.nodes().stream().filter(SimulatedNode::isUp).toList();
     for (SimulatedNode node : running) {
-      SimulatedLeaseHolder shell = node.broker().sessions();
+      SimulatedLeaseHolder shell = node.broker().leaseHolder();
       ClusterMembershipView view = shell.member.view();
       if (!shell.runsEntities()
           || !sim.invariants.image().brokers().get(node.id).mayHoldLease()
@@ -251,16 +270,17 @@ public final class LinkFaults {
   }
 
   private void await(String what, BooleanSupplier condition) {
-    long end = sim.now + 10 * STABLE;
+    long end = sim.now + 10 * STABLE_NANOS;
     while (!condition.getAsBoolean()) {
       if (sim.now > end) {
-        throw new InvariantViolation(CLUSTER_RECOVERS, "not true after %s: %s".formatted(episode, what));
+        throw new InvariantViolation(
+            CLUSTER_RECOVERS, "not true after %s: %s".formatted(episode, what));
       }
-      pass(100 * MS);
+      runForNanos(100 * MS);
     }
   }
 
-  private void pass(long nanos) {
+  private void runForNanos(long nanos) {
     long end = sim.now + nanos;
     while (sim.now < end) {
       sim.step();
@@ -273,14 +293,14 @@ public final class LinkFaults {
   }
 
   private List<SimulatedNode> voters() {
-    return sim.nodes().subList(0, sim.shape.voters());
+    return sim.nodes().subList(0, sim.topology.voters());
   }
 
   private List<SimulatedNode> followers() {
     return sim.nodes().stream().filter(it -> !it.quorum().isActive()).toList();
   }
 
-  private List<SimulatedNode> some(int count, List<SimulatedNode> among) {
+  private List<SimulatedNode> chooseNodes(int count, List<SimulatedNode> among) {
     List<SimulatedNode> left = new ArrayList<>(among);
     List<SimulatedNode> chosen = new ArrayList<>();
     while (chosen.size() < count) {

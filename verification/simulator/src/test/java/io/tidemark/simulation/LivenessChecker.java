@@ -12,15 +12,15 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Decides whether a simulated cluster has recovered after fault injection has ended.
- * The safety checks alone would accept a cluster that is stuck forever.
+ * Decides whether a simulated cluster has recovered after fault injection has ended. The safety
+ * checks alone would accept a cluster that is stuck forever.
  *
  * <p>Recovery means that there is an active controller, all surviving brokers are in service with
  * the latest metadata, every partition with an electable replica has a leader and all replicas in
  * sync, and no {@link Workload} is still waiting.
  */
 final class LivenessChecker {
-  private static final int LOOK_EVERY = 25;
+  private static final int CALLS_PER_CHECK = 25;
 
   private final Simulation sim;
   private int calls;
@@ -32,13 +32,13 @@ final class LivenessChecker {
   /**
    * Returns whether the cluster has recovered. To save time, only every 25th call really checks.
    */
-  boolean isReached() {
-    return ++calls % LOOK_EVERY == 0 && missing() == null;
+  boolean hasRecovered() {
+    return ++calls % CALLS_PER_CHECK == 0 && describePending() == null;
   }
 
   /** Describes the first thing that has not recovered yet, or returns null. */
-  String missing() {
-    if (sim.scheduler.awaits(VirtualTimeScheduler.Kind.FAULT)) {
+  String describePending() {
+    if (sim.scheduler.hasPending(VirtualTimeScheduler.Kind.FAULT)) {
       return "a fault that began before the healing is not over";
     }
     MetadataImage image = sim.invariants.image();
@@ -58,7 +58,7 @@ final class LivenessChecker {
       }
       RegisteredBroker broker = image.brokers().get(node.id);
       if (broker == null
-          || !broker.eligible()
+          || !broker.isEligible()
           || broker.epoch() != node.broker().core().brokerEpoch()) {
         return node + " is not in service: " + broker;
       }
@@ -66,19 +66,19 @@ final class LivenessChecker {
         return node + " waits for the controller";
       }
     }
-    for (ClusterTopology.TopicSpec topic : sim.shape.topics()) {
+    for (ClusterTopology.TopicSpec topic : sim.topology.topics()) {
       if (!image.topicsByName().containsKey(topic.name())) {
         return "no topic " + topic.name();
       }
     }
     for (Map.Entry<PartitionId, PartitionState> entry : image.partitions().entrySet()) {
-      String missing = missingOf(entry.getKey(), entry.getValue(), image);
+      String missing = describePendingOf(entry.getKey(), entry.getValue(), image);
       if (missing != null) {
         return missing;
       }
     }
     return sim.workloads.stream()
-        .map(Workload::missing)
+        .map(Workload::describePending)
         .filter(Objects::nonNull)
         .findFirst()
         .orElse(null);
@@ -91,21 +91,23 @@ final class LivenessChecker {
         || log != null && log.state().endOffset() > 0;
   }
 
-  private String missingOf(PartitionId id, PartitionState state, MetadataImage image) {
-    List<Integer> whole =
+  private String describePendingOf(PartitionId id, PartitionState state, MetadataImage image) {
+    List<Integer> intactReplicas =
         state.replicas().stream()
             .filter(it -> !sim.node(it).isDamaged(id) && !sim.node(it).isDead)
             .toList();
     if (state.leader() == PartitionState.NO_LEADER) {
       boolean isAllowed = image.topicsById().get(id.topicId()).config().uncleanLeaderElection();
-      boolean haveAllReturned = !state.lastKnownElr().isEmpty() && whole.equals(state.replicas());
+      boolean haveAllReturned =
+          !state.lastKnownElr().isEmpty() && intactReplicas.equals(state.replicas());
       // After a forced recovery, a partition whose replicas are all new waits for the operator.
       boolean unclean =
           state.uncleanEpoch() > state.leaderEpoch()
-              ? whole.equals(state.replicas()) && isAllowed
-                  || whole.stream().anyMatch(it -> hasOldLog(it, id))
+              ? intactReplicas.equals(state.replicas()) && isAllowed
+                  || intactReplicas.stream().anyMatch(it -> hasOldLog(it, id))
               : isAllowed || haveAllReturned;
-      boolean hopeless = whole.stream().noneMatch(it -> unclean || state.isComplete(it));
+      boolean hopeless =
+          intactReplicas.stream().noneMatch(it -> unclean || state.hasAllCommittedRecords(it));
       return hopeless ? null : "no leader: " + state;
     }
     SimulatedReplica leader = sim.node(state.leader()).broker().replica(id);
@@ -113,8 +115,8 @@ final class LivenessChecker {
       return sim.node(state.leader()) + " does not lead: " + state;
     }
     // A damaged log is kept if no intact in-sync replica can replace it.
-    boolean canBeFilled = whole.stream().anyMatch(state.isr()::contains);
-    if (canBeFilled && whole.size() < state.replicas().size()) {
+    boolean canBeFilled = intactReplicas.stream().anyMatch(state.isr()::contains);
+    if (canBeFilled && intactReplicas.size() < state.replicas().size()) {
       return "not all damaged logs are filled again: " + state;
     }
     if (state.isr().size() < state.replicas().size()) {
@@ -129,7 +131,7 @@ final class LivenessChecker {
       if (replica == null || replica.core().log() == null) {
         return sim.node(member) + " has no replica of " + id;
       }
-      for (SimulatedBatch lost : replica.log.unreadable()) {
+      for (SimulatedBatch lost : replica.log.unreadableBatches()) {
         if (state.replicas().stream()
             .anyMatch(it -> sim.node(it).intactCopy(id, lost.base(), lost.epoch()) != null)) {
           return "%s lacks %s, of which another replica has a copy"

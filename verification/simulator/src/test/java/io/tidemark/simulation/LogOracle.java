@@ -6,8 +6,9 @@ import static io.tidemark.simulation.engine.ClusterInvariant.LEADER_EPOCHS_MATCH
 import static io.tidemark.simulation.engine.ClusterInvariant.LEADER_IS_COMPLETE;
 import static io.tidemark.simulation.engine.ClusterInvariant.LOGS_MATCH;
 import static io.tidemark.simulation.engine.ClusterInvariant.PRODUCERS_ARE_IDEMPOTENT;
-import io.tidemark.simulation.engine.ClusterInvariant;
+
 import io.tidemark.internal.record.BatchRewriter;
+import io.tidemark.simulation.engine.ClusterInvariant;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.model.SimulatedBatch;
 import java.util.ArrayList;
@@ -27,7 +28,7 @@ import java.util.Map;
 final class LogOracle {
   private final List<SimulatedBatch> committed = new ArrayList<>();
   private final Map<Long, Long> chains = new HashMap<>();
-  private final Map<Long, SimulatedBatch> newest = new HashMap<>();
+  private final Map<Long, SimulatedBatch> lastBatchByProducer = new HashMap<>();
   private long end;
   private long deletedTo;
 
@@ -40,7 +41,7 @@ final class LogOracle {
   }
 
   /** Records that a leader has deleted the records below this offset. */
-  void deletedTo(long offset) {
+  void recordDeletionBelow(long offset) {
     deletedTo = Math.max(deletedTo, offset);
   }
 
@@ -48,13 +49,18 @@ final class LogOracle {
     return offset < deletedTo;
   }
 
-  /** Returns the offset below which records were deleted. The log of an in-sync or eligible replica must not start above it. */
+  /**
+   * Returns the offset below which records were deleted. The log of an in-sync or eligible replica
+   * must not start above it.
+   */
   long deletedTo() {
     return deletedTo;
   }
 
   /**
-   * Adopts the log of a leader that may lack committed records, as after an unclean election. The batches that it shares with the previous log stay committed, and deletions among them stay in effect.
+   * Adopts the log of a leader that may lack committed records, as after an unclean election. The
+   * batches that it shares with the previous log stay committed, and deletions among them stay in
+   * effect.
    *
    * @return the offset at which the two logs diverge
    */
@@ -76,14 +82,14 @@ final class LogOracle {
     while (!committed.isEmpty() && committed.get(committed.size() - 1).end() > end) {
       committed.remove(committed.size() - 1);
     }
-    newest.clear();
+    lastBatchByProducer.clear();
     onRestart.run();
     deletedTo = Math.max(start, Math.min(deletedTo, end));
     return end;
   }
 
   /** Starts from the batches that were committed when the restored backup was taken. */
-  void restored(List<SimulatedBatch> batches, long start, long restoredEnd) {
+  void restore(List<SimulatedBatch> batches, long start, long restoredEnd) {
     committed.addAll(batches);
     end = restoredEnd;
     deletedTo = start;
@@ -109,23 +115,24 @@ final class LogOracle {
         throw new InvariantViolation(
             LEADER_IS_COMPLETE, "nothing is at offset " + end + ", and it is committed: " + log);
       }
-      inOrder(batch);
+      checkSequenceNumber(batch);
       committed.add(batch);
       end = batch.end();
     }
     if (end < highWatermark) {
       throw new InvariantViolation(
-          HIGH_WATERMARK_IS_VALID, "committed up to %s, but the log is %s".formatted(highWatermark, log));
+          HIGH_WATERMARK_IS_VALID,
+          "committed up to %s, but the log is %s".formatted(highWatermark, log));
     }
-    log.verified = end;
+    log.verifiedOffset = end;
   }
 
-  private void inOrder(SimulatedBatch batch) {
+  private void checkSequenceNumber(SimulatedBatch batch) {
     if (batch.producerId() < 0 || batch.firstSequence() < 0) {
       return;
     }
     long identity = batch.producerId() << 16 | batch.producerEpoch();
-    SimulatedBatch last = newest.put(identity, batch);
+    SimulatedBatch last = lastBatchByProducer.put(identity, batch);
     if (last == null || last.end() <= deletedTo) {
       // A replica that never had the deleted records knows nothing of their producers.
       return;
@@ -149,7 +156,7 @@ final class LogOracle {
   }
 
   /** Returns the committed batch that contains the offset, or null if there is none. */
-  SimulatedBatch at(long offset) {
+  SimulatedBatch batchAt(long offset) {
     int index = indexOf(offset);
     return index < committed.size() && committed.get(index).base() <= offset
         ? committed.get(index)
@@ -173,7 +180,7 @@ final class LogOracle {
   /** Checks that the log contains all committed batches between its start offset and the limit. */
   void verify(SimulatedLog log, long limit, ClusterInvariant invariant, Object holder) {
     long to = Math.min(limit, end);
-    long from = Math.max(log.verified, log.state().startOffset());
+    long from = Math.max(log.verifiedOffset, log.state().startOffset());
     if (from >= to) {
       return;
     }
@@ -188,7 +195,7 @@ final class LogOracle {
                 .formatted(holder, found == null ? "nothing" : found, expected, log));
       }
     }
-    log.verified = to;
+    log.verifiedOffset = to;
   }
 
   /**
@@ -198,24 +205,25 @@ final class LogOracle {
   private static boolean isSameIn(SimulatedLog log, SimulatedBatch one, SimulatedBatch other) {
     long start = log.state().startOffset();
     return one.isSame(other)
-        || SimulatedBatch.of(BatchRewriter.emptiedBelow(one.batch(), start), 0)
-            .isSame(SimulatedBatch.of(BatchRewriter.emptiedBelow(other.batch(), start), 0));
+        || SimulatedBatch.of(BatchRewriter.eraseRecordsBelow(one.batch(), start), 0)
+            .isSame(SimulatedBatch.of(BatchRewriter.eraseRecordsBelow(other.batch(), start), 0));
   }
 
   /**
    * Checks log matching: logs with a batch at the same offset and epoch must be identical up to
    * that batch.
    */
-  void inspect(SimulatedLog log, Object holder) {
-    for (; log.inspected < log.batches().size(); log.inspected++) {
-      SimulatedBatch batch = log.batches().get(log.inspected);
+  void checkLogMatching(SimulatedLog log, Object holder) {
+    for (; log.inspectedBatches < log.batches().size(); log.inspectedBatches++) {
+      SimulatedBatch batch = log.batches().get(log.inspectedBatches);
       if (batch.end() <= log.state().startOffset()) {
         continue;
       }
       int known = log.state().epochs().epochAt(Math.max(batch.base(), log.state().startOffset()));
       if (known != batch.epoch()) {
         throw new InvariantViolation(
-            LEADER_EPOCHS_MATCH_BATCHES, "%s has %s, its epochs say %s: %s".formatted(holder, batch, known, log));
+            LEADER_EPOCHS_MATCH_BATCHES,
+            "%s has %s, its epochs say %s: %s".formatted(holder, batch, known, log));
       }
       if (batch.chain() == 0) {
         continue;

@@ -49,7 +49,11 @@ final class LostWritesFault {
     this.sim = sim;
   }
 
-  /** Crashes the node, usually together with all others, and removes flushed writes from its logs. Returns false and does nothing if the node is not registered, or if the metadata still relies on a log that an earlier fault has shortened. */
+  /**
+   * Crashes the node, usually together with all others, and removes flushed writes from its logs.
+   * Returns false and does nothing if the node is not registered, or if the metadata still relies
+   * on a log that an earlier fault has shortened.
+   */
   boolean inject(SimulatedNode node, SeededRandom salt) {
     MetadataImage image = sim.invariants.image();
     RegisteredBroker broker = image.brokers().get(node.id);
@@ -144,7 +148,7 @@ final class LostWritesFault {
     }
     boolean isElection =
         before.leader() == PartitionState.NO_LEADER && after.leader() != PartitionState.NO_LEADER;
-    if (isElection && before.isComplete(victim.id())) {
+    if (isElection && before.hasAllCommittedRecords(victim.id())) {
       if (!sim.invariants.partition(partition).hasCommittedRecords(sim.node(after.leader()))
           && wasNoIntactReplicaInTime(before, reports)) {
         throw new BeyondGuarantee();
@@ -152,7 +156,7 @@ final class LostWritesFault {
       reports.byController().clear();
       sim.coverage.count("election-after-lost-writes");
     }
-    if (after.isr().contains(victim.id()) || !after.isComplete(victim.id())) {
+    if (after.isr().contains(victim.id()) || !after.hasAllCommittedRecords(victim.id())) {
       shortened.remove(partition);
     }
   }
@@ -163,7 +167,7 @@ final class LostWritesFault {
    */
   private boolean wasNoIntactReplicaInTime(PartitionState state, Reports reports) {
     List<Integer> intact = otherCompleteReplicas(state);
-    long timeout = sim.shape.controller().sessionTimeout().toNanos();
+    long timeout = sim.topology.controller().sessionTimeout().toNanos();
     for (SimulatedNode controller : sim.nodes()) {
       Map<Integer, Long> receivedAt = reports.receivedBy(controller);
       if (receivedAt.containsKey(victim.id())) {
@@ -186,13 +190,13 @@ final class LostWritesFault {
   }
 
   private boolean isLive(int replica, PartitionState state) {
-    return sim.invariants.image().brokers().get(replica).eligible()
+    return sim.invariants.image().brokers().get(replica).isEligible()
         && !state.offline().contains(replica);
   }
 
   private List<Integer> otherCompleteReplicas(PartitionState state) {
     return state.replicas().stream()
-        .filter(id -> id != victim.id() && state.isComplete(id))
+        .filter(id -> id != victim.id() && state.hasAllCommittedRecords(id))
         .toList();
   }
 }

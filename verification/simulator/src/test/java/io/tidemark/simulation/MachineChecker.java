@@ -1,8 +1,8 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.Simulation.MS;
 import static io.tidemark.simulation.engine.ClusterInvariant.STATE_MACHINES_RECOVER;
 import static io.tidemark.simulation.engine.ClusterInvariant.STATE_MACHINE_REPLICAS_AGREE;
-import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
@@ -37,17 +37,17 @@ import java.util.stream.Stream;
  * their results.
  *
  * <p>The class itself checks that every replica has the committed state and respects its limit of
- * state machines in memory. After the faults end, all requests must complete, all
- * timers must fire, and new commands must succeed.
+ * state machines in memory. After the faults end, all requests must complete, all timers must fire,
+ * and new commands must succeed.
  */
 public final class MachineChecker implements Workload {
   public static final String TOPIC = TopicName.MACHINES + "tags";
   static final int MACHINES = 4;
 
-  final IdempotencyKeyExpiryModel keyAges;
+  final IdempotencyKeyExpiryModel keyExpiry;
   private final Simulation sim;
   private final Map<Integer, MachineHistory> histories = new HashMap<>();
-  private final List<CheckedMachineClient> callers = new ArrayList<>();
+  private final List<CheckedMachineClient> clients = new ArrayList<>();
 
   /**
    * The highest revision that any client has received from each state machine, including before a
@@ -71,14 +71,14 @@ public final class MachineChecker implements Workload {
   /** The virtual time that each command or query takes. {@code work} is the total so far. */
   public long handlerNanos;
 
-  long work;
+  long totalHandlerNanos;
 
   /** The next client's name. Names are never reused in a log, not even after a restore. */
   char nextName = 'A';
 
   MachineChecker(Simulation sim) {
     this.sim = sim;
-    this.keyAges = new IdempotencyKeyExpiryModel(sim);
+    this.keyExpiry = new IdempotencyKeyExpiryModel(sim);
   }
 
   /**
@@ -111,31 +111,33 @@ public final class MachineChecker implements Workload {
   }
 
   public void expireKeysSoon() {
-    keyAges.areShort = true;
+    keyExpiry.hasShortRetention = true;
     settings = settings.withIdempotencyMs(IdempotencyKeyExpiryModel.SHORT_RETENTION_MS);
   }
 
   @Override
   public void start(SeededRandom random) {
     for (int i = 0; i < 3; i++) {
-      newCaller(nextName++, i == 0 ? -1 : 1 + random.below(sim.shape.nodes())).start(random);
+      newClient(nextName++, i == 0 ? -1 : 1 + random.below(sim.topology.nodes())).start(random);
     }
-    callers.get(1).watch("m0", 0);
+    clients.get(1).watch("m0", 0);
   }
 
   /** Creates a client that reads from the leader. The tags of its commands begin with its name. */
-public CheckedMachineClient newCaller(char name) { return newCaller(name, /* localBroker= */ -1); }
+  public CheckedMachineClient newClient(char name) {
+    return newClient(name, /* localBroker= */ -1);
+  }
 
-/** Creates a client that reads from the given broker, or from the leader if that is −1. */
-public CheckedMachineClient newCaller(char name, int localBroker) {
-    callers.add(new CheckedMachineClient(sim, name, localBroker));
-    return callers.get(callers.size() - 1);
+  /** Creates a client that reads from the given broker, or from the leader if that is −1. */
+  public CheckedMachineClient newClient(char name, int localBroker) {
+    clients.add(new CheckedMachineClient(sim, name, localBroker));
+    return clients.get(clients.size() - 1);
   }
 
   MachineLogic<?> logicOn(SimulatedNode node, String topic) {
     MachineSettings own = settings.withVersion(versions.getOrDefault(node.id, 1));
     return topic.equals(TOPIC)
-        ? new CommandRecordingMachine(own, () -> work += handlerNanos)
+        ? new CommandRecordingMachine(own, () -> totalHandlerNanos += handlerNanos)
         : new AccountMachine(topic.substring(TopicName.MACHINES.length()), own, node);
   }
 
@@ -143,16 +145,19 @@ public CheckedMachineClient newCaller(char name, int localBroker) {
     fetchBytes = 1;
   }
 
-  /** Limits the size of a standby's fetch, and leaves other requests unchanged. A simulated log is so short that one fetch would otherwise load all of it. */
-  ReplicaRequest<?> limited(ReplicaRequest<?> request) {
+  /**
+   * Limits the size of a standby's fetch, and leaves other requests unchanged. A simulated log is
+   * so short that one fetch would otherwise load all of it.
+   */
+  ReplicaRequest<?> limitFetchSize(ReplicaRequest<?> request) {
     return request instanceof FetchRequest it
-        ? FetchRequest.reader(
+        ? FetchRequest.forConsumer(
             it.partition(), it.leaderEpoch(), it.fetchOffset(), it.maxWaitMs(), fetchBytes)
         : request;
   }
 
   int partitionOf(String id) {
-    return MachineCall.partitionOf(id, sim.shape.topic(TOPIC).partitions());
+    return MachineCall.partitionOf(id, sim.topology.topic(TOPIC).partitions());
   }
 
   public PartitionId partition(int number) {
@@ -169,10 +174,8 @@ public CheckedMachineClient newCaller(char name, int localBroker) {
     return state != null && state.leader() >= 0;
   }
 
-  /**
-   * Checks that a replica has neither diverged nor too many state machines in memory.
-   */
-  void ticked(SimulatedNode node, StandbyStatus status) {
+  /** Checks that a replica has neither diverged nor too many state machines in memory. */
+  void checkStatus(SimulatedNode node, StandbyStatus status) {
     MachinesStatus machines = (MachinesStatus) status.state();
     if (machines.divergences() > 0) {
       throw new InvariantViolation(
@@ -180,7 +183,8 @@ public CheckedMachineClient newCaller(char name, int localBroker) {
     }
     if (machines.inMemory() > settings.maxInMemory()) {
       throw new InvariantViolation(
-          STATE_MACHINE_REPLICAS_AGREE, "%s has %s machines in its heap".formatted(node, machines.inMemory()));
+          STATE_MACHINE_REPLICAS_AGREE,
+          "%s has %s machines in its heap".formatted(node, machines.inMemory()));
     }
     if (machines.parked() > 0) {
       sim.coverage.count("timer-parked");
@@ -197,9 +201,12 @@ public CheckedMachineClient newCaller(char name, int localBroker) {
     return IntStream.range(0, MACHINES).mapToObj(it -> "m" + it);
   }
 
-  /** Describes what still has to finish: a request, a timer or a standby's load. Null if nothing does. */
+  /**
+   * Describes what still has to finish: a request, a timer or a standby's load. Null if nothing
+   * does.
+   */
   @Override
-  public String missing() {
+  public String describePending() {
     for (String id : ids().filter(this::hasLeader).toList()) {
       MachineHistory history = history(id);
       PartitionId partition = partition(partitionOf(id));
@@ -214,46 +221,50 @@ public CheckedMachineClient newCaller(char name, int localBroker) {
         }
       }
     }
-    return callers.stream()
-        .map(CheckedMachineClient::missing)
+    return clients.stream()
+        .map(CheckedMachineClient::describePending)
         .filter(Objects::nonNull)
         .findFirst()
         .orElse(null);
   }
 
   private static boolean hasApplied(SimulatedStandby standby, long end) {
-    return standby != null && standby.host.applied() >= end;
+    return standby != null && standby.host.appliedOffset() >= end;
   }
 
-  /** Checks that each replica has the committed state of each state machine, and that no command has run which was reported as not executed. */
+  /**
+   * Checks that each replica has the committed state of each state machine, and that no command has
+   * run which was reported as not executed.
+   */
   @Override
-  public void atRest() {
+  public void checkAfterRecovery() {
     for (String id : ids().filter(this::hasLeader).toList()) {
       PartitionId partition = partition(partitionOf(id));
       long end = history(id).end();
-      until(
+      runUntil(
           () ->
               sim.nodes().stream()
                   .filter(SimulatedNode::isUp)
                   .map(it -> it.broker().standby(partition))
-                  .allMatch(it -> it == null || it.host.applied() >= end));
+                  .allMatch(it -> it == null || it.host.appliedOffset() >= end));
       for (int replica : sim.invariants.image().partition(partition).replicas()) {
         // The controller may move replicas meanwhile.
         SimulatedBroker broker = sim.node(replica).broker();
         BooleanSupplier hasLeft =
             () -> !sim.invariants.image().partition(partition).replicas().contains(replica);
-        until(() -> hasLeft.getAsBoolean() || hasApplied(broker.standby(partition), end));
+        runUntil(() -> hasLeft.getAsBoolean() || hasApplied(broker.standby(partition), end));
         if (hasLeft.getAsBoolean()) {
           continue;
         }
-        List<ByteBuffer> answers = new ArrayList<>();
+        List<ByteBuffer> responses = new ArrayList<>();
         ByteBuffer query = new MachineCall(id, "", CommandRecordingMachine.payload("")).encode();
-        broker.standby(partition).state.query(query, answers::add);
-        until(() -> hasLeft.getAsBoolean() || !answers.isEmpty());
+        broker.standby(partition).state.handleQuery(query, responses::add);
+        runUntil(() -> hasLeft.getAsBoolean() || !responses.isEmpty());
         if (hasLeft.getAsBoolean()) {
           continue;
         }
-        Payload state = answers.get(0) == null ? null : MachineReply.decode(answers.get(0)).value();
+        Payload state =
+            responses.get(0) == null ? null : MachineReply.decode(responses.get(0)).value();
         if (state == null || !CommandRecordingMachine.text(state).equals(history(id).stateOf(id))) {
           throw new InvariantViolation(
               STATE_MACHINE_REPLICAS_AGREE,
@@ -266,18 +277,18 @@ public CheckedMachineClient newCaller(char name, int localBroker) {
         }
       }
     }
-    callers.forEach(CheckedMachineClient::checkFailedCommandsDidNotRun);
+    clients.forEach(CheckedMachineClient::checkFailedCommandsDidNotRun);
   }
 
   /** Checks that every state machine whose partition has a leader can run a command. */
   @Override
   public void probe() {
-    CheckedMachineClient last = newCaller(nextName++);
+    CheckedMachineClient last = newClient(nextName++);
     // On disks that stay slow, each change of the leader costs about ten seconds.
-    last.timeoutNanos = sim.timeout() / 2;
+    last.timeoutNanos = sim.recoveryTimeoutNanos() / 2;
     for (String id : ids().filter(this::hasLeader).toList()) {
       CheckedMachineClient.Call probe = last.append(id);
-      until(probe::hasEnded);
+      runUntil(probe::isDone);
       if (probe.error != null) {
         throw new InvariantViolation(
             STATE_MACHINES_RECOVER, "%s failed after healing: %s".formatted(probe, probe.error));
@@ -285,11 +296,12 @@ public CheckedMachineClient newCaller(char name, int localBroker) {
     }
   }
 
-  public void until(BooleanSupplier condition) {
-    long end = sim.now + sim.timeout();
+  public void runUntil(BooleanSupplier condition) {
+    long end = sim.now + sim.recoveryTimeoutNanos();
     while (!condition.getAsBoolean()) {
       if (sim.now > end) {
-        throw new InvariantViolation(STATE_MACHINES_RECOVER, "the machines do not get there: " + missing());
+        throw new InvariantViolation(
+            STATE_MACHINES_RECOVER, "the machines do not get there: " + describePending());
       }
       sim.step();
     }
@@ -298,17 +310,20 @@ public CheckedMachineClient newCaller(char name, int localBroker) {
   private MachineHistory newHistory(PartitionId id) {
     LogOracle log = sim.invariants.partition(id).oracle();
     log.onRestart = histories::clear;
-    return new MachineHistory(log, keyAges);
+    return new MachineHistory(log, keyExpiry);
   }
 
-  /** Stops the clients, whose expectations may no longer hold, and starts new clients once it is known which logs have survived. */
+  /**
+   * Stops the clients, whose expectations may no longer hold, and starts new clients once it is
+   * known which logs have survived.
+   */
   @Override
   public void recordsMayBeLost(Predicate<String> topics) {
-    if (!topics.test(TOPIC) || callers.isEmpty()) {
+    if (!topics.test(TOPIC) || clients.isEmpty()) {
       return;
     }
-    callers.forEach(it -> it.stopped = true);
-    callers.clear();
+    clients.forEach(it -> it.stopped = true);
+    clients.clear();
     sim.clients.whenDecided(
         List.of(TOPIC),
         () -> {

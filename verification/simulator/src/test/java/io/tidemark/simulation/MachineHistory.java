@@ -1,11 +1,12 @@
 package io.tidemark.simulation;
 
-import io.tidemark.simulation.model.CommandVerb;
 import static io.tidemark.simulation.engine.ClusterInvariant.COMMANDS_RUN_ONCE_IN_ORDER;
+
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.model.CommandRecordingMachine;
+import io.tidemark.simulation.model.CommandVerb;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -28,7 +29,7 @@ public final class MachineHistory {
   private record Version(long offset, String state) {}
 
   private final LogOracle log;
-  private final IdempotencyKeyExpiryModel keyAges;
+  private final IdempotencyKeyExpiryModel keyExpiry;
   private final Map<String, List<Version>> versions = new HashMap<>();
   private final Map<String, String> stateAfter = new HashMap<>();
   private final Map<Character, Integer> lastOfCaller = new HashMap<>();
@@ -39,17 +40,17 @@ public final class MachineHistory {
   /** The tag that each timer will fire, by machine and key. */
   private final Map<String, String> timers = new TreeMap<>();
 
-  private long read;
+  private long nextOffset;
 
-  MachineHistory(LogOracle log, IdempotencyKeyExpiryModel keyAges) {
-    this.keyAges = keyAges;
+  MachineHistory(LogOracle log, IdempotencyKeyExpiryModel keyExpiry) {
+    this.keyExpiry = keyExpiry;
     this.log = log;
   }
 
   /** Applies and checks the events that were committed since the last call. */
   MachineHistory update() {
-    while (read < log.end()) {
-      RecordBatch batch = log.at(read).batch();
+    while (nextOffset < log.end()) {
+      RecordBatch batch = log.batchAt(nextOffset).batch();
       for (Record record : batch.records()) {
         if (record.headers().stream().anyMatch(it -> it.key().equals("type"))) {
           require(
@@ -59,7 +60,7 @@ public final class MachineHistory {
           add(text(record.key()), text(record.value()), record.offset());
         }
       }
-      read = batch.nextOffset();
+      nextOffset = batch.nextOffset();
     }
     return this;
   }
@@ -72,16 +73,19 @@ public final class MachineHistory {
     String[] words = event.split(" ");
     String tag = words[1];
     String before = stateOf(id);
-    String state = CommandRecordingMachine.after(before, event);
+    String state = CommandRecordingMachine.applyEvent(before, event);
     require(stateAfter.put(tag, state) == null, event, "has run twice");
     versions(id).add(new Version(offset, state));
     CommandVerb verb = CommandVerb.of(event);
-switch (verb) { case START_TIMER, START_WALL_CLOCK_TIMER, START_FAILING_TIMER -> timers.put(id + " " + words[2], CommandRecordingMachine.timerTagOf(tag));
+    switch (verb) {
+      case START_TIMER, START_WALL_CLOCK_TIMER, START_FAILING_TIMER ->
+          timers.put(id + " " + words[2], CommandRecordingMachine.timerTagOf(tag));
       case CANCEL_TIMER -> timers.remove(id + " " + words[2]);
-      case FIRE_TIMER -> require(tag.equals(timers.remove(id + " " + words[2])), event, "was not due");
+      case FIRE_TIMER ->
+          require(tag.equals(timers.remove(id + " " + words[2])), event, "was not due");
       case APPEND_ONCE -> {
         List<String> uses = usesOfKey(id, event);
-        require(uses.stream().allMatch(keyAges::mayHaveExpired), event, "repeats its key");
+        require(uses.stream().allMatch(keyExpiry::mayHaveExpired), event, "repeats its key");
         uses.add(event);
       }
       case APPEND_OR_REJECT ->
@@ -98,7 +102,8 @@ switch (verb) { case START_TIMER, START_WALL_CLOCK_TIMER, START_FAILING_TIMER ->
 
   private static void require(boolean holds, String event, String otherwise) {
     if (!holds) {
-      throw new InvariantViolation(COMMANDS_RUN_ONCE_IN_ORDER, "'%s' %s".formatted(event, otherwise));
+      throw new InvariantViolation(
+          COMMANDS_RUN_ONCE_IN_ORDER, "'%s' %s".formatted(event, otherwise));
     }
   }
 
@@ -107,20 +112,26 @@ switch (verb) { case START_TIMER, START_WALL_CLOCK_TIMER, START_FAILING_TIMER ->
   }
 
   public long end() {
-    return read;
+    return nextOffset;
   }
 
   public String stateOf(String id) {
     return versions(id).get(versions(id).size() - 1).state();
   }
 
-  /** Returns the state right after the command with this tag, or null if the command's event is not committed. */
+  /**
+   * Returns the state right after the command with this tag, or null if the command's event is not
+   * committed.
+   */
   String stateAfter(String tag) {
     return stateAfter.get(tag);
   }
 
-  /** Returns whether the state machine had this state while the log's end offset was in the range. A state between two events of one command does not count. */
-  boolean had(String id, String state, long from, long to) {
+  /**
+   * Returns whether the state machine had this state while the log's end offset was in the range. A
+   * state between two events of one command does not count.
+   */
+  boolean hadState(String id, String state, long from, long to) {
     List<Version> all = versions(id);
     for (int i = 0; i < all.size(); i++) {
       long replacedAt = i + 1 < all.size() ? all.get(i + 1).offset() : Long.MAX_VALUE;
@@ -135,15 +146,16 @@ switch (verb) { case START_TIMER, START_WALL_CLOCK_TIMER, START_FAILING_TIMER ->
   /**
    * Returns whether a command with this command's idempotency key has run.
    *
-   * @param same true to look for a command with the same arguments, and false for different arguments
+   * @param sameArguments true to look for a command with the same arguments, and false for
+   *     different arguments
    */
-  boolean hasUsedKey(String id, String command, boolean same) {
+  boolean hasUsedKey(String id, String command, boolean sameArguments) {
     return usesOfKey(id, command).stream()
         .anyMatch(
             it ->
                 CommandRecordingMachine.argumentsOf(it)
                         .equals(CommandRecordingMachine.argumentsOf(command))
-                    == same);
+                    == sameArguments);
   }
 
   private List<String> usesOfKey(String id, String command) {

@@ -59,7 +59,7 @@ final class MachineReleaseWorkload implements Workload {
   }
 
   @Override
-  public String missing() {
+  public String describePending() {
     return sim.nodes().stream().anyMatch(it -> versionOn(it) == 1) ? "the last deployment" : null;
   }
 }

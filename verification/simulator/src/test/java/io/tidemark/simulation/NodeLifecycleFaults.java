@@ -13,7 +13,6 @@ import io.tidemark.internal.metadata.MetadataSnapshotCodec;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
-import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.NodeState;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.simulation.engine.SeededRandom;
@@ -21,7 +20,6 @@ import io.tidemark.simulation.engine.VirtualTimeScheduler;
 import io.tidemark.simulation.model.SimulatedBatch;
 import io.tidemark.simulation.plan.PlannedFault;
 import io.tidemark.simulation.plan.SimulationFeature;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.IntPredicate;
@@ -54,7 +52,7 @@ public final class NodeLifecycleFaults implements Workload {
 
   private final Simulation sim;
   private SimulatedNode drained;
-  public boolean isRecovered;
+  public boolean hadForcedRecovery;
 
   NodeLifecycleFaults(Simulation sim) {
     this.sim = sim;
@@ -82,7 +80,10 @@ public final class NodeLifecycleFaults implements Workload {
     }
   }
 
-  /** Schedules a restart of the first node with the full list of voters, without which the cluster cannot grow. */
+  /**
+   * Schedules a restart of the first node with the full list of voters, without which the cluster
+   * cannot grow.
+   */
   private void reconfigureFirstNodeLater(SeededRandom random) {
     SimulatedNode first = sim.node(1);
     sim.scheduler.add(
@@ -100,7 +101,10 @@ public final class NodeLifecycleFaults implements Workload {
         });
   }
 
-  /** Returns the voters in this node's configuration. In a growing cluster, the first node lists only itself until it has formed the cluster. */
+  /**
+   * Returns the voters in this node's configuration. In a growing cluster, the first node lists
+   * only itself until it has formed the cluster.
+   */
   List<String> listedVoters(SimulatedNode node) {
     boolean isFirstStart = node.id == 1 && sim.invariants.image().nextOffset() == 0;
     return sim.mix.has(SimulationFeature.GROWTH) && isFirstStart
@@ -120,9 +124,9 @@ public final class NodeLifecycleFaults implements Workload {
     return switch (kind) {
       case JOIN -> join(sim.node(FIRST_NODES + 1 + salt.below(NODES - FIRST_NODES)));
       case DRAIN -> drain(node, salt);
-      case DIE_FOR_GOOD -> die(node, salt);
+      case DIE_FOR_GOOD -> killPermanently(node, salt);
       case RETURN_FROM_OLD_COPY -> copyDisk(node, salt);
-      case FORCED_RECOVERY -> recoverLater(node, salt);
+      case FORCED_RECOVERY -> scheduleForcedRecovery(node, salt);
       default -> throw new IllegalArgumentException(kind.toString());
     };
   }
@@ -138,15 +142,15 @@ public final class NodeLifecycleFaults implements Workload {
 
   private boolean drain(SimulatedNode node, SeededRandom salt) {
     drained = drained == null ? node : drained;
-    sim.clients.askController(
+    sim.clients.sendToController(
         salt.happens(0.8)
             ? new ControllerRequest.DrainBroker(drained.id)
             : new ControllerRequest.ActivateBroker(drained.id),
-        answer -> {});
+        response -> {});
     return true;
   }
 
-  private boolean die(SimulatedNode node, SeededRandom salt) {
+  private boolean killPermanently(SimulatedNode node, SeededRandom salt) {
     if (!node.isUp()
         || sim.nodes().stream().anyMatch(it -> it.isDead)
         || !sim.faults.voters().mayWipe(node)) {
@@ -222,8 +226,11 @@ public final class NodeLifecycleFaults implements Workload {
         });
   }
 
-  /** Schedules a forced recovery. The survivor is isolated until then, so that it misses records and metadata changes. */
-  private boolean recoverLater(SimulatedNode survivor, SeededRandom salt) {
+  /**
+   * Schedules a forced recovery. The survivor is isolated until then, so that it misses records and
+   * metadata changes.
+   */
+  private boolean scheduleForcedRecovery(SimulatedNode survivor, SeededRandom salt) {
     long nanos = salt.below(1_500 * MS);
     sim.network.isolate(survivor.id, nanos);
     sim.scheduler.add(
@@ -232,7 +239,7 @@ public final class NodeLifecycleFaults implements Workload {
         survivor.id,
         "a forced recovery",
         () -> {
-          if (!sim.faults.isHealed() && recover(survivor, salt)) {
+          if (!sim.faults.isHealed() && performForcedRecovery(survivor, salt)) {
             sim.coverage.count("quorum-recovered");
             sim.workloads.forEach(workload -> workload.recordsMayBeLost(topic -> true));
           }
@@ -240,12 +247,15 @@ public final class NodeLifecycleFaults implements Workload {
     return true;
   }
 
-  /** Stops all nodes, rebuilds the quorum from the survivor's log, and restarts the nodes, some with wiped disks. Returns false and does nothing if the cluster is not in a suitable state. */
-  boolean recover(SimulatedNode survivor, SeededRandom salt) {
+  /**
+   * Stops all nodes, rebuilds the quorum from the survivor's log, and restarts the nodes, some with
+   * wiped disks. Returns false and does nothing if the cluster is not in a suitable state.
+   */
+  boolean performForcedRecovery(SimulatedNode survivor, SeededRandom salt) {
     MetadataImage image = imageOf(survivor.metadata());
     boolean isUsable =
         image.brokers().containsKey(survivor.id)
-            && !survivor.hasLost()
+            && !survivor.hasUnreportedLoss()
             // A recovered cluster refuses to begin a restore: the operator takes empty directories.
             && (sim.restored == null || image.nextProducerId() > 0)
             // The clients cannot do without their topics.
@@ -260,13 +270,13 @@ public final class NodeLifecycleFaults implements Workload {
                 it ->
                     it.metadata().state().voters().size() == 1
                         || it.metadata().stateWithInFlight().voters().size() == 1);
-    if (isRecovered
+    if (hadForcedRecovery
         || isAnyAlone
         || !isUsable
         || sim.node(1).metadata().state().voters().isEmpty()) {
       return false;
     }
-    isRecovered = true;
+    hadForcedRecovery = true;
     for (SimulatedNode node : sim.nodes()) {
       sim.faults.crash(node, /* losesPower= */ false, salt);
       if (node != survivor && node.id > 1 && salt.happens(0.3)) {
@@ -274,7 +284,7 @@ public final class NodeLifecycleFaults implements Workload {
       }
       if (node != survivor && node.metadata().state().endOffset() == 0) {
         // The survivor may not know that this directory ever had more, and no ISR counts any more.
-        node.forgotten();
+        node.markDirectoryForgotten();
       }
       sim.faults.restartAfter(node, salt.below(300 * MS));
     }
@@ -282,15 +292,14 @@ public final class NodeLifecycleFaults implements Workload {
     image = imageOf(log);
     Voter voter =
         new Voter(survivor.id, survivor.directory(), image.brokers().get(survivor.id).address());
-    QuorumLogSnapshot snapshot = ForcedQuorumRecovery.snapshot(log.state(), image, voter);
-    
+    QuorumLogSnapshot snapshot = ForcedQuorumRecovery.createSnapshot(log.state(), image, voter);
+
     survivor.generation = ForcedQuorumRecovery.nextGeneration(survivor.generation, sim.now / MS);
-    log.begin(
-        new LogEvent.SnapshotInstalled(
-            snapshot));
-    log.complete();
+    log.beginWrite(new LogEvent.SnapshotInstalled(snapshot));
+    log.completeWrite();
     log.flush();
-    sim.invariants.recovered(log, MetadataSnapshotCodec.load(snapshot.content(), snapshot.endOffset()));
+    sim.invariants.handleForcedRecovery(
+        log, MetadataSnapshotCodec.load(snapshot.content(), snapshot.endOffset()));
     return true;
   }
 
@@ -312,25 +321,28 @@ public final class NodeLifecycleFaults implements Workload {
    * apart until both have heard of the recovery.
    */
   boolean keepsApart(SimulatedNode one, SimulatedNode other) {
-    return isRecovered
+    return hadForcedRecovery
         && one.generation == 0
         && other.generation == 0
         && !(one.hasHeardOfRecovery && other.hasHeardOfRecovery);
   }
 
-  /** Describes a replica or voter that the controller still has to move or add, or returns null if there is none. */
+  /**
+   * Describes a replica or voter that the controller still has to move or add, or returns null if
+   * there is none.
+   */
   @Override
-  public String missing() {
+  public String describePending() {
     MetadataImage image = sim.invariants.image();
     IntPredicate stays =
-        id -> !sim.node(id).isDead && image.nodes().of(id).mode() == NodeState.Mode.ACTIVE;
+        id -> !sim.node(id).isDead && image.nodes().stateOf(id).mode() == NodeState.Mode.ACTIVE;
     for (PartitionState state : image.partitions().values()) {
       if (state.leader() != PartitionState.NO_LEADER
           && !state.replicas().stream().allMatch(stays::test)) {
         return "a replica has not moved: " + state;
       }
     }
-    for (ClusterTopology.TopicSpec topic : sim.shape.topics()) {
+    for (ClusterTopology.TopicSpec topic : sim.topology.topics()) {
       for (PartitionId id : image.partitionsOf(topic.name())) {
         PartitionState state = image.partition(id);
         if (state.leader() != PartitionState.NO_LEADER
@@ -365,7 +377,8 @@ public final class NodeLifecycleFaults implements Workload {
         sim.nodes().stream()
             .anyMatch(
                 it ->
-                    stays.test(it.id) && image.nodes().of(it.id).takesVoteOf() != NodeState.NOBODY);
+                    stays.test(it.id)
+                        && image.nodes().stateOf(it.id).takesVoteOf() != NodeState.NOBODY);
     return isOwed || !ReassignmentPlanner.plan(image).moves().isEmpty()
         ? "not healed: " + image.nodes()
         : null;

@@ -9,7 +9,7 @@ import static io.tidemark.simulation.engine.ClusterInvariant.LEADER_IS_COMPLETE;
 import static io.tidemark.simulation.engine.ClusterInvariant.LEADER_WAITS_FOR_CONTROLLERS_ISR;
 import static io.tidemark.simulation.engine.ClusterInvariant.LOGS_MATCH;
 import static io.tidemark.simulation.engine.ClusterInvariant.ONE_LEADER_PER_EPOCH;
-import io.tidemark.simulation.engine.ClusterInvariant;
+
 import io.tidemark.internal.controller.decision.PartitionLeaderElection;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.index.LeaderEpochs;
@@ -20,6 +20,7 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.replica.ReplicaCore;
 import io.tidemark.internal.replica.leader.SimReplica;
+import io.tidemark.simulation.engine.ClusterInvariant;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.model.SimulatedBatch;
 import java.util.HashMap;
@@ -45,7 +46,7 @@ final class PartitionChecker {
   private PartitionState state;
 
   /** The epoch of the last unclean election, 0 when there was none. */
-  private int history;
+  private int lastUncleanEpoch;
 
   /** Whether the leader of that election has not begun yet. */
   private boolean undecided;
@@ -61,38 +62,52 @@ final class PartitionChecker {
     return oracle;
   }
 
-  /** Returns the partition's state in the committed metadata, or null until its creation is committed. */
+  /**
+   * Returns the partition's state in the committed metadata, or null until its creation is
+   * committed.
+   */
   PartitionState state() {
     return state;
   }
 
   /** Returns whether an unclean election may legitimately have lost committed records. */
   boolean wasUnclean() {
-    return history > 0 || uncleanBeforeRestore;
+    return lastUncleanEpoch > 0 || uncleanBeforeRestore;
   }
 
-  void restored(List<SimulatedBatch> batches, long start, long end, boolean unclean) {
-    oracle.restored(batches, start, end);
+  void restore(List<SimulatedBatch> batches, long start, long end, boolean unclean) {
+    oracle.restore(batches, start, end);
     uncleanBeforeRestore = unclean;
   }
 
-  /** Returns whether the responses from this leader epoch must still be true, because no unclean election has replaced the log since. */
-  boolean holdsSince(int leaderEpoch) {
-    return !undecided && leaderEpoch >= history;
+  /**
+   * Returns whether the responses from this leader epoch must still be true, because no unclean
+   * election has replaced the log since.
+   */
+  boolean isHistoryIntactSince(int leaderEpoch) {
+    return !undecided && leaderEpoch >= lastUncleanEpoch;
   }
 
-  /** Returns whether the replica's log can be compared with the committed records. After an unclean election, it first has to contain the new leader's epoch. */
-  boolean isJoined(SimulatedReplica replica) {
-    return holdsSince(replica.core().leaderEpoch())
-        && (history == 0 || replica.log.state().lastEpoch() >= history);
+  /**
+   * Returns whether the replica's log can be compared with the committed records. After an unclean
+   * election, it first has to contain the new leader's epoch.
+   */
+  boolean hasCurrentHistory(SimulatedReplica replica) {
+    return isHistoryIntactSince(replica.core().leaderEpoch())
+        && (lastUncleanEpoch == 0 || replica.log.state().lastEpoch() >= lastUncleanEpoch);
   }
 
-  /** Records that a leader deletes the records below an offset, so that no replica needs them any more. If an unclean election has replaced that leader without its knowledge, only the records that it shares with the new leader count. */
-  void deletes(SimulatedReplica leader, long before) {
-    oracle.deletedTo(isJoined(leader) ? before : Math.min(before, leader.log.verified));
+  /**
+   * Records that a leader deletes the records below an offset, so that no replica needs them any
+   * more. If an unclean election has replaced that leader without its knowledge, only the records
+   * that it shares with the new leader count.
+   */
+  void recordDeletion(SimulatedReplica leader, long before) {
+    oracle.recordDeletionBelow(
+        hasCurrentHistory(leader) ? before : Math.min(before, leader.log.verifiedOffset));
   }
 
-  void stepped(SimulatedReplica replica) {
+  void checkStep(SimulatedReplica replica) {
     ReplicaCore core = replica.core();
     if (core.log() == null) {
       return;
@@ -107,23 +122,23 @@ final class PartitionChecker {
     if (logChanged || highWatermark != seen.highWatermark || leads != led) {
       sim.trace.mix(log.endOffset() << 32 ^ highWatermark << 8 ^ epoch);
       if (logChanged) {
-        logChanged(replica, log);
+        checkChangedLog(replica, log);
       }
       if (leads && !led) {
-        beginsToLead(replica, epoch);
+        checkNewLeader(replica, epoch);
       } else if (leads && highWatermark < seen.highWatermark) {
         throw new InvariantViolation(
             HIGH_WATERMARK_IS_VALID,
             "%s leads epoch %s, and its high watermark went back from %s to %s"
                 .formatted(replica.node, epoch, seen.highWatermark, highWatermark));
       }
-      isWithinLog(replica, core);
+      checkHighWatermarkWithinLog(replica, core);
       if (!undecided) {
-        nothingIsLost(replica, highWatermark, leads);
+        checkNothingIsLost(replica, highWatermark, leads);
       }
     }
     if (leads) {
-      maximalIsrHoldsAll(replica);
+      checkMaximalIsr(replica);
     }
     seen.leads = leads;
     seen.leaderEpoch = epoch;
@@ -131,8 +146,8 @@ final class PartitionChecker {
     seen.logSequence = log.sequenceNr();
   }
 
-  private void logChanged(SimulatedReplica replica, LogState log) {
-    oracle.inspect(replica.log, replica.node);
+  private void checkChangedLog(SimulatedReplica replica, LogState log) {
+    oracle.checkLogMatching(replica.log, replica.node);
     List<LeaderEpochs.Entry> epochs = log.epochs().entries();
     for (int i = 0; i < epochs.size(); i++) {
       LeaderEpochs.Entry entry = epochs.get(i);
@@ -143,12 +158,13 @@ final class PartitionChecker {
               || (epochs.get(i - 1).epoch() < entry.epoch()
                   && epochs.get(i - 1).startOffset() < entry.startOffset());
       if (!inLog || !increasing) {
-        throw new InvariantViolation(LEADER_EPOCHS_MATCH_BATCHES, "%s has epochs %s".formatted(replica.node, replica.log));
+        throw new InvariantViolation(
+            LEADER_EPOCHS_MATCH_BATCHES, "%s has epochs %s".formatted(replica.node, replica.log));
       }
     }
   }
 
-  private void beginsToLead(SimulatedReplica replica, int epoch) {
+  private void checkNewLeader(SimulatedReplica replica, int epoch) {
     SimulatedReplica other = leaders.putIfAbsent(epoch, replica);
     if (other != null && other != replica) {
       throw new InvariantViolation(
@@ -160,19 +176,19 @@ final class PartitionChecker {
                   other.node,
                   other.node == replica.node ? " before its restart" : ""));
     }
-    if (undecided && epoch >= history) {
+    if (undecided && epoch >= lastUncleanEpoch) {
       undecided = false;
       long common = oracle.restart(replica.log);
       for (SimulatedNode node : sim.nodes()) {
         SimulatedLog log = node.log(id);
         if (log != null) {
-          log.verified = Math.min(log.verified, common);
+          log.verifiedOffset = Math.min(log.verifiedOffset, common);
         }
       }
     }
   }
 
-  private void isWithinLog(SimulatedReplica replica, ReplicaCore core) {
+  private void checkHighWatermarkWithinLog(SimulatedReplica replica, ReplicaCore core) {
     long hw = core.highWatermark();
     if (hw < core.log().startOffset() || hw > core.log().endOffset()) {
       throw new InvariantViolation(
@@ -182,11 +198,11 @@ final class PartitionChecker {
     }
   }
 
-  private void nothingIsLost(SimulatedReplica replica, long highWatermark, boolean leads) {
-    if (isJoined(replica)) {
+  private void checkNothingIsLost(SimulatedReplica replica, long highWatermark, boolean leads) {
+    if (hasCurrentHistory(replica)) {
       if (leads && highWatermark > oracle.end()) {
         oracle.commit(replica.log, highWatermark);
-        membersHoldAll(COMMITTED_ON_ALL_IN_SYNC_REPLICAS);
+        checkElectableReplicasAreComplete(COMMITTED_ON_ALL_IN_SYNC_REPLICAS);
       } else {
         oracle.verify(replica.log, highWatermark, LOGS_MATCH, replica.node);
       }
@@ -196,22 +212,22 @@ final class PartitionChecker {
     }
     int node = replica.node.id;
     if (leads && state.leader() == node && replica.core().leaderEpoch() == state.leaderEpoch()) {
-      holdsAll(replica.node, LEADER_IS_COMPLETE);
+      checkComplete(replica.node, LEADER_IS_COMPLETE);
     } else if (state.isr().contains(node) || state.elr().contains(node)) {
-      holdsAll(replica.node, ELECTABLE_REPLICAS_ARE_COMPLETE);
+      checkComplete(replica.node, ELECTABLE_REPLICAS_ARE_COMPLETE);
     }
   }
 
-  private void membersHoldAll(ClusterInvariant invariant) {
+  private void checkElectableReplicasAreComplete(ClusterInvariant invariant) {
     if (state != null && !undecided) {
-      state.isr().forEach(member -> holdsAll(sim.node(member), invariant));
-      state.elr().forEach(member -> holdsAll(sim.node(member), invariant));
+      state.isr().forEach(member -> checkComplete(sim.node(member), invariant));
+      state.elr().forEach(member -> checkComplete(sim.node(member), invariant));
     }
   }
 
-  private void holdsAll(SimulatedNode node, ClusterInvariant invariant) {
+  private void checkComplete(SimulatedNode node, ClusterInvariant invariant) {
     boolean isKnownToLack =
-        node.hasLost()
+        node.hasUnreportedLoss()
             || node.removed().contains(id)
             || sim.faults.lostWrites.hasShortened(node, id);
     if (!isKnownToLack) {
@@ -248,7 +264,7 @@ final class PartitionChecker {
     }
   }
 
-  private void maximalIsrHoldsAll(SimulatedReplica replica) {
+  private void checkMaximalIsr(SimulatedReplica replica) {
     ReplicaCore core = replica.core();
     if (state == null
         || state.leader() != replica.node.id
@@ -259,7 +275,8 @@ final class PartitionChecker {
     for (int member : state.isr()) {
       if (!SimReplica.isInMaximalIsr(core, member)) {
         throw new InvariantViolation(
-            LEADER_WAITS_FOR_CONTROLLERS_ISR, "%s leads and does not wait for %s: %s".formatted(replica.node, member, state));
+            LEADER_WAITS_FOR_CONTROLLERS_ISR,
+            "%s leads and does not wait for %s: %s".formatted(replica.node, member, state));
       }
     }
     if (!SimReplica.isIsrPending(core)
@@ -267,7 +284,8 @@ final class PartitionChecker {
       for (int id : state.replicas()) {
         if (SimReplica.isInMaximalIsr(core, id) && !state.isr().contains(id)) {
           throw new InvariantViolation(
-              LEADER_WAITS_FOR_CONTROLLERS_ISR, "%s leads and waits for %s: %s".formatted(replica.node, id, state));
+              LEADER_WAITS_FOR_CONTROLLERS_ISR,
+              "%s leads and waits for %s: %s".formatted(replica.node, id, state));
         }
       }
     }
@@ -283,24 +301,24 @@ final class PartitionChecker {
   }
 
   /** Checks a change of the partition's state that the controller has committed. */
-  void changed(PartitionState before, PartitionState after) {
+  void checkStateChange(PartitionState before, PartitionState after) {
     state = after;
     if (before != null) {
-      epochsGrow(before, after);
-      kindOf(before, after);
+      checkEpochsIncrease(before, after);
+      classifyChange(before, after);
       sim.faults.lostWrites.partitionChanged(id, before, after);
     }
-    isWellFormed();
-    membersHoldAll(ELECTABLE_REPLICAS_ARE_COMPLETE);
+    checkWellFormed();
+    checkElectableReplicasAreComplete(ELECTABLE_REPLICAS_ARE_COMPLETE);
     SimulatedNode leader = after.leader() < 0 ? null : sim.node(after.leader());
     SimulatedReplica replica =
         leader == null || leader.broker() == null ? null : leader.broker().replica(id);
     if (replica != null && !replica.isStopped() && replica.core().isLeader()) {
-      maximalIsrHoldsAll(replica);
+      checkMaximalIsr(replica);
     }
   }
 
-  private void epochsGrow(PartitionState before, PartitionState after) {
+  private void checkEpochsIncrease(PartitionState before, PartitionState after) {
     boolean grows =
         after.partitionEpoch() > before.partitionEpoch()
             && after.leaderEpoch() >= before.leaderEpoch()
@@ -311,10 +329,10 @@ final class PartitionChecker {
     }
   }
 
-  private void kindOf(PartitionState before, PartitionState after) {
+  private void classifyChange(PartitionState before, PartitionState after) {
     if (after.uncleanEpoch() != before.uncleanEpoch()
         && after.leader() != PartitionState.NO_LEADER) {
-      history = after.leaderEpoch();
+      lastUncleanEpoch = after.leaderEpoch();
       undecided = true;
       sim.coverage.count("election-unclean");
       if (!PartitionLeaderElection.awaitsRecovery(before)) {
@@ -323,7 +341,7 @@ final class PartitionChecker {
     } else if (after.leader() != before.leader()) {
       if (after.leader() == PartitionState.NO_LEADER) {
         sim.coverage.count("election-offline");
-      } else if (!before.elr().isEmpty() && !before.isComplete(after.leader())) {
+      } else if (!before.elr().isEmpty() && !before.hasAllCommittedRecords(after.leader())) {
         sim.coverage.count("election-of-longer-log");
       } else {
         sim.coverage.count(
@@ -341,47 +359,52 @@ final class PartitionChecker {
   private void checkUncleanElection(PartitionState before) {
     TopicImage topic = sim.invariants.image().topicsById().get(id.topicId());
     if (!topic.config().uncleanLeaderElection()) {
-      if (sim.shape.eachCommit() || before.replicas().stream().anyMatch(before::isComplete)) {
-        throw new InvariantViolation(LEADER_IS_COMPLETE, "nothing allows an unclean election after " + before);
+      if (sim.topology.eachCommit()
+          || before.replicas().stream().anyMatch(before::hasAllCommittedRecords)) {
+        throw new InvariantViolation(
+            LEADER_IS_COMPLETE, "nothing allows an unclean election after " + before);
       }
       sim.coverage.count("election-after-unflushed-outage");
     }
     sim.workloads.forEach(workload -> workload.recordsMayBeLost(topic.name()::equals));
   }
 
-  void isWellFormed() {
+  void checkWellFormed() {
     MetadataImage image = sim.invariants.image();
     PartitionState now = image.partition(id);
     Set<Integer> both = new HashSet<>(now.isr());
     both.addAll(now.elr());
-    boolean well =
+    boolean isWellFormed =
         both.size() == now.isr().size() + now.elr().size()
             && now.replicas().containsAll(both)
             && (now.leader() == PartitionState.NO_LEADER || now.isr().contains(now.leader()));
     for (int member : now.isr()) {
       RegisteredBroker broker = image.brokers().get(member);
-      well &= broker != null && !broker.fenced() && !now.offline().contains(member);
+      isWellFormed &= broker != null && !broker.fenced() && !now.offline().contains(member);
     }
     int minInsync = image.topicsById().get(id.topicId()).config().minIsr(now.replicationFactor());
-    well &= now.isr().size() < minInsync || now.elr().isEmpty();
-    if (!well) {
+    isWellFormed &= now.isr().size() < minInsync || now.elr().isEmpty();
+    if (!isWellFormed) {
       throw new InvariantViolation(ISR_IS_WELL_FORMED, "ill-formed: " + now);
     }
   }
 
   /** Compares the whole log of every in-sync replica with the committed records. */
-  void atRest() {
+  void checkAfterRecovery() {
     if (undecided || state == null || state.leader() == PartitionState.NO_LEADER) {
       return;
     }
     for (int member : state.isr()) {
       SimulatedLog log = sim.node(member).log(id);
-      log.verified = 0;
+      log.verifiedOffset = 0;
       oracle.verify(log, oracle.end(), LEADER_IS_COMPLETE, sim.node(member));
     }
   }
 
-  /** Returns whether the partition still waits for the leader whose log becomes the reference after an unclean election or a forced recovery. */
+  /**
+   * Returns whether the partition still waits for the leader whose log becomes the reference after
+   * an unclean election or a forced recovery.
+   */
   boolean isUndecided() {
     return undecided || state.uncleanEpoch() > state.leaderEpoch();
   }

@@ -21,7 +21,7 @@ import java.util.List;
  * a second time after the controller has rejected it.
  */
 final class PartitionFaults {
-  static final int ALL = -1;
+  static final int ALL_FOLLOWERS = -1;
 
   private final Simulation sim;
   private final FaultScheduler faults;
@@ -29,12 +29,12 @@ final class PartitionFaults {
   private int stalledFollower;
   private long stalledUntil;
   private SeededRandom lateProposal;
-  final CompactionFaults cleaning;
+  final CompactionFaults compaction;
 
   PartitionFaults(Simulation sim, FaultScheduler faults) {
     this.sim = sim;
     this.faults = faults;
-    this.cleaning = new CompactionFaults(sim, faults);
+    this.compaction = new CompactionFaults(sim, faults);
   }
 
   void stall(PartitionId partition, int follower, long nanos) {
@@ -48,13 +48,16 @@ final class PartitionFaults {
     return sim.now < stalledUntil
         && !faults.isHealed()
         && follower.partition.equals(stalled)
-        && (stalledFollower == ALL || stalledFollower == follower.node.id);
+        && (stalledFollower == ALL_FOLLOWERS || stalledFollower == follower.node.id);
   }
 
-  /** Provokes an unclean election. It stalls all followers, lets the leader continue alone and delete old records, and then crashes the leader for longer than the election waits. */
-  boolean lastReplicaFails(SeededRandom salt) {
+  /**
+   * Provokes an unclean election. It stalls all followers, lets the leader continue alone and
+   * delete old records, and then crashes the leader for longer than the election waits.
+   */
+  boolean crashLastInSyncReplica(SeededRandom salt) {
     MetadataImage image = sim.invariants.image();
-    List<PartitionId> possible = mayElectUncleanly();
+    List<PartitionId> possible = uncleanElectionCandidates();
     if (possible.isEmpty()) {
       return false;
     }
@@ -63,11 +66,11 @@ final class PartitionFaults {
     if (!leader.isUp()) {
       return false;
     }
-    long nanos = (2 * sim.shape.replication().lagTimeMaxMs() + 50) * MS;
-    stall(id, ALL, nanos + 50 * MS);
+    long nanos = (2 * sim.topology.replication().lagTimeMaxMs() + 50) * MS;
+    stall(id, ALL_FOLLOWERS, nanos + 50 * MS);
     if (sim.mix.has(SimulationFeature.UNCLEAN)) {
       // The next leader needs records of its own.
-      cleaning.busyUntil = sim.now + nanos + 2_000 * MS;
+      compaction.busyUntil = sim.now + nanos + 2_000 * MS;
     }
     leader.after(nanos - 20 * MS, Kind.FAULT, "deletion", () -> sim.clients.deleteRecords(id));
     leader.after(
@@ -81,7 +84,7 @@ final class PartitionFaults {
     return true;
   }
 
-  List<PartitionId> mayElectUncleanly() {
+  List<PartitionId> uncleanElectionCandidates() {
     MetadataImage image = sim.invariants.image();
     List<PartitionId> possible = new ArrayList<>();
     image.partitions().forEach((id, state) -> addIfUnclean(id, state, image, possible));
@@ -109,32 +112,35 @@ final class PartitionFaults {
    *
    * @return whether this fault delivers the proposal
    */
-  boolean delays(SimulatedNode controller, AlterPartition proposal, Runnable delivery) {
+  boolean maybeDelayProposal(SimulatedNode controller, AlterPartition proposal, Runnable delivery) {
     PartitionState state = sim.invariants.partition(proposal.partition()).state();
     if (lateProposal == null || faults.isHealed() || state == null || !controller.isUp()) {
       return false;
     }
-    int joins =
+    int joiningReplica =
         proposal.isr().stream()
             .map(IsrMember::brokerId)
             .filter(id -> !state.isr().contains(id))
             .findFirst()
             .orElse(-1);
-    if (joins < 0 || joins == controller.id || !sim.node(joins).isUp()) {
+    if (joiningReplica < 0 || joiningReplica == controller.id || !sim.node(joiningReplica).isUp()) {
       return false;
     }
     SeededRandom salt = lateProposal;
     lateProposal = null;
     sim.coverage.count("proposal-late");
     long late = 450 * MS + salt.below(300 * MS);
-    stall(proposal.partition(), joins, late + 50 * MS);
-    faults.seen(controller, sim.node(joins), sim.node(joins).broker().core().incarnation());
-    arrive(controller, 10 * MS + salt.below(10 * MS), delivery);
-    arrive(controller, late, delivery);
+    stall(proposal.partition(), joiningReplica, late + 50 * MS);
+    faults.reportDeath(
+        controller,
+        sim.node(joiningReplica),
+        sim.node(joiningReplica).broker().core().incarnation());
+    deliverAfter(controller, 10 * MS + salt.below(10 * MS), delivery);
+    deliverAfter(controller, late, delivery);
     return true;
   }
 
-  private void arrive(SimulatedNode controller, long delay, Runnable delivery) {
+  private void deliverAfter(SimulatedNode controller, long delay, Runnable delivery) {
     sim.scheduler.add(sim.now + delay, Kind.DELIVERY, controller.id, "a late proposal", delivery);
   }
 }

@@ -40,9 +40,12 @@ public final class PermanentFault {
     this.kind = random.oneOf(List.of(Kind.values()));
   }
 
-  /** Schedules the fault if it affects disks. The disks become slow while other faults are still injected, and the cluster must recover completely with slow disks. */
+  /**
+   * Schedules the fault if it affects disks. The disks become slow while other faults are still
+   * injected, and the cluster must recover completely with slow disks.
+   */
   void start() {
-    if (hitsDisks()) {
+    if (affectsDisks()) {
       sim.scheduler.add(
           sim.now + random.below(4_000 * MS),
           VirtualTimeScheduler.Kind.FAULT,
@@ -52,11 +55,14 @@ public final class PermanentFault {
     }
   }
 
-  private boolean hitsDisks() {
+  private boolean affectsDisks() {
     return kind == Kind.SLOW_READS || kind == Kind.SLOW_FLUSHES;
   }
 
-  /** Slows the reads or flushes of all disks so much that requests, which are retried after 0.4 to 2.5 s, are often retried before they complete. A write takes one or two flushes. */
+  /**
+   * Slows the reads or flushes of all disks so much that requests, which are retried after 0.4 to
+   * 2.5 s, are often retried before they complete. A write takes one or two flushes.
+   */
   private void slowDisks() {
     long read = kind == Kind.SLOW_READS ? random.between(2_100, 3_000) * MS : 0;
     long flush = kind == Kind.SLOW_FLUSHES ? random.between(400, 1_200) * MS : 0;
@@ -72,21 +78,21 @@ public final class PermanentFault {
    * because only a fully recovered cluster is guaranteed to tolerate it.
    */
   void finish() {
-    if (!hitsDisks()) {
+    if (!affectsDisks()) {
       List<SimulatedNode> spare =
           new ArrayList<>(sim.nodes().stream().filter(this::isSpare).toList());
       if (spare.size() < 2) {
         return;
       }
-      strike(spare.remove(random.below(spare.size())), random.oneOf(spare));
+      inject(spare.remove(random.below(spare.size())), random.oneOf(spare));
       // Once during the failover, and once after it.
       sim.workloads.forEach(Workload::probe);
       sim.workloads.forEach(Workload::probe);
     }
-    sim.coverage.count("worked-with-" + CoverageCounters.title(kind));
+    sim.coverage.count("worked-with-" + CoverageCounters.displayName(kind));
   }
 
-  private void strike(SimulatedNode node, SimulatedNode other) {
+  private void inject(SimulatedNode node, SimulatedNode other) {
     if (kind == Kind.DEAD_NODE) {
       sim.trace.note(node + " stays dead");
       node.losePower();
@@ -94,11 +100,14 @@ public final class PermanentFault {
     } else {
       long oneWay = random.between(200, 1_500) * MS;
       sim.trace.note("a message between %s and %s takes %s ms".formatted(node, other, oneWay / MS));
-      sim.network.slow(node.id, other.id, oneWay);
+      sim.network.setLatency(node.id, other.id, oneWay);
     }
   }
 
-  /** Returns whether the quorum keeps its majority, and the workloads' topics keep their min ISR, without this node. */
+  /**
+   * Returns whether the quorum keeps its majority, and the workloads' topics keep their min ISR,
+   * without this node.
+   */
   private boolean isSpare(SimulatedNode node) {
     MetadataImage image = sim.invariants.image();
     return sim.faults.voters().mayWipe(node)

@@ -1,8 +1,8 @@
 package io.tidemark.simulation;
 
 import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
-import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTER_RECOVERS;
 import static io.tidemark.simulation.Simulation.MS;
+import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTER_RECOVERS;
 
 import io.tidemark.client.internal.core.producer.SimProducer;
 import io.tidemark.common.Acks;
@@ -45,7 +45,10 @@ final class ProducerClient implements SimProducer.Shell {
   private int probesWritten;
   private boolean ticking;
 
-  /** The leader epoch of each response, by partition and base offset. The producer may report a success long after its response, once the earlier batches have completed. */
+  /**
+   * The leader epoch of each response, by partition and base offset. The producer may report a
+   * success long after its response, once the earlier batches have completed.
+   */
   private final Map<Integer, TreeMap<Long, Integer>> epochs = new HashMap<>();
 
   ProducerClient(SimulatedClients clients, int number, ClusterTopology.TopicSpec topic, Acks acks) {
@@ -60,7 +63,7 @@ final class ProducerClient implements SimProducer.Shell {
             : Duration.ofMinutes(2);
     int batchBytes = clients.random().oneOf(List.of(1, 1_024, 1_024));
     this.core = new SimProducer(topic.name(), acks, batchBytes, timeout, this);
-    sim.compaction.giveKeys(core);
+    sim.compaction.assignKeys(core);
   }
 
   void start() {
@@ -79,7 +82,10 @@ final class ProducerClient implements SimProducer.Shell {
     clients.after(1 + clients.random().below(pause), "producer " + number + " sends", this::send);
   }
 
-  /** Writes one more record to each partition. These writes must succeed, because the faults have ended. */
+  /**
+   * Writes one more record to each partition. These writes must succeed, because the faults have
+   * ended.
+   */
   void probe() {
     probesFrom = nextToken;
     probesWritten = 0;
@@ -133,16 +139,17 @@ final class ProducerClient implements SimProducer.Shell {
 
   @Override
   public void send(long requestId, int broker, ProduceRequest request) {
-    ProduceRequest sent = received((ProduceRequest) sim.faults.damaged(request));
-    sim.network.send(CLIENT_ENDPOINT,
+    ProduceRequest sent = copyOf((ProduceRequest) sim.faults.maybeCorrupt(request));
+    sim.network.send(
+        CLIENT_ENDPOINT,
         broker,
         sent,
         () -> {
           SimulatedReplica replica = sim.replicaAt(broker, request.partition());
           if (replica != null) {
-            replica.asked(
-                received(sent),
-                answer -> answered(replica, requestId, sent, (ProduceResponse) answer));
+            replica.handleRequest(
+                copyOf(sent),
+                response -> handleResponse(replica, requestId, sent, (ProduceResponse) response));
           }
         });
   }
@@ -150,22 +157,24 @@ final class ProducerClient implements SimProducer.Shell {
   /**
    * Copies the request's bytes, as the network would, so that sender and receiver share no buffer.
    */
-  static ProduceRequest received(ProduceRequest sent) {
+  static ProduceRequest copyOf(ProduceRequest sent) {
     ByteBuffer own = ByteBuffer.allocate(sent.batches().remaining());
     own.put(sent.batches().duplicate()).flip();
     return sent.withBatches(own);
   }
 
-  private void answered(
-      SimulatedReplica by, long requestId, ProduceRequest request, ProduceResponse response) {
-    clients.receipts().produced(by, request, response);
-    sim.network.send(by.node.id, CLIENT_ENDPOINT,
+  private void handleResponse(
+      SimulatedReplica replica, long requestId, ProduceRequest request, ProduceResponse response) {
+    clients.responseChecker().checkProduceResponse(replica, request, response);
+    sim.network.send(
+        replica.node.id,
+        CLIENT_ENDPOINT,
         response,
         () -> {
           // After an unclean election, an earlier answer for this offset may not be reported yet.
           epochsOf(request.partition().partition())
               .merge(response.baseOffset(), response.currentLeader().leaderEpoch(), Math::min);
-          core.answered(requestId, response, sim.now);
+          core.handleProduceResponse(requestId, response, sim.now);
         });
   }
 
@@ -179,7 +188,9 @@ final class ProducerClient implements SimProducer.Shell {
     }
     Long last = lastOffsets.put(partition, offset);
     if (last != null && offset <= last) {
-      clients.receipts().outOfOrder(partitionId(partition), number, last, offset);
+      clients
+          .responseChecker()
+          .checkReorderingIsAllowed(partitionId(partition), number, last, offset);
     }
     int epoch = epochsOf(partition).floorEntry(offset).getValue();
     receipts.add(new Receipt(partitionId(partition), offset, valueOf(token), epoch));
@@ -210,17 +221,18 @@ final class ProducerClient implements SimProducer.Shell {
   }
 
   @Override
-  public void askTopic() {
+  public void requestTopicMetadata() {
     clients.describe(
         topic.name(),
         described ->
-            core.described(
+            core.handleTopicMetadata(
                 described.topicId(), described.maxBatchBytes(), described.partitions(), sim.now));
   }
 
   @Override
-  public void askProducerId(long requestId) {
-    clients.askController(new InitProducerId(), it -> core.idAnswered(requestId, it, sim.now));
+  public void requestProducerId(long requestId) {
+    clients.sendToController(
+        new InitProducerId(), it -> core.handleProducerIdResponse(requestId, it, sim.now));
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.engine.ClusterInvariant.NO_SECOND_QUORUM;
 import static io.tidemark.simulation.engine.ClusterInvariant.QUORUM_IS_SAFE;
+
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.LogEvent.LogTruncated;
 import io.tidemark.internal.log.LogEvent.VotersRecorded;
@@ -20,10 +21,9 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Checks the safety of the controller quorum in a simulation: each epoch has one
- * leader, a record is committed only when a majority has flushed it, no committed record is lost,
- * and voters change one at a time. It also computes the committed metadata that the other checks
- * use.
+ * Checks the safety of the controller quorum in a simulation: each epoch has one leader, a record
+ * is committed only when a majority has flushed it, no committed record is lost, and voters change
+ * one at a time. It also computes the committed metadata that the other checks use.
  *
  * <p>When an operator rebuilds the quorum from one surviving node (a forced recovery), a new
  * instance takes over from that node's log. The old instance keeps checking nodes that still have
@@ -36,7 +36,7 @@ final class QuorumChecker {
   private final Map<UUID, SimulatedLog> disks;
   private final Map<Integer, UUID> leaders = new HashMap<>();
   private final List<MetadataImage> images = new ArrayList<>();
-  private final Set<List<Voter>> sets;
+  private final Set<List<Voter>> voterSets;
   private MetadataImage first = MetadataImage.EMPTY;
 
   /** The checker of the quorum before a forced recovery; null if there was none. */
@@ -52,21 +52,21 @@ final class QuorumChecker {
       Simulation sim,
       InvariantChecker invariants,
       Map<UUID, SimulatedLog> disks,
-      Set<List<Voter>> sets) {
+      Set<List<Voter>> voterSets) {
     this.sim = sim;
     this.invariants = invariants;
     this.disks = disks;
-    this.sets = sets;
+    this.voterSets = voterSets;
   }
 
   /**
    * Returns the checker for the quorum after a forced recovery, which begins with the survivor's
    * log.
    */
-  QuorumChecker recovered(SimulatedLog log, MetadataImage image) {
-    QuorumChecker next = new QuorumChecker(sim, invariants, disks, sets);
+  QuorumChecker afterForcedRecovery(SimulatedLog log, MetadataImage image) {
+    QuorumChecker next = new QuorumChecker(sim, invariants, disks, voterSets);
     isReplaced = true;
-    sets.add(log.state().voters());
+    voterSets.add(log.state().voters());
     next.older = this;
     next.first = image;
     next.oracle.restart(log);
@@ -86,7 +86,7 @@ final class QuorumChecker {
    * Registers a disk. Wiped disks stay registered, because their earlier acknowledgements still
    * count.
    */
-  void newDisk(UUID directory, SimulatedLog metadata) {
+  void registerDisk(UUID directory, SimulatedLog metadata) {
     disks.put(directory, metadata);
   }
 
@@ -95,11 +95,11 @@ final class QuorumChecker {
     return oracle.end();
   }
 
-  void effect(SimulatedQuorumMember member, QuorumEffect effect) {
+  void checkEffect(SimulatedQuorumMember member, QuorumEffect effect) {
     if (effect instanceof QuorumEffect.Fatal fatal) {
       throw violation(member, "stopped: " + fatal.message());
     } else if (effect instanceof QuorumEffect.SnapshotLoaded loaded) {
-      isCommitted(member, loaded.snapshot());
+      checkSnapshotIsCommitted(member, loaded.snapshot());
     } else if (effect instanceof QuorumEffect.RecordsRead read) {
       sim.coverage.count("metadata-read-without-disk");
       if (read.endOffset() > oracle.end()) {
@@ -113,9 +113,9 @@ final class QuorumChecker {
         throw violation(member, "reads other metadata than was committed: " + read.snapshot());
       }
     } else if (effect instanceof QuorumEffect.VotersAppended) {
-      changedByOne(member, member.core().voters());
+      checkSingleVoterChange(member, member.core().voters());
     } else if (effect instanceof QuorumEffect.HighWatermarkMoved moved) {
-      committed(member, moved.highWatermark());
+      checkHighWatermark(member, moved.highWatermark());
     } else if (effect instanceof QuorumEffect.BecameLeader led) {
       if (isReplaced) {
         throw new InvariantViolation(
@@ -131,7 +131,7 @@ final class QuorumChecker {
     } else if (effect instanceof QuorumEffect.Replicate replicate
         && replicate.effect() instanceof ReplicaEffect.Persist persist) {
       if (persist.event() instanceof VotersRecorded recorded) {
-        knownVoters(member, recorded.voters());
+        checkKnownVoters(member, recorded.voters());
       } else if (persist.event() instanceof LogTruncated truncation
           && truncation.endOffset() < member.seenHighWatermark) {
         throw violation(
@@ -140,7 +140,7 @@ final class QuorumChecker {
     }
   }
 
-  void stepped(SimulatedQuorumMember member) {
+  void checkStep(SimulatedQuorumMember member) {
     int epoch = member.core().epoch();
     if (epoch < member.seenEpoch) {
       throw violation(member, "went back to epoch " + epoch);
@@ -149,7 +149,7 @@ final class QuorumChecker {
       sim.trace.mix(epoch << 8 | member.node.id);
     }
     member.seenEpoch = epoch;
-    oracle.inspect(member.node.metadata(), member.node);
+    oracle.checkLogMatching(member.node.metadata(), member.node);
     if (member.core().leaderId() == member.node.id) {
       UUID before = leaders.putIfAbsent(epoch, member.member.directoryId());
       if (before != null && !before.equals(member.member.directoryId())) {
@@ -158,18 +158,21 @@ final class QuorumChecker {
     }
   }
 
-  /** Checks that a member stores only the initial set of voters, or a set that a leader has appended. */
-  private void knownVoters(SimulatedQuorumMember member, List<Voter> recorded) {
-    if (!sets.isEmpty() && !sets.contains(recorded)) {
+  /**
+   * Checks that a member stores only the initial set of voters, or a set that a leader has
+   * appended.
+   */
+  private void checkKnownVoters(SimulatedQuorumMember member, List<Voter> recorded) {
+    if (!voterSets.isEmpty() && !voterSets.contains(recorded)) {
       throw violation(member, "records voters that never were: " + recorded);
     }
-    sets.add(recorded);
+    voterSets.add(recorded);
   }
 
   /** Checks that only one voter changes, which guarantees that old and new majorities overlap. */
-  private void changedByOne(SimulatedQuorumMember member, List<Voter> next) {
+  private void checkSingleVoterChange(SimulatedQuorumMember member, List<Voter> next) {
     boolean one =
-        sets.stream()
+        voterSets.stream()
             .anyMatch(
                 before ->
                     Math.abs(before.size() - next.size()) == 1
@@ -177,10 +180,10 @@ final class QuorumChecker {
     if (!one) {
       throw violation(member, "changes more than one voter, to " + next);
     }
-    sets.add(next);
+    voterSets.add(next);
   }
 
-  private void isCommitted(SimulatedQuorumMember member, QuorumLogSnapshot snapshot) {
+  private void checkSnapshotIsCommitted(SimulatedQuorumMember member, QuorumLogSnapshot snapshot) {
     long end = snapshot.endOffset();
     if (end < member.seenHighWatermark || end > oracle.end()) {
       throw violation(member, "loads a %s, committed is %s".formatted(snapshot, oracle.end()));
@@ -191,7 +194,7 @@ final class QuorumChecker {
     member.seenHighWatermark = end;
   }
 
-  private void committed(SimulatedQuorumMember member, long highWatermark) {
+  private void checkHighWatermark(SimulatedQuorumMember member, long highWatermark) {
     if (highWatermark < member.seenHighWatermark) {
       throw violation(member, "its high watermark went back to " + highWatermark);
     }
@@ -202,16 +205,16 @@ final class QuorumChecker {
     }
     for (int i = known; i < oracle.committed().size(); i++) {
       SimulatedBatch batch = oracle.committed().get(i);
-      isFlushedByMajority(member, batch);
+      checkFlushedByMajority(member, batch);
       MetadataImage before = images.isEmpty() ? first : images.get(i - 1);
       MetadataImage after = sim.metadata.apply(before, batch.batch());
       images.add(after);
-      invariants.committed(after);
+      invariants.checkCommittedMetadata(after);
     }
     oracle.verify(member.node.metadata(), highWatermark, QUORUM_IS_SAFE, member.node);
   }
 
-  private void isFlushedByMajority(SimulatedQuorumMember member, SimulatedBatch batch) {
+  private void checkFlushedByMajority(SimulatedQuorumMember member, SimulatedBatch batch) {
     List<Voter> voters = member.core().voters();
     long holders =
         voters.stream().filter(voter -> disks.get(voter.directoryId()).holdsFlushed(batch)).count();

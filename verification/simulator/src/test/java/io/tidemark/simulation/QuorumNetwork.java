@@ -22,44 +22,52 @@ import java.util.function.Function;
  * QuorumMessageFilter} with the sender's identity, so the simulation also tests the rejection of
  * other clusters' nodes.
  */
-record QuorumNetwork(SimulatedQuorumMember shell, SimulatedNode node, Simulation sim)
+record QuorumNetwork(SimulatedQuorumMember member, SimulatedNode node, Simulation sim)
     implements ControllerPort.Network {
   @Override
-  public void ask(String address, ReplicaEffect.Send send) {
+  public void sendReplicaRequest(String address, ReplicaEffect.Send send) {
     this.<ReplicaResponse>request(
         address,
         send.request(),
-        (gate, from) -> gate.asked(send.request(), from),
-        it -> new QuorumInput.Answered(send.requestId(), it));
+        (filter, from) -> filter.handleReplicaRequest(send.request(), from),
+        it -> new QuorumInput.ResponseReceived(send.requestId(), it));
   }
 
   @Override
-  public void askVote(
+  public void sendVoteRequest(
       String address, QuorumMessage.VoteRequest request, QuorumMessage.Expectation expected) {
     request(
         address,
         request,
-        (gate, from) -> gate.askedToVote(request, expected, from),
-        QuorumInput.VoteAnswered::new);
+        (filter, from) -> filter.handleVoteRequest(request, expected, from),
+        QuorumInput.VoteResponseReceived::new);
   }
 
   @Override
-  public void greet(String address, QuorumMessage.HelloRequest hello) {
+  public void sendHello(String address, QuorumMessage.HelloRequest hello) {
     request(
-        address, hello, (gate, from) -> gate.greeted(hello, from), QuorumInput.HelloAnswered::new);
+        address,
+        hello,
+        (filter, from) -> filter.handleHello(hello, from),
+        QuorumInput.HelloResponseReceived::new);
   }
 
   @Override
-  public void begin(String address, QuorumMessage.BeginQuorumEpoch message) {
+  public void sendBeginQuorumEpoch(String address, QuorumMessage.BeginQuorumEpoch message) {
     tell(
         address,
         message,
-        (to, from) -> to.gate().told(from, new QuorumInput.BeginArrived(message)));
+        (to, from) ->
+            to.messageFilter().handleMessage(from, new QuorumInput.BeginEpochReceived(message)));
   }
 
   @Override
-  public void end(String address, QuorumMessage.EndQuorumEpoch message) {
-    tell(address, message, (to, from) -> to.gate().told(from, new QuorumInput.EndArrived(message)));
+  public void sendEndQuorumEpoch(String address, QuorumMessage.EndQuorumEpoch message) {
+    tell(
+        address,
+        message,
+        (to, from) ->
+            to.messageFilter().handleMessage(from, new QuorumInput.EndEpochReceived(message)));
   }
 
   @Override
@@ -74,7 +82,7 @@ record QuorumNetwork(SimulatedQuorumMember shell, SimulatedNode node, Simulation
           boolean isRunning =
               replica != null
                   && !replica.isStopped()
-                  && broker.core().failureOf(request.partition()) == null;
+                  && broker.core().offlineReasonOf(request.partition()) == null;
           if (to.node.sim == sim && isRunning) {
             replica.core().logEnd().ifPresent(this::reportLogEnd);
           }
@@ -87,9 +95,9 @@ record QuorumNetwork(SimulatedQuorumMember shell, SimulatedNode node, Simulation
         node.id,
         logEnd,
         () -> {
-          if (shell.isAlive()) {
+          if (member.isAlive()) {
             sim.faults.lostWrites.logEndReceived(node, logEnd);
-            shell.replica.control(new ControllerInput.LogEndReported(logEnd));
+            member.replica.handleControllerInput(new ControllerInput.LogEndReported(logEnd));
           }
         });
   }
@@ -107,33 +115,33 @@ record QuorumNetwork(SimulatedQuorumMember shell, SimulatedNode node, Simulation
         address,
         request,
         (to, from) -> {
-          if (!node.hasVoteOf(directory) && !(shell.isAlive() && node.isOldCopy)) {
+          if (!node.hasVoteOf(directory) && !(member.isAlive() && node.isOldCopy)) {
             sim.faults.voters().lostVoterSeen();
           }
-          QuorumMessageFilter own = shell.gate();
+          QuorumMessageFilter own = member.messageFilter();
           arrival.accept(
-              to.gate(),
+              to.messageFilter(),
               new Sender<>(
                   from,
-                  it -> reply(to, it, by -> own.answered(by, input.apply(it))),
-                  it -> reply(to, it, by -> own.outdated(by, it)),
-                  it -> reply(to, it, by -> own.rejected(by, it))));
+                  it -> reply(to, it, by -> own.handleResponse(by, input.apply(it))),
+                  it -> reply(to, it, by -> own.handleOutdated(by, it)),
+                  it -> reply(to, it, by -> own.handleRejection(by, it))));
         });
   }
 
   private void tell(
       String address, Object message, BiConsumer<SimulatedQuorumMember, NodeIdentity> arrival) {
-    send(shell, sim.second.nodeAt(address, node), message, arrival);
+    send(member, sim.second.nodeAt(address, node), message, arrival);
   }
 
-  private void reply(SimulatedQuorumMember from, Object answer, Consumer<NodeIdentity> then) {
-    sim.covering.answer(answer);
+  private void reply(SimulatedQuorumMember from, Object response, Consumer<NodeIdentity> then) {
+    sim.coverageRecorder.countResponse(response);
     send(
         from,
         node,
-        answer,
+        response,
         (to, by) -> {
-          if (shell.isAlive()) {
+          if (member.isAlive()) {
             then.accept(by);
           }
         });
@@ -144,7 +152,7 @@ record QuorumNetwork(SimulatedQuorumMember shell, SimulatedNode node, Simulation
       SimulatedNode to,
       Object message,
       BiConsumer<SimulatedQuorumMember, NodeIdentity> arrival) {
-    NodeIdentity sender = from.gate().self();
+    NodeIdentity sender = from.messageFilter().self();
     SecondCluster.send(
         from.node,
         to,
@@ -153,7 +161,7 @@ record QuorumNetwork(SimulatedQuorumMember shell, SimulatedNode node, Simulation
           if (to.isUp()) {
             to.hasHeardOfRecovery |=
                 to.sim == from.node.sim
-                    && to.quorum().gate().isOpen()
+                    && to.quorum().messageFilter().isOpen()
                     && sender.generation() > to.generation;
             arrival.accept(to.quorum(), sender);
           }

@@ -40,7 +40,7 @@ final class RaftFigure8Fault {
   }
 
   boolean begin() {
-    if (sim.shape.voters() != 3) {
+    if (sim.topology.voters() != 3) {
       return false;
     }
     for (SimulatedNode node : sim.nodes()) {
@@ -58,9 +58,9 @@ final class RaftFigure8Fault {
     ClusterTopology.TopicSpec topic = faults.newTopic(salt);
     first
         .quorum()
-        .asked(
+        .handleRequest(
             new CreateTopic(salt.uuid(), topic.name(), 1, topic.replicas(), topic.configs()),
-            answer -> {});
+            response -> {});
     first.after(
         4 * MS,
         Kind.FAULT,
@@ -73,7 +73,7 @@ final class RaftFigure8Fault {
     return true;
   }
 
-  void stepped(SimulatedQuorumMember member, List<QuorumEffect> effects) {
+  void observeStep(SimulatedQuorumMember member, List<QuorumEffect> effects) {
     boolean leads = member.core().leaderId() == member.node.id;
     if (stage == Stage.FIRST_DOWN && leads && member.node != first) {
       stage = Stage.SECOND_LEADS;

@@ -1,7 +1,7 @@
 package io.tidemark.simulation;
 
-import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
 import static io.tidemark.simulation.SimulatedClients.ANY_LEADER_EPOCH;
+import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.common.IsolationLevel;
@@ -26,11 +26,17 @@ record ReadCommittedClient(SimulatedClients clients) {
       long end = sim.invariants.partition(id).oracle().end();
       long offset = random.happens(0.5) ? random.below(end) : Math.max(0, end - random.below(4));
       FetchRequest fetch =
-          FetchRequest.reader(id, ANY_LEADER_EPOCH, offset, /* maxWaitMs= */ 100, /* maxBytes= */ random.happens(0.3) ? 1 : 1_024);
-      sim.askReplica(CLIENT_ENDPOINT,
+          FetchRequest.forConsumer(
+              id,
+              ANY_LEADER_EPOCH,
+              offset,
+              /* maxWaitMs= */ 100,
+              /* maxBytes= */ random.happens(0.3) ? 1 : 1_024);
+      sim.sendToReplica(
+          CLIENT_ENDPOINT,
           random.oneOf(state.replicas()),
           fetch.withFetcher(new Fetcher.Consumer("", IsolationLevel.READ_COMMITTED)),
-          answer -> {});
+          response -> {});
     }
     clients.after(random.below(100 * MS), "committed reader goes on", this::read);
   }

@@ -1,8 +1,8 @@
 package io.tidemark.simulation;
 
 import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
-import static io.tidemark.simulation.engine.ClusterInvariant.CONSUMERS_SEE_COMMITTED_LOG;
 import static io.tidemark.simulation.Simulation.MS;
+import static io.tidemark.simulation.engine.ClusterInvariant.CONSUMERS_SEE_COMMITTED_LOG;
 
 import io.tidemark.client.internal.core.consumer.ReaderCore;
 import io.tidemark.client.internal.core.consumer.ReaderEffect;
@@ -41,10 +41,10 @@ final class ReaderClient {
    * Whether the latest response can be checked, which it cannot if an unclean election has replaced
    * its log.
    */
-  private boolean counts;
+  private boolean isResponseCheckable;
 
   /** Whether the latest response came from a leader, which validates the reader's last epoch. */
-  private boolean compared;
+  private boolean wasEpochValidated;
 
   /**
    * Creates a consumer, which sometimes belongs to a rack.
@@ -61,7 +61,10 @@ final class ReaderClient {
     this.core = newCore();
   }
 
-  /** Creates a core that remembers nothing of earlier fetches, like the next member of a consumer group. */
+  /**
+   * Creates a core that remembers nothing of earlier fetches, like the next member of a consumer
+   * group.
+   */
   private ReaderCore newCore() {
     return new ReaderCore(partition, onlyBroker, rack);
   }
@@ -80,34 +83,37 @@ final class ReaderClient {
         TICK,
         "reader ticks",
         () -> {
-          perform(core.timePassed(sim.now));
+          perform(core.handleTimePassed(sim.now));
           tick();
         });
   }
 
   private void fetch(long requestId, int broker, FetchRequest request) {
     ReaderCore requesting = core;
-    sim.network.send(CLIENT_ENDPOINT,
+    sim.network.send(
+        CLIENT_ENDPOINT,
         broker,
         request,
         () -> {
           SimulatedReplica replica = sim.replicaAt(broker, request.partition());
           if (replica != null) {
-            replica.asked(
+            replica.handleRequest(
                 request,
-                answer -> {
-                  FetchResponse response = (FetchResponse) answer;
-                  clients.receipts().fetched(replica, request, response);
+                replicaResponse -> {
+                  FetchResponse response = (FetchResponse) replicaResponse;
+                  clients.responseChecker().checkFetchResponse(replica, request, response);
                   int epoch = replica.core().leaderEpoch();
                   PartitionChecker checker = sim.invariants.partition(request.partition());
-                  boolean joined = checker.isJoined(replica);
+                  boolean joined = checker.hasCurrentHistory(replica);
                   boolean leads = replica.core().isLeader();
-                  sim.network.send(broker, CLIENT_ENDPOINT,
+                  sim.network.send(
+                      broker,
+                      CLIENT_ENDPOINT,
                       response,
                       () -> {
-                        counts = joined && checker.holdsSince(epoch);
-                        compared = leads;
-                        perform(requesting.answered(requestId, response, sim.now));
+                        isResponseCheckable = joined && checker.isHistoryIntactSince(epoch);
+                        wasEpochValidated = leads;
+                        perform(requesting.handleResponse(requestId, response, sim.now));
                       });
                 });
           }
@@ -117,35 +123,39 @@ final class ReaderClient {
   private void listOffsets(long requestId, int broker, ListOffsetsRequest request) {
     ReaderCore requesting = core;
     clients.listOffsets(
-        broker, request, response -> perform(requesting.answered(requestId, response, sim.now)));
+        broker,
+        request,
+        response -> perform(requesting.handleResponse(requestId, response, sim.now)));
   }
 
-  private void askTopic() {
+  private void requestTopicMetadata() {
     ReaderCore requesting = core;
     clients.describe(
         topic,
         described ->
             perform(
-                requesting.described(
+                requesting.handleMetadata(
                     described.topicId(), described.partitions().get(partition), sim.now)));
   }
 
-  private void askController(ReaderEffect.AskController ask) {
+  private void sendToController(ReaderEffect.CheckEpochWithController request) {
     ReaderCore requesting = core;
-    clients.askController(
-        new ConfirmForeignEpoch(topic, ask.partition(), ask.leaderEpoch()),
+    clients.sendToController(
+        new ConfirmForeignEpoch(topic, request.partition(), request.leaderEpoch()),
         response ->
-            perform(requesting.controllerAnswered(ask.requestId(), response.error(), sim.now)));
+            perform(
+                requesting.handleControllerResponse(
+                    request.requestId(), response.error(), sim.now)));
   }
 
-  private void delivered(FetchResponse response) {
+  private void handleRecords(FetchResponse response) {
     PartitionId id = new PartitionId(clients.topicId(topic), partition);
-    for (RecordBatch batch : RecordBatches.list(response.records())) {
+    for (RecordBatch batch : RecordBatches.parse(response.records())) {
       if (batch.nextOffset() > offset) {
-        if (counts) {
+        if (isResponseCheckable) {
           // No leader knows the epochs of what it has deleted.
-          boolean known = compared && offset > response.logStartOffset();
-          clients.receipts().consumed(id, batch, offset, known ? lastEpoch : -1);
+          boolean known = wasEpochValidated && offset > response.logStartOffset();
+          clients.responseChecker().checkConsumedBatch(id, batch, offset, known ? lastEpoch : -1);
         }
         offset = batch.nextOffset();
         lastEpoch = batch.leaderEpoch();
@@ -157,7 +167,7 @@ final class ReaderClient {
   private void next() {
     if (clients.random().happens(0.1)) {
       seeksStart = false;
-      perform(core.find(ListOffsetsRequest.Position.LATEST, -1, sim.now));
+      perform(core.listOffset(ListOffsetsRequest.Position.LATEST, -1, sim.now));
     } else {
       if (clients.random().happens(0.3)) {
         core = newCore();
@@ -166,7 +176,7 @@ final class ReaderClient {
     }
   }
 
-  private void deliveredOffset(long found) {
+  private void handleOffset(long found) {
     if (seeksStart) {
       offset = Math.max(offset, found);
       lastEpoch = -1;
@@ -175,7 +185,7 @@ final class ReaderClient {
   }
 
   /** Checks that the offset may be out of range, and continues at the leader. */
-  private void outOfRange(long requestedOffset) {
+  private void handleOutOfRange(long requestedOffset) {
     sim.coverage.count("reader-out-of-range");
     PartitionId id = new PartitionId(clients.topicId(topic), partition);
     if (sim.invariants.partition(id).wasUnclean()) {
@@ -194,11 +204,14 @@ final class ReaderClient {
     clients.after(
         20 * MS,
         "reader goes on",
-        () -> perform(core.find(ListOffsetsRequest.Position.EARLIEST, -1, sim.now)));
+        () -> perform(core.listOffset(ListOffsetsRequest.Position.EARLIEST, -1, sim.now)));
   }
 
-  /** Checks that only an unclean election has made the log diverge from what was read, and continues at the point of divergence. */
-  private void truncated(long divergesAt, int epoch) {
+  /**
+   * Checks that only an unclean election has made the log diverge from what was read, and continues
+   * at the point of divergence.
+   */
+  private void handleTruncation(long divergesAt, int epoch) {
     PartitionId id = new PartitionId(clients.topicId(topic), partition);
     sim.coverage.count("reader-truncated");
     if (!sim.invariants.partition(id).wasUnclean()) {
@@ -212,7 +225,7 @@ final class ReaderClient {
     clients.after(1 + clients.random().below(20 * MS), "reader goes on", this::read);
   }
 
-  private void refused(ErrorCode error) {
+  private void handleRejection(ErrorCode error) {
     sim.coverage.count("client-" + error);
     clients.after(20 * MS, "reader goes on", this::read);
   }
@@ -229,22 +242,22 @@ final class ReaderClient {
     for (ReaderEffect effect : effects) {
       if (effect instanceof ReaderEffect.Send send) {
         send(send);
-      } else if (effect instanceof ReaderEffect.AskTopic) {
-        askTopic();
-      } else if (effect instanceof ReaderEffect.AskController ask) {
-        askController(ask);
+      } else if (effect instanceof ReaderEffect.RequestMetadata) {
+        requestTopicMetadata();
+      } else if (effect instanceof ReaderEffect.CheckEpochWithController request) {
+        sendToController(request);
       } else if (effect instanceof ReaderEffect.Deliver deliver) {
-        delivered(deliver.response());
+        handleRecords(deliver.response());
       } else if (effect instanceof ReaderEffect.DeliverOffset deliver) {
-        deliveredOffset(deliver.offset());
+        handleOffset(deliver.offset());
       } else if (effect instanceof ReaderEffect.OutOfRange outOfRange) {
-        outOfRange(outOfRange.offset());
+        handleOutOfRange(outOfRange.offset());
       } else if (effect instanceof ReaderEffect.ForeignOffset foreign) {
-        outOfRange(foreign.offset());
+        handleOutOfRange(foreign.offset());
       } else if (effect instanceof ReaderEffect.Truncated truncated) {
-        truncated(truncated.divergesAt(), truncated.lastEpoch());
-      } else if (effect instanceof ReaderEffect.Rejected refused) {
-        refused(refused.error());
+        handleTruncation(truncated.divergesAt(), truncated.lastEpoch());
+      } else if (effect instanceof ReaderEffect.Rejected rejected) {
+        handleRejection(rejected.error());
       }
     }
   }

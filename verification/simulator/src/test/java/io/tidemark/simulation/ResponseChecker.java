@@ -5,6 +5,7 @@ import static io.tidemark.simulation.engine.ClusterInvariant.HIGH_WATERMARK_IS_V
 import static io.tidemark.simulation.engine.ClusterInvariant.LEADER_IS_COMPLETE;
 import static io.tidemark.simulation.engine.ClusterInvariant.LOG_ACCESS_IS_CORRECT;
 import static io.tidemark.simulation.engine.ClusterInvariant.PRODUCERS_ARE_IDEMPOTENT;
+
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
@@ -42,17 +43,20 @@ final class ResponseChecker {
    * Checks that an acknowledged batch is written at the reported offset, and committed for {@code
    * acks=all}.
    */
-  void produced(SimulatedReplica by, ProduceRequest request, ProduceResponse response) {
-    PartitionChecker checker = sim.invariants.partition(by.partition);
+  void checkProduceResponse(
+      SimulatedReplica replica, ProduceRequest request, ProduceResponse response) {
+    PartitionChecker checker = sim.invariants.partition(replica.partition);
     if (response.error() != ErrorCode.NONE
         || request.acks() == Acks.NONE
-        || !checker.isJoined(by)) {
+        || !checker.hasCurrentHistory(replica)) {
       return;
     }
     RecordBatch batch = RecordBatch.at(request.batches(), request.batches().position());
     boolean all = request.acks() == Acks.ALL;
     SimulatedBatch found =
-        all ? checker.oracle().at(response.baseOffset()) : by.log.at(response.baseOffset());
+        all
+            ? checker.oracle().batchAt(response.baseOffset())
+            : replica.log.batchContaining(response.baseOffset());
     boolean holds =
         found != null && found.base() == response.baseOffset() && found.crc() == batch.crc();
     if (!holds) {
@@ -60,45 +64,50 @@ final class ResponseChecker {
           all ? LEADER_IS_COMPLETE : LOG_ACCESS_IS_CORRECT,
           "%s says that a batch is at offset %s with acks=%s, where %s is"
               .formatted(
-                  by.node,
+                  replica.node,
                   response.baseOffset(),
                   request.acks(),
                   found == null ? "nothing" : found));
     }
     if (all) {
-      sim.faults.acknowledged(by);
+      sim.faults.handleWriteAcknowledged(replica);
     }
   }
 
   /** What was committed when a replica was asked for the latest offset. */
-  record Latest(SimulatedReplica asked, int leaderEpoch, boolean joined, long committed) {}
+  record StateAtRequest(
+      SimulatedReplica replica, int leaderEpoch, boolean joined, long committed) {}
 
-  Latest asksLatest(SimulatedReplica asked) {
-    PartitionChecker checker = sim.invariants.partition(asked.partition);
-    return new Latest(
-        asked, asked.core().leaderEpoch(), checker.isJoined(asked), checker.oracle().end());
+  StateAtRequest captureState(SimulatedReplica replica) {
+    PartitionChecker checker = sim.invariants.partition(replica.partition);
+    return new StateAtRequest(
+        replica,
+        replica.core().leaderEpoch(),
+        checker.hasCurrentHistory(replica),
+        checker.oracle().end());
   }
 
   /**
    * Checks that the latest offset includes everything that was committed before the request
    * arrived.
    */
-  void listed(Latest before, ListOffsetsRequest request, ListOffsetsResponse response) {
-    PartitionChecker checker = sim.invariants.partition(before.asked().partition);
+  void checkListOffsetsResponse(
+      StateAtRequest before, ListOffsetsRequest request, ListOffsetsResponse response) {
+    PartitionChecker checker = sim.invariants.partition(before.replica().partition);
     if (response.error() == ErrorCode.NONE
         && request.position() == ListOffsetsRequest.Position.LATEST
         && before.joined()
-        && checker.holdsSince(before.leaderEpoch())
+        && checker.isHistoryIntactSince(before.leaderEpoch())
         && response.offset() < before.committed()) {
       throw new InvariantViolation(
           CONSUMERS_SEE_COMMITTED_LOG,
           "%s says that offset %s is the latest, but all up to %s was committed before"
-              .formatted(before.asked().node, response.offset(), before.committed()));
+              .formatted(before.replica().node, response.offset(), before.committed()));
     }
   }
 
-  void fetched(SimulatedReplica by, FetchRequest request, FetchResponse response) {
-    PartitionChecker checker = sim.invariants.partition(by.partition);
+  void checkFetchResponse(SimulatedReplica replica, FetchRequest request, FetchResponse response) {
+    PartitionChecker checker = sim.invariants.partition(replica.partition);
     if (response.error() == ErrorCode.NONE) {
       if (response.lastStableOffset() > response.highWatermark()) {
         throw new InvariantViolation(
@@ -109,29 +118,32 @@ final class ResponseChecker {
     PartitionState state = checker.state();
     boolean current =
         state != null
-            && by.core().isLeader()
-            && state.leader() == by.node.id
-            && state.leaderEpoch() == by.core().leaderEpoch();
+            && replica.core().isLeader()
+            && state.leader() == replica.node.id
+            && state.leaderEpoch() == replica.core().leaderEpoch();
     if (response.error() == ErrorCode.OFFSET_OUT_OF_RANGE
         && current
-        && checker.isJoined(by)
-        && request.fetchOffset() >= by.log.state().startOffset()
+        && checker.hasCurrentHistory(replica)
+        && request.fetchOffset() >= replica.log.state().startOffset()
         && request.fetchOffset() <= checker.oracle().end()) {
       throw new InvariantViolation(
           CONSUMERS_SEE_COMMITTED_LOG,
           "%s leads and does not know offset %s, which is committed"
-              .formatted(by.node, request.fetchOffset()));
+              .formatted(replica.node, request.fetchOffset()));
     }
   }
 
   /**
-   * Checks that a consumer gets the committed batch at its position. The records that it has read before must belong to the same log, because it must be told of a divergence after an unclean election (KIP-320).
+   * Checks that a consumer gets the committed batch at its position. The records that it has read
+   * before must belong to the same log, because it must be told of a divergence after an unclean
+   * election (KIP-320).
    *
-   * @param lastEpoch the leader epoch of the record before the expected offset; −1 if the consumer has read no record, or if the responding replica cannot validate the epoch
+   * @param lastEpoch the leader epoch of the record before the expected offset; −1 if the consumer
+   *     has read no record, or if the responding replica cannot validate the epoch
    */
-  void consumed(PartitionId id, RecordBatch batch, long expected, int lastEpoch) {
+  void checkConsumedBatch(PartitionId id, RecordBatch batch, long expected, int lastEpoch) {
     PartitionChecker checker = sim.invariants.partition(id);
-    SimulatedBatch before = lastEpoch < 0 ? null : checker.oracle().at(expected - 1);
+    SimulatedBatch before = lastEpoch < 0 ? null : checker.oracle().batchAt(expected - 1);
     // The reader's epoch may be newer: it has learned of one that wrote nothing.
     if (before != null && before.epoch() > lastEpoch) {
       throw new InvariantViolation(
@@ -139,11 +151,12 @@ final class ResponseChecker {
           "a reader goes on at offset %s behind a record of epoch %s, where %s is committed"
               .formatted(expected, lastEpoch, before));
     }
-    SimulatedBatch known = checker.oracle().at(batch.baseOffset());
+    SimulatedBatch known = checker.oracle().batchAt(batch.baseOffset());
     boolean same =
         known != null && known.crc() == batch.crc() && known.epoch() == batch.leaderEpoch();
     if (!same && sim.mix.rewritesLogs()) {
-      CompactionChecker.hasWrittenRecords(batch, expected, checker.oracle()::at, "a reader");
+      CompactionChecker.checkOnlyWrittenRecords(
+          batch, expected, checker.oracle()::batchAt, "a reader");
       same = true;
     }
     if (!same || batch.baseOffset() > expected) {
@@ -158,18 +171,19 @@ final class ResponseChecker {
     }
   }
 
-  void outOfOrder(PartitionId id, int producer, long before, long offset) {
+  void checkReorderingIsAllowed(PartitionId id, int producer, long before, long offset) {
     PartitionChecker checker = sim.invariants.partition(id);
     if (!checker.wasUnclean() && !checker.oracle().isAnyDeleted()) {
       throw new InvariantViolation(
-          PRODUCERS_ARE_IDEMPOTENT, "producer %s received offset %s after %s".formatted(producer, offset, before));
+          PRODUCERS_ARE_IDEMPOTENT,
+          "producer %s received offset %s after %s".formatted(producer, offset, before));
     }
   }
 
   /** Checks that an acknowledged record is committed at the offset that its producer received. */
   void check(ProducerClient.Receipt receipt) {
     PartitionChecker checker = sim.invariants.partition(receipt.partition());
-    if (!checker.holdsSince(receipt.leaderEpoch())) {
+    if (!checker.isHistoryIntactSince(receipt.leaderEpoch())) {
       return;
     }
     Long value =

@@ -1,8 +1,8 @@
 package io.tidemark.simulation;
 
 import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
-import static io.tidemark.simulation.engine.ClusterInvariant.RESTORE_IS_CORRECT;
 import static io.tidemark.simulation.Simulation.MS;
+import static io.tidemark.simulation.engine.ClusterInvariant.RESTORE_IS_CORRECT;
 
 import io.tidemark.common.Backup;
 import io.tidemark.common.ErrorCode;
@@ -43,9 +43,12 @@ import java.util.TreeMap;
 public record RestoredCluster(
     Simulation source, BackupManifest manifest, BackupChecker.Moment moment) {
 
-  /** Chooses one of the older retained backups at random. Returns null if there is no backup, or if the chosen backup cannot be checked. */
+  /**
+   * Chooses one of the older retained backups at random. Returns null if there is no backup, or if
+   * the chosen backup cannot be checked.
+   */
   static RestoredCluster of(Simulation source) {
-    List<Backup> kept = source.backups.kept();
+    List<Backup> kept = source.backups.retainedBackups();
     if (kept.isEmpty()) {
       return null;
     }
@@ -58,7 +61,7 @@ public record RestoredCluster(
     // A backup that reuses partitions of an older one shows no single instant, so it cannot be
     // checked.
     return manifest.older().isEmpty()
-            && source.shape.topics().stream()
+            && source.topology.topics().stream()
                 .allMatch(it -> manifest.metadata().topicsByName().containsKey(it.name()))
         ? new RestoredCluster(source, manifest, source.backups.momentOf(backup))
         : null;
@@ -75,7 +78,10 @@ public record RestoredCluster(
         : RestoreOrder.NONE;
   }
 
-  /** Prepares the new simulation's checkers, and runs that simulation until the backup is restored and all topics have leaders. */
+  /**
+   * Prepares the new simulation's checkers, and runs that simulation until the backup is restored
+   * and all topics have leaders.
+   */
   void restoreInto(Simulation sim) {
     sim.archive.store = source.archive.store;
     manifest
@@ -83,21 +89,23 @@ public record RestoredCluster(
         .forEach(
             (id, part) -> {
               PartitionFolder folder =
-                  sim.backups.catalog(/* faulty= */ false).folder(manifest.backup().clusterId(), id);
-              CoveringObjects cover = ArchiveListing.list(folder).cover(part.range());
-              long start = cover.start();
-              sim.archive.mayDeleteBelow(id, start);
+                  sim.backups
+                      .catalog(/* faulty= */ false)
+                      .folder(manifest.backup().clusterId(), id);
+              CoveringObjects cover = ArchiveListing.list(folder).selectCovering(part.range());
+              long start = cover.startOffset();
+              sim.archive.allowDeletionBelow(id, start);
               sim.invariants
                   .partition(id)
-                  .restored(
+                  .restore(
                       moment.logs().get(id).stream().map(it -> asStored(it, cover)).toList(),
                       start,
-                      part.range().end(),
+                      part.range().endOffset(),
                       moment.unclean().contains(id));
             });
-    manifest.topics().forEach(it -> sim.clients.restored(it.name(), it.id()));
-    sim.faults.created = source.faults.created;
-    sim.machines.keyAges.areShort |= source.machines.keyAges.areShort;
+    manifest.topics().forEach(it -> sim.clients.registerRestoredTopic(it.name(), it.id()));
+    sim.faults.createdTopics = source.faults.createdTopics;
+    sim.machines.keyExpiry.hasShortRetention |= source.machines.keyExpiry.hasShortRetention;
     sim.machines.nextName = source.machines.nextName;
     // This cluster's clocks are behind. Revisions bear that only after the first loss of a month.
     sim.machines.revisions.putAll(source.machines.revisions);
@@ -110,9 +118,12 @@ public record RestoredCluster(
     sim.wallClockJumpMs = BackupChecker.trueTimeOf(manifest.backup()) - sim.now / MS - 5_000;
     sim.backups.await(
         new BackupTask(
-            BackupTask.Kind.RESTORE, /* url= */ "",
+            BackupTask.Kind.RESTORE,
+            /* url= */ "",
             manifest.backup().clusterId(),
-            manifest.backup().timeMs(), /* topic= */ "", /* newName= */ ""));
+            manifest.backup().timeMs(),
+            /* topic= */ "",
+            /* newName= */ ""));
     if (!sim.invariants.image().backups().pausesSideEffects()) {
       throw new InvariantViolation(
           RESTORE_IS_CORRECT, "side effects run before the operator has finished the restore");
@@ -129,7 +140,8 @@ public record RestoredCluster(
         && !sim.journal.history(0).writesIn(0, Long.MAX_VALUE).isEmpty()) {
       sim.coverage.count("journal-restored");
     }
-    if (sim.mix.has(SimulationFeature.TRANSFERS) && !sim.transfers.history().open().isEmpty()) {
+    if (sim.mix.has(SimulationFeature.TRANSFERS)
+        && !sim.transfers.history().pendingWork().isEmpty()) {
       sim.coverage.count("transfers-restored");
       // Meanwhile, the leaders run and must make no external calls.
       finishLater(sim);
@@ -141,17 +153,20 @@ public record RestoredCluster(
     }
   }
 
-  /** Returns the batch as the object store has it. The store may have erased the deleted records of the log's first batch. */
+  /**
+   * Returns the batch as the object store has it. The store may have erased the deleted records of
+   * the log's first batch.
+   */
   private static SimulatedBatch asStored(SimulatedBatch batch, CoveringObjects cover) {
-    long first = cover.objects().isEmpty() ? 0 : cover.objects().get(0).first();
+    long first = cover.objects().isEmpty() ? 0 : cover.objects().get(0).firstOffset();
     return batch.base() < first && first < batch.end()
-        ? SimulatedBatch.of(BatchRewriter.emptiedBelow(batch.batch(), first), 0)
+        ? SimulatedBatch.of(BatchRewriter.eraseRecordsBelow(batch.batch(), first), 0)
         : batch;
   }
 
   static void finish(Simulation sim) {
-    if (!sim.invariants.image().backups().topics().isEmpty()) {
-      sim.clients.askController(new ControllerRequest.FinishRestore(), done -> {});
+    if (!sim.invariants.image().backups().restoredTopics().isEmpty()) {
+      sim.clients.sendToController(new ControllerRequest.FinishRestore(), done -> {});
       finishLater(sim);
     }
   }
@@ -179,20 +194,25 @@ public record RestoredCluster(
     return last.values();
   }
 
-  /** Checks that a producer from before the restore cannot commit. It does not know that its batches since the backup are lost. */
+  /**
+   * Checks that a producer from before the restore cannot commit. It does not know that its batches
+   * since the backup are lost.
+   */
   private static void commitAsOldProducer(
       Simulation sim, PartitionId id, TransactionRecord.Changed state, int tries) {
     var producer =
         new TransactionalProducer(
             state.id(), state.current().producerId(), state.current().epoch(), false);
-    sim.askReplica(CLIENT_ENDPOINT,
+    sim.sendToReplica(
+        CLIENT_ENDPOINT,
         Math.max(1, sim.transactions.leaderOf(TopicName.TRANSACTIONS)),
-        new CoordinatorRequest(id, new TransactionRequest.EndTransaction(producer, /* commit= */ true)),
-        answer -> {
-          if (answer.error() == ErrorCode.NONE) {
+        new CoordinatorRequest(
+            id, new TransactionRequest.EndTransaction(producer, /* commit= */ true)),
+        response -> {
+          if (response.error() == ErrorCode.NONE) {
             throw new InvariantViolation(
                 RESTORE_IS_CORRECT, "a producer from before the restore commits " + state);
-          } else if (answer.error() == ErrorCode.PRODUCER_FENCED) {
+          } else if (response.error() == ErrorCode.PRODUCER_FENCED) {
             sim.coverage.count("old-producer-fenced");
           } else if (tries > 1) {
             sim.clients.after(

@@ -1,9 +1,9 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.Simulation.MS;
 import static io.tidemark.simulation.engine.ClusterInvariant.COMPATIBLE_RELEASE_IS_ACCEPTED;
 import static io.tidemark.simulation.engine.ClusterInvariant.NODES_SUPPORT_FEATURE_LEVEL;
 import static io.tidemark.simulation.engine.ClusterInvariant.RECORDS_RESPECT_FEATURE_LEVEL;
-import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
@@ -23,9 +23,8 @@ import java.util.Map;
  * feature level and uses a new feature, in random order. The feature level is the cluster-wide
  * number that determines which formats nodes may write.
  *
- * <p>It checks that no record is committed before the level permits it, that every
- * registered node supports the level, and that no node is refused although it supports the
- * level.
+ * <p>It checks that no record is committed before the level permits it, that every registered node
+ * supports the level, and that no node is refused although it supports the level.
  */
 public final class RollingUpgradeWorkload implements Workload {
   static final BuildVersion OLD = new BuildVersion("old", 1, 1);
@@ -68,9 +67,12 @@ public final class RollingUpgradeWorkload implements Workload {
         : installed.computeIfAbsent(node.id, id -> random.happens(0.4) ? NEW : OLD);
   }
 
-  /** Installs the new build on all nodes if the old build does not support the backup's feature level. */
+  /**
+   * Installs the new build on all nodes if the old build does not support the backup's feature
+   * level.
+   */
   void prepareFor(MetadataImage backup) {
-    if (backup.versions().level().number() > OLD.maxLevel()) {
+    if (backup.features().level().number() > OLD.maxLevel()) {
       sim.nodes().forEach(it -> installed.put(it.id, NEW));
     }
   }
@@ -99,7 +101,8 @@ public final class RollingUpgradeWorkload implements Workload {
   /** Keeps resuming reassignments, because a request to pause them may still be in flight. */
   private void resumeMoves() {
     if (sim.invariants.image().settings().areMovesPaused()) {
-      sim.clients.askController(ControllerRequest.AlterSettings.pauseMoves(false), answer -> {});
+      sim.clients.sendToController(
+          ControllerRequest.AlterSettings.pauseMoves(false), response -> {});
     }
     sim.clients.after(500 * MS, "are moves paused?", this::resumeMoves);
   }
@@ -109,10 +112,10 @@ public final class RollingUpgradeWorkload implements Workload {
     SimulatedNode node = random.oneOf(old.isEmpty() || random.happens(0.3) ? sim.nodes() : old);
     int action = random.below(10);
     if (action < 3) {
-      sim.clients.askController(
-          ControllerRequest.AlterSettings.pauseMoves(random.happens(0.7)), answer -> {});
+      sim.clients.sendToController(
+          ControllerRequest.AlterSettings.pauseMoves(random.happens(0.7)), response -> {});
     } else if (action < 5) {
-      sim.clients.askController(new ControllerRequest.RaiseLevel(), answer -> {});
+      sim.clients.sendToController(new ControllerRequest.RaiseLevel(), response -> {});
     } else if (node.isUp() && (node.build == OLD || random.happens(0.15))) {
       deploy(node, node.build == OLD ? NEW : OLD);
     }
@@ -122,13 +125,13 @@ public final class RollingUpgradeWorkload implements Workload {
     sim.coverage.count(build == NEW ? "node-upgraded" : "node-rolled-back");
     installed.put(node.id, build);
     if (random.happens(0.3)) {
-      node.quorum().give(new QuorumInput.ResignRequested());
+      node.quorum().handle(new QuorumInput.ResignRequested());
       node.broker().leave();
       node.after(
           500 * MS,
           VirtualTimeScheduler.Kind.FAULT,
           "it waits no longer to leave",
-          () -> sim.faults.left(node));
+          () -> sim.faults.stopAndRestartLater(node));
     } else {
       sim.faults.crash(node, /* losesPower= */ false, random);
       sim.faults.restartAfter(node, 5 * MS + random.below(100 * MS));
@@ -140,26 +143,30 @@ public final class RollingUpgradeWorkload implements Workload {
    * build.
    */
   boolean mayApply(SimulatedNode node, MetadataImage image) {
-    boolean fits = image.versions().level().number() <= node.build.maxLevel();
+    boolean fits = image.features().level().number() <= node.build.maxLevel();
     if (!fits) {
-      end(node, "old-node-reads-level", Math.max(highestLevel, currentLevel()));
+      upgradeIncompatibleNode(node, "old-node-reads-level", Math.max(highestLevel, currentLevel()));
     }
     return fits;
   }
 
-  /** Checks that a rejected node really does not support the feature level, and restarts it with the new build. */
-  void end(SimulatedNode node, String counter) {
-    end(node, counter, currentLevel());
+  /**
+   * Checks that a rejected node really does not support the feature level, and restarts it with the
+   * new build.
+   */
+  void upgradeIncompatibleNode(SimulatedNode node, String counter) {
+    upgradeIncompatibleNode(node, counter, currentLevel());
   }
 
   private int currentLevel() {
-    return sim.invariants.image().versions().level().number();
+    return sim.invariants.image().features().level().number();
   }
 
-  private void end(SimulatedNode node, String counter, int level) {
+  private void upgradeIncompatibleNode(SimulatedNode node, String counter, int level) {
     if (node.build.supports(level)) {
       throw new InvariantViolation(
-          COMPATIBLE_RELEASE_IS_ACCEPTED, "%s is refused, but supports level %s".formatted(node, level));
+          COMPATIBLE_RELEASE_IS_ACCEPTED,
+          "%s is refused, but supports level %s".formatted(node, level));
     }
     sim.coverage.count(counter);
     installed.put(node.id, NEW);
@@ -173,20 +180,21 @@ public final class RollingUpgradeWorkload implements Workload {
         });
   }
 
-  void committed(MetadataImage older, MetadataImage newer) {
-    int level = newer.versions().level().number();
+  void checkCommittedMetadata(MetadataImage older, MetadataImage newer) {
+    int level = newer.features().level().number();
     highestLevel = Math.max(highestLevel, level);
     if (!newer.settings().equals(older.settings())) {
       sim.coverage.count("new-record-written");
       if (level < NEW.maxLevel()) {
         throw new InvariantViolation(
-            RECORDS_RESPECT_FEATURE_LEVEL, "a record that the old build cannot read is committed at level " + level);
+            RECORDS_RESPECT_FEATURE_LEVEL,
+            "a record that the old build cannot read is committed at level " + level);
       }
     }
     if (level == 0) {
       return;
     }
-    if (level == 2 && older.versions().level().number() == 1) {
+    if (level == 2 && older.features().level().number() == 1) {
       sim.coverage.count("level-raised");
     }
     for (RegisteredBroker broker : newer.brokers().values()) {
@@ -200,7 +208,7 @@ public final class RollingUpgradeWorkload implements Workload {
     for (SimulatedNode node : sim.nodes()) {
       if (node.isUp()
           && node.quorum().isActive()
-          && newer.versions().builds().containsValue(node.build == OLD ? NEW : OLD)) {
+          && newer.features().builds().containsValue(node.build == OLD ? NEW : OLD)) {
         sim.coverage.count(
             node.build == OLD
                 ? "old-controller-among-new-nodes"
@@ -211,7 +219,7 @@ public final class RollingUpgradeWorkload implements Workload {
 
   /** Reports that the cluster has no feature level yet, or returns null once it has one. */
   @Override
-  public String missing() {
+  public String describePending() {
     return currentLevel() == 0 ? "no feature level" : null;
   }
 }

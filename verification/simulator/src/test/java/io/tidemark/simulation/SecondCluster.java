@@ -1,8 +1,8 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.Simulation.MS;
 import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTERS_ARE_ISOLATED;
 import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTER_RECOVERS;
-import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.internal.archive.MemoryStore;
 import io.tidemark.internal.catalog.FencingTokenFolder;
@@ -22,8 +22,8 @@ import java.util.List;
 
 /**
  * Starts a second cluster on a simulation's network and object store, to check that it cannot harm
- * the first. This happens in practice when addresses are reused, or when production
- * disks are cloned for a test.
+ * the first. This happens in practice when addresses are reused, or when production disks are
+ * cloned for a test.
  *
  * <p>The second cluster is either unrelated (a "stranger") or a clone (a "copy"), which is made by
  * replaying the same seed up to the current step. In both cases, its metadata still names the first
@@ -60,10 +60,10 @@ public final class SecondCluster {
   boolean sharesFolder;
 
   /** The name of an object that this clone has changed in its original's folder, or null. */
-  private String changed;
+  private String changedObject;
 
-  private StoreOwnership.FencingToken mark;
-  private long markedAt;
+  private StoreOwnership.FencingToken fencingToken;
+  private long tokenReadAt;
 
   SecondCluster(Simulation sim, Simulation.Setup setup, boolean isWanted) {
     this.sim = sim;
@@ -82,7 +82,7 @@ public final class SecondCluster {
         || !sim.nodes().stream()
             .allMatch(
                 it ->
-                    !it.hasJoined && it.id > sim.shape.voters()
+                    !it.hasJoined && it.id > sim.topology.voters()
                         || it.isDead
                         || it.cluster != null)) {
       return;
@@ -99,9 +99,10 @@ public final class SecondCluster {
       second.faults.restartAfter(node, random.below(300 * MS));
     }
     second.voterAddresses =
-        second.nodes().stream().limit(second.shape.voters()).map(it -> it.address).toList();
+        second.nodes().stream().limit(second.topology.voters()).map(it -> it.address).toList();
     SimulatedNode chosen = second.node(1 + random.below(3));
-    boolean isRecovered = random.happens(0.5) && second.faults.operations.recover(chosen, random);
+    boolean isRecovered =
+        random.happens(0.5) && second.faults.operations.performForcedRecovery(chosen, random);
     if (isRecovered) {
       second.workloads.forEach(workload -> workload.recordsMayBeLost(topic -> true));
     }
@@ -115,9 +116,9 @@ public final class SecondCluster {
       sim.faults.restartAfter(sim.node(stays), random.below(1_500 * MS));
     }
     // Without a fencing token, the folder has no owner yet, and either cluster may take it.
-    mark = topMark();
-    second.second.sharesFolder = isCopy && mark != null;
-    markedAt = sim.now;
+    fencingToken = latestFencingToken();
+    second.second.sharesFolder = isCopy && fencingToken != null;
+    tokenReadAt = sim.now;
     if (!isCopy) {
       MemoryStore own = second.archive.store;
       own.list("", "", Integer.MAX_VALUE)
@@ -139,7 +140,7 @@ public final class SecondCluster {
   private Simulation copy() {
     Simulation copy = begin(setup.seed(), setup.profile(), 0);
     while (copy.trace.steps() < sim.trace.steps()) {
-      copy.faults.due(copy.trace.steps());
+      copy.faults.scheduleDueFaults(copy.trace.steps());
       copy.step();
     }
     if (copy.trace.hash() != sim.trace.hash()) {
@@ -151,7 +152,7 @@ public final class SecondCluster {
   private Simulation stranger() {
     Simulation stranger =
         begin(random.next(), SimulationProfile.SECOND_CLUSTER, Math.max(0, sim.now - 1_000 * MS));
-    if (stranger.shape.quorum().fetchMaxBytes() == 1) {
+    if (stranger.topology.quorum().fetchMaxBytes() == 1) {
       // Its network never heals, so each snapshot could be replaced before a node has fetched it.
       return stranger();
     }
@@ -167,8 +168,7 @@ public final class SecondCluster {
   private Simulation begin(long seed, SimulationProfile profile, long at) {
     var second =
         new Simulation(
-            new Simulation.Setup(seed, profile,  setup.faults(), null),
-            new CoverageCounters());
+            new Simulation.Setup(seed, profile, setup.faults(), null), new CoverageCounters());
     second.now = at;
     second.begin();
     return second;
@@ -177,25 +177,27 @@ public final class SecondCluster {
   /** Keeps deleting records in the second cluster, as someone experimenting with a clone might. */
   private static void deleteRecords(Simulation second) {
     MetadataImage image = second.invariants.image();
-    image.partitionsOf(ClusterTopology.RECORDS + 0).forEach(second.clients::deleteRecords);
+    image
+        .partitionsOf(ClusterTopology.PLAIN_TOPIC_PREFIX + 0)
+        .forEach(second.clients::deleteRecords);
     second.clients.after(300 * MS, "a tester deletes records", () -> deleteRecords(second));
   }
 
-  private StoreOwnership.FencingToken topMark() {
+  private StoreOwnership.FencingToken latestFencingToken() {
     return new FencingTokenFolder(sim.archive.store, sim.invariants.image().clusterId())
         .list()
-        .top();
+        .highestToken();
   }
 
   /**
    * Notes that this cluster writes or deletes an object. A clone may only announce itself or claim
    * the folder.
    */
-  void changes(String name) {
+  void recordObjectChange(String name) {
     if (sharesFolder && name.contains("/writer/rival-")) {
       other.coverage.count("copy-fenced");
     } else if (sharesFolder && !name.endsWith("/writer/claim")) {
-      changed = name;
+      changedObject = name;
     }
   }
 
@@ -204,13 +206,14 @@ public final class SecondCluster {
    * its fencing token, because the clone could then rightly take over the folder.
    */
   private void watchFolder() {
-    if (other.second.changed != null) {
-      throw new InvariantViolation(CLUSTERS_ARE_ISOLATED, "a copy has changed " + other.second.changed);
+    if (other.second.changedObject != null) {
+      throw new InvariantViolation(
+          CLUSTERS_ARE_ISOLATED, "a copy has changed " + other.second.changedObject);
     }
-    if (stepsLeft > 0 && sim.now - markedAt > 8 * sim.backups.settings().leaseMs() * MS) {
-      stepsLeft = topMark().equals(mark) ? 0 : stepsLeft;
-      mark = topMark();
-      markedAt = sim.now;
+    if (stepsLeft > 0 && sim.now - tokenReadAt > 8 * sim.backups.settings().leaseMs() * MS) {
+      stepsLeft = latestFencingToken().equals(fencingToken) ? 0 : stepsLeft;
+      fencingToken = latestFencingToken();
+      tokenReadAt = sim.now;
     }
   }
 
@@ -219,7 +222,7 @@ public final class SecondCluster {
     if (other != null && other.second.sharesFolder) {
       watchFolder();
     }
-    while (stepsLeft > 0 && other.scheduler.nextAt() <= sim.scheduler.nextAt()) {
+    while (stepsLeft > 0 && other.scheduler.nextEventTime() <= sim.scheduler.nextEventTime()) {
       stepsLeft--;
       try {
         other.step();
@@ -229,7 +232,7 @@ public final class SecondCluster {
           throw broken;
         }
         // Its invariants assume that it has its store and its addresses for itself.
-        sim.coverage.count("second-ended-by-" + CoverageCounters.title(broken.invariant()));
+        sim.coverage.count("second-ended-by-" + CoverageCounters.displayName(broken.invariant()));
         sim.trace.note("the second cluster ends: " + broken.detail());
         stepsLeft = 0;
       }
@@ -255,22 +258,21 @@ public final class SecondCluster {
   }
 
   /** Sends a follower's request if the broker's address belongs to the other cluster. */
-  boolean carries(SimulatedNode from, int broker, ReplicaRequest<?> request) {
+  boolean maybeSendToOtherCluster(SimulatedNode from, int broker, ReplicaRequest<?> request) {
     RegisteredBroker known = other == null ? null : from.quorum().image().brokers().get(broker);
     SimulatedNode to = known == null ? from : nodeAt(known.address(), from);
     if (to.sim == sim) {
       return false;
     }
-    NodeIdentity sender = from.quorum().gate().self();
+    NodeIdentity sender = from.quorum().messageFilter().self();
     send(
         from,
         to,
         request,
         () -> {
           SimulatedReplica replica = to.sim.replicaAt(to.id, request.partition());
-          if (replica != null
-              && to.quorum().identity.check(sender).isEmpty()) {
-            replica.asked(request, answer -> {});
+          if (replica != null && to.quorum().identity.check(sender).isEmpty()) {
+            replica.handleRequest(request, response -> {});
           }
         });
     return true;

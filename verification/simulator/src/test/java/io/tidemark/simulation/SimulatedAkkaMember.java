@@ -64,7 +64,10 @@ final class SimulatedAkkaMember {
     down.add(member);
   }
 
-  /** Runs one round of joining, gossip and failure detection. Returns true if a reachable member has downed and so quarantined this member. */
+  /**
+   * Runs one round of joining, gossip and failure detection. Returns true if a reachable member has
+   * downed and so quarantined this member.
+   */
   boolean gossip() {
     long now = node.sim.now;
     gossipedWith.clear();
@@ -101,7 +104,11 @@ final class SimulatedAkkaMember {
         (by, news) -> observations.merge(by, news, (a, b) -> a.at() >= b.at() ? a : b));
   }
 
-  /** Joins a reachable Akka cluster once that cluster has removed this node's previous process. Like a first seed node, an active controller that reaches no member forms a new cluster, even if another exists. */
+  /**
+   * Joins a reachable Akka cluster once that cluster has removed this node's previous process. Like
+   * a first seed node, an active controller that reaches no member forms a new cluster, even if
+   * another exists.
+   */
   private void join() {
     Joined self = new Joined(node.id, node.sim.now);
     List<SimulatedAkkaMember> joined =
@@ -139,7 +146,7 @@ final class SimulatedAkkaMember {
     List<SimulatedAkkaMember> others = new ArrayList<>();
     for (SimulatedNode other : node.sim.nodes()) {
       if (other != node && other.isUp()) {
-        others.add(other.broker().sessions().member);
+        others.add(other.broker().leaseHolder().member);
       }
     }
     return others;

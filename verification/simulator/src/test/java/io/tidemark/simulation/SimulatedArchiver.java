@@ -1,7 +1,7 @@
 package io.tidemark.simulation;
 
-import static io.tidemark.simulation.engine.ClusterInvariant.ARCHIVE_KEEPS_NEEDED_RECORDS;
 import static io.tidemark.simulation.Simulation.MS;
+import static io.tidemark.simulation.engine.ClusterInvariant.ARCHIVE_KEEPS_NEEDED_RECORDS;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.archive.ArchiveProgress;
@@ -51,7 +51,7 @@ final class SimulatedArchiver {
   private CompletableFuture<Object> readNow(Supplier<Object> read) {
     return CompletableFuture.supplyAsync(
         () -> {
-          sim.archive.mayFail();
+          sim.archive.maybeFail();
           return read.get();
         },
         Runnable::run);
@@ -75,17 +75,16 @@ final class SimulatedArchiver {
         new MemoryStore(sim.archive.store) {
           @Override
           public void put(String name, List<ByteBuffer> content) {
-            sim.second.changes(name);
-            sim.archive.uploads(replica, task, content);
+            sim.second.recordObjectChange(name);
+            sim.archive.checkUpload(replica, task, content);
             writes.add(() -> sim.archive.put(replica.partition, name, content));
           }
         };
     PartitionFolder folder =
         new PartitionFolder(delaying, sim.archive.folderOf(replica.partition).path());
     try {
-      sim.archive.mayFail();
-      Supplier<ArchiveProgress> work =
-          () -> task.run( sourceOf(task), folder, wallClockMs());
+      sim.archive.maybeFail();
+      Supplier<ArchiveProgress> work = () -> task.run(sourceOf(task), folder, wallClockMs());
       ArchiveProgress progress =
           sim.mix.has(SimulationFeature.BACKUP)
               ? new SimulatedObjectStoreHost(replica.node, replica.node.quorum().image())
@@ -96,13 +95,13 @@ final class SimulatedArchiver {
       writes.forEach(it -> sim.scheduler.add(sim.now + arrives, Kind.DISK, 0, "an object", it));
       if (!sim.faults.isHealed() && sim.random.happens(0.1)) {
         sim.coverage.count("store-answer-lost");
-        end(delay(), new ReplicaInput.ArchiveUsed(task, null, "no answer"));
+        completeAfter(delay(), new ReplicaInput.ArchiveTaskCompleted(task, null, "no answer"));
       } else {
-        end(arrives + 1, new ReplicaInput.ArchiveUsed(task, progress, null));
+        completeAfter(arrives + 1, new ReplicaInput.ArchiveTaskCompleted(task, progress, null));
       }
     } catch (ObjectStoreException | IllegalStateException e) {
       sim.coverage.count(e instanceof ObjectStoreException ? "upload-failed" : "upload-overtaken");
-      end(1, new ReplicaInput.ArchiveUsed(task, null, e.getMessage()));
+      completeAfter(1, new ReplicaInput.ArchiveTaskCompleted(task, null, e.getMessage()));
     }
   }
 
@@ -117,7 +116,7 @@ final class SimulatedArchiver {
   private BatchSource sourceOf(ArchiveTask task) {
     return (from, limit, maxBytes) -> {
       if (!sim.faults.isHealed()
-          && replica.log.unreadable().stream()
+          && replica.log.unreadableBatches().stream()
               .anyMatch(it -> it.base() <= from && from < it.end())) {
         throw new IllegalStateException("the disk is damaged");
       }
@@ -125,33 +124,35 @@ final class SimulatedArchiver {
     };
   }
 
-  private void end(long delay, ReplicaInput result) {
-    replica.node.after(delay, Kind.DISK, "the store answers", () -> replica.give(result));
+  private void completeAfter(long delay, ReplicaInput result) {
+    replica.node.after(delay, Kind.DISK, "the store answers", () -> replica.handle(result));
   }
 
   void run(ReplicaEffect.ReadTrailer read) {
     ReplicaInput result;
     try {
       var event =
-          remote(
+          readRemote(
               read.localStartOffset() - 1,
-              it -> it.install(read.startOffset(), read.localStartOffset(), read.epoch()));
+              it ->
+                  it.buildInstallEvent(read.startOffset(), read.localStartOffset(), read.epoch()));
       result = new ReplicaInput.TrailerRead(read.requestId(), event, null);
     } catch (ObjectStoreException e) {
       result = new ReplicaInput.TrailerRead(read.requestId(), null, e.getMessage());
     }
-    end(delay(), result);
+    completeAfter(delay(), result);
   }
 
-  FetchResponse read(ReplicaEffect.ReadAndAnswer read) {
+  FetchResponse read(ReplicaEffect.ReadAndRespond read) {
     try {
-      RemoteLogReader.Read found =
-          remote(
-              read.from(), it -> it.read(read.log(), read.from(), read.limit(), read.maxBytes()));
+      RemoteLogReader.ReadResult found =
+          readRemote(
+              read.fromOffset(),
+              it -> it.read(read.log(), read.fromOffset(), read.limitOffset(), read.maxBytes()));
       sim.coverage.count("remote-read");
-      return read.answerWith(found.batches(), found.aborted());
+      return read.responseWith(found.batches(), found.aborted());
     } catch (ObjectStoreException e) {
-      return read.failed(ErrorCode.OFFSET_NOT_AVAILABLE);
+      return read.errorResponse(ErrorCode.OFFSET_NOT_AVAILABLE);
     }
   }
 
@@ -160,16 +161,18 @@ final class SimulatedArchiver {
    *
    * @param expected the result of the same search in all batches that were written to the log
    */
-  ListOffsetsResponse find(ReplicaEffect.FindAndAnswer find, ListOffsetsResponse expected) {
+  ListOffsetsResponse find(ReplicaEffect.SearchAndRespond find, ListOffsetsResponse expected) {
     try {
       BatchReader.OffsetAndTimestamp found =
-          remote(
-              find.log().startOffset(), it -> it.find(find.log(), find.timestamp(), find.limit()));
+          readRemote(
+              find.log().startOffset(),
+              it -> it.findByTimestamp(find.log(), find.timestamp(), find.limitOffset()));
       boolean isRemote =
           0 <= expected.offset() && expected.offset() < find.log().localStartOffset();
       if (isRemote ? found == null || found.offset() != expected.offset() : found != null) {
         throw new InvariantViolation(
-            ARCHIVE_KEEPS_NEEDED_RECORDS, "%s finds %s instead of %s".formatted(replica.node, found, expected));
+            ARCHIVE_KEEPS_NEEDED_RECORDS,
+            "%s finds %s instead of %s".formatted(replica.node, found, expected));
       }
       sim.coverage.count("remote-search");
       return expected;
@@ -179,16 +182,17 @@ final class SimulatedArchiver {
     }
   }
 
-  private <T> T remote(long offset, Function<RemoteLogReader, CompletableFuture<T>> read) {
+  private <T> T readRemote(long offset, Function<RemoteLogReader, CompletableFuture<T>> read) {
     try {
       return read.apply(new RemoteLogReader(sim.archive.folderOf(replica.partition), cache)).join();
     } catch (CompletionException e) {
       if (!(e.getCause() instanceof ObjectStoreException failure)) {
         throw e;
       }
-      if (failure.isLost() && !sim.archive.isDeleted(replica.partition, offset)) {
+      if (failure.isMissingOrDamaged() && !sim.archive.isDeleted(replica.partition, offset)) {
         throw new InvariantViolation(
-            ARCHIVE_KEEPS_NEEDED_RECORDS, "%s with %s: %s".formatted(replica.node, replica.log, failure));
+            ARCHIVE_KEEPS_NEEDED_RECORDS,
+            "%s with %s: %s".formatted(replica.node, replica.log, failure));
       }
       throw failure;
     }

@@ -46,25 +46,25 @@ final class SimulatedBackupRunner implements BackupPort {
 
   private void tick() {
     if (sim.faults.isHealed()) {
-      sim.backups.confirmMoveIfAsked();
+      sim.backups.confirmMoveIfRequired();
     }
     if (!sim.backups.settings().equals(settings)) {
       settings = sim.backups.settings();
       core = new BackupCore(settings, this);
     }
-    sim.backups.mayShiftClocks();
-    later(50 * MS, "backup tick", this::tick);
+    sim.backups.maybeShiftClocks();
+    runLater(50 * MS, "backup tick", this::tick);
   }
 
   void stop() {
     stopped = true;
   }
 
-  ControllerResponse asked(ControllerRequest request) {
-    return core.asked(request);
+  ControllerResponse handleRequest(ControllerRequest request) {
+    return core.handleRequest(request);
   }
 
-  private void later(long delay, Object what, Runnable action) {
+  private void runLater(long delay, Object what, Runnable action) {
     node.after(delay, Kind.LOCAL, what, () -> run(action));
   }
 
@@ -81,7 +81,7 @@ final class SimulatedBackupRunner implements BackupPort {
   }
 
   @Override
-  public int voters() {
+  public int voterCount() {
     return quorum.core().voters().size();
   }
 
@@ -96,23 +96,23 @@ final class SimulatedBackupRunner implements BackupPort {
   }
 
   @Override
-  public long process() {
-    return new SimulatedObjectStoreHost(node, image()).process();
+  public long processId() {
+    return new SimulatedObjectStoreHost(node, image()).processId();
   }
 
   @Override
   public void send(int broker, long requestId, ReplicaRequest<?> request) {
     if (request instanceof ResumeCommits) {
-      sim.backups.instant();
+      sim.backups.recordMoment();
     } else if (request instanceof PauseCommits
         && broker != node.id
         && !sim.faults.isHealed()
         && sim.random.happens(0.02)) {
       replaceUnnoticed(broker);
-      later(20 * MS, "a late hold", () -> ask(broker, requestId, request));
+      runLater(20 * MS, "a late hold", () -> sendToReplica(broker, requestId, request));
       return;
     }
-    ask(broker, requestId, request);
+    sendToReplica(broker, requestId, request);
   }
 
   /**
@@ -131,22 +131,19 @@ final class SimulatedBackupRunner implements BackupPort {
     node.broker().peerDied(broker, image().brokers().get(broker).incarnation());
   }
 
-  private void ask(int broker, long requestId, ReplicaRequest<?> request) {
-    sim.askReplica(
-        node.id,
-        broker,
-        request,
-        it -> run(() -> core.answered(requestId, it)));
+  private void sendToReplica(int broker, long requestId, ReplicaRequest<?> request) {
+    sim.sendToReplica(
+        node.id, broker, request, it -> run(() -> core.handleResponse(requestId, it)));
   }
 
   @Override
-  public void decide(MetadataDecision decision, Consumer<ControllerResponse> answer) {
-    later(
+  public void submitChange(MetadataDecision decision, Consumer<ControllerResponse> onResponse) {
+    runLater(
         1,
         "a decision for backups",
         () ->
-            quorum.replica.decide(
-                decision, it -> later(1, it, () -> answer.accept(it))));
+            quorum.replica.submitDecision(
+                decision, it -> runLater(1, it, () -> onResponse.accept(it))));
   }
 
   @Override
@@ -154,7 +151,7 @@ final class SimulatedBackupRunner implements BackupPort {
       Function<BackupCatalogProvider, T> work,
       Consumer<T> done,
       Consumer<RuntimeException> failed) {
-    later(
+    runLater(
         sim.backups.storeDelay(),
         "the store works for a backup",
         () -> {
@@ -165,16 +162,16 @@ final class SimulatedBackupRunner implements BackupPort {
                         new BackupCatalog(
                             new SimulatedObjectStoreHost(node, image())
                                 .fence(sim.backups.catalog(/* faulty= */ true).store())));
-            later(sim.backups.storeDelay(), "the store has answered", () -> done.accept(result));
+            runLater(sim.backups.storeDelay(), "the store has answered", () -> done.accept(result));
           } catch (ObjectStoreException e) {
-            later(sim.backups.storeDelay(), e.getMessage(), () -> failed.accept(e));
+            runLater(sim.backups.storeDelay(), e.getMessage(), () -> failed.accept(e));
           }
-          sim.backups.checkNewCuts();
+          sim.backups.checkNewBackups();
         });
   }
 
   @Override
-  public void report(boolean warning, String message) {
+  public void log(boolean warning, String message) {
     if (sim.trace.isLive()) {
       sim.trace.note(message);
     }

@@ -1,7 +1,7 @@
 package io.tidemark.simulation;
 
-import static io.tidemark.simulation.engine.ClusterInvariant.METADATA_NEVER_GOES_BACK;
 import static io.tidemark.simulation.Simulation.MS;
+import static io.tidemark.simulation.engine.ClusterInvariant.METADATA_NEVER_GOES_BACK;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.broker.BrokerCore;
@@ -19,7 +19,7 @@ import io.tidemark.internal.replica.model.PartitionView;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replica.model.ReplicaNotice;
 import io.tidemark.internal.replication.throttle.CatchUpScheduler;
-import io.tidemark.internal.replication.throttle.CleanerPermit;
+import io.tidemark.internal.replication.throttle.CompactionPermit;
 import io.tidemark.internal.replication.throttle.FetchRetryPacer;
 import io.tidemark.internal.replication.throttle.ReplicationThrottle;
 import io.tidemark.internal.replication.throttle.TokenBucket;
@@ -60,7 +60,7 @@ public final class SimulatedBroker {
   private final Map<PartitionId, Runnable> proposed = new HashMap<>();
 
   /** The holder of this node's lease for running entities, or null in a run without leases. */
-  private final SimulatedLeaseHolder sessions;
+  private final SimulatedLeaseHolder leaseHolder;
 
   public final SimulatedCoordinatorRuntime coordinators;
 
@@ -73,66 +73,75 @@ public final class SimulatedBroker {
   private long lastReceivedAt;
   private long metadataOffset;
 
-  SimulatedBroker(SimulatedNode node, boolean clean, List<PartitionId> lost) {
+  SimulatedBroker(SimulatedNode node, boolean wasCleanShutdown, List<PartitionId> lost) {
     this.node = node;
     this.sim = node.sim;
     this.repairs = new SimulatedLogRepair(this);
-    long bytes = sim.shape.throttleBytes();
+    long bytes = sim.topology.throttleBytes();
     this.throttle =
         new ReplicationThrottle(
             new TokenBucket(bytes),
             new TokenBucket(bytes),
-            new CatchUpScheduler(sim.shape.catchUps()),
-            new CatchUpScheduler(sim.shape.catchUps()),
-            new CatchUpScheduler(sim.shape.catchUps()),
-            new CleanerPermit(sim.compaction.sizes()),
+            new CatchUpScheduler(sim.topology.catchUps()),
+            new CatchUpScheduler(sim.topology.catchUps()),
+            new CatchUpScheduler(sim.topology.catchUps()),
+            new CompactionPermit(sim.compaction.drawCleanerSizes()),
             new TokenBucket(0),
             new FetchRetryPacer());
     this.core =
         new BrokerCore(
             new BrokerCore.Setup(
                 sim.asConfigured(
-                    BrokerFixtures.running(
+                    BrokerFixtures.withBuild(
                         node.build,
                         BrokerFixtures.registration(
                             node.id,
                             sim.random.uuid(),
                             node.directory(),
-                            /* clusterId= */ null, node.address, /* livenessPort= */ 0, node.rack, /* maxMessageBytes= */ 1 << 20,
-                            clean,
+                            /* clusterId= */ null,
+                            node.address,
+                            /* livenessPort= */ 0,
+                            node.rack,
+                            /* maxMessageBytes= */ 1 << 20,
+                            wasCleanShutdown,
                             lost))),
-                node.stored(),
+                node.storedPartitions(),
                 node.quarantined(),
-                sim.shape.voters(),
-                sim.shape.replication().flushTimeMaxMs(),
+                sim.topology.voters(),
+                sim.topology.replication().flushTimeMaxMs(),
                 sim.random::uuid));
     this.standbySet = new StandbySet(node.id, core.incarnation());
-    standbySet.host(MachineChecker.TOPIC);
-    TransferChecker.TOPICS.forEach(standbySet::host);
-    standbySet.host(TopicName.JOURNAL);
+    standbySet.hostTopic(MachineChecker.TOPIC);
+    TransferChecker.TOPICS.forEach(standbySet::hostTopic);
+    standbySet.hostTopic(TopicName.JOURNAL);
     this.coordinators = new SimulatedCoordinatorRuntime(this);
-    this.sessions = sim.leases.sessionOf(this);
+    this.leaseHolder = sim.leases.newLeaseHolder(this);
   }
 
   void start() {
     node.after(sim.random.below(10 * MS), Kind.TIMER, "broker tick", this::tick);
-    if (sessions != null) {
-      sessions.start();
+    if (leaseHolder != null) {
+      leaseHolder.start();
     }
   }
 
   private void tick() {
     repairs.scrub();
-    give(new BrokerInput.StandbysLoaded(standbySet.loaded(node.clock()), standbySet.calling()));
-    give(node.checkDisk());
-    give(new BrokerInput.ClockRead(sim.clocks.ownMs(node)));
-    give(new BrokerInput.TimePassed());
+    handle(
+        new BrokerInput.StandbysLoaded(
+            standbySet.loadedPartitions(node.clock()), standbySet.partitionsWithExternalCalls()));
+    handle(node.checkDisk());
+    handle(new BrokerInput.ClockRead(sim.clocks.localTimeMs(node)));
+    handle(new BrokerInput.TimePassed());
     node.after(
-        Math.max(TICK, core.nanosToTick(node.clock())), Kind.TIMER, "broker tick", this::tick);
+        Math.max(TICK, core.nanosUntilNextTick(node.clock())),
+        Kind.TIMER,
+        "broker tick",
+        this::tick);
   }
 
-  SimulatedLeaseHolder sessions() {
-    return sessions;
+  SimulatedLeaseHolder leaseHolder() {
+    return leaseHolder;
   }
 
   public SimulatedNode node() {
@@ -152,9 +161,13 @@ public final class SimulatedBroker {
     return node.broker() == this;
   }
 
-  /** Returns whether the controller has responded to a heartbeat since the faults ended, and the broker has nothing left to request. Until then, an earlier lost heartbeat may still cost the broker its session. */
+  /**
+   * Returns whether the controller has responded to a heartbeat since the faults ended, and the
+   * broker has nothing left to request. Until then, an earlier lost heartbeat may still cost the
+   * broker its session.
+   */
   boolean isInTouch() {
-    return core.hasAskedAll() && lastReceivedAt > sim.faults.healedAt();
+    return core.isForwarderIdle() && lastReceivedAt > sim.faults.healedAt();
   }
 
   /** Returns this broker's replica of the partition, or null if it has none. */
@@ -175,14 +188,14 @@ public final class SimulatedBroker {
               .formatted(node, metadataOffset, newer.nextOffset()));
     }
     metadataOffset = newer.nextOffset();
-    if (sessions != null) {
-      sessions.imageChanged(newer);
+    if (leaseHolder != null) {
+      leaseHolder.imageChanged(newer);
     }
-    give(new BrokerInput.MetadataChanged(change));
+    handle(new BrokerInput.MetadataChanged(change));
     coordinators.imageChanged(newer);
-    StandbySet.Changes changes = standbySet.imageChanged(newer);
-    changes.stopped().forEach(it -> standbys.remove(it).runtime.stop());
-    for (PartitionId id : changes.told()) {
+    StandbySet.Changes changes = standbySet.handleMetadataChange(newer);
+    changes.toStop().forEach(it -> standbys.remove(it).runtime.stop());
+    for (PartitionId id : changes.toUpdate()) {
       standbys
           .computeIfAbsent(id, it -> new SimulatedStandby(this, it))
           .runtime
@@ -206,62 +219,65 @@ public final class SimulatedBroker {
 
   void controllerMoved(int leader, boolean reachable) {
     controller = leader;
-    give(new BrokerInput.ControllerMoved(leader, reachable));
+    handle(new BrokerInput.ControllerMoved(leader, reachable));
   }
 
   /** Tells the core that this incarnation of another broker has exited. */
   void peerDied(int id, UUID incarnation) {
-    give(new BrokerInput.PeerDied(id, incarnation));
+    handle(new BrokerInput.PeerDied(id, incarnation));
   }
 
   public void leave() {
     standbys.values().forEach(SimulatedStandby::prepareStop);
-    give(new BrokerInput.LeaveRequested());
+    handle(new BrokerInput.ShutdownRequested());
   }
 
   void damageFound(SimulatedReplica replica) {
-    give(new ReplicaNotice.DamageFound(replica.partition, "a bit flipped"));
+    handle(new ReplicaNotice.DamageFound(replica.partition, "a bit flipped"));
   }
 
-  /** Passes a request of this process or of a client to the core, which forwards it to the controller. */
-  void ask(ControllerRequest request, Consumer<ControllerResponse> requester) {
+  /**
+   * Passes a request of this process or of a client to the core, which forwards it to the
+   * controller.
+   */
+  void forwardToController(ControllerRequest request, Consumer<ControllerResponse> requester) {
     long token = nextToken++;
     pendingRequests.put(token, requester);
-    give(new BrokerInput.Requested(token, request));
+    handle(new BrokerInput.ForwardRequested(token, request));
   }
 
-  void give(BrokerInput input) {
+  void handle(BrokerInput input) {
     if (isAlive()) {
       core.on(input, node.clock()).forEach(this::perform);
     }
   }
 
-  void give(ReplicaNotice notice) {
+  void handle(ReplicaNotice notice) {
     if (isAlive()) {
-      core.noticed(notice, node.clock()).forEach(this::perform);
+      core.handleReplicaNotice(notice, node.clock()).forEach(this::perform);
     }
   }
 
   private void perform(BrokerEffect effect) {
-    if (effect instanceof BrokerEffect.AskController ask) {
-      toController(
-          ask.request(),
+    if (effect instanceof BrokerEffect.SendToController send) {
+      sendToController(
+          send.request(),
           response -> {
-            if (sim.clocks.endsWith(response)) {
+            if (sim.clocks.endFaultIfUndetectable(response)) {
               return;
             }
-            lastReceivedAt = ask.request() instanceof Heartbeat ? sim.now : lastReceivedAt;
-            give(new BrokerInput.ControllerAnswered(ask.requestId(), response));
+            lastReceivedAt = send.request() instanceof Heartbeat ? sim.now : lastReceivedAt;
+            handle(new BrokerInput.ControllerResponded(send.requestId(), response));
           });
-    } else if (effect instanceof BrokerEffect.Answer answer) {
-      pendingRequests.remove(answer.token()).accept(answer.response());
-    } else if (effect instanceof BrokerEffect.TakeView take) {
-      tell(take.view());
-    } else if (effect instanceof BrokerEffect.Remove remove) {
+    } else if (effect instanceof BrokerEffect.Respond respond) {
+      pendingRequests.remove(respond.token()).accept(respond.response());
+    } else if (effect instanceof BrokerEffect.ApplyView update) {
+      deliverView(update.view());
+    } else if (effect instanceof BrokerEffect.RemoveReplica remove) {
       remove(remove.partition());
     } else if (effect instanceof BrokerEffect.EraseLog erase) {
       erase(erase.partition());
-    } else if (effect instanceof BrokerEffect.Stop stop) {
+    } else if (effect instanceof BrokerEffect.StopReplica stop) {
       replicas.get(stop.partition()).stop();
     } else if (effect instanceof BrokerEffect.QuarantineLog quarantined) {
       quarantineLog(quarantined.partition());
@@ -270,17 +286,17 @@ public final class SimulatedBroker {
       sim.coverage.count("damaged-log-replaced");
     } else if (effect instanceof BrokerEffect.KeepQuarantined keep) {
       node.deleteQuarantined(keep.partition());
-    } else if (effect instanceof BrokerEffect.RepairLog mend) {
-      repairs.mend(mend);
+    } else if (effect instanceof BrokerEffect.RepairLog repair) {
+      repairs.scheduleStep(repair);
     } else if (effect instanceof BrokerEffect.FetchRange fetch) {
       repairs.fetch(fetch);
     } else if (effect instanceof BrokerEffect.SupplyRange supply) {
       repairs.supply(supply);
-    } else if (effect instanceof BrokerEffect.Left) {
-      node.after(1, Kind.LOCAL, "the broker has left", () -> sim.faults.left(node));
+    } else if (effect instanceof BrokerEffect.ShutdownCompleted) {
+      node.after(1, Kind.LOCAL, "the broker has left", () -> sim.faults.stopAndRestartLater(node));
     } else if (effect instanceof BrokerEffect.RegistrationRejected it
         && it.error() == ErrorCode.UNSUPPORTED_VERSION) {
-      sim.upgrades.end(node, "old-node-refused");
+      sim.upgrades.upgradeIncompatibleNode(node, "old-node-refused");
     } else if (effect instanceof BrokerEffect.Report report) {
       if (sim.trace.isLive()) {
         sim.trace.note(report.message());
@@ -291,22 +307,22 @@ public final class SimulatedBroker {
     }
   }
 
-  private void toController(ControllerRequest request, Consumer<ControllerResponse> requester) {
+  private void sendToController(ControllerRequest request, Consumer<ControllerResponse> requester) {
     int to = controller;
     Runnable delivery =
         () -> {
-          SimulatedQuorumMember asked = sim.node(to).quorum();
-          if (asked != null) {
-            asked.asked(
+          SimulatedQuorumMember member = sim.node(to).quorum();
+          if (member != null) {
+            member.handleRequest(
                 request,
-                answer ->
+                response ->
                     sim.network.send(
                         to,
                         node.id,
-                        answer,
+                        response,
                         () -> {
                           if (isAlive()) {
-                            requester.accept((ControllerResponse) answer);
+                            requester.accept((ControllerResponse) response);
                           }
                         }));
           }
@@ -314,11 +330,11 @@ public final class SimulatedBroker {
     List<ControllerRequest.AlterPartition> proposals =
         request instanceof ControllerRequest.AlterPartitions batch ? batch.proposals() : List.of();
     if (proposals.stream()
-        .anyMatch(it -> sim.faults.partitions().delays(sim.node(to), it, delivery))) {
+        .anyMatch(it -> sim.faults.partitions().maybeDelayProposal(sim.node(to), it, delivery))) {
       return;
     }
     sim.network.send(node.id, to, request, delivery);
-    Runnable echo = () -> sim.network.echo(node.id, to, request, delivery);
+    Runnable echo = () -> sim.network.maybeSendLateDuplicate(node.id, to, request, delivery);
     proposals.stream()
         .map(it -> proposed.put(it.partition(), echo))
         .filter(Objects::nonNull)
@@ -342,39 +358,39 @@ public final class SimulatedBroker {
         () -> {
           quarantining.remove(partition);
           node.quarantineLog(partition);
-          give(new BrokerInput.LogQuarantined(partition));
+          handle(new BrokerInput.LogQuarantined(partition));
         });
   }
 
   private void remove(PartitionId partition) {
     SimulatedReplica replica = replicas.get(partition);
     if (replica != null) {
-      replica.give(new ReplicaInput.Removed());
+      replica.handle(new ReplicaInput.Removed());
       replica.stop();
     }
     node.after(
         sim.random.below(3 * MS),
         Kind.LOCAL,
         "removed",
-        () -> give(new ReplicaNotice.ReplicaRemoved(partition, /* wasAheadOfLeader= */ false)));
+        () -> handle(new ReplicaNotice.ReplicaRemoved(partition, /* wasAheadOfLeader= */ false)));
   }
 
   private void erase(PartitionId partition) {
     replicas.remove(partition);
     node.erase(partition);
     sim.coverage.count("replica-removed");
-    give(new BrokerInput.ReplicaErased(partition));
+    handle(new BrokerInput.ReplicaErased(partition));
   }
 
-  private void tell(PartitionView view) {
+  private void deliverView(PartitionView view) {
     PartitionId partition = view.partition();
-    SimulatedReplica recipient = running(partition);
+    SimulatedReplica recipient = ensureRunning(partition);
     // In order, as one actor's messages to another are, even when a pause ends early.
     viewsInFlight.add(
         () -> {
           if (!recipient.isStopped()) {
-            recipient.give(new ReplicaInput.ViewChanged(view));
-            give(new ReplicaNotice.ViewTaken(partition, view));
+            recipient.handle(new ReplicaInput.ViewChanged(view));
+            handle(new ReplicaNotice.ViewReceived(partition, view));
           }
         });
     viewDeliveredAt = Math.max(viewDeliveredAt, sim.now + sim.random.below(3 * MS));
@@ -386,7 +402,7 @@ public final class SimulatedBroker {
    * Returns the partition's replica, and starts it if necessary. A failed log is first recovered
    * from the disk.
    */
-  private SimulatedReplica running(PartitionId partition) {
+  private SimulatedReplica ensureRunning(PartitionId partition) {
     SimulatedReplica replica = replicas.get(partition);
     if (replica != null && !replica.isStopped()) {
       return replica;

@@ -49,12 +49,10 @@ public final class SimulatedCheckpoints implements CheckpointStore {
     }
   }
 
-  
-
   @Override
   public boolean write(StateCheckpoint checkpoint) {
     SimulatedNode node = standby.broker.node();
-    if (log() == null || node.fullUntil > node.sim.now) {
+    if (log() == null || node.diskFullUntil > node.sim.now) {
       return false;
     }
     ByteArrayOutputStream out = new ByteArrayOutputStream();

@@ -1,18 +1,18 @@
 package io.tidemark.simulation;
 
-import static io.tidemark.simulation.engine.ClusterInvariant.COMPACTION_FINISHES;
 import static io.tidemark.simulation.Simulation.MS;
+import static io.tidemark.simulation.engine.ClusterInvariant.COMPACTION_FINISHES;
 
 import io.tidemark.internal.log.CompactionState;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.compaction.BatchSource;
-import io.tidemark.internal.log.compaction.LogCleaner;
+import io.tidemark.internal.log.compaction.LogCompactor;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
 
 /**
- * Compacts a simulated replica's log by running the real {@link LogCleaner} step by step, as the
+ * Compacts a simulated replica's log by running the real {@link LogCompactor} step by step, as the
  * replica's actor does. Some steps are delayed, so that appends, truncations and crashes can happen
  * in the middle of a compaction pass.
  */
@@ -20,7 +20,7 @@ final class SimulatedCleaner {
   private final SimulatedReplica replica;
 
   /** The cleaner whose next step has not run yet. */
-  private LogCleaner next;
+  private LogCompactor next;
 
   private boolean running;
 
@@ -35,15 +35,18 @@ final class SimulatedCleaner {
         Kind.LOCAL,
         "compaction",
         () ->
-            replica.give(
+            replica.handle(
                 new ReplicaInput.CheckCompaction(
-                    sim.clocks.agreed(replica.node.broker()).reachedMs(),
+                    sim.clocks.agreedTime(replica.node.broker()).reachedMs(),
                     replica.node.space,
                     sim.random.uuid())));
   }
 
-  /** Schedules the cleaner's next step. Most of its steps run within the current event, so that compaction does not use up the simulation's events. */
-  void clean(LogCleaner cleaner) {
+  /**
+   * Schedules the cleaner's next step. Most of its steps run within the current event, so that
+   * compaction does not use up the simulation's events.
+   */
+  void scheduleStep(LogCompactor cleaner) {
     Simulation sim = replica.node.sim;
     boolean slow = sim.random.happens(0.15);
     if (running && !slow) {
@@ -54,35 +57,36 @@ final class SimulatedCleaner {
     }
   }
 
-  private void run(LogCleaner first) {
+  private void run(LogCompactor first) {
     if (replica.node.cleanerHangsUntil > replica.node.sim.now) {
       replica.node.after(50 * MS, Kind.DISK, "the cleaner hangs", () -> run(first));
       return;
     }
     running = true;
     for (next = first; next != null && !replica.isStopped(); ) {
-      LogCleaner cleaner = next;
+      LogCompactor cleaner = next;
       next = null;
-      replica.give(step(cleaner));
+      replica.handle(step(cleaner));
     }
     running = false;
   }
 
   /** Runs one step. Its input may have been deleted only if the pass has been abandoned. */
-  private ReplicaInput step(LogCleaner cleaner) {
+  private ReplicaInput step(LogCompactor cleaner) {
     Simulation sim = replica.node.sim;
     LogState read = cleaner.plan().log();
     try {
       BatchSource source = (from, limit, bytes) -> replica.log.read(read, from, limit, bytes);
-      return new ReplicaInput.Cleaned(
-          cleaner.step( source, sim.now / MS), null, replica.node.space);
+      return new ReplicaInput.CompactionStepCompleted(
+          cleaner.step(source, sim.now / MS), null, replica.node.space);
     } catch (IllegalStateException e) {
-      CompactionState.Running pass = replica.log.state().cleaning().running();
-      if (pass != null && pass.began() == read.cleaning().running().began()) {
+      CompactionState.RunningPass pass = replica.log.state().compaction().runningPass();
+      if (pass != null
+          && pass.startSequenceNr() == read.compaction().runningPass().startSequenceNr()) {
         throw new InvariantViolation(
             COMPACTION_FINISHES, "%s cannot clean %s: %s".formatted(replica.node, replica.log, e));
       }
-      return new ReplicaInput.Cleaned(null, e.getMessage(), replica.node.space);
+      return new ReplicaInput.CompactionStepCompleted(null, e.getMessage(), replica.node.space);
     }
   }
 }

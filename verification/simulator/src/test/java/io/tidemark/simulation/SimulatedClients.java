@@ -34,18 +34,19 @@ import java.util.function.Consumer;
  * directly.
  */
 public final class SimulatedClients {
-/** Takes the place of the leader epoch in a request whose sender does not know that epoch. */
-public static final int ANY_LEADER_EPOCH = -1;
+  /** Takes the place of the leader epoch in a request whose sender does not know that epoch. */
+  public static final int ANY_LEADER_EPOCH = -1;
+
   private final Simulation sim;
   private final SeededRandom random;
-  private final ResponseChecker receipts;
+  private final ResponseChecker responseChecker;
   private final Map<String, UUID> topics = new LinkedHashMap<>();
 
   SimulatedClients(Simulation sim, SeededRandom random) {
     this.sim = sim;
     this.random = random;
-    this.receipts = new ResponseChecker(sim);
-    for (ClusterTopology.TopicSpec topic : sim.shape.topics()) {
+    this.responseChecker = new ResponseChecker(sim);
+    for (ClusterTopology.TopicSpec topic : sim.topology.topics()) {
       topics.put(topic.name(), random.uuid());
     }
   }
@@ -58,20 +59,20 @@ public static final int ANY_LEADER_EPOCH = -1;
     return random;
   }
 
-  ResponseChecker receipts() {
-    return receipts;
+  ResponseChecker responseChecker() {
+    return responseChecker;
   }
 
   public UUID topicId(String topic) {
     return topics.get(topic);
   }
 
-  void restored(String topic, UUID id) {
+  void registerRestoredTopic(String topic, UUID id) {
     topics.put(topic, id);
   }
 
   public void start() {
-    sim.shape.topics().forEach(this::create);
+    sim.topology.topics().forEach(this::create);
     if (sim.mix.has(SimulationFeature.TRANSACTIONS)) {
       createInternal(TopicName.GROUPS);
       createInternal(TopicName.TRANSACTIONS);
@@ -86,12 +87,12 @@ public static final int ANY_LEADER_EPOCH = -1;
     int initial = sim.mix.has(SimulationFeature.GROWTH) ? 1 : topic.replicas();
     CreateTopic request =
         new CreateTopic(id, topic.name(), topic.partitions(), initial, topic.configs())
-            .growingTo(topic.replicas());
+            .withWantedReplicas(topic.replicas());
     if (TopicName.hasStandbys(topic.name())) {
-      declare(request);
+      registerHosts(request);
       return;
     }
-    askController(request, response -> {});
+    sendToController(request, response -> {});
     after(
         300 * MS,
         "is the topic there?",
@@ -105,26 +106,27 @@ public static final int ANY_LEADER_EPOCH = -1;
   /**
    * Keeps registering each newly started process as a host of this state machine or journal topic.
    */
-  private void declare(CreateTopic topic) {
+  private void registerHosts(CreateTopic topic) {
     MetadataImage image = sim.invariants.image();
     image.brokers().values().stream()
         .map(it -> new StateMachineHosts.Host(it.id(), it.incarnation(), DeclaredRetention.NONE))
         .filter(it -> !image.hostsOf(topic.name()).contains(it))
-        .forEach(it -> askController(new ControllerRequest.HostState(topic, it), response -> {}));
-    after(300 * MS, "are all hosts known?", () -> declare(topic));
+        .forEach(
+            it -> sendToController(new ControllerRequest.HostState(topic, it), response -> {}));
+    after(300 * MS, "are all hosts known?", () -> registerHosts(topic));
   }
 
   private void createInternal(String name) {
     if (!sim.invariants.image().topicsByName().containsKey(name)) {
-      askController(
+      sendToController(
           new CreateInternalTopic(name, topics.computeIfAbsent(name, it -> random.uuid()), 1, 3),
           response -> {});
       after(100 * MS, "is the topic there?", () -> createInternal(name));
     }
   }
 
-  public void after(long delay, Object what, Runnable action) {
-    sim.scheduler.add(sim.now + delay, Kind.CLIENT, 0, what, action);
+  public void after(long delay, Object description, Runnable action) {
+    sim.scheduler.add(sim.now + delay, Kind.CLIENT, 0, description, action);
   }
 
   private SimulatedBroker anyBroker() {
@@ -145,52 +147,62 @@ public static final int ANY_LEADER_EPOCH = -1;
     }
     long offset = random.below(sim.invariants.partition(id).oracle().end() + 1);
     DeleteRecordsRequest request = new DeleteRecordsRequest(id, state.leaderEpoch(), offset);
-    sim.network.send(CLIENT_ENDPOINT,
+    sim.network.send(
+        CLIENT_ENDPOINT,
         state.leader(),
         request,
         () -> {
           SimulatedReplica replica = sim.replicaAt(state.leader(), id);
           if (replica != null) {
-            replica.asked(request, answer -> {});
+            replica.handleRequest(request, replicaResponse -> {});
           }
         });
   }
 
-  /** Sends an offset lookup to the broker's replica, and checks the response, which may never arrive. */
+  /**
+   * Sends an offset lookup to the broker's replica, and checks the response, which may never
+   * arrive.
+   */
   void listOffsets(int broker, ListOffsetsRequest request, Consumer<ListOffsetsResponse> result) {
-    sim.network.send(CLIENT_ENDPOINT,
+    sim.network.send(
+        CLIENT_ENDPOINT,
         broker,
         request,
         () -> {
           SimulatedReplica replica = sim.replicaAt(broker, request.partition());
           if (replica != null) {
-            ResponseChecker.Latest latest = receipts.asksLatest(replica);
-            replica.asked(
+            ResponseChecker.StateAtRequest latest = responseChecker.captureState(replica);
+            replica.handleRequest(
                 request,
-                answer -> {
-                  ListOffsetsResponse response = (ListOffsetsResponse) answer;
-                  receipts.listed(latest, request, response);
-                  sim.network.send(broker, CLIENT_ENDPOINT, response, () -> result.accept(response));
+                replicaResponse -> {
+                  ListOffsetsResponse response = (ListOffsetsResponse) replicaResponse;
+                  responseChecker.checkListOffsetsResponse(latest, request, response);
+                  sim.network.send(
+                      broker, CLIENT_ENDPOINT, response, () -> result.accept(response));
                 });
           }
         });
   }
 
-  /** Requests a topic's metadata from a random broker. The result may be outdated, and there is none if the broker does not know the topic. */
+  /**
+   * Requests a topic's metadata from a random broker. The result may be outdated, and there is none
+   * if the broker does not know the topic.
+   */
   public void describe(String topic, Consumer<TopicDescribed> result) {
     SimulatedBroker broker = anyBroker();
     if (broker == null) {
       return;
     }
     int id = broker.node().id;
-    sim.network.send(CLIENT_ENDPOINT,
+    sim.network.send(
+        CLIENT_ENDPOINT,
         id,
         topic,
         () -> {
           if (!broker.isAlive()) {
             return;
           }
-          TopicDescribed described = broker.core().describe(topic);
+          TopicDescribed described = broker.core().describeTopic(topic);
           if (described.error() == ErrorCode.NONE && described.topicId() != null) {
             sim.network.send(id, CLIENT_ENDPOINT, "metadata", () -> result.accept(described));
           }
@@ -198,20 +210,22 @@ public static final int ANY_LEADER_EPOCH = -1;
   }
 
   /** Sends a request to the controller through a random broker. The response may never arrive. */
-  public void askController(ControllerRequest request, Consumer<ControllerResponse> result) {
+  public void sendToController(ControllerRequest request, Consumer<ControllerResponse> result) {
     SimulatedBroker broker = anyBroker();
     if (broker == null) {
       return;
     }
     int id = broker.node().id;
-    sim.network.send(CLIENT_ENDPOINT,
+    sim.network.send(
+        CLIENT_ENDPOINT,
         id,
         request,
         () -> {
           if (broker.isAlive()) {
-            broker.ask(
+            broker.forwardToController(
                 request,
-                response -> sim.network.send(id, CLIENT_ENDPOINT, response, () -> result.accept(response)));
+                response ->
+                    sim.network.send(id, CLIENT_ENDPOINT, response, () -> result.accept(response)));
           }
         });
   }

@@ -1,8 +1,7 @@
 package io.tidemark.simulation;
 
-import static java.util.concurrent.TimeUnit.HOURS;
-import java.util.function.UnaryOperator;
 import static io.tidemark.simulation.Simulation.MS;
+import static java.util.concurrent.TimeUnit.HOURS;
 
 import io.tidemark.cluster.internal.node.CoordinatorKinds;
 import io.tidemark.common.ErrorCode;
@@ -24,6 +23,7 @@ import io.tidemark.internal.standby.TimeSlice;
 import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /**
  * Runs a real {@link CoordinatorCore} on a simulated node, in place of its actor. Such a core keeps
@@ -35,20 +35,28 @@ public final class SimulatedCoordinatorRuntime {
   /** Small enough that the logs are written again within a run. */
   private static final GroupSettings SETTINGS =
       new GroupSettings(
-          /* maxGroups= */ 100, /* maxMembers= */ 100, /* maxMemberBytes= */ 1 << 16, new CoordinatorSettings(/* maxPendingReplies= */ 100, /* appendBytes= */ 8 << 10, /* rewriteBytes= */ 12_000, /* retryBackoffMs= */ 40), /* offsetsRetentionMs= */ HOURS.toMillis(1));
+          /* maxGroups= */ 100,
+          /* maxMembers= */ 100,
+          /* maxMemberBytes= */ 1 << 16,
+          new CoordinatorSettings(
+              /* maxPendingReplies= */ 100,
+              /* appendBytes= */ 8 << 10,
+              /* rewriteBytes= */ 12_000,
+              /* retryBackoffMs= */ 40),
+          /* offsetsRetentionMs= */ HOURS.toMillis(1));
 
   private final SimulatedBroker broker;
   private final SimulatedNode node;
   private final Simulation sim;
   private final CoordinatorCore core;
+
   /** Sees each request to a replica, and returns the request to send in its place. */
   private final UnaryOperator<ReplicaRequest<?>> interceptor;
-  private final CoreTimer alarm;
+
+  private final CoreTimer timer;
   private int tickMs;
   private long ticks;
   private boolean stopped;
-
-  
 
   SimulatedCoordinatorRuntime(SimulatedBroker broker) {
     this(
@@ -57,18 +65,19 @@ public final class SimulatedCoordinatorRuntime {
         UnaryOperator.identity());
   }
 
-  SimulatedCoordinatorRuntime(SimulatedBroker broker, CoordinatorCore core, UnaryOperator<ReplicaRequest<?>> interceptor) {
+  SimulatedCoordinatorRuntime(
+      SimulatedBroker broker, CoordinatorCore core, UnaryOperator<ReplicaRequest<?>> interceptor) {
     this.broker = broker;
     this.node = broker.node();
     this.sim = node.sim;
     this.core = core;
     this.interceptor = interceptor;
-    this.alarm = new CoreTimer(node, "a round is due", this::deadlineReached);
+    this.timer = new CoreTimer(node, "a round is due", this::deadlineReached);
   }
 
   private void deadlineReached() {
     if (!stopped) {
-      perform(core().deadlineReached());
+      perform(core().handleDeadline());
     }
   }
 
@@ -82,56 +91,64 @@ public final class SimulatedCoordinatorRuntime {
   }
 
   void imageChanged(MetadataImage image) {
-    perform(core().imageChanged(image));
+    perform(core().handleMetadataChange(image));
   }
 
   /** Delivers the request in a later step, as an actor's mailbox would. */
-  public void ask(Request<?> request, Consumer<Response> answer) {
-    node.after(1, Kind.LOCAL, request, () -> take( request, answer));
+  public void enqueueRequest(Request<?> request, Consumer<Response> onResponse) {
+    node.after(1, Kind.LOCAL, request, () -> handleRequest(request, onResponse));
   }
 
-  public void take(Request<?> request, Consumer<Response> answer) {
+  public void handleRequest(Request<?> request, Consumer<Response> onResponse) {
     if (!stopped) {
-      perform(core().asked(request, answer));
+      perform(core().handleRequest(request, onResponse));
     }
   }
 
   private CoordinatorCore core() {
-    return core.at(node.clock(), sim.clocks.agreed(broker));
+    return core.atTime(node.clock(), sim.clocks.agreedTime(broker));
   }
 
   private void perform(List<CoordinatorRuntimeEffect> effects) {
     for (CoordinatorRuntimeEffect effect : effects) {
       if (effect instanceof CoordinatorRuntimeEffect.Send send) {
-        send(send.broker(), interceptor.apply(send.request()), response -> answered(send.requestId(), response));
+        send(
+            send.broker(),
+            interceptor.apply(send.request()),
+            response -> handleResponse(send.requestId(), response));
       } else if (effect instanceof CoordinatorRuntimeEffect.Launch launch) {
         launch
             .work()
             .accept(
                 it ->
                     node.after(
-                        1, Kind.LOCAL, "a posted task", () -> answered(launch.requestId(), it)));
+                        1,
+                        Kind.LOCAL,
+                        "a posted task",
+                        () -> handleResponse(launch.requestId(), it)));
       } else if (effect instanceof CoordinatorRuntimeEffect.Yield next) {
         // The time that the handlers have taken passes here.
         node.after(
-            TimeSlice.NANOS,
+            TimeSlice.DURATION_NANOS,
             Kind.LOCAL,
             "the next turn",
-            () -> answered(next.requestId(), next.answer()));
+            () -> handleResponse(next.requestId(), next.response()));
         sim.coverage.count("standby-yielded");
       } else if (effect instanceof CoordinatorRuntimeEffect.Offload offload) {
         node.after(
             sim.random.below(30 * MS),
             Kind.LOCAL,
             "work on another thread",
-            () -> answered(offload.requestId(), offload.work().get()));
+            () -> handleResponse(offload.requestId(), offload.work().get()));
       } else if (effect instanceof CoordinatorRuntimeEffect.LimitCompaction limit) {
         SimulatedReplica replica = broker.replica(limit.partition());
         if (replica != null) {
-          replica.give(new ReplicaInput.LimitCompaction(limit.offset(), limit.noLagBytes()));
+          replica.handle(new ReplicaInput.LimitCompaction(limit.offset(), limit.noLagBytes()));
         }
-      } else if (effect instanceof CoordinatorRuntimeEffect.AskController ask) {
-        broker.ask(ask.request(), response -> answerLater(ask.requestId(), response));
+      } else if (effect instanceof CoordinatorRuntimeEffect.SendToController toController) {
+        broker.forwardToController(
+            toController.request(),
+            response -> enqueueResponse(toController.requestId(), response));
       } else if (effect instanceof CoordinatorRuntimeEffect.Fault fault) {
         throw fault.cause();
       } else if (effect instanceof CoordinatorRuntimeEffect.Report report) {
@@ -143,7 +160,7 @@ public final class SimulatedCoordinatorRuntime {
         throw new IllegalArgumentException("unknown effect " + effect);
       }
     }
-    alarm.set(core.nextDeadline());
+    timer.set(core.nextDeadline());
     int wanted = core.tickMs();
     if (wanted > 0 && (tickMs == 0 || wanted < tickMs)) {
       tickMs = wanted;
@@ -154,48 +171,48 @@ public final class SimulatedCoordinatorRuntime {
           "coordinators tick",
           () -> {
             tickMs = 0;
-            perform(core().timePassed());
+            perform(core().handleTimePassed());
           },
           () -> tick == ticks && !stopped);
     }
   }
 
-  private void send(int to, ReplicaRequest<?> request, Consumer<Response> answer) {
+  private void send(int to, ReplicaRequest<?> request, Consumer<Response> onResponse) {
     if (to != node.id) {
-      sim.askReplica(node.id, to, request, answer::accept);
+      sim.sendToReplica(node.id, to, request, onResponse::accept);
       if (request instanceof WriteMarkerRequest marker && marker.legacy()) {
         // Random faults rarely duplicate a marker this late, when only its transaction number
         // distinguishes it from the next marker.
-        sim.network.echo(
-            node.id, to, request, () -> sim.askReplica(node.id, to, request, late -> {}));
+        sim.network.maybeSendLateDuplicate(
+            node.id, to, request, () -> sim.sendToReplica(node.id, to, request, late -> {}));
       }
       return;
     }
     Consumer<ReplicaResponse> later =
-        response -> node.after(1, Kind.LOCAL, response, () -> answer.accept(response));
+        response -> node.after(1, Kind.LOCAL, response, () -> onResponse.accept(response));
     Runnable delivery =
         () -> {
           SimulatedReplica replica = broker.replica(request.partition());
           if (replica == null || replica.isStopped()) {
-            later.accept(request.refused(ErrorCode.NOT_LEADER_OR_FOLLOWER, "no replica"));
+            later.accept(request.errorResponse(ErrorCode.NOT_LEADER_OR_FOLLOWER, "no replica"));
           } else if (request instanceof SessionRequest) {
-            replica.asked(request, later);
+            replica.handleRequest(request, later);
           } else {
-            replica.askedInternally(request, later);
+            replica.handleInternalRequest(request, later);
           }
         };
-    if (!sim.network.holds(request, delivery)) {
+    if (!sim.network.maybeHold(request, delivery)) {
       node.after(1, Kind.LOCAL, request, delivery);
     }
   }
 
-  private void answerLater(long requestId, Response response) {
-    node.after(1, Kind.LOCAL, response, () -> answered(requestId, response));
+  private void enqueueResponse(long requestId, Response response) {
+    node.after(1, Kind.LOCAL, response, () -> handleResponse(requestId, response));
   }
 
-  private void answered(long requestId, Response response) {
+  private void handleResponse(long requestId, Response response) {
     if (broker.isAlive() && !stopped) {
-      perform(core().answered(requestId, response));
+      perform(core().handleResponse(requestId, response));
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.simulation;
 
 import static io.tidemark.simulation.engine.ClusterInvariant.LOG_ACCESS_IS_CORRECT;
+
 import io.tidemark.internal.replica.model.DiskRead;
 import io.tidemark.internal.replica.model.DiskReadQueue;
 import io.tidemark.simulation.engine.InvariantViolation;
@@ -37,8 +38,7 @@ final class SimulatedDiskReads {
       served.accept(read.limit());
       return;
     }
-    var admission =
-        queue.add(read, new Request(read, served, dropped), node.clock());
+    var admission = queue.add(read, new Request(read, served, dropped), node.clock());
     if (!admission.accepted()) {
       dropped.run();
     }
@@ -52,7 +52,8 @@ final class SimulatedDiskReads {
     DiskRead read = job.first().read();
     if (running.stream()
         .anyMatch(it -> it.key().equals(read.key()) && it.limit() == read.limit())) {
-      throw new InvariantViolation(LOG_ACCESS_IS_CORRECT, node + " runs the same read twice: " + read.key().get(2));
+      throw new InvariantViolation(
+          LOG_ACCESS_IS_CORRECT, node + " runs the same read twice: " + read.key().get(2));
     }
     running.add(read);
     node.after(

@@ -1,14 +1,13 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.Simulation.MS;
 import static io.tidemark.simulation.engine.ClusterInvariant.JOURNAL_READS_ARE_LINEARIZABLE;
 import static io.tidemark.simulation.engine.ClusterInvariant.JOURNAL_RESPONSES_MATCH_LOG;
-import static io.tidemark.simulation.Simulation.MS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.internal.dispatch.FailureCauses;
-import io.tidemark.internal.entityjournal.JournalPartitions;
 import io.tidemark.internal.entityjournal.JournalRecord;
 import io.tidemark.internal.entityjournal.JournalRecord.SnapshotRange;
 import io.tidemark.internal.entityjournal.SerializedPayload;
@@ -43,7 +42,8 @@ import java.util.function.Function;
  * the replicated journal's real client code. Several instances use the same persistence IDs at
  * once, as in a split brain, so the journal must reject outdated writers.
  *
- * <p>Each result is compared with the committed log. An acknowledged write must be committed, and a read must return data that was current at some time during the request.
+ * <p>Each result is compared with the committed log. An acknowledged write must be committed, and a
+ * read must return data that was current at some time during the request.
  */
 public final class SimulatedEntities {
   private final Simulation sim;
@@ -67,8 +67,8 @@ public final class SimulatedEntities {
    */
   public int padding;
 
-  private int texts;
-  int open;
+  private int payloadCount;
+  int pendingRequests;
 
   SimulatedEntities(Simulation sim, char name, int localBroker) {
     this.sim = sim;
@@ -91,8 +91,9 @@ public final class SimulatedEntities {
     String id = random.oneOf(JournalChecker.ENTITIES);
     CompletionStage<?> life =
         random.happens(0.2)
-            ? state(id).thenCompose(revision -> change(id, revision + 1, random.happens(0.3)))
-            : snapshot(id)
+            ? loadState(id)
+                .thenCompose(revision -> updateState(id, revision + 1, random.happens(0.3)))
+            : loadSnapshot(id)
                 .thenCompose(loaded -> recover(id, ahead))
                 .thenCompose(highest -> work(id, highest, random));
     life.whenComplete(
@@ -107,36 +108,44 @@ public final class SimulatedEntities {
     }
     CompletionStage<?> other =
         switch (random.below(10)) {
-          case 0, 1 -> save(id, some, random.oneOf(List.of(0, 300)));
-          case 2, 3 -> delete(id, some);
+          case 0, 1 -> saveSnapshot(id, some, random.oneOf(List.of(0, 300)));
+          case 2, 3 -> deleteEvents(id, some);
           case 4 -> deleteSnapshots(id, random.oneOf(List.of(0L, some)), some);
           case 5 -> random.happens(0.3) ? purge(id) : CompletableFuture.completedFuture(null);
           default -> CompletableFuture.completedFuture(null);
         };
     // As in Akka, the entity goes on while its snapshot is saved or its events are deleted.
-    return (random.happens(0.1) ? reject(id, highest) : write(id, highest, 1 + random.below(3)))
+    return (random.happens(0.1)
+            ? skipSequenceNr(id, highest)
+            : write(id, highest, 1 + random.below(3)))
         .thenCombine(other, (written, done) -> written)
         .thenCompose(written -> work(id, written, random));
   }
 
-  private String newText() { texts++; return lastPayload(); }
+  private String newText() {
+    payloadCount++;
+    return lastPayload();
+  }
 
-/** Returns the unique text of the last event, snapshot or state that this instance has sent. */
-public String lastPayload() { return "<" + name + texts + ">"; }
+  /** Returns the unique text of the last event, snapshot or state that this instance has sent. */
+  public String lastPayload() {
+    return "<" + name + payloadCount + ">";
+  }
 
   private static SerializedPayload payload(String text) {
     return new SerializedPayload(1, "", UTF_8.encode(text));
   }
 
-  private EntityIncarnation actor(String id) {
+  private EntityIncarnation incarnationOf(String id) {
     return incarnations.computeIfAbsent(id, EntityIncarnation::new);
   }
 
   /** Imitates a write that Akka rejects, and returns the sequence number that it has used up. */
-  public CompletableFuture<Long> reject(String id, long highest) {
+  public CompletableFuture<Long> skipSequenceNr(String id, long highest) {
     long next = highest + 1;
     gaps.merge(id, 1L, Long::sum);
-    return ended("reject", actor(id).write(events, next, next, List.of()), done -> {})
+    return trackRequest(
+            "reject", incarnationOf(id).write(events, next, next, List.of()), done -> {})
         .thenApply(done -> next);
   }
 
@@ -162,77 +171,88 @@ public String lastPayload() { return "<" + name + texts + ">"; }
     gaps.remove(id);
     int missed = port.missedDeadlines;
     CompletionStage<Void> written =
-        actor(id).write(events, highest + 1, highest + count, List.of(events.entryOf(id, all)));
+        incarnationOf(id)
+            .write(events, highest + 1, highest + count, List.of(events.encodeWrite(id, all)));
     if (padding == 0) {
       // A head follows only the commands that were sent before it.
       written.thenAcceptBoth(
-          events.head(id),
+          events.readHead(id),
           (done, seen) -> {
             if (port.missedDeadlines == missed) {
               whileRunning(() -> requireSeen(Kind.EVENTS.of(id), text, seen));
             }
           });
     }
-    return stored(padding == 0 ? "write" : "large-write", id, text, written)
+    return trackWrite(padding == 0 ? "write" : "large-write", id, text, written)
         .thenApply(done -> highest + count);
   }
 
   /** Writes one event, as an entity that believes this to be its highest sequence number. */
-public CompletableFuture<Long> writeAfter(String id, long highest) { return write(id, highest, /* count= */ 1); }
+  public CompletableFuture<Long> writeAfter(String id, long highest) {
+    return write(id, highest, /* count= */ 1);
+  }
 
-private void requireSeen(StreamId id, String text, StreamHead seen) {
+  private void requireSeen(StreamId id, String text, StreamHead seen) {
     JournalHistory history = checker.history(id);
     Long offset = history.offsetOf(text);
     if (offset != null
-        && history.since(id, offset + 1).stream().noneMatch(it -> it.head().equals(seen))) {
+        && history.versionsSince(id, offset + 1).stream().noneMatch(it -> it.head().equals(seen))) {
       throw new InvariantViolation(
-          JOURNAL_READS_ARE_LINEARIZABLE, "%s was sent after %s, but does not include it".formatted(seen, text));
+          JOURNAL_READS_ARE_LINEARIZABLE,
+          "%s was sent after %s, but does not include it".formatted(seen, text));
     }
   }
 
-  public CompletableFuture<Void> save(String id, long number, int padding) {
+  public CompletableFuture<Void> saveSnapshot(String id, long sequenceNr, int padding) {
     String text = newText();
     var snapshot =
         new SnapshotStore.Snapshot(
-            number, 0, payload(text + " ".repeat(padding)), Optional.empty());
-    return stored("save", id, text, snapshots.save(id, snapshot, actor(id).since()));
+            sequenceNr, 0, payload(text + " ".repeat(padding)), Optional.empty());
+    return trackWrite(
+        "save", id, text, snapshots.save(id, snapshot, incarnationOf(id).asOfOffset()));
   }
 
-  CompletableFuture<Void> change(String id, long revision, boolean deletes) {
+  CompletableFuture<Void> updateState(String id, long revision, boolean deletes) {
     String text = newText();
     return deletes
-        ? ended("state-delete", states.delete(id, revision, 0), done -> {})
-        : stored(
+        ? trackRequest("state-delete", states.delete(id, revision, 0), done -> {})
+        : trackWrite(
             "state-put",
             id,
             text,
             states.put(id, revision, 0, "", payload(text + " ".repeat(padding))));
   }
 
-  public CompletableFuture<Void> delete(String id, long to) {
+  public CompletableFuture<Void> deleteEvents(String id, long to) {
     StreamId stream = Kind.EVENTS.of(id);
-    Version before = checker.history(stream).last(stream);
-    return ended(
+    Version before = checker.history(stream).latestVersion(stream);
+    return trackRequest(
         "delete",
-        events.delete(id, to, actor(id).since()),
+        events.delete(id, to, incarnationOf(id).asOfOffset()),
         done -> {
-          Set<String> left = new HashSet<>(checker.history(stream).last(stream).items().values());
+          Set<String> left =
+              new HashSet<>(checker.history(stream).latestVersion(stream).items().values());
           if (before.items().headMap(to + 1).values().stream().anyMatch(left::contains)) {
             throw new InvariantViolation(
-                JOURNAL_RESPONSES_MATCH_LOG, "%s still has %s after a deletion to %s".formatted(id, left, to));
+                JOURNAL_RESPONSES_MATCH_LOG,
+                "%s still has %s after a deletion to %s".formatted(id, left, to));
           }
         });
   }
 
   CompletableFuture<Void> deleteSnapshots(String id, long from, long to) {
-    return ended("drop", snapshots.delete(id, new SnapshotRange(from, to, 0, 0)), done -> {});
+    return trackRequest(
+        "drop", snapshots.delete(id, new SnapshotRange(from, to, 0, 0)), done -> {});
   }
 
   public CompletableFuture<Void> purge(String id) {
-    return ended("purge", events.purge(id), done -> {});
+    return trackRequest("purge", events.purge(id), done -> {});
   }
 
-  /** Replays all events of the entity, checks them against the log, and returns the highest sequence number. */
+  /**
+   * Replays all events of the entity, checks them against the log, and returns the highest sequence
+   * number.
+   */
   public CompletableFuture<Long> recover(String id) {
     return recover(id, 0);
   }
@@ -240,33 +260,33 @@ private void requireSeen(StreamId id, String text, StreamHead seen) {
   /**
    * Recovers an entity that has loaded a snapshot from another snapshot store.
    *
-   * @param snapshot the snapshot's sequence number, which may be ahead of the events
+   * @param snapshotSequenceNr the snapshot's sequence number, which may be ahead of the events
    */
-  public CompletableFuture<Long> recover(String id, long snapshot) {
+  public CompletableFuture<Long> recover(String id, long snapshotSequenceNr) {
     incarnations.remove(id);
     List<String> failed =
         inDoubt.keySet().stream().filter(it -> inDoubt.get(it).persistenceId().equals(id)).toList();
     StreamId stream = Kind.EVENTS.of(id);
-    long floor = checker.history(stream).end();
+    long endOffsetAtRequest = checker.history(stream).end();
     SortedMap<Long, String> found = new TreeMap<>();
-    return ended(
+    return trackRequest(
             "recover",
-            actor(id)
-                .recover(events, snapshot, Optional.empty())
+            incarnationOf(id)
+                .recover(events, snapshotSequenceNr, Optional.empty())
                 .thenCompose(
                     head ->
                         readAll(events.replay(id, head, 1, Long.MAX_VALUE), found)
-                            .thenApply(done -> head.number())),
+                            .thenApply(done -> head.sequenceNr())),
             highest -> {
-              require(stream, floor, highest, it -> it.head().number());
-              require(stream, floor, found, it -> it.items().headMap(highest + 1));
+              require(stream, endOffsetAtRequest, highest, it -> it.head().sequenceNr());
+              require(stream, endOffsetAtRequest, found, it -> it.items().headMap(highest + 1));
               failed.stream()
                   .filter(it -> checker.history(stream).offsetOf(it) == null)
-                  .forEach(it -> checker.refused.put(it, stream));
+                  .forEach(it -> checker.rejectedWrites.put(it, stream));
               failed.forEach(inDoubt::remove);
-              gaps.put(id, Math.max(0, snapshot - highest));
+              gaps.put(id, Math.max(0, snapshotSequenceNr - highest));
             })
-        .thenApply(highest -> Math.max(highest, snapshot));
+        .thenApply(highest -> Math.max(highest, snapshotSequenceNr));
   }
 
   private CompletionStage<Void> readAll(EventReplay replay, SortedMap<Long, String> found) {
@@ -281,7 +301,8 @@ private void requireSeen(StreamId id, String text, StreamHead seen) {
                 if (!found.isEmpty()
                     && it.sequenceNr() != found.lastKey() + 1 + JournalHistory.gapBefore(it)) {
                   throw new InvariantViolation(
-                      JOURNAL_READS_ARE_LINEARIZABLE, "event %s follows %s".formatted(it.sequenceNr(), found));
+                      JOURNAL_READS_ARE_LINEARIZABLE,
+                      "event %s follows %s".formatted(it.sequenceNr(), found));
                 }
                 found.put(it.sequenceNr(), JournalHistory.textOf(it.payload()));
               }
@@ -289,23 +310,26 @@ private void requireSeen(StreamId id, String text, StreamHead seen) {
             });
   }
 
-  /** Loads and checks the entity's latest snapshot. The result is its payload, or empty if there is no snapshot. */
-  public CompletableFuture<String> snapshot(String id) {
+  /**
+   * Loads and checks the entity's latest snapshot. The result is its payload, or empty if there is
+   * no snapshot.
+   */
+  public CompletableFuture<String> loadSnapshot(String id) {
     StreamId stream = Kind.SNAPSHOTS.of(id);
-    long floor = checker.history(stream).end();
-    return ended(
+    long endOffsetAtRequest = checker.history(stream).end();
+    return trackRequest(
         "load",
         snapshots
             .loadForRecovery(id, SnapshotRange.ALL, heads -> {}, lookup -> lookup)
             .thenApply(it -> it.map(s -> JournalHistory.textOf(s.state())).orElse("")),
-        text -> require(stream, floor, text, SimulatedEntities::lastItem));
+        text -> require(stream, endOffsetAtRequest, text, SimulatedEntities::lastItem));
   }
 
   /** Loads and checks the entity's durable state, and returns its revision. */
-  CompletableFuture<Long> state(String id) {
+  CompletableFuture<Long> loadState(String id) {
     StreamId stream = Kind.STATE.of(id);
-    long floor = checker.history(stream).end();
-    return ended(
+    long endOffsetAtRequest = checker.history(stream).end();
+    return trackRequest(
             "state-get",
             states.recover(id),
             it -> {
@@ -313,9 +337,9 @@ private void requireSeen(StreamId id, String text, StreamHead seen) {
                   it.flatMap(JournalRecord.State::value).map(JournalHistory::textOf).orElse("");
               require(
                   stream,
-                  floor,
+                  endOffsetAtRequest,
                   revisionOf(it) + text,
-                  version -> version.head().number() + lastItem(version));
+                  version -> version.head().sequenceNr() + lastItem(version));
             })
         .thenApply(SimulatedEntities::revisionOf);
   }
@@ -328,55 +352,62 @@ private void requireSeen(StreamId id, String text, StreamHead seen) {
     return it.items().isEmpty() ? "" : it.items().get(it.items().lastKey());
   }
 
-  private void require(StreamId id, long floor, Object found, Function<Version, Object> view) {
-    List<Object> possible = checker.history(id).since(id, floor).stream().map(view).toList();
+  private void require(
+      StreamId id, long endOffsetAtRequest, Object found, Function<Version, Object> view) {
+    List<Object> possible =
+        checker.history(id).versionsSince(id, endOffsetAtRequest).stream().map(view).toList();
     if (!possible.contains(found)) {
       throw new InvariantViolation(
-          JOURNAL_READS_ARE_LINEARIZABLE, "%s read %s of %s, but the log has %s".formatted(name, found, id.key(), possible));
+          JOURNAL_READS_ARE_LINEARIZABLE,
+          "%s read %s of %s, but the log has %s".formatted(name, found, id.key(), possible));
     }
   }
 
-  private CompletableFuture<Void> stored(
+  private CompletableFuture<Void> trackWrite(
       String kind, String id, String text, CompletionStage<Void> call) {
     StreamId stream = Kind.EVENTS.of(id);
     call.whenComplete(
         (done, failure) -> {
           if (!port.stopped && errorOf(failure) == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) {
-            checker.refused.put(text, stream);
+            checker.rejectedWrites.put(text, stream);
           } else if (failure != null) {
             inDoubt.put(text, stream);
           }
         });
-    return ended(
+    return trackRequest(
         kind,
         call,
         done -> {
           if (checker.history(stream).offsetOf(text) == null) {
             throw new InvariantViolation(
-                JOURNAL_RESPONSES_MATCH_LOG, "%s of %s is acknowledged, but not committed".formatted(text, id));
+                JOURNAL_RESPONSES_MATCH_LOG,
+                "%s of %s is acknowledged, but not committed".formatted(text, id));
           }
         });
   }
 
   /** Returns the error code of a {@link JournalException}, or null for any other failure. */
   public static ErrorCode errorOf(Throwable failure) {
-    return FailureCauses.cause(failure) instanceof JournalException it ? it.error() : null;
+    return FailureCauses.unwrap(failure) instanceof JournalException it ? it.error() : null;
   }
 
-  private <T> CompletableFuture<T> ended(String kind, CompletionStage<T> call, Consumer<T> check) {
-    open++;
+  private <T> CompletableFuture<T> trackRequest(
+      String kind, CompletionStage<T> call, Consumer<T> check) {
+    pendingRequests++;
     return call.whenComplete(
             (result, failure) ->
                 whileRunning(
                     () -> {
-                      open--;
+                      pendingRequests--;
                       ErrorCode error = errorOf(failure);
                       sim.coverage.count("journal-" + kind + (failure == null ? "" : "-" + error));
                       if (failure == null) {
                         check.accept(result);
                       } else if (error == null || error == ErrorCode.CORRUPT_MESSAGE) {
                         throw new InvariantViolation(
-                            JOURNAL_READS_ARE_LINEARIZABLE, kind + " failed: " + FailureCauses.cause(failure), failure);
+                            JOURNAL_READS_ARE_LINEARIZABLE,
+                            kind + " failed: " + FailureCauses.unwrap(failure),
+                            failure);
                       }
                     }))
         .toCompletableFuture();

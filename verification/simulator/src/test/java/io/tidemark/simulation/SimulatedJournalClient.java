@@ -44,17 +44,19 @@ public final class SimulatedJournalClient
   /** The size limit of a record, which is so small that snapshots have several parts. */
   private static final int MAX_BYTES = 500;
 
-  /** The timeout of one read attempt, which is so short that responses often arrive after a retry. */
+  /**
+   * The timeout of one read attempt, which is so short that responses often arrive after a retry.
+   */
   private static final long ATTEMPT_NANOS = 40 * MS;
 
   private final Simulation sim;
   private final char name;
   private final SessionCore core;
-  private final ClientSessionTimer alarm = new ClientSessionTimer();
+  private final ClientSessionTimer timer = new ClientSessionTimer();
   private final StreamReadCore reads;
   private final Map<Integer, CommandDeadlines> leaders = new HashMap<>();
   private boolean ticking;
-  private int open;
+  private int pendingRequests;
 
   /** Whether its process has ended. */
   boolean stopped;
@@ -83,7 +85,7 @@ public final class SimulatedJournalClient
   }
 
   @Override
-  public CompletionStage<JournalCommand.Result> run(int partition, JournalCommand command) {
+  public CompletionStage<JournalCommand.Result> runCommand(int partition, JournalCommand command) {
     return deadlines(partition).run(command, timeoutNanos);
   }
 
@@ -101,9 +103,10 @@ public final class SimulatedJournalClient
   }
 
   @Override
-  public CompletionStage<Optional<EntityHeads>> settledHeads(int partition, String persistenceId) {
+  public CompletionStage<Optional<EntityHeads>> readEntityHeads(
+      int partition, String persistenceId) {
     return deadlines(partition)
-        .readHeads(() -> askForHeads( partition, persistenceId))
+        .readHeads(() -> requestHeads(partition, persistenceId))
         .thenApply(
             heads -> {
               sim.coverage.count(
@@ -112,14 +115,15 @@ public final class SimulatedJournalClient
             });
   }
 
-  private CompletionStage<Optional<EntityHeads>> askForHeads(int partition, String persistenceId) {
-    return call(OperationKind.READ_LEADER, partition, EntityHeads.query(persistenceId), 0)
+  private CompletionStage<Optional<EntityHeads>> requestHeads(int partition, String persistenceId) {
+    return call(OperationKind.READ_LEADER, partition, EntityHeads.encodeQuery(persistenceId), 0)
         .thenApply(EntityHeads::decode);
   }
 
   @Override
-  public CompletionStage<StreamHead> head(int partition, String key) {
-    return call(OperationKind.READ, partition, UTF_8.encode(key)).thenApply(JournalCommand.Result::head);
+  public CompletionStage<StreamHead> readHead(int partition, String key) {
+    return call(OperationKind.READ, partition, UTF_8.encode(key))
+        .thenApply(JournalCommand.Result::head);
   }
 
   @Override
@@ -146,16 +150,16 @@ public final class SimulatedJournalClient
     SessionOperation.Callback callback =
         new SessionOperation.Callback() {
           @Override
-          public void replied(ByteBuffer reply, long position) {
-            later(() -> result.complete(reply));
+          public void onReply(ByteBuffer reply, long position) {
+            completeLater(() -> result.complete(reply));
           }
 
           @Override
-          public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
-            later(() -> result.completeExceptionally(new JournalException(error, reason)));
+          public void onFailure(ErrorCode error, boolean outcomeUnknown, String reason) {
+            completeLater(() -> result.completeExceptionally(new JournalException(error, reason)));
           }
         };
-    open++;
+    pendingRequests++;
     core.submit(
         new SessionOperation(
             kind, count -> partition % count, body, position, timeoutNanos, callback),
@@ -165,13 +169,13 @@ public final class SimulatedJournalClient
   }
 
   /** Completes a request in a later step, because a callback must not re-enter the core. */
-  private void later(Runnable completion) {
-    open--;
+  private void completeLater(Runnable completion) {
+    pendingRequests--;
     sim.clients.after(1, "a call to the journal ends", completion);
   }
 
   @Override
-  public CompletionStage<ReadStreamResponse> read(int partition, StreamWalk walk) {
+  public CompletionStage<ReadStreamResponse> readStream(int partition, StreamWalk walk) {
     CompletableFuture<ReadStreamResponse> result = new CompletableFuture<>();
     int bytes =
         walk.maxBytes() == Integer.MAX_VALUE
@@ -179,13 +183,13 @@ public final class SimulatedJournalClient
             : Math.min(walk.maxBytes(), sim.journal.pageBytes);
     var small =
         new StreamWalk(
-            walk.offset(), walk.minOffset(), walk.minNumber(), bytes, walk.maxValueBytes());
+            walk.offset(), walk.minOffset(), walk.minSequenceNr(), bytes, walk.maxValueBytes());
     beforeRead.accept(walk);
-    open++;
+    pendingRequests++;
     reads.read(
         sim.journal.partition(partition).partition(),
         small,
-        it -> later(() -> result.complete(it)),
+        it -> completeLater(() -> result.complete(it)),
         sim.now,
         sim.now + timeoutNanos);
     flush();
@@ -199,10 +203,11 @@ public final class SimulatedJournalClient
 
   @Override
   public void send(int broker, long id, ReadStreamRequest request) {
-    sim.askReplica(CLIENT_ENDPOINT,
+    sim.sendToReplica(
+        CLIENT_ENDPOINT,
         broker,
         request,
-        it -> reads.answered(id, (ReadStreamResponse) it, sim.now));
+        it -> reads.handleResponse(id, (ReadStreamResponse) it, sim.now));
   }
 
   @Override
@@ -211,7 +216,7 @@ public final class SimulatedJournalClient
   }
 
   @Override
-  public int node() {
+  public int brokerId() {
     return name;
   }
 
@@ -220,16 +225,16 @@ public final class SimulatedJournalClient
       return;
     }
     core.flush(sim.now);
-    alarm.set(sim, core, this::flush);
+    timer.set(sim, core, this::flush);
     if (!ticking) {
       ticking = true;
       sim.clients.after(
-          (open > 0 ? 20 : 100) * MS,
+          (pendingRequests > 0 ? 20 : 100) * MS,
           "a client of the journal ticks",
           () -> {
             ticking = false;
-            core.timePassed(sim.now);
-            reads.timePassed(sim.now);
+            core.handleTimePassed(sim.now);
+            reads.handleTimePassed(sim.now);
             flush();
           });
     }
@@ -237,26 +242,27 @@ public final class SimulatedJournalClient
 
   @Override
   public void send(int broker, long requestId, SessionRequest request) {
-    sim.askReplica(CLIENT_ENDPOINT,
+    sim.sendToReplica(
+        CLIENT_ENDPOINT,
         broker,
         request,
         response -> {
-          core.answered(requestId, (SessionResponse) response, sim.now);
+          core.handleResponse(requestId, (SessionResponse) response, sim.now);
           flush();
         });
   }
 
   @Override
-  public void describe() {
+  public void requestMetadata() {
     sim.clients.describe(
         TopicName.JOURNAL,
         it ->
-            core.described(
-                new SessionCore.Described(
+            core.handleMetadata(
+                new SessionCore.MetadataResponse(
                     it.error(), it.topicId(), it.maxBatchBytes(), it.partitions()),
                 sim.now));
   }
 
   @Override
-  public void seen(int partition, int partitions, long position) {}
+  public void updateSeenOffset(int partition, int partitions, long position) {}
 }

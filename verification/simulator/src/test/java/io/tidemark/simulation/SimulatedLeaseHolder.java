@@ -1,7 +1,7 @@
 package io.tidemark.simulation;
 
-import static io.tidemark.simulation.engine.ClusterInvariant.NO_TAKEOVER_DURING_LEASE;
 import static io.tidemark.simulation.Simulation.MS;
+import static io.tidemark.simulation.engine.ClusterInvariant.NO_TAKEOVER_DURING_LEASE;
 
 import io.tidemark.cluster.internal.join.ClusterJoinCore;
 import io.tidemark.entities.internal.lease.EndedSessions;
@@ -24,12 +24,12 @@ import java.util.function.Predicate;
  * nodes whose leases have ended, and shuts its own node down when others have taken over.
  *
  * <p>This class compares the views of all nodes to check that no node considers a lease ended while
- * its holder considers it valid, which would let an entity run twice. It also runs
- * the real {@link ClusterJoinCore}, and checks that two Akka clusters never hold leases together.
+ * its holder considers it valid, which would let an entity run twice. It also runs the real {@link
+ * ClusterJoinCore}, and checks that two Akka clusters never hold leases together.
  */
 public final class SimulatedLeaseHolder {
   /** The stable period of {@link KeepMajorityFallback}, shorter than on real nodes. */
-  public static final long STABLE = 3_000 * MS;
+  public static final long STABLE_NANOS = 3_000 * MS;
 
   private static final long TICK = 50 * MS;
 
@@ -47,17 +47,19 @@ public final class SimulatedLeaseHolder {
     this.broker = broker;
     this.node = broker.node();
     this.sim = node.sim;
-    long session = sim.shape.controller().sessionTimeout().toNanos();
+    long session = sim.topology.controller().sessionTimeout().toNanos();
     long uid = FailoverCore.uidOf(broker.core().incarnation());
     var setup =
-        new FailoverCore.Setup(node.id, uid, ClusterTopology.address(node.id), session, STABLE);
+        new FailoverCore.Setup(
+            node.id, uid, ClusterTopology.address(node.id), session, STABLE_NANOS);
     this.member = new SimulatedAkkaMember(node, uid);
     this.lease = new SessionLease();
     this.others = new EndedSessions(session);
-    List<String> voters = sim.shape.voterAddresses();
-    var fallback = new KeepMajorityFallback(uid, setup.address(), () -> voters, STABLE);
-    this.core = new FailoverCore(setup, lease, others, fallback, /* now= */ 0);
-    this.join = new ClusterJoinCore(new ClusterJoinCore.Setup(uid, setup.address(), STABLE, true));
+    List<String> voters = sim.topology.voterAddresses();
+    var fallback = new KeepMajorityFallback(uid, setup.address(), () -> voters, STABLE_NANOS);
+    this.core = new FailoverCore(setup, lease, others, fallback, /* nowNanos= */ 0);
+    this.join =
+        new ClusterJoinCore(new ClusterJoinCore.Setup(uid, setup.address(), STABLE_NANOS, true));
   }
 
   void start() {
@@ -65,12 +67,15 @@ public final class SimulatedLeaseHolder {
   }
 
   boolean runsEntities() {
-    return member.hasJoined() && node.clock() < core.leaseEndsAt();
+    return member.hasJoined() && node.clock() < core.leaseExpiryNanos();
   }
 
   private void tick() {
     if (!sim.faults.isHealed()) {
-      perform(member.gossip() ? core.quarantined() : core.timePassed(member.view(), node.clock()));
+      perform(
+          member.gossip()
+              ? core.handleQuarantine()
+              : core.handleTimePassed(member.view(), node.clock()));
       join.decide(metadata, member.joinView(), Set.of(), node.clock()).forEach(this::perform);
     }
     check();
@@ -78,12 +83,12 @@ public final class SimulatedLeaseHolder {
   }
 
   private void perform(ClusterJoinCore.Effect effect) {
-    if (effect instanceof ClusterJoinCore.Effect.Ask ask) {
-      broker.ask(ask.request(), answer -> {});
+    if (effect instanceof ClusterJoinCore.Effect.SendToController send) {
+      broker.forwardToController(send.request(), response -> {});
     } else if (effect instanceof ClusterJoinCore.Effect.Restart) {
       sim.coverage.count("excluded-from-akka-cluster");
       // The lease is left to expire, as if the node took long to shut down.
-      end();
+      shutDownNode();
     } else {
       throw new IllegalArgumentException("the simulated members join by themselves: " + effect);
     }
@@ -91,21 +96,22 @@ public final class SimulatedLeaseHolder {
 
   void imageChanged(MetadataImage image) {
     metadata = image;
-    perform(core.metadataChanged(image.nextOffset(), image.brokers().values(), node.clock()));
+    perform(core.applyMetadata(image.nextOffset(), image.brokers().values(), node.clock()));
     check();
   }
 
   private void perform(List<FailoverEffect> effects) {
     for (FailoverEffect effect : effects) {
-      if (effect instanceof FailoverEffect.Confirm confirm) {
+      if (effect instanceof FailoverEffect.RenewLease confirm) {
         confirm(confirm);
       } else if (effect instanceof FailoverEffect.Revoke revoke) {
-        broker.ask(revoke.request(), answer -> sim.coverage.count("revoke-" + answer.error()));
+        broker.forwardToController(
+            revoke.request(), response -> sim.coverage.count("revoke-" + response.error()));
       } else if (effect instanceof FailoverEffect.Down down) {
         sim.coverage.count("member-down");
         member.down(down.member().uid());
       } else if (effect instanceof FailoverEffect.ShutDownNode) {
-        end();
+        shutDownNode();
       } else if (effect instanceof FailoverEffect.Report report) {
         if (sim.trace.isLive()) {
           sim.trace.note(report.message());
@@ -116,70 +122,78 @@ public final class SimulatedLeaseHolder {
     }
   }
 
-  private void confirm(FailoverEffect.Confirm confirm) {
+  private void confirm(FailoverEffect.RenewLease confirm) {
     boolean wasRevoked = isCommitted(RegisteredBroker::revoked);
-    broker.ask(
+    broker.forwardToController(
         new ConfirmSession(node.id, confirm.incarnation()),
-        answer -> {
-          long before = lease.endsAt();
-          core.confirmed(confirm.requestId(), answer, node.clock());
-          if (wasRevoked && lease.endsAt() > before) {
+        response -> {
+          long before = lease.expiryNanos();
+          core.handleRenewalResponse(confirm.requestId(), response, node.clock());
+          if (wasRevoked && lease.expiryNanos() > before) {
             throw new InvariantViolation(
-                NO_TAKEOVER_DURING_LEASE, "%s has renewed a lease that was revoked".formatted(node));
+                NO_TAKEOVER_DURING_LEASE,
+                "%s has renewed a lease that was revoked".formatted(node));
           }
           check();
         });
   }
 
-  /** Returns whether this process's committed registration meets the condition, even if no node knows that yet. */
-  private boolean isCommitted(Predicate<RegisteredBroker> fact) {
+  /**
+   * Returns whether this process's committed registration meets the condition, even if no node
+   * knows that yet.
+   */
+  private boolean isCommitted(Predicate<RegisteredBroker> condition) {
     RegisteredBroker self = sim.invariants.image().brokers().get(node.id);
     return self != null
         && self.incarnation().equals(broker.core().incarnation())
-        && fact.test(self);
+        && condition.test(self);
   }
 
-  private void end() {
+  private void shutDownNode() {
     sim.coverage.count("lease-ended");
     if (!sim.faults.isHealed()) {
-      node.after(MS, Kind.FAULT, "it lost its lease", () -> sim.leases.lostBy(node));
+      node.after(MS, Kind.FAULT, "it lost its lease", () -> sim.leases.handleLeaseLost(node));
     }
   }
 
   private void check() {
     for (SimulatedNode other : sim.nodes()) {
       if (other.isUp()) {
-        checkAgainst(other.broker().sessions());
-        other.broker().sessions().checkAgainst(this);
+        checkAgainst(other.broker().leaseHolder());
+        other.broker().leaseHolder().checkAgainst(this);
       }
     }
     if (lease.isValid(node.clock())) {
       sim.coverage.count("lease-valid");
       // Others may take over at once from a broker fenced for missed heartbeats, even if none does
       // in this run.
-      if (isCommitted(RegisteredBroker::isSilent)) {
+      if (isCommitted(RegisteredBroker::hasSessionExpired)) {
         throw new InvariantViolation(
-            NO_TAKEOVER_DURING_LEASE, "%s is fenced for silence, but its lease is valid".formatted(node));
+            NO_TAKEOVER_DURING_LEASE,
+            "%s is fenced for silence, but its lease is valid".formatted(node));
       }
     }
   }
 
-  private void checkAgainst(SimulatedLeaseHolder heir) {
+  private void checkAgainst(SimulatedLeaseHolder successor) {
     if (lease.isValid(node.clock())
-        && heir.others.isOver(broker.core().incarnation(), heir.node.clock())) {
+        && successor.others.hasEnded(broker.core().incarnation(), successor.node.clock())) {
       throw new InvariantViolation(
-          NO_TAKEOVER_DURING_LEASE, "%s takes over from %s, whose lease is valid".formatted(heir.node, node));
+          NO_TAKEOVER_DURING_LEASE,
+          "%s takes over from %s, whose lease is valid".formatted(successor.node, node));
     }
     if (lease.isValid(node.clock())
-        && heir.lease.isValid(heir.node.clock())
-        && member.founder != heir.member.founder) {
+        && successor.lease.isValid(successor.node.clock())
+        && member.founder != successor.member.founder) {
       throw new InvariantViolation(
-          NO_TAKEOVER_DURING_LEASE, "%s and %s hold leases in different Akka clusters".formatted(heir.node, node));
+          NO_TAKEOVER_DURING_LEASE,
+          "%s and %s hold leases in different Akka clusters".formatted(successor.node, node));
     }
     // Without a lease, safety depends on network partitions being noticed in time, as in Akka.
-    if (sim.links.isJudging() && runsEntities() && heir.member.hasRemoved(member.uid)) {
+    if (sim.links.isEnabled() && runsEntities() && successor.member.hasRemoved(member.uid)) {
       throw new InvariantViolation(
-          NO_TAKEOVER_DURING_LEASE, "%s has removed %s, whose entities run".formatted(heir.node, node));
+          NO_TAKEOVER_DURING_LEASE,
+          "%s has removed %s, whose entities run".formatted(successor.node, node));
     }
   }
 }

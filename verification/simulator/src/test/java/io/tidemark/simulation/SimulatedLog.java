@@ -1,6 +1,7 @@
 package io.tidemark.simulation;
 
 import static io.tidemark.simulation.engine.ClusterInvariant.LOG_ACCESS_IS_CORRECT;
+
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent.LogRestarted;
@@ -48,10 +49,11 @@ public final class SimulatedLog {
   private int flushed;
   private boolean unchained;
 
-  /** The partition's batches as their leaders wrote them, from which {@code batches} is filled. It is null in a run that neither compacts nor tiers logs. */
+  /**
+   * The partition's batches as their leaders wrote them, from which {@code batches} is filled. It
+   * is null in a run that neither compacts nor tiers logs.
+   */
   private final UncompactedBatches originals;
-
-  
 
   /** The events as the journal stores them, as far as a read has needed them. */
   private final Map<LogEvent, ByteBuffer> encoded = new java.util.IdentityHashMap<>();
@@ -59,10 +61,10 @@ public final class SimulatedLog {
   private BatchReader reader = new BatchReader(new IndexedEvents(), "log");
 
   /** The offset below which the log is known to match the committed records. */
-  long verified;
+  long verifiedOffset;
 
-  /** The number of batches that {@link LogOracle#inspect} has already checked. */
-  int inspected;
+  /** The number of batches that {@link LogOracle#checkLogMatching} has already checked. */
+  int inspectedBatches;
 
   SimulatedLog(PartitionId partition) {
     this(partition, null);
@@ -78,8 +80,8 @@ public final class SimulatedLog {
   SimulatedLog copy() {
     SimulatedLog copy = new SimulatedLog(partition, originals);
     for (LogEvent event : events.subList(0, written)) {
-      copy.begin(event);
-      copy.complete();
+      copy.beginWrite(event);
+      copy.completeWrite();
     }
     copy.flush();
     return copy;
@@ -94,7 +96,10 @@ public final class SimulatedLog {
     return states.get(written);
   }
 
-  /** Returns the state including the event in flight. A recovery may find this state, because even a failed write can be on the disk. */
+  /**
+   * Returns the state including the event in flight. A recovery may find this state, because even a
+   * failed write can be on the disk.
+   */
   LogState stateWithInFlight() {
     return states.get(events.size());
   }
@@ -107,12 +112,12 @@ public final class SimulatedLog {
     damaged.add(batch);
   }
 
-  void mend(SimulatedBatch batch) {
+  void repair(SimulatedBatch batch) {
     damaged.removeIf(batch::isSame);
   }
 
   /** Returns the damaged batches that the log still needs, in offset order. */
-  List<SimulatedBatch> unreadable() {
+  List<SimulatedBatch> unreadableBatches() {
     return damaged.isEmpty()
         ? List.of()
         : batches.stream()
@@ -121,20 +126,20 @@ public final class SimulatedLog {
             .toList();
   }
 
-  void begin(LogEvent event) {
+  void beginWrite(LogEvent event) {
     if (events.size() > written) {
       throw new InvariantViolation(
           LOG_ACCESS_IS_CORRECT, "two writes at once: " + events.get(written) + ", " + event);
     }
     if (originals != null && event instanceof BatchesAppended appended) {
-      appended.content().list().forEach(originals::note);
+      appended.content().list().forEach(originals::remember);
     }
     states.add(state().apply(event));
     events.add(event);
   }
 
   /** Completes the write of the event in flight, and returns the new state. */
-  LogState complete() {
+  LogState completeWrite() {
     written++;
     track(written - 1);
     return state();
@@ -144,14 +149,12 @@ public final class SimulatedLog {
     flushed = written;
   }
 
-  
-
   /** Returns whether the batch would survive a power loss. */
   boolean holdsFlushed(SimulatedBatch batch) {
     if (batch.end() <= states.get(flushed).snapshot().endOffset()) {
       return true;
     }
-    SimulatedBatch found = at(batch.base());
+    SimulatedBatch found = batchContaining(batch.base());
     return found != null && found.isSame(batch) && states.get(flushed).endOffset() >= batch.end();
   }
 
@@ -160,15 +163,18 @@ public final class SimulatedLog {
     return events.size() > written;
   }
 
-  /** Returns whether this event is still in flight. It no longer is once it is written, or the log was recovered without waiting for it. */
+  /**
+   * Returns whether this event is still in flight. It no longer is once it is written, or the log
+   * was recovered without waiting for it.
+   */
   boolean isWriting(LogEvent event) {
     return isWriting() && events.get(written) == event;
   }
 
   /** Ends the write in flight, as a crash does, by either keeping or dropping its event. */
-  void abandon(boolean keepInFlight) {
+  void abandonWrite(boolean keepInFlight) {
     if (isWriting() && keepInFlight) {
-      complete();
+      completeWrite();
     }
     truncateTo(written);
   }
@@ -182,7 +188,7 @@ public final class SimulatedLog {
     int keep = flushed + random.below(events.size() - flushed + 1);
     boolean lost = keep < written;
     if (keep > written) {
-      complete();
+      completeWrite();
     } else {
       truncateTo(keep);
     }
@@ -221,7 +227,7 @@ public final class SimulatedLog {
     if (keep == events.size()) {
       return;
     }
-    verified = Math.min(verified, sameUpTo(keep));
+    verifiedOffset = Math.min(verifiedOffset, sameUpTo(keep));
     events.subList(keep, events.size()).clear();
     states.subList(keep + 1, states.size()).clear();
     if (keep < written) {
@@ -255,8 +261,8 @@ public final class SimulatedLog {
   }
 
   private void shortened() {
-    verified = Math.min(verified, state().endOffset());
-    inspected = Math.min(inspected, batches.size());
+    verifiedOffset = Math.min(verifiedOffset, state().endOffset());
+    inspectedBatches = Math.min(inspectedBatches, batches.size());
   }
 
   private void track(int number) {
@@ -266,11 +272,11 @@ public final class SimulatedLog {
     boolean emptied =
         event instanceof LogRestarted && after.isEmpty()
             || event instanceof LogEvent.SnapshotInstalled
-            || after.cleaning().highWatermark() < states.get(number).cleaning().highWatermark();
+            || after.compaction().highWatermark() < states.get(number).compaction().highWatermark();
     if (emptied || event instanceof LogEvent.RemotePartInstalled) {
       batches.clear();
-      inspected = 0;
-      verified = 0;
+      inspectedBatches = 0;
+      verifiedOffset = 0;
       if (after.hasRemotePart()) {
         originals
             .of(after)
@@ -293,25 +299,25 @@ public final class SimulatedLog {
       }
       shortened();
     } else if (event instanceof LogEvent.LogStartAdvanced advanced) {
-      startsAt(advanced.startOffset());
+      advanceStart(advanced.startOffset());
     } else if (event instanceof LogEvent.SnapshotTaken taken) {
-      startsAt(taken.startOffset());
+      advanceStart(taken.startOffset());
     }
   }
 
-  private void startsAt(long offset) {
+  private void advanceStart(long offset) {
     int gone = 0;
     while (gone < batches.size() && batches.get(gone).end() <= offset) {
       gone++;
     }
-    if (verified < offset) {
+    if (verifiedOffset < offset) {
       // The deleted records may have diverged, so hashes that include them can no longer be
       // compared.
       unchained = true;
     }
     if (gone < batches.size()) {
       batches.subList(0, gone).clear();
-      inspected = Math.max(0, inspected - gone);
+      inspectedBatches = Math.max(0, inspectedBatches - gone);
     }
   }
 
@@ -330,7 +336,7 @@ public final class SimulatedLog {
   }
 
   /** Returns the batch that contains the offset, or null if there is none. */
-  SimulatedBatch at(long offset) {
+  SimulatedBatch batchContaining(long offset) {
     int index = indexOf(offset);
     return index < batches.size() && batches.get(index).base() <= offset
         ? batches.get(index)
@@ -352,7 +358,10 @@ public final class SimulatedLog {
     return low;
   }
 
-  /** Reads whole batches between the offsets. Like the real log, it returns the first batch even if that exceeds the size limit. */
+  /**
+   * Reads whole batches between the offsets. Like the real log, it returns the first batch even if
+   * that exceeds the size limit.
+   */
   ByteBuffer read(long from, long limit, int maxBytes) {
     if (originals != null) {
       return read(state(), from, limit, maxBytes);
@@ -383,11 +392,13 @@ public final class SimulatedLog {
     }
   }
 
-  /** Reads a batch with the record at this offset, as a replica does for a request to read a stream. */
+  /**
+   * Reads a batch with the record at this offset, as a replica does for a request to read a stream.
+   */
   RecordBatch batchAt(long offset) throws IOException {
     return originals != null
         ? reader.batchAt(state(), offset)
-        : RecordBatches.list(read(offset, offset + 1, 1)).stream().findFirst().orElse(null);
+        : RecordBatches.parse(read(offset, offset + 1, 1)).stream().findFirst().orElse(null);
   }
 
   /**
@@ -403,49 +414,54 @@ public final class SimulatedLog {
     }
 
     @Override
-    public long eventNear(String id, OffsetSearch search) {
-      for (long event = Math.min(written, search.until() - 1); event > search.from(); event--) {
+    public long findEventNear(String id, OffsetSearch search) {
+      for (long event = Math.min(written, search.untilSequenceNr() - 1);
+          event > search.fromSequenceNr();
+          event--) {
         ByteBuffer batches = batchesOf(event);
         if (batches.hasRemaining()
-            && search.canStartAt( event, batches.getLong(0), isCleaned(event))) {
+            && search.canStartAt(event, batches.getLong(0), isCompacted(event))) {
           return event;
         }
       }
-      return search.from();
+      return search.fromSequenceNr();
     }
 
     @Override
     public RecordBatch readIndexed(String id, OffsetSearch search) {
-      long event = eventNear(id, search);
+      long event = findEventNear(id, search);
       ByteBuffer batches = batchesOf(event);
       for (RecordSlice slice : RecordSlice.split(batches, SLICE_BYTES)) {
         RecordBatch batch =
             slice.batchAt(batches.slice(slice.position(), slice.length()), search.offset());
-        if (batch != null && search.matches(event, batch, isCleaned(event))) {
+        if (batch != null && search.matches(event, batch, isCompacted(event))) {
           return batch;
         }
       }
       return null;
     }
 
-    private boolean isCleaned(long sequenceNr) {
-      return events.get((int) sequenceNr - 1) instanceof LogEvent.BatchesCleaned;
+    private boolean isCompacted(long sequenceNr) {
+      return events.get((int) sequenceNr - 1) instanceof LogEvent.BatchesCompacted;
     }
 
     private ByteBuffer batchesOf(long sequenceNr) {
       LogEvent event = events.get((int) sequenceNr - 1);
-      if (event instanceof LogEvent.BatchesCleaned cleaned) {
-        return cleaned.content().buffer().slice();
+      if (event instanceof LogEvent.BatchesCompacted compacted) {
+        return compacted.content().buffer().slice();
       }
       return event instanceof BatchesAppended appended ? appended.batches().slice() : NOTHING;
     }
   }
 
-  /** Passes the events from this sequence number on to the visitor. An event counts as deleted as soon as the log's state allows its deletion. */
+  /**
+   * Passes the events from this sequence number on to the visitor. An event counts as deleted as
+   * soon as the log's state allows its deletion.
+   */
   private void readEvents(long from, JournalEntrySource.Visitor visitor) {
     long next = Math.max(from, state().firstLiveSequenceNr());
     while (next <= written
-        && visitor.entry(
+        && visitor.visit(
             next,
             encoded
                 .computeIfAbsent(events.get((int) next - 1), SimulatedLog::encode)

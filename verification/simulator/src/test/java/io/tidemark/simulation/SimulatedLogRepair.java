@@ -1,7 +1,7 @@
 package io.tidemark.simulation;
 
-import static io.tidemark.simulation.engine.ClusterInvariant.LOG_ACCESS_IS_CORRECT;
 import static io.tidemark.simulation.Simulation.MS;
+import static io.tidemark.simulation.engine.ClusterInvariant.LOG_ACCESS_IS_CORRECT;
 
 import io.tidemark.internal.broker.BrokerEffect;
 import io.tidemark.internal.broker.BrokerInput;
@@ -27,7 +27,7 @@ final class SimulatedLogRepair {
   private final Simulation sim;
 
   /** The batch that each attempt in progress has asked for last. */
-  private final Map<PartitionId, SimulatedBatch> asked = new HashMap<>();
+  private final Map<PartitionId, SimulatedBatch> requestedBatches = new HashMap<>();
 
   SimulatedLogRepair(SimulatedBroker broker) {
     this.broker = broker;
@@ -35,34 +35,36 @@ final class SimulatedLogRepair {
     this.sim = node.sim;
   }
 
-  void mend(BrokerEffect.RepairLog mend) {
+  void scheduleStep(BrokerEffect.RepairLog repair) {
     node.after(
         sim.random.below(3 * MS),
         Kind.DISK,
         "a step of a repair",
-        () -> broker.give(new BrokerInput.RepairProgressed(mend.partition(), step(mend))));
+        () -> broker.handle(new BrokerInput.RepairProgressed(repair.partition(), step(repair))));
   }
 
-  private RepairProgress step(BrokerEffect.RepairLog mend) {
-    SimulatedLog log = node.log(mend.partition());
-    SimulatedBatch lacked = asked.remove(mend.partition());
-    if (node.isDamaged(mend.partition())) {
+  private RepairProgress step(BrokerEffect.RepairLog repair) {
+    SimulatedLog log = node.log(repair.partition());
+    SimulatedBatch requested = requestedBatches.remove(repair.partition());
+    if (node.isDamaged(repair.partition())) {
       return new RepairProgress.Impossible("its events are unknown");
-    } else if (node.fullUntil > sim.now) {
+    } else if (node.diskFullUntil > sim.now) {
       return new RepairProgress.Failed("the disk is full");
     } else if (log == null) {
       return new RepairProgress.Finished();
     }
-    if (!mend.supplied().batches().isEmpty()) {
-      if (lacked == null || !mend.supplied().batches().get(0).buffer().equals(lacked.bytes())) {
-        throw new InvariantViolation(LOG_ACCESS_IS_CORRECT, node + " mends " + lacked + " with another batch");
+    if (!repair.supplied().batches().isEmpty()) {
+      if (requested == null
+          || !repair.supplied().batches().get(0).buffer().equals(requested.bytes())) {
+        throw new InvariantViolation(
+            LOG_ACCESS_IS_CORRECT, node + " mends " + requested + " with another batch");
       }
-      log.mend(lacked);
+      log.repair(requested);
       sim.coverage.count("batch-mended");
     }
-    for (SimulatedBatch next : log.unreadable()) {
-      if (lacked == null || next.base() > lacked.base()) {
-        asked.put(mend.partition(), next);
+    for (SimulatedBatch next : log.unreadableBatches()) {
+      if (requested == null || next.base() > requested.base()) {
+        requestedBatches.put(repair.partition(), next);
         return new RepairProgress.NeedsRecords(
             new MissingRange(next.base(), next.end(), next.epoch()));
       }
@@ -78,14 +80,15 @@ final class SimulatedLogRepair {
 
   void supply(BrokerEffect.SupplyRange supply) {
     MissingRange range = supply.range();
-    SimulatedBatch copy = node.intactCopy(supply.partition(), range.from(), range.epoch());
+    SimulatedBatch copy = node.intactCopy(supply.partition(), range.fromOffset(), range.epoch());
     ByteBuffer batches = copy == null ? ByteBuffer.allocate(0) : copy.bytes();
     if (copy != null && !sim.faults.isHealed() && sim.random.happens(0.1)) {
-      batches = FaultScheduler.damaged(batches, sim.random);
+      batches = FaultScheduler.corrupt(batches, sim.random);
     }
     send(
         supply.to().id(),
-        new BrokerInput.RangeFetched(supply.partition(), node.id, range.from(), batches, false));
+        new BrokerInput.RangeFetched(
+            supply.partition(), node.id, range.fromOffset(), batches, false));
   }
 
   private void send(int to, BrokerInput input) {
@@ -95,7 +98,7 @@ final class SimulatedLogRepair {
         input,
         () -> {
           if (sim.node(to).isUp()) {
-            sim.node(to).broker().give(input);
+            sim.node(to).broker().handle(input);
           }
         });
   }
@@ -103,7 +106,7 @@ final class SimulatedLogRepair {
   /** Reports unreadable batches until they are repaired, as a real node's background scan does. */
   void scrub() {
     for (SimulatedReplica replica : broker.replicas()) {
-      if (!replica.isStopped() && !replica.log.unreadable().isEmpty()) {
+      if (!replica.isStopped() && !replica.log.unreadableBatches().isEmpty()) {
         broker.damageFound(replica);
       }
     }

@@ -30,12 +30,12 @@ class SimulatedLogTest {
       log.flush();
       write(log, new LogTruncated(0));
       write(log, batch(2));
-      log.verified = 1;
+      log.verifiedOffset = 1;
 
       log.losePower(new SeededRandom(seed));
 
       if (log.batches().stream().anyMatch(batch -> batch.epoch() == 1)) {
-        assertEquals(0, log.verified);
+        assertEquals(0, log.verifiedOffset);
         takenBack++;
       }
     }
@@ -49,7 +49,7 @@ class SimulatedLogTest {
   }
 
   private static void write(SimulatedLog log, LogEvent event) {
-    log.begin(event);
-    log.complete();
+    log.beginWrite(event);
+    log.completeWrite();
   }
 }

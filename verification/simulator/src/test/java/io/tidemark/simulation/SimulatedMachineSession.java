@@ -17,7 +17,7 @@ class SimulatedMachineSession implements SessionCore.Port {
   final Simulation sim;
 
   /** The number of requests that have not completed yet. */
-  int open;
+  int pendingRequests;
 
   /** The virtual time until which the client sends nothing, as in a long pause of its process. */
   public long pausedUntil;
@@ -27,7 +27,7 @@ class SimulatedMachineSession implements SessionCore.Port {
 
   private final String topic;
   private final SessionCore core;
-  private final ClientSessionTimer alarm = new ClientSessionTimer();
+  private final ClientSessionTimer timer = new ClientSessionTimer();
   private boolean ticking;
 
   SimulatedMachineSession(Simulation sim, String topic, char name, int localBroker) {
@@ -48,17 +48,17 @@ class SimulatedMachineSession implements SessionCore.Port {
     }
     if (sim.now >= pausedUntil) {
       core.flush(sim.now);
-      alarm.set(sim, core, this::flush);
+      timer.set(sim, core, this::flush);
     }
     if (!ticking) {
       ticking = true;
       sim.clients.after(
-          (open > 0 ? 20 : 100) * MS,
+          (pendingRequests > 0 ? 20 : 100) * MS,
           "a caller ticks",
           () -> {
             ticking = false;
             if (sim.now >= pausedUntil) {
-              core.timePassed(sim.now);
+              core.handleTimePassed(sim.now);
             }
             flush();
           });
@@ -67,25 +67,26 @@ class SimulatedMachineSession implements SessionCore.Port {
 
   @Override
   public void send(int broker, long requestId, SessionRequest request) {
-    sim.askReplica(CLIENT_ENDPOINT,
+    sim.sendToReplica(
+        CLIENT_ENDPOINT,
         broker,
         request,
         response -> {
           if (!stopped) {
-            core.answered(requestId, (SessionResponse) response, sim.now);
+            core.handleResponse(requestId, (SessionResponse) response, sim.now);
             flush();
           }
         });
   }
 
   @Override
-  public void describe() {
+  public void requestMetadata() {
     sim.clients.describe(
         topic,
         it -> {
           if (sim.now >= pausedUntil) {
-            core.described(
-                new SessionCore.Described(
+            core.handleMetadata(
+                new SessionCore.MetadataResponse(
                     it.error(), it.topicId(), it.maxBatchBytes(), it.partitions()),
                 sim.now);
           }
@@ -93,5 +94,5 @@ class SimulatedMachineSession implements SessionCore.Port {
   }
 
   @Override
-  public void seen(int partition, int partitions, long position) {}
+  public void updateSeenOffset(int partition, int partitions, long position) {}
 }

@@ -14,14 +14,14 @@ import java.util.function.Predicate;
  * arrive in order after a short random delay, but some are lost, duplicated or overtaken.
  *
  * <p>Faults can block a link in one or both directions ({@link #disconnect}), or add much more loss
- * and reordering for a while ({@link #storm}). Scenario tests use {@link #hold} and {@link
+ * and reordering for a while ({@link #startStorm}). Scenario tests use {@link #hold} and {@link
  * #release} to force a particular order of messages.
  */
 public final class SimulatedNetwork {
   /** The endpoint that all clients share. A node's endpoint is its ID. */
-public static final int CLIENT_ENDPOINT = 0;
+  public static final int CLIENT_ENDPOINT = 0;
 
-private static final double ECHO = 0.5;
+  private static final double ECHO = 0.5;
 
   private final Simulation sim;
   private final SeededRandom random;
@@ -32,25 +32,25 @@ private static final double ECHO = 0.5;
   private double drop;
   private double duplicate;
   private double late;
-  private boolean once;
+  private boolean suppressesDuplicates;
   private long stormUntil;
   private double stormDrop;
   private double stormDuplicate;
   private long stormDelay;
-  private Predicate<Object> holding = what -> false;
+  private Predicate<Object> holding = message -> false;
   public final List<Runnable> held = new ArrayList<>();
 
   /**
    * Creates a network with the run's rates of lost, duplicated and late messages.
    *
-   * @param ends the number of endpoints: one per node, and endpoint 0 for all clients
+   * @param endpoints the number of endpoints: one per node, and endpoint 0 for all clients
    */
-  SimulatedNetwork(Simulation sim, SeededRandom random, int ends) {
+  SimulatedNetwork(Simulation sim, SeededRandom random, int endpoints) {
     this.sim = sim;
     this.random = random;
-    this.disconnectedUntil = new long[ends][ends];
-    this.latency = new long[ends][ends];
-    this.lastArrival = new long[ends][ends];
+    this.disconnectedUntil = new long[endpoints][endpoints];
+    this.latency = new long[endpoints][endpoints];
+    this.lastArrival = new long[endpoints][endpoints];
     this.drop = sim.mix.rates().drop();
     this.duplicate = sim.mix.rates().duplicate();
     this.late = sim.mix.rates().late();
@@ -71,12 +71,12 @@ private static final double ECHO = 0.5;
   }
 
   /** Sets a permanent latency for both directions of a link. */
-  public void slow(int one, int other, long nanos) {
+  public void setLatency(int one, int other, long nanos) {
     latency[one][other] = nanos;
     latency[other][one] = nanos;
   }
 
-  void storm(double dropped, double duplicated, long delay, long nanos) {
+  void startStorm(double dropped, double duplicated, long delay, long nanos) {
     stormUntil = sim.now + nanos;
     stormDrop = dropped;
     stormDuplicate = duplicated;
@@ -85,22 +85,22 @@ private static final double ECHO = 0.5;
 
   /** Runs an action whose messages arrive at most once, as on a Kafka client's connection. */
   void withoutDuplicates(Runnable sending) {
-    once = true;
+    suppressesDuplicates = true;
     sending.run();
-    once = false;
+    suppressesDuplicates = false;
   }
 
   /** Holds back all matching messages until {@link #release} is called. */
-  public void hold(Predicate<Object> which) {
-    holding = which;
+  public void hold(Predicate<Object> condition) {
+    holding = condition;
   }
 
-  boolean holds(Object what, Runnable delivery) {
-    return holding.test(what) && held.add(delivery);
+  boolean maybeHold(Object message, Runnable delivery) {
+    return holding.test(message) && held.add(delivery);
   }
 
   public void release() {
-    holding = what -> false;
+    holding = message -> false;
     held.forEach(Runnable::run);
     held.clear();
   }
@@ -122,11 +122,11 @@ private static final double ECHO = 0.5;
   /**
    * Sends a message, which may be held back, lost, delayed or duplicated.
    *
-   * @param what the message, as the trace and the condition of {@link #hold} see it
+   * @param message the message, as the trace and the condition of {@link #hold} see it
    * @param delivery runs each time the message arrives
    */
-  void send(int from, int to, Object what, Runnable delivery) {
-    if (holds(what, () -> send(from, to, what, delivery))) {
+  void send(int from, int to, Object message, Runnable delivery) {
+    if (maybeHold(message, () -> send(from, to, message, delivery))) {
       return;
     }
     boolean storm = stormUntil > sim.now;
@@ -138,27 +138,27 @@ private static final double ECHO = 0.5;
       sim.coverage.count("message-dropped");
       return;
     }
-    transmit(from, to, what, delivery, storm);
-    if (!once && random.happens(storm ? stormDuplicate + duplicate : duplicate)) {
+    transmit(from, to, message, delivery, storm);
+    if (!suppressesDuplicates && random.happens(storm ? stormDuplicate + duplicate : duplicate)) {
       sim.coverage.count("message-duplicated");
-      transmit(from, to, what, delivery, storm);
+      transmit(from, to, message, delivery, storm);
     }
   }
 
   /** May deliver a late duplicate of an earlier message, as can happen after a reconnect. */
-  void echo(int from, int to, Object what, Runnable delivery) {
+  void maybeSendLateDuplicate(int from, int to, Object message, Runnable delivery) {
     if (random.happens(drop > 0 ? ECHO : 0) && !isDisconnected(from, to)) {
       sim.coverage.count("message-echoed");
-      arrive(sim.now + 5 * MS + random.below(500 * MS), from, to, what, delivery);
+      scheduleDelivery(sim.now + 5 * MS + random.below(500 * MS), from, to, message, delivery);
     }
   }
 
-  private void transmit(int from, int to, Object what, Runnable delivery, boolean storm) {
+  private void transmit(int from, int to, Object message, Runnable delivery, boolean storm) {
     long delay = latency[from][to] + 50 * US + random.below(jitter);
     if (storm) {
       delay += random.below(stormDelay);
     }
-    delay += sim.slowness(from, random) + sim.slowness(to, random);
+    delay += sim.drawExtraDelay(from, random) + sim.drawExtraDelay(to, random);
     if (random.happens(late)) {
       sim.coverage.count("message-late");
       delay += random.below(random.happens(0.5) ? 300 * MS : 4_000 * MS);
@@ -166,21 +166,21 @@ private static final double ECHO = 0.5;
       delay = Math.max(delay, lastArrival[from][to] - sim.now);
       lastArrival[from][to] = sim.now + delay;
     }
-    arrive(sim.now + delay, from, to, what, delivery);
+    scheduleDelivery(sim.now + delay, from, to, message, delivery);
   }
 
-  private void arrive(long at, int from, int to, Object what, Runnable delivery) {
+  private void scheduleDelivery(long at, int from, int to, Object message, Runnable delivery) {
     sim.scheduler.add(
         at,
         Kind.DELIVERY,
         to,
-        what,
+        message,
         () -> {
           long resumes = sim.pausedUntil(to);
           if (isDisconnected(from, to)) {
             sim.coverage.count("message-cut");
           } else if (resumes > sim.now) {
-            arrive(resumes, from, to, what, delivery);
+            scheduleDelivery(resumes, from, to, message, delivery);
           } else {
             delivery.run();
           }

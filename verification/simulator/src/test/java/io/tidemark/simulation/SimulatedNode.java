@@ -1,9 +1,9 @@
 package io.tidemark.simulation;
 
-import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTERS_ARE_ISOLATED;
-import static io.tidemark.simulation.engine.ClusterInvariant.STALE_DIRECTORY_IS_DETECTED;
 import static io.tidemark.simulation.Simulation.MS;
 import static io.tidemark.simulation.Simulation.US;
+import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTERS_ARE_ISOLATED;
+import static io.tidemark.simulation.engine.ClusterInvariant.STALE_DIRECTORY_IS_DETECTED;
 
 import io.tidemark.internal.broker.BrokerInput;
 import io.tidemark.internal.log.LogEvent;
@@ -48,18 +48,21 @@ public final class SimulatedNode {
   public long pausedUntil;
   long slowUntil;
   long slowDiskUntil;
-  long fullUntil;
+  long diskFullUntil;
 
   /** Whether only failed writes show that the disk is full, as with a quota. */
   boolean showsFreeSpace;
 
-  /** The last measurement of free disk space. Until the next measurement, replicas do not know that the disk has become full. */
-  ReplicaInput.Disk space = ReplicaInput.Disk.EMPTY;
+  /**
+   * The last measurement of free disk space. Until the next measurement, replicas do not know that
+   * the disk has become full.
+   */
+  ReplicaInput.DiskSpace space = ReplicaInput.DiskSpace.UNLIMITED;
 
   /** Whether the quorum's log still has allocated space when the disk is full. */
   boolean metadataHasRoom;
 
-  long hangsUntil;
+  long diskHangsUntil;
 
   /** How long a flush takes. A write waits for the flush in progress, and then for its own. */
   public long flushNanos;
@@ -81,7 +84,7 @@ public final class SimulatedNode {
   public BuildVersion build;
 
   public long generation;
-  long refusedGeneration;
+  long rejectedGeneration;
   public String address;
   String rack;
 
@@ -110,7 +113,7 @@ public final class SimulatedNode {
     this.hasJoined = !sim.faults.operations.joinsLater(id);
     this.clockThen = sim.random.below(1_000_000 * MS);
     this.clockRate = sim.leases.clockRate();
-    sim.invariants.newDisk(directory, metadata);
+    sim.invariants.registerDisk(directory, metadata);
   }
 
   public boolean isUp() {
@@ -141,7 +144,7 @@ public final class SimulatedNode {
   }
 
   /** Returns the partitions whose logs are on the disk. */
-  Set<PartitionId> stored() {
+  Set<PartitionId> storedPartitions() {
     return logs.keySet();
   }
 
@@ -173,13 +176,16 @@ public final class SimulatedNode {
     return quarantined.keySet();
   }
 
-  /** Finds an undamaged batch with this offset and leader epoch in the current log or a quarantined log. Returns null if there is none. */
+  /**
+   * Finds an undamaged batch with this offset and leader epoch in the current log or a quarantined
+   * log. Returns null if there is none.
+   */
   SimulatedBatch intactCopy(PartitionId partition, long offset, int epoch) {
     List<SimulatedLog> all = new ArrayList<>(quarantined.getOrDefault(partition, List.of()));
     all.add(logs.get(partition));
     for (SimulatedLog log : all) {
-      SimulatedBatch batch = log == null ? null : log.at(offset);
-      if (batch != null && batch.epoch() == epoch && !log.unreadable().contains(batch)) {
+      SimulatedBatch batch = log == null ? null : log.batchContaining(offset);
+      if (batch != null && batch.epoch() == epoch && !log.unreadableBatches().contains(batch)) {
         return batch;
       }
     }
@@ -190,13 +196,19 @@ public final class SimulatedNode {
     return logs.computeIfAbsent(partition, sim.compaction::newLog);
   }
 
-  /** Returns whether the node may have lost acknowledged records, and has yet to report that to the controller. */
+  /**
+   * Returns whether the node may have lost acknowledged records, and has yet to report that to the
+   * controller.
+   */
   boolean isUnclean() {
     return unclean;
   }
 
-  /** Returns whether the node really has lost acknowledged records without the controller knowing yet. */
-  boolean hasLost() {
+  /**
+   * Returns whether the node really has lost acknowledged records without the controller knowing
+   * yet.
+   */
+  boolean hasUnreportedLoss() {
     return lost || isOldCopy;
   }
 
@@ -206,7 +218,7 @@ public final class SimulatedNode {
   }
 
   /** Deletes a log by hand. The node must be down. */
-  public void remove(PartitionId partition) {
+  public void deleteLog(PartitionId partition) {
     erase(partition);
     removed.add(partition);
   }
@@ -229,46 +241,50 @@ public final class SimulatedNode {
   }
 
   /** Returns the virtual time at which this node's clock will reach the deadline. */
-  long worldTime(long deadline) {
+  long virtualTimeOf(long deadline) {
     return sim.now + (long) Math.ceil(Math.max(0, deadline - clock()) / clockRate);
   }
 
   void setClock(long jump, double rate) {
-    sim.machines.keyAges.clockJumped(jump);
+    sim.machines.keyExpiry.clockJumped(jump);
     clockThen = Math.max(0, clock() + jump);
     clockSet = sim.now;
     clockRate = rate;
   }
 
   /** Schedules an action of the current process. A pause delays it, and a crash cancels it. */
-  public void after(long delay, Kind kind, Object what, Runnable action) {
-    after(delay, kind, what, action, () -> true);
+  public void after(long delay, Kind kind, Object description, Runnable action) {
+    after(delay, kind, description, action, () -> true);
   }
 
   /**
    * Schedules an action of the current process, which is skipped if it is no longer needed by then.
    */
-  void after(long delay, Kind kind, Object what, Runnable action, BooleanSupplier isStillNeeded) {
-    int mine = incarnation;
+  void after(
+      long delay, Kind kind, Object description, Runnable action, BooleanSupplier isStillNeeded) {
+    int scheduledIncarnation = incarnation;
     sim.scheduler.add(
         sim.now + delay,
         kind,
         id,
-        what,
+        description,
         () -> {
           if (pausedUntil > sim.now) {
-            after(pausedUntil - sim.now, kind, what, action, isStillNeeded);
+            after(pausedUntil - sim.now, kind, description, action, isStillNeeded);
           } else {
             action.run();
           }
         },
-        () -> isUp() && incarnation == mine && isStillNeeded.getAsBoolean());
+        () -> isUp() && incarnation == scheduledIncarnation && isStillNeeded.getAsBoolean());
   }
 
-  /** Writes one event after a random delay. It then calls {@code done}, or {@code failed} if the disk is full. */
+  /**
+   * Writes one event after a random delay. It then calls {@code done}, or {@code failed} if the
+   * disk is full.
+   */
   void persist(SimulatedLog log, LogEvent event, Consumer<LogState> done, Runnable failed) {
-    LogEvent begun = event.at(sim.now / MS);
-    log.begin(begun);
+    LogEvent begun = event.withWriteTime(sim.now / MS);
+    log.beginWrite(begun);
     writingSince.put(log, sim.now);
     after(
         diskDelay(),
@@ -276,12 +292,12 @@ public final class SimulatedNode {
         event,
         () -> {
           writingSince.remove(log);
-          if (fullUntil > sim.now && !(log == metadata && metadataHasRoom)) {
+          if (diskFullUntil > sim.now && !(log == metadata && metadataHasRoom)) {
             sim.coverage.count("write-failed");
             failed.run();
           } else {
-            LogState state = log.complete();
-            if (log == metadata || sim.shape.eachCommit()) {
+            LogState state = log.completeWrite();
+            if (log == metadata || sim.topology.eachCommit()) {
               log.flush();
             } else if (sim.random.happens(0.3)) {
               after(sim.random.below(200 * MS), Kind.DISK, "flush", log::flush);
@@ -295,14 +311,15 @@ public final class SimulatedNode {
   BrokerInput.DiskChecked checkDisk() {
     writingSince.keySet().removeIf(log -> !log.isWriting());
     long oldest = writingSince.values().stream().reduce(sim.now, Math::min);
-    boolean full = fullUntil > sim.now && !showsFreeSpace;
-    space = full ? new ReplicaInput.Disk(0, "the disk is full") : ReplicaInput.Disk.EMPTY;
+    boolean full = diskFullUntil > sim.now && !showsFreeSpace;
+    space =
+        full ? new ReplicaInput.DiskSpace(0, "the disk is full") : ReplicaInput.DiskSpace.UNLIMITED;
     return new BrokerInput.DiskChecked(sim.now - oldest, full, full ? 0 : 1L << 30);
   }
 
   private long diskDelay() {
     long delay = 100 * US + sim.random.below(1_000 * US);
-    delay += Math.max(0, hangsUntil - sim.now) + flushNanos + sim.random.below(flushNanos);
+    delay += Math.max(0, diskHangsUntil - sim.now) + flushNanos + sim.random.below(flushNanos);
     return slowDiskUntil > sim.now ? delay + sim.random.below(120 * MS) : delay;
   }
 
@@ -325,24 +342,22 @@ public final class SimulatedNode {
     broker.start();
   }
 
-  
-
   /** Kills the process. Its unflushed writes survive in the operating system's page cache. */
   public void crash() {
-    end();
+    stopProcess();
     for (SimulatedLog log : logs.values()) {
-      crashed(log);
+      abandonWrite(log);
     }
-    crashed(metadata);
+    abandonWrite(metadata);
   }
 
-  private void crashed(SimulatedLog log) {
-    log.abandon(sim.random.happens(0.5));
+  private void abandonWrite(SimulatedLog log) {
+    log.abandonWrite(sim.random.happens(0.5));
   }
 
   /** Kills the process, and drops a random suffix of each log's unflushed writes. */
   void losePower() {
-    end();
+    stopProcess();
     for (SimulatedLog log : logs.values()) {
       if (log.isWriting()) {
         sim.coverage.count("torn-tail");
@@ -353,17 +368,17 @@ public final class SimulatedNode {
       }
     }
     metadata.losePower(sim.random);
-    unclean |= !sim.shape.eachCommit();
+    unclean |= !sim.topology.eachCommit();
   }
 
-  private void end() {
+  private void stopProcess() {
     if (isUp()) {
       incarnation++;
       quorum = null;
       broker = null;
       // Also the writes to logs that were erased meanwhile, which nobody abandons.
       writingSince.clear();
-      sim.invariants.ended(this);
+      sim.invariants.recordProcessExit(this);
     }
   }
 
@@ -375,12 +390,12 @@ public final class SimulatedNode {
     metadata = new SimulatedLog(PartitionId.METADATA);
     directory = sim.random.uuid();
     generation = 0;
-    refusedGeneration = 0;
+    rejectedGeneration = 0;
     cluster = null;
     isOldCopy = false;
     unclean = true;
     lost = true;
-    sim.invariants.newDisk(directory, metadata);
+    sim.invariants.registerDisk(directory, metadata);
     sim.faults.voters().lostVoterSeen();
   }
 
@@ -392,7 +407,10 @@ public final class SimulatedNode {
     return directory.equals(directoryId) && !isOldCopy;
   }
 
-  /** Copies the disk, and returns an action that replaces the disk with that copy. The node must be down when the action runs. */
+  /**
+   * Copies the disk, and returns an action that replaces the disk with that copy. The node must be
+   * down when the action runs.
+   */
   Runnable copyDisk() {
     SimulatedLog metadataThen = metadata.copy();
     Map<PartitionId, SimulatedLog> logsThen = new LinkedHashMap<>();
@@ -408,24 +426,31 @@ public final class SimulatedNode {
     };
   }
 
-  /** Stops treating the directory as an outdated copy, because the cluster no longer relies on anything in it. */
-  void forgotten() {
+  /**
+   * Stops treating the directory as an outdated copy, because the cluster no longer relies on
+   * anything in it.
+   */
+  void markDirectoryForgotten() {
     if (isOldCopy) {
       isForgotten = true;
       lost = true;
       isOldCopy = false;
-      sim.invariants.newDisk(directory, metadata);
+      sim.invariants.registerDisk(directory, metadata);
     }
   }
 
-  /** Restarts the process with a new directory ID, after checking that a forced recovery or an outdated copy justifies this. */
-  void renew(long newGeneration) {
-    if (newGeneration > generation && !sim.faults.operations.isRecovered) {
+  /**
+   * Restarts the process with a new directory ID, after checking that a forced recovery or an
+   * outdated copy justifies this.
+   */
+  void renewDirectoryId(long newGeneration) {
+    if (newGeneration > generation && !sim.faults.operations.hadForcedRecovery) {
       throw new InvariantViolation(
           CLUSTERS_ARE_ISOLATED, this + " gives up its vote, but its cluster had no recovery");
     }
     if (newGeneration == generation && !isOldCopy && !isForgotten) {
-      throw new InvariantViolation(STALE_DIRECTORY_IS_DETECTED, this + " is taken for an old copy, but is none");
+      throw new InvariantViolation(
+          STALE_DIRECTORY_IS_DETECTED, this + " is taken for an old copy, but is none");
     }
     sim.coverage.count(newGeneration == generation ? "old-copy-noticed" : "generation-learned");
     crash();
@@ -434,7 +459,7 @@ public final class SimulatedNode {
     isOldCopy = false;
     generation = newGeneration;
     directory = sim.random.uuid();
-    sim.invariants.newDisk(directory, metadata);
+    sim.invariants.registerDisk(directory, metadata);
     sim.faults.restartAfter(this, 20 * MS);
   }
 
@@ -443,7 +468,7 @@ public final class SimulatedNode {
    * disk.
    */
   void recover(SimulatedLog log) {
-    log.abandon(sim.random.happens(0.5));
+    log.abandonWrite(sim.random.happens(0.5));
     log.flush();
   }
 

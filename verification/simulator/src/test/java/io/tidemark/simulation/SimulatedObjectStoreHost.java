@@ -17,7 +17,7 @@ record SimulatedObjectStoreHost(SimulatedNode node, MetadataImage image)
   }
 
   @Override
-  public long process() {
+  public long processId() {
     return node.broker().core().incarnation().getLeastSignificantBits();
   }
 

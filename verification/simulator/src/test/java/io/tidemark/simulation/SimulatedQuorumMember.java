@@ -1,7 +1,7 @@
 package io.tidemark.simulation;
 
-import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTERS_ARE_ISOLATED;
 import static io.tidemark.simulation.Simulation.MS;
+import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTERS_ARE_ISOLATED;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.ControllerCore;
@@ -46,7 +46,7 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
   private final Simulation sim;
   private final QuorumCore core;
   final ControllerReplicaCore replica;
-  private final CoreTimer alarm;
+  private final CoreTimer timer;
   private final PendingRequests pending = new PendingRequests();
   private MetadataImage image = MetadataImage.EMPTY;
   private boolean stopped;
@@ -54,7 +54,10 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
   /** Runs the backups while this member is the active controller, and is otherwise null. */
   private SimulatedBackupRunner backups;
 
-  /** Checks the senders of messages outside the quorum protocol. It is null until the log is recovered. */
+  /**
+   * Checks the senders of messages outside the quorum protocol. It is null until the log is
+   * recovered.
+   */
   ClusterIdentityCheck identity;
 
   /** The epoch and high watermark that {@link QuorumChecker} saw last. */
@@ -72,16 +75,16 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
             node.address,
             sim.faults.operations.listedVoters(node),
             QuorumMember.Bootstrap.TOGETHER);
-    this.core = new QuorumCore(member, sim.shape.quorum());
+    this.core = new QuorumCore(member, sim.topology.quorum());
     StaleDirectoryCheck check =
         new StaleDirectoryCheck(node.directory(), () -> node.generation, core::log, () -> image);
-    var controller = new ControllerCore(sim.shape.controller(), node.build);
+    var controller = new ControllerCore(sim.topology.controller(), node.build);
     var network = new QuorumNetwork(this, node, sim);
     this.replica =
-        new Watched(
+        new InstrumentedCore(
             new ControllerReplicaComponents(
                 member, core, controller, check, pending, this, network, this));
-    this.alarm = new CoreTimer(node, "quorum", replica::timePassed);
+    this.timer = new CoreTimer(node, "quorum", replica::handleTimer);
   }
 
   void start() {
@@ -93,7 +96,7 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
         () -> {
           // The epoch may go back here, because a vote whose write failed was never sent.
           seenEpoch = 0;
-          give(new QuorumInput.LogRecovered(found));
+          handle(new QuorumInput.LogRecovered(found));
         });
   }
 
@@ -113,24 +116,28 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
     return node.quorum() == this && !stopped;
   }
 
-  public QuorumMessageFilter gate() {
-    return replica.gate();
+  public QuorumMessageFilter messageFilter() {
+    return replica.messageFilter();
   }
 
-  void give(QuorumInput input) {
-    replica.give(input);
+  void handle(QuorumInput input) {
+    replica.handleQuorumInput(input);
   }
 
-  /** Handles a request to the controller, even if this member is not active. Changes of the voters are rejected shortly after a disk was lost. */
-  void asked(ControllerRequest request, Consumer<Object> requester) {
-    Consumer<Object> answer = requester.andThen(sim.covering::answer);
+  /**
+   * Handles a request to the controller, even if this member is not active. Changes of the voters
+   * are rejected shortly after a disk was lost.
+   */
+  void handleRequest(ControllerRequest request, Consumer<Object> requester) {
+    Consumer<Object> onResponse = requester.andThen(sim.coverageRecorder::countResponse);
     boolean changes =
         request instanceof ControllerRequest.AddVoter
             || request instanceof ControllerRequest.RemoveVoter;
     if (changes && !sim.faults.voters().mayChangeVoters()) {
-      answer.accept(new ControllerResponse.Failed(ErrorCode.REQUEST_TIMED_OUT, "a disk was lost"));
+      onResponse.accept(
+          new ControllerResponse.Failed(ErrorCode.REQUEST_TIMED_OUT, "a disk was lost"));
     } else {
-      replica.requested(request, answer::accept);
+      replica.handleRequest(request, onResponse::accept);
     }
   }
 
@@ -151,7 +158,7 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
 
   @Override
   public void wakeAt(long deadline) {
-    alarm.set(deadline);
+    timer.set(deadline);
   }
 
   @Override
@@ -159,8 +166,8 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
     node.persist(
         node.metadata(),
         event,
-        state -> give(new QuorumInput.LogPersisted(state)),
-        () -> give(new QuorumInput.LogFailed()));
+        state -> handle(new QuorumInput.LogPersisted(state)),
+        () -> handle(new QuorumInput.LogFailed()));
   }
 
   @Override
@@ -170,9 +177,10 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
   }
 
   @Override
-  public void answer(ReplicaEffect.ReadAndAnswer read) {
-    ByteBuffer batches = node.metadata().read(read.from(), read.limit(), read.maxBytes());
-    pending.answer(read.token(), read.answerWith(batches));
+  public void readAndRespond(ReplicaEffect.ReadAndRespond read) {
+    ByteBuffer batches =
+        node.metadata().read(read.fromOffset(), read.limitOffset(), read.maxBytes());
+    pending.respond(read.token(), read.responseWith(batches));
   }
 
   @Override
@@ -182,7 +190,11 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
     if (batches.hasRemaining() && sim.random.happens(0.9)) {
       return batches;
     }
-    node.after(sim.random.below(2 * MS), Kind.DISK, "metadata", () -> replica.wasRead(batches));
+    node.after(
+        sim.random.below(2 * MS),
+        Kind.DISK,
+        "metadata",
+        () -> replica.handleReadCompleted(batches));
     return null;
   }
 
@@ -192,7 +204,7 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
   }
 
   @Override
-  public void imageChanged(MetadataChange change, boolean isSnapshot) {
+  public void publishMetadata(MetadataChange change, boolean isSnapshot) {
     stopped = stopped || !sim.upgrades.mayApply(node, change.after());
     if (isAlive()) {
       image = change.after();
@@ -204,12 +216,12 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
   }
 
   @Override
-  public void controllerMoved(int leader, String address) {
+  public void announceController(int leader, String address) {
     node.broker().controllerMoved(leader, address != null);
   }
 
   @Override
-  public void runBackups(boolean active) {
+  public void setBackupsActive(boolean active) {
     if (backups != null) {
       backups.stop();
     }
@@ -217,8 +229,8 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
   }
 
   @Override
-  public void askBackups(ControllerRequest task, Consumer<ControllerResponse> answer) {
-    answer.accept(backups.asked(task));
+  public void forwardToBackups(ControllerRequest task, Consumer<ControllerResponse> onResponse) {
+    onResponse.accept(backups.handleRequest(task));
   }
 
   @Override
@@ -227,7 +239,7 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
   }
 
   @Override
-  public void fault(RuntimeException cause) {
+  public void reportFault(RuntimeException cause) {
     throw cause;
   }
 
@@ -247,91 +259,91 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
   }
 
   @Override
-  public void adopt(long generation) {
+  public void adoptGeneration(long generation) {
     node.generation = generation;
   }
 
   @Override
-  public void renew(long generation, String reason) {
-    node.renew(generation);
+  public void renewDirectoryId(long generation, String reason) {
+    node.renewDirectoryId(generation);
   }
 
   @Override
-  public long refusedGeneration() {
-    return node.refusedGeneration;
+  public long rejectedGeneration() {
+    return node.rejectedGeneration;
   }
 
   @Override
-  public void refuse(long generation, String reason) {
-    node.refusedGeneration = generation;
+  public void rejectGeneration(long generation, String reason) {
+    node.rejectedGeneration = generation;
   }
 
   @Override
-  public void rejected(String reason) {
+  public void reportRejectedByVoters(String reason) {
     throw new InvariantViolation(CLUSTERS_ARE_ISOLATED, node + " gives up, because " + reason);
   }
 
   @Override
-  public void idIsTaken(String reason) {
-    rejected(reason);
+  public void reportDuplicateBrokerId(String reason) {
+    reportRejectedByVoters(reason);
   }
 
   @Override
-  public void identityChanged(ClusterIdentityCheck check) {
+  public void publishIdentityCheck(ClusterIdentityCheck check) {
     identity = check;
   }
 
-  /**
-   * The real core, with hooks for the invariant checks and for precisely timed faults.
-   */
-  private final class Watched extends ControllerReplicaCore {
-    
+  /** The real core, with hooks for the invariant checks and for precisely timed faults. */
+  private final class InstrumentedCore extends ControllerReplicaCore {
 
-    Watched(ControllerReplicaComponents parts) {
+    InstrumentedCore(ControllerReplicaComponents parts) {
       super(parts, MetadataImage.EMPTY);
     }
 
     @Override
-    public void give(QuorumInput input) {
-      if (input instanceof QuorumInput.SnapshotMade) {
+    public void handleQuorumInput(QuorumInput input) {
+      if (input instanceof QuorumInput.SnapshotCreated) {
         // Drop or delay the snapshot, so that the log may have changed by the time it arrives.
         if (!sim.faults.voters().snapshotFails()) {
           node.after(
-              1 + sim.random.below(20 * MS), Kind.LOCAL, "a snapshot", () -> super.give(input));
+              1 + sim.random.below(20 * MS),
+              Kind.LOCAL,
+              "a snapshot",
+              () -> super.handleQuorumInput(input));
         }
       } else if (isAlive()) {
-        super.give(input);
+        super.handleQuorumInput(input);
       }
     }
 
     @Override
-    protected void performAll(List<QuorumEffect> effects) {
+    protected void executeQuorumEffects(List<QuorumEffect> effects) {
       for (QuorumEffect effect : effects) {
-        sim.covering.quorum(effect);
-        sim.invariants.quorumEffect(SimulatedQuorumMember.this, effect);
-        perform(effect);
+        sim.coverageRecorder.countQuorumEffect(effect);
+        sim.invariants.checkQuorumEffect(SimulatedQuorumMember.this, effect);
+        executeQuorumEffect(effect);
       }
-      sim.invariants.quorumStepped(SimulatedQuorumMember.this);
+      sim.invariants.checkQuorumStep(SimulatedQuorumMember.this);
       sim.faults.quorumStepped(SimulatedQuorumMember.this, effects);
     }
 
     @Override
-    public void control(ControllerInput input) {
+    public void handleControllerInput(ControllerInput input) {
       if (input instanceof ControllerInput.Activated) {
         sim.coverage.count("controller-activated");
-        super.control(input);
+        super.handleControllerInput(input);
       } else if (isAlive()) {
-        super.control(input);
+        super.handleControllerInput(input);
       }
     }
 
     @Override
-    protected void carryOut(ControllerEffect effect) {
+    protected void executeControllerEffect(ControllerEffect effect) {
       if (!(effect instanceof ControllerEffect.ChangeVoters)) {
-        super.carryOut(effect);
-      } else if (sim.faults.voters().mayChangeVoters() ) {
+        super.executeControllerEffect(effect);
+      } else if (sim.faults.voters().mayChangeVoters()) {
         sim.coverage.count("voter-healed");
-        super.carryOut(effect);
+        super.executeControllerEffect(effect);
       }
     }
   }

@@ -1,7 +1,7 @@
 package io.tidemark.simulation;
 
-import static io.tidemark.simulation.engine.ClusterInvariant.ARCHIVE_KEEPS_NEEDED_RECORDS;
 import static io.tidemark.simulation.Simulation.MS;
+import static io.tidemark.simulation.engine.ClusterInvariant.ARCHIVE_KEEPS_NEEDED_RECORDS;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.catalog.BackupLogReader;
@@ -48,9 +48,9 @@ public final class SimulatedReplica {
   private final Simulation sim;
   private final SimulatedBroker broker;
   private final ReplicaCore core;
-  private final CoreTimer alarm;
+  private final CoreTimer timer;
   private final PendingRequests pendingRequests = new PendingRequests();
-  private final Map<Long, Runnable> refusals = new TreeMap<>();
+  private final Map<Long, Runnable> rejectionsOnStop = new TreeMap<>();
   private boolean stopped;
   private BackupLogReader restored;
   private final SimulatedCleaner cleaner = new SimulatedCleaner(this);
@@ -70,7 +70,7 @@ public final class SimulatedReplica {
     long logSequence = -1;
 
     /** The log when {@link CompactionChecker} last looked at it. */
-    LogState cleaned = LogState.EMPTY;
+    LogState atCompactionCheck = LogState.EMPTY;
   }
 
   SimulatedReplica(SimulatedBroker broker, PartitionId partition) {
@@ -84,14 +84,13 @@ public final class SimulatedReplica {
     this.archive = new SimulatedArchiver(this);
     this.core =
         new ReplicaCore(
-                node.id,
-                partition,
-                sim.shape.replication(),
-                broker.throttle(),
-                sim.archive.settings())
-            ;
-    core.watchDisk(() -> node.space);
-    this.alarm = new CoreTimer(node, partition, () -> give(new ReplicaInput.TimePassed()));
+            node.id,
+            partition,
+            sim.topology.replication(),
+            broker.throttle(),
+            sim.archive.settings());
+    core.setDiskSpaceSource(() -> node.space);
+    this.timer = new CoreTimer(node, partition, () -> handle(new ReplicaInput.TimePassed()));
   }
 
   void start() {
@@ -104,13 +103,13 @@ public final class SimulatedReplica {
       sim.coverage.count("recovery-failed");
       fail();
     } else if (!stopped) {
-      broker.give(new ReplicaNotice.ReplicaRecovered(partition));
-      give(new ReplicaInput.LogRecovered(log.state()));
+      broker.handle(new ReplicaNotice.ReplicaRecovered(partition));
+      handle(new ReplicaInput.LogRecovered(log.state()));
     }
   }
 
   private void checkRetention() {
-    if (!sim.shape.hasRetention() || sim.faults.isHealed()) {
+    if (!sim.topology.hasRetention() || sim.faults.isHealed()) {
       return;
     }
     node.after(
@@ -118,33 +117,36 @@ public final class SimulatedReplica {
         Kind.LOCAL,
         "retention",
         () -> {
-          if (core.checksRetention()) {
-            retain();
+          if (core.needsRetentionChecks()) {
+            applyRetention();
           }
           checkRetention();
         });
   }
 
   private void readBackup(ReplicaEffect.ReadBackup read) {
-    if (read.begins() != null) {
-      restored = new BackupLogReader(sim.backups.catalogs(/* faulty= */ true), read.begins(), partition);
+    if (read.restoreToOpen() != null) {
+      restored =
+          new BackupLogReader(
+              sim.backups.catalogs(/* faulty= */ true), read.restoreToOpen(), partition);
     }
     ReplicaInput.BackupRead result = ReplicaInput.BackupRead.of(read, restored);
     if (result.lost()) {
       throw new InvariantViolation(
-          ARCHIVE_KEEPS_NEEDED_RECORDS, "%s cannot restore %s: %s".formatted(node, log, result.failure()));
+          ARCHIVE_KEEPS_NEEDED_RECORDS,
+          "%s cannot restore %s: %s".formatted(node, log, result.failure()));
     } else if (result.event() instanceof LogEvent.RemotePartInstalled) {
       sim.coverage.count("restored-from-trailer");
-    } else if (read.log().isHalfCopied()) {
+    } else if (read.log().isPartiallyCopied()) {
       sim.coverage.count("restored-from-base");
     }
-    node.after(sim.backups.storeDelay(), Kind.DISK, "the backup is read", () -> give(result));
+    node.after(sim.backups.storeDelay(), Kind.DISK, "the backup is read", () -> handle(result));
   }
 
-  private void retain() {
-    give(
+  private void applyRetention() {
+    handle(
         new ReplicaInput.CheckRetention(
-            sim.clocks.agreed(broker).reachedMs(), node.space.nearlyFull()));
+            sim.clocks.agreedTime(broker).reachedMs(), node.space.nearlyFull()));
   }
 
   public ReplicaCore core() {
@@ -158,133 +160,145 @@ public final class SimulatedReplica {
   void stop() {
     stopped = true;
     core.close();
-    refusals.values().forEach(Runnable::run);
-    refusals.clear();
+    rejectionsOnStop.values().forEach(Runnable::run);
+    rejectionsOnStop.clear();
   }
 
-  void give(ReplicaInput input) {
+  void handle(ReplicaInput input) {
     if (!stopped && broker.isAlive()) {
-      step( input);
+      step(input);
     }
   }
 
   /** Passes the input to the core, checks the invariants, and executes the effects. */
   private void step(ReplicaInput input) {
     long now = node.clock();
-    sim.archive.receives(this, input);
+    sim.archive.observeInput(this, input);
     List<ReplicaEffect> effects = core.on(input, now);
-    sim.compaction.stepped(this);
-    sim.invariants.replicaStepped(this);
-    sim.transactions.stepped(this);
+    sim.compaction.checkStep(this);
+    sim.invariants.checkReplicaStep(this);
+    sim.transactions.checkStep(this);
     for (ReplicaEffect effect : effects) {
-      sim.covering.replica(this, input, effect);
-      perform( effect);
+      sim.coverageRecorder.countReplicaEffect(this, input, effect);
+      perform(effect);
     }
-    alarm.set(core.nextDeadline(now));
+    timer.set(core.nextDeadline(now));
   }
 
-  /** Passes a request to the core, or a session's request to the standby. The response goes to {@code requester}. */
-  public void asked(ReplicaRequest<?> request, Consumer<ReplicaResponse> requester) {
+  /**
+   * Passes a request to the core, or a session's request to the standby. The response goes to
+   * {@code requester}.
+   */
+  public void handleRequest(ReplicaRequest<?> request, Consumer<ReplicaResponse> requester) {
     if (request instanceof SessionRequest call) {
       SimulatedStandby standby = broker.standby(call.partition());
       if (standby == null) {
-        requester.accept(call.refused(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "no standby"));
+        requester.accept(call.errorResponse(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "no standby"));
       } else {
-        standby.runtime.ask( call, it -> requester.accept((ReplicaResponse) it));
+        standby.runtime.enqueueRequest(call, it -> requester.accept((ReplicaResponse) it));
       }
       return;
     }
-    long token = pendingRequests.remember(requester);
-    give(new ReplicaInput.Asked(token, request, false, sim.now / MS));
+    long token = pendingRequests.register(requester);
+    handle(new ReplicaInput.RequestReceived(token, request, false, sim.now / MS));
   }
 
-  /** Handles a request from a coordinator in this process, which gets a response even if the replica stops. */
-  void askedInternally(ReplicaRequest<?> request, Consumer<ReplicaResponse> requester) {
-    long token = pendingRequests.remember(requester);
-    refusals.put(
+  /**
+   * Handles a request from a coordinator in this process, which gets a response even if the replica
+   * stops.
+   */
+  void handleInternalRequest(ReplicaRequest<?> request, Consumer<ReplicaResponse> requester) {
+    long token = pendingRequests.register(requester);
+    rejectionsOnStop.put(
         token,
-        () -> requester.accept(request.refused(ErrorCode.NOT_LEADER_OR_FOLLOWER, "stopped")));
-    give(new ReplicaInput.Asked(token, request, true, sim.clocks.agreed(broker).latestMs()));
+        () -> requester.accept(request.errorResponse(ErrorCode.NOT_LEADER_OR_FOLLOWER, "stopped")));
+    handle(
+        new ReplicaInput.RequestReceived(
+            token, request, true, sim.clocks.agreedTime(broker).latestMs()));
   }
 
   private void perform(ReplicaEffect effect) {
     if (effect instanceof ReplicaEffect.Persist persist) {
       persist(persist.event());
     } else if (effect instanceof ReplicaEffect.Send send) {
-      ask(send);
-    } else if (effect instanceof ReplicaEffect.UseArchive use) {
+      sendRequest(send);
+    } else if (effect instanceof ReplicaEffect.RunArchiveTask use) {
       archive.run(use.task());
     } else if (effect instanceof ReplicaEffect.ReadBackup read) {
       readBackup(read);
     } else if (effect instanceof ReplicaEffect.ReadTrailer read) {
       archive.run(read);
-    } else if (effect instanceof ReplicaEffect.ReadAndAnswer read && read.isRemote()) {
-      answer(read.token(), archive.read(read));
-    } else if (effect instanceof ReplicaEffect.ReadAndAnswer read) {
+    } else if (effect instanceof ReplicaEffect.ReadAndRespond read && read.isRemote()) {
+      respond(read.token(), archive.read(read));
+    } else if (effect instanceof ReplicaEffect.ReadAndRespond read) {
       // After the faults all reads succeed: the other checks must not wait for a record that is
       // lost.
       if (!sim.faults.isHealed()
-          && log.unreadable().stream()
-              .anyMatch(it -> it.base() <= read.from() && read.from() < it.end())) {
-        answer(read.token(), read.failed(ErrorCode.KAFKA_STORAGE_ERROR));
+          && log.unreadableBatches().stream()
+              .anyMatch(it -> it.base() <= read.fromOffset() && read.fromOffset() < it.end())) {
+        respond(read.token(), read.errorResponse(ErrorCode.KAFKA_STORAGE_ERROR));
         return;
       }
-      ByteBuffer records = log.read(read.from(), read.limit(), read.maxBytes());
-      if (log.indexOf(read.from()) + CACHED_BATCHES >= log.batches().size()) {
-        answer(read.token(), read.answerWith(records));
+      ByteBuffer records = log.read(read.fromOffset(), read.limitOffset(), read.maxBytes());
+      if (log.indexOf(read.fromOffset()) + CACHED_BATCHES >= log.batches().size()) {
+        respond(read.token(), read.responseWith(records));
       } else {
         fetches.run(
             DiskRead.of(read),
-            limit -> answer(read.token(), read.answerWith(below(limit, records))),
-            () -> answer(read.token(), read.failed(ErrorCode.OFFSET_NOT_AVAILABLE)));
+            limit -> respond(read.token(), read.responseWith(batchesBelow(limit, records))),
+            () -> respond(read.token(), read.errorResponse(ErrorCode.OFFSET_NOT_AVAILABLE)));
       }
       if (read.throttled()) {
         int sent = records.remaining();
         if (sent > 0) {
-          long rate = sim.shape.throttleBytes();
+          long rate = sim.topology.throttleBytes();
           sim.throttledUntil =
               Math.max(sim.throttledUntil, sim.now)
                   + (rate == 0 ? 0 : sent * 1_000_000_000L / rate);
         }
-        node.after(1, Kind.LOCAL, "sent", () -> give(new ReplicaInput.RecordsSent(sent)));
+        node.after(1, Kind.LOCAL, "sent", () -> handle(new ReplicaInput.RecordsSent(sent)));
       }
-    } else if (effect instanceof ReplicaEffect.Answer answer) {
-      answer(answer.token(), answer.response());
-    } else if (effect instanceof ReplicaEffect.FindAndAnswer find) {
-      answerFromDisk(
+    } else if (effect instanceof ReplicaEffect.Respond respond) {
+      respond(respond.token(), respond.response());
+    } else if (effect instanceof ReplicaEffect.SearchAndRespond find) {
+      respondFromDisk(
           DiskRead.of(find),
           find.token(),
-          find.log().hasRemotePart() ? archive.find(find, found(find)) : found(find),
+          find.log().hasRemotePart()
+              ? archive.find(find, findByTimestamp(find))
+              : findByTimestamp(find),
           ListOffsetsResponse.failed(
               ErrorCode.OFFSET_NOT_AVAILABLE, find.notFound().currentLeader()));
-    } else if (effect instanceof ReplicaEffect.WalkAndAnswer walk) {
-      answerFromDisk(
+    } else if (effect instanceof ReplicaEffect.ReadStreamAndRespond walk) {
+      respondFromDisk(
           DiskRead.of(walk),
           walk.token(),
-          walked(walk),
+          readStream(walk),
           ReadStreamResponse.failed(ErrorCode.OFFSET_NOT_AVAILABLE));
     } else if (effect instanceof ReplicaEffect.KeepFetch fetch) {
-      pendingRequests.keep(fetch);
+      pendingRequests.keepForPushes(fetch);
     } else if (effect instanceof ReplicaEffect.Push push) {
       sim.coverage.count(
           push.response().sizeInBytes() > 0 ? "push-of-records" : "push-of-high-watermark");
       pendingRequests.push(push);
     } else if (effect instanceof ReplicaEffect.ProposeIsr propose) {
-      broker.ask(
-          propose.request(), it -> give(ReplicaInput.IsrAnswered.of(propose.requestId(), it)));
+      broker.forwardToController(
+          propose.request(),
+          it -> handle(ReplicaInput.IsrResponseReceived.of(propose.requestId(), it)));
     } else if (effect instanceof ReplicaEffect.Forward forward) {
-      broker.coordinators.ask(
-          forward.request(), it -> answer(forward.token(), (ReplicaResponse) it));
-    } else if (effect instanceof ReplicaEffect.Verify verify) {
-      broker.coordinators.ask(verify.request(), it -> verified(verify, (ReplicaResponse) it));
+      broker.coordinators.enqueueRequest(
+          forward.request(), it -> respond(forward.token(), (ReplicaResponse) it));
+    } else if (effect instanceof ReplicaEffect.VerifyTransaction verify) {
+      broker.coordinators.enqueueRequest(
+          verify.request(), it -> handleVerification(verify, (ReplicaResponse) it));
     } else if (effect instanceof ReplicaEffect.DiskIsSlow) {
-      broker.give(new ReplicaNotice.DiskIsSlow());
+      broker.handle(new ReplicaNotice.DiskIsSlow());
     } else if (effect instanceof ReplicaEffect.CheckRetention) {
-      node.after(1, Kind.LOCAL, "retention", this::retain);
+      node.after(1, Kind.LOCAL, "retention", this::applyRetention);
     } else if (effect instanceof ReplicaEffect.CheckCompaction) {
       cleaner.check();
-    } else if (effect instanceof ReplicaEffect.Clean clean) {
-      cleaner.clean(clean.cleaner());
+    } else if (effect instanceof ReplicaEffect.RunCompactionStep compact) {
+      cleaner.scheduleStep(compact.compactor());
     } else if (effect instanceof ReplicaEffect.Report report) {
       if (sim.trace.isLive()) {
         sim.trace.note(node + " " + partition.partition() + ": " + report.message());
@@ -294,25 +308,26 @@ public final class SimulatedReplica {
     }
   }
 
-  private void verified(ReplicaEffect.Verify verify, ReplicaResponse response) {
-    ReplicaInput answer = new ReplicaInput.Answered(verify.requestId(), response);
-    if (!sim.network.holds(answer, () -> give(answer))) {
-      node.after(1, Kind.LOCAL, response, () -> give(answer));
+  private void handleVerification(
+      ReplicaEffect.VerifyTransaction verify, ReplicaResponse response) {
+    ReplicaInput input = new ReplicaInput.ResponseReceived(verify.requestId(), response);
+    if (!sim.network.maybeHold(input, () -> handle(input))) {
+      node.after(1, Kind.LOCAL, response, () -> handle(input));
     }
   }
 
-  private ReadStreamResponse walked(ReplicaEffect.WalkAndAnswer walk) {
+  private ReadStreamResponse readStream(ReplicaEffect.ReadStreamAndRespond walk) {
     try {
-      return ReadStreamResponse.of(walk.walk().read(log::batchAt));
+      return ReadStreamResponse.of(walk.walk().readPage(log::batchAt));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  private ListOffsetsResponse found(ReplicaEffect.FindAndAnswer find) {
+  private ListOffsetsResponse findByTimestamp(ReplicaEffect.SearchAndRespond find) {
     for (int i = log.indexOf(find.log().startOffset()); i < log.batches().size(); i++) {
       SimulatedBatch batch = log.batches().get(i);
-      if (batch.base() >= find.limit()) {
+      if (batch.base() >= find.limitOffset()) {
         break;
       }
       for (Record record : batch.batch().records()) {
@@ -326,16 +341,16 @@ public final class SimulatedReplica {
   }
 
   private void persist(LogEvent event) {
-    sim.archive.persists(this, event);
+    sim.archive.checkLogEvent(this, event);
     if (event instanceof LogEvent.LogStartAdvanced deletion && core.isLeader()) {
-      sim.invariants.partition(partition).deletes(this, deletion.startOffset());
+      sim.invariants.partition(partition).recordDeletion(this, deletion.startOffset());
     }
     node.persist(
         log,
         event,
         state -> {
           if (!stopped) {
-            give(new ReplicaInput.LogPersisted(state));
+            handle(new ReplicaInput.LogPersisted(state));
           }
         },
         this::fail);
@@ -345,17 +360,17 @@ public final class SimulatedReplica {
     if (stopped) {
       return;
     }
-    give(new ReplicaInput.LogFailed());
+    handle(new ReplicaInput.LogFailed());
     stop();
-    broker.give(core.failure("its disk failed", node.isDamaged(partition)));
+    broker.handle(core.failureNotice("its disk failed", node.isDamaged(partition)));
   }
 
-  private void ask(ReplicaEffect.Send send) {
+  private void sendRequest(ReplicaEffect.Send send) {
     if (sim.faults.partitions().isStalled(this)) {
       return;
     }
     int to = send.to();
-    if (sim.second.carries(node, to, send.request())) {
+    if (sim.second.maybeSendToOtherCluster(node, to, send.request())) {
       return;
     }
     sim.network.send(
@@ -363,38 +378,43 @@ public final class SimulatedReplica {
         to,
         send.request(),
         () -> {
-          SimulatedReplica asked = sim.replicaAt(to, partition);
-          if (asked != null) {
-            asked.asked(send.request(), response -> reply(to, send.requestId(), response));
+          SimulatedReplica recipient = sim.replicaAt(to, partition);
+          if (recipient != null) {
+            recipient.handleRequest(
+                send.request(), response -> reply(to, send.requestId(), response));
           } else if (sim.node(to).isUp()) {
-            reply(to, send.requestId(), ReplicaCore.refusedWithoutReplica(send.request()));
+            reply(to, send.requestId(), ReplicaCore.rejectionWithoutReplica(send.request()));
           }
         });
   }
 
   private void reply(int from, long requestId, ReplicaResponse response) {
-    ReplicaResponse sent = (ReplicaResponse) sim.faults.damaged(response);
-    sim.network.send(from, node.id, sent, () -> give(new ReplicaInput.Answered(requestId, sent)));
+    ReplicaResponse sent = (ReplicaResponse) sim.faults.maybeCorrupt(response);
+    sim.network.send(
+        from, node.id, sent, () -> handle(new ReplicaInput.ResponseReceived(requestId, sent)));
   }
 
-  private void answerFromDisk(
+  private void respondFromDisk(
       DiskRead read, long token, ReplicaResponse response, ReplicaResponse dropped) {
-    lookups.run(read, limit -> answer(token, response), () -> answer(token, dropped));
+    lookups.run(read, limit -> respond(token, response), () -> respond(token, dropped));
   }
 
-  /** Returns the batches that begin below the limit. A fetch that shares an earlier fetch's disk read gets only the batches below that read's limit. */
-  private static ByteBuffer below(long limit, ByteBuffer records) {
+  /**
+   * Returns the batches that begin below the limit. A fetch that shares an earlier fetch's disk
+   * read gets only the batches below that read's limit.
+   */
+  private static ByteBuffer batchesBelow(long limit, ByteBuffer records) {
     int bytes =
-        RecordBatches.list(records).stream()
+        RecordBatches.parse(records).stream()
             .filter(it -> it.baseOffset() < limit)
             .mapToInt(RecordBatch::sizeInBytes)
             .sum();
     return records.slice(records.position(), bytes);
   }
 
-  private void answer(long token, ReplicaResponse response) {
-    refusals.remove(token);
-    sim.covering.answer(response);
-    pendingRequests.answer(token, response);
+  private void respond(long token, ReplicaResponse response) {
+    rejectionsOnStop.remove(token);
+    sim.coverageRecorder.countResponse(response);
+    pendingRequests.respond(token, response);
   }
 }

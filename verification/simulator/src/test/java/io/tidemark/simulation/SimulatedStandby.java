@@ -9,7 +9,6 @@ import io.tidemark.internal.standby.ReplicatedState;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.Standby;
 import io.tidemark.internal.standby.StandbyStatus;
-import io.tidemark.internal.standby.checkpoint.CheckpointLoader;
 import io.tidemark.internal.standby.checkpoint.CheckpointScheduler;
 import io.tidemark.machine.internal.core.MachineHost;
 import io.tidemark.machine.internal.core.MachinesStatus;
@@ -42,7 +41,6 @@ public final class SimulatedStandby {
   /** Whether the standby has read its log from the start, instead of using a checkpoint. */
   public boolean hasReadWholeLog;
 
-  
   private boolean isCompared;
 
   SimulatedStandby(SimulatedBroker broker, PartitionId partition) {
@@ -54,28 +52,31 @@ public final class SimulatedStandby {
             broker.node().id,
             partition,
             this::create,
-            this::ticked,
+            this::handleStatus,
             sim.machines.sessionNanos,
             () ->
-                sim.journal.diskFull != null ? sim.journal.diskFull : broker.node().space.refusal(),
+                sim.journal.diskFull != null
+                    ? sim.journal.diskFull
+                    : broker.node().space.rejectionReason(),
             memory,
             new CheckpointScheduler.Setup(checkpoints, sim.machines.checkpointBytes));
     this.runtime =
         new SimulatedCoordinatorRuntime(
             broker,
-            new Standby(setup, 0, () -> sim.machines.work).pacedBy(sim.machines.pacing),
+            new Standby(setup, 0, () -> sim.machines.totalHandlerNanos)
+                .withPacing(sim.machines.pacing),
             request -> {
               hasReadWholeLog |=
                   request instanceof FetchRequest it
                       && it.fetchOffset() == 0
-                      && host.applied() == 0;
-              return sim.machines.limited(request);
+                      && host.appliedOffset() == 0;
+              return sim.machines.limitFetchSize(request);
             });
   }
 
   private ReplicatedState create(ReplicatedStateContext newer) {
     Simulation sim = broker.node().sim;
-    if (newer.isReload()) {
+    if (newer.isRebuild()) {
       sim.coverage.count("standby-reloaded");
     }
     host = newer;
@@ -95,8 +96,8 @@ public final class SimulatedStandby {
     runtime.prepareStop();
   }
 
-  private void ticked(StandbyStatus newer) {
-    broker.standbySet.reported(newer, broker.node().clock());
+  private void handleStatus(StandbyStatus newer) {
+    broker.standbySet.recordStatus(newer, broker.node().clock());
     status = newer;
     ticks++;
     if (!isCompared && !hasReadWholeLog && host.isCaughtUp()) {
@@ -104,7 +105,7 @@ public final class SimulatedStandby {
       CheckpointChecker.compareWithFullLoad(this, state);
     }
     if (newer.state() instanceof MachinesStatus) {
-      broker.node().sim.machines.ticked(broker.node(), newer);
+      broker.node().sim.machines.checkStatus(broker.node(), newer);
     }
   }
 

@@ -24,8 +24,11 @@ public final class SimulatedWallClocks {
     this.sim = sim;
   }
 
-  /** Sets a node's clock two days ahead or back. The error survives restarts, and is sometimes permanent. */
-  void strike(SimulatedNode node, SeededRandom salt) {
+  /**
+   * Sets a node's clock two days ahead or back. The error survives restarts, and is sometimes
+   * permanent.
+   */
+  void injectWrongClock(SimulatedNode node, SeededRandom salt) {
     long nanos = salt.happens(0.5) ? salt.below(8_000 * MS) : Long.MAX_VALUE / 2;
     set(wrong == null ? node : wrong, (salt.happens(0.7) ? 2 : -2) * DAY_MS, nanos);
   }
@@ -36,7 +39,7 @@ public final class SimulatedWallClocks {
     wrongUntil = sim.now + forNanos;
   }
 
-  long ownMs(SimulatedNode node) {
+  long localTimeMs(SimulatedNode node) {
     return sim.now / MS + (node == wrong && sim.now < wrongUntil ? errorMs : 0);
   }
 
@@ -44,9 +47,9 @@ public final class SimulatedWallClocks {
    * Returns the cluster's agreed time as this broker knows it, plus any jump that a scenario test
    * has set.
    */
-  AgreedTime agreed(SimulatedBroker broker) {
-    long ownMs = ownMs(broker.node());
-    AgreedTime it = broker.core().clock().at(broker.node().clock(), ownMs);
+  AgreedTime agreedTime(SimulatedBroker broker) {
+    long ownMs = localTimeMs(broker.node());
+    AgreedTime it = broker.core().clockOffsets().timeAt(broker.node().clock(), ownMs);
     long jump = sim.wallClockJumpMs;
     return new AgreedTime(it.earliestMs() + jump, it.latestMs() + jump, it.isKnown());
   }
@@ -55,7 +58,7 @@ public final class SimulatedWallClocks {
    * Ends the fault if the controller's time comes from the wrong clock alone, which no protocol
    * could detect. Returns true if the response with that time must be dropped.
    */
-  boolean endsWith(ControllerResponse response) {
+  boolean endFaultIfUndetectable(ControllerResponse response) {
     boolean ends =
         response instanceof ControllerResponse.HeartbeatAnswered it
             && it.time().clocks() == 1

@@ -4,8 +4,7 @@ import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
 import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTER_RECOVERS;
 import static io.tidemark.simulation.engine.ClusterInvariant.NO_UNEXPECTED_EXCEPTION;
 import static io.tidemark.simulation.engine.ClusterInvariant.RESTORE_IS_CORRECT;
-import io.tidemark.simulation.engine.ClusterInvariant;
-import io.tidemark.internal.invariant.Invariant;
+
 import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.metadata.SimMetadata;
 import io.tidemark.internal.protocol.PartitionId;
@@ -16,6 +15,7 @@ import io.tidemark.internal.protocol.metadata.RestoreOrder;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.replica.ReplicaCore;
+import io.tidemark.simulation.engine.ClusterInvariant;
 import io.tidemark.simulation.engine.CoverageCounters;
 import io.tidemark.simulation.engine.EventTrace;
 import io.tidemark.simulation.engine.InvariantViolation;
@@ -51,18 +51,16 @@ public final class Simulation {
    * Limits how far the fault phase is extended, because compaction with tiny buffers takes
    * quadratic time in the length of the logs.
    */
-  private static final int MAX_TROUBLE_STEPS = 10_000;
+  private static final int MAX_FAULT_STEPS = 10_000;
 
   public final WorkloadAndFaultMix mix;
 
-  
-
-  public final ClusterTopology shape;
+  public final ClusterTopology topology;
   public final SeededRandom random;
   final VirtualTimeScheduler scheduler = new VirtualTimeScheduler();
   public final EventTrace trace;
   final CoverageCounters coverage;
-  final CoverageRecorder covering;
+  final CoverageRecorder coverageRecorder;
   public final SimulatedNetwork network;
   final SimMetadata metadata = new SimMetadata();
   public final InvariantChecker invariants;
@@ -111,11 +109,8 @@ public final class Simulation {
    * @param live receives a line of text for each step; may be null
    */
   public record Setup(
-      long seed,
-      SimulationProfile profile,
-      
-      FaultFilter faults,
-      Consumer<String> live) {
+      long seed, SimulationProfile profile, FaultFilter faults, Consumer<String> live) {
+
     WorkloadAndFaultMix mix() {
       return profile.mix(new SeededRandom(SeededRandom.mix(seed ^ Long.MIN_VALUE)));
     }
@@ -146,18 +141,19 @@ public final class Simulation {
     this.mix = setup.mix();
     this.coverage = coverage;
     ClusterTopology drawn = ClusterTopology.of(mix, new SeededRandom(seeds.next()));
-    this.shape = restored == null ? drawn : drawn.with(restored.source().shape.topics());
+    this.topology =
+        restored == null ? drawn : drawn.withTopics(restored.source().topology.topics());
     this.random = new SeededRandom(seeds.next());
-    this.voterAddresses = shape.voterAddresses();
+    this.voterAddresses = topology.voterAddresses();
     this.second =
         new SecondCluster(
             this, setup, restored == null && mix.has(SimulationFeature.SECOND_CLUSTER));
     this.trace = new EventTrace(setup.live());
-    this.covering = new CoverageRecorder(this);
-    this.network = new SimulatedNetwork(this, new SeededRandom(seeds.next()), shape.nodes() + 1);
+    this.coverageRecorder = new CoverageRecorder(this);
+    this.network = new SimulatedNetwork(this, new SeededRandom(seeds.next()), topology.nodes() + 1);
     this.invariants = new InvariantChecker(this);
     this.faults = new FaultScheduler(this, new SeededRandom(seeds.next()), setup.faults());
-    for (int id = 1; id <= shape.nodes(); id++) {
+    for (int id = 1; id <= topology.nodes(); id++) {
       nodes.add(new SimulatedNode(id, this));
     }
     this.clients = new SimulatedClients(this, new SeededRandom(seeds.next()));
@@ -179,10 +175,13 @@ public final class Simulation {
   }
 
   /** Creates a simulation that a test drives itself. Its nodes have not started yet. */
-public static Simulation of(long seed, SimulationProfile profile) { return new Simulation(new Setup(seed, profile, FaultFilter.ALL, /* live= */ null), new CoverageCounters()); }
+  public static Simulation of(long seed, SimulationProfile profile) {
+    return new Simulation(
+        new Setup(seed, profile, FaultFilter.ALL, /* live= */ null), new CoverageCounters());
+  }
 
-private void add(SimulationFeature trait, Workload workload) {
-    if (mix.has(trait)) {
+  private void add(SimulationFeature feature, Workload workload) {
+    if (mix.has(feature)) {
       workloads.add(workload);
     }
   }
@@ -195,19 +194,22 @@ private void add(SimulationFeature trait, Workload workload) {
     return nodes.get(id - 1);
   }
 
-  /** Returns the running replica that receives a message for this broker and partition, or null if there is none. */
+  /**
+   * Returns the running replica that receives a message for this broker and partition, or null if
+   * there is none.
+   */
   SimulatedReplica replicaAt(int broker, PartitionId partition) {
     SimulatedBroker shell = node(broker).broker();
     if (shell == null) {
       return null;
     }
-    SimulatedReplica replica = faults.misdirected(shell, partition);
+    SimulatedReplica replica = faults.maybeMisdirect(shell, partition);
     return replica == null || replica.isStopped() ? null : replica;
   }
 
   /** Sends a request over the network to a node's replica, and the response back. */
-  public void askReplica(
-      int from, int to, ReplicaRequest<?> request, Consumer<ReplicaResponse> answer) {
+  public void sendToReplica(
+      int from, int to, ReplicaRequest<?> request, Consumer<ReplicaResponse> onResponse) {
     network.send(
         from,
         to,
@@ -215,23 +217,25 @@ private void add(SimulationFeature trait, Workload workload) {
         () -> {
           SimulatedReplica replica = replicaAt(to, request.partition());
           if (replica != null) {
-            replica.asked(
+            replica.handleRequest(
                 request,
                 response -> {
-                  transactions.answered(replica, request, response);
-                  network.send(to, from, response, () -> answer.accept(response));
+                  transactions.checkResponse(replica, request, response);
+                  network.send(to, from, response, () -> onResponse.accept(response));
                 });
           } else if (node(to).isUp()) {
 
-            ReplicaResponse refusal = ReplicaCore.refusedWithoutReplica(request);
-            network.send(to, from, refusal, () -> answer.accept(refusal));
+            ReplicaResponse rejection = ReplicaCore.rejectionWithoutReplica(request);
+            network.send(to, from, rejection, () -> onResponse.accept(rejection));
           }
         });
   }
 
   /** Sends a client's request to a node's group coordinator, and the response back. */
-  public void askGroup(int to, GroupRequest request, Consumer<GroupResponse> answer) {
-    network.send(CLIENT_ENDPOINT,
+  public void sendToGroupCoordinator(
+      int to, GroupRequest request, Consumer<GroupResponse> onResponse) {
+    network.send(
+        CLIENT_ENDPOINT,
         to,
         request,
         () -> {
@@ -239,28 +243,37 @@ private void add(SimulationFeature trait, Workload workload) {
             node(to)
                 .broker()
                 .coordinators
-                .ask(
+                .enqueueRequest(
                     request,
                     response ->
-                        network.send(to, CLIENT_ENDPOINT, response, () -> answer.accept((GroupResponse) response)));
+                        network.send(
+                            to,
+                            CLIENT_ENDPOINT,
+                            response,
+                            () -> onResponse.accept((GroupResponse) response)));
           }
         });
   }
 
-  long pausedUntil(int end) {
-    return end == CLIENT_ENDPOINT ? 0 : node(end).pausedUntil;
+  long pausedUntil(int endpoint) {
+    return endpoint == CLIENT_ENDPOINT ? 0 : node(endpoint).pausedUntil;
   }
 
-  /** Draws the extra delay, in nanoseconds, of a message to or from this endpoint. It is 0 unless a fault slows that node. */
-  long slowness(int end, SeededRandom delays) {
-    return end == CLIENT_ENDPOINT || node(end).slowUntil <= now ? 0 : delays.below(60 * MS);
+  /**
+   * Draws the extra delay, in nanoseconds, of a message to or from this endpoint. It is 0 unless a
+   * fault slows that node.
+   */
+  long drawExtraDelay(int endpoint, SeededRandom delays) {
+    return endpoint == CLIENT_ENDPOINT || node(endpoint).slowUntil <= now
+        ? 0
+        : delays.below(60 * MS);
   }
 
   /** Starts the nodes, the clients and the faults. */
   public PermanentFault begin() {
     machines.drawSettings(random);
     trace.note(mix.toString());
-    mix.traits().forEach(it -> coverage.count("with-" + CoverageCounters.title(it)));
+    mix.traits().forEach(it -> coverage.count("with-" + CoverageCounters.displayName(it)));
     nodes.forEach(SimulatedNode::start);
     if (restored != null) {
       restored.restoreInto(this);
@@ -272,10 +285,10 @@ private void add(SimulationFeature trait, Workload workload) {
     }
 
     if (mix.has(SimulationFeature.LINKS)) {
-      links.strikeAny(new SeededRandom(seed));
+      links.runRandomEpisodes(new SeededRandom(seed));
     }
     if (mix.has(SimulationFeature.DISKS)) {
-      DegradedDiskScenario.strikeAny(this, new SeededRandom(SeededRandom.mix(seed)));
+      DegradedDiskScenario.injectRandomFault(this, new SeededRandom(SeededRandom.mix(seed)));
     }
     return endless;
   }
@@ -296,9 +309,9 @@ private void add(SimulationFeature trait, Workload workload) {
   private void injectFaultsAndRecover() {
     PermanentFault endless = begin();
     while (trace.steps() < mix.steps()
-        || now < faults.partitions().cleaning.busyUntil && trace.steps() < MAX_TROUBLE_STEPS) {
+        || now < faults.partitions().compaction.busyUntil && trace.steps() < MAX_FAULT_STEPS) {
       second.startIfDue();
-      faults.due(trace.steps());
+      faults.scheduleDueFaults(trace.steps());
       step();
     }
     faults.heal();
@@ -306,14 +319,14 @@ private void add(SimulationFeature trait, Workload workload) {
       // A forced recovery may have lost the operator's first call, and paused work would never end.
       RestoredCluster.finish(this);
     }
-    comeToRest();
+    awaitRecovery();
     workloads.forEach(Workload::probe);
     for (Workload workload : workloads) {
-      comeToRest();
-      workload.atRest();
+      awaitRecovery();
+      workload.checkAfterRecovery();
     }
-    comeToRest();
-    invariants.atRest();
+    awaitRecovery();
+    invariants.checkAfterRecovery();
     if (mix.has(SimulationFeature.ENDLESS)) {
       endless.finish();
     }
@@ -327,7 +340,7 @@ private void add(SimulationFeature trait, Workload workload) {
   }
 
   RegisterBroker asConfigured(RegisterBroker node) {
-    return BrokerFixtures.ordering(restoreOrder(), faults.operations.withMode(node));
+    return BrokerFixtures.withRestoreOrder(restoreOrder(), faults.operations.withMode(node));
   }
 
   /** Creates the simulation of another cluster, which restores the backup when it starts. */
@@ -354,14 +367,17 @@ private void add(SimulationFeature trait, Workload workload) {
     }
   }
 
-  /** The latest virtual time until which the records sent so far can keep a replication throttle closed. */
+  /**
+   * The latest virtual time until which the records sent so far can keep a replication throttle
+   * closed.
+   */
   long throttledUntil;
 
   /**
    * Returns how long recovery may take. Runs with the default timeouts get longer, because their
    * backoffs reach a minute.
    */
-  long timeout() {
+  long recoveryTimeoutNanos() {
     return mix.has(SimulationFeature.ENDLESS) ? 4 * TIMEOUT : TIMEOUT;
   }
 
@@ -370,7 +386,7 @@ private void add(SimulationFeature trait, Workload workload) {
    * of the invariant.
    */
   public void await(ClusterInvariant invariant, Supplier<String> missing) {
-    long end = now + timeout();
+    long end = now + recoveryTimeoutNanos();
     while (missing.get() != null) {
       if (now > end) {
         throw new InvariantViolation(invariant, missing.get());
@@ -379,23 +395,22 @@ private void add(SimulationFeature trait, Workload workload) {
     }
   }
 
-  private void comeToRest() {
+  private void awaitRecovery() {
     LivenessChecker liveness = new LivenessChecker(this);
-    long end = now + timeout();
-    while (!liveness.isReached()) {
+    long end = now + recoveryTimeoutNanos();
+    while (!liveness.hasRecovered()) {
       // A copy of a whole log at a hundred bytes a second takes minutes.
       boolean isCopying =
-          shape.throttleBytes() > 0
+          topology.throttleBytes() > 0
               && now - throttledUntil < TIMEOUT / 6
               && now < end + 20 * TIMEOUT;
       if (now > end && !isCopying) {
-        throw new InvariantViolation(CLUSTER_RECOVERS, "not at rest after healing: " + liveness.missing());
+        throw new InvariantViolation(
+            CLUSTER_RECOVERS, "not at rest after healing: " + liveness.describePending());
       }
       step();
     }
   }
-
-  
 
   public void step() {
     second.keepUp();
@@ -403,11 +418,11 @@ private void add(SimulationFeature trait, Workload workload) {
     if (event == null) {
       throw new InvariantViolation(CLUSTER_RECOVERS, "nothing will ever happen again");
     }
-    now = event.at();
+    now = event.timeNanos();
     trace.add(event);
     try {
       event.action().run();
-      workloads.forEach(Workload::stepped);
+      workloads.forEach(Workload::checkStep);
     } catch (InvariantViolation | LostWritesFault.BeyondGuarantee outcome) {
       throw outcome;
     } catch (RuntimeException | AssertionError e) {

@@ -1,6 +1,7 @@
 package io.tidemark.simulation;
 
 import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTER_RECOVERS;
+
 import io.tidemark.common.Acks;
 import io.tidemark.simulation.engine.SeededRandom;
 import io.tidemark.simulation.plan.SimulationFeature;
@@ -22,8 +23,8 @@ final class TopicWorkload implements Workload {
 
   @Override
   public void start(SeededRandom random) {
-    for (ClusterTopology.TopicSpec topic : sim.shape.topics()) {
-      if (topic.name().startsWith(ClusterTopology.RECORDS)) {
+    for (ClusterTopology.TopicSpec topic : sim.topology.topics()) {
+      if (topic.name().startsWith(ClusterTopology.PLAIN_TOPIC_PREFIX)) {
         use(topic, random);
       }
     }
@@ -41,13 +42,13 @@ final class TopicWorkload implements Workload {
               sim.clients, producers.size() + 1, topic, producers.isEmpty() ? Acks.ALL : acks));
     }
     new LatestOffsetClient(sim.clients, topic.name()).start();
-    for (int broker : List.of(-1, 1 + random.below(sim.shape.nodes()))) {
+    for (int broker : List.of(-1, 1 + random.below(sim.topology.nodes()))) {
       new ReaderClient(sim.clients, topic.name(), random.below(topic.partitions()), broker).start();
     }
   }
 
   @Override
-  public String missing() {
+  public String describePending() {
     for (ProducerClient producer : producers) {
       boolean offline = sim.invariants.isAnyOffline(producer.topic());
       if (!producer.isIdle() || (!offline && !producer.hasWrittenProbes())) {
@@ -60,12 +61,12 @@ final class TopicWorkload implements Workload {
   @Override
   public void probe() {
     producers.forEach(ProducerClient::probe);
-    sim.await(CLUSTER_RECOVERS, this::missing);
+    sim.await(CLUSTER_RECOVERS, this::describePending);
   }
 
   /** Checks that each acknowledged record is committed at its reported offset. */
   @Override
-  public void atRest() {
-    producers.forEach(it -> it.receipts().forEach(sim.clients.receipts()::check));
+  public void checkAfterRecovery() {
+    producers.forEach(it -> it.receipts().forEach(sim.clients.responseChecker()::check));
   }
 }

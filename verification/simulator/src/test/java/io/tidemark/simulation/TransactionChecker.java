@@ -4,7 +4,7 @@ import static io.tidemark.simulation.engine.ClusterInvariant.LAST_STABLE_OFFSET_
 import static io.tidemark.simulation.engine.ClusterInvariant.PROCESSING_IS_EXACTLY_ONCE;
 import static io.tidemark.simulation.engine.ClusterInvariant.TRANSACTIONS_ARE_ATOMIC;
 import static io.tidemark.simulation.engine.ClusterInvariant.TRANSACTIONS_END;
-import io.tidemark.simulation.engine.ClusterInvariant;
+
 import io.tidemark.client.internal.core.producer.TransactionEffect;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogState;
@@ -31,6 +31,7 @@ import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.record.TransactionMarker;
+import io.tidemark.simulation.engine.ClusterInvariant;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.engine.SeededRandom;
 import io.tidemark.simulation.model.CompactedTopicModel;
@@ -52,9 +53,10 @@ import java.util.stream.Stream;
  * Starts a simulation's transactional clients and checks their exactly-once guarantees, using the
  * commit and abort markers in the committed logs as the reference.
  *
- * <p>A {@code read_committed} consumer must see all of a transaction or none of it,
- * the last stable offset must stay consistent, every transaction must end after the faults do, and each consumed record must appear in the output once. Most checks skip a partition
- * after an unclean election, which is allowed to lose records.
+ * <p>A {@code read_committed} consumer must see all of a transaction or none of it, the last stable
+ * offset must stay consistent, every transaction must end after the faults do, and each consumed
+ * record must appear in the output once. Most checks skip a partition after an unclean election,
+ * which is allowed to lose records.
  */
 public final class TransactionChecker implements Workload {
   public static final String TOPIC = "topic0";
@@ -72,7 +74,7 @@ public final class TransactionChecker implements Workload {
       this.records = records;
     }
 
-    void ended(TransactionEffect result) {
+    void recordOutcome(TransactionEffect result) {
       mustCommit = result instanceof TransactionEffect.Committed;
       // This network doubles messages, so one copy of a commit can succeed and the other be fenced.
       mayCommit &=
@@ -97,7 +99,7 @@ public final class TransactionChecker implements Workload {
     new ReadCommittedClient(sim.clients).read();
   }
 
-  boolean goesOn() {
+  boolean needsMoreTransactions() {
     return !sim.faults.isHealed() || needsCommit;
   }
 
@@ -106,13 +108,17 @@ public final class TransactionChecker implements Workload {
     if (!isAnyOffline()) {
       needsCommit = true;
       new ConsumeTransformProduceClient(sim.clients, "a").start();
-      sim.await(TRANSACTIONS_END, () -> needsCommit ? "no transaction commits after healing" : null);
+      sim.await(
+          TRANSACTIONS_END, () -> needsCommit ? "no transaction commits after healing" : null);
     }
   }
 
-  /** Returns whether a forced recovery or an unclean election may have lost records of the coordinators' logs. */
+  /**
+   * Returns whether a forced recovery or an unclean election may have lost records of the
+   * coordinators' logs.
+   */
   boolean mayHaveLostState() {
-    return TopicName.INTERNAL.stream().map(this::first).anyMatch(this::wasUnclean);
+    return TopicName.INTERNAL.stream().map(this::firstPartitionOf).anyMatch(this::wasUnclean);
   }
 
   /** Returns the numbers of the transactions whose commit was acknowledged to their producers. */
@@ -126,18 +132,18 @@ public final class TransactionChecker implements Workload {
   /** Copies the transactions of the cluster whose backup this cluster restores. */
   void inherit(TransactionChecker source, Set<Integer> committed) {
     for (Attempt old : source.attempts) {
-      Attempt copy = begun(old.records);
+      Attempt copy = beginAttempt(old.records);
       copy.mayCommit = old.mayCommit;
       copy.mustCommit = committed.contains(old.number);
     }
   }
 
-  Attempt begun(int records) {
+  Attempt beginAttempt(int records) {
     attempts.add(new Attempt(attempts.size(), records));
     return attempts.get(attempts.size() - 1);
   }
 
-  void stepped(SimulatedReplica replica) {
+  void checkStep(SimulatedReplica replica) {
     LogState log = replica.core().log();
     if (log == null) {
       return;
@@ -170,7 +176,8 @@ public final class TransactionChecker implements Workload {
         replica.node);
   }
 
-  void answered(SimulatedReplica by, ReplicaRequest<?> request, ReplicaResponse response) {
+  void checkResponse(
+      SimulatedReplica replica, ReplicaRequest<?> request, ReplicaResponse response) {
     PartitionId id = request.partition();
     if (response.error() != ErrorCode.NONE
         || !id.topicId().equals(sim.clients.topicId(TOPIC))
@@ -182,17 +189,17 @@ public final class TransactionChecker implements Workload {
           written.baseOffset() < sim.invariants.partition(id).oracle().end(),
           TRANSACTIONS_END,
           "%s confirms a marker that is not committed",
-          by.node);
+          replica.node);
     } else if (request instanceof FetchRequest fetch
         && fetch.fetcher() instanceof Fetcher.Consumer consumer
         && consumer.readsCommitted()
         && response instanceof FetchResponse fetched) {
-      List<RecordBatch> batches = RecordBatches.list(fetched.records());
+      List<RecordBatch> batches = RecordBatches.parse(fetched.records());
       List<RecordBatch> shown =
-          AbortedTransactionFilter.drop(batches, fetched.abortedTransactions());
+          AbortedTransactionFilter.dropAborted(batches, fetched.abortedTransactions());
       for (RecordBatch batch : batches) {
         if (sim.mix.has(SimulationFeature.COMPACTION) && !batch.isTransactional()) {
-          showsOnlyCommitted(by, batch, shown.contains(batch));
+          checkCompactedBatch(replica, batch, shown.contains(batch));
           continue;
         }
         sim.coverage.count(shown.contains(batch) ? "committed-batch-read" : "batch-hidden");
@@ -200,22 +207,26 @@ public final class TransactionChecker implements Workload {
             shown.contains(batch) == isVisible(id, batch),
             TRANSACTIONS_ARE_ATOMIC,
             "%s %s the batch at %s",
-            by.node,
+            replica.node,
             shown.contains(batch) ? "shows" : "hides",
             batch.baseOffset());
       }
     }
   }
 
-  /** Checks that a compacted batch is visible and has only committed records. It looks up the original batches, because a compacted batch no longer names its records' transactions. */
-  private void showsOnlyCommitted(SimulatedReplica by, RecordBatch cleaned, boolean shown) {
-    for (Record record : cleaned.records()) {
-      SimulatedBatch written = sim.invariants.partition(by.partition).oracle().at(record.offset());
+  /**
+   * Checks that a compacted batch is visible and has only committed records. It looks up the
+   * original batches, because a compacted batch no longer names its records' transactions.
+   */
+  private void checkCompactedBatch(SimulatedReplica replica, RecordBatch compacted, boolean shown) {
+    for (Record record : compacted.records()) {
+      SimulatedBatch written =
+          sim.invariants.partition(replica.partition).oracle().batchAt(record.offset());
       check(
-          shown && written != null && isVisible(by.partition, written.batch()),
+          shown && written != null && isVisible(replica.partition, written.batch()),
           TRANSACTIONS_ARE_ATOMIC,
           "%s hides the cleaned record at %s, or it is not committed",
-          by.node,
+          replica.node,
           record.offset());
     }
   }
@@ -232,12 +243,13 @@ public final class TransactionChecker implements Workload {
       }
     }
     throw new InvariantViolation(
-        TRANSACTIONS_ARE_ATOMIC, "the transaction at offset %s of %s has not ended".formatted(batch.baseOffset(), id));
+        TRANSACTIONS_ARE_ATOMIC,
+        "the transaction at offset %s of %s has not ended".formatted(batch.baseOffset(), id));
   }
 
   /** Describes the transactional work that has yet to end, or returns null if there is none. */
   @Override
-  public String missing() {
+  public String describePending() {
 
     if (!running.isEmpty()) {
       return "a copier waits for its transaction";
@@ -253,10 +265,11 @@ public final class TransactionChecker implements Workload {
       return null;
     }
     Response listed =
-        askNow(
+        queryCoordinator(
             TopicName.TRANSACTIONS,
             new CoordinatorRequest(
-                first(TopicName.TRANSACTIONS), new TransactionRequest.ListTransactions(0)));
+                firstPartitionOf(TopicName.TRANSACTIONS),
+                new TransactionRequest.ListTransactions(0)));
     if (!(listed instanceof TransactionResponse.Described all)
         || !all.transactions().stream().allMatch(it -> it.state().isIdle())) {
       return "transactions have not ended";
@@ -265,9 +278,10 @@ public final class TransactionChecker implements Workload {
   }
 
   @Override
-  public void atRest() {
+  public void checkAfterRecovery() {
 
-    List<PartitionId> outputs = List.of(first(TOPIC), new PartitionId(first(TOPIC).topicId(), 1));
+    List<PartitionId> outputs =
+        List.of(firstPartitionOf(TOPIC), new PartitionId(firstPartitionOf(TOPIC).topicId(), 1));
     if (isAnyOffline() || mayHaveLostState() || outputs.stream().anyMatch(this::wasUnclean)) {
       return;
     }
@@ -288,7 +302,10 @@ public final class TransactionChecker implements Workload {
           each.records);
     }
     GroupResponse.OffsetsFetched offsets = offsets();
-    check(offsets.unstable().isEmpty(), TRANSACTIONS_END, "offsets wait for a transaction that has ended");
+    check(
+        offsets.unstable().isEmpty(),
+        TRANSACTIONS_END,
+        "offsets wait for a transaction that has ended");
     Map<Integer, List<Long>> consumed = new TreeMap<>();
     offsets
         .offsets()
@@ -337,7 +354,7 @@ public final class TransactionChecker implements Workload {
   }
 
   private GroupResponse.OffsetsFetched offsets() {
-    return askNow(
+    return queryCoordinator(
                 TopicName.GROUPS,
                 new GroupRequest.FetchOffsets(ConsumeTransformProduceClient.GROUP))
             instanceof GroupResponse.OffsetsFetched fetched
@@ -345,19 +362,25 @@ public final class TransactionChecker implements Workload {
         : null;
   }
 
-  /** Passes a request directly to the topic's coordinator. Returns the response, or null if the coordinator must first wait for its log. */
-  private Response askNow(String topic, Request<?> request) {
-    Response[] answer = {null};
-    sim.node(leaderOf(topic)).broker().coordinators.take(request, response -> answer[0] = response);
-    return answer[0];
+  /**
+   * Passes a request directly to the topic's coordinator. Returns the response, or null if the
+   * coordinator must first wait for its log.
+   */
+  private Response queryCoordinator(String topic, Request<?> request) {
+    Response[] result = {null};
+    sim.node(leaderOf(topic))
+        .broker()
+        .coordinators
+        .handleRequest(request, response -> result[0] = response);
+    return result[0];
   }
 
   int leaderOf(String topic) {
-    PartitionState state = sim.invariants.image().partition(first(topic));
+    PartitionState state = sim.invariants.image().partition(firstPartitionOf(topic));
     return state == null ? -1 : state.leader();
   }
 
-  public PartitionId first(String topic) {
+  public PartitionId firstPartitionOf(String topic) {
     return new PartitionId(sim.clients.topicId(topic), 0);
   }
 
@@ -371,7 +394,8 @@ public final class TransactionChecker implements Workload {
     return checker != null && checker.wasUnclean();
   }
 
-  private static void check(boolean holds, ClusterInvariant invariant, String format, Object... values) {
+  private static void check(
+      boolean holds, ClusterInvariant invariant, String format, Object... values) {
     if (!holds) {
       throw new InvariantViolation(invariant, format.formatted(values));
     }

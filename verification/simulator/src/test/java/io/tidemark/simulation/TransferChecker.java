@@ -1,10 +1,10 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.Simulation.MS;
 import static io.tidemark.simulation.engine.ClusterInvariant.EXTERNAL_CALLS_HAVE_ONE_OUTCOME;
 import static io.tidemark.simulation.engine.ClusterInvariant.MESSAGES_ARE_NOT_LOST;
 import static io.tidemark.simulation.engine.ClusterInvariant.PENDING_WORK_FINISHES;
 import static io.tidemark.simulation.engine.ClusterInvariant.STATE_MACHINE_REPLICAS_AGREE;
-import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
@@ -39,8 +39,8 @@ import java.util.stream.Stream;
  * clients, plays the unreliable payment service, and has {@link TransferHistory} check the logs
  * after every step.
  *
- * <p>The service must never be called before the request is committed, or during a restore. After the faults end, no message or call may stay pending, and no money may
- * have been lost or created.
+ * <p>The service must never be called before the request is committed, or during a restore. After
+ * the faults end, no message or call may stay pending, and no money may have been lost or created.
  */
 public final class TransferChecker implements Workload {
   static final List<String> TOPICS =
@@ -57,9 +57,9 @@ public final class TransferChecker implements Workload {
   final Set<Work> discards = new HashSet<>();
 
   /** The calls to which the service has replied. */
-  final Set<AccountPosting> answered = new HashSet<>();
+  final Set<AccountPosting> callsWithResponse = new HashSet<>();
 
-  public boolean serviceAnswers = true;
+  public boolean serviceResponds = true;
 
   /** The least time that the service takes. */
   public long serviceNanos;
@@ -71,13 +71,19 @@ public final class TransferChecker implements Workload {
   private TransferClient client;
   private char nextName = FIRST_NAME;
 
-  /** The name of the first client whose messages are checked. A forced recovery may have lost or repeated the messages of earlier clients (E5). */
-  private char firstJudged = FIRST_NAME;
+  /**
+   * The name of the first client whose messages are checked. A forced recovery may have lost or
+   * repeated the messages of earlier clients (E5).
+   */
+  private char firstCheckedClient = FIRST_NAME;
 
   private boolean wasRecovered;
 
-  /** A violation that was found during an external call. It is thrown after the step, because the runtime catches all exceptions of a call. */
-  private InvariantViolation ofAttempt;
+  /**
+   * A violation that was found during an external call. It is thrown after the step, because the
+   * runtime catches all exceptions of a call.
+   */
+  private InvariantViolation deferredViolation;
 
   TransferChecker(Simulation sim) {
     this.sim = sim;
@@ -85,9 +91,9 @@ public final class TransferChecker implements Workload {
 
   void inherit(TransferChecker source) {
     nextName = source.nextName;
-    firstJudged = source.firstJudged;
+    firstCheckedClient = source.firstCheckedClient;
     discards.addAll(source.discards);
-    answered.addAll(source.answered);
+    callsWithResponse.addAll(source.callsWithResponse);
   }
 
   @Override
@@ -108,7 +114,7 @@ public final class TransferChecker implements Workload {
     client().stop();
     client = null;
     wasRecovered = true;
-    firstJudged = nextName;
+    firstCheckedClient = nextName;
     history = null;
     sim.clients.whenDecided(
         TOPICS,
@@ -118,15 +124,15 @@ public final class TransferChecker implements Workload {
         });
   }
 
-  boolean isJudged(AccountPosting it) {
-    return it.tag().charAt(0) >= firstJudged;
+  boolean isChecked(AccountPosting it) {
+    return it.tag().charAt(0) >= firstCheckedClient;
   }
 
   public PartitionId partitionOf(String id) {
     String topic = TopicName.MACHINES + AccountMachine.typeOf(id);
     return new PartitionId(
         sim.clients.topicId(topic),
-        MachineCall.partitionOf(id, sim.shape.topic(topic).partitions()));
+        MachineCall.partitionOf(id, sim.topology.topic(topic).partitions()));
   }
 
   public TransferHistory history() {
@@ -146,10 +152,10 @@ public final class TransferChecker implements Workload {
 
   /** Checks the logs after every step, and thus in every state that a backup could capture. */
   @Override
-  public void stepped() {
+  public void checkStep() {
     history();
-    if (ofAttempt != null) {
-      throw ofAttempt;
+    if (deferredViolation != null) {
+      throw deferredViolation;
     }
   }
 
@@ -159,28 +165,34 @@ public final class TransferChecker implements Workload {
   void attempt(
       SimulatedNode node, AccountPosting call, UUID id, BiConsumer<Payload, Throwable> outcome) {
     attempts++;
-    if (isJudged(call) && !history().hasRun(call)) {
-      ofAttempt =
-          new InvariantViolation(EXTERNAL_CALLS_HAVE_ONE_OUTCOME, "%s calls '%s' before its commit".formatted(node, call));
-    } else if (isJudged(call) && !history().calls.hasId(call, id)) {
-      ofAttempt =
-          new InvariantViolation(EXTERNAL_CALLS_HAVE_ONE_OUTCOME, "%s calls '%s' with another ID".formatted(node, call));
+    if (isChecked(call) && !history().hasRun(call)) {
+      deferredViolation =
+          new InvariantViolation(
+              EXTERNAL_CALLS_HAVE_ONE_OUTCOME,
+              "%s calls '%s' before its commit".formatted(node, call));
+    } else if (isChecked(call) && !history().calls.hasId(call, id)) {
+      deferredViolation =
+          new InvariantViolation(
+              EXTERNAL_CALLS_HAVE_ONE_OUTCOME,
+              "%s calls '%s' with another ID".formatted(node, call));
     } else if (!wasRecovered && sim.invariants.image().backups().pausesSideEffects()) {
       // A forced recovery may lose the end of a restore, which old nodes still know.
-      ofAttempt =
-          new InvariantViolation(EXTERNAL_CALLS_HAVE_ONE_OUTCOME, "%s calls '%s' during a restore".formatted(node, call));
+      deferredViolation =
+          new InvariantViolation(
+              EXTERNAL_CALLS_HAVE_ONE_OUTCOME,
+              "%s calls '%s' during a restore".formatted(node, call));
     }
-    boolean isSick = !sim.faults.isHealed();
-    if (!serviceAnswers || isSick && call.verb() == Verb.CHARGE && sim.random.happens(0.005)) {
+    boolean isDegraded = !sim.faults.isHealed();
+    if (!serviceResponds || isDegraded && call.verb() == Verb.CHARGE && sim.random.happens(0.005)) {
       sim.coverage.count("attempt-hung");
       return;
     }
     node.after(
-        serviceNanos + sim.random.below((isSick && sim.random.happens(0.4) ? 500 : 10) * MS),
+        serviceNanos + sim.random.below((isDegraded && sim.random.happens(0.4) ? 500 : 10) * MS),
         VirtualTimeScheduler.Kind.LOCAL,
         call,
         () -> {
-          if (isSick && sim.random.happens(0.25)) {
+          if (isDegraded && sim.random.happens(0.25)) {
             sim.coverage.count("attempt-failed");
             outcome.accept(
                 null,
@@ -188,7 +200,7 @@ public final class TransferChecker implements Workload {
                     ? new IllegalArgumentException("the card is invalid")
                     : new IllegalStateException("the service is down"));
           } else {
-            answered.add(call);
+            callsWithResponse.add(call);
             outcome.accept(call.then(Verb.CHARGED).payload(), null);
           }
         });
@@ -198,7 +210,10 @@ public final class TransferChecker implements Workload {
     return sim.invariants.image().partition(log.partition);
   }
 
-  /** Returns whether all partitions of the accounts have leaders. {@link LivenessChecker} decides whether a partition may stay without a leader. */
+  /**
+   * Returns whether all partitions of the accounts have leaders. {@link LivenessChecker} decides
+   * whether a partition may stay without a leader.
+   */
   private boolean allHaveLeaders() {
     return history().logs.stream()
         .map(this::stateOf)
@@ -209,13 +224,16 @@ public final class TransferChecker implements Workload {
     return sim.mix.has(SimulationFeature.RELEASES) ? 2 : 1;
   }
 
-  /** Describes work that is still pending in the logs or on a replica, or returns null if there is none. */
+  /**
+   * Describes work that is still pending in the logs or on a replica, or returns null if there is
+   * none.
+   */
   @Override
-  public String missing() {
+  public String describePending() {
     if (!allHaveLeaders()) {
       return null;
-    } else if (!history.open().isEmpty() || client != null && client.open() > 0) {
-      return "commands are open, or this work: " + history.open();
+    } else if (!history.pendingWork().isEmpty() || client != null && client.pendingRequests() > 0) {
+      return "commands are open, or this work: " + history.pendingWork();
     }
     for (AccountLogChecker log : history.logs) {
       if (!log.hasListsOf(lastVersion())) {
@@ -223,7 +241,7 @@ public final class TransferChecker implements Workload {
       }
       for (int replica : stateOf(log).replicas()) {
         SimulatedStandby it = standbyOf(log, replica);
-        if (it == null || !it.isLoaded() || it.host.applied() < log.end() || hasWork(it)) {
+        if (it == null || !it.isLoaded() || it.host.appliedOffset() < log.end() || hasWork(it)) {
           return "node %s has not settled %s: %s"
               .formatted(replica, log.partition, it == null ? null : it.status);
         }
@@ -257,7 +275,7 @@ public final class TransferChecker implements Workload {
     // An old client's session may have ended, which fails its next commands.
     client().stop();
     client = null;
-    client().timeoutNanos = sim.timeout();
+    client().timeoutNanos = sim.recoveryTimeoutNanos();
     List<String> ids = history.logs.stream().map(it -> idsIn(it).get(0)).toList();
     List<AccountPosting> results = new ArrayList<>();
     for (String id : ids) {
@@ -276,10 +294,13 @@ public final class TransferChecker implements Workload {
     return AccountMachine.IDS.stream().filter(it -> partitionOf(it).equals(log.partition)).toList();
   }
 
-  /** Checks that each replica has the committed lists and balances, and that no money was lost or created. */
+  /**
+   * Checks that each replica has the committed lists and balances, and that no money was lost or
+   * created.
+   */
   @Override
-  public void atRest() {
-    sim.await(PENDING_WORK_FINISHES, this::missing);
+  public void checkAfterRecovery() {
+    sim.await(PENDING_WORK_FINISHES, this::describePending);
     if (!allHaveLeaders()) {
       return;
     }
@@ -292,8 +313,11 @@ public final class TransferChecker implements Workload {
         idsIn(log).forEach(id -> reads.add(checkBalance(log, replica, id)));
       }
     }
-    reads.forEach(it -> sim.await(PENDING_WORK_FINISHES, () -> it.getAsBoolean() ? null : "an account never loads"));
-    if (firstJudged == FIRST_NAME) {
+    reads.forEach(
+        it ->
+            sim.await(
+                PENDING_WORK_FINISHES, () -> it.getAsBoolean() ? null : "an account never loads"));
+    if (firstCheckedClient == FIRST_NAME) {
       sim.coverage.count("money-counted");
       if (money != 0) {
         throw new InvariantViolation(
@@ -304,8 +328,8 @@ public final class TransferChecker implements Workload {
 
   private void checkLists(AccountLogChecker log, SimulatedStandby standby) {
     for (String list : AccountMachine.listsOf(lastVersion()).keySet()) {
-      standby.state.query(
-          new ListPage.Request(list, "", "", ListPage.MAX_IDS).call().encode(),
+      standby.state.handleQuery(
+          new ListPage.Request(list, "", "", ListPage.MAX_IDS).toMachineCall().encode(),
           it ->
               log.checkList(
                   list,
@@ -314,13 +338,16 @@ public final class TransferChecker implements Workload {
     }
   }
 
-  /** Queries an account's balance on one replica. The returned condition checks the response, and becomes true once the replica has responded or has been moved away. */
+  /**
+   * Queries an account's balance on one replica. The returned condition checks the response, and
+   * becomes true once the replica has responded or has been moved away.
+   */
   private BooleanSupplier checkBalance(AccountLogChecker log, int replica, String id) {
     SimulatedStandby standby = standbyOf(log, replica);
-    List<ByteBuffer> answers = new ArrayList<>();
-    standby.state.query(new MachineCall(id, "", Payload.NONE).encode(), answers::add);
+    List<ByteBuffer> responses = new ArrayList<>();
+    standby.state.handleQuery(new MachineCall(id, "", Payload.NONE).encode(), responses::add);
     return () -> {
-      for (ByteBuffer it : answers) {
+      for (ByteBuffer it : responses) {
         Payload value = it == null ? null : MachineReply.decode(it).value();
         String found = value == null ? null : CommandRecordingMachine.text(value);
         if (!Long.toString(log.balanceOf(id)).equals(found)) {
@@ -330,7 +357,7 @@ public final class TransferChecker implements Workload {
                   .formatted(replica, found, id, log.balanceOf(id)));
         }
       }
-      return !answers.isEmpty() || standbyOf(log, replica) != standby;
+      return !responses.isEmpty() || standbyOf(log, replica) != standby;
     };
   }
 }

@@ -42,7 +42,7 @@ public final class TransferClient {
   private final Simulation sim;
   private final char name;
   private final Map<String, SimulatedMachineSession> callers = new TreeMap<>();
-  private int numbers;
+  private int commandCount;
   private boolean stopped;
   long timeoutNanos = 10_000 * MS;
 
@@ -56,8 +56,8 @@ public final class TransferClient {
   /** Sends random requests until fault injection ends. */
   void start(SeededRandom random) {
     if (!sim.faults.isHealed() && !stopped) {
-      for (int i = random.below(4); i >= 0 && open() < 12; i--) {
-        act(random);
+      for (int i = random.below(4); i >= 0 && pendingRequests() < 12; i--) {
+        sendRandomRequest(random);
       }
       sim.clients.after(random.below(80 * MS), "a customer's turn", () -> start(random));
     }
@@ -68,32 +68,34 @@ public final class TransferClient {
     callers.values().forEach(it -> it.stopped = true);
   }
 
-  int open() {
-    return callers.values().stream().mapToInt(it -> it.open).sum();
+  int pendingRequests() {
+    return callers.values().stream().mapToInt(it -> it.pendingRequests).sum();
   }
 
-  public void act(SeededRandom random) {
+  public void sendRandomRequest(SeededRandom random) {
     String id = random.oneOf(AccountMachine.IDS);
     String other = random.oneOf(AccountMachine.IDS);
     String key = "k" + random.below(2);
     switch (random.below(16)) {
-      case 0, 1, 2, 3 -> post(Verb.CHARGE, id, key, 50L * random.below(6), bug(random));
+      case 0, 1, 2, 3 -> post(Verb.CHARGE, id, key, 50L * random.below(6), drawBug(random));
       case 4 -> post(Verb.CANCEL, id, key);
       case 7 -> {
         String tag = nextTag();
         submit(
             new MachineCall(
-                id, "", new AccountPosting(Verb.CHARGE, tag, id, tag, 0, bug(random)).payload()));
+                id,
+                "",
+                new AccountPosting(Verb.CHARGE, tag, id, tag, 0, drawBug(random)).payload()));
       }
-      case 5 -> operate(random);
+      case 5 -> retryOrDiscardParkedWork(random);
       case 6 ->
-          deliverAsStranger(
+          deliverFromOtherCluster(
               new AccountPosting(Verb.GIFT, nextTag(), id, other, 0, Bug.NONE), random);
-      default -> post(random.oneOf(TRANSFERS), id, other, 0, bug(random));
+      default -> post(random.oneOf(TRANSFERS), id, other, 0, drawBug(random));
     }
   }
 
-  private Bug bug(SeededRandom random) {
+  private Bug drawBug(SeededRandom random) {
     if (!random.happens(0.4)) {
       return Bug.NONE;
     }
@@ -103,7 +105,7 @@ public final class TransferClient {
   }
 
   private String nextTag() {
-    return "" + name + ++numbers;
+    return "" + name + ++commandCount;
   }
 
   public AccountPosting post(Verb verb, String id, String other) {
@@ -116,7 +118,7 @@ public final class TransferClient {
     return it;
   }
 
-  private void operate(SeededRandom random) {
+  private void retryOrDiscardParkedWork(SeededRandom random) {
     List<Work> parked = new ArrayList<>(sim.transfers.history().parked.keySet());
     parked.addAll(sim.transfers.history().calls.failingCharges());
     if (!parked.isEmpty()) {
@@ -134,23 +136,29 @@ public final class TransferClient {
    * Sends a message as a cluster restored from this one's backup would: with the same topic IDs and
    * a higher epoch.
    */
-  private void deliverAsStranger(AccountPosting it, SeededRandom random) {
+  private void deliverFromOtherCluster(AccountPosting it, SeededRandom random) {
     MessageEnvelope message =
         new MessageEnvelope(
-            1 << 30, numbers, it.other(), it.account(), MessageEnvelope.Role.COMMAND, it.payload());
+            1 << 30,
+            commandCount,
+            it.other(),
+            it.account(),
+            MessageEnvelope.Role.COMMAND,
+            it.payload());
     Delivery delivery =
         new Delivery(
             random.uuid(),
             sim.transfers.partitionOf(it.other()),
             AccountMachine.typeOf(it.other()),
-            List.of(message.value()),
+            List.of(message.encode()),
             LastAcceptedId.NONE);
     SessionRequest request =
         new DeliverMessages(sim.transfers.partitionOf(it.account()), delivery.encode());
-    sim.askReplica(CLIENT_ENDPOINT,
+    sim.sendToReplica(
+        CLIENT_ENDPOINT,
         random.oneOf(sim.nodes()).id,
         request,
-        answer -> sim.coverage.count("foreign-delivery-" + answer.error()));
+        response -> sim.coverage.count("foreign-delivery-" + response.error()));
   }
 
   /** Sends a command and ignores its result, because the logs show what has run. */
@@ -159,16 +167,16 @@ public final class TransferClient {
     SessionOperation.Callback ended =
         new SessionOperation.Callback() {
           @Override
-          public void replied(ByteBuffer reply, long position) {
-            caller.open--;
+          public void onReply(ByteBuffer reply, long position) {
+            caller.pendingRequests--;
           }
 
           @Override
-          public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
-            caller.open--;
+          public void onFailure(ErrorCode error, boolean outcomeUnknown, String reason) {
+            caller.pendingRequests--;
           }
         };
-    caller.open++;
+    caller.pendingRequests++;
     caller.submit(
         new SessionOperation(
             OperationKind.COMMAND,

@@ -2,6 +2,7 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.engine.ClusterInvariant.MESSAGES_ARE_NOT_LOST;
 import static io.tidemark.simulation.engine.ClusterInvariant.MESSAGES_RUN_ONCE_IN_ORDER;
+
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.record.Record;
 import io.tidemark.machine.internal.core.messaging.ParkedMessages;
@@ -30,9 +31,9 @@ import java.util.TreeMap;
  * their partitions. Sender and receiver can be in different partitions, so no single log shows
  * whether delivery is correct.
  *
- * <p>Messages between two accounts must run once and in order. A message must never
- * vanish: it is pending, has run, is parked because its handler failed, or was discarded by an
- * operator. {@link ExternalCallHistory} checks the accounts' external calls.
+ * <p>Messages between two accounts must run once and in order. A message must never vanish: it is
+ * pending, has run, is parked because its handler failed, or was discarded by an operator. {@link
+ * ExternalCallHistory} checks the accounts' external calls.
  */
 public final class TransferHistory {
   public final List<AccountLogChecker> logs;
@@ -45,7 +46,7 @@ public final class TransferHistory {
   private final Set<AccountPosting> everParked = new HashSet<>();
 
   /** By pair: the sent messages that have neither run nor been discarded. */
-  private final Map<String, Queue<AccountPosting>> underWay = new TreeMap<>();
+  private final Map<String, Queue<AccountPosting>> inFlight = new TreeMap<>();
 
   final ExternalCallHistory calls;
 
@@ -53,13 +54,13 @@ public final class TransferHistory {
   private final Set<AccountPosting> owedFailures = new LinkedHashSet<>();
 
   /** These checks compare two logs, so they wait until all are read. */
-  private final List<Runnable> atCut = new ArrayList<>();
+  private final List<Runnable> deferredChecks = new ArrayList<>();
 
   TransferHistory(Simulation sim, List<AccountLogChecker> logs) {
     this.checker = sim.transfers;
     this.coverage = sim.coverage;
     this.logs = logs;
-    this.calls = new ExternalCallHistory(checker.answered, coverage);
+    this.calls = new ExternalCallHistory(checker.callsWithResponse, coverage);
   }
 
   TransferHistory update() {
@@ -67,8 +68,8 @@ public final class TransferHistory {
       log.update(it -> add(log, it));
       calls.requireEndedCallsRemoved();
     }
-    atCut.forEach(Runnable::run);
-    atCut.clear();
+    deferredChecks.forEach(Runnable::run);
+    deferredChecks.clear();
     return this;
   }
 
@@ -76,50 +77,51 @@ public final class TransferHistory {
     AccountPosting event = AccountLogChecker.eventOf(record);
     Work work = SimMachines.workOf(record);
     if (event != null) {
-      ran(event);
+      applyEvent(event);
     } else if (SimMachines.isMessage(record)) {
       AccountPosting sent = AccountPosting.of(MessageEnvelope.read(record.value()).payload());
-      if (checker.isJudged(sent)) {
+      if (checker.isChecked(sent)) {
         queueOf(sent).add(sent);
       }
       if (sent.verb() == Verb.BOUNCED) {
-        failed(sent);
+        checkFailureIsExpected(sent);
       }
     } else if (SimMachines.acknowledgedType(record) != null) {
-      acknowledged(log, record);
+      applyAcknowledgement(log, record);
     } else if (SimMachines.isDeletion(record)) {
       coverage.count("account-deleted");
-    } else if (work != null && ParkedMessages.isKey(work.key())) {
+    } else if (work != null && ParkedMessages.isMessageKey(work.key())) {
       parkedChanged(work, record);
-    } else if (work != null && ExternalCallRecords.isKey(work.key())) {
+    } else if (work != null && ExternalCallRecords.isCallKey(work.key())) {
       calls.recordWritten(work, record);
     }
   }
 
   private Queue<AccountPosting> queueOf(AccountPosting message) {
-    return underWay.computeIfAbsent(message.pair(), it -> new ArrayDeque<>());
+    return inFlight.computeIfAbsent(message.pair(), it -> new ArrayDeque<>());
   }
 
-  private void ran(AccountPosting it) {
+  private void applyEvent(AccountPosting it) {
     coverage.count("posting-" + it.verb());
     events.add(it);
     if (it.verb().isMessage()) {
-      ended(it);
+      checkMessageOrder(it);
     } else if (it.verb() == Verb.UNCONFIRMED) {
-      failed(it);
+      checkFailureIsExpected(it);
     } else {
-      calls.ran(it);
+      calls.applyEvent(it);
     }
   }
 
-  private void failed(AccountPosting failure) {
-    if (!owedFailures.remove(failure) && checker.isJudged(failure)) {
-      throw new InvariantViolation(MESSAGES_ARE_NOT_LOST, "'%s' does not follow from a discard".formatted(failure));
+  private void checkFailureIsExpected(AccountPosting failure) {
+    if (!owedFailures.remove(failure) && checker.isChecked(failure)) {
+      throw new InvariantViolation(
+          MESSAGES_ARE_NOT_LOST, "'%s' does not follow from a discard".formatted(failure));
     }
   }
 
-  private void ended(AccountPosting message) {
-    checkAtCut(
+  private void checkMessageOrder(AccountPosting message) {
+    deferCheck(
         message,
         () -> {
           AccountPosting next = queueOf(message).poll();
@@ -134,7 +136,7 @@ public final class TransferHistory {
   private void parkedChanged(Work work, Record record) {
     if (record.value() != null) {
       coverage.count("message-parked");
-      parked.put(work, AccountPosting.of(SimMachines.parkedIn(record).payload()));
+      parked.put(work, AccountPosting.of(SimMachines.parkedMessageIn(record).payload()));
       everParked.add(parked.get(work));
       return;
     }
@@ -151,18 +153,18 @@ public final class TransferHistory {
       } else if (message.verb() == Verb.CREDIT || message.verb() == Verb.LOAN) {
         owedFailures.add(message.atOther(Verb.BOUNCED));
       }
-      ended(message);
+      checkMessageOrder(message);
     }
   }
 
-  private void acknowledged(AccountLogChecker log, Record record) {
-    List<Long> firsts = new FieldReader(record.value()).list(FieldReader::number);
+  private void applyAcknowledgement(AccountLogChecker log, Record record) {
+    List<Long> firsts = new FieldReader(record.value()).readList(FieldReader::readVarlong);
     for (MessageEnvelope it : List.copyOf(log.pending)) {
-      if (AccountMachine.typeOf(it.to()).equals(SimMachines.acknowledgedType(record))
-          && it.offset() < firsts.get(MachineCall.partitionOf(it.to(), firsts.size()))) {
+      if (AccountMachine.typeOf(it.receiverId()).equals(SimMachines.acknowledgedType(record))
+          && it.offset() < firsts.get(MachineCall.partitionOf(it.receiverId(), firsts.size()))) {
         log.pending.remove(it);
         AccountPosting message = AccountPosting.of(it.payload());
-        checkAtCut(message, () -> requireAccepted(message));
+        deferCheck(message, () -> requireAccepted(message));
       }
     }
   }
@@ -170,13 +172,14 @@ public final class TransferHistory {
   private void requireAccepted(AccountPosting message) {
     if (!events.contains(message) && !everParked.contains(message)) {
       throw new InvariantViolation(
-          MESSAGES_ARE_NOT_LOST, "'%s' is no longer pending, but has not arrived".formatted(message));
+          MESSAGES_ARE_NOT_LOST,
+          "'%s' is no longer pending, but has not arrived".formatted(message));
     }
   }
 
-  private void checkAtCut(AccountPosting message, Runnable check) {
-    if (checker.isJudged(message)) {
-      atCut.add(check);
+  private void deferCheck(AccountPosting message, Runnable check) {
+    if (checker.isChecked(message)) {
+      deferredChecks.add(check);
     }
   }
 
@@ -185,11 +188,11 @@ public final class TransferHistory {
   }
 
   /** Returns the messages and external calls that have not completed yet. */
-  public List<AccountPosting> open() {
+  public List<AccountPosting> pendingWork() {
     List<AccountPosting> all = new ArrayList<>(calls.open());
     all.addAll(owedFailures);
     all.addAll(parked.values());
-    underWay.values().forEach(all::addAll);
+    inFlight.values().forEach(all::addAll);
     logs.forEach(log -> log.pending.forEach(it -> all.add(AccountPosting.of(it.payload()))));
     return all;
   }

@@ -27,10 +27,10 @@ import java.util.stream.Stream;
  */
 final class VoterFaultInjector {
   /** How long a leader may still consider a voter alive after its last fetch. */
-  private static final long NOTICED = 500 * MS;
+  private static final long DETECTION_NANOS = 500 * MS;
 
   private final Simulation sim;
-  private long lostVoterSeen = -NOTICED;
+  private long lostVoterSeen = -DETECTION_NANOS;
   private long snapshotsFailUntil;
 
   VoterFaultInjector(Simulation sim) {
@@ -44,15 +44,15 @@ final class VoterFaultInjector {
   boolean mayWipe(SimulatedNode lost) {
     for (SimulatedNode node : sim.nodes()) {
       LogState log = node.metadata().state();
-      boolean forms = log.voters().isEmpty() && node.id <= sim.shape.voters();
-      if (forms && lost.id <= sim.shape.voters()) {
+      boolean forms = log.voters().isEmpty() && node.id <= sim.topology.voters();
+      if (forms && lost.id <= sim.topology.voters()) {
         return false;
       }
       Stream<List<Voter>> sets =
           Stream.of(
               log.voters(),
               node.metadata().stateWithInFlight().voters(),
-              log.quorum().voterSets().below(log.highWatermark()),
+              log.quorum().voterSets().votersBefore(log.highWatermark()),
               node.isUp() ? node.quorum().core().voters() : log.voters());
       if (!sets.allMatch(set -> set.isEmpty() || keepsMajority(set, lost))) {
         return false;
@@ -62,12 +62,12 @@ final class VoterFaultInjector {
   }
 
   private boolean keepsMajority(List<Voter> set, SimulatedNode lost) {
-    long whole =
+    long intactVoters =
         set.stream()
             .filter(voter -> voter.id() != lost.id)
             .filter(voter -> sim.node(voter.id()).hasVoteOf(voter.directoryId()))
             .count();
-    return whole > set.size() / 2;
+    return intactVoters > set.size() / 2;
   }
 
   /**
@@ -82,7 +82,7 @@ final class VoterFaultInjector {
    * safe.
    */
   boolean mayChangeVoters() {
-    return sim.now - lostVoterSeen > NOTICED;
+    return sim.now - lostVoterSeen > DETECTION_NANOS;
   }
 
   /**
@@ -100,8 +100,11 @@ final class VoterFaultInjector {
     snapshotsFailUntil = sim.now + nanos;
   }
 
-  /** Removes a random node from the voters, or adds it if it is an observer. Sometimes another node's disk is wiped first. */
-  boolean change(FaultScheduler faults, SeededRandom salt) {
+  /**
+   * Removes a random node from the voters, or adds it if it is an observer. Sometimes another
+   * node's disk is wiped first.
+   */
+  boolean addOrRemoveVoter(FaultScheduler faults, SeededRandom salt) {
     SimulatedNode controller = controller();
     if (controller == null) {
       return false;
@@ -114,27 +117,32 @@ final class VoterFaultInjector {
       faults.restartAfter(lost, salt.below(300 * MS));
     }
     sim.scheduler.add(
-        sim.now + (mayChangeVoters() ? 0 : NOTICED + 50 * MS),
+        sim.now + (mayChangeVoters() ? 0 : DETECTION_NANOS + 50 * MS),
         Kind.FAULT,
         changed.id,
         "the voters change",
-        () -> ask(votes(changed) ? new RemoveVoter(changed.id) : new AddVoter(changed.id)));
+        () ->
+            requestChange(
+                isVoter(changed) ? new RemoveVoter(changed.id) : new AddVoter(changed.id)));
     return true;
   }
 
-  private void ask(ControllerRequest change) {
+  private void requestChange(ControllerRequest change) {
     if (!sim.faults.isHealed()) {
-      sim.clients.askController(change, answer -> {});
+      sim.clients.sendToController(change, response -> {});
     }
   }
 
-  private boolean votes(SimulatedNode node) {
+  private boolean isVoter(SimulatedNode node) {
     SimulatedNode controller = controller();
     return controller != null
         && controller.quorum().core().voters().stream().anyMatch(it -> it.id() == node.id);
   }
 
-  /** Reduces the quorum to two voters, and then makes its leader remove itself. The leader is isolated, and sometimes crashes, before the other voter has that record. */
+  /**
+   * Reduces the quorum to two voters, and then makes its leader remove itself. The leader is
+   * isolated, and sometimes crashes, before the other voter has that record.
+   */
   boolean removeController(FaultScheduler faults, SeededRandom salt) {
     SimulatedNode controller = controller();
     if (controller == null || !mayChangeVoters()) {
@@ -143,7 +151,7 @@ final class VoterFaultInjector {
     List<Voter> voters = controller.quorum().core().voters();
     if (voters.size() > 2) {
       List<Voter> others = voters.stream().filter(it -> it.id() != controller.id).toList();
-      ask(new RemoveVoter(salt.oneOf(others).id()));
+      requestChange(new RemoveVoter(salt.oneOf(others).id()));
       sim.scheduler.add(
           sim.now + 100 * MS,
           Kind.FAULT,
@@ -156,7 +164,7 @@ final class VoterFaultInjector {
           });
       return true;
     }
-    controller.quorum().asked(new RemoveVoter(controller.id), answer -> {});
+    controller.quorum().handleRequest(new RemoveVoter(controller.id), response -> {});
     sim.network.isolate(controller.id, (50 + salt.below(600)) * MS);
     if (salt.happens(0.5)) {
       controller.after(
@@ -172,8 +180,10 @@ final class VoterFaultInjector {
     return true;
   }
 
-  /** Delivers a forged quorum message with an epoch near the maximum, which no election has reached. */
-  boolean strayMessage(SeededRandom salt) {
+  /**
+   * Delivers a forged quorum message with an epoch near the maximum, which no election has reached.
+   */
+  boolean deliverStrayMessage(SeededRandom salt) {
     SimulatedNode to = salt.oneOf(sim.nodes());
     if (!to.isUp()) {
       return false;
@@ -181,20 +191,21 @@ final class VoterFaultInjector {
     int epoch = Integer.MAX_VALUE - salt.below(3);
     int from = salt.oneOf(sim.nodes()).id;
     to.quorum()
-        .give(
+        .handle(
             switch (salt.below(4)) {
               case 0 ->
-                  new QuorumInput.Answered(
+                  new QuorumInput.ResponseReceived(
                       salt.below(100),
                       FetchResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, from, epoch));
               case 1 ->
-                  new QuorumInput.BeginArrived(new BeginQuorumEpoch(epoch, from, to.directory()));
+                  new QuorumInput.BeginEpochReceived(
+                      new BeginQuorumEpoch(epoch, from, to.directory()));
               case 2 ->
-                  new QuorumInput.EndArrived(
+                  new QuorumInput.EndEpochReceived(
                       new EndQuorumEpoch(
                           epoch, from, to.directory(), List.of(), ResignationCause.SHUTDOWN));
               default ->
-                  new QuorumInput.VoteAnswered(
+                  new QuorumInput.VoteResponseReceived(
                       new VoteResponse(ErrorCode.NONE, from, epoch, from, false, true));
             });
     return true;

@@ -1,7 +1,7 @@
 package io.tidemark.simulation;
 
 import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTER_RECOVERS;
-import io.tidemark.simulation.engine.CoverageCounters;
+
 import io.tidemark.simulation.plan.SimulationProfile;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

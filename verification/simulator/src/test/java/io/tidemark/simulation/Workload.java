@@ -6,18 +6,18 @@ import java.util.function.Predicate;
 /**
  * An activity of applications or operators in a simulation, such as producing records or upgrading
  * nodes, together with the checks of its results. {@link Simulation} starts each workload before
- * the faults begin. After they end, it waits until nothing is {@link #missing}, and then calls
- * {@link #probe} and {@link #atRest}.
+ * the faults begin. After they end, it waits until nothing is {@link #describePending}, and then
+ * calls {@link #probe} and {@link #checkAfterRecovery}.
  */
 interface Workload {
   /** Starts the activity, which continues until fault injection ends. */
   default void start(SeededRandom random) {}
 
   /** Checks what a step has changed. */
-  default void stepped() {}
+  default void checkStep() {}
 
   /** Describes what the workload still waits for after the faults, or returns null. */
-  default String missing() {
+  default String describePending() {
     return null;
   }
 
@@ -28,5 +28,5 @@ interface Workload {
   default void probe() {}
 
   /** Makes the final checks after the cluster has recovered. It may run further steps. */
-  default void atRest() {}
+  default void checkAfterRecovery() {}
 }

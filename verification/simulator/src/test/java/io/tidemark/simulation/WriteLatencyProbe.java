@@ -28,7 +28,7 @@ final class WriteLatencyProbe {
   private final Simulation sim;
   private final SimulatedNode home;
   private long record;
-  private long since = -1;
+  private long waitingSinceNanos = -1;
   private long sentAt;
   private int sentInEpoch;
   private long longest;
@@ -40,19 +40,22 @@ final class WriteLatencyProbe {
     next();
   }
 
-  /** Returns the longest wait for an acknowledgement in nanoseconds, including the write that is still waiting. */
-  long longestWait() {
-    return Math.max(longest, since < 0 ? 0 : sim.now - since);
+  /**
+   * Returns the longest wait for an acknowledgement in nanoseconds, including the write that is
+   * still waiting.
+   */
+  long longestWaitNanos() {
+    return Math.max(longest, waitingSinceNanos < 0 ? 0 : sim.now - waitingSinceNanos);
   }
 
   boolean isWaiting() {
-    return since >= 0;
+    return waitingSinceNanos >= 0;
   }
 
   /** Restarts the measurement, so that only the waiting from now on counts. */
-  void resetClock() {
+  void resetMeasurement() {
     longest = 0;
-    since = since < 0 ? since : sim.now;
+    waitingSinceNanos = waitingSinceNanos < 0 ? waitingSinceNanos : sim.now;
   }
 
   private void next() {
@@ -61,50 +64,51 @@ final class WriteLatencyProbe {
         "a timed write",
         () -> {
           if (!sim.faults.isHealed()) {
-            since = sim.now;
+            waitingSinceNanos = sim.now;
             send(record);
             resendUntilAcknowledged(record);
           }
         });
   }
 
-  private PartitionState known() {
+  private PartitionState knownState() {
     return home.quorum().image().partition(partition);
   }
 
-  private void resendUntilAcknowledged(long mine) {
+  private void resendUntilAcknowledged(long recordNumber) {
     sim.clients.after(
         LOOK_UP,
         "a look-up",
         () -> {
-          if (record == mine) {
-            if (known().leaderEpoch() > sentInEpoch || sim.now - sentAt > REQUEST_TIMEOUT) {
-              send(mine);
+          if (record == recordNumber) {
+            if (knownState().leaderEpoch() > sentInEpoch || sim.now - sentAt > REQUEST_TIMEOUT) {
+              send(recordNumber);
             }
-            resendUntilAcknowledged(mine);
+            resendUntilAcknowledged(recordNumber);
           }
         });
   }
 
-  private void send(long mine) {
-    PartitionState state = known();
+  private void send(long recordNumber) {
+    PartitionState state = knownState();
     long at = sim.now;
     sentAt = at;
     sentInEpoch = state.leaderEpoch();
     if (state.leader() < 0) {
       return;
     }
-    sim.askReplica(CLIENT_ENDPOINT,
+    sim.sendToReplica(
+        CLIENT_ENDPOINT,
         state.leader(),
         new ProduceRequest(partition, Acks.ALL, batch()),
         response -> {
-          if (record == mine && response.error() == ErrorCode.NONE) {
-            longest = longestWait();
-            since = -1;
+          if (record == recordNumber && response.error() == ErrorCode.NONE) {
+            longest = longestWaitNanos();
+            waitingSinceNanos = -1;
             record++;
             next();
           } else {
-            sim.clients.after(RETRY, "a retry", () -> retry(mine, at));
+            sim.clients.after(RETRY, "a retry", () -> retry(recordNumber, at));
           }
         });
   }
@@ -115,9 +119,9 @@ final class WriteLatencyProbe {
     return builder.build(0, -1);
   }
 
-  private void retry(long mine, long failedAttempt) {
-    if (record == mine && sentAt == failedAttempt) {
-      send(mine);
+  private void retry(long recordNumber, long failedAttempt) {
+    if (record == recordNumber && sentAt == failedAttempt) {
+      send(recordNumber);
     }
   }
 }

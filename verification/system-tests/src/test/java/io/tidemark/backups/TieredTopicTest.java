@@ -89,7 +89,7 @@ class TieredTopicTest {
 
   private void mountDisks(ForkedCluster cluster) throws Exception {
     for (int id : Brokers.IDS) {
-      Path disk = Files.createDirectories(cluster.nodes().dataOf(id));
+      Path disk = Files.createDirectories(cluster.nodes().dataDirectoryOf(id));
       if (Mounts.mount(disk, DISK)) {
         mounted.add(disk);
       }
@@ -127,7 +127,7 @@ class TieredTopicTest {
 
   private static long fullest(ForkedCluster cluster) {
     return Brokers.IDS.stream()
-        .mapToLong(id -> sizeOf(cluster.nodes().dataOf(id).toFile()))
+        .mapToLong(id -> sizeOf(cluster.nodes().dataDirectoryOf(id).toFile()))
         .max()
         .orElseThrow();
   }

@@ -110,7 +110,7 @@ final class LoopDiskCluster implements AutoCloseable {
     for (LoopDisk disk : disks) {
       disk.startFailing();
     }
-    ConditionPoller.until("an I/O error in the log", hasFailed::get, failed -> failed);
+    ConditionPoller.pollUntil("an I/O error in the log", hasFailed::get, failed -> failed);
     logger.detachAppender(observer);
     for (LoopDisk disk : disks) {
       disk.stopFailing();

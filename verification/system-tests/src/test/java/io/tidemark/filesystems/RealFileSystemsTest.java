@@ -76,7 +76,8 @@ class RealFileSystemsTest {
         InProcessNodes.await(alarm.ask(new SetAlarm(delay)));
         ShellScript freeze = disk.freeze();
         hasRungEarly = hasRung.get();
-        ConditionPoller.until("the timer to fire on the frozen disk", hasRung::get, rung -> rung);
+        ConditionPoller.pollUntil(
+            "the timer to fire on the frozen disk", hasRung::get, rung -> rung);
         System.gc();
         freeze.finish();
       }

@@ -80,7 +80,7 @@ final class Workload {
 
   void awaitProgress() {
     writers.forEach(writer -> progress.put(writer.name(), 0));
-    ConditionPoller.until(
+    ConditionPoller.pollUntil(
         "all writers to make progress",
         () -> progress,
         counts -> Collections.min(counts.values()) >= WRITES_FOR_PROGRESS);
@@ -88,7 +88,7 @@ final class Workload {
 
   void stop() {
     threads.forEach(Thread::interrupt);
-    ConditionPoller.until(
+    ConditionPoller.pollUntil(
         "the writers to stop",
         () -> threads.stream().filter(Thread::isAlive).toList(),
         List::isEmpty);

@@ -115,7 +115,7 @@ public enum Decoder {
   private static void clientMessage(byte[] bytes) {
     ByteBuffer in = ByteBuffer.wrap(bytes);
     ClientMessageCodec.Kind<?, ?> kind = ClientMessageCodec.kindOf((byte) (in.get() & 0x7f));
-    Class<?> type = bytes[0] < 0 ? kind.answer() : kind.request();
+    Class<?> type = bytes[0] < 0 ? kind.responseClass() : kind.requestClass();
     ClientMessageCodec.read(type, in);
   }
 
@@ -128,7 +128,7 @@ public enum Decoder {
     Files.write(file, Arrays.copyOfRange(bytes, 1, bytes.length));
     try {
       StorageInspection storage = StorageInspection.open(SampleStorage.DIRECTORY);
-      storage.damagedWriteAhead();
+      storage.damagedWriteAheadFiles();
       for (String id : storage.persistenceIds()) {
         storage.inspect(id, new StorageInspection.Listener() {});
       }

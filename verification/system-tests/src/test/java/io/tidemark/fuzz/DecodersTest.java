@@ -79,7 +79,7 @@ class DecodersTest {
   private static void addStorage() throws IOException {
     ReadOnlyStorage storage = ReadOnlyStorage.open(SampleStorage.DIRECTORY);
     for (String id : storage.persistenceIds()) {
-      storage.snapshots(id, it -> add(Decoder.LOG_STATE, it.payload()));
+      storage.readSnapshots(id, it -> add(Decoder.LOG_STATE, it.payload()));
       storage.check(id, (it, file, position) -> add(Decoder.LOG_EVENT, it.payload()), bytes -> {});
     }
     for (int i = 0; i < SampleStorage.FILES.size(); i++) {

@@ -37,7 +37,7 @@ final class Probe {
   private final List<String> faults = new ArrayList<>();
   private final TreeMap<Double, String> byShare = new TreeMap<>();
   private int requests;
-  private int answers;
+  private int responseCount;
 
   /**
    * @param greeting empty where the port needs none
@@ -88,7 +88,7 @@ final class Probe {
       socket.setSoTimeout(IDLE_MS);
       Map<Long, Cost> before = Cost.byThread();
       long nanos = 0;
-      for (boolean waits = write(socket, request); waits && !isAnswered(in); ) {
+      for (boolean waits = write(socket, request); waits && !receivesResponse(in); ) {
         Cost cost = Cost.since(before);
         if (cost.shareOf(budget) > HOPELESS) {
           fail("%s: %s bytes took %s, without an answer".formatted(name, request.length, cost));
@@ -113,13 +113,13 @@ final class Probe {
   }
 
   /** To close the connection is an answer, too. A frame of one byte is a ping. */
-  private boolean isAnswered(DataInputStream in) {
+  private boolean receivesResponse(DataInputStream in) {
     try {
       if (in.readInt() == 1) {
         in.readByte();
         return false;
       }
-      answers++;
+      responseCount++;
       return true;
     } catch (SocketTimeoutException e) {
       return false;
@@ -128,12 +128,12 @@ final class Probe {
     }
   }
 
-  void assertAllWereCheap() {
-    System.out.printf("%s requests, %s answers; the most expensive:%n", requests, answers);
+  void assertAllWithinBudget() {
+    System.out.printf("%s requests, %s answers; the most expensive:%n", requests, responseCount);
     byShare.descendingMap().values().stream().limit(8).forEach(System.out::println);
     assertEquals(List.of(), faults);
-    if (answers < requests / 3) {
-      fail("only %s of %s requests were understood".formatted(answers, requests));
+    if (responseCount < requests / 3) {
+      fail("only %s of %s requests were understood".formatted(responseCount, requests));
     }
   }
 }

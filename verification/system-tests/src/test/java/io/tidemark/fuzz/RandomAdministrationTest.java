@@ -81,8 +81,8 @@ class RandomAdministrationTest {
           .toList();
 
   private final List<Integer> ports = FreePorts.find(6);
-  private final AtomicInteger nativeAnswers = new AtomicInteger();
-  private final AtomicInteger kafkaAnswers = new AtomicInteger();
+  private final AtomicInteger nativeResponses = new AtomicInteger();
+  private final AtomicInteger kafkaResponses = new AtomicInteger();
   private final Set<String> failures = ConcurrentHashMap.newKeySet();
 
   /**
@@ -119,10 +119,10 @@ class RandomAdministrationTest {
 
       System.out.printf(
           "%s native and %s Kafka answers; the heap grew by %s MiB%n",
-          nativeAnswers, kafkaAnswers, grown >> 20);
+          nativeResponses, kafkaResponses, grown >> 20);
       assertEquals(Set.of(), failures);
       assertThat(grown).as(grown + " bytes").isLessThanOrEqualTo(nodes.size() * SHARE);
-      nodes.forEach(it -> assertFalse(FatalFailureMonitor.get(it).isEnding()));
+      nodes.forEach(it -> assertFalse(FatalFailureMonitor.get(it).isShuttingDown()));
       kit.client().admin().describeQuorum().toCompletableFuture().join();
     } finally {
       root.detachAppender(errors);
@@ -178,7 +178,7 @@ class RandomAdministrationTest {
             .atMost(Duration.ofMinutes(3).plusMillis(20L * REQUESTS))
             .until(
                 () ->
-                    Math.min(nativeAnswers.get(), kafkaAnswers.get()) >= goal
+                    Math.min(nativeResponses.get(), kafkaResponses.get()) >= goal
                         || !failures.isEmpty()
                         || clients.stream().anyMatch(Future::isDone));
         most = Math.max(most, liveBytes());
@@ -206,7 +206,7 @@ class RandomAdministrationTest {
       }
       // A frame of one byte is a ping.
       for (int i = 0; i < PIPELINED && in.readNBytes(in.readInt()).length > 1; i++) {
-        (isKafka ? kafkaAnswers : nativeAnswers).incrementAndGet();
+        (isKafka ? kafkaResponses : nativeResponses).incrementAndGet();
       }
     } catch (IOException e) {
       // Some requests wait for long, and the node may close a connection. The client opens another.

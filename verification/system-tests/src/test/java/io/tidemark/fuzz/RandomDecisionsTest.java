@@ -78,7 +78,7 @@ class RandomDecisionsTest {
       new CoordinatorRuntime(1, CoordinatorKinds.all(GroupSettings.DEFAULT), 0);
   private final Deque<CoordinatorRuntimeEffect> effects = new ArrayDeque<>();
   private final Map<PartitionId, ByteBuffer> firstBatches = new HashMap<>();
-  private final List<Response> answers = new ArrayList<>();
+  private final List<Response> responses = new ArrayList<>();
 
   /** As another node reads it from the log. */
   private MetadataImage image =
@@ -91,24 +91,38 @@ class RandomDecisionsTest {
     control(new ControllerInput.Activated(1, image, image.nextOffset()));
     for (int id = 1; id <= brokers; id++) {
       UUID own = new UUID(id, id);
-      ask(
+      sendToController(
           new ControllerRequest.RegisterBroker(
               id,
-              /* incarnation= */ own, /* directoryId= */ own, /* clusterId= */ null, "host:" + id, /* livenessPort= */ 0, /* rack= */ "", /* maxMessageBytes= */ 2 << 20, /* clean= */ true, /* lost= */ List.of(), /* kafkaAddress= */ "", /* clientPort= */ 0, /* withoutStorage= */ false, image.nextOffset(), /* version= */ "", /* minLevel= */ 1,
+              /* incarnation= */ own,
+              /* directoryId= */ own,
+              /* clusterId= */ null,
+              "host:" + id,
+              /* livenessPort= */ 0,
+              /* rack= */ "",
+              /* maxMessageBytes= */ 2 << 20,
+              /* clean= */ true,
+              /* lost= */ List.of(),
+              /* kafkaAddress= */ "",
+              /* clientPort= */ 0,
+              /* withoutStorage= */ false,
+              image.nextOffset(),
+              /* version= */ "",
+              /* minLevel= */ 1,
               BuildVersion.CURRENT.maxLevel(),
               RestoreOrder.NONE));
     }
-    beat();
+    sendHeartbeats();
     for (String name : List.of(TopicName.GROUPS, TopicName.TRANSACTIONS)) {
-      ask(new ControllerRequest.CreateInternalTopic(name, newId(), 1, brokers));
+      sendToController(new ControllerRequest.CreateInternalTopic(name, newId(), 1, brokers));
     }
     for (String name : List.of(TopicName.JOURNAL, TopicName.LOCKS)) {
-      ask(
+      sendToController(
           new ControllerRequest.HostState(
               new ControllerRequest.CreateTopic(newId(), name, 2, brokers, Map.of()),
               new StateMachineHosts.Host(1, new UUID(1, 1), DeclaredRetention.NONE)));
     }
-    ask(new ControllerRequest.CreateTopic(newId(), "plain", 4, brokers, Map.of()));
+    sendToController(new ControllerRequest.CreateTopic(newId(), "plain", 4, brokers, Map.of()));
     assertEquals(5, image.topicsByName().size());
   }
 
@@ -116,30 +130,30 @@ class RandomDecisionsTest {
     return new UUID(random.nextLong(), random.nextLong());
   }
 
-  private void beat() {
+  private void sendHeartbeats() {
     image
         .brokers()
         .forEach(
             (id, it) ->
-                ask(
+                sendToController(
                     new ControllerRequest.Heartbeat(
                         id, it.epoch(), image.nextOffset(), false, List.of(), ClockReading.NONE)));
   }
 
-  private Response ask(ControllerRequest request) {
-    control(new ControllerInput.Requested(0, request));
+  private Response sendToController(ControllerRequest request) {
+    control(new ControllerInput.RequestReceived(0, request));
     control(new ControllerInput.Committed(image.nextOffset()));
-    return answers.remove(answers.size() - 1);
+    return responses.remove(responses.size() - 1);
   }
 
   private void control(ControllerInput input) {
     for (ControllerEffect effect : controller.on(input, now)) {
       if (effect instanceof ControllerEffect.Append append) {
         ByteBuffer batch =
-            MetadataBatchCodec.batchOf(append.records(), 0).putLong(0, append.baseOffset());
-        image = MetadataBatchCodec.change(image, batch, Long.MAX_VALUE).after();
+            MetadataBatchCodec.encodeBatch(append.records(), 0).putLong(0, append.baseOffset());
+        image = MetadataBatchCodec.applyBatches(image, batch, Long.MAX_VALUE).after();
       } else if (effect instanceof ControllerEffect.Reply reply) {
-        answers.add(reply.response());
+        responses.add(reply.response());
       } else if (effect instanceof ControllerEffect.Fault fault) {
         throw new AssertionError("%.1000s".formatted(input), fault.cause());
       }
@@ -150,7 +164,7 @@ class RandomDecisionsTest {
   private <T> Stream<T> requests(Class<T> type) {
     List<Class<?>> leaves = ClientPortRequests.leavesOf(type);
     return Stream.generate(() -> build(leaves.get(random.nextInt(leaves.size()))))
-        .filter(it -> RequestNullCheck.firstIn(it) == null)
+        .filter(it -> RequestNullCheck.findNullField(it) == null)
         .map(type::cast);
   }
 
@@ -163,7 +177,7 @@ class RandomDecisionsTest {
   }
 
   private void assertManySucceeded() {
-    long done = answers.stream().filter(it -> it.error() == ErrorCode.NONE).count();
+    long done = responses.stream().filter(it -> it.error() == ErrorCode.NONE).count();
     assertThat(done).as(done + " requests have succeeded").isGreaterThan(REQUESTS / 10);
   }
 
@@ -176,14 +190,14 @@ class RandomDecisionsTest {
         .filter(
             it ->
                 !OF_OTHERS.contains(it.getClass())
-                    && !it.access().equals(RequiredPermission.CLUSTER_ACTION))
+                    && !it.requiredPermission().equals(RequiredPermission.CLUSTER_ACTION))
         .limit(REQUESTS)
         .forEach(
             request -> {
-              answers.add(ask(request));
+              responses.add(sendToController(request));
               now += 20_000_000;
-              if (answers.size() % 20 == 0) {
-                beat();
+              if (responses.size() % 20 == 0) {
+                sendHeartbeats();
                 control(new ControllerInput.Tick());
                 control(
                     new ControllerInput.Heal(
@@ -196,14 +210,14 @@ class RandomDecisionsTest {
     assertManySucceeded();
     assertEquals(
         image.topicsByName(),
-        MetadataSnapshotCodec.load(MetadataSnapshotCodec.of(image), image.nextOffset())
+        MetadataSnapshotCodec.load(MetadataSnapshotCodec.encode(image), image.nextOffset())
             .topicsByName());
   }
 
   @Test
   void group_and_transaction_coordinators_handle_random_requests_without_an_exception() {
     start(1);
-    effects.addAll(coordinators.imageChanged(image));
+    effects.addAll(coordinators.handleMetadataChange(image));
     PartitionId log = image.partitionsOf(TopicName.TRANSACTIONS).get(0);
     Iterator<GroupRequest> groups = requests(GroupRequest.class).iterator();
     Iterator<TransactionRequest> transactions = requests(TransactionRequest.class).iterator();
@@ -212,8 +226,9 @@ class RandomDecisionsTest {
       Request<?> request =
           i % 4 == 0 ? new CoordinatorRequest(log, transactions.next()) : groups.next();
       now += 20_000_000;
-      effects.addAll(coordinators.at(now, AgreedTime.exactly(now / 1_000_000)).timePassed());
-      effects.addAll(coordinators.asked(request, answers::add));
+      effects.addAll(
+          coordinators.atTime(now, AgreedTime.exactly(now / 1_000_000)).handleTimePassed());
+      effects.addAll(coordinators.handleRequest(request, responses::add));
       while (!effects.isEmpty() && random.nextInt(20) > 0) {
         perform(effects.remove());
       }
@@ -224,25 +239,26 @@ class RandomDecisionsTest {
 
   private void perform(CoordinatorRuntimeEffect effect) {
     if (effect instanceof CoordinatorRuntimeEffect.Send it) {
-      effects.addAll(coordinators.answered(it.requestId(), answerOfLog(it.request())));
-    } else if (effect instanceof CoordinatorRuntimeEffect.AskController it) {
-      effects.addAll(coordinators.answered(it.requestId(), ask(it.request())));
+      effects.addAll(coordinators.handleResponse(it.requestId(), responseOfLog(it.request())));
+    } else if (effect instanceof CoordinatorRuntimeEffect.SendToController it) {
+      effects.addAll(coordinators.handleResponse(it.requestId(), sendToController(it.request())));
     } else if (effect instanceof CoordinatorRuntimeEffect.Fault fault) {
       throw fault.cause();
     }
   }
 
   /** A log that keeps only its first batch. The runtime itself loads each record on trial. */
-  private Response answerOfLog(ReplicaRequest<?> request) {
+  private Response responseOfLog(ReplicaRequest<?> request) {
     var leader = FetchResponse.CurrentLeader.UNKNOWN;
     if (request instanceof ProduceRequest it) {
       firstBatches.putIfAbsent(it.partition(), it.batches());
-      return new ProduceResponse(ErrorCode.NONE, /* baseOffset= */ 0, /* logStartOffset= */ 0, leader, /* message= */ "");
+      return new ProduceResponse(
+          ErrorCode.NONE, /* baseOffset= */ 0, /* logStartOffset= */ 0, leader, /* message= */ "");
     } else if (request instanceof FetchRequest) {
       return FetchResponse.of(1, 0, 1, 0).withRecords(firstBatches.get(request.partition()));
     }
     return request instanceof ListOffsetsRequest
         ? ListOffsetsResponse.of(0, leader)
-        : request.refused(ErrorCode.REQUEST_TIMED_OUT, "");
+        : request.errorResponse(ErrorCode.REQUEST_TIMED_OUT, "");
   }
 }

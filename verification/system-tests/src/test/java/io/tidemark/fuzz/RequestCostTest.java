@@ -119,7 +119,9 @@ class RequestCostTest {
 
   private long forwarded() {
     return isAuthorized
-        ? Node.of(KIT.node(1)).requests().stream().mapToLong(RequestStatistics::answered).sum()
+        ? Node.of(KIT.node(1)).requestStatistics().stream()
+            .mapToLong(RequestStatistics::responseCount)
+            .sum()
         : 0;
   }
 
@@ -174,7 +176,7 @@ class RequestCostTest {
   private void runCases(Probe probe) {
     Collections.shuffle(cases, random);
     cases.stream().limit(CASES).forEach(Runnable::run);
-    probe.assertAllWereCheap();
+    probe.assertAllWithinBudget();
   }
 
   @ParameterizedTest
@@ -202,8 +204,8 @@ class RequestCostTest {
       var request = new KafkaRequests(mutation("", Kind.DISTINCT, 1), PLAIN);
       socket.getOutputStream().write(request.frame(ApiKeys.API_VERSIONS, 0));
       DataInputStream in = new DataInputStream(socket.getInputStream());
-      ByteBuffer answer = ByteBuffer.wrap(in.readNBytes(in.readInt())).position(4);
-      return ApiVersionsResponse.parse(new ByteBufferAccessor(answer), (short) 0);
+      ByteBuffer responseBytes = ByteBuffer.wrap(in.readNBytes(in.readInt())).position(4);
+      return ApiVersionsResponse.parse(new ByteBufferAccessor(responseBytes), (short) 0);
     }
   }
 
@@ -308,7 +310,7 @@ class RequestCostTest {
     for (String query : List.of("&time=1970-01-01T00:00:00Z", "")) {
       http.send(codec + query, get("records?partition=0&topic=" + topic + query, ""), 1);
     }
-    List.of(clients, kafka, http).forEach(Probe::assertAllWereCheap);
+    List.of(clients, kafka, http).forEach(Probe::assertAllWithinBudget);
   }
 
   /** Runs first, because the topics and groups that other tests leave make each page cost more. */
@@ -340,7 +342,7 @@ class RequestCostTest {
         http.send("%s %.20s".formatted(path, header), get(path, header), 1_000);
       }
     }
-    http.assertAllWereCheap();
+    http.assertAllWithinBudget();
   }
 
   private static byte[] get(String path, String headers) {

@@ -64,7 +64,7 @@ class ValueCostTest {
           new AkkaSerializerBindings(null, ValueCostTest.class.getClassLoader()));
 
   private static final ValueCodec CALLS =
-      CODECS.calls(
+      CODECS.forCommandsAndQueries(
           List.of(Seats.class, AnnotatedSet.class, AnnotatedMap.class, Names.class, Any.class));
 
   private static final List<String> CONTAINERS =
@@ -166,7 +166,7 @@ class ValueCostTest {
             IntStream.range(0, 200)
                 .mapToObj(i -> new Seat(i, -31 * i))
                 .collect(Collectors.toSet()));
-    ValueCodec events = CODECS.events(List.of(Seats.class));
+    ValueCodec events = CODECS.forEvents(List.of(Seats.class));
 
     assertThatThrownBy(() -> CALLS.encode(colliding)).hasMessageContaining("hash codes collide");
     assertThat(events.decode(events.encode(colliding))).isEqualTo(colliding);
@@ -198,7 +198,7 @@ class ValueCostTest {
     assertLinear(
         "colliding lists",
         15L * ELEMENTS,
-        () -> assertThat(StructuralEquality.ANY_ORDER.match(first, second)).isTrue());
+        () -> assertThat(StructuralEquality.ANY_ORDER.areEqual(first, second)).isTrue());
   }
 
   @Test
@@ -231,7 +231,12 @@ class ValueCostTest {
       int width = (int) Math.pow(10_000, 1.0 / depth);
       String other = keyed.get(random.nextInt(keyed.size()));
       rejectionOf(Any.class, nested(type, other, depth, width, 0));
-      rejectionOf(Any.class, container(other, 2, i -> nested(type, type, /* depth= */ 31, /* width= */ 1, /* variant= */ 0)));
+      rejectionOf(
+          Any.class,
+          container(
+              other,
+              2,
+              i -> nested(type, type, /* depth= */ 31, /* width= */ 1, /* variant= */ 0)));
       String chain = collidingLong(0);
       for (int level = 0; level < 31; level++) {
         chain = container(type, 2, List.of(tagged("Integer", "7"), chain)::get);

@@ -29,7 +29,7 @@ public final class CopierMain {
    * @param args the transactional id, then the brokers' addresses
    */
   public static void main(String[] args) throws IOException {
-    ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), ProcessCluster.SYSTEM);
+    ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), ProcessCluster.SYSTEM_NAME);
     TidemarkClient client = TidemarkClient.connect(system, List.of(args).subList(1, args.length));
     var reading =
         ConsumerSettings.create(client, Deserializer.string(), Deserializer.string())

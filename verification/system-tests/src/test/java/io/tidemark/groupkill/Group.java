@@ -20,9 +20,9 @@ final class Group implements AutoCloseable {
   private final GroupLedger ledger;
   private final List<MemberProcess> members = new ArrayList<>();
   private int started;
-  private MemberProcess away;
+  private MemberProcess leavingMember;
   private MemberProcess suspended;
-  private Set<Integer> missed = Set.of();
+  private Set<Integer> partitionsOfSuspended = Set.of();
 
   Group(ForkedCluster cluster, GroupLedger ledger) throws IOException, InterruptedException {
     this.cluster = cluster;
@@ -66,32 +66,32 @@ final class Group implements AutoCloseable {
     int victim = (turn + 1) % MEMBERS;
     switch (step % MEMBERS) {
       case 0 -> {
-        away = members.get(turn % MEMBERS);
-        away.leave();
-        awaitProceeded();
+        leavingMember = members.get(turn % MEMBERS);
+        leavingMember.leave();
+        awaitRevocationAndResume();
         suspended = members.get((turn + 2) % MEMBERS);
-        missed = ledger.held(suspended.session());
-        suspended.suspend();
+        partitionsOfSuspended = ledger.assignedPartitions(suspended.session());
+        suspended.suspendProcess();
       }
       case 1 -> {
-        comeBack();
+        rejoin();
         members.get(victim).kill();
       }
       default -> replace(victim);
     }
   }
 
-  private void comeBack() throws IOException, InterruptedException {
-    if (away != null) {
-      away.awaitLeft();
-      away.join();
-      away = null;
+  private void rejoin() throws IOException, InterruptedException {
+    if (leavingMember != null) {
+      leavingMember.awaitLeft();
+      leavingMember.join();
+      leavingMember = null;
     }
   }
 
-  private void awaitProceeded() throws IOException, InterruptedException {
+  private void awaitRevocationAndResume() throws IOException, InterruptedException {
     awaitTrue("the suspended member is given up", this::isRevoked);
-    proceedIfRevoked();
+    resumeIfRevoked();
   }
 
   /** Whether others have all that the suspended member had. */
@@ -99,22 +99,22 @@ final class Group implements AutoCloseable {
     Set<Integer> taken = new HashSet<>();
     members.stream()
         .filter(member -> member != suspended)
-        .forEach(member -> taken.addAll(ledger.held(member.session())));
-    return suspended == null || taken.containsAll(missed);
+        .forEach(member -> taken.addAll(ledger.assignedPartitions(member.session())));
+    return suspended == null || taken.containsAll(partitionsOfSuspended);
   }
 
   /** Lets a suspended member go on when the group has taken it for dead. */
-  void proceedIfRevoked() throws IOException, InterruptedException {
+  void resumeIfRevoked() throws IOException, InterruptedException {
     if (suspended != null && isRevoked()) {
-      suspended.proceed();
+      suspended.resumeProcess();
       suspended = null;
     }
   }
 
   /** After the last change: who is away comes back, and who was killed belongs to it no more. */
   void settle() throws IOException, InterruptedException {
-    comeBack();
-    awaitProceeded();
+    rejoin();
+    awaitRevocationAndResume();
     members.removeIf(member -> member.session().wasKilled());
   }
 
@@ -131,14 +131,14 @@ final class Group implements AutoCloseable {
   }
 
   /** Waits until all partitions are dealt out, to each member as many. */
-  void awaitShares() throws InterruptedException {
+  void awaitBalancedAssignment() throws InterruptedException {
     awaitTrue(
         "equal shares",
         () ->
             members.stream()
                 .allMatch(
                     it ->
-                        ledger.held(it.session()).size()
+                        ledger.assignedPartitions(it.session()).size()
                             == SteadyWriter.PARTITIONS / members.size()));
   }
 
@@ -159,7 +159,10 @@ final class Group implements AutoCloseable {
   private String state() {
     StringBuilder text = new StringBuilder();
     for (MemberProcess member : members) {
-      text.append("; ").append(member.name()).append(" has ").append(ledger.held(member.session()));
+      text.append("; ")
+          .append(member.name())
+          .append(" has ")
+          .append(ledger.assignedPartitions(member.session()));
     }
     for (int partition = 0; partition < SteadyWriter.PARTITIONS; partition++) {
       text.append("; of ")

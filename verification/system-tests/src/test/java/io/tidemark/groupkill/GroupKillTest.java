@@ -92,7 +92,7 @@ class GroupKillTest {
                     3,
                     Map.of("min-insync-replicas", "2")));
         SteadyWriter writer = write(0, WHILE_KILLING);
-        group.awaitShares();
+        group.awaitBalancedAssignment();
         printLine("all have their shares");
         killLeadersAndMembers(writer);
         await(writer.end());
@@ -132,7 +132,7 @@ class GroupKillTest {
     }
     pauseUntil(start + plan.steps() * plan.stepNanos(), writer);
     group.settle();
-    group.awaitShares();
+    group.awaitBalancedAssignment();
   }
 
   /** By turns the group's coordinator, which leads other partitions too, and who leads the most. */
@@ -167,25 +167,25 @@ class GroupKillTest {
     for (long left; (left = nanos - System.nanoTime()) > 0; ) {
       assertTrue(writer.isWriting(), "the writer has ended");
       group.checkAlive();
-      group.proceedIfRevoked();
+      group.resumeIfRevoked();
       cluster.checkNodes();
       TimeUnit.NANOSECONDS.sleep(Math.min(left, TimeUnit.MILLISECONDS.toNanos(50)));
     }
   }
 
   private void awaitConsumed() throws Exception {
-    Map<Integer, Long> ends = ledger.ends();
+    Map<Integer, Long> ends = ledger.endOffsets();
     group.awaitTrue("all is consumed", () -> ledger.isConsumed(ends));
   }
 
   /** What it holds does not grow, whatever is written; the others do not wait for it. */
   private void standStill(int first) throws Exception {
     MemberProcess still = group.members().get(0);
-    Set<Integer> its = ledger.held(still.session());
+    Set<Integer> its = ledger.assignedPartitions(still.session());
     SteadyWriter writer = write(first, WHILE_ONE_STANDS_STILL);
-    Map<Integer, Long> before = ledger.ends();
-    group.awaitTrue("the load has begun", () -> ledger.ends().get(0) > before.get(0) + 100);
-    still.stop();
+    Map<Integer, Long> before = ledger.endOffsets();
+    group.awaitTrue("the load has begun", () -> ledger.endOffsets().get(0) > before.get(0) + 100);
+    still.pauseConsuming();
     long start = System.nanoTime();
     long bytes = WHILE_ONE_STANDS_STILL.bytes();
     long held = (long) its.size() * FETCHES_HELD * MemberMain.FETCH_BYTES;
@@ -196,13 +196,13 @@ class GroupKillTest {
     group.awaitTrue(
         "it is far behind", () -> ledger.missing(its) * bytes > plan.stillBytes() + held);
     long heapLate = still.heapInUse();
-    Map<Integer, Long> others = new TreeMap<>(ledger.ends());
+    Map<Integer, Long> others = new TreeMap<>(ledger.endOffsets());
     others.keySet().removeAll(its);
     group.awaitTrue("the others have gone on", () -> ledger.isConsumed(others));
     assertEquals(consumed, ledger.consumed(still.session()), "consumed while standing still");
     int behind = ledger.missing(its);
 
-    still.resume();
+    still.resumeConsuming();
     await(writer.end());
     awaitConsumed();
     long heapAfter = still.heapInUse();
@@ -236,6 +236,6 @@ class GroupKillTest {
     assertEquals(List.of(), ledger.faults());
     assertEquals(List.of(), check.violations());
     assertThat(ledger.count(Kind.LOST)).as("no member was taken for dead").isGreaterThan(0);
-    assertEquals(ledger.ends(), committed, "where the group is in the end");
+    assertEquals(ledger.endOffsets(), committed, "where the group is in the end");
   }
 }

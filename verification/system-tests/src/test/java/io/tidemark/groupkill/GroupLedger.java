@@ -90,7 +90,7 @@ final class GroupLedger {
   }
 
   /** By partition: behind the last record that is acknowledged. */
-  synchronized Map<Integer, Long> ends() {
+  synchronized Map<Integer, Long> endOffsets() {
     Map<Integer, Long> ends = new TreeMap<>();
     acknowledged.forEach((partition, records) -> ends.put(partition, records.lastKey() + 1));
     return ends;
@@ -111,7 +111,7 @@ final class GroupLedger {
   }
 
   /** What it has now. */
-  synchronized Set<Integer> held(Session session) {
+  synchronized Set<Integer> assignedPartitions(Session session) {
     return Set.copyOf(session.held);
   }
 

@@ -14,10 +14,10 @@ import java.util.Optional;
 record MemberEvent(Kind kind, long nanos, int partition, long offset, int number) {
 
   static final int NO_PARTITION = -1;
-static final long NO_OFFSET = -1;
-static final int NO_NUMBER = -1;
+  static final long NO_OFFSET = -1;
+  static final int NO_NUMBER = -1;
 
-enum Kind {
+  enum Kind {
     ASSIGNED,
     REVOKED,
     LOST,

@@ -76,7 +76,7 @@ final class MemberMain {
     this.system =
         ActorSystem.create(
             Behaviors.empty(),
-            ProcessCluster.SYSTEM,
+            ProcessCluster.SYSTEM_NAME,
             ConfigFactory.parseResources("tidemark-client.conf")
                 .withFallback(ConfigFactory.load())
                 .resolve());
@@ -231,5 +231,7 @@ final class MemberMain {
     }
   }
 
-private void report(Kind kind, int partition) { report(kind, partition, NO_OFFSET, NO_NUMBER); }
+  private void report(Kind kind, int partition) {
+    report(kind, partition, NO_OFFSET, NO_NUMBER);
+  }
 }

@@ -22,7 +22,7 @@ final class MemberProcess implements AutoCloseable {
   private final GroupLedger ledger;
   private final Process process;
   private final Thread reading;
-  private final BlockingQueue<MemberEvent> answers = new LinkedBlockingQueue<>();
+  private final BlockingQueue<MemberEvent> responses = new LinkedBlockingQueue<>();
   private volatile GroupLedger.Session session;
 
   /**
@@ -65,11 +65,11 @@ final class MemberProcess implements AutoCloseable {
 
   private void onEvent(MemberEvent event) {
     switch (event.kind()) {
-      case HEAP, STOPPED -> answers.add(event);
+      case HEAP, STOPPED -> responses.add(event);
       default -> {
         ledger.add(session, event);
         if (event.kind() == Kind.LEFT) {
-          answers.add(event);
+          responses.add(event);
         }
       }
     }
@@ -102,12 +102,12 @@ final class MemberProcess implements AutoCloseable {
   }
 
   /** Has its streams ask for nothing more; returns when that is so. */
-  void stop() throws IOException, InterruptedException {
+  void pauseConsuming() throws IOException, InterruptedException {
     command("stop");
     await(Kind.STOPPED);
   }
 
-  void resume() throws IOException {
+  void resumeConsuming() throws IOException {
     command("resume");
   }
 
@@ -118,11 +118,11 @@ final class MemberProcess implements AutoCloseable {
   }
 
   /** SIGSTOP: nothing of it goes on, as in a long pause of its machine. */
-  void suspend() throws IOException, InterruptedException {
+  void suspendProcess() throws IOException, InterruptedException {
     signal("-STOP");
   }
 
-  void proceed() throws IOException, InterruptedException {
+  void resumeProcess() throws IOException, InterruptedException {
     signal("-CONT");
   }
 
@@ -149,11 +149,11 @@ final class MemberProcess implements AutoCloseable {
   }
 
   private MemberEvent await(Kind kind) throws InterruptedException {
-    MemberEvent answer = answers.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-    if (answer == null || answer.kind() != kind) {
-      throw new AssertionError(name + " should report " + kind + ", but reported " + answer);
+    MemberEvent response = responses.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    if (response == null || response.kind() != kind) {
+      throw new AssertionError(name + " should report " + kind + ", but reported " + response);
     }
-    return answer;
+    return response;
   }
 
   @Override

@@ -140,7 +140,7 @@ class ClientsTest {
   @Test
   void every_kafka_client_reads_a_compacted_log_to_the_end_and_then_receives_a_new_record()
       throws Exception {
-    List<String> survivors = CleanedTopic.create(brokers, "cleaned");
+    List<String> survivors = CompactedTopic.create(brokers, "cleaned");
     String where = brokers.bootstrap() + " cleaned";
     Map<String, Program> clients = new TreeMap<>();
     try {
@@ -153,7 +153,7 @@ class ClientsTest {
       clients.put(
           "kafka-python", Program.start("/usr/bin/python3 kafka/programs/follow.py %s", where));
       // kcat ends only when it has reached the high watermark.
-      for (int bytes : CleanedTopic.FETCH_BYTES) {
+      for (int bytes : CompactedTopic.FETCH_BYTES) {
         assertEquals(
             survivors, Kcat.read(brokers, "cleaned", "-X fetch.message.max.bytes=" + bytes));
       }
@@ -169,9 +169,9 @@ class ClientsTest {
   private static void awaitValues(Map<String, Program> clients, List<String> expected) {
     for (var client : clients.entrySet()) {
       Program program = client.getValue();
-      int all = expected.size() * CleanedTopic.FETCH_BYTES.size();
+      int all = expected.size() * CompactedTopic.FETCH_BYTES.size();
       List<String> lines = Polling.until(client.getKey(), program::lines, it -> it.size() >= all);
-      for (int bytes : CleanedTopic.FETCH_BYTES) {
+      for (int bytes : CompactedTopic.FETCH_BYTES) {
         assertEquals(
             expected.stream().map(it -> bytes + " " + it).toList(),
             lines.stream().filter(it -> it.startsWith(bytes + " ")).toList(),

@@ -28,9 +28,12 @@ public final class CompactionPerformance {
     }
   }
 
-  private static final Load OVERWRITES = new Load(/* records= */ 8_800_000, /* keys= */ 1_000_000, /* valueBytes= */ 100);
-  private static final Load ALL_DIFFERENT = new Load(/* records= */ 8_800_000, /* keys= */ 8_800_000, /* valueBytes= */ 100);
-  private static final Load MANY_KEYS = new Load(/* records= */ 30_000_000, /* keys= */ 20_000_000, /* valueBytes= */ 14);
+  private static final Load OVERWRITES =
+      new Load(/* records= */ 8_800_000, /* keys= */ 1_000_000, /* valueBytes= */ 100);
+  private static final Load ALL_DIFFERENT =
+      new Load(/* records= */ 8_800_000, /* keys= */ 8_800_000, /* valueBytes= */ 100);
+  private static final Load MANY_KEYS =
+      new Load(/* records= */ 30_000_000, /* keys= */ 20_000_000, /* valueBytes= */ 14);
 
   private static int topics;
 

@@ -82,11 +82,11 @@ class ConnectAndStreamsTest {
       assertTrue(two.process().isAlive() && streams.process().isAlive());
       two.stop();
     }
-    restartFromCleanedTopics();
+    restartFromCompactedTopics();
   }
 
   /** Connectors, the source's position and the counts exist only in compacted topics now. */
-  private void restartFromCleanedTopics() throws Exception {
+  private void restartFromCompactedTopics() throws Exception {
     List<String> topics =
         BlockingRequests.await(brokers.client().admin().listTopics()).keySet().stream()
             .filter(it -> it.startsWith("connect-") || it.endsWith("-changelog"))

@@ -43,7 +43,7 @@ final class Pod {
   private volatile Phase phase = Phase.RUNNING;
   private volatile long deletedAt;
   private volatile boolean passesReadinessProbe;
-  private volatile String lastReadinessAnswer = "";
+  private volatile String lastReadinessResponse = "";
 
   Pod(Cluster cluster, int index, PodTemplate template) throws IOException {
     this.cluster = cluster;
@@ -78,8 +78,8 @@ final class Pod {
     return isReady();
   }
 
-  String lastReadinessAnswer() {
-    return lastReadinessAnswer;
+  String lastReadinessResponse() {
+    return lastReadinessResponse;
   }
 
   Sidecar sidecar() {
@@ -179,17 +179,17 @@ final class Pod {
   private void probeReadiness() throws InterruptedException {
     Probe probe = Probe.of(cluster.manifests, "readinessProbe");
     int failures = 0;
-    for (Response answer = send(probe); phase == Phase.RUNNING; answer = waitAndSend(probe)) {
-      lastReadinessAnswer = answer.body();
-      failures = answer.isOk() ? 0 : failures + 1;
-      if (answer.isOk() && !passesReadinessProbe) {
+    for (Response response = send(probe); phase == Phase.RUNNING; response = waitAndSend(probe)) {
+      lastReadinessResponse = response.body();
+      failures = response.isOk() ? 0 : failures + 1;
+      if (response.isOk() && !passesReadinessProbe) {
         long cpuSeconds = process.info().totalCpuDuration().orElse(Duration.ZERO).toSeconds();
         Events.print(
             "%s is ready after %.1f s, with %s s of CPU time",
             this, Events.secondsSince(createdAt), cpuSeconds);
         passesReadinessProbe = true;
       } else if (failures == probe.failureThreshold()) {
-        Events.print("%s is not ready: %s", this, answer.body());
+        Events.print("%s is not ready: %s", this, response.body());
         passesReadinessProbe = false;
       }
     }

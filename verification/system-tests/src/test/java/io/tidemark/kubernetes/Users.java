@@ -108,7 +108,7 @@ final class Users {
       String customer = customerOf(number);
       List<String> confirmed = new ArrayList<>(owners.keySet());
       confirmed.removeIf(ticket -> !owners.get(ticket).equals(customer));
-      String list = sendUntilAnswered("GET", "/" + customer).body();
+      String list = sendUntilResponse("GET", "/" + customer).body();
       assertThat(Arrays.stream(list.split("[\\[\\], ]+")).filter(ticket -> !ticket.isEmpty()))
           .as("the tickets of " + customer)
           .containsExactlyInAnyOrderElementsOf(confirmed);
@@ -118,7 +118,7 @@ final class Users {
   /** Checks the state machines: nobody else can get a seat that was sold since the start. */
   void assertSoldSeatsAreTaken() throws InterruptedException {
     for (int seat = seatsAtStart; seat < offeredSeats; seat++) {
-      Response response = sendUntilAnswered("PUT", "/latecomer/" + ticketOf(seat));
+      Response response = sendUntilResponse("PUT", "/latecomer/" + ticketOf(seat));
       assertThat(response.body()).as("the sold seat " + ticketOf(seat)).isEqualTo("taken");
     }
   }
@@ -145,15 +145,15 @@ final class Users {
 
   private void reserveAndBuy(String customer, String ticket) throws InterruptedException {
     String path = "/" + customer + "/" + ticket;
-    if (sendUntilAnswered("POST", path).isOk()) {
-      assertThat(sendUntilAnswered("PUT", path).body())
+    if (sendUntilResponse("POST", path).isOk()) {
+      assertThat(sendUntilResponse("PUT", path).body())
           .as("the reserved seat " + path)
           .isEqualTo("yours");
       assertThat(owners.put(ticket, customer)).as("another buyer of " + path).isNull();
     }
   }
 
-  private Response sendUntilAnswered(String method, String path) throws InterruptedException {
+  private Response sendUntilResponse(String method, String path) throws InterruptedException {
     while (true) {
       Optional<Pod> pod = choosePod();
       long sentAt = System.nanoTime();

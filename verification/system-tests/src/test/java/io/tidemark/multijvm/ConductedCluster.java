@@ -120,7 +120,7 @@ final class ConductedCluster implements AutoCloseable {
       Tidemark.get(system).joinCluster(system::terminate);
     }
     awaitFound(() -> await(client.describeCluster()), it -> it.unfenced().size() == IDS.size());
-    jvm.meet("all nodes are up");
+    jvm.awaitBarrier("all nodes are up");
   }
 
   /** Something that may fail. */
@@ -136,7 +136,7 @@ final class ConductedCluster implements AutoCloseable {
         body.run();
       }
     } finally {
-      jvm.meet(what);
+      jvm.awaitBarrier(what);
     }
   }
 
@@ -161,11 +161,11 @@ final class ConductedCluster implements AutoCloseable {
   /** With a replica on each node, all of them in sync; two have to be for a write. */
   TopicDescription createTopic(String topic, int partitions) {
     await(client.createTopic(topic, partitions, IDS.size(), Map.of("min-insync-replicas", "2")));
-    return awaitWhole(topic);
+    return awaitInSync(topic);
   }
 
   /** Every partition has a leader, and all of its replicas in sync. */
-  TopicDescription awaitWhole(String topic) {
+  TopicDescription awaitInSync(String topic) {
     return awaitTopic(
         topic,
         found ->
@@ -209,16 +209,16 @@ final class ConductedCluster implements AutoCloseable {
    * Nothing that the one sends reaches the other. Both of them drop it, so that it does not matter
    * what was on its way.
    */
-  void cutOneWay(int from, int to) throws Exception {
+  void blockOneWay(int from, int to) throws Exception {
     confirm(jvm.testConductor().blackhole(role(from), role(to), Directions.SEND));
     confirm(jvm.testConductor().blackhole(role(to), role(from), Directions.RECEIVE));
   }
 
   /** Nothing passes between the node and the others, either way. */
-  void cutOff(int node) throws Exception {
+  void isolate(int node) throws Exception {
     for (int other : without(node)) {
-      cutOneWay(node, other);
-      cutOneWay(other, node);
+      blockOneWay(node, other);
+      blockOneWay(other, node);
     }
   }
 
@@ -237,7 +237,7 @@ final class ConductedCluster implements AutoCloseable {
   }
 
   /** Starts a node that has ended, as the command line does, with what is in its directory. */
-  void startAgain(int node) throws IOException, InterruptedException {
+  void restart(int node) throws IOException, InterruptedException {
     String address = brokers.get(node - 1);
     List<String> command = ForkedJava.production();
     command.addAll(

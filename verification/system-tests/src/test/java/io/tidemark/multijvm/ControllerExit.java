@@ -79,7 +79,7 @@ class ControllerExit {
               cluster
                   .clientAt(left)
                   .createTopic(AFTER, 1, left.size(), Map.of("min-insync-replicas", "2")));
-          PartitionDescription created = cluster.awaitWhole(AFTER).partitions().get(0);
+          PartitionDescription created = cluster.awaitInSync(AFTER).partitions().get(0);
           Ledger.Writer writer = addWriter(AFTER, 0);
           await(writer.write(300));
 
@@ -102,11 +102,11 @@ class ControllerExit {
         "records are compared",
         () -> {
           for (Ledger ledger : ledgers.subList(0, ledgers.size() - 1)) {
-            ledger.assertKept(left);
+            ledger.assertAllStoredOn(left);
             assertEquals(900, ledger.size());
           }
           Ledger created = ledgers.get(ledgers.size() - 1);
-          created.assertKept(List.of());
+          created.assertAllStoredOn(List.of());
           assertEquals(600, created.size());
         });
   }

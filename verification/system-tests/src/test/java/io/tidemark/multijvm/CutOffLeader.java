@@ -76,7 +76,7 @@ class CutOffLeader {
           await(cutOff.write(1));
           int promised = ledger.size();
 
-          cluster.cutOff(old);
+          cluster.isolate(old);
           CompletionException failed =
               assertThrows(CompletionException.class, () -> await(cutOff.write(5)));
 
@@ -99,9 +99,9 @@ class CutOffLeader {
         "the first cut is healed",
         () -> {
           cluster.heal();
-          cluster.awaitWhole(TOPIC);
+          cluster.awaitInSync(TOPIC);
           await(majority.write(500));
-          ledger.assertKept(ConductedCluster.IDS);
+          ledger.assertAllStoredOn(ConductedCluster.IDS);
           assertEquals(1_501, ledger.size());
         });
   }
@@ -125,7 +125,7 @@ class CutOffLeader {
             cluster.awaitReplica(topic, follower, it -> it.endOffset() == fork);
           }
 
-          cluster.cutOff(old);
+          cluster.isolate(old);
           await(cutOff.write(UNCOMMITTED));
           ReplicaDescription tail = cluster.awaitReplica(topic, old, it -> true);
           assertEquals(before.leaderEpoch(), tail.lastEpoch());
@@ -136,7 +136,7 @@ class CutOffLeader {
           long diverged = cluster.awaitReplica(topic, old, it -> true).endOffset() - fork;
 
           cluster.heal();
-          cluster.awaitWhole(TOPIC);
+          cluster.awaitInSync(TOPIC);
           ReplicaDescription end = cluster.awaitReplica(topic, leader, it -> true);
           assertThat(end.lastEpoch()).isGreaterThan(before.leaderEpoch());
           ReplicaDescription cut =
@@ -144,7 +144,7 @@ class CutOffLeader {
           assertEquals(end.lastEpoch(), cut.lastEpoch());
           assertEquals(diverged, cut.truncatedRecords() - before.truncatedRecords());
           List<ConsumerRecord<ByteBuffer, ByteBuffer>> kept =
-              ledger.assertKept(ConductedCluster.IDS);
+              ledger.assertAllStoredOn(ConductedCluster.IDS);
           assertEquals(1_801, ledger.size());
           for (ConsumerRecord<ByteBuffer, ByteBuffer> record : kept) {
             assertEquals(
@@ -157,7 +157,7 @@ class CutOffLeader {
 
   /** Who leads now; the writer of the majority goes through the others. */
   private void lookAround() {
-    old = cluster.awaitWhole(TOPIC).partitions().get(0).leader();
+    old = cluster.awaitInSync(TOPIC).partitions().get(0).leader();
     others = ConductedCluster.without(old);
     atOthers = cluster.clientAt(others);
     majority = ledger.writer("majority with " + old + " cut off", atOthers);

@@ -26,7 +26,7 @@ final class Jvm extends MultiNodeSpec {
   }
 
   /** Waits until all JVMs that still run have come here. */
-  void meet(String barrier) {
+  void awaitBarrier(String barrier) {
     enterBarrier(CollectionConverters.asScala(List.of(barrier)).toSeq());
   }
 }

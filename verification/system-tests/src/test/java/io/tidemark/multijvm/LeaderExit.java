@@ -74,7 +74,7 @@ class LeaderExit {
     cluster.conduct(
         "records are compared",
         () -> {
-          ledger.assertKept(ConductedCluster.without(leader));
+          ledger.assertAllStoredOn(ConductedCluster.without(leader));
           assertEquals(3_000, ledger.size());
         });
   }

@@ -100,7 +100,7 @@ final class Ledger {
    *
    * @return all records, as the leader has them
    */
-  List<ConsumerRecord<ByteBuffer, ByteBuffer>> assertKept(List<Integer> nodes) {
+  List<ConsumerRecord<ByteBuffer, ByteBuffer>> assertAllStoredOn(List<Integer> nodes) {
     PartitionReader leader = await(cluster.client().reader(topic, partition));
     long end = await(leader.latest());
     List<ConsumerRecord<ByteBuffer, ByteBuffer>> records = read(leader, end);

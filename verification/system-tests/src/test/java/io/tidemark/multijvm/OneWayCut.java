@@ -53,7 +53,7 @@ class OneWayCut {
           await(writer.write(300));
 
           for (int other : others) {
-            cluster.cutOneWay(leader, other);
+            cluster.blockOneWay(leader, other);
           }
           await(writer.write(300));
           cluster.awaitTopic(
@@ -81,7 +81,7 @@ class OneWayCut {
           await(shortTimeout.write(1));
 
           for (int other : others) {
-            cluster.cutOneWay(other, leader);
+            cluster.blockOneWay(other, leader);
           }
           CompletableFuture<Void> through = longTimeout.write(300);
           CompletionException failed =
@@ -95,7 +95,7 @@ class OneWayCut {
   }
 
   private int leader() {
-    return cluster.awaitWhole(TOPIC).partitions().get(0).leader();
+    return cluster.awaitInSync(TOPIC).partitions().get(0).leader();
   }
 
   private Ledger.Writer writer(String name, List<Integer> nodes) {
@@ -105,7 +105,7 @@ class OneWayCut {
   /** Nobody does more than to let messages pass, and all three have everything again. */
   private void heal() throws Exception {
     cluster.heal();
-    cluster.awaitWhole(TOPIC);
-    ledger.assertKept(ConductedCluster.IDS);
+    cluster.awaitInSync(TOPIC);
+    ledger.assertAllStoredOn(ConductedCluster.IDS);
   }
 }

@@ -90,13 +90,13 @@ class SlowFollower {
         "the follower has caught up",
         () -> {
           cluster.resume(slow);
-          PartitionDescription whole = cluster.awaitWhole(TOPIC).partitions().get(0);
+          PartitionDescription whole = cluster.awaitInSync(TOPIC).partitions().get(0);
           assertTrue(whole.isr().contains(slow));
           ReplicaDescription caughtUp =
               cluster.awaitReplica(topic, slow, it -> it.endOffset() == 900);
           assertEquals(0, caughtUp.truncatedRecords());
           await(writer.write(300));
-          ledger.assertKept(ConductedCluster.IDS);
+          ledger.assertAllStoredOn(ConductedCluster.IDS);
           assertEquals(1_200, ledger.size());
         });
   }

@@ -70,13 +70,13 @@ class WipedDisk {
           await(writer.write(300));
           String before = directoryIdOf(wiped);
           TemporaryDirectories.delete(ConductedCluster.directoryOf(wiped));
-          cluster.startAgain(wiped);
+          cluster.restart(wiped);
           cluster.awaitTopic(
               cluster.clientAt(others), TOPIC, it -> it.partitions().get(0).isr().size() == 3);
           await(writer.write(300));
 
           assertNotEquals(before, directoryIdOf(wiped));
-          ledger.assertKept(ConductedCluster.IDS);
+          ledger.assertAllStoredOn(ConductedCluster.IDS);
           assertEquals(900, ledger.size());
         });
   }
@@ -108,15 +108,15 @@ class WipedDisk {
               cluster.clientAt(List.of(voter)),
               TOPIC,
               it -> it.controllerId() >= 0 && it.controllerId() != controller);
-          cluster.startAgain(controller);
+          cluster.restart(controller);
           cluster.awaitTopic(
               cluster.clientAt(List.of(voter)),
               TOPIC,
               it -> it.controllerId() >= 0 && it.unfenced().size() == 3);
-          cluster.awaitWhole(TOPIC);
+          cluster.awaitInSync(TOPIC);
           await(writer.write(300));
 
-          ledger.assertKept(ConductedCluster.IDS);
+          ledger.assertAllStoredOn(ConductedCluster.IDS);
           assertEquals(1_200, ledger.size());
           assertNotEquals(Set.of(), votesOf(wiped));
         });
@@ -141,7 +141,7 @@ class WipedDisk {
             PartitionReplica.persistenceId(PartitionId.METADATA, node),
             new StorageInspection.Listener() {
               @Override
-              public void entry(InspectedEntry entry) {
+              public void onEntry(InspectedEntry entry) {
                 if (entry.event().equals("vote-recorded")) {
                   votes.add(((Number) entry.fields().get("votedFor")).intValue());
                 }

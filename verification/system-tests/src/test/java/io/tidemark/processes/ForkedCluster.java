@@ -197,7 +197,7 @@ public final class ForkedCluster implements Brokers {
 
   /** Waits until a page of a node's management port contains the text. */
   public void awaitPage(int node, String path, String expected) {
-    URI page = URI.create("http://" + nodes.httpOf(node) + path);
+    URI page = URI.create("http://" + nodes.httpAddressOf(node) + path);
     Polling.untilContains(
         () -> {
           try (InputStream body = page.toURL().openStream()) {
@@ -230,10 +230,10 @@ public final class ForkedCluster implements Brokers {
     if (running != null) {
       system().terminate();
     }
-    nodes.discard();
+    nodes.killAllAndClose();
     for (int id : IDS) {
-      if (Files.exists(nodes.dataOf(id))) {
-        TemporaryDirectories.delete(nodes.dataOf(id));
+      if (Files.exists(nodes.dataDirectoryOf(id))) {
+        TemporaryDirectories.delete(nodes.dataDirectoryOf(id));
       }
     }
   }

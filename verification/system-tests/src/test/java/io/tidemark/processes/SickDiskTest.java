@@ -158,7 +158,7 @@ class SickDiskTest {
         what, () -> BlockingRequests.await(cluster.client().describeTopic(topic)), condition);
   }
 
-  private void waited(String who, Predicate<Writer> which, long boundMs) {
+  private void checkLongestWait(String who, Predicate<Writer> which, long boundMs) {
     long ms =
         writers.stream().filter(which).mapToLong(it -> it.longestNanos.get()).max().orElse(0)
             / 1_000_000;
@@ -168,7 +168,7 @@ class SickDiskTest {
     }
   }
 
-  private void strike(Fault fault, boolean controller) throws Exception {
+  private void assertWritesContinueDespite(Fault fault, boolean controller) throws Exception {
     TopicDescription before = write();
     int sick = controller ? before.controllerId() : before.controllerId() % 3 + 1;
     Predicate<Writer> led = it -> before.partitions().get(it.partition).leader() == sick;
@@ -182,23 +182,23 @@ class SickDiskTest {
                 && it.unfenced().size() == 3);
     awaitWrites(20);
     Polling.untilContains(
-        () -> Files.readString(cluster.nodes().logOf(sick)),
+        () -> Files.readString(cluster.nodes().logFileOf(sick)),
         "Disk of broker %s %s".formatted(sick, fault.logged));
     String role = fault + (controller ? ", controller and " : ", ");
-    waited(role + "follower", led.negate(), controller ? 6_000 : 1_000);
-    waited(role + "leader", led, 6_000);
+    checkLongestWait(role + "follower", led.negate(), controller ? 6_000 : 1_000);
+    checkLongestWait(role + "leader", led, 6_000);
   }
 
   @ParameterizedTest
   @EnumSource
   void a_node_with_a_hung_slow_or_full_disk_leaves_the_isr_and_writes_continue(Fault fault)
       throws Exception {
-    strike(fault, false);
+    assertWritesContinueDespite(fault, false);
   }
 
   @Test
   void a_controller_node_with_a_hung_disk_leaves_the_isr_and_writes_continue() throws Exception {
-    strike(Fault.HANGS, true);
+    assertWritesContinueDespite(Fault.HANGS, true);
   }
 
   @ParameterizedTest
@@ -206,7 +206,7 @@ class SickDiskTest {
   @EnabledIfSystemProperty(named = MEASURE, matches = "true")
   void a_controller_node_with_a_slow_or_full_disk_leaves_the_isr_and_writes_continue(Fault fault)
       throws Exception {
-    strike(fault, true);
+    assertWritesContinueDespite(fault, true);
   }
 
   @Test
@@ -220,7 +220,7 @@ class SickDiskTest {
     writers.forEach(Writer::resetClock);
 
     awaitWrites(20);
-    waited("after all disks were full", it -> true, 3_000);
+    checkLongestWait("after all disks were full", it -> true, 3_000);
   }
 
   @Test
@@ -229,7 +229,7 @@ class SickDiskTest {
     TopicDescription before = write();
     Brokers.IDS.forEach(id -> cluster.faults(id).slowDisk(Duration.ofMillis(500)));
     Thread.sleep(15_000);
-    changedAtMost(0, "all flushes take 500 ms", before);
+    assertMaxIsrChanges(0, "all flushes take 500 ms", before);
   }
 
   @Test
@@ -239,11 +239,11 @@ class SickDiskTest {
     for (int i = 0; i < 30; i++) {
       pause(i % 3 + 1, /* millis= */ 400, /* thenRunsMillis= */ 250);
     }
-    changedAtMost(0, "30 pauses of 400 ms", before);
+    assertMaxIsrChanges(0, "30 pauses of 400 ms", before);
     for (int i = 0; i < 15; i++) {
       pause(1, /* millis= */ 900, /* thenRunsMillis= */ 600);
     }
-    changedAtMost(PARTITIONS, "15 more of 900 ms", before);
+    assertMaxIsrChanges(PARTITIONS, "15 more of 900 ms", before);
   }
 
   /** Stops all threads of a node, as its collector does. */
@@ -258,7 +258,7 @@ class SickDiskTest {
     Thread.sleep(thenRunsMillis);
   }
 
-  private void changedAtMost(int most, String load, TopicDescription before) {
+  private void assertMaxIsrChanges(int most, String load, TopicDescription before) {
     int changes = epochs(awaitTopic("the topic", it -> true)) - epochs(before);
     long written = writers.stream().mapToLong(it -> it.written.get()).sum();
     System.out.printf("ISR changes, %s: %s in %s writes%n", load, changes, written);

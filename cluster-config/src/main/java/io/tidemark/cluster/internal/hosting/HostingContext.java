@@ -11,18 +11,18 @@ import java.util.function.IntSupplier;
  * replicated journals on top of the node's replicas: the node's identity, and access to its broker
  * and to local and remote replicas.
  *
- * @param self this node's broker ID
+ * @param brokerId this node's broker ID
  * @param incarnation an ID that distinguishes this run of the node from runs before and after a
  *     restart
- * @param voters returns how many voters the controller quorum is meant to have, and thus how many
- *     brokers to expect at least
+ * @param expectedVoterCount returns how many voters the controller quorum is meant to have, and
+ *     thus how many brokers to expect at least
  * @param address the {@code host:port} of this node's actor system
  */
 public record HostingContext(
-    int self,
+    int brokerId,
     UUID incarnation,
-    IntSupplier voters,
+    IntSupplier expectedVoterCount,
     String address,
     BrokerApi broker,
     LocalReplicas replicas,
-    RemoteReplicas remote) {}
+    RemoteReplicas remoteReplicas) {}

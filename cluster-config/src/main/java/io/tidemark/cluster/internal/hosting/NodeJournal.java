@@ -51,9 +51,9 @@ import java.util.stream.IntStream;
  * they need not know which nodes hold an entity's partition.
  *
  * <p>It sends writes, such as appends and deletions, to the partition leaders, reads records from a
- * local replica where possible, and limits the memory of concurrent reads. {@link #host} also
- * starts a {@link JournalState}, the in-memory index of the entities' latest records, for each of
- * the node's own replicas. The topic is created on first use.
+ * local replica where possible, and limits the memory of concurrent reads. {@link #startHosting}
+ * also starts a {@link JournalState}, the in-memory index of the entities' latest records, for each
+ * of the node's own replicas. The topic is created on first use.
  */
 public final class NodeJournal implements JournalPartitions {
 
@@ -62,36 +62,40 @@ public final class NodeJournal implements JournalPartitions {
   /**
    * The memory that is reserved for a read: more than a typical page, but less than the largest.
    */
-  private static final int PAGE_BYTES = 256 << 10;
+  private static final int PAGE_RESERVATION_BYTES = 256 << 10;
 
-  /** The default settings of a journal's topic. They give projections a day to read a deleted event, and make erased data due for compaction after a week. */
-  private static final Map<String, String> CONFIGS =
+  /**
+   * The default settings of a journal's topic. They give projections a day to read a deleted event,
+   * and make erased data due for compaction after a week.
+   */
+  private static final Map<String, String> TOPIC_DEFAULTS =
       Map.of(
           TopicConfig.MIN_COMPACTION_LAG, "" + Duration.ofDays(1).toMillis(),
           TopicConfig.MAX_COMPACTION_LAG, "" + Duration.ofDays(7).toMillis());
 
   private final JournalTopic journal;
+
   /** The senders of commands to the partitions' leaders, indexed by partition. */
-  private final List<CommandDeadlines> leaders;
+  private final List<CommandDeadlines> commandSenders;
 
   /** The number of pending lookups of an entity's latest record, by partition. */
-  private final AtomicIntegerArray recoveries;
+  private final AtomicIntegerArray pendingRecoveries;
 
   private final ActorSystem<?> system;
-  private final int self;
+  private final int brokerId;
   private final BrokerApi broker;
   private final StandbyHost standbys;
   private final ActorRef<Object> reader;
-  private final int ownMaxBytes;
+  private final int maxBytes;
 
   private final Runnable ensureHosted;
-  private final MemoryAdmissionQueue largeValues;
+  private final MemoryAdmissionQueue largeValueQueue;
 
   /**
    * The reads that wait for memory. Each partition has its own queue, so that an unavailable
    * partition does not delay the others.
    */
-  private final List<MemoryAdmissionQueue> pages;
+  private final List<MemoryAdmissionQueue> pageReadQueues;
 
   /**
    * Creates the node's access to a journal, and starts the actor that reads its records.
@@ -108,38 +112,39 @@ public final class NodeJournal implements JournalPartitions {
       Runnable ensureHosted) {
     this.ensureHosted = ensureHosted;
     this.journal = journal;
-    this.leaders =
+    this.commandSenders =
         IntStream.range(0, journal.partitions())
-            .mapToObj(it -> new CommandDeadlines(System::nanoTime, command -> send(it, command)))
+            .mapToObj(
+                it -> new CommandDeadlines(System::nanoTime, command -> sendCommand(it, command)))
             .toList();
-    this.recoveries = new AtomicIntegerArray(journal.partitions());
+    this.pendingRecoveries = new AtomicIntegerArray(journal.partitions());
     this.system = system;
-    this.largeValues = newQueue(journal.topic());
-    this.pages =
+    this.largeValueQueue = newAdmissionQueue(journal.topic());
+    this.pageReadQueues =
         IntStream.range(0, journal.partitions())
-            .mapToObj(it -> newQueue(journal.topic() + "-" + it))
+            .mapToObj(it -> newAdmissionQueue(journal.topic() + "-" + it))
             .toList();
-    this.self = settings.brokerId();
-    this.ownMaxBytes = Math.min(MAX_BYTES, settings.maxMessageBytes() / 2);
+    this.brokerId = settings.brokerId();
+    this.maxBytes = Math.min(MAX_BYTES, settings.maxMessageBytes() / 2);
     this.broker = broker;
     this.standbys = standbys;
     this.reader =
         system.systemActorOf(
             ActorFailurePolicy.FAIL_NODE.supervise(
-                StreamReadActor.create(journal.topic(), self, broker)),
+                StreamReadActor.create(journal.topic(), brokerId, broker)),
             "tidemark-journal-reads-" + UUID.randomUUID(),
             Props.empty());
   }
 
-  private MemoryAdmissionQueue newQueue(String owner) {
+  private MemoryAdmissionQueue newAdmissionQueue(String owner) {
     return new MemoryAdmissionQueue(
         MemoryBudgetExtension.of(system).open(MemoryCategory.READS, owner),
         system.executionContext());
   }
 
   @Override
-  public <T> CompletionStage<T> withMemory(long bytes, Supplier<CompletionStage<T>> load) {
-    return largeValues.run(bytes, load);
+  public <T> CompletionStage<T> withReservedMemory(long bytes, Supplier<CompletionStage<T>> load) {
+    return largeValueQueue.run(bytes, load);
   }
 
   @Override
@@ -147,13 +152,16 @@ public final class NodeJournal implements JournalPartitions {
     return journal;
   }
 
-  /** Starts standbys for this node's replicas of the journal, and creates the journal's topic if it does not exist. */
-  void host() {
+  /**
+   * Starts standbys for this node's replicas of the journal, and creates the journal's topic if it
+   * does not exist.
+   */
+  void startHosting() {
     standbys.host(
         new TopicDeclaration(
             journal.topic(),
             partitions().isEmpty() ? journal.partitions() : partitions().size(),
-            CONFIGS,
+            TOPIC_DEFAULTS,
             DeclaredRetention.NONE),
         "tidemark.dispatcher",
         host -> new JournalState(host, UUID.randomUUID()));
@@ -168,16 +176,19 @@ public final class NodeJournal implements JournalPartitions {
   }
 
   @Override
-  public CompletionStage<Result> run(int partition, JournalCommand command) {
+  public CompletionStage<Result> runCommand(int partition, JournalCommand command) {
     CompletionStage<Result> result =
-        leaders.get(partition).run(command, StreamReadActor.TIMEOUT_NANOS);
+        commandSenders.get(partition).run(command, StreamReadActor.TIMEOUT_NANOS);
     return command instanceof JournalCommand.Recover ? countAsRecovery(partition, result) : result;
   }
 
-  /** Counts the request as a pending entity recovery until it completes, for {@link #stalledRecoveries}. */
-  private <T> CompletionStage<T> countAsRecovery(int partition, CompletionStage<T> call) {
-    recoveries.incrementAndGet(partition);
-    return call.whenComplete((result, failure) -> recoveries.decrementAndGet(partition));
+  /**
+   * Counts the request as a pending entity recovery until it completes, for {@link
+   * #stalledRecoveries}.
+   */
+  private <T> CompletionStage<T> countAsRecovery(int partition, CompletionStage<T> request) {
+    pendingRecoveries.incrementAndGet(partition);
+    return request.whenComplete((result, failure) -> pendingRecoveries.decrementAndGet(partition));
   }
 
   /**
@@ -186,75 +197,85 @@ public final class NodeJournal implements JournalPartitions {
    */
   public int stalledRecoveries() {
     int stalled = 0;
-    boolean anyWorks = false;
+    boolean isAnyPartitionAvailable = false;
     for (PartitionId id : partitions()) {
       PartitionState state = broker.image().partition(id);
       if (state != null
           && state.leader() >= 0
           && state.isr().size() >= Math.min(2, state.replicationFactor())) {
-        anyWorks = true;
-      } else if (id.partition() < recoveries.length()) {
-        stalled += recoveries.get(id.partition());
+        isAnyPartitionAvailable = true;
+      } else if (id.partition() < pendingRecoveries.length()) {
+        stalled += pendingRecoveries.get(id.partition());
       }
     }
-    return anyWorks ? stalled : 0;
+    return isAnyPartitionAvailable ? stalled : 0;
   }
 
-  private CompletionStage<Result> send(int partition, JournalCommand command) {
-    return call(OperationKind.COMMAND, partition, command.encode()).thenApply(Result::decode);
+  private CompletionStage<Result> sendCommand(int partition, JournalCommand command) {
+    return sendRequest(OperationKind.COMMAND, partition, command.encode())
+        .thenApply(Result::decode);
   }
 
   @Override
-  public CompletionStage<Optional<EntityHeads>> settledHeads(int partition, String persistenceId) {
-    ByteBuffer query = EntityHeads.query(persistenceId);
+  public CompletionStage<Optional<EntityHeads>> readEntityHeads(
+      int partition, String persistenceId) {
+    ByteBuffer query = EntityHeads.encodeQuery(persistenceId);
     return countAsRecovery(
         partition,
-        leaders
+        commandSenders
             .get(partition)
             .readHeads(
                 () ->
-                    call(OperationKind.READ_LEADER, partition, query)
+                    sendRequest(OperationKind.READ_LEADER, partition, query)
                         .thenApply(EntityHeads::decode)));
   }
 
   @Override
-  public CompletionStage<StreamHead> head(int partition, String key) {
+  public CompletionStage<StreamHead> readHead(int partition, String key) {
     return countAsRecovery(
-            partition, call(OperationKind.READ, partition, ByteBuffer.wrap(key.getBytes(UTF_8))))
+            partition,
+            sendRequest(OperationKind.READ, partition, ByteBuffer.wrap(key.getBytes(UTF_8))))
         .thenApplyAsync(reply -> Result.decode(reply).head(), system.executionContext());
   }
 
   /** Reads the compaction limits of a partition, including all that were set before this call. */
   public CompletionStage<CompactionLimits> compactionLimits(int partition) {
-    return call(OperationKind.READ, partition, ByteBuffer.wrap(JournalState.HOLDS.getBytes(UTF_8)))
+    return sendRequest(
+            OperationKind.READ,
+            partition,
+            ByteBuffer.wrap(JournalState.COMPACTION_LIMIT_PREFIX.getBytes(UTF_8)))
         .thenApplyAsync(CompactionLimits::decode, system.executionContext());
   }
 
   @Override
   public CompletionStage<ScanPage> scan(OperationKind kind, int partition, ScanRequest scan) {
     long position = kind == OperationKind.WATCH ? scan.from().offset() : 0;
-    return call(kind, partition, scan.encode(), position)
+    return sendRequest(kind, partition, scan.encode(), position)
         .thenApplyAsync(ScanPage::decode, system.executionContext());
   }
 
-  private CompletionStage<ByteBuffer> call(OperationKind kind, int partition, ByteBuffer body) {
-    return call(kind, partition, body, 0);
+  private CompletionStage<ByteBuffer> sendRequest(
+      OperationKind kind, int partition, ByteBuffer body) {
+    return sendRequest(kind, partition, body, 0);
   }
 
-  /** Sends an encoded command or query to a partition, and returns the encoded reply. The stage fails with a {@link JournalException} if the request is rejected or times out. */
-  private CompletionStage<ByteBuffer> call(
+  /**
+   * Sends an encoded command or query to a partition, and returns the encoded reply. The stage
+   * fails with a {@link JournalException} if the request is rejected or times out.
+   */
+  private CompletionStage<ByteBuffer> sendRequest(
       OperationKind kind, int partition, ByteBuffer body, long position) {
 
     CompletableFuture<ByteBuffer> result = new CompletableFuture<>();
     SessionOperation.Callback callback =
         new SessionOperation.Callback() {
           @Override
-          public void replied(ByteBuffer reply, long position) {
+          public void onReply(ByteBuffer reply, long position) {
             result.complete(reply);
           }
 
           @Override
-          public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
+          public void onFailure(ErrorCode error, boolean outcomeUnknown, String reason) {
             String text =
                 "%s-%s has not answered: %s. %s. Check the cluster with bin/tidemark status"
                     .formatted(
@@ -265,13 +286,15 @@ public final class NodeJournal implements JournalPartitions {
             result.completeExceptionally(
                 new JournalException(
                     error,
-                    error == ErrorCode.INVALID_PARTITIONS ? partitionCountMismatch() : text));
+                    error == ErrorCode.INVALID_PARTITIONS
+                        ? describePartitionCountMismatch()
+                        : text));
           }
         };
     ensureHosted.run();
     standbys
         .client(journal.topic())
-        .call(
+        .submit(
             new SessionOperation(
                 kind,
                 count -> count == journal.partitions() ? partition : -1,
@@ -282,31 +305,34 @@ public final class NodeJournal implements JournalPartitions {
     return result;
   }
 
-  private String partitionCountMismatch() {
+  private String describePartitionCountMismatch() {
     return "the journal's settings have partitions = %s, but its topic %s has %s. That number cannot change: correct the setting, or migrate to a second journal"
         .formatted(journal.partitions(), journal.topic(), partitions().size());
   }
 
   @Override
-  public CompletionStage<ReadStreamResponse> read(int partition, StreamWalk walk) {
-    long askedAt = System.nanoTime();
-    return pages.get(partition).run(PAGE_BYTES, () -> read(partition, walk, askedAt));
+  public CompletionStage<ReadStreamResponse> readStream(int partition, StreamWalk walk) {
+    long requestedAtNanos = System.nanoTime();
+    return pageReadQueues
+        .get(partition)
+        .run(PAGE_RESERVATION_BYTES, () -> read(partition, walk, requestedAtNanos));
   }
 
-  private CompletionStage<ReadStreamResponse> read(int partition, StreamWalk walk, long askedAt) {
+  private CompletionStage<ReadStreamResponse> read(
+      int partition, StreamWalk walk, long requestedAtNanos) {
     CompletableFuture<ReadStreamResponse> page = new CompletableFuture<>();
-    reader.tell(new StreamReadActor.Read(partition, walk, askedAt, page::complete));
+    reader.tell(new StreamReadActor.Read(partition, walk, requestedAtNanos, page::complete));
     // Switch threads, so that the caller's deserialization does not block the reader actor.
     return page.thenApplyAsync(it -> it, system.executionContext());
   }
 
   @Override
   public int maxBytes() {
-    return ownMaxBytes;
+    return maxBytes;
   }
 
   @Override
-  public int node() {
-    return self;
+  public int brokerId() {
+    return brokerId;
   }
 }

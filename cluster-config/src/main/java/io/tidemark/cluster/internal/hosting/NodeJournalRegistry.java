@@ -36,7 +36,7 @@ public final class NodeJournalRegistry implements NodeObserver {
   private final StandbyHost standbys;
   private final CompletionStage<?> registered;
   private final Map<JournalTopic, NodeJournal> journals = new ConcurrentHashMap<>();
-  private final Set<String> hosted = ConcurrentHashMap.newKeySet();
+  private final Set<String> hostedTopics = ConcurrentHashMap.newKeySet();
 
   /**
    * Creates a registry that hosts no journals yet.
@@ -57,16 +57,20 @@ public final class NodeJournalRegistry implements NodeObserver {
     this.registered = registered;
   }
 
-  /** Returns this node's {@link NodeJournal} for the topic, creating that object on first use. Its requests fail if the topic already exists with a different number of partitions. */
+  /**
+   * Returns this node's {@link NodeJournal} for the topic, creating that object on first use. Its
+   * requests fail if the topic already exists with a different number of partitions.
+   */
   public NodeJournal of(JournalTopic journal) {
     return journals.computeIfAbsent(
-        journal, it -> new NodeJournal(it, system, settings, broker, standbys, () -> host(it)));
+        journal,
+        it -> new NodeJournal(it, system, settings, broker, standbys, () -> ensureHosted(it)));
   }
 
   /** Returns the journal in this topic, or empty if the topic is missing or is not a journal's. */
   public Optional<NodeJournal> find(String topic) {
     return Optional.ofNullable(broker.image().topicsByName().get(topic))
-        .filter(it -> TopicName.isOfJournal(topic))
+        .filter(it -> TopicName.isJournalTopic(topic))
         .map(it -> of(new JournalTopic(topic, it.partitions())));
   }
 
@@ -76,23 +80,26 @@ public final class NodeJournalRegistry implements NodeObserver {
   }
 
   @Override
-  public void metadataChanged(MetadataImage image) {
+  public void onMetadataChanged(MetadataImage image) {
     image
         .topicsByName()
         .forEach(
             (name, topic) -> {
-              if (TopicName.isOfJournal(name)) {
-                host(new JournalTopic(name, topic.partitions()));
+              if (TopicName.isJournalTopic(name)) {
+                ensureHosted(new JournalTopic(name, topic.partitions()));
               }
             });
   }
 
-  /** Starts the journal's standbys in the background once this node has registered, unless an earlier call has arranged that. */
-  private void host(JournalTopic journal) {
-    if (hosted.add(journal.topic())) {
+  /**
+   * Starts the journal's standbys in the background once this node has registered, unless an
+   * earlier call has arranged that.
+   */
+  private void ensureHosted(JournalTopic journal) {
+    if (hostedTopics.add(journal.topic())) {
       registered
           .thenRunAsync(
-              () -> of(journal).host(),
+              () -> of(journal).startHosting(),
               system
                   .dispatchers()
                   .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher")))

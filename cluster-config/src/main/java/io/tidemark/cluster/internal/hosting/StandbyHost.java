@@ -1,7 +1,5 @@
 package io.tidemark.cluster.internal.hosting;
 
-import org.jspecify.annotations.Nullable;
-import java.util.concurrent.atomic.AtomicReference;
 import akka.Done;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
@@ -48,8 +46,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the state machine types and replicated journals of one node. This class is thread-safe.
@@ -64,7 +64,10 @@ public final class StandbyHost implements NodeObserver {
 
   private static final long CHECKPOINT_INTERVAL_BYTES = 16 << 20;
 
-  /** The size of the largest append that runs on the standby's thread. Larger appends are left to another thread, so that the standby can run further commands. */
+  /**
+   * The size of the largest append that runs on the standby's thread. Larger appends are left to
+   * another thread, so that the standby can run further commands.
+   */
   private static final int MAX_INLINE_APPEND_BYTES = 8 << 10;
 
   /**
@@ -73,30 +76,36 @@ public final class StandbyHost implements NodeObserver {
    */
   private static final long CHECKPOINT_WAIT_SECONDS = 3;
 
-  private record Hosted(
-      TopicDeclaration declared,
-      TopicDeclarationSender declarer,
+  private record HostedTopic(
+      TopicDeclaration declaration,
+      TopicDeclarationSender declarationSender,
       String dispatcher,
-      Function<ReplicatedStateContext, ReplicatedState> state) {}
+      Function<ReplicatedStateContext, ReplicatedState> stateFactory) {}
 
   /**
- * A standby that has been started on this node.
- *
- * @param lastStatus holds null until the standby first reports its status
- */
-private record Running(StandbyInbox inbox, ActorRef<CoordinatorRuntimeActor.Command> actor, AtomicReference<@Nullable StandbyStatus> lastStatus) {}
+   * A standby that has been started on this node.
+   *
+   * @param lastStatus holds null until the standby first reports its status
+   */
+  private record RunningStandby(
+      StandbyInbox inbox,
+      ActorRef<CoordinatorRuntimeActor.Command> actor,
+      AtomicReference<@Nullable StandbyStatus> lastStatus) {}
 
   private final ActorSystem<?> system;
   private final HostingContext node;
   private final ClusterNodes nodes;
-  private final Map<String, Hosted> hosted = new HashMap<>();
-  private final Map<PartitionId, Running> running = new ConcurrentHashMap<>();
+  private final Map<String, HostedTopic> hostedTopics = new HashMap<>();
+  private final Map<PartitionId, RunningStandby> runningStandbys = new ConcurrentHashMap<>();
   private final Map<String, SessionClient> clients = new ConcurrentHashMap<>();
 
   private final StandbySet standbySet;
-  private final InitialLoadTracker firstLoad;
+  private final InitialLoadTracker initialLoad;
 
-  /** Whether replica actors write log files on their own threads, as they do with the flush policy {@code os}. Otherwise only the local journal's threads write files. */
+  /**
+   * Whether replica actors write log files on their own threads, as they do with the flush policy
+   * {@code os}. Otherwise only the local journal's threads write files.
+   */
   private final boolean replicasWriteFiles;
 
   public StandbyHost(ActorSystem<?> system, HostingContext node) {
@@ -105,12 +114,14 @@ private record Running(StandbyInbox inbox, ActorRef<CoordinatorRuntimeActor.Comm
     this.replicasWriteFiles =
         system.settings().config().getString("tidemark.replication.flush").equals("os");
     this.nodes = new ClusterNodes(system, List.of(node.address()));
-    this.standbySet = new StandbySet(node.self(), node.incarnation());
-    this.firstLoad =
+    this.standbySet = new StandbySet(node.brokerId(), node.incarnation());
+    this.initialLoad =
         new InitialLoadTracker(
-            node.self(), it -> node.replicas().status(it, null, false).endOffset(), this::applied);
-    node.replicas().setLoaded(this::loaded);
-    node.replicas().setCalling(this::calling);
+            node.brokerId(),
+            it -> node.replicas().status(it, null, false).endOffset(),
+            this::appliedOffset);
+    node.replicas().setLoadedPartitions(this::loadedPartitions);
+    node.replicas().setPartitionsWithExternalCalls(this::partitionsWithExternalCalls);
   }
 
   /**
@@ -122,11 +133,11 @@ private record Running(StandbyInbox inbox, ActorRef<CoordinatorRuntimeActor.Comm
    * @throws IllegalStateException if this node already hosts the topic
    */
   public synchronized void host(
-      TopicDeclaration declared,
+      TopicDeclaration declaration,
       String dispatcher,
-      Function<ReplicatedStateContext, ReplicatedState> state) {
-    String topic = declared.topic();
-    Optional<String> conflict = declared.conflictIn(standbySet.image());
+      Function<ReplicatedStateContext, ReplicatedState> stateFactory) {
+    String topic = declaration.topic();
+    Optional<String> conflict = declaration.findConflict(standbySet.image());
     // Until this node has registered, its metadata may still contain a deleted topic, which must
     // not count as a conflict.
     if (conflict.isPresent()
@@ -134,27 +145,31 @@ private record Running(StandbyInbox inbox, ActorRef<CoordinatorRuntimeActor.Comm
             .image()
             .isRegistered(
                 new StateMachineHosts.Host(
-                    node.self(), node.incarnation(), declared.retention()))) {
+                    node.brokerId(), node.incarnation(), declaration.retention()))) {
       throw new IllegalArgumentException(conflict.get());
     }
-    if (hosted.putIfAbsent(
+    if (hostedTopics.putIfAbsent(
             topic,
-            new Hosted(
-                declared, new TopicDeclarationSender(system, node, declared), dispatcher, state))
+            new HostedTopic(
+                declaration,
+                new TopicDeclarationSender(system, node, declaration),
+                dispatcher,
+                stateFactory))
         != null) {
       throw new IllegalStateException("this node already hosts the topic " + topic);
     }
-    apply(standbySet.host(topic));
+    applyChanges(standbySet.hostTopic(topic));
   }
 
   /** Returns this node's shared client for a topic, which prefers local replicas for reads. */
   public SessionClient client(String topic) {
-    return clients.computeIfAbsent(topic, it -> new SessionClient(system, nodes, it, node.self()));
+    return clients.computeIfAbsent(
+        topic, it -> new SessionClient(system, nodes, it, node.brokerId()));
   }
 
   /** Returns the status that each local standby last reported, without blocking. */
   public List<StandbyStatus> status() {
-    return running.values().stream()
+    return runningStandbys.values().stream()
         .map(it -> it.lastStatus().get())
         .filter(Objects::nonNull)
         .sorted(
@@ -164,59 +179,75 @@ private record Running(StandbyInbox inbox, ActorRef<CoordinatorRuntimeActor.Comm
   }
 
   @Override
-  public synchronized void metadataChanged(MetadataImage newer) {
-    apply(standbySet.imageChanged(newer));
+  public synchronized void onMetadataChanged(MetadataImage newImage) {
+    applyChanges(standbySet.handleMetadataChange(newImage));
   }
 
-  /** Stops, starts and updates standbys according to the changes, and passes the current metadata to the senders of topic declarations. */
-  private void apply(StandbySet.Changes changes) {
-    changes.stopped().forEach(this::stop);
-    changes.told().forEach(this::tell);
-    hosted.values().forEach(it -> it.declarer().imageChanged(standbySet.image()));
+  /**
+   * Stops, starts and updates standbys according to the changes, and passes the current metadata to
+   * the senders of topic declarations.
+   */
+  private void applyChanges(StandbySet.Changes changes) {
+    changes.toStop().forEach(this::stopStandby);
+    changes.toUpdate().forEach(this::startOrUpdateStandby);
+    hostedTopics
+        .values()
+        .forEach(it -> it.declarationSender().handleMetadataChange(standbySet.image()));
   }
 
-  /** Sends the current metadata to a partition's standby, and first starts the standby if it is not running. */
-  private void tell(PartitionId partition) {
-    Hosted hostedTopic = hosted.get(standbySet.image().topicNameOf(partition));
-if (hostedTopic == null) { throw new IllegalStateException("only a hosted topic can have a standby, but " + partition + " belongs to none"); }
-    Running instance = running.computeIfAbsent(partition, it -> start(it, hostedTopic));
-    if (instance != null) {
-      instance.actor().tell(new CoordinatorRuntimeActor.ImageChanged(standbySet.image()));
+  /**
+   * Sends the current metadata to a partition's standby, and first starts the standby if it is not
+   * running.
+   */
+  private void startOrUpdateStandby(PartitionId partition) {
+    HostedTopic hostedTopic = hostedTopics.get(standbySet.image().topicNameOf(partition));
+    if (hostedTopic == null) {
+      throw new IllegalStateException(
+          "only a hosted topic can have a standby, but " + partition + " belongs to none");
+    }
+    RunningStandby standby =
+        runningStandbys.computeIfAbsent(partition, it -> startStandby(it, hostedTopic));
+    if (standby != null) {
+      standby.actor().tell(new CoordinatorRuntimeActor.ImageChanged(standbySet.image()));
     }
   }
 
-  /** Starts a partition's standby actor, and routes the partition's session requests to it. Returns null if the actor system is terminating. */
-  private @Nullable Running start(PartitionId partition, Hosted hostedTopic) {
+  /**
+   * Starts a partition's standby actor, and routes the partition's session requests to it. Returns
+   * null if the actor system is terminating.
+   */
+  private @Nullable RunningStandby startStandby(PartitionId partition, HostedTopic hostedTopic) {
     AtomicReference<@Nullable StandbyStatus> lastStatus = new AtomicReference<>();
-StandbyInbox inbox =
+    StandbyInbox inbox =
         new StandbyInbox(MemoryBudgetExtension.of(system).open(MemoryCategory.WRITES, "standbys"));
-    Standby.Setup core =
+    Standby.Setup standbySetup =
         new Standby.Setup(
-            node.self(),
+            node.brokerId(),
             partition,
-            hostedTopic.state(),
-            status -> reported(lastStatus, status),
+            hostedTopic.stateFactory(),
+            status -> handleStatusReport(lastStatus, status),
             SessionRequest.SESSION_TIMEOUT_NANOS,
-            LocalStorage.get(system)::diskFull,
+            LocalStorage.get(system)::diskFullMessage,
             MemoryBudgetExtension.of(system),
             new CheckpointScheduler.Setup(
                 new StateCheckpointFile(
                     LocalStorage.get(system),
-                    PartitionReplica.persistenceId(partition, node.self()),
+                    PartitionReplica.persistenceId(partition, node.brokerId()),
                     BackgroundFailures.get(system)),
                 CHECKPOINT_INTERVAL_BYTES));
     CoordinatorRuntimeActor.Setup setup =
         new CoordinatorRuntimeActor.Setup(
-            node.self(),
-            firstRequestId -> new Standby(core, firstRequestId, System::nanoTime),
-            this::askLocalReplica,
-            node.remote(),
-            (request, answer) -> {
+            node.brokerId(),
+            firstRequestId -> new Standby(standbySetup, firstRequestId, System::nanoTime),
+            this::sendToLocalReplica,
+            node.remoteReplicas(),
+            (request, respond) -> {
               throw new IllegalArgumentException("a standby does not ask the controller");
             },
             node.replicas()::limitCompaction);
     ActorRef<CoordinatorRuntimeActor.Command> actor;
-try { actor =
+    try {
+      actor =
           system.systemActorOf(
               ActorFailurePolicy.KEEP_RESTARTING.supervise(CoordinatorRuntimeActor.create(setup)),
               "tidemark-standby-" + UUID.randomUUID(),
@@ -225,8 +256,8 @@ try { actor =
       return null;
     }
     node.replicas()
-        .attach(
-            partition, (request, answer) -> inbox.offer(request, answer, actor)); return new Running(inbox, actor, lastStatus);
+        .attachStandby(partition, (request, respond) -> inbox.offer(request, respond, actor));
+    return new RunningStandby(inbox, actor, lastStatus);
   }
 
   /**
@@ -234,72 +265,82 @@ try { actor =
    * on the standby's thread, because waking another thread would cost more. The trampoline ends
    * before the next handler runs, so a blocking handler cannot hold up the replica.
    */
-  private void askLocalReplica(ReplicaRequest<?> request, Consumer<Response> answer) {
-    Runnable ask = () -> node.replicas().ask(request, /* internal= */ true, answer::accept);
+  private void sendToLocalReplica(ReplicaRequest<?> request, Consumer<Response> respond) {
+    Runnable send = () -> node.replicas().send(request, /* internal= */ true, respond::accept);
     boolean isLarge =
         request instanceof ProduceRequest produce
             && produce.batches().remaining() > MAX_INLINE_APPEND_BYTES;
     // The application may interrupt this thread, which would close a file that is being written.
     if (isLarge || replicasWriteFiles || Thread.currentThread().isInterrupted()) {
-      ask.run();
+      send.run();
     } else {
-      Trampoline.run(ask);
+      Trampoline.run(send);
     }
   }
 
-  private synchronized void reported(AtomicReference<@Nullable StandbyStatus> lastStatus, StandbyStatus status) { lastStatus.set(status);
-    standbySet.reported(status, System.nanoTime());
+  private synchronized void handleStatusReport(
+      AtomicReference<@Nullable StandbyStatus> lastStatus, StandbyStatus status) {
+    lastStatus.set(status);
+    standbySet.recordStatus(status, System.nanoTime());
   }
 
   /**
    * Returns whether the standbys have applied the records that their logs had when this node
    * started.
    */
-  public synchronized boolean haveLoaded() {
-    return firstLoad.isDone(standbySet.image(), hosted.keySet(), System.nanoTime());
+  public synchronized boolean isInitialLoadComplete() {
+    return initialLoad.isDone(standbySet.image(), hostedTopics.keySet(), System.nanoTime());
   }
 
   /** Returns the state machine types that ran on this node before, and that it has not started. */
-  public synchronized List<String> missingTypes(Set<String> retired) {
-    return MissingMachineTypes.on(node.self(), standbySet.image(), hosted.keySet(), retired);
+  public synchronized List<String> missingTypes(Set<String> retiredTypes) {
+    return MissingMachineTypes.find(
+        node.brokerId(), standbySet.image(), hostedTopics.keySet(), retiredTypes);
   }
 
   /**
    * Describes a state machine type that was started with a wrong number of partitions. {@link
    * #host} cannot reject such a type before the node has registered.
    */
-  public synchronized Optional<String> conflictingType() {
-    return hosted.values().stream()
-        .map(Hosted::declared)
-        .filter(declared -> TopicName.isOfMachines(declared.topic()))
-        .flatMap(declared -> declared.conflictIn(standbySet.image()).stream())
+  public synchronized Optional<String> findPartitionCountConflict() {
+    return hostedTopics.values().stream()
+        .map(HostedTopic::declaration)
+        .filter(declaration -> TopicName.isStateMachineTopic(declaration.topic()))
+        .flatMap(declaration -> declaration.findConflict(standbySet.image()).stream())
         .findFirst();
   }
 
-  /** Returns the offset up to which the partition's standby has applied the log, or -1 if it has not reported any. */
-  private long applied(PartitionId partition) {
-    Running instance = running.get(partition);
-    StandbyStatus status = instance == null ? null : instance.lastStatus().get();
-return status == null ? -1 : status.applied();
+  /**
+   * Returns the offset up to which the partition's standby has applied the log, or -1 if it has not
+   * reported any.
+   */
+  private long appliedOffset(PartitionId partition) {
+    RunningStandby standby = runningStandbys.get(partition);
+    StandbyStatus status = standby == null ? null : standby.lastStatus().get();
+    return status == null ? -1 : status.appliedOffset();
   }
 
   /** Returns the partitions whose local standbys have caught up enough to take over as leader. */
-  public synchronized List<PartitionId> loaded() {
-    return standbySet.loaded(System.nanoTime());
+  public synchronized List<PartitionId> loadedPartitions() {
+    return standbySet.loadedPartitions(System.nanoTime());
   }
 
   /** Returns the partitions whose local standbys may be running external calls. */
-  private synchronized List<PartitionId> calling() {
-    return standbySet.calling();
+  private synchronized List<PartitionId> partitionsWithExternalCalls() {
+    return standbySet.partitionsWithExternalCalls();
   }
 
-  /** Tells all standbys to write their checkpoints, before the node shuts down. The stage completes when they have finished, or after three seconds at the latest. */
+  /**
+   * Tells all standbys to write their checkpoints, before the node shuts down. The stage completes
+   * when they have finished, or after three seconds at the latest.
+   */
   public CompletionStage<Done> writeCheckpoints() {
     List<CompletableFuture<Done>> writes = new ArrayList<>();
-    for (Running instance : running.values()) {
+    for (RunningStandby standby : runningStandbys.values()) {
       CompletableFuture<Done> written = new CompletableFuture<>();
-      instance.actor().tell(
-          new CoordinatorRuntimeActor.PrepareStop(() -> written.complete(Done.done())));
+      standby
+          .actor()
+          .tell(new CoordinatorRuntimeActor.PrepareStop(() -> written.complete(Done.done())));
       writes.add(written);
     }
     return CompletableFuture.allOf(writes.toArray(CompletableFuture<?>[]::new))
@@ -307,12 +348,12 @@ return status == null ? -1 : status.applied();
         .completeOnTimeout(Done.done(), CHECKPOINT_WAIT_SECONDS, TimeUnit.SECONDS);
   }
 
-  private void stop(PartitionId partition) {
-    Running instance = running.remove(partition);
-    if (instance != null) {
-      node.replicas().detach(partition);
-      instance.actor().tell(new CoordinatorRuntimeActor.Stop());
-      instance.inbox().close();
+  private void stopStandby(PartitionId partition) {
+    RunningStandby standby = runningStandbys.remove(partition);
+    if (standby != null) {
+      node.replicas().detachStandby(partition);
+      standby.actor().tell(new CoordinatorRuntimeActor.Stop());
+      standby.inbox().close();
     }
   }
 }

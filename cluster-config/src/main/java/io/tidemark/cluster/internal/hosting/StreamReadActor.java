@@ -1,6 +1,7 @@
 package io.tidemark.cluster.internal.hosting;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
+
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.javadsl.AbstractBehavior;
@@ -29,39 +30,47 @@ final class StreamReadActor extends AbstractBehavior<Object> implements StreamRe
   /** The timeout of a request to the journal, including all retries. */
   static final long TIMEOUT_NANOS = SECONDS.toNanos(30);
 
-  private static final long ATTEMPT_NANOS = SECONDS.toNanos(2);
-  private static final Duration TICK = Duration.ofMillis(25);
+  private static final long ATTEMPT_TIMEOUT_NANOS = SECONDS.toNanos(2);
+  private static final Duration TICK_INTERVAL = Duration.ofMillis(25);
 
-  /** Requests one page of an entity's records. The timeout counts from when the caller made the request, so it includes any wait for memory. */
-  record Read(int partition, StreamWalk walk, long askedAt, Consumer<ReadStreamResponse> result) {}
+  /**
+   * Requests one page of an entity's records. The timeout counts from when the caller made the
+   * request, so it includes any wait for memory.
+   */
+  record Read(
+      int partition,
+      StreamWalk walk,
+      long requestedAtNanos,
+      Consumer<ReadStreamResponse> respond) {}
 
   private record Tick() {}
 
   private final TimerScheduler<Object> timers;
-  private final int self;
+  private final int brokerId;
   private final BrokerApi broker;
   private final ActorTransport transport;
   private final StreamReadCore core;
-  private final long origin = System.nanoTime();
+  private final long originNanos = System.nanoTime();
 
   private StreamReadActor(
       ActorContext<Object> context,
       TimerScheduler<Object> timers,
       String topic,
-      int self,
+      int brokerId,
       BrokerApi broker) {
     super(context);
     this.timers = timers;
-    this.self = self;
+    this.brokerId = brokerId;
     this.broker = broker;
     this.transport = new ActorTransport(context.getSystem());
-    this.core = new StreamReadCore(topic, self, ATTEMPT_NANOS, this);
+    this.core = new StreamReadCore(topic, brokerId, ATTEMPT_TIMEOUT_NANOS, this);
   }
 
-  static Behavior<Object> create(String topic, int self, BrokerApi broker) {
+  static Behavior<Object> create(String topic, int brokerId, BrokerApi broker) {
     return Behaviors.withTimers(
         timers ->
-            Behaviors.setup(context -> new StreamReadActor(context, timers, topic, self, broker)));
+            Behaviors.setup(
+                context -> new StreamReadActor(context, timers, topic, brokerId, broker)));
   }
 
   @Override
@@ -70,24 +79,24 @@ final class StreamReadActor extends AbstractBehavior<Object> implements StreamRe
   }
 
   private Behavior<Object> on(Object message) {
-    long now = System.nanoTime() - origin;
+    long nowNanos = System.nanoTime() - originNanos;
     if (message instanceof Read read) {
       core.read(
           read.partition(),
           read.walk(),
-          read.result(),
-          now,
-          read.askedAt() - origin + TIMEOUT_NANOS);
+          read.respond(),
+          nowNanos,
+          read.requestedAtNanos() - originNanos + TIMEOUT_NANOS);
     } else if (message instanceof ReplicaMessage.Reply reply
         && reply.response() instanceof ReadStreamResponse page) {
-      core.answered(reply.requestId(), page, now);
+      core.handleResponse(reply.requestId(), page, nowNanos);
     } else if (message instanceof Tick) {
-      core.timePassed(now);
+      core.handleTimePassed(nowNanos);
     } else {
       throw new IllegalArgumentException("unknown message " + message);
     }
     if (!core.isIdle() && !timers.isTimerActive(new Tick())) {
-      timers.startSingleTimer(new Tick(), TICK);
+      timers.startSingleTimer(new Tick(), TICK_INTERVAL);
     }
     return this;
   }
@@ -98,13 +107,14 @@ final class StreamReadActor extends AbstractBehavior<Object> implements StreamRe
   }
 
   @Override
-  public void send(int to, long id, ReadStreamRequest request) {
-    ActorRef<ReplicaMessage.Reply> replies = getContext().getSelf().narrow();
-    var peer = image().brokers().get(to);
-    if (to == self) {
-      broker.ask(Caller.APPLICATION, request, it -> replies.tell(new ReplicaMessage.Reply(id, it)));
+  public void send(int targetBrokerId, long requestId, ReadStreamRequest request) {
+    ActorRef<ReplicaMessage.Reply> replyTo = getContext().getSelf().narrow();
+    var peer = image().brokers().get(targetBrokerId);
+    if (targetBrokerId == brokerId) {
+      broker.sendToReplica(
+          Caller.APPLICATION, request, it -> replyTo.tell(new ReplicaMessage.Reply(requestId, it)));
     } else if (peer != null) {
-      transport.tellReplica(peer.address(), new ReplicaMessage.Ask(id, request, replies));
+      transport.tellReplica(peer.address(), new ReplicaMessage.Ask(requestId, request, replyTo));
     }
   }
 }

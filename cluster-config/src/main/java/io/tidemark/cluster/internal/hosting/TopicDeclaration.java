@@ -16,16 +16,19 @@ import java.util.Optional;
 public record TopicDeclaration(
     String topic, int partitions, Map<String, String> defaults, DeclaredRetention retention) {
   /** Returns the error message for an existing topic with a different number of partitions. */
-  public String conflictWith(int actual) {
+  public String describeConflict(int actualPartitions) {
     return "this code declares %s partitions, but topic '%s' has %s. Their number decides where each state is, and cannot change. Declare %s, or use a new name"
-        .formatted(partitions, topic, actual, actual);
+        .formatted(partitions, topic, actualPartitions, actualPartitions);
   }
 
-  /** Returns an error message if the topic exists with a different number of partitions than declared. */
-  Optional<String> conflictIn(MetadataImage image) {
+  /**
+   * Returns an error message if the topic exists with a different number of partitions than
+   * declared.
+   */
+  Optional<String> findConflict(MetadataImage image) {
     return Optional.ofNullable(image.topicsByName().get(topic))
         .map(TopicImage::partitions)
         .filter(it -> it != partitions)
-        .map(this::conflictWith);
+        .map(this::describeConflict);
   }
 }

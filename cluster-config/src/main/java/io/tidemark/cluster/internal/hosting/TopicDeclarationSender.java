@@ -28,117 +28,133 @@ final class TopicDeclarationSender {
   private static final Duration RETRY_DELAY = Duration.ofMillis(250);
 
   /**
-   * The number of consecutive rejections at which a warning is logged. Rejections are normal while a new cluster waits for its
-   * other nodes to register.
+   * The number of consecutive rejections at which a warning is logged. Rejections are normal while
+   * a new cluster waits for its other nodes to register.
    */
-  private static final int QUIET_REFUSALS = 40;
+  private static final int REJECTIONS_BEFORE_WARNING = 40;
 
   private final ActorSystem<?> system;
   private final HostingContext node;
-  private final TopicDeclaration declared;
+  private final TopicDeclaration declaration;
   private final Host host;
-  private final AtomicLong refusals = new AtomicLong();
+  private final AtomicLong consecutiveRejections = new AtomicLong();
   private MetadataImage image = MetadataImage.EMPTY;
-  private boolean isAsking;
-  private boolean isListed;
+  private boolean isRequestInFlight;
+  private boolean isListedAsHost;
 
-  TopicDeclarationSender(ActorSystem<?> system, HostingContext node, TopicDeclaration declared) {
+  TopicDeclarationSender(ActorSystem<?> system, HostingContext node, TopicDeclaration declaration) {
     this.system = system;
     this.node = node;
-    this.declared = declared;
-    this.host = new Host(node.self(), node.incarnation(), declared.retention());
+    this.declaration = declaration;
+    this.host = new Host(node.brokerId(), node.incarnation(), declaration.retention());
   }
 
-  /** Sends the declaration if the metadata does not list this node as a host of the topic, and no request is in flight. When the node first appears there, it logs any differences between the declaration and the topic. */
-  synchronized void imageChanged(MetadataImage newer) {
-    image = newer;
-    boolean wasListed = isListed;
-    isListed = image.hosting(declared.topic()).hosts().contains(host);
-    if (isListed && !wasListed) {
+  /**
+   * Sends the declaration if the metadata does not list this node as a host of the topic, and no
+   * request is in flight. When the node first appears there, it logs any differences between the
+   * declaration and the topic.
+   */
+  synchronized void handleMetadataChange(MetadataImage newImage) {
+    image = newImage;
+    boolean wasListed = isListedAsHost;
+    isListedAsHost = image.hosting(declaration.topic()).hosts().contains(host);
+    if (isListedAsHost && !wasListed) {
       reportDifferences();
-    } else if (!isListed
-        && !isAsking
-        && canDeclare()) {
-      isAsking = true;
-      int replicas =
+    } else if (!isListedAsHost && !isRequestInFlight && canDeclare()) {
+      isRequestInFlight = true;
+      int replicationFactor =
           Math.min(
-              ReplicaCount.SAFE, Math.max(node.voters().getAsInt(), image.activeBrokers().size()));
+              ReplicaCount.MIN_FAULT_TOLERANT,
+              Math.max(node.expectedVoterCount().getAsInt(), image.activeBrokers().size()));
       CreateTopic topic =
           new CreateTopic(
               UUID.randomUUID(),
-              declared.topic(),
-              declared.partitions(),
-              replicas,
-              declared.defaults());
+              declaration.topic(),
+              declaration.partitions(),
+              replicationFactor,
+              declaration.defaults());
       // Send from another thread, because the broker's actor may run on the sender's thread and
       // must not do so while this thread's locks are held.
-      later(
+      schedule(
           Duration.ZERO,
           () ->
               node.broker()
-                  .control(Caller.APPLICATION, new HostState(topic, host), this::answered));
+                  .sendToController(
+                      Caller.APPLICATION, new HostState(topic, host), this::handleResponse));
     }
   }
 
   /** Returns whether this broker is registered and in service, and no restore is running. */
-private boolean canDeclare() {
-var broker = image.brokers().get(node.self());
-return !image.backups().isClosed() && image.isRegistered(host) && broker != null && broker.eligible();
-}
+  private boolean canDeclare() {
+    var broker = image.brokers().get(node.brokerId());
+    return !image.backups().isClosedForRestore()
+        && image.isRegistered(host)
+        && broker != null
+        && broker.isEligible();
+  }
 
-/** Reports persistent rejections, and schedules a check of whether the declaration must be repeated. */
-private void answered(ControllerResponse response) {
-    String work = "Declaring the topic " + declared.topic();
+  /**
+   * Reports persistent rejections, and schedules a check of whether the declaration must be
+   * repeated.
+   */
+  private void handleResponse(ControllerResponse response) {
+    String taskName = "Declaring the topic " + declaration.topic();
     if (!(response instanceof ControllerResponse.Failed failed)) {
-      refusals.set(0);
-      BackgroundFailures.get(system).clear(work);
-    } else if (refusals.incrementAndGet() >= QUIET_REFUSALS) {
-      BackgroundFailures.get(system).reportBriefly(work, failed.message());
-      if (refusals.get() == QUIET_REFUSALS) {
+      consecutiveRejections.set(0);
+      BackgroundFailures.get(system).clear(taskName);
+    } else if (consecutiveRejections.incrementAndGet() >= REJECTIONS_BEFORE_WARNING) {
+      BackgroundFailures.get(system).reportBriefly(taskName, failed.message());
+      if (consecutiveRejections.get() == REJECTIONS_BEFORE_WARNING) {
         LOG.warn(
             "Node {} cannot declare the topic {} yet, and retries: {}",
-            node.self(),
-            declared.topic(),
+            node.brokerId(),
+            declaration.topic(),
             failed.message());
       }
     }
-    later(RETRY_DELAY, this::checkAgain);
+    schedule(RETRY_DELAY, this::retryIfNotListed);
   }
 
-  private synchronized void checkAgain() {
-    isAsking = false;
-    imageChanged(image);
+  private synchronized void retryIfNotListed() {
+    isRequestInFlight = false;
+    handleMetadataChange(image);
   }
 
-  private void later(Duration delay, Runnable task) {
+  private void schedule(Duration delay, Runnable task) {
     try {
       system.scheduler().scheduleOnce(delay, task, system.executionContext());
     } catch (IllegalStateException terminating) {
       LOG.debug(
-          "Node {} is shutting down, and no longer declares {}", node.self(), declared.topic());
+          "Node {} is shutting down, and no longer declares {}",
+          node.brokerId(),
+          declaration.topic());
     }
   }
 
-  /** Logs a problem if the topic has a different number of partitions, or a longer retention, than this node declared. */
+  /**
+   * Logs a problem if the topic has a different number of partitions, or a longer retention, than
+   * this node declared.
+   */
   private void reportDifferences() {
-    declared
-        .conflictIn(image)
+    declaration
+        .findConflict(image)
         .ifPresent(
             it ->
                 LOG.error(
                     "Requests from node {} to these state machines will fail: {}",
-                    node.self(),
+                    node.brokerId(),
                     it));
-    DeclaredRetention own = declared.retention();
-    DeclaredRetention kept = image.hosting(declared.topic()).newest();
-    if (kept.eventsMs() > own.eventsMs() || kept.idempotencyMs() > own.idempotencyMs()) {
+    DeclaredRetention declaredRetention = declaration.retention();
+    DeclaredRetention topicRetention = image.hosting(declaration.topic()).newest();
+    if (topicRetention.eventsMs() > declaredRetention.eventsMs()
+        || topicRetention.idempotencyMs() > declaredRetention.idempotencyMs()) {
       LOG.warn(
           "Topic {} refuses the shorter retention of node {}, which may be rolled back. It keeps events for {} ms and idempotency keys for {} ms. To shorten these, raise the type's version above {}",
-          declared.topic(),
-          node.self(),
-          kept.eventsMs(),
-          kept.idempotencyMs(),
-          kept.version());
+          declaration.topic(),
+          node.brokerId(),
+          topicRetention.eventsMs(),
+          topicRetention.idempotencyMs(),
+          topicRetention.version());
     }
   }
 }

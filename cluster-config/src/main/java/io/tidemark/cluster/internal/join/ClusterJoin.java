@@ -1,6 +1,5 @@
 package io.tidemark.cluster.internal.join;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Props;
 import akka.cluster.MemberStatus;
@@ -15,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Starts a node's {@link ClusterJoinActor}, and tells the node whether it is in the Akka cluster
@@ -25,7 +25,10 @@ public final class ClusterJoin {
   private final ActorSystem<?> system;
   private final NodeMetadataCache metadata;
 
-  /** The callback that the application passed to {@code Tidemark.joinCluster}, or null if it has not called that method. */
+  /**
+   * The callback that the application passed to {@code Tidemark.joinCluster}, or null if it has not
+   * called that method.
+   */
   private volatile @Nullable Runnable restartNode;
 
   public ClusterJoin(ActorSystem<?> system, NodeMetadataCache metadata) {
@@ -36,10 +39,12 @@ public final class ClusterJoin {
   /**
    * Starts the actor that keeps this node in the recognized Akka cluster.
    *
-   * @param refusing returns the IDs of the brokers whose hosts refuse connections to them
+   * @param deadBrokerIds returns the IDs of the brokers whose hosts refuse connections to them
    */
-  public void start(BrokerApi broker, Supplier<Set<Integer>> refusing, Props props) {
-    var node = new ClusterJoinActor.Node(broker, refusing, () -> Optional.ofNullable(restartNode));
+  public void start(BrokerApi broker, Supplier<Set<Integer>> deadBrokerIds, Props props) {
+    var node =
+        new ClusterJoinActor.NodeContext(
+            broker, deadBrokerIds, () -> Optional.ofNullable(restartNode));
     system.systemActorOf(
         ActorFailurePolicy.RESTART.supervise(ClusterJoinActor.create(node)),
         ClusterJoinActor.NAME,
@@ -51,20 +56,25 @@ public final class ClusterJoin {
     this.restartNode = restartNode;
   }
 
-  /** Describes what keeps this node from being a recognized member, in words that complete the sentence "The node waits for". Returns nothing if the node is a recognized member, or if the application has yet to join a cluster, which another readiness condition reports. */
-  public Optional<String> awaited() {
+  /**
+   * Describes what keeps this node from being a recognized member, in words that complete the
+   * sentence "The node waits for". Returns nothing if the node is a recognized member, or if the
+   * application has yet to join a cluster, which another readiness condition reports.
+   */
+  public Optional<String> waitReason() {
     MetadataImage image = metadata.image();
-    RecognizedCluster cluster = image.nodes().recognized();
-    if (cluster.hasMember(metadata.process())) {
+    RecognizedCluster cluster = image.nodes().recognizedCluster();
+    if (cluster.hasMember(metadata.systemUid())) {
       return Optional.empty();
     }
-    if (cluster.excludes(metadata.process())) {
+    if (cluster.excludes(metadata.systemUid())) {
       return Optional.of(
           "a restart, because it is not in the Akka cluster that the controller quorum recognizes");
     }
-    Cluster own = Cluster.get(system);
+    Cluster akkaCluster = Cluster.get(system);
     boolean hasJoined =
-        own.isTerminated() || !own.selfMember().status().equals(MemberStatus.removed());
+        akkaCluster.isTerminated()
+            || !akkaCluster.selfMember().status().equals(MemberStatus.removed());
     if (!hasJoined && restartNode == null) {
       return Optional.empty();
     }

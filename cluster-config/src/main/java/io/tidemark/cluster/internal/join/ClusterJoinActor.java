@@ -44,7 +44,10 @@ final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Check> {
   private static final Duration NEWCOMER_INTERVAL = Duration.ofMillis(50);
   private static final Duration MEMBER_INTERVAL = Duration.ofMillis(500);
 
-  /** The time that is added to Akka's configured downing time, to allow for the failure detector's heartbeat interval, for gossip and for pauses. */
+  /**
+   * The time that is added to Akka's configured downing time, to allow for the failure detector's
+   * heartbeat interval, for gossip and for pauses.
+   */
   private static final Duration DOWNING_MARGIN = Duration.ofSeconds(7);
 
   record Check() {}
@@ -52,23 +55,24 @@ final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Check> {
   /**
    * The parts of the node that this actor uses.
    *
-   * @param refusing returns the IDs of the brokers whose hosts refuse connections to them
+   * @param deadBrokerIds returns the IDs of the brokers whose hosts refuse connections to them
    * @param restartNode returns the argument of {@code Tidemark.joinCluster}, if that was called
    */
-  record Node(
+  record NodeContext(
       BrokerApi broker,
-      Supplier<Set<Integer>> refusing,
+      Supplier<Set<Integer>> deadBrokerIds,
       Supplier<Optional<Runnable>> restartNode) {}
 
   private final TimerScheduler<Check> timers;
-  private final Node node;
+  private final NodeContext node;
   private final ActorSystem<?> system;
   private final Cluster cluster;
   private final ClusterJoinCore.Setup setup;
   private final ClusterJoinCore core;
   private boolean hasJoined;
 
-  private ClusterJoinActor(ActorContext<Check> context, TimerScheduler<Check> timers, Node node) {
+  private ClusterJoinActor(
+      ActorContext<Check> context, TimerScheduler<Check> timers, NodeContext node) {
     super(context);
     context.setLoggerName(ClusterJoinActor.class);
     this.timers = timers;
@@ -90,7 +94,7 @@ final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Check> {
     this.core = new ClusterJoinCore(setup);
   }
 
-  static Behavior<Check> create(Node node) {
+  static Behavior<Check> create(NodeContext node) {
     return Behaviors.setup(
         context ->
             Behaviors.withTimers(
@@ -105,7 +109,10 @@ final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Check> {
     return newReceiveBuilder().onMessage(Check.class, this::onCheck).build();
   }
 
-  /** Lets the core compare the metadata with Akka's membership, executes the resulting effects, and schedules the next check. */
+  /**
+   * Lets the core compare the metadata with Akka's membership, executes the resulting effects, and
+   * schedules the next check.
+   */
   private Behavior<Check> onCheck(Check check) {
     MetadataImage metadata = node.broker().image();
     View view = readView();
@@ -114,22 +121,26 @@ final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Check> {
     boolean isShuttingDown =
         view.status() == Status.DOWN
             ? CoordinatedShutdown.get(system).getShutdownReason().isPresent()
-            : FatalFailureMonitor.get(system).isEnding();
+            : FatalFailureMonitor.get(system).isShuttingDown();
     if (!isShuttingDown) {
-      core.decide(metadata, view, node.refusing().get(), System.nanoTime()).forEach(this::perform);
+      core.decide(metadata, view, node.deadBrokerIds().get(), System.nanoTime())
+          .forEach(this::execute);
     }
-    boolean isMember = hasJoined && metadata.nodes().recognized().hasMember(setup.uid());
+    boolean isMember = hasJoined && metadata.nodes().recognizedCluster().hasMember(setup.uid());
     timers.startSingleTimer(check, isMember ? MEMBER_INTERVAL : NEWCOMER_INTERVAL);
     return this;
   }
 
-  /** Reads this node's current view of its Akka cluster, and remembers whether the node has ever been a member. */
+  /**
+   * Reads this node's current view of its Akka cluster, and remembers whether the node has ever
+   * been a member.
+   */
   private View readView() {
     CurrentClusterState state = cluster.state();
     Set<Address> seenByAddresses = state.getSeenBy();
     Set<Long> members = new HashSet<>();
     Set<Long> seenBy = new HashSet<>();
-    MemberStatus own = MemberStatus.removed();
+    MemberStatus selfStatus = MemberStatus.removed();
     for (Member member : state.getMembers()) {
       long uid = member.uniqueAddress().longUid();
       members.add(uid);
@@ -137,37 +148,42 @@ final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Check> {
         seenBy.add(uid);
       }
       if (uid == setup.uid()) {
-        own = member.status();
+        selfStatus = member.status();
         hasJoined = true;
       }
     }
-    return new View(statusOf(own), members, seenBy);
+    return new View(statusOf(selfStatus), members, seenBy);
   }
 
-  /** Translates this node's member status for the core. Akka reports "removed" both before a node joins and after it has been removed, and the core must tell these apart. */
-  private Status statusOf(MemberStatus own) {
-    if (cluster.isTerminated() || own.equals(MemberStatus.down())) {
+  /**
+   * Translates this node's member status for the core. Akka reports "removed" both before a node
+   * joins and after it has been removed, and the core must tell these apart.
+   */
+  private Status statusOf(MemberStatus selfStatus) {
+    if (cluster.isTerminated() || selfStatus.equals(MemberStatus.down())) {
       return Status.DOWN;
     }
     if (!hasJoined) {
       return node.restartNode().get().isPresent() ? Status.WANTS_TO_JOIN : Status.OUTSIDE;
     }
-    if (own.equals(MemberStatus.removed())) {
+    if (selfStatus.equals(MemberStatus.removed())) {
       return Status.DOWN;
     }
-    boolean isJoining = own.equals(MemberStatus.joining()) || own.equals(MemberStatus.weaklyUp());
+    boolean isJoining =
+        selfStatus.equals(MemberStatus.joining()) || selfStatus.equals(MemberStatus.weaklyUp());
     return isJoining ? Status.JOINING : Status.UP;
   }
 
-  private void perform(Effect effect) {
-    if (effect instanceof Effect.Ask ask) {
-      node.broker().control(Caller.APPLICATION, ask.request(), response -> {});
+  private void execute(Effect effect) {
+    if (effect instanceof Effect.SendToController send) {
+      node.broker().sendToController(Caller.APPLICATION, send.request(), response -> {});
     } else if (effect instanceof Effect.Join join) {
-      Address own = cluster.selfAddress();
+      Address selfAddress = cluster.selfAddress();
       cluster.join(
-          AddressFromURIString.parse(own.protocol() + "://" + own.system() + "@" + join.address()));
+          AddressFromURIString.parse(
+              selfAddress.protocol() + "://" + selfAddress.system() + "@" + join.address()));
     } else if (effect instanceof Effect.Restart) {
-      restart();
+      downSelfForRestart();
     } else {
       throw new IllegalArgumentException("unknown effect " + effect);
     }
@@ -177,7 +193,7 @@ final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Check> {
    * Shuts the node down like any downed member. Downing stops its singletons at once, whereas a
    * graceful shutdown would hand them over to other members of the wrong cluster.
    */
-  private void restart() {
+  private void downSelfForRestart() {
     EscapingLogger.of(getContext().getLog())
         .warn(
             "The node at {} downs itself and must be restarted, because it is not in the Akka"
@@ -189,10 +205,10 @@ final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Check> {
       // Start the shutdown here, so that the callback cannot give it another reason and exit code.
       CoordinatedShutdown.get(system).runAll(CoordinatedShutdown.clusterDowningReason());
     }
-    node.restartNode().get().ifPresent(this::runCallback);
+    node.restartNode().get().ifPresent(this::runRestartCallback);
   }
 
-  private void runCallback(Runnable restartNode) {
+  private void runRestartCallback(Runnable restartNode) {
     CompletableFuture.runAsync(restartNode, ApplicationDispatcher.pool(system))
         .exceptionally(
             failure -> {

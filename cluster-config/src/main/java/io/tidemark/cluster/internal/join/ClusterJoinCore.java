@@ -1,9 +1,9 @@
 package io.tidemark.cluster.internal.join;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import org.jspecify.annotations.Nullable;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps one node in the Akka cluster that the controller quorum recognizes ({@link
@@ -31,7 +32,7 @@ import java.util.Set;
  */
 public final class ClusterJoinCore {
   /** How soon an effect is repeated if it has not changed the metadata or the membership. */
-  static final long REPEAT_NANOS = MILLISECONDS.toNanos(200);
+  static final long REPEAT_INTERVAL_NANOS = MILLISECONDS.toNanos(200);
 
   /**
    * How long the node tries to join through one member. Akka ignores the welcome of a member that
@@ -41,7 +42,7 @@ public final class ClusterJoinCore {
 
   public sealed interface Effect {
     /** Sends a request to the controller. The result arrives with the metadata. */
-    record Ask(ControllerRequest request) implements Effect {}
+    record SendToController(ControllerRequest request) implements Effect {}
 
     /** Joins the member at this {@code host:port}. The node's own address forms a new cluster. */
     record Join(String address) implements Effect {}
@@ -86,33 +87,38 @@ public final class ClusterJoinCore {
    * When each member of this node's cluster appeared, or last had seen the current gossip. Removed
    * members stay while they are registered. The entry of this node itself is the time of its join.
    */
-  private final Map<Long, Long> heardAt = new HashMap<>();
+  private final Map<Long, Long> lastHeardNanos = new HashMap<>();
 
   private List<Effect> lastEffects = List.of();
-  private long lastEffectsAt;
+  private long lastEffectsNanos;
   private boolean isExcluded;
+
   /** The {@code host:port} of the member through which the node last tried to join, if any. */
   private @Nullable String joinTarget;
-  private long joinTargetSince;
+
+  private long joinTargetSinceNanos;
 
   public ClusterJoinCore(Setup node) {
     this.node = node;
   }
 
   /**
-   * Compares the metadata with this node's view of its Akka cluster, and returns the effects that bring them into agreement. Call it regularly. Read the view after the metadata, so that the view cannot lack a member that had joined this node's cluster when the metadata was written.
+   * Compares the metadata with this node's view of its Akka cluster, and returns the effects that
+   * bring them into agreement. Call it regularly. Read the view after the metadata, so that the
+   * view cannot lack a member that had joined this node's cluster when the metadata was written.
    *
-   * @param refusing the IDs of the brokers whose hosts refuse connections to them
-   * @param now a monotonic time in nanoseconds
+   * @param deadBrokerIds the IDs of the brokers whose hosts refuse connections to them
+   * @param nowNanos a monotonic time in nanoseconds
    */
-  public List<Effect> decide(MetadataImage metadata, View view, Set<Integer> refusing, long now) {
+  public List<Effect> decide(
+      MetadataImage metadata, View view, Set<Integer> deadBrokerIds, long nowNanos) {
     Map<Long, RegisteredBroker> brokers = metadata.brokersByUid();
-    observe(view, brokers.keySet(), now);
+    updateLastHeard(view, brokers.keySet(), nowNanos);
     if (!brokers.containsKey(node.uid())) {
       // The controller may yet reject this node, and the metadata may be left from an earlier run.
       return List.of();
     }
-    RecognizedCluster cluster = metadata.nodes().recognized();
+    RecognizedCluster cluster = metadata.nodes().recognizedCluster();
     if (cluster.excludes(node.uid())) {
       // A node that is down has already been dealt with as the application's settings say.
       boolean mustRestart = !isExcluded && view.status() != Status.DOWN;
@@ -125,28 +131,37 @@ public final class ClusterJoinCore {
     } else {
       List<RegisteredBroker> members =
           cluster.members().stream().map(brokers::get).filter(Objects::nonNull).toList();
-      effects = decideAsNewcomer(cluster, members, view, refusing, now);
+      effects = decideAsNewcomer(cluster, members, view, deadBrokerIds, nowNanos);
     }
-    if (effects.equals(lastEffects) && now - lastEffectsAt < REPEAT_NANOS) {
+    if (effects.equals(lastEffects) && nowNanos - lastEffectsNanos < REPEAT_INTERVAL_NANOS) {
       return List.of();
     }
     lastEffects = effects;
-    lastEffectsAt = now;
+    lastEffectsNanos = nowNanos;
     return effects;
   }
 
-  /** Records which members are new or have seen the current gossip, and forgets those that are neither members nor registered brokers any longer. */
-  private void observe(View view, Set<Long> registered, long now) {
+  /**
+   * Records which members are new or have seen the current gossip, and forgets those that are
+   * neither members nor registered brokers any longer.
+   */
+  private void updateLastHeard(View view, Set<Long> registeredUids, long nowNanos) {
     for (long uid : view.members()) {
       boolean isGossipingPeer = uid != node.uid() && view.seenBy().contains(uid);
-if (!heardAt.containsKey(uid) || isGossipingPeer) {
-        heardAt.put(uid, now);
+      if (!lastHeardNanos.containsKey(uid) || isGossipingPeer) {
+        lastHeardNanos.put(uid, nowNanos);
       }
     }
-    heardAt.keySet().removeIf(uid -> !view.members().contains(uid) && !registered.contains(uid));
+    lastHeardNanos
+        .keySet()
+        .removeIf(uid -> !view.members().contains(uid) && !registeredUids.contains(uid));
   }
 
-  /** Returns the effects for a node that the quorum recognizes as a member. The node forms the Akka cluster if it has not joined yet, and otherwise tells the controller about members that Akka has removed. */
+  /**
+   * Returns the effects for a node that the quorum recognizes as a member. The node forms the Akka
+   * cluster if it has not joined yet, and otherwise tells the controller about members that Akka
+   * has removed.
+   */
   private List<Effect> decideAsMember(RecognizedCluster cluster, View view) {
     if (view.status() == Status.WANTS_TO_JOIN) {
       // Only a successful claim makes a node a member before it has joined.
@@ -160,62 +175,80 @@ if (!heardAt.containsKey(uid) || isGossipingPeer) {
     if (removed.isEmpty()) {
       return List.of();
     }
-    return List.of(new Effect.Ask(new RemoveClusterMembers(node.uid(), removed)));
+    return List.of(new Effect.SendToController(new RemoveClusterMembers(node.uid(), removed)));
   }
 
-  /** Returns whether the member was once in this node's view of the Akka cluster, but no longer is. */
+  /**
+   * Returns whether the member was once in this node's view of the Akka cluster, but no longer is.
+   */
   private boolean wasRemoved(long uid, View view) {
-    return heardAt.containsKey(uid) && !view.members().contains(uid);
+    return lastHeardNanos.containsKey(uid) && !view.members().contains(uid);
   }
 
-  /** Returns the effects for a node that the quorum does not recognize as a member yet. The node tries to join a recognized member, asks the controller to add it once they exchange gossip, or requests that its own cluster be recognized instead. */
+  /**
+   * Returns the effects for a node that the quorum does not recognize as a member yet. The node
+   * tries to join a recognized member, asks the controller to add it once they exchange gossip, or
+   * requests that its own cluster be recognized instead.
+   */
   private List<Effect> decideAsNewcomer(
       RecognizedCluster cluster,
       List<RegisteredBroker> members,
       View view,
-      Set<Integer> refusing,
-      long now) {
+      Set<Integer> deadBrokerIds,
+      long nowNanos) {
     if (view.status() == Status.OUTSIDE || view.status() == Status.DOWN) {
       return List.of();
     }
     List<Effect> effects = new ArrayList<>();
     if (view.status() == Status.WANTS_TO_JOIN) {
-      chooseJoinTarget(members, refusing, now).map(Effect.Join::new).ifPresent(effects::add);
-      effects.add(claim(cluster, members, /* hasJoined= */ false, refusing));
+      chooseJoinTarget(members, deadBrokerIds, nowNanos)
+          .map(Effect.Join::new)
+          .ifPresent(effects::add);
+      effects.add(claimRecognition(cluster, members, /* hasJoined= */ false, deadBrokerIds));
       return effects;
     }
     for (long member : cluster.members()) {
       if (view.seenBy().contains(member)) {
-        return List.of(new Effect.Ask(new AddClusterMember(node.uid(), member)));
+        return List.of(new Effect.SendToController(new AddClusterMember(node.uid(), member)));
       }
     }
     // The controller excludes a node that claims recognition in vain. So wait while this node's
     // view may be incomplete, or a recognized member in it may still turn out to gossip.
-    boolean mayBeIncomplete = view.status() == Status.JOINING && isRecent(node.uid(), view, now);
-    if (mayBeIncomplete || members.stream().anyMatch(it -> isRecent(it.uid(), view, now))) {
+    boolean mayBeIncomplete =
+        view.status() == Status.JOINING && wasHeardRecently(node.uid(), view, nowNanos);
+    if (mayBeIncomplete
+        || members.stream().anyMatch(it -> wasHeardRecently(it.uid(), view, nowNanos))) {
       return List.of();
     }
-    return List.of(claim(cluster, members, /* hasJoined= */ true, refusing));
+    return List.of(claimRecognition(cluster, members, /* hasJoined= */ true, deadBrokerIds));
   }
 
-  /** Returns whether a current member has appeared or gossiped within the time that Akka needs to down an unreachable member. */
-  private boolean isRecent(long uid, View view, long now) {
-    return view.members().contains(uid) && now - heardAt.getOrDefault(uid, now) < node.downingTimeNanos();
+  /**
+   * Returns whether a current member has appeared or gossiped within the time that Akka needs to
+   * down an unreachable member.
+   */
+  private boolean wasHeardRecently(long uid, View view, long nowNanos) {
+    return view.members().contains(uid)
+        && nowNanos - lastHeardNanos.getOrDefault(uid, nowNanos) < node.downingTimeNanos();
   }
 
-  /** Builds the request that the controller recognize this node's Akka cluster in place of the current one. It names the current members that refuse connections, as evidence that they have exited. */
-  private Effect claim(
+  /**
+   * Builds the request that the controller recognize this node's Akka cluster in place of the
+   * current one. It names the current members that refuse connections, as evidence that they have
+   * exited.
+   */
+  private Effect claimRecognition(
       RecognizedCluster cluster,
       List<RegisteredBroker> members,
       boolean hasJoined,
-      Set<Integer> refusing) {
-    return new Effect.Ask(
+      Set<Integer> deadBrokerIds) {
+    return new Effect.SendToController(
         new ClaimRecognition(
             node.uid(),
             cluster.epoch(),
             hasJoined,
             members.stream()
-                .filter(it -> refusing.contains(it.id()))
+                .filter(it -> deadBrokerIds.contains(it.id()))
                 .map(RegisteredBroker::uid)
                 .toList(),
             NANOSECONDS.toMillis(node.downingTimeNanos()),
@@ -223,12 +256,13 @@ if (!heardAt.containsKey(uid) || isGossipingPeer) {
   }
 
   /**
-   * Returns the address of the member to join through, rotating among the running members. A node never waits for another one to join first: Akka
-   * admits no restarted node while a member is unreachable, and that member may be this node's
-   * previous process, which Akka downs only when this node asks to join.
+   * Returns the address of the member to join through, rotating among the running members. A node
+   * never waits for another one to join first: Akka admits no restarted node while a member is
+   * unreachable, and that member may be this node's previous process, which Akka downs only when
+   * this node asks to join.
    */
   private Optional<String> chooseJoinTarget(
-      List<RegisteredBroker> members, Set<Integer> refusing, long now) {
+      List<RegisteredBroker> members, Set<Integer> deadBrokerIds, long nowNanos) {
     List<RegisteredBroker> running =
         members.stream()
             .filter(it -> !it.shuttingDown() && !(it.fenced() && it.interrupted()))
@@ -236,19 +270,19 @@ if (!heardAt.containsKey(uid) || isGossipingPeer) {
             .filter(it -> !it.address().equals(node.address()))
             .toList();
     // If all of them refuse connections, a firewall may admit only Artery's port.
-    boolean allRefuse = running.stream().allMatch(it -> refusing.contains(it.id()));
+    boolean allSeemDead = running.stream().allMatch(it -> deadBrokerIds.contains(it.id()));
     List<String> candidates =
         running.stream()
-            .filter(it -> allRefuse || !refusing.contains(it.id()))
+            .filter(it -> allSeemDead || !deadBrokerIds.contains(it.id()))
             .map(RegisteredBroker::address)
             .toList();
     if (candidates.isEmpty()) {
       return Optional.empty();
     }
-    int current = joinTarget == null ? -1 : candidates.indexOf(joinTarget);
-    if (current < 0 || now - joinTargetSince >= JOIN_ATTEMPT_NANOS) {
-      joinTarget = candidates.get((current + 1) % candidates.size());
-      joinTargetSince = now;
+    int currentIndex = joinTarget == null ? -1 : candidates.indexOf(joinTarget);
+    if (currentIndex < 0 || nowNanos - joinTargetSinceNanos >= JOIN_ATTEMPT_NANOS) {
+      joinTarget = candidates.get((currentIndex + 1) % candidates.size());
+      joinTargetSinceNanos = nowNanos;
     }
     return Optional.of(joinTarget);
   }

@@ -39,29 +39,33 @@ import java.util.concurrent.TimeUnit;
  * message, so that a node without Tidemark responds too. Such a node is admitted at once.
  */
 final class JoinAdmission {
-  private static final String QUESTION = "tidemark-members:";
+  private static final String REACHABILITY_REQUEST_PREFIX = "tidemark-members:";
 
-  /** How long a join request is held before it is dropped. Dropping is safe, because the joining node repeats the request. */
-  private static final Duration MAX_HOLD = Duration.ofSeconds(10);
+  /**
+   * How long a join request is held before it is dropped. Dropping is safe, because the joining
+   * node repeats the request.
+   */
+  private static final Duration MAX_HOLD_TIME = Duration.ofSeconds(10);
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
-  private static final Set<MemberStatus> RUNNING =
+  private static final Set<MemberStatus> RUNNING_STATUSES =
       Set.of(MemberStatus.joining(), MemberStatus.weaklyUp(), MemberStatus.up());
 
   /**
    * A join request that is being held back.
    *
-   * @param daemon the path of the joining node's cluster daemon
+   * @param daemonPath the path of the joining node's cluster daemon
    * @param deliver passes the request to Akka
    */
-  private record Request(UniqueAddress node, String daemon, Runnable deliver, long deadline) {
+  private record HeldJoin(
+      UniqueAddress node, String daemonPath, Runnable deliver, long deadlineNanos) {
     boolean hasExpired() {
-      return System.nanoTime() - deadline >= 0;
+      return System.nanoTime() - deadlineNanos >= 0;
     }
   }
 
   private final ActorSystem system;
-  private final Set<UniqueAddress> held = ConcurrentHashMap.newKeySet();
+  private final Set<UniqueAddress> heldNodes = ConcurrentHashMap.newKeySet();
 
   JoinAdmission(ActorSystem system) {
     this.system = system;
@@ -71,36 +75,41 @@ final class JoinAdmission {
    * Delivers a join request once all running members have reached the node. It drops a request that
    * repeats one which is still held. The result completes when the request is no longer held.
    */
-  CompletionStage<Void> admit(UniqueAddress node, String daemon, Runnable deliver) {
-    if (!held.add(node)) {
+  CompletionStage<Void> admit(UniqueAddress node, String daemonPath, Runnable deliver) {
+    if (!heldNodes.add(node)) {
       return CompletableFuture.completedFuture(null);
     }
-    Request request = new Request(node, daemon, deliver, System.nanoTime() + MAX_HOLD.toNanos());
+    HeldJoin request =
+        new HeldJoin(node, daemonPath, deliver, System.nanoTime() + MAX_HOLD_TIME.toNanos());
     return CompletableFuture.completedFuture(List.<String>of())
-        .thenCompose(nobody -> awaitMembers(request, nobody))
-        .whenComplete((done, failure) -> held.remove(node));
+        .thenCompose(nobody -> deliverWhenReachable(request, nobody))
+        .whenComplete((done, failure) -> heldNodes.remove(node));
   }
 
   /**
-   * Polls the joining node until all running members have reached it, and then delivers its join request. An expired request is dropped.
+   * Polls the joining node until all running members have reached it, and then delivers its join
+   * request. An expired request is dropped.
    *
-   * @param confirmed the members that are known to reach the node
+   * @param confirmedMembers the members that are known to reach the node
    */
-  private CompletionStage<Void> awaitMembers(Request request, List<String> confirmed) {
+  private CompletionStage<Void> deliverWhenReachable(
+      HeldJoin request, List<String> confirmedMembers) {
     List<String> members = runningMembersExcept(request.node().address());
-    if (confirmed.containsAll(members)) {
+    if (confirmedMembers.containsAll(members)) {
       return deliver(request);
     }
     if (request.hasExpired()) {
       return CompletableFuture.completedFuture(null);
     }
-    Identify question = new Identify(QUESTION + String.join(",", members));
+    Identify reachabilityRequest =
+        new Identify(REACHABILITY_REQUEST_PREFIX + String.join(",", members));
     return ForeignStages.detachInline(
-            Patterns.ask(system.actorSelection(request.daemon()), question, MAX_HOLD))
+            Patterns.ask(
+                system.actorSelection(request.daemonPath()), reachabilityRequest, MAX_HOLD_TIME))
         .thenComposeAsync(
             response -> {
               boolean allReachIt = response instanceof ActorIdentity || "".equals(response);
-              return awaitMembers(request, allReachIt ? members : List.of());
+              return deliverWhenReachable(request, allReachIt ? members : List.of());
             },
             executor());
   }
@@ -110,27 +119,35 @@ final class JoinAdmission {
    * that member, and the node would repeat its request 10 s later. The request is therefore
    * delivered a second time as soon as the previous process has been removed.
    */
-  private CompletionStage<Void> deliver(Request request) {
+  private CompletionStage<Void> deliver(HeldJoin request) {
     boolean hadPredecessor = hasPredecessor(request.node());
     request.deliver().run();
-    return hadPredecessor ? awaitRemoval(request) : CompletableFuture.completedFuture(null);
+    return hadPredecessor
+        ? awaitPredecessorRemoval(request)
+        : CompletableFuture.completedFuture(null);
   }
 
-  /** Waits until Akka has removed the joining node's previous process, and then repeats the admission. */
-  private CompletionStage<Void> awaitRemoval(Request request) {
+  /**
+   * Waits until Akka has removed the joining node's previous process, and then repeats the
+   * admission.
+   */
+  private CompletionStage<Void> awaitPredecessorRemoval(HeldJoin request) {
     if (request.hasExpired()) {
       return CompletableFuture.completedFuture(null);
     }
     if (!hasPredecessor(request.node())) {
-      return awaitMembers(request, List.of());
+      return deliverWhenReachable(request, List.of());
     }
     CompletableFuture<Void> pause = new CompletableFuture<>();
     return pause
         .completeOnTimeout(null, POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
-        .thenComposeAsync(elapsed -> awaitRemoval(request), executor());
+        .thenComposeAsync(elapsed -> awaitPredecessorRemoval(request), executor());
   }
 
-  /** Returns whether an earlier process with the node's address is still a member of the Akka cluster. */
+  /**
+   * Returns whether an earlier process with the node's address is still a member of the Akka
+   * cluster.
+   */
   private boolean hasPredecessor(UniqueAddress node) {
     return Cluster.get(system)
         .state()
@@ -138,13 +155,16 @@ final class JoinAdmission {
         .exists(it -> it.address().equals(node.address()) && !it.uniqueAddress().equals(node));
   }
 
-  /** Returns the {@code host:port} of each running, reachable member other than this node and the joining node. */
+  /**
+   * Returns the {@code host:port} of each running, reachable member other than this node and the
+   * joining node.
+   */
   private List<String> runningMembersExcept(Address joining) {
     Cluster cluster = Cluster.get(system);
     List<String> members = new ArrayList<>();
     for (Member member : cluster.state().getMembers()) {
       Address address = member.address();
-      if (RUNNING.contains(member.status())
+      if (RUNNING_STATUSES.contains(member.status())
           && !address.equals(joining)
           && !address.equals(cluster.selfAddress())
           && ArteryControlStream.isReachableMember(Adapter.toTyped(system), address)) {
@@ -154,17 +174,24 @@ final class JoinAdmission {
     return members;
   }
 
-  /** Returns whether the message is a member's request that this joining node report which members cannot reach it. */
-  static boolean isQuestion(Identify message) {
-    return message.messageId() instanceof String text && text.startsWith(QUESTION);
+  /**
+   * Returns whether the message is a member's request that this joining node report which members
+   * cannot reach it.
+   */
+  static boolean isReachabilityRequest(Identify message) {
+    return message.messageId() instanceof String text
+        && text.startsWith(REACHABILITY_REQUEST_PREFIX);
   }
 
-  /** Responds to a reachability request with the members that have not reached this node yet. It first waits briefly for them, which also limits how often the request is repeated. */
-  void answer(Identify question, ActorRef replyTo) {
-    String text = (String) question.messageId();
-    List<String> members = List.of(text.substring(QUESTION.length()).split(","));
+  /**
+   * Responds to a reachability request with the members that have not reached this node yet. It
+   * first waits briefly for them, which also limits how often the request is repeated.
+   */
+  void handleReachabilityRequest(Identify reachabilityRequest, ActorRef replyTo) {
+    String text = (String) reachabilityRequest.messageId();
+    List<String> members = List.of(text.substring(REACHABILITY_REQUEST_PREFIX.length()).split(","));
     PeerContacts contacts = PeerContacts.get(Adapter.toTyped(system));
-    contacts.requireToJoin(members);
+    contacts.setRequiredToJoin(members);
     contacts
         .probe(members)
         .completeOnTimeout(null, POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)

@@ -1,6 +1,7 @@
 package io.tidemark.cluster.internal.join;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
+
 import akka.actor.ActorIdentity;
 import akka.actor.ActorRef;
 import akka.actor.ActorSystem;
@@ -47,19 +48,22 @@ import scala.Option;
  */
 public final class JoinGuardMailbox
     implements MailboxType, ProducesMessageQueue<UnboundedMailbox.MessageQueue> {
-  private static final Set<String> JOINS =
+  private static final Set<String> JOIN_MESSAGE_CLASSES =
       Set.of(
           "akka.cluster.InternalClusterAction$InitJoin", "akka.cluster.InternalClusterAction$Join");
-  private static final Duration ANSWER = Duration.ofSeconds(10);
-  private static final int MAX_HELD = 1_000;
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
+  private static final int MAX_PENDING_CHECKS = 1_000;
 
   /**
    * If the application has not started its Tidemark node after this time, it is probably waiting to
    * join the cluster first, so the identity check must not wait for that node.
    */
-  private static final long LATE_NANOS = SECONDS.toNanos(10);
+  private static final long NODE_START_TIMEOUT_NANOS = SECONDS.toNanos(10);
 
-  /** Wraps a join request that has passed the checks, so that the mailbox does not hold it back again. */
+  /**
+   * Wraps a join request that has passed the checks, so that the mailbox does not hold it back
+   * again.
+   */
   private record Admitted(Envelope join) implements akka.actor.NoSerializationVerificationNeeded {}
 
   /** Akka calls this constructor by reflection. */
@@ -72,11 +76,11 @@ public final class JoinGuardMailbox
       @Override
       public void enqueue(ActorRef daemon, Envelope envelope) {
         Object message = envelope.message();
-        if (message instanceof Identify it && it.messageId() instanceof byte[] member) {
-          guard.answer(member, envelope.sender());
-        } else if (message instanceof Identify it && JoinAdmission.isQuestion(it)) {
-          guard.admission.answer(it, envelope.sender());
-        } else if (JOINS.contains(message.getClass().getName())
+        if (message instanceof Identify it && it.messageId() instanceof byte[] memberIdentity) {
+          guard.handleIdentityRequest(memberIdentity, envelope.sender());
+        } else if (message instanceof Identify it && JoinAdmission.isReachabilityRequest(it)) {
+          guard.admission.handleReachabilityRequest(it, envelope.sender());
+        } else if (JOIN_MESSAGE_CLASSES.contains(message.getClass().getName())
             && envelope.sender().path().address().hasGlobalScope()) {
           guard.deliverAfterIdentityCheck(daemon, envelope);
         } else {
@@ -89,8 +93,8 @@ public final class JoinGuardMailbox
   private static final class Guard {
     private final RateLimitedLogger log =
         new RateLimitedLogger(EscapingLogger.of(JoinGuardMailbox.class));
-    private final Semaphore room = new Semaphore(MAX_HELD);
-    private final long startedAt = System.nanoTime();
+    private final Semaphore checkPermits = new Semaphore(MAX_PENDING_CHECKS);
+    private final long startedAtNanos = System.nanoTime();
     private final ActorSystem system;
     private final JoinAdmission admission;
 
@@ -104,62 +108,87 @@ public final class JoinGuardMailbox
      * retries.
      */
     void deliverAfterIdentityCheck(ActorRef daemon, Envelope join) {
-      String joiner = daemon.path().toStringWithAddress(join.sender().path().address());
-      withOwnCheck(
-          own -> {
+      String joinerPath = daemon.path().toStringWithAddress(join.sender().path().address());
+      withIdentityCheck(
+          identityCheck -> {
             var admitted =
-                own.isEmpty() ? CompletableFuture.completedFuture(true) : ask(joiner, own.get());
+                identityCheck.isEmpty()
+                    ? CompletableFuture.completedFuture(true)
+                    : exchangeIdentities(joinerPath, identityCheck.get());
             return admitted.thenCompose(
-                yes ->
-                    yes ? deliver(daemon, join, joiner) : CompletableFuture.completedFuture(null));
+                isAccepted ->
+                    isAccepted
+                        ? deliver(daemon, join, joinerPath)
+                        : CompletableFuture.completedFuture(null));
           });
     }
 
-    /** Passes a request that has passed the identity check to Akka's cluster daemon. A {@code Join} first waits until all running members can reach the joining node. */
-    private CompletionStage<Void> deliver(ActorRef daemon, Envelope join, String joiner) {
+    /**
+     * Passes a request that has passed the identity check to Akka's cluster daemon. A {@code Join}
+     * first waits until all running members can reach the joining node.
+     */
+    private CompletionStage<Void> deliver(ActorRef daemon, Envelope join, String joinerPath) {
       Runnable deliver = () -> daemon.tell(new Admitted(join), join.sender());
       if (join.message() instanceof InternalClusterAction.Join request) {
-        return admission.admit(request.node(), joiner, deliver);
+        return admission.admit(request.node(), joinerPath, deliver);
       }
       // InitJoin must not wait, because a first seed node without a response forms its own cluster.
       deliver.run();
       return CompletableFuture.completedFuture(null);
     }
 
-    /** Sends this node's identity to the joining node, and completes with whether both accept each other. A node without Tidemark is always accepted. */
-    private CompletionStage<Boolean> ask(String joiner, ClusterIdentityCheck own) {
+    /**
+     * Sends this node's identity to the joining node, and completes with whether both accept each
+     * other. A node without Tidemark is always accepted.
+     */
+    private CompletionStage<Boolean> exchangeIdentities(
+        String joinerPath, ClusterIdentityCheck identityCheck) {
       return ForeignStages.detachInline(
               Patterns.ask(
-                  system.actorSelection(joiner), new Identify(own.self().encode()), ANSWER))
+                  system.actorSelection(joinerPath),
+                  new Identify(identityCheck.self().encode()),
+                  RESPONSE_TIMEOUT))
           .thenApply(
               reply ->
-                  reply instanceof byte[] peer
-                      ? accepts(own, peer, false)
+                  reply instanceof byte[] peerIdentity
+                      ? accepts(identityCheck, peerIdentity, false)
                       : reply instanceof ActorIdentity);
     }
 
-    /** Responds to a member's identity request with this node's identity, or with a rejection if this node does not accept the member's identity. */
-    void answer(byte[] member, ActorRef replyTo) {
-      withOwnCheck(
-          own -> {
-            Object answer =
-                own.<Object>map(it -> accepts(it, member, true) ? it.self().encode() : "rejected")
+    /**
+     * Responds to a member's identity request with this node's identity, or with a rejection if
+     * this node does not accept the member's identity.
+     */
+    void handleIdentityRequest(byte[] memberIdentity, ActorRef replyTo) {
+      withIdentityCheck(
+          identityCheck -> {
+            Object response =
+                identityCheck
+                    .<Object>map(
+                        it -> accepts(it, memberIdentity, true) ? it.self().encode() : "rejected")
                     .orElseGet(NodeIdentity.UNKNOWN::encode);
-            replyTo.tell(answer, ActorRef.noSender());
+            replyTo.tell(response, ActorRef.noSender());
             return CompletableFuture.completedFuture(null);
           });
     }
 
-    /** Returns whether this node accepts a peer's encoded identity, and logs a warning if the rejection is permanent. */
-    private boolean accepts(ClusterIdentityCheck own, byte[] peer, boolean wasAsked) {
-      var rejection = own.check(NodeIdentity.decode(ByteBuffer.wrap(peer)), wasAsked);
+    /**
+     * Returns whether this node accepts a peer's encoded identity, and logs a warning if the
+     * rejection is permanent.
+     */
+    private boolean accepts(
+        ClusterIdentityCheck identityCheck, byte[] peerIdentity, boolean hasContactedFirst) {
+      var rejection =
+          identityCheck.check(
+              NodeIdentity.decode(ByteBuffer.wrap(peerIdentity)), hasContactedFirst);
       rejection
-          .filter(IdentityCheck.Rejection::lasts)
+          .filter(IdentityCheck.Rejection::isPermanent)
           .ifPresent(
-              lasting ->
+              permanent ->
                   log.warn(
                       () ->
-                          "This node forms no Akka cluster with another one: " + lasting.reason()));
+                          "This node forms no Akka cluster with another one: "
+                              + permanent.reason()));
       return rejection.isEmpty();
     }
 
@@ -167,29 +196,33 @@ public final class JoinGuardMailbox
      * Passes this node's identity check to the function on a blocking dispatcher, because the
      * identity may be read from disk. The work is dropped if too many checks are pending.
      */
-    private void withOwnCheck(
+    private void withIdentityCheck(
         Function<Optional<ClusterIdentityCheck>, CompletionStage<Void>> work) {
-      if (room.tryAcquire()) {
+      if (checkPermits.tryAcquire()) {
         CompletableFuture.supplyAsync(
-                this::ownCheck, system.dispatchers().lookup("tidemark.blocking-dispatcher"))
+                this::loadIdentityCheck,
+                system.dispatchers().lookup("tidemark.blocking-dispatcher"))
             .thenCompose(work)
-            .whenComplete((done, failure) -> room.release());
+            .whenComplete((done, failure) -> checkPermits.release());
       }
     }
 
-    /** Returns the running node's identity check. If the node has not started, it builds one from the settings and the storage directory, or returns nothing if they cannot be read. */
-    private Optional<ClusterIdentityCheck> ownCheck() {
+    /**
+     * Returns the running node's identity check. If the node has not started, it builds one from
+     * the settings and the storage directory, or returns nothing if they cannot be read.
+     */
+    private Optional<ClusterIdentityCheck> loadIdentityCheck() {
       var typed = Adapter.toTyped(system);
-      boolean isLate = System.nanoTime() - startedAt > LATE_NANOS;
+      boolean startsAfterJoin = System.nanoTime() - startedAtNanos > NODE_START_TIMEOUT_NANOS;
       return ActorSystemIdentity.get(typed)
-          .ofNode()
+          .nodeCheck()
           .map(ClusterIdentityCheck.class::cast)
           .or(
               () ->
                   StartupIdentity.read(
                       system.settings().config(),
                       BrokerShardAllocationStrategy.hostPort(typed.address()),
-                      isLate));
+                      startsAfterJoin));
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.cluster.internal.join;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import akka.actor.ActorIdentity;
 import akka.actor.Identify;
 import akka.actor.typed.ActorSystem;
@@ -42,29 +43,32 @@ public final class PeerContacts implements Extension {
   private final class Peer {
     private final String address;
     private final CompletableFuture<Void> responded = new CompletableFuture<>();
-    private long nextProbeAt = System.nanoTime();
+    private long nextProbeNanos = System.nanoTime();
 
     Peer(String address) {
       this.address = address;
     }
 
-    /** Sends the peer an {@link Identify} message, unless it has already responded or was probed recently. */
+    /**
+     * Sends the peer an {@link Identify} message, unless it has already responded or was probed
+     * recently.
+     */
     synchronized void probe() {
       long now = System.nanoTime();
-      if (responded.isDone() || now - nextProbeAt < 0) {
+      if (responded.isDone() || now - nextProbeNanos < 0) {
         return;
       }
-      nextProbeAt = now + PROBE_INTERVAL_NANOS;
+      nextProbeNanos = now + PROBE_INTERVAL_NANOS;
       String path =
           "%s://%s@%s/system/cluster"
               .formatted(system.address().protocol(), system.name(), address);
       ForeignStages.detachInline(
               Patterns.ask(
                   system.classicSystem().actorSelection(path), new Identify(0), RESPONSE_TIMEOUT))
-          .thenAccept(this::onResponse);
+          .thenAccept(this::handleResponse);
     }
 
-    private void onResponse(Object response) {
+    private void handleResponse(Object response) {
       // Another member responds if it has inherited the IP address that the name resolved to.
       if (response instanceof ActorIdentity identity
           && identity
@@ -109,7 +113,10 @@ public final class PeerContacts implements Extension {
         .toList();
   }
 
-  /** Returns the members that must reach this node before it may join, according to the member that last handled its join request. */
+  /**
+   * Returns the members that must reach this node before it may join, according to the member that
+   * last handled its join request.
+   */
   public List<String> requiredToJoin() {
     return requiredToJoin;
   }
@@ -122,7 +129,7 @@ public final class PeerContacts implements Extension {
         && Cluster.get(system).selfMember().status().equals(MemberStatus.removed());
   }
 
-  void requireToJoin(List<String> members) {
+  void setRequiredToJoin(List<String> members) {
     requiredToJoin = members;
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.cluster.internal.join;
 
-import org.jspecify.annotations.Nullable;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import io.tidemark.cluster.internal.TidemarkSettings;
@@ -14,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tells a starting node which Tidemark cluster it belongs to, before the node has read its copy of
@@ -27,38 +27,46 @@ public final class StartupIdentity {
   /**
    * Creates the check with which a node that has no metadata yet accepts or rejects its peers.
    *
-   * @param stored the storage directory's identity, or null if it has none yet
-   * @param isLate whether the application seems to start its node only after joining the Akka
-   *     cluster, in which case the join cannot wait for the quorum's metadata
+   * @param storedIdentity the storage directory's identity, or null if it has none yet
+   * @param startsAfterJoin whether the application seems to start its node only after joining the
+   *     Akka cluster, in which case the join cannot wait for the quorum's metadata
    */
-  public static ClusterIdentityCheck check(
-      TidemarkSettings settings, String address, @Nullable DirectoryIdentity stored, boolean isLate) {
-    long generation = stored == null ? 0 : stored.generation();
+  public static ClusterIdentityCheck createCheck(
+      TidemarkSettings settings,
+      String address,
+      @Nullable DirectoryIdentity storedIdentity,
+      boolean startsAfterJoin) {
+    long generation = storedIdentity == null ? 0 : storedIdentity.generation();
     var self =
         new NodeIdentity(
-            stored == null ? null : stored.clusterId().orElse(null),
-            isLate ? NodeIdentity.ANY_GENERATION : generation,
+            storedIdentity == null ? null : storedIdentity.clusterId().orElse(null),
+            startsAfterJoin ? NodeIdentity.ANY_GENERATION : generation,
             null,
             settings.brokerId(),
-            stored == null ? null : stored.directoryId(),
+            storedIdentity == null ? null : storedIdentity.directoryId(),
             address,
             NodeIdentity.hashesOf(settings.voters()),
             Long.MAX_VALUE);
-    return new ClusterIdentityCheck(self, MetadataImage.EMPTY, Map.of(), false, isLate);
+    return new ClusterIdentityCheck(self, MetadataImage.EMPTY, Map.of(), false, startsAfterJoin);
   }
 
   /**
    * Reads the identity without opening the node's storage. Returns empty if the settings are
    * invalid or the directory is unreadable.
    */
-  static Optional<ClusterIdentityCheck> read(Config config, String address, boolean isLate) {
+  static Optional<ClusterIdentityCheck> read(
+      Config config, String address, boolean startsAfterJoin) {
     try {
       TidemarkSettings settings = TidemarkSettings.from(config);
       Path directory = Path.of(config.getString("tidemark.storage.directory").trim());
       boolean exists =
-          settings.hasStorage() && Files.exists(directory.resolve(DirectoryIdentity.META));
+          settings.hasStorage() && Files.exists(directory.resolve(DirectoryIdentity.FILE_NAME));
       return Optional.of(
-          check(settings, address, exists ? DirectoryIdentity.read(directory) : null, isLate));
+          createCheck(
+              settings,
+              address,
+              exists ? DirectoryIdentity.read(directory) : null,
+              startsAfterJoin));
     } catch (IOException | StorageException | ConfigException | IllegalArgumentException e) {
       // No need to report this: either this member runs no node, or Tidemark.get will fail with the
       // same error.

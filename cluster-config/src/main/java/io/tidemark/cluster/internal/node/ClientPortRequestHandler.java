@@ -50,7 +50,7 @@ final class ClientPortRequestHandler implements ClientRequestHandler {
    * The maximum size of a controller request, which is forwarded and must therefore fit into
    * Artery's default frame.
    */
-  private static final int MAX_CONTROLLER_BYTES = 200 << 10;
+  private static final int MAX_CONTROLLER_REQUEST_BYTES = 200 << 10;
 
   /**
    * Limits clients' pending controller requests, so that they cannot crowd out the brokers'
@@ -66,7 +66,7 @@ final class ClientPortRequestHandler implements ClientRequestHandler {
   private final BrokerApi broker;
   private final ClientQuotas quotas;
   private final int maxFetchBytes;
-  private final Semaphore controllerRequests = new Semaphore(MAX_CONTROLLER_REQUESTS);
+  private final Semaphore controllerRequestPermits = new Semaphore(MAX_CONTROLLER_REQUESTS);
 
   ClientPortRequestHandler(int brokerId, BrokerApi broker, ClientQuotas quotas, int maxFetchBytes) {
     this.brokerId = brokerId;
@@ -77,23 +77,27 @@ final class ClientPortRequestHandler implements ClientRequestHandler {
 
   @Override
   public PrincipalQuota quotaOf(Caller caller) {
-    return quotas.of(caller.user());
+    return quotas.quotaOf(caller.user());
   }
 
   @Override
-  public void ask(Caller caller, ReplicaRequest<?> request, Consumer<ReplicaResponse> answer) {
+  public void handleRequest(
+      Caller caller, ReplicaRequest<?> request, Consumer<ReplicaResponse> respond) {
     if (request instanceof ProduceRequest produce) {
-      broker.produce(caller, produce, answer::accept);
+      broker.produce(caller, produce, respond::accept);
     } else if (request instanceof FetchRequest fetch
         && fetch.fetcher() instanceof Fetcher.Consumer consumer) {
-      broker.ask(caller, limited(fetch, consumer), answer::accept);
+      broker.sendToReplica(caller, applyFetchLimits(fetch, consumer), respond::accept);
     } else {
-      broker.ask(caller, request, answer::accept);
+      broker.sendToReplica(caller, request, respond::accept);
     }
   }
 
-  /** Returns a copy of a consumer's fetch whose wait time and size are within this port's limits, and which may be served with zero-copy transfers. */
-  private FetchRequest limited(FetchRequest fetch, Fetcher.Consumer consumer) {
+  /**
+   * Returns a copy of a consumer's fetch whose wait time and size are within this port's limits,
+   * and which may be served with zero-copy transfers.
+   */
+  private FetchRequest applyFetchLimits(FetchRequest fetch, Fetcher.Consumer consumer) {
     return FetchRequest.of(
             consumer.withZeroCopy(),
             fetch.partition(),
@@ -101,14 +105,15 @@ final class ClientPortRequestHandler implements ClientRequestHandler {
             fetch.fetchOffset(),
             Math.min(fetch.maxWaitMs(), MAX_WAIT_MS),
             Math.max(1, Math.min(fetch.maxBytes(), maxFetchBytes)))
-        .after(fetch.lastFetchedEpoch());
+        .withLastFetchedEpoch(fetch.lastFetchedEpoch());
   }
 
   @Override
-  public void ask(Caller caller, BrokerMessage request, int bytes, Consumer<Object> answer) {
+  public void handleRequest(
+      Caller caller, BrokerMessage request, int requestBytes, Consumer<Object> respond) {
     if (request instanceof DescribeTopic describe) {
       broker.describeTopic(
-          caller, describe.topic(), found -> answer.accept(withClientPorts(found)));
+          caller, describe.topic(), description -> respond.accept(withClientPorts(description)));
     } else if (request instanceof ListTopics list) {
 
       // Describe no topic, just for the error code, which says whether the broker's metadata is
@@ -116,55 +121,63 @@ final class ClientPortRequestHandler implements ClientRequestHandler {
       broker.describeTopic(
           caller,
           null,
-          found ->
-              answer.accept(
+          description ->
+              respond.accept(
                   new TopicsListed(
-                      broker.image().backups().isClosed() ? ErrorCode.RESTORING : found.error(),
-                      topics(caller, list.after()))));
+                      broker.image().backups().isClosedForRestore()
+                          ? ErrorCode.RESTORING
+                          : description.error(),
+                      listTopics(caller, list.after()))));
     } else if (request instanceof DescribeReplica describe) {
-      describe(caller, describe.partition(), answer);
-    } else if (request instanceof AskController ask) {
-      control(
+      describeReplica(caller, describe.partition(), respond);
+    } else if (request instanceof AskController envelope) {
+      forwardToController(
           caller,
-          ask.request(),
-          bytes,
-          response -> answer.accept(new ControllerAnswered(ask.requestId(), response)));
-    } else if (request instanceof AskGroup ask) {
+          envelope.request(),
+          requestBytes,
+          response -> respond.accept(new ControllerAnswered(envelope.requestId(), response)));
+    } else if (request instanceof AskGroup envelope) {
 
-      CompletableFuture<GroupResponse> once = new CompletableFuture<>();
-      once.thenAccept(
+      CompletableFuture<GroupResponse> firstResponse = new CompletableFuture<>();
+      firstResponse.thenAccept(
           response ->
-              answer.accept(new GroupAnswered(ask.requestId(), response.forNativeClient())));
-      broker.group(caller, ask.request(), once::complete);
-      once.completeOnTimeout(NO_COORDINATOR, MAX_WAIT_MS, TimeUnit.MILLISECONDS);
+              respond.accept(new GroupAnswered(envelope.requestId(), response.forNativeClient())));
+      broker.sendToGroupCoordinator(caller, envelope.request(), firstResponse::complete);
+      firstResponse.completeOnTimeout(NO_COORDINATOR, MAX_WAIT_MS, TimeUnit.MILLISECONDS);
     } else {
       throw new IllegalArgumentException("clients cannot send " + request);
     }
   }
 
-  /** Returns a copy of the description in which each broker has the address of its client port instead of its Akka address. */
-  private TopicDescribed withClientPorts(TopicDescribed found) {
+  /**
+   * Returns a copy of the description in which each broker has the address of its client port
+   * instead of its Akka address.
+   */
+  private TopicDescribed withClientPorts(TopicDescribed description) {
     Map<Integer, String> addresses = new HashMap<>();
     broker
         .image()
         .brokers()
         .forEach((id, it) -> addresses.put(id, it.host() + ":" + it.clientPort()));
-    addresses.keySet().retainAll(found.brokers().keySet());
+    addresses.keySet().retainAll(description.brokers().keySet());
     return new TopicDescribed(
-        found.error(),
-        found.topic(),
-        found.topicId(),
-        found.maxBatchBytes(),
-        found.partitions(),
+        description.error(),
+        description.topic(),
+        description.topicId(),
+        description.maxBatchBytes(),
+        description.partitions(),
         addresses,
-        found.unfenced(),
-        found.controllerId());
+        description.unfenced(),
+        description.controllerId());
   }
 
-  /** Returns one page of the topics that the caller may describe, as IDs by name. The page begins after the given name, in alphabetical order. */
-  private Map<String, UUID> topics(Caller caller, String after) {
+  /**
+   * Returns one page of the topics that the caller may describe, as IDs by name. The page begins
+   * after the given name, in alphabetical order.
+   */
+  private Map<String, UUID> listTopics(Caller caller, String afterName) {
     return broker.image().topicsByName().values().stream()
-        .filter(topic -> topic.name().compareTo(after) > 0)
+        .filter(topic -> topic.name().compareTo(afterName) > 0)
         .sorted(Comparator.comparing(TopicImage::name))
         .filter(
             topic ->
@@ -173,40 +186,52 @@ final class ClientPortRequestHandler implements ClientRequestHandler {
         .collect(Collectors.toMap(TopicImage::name, TopicImage::id));
   }
 
-  /** Responds with the state of this broker's replica of a partition. A partition that is not assigned to this broker is reported as offline, because Cluster Sharding would otherwise start an actor for any partition that a client names. */
-  private void describe(Caller caller, PartitionId partition, Consumer<Object> answer) {
-    Described none =
+  /**
+   * Responds with the state of this broker's replica of a partition. A partition that is not
+   * assigned to this broker is reported as offline, because Cluster Sharding would otherwise start
+   * an actor for any partition that a client names.
+   */
+  private void describeReplica(Caller caller, PartitionId partition, Consumer<Object> respond) {
+    Described offline =
         Described.offline(
             partition,
             brokerId,
             "no such replica answers here, or the client may not describe its topic");
     PartitionState state = broker.image().partition(partition);
     if (state == null || !state.replicas().contains(brokerId)) {
-      answer.accept(none);
+      respond.accept(offline);
     } else {
-      broker.describeReplica(caller, partition, found -> answer.accept(found.orElse(none)));
+      broker.describeReplica(
+          caller, partition, description -> respond.accept(description.orElse(offline)));
     }
   }
 
-  /** Forwards a client's request to the controller, or rejects it if it is too large or too many requests are pending. */
-  private void control(
-      Caller caller, ControllerRequest request, int bytes, Consumer<ControllerResponse> answer) {
-    if (bytes > MAX_CONTROLLER_BYTES) {
-      answer.accept(
-          request.refused(
+  /**
+   * Forwards a client's request to the controller, or rejects it if it is too large or too many
+   * requests are pending.
+   */
+  private void forwardToController(
+      Caller caller,
+      ControllerRequest request,
+      int requestBytes,
+      Consumer<ControllerResponse> respond) {
+    if (requestBytes > MAX_CONTROLLER_REQUEST_BYTES) {
+      respond.accept(
+          request.errorResponse(
               ErrorCode.INVALID_REQUEST,
-              "the request has %s bytes; allowed: %s".formatted(bytes, MAX_CONTROLLER_BYTES)));
-    } else if (controllerRequests.tryAcquire()) {
-      broker.control(
+              "the request has %s bytes; allowed: %s"
+                  .formatted(requestBytes, MAX_CONTROLLER_REQUEST_BYTES)));
+    } else if (controllerRequestPermits.tryAcquire()) {
+      broker.sendToController(
           caller,
           request,
           response -> {
-            controllerRequests.release();
-            answer.accept(response);
+            controllerRequestPermits.release();
+            respond.accept(response);
           });
     } else {
-      answer.accept(
-          request.refused(
+      respond.accept(
+          request.errorResponse(
               ErrorCode.REQUEST_TIMED_OUT,
               "too many clients wait for the controller; nothing was done, try again"));
     }

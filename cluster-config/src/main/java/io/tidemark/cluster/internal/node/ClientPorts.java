@@ -38,7 +38,7 @@ final class ClientPorts {
   private final MemoryBudget memory;
   private final ConnectionsExtension connections;
   private final PortListener nativePort;
-  private final Optional<ClientPort> kafka;
+  private final Optional<ClientPort> kafkaPort;
 
   /** Binds the ports without serving requests yet. */
   ClientPorts(ActorSystem<?> system) {
@@ -49,29 +49,29 @@ final class ClientPorts {
     this.quotas = new ClientQuotas(config);
     this.connections = ConnectionsExtension.get(system);
     this.nativePort = connections.listen(PortKind.CLIENT);
-    this.kafka =
+    this.kafkaPort =
         ServiceLoader.load(ClientPort.Provider.class, ClientPorts.class.getClassLoader()).stream()
             .flatMap(it -> it.get().open(config).stream())
             .findFirst();
-    kafka.ifPresent(it -> system.classicSystem().registerOnTermination(it::close));
+    kafkaPort.ifPresent(it -> system.classicSystem().registerOnTermination(it::close));
   }
 
   /** Applies the client quotas that an operator has set at run time. */
-  void limitBy(RuntimeSettings changed) {
-    quotas.change(changed.of(SettingsOwner.Kind.QUOTA));
+  void updateQuotas(RuntimeSettings runtimeSettings) {
+    quotas.setDynamicRates(runtimeSettings.of(SettingsOwner.Kind.QUOTA));
   }
 
-  int port() {
-    return nativePort.number();
+  int nativePortNumber() {
+    return nativePort.localPort();
   }
 
   /** Returns the address for Kafka clients, or an empty string if their port is disabled. */
   String kafkaAddress() {
-    return kafka.map(ClientPort::address).orElse("");
+    return kafkaPort.map(ClientPort::address).orElse("");
   }
 
   Optional<CertificateExpiry> kafkaCertificateExpiry() {
-    return kafka.flatMap(ClientPort::certificateExpiry);
+    return kafkaPort.flatMap(ClientPort::certificateExpiry);
   }
 
   /**
@@ -80,20 +80,26 @@ final class ClientPorts {
    * @param ready the ports start accepting connections when this stage completes
    */
   void serve(int brokerId, BrokerApi broker, CompletionStage<?> ready) {
-    int maxFetchBytes = ArterySettings.frameBytes(config);
-    Function<Executor, ClientRequestHandler> requests =
-        thread ->
+    int maxFetchBytes = ArterySettings.maxFrameBytes(config);
+    Function<Executor, ClientRequestHandler> handlerFactory =
+        executor ->
             new ClientPortRequestHandler(
                 brokerId,
-                new ResponseDispatchingBroker(thread::execute, broker),
+                new ResponseDispatchingBroker(executor::execute, broker),
                 quotas,
                 maxFetchBytes);
-    ready.thenRun(() -> connections.serveClients(nativePort, requests));
-    Consumer<String> keysFailed =
+    ready.thenRun(() -> connections.serveClients(nativePort, handlerFactory));
+    Consumer<String> onKeyReloadFailure =
         it -> failures.reportBriefly("Reading the changed files of tidemark.kafka.tls", it);
-    kafka.ifPresent(
+    kafkaPort.ifPresent(
         port ->
             ready.thenRun(
-                port.prepare(brokerId, broker, quotas, memory, failureMonitor::start, keysFailed)));
+                port.prepare(
+                    brokerId,
+                    broker,
+                    quotas,
+                    memory,
+                    failureMonitor::startThread,
+                    onKeyReloadFailure)));
   }
 }

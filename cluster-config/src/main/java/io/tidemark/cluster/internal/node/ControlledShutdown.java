@@ -33,14 +33,14 @@ final class ControlledShutdown {
   /** How the wait for the handover ended. */
   private enum Outcome {
     HANDED_OVER,
-    LAST,
-    UNANSWERED
+    QUORUM_LOST,
+    NO_RESPONSE
   }
 
   private final ActorSystem<?> system;
   private final ActorRef<NodeActor.Command> node;
   private final int brokerId;
-  private final long since = System.nanoTime();
+  private final long startedAtNanos = System.nanoTime();
 
   /**
    * How long to wait for the handover, counted from the beginning of the phase: one second less
@@ -62,25 +62,29 @@ final class ControlledShutdown {
     long phaseMillis =
         shutdown.timeout(CoordinatedShutdown.PhaseBeforeClusterShutdown()).toMillis();
     boolean shouldRestartSoon = downed || FatalFailureMonitor.get(system).hasFailed();
-this.timeout = shouldRestartSoon ? Duration.ofSeconds(1) : Duration.ofMillis(phaseMillis).minusSeconds(1);
+    this.timeout =
+        shouldRestartSoon ? Duration.ofSeconds(1) : Duration.ofMillis(phaseMillis).minusSeconds(1);
   }
 
   /**
-   * Requests the handover of this node's leaderships. The stage completes normally when the handover has finished, has timed out or has become impossible.
+   * Requests the handover of this node's leaderships. The stage completes normally when the
+   * handover has finished, has timed out or has become impossible.
    *
-   * @param isLast returns whether too few voters remain to elect a controller that could move the leaderships
+   * @param isQuorumLost returns whether too few voters remain to elect a controller that could move
+   *     the leaderships
    */
-  CompletionStage<Done> run(BooleanSupplier isLast) {
+  CompletionStage<Done> run(BooleanSupplier isQuorumLost) {
     // Stopping the entities may already have used a part of the phase.
     Duration remaining =
-        Collections.max(List.of(timeout.minusNanos(System.nanoTime() - since), POLL_INTERVAL));
-    CompletableFuture<Outcome> end = new CompletableFuture<>();
+        Collections.max(
+            List.of(timeout.minusNanos(System.nanoTime() - startedAtNanos), POLL_INTERVAL));
+    CompletableFuture<Outcome> result = new CompletableFuture<>();
     ForeignStages.detachInline(
             AskPattern.<NodeActor.Command, BrokerActor.Left>ask(
                 node, NodeActor.Leave::new, remaining, system.scheduler()))
         .whenComplete(
             (left, failure) ->
-                end.complete(failure == null ? Outcome.HANDED_OVER : Outcome.UNANSWERED));
+                result.complete(failure == null ? Outcome.HANDED_OVER : Outcome.NO_RESPONSE));
     Cancellable polling =
         system
             .scheduler()
@@ -88,24 +92,24 @@ this.timeout = shouldRestartSoon ? Duration.ofSeconds(1) : Duration.ofMillis(pha
                 Duration.ZERO,
                 POLL_INTERVAL,
                 () -> {
-                  if (isLast.getAsBoolean()) {
-                    end.complete(Outcome.LAST);
+                  if (isQuorumLost.getAsBoolean()) {
+                    result.complete(Outcome.QUORUM_LOST);
                   }
                 },
                 system.executionContext());
-    return end.thenApply(
+    return result.thenApply(
         outcome -> {
           polling.cancel();
-          boolean waited = System.nanoTime() - since >= timeout.toNanos();
-          if (outcome == Outcome.LAST) {
+          boolean hasTimedOut = System.nanoTime() - startedAtNanos >= timeout.toNanos();
+          if (outcome == Outcome.QUORUM_LOST) {
             LOG.info("Node {} stops; most voters have already stopped", brokerId);
-          } else if (outcome == Outcome.UNANSWERED && waited) {
+          } else if (outcome == Outcome.NO_RESPONSE && hasTimedOut) {
             LOG.warn(
                 "Node {} stops without handing over its partitions: no controller answered within"
                     + " {} s. The others take over when they notice",
                 brokerId,
                 timeout.toSeconds());
-          } else if (outcome == Outcome.UNANSWERED) {
+          } else if (outcome == Outcome.NO_RESPONSE) {
             // The request failed before its timeout, as when the actor system is terminated
             // abruptly.
             LOG.info("Node {} has shut down without handing over its partitions", brokerId);

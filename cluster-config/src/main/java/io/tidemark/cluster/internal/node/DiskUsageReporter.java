@@ -17,26 +17,29 @@ import java.util.concurrent.atomic.AtomicBoolean;
 final class DiskUsageReporter {
   private final TidemarkSettings settings;
   private final LocalStorage storage;
-  private final AtomicBoolean reporting = new AtomicBoolean();
+  private final AtomicBoolean isReportInFlight = new AtomicBoolean();
 
   DiskUsageReporter(TidemarkSettings settings, LocalStorage storage) {
     this.settings = settings;
     this.storage = storage;
   }
 
-  /** Reports this node's level of disk usage to the controller if the metadata has a different level, unless a report is already in flight. */
-  void compareWith(MetadataImage image, BrokerApi broker) {
+  /**
+   * Reports this node's level of disk usage to the controller if the metadata has a different
+   * level, unless a report is already in flight.
+   */
+  void reportIfChanged(MetadataImage image, BrokerApi broker) {
     NodeState.Disk disk = NodeState.Disk.of(storage.usedPercent(), settings.maxDiskUsagePercent());
-    if (storage.diskFull() != null && disk == NodeState.Disk.FREE) {
+    if (storage.diskFullMessage() != null && disk == NodeState.Disk.FREE) {
       disk = NodeState.Disk.CROWDED;
     }
     if (settings.hasStorage()
-        && disk != image.nodes().of(settings.brokerId()).disk()
-        && reporting.compareAndSet(false, true)) {
-      broker.control(
+        && disk != image.nodes().stateOf(settings.brokerId()).disk()
+        && isReportInFlight.compareAndSet(false, true)) {
+      broker.sendToController(
           Caller.node(""),
           new ControllerRequest.ReportDisk(settings.brokerId(), disk),
-          answer -> reporting.set(false));
+          response -> isReportInFlight.set(false));
     }
   }
 }

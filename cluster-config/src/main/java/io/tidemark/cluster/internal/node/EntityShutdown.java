@@ -49,16 +49,22 @@ final class EntityShutdown {
   /** The name of the marker actor that exists from the beginning of the shutdown. */
   private static final String STOPPING = "tidemark-stopping";
 
-  /** The name of the marker actor that exists from the beginning of the shutdown until the entities have stopped. */
+  /**
+   * The name of the marker actor that exists from the beginning of the shutdown until the entities
+   * have stopped.
+   */
   private static final String STOPPING_ENTITIES = "tidemark-stopping-entities";
 
-  /** The name of the marker actor that exists on a node that keeps Akka's order, until that node has closed its producers and locks. */
+  /**
+   * The name of the marker actor that exists on a node that keeps Akka's order, until that node has
+   * closed its producers and locks.
+   */
   private static final String RELYING_ON_OTHERS = "tidemark-relying-on-others";
 
   /** The part of the phase's timeout that is left for the handover of the partitions. */
   private static final Duration HANDOVER_TIME = Duration.ofSeconds(3);
 
-  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
   private static final Set<MemberStatus> STARTING =
       Set.of(MemberStatus.joining(), MemberStatus.weaklyUp());
@@ -74,8 +80,11 @@ final class EntityShutdown {
   private final CompletableFuture<Done> exited = new CompletableFuture<>();
   private final CompletableFuture<Done> finished = new CompletableFuture<>();
 
-  /** Completes when this node must stop waiting for other nodes, so that enough time remains to stop its singletons. */
-  private final CompletableFuture<Done> singletonsAreDue = new CompletableFuture<>();
+  /**
+   * Completes when this node must stop waiting for other nodes, so that enough time remains to stop
+   * its singletons.
+   */
+  private final CompletableFuture<Done> singletonStopDeadline = new CompletableFuture<>();
 
   /**
    * Registers the tasks of Akka's coordinated shutdown that start and stop the marker actors.
@@ -89,7 +98,9 @@ final class EntityShutdown {
     this.entities = new LocalEntities(system);
     CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
     shutdown.addTask(
-        CoordinatedShutdown.PhaseBeforeServiceUnbind(), "tidemark-announce", this::announce);
+        CoordinatedShutdown.PhaseBeforeServiceUnbind(),
+        "tidemark-announce",
+        this::announceShutdown);
     shutdown.addTask(
         CoordinatedShutdown.PhaseClusterLeave(),
         "tidemark-entities-stopped",
@@ -106,7 +117,10 @@ final class EntityShutdown {
         });
   }
 
-  /** Returns whether this is the orderly shutdown of a healthy cluster member. A node that was downed or has failed cannot serve its entities, and should restart without delay. */
+  /**
+   * Returns whether this is the orderly shutdown of a healthy cluster member. A node that was
+   * downed or has failed cannot serve its entities, and should restart without delay.
+   */
   private boolean isGraceful() {
     boolean isDowned =
         CoordinatedShutdown.get(system)
@@ -123,7 +137,7 @@ final class EntityShutdown {
   }
 
   /** Starts the marker actors that show other nodes that this node is shutting down gracefully. */
-  private CompletionStage<Done> announce() {
+  private CompletionStage<Done> announceShutdown() {
     if (isGraceful()) {
       startMarker(STOPPING);
       entitiesStopped.thenAccept(startMarker(STOPPING_ENTITIES)::tell);
@@ -139,7 +153,11 @@ final class EntityShutdown {
         Props.empty());
   }
 
-  /** Stops the application's entities now if the cluster will be unavailable without this node. Call it before the handover of the partitions, in the phase {@code before-cluster-shutdown}. The stage never fails, and completes early enough for the handover. */
+  /**
+   * Stops the application's entities now if the cluster will be unavailable without this node. Call
+   * it before the handover of the partitions, in the phase {@code before-cluster-shutdown}. The
+   * stage never fails, and completes early enough for the handover.
+   */
   CompletionStage<Done> run() {
     if (!isGraceful()) {
       return CompletableFuture.completedFuture(Done.done());
@@ -150,15 +168,16 @@ final class EntityShutdown {
             .toMillis();
     long availableMillis = phaseMillis - HANDOVER_TIME.toMillis();
     finished.completeOnTimeout(Done.done(), availableMillis, TimeUnit.MILLISECONDS);
-    singletonsAreDue.completeOnTimeout(Done.done(), availableMillis * 2 / 3, TimeUnit.MILLISECONDS);
-    List<Member> others = otherMembers();
-    withMarker(STOPPING, others.stream().map(Member::address).toList())
-        .thenCompose(stopping -> stopEntitiesIfNeeded(others, stopping))
+    singletonStopDeadline.completeOnTimeout(
+        Done.done(), availableMillis * 2 / 3, TimeUnit.MILLISECONDS);
+    List<Member> others = otherReachableMembers();
+    findNodesWithMarker(STOPPING, others.stream().map(Member::address).toList())
+        .thenCompose(stoppingNodes -> stopEntitiesIfNeeded(others, stoppingNodes))
         .whenComplete((done, failure) -> finished.complete(Done.done()));
     return finished;
   }
 
-  private List<Member> otherMembers() {
+  private List<Member> otherReachableMembers() {
     ClusterEvent.CurrentClusterState state = cluster.state();
     List<Member> others = new ArrayList<>();
     for (Member member : state.getMembers()) {
@@ -171,17 +190,21 @@ final class EntityShutdown {
     return others;
   }
 
-  /** Stops this node's entities and waits for the other stopping nodes to stop theirs, unless a majority of the voters keeps running. */
-  private CompletionStage<Done> stopEntitiesIfNeeded(List<Member> others, List<Address> stopping) {
-    List<Address> staying =
+  /**
+   * Stops this node's entities and waits for the other stopping nodes to stop theirs, unless a
+   * majority of the voters keeps running.
+   */
+  private CompletionStage<Done> stopEntitiesIfNeeded(
+      List<Member> others, List<Address> stoppingNodes) {
+    List<Address> stayingNodes =
         others.stream()
             .filter(it -> !LEAVING.contains(it.status()))
             .map(Member::address)
-            .filter(it -> !stopping.contains(it))
+            .filter(it -> !stoppingNodes.contains(it))
             .toList();
     List<String> allVoters = voters.get();
     long stayingVoters =
-        staying.stream()
+        stayingNodes.stream()
             .map(BrokerShardAllocationStrategy::hostPort)
             .filter(allVoters::contains)
             .count();
@@ -189,21 +212,25 @@ final class EntityShutdown {
       exited.thenAccept(startMarker(RELYING_ON_OTHERS)::tell);
       return CompletableFuture.completedFuture(Done.done());
     }
-    boolean hasSuccessor = !staying.isEmpty();
+    boolean hasSuccessor = !stayingNodes.isEmpty();
     return entities
         .stopRegions(hasSuccessor)
         // A node that began to stop earlier still needs the cluster, and may hand a singleton over
         // to this node.
-        .thenCompose(stopped -> awaitRemovalOf(RELYING_ON_OTHERS, stopping, singletonsAreDue))
+        .thenCompose(
+            stopped -> awaitMarkerRemoval(RELYING_ON_OTHERS, stoppingNodes, singletonStopDeadline))
         .thenCompose(othersHaveExited -> stopSingletonsAndClose(hasSuccessor))
         .thenCompose(
             closed -> {
               entitiesStopped.complete(Done.done());
-              return awaitRemovalOf(STOPPING_ENTITIES, stopping, finished);
+              return awaitMarkerRemoval(STOPPING_ENTITIES, stoppingNodes, finished);
             });
   }
 
-  /** Stops this node's singletons and then closes its producers and locks, unless Akka still has to hand a singleton over to a node that keeps running. */
+  /**
+   * Stops this node's singletons and then closes its producers and locks, unless Akka still has to
+   * hand a singleton over to a node that keeps running.
+   */
   private CompletionStage<Done> stopSingletonsAndClose(boolean hasSuccessor) {
     if (hasSuccessor && entities.hasSingletons()) {
       // Akka must hand the singletons over later, so their producers and locks stay open.
@@ -212,36 +239,40 @@ final class EntityShutdown {
     return entities.stopSingletons().thenCompose(stopped -> LateShutdownTasks.get(system).run());
   }
 
-  /** Polls the nodes until none of them has the named marker actor, or the timeout has completed. */
-  private CompletionStage<Done> awaitRemovalOf(
+  /**
+   * Polls the nodes until none of them has the named marker actor, or the timeout has completed.
+   */
+  private CompletionStage<Done> awaitMarkerRemoval(
       String marker, List<Address> nodes, CompletableFuture<Done> timeout) {
-    return withMarker(marker, nodes)
+    return findNodesWithMarker(marker, nodes)
         .thenCompose(
-            busy -> {
-              if (busy.isEmpty() || timeout.isDone()) {
+            remainingNodes -> {
+              if (remainingNodes.isEmpty() || timeout.isDone()) {
                 return CompletableFuture.completedFuture(Done.done());
               }
               return ForeignStages.detach(
                   Patterns.after(
-                      POLL_INTERVAL, system, () -> awaitRemovalOf(marker, busy, timeout)));
+                      POLL_INTERVAL,
+                      system,
+                      () -> awaitMarkerRemoval(marker, remainingNodes, timeout)));
             });
   }
 
   /** Returns the nodes on which the marker actor with this name exists. */
-  private CompletionStage<List<Address>> withMarker(String name, List<Address> nodes) {
+  private CompletionStage<List<Address>> findNodesWithMarker(String name, List<Address> nodes) {
     Set<Address> found = ConcurrentHashMap.newKeySet();
-    List<CompletableFuture<?>> answers = new ArrayList<>();
+    List<CompletableFuture<?>> lookups = new ArrayList<>();
     for (Address node : nodes) {
-      answers.add(
+      lookups.add(
           ForeignStages.detach(
                   system
                       .classicSystem()
                       .actorSelection(node + "/system/" + name)
-                      .resolveOne(ANSWER_TIMEOUT))
+                      .resolveOne(RESPONSE_TIMEOUT))
               .thenRun(() -> found.add(node))
               .toCompletableFuture());
     }
-    return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
+    return CompletableFuture.allOf(lookups.toArray(CompletableFuture<?>[]::new))
         .handle((all, notFound) -> List.copyOf(found));
   }
 }

@@ -1,10 +1,10 @@
 package io.tidemark.cluster.internal.node;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Detects that so many voters of the controller quorum have stopped that no controller can be
@@ -18,24 +18,28 @@ final class LastVoterCheck {
   /**
    * Returns whether too few voters are left to elect a controller, or soon will be.
    *
-   * @param self the address of the stopping node
-   * @param controller the address of the active controller; null when it is not known
-   * @param dead the brokers whose processes have exited, or that are leaving the Akka cluster
+   * @param selfAddress the address of the stopping node
+   * @param controllerAddress the address of the active controller; null when it is not known
+   * @param deadBrokerIds the brokers whose processes have exited, or that are leaving the Akka
+   *     cluster
    */
-  static boolean isLast(
-      String self,
-      List<String> voters,
-      @Nullable String controller,
+  static boolean isQuorumLost(
+      String selfAddress,
+      List<String> voterAddresses,
+      @Nullable String controllerAddress,
       Collection<RegisteredBroker> brokers,
-      Set<Integer> dead) {
-    List<String> gone =
+      Set<Integer> deadBrokerIds) {
+    List<String> stoppedVoters =
         brokers.stream()
-            .filter(it -> !it.address().equals(self))
-            .filter(it -> dead.contains(it.id()) || it.shuttingDown())
+            .filter(it -> !it.address().equals(selfAddress))
+            .filter(it -> deadBrokerIds.contains(it.id()) || it.shuttingDown())
             .map(RegisteredBroker::address)
-            .filter(voters::contains)
+            .filter(voterAddresses::contains)
             .toList();
-    boolean isLed = controller != null && !controller.equals(self) && !gone.contains(controller);
-    return 2 * gone.size() >= voters.size() && !isLed;
+    boolean hasOtherController =
+        controllerAddress != null
+            && !controllerAddress.equals(selfAddress)
+            && !stoppedVoters.contains(controllerAddress);
+    return 2 * stoppedVoters.size() >= voterAddresses.size() && !hasOtherController;
   }
 }

@@ -47,7 +47,7 @@ record LocalEntities(ActorSystem<?> system) {
             .map(sharding::shardRegion)
             .toList();
     regions.forEach(it -> it.tell(ShardRegion.gracefulShutdownInstance(), ActorRef.noSender()));
-    return whenWithoutShards(regions)
+    return whenShardsHaveStopped(regions)
         .thenApply(
             done -> {
               if (!hasSuccessor) {
@@ -57,7 +57,7 @@ record LocalEntities(ActorSystem<?> system) {
             });
   }
 
-  private CompletionStage<Done> whenWithoutShards(List<ActorRef> regions) {
+  private CompletionStage<Done> whenShardsHaveStopped(List<ActorRef> regions) {
     return ForeignStages.detach(
         Source.tick(POLL_INTERVAL, POLL_INTERVAL, regions)
             .takeWhile(all -> all.stream().anyMatch(LocalEntities::hasChildren))
@@ -73,7 +73,8 @@ record LocalEntities(ActorSystem<?> system) {
   }
 
   /**
-   * Stops the singletons through their managers, which know their stop messages. A manager then no longer responds to its successor, so call this only if all nodes are stopping.
+   * Stops the singletons through their managers, which know their stop messages. A manager then no
+   * longer responds to its successor, so call this only if all nodes are stopping.
    */
   CompletableFuture<Void> stopSingletons() {
     List<ActorRef> singletons = singletons();
@@ -92,32 +93,36 @@ record LocalEntities(ActorSystem<?> system) {
     return singletonsBelow(Cluster.get(system).system().provider().rootGuardian()).toList();
   }
 
-  /** Finds the running cluster singletons among an actor's descendants. It leaves out the shard coordinators, because they must keep running. */
-  private static Stream<ActorRef> singletonsBelow(ActorRef top) {
-    if (!(top instanceof ActorRefWithCell parent) || is(parent, ClusterShardingGuardian.class)) {
+  /**
+   * Finds the running cluster singletons among an actor's descendants. It leaves out the shard
+   * coordinators, because they must keep running.
+   */
+  private static Stream<ActorRef> singletonsBelow(ActorRef root) {
+    if (!(root instanceof ActorRefWithCell parent)
+        || hasActorClass(parent, ClusterShardingGuardian.class)) {
       return Stream.empty();
     }
     Stream<ActorRef> children = CollectionConverters.asJavaCollection(parent.children()).stream();
-    if (is(parent, ClusterSingletonManager.class)) {
+    if (hasActorClass(parent, ClusterSingletonManager.class)) {
       // A manager's other children are anonymous helper actors.
       return children.filter(child -> !child.path().name().startsWith("$"));
     }
     return children.flatMap(LocalEntities::singletonsBelow);
   }
 
-  private static boolean is(ActorRefWithCell actor, Class<?> type) {
+  private static boolean hasActorClass(ActorRefWithCell actor, Class<?> type) {
     return type.isAssignableFrom(actor.underlying().props().actorClass());
   }
 
   private CompletableFuture<Void> whenTerminated(List<ActorRef> actors) {
-    List<CompletableFuture<?>> all = new ArrayList<>();
+    List<CompletableFuture<?>> terminations = new ArrayList<>();
     for (ActorRef actor : actors) {
       // The stream fails when the watched actor has terminated.
-      all.add(
+      terminations.add(
           ForeignStages.detach(Source.never().watch(actor).run(system))
               .handle((never, terminated) -> actor)
               .toCompletableFuture());
     }
-    return CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new));
+    return CompletableFuture.allOf(terminations.toArray(CompletableFuture<?>[]::new));
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.cluster.internal.node;
 
-import org.jspecify.annotations.Nullable;
 import akka.Done;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorRef;
@@ -78,6 +77,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -94,7 +94,8 @@ public final class Node implements Extension {
    */
   public static final String CONTROL_DISPATCHER = "tidemark.control-dispatcher";
 
-  private static final Props OWN_THREADS = DispatcherSelector.fromConfig(CONTROL_DISPATCHER);
+  private static final Props CONTROL_DISPATCHER_PROPS =
+      DispatcherSelector.fromConfig(CONTROL_DISPATCHER);
   private static final Logger LOG = EscapingLogger.of(Node.class);
 
   private static final class Id extends ExtensionId<Node> {
@@ -110,7 +111,7 @@ public final class Node implements Extension {
   private final TidemarkSettings settings;
   private final FatalFailureMonitor failureMonitor;
   private final LocalStorage storage;
-  private final DiskUsageReporter disk;
+  private final DiskUsageReporter diskUsageReporter;
   private final NodeDirectory directory;
   private final UUID incarnation;
   private final String address;
@@ -130,7 +131,7 @@ public final class Node implements Extension {
   private final CompletableFuture<NodeFailure> failed = new CompletableFuture<>();
   private final CompletableFuture<Done> ready = new CompletableFuture<>();
   private final CompletableFuture<Void> registered = new CompletableFuture<>();
-  private final CompletableFuture<Done> released = new CompletableFuture<>();
+  private final CompletableFuture<Done> sideEffectsAllowed = new CompletableFuture<>();
   private final AtomicBoolean startAccepted = new AtomicBoolean();
 
   /**
@@ -166,33 +167,36 @@ public final class Node implements Extension {
     HostSettingsCheck.check(system.settings().config());
     ModuleSettingsChecks.run(system.settings().config(), system.dynamicAccess().classLoader());
     HostSettingsCheck.warnings(system.settings().config()).forEach(LOG::warn);
-    UniqueAddress unique = Cluster.get(system).selfMember().uniqueAddress();
-    this.address = BrokerShardAllocationStrategy.hostPort(unique.address());
+    UniqueAddress uniqueAddress = Cluster.get(system).selfMember().uniqueAddress();
+    this.address = BrokerShardAllocationStrategy.hostPort(uniqueAddress.address());
     this.settings =
         TidemarkSettings.from(
             TidemarkSettings.withBoundAddress(system.settings().config(), address),
-            unique.longUid());
+            uniqueAddress.longUid());
     settings.warnings().forEach(LOG::warn);
-    NodeStartHooks.of(system).nodeStarts();
+    NodeStartHooks.of(system).runAll();
     SecuritySettings security = SecuritySettings.from(system.settings().config());
     security.checkExposure(system.settings().config()).forEach(LOG::warn);
     this.failureMonitor = FatalFailureMonitor.get(system);
-    failureMonitor.endsWhen(this::isLeaving);
+    failureMonitor.setLeavingCheck(this::isLeaving);
     SlowLifecycleLogger lifecycleLogger =
         new SlowLifecycleLogger(system, settings.brokerId(), Duration.ofSeconds(10));
     this.storage = LocalStorage.get(system);
-    this.disk = new DiskUsageReporter(settings, storage);
+    this.diskUsageReporter = new DiskUsageReporter(settings, storage);
     this.directory = new NodeDirectory(system, storage.directory(), failed);
-    directory.requireNoDuplicate();
-    List<PartitionId> lost = ReplicaDataLossCheck.in(storage, settings.brokerId());
-    this.incarnation = new UUID(UUID.randomUUID().getMostSignificantBits(), unique.longUid());
+    directory.requireNoDuplicateIdMarker();
+    List<PartitionId> lostReplicas =
+        ReplicaDataLossCheck.findLostReplicas(storage, settings.brokerId());
+    this.incarnation =
+        new UUID(UUID.randomUUID().getMostSignificantBits(), uniqueAddress.longUid());
     if (!settings.hasStorage() && settings.voters().contains(address)) {
       throw new IllegalArgumentException(
           "tidemark.broker.storage is off, but tidemark.controller.voters lists this node, %s; a voter needs storage"
               .formatted(address));
     }
-    directory.identityChanged(
-        StartupIdentity.check(settings, address, storage.directory().identity(), /* startsAfterJoin= */ false));
+    directory.publishIdentityCheck(
+        StartupIdentity.createCheck(
+            settings, address, storage.directory().identity(), /* startsAfterJoin= */ false));
     ClusterClock.get(system)
         .resume(
             storage
@@ -203,7 +207,8 @@ public final class Node implements Extension {
     this.metadataCache = new NodeMetadataCache(settings.brokerId(), incarnation);
     this.clusterJoin = new ClusterJoin(system, metadataCache);
     this.gate =
-        new RequestGate(new AclAuthorizer(security, metadataCache::image), metadataCache::topicOf);
+        new RequestGate(
+            new AclAuthorizer(security, metadataCache::image), metadataCache::topicNameOf);
     this.replicas =
         new NodeReplicas(
             system,
@@ -212,28 +217,29 @@ public final class Node implements Extension {
             metadataCache,
             gate,
             PeerContacts.get(system)::isHeldOutsideOfCluster);
-    LimitingProxies.forArtery(system);
+    LimitingProxies.startArteryProxy(system);
     ArteryConnectionMonitor.start(system);
     this.crashDetector =
-        new PeerCrashDetector(ConnectionsExtension.get(system), this::resolve, this::peerDied);
-    DataChannels.get(system).listen(replicas.peers()::received);
+        new PeerCrashDetector(
+            ConnectionsExtension.get(system), this::resolveAddress, this::handlePeerCrash);
+    DataChannels.get(system).listen(replicas.peers()::handleRequest);
     this.clientPorts = new ClientPorts(system);
 
     this.actor =
         system.systemActorOf(
             ActorFailurePolicy.FAIL_NODE.supervise(
                 NodeActor.create(
-                    BrokerActor.create(brokerSetup(lost)),
+                    BrokerActor.create(brokerSetup(lostReplicas)),
                     it -> replicas.start(address, directory, it))),
             "tidemark",
-            OWN_THREADS);
+            CONTROL_DISPATCHER_PROPS);
     this.client = TidemarkClient.connectByRemoting(system, List.of(address));
     NodeOwnedClient.get(system).set(client);
     this.broker =
         new LocalBroker(
             system,
             message -> actor.tell(new NodeActor.ToBroker(message)),
-            replicas.running(),
+            replicas.localReplicas(),
             metadataCache::image,
             gate);
     this.standbys =
@@ -242,17 +248,17 @@ public final class Node implements Extension {
             new HostingContext(
                 settings.brokerId(),
                 incarnation,
-                this::expectedVoters,
+                this::expectedVoterCount,
                 address,
                 broker,
-                replicas.running(),
+                replicas.localReplicas(),
                 replicas.peers()));
-    metadataCache.observe(standbys);
+    metadataCache.addObserver(standbys);
     this.journals = new NodeJournalRegistry(system, settings, broker, standbys, registered);
-    metadataCache.observe(journals);
+    metadataCache.addObserver(journals);
     this.readiness =
         new NodeReadiness(system, settings, metadataCache, replicas, standbys, clusterJoin);
-    clusterJoin.start(broker, crashDetector::dead, OWN_THREADS);
+    clusterJoin.start(broker, crashDetector::deadBrokerIds, CONTROL_DISPATCHER_PROPS);
     // With authorization, serve clients only after the registration, because until then this node's
     // ACLs may be missing or outdated.
     clientPorts.serve(
@@ -275,7 +281,7 @@ public final class Node implements Extension {
                   new ControlledShutdown(system, actor, settings.brokerId());
               return entityShutdown
                   .run()
-                  .thenCompose(stopped -> handover.run(this::isLastOfVoters))
+                  .thenCompose(stopped -> handover.run(this::isQuorumLost))
                   .whenComplete((done, failure) -> replicas.stop());
             });
     CoordinatedShutdown.get(system)
@@ -286,9 +292,9 @@ public final class Node implements Extension {
                 failureMonitor.hasFailed() || isTerminated()
                     ? CompletableFuture.completedFuture(Done.done())
                     : standbys.writeCheckpoints());
-    replicas.whenStartable().thenRun(this::reportReady);
-    readiness.contactPeers(this::reportReady);
-    lifecycleLogger.startWaitsFor(() -> readiness.awaitedToStart().orElse(null));
+    replicas.whenStartable().thenRun(this::signalIfReady);
+    readiness.contactPeers(this::signalIfReady);
+    lifecycleLogger.setStartupWaitReason(() -> readiness.reasonNotStarted().orElse(null));
   }
 
   /** Returns the node's shared client for producers, consumers and administration. */
@@ -329,18 +335,21 @@ public final class Node implements Extension {
   }
 
   /** Returns statistics for each kind of request that this node has received since it started. */
-  public List<RequestStatistics> requests() {
-    return gate.counts();
+  public List<RequestStatistics> requestStatistics() {
+    return gate.statistics();
   }
 
   public int brokerId() {
     return settings.brokerId();
   }
 
-  /** Returns whether the controller has accepted this node and is reachable, and replicas can run here. */
+  /**
+   * Returns whether the controller has accepted this node and is reachable, and replicas can run
+   * here.
+   */
   public boolean isReady() {
     // The broker's actor can call this before the constructor has finished.
-    return readiness != null && readiness.awaitedToServe().isEmpty();
+    return readiness != null && readiness.reasonNotServing().isEmpty();
   }
 
   /** Returns the conditions of this node's readiness, which say what it waits for. */
@@ -349,16 +358,19 @@ public final class Node implements Extension {
   }
 
   /**
-   * Returns whether the actor system has terminated. Status methods must check this, because the metadata cache outlives the actor system and would
-   * still describe the node as running.
+   * Returns whether the actor system has terminated. Status methods must check this, because the
+   * metadata cache outlives the actor system and would still describe the node as running.
    */
   private boolean isTerminated() {
     return system.whenTerminated().isCompleted();
   }
 
-  /** Returns whether this node is meant to be a voter but cannot vote yet, because its storage directory is new. */
-  public boolean awaitsVote() {
-    return metadataCache.awaitsVote();
+  /**
+   * Returns whether this node is meant to be a voter but cannot vote yet, because its storage
+   * directory is new.
+   */
+  public boolean isPendingVoter() {
+    return metadataCache.isPendingVoter();
   }
 
   /**
@@ -378,21 +390,24 @@ public final class Node implements Extension {
    * Returns how many voters are unfenced and still have the storage directory with which they
    * became voters.
    */
-  public long availableVoters() {
-    return metadataCache.availableVoters();
+  public long countAvailableVoters() {
+    return metadataCache.countAvailableVoters();
   }
 
-  /** Returns whether this node is in the Akka cluster, and each of its replicas has recovered its log. */
+  /**
+   * Returns whether this node is in the Akka cluster, and each of its replicas has recovered its
+   * log.
+   */
   public boolean runsAllReplicas() {
-    return readiness.isMember() && replicas.haveStarted(metadataCache.image());
+    return readiness.isClusterMember() && replicas.haveStarted(metadataCache.image());
   }
 
   /**
    * Returns whether the configured object store has the records that tiered storage has removed
    * from this disk. Call it after {@link #runsAllReplicas}.
    */
-  public boolean findsTieredRecords() {
-    return replicas.findTieredRecords(metadataCache.image());
+  public boolean hasFoundTieredRecords() {
+    return replicas.hasFoundTieredRecords(metadataCache.image());
   }
 
   /** Returns whether this node is leaving the Akka cluster, has left it or has been downed. */
@@ -408,25 +423,29 @@ public final class Node implements Extension {
    * metadata.
    */
   public List<String> voterAddresses() {
-    return metadataCache.votersOr(settings.voters());
+    return metadataCache.voterAddressesOr(settings.voters());
   }
 
   /**
-   * Returns a stage that completes when the node first becomes ready, and fails if the node fails or shuts down first.
+   * Returns a stage that completes when the node first becomes ready, and fails if the node fails
+   * or shuts down first.
    */
   public CompletionStage<Done> whenReady() {
     return ready.copy();
   }
 
   /**
-   * Returns a stage that completes when background work such as outboxes may start: the cluster has a topic, and is not
-   * paused after a restore.
+   * Returns a stage that completes when background work such as outboxes may start: the cluster has
+   * a topic, and is not paused after a restore.
    */
-  public CompletionStage<Done> whenReleased() {
-    return released.copy();
+  public CompletionStage<Done> whenSideEffectsAllowed() {
+    return sideEffectsAllowed.copy();
   }
 
-  /** Returns whether this node is the active controller, as far as it knows. This method never blocks. */
+  /**
+   * Returns whether this node is the active controller, as far as it knows. This method never
+   * blocks.
+   */
   public boolean isController() {
     return address.equals(metadataCache.controllerAddress()) && !isTerminated();
   }
@@ -446,8 +465,8 @@ public final class Node implements Extension {
    * To match a broker to a cluster member, it can use the lower half of the broker's incarnation
    * ID, which is the {@code longUid} of its actor system.
    */
-  public void observe(NodeObserver observer) {
-    metadataCache.observe(observer);
+  public void addObserver(NodeObserver observer) {
+    metadataCache.addObserver(observer);
   }
 
   /** Forms the controller quorum with this node alone. */
@@ -471,14 +490,19 @@ public final class Node implements Extension {
     failed.complete(failure);
   }
 
-  /** Returns a stage that completes when the node has failed, or its directory has the data of another cluster. */
+  /**
+   * Returns a stage that completes when the node has failed, or its directory has the data of
+   * another cluster.
+   */
   public CompletionStage<NodeFailure> whenFailed() {
     return failed;
   }
 
-  /** Returns the {@code host:port} of this node's client port, for {@link TidemarkClient#connect}. */
+  /**
+   * Returns the {@code host:port} of this node's client port, for {@link TidemarkClient#connect}.
+   */
   public String clientAddress() {
-    return system.address().getHost().orElseThrow() + ":" + clientPorts.port();
+    return system.address().getHost().orElseThrow() + ":" + clientPorts.nativePortNumber();
   }
 
   /** Joins the Akka cluster that the controller quorum recognizes, or forms it. */
@@ -486,27 +510,30 @@ public final class Node implements Extension {
     clusterJoin.join(restartNode);
   }
 
-  private CompletionStage<InetSocketAddress> resolve(PeerCrashDetector.Peer peer) {
+  private CompletionStage<InetSocketAddress> resolveAddress(PeerCrashDetector.Peer peer) {
     return CompletableFuture.supplyAsync(
         () -> new InetSocketAddress(peer.host(), peer.port()),
         system.dispatchers().lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher")));
   }
 
-  /** Tells the broker, the quorum member and the observers that another broker's process appears to have exited. */
-  private void peerDied(int brokerId, UUID ended) {
+  /**
+   * Tells the broker, the quorum member and the observers that another broker's process appears to
+   * have exited.
+   */
+  private void handlePeerCrash(int brokerId, UUID exitedIncarnation) {
     // The crash detector can call this before the constructor has assigned the actor.
     if (actor != null) {
-      actor.tell(new NodeActor.PeerDied(brokerId, ended));
+      actor.tell(new NodeActor.PeerDied(brokerId, exitedIncarnation));
     }
-    metadataCache.processEnded(ended);
+    metadataCache.notifyProcessExit(exitedIncarnation);
   }
 
   /**
    * Builds the broker actor's setup, including the registration that it sends to the controller.
    *
-   * @param lost the partitions whose local logs are missing or incomplete
+   * @param lostReplicas the partitions whose local logs are missing or incomplete
    */
-  private BrokerActor.Setup brokerSetup(List<PartitionId> lost) {
+  private BrokerActor.Setup brokerSetup(List<PartitionId> lostReplicas) {
     RegisterBroker registration =
         new RegisterBroker(
             settings.brokerId(),
@@ -518,9 +545,9 @@ public final class Node implements Extension {
             settings.rack(),
             settings.maxMessageBytes(),
             storage.replicasAreComplete(),
-            lost,
+            lostReplicas,
             clientPorts.kafkaAddress(),
-            clientPorts.port(),
+            clientPorts.nativePortNumber(),
             !settings.hasStorage(),
             0,
             BuildVersion.CURRENT.version(),
@@ -530,8 +557,8 @@ public final class Node implements Extension {
     return new BrokerActor.Setup(
         registration,
         replicas::tell,
-        replicas.running(),
-        replicas.stored(),
+        replicas.localReplicas(),
+        replicas.storedPartitions(),
         new ReplicaFiles(
             storage,
             settings.brokerId(),
@@ -539,70 +566,77 @@ public final class Node implements Extension {
                 .dispatchers()
                 .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"))),
         settings.replication().flushTimeMaxMs(),
-        this::imageChanged,
-        this::controllerMoved,
+        this::handleMetadataChange,
+        this::handleControllerChange,
         settings.voters().size(),
         CoordinatorKinds.all(settings.groups()),
         replicas.peers(),
         gate,
-        this::wasRefused);
+        this::handleRegistrationRejected);
   }
 
-  private void wasRefused(BrokerEffect.RegistrationRejected refused) {
-    if (refused.error() == ErrorCode.UNSUPPORTED_VERSION) {
-      failureMonitor.fail(NodeFailure.Reason.UNSUPPORTED_FEATURE_LEVEL, refused.reason());
-    } else if (refused.error() == ErrorCode.FENCED_INSTANCE_ID) {
-      directory.idIsTaken(refused.reason());
+  private void handleRegistrationRejected(BrokerEffect.RegistrationRejected rejection) {
+    if (rejection.error() == ErrorCode.UNSUPPORTED_VERSION) {
+      failureMonitor.fail(NodeFailure.Reason.UNSUPPORTED_FEATURE_LEVEL, rejection.reason());
+    } else if (rejection.error() == ErrorCode.FENCED_INSTANCE_ID) {
+      directory.reportDuplicateBrokerId(rejection.reason());
     } else {
-      directory.rejected(refused.reason());
+      directory.reportRejectedByVoters(rejection.reason());
     }
   }
 
-  /** Passes newly committed metadata to the parts of the node that depend on it. The first metadata that contains this node's registration also completes the start. This method runs in the broker's actor, and must not block. */
-  private void imageChanged(MetadataImage newer) {
-    if (!newer.settings().equals(appliedSettings)) {
-      appliedSettings = newer.settings();
-      replicas.limitBy(appliedSettings);
-      clientPorts.limitBy(appliedSettings);
+  /**
+   * Passes newly committed metadata to the parts of the node that depend on it. The first metadata
+   * that contains this node's registration also completes the start. This method runs in the
+   * broker's actor, and must not block.
+   */
+  private void handleMetadataChange(MetadataImage image) {
+    if (!image.settings().equals(appliedSettings)) {
+      appliedSettings = image.settings();
+      replicas.updateThrottles(appliedSettings);
+      clientPorts.updateQuotas(appliedSettings);
     }
-    metadataCache.imageChanged(newer);
-    if (metadataCache.isRegistered(newer) && !startAccepted.getAndSet(true)) {
-      if (settings.restore().exists() && !newer.backups().isClosed()) {
+    metadataCache.handleMetadataChange(image);
+    if (metadataCache.isRegistered(image) && !startAccepted.getAndSet(true)) {
+      if (settings.restore().exists() && !image.backups().isClosedForRestore()) {
         LOG.info("Node {} ignores tidemark.restore.from, because its cluster has data", brokerId());
       }
       // Not in the broker's actor, whose heartbeats must not wait for the disk or for a port.
       system
           .dispatchers()
           .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"))
-          .execute(() -> acceptStart(newer.clusterId()));
+          .execute(() -> acceptStart(image.clusterId()));
     }
-    if (metadataCache.isRegistered(newer)) {
-      directory.record(newer.versions().level());
+    if (metadataCache.isRegistered(image)) {
+      directory.recordFeatureLevel(image.features().level());
     }
     // Wait for the registration, because until then a node of a forked cluster still sees the
     // original cluster's metadata.
-    if (!released.isDone()
-        && metadataCache.isRegistered(newer)
-        && !newer.topicsById().isEmpty()
-        && !newer.backups().pausesSideEffects()) {
-      released.completeAsync(Done::getInstance, system.executionContext());
+    if (!sideEffectsAllowed.isDone()
+        && metadataCache.isRegistered(image)
+        && !image.topicsById().isEmpty()
+        && !image.backups().pausesSideEffects()) {
+      sideEffectsAllowed.completeAsync(Done::getInstance, system.executionContext());
     }
-    crashDetector.watch(metadataCache.peersIn(newer, system.address()));
+    crashDetector.watch(metadataCache.peersToWatch(image, system.address()));
     // Metadata can arrive before the constructor has assigned the broker.
-    if (broker != null && metadataCache.isRegistered(newer)) {
-      disk.compareWith(newer, broker);
+    if (broker != null && metadataCache.isRegistered(image)) {
+      diskUsageReporter.reportIfChanged(image, broker);
     }
     replicas.peers().connectToOthers(settings.brokerId());
-    reportReady();
+    signalIfReady();
   }
 
-  private void controllerMoved(@Nullable String controller) {
-    metadataCache.controllerMoved(controller);
-    reportReady();
+  private void handleControllerChange(@Nullable String controllerAddress) {
+    metadataCache.setControllerAddress(controllerAddress);
+    signalIfReady();
   }
 
-  /** Completes {@link #whenReady} if the node has become ready. It does so on another thread, so that the application's callbacks do not run in the broker's actor. */
-  private void reportReady() {
+  /**
+   * Completes {@link #whenReady} if the node has become ready. It does so on another thread, so
+   * that the application's callbacks do not run in the broker's actor.
+   */
+  private void signalIfReady() {
     if (!ready.isDone() && isReady()) {
       ready.completeAsync(Done::getInstance, system.executionContext());
     }
@@ -615,7 +649,7 @@ public final class Node implements Extension {
   private void acceptStart(UUID clusterId) {
     registered.complete(null);
     try {
-      storage.directory().acceptStart();
+      storage.directory().confirmLossesReported();
       storage.directory().recordCluster(clusterId);
     } catch (IOException | StorageException e) {
       BackgroundFailures.get(system).reportBriefly("Storing the start of this run", e);
@@ -627,29 +661,32 @@ public final class Node implements Extension {
    * Returns how many voters the quorum should have. The setting may be incomplete or outdated, so
    * it counts only with manual bootstrap, where the listed voters may not have joined yet.
    */
-  private int expectedVoters() {
+  private int expectedVoterCount() {
     boolean hasLateVoters = settings.bootstrap() == QuorumMember.Bootstrap.MANUAL;
     return Math.max(voterAddresses().size(), hasLateVoters ? settings.voters().size() : 0);
   }
 
-  /** Returns whether so many voters have exited or are leaving that no controller can move this node's leaderships. */
-  private boolean isLastOfVoters() {
+  /**
+   * Returns whether so many voters have exited or are leaving that no controller can move this
+   * node's leaderships.
+   */
+  private boolean isQuorumLost() {
     // A stopping node leaves the Akka cluster after its handover. If it was the controller, this
     // node's metadata may never say so.
-    Set<Integer> gone = new HashSet<>(crashDetector.dead());
+    Set<Integer> stoppedBrokerIds = new HashSet<>(crashDetector.deadBrokerIds());
     for (Member member : Cluster.get(system).state().getMembers()) {
       if (List.of(MemberStatus.leaving(), MemberStatus.exiting()).contains(member.status())) {
-        String leaving = BrokerShardAllocationStrategy.hostPort(member.address());
+        String leavingAddress = BrokerShardAllocationStrategy.hostPort(member.address());
         metadataCache.image().brokers().values().stream()
-            .filter(it -> it.address().equals(leaving))
-            .forEach(it -> gone.add(it.id()));
+            .filter(it -> it.address().equals(leavingAddress))
+            .forEach(it -> stoppedBrokerIds.add(it.id()));
       }
     }
-    return LastVoterCheck.isLast(
+    return LastVoterCheck.isQuorumLost(
         address,
         voterAddresses(),
         metadataCache.controllerAddress(),
         metadataCache.image().brokers().values(),
-        gone);
+        stoppedBrokerIds);
   }
 }

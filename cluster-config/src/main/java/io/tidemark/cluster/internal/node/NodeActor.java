@@ -1,6 +1,5 @@
 package io.tidemark.cluster.internal.node;
 
-import java.util.Objects;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.ChildFailed;
@@ -20,6 +19,7 @@ import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.version.UnsupportedFeatureLevelException;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.ReplicaMessage;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Function;
 
@@ -51,7 +51,7 @@ final class NodeActor extends AbstractBehavior<NodeActor.Command> {
   private final TimerScheduler<Command> timers;
   private final Behavior<ReplicaMessage> controllerBehavior;
   private final ActorRef<BrokerMessage> broker;
-  private final RestartBackoff restarts = new RestartBackoff();
+  private final RestartBackoff restartBackoff = new RestartBackoff();
   private ActorRef<ReplicaMessage> controller;
 
   private NodeActor(
@@ -100,8 +100,8 @@ final class NodeActor extends AbstractBehavior<NodeActor.Command> {
         .build();
   }
 
-  private Behavior<Command> onToBroker(ToBroker to) {
-    broker.tell(to.message());
+  private Behavior<Command> onToBroker(ToBroker envelope) {
+    broker.tell(envelope.message());
     return this;
   }
 
@@ -116,7 +116,10 @@ final class NodeActor extends AbstractBehavior<NodeActor.Command> {
     return this;
   }
 
-  /** Tells the broker to hand over its partition leaderships. The quorum member resigns only afterwards, because the handover needs an active controller. */
+  /**
+   * Tells the broker to hand over its partition leaderships. The quorum member resigns only
+   * afterwards, because the handover needs an active controller.
+   */
   private Behavior<Command> onLeave(Leave leave) {
     ActorRef<BrokerActor.Left> handOverController =
         getContext()
@@ -141,23 +144,27 @@ final class NodeActor extends AbstractBehavior<NodeActor.Command> {
     FatalFailureMonitor failureMonitor = FatalFailureMonitor.get(getContext().getSystem());
     Throwable cause = causeOf(terminated);
     if (cause instanceof UnsupportedFeatureLevelException) {
-      failureMonitor.fail(NodeFailure.Reason.UNSUPPORTED_FEATURE_LEVEL, Objects.requireNonNullElseGet(cause.getMessage(), cause::toString));
+      failureMonitor.fail(
+          NodeFailure.Reason.UNSUPPORTED_FEATURE_LEVEL,
+          Objects.requireNonNullElseGet(cause.getMessage(), cause::toString));
     } else {
-      restarts
+      restartBackoff
           .pauseAfterFailure(System.nanoTime())
           .ifPresentOrElse(
               pause -> timers.startSingleTimer(new RestartController(), pause),
-              () -> failureMonitor.failed("member of the controller quorum", cause));
+              () -> failureMonitor.reportFailure("member of the controller quorum", cause));
     }
     return this;
   }
 
   private static Throwable causeOf(Terminated terminated) {
-if (terminated instanceof ChildFailed failed) { return failed.getCause(); }
-return new IllegalStateException("it stops after each restart; see the errors before this one");
-}
+    if (terminated instanceof ChildFailed failed) {
+      return failed.getCause();
+    }
+    return new IllegalStateException("it stops after each restart; see the errors before this one");
+  }
 
-private Behavior<Command> onRestartController(RestartController tick) {
+  private Behavior<Command> onRestartController(RestartController restart) {
     startController();
     return this;
   }

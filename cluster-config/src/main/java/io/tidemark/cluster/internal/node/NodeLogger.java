@@ -31,10 +31,10 @@ import scala.runtime.BoxedUnit;
  * cannot forge log lines.
  */
 public final class NodeLogger extends Slf4jLogger {
-  private static final String WRONG_ADDRESS = "Dropping Handshake Request";
+  private static final String WRONG_ADDRESS_PREFIX = "Dropping Handshake Request";
 
   /** The beginnings of the lines that Akka logs for each message from a removed member. */
-  private static final List<String> QUARANTINE_LINES =
+  private static final List<String> QUARANTINE_PREFIXES =
       List.of(
           "Sending Quarantined to ",
           "Other node [",
@@ -54,16 +54,19 @@ public final class NodeLogger extends Slf4jLogger {
     super.aroundReceive(receive, logged);
   }
 
-  /** Returns the event to log in place of the given one. Its text is escaped, and its level is DEBUG if it is an expected warning or a throttled repetition. */
+  /**
+   * Returns the event to log in place of the given one. Its text is escaped, and its level is DEBUG
+   * if it is an expected warning or a throttled repetition.
+   */
   private Logging.LogEvent filter(Logging.LogEvent line) {
     String text = String.valueOf(line.message());
     Optional<String> summary = Optional.of("");
-    if (line instanceof Logging.Warning && isExpected(text)) {
+    if (line instanceof Logging.Warning && isExpectedWarning(text)) {
       summary = Optional.empty();
-    } else if (text.startsWith(WRONG_ADDRESS)) {
+    } else if (text.startsWith(WRONG_ADDRESS_PREFIX)) {
       // The rest of this text comes from the peer.
-      summary = throttle.record(WRONG_ADDRESS, System.nanoTime());
-    } else if (QUARANTINE_LINES.stream().anyMatch(text::startsWith)) {
+      summary = throttle.record(WRONG_ADDRESS_PREFIX, System.nanoTime());
+    } else if (QUARANTINE_PREFIXES.stream().anyMatch(text::startsWith)) {
       summary = throttle.record(text, System.nanoTime());
     }
     if (summary.isEmpty()) {
@@ -80,7 +83,7 @@ public final class NodeLogger extends Slf4jLogger {
     String original = String.valueOf(line.message());
     String text = UntrustedText.escape(original) + summary;
     Throwable cause = line instanceof Logging.LogEventWithCause it ? it.cause() : null;
-    Throwable safeCause = cause == null ? null : EscapedException.ifUnsafe(cause);
+    Throwable safeCause = cause == null ? null : EscapedException.escapeIfUnsafe(cause);
     if (text.equals(original) && Objects.equals(cause, safeCause)) {
       return line;
     }
@@ -95,8 +98,11 @@ public final class NodeLogger extends Slf4jLogger {
         : new Logging.Debug2(line.logSource(), line.logClass(), text, line.mdc());
   }
 
-  /** Returns whether this warning from Akka is normal in a Tidemark cluster, given the node's current state. */
-  private boolean isExpected(String message) {
+  /**
+   * Returns whether this warning from Akka is normal in a Tidemark cluster, given the node's
+   * current state.
+   */
+  private boolean isExpectedWarning(String message) {
     if (message.startsWith("[outbound connection to ")) {
       return message.contains("StreamTcpException") || message.contains("StopQuarantinedSignal");
     }

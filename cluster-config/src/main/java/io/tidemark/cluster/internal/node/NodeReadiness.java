@@ -35,7 +35,7 @@ public final class NodeReadiness {
   private final NodeReplicas replicas;
   private final StandbyHost standbys;
   private final ClusterJoin clusterJoin;
-  private final FatalFailureMonitor failures;
+  private final FatalFailureMonitor failureMonitor;
   private final PeerContactCheck peers;
   private volatile boolean hasCaughtUp;
 
@@ -52,77 +52,85 @@ public final class NodeReadiness {
     this.replicas = replicas;
     this.standbys = standbys;
     this.clusterJoin = clusterJoin;
-    this.failures = FatalFailureMonitor.get(system);
+    this.failureMonitor = FatalFailureMonitor.get(system);
     this.peers = new PeerContactCheck(system, metadata, settings.voters());
   }
 
   /** Starts to check that the peers can reach this node, and runs the callback when all have. */
   void contactPeers(Runnable onReached) {
-    peers.run(onReached);
+    peers.start(onReached);
   }
 
   /** Returns what the node waits for until {@code /ready} succeeds, or nothing if it is ready. */
-  public Optional<String> awaitedToBeReady() {
-    Optional<String> awaited = awaitedToServe();
-    if (awaited.isPresent()) {
-      return awaited;
+  public Optional<String> reasonNotReady() {
+    Optional<String> reason = reasonNotServing();
+    if (reason.isPresent()) {
+      return reason;
     }
-    if (metadata.awaitsVote()) {
+    if (metadata.isPendingVoter()) {
       return Optional.of("the controller to make it a voter, because its data directory is new");
     }
     if (!hasCaughtUp) {
-      awaited = awaitedToCatchUp();
-      if (awaited.isEmpty()) {
+      reason = reasonNotCaughtUp();
+      if (reason.isEmpty()) {
         hasCaughtUp = true;
       }
     }
-    return awaited;
+    return reason;
   }
 
   /** Returns what the node's start waits for, or nothing once the node has been ready. */
-  Optional<String> awaitedToStart() {
-    return hasCaughtUp ? Optional.empty() : awaitedToBeReady();
+  Optional<String> reasonNotStarted() {
+    return hasCaughtUp ? Optional.empty() : reasonNotReady();
   }
 
-  /** Returns what the node waits for until {@code Tidemark.isReady} is true, or nothing if it can already serve requests. */
-  Optional<String> awaitedToServe() {
-    if (failures.hasFailed() || system.whenTerminated().isCompleted()) {
+  /**
+   * Returns what the node waits for until {@code Tidemark.isReady} is true, or nothing if it can
+   * already serve requests.
+   */
+  Optional<String> reasonNotServing() {
+    if (failureMonitor.hasFailed() || system.whenTerminated().isCompleted()) {
       return Optional.of("a restart, because it has failed or shut down");
     }
-    if (metadata.image().backups().isClosed()) {
+    if (metadata.image().backups().isClosedForRestore()) {
       return Optional.of("the restore from tidemark.restore.from, which 'tidemark status' shows");
     }
     List<String> silentPeers = peers.silentPeers();
     if (!metadata.isReady()) {
-      String awaited = awaitedFromController();
+      String reason = describeWaitForController();
       return Optional.of(
-          silentPeers.isEmpty() ? awaited : awaited + ", and for " + contactFrom(silentPeers));
+          silentPeers.isEmpty()
+              ? reason
+              : reason + ", and for " + describeWaitForPeers(silentPeers));
     }
     if (!silentPeers.isEmpty()) {
-      return Optional.of(contactFrom(silentPeers));
+      return Optional.of(describeWaitForPeers(silentPeers));
     }
-    Optional<String> recognition = clusterJoin.awaited();
+    Optional<String> recognition = clusterJoin.waitReason();
     if (recognition.isPresent()) {
       return recognition;
     }
     if (!replicas.canStart()) {
-      return Optional.of(awaitedToRunReplicas());
+      return Optional.of(describeWaitForSharding());
     }
     return Optional.empty();
   }
 
-  private static String contactFrom(List<String> silentPeers) {
+  private static String describeWaitForPeers(List<String> silentPeers) {
     return ("its peers %s to reach it. If they are running and this node's IP address has changed,"
             + " a DNS cache still gives them the old address. Otherwise, check the network")
         .formatted(silentPeers);
   }
 
-  /** Describes whether the node waits for a controller to be elected, to respond or to accept its registration. */
-  private String awaitedFromController() {
+  /**
+   * Describes whether the node waits for a controller to be elected, to respond or to accept its
+   * registration.
+   */
+  private String describeWaitForController() {
     String controller = metadata.controllerAddress();
     if (controller == null) {
       return "a controller, which the voters %s must elect"
-          .formatted(metadata.votersOr(settings.voters()));
+          .formatted(metadata.voterAddressesOr(settings.voters()));
     }
     if (metadata.isRegistered(metadata.image()) && metadata.isControllerSilent()) {
       return "the controller at %s, which has stopped answering, or a new controller"
@@ -131,9 +139,12 @@ public final class NodeReadiness {
     return "the controller at %s to accept it".formatted(controller);
   }
 
-  /** Describes whether the replicas wait for the node to join the Akka cluster, or for their shard coordinator. */
-  private String awaitedToRunReplicas() {
-    if (!isMember()) {
+  /**
+   * Describes whether the replicas wait for the node to join the Akka cluster, or for their shard
+   * coordinator.
+   */
+  private String describeWaitForSharding() {
+    if (!isClusterMember()) {
       return "the Akka cluster to let it join. Until then, no replica, state machine or persistent"
           + " actor can recover here. Join through seed nodes, Cluster Bootstrap or"
           + " Tidemark.joinCluster, and do not wait for Tidemark before joining";
@@ -142,16 +153,19 @@ public final class NodeReadiness {
         + " 'tidemark'. Check that all members with this role are reachable and run a node";
   }
 
-  /** Returns what the node's replicas and standbys wait for until they could take over from another node, or nothing if they have caught up. */
-  private Optional<String> awaitedToCatchUp() {
+  /**
+   * Returns what the node's replicas and standbys wait for until they could take over from another
+   * node, or nothing if they have caught up.
+   */
+  private Optional<String> reasonNotCaughtUp() {
     MetadataImage image = metadata.image();
-    if (!isMember()) {
-      return Optional.of(awaitedToRunReplicas());
+    if (!isClusterMember()) {
+      return Optional.of(describeWaitForSharding());
     }
     if (!replicas.haveStarted(image)) {
       return Optional.of("its replicas to start and recover their logs");
     }
-    if (!replicas.findTieredRecords(image)) {
+    if (!replicas.hasFoundTieredRecords(image)) {
       return Optional.of(
           "its tiered records to be found in the object store at tidemark.backup.url");
     }
@@ -164,17 +178,17 @@ public final class NodeReadiness {
           "the application to start the state machine types %s, which this node ran before. Call Machines.init for them during startup. If this release no longer has them, list them in tidemark.retired-machine-types"
               .formatted(missing));
     }
-    Optional<String> conflict = standbys.conflictingType();
+    Optional<String> conflict = standbys.findPartitionCountConflict();
     if (conflict.isPresent()) {
       return Optional.of("a corrected release, because " + conflict.get());
     }
-    if (!standbys.haveLoaded()) {
+    if (!standbys.isInitialLoadComplete()) {
       return Optional.of("its state machines and the replicated journal to load");
     }
     return Optional.empty();
   }
 
-  boolean isMember() {
+  boolean isClusterMember() {
     MemberStatus status = Cluster.get(system).selfMember().status();
     return status.equals(MemberStatus.up()) || status.equals(MemberStatus.weaklyUp());
   }
@@ -183,13 +197,13 @@ public final class NodeReadiness {
    * Returns whether the broker is in the ISR of all its partitions, ignoring partitions that are
    * still being moved to it or that have no leader.
    */
-  public static boolean isInSync(int broker, MetadataImage image) {
-    return image.partitionsOn(broker).stream()
+  public static boolean isInSync(int brokerId, MetadataImage image) {
+    return image.partitionsOn(brokerId).stream()
         .map(image::partition)
         .allMatch(
             partition ->
-                partition.isr().contains(broker)
-                    || partition.adding().contains(broker)
+                partition.isr().contains(brokerId)
+                    || partition.adding().contains(brokerId)
                     || partition.leader() == PartitionState.NO_LEADER);
   }
 }

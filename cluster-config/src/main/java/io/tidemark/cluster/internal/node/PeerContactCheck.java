@@ -42,8 +42,8 @@ final class PeerContactCheck {
   }
 
   /** Contacts the peers periodically until the check has passed, and then runs the callback. */
-  void run(Runnable onPassed) {
-    FatalFailureMonitor failures = FatalFailureMonitor.get(system);
+  void start(Runnable onPassed) {
+    FatalFailureMonitor failureMonitor = FatalFailureMonitor.get(system);
     var dispatcher = DispatcherSelector.fromConfig("tidemark.control-dispatcher");
     timer.complete(
         system
@@ -51,14 +51,16 @@ final class PeerContactCheck {
             .scheduleWithFixedDelay(
                 Duration.ZERO,
                 INTERVAL,
-                failures.vital(() -> check(onPassed)),
+                failureMonitor.failNodeOnError(() -> check(onPassed)),
                 system.dispatchers().lookup(dispatcher)));
   }
 
-  /** Probes the peers once, and ends the check if all running peers are known and have responded. */
+  /**
+   * Probes the peers once, and ends the check if all running peers are known and have responded.
+   */
   private void check(Runnable onPassed) {
     boolean knowsAllPeers = metadata.isReady() && hasJoined();
-    if (contacts.probe(awaitedPeers()).isDone() && knowsAllPeers) {
+    if (contacts.probe(requiredPeers()).isDone() && knowsAllPeers) {
       hasPassed = true;
       timer.thenAccept(Cancellable::cancel);
       onPassed.run();
@@ -67,19 +69,22 @@ final class PeerContactCheck {
 
   /** Returns the {@code host:port} of each peer that has yet to reach this node. */
   List<String> silentPeers() {
-    return hasPassed ? List.of() : contacts.silentAmong(awaitedPeers());
+    return hasPassed ? List.of() : contacts.silentAmong(requiredPeers());
   }
 
-  /** Returns the {@code host:port} of each peer that must reach this node, whether or not it already has. */
-  private List<String> awaitedPeers() {
+  /**
+   * Returns the {@code host:port} of each peer that must reach this node, whether or not it already
+   * has.
+   */
+  private List<String> requiredPeers() {
     List<String> peers = new ArrayList<>();
     if (metadata.isReady()) {
       metadata.image().brokers().values().stream()
-          .filter(RegisteredBroker::eligible)
+          .filter(RegisteredBroker::isEligible)
           .forEach(broker -> peers.add(broker.address()));
     } else {
       // The node waits for the voters anyway, and should be able to name those that are silent.
-      peers.addAll(metadata.votersOr(configuredVoters));
+      peers.addAll(metadata.voterAddressesOr(configuredVoters));
     }
     if (!hasJoined()) {
       peers.addAll(contacts.requiredToJoin());

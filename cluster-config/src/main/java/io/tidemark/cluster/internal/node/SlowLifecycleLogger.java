@@ -1,6 +1,5 @@
 package io.tidemark.cluster.internal.node;
 
-import org.jspecify.annotations.Nullable;
 import akka.Done;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
@@ -15,6 +14,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -23,10 +23,10 @@ import org.slf4j.Logger;
  */
 final class SlowLifecycleLogger {
   private static final Logger LOG = EscapingLogger.of(SlowLifecycleLogger.class);
-  private static final long LONGEST_SILENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long MAX_LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /** What the node waits for in each phase of Akka's coordinated shutdown. */
-  private static final Map<String, String> PHASES =
+  private static final Map<String, String> WAIT_REASON_BY_PHASE =
       Map.of(
           CoordinatedShutdown.PhaseBeforeServiceUnbind(),
           "the application's shutdown tasks",
@@ -44,10 +44,11 @@ final class SlowLifecycleLogger {
   private final Duration initialDelay;
   private final CountDownLatch terminated = new CountDownLatch(1);
   private final AtomicBoolean isStopping = new AtomicBoolean();
-  private volatile Supplier<@Nullable String> start =
+  private volatile Supplier<@Nullable String> startupWaitReason =
       () -> "its classes to load, and its storage and ports to open";
+
   /** What the current phase of the shutdown waits for, or null before the shutdown. */
-  private volatile @Nullable String stop;
+  private volatile @Nullable String shutdownWaitReason;
 
   /**
    * Starts watching the node's startup, and registers the tasks that watch its shutdown.
@@ -60,45 +61,50 @@ final class SlowLifecycleLogger {
     this.initialDelay = initialDelay;
     ForeignStages.detachInline(system.getWhenTerminated()).thenRun(terminated::countDown);
     CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
-    PHASES.forEach((phase, what) -> shutdown.addTask(phase, "tidemark-log", () -> stopping(what)));
-    follow("starting", () -> isStopping.get() ? null : start.get());
+    WAIT_REASON_BY_PHASE.forEach(
+        (phase, reason) ->
+            shutdown.addTask(phase, "tidemark-log", () -> enterShutdownPhase(reason)));
+    startLoggingThread("starting", () -> isStopping.get() ? null : startupWaitReason.get());
   }
 
   /**
    * Sets the source of the reason that is logged while the start is slow.
    *
-   * @param what describes what the start is waiting for, or returns null once it is complete
+   * @param reason describes what the start is waiting for, or returns null once it is complete
    */
-  void startWaitsFor(Supplier<@Nullable String> what) {
-    start = what;
+  void setStartupWaitReason(Supplier<@Nullable String> reason) {
+    startupWaitReason = reason;
   }
 
   /** Records what the shutdown now waits for, and starts the logging thread in the first phase. */
-  private CompletableFuture<Done> stopping(String what) {
-    stop = what;
+  private CompletableFuture<Done> enterShutdownPhase(String reason) {
+    shutdownWaitReason = reason;
     if (!isStopping.getAndSet(true)) {
-      follow("stopping", () -> stop);
+      startLoggingThread("stopping", () -> shutdownWaitReason);
     }
     return CompletableFuture.completedFuture(Done.getInstance());
   }
 
-  private void follow(String activity, Supplier<@Nullable String> awaited) {
-    failureMonitor.start("tidemark-" + activity, () -> logUntilDone(activity, awaited));
+  private void startLoggingThread(String activity, Supplier<@Nullable String> waitReason) {
+    failureMonitor.startThread("tidemark-" + activity, () -> logUntilDone(activity, waitReason));
   }
 
-  /** Logs the supplier's reason at growing intervals, until it returns null or the actor system terminates. */
-  private void logUntilDone(String activity, Supplier<@Nullable String> awaited) {
-    long since = System.nanoTime();
-    Backoff silence = new Backoff(initialDelay.toNanos(), LONGEST_SILENCE_NANOS);
+  /**
+   * Logs the supplier's reason at growing intervals, until it returns null or the actor system
+   * terminates.
+   */
+  private void logUntilDone(String activity, Supplier<@Nullable String> waitReason) {
+    long startedAtNanos = System.nanoTime();
+    Backoff logInterval = new Backoff(initialDelay.toNanos(), MAX_LOG_INTERVAL_NANOS);
     try {
-      while (!terminated.await(silence.next(), TimeUnit.NANOSECONDS)) {
-        String what = awaited.get();
-        if (what == null) {
+      while (!terminated.await(logInterval.nextDelay(), TimeUnit.NANOSECONDS)) {
+        String reason = waitReason.get();
+        if (reason == null) {
           return;
         }
-        long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - since);
+        long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startedAtNanos);
         LOG.info(
-            "Node {} is still {} after {} s: it waits for {}", brokerId, activity, seconds, what);
+            "Node {} is still {} after {} s: it waits for {}", brokerId, activity, seconds, reason);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -31,11 +31,11 @@ public final class BrokerShardAllocationStrategy
     implements ShardCoordinator.ShardAllocationStrategy {
   private final Cluster cluster;
   private final Supplier<MetadataImage> image;
-  private final ActorRef nowhere;
+  private final ActorRef deadLetters;
 
   BrokerShardAllocationStrategy(ActorSystem system, Supplier<MetadataImage> image) {
     this.cluster = Cluster.get(system);
-    this.nowhere = system.deadLetters();
+    this.deadLetters = system.deadLetters();
     this.image = image;
   }
 
@@ -60,7 +60,7 @@ public final class BrokerShardAllocationStrategy
           }
         }
       }
-      return Futures.successful(nowhere);
+      return Futures.successful(deadLetters);
     } catch (RuntimeException e) {
       return Futures.failed(e);
     }

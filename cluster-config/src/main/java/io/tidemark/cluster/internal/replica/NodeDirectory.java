@@ -1,6 +1,5 @@
 package io.tidemark.cluster.internal.replica;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
@@ -26,6 +25,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import scala.concurrent.ExecutionContextExecutor;
 
@@ -44,30 +44,30 @@ import scala.concurrent.ExecutionContextExecutor;
  * shuts the node down. It also shuts down a new node whose broker ID another node is using.
  */
 public final class NodeDirectory implements QuorumMemberDirectory {
-  private static final String DUPLICATE = "duplicate-id";
+  private static final String DUPLICATE_ID_FILE = "duplicate-id";
 
   /**
    * How long a new node waits for its broker ID to become free, because the node that it replaces
    * may still be shutting down.
    */
-  private static final Duration OVERLAP = Duration.ofSeconds(20);
+  private static final Duration DUPLICATE_ID_GRACE_PERIOD = Duration.ofSeconds(20);
 
   private final Logger log = EscapingLogger.summarizing(NodeDirectory.class);
   private final ActorSystem<?> system;
   private final StorageDirectory directory;
-  private final AtomicBoolean writing = new AtomicBoolean();
-  private final AtomicBoolean writingLevel = new AtomicBoolean();
-  private final AtomicBoolean writingTime = new AtomicBoolean();
+  private final AtomicBoolean isWritingGeneration = new AtomicBoolean();
+  private final AtomicBoolean isWritingLevel = new AtomicBoolean();
+  private final AtomicBoolean isWritingTime = new AtomicBoolean();
   private final AtomicBoolean isDuplicate = new AtomicBoolean();
   private final ActorSystemIdentity identity;
-  private final CompletableFuture<NodeFailure> refusal;
+  private final CompletableFuture<NodeFailure> rejection;
   private volatile long generation;
   private volatile ClockCheckpoint lastCheckpoint = ClockCheckpoint.UNKNOWN;
 
   public NodeDirectory(
-      ActorSystem<?> system, StorageDirectory directory, CompletableFuture<NodeFailure> refusal) {
+      ActorSystem<?> system, StorageDirectory directory, CompletableFuture<NodeFailure> rejection) {
     this.identity = ActorSystemIdentity.get(system);
-    this.refusal = refusal;
+    this.rejection = rejection;
     this.system = system;
     this.directory = directory;
     this.generation = directory.identity().generation();
@@ -84,12 +84,12 @@ public final class NodeDirectory implements QuorumMemberDirectory {
   }
 
   @Override
-  public void adopt(long newer) {
+  public void adoptGeneration(long newGeneration) {
     writeUnlessBusy(
-        writing,
+        isWritingGeneration,
         () -> {
           try {
-            directory.recordGeneration(newer);
+            directory.recordGeneration(newGeneration);
             generation = directory.identity().generation();
           } catch (IOException e) {
             BackgroundFailures.get(system).reportBriefly("Storing the quorum's generation", e);
@@ -98,7 +98,7 @@ public final class NodeDirectory implements QuorumMemberDirectory {
                 directory.path(),
                 e.toString());
           }
-          writing.set(false);
+          isWritingGeneration.set(false);
         });
   }
 
@@ -107,16 +107,16 @@ public final class NodeDirectory implements QuorumMemberDirectory {
    * downed node, because applications already restart in that case.
    */
   @Override
-  public void renew(long newer, String reason) {
+  public void renewDirectoryId(long newGeneration, String reason) {
     writeUnlessBusy(
-        writing,
+        isWritingGeneration,
         () -> {
           log.warn(
               "The directory {} {}. It gets a new ID and counts as empty, but keeps its logs. The node terminates its actor system; when it starts again, it catches up by itself",
               directory.path(),
               reason);
           try {
-            directory.renew(newer);
+            directory.renewDirectoryId(newGeneration);
           } catch (IOException e) {
             log.error(
                 "Cannot write a new ID to {}; the next start tries again", directory.path(), e);
@@ -126,55 +126,64 @@ public final class NodeDirectory implements QuorumMemberDirectory {
   }
 
   @Override
-  public long refusedGeneration() {
-    return directory.identity().refusedGeneration();
+  public long rejectedGeneration() {
+    return directory.identity().rejectedGeneration();
   }
 
   @Override
-  public void refuse(long rival, String reason) {
+  public void rejectGeneration(long rivalGeneration, String reason) {
     BackgroundFailures.get(system).reportBriefly("A forced recovery", reason);
-    if (rival > refusedGeneration()) {
+    if (rivalGeneration > rejectedGeneration()) {
       writeUnlessBusy(
-          writing,
+          isWritingGeneration,
           () -> {
             try {
-              directory.refuseGeneration(rival);
+              directory.rejectGeneration(rivalGeneration);
             } catch (IOException e) {
               BackgroundFailures.get(system).reportBriefly("Storing the quorum's generation", e);
               log.warn(
                   "Cannot write to {}; the node tries again: {}", directory.path(), e.toString());
             }
-            writing.set(false);
+            isWritingGeneration.set(false);
           });
     }
   }
 
   @Override
-  public void rejected(String reason) {
-    refusal.completeAsync(
+  public void reportRejectedByVoters(String reason) {
+    rejection.completeAsync(
         () -> new FatalFailure(NodeFailure.Reason.DIRECTORY_REJECTED, reason),
         system.executionContext());
   }
 
   @Override
-  public void identityChanged(ClusterIdentityCheck check) {
-    identity.nodeChanged(check);
+  public void publishIdentityCheck(ClusterIdentityCheck check) {
+    identity.setNodeCheck(check);
   }
 
   @Override
-  public void idIsTaken(String reason) {
+  public void reportDuplicateBrokerId(String reason) {
     if (isDuplicate.compareAndSet(false, true)) {
       log.warn(
-          "This node fails in {} s, unless its ID becomes free: {}", OVERLAP.toSeconds(), reason);
-      system.scheduler().scheduleOnce(OVERLAP, () -> stayOutUnlessAccepted(reason), blocking());
+          "This node fails in {} s, unless its ID becomes free: {}",
+          DUPLICATE_ID_GRACE_PERIOD.toSeconds(),
+          reason);
+      system
+          .scheduler()
+          .scheduleOnce(
+              DUPLICATE_ID_GRACE_PERIOD, () -> failUnlessAccepted(reason), blockingDispatcher());
     }
   }
 
-  /** Fails the node because of its duplicate broker ID, unless the controller has accepted it in the meantime. It also leaves a marker file. Without that file, a process supervisor would keep restarting the node, which would take over the broker ID as soon as the real owner was down. */
-  private void stayOutUnlessAccepted(String reason) {
+  /**
+   * Fails the node because of its duplicate broker ID, unless the controller has accepted it in the
+   * meantime. It also leaves a marker file. Without that file, a process supervisor would keep
+   * restarting the node, which would take over the broker ID as soon as the real owner was down.
+   */
+  private void failUnlessAccepted(String reason) {
     if (clusterId() == null) {
       try {
-        DurableFiles.replace(directory.path().resolve(DUPLICATE), ByteBuffer.allocate(0));
+        DurableFiles.replace(directory.path().resolve(DUPLICATE_ID_FILE), ByteBuffer.allocate(0));
       } catch (IOException e) {
         log.error("Cannot note in {} that its broker ID is taken", directory.path(), e);
       }
@@ -183,12 +192,13 @@ public final class NodeDirectory implements QuorumMemberDirectory {
   }
 
   /**
-   * Checks that no earlier start with this directory has failed because another node had the same broker ID.
+   * Checks that no earlier start with this directory has failed because another node had the same
+   * broker ID.
    *
    * @throws IllegalStateException if such a start has left its marker file
    */
-  public void requireNoDuplicate() {
-    Path markerFile = directory.path().resolve(DUPLICATE);
+  public void requireNoDuplicateIdMarker() {
+    Path markerFile = directory.path().resolve(DUPLICATE_ID_FILE);
     if (clusterId() == null && Files.exists(markerFile)) {
       throw new IllegalStateException(
           "Another node was running with this tidemark.broker.id. Give this node a new ID and an empty directory. If it replaces the other one, stop that, and delete "
@@ -200,17 +210,17 @@ public final class NodeDirectory implements QuorumMemberDirectory {
    * Reports a failure if this node is the only voter but its directory ID has changed. No
    * controller can then be elected to make it a voter again.
    */
-  void checkVote(List<Voter> voters, int self) {
-    String work = "The election of a controller";
+  void checkSoleVoterDirectory(List<Voter> voters, int brokerId) {
+    String taskName = "The election of a controller";
     if (voters.size() == 1
-        && voters.get(0).id() == self
+        && voters.get(0).id() == brokerId
         && !voters.get(0).directoryId().equals(directory.directoryId())) {
       BackgroundFailures.get(system)
           .report(
-              work,
+              taskName,
               "its directory has a new ID, as after the loss of meta.properties. Put that file back. If you cannot, and no other node votes, run 'tidemark quorum recover'");
     } else {
-      BackgroundFailures.get(system).clear(work);
+      BackgroundFailures.get(system).clear(taskName);
     }
   }
 
@@ -218,13 +228,13 @@ public final class NodeDirectory implements QuorumMemberDirectory {
    * Stores the feature level if it has risen. Call this on every metadata change, so that a failed
    * write is retried.
    */
-  public void record(FeatureLevel level) {
+  public void recordFeatureLevel(FeatureLevel level) {
     if (level.number() > directory.identity().level().number()) {
       writeUnlessBusy(
-          writingLevel,
+          isWritingLevel,
           () -> {
             try {
-              directory.recordLevel(level);
+              directory.recordFeatureLevel(level);
             } catch (IOException e) {
               BackgroundFailures.get(system).reportBriefly("Storing the feature level", e);
               log.warn(
@@ -232,7 +242,7 @@ public final class NodeDirectory implements QuorumMemberDirectory {
                   directory.path(),
                   e.toString());
             }
-            writingLevel.set(false);
+            isWritingLevel.set(false);
           });
     }
   }
@@ -244,7 +254,7 @@ public final class NodeDirectory implements QuorumMemberDirectory {
   public void recordTime(ClockCheckpoint checkpoint) {
     if (checkpoint.supersedes(lastCheckpoint)) {
       writeUnlessBusy(
-          writingTime,
+          isWritingTime,
           () -> {
             // Set this first, so that a failed write is not retried at every heartbeat.
             lastCheckpoint = checkpoint;
@@ -253,7 +263,7 @@ public final class NodeDirectory implements QuorumMemberDirectory {
             } catch (IOException e) {
               BackgroundFailures.get(system).reportBriefly("Storing the time", e);
             }
-            writingTime.set(false);
+            isWritingTime.set(false);
           });
     }
   }
@@ -262,13 +272,13 @@ public final class NodeDirectory implements QuorumMemberDirectory {
    * Runs a write in the background, unless another write holds the same flag. Skipping is safe,
    * because the message that triggered the write is repeated.
    */
-  private void writeUnlessBusy(AtomicBoolean running, Runnable write) {
-    if (running.compareAndSet(false, true)) {
-      blocking().execute(write);
+  private void writeUnlessBusy(AtomicBoolean isWriting, Runnable write) {
+    if (isWriting.compareAndSet(false, true)) {
+      blockingDispatcher().execute(write);
     }
   }
 
-  private ExecutionContextExecutor blocking() {
+  private ExecutionContextExecutor blockingDispatcher() {
     return system
         .dispatchers()
         .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"));

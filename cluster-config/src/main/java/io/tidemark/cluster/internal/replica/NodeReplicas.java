@@ -1,6 +1,5 @@
 package io.tidemark.cluster.internal.replica;
 
-import org.jspecify.annotations.Nullable;
 import akka.Done;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
@@ -39,6 +38,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sets up a node's partition replicas and its replica of the controller quorum's metadata log, and
@@ -49,7 +49,7 @@ import java.util.function.BooleanSupplier;
  */
 public final class NodeReplicas {
   private static final String QUORUM_JOURNAL = "tidemark.journal.quorum";
-  private static final String SNAPSHOTS = "tidemark.log-snapshot-store";
+  private static final String SNAPSHOT_STORE = "tidemark.log-snapshot-store";
 
   private final ActorSystem<?> system;
   private final BooleanSupplier isUnreachableForPeers;
@@ -57,18 +57,18 @@ public final class NodeReplicas {
   private final LocalStorage storage;
   private final NodeMetadataCache metadataCache;
   private final RequestGate gate;
-  private final LogTailCache.Budget cache;
+  private final LogTailCache.Budget tailCacheBudget;
   private final ReplicationThrottle throttle;
-  private final LocalReplicas running = new LocalReplicas();
+  private final LocalReplicas localReplicas = new LocalReplicas();
   private final PeerRequestRouter peers;
-  private final TieredRecordsCheck tiered;
+  private final TieredRecordsCheck tieredRecordsCheck;
   private final CompletableFuture<Done> startable = new CompletableFuture<>();
 
   /** The object store for backups and tiered storage, or null if none is configured. */
   private final @Nullable NodeObjectStore archive;
 
   /** The replicas' shard region, or null before {@link #start} and after {@link #stop}. */
-  private volatile @Nullable ReplicaSharding shards;
+  private volatile @Nullable ReplicaSharding sharding;
 
   public NodeReplicas(
       ActorSystem<?> system,
@@ -84,13 +84,13 @@ public final class NodeReplicas {
     this.metadataCache = metadataCache;
     this.gate = gate;
     this.peers =
-        new PeerRequestRouter(DataChannels.get(system), running, metadataCache::image, gate);
+        new PeerRequestRouter(DataChannels.get(system), localReplicas, metadataCache::image, gate);
     ObjectStoreConnector store = new ObjectStoreConnector(system, settings, metadataCache);
     this.archive = store.archive();
-    this.tiered = store.tiered();
-    this.cache = new LogTailCache.Budget(MemoryBudgetExtension.of(system));
+    this.tieredRecordsCheck = store.tieredRecordsCheck();
+    this.tailCacheBudget = new LogTailCache.Budget(MemoryBudgetExtension.of(system));
     this.throttle =
-        ThreadSafeThrottle.at(
+        ThreadSafeThrottle.create(
             settings.throttledRate(),
             Runtime.getRuntime().availableProcessors(),
             MemoryBudgetExtension.of(system));
@@ -100,24 +100,28 @@ public final class NodeReplicas {
     return peers;
   }
 
-  public LocalReplicas running() {
-    return running;
+  public LocalReplicas localReplicas() {
+    return localReplicas;
   }
 
   /** Updates the replication throttles. Rates set at run time override the configured rates. */
-  public void limitBy(RuntimeSettings changed) {
-    Optional<Long> receiving = changed.rate(settings.brokerId(), RuntimeSettings.FOLLOWER_RATE);
+  public void updateThrottles(RuntimeSettings runtimeSettings) {
+    Optional<Long> followerRate =
+        runtimeSettings.throttleRate(settings.brokerId(), RuntimeSettings.FOLLOWER_RATE);
     throttle
         .toFollowers()
         .setRate(
-            changed
-                .rate(settings.brokerId(), RuntimeSettings.LEADER_RATE)
+            runtimeSettings
+                .throttleRate(settings.brokerId(), RuntimeSettings.LEADER_RATE)
                 .orElse(settings.throttledRate()));
-    throttle.fromLeaders().setRate(receiving.orElse(settings.throttledRate()));
-    throttle.moves().setRate(receiving.orElse(settings.reassignmentRate()));
+    throttle.fromLeaders().setRate(followerRate.orElse(settings.throttledRate()));
+    throttle.reassignments().setRate(followerRate.orElse(settings.reassignmentRate()));
   }
 
-  /** Returns whether this node has joined the Akka cluster and reached the replicas' shard coordinator. */
+  /**
+   * Returns whether this node has joined the Akka cluster and reached the replicas' shard
+   * coordinator.
+   */
   public boolean canStart() {
     return startable.isDone();
   }
@@ -127,25 +131,31 @@ public final class NodeReplicas {
     return startable;
   }
 
-  /** Returns whether every replica that is assigned to this node is running and has recovered its log. */
+  /**
+   * Returns whether every replica that is assigned to this node is running and has recovered its
+   * log.
+   */
   public boolean haveStarted(MetadataImage image) {
     return image.partitionsOn(settings.brokerId()).stream()
-        .allMatch(it -> running.status(it, null, false).endOffset() >= 0);
+        .allMatch(it -> localReplicas.status(it, null, false).endOffset() >= 0);
   }
 
-  /** Returns whether the configured object store has passed the {@link TieredRecordsCheck}, and starts that check in the background if it has not. */
-  public boolean findTieredRecords(MetadataImage image) {
-    return tiered.hasPassed(
+  /**
+   * Returns whether the configured object store has passed the {@link TieredRecordsCheck}, and
+   * starts that check in the background if it has not.
+   */
+  public boolean hasFoundTieredRecords(MetadataImage image) {
+    return tieredRecordsCheck.hasPassed(
         image,
         image.partitionsOn(settings.brokerId()).stream()
-            .map(it -> running.status(it, null, false))
+            .map(it -> localReplicas.status(it, null, false))
             .toList());
   }
 
   /** Returns the partitions that have a log on this node's disk. */
-  public List<PartitionId> stored() {
+  public List<PartitionId> storedPartitions() {
     try {
-      return ReplicaSharding.storedOn(settings.brokerId(), storage.persistenceIds());
+      return ReplicaSharding.parsePartitions(settings.brokerId(), storage.persistenceIds());
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read " + storage.directory().path(), e);
     }
@@ -156,21 +166,21 @@ public final class NodeReplicas {
    * dropped if neither the replica nor sharding is running.
    */
   public void tell(PartitionId partition, ReplicaMessage message) {
-    ActorRef<ReplicaMessage> replica = running.find(partition);
-    ReplicaSharding started = shards;
+    ActorRef<ReplicaMessage> replica = localReplicas.find(partition);
+    ReplicaSharding currentSharding = sharding;
     if (replica != null) {
       replica.tell(message);
-    } else if (started != null) {
-      started.tell(partition, settings.brokerId(), message);
+    } else if (currentSharding != null) {
+      currentSharding.tell(partition, settings.brokerId(), message);
     }
   }
 
   /** Stops the replicas after the handover. The next phase of Akka's shutdown waits for them. */
   public void stop() {
-    ReplicaSharding started = shards;
-    shards = null;
-    if (started != null) {
-      started.stop();
+    ReplicaSharding currentSharding = sharding;
+    sharding = null;
+    if (currentSharding != null) {
+      currentSharding.stop();
     }
   }
 
@@ -184,21 +194,21 @@ public final class NodeReplicas {
             system.classicSystem().dispatchers().lookup("tidemark.read-ahead-dispatcher"));
     ForeignStages.detachInline(system.getWhenTerminated()).thenRun(stores::close);
     BackupActor.Setup backups =
-        new BackupActor.Setup(settings.backup(), stores, peers, metadataCache.process());
+        new BackupActor.Setup(settings.backup(), stores, peers, metadataCache.systemUid());
     PartitionReplica.NodeContext replicas =
         new PartitionReplica.NodeContext(
             settings.brokerId(),
             settings.replication(),
             throttle,
-            storageContext(settings.journal()),
+            storageContext(settings.journalPluginId()),
             peers,
-            running,
+            localReplicas,
             broker,
             partition -> metadataCache.image().topicNameOf(partition),
             gate,
             archive,
             stores);
-    shards =
+    sharding =
         ReplicaSharding.start(
             system,
             metadataCache::image,
@@ -215,8 +225,8 @@ public final class NodeReplicas {
             directory,
             broker,
             (voters, image) -> {
-              metadataCache.votersChanged(voters, image, directoryId);
-              directory.checkVote(voters, settings.brokerId());
+              metadataCache.updateVoters(voters, image, directoryId);
+              directory.checkSoleVoterDirectory(voters, settings.brokerId());
             },
             controller -> BackupActor.create(backups, controller),
             isUnreachableForPeers));
@@ -231,13 +241,13 @@ public final class NodeReplicas {
     return PartitionReplica.create(node, partition);
   }
 
-  private LogAccess.StorageContext storageContext(String journal) {
+  private LogAccess.StorageContext storageContext(String journalPluginId) {
     return new LogAccess.StorageContext(
-        journal,
-        SNAPSHOTS,
+        journalPluginId,
+        SNAPSHOT_STORE,
         storage.eventReader(),
-        cache,
-        storage::diskFull,
+        tailCacheBudget,
+        storage::diskFullMessage,
         storage::freeBytes,
         (persistenceId, compactedTo) ->
             new StateCheckpointFile(storage, persistenceId, BackgroundFailures.get(system))

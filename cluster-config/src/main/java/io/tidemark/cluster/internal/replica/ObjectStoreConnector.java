@@ -1,6 +1,5 @@
 package io.tidemark.cluster.internal.replica;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorSystem;
 import io.tidemark.cluster.internal.NodeMetadataCache;
 import io.tidemark.cluster.internal.TidemarkSettings;
@@ -20,6 +19,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Opens the object store that a node uses for backups and tiered storage.
@@ -31,34 +31,35 @@ import java.util.function.BooleanSupplier;
  * the other way round, because backups would then be incomplete or missing.
  */
 final class ObjectStoreConnector implements FencedObjectStore.Host {
-  private static final Duration INTERVAL = Duration.ofSeconds(2);
-  private static final String WORK = "The backup";
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
+  private static final String TASK_NAME = "The backup";
 
   /**
    * How long to wait for permission to write to the store. This exceeds the time for which a
    * controller waits for another owner of the backup folder.
    */
-  private static final long ADMISSION_MS = 40_000;
+  private static final long ADMISSION_TIMEOUT_MS = 40_000;
 
   /** The wrappers around the object store, from the innermost to the outermost. */
-private record StoreLayers(VerifiedSharedStore shared, FencedObjectStore fenced, NodeObjectStore archive) {}
+  private record StoreLayers(
+      VerifiedSharedStore shared, FencedObjectStore fenced, NodeObjectStore archive) {}
 
-private final ActorSystem<?> system;
+  private final ActorSystem<?> system;
   private final TidemarkSettings settings;
   private final NodeMetadataCache metadataCache;
-  private final TieredRecordsCheck tiered;
+  private final TieredRecordsCheck tieredRecordsCheck;
 
   /** The wrapped object store, or null if none is configured. */
-private final @Nullable StoreLayers layers;
+  private final @Nullable StoreLayers layers;
 
   /**
    * The term of the store's fencing token when this node last wrote its backup retention to the
    * store.
    */
-  private volatile long announcedIn;
+  private volatile long lastAnnouncedTerm;
 
-  private volatile boolean differed;
-  private volatile long leaseEndsAt = Long.MIN_VALUE;
+  private volatile boolean hadMismatch;
+  private volatile long leaseExpiryMs = Long.MIN_VALUE;
 
   ObjectStoreConnector(
       ActorSystem<?> system, TidemarkSettings settings, NodeMetadataCache metadataCache) {
@@ -66,13 +67,13 @@ private final @Nullable StoreLayers layers;
     this.settings = settings;
     this.metadataCache = metadataCache;
     var archiveSettings = settings.archive();
-if (archiveSettings == null) {
-tiered = new TieredRecordsCheck(system, /* store= */ null);
-layers = null;
-} else {
-ObjectStore store = ObjectStores.open(archiveSettings.url(), system.settings().config());
-tiered = new TieredRecordsCheck(system, store);
-var shared =
+    if (archiveSettings == null) {
+      tieredRecordsCheck = new TieredRecordsCheck(system, /* store= */ null);
+      layers = null;
+    } else {
+      ObjectStore store = ObjectStores.open(archiveSettings.url(), system.settings().config());
+      tieredRecordsCheck = new TieredRecordsCheck(system, store);
+      var shared =
           new VerifiedSharedStore(
               store,
               settings.brokerId(),
@@ -81,65 +82,76 @@ var shared =
                   image().brokers().keySet().stream()
                       .anyMatch(id -> id != settings.brokerId() && hasStorage(id)),
               () -> image().backups().status().lastCompleteMs() > 0);
-      var fenced = new FencedObjectStore(shared, this); var archive = new NodeObjectStore(fenced, archiveSettings,
-              () -> image().clusterId(),
-              MemoryBudgetExtension.of(system));
+      var fenced = new FencedObjectStore(shared, this);
+      var archive =
+          new NodeObjectStore(
+              fenced, archiveSettings, () -> image().clusterId(), MemoryBudgetExtension.of(system));
       layers = new StoreLayers(shared, fenced, archive);
-system.classicSystem().registerOnTermination((Runnable) archive::close);
+      system.classicSystem().registerOnTermination((Runnable) archive::close);
     }
     system
         .scheduler()
         .scheduleWithFixedDelay(
-            INTERVAL,
-            INTERVAL,
-            FatalFailureMonitor.get(system).vital(this::check),
+            CHECK_INTERVAL,
+            CHECK_INTERVAL,
+            FatalFailureMonitor.get(system).failNodeOnError(this::announceAndCheckSettings),
             system.executionContext());
   }
 
   /** Returns the node's object store, or null if none is configured. */
-  @Nullable NodeObjectStore archive() { return layers == null ? null : layers.archive();
+  @Nullable NodeObjectStore archive() {
+    return layers == null ? null : layers.archive();
   }
 
-  TieredRecordsCheck tiered() {
-    return tiered;
+  TieredRecordsCheck tieredRecordsCheck() {
+    return tieredRecordsCheck;
   }
 
-  private boolean hasStorage(int node) {
-    return image().nodes().of(node).mode() != NodeState.Mode.NO_STORAGE;
+  private boolean hasStorage(int brokerId) {
+    return image().nodes().stateOf(brokerId).mode() != NodeState.Mode.NO_STORAGE;
   }
 
-  /** Announces this node in the object store, and reports a failure if only one of this node and the active controller has a store configured. It runs periodically. */
-  private void check() {
+  /**
+   * Announces this node in the object store, and reports a failure if only one of this node and the
+   * active controller has a store configured. It runs periodically.
+   */
+  private void announceAndCheckSettings() {
     StoreLayers store = layers;
-if (store != null) { store.archive().announce(() -> announce(store.shared(), store.fenced())); }
-    boolean differs =
+    if (store != null) {
+      store.archive().announce(() -> announce(store.shared(), store.fenced()));
+    }
+    boolean hasMismatch =
         metadataCache.isRegistered(image())
             && hasStorage(settings.brokerId())
             && image().backups().status().enabled() != (store != null);
     // Report only a mismatch that two checks in a row have seen, because a new controller needs a
     // moment to publish its setting.
-    if (differs && differed) {
+    if (hasMismatch && hadMismatch) {
       BackgroundFailures.get(system)
           .report(
-              WORK,
+              TASK_NAME,
               (store == null
                       ? "this node has no tidemark.backup.url, so it uploads nothing"
                       : "the controller has no tidemark.backup.url, so it takes no backups")
                   + ". Give all nodes the same setting");
     } else {
-      BackgroundFailures.get(system).clear(WORK);
+      BackgroundFailures.get(system).clear(TASK_NAME);
     }
-    differed = differs;
+    hadMismatch = hasMismatch;
   }
 
-  /** Marks this node's presence in the object store, so that other nodes can verify that they share it. It also writes this node's backup retention there, once for each term of the store's fencing token. */
+  /**
+   * Marks this node's presence in the object store, so that other nodes can verify that they share
+   * it. It also writes this node's backup retention there, once for each term of the store's
+   * fencing token.
+   */
   private void announce(VerifiedSharedStore shared, FencedObjectStore fenced) {
     shared.announce();
-    long term = image().backups().writer().mark().term();
-    if (fenced.isAdmitted() && announcedIn != term) {
+    long term = image().backups().storeOwnership().currentToken().term();
+    if (fenced.isPermittedWriter() && lastAnnouncedTerm != term) {
       new BackupExpiryConstraints(new BackupCatalog(fenced), image().clusterId())
           .setRetention(settings.brokerId(), settings.backup().retentionMs());
-      announcedIn = term;
+      lastAnnouncedTerm = term;
     }
   }
 
@@ -149,16 +161,16 @@ if (store != null) { store.archive().announce(() -> announce(store.shared(), sto
   }
 
   @Override
-  public long process() {
-    return metadataCache.process();
+  public long processId() {
+    return metadataCache.systemUid();
   }
 
   @Override
   public void renewLease(Runnable check) {
     long now = nowMs();
-    if (now >= leaseEndsAt) {
+    if (now >= leaseExpiryMs) {
       check.run();
-      leaseEndsAt = now + settings.backup().leaseMs();
+      leaseExpiryMs = now + settings.backup().leaseMs();
     }
   }
 
@@ -168,8 +180,10 @@ if (store != null) { store.archive().announce(() -> announce(store.shared(), sto
 
   @Override
   public void await(BooleanSupplier condition) {
-    long end = nowMs() + ADMISSION_MS;
-    while (!condition.getAsBoolean() && nowMs() < end && !system.whenTerminated().isCompleted()) {
+    long deadlineMs = nowMs() + ADMISSION_TIMEOUT_MS;
+    while (!condition.getAsBoolean()
+        && nowMs() < deadlineMs
+        && !system.whenTerminated().isCompleted()) {
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
     }
   }

@@ -28,21 +28,27 @@ import java.util.function.Supplier;
  * running.
  */
 public record PeerRequestRouter(
-    DataChannels channels, LocalReplicas running, Supplier<MetadataImage> image, RequestGate gate)
+    DataChannels channels,
+    LocalReplicas localReplicas,
+    Supplier<MetadataImage> image,
+    RequestGate gate)
     implements RemoteReplicas {
 
   @Override
-  public void ask(int broker, Ask request) {
-    RegisteredBroker peer = image.get().brokers().get(broker);
+  public void send(int brokerId, Ask request) {
+    RegisteredBroker peer = image.get().brokers().get(brokerId);
     if (peer != null) {
-      channels.ask(peer.address(), request);
+      channels.sendRequest(peer.address(), request);
     }
   }
 
-  /** Connects to all other unfenced brokers in advance, so that a new leader can be reached immediately. */
-  public void connectToOthers(int self) {
+  /**
+   * Connects to all other unfenced brokers in advance, so that a new leader can be reached
+   * immediately.
+   */
+  public void connectToOthers(int localBrokerId) {
     for (RegisteredBroker broker : image.get().brokers().values()) {
-      if (broker.id() != self && !broker.fenced()) {
+      if (broker.id() != localBrokerId && !broker.fenced()) {
         channels.connect(broker.address());
       }
     }
@@ -52,22 +58,24 @@ public record PeerRequestRouter(
    * Passes a peer's request to the local replica or its standby, or rejects it if the replica is
    * not running. A request never starts a replica; only the broker does.
    */
-  public void received(Ask ask) {
-    if (isOfOtherBroker(ask.request(), ask.replyTo().path().address(), image.get())) {
+  public void handleRequest(Ask envelope) {
+    if (isFetchFromWrongAddress(
+        envelope.request(), envelope.replyTo().path().address(), image.get())) {
       return;
     }
-    ActorRef<ReplicaMessage> replica = running.find(ask.request().partition());
+    ActorRef<ReplicaMessage> replica = localReplicas.find(envelope.request().partition());
     if (replica == null) {
-      refuse(ask, ask.request());
-    } else if (ask.request() instanceof SessionRequest request) {
+      rejectWithoutReplica(envelope, envelope.request());
+    } else if (envelope.request() instanceof SessionRequest request) {
       // The replica's actor would only pass it on.
-      passGate(
-          ask,
+      authorizeAndHandle(
+          envelope,
           request,
-          answer ->
-              running.askStandby(request, response -> answer.accept((SessionResponse) response)));
+          respond ->
+              localReplicas.sendToStandby(
+                  request, response -> respond.accept((SessionResponse) response)));
     } else {
-      replica.tell(ask);
+      replica.tell(envelope);
     }
   }
 
@@ -76,7 +84,8 @@ public record PeerRequestRouter(
    * Such a fetch must be dropped, because it would acknowledge records in the real follower's name.
    * The leader itself rejects brokers that it does not know yet.
    */
-  static boolean isOfOtherBroker(ReplicaRequest<?> request, Address sender, MetadataImage image) {
+  static boolean isFetchFromWrongAddress(
+      ReplicaRequest<?> request, Address sender, MetadataImage image) {
     if (!(request instanceof FetchRequest fetch)
         || !(fetch.fetcher() instanceof Fetcher.Follower fetcher)) {
       return false;
@@ -86,18 +95,24 @@ public record PeerRequestRouter(
         && !follower.address().equals(BrokerShardAllocationStrategy.hostPort(sender));
   }
 
-  private <A extends ReplicaResponse> void refuse(Ask ask, ReplicaRequest<A> request) {
-    passGate(ask, request, answer -> answer.accept(ReplicaCore.refusedWithoutReplica(request)));
+  private <A extends ReplicaResponse> void rejectWithoutReplica(
+      Ask envelope, ReplicaRequest<A> request) {
+    authorizeAndHandle(
+        envelope, request, respond -> respond.accept(ReplicaCore.rejectionWithoutReplica(request)));
   }
 
-  /** Lets the {@link RequestGate} authorize and count a request. An authorized request is passed to the handler, and the response or rejection is sent to the peer. */
-  private <A extends ReplicaResponse> void passGate(
-      Ask ask, ReplicaRequest<A> request, Consumer<Consumer<A>> next) {
-    gate.pass(
-        CallerResolver.of(ask.replyTo()),
+  /**
+   * Lets the {@link RequestGate} authorize and count a request. An authorized request is passed to
+   * the handler, and the response or rejection is sent to the peer.
+   */
+  private <A extends ReplicaResponse> void authorizeAndHandle(
+      Ask envelope, ReplicaRequest<A> request, Consumer<Consumer<A>> handler) {
+    gate.handleRequest(
+        CallerResolver.of(envelope.replyTo()),
         request,
         response ->
-            channels.tell(ask.replyTo(), new ReplicaMessage.Reply(ask.requestId(), response)),
-        next);
+            channels.tell(
+                envelope.replyTo(), new ReplicaMessage.Reply(envelope.requestId(), response)),
+        handler);
   }
 }

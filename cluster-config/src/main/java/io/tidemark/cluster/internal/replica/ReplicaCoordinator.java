@@ -40,7 +40,10 @@ final class ReplicaCoordinator {
     this.region = region;
   }
 
-  /** Returns a stage that completes when the coordinator knows this node's shard region, so that replicas can start. */
+  /**
+   * Returns a stage that completes when the coordinator knows this node's shard region, so that
+   * replicas can start.
+   */
   CompletionStage<Done> whenRegistered() {
     // An unregistered region responds by itself, so waiting causes no network traffic.
     return poll(
@@ -60,40 +63,48 @@ final class ReplicaCoordinator {
    * Stops a coordinator on this node during shutdown if all other nodes are leaving too. Akka would
    * offer it to a successor that never takes it, until the phase times out after 10 s.
    */
-  void stopWithLastNodes() {
-    String manager = region.path().toStringWithoutAddress() + "Coordinator";
+  void stopOnFullClusterShutdown() {
+    String managerPath = region.path().toStringWithoutAddress() + "Coordinator";
     CoordinatedShutdown.get(system)
         .addTask(
             CoordinatedShutdown.PhaseClusterExiting(),
             "tidemark-stop-coordinator",
             () -> {
-              poll(found -> findWithoutSuccessor(manager, found)).thenRun(() -> handOver(manager));
+              poll(found -> findCoordinatorWithoutSuccessor(managerPath, found))
+                  .thenRun(() -> stopCoordinator(managerPath));
               return CompletableFuture.completedFuture(Done.getInstance());
             });
   }
 
-  /** Completes the future if the coordinator runs on this node, and there are other Tidemark nodes, but none is up and could take it over. */
-  private void findWithoutSuccessor(String manager, CompletableFuture<Done> found) {
-    int nodes = 0;
+  /**
+   * Completes the future if the coordinator runs on this node, and there are other Tidemark nodes,
+   * but none is up and could take it over.
+   */
+  private void findCoordinatorWithoutSuccessor(String managerPath, CompletableFuture<Done> found) {
+    int nodeCount = 0;
     for (Member member : cluster.state().getMembers()) {
       if (member.hasRole(HostSettingsCheck.REPLICA_ROLE)) {
         if (member.status().equals(MemberStatus.up())) {
           return;
         }
-        nodes++;
+        nodeCount++;
       }
     }
     // A single node needs no help, because Akka then does not wait for a successor.
-    if (nodes > 1) {
-      ForeignStages.detachInline(system.actorSelection(manager + "/singleton").resolveOne(TIMEOUT))
+    if (nodeCount > 1) {
+      ForeignStages.detachInline(
+              system.actorSelection(managerPath + "/singleton").resolveOne(TIMEOUT))
           .thenRun(() -> found.complete(Done.getInstance()));
     }
   }
 
-  /** Makes the singleton manager stop the coordinator, by sending the message with which a successor would request the handover. */
-  private void handOver(String manager) {
+  /**
+   * Makes the singleton manager stop the coordinator, by sending the message with which a successor
+   * would request the handover.
+   */
+  private void stopCoordinator(String managerPath) {
     system
-        .actorSelection(manager)
+        .actorSelection(managerPath)
         .tell(
             akka.cluster.singleton.ClusterSingletonManager$Internal$HandOverToMe$.MODULE$,
             ActorRef.noSender());
@@ -108,7 +119,7 @@ final class ReplicaCoordinator {
             .scheduleWithFixedDelay(
                 Duration.ZERO,
                 POLL_INTERVAL,
-                FatalFailureMonitor.get(system).vital(() -> attempt.accept(result)),
+                FatalFailureMonitor.get(system).failNodeOnError(() -> attempt.accept(result)),
                 system.dispatchers().lookup("tidemark.control-dispatcher"));
     return result.whenComplete((done, failure) -> timer.cancel());
   }

@@ -18,18 +18,20 @@ public final class ReplicaDataLossCheck {
   private ReplicaDataLossCheck() {}
 
   /**
-   * Returns the partitions whose logs were removed from the storage directory or may lack records. The controller removes these replicas from the ISR, and they copy their logs again.
+   * Returns the partitions whose logs were removed from the storage directory or may lack records.
+   * The controller removes these replicas from the ISR, and they copy their logs again.
    *
-   * @throws IllegalStateException if the quorum's log is missing, because this node could then vote twice in one epoch
+   * @throws IllegalStateException if the quorum's log is missing, because this node could then vote
+   *     twice in one epoch
    */
-  public static List<PartitionId> in(LocalStorage storage, int brokerId) {
+  public static List<PartitionId> findLostReplicas(LocalStorage storage, int brokerId) {
     List<String> missing = storage.directory().missingLogs();
     if (missing.contains(PartitionReplica.persistenceId(PartitionId.METADATA, brokerId))) {
       throw new IllegalStateException(
           "The log of the controller quorum is missing in %s. It had the votes of this node. Restore exactly this log, no older copy. Or delete everything in the directory: then the node copies its data from the other nodes"
               .formatted(storage.directory().path()));
     }
-    List<PartitionId> lost = ReplicaSharding.storedOn(brokerId, missing);
+    List<PartitionId> lost = ReplicaSharding.parsePartitions(brokerId, missing);
     if (!lost.isEmpty()) {
       LOG.warn(
           "{} logs in {} were removed or are incomplete after a disk error. They are copied again"

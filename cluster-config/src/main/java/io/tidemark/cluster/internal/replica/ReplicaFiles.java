@@ -32,12 +32,12 @@ public final class ReplicaFiles implements LogFileOperations {
    * Runs file operations one at a time, so that they leave threads and disk bandwidth for readers.
    */
   private final class SerialExecutor {
-    private CompletionStage<?> last = CompletableFuture.completedFuture(null);
+    private CompletionStage<?> lastOperation = CompletableFuture.completedFuture(null);
 
     /** Runs the work after all earlier work has finished, whether that has succeeded or failed. */
-    synchronized <T> CompletionStage<T> call(FileHandlePool.Opening<T> work) {
+    synchronized <T> CompletionStage<T> submit(FileHandlePool.FileOperation<T> work) {
       CompletionStage<T> result =
-          last.handleAsync(
+          lastOperation.handleAsync(
               (earlier, failure) -> {
                 try {
                   return work.run();
@@ -45,21 +45,24 @@ public final class ReplicaFiles implements LogFileOperations {
                   throw new UncheckedIOException(e);
                 }
               },
-              blocking);
-      last = result.thenRun(() -> {});
+              blockingExecutor);
+      lastOperation = result.thenRun(() -> {});
       return result;
     }
 
     CompletionStage<Void> run(DiskOperation step) {
-      return call(
-          () -> {
-            step.run(); return Done.done(); }).thenRun(() -> {});
+      return submit(
+              () -> {
+                step.run();
+                return Done.done();
+              })
+          .thenRun(() -> {});
     }
   }
 
   private final LocalStorage storage;
-  private final int broker;
-  private final Executor blocking;
+  private final int brokerId;
+  private final Executor blockingExecutor;
   private final SerialExecutor changes = new SerialExecutor();
   private final SerialExecutor readsForPeers = new SerialExecutor();
 
@@ -69,29 +72,33 @@ public final class ReplicaFiles implements LogFileOperations {
    */
   private final Map<PartitionId, CompletionStage<?>> repairSteps = new ConcurrentHashMap<>();
 
-  public ReplicaFiles(LocalStorage storage, int broker, Executor blocking) {
+  public ReplicaFiles(LocalStorage storage, int brokerId, Executor blockingExecutor) {
     this.storage = storage;
-    this.broker = broker;
-    this.blocking = blocking;
+    this.brokerId = brokerId;
+    this.blockingExecutor = blockingExecutor;
   }
 
-  private String idOf(PartitionId partition) {
-    return PartitionReplica.persistenceId(partition, broker);
+  private String persistenceIdOf(PartitionId partition) {
+    return PartitionReplica.persistenceId(partition, brokerId);
   }
 
   @Override
   public CompletionStage<RepairProgress> repair(
       PartitionId partition, ReplacementBatches batches, boolean isStopped) {
     CompletionStage<RepairProgress> step =
-        afterStep(partition)
+        afterRepairStep(partition)
             .thenApplyAsync(
-                none -> storage.repairer().step(idOf(partition), batches, isStopped), blocking);
+                none -> storage.repairer().runStep(persistenceIdOf(partition), batches, isStopped),
+                blockingExecutor);
     repairSteps.put(partition, step);
     return step.whenComplete((progress, failure) -> repairSteps.remove(partition, step));
   }
 
-  /** Returns a stage that completes normally when the partition's current repair step, if any, has finished. */
-  private CompletionStage<Void> afterStep(PartitionId partition) {
+  /**
+   * Returns a stage that completes normally when the partition's current repair step, if any, has
+   * finished.
+   */
+  private CompletionStage<Void> afterRepairStep(PartitionId partition) {
     return repairSteps
         .getOrDefault(partition, CompletableFuture.completedFuture(null))
         .handle((progress, failure) -> null);
@@ -99,62 +106,65 @@ public final class ReplicaFiles implements LogFileOperations {
 
   @Override
   public CompletionStage<Void> keepQuarantined(PartitionId partition) {
-    return changes.run(() -> storage.keepQuarantined(idOf(partition)));
+    return changes.run(() -> storage.keepQuarantined(persistenceIdOf(partition)));
   }
 
   @Override
-  public CompletionStage<byte[]> supply(PartitionId partition, MissingRange range, int maxBytes) {
-    return readsForPeers.call(() -> storage.repairer().supply(idOf(partition), range, maxBytes));
+  public CompletionStage<byte[]> readRange(
+      PartitionId partition, MissingRange range, int maxBytes) {
+    return readsForPeers.submit(
+        () -> storage.repairer().readBatches(persistenceIdOf(partition), range, maxBytes));
   }
 
   @Override
-  public boolean hasCleaned(PartitionId partition, MissingRange range) {
-    return storage.repairer().hasCleaned(idOf(partition), range);
+  public boolean mayHaveCompacted(PartitionId partition, MissingRange range) {
+    return storage.repairer().mayHaveCompacted(persistenceIdOf(partition), range);
   }
 
   @Override
   public CompletionStage<Void> quarantine(PartitionId partition) {
-    return afterStep(partition)
-        .thenCompose(none -> changes.run(() -> storage.quarantineLog(idOf(partition))));
+    return afterRepairStep(partition)
+        .thenCompose(none -> changes.run(() -> storage.quarantineLog(persistenceIdOf(partition))));
   }
 
   @Override
   public CompletionStage<Void> erase(PartitionId partition) {
-    return afterStep(partition)
-        .thenCompose(none -> changes.run(() -> storage.deleteLog(idOf(partition))));
+    return afterRepairStep(partition)
+        .thenCompose(none -> changes.run(() -> storage.deleteLog(persistenceIdOf(partition))));
   }
 
   @Override
   public CompletionStage<Void> deleteQuarantined(PartitionId partition) {
-    return changes.run(() -> storage.deleteQuarantined(idOf(partition)));
+    return changes.run(() -> storage.deleteQuarantined(persistenceIdOf(partition)));
   }
 
   @Override
   public CompletionStage<Void> trimQuarantined(PartitionId partition) {
-    return changes.run(() -> storage.repairer().trimQuarantined(idOf(partition)));
+    return changes.run(() -> storage.repairer().trimQuarantined(persistenceIdOf(partition)));
   }
 
   @Override
-  public void onDamage(BiConsumer<PartitionId, String> listener) {
-    storage.onDamage(
+  public void setDamageListener(BiConsumer<PartitionId, String> listener) {
+    storage.setDamageListener(
         (persistenceId, damage) -> {
           String reason =
-              "%s in %s at position %s".formatted(damage.what(), damage.file(), damage.position());
-          ReplicaSharding.storedOn(broker, List.of(persistenceId))
+              "%s in %s at position %s"
+                  .formatted(damage.description(), damage.file(), damage.position());
+          ReplicaSharding.parsePartitions(brokerId, List.of(persistenceId))
               .forEach(partition -> listener.accept(partition, reason));
         });
   }
 
   @Override
-  public BrokerInput.DiskChecked check() {
+  public BrokerInput.DiskChecked checkDisk() {
     return new BrokerInput.DiskChecked(
-        storage.busyNanos(), storage.diskFull() != null, storage.freeBytes());
+        storage.busyNanos(), storage.diskFullMessage() != null, storage.freeBytes());
   }
 
   @Override
-  public List<PartitionId> quarantined() {
+  public List<PartitionId> quarantinedPartitions() {
     try {
-      return ReplicaSharding.storedOn(broker, storage.quarantinedLogs());
+      return ReplicaSharding.parsePartitions(brokerId, storage.quarantinedLogs());
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read " + storage.directory().path(), e);
     }

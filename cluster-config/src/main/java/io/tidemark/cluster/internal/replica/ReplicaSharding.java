@@ -45,8 +45,12 @@ public final class ReplicaSharding {
   public static final EntityTypeKey<ReplicaMessage> KEY =
       EntityTypeKey.create(ReplicaMessage.class, "tidemark-replica");
 
-  /** The sharding settings that override the application's. The replicas must not depend on the application's journal or leases, and its sharding role must not decide where their coordinator runs. */
-  private static final Config OWN_SETTINGS =
+  /**
+   * The sharding settings that override the application's. The replicas must not depend on the
+   * application's journal or leases, and its sharding role must not decide where their coordinator
+   * runs.
+   */
+  private static final Config SETTING_OVERRIDES =
       ConfigFactory.parseString(
           """
           remember-entities = off
@@ -58,24 +62,32 @@ public final class ReplicaSharding {
           """);
 
   /**
-   * How long Akka delays a new coordinator, so that no entity runs on two nodes. Replicas need no delay, because each can run in only one process anyway. Zero would select the downing provider's margin, 20 s by default.
+   * How long Akka delays a new coordinator, so that no entity runs on two nodes. Replicas need no
+   * delay, because each can run in only one process anyway. Zero would select the downing
+   * provider's margin, 20 s by default.
    */
   private static final Duration REMOVAL_MARGIN = Duration.ofMillis(1);
 
-  /** The maximum number of buffered messages, which equals the default size of a shard region's own buffer. */
-  private static final int MAX_EARLY_MESSAGES = 100_000;
+  /**
+   * The maximum number of buffered messages, which equals the default size of a shard region's own
+   * buffer.
+   */
+  private static final int MAX_BUFFERED_MESSAGES = 100_000;
 
   private final ActorRef<ShardingEnvelope<ReplicaMessage>> region;
-  private final String incarnation;
+  private final String entityIdSuffix;
 
-  /** The messages that wait until the region has registered, because the region would warn about them during an ordinary start. This object's lock guards the list and the flag below. */
-  private List<ShardingEnvelope<ReplicaMessage>> early = new ArrayList<>();
+  /**
+   * The messages that wait until the region has registered, because the region would warn about
+   * them during an ordinary start. This object's lock guards the list and the flag below.
+   */
+  private List<ShardingEnvelope<ReplicaMessage>> bufferedMessages = new ArrayList<>();
 
-private boolean isRegionRegistered;
+  private boolean isRegionRegistered;
 
   private ReplicaSharding(ActorRef<ShardingEnvelope<ReplicaMessage>> region, long uid) {
     this.region = region;
-    this.incarnation = ":" + Long.toHexString(uid);
+    this.entityIdSuffix = ":" + Long.toHexString(uid);
   }
 
   /**
@@ -85,11 +97,11 @@ private boolean isRegionRegistered;
   static ReplicaSharding start(
       ActorSystem<?> system,
       Supplier<MetadataImage> image,
-      Function<PartitionId, Behavior<ReplicaMessage>> replica,
+      Function<PartitionId, Behavior<ReplicaMessage>> replicaFactory,
       Runnable onRegistered) {
     Config inherited = system.settings().config().getConfig("akka.cluster.sharding");
     ClusterShardingSettings settings =
-        ClusterShardingSettings.fromConfig(OWN_SETTINGS.withFallback(inherited))
+        ClusterShardingSettings.fromConfig(SETTING_OVERRIDES.withFallback(inherited))
             .withRole(HostSettingsCheck.REPLICA_ROLE)
             .withNoPassivationStrategy();
     settings =
@@ -102,7 +114,7 @@ private boolean isRegionRegistered;
                         KEY,
                         context ->
                             ActorFailurePolicy.OWNER_DECIDES.supervise(
-                                replica.apply(partitionOf(context.getEntityId()))))
+                                replicaFactory.apply(partitionOf(context.getEntityId()))))
                     .withMessageExtractor(new Extractor())
                     .withSettings(settings)
                     .withEntityProps(DispatcherSelector.fromConfig("tidemark.dispatcher"))
@@ -113,28 +125,31 @@ private boolean isRegionRegistered;
     var sharding =
         new ReplicaSharding(region, Cluster.get(system).selfMember().uniqueAddress().longUid());
     var coordinator = new ReplicaCoordinator(system.classicSystem(), Adapter.toClassic(region));
-    coordinator.whenRegistered().thenRun(sharding::sendEarlyMessages).thenRun(onRegistered);
-    coordinator.stopWithLastNodes();
+    coordinator.whenRegistered().thenRun(sharding::sendBufferedMessages).thenRun(onRegistered);
+    coordinator.stopOnFullClusterShutdown();
     return sharding;
   }
 
-  private synchronized void sendEarlyMessages() {
-    early.forEach(region::tell);
-    early = List.of(); isRegionRegistered = true;
+  private synchronized void sendBufferedMessages() {
+    bufferedMessages.forEach(region::tell);
+    bufferedMessages = List.of();
+    isRegionRegistered = true;
   }
 
   /**
-   * Sends a message to a local replica through the shard region, which starts the replica if necessary. Until the region has registered, the message is buffered, or dropped if the buffer is full.
+   * Sends a message to a local replica through the shard region, which starts the replica if
+   * necessary. Until the region has registered, the message is buffered, or dropped if the buffer
+   * is full.
    *
-   * @param broker this node's broker ID
+   * @param brokerId this node's broker ID
    */
-  synchronized void tell(PartitionId partition, int broker, ReplicaMessage message) {
-    String replica = PartitionReplica.persistenceId(partition, broker);
-    var envelope = new ShardingEnvelope<>(replica + incarnation, message);
+  synchronized void tell(PartitionId partition, int brokerId, ReplicaMessage message) {
+    String persistenceId = PartitionReplica.persistenceId(partition, brokerId);
+    var envelope = new ShardingEnvelope<>(persistenceId + entityIdSuffix, message);
     if (isRegionRegistered) {
       region.tell(envelope);
-    } else if (early.size() < MAX_EARLY_MESSAGES) {
-      early.add(envelope);
+    } else if (bufferedMessages.size() < MAX_BUFFERED_MESSAGES) {
+      bufferedMessages.add(envelope);
     }
   }
 
@@ -150,22 +165,22 @@ private boolean isRegionRegistered;
    * Returns the partitions of the persistence IDs that name this broker's replicas, leaving out the
    * metadata log.
    */
-  public static List<PartitionId> storedOn(int broker, List<String> persistenceIds) {
-    Pattern name =
-        Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}-[0-9]{1,9}@" + broker);
+  public static List<PartitionId> parsePartitions(int brokerId, List<String> persistenceIds) {
+    Pattern idPattern =
+        Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}-[0-9]{1,9}@" + brokerId);
     return persistenceIds.stream()
-        .filter(id -> name.matcher(id).matches())
+        .filter(id -> idPattern.matcher(id).matches())
         .map(ReplicaSharding::partitionOf)
         .filter(partition -> !partition.equals(PartitionId.METADATA))
         .toList();
   }
 
   private static PartitionId partitionOf(String entityId) {
-    int dash = entityId.lastIndexOf('-');
-    int at = entityId.lastIndexOf('@');
+    int dashIndex = entityId.lastIndexOf('-');
+    int atSignIndex = entityId.lastIndexOf('@');
     return new PartitionId(
-        UUID.fromString(entityId.substring(0, dash)),
-        Integer.parseInt(entityId.substring(dash + 1, at)));
+        UUID.fromString(entityId.substring(0, dashIndex)),
+        Integer.parseInt(entityId.substring(dashIndex + 1, atSignIndex)));
   }
 
   private static final class Extractor

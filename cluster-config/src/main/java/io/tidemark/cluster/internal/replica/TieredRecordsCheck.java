@@ -1,6 +1,5 @@
 package io.tidemark.cluster.internal.replica;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorSystem;
 import io.tidemark.internal.archive.store.ObjectStore;
 import io.tidemark.internal.catalog.BackupCatalog;
@@ -11,6 +10,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a node from reporting ready if tiered storage has moved old records off the local disk, but
@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
  * check. This class is thread-safe.
  */
 final class TieredRecordsCheck {
-  private static final String WORK = "Reading tiered records";
+  private static final String TASK_NAME = "Reading tiered records";
 
   /** The longest time by which an unreachable store delays readiness. */
   private static final long TIMEOUT_SECONDS = 10;
@@ -47,44 +47,55 @@ final class TieredRecordsCheck {
    */
   synchronized boolean hasPassed(MetadataImage image, List<ReplicaStatus> replicas) {
     if (passed.isDone() && !passed.join()) {
-      List<ReplicaStatus> tiered =
+      List<ReplicaStatus> tieredReplicas =
           replicas.stream().filter(it -> it.archive().localStartOffset() > 0).toList();
-      Executor thread =
-          tiered.isEmpty()
+      Executor executor =
+          tieredReplicas.isEmpty()
               ? Runnable::run
               : system.classicSystem().dispatchers().lookup("tidemark.restore-dispatcher");
       passed =
-          CompletableFuture.supplyAsync(() -> check(image, tiered), thread)
+          CompletableFuture.supplyAsync(() -> check(image, tieredReplicas), executor)
               .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
               .exceptionally(unreachable -> true);
     }
     return passed.getNow(false);
   }
 
-  /** Returns whether the store has tiered records of at least one of these replicas, or the list is empty, and reports a failure otherwise. One matching object proves that this is the right store, whereas requiring all of them would let one lost object stop the whole application. */
-  private boolean check(MetadataImage image, List<ReplicaStatus> tiered) {
+  /**
+   * Returns whether the store has tiered records of at least one of these replicas, or the list is
+   * empty, and reports a failure otherwise. One matching object proves that this is the right
+   * store, whereas requiring all of them would let one lost object stop the whole application.
+   */
+  private boolean check(MetadataImage image, List<ReplicaStatus> tieredReplicas) {
     BackgroundFailures failures = BackgroundFailures.get(system);
-    if (tiered.isEmpty() || tiered.stream().anyMatch(it -> isInStore(image, it))) {
-      failures.clear(WORK);
+    if (tieredReplicas.isEmpty() || tieredReplicas.stream().anyMatch(it -> isInStore(image, it))) {
+      failures.clear(TASK_NAME);
       return true;
     }
     failures.reportBriefly(
-        WORK,
+        TASK_NAME,
         "the node is not ready, because its store lacks the records of %s below offset %s. Set tidemark.backup.url as it was, or copy the cluster's folder there. To accept the loss, delete those records"
             .formatted(
-                image.nameOf(tiered.get(0).partition()),
-                tiered.get(0).archive().localStartOffset()));
+                image.nameOf(tieredReplicas.get(0).partition()),
+                tieredReplicas.get(0).archive().localStartOffset()));
     return false;
   }
 
-  /** Returns whether the store has an object with records that the replica no longer keeps on its disk. */
+  /**
+   * Returns whether the store has an object with records that the replica no longer keeps on its
+   * disk.
+   */
   private boolean isInStore(MetadataImage image, ReplicaStatus replica) {
-    if (store == null) { return false; }
-return new BackupCatalog(store)
+    if (store == null) {
+      return false;
+    }
+    return new BackupCatalog(store)
             .folder(image.clusterId(), replica.partition())
             .list(replica.startOffset() + 1, OBJECTS_TO_LIST)
             .stream()
             .anyMatch(
-                it -> !it.isDeletionMark() && it.first() < replica.archive().localStartOffset());
+                it ->
+                    !it.isDeletionMarker()
+                        && it.firstOffset() < replica.archive().localStartOffset());
   }
 }

@@ -1,11 +1,11 @@
 package io.tidemark.cluster.internal.join;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import io.tidemark.cluster.internal.BrokerRegistrations;
 import static io.tidemark.cluster.internal.join.ClusterJoinCore.JOIN_ATTEMPT_NANOS;
-import static io.tidemark.cluster.internal.join.ClusterJoinCore.REPEAT_NANOS;
+import static io.tidemark.cluster.internal.join.ClusterJoinCore.REPEAT_INTERVAL_NANOS;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.cluster.internal.BrokerRegistrations;
 import io.tidemark.cluster.internal.join.ClusterJoinCore.Effect;
 import io.tidemark.cluster.internal.join.ClusterJoinCore.Status;
 import io.tidemark.cluster.internal.join.ClusterJoinCore.View;
@@ -39,8 +39,7 @@ class ClusterJoinCoreTest {
 
   private void register(int id, long uid, String address) {
     UUID incarnation = new UUID(0, uid);
-    apply(
-        BrokerRegistrations.of(id, incarnation, address));
+    apply(BrokerRegistrations.of(id, incarnation, address));
   }
 
   private void apply(MetadataRecord record) {
@@ -62,12 +61,18 @@ class ClusterJoinCoreTest {
   }
 
   private static Effect claim(long epoch, boolean hasJoined, Long... refusing) {
-    return new Effect.Ask(
-        new ClaimRecognition(/* uid= */ 1, epoch, hasJoined, List.of(refusing), /* downingTimeMs= */ 30_000, /* hasFastFailover= */ false));
+    return new Effect.SendToController(
+        new ClaimRecognition(
+            /* uid= */ 1,
+            epoch,
+            hasJoined,
+            List.of(refusing),
+            /* downingTimeMs= */ 30_000,
+            /* hasFastFailover= */ false));
   }
 
   private static Effect removal(Long... removed) {
-    return new Effect.Ask(new RemoveClusterMembers(1, List.of(removed)));
+    return new Effect.SendToController(new RemoveClusterMembers(1, List.of(removed)));
   }
 
   @Test
@@ -98,7 +103,7 @@ class ClusterJoinCoreTest {
     recognize(List.of(2L, 3L));
 
     assertEquals(new Effect.Join("node-2"), decide(WANTS_TO_JOIN).get(0));
-    now += REPEAT_NANOS;
+    now += REPEAT_INTERVAL_NANOS;
     assertEquals(new Effect.Join("node-2"), decide(WANTS_TO_JOIN).get(0));
     now += JOIN_ATTEMPT_NANOS;
     assertEquals(new Effect.Join("node-3"), decide(WANTS_TO_JOIN).get(0));
@@ -117,7 +122,11 @@ class ClusterJoinCoreTest {
     recognize(List.of(2L, 3L));
     refusing = Set.of(2);
 
-    assertEquals(List.of(new Effect.Join("node-3"), claim(/* epoch= */ 1, /* hasJoined= */ false, /* refusing...= */ 2L)), decide(WANTS_TO_JOIN));
+    assertEquals(
+        List.of(
+            new Effect.Join("node-3"),
+            claim(/* epoch= */ 1, /* hasJoined= */ false, /* refusing...= */ 2L)),
+        decide(WANTS_TO_JOIN));
   }
 
   @Test
@@ -150,7 +159,7 @@ class ClusterJoinCoreTest {
     recognize(List.of(3L));
 
     assertEquals(
-        List.of(new Effect.Ask(new AddClusterMember(1, 3))),
+        List.of(new Effect.SendToController(new AddClusterMember(1, 3))),
         decide(new View(Status.JOINING, Set.of(1L, 3L), Set.of(3L))));
   }
 

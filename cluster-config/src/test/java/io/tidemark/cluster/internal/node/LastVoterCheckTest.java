@@ -12,15 +12,34 @@ class LastVoterCheckTest {
   private static final List<String> VOTERS = List.of("a:1", "b:1", "c:1");
 
   private static RegisteredBroker broker(int id, boolean shuttingDown) {
-    UUID any = new UUID(id, id);
-    return new RegisteredBroker(id, /* epoch= */ id, any, any, VOTERS.get(id), /* livenessPort= */ 0, /* rack= */ "", /* maxMessageBytes= */ 1 << 20, /* fenced= */ false, shuttingDown, /* interrupted= */ false, /* expired= */ false, /* kafkaAddress= */ "", /* clientPort= */ 0, /* revoked= */ false, /* expiredWhileFenced= */ false);
+    UUID anyUuid = new UUID(id, id);
+    return new RegisteredBroker(
+        id,
+        /* epoch= */ id,
+        anyUuid,
+        anyUuid,
+        VOTERS.get(id),
+        /* livenessPort= */ 0,
+        /* rack= */ "",
+        /* maxMessageBytes= */ 1 << 20,
+        /* fenced= */ false,
+        shuttingDown,
+        /* interrupted= */ false,
+        /* expired= */ false,
+        /* kafkaAddress= */ "",
+        /* clientPort= */ 0,
+        /* revoked= */ false,
+        /* expiredWhileFenced= */ false);
   }
 
   /** Broker 0 is stopping. */
   private static boolean isLast(String controller, boolean otherStops, Integer... dead) {
     List<RegisteredBroker> brokers =
-        List.of(broker(0, /* shuttingDown= */ true), broker(1, otherStops), broker(2, /* shuttingDown= */ false));
-    return LastVoterCheck.isLast("a:1", VOTERS, controller, brokers, Set.of(dead));
+        List.of(
+            broker(0, /* shuttingDown= */ true),
+            broker(1, otherStops),
+            broker(2, /* shuttingDown= */ false));
+    return LastVoterCheck.isQuorumLost("a:1", VOTERS, controller, brokers, Set.of(dead));
   }
 
   @Test
@@ -31,9 +50,13 @@ class LastVoterCheckTest {
 
   @Test
   void a_stopping_node_is_the_last_voter_when_the_other_voters_have_exited_or_are_stopping() {
-    assertEquals(true, isLast(/* controller= */ "a:1", /* otherStops= */ false, /* dead...= */ 1, 2));
+    assertEquals(
+        true, isLast(/* controller= */ "a:1", /* otherStops= */ false, /* dead...= */ 1, 2));
     assertEquals(true, isLast(/* controller= */ null, /* otherStops= */ true, /* dead...= */ 2));
-    assertEquals(true, isLast(/* controller= */ "b:1", /* otherStops= */ true, /* dead...= */ 2), "the controller is stopping, too");
+    assertEquals(
+        true,
+        isLast(/* controller= */ "b:1", /* otherStops= */ true, /* dead...= */ 2),
+        "the controller is stopping, too");
   }
 
   @Test

@@ -38,7 +38,7 @@ class SlowLifecycleLoggerTest {
     shutdown.addTask(
         CoordinatedShutdown.PhaseClusterShardingShutdownRegion(), "slow", () -> shards);
 
-    log.startWaitsFor(() -> "a vote");
+    log.setStartupWaitReason(() -> "a vote");
     expect("Node 3 is still starting after .* waits for a vote");
     shutdown.runAll(CoordinatedShutdown.jvmExitReason());
     expect("Node 3 is still stopping after .* waits for its shards to stop");

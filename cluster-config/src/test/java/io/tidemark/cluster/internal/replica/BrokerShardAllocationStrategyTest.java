@@ -158,6 +158,18 @@ class BrokerShardAllocationStrategyTest {
   private static MetadataImage withBroker(int id, String address) {
     return MetadataImage.EMPTY.apply(
         0,
-        new MetadataRecord.BrokerRegistered(id, UUID.randomUUID(), UUID.randomUUID(), address, /* livenessPort= */ 1, /* rack= */ "", /* maxMessageBytes= */ 1 << 20, /* kafkaAddress= */ "", /* clientPort= */ 0, /* version= */ "", /* minLevel= */ 0, /* maxLevel= */ 0));
+        new MetadataRecord.BrokerRegistered(
+            id,
+            UUID.randomUUID(),
+            UUID.randomUUID(),
+            address,
+            /* livenessPort= */ 1,
+            /* rack= */ "",
+            /* maxMessageBytes= */ 1 << 20,
+            /* kafkaAddress= */ "",
+            /* clientPort= */ 0,
+            /* version= */ "",
+            /* minLevel= */ 0,
+            /* maxLevel= */ 0));
   }
 }

@@ -39,7 +39,8 @@ class NodeDirectoryTest {
       boolean ownerStays, @TempDir Path path) throws IOException {
     ManualTime time = ManualTime.get(kit.system());
     try (StorageDirectory storage = StorageDirectory.open(path, OptionalInt.of(1))) {
-      new NodeDirectory(kit.system(), storage, new CompletableFuture<>()).idIsTaken("it runs");
+      new NodeDirectory(kit.system(), storage, new CompletableFuture<>())
+          .reportDuplicateBrokerId("it runs");
 
       time.timePasses(Duration.ofSeconds(15));
       if (!ownerStays) {

@@ -25,7 +25,7 @@ import java.util.regex.Pattern;
  * JVM loads the classes that a real node needs.
  */
 public final class ClassArchiveTrainingRun {
-  private static final Pattern SETTING = Pattern.compile("(tidemark|akka|config)\\.");
+  private static final Pattern SETTING_PREFIX = Pattern.compile("(tidemark|akka|config)\\.");
   private static final int NODES = 2;
   private static final String TOPIC = "training";
   private static final String HOST = "127.0.0.1:";
@@ -41,17 +41,19 @@ public final class ClassArchiveTrainingRun {
   public static void main(String[] args) {
     // Drop settings meant for the real node, as from JDK_JAVA_OPTIONS, so that the training nodes
     // cannot use its storage directory or join its cluster.
-    System.getProperties().keySet().removeIf(name -> SETTING.matcher(name.toString()).lookingAt());
-    Main.useOwnLogging();
-    int code = 1;
+    System.getProperties()
+        .keySet()
+        .removeIf(name -> SETTING_PREFIX.matcher(name.toString()).lookingAt());
+    Main.configureLogging();
+    int exitCode = 1;
     try {
       replicateRecord(startNodes(Path.of(args[0])));
-      code = 0;
+      exitCode = 0;
     } catch (Exception e) {
       EscapingPrinter.err().println("The training run failed: " + e);
     } finally {
       // Skip the graceful shutdown, because the data is not kept.
-      Runtime.getRuntime().halt(code);
+      Runtime.getRuntime().halt(exitCode);
     }
   }
 
@@ -68,14 +70,14 @@ public final class ClassArchiveTrainingRun {
       command.add("--kafka=" + ports.get(2 * NODES + id));
       command.add("--http=" + ports.get(3 * NODES + id));
       ports.subList(0, NODES).forEach(port -> command.add("--seed=" + HOST + port));
-      new Thread(() -> run(command), "node-" + id).start();
+      new Thread(() -> runNode(command), "node-" + id).start();
     }
     return HOST + ports.get(NODES);
   }
 
   /** Runs a {@code tidemark node} command on this thread, and halts the JVM if the node fails. */
-  private static void run(List<String> node) {
-    Main.execute(node.toArray(String[]::new));
+  private static void runNode(List<String> arguments) {
+    Main.execute(arguments.toArray(String[]::new));
     // The command returns only if the node has failed.
     Runtime.getRuntime().halt(1);
   }
@@ -92,9 +94,9 @@ public final class ClassArchiveTrainingRun {
   }
 
   private static void awaitNodes(TidemarkClient client) throws Exception {
-    long until = System.nanoTime() + TIMEOUT_NANOS;
+    long deadlineNanos = System.nanoTime() + TIMEOUT_NANOS;
     while (await(client.describeCluster()).unfenced().size() < NODES) {
-      if (System.nanoTime() - until > 0) {
+      if (System.nanoTime() - deadlineNanos > 0) {
         throw new IllegalStateException("its nodes did not start within a minute");
       }
       Thread.sleep(POLL_MILLIS);

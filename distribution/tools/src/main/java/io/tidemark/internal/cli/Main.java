@@ -59,9 +59,9 @@ import picocli.CommandLine.Command;
 public final class Main implements Runnable {
 
   /** The exit code for invalid arguments. */
-  public static final int USAGE = 2;
+  public static final int USAGE_EXIT_CODE = 2;
 
-  private static final String LOGGING = "logback.configurationFile";
+  private static final String LOGBACK_CONFIG_PROPERTY = "logback.configurationFile";
 
   @CommandLine.Spec private CommandLine.Model.CommandSpec spec;
 
@@ -73,7 +73,7 @@ public final class Main implements Runnable {
   }
 
   public static void main(String[] args) {
-    useOwnLogging();
+    configureLogging();
     System.exit(execute(args));
   }
 
@@ -81,39 +81,46 @@ public final class Main implements Runnable {
    * Selects the command line's Logback configuration. The file is not named logback.xml, so that it
    * cannot conflict with an application's own.
    */
-  static void useOwnLogging() {
-    if (System.getProperty(LOGGING) == null) {
-      System.setProperty(LOGGING, "tidemark-logback.xml");
+  static void configureLogging() {
+    if (System.getProperty(LOGBACK_CONFIG_PROPERTY) == null) {
+      System.setProperty(LOGBACK_CONFIG_PROPERTY, "tidemark-logback.xml");
     }
   }
 
   /** Runs a command, and returns its exit code without exiting the JVM. */
   public static int execute(String... args) {
-    CommandLine line = new CommandLine(new Main());
-    ServiceLoader.load(Subcommand.class).forEach(line::addSubcommand);
+    CommandLine commandLine = new CommandLine(new Main());
+    ServiceLoader.load(Subcommand.class).forEach(commandLine::addSubcommand);
     // IDs and names may begin with @, which picocli would treat as a reference to an argument file.
-    line.setExpandAtFiles(false);
-    line.setParameterExceptionHandler(Main::usage);
-    line.setExecutionExceptionHandler(Main::failed);
-    return line.execute(args);
+    commandLine.setExpandAtFiles(false);
+    commandLine.setParameterExceptionHandler(Main::handleUsageError);
+    commandLine.setExecutionExceptionHandler(Main::handleFailure);
+    return commandLine.execute(args);
   }
 
   /** Prints an error about invalid arguments in one line, and returns the exit code. */
-  private static int usage(CommandLine.ParameterException e, String[] args) {
+  private static int handleUsageError(CommandLine.ParameterException e, String[] args) {
     String command = e.getCommandLine().getCommandSpec().qualifiedName();
     EscapingPrinter.err()
-        .println(command + ": " + oneLine(String.valueOf(e.getMessage())) + "; see " + command + " --help");
-    return USAGE;
+        .println(
+            command
+                + ": "
+                + joinLines(String.valueOf(e.getMessage()))
+                + "; see "
+                + command
+                + " --help");
+    return USAGE_EXIT_CODE;
   }
 
   /** Prints a command's exception in one line, and returns the exit code. */
-  private static int failed(Exception e, CommandLine line, CommandLine.ParseResult parsed) {
-    String command = line.getCommandSpec().qualifiedName();
-    EscapingPrinter.err().println(command + ": " + oneLine(FailureFormatter.of(e)));
+  private static int handleFailure(
+      Exception e, CommandLine commandLine, CommandLine.ParseResult parsed) {
+    String command = commandLine.getCommandSpec().qualifiedName();
+    EscapingPrinter.err().println(command + ": " + joinLines(FailureFormatter.format(e)));
     return 1;
   }
 
-  private static String oneLine(String message) {
+  private static String joinLines(String message) {
     return message.replaceAll("\\s*\\R\\s*", " ");
   }
 }

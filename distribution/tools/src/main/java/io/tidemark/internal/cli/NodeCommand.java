@@ -1,6 +1,5 @@
 package io.tidemark.internal.cli;
 
-import org.jspecify.annotations.Nullable;
 import akka.Done;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
@@ -36,6 +35,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -105,7 +105,7 @@ final class NodeCommand implements Callable<Integer> {
       names = "--http",
       paramLabel = "PORT",
       description = "The management port: /tidemark/, /alive, /ready and /metrics (default: none).")
-  private int http;
+  private int managementPort;
 
   @Option(
       names = "--http-allow-changes",
@@ -136,7 +136,7 @@ final class NodeCommand implements Callable<Integer> {
   private @Nullable Path config;
 
   @Option(names = "--parent-pid", hidden = true, description = "Exits when that process exits.")
-  private long parent;
+  private long parentPid;
 
   @Option(
       names = "--application-settings",
@@ -146,13 +146,13 @@ final class NodeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException, ExecutionException, IOException {
-    Config settings = settings();
-    endWithParent();
+    Config settings = loadSettings();
+    exitWithParent();
     checkPortIsFree("--port", port);
-    if (http != 0) {
-      checkPortIsFree("--http", http);
+    if (managementPort != 0) {
+      checkPortIsFree("--http", managementPort);
     }
-    if (dir != null && Files.exists(dir.resolve(DirectoryIdentity.META))) {
+    if (dir != null && Files.exists(dir.resolve(DirectoryIdentity.FILE_NAME))) {
       // Validate the directory's identity now. Later, an extension may start the node and hide the
       // error behind one of its own.
       DirectoryIdentity.read(dir.toAbsolutePath());
@@ -163,7 +163,7 @@ final class NodeCommand implements Callable<Integer> {
         .printf(
             "%1$tT.%1$tL %2$s starts its actor system%n",
             LocalTime.now(ZoneId.systemDefault()), name);
-    while (runOnce(settings)) {
+    while (runActorSystem(settings)) {
       EscapingPrinter.out()
           .println(
               name
@@ -177,11 +177,11 @@ final class NodeCommand implements Callable<Integer> {
    * Runs one actor system until it terminates, and returns whether the node should rejoin with a
    * new one.
    */
-  private boolean runOnce(Config settings) throws InterruptedException, ExecutionException {
+  private boolean runActorSystem(Config settings) throws InterruptedException, ExecutionException {
     ActorSystem<Void> system =
-        ActorSystem.create(Behaviors.empty(), ProcessCluster.SYSTEM, settings);
+        ActorSystem.create(Behaviors.empty(), ProcessCluster.SYSTEM_NAME, settings);
     CompletableFuture<Done> terminated = system.getWhenTerminated().toCompletableFuture();
-    warnUntilShutdown(system);
+    suppressWarningsDuringShutdown(system);
     AtomicBoolean mustRejoin = new AtomicBoolean();
     AtomicReference<String> fatalError = new AtomicReference<>();
     try {
@@ -202,7 +202,7 @@ final class NodeCommand implements Callable<Integer> {
               });
       // Even a node without a management port must report to the other nodes' dashboards.
       NodeReporter.get(system);
-      if (http != 0) {
+      if (managementPort != 0) {
         int port = TidemarkManagement.start(system).toCompletableFuture().join().port();
         EscapingPrinter.out()
             .printf(
@@ -238,7 +238,7 @@ final class NodeCommand implements Callable<Integer> {
    * Suppresses Akka's warnings during shutdown, because it would warn about every other node that
    * is stopping at the same time.
    */
-  private static void warnUntilShutdown(ActorSystem<Void> system) {
+  private static void suppressWarningsDuringShutdown(ActorSystem<Void> system) {
     Logger akka = ((LoggerContext) LoggerFactory.getILoggerFactory()).getLogger("akka");
     Level originalLevel = akka.getLevel();
     CoordinatedShutdown.get(system)
@@ -252,8 +252,11 @@ final class NodeCommand implements Callable<Integer> {
     system.getWhenTerminated().thenRun(() -> akka.setLevel(originalLevel));
   }
 
-  /** Builds and validates the node's configuration. The options override the file from {@code --config}, which overrides the defaults. */
-  Config settings() {
+  /**
+   * Builds and validates the node's configuration. The options override the file from {@code
+   * --config}, which overrides the defaults.
+   */
+  Config loadSettings() {
     Map<String, Object> fromOptions = new HashMap<>();
     if (noStorage) {
       fromOptions.put("tidemark.broker.storage", false);
@@ -282,16 +285,16 @@ final class NodeCommand implements Callable<Integer> {
       fromOptions.put("tidemark.kafka.host", host);
       fromOptions.put("tidemark.kafka.allow-insecure", insecure);
     }
-    if (http != 0) {
+    if (managementPort != 0) {
       fromOptions.put("akka.management.http.hostname", host);
-      fromOptions.put("akka.management.http.port", checkPort("--http", http));
+      fromOptions.put("akka.management.http.port", checkPort("--http", managementPort));
       fromOptions.put("akka.management.http.route-providers-read-only", !httpAllowChanges);
     }
     if (backup != null) {
-      fromOptions.put("tidemark.backup.url", BackupTaskClient.absolute(backup));
+      fromOptions.put("tidemark.backup.url", BackupTaskClient.toAbsoluteLocation(backup));
     }
     if (restoreFrom != null) {
-      fromOptions.put("tidemark.restore.from", BackupTaskClient.absolute(restoreFrom));
+      fromOptions.put("tidemark.restore.from", BackupTaskClient.toAbsoluteLocation(restoreFrom));
     }
     if (restoreTime != null) {
       fromOptions.put("tidemark.restore.time", restoreTime);
@@ -299,16 +302,16 @@ final class NodeCommand implements Callable<Integer> {
     seeds.forEach(this::checkSeed);
     Config defaults =
         ConfigFactory.parseMap(Map.of("tidemark.controller.voters", seeds))
-            .withFallback(includes());
+            .withFallback(bundledConfig());
     try {
-      Config all =
+      Config merged =
           ConfigFactory.parseMap(fromOptions)
-              .withFallback(configFile())
+              .withFallback(parseConfigFile())
               .withFallback(defaults)
               .withFallback(ConfigFactory.defaultApplication());
       // Resolve only after merging, so that substitutions in the defaults see the overridden
       // values.
-      Config resolved = ConfigFactory.load(all);
+      Config resolved = ConfigFactory.load(merged);
       Tidemark.checkSettings(resolved);
       return resolved;
     } catch (ConfigException | IllegalArgumentException e) {
@@ -316,8 +319,11 @@ final class NodeCommand implements Callable<Integer> {
     }
   }
 
-  /** Returns the bundled configuration for a standalone node or, in tests, the one that an application would include. */
-  private Config includes() {
+  /**
+   * Returns the bundled configuration for a standalone node or, in tests, the one that an
+   * application would include.
+   */
+  private Config bundledConfig() {
     if (applicationSettings) {
       return ConfigFactory.parseResources("tidemark-logging.conf")
           .withFallback(ConfigFactory.parseResources("tidemark-node.conf"));
@@ -325,7 +331,7 @@ final class NodeCommand implements Callable<Integer> {
     return ConfigFactory.parseResources("tidemark-standalone.conf");
   }
 
-  private Config configFile() {
+  private Config parseConfigFile() {
     if (config == null) {
       return ConfigFactory.empty();
     }
@@ -364,10 +370,13 @@ final class NodeCommand implements Callable<Integer> {
     return new ParameterException(spec.commandLine(), message);
   }
 
-  /** Halts this JVM as soon as the process from {@code --parent-pid} exits, so that a killed demo or test leaves no nodes behind. */
-  private void endWithParent() {
-    if (parent > 0) {
-      ProcessHandle.of(parent)
+  /**
+   * Halts this JVM as soon as the process from {@code --parent-pid} exits, so that a killed demo or
+   * test leaves no nodes behind.
+   */
+  private void exitWithParent() {
+    if (parentPid > 0) {
+      ProcessHandle.of(parentPid)
           .ifPresentOrElse(
               it -> it.onExit().thenRun(() -> Runtime.getRuntime().halt(1)),
               () -> Runtime.getRuntime().halt(1));

@@ -133,8 +133,14 @@ class MachineTopicsTest {
     SkippedEventStore skips =
         new SkippedEventStore(Node.of(TIDEMARK.node(1)).journal(), "outbox/o");
     ScannedRecord write =
-        new ScannedRecord(StreamId.Kind.EVENTS.of("A|a & b"), /* offset= */ 7, /* epoch= */ 0, /* link= */ null, /* status= */ null, /* value= */ null);
-    join(skips.noteFailure(write, 2));
+        new ScannedRecord(
+            StreamId.Kind.EVENTS.of("A|a & b"),
+            /* offset= */ 7,
+            /* epoch= */ 0,
+            /* link= */ null,
+            /* status= */ null,
+            /* value= */ null);
+    join(skips.recordFailure(write, 2));
 
     assertEquals(1, run("skip-event", "outbox/o", "A|a & b", "3"));
     assertFalse(join(skips.isSkipped(write, 2)));
@@ -147,13 +153,13 @@ class MachineTopicsTest {
     var type = MachineType.of("published", 0).withPartitions(1);
     var outbox =
         new OutboxClient(
-            StartedMachineType.of(Machines.get(TIDEMARK.node(1)).init(type)).calls(), "o");
+            StartedMachineType.of(Machines.get(TIDEMARK.node(1)).init(type)).sender(), "o");
     join(outbox.setCompactionLimit(0, 0));
-    assertFalse(join(outbox.noteFailure("a & b", 2, 1)));
+    assertFalse(join(outbox.reportFailure("a & b", 2, 1)));
 
     assertEquals(1, run("skip-event", "--topic", type.topic(), "outbox/o", "a & b", "3"));
     assertEquals(0, run("skip-event", "--topic", type.topic(), "outbox/o", "a & b", "2"));
-    assertTrue(join(outbox.noteFailure("a & b", 2, 1)));
+    assertTrue(join(outbox.reportFailure("a & b", 2, 1)));
   }
 
   @Test
@@ -200,7 +206,7 @@ class MachineTopicsTest {
     join(machines().init(counter("split")).refFor("m").ask(new Add()));
     restart();
 
-    var refusal =
+    var rejection =
         assertThrows(
             RuntimeException.class,
             () ->
@@ -209,7 +215,7 @@ class MachineTopicsTest {
                         .init(counter("split").withPartitions(2))
                         .refFor("m")
                         .ask(new Add())));
-    assertTrue(refusal.getMessage().contains("declares 2 partitions"), refusal.toString());
+    assertTrue(rejection.getMessage().contains("declares 2 partitions"), rejection.toString());
   }
 
   @Test
@@ -272,7 +278,7 @@ class MachineTopicsTest {
         .anyMatch(standby -> ((MachinesStatus) standby.state()).messages().pending() == 0);
   }
 
-  private static void assertRemovalRefused(String reason) {
+  private static void assertRemovalRejected(String reason) {
     TIDEMARK.awaitReady(1);
     assertThatThrownBy(() -> join(TIDEMARK.client().admin().removeMachineType("receiver")))
         .hasMessageContaining(reason);
@@ -289,13 +295,13 @@ class MachineTopicsTest {
     join(senders.refFor("s").ask(new Forward("answers", new Request(false))));
     awaitCount(senders, "s", 1);
     restart();
-    assertRemovalRefused("parked messages");
+    assertRemovalRejected("parked messages");
     assertNotEquals(0, run("remove-machine-type", "receiver"));
 
     awaitCount(machines().init(receiver(false)), "parks", 1);
-    assertRemovalRefused("have started it");
+    assertRemovalRejected("have started it");
     restart();
-    assertRemovalRefused("undelivered messages or results for type 'sender'");
+    assertRemovalRejected("undelivered messages or results for type 'sender'");
 
     machines().init(receiver(false));
     awaitCount(machines().init(sender), "s", 2);

@@ -25,10 +25,15 @@ class QuorumRepairTest {
   @BeforeEach
   void writeWithADamagedEpoch() throws Exception {
     StorageDirectory.open(directory, OptionalInt.of(1)).close();
-    QuorumVote damaged = new QuorumVote(/* epoch= */ Integer.MAX_VALUE - 1, /* leaderId= */ 2, /* votedFor= */ -1, /* votedDirectory= */ null);
+    QuorumVote damaged =
+        new QuorumVote(
+            /* epoch= */ Integer.MAX_VALUE - 1,
+            /* leaderId= */ 2,
+            /* votedFor= */ -1,
+            /* votedDirectory= */ null);
     StoppedNodeLog log = new StoppedNodeLog(directory);
-    log.change(StoredQuorumLog.idOf(1), empty -> new LeaderEpochStarted(7, 0));
-    log.change(StoredQuorumLog.idOf(1), state -> new VoteRecorded(damaged));
+    log.change(StoredQuorumLog.persistenceIdOf(1), empty -> new LeaderEpochStarted(7, 0));
+    log.change(StoredQuorumLog.persistenceIdOf(1), state -> new VoteRecorded(damaged));
   }
 
   private int repair() {
@@ -63,7 +68,7 @@ class QuorumRepairTest {
   @Test
   void repair_is_rejected_while_a_node_uses_the_storage_directory() throws Exception {
     try (StorageDirectory node = StorageDirectory.open(directory, OptionalInt.of(1))) {
-      assertEquals(Main.USAGE, repair(), node + commandOutput);
+      assertEquals(Main.USAGE_EXIT_CODE, repair(), node + commandOutput);
       assertTrue(commandOutput.contains("in use; stop its node first"), commandOutput);
     }
   }

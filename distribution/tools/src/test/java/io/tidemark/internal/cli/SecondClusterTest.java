@@ -89,7 +89,7 @@ class SecondClusterTest {
         () ->
             assertTrue(
                 assertDoesNotThrow(
-                        () -> StorageInspection.open(production.directoryOf(1)).state(log))
+                        () -> StorageInspection.open(production.directoryOf(1)).replayState(log))
                     .orElseThrow()
                     .hasRemotePart()));
     stopped = production.node(1).settings().config();
@@ -104,7 +104,7 @@ class SecondClusterTest {
     started.forEach(ActorSystem::terminate);
     started.forEach(it -> await(it.getWhenTerminated()));
     await(records.write(10));
-    records.assertAllThere();
+    records.assertAllStoredInOrder();
     voters.forEach(it -> assertFalse(it.getWhenTerminated().toCompletableFuture().isDone()));
   }
 
@@ -219,10 +219,10 @@ class SecondClusterTest {
     assertEquals(0, fork("--into", cluster.toString(), copyOf(3)));
 
     try (LocalCluster staging = new LocalCluster(own, settings)) {
-      staging.awaitWhole("orders");
+      staging.awaitInSync("orders");
       var releases =
           Stream.of(1, 2, 3)
-              .map(id -> Node.of(staging.node(id)).whenReleased().toCompletableFuture())
+              .map(id -> Node.of(staging.node(id)).whenSideEffectsAllowed().toCompletableFuture())
               .toList();
       releases.forEach(it -> assertFalse(it.isDone(), "outboxes and elections must wait"));
       await(staging.client().admin().backups().finishRestore());

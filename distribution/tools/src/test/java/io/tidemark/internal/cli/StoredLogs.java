@@ -120,7 +120,7 @@ public final class StoredLogs {
     builder.append(1_700_000_000_000L, utf8("key"), utf8("two\ncups"), List.of());
     List<Header> headers = List.of(new Header("source", utf8("shop")));
     builder.append(1_700_000_000_001L, null, ByteBuffer.wrap(new byte[] {-1, 0x7f}), headers);
-    return builder.producer(9, (short) 1, 5).build(0, 0);
+    return builder.setProducer(9, (short) 1, 5).build(0, 0);
   }
 
   private static ByteBuffer secondBatch() {
@@ -134,7 +134,7 @@ public final class StoredLogs {
   }
 
   /** The directory's files, with what differs from run to run replaced. */
-  public static String normal(String output, Path directory) {
+  public static String normalize(String output, Path directory) {
     return output
         .replace(directory.toString(), "DIR")
         .replaceAll("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", new UUID(0, 0).toString())

@@ -58,7 +58,10 @@ public final class CheckoutExample {
     return shop;
   }
 
-  /** Places the orders and returns their IDs. It uses the fake gateway's cards in turn, and names each order after its card. */
+  /**
+   * Places the orders and returns their IDs. It uses the fake gateway's cards in turn, and names
+   * each order after its card.
+   */
   private static List<String> placeOrders(Checkout shop) {
     List<String> orderIds = new ArrayList<>();
     for (int i = 0; i < ORDERS; i++) {

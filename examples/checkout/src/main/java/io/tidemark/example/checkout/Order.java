@@ -80,7 +80,10 @@ record Order(Cart cart, Instant deadline, Status status) {
           .onEvent(Ended.class, Order::ended)
           .withList("open", order -> order.status == Status.OPEN);
 
-  /** Binds the order's external calls to the payment gateway. A charge is attempted at most three times, but its cancellation is retried until it succeeds. */
+  /**
+   * Binds the order's external calls to the payment gateway. A charge is attempted at most three
+   * times, but its cancellation is retried until it succeeds.
+   */
   static ExternalCalls calls(PaymentGateway gateway) {
     RetryPolicy chargePolicy =
         RetryPolicy.defaults().withTimeout(Duration.ofSeconds(25)).withMaxAttempts(3);
@@ -123,13 +126,19 @@ record Order(Cart cart, Instant deadline, Status status) {
     };
   }
 
-  /** Cancels the order after all attempts to charge the card have failed. It also cancels the charge, because the gateway may have charged the card despite the errors. */
+  /**
+   * Cancels the order after all attempts to charge the card have failed. It also cancels the
+   * charge, because the gateway may have charged the card despite the errors.
+   */
   private Effect.Builder<Event, Order> onChargeFailure(
       Charge request, RequestFailure failure, Effects<Event, Order> effects) {
     return cancelRestockAndRefund(effects).call(new CancelCharge(request.orderId()));
   }
 
-  /** Cancels the order when its deadline has passed. A cancellation replaces the pending charge, so that a late result cannot complete the cancelled order. */
+  /**
+   * Cancels the order when its deadline has passed. A cancellation replaces the pending charge, so
+   * that a late result cannot complete the cancelled order.
+   */
   private Effect<Event, Order, Status> expire(Expire command, Effects<Event, Order> effects) {
     return cancelRestockAndRefund(effects)
         .replaceCall(CHARGE_CALL, new CancelCharge(effects.machineId()))
@@ -140,7 +149,10 @@ record Order(Cart cart, Instant deadline, Status status) {
     return effects.none().send(Wallet.TYPE, cart.buyer(), new Wallet.Debit(cart.priceCents()));
   }
 
-  /** Starts the external call that charges the card, and the timer for the order's deadline. The call has a key only because {@link #expire} must be able to replace it. */
+  /**
+   * Starts the external call that charges the card, and the timer for the order's deadline. The
+   * call has a key only because {@link #expire} must be able to replace it.
+   */
   private Effect.Builder<Event, Order> chargeCard(Effects<Event, Order> effects) {
     return effects
         .none()

@@ -21,7 +21,9 @@ interface PaymentGateway {
 
   record CancelCharge(String orderId) implements ExternalCall<Done> {}
 
-  /** Charges the card. A declined card is a result rather than an exception, so it is not retried. */
+  /**
+   * Charges the card. A declined card is a result rather than an exception, so it is not retried.
+   */
   CompletionStage<ChargeResult> charge(Charge request);
 
   /**

@@ -132,7 +132,10 @@ public final class Bank {
     http.start();
   }
 
-  /** Runs the named operation, such as {@code TRANSFER}, and returns its reply. The ID selects the customer, and for a transfer also the receiver and the amount. */
+  /**
+   * Runs the named operation, such as {@code TRANSFER}, and returns its reply. The ID selects the
+   * customer, and for a transfer also the receiver and the amount.
+   */
   private CompletionStage<?> run(String request, long id) {
     String name = "c" + id % CUSTOMERS;
     var customer = sharding.entityRefFor(Customer.TYPE, name);

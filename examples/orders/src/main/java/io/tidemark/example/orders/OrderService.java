@@ -72,12 +72,19 @@ public final class OrderService {
     return new OrderService(system, Tidemark.get(system).client());
   }
 
-  /** Writes an order to the topic, and returns a stage that completes when the write is acknowledged. A customer's orders all go to one partition. */
+  /**
+   * Writes an order to the topic, and returns a stage that completes when the write is
+   * acknowledged. A customer's orders all go to one partition.
+   */
   public CompletionStage<RecordMetadata> place(Order order) {
     return orders.send(new ProducerRecord<>(ORDERS, order.customer(), order));
   }
 
-  /** Starts the stream that consumes orders and writes their receipts. It commits each order's offset after the receipt is acknowledged, and restarts from the last committed offset after a failure. */
+  /**
+   * Starts the stream that consumes orders and writes their receipts. It commits each order's
+   * offset after the receipt is acknowledged, and restarts from the last committed offset after a
+   * failure.
+   */
   private void writeReceipts() {
     // Totals by partition. They need no locking, because mapAsync(1) handles one order at a time.
     Map<Integer, Totals> totals = new ConcurrentHashMap<>();
@@ -110,8 +117,8 @@ public final class OrderService {
   }
 
   /**
-   * Returns each customer's total of the orders that precede this order in its partition. If another node has processed the preceding orders, the
-   * totals are rebuilt from the log.
+   * Returns each customer's total of the orders that precede this order in its partition. If
+   * another node has processed the preceding orders, the totals are rebuilt from the log.
    */
   private CompletionStage<Totals> totalsBefore(
       Map<Integer, Totals> totals, ConsumerRecord<String, Order> order) {

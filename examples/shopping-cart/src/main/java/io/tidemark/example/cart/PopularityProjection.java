@@ -73,7 +73,10 @@ final class PopularityProjection {
     return items.refFor(item).ask(new Popularity.GetQuantity());
   }
 
-  /** Returns a stage that completes when the read model reflects all events that the cart has persisted so far. */
+  /**
+   * Returns a stage that completes when the read model reflects all events that the cart has
+   * persisted so far.
+   */
   CompletionStage<Done> awaitEventsOf(String persistenceId, Duration timeout) {
     int slice = JournalQueries.get(system).sliceForPersistenceId(persistenceId);
     ProjectionId instance =

@@ -67,8 +67,9 @@ public final class Shop {
   }
 
   /**
-   * Returns a stage that completes when the read model reflects all changes of this cart so far. It retries, because an
-   * instance of the projection does not respond while it is moving to another node.
+   * Returns a stage that completes when the read model reflects all changes of this cart so far. It
+   * retries, because an instance of the projection does not respond while it is moving to another
+   * node.
    */
   CompletionStage<Done> awaitProjection(String cartId) {
     return Patterns.retry(
@@ -77,7 +78,10 @@ public final class Shop {
         system.executionContext());
   }
 
-  /** Sends a command to a cart and returns the reply. It retries after a timeout, because Akka loses commands that are sent to a crashed node. */
+  /**
+   * Sends a command to a cart and returns the reply. It retries after a timeout, because Akka loses
+   * commands that are sent to a crashed node.
+   */
   private CompletionStage<Cart.Contents> ask(
       String cartId, akka.japi.function.Function<ActorRef<Cart.Contents>, Cart.Command> command) {
     return Patterns.retry(

@@ -16,7 +16,10 @@ public final class Actors implements AutoCloseable {
     return system;
   }
 
-  /** Exits the JVM if the actor system has terminated on its own, for example because the node was downed, so that a process supervisor restarts it. */
+  /**
+   * Exits the JVM if the actor system has terminated on its own, for example because the node was
+   * downed, so that a process supervisor restarts it.
+   */
   private void exitUnlessClosing() {
     if (!closing) {
       // On a new thread, because Spring's shutdown hook calls close(), which waits for this one.
@@ -24,7 +27,10 @@ public final class Actors implements AutoCloseable {
     }
   }
 
-  /** Terminates the actor system, and waits until the node has closed its storage. Spring calls this after the last request. */
+  /**
+   * Terminates the actor system, and waits until the node has closed its storage. Spring calls this
+   * after the last request.
+   */
   @Override
   public void close() throws InterruptedException {
     closing = true;

@@ -48,78 +48,100 @@ import org.apache.kafka.common.requests.UnregisterBrokerRequest;
 final class AdminApis {
   private AdminApis() {}
 
-  static void addTopics(
+  static void registerTopicApis(
       ApiHandlers handlers, int brokerId, BrokerApi broker, KafkaSettings settings) {
     ConfigRequests configs = new ConfigRequests(brokerId, broker, settings);
     TopicRequests topics = new TopicRequests(broker, settings.newTopics());
-    handlers.addSteps(ApiKeys.CREATE_TOPICS, CreateTopicsRequest.class, topics::create);
-    handlers.addSteps(ApiKeys.DELETE_TOPICS, DeleteTopicsRequest.class, topics::delete);
-    handlers.addSteps(ApiKeys.CREATE_PARTITIONS, CreatePartitionsRequest.class, topics::extend);
-    handlers.addSteps(ApiKeys.DELETE_RECORDS, DeleteRecordsRequest.class, topics::deleteRecords);
-    handlers.add(
+    handlers.registerAsync(
+        ApiKeys.CREATE_TOPICS, CreateTopicsRequest.class, topics::handleCreateTopics);
+    handlers.registerAsync(
+        ApiKeys.DELETE_TOPICS, DeleteTopicsRequest.class, topics::handleDeleteTopics);
+    handlers.registerAsync(
+        ApiKeys.CREATE_PARTITIONS, CreatePartitionsRequest.class, topics::handleCreatePartitions);
+    handlers.registerAsync(
+        ApiKeys.DELETE_RECORDS, DeleteRecordsRequest.class, topics::handleDeleteRecords);
+    handlers.register(
         ApiKeys.DESCRIBE_TOPIC_PARTITIONS,
         DescribeTopicPartitionsRequest.class,
-        new DescribeTopicPartitionsRequests(broker)::answer);
-    handlers.add(ApiKeys.DESCRIBE_CONFIGS, DescribeConfigsRequest.class, configs::describe);
-    handlers.addSteps(
-        ApiKeys.INCREMENTAL_ALTER_CONFIGS, IncrementalAlterConfigsRequest.class, configs::alter);
-    handlers.addSteps(ApiKeys.ALTER_CONFIGS, AlterConfigsRequest.class, configs::replace);
+        new DescribeTopicPartitionsRequests(broker)::handleDescribeTopicPartitions);
+    handlers.register(
+        ApiKeys.DESCRIBE_CONFIGS, DescribeConfigsRequest.class, configs::handleDescribeConfigs);
+    handlers.registerAsync(
+        ApiKeys.INCREMENTAL_ALTER_CONFIGS,
+        IncrementalAlterConfigsRequest.class,
+        configs::handleIncrementalAlterConfigs);
+    handlers.registerAsync(
+        ApiKeys.ALTER_CONFIGS, AlterConfigsRequest.class, configs::handleAlterConfigs);
   }
 
-  static void addCluster(
+  static void registerClusterApis(
       ApiHandlers handlers, int brokerId, BrokerApi broker, KafkaSettings settings) {
     ClusterRequests cluster = new ClusterRequests(brokerId, broker);
     PartitionAdminRequests partitions = new PartitionAdminRequests(broker);
-    handlers.add(ApiKeys.DESCRIBE_CLUSTER, DescribeClusterRequest.class, cluster::describe);
-    handlers.add(ApiKeys.DESCRIBE_QUORUM, DescribeQuorumRequest.class, cluster::describeQuorum);
-    handlers.addSteps(ApiKeys.ADD_RAFT_VOTER, AddRaftVoterRequest.class, cluster::addVoter);
-    handlers.addSteps(
-        ApiKeys.REMOVE_RAFT_VOTER, RemoveRaftVoterRequest.class, cluster::removeVoter);
-    handlers.addSteps(
-        ApiKeys.UNREGISTER_BROKER, UnregisterBrokerRequest.class, cluster::unregister);
-    handlers.addSteps(
+    handlers.register(
+        ApiKeys.DESCRIBE_CLUSTER, DescribeClusterRequest.class, cluster::handleDescribeCluster);
+    handlers.register(
+        ApiKeys.DESCRIBE_QUORUM, DescribeQuorumRequest.class, cluster::handleDescribeQuorum);
+    handlers.registerAsync(
+        ApiKeys.ADD_RAFT_VOTER, AddRaftVoterRequest.class, cluster::handleAddRaftVoter);
+    handlers.registerAsync(
+        ApiKeys.REMOVE_RAFT_VOTER, RemoveRaftVoterRequest.class, cluster::handleRemoveRaftVoter);
+    handlers.registerAsync(
+        ApiKeys.UNREGISTER_BROKER, UnregisterBrokerRequest.class, cluster::handleUnregisterBroker);
+    handlers.registerAsync(
         ApiKeys.ALTER_PARTITION_REASSIGNMENTS,
         AlterPartitionReassignmentsRequest.class,
-        partitions::reassign);
-    handlers.add(
+        partitions::handleAlterPartitionReassignments);
+    handlers.register(
         ApiKeys.LIST_PARTITION_REASSIGNMENTS,
         ListPartitionReassignmentsRequest.class,
-        partitions::listReassignments);
-    handlers.addSteps(ApiKeys.ELECT_LEADERS, ElectLeadersRequest.class, partitions::elect);
-    handlers.addSteps(
+        partitions::handleListPartitionReassignments);
+    handlers.registerAsync(
+        ApiKeys.ELECT_LEADERS, ElectLeadersRequest.class, partitions::handleElectLeaders);
+    handlers.registerAsync(
         ApiKeys.DESCRIBE_LOG_DIRS,
         DescribeLogDirsRequest.class,
-        new LogDirRequests(brokerId, broker, settings.directory())::answer);
+        new LogDirRequests(brokerId, broker, settings.directory())::handleDescribeLogDirs);
     ScramCredentialRequests users = new ScramCredentialRequests(broker, settings);
     QuotaRequests quotas = new QuotaRequests(broker, settings);
-    handlers.add(
-        ApiKeys.DESCRIBE_CLIENT_QUOTAS, DescribeClientQuotasRequest.class, quotas::describe);
-    handlers.addSteps(ApiKeys.ALTER_CLIENT_QUOTAS, AlterClientQuotasRequest.class, quotas::alter);
-    handlers.add(
+    handlers.register(
+        ApiKeys.DESCRIBE_CLIENT_QUOTAS,
+        DescribeClientQuotasRequest.class,
+        quotas::handleDescribeClientQuotas);
+    handlers.registerAsync(
+        ApiKeys.ALTER_CLIENT_QUOTAS,
+        AlterClientQuotasRequest.class,
+        quotas::handleAlterClientQuotas);
+    handlers.register(
         ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS,
         DescribeUserScramCredentialsRequest.class,
-        users::describe);
-    handlers.addSteps(
-        ApiKeys.ALTER_USER_SCRAM_CREDENTIALS, AlterUserScramCredentialsRequest.class, users::alter);
-    handlers.restrict(ApiKeys.ALTER_USER_SCRAM_CREDENTIALS, Operation.ALTER);
-    handlers.restrict(ApiKeys.DESCRIBE_CLIENT_QUOTAS, Operation.DESCRIBE_CONFIGS);
-    handlers.restrict(ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS, Operation.DESCRIBE);
-    handlers.restrict(ApiKeys.ALTER_PARTITION_REASSIGNMENTS, Operation.ALTER);
-    handlers.restrict(ApiKeys.LIST_PARTITION_REASSIGNMENTS, Operation.DESCRIBE);
-    handlers.restrict(ApiKeys.ELECT_LEADERS, Operation.ALTER);
-    handlers.restrict(ApiKeys.DESCRIBE_LOG_DIRS, Operation.DESCRIBE);
+        users::handleDescribeUserScramCredentials);
+    handlers.registerAsync(
+        ApiKeys.ALTER_USER_SCRAM_CREDENTIALS,
+        AlterUserScramCredentialsRequest.class,
+        users::handleAlterUserScramCredentials);
+    handlers.requireClusterPermission(ApiKeys.ALTER_USER_SCRAM_CREDENTIALS, Operation.ALTER);
+    handlers.requireClusterPermission(ApiKeys.DESCRIBE_CLIENT_QUOTAS, Operation.DESCRIBE_CONFIGS);
+    handlers.requireClusterPermission(ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS, Operation.DESCRIBE);
+    handlers.requireClusterPermission(ApiKeys.ALTER_PARTITION_REASSIGNMENTS, Operation.ALTER);
+    handlers.requireClusterPermission(ApiKeys.LIST_PARTITION_REASSIGNMENTS, Operation.DESCRIBE);
+    handlers.requireClusterPermission(ApiKeys.ELECT_LEADERS, Operation.ALTER);
+    handlers.requireClusterPermission(ApiKeys.DESCRIBE_LOG_DIRS, Operation.DESCRIBE);
   }
 
-  static void addGroups(ApiHandlers handlers, int brokerId, BrokerApi broker) {
+  static void registerGroupApis(ApiHandlers handlers, int brokerId, BrokerApi broker) {
     var groups = new GroupAdminRequests(brokerId, broker);
     var descriptions = new DescribeGroupsRequests(broker);
-    handlers.addSteps(ApiKeys.LIST_GROUPS, ListGroupsRequest.class, groups::list);
-    handlers.addSteps(ApiKeys.DESCRIBE_GROUPS, DescribeGroupsRequest.class, descriptions::classic);
-    handlers.addSteps(
+    handlers.registerAsync(ApiKeys.LIST_GROUPS, ListGroupsRequest.class, groups::handleListGroups);
+    handlers.registerAsync(
+        ApiKeys.DESCRIBE_GROUPS, DescribeGroupsRequest.class, descriptions::handleDescribeGroups);
+    handlers.registerAsync(
         ApiKeys.CONSUMER_GROUP_DESCRIBE,
         ConsumerGroupDescribeRequest.class,
-        descriptions::consumer);
-    handlers.addSteps(ApiKeys.DELETE_GROUPS, DeleteGroupsRequest.class, groups::delete);
-    handlers.addSteps(ApiKeys.OFFSET_DELETE, OffsetDeleteRequest.class, groups::deleteOffsets);
+        descriptions::handleConsumerGroupDescribe);
+    handlers.registerAsync(
+        ApiKeys.DELETE_GROUPS, DeleteGroupsRequest.class, groups::handleDeleteGroups);
+    handlers.registerAsync(
+        ApiKeys.OFFSET_DELETE, OffsetDeleteRequest.class, groups::handleOffsetDelete);
   }
 }

@@ -29,7 +29,7 @@ final class ApiHandlers {
    * @param <S> identifies the client that sent the request
    */
   interface Handler<T extends AbstractRequest, S> {
-    void handle(T request, S sender, Consumer<AbstractResponse> answer);
+    void handle(T request, S sender, Consumer<AbstractResponse> respond);
   }
 
   private final Map<ApiKeys, Handler<AbstractRequest, KafkaClientIdentity>> byApi =
@@ -41,33 +41,38 @@ final class ApiHandlers {
   }
 
   /** Registers a handler that responds through a callback. */
-  <T extends AbstractRequest> void add(ApiKeys api, Class<T> type, Handler<T, Caller> handler) {
-    addWithClient(
-        api, type, (request, client, answer) -> handler.handle(request, client.caller(), answer));
+  <T extends AbstractRequest> void register(
+      ApiKeys api, Class<T> requestType, Handler<T, Caller> handler) {
+    registerWithClientId(
+        api,
+        requestType,
+        (request, client, respond) -> handler.handle(request, client.caller(), respond));
   }
 
   /** Registers a handler that needs the sender's {@code client.id} as well as its user and host. */
-  <T extends AbstractRequest> void addWithClient(
-      ApiKeys api, Class<T> type, Handler<T, KafkaClientIdentity> handler) {
-    byApi.put(api, (request, client, answer) -> handler.handle(type.cast(request), client, answer));
+  <T extends AbstractRequest> void registerWithClientId(
+      ApiKeys api, Class<T> requestType, Handler<T, KafkaClientIdentity> handler) {
+    byApi.put(
+        api,
+        (request, client, respond) -> handler.handle(requestType.cast(request), client, respond));
   }
 
   /**
    * Registers a handler that returns a future, usually from {@link SequentialRequests}. If the
    * future fails, the client receives an error response.
    */
-  <T extends AbstractRequest> void addSteps(
+  <T extends AbstractRequest> void registerAsync(
       ApiKeys api,
-      Class<T> type,
+      Class<T> requestType,
       BiFunction<T, Caller, CompletableFuture<AbstractResponse>> handler) {
-    add(
+    register(
         api,
-        type,
-        (request, caller, answer) ->
+        requestType,
+        (request, caller, respond) ->
             handler
                 .apply(request, caller)
                 .exceptionally(request::getErrorResponse)
-                .thenAccept(answer));
+                .thenAccept(respond));
   }
 
   /**
@@ -75,30 +80,34 @@ final class ApiHandlers {
    * if the handler can respond from the local metadata, because the broker's own authorization then
    * never sees the request.
    */
-  void restrict(ApiKeys api, Operation onCluster) {
-    var handler = get(api);
+  void requireClusterPermission(ApiKeys api, Operation operation) {
+    var handler = handlerFor(api);
     byApi.put(
         api,
-        (request, client, answer) -> {
-          if (broker.allows(client.caller(), RequiredPermission.cluster(onCluster))) {
-            handler.handle(request, client, answer);
+        (request, client, respond) -> {
+          if (broker.allows(client.caller(), RequiredPermission.cluster(operation))) {
+            handler.handle(request, client, respond);
           } else {
-            answer.accept(
+            respond.accept(
                 request.getErrorResponse(Errors.CLUSTER_AUTHORIZATION_FAILED.exception()));
           }
         });
   }
 
-  Set<ApiKeys> apis() {
+  Set<ApiKeys> supportedApis() {
     return byApi.keySet();
   }
 
-  boolean supports(ApiKeys api) { return byApi.containsKey(api); }
+  boolean supports(ApiKeys api) {
+    return byApi.containsKey(api);
+  }
 
-/** Returns the handler of an API, which must be {@linkplain #supports supported}. */
-Handler<AbstractRequest, KafkaClientIdentity> get(ApiKeys api) {
-var handler = byApi.get(api);
-if (handler == null) { throw new IllegalStateException("no handler is registered for " + api); }
-return handler;
+  /** Returns the handler of an API, which must be {@linkplain #supports supported}. */
+  Handler<AbstractRequest, KafkaClientIdentity> handlerFor(ApiKeys api) {
+    var handler = byApi.get(api);
+    if (handler == null) {
+      throw new IllegalStateException("no handler is registered for " + api);
+    }
+    return handler;
   }
 }

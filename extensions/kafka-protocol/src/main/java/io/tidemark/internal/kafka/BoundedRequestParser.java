@@ -27,19 +27,19 @@ final class BoundedRequestParser extends ByteBufferAccessor {
   private static final int MAX_FIELDS = 200_000;
 
   /** The estimated heap per field, including its processing and its part of the response. */
-  private static final int FIELD_BYTES = 256;
+  private static final int HEAP_BYTES_PER_FIELD = 256;
 
   /** A lower estimate for Fetch and Produce, which have several fields per partition. */
-  private static final int PARTITION_FIELD_BYTES = 96;
+  private static final int HEAP_BYTES_PER_PARTITION_FIELD = 96;
 
   /**
    * A request that is ready to be dispatched to its handler.
    *
    * @param heapBytes the estimated heap needed to process the request, excluding its receive buffer
    */
-  record Parsed(RequestContext context, AbstractRequest request, long heapBytes) {}
+  record ParsedRequest(RequestContext context, AbstractRequest request, long heapBytes) {}
 
-  private int fields;
+  private int fieldCount;
 
   private BoundedRequestParser(ByteBuffer payload) {
     super(payload);
@@ -48,46 +48,54 @@ final class BoundedRequestParser extends ByteBufferAccessor {
   /**
    * Parses a request's header, and leaves the buffer positioned at the body.
    *
-   * @throws InvalidRequestException if the header is malformed, or the request is too large for its API
+   * @throws InvalidRequestException if the header is malformed, or the request is too large for its
+   *     API
    */
-  static RequestHeader header(ByteBuffer payload) {
-    int end = payload.limit();
-    RequestHeader header = RequestHeader.parse(payload.limit(Math.min(end, MAX_HEADER_BYTES)));
-    payload.limit(end);
+  static RequestHeader parseHeader(ByteBuffer payload) {
+    int requestBytes = payload.limit();
+    RequestHeader header =
+        RequestHeader.parse(payload.limit(Math.min(requestBytes, MAX_HEADER_BYTES)));
+    payload.limit(requestBytes);
     // SyncGroup may be large, too, because some assignors list every topic for every member.
     if (header.apiKey() != ApiKeys.PRODUCE
         && header.apiKey() != ApiKeys.SYNC_GROUP
-        && end > MAX_BYTES_WITHOUT_RECORDS) {
+        && requestBytes > MAX_BYTES_WITHOUT_RECORDS) {
       throw new InvalidRequestException(
           "%s has %s bytes; allowed: %s"
-              .formatted(header.apiKey(), end, MAX_BYTES_WITHOUT_RECORDS));
+              .formatted(header.apiKey(), requestBytes, MAX_BYTES_WITHOUT_RECORDS));
     }
     return header;
   }
 
-  /** Parses the body that follows the header, removes duplicate entries, and estimates the request's heap usage. */
-  static Parsed body(RequestContext context, ByteBuffer payload) {
+  /**
+   * Parses the body that follows the header, removes duplicate entries, and estimates the request's
+   * heap usage.
+   */
+  static ParsedRequest parseBody(RequestContext context, ByteBuffer payload) {
     RequestHeader header = context.header;
     // The body of an unsupported version is not parsed. Kafka's request context throws, except for
     // ApiVersions, whose error response lets the client choose a supported version.
     if (!header.isApiVersionSupported()) {
-      return new Parsed(context, context.parseRequest(ByteBuffer.allocate(0)).request, 0);
+      return new ParsedRequest(context, context.parseRequest(ByteBuffer.allocate(0)).request, 0);
     }
     BoundedRequestParser reader = new BoundedRequestParser(payload);
     AbstractRequest request =
         AbstractRequest.parseRequest(header.apiKey(), header.apiVersion(), reader).request;
-    RequestDeduplicator.remove(request.data());
+    RequestDeduplicator.removeDuplicates(request.data());
     boolean hasRecords = header.apiKey() == ApiKeys.PRODUCE;
     long bytesPerField =
-        hasRecords || header.apiKey() == ApiKeys.FETCH ? PARTITION_FIELD_BYTES : FIELD_BYTES;
+        hasRecords || header.apiKey() == ApiKeys.FETCH
+            ? HEAP_BYTES_PER_PARTITION_FIELD
+            : HEAP_BYTES_PER_FIELD;
     // Parsing copies the contents of the buffer, except for produced records.
-    return new Parsed(
-        context, request, bytesPerField * reader.fields + (hasRecords ? 0 : payload.limit()));
+    return new ParsedRequest(
+        context, request, bytesPerField * reader.fieldCount + (hasRecords ? 0 : payload.limit()));
   }
 
   /**
-   * Returns the number of unread bytes, capped at 2 MiB. Kafka's parsers compare a list's declared length with this value before they allocate the list,
-   * so capping the value prevents huge allocations.
+   * Returns the number of unread bytes, capped at 2 MiB. Kafka's parsers compare a list's declared
+   * length with this value before they allocate the list, so capping the value prevents huge
+   * allocations.
    */
   @Override
   public int remaining() {
@@ -113,7 +121,7 @@ final class BoundedRequestParser extends ByteBufferAccessor {
   }
 
   private void countField() {
-    if (++fields > MAX_FIELDS) {
+    if (++fieldCount > MAX_FIELDS) {
       throw new InvalidRequestException("the request has more than " + MAX_FIELDS + " fields");
     }
   }

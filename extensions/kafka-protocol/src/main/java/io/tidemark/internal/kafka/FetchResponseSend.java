@@ -15,7 +15,7 @@ import org.apache.kafka.common.network.TransferableChannel;
  */
 final class FetchResponseSend implements Send {
   /** The maximum number of bytes that a single write passes to the socket. */
-  private static final int PART_BYTES = 256 << 10;
+  private static final int MAX_SLICE_BYTES = 256 << 10;
 
   private final Send encoded;
 
@@ -35,19 +35,20 @@ final class FetchResponseSend implements Send {
 
   @Override
   public long writeTo(TransferableChannel channel) throws IOException {
-    return encoded.writeTo(size() > PART_BYTES ? new InParts(channel) : channel);
+    return encoded.writeTo(size() > MAX_SLICE_BYTES ? new SlicingChannel(channel) : channel);
   }
 
   /** Writes each buffer slice by slice, and stops when the socket's send buffer is full. */
-  private record InParts(TransferableChannel socket) implements TransferableChannel {
+  private record SlicingChannel(TransferableChannel socket) implements TransferableChannel {
     @Override
     public int write(ByteBuffer bytes) throws IOException {
       int start = bytes.position();
-      for (boolean isFull = false; bytes.hasRemaining() && !isFull; ) {
-        ByteBuffer part = bytes.slice(bytes.position(), Math.min(PART_BYTES, bytes.remaining()));
-        socket.write(part);
-        bytes.position(bytes.position() + part.position());
-        isFull = part.hasRemaining();
+      for (boolean isSocketFull = false; bytes.hasRemaining() && !isSocketFull; ) {
+        ByteBuffer slice =
+            bytes.slice(bytes.position(), Math.min(MAX_SLICE_BYTES, bytes.remaining()));
+        socket.write(slice);
+        bytes.position(bytes.position() + slice.position());
+        isSocketFull = slice.hasRemaining();
       }
       return bytes.position() - start;
     }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.kafka;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.kafka.common.RequestExchange;
 import io.tidemark.internal.security.ClientMemoryLimiter;
 import io.tidemark.internal.security.ClientQuotas;
@@ -13,6 +12,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import org.apache.kafka.common.network.NetworkReceive;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Holds the state of one Kafka client's connection: its authenticated user, its quota and its
@@ -23,30 +23,33 @@ import org.apache.kafka.common.network.NetworkReceive;
  * how many bytes are buffered for the client, so that {@link ClientMemoryLimiter} can disconnect a
  * client that holds too much memory.
  */
-final class KafkaConnection implements ClientMemoryLimiter.Holder {
-  /** The maximum number of requests in flight, which is more than clients normally send at once. Further requests stay unread in the socket. */
+final class KafkaConnection implements ClientMemoryLimiter.Connection {
+  /**
+   * The maximum number of requests in flight, which is more than clients normally send at once.
+   * Further requests stay unread in the socket.
+   */
   private static final int MAX_IN_FLIGHT = 8;
 
   /** A request that waits for memory. Only its bytes are kept. */
-  record Deferred(NetworkReceive receive, long heapBytes) {}
+  record DeferredRequest(NetworkReceive receive, long heapBytes) {}
 
   private final String id;
-  private final InetAddress client;
-  private final Consumer<KafkaConnection> onAnswered;
-  private final ToLongFunction<KafkaConnection> incompleteBytes;
-  private final BiConsumer<KafkaConnection, String> fail;
+  private final InetAddress clientAddress;
+  private final Consumer<KafkaConnection> onRequestCompleted;
+  private final ToLongFunction<KafkaConnection> partialRequestBytes;
+  private final BiConsumer<KafkaConnection, String> closeWithWarning;
   private final Deque<RequestExchange> exchanges = new ArrayDeque<>();
-  private final long acceptedAt = System.nanoTime();
+  private final long acceptedAtNanos = System.nanoTime();
   private String principal = "";
 
   /** The size of the response that is being sent, or 0 if there is none. */
-  private long writingBytes;
+  private long sendingBytes;
 
   /** A SASL re-authentication request that waits until all earlier responses are sent, or null. */
-  private @Nullable NetworkReceive pendingLogin;
+  private @Nullable NetworkReceive pendingReauthentication;
 
   /** The request that waits for memory, or null. No later request is read while it waits. */
-  private @Nullable Deferred deferred;
+  private @Nullable DeferredRequest deferredRequest;
 
   /** The quota of the connection's user, or null until the client has authenticated. */
   private @Nullable PrincipalQuota quota;
@@ -54,86 +57,98 @@ final class KafkaConnection implements ClientMemoryLimiter.Holder {
   /**
    * Creates the state of a newly accepted connection.
    *
-   * @param onAnswered is called whenever a request of this connection has completed
-   * @param incompleteBytes returns how many bytes of a partly received request count towards the
-   *     client's memory usage
-   * @param fail closes the connection, and logs the given reason
+   * @param onRequestCompleted is called whenever a request of this connection has completed
+   * @param partialRequestBytes returns how many bytes of a partly received request count towards
+   *     the client's memory usage
+   * @param closeWithWarning closes the connection, and logs the given reason
    */
   KafkaConnection(
       String id,
-      InetAddress client,
-      Consumer<KafkaConnection> onAnswered,
-      ToLongFunction<KafkaConnection> incompleteBytes,
-      BiConsumer<KafkaConnection, String> fail) {
+      InetAddress clientAddress,
+      Consumer<KafkaConnection> onRequestCompleted,
+      ToLongFunction<KafkaConnection> partialRequestBytes,
+      BiConsumer<KafkaConnection, String> closeWithWarning) {
     this.id = id;
-    this.client = client;
-    this.onAnswered = onAnswered;
-    this.incompleteBytes = incompleteBytes;
-    this.fail = fail;
+    this.clientAddress = clientAddress;
+    this.onRequestCompleted = onRequestCompleted;
+    this.partialRequestBytes = partialRequestBytes;
+    this.closeWithWarning = closeWithWarning;
   }
 
   String id() {
     return id;
   }
 
-  InetAddress client() {
-    return client;
+  InetAddress clientAddress() {
+    return clientAddress;
   }
 
   /**
    * Adds a request to the queue.
    *
-   * @param release returns the request's receive buffer to the pool
+   * @param releaseBuffer returns the request's receive buffer to the pool
    * @param onCompleted runs when the handler has completed the request
    */
-  RequestExchange begin(Runnable release, Runnable onCompleted) {
+  RequestExchange beginRequest(Runnable releaseBuffer, Runnable onCompleted) {
     RequestExchange exchange =
         new RequestExchange(
             () -> {
               onCompleted.run();
-              onAnswered.accept(this);
+              onRequestCompleted.accept(this);
             },
-            release);
+            releaseBuffer);
     exchanges.add(exchange);
     return exchange;
   }
 
-  boolean isGreetingOverdue(long now) {
-    return now - acceptedAt > ConnectionLimits.GREETING_NANOS;
+  boolean isAuthenticationOverdue(long nowNanos) {
+    return nowNanos - acceptedAtNanos > ConnectionLimits.HANDSHAKE_TIMEOUT_NANOS;
   }
 
   /** Records the user as whom the client has authenticated, and looks up that user's quota. */
-  void authenticated(String user, ClientQuotas quotas) {
+  void markAuthenticated(String user, ClientQuotas quotas) {
     principal = user;
-    quota = quotas.of(user);
+    quota = quotas.quotaOf(user);
   }
 
   /** Returns the quota of the connection's user. The client must have authenticated. */
   PrincipalQuota quota() {
-    if (quota == null) { throw new IllegalStateException("a connection has no quota before it has authenticated"); }
-return quota; }
+    if (quota == null) {
+      throw new IllegalStateException("a connection has no quota before it has authenticated");
+    }
+    return quota;
+  }
 
-/** Keeps a request until there is enough memory to process it. */
-void defer(NetworkReceive receive, long heapBytes) { deferred = new Deferred(receive, heapBytes); }
+  /** Keeps a request until there is enough memory to process it. */
+  void defer(NetworkReceive receive, long heapBytes) {
+    deferredRequest = new DeferredRequest(receive, heapBytes);
+  }
 
-/** Returns the request that waits for memory, or null if there is none. */
-@Nullable Deferred peekDeferredRequest() { return deferred; }
+  /** Returns the request that waits for memory, or null if there is none. */
+  @Nullable DeferredRequest peekDeferredRequest() {
+    return deferredRequest;
+  }
 
-/** Removes the request that waits for memory, and returns its receive buffer. */
-NetworkReceive removeDeferredRequest() {
-if (deferred == null) { throw new IllegalStateException("no request of the connection waits for memory"); }
-NetworkReceive receive = deferred.receive();
-deferred = null;
-return receive;
-}
+  /** Removes the request that waits for memory, and returns its receive buffer. */
+  NetworkReceive removeDeferredRequest() {
+    if (deferredRequest == null) {
+      throw new IllegalStateException("no request of the connection waits for memory");
+    }
+    NetworkReceive receive = deferredRequest.receive();
+    deferredRequest = null;
+    return receive;
+  }
 
-  /** Returns whether the next request must stay unread, because too many requests are in flight or an earlier request must not be overtaken. */
-  boolean isFull() {
+  /**
+   * Returns whether the next request must stay unread, because too many requests are in flight or
+   * an earlier request must not be overtaken.
+   */
+  boolean mustPauseReading() {
     RequestExchange last = exchanges.peekLast();
     return exchanges.size() >= MAX_IN_FLIGHT
-        || pendingLogin != null
-        || deferred != null
-        || (last != null && last.holdsBackLater());
+        || pendingReauthentication != null
+        || deferredRequest != null
+        || (last != null && last.blocksLaterRequests());
   }
 
   /** Returns whether the connection has no request in flight. */
@@ -142,41 +157,49 @@ return receive;
   }
 
   /** Keeps a SASL re-authentication request until all earlier responses have been sent. */
-  void holdLogin(NetworkReceive handshake) {
-    pendingLogin = handshake;
+  void deferReauthentication(NetworkReceive handshake) {
+    pendingReauthentication = handshake;
   }
 
   /**
    * Removes and returns the waiting SASL re-authentication request. Returns null if there is none,
    * or if earlier responses have yet to be sent.
    */
-  @Nullable NetworkReceive takeLogin() {
-    if (!exchanges.isEmpty() || isWriting()) { return null; }
-NetworkReceive handshake = pendingLogin; pendingLogin = null; return handshake;
+  @Nullable NetworkReceive pollReauthentication() {
+    if (!exchanges.isEmpty() || isSending()) {
+      return null;
+    }
+    NetworkReceive handshake = pendingReauthentication;
+    pendingReauthentication = null;
+    return handshake;
   }
 
   /**
    * Removes and returns the oldest request, and releases its receive buffer. Returns null if there
    * is no request, or if the oldest has not completed.
    */
-  @Nullable RequestExchange takeAnswered() {
-    if (exchanges.isEmpty() || !exchanges.peek().isAnswered()) {
+  @Nullable RequestExchange pollCompletedRequest() {
+    if (exchanges.isEmpty() || !exchanges.peek().isCompleted()) {
       return null;
     }
     RequestExchange exchange = exchanges.poll();
-    exchange.release();
+    exchange.releaseReceiveBuffer();
     return exchange;
   }
 
-  boolean isWriting() {
-    return writingBytes > 0;
+  boolean isSending() {
+    return sendingBytes > 0;
   }
 
   /** Records that a response of this size is being written to the socket. */
-void beginSend(long bytes) { writingBytes = bytes; }
+  void beginSend(long bytes) {
+    sendingBytes = bytes;
+  }
 
-/** Records that the current response has been written completely. */
-void completeSend() { writingBytes = 0; }
+  /** Records that the current response has been written completely. */
+  void completeSend() {
+    sendingBytes = 0;
+  }
 
   @Override
   public String principal() {
@@ -185,8 +208,10 @@ void completeSend() { writingBytes = 0; }
 
   @Override
   public long bufferedBytes() {
-    long bytes = writingBytes + incompleteBytes.applyAsLong(this);
-    if (deferred != null) { bytes += deferred.receive().size(); }
+    long bytes = sendingBytes + partialRequestBytes.applyAsLong(this);
+    if (deferredRequest != null) {
+      bytes += deferredRequest.receive().size();
+    }
     for (RequestExchange exchange : exchanges) {
       bytes += exchange.responseBytes();
     }
@@ -195,15 +220,16 @@ void completeSend() { writingBytes = 0; }
 
   @Override
   public void evict() {
-    fail.accept(this, principal + " holds too much in incomplete requests and unread answers");
+    closeWithWarning.accept(
+        this, principal + " holds too much in incomplete requests and unread answers");
   }
 
   /**
    * Releases the receive buffers of a closed connection, including those of unfinished requests.
    */
-  void end() {
-    exchanges.forEach(RequestExchange::release);
+  void releaseBuffers() {
+    exchanges.forEach(RequestExchange::releaseReceiveBuffer);
     exchanges.clear();
-    writingBytes = 0;
+    sendingBytes = 0;
   }
 }

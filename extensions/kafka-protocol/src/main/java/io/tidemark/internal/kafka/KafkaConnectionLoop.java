@@ -1,6 +1,5 @@
 package io.tidemark.internal.kafka;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Acl;
 import io.tidemark.internal.kafka.common.RequestExchange;
 import io.tidemark.internal.kafka.common.SilentLogContext;
@@ -36,6 +35,7 @@ import org.apache.kafka.common.network.NetworkSend;
 import org.apache.kafka.common.network.Selector;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.utils.Time;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -55,14 +55,14 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
   /** The size limit of a request, which leaves room for a Produce request with many batches. */
   static final int MAX_REQUEST_BYTES = 32 << 20;
 
-  private static final long IDLE_MS = TimeUnit.MINUTES.toMillis(10);
-  private static final long POLL_MS = 1_000;
+  private static final long MAX_IDLE_MS = TimeUnit.MINUTES.toMillis(10);
+  private static final long POLL_TIMEOUT_MS = 1_000;
 
   /**
    * The poll timeout while a connection waits for authentication, for its quota, or for a partition
    * leader to start.
    */
-  private static final long SHORT_POLL_MS = 10;
+  private static final long SHORT_POLL_TIMEOUT_MS = 10;
 
   /** The maximum number of accepted sockets that wait to be registered with the selector. */
   static final int BACKLOG = 1_024;
@@ -72,15 +72,19 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
   private final ClientQuotas quotas;
   private final RateLimitedLogger warnings = new RateLimitedLogger(LOG);
   private final SimpleMemoryPool receivePool;
-  private final ClientMemoryLimiter buffers;
+  private final ClientMemoryLimiter clientMemory;
   private final KafkaRequestMemoryLimiter requestMemory;
-  private final MemoryAccount readBytes;
-  /** The connections whose next request waits for memory, in the order in which they began to wait. */
-  private final Set<KafkaConnection> deferred = new LinkedHashSet<>();
+  private final MemoryAccount receiveMemory;
+
+  /**
+   * The connections whose next request waits for memory, in the order in which they began to wait.
+   */
+  private final Set<KafkaConnection> awaitingMemory = new LinkedHashSet<>();
+
   private final Selector selector;
   private final Map<String, KafkaConnection> connections = new HashMap<>();
-  private final Queue<SocketChannel> accepted = new LinkedBlockingQueue<>(BACKLOG);
-  private final Queue<KafkaConnection> answered = new ConcurrentLinkedQueue<>();
+  private final Queue<SocketChannel> acceptedSockets = new LinkedBlockingQueue<>(BACKLOG);
+  private final Queue<KafkaConnection> readyToRespond = new ConcurrentLinkedQueue<>();
 
   private final Set<KafkaConnection> authenticating = new HashSet<>();
   private final Set<KafkaConnection> throttled = new HashSet<>();
@@ -94,43 +98,47 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
 
   /** The thread that runs this loop, or null until the loop has started. */
   private volatile @Nullable Thread thread;
-  private long lastId;
+
+  private long nextConnectionId;
   private volatile boolean closed;
 
   /**
    * Creates the loop and its selector. Nothing is served until a thread calls {@link #run}.
    *
-   * @param channels adds TLS and SASL to new connections, as configured
+   * @param channelBuilder adds TLS and SASL to new connections, as configured
    */
   KafkaConnectionLoop(
       RequestRouter router,
-      ChannelBuilder channels,
-      ConnectionLimits.Maximum maximum,
+      ChannelBuilder channelBuilder,
+      ConnectionLimits.Maximum maxConnections,
       ClientQuotas quotas,
       MemoryBudget budget,
       TlsKeyRotation keyRotation) {
     this.router = router;
-    this.limits = new ConnectionLimits<>(maximum);
+    this.limits = new ConnectionLimits<>(maxConnections);
     this.quotas = quotas;
     this.keyRotation = keyRotation;
     Metrics metrics = new Metrics();
-    this.buffers = router.buffers;
+    this.clientMemory = router.clientMemory;
     this.requestMemory = new KafkaRequestMemoryLimiter(budget);
-    this.readBytes = budget.open(MemoryCategory.REQUESTS, "kafka-port");
+    this.receiveMemory = budget.open(MemoryCategory.REQUESTS, "kafka-port");
     // The pool is larger than the limit at which clients are disconnected for holding too much
     // memory. Otherwise, incomplete requests could fill the pool and stop all reading.
-    long maxRead = Math.max(MAX_REQUEST_BYTES, readBytes.limit()) * 5 / 4;
+    long receivePoolBytes = Math.max(MAX_REQUEST_BYTES, receiveMemory.limit()) * 5 / 4;
     this.receivePool =
-        new SimpleMemoryPool(maxRead, MAX_REQUEST_BYTES, /* strict= */ false, metrics.sensor("memory"));
+        new SimpleMemoryPool(
+            receivePoolBytes, MAX_REQUEST_BYTES, /* strict= */ false, metrics.sensor("memory"));
     this.selector =
         new Selector(
             MAX_REQUEST_BYTES,
-            IDLE_MS,
+            MAX_IDLE_MS,
             metrics,
             Time.SYSTEM,
             "tidemark",
-            Map.of(), /* metricsPerConnection= */ false, /* recordTimePerConnection= */ false,
-            channels,
+            Map.of(),
+            /* metricsPerConnection= */ false,
+            /* recordTimePerConnection= */ false,
+            channelBuilder,
             receivePool,
             new SilentLogContext());
   }
@@ -140,7 +148,7 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
    * already waiting to be registered.
    */
   boolean offer(SocketChannel socket) {
-    if (closed || !accepted.offer(socket)) {
+    if (closed || !acceptedSockets.offer(socket)) {
       return false;
     }
     selector.wakeup();
@@ -148,8 +156,8 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
   }
 
   /** Signals that a response for the connection is ready. Any thread may call it. */
-  void answered(KafkaConnection connection) {
-    answered.add(connection);
+  void notifyRequestCompleted(KafkaConnection connection) {
+    readyToRespond.add(connection);
     if (Thread.currentThread() != thread) {
       selector.wakeup();
     }
@@ -172,36 +180,36 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
       try {
         // Register only one socket per iteration, so that a flood of new connections cannot starve
         // the established ones.
-        if (!accepted.isEmpty()) {
-          register(accepted.remove());
+        if (!acceptedSockets.isEmpty()) {
+          register(acceptedSockets.remove());
           selector.wakeup();
         }
         // Tasks that are added meanwhile wait for the next iteration, so that a request with many
         // steps cannot starve other connections.
-        for (int left = tasks.size(); left > 0; left--) {
+        for (int remaining = tasks.size(); remaining > 0; remaining--) {
           tasks.remove().run();
         }
-        awaitingLeadership.handleDue(System.nanoTime());
-        for (KafkaConnection connection = answered.poll();
+        awaitingLeadership.runReadyRequests(System.nanoTime());
+        for (KafkaConnection connection = readyToRespond.poll();
             connection != null;
-            connection = answered.poll()) {
-          write(connection);
-          buffers.buffersChanged(connection);
+            connection = readyToRespond.poll()) {
+          sendNextResponse(connection);
+          clientMemory.handleBuffersChanged(connection);
         }
-        requestMemory.freeLost(System.nanoTime());
-        List.copyOf(deferred).forEach(this::resume);
-        readBytes.set(receivePool.size() - receivePool.availableMemory());
+        requestMemory.releaseExpiredReservations(System.nanoTime());
+        List.copyOf(awaitingMemory).forEach(this::resumeDeferredRequest);
+        receiveMemory.set(receivePool.size() - receivePool.availableMemory());
         if (receivePool.isOutOfMemory()) {
           // The selector allocates a request's buffer as soon as its length arrives, without
           // telling us. Recount every connection to find the clients that fill the pool.
-          List.copyOf(connections.values()).forEach(buffers::buffersChanged);
+          List.copyOf(connections.values()).forEach(clientMemory::handleBuffersChanged);
         }
         List.copyOf(authenticating).forEach(this::checkAuthentication);
         List.copyOf(throttled).forEach(this::muteOrUnmute);
-        selector.poll(pollMs());
-        selector.disconnected().forEach(this::disconnected);
-        selector.completedSends().forEach(sent -> written(sent.destinationId()));
-        selector.completedReceives().forEach(this::received);
+        selector.poll(pollTimeoutMs());
+        selector.disconnected().forEach(this::handleDisconnection);
+        selector.completedSends().forEach(sent -> handleCompletedSend(sent.destinationId()));
+        selector.completedReceives().forEach(this::handleCompletedReceive);
       } catch (IOException | RuntimeException | OutOfMemoryError | StackOverflowError e) {
         warnings.warn(
             () -> "The port for Kafka's clients keeps running after an unexpected error: " + e);
@@ -210,55 +218,65 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
     selector.close();
   }
 
-  private long pollMs() {
-    if (!tasks.isEmpty() || !answered.isEmpty()) {
+  private long pollTimeoutMs() {
+    if (!tasks.isEmpty() || !readyToRespond.isEmpty()) {
       return 0;
     }
-    boolean hasWaitingConnections = !authenticating.isEmpty() || !throttled.isEmpty() || !awaitingLeadership.isEmpty();
-return hasWaitingConnections ? SHORT_POLL_MS : POLL_MS;
+    boolean hasWaitingConnections =
+        !authenticating.isEmpty() || !throttled.isEmpty() || !awaitingLeadership.isEmpty();
+    return hasWaitingConnections ? SHORT_POLL_TIMEOUT_MS : POLL_TIMEOUT_MS;
   }
 
-  /** Registers an accepted socket with the selector, and closes a connection if there are now too many. */
+  /**
+   * Registers an accepted socket with the selector, and closes a connection if there are now too
+   * many.
+   */
   private void register(SocketChannel socket) {
-    keyRotation.check();
-    String id = Long.toString(lastId++);
+    keyRotation.reloadIfChanged();
+    String connectionId = Long.toString(nextConnectionId++);
     try {
       socket.configureBlocking(false);
       socket.socket().setTcpNoDelay(true);
       socket.socket().setKeepAlive(true);
-      selector.register(id, socket);
+      selector.register(connectionId, socket);
     } catch (IOException | RuntimeException e) {
       LOG.debug("A Kafka client disconnected before it was served", e);
       return;
     }
     KafkaConnection connection =
         new KafkaConnection(
-            id,
+            connectionId,
             socket.socket().getInetAddress(),
-            this::answered,
-            this::incompleteBytes,
-            this::fail);
-    connections.put(id, connection);
+            this::notifyRequestCompleted,
+            this::partialRequestBytes,
+            this::closeWithWarning);
+    connections.put(connectionId, connection);
     authenticating.add(connection);
     limits
-        .add(connection, connection.client())
+        .add(connection, connection.clientAddress())
         .ifPresent(
-            evicted -> fail(evicted, "too many connections; see tidemark.kafka.max-connections"));
+            evicted ->
+                closeWithWarning(
+                    evicted, "too many connections; see tidemark.kafka.max-connections"));
   }
 
   /** Checks whether a new connection has authenticated, and closes it if that takes too long. */
   private void checkAuthentication(KafkaConnection connection) {
     KafkaChannel channel = channelOf(connection);
     if (channel != null && channel.ready()) {
-      authenticated(connection, channel); } else if (connection.isGreetingOverdue(System.nanoTime())) {
-      fail(connection, "it did not authenticate within 3 s");
+      completeAuthentication(connection, channel);
+    } else if (connection.isAuthenticationOverdue(System.nanoTime())) {
+      closeWithWarning(connection, "it did not authenticate within 3 s");
     }
   }
 
-  /** Applies the user's quota to a connection that has just authenticated. Further calls have no effect. */
-  private void authenticated(KafkaConnection connection, KafkaChannel channel) {
+  /**
+   * Applies the user's quota to a connection that has just authenticated. Further calls have no
+   * effect.
+   */
+  private void completeAuthentication(KafkaConnection connection, KafkaChannel channel) {
     if (authenticating.remove(connection)) {
-      connection.authenticated(Acl.USER + channel.principal().getName(), quotas);
+      connection.markAuthenticated(Acl.USER + channel.principal().getName(), quotas);
       muteOrUnmute(connection);
     }
   }
@@ -272,69 +290,77 @@ return hasWaitingConnections ? SHORT_POLL_MS : POLL_MS;
     if (channelOf(connection) == null) {
       return;
     }
-    if (connection.quota().waitNanos(System.nanoTime()) > 0) {
+    if (connection.quota().throttleNanos(System.nanoTime()) > 0) {
       throttled.add(connection);
     }
-    if (connection.isFull() || throttled.contains(connection)) {
+    if (connection.mustPauseReading() || throttled.contains(connection)) {
       selector.mute(connection.id());
     } else {
       selector.unmute(connection.id());
     }
   }
 
-  private void disconnected(String id, ChannelState state) {
-    KafkaConnection connection = connections.get(id);
+  private void handleDisconnection(String connectionId, ChannelState state) {
+    KafkaConnection connection = connections.get(connectionId);
     if (connection != null && state.exception() != null) {
       warnings.warn(
           () ->
               "A Kafka client at %s failed to authenticate: %s"
-                  .formatted(connection.client(), state.exception()));
+                  .formatted(connection.clientAddress(), state.exception()));
     }
     // A producer with acks=0 may disconnect right after sending. Its writes keep waiting for a
     // starting leader, and the connection counts against the limits until they have run.
-    if (!awaitingLeadership.runAfter(id, () -> tasks.add(() -> forget(id)))) {
-      forget(id);
+    if (!awaitingLeadership.runAfterQueuedRequests(
+        connectionId, () -> tasks.add(() -> removeConnection(connectionId)))) {
+      removeConnection(connectionId);
     }
   }
 
-  /** Returns how many bytes of the connection's partly received request count towards its client's memory usage. */
-  long incompleteBytes(KafkaConnection connection) {
+  /**
+   * Returns how many bytes of the connection's partly received request count towards its client's
+   * memory usage.
+   */
+  long partialRequestBytes(KafkaConnection connection) {
     KafkaChannel channel = channelOf(connection);
     NetworkReceive receive = channel == null ? null : channel.currentReceive();
     long bytes = receive != null && receive.memoryAllocated() ? receive.payload().capacity() : 0;
-    return gracePeriod.hoardedBytes(
+    return gracePeriod.chargeableBytes(
         connection.id(), bytes, receivePool.isOutOfMemory(), System.nanoTime());
   }
 
-  void fail(KafkaConnection connection, String reason) {
+  void closeWithWarning(KafkaConnection connection, String reason) {
     warnings.warn(
         () ->
             "Closing the connection of a Kafka client at %s: %s"
-                .formatted(connection.client(), reason));
+                .formatted(connection.clientAddress(), reason));
     close(connection);
   }
 
-  private void received(NetworkReceive receive) {
-    gracePeriod.arrived(receive.source());
+  private void handleCompletedReceive(NetworkReceive receive) {
+    gracePeriod.handleRequestReceived(receive.source());
     KafkaConnection connection = connections.get(receive.source());
     KafkaChannel channel = connection == null ? null : channelOf(connection);
-if (connection == null || channel == null) { release(receive); return; } authenticated(connection, channel);
+    if (connection == null || channel == null) {
+      releaseBuffer(receive);
+      return;
+    }
+    completeAuthentication(connection, channel);
     // A connection is protected from eviction only after its first request. Otherwise, silent
     // connections could occupy all slots of a port that requires no authentication.
-    limits.authenticated(connection);
-    connection.quota().received(receive.size(), System.nanoTime());
-    if (isLogin(receive.payload())) {
-      connection.holdLogin(receive);
-      write(connection);
+    limits.markAuthenticated(connection);
+    connection.quota().recordRequest(receive.size(), System.nanoTime());
+    if (isSaslHandshake(receive.payload())) {
+      connection.deferReauthentication(receive);
+      sendNextResponse(connection);
       muteOrUnmute(connection);
     } else {
-      handle(connection, channel, receive);
+      startOrDeferRequest(connection, channel, receive);
     }
   }
 
-  private static boolean isLogin(ByteBuffer request) {
+  private static boolean isSaslHandshake(ByteBuffer request) {
     return request.limit() >= Short.BYTES
-        && request.limit() <= ConnectionLimits.GREETING_BYTES
+        && request.limit() <= ConnectionLimits.MAX_HANDSHAKE_BYTES
         && request.getShort(0) == ApiKeys.SASL_HANDSHAKE.id;
   }
 
@@ -342,44 +368,50 @@ if (connection == null || channel == null) { release(receive); return; } authent
    * Starts SASL re-authentication (KIP-368). Kafka's channel writes those responses itself, so no
    * other response may be pending.
    */
-  private void logInAgain(KafkaConnection connection, KafkaChannel channel, NetworkReceive handshake) {
+  private void beginReauthentication(
+      KafkaConnection connection, KafkaChannel channel, NetworkReceive handshake) {
     try {
       if (channel.maybeBeginServerReauthentication(handshake, System::nanoTime)) {
-        release(handshake);
+        releaseBuffer(handshake);
       } else {
-        handle(connection, channel, handshake);
+        startOrDeferRequest(connection, channel, handshake);
       }
     } catch (IOException | RuntimeException e) {
-      release(handshake);
-      fail(connection, "it cannot log in again: " + e);
+      releaseBuffer(handshake);
+      closeWithWarning(connection, "it cannot log in again: " + e);
     }
   }
 
-  /** Parses a request and starts it, or defers it if there is not enough memory. An invalid request closes the connection. */
-  private void handle(KafkaConnection connection, KafkaChannel channel, NetworkReceive receive) {
-    BoundedRequestParser.Parsed parsed;
+  /**
+   * Parses a request and starts it, or defers it if there is not enough memory. An invalid request
+   * closes the connection.
+   */
+  private void startOrDeferRequest(
+      KafkaConnection connection, KafkaChannel channel, NetworkReceive receive) {
+    BoundedRequestParser.ParsedRequest parsed;
     try {
       parsed = parse(connection, channel, receive);
     } catch (RuntimeException e) {
-      release(receive);
-      fail(connection, e.toString());
+      releaseBuffer(receive);
+      closeWithWarning(connection, e.toString());
       return;
     }
-    if (requestMemory.admits(parsed.heapBytes(), connection.isIdle())) {
-      start(connection, channel, receive, parsed);
+    if (requestMemory.canStart(parsed.heapBytes(), connection.isIdle())) {
+      startRequest(connection, channel, receive, parsed);
     } else {
-      // Keep only the bytes and parse them again later, because the parsed request is what does not fit.
-connection.defer(receive, parsed.heapBytes());
-      deferred.add(connection);
+      // Keep only the bytes and parse them again later, because the parsed request is what does not
+      // fit.
+      connection.defer(receive, parsed.heapBytes());
+      awaitingMemory.add(connection);
       muteOrUnmute(connection);
-      buffers.buffersChanged(connection);
+      clientMemory.handleBuffersChanged(connection);
     }
   }
 
-  private BoundedRequestParser.Parsed parse(KafkaConnection connection, KafkaChannel channel, NetworkReceive receive) {
-    var parsed =
-        router.parse(receive.payload().duplicate(), channel, connection.client());
-    if (parsed.heapBytes() > requestMemory.maxBytes()) {
+  private BoundedRequestParser.ParsedRequest parse(
+      KafkaConnection connection, KafkaChannel channel, NetworkReceive receive) {
+    var parsed = router.parse(receive.payload().duplicate(), channel, connection.clientAddress());
+    if (parsed.heapBytes() > requestMemory.maxRequestBytes()) {
       throw new IllegalArgumentException(
           "the request needs more than half of tidemark.memory; divide it");
     }
@@ -387,36 +419,44 @@ connection.defer(receive, parsed.heapBytes());
   }
 
   /** Starts the connection's deferred request if there is enough memory for it now. */
-  private void resume(KafkaConnection connection) {
-    KafkaConnection.Deferred request = connection.peekDeferredRequest();
-KafkaChannel channel = channelOf(connection);
-if (request != null && channel != null && requestMemory.admits(request.heapBytes(), connection.isIdle())) {
-NetworkReceive receive = connection.removeDeferredRequest();
-deferred.remove(connection);
-handle(connection, channel, receive);
+  private void resumeDeferredRequest(KafkaConnection connection) {
+    KafkaConnection.DeferredRequest request = connection.peekDeferredRequest();
+    KafkaChannel channel = channelOf(connection);
+    if (request != null
+        && channel != null
+        && requestMemory.canStart(request.heapBytes(), connection.isIdle())) {
+      NetworkReceive receive = connection.removeDeferredRequest();
+      awaitingMemory.remove(connection);
+      startOrDeferRequest(connection, channel, receive);
     }
   }
 
-  /** Reserves memory for a request, and passes it to its handler once the partitions' leaders are ready. If the client's SASL session has expired, closes the connection instead. */
-  private void start(
-      KafkaConnection connection, KafkaChannel channel, NetworkReceive receive, BoundedRequestParser.Parsed parsed) {
+  /**
+   * Reserves memory for a request, and passes it to its handler once the partitions' leaders are
+   * ready. If the client's SASL session has expired, closes the connection instead.
+   */
+  private void startRequest(
+      KafkaConnection connection,
+      KafkaChannel channel,
+      NetworkReceive receive,
+      BoundedRequestParser.ParsedRequest parsed) {
     if (channel.serverAuthenticationSessionExpired(System.nanoTime())) {
-      release(receive);
-      fail(connection, "its token has expired, and it did not log in again");
+      releaseBuffer(receive);
+      closeWithWarning(connection, "its token has expired, and it did not log in again");
       return;
     }
-    Runnable releaseMemory = requestMemory.take(parsed.heapBytes(), System.nanoTime());
-    RequestExchange exchange = connection.begin(() -> release(receive), releaseMemory);
+    Runnable releaseMemory = requestMemory.reserve(parsed.heapBytes(), System.nanoTime());
+    RequestExchange exchange = connection.beginRequest(() -> releaseBuffer(receive), releaseMemory);
     try {
-      awaitingLeadership.handleOrHold(connection.id(), router.route(parsed, exchange));
+      awaitingLeadership.runOrEnqueue(connection.id(), router.route(parsed, exchange));
       muteOrUnmute(connection);
     } catch (RuntimeException e) {
       releaseMemory.run();
-      fail(connection, e.toString());
+      closeWithWarning(connection, e.toString());
     }
   }
 
-  private static void release(NetworkReceive receive) {
+  private static void releaseBuffer(NetworkReceive receive) {
     try {
       receive.close();
     } catch (IOException e) {
@@ -424,68 +464,73 @@ handle(connection, channel, receive);
     }
   }
 
-  /** Returns the connection's channel, or null if it is gone. A channel that the client has closed is returned while it is still closing, because requests with acks=0 that arrived earlier must still be processed. */
+  /**
+   * Returns the connection's channel, or null if it is gone. A channel that the client has closed
+   * is returned while it is still closing, because requests with acks=0 that arrived earlier must
+   * still be processed.
+   */
   private @Nullable KafkaChannel channelOf(KafkaConnection connection) {
-    KafkaChannel open = selector.channel(connection.id());
-    return open == null ? selector.closingChannel(connection.id()) : open;
+    KafkaChannel openChannel = selector.channel(connection.id());
+    return openChannel == null ? selector.closingChannel(connection.id()) : openChannel;
   }
 
   /** Sends the response to the connection's oldest request, if that response is ready. */
-  private void write(KafkaConnection connection) {
+  private void sendNextResponse(KafkaConnection connection) {
     boolean isOpen = selector.channel(connection.id()) != null;
     KafkaChannel channel = channelOf(connection);
-if (channel == null || (isOpen && connection.isWriting())) {
+    if (channel == null || (isOpen && connection.isSending())) {
       return;
     }
-    RequestExchange next = connection.takeAnswered();
-    while (next != null && (next.isSilent() || !isOpen)) {
-      next = connection.takeAnswered();
+    RequestExchange exchange = connection.pollCompletedRequest();
+    while (exchange != null && (exchange.isCompletedWithoutResponse() || !isOpen)) {
+      exchange = connection.pollCompletedRequest();
     }
-    if (next != null && next.closes()) {
+    if (exchange != null && exchange.closesConnection()) {
       close(connection);
       return;
     }
-    if (next != null) {
-      connection.beginSend(next.answer().size());
-      connection.quota().sent(next.answer().size(), System.nanoTime());
-      selector.send(new NetworkSend(connection.id(), next.answer()));
+    if (exchange != null) {
+      connection.beginSend(exchange.response().size());
+      connection.quota().recordResponse(exchange.response().size(), System.nanoTime());
+      selector.send(new NetworkSend(connection.id(), exchange.response()));
     }
-    NetworkReceive login = isOpen ? connection.takeLogin() : null;
-    if (login != null) {
-      logInAgain(connection, channel, login);
+    NetworkReceive handshake = isOpen ? connection.pollReauthentication() : null;
+    if (handshake != null) {
+      beginReauthentication(connection, channel, handshake);
     }
     muteOrUnmute(connection);
   }
 
-  private void written(String id) {
-    KafkaConnection connection = connections.get(id);
+  private void handleCompletedSend(String connectionId) {
+    KafkaConnection connection = connections.get(connectionId);
     if (connection != null) {
       connection.completeSend();
-      write(connection);
-      buffers.buffersChanged(connection);
+      sendNextResponse(connection);
+      clientMemory.handleBuffersChanged(connection);
     }
   }
 
   private void close(KafkaConnection connection) {
     selector.close(connection.id());
-    forget(connection.id());
+    removeConnection(connection.id());
   }
 
   /** Removes all state of a closed connection, and releases its buffers. */
-  private void forget(String id) {
-    KafkaConnection connection = connections.remove(id);
+  private void removeConnection(String connectionId) {
+    KafkaConnection connection = connections.remove(connectionId);
     if (connection != null) {
       limits.remove(connection);
       authenticating.remove(connection);
       throttled.remove(connection);
-      awaitingLeadership.closed(id);
-      gracePeriod.closed(id, System.nanoTime());
-      connection.end();
-      if (deferred.remove(connection)) {
-        release(connection.removeDeferredRequest());
+      awaitingLeadership.handleConnectionClosed(connectionId);
+      gracePeriod.handleConnectionClosed(connectionId, System.nanoTime());
+      connection.releaseBuffers();
+      if (awaitingMemory.remove(connection)) {
+        releaseBuffer(connection.removeDeferredRequest());
       }
-      Optional.ofNullable(connection.takeLogin()).ifPresent(KafkaConnectionLoop::release);
-      buffers.buffersChanged(connection);
+      Optional.ofNullable(connection.pollReauthentication())
+          .ifPresent(KafkaConnectionLoop::releaseBuffer);
+      clientMemory.handleBuffersChanged(connection);
     }
   }
 

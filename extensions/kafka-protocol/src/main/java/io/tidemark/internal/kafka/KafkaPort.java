@@ -1,6 +1,5 @@
 package io.tidemark.internal.kafka;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.broker.access.ClientPort;
 import io.tidemark.internal.kafka.common.KafkaKeystore;
@@ -23,6 +22,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.apache.kafka.common.network.ChannelBuilder;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -36,18 +36,23 @@ final class KafkaPort implements ClientPort {
   /**
    * The backoff after a failed accept. The cause, such as a lack of file handles, often persists.
    */
-  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long ACCEPT_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** How long the certificate's expiry date is cached. Opening a PKCS#12 file is deliberately slow, so not every scrape of the metrics does it. */
+  /**
+   * How long the certificate's expiry date is cached. Opening a PKCS#12 file is deliberately slow,
+   * so not every scrape of the metrics does it.
+   */
   private static final long EXPIRY_CACHE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  private final RateLimitedLogger faults = new RateLimitedLogger(LOG);
+  private final RateLimitedLogger warnings = new RateLimitedLogger(LOG);
   private final KafkaSettings settings;
   private final ServerSocketChannel server;
+
   /** The loop that serves the connections, or null until {@link #prepare} has created it. */
-  private volatile @Nullable KafkaConnectionLoop connections;
+  private volatile @Nullable KafkaConnectionLoop connectionLoop;
+
   private Optional<CertificateExpiry> expiry = Optional.empty();
-  private long expiryReadAt;
+  private long expiryReadAtNanos;
 
   private KafkaPort(KafkaSettings settings, ServerSocketChannel server) {
     this.settings = settings;
@@ -86,8 +91,8 @@ final class KafkaPort implements ClientPort {
   @Override
   public synchronized Optional<CertificateExpiry> certificateExpiry() {
     long now = System.nanoTime();
-    if (expiry.isEmpty() || now - expiryReadAt >= EXPIRY_CACHE_NANOS) {
-      expiryReadAt = now;
+    if (expiry.isEmpty() || now - expiryReadAtNanos >= EXPIRY_CACHE_NANOS) {
+      expiryReadAtNanos = now;
       try {
         expiry = settings.security().keys().map(KafkaKeystore::readExpiry);
       } catch (IllegalArgumentException e) {
@@ -104,33 +109,38 @@ final class KafkaPort implements ClientPort {
       BrokerApi broker,
       ClientQuotas quotas,
       MemoryBudget memory,
-      BiConsumer<String, Runnable> threads,
-      Consumer<String> keysFailed) {
-    ClientMemoryLimiter buffers =
+      BiConsumer<String, Runnable> startThread,
+      Consumer<String> onKeyReloadFailure) {
+    ClientMemoryLimiter clientMemory =
         new ClientMemoryLimiter(
             memory.open(MemoryCategory.REQUESTS, "kafka-port"),
             KafkaConnectionLoop.MAX_REQUEST_BYTES);
     RequestRouter router =
-        new RequestRouter(brokerId, broker, settings, buffers, task -> requireLoop().execute(task));
-    ChannelBuilder channels = settings.security().channels(router::versions, broker::image);
-    TlsKeyRotation keyRotation = new TlsKeyRotation(channels, settings.security(), keysFailed);
-    connections =
+        new RequestRouter(
+            brokerId, broker, settings, clientMemory, task -> requireLoop().execute(task));
+    ChannelBuilder channelBuilder =
+        settings.security().createChannelBuilder(router::apiVersionsResponse, broker::image);
+    TlsKeyRotation keyRotation =
+        new TlsKeyRotation(channelBuilder, settings.security(), onKeyReloadFailure);
+    connectionLoop =
         new KafkaConnectionLoop(
-            router, channels, settings.maxConnections(), quotas, memory, keyRotation);
-    threads.accept("tidemark-kafka-network", connections);
+            router, channelBuilder, settings.maxConnections(), quotas, memory, keyRotation);
+    startThread.accept("tidemark-kafka-network", connectionLoop);
     return () -> {
-      threads.accept("tidemark-kafka-accept", this::accept);
+      startThread.accept("tidemark-kafka-accept", this::acceptConnections);
       LOG.info("Kafka's clients can connect to {}", settings.advertisedAddress());
     };
   }
 
   private KafkaConnectionLoop requireLoop() {
-KafkaConnectionLoop loop = connections;
-if (loop == null) { throw new IllegalStateException("the port serves no connections before it has been prepared"); }
-return loop;
-}
+    KafkaConnectionLoop loop = connectionLoop;
+    if (loop == null) {
+      throw new IllegalStateException("the port serves no connections before it has been prepared");
+    }
+    return loop;
+  }
 
-private void accept() {
+  private void acceptConnections() {
     while (server.isOpen()) {
       try {
         SocketChannel socket = server.accept();
@@ -140,8 +150,8 @@ private void accept() {
       } catch (ClosedChannelException e) {
         return;
       } catch (IOException e) {
-        faults.warn(() -> "Cannot accept a connection of a Kafka client; trying again: " + e);
-        LockSupport.parkNanos(PAUSE_NANOS);
+        warnings.warn(() -> "Cannot accept a connection of a Kafka client; trying again: " + e);
+        LockSupport.parkNanos(ACCEPT_BACKOFF_NANOS);
       }
     }
   }
@@ -153,8 +163,8 @@ private void accept() {
     } catch (IOException e) {
       LOG.warn("Cannot close the port for Kafka's clients", e);
     }
-    if (connections != null) {
-      connections.close();
+    if (connectionLoop != null) {
+      connectionLoop.close();
     }
   }
 }

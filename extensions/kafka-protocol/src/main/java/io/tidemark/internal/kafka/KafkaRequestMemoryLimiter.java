@@ -22,27 +22,30 @@ final class KafkaRequestMemoryLimiter {
    * A request up to this size, such as a heartbeat, runs even when memory is exhausted, provided
    * that its connection has no other request in flight.
    */
-  private static final int SMALL_BYTES = 8 << 10;
+  private static final int SMALL_REQUEST_BYTES = 8 << 10;
 
-  /** The time after which a reservation expires, so that a bug that loses a response cannot block the port forever. */
+  /**
+   * The time after which a reservation expires, so that a bug that loses a response cannot block
+   * the port forever.
+   */
   private static final long EXPIRY_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-  private record Taken(MemoryAccount from, long bytes, long at) {}
+  private record Reservation(MemoryAccount account, long bytes, long reservedAtNanos) {}
 
   private final MemoryAccount ordinaryRequests;
   private final MemoryAccount hugeRequests;
-  private final long maxBytes;
-  private final Map<Object, Taken> reservations = new LinkedHashMap<>();
+  private final long maxRequestBytes;
+  private final Map<Object, Reservation> reservations = new LinkedHashMap<>();
 
   KafkaRequestMemoryLimiter(MemoryBudget budget) {
     this.ordinaryRequests = budget.open(MemoryCategory.REQUESTS, "kafka-port");
     this.hugeRequests = budget.open(MemoryCategory.REQUESTS, "kafka-port");
-    this.maxBytes = budget.total() / 2;
+    this.maxRequestBytes = budget.totalBytes() / 2;
   }
 
   /** Returns the maximum heap that one request may need. A larger request is rejected. */
-  long maxBytes() {
-    return maxBytes;
+  long maxRequestBytes() {
+    return maxRequestBytes;
   }
 
   private boolean isHuge(long bytes) {
@@ -52,34 +55,36 @@ final class KafkaRequestMemoryLimiter {
   /**
    * Returns whether a request that needs this much heap can start now.
    *
-   * @param isAlone whether the request's connection has no other request in flight
+   * @param isConnectionIdle whether the request's connection has no other request in flight
    */
-  synchronized boolean admits(long bytes, boolean isAlone) {
-    if (isHuge(bytes)) { return hugeRequests.bytes() == 0; }
-boolean fits = ordinaryRequests.bytes() + bytes <= ordinaryRequests.limit() / 2;
-return fits || (isAlone && bytes <= SMALL_BYTES);
+  synchronized boolean canStart(long bytes, boolean isConnectionIdle) {
+    if (isHuge(bytes)) {
+      return hugeRequests.bytes() == 0;
+    }
+    boolean fits = ordinaryRequests.bytes() + bytes <= ordinaryRequests.limit() / 2;
+    return fits || (isConnectionIdle && bytes <= SMALL_REQUEST_BYTES);
   }
 
   /** Reserves the bytes, and returns the action that releases them. */
-  synchronized Runnable take(long bytes, long now) {
+  synchronized Runnable reserve(long bytes, long nowNanos) {
     Object id = new Object();
-    MemoryAccount from = isHuge(bytes) ? hugeRequests : ordinaryRequests;
-    from.add(bytes);
-    reservations.put(id, new Taken(from, bytes, now));
-    return () -> free(id);
+    MemoryAccount account = isHuge(bytes) ? hugeRequests : ordinaryRequests;
+    account.add(bytes);
+    reservations.put(id, new Reservation(account, bytes, nowNanos));
+    return () -> release(id);
   }
 
-  private synchronized void free(Object id) {
-    Taken taken = reservations.remove(id);
-    if (taken != null) {
-      taken.from().add(-taken.bytes());
+  private synchronized void release(Object id) {
+    Reservation reservation = reservations.remove(id);
+    if (reservation != null) {
+      reservation.account().add(-reservation.bytes());
     }
   }
 
-  synchronized void freeLost(long now) {
+  synchronized void releaseExpiredReservations(long nowNanos) {
     while (!reservations.isEmpty()
-        && now - reservations.values().iterator().next().at() > EXPIRY_NANOS) {
-      free(reservations.keySet().iterator().next());
+        && nowNanos - reservations.values().iterator().next().reservedAtNanos() > EXPIRY_NANOS) {
+      release(reservations.keySet().iterator().next());
     }
   }
 }

@@ -7,7 +7,7 @@ import io.tidemark.internal.settings.SettingsCheck;
 /** Validates {@code tidemark.kafka} before the node opens its data directory or any port. */
 final class KafkaSettingsCheck implements SettingsCheck {
   @Override
-  public void validate(Config config, ClassLoader classes) {
+  public void validate(Config config, ClassLoader classLoader) {
     KafkaSettings.from(config);
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.internal.kafka;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.TopicResolver;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -30,71 +31,99 @@ record PendingLeaderships(int brokerId, BrokerApi broker) {
   /**
    * The longest wait for a new leader, which must first recover its log and store its leader epoch.
    */
-  private static final long START_NANOS = SECONDS.toNanos(5);
+  private static final long MAX_LEADER_WAIT_NANOS = SECONDS.toNanos(5);
 
   /**
    * How long a Produce request waits for an unknown partition. The client may have learned of the
    * partition from a broker with newer metadata.
    */
-  private static final long METADATA_NANOS = SECONDS.toNanos(1);
+  private static final long MAX_METADATA_WAIT_NANOS = SECONDS.toNanos(1);
 
   /**
    * Returns a predicate for each partition that is not ready. Given the nanoseconds waited so far,
    * the predicate says whether to keep waiting.
    */
-  Deque<LongPredicate> awaitedBy(AbstractRequest request) {
-    Deque<LongPredicate> awaited = new ArrayDeque<>(0);
+  Deque<LongPredicate> waitConditionsFor(AbstractRequest request) {
+    Deque<LongPredicate> waitConditions = new ArrayDeque<>(0);
     if (request instanceof ProduceRequest produce) {
       for (var topic : produce.data().topicData()) {
         topic
             .partitionData()
-            .forEach(it -> add(topic.name(), topic.topicId(), it.index(), METADATA_NANOS, awaited));
+            .forEach(
+                it ->
+                    addIfNotReady(
+                        topic.name(),
+                        topic.topicId(),
+                        it.index(),
+                        MAX_METADATA_WAIT_NANOS,
+                        waitConditions));
       }
     } else if (request instanceof FetchRequest fetch) {
       for (var topic : fetch.data().topics()) {
         topic
             .partitions()
-            .forEach(it -> add(topic.topic(), topic.topicId(), it.partition(), 0, awaited));
+            .forEach(
+                it ->
+                    addIfNotReady(
+                        topic.topic(), topic.topicId(), it.partition(), 0, waitConditions));
       }
     } else if (request instanceof ListOffsetsRequest list) {
       for (var topic : list.topics()) {
         topic
             .partitions()
-            .forEach(it -> add(topic.name(), Uuid.ZERO_UUID, it.partitionIndex(), 0, awaited));
+            .forEach(
+                it ->
+                    addIfNotReady(
+                        topic.name(), Uuid.ZERO_UUID, it.partitionIndex(), 0, waitConditions));
       }
     } else if (request instanceof OffsetsForLeaderEpochRequest epochs) {
       for (var topic : epochs.data().topics()) {
         topic
             .partitions()
-            .forEach(it -> add(topic.topic(), Uuid.ZERO_UUID, it.partition(), 0, awaited));
+            .forEach(
+                it ->
+                    addIfNotReady(
+                        topic.topic(), Uuid.ZERO_UUID, it.partition(), 0, waitConditions));
       }
     } else if (request instanceof DeleteRecordsRequest delete) {
       for (var topic : delete.data().topics()) {
         topic
             .partitions()
-            .forEach(it -> add(topic.name(), Uuid.ZERO_UUID, it.partitionIndex(), 0, awaited));
+            .forEach(
+                it ->
+                    addIfNotReady(
+                        topic.name(), Uuid.ZERO_UUID, it.partitionIndex(), 0, waitConditions));
       }
     }
-    return awaited;
+    return waitConditions;
   }
 
   /**
-   * Adds a predicate to {@code awaited} if the request has to wait for this partition.
+   * Adds a predicate to {@code waitConditions} if the request has to wait for this partition.
    *
-   * @param unknownNanos how long to wait if the partition is missing from this node's metadata
+   * @param metadataWaitNanos how long to wait if the partition is missing from this node's metadata
    */
-  private void add(
-      String name, Uuid id, int index, long unknownNanos, Deque<LongPredicate> awaited) {
-    LongPredicate waits =
-        waited -> {
+  private void addIfNotReady(
+      String topicName,
+      Uuid topicId,
+      int partitionIndex,
+      long metadataWaitNanos,
+      Deque<LongPredicate> waitConditions) {
+    LongPredicate mustWait =
+        waitedNanos -> {
           MetadataImage image = broker.image();
-          PartitionId partition = new TopicResolver(image).partition(name, id, index);
+          PartitionId partition =
+              new TopicResolver(image).findPartition(topicName, topicId, partitionIndex);
           PartitionState state = partition == null ? null : image.partition(partition);
-          if (partition == null || state == null) { return waited < unknownNanos; }
-return waited < START_NANOS && state.leader() == brokerId && broker.ledEpoch(partition) < state.leaderEpoch();
+          if (partition == null || state == null) {
+            return waitedNanos < metadataWaitNanos;
+          }
+          return waitedNanos < MAX_LEADER_WAIT_NANOS
+              && state.leader() == brokerId
+              && broker.lastLedEpoch(partition) < state.leaderEpoch();
         };
-    if (waits.test(0)) {
-      awaited.add(waits);
+    if (mustWait.test(0)) {
+      waitConditions.add(mustWait);
     }
   }
 }

@@ -16,36 +16,39 @@ import java.util.concurrent.TimeUnit;
  */
 final class RequestArrivalGracePeriod {
   /** The largest request that gets a grace period: twice the default limit of Kafka's producers. */
-  private static final int ORDINARY_BYTES = 2 << 20;
+  private static final int MAX_ELIGIBLE_BYTES = 2 << 20;
 
   static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
-  static final long STRICT_NANOS = TimeUnit.MINUTES.toNanos(1);
+  static final long SUSPENSION_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  private final Map<String, Long> awaitedSince = new HashMap<>();
-  private long strictUntil = Long.MIN_VALUE;
+  private final Map<String, Long> graceStartNanos = new HashMap<>();
+  private long suspendedUntilNanos = Long.MIN_VALUE;
 
   /**
    * Returns how many bytes of a partly received request count towards disconnecting its client:
    * either all of them, or none if the grace period applies.
    */
-  long hoardedBytes(String connection, long bytes, boolean isMemoryFull, long now) {
+  long chargeableBytes(String connectionId, long bytes, boolean isMemoryFull, long nowNanos) {
     if (bytes > 0
         && isMemoryFull
-        && now - awaitedSince.computeIfAbsent(connection, it -> now) > GRACE_NANOS) {
-      strictUntil = now + STRICT_NANOS;
+        && nowNanos - graceStartNanos.computeIfAbsent(connectionId, it -> nowNanos) > GRACE_NANOS) {
+      suspendedUntilNanos = nowNanos + SUSPENSION_NANOS;
     }
-    return bytes > ORDINARY_BYTES || now < strictUntil ? bytes : 0;
+    return bytes > MAX_ELIGIBLE_BYTES || nowNanos < suspendedUntilNanos ? bytes : 0;
   }
 
   /** Ends the grace period of a connection whose request has arrived completely. */
-  void arrived(String connection) {
-    awaitedSince.remove(connection);
+  void handleRequestReceived(String connectionId) {
+    graceStartNanos.remove(connectionId);
   }
 
-  /** Forgets a closed connection. If it has abandoned a request during its grace period, suspends the grace period for all clients. */
-  void closed(String connection, long now) {
-    if (awaitedSince.remove(connection) != null && now >= strictUntil) {
-      strictUntil = now + STRICT_NANOS;
+  /**
+   * Forgets a closed connection. If it has abandoned a request during its grace period, suspends
+   * the grace period for all clients.
+   */
+  void handleConnectionClosed(String connectionId, long nowNanos) {
+    if (graceStartNanos.remove(connectionId) != null && nowNanos >= suspendedUntilNanos) {
+      suspendedUntilNanos = nowNanos + SUSPENSION_NANOS;
     }
   }
 }

@@ -34,7 +34,7 @@ final class RequestDeduplicator {
   private static final int MAX_REPEATED_CHARACTERS = 4 << 20;
 
   /** The partition numbers found in the request so far, keyed by topic name and ID. */
-  private final Map<String, Set<Integer>> seen = new HashMap<>();
+  private final Map<String, Set<Integer>> seenPartitions = new HashMap<>();
 
   private RequestDeduplicator() {}
 
@@ -44,33 +44,37 @@ final class RequestDeduplicator {
    * @throws InvalidRequestException if the request repeats a write or a change, or has too many
    *     entries for the length of its group ID
    */
-  static void remove(ApiMessage request) {
+  static void removeDuplicates(ApiMessage request) {
     if (request instanceof FetchRequestData data) {
       RequestDeduplicator deduplicator = new RequestDeduplicator();
       for (var topic : data.topics()) {
-        deduplicator.remove(
+        deduplicator.removeSeenPartitions(
             topic.topic() + topic.topicId(), topic.partitions(), it -> it.partition());
       }
     } else if (request instanceof ProduceRequestData data) {
       RequestDeduplicator deduplicator = new RequestDeduplicator();
       for (var topic : data.topicData()) {
-        if (deduplicator.remove(
+        if (deduplicator.removeSeenPartitions(
             topic.name() + topic.topicId(), topic.partitionData(), it -> it.index())) {
           throw new InvalidRequestException("a produce request names a partition twice");
         }
       }
     } else if (request instanceof OffsetFetchRequestData data) {
-      removeOffsets(data);
+      deduplicateOffsetFetch(data);
     } else if (request instanceof OffsetForLeaderEpochRequestData data) {
       RequestDeduplicator deduplicator = new RequestDeduplicator();
       data.topics()
           .forEach(
               topic ->
-                  deduplicator.remove(topic.topic(), topic.partitions(), it -> it.partition()));
+                  deduplicator.removeSeenPartitions(
+                      topic.topic(), topic.partitions(), it -> it.partition()));
     } else if (request instanceof DescribeProducersRequestData data) {
       RequestDeduplicator deduplicator = new RequestDeduplicator();
       data.topics()
-          .forEach(topic -> deduplicator.remove(topic.name(), topic.partitionIndexes(), it -> it));
+          .forEach(
+              topic ->
+                  deduplicator.removeSeenPartitions(
+                      topic.name(), topic.partitionIndexes(), it -> it));
     } else if (request instanceof DescribeTransactionsRequestData data) {
       keepFirst(data.transactionalIds(), it -> it);
     } else if (request instanceof DescribeConfigsRequestData data) {
@@ -79,24 +83,25 @@ final class RequestDeduplicator {
       keepFirst(data.members(), it -> it.memberId() + "\0" + it.groupInstanceId());
       limitRepeatedGroupId(data.groupId(), data.members().size());
     } else if (request instanceof AlterConfigsRequestData data) {
-      requireOnce(data.resources(), it -> it.resourceType() + " " + it.resourceName());
+      requireDistinct(data.resources(), it -> it.resourceType() + " " + it.resourceName());
     } else if (request instanceof IncrementalAlterConfigsRequestData data) {
-      requireOnce(data.resources(), it -> it.resourceType() + " " + it.resourceName());
+      requireDistinct(data.resources(), it -> it.resourceType() + " " + it.resourceName());
     } else if (request instanceof CreatePartitionsRequestData data) {
-      requireOnce(data.topics(), it -> it.name());
+      requireDistinct(data.topics(), it -> it.name());
     } else if (request instanceof OffsetDeleteRequestData data) {
       limitRepeatedGroupId(data.groupId(), data.topics().size());
       RequestDeduplicator deduplicator = new RequestDeduplicator();
       data.topics()
           .forEach(
               topic ->
-                  deduplicator.remove(topic.name(), topic.partitions(), it -> it.partitionIndex()));
+                  deduplicator.removeSeenPartitions(
+                      topic.name(), topic.partitions(), it -> it.partitionIndex()));
     }
   }
 
   /**
-   * Rejects a request that would multiply a long group ID in memory. Each entry becomes a separate request
-   * to the coordinator, and each of those contains the group ID.
+   * Rejects a request that would multiply a long group ID in memory. Each entry becomes a separate
+   * request to the coordinator, and each of those contains the group ID.
    */
   private static void limitRepeatedGroupId(String groupId, int entries) {
     if ((long) groupId.length() * entries > MAX_REPEATED_CHARACTERS) {
@@ -106,33 +111,41 @@ final class RequestDeduplicator {
     }
   }
 
-  private static void removeOffsets(OffsetFetchRequestData data) {
+  private static void deduplicateOffsetFetch(OffsetFetchRequestData data) {
     if (data.topics() != null) {
       RequestDeduplicator deduplicator = new RequestDeduplicator();
       data.topics()
-          .forEach(topic -> deduplicator.remove(topic.name(), topic.partitionIndexes(), it -> it));
+          .forEach(
+              topic ->
+                  deduplicator.removeSeenPartitions(
+                      topic.name(), topic.partitionIndexes(), it -> it));
     }
     keepFirst(data.groups(), it -> it.groupId());
     for (var group : data.groups()) {
       if (group.topics() != null) {
         RequestDeduplicator deduplicator = new RequestDeduplicator();
         for (var topic : group.topics()) {
-          deduplicator.remove(topic.name() + topic.topicId(), topic.partitionIndexes(), it -> it);
+          deduplicator.removeSeenPartitions(
+              topic.name() + topic.topicId(), topic.partitionIndexes(), it -> it);
         }
       }
     }
   }
 
-  /** Removes the partitions that the request has already named for this topic, and returns whether there were any. */
-  private <T> boolean remove(String topic, List<T> partitions, Function<T, Integer> number) {
-    Set<Integer> named = seen.computeIfAbsent(topic, name -> new HashSet<>());
-    return partitions.removeIf(it -> !named.add(number.apply(it)));
+  /**
+   * Removes the partitions that the request has already named for this topic, and returns whether
+   * there were any.
+   */
+  private <T> boolean removeSeenPartitions(
+      String topic, List<T> partitions, Function<T, Integer> indexOf) {
+    Set<Integer> seenIndexes = seenPartitions.computeIfAbsent(topic, name -> new HashSet<>());
+    return partitions.removeIf(it -> !seenIndexes.add(indexOf.apply(it)));
   }
 
   /** Rejects a request that changes the same topic or broker twice, as Kafka does. */
-  private static <T> void requireOnce(Collection<T> changes, Function<T, String> key) {
-    Set<String> named = new HashSet<>();
-    if (!changes.stream().allMatch(it -> named.add(key.apply(it)))) {
+  private static <T> void requireDistinct(Collection<T> changes, Function<T, String> key) {
+    Set<String> seenKeys = new HashSet<>();
+    if (!changes.stream().allMatch(it -> seenKeys.add(key.apply(it)))) {
       throw new InvalidRequestException("a request changes the same topic or broker twice");
     }
   }
@@ -142,7 +155,7 @@ final class RequestDeduplicator {
    * fast with comparable keys, even if an attacker makes their hash codes collide.
    */
   private static <T> void keepFirst(List<T> entries, Function<T, String> key) {
-    Set<String> named = new HashSet<>();
-    entries.removeIf(it -> !named.add(key.apply(it)));
+    Set<String> seenKeys = new HashSet<>();
+    entries.removeIf(it -> !seenKeys.add(key.apply(it)));
   }
 }

@@ -77,7 +77,8 @@ import org.apache.kafka.common.security.auth.SecurityProtocol;
 
 /**
  * Parses the requests that {@link KafkaConnectionLoop} receives from Kafka clients, dispatches each
- * to the handler of its API, and encodes the response. It creates all handlers, and responds to ApiVersions itself from the list of registered APIs.
+ * to the handler of its API, and encodes the response. It creates all handlers, and responds to
+ * ApiVersions itself from the list of registered APIs.
  */
 final class RequestRouter {
 
@@ -85,15 +86,15 @@ final class RequestRouter {
       ListenerName.forSecurityProtocol(SecurityProtocol.PLAINTEXT);
 
   /** Limits the combined memory of the connections' buffers and of fetches in progress. */
-  final ClientMemoryLimiter buffers;
+  final ClientMemoryLimiter clientMemory;
 
   private final ApiHandlers handlers;
   private final RateLimitedLogger warnings =
       new RateLimitedLogger(EscapingLogger.of(RequestRouter.class));
   private final Executor networkThread;
-  private final ProduceRequests produces;
+  private final ProduceRequests produceRequests;
   private final PendingLeaderships pendingLeaderships;
-  private final ApiVersionCollection versions = new ApiVersionCollection();
+  private final ApiVersionCollection supportedVersions = new ApiVersionCollection();
 
   /**
    * Creates and registers the handlers of all supported APIs.
@@ -103,99 +104,115 @@ final class RequestRouter {
    */
   RequestRouter(
       int brokerId,
-      BrokerApi node,
+      BrokerApi localBroker,
       KafkaSettings settings,
-      ClientMemoryLimiter buffers,
+      ClientMemoryLimiter clientMemory,
       Executor networkThread) {
-    BrokerApi broker = new ResponseDispatchingBroker(networkThread::execute, node);
+    BrokerApi broker = new ResponseDispatchingBroker(networkThread::execute, localBroker);
     this.networkThread = networkThread;
-    this.buffers = buffers;
+    this.clientMemory = clientMemory;
     this.pendingLeaderships = new PendingLeaderships(brokerId, broker);
     this.handlers = new ApiHandlers(broker);
-    this.produces = new ProduceRequests(broker);
-    handlers.add(ApiKeys.API_VERSIONS, ApiVersionsRequest.class, this::apiVersions);
-    handlers.add(
+    this.produceRequests = new ProduceRequests(broker);
+    handlers.register(ApiKeys.API_VERSIONS, ApiVersionsRequest.class, this::handleApiVersions);
+    handlers.register(
         ApiKeys.METADATA,
         MetadataRequest.class,
-        new MetadataRequests(brokerId, broker, settings.newTopics())::answer);
-    handlers.add(ApiKeys.PRODUCE, ProduceRequest.class, produces::answer);
-    handlers.add(ApiKeys.FETCH, FetchRequest.class, new FetchRequests(broker, buffers)::answer);
-    handlers.add(
-        ApiKeys.LIST_OFFSETS, ListOffsetsRequest.class, new ListOffsetsRequests(broker)::answer);
-    handlers.add(
+        new MetadataRequests(brokerId, broker, settings.newTopics())::handleMetadata);
+    handlers.register(ApiKeys.PRODUCE, ProduceRequest.class, produceRequests::handleProduce);
+    handlers.register(
+        ApiKeys.FETCH, FetchRequest.class, new FetchRequests(broker, clientMemory)::handleFetch);
+    handlers.register(
+        ApiKeys.LIST_OFFSETS,
+        ListOffsetsRequest.class,
+        new ListOffsetsRequests(broker)::handleListOffsets);
+    handlers.register(
         ApiKeys.INIT_PRODUCER_ID,
         InitProducerIdRequest.class,
-        new InitProducerIdRequests(broker)::answer);
-    handlers.add(
+        new InitProducerIdRequests(broker)::handleInitProducerId);
+    handlers.register(
         ApiKeys.OFFSET_FOR_LEADER_EPOCH,
         OffsetsForLeaderEpochRequest.class,
-        new OffsetsForLeaderEpochRequests(broker)::answer);
-    addGroups(brokerId, broker);
-    addTransactions(brokerId, broker);
+        new OffsetsForLeaderEpochRequests(broker)::handleOffsetForLeaderEpoch);
+    registerGroupApis(brokerId, broker);
+    registerTransactionApis(brokerId, broker);
     AclRequests acls = new AclRequests(broker);
-    handlers.add(ApiKeys.DESCRIBE_ACLS, DescribeAclsRequest.class, acls::describe);
-    handlers.add(ApiKeys.CREATE_ACLS, CreateAclsRequest.class, acls::create);
-    handlers.add(ApiKeys.DELETE_ACLS, DeleteAclsRequest.class, acls::delete);
-    AdminApis.addTopics(handlers, brokerId, broker, settings);
-    AdminApis.addCluster(handlers, brokerId, broker, settings);
-    if (settings.security().hasLogin()) {
+    handlers.register(ApiKeys.DESCRIBE_ACLS, DescribeAclsRequest.class, acls::handleDescribeAcls);
+    handlers.register(ApiKeys.CREATE_ACLS, CreateAclsRequest.class, acls::handleCreateAcls);
+    handlers.register(ApiKeys.DELETE_ACLS, DeleteAclsRequest.class, acls::handleDeleteAcls);
+    AdminApis.registerTopicApis(handlers, brokerId, broker, settings);
+    AdminApis.registerClusterApis(handlers, brokerId, broker, settings);
+    if (settings.security().usesSasl()) {
       // Kafka's channel handles these requests itself during authentication, so any that reach the
       // router are out of sequence.
-      handlers.add(ApiKeys.SASL_HANDSHAKE, AbstractRequest.class, RequestRouter::refuseLogin);
-      handlers.add(ApiKeys.SASL_AUTHENTICATE, AbstractRequest.class, RequestRouter::refuseLogin);
+      handlers.register(
+          ApiKeys.SASL_HANDSHAKE, AbstractRequest.class, RequestRouter::rejectSaslRequest);
+      handlers.register(
+          ApiKeys.SASL_AUTHENTICATE, AbstractRequest.class, RequestRouter::rejectSaslRequest);
     }
-    handlers.apis().forEach(api -> versions.add(versionsOf(api)));
+    handlers.supportedApis().forEach(api -> supportedVersions.add(supportedVersionsOf(api)));
   }
 
-  private static void refuseLogin(
-      AbstractRequest request, Caller caller, Consumer<AbstractResponse> answer) {
-    answer.accept(request.getErrorResponse(Errors.ILLEGAL_SASL_STATE.exception()));
+  private static void rejectSaslRequest(
+      AbstractRequest request, Caller caller, Consumer<AbstractResponse> respond) {
+    respond.accept(request.getErrorResponse(Errors.ILLEGAL_SASL_STATE.exception()));
   }
 
-  private void addGroups(int brokerId, BrokerApi broker) {
+  private void registerGroupApis(int brokerId, BrokerApi broker) {
     ClassicMembershipRequests memberships = new ClassicMembershipRequests(broker);
     GroupOffsetRequests offsets = new GroupOffsetRequests(broker);
-    handlers.add(
+    handlers.register(
         ApiKeys.FIND_COORDINATOR,
         FindCoordinatorRequest.class,
-        new FindCoordinatorRequests(broker)::answer);
-    handlers.addWithClient(ApiKeys.JOIN_GROUP, JoinGroupRequest.class, memberships::join);
-    handlers.add(ApiKeys.SYNC_GROUP, SyncGroupRequest.class, memberships::sync);
-    handlers.add(ApiKeys.HEARTBEAT, HeartbeatRequest.class, memberships::heartbeat);
-    handlers.addSteps(ApiKeys.LEAVE_GROUP, LeaveGroupRequest.class, memberships::leave);
-    handlers.addWithClient(
+        new FindCoordinatorRequests(broker)::handleFindCoordinator);
+    handlers.registerWithClientId(
+        ApiKeys.JOIN_GROUP, JoinGroupRequest.class, memberships::handleJoinGroup);
+    handlers.register(ApiKeys.SYNC_GROUP, SyncGroupRequest.class, memberships::handleSyncGroup);
+    handlers.register(ApiKeys.HEARTBEAT, HeartbeatRequest.class, memberships::handleHeartbeat);
+    handlers.registerAsync(
+        ApiKeys.LEAVE_GROUP, LeaveGroupRequest.class, memberships::handleLeaveGroup);
+    handlers.registerWithClientId(
         ApiKeys.CONSUMER_GROUP_HEARTBEAT,
         ConsumerGroupHeartbeatRequest.class,
-        new ConsumerHeartbeatRequests(broker)::answer);
-    handlers.add(ApiKeys.OFFSET_COMMIT, OffsetCommitRequest.class, offsets::commit);
-    handlers.add(ApiKeys.OFFSET_FETCH, OffsetFetchRequest.class, offsets::fetch);
-    AdminApis.addGroups(handlers, brokerId, broker);
-    handlers.add(
+        new ConsumerHeartbeatRequests(broker)::handleConsumerGroupHeartbeat);
+    handlers.register(
+        ApiKeys.OFFSET_COMMIT, OffsetCommitRequest.class, offsets::handleOffsetCommit);
+    handlers.register(ApiKeys.OFFSET_FETCH, OffsetFetchRequest.class, offsets::handleOffsetFetch);
+    AdminApis.registerGroupApis(handlers, brokerId, broker);
+    handlers.register(
         ApiKeys.TXN_OFFSET_COMMIT,
         TxnOffsetCommitRequest.class,
-        new TxnOffsetCommitRequests(broker)::answer);
+        new TxnOffsetCommitRequests(broker)::handleTxnOffsetCommit);
   }
 
-  private void addTransactions(int brokerId, BrokerApi broker) {
+  private void registerTransactionApis(int brokerId, BrokerApi broker) {
     var transactions = new TransactionRequests(broker);
     var listings = new TransactionListingRequests(brokerId, broker);
     var hanging = new HangingTransactionRequests(broker);
-    handlers.add(
+    handlers.register(
         ApiKeys.ADD_PARTITIONS_TO_TXN,
         AddPartitionsToTxnRequest.class,
-        transactions::addPartitions);
-    handlers.add(
-        ApiKeys.ADD_OFFSETS_TO_TXN, AddOffsetsToTxnRequest.class, transactions::addOffsets);
-    handlers.add(ApiKeys.END_TXN, EndTxnRequest.class, transactions::end);
-    handlers.add(ApiKeys.LIST_TRANSACTIONS, ListTransactionsRequest.class, listings::list);
-    handlers.add(
-        ApiKeys.DESCRIBE_TRANSACTIONS, DescribeTransactionsRequest.class, listings::describe);
-    handlers.add(
-        ApiKeys.DESCRIBE_PRODUCERS, DescribeProducersRequest.class, hanging::describeProducers);
-    handlers.add(ApiKeys.WRITE_TXN_MARKERS, WriteTxnMarkersRequest.class, hanging::abort);
+        transactions::handleAddPartitionsToTxn);
+    handlers.register(
+        ApiKeys.ADD_OFFSETS_TO_TXN,
+        AddOffsetsToTxnRequest.class,
+        transactions::handleAddOffsetsToTxn);
+    handlers.register(ApiKeys.END_TXN, EndTxnRequest.class, transactions::handleEndTxn);
+    handlers.register(
+        ApiKeys.LIST_TRANSACTIONS, ListTransactionsRequest.class, listings::handleListTransactions);
+    handlers.register(
+        ApiKeys.DESCRIBE_TRANSACTIONS,
+        DescribeTransactionsRequest.class,
+        listings::handleDescribeTransactions);
+    handlers.register(
+        ApiKeys.DESCRIBE_PRODUCERS,
+        DescribeProducersRequest.class,
+        hanging::handleDescribeProducers);
+    handlers.register(
+        ApiKeys.WRITE_TXN_MARKERS, WriteTxnMarkersRequest.class, hanging::handleWriteTxnMarkers);
   }
 
-  private static ApiVersion versionsOf(ApiKeys api) {
+  private static ApiVersion supportedVersionsOf(ApiKeys api) {
     // Advertise Produce from version 0, because old releases of librdkafka otherwise disable
     // compression.
     short oldest = api == ApiKeys.PRODUCE ? 0 : api.oldestVersion();
@@ -214,28 +231,31 @@ final class RequestRouter {
    * @throws RuntimeException if the request is malformed or its API is not supported. The caller
    *     must close the connection, because there is no response that the client could parse
    */
-  BoundedRequestParser.Parsed parse(
-      ByteBuffer payload, KafkaChannel connection, InetAddress client) {
-    RequestHeader header = BoundedRequestParser.header(payload);
+  BoundedRequestParser.ParsedRequest parse(
+      ByteBuffer payload, KafkaChannel channel, InetAddress clientAddress) {
+    RequestHeader header = BoundedRequestParser.parseHeader(payload);
     if (!handlers.supports(header.apiKey())) {
       throw new InvalidRequestException(header.apiKey() + " is not supported");
     }
     RequestContext context =
         new RequestContext(
             header,
-            connection.id(),
-            client,
-            connection.principal(),
+            channel.id(),
+            clientAddress,
+            channel.principal(),
             LISTENER,
             SecurityProtocol.PLAINTEXT,
             ClientInformation.EMPTY,
             false);
-    return BoundedRequestParser.body(context, payload);
+    return BoundedRequestParser.parseBody(context, payload);
   }
 
-  /** Prepares the call of a request's handler, and determines the starting partition leaders for which that call must wait. The handler does not run yet. */
+  /**
+   * Prepares the call of a request's handler, and determines the starting partition leaders for
+   * which that call must wait. The handler does not run yet.
+   */
   RequestsAwaitingLeadership.Request route(
-      BoundedRequestParser.Parsed parsed, RequestExchange exchange) {
+      BoundedRequestParser.ParsedRequest parsed, RequestExchange exchange) {
     RequestContext context = parsed.context();
     AbstractRequest request = parsed.request();
     Caller caller =
@@ -246,41 +266,49 @@ final class RequestRouter {
     if (request instanceof ProduceRequest produce && produce.acks() == 0) {
       // The port retries this write if the leader is overloaded, and later writes must not overtake
       // the retry.
-      exchange.holdBackLater();
+      exchange.blockLaterRequests();
     }
     return new RequestsAwaitingLeadership.Request(
-        pendingLeaderships.awaitedBy(request),
+        pendingLeaderships.waitConditionsFor(request),
         System.nanoTime(),
-        () -> handle(request, context, caller, exchange));
+        () -> dispatch(request, context, caller, exchange));
   }
 
-  /** Calls the handler of the request's API. If the handler throws unexpectedly, closes the connection. */
-  private void handle(
+  /**
+   * Calls the handler of the request's API. If the handler throws unexpectedly, closes the
+   * connection.
+   */
+  private void dispatch(
       AbstractRequest request, RequestContext context, Caller caller, RequestExchange exchange) {
     RequestHeader header = context.header;
-    Consumer<AbstractResponse> answer =
-        response -> networkThread.execute(() -> send(response, context, exchange));
+    Consumer<AbstractResponse> respond =
+        response -> networkThread.execute(() -> sendResponse(response, context, exchange));
     try {
       if (request instanceof ProduceRequest produce && produce.acks() == 0) {
-        produces.write(produce, caller, exchange);
+        produceRequests.handleProduceWithoutAcks(produce, caller, exchange);
       } else {
         handlers
-            .get(header.apiKey())
-            .handle(request, new KafkaClientIdentity(caller, header.clientId()), answer);
+            .handlerFor(header.apiKey())
+            .handle(request, new KafkaClientIdentity(caller, header.clientId()), respond);
       }
     } catch (InvalidRegularExpression e) {
-      answer.accept(request.getErrorResponse(e));
+      respond.accept(request.getErrorResponse(e));
     } catch (RuntimeException e) {
       warnings.warn(() -> "Cannot answer a Kafka client: %s: %s".formatted(e, header));
       exchange.closeConnection();
     }
   }
 
-  /** Encodes a response, and completes the exchange with it. If encoding fails, closes the connection. */
-  private void send(AbstractResponse response, RequestContext context, RequestExchange exchange) {
+  /**
+   * Encodes a response, and completes the exchange with it. If encoding fails, closes the
+   * connection.
+   */
+  private void sendResponse(
+      AbstractResponse response, RequestContext context, RequestExchange exchange) {
     try {
       Send send = context.buildResponseSend(response);
-      exchange.answer(response instanceof FetchResponse ? new FetchResponseSend(send) : send);
+      exchange.completeWithResponse(
+          response instanceof FetchResponse ? new FetchResponseSend(send) : send);
     } catch (RuntimeException e) {
       warnings.warn(
           () -> "Cannot encode the answer to a Kafka client: %s: %s".formatted(e, context.header));
@@ -288,14 +316,14 @@ final class RequestRouter {
     }
   }
 
-  private void apiVersions(
-      ApiVersionsRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+  private void handleApiVersions(
+      ApiVersionsRequest request, Caller caller, Consumer<AbstractResponse> respond) {
     if (request.hasUnsupportedRequestVersion()) {
-      answer.accept(request.getErrorResponse(0, Errors.UNSUPPORTED_VERSION.exception()));
+      respond.accept(request.getErrorResponse(0, Errors.UNSUPPORTED_VERSION.exception()));
     } else if (!request.isValid()) {
-      answer.accept(request.getErrorResponse(0, Errors.INVALID_REQUEST.exception()));
+      respond.accept(request.getErrorResponse(0, Errors.INVALID_REQUEST.exception()));
     } else {
-      answer.accept(versions(request.version()));
+      respond.accept(apiVersionsResponse(request.version()));
     }
   }
 
@@ -304,9 +332,11 @@ final class RequestRouter {
    *
    * @param requestVersion the version of the ApiVersions request, which does not affect the result
    */
-  ApiVersionsResponse versions(short requestVersion) {
+  ApiVersionsResponse apiVersionsResponse(short requestVersion) {
     var response =
-        new ApiVersionsResponseData().setApiKeys(versions.duplicate()).setFinalizedFeaturesEpoch(0);
+        new ApiVersionsResponseData()
+            .setApiKeys(supportedVersions.duplicate())
+            .setFinalizedFeaturesEpoch(0);
     // This feature level makes producers use the newer transaction protocol of KIP-890.
     addFeature(response, "transaction.version", (short) 2);
     // Admin UIs infer the broker's Kafka release from this feature. Level 25 means Kafka 4.0.

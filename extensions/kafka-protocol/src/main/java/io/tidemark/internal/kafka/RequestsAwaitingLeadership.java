@@ -19,34 +19,40 @@ final class RequestsAwaitingLeadership {
   /**
    * A request whose handler runs once none of its partitions has to be waited for any longer.
    *
-   * @param awaited one predicate for each partition that is not ready. Given the nanoseconds waited
-   *     so far, it says whether to keep waiting
+   * @param waitConditions one predicate for each partition that is not ready. Given the nanoseconds
+   *     waited so far, it says whether to keep waiting
    */
-  record Request(Deque<LongPredicate> awaited, long arrivedAt, Runnable handler) {
-    private boolean isDue(long now) {
-      while (!awaited.isEmpty() && !awaited.peek().test(now - arrivedAt)) {
-        awaited.remove();
+  record Request(Deque<LongPredicate> waitConditions, long arrivedAtNanos, Runnable handler) {
+    private boolean isReady(long nowNanos) {
+      while (!waitConditions.isEmpty() && !waitConditions.peek().test(nowNanos - arrivedAtNanos)) {
+        waitConditions.remove();
       }
-      return awaited.isEmpty();
+      return waitConditions.isEmpty();
     }
   }
 
   private final Map<String, Deque<Request>> byConnection = new HashMap<>();
 
-  /** Runs the request's handler now, or queues the request if it or an earlier request of its connection has to wait. */
-  void handleOrHold(String connection, Request request) {
-    if (request.awaited().isEmpty() && !byConnection.containsKey(connection)) {
+  /**
+   * Runs the request's handler now, or queues the request if it or an earlier request of its
+   * connection has to wait.
+   */
+  void runOrEnqueue(String connectionId, Request request) {
+    if (request.waitConditions().isEmpty() && !byConnection.containsKey(connectionId)) {
       request.handler().run();
     } else {
-      byConnection.computeIfAbsent(connection, id -> new ArrayDeque<>()).add(request);
+      byConnection.computeIfAbsent(connectionId, id -> new ArrayDeque<>()).add(request);
     }
   }
 
-  /** Runs the queued requests whose leaders are ready or whose wait has timed out, in each connection's request order. */
-  void handleDue(long now) {
-    for (Deque<Request> held : byConnection.values()) {
-      while (!held.isEmpty() && held.peek().isDue(now)) {
-        held.remove().handler().run();
+  /**
+   * Runs the queued requests whose leaders are ready or whose wait has timed out, in each
+   * connection's request order.
+   */
+  void runReadyRequests(long nowNanos) {
+    for (Deque<Request> queue : byConnection.values()) {
+      while (!queue.isEmpty() && queue.peek().isReady(nowNanos)) {
+        queue.remove().handler().run();
       }
     }
     byConnection.values().removeIf(Deque::isEmpty);
@@ -56,19 +62,19 @@ final class RequestsAwaitingLeadership {
    * Queues the action behind the connection's waiting requests. If no request is waiting, returns
    * false without running the action.
    */
-  boolean runAfter(String connection, Runnable action) {
-    Deque<Request> held = byConnection.get(connection);
-    return held != null && held.add(new Request(new ArrayDeque<>(), 0, action));
+  boolean runAfterQueuedRequests(String connectionId, Runnable action) {
+    Deque<Request> queue = byConnection.get(connectionId);
+    return queue != null && queue.add(new Request(new ArrayDeque<>(), 0, action));
   }
 
   /**
    * Runs the queued requests of a closed connection immediately. They cannot stay queued, because
    * no limit covers them any more, and dropping them would lose writes with acks=0.
    */
-  void closed(String connection) {
-    Deque<Request> held = byConnection.remove(connection);
-    if (held != null) {
-      held.forEach(it -> it.handler().run());
+  void handleConnectionClosed(String connectionId) {
+    Deque<Request> queue = byConnection.remove(connectionId);
+    if (queue != null) {
+      queue.forEach(it -> it.handler().run());
     }
   }
 

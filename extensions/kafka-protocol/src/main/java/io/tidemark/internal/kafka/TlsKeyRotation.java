@@ -17,32 +17,37 @@ import org.apache.kafka.common.network.ChannelBuilder;
  * unreadable, the old keys stay in use.
  */
 final class TlsKeyRotation {
-  private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private final RateLimitedLogger faults =
+  private final RateLimitedLogger warnings =
       new RateLimitedLogger(EscapingLogger.of(TlsKeyRotation.class));
-  private final ChannelBuilder channels;
+  private final ChannelBuilder channelBuilder;
   private final KafkaSecurity security;
-  private final Consumer<String> failed;
-  private long checkedAt = System.nanoTime();
+  private final Consumer<String> onReloadFailure;
+  private long checkedAtNanos = System.nanoTime();
 
-  TlsKeyRotation(ChannelBuilder channels, KafkaSecurity security, Consumer<String> failed) {
+  TlsKeyRotation(
+      ChannelBuilder channelBuilder, KafkaSecurity security, Consumer<String> onReloadFailure) {
     this.security = security;
-    this.failed = failed;
-    this.channels = channels;
+    this.onReloadFailure = onReloadFailure;
+    this.channelBuilder = channelBuilder;
   }
 
-  /** Reloads the keys if their files have changed. Does nothing without TLS, or within a second of the last check. */
-  void check() {
+  /**
+   * Reloads the keys if their files have changed. Does nothing without TLS, or within a second of
+   * the last check.
+   */
+  void reloadIfChanged() {
     long now = System.nanoTime();
-    if (now - checkedAt >= CHECK_NANOS && channels instanceof Reconfigurable tls) {
-      checkedAt = now;
+    if (now - checkedAtNanos >= CHECK_INTERVAL_NANOS
+        && channelBuilder instanceof Reconfigurable tls) {
+      checkedAtNanos = now;
       try {
         // Kafka reloads if these settings differ, or if a file has a new modification time.
         tls.reconfigure(security.keys().map(KafkaKeystore::settings).orElse(Map.of()));
       } catch (RuntimeException e) {
-        failed.accept(e.toString());
-        faults.warn(
+        onReloadFailure.accept(e.toString());
+        warnings.warn(
             () ->
                 "Cannot read the changed files of tidemark.kafka.tls; the port keeps its keys, and tries again: "
                     + e);

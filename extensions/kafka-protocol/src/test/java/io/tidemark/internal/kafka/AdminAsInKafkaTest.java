@@ -1,8 +1,8 @@
 package io.tidemark.internal.kafka;
 
-import static io.tidemark.internal.kafka.ThreeBrokers.ask;
 import static io.tidemark.internal.kafka.ThreeBrokers.map;
-import static io.tidemark.internal.kafka.ThreeBrokers.name;
+import static io.tidemark.internal.kafka.ThreeBrokers.sendRequest;
+import static io.tidemark.internal.kafka.ThreeBrokers.uniqueName;
 import static io.tidemark.internal.kafka.ThreeBrokers.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -57,7 +57,7 @@ class AdminAsInKafkaTest {
   }
 
   private KafkaFuture<Config> validate(String setting) {
-    String topic = name();
+    String topic = uniqueName();
     return validate(new NewTopic(topic, 1, (short) 1).configs(map(setting.split("=", 2))))
         .config(topic);
   }
@@ -191,7 +191,7 @@ class AdminAsInKafkaTest {
     resource.configs().add(new AlterableConfig().setName("compression.type").setValue("gzip"));
     var request = new AlterConfigsRequestData();
     request.resources().add(resource);
-    ask(BROKERS.node(1), request, 1);
+    sendRequest(BROKERS.node(1), request, 1);
 
     until(() -> setting(topic, "retention.bytes").source() == ConfigSource.DEFAULT_CONFIG);
   }
@@ -216,7 +216,7 @@ class AdminAsInKafkaTest {
   @Test
   void create_topics_with_validate_only_describes_the_new_topic_and_rejects_an_existing_topic()
       throws Exception {
-    String topic = name();
+    String topic = uniqueName();
     var result = validate(new NewTopic(topic, Optional.of(3), Optional.of((short) 2)));
 
     assertEquals(3, result.numPartitions(topic).get());
@@ -234,7 +234,7 @@ class AdminAsInKafkaTest {
     var ofCluster =
         admin.describeCluster(new DescribeClusterOptions().includeAuthorizedOperations(true));
     MetadataResponseData old =
-        ask(
+        sendRequest(
             BROKERS.node(1),
             metadataOf(topic)
                 .setIncludeTopicAuthorizedOperations(true)
@@ -253,7 +253,7 @@ class AdminAsInKafkaTest {
 
   @Test
   void a_metadata_request_for_an_empty_topic_name_gets_an_invalid_topic_error() throws Exception {
-    MetadataResponseData response = ask(BROKERS.node(1), metadataOf(""), 7);
+    MetadataResponseData response = sendRequest(BROKERS.node(1), metadataOf(""), 7);
 
     assertEquals(Errors.INVALID_TOPIC_EXCEPTION.code(), response.topics().find("").errorCode());
     assertTrue(ThreeBrokers.IDS.contains(response.controllerId()));

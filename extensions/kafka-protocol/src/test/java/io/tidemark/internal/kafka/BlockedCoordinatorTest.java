@@ -97,7 +97,7 @@ class BlockedCoordinatorTest {
     try (var consumer =
         Clients.consumer(PORT, "group.id", "billing", "auto.offset.reset", "earliest")) {
       consumer.subscribe(List.of("in"));
-      assertEquals(List.of("order"), ThreeBrokers.take(consumer, 1));
+      assertEquals(List.of("order"), ThreeBrokers.pollValues(consumer, 1));
     }
   }
 

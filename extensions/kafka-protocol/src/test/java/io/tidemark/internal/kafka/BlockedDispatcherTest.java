@@ -1,7 +1,7 @@
 package io.tidemark.internal.kafka;
 
-import static io.tidemark.internal.kafka.ThreeBrokers.name;
-import static io.tidemark.internal.kafka.ThreeBrokers.take;
+import static io.tidemark.internal.kafka.ThreeBrokers.pollValues;
+import static io.tidemark.internal.kafka.ThreeBrokers.uniqueName;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
@@ -67,7 +67,7 @@ class BlockedDispatcherTest {
   void a_transaction_commits_while_the_application_blocks_the_shared_dispatchers()
       throws Exception {
     String topic = BROKERS.topic(1);
-    try (var producer = BROKERS.transactional(name())) {
+    try (var producer = BROKERS.transactional(uniqueName())) {
       producer.beginTransaction();
       producer.send(new ProducerRecord<>(topic, "v"));
       producer.commitTransaction();
@@ -81,10 +81,10 @@ class BlockedDispatcherTest {
   void a_group_consumes_and_commits_while_the_application_blocks_the_shared_dispatchers(
       String protocol) throws Exception {
     String topic = BROKERS.topicWithRecords(1, 1);
-    String group = name();
+    String group = uniqueName();
     try (var consumer = BROKERS.consumer(group, protocol)) {
       consumer.subscribe(List.of(topic));
-      take(consumer, 1);
+      pollValues(consumer, 1);
       consumer.commitSync();
     }
 
@@ -103,7 +103,8 @@ class BlockedDispatcherTest {
             .setTopics(List.of(new FetchTopic().setTopic(topic).setPartitions(List.of(first))));
 
     FetchResponseData response =
-        ThreeBrokers.ask(BROKERS.describe(new TopicPartition(topic, 0)).leader(), fetch, 11);
+        ThreeBrokers.sendRequest(
+            BROKERS.describe(new TopicPartition(topic, 0)).leader(), fetch, 11);
 
     assertEquals(0, response.responses().get(0).partitions().get(0).errorCode());
   }

@@ -30,15 +30,16 @@ record Coordinators(ThreeBrokers brokers) {
   private Node find(String id, int type) {
     var request = new FindCoordinatorRequestData().setKey(id).setKeyType((byte) type);
     return brokers.node(
-        ask(brokers.node(1), request, 3, FindCoordinatorResponseData::errorCode).nodeId());
+        sendUntilReady(brokers.node(1), request, 3, FindCoordinatorResponseData::errorCode)
+            .nodeId());
   }
 
-  static <T extends ApiMessage> T ask(
+  static <T extends ApiMessage> T sendUntilReady(
       Node node, ApiMessage request, int version, ToIntFunction<T> error) {
     AtomicReference<T> last = new AtomicReference<>();
     ThreeBrokers.until(
         () -> {
-          last.set(ThreeBrokers.ask(node, request, version));
+          last.set(ThreeBrokers.sendRequest(node, request, version));
           return !NOT_READY.contains(Errors.forCode((short) error.applyAsInt(last.get())));
         });
     return last.get();
@@ -46,6 +47,6 @@ record Coordinators(ThreeBrokers brokers) {
 
   static <T extends ApiMessage> int errorOf(
       Node node, ApiMessage request, int version, ToIntFunction<T> error) {
-    return error.applyAsInt(ask(node, request, version, error));
+    return error.applyAsInt(sendUntilReady(node, request, version, error));
   }
 }

@@ -1,8 +1,8 @@
 package io.tidemark.internal.kafka;
 
-import static io.tidemark.internal.kafka.Coordinators.ask;
 import static io.tidemark.internal.kafka.Coordinators.errorOf;
-import static io.tidemark.internal.kafka.ThreeBrokers.name;
+import static io.tidemark.internal.kafka.Coordinators.sendUntilReady;
+import static io.tidemark.internal.kafka.ThreeBrokers.uniqueName;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.io.IOException;
@@ -59,8 +59,8 @@ class ErrorTablesAsInKafkaTest {
 
   private record Member(String group, Node coordinator, String id, int epoch) {
     static Member ofUnknownGroup() {
-      String group = name();
-      return new Member(group, COORDINATORS.ofGroup(group), name(), 1);
+      String group = uniqueName();
+      return new Member(group, COORDINATORS.ofGroup(group), uniqueName(), 1);
     }
 
     Member as(String newId, int newEpoch) {
@@ -152,7 +152,7 @@ class ErrorTablesAsInKafkaTest {
             .setRebalanceTimeoutMs(LONG_MS);
     request.protocols().add(new JoinGroupRequestProtocol().setName("any"));
     var joined =
-        ask(
+        sendUntilReady(
             member.coordinator,
             request,
             instance == null ? 3 : 5,
@@ -202,7 +202,8 @@ class ErrorTablesAsInKafkaTest {
             .setSubscribedTopicNames(List.of(topic))
             .setTopicPartitions(List.of());
     var response =
-        ask(member.coordinator, request, 1, ConsumerGroupHeartbeatResponseData::errorCode);
+        sendUntilReady(
+            member.coordinator, request, 1, ConsumerGroupHeartbeatResponseData::errorCode);
     assertEquals(0, response.errorCode());
     return member.as(member.id, response.memberEpoch());
   }

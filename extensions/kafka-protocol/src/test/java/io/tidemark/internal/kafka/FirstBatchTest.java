@@ -29,7 +29,7 @@ class FirstBatchTest {
       throws Exception {
     BROKERS.kit();
     for (int round = 0; round < 3; round++) {
-      String topic = ThreeBrokers.name();
+      String topic = ThreeBrokers.uniqueName();
       var producer =
           BROKERS.producer(
               "batch.size", "1", "retry.backoff.ms", "1", "enable.idempotence", idempotence);

@@ -25,10 +25,10 @@ class HostileClientTest {
   private static final int MAX_CONNECTIONS = 20;
   private static final List<Integer> SERVED = List.of(0, 1, 2, 3, 18, 22);
   private static final short FETCH = 1;
-private static final short METADATA = 3;
-private static final short API_VERSIONS = 18;
-private static final short DESCRIBE_DELEGATION_TOKEN = 41;
-private static final short UNKNOWN_API = 9_999;
+  private static final short METADATA = 3;
+  private static final short API_VERSIONS = 18;
+  private static final short DESCRIBE_DELEGATION_TOKEN = 41;
+  private static final short UNKNOWN_API = 9_999;
 
   @RegisterExtension
   static final TidemarkTestKit KIT =
@@ -43,9 +43,11 @@ private static final short UNKNOWN_API = 9_999;
     return socket;
   }
 
-  private static byte[] request(int api, int version) { return request(api, version, /* correlation= */ 1); }
+  private static byte[] request(int api, int version) {
+    return request(api, version, /* correlation= */ 1);
+  }
 
-/** Encodes a request that has neither a client ID nor a body. */
+  /** Encodes a request that has neither a client ID nor a body. */
   private static byte[] request(int api, int version, int correlation) {
     return ByteBuffer.allocate(14)
         .putInt(10)
@@ -56,15 +58,15 @@ private static final short UNKNOWN_API = 9_999;
         .array();
   }
 
-  private static void ask(Socket socket, int correlation) throws IOException {
+  private static void sendApiVersions(Socket socket, int correlation) throws IOException {
     socket.getOutputStream().write(request(API_VERSIONS, 0, correlation));
   }
 
   /** Reads a response, and returns its correlation ID and its error code. */
-  private static List<Integer> answer(Socket socket) throws IOException {
+  private static List<Integer> readResponse(Socket socket) throws IOException {
     DataInputStream in = new DataInputStream(socket.getInputStream());
-    ByteBuffer answer = ByteBuffer.wrap(in.readNBytes(in.readInt()));
-    return List.of(answer.getInt(), (int) answer.getShort());
+    ByteBuffer response = ByteBuffer.wrap(in.readNBytes(in.readInt()));
+    return List.of(response.getInt(), (int) response.getShort());
   }
 
   private static boolean isClosed(Socket socket) throws IOException {
@@ -76,26 +78,27 @@ private static final short UNKNOWN_API = 9_999;
     }
   }
 
-  private static void assertEnds(byte[] bytes) throws IOException {
+  private static void assertClosesConnection(byte[] bytes) throws IOException {
     try (Socket bystander = connect();
         Socket socket = connect()) {
       socket.getOutputStream().write(bytes);
       assertTrue(isClosed(socket));
 
-      ask(bystander, 8);
-      assertEquals(List.of(8, 0), answer(bystander));
+      sendApiVersions(bystander, 8);
+      assertEquals(List.of(8, 0), readResponse(bystander));
     }
   }
 
   @Test
   void a_request_length_of_two_gigabytes_closes_the_connection() throws IOException {
-    assertEnds(ByteBuffer.allocate(4).putInt(Integer.MAX_VALUE).array());
+    assertClosesConnection(ByteBuffer.allocate(4).putInt(Integer.MAX_VALUE).array());
   }
 
   @Test
   void a_request_with_very_many_empty_names_closes_the_connection() throws IOException {
-    ByteBuffer metadata = ByteBuffer.allocate(1_000_018).put(request(METADATA, /* version= */ 1)).putInt(500_000);
-    assertEnds(metadata.putInt(0, 1_000_014).array());
+    ByteBuffer metadata =
+        ByteBuffer.allocate(1_000_018).put(request(METADATA, /* version= */ 1)).putInt(500_000);
+    assertClosesConnection(metadata.putInt(0, 1_000_014).array());
   }
 
   @Test
@@ -104,7 +107,7 @@ private static final short UNKNOWN_API = 9_999;
     for (int i = 0; i < 13; i++) {
       hoarders.add(connect());
       hoarders.get(i).getOutputStream().write(ByteBuffer.allocate(4).putInt(32 << 20).array());
-      awaitRoom("with hoarder " + i);
+      awaitConnectionAccepted("with hoarder " + i);
     }
     for (Socket socket : hoarders) {
       socket.close();
@@ -113,26 +116,27 @@ private static final short UNKNOWN_API = 9_999;
 
   @Test
   void a_negative_request_length_closes_the_connection() throws IOException {
-    assertEnds(ByteBuffer.allocate(4).putInt(-5).array());
+    assertClosesConnection(ByteBuffer.allocate(4).putInt(-5).array());
   }
 
   @Test
   void an_unknown_api_key_closes_the_connection() throws IOException {
-    assertEnds(request(UNKNOWN_API, /* version= */ 0));
+    assertClosesConnection(request(UNKNOWN_API, /* version= */ 0));
   }
 
   @Test
   void an_unsupported_api_closes_the_connection() throws IOException {
     // The request is well formed, so that only its API can be the reason for closing.
-byte[] header = request(DESCRIBE_DELEGATION_TOKEN, /* version= */ 1);
-int ownerCount = 0;
-ByteBuffer frame = ByteBuffer.allocate(header.length + Integer.BYTES).put(header).putInt(ownerCount);
-assertEnds(frame.putInt(0, frame.capacity() - Integer.BYTES).array());
+    byte[] header = request(DESCRIBE_DELEGATION_TOKEN, /* version= */ 1);
+    int ownerCount = 0;
+    ByteBuffer frame =
+        ByteBuffer.allocate(header.length + Integer.BYTES).put(header).putInt(ownerCount);
+    assertClosesConnection(frame.putInt(0, frame.capacity() - Integer.BYTES).array());
   }
 
   @Test
   void a_request_without_a_body_closes_the_connection() throws IOException {
-    assertEnds(request(FETCH, /* version= */ 4));
+    assertClosesConnection(request(FETCH, /* version= */ 4));
   }
 
   @Test
@@ -152,7 +156,7 @@ assertEnds(frame.putInt(0, frame.capacity() - Integer.BYTES).array());
       }
     }
 
-    awaitRoom("seed " + seed);
+    awaitConnectionAccepted("seed " + seed);
   }
 
   @Test
@@ -161,8 +165,8 @@ assertEnds(frame.putInt(0, frame.capacity() - Integer.BYTES).array());
         Socket other = connect()) {
       half.getOutputStream().write(request(API_VERSIONS, /* version= */ 0), 0, 9);
 
-      ask(other, 7);
-      assertEquals(List.of(7, 0), answer(other));
+      sendApiVersions(other, 7);
+      assertEquals(List.of(7, 0), readResponse(other));
     }
   }
 
@@ -170,11 +174,12 @@ assertEnds(frame.putInt(0, frame.capacity() - Integer.BYTES).array());
   void an_unsupported_api_versions_request_is_answered_in_the_oldest_version() throws IOException {
     try (Socket socket = connect()) {
       // Its header ends with the number of its tagged fields.
-      byte[] newer = Arrays.copyOf(request(API_VERSIONS, /* version= */ 99, /* correlation= */ 3), 15);
+      byte[] newer =
+          Arrays.copyOf(request(API_VERSIONS, /* version= */ 99, /* correlation= */ 3), 15);
       newer[3]++;
       socket.getOutputStream().write(newer);
 
-      assertEquals(List.of(3, 35), answer(socket));
+      assertEquals(List.of(3, 35), readResponse(socket));
     }
   }
 
@@ -182,10 +187,10 @@ assertEnds(frame.putInt(0, frame.capacity() - Integer.BYTES).array());
   void requests_of_one_connection_are_answered_in_their_order() throws IOException {
     try (Socket socket = connect()) {
       for (int i = 0; i < 100; i++) {
-        ask(socket, i);
+        sendApiVersions(socket, i);
       }
       for (int i = 0; i < 100; i++) {
-        assertEquals(List.of(i, 0), answer(socket));
+        assertEquals(List.of(i, 0), readResponse(socket));
       }
     }
   }
@@ -194,12 +199,12 @@ assertEnds(frame.putInt(0, frame.capacity() - Integer.BYTES).array());
   void
       a_connection_beyond_max_connections_is_closed_and_new_connections_succeed_after_others_close()
           throws IOException {
-    awaitRoom("before");
+    awaitConnectionAccepted("before");
     List<Socket> sockets = new ArrayList<>();
     // Those of other tests may not be gone yet.
     while (sockets.size() < MAX_CONNECTIONS) {
       Socket socket = connect();
-      ask(socket, 1);
+      sendApiVersions(socket, 1);
       if (!isClosed(socket)) {
         sockets.add(socket);
       }
@@ -211,11 +216,11 @@ assertEnds(frame.putInt(0, frame.capacity() - Integer.BYTES).array());
       socket.close();
     }
 
-    awaitRoom("after");
+    awaitConnectionAccepted("after");
   }
 
   /** The end of a connection is noticed a moment later. */
-  private static void awaitRoom(String when) {
+  private static void awaitConnectionAccepted(String when) {
     Awaitility.await(when)
         .pollInSameThread()
         .dontCatchUncaughtExceptions()
@@ -225,7 +230,7 @@ assertEnds(frame.putInt(0, frame.capacity() - Integer.BYTES).array());
         .until(
             () -> {
               try (Socket socket = connect()) {
-                ask(socket, 7);
+                sendApiVersions(socket, 7);
                 return !isClosed(socket);
               }
             });

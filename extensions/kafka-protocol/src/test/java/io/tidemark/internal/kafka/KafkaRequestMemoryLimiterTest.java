@@ -62,7 +62,8 @@ class KafkaRequestMemoryLimiterTest {
     }
 
     Awaitility.await()
-        .until(() -> MemoryBudgetExtension.of(KIT.system()).used(MemoryCategory.REQUESTS) == 0);
+        .until(
+            () -> MemoryBudgetExtension.of(KIT.system()).usedBytes(MemoryCategory.REQUESTS) == 0);
   }
 
   @Test
@@ -75,12 +76,12 @@ class KafkaRequestMemoryLimiterTest {
   @Test
   void a_huge_request_delays_only_other_huge_ones() {
     KafkaRequestMemoryLimiter memory = new KafkaRequestMemoryLimiter(new MemoryBudget(MEMORY));
-    Runnable answered = memory.take(MEMORY / 3, 0);
-    assertFalse(memory.admits(MEMORY / 3, true));
-    assertTrue(memory.admits(100_000, false));
+    Runnable release = memory.reserve(MEMORY / 3, 0);
+    assertFalse(memory.canStart(MEMORY / 3, true));
+    assertTrue(memory.canStart(100_000, false));
 
-    answered.run();
+    release.run();
 
-    assertTrue(memory.admits(MEMORY / 3, false));
+    assertTrue(memory.canStart(MEMORY / 3, false));
   }
 }

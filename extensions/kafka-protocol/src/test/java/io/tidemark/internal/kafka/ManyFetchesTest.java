@@ -55,7 +55,8 @@ class ManyFetchesTest {
             .toList();
     request.setTopics(
         List.of(new FetchRequestData.FetchTopic().setTopic("orders").setPartitions(partitions)));
-    FetchResponseData response = ThreeBrokers.ask(new Node(1, "127.0.0.1", PORT), request, 12);
+    FetchResponseData response =
+        ThreeBrokers.sendRequest(new Node(1, "127.0.0.1", PORT), request, 12);
     return response.responses().get(0).partitions().get(0).records().sizeInBytes();
   }
 
@@ -63,17 +64,17 @@ class ManyFetchesTest {
   void fetches_waiting_for_min_bytes_return_early_when_their_records_exceed_the_memory_limit()
       throws Exception {
     var threads = Executors.newCachedThreadPool();
-    var answers = new ExecutorCompletionService<Integer>(threads);
+    var completedFetches = new ExecutorCompletionService<Integer>(threads);
     for (int i = 0; i < 40; i++) {
-      answers.submit(
+      completedFetches.submit(
           () -> fetch(new FetchRequestData().setMinBytes(2 << 20).setMaxWaitMs(LONGEST_WAIT_MS)));
     }
     threads.shutdown();
 
     for (int i = 0; i < 20; i++) {
-      var answer = answers.poll(LONGEST_WAIT_MS * 2 / 3, TimeUnit.MILLISECONDS);
-      assertThat(answer).as("answer " + i).isNotNull();
-      assertThat(answer.get()).as("answer " + i).isGreaterThan(RECORD_BYTES);
+      var completedFetch = completedFetches.poll(LONGEST_WAIT_MS * 2 / 3, TimeUnit.MILLISECONDS);
+      assertThat(completedFetch).as("answer " + i).isNotNull();
+      assertThat(completedFetch.get()).as("answer " + i).isGreaterThan(RECORD_BYTES);
     }
 
     try (var producer = Clients.producer(PORT)) {
@@ -81,7 +82,7 @@ class ManyFetchesTest {
     }
     Awaitility.await()
         .atMost(1, TimeUnit.MINUTES)
-        .until(() -> MemoryBudgetExtension.of(KIT.node(1)).used(MemoryCategory.REQUESTS) == 0);
+        .until(() -> MemoryBudgetExtension.of(KIT.node(1)).usedBytes(MemoryCategory.REQUESTS) == 0);
   }
 
   @Test

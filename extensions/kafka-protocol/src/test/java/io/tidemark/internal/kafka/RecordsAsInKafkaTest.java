@@ -1,7 +1,7 @@
 package io.tidemark.internal.kafka;
 
-import static io.tidemark.internal.kafka.ThreeBrokers.ask;
-import static io.tidemark.internal.kafka.ThreeBrokers.name;
+import static io.tidemark.internal.kafka.ThreeBrokers.sendRequest;
+import static io.tidemark.internal.kafka.ThreeBrokers.uniqueName;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -64,7 +64,7 @@ class RecordsAsInKafkaTest {
           tidemark.replication.pending-max-bytes = 2 MiB
           """);
 
-  private static ByteBuffer batch(long... times) {
+  private static ByteBuffer batchWithTimestamps(long... times) {
     SimpleRecord[] records =
         Arrays.stream(times)
             .mapToObj(it -> new SimpleRecord(it, new byte[1], new byte[1]))
@@ -87,7 +87,7 @@ class RecordsAsInKafkaTest {
     request
         .topicData()
         .add(new TopicProduceData().setName(topic).setPartitionData(List.of(partition)));
-    return ask(node, request, 10);
+    return sendRequest(node, request, 10);
   }
 
   private static PartitionProduceResponse only(ProduceResponseData response) {
@@ -103,7 +103,7 @@ class RecordsAsInKafkaTest {
     return BROKERS.admin().listOffsets(Map.of(partition, spec)).partitionResult(partition).get();
   }
 
-  private static List<Long> offsetsAt(String topic, long... times) throws Exception {
+  private static List<Long> offsetsForTimestamps(String topic, long... times) throws Exception {
     List<Long> offsets = new ArrayList<>();
     for (long time : times) {
       offsets.add(find(topic, OffsetSpec.forTimestamp(time)).offset());
@@ -115,10 +115,10 @@ class RecordsAsInKafkaTest {
   @Test
   void the_broker_computes_the_largest_timestamp_of_a_batch() throws Exception {
     String topic = BROKERS.topic(1, "retention.ms", "-1");
-    produce(topic, batch(10, 20, 30).putLong(MAX_TIMESTAMP, -1));
-    produce(topic, batch(25).putLong(MAX_TIMESTAMP, 99));
+    produce(topic, batchWithTimestamps(10, 20, 30).putLong(MAX_TIMESTAMP, -1));
+    produce(topic, batchWithTimestamps(25).putLong(MAX_TIMESTAMP, 99));
 
-    assertEquals(List.of(0L, 1L, -1L), offsetsAt(topic, 0, 20, 31));
+    assertEquals(List.of(0L, 1L, -1L), offsetsForTimestamps(topic, 0, 20, 31));
     assertEquals(2, find(topic, OffsetSpec.maxTimestamp()).offset());
   }
 
@@ -131,10 +131,11 @@ class RecordsAsInKafkaTest {
     ByteBuffer batch =
         MemoryRecords.withRecords(Compression.NONE, keyed, keyless, keyed, keyless).buffer();
 
-    PartitionProduceResponse answer = only(produce(leader(topic), topic, batch));
+    PartitionProduceResponse response = only(produce(leader(topic), topic, batch));
 
-    assertEquals(Errors.INVALID_RECORD, Errors.forCode(answer.errorCode()));
-    assertEquals(List.of(1, 3), answer.recordErrors().stream().map(it -> it.batchIndex()).toList());
+    assertEquals(Errors.INVALID_RECORD, Errors.forCode(response.errorCode()));
+    assertEquals(
+        List.of(1, 3), response.recordErrors().stream().map(it -> it.batchIndex()).toList());
   }
 
   @Test
@@ -144,31 +145,34 @@ class RecordsAsInKafkaTest {
 
     assertEquals(
         Errors.INVALID_TIMESTAMP,
-        produce(topic, batch(now + 2 * HOUR_MS).putLong(MAX_TIMESTAMP, -1)));
-    assertEquals(Errors.INVALID_TIMESTAMP, produce(topic, batch(now, now - 2 * HOUR_MS, now)));
-    assertEquals(Errors.NONE, produce(topic, batch(now - HOUR_MS / 2, now + HOUR_MS / 2)));
-    assertEquals(Errors.NONE, produce(topic, batch(-1)));
+        produce(topic, batchWithTimestamps(now + 2 * HOUR_MS).putLong(MAX_TIMESTAMP, -1)));
+    assertEquals(
+        Errors.INVALID_TIMESTAMP, produce(topic, batchWithTimestamps(now, now - 2 * HOUR_MS, now)));
+    assertEquals(
+        Errors.NONE, produce(topic, batchWithTimestamps(now - HOUR_MS / 2, now + HOUR_MS / 2)));
+    assertEquals(Errors.NONE, produce(topic, batchWithTimestamps(-1)));
   }
 
   @Test
   void list_offsets_finds_the_first_undeleted_record_at_or_after_a_timestamp() throws Exception {
     String topic = BROKERS.topic(1, "retention.ms", "-1");
-    produce(topic, batch(1, 2, 9, 4));
-    produce(topic, batch(5, 12, 7));
-    assertEquals(List.of(0L, 1L, 2L, 2L, 5L, 5L, -1L), offsetsAt(topic, 0, 2, 3, 9, 10, 12, 13));
+    produce(topic, batchWithTimestamps(1, 2, 9, 4));
+    produce(topic, batchWithTimestamps(5, 12, 7));
+    assertEquals(
+        List.of(0L, 1L, 2L, 2L, 5L, 5L, -1L), offsetsForTimestamps(topic, 0, 2, 3, 9, 10, 12, 13));
     assertEquals(5, find(topic, OffsetSpec.maxTimestamp()).offset());
 
     var partition = new TopicPartition(topic, 0);
     BROKERS.admin().deleteRecords(Map.of(partition, RecordsToDelete.beforeOffset(2))).all().get();
-    assertEquals(List.of(2L), offsetsAt(topic, 1));
+    assertEquals(List.of(2L), offsetsForTimestamps(topic, 1));
     BROKERS.admin().deleteRecords(Map.of(partition, RecordsToDelete.beforeOffset(-1))).all().get();
-    assertEquals(List.of(-1L), offsetsAt(topic, 1));
+    assertEquals(List.of(-1L), offsetsForTimestamps(topic, 1));
     assertEquals(7, find(topic, OffsetSpec.earliest()).offset());
   }
 
   private static ConsumerRecord<String, String> firstRecord(String topic) {
     List<ConsumerRecord<String, String>> records = new ArrayList<>();
-    try (var consumer = BROKERS.consumer(name(), "classic")) {
+    try (var consumer = BROKERS.consumer(uniqueName(), "classic")) {
       consumer.assign(List.of(new TopicPartition(topic, 0)));
       consumer.seek(new TopicPartition(topic, 0), 0);
       ThreeBrokers.until(
@@ -198,14 +202,15 @@ class RecordsAsInKafkaTest {
     var record = firstRecord(topic);
     assertEquals(TimestampType.LOG_APPEND_TIME, record.timestampType());
     assertEquals(written, record.timestamp());
-    assertEquals(List.of(0L, -1L), offsetsAt(topic, written, written + 1));
+    assertEquals(List.of(0L, -1L), offsetsForTimestamps(topic, written, written + 1));
   }
 
   @Test
   void a_log_append_time_flag_set_by_the_producer_is_reset_to_create_time() throws Exception {
     String topic = BROKERS.topic(1, "retention.ms", "-1");
 
-    assertEquals(Errors.NONE, produce(topic, batch(1, 2).putShort(ATTRIBUTES, (short) 8)));
+    assertEquals(
+        Errors.NONE, produce(topic, batchWithTimestamps(1, 2).putShort(ATTRIBUTES, (short) 8)));
 
     var record = firstRecord(topic);
     assertEquals(TimestampType.CREATE_TIME, record.timestampType());
@@ -217,13 +222,14 @@ class RecordsAsInKafkaTest {
   void a_batch_with_a_valid_checksum_but_a_wrong_record_count_is_rejected_as_invalid_record()
       throws Exception {
     assertEquals(
-        Errors.INVALID_RECORD, produce(BROKERS.topic(1), batch(1, 2).putInt(RECORD_COUNT, 3)));
+        Errors.INVALID_RECORD,
+        produce(BROKERS.topic(1), batchWithTimestamps(1, 2).putInt(RECORD_COUNT, 3)));
   }
 
   @Test
   void list_offsets_returns_the_leader_epoch_in_which_the_offset_was_written() throws Exception {
     String topic = BROKERS.topic(1, "retention.ms", "-1");
-    produce(topic, batch(10));
+    produce(topic, batchWithTimestamps(10));
     BROKERS.moveLeader(new TopicPartition(topic, 0), leader(topic).id() % 3 + 1);
 
     assertEquals(Optional.of(0), find(topic, OffsetSpec.earliest()).leaderEpoch());
@@ -243,12 +249,12 @@ class RecordsAsInKafkaTest {
                 .setTopic(topic)
                 .setPartitions(List.of(new OffsetForLeaderPartition().setLeaderEpoch(99))));
 
-    OffsetForLeaderEpochResponseData response = ask(leader(topic), request, 3);
+    OffsetForLeaderEpochResponseData response = sendRequest(leader(topic), request, 3);
 
     var end = response.topics().iterator().next().partitions().get(0);
     assertEquals(Errors.NONE.code(), end.errorCode());
-assertEquals(-1, end.leaderEpoch());
-assertEquals(-1, end.endOffset());
+    assertEquals(-1, end.leaderEpoch());
+    assertEquals(-1, end.endOffset());
   }
 
   /** KIP-951. */
@@ -257,7 +263,7 @@ assertEquals(-1, end.endOffset());
     String topic = BROKERS.topic(1);
     Node leader = leader(topic);
 
-    var response = produce(BROKERS.node(leader.id() % 3 + 1), topic, batch(1));
+    var response = produce(BROKERS.node(leader.id() % 3 + 1), topic, batchWithTimestamps(1));
 
     assertEquals(Errors.NOT_LEADER_OR_FOLLOWER.code(), only(response).errorCode());
     assertEquals(leader.id(), only(response).currentLeader().leaderId());
@@ -275,12 +281,12 @@ assertEquals(-1, end.endOffset());
   }
 
   /** A topic on broker 1, whose partitions have these numbers of batches of 100 kB. */
-  private static String topicWithBatches(int... batches) throws Exception {
+  private static String topicWithBatchesPerPartition(int... batches) throws Exception {
     Map<Integer, List<Integer>> replicas = new HashMap<>();
     for (int i = 0; i < batches.length; i++) {
       replicas.put(i, List.of(1));
     }
-    String topic = BROKERS.create(new NewTopic(name(), replicas));
+    String topic = BROKERS.create(new NewTopic(uniqueName(), replicas));
     try (var producer = BROKERS.producer()) {
       for (int i = 0; i < batches.length; i++) {
         for (int left = batches[i]; left > 0; left--) {
@@ -294,13 +300,14 @@ assertEquals(-1, end.endOffset());
   /** The number of whole batches from each partition. Kafka may add the beginning of another. */
   private static List<Integer> fetch(
       String topic, int partitions, int bytesOfEach, FetchRequestData request) throws Exception {
-    var asked = new FetchTopic().setTopic(topic);
+    var requestedTopic = new FetchTopic().setTopic(topic);
     for (int i = 0; i < partitions; i++) {
-      asked
+      requestedTopic
           .partitions()
           .add(new FetchPartition().setPartition(i).setPartitionMaxBytes(bytesOfEach));
     }
-    FetchResponseData response = ask(BROKERS.node(1), request.setTopics(List.of(asked)), 11);
+    FetchResponseData response =
+        sendRequest(BROKERS.node(1), request.setTopics(List.of(requestedTopic)), 11);
     return response.responses().get(0).partitions().stream()
         .map(PartitionData::records)
         .map(it -> it.sizeInBytes() / 100_000)
@@ -310,7 +317,7 @@ assertEquals(-1, end.endOffset());
   /** KIP-74. */
   @Test
   void only_the_first_batch_of_a_fetch_response_may_exceed_the_size_limits() throws Exception {
-    String topic = topicWithBatches(0, 1, 1, 1);
+    String topic = topicWithBatchesPerPartition(0, 1, 1, 1);
 
     assertEquals(
         List.of(0, 1, 0, 0), fetch(topic, 4, 1_000, new FetchRequestData().setMaxBytes(1_000_000)));
@@ -322,7 +329,7 @@ assertEquals(-1, end.endOffset());
   @Test
   void a_fetch_does_not_wait_for_min_bytes_if_a_partition_has_more_than_partition_max_bytes()
       throws Exception {
-    String topic = topicWithBatches(3, 0);
+    String topic = topicWithBatchesPerPartition(3, 0);
     Duration wait = Duration.ofSeconds(30);
     var request = new FetchRequestData().setMinBytes(120_000).setMaxWaitMs((int) wait.toMillis());
 
@@ -336,7 +343,7 @@ assertEquals(-1, end.endOffset());
 
   @Test
   void a_fetch_waits_for_max_wait_if_the_partitions_have_less_than_min_bytes() throws Exception {
-    String topic = topicWithBatches(1, 0);
+    String topic = topicWithBatchesPerPartition(1, 0);
     var request = new FetchRequestData().setMinBytes(120_000).setMaxWaitMs(200);
 
     long start = System.nanoTime();

@@ -1,7 +1,7 @@
 package io.tidemark.internal.kafka;
 
 import static io.tidemark.internal.kafka.RequestArrivalGracePeriod.GRACE_NANOS;
-import static io.tidemark.internal.kafka.RequestArrivalGracePeriod.STRICT_NANOS;
+import static io.tidemark.internal.kafka.RequestArrivalGracePeriod.SUSPENSION_NANOS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import org.junit.jupiter.api.Test;
@@ -12,28 +12,28 @@ class RequestArrivalGracePeriodTest {
 
   @Test
   void a_partly_received_request_gets_a_grace_period_unless_it_is_very_large() {
-    assertEquals(0, arriving.hoardedBytes("a", BYTES, true, 0));
-    arriving.arrived("a");
+    assertEquals(0, arriving.chargeableBytes("a", BYTES, true, 0));
+    arriving.handleRequestReceived("a");
 
-    assertEquals(0, arriving.hoardedBytes("a", BYTES, true, 2 * GRACE_NANOS));
-    assertEquals(3 * BYTES, arriving.hoardedBytes("b", 3 * BYTES, true, 2 * GRACE_NANOS));
+    assertEquals(0, arriving.chargeableBytes("a", BYTES, true, 2 * GRACE_NANOS));
+    assertEquals(3 * BYTES, arriving.chargeableBytes("b", 3 * BYTES, true, 2 * GRACE_NANOS));
   }
 
   @Test
   void
       after_one_request_exceeds_its_grace_period_other_connections_temporarily_get_no_grace_period() {
-    arriving.hoardedBytes("a", BYTES, true, 0);
+    arriving.chargeableBytes("a", BYTES, true, 0);
 
-    assertEquals(BYTES, arriving.hoardedBytes("a", BYTES, true, GRACE_NANOS + 1));
-    assertEquals(BYTES, arriving.hoardedBytes("b", BYTES, true, GRACE_NANOS + 1));
-    assertEquals(0, arriving.hoardedBytes("c", BYTES, true, 2 * STRICT_NANOS));
+    assertEquals(BYTES, arriving.chargeableBytes("a", BYTES, true, GRACE_NANOS + 1));
+    assertEquals(BYTES, arriving.chargeableBytes("b", BYTES, true, GRACE_NANOS + 1));
+    assertEquals(0, arriving.chargeableBytes("c", BYTES, true, 2 * SUSPENSION_NANOS));
   }
 
   @Test
   void closing_a_connection_mid_request_denies_the_next_connection_a_grace_period() {
-    arriving.hoardedBytes("a", BYTES, true, 0);
-    arriving.closed("a", 1);
+    arriving.chargeableBytes("a", BYTES, true, 0);
+    arriving.handleConnectionClosed("a", 1);
 
-    assertEquals(BYTES, arriving.hoardedBytes("b", BYTES, true, 2));
+    assertEquals(BYTES, arriving.chargeableBytes("b", BYTES, true, 2));
   }
 }

@@ -21,7 +21,7 @@ import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.junit.jupiter.api.Test;
 
 class RequestDeduplicatorTest {
-  private static OffsetFetchRequestTopics topic(String name, Integer... partitions) {
+  private static OffsetFetchRequestTopics topicWithPartitions(String name, Integer... partitions) {
     return new OffsetFetchRequestTopics()
         .setName(name)
         .setPartitionIndexes(new ArrayList<>(Arrays.asList(partitions)));
@@ -34,16 +34,29 @@ class RequestDeduplicatorTest {
   @Test
   void duplicate_groups_and_partitions_are_removed_from_an_offset_fetch_request() {
     var request = new OffsetFetchRequestData();
-    request.groups().add(group("a", List.of(topic("t", 0, 0, 1), topic("u", 0), topic("t", 1, 2))));
-    request.groups().add(group("b", List.of(topic("t", 0))));
+    request
+        .groups()
+        .add(
+            group(
+                "a",
+                List.of(
+                    topicWithPartitions("t", 0, 0, 1),
+                    topicWithPartitions("u", 0),
+                    topicWithPartitions("t", 1, 2))));
+    request.groups().add(group("b", List.of(topicWithPartitions("t", 0))));
     request.groups().add(group("a", null));
 
-    RequestDeduplicator.remove(request);
+    RequestDeduplicator.removeDuplicates(request);
 
     assertEquals(
         List.of(
-            group("a", List.of(topic("t", 0, 1), topic("u", 0), topic("t", 2))),
-            group("b", List.of(topic("t", 0)))),
+            group(
+                "a",
+                List.of(
+                    topicWithPartitions("t", 0, 1),
+                    topicWithPartitions("u", 0),
+                    topicWithPartitions("t", 2))),
+            group("b", List.of(topicWithPartitions("t", 0)))),
         request.groups());
   }
 
@@ -55,7 +68,8 @@ class RequestDeduplicatorTest {
     }
     request.topicData().forEach(it -> it.partitionData().add(new PartitionProduceData()));
 
-    assertThrows(InvalidRequestException.class, () -> RequestDeduplicator.remove(request));
+    assertThrows(
+        InvalidRequestException.class, () -> RequestDeduplicator.removeDuplicates(request));
   }
 
   /** Kafka's own collection would take days. */
@@ -90,7 +104,7 @@ class RequestDeduplicatorTest {
       request.topics().add(topic);
     }
 
-    RequestDeduplicator.remove(request);
+    RequestDeduplicator.removeDuplicates(request);
 
     assertEquals(
         List.of(1, 0, 0), request.topics().stream().map(it -> it.partitions().size()).toList());

@@ -15,7 +15,7 @@ class RequestsAwaitingLeadershipTest {
   private final List<String> handled = new ArrayList<>();
 
   private void arrive(String connection, String name, LongPredicate... awaited) {
-    held.handleOrHold(
+    held.runOrEnqueue(
         connection,
         new RequestsAwaitingLeadership.Request(
             new ArrayDeque<>(List.of(awaited)), 100, () -> handled.add(name)));
@@ -26,10 +26,10 @@ class RequestsAwaitingLeadershipTest {
     arrive("a", "first", waited -> waited < 1, waited -> waited < 5);
     arrive("a", "second");
     arrive("b", "other");
-    held.handleDue(104);
+    held.runReadyRequests(104);
     assertEquals(List.of("other"), handled);
 
-    held.handleDue(105);
+    held.runReadyRequests(105);
     assertEquals(List.of("other", "first", "second"), handled);
     assertTrue(held.isEmpty());
   }
@@ -37,7 +37,7 @@ class RequestsAwaitingLeadershipTest {
   @Test
   void waiting_requests_are_handled_at_once_when_their_connection_closes() {
     arrive("a", "first", waited -> true);
-    held.closed("a");
+    held.handleConnectionClosed("a");
 
     assertEquals(List.of("first"), handled);
     assertTrue(held.isEmpty());
@@ -46,12 +46,12 @@ class RequestsAwaitingLeadershipTest {
   @Test
   void a_connections_close_action_is_deferred_until_its_waiting_requests_are_handled() {
     arrive("a", "first", waited -> waited < 5);
-    assertTrue(held.runAfter("a", () -> handled.add("end")));
-    assertFalse(held.runAfter("b", () -> handled.add("other")));
-    held.handleDue(104);
+    assertTrue(held.runAfterQueuedRequests("a", () -> handled.add("end")));
+    assertFalse(held.runAfterQueuedRequests("b", () -> handled.add("other")));
+    held.runReadyRequests(104);
     assertEquals(List.of(), handled);
 
-    held.handleDue(105);
+    held.runReadyRequests(105);
     assertEquals(List.of("first", "end"), handled);
   }
 }

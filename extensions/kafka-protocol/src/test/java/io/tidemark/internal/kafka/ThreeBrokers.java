@@ -58,7 +58,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * is right.
  *
  * <p>All test classes share Kafka's brokers. Take the names of topics and groups from {@link
- * #name}. Settings are given as name and value in turn.
+ * #uniqueName}. Settings are given as name and value in turn.
  */
 public final class ThreeBrokers implements BeforeAllCallback, AfterAllCallback {
   public static final String GROUPS = "__consumer_offsets";
@@ -147,7 +147,7 @@ public final class ThreeBrokers implements BeforeAllCallback, AfterAllCallback {
   }
 
   /** A name that no other test uses. */
-  public static String name() {
+  public static String uniqueName() {
     return "n" + UUID.randomUUID().toString().substring(0, 8);
   }
 
@@ -194,7 +194,7 @@ public final class ThreeBrokers implements BeforeAllCallback, AfterAllCallback {
 
   /** Creates a topic of three replicas, and returns its name. */
   public String topic(int partitions, String... settings) throws Exception {
-    return create(new NewTopic(name(), partitions, (short) 3).configs(map(settings)));
+    return create(new NewTopic(uniqueName(), partitions, (short) 3).configs(map(settings)));
   }
 
   /** Returns the topic's name when all brokers know the topic, and its leaders answer. */
@@ -228,7 +228,7 @@ public final class ThreeBrokers implements BeforeAllCallback, AfterAllCallback {
         new MetadataRequestData()
             .setAllowAutoTopicCreation(false)
             .setTopics(List.of(new MetadataRequestTopic().setName(partition.topic())));
-    MetadataResponseData response = ask(node(id), request, 7);
+    MetadataResponseData response = sendRequest(node(id), request, 7);
     return response.topics().iterator().next().partitions().stream()
         .filter(it -> it.partitionIndex() == partition.partition())
         .mapToInt(MetadataResponsePartition::leaderId)
@@ -249,7 +249,7 @@ public final class ThreeBrokers implements BeforeAllCallback, AfterAllCallback {
             .setName(partition.topic())
             .setPartitions(List.of(latest.setTimestamp(-1)));
     ListOffsetsResponseData response =
-        ask(
+        sendRequest(
             node(leader),
             new ListOffsetsRequestData().setReplicaId(-1).setTopics(List.of(topic)),
             5);
@@ -257,7 +257,7 @@ public final class ThreeBrokers implements BeforeAllCallback, AfterAllCallback {
   }
 
   /** Polls until it has at least this many values. */
-  public static List<String> take(KafkaConsumer<String, String> consumer, int count) {
+  public static List<String> pollValues(KafkaConsumer<String, String> consumer, int count) {
     List<String> values = new ArrayList<>();
     until(
         () -> {
@@ -270,13 +270,13 @@ public final class ThreeBrokers implements BeforeAllCallback, AfterAllCallback {
   /** The committed values of partition 0, after all transactions in it have ended. */
   public List<String> committedValues(String topic) throws Exception {
     try (var end = producer();
-        var reader = consumer(name(), "classic")) {
+        var reader = consumer(uniqueName(), "classic")) {
       end.send(new ProducerRecord<>(topic, 0, "k", "end")).get();
       reader.assign(List.of(new TopicPartition(topic, 0)));
       reader.seekToBeginning(reader.assignment());
       List<String> values = new ArrayList<>();
       while (!values.remove("end")) {
-        values.addAll(take(reader, 1));
+        values.addAll(pollValues(reader, 1));
       }
       return values;
     }
@@ -299,7 +299,7 @@ public final class ThreeBrokers implements BeforeAllCallback, AfterAllCallback {
 
   /** The partition whose leader coordinates the group. Returns when that coordinator answers. */
   public TopicPartition partitionOf(String group) throws Exception {
-    admin.listConsumerGroupOffsets(group.isEmpty() ? name() : group).all().get();
+    admin.listConsumerGroupOffsets(group.isEmpty() ? uniqueName() : group).all().get();
     int count = partitionsOf(GROUPS).size();
     int partition =
         isKafka()
@@ -332,7 +332,7 @@ public final class ThreeBrokers implements BeforeAllCallback, AfterAllCallback {
 
   /** Sends one request on a connection of its own. */
   @SuppressWarnings("unchecked")
-  public static <T extends ApiMessage> T ask(Node node, ApiMessage request, int version)
+  public static <T extends ApiMessage> T sendRequest(Node node, ApiMessage request, int version)
       throws IOException {
     short v = (short) version;
     ApiMessageType type = ApiMessageType.fromApiKey(request.apiKey());
@@ -347,10 +347,10 @@ public final class ThreeBrokers implements BeforeAllCallback, AfterAllCallback {
       var frame = ByteBuffer.allocate(Integer.BYTES + bytes.remaining());
       socket.getOutputStream().write(frame.putInt(bytes.remaining()).put(bytes).array());
       var in = new DataInputStream(socket.getInputStream());
-      var answer = new ByteBufferAccessor(ByteBuffer.wrap(in.readNBytes(in.readInt())));
-      new ResponseHeaderData().read(answer, type.responseHeaderVersion(v));
+      var responseBytes = new ByteBufferAccessor(ByteBuffer.wrap(in.readNBytes(in.readInt())));
+      new ResponseHeaderData().read(responseBytes, type.responseHeaderVersion(v));
       ApiMessage response = type.newResponse();
-      response.read(answer, v);
+      response.read(responseBytes, v);
       return (T) response;
     }
   }

@@ -1,6 +1,6 @@
 package io.tidemark.internal.kafka;
 
-import static io.tidemark.internal.kafka.ThreeBrokers.take;
+import static io.tidemark.internal.kafka.ThreeBrokers.pollValues;
 import static io.tidemark.internal.kafka.ThreeBrokers.until;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -70,7 +70,7 @@ class TieringTest {
   @Test
   void a09_a_new_replica_of_a_tiered_topic_leads_and_serves_old_committed_records()
       throws Exception {
-    NewTopic onOneNode = new NewTopic(ThreeBrokers.name(), Map.of(0, List.of(1)));
+    NewTopic onOneNode = new NewTopic(ThreeBrokers.uniqueName(), Map.of(0, List.of(1)));
     String topic = BROKERS.create(onOneNode.configs(ThreeBrokers.map(TIERED)));
     TopicPartition partition = new TopicPartition(topic, 0);
     List<String> committed = new ArrayList<>();
@@ -132,7 +132,7 @@ class TieringTest {
     try (var consumer = BROKERS.consumer(topic, "classic")) {
       consumer.assign(List.of(partition));
       consumer.seek(partition, 20);
-      assertEquals(values.subList(20, 50), take(consumer, 30));
+      assertEquals(values.subList(20, 50), pollValues(consumer, 30));
     }
   }
 
@@ -174,10 +174,10 @@ class TieringTest {
   void a_compacted_topic_cannot_be_tiered() throws Exception {
     String topic = BROKERS.topic(1, "cleanup.policy", "compact");
 
-    var refused =
+    var rejection =
         assertThrows(ExecutionException.class, () -> set(topic, "remote.storage.enable", "true"));
 
-    assertInstanceOf(InvalidConfigurationException.class, refused.getCause());
+    assertInstanceOf(InvalidConfigurationException.class, rejection.getCause());
   }
 
   private static PartitionReader reader(String topic) throws Exception {

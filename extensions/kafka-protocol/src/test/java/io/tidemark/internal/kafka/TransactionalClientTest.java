@@ -237,9 +237,9 @@ class TransactionalClientTest {
   }
 
   private static long fetches() {
-    return Node.of(KIT.node(1)).requests().stream()
+    return Node.of(KIT.node(1)).requestStatistics().stream()
         .filter(it -> it.request().equals("Fetch"))
-        .mapToLong(RequestStatistics::answered)
+        .mapToLong(RequestStatistics::responseCount)
         .sum();
   }
 }

@@ -1,6 +1,6 @@
 package io.tidemark.internal.kafka;
 
-import static io.tidemark.internal.kafka.ThreeBrokers.name;
+import static io.tidemark.internal.kafka.ThreeBrokers.uniqueName;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.time.Duration;
@@ -25,12 +25,13 @@ class TransactionsAsInKafkaTest {
       throws Exception {
     TopicPartition input = new TopicPartition(BROKERS.topicWithRecords(1, 2), 0);
     String output = BROKERS.topic(1);
-    String group = name();
+    String group = uniqueName();
     try (var consumer = BROKERS.consumer(group, "classic");
-        var producer = BROKERS.transactional(name())) {
+        var producer = BROKERS.transactional(uniqueName())) {
       consumer.assign(List.of(input));
       producer.beginTransaction();
-      ThreeBrokers.take(consumer, 2).forEach(it -> producer.send(new ProducerRecord<>(output, it)));
+      ThreeBrokers.pollValues(consumer, 2)
+          .forEach(it -> producer.send(new ProducerRecord<>(output, it)));
       producer.sendOffsetsToTransaction(
           Map.of(input, new OffsetAndMetadata(2)), consumer.groupMetadata());
       BROKERS.moveCoordinator(group, BROKERS.coordinator(group).id() % 3 + 1);
@@ -45,10 +46,10 @@ class TransactionsAsInKafkaTest {
   void describe_producers_shows_an_open_transaction_on_the_groups_offsets_partition()
       throws Exception {
     TopicPartition input = new TopicPartition(BROKERS.topic(1), 0);
-    String group = name();
+    String group = uniqueName();
     TopicPartition log = BROKERS.partitionOf(group);
     try (var consumer = BROKERS.consumer(group, "classic");
-        var producer = BROKERS.transactional(name())) {
+        var producer = BROKERS.transactional(uniqueName())) {
       producer.beginTransaction();
       producer.sendOffsetsToTransaction(
           Map.of(input, new OffsetAndMetadata(1)), consumer.groupMetadata());
@@ -73,9 +74,9 @@ class TransactionsAsInKafkaTest {
   void pending_offsets_of_a_dead_producer_are_discarded_at_the_transaction_timeout()
       throws Exception {
     TopicPartition input = new TopicPartition(BROKERS.topicWithRecords(1, 3), 0);
-    String group = name();
+    String group = uniqueName();
     try (var consumer = BROKERS.consumer(group, "classic")) {
-      var producer = BROKERS.transactional(name(), "transaction.timeout.ms", "2000");
+      var producer = BROKERS.transactional(uniqueName(), "transaction.timeout.ms", "2000");
       producer.beginTransaction();
       producer.sendOffsetsToTransaction(
           Map.of(input, new OffsetAndMetadata(3)), consumer.groupMetadata());
@@ -84,7 +85,7 @@ class TransactionsAsInKafkaTest {
 
       consumer.subscribe(List.of(input.topic()));
 
-      assertEquals(List.of("0", "1", "2"), ThreeBrokers.take(consumer, 3));
+      assertEquals(List.of("0", "1", "2"), ThreeBrokers.pollValues(consumer, 3));
     }
   }
 }

@@ -1,7 +1,7 @@
 package io.tidemark.internal.kafka;
 
-import static io.tidemark.internal.kafka.Coordinators.ask;
 import static io.tidemark.internal.kafka.Coordinators.errorOf;
+import static io.tidemark.internal.kafka.Coordinators.sendUntilReady;
 
 import java.util.List;
 import org.apache.kafka.common.Node;
@@ -28,7 +28,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /** A transactional producer that sends any request in any state. Methods return error codes. */
 final class WireProducer {
-  private final String name = ThreeBrokers.name();
+  private final String name = ThreeBrokers.uniqueName();
   private final Node coordinator;
 
   /** Whether it uses the versions from before KIP-890. */
@@ -49,7 +49,8 @@ final class WireProducer {
             .setProducerId(id)
             .setProducerEpoch(epoch)
             .setTransactionTimeoutMs(timeoutMs);
-    var response = ask(coordinator, request, legacy ? 3 : 5, InitProducerIdResponseData::errorCode);
+    var response =
+        sendUntilReady(coordinator, request, legacy ? 3 : 5, InitProducerIdResponseData::errorCode);
     id = response.producerId();
     epoch = response.producerEpoch();
     return response.errorCode();
@@ -134,7 +135,8 @@ final class WireProducer {
     var request = new DescribeTransactionsRequestData().setTransactionalIds(List.of(name));
     ThreeBrokers.until(
         () -> {
-          DescribeTransactionsResponseData response = ThreeBrokers.ask(coordinator, request, 0);
+          DescribeTransactionsResponseData response =
+              ThreeBrokers.sendRequest(coordinator, request, 0);
           epoch = response.transactionStates().get(0).producerEpoch();
           return response.transactionStates().get(0).transactionState().equals(state);
         });

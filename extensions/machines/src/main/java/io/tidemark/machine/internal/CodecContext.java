@@ -11,10 +11,10 @@ import java.util.concurrent.ConcurrentHashMap;
  * loader, Akka's serializer bindings, and the other state machine types on the node, whose codecs
  * serialize the messages sent to them. This class is thread-safe.
  *
- * @param started the state machine types that have been initialized on this node, by name
+ * @param startedTypes the state machine types that have been initialized on this node, by name
  */
 public record CodecContext(
-    AkkaSerializerBindings bindings, Map<String, MachineTypeLogic<?>> started) {
+    AkkaSerializerBindings bindings, Map<String, MachineTypeLogic<?>> startedTypes) {
   public CodecContext(AkkaSerializerBindings bindings) {
     this(bindings, new ConcurrentHashMap<>());
   }

@@ -16,7 +16,7 @@ import org.slf4j.Logger;
  */
 public final class ConfiguredTimerCrashGuard implements TimerCrashGuard {
   private static final Logger LOG = EscapingLogger.of(ConfiguredTimerCrashGuard.class);
-  private static final String ALLOWED =
+  private static final String ALLOWED_VALUES =
       "a list of TYPE/MACHINE/KEY; a * at the end matches any suffix";
 
   private final List<String> pausedPatterns;
@@ -27,18 +27,21 @@ public final class ConfiguredTimerCrashGuard implements TimerCrashGuard {
    * @throws IllegalArgumentException if the setting is invalid
    */
   public ConfiguredTimerCrashGuard(Config config) {
-    SettingsReader read = new SettingsReader(config);
-    pausedPatterns = read.list(SETTING, ALLOWED);
+    SettingsReader settings = new SettingsReader(config);
+    pausedPatterns = settings.getStringList(SETTING, ALLOWED_VALUES);
     if (!pausedPatterns.stream().allMatch(it -> it.matches("(?s).*\\*|.+/.+/.+"))) {
-      read.fail(SETTING, pausedPatterns, ALLOWED);
+      settings.fail(SETTING, pausedPatterns, ALLOWED_VALUES);
     }
   }
 
   @Override
   public boolean isPaused(String name) {
     for (String pattern : pausedPatterns) {
-      boolean matches = pattern.endsWith("*") ? name.regionMatches(0, pattern, 0, pattern.length() - 1) : name.equals(pattern);
-if (matches) {
+      boolean matches =
+          pattern.endsWith("*")
+              ? name.regionMatches(0, pattern, 0, pattern.length() - 1)
+              : name.equals(pattern);
+      if (matches) {
         return true;
       }
     }

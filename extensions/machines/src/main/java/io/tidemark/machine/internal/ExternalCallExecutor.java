@@ -11,7 +11,7 @@ import java.util.function.Supplier;
  * thread pool instead of a partition's thread. {@link ExternalCallAttempts} decides when they run,
  * and is separate so that the simulator can use it without real threads.
  */
-public final class ExternalCallExecutor implements ExternalCallAttempts.Port {
+public final class ExternalCallExecutor implements ExternalCallAttempts.Environment {
   private final ElasticThreadPool pool;
 
   public ExternalCallExecutor(ElasticThreadPool pool) {
@@ -19,17 +19,17 @@ public final class ExternalCallExecutor implements ExternalCallAttempts.Port {
   }
 
   @Override
-  public long now() {
+  public long nowNanos() {
     return System.nanoTime();
   }
 
   @Override
   public Consumer<Runnable> newExecutor() {
-    return pool.newCallLane()::execute;
+    return pool.newExternalCallLane()::execute;
   }
 
   @Override
-  public synchronized <T> T locked(Supplier<T> step) {
+  public synchronized <T> T withLock(Supplier<T> step) {
     return step.get();
   }
 }

@@ -20,7 +20,7 @@ import java.util.concurrent.CompletionStage;
  * the calls still work. That phase's timeout bounds the wait.
  */
 public record ExternalCallShutdown(
-    ActorSystem<?> system, String type, ExternalCallAttempts attempts) {
+    ActorSystem<?> system, String typeName, ExternalCallAttempts attempts) {
   private static final String PHASE = CoordinatedShutdown.PhaseServiceRequestsDone();
   private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
@@ -29,7 +29,10 @@ public record ExternalCallShutdown(
     CoordinatedShutdown.get(system).addTask(PHASE, "tidemark-external-calls", this::drain);
   }
 
-  /** Stops starting external calls, and completes when the running ones have finished or the shutdown phase is about to time out. */
+  /**
+   * Stops starting external calls, and completes when the running ones have finished or the
+   * shutdown phase is about to time out.
+   */
   private CompletionStage<Done> drain() {
     CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
     // A node that was downed or has failed usually cannot commit any outcome, and should restart
@@ -43,17 +46,23 @@ public record ExternalCallShutdown(
             ? 0
             : shutdown.timeout(PHASE).toNanos() - 5 * POLL_INTERVAL.toNanos();
     CompletableFuture<Done> drained = new CompletableFuture<>();
-    poll(System.nanoTime() + waitNanos, drained);
+    pollUntilDrained(System.nanoTime() + waitNanos, drained);
     return drained;
   }
 
-  /** Checks periodically for unfinished calls, and completes {@code drained} when none remain or the deadline has passed. */
-  private void poll(long deadline, CompletableFuture<Done> drained) {
+  /**
+   * Checks periodically for unfinished calls, and completes {@code drained} when none remain or the
+   * deadline has passed.
+   */
+  private void pollUntilDrained(long deadlineNanos, CompletableFuture<Done> drained) {
     long unfinished = attempts.drain();
-    if (unfinished > 0 && System.nanoTime() - deadline < 0) {
+    if (unfinished > 0 && System.nanoTime() - deadlineNanos < 0) {
       system
           .scheduler()
-          .scheduleOnce(POLL_INTERVAL, () -> poll(deadline, drained), system.executionContext());
+          .scheduleOnce(
+              POLL_INTERVAL,
+              () -> pollUntilDrained(deadlineNanos, drained),
+              system.executionContext());
       return;
     }
     if (unfinished > 0) {
@@ -61,7 +70,7 @@ public record ExternalCallShutdown(
           .warn(
               "This node shuts down with {} unfinished external calls of type '{}', which the next leader will repeat. To let a graceful shutdown wait longer, raise akka.coordinated-shutdown.phases.{}.timeout.",
               unfinished,
-              type,
+              typeName,
               PHASE);
     }
     drained.complete(Done.done());

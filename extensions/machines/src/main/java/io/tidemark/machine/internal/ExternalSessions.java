@@ -17,7 +17,7 @@ import java.util.concurrent.CompletionStage;
 public final class ExternalSessions {
   private final ActorSystem<?> system;
   private final ClusterNodes nodes;
-  private final Map<String, SessionClient> byTopic = new HashMap<>();
+  private final Map<String, SessionClient> clientsByTopic = new HashMap<>();
   private boolean isStopped;
 
   public ExternalSessions(ActorSystem<?> system, ClusterNodes nodes) {
@@ -32,16 +32,17 @@ public final class ExternalSessions {
           "Cannot use topic '%s', because this client was stopped. Call Machines.connect again."
               .formatted(topic));
     }
-    return byTopic.computeIfAbsent(topic, absent -> new SessionClient(system, nodes, topic, /* localBroker= */ -1));
+    return clientsByTopic.computeIfAbsent(
+        topic, absent -> new SessionClient(system, nodes, topic, /* localBroker= */ -1));
   }
 
   /** Stops all session clients, and then closes the connections. */
   public synchronized CompletionStage<Done> stop() {
     isStopped = true;
-    CompletionStage<Done> all = CompletableFuture.completedFuture(Done.done());
-    for (SessionClient session : byTopic.values()) {
-      all = all.thenCombine(session.stop(), (earlier, done) -> done);
+    CompletionStage<Done> allStopped = CompletableFuture.completedFuture(Done.done());
+    for (SessionClient session : clientsByTopic.values()) {
+      allStopped = allStopped.thenCombine(session.stop(), (earlier, done) -> done);
     }
-    return all.whenComplete((done, failure) -> nodes.close());
+    return allStopped.whenComplete((done, failure) -> nodes.close());
   }
 }

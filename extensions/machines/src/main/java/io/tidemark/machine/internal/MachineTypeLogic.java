@@ -1,9 +1,9 @@
 package io.tidemark.machine.internal;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.machine.internal.core.model.MachineLogic;
 import io.tidemark.machine.internal.core.model.Payload;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Extends {@link MachineLogic}, through which a replica runs an application's handlers, with the
@@ -13,20 +13,25 @@ import java.util.Set;
  * @param <S> type of the state
  */
 public interface MachineTypeLogic<S> extends MachineLogic<S> {
-  /** A finished message or external call with its outcome, as {@link #decodeCall} returns it. The reply of a failed request is a {@code StoredFailure}. */
+  /**
+   * A finished message or external call with its outcome, as {@link #decodeCall} returns it. The
+   * reply of a failed request is a {@code StoredFailure}.
+   */
   record RequestWithReply(Object request, @Nullable Object reply) {}
 
   /** Deserializes the request of an external call. */
-  Object decodeRequest(Payload request);
+  Object decodeExternalCall(Payload request);
 
   /** Serializes a command or a query. */
   Payload encodeCall(Object message);
 
-  /** Deserializes the reply to a command or query, which is null if the handler replied with null. */
+  /**
+   * Deserializes the reply to a command or query, which is null if the handler replied with null.
+   */
   @Nullable Object decodeReply(Object message, Payload reply);
 
   Object decodeEvent(Payload event);
 
   /** Returns the query classes that have a handler. */
-  Set<Class<?>> queries();
+  Set<Class<?>> queryClasses();
 }

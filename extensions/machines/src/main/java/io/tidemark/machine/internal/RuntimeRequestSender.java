@@ -19,20 +19,20 @@ import java.util.function.IntUnaryOperator;
  * session client as a {@link CompletionStage}. This class is thread-safe.
  */
 public record RuntimeRequestSender(
-    Consumer<SessionOperation> client, Duration timeout, Errors errors) {
+    Consumer<SessionOperation> client, Duration timeout, ExceptionFactory exceptions) {
   /** Creates the exception with which a request fails. */
-  public interface Errors {
-    RuntimeException of(ErrorCode error, boolean outcomeUnknown, String message);
+  public interface ExceptionFactory {
+    RuntimeException create(ErrorCode error, boolean outcomeUnknown, String message);
   }
 
   /**
    * Sends a request, and completes with its reply on the thread pool for application code.
    *
-   * @param what describes the request at the beginning of an error message
+   * @param description describes the request at the beginning of an error message
    * @param route maps the topic's number of partitions to the request's partition
    */
-  public CompletionStage<Payload> call(
-      String what, OperationKind kind, MachineCall call, IntUnaryOperator route) {
+  public CompletionStage<Payload> send(
+      String description, OperationKind kind, MachineCall request, IntUnaryOperator route) {
     CompletableFuture<Payload> result = new CompletableFuture<>();
     SessionOperation.Callback callback =
         new SessionOperation.Callback() {
@@ -42,22 +42,23 @@ public record RuntimeRequestSender(
           }
 
           @Override
-          public void replied(ByteBuffer bytes, long position) {
+          public void onReply(ByteBuffer bytes, long position) {
             MachineReply reply = MachineReply.decode(bytes);
             if (reply.error() == ErrorCode.NONE) {
               result.complete(reply.requireValue());
             } else {
-              failed(reply.error(), false, reply.reason());
+              onFailure(reply.error(), false, reply.reason());
             }
           }
 
           @Override
-          public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
+          public void onFailure(ErrorCode error, boolean outcomeUnknown, String reason) {
             result.completeExceptionally(
-                errors.of(error, outcomeUnknown, what + " failed: " + reason));
+                exceptions.create(error, outcomeUnknown, description + " failed: " + reason));
           }
         };
-    client.accept(new SessionOperation(kind, route, call.encode(), 0, timeout.toNanos(), callback));
+    client.accept(
+        new SessionOperation(kind, route, request.encode(), 0, timeout.toNanos(), callback));
     return result;
   }
 }

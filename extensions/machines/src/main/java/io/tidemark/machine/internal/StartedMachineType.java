@@ -1,6 +1,7 @@
 package io.tidemark.machine.internal;
 
 import static java.util.Objects.requireNonNull;
+
 import akka.actor.typed.ActorSystem;
 import io.tidemark.cluster.internal.hosting.TopicDeclaration;
 import java.util.function.Function;
@@ -12,24 +13,25 @@ import org.jspecify.annotations.Nullable;
  * its partitions. Features such as the outbox need these, but applications should not see them.
  *
  * @param logic the type's handlers and codecs
- * @param declared the definition of the topic that stores the type's events, or null in a client
- *     outside of the cluster
- * @param calls sends requests to that topic's partitions
+ * @param declaredTopic the definition of the topic that stores the type's events, or null in a
+ *     client outside of the cluster
+ * @param sender sends requests to that topic's partitions
  */
 public record StartedMachineType(
     ActorSystem<?> system,
     MachineTypeLogic<?> logic,
-    @Nullable TopicDeclaration declared,
-    RuntimeRequestSender calls) {
-  private static volatile @Nullable Function<Object, StartedMachineType> reader;
+    @Nullable TopicDeclaration declaredTopic,
+    RuntimeRequestSender sender) {
+  private static volatile @Nullable Function<Object, StartedMachineType> accessor;
 
   /** Registers the accessor. {@code MachineSet} calls this method when its class is initialized. */
-  public static void setReader(Function<Object, StartedMachineType> ofSets) {
-    reader = ofSets;
+  public static void setAccessor(Function<Object, StartedMachineType> internalsOfSet) {
+    accessor = internalsOfSet;
   }
 
   /** Returns the internals of a {@code MachineSet}. */
   public static StartedMachineType of(Object machineSet) {
-    return requireNonNull(reader, "MachineSet registers its accessor before any instance exists").apply(machineSet);
+    return requireNonNull(accessor, "MachineSet registers its accessor before any instance exists")
+        .apply(machineSet);
   }
 }

@@ -20,22 +20,22 @@ public final class FatalErrorInterceptor extends BehaviorInterceptor<Object, Obj
   @Override
   public Behavior<Object> aroundStart(
       TypedActorContext<Object> context, PreStartTarget<Object> target) {
-    return guarded(() -> target.start(context));
+    return runWrappingErrors(() -> target.start(context));
   }
 
   @Override
   public Behavior<Object> aroundReceive(
       TypedActorContext<Object> context, Object message, ReceiveTarget<Object> target) {
-    return guarded(() -> target.apply(context, message));
+    return runWrappingErrors(() -> target.apply(context, message));
   }
 
   @Override
   public Behavior<Object> aroundSignal(
       TypedActorContext<Object> context, Signal signal, SignalTarget<Object> target) {
-    return guarded(() -> target.apply(context, signal));
+    return runWrappingErrors(() -> target.apply(context, signal));
   }
 
-  private static Behavior<Object> guarded(Supplier<Behavior<Object>> code) {
+  private static Behavior<Object> runWrappingErrors(Supplier<Behavior<Object>> code) {
     try {
       return code.get();
     } catch (Error e) {

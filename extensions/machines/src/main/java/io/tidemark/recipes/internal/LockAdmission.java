@@ -21,13 +21,18 @@ public record LockAdmission(int limit, int missedTurns, boolean hasNewClaims) {
 
   private static final int MAX_MISSED_TURNS = 5;
 
-  /** The queue limit when an overload begins. A holder and three waiters are enough to keep the lock busy. */
+  /**
+   * The queue limit when an overload begins. A holder and three waiters are enough to keep the lock
+   * busy.
+   */
   private static final int OVERLOAD_LIMIT = 4;
 
   /** Returns a state with the given queue limit and no missed turns. */
-private static LockAdmission withLimit(int limit) { return new LockAdmission(limit, /* missedTurns= */ 0, /* hasNewClaims= */ false); }
+  private static LockAdmission withLimit(int limit) {
+    return new LockAdmission(limit, /* missedTurns= */ 0, /* hasNewClaims= */ false);
+  }
 
-boolean isOverloaded() {
+  boolean isOverloaded() {
     return limit > 0;
   }
 
@@ -57,7 +62,10 @@ boolean isOverloaded() {
     return new LockAdmission(limit, 0, hasNewClaims);
   }
 
-  /** Returns the state after the queue has become empty. That shows spare capacity, but an overloaded lock's limit rises only by one, because the load may just have paused. */
+  /**
+   * Returns the state after the queue has become empty. That shows spare capacity, but an
+   * overloaded lock's limit rises only by one, because the load may just have paused.
+   */
   LockAdmission afterIdle() {
     return isOverloaded() ? withLimit(limit + 1) : OPEN;
   }

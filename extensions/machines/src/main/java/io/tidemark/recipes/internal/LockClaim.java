@@ -1,8 +1,8 @@
 package io.tidemark.recipes.internal;
 
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static io.tidemark.internal.time.Deadlines.NEVER;
 import static io.tidemark.recipes.internal.LockMachine.NO_TOKEN;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import io.tidemark.machine.Command;
 import io.tidemark.recipes.internal.LockMachine.Acquire;
@@ -17,27 +17,28 @@ import java.util.Optional;
  * the claim gives up shortly before the cluster would expire it. This class does no I/O, and
  * receives the time as non-negative monotonic nanoseconds.
  *
- * <p>Invariant: before {@link #heldUntil}, the {@link LockMachine} grants the lock to no other
+ * <p>Invariant: before {@link #heldUntilNanos}, the {@link LockMachine} grants the lock to no other
  * claim, provided that clock rates differ by less than a tenth. The exception is an operator's
- * forced release, which passes the lock on after at most 10 seconds ({@link LockMachine#GRACE}),
- * even if an unreachable holder's lease lasts longer.
+ * forced release, which passes the lock on after at most 10 seconds ({@link
+ * LockMachine#REVOCATION_GRACE_PERIOD}), even if an unreachable holder's lease lasts longer.
  */
 public final class LockClaim {
   /** The send time while no command is outstanding. */
-private static final long NOT_SENT = Long.MAX_VALUE;
+  private static final long NOT_SENT = Long.MAX_VALUE;
 
-  private static final long RETRY_NANOS = MILLISECONDS.toNanos(100);
+  private static final long RETRY_DELAY_NANOS = MILLISECONDS.toNanos(100);
 
   /**
    * The longest interval between a holder's renewals, so that a reachable holder learns of a forced
    * release before the lock passes on.
    */
-  private static final long MAX_RENEW_NANOS = LockMachine.GRACE.toNanos() / 2;
+  private static final long MAX_RENEWAL_INTERVAL_NANOS =
+      LockMachine.REVOCATION_GRACE_PERIOD.toNanos() / 2;
 
   /**
    * The holder gives up one tenth of the time to live early, to allow for differing clock rates.
    */
-  private static final int MARGIN = 10;
+  private static final int CLOCK_DRIFT_DIVISOR = 10;
 
   /**
    * A claim that does not queue gives up after this many grants have expired in transit. A single
@@ -51,75 +52,87 @@ private static final long NOT_SENT = Long.MAX_VALUE;
     ENDED
   }
 
-  private final Acquire first;
-  private final long renewNanos;
+  private final Acquire initialAcquire;
+  private final long renewalIntervalNanos;
   private Phase phase = Phase.WAITING;
   private long token = NO_TOKEN;
-  private long heldUntil;
-  private long dueAt;
+  private long heldUntilNanos;
+  private long nextSendNanos;
   private int lateGrants;
 
   /** Whether an earlier acquire command may have put this claim into the lock's queue. */
   private boolean hasJoined;
 
   /** When the outstanding command was sent. There is at most one. */
-  private long sentAt = NOT_SENT;
+  private long sentAtNanos = NOT_SENT;
 
-  public LockClaim(Acquire first, long renewNanos) {
-    this.first = first;
-    this.renewNanos = renewNanos;
+  public LockClaim(Acquire initialAcquire, long renewalIntervalNanos) {
+    this.initialAcquire = initialAcquire;
+    this.renewalIntervalNanos = renewalIntervalNanos;
   }
 
-  /** Returns the command to send now, if any. Call it after each input, and at {@link #nextAt}. */
-  public Optional<Acquire> poll(long now) {
-    expire(now);
-    if (phase == Phase.ENDED || sentAt != NOT_SENT || now < dueAt) {
+  /**
+   * Returns the command to send now, if any. Call it after each input, and at {@link
+   * #nextDeadlineNanos}.
+   */
+  public Optional<Acquire> poll(long nowNanos) {
+    endIfLeaseExpired(nowNanos);
+    if (phase == Phase.ENDED || sentAtNanos != NOT_SENT || nowNanos < nextSendNanos) {
       return Optional.empty();
     }
-    sentAt = now;
-    dueAt = now + renewNanos;
+    sentAtNanos = nowNanos;
+    nextSendNanos = nowNanos + renewalIntervalNanos;
     return Optional.of(
-        phase == Phase.WAITING ? first : new Acquire(first.claim(), first.timeToLiveMs(), false));
+        phase == Phase.WAITING
+            ? initialAcquire
+            : new Acquire(initialAcquire.claim(), initialAcquire.timeToLiveMs(), false));
   }
 
   /**
    * Handles the reply to the outstanding acquire command.
    *
-   * @param replied the fencing token, or {@link LockMachine#NO_TOKEN} or {@link LockMachine#REJECTED}
+   * @param repliedToken the fencing token, or {@link LockMachine#NO_TOKEN} or {@link
+   *     LockMachine#REJECTED}
    */
-  public void answered(long replied, long now) {
-    long timeToLive = MILLISECONDS.toNanos(first.timeToLiveMs());
+  public void handleReply(long repliedToken, long nowNanos) {
+    long timeToLiveNanos = MILLISECONDS.toNanos(initialAcquire.timeToLiveMs());
     // The lease counts from when the command was sent, because the lock's expiry timer may have
     // started right then, however late the reply arrived.
-    long until = sentAt + timeToLive - timeToLive / MARGIN;
-    sentAt = NOT_SENT;
-    if (replied == LockMachine.REJECTED) {
+    long leaseDeadlineNanos = sentAtNanos + timeToLiveNanos - timeToLiveNanos / CLOCK_DRIFT_DIVISOR;
+    sentAtNanos = NOT_SENT;
+    if (repliedToken == LockMachine.REJECTED) {
       end();
       return;
     }
-    hasJoined |= first.waits() || replied != NO_TOKEN;
-    expire(now);
+    hasJoined |= initialAcquire.waits() || repliedToken != NO_TOKEN;
+    endIfLeaseExpired(nowNanos);
     if (phase == Phase.ENDED) {
       return;
     }
-    if (replied != NO_TOKEN && now < until && (phase == Phase.WAITING || replied == token)) {
+    if (repliedToken != NO_TOKEN
+        && nowNanos < leaseDeadlineNanos
+        && (phase == Phase.WAITING || repliedToken == token)) {
       phase = Phase.HELD;
-      token = replied;
-      heldUntil = until;
-      dueAt = Math.min(dueAt, now + MAX_RENEW_NANOS);
+      token = repliedToken;
+      heldUntilNanos = leaseDeadlineNanos;
+      nextSendNanos = Math.min(nextSendNanos, nowNanos + MAX_RENEWAL_INTERVAL_NANOS);
     } else if (phase == Phase.HELD) {
-// The lock was lost. Even if it was granted again, another claim may have held it in between.
+      // The lock was lost. Even if it was granted again, another claim may have held it in between.
       end();
-    } else if (!first.waits()) {
-      if (replied != NO_TOKEN) { lateGrants++; }
-      if (replied == NO_TOKEN || isTooSlow()) {
+    } else if (!initialAcquire.waits()) {
+      if (repliedToken != NO_TOKEN) {
+        lateGrants++;
+      }
+      if (repliedToken == NO_TOKEN || hasTooManyLateGrants()) {
         end();
       }
     }
   }
 
-  /** Returns whether the claim has given up because its grants had expired by the time they arrived. */
-  public boolean isTooSlow() {
+  /**
+   * Returns whether the claim has given up because its grants had expired by the time they arrived.
+   */
+  public boolean hasTooManyLateGrants() {
     return lateGrants == MAX_LATE_GRANTS;
   }
 
@@ -128,24 +141,22 @@ private static final long NOT_SENT = Long.MAX_VALUE;
    * released or expires.
    */
   public boolean mayBeQueued() {
-    return hasJoined || sentAt != NOT_SENT;
+    return hasJoined || sentAtNanos != NOT_SENT;
   }
 
   /** Notes that a failed acquire command may nevertheless have put the claim into the queue. */
-  public void outcomeUnknown() {
+  public void handleUnknownOutcome() {
     hasJoined = true;
   }
-
-  
 
   /**
    * Handles a failure of the outstanding command. A holder retries after any failure until its
    * lease expires.
    */
-  public void failed(boolean retriable, long now) {
-    sentAt = NOT_SENT;
-    dueAt = now + RETRY_NANOS;
-    if (phase != Phase.HELD && !(retriable && first.waits())) {
+  public void handleFailure(boolean retriable, long nowNanos) {
+    sentAtNanos = NOT_SENT;
+    nextSendNanos = nowNanos + RETRY_DELAY_NANOS;
+    if (phase != Phase.HELD && !(retriable && initialAcquire.waits())) {
       end();
     }
   }
@@ -154,15 +165,18 @@ private static final long NOT_SENT = Long.MAX_VALUE;
    * Handles a notification that this claim is first in the queue. The notification may be stale, so
    * it only triggers an immediate renewal, whose reply grants the lock.
    */
-  public void seenFirst() {
+  public void handleFirstInQueue() {
     if (phase == Phase.WAITING) {
-      dueAt = 0;
+      nextSendNanos = 0;
     }
   }
 
-  /** Ends a granted claim for which no caller is waiting, instead of renewing it. A caller may still pick the lock up until the renewal is due. */
-  public void abandoned(long now) {
-    if (phase == Phase.HELD && now >= dueAt) {
+  /**
+   * Ends a granted claim for which no caller is waiting, instead of renewing it. A caller may still
+   * pick the lock up until the renewal is due.
+   */
+  public void handleAbandoned(long nowNanos) {
+    if (phase == Phase.HELD && nowNanos >= nextSendNanos) {
       end();
     }
   }
@@ -170,26 +184,30 @@ private static final long NOT_SENT = Long.MAX_VALUE;
   /** Ends the claim for good. Afterwards, the caller sends a release. */
   public void end() {
     phase = Phase.ENDED;
-    heldUntil = 0;
+    heldUntilNanos = 0;
   }
 
   /** Returns the command that removes this claim from the queue after the claim has ended. */
-  public Command<LockMachine.Queue, Boolean> release() {
+  public Command<LockMachine.Queue, Boolean> releaseCommand() {
     return token == NO_TOKEN
-        ? new LockMachine.Withdraw(first.claim())
-        : new LockMachine.Release(first.claim());
+        ? new LockMachine.Withdraw(initialAcquire.claim())
+        : new LockMachine.Release(initialAcquire.claim());
   }
 
-  private void expire(long now) {
-    if (phase == Phase.HELD && now >= heldUntil) {
+  private void endIfLeaseExpired(long nowNanos) {
+    if (phase == Phase.HELD && nowNanos >= heldUntilNanos) {
       end();
     }
   }
 
-  /** Returns when {@link #poll} must next be called to send a command or expire the lease, or {@code NEVER}. */
-  public long nextAt() {
-    long sendAt = sentAt == NOT_SENT && phase != Phase.ENDED ? dueAt : NEVER;
-    return phase == Phase.HELD ? Math.min(sendAt, heldUntil) : sendAt;
+  /**
+   * Returns when {@link #poll} must next be called to send a command or expire the lease, or {@code
+   * NEVER}.
+   */
+  public long nextDeadlineNanos() {
+    long sendDeadlineNanos =
+        sentAtNanos == NOT_SENT && phase != Phase.ENDED ? nextSendNanos : NEVER;
+    return phase == Phase.HELD ? Math.min(sendDeadlineNanos, heldUntilNanos) : sendDeadlineNanos;
   }
 
   public Phase phase() {
@@ -202,7 +220,7 @@ private static final long NOT_SENT = Long.MAX_VALUE;
   }
 
   /** Returns when the lease expires, or 0 if the lock is not held. */
-  public long heldUntil() {
-    return heldUntil;
+  public long heldUntilNanos() {
+    return heldUntilNanos;
   }
 }

@@ -24,18 +24,22 @@ public final class LockClaimStage<T> extends CompletableFuture<T> {
    *
    * @param isAbandoned whether a wait has timed out, and the caller has not used the claim since
    */
-  public record Claim(String lock, AtomicBoolean isAbandoned, Runnable release) {}
+  public record Claim(String lockName, AtomicBoolean isAbandoned, Runnable release) {}
 
   private final Claim claim;
-  /** The future that receives the grant, which is this future or one from which it is derived. */
-  private final LockClaimStage<?> first;
 
-  private LockClaimStage(Claim claim, @Nullable LockClaimStage<?> first) {
+  /** The future that receives the grant, which is this future or one from which it is derived. */
+  private final LockClaimStage<?> root;
+
+  private LockClaimStage(Claim claim, @Nullable LockClaimStage<?> root) {
     this.claim = claim;
-    this.first = first == null ? this : first;
+    this.root = root == null ? this : root;
   }
 
-  /** Returns a stage that completes like {@code result}, and releases the claim if the caller gives up first. */
+  /**
+   * Returns a stage that completes like {@code result}, and releases the claim if the caller gives
+   * up first.
+   */
   public static <T> CompletionStage<T> of(Claim claim, CompletionStage<T> result) {
     LockClaimStage<T> stage = new LockClaimStage<>(claim, null);
     claim.isAbandoned().set(false);
@@ -43,7 +47,10 @@ public final class LockClaimStage<T> extends CompletableFuture<T> {
     return stage;
   }
 
-  /** Completes this future without treating that as the caller giving up. Returns false if it was already complete. */
+  /**
+   * Completes this future without treating that as the caller giving up. Returns false if it was
+   * already complete.
+   */
   private boolean deliver(@Nullable T value, @Nullable Throwable failure) {
     if (getNumberOfDependents() > 0) {
       // Somebody is still waiting, even if another wait for the same claim has timed out.
@@ -55,45 +62,45 @@ public final class LockClaimStage<T> extends CompletableFuture<T> {
   @Override
   public <U> CompletableFuture<U> newIncompleteFuture() {
     claim.isAbandoned().set(false);
-    return new LockClaimStage<>(claim, first);
+    return new LockClaimStage<>(claim, root);
   }
 
   @Override
   public boolean complete(T value) {
-    return stoppedWaiting(super.complete(value));
+    return releaseIfGivenUp(super.complete(value));
   }
 
   @Override
   public boolean completeExceptionally(Throwable failure) {
-    return stoppedWaiting(super.completeExceptionally(failure));
+    return releaseIfGivenUp(super.completeExceptionally(failure));
   }
 
   @Override
   public boolean cancel(boolean mayInterrupt) {
-    return stoppedWaiting(super.cancel(mayInterrupt));
+    return releaseIfGivenUp(super.cancel(mayInterrupt));
   }
 
   /**
    * Releases the claim if the caller has given up before the grant was delivered.
    *
-   * @return {@code hasStopped}
+   * @return {@code hasGivenUp}
    */
-  private boolean stoppedWaiting(boolean hasStopped) {
-    if (hasStopped
-        && (first == this
-            || first.deliver(
+  private boolean releaseIfGivenUp(boolean hasGivenUp) {
+    if (hasGivenUp
+        && (root == this
+            || root.deliver(
                 null,
                 new CancellationException(
-                    "the caller stopped waiting for lock '" + claim.lock() + "'")))) {
+                    "the caller stopped waiting for lock '" + claim.lockName() + "'")))) {
       claim.release().run();
     }
-    return hasStopped;
+    return hasGivenUp;
   }
 
   @Override
-  public T getNow(T otherwise) {
+  public T getNow(T valueIfAbsent) {
     if (!isDone()) {
-      return otherwise;
+      return valueIfAbsent;
     }
     return join();
   }
@@ -110,7 +117,7 @@ public final class LockClaimStage<T> extends CompletableFuture<T> {
     try {
       return super.get();
     } catch (InterruptedException e) {
-      leftWithoutResult();
+      handleAbortedWait();
       throw e;
     }
   }
@@ -122,7 +129,7 @@ public final class LockClaimStage<T> extends CompletableFuture<T> {
     try {
       return super.get(timeout, unit);
     } catch (InterruptedException | TimeoutException e) {
-      leftWithoutResult();
+      handleAbortedWait();
       throw e;
     }
   }
@@ -132,11 +139,11 @@ public final class LockClaimStage<T> extends CompletableFuture<T> {
    * original stage. Giving up on a derived stage releases an undelivered claim instead, so that the
    * dependent work does not start under a lock that nobody renews.
    */
-  private void leftWithoutResult() {
-    if (first == this && getNumberOfDependents() == 0) {
+  private void handleAbortedWait() {
+    if (root == this && getNumberOfDependents() == 0) {
       claim.isAbandoned().set(true);
     } else {
-      stoppedWaiting(first != this);
+      releaseIfGivenUp(root != this);
     }
   }
 }

@@ -32,7 +32,7 @@ public final class LockMachine {
   static final int MAX_CLAIMS = 1_000;
 
   /** The time without a rejection, or without a handover, after which an overload ends. */
-  private static final Duration RECOVERY = Duration.ofSeconds(10);
+  private static final Duration OVERLOAD_RECOVERY_TIME = Duration.ofSeconds(10);
 
   private static final String RECOVERY_TIMER = "recovery";
 
@@ -43,7 +43,7 @@ public final class LockMachine {
   private static final String HANDOVER_TIMER = "handover";
 
   /** The longest time that a holder has to learn of a forced release before the lock passes on. */
-  static final Duration GRACE = Duration.ofSeconds(10);
+  static final Duration REVOCATION_GRACE_PERIOD = Duration.ofSeconds(10);
 
   /**
    * The state of one lock.
@@ -75,28 +75,31 @@ public final class LockMachine {
       return head().claim().equals(claim) ? token : NO_TOKEN;
     }
 
-    /** Returns a queue with these claims. If the holder changes, the revision becomes its fencing token. */
-    Queue with(List<String> others, long revision) {
-      if (others.isEmpty()) {
-        return FREE.with(admission.afterIdle());
+    /**
+     * Returns a queue with these claims. If the holder changes, the revision becomes its fencing
+     * token.
+     */
+    Queue withClaims(List<String> newClaims, long revision) {
+      if (newClaims.isEmpty()) {
+        return FREE.withAdmission(admission.afterIdle());
       }
-      return others.get(0).equals(head().claim())
-          ? new Queue(others, token, revoked, admission)
-          : new Queue(others, revision, false, admission);
+      return newClaims.get(0).equals(head().claim())
+          ? new Queue(newClaims, token, revoked, admission)
+          : new Queue(newClaims, revision, false, admission);
     }
 
-    Queue with(LockAdmission changed) {
-      return new Queue(claims, token, revoked, changed);
+    Queue withAdmission(LockAdmission newAdmission) {
+      return new Queue(claims, token, revoked, newAdmission);
     }
 
-    Queue after(Joined joined) {
-      List<String> all = Stream.concat(claims.stream(), Stream.of(joined.claim())).toList();
-      return with(admission.afterJoin()).with(all, joined.revision());
+    Queue applyEvent(Joined joined) {
+      List<String> newClaims = Stream.concat(claims.stream(), Stream.of(joined.claim())).toList();
+      return withAdmission(admission.afterJoin()).withClaims(newClaims, joined.revision());
     }
 
-    Queue after(Left left) {
-      List<String> others = claims.stream().filter(it -> !it.equals(left.claim())).toList();
-      return with(admissionAfter(left)).with(others, left.revision());
+    Queue applyEvent(Left left) {
+      List<String> newClaims = claims.stream().filter(it -> !it.equals(left.claim())).toList();
+      return withAdmission(admissionAfter(left)).withClaims(newClaims, left.revision());
     }
 
     /** Returns the state of the overload detection after a claim has left the queue. */
@@ -144,70 +147,78 @@ public final class LockMachine {
   public static final MachineType<Event, Queue> TYPE =
       MachineType.<Event, Queue>of("locks", Queue.FREE)
           .withPartitions(3)
-          .onCommand(Acquire.class, LockMachine::acquire)
+          .onCommand(Acquire.class, LockMachine::handleAcquire)
           .onCommand(
               Release.class,
-              (queue, release, effect) -> leave(queue, release.claim(), false, effect))
+              (queue, release, effects) -> removeClaim(queue, release.claim(), false, effects))
           .onCommand(
               Withdraw.class,
-              (queue, withdraw, effect) -> leave(queue, withdraw.claim(), true, effect))
+              (queue, withdraw, effects) -> removeClaim(queue, withdraw.claim(), true, effects))
           .onCommand(
               EndOverload.class,
-              (queue, end, effect) ->
-                  effect
+              (queue, end, effects) ->
+                  effects
                       .persist(new OverloadEnded())
                       .cancelTimer(RECOVERY_TIMER)
                       .cancelTimer(HANDOVER_TIMER)
                       .thenReply(after -> true))
-          .onCommand(Revoke.class, LockMachine::revoke)
+          .onCommand(Revoke.class, LockMachine::handleRevoke)
           .onQuery(GetHead.class, (queue, get) -> queue.head())
           .onEvent(
               Revoked.class,
               (queue, revoked) -> new Queue(queue.claims(), queue.token(), true, queue.admission()))
-          .onEvent(OverloadEnded.class, (queue, ended) -> queue.with(LockAdmission.OPEN))
-          .onEvent(Joined.class, Queue::after)
-          .onEvent(Left.class, Queue::after);
+          .onEvent(OverloadEnded.class, (queue, ended) -> queue.withAdmission(LockAdmission.OPEN))
+          .onEvent(Joined.class, Queue::applyEvent)
+          .onEvent(Left.class, Queue::applyEvent);
 
   private LockMachine() {}
 
-  /** Adds a claim to the queue or renews it, and restarts its expiry timer. Replies with the fencing token, {@link #NO_TOKEN} or {@link #REJECTED}. */
-  private static Effect<Event, Queue, Long> acquire(
-      Queue queue, Acquire acquire, Effects<Event, Queue> effect) {
+  /**
+   * Adds a claim to the queue or renews it, and restarts its expiry timer. Replies with the fencing
+   * token, {@link #NO_TOKEN} or {@link #REJECTED}.
+   */
+  private static Effect<Event, Queue, Long> handleAcquire(
+      Queue queue, Acquire acquire, Effects<Event, Queue> effects) {
     String claim = acquire.claim();
-    boolean renews = queue.claims().contains(claim);
+    boolean isRenewal = queue.claims().contains(claim);
     boolean isRevoked = queue.revoked() && queue.head().claim().equals(claim);
-    boolean wouldWait = !renews && !queue.claims().isEmpty();
-if (isRevoked || (wouldWait && !acquire.waits())) {
-      return effect.reply(NO_TOKEN);
+    boolean wouldWait = !isRenewal && !queue.claims().isEmpty();
+    if (isRevoked || (wouldWait && !acquire.waits())) {
+      return effects.reply(NO_TOKEN);
     }
-    if (!renews && queue.admission().rejects(queue.claims().size())) {
-      return restartRecovery(effect.none()).thenReply(after -> REJECTED);
+    if (!isRenewal && queue.admission().rejects(queue.claims().size())) {
+      return restartRecoveryTimer(effects.none()).thenReply(after -> REJECTED);
     }
-    if (!renews && queue.claims().size() == MAX_CLAIMS) {
+    if (!isRenewal && queue.claims().size() == MAX_CLAIMS) {
       throw new IllegalStateException(
           "the lock already has %s claims; try again later".formatted(MAX_CLAIMS));
     }
-    List<Event> events = renews ? List.of() : List.of(new Joined(claim, effect.revision()));
-return effect.persistAll(events)
+    List<Event> events = isRenewal ? List.of() : List.of(new Joined(claim, effects.revision()));
+    return effects
+        .persistAll(events)
         .startTimer(claim, new Release(claim), Duration.ofMillis(acquire.timeToLiveMs()))
         .thenReply(after -> after.tokenOf(claim));
   }
 
-  /** Forbids the holder to renew, and starts a timer that releases the lock after the grace period. */
-  private static Effect<Event, Queue, Head> revoke(
-      Queue queue, Revoke revoke, Effects<Event, Queue> effect) {
+  /**
+   * Forbids the holder to renew, and starts a timer that releases the lock after the grace period.
+   */
+  private static Effect<Event, Queue, Head> handleRevoke(
+      Queue queue, Revoke revoke, Effects<Event, Queue> effects) {
     if (queue.claims().isEmpty() || queue.revoked()) {
-      return effect.reply(queue.head());
+      return effects.reply(queue.head());
     }
     String holder = queue.head().claim();
-    return effect
+    return effects
         .persist(new Revoked())
-        .startTimer(graceOf(holder), new Release(holder), GRACE)
+        .startTimer(revocationTimerKey(holder), new Release(holder), REVOCATION_GRACE_PERIOD)
         .thenReply(Queue::head);
   }
 
-  /** Returns the key of the timer that releases a claim after an operator has forced its release. */
-  private static String graceOf(String claim) {
+  /**
+   * Returns the key of the timer that releases a claim after an operator has forced its release.
+   */
+  private static String revocationTimerKey(String claim) {
     return "revoked " + claim;
   }
 
@@ -216,24 +227,27 @@ return effect.persistAll(events)
    *
    * @param gaveUp whether the claim's caller never obtained the lock
    */
-  private static Effect<Event, Queue, Boolean> leave(
-      Queue queue, String claim, boolean gaveUp, Effects<Event, Queue> effect) {
+  private static Effect<Event, Queue, Boolean> removeClaim(
+      Queue queue, String claim, boolean gaveUp, Effects<Event, Queue> effects) {
     if (!queue.claims().contains(claim)) {
-      return effect.reply(false);
+      return effects.reply(false);
     }
-    Left left = new Left(claim, effect.revision(), gaveUp);
-    var removal = effect.persist(left).cancelTimer(claim).cancelTimer(graceOf(claim));
+    Left left = new Left(claim, effects.revision(), gaveUp);
+    var removal = effects.persist(left).cancelTimer(claim).cancelTimer(revocationTimerKey(claim));
     if (queue.head().claim().equals(claim) && queue.admissionAfter(left).isOverloaded()) {
-      removal = removal.startTimer(HANDOVER_TIMER, new EndOverload(), RECOVERY);
+      removal = removal.startTimer(HANDOVER_TIMER, new EndOverload(), OVERLOAD_RECOVERY_TIME);
     }
     boolean overloadBegins =
         !queue.admission().isOverloaded() && queue.admissionAfter(left).isOverloaded();
-    if (overloadBegins) { removal = restartRecovery(removal); }
-return removal.thenReply(after -> true);
+    if (overloadBegins) {
+      removal = restartRecoveryTimer(removal);
+    }
+    return removal.thenReply(after -> true);
   }
 
   /** Restarts the timer that ends an overload once no claim has been rejected for a while. */
-  private static Effect.Builder<Event, Queue> restartRecovery(Effect.Builder<Event, Queue> effect) {
-    return effect.startTimer(RECOVERY_TIMER, new EndOverload(), RECOVERY);
+  private static Effect.Builder<Event, Queue> restartRecoveryTimer(
+      Effect.Builder<Event, Queue> effect) {
+    return effect.startTimer(RECOVERY_TIMER, new EndOverload(), OVERLOAD_RECOVERY_TIME);
   }
 }

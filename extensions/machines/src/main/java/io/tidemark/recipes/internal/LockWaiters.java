@@ -15,14 +15,14 @@ import java.util.Map;
  */
 public final class LockWaiters {
   private static final class Watch {
-    private final SharedKillSwitch stop = KillSwitches.shared("lock");
-    private final Map<String, Runnable> claims = new HashMap<>();
+    private final SharedKillSwitch killSwitch = KillSwitches.shared("lock");
+    private final Map<String, Runnable> callbacksByClaim = new HashMap<>();
     private String head = "";
-    private boolean runs;
+    private boolean isRunning;
   }
 
   private final ActorSystem<?> system;
-  private final Map<String, Watch> byLock = new HashMap<>();
+  private final Map<String, Watch> watchesByLock = new HashMap<>();
 
   public LockWaiters(ActorSystem<?> system) {
     this.system = system;
@@ -31,40 +31,42 @@ public final class LockWaiters {
   /**
    * Registers a waiting claim. Call this after each renewal, so that a failed watch is restarted.
    *
-   * @param seenFirst runs when the claim is first in the lock's queue, and must not block
+   * @param onFirstInQueue runs when the claim is first in the lock's queue, and must not block
    */
   public synchronized void add(
-      MachineRef<LockMachine.Queue> lock, String claim, Runnable seenFirst) {
-    Watch watch = byLock.computeIfAbsent(lock.id(), it -> new Watch());
-    if (watch.claims.put(claim, seenFirst) == null && watch.head.equals(claim)) {
-      seenFirst.run();
+      MachineRef<LockMachine.Queue> lock, String claim, Runnable onFirstInQueue) {
+    Watch watch = watchesByLock.computeIfAbsent(lock.id(), it -> new Watch());
+    if (watch.callbacksByClaim.put(claim, onFirstInQueue) == null && watch.head.equals(claim)) {
+      onFirstInQueue.run();
     }
-    if (!watch.runs) {
-      watch.runs = true;
+    if (!watch.isRunning) {
+      watch.isRunning = true;
       ForeignStages.detach(
               lock.watch(new LockMachine.GetHead())
-                  .via(watch.stop.flow())
-                  .runForeach(head -> seen(watch, head.claim()), system))
-          .whenComplete((done, failure) -> ended(watch));
+                  .via(watch.killSwitch.flow())
+                  .runForeach(head -> handleNewHolder(watch, head.claim()), system))
+          .whenComplete((done, failure) -> handleWatchEnded(watch));
     }
   }
 
   /** Unregisters a waiting claim, and stops watching the lock if it was the last one. */
-  public synchronized void remove(String lock, String claim) {
-    Watch watch = byLock.get(lock);
-    if (watch != null && watch.claims.remove(claim) != null && watch.claims.isEmpty()) {
-      byLock.remove(lock);
-      watch.stop.shutdown();
+  public synchronized void remove(String lockName, String claim) {
+    Watch watch = watchesByLock.get(lockName);
+    if (watch != null
+        && watch.callbacksByClaim.remove(claim) != null
+        && watch.callbacksByClaim.isEmpty()) {
+      watchesByLock.remove(lockName);
+      watch.killSwitch.shutdown();
     }
   }
 
   /** Records the lock's new holder, and notifies it if it is one of this process's waiters. */
-  private synchronized void seen(Watch watch, String head) {
+  private synchronized void handleNewHolder(Watch watch, String head) {
     watch.head = head;
-    watch.claims.getOrDefault(head, () -> {}).run();
+    watch.callbacksByClaim.getOrDefault(head, () -> {}).run();
   }
 
-  private synchronized void ended(Watch watch) {
-    watch.runs = false;
+  private synchronized void handleWatchEnded(Watch watch) {
+    watch.isRunning = false;
   }
 }

@@ -1,8 +1,8 @@
 package io.tidemark.recipes.internal;
 
-import io.tidemark.machine.Effects;
-import io.tidemark.machine.Effect;
 import io.tidemark.machine.Command;
+import io.tidemark.machine.Effect;
+import io.tidemark.machine.Effects;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Query;
 import java.util.Map;
@@ -18,10 +18,10 @@ public final class MapMachine {
   public static final long ABSENT = 0;
 
   /** The expected revision of an unconditional write, which matches any revision. */
-  public static final long ANY = -1;
+  public static final long ANY_REVISION = -1;
 
   /** The name of the secondary index that lists all keys with a value. */
-  public static final String KEYS = "keys";
+  public static final String KEYS_LIST = "keys";
 
   /**
    * The state of one key.
@@ -31,12 +31,15 @@ public final class MapMachine {
   public record Stored(String value, long revision) {
     static final Stored NONE = new Stored("", ABSENT);
 
-    boolean matches(long expected) {
-      return expected == ANY || expected == revision;
+    boolean hasRevision(long expected) {
+      return expected == ANY_REVISION || expected == revision;
     }
   }
 
-  /** Stores a value if the key has the expected revision, and replies with the new revision, or else with {@code ABSENT}. */
+  /**
+   * Stores a value if the key has the expected revision, and replies with the new revision, or else
+   * with {@code ABSENT}.
+   */
   public record Put(String value, long expected) implements Command<Stored, Long> {}
 
   /** Removes the key if it has the expected revision, and replies with whether it did. */
@@ -58,33 +61,37 @@ public final class MapMachine {
    * Returns the map's state machine type. Types are cached because an application may open a map
    * twice, and a node rejects a second type instance with the same name.
    */
-  public static MachineType<Event, Stored> type(String map, int partitions) {
+  public static MachineType<Event, Stored> type(String mapName, int partitions) {
     return TYPES.computeIfAbsent(
-        partitions + " " + map, key -> create(map).withPartitions(partitions));
+        partitions + " " + mapName, key -> createType(mapName).withPartitions(partitions));
   }
 
-  private static MachineType<Event, Stored> create(String map) {
-    return MachineType.<Event, Stored>of("map." + map, Stored.NONE)
-        .onCommand(
-            Put.class,
-            MapMachine::handlePut)
-        .onCommand(
-            Remove.class,
-            MapMachine::handleRemove)
+  private static MachineType<Event, Stored> createType(String mapName) {
+    return MachineType.<Event, Stored>of("map." + mapName, Stored.NONE)
+        .onCommand(Put.class, MapMachine::handlePut)
+        .onCommand(Remove.class, MapMachine::handleRemove)
         .onQuery(Get.class, (stored, get) -> stored)
         .onEvent(
             Written.class, (stored, written) -> new Stored(written.value(), written.revision()))
         .onEvent(Removed.class, (stored, removed) -> Stored.NONE)
-        .withList(KEYS, stored -> true);
+        .withList(KEYS_LIST, stored -> true);
   }
 
-private static Effect<Event, Stored, Long> handlePut(Stored stored, Put put, Effects<Event, Stored> effects) {
-if (!stored.matches(put.expected())) { return effects.reply(ABSENT); }
-return effects.persist(new Written(put.value(), effects.revision())).thenReply(Stored::revision);
-}
+  private static Effect<Event, Stored, Long> handlePut(
+      Stored stored, Put put, Effects<Event, Stored> effects) {
+    if (!stored.hasRevision(put.expected())) {
+      return effects.reply(ABSENT);
+    }
+    return effects
+        .persist(new Written(put.value(), effects.revision()))
+        .thenReply(Stored::revision);
+  }
 
-private static Effect<Event, Stored, Boolean> handleRemove(Stored stored, Remove remove, Effects<Event, Stored> effects) {
-if (stored.revision() == ABSENT || !stored.matches(remove.expected())) { return effects.reply(false); }
-return effects.persist(new Removed()).thenReply(after -> true);
-}
+  private static Effect<Event, Stored, Boolean> handleRemove(
+      Stored stored, Remove remove, Effects<Event, Stored> effects) {
+    if (stored.revision() == ABSENT || !stored.hasRevision(remove.expected())) {
+      return effects.reply(false);
+    }
+    return effects.persist(new Removed()).thenReply(after -> true);
+  }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.recipes.internal;
 
-import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.machine.SchemaChange;
@@ -15,6 +14,7 @@ import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
 import java.nio.ByteBuffer;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serializes the values of a {@code ReplicatedMap} with the state machines' JSON codec, which never
@@ -36,44 +36,46 @@ public final class StrictJsonSerializer<V> implements Serializer<V>, Deserialize
   /**
    * Creates a serializer for the values of one class.
    *
-   * @param migrations the schema changes of the values' classes, oldest first
+   * @param schemaChanges the schema changes of the values' classes, oldest first
    * @param <V> type of the values
    * @throws IllegalArgumentException when the class cannot be stored, or a schema change does not
    *     fit
    */
-  public static <V> StrictJsonSerializer<V> of(Class<V> type, SchemaChange... migrations) {
-    return of(type, List.of(), migrations);
+  public static <V> StrictJsonSerializer<V> of(Class<V> type, SchemaChange... schemaChanges) {
+    return of(type, List.of(), schemaChanges);
   }
 
   /** Like {@link #of(Class, SchemaChange...)}, with converters for classes of other libraries. */
   public static <V> StrictJsonSerializer<V> of(
-      Class<V> type, List<? extends ValueConverter<?, ?>> converters, SchemaChange... migrations) {
-    SchemaHistory changes = SchemaHistory.NONE;
+      Class<V> type,
+      List<? extends ValueConverter<?, ?>> converters,
+      SchemaChange... schemaChanges) {
+    SchemaHistory history = SchemaHistory.NONE;
     for (ValueConverter<?, ?> each : converters) {
-      changes =
-          changes.withConverter(each.type(), each.storedType(), each.toStored(), each.fromStored());
+      history =
+          history.withConverter(each.type(), each.storedType(), each.toStored(), each.fromStored());
     }
-    for (SchemaChange each : migrations) {
-      changes = changes.plus(SchemaChangeAccess.stepsOf(each));
+    for (SchemaChange each : schemaChanges) {
+      history = history.plus(SchemaChangeAccess.stepsOf(each));
     }
-    if (!changes.ofKind(SchemaChangeStep.EmptyState.class).isEmpty()) {
+    if (!history.stepsOfKind(SchemaChangeStep.EmptyState.class).isEmpty()) {
       throw new IllegalArgumentException(
           "only a state machine has an empty state; remove changeEmptyState");
     }
     return new StrictJsonSerializer<>(
         new ValueCodec.Factory(
                 "JSON of " + type.getSimpleName(),
-                changes,
+                history,
                 new AkkaSerializerBindings(null, type.getClassLoader()))
-            .values(type));
+            .forUntrustedValues(type));
   }
 
   @Override
   public ByteBuffer serialize(String topic, V value) {
     Payload payload = codec.encode(value);
-    byte[] name = (payload.type() + ' ').getBytes(UTF_8);
-    return ByteBuffer.allocate(name.length + payload.bytes().remaining())
-        .put(name)
+    byte[] label = (payload.type() + ' ').getBytes(UTF_8);
+    return ByteBuffer.allocate(label.length + payload.bytes().remaining())
+        .put(label)
         .put(payload.bytes().duplicate())
         .flip();
   }
@@ -81,12 +83,12 @@ public final class StrictJsonSerializer<V> implements Serializer<V>, Deserialize
   @Override
   @SuppressWarnings("unchecked") // The codec creates only the declared type.
   public @Nullable V deserialize(String topic, ByteBuffer bytes) {
-    ByteBuffer all = bytes.slice();
-    for (int i = 0; i < all.limit(); i++) {
-      if (all.get(i) == ' ') {
+    ByteBuffer buffer = bytes.slice();
+    for (int i = 0; i < buffer.limit(); i++) {
+      if (buffer.get(i) == ' ') {
         return (V)
             codec.decode(
-                new Payload(UTF_8.decode(all.slice(0, i)).toString(), all.position(i + 1)));
+                new Payload(UTF_8.decode(buffer.slice(0, i)).toString(), buffer.position(i + 1)));
       }
     }
     throw new IllegalArgumentException(

@@ -14,34 +14,34 @@ class LockClaimTest {
       new LockClaim(new LockMachine.Acquire("a", 4_000, false), SECOND);
   private long now;
 
-  private void answerAfter(int seconds, long token) {
+  private void respondAfter(int seconds, long token) {
     assertTrue(attempt.poll(now).isPresent());
     now += seconds * SECOND;
-    attempt.answered(token, now);
+    attempt.handleReply(token, now);
   }
 
   @Test
   void try_acquire_retries_after_one_expired_grant_and_gets_the_lock() {
-    answerAfter(5, 7);
-    answerAfter(1, 7);
+    respondAfter(5, 7);
+    respondAfter(1, 7);
 
     assertEquals(Phase.HELD, attempt.phase());
   }
 
   @Test
   void try_acquire_fails_as_too_slow_if_two_grants_have_expired_on_arrival() {
-    answerAfter(5, 7);
-    answerAfter(5, 7);
+    respondAfter(5, 7);
+    respondAfter(5, 7);
 
     assertEquals(Phase.ENDED, attempt.phase());
-    assertTrue(attempt.isTooSlow() && attempt.mayBeQueued());
+    assertTrue(attempt.hasTooManyLateGrants() && attempt.mayBeQueued());
   }
 
   @Test
   void try_acquire_gives_up_without_a_retry_if_the_lock_is_held() {
-    answerAfter(5, LockMachine.NO_TOKEN);
+    respondAfter(5, LockMachine.NO_TOKEN);
 
     assertEquals(Phase.ENDED, attempt.phase());
-    assertFalse(attempt.isTooSlow() || attempt.mayBeQueued());
+    assertFalse(attempt.hasTooManyLateGrants() || attempt.mayBeQueued());
   }
 }

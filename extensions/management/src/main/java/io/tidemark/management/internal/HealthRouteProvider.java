@@ -51,10 +51,14 @@ public final class HealthRouteProvider implements ManagementRouteProvider {
             system.settings().config().getConfig("akka.management.health-checks"));
     Route routes = RouteAdapter.asJava(akkaChecks.routes(settings));
     if (contains(checks.getReadinessChecks(), ReadinessCheck.class)) {
-      routes = explain(checks.readinessPath(), new ReadinessCheck(system)::failure).orElse(routes);
+      routes =
+          failureRoute(checks.readinessPath(), new ReadinessCheck(system)::failureReason)
+              .orElse(routes);
     }
     if (contains(checks.getLivenessChecks(), LivenessCheck.class)) {
-      routes = explain(checks.livenessPath(), new LivenessCheck(system)::failure).orElse(routes);
+      routes =
+          failureRoute(checks.livenessPath(), new LivenessCheck(system)::failureReason)
+              .orElse(routes);
     }
     return routes.asScala();
   }
@@ -63,13 +67,16 @@ public final class HealthRouteProvider implements ManagementRouteProvider {
     return checks.stream().anyMatch(it -> it.fullyQualifiedClassName().equals(check.getName()));
   }
 
-  /** Returns a route that responds with status 500 and the reason while the check fails. Otherwise it rejects the request, which passes it on to Akka Management's route. */
-  private static Route explain(String path, Supplier<Optional<String>> check) {
-    AtomicReference<Optional<String>> logged = new AtomicReference<>(Optional.empty());
-    Supplier<Route> answer =
+  /**
+   * Returns a route that responds with status 500 and the reason while the check fails. Otherwise
+   * it rejects the request, which passes it on to Akka Management's route.
+   */
+  private static Route failureRoute(String path, Supplier<Optional<String>> check) {
+    AtomicReference<Optional<String>> lastLoggedFailure = new AtomicReference<>(Optional.empty());
+    Supplier<Route> route =
         () -> {
           Optional<String> failure = check.get();
-          if (!logged.getAndSet(failure).equals(failure)) {
+          if (!lastLoggedFailure.getAndSet(failure).equals(failure)) {
             failure.ifPresentOrElse(
                 reason -> LOG.info("/{} fails. {}", path, reason),
                 () -> LOG.info("Tidemark's check for /{} passes now", path));
@@ -79,6 +86,6 @@ public final class HealthRouteProvider implements ManagementRouteProvider {
           }
           return Directives.complete(StatusCodes.INTERNAL_SERVER_ERROR, failure.get());
         };
-    return Directives.path(PathMatchers.separateOnSlashes(path), () -> Directives.get(answer));
+    return Directives.path(PathMatchers.separateOnSlashes(path), () -> Directives.get(route));
   }
 }

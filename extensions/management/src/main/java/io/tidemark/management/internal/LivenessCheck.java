@@ -28,7 +28,7 @@ public final class LivenessCheck implements Supplier<CompletionStage<Boolean>> {
    * Returns why the check fails, or nothing if it passes. The failure's message is left to the log,
    * because it can quote an exception with the application's data, and a probe needs no password.
    */
-  Optional<String> failure() {
+  Optional<String> failureReason() {
     return Optional.ofNullable(fatalFailures.failure().toCompletableFuture().getNow(null))
         .map(
             failure ->

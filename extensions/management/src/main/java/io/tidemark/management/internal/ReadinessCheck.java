@@ -22,13 +22,13 @@ public final class ReadinessCheck implements Supplier<CompletionStage<Boolean>> 
 
   @Override
   public CompletionStage<Boolean> get() {
-    return CompletableFuture.completedFuture(failure().isEmpty());
+    return CompletableFuture.completedFuture(failureReason().isEmpty());
   }
 
   /** Returns why the check fails, or nothing if it passes. */
-  Optional<String> failure() {
+  Optional<String> failureReason() {
     return node.readiness()
-        .awaitedToBeReady()
+        .reasonNotReady()
         .map(
             awaited -> "Node %s is not ready: it waits for %s".formatted(node.brokerId(), awaited));
   }

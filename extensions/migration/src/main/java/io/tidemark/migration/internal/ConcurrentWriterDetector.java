@@ -23,47 +23,52 @@ import java.util.stream.Stream;
  */
 final class ConcurrentWriterDetector {
   private final StoredJournal target;
-  private final Optional<Set<String>> ids;
-  private final Set<String> written = new HashSet<>();
-  private Map<String, EntityFingerprint> seen;
+  private final Optional<Set<String>> watchedIds;
+  private final Set<String> idsBeingCopied = new HashSet<>();
+  private Map<String, EntityFingerprint> lastFingerprints;
 
   /**
    * Reads the target's fingerprints as the baseline for the first check.
    *
-   * @param ids the entities to watch; empty for all
+   * @param watchedIds the entities to watch; empty for all
    */
-  ConcurrentWriterDetector(StoredJournal target, Optional<Set<String>> ids) {
+  ConcurrentWriterDetector(StoredJournal target, Optional<Set<String>> watchedIds) {
     this.target = target;
-    this.ids = ids;
-    seen = versions();
+    this.watchedIds = watchedIds;
+    lastFingerprints = readFingerprints();
   }
 
   /** Permits changes to these entities until the next call of {@link #requireUnchanged}. */
-  void allow(Collection<String> entities) {
-    written.addAll(entities);
+  void allowChangesTo(Collection<String> entities) {
+    idsBeingCopied.addAll(entities);
   }
 
-  /** Throws if an entity that was not being copied has changed in the target since the last check. */
+  /**
+   * Throws if an entity that was not being copied has changed in the target since the last check.
+   */
   void requireUnchanged() {
-    Map<String, EntityFingerprint> now = versions();
+    Map<String, EntityFingerprint> current = readFingerprints();
     List<String> changed =
-        Stream.concat(seen.keySet().stream(), now.keySet().stream())
-            .filter(id -> ids.map(it -> it.contains(id)).orElse(true))
-            .filter(id -> !written.contains(id) && !Objects.equals(seen.get(id), now.get(id)))
+        Stream.concat(lastFingerprints.keySet().stream(), current.keySet().stream())
+            .filter(id -> watchedIds.map(it -> it.contains(id)).orElse(true))
+            .filter(
+                id ->
+                    !idsBeingCopied.contains(id)
+                        && !Objects.equals(lastFingerprints.get(id), current.get(id)))
             .distinct()
             .sorted()
             .limit(5)
             .toList();
     if (!changed.isEmpty()) {
-      throw MigrationErrors.ofSettings(
+      throw MigrationErrors.invalidSettings(
           "Another writer has changed entities such as %s in the target %s. Stop it, and run the migration again",
           changed, target.name());
     }
-    seen = now;
-    written.clear();
+    lastFingerprints = current;
+    idsBeingCopied.clear();
   }
 
-  private Map<String, EntityFingerprint> versions() {
-    return target instanceof SqlJournal ? target.versions() : Map.of();
+  private Map<String, EntityFingerprint> readFingerprints() {
+    return target instanceof SqlJournal ? target.readFingerprints() : Map.of();
   }
 }

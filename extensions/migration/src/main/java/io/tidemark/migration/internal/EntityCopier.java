@@ -27,8 +27,8 @@ import java.util.function.IntConsumer;
  * migration can be restarted without a separate record of its progress.
  */
 final class EntityCopier {
-  private static final int BATCH_EVENTS = 1_000;
-  private static final int BATCH_BYTES = 1 << 20;
+  private static final int MAX_BATCH_EVENTS = 1_000;
+  private static final int MAX_BATCH_BYTES = 1 << 20;
   private static final Comparator<Snapshot> BY_AGE =
       Comparator.comparingLong(Snapshot::sequenceNr).thenComparingLong(Snapshot::timestamp);
 
@@ -37,30 +37,31 @@ final class EntityCopier {
   private final StoredDataComparison comparison;
   private final boolean mayRemove;
   private final Map<String, EntityFingerprint> fingerprints;
-  private final IntConsumer copied;
+  private final IntConsumer onEventsCopied;
 
   /**
    * For each entity with events left to copy, the highest sequence number written or batched so
    * far.
    */
-  private final Map<String, Long> highest = new ConcurrentHashMap<>();
+  private final Map<String, Long> copiedUpTo = new ConcurrentHashMap<>();
 
   /**
    * Creates the copier for one round.
    *
-   * @param mayRemove whether the target contains only copies, so that removing data from it loses nothing
+   * @param mayRemove whether the target contains only copies, so that removing data from it loses
+   *     nothing
    * @param fingerprints the source's entities at the start of the round
-   * @param copied receives the number of events in each batch that has been written
+   * @param onEventsCopied receives the number of events in each batch that has been written
    */
   EntityCopier(
       RecoveryVerifier verifier,
       boolean mayRemove,
       Map<String, EntityFingerprint> fingerprints,
-      IntConsumer copied) {
+      IntConsumer onEventsCopied) {
     this.source = verifier.source();
     this.target = verifier.target();
     this.comparison = verifier.comparison();
-    this.copied = copied;
+    this.onEventsCopied = onEventsCopied;
     this.mayRemove = mayRemove;
     this.fingerprints = fingerprints;
   }
@@ -69,142 +70,170 @@ final class EntityCopier {
    * Copies an entity's snapshot, durable state and deletions, and notes which events are still
    * missing.
    *
-   * @param deletedTo the target is known to have no events up to this sequence number
+   * @param targetDeletedTo the target is known to have no events up to this sequence number
    * @param onRemoval runs before the entity is removed from the target because the source's history
    *     no longer continues the copy
    */
-  void begin(String id, long deletedTo, Runnable onRemoval) {
-    long end = endOf(id);
-    long stored = target.highest(id);
-    Optional<State> state = source.state(id);
-    Optional<State> oldState = target.state(id);
-    boolean continuesEvents = continuesEvents(id, stored);
-    if (!continuesEvents || !continuesState(id, state, oldState)) {
+  void prepareEntity(String persistenceId, long targetDeletedTo, Runnable onRemoval) {
+    long sourceSequenceNr = sourceSequenceNrOf(persistenceId);
+    long targetSequenceNr = target.readHighestSequenceNr(persistenceId);
+    Optional<State> sourceState = source.readState(persistenceId);
+    Optional<State> targetState = target.readState(persistenceId);
+    boolean continuesEvents = continuesEvents(persistenceId, targetSequenceNr);
+    if (!continuesEvents || !continuesState(persistenceId, sourceState, targetState)) {
       if (!mayRemove) {
-        throw MigrationErrors.ofEntity(id, "the target has other or newer data than the source");
+        throw MigrationErrors.entityMismatch(
+            persistenceId, "the target has other or newer data than the source");
       }
       if (continuesEvents
-          && stored > 0
-          && target.traits().contains(StoredJournal.Characteristic.ORDERED)) {
-        throw MigrationErrors.ofEntity(
-            id,
+          && targetSequenceNr > 0
+          && target.characteristics().contains(StoredJournal.Characteristic.GLOBAL_ORDER)) {
+        throw MigrationErrors.entityMismatch(
+            persistenceId,
             "its durable state was erased, and a new copy would change the order of its events");
       }
       onRemoval.run();
-      target.remove(id);
-      stored = 0;
-      oldState = Optional.empty();
+      target.removeEntity(persistenceId);
+      targetSequenceNr = 0;
+      targetState = Optional.empty();
     }
-    if (!comparison.isSameState(id, state, oldState)) {
-      target.put(id, state.orElseThrow());
+    if (!comparison.isSameState(persistenceId, sourceState, targetState)) {
+      target.saveState(persistenceId, sourceState.orElseThrow());
     }
-    copySnapshot(id);
-    long deleted = source.deletedTo(id, end);
-    if (deleted > Math.min(deletedTo, stored)) {
-      target.deleteTo(id, deleted);
+    copySnapshot(persistenceId);
+    long sourceDeletedTo = source.readDeletedTo(persistenceId, sourceSequenceNr);
+    if (sourceDeletedTo > Math.min(targetDeletedTo, targetSequenceNr)) {
+      target.deleteEventsTo(persistenceId, sourceDeletedTo);
     }
-    if (Math.max(stored, deleted) < end) {
-      highest.put(id, Math.max(stored, deleted));
+    if (Math.max(targetSequenceNr, sourceDeletedTo) < sourceSequenceNr) {
+      copiedUpTo.put(persistenceId, Math.max(targetSequenceNr, sourceDeletedTo));
     }
   }
 
-  /** Returns whether the source's history continues the events that the target already has, judging by the target's last event. */
-  private boolean continuesEvents(String id, long stored) {
-    if (stored == 0) { return true; }
-if (stored > endOf(id)) { return false; }
-Optional<EntityEvent> sourceEvent = source.events(id, stored, stored).first();
-if (sourceEvent.isEmpty()) {
-// The source has deleted this event, so there is nothing to compare.
-return true; }
-Optional<EntityEvent> targetEvent = target.events(id, stored, stored).first();
-return targetEvent.isPresent() && comparison.isSameEvent(sourceEvent.get(), targetEvent.get());
+  /**
+   * Returns whether the source's history continues the events that the target already has, judging
+   * by the target's last event.
+   */
+  private boolean continuesEvents(String persistenceId, long targetSequenceNr) {
+    if (targetSequenceNr == 0) {
+      return true;
+    }
+    if (targetSequenceNr > sourceSequenceNrOf(persistenceId)) {
+      return false;
+    }
+    Optional<EntityEvent> sourceEvent =
+        source.readEvents(persistenceId, targetSequenceNr, targetSequenceNr).first();
+    if (sourceEvent.isEmpty()) {
+      // The source has deleted this event, so there is nothing to compare.
+      return true;
+    }
+    Optional<EntityEvent> targetEvent =
+        target.readEvents(persistenceId, targetSequenceNr, targetSequenceNr).first();
+    return targetEvent.isPresent() && comparison.isSameEvent(sourceEvent.get(), targetEvent.get());
   }
 
-  /** Returns whether the target's durable state is absent, equal to the source's, or older than it. */
-  private boolean continuesState(String id, Optional<State> state, Optional<State> old) {
-    if (old.isEmpty() || comparison.isSameState(id, state, old)) { return true; } return state.isPresent()
-            && state.get().revision() > old.get().revision()
-            && state.get().timestamp() >= old.get().timestamp();
+  /**
+   * Returns whether the target's durable state is absent, equal to the source's, or older than it.
+   */
+  private boolean continuesState(
+      String persistenceId, Optional<State> sourceState, Optional<State> targetState) {
+    if (targetState.isEmpty() || comparison.isSameState(persistenceId, sourceState, targetState)) {
+      return true;
+    }
+    return sourceState.isPresent()
+        && sourceState.get().revision() > targetState.get().revision()
+        && sourceState.get().timestamp() >= targetState.get().timestamp();
   }
 
-  /** Makes the source's latest snapshot the target's latest too. Throws if that would require removing a snapshot that may not be a copy. */
-  private void copySnapshot(String id) {
-    Optional<Snapshot> wanted = source.latestSnapshot(id);
-    Optional<Snapshot> old = target.latestSnapshot(id);
-    if (comparison.isSameSnapshot(id, wanted, old)) {
+  /**
+   * Makes the source's latest snapshot the target's latest too. Throws if that would require
+   * removing a snapshot that may not be a copy.
+   */
+  private void copySnapshot(String persistenceId) {
+    Optional<Snapshot> sourceSnapshot = source.readLatestSnapshot(persistenceId);
+    Optional<Snapshot> targetSnapshot = target.readLatestSnapshot(persistenceId);
+    if (comparison.isSameSnapshot(persistenceId, sourceSnapshot, targetSnapshot)) {
       return;
     }
-    if (old.isPresent() && mayRemove) {
-      target.removeSnapshots(id);
-    } else if (old.isPresent()
-        && (wanted.isEmpty() || BY_AGE.compare(wanted.get(), old.get()) <= 0)) {
-      throw MigrationErrors.ofEntity(id, "the target has a snapshot that the source lacks");
+    if (targetSnapshot.isPresent() && mayRemove) {
+      target.removeSnapshots(persistenceId);
+    } else if (targetSnapshot.isPresent()
+        && (sourceSnapshot.isEmpty()
+            || BY_AGE.compare(sourceSnapshot.get(), targetSnapshot.get()) <= 0)) {
+      throw MigrationErrors.entityMismatch(
+          persistenceId, "the target has a snapshot that the source lacks");
     }
-    wanted.ifPresent(it -> target.save(id, it));
+    sourceSnapshot.ifPresent(it -> target.saveSnapshot(persistenceId, it));
   }
 
-  /** Copies the events of all entities prepared by {@link #begin}, in the source's global order. */
-  void eventsInOrder() {
+  /**
+   * Copies the events of all entities prepared by {@link #prepareEntity}, in the source's global
+   * order.
+   */
+  void copyEventsInGlobalOrder() {
     Batch batch = new Batch();
     source
-        .inOrder(Map.copyOf(highest))
+        .readEventsInGlobalOrder(Map.copyOf(copiedUpTo))
         .forEach(
             event -> {
-              Long stored = highest.get(event.id());
-              if (stored != null
-                  && stored < event.number()
-                  && event.number() <= endOf(event.id())) {
+              Long targetSequenceNr = copiedUpTo.get(event.persistenceId());
+              if (targetSequenceNr != null
+                  && targetSequenceNr < event.sequenceNr()
+                  && event.sequenceNr() <= sourceSequenceNrOf(event.persistenceId())) {
                 // First add any earlier events that the source's order has skipped, as when its
                 // clock stepped back.
-                batch.addUpTo(event.id(), event.number() - 1);
+                batch.addUpTo(event.persistenceId(), event.sequenceNr() - 1);
                 batch.add(event);
               }
             });
     batch.flush();
   }
 
-  /** Copies the missing events of an entity, if {@link #begin} has prepared it. */
-  void events(String id) {
+  /** Copies the missing events of an entity, if {@link #prepareEntity} has prepared it. */
+  void copyEvents(String persistenceId) {
     Batch batch = new Batch();
-    batch.addUpTo(id, endOf(id));
+    batch.addUpTo(persistenceId, sourceSequenceNrOf(persistenceId));
     batch.flush();
   }
 
   /** Returns the entity's highest sequence number in the source at the start of this round. */
-  private long endOf(String id) {
-    return fingerprints.getOrDefault(id, EntityFingerprint.NONE).highest();
+  private long sourceSequenceNrOf(String persistenceId) {
+    return fingerprints.getOrDefault(persistenceId, EntityFingerprint.NONE).highestSequenceNr();
   }
 
   /** Buffers events, and appends them to the target when their count or size reaches the limit. */
   private final class Batch {
 
     private final List<EntityEvent> events = new ArrayList<>();
-    private final Map<String, Long> before = new HashMap<>();
+    private final Map<String, Long> previousSequenceNrs = new HashMap<>();
     private long bytes;
 
-    /** Reads the entity's missing events up to this sequence number from the source, and adds them. */
-    void addUpTo(String id, long last) {
-      long stored = highest.getOrDefault(id, last);
-      if (stored < last) {
-        source.events(id, stored + 1, last).forEach(this::add);
+    /**
+     * Reads the entity's missing events up to this sequence number from the source, and adds them.
+     */
+    void addUpTo(String persistenceId, long toSequenceNr) {
+      long targetSequenceNr = copiedUpTo.getOrDefault(persistenceId, toSequenceNr);
+      if (targetSequenceNr < toSequenceNr) {
+        source.readEvents(persistenceId, targetSequenceNr + 1, toSequenceNr).forEach(this::add);
       }
     }
 
     void add(EntityEvent event) {
-      before.putIfAbsent(event.id(), highest.put(event.id(), event.number()));
+      previousSequenceNrs.putIfAbsent(
+          event.persistenceId(), copiedUpTo.put(event.persistenceId(), event.sequenceNr()));
       events.add(event);
       bytes += event.event().payload().bytes().remaining();
-      if (events.size() >= BATCH_EVENTS || bytes >= BATCH_BYTES) {
+      if (events.size() >= MAX_BATCH_EVENTS || bytes >= MAX_BATCH_BYTES) {
         flush();
       }
     }
 
     void flush() {
       if (!events.isEmpty()) {
-        target.append(events, before);
-        copied.accept(events.size());
+        target.append(events, previousSequenceNrs);
+        onEventsCopied.accept(events.size());
         events.clear();
-        before.clear();
+        previousSequenceNrs.clear();
         bytes = 0;
       }
     }

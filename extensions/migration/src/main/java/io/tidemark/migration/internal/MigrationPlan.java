@@ -1,6 +1,5 @@
 package io.tidemark.migration.internal;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorSystem;
 import akka.persistence.query.PersistenceQuery;
 import akka.persistence.query.javadsl.CurrentPersistenceIdsQuery;
@@ -24,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiPredicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The options of a migration between two Akka Persistence journals. It also opens the source and
@@ -36,123 +36,140 @@ import java.util.function.BiPredicate;
  *     migration finishes
  */
 public record MigrationPlan(
-    Side from,
-    Side to,
+    PluginIds sourcePlugins,
+    PluginIds targetPlugins,
     Optional<Set<String>> ids,
     Set<String> tags,
     boolean acceptsUnorderedTags,
     Set<String> ignoredProjections,
-    SourceRequirements expected) {
+    SourceRequirements requirements) {
   /** The IDs of a journal's plugins. */
-  public record Side(String journal, String query, String snapshotStore) {
+  public record PluginIds(String journal, String query, String snapshotStore) {
     /**
      * Identifies where the events are stored: by the topic of a replicated journal, which several
      * plugins can share, and otherwise by the plugin's ID.
      */
-    public String storage(Config config) {
-      String type = journal + ".class";
-      if (config.hasPath(type) && config.getString(type).equals(JournalPlugin.class.getName())) {
+    public String storageId(Config config) {
+      String classSetting = journal + ".class";
+      if (config.hasPath(classSetting)
+          && config.getString(classSetting).equals(JournalPlugin.class.getName())) {
         return JournalPluginSettings.of(config, journal).journal().topic();
       }
       return journal;
     }
 
     /** Opens the journal for direct access, or returns null if its storage format is unknown. */
-    @Nullable StoredJournal open(ActorSystem<?> system, String sourceName) {
+    @Nullable StoredJournal openDirectly(ActorSystem<?> system, String sourceName) {
       Config config = system.settings().config();
       for (String plugin : List.of(journal, snapshotStore)) {
         if (!config.hasPath(plugin + ".class")) {
-          throw MigrationErrors.ofSettings(
+          throw MigrationErrors.invalidSettings(
               "The settings have no plugin %s. Keep its library on the class path", plugin);
         }
       }
-      BiPredicate<String, String> is =
+      BiPredicate<String, String> settingEndsWith =
           (path, name) -> config.hasPath(path) && config.getString(path).endsWith(name);
-      String block = journal.replaceFirst("\\.journal$", "");
-      if (is.test(journal + ".class", JournalPlugin.class.getName())
-          && is.test(snapshotStore + ".class", SnapshotPlugin.class.getName())
+      String configPath = journal.replaceFirst("\\.journal$", "");
+      if (settingEndsWith.test(journal + ".class", JournalPlugin.class.getName())
+          && settingEndsWith.test(snapshotStore + ".class", SnapshotPlugin.class.getName())
           && JournalStores.of(system, journal).equals(JournalStores.of(system, snapshotStore))) {
         return new TidemarkJournal(system, journal, snapshotStore, sourceName);
       }
-      if (is.test(journal + ".class", ".R2dbcJournal")
-          && snapshotStore.equals(block + ".snapshot")) {
-        return new R2dbcJournal(system, block);
+      if (settingEndsWith.test(journal + ".class", ".R2dbcJournal")
+          && snapshotStore.equals(configPath + ".snapshot")) {
+        return new R2dbcJournal(system, configPath);
       }
-      if (is.test(journal + ".dao", ".DefaultJournalDao")
-              && is.test(snapshotStore + ".dao", ".DefaultSnapshotDao")
-          ) { return new JdbcJournal(system, journal, snapshotStore); } return null;
+      if (settingEndsWith.test(journal + ".dao", ".DefaultJournalDao")
+          && settingEndsWith.test(snapshotStore + ".dao", ".DefaultSnapshotDao")) {
+        return new JdbcJournal(system, journal, snapshotStore);
+      }
+      return null;
     }
 
-    /** Returns the persistence IDs that the query plugin lists. JDBC omits entities whose events have all been deleted. */
-    Set<String> listedIds(ActorSystem<?> system) {
-      Set<String> all = new HashSet<>();
+    /**
+     * Returns the persistence IDs that the query plugin lists. JDBC omits entities whose events
+     * have all been deleted.
+     */
+    Set<String> queryPersistenceIds(ActorSystem<?> system) {
+      Set<String> persistenceIds = new HashSet<>();
       ForeignStages.detach(
               PersistenceQuery.get(system)
                   .getReadJournalFor(CurrentPersistenceIdsQuery.class, query)
                   .currentPersistenceIds()
-                  .runForeach(all::add, system))
+                  .runForeach(persistenceIds::add, system))
           .toCompletableFuture()
           .join();
-      return all;
+      return persistenceIds;
     }
 
     /**
-     * Lists the journal's persistence IDs, and blocks until all have been read. The list may be incomplete except for Tidemark, JDBC and
-     * R2DBC.
+     * Lists the journal's persistence IDs, and blocks until all have been read. The list may be
+     * incomplete except for Tidemark, JDBC and R2DBC.
      */
-    public Set<String> allIds(ActorSystem<?> system) {
-      StoredJournal known = open(system, "");
-      if (known == null) {
-        return listedIds(system);
+    public Set<String> listPersistenceIds(ActorSystem<?> system) {
+      StoredJournal directJournal = openDirectly(system, "");
+      if (directJournal == null) {
+        return queryPersistenceIds(system);
       }
       try {
-        return known.versions().keySet();
+        return directJournal.readFingerprints().keySet();
       } finally {
-        known.disconnect();
+        directJournal.disconnect();
       }
     }
   }
 
-  /** Opens the source journal. If its storage format is unknown, the user must have named the entities to copy. */
+  /**
+   * Opens the source journal. If its storage format is unknown, the user must have named the
+   * entities to copy.
+   */
   StoredJournal openSource(ActorSystem<?> system) {
-    StoredJournal known = from.open(system, "");
-    if (known != null) { return known; } return openGeneric(
-            system,
-            from,
-            ids.orElseThrow(
-                () ->
-                    MigrationErrors.ofSettings(
-                        "The migration cannot prove that %s lists all its entities. Name them in a file, as @FILE",
-                        from.journal())));
+    StoredJournal directJournal = sourcePlugins.openDirectly(system, "");
+    if (directJournal != null) {
+      return directJournal;
+    }
+    return openGeneric(
+        system,
+        sourcePlugins,
+        ids.orElseThrow(
+            () ->
+                MigrationErrors.invalidSettings(
+                    "The migration cannot prove that %s lists all its entities. Name them in a file, as @FILE",
+                    sourcePlugins.journal())));
   }
 
-  /** Opens the target journal. Throws if a JDBC source's tags would lose their order across entities there, unless the user has accepted that. */
+  /**
+   * Opens the target journal. Throws if a JDBC source's tags would lose their order across entities
+   * there, unless the user has accepted that.
+   */
   StoredJournal openTarget(ActorSystem<?> system, StoredJournal source) {
-    StoredJournal known = to.open(system, source.name());
-    if (known == null) {
-      return openGeneric(system, to, Set.of());
+    StoredJournal directJournal = targetPlugins.openDirectly(system, source.name());
+    if (directJournal == null) {
+      return openGeneric(system, targetPlugins, Set.of());
     }
     if (source instanceof JdbcJournal jdbc
-        && known instanceof TidemarkJournal
-        && !known.traits().contains(StoredJournal.Characteristic.ORDERED)
+        && directJournal instanceof TidemarkJournal
+        && !directJournal.characteristics().contains(StoredJournal.Characteristic.GLOBAL_ORDER)
         && !acceptsUnorderedTags) {
-      jdbc.sharedTag()
+      jdbc.findSharedTag()
           .ifPresent(
               tag -> {
-                throw MigrationErrors.ofSettings(
+                throw MigrationErrors.invalidSettings(
                     "JDBC orders the events of a tag such as '%s' across entities. A journal with several partitions orders only the events of each entity. To keep the order, set partitions = 1 for the journal %s on all nodes (for the default journal, tidemark.entities.partitions = 1); this cannot change later. If no query needs it, add --unordered-tags",
-                    tag, known.name());
+                    tag, directJournal.name());
               });
     }
-    return known;
+    return directJournal;
   }
 
-  private StoredJournal openGeneric(ActorSystem<?> system, Side side, Set<String> entities) {
+  private StoredJournal openGeneric(
+      ActorSystem<?> system, PluginIds plugins, Set<String> entities) {
     return new GenericPluginJournal(
-        side.journal(),
-        new PersistencePluginClient(system, side.journal(), side.snapshotStore(), /* stateStoreId= */ null),
+        plugins.journal(),
+        new PersistencePluginClient(
+            system, plugins.journal(), plugins.snapshotStore(), /* stateStoreId= */ null),
         new PayloadSerialization(system),
         entities,
-        () -> EventTagIndex.read(system, side.query(), tags).toCompletableFuture().join());
+        () -> EventTagIndex.read(system, plugins.query(), tags).toCompletableFuture().join());
   }
 }

@@ -9,7 +9,7 @@ import io.tidemark.internal.entityjournal.JournalRecord.State;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
 import io.tidemark.internal.entityjournal.store.SnapshotStore.Snapshot;
-import io.tidemark.migration.internal.RecoveryVerifier.Proven;
+import io.tidemark.migration.internal.RecoveryVerifier.VerifiedEvents;
 import io.tidemark.migration.internal.journal.EntityFingerprint;
 import io.tidemark.migration.internal.journal.GenericPluginJournal;
 import io.tidemark.migration.internal.journal.MigrationErrors;
@@ -63,16 +63,25 @@ public final class MigrationRunner {
       long events,
       long copiedEvents,
       long snapshots,
-      long states) { static final Counts ZERO = new Counts(/* entities= */ 0, /* allEntities= */ 0, /* events= */ 0, /* copiedEvents= */ 0, /* snapshots= */ 0, /* states= */ 0); }
+      long states) {
+    static final Counts ZERO =
+        new Counts(
+            /* entities= */ 0,
+            /* allEntities= */ 0,
+            /* events= */ 0,
+            /* copiedEvents= */ 0,
+            /* snapshots= */ 0,
+            /* states= */ 0);
+  }
 
   /**
    * An entity that was found to be equal in both journals.
    *
-   * @param version the entity's fingerprint in the source when it was verified
+   * @param fingerprint the entity's fingerprint in the source when it was verified
    * @param lacksSnapshot whether the entity has deleted events that no snapshot covers
    */
-  private record Equal(
-      EntityFingerprint version,
+  private record VerifiedEntity(
+      EntityFingerprint fingerprint,
       long events,
       boolean hasSnapshot,
       boolean hasState,
@@ -84,21 +93,22 @@ public final class MigrationRunner {
   private final StoredJournal target;
   private final RecoveryVerifier verifier;
   private final ConcurrentWriterDetector writerDetector;
+
   /** Whether the target was empty at the start, or contained only copies from an earlier run. */
   private final boolean hadOnlyCopies;
 
   /** The persistence IDs to verify, including those found only in the target. */
-  private final Set<String> known = ConcurrentHashMap.newKeySet();
+  private final Set<String> idsToVerify = ConcurrentHashMap.newKeySet();
 
-  private final Map<String, Equal> verified = new ConcurrentHashMap<>();
+  private final Map<String, VerifiedEntity> verified = new ConcurrentHashMap<>();
 
   /**
    * The events verified so far, so that a constantly changing entity is not checked from the start
    * in each round.
    */
-  private final Map<String, Proven> proven = new ConcurrentHashMap<>();
+  private final Map<String, VerifiedEvents> verifiedEvents = new ConcurrentHashMap<>();
 
-  private final AtomicLong copied = new AtomicLong();
+  private final AtomicLong copiedEventCount = new AtomicLong();
   private Counts counts = Counts.ZERO;
 
   /** Opens both journals, and checks the prerequisites of the migration. */
@@ -108,36 +118,37 @@ public final class MigrationRunner {
     source = plan.openSource(system);
     try {
       // Check the prerequisites now, so that a problem does not first appear during the downtime.
-      plan.expected().requireClosable(source);
+      plan.requirements().requireClosable(source);
       if (source instanceof SqlJournal tables) {
         tables.checkRowSizes();
       }
-      if (source instanceof TidemarkJournal && !plan.expected().projections().isEmpty()) {
+      if (source instanceof TidemarkJournal && !plan.requirements().projections().isEmpty()) {
         // This scan also finds the outboxes, which the next check treats as projections.
-source.versions();
+        source.readFingerprints();
       }
-      plan.expected().requireOffsets(projections().keySet());
+      plan.requirements().requireProjectionOffsets(checkProjectionsCaughtUp().keySet());
       target = plan.openTarget(system, source);
     } finally {
       source.disconnect();
     }
     try {
       writerDetector = new ConcurrentWriterDetector(target, plan.ids());
-      known.addAll(target.versions().keySet());
+      idsToVerify.addAll(target.readFingerprints().keySet());
     } finally {
       target.disconnect();
     }
-    if (target instanceof TidemarkJournal own && own.wasLeftAfterFinish()) {
-      throw MigrationErrors.ofSettings(
+    if (target instanceof TidemarkJournal replicated && replicated.wasClosedAfterFinish()) {
+      throw MigrationErrors.invalidSettings(
           "This migration has finished before, and the entities have since moved on from %s. Migrate from the journal that has them now, into an empty target",
           target.name());
     }
-    hadOnlyCopies = target.hasOnlyCopies(known);
+    hadOnlyCopies = target.hasOnlyCopies(idsToVerify);
     if (plan.ids().isPresent()) {
-      known.clear();
-      known.addAll(plan.ids().get());
-    } else if (!(source instanceof JdbcJournal jdbc) || jdbc.hasDatabase(plan.from().query())) {
-      known.addAll(plan.from().listedIds(system));
+      idsToVerify.clear();
+      idsToVerify.addAll(plan.ids().get());
+    } else if (!(source instanceof JdbcJournal jdbc)
+        || jdbc.hasDatabase(plan.sourcePlugins().query())) {
+      idsToVerify.addAll(plan.sourcePlugins().queryPersistenceIds(system));
     }
     PayloadSerialization payloads = new PayloadSerialization(system);
     Predicate<String> isVisibleTag =
@@ -146,7 +157,8 @@ source.versions();
         new RecoveryVerifier(
             source,
             target,
-            new StoredDataComparison(payloads, source.traits(), target.traits(), isVisibleTag),
+            new StoredDataComparison(
+                payloads, source.characteristics(), target.characteristics(), isVisibleTag),
             payloads);
   }
 
@@ -154,20 +166,22 @@ source.versions();
     return counts;
   }
 
-  /** Returns whether the source provides only the named entities and tags, and no durable states. */
-  public boolean isPartial() {
+  /**
+   * Returns whether the source provides only the named entities and tags, and no durable states.
+   */
+  public boolean isSourcePartial() {
     return source instanceof GenericPluginJournal;
   }
 
   /** Runs one round of copying and verification while the application may still be writing. */
   public void catchUp() {
-    if (isPartial() && !plan.tags().isEmpty()) {
-      throw MigrationErrors.ofSettings(
+    if (isSourcePartial() && !plan.tags().isEmpty()) {
+      throw MigrationErrors.invalidSettings(
           "%s may show a tag later than its event. Stop the application, and copy everything at once",
           source.name());
     }
     try {
-      round(sourceFingerprints(), /* isLastRound= */ false);
+      runRound(readSourceFingerprints(), /* isLastRound= */ false);
     } finally {
       disconnect();
     }
@@ -177,87 +191,110 @@ source.versions();
    * Runs the last round. It fails with {@link ErrorCode#MIGRATION_NOT_READY} if the source is still
    * changing or a projection is behind, and can then be repeated.
    *
-   * @param quiet how long the source must stay unchanged
+   * @param quietPeriod how long the source must stay unchanged
    * @return the names of the projections that have handled all their events
    */
-  public List<String> finish(Duration quiet) {
+  public List<String> finish(Duration quietPeriod) {
     try {
-      Map<String, EntityFingerprint> before = sourceFingerprints();
-      CompletableFuture<Boolean> waited =
+      Map<String, EntityFingerprint> initialFingerprints = readSourceFingerprints();
+      CompletableFuture<Boolean> quietPeriodElapsed =
           new CompletableFuture<Boolean>()
-              .completeOnTimeout(true, quiet.toMillis(), TimeUnit.MILLISECONDS);
+              .completeOnTimeout(true, quietPeriod.toMillis(), TimeUnit.MILLISECONDS);
       // An update in place would have gone unnoticed in such a journal, so verify everything again.
-      if (!source.showsEdits() || !target.showsEdits()) {
-        verified.values().forEach(it -> count(it, -1));
+      if (!source.detectsEdits() || !target.detectsEdits()) {
+        verified.values().forEach(it -> updateCounts(it, -1));
         verified.clear();
-        proven.clear();
+        verifiedEvents.clear();
       }
-      round(before, /* isLastRound= */ true);
-      waited.join();
-      List<String> projections = new ArrayList<>();
+      runRound(initialFingerprints, /* isLastRound= */ true);
+      quietPeriodElapsed.join();
+      List<String> caughtUp = new ArrayList<>();
       List<String> behind = new ArrayList<>();
-      Map<String, Boolean> found = projections();
-      plan.expected().requireOffsets(found.keySet());
-      found.forEach((name, isAtEnd) -> { if (isAtEnd) { projections.add(name); } else { behind.add(name); } });
+      Map<String, Boolean> caughtUpByName = checkProjectionsCaughtUp();
+      plan.requirements().requireProjectionOffsets(caughtUpByName.keySet());
+      caughtUpByName.forEach(
+          (name, isCaughtUp) -> {
+            if (isCaughtUp) {
+              caughtUp.add(name);
+            } else {
+              behind.add(name);
+            }
+          });
       writerDetector.requireUnchanged();
-      requireUnchanged(before);
+      requireSourceUnchanged(initialFingerprints);
       behind.removeAll(plan.ignoredProjections());
       if (!behind.isEmpty()) {
-        throw tooEarly(
+        throw notReadyError(
             "The projections %s have not handled all their events. Let the old application run without requests until they have. For one that you will rebuild or drop, add --ignore-projection=NAME"
                 .formatted(behind));
       }
-      if (plan.expected().closesSource()) {
+      if (plan.requirements().closesSource()) {
         // Close the source only after the checks, so that a premature attempt to finish does not
         // make a running application's writes fail.
-        source.setClosed(true);
-        requireUnchanged(before);
+        source.setClosedToWrites(true);
+        requireSourceUnchanged(initialFingerprints);
       }
-      carryOverProjections(projections);
-      target.noteFinish(plan.ids().isEmpty());
+      carryOverProjections(caughtUp);
+      target.markMigrationFinished(plan.ids().isEmpty());
       if (plan.ids().isEmpty()) {
-        target.setClosed(false);
+        target.setClosedToWrites(false);
       }
-      return projections;
+      return caughtUp;
     } finally {
       disconnect();
     }
   }
 
-  /** Stores offsets that let the projections continue after the copied events, if the target is a replicated journal. This is skipped if only some entities were migrated, or if the migration has finished before, because the projections could then skip events that the application has written to the target. */
-  private void carryOverProjections(List<String> atEnd) {
-    if (!(target instanceof TidemarkJournal own) || plan.ids().isPresent() || own.hasFinished()) {
+  /**
+   * Stores offsets that let the projections continue after the copied events, if the target is a
+   * replicated journal. This is skipped if only some entities were migrated, or if the migration
+   * has finished before, because the projections could then skip events that the application has
+   * written to the target.
+   */
+  private void carryOverProjections(List<String> caughtUp) {
+    if (!(target instanceof TidemarkJournal replicated)
+        || plan.ids().isPresent()
+        || replicated.isMigrationFinished()) {
       return;
     }
-    Set<String> names = new HashSet<>(atEnd);
+    Set<String> names = new HashSet<>(caughtUp);
     names.removeAll(plan.ignoredProjections());
-    names.addAll(plan.expected().projections());
+    names.addAll(plan.requirements().projections());
     names.removeIf(name -> name.startsWith(OutboxOffsets.NAME_PREFIX));
     Map<ProjectionRecordId, ProjectionRecord> portable = new HashMap<>();
-    if (source instanceof TidemarkJournal old) {
-      portable.putAll(old.projectionOffsets().portableRecords());
+    if (source instanceof TidemarkJournal replicatedSource) {
+      portable.putAll(replicatedSource.projectionOffsets().portableRecords());
     } else if (source instanceof SqlJournal tables) {
       portable.putAll(tables.portableProjectionRecords());
     }
-    own.projectionOffsets().carryOver(names, portable);
+    replicated.projectionOffsets().carryOver(names, portable);
   }
 
-  /** Throws if the source has changed since these fingerprints were read, or if an entity is still unverified. */
-  private void requireUnchanged(Map<String, EntityFingerprint> before) {
-    if (!sourceFingerprints().equals(before) || !verified.keySet().equals(known)) {
-      throw tooEarly("The source has changed during the check. Stop the application on all nodes");
+  /**
+   * Throws if the source has changed since these fingerprints were read, or if an entity is still
+   * unverified.
+   */
+  private void requireSourceUnchanged(Map<String, EntityFingerprint> initialFingerprints) {
+    if (!readSourceFingerprints().equals(initialFingerprints)
+        || !verified.keySet().equals(idsToVerify)) {
+      throw notReadyError(
+          "The source has changed during the check. Stop the application on all nodes");
     }
   }
 
-  /** Returns, by name, whether each projection with offsets in the source has processed all its events. */
-  private Map<String, Boolean> projections() {
-    if (source instanceof TidemarkJournal own) {
-      return own.projections(id -> plan.ids().map(it -> it.contains(id)).orElse(true));
+  /**
+   * Returns, by name, whether each projection with offsets in the source has processed all its
+   * events.
+   */
+  private Map<String, Boolean> checkProjectionsCaughtUp() {
+    if (source instanceof TidemarkJournal replicated) {
+      return replicated.checkProjectionsCaughtUp(
+          id -> plan.ids().map(it -> it.contains(id)).orElse(true));
     }
-    return source instanceof SqlJournal tables ? tables.projections() : Map.of();
+    return source instanceof SqlJournal tables ? tables.checkProjectionsCaughtUp() : Map.of();
   }
 
-  private static JournalException tooEarly(String reason) {
+  private static JournalException notReadyError(String reason) {
     return new JournalException(ErrorCode.MIGRATION_NOT_READY, reason);
   }
 
@@ -266,49 +303,55 @@ source.versions();
     target.disconnect();
   }
 
-  /** Reads the fingerprints of the entities to migrate. Throws if there are none, which suggests wrong settings. */
-  private Map<String, EntityFingerprint> sourceFingerprints() {
-    Map<String, EntityFingerprint> all = source.versions();
-    plan.ids().ifPresent(all.keySet()::retainAll);
-    if (all.isEmpty()) {
-      throw MigrationErrors.ofSettings(
+  /**
+   * Reads the fingerprints of the entities to migrate. Throws if there are none, which suggests
+   * wrong settings.
+   */
+  private Map<String, EntityFingerprint> readSourceFingerprints() {
+    Map<String, EntityFingerprint> fingerprints = source.readFingerprints();
+    plan.ids().ifPresent(fingerprints.keySet()::retainAll);
+    if (fingerprints.isEmpty()) {
+      throw MigrationErrors.invalidSettings(
           "The source %s has no entities to copy. Check its settings", source.name());
     }
-    return all;
+    return fingerprints;
   }
 
-  /** Copies and verifies the entities that are new, or have changed since they were last verified. */
-  private void round(Map<String, EntityFingerprint> fingerprints, boolean isLast) {
-    known.addAll(fingerprints.keySet());
+  /**
+   * Copies and verifies the entities that are new, or have changed since they were last verified.
+   */
+  private void runRound(Map<String, EntityFingerprint> fingerprints, boolean isLastRound) {
+    idsToVerify.addAll(fingerprints.keySet());
     // When all entities are migrated, also consider those that exist only in the target. If the
     // application wrote them, verification will fail, so copying would only do damage.
     boolean isInUse =
-        target.isInUse(List.copyOf(plan.ids().isEmpty() ? known : fingerprints.keySet()));
-    boolean mayRemove = hadOnlyCopies && !target.hasFinished();
+        target.isInUse(List.copyOf(plan.ids().isEmpty() ? idsToVerify : fingerprints.keySet()));
+    boolean mayRemove = hadOnlyCopies && !target.isMigrationFinished();
     if (target instanceof SqlJournal tables) {
-      if (source instanceof TidemarkJournal own
-          && own.wasClosed()
+      if (source instanceof TidemarkJournal replicated
+          && replicated.wasClosed()
           && tables.tablesToClose().anyMatch(PluginTable::isClosed)) {
-        throw MigrationErrors.ofSettings(
+        throw MigrationErrors.invalidSettings(
             "Migrations have closed both %s and %s. Let the last one finish, and then migrate from the journal that has the entities now",
             source.name(), target.name());
       }
       // If an earlier migration has closed these tables, they would reject the copied rows too.
-      target.setClosed(false);
+      target.setClosedToWrites(false);
     } else if (hadOnlyCopies && !isInUse && plan.ids().isEmpty()) {
       // An application that is started too early must not write to the incomplete copy.
-target.setClosed(true);
+      target.setClosedToWrites(true);
     }
     List<String> changed =
-        known.stream()
+        idsToVerify.stream()
             .filter(
                 id ->
                     !verified.containsKey(id)
-                        || !verified.get(id).version().equals(fingerprints.get(id)))
+                        || !verified.get(id).fingerprint().equals(fingerprints.get(id)))
             .toList();
-    changed.forEach(id -> Optional.ofNullable(verified.remove(id)).ifPresent(it -> count(it, -1)));
+    changed.forEach(
+        id -> Optional.ofNullable(verified.remove(id)).ifPresent(it -> updateCounts(it, -1)));
     writerDetector.requireUnchanged();
-    writerDetector.allow(changed);
+    writerDetector.allowChangesTo(changed);
     Map<String, String> failures = new ConcurrentSkipListMap<>();
     EntityCopier copier =
         new EntityCopier(
@@ -316,48 +359,54 @@ target.setClosed(true);
             mayRemove,
             fingerprints,
             events -> {
-              copied.addAndGet(events);
-              report();
+              copiedEventCount.addAndGet(events);
+              reportProgress();
             });
-    forEach(
+    forEachInParallel(
         changed,
         failures,
         id -> {
-          if (!isInUse && !target.isForeign(id)) {
-            copier.begin(
-                id, proven.getOrDefault(id, Proven.NOTHING).deletedTo(), () -> proven.remove(id));
+          if (!isInUse && !target.isWrittenByOthers(id)) {
+            copier.prepareEntity(
+                id,
+                verifiedEvents.getOrDefault(id, VerifiedEvents.NONE).deletedTo(),
+                () -> verifiedEvents.remove(id));
           }
         });
-    if (target.traits().contains(StoredJournal.Characteristic.ORDERED)) {
-      copier.eventsInOrder();
+    if (target.characteristics().contains(StoredJournal.Characteristic.GLOBAL_ORDER)) {
+      copier.copyEventsInGlobalOrder();
     }
-    forEach(changed, failures, copier::events);
+    forEachInParallel(changed, failures, copier::copyEvents);
     writerDetector.requireUnchanged();
-    if (target instanceof GenericPluginJournal other) {
-      other.readTags();
+    if (target instanceof GenericPluginJournal generic) {
+      generic.reloadTags();
     }
-    forEach(
+    forEachInParallel(
         changed,
         failures,
         id -> {
-          EntityFingerprint version = fingerprints.getOrDefault(id, EntityFingerprint.NONE);
-          Proven earlier = Objects.requireNonNullElse(proven.remove(id), Proven.NOTHING);
-Proven checkedEvents = verifier.events(id, version, earlier); proven.put(id, checkedEvents);
+          EntityFingerprint fingerprint = fingerprints.getOrDefault(id, EntityFingerprint.NONE);
+          VerifiedEvents earlier =
+              Objects.requireNonNullElse(verifiedEvents.remove(id), VerifiedEvents.NONE);
+          VerifiedEvents checkedEvents = verifier.verifyEvents(id, fingerprint, earlier);
+          verifiedEvents.put(id, checkedEvents);
           try {
-            verifySnapshotAndState(id, version, checkedEvents);
+            verifySnapshotAndState(id, fingerprint, checkedEvents);
           } catch (JournalException e) {
             // The application may have replaced a snapshot or state meanwhile. The next round
             // copies it.
-            if (isLast || !mayRemove || !MigrationErrors.mayBeRace(e)) {
+            if (isLastRound || !mayRemove || !MigrationErrors.mayBeConcurrentChange(e)) {
               throw e;
             }
           }
         });
-    report();
+    reportProgress();
     if (!failures.isEmpty()) {
       // Ignore mismatches of entities that changed during this round. The next round copies them.
-      Map<String, EntityFingerprint> now = sourceFingerprints();
-      failures.keySet().removeIf(id -> !Objects.equals(fingerprints.get(id), now.get(id)));
+      Map<String, EntityFingerprint> currentFingerprints = readSourceFingerprints();
+      failures
+          .keySet()
+          .removeIf(id -> !Objects.equals(fingerprints.get(id), currentFingerprints.get(id)));
     }
     if (!failures.isEmpty()) {
       throw new JournalException(
@@ -367,56 +416,66 @@ Proven checkedEvents = verifier.events(id, version, earlier); proven.put(id, che
                   String.join(". ", failures.values().stream().limit(5).toList()),
                   failures.size()));
     }
-    plan.expected()
+    plan.requirements()
         .requireSnapshots(
-            verified.entrySet().stream().filter(entry -> entry.getValue().lacksSnapshot()).map(Map.Entry::getKey));
+            verified.entrySet().stream()
+                .filter(entry -> entry.getValue().lacksSnapshot())
+                .map(Map.Entry::getKey));
   }
 
-  /** Completes the verification of an entity whose events are equal, by comparing its highest sequence number, latest snapshot and durable state. */
-  private void verifySnapshotAndState(String id, EntityFingerprint version, Proven checkedEvents) {
-    verifier.highest(id, version);
-    Optional<Snapshot> snapshot = verifier.snapshot(id);
-    Optional<State> state = verifier.state(id);
-    if (!version.has(snapshot, state)) {
-      throw MigrationErrors.ofEntity(id, "its snapshot or state has changed during the check");
+  /**
+   * Completes the verification of an entity whose events are equal, by comparing its highest
+   * sequence number, latest snapshot and durable state.
+   */
+  private void verifySnapshotAndState(
+      String id, EntityFingerprint fingerprint, VerifiedEvents checkedEvents) {
+    verifier.verifyHighestSequenceNr(id, fingerprint);
+    Optional<Snapshot> snapshot = verifier.verifySnapshot(id);
+    Optional<State> state = verifier.verifyState(id);
+    if (!fingerprint.matches(snapshot, state)) {
+      throw MigrationErrors.entityMismatch(
+          id, "its snapshot or state has changed during the check");
     }
-    Equal result =
-        new Equal(
-            version,
+    VerifiedEntity result =
+        new VerifiedEntity(
+            fingerprint,
             checkedEvents.count(),
             snapshot.isPresent(),
             state.flatMap(State::value).isPresent(),
             checkedEvents.deletedTo() > snapshot.map(Snapshot::sequenceNr).orElse(0L));
-    if (version == EntityFingerprint.NONE) {
+    if (fingerprint == EntityFingerprint.NONE) {
       // Neither journal has data of this entity, so it does not count.
-known.remove(id);
-      proven.remove(id);
+      idsToVerify.remove(id);
+      verifiedEvents.remove(id);
     } else {
       verified.put(id, result);
-      count(result, 1);
-      report();
+      updateCounts(result, 1);
+      reportProgress();
     }
   }
 
-  /** Adds a verified entity to the counts if {@code sign} is 1, or subtracts it if {@code sign} is -1. */
-  private synchronized void count(Equal entity, int sign) {
+  /**
+   * Adds a verified entity to the counts if {@code sign} is 1, or subtracts it if {@code sign} is
+   * -1.
+   */
+  private synchronized void updateCounts(VerifiedEntity entity, int sign) {
     counts =
         new Counts(
             counts.entities() + sign,
-            known.size(),
+            idsToVerify.size(),
             counts.events() + sign * entity.events(),
-            copied.get(),
+            copiedEventCount.get(),
             counts.snapshots() + (entity.hasSnapshot() ? sign : 0),
             counts.states() + (entity.hasState() ? sign : 0));
   }
 
-  private synchronized void report() {
+  private synchronized void reportProgress() {
     counts =
         new Counts(
             counts.entities(),
-            known.size(),
+            idsToVerify.size(),
             counts.events(),
-            copied.get(),
+            copiedEventCount.get(),
             counts.snapshots(),
             counts.states());
     listener.accept(counts);
@@ -426,22 +485,24 @@ known.remove(id);
    * Processes entities in parallel, skipping those that have already failed. A failure that a
    * concurrent write could explain is recorded for its entity, while any other aborts all workers.
    */
-  private static void forEach(
+  private static void forEachInParallel(
       List<String> ids, Map<String, String> failures, Consumer<String> work) {
-    AtomicInteger next = new AtomicInteger();
+    AtomicInteger nextIndex = new AtomicInteger();
     Runnable worker =
         () -> {
-          for (int i = next.getAndIncrement(); i < ids.size(); i = next.getAndIncrement()) {
+          for (int i = nextIndex.getAndIncrement();
+              i < ids.size();
+              i = nextIndex.getAndIncrement()) {
             try {
               if (!failures.containsKey(ids.get(i))) {
                 work.accept(ids.get(i));
               }
             } catch (RuntimeException e) {
-              if (!MigrationErrors.mayBeRace(e)) {
-                next.set(ids.size());
+              if (!MigrationErrors.mayBeConcurrentChange(e)) {
+                nextIndex.set(ids.size());
                 throw e;
               }
-              failures.put(ids.get(i), FailureCauses.cause(e).getMessage());
+              failures.put(ids.get(i), FailureCauses.unwrap(e).getMessage());
             }
           }
         };

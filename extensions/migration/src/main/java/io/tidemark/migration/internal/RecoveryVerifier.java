@@ -32,115 +32,153 @@ record RecoveryVerifier(
   /**
    * The events of an entity that have been verified.
    *
-   * @param last the highest verified sequence number, or 0
-   * @param stamp a hash that changes if these events are edited in either journal, which voids the
-   *     result
+   * @param lastSequenceNr the highest verified sequence number, or 0
+   * @param editHash a hash that changes if these events are edited in either journal, which voids
+   *     the result
    */
-  record Proven(long deletedTo, long last, long count, long stamp) {
-    static final Proven NOTHING = new Proven(/* deletedTo= */ 0, /* lastSequenceNr= */ 0, /* count= */ 0, /* editHash= */ 0);
+  record VerifiedEvents(long deletedTo, long lastSequenceNr, long count, long editHash) {
+    static final VerifiedEvents NONE =
+        new VerifiedEvents(
+            /* deletedTo= */ 0, /* lastSequenceNr= */ 0, /* count= */ 0, /* editHash= */ 0);
   }
 
   /**
    * Verifies an entity's events up to the fingerprint's highest sequence number, skipping those
    * that were verified earlier and have not changed.
    */
-  Proven events(String id, EntityFingerprint version, Proven earlier) {
-    long to = version.highest();
-    long deletedTo = source.deletedTo(id, to);
+  VerifiedEvents verifyEvents(
+      String persistenceId, EntityFingerprint fingerprint, VerifiedEvents earlier) {
+    long toSequenceNr = fingerprint.highestSequenceNr();
+    long deletedTo = source.readDeletedTo(persistenceId, toSequenceNr);
     // Take the hash before comparing, so that the next round notices a concurrent edit.
-    long stamp = stamp(id, to);
-    boolean continues =
+    long editHash = combinedEditHash(persistenceId, toSequenceNr);
+    boolean canResume =
         earlier.count() > 0
             && earlier.deletedTo() == deletedTo
-            && earlier.stamp() == stamp(id, earlier.last());
-    long from = continues ? earlier.last() : 1;
-    Digest wanted = replay(source, id, from, to);
-    Digest found = replay(target, id, from, to);
-    require(id, "the count of recovered events", wanted.count, found.count);
-    Proven stored = storedEvents(id, from, to);
-    require(id, "the checksum of recovered events", wanted.hash, found.hash);
+            && earlier.editHash() == combinedEditHash(persistenceId, earlier.lastSequenceNr());
+    long fromSequenceNr = canResume ? earlier.lastSequenceNr() : 1;
+    Digest expected = replay(source, persistenceId, fromSequenceNr, toSequenceNr);
+    Digest actual = replay(target, persistenceId, fromSequenceNr, toSequenceNr);
+    requireEqual(persistenceId, "the count of recovered events", expected.count, actual.count);
+    VerifiedEvents stored = verifyStoredEvents(persistenceId, fromSequenceNr, toSequenceNr);
+    requireEqual(persistenceId, "the checksum of recovered events", expected.hash, actual.hash);
     long count = stored.count();
-if (continues) {
-// The last event of the earlier check was read again, and must count only once.
-count += earlier.count() - 1; }
-    if (version.events() != EntityFingerprint.UNKNOWN) {
-      require(id, "the count of stored events", version.events(), count);
+    if (canResume) {
+      // The last event of the earlier check was read again, and must count only once.
+      count += earlier.count() - 1;
     }
-    if (!source.plugins().hasAdapters()) {
-      require(id, "the count of events", wanted.count, stored.count());
+    if (fingerprint.eventCount() != EntityFingerprint.UNKNOWN) {
+      requireEqual(persistenceId, "the count of stored events", fingerprint.eventCount(), count);
     }
-    return new Proven(deletedTo, stored.last(), count, stamp);
+    if (!source.plugins().hasEventAdapters()) {
+      requireEqual(persistenceId, "the count of events", expected.count, stored.count());
+    }
+    return new VerifiedEvents(deletedTo, stored.lastSequenceNr(), count, editHash);
   }
 
-  /** Returns a hash that changes if either journal shows an edit of the events up to this sequence number. */
-  private long stamp(String id, long to) {
-    return EntityFingerprint.mix(source.stamp(id, to)) + target.stamp(id, to);
+  /**
+   * Returns a hash that changes if either journal shows an edit of the events up to this sequence
+   * number.
+   */
+  private long combinedEditHash(String persistenceId, long toSequenceNr) {
+    return EntityFingerprint.mix(source.readEditHash(persistenceId, toSequenceNr))
+        + target.readEditHash(persistenceId, toSequenceNr);
   }
 
   /** Compares the stored events, because a replay omits tags and sometimes timestamps. */
-  private Proven storedEvents(String id, long from, long to) {
-    long last = 0;
+  private VerifiedEvents verifyStoredEvents(
+      String persistenceId, long fromSequenceNr, long toSequenceNr) {
+    long lastSequenceNr = 0;
     long count = 0;
-    try (ResultCursor<EntityEvent> wanted = source.events(id, from, to);
-        ResultCursor<EntityEvent> found = target.events(id, from, to)) {
-      for (EntityEvent event = wanted.next(); event != null; event = wanted.next()) {
-        EntityEvent other = found.next();
-        last = event.number();
+    try (ResultCursor<EntityEvent> expected =
+            source.readEvents(persistenceId, fromSequenceNr, toSequenceNr);
+        ResultCursor<EntityEvent> actual =
+            target.readEvents(persistenceId, fromSequenceNr, toSequenceNr)) {
+      for (EntityEvent event = expected.next(); event != null; event = expected.next()) {
+        EntityEvent targetEvent = actual.next();
+        lastSequenceNr = event.sequenceNr();
         count++;
-        if (other == null || !comparison.isSameEvent(event, other)) {
-          throw MigrationErrors.ofEntity(
-              id, "the target has another event at sequence number " + last);
+        if (targetEvent == null || !comparison.isSameEvent(event, targetEvent)) {
+          throw MigrationErrors.entityMismatch(
+              persistenceId, "the target has another event at sequence number " + lastSequenceNr);
         }
-        require(
-            id,
-            "the list of tags of event " + last,
-            comparison.tagsOf(event),
-            comparison.tagsOf(other));
+        requireEqual(
+            persistenceId,
+            "the list of tags of event " + lastSequenceNr,
+            comparison.visibleTagsOf(event),
+            comparison.visibleTagsOf(targetEvent));
       }
-      if (found.next() != null) {
-        throw MigrationErrors.ofEntity(
-            id, "the target has more events after sequence number " + last);
+      if (actual.next() != null) {
+        throw MigrationErrors.entityMismatch(
+            persistenceId, "the target has more events after sequence number " + lastSequenceNr);
       }
     }
-    return new Proven(/* deletedTo= */ 0, last, count, /* editHash= */ 0);
+    return new VerifiedEvents(/* deletedTo= */ 0, lastSequenceNr, count, /* editHash= */ 0);
   }
 
-  /** Verifies that both journals' plugins report the highest sequence number that the fingerprint has. */
-  void highest(String id, EntityFingerprint version) {
-    long wanted = source.plugins().highest(id);
-    require(id, "the highest sequence number", wanted, target.plugins().highest(id));
-    require(id, "the highest checked sequence number", wanted, version.highest());
+  /**
+   * Verifies that both journals' plugins report the highest sequence number that the fingerprint
+   * has.
+   */
+  void verifyHighestSequenceNr(String persistenceId, EntityFingerprint fingerprint) {
+    long expected = source.plugins().readHighestSequenceNr(persistenceId);
+    requireEqual(
+        persistenceId,
+        "the highest sequence number",
+        expected,
+        target.plugins().readHighestSequenceNr(persistenceId));
+    requireEqual(
+        persistenceId,
+        "the highest checked sequence number",
+        expected,
+        fingerprint.highestSequenceNr());
   }
 
-  /** Verifies that the entity's latest snapshot is the same in both journals, and returns the source's. */
-  Optional<Snapshot> snapshot(String id) {
-    require(id, "the recovered snapshot", snapshotIn(source, id), snapshotIn(target, id));
-    Optional<Snapshot> stored = source.latestSnapshot(id);
-    if (!comparison.isSameSnapshot(id, stored, target.latestSnapshot(id))) {
-      throw MigrationErrors.ofEntity(id, "the target has another latest snapshot");
+  /**
+   * Verifies that the entity's latest snapshot is the same in both journals, and returns the
+   * source's.
+   */
+  Optional<Snapshot> verifySnapshot(String persistenceId) {
+    requireEqual(
+        persistenceId,
+        "the recovered snapshot",
+        describeRecoveredSnapshot(source, persistenceId),
+        describeRecoveredSnapshot(target, persistenceId));
+    Optional<Snapshot> stored = source.readLatestSnapshot(persistenceId);
+    if (!comparison.isSameSnapshot(
+        persistenceId, stored, target.readLatestSnapshot(persistenceId))) {
+      throw MigrationErrors.entityMismatch(persistenceId, "the target has another latest snapshot");
     }
     return stored;
   }
 
-  /** Verifies that the entity's durable state is the same in both journals, and returns the source's. */
-  Optional<State> state(String id) {
-    require(id, "the recovered durable state", stateIn(source, id), stateIn(target, id));
-    Optional<State> stored = source.state(id);
-    if (!comparison.isSameState(id, stored, target.state(id))) {
-      throw MigrationErrors.ofEntity(id, "the target has another durable state");
+  /**
+   * Verifies that the entity's durable state is the same in both journals, and returns the
+   * source's.
+   */
+  Optional<State> verifyState(String persistenceId) {
+    requireEqual(
+        persistenceId,
+        "the recovered durable state",
+        describeRecoveredState(source, persistenceId),
+        describeRecoveredState(target, persistenceId));
+    Optional<State> stored = source.readState(persistenceId);
+    if (!comparison.isSameState(persistenceId, stored, target.readState(persistenceId))) {
+      throw MigrationErrors.entityMismatch(persistenceId, "the target has another durable state");
     }
     return stored;
   }
 
   /** Replays events through the journal's plugin, and returns their count and checksum. */
-  private Digest replay(StoredJournal journal, String id, long from, long to) {
-    Digest digest = new Digest(payloads, id);
+  private Digest replay(
+      StoredJournal journal, String persistenceId, long fromSequenceNr, long toSequenceNr) {
+    Digest digest = new Digest(payloads, persistenceId);
     journal
         .plugins()
         .replay(
-            id,
-            from,
-            to,
+            persistenceId,
+            fromSequenceNr,
+            toSequenceNr,
             Long.MAX_VALUE,
             event -> {
               digest.mix(event.sequenceNr()).mix(event.manifest().hashCode());
@@ -151,38 +189,48 @@ count += earlier.count() - 1; }
     return digest;
   }
 
-  /** Loads the latest snapshot through the plugin, and describes it in a form that serves both for comparing and for an error message. */
-  private String snapshotIn(StoredJournal journal, String id) {
+  /**
+   * Loads the latest snapshot through the plugin, and describes it in a form that serves both for
+   * comparing and for an error message.
+   */
+  private String describeRecoveredSnapshot(StoredJournal journal, String persistenceId) {
     return journal
         .plugins()
-        .latestSnapshot(id)
+        .loadLatestSnapshot(persistenceId)
         .map(
             selected ->
                 "sequence number %s with checksum %x"
                     .formatted(
                         selected.metadata().sequenceNr(),
-                        new Digest(payloads, id)
+                        new Digest(payloads, persistenceId)
                             .add(selected.snapshot(), selected.metadata().metadata())
                             .hash))
         .orElse("missing");
   }
 
-  /** Loads the durable state through the plugin, and describes it in a form that serves both for comparing and for an error message. */
-  private String stateIn(StoredJournal journal, String id) {
-    if (!journal.storesStateOf(id)) {
+  /**
+   * Loads the durable state through the plugin, and describes it in a form that serves both for
+   * comparing and for an error message.
+   */
+  private String describeRecoveredState(StoredJournal journal, String persistenceId) {
+    if (!journal.canStoreStateOf(persistenceId)) {
       return "missing";
     }
-    GetObjectResult<?> found = journal.plugins().state(id);
-    Digest digest = new Digest(payloads, id);
-    found.value().ifPresent(it -> digest.add(it, Option.empty()));
-    if (found.revision() <= 0 || !comparison.counts(found.value())) { return "missing"; } return "revision %s with checksum %x".formatted(found.revision(), digest.hash)
-        ;
+    GetObjectResult<?> recovered = journal.plugins().loadState(persistenceId);
+    Digest digest = new Digest(payloads, persistenceId);
+    recovered.value().ifPresent(it -> digest.add(it, Option.empty()));
+    if (recovered.revision() <= 0 || !comparison.isStorableInBoth(recovered.value())) {
+      return "missing";
+    }
+    return "revision %s with checksum %x".formatted(recovered.revision(), digest.hash);
   }
 
-  private static void require(String id, String what, Object wanted, Object found) {
-    if (!wanted.equals(found)) {
-      throw MigrationErrors.ofEntity(
-          id, "%s is %s in the source, and %s in the target".formatted(what, wanted, found));
+  private static void requireEqual(
+      String persistenceId, String description, Object expected, Object actual) {
+    if (!expected.equals(actual)) {
+      throw MigrationErrors.entityMismatch(
+          persistenceId,
+          "%s is %s in the source, and %s in the target".formatted(description, expected, actual));
     }
   }
 
@@ -191,19 +239,19 @@ count += earlier.count() - 1; }
    */
   private static final class Digest {
     private final PayloadSerialization payloads;
-    private final String id;
+    private final String persistenceId;
     private long count;
     private long hash;
 
-    Digest(PayloadSerialization payloads, String id) {
+    Digest(PayloadSerialization payloads, String persistenceId) {
       this.payloads = payloads;
-      this.id = id;
+      this.persistenceId = persistenceId;
     }
 
     Digest add(Object value, Option<Object> metadata) {
       count++;
-      mix(value.getClass().getName().hashCode()).mix(contentOf(value));
-      return mix(metadata.isDefined() ? contentOf(metadata.get()) : 0);
+      mix(value.getClass().getName().hashCode()).mix(contentHashOf(value));
+      return mix(metadata.isDefined() ? contentHashOf(metadata.get()) : 0);
     }
 
     Digest mix(long value) {
@@ -215,10 +263,10 @@ count += earlier.count() - 1; }
      * Hashes a value's serialized bytes regardless of their order, because a serializer may write a
      * set in any order. The stored payloads are compared separately.
      */
-    private long contentOf(Object value) {
+    private long contentHashOf(Object value) {
       ByteBuffer bytes;
       try {
-        bytes = payloads.write(id, value).bytes();
+        bytes = payloads.serialize(persistenceId, value).bytes();
       } catch (JournalException e) {
         // An application may read old classes that it can no longer write.
         return 0;

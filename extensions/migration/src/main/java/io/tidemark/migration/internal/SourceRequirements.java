@@ -24,34 +24,41 @@ import java.util.stream.Stream;
  */
 public record SourceRequirements(
     Set<String> projections, boolean needsSnapshots, boolean closesSource) {
-  /** Throws if the source must reject writes after the migration, but its database does not let the migration enforce that. */
+  /**
+   * Throws if the source must reject writes after the migration, but its database does not let the
+   * migration enforce that.
+   */
   void requireClosable(StoredJournal source) {
     if (closesSource
         && source instanceof SqlJournal it
         && !it.tablesToClose().allMatch(PluginTable::canClose)) {
-      throw MigrationErrors.ofSettings(
+      throw MigrationErrors.invalidSettings(
           "The migration cannot close %s, so an old node's later writes would be lost. That needs PostgreSQL, and the owner of the tables. Or take the old nodes' access away yourself, and add --leave-source-open",
           source.name());
     }
   }
 
   /** Throws if the source has no offsets for a projection that the user has named. */
-  void requireOffsets(Set<String> found) {
-    List<String> missing = projections.stream().filter(it -> !found.contains(it)).sorted().toList();
+  void requireProjectionOffsets(Set<String> projectionsWithOffsets) {
+    List<String> missing =
+        projections.stream().filter(it -> !projectionsWithOffsets.contains(it)).sorted().toList();
     if (!missing.isEmpty()) {
-      throw MigrationErrors.ofSettings(
+      throw MigrationErrors.invalidSettings(
           "The projections %s may skip events: the source has offsets only for %s. Check their old names, and the settings of their offset store. Otherwise rebuild them, or check yourself that they are at their end. Then leave them out of --projections",
-          missing, found);
+          missing, projectionsWithOffsets);
     }
   }
 
-  /** Throws if there are entities whose deleted events no snapshot covers, unless the user has accepted that risk. */
-  void requireSnapshots(Stream<String> lacking) {
-    List<String> some = needsSnapshots ? lacking.limit(5).toList() : List.of();
-    if (!some.isEmpty()) {
-      throw MigrationErrors.ofSettings(
+  /**
+   * Throws if there are entities whose deleted events no snapshot covers, unless the user has
+   * accepted that risk.
+   */
+  void requireSnapshots(Stream<String> idsWithoutSnapshot) {
+    List<String> examples = needsSnapshots ? idsWithoutSnapshot.limit(5).toList() : List.of();
+    if (!examples.isEmpty()) {
+      throw MigrationErrors.invalidSettings(
           "Entities such as %s have deleted events that no snapshot in the source covers. Check that the migration has the application's snapshot store and table. If the application deletes events without a snapshot, add --deleted-without-snapshot",
-          some);
+          examples);
     }
   }
 }

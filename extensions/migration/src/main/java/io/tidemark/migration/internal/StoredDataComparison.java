@@ -24,8 +24,8 @@ import java.util.function.Predicate;
  */
 final class StoredDataComparison {
   private final PayloadSerialization payloads;
-  private final Set<Characteristic> ofTarget;
-  private final boolean hasDeletedStates;
+  private final Set<Characteristic> targetCharacteristics;
+  private final boolean bothKeepDeletedStates;
   private final Predicate<String> isVisibleTag;
 
   /**
@@ -35,82 +35,104 @@ final class StoredDataComparison {
    */
   StoredDataComparison(
       PayloadSerialization payloads,
-      Set<Characteristic> ofSource,
-      Set<Characteristic> ofTarget,
+      Set<Characteristic> sourceCharacteristics,
+      Set<Characteristic> targetCharacteristics,
       Predicate<String> isVisibleTag) {
     this.payloads = payloads;
-    this.ofTarget = ofTarget;
-    this.hasDeletedStates =
-        ofSource.contains(Characteristic.DELETED_STATES)
-            && ofTarget.contains(Characteristic.DELETED_STATES);
+    this.targetCharacteristics = targetCharacteristics;
+    this.bothKeepDeletedStates =
+        sourceCharacteristics.contains(Characteristic.KEEPS_DELETED_STATES)
+            && targetCharacteristics.contains(Characteristic.KEEPS_DELETED_STATES);
     this.isVisibleTag = isVisibleTag;
   }
 
-  /** Returns whether the target's event is a faithful copy of the source's. Tags are compared separately. */
+  /**
+   * Returns whether the target's event is a faithful copy of the source's. Tags are compared
+   * separately.
+   */
   boolean isSameEvent(EntityEvent source, EntityEvent target) {
-    StoredEvent wanted = source.event();
-    StoredEvent found = target.event(); boolean wasTimestampRaised = ofTarget.contains(Characteristic.RISING_TIMESTAMPS) && found.timestamp() > wanted.timestamp();
-    return wanted.sequenceNr() == found.sequenceNr()
-        && wanted.writer().equals(found.writer())
-        && wanted.adapterManifest().equals(found.adapterManifest())
-        && (isSameTime(wanted.timestamp(), found.timestamp())
-            || wasTimestampRaised)
-        && isSame(source.id(), wanted.payload(), found.payload())
-        && both(wanted.metadata(), found.metadata(), (a, b) -> isSame(source.id(), a, b));
+    StoredEvent expected = source.event();
+    StoredEvent actual = target.event();
+    boolean wasTimestampRaised =
+        targetCharacteristics.contains(Characteristic.INCREASING_TIMESTAMPS)
+            && actual.timestamp() > expected.timestamp();
+    return expected.sequenceNr() == actual.sequenceNr()
+        && expected.writer().equals(actual.writer())
+        && expected.adapterManifest().equals(actual.adapterManifest())
+        && (isSameTimestamp(expected.timestamp(), actual.timestamp()) || wasTimestampRaised)
+        && isSamePayload(source.persistenceId(), expected.payload(), actual.payload())
+        && areBothAbsentOrSame(
+            expected.metadata(),
+            actual.metadata(),
+            (a, b) -> isSamePayload(source.persistenceId(), a, b));
   }
 
   /** Returns the event's sorted tags, without those that cannot be read back from the target. */
-  List<String> tagsOf(EntityEvent event) {
+  List<String> visibleTagsOf(EntityEvent event) {
     return event.event().tags().stream().filter(isVisibleTag).sorted().toList();
   }
 
-  boolean isSameSnapshot(String id, Optional<Snapshot> source, Optional<Snapshot> target) {
-    return both(
+  boolean isSameSnapshot(
+      String persistenceId, Optional<Snapshot> source, Optional<Snapshot> target) {
+    return areBothAbsentOrSame(
         source,
         target,
-        (wanted, found) ->
-            wanted.sequenceNr() == found.sequenceNr()
-                && isSameTime(wanted.timestamp(), found.timestamp())
-                && isSame(id, wanted.state(), found.state())
-                && both(wanted.metadata(), found.metadata(), (a, b) -> isSame(id, a, b)));
+        (expected, actual) ->
+            expected.sequenceNr() == actual.sequenceNr()
+                && isSameTimestamp(expected.timestamp(), actual.timestamp())
+                && isSamePayload(persistenceId, expected.state(), actual.state())
+                && areBothAbsentOrSame(
+                    expected.metadata(),
+                    actual.metadata(),
+                    (a, b) -> isSamePayload(persistenceId, a, b)));
   }
 
-  boolean isSameState(String id, Optional<State> source, Optional<State> target) {
-    return both(
-        source.filter(it -> counts(it.value())),
-        target.filter(it -> counts(it.value())),
-        (wanted, found) ->
-            wanted.revision() == found.revision()
-                && wanted.timestamp() == found.timestamp()
-                && wanted.tag().equals(found.tag())
-                && both(wanted.value(), found.value(), (a, b) -> isSame(id, a, b)));
+  boolean isSameState(String persistenceId, Optional<State> source, Optional<State> target) {
+    return areBothAbsentOrSame(
+        source.filter(it -> isStorableInBoth(it.value())),
+        target.filter(it -> isStorableInBoth(it.value())),
+        (expected, actual) ->
+            expected.revision() == actual.revision()
+                && expected.timestamp() == actual.timestamp()
+                && expected.tag().equals(actual.tag())
+                && areBothAbsentOrSame(
+                    expected.value(),
+                    actual.value(),
+                    (a, b) -> isSamePayload(persistenceId, a, b)));
   }
 
-  /** Returns whether both journals can store a durable state with this value. An empty value is a deleted state, which some journals do not keep. */
-  boolean counts(Optional<?> value) {
-    return hasDeletedStates || value.isPresent();
+  /**
+   * Returns whether both journals can store a durable state with this value. An empty value is a
+   * deleted state, which some journals do not keep.
+   */
+  boolean isStorableInBoth(Optional<?> value) {
+    return bothKeepDeletedStates || value.isPresent();
   }
 
-  private boolean isSameTime(long wanted, long found) {
-    return wanted == found || !ofTarget.contains(Characteristic.TIMESTAMPS);
+  private boolean isSameTimestamp(long expected, long actual) {
+    return expected == actual || !targetCharacteristics.contains(Characteristic.KEEPS_TIMESTAMPS);
   }
 
   /**
    * Compares payloads, and deserializes them if their bytes differ. A JSON column, or a plugin that
    * serializes the value again, can change the bytes without changing the value.
    */
-  private boolean isSame(String id, SerializedPayload wanted, SerializedPayload found) {
-    if (wanted.equals(found)) {
+  private boolean isSamePayload(
+      String persistenceId, SerializedPayload expected, SerializedPayload actual) {
+    if (expected.equals(actual)) {
       return true;
     }
-    Object one = payloads.read(id, wanted);
-    Object other = payloads.read(id, found);
-    return Objects.deepEquals(one, other)
-        || payloads.write(id, one).equals(payloads.write(id, other));
+    Object expectedValue = payloads.deserialize(persistenceId, expected);
+    Object actualValue = payloads.deserialize(persistenceId, actual);
+    return Objects.deepEquals(expectedValue, actualValue)
+        || payloads
+            .serialize(persistenceId, expectedValue)
+            .equals(payloads.serialize(persistenceId, actualValue));
   }
 
-  private static <T> boolean both(Optional<T> one, Optional<T> other, BiPredicate<T, T> isSame) {
-    return one.isPresent() == other.isPresent()
-        && (one.isEmpty() || isSame.test(one.get(), other.get()));
+  private static <T> boolean areBothAbsentOrSame(
+      Optional<T> first, Optional<T> second, BiPredicate<T, T> isSame) {
+    return first.isPresent() == second.isPresent()
+        && (first.isEmpty() || isSame.test(first.get(), second.get()));
   }
 }

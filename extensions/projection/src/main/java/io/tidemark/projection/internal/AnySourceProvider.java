@@ -29,9 +29,9 @@ import scala.jdk.javaapi.OptionConverters;
 public record AnySourceProvider<O, E>(
     Object original,
     Optional<TopicPartition> partition,
-    Function<Function0<Future<Option<O>>>, Future<Source<E, NotUsed>>> sources,
-    Function<E, O> offsets,
-    ToLongFunction<E> creationTimes)
+    Function<Function0<Future<Option<O>>>, Future<Source<E, NotUsed>>> sourceFactory,
+    Function<E, O> offsetExtractor,
+    ToLongFunction<E> creationTimeExtractor)
     implements VerifiableSourceProvider<O, E> {
 
   public static <O, E> AnySourceProvider<O, E> ofScala(
@@ -71,26 +71,26 @@ public record AnySourceProvider<O, E>(
         original,
         partition,
         offset ->
-            sources
+            sourceFactory
                 .apply(offset)
                 .map(source -> source.addAttributes(Attributes.apply(attribute)), executor),
-        offsets,
-        creationTimes);
+        offsetExtractor,
+        creationTimeExtractor);
   }
 
   @Override
   public Future<Source<E, NotUsed>> source(Function0<Future<Option<O>>> offset) {
-    return sources.apply(offset);
+    return sourceFactory.apply(offset);
   }
 
   @Override
   public O extractOffset(E envelope) {
-    return offsets.apply(envelope);
+    return offsetExtractor.apply(envelope);
   }
 
   @Override
   public long extractCreationTime(E envelope) {
-    return creationTimes.applyAsLong(envelope);
+    return creationTimeExtractor.applyAsLong(envelope);
   }
 
   @Override

@@ -25,22 +25,22 @@ import org.jspecify.annotations.Nullable;
  * days without anybody noticing.
  */
 final class FailureReporter<E> extends StatusObserver<E> {
-  private static final int MAX_UNFINISHED = 1_000;
+  private static final int MAX_TRACKED_ENVELOPES = 1_000;
 
   private final StatusObserver<E> observer;
   private final BackgroundFailures failures;
-  private final String work;
+  private final String instanceName;
   private final Function<E, ?> offsetOf;
-  private final HandlerStrategy handler;
+  private final HandlerStrategy handlerStrategy;
 
   /**
    * The oldest envelopes that have entered a flow and have not left it. Akka does not say at which
    * envelope a flow has failed.
    */
-  private final List<E> unfinished = new ArrayList<>();
+  private final List<E> envelopesInFlow = new ArrayList<>();
 
   /** What the status says at present, or null if the instance is not failing. */
-  private @Nullable String reason;
+  private @Nullable String reportedReason;
 
   /** The last exception of the handler, whose report names the event. */
   private @Nullable Throwable handlerFailure;
@@ -53,17 +53,17 @@ final class FailureReporter<E> extends StatusObserver<E> {
       BackgroundFailures failures,
       ProjectionRecordId.Instance id,
       Function<E, ?> offsetOf,
-      HandlerStrategy handler) {
+      HandlerStrategy handlerStrategy) {
     this.observer = observer;
     this.failures = failures;
-    this.work = id.describe();
+    this.instanceName = id.describe();
     this.offsetOf = offsetOf;
-    this.handler = handler;
+    this.handlerStrategy = handlerStrategy;
   }
 
   /** Removes the failure from the status for good, because the instance is stopping. */
   synchronized void close() {
-    clear();
+    clearFailure();
     isClosed = true;
   }
 
@@ -71,10 +71,10 @@ final class FailureReporter<E> extends StatusObserver<E> {
   public void started(ProjectionId projectionId) {
     synchronized (this) {
       isRestarting = false;
-      unfinished.clear();
-      if (reason != null) {
+      envelopesInFlow.clear();
+      if (reportedReason != null) {
         // If the cause has gone, there may be no event whose success would clear the report.
-        failures.reportBriefly(work, reason);
+        failures.reportBriefly(instanceName, reportedReason);
       }
     }
     observer.started(projectionId);
@@ -83,68 +83,76 @@ final class FailureReporter<E> extends StatusObserver<E> {
   @Override
   public void error(
       ProjectionId projectionId, E envelope, Throwable cause, HandlerRecoveryStrategy strategy) {
-    Throwable failure = FailureCauses.cause(cause);
+    Throwable failure = FailureCauses.unwrap(cause);
     String event = describe(envelope);
-    if (handler instanceof GroupedHandlerStrategy<?>) {
+    if (handlerStrategy instanceof GroupedHandlerStrategy<?>) {
       event = "the group that begins with " + event;
     }
     synchronized (this) {
       handlerFailure = failure;
-      report("the handler fails at %s with %s".formatted(event, failure));
+      reportFailure("the handler fails at %s with %s".formatted(event, failure));
     }
     observer.error(projectionId, envelope, cause, strategy);
   }
 
   @Override
   public void failed(ProjectionId projectionId, Throwable cause) {
-    Throwable failure = FailureCauses.cause(cause);
+    Throwable failure = FailureCauses.unwrap(cause);
     synchronized (this) {
       isRestarting = true;
-      boolean isReported = reason != null && failure.equals(handlerFailure);
+      boolean isReported = reportedReason != null && failure.equals(handlerFailure);
       // Being deposed is a normal part of a rolling deployment.
       if (!isReported && !ProjectionStore.isConflict(failure)) {
-        report(withPlaceInFlow(failure));
+        reportFailure(describeStreamFailure(failure));
       }
     }
     observer.failed(projectionId, cause);
   }
 
-  /** Describes a failure of the stream. If the handler is a flow, the text names the oldest envelope that the flow had not finished. */
-  private String withPlaceInFlow(Throwable failure) {
-    if (unfinished.isEmpty()) {
+  /**
+   * Describes a failure of the stream. If the handler is a flow, the text names the oldest envelope
+   * that the flow had not finished.
+   */
+  private String describeStreamFailure(Throwable failure) {
+    if (envelopesInFlow.isEmpty()) {
       return failure.toString();
     }
-    return "the flow fails at or after %s with %s".formatted(describe(unfinished.get(0)), failure);
+    return "the flow fails at or after %s with %s"
+        .formatted(describe(envelopesInFlow.get(0)), failure);
   }
 
-  private synchronized void entered(E envelope) {
-    if (handler instanceof FlowHandlerStrategy<?> && unfinished.size() < MAX_UNFINISHED) {
-      unfinished.add(envelope);
+  private synchronized void recordEnteredFlow(E envelope) {
+    if (handlerStrategy instanceof FlowHandlerStrategy<?>
+        && envelopesInFlow.size() < MAX_TRACKED_ENVELOPES) {
+      envelopesInFlow.add(envelope);
     }
   }
 
-  /** Forgets an envelope that has left the handler's flow, and all older envelopes. A flow keeps the order, so it must have filtered those out. */
-  private synchronized void finished(E envelope) {
-    int index = unfinished.indexOf(envelope);
-    unfinished.subList(0, index < 0 ? unfinished.size() : index + 1).clear();
+  /**
+   * Forgets an envelope that has left the handler's flow, and all older envelopes. A flow keeps the
+   * order, so it must have filtered those out.
+   */
+  private synchronized void recordLeftFlow(E envelope) {
+    int index = envelopesInFlow.indexOf(envelope);
+    envelopesInFlow.subList(0, index < 0 ? envelopesInFlow.size() : index + 1).clear();
   }
 
   @Override
   public void beforeProcess(ProjectionId projectionId, E envelope) {
-    entered(envelope);
+    recordEnteredFlow(envelope);
     observer.beforeProcess(projectionId, envelope);
   }
 
   @Override
   public void afterProcess(ProjectionId projectionId, E envelope) {
-    finished(envelope);
-    progressed(/* hasHandlerSucceeded= */ true);
+    recordLeftFlow(envelope);
+    handleProgress(/* hasHandlerSucceeded= */ true);
     observer.afterProcess(projectionId, envelope);
   }
 
   @Override
   public void offsetProgress(ProjectionId projectionId, E envelope) {
-    progressed(/* hasHandlerSucceeded= */ false);
+    handleProgress(/* hasHandlerSucceeded= */ false);
     observer.offsetProgress(projectionId, envelope);
   }
 
@@ -153,31 +161,34 @@ final class FailureReporter<E> extends StatusObserver<E> {
     observer.stopped(projectionId);
   }
 
-  /** Removes the failure from the cluster's status if the handler has succeeded again. If only the offset has advanced, the failure stays for a short time. */
-  private synchronized void progressed(boolean hasHandlerSucceeded) {
-    if (isRestarting || reason == null) {
+  /**
+   * Removes the failure from the cluster's status if the handler has succeeded again. If only the
+   * offset has advanced, the failure stays for a short time.
+   */
+  private synchronized void handleProgress(boolean hasHandlerSucceeded) {
+    if (isRestarting || reportedReason == null) {
       return;
     }
     if (hasHandlerSucceeded) {
-      clear();
+      clearFailure();
     } else {
       // Either the failing event was skipped, or an earlier offset was saved while it is retried.
       // In the second case, the next attempt renews the report.
-      failures.reportBriefly(work, reason);
+      failures.reportBriefly(instanceName, reportedReason);
     }
   }
 
-  private void report(String newReason) {
+  private void reportFailure(String newReason) {
     if (!isClosed) {
-      reason = newReason;
-      failures.report(work, newReason);
+      reportedReason = newReason;
+      failures.report(instanceName, newReason);
     }
   }
 
-  private void clear() {
-    if (reason != null) {
-      reason = null;
-      failures.clear(work);
+  private void clearFailure() {
+    if (reportedReason != null) {
+      reportedReason = null;
+      failures.clear(instanceName);
     }
   }
 

@@ -51,8 +51,11 @@ final class InstanceOffsets {
     this.provider = provider;
   }
 
-  /** Returns the topic partition that the source provider reads, or {@code UNKNOWN} for any other provider. A query on the journal becomes known only when it starts. */
-  ProjectionSource providersSource() {
+  /**
+   * Returns the topic partition that the source provider reads, or {@code UNKNOWN} for any other
+   * provider. A query on the journal becomes known only when it starts.
+   */
+  ProjectionSource providerSource() {
     return provider
         .partition()
         .<ProjectionSource>map(it -> new ProjectionSource.Topic(it.topic(), it.partition()))
@@ -63,7 +66,10 @@ final class InstanceOffsets {
     return store.call(it -> it.read(recordId)).thenApply(StoredProjection::record);
   }
 
-  /** Adds the instance's own record to the journal's list of projections, and writes a changed revision of it, which fences its previous writer. */
+  /**
+   * Adds the instance's own record to the journal's list of projections, and writes a changed
+   * revision of it, which fences its previous writer.
+   */
   CompletionStage<StoredProjection> takeOver(UnaryOperator<ProjectionRecord> change) {
     return store.call(it -> it.register(List.of(id)).thenCompose(done -> it.takeOver(id, change)));
   }
@@ -88,11 +94,14 @@ final class InstanceOffsets {
                       .thenCompose(query -> register(instance, query));
                 })
             .exceptionally(failure -> null);
-    store.includeWhenRegistered(registered);
+    store.trackRegistration(registered);
     return registered;
   }
 
-  /** Adds the records for a new instance's query to the journal's list of projections. It does nothing if the query is unknown, or if its slices cover only part of a partition. */
+  /**
+   * Adds the records for a new instance's query to the journal's list of projections. It does
+   * nothing if the query is unknown, or if its slices cover only part of a partition.
+   */
   private CompletionStage<Void> register(StoredProjection instance, Optional<Query> query) {
     if (query.isEmpty() || query.get().splitsPartition()) {
       return CompletableFuture.completedFuture(null);
@@ -106,14 +115,17 @@ final class InstanceOffsets {
         .thenApply(written -> null);
   }
 
-  /** Returns the ID of this projection's record for every partition of the journal, including the partitions that other instances read. */
+  /**
+   * Returns the ID of this projection's record for every partition of the journal, including the
+   * partitions that other instances read.
+   */
   List<ProjectionRecordId.Slices> idsOfAllPartitions(Query query) {
-    return inAllSlices(query).partitions().stream()
+    return widenToAllSlices(query).partitions().stream()
         .map(partition -> idOfPartition(query, partition))
         .toList();
   }
 
-  private static Query inAllSlices(Query query) {
+  private static Query widenToAllSlices(Query query) {
     return query.inSlices(0, StreamId.SLICES - 1);
   }
 
@@ -132,39 +144,51 @@ final class InstanceOffsets {
     return Optional.of(query);
   }
 
-  /** Returns the instance's stored offset, if it has one. For a projection by slices, the offset is assembled from the records of the instance's partitions. */
-  CompletionStage<Optional<Object>> offsetOf(ProjectionRecord instance) {
+  /**
+   * Returns the instance's stored offset, if it has one. For a projection by slices, the offset is
+   * assembled from the records of the instance's partitions.
+   */
+  CompletionStage<Optional<Object>> readOffset(ProjectionRecord instance) {
     Optional<Query> query = queryOf(instance);
     if (query.isEmpty() || !query.get().isBySlices()) {
-      return CompletableFuture.completedFuture(offsetIn(List.of(instance), query));
+      return CompletableFuture.completedFuture(extractOffset(List.of(instance), query));
     }
-    return Stages.all(query.get().partitions(), it -> read(idOfPartition(query.get(), it)))
-        .thenApply(partitions -> offsetIn(partitions, query));
+    return Stages.mapAsync(query.get().partitions(), it -> read(idOfPartition(query.get(), it)))
+        .thenApply(partitions -> extractOffset(partitions, query));
   }
 
-  /** Returns the stored offset to pass to the source provider. An application's own provider does not say which slices it reads now, so it receives an offset that covers all slices. */
-  CompletionStage<Optional<Object>> offsetForProvider(ProjectionRecord instance) {
-    return offsetOf(instance)
+  /**
+   * Returns the stored offset to pass to the source provider. An application's own provider does
+   * not say which slices it reads now, so it receives an offset that covers all slices.
+   */
+  CompletionStage<Optional<Object>> readOffsetForProvider(ProjectionRecord instance) {
+    return readOffset(instance)
         .thenCompose(
             offset -> {
               if (offset.orElse(null) instanceof JournalOffset
                   && instance.source() instanceof Query query
                   && query.isBySlices()
                   && !(provider.original() instanceof BySlicesSourceProvider)) {
-                return Stages.all(idsOfAllPartitions(query), this::read)
-                    .thenApply(all -> Optional.of(offsetAtPositionsOf(all, inAllSlices(query))));
+                return Stages.mapAsync(idsOfAllPartitions(query), this::read)
+                    .thenApply(
+                        all -> Optional.of(offsetAtPositionsOf(all, widenToAllSlices(query))));
               }
               return CompletableFuture.completedFuture(offset);
             });
   }
 
-  /** Combines the partition positions in the records into one {@link JournalOffset} for the query. */
+  /**
+   * Combines the partition positions in the records into one {@link JournalOffset} for the query.
+   */
   Offset offsetAtPositionsOf(List<ProjectionRecord> records, Query query) {
     return codec.offsetOf(records.stream().flatMap(it -> it.positions().stream()).toList(), query);
   }
 
-  /** Returns the first serialized offset in the records, or else the offset at their partition positions. The result is empty if no offset has been saved. */
-  private Optional<Object> offsetIn(List<ProjectionRecord> records, Optional<Query> query) {
+  /**
+   * Returns the first serialized offset in the records, or else the offset at their partition
+   * positions. The result is empty if no offset has been saved.
+   */
+  private Optional<Object> extractOffset(List<ProjectionRecord> records, Optional<Query> query) {
     for (ProjectionRecord record : records) {
       if (!record.offset().isEmpty()) {
         return serializer.deserialize(record.offset());
@@ -177,35 +201,45 @@ final class InstanceOffsets {
   }
 
   /** Replaces the offset, or clears it if the argument is empty. */
-  CompletionStage<?> replace(Optional<Object> requested) {
+  CompletionStage<?> replaceOffset(Optional<Object> requested) {
     Optional<Object> offset = requested.filter(it -> !it.equals(Offset.noOffset()));
     return read(id)
         .thenCompose(
             instance ->
                 queryOf(instance)
-                    .map(query -> replaceInQuery(query, offset))
-                    .orElseGet(() -> takeOver(old -> withOffset(old, offset)).thenApply(List::of)));
+                    .map(query -> replaceQueryOffset(query, offset))
+                    .orElseGet(
+                        () ->
+                            takeOver(old -> withSerializedOffset(old, offset))
+                                .thenApply(List::of)));
   }
 
-  /** Replaces or clears the offset of an instance that queries the replicated journal. For a query by slices, this changes the record of each of its partitions. */
-  private CompletionStage<List<StoredProjection>> replaceInQuery(
+  /**
+   * Replaces or clears the offset of an instance that queries the replicated journal. For a query
+   * by slices, this changes the record of each of its partitions.
+   */
+  private CompletionStage<List<StoredProjection>> replaceQueryOffset(
       Query query, Optional<Object> offset) {
-    offset.ifPresent(this::requireOffsetOfJournal);
+    offset.ifPresent(this::requireSupportedOffset);
     if (!query.isBySlices()) {
-      return takeOver(changeTo(offset, query)).thenApply(List::of);
+      return takeOver(offsetUpdate(offset, query)).thenApply(List::of);
     }
     // Check the whole range first, so that an offset of too few slices changes no partition.
-    changeTo(offset, query);
-    return Stages.all(
+    offsetUpdate(offset, query);
+    return Stages.mapAsync(
         query.partitions(),
         partition -> {
-          UnaryOperator<ProjectionRecord> change = changeTo(offset, query.inPartition(partition));
+          UnaryOperator<ProjectionRecord> change =
+              offsetUpdate(offset, query.inPartition(partition));
           return store.call(it -> it.takeOver(idOfPartition(query, partition), change));
         });
   }
 
-  /** Rejects an offset from which the replicated journal's queries cannot start, before it overwrites a valid offset. */
-  private void requireOffsetOfJournal(Object offset) {
+  /**
+   * Rejects an offset from which the replicated journal's queries cannot start, before it
+   * overwrites a valid offset.
+   */
+  private void requireSupportedOffset(Object offset) {
     boolean isTime = offset instanceof TimestampOffset time && time.seen().isEmpty();
     if (!isTime && !(offset instanceof JournalOffset)) {
       throw new IllegalArgumentException(
@@ -215,20 +249,25 @@ final class InstanceOffsets {
   }
 
   /**
-   * Returns a function that stores the offset in a record: a {@link JournalOffset} as partition positions, and any other offset in serialized form.
+   * Returns a function that stores the offset in a record: a {@link JournalOffset} as partition
+   * positions, and any other offset in serialized form.
    *
-   * @throws IllegalArgumentException if a {@code JournalOffset} does not cover all slices of the query
+   * @throws IllegalArgumentException if a {@code JournalOffset} does not cover all slices of the
+   *     query
    */
-  private UnaryOperator<ProjectionRecord> changeTo(Optional<Object> offset, Query query) {
+  private UnaryOperator<ProjectionRecord> offsetUpdate(Optional<Object> offset, Query query) {
     if (offset.orElse(null) instanceof JournalOffset journalOffset) {
       List<Position> positions = codec.positionsOf(journalOffset, query);
       return old -> old.withSource(query).withProgress(Phase.SAVED, positions, List.of());
     }
-    return old -> withOffset(old, offset);
+    return old -> withSerializedOffset(old, offset);
   }
 
-  /** Returns the record with the offset in serialized form, or with its progress cleared if the offset is empty. */
-  private ProjectionRecord withOffset(ProjectionRecord old, Optional<Object> offset) {
+  /**
+   * Returns the record with the offset in serialized form, or with its progress cleared if the
+   * offset is empty.
+   */
+  private ProjectionRecord withSerializedOffset(ProjectionRecord old, Optional<Object> offset) {
     if (offset.isEmpty()) {
       return old.withProgress(Phase.RESET, List.of(), List.of());
     }

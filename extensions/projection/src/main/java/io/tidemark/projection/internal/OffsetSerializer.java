@@ -17,7 +17,9 @@ import scala.jdk.javaapi.CollectionConverters;
  * migration can copy offsets from their tables.
  */
 final class OffsetSerializer {
-  /** A placeholder for the ID that Akka requires, which does not affect how an offset is serialized. */
+  /**
+   * A placeholder for the ID that Akka requires, which does not affect how an offset is serialized.
+   */
   private static final ProjectionId ANY_ID = ProjectionId.of("any", "any");
 
   private final OffsetSerialization serialization;
@@ -32,12 +34,12 @@ final class OffsetSerializer {
    */
   List<SerializedOffset> serialize(Object offset, List<SerializedOffset> older) {
     if (!(offset instanceof MergeableOffset<?> mergeable)) {
-      return List.of(entryOf("", offset));
+      return List.of(serializeEntry("", offset));
     }
     Map<String, SerializedOffset> entries = new TreeMap<>();
     older.stream().filter(it -> !it.key().isEmpty()).forEach(it -> entries.put(it.key(), it));
     CollectionConverters.asJava(mergeable.entries())
-        .forEach((key, value) -> entries.put(key, entryOf(key, value)));
+        .forEach((key, value) -> entries.put(key, serializeEntry(key, value)));
     return List.copyOf(entries.values());
   }
 
@@ -46,22 +48,22 @@ final class OffsetSerializer {
       return Optional.empty();
     }
     if (entries.get(0).key().isEmpty()) {
-      return Optional.of(valueOf(entries.get(0)));
+      return Optional.of(deserializeEntry(entries.get(0)));
     }
     Map<String, Object> values = new TreeMap<>();
-    entries.forEach(entry -> values.put(entry.key(), valueOf(entry)));
+    entries.forEach(entry -> values.put(entry.key(), deserializeEntry(entry)));
     return Optional.of(
         new MergeableOffset<>(Map$.MODULE$.from(CollectionConverters.asScala(values))));
   }
 
-  private SerializedOffset entryOf(String key, Object value) {
+  private SerializedOffset serializeEntry(String key, Object value) {
     var stored =
         (OffsetSerialization.SingleOffset)
             serialization.toStorageRepresentation(ANY_ID, value, false);
     return new SerializedOffset(key, stored.manifest(), stored.offsetStr());
   }
 
-  private Object valueOf(SerializedOffset entry) {
+  private Object deserializeEntry(SerializedOffset entry) {
     return serialization.fromStorageRepresentation(entry.value(), entry.manifest());
   }
 }

@@ -21,7 +21,6 @@ import io.tidemark.internal.entityjournal.projection.Stages;
 import io.tidemark.internal.entityjournal.projection.StoredProjection;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -49,25 +48,33 @@ import org.jspecify.annotations.Nullable;
 final class OffsetWriter implements QueryObserver {
   private final InstanceOffsets offsets;
   private final CompletableFuture<Throwable> backgroundFailure = new CompletableFuture<>();
-  private final PerEntitySequencer writes = new PerEntitySequencer();
+  private final PerEntitySequencer writeSequencer = new PerEntitySequencer();
   private final UnemittedProgress progress = new UnemittedProgress();
-  private final AtomicReference<Query> attached = new AtomicReference<>();
+  private final AtomicReference<Query> attachedQuery = new AtomicReference<>();
 
   /** The records that this writer has taken over, as it has last written them. */
-  private final Map<ProjectionRecordId, StoredProjection> owned = new ConcurrentHashMap<>();
+  private final Map<ProjectionRecordId, StoredProjection> ownedRecords = new ConcurrentHashMap<>();
 
-  /** The progress that a journal migration has carried over for this projection, or an empty record. */
-  private volatile ProjectionRecord migrated = ProjectionRecord.NEW;
+  /**
+   * The progress that a journal migration has carried over for this projection, or an empty record.
+   */
+  private volatile ProjectionRecord migratedProgress = ProjectionRecord.NEW;
+
   private volatile Optional<Object> startOffset = Optional.empty();
+
   /** The journal query that feeds the projection, or null until such a query has started. */
   private volatile @Nullable Query query;
+
   private volatile boolean isClosed;
 
   OffsetWriter(InstanceOffsets offsets) {
     this.offsets = offsets;
   }
 
-  /** Returns a stage that completes with the first failure of a save for which the projection's stream does not wait. */
+  /**
+   * Returns a stage that completes with the first failure of a save for which the projection's
+   * stream does not wait.
+   */
   CompletionStage<Throwable> backgroundFailure() {
     return backgroundFailure;
   }
@@ -77,42 +84,51 @@ final class OffsetWriter implements QueryObserver {
     return offsets
         .read(new ProjectionRecordId.Migrated(offsets.id.name()))
         .thenCompose(
-            found -> {
-              migrated = found;
+            migrationRecord -> {
+              migratedProgress = migrationRecord;
               requireOpen();
-              return offsets.takeOver(this::opened);
+              return offsets.takeOver(this::initializeRecord);
             })
         .thenCompose(
             instance -> {
-              owned.put(instance.id(), instance);
-              return offsets.offsetForProvider(instance.record());
+              ownedRecords.put(instance.id(), instance);
+              return offsets.readOffsetForProvider(instance.record());
             })
         .thenApply(
             offset -> {
-              startOffset = offset.filter(this::isForProvider);
-              return instance().isPaused();
+              startOffset = offset.filter(this::mayPassToProvider);
+              return instanceRecord().isPaused();
             });
   }
 
-  /** Returns the instance's record as it is written at a start. A new instance adopts the offset that a journal migration has carried over, and the provider's topic partition is stored if it is known. */
-  private ProjectionRecord opened(ProjectionRecord old) {
+  /**
+   * Returns the instance's record as it is written at a start. A new instance adopts the offset
+   * that a journal migration has carried over, and the provider's topic partition is stored if it
+   * is known.
+   */
+  private ProjectionRecord initializeRecord(ProjectionRecord old) {
     ProjectionRecord record = old;
-    if (old.phase() == Phase.NEW && !migrated.offset().isEmpty()) {
-      record = old.withProgress(Phase.SAVED, List.of(), migrated.offset());
+    if (old.phase() == Phase.NEW && !migratedProgress.offset().isEmpty()) {
+      record = old.withProgress(Phase.SAVED, List.of(), migratedProgress.offset());
     }
-    ProjectionSource source = offsets.providersSource();
+    ProjectionSource source = offsets.providerSource();
     return source.equals(ProjectionSource.UNKNOWN) ? record : record.withSource(source);
   }
 
-  /** Returns whether a stored offset may be passed to the source provider. An offset that might not suit the provider's next query is withheld. Nothing is lost by that, because {@link #start} gives the query its stored positions in any case. */
-  private boolean isForProvider(Object offset) {
-    if (!(instance().source() instanceof Query last)) {
+  /**
+   * Returns whether a stored offset may be passed to the source provider. An offset that might not
+   * suit the provider's next query is withheld. Nothing is lost by that, because {@link
+   * #determineStartOffset} gives the query its stored positions in any case.
+   */
+  private boolean mayPassToProvider(Object offset) {
+    if (!(instanceRecord().source() instanceof Query previousQuery)) {
       return true;
     }
-    if (migrated.source() instanceof Query copied && !copied.journal().equals(last.journal())) {
+    if (migratedProgress.source() instanceof Query migratedQuery
+        && !migratedQuery.journal().equals(previousQuery.journal())) {
       return false;
     }
-    return !last.isBySlices() || offset instanceof JournalOffset;
+    return !previousQuery.isBySlices() || offset instanceof JournalOffset;
   }
 
   /** Returns the offset for the source provider, once {@link #open} has completed. */
@@ -120,7 +136,10 @@ final class OffsetWriter implements QueryObserver {
     return startOffset;
   }
 
-  /** Prevents this writer from taking over further records, so that a stream that has ended cannot fence its successor. */
+  /**
+   * Prevents this writer from taking over further records, so that a stream that has ended cannot
+   * fence its successor.
+   */
   void close() {
     isClosed = true;
   }
@@ -129,55 +148,59 @@ final class OffsetWriter implements QueryObserver {
   public boolean attach(Query candidate) {
     // A provider with offsets of its own kind may combine several queries in any way.
     boolean hasOwnOffsets =
-        instance().phase() == Phase.SAVED
-            && !instance().offset().isEmpty()
+        instanceRecord().phase() == Phase.SAVED
+            && !instanceRecord().offset().isEmpty()
             && !(startOffset.orElse(null) instanceof JournalOffset);
     if (hasOwnOffsets) {
       return false;
     }
     // A provider that restarts its query must again continue from the stored positions.
-    return attached.compareAndSet(null, candidate) || candidate.equals(attached.get());
+    return attachedQuery.compareAndSet(null, candidate) || candidate.equals(attachedQuery.get());
   }
 
   @Override
-  public CompletionStage<Offset> start(
+  public CompletionStage<Offset> determineStartOffset(
       JournalStores journal,
-      Query started,
+      Query startingQuery,
       Offset requested,
       Function<Offset, CompletionStage<Offset>> resolve) {
     QueryStart start =
-        new QueryStart(offsets, migrated, requested, startOffset.isPresent(), resolve);
-    return inOrder(
+        new QueryStart(offsets, migratedProgress, requested, startOffset.isPresent(), resolve);
+    return runInOrder(
         () -> {
-          check(started);
-          return requireUsable(journal, started)
-              .thenCompose(done -> positionRecords(started, start))
+          validateQuery(startingQuery);
+          return requireJournalOpen(journal, startingQuery)
+              .thenCompose(done -> storeStartPositions(startingQuery, start))
               .thenApply(
                   records -> {
-                    query = started;
-                    return offsets.offsetAtPositionsOf(records, started);
+                    query = startingQuery;
+                    return offsets.offsetAtPositionsOf(records, startingQuery);
                   });
         });
   }
 
-  /** Rejects a query whose slices cover only part of a partition, or that selects other events than the query whose offset is stored. */
-  private void check(Query started) {
-    if (started.splitsPartition()) {
+  /**
+   * Rejects a query whose slices cover only part of a partition, or that selects other events than
+   * the query whose offset is stored.
+   */
+  private void validateQuery(Query startingQuery) {
+    if (startingQuery.splitsPartition()) {
       throw new IllegalArgumentException(
           "%s cannot read the slices %s to %s, because its offsets are stored for whole partitions, and %s has %s. Use sliceRanges with at most that many ranges"
               .formatted(
                   offsets.id.describe(),
-                  started.minSlice(),
-                  started.maxSlice(),
-                  started.journal().topic(),
-                  started.journal().partitions()));
+                  startingQuery.minSlice(),
+                  startingQuery.maxSlice(),
+                  startingQuery.journal().topic(),
+                  startingQuery.journal().partitions()));
     }
     if (startOffset.orElse(null) instanceof JournalOffset
-        && instance().source() instanceof Query last
-        && !last.selectsSameAs(started)) {
+        && instanceRecord().source() instanceof Query previousQuery
+        && !previousQuery.selectsSameAs(startingQuery)) {
       throw new IllegalArgumentException(
           "%s has an offset for %s, so it would skip some of %s. Give the projection a new name, or stop it and call TidemarkProjection.remove"
-              .formatted(offsets.id.describe(), last.describe(), started.describe()));
+              .formatted(
+                  offsets.id.describe(), previousQuery.describe(), startingQuery.describe()));
     }
   }
 
@@ -185,33 +208,46 @@ final class OffsetWriter implements QueryObserver {
    * Fails while a journal migration has closed the journal. A projection that started then would
    * process the copied events, although the migration is about to carry its offset over.
    */
-  private CompletionStage<?> requireUsable(JournalStores journal, Query started) {
-    var recovery = new JournalCommand.Recover(StreamId.Kind.STATE.of(ProjectionStore.PREFIX).key());
-    return journal.call(it -> it.streams().run(started.partitions().get(0), recovery));
+  private CompletionStage<?> requireJournalOpen(JournalStores journal, Query startingQuery) {
+    var recovery =
+        new JournalCommand.Recover(
+            StreamId.Kind.STATE.of(ProjectionStore.PERSISTENCE_ID_PREFIX).key());
+    return journal.call(
+        it -> it.partitions().runCommand(startingQuery.partitions().get(0), recovery));
   }
 
-  /** Stores where the query begins in each partition, and returns the records with those positions. A query by slices first takes over the record of each of its partitions. */
-  private CompletionStage<List<ProjectionRecord>> positionRecords(Query started, QueryStart start) {
+  /**
+   * Stores where the query begins in each partition, and returns the records with those positions.
+   * A query by slices first takes over the record of each of its partitions.
+   */
+  private CompletionStage<List<ProjectionRecord>> storeStartPositions(
+      Query startingQuery, QueryStart start) {
     requireOpen();
-    if (!started.isBySlices()) {
+    if (!startingQuery.isBySlices()) {
       return start
-          .positioned(instance(), started)
+          .withStartPositions(instanceRecord(), startingQuery)
           .thenCompose(record -> write(offsets.id, record))
           .thenApply(List::of);
     }
     // Register all partitions, so that the lag and a purge also count instances that never start.
-    List<ProjectionRecordId.Slices> all = offsets.idsOfAllPartitions(started);
-    List<ProjectionRecordId.Slices> own = started.partitions().stream().map(all::get).toList();
+    List<ProjectionRecordId.Slices> allPartitionIds = offsets.idsOfAllPartitions(startingQuery);
+    List<ProjectionRecordId.Slices> ownPartitionIds =
+        startingQuery.partitions().stream().map(allPartitionIds::get).toList();
     ProjectionRecord instance =
-        instance().withSource(started).withProgress(Phase.STARTED, List.of(), List.of());
+        instanceRecord()
+            .withSource(startingQuery)
+            .withProgress(Phase.STARTED, List.of(), List.of());
     return offsets
         .store
-        .call(store -> store.register(all))
-        .thenCompose(done -> Stages.all(own, id -> takeOverPartition(id, start)))
+        .call(store -> store.register(allPartitionIds))
+        .thenCompose(done -> Stages.mapAsync(ownPartitionIds, id -> takeOverPartition(id, start)))
         .thenCompose(records -> write(offsets.id, instance).thenApply(written -> records));
   }
 
-  /** Fences the previous writer of one partition's record, and stores where the query begins in that partition. */
+  /**
+   * Fences the previous writer of one partition's record, and stores where the query begins in that
+   * partition.
+   */
   private CompletionStage<ProjectionRecord> takeOverPartition(
       ProjectionRecordId.Slices id, QueryStart start) {
     requireOpen();
@@ -220,48 +256,51 @@ final class OffsetWriter implements QueryObserver {
         .call(store -> store.takeOver(id, old -> old))
         .thenCompose(
             partition -> {
-              owned.put(id, partition);
+              ownedRecords.put(id, partition);
               // An operator may have set the offset before the instance's query was known.
-              boolean wasReset = instance().phase() == Phase.RESET;
+              boolean wasReset = instanceRecord().phase() == Phase.RESET;
               ProjectionRecord record =
-                  wasReset ? instance().withPaused(false) : partition.record();
-              return start.positioned(record, id.query());
+                  wasReset ? instanceRecord().withPaused(false) : partition.record();
+              return start.withStartPositions(record, id.query());
             })
         .thenCompose(record -> write(id, record));
   }
 
   @Override
-  public void emitted(Offset offset) {
-    progress.emitted(offset);
+  public void handleEmitted(Offset offset) {
+    progress.recordEmitted(offset);
   }
 
   @Override
-  public void passed(Offset offset) {
-    if (progress.passed(offset)) {
-      inOrder(this::savePassed)
+  public void handleAdvanced(Offset offset) {
+    if (progress.recordAdvanced(offset)) {
+      runInOrder(this::saveUnemittedProgress)
           .whenComplete(
               (done, failure) -> {
                 if (failure != null) {
-                  backgroundFailure.complete(FailureCauses.cause(failure));
+                  backgroundFailure.complete(FailureCauses.unwrap(failure));
                 }
               });
     }
   }
 
-  /** Saves the offset that the query has reached without emitting an element, unless it has emitted an element since. */
-  private CompletionStage<Void> savePassed() {
+  /**
+   * Saves the offset that the query has reached without emitting an element, unless it has emitted
+   * an element since.
+   */
+  private CompletionStage<Void> saveUnemittedProgress() {
     return progress
-        .takePassed()
+        .takeOffsetToSave()
         .map(offset -> savePositions(offset, /* isAfterElement= */ false))
         .orElseGet(() -> CompletableFuture.completedFuture(null));
   }
 
   /** Saves the offset of an element that the projection has processed. */
   CompletionStage<Void> save(Object offset) {
-    return inOrder(
+    return runInOrder(
         () -> {
           if (query != null && offset instanceof JournalOffset processed) {
-            return savePositions(progress.processed(processed), /* isAfterElement= */ true);
+            return savePositions(progress.recordProcessed(processed), /* isAfterElement= */ true);
           }
           return saveSerialized(offset);
         });
@@ -270,27 +309,30 @@ final class OffsetWriter implements QueryObserver {
   /**
    * Splits a journal offset into its partition positions, and saves them in this writer's records.
    *
-   * @param isAfterElement whether the handler has processed an element, as opposed to the query advancing without one
+   * @param isAfterElement whether the handler has processed an element, as opposed to the query
+   *     advancing without one
    */
   private CompletionStage<Void> savePositions(Offset offset, boolean isAfterElement) {
     List<Position> reached = offsets.codec.positionsOf(offset, requireStartedQuery());
     List<StoredProjection> records =
-        owned.values().stream().filter(it -> it.trackedQuery().isPresent()).toList();
-    return Stages.all(records, record -> advance(record, reached, isAfterElement))
+        ownedRecords.values().stream().filter(it -> it.trackedQuery().isPresent()).toList();
+    return Stages.mapAsync(records, record -> advanceRecord(record, reached, isAfterElement))
         .thenApply(written -> null);
   }
 
   /**
-   * Saves the reached positions of the partitions that one record tracks, if any of them has changed.
+   * Saves the reached positions of the partitions that one record tracks, if any of them has
+   * changed.
    *
-   * @param isAfterElement whether the handler has processed an element, as opposed to the query advancing without one
+   * @param isAfterElement whether the handler has processed an element, as opposed to the query
+   *     advancing without one
    */
-  private CompletionStage<ProjectionRecord> advance(
+  private CompletionStage<ProjectionRecord> advanceRecord(
       StoredProjection stored, List<Position> reached, boolean isAfterElement) {
     ProjectionRecord old = stored.record();
     List<Position> positions =
         reached.stream().filter(it -> old.positionIn(it.partition()).isPresent()).toList();
-    if (positions.stream().allMatch(it -> isAt(old, it))) {
+    if (positions.stream().allMatch(it -> hasPosition(old, it))) {
       return CompletableFuture.completedFuture(old);
     }
     // Until the first element is saved, the provider may turn out to have offsets of its own kind,
@@ -299,31 +341,39 @@ final class OffsetWriter implements QueryObserver {
     return write(stored.id(), old.withProgress(phase, positions, List.of()));
   }
 
-  private static boolean isAt(ProjectionRecord record, Position position) {
+  private static boolean hasPosition(ProjectionRecord record, Position position) {
     Position stored = record.positionIn(position.partition()).orElseThrow();
     return stored.next().offset() == position.next().offset()
         && stored.emitted() == position.emitted();
   }
 
-  /** Saves an offset in Akka's text form, for a source whose progress is not tracked by journal partition. */
+  /**
+   * Saves an offset in Akka's text form, for a source whose progress is not tracked by journal
+   * partition.
+   */
   private CompletionStage<Void> saveSerialized(Object offset) {
     ProjectionRecord record =
-        instance()
-            .withSource(offsets.providersSource())
+        instanceRecord()
+            .withSource(offsets.providerSource())
             .withProgress(
-                Phase.SAVED, List.of(), offsets.serializer.serialize(offset, instance().offset()));
+                Phase.SAVED,
+                List.of(),
+                offsets.serializer.serialize(offset, instanceRecord().offset()));
     // Positions in a query will not advance any more, so neither the lag nor a purge may use them.
     List<ProjectionRecordId> partitions =
-        owned.values().stream()
+        ownedRecords.values().stream()
             .filter(it -> !it.id().equals(offsets.id) && it.trackedQuery().isPresent())
             .map(StoredProjection::id)
             .toList();
-    return Stages.all(partitions, id -> write(id, ProjectionRecord.NEW))
+    return Stages.mapAsync(partitions, id -> write(id, ProjectionRecord.NEW))
         .thenCompose(written -> write(offsets.id, record))
         .thenApply(written -> null);
   }
 
-  /** Replaces a record that this writer has taken over, unless it is unchanged. The stage fails if another instance has taken the record over since. */
+  /**
+   * Replaces a record that this writer has taken over, unless it is unchanged. The stage fails if
+   * another instance has taken the record over since.
+   */
   private CompletionStage<ProjectionRecord> write(ProjectionRecordId id, ProjectionRecord record) {
     StoredProjection old = requireOwned(id);
     if (old.record().equals(record)) {
@@ -336,14 +386,16 @@ final class OffsetWriter implements QueryObserver {
             (written, failure) -> {
               if (failure != null) {
                 throw new CompletionException(
-                    ProjectionStore.isConflict(failure) ? deposed() : FailureCauses.cause(failure));
+                    ProjectionStore.isConflict(failure)
+                        ? takenOverException()
+                        : FailureCauses.unwrap(failure));
               }
-              owned.put(id, written);
+              ownedRecords.put(id, written);
               return record;
             });
   }
 
-  private JournalException deposed() {
+  private JournalException takenOverException() {
     return new JournalException(
         ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
         "%s has not saved its offset, because another instance has taken it over. It restarts from the stored offset. This is normal during a failover or a deployment; otherwise, check that no two instances have the same ID or overlapping slices"
@@ -357,23 +409,27 @@ final class OffsetWriter implements QueryObserver {
   }
 
   private Query requireStartedQuery() {
-Query current = query;
-if (current == null) { throw new IllegalStateException("positions are saved only after the query has started"); }
-return current;
-}
+    Query current = query;
+    if (current == null) {
+      throw new IllegalStateException("positions are saved only after the query has started");
+    }
+    return current;
+  }
 
-/** Returns the last written revision of a record that this writer has taken over. */
-private StoredProjection requireOwned(ProjectionRecordId id) {
-StoredProjection stored = owned.get(id);
-if (stored == null) { throw new IllegalStateException(id + " must be taken over before it is used"); }
-return stored;
-}
+  /** Returns the last written revision of a record that this writer has taken over. */
+  private StoredProjection requireOwned(ProjectionRecordId id) {
+    StoredProjection stored = ownedRecords.get(id);
+    if (stored == null) {
+      throw new IllegalStateException(id + " must be taken over before it is used");
+    }
+    return stored;
+  }
 
-private ProjectionRecord instance() {
+  private ProjectionRecord instanceRecord() {
     return requireOwned(offsets.id).record();
   }
 
-  private <T> CompletionStage<T> inOrder(Supplier<CompletionStage<T>> operation) {
-    return writes.run(offsets.id.name(), operation);
+  private <T> CompletionStage<T> runInOrder(Supplier<CompletionStage<T>> operation) {
+    return writeSequencer.run(offsets.id.name(), operation);
   }
 }

@@ -58,8 +58,9 @@ final class ProjectionAttempt<O, E> extends InternalProjectionState<O, E> {
   }
 
   /**
-   * Returns whether the instance is paused and, if it is not, takes over its stored offset. Akka calls this method before it starts the handler. In a restored cluster, it completes only
-   * when an operator has confirmed the restore, so that a copy of production sends no mail.
+   * Returns whether the instance is paused and, if it is not, takes over its stored offset. Akka
+   * calls this method before it starts the handler. In a restored cluster, it completes only when
+   * an operator has confirmed the restore, so that a copy of production sends no mail.
    */
   @Override
   public Future<Object> readPaused() {
@@ -71,7 +72,9 @@ final class ProjectionAttempt<O, E> extends InternalProjectionState<O, E> {
                   if (instance.isPaused()) {
                     return CompletableFuture.completedFuture(true);
                   }
-                  return Node.of(system).whenReleased().thenCompose(released -> writer.open());
+                  return Node.of(system)
+                      .whenSideEffectsAllowed()
+                      .thenCompose(released -> writer.open());
                 })
             .thenApply(isPaused -> isPaused));
   }
@@ -110,7 +113,7 @@ final class ProjectionAttempt<O, E> extends InternalProjectionState<O, E> {
           if (failure == null) {
             promise.success(result);
           } else {
-            promise.failure(FailureCauses.cause(failure));
+            promise.failure(FailureCauses.unwrap(failure));
           }
         });
     return promise.future();

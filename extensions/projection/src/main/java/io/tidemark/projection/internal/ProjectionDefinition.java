@@ -57,12 +57,12 @@ public record ProjectionDefinition<O, E>(
         akka.projection.scaladsl.AtMostOnceProjection<O, E>,
         akka.projection.scaladsl.GroupedProjection<O, E> {
 
-  private static final AtLeastOnce AS_CONFIGURED =
+  private static final AtLeastOnce DEFAULT_AT_LEAST_ONCE =
       new AtLeastOnce(Option.empty(), Option.empty(), Option.empty());
 
   public static <O, E> ProjectionDefinition<O, E> atLeastOnce(
       ProjectionId id, AnySourceProvider<O, E> provider, Function0<Handler<E>> handler) {
-    return of(id, provider, AS_CONFIGURED, new SingleHandlerStrategy<>(handler));
+    return of(id, provider, DEFAULT_AT_LEAST_ONCE, new SingleHandlerStrategy<>(handler));
   }
 
   public static <O, E> ProjectionDefinition<O, E> groupedWithin(
@@ -79,7 +79,7 @@ public record ProjectionDefinition<O, E>(
       ProjectionId id,
       AnySourceProvider<O, E> provider,
       FlowWithContext<E, ProjectionContext, Done, ProjectionContext, ?> handler) {
-    return of(id, provider, AS_CONFIGURED, new FlowHandlerStrategy<>(handler));
+    return of(id, provider, DEFAULT_AT_LEAST_ONCE, new FlowHandlerStrategy<>(handler));
   }
 
   public static <O, E> ProjectionDefinition<O, E> atMostOnce(
@@ -95,7 +95,10 @@ public record ProjectionDefinition<O, E>(
     return new GroupedHandlerAdapter<>(handler);
   }
 
-  /** Throws an explanatory exception if {@code tidemark-entities} is not on the class path. If an actor discovered the missing class later, Akka would exit the JVM. */
+  /**
+   * Throws an explanatory exception if {@code tidemark-entities} is not on the class path. If an
+   * actor discovered the missing class later, Akka would exit the JVM.
+   */
   public static void requireJournal() {
     try {
       Class.forName(
@@ -113,11 +116,12 @@ public record ProjectionDefinition<O, E>(
   private static <O, E> ProjectionDefinition<O, E> of(
       ProjectionId id,
       AnySourceProvider<O, E> provider,
-      OffsetStrategy offsets,
+      OffsetStrategy offsetStrategy,
       HandlerStrategy handler) {
     requireJournal();
-    StatusObserver<E> none = (StatusObserver<E>) NoopStatusObserver$.MODULE$;
-    return new ProjectionDefinition<>(id, provider, offsets, handler, none, Optional.empty());
+    StatusObserver<E> noopObserver = (StatusObserver<E>) NoopStatusObserver$.MODULE$;
+    return new ProjectionDefinition<>(
+        id, provider, offsetStrategy, handler, noopObserver, Optional.empty());
   }
 
   @Override
@@ -145,26 +149,31 @@ public record ProjectionDefinition<O, E>(
   }
 
   @Override
-  public ProjectionDefinition<O, E> withRestartBackoff(Duration min, Duration max, double random) {
-    return with(RestartSettings.create(min, max, random));
+  public ProjectionDefinition<O, E> withRestartBackoff(
+      Duration minBackoff, Duration maxBackoff, double randomFactor) {
+    return withRestartSettings(RestartSettings.create(minBackoff, maxBackoff, randomFactor));
   }
 
   @Override
   public ProjectionDefinition<O, E> withRestartBackoff(
-      Duration min, Duration max, double random, int maxRestarts) {
-    return with(RestartSettings.create(min, max, random).withMaxRestarts(maxRestarts, min));
+      Duration minBackoff, Duration maxBackoff, double randomFactor, int maxRestarts) {
+    return withRestartSettings(
+        RestartSettings.create(minBackoff, maxBackoff, randomFactor)
+            .withMaxRestarts(maxRestarts, minBackoff));
   }
 
   @Override
   public ProjectionDefinition<O, E> withRestartBackoff(
-      FiniteDuration min, FiniteDuration max, double random) {
-    return with(RestartSettings.apply(min, max, random));
+      FiniteDuration minBackoff, FiniteDuration maxBackoff, double randomFactor) {
+    return withRestartSettings(RestartSettings.apply(minBackoff, maxBackoff, randomFactor));
   }
 
   @Override
   public ProjectionDefinition<O, E> withRestartBackoff(
-      FiniteDuration min, FiniteDuration max, double random, int maxRestarts) {
-    return with(RestartSettings.apply(min, max, random).withMaxRestarts(maxRestarts, min));
+      FiniteDuration minBackoff, FiniteDuration maxBackoff, double randomFactor, int maxRestarts) {
+    return withRestartSettings(
+        RestartSettings.apply(minBackoff, maxBackoff, randomFactor)
+            .withMaxRestarts(maxRestarts, minBackoff));
   }
 
   @Override
@@ -176,7 +185,7 @@ public record ProjectionDefinition<O, E>(
   public ProjectionDefinition<O, E> withSaveOffset(
       int afterEnvelopes, FiniteDuration afterDuration) {
     Option<HandlerRecoveryStrategy> recovery = ((AtLeastOnce) offsetStrategy).recoveryStrategy();
-    return with(
+    return withStrategies(
         new AtLeastOnce(Option.apply(afterEnvelopes), Option.apply(afterDuration), recovery),
         handlerStrategy);
   }
@@ -189,7 +198,7 @@ public record ProjectionDefinition<O, E>(
   @Override
   public ProjectionDefinition<O, E> withGroup(int afterEnvelopes, FiniteDuration afterDuration) {
     GroupedHandlerStrategy<?> grouped = (GroupedHandlerStrategy<?>) handlerStrategy;
-    return with(
+    return withStrategies(
         offsetStrategy,
         new GroupedHandlerStrategy<>(
             grouped.handlerFactory(), Option.apply(afterEnvelopes), Option.apply(afterDuration)));
@@ -198,22 +207,23 @@ public record ProjectionDefinition<O, E>(
   @Override
   public ProjectionDefinition<O, E> withRecoveryStrategy(HandlerRecoveryStrategy recovery) {
     AtLeastOnce old = (AtLeastOnce) offsetStrategy;
-    return with(
+    return withStrategies(
         new AtLeastOnce(old.afterEnvelopes(), old.orAfterDuration(), Option.apply(recovery)),
         handlerStrategy);
   }
 
   @Override
   public ProjectionDefinition<O, E> withRecoveryStrategy(StrictRecoveryStrategy recovery) {
-    return with(new AtMostOnce(Option.apply(recovery)), handlerStrategy);
+    return withStrategies(new AtMostOnce(Option.apply(recovery)), handlerStrategy);
   }
 
-  private ProjectionDefinition<O, E> with(OffsetStrategy offsets, HandlerStrategy handler) {
+  private ProjectionDefinition<O, E> withStrategies(
+      OffsetStrategy offsetStrategy, HandlerStrategy handler) {
     return new ProjectionDefinition<>(
-        projectionId, provider, offsets, handler, statusObserver, restartBackoff);
+        projectionId, provider, offsetStrategy, handler, statusObserver, restartBackoff);
   }
 
-  private ProjectionDefinition<O, E> with(RestartSettings backoff) {
+  private ProjectionDefinition<O, E> withRestartSettings(RestartSettings backoff) {
     return new ProjectionDefinition<>(
         projectionId,
         provider,

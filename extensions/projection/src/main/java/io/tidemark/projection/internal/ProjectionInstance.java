@@ -37,7 +37,7 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
   private final ProjectionParts<O, E> projection;
   private final InstanceOffsets offsets;
   private final FailureReporter<E> reporter;
-  private final SharedKillSwitch restarts = KillSwitches.shared("restarts");
+  private final SharedKillSwitch restartKillSwitch = KillSwitches.shared("restarts");
 
   private @Nullable ProjectionAttempt<O, E> attempt;
   private CompletableFuture<Done> attemptEnded = CompletableFuture.completedFuture(Done.done());
@@ -65,7 +65,7 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
         Source.completionStage(offsets.registerIfNew(system).thenApply(registered -> backoff))
             .flatMapConcat(
                 it -> RestartSource.onFailuresWithBackoff(it, this::attemptUnlessStopped))
-            .via(restarts.flow())
+            .via(restartKillSwitch.flow())
             .run(system));
   }
 
@@ -110,7 +110,11 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
         });
   }
 
-  /** Stops the instance. The future completes when the stream has ended and has saved its last offset. It does not wait for the backoff after a failure, because that is when an operator needs to change the offset. */
+  /**
+   * Stops the instance. The future completes when the stream has ended and has saved its last
+   * offset. It does not wait for the backoff after a failure, because that is when an operator
+   * needs to change the offset.
+   */
   @Override
   public synchronized Future<Done> stop() {
     isStopped = true;
@@ -118,7 +122,7 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
     if (attempt != null) {
       attempt.stop();
     }
-    return toScala(attemptEnded.whenComplete((done, failure) -> restarts.shutdown()));
+    return toScala(attemptEnded.whenComplete((done, failure) -> restartKillSwitch.shutdown()));
   }
 
   @Override
@@ -127,14 +131,14 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
     return toScala(
         offsets
             .read(offsets.id)
-            .thenCompose(offsets::offsetOf)
+            .thenCompose(offsets::readOffset)
             .thenApply(offset -> (Option<O>) OptionConverters.toScala(offset)));
   }
 
   @Override
   public Future<Done> setOffset(Option<O> offset) {
     Optional<Object> requested = OptionConverters.toJava(offset).map(Object.class::cast);
-    return toScala(offsets.replace(requested).thenApply(replaced -> Done.done()));
+    return toScala(offsets.replaceOffset(requested).thenApply(replaced -> Done.done()));
   }
 
   @Override

@@ -19,6 +19,9 @@ interface ProjectionParts<O, E> {
 
   StatusObserver<E> statusObserver();
 
-  /** Returns the backoff that the application has set for this projection, or empty if the settings of Akka Projections apply. */
+  /**
+   * Returns the backoff that the application has set for this projection, or empty if the settings
+   * of Akka Projections apply.
+   */
   Optional<RestartSettings> restartBackoff();
 }

@@ -22,21 +22,22 @@ import scala.jdk.javaapi.FutureConverters;
  * projection is paused. Until then, a purge would not know that a new projection needs the events.
  */
 final class QueryProbe implements QueryObserver {
-  private static final String AKKA_PROJECTIONS = ProjectionId.class.getPackageName();
+  private static final String PROJECTION_PACKAGE = ProjectionId.class.getPackageName();
 
-  private volatile Optional<Query> found = Optional.empty();
+  private volatile Optional<Query> attachedQuery = Optional.empty();
 
   private QueryProbe() {}
 
   /**
-   * Returns the journal query that the source provider runs. The result is empty for any provider other than Akka's providers of events and durable state,
-   * because an additional call of such a provider could have side effects.
+   * Returns the journal query that the source provider runs. The result is empty for any provider
+   * other than Akka's providers of events and durable state, because an additional call of such a
+   * provider could have side effects.
    */
   static CompletionStage<Optional<Query>> queryOf(
       AnySourceProvider<?, ?> provider, ActorSystem<?> system) {
     String type = provider.original().getClass().getName();
-    if (!type.startsWith(AKKA_PROJECTIONS + ".eventsourced.")
-        && !type.startsWith(AKKA_PROJECTIONS + ".state.")) {
+    if (!type.startsWith(PROJECTION_PACKAGE + ".eventsourced.")
+        && !type.startsWith(PROJECTION_PACKAGE + ".state.")) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
     return new QueryProbe().run(provider, system);
@@ -50,18 +51,18 @@ final class QueryProbe implements QueryObserver {
             .source(() -> Future.successful(Option.empty()));
     return ForeignStages.detach(FutureConverters.asJava(source))
         .thenCompose(stream -> ForeignStages.detach(stream.asJava().take(0).run(system)))
-        .thenApply(cancelled -> found);
+        .thenApply(cancelled -> attachedQuery);
   }
 
   @Override
   public boolean attach(Query query) {
-    found = Optional.of(query);
+    attachedQuery = Optional.of(query);
     return true;
   }
 
   /** Returns a stage that never completes, so that the query reads nothing. */
   @Override
-  public CompletionStage<Offset> start(
+  public CompletionStage<Offset> determineStartOffset(
       JournalStores journal,
       Query query,
       Offset requested,
@@ -70,8 +71,8 @@ final class QueryProbe implements QueryObserver {
   }
 
   @Override
-  public void emitted(Offset offset) {}
+  public void handleEmitted(Offset offset) {}
 
   @Override
-  public void passed(Offset offset) {}
+  public void handleAdvanced(Offset offset) {}
 }

@@ -13,7 +13,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
- * Decides where a projection's query begins in the partitions that one stored {@link ProjectionRecord} tracks.
+ * Decides where a projection's query begins in the partitions that one stored {@link
+ * ProjectionRecord} tracks.
  *
  * <p>After the ranges of slices have changed, the partitions of one instance can have different
  * histories, which a single offset cannot express. For each record, the first of these applies: its
@@ -22,12 +23,15 @@ import java.util.function.Function;
  */
 final class QueryStart {
   private final InstanceOffsets offsets;
-  private final ProjectionRecord migrated;
+  private final ProjectionRecord migratedProgress;
   private final Offset requested;
   private final boolean hadStoredOffset;
   private final Function<Offset, CompletionStage<Offset>> resolve;
 
-  /** The journal offset for each start offset. Translating a timestamp scans the journal, so all records share the result. */
+  /**
+   * The journal offset for each start offset. Translating a timestamp scans the journal, so all
+   * records share the result.
+   */
   private final Map<Offset, CompletionStage<Offset>> resolved = new ConcurrentHashMap<>();
 
   /**
@@ -38,12 +42,12 @@ final class QueryStart {
    */
   QueryStart(
       InstanceOffsets offsets,
-      ProjectionRecord migrated,
+      ProjectionRecord migratedProgress,
       Offset requested,
       boolean hadStoredOffset,
       Function<Offset, CompletionStage<Offset>> resolve) {
     this.offsets = offsets;
-    this.migrated = migrated;
+    this.migratedProgress = migratedProgress;
     this.requested = requested;
     this.hadStoredOffset = hadStoredOffset;
     this.resolve = resolve;
@@ -54,17 +58,20 @@ final class QueryStart {
    *
    * @param query the part of the projection's query that the record tracks
    */
-  CompletionStage<ProjectionRecord> positioned(ProjectionRecord record, Query query) {
+  CompletionStage<ProjectionRecord> withStartPositions(ProjectionRecord record, Query query) {
     if (record.source().equals(query) && !record.positions().isEmpty()) {
       return CompletableFuture.completedFuture(record);
     }
     ProjectionRecord current = record.withSource(query);
     if (record.phase() != Phase.RESET
-        && migrated.source() instanceof Query copied
-        && copied.journal().equals(query.journal())) {
-      List<Position> ends =
-          query.partitions().stream().map(it -> migrated.positionIn(it).orElseThrow()).toList();
-      return CompletableFuture.completedFuture(current.withProgress(Phase.SAVED, ends, List.of()));
+        && migratedProgress.source() instanceof Query migratedQuery
+        && migratedQuery.journal().equals(query.journal())) {
+      List<Position> migratedEndPositions =
+          query.partitions().stream()
+              .map(it -> migratedProgress.positionIn(it).orElseThrow())
+              .toList();
+      return CompletableFuture.completedFuture(
+          current.withProgress(Phase.SAVED, migratedEndPositions, List.of()));
     }
     Offset start =
         (Offset) offsets.serializer.deserialize(record.offset()).orElse(defaultStartOf(record));
@@ -76,7 +83,10 @@ final class QueryStart {
                 current.withProgress(phase, offsets.codec.positionsOf(offset, query), List.of()));
   }
 
-  /** Returns where to begin for a record without an offset, which is normally where the source provider has requested. */
+  /**
+   * Returns where to begin for a record without an offset, which is normally where the source
+   * provider has requested.
+   */
   private Offset defaultStartOf(ProjectionRecord record) {
     // An operator may have cleared the offset after the provider received it. Starting at the
     // requested offset would undo that, and a rebuilt read model would lack the earlier events.

@@ -17,23 +17,29 @@ import org.jspecify.annotations.Nullable;
  */
 final class UnemittedProgress {
   /** The offset of the last emitted element, until the projection has processed that element. */
-  private @Nullable Offset unprocessed;
+  private @Nullable Offset unprocessedOffset;
 
   /** How far the query has advanced since its last element, until that offset is released. */
-  private @Nullable Offset passed;
+  private @Nullable Offset unemittedOffset;
 
   private boolean isSaveRequested;
 
-  /** Records that the query has emitted an element, beyond which no offset may be saved until the element is processed. */
-  synchronized void emitted(Offset offset) {
-    unprocessed = offset;
-    passed = null;
+  /**
+   * Records that the query has emitted an element, beyond which no offset may be saved until the
+   * element is processed.
+   */
+  synchronized void recordEmitted(Offset offset) {
+    unprocessedOffset = offset;
+    unemittedOffset = null;
   }
 
-  /** Records that the query has advanced without emitting an element. Returns whether the caller must schedule a save, which gets its offset from {@link #takePassed}. */
-  synchronized boolean passed(Offset offset) {
-    passed = offset;
-    if (unprocessed != null || isSaveRequested) {
+  /**
+   * Records that the query has advanced without emitting an element. Returns whether the caller
+   * must schedule a save, which gets its offset from {@link #takeOffsetToSave}.
+   */
+  synchronized boolean recordAdvanced(Offset offset) {
+    unemittedOffset = offset;
+    if (unprocessedOffset != null || isSaveRequested) {
       return false;
     }
     isSaveRequested = true;
@@ -41,26 +47,32 @@ final class UnemittedProgress {
   }
 
   /** Returns the offset to save, unless the query has emitted an element in the meantime. */
-  synchronized Optional<Offset> takePassed() {
+  synchronized Optional<Offset> takeOffsetToSave() {
     isSaveRequested = false;
-    return release();
+    return releaseUnemittedOffset();
   }
 
-  /** Records that an element has been processed, and returns the offset to save. That offset is later than the element's if the query has since advanced without emitting anything. */
-  synchronized Offset processed(Offset offset) {
-    if (offset.equals(unprocessed)) {
-      unprocessed = null;
+  /**
+   * Records that an element has been processed, and returns the offset to save. That offset is
+   * later than the element's if the query has since advanced without emitting anything.
+   */
+  synchronized Offset recordProcessed(Offset offset) {
+    if (offset.equals(unprocessedOffset)) {
+      unprocessedOffset = null;
     }
-    return release().orElse(offset);
+    return releaseUnemittedOffset().orElse(offset);
   }
 
-  /** Removes and returns the offset that the query has reached without an element, if all earlier elements have been processed. */
-  private Optional<Offset> release() {
-    if (unprocessed != null) {
+  /**
+   * Removes and returns the offset that the query has reached without an element, if all earlier
+   * elements have been processed.
+   */
+  private Optional<Offset> releaseUnemittedOffset() {
+    if (unprocessedOffset != null) {
       return Optional.empty();
     }
-    Optional<Offset> released = Optional.ofNullable(passed);
-    passed = null;
+    Optional<Offset> released = Optional.ofNullable(unemittedOffset);
+    unemittedOffset = null;
     return released;
   }
 }

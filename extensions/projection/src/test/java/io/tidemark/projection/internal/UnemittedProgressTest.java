@@ -13,30 +13,30 @@ class UnemittedProgressTest {
 
   @Test
   void the_offset_of_a_skipped_record_is_saved_only_after_all_earlier_elements_are_processed() {
-    progress.emitted(sequence(1));
-    progress.emitted(sequence(2));
+    progress.recordEmitted(sequence(1));
+    progress.recordEmitted(sequence(2));
 
-    assertFalse(progress.passed(sequence(3)));
+    assertFalse(progress.recordAdvanced(sequence(3)));
 
-    assertEquals(sequence(1), progress.processed(sequence(1)));
-    assertEquals(sequence(3), progress.processed(sequence(2)));
+    assertEquals(sequence(1), progress.recordProcessed(sequence(1)));
+    assertEquals(sequence(3), progress.recordProcessed(sequence(2)));
   }
 
   @Test
   void one_pending_save_covers_all_records_that_are_skipped_meanwhile() {
-    assertTrue(progress.passed(sequence(1)));
-    assertFalse(progress.passed(sequence(2)));
+    assertTrue(progress.recordAdvanced(sequence(1)));
+    assertFalse(progress.recordAdvanced(sequence(2)));
 
-    assertEquals(Optional.of(sequence(2)), progress.takePassed());
-    assertTrue(progress.passed(sequence(3)));
+    assertEquals(Optional.of(sequence(2)), progress.takeOffsetToSave());
+    assertTrue(progress.recordAdvanced(sequence(3)));
   }
 
   @Test
   void a_pending_save_does_not_advance_past_an_unprocessed_element_that_was_emitted_meanwhile() {
-    progress.passed(sequence(1));
-    progress.emitted(sequence(2));
-    progress.passed(sequence(3));
+    progress.recordAdvanced(sequence(1));
+    progress.recordEmitted(sequence(2));
+    progress.recordAdvanced(sequence(3));
 
-    assertEquals(Optional.empty(), progress.takePassed());
+    assertEquals(Optional.empty(), progress.takeOffsetToSave());
   }
 }

@@ -18,7 +18,7 @@ record S3ExceptionTranslator(S3Location location) {
    *
    * @param action a verb for the error message, such as "read"
    */
-  ObjectStoreException of(String action, String name, RuntimeException failure) {
+  ObjectStoreException translate(String action, String name, RuntimeException failure) {
     // The SDK wraps the exception for an exceeded limit if it is thrown while a response is read.
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof ObjectStoreException exceededLimit) {
@@ -27,13 +27,14 @@ record S3ExceptionTranslator(S3Location location) {
     }
     String url = location.urlOf(name);
     // Only this error code proves that an object is missing. A bare 404 may come from a proxy.
-    if (failure instanceof AwsServiceException refusal && codeOf(refusal).equals("NoSuchKey")) {
+    if (failure instanceof AwsServiceException errorResponse
+        && errorCodeOf(errorResponse).equals("NoSuchKey")) {
       return ObjectStoreException.missing(url);
     }
     String reason =
-        failure instanceof AwsServiceException refusal
-            ? reasonOf(refusal)
-            : reasonWithoutResponse(failure);
+        failure instanceof AwsServiceException errorResponse
+            ? describeErrorResponse(errorResponse)
+            : describeClientFailure(failure);
     return new ObjectStoreException("cannot %s %s: %s".formatted(action, url, reason), failure);
   }
 
@@ -41,16 +42,17 @@ record S3ExceptionTranslator(S3Location location) {
    * Returns the S3 error code, or else the HTTP status. Only the status is known for a rejected
    * upload, because the JDK discards the body of that response.
    */
-  private static String codeOf(AwsServiceException refusal) {
-    return refusal.awsErrorDetails() == null || refusal.awsErrorDetails().errorCode() == null
-        ? "HTTP " + refusal.statusCode()
-        : refusal.awsErrorDetails().errorCode();
+  private static String errorCodeOf(AwsServiceException errorResponse) {
+    return errorResponse.awsErrorDetails() == null
+            || errorResponse.awsErrorDetails().errorCode() == null
+        ? "HTTP " + errorResponse.statusCode()
+        : errorResponse.awsErrorDetails().errorCode();
   }
 
   /** Explains an error response from the server, and says what the operator can do about it. */
-  private String reasonOf(AwsServiceException refusal) {
-    String code = codeOf(refusal);
-    String server = location.server();
+  private String describeErrorResponse(AwsServiceException errorResponse) {
+    String code = errorCodeOf(errorResponse);
+    String server = location.serverName();
     String bucket = location.bucket();
     return switch (code) {
       case "NoSuchBucket", "InvalidBucketName", "HTTP 404" ->
@@ -65,18 +67,18 @@ record S3ExceptionTranslator(S3Location location) {
       case "PermanentRedirect", "AuthorizationHeaderMalformed", "HTTP 301" ->
           "the bucket '%s' is in another region (%s); add ?region=NAME to the URL"
               .formatted(bucket, code);
-      default -> "%s answers with %s: %s".formatted(server, code, refusal.getMessage());
+      default -> "%s answers with %s: %s".formatted(server, code, errorResponse.getMessage());
     };
   }
 
   /** Explains the failure of a request that got no response, such as a timeout or a DNS error. */
-  private String reasonWithoutResponse(RuntimeException failure) {
+  private String describeClientFailure(RuntimeException failure) {
     String text = String.valueOf(failure.getMessage());
     if (text.startsWith("Unable to load credentials")) {
       return "no credentials were found; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give the node a role";
     }
     if (failure instanceof ApiCallTimeoutException) {
-      return location.server() + " has not answered in time";
+      return location.serverName() + " has not answered in time";
     }
     Throwable cause = failure;
     while (cause.getCause() != null) {
@@ -84,7 +86,7 @@ record S3ExceptionTranslator(S3Location location) {
     }
     return "the request to %s has failed: %s"
         .formatted(
-            location.server(),
+            location.serverName(),
             cause instanceof UnknownHostException
                 ? "unknown host " + cause.getMessage()
                 : Objects.requireNonNullElse(cause.getMessage(), cause.toString()));

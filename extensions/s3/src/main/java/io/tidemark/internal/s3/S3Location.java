@@ -1,9 +1,9 @@
 package io.tidemark.internal.s3;
 
-import org.jspecify.annotations.Nullable;
 import java.net.URI;
 import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The parsed URL of an S3 store for backups and tiered storage, which has the form {@code
@@ -23,25 +23,28 @@ record S3Location(String bucket, String prefix, @Nullable URI endpoint, @Nullabl
    */
   static S3Location parse(URI url, Map<String, String> environment) {
     if (url.toString().contains("@")) {
-      throw wrong("must not contain credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+      throw invalidUrl(
+          "must not contain credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
     }
     if (url.getAuthority() == null || !url.getAuthority().matches("[\\w.-]+")) {
-      throw wrong("must begin with a bucket; use s3://BUCKET/PREFIX?endpoint=http://HOST:PORT");
+      throw invalidUrl(
+          "must begin with a bucket; use s3://BUCKET/PREFIX?endpoint=http://HOST:PORT");
     }
     Map<String, String> options = new HashMap<>();
     for (String option : url.getQuery() == null ? new String[0] : url.getQuery().split("&")) {
       String[] parts = option.split("=", 2);
       if (!option.matches("(endpoint|region)=.+")) {
-        throw wrong("has the option '%s'; allowed: endpoint=URL, region=NAME".formatted(parts[0]));
+        throw invalidUrl(
+            "has the option '%s'; allowed: endpoint=URL, region=NAME".formatted(parts[0]));
       }
       options.put(parts[0], parts[1]);
     }
-    String usual =
+    String defaultEndpoint =
         environment.getOrDefault(
             "AWS_ENDPOINT_URL_S3", environment.getOrDefault("AWS_ENDPOINT_URL", ""));
-    String endpoint = options.getOrDefault("endpoint", usual);
+    String endpoint = options.getOrDefault("endpoint", defaultEndpoint);
     if (!endpoint.isEmpty() && !endpoint.matches("https?://[\\w.:\\[\\]/-]+")) {
-      throw wrong(
+      throw invalidUrl(
           "needs an endpoint like https://HOST:PORT; check its option and AWS_ENDPOINT_URL");
     }
     return new S3Location(
@@ -51,8 +54,8 @@ record S3Location(String bucket, String prefix, @Nullable URI endpoint, @Nullabl
         options.get("region"));
   }
 
-  private static IllegalArgumentException wrong(String why) {
-    return new IllegalArgumentException("the URL of the S3 store " + why);
+  private static IllegalArgumentException invalidUrl(String reason) {
+    return new IllegalArgumentException("the URL of the S3 store " + reason);
   }
 
   String urlOf(String name) {
@@ -60,7 +63,7 @@ record S3Location(String bucket, String prefix, @Nullable URI endpoint, @Nullabl
   }
 
   /** Returns the name of the server for use in error messages. */
-  String server() {
+  String serverName() {
     return endpoint == null ? "Amazon S3" : endpoint.toString();
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.s3;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.archive.store.BoundedListing;
 import io.tidemark.internal.archive.store.ObjectStore;
 import io.tidemark.internal.archive.store.ObjectStoreException;
@@ -19,6 +18,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
@@ -47,16 +47,18 @@ import software.amazon.awssdk.utils.BinaryUtils;
  */
 final class S3ObjectStore implements ObjectStore {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
-  private static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration SOCKET_TIMEOUT = Duration.ofSeconds(30);
   private static final int RANGE_NOT_SATISFIABLE = 416;
-  private static final int PAGE = 1_000;
+  private static final int MAX_KEYS_PER_PAGE = 1_000;
   private static final int MAX_PAGES = 10_000;
 
   private final S3Location location;
   private final AwsCredentialsProvider credentials;
   private final Duration timeout;
 
-  /** The SDK's client. It is created on first use, because finding the region may need the network. */
+  /**
+   * The SDK's client. It is created on first use, because finding the region may need the network.
+   */
   private volatile @Nullable S3Client client;
 
   /**
@@ -77,21 +79,21 @@ final class S3ObjectStore implements ObjectStore {
     RequestBody body =
         RequestBody.fromContentProvider(() -> streamOf(content), size, "application/octet-stream");
     String md5 = md5Of(content);
-    call(
+    execute(
         "write",
         name,
-        s3 -> s3.putObject(it -> it.bucket(bucket()).key(key(name)).contentMD5(md5), body));
+        s3 -> s3.putObject(it -> it.bucket(bucket()).key(keyOf(name)).contentMD5(md5), body));
   }
 
   private static InputStream streamOf(List<ByteBuffer> content) {
     List<InputStream> parts = new ArrayList<>();
     for (ByteBuffer buffer : content) {
       if (buffer.hasArray()) {
-int start = buffer.arrayOffset() + buffer.position();
-parts.add(new ByteArrayInputStream(buffer.array(), start, buffer.remaining()));
-} else {
-parts.add(BinaryUtils.toStream(buffer));
-}
+        int start = buffer.arrayOffset() + buffer.position();
+        parts.add(new ByteArrayInputStream(buffer.array(), start, buffer.remaining()));
+      } else {
+        parts.add(BinaryUtils.toStream(buffer));
+      }
     }
     return new SequenceInputStream(Collections.enumeration(parts));
   }
@@ -111,19 +113,20 @@ parts.add(BinaryUtils.toStream(buffer));
 
   @Override
   public ByteBuffer get(String name, long position, int maxBytes) {
-    String last = maxBytes == Integer.MAX_VALUE ? "" : Long.toString(position + maxBytes - 1);
-    String range = "bytes=" + position + "-" + last;
-    return call(
+    String lastPosition =
+        maxBytes == Integer.MAX_VALUE ? "" : Long.toString(position + maxBytes - 1);
+    String range = "bytes=" + position + "-" + lastPosition;
+    return execute(
         "read",
         name,
         s3 -> {
           try {
             return s3.getObject(
-                request -> request.bucket(bucket()).key(key(name)).range(range),
-                (answer, body) -> read(answer, body, position, maxBytes, urlOf(name)));
+                request -> request.bucket(bucket()).key(keyOf(name)).range(range),
+                (response, body) -> readBody(response, body, position, maxBytes, urlOf(name)));
           } catch (S3Exception e) {
             if (e.statusCode() == RANGE_NOT_SATISFIABLE) {
-// The position is at or beyond the end of the object, so there is nothing to read.
+              // The position is at or beyond the end of the object, so there is nothing to read.
               return ByteBuffer.allocate(0);
             }
             throw e;
@@ -135,61 +138,62 @@ parts.add(BinaryUtils.toStream(buffer));
    * Reads a response's body. It fails if the server has ignored the range or sent too few bytes,
    * because an intact object would otherwise appear damaged.
    */
-  private static ByteBuffer read(
-      GetObjectResponse answer, InputStream body, long position, int maxBytes, String url)
+  private static ByteBuffer readBody(
+      GetObjectResponse response, InputStream body, long position, int maxBytes, String url)
       throws IOException {
-    if (position > 0 && answer.contentRange() == null) {
+    if (position > 0 && response.contentRange() == null) {
       throw new IllegalStateException("it does not support reads of a range");
     }
-    if (answer.contentLength() == null) {
+    if (response.contentLength() == null) {
       byte[] bytes = body.readNBytes(StoreLimits.bytesToRead(maxBytes));
       return ByteBuffer.wrap(bytes, 0, StoreLimits.requireReadable(bytes.length, url));
     }
     byte[] bytes =
-        new byte[StoreLimits.requireReadable(Math.min(maxBytes, answer.contentLength()), url)];
-    int read = body.readNBytes(bytes, 0, bytes.length);
-    if (read < bytes.length) {
+        new byte[StoreLimits.requireReadable(Math.min(maxBytes, response.contentLength()), url)];
+    int bytesRead = body.readNBytes(bytes, 0, bytes.length);
+    if (bytesRead < bytes.length) {
       throw RetryableException.create(
-          "the answer ended after %s of %s bytes".formatted(read, bytes.length));
+          "the answer ended after %s of %s bytes".formatted(bytesRead, bytes.length));
     }
     return ByteBuffer.wrap(bytes);
   }
 
   @Override
-  public List<String> list(String folder, String after, int limit) {
+  public List<String> list(String folder, String startAfter, int limit) {
     ListObjectsV2Request request =
-        listing(folder)
-            .startAfter(after.compareTo(folder) > 0 ? location.prefix() + after : null)
-            .maxKeys(Math.min(limit, PAGE))
+        newListRequest(folder)
+            .startAfter(startAfter.compareTo(folder) > 0 ? location.prefix() + startAfter : null)
+            .maxKeys(Math.min(limit, MAX_KEYS_PER_PAGE))
             .build();
-    return collect(
+    return listAllPages(
         folder,
         request,
-        new BoundedListing(this, folder, after, limit),
+        new BoundedListing(this, folder, startAfter, limit),
         // Skip the empty objects with which consoles and copying tools mark folders.
         page -> page.contents().stream().map(S3Object::key).filter(key -> !key.endsWith("/")));
   }
 
   @Override
-  public List<String> folders(String folder) {
-    return collect(
+  public List<String> listFolders(String folder) {
+    return listAllPages(
         folder,
-        listing(folder).delimiter("/").build(),
+        newListRequest(folder).delimiter("/").build(),
         new BoundedListing(this, folder, "", Integer.MAX_VALUE),
         page -> page.commonPrefixes().stream().map(CommonPrefix::prefix));
   }
 
   /**
-   * Requests one page of a listing after the other, until the listing is complete or has reached its limit, and returns the names.
+   * Requests one page of a listing after the other, until the listing is complete or has reached
+   * its limit, and returns the names.
    *
    * @param keys extracts the wanted S3 keys from a page
    */
-  private List<String> collect(
+  private List<String> listAllPages(
       String folder,
       ListObjectsV2Request request,
       BoundedListing listing,
       Function<ListObjectsV2Response, Stream<String>> keys) {
-    return call(
+    return execute(
         "list",
         folder,
         s3 -> {
@@ -204,7 +208,7 @@ parts.add(BinaryUtils.toStream(buffer));
               break;
             }
             // A faulty server could otherwise keep this thread listing forever.
-if (++pages == MAX_PAGES || token.equals(lastToken)) {
+            if (++pages == MAX_PAGES || token.equals(lastToken)) {
               throw new IllegalStateException(
                   "the listing repeats itself, or has over %s pages".formatted(MAX_PAGES));
             }
@@ -214,29 +218,29 @@ if (++pages == MAX_PAGES || token.equals(lastToken)) {
         });
   }
 
-  private ListObjectsV2Request.Builder listing(String folder) {
-    return ListObjectsV2Request.builder().bucket(bucket()).prefix(key(folder));
+  private ListObjectsV2Request.Builder newListRequest(String folder) {
+    return ListObjectsV2Request.builder().bucket(bucket()).prefix(keyOf(folder));
   }
 
   @Override
-  public void copy(String from, String to) {
+  public void copy(String sourceName, String targetName) {
     try {
-      call(
+      execute(
           "copy",
-          from,
+          sourceName,
           s3 ->
               s3.copyObject(
                   request ->
                       request
                           .sourceBucket(bucket())
-                          .sourceKey(key(from))
+                          .sourceKey(keyOf(sourceName))
                           .destinationBucket(bucket())
-                          .destinationKey(key(to))));
+                          .destinationKey(keyOf(targetName))));
     } catch (ObjectStoreException e) {
       if (e.getCause() instanceof S3Exception) {
         // Read the source to find out whether it is missing. Servers report that in different ways
         // for a copy, but uniformly for a read.
-        get(from, 0, 1);
+        get(sourceName, 0, 1);
       }
       throw e;
     }
@@ -245,10 +249,10 @@ if (++pages == MAX_PAGES || token.equals(lastToken)) {
   @Override
   public void delete(String name) {
     try {
-      call("delete", name, s3 -> s3.deleteObject(it -> it.bucket(bucket()).key(key(name))));
+      execute("delete", name, s3 -> s3.deleteObject(it -> it.bucket(bucket()).key(keyOf(name))));
     } catch (ObjectStoreException e) {
       // Deleting a missing object must succeed, but some S3-compatible stores report an error.
-      if (!e.isLost()) {
+      if (!e.isMissingOrDamaged()) {
         throw e;
       }
     }
@@ -263,7 +267,7 @@ if (++pages == MAX_PAGES || token.equals(lastToken)) {
     return location.bucket();
   }
 
-  private String key(String name) {
+  private String keyOf(String name) {
     return location.prefix() + StoreLimits.requireValidName(name);
   }
 
@@ -272,24 +276,25 @@ if (++pages == MAX_PAGES || token.equals(lastToken)) {
   }
 
   /**
-   * Runs a request with the SDK's client, and translates any failure into an {@link ObjectStoreException}.
+   * Runs a request with the SDK's client, and translates any failure into an {@link
+   * ObjectStoreException}.
    *
    * @param action a verb for the error message, such as "read"
    * @param name the object or folder that the request is about
    */
-  private <T> T call(String action, String name, Function<S3Client, T> request) {
+  private <T> T execute(String action, String name, Function<S3Client, T> request) {
     try {
-      return request.apply(client == null ? connect() : client);
+      return request.apply(client == null ? getOrCreateClient() : client);
     } catch (RuntimeException e) {
-      throw new S3ExceptionTranslator(location).of(action, name, e);
+      throw new S3ExceptionTranslator(location).translate(action, name, e);
     }
   }
 
-  private synchronized S3Client connect() {
+  private synchronized S3Client getOrCreateClient() {
     if (client == null) {
       S3ClientBuilder builder =
           S3Client.builder()
-              .region(region())
+              .region(resolveRegion())
               .credentialsProvider(credentials)
               // Many S3-compatible stores reject the SDK's default checksums and chunked encoding.
               .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
@@ -299,7 +304,7 @@ if (++pages == MAX_PAGES || token.equals(lastToken)) {
               .httpClientBuilder(
                   UrlConnectionHttpClient.builder()
                       .connectionTimeout(CONNECT_TIMEOUT)
-                      .socketTimeout(SILENCE_TIMEOUT));
+                      .socketTimeout(SOCKET_TIMEOUT));
       if (location.endpoint() != null) {
         // Use path-style URLs, because few S3-compatible stores have a host name per bucket.
         builder.endpointOverride(location.endpoint()).forcePathStyle(true);
@@ -309,8 +314,11 @@ if (++pages == MAX_PAGES || token.equals(lastToken)) {
     return client;
   }
 
-  /** Returns the region from the URL, or else from the SDK's default provider chain, or else {@code us-east-1}. */
-  private Region region() {
+  /**
+   * Returns the region from the URL, or else from the SDK's default provider chain, or else {@code
+   * us-east-1}.
+   */
+  private Region resolveRegion() {
     try {
       return location.region() != null
           ? Region.of(location.region())

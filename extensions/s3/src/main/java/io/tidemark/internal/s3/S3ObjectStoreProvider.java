@@ -13,7 +13,9 @@ import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
  * SDK. Credentials come from the SDK's default provider chain.
  */
 public final class S3ObjectStoreProvider implements ObjectStoreProvider {
-  /** The timeout of one request. It is enough to transfer the largest object (256 MiB) at 1 MB/s. */
+  /**
+   * The timeout of one request. It is enough to transfer the largest object (256 MiB) at 1 MB/s.
+   */
   private static final Duration CALL_TIMEOUT = Duration.ofMinutes(5);
 
   @Override

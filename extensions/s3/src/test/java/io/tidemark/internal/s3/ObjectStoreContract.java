@@ -109,7 +109,7 @@ abstract class ObjectStoreContract {
     for (Executable call :
         List.<Executable>of(() -> get("a/gone", 0, 1), () -> store().copy("a/gone", "b"))) {
       ObjectStoreException error = assertThrows(ObjectStoreException.class, call);
-      assertTrue(error.isLost(), error::toString);
+      assertTrue(error.isMissingOrDamaged(), error::toString);
       assertEquals("the object " + store().urlOf("a/gone") + " is missing", error.getMessage());
     }
   }
@@ -142,9 +142,9 @@ abstract class ObjectStoreContract {
   void listing_folders_returns_only_direct_subfolders() {
     putEach("c/b/deep/1", "c/a/1", "c/a/2", "c/object", "d/1");
 
-    assertEquals(List.of("c/", "d/"), store().folders(""));
-    assertEquals(List.of("c/a/", "c/b/"), store().folders("c/"));
-    assertEquals(List.of(), store().folders("nothing/"));
+    assertEquals(List.of("c/", "d/"), store().listFolders(""));
+    assertEquals(List.of("c/a/", "c/b/"), store().listFolders("c/"));
+    assertEquals(List.of(), store().listFolders("nothing/"));
   }
 
   @Test

@@ -40,7 +40,7 @@ class S3ExceptionTranslatorTest {
     server.stop(0);
   }
 
-  private void answer(int status, String body, int missingBytes) {
+  private void respondWith(int status, String body, int missingBytes) {
     server.createContext(
         "/",
         call -> {
@@ -64,7 +64,7 @@ class S3ExceptionTranslatorTest {
 
       assertThat(error.getMessage()).startsWith("cannot read s3://shop/backups/a: ");
       assertTrue(error.getMessage().contains(text), error::getMessage);
-      assertFalse(error.isLost());
+      assertFalse(error.isMissingOrDamaged());
     }
   }
 
@@ -78,28 +78,28 @@ class S3ExceptionTranslatorTest {
   })
   void s3_error_responses_are_translated_into_explanatory_messages(
       int status, String code, String explanation) {
-    answer(status, "<Error><Code>" + code + "</Code><Message>full</Message></Error>", 0);
+    respondWith(status, "<Error><Code>" + code + "</Code><Message>full</Message></Error>", 0);
 
     assertReadFailsWith(explanation, 0);
   }
 
   @Test
   void a_404_from_a_proxy_is_not_treated_as_a_missing_object() {
-    answer(404, "Not Found", 0);
+    respondWith(404, "Not Found", 0);
 
     assertReadFailsWith("HTTP 404", 0);
   }
 
   @Test
   void a_truncated_response_fails_the_read_instead_of_returning_a_short_object() {
-    answer(200, "abc", 7);
+    respondWith(200, "abc", 7);
 
     assertReadFailsWith("has failed", 0);
   }
 
   @Test
   void a_range_read_fails_if_the_server_responds_with_the_whole_object() {
-    answer(200, "abc", 0);
+    respondWith(200, "abc", 0);
 
     assertReadFailsWith("does not support reads of a range", 1);
   }
@@ -147,7 +147,7 @@ class S3ExceptionTranslatorTest {
 
   @Test
   void a_huge_content_length_fails_the_read_without_allocating_a_buffer_of_that_size() {
-    answer(200, "a", Integer.MAX_VALUE - 1);
+    respondWith(200, "a", Integer.MAX_VALUE - 1);
 
     try (ObjectStore store = openStore()) {
       assertThatThrownBy(() -> store.get("a", 0, Integer.MAX_VALUE))
@@ -157,7 +157,7 @@ class S3ExceptionTranslatorTest {
 
   @Test
   void a_listing_omits_keys_outside_the_prefix_and_fails_on_a_repeated_continuation_token() {
-    answer(
+    respondWith(
         200,
         """
         <ListBucketResult>

@@ -46,10 +46,10 @@ class S3ObjectStoreTest extends ObjectStoreContract {
           List.<Executable>of(
               () -> store.put("a", List.of(ByteBuffer.allocate(bytes))),
               () -> store.get("a", 0, 1),
-              () -> store.list(/* folder= */ "", /* after= */ "", /* limit= */ 1))) {
+              () -> store.list(/* folder= */ "", /* startAfter= */ "", /* limit= */ 1))) {
         ObjectStoreException error = assertThrows(ObjectStoreException.class, call);
         assertTrue(error.getMessage().contains(text), error::getMessage);
-        assertFalse(error.isLost());
+        assertFalse(error.isMissingOrDamaged());
       }
     }
   }

@@ -32,17 +32,17 @@ public final class ActorSpawner {
 
   private record Spawn<T>(Behavior<T> behavior, Props props, CompletableFuture<ActorRef<T>> started)
       implements Command {
-    void in(ActorContext<?> context) {
+    void spawnIn(ActorContext<?> context) {
       started.complete(context.spawnAnonymous(behavior, props));
     }
   }
 
   private final String systemName;
   private final Props props;
-  private final ElasticThreadPool.TaskQueue results;
+  private final ElasticThreadPool.TaskQueue completionQueue;
   private final ActorRef<Command> parent;
-  private final Set<CompletableFuture<?>> pending = ConcurrentHashMap.newKeySet();
-  private final CompletableFuture<Done> ended = new CompletableFuture<>();
+  private final Set<CompletableFuture<?>> pendingSpawns = ConcurrentHashMap.newKeySet();
+  private final CompletableFuture<Done> terminated = new CompletableFuture<>();
 
   public ActorSpawner(ActorSystem<?> system, String name) {
     this(system, name, Props.empty());
@@ -56,20 +56,20 @@ public final class ActorSpawner {
   public ActorSpawner(ActorSystem<?> system, String name, Props props) {
     this.systemName = system.name();
     this.props = props;
-    this.results = ApplicationDispatcher.pool(system).newLane();
+    this.completionQueue = ApplicationDispatcher.pool(system).newLane();
     Behavior<Command> behavior =
         Behaviors.receive(
             (context, command) -> {
               if (command instanceof Spawn<?> spawn) {
-                spawn.in(context);
+                spawn.spawnIn(context);
                 return Behaviors.same();
               }
               return Behaviors.stopped();
             },
             (context, signal) -> {
               if (signal instanceof PostStop) {
-                ended.complete(Done.getInstance());
-                pending.forEach(this::fail);
+                terminated.complete(Done.getInstance());
+                pendingSpawns.forEach(this::failAsStopped);
               }
               return Behaviors.same();
             });
@@ -82,27 +82,27 @@ public final class ActorSpawner {
   }
 
   @SuppressWarnings("CollectionUndefinedEquality") // Futures are compared by identity.
-  public <T> CompletionStage<ActorRef<T>> spawn(Behavior<T> behavior, Props own) {
+  public <T> CompletionStage<ActorRef<T>> spawn(Behavior<T> behavior, Props actorProps) {
     CompletableFuture<ActorRef<T>> started = new CompletableFuture<>();
-    pending.add(started);
-    started.whenComplete((actor, failure) -> pending.remove(started));
-    if (ended.isDone()) {
-      fail(started);
+    pendingSpawns.add(started);
+    started.whenComplete((actor, failure) -> pendingSpawns.remove(started));
+    if (terminated.isDone()) {
+      failAsStopped(started);
     } else {
-      Uninterruptibly.tell(parent, new Spawn<>(behavior, own, started));
+      Uninterruptibly.tell(parent, new Spawn<>(behavior, actorProps, started));
     }
     // On another thread, because the application's code must not block the parent.
-    return results.deliver(started.copy());
+    return completionQueue.deliver(started.copy());
   }
 
   /** Stops all spawned actors, and completes when they have terminated. */
   public CompletionStage<Done> stop() {
     Uninterruptibly.tell(parent, new Stop());
-    return results.deliver(ended.copy());
+    return completionQueue.deliver(terminated.copy());
   }
 
-  private void fail(CompletableFuture<?> start) {
-    start.completeExceptionally(
+  private void failAsStopped(CompletableFuture<?> spawnResult) {
+    spawnResult.completeExceptionally(
         new IllegalStateException(
             "actor system '%s' is terminated or shutting down, or the client was stopped"
                 .formatted(systemName)));

@@ -23,9 +23,9 @@ public final class ClientShutdown {
    * How long consumers wait for their last commits. By default, the whole phase of the coordinated
    * shutdown times out after 5 s.
    */
-  public static final int DRAIN_MS = 2_000;
+  public static final int DRAIN_TIMEOUT_MS = 2_000;
 
-  private static final int LEAVE_MS = 500;
+  private static final int LEAVE_TIMEOUT_MS = 500;
 
   /** The operations with which a shutdown flushes and closes one producer. */
   public record OpenProducer(
@@ -37,18 +37,21 @@ public final class ClientShutdown {
   private volatile boolean hasBegun;
   private volatile boolean isStopped;
 
-  /** Registers a consumer until it terminates. If the shutdown has already begun, the consumer is told to leave its group immediately. */
-  public void addConsumer(Runnable leave, CompletionStage<Done> ended) {
+  /**
+   * Registers a consumer until it terminates. If the shutdown has already begun, the consumer is
+   * told to leave its group immediately.
+   */
+  public void addConsumer(Runnable leaveGroup, CompletionStage<Done> terminated) {
     Supplier<CompletionStage<Done>> close =
         () -> {
-          leave.run();
-          return ended;
+          leaveGroup.run();
+          return terminated;
         };
     consumers.add(close);
-    ended.thenRun(() -> consumers.remove(close));
+    terminated.thenRun(() -> consumers.remove(close));
     // A stream that restarts during the shutdown must not be assigned partitions again.
     if (hasBegun) {
-      leave.run();
+      leaveGroup.run();
     }
   }
 
@@ -92,7 +95,8 @@ public final class ClientShutdown {
   private CompletableFuture<Done> closeConsumers() {
     hasBegun = true;
     return runAll(consumers.stream())
-        .completeOnTimeout(Done.getInstance(), DRAIN_MS + LEAVE_MS, TimeUnit.MILLISECONDS);
+        .completeOnTimeout(
+            Done.getInstance(), DRAIN_TIMEOUT_MS + LEAVE_TIMEOUT_MS, TimeUnit.MILLISECONDS);
   }
 
   private static CompletableFuture<Done> runAll(Stream<Supplier<CompletionStage<Done>>> tasks) {

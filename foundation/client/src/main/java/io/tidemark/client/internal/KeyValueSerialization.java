@@ -24,12 +24,17 @@ public final class KeyValueSerialization {
    * @throws SerializationException with the serializer's exception as its cause
    */
   public static <T> @Nullable ByteBuffer serialize(
-      RecordPart part, Serializer<? super T> with, String topic, int partition, @Nullable T data) {
+      RecordPart part,
+      Serializer<? super T> serializer,
+      String topic,
+      int partition,
+      @Nullable T data) {
     if (data == null) {
       return null;
     }
     try {
-      return Objects.requireNonNull(with.serialize(topic, data), "the serializer returned null");
+      return Objects.requireNonNull(
+          serializer.serialize(topic, data), "the serializer returned null");
     } catch (Throwable e) {
       throw new SerializationException(part, topic, partition, -1, e);
     }
@@ -43,7 +48,7 @@ public final class KeyValueSerialization {
    */
   public static <T> @Nullable T deserialize(
       RecordPart part,
-      Deserializer<? extends T> with,
+      Deserializer<? extends T> deserializer,
       String topic,
       int partition,
       long offset,
@@ -52,7 +57,7 @@ public final class KeyValueSerialization {
       return null;
     }
     try {
-      return with.deserialize(topic, data);
+      return deserializer.deserialize(topic, data);
     } catch (Exception e) {
       throw new SerializationException(part, topic, partition, offset, e);
     } catch (Throwable e) {

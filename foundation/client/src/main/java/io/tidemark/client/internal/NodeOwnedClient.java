@@ -31,7 +31,7 @@ public final class NodeOwnedClient implements Extension {
     this.client = client;
   }
 
-  public boolean is(Object candidate) {
+  public boolean isOwnedByNode(Object candidate) {
     return candidate.equals(client);
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.client.internal;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -11,12 +12,12 @@ import java.util.Optional;
 /**
  * Decides how long a client keeps looking for topics that the brokers do not know yet, since a
  * topic may be created shortly after the client starts. Each missing topic causes one warning after
- * five seconds. Once brokers have denied its existence for 30 seconds, {@link #timeoutError}
+ * five seconds. Once brokers have denied its existence for 30 seconds, {@link #pollTimedOutTopic}
  * reports the topic, because the name is probably wrong, and a consumer then fails. A producer uses
  * only the warning, since its records have their own delivery timeout.
  */
 public final class TopicDiscovery {
-  private static final long ASK_NANOS = SECONDS.toNanos(1);
+  private static final long LOOKUP_INTERVAL_NANOS = SECONDS.toNanos(1);
 
   /** The delay before the warning, because a new topic is not known to all brokers immediately. */
   private static final long WARN_AFTER_NANOS = SECONDS.toNanos(5);
@@ -25,65 +26,73 @@ public final class TopicDiscovery {
   public static final String NO_SUCH_TOPIC =
       "this topic does not exist; create it, or check the name";
 
-  private static final class Missing {
+  private static final class MissingTopic {
     private String reason = "no broker answers; check the brokers' addresses and that they run";
     private boolean reported;
 
     /** When a broker first reported that the topic does not exist; −1 before that. */
-    private long deniedSince = -1;
+    private long unknownSince = -1;
   }
 
-  private final Map<String, Missing> missing = new HashMap<>();
-  private long askAt;
+  private final Map<String, MissingTopic> missingTopics = new HashMap<>();
+  private long nextLookupAt;
 
   public TopicDiscovery(Collection<String> topics) {
-    topics.forEach(topic -> missing.put(topic, new Missing()));
+    topics.forEach(topic -> missingTopics.put(topic, new MissingTopic()));
   }
 
-  /** Returns the missing topics whose metadata should be requested now. They are returned at most once a second. */
-  public List<String> due(long now) {
-    if (now < askAt) {
+  /**
+   * Returns the missing topics whose metadata should be requested now. They are returned at most
+   * once a second.
+   */
+  public List<String> pollTopicsToLookUp(long now) {
+    if (now < nextLookupAt) {
       return List.of();
     }
-    askAt = now + ASK_NANOS;
-    return List.copyOf(missing.keySet());
+    nextLookupAt = now + LOOKUP_INTERVAL_NANOS;
+    return List.copyOf(missingTopics.keySet());
   }
 
   /** Records whether a broker knows a topic. A topic that exists is no longer looked for. */
-  public void described(String topic, boolean exists, long now) {
-    Missing missingTopic = missing.get(topic);
+  public void handleMetadata(String topic, boolean exists, long now) {
+    MissingTopic missingTopic = missingTopics.get(topic);
     if (exists) {
-      missing.remove(topic);
+      missingTopics.remove(topic);
     } else if (missingTopic != null) {
       missingTopic.reason = NO_SUCH_TOPIC;
-      if (missingTopic.deniedSince < 0) { missingTopic.deniedSince = now; }
+      if (missingTopic.unknownSince < 0) {
+        missingTopic.unknownSince = now;
+      }
     }
   }
 
-  /** Removes and returns a topic that brokers have reported as unknown for 30 seconds, if there is one. */
-  public Optional<String> timeoutError(long now) {
+  /**
+   * Removes and returns a topic that brokers have reported as unknown for 30 seconds, if there is
+   * one.
+   */
+  public Optional<String> pollTimedOutTopic(long now) {
     Optional<String> topic =
-        missing.entrySet().stream()
-            .filter(it -> it.getValue().deniedSince >= 0)
-            .filter(it -> now - it.getValue().deniedSince >= SEARCH_TIMEOUT_NANOS)
+        missingTopics.entrySet().stream()
+            .filter(it -> it.getValue().unknownSince >= 0)
+            .filter(it -> now - it.getValue().unknownSince >= SEARCH_TIMEOUT_NANOS)
             .map(Map.Entry::getKey)
             .findFirst();
-    topic.ifPresent(missing::remove);
+    topic.ifPresent(missingTopics::remove);
     return topic;
   }
 
   /** Returns the warnings to log now. Each missing topic is reported only once. */
-  public List<String> errorsToReport(long now) {
-    List<String> errorsToReport = new ArrayList<>();
+  public List<String> pollWarnings(long now) {
+    List<String> warnings = new ArrayList<>();
     if (now >= WARN_AFTER_NANOS) {
-      missing.forEach(
+      missingTopics.forEach(
           (topic, missingTopic) -> {
             if (!missingTopic.reported) {
               missingTopic.reported = true;
-              errorsToReport.add("topic '%s': %s".formatted(topic, missingTopic.reason));
+              warnings.add("topic '%s': %s".formatted(topic, missingTopic.reason));
             }
           });
     }
-    return errorsToReport;
+    return warnings;
   }
 }

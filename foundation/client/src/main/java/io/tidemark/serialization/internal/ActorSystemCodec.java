@@ -20,7 +20,7 @@ public final class ActorSystemCodec {
     this.serialization = SerializationExtension.get(system.classicSystem());
   }
 
-  public ByteBuffer of(Object data) {
+  public ByteBuffer encode(Object data) {
     Serializer serializer = serialization.findSerializerFor(data);
     byte[] manifest = Serializers.manifestFor(serializer, data).getBytes(StandardCharsets.UTF_8);
     byte[] bytes = serialization.serialize(data).get();
@@ -32,12 +32,12 @@ public final class ActorSystemCodec {
         .flip();
   }
 
-  public Object read(ByteBuffer data, ExpectedClassCheck expected) {
+  public Object decode(ByteBuffer data, ExpectedClassCheck expected) {
     if (data.remaining() < 2 * Integer.BYTES) {
       throw new IllegalArgumentException(
           "%s bytes are too few for a serializer id and a manifest".formatted(data.remaining()));
     }
-    int id = data.getInt();
+    int serializerId = data.getInt();
     int manifestBytes = data.getInt();
     if (manifestBytes < 0 || manifestBytes > data.remaining()) {
       throw new IllegalArgumentException(
@@ -48,8 +48,8 @@ public final class ActorSystemCodec {
     data.get(manifest);
     byte[] bytes = new byte[data.remaining()];
     data.get(bytes);
-    String text = new String(manifest, StandardCharsets.UTF_8);
-    expected.check(id, text);
-    return serialization.deserialize(bytes, id, text).get();
+    String manifestText = new String(manifest, StandardCharsets.UTF_8);
+    expected.check(serializerId, manifestText);
+    return serialization.deserialize(bytes, serializerId, manifestText).get();
   }
 }

@@ -17,19 +17,19 @@ import scala.jdk.javaapi.CollectionConverters;
  */
 public final class ExpectedClassCheck {
   private static final int MAX_MANIFEST_LENGTH = 500;
-  private static final int MAX_ACCEPTED = 1_000;
+  private static final int MAX_CACHED_LABELS = 1_000;
 
-  private record Label(int serializer, String manifest) {}
+  private record Label(int serializerId, String manifest) {}
 
   private final Serialization serialization;
   private final ClassLoader loader;
-  private final Class<?> type;
+  private final Class<?> expectedType;
   private final Set<Label> accepted = ConcurrentHashMap.newKeySet();
 
-  public ExpectedClassCheck(ActorSystem<?> system, Class<?> type) {
+  public ExpectedClassCheck(ActorSystem<?> system, Class<?> expectedType) {
     this.serialization = SerializationExtension.get(system.classicSystem());
     this.loader = system.dynamicAccess().classLoader();
-    this.type = type;
+    this.expectedType = expectedType;
   }
 
   /**
@@ -38,32 +38,41 @@ public final class ExpectedClassCheck {
    * @throws ClassCastException unless the serializer and the manifest belong to the expected class
    *     or a subclass
    */
-  void check(int serializer, String manifest) {
-    Label label = new Label(serializer, manifest);
+  void check(int serializerId, String manifest) {
+    Label label = new Label(serializerId, manifest);
     if (accepted.contains(label)) {
       return;
     }
-    if (manifest.length() > MAX_MANIFEST_LENGTH || manifest.contains("[L") || !fits(label)) {
+    if (manifest.length() > MAX_MANIFEST_LENGTH
+        || manifest.contains("[L")
+        || !matchesExpectedType(label)) {
       throw new ClassCastException(
           "the serializer %s with the manifest '%.200s' is not for a %s; if it should be, bind that class in akka.actor.serialization-bindings"
-              .formatted(serializer, manifest, type.getName()));
+              .formatted(serializerId, manifest, expectedType.getName()));
     }
-    if (accepted.size() < MAX_ACCEPTED) {
+    if (accepted.size() < MAX_CACHED_LABELS) {
       accepted.add(label);
     }
   }
 
-  /** Returns whether every class that the manifest names is the expected class or a subclass, and the serializer is bound to such a class. */
-  private boolean fits(Label label) {
-    List<Class<?>> named =
+  /**
+   * Returns whether every class that the manifest names is the expected class or a subclass, and
+   * the serializer is bound to such a class.
+   */
+  private boolean matchesExpectedType(Label label) {
+    List<Class<?>> manifestClasses =
         Stream.of(label.manifest().split("[^\\p{javaJavaIdentifierPart}.]+"))
             .flatMap(this::load)
             .toList();
-    Stream<Class<?>> bound =
+    Stream<Class<?>> boundClasses =
         CollectionConverters.asJava(serialization.bindings()).stream().map(it -> it._1());
-    return named.stream().allMatch(type::isAssignableFrom)
-        && Stream.concat(Stream.concat(named.stream(), bound), Stream.of(type))
-            .anyMatch(it -> type.isAssignableFrom(it) && uses(it, label.serializer()));
+    return manifestClasses.stream().allMatch(expectedType::isAssignableFrom)
+        && Stream.concat(
+                Stream.concat(manifestClasses.stream(), boundClasses), Stream.of(expectedType))
+            .anyMatch(
+                it ->
+                    expectedType.isAssignableFrom(it)
+                        && isBoundToSerializer(it, label.serializerId()));
   }
 
   /**
@@ -81,9 +90,9 @@ public final class ExpectedClassCheck {
     }
   }
 
-  private boolean uses(Class<?> candidate, int serializer) {
+  private boolean isBoundToSerializer(Class<?> candidate, int serializerId) {
     try {
-      return serialization.serializerFor(candidate).identifier() == serializer;
+      return serialization.serializerFor(candidate).identifier() == serializerId;
     } catch (NotSerializableException e) {
       return false;
     }

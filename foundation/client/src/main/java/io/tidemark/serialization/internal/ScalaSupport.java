@@ -32,6 +32,9 @@ public interface ScalaSupport {
   /** Returns the declared type of a field, or the erased type if Scala knows no better one. */
   JavaType typeOfField(Class<?> owner, String name, JavaType erased, TypeFactory types);
 
-  /** Returns the concrete classes of a sealed Scala type, or only the class itself if it is not sealed. */
+  /**
+   * Returns the concrete classes of a sealed Scala type, or only the class itself if it is not
+   * sealed.
+   */
   List<Class<?>> casesOf(Class<?> type);
 }

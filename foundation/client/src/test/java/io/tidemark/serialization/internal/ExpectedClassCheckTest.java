@@ -56,12 +56,12 @@ class ExpectedClassCheckTest {
       ActorSystemCodec writer = new ActorSystemCodec(kit.system());
       Deserializer<Event> events = Deserializer.ofSystem(kit.system(), Event.class);
 
-      assertEquals(new Paid(), events.deserialize("t", writer.of(new Paid())));
+      assertEquals(new Paid(), events.deserialize("t", writer.encode(new Paid())));
       for (Object forged : List.of(new Other(), "a text")) {
-        var refusal =
+        var rejection =
             assertThrows(
-                ClassCastException.class, () -> events.deserialize("t", writer.of(forged)));
-        assertTrue(refusal.getMessage().contains("is not for a"), refusal::getMessage);
+                ClassCastException.class, () -> events.deserialize("t", writer.encode(forged)));
+        assertTrue(rejection.getMessage().contains("is not for a"), rejection::getMessage);
       }
     } finally {
       kit.shutdownTestKit();

@@ -26,33 +26,36 @@ public final class ApplicationDispatcher extends MessageDispatcherConfigurator {
   private final ElasticThreadPool pool;
   private final MessageDispatcher dispatcher;
 
-  /** Creates the thread pool and the dispatcher that uses it. Akka calls this constructor by reflection. */
+  /**
+   * Creates the thread pool and the dispatcher that uses it. Akka calls this constructor by
+   * reflection.
+   */
   public ApplicationDispatcher(Config config, DispatcherPrerequisites prerequisites) {
     super(config, prerequisites);
-    Thread usual = prerequisites.threadFactory().newThread(() -> {});
+    Thread templateThread = prerequisites.threadFactory().newThread(() -> {});
     pool =
         new ElasticThreadPool(
             Math.max(2, Math.min(MAX_PARALLELISM, Runtime.getRuntime().availableProcessors())),
             thread -> {
               thread.setName(prerequisites.settings().name() + "-" + ID + "-" + thread.getName());
-              thread.setContextClassLoader(usual.getContextClassLoader());
-              thread.setUncaughtExceptionHandler(usual.getUncaughtExceptionHandler());
+              thread.setContextClassLoader(templateThread.getContextClassLoader());
+              thread.setUncaughtExceptionHandler(templateThread.getUncaughtExceptionHandler());
             });
-    Service actors = new Service(pool.newActorLane());
+    LaneExecutorService actorExecutor = new LaneExecutorService(pool.newActorLane());
     dispatcher =
         new Dispatcher(
             this,
             ID,
             config.getInt("throughput"),
             Duration.Zero(),
-            (id, threads) -> () -> actors,
+            (id, threads) -> () -> actorExecutor,
             Duration.fromNanos(config.getDuration("shutdown-timeout").toNanos()));
   }
 
   /** Returns the actor system's thread pool for application code that may block. */
   public static ElasticThreadPool pool(ClassicActorSystemProvider system) {
-    MessageDispatcher found = system.classicSystem().dispatchers().lookup(ID);
-    return ((ApplicationDispatcher) found.configurator()).pool;
+    MessageDispatcher dispatcher = system.classicSystem().dispatchers().lookup(ID);
+    return ((ApplicationDispatcher) dispatcher.configurator()).pool;
   }
 
   @Override
@@ -65,10 +68,10 @@ public final class ApplicationDispatcher extends MessageDispatcherConfigurator {
    * shutdown, because the failures of pending requests must still be delivered after the last actor
    * has stopped.
    */
-  private static final class Service extends AbstractExecutorService {
+  private static final class LaneExecutorService extends AbstractExecutorService {
     private final Executor lane;
 
-    Service(Executor lane) {
+    LaneExecutorService(Executor lane) {
       this.lane = lane;
     }
 

@@ -15,48 +15,52 @@ import java.lang.management.ThreadMXBean;
  * garbage collection pause would make every task look blocked.
  */
 final class BlockedTaskDetector {
-  static final int SLOW_MS = 10;
+  static final int NORMAL_INTERVAL_MS = 10;
 
   /**
    * The shorter sampling interval once a thread was seen waiting, because many tasks often block
    * together.
    */
-  static final int FAST_MS = 1;
+  static final int FAST_INTERVAL_MS = 1;
 
   /** After this time, a task counts as blocked even if it is computing or waiting for a CPU. */
   private static final int LONG_TASK_MS = 200;
 
   private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
-  enum Finding {
-    WORKS,
-    SUSPECT,
+  enum TaskState {
+    RUNNING,
+    POSSIBLY_BLOCKED,
     BLOCKED
   }
 
   private final Thread thread;
-  private long lastTask;
-  private int ageMs;
-  private boolean hasWaited;
+  private long lastTaskId;
+  private int taskAgeMs;
+  private boolean wasWaiting;
 
   BlockedTaskDetector(Thread thread) {
     this.thread = thread;
   }
 
   /**
-   * Samples the thread's state, and returns whether its task is running, may be blocked or is blocked.
+   * Samples the thread's state, and returns whether its task is running, may be blocked or is
+   * blocked.
    *
-   * @param task the ID of the thread's current task, or 0 if it has none
-   * @param passedMs the planned interval since the previous sample
+   * @param taskId the ID of the thread's current task, or 0 if it has none
+   * @param elapsedMs the planned interval since the previous sample
    */
-  Finding look(long task, int passedMs) {
-    boolean isSame = task != 0 && task == lastTask;
-    lastTask = task;
-    ageMs = isSame ? ageMs + passedMs : 0;
-    boolean waits = task != 0 && waits();
-    boolean isBlocked = (isSame && hasWaited && waits) || ageMs >= LONG_TASK_MS;
-    hasWaited = waits;
-    if (isBlocked) { return Finding.BLOCKED; } return waits ? Finding.SUSPECT : Finding.WORKS;
+  TaskState sample(long taskId, int elapsedMs) {
+    boolean isSameTask = taskId != 0 && taskId == lastTaskId;
+    lastTaskId = taskId;
+    taskAgeMs = isSameTask ? taskAgeMs + elapsedMs : 0;
+    boolean isWaiting = taskId != 0 && isThreadWaiting();
+    boolean isBlocked = (isSameTask && wasWaiting && isWaiting) || taskAgeMs >= LONG_TASK_MS;
+    wasWaiting = isWaiting;
+    if (isBlocked) {
+      return TaskState.BLOCKED;
+    }
+    return isWaiting ? TaskState.POSSIBLY_BLOCKED : TaskState.RUNNING;
   }
 
   /**
@@ -64,12 +68,12 @@ final class BlockedTaskDetector {
    * thread in a socket or disk call as runnable.
    */
   @SuppressWarnings("deprecation") // Java 17 has no threadId().
-  private boolean waits() {
+  private boolean isThreadWaiting() {
     Thread.State state = thread.getState();
     if (state == Thread.State.RUNNABLE) {
       ThreadInfo info = THREADS.getThreadInfo(thread.getId());
       return info != null && info.isInNative();
     }
-    return state != Thread.State.BLOCKED || ageMs >= 2 * SLOW_MS;
+    return state != Thread.State.BLOCKED || taskAgeMs >= 2 * NORMAL_INTERVAL_MS;
   }
 }

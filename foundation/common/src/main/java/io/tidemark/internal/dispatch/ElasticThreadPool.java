@@ -1,9 +1,9 @@
 package io.tidemark.internal.dispatch;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import org.jspecify.annotations.Nullable;
 import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -15,6 +15,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs application code, such as handlers, serializers and callbacks, which may block at any time.
@@ -28,16 +29,18 @@ import java.util.function.Consumer;
  */
 public final class ElasticThreadPool implements Executor {
   static final int MAX_THREADS = 1_024;
-  static final int LANE_THREADS = MAX_THREADS / 4;
+  static final int MAX_THREADS_PER_LANE = MAX_THREADS / 4;
+
   /** The number of threads that the lanes for external calls share. */
-  private static final int CALL_THREADS = MAX_THREADS * 3 / 8;
+  private static final int EXTERNAL_CALL_THREADS = MAX_THREADS * 3 / 8;
 
   /** How long a worker keeps taking tasks from one lane while other lanes are waiting. */
-  private static final long TURN_NANOS = MILLISECONDS.toNanos(1);
+  private static final long TIME_SLICE_NANOS = MILLISECONDS.toNanos(1);
+
   private static final long KEEP_ALIVE_NANOS = SECONDS.toNanos(2);
 
-/** A pool thread must not inherit the context of whichever thread happened to start it. */
-private static final boolean INHERIT_THREAD_LOCALS = false;
+  /** A pool thread must not inherit the context of whichever thread happened to start it. */
+  private static final boolean INHERIT_THREAD_LOCALS = false;
 
   /**
    * A queue (lane) with its own share of the pool's threads. Its tasks start in the order of
@@ -45,32 +48,33 @@ private static final boolean INHERIT_THREAD_LOCALS = false;
    */
   public final class TaskQueue implements Executor {
     private final Queue<Runnable> tasks = new ArrayDeque<>();
-    private final int width;
+    private final int maxConcurrency;
     private final int maxThreads;
-    private final int ceiling;
-    private boolean leavesThreads;
-    private int threads;
-    private int blocked;
+    private final int maxBusyPoolThreads;
+    private boolean isForExternalCalls;
+    private int threadCount;
+    private int blockedCount;
     private boolean isReady;
 
     /**
      * Creates an empty queue with the given thread limits.
      *
-     * @param width how many of its tasks may run at a time, not counting blocked tasks
+     * @param maxConcurrency how many of its tasks may run at a time, not counting blocked tasks
      * @param maxThreads how many threads it may occupy, including blocked threads
-     * @param ceiling the queue gets no further thread while this many of the pool's threads are busy, which reserves the remaining threads for other queues
+     * @param maxBusyPoolThreads the queue gets no further thread while this many of the pool's
+     *     threads are busy, which reserves the remaining threads for other queues
      */
-    private TaskQueue(int width, int maxThreads, int ceiling) {
-      this.width = width;
+    private TaskQueue(int maxConcurrency, int maxThreads, int maxBusyPoolThreads) {
+      this.maxConcurrency = maxConcurrency;
       this.maxThreads = maxThreads;
-      this.ceiling = ceiling;
+      this.maxBusyPoolThreads = maxBusyPoolThreads;
     }
 
     @Override
     public void execute(Runnable task) {
       synchronized (ElasticThreadPool.this) {
         tasks.add(task);
-        offer(this);
+        markReadyIfNeeded(this);
       }
       dispatch();
     }
@@ -79,32 +83,42 @@ private static final boolean INHERIT_THREAD_LOCALS = false;
      * Moves all tasks from the list to this queue. If the queue runs one task at a time, at most
      * one thread is woken for them.
      */
-    public void drain(List<Runnable> batch) {
+    public void drainFrom(List<Runnable> batch) {
       if (!batch.isEmpty()) {
         synchronized (ElasticThreadPool.this) {
           tasks.addAll(batch);
-          offer(this);
+          markReadyIfNeeded(this);
         }
         batch.clear();
         dispatch();
       }
     }
 
-    public int waiting() {
+    public int queuedTaskCount() {
       synchronized (ElasticThreadPool.this) {
         return tasks.size();
       }
     }
 
-    /** Returns a stage with the same result or exception, whose callbacks run in this lane. They run in the urgent lane instead if the calling task is still running, because that task may be blocked on the result. */
+    /**
+     * Returns a stage with the same result or exception, whose callbacks run in this lane. They run
+     * in the urgent lane instead if the calling task is still running, because that task may be
+     * blocked on the result.
+     */
     public <T> CompletionStage<T> deliver(CompletionStage<T> stage) {
       CompletableFuture<T> result = new CompletableFuture<>();
-      long caller = currentTask();
+      long callerTaskId = currentTaskId();
       boolean isDone = stage.toCompletableFuture().isDone();
       stage.whenComplete(
           (value, failure) -> {
             Executor executor;
-if (isDone) { executor = Runnable::run; } else if (isRunning(caller)) { executor = urgent; } else { executor = this; }
+            if (isDone) {
+              executor = Runnable::run;
+            } else if (isRunning(callerTaskId)) {
+              executor = urgentLane;
+            } else {
+              executor = this;
+            }
             executor.execute(
                 failure == null
                     ? () -> result.complete(value)
@@ -115,50 +129,61 @@ if (isDone) { executor = Runnable::run; } else if (isRunning(caller)) { executor
 
     /** Returns whether tasks are waiting and this lane is below its own thread limits. */
     private boolean wantsThread() {
-      return !tasks.isEmpty() && threads - blocked < width && threads < maxThreads;
+      return !tasks.isEmpty()
+          && threadCount - blockedCount < maxConcurrency
+          && threadCount < maxThreads;
     }
 
     /** Returns whether the pool's current load allows this lane to get another thread. */
     private boolean mayStart() {
-      boolean hasItsShare = leavesThreads && threads > 0 && busy.size() + threads >= CALL_THREADS;
-      return !hasItsShare && busy.size() < ceiling && (working < parallelism || this == urgent);
+      boolean hasItsShare =
+          isForExternalCalls
+              && threadCount > 0
+              && busyWorkers.size() + threadCount >= EXTERNAL_CALL_THREADS;
+      return !hasItsShare
+          && busyWorkers.size() < maxBusyPoolThreads
+          && (unblockedCount < parallelism || this == urgentLane);
     }
   }
 
   private final int parallelism;
-  private final Consumer<Thread> prepare;
-  private final TaskQueue common;
-  private final TaskQueue urgent = new TaskQueue(1, LANE_THREADS, MAX_THREADS - LANE_THREADS);
+  private final Consumer<Thread> threadInitializer;
+  private final TaskQueue defaultLane;
+  private final TaskQueue urgentLane =
+      new TaskQueue(1, MAX_THREADS_PER_LANE, MAX_THREADS - MAX_THREADS_PER_LANE);
   private final Worker[] workers = new Worker[MAX_THREADS];
-  private final List<Worker> busy = new ArrayList<>();
+  private final List<Worker> busyWorkers = new ArrayList<>();
 
-  /** The workers without a task. They are reused in last-in, first-out order, so that surplus threads stay idle long enough to exit. */
-  private final Deque<Worker> idle = new ArrayDeque<>();
+  /**
+   * The workers without a task. They are reused in last-in, first-out order, so that surplus
+   * threads stay idle long enough to exit.
+   */
+  private final Deque<Worker> idleWorkers = new ArrayDeque<>();
 
   /** The queues that have tasks waiting and are below their own thread limits. */
-  private final Deque<TaskQueue> ready = new ArrayDeque<>();
+  private final Deque<TaskQueue> readyLanes = new ArrayDeque<>();
 
   /** The number of busy threads that are not blocked. */
-  private int working;
+  private int unblockedCount;
 
   private long startedTasks;
-  private boolean isWatched;
+  private boolean isMonitorRunning;
 
   /**
    * Creates a pool that starts its threads on demand.
    *
    * @param parallelism how many tasks run at a time, not counting blocked or urgent tasks
-   * @param prepare sets up each new thread
+   * @param threadInitializer sets up each new thread
    */
-  ElasticThreadPool(int parallelism, Consumer<Thread> prepare) {
+  ElasticThreadPool(int parallelism, Consumer<Thread> threadInitializer) {
     this.parallelism = parallelism;
-    this.prepare = prepare;
-    this.common = newParallelLane();
+    this.threadInitializer = threadInitializer;
+    this.defaultLane = newParallelLane();
   }
 
   /** Creates a lane that runs one task at a time, but starts the next if the current one blocks. */
   public TaskQueue newLane() {
-    return new TaskQueue(1, LANE_THREADS, MAX_THREADS / 2);
+    return new TaskQueue(1, MAX_THREADS_PER_LANE, MAX_THREADS / 2);
   }
 
   /** Creates a lane that starts a task only when the previous one has finished. */
@@ -168,7 +193,7 @@ if (isDone) { executor = Runnable::run; } else if (isRunning(caller)) { executor
 
   /** Creates a lane that runs as many tasks at a time as the pool's parallelism allows. */
   public TaskQueue newParallelLane() {
-    return new TaskQueue(parallelism, LANE_THREADS, MAX_THREADS / 2);
+    return new TaskQueue(parallelism, MAX_THREADS_PER_LANE, MAX_THREADS / 2);
   }
 
   /**
@@ -176,9 +201,9 @@ if (isDone) { executor = Runnable::run; } else if (isRunning(caller)) { executor
    * first thread, such a lane takes only as many threads as it leaves free for the others, and none
    * of those reserved for callbacks.
    */
-  public TaskQueue newCallLane() {
+  public TaskQueue newExternalCallLane() {
     TaskQueue lane = newParallelLane();
-    lane.leavesThreads = true;
+    lane.isForExternalCalls = true;
     return lane;
   }
 
@@ -193,52 +218,55 @@ if (isDone) { executor = Runnable::run; } else if (isRunning(caller)) { executor
    * Returns the queue that is served before all others. Use it for timeouts, and for results that a
    * running task may be blocked on.
    */
-  public TaskQueue urgent() {
-    return urgent;
+  public TaskQueue urgentLane() {
+    return urgentLane;
   }
 
   @Override
   public void execute(Runnable task) {
-    common.execute(task);
+    defaultLane.execute(task);
   }
 
   /** Returns a stage with the same result, whose callbacks run in this pool and may block. */
   public <T> CompletionStage<T> deliver(CompletionStage<T> stage) {
-    return common.deliver(stage);
+    return defaultLane.deliver(stage);
   }
 
-  /** Returns the ID of the task that the calling thread is running, or 0 if the thread does not belong to this pool. */
-  public long currentTask() {
+  /**
+   * Returns the ID of the task that the calling thread is running, or 0 if the thread does not
+   * belong to this pool.
+   */
+  public long currentTaskId() {
     return Thread.currentThread() instanceof Worker worker && workers[worker.slot] == worker
-        ? worker.running
+        ? worker.runningTaskId
         : 0;
   }
 
   /**
    * Returns whether a task is still running, and may therefore be blocked on a request that it has
-   * made. The result must then be delivered through {@link #urgent}, because in an ordinary queue
-   * it could wait behind more blocking callbacks than there are threads.
+   * made. The result must then be delivered through {@link #urgentLane}, because in an ordinary
+   * queue it could wait behind more blocking callbacks than there are threads.
    */
-  public boolean isRunning(long task) {
-    Worker worker = task == 0 ? null : workers[(int) (task % MAX_THREADS)];
-    return worker != null && worker.running == task;
+  public boolean isRunning(long taskId) {
+    Worker worker = taskId == 0 ? null : workers[(int) (taskId % MAX_THREADS)];
+    return worker != null && worker.runningTaskId == taskId;
   }
 
   /** Adds the lane to those that wait for a thread, if it needs one and is not already waiting. */
-  private void offer(TaskQueue lane) {
+  private void markReadyIfNeeded(TaskQueue lane) {
     if (!lane.isReady && lane.wantsThread()) {
       lane.isReady = true;
-      ready.add(lane);
+      readyLanes.add(lane);
     }
   }
 
   /** Returns the lane to serve next, or null if no lane may start a task. */
   private @Nullable TaskQueue nextLane() {
-    if (urgent.isReady && urgent.mayStart()) {
-      return urgent;
+    if (urgentLane.isReady && urgentLane.mayStart()) {
+      return urgentLane;
     }
-    if (working < parallelism && !ready.isEmpty()) {
-      for (TaskQueue lane : ready) {
+    if (unblockedCount < parallelism && !readyLanes.isEmpty()) {
+      for (TaskQueue lane : readyLanes) {
         if (lane.mayStart()) {
           return lane;
         }
@@ -249,50 +277,65 @@ if (isDone) { executor = Runnable::run; } else if (isRunning(caller)) { executor
 
   /** Assigns waiting tasks to workers and wakes them, until no lane may start another task. */
   private void dispatch() {
-    for (Worker worker = assignNext(); worker != null; worker = assignNext()) {
+    for (Worker worker = assignNextTask(); worker != null; worker = assignNextTask()) {
       LockSupport.unpark(worker);
     }
   }
 
-  /** Assigns the next task to an idle or new worker, which the caller must wake. Returns null if no task may start or no thread can be created. */
-  private synchronized @Nullable Worker assignNext() {
-    if (!isWatched && !ready.isEmpty()) {
-      isWatched = start(new Thread(/* group= */ null, this::watch, "watch", /* stackSize= */ 0, INHERIT_THREAD_LOCALS));
+  /**
+   * Assigns the next task to an idle or new worker, which the caller must wake. Returns null if no
+   * task may start or no thread can be created.
+   */
+  private synchronized @Nullable Worker assignNextTask() {
+    if (!isMonitorRunning && !readyLanes.isEmpty()) {
+      isMonitorRunning =
+          tryStartThread(
+              new Thread(
+                  /* group= */ null,
+                  this::monitorWorkers,
+                  "watch",
+                  /* stackSize= */ 0,
+                  INHERIT_THREAD_LOCALS));
     }
     TaskQueue lane = nextLane();
     if (lane == null) {
       return null;
     }
-    Worker worker = idle.poll();
+    Worker worker = idleWorkers.poll();
     if (worker == null) {
       worker = new Worker(Arrays.asList(workers).indexOf(null), lane);
-      if (!start(worker)) {
+      if (!tryStartThread(worker)) {
         return null;
       }
       workers[worker.slot] = worker;
     }
-    worker.enter(lane);
+    worker.enterLane(lane);
     return worker;
   }
 
-  private boolean start(Thread thread) {
-    prepare.accept(thread);
+  private boolean tryStartThread(Thread thread) {
+    threadInitializer.accept(thread);
     thread.setDaemon(true);
     try {
       thread.start();
       return true;
-    } catch (OutOfMemoryError limitOfTheSystem) {
+    } catch (OutOfMemoryError threadLimitReached) {
       // The operating system allows no more threads. The tasks stay queued, and the next dispatch
       // tries again.
       return false;
     }
   }
 
-  /** Periodically looks for blocked workers and replaces them. It runs on its own thread until the pool has no threads and no tasks. */
-  private void watch() {
-    for (int ms = BlockedTaskDetector.SLOW_MS; ms > 0; ms = findBlocked(ms)) {
+  /**
+   * Periodically looks for blocked workers and replaces them. It runs on its own thread until the
+   * pool has no threads and no tasks.
+   */
+  private void monitorWorkers() {
+    for (int intervalMs = BlockedTaskDetector.NORMAL_INTERVAL_MS;
+        intervalMs > 0;
+        intervalMs = markBlockedWorkers(intervalMs)) {
       dispatch();
-      LockSupport.parkNanos(MILLISECONDS.toNanos(ms));
+      LockSupport.parkNanos(MILLISECONDS.toNanos(intervalMs));
     }
   }
 
@@ -300,114 +343,139 @@ if (isDone) { executor = Runnable::run; } else if (isRunning(caller)) { executor
    * Samples the busy threads and marks the blocked ones. Returns the milliseconds until the next
    * sample, or 0 when the pool has no threads and no tasks.
    */
-  private synchronized int findBlocked(int passedMs) {
-    boolean suspects = false;
-    for (Worker worker : busy) {
+  private synchronized int markBlockedWorkers(int elapsedMs) {
+    boolean isAnyWaiting = false;
+    for (Worker worker : busyWorkers) {
       if (!worker.isBlocked) {
-        BlockedTaskDetector.Finding found = worker.detector.look(worker.running, passedMs);
-        suspects |= found != BlockedTaskDetector.Finding.WORKS;
-        if (found == BlockedTaskDetector.Finding.BLOCKED) {
+        BlockedTaskDetector.TaskState taskState =
+            worker.detector.sample(worker.runningTaskId, elapsedMs);
+        isAnyWaiting |= taskState != BlockedTaskDetector.TaskState.RUNNING;
+        if (taskState == BlockedTaskDetector.TaskState.BLOCKED) {
           worker.isBlocked = true;
-          worker.lane.blocked++;
-          working--;
-          offer(worker.lane);
+          worker.lane.blockedCount++;
+          unblockedCount--;
+          markReadyIfNeeded(worker.lane);
         }
       }
     }
-    isWatched = !busy.isEmpty() || !idle.isEmpty() || !ready.isEmpty();
-    if (!isWatched) { return 0; } return suspects ? BlockedTaskDetector.FAST_MS : BlockedTaskDetector.SLOW_MS;
+    isMonitorRunning = !busyWorkers.isEmpty() || !idleWorkers.isEmpty() || !readyLanes.isEmpty();
+    if (!isMonitorRunning) {
+      return 0;
+    }
+    return isAnyWaiting
+        ? BlockedTaskDetector.FAST_INTERVAL_MS
+        : BlockedTaskDetector.NORMAL_INTERVAL_MS;
   }
 
   private final class Worker extends Thread {
     private final int slot;
     private final BlockedTaskDetector detector = new BlockedTaskDetector(this);
     private TaskQueue lane;
-    private long enteredAt;
+    private long enteredLaneAtNanos;
     private boolean isBlocked;
     private long taskId;
     private volatile @Nullable Runnable task;
 
     /** The ID of the task while it runs; otherwise 0. */
-    private volatile long running;
+    private volatile long runningTaskId;
 
     Worker(int slot, TaskQueue firstLane) {
-      super(/* group= */ null, null, String.valueOf(slot), /* stackSize= */ 0, INHERIT_THREAD_LOCALS); this.slot = slot; this.lane = firstLane;
+      super(
+          /* group= */ null, null, String.valueOf(slot), /* stackSize= */ 0, INHERIT_THREAD_LOCALS);
+      this.slot = slot;
+      this.lane = firstLane;
     }
 
-    /** Counts this worker as busy in the lane, and gives it the lane's first task. The caller must hold the pool's lock. */
-    void enter(TaskQueue next) {
+    /**
+     * Counts this worker as busy in the lane, and gives it the lane's first task. The caller must
+     * hold the pool's lock.
+     */
+    void enterLane(TaskQueue next) {
       lane = next;
-      lane.threads++;
-      working++;
-      busy.add(this);
-      enteredAt = System.nanoTime();
-      take();
+      lane.threadCount++;
+      unblockedCount++;
+      busyWorkers.add(this);
+      enteredLaneAtNanos = System.nanoTime();
+      takeTask();
     }
 
-    /** Takes the first task of the current lane, and moves that lane behind the other waiting lanes. */
-    private void take() {
+    /**
+     * Takes the first task of the current lane, and moves that lane behind the other waiting lanes.
+     */
+    private void takeTask() {
       // The ID encodes the slot, so that the worker can be found from the ID without a lock.
-taskId = ++startedTasks * MAX_THREADS + slot;
+      taskId = ++startedTasks * MAX_THREADS + slot;
       task = lane.tasks.remove();
       if (lane.isReady) {
         lane.isReady = false;
-        ready.remove(lane);
-        offer(lane);
+        readyLanes.remove(lane);
+        markReadyIfNeeded(lane);
       }
     }
 
     @Override
     public void run() {
       while (task != null || awaitTask()) {
-        running = taskId;
+        runningTaskId = taskId;
         try {
           requireNonNull(task, "only the worker itself clears its task").run();
         } catch (Throwable e) {
           getUncaughtExceptionHandler().uncaughtException(this, e);
         }
-        running = 0;
+        runningTaskId = 0;
         // Clear an interrupt that the task left behind, so that it cannot fail the next task.
         Thread.interrupted();
-        if (finish()) {
+        if (finishTask()) {
           dispatch();
         }
       }
     }
 
-    /** Accounts for the finished task, and takes the next task or becomes idle. Returns whether there is also work for another thread. */
-    private boolean finish() {
+    /**
+     * Accounts for the finished task, and takes the next task or becomes idle. Returns whether
+     * there is also work for another thread.
+     */
+    private boolean finishTask() {
       synchronized (ElasticThreadPool.this) {
         if (!isBlocked
             && !lane.tasks.isEmpty()
-            && (ready.isEmpty() || System.nanoTime() - enteredAt < TURN_NANOS)) {
-          take();
+            && (readyLanes.isEmpty()
+                || System.nanoTime() - enteredLaneAtNanos < TIME_SLICE_NANOS)) {
+          takeTask();
           return false;
         }
-        lane.threads--;
-        if (isBlocked) { lane.blocked--; } else { working--; }
+        lane.threadCount--;
+        if (isBlocked) {
+          lane.blockedCount--;
+        } else {
+          unblockedCount--;
+        }
         isBlocked = false;
         task = null;
-        busy.remove(this);
-        offer(lane);
+        busyWorkers.remove(this);
+        markReadyIfNeeded(lane);
         TaskQueue next = nextLane();
         if (next == null) {
-          idle.push(this);
+          idleWorkers.push(this);
         } else {
-          enter(next);
+          enterLane(next);
         }
         return nextLane() != null;
       }
     }
 
-    /** Parks until a task is assigned. Returns false if the keep-alive time passes first, in which case the worker has left the pool. */
+    /**
+     * Parks until a task is assigned. Returns false if the keep-alive time passes first, in which
+     * case the worker has left the pool.
+     */
     private boolean awaitTask() {
-      long until = System.nanoTime() + KEEP_ALIVE_NANOS;
+      long deadlineNanos = System.nanoTime() + KEEP_ALIVE_NANOS;
       while (task == null) {
         Thread.interrupted();
-        LockSupport.parkNanos(until - System.nanoTime());
-        if (System.nanoTime() - until >= 0) {
+        LockSupport.parkNanos(deadlineNanos - System.nanoTime());
+        if (System.nanoTime() - deadlineNanos >= 0) {
           synchronized (ElasticThreadPool.this) {
-            if (idle.remove(this)) {
+            if (idleWorkers.remove(this)) {
               workers[slot] = null;
               return false;
             }

@@ -6,8 +6,11 @@ import java.util.concurrent.CompletionException;
 public final class FailureCauses {
   private FailureCauses() {}
 
-  /** Returns the cause of a {@link CompletionException}, or any other exception as it is. The null that a successful stage passes to its callback is also returned as it is. */
-  public static Throwable cause(Throwable failure) {
+  /**
+   * Returns the cause of a {@link CompletionException}, or any other exception as it is. The null
+   * that a successful stage passes to its callback is also returned as it is.
+   */
+  public static Throwable unwrap(Throwable failure) {
     return failure instanceof CompletionException && failure.getCause() != null
         ? failure.getCause()
         : failure;

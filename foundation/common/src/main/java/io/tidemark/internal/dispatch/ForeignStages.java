@@ -29,7 +29,10 @@ public final class ForeignStages {
 
   private ForeignStages() {}
 
-  /** Returns an equivalent stage whose callbacks do not use the common pool. Callbacks that would have run there run in a pool in which they may block. */
+  /**
+   * Returns an equivalent stage whose callbacks do not use the common pool. Callbacks that would
+   * have run there run in a pool in which they may block.
+   */
   public static <T> CompletionStage<T> detach(CompletionStage<T> stage) {
     return relay(stage, CALLBACKS);
   }
@@ -39,7 +42,10 @@ public final class ForeignStages {
     return sink.mapMaterializedValue(ForeignStages::detach);
   }
 
-  /** Returns an equivalent stage whose callbacks run on the thread that completes it, and so must not block. */
+  /**
+   * Returns an equivalent stage whose callbacks run on the thread that completes it, and so must
+   * not block.
+   */
   public static <T> CompletionStage<T> detachInline(CompletionStage<T> stage) {
     return relay(stage, Runnable::run);
   }

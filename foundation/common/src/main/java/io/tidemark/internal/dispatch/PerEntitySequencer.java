@@ -13,18 +13,21 @@ import java.util.function.Supplier;
  * one.
  */
 public final class PerEntitySequencer {
-  private final Map<String, CompletableFuture<?>> last = new ConcurrentHashMap<>();
+  private final Map<String, CompletableFuture<?>> lastOperations = new ConcurrentHashMap<>();
 
-  /** Starts the operation when all earlier operations for the persistence ID have completed, and returns its result. */
+  /**
+   * Starts the operation when all earlier operations for the persistence ID have completed, and
+   * returns its result.
+   */
   public <T> CompletionStage<T> run(String persistenceId, Supplier<CompletionStage<T>> operation) {
-    CompletableFuture<Void> ended = new CompletableFuture<>();
-    CompletableFuture<?> before = last.put(persistenceId, ended);
-    return (before == null ? CompletableFuture.completedFuture(null) : before)
+    CompletableFuture<Void> completion = new CompletableFuture<>();
+    CompletableFuture<?> previous = lastOperations.put(persistenceId, completion);
+    return (previous == null ? CompletableFuture.completedFuture(null) : previous)
         .thenCompose(done -> operation.get())
         .whenComplete(
             (result, failure) -> {
-              last.remove(persistenceId, ended);
-              ended.complete(null);
+              lastOperations.remove(persistenceId, completion);
+              completion.complete(null);
             });
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.internal.dispatch;
 
 import static io.tidemark.internal.time.Deadlines.NEVER;
+
 import akka.actor.typed.ActorRef;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -14,10 +15,10 @@ import java.util.concurrent.TimeUnit;
 public final class PreciseTimer<T> {
   private final ActorRef<T> actor;
   private final T message;
-  private long firesAt;
+  private long firesAtNanos;
 
   /** Completes with true when the delay has passed, with false when the timer is cancelled. */
-  private CompletableFuture<Boolean> running = CompletableFuture.completedFuture(false);
+  private CompletableFuture<Boolean> pendingTimeout = CompletableFuture.completedFuture(false);
 
   /**
    * Creates a timer that is not scheduled yet.
@@ -33,35 +34,36 @@ public final class PreciseTimer<T> {
    * Sends the message once after the delay. Replaces an earlier timer, so that timers do not pile
    * up when their messages set new ones.
    *
-   * @param nanos the delay; zero or less sends the message immediately
+   * @param delayNanos the delay; zero or less sends the message immediately
    */
-  public void scheduleIn(long nanos) {
+  public void scheduleIn(long delayNanos) {
     cancel();
-    running = new CompletableFuture<>();
-    running.thenAccept(
-        due -> {
-          if (due) {
+    pendingTimeout = new CompletableFuture<>();
+    pendingTimeout.thenAccept(
+        hasExpired -> {
+          if (hasExpired) {
             actor.tell(message);
           }
         });
-    running.completeOnTimeout(true, nanos, TimeUnit.NANOSECONDS);
+    pendingTimeout.completeOnTimeout(true, delayNanos, TimeUnit.NANOSECONDS);
   }
 
   /**
    * Schedules the message for the deadline, unless the timer is already set to fire earlier. A busy
    * actor moves its deadline with each message, and rescheduling each time would be wasteful.
    *
-   * @param deadline the time to fire, on the same clock as {@code now}, or {@code NEVER} to schedule nothing
+   * @param deadlineNanos the time to fire, on the same clock as {@code nowNanos}, or {@code NEVER}
+   *     to schedule nothing
    */
-  public void scheduleBy(long deadline, long now) {
-    if (deadline != NEVER && (deadline < firesAt || running.isDone())) {
-      firesAt = deadline;
-      scheduleIn(deadline - now);
+  public void scheduleBy(long deadlineNanos, long nowNanos) {
+    if (deadlineNanos != NEVER && (deadlineNanos < firesAtNanos || pendingTimeout.isDone())) {
+      firesAtNanos = deadlineNanos;
+      scheduleIn(deadlineNanos - nowNanos);
     }
   }
 
   /** Cancels the timer. A message that was already sent may still arrive. */
   public void cancel() {
-    running.complete(false);
+    pendingTimeout.complete(false);
   }
 }

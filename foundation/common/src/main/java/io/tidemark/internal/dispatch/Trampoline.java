@@ -1,6 +1,7 @@
 package io.tidemark.internal.dispatch;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.Executor;
@@ -23,15 +24,15 @@ public final class Trampoline {
   static final int MAX_TASKS = 32;
   static final long MAX_NANOS = MILLISECONDS.toNanos(1);
 
-  private static final ThreadLocal<Trampoline> OF_THREAD = ThreadLocal.withInitial(Trampoline::new);
+  private static final ThreadLocal<Trampoline> CURRENT = ThreadLocal.withInitial(Trampoline::new);
 
   private record Task(Runnable work, Executor pool) {}
 
   private final Queue<Task> queue = new ArrayDeque<>();
   private final Queue<Runnable> deferred = new ArrayDeque<>();
-  private boolean open;
-  private LongSupplier nanos = System::nanoTime;
-  private long openUntil;
+  private boolean isActive;
+  private LongSupplier nanoClock = System::nanoTime;
+  private long deadlineNanos;
 
   private Trampoline() {}
 
@@ -39,31 +40,32 @@ public final class Trampoline {
    * Runs the task, and then the tasks that it submitted. If the first task throws, the caller
    * receives the exception after the other tasks have run.
    */
-  public static void run(Runnable first) {
-    run(first, System::nanoTime);
+  public static void run(Runnable firstTask) {
+    run(firstTask, System::nanoTime);
   }
 
   /**
-   * Runs the task and the tasks that it submitted, and measures the time limit with the given clock.
+   * Runs the task and the tasks that it submitted, and measures the time limit with the given
+   * clock.
    *
-   * @param nanos a monotonic clock
+   * @param nanoClock a monotonic clock
    */
-  static void run(Runnable first, LongSupplier nanos) {
-    Trampoline here = OF_THREAD.get();
-    if (here.open) {
+  static void run(Runnable firstTask, LongSupplier nanoClock) {
+    Trampoline trampoline = CURRENT.get();
+    if (trampoline.isActive) {
       // The enclosing call runs the submitted tasks.
-      first.run();
+      firstTask.run();
       return;
     }
-    here.open = true;
-    here.nanos = nanos;
-    here.openUntil = nanos.getAsLong() + MAX_NANOS;
+    trampoline.isActive = true;
+    trampoline.nanoClock = nanoClock;
+    trampoline.deadlineNanos = nanoClock.getAsLong() + MAX_NANOS;
     try {
-      first.run();
+      firstTask.run();
     } finally {
-      here.runQueued();
-      here.open = false;
-      here.drainDeferred();
+      trampoline.runQueued();
+      trampoline.isActive = false;
+      trampoline.drainDeferred();
     }
   }
 
@@ -72,19 +74,19 @@ public final class Trampoline {
    * object. It runs at once outside a trampoline, or if too many actions are waiting.
    */
   public static void defer(Runnable action) {
-    Trampoline here = OF_THREAD.get();
-    if (!here.open || here.deferred.size() >= MAX_TASKS) {
+    Trampoline trampoline = CURRENT.get();
+    if (!trampoline.isActive || trampoline.deferred.size() >= MAX_TASKS) {
       action.run();
       return;
     }
-    if (!here.deferred.contains(action)) {
-      here.deferred.add(action);
+    if (!trampoline.deferred.contains(action)) {
+      trampoline.deferred.add(action);
     }
   }
 
   /** Runs this thread's deferred actions now. Call this before an operation that could block. */
   public static void runDeferred() {
-    OF_THREAD.get().drainDeferred();
+    CURRENT.get().drainDeferred();
   }
 
   private void drainDeferred() {
@@ -100,29 +102,31 @@ public final class Trampoline {
    * @return false if the work was not accepted
    */
   static boolean offer(Runnable work, Executor pool) {
-    Trampoline here = OF_THREAD.get();
-    return here.open
-        && here.queue.size() < MAX_TASKS
-        && !here.isLate()
-        && here.queue.add(new Task(work, pool));
+    Trampoline trampoline = CURRENT.get();
+    return trampoline.isActive
+        && trampoline.queue.size() < MAX_TASKS
+        && !trampoline.isPastDeadline()
+        && trampoline.queue.add(new Task(work, pool));
   }
 
-  private boolean isLate() {
-    return nanos.getAsLong() - openUntil > 0;
+  private boolean isPastDeadline() {
+    return nanoClock.getAsLong() - deadlineNanos > 0;
   }
 
   private void runQueued() {
     for (Task next = queue.poll(); next != null; next = queue.poll()) {
-      if (isLate()) {
-        handOver();
+      if (isPastDeadline()) {
+        moveQueuedTasksToPools();
         drainDeferred();
       }
       runReportingFailure(next.work);
     }
   }
 
-  /** Passes all queued tasks to their thread pools, because this thread has been busy for too long. */
-  private void handOver() {
+  /**
+   * Passes all queued tasks to their thread pools, because this thread has been busy for too long.
+   */
+  private void moveQueuedTasksToPools() {
     int count = queue.size();
     for (int i = 0; i < count; i++) {
       Task task = queue.remove();
@@ -135,7 +139,10 @@ public final class Trampoline {
     }
   }
 
-  /** Runs a task, and passes any exception to the thread's uncaught exception handler, as a pool would. The other tasks thus still run. */
+  /**
+   * Runs a task, and passes any exception to the thread's uncaught exception handler, as a pool
+   * would. The other tasks thus still run.
+   */
   private static void runReportingFailure(Runnable task) {
     try {
       task.run();

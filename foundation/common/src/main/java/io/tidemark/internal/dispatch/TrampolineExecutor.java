@@ -21,17 +21,23 @@ import java.util.concurrent.TimeUnit;
  * be queued behind the task that waits for it, on the same thread.
  */
 public final class TrampolineExecutor extends ExecutorServiceConfigurator {
-  private final ForkJoinExecutorConfigurator pools;
+  private final ForkJoinExecutorConfigurator forkJoinConfigurator;
 
-  /** Configures the underlying fork-join pool from the dispatcher's settings. Akka calls this constructor by reflection. */
+  /**
+   * Configures the underlying fork-join pool from the dispatcher's settings. Akka calls this
+   * constructor by reflection.
+   */
   public TrampolineExecutor(Config config, DispatcherPrerequisites prerequisites) {
     super(config, prerequisites);
-    pools = new ForkJoinExecutorConfigurator(config.getConfig("fork-join-executor"), prerequisites);
+    forkJoinConfigurator =
+        new ForkJoinExecutorConfigurator(config.getConfig("fork-join-executor"), prerequisites);
   }
 
   @Override
-  public ExecutorServiceFactory createExecutorServiceFactory(String id, ThreadFactory threads) {
-    ExecutorServiceFactory factory = pools.createExecutorServiceFactory(id, threads);
+  public ExecutorServiceFactory createExecutorServiceFactory(
+      String id, ThreadFactory threadFactory) {
+    ExecutorServiceFactory factory =
+        forkJoinConfigurator.createExecutorServiceFactory(id, threadFactory);
     return () -> new Service(factory.createExecutorService());
   }
 
@@ -39,7 +45,7 @@ public final class TrampolineExecutor extends ExecutorServiceConfigurator {
     private final ExecutorService pool;
 
     /** Hands a task to the pool. It is kept in a field to avoid an allocation per message. */
-    private final Executor takingOver = this::executeInPool;
+    private final Executor poolExecutor = this::executeInPool;
 
     Service(ExecutorService pool) {
       this.pool = pool;
@@ -47,7 +53,7 @@ public final class TrampolineExecutor extends ExecutorServiceConfigurator {
 
     @Override
     public void execute(Runnable task) {
-      if (!Trampoline.offer(task, takingOver)) {
+      if (!Trampoline.offer(task, poolExecutor)) {
         executeInPool(task);
       }
     }

@@ -22,7 +22,9 @@ public record EarlierProducers(boolean areKnown, List<Long> ids) {
   public static final EarlierProducers NONE = new EarlierProducers(true, List.of());
   public static final EarlierProducers UNKNOWN = new EarlierProducers(false, List.of());
 
-  /** Returns the set of the given producer IDs, or {@link #UNKNOWN} if there are too many to store. */
+  /**
+   * Returns the set of the given producer IDs, or {@link #UNKNOWN} if there are too many to store.
+   */
   public static EarlierProducers of(Collection<Long> ids) {
     return ids.size() > MAX_IDS
         ? UNKNOWN
@@ -38,14 +40,14 @@ public record EarlierProducers(boolean areKnown, List<Long> ids) {
     return 4 + 8 * ids.size();
   }
 
-  public ByteBuffer bytes() {
+  public ByteBuffer encode() {
     ByteBuffer out = ByteBuffer.allocate(sizeInBytes()).putInt(areKnown ? ids.size() : -1);
     ids.forEach(out::putLong);
     return out.flip();
   }
 
-  /** Reads a set that {@link #bytes} has encoded, and advances the buffer's position. */
-  public static EarlierProducers get(ByteBuffer in) {
+  /** Reads a set that {@link #encode} has encoded, and advances the buffer's position. */
+  public static EarlierProducers decode(ByteBuffer in) {
     int count = in.getInt();
     if (count < 0 || count > MAX_IDS) {
       return UNKNOWN;

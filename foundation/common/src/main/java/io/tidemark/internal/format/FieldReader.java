@@ -28,7 +28,7 @@ public final class FieldReader {
     this.position = bytes.position();
   }
 
-  public long number() {
+  public long readVarlong() {
     long raw = 0;
     for (int shift = 0; position < in.limit(); shift += 7) {
       byte next = in.get(position++);
@@ -41,17 +41,17 @@ public final class FieldReader {
   }
 
   /** Reads a four-byte integer, which is more compact for a hash than a variable-length one. */
-  public int fixedInt() {
-    return in.getInt(skip(fitting(Integer.BYTES)));
+  public int readFixedInt() {
+    return in.getInt(skip(requireRemaining(Integer.BYTES)));
   }
 
-  public ByteBuffer bytes() {
-    int length = length();
+  public ByteBuffer readBytes() {
+    int length = readLength();
     return in.slice(skip(length), length);
   }
 
-  public String text() {
-    int length = length();
+  public String readString() {
+    int length = readLength();
     if (length == 0) {
       return "";
     }
@@ -60,16 +60,16 @@ public final class FieldReader {
     return new String(bytes, UTF_8);
   }
 
-  public <T> List<T> list(Function<FieldReader, T> each) {
+  public <T> List<T> readList(Function<FieldReader, T> readElement) {
     List<T> values = new ArrayList<>();
-    for (int left = length(); left > 0; left--) {
-      values.add(each.apply(this));
+    for (int remaining = readLength(); remaining > 0; remaining--) {
+      values.add(readElement.apply(this));
     }
     return values;
   }
 
   /** Returns a view of all unread bytes, without consuming them. */
-  public ByteBuffer rest() {
+  public ByteBuffer remainingBytes() {
     return in.slice(position, in.limit() - position);
   }
 
@@ -79,16 +79,16 @@ public final class FieldReader {
     return position - length;
   }
 
-  private int length() {
-    return fitting(number());
+  private int readLength() {
+    return requireRemaining(readVarlong());
   }
 
   /** Checks that the given number of bytes is left to read, and returns that number. */
-  private int fitting(long length) {
-    int left = in.limit() - position;
-    if (length < 0 || length > left) {
+  private int requireRemaining(long length) {
+    int remaining = in.limit() - position;
+    if (length < 0 || length > remaining) {
       throw new IllegalArgumentException(
-          "a field has the length %s, but %s bytes are left".formatted(length, left));
+          "a field has the length %s, but %s bytes are left".formatted(length, remaining));
     }
     return (int) length;
   }

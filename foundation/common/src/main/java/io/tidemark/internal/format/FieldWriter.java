@@ -21,36 +21,38 @@ public final class FieldWriter {
     this(64);
   }
 
-  public FieldWriter(int expectedBytes) {
-    out = ByteBuffer.allocate(expectedBytes);
+  public FieldWriter(int initialCapacity) {
+    out = ByteBuffer.allocate(initialCapacity);
   }
 
-  public FieldWriter number(long value) {
-    Varint.put(room(Varint.sizeOf(value)), value);
+  public FieldWriter writeVarlong(long value) {
+    Varint.put(ensureRemaining(Varint.sizeOf(value)), value);
     return this;
   }
 
-  public FieldWriter bytes(ByteBuffer value) {
-    return number(value.remaining()).rest(value);
+  public FieldWriter writeBytes(ByteBuffer value) {
+    return writeVarlong(value.remaining()).writeRaw(value);
   }
 
-  public FieldWriter text(String value) {
+  public FieldWriter writeString(String value) {
     byte[] bytes = value.getBytes(UTF_8);
-    number(bytes.length).room(bytes.length).put(bytes);
+    writeVarlong(bytes.length).ensureRemaining(bytes.length).put(bytes);
     return this;
   }
 
-  public <T> FieldWriter list(Collection<T> values, BiConsumer<FieldWriter, T> each) {
-    number(values.size());
-    values.forEach(it -> each.accept(this, it));
+  public <T> FieldWriter writeList(Collection<T> values, BiConsumer<FieldWriter, T> writeElement) {
+    writeVarlong(values.size());
+    values.forEach(it -> writeElement.accept(this, it));
     return this;
   }
 
   /** Writes bytes without a length prefix, so they must be the last field. */
-  public FieldWriter rest(ByteBuffer value) {
-    int at = out.position();
+  public FieldWriter writeRaw(ByteBuffer value) {
+    int position = out.position();
     int length = value.remaining();
-    room(length).put(at, value, value.position(), length).position(at + length);
+    ensureRemaining(length)
+        .put(position, value, value.position(), length)
+        .position(position + length);
     return this;
   }
 
@@ -63,7 +65,7 @@ public final class FieldWriter {
   }
 
   /** Grows the buffer if it has no room for this many more bytes, and returns it. */
-  private ByteBuffer room(int bytes) {
+  private ByteBuffer ensureRemaining(int bytes) {
     if (out.remaining() < bytes) {
       int needed = Math.addExact(out.position(), bytes);
       out = ByteBuffer.allocate(Math.max(needed + 64, 2 * out.capacity())).put(out.flip());

@@ -1,10 +1,10 @@
 package io.tidemark.internal.format;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Header;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordReader;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A record header that tells log compaction to keep the earlier records of the same key from a
@@ -26,13 +26,17 @@ public final class KeepFromHeader {
 
   private static final String NO_LAG_NAME = "tidemark.no-lag";
 
-  /** A header that lets compaction remove the superseded records before the topic's minimum compaction lag has passed. */
+  /**
+   * A header that lets compaction remove the superseded records before the topic's minimum
+   * compaction lag has passed.
+   */
   public static final Header NO_LAG = new Header(NO_LAG_NAME, null);
 
   private KeepFromHeader() {}
 
   /**
-   * Creates a header that makes compaction keep the key's records from the given offset on. With offset 0, it keeps all of them.
+   * Creates a header that makes compaction keep the key's records from the given offset on. With
+   * offset 0, it keeps all of them.
    *
    * @param offset the first offset that the record does not replace; with 0 it replaces nothing
    */
@@ -45,12 +49,14 @@ public final class KeepFromHeader {
    * Returns the offset below which the record supersedes the records with the same key. A header
    * value that is not 8 bytes long counts as 0.
    */
-  public static long of(RecordReader record, boolean isInternal) {
-    return isInternal && record.hasHeader(KEEP_ALL) ? 0 : of(record.header(NAME), record.offset());
+  public static long keepFromOffset(RecordReader record, boolean isInternalTopic) {
+    return isInternalTopic && record.hasHeader(KEEP_ALL)
+        ? 0
+        : keepFromOffset(record.header(NAME), record.offset());
   }
 
   /** Returns the offset below which a record of an internal topic supersedes its key's records. */
-  public static long of(Record record) {
+  public static long keepFromOffset(Record record) {
     ByteBuffer value = null;
     for (Header header : record.headers()) {
       if (header.key().equals(KEEP_ALL)) {
@@ -59,17 +65,20 @@ public final class KeepFromHeader {
         value = header.value() == null ? ByteBuffer.allocate(0) : header.value().slice();
       }
     }
-    return of(value, record.offset());
+    return keepFromOffset(value, record.offset());
   }
 
-  private static long of(@Nullable ByteBuffer value, long offset) {
+  private static long keepFromOffset(@Nullable ByteBuffer value, long offset) {
     if (value == null) {
       return offset;
     }
     return value.remaining() == Long.BYTES ? Math.min(value.getLong(0), offset) : 0;
   }
 
-  /** Returns whether the current record deletes its key, which it does if it has a key, no value and no keep-from header. */
+  /**
+   * Returns whether the current record deletes its key, which it does if it has a key, no value and
+   * no keep-from header.
+   */
   public static boolean isTombstone(RecordReader record) {
     return !record.hasValue() && record.hasKey() && !record.hasHeader(NAME);
   }

@@ -63,34 +63,43 @@ public enum Invariant {
   STANDBY_LEADS_WITH_COMPLETE_STATE,
   SEQUENCE_NUMBER_NEVER_DECREASES;
 
-  /** Whether the simulator ignores violations on this thread. It is read only after a check has failed. */
+  /**
+   * Whether the simulator ignores violations on this thread. It is read only after a check has
+   * failed.
+   */
   private static final ThreadLocal<Boolean> SUPPRESSED = ThreadLocal.withInitial(() -> false);
 
-  public void check(boolean holds, String format, long first, long second) {
-    if (!holds) {
-      violated(format, first, second);
+  public void check(boolean condition, String format, long first, long second) {
+    if (!condition) {
+      reportViolation(format, first, second);
     }
   }
 
-  public void check(boolean holds, String format, long first, long second, long third) {
-    if (!holds) {
-      violated(format, first, second, third);
+  public void check(boolean condition, String format, long first, long second, long third) {
+    if (!condition) {
+      reportViolation(format, first, second, third);
     }
   }
 
-  public void check(boolean holds, String format, @Nullable Object first, @Nullable Object second) {
-    if (!holds) {
-      violated(format, first, second);
+  public void check(
+      boolean condition, String format, @Nullable Object first, @Nullable Object second) {
+    if (!condition) {
+      reportViolation(format, first, second);
     }
   }
 
-  public void check(boolean holds, String format, @Nullable Object first, @Nullable Object second, @Nullable Object third) {
-    if (!holds) {
-      violated(format, first, second, third);
+  public void check(
+      boolean condition,
+      String format,
+      @Nullable Object first,
+      @Nullable Object second,
+      @Nullable Object third) {
+    if (!condition) {
+      reportViolation(format, first, second, third);
     }
   }
 
-  private void violated(String format, @Nullable Object... values) {
+  private void reportViolation(String format, @Nullable Object... values) {
     if (!SUPPRESSED.get()) {
       throw new InvariantError(name(), format.formatted(values));
     }

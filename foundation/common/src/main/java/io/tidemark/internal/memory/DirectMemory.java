@@ -19,7 +19,7 @@ public final class DirectMemory {
 
   /** The JVM's limit on direct memory in bytes, or {@link Long#MAX_VALUE} if none was given. */
   public static final long LIMIT =
-      limitIn(ManagementFactory.getRuntimeMXBean().getInputArguments());
+      parseLimit(ManagementFactory.getRuntimeMXBean().getInputArguments());
 
   /** Whether the limit is too small for Tidemark's buffer pools at their default sizes. */
   public static final boolean IS_SCARCE = LIMIT < (256 << 20);
@@ -29,17 +29,21 @@ public final class DirectMemory {
   /** One read or write of a channel. */
   public interface Transfer {
     /**
-     * Reads into or writes from the slice, and returns the number of bytes transferred, or -1 at the end of the input.
+     * Reads into or writes from the slice, and returns the number of bytes transferred, or -1 at
+     * the end of the input.
      *
-     * @param done how many bytes earlier slices have transferred
+     * @param transferredBytes how many bytes earlier slices have transferred
      */
-    int apply(ByteBuffer slice, int done) throws IOException;
+    int apply(ByteBuffer slice, int transferredBytes) throws IOException;
   }
 
   private DirectMemory() {}
 
-  /** Returns the value of the last {@code -XX:MaxDirectMemorySize} option in bytes, or {@link Long#MAX_VALUE} if there is none. */
-  static long limitIn(List<String> jvmOptions) {
+  /**
+   * Returns the value of the last {@code -XX:MaxDirectMemorySize} option in bytes, or {@link
+   * Long#MAX_VALUE} if there is none.
+   */
+  static long parseLimit(List<String> jvmOptions) {
     return jvmOptions.stream()
         .filter(it -> it.matches(OPTION + "[0-9]+[kKmMgGtT]?"))
         .map(it -> ConfigValueFactory.fromAnyRef(it.substring(OPTION.length())))
@@ -55,22 +59,25 @@ public final class DirectMemory {
 
   /** Performs one read or write of the buffer, in small slices if direct memory is scarce. */
   public static int transfer(ByteBuffer buffer, Transfer transfer) throws IOException {
-    return IS_SCARCE ? inSlices(buffer, transfer) : transfer.apply(buffer, 0);
+    return IS_SCARCE ? transferInSlices(buffer, transfer) : transfer.apply(buffer, 0);
   }
 
-  /** Transfers the buffer slice by slice, and stops after the first incomplete slice. Returns the number of bytes transferred, or -1 if the input had already ended. */
-  static int inSlices(ByteBuffer buffer, Transfer transfer) throws IOException {
-    int done = 0;
+  /**
+   * Transfers the buffer slice by slice, and stops after the first incomplete slice. Returns the
+   * number of bytes transferred, or -1 if the input had already ended.
+   */
+  static int transferInSlices(ByteBuffer buffer, Transfer transfer) throws IOException {
+    int transferredBytes = 0;
     int bytes = SLICE_BYTES;
     while (bytes == SLICE_BYTES && buffer.hasRemaining()) {
       ByteBuffer slice = buffer.slice(buffer.position(), Math.min(SLICE_BYTES, buffer.remaining()));
-      bytes = transfer.apply(slice, done);
+      bytes = transfer.apply(slice, transferredBytes);
       if (bytes < 0) {
-        return done == 0 ? bytes : done;
+        return transferredBytes == 0 ? bytes : transferredBytes;
       }
       buffer.position(buffer.position() + bytes);
-      done += bytes;
+      transferredBytes += bytes;
     }
-    return done;
+    return transferredBytes;
   }
 }

@@ -1,10 +1,10 @@
 package io.tidemark.internal.memory;
 
-import org.jspecify.annotations.Nullable;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Counts the heap that one component, such as a partition's cache, uses of the node's {@code
@@ -20,15 +20,15 @@ public final class MemoryAccount {
    * An owner may hold this multiple of the pool's free memory (Choudhury and Hahne's dynamic
    * threshold). The largest owner is thus rejected first, and no owner can exhaust the pool.
    */
-  private static final int TIMES_FREE = 8;
+  private static final int FREE_MEMORY_MULTIPLE = 8;
 
   /**
    * A category with its own limit may use an eighth of that limit even if the pool is full, so that
    * clients can still work.
    */
-  private static final int ASSURED_FRACTION = 8;
+  private static final int GUARANTEED_SHARE_DIVISOR = 8;
 
-  final MemoryCategory use;
+  final MemoryCategory category;
   final String owner;
   private final AtomicLong ownerBytes;
   private final MemoryPool pool;
@@ -36,44 +36,49 @@ public final class MemoryAccount {
   /** The category's own limit within the pool; null if it may use the whole pool. */
   private final @Nullable MemoryPool categoryPool;
 
-  private final Map<CapacityLimit, Double> reports = new ConcurrentHashMap<>();
+  private final Map<CapacityLimit, Double> usedRatios = new ConcurrentHashMap<>();
   private final Consumer<MemoryAccount> onClose;
   private volatile long bytes;
   private boolean isClosed;
 
   MemoryAccount(
-      MemoryCategory use,
+      MemoryCategory category,
       String owner,
       AtomicLong ownerBytes,
       MemoryPool pool,
       @Nullable MemoryPool categoryPool,
       Consumer<MemoryAccount> onClose) {
-    this.use = use;
+    this.category = category;
     this.owner = owner;
     this.ownerBytes = ownerBytes;
     this.pool = pool;
     this.categoryPool = categoryPool;
     this.onClose = onClose;
-    narrowest().accounts().incrementAndGet();
+    limitingPool().accountCount().incrementAndGet();
   }
 
   /** Returns whether the account's owner may take this many more bytes, without reserving them. */
-  public boolean hasRoom(long more) {
+  public boolean hasRoom(long extraBytes) {
     if (categoryPool == null) {
-      return fits(pool, more);
+      return fits(pool, extraBytes);
     }
-    return (categoryPool.used().get() + more) * ASSURED_FRACTION <= categoryPool.limit().getAsLong()
-        || (fits(categoryPool, more) && fits(pool, more));
+    return (categoryPool.usedBytes().get() + extraBytes) * GUARANTEED_SHARE_DIVISOR
+            <= categoryPool.limit().getAsLong()
+        || (fits(categoryPool, extraBytes) && fits(pool, extraBytes));
   }
 
-  /** Returns whether the owner would stay within its share of the pool after taking this many more bytes. */
-  private boolean fits(MemoryPool into, long more) {
-    return ownerBytes.get() + more <= TIMES_FREE * (into.free() - more);
+  /**
+   * Returns whether the owner would stay within its share of the pool after taking this many more
+   * bytes.
+   */
+  private boolean fits(MemoryPool targetPool, long extraBytes) {
+    return ownerBytes.get() + extraBytes
+        <= FREE_MEMORY_MULTIPLE * (targetPool.freeBytes() - extraBytes);
   }
 
   /** Returns whether over half of the pool, or of the category's own limit, is taken. */
   public boolean isScarce() {
-    return pool.usedRatio() > 0.5 || narrowest().usedRatio() > 0.5;
+    return pool.usedRatio() > 0.5 || limitingPool().usedRatio() > 0.5;
   }
 
   /**
@@ -81,16 +86,19 @@ public final class MemoryAccount {
    * value stands until it is replaced or the account is closed.
    */
   public void report(CapacityLimit limit, double ratio) {
-    reports.put(limit, ratio);
+    usedRatios.put(limit, ratio);
   }
 
-  double reported(CapacityLimit limit) {
-    return reports.getOrDefault(limit, 0.0);
+  double reportedRatio(CapacityLimit limit) {
+    return usedRatios.getOrDefault(limit, 0.0);
   }
 
-  /** Returns whether there is room for the bytes ({@link #hasRoom}) or the pool is empty. An empty pool admits any size, so that oversized work is not rejected forever. */
-  public boolean admits(long more) {
-    return hasRoom(more) || pool.used().get() == 0;
+  /**
+   * Returns whether there is room for the bytes ({@link #hasRoom}) or the pool is empty. An empty
+   * pool admits any size, so that oversized work is not rejected forever.
+   */
+  public boolean admits(long extraBytes) {
+    return hasRoom(extraBytes) || pool.usedBytes().get() == 0;
   }
 
   /**
@@ -99,13 +107,16 @@ public final class MemoryAccount {
    * limit, only that limit is considered.
    */
   public boolean isAboveShare() {
-    MemoryPool limiting = narrowest();
-    return bytes > TIMES_FREE * limiting.free()
-        && bytes * TIMES_FREE * limiting.accounts().get() > limiting.limit().getAsLong();
+    MemoryPool limiting = limitingPool();
+    return bytes > FREE_MEMORY_MULTIPLE * limiting.freeBytes()
+        && bytes * FREE_MEMORY_MULTIPLE * limiting.accountCount().get()
+            > limiting.limit().getAsLong();
   }
 
-  /** Returns the category's own pool if it has a limit of its own, and otherwise the shared pool. */
-  private MemoryPool narrowest() {
+  /**
+   * Returns the category's own pool if it has a limit of its own, and otherwise the shared pool.
+   */
+  private MemoryPool limitingPool() {
     return categoryPool == null ? pool : categoryPool;
   }
 
@@ -113,20 +124,20 @@ public final class MemoryAccount {
    * Changes the number of bytes in use. This succeeds even beyond the limit, because a replica must
    * apply what is committed.
    */
-  public synchronized void add(long change) {
-    if (change != 0 && !isClosed) {
-      bytes += change;
-      ownerBytes.addAndGet(change);
-      pool.used().addAndGet(change);
+  public synchronized void add(long deltaBytes) {
+    if (deltaBytes != 0 && !isClosed) {
+      bytes += deltaBytes;
+      ownerBytes.addAndGet(deltaBytes);
+      pool.usedBytes().addAndGet(deltaBytes);
       if (categoryPool != null) {
-        categoryPool.used().addAndGet(change);
+        categoryPool.usedBytes().addAndGet(deltaBytes);
       }
     }
   }
 
   /** Sets the number of bytes that this account has in use, even if that exceeds the limit. */
-  public synchronized void set(long held) {
-    add(held - bytes);
+  public synchronized void set(long usedBytes) {
+    add(usedBytes - bytes);
   }
 
   public long bytes() {
@@ -139,22 +150,24 @@ public final class MemoryAccount {
   }
 
   /** Returns an error message that explains why there is no room, and what to do. */
-  public String refusal() {
-    MemoryPool full = narrowest().free() < pool.free() ? narrowest() : pool;
+  public String rejectionMessage() {
+    MemoryPool fullestPool = limitingPool().freeBytes() < pool.freeBytes() ? limitingPool() : pool;
     return "the node has no memory for more %s: %s holds %s KiB, and all together %s of %s KiB. Raise tidemark.memory or the heap, or see docs/reference/limits.md"
         .formatted(
-            use.label(),
+            category.label(),
             owner,
             ownerBytes.get() >> 10,
-            full.used().get() >> 10,
-            full.limit().getAsLong() >> 10);
+            fullestPool.usedBytes().get() >> 10,
+            fullestPool.limit().getAsLong() >> 10);
   }
 
   /** Releases all of the account's bytes. Later changes are ignored. */
   public void close() {
     synchronized (this) {
       set(0);
-      if (!isClosed) { narrowest().accounts().decrementAndGet(); }
+      if (!isClosed) {
+        limitingPool().accountCount().decrementAndGet();
+      }
       isClosed = true;
     }
     onClose.accept(this);

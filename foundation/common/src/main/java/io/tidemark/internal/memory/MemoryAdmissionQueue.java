@@ -18,11 +18,11 @@ import java.util.function.Supplier;
  * class is thread-safe.
  */
 public final class MemoryAdmissionQueue {
-  private record Waiting(long bytes, CompletableFuture<Void> turn) {}
+  private record WaitingTask(long bytes, CompletableFuture<Void> admission) {}
 
   private final MemoryAccount memory;
   private final Executor executor;
-  private final Queue<Waiting> waiting = new ArrayDeque<>();
+  private final Queue<WaitingTask> waiting = new ArrayDeque<>();
 
   /**
    * Creates an empty queue that charges its running tasks to the account.
@@ -37,36 +37,45 @@ public final class MemoryAdmissionQueue {
 
   /** Starts the work when there is room, and charges the bytes until its stage has completed. */
   public <T> CompletionStage<T> run(long bytes, Supplier<CompletionStage<T>> work) {
-    return turn(bytes)
+    return reserve(bytes)
         .thenCompose(admitted -> work.get())
         .whenComplete(
             (result, failure) ->
-                free(bytes).forEach(turn -> executor.execute(() -> turn.complete(null))));
+                release(bytes)
+                    .forEach(admission -> executor.execute(() -> admission.complete(null))));
   }
 
-  /** Returns a stage that completes when the bytes have been reserved, after those of all earlier tasks. */
-  private synchronized CompletionStage<Void> turn(long bytes) {
-    if (waiting.isEmpty() && take(bytes)) {
+  /**
+   * Returns a stage that completes when the bytes have been reserved, after those of all earlier
+   * tasks.
+   */
+  private synchronized CompletionStage<Void> reserve(long bytes) {
+    if (waiting.isEmpty() && tryReserve(bytes)) {
       return CompletableFuture.completedFuture(null);
     }
-    Waiting last = new Waiting(bytes, new CompletableFuture<>());
-    waiting.add(last);
-    return last.turn();
+    WaitingTask task = new WaitingTask(bytes, new CompletableFuture<>());
+    waiting.add(task);
+    return task.admission();
   }
 
-  /** Releases the bytes, and reserves memory for the waiting tasks that now fit. Returns their futures, which the caller must complete outside the lock. */
-  private synchronized List<CompletableFuture<Void>> free(long bytes) {
+  /**
+   * Releases the bytes, and reserves memory for the waiting tasks that now fit. Returns their
+   * futures, which the caller must complete outside the lock.
+   */
+  private synchronized List<CompletableFuture<Void>> release(long bytes) {
     memory.add(-bytes);
-    List<CompletableFuture<Void>> due = new ArrayList<>();
-    while (!waiting.isEmpty() && take(waiting.element().bytes())) {
-      due.add(waiting.remove().turn());
+    List<CompletableFuture<Void>> admitted = new ArrayList<>();
+    while (!waiting.isEmpty() && tryReserve(waiting.element().bytes())) {
+      admitted.add(waiting.remove().admission());
     }
-    return due;
+    return admitted;
   }
 
-  private boolean take(long bytes) {
+  private boolean tryReserve(long bytes) {
     boolean fits = memory.bytes() == 0 || memory.hasRoom(bytes);
-    if (fits) { memory.add(bytes); }
+    if (fits) {
+      memory.add(bytes);
+    }
     return fits;
   }
 }

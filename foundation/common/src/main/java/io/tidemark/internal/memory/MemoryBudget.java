@@ -30,20 +30,23 @@ public final class MemoryBudget {
 
   private record ShareId(String pool, String owner) {}
 
-  private final long total;
+  private final long totalBytes;
 
   private final Map<MemoryCategory, MemoryPool> pools = new EnumMap<>(MemoryCategory.class);
   private final Map<MemoryCategory, MemoryPool> categoryPools = new EnumMap<>(MemoryCategory.class);
   private final Map<ShareId, Share> shares = new HashMap<>();
 
-  public MemoryBudget(long total) {
-    this.total = total;
-    long residentLimit = total * RESIDENT_PERCENT / 100;
+  public MemoryBudget(long totalBytes) {
+    this.totalBytes = totalBytes;
+    long residentLimit = totalBytes * RESIDENT_PERCENT / 100;
     MemoryPool resident = new MemoryPool(() -> residentLimit);
     for (MemoryCategory category : MemoryCategory.values()) {
-      LongSupplier ofRest =
-          () -> (total - Math.min(residentLimit, resident.used().get())) * category.percent / 100;
-      pools.put(category, category.isResident() ? resident : new MemoryPool(ofRest));
+      LongSupplier nonResidentLimit =
+          () ->
+              (totalBytes - Math.min(residentLimit, resident.usedBytes().get()))
+                  * category.percent
+                  / 100;
+      pools.put(category, category.isResident() ? resident : new MemoryPool(nonResidentLimit));
       if (category.percentOfPool() < 100) {
         categoryPools.put(
             category, new MemoryPool(() -> residentLimit * category.percentOfPool() / 100));
@@ -59,10 +62,12 @@ public final class MemoryBudget {
   /**
    * Opens an empty account in the category's pool. The caller must close it to release its bytes.
    *
-   * @param owner the topic or the part of the node whose share of the pool the account counts towards
+   * @param owner the topic or the part of the node whose share of the pool the account counts
+   *     towards
    */
   public synchronized MemoryAccount open(MemoryCategory category, String owner) {
-    Share share = shares.computeIfAbsent(new ShareId(category.pool(), owner), it -> new Share());
+    Share share =
+        shares.computeIfAbsent(new ShareId(category.poolName(), owner), it -> new Share());
     MemoryAccount account =
         new MemoryAccount(
             category,
@@ -70,44 +75,50 @@ public final class MemoryBudget {
             share.bytes,
             poolOf(category),
             categoryPools.get(category),
-            this::closed);
+            this::removeAccount);
     share.accounts.add(account);
     return account;
   }
 
-  private synchronized void closed(MemoryAccount account) {
-    ShareId id = new ShareId(account.use.pool(), account.owner);
-Share share = shares.get(id);
-if (share != null && share.accounts.remove(account) && share.accounts.isEmpty()) { shares.remove(id); }
+  private synchronized void removeAccount(MemoryAccount account) {
+    ShareId id = new ShareId(account.category.poolName(), account.owner);
+    Share share = shares.get(id);
+    if (share != null && share.accounts.remove(account) && share.accounts.isEmpty()) {
+      shares.remove(id);
+    }
   }
 
-  public long total() {
-    return total;
+  public long totalBytes() {
+    return totalBytes;
   }
 
   /**
-   * Returns the limit of this category's pool in bytes. For caches and buffers, it falls as the resident data grows.
+   * Returns the limit of this category's pool in bytes. For caches and buffers, it falls as the
+   * resident data grows.
    */
   public long limit(MemoryCategory category) {
     return poolOf(category).limit().getAsLong();
   }
 
   /** Returns the bytes in use in this category's pool. */
-  public long used(MemoryCategory category) {
-    return poolOf(category).used().get();
+  public long usedBytes(MemoryCategory category) {
+    return poolOf(category).usedBytes().get();
   }
 
   /** Returns the bytes that each owner uses in this category. */
-  public synchronized Map<String, Long> byOwner(MemoryCategory category) {
-    Map<String, Long> all = new TreeMap<>();
+  public synchronized Map<String, Long> usedBytesByOwner(MemoryCategory category) {
+    Map<String, Long> bytesByOwner = new TreeMap<>();
     shares.values().stream()
         .flatMap(share -> share.accounts.stream())
-        .filter(account -> account.use == category)
-        .forEach(account -> all.merge(account.owner, account.bytes(), Long::sum));
-    return all;
+        .filter(account -> account.category == category)
+        .forEach(account -> bytesByOwner.merge(account.owner, account.bytes(), Long::sum));
+    return bytesByOwner;
   }
 
-  /** Returns the used fraction of the resident pool or, if higher, of a category's own limit within it. */
+  /**
+   * Returns the used fraction of the resident pool or, if higher, of a category's own limit within
+   * it.
+   */
   public double residentRatio() {
     return categoryPools.values().stream()
         .mapToDouble(MemoryPool::usedRatio)
@@ -118,14 +129,17 @@ if (share != null && share.accounts.remove(account) && share.accounts.isEmpty())
   public synchronized double usedRatio(CapacityLimit limit) {
     return shares.values().stream()
         .flatMap(share -> share.accounts.stream())
-        .mapToDouble(account -> account.reported(limit))
+        .mapToDouble(account -> account.reportedRatio(limit))
         .max()
         .orElse(0);
   }
 
-private MemoryPool poolOf(MemoryCategory category) {
-MemoryPool pool = pools.get(category);
-if (pool == null) { throw new IllegalStateException("every category must have a pool, but " + category + " has none"); }
-return pool;
-}
+  private MemoryPool poolOf(MemoryCategory category) {
+    MemoryPool pool = pools.get(category);
+    if (pool == null) {
+      throw new IllegalStateException(
+          "every category must have a pool, but " + category + " has none");
+    }
+    return pool;
+  }
 }

@@ -14,14 +14,15 @@ import io.tidemark.internal.settings.SettingsReader;
  */
 public final class MemoryBudgetExtension implements Extension {
   private static final String PATH = "tidemark.memory";
-  private static final long LEAST = 16 << 20;
+  private static final long MIN_BYTES = 16 << 20;
 
   private static final class Id extends AbstractExtensionId<MemoryBudgetExtension> {
     private static final Id INSTANCE = new Id();
 
     @Override
     public MemoryBudgetExtension createExtension(ExtendedActorSystem system) {
-      return new MemoryBudgetExtension(new MemoryBudget(bytesIn(system.settings().config())));
+      return new MemoryBudgetExtension(
+          new MemoryBudget(configuredBytes(system.settings().config())));
     }
   }
 
@@ -40,9 +41,11 @@ public final class MemoryBudgetExtension implements Extension {
    *
    * @throws IllegalArgumentException if the setting is out of its range
    */
-  public static long bytesIn(Config config) {
+  public static long configuredBytes(Config config) {
     SettingsReader reader = new SettingsReader(config);
-    long heap = Math.min(1L << 50, Runtime.getRuntime().maxMemory());
-    return reader.text(PATH).equals("auto") ? heap / 2 : reader.bytes(PATH, LEAST, heap);
+    long maxHeapBytes = Math.min(1L << 50, Runtime.getRuntime().maxMemory());
+    return reader.getString(PATH).equals("auto")
+        ? maxHeapBytes / 2
+        : reader.getBytes(PATH, MIN_BYTES, maxHeapBytes);
   }
 }

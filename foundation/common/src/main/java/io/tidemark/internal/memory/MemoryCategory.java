@@ -46,8 +46,8 @@ public enum MemoryCategory {
   }
 
   /**
-   * Returns the percentage of its pool that this category may use. State about clients is capped, so that
-   * many short-lived clients cannot take the memory needed for indexes.
+   * Returns the percentage of its pool that this category may use. State about clients is capped,
+   * so that many short-lived clients cannot take the memory needed for indexes.
    */
   int percentOfPool() {
     return switch (this) {
@@ -63,7 +63,7 @@ public enum MemoryCategory {
   }
 
   /** Returns the name of the pool that this category draws on. */
-  public String pool() {
+  public String poolName() {
     return isResident() ? "resident" : label();
   }
 }

@@ -9,17 +9,17 @@ import java.util.function.LongSupplier;
  * MemoryAccount}s that share it. The limit is computed on demand, because the pools for caches and
  * buffers shrink as data that cannot be evicted grows.
  */
-record MemoryPool(LongSupplier limit, AtomicLong used, AtomicInteger accounts) {
+record MemoryPool(LongSupplier limit, AtomicLong usedBytes, AtomicInteger accountCount) {
   MemoryPool(LongSupplier limit) {
     this(limit, new AtomicLong(), new AtomicInteger());
   }
 
   /** Returns the free bytes, which are negative if the limit is exceeded. */
-  long free() {
-    return limit.getAsLong() - used.get();
+  long freeBytes() {
+    return limit.getAsLong() - usedBytes.get();
   }
 
   double usedRatio() {
-    return (double) used.get() / limit.getAsLong();
+    return (double) usedBytes.get() / limit.getAsLong();
   }
 }

@@ -8,11 +8,11 @@ import java.util.function.LongConsumer;
  * eighth above the true value.
  */
 public final class LatencyHistogram {
-  private static final int STEPS_BITS = 3;
-  private static final int STEPS = 1 << STEPS_BITS;
+  private static final int SUB_BUCKET_BITS = 3;
+  private static final int SUB_BUCKETS = 1 << SUB_BUCKET_BITS;
 
   /** The number of buckets. Values below 8 ns are exact. */
-  static final int BUCKETS = (Long.SIZE - STEPS_BITS) * STEPS;
+  static final int BUCKETS = (Long.SIZE - SUB_BUCKET_BITS) * SUB_BUCKETS;
 
   public static final LatencyHistogram EMPTY = new LatencyHistogram(new long[BUCKETS], 0, 0);
 
@@ -25,29 +25,29 @@ public final class LatencyHistogram {
     this.counts = counts;
     this.sumNanos = sumNanos;
     this.maxNanos = maxNanos;
-    long all = 0;
-    for (long each : counts) {
-      all += each;
+    long total = 0;
+    for (long bucketCount : counts) {
+      total += bucketCount;
     }
-    this.count = all;
+    this.count = total;
   }
 
   static int bucketOf(long nanos) {
-    if (nanos < STEPS) {
+    if (nanos < SUB_BUCKETS) {
       return (int) Math.max(0, nanos);
     }
-    int exponent = Long.SIZE - 1 - Long.numberOfLeadingZeros(nanos) - STEPS_BITS;
-    return (exponent << STEPS_BITS) + (int) (nanos >>> exponent);
+    int exponent = Long.SIZE - 1 - Long.numberOfLeadingZeros(nanos) - SUB_BUCKET_BITS;
+    return (exponent << SUB_BUCKET_BITS) + (int) (nanos >>> exponent);
   }
 
   /** Returns the longest duration that falls into the bucket, in nanoseconds. */
   static long upperBound(int bucket) {
-    if (bucket < STEPS) {
+    if (bucket < SUB_BUCKETS) {
       return bucket;
     }
-    int exponent = (bucket >>> STEPS_BITS) - 1;
-    long step = (long) (bucket & (STEPS - 1)) + STEPS;
-    return ((step + 1) << exponent) - 1;
+    int exponent = (bucket >>> SUB_BUCKET_BITS) - 1;
+    long subBucket = (long) (bucket & (SUB_BUCKETS - 1)) + SUB_BUCKETS;
+    return ((subBucket + 1) << exponent) - 1;
   }
 
   /** Returns the number of recorded durations. */
@@ -60,13 +60,13 @@ public final class LatencyHistogram {
    * rounded to the middle of its bucket, so it never moves past a power of 2.
    */
   public void forEachSince(LatencyHistogram earlier, LongConsumer action) {
-    long lowest = 0;
+    long lowerBound = 0;
     for (int bucket = 0; bucket < counts.length; bucket++) {
-      long middle = lowest + (upperBound(bucket) - lowest) / 2;
+      long middle = lowerBound + (upperBound(bucket) - lowerBound) / 2;
       for (long i = earlier.counts[bucket]; i < counts[bucket]; i++) {
         action.accept(middle);
       }
-      lowest = upperBound(bucket) + 1;
+      lowerBound = upperBound(bucket) + 1;
     }
   }
 
@@ -80,7 +80,8 @@ public final class LatencyHistogram {
   }
 
   /**
-   * Returns the duration that the given percentage of the recorded durations does not exceed, or 0 if nothing was recorded.
+   * Returns the duration that the given percentage of the recorded durations does not exceed, or 0
+   * if nothing was recorded.
    *
    * @param percentile above 0 and up to 100
    */
@@ -89,10 +90,10 @@ public final class LatencyHistogram {
       throw new IllegalArgumentException("percentile " + percentile + "; allowed: above 0 to 100");
     }
     long rank = (long) Math.ceil(count * percentile / 100);
-    long seen = 0;
+    long cumulativeCount = 0;
     for (int bucket = 0; bucket < counts.length; bucket++) {
-      seen += counts[bucket];
-      if (seen >= rank && seen > 0) {
+      cumulativeCount += counts[bucket];
+      if (cumulativeCount >= rank && cumulativeCount > 0) {
         return Math.min(upperBound(bucket), maxNanos);
       }
     }

@@ -11,7 +11,7 @@ import java.util.zip.CRC32C;
  * @param batch exactly the bytes of the batch, from position 0
  */
 record BatchHeaderWriter(ByteBuffer batch) {
-  BatchHeaderWriter range(long baseOffset, int lastOffsetDelta, int leaderEpoch) {
+  BatchHeaderWriter writeOffsetsAndEpoch(long baseOffset, int lastOffsetDelta, int leaderEpoch) {
     batch
         .putLong(BatchLayout.BASE_OFFSET, baseOffset)
         .putInt(BatchLayout.LEADER_EPOCH, leaderEpoch);
@@ -19,7 +19,7 @@ record BatchHeaderWriter(ByteBuffer batch) {
     return this;
   }
 
-  BatchHeaderWriter records(int count, long baseTimestamp, long maxTimestamp) {
+  BatchHeaderWriter writeCountAndTimestamps(int count, long baseTimestamp, long maxTimestamp) {
     batch
         .putInt(BatchLayout.RECORD_COUNT, count)
         .putLong(BatchLayout.BASE_TIMESTAMP, baseTimestamp);
@@ -27,13 +27,16 @@ record BatchHeaderWriter(ByteBuffer batch) {
     return this;
   }
 
-  BatchHeaderWriter producer(long id, short epoch, int baseSequence) {
+  BatchHeaderWriter writeProducer(long id, short epoch, int baseSequence) {
     batch.putLong(BatchLayout.PRODUCER_ID, id).putShort(BatchLayout.PRODUCER_EPOCH, epoch);
     batch.putInt(BatchLayout.BASE_SEQUENCE, baseSequence);
     return this;
   }
 
-  /** Writes the length, the magic byte, the attributes and the checksum. Call it last, because the checksum covers most of the other fields. */
+  /**
+   * Writes the length, the magic byte, the attributes and the checksum. Call it last, because the
+   * checksum covers most of the other fields.
+   */
   void seal(int attributes) {
     int size = batch.limit();
     batch.putInt(BatchLayout.LENGTH, size - BatchLayout.LENGTH_PREFIX);

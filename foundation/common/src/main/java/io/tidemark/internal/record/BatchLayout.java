@@ -20,7 +20,9 @@ final class BatchLayout {
   static final int RECORD_COUNT = 57;
   static final int RECORDS = 61;
 
-  /** The size of the base offset and the length field, which the batch's length does not include. */
+  /**
+   * The size of the base offset and the length field, which the batch's length does not include.
+   */
   static final int LENGTH_PREFIX = LEADER_EPOCH;
 
   static final byte MAGIC_V2 = 2;
@@ -34,7 +36,10 @@ final class BatchLayout {
   static final short NO_PRODUCER_EPOCH = -1;
   static final int NO_SEQUENCE = -1;
 
-  /** The size of the smallest record. Length, attributes, timestamp, offset, key, value and headers take at least one byte each. */
+  /**
+   * The size of the smallest record. Length, attributes, timestamp, offset, key, value and headers
+   * take at least one byte each.
+   */
   static final int MIN_RECORD_BYTES = 7;
 
   private BatchLayout() {}

@@ -1,6 +1,5 @@
 package io.tidemark.internal.record;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.record.encoding.Varint;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -8,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Packs the records that survive log compaction into new batches, merging what is left of several
@@ -21,21 +21,21 @@ import java.util.function.Predicate;
  */
 public final class BatchRewriter {
   /** The maximum number of offsets in one batch. */
-  private static final long WIDEST = Integer.MAX_VALUE;
+  private static final long MAX_OFFSET_SPAN = Integer.MAX_VALUE;
 
-  private final int batchBytes;
+  private final int maxBatchBytes;
   private final GrowableByteArray records = new GrowableByteArray(1_024, RecordBatch.HEADER_BYTES);
-  private final Deque<RecordBatch> finished = new ArrayDeque<>();
+  private final Deque<RecordBatch> finishedBatches = new ArrayDeque<>();
   private long finishedBytes;
 
   /** The first offset that no finished batch covers. */
-  private long base;
+  private long baseOffset;
 
   /** The latest input batch, which supplies the leader epoch, and an empty batch's timestamp. */
   private @Nullable RecordBatch source;
 
   private long lastOffset;
-  private int count;
+  private int recordCount;
   private long baseTimestamp;
   private long maxTimestamp;
 
@@ -45,30 +45,32 @@ public final class BatchRewriter {
   /**
    * Creates a rewriter whose first batch begins at the given offset.
    *
-   * @param batchBytes the maximum size of a merged batch before compression, which only a single record may exceed
+   * @param maxBatchBytes the maximum size of a merged batch before compression, which only a single
+   *     record may exceed
    */
-  public BatchRewriter(long start, int batchBytes) {
-    this.base = start;
-    this.batchBytes = batchBytes;
+  public BatchRewriter(long startOffset, int maxBatchBytes) {
+    this.baseOffset = startOffset;
+    this.maxBatchBytes = maxBatchBytes;
   }
 
   /**
    * Removes keys, values and headers from the records below an offset. The records themselves stay,
    * because a log that is not compacted allows no gaps.
    */
-  public static RecordBatch emptiedBelow(RecordBatch batch, long offset) {
+  public static RecordBatch eraseRecordsBelow(RecordBatch batch, long offset) {
     if (batch.baseOffset() >= offset) {
       return batch;
     }
     BatchRewriter rewriter = new BatchRewriter(batch.baseOffset(), 0);
-    rewriter.begin(batch);
+    rewriter.beginBatchAt(batch);
     for (RecordReader record = batch.reader(); record.next(); ) {
       // Three zero bytes encode an empty key, an empty value and no headers.
-      rewriter.add(record, record.offset() < offset ? ByteBuffer.allocate(3) : record.body());
+      rewriter.appendRecord(
+          record, record.offset() < offset ? ByteBuffer.allocate(3) : record.body());
     }
     rewriter.attributes = batch.attributes();
-    rewriter.finish(batch.nextOffset(), /* withProducer= */ true);
-    return rewriter.finished.remove();
+    rewriter.finishBatch(batch.nextOffset(), /* withProducer= */ true);
+    return rewriter.finishedBatches.remove();
   }
 
   /** Adds a batch's surviving records to merged batches, which have no producer ID. */
@@ -81,7 +83,7 @@ public final class BatchRewriter {
       if (!survives.test(record)) {
         continue;
       }
-      if (batch.recordCount() == 1 && record.bodyBytes() > batchBytes) {
+      if (batch.recordCount() == 1 && record.bodyBytes() > maxBatchBytes) {
         // Copy a batch with one large record, because compressing it again would take time and
         // could make it larger than the topic allows.
         copy(batch, /* withProducer= */ false);
@@ -89,23 +91,26 @@ public final class BatchRewriter {
       }
       source = batch;
       makeRoomFor(record);
-      add(record);
+      appendRecord(record);
     }
     source = batch;
   }
 
-  /** Finishes the current batch if the record cannot join it, because of its codec, timestamp, size or offset. */
+  /**
+   * Finishes the current batch if the record cannot join it, because of its codec, timestamp, size
+   * or offset.
+   */
   private void makeRoomFor(RecordReader record) {
     boolean fits =
         attributes == attributesOf(requireSource())
             && (!hasAppendTime() || record.timestamp() == maxTimestamp)
-            && records.size() + record.bodyBytes() <= batchBytes
-            && record.offset() - base < WIDEST;
-    if (count > 0 && !fits) {
-      finish(lastOffset + 1, /* withProducer= */ false);
+            && records.size() + record.bodyBytes() <= maxBatchBytes
+            && record.offset() - baseOffset < MAX_OFFSET_SPAN;
+    if (recordCount > 0 && !fits) {
+      finishBatch(lastOffset + 1, /* withProducer= */ false);
     }
-    while (record.offset() - base >= WIDEST) {
-      finish(base + WIDEST, /* withProducer= */ false);
+    while (record.offset() - baseOffset >= MAX_OFFSET_SPAN) {
+      finishBatch(baseOffset + MAX_OFFSET_SPAN, /* withProducer= */ false);
     }
   }
 
@@ -118,20 +123,23 @@ public final class BatchRewriter {
     return (attributes & BatchLayout.LOG_APPEND_TIME_BIT) != 0;
   }
 
-  /** Adds a batch's surviving records as a batch of their own, which keeps the original's offset range, producer ID and sequence numbers. */
-  public void keepHeader(RecordBatch batch, Predicate<RecordReader> survives) {
-    begin(batch);
+  /**
+   * Adds a batch's surviving records as a batch of their own, which keeps the original's offset
+   * range, producer ID and sequence numbers.
+   */
+  public void filterKeepingHeader(RecordBatch batch, Predicate<RecordReader> survives) {
+    beginBatchAt(batch);
     for (RecordReader record = batch.reader(); record.next(); ) {
       if (survives.test(record)) {
-        add(record);
+        appendRecord(record);
       }
     }
-    if (count == batch.recordCount()) {
+    if (recordCount == batch.recordCount()) {
       records.clear();
-      count = 0;
+      recordCount = 0;
       copy(batch, /* withProducer= */ true);
     } else {
-      finish(batch.nextOffset(), /* withProducer= */ true);
+      finishBatch(batch.nextOffset(), /* withProducer= */ true);
     }
   }
 
@@ -141,68 +149,83 @@ public final class BatchRewriter {
   }
 
   /**
-   * Adds the offsets [{@code from}, {@code until}) of a compacted batch. A batch that lies entirely
-   * within that range is copied.
+   * Adds the offsets [{@code fromOffset}, {@code untilOffset}) of a compacted batch. A batch that
+   * lies entirely within that range is copied.
    */
-  public void keepPart(RecordBatch batch, long from, long until) {
-    if (batch.baseOffset() >= from && batch.nextOffset() <= until) {
+  public void keepRange(RecordBatch batch, long fromOffset, long untilOffset) {
+    if (batch.baseOffset() >= fromOffset && batch.nextOffset() <= untilOffset) {
       copy(batch, /* withProducer= */ true);
       return;
     }
     source = batch;
     for (RecordReader record = batch.reader(); record.next(); ) {
-      if (record.offset() >= from && record.offset() < until) {
-        add(record);
+      if (record.offset() >= fromOffset && record.offset() < untilOffset) {
+        appendRecord(record);
       }
     }
-    finish(Math.min(until, batch.nextOffset()), /* withProducer= */ false);
+    finishBatch(Math.min(untilOffset, batch.nextOffset()), /* withProducer= */ false);
   }
 
-  /** Finishes the output up to the input batch's base offset, so that the next output batch begins there. */
-  private void begin(RecordBatch batch) {
+  /**
+   * Finishes the output up to the input batch's base offset, so that the next output batch begins
+   * there.
+   */
+  private void beginBatchAt(RecordBatch batch) {
     if (source != null) {
       coverTo(batch.baseOffset());
     }
     source = batch;
-    base = batch.baseOffset();
+    baseOffset = batch.baseOffset();
   }
 
-  /** Adds a batch without encoding its records again. It clears the transactional flag unless the batch is a transaction marker. */
+  /**
+   * Adds a batch without encoding its records again. It clears the transactional flag unless the
+   * batch is a transaction marker.
+   */
   private void copy(RecordBatch batch, boolean withProducer) {
-    begin(batch);
+    beginBatchAt(batch);
     ByteBuffer copy = ByteBuffer.allocate(batch.sizeInBytes()).put(batch.buffer()).flip();
-    int cleared = batch.isControl() ? 0 : BatchLayout.TRANSACTIONAL_BIT;
-    emit(new BatchHeaderWriter(copy), batch.attributes() & ~cleared, withProducer);
+    int clearedFlags = batch.isControl() ? 0 : BatchLayout.TRANSACTIONAL_BIT;
+    emit(new BatchHeaderWriter(copy), batch.attributes() & ~clearedFlags, withProducer);
   }
 
-  /** Finishes batches until they cover all offsets below {@code end}, including removed ones. */
-  public void coverTo(long end) {
-    while (base < end) {
-      finish(base + Math.min(end - base, WIDEST), /* withProducer= */ false);
+  /**
+   * Finishes batches until they cover all offsets below {@code endOffset}, including removed ones.
+   */
+  public void coverTo(long endOffset) {
+    while (baseOffset < endOffset) {
+      finishBatch(
+          baseOffset + Math.min(endOffset - baseOffset, MAX_OFFSET_SPAN),
+          /* withProducer= */ false);
     }
   }
 
-  /** Returns the size of the finished batches that {@link #take} has not returned yet. */
+  /** Returns the size of the finished batches that {@link #takeFinished} has not returned yet. */
   public long finishedBytes() {
     return finishedBytes;
   }
 
-  /** Removes and returns the oldest finished batches, until they add up to at least the given size or none is left. */
-  public ParsedBatches take(int bytes) {
+  /**
+   * Removes and returns the oldest finished batches, until they add up to at least the given size
+   * or none is left.
+   */
+  public ParsedBatches takeFinished(int minBytes) {
     List<RecordBatch> taken = new ArrayList<>();
-    long left = Math.max(0, finishedBytes - bytes);
-    while (finishedBytes > left) {
-      RecordBatch batch = finished.remove(); finishedBytes -= batch.sizeInBytes(); taken.add(batch);
+    long bytesToLeave = Math.max(0, finishedBytes - minBytes);
+    while (finishedBytes > bytesToLeave) {
+      RecordBatch batch = finishedBatches.remove();
+      finishedBytes -= batch.sizeInBytes();
+      taken.add(batch);
     }
     return new ParsedBatches(RecordBatches.join(taken));
   }
 
-  private void add(RecordReader record) {
-    add(record, record.body());
+  private void appendRecord(RecordReader record) {
+    appendRecord(record, record.body());
   }
 
-  private void add(RecordReader record, ByteBuffer body) {
-    if (count++ == 0) {
+  private void appendRecord(RecordReader record, ByteBuffer body) {
+    if (recordCount++ == 0) {
       baseTimestamp = record.timestamp();
       maxTimestamp = baseTimestamp;
       attributes = attributesOf(requireSource());
@@ -210,7 +233,7 @@ public final class BatchRewriter {
     maxTimestamp = Math.max(maxTimestamp, record.timestamp());
     lastOffset = record.offset();
     long timestampDelta = record.timestamp() - baseTimestamp;
-    int offsetDelta = (int) (lastOffset - base);
+    int offsetDelta = (int) (lastOffset - baseOffset);
     records.writeVarint(
         1 + Varint.sizeOf(timestampDelta) + Varint.sizeOf(offsetDelta) + body.remaining());
     records.write(0);
@@ -219,42 +242,48 @@ public final class BatchRewriter {
     records.write(body);
   }
 
-  /** Compresses the collected records, if any, into a batch whose offset range ends just before the given offset. */
-  private void finish(long end, boolean withProducer) {
-    if (count == 0) {
+  /**
+   * Compresses the collected records, if any, into a batch whose offset range ends just before the
+   * given offset.
+   */
+  private void finishBatch(long endOffset, boolean withProducer) {
+    if (recordCount == 0) {
       attributes = 0;
       baseTimestamp = requireSource().maxTimestamp();
       maxTimestamp = baseTimestamp;
     }
-    GrowableByteArray packed = new GrowableByteArray(records.size(), RecordBatch.HEADER_BYTES);
-    CompressionCodec.of(CompressionCodec.compressionOf(attributes)).compress(records, packed);
+    GrowableByteArray compressed = new GrowableByteArray(records.size(), RecordBatch.HEADER_BYTES);
+    CompressionCodec.of(CompressionCodec.compressionOf(attributes)).compress(records, compressed);
     BatchHeaderWriter header =
-        new BatchHeaderWriter(packed.detachBuffer())
-            .range(base, (int) (end - 1 - base), requireSource().leaderEpoch())
-            .records(count, baseTimestamp, maxTimestamp);
+        new BatchHeaderWriter(compressed.detachBuffer())
+            .writeOffsetsAndEpoch(
+                baseOffset, (int) (endOffset - 1 - baseOffset), requireSource().leaderEpoch())
+            .writeCountAndTimestamps(recordCount, baseTimestamp, maxTimestamp);
     records.clear();
-    count = 0;
+    recordCount = 0;
     emit(header, attributes, withProducer);
   }
 
   /** Completes a batch's header and checksum, and adds it to the finished batches. */
-  private void emit(BatchHeaderWriter header, int sealed, boolean withProducer) {
+  private void emit(BatchHeaderWriter header, int batchAttributes, boolean withProducer) {
     if (withProducer) {
       RecordBatch input = requireSource();
-header.producer(input.producerId(), input.producerEpoch(), input.baseSequence());
+      header.writeProducer(input.producerId(), input.producerEpoch(), input.baseSequence());
     } else {
-      header.producer(
+      header.writeProducer(
           BatchLayout.NO_PRODUCER_ID, BatchLayout.NO_PRODUCER_EPOCH, BatchLayout.NO_SEQUENCE);
     }
-    header.seal(sealed);
+    header.seal(batchAttributes);
     RecordBatch batch = RecordBatch.at(header.batch(), 0);
-    finished.add(batch);
+    finishedBatches.add(batch);
     finishedBytes += batch.sizeInBytes();
-    base = batch.nextOffset();
+    baseOffset = batch.nextOffset();
   }
 
-private RecordBatch requireSource() {
-if (source == null) { throw new IllegalStateException("an input batch must be added before any batch is written"); }
-return source;
-}
+  private RecordBatch requireSource() {
+    if (source == null) {
+      throw new IllegalStateException("an input batch must be added before any batch is written");
+    }
+    return source;
+  }
 }

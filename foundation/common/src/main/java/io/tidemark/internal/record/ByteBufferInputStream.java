@@ -17,19 +17,22 @@ final class ByteBufferInputStream extends InputStream {
   }
 
   @Override
-  public int read(byte[] target, int from, int length) {
+  public int read(byte[] target, int offset, int length) {
     if (length == 0) {
       return 0;
     }
     if (!buffer.hasRemaining()) {
       return -1;
     }
-    int taken = Math.min(length, buffer.remaining());
-    buffer.get(target, from, taken);
-    return taken;
+    int count = Math.min(length, buffer.remaining());
+    buffer.get(target, offset, count);
+    return count;
   }
 
-  /** Returns the number of unread bytes, from which the gzip reader learns whether another gzip member follows. */
+  /**
+   * Returns the number of unread bytes, from which the gzip reader learns whether another gzip
+   * member follows.
+   */
   @Override
   public int available() {
     return buffer.remaining();

@@ -20,7 +20,7 @@ enum CompressionCodec {
   NONE {
     @Override
     void compress(GrowableByteArray source, GrowableByteArray target) {
-      target.write(source.array(), source.start(), source.written());
+      target.write(source.array(), source.headerBytes(), source.writtenBytes());
     }
 
     @Override
@@ -33,7 +33,7 @@ enum CompressionCodec {
     @Override
     void compress(GrowableByteArray source, GrowableByteArray target) {
       try (GZIPOutputStream gzip = new GZIPOutputStream(target, GZIP_BUFFER_BYTES)) {
-        gzip.write(source.array(), source.start(), source.written());
+        gzip.write(source.array(), source.headerBytes(), source.writtenBytes());
       } catch (IOException e) {
         // Cannot happen: writing to memory does not fail.
         throw new UncheckedIOException(e);
@@ -46,7 +46,7 @@ enum CompressionCodec {
           new GZIPInputStream(new ByteBufferInputStream(payload), GZIP_BUFFER_BYTES)) {
         return readAll(in, payload.remaining(), maxBytes);
       } catch (IOException e) {
-        throw unreadable(e);
+        throw decompressionFailure(e);
       }
     }
   },
@@ -68,7 +68,7 @@ enum CompressionCodec {
     void compress(GrowableByteArray source, GrowableByteArray target) {
       try (OutputStream lz4 =
           new LZ4FrameOutputStream(target, LZ4FrameOutputStream.BLOCKSIZE.SIZE_64KB)) {
-        lz4.write(source.array(), source.start(), source.written());
+        lz4.write(source.array(), source.headerBytes(), source.writtenBytes());
       } catch (IOException e) {
         // Cannot happen: writing to memory does not fail.
         throw new UncheckedIOException(e);
@@ -90,7 +90,7 @@ enum CompressionCodec {
         throw e;
       } catch (IOException | RuntimeException e) {
         // The library has no specific exception for an invalid header.
-        throw unreadable(e);
+        throw decompressionFailure(e);
       }
     }
   },
@@ -98,7 +98,7 @@ enum CompressionCodec {
   ZSTD {
     @Override
     void compress(GrowableByteArray source, GrowableByteArray target) {
-      long bound = Zstd.compressBound(source.written());
+      long bound = Zstd.compressBound(source.writtenBytes());
       target.reserve((int) Math.min(bound, GrowableByteArray.MAX_BYTES));
       long written =
           Zstd.compressByteArray(
@@ -106,8 +106,8 @@ enum CompressionCodec {
               target.size(),
               target.array().length - target.size(),
               source.array(),
-              source.start(),
-              source.written(),
+              source.headerBytes(),
+              source.writtenBytes(),
               Zstd.defaultCompressionLevel());
       if (Zstd.isError(written)) {
         throw new IllegalStateException("zstd: " + Zstd.getErrorName(written));
@@ -123,14 +123,14 @@ enum CompressionCodec {
               new ByteBufferInputStream(payload), RecyclingBufferPool.INSTANCE)) {
         return readAll(in, payload.remaining(), maxBytes);
       } catch (IOException e) {
-        throw unreadable(e);
+        throw decompressionFailure(e);
       }
     }
   };
 
   private static final int GZIP_BUFFER_BYTES = 8 * 1024;
-  private static final int FIRST_GUESS_RATIO = 4;
-  private static final int LEAST_GUESS_BYTES = 512;
+  private static final int ESTIMATED_COMPRESSION_RATIO = 4;
+  private static final int MIN_INITIAL_BYTES = 512;
 
   static CompressionCodec of(Compression compression) {
     return switch (compression) {
@@ -173,22 +173,23 @@ enum CompressionCodec {
    * Reads a decompressing stream. The buffer grows with the actual data, so that a forged size
    * field cannot cause a huge allocation.
    */
-  private static ByteBuffer readAll(InputStream in, int packedBytes, int maxBytes)
+  private static ByteBuffer readAll(InputStream in, int compressedBytes, int maxBytes)
       throws IOException {
-    long guess = Math.max((long) packedBytes * FIRST_GUESS_RATIO, LEAST_GUESS_BYTES);
-    byte[] bytes = new byte[(int) Math.min(guess, maxBytes)];
+    long estimatedBytes =
+        Math.max((long) compressedBytes * ESTIMATED_COMPRESSION_RATIO, MIN_INITIAL_BYTES);
+    byte[] bytes = new byte[(int) Math.min(estimatedBytes, maxBytes)];
     int size = 0;
     while (true) {
       if (size == bytes.length) {
-        int beyond = in.read();
-        if (beyond < 0) {
+        int nextByte = in.read();
+        if (nextByte < 0) {
           break;
         }
         if (size == maxBytes) {
-          throw new DecompressionLimitException(packedBytes, maxBytes);
+          throw new DecompressionLimitException(compressedBytes, maxBytes);
         }
         bytes = Arrays.copyOf(bytes, (int) Math.min(bytes.length * 2L, maxBytes));
-        bytes[size++] = (byte) beyond;
+        bytes[size++] = (byte) nextByte;
         continue;
       }
       int read = in.read(bytes, size, bytes.length - size);
@@ -200,7 +201,7 @@ enum CompressionCodec {
     return ByteBuffer.wrap(bytes, 0, size).asReadOnlyBuffer();
   }
 
-  CorruptRecordException unreadable(Exception cause) {
+  CorruptRecordException decompressionFailure(Exception cause) {
     return new CorruptRecordException(
         "cannot decompress as %s: %s".formatted(name(), cause), cause);
   }

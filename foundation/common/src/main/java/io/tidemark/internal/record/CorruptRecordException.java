@@ -1,8 +1,8 @@
 package io.tidemark.internal.record;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Thrown when bytes from a client, another node or the disk are not a valid record batch, for

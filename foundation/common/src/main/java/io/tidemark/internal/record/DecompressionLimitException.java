@@ -4,9 +4,9 @@ package io.tidemark.internal.record;
 final class DecompressionLimitException extends CorruptRecordException {
   private static final long serialVersionUID = 1L;
 
-  DecompressionLimitException(int packedBytes, int maxBytes) {
+  DecompressionLimitException(int compressedBytes, int maxBytes) {
     super(
         "%s compressed bytes decompress to more than the limit of %s"
-            .formatted(packedBytes, maxBytes));
+            .formatted(compressedBytes, maxBytes));
   }
 }

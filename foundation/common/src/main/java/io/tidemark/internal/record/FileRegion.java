@@ -24,7 +24,7 @@ public record FileRegion(Source file, long position, int bytes) {
     long transferFrom(FileChannel file, long position, long count) throws IOException;
   }
 
-  public static int bytesOf(List<FileRegion> regions) {
+  public static int totalBytes(List<FileRegion> regions) {
     int sum = 0;
     for (FileRegion region : regions) {
       sum += region.bytes;
@@ -35,22 +35,25 @@ public record FileRegion(Source file, long position, int bytes) {
   /**
    * Sends the regions in order, and stops when the target accepts no more bytes.
    *
-   * @param skipped the number of bytes that earlier calls have sent
+   * @param alreadySentBytes the number of bytes that earlier calls have sent
    * @return the number of bytes that this call has sent
    * @throws IOException if the transfer fails, for example because a file was deleted or truncated
    */
-  public static int transfer(List<FileRegion> regions, int skipped, Target target)
+  public static int transfer(List<FileRegion> regions, int alreadySentBytes, Target target)
       throws IOException {
-    int done = skipped;
-    int end = 0;
-    for (int i = 0; i < regions.size() && done >= end; i++) {
+    int sentBytes = alreadySentBytes;
+    int regionEnd = 0;
+    for (int i = 0; i < regions.size() && sentBytes >= regionEnd; i++) {
       FileRegion region = regions.get(i);
-      end += region.bytes;
-      int left = end - done;
-      if (left > 0) {
-        done += (int) region.file.transfer(region.position + region.bytes - left, left, target);
+      regionEnd += region.bytes;
+      int remainingBytes = regionEnd - sentBytes;
+      if (remainingBytes > 0) {
+        sentBytes +=
+            (int)
+                region.file.transfer(
+                    region.position + region.bytes - remainingBytes, remainingBytes, target);
       }
     }
-    return done - skipped;
+    return sentBytes - alreadySentBytes;
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.record;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.record.encoding.ByteArrayPool;
 import io.tidemark.internal.record.encoding.Utf8Length;
 import io.tidemark.internal.record.encoding.Varint;
@@ -8,6 +7,7 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The output buffer in which record batches are built. Unlike a {@code ByteArrayOutputStream}, it
@@ -20,11 +20,11 @@ public final class GrowableByteArray extends OutputStream {
   static final int MAX_BYTES = Integer.MAX_VALUE - 8;
 
   /** Without a pool, the content is copied if the array's unused part exceeds a quarter of it. */
-  private static final int MAX_EMPTY = 4;
+  private static final int MAX_UNUSED_DIVISOR = 4;
 
-  private static final byte[] NONE = new byte[0];
+  private static final byte[] EMPTY_ARRAY = new byte[0];
 
-  private final int start;
+  private final int headerBytes;
 
   /** The pool that supplies the arrays, or null if they are allocated. */
   private final @Nullable ByteArrayPool pool;
@@ -32,31 +32,34 @@ public final class GrowableByteArray extends OutputStream {
   private byte[] array;
   private int size;
 
-  /** The size of the last detached batch, which is the minimum size of the next array, or 0 if there is none. */
-  private int expected;
+  /**
+   * The size of the last detached batch, which is the minimum size of the next array, or 0 if there
+   * is none.
+   */
+  private int lastDetachedBytes;
 
   /**
    * Creates a buffer that allocates its own arrays.
    *
-   * @param start where writing begins; the bytes before it are for the header
+   * @param headerBytes where writing begins; the bytes before it are for the header
    */
-  public GrowableByteArray(int initialBytes, int start) {
-    this.start = start;
-    array = new byte[Math.max(start, initialBytes)];
-    size = start;
+  public GrowableByteArray(int initialBytes, int headerBytes) {
+    this.headerBytes = headerBytes;
+    array = new byte[Math.max(headerBytes, initialBytes)];
+    size = headerBytes;
     pool = null;
   }
 
   /** Creates a buffer with pooled arrays. Whoever detaches an array must return it to the pool. */
-  GrowableByteArray(ByteArrayPool pool, int initialBytes, int start) {
-    this.start = start;
+  GrowableByteArray(ByteArrayPool pool, int initialBytes, int headerBytes) {
+    this.headerBytes = headerBytes;
     this.pool = pool;
-    array = pool.take(Math.max(start, initialBytes));
-    size = start;
+    array = pool.acquire(Math.max(headerBytes, initialBytes));
+    size = headerBytes;
   }
 
-  int start() {
-    return start;
+  int headerBytes() {
+    return headerBytes;
   }
 
   /** Returns the size in bytes, including the space for the header. */
@@ -65,8 +68,8 @@ public final class GrowableByteArray extends OutputStream {
   }
 
   /** Returns the number of written bytes, without the space for the header. */
-  public int written() {
-    return size - start;
+  public int writtenBytes() {
+    return size - headerBytes;
   }
 
   byte[] array() {
@@ -74,7 +77,7 @@ public final class GrowableByteArray extends OutputStream {
   }
 
   void clear() {
-    size = start;
+    size = headerBytes;
   }
 
   /**
@@ -83,26 +86,26 @@ public final class GrowableByteArray extends OutputStream {
    */
   ByteBuffer detachBuffer() {
     int bytes = size;
-    byte[] whole = array;
+    byte[] detached = array;
     clear();
-    if (pool == null && whole.length - bytes > bytes / MAX_EMPTY) {
-      return ByteBuffer.wrap(Arrays.copyOf(whole, bytes));
+    if (pool == null && detached.length - bytes > bytes / MAX_UNUSED_DIVISOR) {
+      return ByteBuffer.wrap(Arrays.copyOf(detached, bytes));
     }
-    array = NONE;
-    expected = bytes;
-    return ByteBuffer.wrap(whole, 0, bytes).slice();
+    array = EMPTY_ARRAY;
+    lastDetachedBytes = bytes;
+    return ByteBuffer.wrap(detached, 0, bytes).slice();
   }
 
   /** Makes space for more bytes without writing any. */
-  void reserve(int more) {
-    long needed = (long) size + more;
+  void reserve(int extraBytes) {
+    long needed = (long) size + extraBytes;
     if (needed > MAX_BYTES) {
       throw new RecordTooLargeException(
           "%s bytes do not fit into one buffer; the maximum is %s".formatted(needed, MAX_BYTES));
     }
     if (needed > array.length) {
-      long grown = Math.max(needed, Math.max(expected, array.length * 2L));
-      grow((int) Math.min(MAX_BYTES, grown));
+      long newCapacity = Math.max(needed, Math.max(lastDetachedBytes, array.length * 2L));
+      grow((int) Math.min(MAX_BYTES, newCapacity));
     }
   }
 
@@ -111,15 +114,18 @@ public final class GrowableByteArray extends OutputStream {
       array = Arrays.copyOf(array, bytes);
       return;
     }
-    byte[] larger = pool.take(bytes);
+    byte[] larger = pool.acquire(bytes);
     System.arraycopy(array, 0, larger, 0, size);
-    pool.give(array);
+    pool.release(array);
     array = larger;
   }
 
-  /** Increases the size by the number of bytes that the caller has written directly into {@link #array}. */
-  void advance(int written) {
-    size += written;
+  /**
+   * Increases the size by the number of bytes that the caller has written directly into {@link
+   * #array}.
+   */
+  void advance(int writtenBytes) {
+    size += writtenBytes;
   }
 
   @Override
@@ -144,7 +150,7 @@ public final class GrowableByteArray extends OutputStream {
   }
 
   /** Writes a text in UTF-8, after its length. */
-  void writeSized(String text) {
+  void writeLengthPrefixed(String text) {
     int length = Utf8Length.length(text);
     writeVarint(length);
     reserve(length);

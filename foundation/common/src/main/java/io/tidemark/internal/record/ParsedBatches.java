@@ -1,9 +1,9 @@
 package io.tidemark.internal.record;
 
-import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A buffer of complete record batches, together with a cached list of the individual batches. An
@@ -13,11 +13,15 @@ import java.util.List;
 public final class ParsedBatches {
   private final ByteBuffer buffer;
 
-  /** The parsed batches, or null until they are needed. The list is immutable, so threads may race to set it. */
+  /**
+   * The parsed batches, or null until they are needed. The list is immutable, so threads may race
+   * to set it.
+   */
   private @Nullable List<RecordBatch> list;
 
   /**
-   * Wraps a buffer of batches, which are parsed on first use. Neither the buffer's content nor its position may change afterwards.
+   * Wraps a buffer of batches, which are parsed on first use. Neither the buffer's content nor its
+   * position may change afterwards.
    *
    * @param buffer the batches; neither its content nor its position may change afterwards
    */
@@ -39,27 +43,35 @@ public final class ParsedBatches {
    * Copies batches into one buffer, with consecutive offsets and the leader's epoch. The checksum
    * covers neither, so it stays valid.
    */
-  public static ParsedBatches stamp(List<RecordBatch> batches, long baseOffset, int leaderEpoch) {
+  public static ParsedBatches assignOffsets(
+      List<RecordBatch> batches, long baseOffset, int leaderEpoch) {
     int bytes = 0;
     for (RecordBatch batch : batches) {
       bytes += batch.sizeInBytes();
     }
     ByteBuffer buffer = ByteBuffer.allocate(bytes);
-    List<RecordBatch> stamped = new ArrayList<>(batches.size());
+    List<RecordBatch> copies = new ArrayList<>(batches.size());
     long offset = baseOffset;
     for (RecordBatch batch : batches) {
-      stamped.add(batch.copyTo(buffer, offset, leaderEpoch));
+      copies.add(batch.copyTo(buffer, offset, leaderEpoch));
       offset = Math.addExact(offset, batch.lastOffsetDelta() + 1L);
     }
-    return new ParsedBatches(buffer.flip(), stamped);
+    return new ParsedBatches(buffer.flip(), copies);
   }
 
-  /** Writes the base offset and the leader epoch into the batch's own bytes, instead of into a copy as {@link #stamp} does. */
-  public static ParsedBatches stampInPlace(RecordBatch batch, long baseOffset, int leaderEpoch) {
-    return new ParsedBatches(batch.stamp(baseOffset, leaderEpoch), List.of(batch));
+  /**
+   * Writes the base offset and the leader epoch into the batch's own bytes, instead of into a copy
+   * as {@link #assignOffsets} does.
+   */
+  public static ParsedBatches assignOffsetsInPlace(
+      RecordBatch batch, long baseOffset, int leaderEpoch) {
+    return new ParsedBatches(batch.setOffsetAndEpoch(baseOffset, leaderEpoch), List.of(batch));
   }
 
-  /** Returns the shared buffer. Read it through {@link ByteBuffer#duplicate()}, because its position must not change. */
+  /**
+   * Returns the shared buffer. Read it through {@link ByteBuffer#duplicate()}, because its position
+   * must not change.
+   */
   public ByteBuffer buffer() {
     return buffer;
   }
@@ -72,7 +84,7 @@ public final class ParsedBatches {
   public List<RecordBatch> list() {
     List<RecordBatch> parsed = list;
     if (parsed == null) {
-      parsed = List.copyOf(RecordBatches.list(buffer));
+      parsed = List.copyOf(RecordBatches.parse(buffer));
       list = parsed;
     }
     return parsed;
@@ -93,8 +105,12 @@ public final class ParsedBatches {
     return buffer.remaining() + " bytes";
   }
 
-  /** Parses a buffer of batches, and returns a copy in which they have consecutive offsets and the leader epoch. */
-  public static ByteBuffer stampBuffer(ByteBuffer batches, long baseOffset, int leaderEpoch) {
-    return stamp(RecordBatches.list(batches), baseOffset, leaderEpoch).buffer();
+  /**
+   * Parses a buffer of batches, and returns a copy in which they have consecutive offsets and the
+   * leader epoch.
+   */
+  public static ByteBuffer parseAndAssignOffsets(
+      ByteBuffer batches, long baseOffset, int leaderEpoch) {
+    return assignOffsets(RecordBatches.parse(batches), baseOffset, leaderEpoch).buffer();
   }
 }

@@ -26,7 +26,7 @@ public final class ProducerIds {
   public static final int MAX_PRINCIPAL = (1 << 23) - 1;
 
   private static final int COUNTER_BITS = 40;
-  private static final int FORGOTTEN_FRACTION = 100;
+  private static final int EVICTION_DIVISOR = 100;
 
   private ProducerIds() {}
 
@@ -46,19 +46,22 @@ public final class ProducerIds {
    *
    * @param lastOffset returns the offset at which a producer was last active
    */
-  public static List<Long> toForget(Stream<Long> candidates, ToLongFunction<Long> lastOffset) {
-    List<Long> most = List.of();
+  public static List<Long> selectForEviction(
+      Stream<Long> candidates, ToLongFunction<Long> lastOffset) {
+    List<Long> largestGroup = List.of();
     for (List<Long> ids :
         new TreeMap<>(candidates.collect(groupingBy(ProducerIds::principalOf))).values()) {
-      if (ids.size() > most.size()) { most = ids; }
+      if (ids.size() > largestGroup.size()) {
+        largestGroup = ids;
+      }
     }
-    return most.stream()
-        .map(id -> new Active(id, lastOffset.applyAsLong(id)))
-        .sorted(Comparator.comparingLong(Active::offset))
-        .limit(Math.max(1, most.size() / FORGOTTEN_FRACTION))
-        .map(Active::id)
+    return largestGroup.stream()
+        .map(id -> new LastActivity(id, lastOffset.applyAsLong(id)))
+        .sorted(Comparator.comparingLong(LastActivity::offset))
+        .limit(Math.max(1, largestGroup.size() / EVICTION_DIVISOR))
+        .map(LastActivity::id)
         .toList();
   }
 
-  private record Active(long id, long offset) {}
+  private record LastActivity(long id, long offset) {}
 }

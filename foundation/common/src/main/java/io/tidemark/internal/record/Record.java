@@ -1,9 +1,9 @@
 package io.tidemark.internal.record;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Header;
 import java.nio.ByteBuffer;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One record of a batch. The buffers are read-only views. They stay valid until the batch's bytes
@@ -18,25 +18,33 @@ import java.util.List;
  */
 @SuppressWarnings("JavaLangClash") // Kafka's name.
 public record Record(
-    long offset, long timestamp, @Nullable ByteBuffer key, @Nullable ByteBuffer value, List<Header> headers) {
+    long offset,
+    long timestamp,
+    @Nullable ByteBuffer key,
+    @Nullable ByteBuffer value,
+    List<Header> headers) {
 
-/**
- * Returns the key of a record whose format guarantees one.
- *
- * @throws IllegalStateException if the record has no key
- */
-public ByteBuffer requireKey() {
-if (key == null) { throw new IllegalStateException("the record at offset " + offset + " must have a key"); }
-return key;
-}
+  /**
+   * Returns the key of a record whose format guarantees one.
+   *
+   * @throws IllegalStateException if the record has no key
+   */
+  public ByteBuffer requireKey() {
+    if (key == null) {
+      throw new IllegalStateException("the record at offset " + offset + " must have a key");
+    }
+    return key;
+  }
 
-/**
- * Returns the value of a record whose format guarantees one.
- *
- * @throws IllegalStateException if the record has no value
- */
-public ByteBuffer requireValue() {
-if (value == null) { throw new IllegalStateException("the record at offset " + offset + " must have a value"); }
-return value;
-}
+  /**
+   * Returns the value of a record whose format guarantees one.
+   *
+   * @throws IllegalStateException if the record has no value
+   */
+  public ByteBuffer requireValue() {
+    if (value == null) {
+      throw new IllegalStateException("the record at offset " + offset + " must have a value");
+    }
+    return value;
+  }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.record;
 
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.record.BatchLayout.ATTRIBUTES;
 import static io.tidemark.internal.record.BatchLayout.BASE_OFFSET;
 import static io.tidemark.internal.record.BatchLayout.BASE_SEQUENCE;
@@ -30,6 +29,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A read-only view of one record batch in Kafka's v2 format, the unit in which records are
@@ -42,8 +42,8 @@ public final class RecordBatch {
   public static final int HEADER_BYTES = RECORDS;
 
   /**
-   * The default limit on a batch's decompressed size. It is large enough for any reasonable batch, and small enough to make a decompression
-   * bomb harmless.
+   * The default limit on a batch's decompressed size. It is large enough for any reasonable batch,
+   * and small enough to make a decompression bomb harmless.
    */
   static final int DEFAULT_MAX_DECOMPRESSED_BYTES = 64 * 1024 * 1024;
 
@@ -87,15 +87,18 @@ public final class RecordBatch {
     return new RecordBatch(rest.slice(0, (int) size));
   }
 
-  /** Returns the producer ID of the buffer's first batch without validating it, or −1 if the buffer is shorter than a batch header. */
-  public static long producerIdIn(ByteBuffer batches) {
+  /**
+   * Returns the producer ID of the buffer's first batch without validating it, or −1 if the buffer
+   * is shorter than a batch header.
+   */
+  public static long peekProducerId(ByteBuffer batches) {
     return batches.remaining() < HEADER_BYTES
         ? NO_PRODUCER_ID
         : batches.slice().getLong(PRODUCER_ID);
   }
 
   /** Returns whether the buffer's first batch is compressed, without validating it. */
-  public static boolean isCompressedIn(ByteBuffer batches) {
+  public static boolean isFirstBatchCompressed(ByteBuffer batches) {
     return batches.remaining() >= HEADER_BYTES
         && (batches.slice().getShort(ATTRIBUTES) & BatchLayout.COMPRESSION_MASK) != 0;
   }
@@ -122,7 +125,7 @@ public final class RecordBatch {
   }
 
   /** Returns the number of bytes, counted from the end of the batch, that its checksum covers. */
-  public int coveredBytes() {
+  public int checksummedBytes() {
     return sizeInBytes() - ATTRIBUTES;
   }
 
@@ -162,7 +165,10 @@ public final class RecordBatch {
     return bytes.getInt(BASE_SEQUENCE);
   }
 
-  /** Returns the sequence number of the last record, or −1 if the batch has no sequence numbers. They wrap from 2³¹−1 to 0. */
+  /**
+   * Returns the sequence number of the last record, or −1 if the batch has no sequence numbers.
+   * They wrap from 2³¹−1 to 0.
+   */
   public int lastSequence() {
     int base = baseSequence();
     if (base == NO_SEQUENCE) {
@@ -199,7 +205,7 @@ public final class RecordBatch {
   }
 
   public boolean checksumMatches() {
-    return crc() == computedCrc();
+    return crc() == computeCrc();
   }
 
   /**
@@ -209,8 +215,8 @@ public final class RecordBatch {
    *     reason
    */
   public void validate() {
-    checkNumbers();
-    int computed = computedCrc();
+    checkOffsetsAndCount();
+    int computed = computeCrc();
     if (crc() != computed) {
       throw corrupt(
           "checksum mismatch: the header has %08x, the bytes give %08x".formatted(crc(), computed));
@@ -224,25 +230,29 @@ public final class RecordBatch {
   }
 
   /**
-   * Returns whether this batch directly follows the other one in memory, as batches that were parsed from one buffer do.
+   * Returns whether this batch directly follows the other one in memory, as batches that were
+   * parsed from one buffer do.
    */
-  public boolean isBehind(RecordBatch other) {
+  public boolean directlyFollows(RecordBatch other) {
     return bytes.hasArray()
         && other.bytes.hasArray()
         && bytes.array() == other.bytes.array()
         && bytes.arrayOffset() == other.bytes.arrayOffset() + other.sizeInBytes();
   }
 
-  /** Returns a read-only view of this batch and of the given number of bytes that follow it in the same array. */
-  ByteBuffer bufferWith(int following) {
-    return ByteBuffer.wrap(bytes.array(), bytes.arrayOffset(), sizeInBytes() + following)
+  /**
+   * Returns a read-only view of this batch and of the given number of bytes that follow it in the
+   * same array.
+   */
+  ByteBuffer bufferExtendedBy(int followingBytes) {
+    return ByteBuffer.wrap(bytes.array(), bytes.arrayOffset(), sizeInBytes() + followingBytes)
         .slice()
         .asReadOnlyBuffer();
   }
 
   /** Appends this batch to the buffer with a new offset and epoch, and returns the copy. */
   RecordBatch copyTo(ByteBuffer target, long baseOffset, int leaderEpoch) {
-    checkDelta();
+    checkLastOffsetDelta();
     ByteBuffer copy = target.slice(target.position(), sizeInBytes());
     target.put(bytes.duplicate());
     return new RecordBatch(copy.putLong(BASE_OFFSET, baseOffset).putInt(LEADER_EPOCH, leaderEpoch));
@@ -254,14 +264,14 @@ public final class RecordBatch {
   }
 
   /** Sets the base offset and leader epoch in place. No other view may share the batch's bytes. */
-  ByteBuffer stamp(long baseOffset, int leaderEpoch) {
-    checkDelta();
+  ByteBuffer setOffsetAndEpoch(long baseOffset, int leaderEpoch) {
+    checkLastOffsetDelta();
     return bytes.putLong(BASE_OFFSET, baseOffset).putInt(LEADER_EPOCH, leaderEpoch).duplicate();
   }
 
   /** Returns the batch with the leader's time as the timestamp of all records (KIP-32). */
   public RecordBatch withLogAppendTime(long timestamp) {
-    return withTime(attributes() | LOG_APPEND_TIME_BIT, timestamp);
+    return withAttributesAndMaxTimestamp(attributes() | LOG_APPEND_TIME_BIT, timestamp);
   }
 
   /** Returns a copy with another producer, and a new checksum. */
@@ -272,14 +282,15 @@ public final class RecordBatch {
 
   /** Returns the batch with this largest timestamp, and only with flags that a producer may set. */
   RecordBatch withCreateTime(long maxTimestamp) {
-    return withTime(attributes() & (COMPRESSION_MASK | TRANSACTIONAL_BIT), maxTimestamp);
+    return withAttributesAndMaxTimestamp(
+        attributes() & (COMPRESSION_MASK | TRANSACTIONAL_BIT), maxTimestamp);
   }
 
   /**
    * Returns a batch with these attributes and this timestamp. Changes are made in a copy, because
    * the producer may send the original bytes again.
    */
-  private RecordBatch withTime(int attributes, long maxTimestamp) {
+  private RecordBatch withAttributesAndMaxTimestamp(int attributes, long maxTimestamp) {
     if (attributes == attributes() && maxTimestamp == maxTimestamp()) {
       return this;
     }
@@ -290,7 +301,7 @@ public final class RecordBatch {
 
   private static RecordBatch withChecksum(ByteBuffer copy) {
     RecordBatch changed = new RecordBatch(copy);
-    copy.putInt(CRC, changed.computedCrc());
+    copy.putInt(CRC, changed.computeCrc());
     return changed;
   }
 
@@ -315,7 +326,10 @@ public final class RecordBatch {
     return Collections.unmodifiableList(records);
   }
 
-  /** Returns whether the batch contains a record at or after the offset, which compaction may have made false even within its offset range. The offset must not exceed the batch's last offset. */
+  /**
+   * Returns whether the batch contains a record at or after the offset, which compaction may have
+   * made false even within its offset range. The offset must not exceed the batch's last offset.
+   */
   public boolean hasRecordFrom(long offset) {
     if (recordCount() > Math.max(0, offset - baseOffset())) {
       return true;
@@ -328,14 +342,17 @@ public final class RecordBatch {
     return false;
   }
 
-  /** Returns a reader that decodes the records one at a time, with the same size limit as {@link #records()}. */
+  /**
+   * Returns a reader that decodes the records one at a time, with the same size limit as {@link
+   * #records()}.
+   */
   public RecordReader reader() {
     return reader(DEFAULT_MAX_DECOMPRESSED_BYTES);
   }
 
   /** Returns a reader after checking that the record count is possible for the number of bytes. */
   RecordReader reader(int maxDecompressedBytes) {
-    checkNumbers();
+    checkOffsetsAndCount();
     ByteBuffer payload = bytes.slice(RECORDS, sizeInBytes() - RECORDS).asReadOnlyBuffer();
     // Compaction can leave a batch without records and without a compressed frame.
     if (payload.hasRemaining() || recordCount() > 0) {
@@ -359,12 +376,15 @@ public final class RecordBatch {
     return CorruptRecordException.inBatch(baseOffset(), reason, cause);
   }
 
-  /** Checks that the header's offsets are neither negative nor overflowing, and that the record count fits into their range. */
-  private void checkNumbers() {
+  /**
+   * Checks that the header's offsets are neither negative nor overflowing, and that the record
+   * count fits into their range.
+   */
+  private void checkOffsetsAndCount() {
     if (baseOffset() < 0) {
       throw corrupt("negative base offset");
     }
-    checkDelta();
+    checkLastOffsetDelta();
     if (baseOffset() > Long.MAX_VALUE - 1 - lastOffsetDelta()) {
       throw corrupt("last offset delta %s overflows".formatted(lastOffsetDelta()));
     }
@@ -378,15 +398,15 @@ public final class RecordBatch {
   }
 
   /** Rejects a negative last offset delta, which would give later batches overlapping offsets. */
-  private void checkDelta() {
+  private void checkLastOffsetDelta() {
     if (lastOffsetDelta() < 0) {
       throw corrupt("negative last offset delta %s".formatted(lastOffsetDelta()));
     }
   }
 
-  private int computedCrc() {
+  private int computeCrc() {
     CRC32C crc = new CRC32C();
-    crc.update(bytes.slice(ATTRIBUTES, coveredBytes()));
+    crc.update(bytes.slice(ATTRIBUTES, checksummedBytes()));
     return (int) crc.getValue();
   }
 }

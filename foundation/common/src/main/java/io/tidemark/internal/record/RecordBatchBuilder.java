@@ -1,6 +1,5 @@
 package io.tidemark.internal.record;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Compression;
 import io.tidemark.common.Header;
 import io.tidemark.internal.record.encoding.ByteArrayPool;
@@ -8,6 +7,7 @@ import io.tidemark.internal.record.encoding.Utf8Length;
 import io.tidemark.internal.record.encoding.Varint;
 import java.nio.ByteBuffer;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Builds a record batch in Kafka's v2 format from individual records. The records are encoded into
@@ -24,7 +24,7 @@ public final class RecordBatchBuilder {
   private final GrowableByteArray records;
 
   /** The buffer for the compressed records, or null until the first compressed batch is built. */
-  private @Nullable GrowableByteArray packed;
+  private @Nullable GrowableByteArray compressed;
 
   private int count;
   private long baseTimestamp;
@@ -56,7 +56,7 @@ public final class RecordBatchBuilder {
   }
 
   /** Sets the idempotent producer of the next batch. Without this call, the batch has none. */
-  public RecordBatchBuilder producer(long producerId, short producerEpoch, int baseSequence) {
+  public RecordBatchBuilder setProducer(long producerId, short producerEpoch, int baseSequence) {
     this.producerId = producerId;
     this.producerEpoch = producerEpoch;
     this.baseSequence = baseSequence;
@@ -68,22 +68,26 @@ public final class RecordBatchBuilder {
     return records.size();
   }
 
-  /** Returns the maximum size of a batch with only this record, with its header, before compression. */
-  public static int bytesOfOne(@Nullable ByteBuffer key, @Nullable ByteBuffer value, List<Header> headers) {
-    long body = bodyBytes(Varint.MAX_LONG_BYTES, 0, key, value, headers);
-    return (int) Math.min(Integer.MAX_VALUE, RecordBatch.HEADER_BYTES + Varint.sizeOf(body) + body);
+  /**
+   * Returns the maximum size of a batch with only this record, with its header, before compression.
+   */
+  public static int maxBytesForRecord(
+      @Nullable ByteBuffer key, @Nullable ByteBuffer value, List<Header> headers) {
+    long bodySize = bodyBytes(Varint.MAX_LONG_BYTES, 0, key, value, headers);
+    return (int)
+        Math.min(Integer.MAX_VALUE, RecordBatch.HEADER_BYTES + Varint.sizeOf(bodySize) + bodySize);
   }
 
   /**
    * Returns the maximum size that the batch would have with one more record.
    *
-   * @param bytesOfOne the result of {@link #bytesOfOne}
+   * @param maxRecordBytes the result of {@link #maxBytesForRecord}
    */
-  public int estimatedBytesWith(int bytesOfOne) {
+  public int estimatedBytesWith(int maxRecordBytes) {
     // In this batch, the record's offset delta may take up to 4 more bytes, and its length one
     // more.
-    long more = (long) bytesOfOne - RecordBatch.HEADER_BYTES + Varint.MAX_INT_BYTES;
-    return (int) Math.min(Integer.MAX_VALUE, estimatedBytes() + more);
+    long extraBytes = (long) maxRecordBytes - RecordBatch.HEADER_BYTES + Varint.MAX_INT_BYTES;
+    return (int) Math.min(Integer.MAX_VALUE, estimatedBytes() + extraBytes);
   }
 
   public int count() {
@@ -91,34 +95,37 @@ public final class RecordBatchBuilder {
   }
 
   /**
-   * Encodes a record and adds it to the batch. A null key or value is stored as absent, which differs from empty.
+   * Encodes a record and adds it to the batch. A null key or value is stored as absent, which
+   * differs from empty.
    *
-   * @throws RecordTooLargeException if the batch would not fit into an array. The record is then not appended
+   * @throws RecordTooLargeException if the batch would not fit into an array. The record is then
+   *     not appended
    */
-  public void append(long timestamp, @Nullable ByteBuffer key, @Nullable ByteBuffer value, List<Header> headers) {
-    long delta = count == 0 ? 0 : timestamp - baseTimestamp;
-    long body = bodyBytes(Varint.sizeOf(delta), count, key, value, headers);
-    long total = estimatedBytes() + Varint.sizeOf(body) + body;
-    if (total > GrowableByteArray.MAX_BYTES) {
+  public void append(
+      long timestamp, @Nullable ByteBuffer key, @Nullable ByteBuffer value, List<Header> headers) {
+    long timestampDelta = count == 0 ? 0 : timestamp - baseTimestamp;
+    long bodySize = bodyBytes(Varint.sizeOf(timestampDelta), count, key, value, headers);
+    long totalBytes = estimatedBytes() + Varint.sizeOf(bodySize) + bodySize;
+    if (totalBytes > GrowableByteArray.MAX_BYTES) {
       throw new RecordTooLargeException(
-          "a batch of %s bytes is larger than the maximum size of an array".formatted(total));
+          "a batch of %s bytes is larger than the maximum size of an array".formatted(totalBytes));
     }
     if (count == 0) {
       baseTimestamp = timestamp;
       maxTimestamp = timestamp;
     }
     maxTimestamp = Math.max(maxTimestamp, timestamp);
-    records.writeVarint((int) body);
+    records.writeVarint((int) bodySize);
     records.write(0);
-    records.writeVarlong(delta);
+    records.writeVarlong(timestampDelta);
     records.writeVarint(count);
-    writeSized(key);
-    writeSized(value);
+    writeLengthPrefixed(key);
+    writeLengthPrefixed(value);
     records.writeVarint(headers.size());
     for (int i = 0; i < headers.size(); i++) {
       Header header = headers.get(i);
-      records.writeSized(header.key());
-      writeSized(header.value());
+      records.writeLengthPrefixed(header.key());
+      writeLengthPrefixed(header.value());
     }
     count++;
   }
@@ -138,7 +145,10 @@ public final class RecordBatchBuilder {
     return build(baseOffset, leaderEpoch, BatchLayout.CONTROL_BIT);
   }
 
-  /** Builds a batch for a producer's transaction from the appended records. The leader sets its offset and epoch. */
+  /**
+   * Builds a batch for a producer's transaction from the appended records. The leader sets its
+   * offset and epoch.
+   */
   public ByteBuffer buildTransactional() {
     return build(0, -1, BatchLayout.TRANSACTIONAL_BIT);
   }
@@ -147,27 +157,27 @@ public final class RecordBatchBuilder {
     if (count == 0) {
       throw new IllegalStateException("cannot build a batch without records");
     }
-    ByteBuffer batch = pack().detachBuffer();
+    ByteBuffer batch = compress().detachBuffer();
     new BatchHeaderWriter(batch)
-        .range(baseOffset, count - 1, leaderEpoch)
-        .records(count, baseTimestamp, maxTimestamp)
-        .producer(producerId, producerEpoch, baseSequence)
+        .writeOffsetsAndEpoch(baseOffset, count - 1, leaderEpoch)
+        .writeCountAndTimestamps(count, baseTimestamp, maxTimestamp)
+        .writeProducer(producerId, producerEpoch, baseSequence)
         .seal(compression.id() | attributeBits);
     clear();
     return batch;
   }
 
   /** Compresses the records if a codec is set, and returns the buffer that holds the result. */
-  private GrowableByteArray pack() {
+  private GrowableByteArray compress() {
     if (compression == Compression.NONE) {
       return records;
     }
-    if (packed == null) {
-      packed = new GrowableByteArray(records.size() / 2, RecordBatch.HEADER_BYTES);
+    if (compressed == null) {
+      compressed = new GrowableByteArray(records.size() / 2, RecordBatch.HEADER_BYTES);
     }
-    packed.clear();
-    CompressionCodec.of(compression).compress(records, packed);
-    return packed;
+    compressed.clear();
+    CompressionCodec.of(compression).compress(records, compressed);
+    return compressed;
   }
 
   /**
@@ -177,10 +187,10 @@ public final class RecordBatchBuilder {
   private void clear() {
     records.clear();
     count = 0;
-    producer(BatchLayout.NO_PRODUCER_ID, BatchLayout.NO_PRODUCER_EPOCH, BatchLayout.NO_SEQUENCE);
+    setProducer(BatchLayout.NO_PRODUCER_ID, BatchLayout.NO_PRODUCER_EPOCH, BatchLayout.NO_SEQUENCE);
   }
 
-  private void writeSized(@Nullable ByteBuffer bytes) {
+  private void writeLengthPrefixed(@Nullable ByteBuffer bytes) {
     if (bytes == null) {
       records.writeVarint(-1);
     } else {
@@ -190,21 +200,26 @@ public final class RecordBatchBuilder {
   }
 
   /**
-   * Returns the size of a record without its length field. It is a long, because many headers can exceed an
-   * int.
+   * Returns the size of a record without its length field. It is a long, because many headers can
+   * exceed an int.
    */
   private static long bodyBytes(
-      int deltaBytes, int number, @Nullable ByteBuffer key, @Nullable ByteBuffer value, List<Header> headers) {
-    long bytes = (long) ATTRIBUTE_BYTES + deltaBytes + Varint.sizeOf(number);
-    bytes += sizedBytes(key) + sizedBytes(value) + Varint.sizeOf(headers.size());
+      int timestampDeltaBytes,
+      int offsetDelta,
+      @Nullable ByteBuffer key,
+      @Nullable ByteBuffer value,
+      List<Header> headers) {
+    long bytes = (long) ATTRIBUTE_BYTES + timestampDeltaBytes + Varint.sizeOf(offsetDelta);
+    bytes += lengthPrefixedSize(key) + lengthPrefixedSize(value) + Varint.sizeOf(headers.size());
     for (int i = 0; i < headers.size(); i++) {
-      int name = Utf8Length.length(headers.get(i).key());
-      bytes += Varint.sizeOf(name) + (long) name + sizedBytes(headers.get(i).value());
+      int nameBytes = Utf8Length.length(headers.get(i).key());
+      bytes +=
+          Varint.sizeOf(nameBytes) + (long) nameBytes + lengthPrefixedSize(headers.get(i).value());
     }
     return bytes;
   }
 
-  private static long sizedBytes(@Nullable ByteBuffer bytes) {
+  private static long lengthPrefixedSize(@Nullable ByteBuffer bytes) {
     return bytes == null ? 1 : Varint.sizeOf(bytes.remaining()) + (long) bytes.remaining();
   }
 }

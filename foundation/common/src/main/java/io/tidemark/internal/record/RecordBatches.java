@@ -11,7 +11,7 @@ import java.util.function.IntConsumer;
  * that malformed or oversized records never enter the log.
  */
 public final class RecordBatches {
-  private static final int MAX_RATIO = 64;
+  private static final int MAX_COMPRESSION_RATIO = 64;
   private static final int MAX_BYTES_BY_RATIO = 16 << 20;
 
   private RecordBatches() {}
@@ -21,7 +21,7 @@ public final class RecordBatches {
    *
    * @throws CorruptRecordException if the bytes are not whole batches
    */
-  public static List<RecordBatch> list(ByteBuffer buffer) {
+  public static List<RecordBatch> parse(ByteBuffer buffer) {
     List<RecordBatch> batches = new ArrayList<>();
     int position = buffer.position();
     while (position < buffer.limit()) {
@@ -34,24 +34,24 @@ public final class RecordBatches {
 
   /**
    * Joins the batches in one buffer. Copies them only if one does not directly follow the previous
-   * one ({@link RecordBatch#isBehind}).
+   * one ({@link RecordBatch#directlyFollows}).
    */
   public static ByteBuffer join(List<RecordBatch> batches) {
     if (batches.size() == 1) {
       return batches.get(0).buffer();
     }
     int bytes = 0;
-    boolean adjoin = true;
+    boolean areContiguous = true;
     for (int i = 0; i < batches.size(); i++) {
       bytes += batches.get(i).sizeInBytes();
-      adjoin &= i == 0 || batches.get(i).isBehind(batches.get(i - 1));
+      areContiguous &= i == 0 || batches.get(i).directlyFollows(batches.get(i - 1));
     }
-    if (adjoin && bytes > 0) {
-      return batches.get(0).bufferWith(bytes - batches.get(0).sizeInBytes());
+    if (areContiguous && bytes > 0) {
+      return batches.get(0).bufferExtendedBy(bytes - batches.get(0).sizeInBytes());
     }
-    ByteBuffer all = ByteBuffer.allocate(bytes);
-    batches.forEach(batch -> all.put(batch.buffer()));
-    return all.flip();
+    ByteBuffer joined = ByteBuffer.allocate(bytes);
+    batches.forEach(batch -> joined.put(batch.buffer()));
+    return joined.flip();
   }
 
   /**
@@ -61,26 +61,26 @@ public final class RecordBatches {
    *
    * @throws CorruptRecordException if the bytes are not whole batches
    */
-  public static ByteBuffer upToGap(ByteBuffer batches, long from) {
+  public static ByteBuffer upToGap(ByteBuffer batches, long fromOffset) {
     int end = batches.position();
-    long expected = from;
-    for (RecordBatch batch : list(batches)) {
-      if (batch.baseOffset() > expected) {
+    long expectedOffset = fromOffset;
+    for (RecordBatch batch : parse(batches)) {
+      if (batch.baseOffset() > expectedOffset) {
         return batches.duplicate().limit(end);
       }
-      expected = batch.nextOffset();
+      expectedOffset = batch.nextOffset();
       end += batch.sizeInBytes();
     }
     return batches;
   }
 
   /** Returns the first batches that fit into the size, but at least one, without a copy. */
-  public static ByteBuffer atMost(ByteBuffer batches, int maxBytes) {
+  public static ByteBuffer limitToBytes(ByteBuffer batches, int maxBytes) {
     if (batches.remaining() <= maxBytes) {
       return batches;
     }
     int bytes = 0;
-    for (RecordBatch batch : list(batches)) {
+    for (RecordBatch batch : parse(batches)) {
       if (bytes > 0 && bytes + batch.sizeInBytes() > maxBytes) {
         break;
       }
@@ -109,11 +109,14 @@ public final class RecordBatches {
    * limit its work.
    *
    * @param needsKeys whether each record must have a key, as in a compacted topic
-   * @param decompressed receives the size of each batch's records
+   * @param onDecompressedSize receives the size of each batch's records
    */
   public static List<RecordBatch> validateProduced(
-      ByteBuffer batches, int maxRecordBatchBytes, boolean needsKeys, IntConsumer decompressed) {
-    List<RecordBatch> produced = list(batches);
+      ByteBuffer batches,
+      int maxRecordBatchBytes,
+      boolean needsKeys,
+      IntConsumer onDecompressedSize) {
+    List<RecordBatch> produced = parse(batches);
     if (produced.isEmpty()) {
       throw new CorruptRecordException("the request has no batches");
     }
@@ -127,11 +130,12 @@ public final class RecordBatches {
       try {
         batch.validate();
         checkProducedHeader(batch);
-        RecordBatch plain = batch.withCreateTime(batch.maxTimestamp());
+        RecordBatch normalized = batch.withCreateTime(batch.maxTimestamp());
         RecordReader reader =
-            plain.reader(maxDecompressedBytes(batch.sizeInBytes(), maxRecordBatchBytes));
-        decompressed.accept(reader.bytes());
-        produced.set(i, plain.withCreateTime(checkProducedRecords(plain, reader, needsKeys)));
+            normalized.reader(maxDecompressedBytes(batch.sizeInBytes(), maxRecordBatchBytes));
+        onDecompressedSize.accept(reader.payloadBytes());
+        produced.set(
+            i, normalized.withCreateTime(checkProducedRecords(normalized, reader, needsKeys)));
       } catch (CorruptRecordException e) {
         if (e.getCause() instanceof DecompressionLimitException limit) {
           throw new RecordTooLargeException(limit.getMessage());
@@ -143,11 +147,11 @@ public final class RecordBatches {
   }
 
   /**
-   * Returns the maximum size that a produced batch may have after decompression. This limit never rejects a batch that
-   * would be accepted uncompressed.
+   * Returns the maximum size that a produced batch may have after decompression. This limit never
+   * rejects a batch that would be accepted uncompressed.
    */
   public static int maxDecompressedBytes(int batchBytes, int maxRecordBatchBytes) {
-    long byRatio = Math.min((long) MAX_RATIO * batchBytes, MAX_BYTES_BY_RATIO);
+    long byRatio = Math.min((long) MAX_COMPRESSION_RATIO * batchBytes, MAX_BYTES_BY_RATIO);
     return (int)
         Math.min(
             Math.max(byRatio, maxRecordBatchBytes), RecordBatch.DEFAULT_MAX_DECOMPRESSED_BYTES);
@@ -172,24 +176,27 @@ public final class RecordBatches {
     }
   }
 
-  /** Checks that a producer's records have consecutive offsets, not too many headers and, if required, keys. Returns their largest timestamp. */
+  /**
+   * Checks that a producer's records have consecutive offsets, not too many headers and, if
+   * required, keys. Returns their largest timestamp.
+   */
   private static long checkProducedRecords(
       RecordBatch batch, RecordReader reader, boolean needsKeys) {
     long maxTimestamp = Long.MIN_VALUE;
-    for (int expected = 0; reader.next(); expected++) {
-      if (reader.offsetDelta() != expected) {
+    for (int index = 0; reader.next(); index++) {
+      if (reader.offsetDelta() != index) {
         throw batch.corrupt(
-            "record %s has the wrong offset delta %s".formatted(expected, reader.offsetDelta()));
+            "record %s has the wrong offset delta %s".formatted(index, reader.offsetDelta()));
       }
       if (reader.headerCount() > RecordReader.MAX_HEADERS) {
         throw new RecordTooLargeException(
             "record %s has %s headers, but the limit is %s"
-                .formatted(expected, reader.headerCount(), RecordReader.MAX_HEADERS));
+                .formatted(index, reader.headerCount(), RecordReader.MAX_HEADERS));
       }
       if (needsKeys && !reader.hasKey()) {
         throw new CorruptRecordException(
             "the topic is compacted, and record %s of the batch has no key; give each record a key"
-                .formatted(expected));
+                .formatted(index));
       }
       maxTimestamp = Math.max(maxTimestamp, reader.timestamp());
     }

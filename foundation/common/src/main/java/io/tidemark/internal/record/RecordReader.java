@@ -1,6 +1,5 @@
 package io.tidemark.internal.record;
 
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.record.BatchLayout.MIN_RECORD_BYTES;
 
 import io.tidemark.common.Header;
@@ -10,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Iterates over the records of a batch. {@link #next} checks a whole record and stores only the
@@ -31,21 +31,21 @@ public final class RecordReader {
   private final long baseTimestamp;
   private final boolean logAppendTime;
   private final int lastOffsetDelta;
-  private final int count;
+  private final int recordCount;
 
   private int position;
-  private int read;
+  private int recordsRead;
 
   /** The current record's offset relative to the base offset, or −1 before the first record. */
   private int offsetDelta = -1;
 
   private long timestampDelta;
-  private int bodyAt;
-  private int keyAt;
+  private int bodyPosition;
+  private int keyPosition;
   private int keyLength;
-  private int valueAt;
+  private int valuePosition;
   private int valueLength;
-  private int headersAt;
+  private int headersPosition;
   private int headerCount;
 
   /**
@@ -61,7 +61,7 @@ public final class RecordReader {
    */
   RecordReader(
       ByteBuffer payload,
-      int count,
+      int recordCount,
       long baseOffset,
       int lastOffsetDelta,
       long baseTimestamp,
@@ -72,9 +72,9 @@ public final class RecordReader {
     this.baseTimestamp = baseTimestamp;
     this.logAppendTime = logAppendTime;
     this.lastOffsetDelta = lastOffsetDelta;
-    this.count = count;
-    if (count > end / MIN_RECORD_BYTES) {
-      throw corruptBatch("%s records cannot fit into %s bytes".formatted(count, end));
+    this.recordCount = recordCount;
+    if (recordCount > end / MIN_RECORD_BYTES) {
+      throw corruptBatch("%s records cannot fit into %s bytes".formatted(recordCount, end));
     }
   }
 
@@ -83,7 +83,7 @@ public final class RecordReader {
    * left.
    */
   public boolean next() {
-    if (read == count) {
+    if (recordsRead == recordCount) {
       if (position != end) {
         throw corruptBatch("%s extra bytes after its last record".formatted(end - position));
       }
@@ -103,16 +103,16 @@ public final class RecordReader {
               .formatted(delta, offsetDelta, lastOffsetDelta));
     }
     offsetDelta = delta;
-    bodyAt = position;
+    bodyPosition = position;
     keyLength = readLength(recordEnd, "key", ABSENT);
-    keyAt = skip(keyLength);
+    keyPosition = skip(keyLength);
     valueLength = readLength(recordEnd, "value", ABSENT);
-    valueAt = skip(valueLength);
+    valuePosition = skip(valueLength);
     checkHeaders(recordEnd);
     if (position != recordEnd) {
       throw corrupt("%s extra bytes after its headers".formatted(recordEnd - position));
     }
-    read++;
+    recordsRead++;
     return true;
   }
 
@@ -126,13 +126,13 @@ public final class RecordReader {
   }
 
   /** Returns the size of all records, after decompression. */
-  int bytes() {
+  int payloadBytes() {
     return end;
   }
 
   /** Returns whether no record follows. Offsets that compaction has removed may still follow. */
   public boolean isAtLast() {
-    return read == count;
+    return recordsRead == recordCount;
   }
 
   public Record record() {
@@ -150,26 +150,28 @@ public final class RecordReader {
 
   /** Returns a new read-only view of the current record's key, or null if it has none. */
   public @Nullable ByteBuffer key() {
-    return view(keyAt, keyLength);
+    return view(keyPosition, keyLength);
   }
 
   /** Returns a new read-only view of the current record's value, or null if it has none. */
   public @Nullable ByteBuffer value() {
-    return view(valueAt, valueLength);
+    return view(valuePosition, valueLength);
   }
 
   /**
- * Returns the key of a record that is known to have one.
- *
- * @throws IllegalStateException if the current record has no key
- */
-public ByteBuffer requireKey() {
-ByteBuffer key = key();
-if (key == null) { throw new IllegalStateException("the record at offset " + offset() + " must have a key"); }
-return key;
-}
+   * Returns the key of a record that is known to have one.
+   *
+   * @throws IllegalStateException if the current record has no key
+   */
+  public ByteBuffer requireKey() {
+    ByteBuffer key = key();
+    if (key == null) {
+      throw new IllegalStateException("the record at offset " + offset() + " must have a key");
+    }
+    return key;
+  }
 
-public boolean hasKey() {
+  public boolean hasKey() {
     return keyLength != ABSENT;
   }
 
@@ -179,29 +181,30 @@ public boolean hasKey() {
 
   /** Returns the encoded size of the current record's key, value and headers. */
   public int bodyBytes() {
-    return position - bodyAt;
+    return position - bodyPosition;
   }
 
   /** Returns the current record's key, value and headers in their encoded form. */
   ByteBuffer body() {
-    return payload.slice(bodyAt, bodyBytes());
+    return payload.slice(bodyPosition, bodyBytes());
   }
 
   /**
-   * Returns the value of the current record's last header with this name. The result is null if there is no such header, and empty if the header has no value.
+   * Returns the value of the current record's last header with this name. The result is null if
+   * there is no such header, and empty if the header has no value.
    *
    * @param name the header's name, which must be ASCII
    */
   public @Nullable ByteBuffer header(String name) {
-    int at = find(name);
-    if (at == ABSENT) {
+    int start = findHeader(name);
+    if (start == ABSENT) {
       return null;
     }
-    int after = position;
-    position = at;
-    int length = Math.max(0, readVarint(after));
+    int recordEnd = position;
+    position = start;
+    int length = Math.max(0, readVarint(recordEnd));
     ByteBuffer value = view(position, length);
-    position = after;
+    position = recordEnd;
     return value;
   }
 
@@ -211,29 +214,29 @@ public boolean hasKey() {
    * @param name the header's name, which must be ASCII
    */
   public boolean hasHeader(String name) {
-    return find(name) != ABSENT;
+    return findHeader(name) != ABSENT;
   }
 
   /** Returns the position of the value's length in the last header with this name, or −1. */
-  private int find(String name) {
+  private int findHeader(String name) {
     int found = ABSENT;
-    int after = position;
-    position = headersAt;
+    int recordEnd = position;
+    position = headersPosition;
     for (int i = 0; i < headerCount; i++) {
-      int length = readVarint(after);
-      if (isAscii(name, skip(length), length)) {
+      int length = readVarint(recordEnd);
+      if (equalsAscii(name, skip(length), length)) {
         found = position;
       }
-      skip(readVarint(after));
+      skip(readVarint(recordEnd));
     }
     return found;
   }
 
   /** Returns whether the bytes spell the text. Non-ASCII bytes are negative, and so never match. */
-  private boolean isAscii(String text, int at, int length) {
+  private boolean equalsAscii(String text, int start, int length) {
     boolean isSame = text.length() == length;
     for (int i = 0; isSame && i < length; i++) {
-      isSame = payload.get(at + i) == text.charAt(i);
+      isSame = payload.get(start + i) == text.charAt(i);
     }
     return isSame;
   }
@@ -250,24 +253,27 @@ public boolean hasKey() {
       throw corrupt(
           "%s headers do not fit into %s bytes".formatted(headerCount, recordEnd - position));
     }
-    headersAt = position;
+    headersPosition = position;
     for (int i = 0; i < headerCount; i++) {
       skip(readLength(recordEnd, "header key", 0));
       skip(readLength(recordEnd, "header value", ABSENT));
     }
   }
 
-  /** Decodes the current record's headers, which {@link #checkHeaders} has validated. The read position ends up where it was. */
+  /**
+   * Decodes the current record's headers, which {@link #checkHeaders} has validated. The read
+   * position ends up where it was.
+   */
   private List<Header> readHeaders() {
-    int after = position;
-    position = headersAt;
+    int recordEnd = position;
+    position = headersPosition;
     if (headerCount <= 2) {
-      Header first = readHeader(0, after);
-      lastHeaders = headerCount == 1 ? List.of(first) : List.of(first, readHeader(1, after));
+      Header first = readHeader(0, recordEnd);
+      lastHeaders = headerCount == 1 ? List.of(first) : List.of(first, readHeader(1, recordEnd));
     } else {
       List<Header> headers = new ArrayList<>(headerCount);
       for (int i = 0; i < headerCount; i++) {
-        headers.add(readHeader(i, after));
+        headers.add(readHeader(i, recordEnd));
       }
       lastHeaders = Collections.unmodifiableList(headers);
     }
@@ -276,35 +282,39 @@ public boolean hasKey() {
 
   private Header readHeader(int index, int limit) {
     int nameLength = readVarint(limit);
-    int nameAt = skip(nameLength);
+    int namePosition = skip(nameLength);
     String name = index < lastHeaders.size() ? lastHeaders.get(index).key() : "";
-    if (!isAscii(name, nameAt, nameLength)) {
+    if (!equalsAscii(name, namePosition, nameLength)) {
       byte[] bytes = new byte[nameLength];
-      payload.get(nameAt, bytes);
+      payload.get(namePosition, bytes);
       name = new String(bytes, StandardCharsets.UTF_8);
     }
     int length = readVarint(limit);
     return new Header(name, view(skip(length), length));
   }
 
-  private @Nullable ByteBuffer view(int at, int length) {
-    return length == ABSENT ? null : payload.slice(at, length);
+  private @Nullable ByteBuffer view(int start, int length) {
+    return length == ABSENT ? null : payload.slice(start, length);
   }
 
-  private int readLength(int limit, String what, int least) {
+  private int readLength(int limit, String fieldName, int minLength) {
     int length = readVarint(limit);
-    if (length < least || length > limit - position) {
+    if (length < minLength || length > limit - position) {
       throw corrupt(
-          "%s has length %s, but only %s bytes are left".formatted(what, length, limit - position));
+          "%s has length %s, but only %s bytes are left"
+              .formatted(fieldName, length, limit - position));
     }
     return length;
   }
 
-  /** Advances past a field, and returns the position at which it begins. An absent field, whose length is −1, takes no bytes. */
+  /**
+   * Advances past a field, and returns the position at which it begins. An absent field, whose
+   * length is −1, takes no bytes.
+   */
   private int skip(int length) {
-    int at = position;
+    int start = position;
     position += Math.max(length, 0);
-    return at;
+    return start;
   }
 
   private byte readByte(int limit) {
@@ -358,7 +368,7 @@ public boolean hasKey() {
   }
 
   private CorruptRecordException corrupt(String reason) {
-    return corruptBatch("record %s: %s".formatted(read, reason));
+    return corruptBatch("record %s: %s".formatted(recordsRead, reason));
   }
 
   private CorruptRecordException corruptBatch(String reason) {

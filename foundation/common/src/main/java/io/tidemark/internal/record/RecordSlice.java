@@ -1,12 +1,12 @@
 package io.tidemark.internal.record;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.record.encoding.Crc32cCombiner;
 import io.tidemark.internal.record.encoding.Varint;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Describes a byte range within stored record batches that can be read and verified on its own.
@@ -32,7 +32,8 @@ public record RecordSlice(
    * @param remainingBytes the distance from the start of the slice to the end of the batch
    */
   public record ContinuedBatch(long baseOffset, long baseTimestamp, int remainingBytes) {
-    public static final ContinuedBatch NONE = new ContinuedBatch(/* baseOffset= */ 0, /* baseTimestamp= */ 0, /* remainingBytes= */ 0);
+    public static final ContinuedBatch NONE =
+        new ContinuedBatch(/* baseOffset= */ 0, /* baseTimestamp= */ 0, /* remainingBytes= */ 0);
   }
 
   /**
@@ -69,59 +70,68 @@ public record RecordSlice(
   public @Nullable RecordBatch batchAt(ByteBuffer bytes, long offset) {
     if (offset < firstOffset
         || bytes.limit() != length
-        || Crc32cCombiner.of(bytes, 0, length) != crc) {
+        || Crc32cCombiner.checksum(bytes, 0, length) != crc) {
       return null;
     }
-    int at = Math.min(length, continued.remainingBytes());
+    int start = Math.min(length, continued.remainingBytes());
     RecordBatch batch =
-        at == 0
+        start == 0
             ? null
-            : assemble(bytes.slice(0, at), continued.baseOffset(), continued.baseTimestamp());
-    while (at < length && bytes.getLong(at + BatchLayout.BASE_OFFSET) <= offset) {
-      int end = endOfBatch(bytes, at);
-      int records = at + BatchLayout.RECORDS;
-      if (end <= length) { batch = RecordBatch.at(bytes, at); } else {
-// The batch continues in the next slice.
-batch = assemble(
-                  bytes.slice(records, length - records),
-                  bytes.getLong(at + BatchLayout.BASE_OFFSET),
-                  bytes.getLong(at + BatchLayout.BASE_TIMESTAMP));
-      } at = end;
+            : assembleBatch(
+                bytes.slice(0, start), continued.baseOffset(), continued.baseTimestamp());
+    while (start < length && bytes.getLong(start + BatchLayout.BASE_OFFSET) <= offset) {
+      int end = endOfBatch(bytes, start);
+      int recordsStart = start + BatchLayout.RECORDS;
+      if (end <= length) {
+        batch = RecordBatch.at(bytes, start);
+      } else {
+        // The batch continues in the next slice.
+        batch =
+            assembleBatch(
+                bytes.slice(recordsStart, length - recordsStart),
+                bytes.getLong(start + BatchLayout.BASE_OFFSET),
+                bytes.getLong(start + BatchLayout.BASE_TIMESTAMP));
+      }
+      start = end;
     }
     return batch != null && offset < batch.nextOffset() ? batch : null;
   }
 
-  /** Builds a valid batch from some of the encoded records of a larger batch, by giving them a new header. */
-  private static RecordBatch assemble(ByteBuffer records, long baseOffset, long baseTimestamp) {
+  /**
+   * Builds a valid batch from some of the encoded records of a larger batch, by giving them a new
+   * header.
+   */
+  private static RecordBatch assembleBatch(
+      ByteBuffer records, long baseOffset, long baseTimestamp) {
     int count = 0;
-    int last = 0;
-    for (int at = 0; at < records.limit(); at = endOfRecord(records, at)) {
-      last = at;
+    int lastRecordStart = 0;
+    for (int start = 0; start < records.limit(); start = endOfRecord(records, start)) {
+      lastRecordStart = start;
       count++;
     }
     ByteBuffer batch = ByteBuffer.allocate(BatchLayout.RECORDS + records.limit());
     batch.put(BatchLayout.RECORDS, records, 0, records.limit());
     new BatchHeaderWriter(batch)
-        .range(baseOffset, offsetDelta(records, last), -1)
-        .records(count, baseTimestamp, baseTimestamp)
-        .producer(
+        .writeOffsetsAndEpoch(baseOffset, readOffsetDelta(records, lastRecordStart), -1)
+        .writeCountAndTimestamps(count, baseTimestamp, baseTimestamp)
+        .writeProducer(
             BatchLayout.NO_PRODUCER_ID, BatchLayout.NO_PRODUCER_EPOCH, BatchLayout.NO_SEQUENCE)
         .seal(0);
     return RecordBatch.at(batch, 0);
   }
 
-  private static int endOfBatch(ByteBuffer bytes, int at) {
-    return at + BatchLayout.LENGTH_PREFIX + bytes.getInt(at + BatchLayout.LENGTH);
+  private static int endOfBatch(ByteBuffer bytes, int start) {
+    return start + BatchLayout.LENGTH_PREFIX + bytes.getInt(start + BatchLayout.LENGTH);
   }
 
-  private static int endOfRecord(ByteBuffer bytes, int at) {
-    int length = (int) Varint.get(bytes.position(at));
+  private static int endOfRecord(ByteBuffer bytes, int start) {
+    int length = (int) Varint.get(bytes.position(start));
     return bytes.position() + length;
   }
 
-  private static int offsetDelta(ByteBuffer bytes, int record) {
+  private static int readOffsetDelta(ByteBuffer bytes, int recordStart) {
     // The record's length, attributes and timestamp come first.
-    Varint.get(bytes.position(record));
+    Varint.get(bytes.position(recordStart));
     bytes.get();
     Varint.get(bytes);
     return (int) Varint.get(bytes);
@@ -146,45 +156,62 @@ batch = assemble(
     }
 
     List<RecordSlice> split() {
-      for (int batch = start; batch < bytes.limit(); batch = endOfBatch(bytes, batch)) {
-        int end = endOfBatch(bytes, batch);
-        requireBetween(batch + BatchLayout.RECORDS, end, bytes.limit());
+      for (int batchStart = start;
+          batchStart < bytes.limit();
+          batchStart = endOfBatch(bytes, batchStart)) {
+        int end = endOfBatch(bytes, batchStart);
+        requireBetween(batchStart + BatchLayout.RECORDS, end, bytes.limit());
         if (end - start > maxBytes) {
-          cutBatch(batch, end);
+          splitBatch(batchStart, end);
         }
       }
       endSliceAt(bytes.limit());
       return slices;
     }
 
-    /** Begins a new slice before the batch, or between its records, wherever the current slice would otherwise exceed the maximum size. */
-    private void cutBatch(int batch, int end) {
-      long baseOffset = bytes.getLong(batch + BatchLayout.BASE_OFFSET);
-      int records = batch + BatchLayout.RECORDS;
-      boolean divisible = records < end && isDivisible(bytes, batch);
-      for (int at = batch; at < end; ) {
+    /**
+     * Begins a new slice before the batch, or between its records, wherever the current slice would
+     * otherwise exceed the maximum size.
+     */
+    private void splitBatch(int batchStart, int end) {
+      long baseOffset = bytes.getLong(batchStart + BatchLayout.BASE_OFFSET);
+      int recordsStart = batchStart + BatchLayout.RECORDS;
+      boolean divisible = recordsStart < end && isDivisible(bytes, batchStart);
+      for (int cutPosition = batchStart; cutPosition < end; ) {
         // The header stays together with the first record.
-        int next = divisible ? endOfRecord(bytes, Math.max(at, records)) : end;
-        requireBetween(at + 1, next, end);
-        if (next - start > maxBytes && at > start) {
-          endSliceAt(at);
-          if (at == batch) { firstOffset = baseOffset; continued = ContinuedBatch.NONE; } else {
-firstOffset = baseOffset + offsetDelta(bytes, at);
-continued = new ContinuedBatch(baseOffset, bytes.getLong(batch + BatchLayout.BASE_TIMESTAMP), end - at); }
+        int next = divisible ? endOfRecord(bytes, Math.max(cutPosition, recordsStart)) : end;
+        requireBetween(cutPosition + 1, next, end);
+        if (next - start > maxBytes && cutPosition > start) {
+          endSliceAt(cutPosition);
+          if (cutPosition == batchStart) {
+            firstOffset = baseOffset;
+            continued = ContinuedBatch.NONE;
+          } else {
+            firstOffset = baseOffset + readOffsetDelta(bytes, cutPosition);
+            continued =
+                new ContinuedBatch(
+                    baseOffset,
+                    bytes.getLong(batchStart + BatchLayout.BASE_TIMESTAMP),
+                    end - cutPosition);
+          }
         }
-        at = next;
+        cutPosition = next;
       }
     }
 
     private void endSliceAt(int end) {
       slices.add(
           new RecordSlice(
-              firstOffset, start, end - start, Crc32cCombiner.of(bytes, start, end), continued));
+              firstOffset,
+              start,
+              end - start,
+              Crc32cCombiner.checksum(bytes, start, end),
+              continued));
       start = end;
     }
 
-    private static void requireBetween(int lowest, int position, int highest) {
-      if (position < lowest || position > highest) {
+    private static void requireBetween(int min, int position, int max) {
+      if (position < min || position > max) {
         throw new IllegalArgumentException("a length field points outside of its batch");
       }
     }

@@ -1,10 +1,10 @@
 package io.tidemark.internal.record;
 
-import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 import org.xerial.snappy.Snappy;
 import org.xerial.snappy.SnappyOutputStream;
 
@@ -22,26 +22,29 @@ final class SnappyFormat {
    * In Snappy, 3 bytes can copy up to 64 bytes. So no block decompresses to more than this many
    * times its size.
    */
-  private static final int MAX_RATIO = 22;
+  private static final int MAX_COMPRESSION_RATIO = 22;
 
   private SnappyFormat() {}
 
   static void compress(GrowableByteArray source, GrowableByteArray target) {
     try (OutputStream snappy = new SnappyOutputStream(target, BLOCK_BYTES)) {
-      snappy.write(source.array(), source.start(), source.written());
+      snappy.write(source.array(), source.headerBytes(), source.writtenBytes());
     } catch (IOException e) {
       // Cannot happen: writing to memory does not fail.
       throw new UncheckedIOException(e);
     }
   }
 
-  /** Decompresses a payload in either framing. It allocates the result only after checking that all declared sizes are possible. */
+  /**
+   * Decompresses a payload in either framing. It allocates the result only after checking that all
+   * declared sizes are possible.
+   */
   static ByteBuffer decompress(ByteBuffer payload, int maxBytes) {
-    byte[] packed = new byte[payload.remaining()];
-    payload.duplicate().get(packed);
+    byte[] compressed = new byte[payload.remaining()];
+    payload.duplicate().get(compressed);
     try {
-      byte[] bytes = new byte[eachBlock(packed, maxBytes, null)];
-      eachBlock(packed, maxBytes, bytes);
+      byte[] bytes = new byte[decompressBlocks(compressed, maxBytes, null)];
+      decompressBlocks(compressed, maxBytes, bytes);
       return ByteBuffer.wrap(bytes).asReadOnlyBuffer();
     } catch (IOException e) {
       throw new CorruptRecordException("cannot decompress as SNAPPY: " + e, e);
@@ -54,36 +57,37 @@ final class SnappyFormat {
    * @param target the array to fill, or null to compute only the size
    * @return the total size after decompression
    */
-  private static int eachBlock(byte[] packed, int maxBytes, byte @Nullable [] target) throws IOException {
-    ByteBuffer in = ByteBuffer.wrap(packed);
-    boolean inBlocks = startsWithMagic(packed);
-    if (inBlocks) {
+  private static int decompressBlocks(byte[] compressed, int maxBytes, byte @Nullable [] target)
+      throws IOException {
+    ByteBuffer in = ByteBuffer.wrap(compressed);
+    boolean isFramed = startsWithMagic(compressed);
+    if (isFramed) {
       in.position(HEADER_BYTES);
     }
     int size = 0;
     while (in.hasRemaining()) {
-      int length = inBlocks ? blockLength(in) : in.remaining();
-      int unpacked = Snappy.uncompressedLength(packed, in.position(), length);
+      int length = isFramed ? readBlockLength(in) : in.remaining();
+      int decompressedBytes = Snappy.uncompressedLength(compressed, in.position(), length);
       // Reject an impossible size before memory is allocated for it. Recent versions of snappy-java
       // check this too, but the application may use an older one.
-      if (unpacked < 0 || unpacked > (long) length * MAX_RATIO) {
+      if (decompressedBytes < 0 || decompressedBytes > (long) length * MAX_COMPRESSION_RATIO) {
         throw new IOException(
             "%s compressed bytes cannot contain %s bytes, as they declare"
-                .formatted(length, unpacked));
+                .formatted(length, decompressedBytes));
       }
-      if (unpacked > maxBytes - size) {
-        throw new DecompressionLimitException(packed.length, maxBytes);
+      if (decompressedBytes > maxBytes - size) {
+        throw new DecompressionLimitException(compressed.length, maxBytes);
       }
       if (target != null) {
-        Snappy.uncompress(packed, in.position(), length, target, size);
+        Snappy.uncompress(compressed, in.position(), length, target, size);
       }
-      size += unpacked;
+      size += decompressedBytes;
       in.position(in.position() + length);
     }
     return size;
   }
 
-  private static int blockLength(ByteBuffer in) throws IOException {
+  private static int readBlockLength(ByteBuffer in) throws IOException {
     int length = in.remaining() < Integer.BYTES ? -1 : in.getInt();
     if (length < 1 || length > in.remaining()) {
       throw new IOException(
@@ -92,8 +96,8 @@ final class SnappyFormat {
     return length;
   }
 
-  private static boolean startsWithMagic(byte[] packed) {
-    return packed.length >= HEADER_BYTES
-        && ByteBuffer.wrap(packed, 0, MAGIC.length).equals(ByteBuffer.wrap(MAGIC));
+  private static boolean startsWithMagic(byte[] compressed) {
+    return compressed.length >= HEADER_BYTES
+        && ByteBuffer.wrap(compressed, 0, MAGIC.length).equals(ByteBuffer.wrap(MAGIC));
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.internal.record;
 
 import static java.util.Objects.requireNonNull;
+
 import io.tidemark.common.Compression;
 import io.tidemark.common.Header;
 import java.nio.ByteBuffer;
@@ -20,7 +21,7 @@ public record TransactionMarker(
 
   public static final long UNNUMBERED = 0;
 
-  private static final String NUMBER = "transaction";
+  private static final String TRANSACTION_NUMBER_HEADER = "transaction";
 
   private static final short VERSION = 0;
   private static final short ABORT = 0;
@@ -46,8 +47,12 @@ public record TransactionMarker(
         record.requireKey().slice().getShort(Short.BYTES) == COMMIT,
         record.requireValue().slice().getInt(Short.BYTES),
         record.headers().stream()
-            .filter(header -> header.key().equals(NUMBER))
-            .mapToLong(header -> requireNonNull(header.value(), "a marker's header holds its transaction number").slice().getLong())
+            .filter(header -> header.key().equals(TRANSACTION_NUMBER_HEADER))
+            .mapToLong(
+                header ->
+                    requireNonNull(header.value(), "a marker's header holds its transaction number")
+                        .slice()
+                        .getLong())
             .findAny()
             .orElse(UNNUMBERED));
   }
@@ -55,19 +60,21 @@ public record TransactionMarker(
   /**
    * Encodes this marker as a control batch in Kafka's format. The leader sets its offset and epoch.
    *
-   * @param timestamp the marker's time in milliseconds since the epoch
+   * @param timestampMs the marker's time in milliseconds since the epoch
    */
-  public RecordBatch batch(long timestamp) {
+  public RecordBatch toBatch(long timestampMs) {
     ByteBuffer key = ByteBuffer.allocate(4).putShort(VERSION).putShort(commit ? COMMIT : ABORT);
     ByteBuffer value = ByteBuffer.allocate(6).putShort(VERSION).putInt(coordinatorEpoch);
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 96);
-    builder.producer(producerId, producerEpoch, BatchLayout.NO_SEQUENCE);
-    Header number = new Header(NUMBER, ByteBuffer.allocate(Long.BYTES).putLong(0, transaction));
+    builder.setProducer(producerId, producerEpoch, BatchLayout.NO_SEQUENCE);
+    Header numberHeader =
+        new Header(
+            TRANSACTION_NUMBER_HEADER, ByteBuffer.allocate(Long.BYTES).putLong(0, transaction));
     builder.append(
-        timestamp,
+        timestampMs,
         key.flip(),
         value.flip(),
-        transaction == UNNUMBERED ? List.of() : List.of(number));
+        transaction == UNNUMBERED ? List.of() : List.of(numberHeader));
     return RecordBatch.at(
         builder.build(0, -1, BatchLayout.CONTROL_BIT | BatchLayout.TRANSACTIONAL_BIT), 0);
   }

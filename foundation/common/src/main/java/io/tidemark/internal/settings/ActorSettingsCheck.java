@@ -18,57 +18,58 @@ public final class ActorSettingsCheck implements SettingsCheck {
   private static final Duration MAX_TIMEOUT = Duration.ofDays(7);
 
   @Override
-  public void validate(Config config, ClassLoader classes) {
-    validateBlock(config, "tidemark", classes);
+  public void validate(Config config, ClassLoader classLoader) {
+    validateBlock(config, "tidemark", classLoader);
   }
 
   /** Validates the dispatchers, mailboxes and plugins anywhere below the given path. */
-  public static void validateBlock(Config config, String block, ClassLoader classes) {
-    for (var setting : config.getConfig(block).entrySet()) {
+  public static void validateBlock(Config config, String blockPath, ClassLoader classLoader) {
+    for (var setting : config.getConfig(blockPath).entrySet()) {
       // The application chooses the names of event adapters, so those names mean nothing.
       if (!setting.getKey().contains("event-adapter")) {
-        validateSetting(config, block + "." + setting.getKey(), classes);
+        validateSetting(config, blockPath + "." + setting.getKey(), classLoader);
       }
     }
   }
 
-  private static void validateSetting(Config config, String path, ClassLoader classes) {
-    SettingsReader read = new SettingsReader(config);
+  private static void validateSetting(Config config, String path, ClassLoader classLoader) {
+    SettingsReader reader = new SettingsReader(config);
     switch (path.substring(path.lastIndexOf('.') + 1)) {
-      case "class" -> read.checkClass(path, classes);
-      case "mailbox-type" -> read.checkClass(path, classes, "");
+      case "class" -> reader.checkClass(path, classLoader);
+      case "mailbox-type" -> reader.checkClass(path, classLoader, "");
       case "executor" ->
-          read.checkClass(
+          reader.checkClass(
               path,
-              classes,
+              classLoader,
               "default-executor",
               "fork-join-executor",
               "thread-pool-executor",
               "affinity-pool-executor",
               "virtual-thread-executor");
-      case "parallelism-min", "parallelism-max" -> read.number(path, 1, MAX_THREADS);
-      case "throughput", "max-failures" -> read.number(path, 1, Integer.MAX_VALUE);
-      case "call-timeout" -> read.millis(path, Duration.ZERO, MAX_TIMEOUT);
+      case "parallelism-min", "parallelism-max" -> reader.getInt(path, 1, MAX_THREADS);
+      case "throughput", "max-failures" -> reader.getInt(path, 1, Integer.MAX_VALUE);
+      case "call-timeout" -> reader.getMillis(path, Duration.ZERO, MAX_TIMEOUT);
       case "reset-timeout", "recovery-timeout", "recovery-event-timeout" ->
-          read.millis(path, Duration.ofMillis(1), MAX_TIMEOUT);
+          reader.getMillis(path, Duration.ofMillis(1), MAX_TIMEOUT);
       case "fixed-pool-size" -> {
-        if (!read.text(path).equals("off")) {
-          read.number(path, 1, MAX_THREADS);
+        if (!reader.getString(path).equals("off")) {
+          reader.getInt(path, 1, MAX_THREADS);
         }
       }
       case "plugin-dispatcher", "replay-dispatcher" -> {
-        if (!exists(config, read.text(path))) {
-          read.fail(path, read.text(path), "the path of a dispatcher in the configuration");
+        if (!exists(config, reader.getString(path))) {
+          reader.fail(
+              path, reader.getString(path), "the path of a dispatcher in the configuration");
         }
       }
       default -> {
         // These names are too general to be recognized without their block.
         if (path.endsWith("dispatcher.type")) {
-          read.checkClass(path, classes, "Dispatcher", "PinnedDispatcher");
+          reader.checkClass(path, classLoader, "Dispatcher", "PinnedDispatcher");
         } else if (path.endsWith(".replay-filter.mode")) {
-          read.oneOf(path, List.of("off", "warn", "fail", "repair-by-discard-old"));
+          reader.getOneOf(path, List.of("off", "warn", "fail", "repair-by-discard-old"));
         } else if (path.startsWith("tidemark.control-messages.")) {
-          read.checkClass(path, classes);
+          reader.checkClass(path, classLoader);
         }
       }
     }

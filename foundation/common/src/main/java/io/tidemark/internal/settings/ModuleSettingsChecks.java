@@ -16,22 +16,22 @@ public final class ModuleSettingsChecks {
   private ModuleSettingsChecks() {}
 
   /** Calls {@link SettingsCheck#validate} on each registered check, in the order of their names. */
-  public static void run(Config config, ClassLoader classes) {
-    SettingsReader read = new SettingsReader(config);
+  public static void run(Config config, ClassLoader classLoader) {
+    SettingsReader reader = new SettingsReader(config);
     for (String name : new TreeSet<>(config.getObject(REGISTRY).keySet())) {
-      create(read, REGISTRY + "." + name).validate(config, classes);
+      instantiateCheck(reader, REGISTRY + "." + name).validate(config, classLoader);
     }
   }
 
-  private static SettingsCheck create(SettingsReader read, String path) {
-    String className = read.text(path);
+  private static SettingsCheck instantiateCheck(SettingsReader reader, String path) {
+    String className = reader.getString(path);
     try {
       Constructor<? extends SettingsCheck> constructor =
           Class.forName(className).asSubclass(SettingsCheck.class).getDeclaredConstructor();
       constructor.setAccessible(true);
       return constructor.newInstance();
     } catch (ReflectiveOperationException | ClassCastException e) {
-      return read.fail(
+      return reader.fail(
           path, className, "the default, whose class must be on the class path (" + e + ")");
     }
   }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.settings;
 
-import org.jspecify.annotations.Nullable;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigResolveOptions;
@@ -10,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Rejects unknown settings below {@code tidemark} at startup, and suggests the closest known name.
@@ -20,32 +20,32 @@ public final class SettingNameValidator {
   private static final String ROOT = "tidemark";
 
   /** Valid settings that have no default, or whose default is in another module. */
-  private static final List<String> REQUIRED =
+  private static final List<String> PATHS_WITHOUT_DEFAULT =
       List.of("tidemark.broker.id", "tidemark.broker.storage", "tidemark.controller.voters");
 
   /**
    * Describes configuration blocks, such as those of plugins and dispatchers, that accept the
    * settings of other blocks.
    *
-   * @param block a regular expression for the path prefix of these blocks
-   * @param known the path prefixes of the blocks whose settings they accept
+   * @param pathPattern a regular expression for the path prefix of these blocks
+   * @param inheritedPrefixes the path prefixes of the blocks whose settings they accept
    */
-  private record Plugins(String block, List<String> known) {}
+  private record InheritingBlock(String pathPattern, List<String> inheritedPrefixes) {}
 
-  private static final List<Plugins> PLUGINS =
+  private static final List<InheritingBlock> INHERITING_BLOCKS =
       List.of(
-          new Plugins(
+          new InheritingBlock(
               "tidemark\\.(journal\\.(\"[^\"]*\"|[^.\"]+)|journal-plugin)\\.",
               List.of("tidemark.journal.quorum.", "akka.persistence.journal-plugin-fallback.")),
-          new Plugins(
+          new InheritingBlock(
               "tidemark\\.(client-|control-|disk-|entities\\.journal-)?dispatcher\\.",
               List.of("akka.actor.default-dispatcher.")),
-          new Plugins(
+          new InheritingBlock(
               "tidemark\\.entities\\.(journal|snapshot-store|state-store)\\.",
               List.of(
                   "akka.persistence.journal-plugin-fallback.",
                   "akka.persistence.snapshot-store-plugin-fallback.")),
-          new Plugins(
+          new InheritingBlock(
               "tidemark\\.(log-)?snapshot-store\\.",
               List.of(
                   "tidemark.snapshot-store.", "akka.persistence.snapshot-store-plugin-fallback.")));
@@ -71,37 +71,43 @@ public final class SettingNameValidator {
       List.of("event-adapters.", "event-adapter-bindings.");
 
   /** A name with this many or more different letters is not suggested as a correction. */
-  private static final int NEAR = 4;
+  private static final int SUGGESTION_DISTANCE_LIMIT = 4;
 
-  /** The defaults of all libraries, or null until they are first needed. They are cached because a start checks the settings several times. */
+  /**
+   * The defaults of all libraries, or null until they are first needed. They are cached because a
+   * start checks the settings several times.
+   */
   private static @Nullable Config cachedReference;
 
   private SettingNameValidator() {}
 
   /**
-   * Checks that each path below {@code tidemark} names a known setting. An unknown system property is allowed, because it may be meant for another part of the process, unless it looks like a misspelled setting. A list may be given by the indexes of its elements, as in environment variables.
+   * Checks that each path below {@code tidemark} names a known setting. An unknown system property
+   * is allowed, because it may be meant for another part of the process, unless it looks like a
+   * misspelled setting. A list may be given by the indexes of its elements, as in environment
+   * variables.
    *
    * @param config an actor system's whole configuration
    * @throws IllegalArgumentException with each unknown path, and a similar setting if there is one
    */
   public static void check(Config config) {
-    Config reference = reference();
+    Config reference = referenceConfig();
     if (!reference.hasPath("tidemark.memory")) {
       throw new IllegalArgumentException("Tidemark's reference.conf is missing. " + MERGE_HINT);
     }
-    Set<String> known = new HashSet<>(REQUIRED);
-    reference.getConfig(ROOT).entrySet().forEach(it -> known.add(ROOT + "." + it.getKey()));
+    Set<String> knownPaths = new HashSet<>(PATHS_WITHOUT_DEFAULT);
+    reference.getConfig(ROOT).entrySet().forEach(it -> knownPaths.add(ROOT + "." + it.getKey()));
     Set<String> errors = new TreeSet<>();
     for (var entry : config.getConfig(ROOT).entrySet()) {
       String path = ROOT + "." + entry.getKey();
       boolean isKnown =
-          known.contains(path.replaceFirst("\\.\\d+$", ""))
-              || isOfPlugin(path, reference)
-              || (System.getProperty(path) != null && closestMatch(path, known).isEmpty());
+          knownPaths.contains(path.replaceFirst("\\.\\d+$", ""))
+              || isInheritedSetting(path, reference)
+              || (System.getProperty(path) != null && suggestionFor(path, knownPaths).isEmpty());
       if (!isKnown) {
         errors.add(
-            missingModule(path, reference)
-                .orElseGet(() -> path + " is not a setting" + closestMatch(path, known)));
+            describeMissingModule(path, reference)
+                .orElseGet(() -> path + " is not a setting" + suggestionFor(path, knownPaths)));
       }
     }
     if (!errors.isEmpty()) {
@@ -109,21 +115,25 @@ public final class SettingNameValidator {
     }
   }
 
-  private static synchronized Config reference() {
+  private static synchronized Config referenceConfig() {
     if (cachedReference == null) {
       // Do not use the thread's class loader, because in some containers it cannot see the
       // libraries. Load the unresolved configuration, because the resolved one includes system
       // properties. Other libraries, such as Play, refer to those, so their settings stay
       // unresolved.
-      Config all =
+      Config unresolved =
           ConfigFactory.defaultReferenceUnresolved(SettingNameValidator.class.getClassLoader());
-      cachedReference = all.resolve(ConfigResolveOptions.defaults().setAllowUnresolved(true));
+      cachedReference =
+          unresolved.resolve(ConfigResolveOptions.defaults().setAllowUnresolved(true));
     }
     return cachedReference;
   }
 
-  /** Returns an error message that names the missing dependency, if the path belongs to a module whose defaults are not on the class path. */
-  private static Optional<String> missingModule(String path, Config reference) {
+  /**
+   * Returns an error message that names the missing dependency, if the path belongs to a module
+   * whose defaults are not on the class path.
+   */
+  private static Optional<String> describeMissingModule(String path, Config reference) {
     return MODULES.keySet().stream()
         .filter(block -> path.startsWith(block + ".") && !reference.hasPath(block))
         .map(
@@ -133,29 +143,37 @@ public final class SettingNameValidator {
         .findAny();
   }
 
-  /** Returns whether the path is a setting that a plugin or dispatcher inherits from another block, or one whose name the application chooses. */
-  private static boolean isOfPlugin(String path, Config reference) {
-    for (Plugins plugins : PLUGINS) {
-      String rest = path.replaceFirst("^" + plugins.block(), "");
-      boolean isInBlock = !rest.equals(path);
-      if (isInBlock && USER_DEFINED_BLOCKS.stream().anyMatch(rest::startsWith)) {
+  /**
+   * Returns whether the path is a setting that a plugin or dispatcher inherits from another block,
+   * or one whose name the application chooses.
+   */
+  private static boolean isInheritedSetting(String path, Config reference) {
+    for (InheritingBlock inheritingBlock : INHERITING_BLOCKS) {
+      String relativePath = path.replaceFirst("^" + inheritingBlock.pathPattern(), "");
+      boolean isInBlock = !relativePath.equals(path);
+      if (isInBlock && USER_DEFINED_BLOCKS.stream().anyMatch(relativePath::startsWith)) {
         return true;
       }
-      if (isInBlock && plugins.known().stream().anyMatch(it -> reference.hasPath(it + rest))) {
+      if (isInBlock
+          && inheritingBlock.inheritedPrefixes().stream()
+              .anyMatch(it -> reference.hasPath(it + relativePath))) {
         return true;
       }
     }
     return false;
   }
 
-  /** Returns a "did you mean" hint with the most similar known setting, or an empty string if none is similar enough. */
-  private static String closestMatch(String path, Set<String> known) {
+  /**
+   * Returns a "did you mean" hint with the most similar known setting, or an empty string if none
+   * is similar enough.
+   */
+  private static String suggestionFor(String path, Set<String> knownPaths) {
     String nearest = null;
-    int least = NEAR;
-    for (String candidate : known) {
-      int distance = distance(path, candidate);
-      if (distance < least) {
-        least = distance;
+    int minDistance = SUGGESTION_DISTANCE_LIMIT;
+    for (String candidate : knownPaths) {
+      int distance = editDistance(path, candidate);
+      if (distance < minDistance) {
+        minDistance = distance;
         nearest = candidate;
       }
     }
@@ -163,20 +181,20 @@ public final class SettingNameValidator {
   }
 
   /** Returns the edit distance, that is, how many letters must be added, removed or replaced. */
-  private static int distance(String one, String other) {
-    int[] row = new int[other.length() + 1];
+  private static int editDistance(String source, String target) {
+    int[] row = new int[target.length() + 1];
     for (int j = 0; j < row.length; j++) {
       row[j] = j;
     }
-    for (int i = 1; i <= one.length(); i++) {
+    for (int i = 1; i <= source.length(); i++) {
       int diagonal = row[0];
       row[0] = i;
       for (int j = 1; j < row.length; j++) {
-        int replaced = diagonal + (one.charAt(i - 1) == other.charAt(j - 1) ? 0 : 1);
+        int replaced = diagonal + (source.charAt(i - 1) == target.charAt(j - 1) ? 0 : 1);
         diagonal = row[j];
         row[j] = Math.min(replaced, 1 + Math.min(row[j], row[j - 1]));
       }
     }
-    return row[other.length()];
+    return row[target.length()];
   }
 }

@@ -14,8 +14,8 @@ public interface SettingsCheck {
    * Validates the settings without starting anything.
    *
    * @param config an actor system's whole configuration
-   * @param classes the class loader for the application's classes that settings name
+   * @param classLoader the class loader for the application's classes that settings name
    * @throws IllegalArgumentException with a setting's path, its value and the allowed values
    */
-  void validate(Config config, ClassLoader classes);
+  void validate(Config config, ClassLoader classLoader);
 }

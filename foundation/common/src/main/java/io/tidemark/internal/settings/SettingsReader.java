@@ -21,7 +21,7 @@ public final class SettingsReader {
     this.config = config;
   }
 
-  public String text(String path) {
+  public String getString(String path) {
     return read(path, "a text", () -> config.getString(path));
   }
 
@@ -34,18 +34,18 @@ public final class SettingsReader {
    *
    * @param allowed describes the allowed values in the error message
    */
-  public List<String> texts(String path, String allowed) {
-    List<String> values = list(path, allowed);
+  public List<String> getNonEmptyStringList(String path, String allowed) {
+    List<String> values = getStringList(path, allowed);
     return values.isEmpty() ? fail(path, "[]", allowed) : values;
   }
 
   /** Reads a list of strings, which may be empty. */
-  public List<String> list(String path, String allowed) {
+  public List<String> getStringList(String path, String allowed) {
     return read(path, allowed, () -> config.getStringList(path));
   }
 
   /** Reads a list of user names with their secrets, which an error must not quote. */
-  public List<String> credentials(String path) {
+  public List<String> getCredentials(String path) {
     try {
       return config.getStringList(path);
     } catch (ConfigException e) {
@@ -53,29 +53,29 @@ public final class SettingsReader {
     }
   }
 
-  public List<? extends Config> blocks(String path, String allowed) {
+  public List<? extends Config> getConfigList(String path, String allowed) {
     return read(path, allowed, () -> config.getConfigList(path));
   }
 
   /**
    * Checks that a setting names an existing class, without the cost of loading that class.
    *
-   * @param classes the application's class loader; Tidemark's own is searched too
+   * @param classLoader the application's class loader; Tidemark's own is searched too
    * @param keywords the values that are allowed instead of a class name
    */
-  public void checkClass(String path, ClassLoader classes, String... keywords) {
-    String name = text(path);
+  public void checkClass(String path, ClassLoader classLoader, String... keywords) {
+    String name = getString(path);
     String file = name.replace('.', '/') + ".class";
     if (!List.of(keywords).contains(name)
-        && classes.getResource(file) == null
+        && classLoader.getResource(file) == null
         && SettingsReader.class.getClassLoader().getResource(file) == null) {
-      String others = Stream.of(keywords).map(it -> ", or \"" + it + "\"").collect(joining());
-      fail(path, name, "the name of a class on the class path" + others);
+      String alternatives = Stream.of(keywords).map(it -> ", or \"" + it + "\"").collect(joining());
+      fail(path, name, "the name of a class on the class path" + alternatives);
     }
   }
 
   /** Reads all settings below a path as strings, keyed by their relative paths. */
-  public Map<String, String> all(String path) {
+  public Map<String, String> getStringMap(String path) {
     Map<String, String> values = new HashMap<>();
     config
         .getConfig(path)
@@ -84,40 +84,43 @@ public final class SettingsReader {
     return values;
   }
 
-  public String oneOf(String path, List<String> allowed) {
-    String value = text(path);
+  public String getOneOf(String path, List<String> allowed) {
+    String value = getString(path);
     return allowed.contains(value)
         ? value
         : fail(path, value, "one of " + String.join(", ", allowed));
   }
 
-  public int number(String path, int least, int most) {
-    String allowed = least + " to " + most;
+  public int getInt(String path, int min, int max) {
+    String allowed = min + " to " + max;
     long value = read(path, allowed, () -> config.getLong(path));
-    return value < least || value > most ? fail(path, value, allowed) : (int) value;
+    return value < min || value > max ? fail(path, value, allowed) : (int) value;
   }
 
-  public long bytes(String path, long least, long most) {
-    String allowed = least + " to " + most + " bytes";
+  public long getBytes(String path, long min, long max) {
+    String allowed = min + " to " + max + " bytes";
     long value = read(path, allowed, () -> config.getBytes(path));
-    return value < least || value > most ? fail(path, value, allowed) : value;
+    return value < min || value > max ? fail(path, value, allowed) : value;
   }
 
-  public long millis(String path, Duration least, Duration most) {
-    String allowed = least.toMillis() + " ms to " + most.toMillis() + " ms";
+  public long getMillis(String path, Duration min, Duration max) {
+    String allowed = min.toMillis() + " ms to " + max.toMillis() + " ms";
     Duration value = read(path, allowed, () -> config.getDuration(path));
-    boolean outside = value.compareTo(least) < 0 || value.compareTo(most) > 0;
-    return outside ? fail(path, value.toMillis() + " ms", allowed) : value.toMillis();
+    boolean isOutOfRange = value.compareTo(min) < 0 || value.compareTo(max) > 0;
+    return isOutOfRange ? fail(path, value.toMillis() + " ms", allowed) : value.toMillis();
   }
 
-  private interface Read<T> {
+  private interface Getter<T> {
     T get();
   }
 
-  /** Calls the getter, and turns a missing or mistyped setting into an error that names the allowed values. */
-  private <T> T read(String path, String allowed, Read<T> read) {
+  /**
+   * Calls the getter, and turns a missing or mistyped setting into an error that names the allowed
+   * values.
+   */
+  private <T> T read(String path, String allowed, Getter<T> getter) {
     try {
-      return read.get();
+      return getter.get();
     } catch (ConfigException.Missing e) {
       return fail(path, "nothing", allowed);
     } catch (ConfigException e) {
@@ -126,7 +129,8 @@ public final class SettingsReader {
   }
 
   /**
-   * Rejects a setting's value by throwing an exception. The return type only lets callers use this method in an expression.
+   * Rejects a setting's value by throwing an exception. The return type only lets callers use this
+   * method in an expression.
    *
    * @throws IllegalArgumentException with the path, the value and the allowed values
    */

@@ -51,18 +51,21 @@ public enum ActorFailurePolicy {
    * Wraps a behavior in this policy. The actor may stop itself, but any other stop is permanent,
    * and so shuts the node down unless the policy is {@code OWNER_DECIDES}.
    */
-  public <T> Behavior<T> supervise(Behavior<T> actor) {
+  public <T> Behavior<T> supervise(Behavior<T> behavior) {
     return switch (this) {
-      case FAIL_NODE -> CriticalActorBehavior.of(actor);
+      case FAIL_NODE -> CriticalActorBehavior.of(behavior);
       case RESTART ->
-          CriticalActorBehavior.of(restarting(actor, BACKOFF.withMaxRestarts(MAX_RESTARTS)));
-      case KEEP_RESTARTING -> CriticalActorBehavior.of(restarting(actor, BACKOFF));
-      case OWNER_DECIDES -> actor;
+          CriticalActorBehavior.of(withRestarts(behavior, BACKOFF.withMaxRestarts(MAX_RESTARTS)));
+      case KEEP_RESTARTING -> CriticalActorBehavior.of(withRestarts(behavior, BACKOFF));
+      case OWNER_DECIDES -> behavior;
     };
   }
 
-  /** Wraps a behavior in a restarting supervisor, and lists each restart in {@link BackgroundFailures}. */
-  private static <T> Behavior<T> restarting(Behavior<T> actor, SupervisorStrategy strategy) {
+  /**
+   * Wraps a behavior in a restarting supervisor, and lists each restart in {@link
+   * BackgroundFailures}.
+   */
+  private static <T> Behavior<T> withRestarts(Behavior<T> behavior, SupervisorStrategy strategy) {
     return Behaviors.setup(
         spawned -> {
           AtomicBoolean hasStarted = new AtomicBoolean();
@@ -75,7 +78,7 @@ public enum ActorFailurePolicy {
                               "The " + FatalFailureMonitor.nameOf(context.getSelf().path()),
                               "it was restarted after an exception");
                     }
-                    return new FailureEscapingBehavior<T>().start(context, actor);
+                    return new FailureEscapingBehavior<T>().start(context, behavior);
                   });
           // Behaviors.supervise(…).onFailure does the same, but its return type differs by version.
           return akka.actor.typed.internal.Supervisor.apply(

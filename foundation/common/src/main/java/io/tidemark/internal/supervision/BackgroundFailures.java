@@ -32,7 +32,7 @@ public final class BackgroundFailures implements Extension {
    * How long a brief report stays listed. It exceeds any backoff, so that a task that keeps failing
    * is listed without a gap.
    */
-  static final Duration BRIEFLY = Duration.ofMinutes(1);
+  static final Duration BRIEF_REPORT_DURATION = Duration.ofMinutes(1);
 
   /** A failing task's name and the reason, each truncated to {@link #MAX_CHARS} characters. */
   public record Failure(String work, String reason) {}
@@ -62,28 +62,28 @@ public final class BackgroundFailures implements Extension {
   /**
    * Lists a task as failing until {@link #clear} is called. A further report replaces the reason.
    *
-   * @param work the task's name as the subject of a sentence, such as "Outbox 'orders'"
+   * @param taskName the task's name as the subject of a sentence, such as "Outbox 'orders'"
    */
-  public void report(String work, String reason) {
-    put(work, reason, false);
+  public void report(String taskName, String reason) {
+    put(taskName, reason, false);
   }
 
-  public void report(String work, Throwable cause) {
-    report(work, reasonOf(cause));
+  public void report(String taskName, Throwable cause) {
+    report(taskName, reasonOf(cause));
   }
 
   /** Lists a task as failing for one minute, for callers that never learn of a later success. */
-  public void reportBriefly(String work, String reason) {
-    put(work, reason, true);
+  public void reportBriefly(String taskName, String reason) {
+    put(taskName, reason, true);
   }
 
-  public void reportBriefly(String work, Throwable cause) {
-    reportBriefly(work, reasonOf(cause));
+  public void reportBriefly(String taskName, Throwable cause) {
+    reportBriefly(taskName, reasonOf(cause));
   }
 
   /** Removes a task that has succeeded or no longer runs here. Cheap enough for every success. */
-  public void clear(String work) {
-    entries.remove(work);
+  public void clear(String taskName) {
+    entries.remove(taskName);
   }
 
   /** Returns the current failures, sorted by the task's name. */
@@ -95,17 +95,20 @@ public final class BackgroundFailures implements Extension {
         .toList();
   }
 
-  private synchronized void put(String work, String reason, boolean expires) {
+  private synchronized void put(String taskName, String reason, boolean expires) {
     removeExpired();
-    if (entries.size() < MAX_ENTRIES || entries.containsKey(work)) {
-      Failure failure = new Failure(shortened(work), shortened(reason));
-      entries.put(work, new Entry(failure, expires, nanoTime.getAsLong()));
+    if (entries.size() < MAX_ENTRIES || entries.containsKey(taskName)) {
+      Failure failure = new Failure(truncate(taskName), truncate(reason));
+      entries.put(taskName, new Entry(failure, expires, nanoTime.getAsLong()));
     }
   }
 
   private void removeExpired() {
     long now = nanoTime.getAsLong();
-    entries.values().removeIf(it -> it.expires() && now - it.reportedNanos() >= BRIEFLY.toNanos());
+    entries
+        .values()
+        .removeIf(
+            it -> it.expires() && now - it.reportedNanos() >= BRIEF_REPORT_DURATION.toNanos());
   }
 
   private static String reasonOf(Throwable failure) {
@@ -113,10 +116,10 @@ public final class BackgroundFailures implements Extension {
     return String.valueOf(isWrapper ? failure.getCause() : failure);
   }
 
-  private static String shortened(String text) {
+  private static String truncate(String text) {
     // Truncating can split a surrogate pair, which the status report's encoder would reject. The
     // round trip through UTF-8 replaces the remaining half.
-    String start = text.substring(0, Math.min(text.length(), MAX_CHARS));
-    return new String(start.getBytes(UTF_8), UTF_8);
+    String prefix = text.substring(0, Math.min(text.length(), MAX_CHARS));
+    return new String(prefix.getBytes(UTF_8), UTF_8);
   }
 }

@@ -13,39 +13,40 @@ import akka.actor.typed.javadsl.Behaviors;
  * down. An actor that stops itself is not reported.
  */
 final class CriticalActorBehavior<T> extends FailureEscapingBehavior<T> {
-  private final FatalFailureMonitor fatalFailures;
+  private final FatalFailureMonitor failureMonitor;
   private final String name;
 
   private boolean isStopExplained;
 
   private CriticalActorBehavior(TypedActorContext<T> context) {
-    this.fatalFailures = FatalFailureMonitor.get(context.asJava().getSystem());
+    this.failureMonitor = FatalFailureMonitor.get(context.asJava().getSystem());
     this.name = FatalFailureMonitor.nameOf(context.asJava().getSelf().path());
   }
 
-  static <T> Behavior<T> of(Behavior<T> actor) {
-    return Behaviors.setup(context -> new CriticalActorBehavior<>(context).start(context, actor));
+  static <T> Behavior<T> of(Behavior<T> behavior) {
+    return Behaviors.setup(
+        context -> new CriticalActorBehavior<>(context).start(context, behavior));
   }
 
   @Override
   public Behavior<T> receiveSignal(TypedActorContext<T> context, Signal signal) {
     if (signal instanceof PostStop && !isStopExplained) {
-      fatalFailures.stopped(name);
+      failureMonitor.reportUnexpectedStop(name);
     }
     return super.receiveSignal(context, signal);
   }
 
   @Override
-  void stopped(Behavior<T> last) {
+  void onStop(Behavior<T> finalBehavior) {
     isStopExplained = true;
-    if ((Object) last instanceof BehaviorImpl.FailedBehavior afterRestarts) {
-      failed(afterRestarts.cause());
+    if ((Object) finalBehavior instanceof BehaviorImpl.FailedBehavior afterRestarts) {
+      onFailure(afterRestarts.cause());
     }
   }
 
   @Override
-  void failed(Throwable cause) {
+  void onFailure(Throwable cause) {
     isStopExplained = true;
-    fatalFailures.failed(name, cause);
+    failureMonitor.reportFailure(name, cause);
   }
 }

@@ -18,19 +18,24 @@ import io.tidemark.internal.text.EscapedException;
 class FailureEscapingBehavior<T> extends ExtensibleBehavior<T> {
   private Behavior<T> current = Behaviors.empty();
 
-  /** Lets a subclass react to the wrapped behavior's exception, before it is escaped and passed to Akka. */
-  void failed(Throwable cause) {}
+  /**
+   * Lets a subclass react to the wrapped behavior's exception, before it is escaped and passed to
+   * Akka.
+   */
+  void onFailure(Throwable cause) {}
 
   /** Lets a subclass react when the wrapped behavior stops itself. */
-  void stopped(Behavior<T> last) {}
+  void onStop(Behavior<T> finalBehavior) {}
 
-  /** Starts the wrapped behavior. Returns this wrapper, or the stopped behavior if it stops at once. */
-  final Behavior<T> start(TypedActorContext<T> context, Behavior<T> actor) {
+  /**
+   * Starts the wrapped behavior. Returns this wrapper, or the stopped behavior if it stops at once.
+   */
+  final Behavior<T> start(TypedActorContext<T> context, Behavior<T> behavior) {
     try {
-      Behavior<T> started = become(context, Behavior.start(actor, context));
+      Behavior<T> started = become(context, Behavior.start(behavior, context));
       return Behavior.isAlive(started) ? this : started;
     } catch (Throwable e) {
-      beforeRethrow(e);
+      reportAndEscape(e);
       throw e;
     }
   }
@@ -40,7 +45,7 @@ class FailureEscapingBehavior<T> extends ExtensibleBehavior<T> {
     try {
       return become(context, Behavior.interpretMessage(current, context, message));
     } catch (Throwable e) {
-      beforeRethrow(e);
+      reportAndEscape(e);
       throw e;
     }
   }
@@ -50,25 +55,31 @@ class FailureEscapingBehavior<T> extends ExtensibleBehavior<T> {
     try {
       return become(context, Behavior.interpretSignal(current, context, signal));
     } catch (Throwable e) {
-      beforeRethrow(e);
+      reportAndEscape(e);
       throw e;
     }
   }
 
-  /** Makes a handler's result the wrapped behavior, and returns the behavior to give to Akka. That keeps this wrapper in place unless the actor stops. */
+  /**
+   * Makes a handler's result the wrapped behavior, and returns the behavior to give to Akka. That
+   * keeps this wrapper in place unless the actor stops.
+   */
   private Behavior<T> become(TypedActorContext<T> context, Behavior<T> result) {
     Behavior<T> next = Behavior.canonicalize(result, current, context);
     if (Behavior.isAlive(next)) {
       current = next;
       return Behavior.isUnhandled(result) ? result : Behaviors.same();
     }
-    stopped(next);
+    onStop(next);
     return next;
   }
 
-  /** Reports an exception, and throws an escaped copy if its text is unsafe. Otherwise the caller rethrows the original. */
-  private void beforeRethrow(Throwable cause) {
-    failed(cause);
+  /**
+   * Reports an exception, and throws an escaped copy if its text is unsafe. Otherwise the caller
+   * rethrows the original.
+   */
+  private void reportAndEscape(Throwable cause) {
+    onFailure(cause);
     EscapedException.throwIfUnsafe(cause);
   }
 }

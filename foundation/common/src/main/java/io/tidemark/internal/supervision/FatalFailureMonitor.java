@@ -1,6 +1,5 @@
 package io.tidemark.internal.supervision;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.AbstractActor;
 import akka.actor.AbstractExtensionId;
 import akka.actor.ActorPath;
@@ -18,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -35,7 +35,7 @@ public final class FatalFailureMonitor implements Extension, ThreadFactory {
    * The delay before a watched actor's stop counts as a failure. Akka may stop its actors a moment
    * before it becomes visible that this node is leaving the cluster.
    */
-  private static final Duration GRACE = Duration.ofSeconds(1);
+  private static final Duration STOP_GRACE_PERIOD = Duration.ofSeconds(1);
 
   private static final class Id extends AbstractExtensionId<FatalFailureMonitor> {
     private static final Id INSTANCE = new Id();
@@ -75,25 +75,30 @@ public final class FatalFailureMonitor implements Extension, ThreadFactory {
     failure.complete(new FatalFailure(reason, message));
   }
 
-  /** Logs the failure of a component and fails the node, unless the node is already shutting down. */
-  public void failed(String part, Throwable cause) {
-    if (!isEnding()) {
-      LOG.error("Tidemark's {} has failed, and only a new actor system repairs that", part, cause);
+  /**
+   * Logs the failure of a component and fails the node, unless the node is already shutting down.
+   */
+  public void reportFailure(String component, Throwable cause) {
+    if (!isShuttingDown()) {
+      LOG.error(
+          "Tidemark's {} has failed, and only a new actor system repairs that", component, cause);
       fail(
-          NodeFailure.Reason.INTERNAL_ERROR, "Tidemark's %s has failed: %s".formatted(part, cause));
+          NodeFailure.Reason.INTERNAL_ERROR,
+          "Tidemark's %s has failed: %s".formatted(component, cause));
     }
   }
 
   /** Fails the node because a component has stopped, unless the node is already shutting down. */
-  void stopped(String part) {
-    if (!isEnding()) {
-      failed(part, new IllegalStateException("it was stopped; see the errors before this one"));
+  void reportUnexpectedStop(String component) {
+    if (!isShuttingDown()) {
+      reportFailure(
+          component, new IllegalStateException("it was stopped; see the errors before this one"));
     }
   }
 
   /** Returns whether the node is shutting down or leaving, so that actors are expected to stop. */
   @SuppressWarnings("deprecation") // Only isTerminated() shows an uncoordinated termination.
-  public boolean isEnding() {
+  public boolean isShuttingDown() {
     return system.guardian().isTerminated()
         || CoordinatedShutdown.get(system).getShutdownReason().isPresent()
         || isLeaving.getAsBoolean();
@@ -103,11 +108,14 @@ public final class FatalFailureMonitor implements Extension, ThreadFactory {
    * Sets the test for whether this node is leaving the cluster. Akka then stops some actors before
    * the shutdown begins, which must not count as a failure.
    */
-  public void endsWhen(BooleanSupplier memberIsLeaving) {
+  public void setLeavingCheck(BooleanSupplier memberIsLeaving) {
     isLeaving = memberIsLeaving;
   }
 
-  /** Watches an actor, and fails the node when it stops. This is meant for classic actors, which Akka restarts by itself after an exception. */
+  /**
+   * Watches an actor, and fails the node when it stops. This is meant for classic actors, which
+   * Akka restarts by itself after an exception.
+   */
   public synchronized void watch(ActorRef actor) {
     if (watcher == null) {
       Props props =
@@ -120,13 +128,13 @@ public final class FatalFailureMonitor implements Extension, ThreadFactory {
   /** Creates a daemon thread that fails the node if its task throws. */
   @Override
   public Thread newThread(Runnable task) {
-    Thread thread = new Thread(vital(task));
+    Thread thread = new Thread(failNodeOnError(task));
     thread.setDaemon(true);
     return thread;
   }
 
   /** Starts a daemon thread that fails the node if its task throws. */
-  public void start(String name, Runnable task) {
+  public void startThread(String name, Runnable task) {
     Thread thread = newThread(task);
     thread.setName(name);
     thread.start();
@@ -136,12 +144,12 @@ public final class FatalFailureMonitor implements Extension, ThreadFactory {
    * Wraps a task so that the node fails if the task throws. Use it for periodic tasks too, because
    * an executor silently stops repeating a task that has thrown.
    */
-  public Runnable vital(Runnable task) {
+  public Runnable failNodeOnError(Runnable task) {
     return () -> {
       try {
         task.run();
       } catch (Throwable e) {
-        failed("thread " + Thread.currentThread().getName(), e);
+        reportFailure("thread " + Thread.currentThread().getName(), e);
         throw e;
       }
     };
@@ -156,19 +164,24 @@ public final class FatalFailureMonitor implements Extension, ThreadFactory {
     public Receive createReceive() {
       return receiveBuilder()
           .match(ActorRef.class, getContext()::watch)
-          .match(Terminated.class, it -> reportSoon(nameOf(it.getActor().path())))
+          .match(Terminated.class, it -> reportAfterGracePeriod(nameOf(it.getActor().path())))
           .build();
     }
 
-    private void reportSoon(String part) {
-      if (!isEnding()) {
-        system.scheduler().scheduleOnce(GRACE, () -> stopped(part), getContext().getDispatcher());
+    private void reportAfterGracePeriod(String component) {
+      if (!isShuttingDown()) {
+        system
+            .scheduler()
+            .scheduleOnce(
+                STOP_GRACE_PERIOD,
+                () -> reportUnexpectedStop(component),
+                getContext().getDispatcher());
       }
     }
 
     @Override
     public void postStop() {
-      stopped(nameOf(getSelf().path()));
+      reportUnexpectedStop(nameOf(getSelf().path()));
     }
   }
 }

@@ -29,7 +29,10 @@ import java.util.function.Supplier;
  * have stopped or Akka has given up waiting for them.
  */
 public final class LateShutdownTasks implements Extension {
-  /** The maximum time to wait for the tasks, which cannot succeed if most nodes have already stopped. */
+  /**
+   * The maximum time to wait for the tasks, which cannot succeed if most nodes have already
+   * stopped.
+   */
   private static final Duration MAX_WAIT = Duration.ofSeconds(3);
 
   private static final AbstractExtensionId<LateShutdownTasks> ID =

@@ -1,10 +1,10 @@
 package io.tidemark.internal.text;
 
-import org.jspecify.annotations.Nullable;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import scala.util.control.NonFatal;
 
 /**
@@ -17,25 +17,25 @@ public final class EscapedException extends RuntimeException {
   private static final long serialVersionUID = 1L;
   private static final int MAX_EXCEPTIONS = 100;
 
-  private EscapedException(Throwable original, Set<Throwable> seen) {
+  private EscapedException(Throwable original, Set<Throwable> visited) {
     super(UntrustedText.escape(describe(original)));
     setStackTrace(
         Arrays.stream(original.getStackTrace())
             .map(EscapedException::escape)
             .toArray(StackTraceElement[]::new));
     Throwable cause = original.getCause();
-    if (cause != null && visit(cause, seen)) {
-      initCause(new EscapedException(cause, seen));
+    if (cause != null && visit(cause, visited)) {
+      initCause(new EscapedException(cause, visited));
     }
     for (Throwable suppressed : original.getSuppressed()) {
-      if (visit(suppressed, seen)) {
-        addSuppressed(new EscapedException(suppressed, seen));
+      if (visit(suppressed, visited)) {
+        addSuppressed(new EscapedException(suppressed, visited));
       }
     }
   }
 
   /** Returns the exception itself if it has nothing to escape, and otherwise an escaped copy. */
-  public static Throwable ifUnsafe(Throwable failure) {
+  public static Throwable escapeIfUnsafe(Throwable failure) {
     return isSafe(failure) ? failure : copyOf(failure);
   }
 
@@ -55,26 +55,32 @@ public final class EscapedException extends RuntimeException {
     return isSafe(failure, Collections.newSetFromMap(new IdentityHashMap<>()));
   }
 
-  /** Returns whether an exception, its causes and its suppressed exceptions can all be logged without escaping. */
-  private static boolean isSafe(@Nullable Throwable failure, Set<Throwable> seen) {
-    if (failure == null || seen.contains(failure)) {
+  /**
+   * Returns whether an exception, its causes and its suppressed exceptions can all be logged
+   * without escaping.
+   */
+  private static boolean isSafe(@Nullable Throwable failure, Set<Throwable> visited) {
+    if (failure == null || visited.contains(failure)) {
       return true;
     }
     try {
-      return visit(failure, seen)
+      return visit(failure, visited)
           // Some backends print the message, and others the result of toString().
           && UntrustedText.isSafe(failure + " " + failure.getMessage())
           && UntrustedText.isSafe(Arrays.toString(failure.getStackTrace()))
-          && isSafe(failure.getCause(), seen)
-          && Arrays.stream(failure.getSuppressed()).allMatch(it -> isSafe(it, seen));
+          && isSafe(failure.getCause(), visited)
+          && Arrays.stream(failure.getSuppressed()).allMatch(it -> isSafe(it, visited));
     } catch (RuntimeException brokenMessage) {
       return false;
     }
   }
 
-  /** Marks an exception as visited. Returns false if it was visited before or too many have been, which ends cycles and very long chains. */
-  private static boolean visit(Throwable failure, Set<Throwable> seen) {
-    return seen.size() < MAX_EXCEPTIONS && seen.add(failure);
+  /**
+   * Marks an exception as visited. Returns false if it was visited before or too many have been,
+   * which ends cycles and very long chains.
+   */
+  private static boolean visit(Throwable failure, Set<Throwable> visited) {
+    return visited.size() < MAX_EXCEPTIONS && visited.add(failure);
   }
 
   private static String describe(Throwable failure) {

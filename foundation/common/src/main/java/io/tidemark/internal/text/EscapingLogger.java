@@ -1,11 +1,11 @@
 package io.tidemark.internal.text;
 
-import org.jspecify.annotations.Nullable;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.Arrays;
 import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
@@ -42,7 +42,7 @@ public final class EscapingLogger implements InvocationHandler {
 
   /** Wraps an existing logger, such as an actor's. */
   public static Logger of(Logger backend) {
-    return proxy(backend, null);
+    return newProxy(backend, null);
   }
 
   /**
@@ -56,10 +56,10 @@ public final class EscapingLogger implements InvocationHandler {
 
   /** Wraps an existing logger, and summarizes the repetitions that the throttle has seen. */
   public static Logger of(Logger backend, LogThrottle throttle) {
-    return proxy(backend, throttle);
+    return newProxy(backend, throttle);
   }
 
-  private static Logger proxy(Logger backend, @Nullable LogThrottle throttle) {
+  private static Logger newProxy(Logger backend, @Nullable LogThrottle throttle) {
     return (Logger)
         Proxy.newProxyInstance(
             Logger.class.getClassLoader(),
@@ -73,8 +73,8 @@ public final class EscapingLogger implements InvocationHandler {
       case "trace" -> log(backend.isTraceEnabled(), backend::trace, method, arguments);
       case "debug" -> log(backend.isDebugEnabled(), backend::debug, method, arguments);
       case "info" -> log(backend.isInfoEnabled(), backend::info, method, arguments);
-      case "warn" -> log(backend.isWarnEnabled(), summarized(backend::warn), method, arguments);
-      case "error" -> log(backend.isErrorEnabled(), summarized(backend::error), method, arguments);
+      case "warn" -> log(backend.isWarnEnabled(), throttled(backend::warn), method, arguments);
+      case "error" -> log(backend.isErrorEnabled(), throttled(backend::error), method, arguments);
       default -> {
         // The default methods are SLF4J 2's fluent API, which must end up in the cases above.
         return method.isDefault()
@@ -86,7 +86,8 @@ public final class EscapingLogger implements InvocationHandler {
   }
 
   /** Wraps a logging method so that it summarizes repeated lines, if this logger has a throttle. */
-  private BiConsumer<String, @Nullable Throwable> summarized(BiConsumer<String, @Nullable Throwable> output) {
+  private BiConsumer<String, @Nullable Throwable> throttled(
+      BiConsumer<String, @Nullable Throwable> output) {
     LogThrottle repetitions = throttle;
     if (repetitions == null) {
       return output;
@@ -97,9 +98,15 @@ public final class EscapingLogger implements InvocationHandler {
             .ifPresent(summary -> output.accept(text + summary, cause));
   }
 
-  /** Formats the arguments of an intercepted SLF4J call, and writes the escaped message and exception if the level is enabled. */
+  /**
+   * Formats the arguments of an intercepted SLF4J call, and writes the escaped message and
+   * exception if the level is enabled.
+   */
   private static void log(
-      boolean isEnabled, BiConsumer<String, @Nullable Throwable> output, Method method, Object[] arguments) {
+      boolean isEnabled,
+      BiConsumer<String, @Nullable Throwable> output,
+      Method method,
+      Object[] arguments) {
     if (!isEnabled) {
       return;
     }
@@ -110,8 +117,8 @@ public final class EscapingLogger implements InvocationHandler {
             : Arrays.copyOfRange(arguments, formatIndex + 1, arguments.length);
     FormattingTuple line = MessageFormatter.arrayFormat((String) arguments[formatIndex], values);
     Throwable cause = line.getThrowable();
-output.accept(
+    output.accept(
         UntrustedText.escape(String.valueOf(line.getMessage())),
-        cause == null ? null : EscapedException.ifUnsafe(cause));
+        cause == null ? null : EscapedException.escapeIfUnsafe(cause));
   }
 }

@@ -1,9 +1,9 @@
 package io.tidemark.internal.text;
 
-import org.jspecify.annotations.Nullable;
 import java.io.PrintStream;
 import java.util.Arrays;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Prints the output of command-line tools, which show IDs, values and failure reasons that end
@@ -28,7 +28,10 @@ public record EscapingPrinter(PrintStream stream) {
     stream.println(UntrustedText.escape(String.valueOf(line)));
   }
 
-  /** Prints formatted text in the root locale, and escapes the arguments. The format must be a constant, because it is not escaped. */
+  /**
+   * Prints formatted text in the root locale, and escapes the arguments. The format must be a
+   * constant, because it is not escaped.
+   */
   @SuppressWarnings("AnnotateFormatMethod") // The library does not depend on that annotation.
   public void printf(String format, @Nullable Object... arguments) {
     stream.printf(

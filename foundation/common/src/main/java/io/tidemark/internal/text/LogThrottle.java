@@ -2,6 +2,7 @@ package io.tidemark.internal.text;
 
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -15,40 +16,45 @@ import java.util.Optional;
 public final class LogThrottle {
   static final long INTERVAL_NANOS = MINUTES.toNanos(1);
 
-  /** The maximum number of conditions to remember. The least recently seen condition is evicted first. */
+  /**
+   * The maximum number of conditions to remember. The least recently seen condition is evicted
+   * first.
+   */
   static final int MAX_CONDITIONS = 100;
 
   private static final class Condition {
-    private long loggedAt;
-    private long omitted;
+    private long loggedAtNanos;
+    private long omittedLines;
   }
 
-  private final Map<String, Condition> conditions = new LinkedHashMap<>(/* initialCapacity= */ 16, /* loadFactor= */ 0.75f, /* accessOrder= */ true);
+  private final Map<String, Condition> conditions =
+      new LinkedHashMap<>(
+          /* initialCapacity= */ 16, /* loadFactor= */ 0.75f, /* accessOrder= */ true);
 
   /**
    * Records an occurrence of a condition. Returns nothing if its line should be omitted, and
    * otherwise the text to append to the line, which is empty unless lines have been omitted.
    *
-   * @param now a monotonic time in nanoseconds
+   * @param nowNanos a monotonic time in nanoseconds
    */
-  public synchronized Optional<String> record(String name, long now) {
-    Condition previous = conditions.get(name);
-    if (previous != null && now - previous.loggedAt < INTERVAL_NANOS) {
-      previous.omitted++;
+  public synchronized Optional<String> record(String conditionName, long nowNanos) {
+    Condition previous = conditions.get(conditionName);
+    if (previous != null && nowNanos - previous.loggedAtNanos < INTERVAL_NANOS) {
+      previous.omittedLines++;
       return Optional.empty();
     }
     Condition logged = new Condition();
-    logged.loggedAt = now;
-    conditions.put(name, logged);
+    logged.loggedAtNanos = nowNanos;
+    conditions.put(conditionName, logged);
     if (conditions.size() > MAX_CONDITIONS) {
       conditions.remove(conditions.keySet().iterator().next());
     }
-    if (previous == null || previous.omitted == 0) {
+    if (previous == null || previous.omittedLines == 0) {
       return Optional.of("");
     }
-    long seconds = NANOSECONDS.toSeconds(now - previous.loggedAt);
+    long seconds = NANOSECONDS.toSeconds(nowNanos - previous.loggedAtNanos);
     return Optional.of(
         " (%s more like this in the last %s s were not logged)"
-            .formatted(previous.omitted, seconds));
+            .formatted(previous.omittedLines, seconds));
   }
 }

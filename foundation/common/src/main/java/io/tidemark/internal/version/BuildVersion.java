@@ -14,14 +14,15 @@ import java.util.Optional;
  */
 public record BuildVersion(String version, int minLevel, int maxLevel) {
   /** Stands for the version of a node whose registration names no version. */
-  public static final BuildVersion UNKNOWN = new BuildVersion(/* version= */ "", /* minLevel= */ 0, /* maxLevel= */ 0);
+  public static final BuildVersion UNKNOWN =
+      new BuildVersion(/* version= */ "", /* minLevel= */ 0, /* maxLevel= */ 0);
 
   /** The version of the running code. */
   public static final BuildVersion CURRENT =
-      new BuildVersion(ownVersion(), FeatureLevel.MIN, FeatureLevel.MAX);
+      new BuildVersion(readOwnVersion(), FeatureLevel.MIN, FeatureLevel.MAX);
 
   /** Reads the version from a resource, because a fat jar's manifest has the application's. */
-  private static String ownVersion() {
+  private static String readOwnVersion() {
     try (InputStream in = BuildVersion.class.getResourceAsStream("version.txt")) {
       return in == null ? "" : new String(in.readAllBytes(), StandardCharsets.UTF_8).trim();
     } catch (IOException e) {
@@ -34,11 +35,12 @@ public record BuildVersion(String version, int minLevel, int maxLevel) {
   }
 
   /**
-   * Explains why this release cannot run at a feature level, and which releases can. Returns nothing if it supports the level.
+   * Explains why this release cannot run at a feature level, and which releases can. Returns
+   * nothing if it supports the level.
    *
    * @param owner names the cluster or directory that is at this level, as in "the cluster"
    */
-  public Optional<String> misfit(String owner, FeatureLevel level) {
+  public Optional<String> describeIncompatibility(String owner, FeatureLevel level) {
     if (level.number() == 0 || supports(level.number())) {
       return Optional.empty();
     }
@@ -46,7 +48,7 @@ public record BuildVersion(String version, int minLevel, int maxLevel) {
         "%s supports %s, but %s is at feature level %s. Run Tidemark %s, or a later version that supports level %4$s%6$s"
             .formatted(
                 this,
-                levels(),
+                describeLevels(),
                 owner,
                 level.number(),
                 level.since(),
@@ -56,7 +58,7 @@ public record BuildVersion(String version, int minLevel, int maxLevel) {
   }
 
   /** Describes the supported levels for messages, as in "levels 1 to 2". */
-  public String levels() {
+  public String describeLevels() {
     return minLevel == maxLevel
         ? "only level " + minLevel
         : "levels %s to %s".formatted(minLevel, maxLevel);

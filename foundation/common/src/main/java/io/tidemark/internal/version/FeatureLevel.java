@@ -35,7 +35,8 @@ public record FeatureLevel(int number, String since) {
           new FeatureLevel(2, "0.1.0"));
 
   /**
-   * Returns the feature level with this number, which must not exceed the highest level of this release.
+   * Returns the feature level with this number, which must not exceed the highest level of this
+   * release.
    *
    * @param number at most the highest level of this build
    */

@@ -1,6 +1,5 @@
 package io.tidemark.internal.version;
 
-import org.jspecify.annotations.Nullable;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
@@ -10,6 +9,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Computes the lowest {@link FeatureLevel} (cluster-wide format version) at which a message or
@@ -21,12 +21,13 @@ public final class RequiredFeatureLevel {
   private record Component(Method accessor, int level) {}
 
   /** The {@link SinceFeatureLevel}s of one class. */
-  private record Declared(int level, List<Component> components, Map<String, Integer> constants) {}
+  private record DeclaredLevels(
+      int level, List<Component> components, Map<String, Integer> constants) {}
 
-  private static final ClassValue<Declared> DECLARED =
+  private static final ClassValue<DeclaredLevels> DECLARED_LEVELS =
       new ClassValue<>() {
         @Override
-        protected Declared computeValue(Class<?> type) {
+        protected DeclaredLevels computeValue(Class<?> type) {
           List<Component> components = new ArrayList<>();
           Map<String, Integer> constants = new HashMap<>();
           if (type.isRecord()) {
@@ -40,7 +41,7 @@ public final class RequiredFeatureLevel {
               constants.put(constant.getName(), levelOf(constant));
             }
           }
-          return new Declared(levelOf(type), components, constants);
+          return new DeclaredLevels(levelOf(type), components, constants);
         }
       };
 
@@ -62,7 +63,7 @@ public final class RequiredFeatureLevel {
     } else if (value instanceof Map<?, ?> map) {
       return Math.max(of(map.keySet()), of(map.values()));
     } else if (value instanceof Enum<?> constant) {
-      return DECLARED
+      return DECLARED_LEVELS
           .get(constant.getDeclaringClass())
           .constants()
           .getOrDefault(constant.name(), 1);
@@ -71,16 +72,16 @@ public final class RequiredFeatureLevel {
   }
 
   private static int ofRecord(Object record) {
-    Declared declared = DECLARED.get(record.getClass());
+    DeclaredLevels declared = DECLARED_LEVELS.get(record.getClass());
     int level = declared.level();
     for (Component component : declared.components()) {
-      Object value = read(component.accessor(), record);
+      Object value = readComponent(component.accessor(), record);
       level = Math.max(level, isEmpty(value) ? 1 : Math.max(component.level(), of(value)));
     }
     return level;
   }
 
-  private static @Nullable Object read(Method accessor, Object record) {
+  private static @Nullable Object readComponent(Method accessor, Object record) {
     try {
       return accessor.invoke(record);
     } catch (ReflectiveOperationException e) {
@@ -88,7 +89,10 @@ public final class RequiredFeatureLevel {
     }
   }
 
-  /** Returns whether a field is null, false, zero or empty, so that nothing is lost if an older release drops it. */
+  /**
+   * Returns whether a field is null, false, zero or empty, so that nothing is lost if an older
+   * release drops it.
+   */
   private static boolean isEmpty(@Nullable Object value) {
     return value == null
         || Boolean.FALSE.equals(value)

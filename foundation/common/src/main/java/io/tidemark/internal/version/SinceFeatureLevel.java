@@ -16,6 +16,9 @@ import java.lang.annotation.Target;
 public @interface SinceFeatureLevel {
   int value();
 
-  /** Returns whether the field may also be set at lower levels, because older releases can safely drop it. */
+  /**
+   * Returns whether the field may also be set at lower levels, because older releases can safely
+   * drop it.
+   */
   boolean ignorable() default false;
 }

@@ -74,8 +74,8 @@ class ElasticThreadPoolTest {
   void
       a_queue_at_its_thread_limit_blocks_neither_other_queues_nor_the_results_that_its_tasks_await()
           throws Exception {
-    CountDownLatch entered = new CountDownLatch(ElasticThreadPool.LANE_THREADS);
-    for (int i = 0; i < ElasticThreadPool.LANE_THREADS + 10; i++) {
+    CountDownLatch entered = new CountDownLatch(ElasticThreadPool.MAX_THREADS_PER_LANE);
+    for (int i = 0; i < ElasticThreadPool.MAX_THREADS_PER_LANE + 10; i++) {
       lane.execute(
           () -> {
             var result = lane.deliver(gate).toCompletableFuture();
@@ -86,7 +86,7 @@ class ElasticThreadPoolTest {
     entered.await();
 
     runAsync(() -> {}, pool).get();
-    assertEquals(10, lane.waiting());
+    assertEquals(10, lane.queuedTaskCount());
     open();
     runAsync(() -> {}, lane).get();
   }
@@ -95,7 +95,7 @@ class ElasticThreadPoolTest {
   void many_queues_of_blocked_external_calls_starve_neither_callbacks_nor_other_calls()
       throws Exception {
     for (int i = 0; i < 10; i++) {
-      ElasticThreadPool.TaskQueue calls = pool.newCallLane();
+      ElasticThreadPool.TaskQueue calls = pool.newExternalCallLane();
       for (int task = 0; task < 64; task++) {
         calls.execute(gate::join);
       }
@@ -104,7 +104,7 @@ class ElasticThreadPoolTest {
     // Lanes take turns, so the blocked ones may grow in each round.
     for (int round = 0; round < 200; round++) {
       runAsync(() -> {}, pool.newLane()).get();
-      runAsync(() -> {}, pool.newCallLane()).get();
+      runAsync(() -> {}, pool.newExternalCallLane()).get();
     }
   }
 

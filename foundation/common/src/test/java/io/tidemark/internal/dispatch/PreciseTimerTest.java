@@ -42,28 +42,28 @@ class PreciseTimerTest {
 
   @Test
   void a_cancelled_timer_sends_nothing() {
-TestProbe<String> actor;
-long start;
-// On a busy host, the timer may fire before it is cancelled. The attempt is then repeated.
-do {
-actor = kit.createTestProbe();
-PreciseTimer<String> timer = new PreciseTimer<>(actor.getRef(), "cancelled");
-start = System.nanoTime();
-timer.scheduleIn(LATER);
-timer.cancel();
-} while (System.nanoTime() - start >= LATER);
+    TestProbe<String> actor;
+    long start;
+    // On a busy host, the timer may fire before it is cancelled. The attempt is then repeated.
+    do {
+      actor = kit.createTestProbe();
+      PreciseTimer<String> timer = new PreciseTimer<>(actor.getRef(), "cancelled");
+      start = System.nanoTime();
+      timer.scheduleIn(LATER);
+      timer.cancel();
+    } while (System.nanoTime() - start >= LATER);
 
-new PreciseTimer<>(actor.getRef(), "end").scheduleIn(LATER);
+    new PreciseTimer<>(actor.getRef(), "end").scheduleIn(LATER);
 
-assertEquals("end", actor.receiveMessage(TIMEOUT));
-}
+    assertEquals("end", actor.receiveMessage(TIMEOUT));
+  }
 
-@Test
-void a_timer_can_be_rescheduled_after_it_was_cancelled_or_has_fired() {
-TestProbe<String> actor = kit.createTestProbe();
-PreciseTimer<String> timer = new PreciseTimer<>(actor.getRef(), "due");
-timer.scheduleIn(TimeUnit.HOURS.toNanos(1));
-timer.cancel();
+  @Test
+  void a_timer_can_be_rescheduled_after_it_was_cancelled_or_has_fired() {
+    TestProbe<String> actor = kit.createTestProbe();
+    PreciseTimer<String> timer = new PreciseTimer<>(actor.getRef(), "due");
+    timer.scheduleIn(TimeUnit.HOURS.toNanos(1));
+    timer.cancel();
     timer.scheduleIn(1);
 
     assertEquals("due", actor.receiveMessage(TIMEOUT));

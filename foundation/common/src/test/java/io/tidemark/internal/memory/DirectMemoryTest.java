@@ -14,8 +14,8 @@ class DirectMemoryTest {
   void the_last_max_direct_memory_size_option_sets_the_limit() {
     List<String> options = List.of("-XX:MaxDirectMemorySize=1g", "-XX:MaxDirectMemorySize=10M");
 
-    assertThat(DirectMemory.limitIn(options)).isEqualTo(10 << 20);
-    assertThat(DirectMemory.limitIn(List.of("-Xmx1g"))).isEqualTo(Long.MAX_VALUE);
+    assertThat(DirectMemory.parseLimit(options)).isEqualTo(10 << 20);
+    assertThat(DirectMemory.parseLimit(List.of("-Xmx1g"))).isEqualTo(Long.MAX_VALUE);
   }
 
   @ParameterizedTest
@@ -25,7 +25,7 @@ class DirectMemoryTest {
     ByteBuffer buffer = ByteBuffer.allocate(50_000);
 
     int read =
-        DirectMemory.inSlices(
+        DirectMemory.transferInSlices(
             buffer,
             (slice, done) ->
                 done == available ? -1 : Math.min(slice.remaining(), available - done));

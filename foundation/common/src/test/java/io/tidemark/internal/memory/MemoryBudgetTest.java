@@ -53,7 +53,7 @@ class MemoryBudgetTest {
 
     assertThat(busy.bytes()).isGreaterThan(900);
     assertThat(idle.bytes()).isGreaterThan(900);
-    assertThat(budget.used(MemoryCategory.MACHINES)).isLessThan(2_000);
+    assertThat(budget.usedBytes(MemoryCategory.MACHINES)).isLessThan(2_000);
   }
 
   @Test
@@ -63,8 +63,8 @@ class MemoryBudgetTest {
     account.close();
     account.add(-5);
 
-    assertEquals(0, budget.used(MemoryCategory.READS));
-    assertEquals(Map.of(), budget.byOwner(MemoryCategory.READS));
+    assertEquals(0, budget.usedBytes(MemoryCategory.READS));
+    assertEquals(Map.of(), budget.usedBytesByOwner(MemoryCategory.READS));
   }
 
   @Test
@@ -79,7 +79,7 @@ class MemoryBudgetTest {
     large.completeExceptionally(new IllegalStateException());
 
     assertEquals(7, next.getNow(0));
-    assertEquals(0, budget.used(MemoryCategory.READS));
+    assertEquals(0, budget.usedBytes(MemoryCategory.READS));
   }
 
   @Test

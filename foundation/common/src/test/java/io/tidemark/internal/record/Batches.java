@@ -24,7 +24,12 @@ final class Batches {
         new Record(1, TIMESTAMP - 5, null, bytes("no key"), List.of()),
         new Record(2, TIMESTAMP + 90_000_000_000L, bytes("tombstone"), null, List.of()),
         new Record(3, 0, bytes(""), bytes(""), List.of(new Header("", bytes("")))),
-        new Record(4, Long.MAX_VALUE / 2, /* key= */ null, /* value= */ null, List.of(new Header("absent", null))),
+        new Record(
+            4,
+            Long.MAX_VALUE / 2,
+            /* key= */ null,
+            /* value= */ null,
+            List.of(new Header("absent", null))),
         new Record(
             5,
             TIMESTAMP,
@@ -57,11 +62,11 @@ final class Batches {
     batch.putInt(BatchLayout.LENGTH, batch.limit() - BatchLayout.LENGTH_PREFIX);
     batch.putInt(BatchLayout.LAST_OFFSET_DELTA, count - 1);
     batch.putInt(BatchLayout.RECORD_COUNT, count);
-    return sealed(batch);
+    return withValidChecksum(batch);
   }
 
   /** Makes the checksum match, so that a test gets past it. */
-  static ByteBuffer sealed(ByteBuffer batch) {
+  static ByteBuffer withValidChecksum(ByteBuffer batch) {
     CRC32C crc = new CRC32C();
     crc.update(batch.slice(BatchLayout.ATTRIBUTES, batch.limit() - BatchLayout.ATTRIBUTES));
     return batch.putInt(BatchLayout.CRC, (int) crc.getValue());
@@ -79,6 +84,8 @@ final class Batches {
     return all.flip();
   }
 
-/** Appends a record with timestamp 0 that has no key, value or headers. */
-static void appendEmptyRecord(RecordBatchBuilder builder) { builder.append(/* timestamp= */ 0, /* key= */ null, /* value= */ null, List.of()); }
+  /** Appends a record with timestamp 0 that has no key, value or headers. */
+  static void appendEmptyRecord(RecordBatchBuilder builder) {
+    builder.append(/* timestamp= */ 0, /* key= */ null, /* value= */ null, List.of());
+  }
 }

@@ -25,7 +25,7 @@ class BatchesUpToGapTest {
   }
 
   private static List<Long> offsetsUpToGap(ByteBuffer batches, long from) {
-    return RecordBatches.list(RecordBatches.upToGap(batches, from)).stream()
+    return RecordBatches.parse(RecordBatches.upToGap(batches, from)).stream()
         .map(RecordBatch::baseOffset)
         .toList();
   }

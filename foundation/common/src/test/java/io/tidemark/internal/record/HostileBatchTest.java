@@ -31,10 +31,10 @@ class HostileBatchTest {
     bytes.putInt(BatchLayout.RECORD_COUNT, Integer.MAX_VALUE);
     bytes.putInt(BatchLayout.LAST_OFFSET_DELTA, Integer.MAX_VALUE);
 
-    RecordBatch batch = RecordBatch.at(Batches.sealed(bytes), 0);
+    RecordBatch batch = RecordBatch.at(Batches.withValidChecksum(bytes), 0);
 
     batch.validate();
-    assertRefused("2147483647 records cannot fit", batch);
+    assertRejected("2147483647 records cannot fit", batch);
   }
 
   @ParameterizedTest
@@ -56,7 +56,7 @@ class HostileBatchTest {
             Duration.ofMinutes(2),
             () -> {
               long before = threads.getCurrentThreadCpuTime();
-              assertRefused("decompress to more than the limit of 67108864", batch);
+              assertRejected("decompress to more than the limit of 67108864", batch);
               return threads.getCurrentThreadCpuTime() - before;
             });
     assertThat(Duration.ofNanos(cpuNanos)).isLessThan(Duration.ofSeconds(10));
@@ -80,10 +80,10 @@ class HostileBatchTest {
     ByteBuffer bytes = Batches.batch(Compression.NONE, "a");
     bytes.putShort(BatchLayout.ATTRIBUTES, codec);
 
-    RecordBatch batch = RecordBatch.at(Batches.sealed(bytes), 0);
+    RecordBatch batch = RecordBatch.at(Batches.withValidChecksum(bytes), 0);
 
-    var refused = assertThrows(CorruptRecordException.class, batch::validate);
-    assertThat(refused.getMessage()).contains("unknown compression codec " + codec);
+    var rejection = assertThrows(CorruptRecordException.class, batch::validate);
+    assertThat(rejection.getMessage()).contains("unknown compression codec " + codec);
   }
 
   @Test
@@ -93,7 +93,7 @@ class HostileBatchTest {
 
     RecordBatch batch = RecordBatch.at(Batches.withPayload(Compression.SNAPPY, 1, twoMillion), 0);
 
-    assertRefused("declared in 5 bytes of compressed data", batch);
+    assertRejected("declared in 5 bytes of compressed data", batch);
   }
 
   @Test
@@ -121,8 +121,8 @@ class HostileBatchTest {
   void a_batch_with_another_magic_byte_is_rejected(byte magic) {
     ByteBuffer bytes = Batches.batch(Compression.NONE, "a").put(BatchLayout.MAGIC, magic);
 
-    var refused = assertThrows(CorruptRecordException.class, () -> RecordBatch.at(bytes, 0));
-    assertThat(refused.getMessage()).contains("magic " + magic);
+    var rejection = assertThrows(CorruptRecordException.class, () -> RecordBatch.at(bytes, 0));
+    assertThat(rejection.getMessage()).contains("magic " + magic);
   }
 
   @ParameterizedTest
@@ -132,7 +132,7 @@ class HostileBatchTest {
     ByteBuffer bytes = Batches.batch(Compression.NONE, "a");
     bytes.putInt(BatchLayout.LAST_OFFSET_DELTA, lastOffsetDelta);
     bytes.putInt(BatchLayout.RECORD_COUNT, count);
-    RecordBatch batch = RecordBatch.at(Batches.sealed(bytes), 0);
+    RecordBatch batch = RecordBatch.at(Batches.withValidChecksum(bytes), 0);
 
     assertThrows(CorruptRecordException.class, batch::validate);
     assertThrows(CorruptRecordException.class, batch::records);
@@ -143,9 +143,9 @@ class HostileBatchTest {
   void a_negative_or_overflowing_base_offset_is_rejected(long baseOffset) {
     ByteBuffer bytes = Batches.batch(Compression.NONE, "a").putLong(0, baseOffset);
 
-    var refused =
+    var rejection =
         assertThrows(CorruptRecordException.class, () -> RecordBatch.at(bytes, 0).validate());
-    assertThat(refused.getMessage()).contains("batch at offset " + baseOffset);
+    assertThat(rejection.getMessage()).contains("batch at offset " + baseOffset);
   }
 
   @Test
@@ -154,57 +154,59 @@ class HostileBatchTest {
 
     assertEquals(1, records(record, 1));
     int[] recordAndOneByte = {12, 0, 0, 0, 1, 1, 0, 0};
-assertRefused("1 extra bytes after", RecordBatch.at(payload(1, recordAndOneByte), 0));
+    assertRejected("1 extra bytes after", RecordBatch.at(batchWithPayload(1, recordAndOneByte), 0));
   }
 
   @Test
   void offset_deltas_that_do_not_increase_are_rejected() {
     int[] twice = {12, 0, 0, 0, 1, 1, 0, 12, 0, 0, 0, 1, 1, 0};
 
-    assertRefused("offset delta is 0", RecordBatch.at(payload(2, twice), 0));
+    assertRejected("offset delta is 0", RecordBatch.at(batchWithPayload(2, twice), 0));
   }
 
   @Test
   void an_unterminated_varint_is_rejected() {
     int[] endless = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
 
-    assertRefused("varint", RecordBatch.at(payload(1, endless), 0));
+    assertRejected("varint", RecordBatch.at(batchWithPayload(1, endless), 0));
   }
 
   @Test
   void a_field_that_reaches_into_the_next_record_is_rejected() {
     int[] keyTooLong = {12, 0, 0, 0, 20, 1, 0, 12, 0, 0, 2, 1, 1, 0};
 
-    assertRefused("key has length 10", RecordBatch.at(payload(2, keyTooLong), 0));
+    assertRejected("key has length 10", RecordBatch.at(batchWithPayload(2, keyTooLong), 0));
   }
 
   @Test
   void a_header_without_a_key_is_rejected() {
     int[] absentKey = {16, 0, 0, 0, 1, 1, 2, 1, 1};
 
-    assertRefused("header key has length -1", RecordBatch.at(payload(1, absentKey), 0));
+    assertRejected("header key has length -1", RecordBatch.at(batchWithPayload(1, absentKey), 0));
   }
 
   @Test
   void bytes_after_the_headers_of_a_record_are_rejected() {
     int[] oneByteMore = {14, 0, 0, 0, 1, 1, 0, 0};
 
-    assertRefused("1 extra bytes after its headers", RecordBatch.at(payload(1, oneByteMore), 0));
+    assertRejected(
+        "1 extra bytes after its headers", RecordBatch.at(batchWithPayload(1, oneByteMore), 0));
   }
 
   @Test
   void a_header_count_beyond_the_record_is_rejected_before_anything_is_allocated() {
     int[] countless = {20, 0, 0, 0, 1, 1, 0xfe, 0xff, 0xff, 0xff, 0x0f};
 
-    assertRefused(
-        "2147483647 headers do not fit into 0 bytes", RecordBatch.at(payload(1, countless), 0));
+    assertRejected(
+        "2147483647 headers do not fit into 0 bytes",
+        RecordBatch.at(batchWithPayload(1, countless), 0));
   }
 
   @Test
   void an_offset_delta_beyond_the_batch_is_rejected() {
     int[] beyond = {12, 0, 0, 2, 1, 1, 0};
 
-    assertRefused("offset delta is 1", RecordBatch.at(payload(1, beyond), 0));
+    assertRejected("offset delta is 1", RecordBatch.at(batchWithPayload(1, beyond), 0));
   }
 
   private static int records(byte[] payload, int count) {
@@ -212,8 +214,12 @@ assertRefused("1 extra bytes after", RecordBatch.at(payload(1, recordAndOneByte)
     return RecordBatch.at(bytes, 0).records().size();
   }
 
-  /** Returns a batch with these bytes as its records. A record consists of its length, attributes, timestamp delta, offset delta, key length, value length and header count. The numbers are zigzag varints, so 12 means 6, and 1 means −1 (no key or no value). */
-  private static ByteBuffer payload(int count, int... payload) {
+  /**
+   * Returns a batch with these bytes as its records. A record consists of its length, attributes,
+   * timestamp delta, offset delta, key length, value length and header count. The numbers are
+   * zigzag varints, so 12 means 6, and 1 means −1 (no key or no value).
+   */
+  private static ByteBuffer batchWithPayload(int count, int... payload) {
     byte[] bytes = new byte[payload.length];
     for (int i = 0; i < payload.length; i++) {
       bytes[i] = (byte) payload[i];
@@ -221,8 +227,8 @@ assertRefused("1 extra bytes after", RecordBatch.at(payload(1, recordAndOneByte)
     return Batches.withPayload(Compression.NONE, count, bytes);
   }
 
-  private static void assertRefused(String reason, RecordBatch batch) {
-    var refused = assertThrows(CorruptRecordException.class, batch::records);
-    assertTrue(refused.getMessage().contains(reason), refused.getMessage());
+  private static void assertRejected(String reason, RecordBatch batch) {
+    var rejection = assertThrows(CorruptRecordException.class, batch::records);
+    assertTrue(rejection.getMessage().contains(reason), rejection.getMessage());
   }
 }

@@ -19,7 +19,7 @@ class JoinedBatchesTest {
   private final ByteBuffer event =
       Batches.concatenated(three, one, two, three).position(three.limit()).slice();
 
-  private final List<RecordBatch> ofEvent = RecordBatches.list(event.duplicate());
+  private final List<RecordBatch> ofEvent = RecordBatches.parse(event.duplicate());
 
   @Test
   void batches_that_adjoin_in_memory_are_not_copied() {
@@ -51,8 +51,8 @@ class JoinedBatchesTest {
   void read_only_and_direct_buffers_are_copied() {
     ByteBuffer direct = ByteBuffer.allocateDirect(event.limit()).put(event.duplicate()).flip();
 
-    assertEquals(event, RecordBatches.join(RecordBatches.list(direct)));
-    assertEquals(event, RecordBatches.join(RecordBatches.list(event.asReadOnlyBuffer())));
+    assertEquals(event, RecordBatches.join(RecordBatches.parse(direct)));
+    assertEquals(event, RecordBatches.join(RecordBatches.parse(event.asReadOnlyBuffer())));
   }
 
   /** Whether the last byte is one of the event's. */

@@ -34,15 +34,15 @@ import org.junit.jupiter.params.provider.EnumSource;
 class KafkaCompatibilityTest {
   private static final long BASE_OFFSET = 42;
   private static final int LEADER_EPOCH = 7;
-private static final long PRODUCER_ID = 9;
-private static final short PRODUCER_EPOCH = 3;
+  private static final long PRODUCER_ID = 9;
+  private static final short PRODUCER_EPOCH = 3;
 
   @ParameterizedTest
   @EnumSource
   void kafka_reads_batches_built_by_tidemark(Compression compression) {
     ByteBuffer ours =
         Batches.builder(compression, Batches.samples())
-            .producer(PRODUCER_ID, PRODUCER_EPOCH, /* baseSequence= */ 11)
+            .setProducer(PRODUCER_ID, PRODUCER_EPOCH, /* baseSequence= */ 11)
             .build(BASE_OFFSET, LEADER_EPOCH);
 
     MutableRecordBatch kafka = onlyBatch(ours);
@@ -96,7 +96,7 @@ private static final short PRODUCER_EPOCH = 3;
 
     ByteBuffer ours =
         Batches.builder(Compression.NONE, Batches.samples())
-            .producer(PRODUCER_ID, PRODUCER_EPOCH, /* baseSequence= */ Integer.MAX_VALUE)
+            .setProducer(PRODUCER_ID, PRODUCER_EPOCH, /* baseSequence= */ Integer.MAX_VALUE)
             .build(BASE_OFFSET, LEADER_EPOCH);
 
     byte[] theirBytes = new byte[theirs.remaining()];
@@ -109,7 +109,7 @@ private static final short PRODUCER_EPOCH = 3;
   void sequence_numbers_wrap_around_as_in_kafka(int baseSequence) {
     ByteBuffer ours =
         Batches.builder(Compression.NONE, Batches.samples())
-            .producer(PRODUCER_ID, PRODUCER_EPOCH, baseSequence)
+            .setProducer(PRODUCER_ID, PRODUCER_EPOCH, baseSequence)
             .build(0, -1);
 
     assertEquals(onlyBatch(ours).lastSequence(), RecordBatch.at(ours, 0).lastSequence());
@@ -140,7 +140,14 @@ private static final short PRODUCER_EPOCH = 3;
 
   @Test
   void tidemark_reads_the_control_and_transaction_bits_that_kafka_writes() {
-    MemoryRecordsBuilder kafka = kafkaBuilder(Compression.NONE, PRODUCER_ID, PRODUCER_EPOCH, /* baseSequence= */ -1, /* transactional= */ true, /* control= */ true);
+    MemoryRecordsBuilder kafka =
+        kafkaBuilder(
+            Compression.NONE,
+            PRODUCER_ID,
+            PRODUCER_EPOCH,
+            /* baseSequence= */ -1,
+            /* transactional= */ true,
+            /* control= */ true);
     kafka.appendEndTxnMarker(
         Batches.TIMESTAMP, new EndTransactionMarker(ControlRecordType.COMMIT, 0));
 
@@ -168,7 +175,19 @@ private static final short PRODUCER_EPOCH = 3;
   @Test
   void a_batch_emptied_by_compaction_is_valid_and_has_no_records() {
     ByteBuffer kafka = ByteBuffer.allocate(RecordBatch.HEADER_BYTES);
-    DefaultRecordBatch.writeEmptyHeader(kafka, /* magic= */ (byte) 2, PRODUCER_ID, PRODUCER_EPOCH, /* baseSequence= */ 11, /* baseOffset= */ 5, /* lastOffset= */ 8, /* partitionLeaderEpoch= */ 2, TimestampType.CREATE_TIME, /* timestamp= */ 77, /* isTransactional= */ false, /* isControlRecord= */ false);
+    DefaultRecordBatch.writeEmptyHeader(
+        kafka,
+        /* magic= */ (byte) 2,
+        PRODUCER_ID,
+        PRODUCER_EPOCH,
+        /* baseSequence= */ 11,
+        /* baseOffset= */ 5,
+        /* lastOffset= */ 8,
+        /* partitionLeaderEpoch= */ 2,
+        TimestampType.CREATE_TIME,
+        /* timestamp= */ 77,
+        /* isTransactional= */ false,
+        /* isControlRecord= */ false);
 
     RecordBatch ours = RecordBatch.at(kafka, 0);
 
@@ -179,7 +198,14 @@ private static final short PRODUCER_EPOCH = 3;
 
   @Test
   void a_compacted_batch_with_offset_gaps_is_readable_but_is_rejected_from_a_producer() {
-    MemoryRecordsBuilder kafka = kafkaBuilder(Compression.ZSTD, /* producerId= */ -1, /* producerEpoch= */ (short) -1, /* baseSequence= */ -1, /* transactional= */ false, /* control= */ false);
+    MemoryRecordsBuilder kafka =
+        kafkaBuilder(
+            Compression.ZSTD,
+            /* producerId= */ -1,
+            /* producerEpoch= */ (short) -1,
+            /* baseSequence= */ -1,
+            /* transactional= */ false,
+            /* control= */ false);
     kafka.appendWithOffset(44, Batches.TIMESTAMP, null, "a".getBytes());
     kafka.appendWithOffset(47, Batches.TIMESTAMP, null, "b".getBytes());
 
@@ -190,7 +216,8 @@ private static final short PRODUCER_EPOCH = 3;
     assertThrows(
         CorruptRecordException.class,
         () ->
-            RecordBatches.validateProduced(ParsedBatches.stampBuffer(ours.buffer(), 0, -1), 1_000));
+            RecordBatches.validateProduced(
+                ParsedBatches.parseAndAssignOffsets(ours.buffer(), 0, -1), 1_000));
   }
 
   @Test
@@ -199,7 +226,7 @@ private static final short PRODUCER_EPOCH = 3;
         Batches.concatenated(
             Batches.batch(Compression.NONE, "a", "b"), Batches.batch(Compression.GZIP, "c"));
 
-    ByteBuffer stamped = ParsedBatches.stampBuffer(produced, BASE_OFFSET, LEADER_EPOCH);
+    ByteBuffer stamped = ParsedBatches.parseAndAssignOffsets(produced, BASE_OFFSET, LEADER_EPOCH);
 
     List<Long> offsets = new ArrayList<>();
     for (MutableRecordBatch batch : MemoryRecords.readableRecords(stamped).batches()) {
@@ -210,9 +237,18 @@ private static final short PRODUCER_EPOCH = 3;
     assertEquals(List.of(42L, 43L, 44L), offsets);
   }
 
-  private static MemoryRecordsBuilder idempotentKafkaBuilder(Compression compression, int baseSequence) { return kafkaBuilder(compression, PRODUCER_ID, PRODUCER_EPOCH, baseSequence, /* transactional= */ false, /* control= */ false); }
+  private static MemoryRecordsBuilder idempotentKafkaBuilder(
+      Compression compression, int baseSequence) {
+    return kafkaBuilder(
+        compression,
+        PRODUCER_ID,
+        PRODUCER_EPOCH,
+        baseSequence,
+        /* transactional= */ false,
+        /* control= */ false);
+  }
 
-private static MemoryRecordsBuilder kafkaBuilder(
+  private static MemoryRecordsBuilder kafkaBuilder(
       Compression compression,
       long producerId,
       short producerEpoch,

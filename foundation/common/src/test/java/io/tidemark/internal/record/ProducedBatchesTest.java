@@ -29,8 +29,8 @@ class ProducedBatchesTest {
 
   @Test
   void a_produce_request_without_batches_is_rejected() {
-    assertEquals(List.of(), RecordBatches.list(ByteBuffer.allocate(0)));
-    assertRefused("no batch", ByteBuffer.allocate(0));
+    assertEquals(List.of(), RecordBatches.parse(ByteBuffer.allocate(0)));
+    assertRejected("no batch", ByteBuffer.allocate(0));
   }
 
   @Test
@@ -39,15 +39,15 @@ class ProducedBatchesTest {
     int size = batch.limit();
 
     RecordBatches.validateProduced(batch, size);
-    var refused =
+    var rejection =
         assertThrows(
             RecordTooLargeException.class, () -> RecordBatches.validateProduced(batch, size - 1));
-    assertEquals("a batch has 69 bytes, but the limit is 68", refused.getMessage());
+    assertEquals("a batch has 69 bytes, but the limit is 68", rejection.getMessage());
   }
 
   @Test
   void a_batch_with_offsets_chosen_by_the_producer_is_rejected() {
-    assertRefused("base offset", Batches.batch(Compression.NONE, "a").putLong(0, 1));
+    assertRejected("base offset", Batches.batch(Compression.NONE, "a").putLong(0, 1));
   }
 
   @ParameterizedTest
@@ -56,7 +56,8 @@ class ProducedBatchesTest {
     ByteBuffer batch = Batches.batch(compression, "a", "b");
     batch.putInt(BatchLayout.LAST_OFFSET_DELTA, 2);
 
-    assertRefused("2 records do not match the last offset delta 2", Batches.sealed(batch));
+    assertRejected(
+        "2 records do not match the last offset delta 2", Batches.withValidChecksum(batch));
   }
 
   @Test
@@ -64,7 +65,7 @@ class ProducedBatchesTest {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 16);
     Batches.appendEmptyRecord(builder);
 
-    assertRefused("control", builder.buildControl(0, -1));
+    assertRejected("control", builder.buildControl(0, -1));
   }
 
   @Test
@@ -72,7 +73,12 @@ class ProducedBatchesTest {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 16);
     Batches.appendEmptyRecord(builder);
 
-    assertRefused("sequence -1", builder.producer(/* producerId= */ 5, /* producerEpoch= */ (short) 0, /* baseSequence= */ -1).build(0, -1));
+    assertRejected(
+        "sequence -1",
+        builder
+            .setProducer(
+                /* producerId= */ 5, /* producerEpoch= */ (short) 0, /* baseSequence= */ -1)
+            .build(0, -1));
   }
 
   @ParameterizedTest
@@ -84,13 +90,15 @@ class ProducedBatchesTest {
     CompressionCodec.of(compression).compress(records, packed);
     byte[] payload = Arrays.copyOf(packed.array(), packed.size());
 
-    assertRefused("value has length -2", Batches.withPayload(compression, 1, payload));
+    assertRejected("value has length -2", Batches.withPayload(compression, 1, payload));
   }
 
   @Test
   void a_builder_is_reset_after_each_batch() {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.ZSTD, 16);
-    builder.producer(/* producerId= */ 5, /* producerEpoch= */ (short) 1, /* baseSequence= */ 10).append(100, null, Batches.bytes("first"), List.of());
+    builder
+        .setProducer(/* producerId= */ 5, /* producerEpoch= */ (short) 1, /* baseSequence= */ 10)
+        .append(100, null, Batches.bytes("first"), List.of());
     ByteBuffer first = builder.build(0, -1);
     assertEquals(0, builder.count());
     assertEquals(RecordBatch.HEADER_BYTES, builder.estimatedBytes());
@@ -113,8 +121,8 @@ class ProducedBatchesTest {
 
     RecordBatches.validateProduced(direct.asReadOnlyBuffer(), LIMIT);
     RecordBatches.validateProduced(direct, LIMIT);
-    RecordBatch read = RecordBatches.list(direct).get(0);
-    ByteBuffer stamped = ParsedBatches.stampBuffer(direct, 9, 2);
+    RecordBatch read = RecordBatches.parse(direct).get(0);
+    ByteBuffer stamped = ParsedBatches.parseAndAssignOffsets(direct, 9, 2);
 
     assertEquals(33, direct.position());
     assertEquals(batch, read.buffer());
@@ -149,31 +157,40 @@ class ProducedBatchesTest {
   @ParameterizedTest
   @EnumSource
   void a_record_has_at_most_a_thousand_headers(Compression compression) {
-    RecordBatches.validateProduced(record(compression, /* valueBytes= */ 0, /* headers= */ 1_000), 1 << 20);
+    RecordBatches.validateProduced(
+        record(compression, /* valueBytes= */ 0, /* headers= */ 1_000), 1 << 20);
 
     assertThrows(
         RecordTooLargeException.class,
-        () -> RecordBatches.validateProduced(record(compression, /* valueBytes= */ 0, /* headers= */ 1_001), 1 << 20));
+        () ->
+            RecordBatches.validateProduced(
+                record(compression, /* valueBytes= */ 0, /* headers= */ 1_001), 1 << 20));
   }
 
   @Test
   void a_batch_may_decompress_to_the_topic_limit_or_64_times_its_size_but_not_beyond_16_mib() {
-    RecordBatches.validateProduced(record(Compression.ZSTD, /* valueBytes= */ 1_000_000, /* headers= */ 0), 1 << 20);
-    RecordBatches.validateProduced(record(Compression.SNAPPY, /* valueBytes= */ 10_000_000, /* headers= */ 0), 1 << 20);
+    RecordBatches.validateProduced(
+        record(Compression.ZSTD, /* valueBytes= */ 1_000_000, /* headers= */ 0), 1 << 20);
+    RecordBatches.validateProduced(
+        record(Compression.SNAPPY, /* valueBytes= */ 10_000_000, /* headers= */ 0), 1 << 20);
 
     assertThrows(
         RecordTooLargeException.class,
-        () -> RecordBatches.validateProduced(record(Compression.ZSTD, /* valueBytes= */ 2_000_000, /* headers= */ 0), 1 << 20));
+        () ->
+            RecordBatches.validateProduced(
+                record(Compression.ZSTD, /* valueBytes= */ 2_000_000, /* headers= */ 0), 1 << 20));
     assertThrows(
         RecordTooLargeException.class,
-        () -> RecordBatches.validateProduced(record(Compression.SNAPPY, /* valueBytes= */ 17 << 20, /* headers= */ 0), 1 << 20));
+        () ->
+            RecordBatches.validateProduced(
+                record(Compression.SNAPPY, /* valueBytes= */ 17 << 20, /* headers= */ 0), 1 << 20));
   }
 
-  private static void assertRefused(String reason, ByteBuffer batches) {
-    var refused =
+  private static void assertRejected(String reason, ByteBuffer batches) {
+    var rejection =
         assertThrows(
             CorruptRecordException.class, () -> RecordBatches.validateProduced(batches, LIMIT));
-    assertTrue(refused.getMessage().contains(reason), refused.getMessage());
+    assertTrue(rejection.getMessage().contains(reason), rejection.getMessage());
   }
 
   @ParameterizedTest
@@ -189,7 +206,7 @@ class ProducedBatchesTest {
         sent.putShort(
             BatchLayout.ATTRIBUTES, (short) (sent.getShort(BatchLayout.ATTRIBUTES) | flags));
 
-        var accepted = RecordBatches.validateProduced(Batches.sealed(sent), LIMIT);
+        var accepted = RecordBatches.validateProduced(Batches.withValidChecksum(sent), LIMIT);
 
         assertEquals(right, accepted.get(0).buffer());
         assertEquals(claimed, RecordBatch.at(sent, 0).maxTimestamp());

@@ -44,7 +44,7 @@ class RecordBatchPropertiesTest {
       @ForAll("records") List<Record> records) {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 0);
     for (Record r : records) {
-      int alone = RecordBatchBuilder.bytesOfOne(r.key(), r.value(), r.headers());
+      int alone = RecordBatchBuilder.maxBytesForRecord(r.key(), r.value(), r.headers());
       int before = builder.estimatedBytesWith(alone);
       builder.append(r.timestamp(), r.key(), r.value(), r.headers());
       assertThat(builder.estimatedBytes()).isLessThanOrEqualTo(before);
@@ -83,9 +83,9 @@ class RecordBatchPropertiesTest {
     for (int length = 1; length < two.capacity(); length++) {
       ByteBuffer cut = two.slice(0, length);
       if (length == batch.limit()) {
-        assertEquals(1, RecordBatches.list(cut).size());
+        assertEquals(1, RecordBatches.parse(cut).size());
       } else {
-        assertThrows(CorruptRecordException.class, () -> RecordBatches.list(cut));
+        assertThrows(CorruptRecordException.class, () -> RecordBatches.parse(cut));
       }
     }
   }
@@ -108,7 +108,7 @@ class RecordBatchPropertiesTest {
       int under = BatchLayout.LAST_OFFSET_DELTA;
       bytes.put(under + place % (bytes.limit() - under), damage);
     }
-    RecordBatch damaged = RecordBatch.at(Batches.sealed(bytes), 0);
+    RecordBatch damaged = RecordBatch.at(Batches.withValidChecksum(bytes), 0);
     assertTrue(damaged.checksumMatches());
 
     try {
@@ -152,11 +152,11 @@ class RecordBatchPropertiesTest {
     byte[] before = input.array().clone();
 
     ByteBuffer stamped =
-        ParsedBatches.stampBuffer(input.asReadOnlyBuffer(), baseOffset, leaderEpoch);
+        ParsedBatches.parseAndAssignOffsets(input.asReadOnlyBuffer(), baseOffset, leaderEpoch);
 
     assertEquals(ByteBuffer.wrap(before), input);
     long expected = baseOffset;
-    for (RecordBatch batch : RecordBatches.list(stamped)) {
+    for (RecordBatch batch : RecordBatches.parse(stamped)) {
       batch.validate();
       assertEquals(expected, batch.baseOffset());
       assertEquals(leaderEpoch, batch.leaderEpoch());

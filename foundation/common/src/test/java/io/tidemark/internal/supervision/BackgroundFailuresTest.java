@@ -17,7 +17,7 @@ class BackgroundFailuresTest {
     failures.reportBriefly("Outbox", "no topic");
     assertEquals(2, failures.current().size());
 
-    now += BackgroundFailures.BRIEFLY.toNanos();
+    now += BackgroundFailures.BRIEF_REPORT_DURATION.toNanos();
     assertEquals(List.of(new Failure("Job", "second")), failures.current());
 
     failures.clear("Job");

@@ -81,7 +81,7 @@ class FatalFailureMonitorTest {
 
   @Test
   void an_exception_in_a_monitored_thread_fails_the_node() {
-    supervisor.start("writer", FatalFailureMonitorTest::bug);
+    supervisor.startThread("writer", FatalFailureMonitorTest::bug);
 
     assertEquals("Tidemark's thread writer has failed: java.lang.AssertionError: bug", reason());
   }

@@ -65,7 +65,7 @@ class EscapingTest {
   void a_harmless_exception_is_not_replaced() {
     Exception failure = new Exception("harmless");
 
-    assertThat(EscapedException.ifUnsafe(failure)).isSameAs(failure);
+    assertThat(EscapedException.escapeIfUnsafe(failure)).isSameAs(failure);
   }
 
   @Test

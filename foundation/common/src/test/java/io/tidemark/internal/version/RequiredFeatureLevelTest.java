@@ -30,9 +30,13 @@ class RequiredFeatureLevelTest {
 
   @Test
   void a_new_field_requires_its_feature_level_only_if_it_is_set_and_not_ignorable() {
-    assertEquals(4, RequiredFeatureLevel.of(new Grown(/* content= */ null, /* limit= */ 7, /* hint= */ 0)));
-    assertEquals(1, RequiredFeatureLevel.of(new Grown(/* content= */ null, /* limit= */ 0, /* hint= */ 7)));
+    assertEquals(
+        4, RequiredFeatureLevel.of(new Grown(/* content= */ null, /* limit= */ 7, /* hint= */ 0)));
+    assertEquals(
+        1, RequiredFeatureLevel.of(new Grown(/* content= */ null, /* limit= */ 0, /* hint= */ 7)));
   }
 
-private static Grown withoutNewFields(Object content) { return new Grown(content, /* limit= */ 0, /* hint= */ 0); }
+  private static Grown withoutNewFields(Object content) {
+    return new Grown(content, /* limit= */ 0, /* hint= */ 0);
+  }
 }

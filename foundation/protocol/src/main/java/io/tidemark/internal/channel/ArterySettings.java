@@ -13,11 +13,14 @@ import java.util.stream.Stream;
 public final class ArterySettings {
   static final String ARTERY_PORT = "tidemark.ports.artery";
   private static final String BIND_HOST = "akka.remote.artery.bind.hostname";
-  private static final String FRAME = "akka.remote.artery.advanced.maximum-frame-size";
+  private static final String MAX_FRAME_SIZE = "akka.remote.artery.advanced.maximum-frame-size";
   private static final String LARGE_DESTINATIONS = "akka.remote.artery.large-message-destinations";
   private static final String COMPRESSION = "akka.remote.artery.advanced.compression";
 
-  /** The frame size that Tidemark's own connections accept even if Artery's is smaller, so that a client without settings of its own can send large batches. */
+  /**
+   * The frame size that Tidemark's own connections accept even if Artery's is smaller, so that a
+   * client without settings of its own can send large batches.
+   */
   private static final int DEFAULT_FRAME_BYTES = 2 << 20;
 
   private ArterySettings() {}
@@ -25,24 +28,25 @@ public final class ArterySettings {
   /**
    * Returns the port of the proxy that limits connections to Artery, or 0 if the proxy is disabled.
    *
-   * @throws IllegalArgumentException if the port is invalid, or Artery's settings do not allow a proxy
+   * @throws IllegalArgumentException if the port is invalid, or Artery's settings do not allow a
+   *     proxy
    */
   static int proxyPort(Config config) {
-    SettingsReader read = new SettingsReader(config);
-    String value = read.text(ARTERY_PORT);
+    SettingsReader reader = new SettingsReader(config);
+    String value = reader.getString(ARTERY_PORT);
     if (value.equals("off")) {
       return 0;
     }
     if (!SecuritySettings.from(config).tls()) {
-      read.fail(ARTERY_PORT, value, "off, because Artery does not use TLS");
+      reader.fail(ARTERY_PORT, value, "off, because Artery does not use TLS");
     }
-    if (!read.text(BIND_HOST).equals("127.0.0.1")) {
-      read.fail(
+    if (!reader.getString(BIND_HOST).equals("127.0.0.1")) {
+      reader.fail(
           BIND_HOST,
-          read.text(BIND_HOST),
+          reader.getString(BIND_HOST),
           "127.0.0.1 behind the proxy; set tidemark.ports.bind-hostname instead");
     }
-    return read.number(
+    return reader.getInt(
         value.equals("canonical") ? "akka.remote.artery.canonical.port" : ARTERY_PORT, 1, 65_535);
   }
 
@@ -74,12 +78,12 @@ public final class ArterySettings {
    * Returns the maximum size of a message that may fall back to Artery's ordinary stream. Artery
    * drops larger messages without an error for the sender.
    */
-  public static int frameBytes(Config config) {
-    return (int) Math.min(Integer.MAX_VALUE, config.getBytes(FRAME));
+  public static int maxFrameBytes(Config config) {
+    return (int) Math.min(Integer.MAX_VALUE, config.getBytes(MAX_FRAME_SIZE));
   }
 
   /** Returns the size of the largest frame that Tidemark's own connections accept. */
   public static int acceptedFrameBytes(Config config) {
-    return Math.max(frameBytes(config), DEFAULT_FRAME_BYTES);
+    return Math.max(maxFrameBytes(config), DEFAULT_FRAME_BYTES);
   }
 }

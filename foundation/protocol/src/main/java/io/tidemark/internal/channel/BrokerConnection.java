@@ -1,7 +1,7 @@
 package io.tidemark.internal.channel;
 
 import static java.util.concurrent.TimeUnit.MINUTES;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.channel.handshake.ConnectionTarget;
 import io.tidemark.internal.channel.handshake.PortKind;
@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A client's TCP connection to one broker's client port, which serves Tidemark's clients outside of
@@ -36,60 +37,69 @@ import java.util.concurrent.atomic.AtomicInteger;
  * must create a new instance to reconnect.
  */
 public final class BrokerConnection {
-  /** The time after which a request without a response fails. A broker responds sooner than this to every request. */
+  /**
+   * The time after which a request without a response fails. A broker responds sooner than this to
+   * every request.
+   */
   private static final long RESPONSE_TIMEOUT_NANOS = MINUTES.toNanos(1);
 
   private static final int MAX_FRAME_BYTES = 1 << 30;
 
   /** A request that is waiting for its response. */
-  private record PendingRequest(Class<?> type, long sentAt, CompletableFuture<Object> answer) {}
+  private record PendingRequest(
+      Class<?> responseType, long sentAtNanos, CompletableFuture<Object> response) {}
 
-  private record Outgoing(int number, Object request, FrameFormat.Frame frame) {}
+  private record OutgoingRequest(int correlationId, Object request, FrameFormat.Frame frame) {}
 
   private final Map<Integer, PendingRequest> pendingRequests = new ConcurrentHashMap<>();
   private final AtomicInteger correlationIds = new AtomicInteger();
 
   /** Requests that wait for the DNS lookup and the handshake to finish. */
-  private final List<Outgoing> waiting = new ArrayList<>();
+  private final List<OutgoingRequest> queuedRequests = new ArrayList<>();
 
   private final CompletableFuture<String> closeRequested = new CompletableFuture<>();
+
   /** The underlying connection, or null until its handshake has succeeded. */
-  private volatile @Nullable FramedConnection open;
+  private volatile @Nullable FramedConnection openConnection;
+
   /** Why the connection has closed or could not be opened, or null if neither has happened. */
   private volatile @Nullable IOException failure;
-  private volatile long failedAt;
+
+  private volatile long failedAtNanos;
 
   /**
-   * Starts to connect to the broker, and blocks while its host name is resolved. If connecting fails, the pending requests fail.
+   * Starts to connect to the broker, and blocks while its host name is resolved. If connecting
+   * fails, the pending requests fail.
    *
-   * @param cluster checks that the broker belongs to the client's cluster
+   * @param clusterCheck checks that the broker belongs to the client's cluster
    */
   public void connect(
-      ConnectionsExtension connections, String host, int port, IdentityCheck cluster) {
+      ConnectionsExtension connections, String host, int port, IdentityCheck clusterCheck) {
     try {
       ConnectionTarget target =
           new ConnectionTarget(PortKind.CLIENT, new InetSocketAddress(host, port), "");
       FramedConnection connection =
-          connections.connect(target, cluster, it -> opened(it, connections.dataLoop(), cluster));
-      connection
-          .closed()
-          .thenAccept(
-              reason ->
-                  failed(describeClose(connection, reason)));
+          connections.connect(
+              target,
+              clusterCheck,
+              it -> handleHandshakeCompleted(it, connections.dataLoop(), clusterCheck));
+      connection.closed().thenAccept(reason -> failAllRequests(describeClose(connection, reason)));
       closeRequested.thenAccept(connection::close);
     } catch (IOException | RuntimeException e) {
-      failed(e.toString());
+      failAllRequests(e.toString());
     }
   }
 
-/** Returns the reason why the connection has closed, with advice if the handshake failed. */
-private String describeClose(FramedConnection connection, String reason) {
-boolean hasHandshakeFailed = open == null && connection.wasConnected() && !connection.wasRejected();
-if (hasHandshakeFailed) {
-return "the greeting failed (%s); check that this is a client port, and this client's certificate or tidemark.security.login".formatted(reason);
-}
-return reason;
-}
+  /** Returns the reason why the connection has closed, with advice if the handshake failed. */
+  private String describeClose(FramedConnection connection, String reason) {
+    boolean hasHandshakeFailed =
+        openConnection == null && connection.wasConnected() && !connection.wasRejected();
+    if (hasHandshakeFailed) {
+      return "the greeting failed (%s); check that this is a client port, and this client's certificate or tidemark.security.login"
+          .formatted(reason);
+    }
+    return reason;
+  }
 
   /** Closes the connection, even if it is still being opened, and so fails its pending requests. */
   public void close() {
@@ -97,25 +107,25 @@ return reason;
   }
 
   /** Starts to receive responses, and sends the requests that were queued during the handshake. */
-  private synchronized void opened(
-      FramedConnection connection, SelectorLoop loop, IdentityCheck cluster) {
-    connection.open(loop, new ResponseHandler(connection, cluster), MAX_FRAME_BYTES);
-    waiting.forEach(it -> transmit(connection, it));
-    waiting.clear();
-    open = connection;
+  private synchronized void handleHandshakeCompleted(
+      FramedConnection connection, SelectorLoop loop, IdentityCheck clusterCheck) {
+    connection.open(loop, new ResponseHandler(connection, clusterCheck), MAX_FRAME_BYTES);
+    queuedRequests.forEach(it -> transmit(connection, it));
+    queuedRequests.clear();
+    openConnection = connection;
   }
 
-  private void failed(String reason) {
-    failedAt = System.nanoTime();
+  private void failAllRequests(String reason) {
+    failedAtNanos = System.nanoTime();
     IOException cause = new IOException(reason);
-failure = cause;
-pendingRequests.keySet().forEach(number -> fail(number, cause));
+    failure = cause;
+    pendingRequests.keySet().forEach(correlationId -> failRequest(correlationId, cause));
   }
 
-  private void fail(int number, IOException reason) {
-    PendingRequest call = pendingRequests.remove(number);
-    if (call != null) {
-      call.answer().completeExceptionally(reason);
+  private void failRequest(int correlationId, IOException reason) {
+    PendingRequest pending = pendingRequests.remove(correlationId);
+    if (pending != null) {
+      pending.response().completeExceptionally(reason);
     }
   }
 
@@ -123,12 +133,12 @@ pendingRequests.keySet().forEach(number -> fail(number, cause));
    * Returns the {@link System#nanoTime} at which the connection failed. The value is meaningless
    * before a failure.
    */
-  public long failedAt() {
-    return failedAt;
+  public long failedAtNanos() {
+    return failedAtNanos;
   }
 
   public boolean isOpen() {
-    return open != null && failure == null;
+    return openConnection != null && failure == null;
   }
 
   /**
@@ -136,104 +146,124 @@ pendingRequests.keySet().forEach(number -> fail(number, cause));
    * reopens.
    */
   public boolean hasFailedFor(long nanos) {
-    return failure != null && System.nanoTime() - failedAt >= nanos;
+    return failure != null && System.nanoTime() - failedAtNanos >= nanos;
   }
 
-  /** Sends a request to one of the broker's replicas. The future completes with a {@link ReplicaMessage.Reply}, or fails with an {@link IOException}. */
-  public CompletableFuture<Object> ask(ReplicaMessage.Ask ask) {
-    int number = correlationIds.incrementAndGet();
-    return send(
-        ReplicaMessage.Reply.class, new Outgoing(number, ask, FrameFormat.call(number, ask)));
+  /**
+   * Sends a request to one of the broker's replicas. The future completes with a {@link
+   * ReplicaMessage.Reply}, or fails with an {@link IOException}.
+   */
+  public CompletableFuture<Object> sendRequest(ReplicaMessage.Ask request) {
+    int correlationId = correlationIds.incrementAndGet();
+    return trackAndSend(
+        ReplicaMessage.Reply.class,
+        new OutgoingRequest(
+            correlationId, request, FrameFormat.encodeForClientPort(correlationId, request)));
   }
 
-  /** Sends a request to the broker itself, for example for a topic's metadata. The future completes with the response, or fails with an {@link IOException}. */
-  public CompletableFuture<Object> ask(BrokerMessage request) {
-    int number = correlationIds.incrementAndGet();
+  /**
+   * Sends a request to the broker itself, for example for a topic's metadata. The future completes
+   * with the response, or fails with an {@link IOException}.
+   */
+  public CompletableFuture<Object> sendRequest(BrokerMessage request) {
+    int correlationId = correlationIds.incrementAndGet();
     ClientMessageCodec.Kind<?, ?> kind = ClientMessageCodec.kindOf(request);
-    return send(
-        kind.answer(), new Outgoing(number, request, FrameFormat.call(number, kind, request)));
+    return trackAndSend(
+        kind.responseClass(),
+        new OutgoingRequest(
+            correlationId, request, FrameFormat.encodeForClientPort(correlationId, kind, request)));
   }
 
-  private CompletableFuture<Object> send(Class<?> type, Outgoing outgoing) {
-    int number = outgoing.number();
-    PendingRequest call = new PendingRequest(type, System.nanoTime(), new CompletableFuture<>());
-    pendingRequests.put(number, call);
+  private CompletableFuture<Object> trackAndSend(Class<?> responseType, OutgoingRequest outgoing) {
+    int correlationId = outgoing.correlationId();
+    PendingRequest pending =
+        new PendingRequest(responseType, System.nanoTime(), new CompletableFuture<>());
+    pendingRequests.put(correlationId, pending);
     // Check only after registering the request, so that a concurrent failure cannot miss it.
-if (failure != null) {
-fail(number, failure);
-return call.answer();
-}
-FramedConnection connection = open;
-if (connection == null) { connection = queueUntilOpen(outgoing); }
-if (connection != null) { transmit(connection, outgoing); }
-return call.answer();
+    if (failure != null) {
+      failRequest(correlationId, failure);
+      return pending.response();
+    }
+    FramedConnection connection = openConnection;
+    if (connection == null) {
+      connection = queueUnlessOpen(outgoing);
+    }
+    if (connection != null) {
+      transmit(connection, outgoing);
+    }
+    return pending.response();
   }
 
-  /** Queues the request and returns null if the handshake is still running. If the connection has opened in the meantime, returns that connection instead. */
-private synchronized @Nullable FramedConnection queueUntilOpen(Outgoing outgoing) {
-if (open == null) { waiting.add(outgoing); }
-return open;
+  /**
+   * Queues the request and returns null if the handshake is still running. If the connection has
+   * opened in the meantime, returns that connection instead.
+   */
+  private synchronized @Nullable FramedConnection queueUnlessOpen(OutgoingRequest outgoing) {
+    if (openConnection == null) {
+      queuedRequests.add(outgoing);
+    }
+    return openConnection;
   }
 
   /**
    * Sends the request, or fails it locally if the broker's release is too old to know it. That
    * broker would close the connection, which would also fail all other requests.
    */
-  private void transmit(FramedConnection connection, Outgoing outgoing) {
-    int version = connection.version();
-    int needed =
+  private void transmit(FramedConnection connection, OutgoingRequest outgoing) {
+    int version = connection.protocolVersion();
+    int requiredLevel =
         version == ProtocolVersions.CURRENT.highest()
             ? version
             : RequiredFeatureLevel.of(outgoing.request());
-    if (needed <= version) {
+    if (requiredLevel <= version) {
       connection.send(outgoing.frame());
       return;
     }
-    PendingRequest call = pendingRequests.remove(outgoing.number());
-    if (call != null) {
+    PendingRequest pending = pendingRequests.remove(outgoing.correlationId());
+    if (pending != null) {
       String reason =
           "this request needs feature level %s, but the broker runs an older version that ends at level %s; upgrade all nodes, and then run 'tidemark raise-feature-level'"
-              .formatted(needed, version);
-      ClientMessageCodec.refusalOf(outgoing.request(), ErrorCode.UNSUPPORTED_VERSION, reason)
+              .formatted(requiredLevel, version);
+      ClientMessageCodec.errorResponseFor(outgoing.request(), ErrorCode.UNSUPPORTED_VERSION, reason)
           .ifPresentOrElse(
-              call.answer()::complete,
-              () -> call.answer().completeExceptionally(new IOException(reason)));
+              pending.response()::complete,
+              () -> pending.response().completeExceptionally(new IOException(reason)));
     }
   }
 
   private final class ResponseHandler implements FramedConnection.Handler {
     private final FramedConnection connection;
-    private final IdentityCheck cluster;
+    private final IdentityCheck clusterCheck;
 
-    ResponseHandler(FramedConnection connection, IdentityCheck cluster) {
+    ResponseHandler(FramedConnection connection, IdentityCheck clusterCheck) {
       this.connection = connection;
-      this.cluster = cluster;
+      this.clusterCheck = clusterCheck;
     }
 
     @Override
-    public void received(byte kind, ByteBuffer body) {
+    public void handleFrame(byte kind, ByteBuffer body) {
       if (kind == FrameFormat.IDENTITY) {
-        connection.admit(NodeIdentity.decode(body), cluster);
+        connection.admitPeer(NodeIdentity.decode(body), clusterCheck);
         return;
       }
-      int number = body.getInt();
-      PendingRequest call = pendingRequests.get(number);
-      if (call != null) {
-        Object answer =
-            ClientMessageCodec.isData(kind)
+      int correlationId = body.getInt();
+      PendingRequest pending = pendingRequests.get(correlationId);
+      if (pending != null) {
+        Object response =
+            ClientMessageCodec.isReplicaMessage(kind)
                 ? DataMessageCodec.read(kind, body, ClientMessageCodec.NO_REFS)
-                : ClientMessageCodec.read(call.type(), body);
-        call.answer().complete(call.type().cast(answer));
-        pendingRequests.remove(number);
+                : ClientMessageCodec.read(pending.responseType(), body);
+        pending.response().complete(pending.responseType().cast(response));
+        pendingRequests.remove(correlationId);
       }
     }
 
     @Override
     public void tick(long now) {
       pendingRequests.forEach(
-          (number, call) -> {
-            if (now - call.sentAt() > RESPONSE_TIMEOUT_NANOS) {
-              fail(number, new IOException("no answer within a minute"));
+          (correlationId, pending) -> {
+            if (now - pending.sentAtNanos() > RESPONSE_TIMEOUT_NANOS) {
+              failRequest(correlationId, new IOException("no answer within a minute"));
             }
           });
     }

@@ -1,10 +1,11 @@
 package io.tidemark.internal.channel;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import io.tidemark.internal.protocol.replica.ReplicaRequest;
+
 import io.tidemark.internal.channel.socket.FrameFormat;
 import io.tidemark.internal.channel.socket.FramedConnection;
 import io.tidemark.internal.protocol.IdentityCheck;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.security.Caller;
 import io.tidemark.internal.security.ClientMemoryLimiter;
 import io.tidemark.internal.security.PrincipalQuota;
@@ -21,87 +22,98 @@ import java.nio.ByteBuffer;
  * <p>To apply backpressure, it stops reading from the socket while that principal exceeds its quota
  * or its share of the memory for requests.
  */
-final class ClientConnection implements FramedConnection.Handler, ClientMemoryLimiter.Holder {
+final class ClientConnection implements FramedConnection.Handler, ClientMemoryLimiter.Connection {
   /** The memory that is charged for each unanswered request in addition to its bytes. */
-  private static final int REQUEST_BYTES = 1 << 10;
+  private static final int REQUEST_OVERHEAD_BYTES = 1 << 10;
 
   /** How long reading pauses when the principal's requests use too much memory. */
   private static final long MEMORY_WAIT_NANOS = MILLISECONDS.toNanos(1);
 
   private final FramedConnection connection;
   private final Caller caller;
-  private final ClientRequestHandler service;
+  private final ClientRequestHandler requestHandler;
   private final ClientMemoryLimiter memory;
   private final PrincipalQuota quota;
-  private final IdentityCheck node;
+  private final IdentityCheck nodeIdentity;
 
   /**
    * Whether the client knew no cluster ID when it connected. It is sent this node's identity once
    * the node has a cluster ID, so that it can reject nodes of other clusters from then on.
    */
-  private boolean owesIdentity;
+  private boolean mustSendIdentity;
 
   ClientConnection(
       FramedConnection connection,
       String principal,
-      ClientRequestHandler service,
+      ClientRequestHandler requestHandler,
       ClientMemoryLimiter memory,
-      IdentityCheck node) {
-    this.node = node;
-    this.owesIdentity = connection.peer() != null && connection.peer().cluster() == null;
+      IdentityCheck nodeIdentity) {
+    this.nodeIdentity = nodeIdentity;
+    this.mustSendIdentity =
+        connection.peerIdentity() != null && connection.peerIdentity().cluster() == null;
     this.connection = connection;
-    this.caller = new Caller(Caller.Kind.CLIENT, principal, connection.host());
-    this.service = service;
+    this.caller = new Caller(Caller.Kind.CLIENT, principal, connection.peerHost());
+    this.requestHandler = requestHandler;
     this.memory = memory;
-    this.quota = service.quotaOf(caller);
+    this.quota = requestHandler.quotaOf(caller);
   }
 
   @Override
-  public long waitNanos(long now) {
+  public long readDelayNanos(long now) {
     return Math.max(
-        quota.waitNanos(now), memory.acceptsRequests(principal()) ? 0 : MEMORY_WAIT_NANOS);
+        quota.throttleNanos(now), memory.acceptsRequests(principal()) ? 0 : MEMORY_WAIT_NANOS);
   }
 
   @Override
-  public void received(byte code, ByteBuffer body) {
-    if (owesIdentity && node.self().cluster() != null) {
-      owesIdentity = false;
-      connection.send(FrameFormat.of(FrameFormat.IDENTITY, node.self().forClient().encode()));
+  public void handleFrame(byte code, ByteBuffer body) {
+    if (mustSendIdentity && nodeIdentity.self().cluster() != null) {
+      mustSendIdentity = false;
+      connection.send(
+          FrameFormat.of(FrameFormat.IDENTITY, nodeIdentity.self().forClient().encode()));
     }
-    int bytes = body.limit();
-    int number = body.getInt();
-    quota.received(bytes, System.nanoTime());
-    if (!ClientMessageCodec.isData(code)) {
+    int requestBytes = body.limit();
+    int correlationId = body.getInt();
+    quota.recordRequest(requestBytes, System.nanoTime());
+    if (!ClientMessageCodec.isReplicaMessage(code)) {
       ClientMessageCodec.Kind<?, ?> kind = ClientMessageCodec.kindOf(code);
-      service.ask(
+      requestHandler.handleRequest(
           caller,
-          ClientMessageCodec.read(kind.request(), body),
-          bytes,
-          answer -> answer(bytes, FrameFormat.call(number, kind, answer)));
+          ClientMessageCodec.read(kind.requestClass(), body),
+          requestBytes,
+          response ->
+              sendResponse(
+                  requestBytes, FrameFormat.encodeForClientPort(correlationId, kind, response)));
     } else {
-DataMessageCodec.Envelope envelope = DataMessageCodec.readWithoutReplyTo(code, body);
-if (!(envelope.body() instanceof ReplicaRequest<?> request)) {
-throw new IllegalArgumentException("a client sent a reply, but was not asked");
-}
-long requestId = envelope.requestId();
-service.ask(caller, request, response -> answer(bytes, FrameFormat.call(number, new ReplicaMessage.Reply(requestId, response))));
-}
+      DataMessageCodec.Envelope envelope = DataMessageCodec.readWithoutReplyTo(code, body);
+      if (!(envelope.body() instanceof ReplicaRequest<?> request)) {
+        throw new IllegalArgumentException("a client sent a reply, but was not asked");
+      }
+      long requestId = envelope.requestId();
+      requestHandler.handleRequest(
+          caller,
+          request,
+          response ->
+              sendResponse(
+                  requestBytes,
+                  FrameFormat.encodeForClientPort(
+                      correlationId, new ReplicaMessage.Reply(requestId, response))));
+    }
     // Count the memory only after decoding, because an invalid request gets no response that would
     // release it.
-    memory.addRequests(principal(), bytes + REQUEST_BYTES);
+    memory.addRequestBytes(principal(), requestBytes + REQUEST_OVERHEAD_BYTES);
   }
 
   /** Sends a response, counts it against the quota, and releases the memory of its request. */
-  private void answer(int requestBytes, FrameFormat.Frame frame) {
-    memory.addRequests(principal(), -requestBytes - REQUEST_BYTES);
-    quota.sent(frame.bytes(), System.nanoTime());
+  private void sendResponse(int requestBytes, FrameFormat.Frame frame) {
+    memory.addRequestBytes(principal(), -requestBytes - REQUEST_OVERHEAD_BYTES);
+    quota.recordResponse(frame.sizeInBytes(), System.nanoTime());
     connection.send(frame);
-    progressed();
+    handleProgress();
   }
 
   @Override
-  public void progressed() {
-    memory.buffersChanged(this);
+  public void handleProgress() {
+    memory.handleBuffersChanged(this);
   }
 
   @Override

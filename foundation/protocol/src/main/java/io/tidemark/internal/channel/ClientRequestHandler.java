@@ -18,15 +18,17 @@ public interface ClientRequestHandler {
   /**
    * Handles a request to one of this broker's replicas, such as a produce or fetch request.
    *
-   * @param answer receives exactly one response, on any thread
+   * @param onResponse receives exactly one response, on any thread
    */
-  void ask(Caller caller, ReplicaRequest<?> request, Consumer<ReplicaResponse> answer);
+  void handleRequest(
+      Caller caller, ReplicaRequest<?> request, Consumer<ReplicaResponse> onResponse);
 
   /**
    * Handles a request to the broker itself, to a group coordinator or to the controller.
    *
-   * @param bytes the encoded size of the request
-   * @param answer receives exactly one response, on any thread
+   * @param requestBytes the encoded size of the request
+   * @param onResponse receives exactly one response, on any thread
    */
-  void ask(Caller caller, BrokerMessage request, int bytes, Consumer<Object> answer);
+  void handleRequest(
+      Caller caller, BrokerMessage request, int requestBytes, Consumer<Object> onResponse);
 }

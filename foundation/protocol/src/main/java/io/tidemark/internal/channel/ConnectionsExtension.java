@@ -57,12 +57,12 @@ public final class ConnectionsExtension implements Extension {
 
   private final RateLimitedLogger log =
       new RateLimitedLogger(EscapingLogger.of(ConnectionsExtension.class));
-  private final ExtendedActorSystem classic;
+  private final ExtendedActorSystem classicSystem;
   private final Config config;
-  private final Address self;
+  private final Address selfAddress;
   private final HandshakeCredentials credentials;
   private final SelectorLoop handshakeLoop;
-  private final SelectorLoop data;
+  private final SelectorLoop dataLoop;
 
   /** Returns the actor system's instance of this extension, which the first call creates. */
   public static ConnectionsExtension get(ActorSystem<?> system) {
@@ -70,19 +70,19 @@ public final class ConnectionsExtension implements Extension {
   }
 
   private ConnectionsExtension(ActorSystem<?> system) {
-    this.classic = (ExtendedActorSystem) Adapter.toClassic(system);
+    this.classicSystem = (ExtendedActorSystem) Adapter.toClassic(system);
     this.config = system.settings().config();
-    this.self = system.address();
+    this.selfAddress = system.address();
     SecuritySettings settings = SecuritySettings.from(config);
     this.credentials =
         new HandshakeCredentials(
-            self.toString(),
+            selfAddress.toString(),
             settings,
-            settings.tls() ? new MutualTls(classic) : null,
+            settings.tls() ? new MutualTls(classicSystem) : null,
             ProtocolVersions.CURRENT,
             ActorSystemIdentity.get(system));
     this.handshakeLoop = newLoop("tidemark-greetings");
-    this.data = newLoop("tidemark-data", /* runsActors= */ true);
+    this.dataLoop = newLoop("tidemark-data", /* runsActors= */ true);
   }
 
   /** Starts a selector thread, which stops when the actor system terminates. */
@@ -93,9 +93,12 @@ public final class ConnectionsExtension implements Extension {
   private SelectorLoop newLoop(String name, boolean runsActors) {
     try {
       ThreadFactory threads =
-          task -> classic.threadFactory().newThread(FatalFailureMonitor.get(classic).vital(task));
+          task ->
+              classicSystem
+                  .threadFactory()
+                  .newThread(FatalFailureMonitor.get(classicSystem).failNodeOnError(task));
       SelectorLoop loop = new SelectorLoop(threads, name, runsActors);
-      classic.registerOnTermination(loop::close);
+      classicSystem.registerOnTermination(loop::close);
       return loop;
     } catch (IOException e) {
       throw new UncheckedIOException("cannot create a selector for connections", e);
@@ -109,27 +112,28 @@ public final class ConnectionsExtension implements Extension {
    */
   public static void checkSettings(Config config) {
     for (PortKind port : PortKind.values()) {
-      port.number(config);
+      port.configuredPort(config);
     }
     ArterySettings.proxyPort(config);
-    new SettingsReader(config).text("tidemark.ports.bind-hostname");
-    maximum(config);
+    new SettingsReader(config).getString("tidemark.ports.bind-hostname");
+    readConnectionLimits(config);
   }
 
-  private static ConnectionLimits.Maximum maximum(Config config) {
+  private static ConnectionLimits.Maximum readConnectionLimits(Config config) {
     return ConnectionLimits.Maximum.from(config, "tidemark.security");
   }
 
   /**
-   * Binds one of Tidemark's own ports. The listener accepts no connections until {@link PortListener#accept} is called.
+   * Binds one of Tidemark's own ports. The listener accepts no connections until {@link
+   * PortListener#startAccepting} is called.
    *
    * @throws IllegalStateException if the port is in use, or the address is not one of this host's
    */
   public PortListener listen(PortKind port) {
     return listen(
         port.toString(),
-        new InetSocketAddress(host(), port.number(config)),
-        port.setting(),
+        new InetSocketAddress(bindHost(), port.configuredPort(config)),
+        port.settingPath(),
         ServerHandshake.protocol(credentials, port));
   }
 
@@ -157,7 +161,7 @@ public final class ConnectionsExtension implements Extension {
               .formatted(name, address.getHostString(), bindHostSetting()));
     }
     try {
-      return new PortListener(name, address, loop, protocol, maximum(config));
+      return new PortListener(name, address, loop, protocol, readConnectionLimits(config));
     } catch (IOException e) {
       throw new IllegalStateException(
           "cannot listen on %s:%s: %s; stop what uses it, or set another %s"
@@ -170,9 +174,11 @@ public final class ConnectionsExtension implements Extension {
    * Returns the host to which the ports bind. It can differ from the address at which others reach
    * the node, for example behind NAT.
    */
-  String host() {
-    String bind = config.getString(bindHostSetting());
-    return bind.isEmpty() || bind.startsWith("<") ? self.getHost().orElseThrow() : bind;
+  String bindHost() {
+    String configuredHost = config.getString(bindHostSetting());
+    return configuredHost.isEmpty() || configuredHost.startsWith("<")
+        ? selfAddress.getHost().orElseThrow()
+        : configuredHost;
   }
 
   private String bindHostSetting() {
@@ -182,41 +188,43 @@ public final class ConnectionsExtension implements Extension {
   }
 
   /** Returns the source of TLS sessions. Call this method only if TLS is enabled. */
-  MutualTls certificates() {
+  MutualTls requireCertificates() {
     return credentials.requireCertificates();
   }
 
   /**
    * Starts to connect to another node. If that fails, the returned connection closes.
    *
-   * @param opened receives the connection when both sides have authenticated. It must call {@link FramedConnection#open} or {@link FramedConnection#keepIdle} before it returns
+   * @param onAuthenticated receives the connection when both sides have authenticated. It must call
+   *     {@link FramedConnection#open} or {@link FramedConnection#keepIdle} before it returns
    * @throws IOException if no socket can be created
    */
-  public FramedConnection connect(ConnectionTarget target, Consumer<FramedConnection> opened)
-      throws IOException {
-    return connect(target, credentials.identity(), opened);
+  public FramedConnection connect(
+      ConnectionTarget target, Consumer<FramedConnection> onAuthenticated) throws IOException {
+    return connect(target, credentials.identity(), onAuthenticated);
   }
 
   FramedConnection connect(
-      ConnectionTarget target, IdentityCheck identity, Consumer<FramedConnection> opened)
+      ConnectionTarget target, IdentityCheck identity, Consumer<FramedConnection> onAuthenticated)
       throws IOException {
     FramedConnection connection =
         new FramedConnection(
             SocketChannel.open(),
             credentials.certificates() == null
                 ? null
-                : credentials.certificates().calling(target.address()),
+                : credentials.certificates().newClientSession(target.address()),
             fault ->
                 log.warn(
                     () ->
                         "Connection to the %s port at %s: %s; it is retried"
                             .formatted(target.port(), target.address(), fault)));
-    ClientHandshake greeting =
-        new ClientHandshake(connection, credentials.with(identity), target, opened);
+    ClientHandshake handshake =
+        new ClientHandshake(
+            connection, credentials.withIdentity(identity), target, onAuthenticated);
     // Register with the loop first, so that the loop closes the socket if it stops before it starts
     // the handshake.
-    connection.join(handshakeLoop);
-    handshakeLoop.schedule(0, () -> connection.greet(greeting, target.address()));
+    connection.registerWith(handshakeLoop);
+    handshakeLoop.schedule(0, () -> connection.startHandshake(handshake, target.address()));
     return connection;
   }
 
@@ -224,23 +232,24 @@ public final class ConnectionsExtension implements Extension {
    * Starts to serve the clients that connect to the listener. They get a thread of their own, so
    * that their requests never delay the connections between nodes.
    *
-   * @param services creates the request handler, given an executor for that thread
+   * @param handlerFactory creates the request handler, given an executor for that thread
    */
   public void serveClients(
-      PortListener listener, Function<Executor, ClientRequestHandler> services) {
+      PortListener listener, Function<Executor, ClientRequestHandler> handlerFactory) {
     int frameBytes = ArterySettings.acceptedFrameBytes(config);
     ClientMemoryLimiter memory =
         new ClientMemoryLimiter(
-            MemoryBudgetExtension.of(classic).open(MemoryCategory.REQUESTS, "client-port"),
+            MemoryBudgetExtension.of(classicSystem).open(MemoryCategory.REQUESTS, "client-port"),
             4L * frameBytes);
     SelectorLoop loop = newLoop("tidemark-clients");
-    ClientRequestHandler service = services.apply(task -> loop.schedule(0, task));
-    listener.accept(
+    ClientRequestHandler requestHandler = handlerFactory.apply(task -> loop.schedule(0, task));
+    listener.startAccepting(
         (connection, principal) -> {
           ClientConnection client =
-              new ClientConnection(connection, principal, service, memory, credentials.identity());
+              new ClientConnection(
+                  connection, principal, requestHandler, memory, credentials.identity());
           connection.open(loop, client, frameBytes);
-          connection.closed().thenRun(client::progressed);
+          connection.closed().thenRun(client::handleProgress);
         });
   }
 
@@ -251,6 +260,6 @@ public final class ConnectionsExtension implements Extension {
 
   /** Returns the selector thread that serves connections for records after their handshake. */
   SelectorLoop dataLoop() {
-    return data;
+    return dataLoop;
   }
 }

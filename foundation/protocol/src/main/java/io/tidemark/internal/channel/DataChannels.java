@@ -1,7 +1,5 @@
 package io.tidemark.internal.channel;
 
-import org.jspecify.annotations.Nullable;
-import io.tidemark.internal.channel.socket.SelectorLoop;
 import akka.actor.Address;
 import akka.actor.AddressFromURIString;
 import akka.actor.typed.ActorRef;
@@ -19,6 +17,7 @@ import io.tidemark.internal.channel.socket.ActorRefTable;
 import io.tidemark.internal.channel.socket.FrameBufferPool;
 import io.tidemark.internal.channel.socket.FramedConnection;
 import io.tidemark.internal.channel.socket.PortListener;
+import io.tidemark.internal.channel.socket.SelectorLoop;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.memory.MemoryCategory;
@@ -38,6 +37,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import scala.concurrent.ExecutionContextExecutor;
 
@@ -73,17 +73,17 @@ public final class DataChannels implements Extension {
 
   private final ActorSystem<?> system;
   private final ActorRefResolver resolver;
-  private final Executor blocking;
-  private final ExecutionContextExecutor background;
+  private final Executor blockingExecutor;
+  private final ExecutionContextExecutor dispatcher;
 
-  private final Address self;
+  private final Address selfAddress;
   private final int maxFrameBytes;
-  private final FrameBufferPool frames;
+  private final FrameBufferPool framePool;
 
   /** The extension that opens the data connections, or null if they are disabled. */
   private final @Nullable ConnectionsExtension connections;
 
-  private final Map<Address, NodeConnection> open = new ConcurrentHashMap<>();
+  private final Map<Address, NodeConnection> openConnections = new ConcurrentHashMap<>();
 
   /**
    * The route to each node that this node has contacted. Locking this map keeps each route's
@@ -92,13 +92,16 @@ public final class DataChannels implements Extension {
   private final Map<Address, NodeRoute> routes = new ConcurrentHashMap<>();
 
   /** Caches the parsed address of each node's actor system by its {@code host:port}. */
-  private final Map<String, Address> nodes = new ConcurrentHashMap<>();
+  private final Map<String, Address> parsedAddresses = new ConcurrentHashMap<>();
+
   /** The local actors that may receive a reply, because they have recently sent a request. */
-  private final ReplyFilter askers = new ReplyFilter(Duration.ofMinutes(1));
+  private final ReplyFilter recentRequesters = new ReplyFilter(Duration.ofMinutes(1));
+
   /** The idle followers that may receive a reply, whose fetches wait at the leader for minutes. */
   private final ReplyFilter parkedFollowers =
       new ReplyFilter(Duration.ofMillis(FetchRequest.PARKED_WAIT_MS).plusMinutes(1));
-  private volatile Consumer<Ask> replicas = request -> {};
+
+  private volatile Consumer<Ask> localReplicas = request -> {};
   private int port;
 
   /** Returns the actor system's instance of this extension, which the first call creates. */
@@ -111,36 +114,39 @@ public final class DataChannels implements Extension {
     Config config = system.settings().config();
     this.system = system;
     this.resolver = ActorRefResolver.get(system);
-    this.blocking =
+    this.blockingExecutor =
         system.dispatchers().lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"));
-    this.background = system.dispatchers().lookup(DISPATCHER);
-    this.self = system.address();
-    this.frames =
+    this.dispatcher = system.dispatchers().lookup(DISPATCHER);
+    this.selfAddress = system.address();
+    this.framePool =
         new FrameBufferPool(
             MemoryBudgetExtension.of(system).open(MemoryCategory.TAIL_CACHE, "spare frames"));
     this.connections =
-        self.hasGlobalScope() && isEnabled(config) ? ConnectionsExtension.get(system) : null;
+        selfAddress.hasGlobalScope() && isEnabled(config) ? ConnectionsExtension.get(system) : null;
     this.maxFrameBytes = ArterySettings.acceptedFrameBytes(config);
     if (connections != null) {
-      askers.expireOn(connections.dataLoop());
-      parkedFollowers.expireOn(connections.dataLoop());
+      recentRequesters.expirePeriodically(connections.dataLoop());
+      parkedFollowers.expirePeriodically(connections.dataLoop());
     }
   }
 
-  /** Returns the array of a received message to the buffer pool. Nobody may use any part of the array afterwards. */
-  public void release(byte[] frame) {
-    frames.give(frame);
+  /**
+   * Returns the array of a received message to the buffer pool. Nobody may use any part of the
+   * array afterwards.
+   */
+  public void releaseFrame(byte[] frame) {
+    framePool.release(frame);
   }
 
   /** Returns whether data connections are configured, and Artery's settings permit them. */
   static boolean isEnabled(Config config) {
     String artery = "akka.remote.artery.";
-    return isOn(config)
+    return readEnabledSetting(config)
         && config.getString(artery + "transport").endsWith("tcp")
         && !config.getBoolean(artery + "advanced.test-mode");
   }
 
-  private static boolean isOn(Config config) {
+  private static boolean readEnabledSetting(Config config) {
     return new SettingsReader(config).isOn("tidemark.data-connections");
   }
 
@@ -150,25 +156,28 @@ public final class DataChannels implements Extension {
    * @throws IllegalArgumentException if the setting is invalid
    */
   public static void checkSettings(Config config) {
-    isOn(config);
+    readEnabledSetting(config);
   }
 
   /**
    * Starts to accept requests and connections. Only nodes with replicas call it, once.
    *
-   * @param requests gets each request for this node's replicas, on a thread that it must not block
+   * @param requestHandler gets each request for this node's replicas, on a thread that it must not
+   *     block
    * @throws IllegalStateException when the port cannot be opened
    */
-  public synchronized void listen(Consumer<Ask> requests) {
-    replicas = requests;
+  public synchronized void listen(Consumer<Ask> requestHandler) {
+    localReplicas = requestHandler;
     if (connections != null) {
       PortListener listener = connections.listen(PortKind.DATA);
-SelectorLoop loop = connections.dataLoop();
-      listener.accept((connection, caller) -> opened(connection, ActorRefTable.addressOf(caller), loop));
-      port = listener.number();
+      SelectorLoop loop = connections.dataLoop();
+      listener.startAccepting(
+          (connection, peerAddress) ->
+              handleConnectionOpened(connection, ActorRefTable.parseAddress(peerAddress), loop));
+      port = listener.localPort();
     }
     system.systemActorOf(
-        ActorFailurePolicy.RESTART.supervise(ReplicaRequestReceiver.create(requests, port)),
+        ActorFailurePolicy.RESTART.supervise(ReplicaRequestReceiver.create(requestHandler, port)),
         ReplicaRequestReceiver.NAME,
         DISPATCHER);
   }
@@ -183,43 +192,47 @@ SelectorLoop loop = connections.dataLoop();
    *
    * @param address {@code host:port} of the node's actor system, which may be this one
    */
-  public void ask(String address, Ask request) {
-    Address node = nodeAt(address);
-    if (node.equals(self)) {
-      replicas.accept(request);
+  public void sendRequest(String address, Ask request) {
+    Address node = parseAddress(address);
+    if (node.equals(selfAddress)) {
+      localReplicas.accept(request);
       return;
     }
     if (connections != null) {
       boolean isParked = request.request() instanceof FetchRequest fetch && fetch.isParked();
-      ReplyFilter filter = isParked ? parkedFollowers : askers;
-filter.add(request.replyTo(), node);
+      ReplyFilter filter = isParked ? parkedFollowers : recentRequesters;
+      filter.add(request.replyTo(), node);
     }
-    routeTo(node).ask(request);
+    routeTo(node).sendRequest(request);
   }
 
   /** Opens the connection to another node in the background, unless it is open. */
   public void connect(String address) {
     if (connections != null) {
-      routeTo(nodeAt(address)).prepare();
+      routeTo(parseAddress(address)).connectEagerly();
     }
   }
 
   /** Returns whether a data connection to the node is open, whichever side has opened it. */
   public boolean isConnectedTo(Address node) {
-    return open.containsKey(node);
+    return openConnections.containsKey(node);
   }
 
-  private Address nodeAt(String address) {
-    Address known = nodes.get(address);
-    if (known != null) { return known; }
-return nodes.computeIfAbsent(
-            address,
-            it -> AddressFromURIString.parse(self.protocol() + "://" + self.system() + "@" + it));
+  private Address parseAddress(String address) {
+    Address cached = parsedAddresses.get(address);
+    if (cached != null) {
+      return cached;
+    }
+    return parsedAddresses.computeIfAbsent(
+        address,
+        it ->
+            AddressFromURIString.parse(
+                selfAddress.protocol() + "://" + selfAddress.system() + "@" + it));
   }
 
   private NodeRoute routeTo(Address node) {
-    NodeRoute known = routes.get(node);
-    return known != null ? known : newRoute(node);
+    NodeRoute cached = routes.get(node);
+    return cached != null ? cached : newRoute(node);
   }
 
   /**
@@ -229,9 +242,9 @@ return nodes.computeIfAbsent(
   private NodeRoute newRoute(Address node) {
     synchronized (routes) {
       NodeRoute route = routes.computeIfAbsent(node, it -> new NodeRoute(new NodeNetwork(it)));
-      NodeConnection connection = open.get(node);
+      NodeConnection connection = openConnections.get(node);
       if (connection != null) {
-        route.connected(connection::ask);
+        route.handleConnected(connection::sendRequest);
       }
       return route;
     }
@@ -241,14 +254,14 @@ return nodes.computeIfAbsent(
    * Sends a reply over a data connection if there is one. Everything else goes through the actor
    * system's transport.
    */
-  public <T> void tell(ActorRef<T> to, T message) {
-    NodeConnection connection = open.get(to.path().address());
+  public <T> void tell(ActorRef<T> recipient, T message) {
+    NodeConnection connection = openConnections.get(recipient.path().address());
     boolean isSent =
         connection != null
             && message instanceof ReplicaMessage.Reply reply
-            && connection.send(to, reply);
+            && connection.send(recipient, reply);
     if (!isSent) {
-      to.tell(message);
+      recipient.tell(message);
     }
   }
 
@@ -277,27 +290,28 @@ return nodes.computeIfAbsent(
                       .classicSystem()
                       .actorSelection(node + "/system/" + ReplicaRequestReceiver.NAME),
                   replyTo -> new ReplicaMessage.Locate(Adapter.toTyped(replyTo)),
-                  Duration.ofNanos(NodeRoute.HOLD_NANOS)))
-          .thenAcceptAsync(found -> route.located((ReplicaMessage.Located) found), background);
+                  Duration.ofNanos(NodeRoute.QUEUE_TIMEOUT_NANOS)))
+          .thenAcceptAsync(
+              located -> route.handleLocated((ReplicaMessage.Located) located), dispatcher);
     }
 
     @Override
     public void connect(int dataPort) {
-      blocking.execute(() -> open(dataPort));
+      blockingExecutor.execute(() -> openConnection(dataPort));
     }
 
     /** Starts to connect to the node's data port, and blocks while the host name is resolved. */
-    private void open(int dataPort) {
-if (connections == null) {
-// The peer offers data connections, but this node has disabled them and keeps using Artery.
-return;
-}
-SelectorLoop loop = connections.dataLoop();
+    private void openConnection(int dataPort) {
+      if (connections == null) {
+        // The peer offers data connections, but this node has disabled them and keeps using Artery.
+        return;
+      }
+      SelectorLoop loop = connections.dataLoop();
       try {
         InetSocketAddress address = new InetSocketAddress(node.getHost().orElseThrow(), dataPort);
         connections.connect(
             new ConnectionTarget(PortKind.DATA, address, node.toString()),
-            connection -> opened(connection, node, loop));
+            connection -> handleConnectionOpened(connection, node, loop));
       } catch (IOException | RuntimeException e) {
         LOG.debug(
             "no data connection to {}, port {}; Akka's transport is used instead: {}",
@@ -308,53 +322,58 @@ SelectorLoop loop = connections.dataLoop();
     }
 
     @Override
-    public void remind(NodeRoute route) {
+    public void scheduleTick(NodeRoute route) {
       system
           .scheduler()
-          .scheduleOnce(Duration.ofNanos(NodeRoute.LOOKUP_NANOS), route::timePassed, background);
+          .scheduleOnce(
+              Duration.ofNanos(NodeRoute.LOOKUP_INTERVAL_NANOS),
+              route::handleTimePassed,
+              dispatcher);
     }
   }
 
   /** Starts to use a connection, incoming or outgoing, for requests and replies to the peer. */
-  private void opened(FramedConnection connection, Address peer, SelectorLoop loop) {
-    ActorRefTable refs = new ActorRefTable(resolver, List.of(self, peer), connection::sendWithNext);
+  private void handleConnectionOpened(
+      FramedConnection connection, Address peer, SelectorLoop loop) {
+    ActorRefTable refs =
+        new ActorRefTable(resolver, List.of(selfAddress, peer), connection::sendWithNext);
     NodeConnection toPeer =
         new NodeConnection(
             connection,
             ActorSystemIdentity.get(system),
             refs,
             maxFrameBytes,
-            request -> deliver(peer, request),
-            (to, reply) -> deliver(peer, to, reply));
-    connection.readInto(frames);
+            request -> deliverRequest(peer, request),
+            (recipient, reply) -> deliverReply(peer, recipient, reply));
+    connection.useBufferPool(framePool);
     connection.open(loop, toPeer, maxFrameBytes);
     synchronized (routes) {
-      open.put(peer, toPeer);
+      openConnections.put(peer, toPeer);
       NodeRoute route = routes.get(peer);
       if (route != null) {
-        route.connected(toPeer::ask);
+        route.handleConnected(toPeer::sendRequest);
       }
     }
     // Run this on another thread, because the connection may close while a route is sending and
     // holds its lock.
-    connection.closed().thenRunAsync(() -> closed(peer, toPeer), background);
+    connection.closed().thenRunAsync(() -> handleConnectionClosed(peer, toPeer), dispatcher);
   }
 
   /** Forgets a closed connection, unless a newer connection to the peer has already replaced it. */
-  private void closed(Address peer, NodeConnection connection) {
+  private void handleConnectionClosed(Address peer, NodeConnection connection) {
     synchronized (routes) {
       NodeRoute route = routes.get(peer);
-      if (open.remove(peer, connection) && route != null) {
-        route.disconnected();
+      if (openConnections.remove(peer, connection) && route != null) {
+        route.handleDisconnected();
       }
     }
   }
 
   /** Passes a request to the local replicas, provided that its reply goes back to the sender. */
-  private void deliver(Address peer, Ask request) {
+  private void deliverRequest(Address peer, Ask request) {
     // Otherwise a peer could make a replica send its reply to any actor of this node.
     if (request.replyTo().path().address().equals(peer)) {
-      replicas.accept(request);
+      localReplicas.accept(request);
     }
   }
 
@@ -362,9 +381,9 @@ SelectorLoop loop = connections.dataLoop();
    * Delivers a reply if its actor has recently sent a request to this peer. Other replies are
    * dropped without closing the connection, because they may merely be late.
    */
-  private void deliver(Address peer, ActorRef<Object> to, Data reply) {
-    if (askers.contains(to, peer) || parkedFollowers.contains(to, peer)) {
-      to.tell(reply);
+  private void deliverReply(Address peer, ActorRef<Object> recipient, Data reply) {
+    if (recentRequesters.contains(recipient, peer) || parkedFollowers.contains(recipient, peer)) {
+      recipient.tell(reply);
     }
   }
 }

@@ -1,8 +1,7 @@
 package io.tidemark.internal.channel;
 
-import static java.util.Objects.requireNonNull;
-import io.tidemark.internal.channel.socket.TlsSession;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.util.Objects.requireNonNull;
 
 import akka.actor.Address;
 import akka.actor.ExtendedActorSystem;
@@ -12,6 +11,7 @@ import akka.remote.artery.ArteryTransport;
 import io.tidemark.internal.channel.handshake.MutualTls;
 import io.tidemark.internal.channel.socket.PortListener;
 import io.tidemark.internal.channel.socket.SelectorLoop;
+import io.tidemark.internal.channel.socket.TlsSession;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 
@@ -25,57 +25,65 @@ import java.nio.ByteBuffer;
  * Artery requires TLS, and runs only if {@code tidemark.ports.artery} enables it.
  */
 public final class LimitingProxies {
-  /** The maximum size of a connection's first HTTP headers. It exceeds the limit for Tidemark's handshake, because browsers send cookies. */
+  /**
+   * The maximum size of a connection's first HTTP headers. It exceeds the limit for Tidemark's
+   * handshake, because browsers send cookies.
+   */
   private static final int MAX_HEADER_BYTES = 16 << 10;
 
   /** An open HTTP port. It has its own selector threads, so ending them closes all its sockets. */
-  public record HttpProxy(int port, SelectorLoop accepting, SelectorLoop forwarding) {
+  public record HttpProxy(int port, SelectorLoop acceptLoop, SelectorLoop forwardLoop) {
     /** Closes the port and its connections, and blocks until that is done. */
     public void close() {
-      accepting.close();
-      forwarding.close();
+      acceptLoop.close();
+      forwardLoop.close();
     }
   }
 
   private LimitingProxies() {}
 
-  /** Starts the proxy for Artery if {@code tidemark.ports.artery} enables it. The proxy admits only peers with a node's certificate. */
-  public static void forArtery(ActorSystem<?> system) {
+  /**
+   * Starts the proxy for Artery if {@code tidemark.ports.artery} enables it. The proxy admits only
+   * peers with a node's certificate.
+   */
+  public static void startArteryProxy(ActorSystem<?> system) {
     int port = ArterySettings.proxyPort(system.settings().config());
     if (port == 0) {
       return;
     }
     ConnectionsExtension connections = ConnectionsExtension.get(system);
-    MutualTls certificates = connections.certificates();
+    MutualTls certificates = connections.requireCertificates();
     String host = system.address().getHost().orElseThrow();
     var artery =
         new ProxyConnection.Server(
             boundAddress(system),
-            () -> certificates.callingArtery(host, port),
+            () -> certificates.newArteryClientSession(host, port),
             connections.newLoop("tidemark-artery-proxy"));
     var protocol =
         new PortListener.Protocol(
-            peer -> certificates.acceptingArtery(host, port),
-            (caller, authenticated) ->
+            peer -> certificates.newArteryServerSession(host, port),
+            (connection, onAuthenticated) ->
                 new ProxyConnection(
-                    caller,
+                    connection,
                     artery,
                     bytes -> {
-                      TlsSession tls = requireNonNull(caller.tls(), "this port gives each connection a TLS session");
-if (!tls.isEstablished()) {
+                      TlsSession tls =
+                          requireNonNull(
+                              connection.tls(), "this port gives each connection a TLS session");
+                      if (!tls.isEstablished()) {
                         return false;
                       }
                       certificates.checkIsNode(tls.session(), host, false);
-                      authenticated.accept(caller.host());
+                      onAuthenticated.accept(connection.peerHost());
                       return true;
                     }));
     connections
         .listen(
             "Artery",
-            new InetSocketAddress(connections.host(), port),
+            new InetSocketAddress(connections.bindHost(), port),
             ArterySettings.ARTERY_PORT,
             protocol)
-        .accept((caller, name) -> {});
+        .startAccepting((connection, name) -> {});
   }
 
   /** Returns the local address on which Artery itself listens. */
@@ -92,12 +100,12 @@ if (!tls.isEstablished()) {
    *
    * @param setting the name of the port's setting, for errors
    */
-  public static HttpProxy forHttp(
+  public static HttpProxy startHttpProxy(
       ActorSystem<?> system, InetSocketAddress address, String setting, InetSocketAddress server) {
     ConnectionsExtension connections = ConnectionsExtension.get(system);
-    SelectorLoop accepting = connections.newLoop("tidemark-http-accept");
-    SelectorLoop forwarding = connections.newLoop("tidemark-http-proxy");
-    var http = new ProxyConnection.Server(server, () -> null, forwarding);
+    SelectorLoop acceptLoop = connections.newLoop("tidemark-http-accept");
+    SelectorLoop forwardLoop = connections.newLoop("tidemark-http-proxy");
+    var http = new ProxyConnection.Server(server, () -> null, forwardLoop);
     PortListener listener =
         connections.listen(
             "HTTP",
@@ -105,11 +113,11 @@ if (!tls.isEstablished()) {
             setting,
             new PortListener.Protocol(
                 peer -> null,
-                (caller, authenticated) ->
-                    new ProxyConnection(caller, http, LimitingProxies::hasHeaders)),
-            accepting);
-    listener.accept((caller, name) -> {});
-    return new HttpProxy(listener.number(), accepting, forwarding);
+                (connection, onAuthenticated) ->
+                    new ProxyConnection(connection, http, LimitingProxies::hasCompleteHeaders)),
+            acceptLoop);
+    listener.startAccepting((connection, name) -> {});
+    return new HttpProxy(listener.localPort(), acceptLoop, forwardLoop);
   }
 
   /**
@@ -118,7 +126,7 @@ if (!tls.isEstablished()) {
    * @throws IllegalArgumentException if the headers exceed the size limit
    */
   @SuppressWarnings("ByteBufferBackingArray") // The buffer was allocated with its own array.
-  private static boolean hasHeaders(ByteBuffer bytes) {
+  private static boolean hasCompleteHeaders(ByteBuffer bytes) {
     int length = Math.min(bytes.remaining(), MAX_HEADER_BYTES);
     boolean hasEnd = new String(bytes.array(), 0, length, ISO_8859_1).contains("\r\n\r\n");
     if (!hasEnd && length == MAX_HEADER_BYTES) {

@@ -1,6 +1,5 @@
 package io.tidemark.internal.channel;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorRef;
 import io.tidemark.internal.channel.socket.ActorRefTable;
 import io.tidemark.internal.channel.socket.FrameFormat;
@@ -15,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An established TCP connection that carries requests to replicas, such as produce and fetch, and
@@ -27,51 +27,51 @@ final class NodeConnection implements FramedConnection.Handler {
   private final IdentityCheck identity;
   private final ActorRefTable refs;
   private final int maxFrameBytes;
-  private final Consumer<Ask> requests;
-  private final BiConsumer<ActorRef<Object>, Data> replies;
+  private final Consumer<Ask> requestHandler;
+  private final BiConsumer<ActorRef<Object>, Data> replyHandler;
 
   /**
    * Creates the handler for a connection whose handshake has succeeded.
    *
-   * @param replies receives each reply together with the actor to which it is addressed
+   * @param replyHandler receives each reply together with the actor to which it is addressed
    */
   NodeConnection(
       FramedConnection connection,
       IdentityCheck identity,
       ActorRefTable refs,
       int maxFrameBytes,
-      Consumer<Ask> requests,
-      BiConsumer<ActorRef<Object>, Data> replies) {
+      Consumer<Ask> requestHandler,
+      BiConsumer<ActorRef<Object>, Data> replyHandler) {
     this.connection = connection;
     this.identity = identity;
     this.refs = refs;
     this.maxFrameBytes = maxFrameBytes;
-    this.requests = requests;
-    this.replies = replies;
+    this.requestHandler = requestHandler;
+    this.replyHandler = replyHandler;
   }
 
   /**
    * Sends a request, which needs no recipient because the peer routes it by partition. Returns
    * false if the request does not fit into a frame.
    */
-  boolean ask(Ask request) {
+  boolean sendRequest(Ask request) {
     return send(null, request);
   }
 
   /**
    * Sends a message. Returns false if it does not fit into a frame, and must be sent another way.
    *
-   * @param to the recipient of a reply, or null for a request
+   * @param recipient the recipient of a reply, or null for a request
    */
-  boolean send(@Nullable ActorRef<?> to, Data message) {
+  boolean send(@Nullable ActorRef<?> recipient, Data message) {
     FrameFormat.Frame frame;
     try {
       frame =
           FrameFormat.of(
               DataMessageCodec.kindOf(message),
               head -> {
-                if (to != null) {
-                  refs.put(head, to);
+                if (recipient != null) {
+                  refs.put(head, recipient);
                 }
                 DataMessageCodec.writeHead(message, head, refs);
               },
@@ -79,24 +79,24 @@ final class NodeConnection implements FramedConnection.Handler {
     } catch (BufferOverflowException e) {
       return false;
     }
-    if (frame.bytes() - FrameFormat.LENGTH_BYTES > maxFrameBytes) {
+    if (frame.sizeInBytes() - FrameFormat.LENGTH_BYTES > maxFrameBytes) {
       return false;
     }
     connection.send(frame);
     if (refs.isFull()) {
-      connection.close("it has used " + ActorRefTable.MAX + " actor refs and is replaced");
+      connection.close("it has used " + ActorRefTable.MAX_REFS + " actor refs and is replaced");
     }
     return true;
   }
 
   @Override
-  public void received(byte kind, ByteBuffer body) {
+  public void handleFrame(byte kind, ByteBuffer body) {
     if (kind == FrameFormat.REF) {
-      refs.received(body);
+      refs.handleAnnouncement(body);
     } else if (DataMessageCodec.isRequest(kind)) {
-      requests.accept((Ask) DataMessageCodec.read(kind, body, refs));
+      requestHandler.accept((Ask) DataMessageCodec.read(kind, body, refs));
     } else {
-      replies.accept(refs.get(body), DataMessageCodec.read(kind, body, refs));
+      replyHandler.accept(refs.get(body), DataMessageCodec.read(kind, body, refs));
     }
   }
 
@@ -107,7 +107,7 @@ final class NodeConnection implements FramedConnection.Handler {
   @Override
   public void tick(long now) {
     identity
-        .check(Objects.requireNonNullElse(connection.peer(), NodeIdentity.UNKNOWN))
+        .check(Objects.requireNonNullElse(connection.peerIdentity(), NodeIdentity.UNKNOWN))
         .ifPresent(it -> connection.close(it.reason()));
   }
 }

@@ -15,11 +15,12 @@ final class ReplicaRequestReceiver {
 
   private ReplicaRequestReceiver() {}
 
-  static Behavior<ReplicaMessage> create(Consumer<ReplicaMessage.Ask> requests, int dataPort) {
+  static Behavior<ReplicaMessage> create(
+      Consumer<ReplicaMessage.Ask> requestHandler, int dataPort) {
     return Behaviors.receive(
         (context, message) -> {
           if (message instanceof ReplicaMessage.Ask request) {
-            requests.accept(request);
+            requestHandler.accept(request);
           } else if (message instanceof ReplicaMessage.Locate locate) {
             locate.replyTo().tell(new ReplicaMessage.Located(context.getSelf(), dataPort));
           } else {

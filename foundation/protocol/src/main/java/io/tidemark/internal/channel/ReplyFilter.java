@@ -15,11 +15,11 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class ReplyFilter {
 
-  private record Asked(ActorRef<?> requester, Address node) {}
+  private record ExpectedReply(ActorRef<?> requester, Address node) {}
 
   private final long periodNanos;
-  private volatile Set<Asked> current = ConcurrentHashMap.newKeySet();
-  private volatile Set<Asked> previous = Set.of();
+  private volatile Set<ExpectedReply> current = ConcurrentHashMap.newKeySet();
+  private volatile Set<ExpectedReply> previous = Set.of();
 
   /**
    * Creates a filter that remembers each requester for one to two periods.
@@ -31,21 +31,21 @@ final class ReplyFilter {
   }
 
   void add(ActorRef<?> requester, Address node) {
-    current.add(new Asked(requester, node));
+    current.add(new ExpectedReply(requester, node));
   }
 
   boolean contains(ActorRef<?> requester, Address node) {
-    Asked asked = new Asked(requester, node);
-    return current.contains(asked) || previous.contains(asked);
+    ExpectedReply expected = new ExpectedReply(requester, node);
+    return current.contains(expected) || previous.contains(expected);
   }
 
   /**
    * Forgets the requesters that were inactive for a whole period, and repeats this periodically on
    * the loop.
    */
-  void expireOn(SelectorLoop loop) {
+  void expirePeriodically(SelectorLoop loop) {
     previous = current;
     current = ConcurrentHashMap.newKeySet();
-    loop.schedule(periodNanos, () -> expireOn(loop));
+    loop.schedule(periodNanos, () -> expirePeriodically(loop));
   }
 }

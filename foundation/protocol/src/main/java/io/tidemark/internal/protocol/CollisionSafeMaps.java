@@ -18,7 +18,7 @@ public final class CollisionSafeMaps {
    *
    * @throws NullPointerException for a null key or value
    */
-  public static <V> Map<String, V> of(Map<String, V> map) {
+  public static <V> Map<String, V> copyOf(Map<String, V> map) {
     map.values().forEach(Objects::requireNonNull);
     return Collections.unmodifiableMap(new TreeMap<>(map));
   }

@@ -1,7 +1,8 @@
 package io.tidemark.internal.protocol;
 
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
 import java.nio.ByteBuffer;
 import java.util.function.IntToLongFunction;
 
@@ -17,11 +18,11 @@ import java.util.function.IntToLongFunction;
  *     the timeout exceeds about 8 minutes
  */
 public record CommandTimeouts(int ageMs, ByteBuffer codes) {
-  public static final CommandTimeouts UNLIMITED = new CommandTimeouts(0, LengthPrefixedList.NONE);
+  public static final CommandTimeouts UNLIMITED = new CommandTimeouts(0, LengthPrefixedList.EMPTY);
 
-  
   /** The number of values that the 4-bit mantissa can have. */
-  private static final int STEPS = 16;
+  private static final int MANTISSA_VALUES = 16;
+
   private static final int NO_LIMIT = 0xff;
 
   public CommandTimeouts {
@@ -33,34 +34,37 @@ public record CommandTimeouts(int ageMs, ByteBuffer codes) {
   /**
    * Encodes the timeouts of a batch of commands.
    *
-   * @param nanosOf returns the remaining time of the command at an index
+   * @param remainingNanos returns the remaining time of the command at an index
    */
-  public static CommandTimeouts of(int count, IntToLongFunction nanosOf) {
+  public static CommandTimeouts of(int count, IntToLongFunction remainingNanos) {
     byte[] codes = new byte[count];
     for (int i = 0; i < count; i++) {
-      long roundedUpNanos = nanosOf.applyAsLong(i) + MILLISECONDS.toNanos(1) - 1;
-long ms = NANOSECONDS.toMillis(Math.max(0, roundedUpNanos));
-      int shift = Long.SIZE - Long.numberOfLeadingZeros(ms / (2 * STEPS));
-      codes[i] = (byte) Math.min(NO_LIMIT, (long) shift * STEPS + (ms >> shift));
+      long roundedUpNanos = remainingNanos.applyAsLong(i) + MILLISECONDS.toNanos(1) - 1;
+      long timeoutMs = NANOSECONDS.toMillis(Math.max(0, roundedUpNanos));
+      int shift = Long.SIZE - Long.numberOfLeadingZeros(timeoutMs / (2 * MANTISSA_VALUES));
+      codes[i] = (byte) Math.min(NO_LIMIT, (long) shift * MANTISSA_VALUES + (timeoutMs >> shift));
     }
     return new CommandTimeouts(0, ByteBuffer.wrap(codes));
   }
 
   /** Returns a copy in which each timeout is shorter by the elapsed time. */
-  public CommandTimeouts after(long nanos) {
-    return new CommandTimeouts((int) Math.min(Integer.MAX_VALUE, ageMs + NANOSECONDS.toMillis(nanos)), codes);
+  public CommandTimeouts minusElapsed(long elapsedNanos) {
+    return new CommandTimeouts(
+        (int) Math.min(Integer.MAX_VALUE, ageMs + NANOSECONDS.toMillis(elapsedNanos)), codes);
   }
 
   /**
    * Returns whether the command at this index has timed out, given the nanoseconds since the
    * request arrived.
    */
-  public boolean isOver(int index, long nanos) {
+  public boolean hasExpired(int index, long elapsedNanos) {
     int code =
         index < codes.remaining()
             ? Byte.toUnsignedInt(codes.get(codes.position() + index))
             : NO_LIMIT;
-    int shift = Math.max(0, code / STEPS - 1);
-    return code != NO_LIMIT && ageMs + NANOSECONDS.toMillis(nanos) >= ((code - shift * STEPS) << shift);
+    int shift = Math.max(0, code / MANTISSA_VALUES - 1);
+    return code != NO_LIMIT
+        && ageMs + NANOSECONDS.toMillis(elapsedNanos)
+            >= ((code - shift * MANTISSA_VALUES) << shift);
   }
 }

@@ -12,13 +12,15 @@ public interface IdentityCheck {
    * The reason why a peer is not accepted.
    *
    * @param reason a clause for an error message, which names the peer and says what to do
-   * @param lasts false if the peer may be accepted soon without an operator's help
+   * @param isPermanent false if the peer may be accepted soon without an operator's help
    */
-  record Rejection(String reason, boolean lasts) {}
+  record Rejection(String reason, boolean isPermanent) {}
 
   /** Returns the identity that this node or client presents to its peers. */
   NodeIdentity self();
 
-  /** Checks a peer's identity. Returns why it is rejected, or empty if it belongs to this cluster. */
+  /**
+   * Checks a peer's identity. Returns why it is rejected, or empty if it belongs to this cluster.
+   */
   Optional<Rejection> check(NodeIdentity peer);
 }

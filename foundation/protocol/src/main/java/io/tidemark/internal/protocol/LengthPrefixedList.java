@@ -10,31 +10,31 @@ import java.util.List;
  */
 public final class LengthPrefixedList {
   public static final int MAX_COUNT = 2_000;
-  public static final ByteBuffer NONE = ByteBuffer.allocate(0).asReadOnlyBuffer();
+  public static final ByteBuffer EMPTY = ByteBuffer.allocate(0).asReadOnlyBuffer();
 
   private LengthPrefixedList() {}
 
   /** Returns the size of a part, including its length prefix. */
-  public static int bytesOf(ByteBuffer part) {
+  public static int encodedSizeOf(ByteBuffer part) {
     return Integer.BYTES + part.remaining();
   }
 
   public static ByteBuffer join(List<ByteBuffer> parts) {
-    return joinAfter(0, parts);
+    return joinAfterHeader(0, parts);
   }
 
   /** Packs the parts into a new buffer, and leaves room for a header before the first part. */
-  public static ByteBuffer joinAfter(int headerBytes, List<ByteBuffer> parts) {
+  public static ByteBuffer joinAfterHeader(int headerBytes, List<ByteBuffer> parts) {
     int bytes = headerBytes;
     for (ByteBuffer part : parts) {
-      bytes += bytesOf(part);
+      bytes += encodedSizeOf(part);
     }
     ByteBuffer out = ByteBuffer.allocate(bytes);
-    int at = headerBytes;
+    int position = headerBytes;
     for (ByteBuffer part : parts) {
-      out.putInt(at, part.remaining());
-      out.put(at + Integer.BYTES, part, part.position(), part.remaining());
-      at += bytesOf(part);
+      out.putInt(position, part.remaining());
+      out.put(position + Integer.BYTES, part, part.position(), part.remaining());
+      position += encodedSizeOf(part);
     }
     return out;
   }
@@ -46,24 +46,29 @@ public final class LengthPrefixedList {
    */
   public static List<ByteBuffer> split(ByteBuffer joined) {
     List<ByteBuffer> parts = new ArrayList<>();
-    for (int at = joined.position(); at < joined.limit(); ) {
-      int left = joined.limit() - at - Integer.BYTES;
-      int length = left < 0 ? -1 : joined.getInt(at);
-      if (length < 0 || length > left || parts.size() == MAX_COUNT) {
+    for (int position = joined.position(); position < joined.limit(); ) {
+      int remainingBytes = joined.limit() - position - Integer.BYTES;
+      int length = remainingBytes < 0 ? -1 : joined.getInt(position);
+      if (length < 0 || length > remainingBytes || parts.size() == MAX_COUNT) {
         throw new IllegalArgumentException(
             "part %s has the length %s, with %s bytes left; allowed: %s parts that fit"
-                .formatted(parts.size() + 1, length, left, MAX_COUNT));
+                .formatted(parts.size() + 1, length, remainingBytes, MAX_COUNT));
       }
-      parts.add(joined.slice(at + Integer.BYTES, length));
-      at += Integer.BYTES + length;
+      parts.add(joined.slice(position + Integer.BYTES, length));
+      position += Integer.BYTES + length;
     }
     return parts;
   }
 
-  /** Returns the number of parts in a packed buffer. Unlike {@link #split}, it does not validate them. */
+  /**
+   * Returns the number of parts in a packed buffer. Unlike {@link #split}, it does not validate
+   * them.
+   */
   public static int count(ByteBuffer joined) {
     int count = 0;
-    for (int at = joined.position(); at < joined.limit(); at += Integer.BYTES + joined.getInt(at)) {
+    for (int position = joined.position();
+        position < joined.limit();
+        position += Integer.BYTES + joined.getInt(position)) {
       count++;
     }
     return count;
@@ -73,10 +78,10 @@ public final class LengthPrefixedList {
    * Returns the leading parts that fit into {@code maxBytes}. The first part is included even if it
    * is larger.
    */
-  public static List<ByteBuffer> fitting(List<ByteBuffer> parts, int maxBytes) {
+  public static List<ByteBuffer> prefixWithin(List<ByteBuffer> parts, int maxBytes) {
     long bytes = 0;
     for (int i = 0; i < parts.size(); i++) {
-      bytes += bytesOf(parts.get(i));
+      bytes += encodedSizeOf(parts.get(i));
       if (bytes > maxBytes && i > 0) {
         return parts.subList(0, i);
       }

@@ -38,7 +38,7 @@ public enum MachineOperation {
 
   /** Writes the start of a request, which consists of the format version and this operation. */
   public FieldWriter writeTo(FieldWriter out) {
-    return out.number(VERSION).number(ALL.indexOf(this));
+    return out.writeVarlong(VERSION).writeVarlong(ALL.indexOf(this));
   }
 
   /**
@@ -47,11 +47,12 @@ public enum MachineOperation {
    * @throws NewerFormatException if only a later release knows the version or the operation
    */
   public static MachineOperation readFrom(FieldReader in) {
-    NewerFormatException.check("request to a state machine", (int) in.number(), VERSION);
-    long position = in.number();
-    if (position < 0 || position >= ALL.size()) {
-      throw NewerFormatException.ofKind("request to a state machine", position);
+    NewerFormatException.checkVersion(
+        "request to a state machine", (int) in.readVarlong(), VERSION);
+    long ordinal = in.readVarlong();
+    if (ordinal < 0 || ordinal >= ALL.size()) {
+      throw NewerFormatException.unknownKind("request to a state machine", ordinal);
     }
-    return ALL.get((int) position);
+    return ALL.get((int) ordinal);
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.protocol;
 
-import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.nio.ByteBuffer;
@@ -8,6 +7,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Identifies the sender of a message or the peer of a connection, so that the receiver can reject
@@ -60,10 +60,13 @@ public record NodeIdentity(
    * {@code RestoreOrigin}.
    */
   public record Restored(UUID root, long sinceMs) {
-    /** Returns whether this restore replaces the known cluster, which is either the original or the result of an earlier restore of that original. */
-    boolean succeeds(NodeIdentity known) {
-      Restored earlier = known.restoredFrom;
-      return root.equals(known.cluster)
+    /**
+     * Returns whether this restore replaces the known cluster, which is either the original or the
+     * result of an earlier restore of that original.
+     */
+    boolean isSuccessorOf(NodeIdentity knownIdentity) {
+      Restored earlier = knownIdentity.restoredFrom;
+      return root.equals(knownIdentity.cluster)
           || (earlier != null && root.equals(earlier.root) && sinceMs > earlier.sinceMs);
     }
   }
@@ -72,14 +75,19 @@ public record NodeIdentity(
   public static final NodeIdentity UNKNOWN =
       ofClient(/* cluster= */ null, /* generation= */ 0, /* restoredFrom= */ null);
 
-  /** The generation that a node presents if it can learn of a forced quorum recovery only after it has joined the cluster. */
+  /**
+   * The generation that a node presents if it can learn of a forced quorum recovery only after it
+   * has joined the cluster.
+   */
   public static final long ANY_GENERATION = -1;
 
   /** Stands for a null UUID in the encoded form. */
-private static final UUID NONE = new UUID(0, 0);
+  private static final UUID NULL_UUID = new UUID(0, 0);
 
-/** Stands for a missing registration in the encoded form. */
-private static final Registered NOT_REGISTERED = new Registered(/* epoch= */ 0, /* process= */ 0, /* address= */ 0, /* until= */ 0);
+  /** Stands for a missing registration in the encoded form. */
+  private static final Registered NOT_REGISTERED =
+      new Registered(/* epoch= */ 0, /* process= */ 0, /* address= */ 0, /* until= */ 0);
+
   private static final int FIXED_BYTES =
       3 * 16 + 6 * Long.BYTES + 2 * Integer.BYTES + 2 * Short.BYTES;
 
@@ -107,7 +115,7 @@ private static final Registered NOT_REGISTERED = new Registered(/* epoch= */ 0, 
   }
 
   /** Returns whether the sender's configuration lists a controller voter at this address. */
-  public boolean names(String voterAddress) {
+  public boolean listsVoter(String voterAddress) {
     return voters.contains(voterAddress.hashCode());
   }
 
@@ -120,14 +128,24 @@ private static final Registered NOT_REGISTERED = new Registered(/* epoch= */ 0, 
    * Returns only the fields that identify the cluster. A client adopts them as its own identity.
    */
   public NodeIdentity forClient() {
-    return ofClient(cluster, generation, restoredFrom); }
+    return ofClient(cluster, generation, restoredFrom);
+  }
 
-private static NodeIdentity ofClient(@Nullable UUID cluster, long generation, @Nullable Restored restoredFrom) {
-return new NodeIdentity(cluster, generation, restoredFrom, /* id= */ -1, /* directory= */ null, /* address= */ "", /* voters= */ List.of(), /* endOffset= */ 0);
-}
+  private static NodeIdentity ofClient(
+      @Nullable UUID cluster, long generation, @Nullable Restored restoredFrom) {
+    return new NodeIdentity(
+        cluster,
+        generation,
+        restoredFrom,
+        /* id= */ -1,
+        /* directory= */ null,
+        /* address= */ "",
+        /* voters= */ List.of(),
+        /* endOffset= */ 0);
+  }
 
   /** Returns whether both identities have the same cluster ID and the same generation. */
-  public boolean hasHistoryOf(NodeIdentity other) {
+  public boolean hasSameClusterAndGeneration(NodeIdentity other) {
     return Objects.equals(cluster, other.cluster) && generation == other.generation;
   }
 
@@ -135,75 +153,79 @@ return new NodeIdentity(cluster, generation, restoredFrom, /* id= */ -1, /* dire
    * Returns whether this identity belongs to the known cluster, or to its successor after a forced
    * recovery or a restore. Any cluster qualifies if none is known yet.
    */
-  public boolean continues(NodeIdentity known) {
-    return known.cluster == null
-        || (restoredFrom != null && restoredFrom.succeeds(known))
-        || (known.cluster.equals(cluster) && generation >= known.generation);
+  public boolean isSameOrSuccessorOf(NodeIdentity knownIdentity) {
+    return knownIdentity.cluster == null
+        || (restoredFrom != null && restoredFrom.isSuccessorOf(knownIdentity))
+        || (knownIdentity.cluster.equals(cluster) && generation >= knownIdentity.generation);
   }
 
   /** Describes the cluster ID and generation for log lines and errors. */
-  public String history() {
+  public String describeCluster() {
     return "cluster " + cluster + (generation > 0 ? " in generation " + generation : "");
   }
 
   public byte[] encode() {
-    byte[] text = address.getBytes(UTF_8);
-    ByteBuffer out = ByteBuffer.allocate(FIXED_BYTES + text.length + Integer.BYTES * voters.size());
-    put(out, cluster).putLong(generation);
-    Restored restored = Objects.requireNonNullElse(restoredFrom, new Restored(NONE, 0));
-    put(out, restored.root).putLong(restored.sinceMs).putInt(id);
-    put(out, directory).putShort((short) text.length).put(text).putShort((short) voters.size());
+    byte[] addressBytes = address.getBytes(UTF_8);
+    ByteBuffer out =
+        ByteBuffer.allocate(FIXED_BYTES + addressBytes.length + Integer.BYTES * voters.size());
+    writeUuid(out, cluster).putLong(generation);
+    Restored restored = Objects.requireNonNullElse(restoredFrom, new Restored(NULL_UUID, 0));
+    writeUuid(out, restored.root).putLong(restored.sinceMs).putInt(id);
+    writeUuid(out, directory)
+        .putShort((short) addressBytes.length)
+        .put(addressBytes)
+        .putShort((short) voters.size());
     voters.forEach(out::putInt);
-    Registered last = Objects.requireNonNullElse(registered, NOT_REGISTERED);
-    out.putLong(endOffset).putLong(last.epoch).putLong(last.process);
-    return out.putInt(last.address).putLong(last.until).array();
+    Registered registration = Objects.requireNonNullElse(registered, NOT_REGISTERED);
+    out.putLong(endOffset).putLong(registration.epoch).putLong(registration.process);
+    return out.putInt(registration.address).putLong(registration.until).array();
   }
 
   public static NodeIdentity decode(ByteBuffer in) {
     return new NodeIdentity(
-        uuid(in),
+        readUuid(in),
         in.getLong(),
-        restored(in),
+        readRestored(in),
         in.getInt(),
-        uuid(in),
-        text(in),
-        numbers(in),
+        readUuid(in),
+        readString(in),
+        readVoterHashes(in),
         in.getLong(),
-        registered(in));
+        readRegistration(in));
   }
 
-  private static @Nullable Registered registered(ByteBuffer in) {
-    var last = new Registered(in.getLong(), in.getLong(), in.getInt(), in.getLong());
-    return last.until == 0 ? null : last;
+  private static @Nullable Registered readRegistration(ByteBuffer in) {
+    var registration = new Registered(in.getLong(), in.getLong(), in.getInt(), in.getLong());
+    return registration.until == 0 ? null : registration;
   }
 
-  private static ByteBuffer put(ByteBuffer out, @Nullable UUID id) {
-    UUID value = id == null ? NONE : id;
+  private static ByteBuffer writeUuid(ByteBuffer out, @Nullable UUID id) {
+    UUID value = id == null ? NULL_UUID : id;
     return out.putLong(value.getMostSignificantBits()).putLong(value.getLeastSignificantBits());
   }
 
-  private static @Nullable UUID uuid(ByteBuffer in) {
+  private static @Nullable UUID readUuid(ByteBuffer in) {
     UUID id = new UUID(in.getLong(), in.getLong());
-    return id.equals(NONE) ? null : id;
+    return id.equals(NULL_UUID) ? null : id;
   }
 
-  private static @Nullable Restored restored(ByteBuffer in) {
-UUID root = uuid(in);
-long sinceMs = in.getLong();
-return root == null ? null : new Restored(root, sinceMs);
+  private static @Nullable Restored readRestored(ByteBuffer in) {
+    UUID root = readUuid(in);
+    long sinceMs = in.getLong();
+    return root == null ? null : new Restored(root, sinceMs);
   }
 
-  private static String text(ByteBuffer in) {
-    byte[] bytes = new byte[count(in)];
+  private static String readString(ByteBuffer in) {
+    byte[] bytes = new byte[readCount(in)];
     in.get(bytes);
     return new String(bytes, UTF_8);
   }
 
-  private static List<Integer> numbers(ByteBuffer in) {
-    return Stream.generate(in::getInt).limit(count(in)).toList();
+  private static List<Integer> readVoterHashes(ByteBuffer in) {
+    return Stream.generate(in::getInt).limit(readCount(in)).toList();
   }
 
-  private static int count(ByteBuffer in) {
+  private static int readCount(ByteBuffer in) {
     int count = Short.toUnsignedInt(in.getShort());
     if (count > in.remaining()) {
       throw new IllegalArgumentException("the sender's identity is incomplete");

@@ -23,20 +23,20 @@ public record NodeTag(long bits) {
    * @param address {@code host:port} of an actor system
    */
   public static NodeTag of(String address) {
-    return in(UUID.nameUUIDFromBytes(address.getBytes(StandardCharsets.UTF_8)));
+    return extractFrom(UUID.nameUUIDFromBytes(address.getBytes(StandardCharsets.UTF_8)));
   }
 
-  /** Extracts the tag from a client's ID that was created by {@link #mark}. */
-  public static NodeTag in(UUID instance) {
-    return new NodeTag(instance.getMostSignificantBits());
+  /** Extracts the tag from a client's ID that was created by {@link #embedIn}. */
+  public static NodeTag extractFrom(UUID clientId) {
+    return new NodeTag(clientId.getMostSignificantBits());
   }
 
   /** Creates an ID for a client by replacing the first half of a random UUID with this tag. */
-  public UUID mark(UUID random) {
-    return new UUID(bits, random.getLeastSignificantBits());
+  public UUID embedIn(UUID randomId) {
+    return new UUID(bits, randomId.getLeastSignificantBits());
   }
 
-  /** Returns whether the member ID starts with this tag, as the UUIDs from {@link #mark} do. */
+  /** Returns whether the member ID starts with this tag, as the UUIDs from {@link #embedIn} do. */
   public boolean isTagOf(String memberId) {
     return memberId.regionMatches(0, new UUID(bits, 0).toString(), 0, TEXT_LENGTH);
   }

@@ -16,5 +16,5 @@ public interface Request<A extends Response> {
    *
    * @param reason a human-readable error message
    */
-  A refused(ErrorCode error, String reason);
+  A errorResponse(ErrorCode error, String reason);
 }

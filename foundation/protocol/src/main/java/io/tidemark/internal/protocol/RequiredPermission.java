@@ -19,7 +19,7 @@ public record RequiredPermission(Operation operation, Resource resource, String 
   public static final RequiredPermission CLUSTER_ACTION = cluster(Operation.CLUSTER_ACTION);
 
   /** Returns the error code for a caller that lacks this permission. */
-  public ErrorCode denied() {
+  public ErrorCode authorizationError() {
     return switch (resource) {
       case TOPIC -> ErrorCode.TOPIC_AUTHORIZATION_FAILED;
       case GROUP -> ErrorCode.GROUP_AUTHORIZATION_FAILED;

@@ -1,8 +1,8 @@
 package io.tidemark.internal.protocol;
 
-import org.jspecify.annotations.Nullable;
 import java.util.Set;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Validates topic names by the same rules as Kafka, and defines the names of the internal topics
@@ -40,12 +40,12 @@ public final class TopicName {
   private TopicName() {}
 
   /** Returns whether the topic stores the state machines of one type. */
-  public static boolean isOfMachines(@Nullable String name) {
+  public static boolean isStateMachineTopic(@Nullable String name) {
     return name != null && name.startsWith(MACHINES);
   }
 
   /** Returns whether the topic stores a replicated journal. */
-  public static boolean isOfJournal(@Nullable String name) {
+  public static boolean isJournalTopic(@Nullable String name) {
     return name != null && (name.equals(JOURNAL) || name.startsWith(JOURNAL + "."));
   }
 
@@ -59,15 +59,17 @@ public final class TopicName {
    * nodes that host it create it.
    */
   public static boolean hasStandbys(@Nullable String name) {
-    return isOfMachines(name) || isOfJournal(name);
+    return isStateMachineTopic(name) || isJournalTopic(name);
   }
 
   /** Returns an error message that says why the name is invalid, or null if it is valid. */
-  public static @Nullable String problemOf(@Nullable String name) {
+  public static @Nullable String validationErrorOf(@Nullable String name) {
     boolean isAllowed =
         name != null && ALLOWED.matcher(name).matches() && !name.equals(".") && !name.equals("..");
-    if (isAllowed) { return null; }
-return "invalid topic name '%s'; allowed: 1 to 249 of a-z, A-Z, 0-9, '.', '_', '-', but not '.' or '..'"
-            .formatted(name);
+    if (isAllowed) {
+      return null;
+    }
+    return "invalid topic name '%s'; allowed: 1 to 249 of a-z, A-Z, 0-9, '.', '_', '-', but not '.' or '..'"
+        .formatted(name);
   }
 }

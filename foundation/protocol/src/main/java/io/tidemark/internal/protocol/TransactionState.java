@@ -21,7 +21,10 @@ public enum TransactionState {
     return this != ONGOING && !isPrepared();
   }
 
-  /** Returns whether the coordinator has decided to commit the last transaction or, if {@code commit} is false, to abort it. */
+  /**
+   * Returns whether the coordinator has decided to commit the last transaction or, if {@code
+   * commit} is false, to abort it.
+   */
   public boolean isDecided(boolean commit) {
     return commit
         ? this == PREPARE_COMMIT || this == COMPLETE_COMMIT
@@ -29,10 +32,10 @@ public enum TransactionState {
   }
 
   /**
-   * Returns whether the transition to the next state is legal. A client may abort without an open transaction, because it cannot know
-   * which of its writes arrived.
+   * Returns whether the transition to the next state is legal. A client may abort without an open
+   * transaction, because it cannot know which of its writes arrived.
    */
-  public boolean mayBecome(TransactionState next) {
+  public boolean canTransitionTo(TransactionState next) {
     return switch (next) {
       case EMPTY -> isIdle();
       case ONGOING, PREPARE_ABORT -> !isPrepared();

@@ -28,7 +28,7 @@ public record TransactionalProducer(
   }
 
   /** Returns the permission on the transactional ID that each of the producer's writes requires. */
-  public RequiredPermission access() {
+  public RequiredPermission requiredPermission() {
     return RequiredPermission.transactionalId(Operation.WRITE, transactionalId);
   }
 }

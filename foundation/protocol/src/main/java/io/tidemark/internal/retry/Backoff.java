@@ -5,28 +5,32 @@ package io.tidemark.internal.retry;
  * backoff).
  */
 public final class Backoff {
-  private final long first;
-  private final long limit;
-  private long last;
+  private final long initialDelay;
+  private final long maxDelay;
+  private long lastDelay;
 
-  public Backoff(long first, long limit) {
-    this.first = first;
-    this.limit = limit;
+  public Backoff(long initialDelay, long maxDelay) {
+    this.initialDelay = initialDelay;
+    this.maxDelay = maxDelay;
   }
 
   /** Counts a failure, and returns the delay before the next retry. */
-  public long next() {
+  public long nextDelay() {
     // Compare before doubling, which could overflow.
-if (last > limit / 2) { last = limit; } else { last = Math.min(limit, Math.max(first, 2 * last)); }
-    return last;
+    if (lastDelay > maxDelay / 2) {
+      lastDelay = maxDelay;
+    } else {
+      lastDelay = Math.min(maxDelay, Math.max(initialDelay, 2 * lastDelay));
+    }
+    return lastDelay;
   }
 
   /** Returns the delay after the last failure, or 0 if there has been none since the last reset. */
-  public long last() {
-    return last;
+  public long lastDelay() {
+    return lastDelay;
   }
 
   public void reset() {
-    last = 0;
+    lastDelay = 0;
   }
 }

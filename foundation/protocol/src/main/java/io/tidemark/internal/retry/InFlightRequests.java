@@ -1,11 +1,12 @@
 package io.tidemark.internal.retry;
 
 import static io.tidemark.internal.time.Deadlines.NEVER;
-import org.jspecify.annotations.Nullable;
+
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks a bounded number of unanswered requests, and tells its owner which of them are due for a
@@ -25,7 +26,7 @@ public final class InFlightRequests<T> {
 
   private final RequestIdGenerator ids;
   private final int capacity;
-  private final Map<Long, Entry<T>> calls = new LinkedHashMap<>();
+  private final Map<Long, Entry<T>> requests = new LinkedHashMap<>();
 
   public InFlightRequests(RequestIdGenerator ids, int capacity) {
     this.ids = ids;
@@ -41,33 +42,33 @@ public final class InFlightRequests<T> {
       throw new IllegalStateException(capacity + " requests are already in flight");
     }
     RetryState state = new RetryState(ids);
-    Entry<T> call = new Entry<>(state.send(NEVER), value, state, deadline);
-    calls.put(call.id(), call);
-    return call;
+    Entry<T> request = new Entry<>(state.beginAttempt(NEVER), value, state, deadline);
+    requests.put(request.id(), request);
+    return request;
   }
 
   /** Returns the request with this ID, or null if it has already completed. */
   public @Nullable Entry<T> get(long id) {
-    return calls.get(id);
+    return requests.get(id);
   }
 
   /** Removes and returns the request with this ID, or returns null if it has already completed. */
   public @Nullable Entry<T> remove(long id) {
-    return calls.remove(id);
+    return requests.remove(id);
   }
 
   /**
-   * Removes the requests that have timed out and passes them to {@code expired}. Requests that are
-   * due for a retry are passed to {@code repeat}.
+   * Removes the requests that have timed out and passes them to {@code onTimeout}. Requests that
+   * are due for a retry are passed to {@code onRetry}.
    */
-  public void timePassed(long now, Consumer<Entry<T>> repeat, Consumer<T> expired) {
+  public void retryOrExpire(long now, Consumer<Entry<T>> onRetry, Consumer<T> onTimeout) {
     forEach(
-        call -> {
-          if (now >= call.deadline()) {
-            calls.remove(call.id());
-expired.accept(call.value());
-          } else if (call.state().isDue(now)) {
-            repeat.accept(call);
+        request -> {
+          if (now >= request.deadline()) {
+            requests.remove(request.id());
+            onTimeout.accept(request.value());
+          } else if (request.state().isDue(now)) {
+            onRetry.accept(request);
           }
         });
   }
@@ -77,18 +78,18 @@ expired.accept(call.value());
    * then skips.
    */
   public void forEach(Consumer<Entry<T>> action) {
-    for (Entry<T> call : List.copyOf(calls.values())) {
-      if (calls.containsKey(call.id())) {
-        action.accept(call);
+    for (Entry<T> request : List.copyOf(requests.values())) {
+      if (requests.containsKey(request.id())) {
+        action.accept(request);
       }
     }
   }
 
   public int size() {
-    return calls.size();
+    return requests.size();
   }
 
   public boolean isEmpty() {
-    return calls.isEmpty();
+    return requests.isEmpty();
   }
 }

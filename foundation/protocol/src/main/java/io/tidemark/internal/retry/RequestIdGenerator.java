@@ -7,13 +7,13 @@ package io.tidemark.internal.retry;
  * between follower and leader.
  */
 public final class RequestIdGenerator {
-  private long next;
+  private long nextId;
 
-  public RequestIdGenerator(long first) {
-    this.next = first;
+  public RequestIdGenerator(long firstId) {
+    this.nextId = firstId;
   }
 
   public long next() {
-    return next++;
+    return nextId++;
   }
 }

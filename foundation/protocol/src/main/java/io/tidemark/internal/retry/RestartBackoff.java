@@ -8,23 +8,23 @@ import java.util.Optional;
  * one second to one minute. If the child keeps failing after that, the parent is told to give up.
  */
 public final class RestartBackoff {
-  private static final long LAST_NANOS = Duration.ofMinutes(1).toNanos();
+  private static final long MAX_PAUSE_NANOS = Duration.ofMinutes(1).toNanos();
 
-  private final Backoff pauses = new Backoff(Duration.ofSeconds(1).toNanos(), LAST_NANOS);
-  private long restartedAt;
+  private final Backoff backoff = new Backoff(Duration.ofSeconds(1).toNanos(), MAX_PAUSE_NANOS);
+  private long restartedAtNanos;
 
   /**
    * Returns the pause before the next restart, or empty if the parent should give up. The backoff
    * is reset once the child has run for a minute without a failure.
    */
   public Optional<Duration> pauseAfterFailure(long nowNanos) {
-    if (nowNanos - restartedAt > LAST_NANOS) {
-      pauses.reset();
+    if (nowNanos - restartedAtNanos > MAX_PAUSE_NANOS) {
+      backoff.reset();
     }
-    if (pauses.last() == LAST_NANOS) {
+    if (backoff.lastDelay() == MAX_PAUSE_NANOS) {
       return Optional.empty();
     }
-    restartedAt = nowNanos + pauses.next();
-    return Optional.of(Duration.ofNanos(pauses.last()));
+    restartedAtNanos = nowNanos + backoff.nextDelay();
+    return Optional.of(Duration.ofNanos(backoff.lastDelay()));
   }
 }

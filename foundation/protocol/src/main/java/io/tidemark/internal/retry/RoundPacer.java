@@ -1,8 +1,8 @@
 package io.tidemark.internal.retry;
 
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import static java.util.concurrent.TimeUnit.MICROSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
-import static io.tidemark.internal.time.Deadlines.NEVER;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -28,48 +28,53 @@ public final class RoundPacer {
   private final AdaptiveLinger linger;
 
   /** The start times of the rounds in flight, oldest first. */
-  private final Deque<Long> starts = new ArrayDeque<>();
+  private final Deque<Long> roundStartTimes = new ArrayDeque<>();
 
-  private long dueAt = NEVER;
+  private long nextRoundAt = NEVER;
   private long busyUntil;
 
   public RoundPacer(RoundPacerSettings settings) {
     this.settings = settings;
-    this.linger = new AdaptiveLinger(settings.fewestGathered());
+    this.linger = new AdaptiveLinger(settings.minLingerRequests());
   }
 
   /**
    * Starts a round if one is due, and returns whether it did. If not, try again when a request or a
    * response arrives, and at {@link #nextDeadline}.
    *
-   * @param calls the number of waiting requests
+   * @param waitingRequests the number of waiting requests
    * @param hasFullSize whether the waiting requests have enough bytes to fill a round
    */
-  public boolean tryStart(int calls, boolean hasFullSize, long now) {
-    dueAt = dueAt(calls, hasFullSize || calls >= settings.fullCalls(), now);
-    if (now < dueAt) {
+  public boolean tryStart(int waitingRequests, boolean hasFullSize, long now) {
+    nextRoundAt =
+        computeNextRoundAt(
+            waitingRequests, hasFullSize || waitingRequests >= settings.fullRoundRequests(), now);
+    if (now < nextRoundAt) {
       return false;
     }
-    dueAt = NEVER;
-    linger.started(calls, now);
-    starts.add(now);
+    nextRoundAt = NEVER;
+    linger.recordRoundStart(waitingRequests, now);
+    roundStartTimes.add(now);
     return true;
   }
 
-  /** Returns when the next round may start, or {@code NEVER} if a round in flight must finish first. */
-  private long dueAt(int calls, boolean isFull, long now) {
-    if (starts.isEmpty()) {
-      return isFull ? now : linger.dueAt(calls, 2 * roundTrips.usual(), now);
+  /**
+   * Returns when the next round may start, or {@code NEVER} if a round in flight must finish first.
+   */
+  private long computeNextRoundAt(int waitingRequests, boolean isFull, long now) {
+    if (roundStartTimes.isEmpty()) {
+      return isFull ? now : linger.nextRoundAt(waitingRequests, 2 * roundTrips.typicalNanos(), now);
     }
     // More than two rounds do not help a receiver that is busy, or has stopped responding.
-    boolean isBusy = now < busyUntil || now - starts.peek() > 2 * roundTrips.usual();
-    if (starts.size() >= Math.min(settings.maxRounds(), isBusy ? 2 : Integer.MAX_VALUE)) {
+    boolean isBusy =
+        now < busyUntil || now - roundStartTimes.peek() > 2 * roundTrips.typicalNanos();
+    if (roundStartTimes.size() >= Math.min(settings.maxRounds(), isBusy ? 2 : Integer.MAX_VALUE)) {
       return NEVER;
     }
-    if ((isFull || now < busyUntil) && starts.size() == 1) {
+    if ((isFull || now < busyUntil) && roundStartTimes.size() == 1) {
       return now;
     }
-    return mayOverlap() ? starts.peekLast() + gapNanos() : NEVER;
+    return mayOverlap() ? roundStartTimes.peekLast() + gapNanos() : NEVER;
   }
 
   /**
@@ -78,7 +83,8 @@ public final class RoundPacer {
    * must therefore be at least a third of the typical time.
    */
   private boolean mayOverlap() {
-    return settings.farNanos() == 0 || (isFar() && 3 * roundTrips.least() >= roundTrips.usual());
+    return settings.slowNetworkNanos() == 0
+        || (isNetworkSlow() && 3 * roundTrips.minNanos() >= roundTrips.typicalNanos());
   }
 
   /**
@@ -87,33 +93,35 @@ public final class RoundPacer {
    * two rounds suffice to keep the receiver busy.
    */
   private long gapNanos() {
-    long even = roundTrips.usual() / settings.maxRounds();
-    return Math.max(Math.max(MIN_GAP_NANOS, even), (roundTrips.usual() - roundTrips.least()) / 2);
+    long evenGapNanos = roundTrips.typicalNanos() / settings.maxRounds();
+    return Math.max(
+        Math.max(MIN_GAP_NANOS, evenGapNanos),
+        (roundTrips.typicalNanos() - roundTrips.minNanos()) / 2);
   }
 
   /** Returns whether the round trips so far were long enough for rounds to overlap. */
-  public boolean isFar() {
-    return roundTrips.least() >= settings.farNanos();
+  public boolean isNetworkSlow() {
+    return roundTrips.minNanos() >= settings.slowNetworkNanos();
   }
 
   /**
    * Records that a round has succeeded. A round that this pacer did not start is ignored.
    *
    * @param replies the number of callers that get a reply, and may send again
-   * @param waiting the number of other requests that wait for the next round
+   * @param waitingRequests the number of other requests that wait for the next round
    */
-  public void ended(long startedAt, int replies, int waiting, long now) {
-    if (starts.remove(startedAt)) {
-      roundTrips.round(Math.max(0, now - startedAt), now);
-      linger.answered(replies, waiting, now);
+  public void completeRound(long startedAt, int replies, int waitingRequests, long now) {
+    if (roundStartTimes.remove(startedAt)) {
+      roundTrips.recordRound(Math.max(0, now - startedAt), now);
+      linger.recordReplies(replies, waitingRequests, now);
     }
   }
 
   /**
-   * Records that the receiver has responded to only part of a round, and is thus the bottleneck. For
-   * the next second, at most two rounds overlap.
+   * Records that the receiver has responded to only part of a round, and is thus the bottleneck.
+   * For the next second, at most two rounds overlap.
    */
-  public void receiverIsBusy(long now) {
+  public void markReceiverBusy(long now) {
     busyUntil = now + BUSY_NANOS;
   }
 
@@ -121,28 +129,28 @@ public final class RoundPacer {
    * Forgets a round that has failed or was cancelled, without counting its duration as a round
    * trip.
    */
-  public void dropped(long startedAt) {
-    starts.remove(startedAt);
+  public void abandonRound(long startedAt) {
+    roundStartTimes.remove(startedAt);
   }
 
   /** Forgets all rounds in flight, without counting their durations as round trips. */
-  public void droppedAll() {
-    starts.clear();
+  public void abandonAllRounds() {
+    roundStartTimes.clear();
   }
 
   /**
    * Records the round trip of a probe, a request without work that took the same path as a round.
    * It affects only the minimum round-trip time.
    */
-  public void probed(long sentAt, long now) {
-    roundTrips.roundTrip(Math.max(0, now - sentAt), now);
+  public void recordProbe(long sentAt, long now) {
+    roundTrips.updateMinimum(Math.max(0, now - sentAt), now);
   }
 
   /**
-   * Returns when a postponed round is due, or {@code NEVER} if no round is waiting for a
-   * time to pass.
+   * Returns when a postponed round is due, or {@code NEVER} if no round is waiting for a time to
+   * pass.
    */
   public long nextDeadline(long now) {
-    return dueAt > now ? dueAt : NEVER;
+    return nextRoundAt > now ? nextRoundAt : NEVER;
   }
 }

@@ -16,45 +16,45 @@ final class RoundTripEstimator {
 
   private static final int PERIOD_SAMPLES = 64;
 
-  private long least = Long.MAX_VALUE;
-  private long leastBefore = Long.MAX_VALUE;
+  private long currentMinNanos = Long.MAX_VALUE;
+  private long previousMinNanos = Long.MAX_VALUE;
   private long periodEndsAt;
   private int samples;
-  private long usual;
+  private long typicalNanos;
 
   /**
    * Records the duration of a round. The typical time falls fast and rises slowly, so that an
    * outage hardly distorts it.
    */
-  void round(long nanos, long now) {
-    roundTrip(nanos, now);
-    if (usual == 0) {
-      usual = nanos;
-    } else if (nanos < usual) {
-      usual = (usual + nanos) / 2;
+  void recordRound(long roundTripNanos, long now) {
+    updateMinimum(roundTripNanos, now);
+    if (typicalNanos == 0) {
+      typicalNanos = roundTripNanos;
+    } else if (roundTripNanos < typicalNanos) {
+      typicalNanos = (typicalNanos + roundTripNanos) / 2;
     } else {
-      usual += Math.min(nanos - usual, usual) / 8;
+      typicalNanos += Math.min(roundTripNanos - typicalNanos, typicalNanos) / 8;
     }
   }
 
   /** Includes a round trip in the recent minimum, without changing the typical time. */
-  void roundTrip(long nanos, long now) {
+  void updateMinimum(long roundTripNanos, long now) {
     if (++samples >= PERIOD_SAMPLES && now >= periodEndsAt) {
-      leastBefore = least;
-      least = Long.MAX_VALUE;
+      previousMinNanos = currentMinNanos;
+      currentMinNanos = Long.MAX_VALUE;
       periodEndsAt = now + PERIOD_NANOS;
       samples = 0;
     }
-    least = Math.min(least, nanos);
+    currentMinNanos = Math.min(currentMinNanos, roundTripNanos);
   }
 
   /** Returns the recent minimum round-trip time, or 0 before the first round. */
-  long least() {
-    return Math.min(usual, Math.min(least, leastBefore));
+  long minNanos() {
+    return Math.min(typicalNanos, Math.min(currentMinNanos, previousMinNanos));
   }
 
   /** Returns the typical round-trip time, or 0 before the first round. */
-  long usual() {
-    return usual;
+  long typicalNanos() {
+    return typicalNanos;
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.internal.security;
 
 import static java.util.concurrent.TimeUnit.HOURS;
+
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.logging.NodeLoggerNames;
@@ -28,13 +29,13 @@ import org.slf4j.Logger;
  */
 final class AuditLog {
   private static final Logger LOG = EscapingLogger.of(NodeLoggerNames.AUDIT);
-  private static final Set<Operation> CHANGES =
+  private static final Set<Operation> MODIFYING_OPERATIONS =
       EnumSet.of(Operation.CREATE, Operation.ALTER, Operation.ALTER_CONFIGS, Operation.DELETE);
 
-  private static final int MAX_TASKS = 32;
+  private static final int MAX_TASK_LINES = 32;
   private static final int MAX_AMBIGUOUS_LINES = 10;
   private static final int MAX_COUNTERS = 10_000;
-  private static final long HOUR_NANOS = HOURS.toNanos(1);
+  private static final long COUNTING_PERIOD_NANOS = HOURS.toNanos(1);
 
   /**
    * The results that are logged. They include timeouts and lost leaderships, after which the
@@ -56,28 +57,28 @@ final class AuditLog {
    * The latest lines about backup tasks. Clients poll a task by repeating its request, which would
    * otherwise be logged each time.
    */
-  private final Deque<String> tasks = new ArrayDeque<>();
+  private final Deque<String> recentTaskLines = new ArrayDeque<>();
 
   /** The number of ambiguous requests in this hour, by caller, resource and type of request. */
   private final Map<String, Integer> ambiguousRequests = new HashMap<>();
 
-  private long countingSince = System.nanoTime();
+  private long countingSinceNanos = System.nanoTime();
 
   /** Returns whether the request may be an administrative change, whose result must be logged. */
-  static boolean covers(Caller caller, RequiredPermission access, Request<?> request) {
+  static boolean isAudited(Caller caller, RequiredPermission permission, Request<?> request) {
     boolean isDryRun = request instanceof ControllerRequest it && it.validateOnly();
     boolean isForcedAbort =
         (request instanceof WriteMarkerRequest || request instanceof GroupRequest.WriteMarker)
             && !caller.principal().isEmpty();
     return isForcedAbort
         || isAmbiguous(caller, request)
-        || (CHANGES.contains(access.operation()) && !isDryRun);
+        || (MODIFYING_OPERATIONS.contains(permission.operation()) && !isDryRun);
   }
 
   /**
-   * Returns whether the request could come from either an operator or an ordinary client. Operators reset offsets, remove members and fence producers with the same requests that
-   * ordinary clients send in their daily work. These requests are logged, but only a few times an
-   * hour.
+   * Returns whether the request could come from either an operator or an ordinary client. Operators
+   * reset offsets, remove members and fence producers with the same requests that ordinary clients
+   * send in their daily work. These requests are logged, but only a few times an hour.
    */
   private static boolean isAmbiguous(Caller caller, Request<?> request) {
     boolean isClient = caller.kind() == Caller.Kind.CLIENT;
@@ -87,7 +88,7 @@ final class AuditLog {
     if (request instanceof GroupRequest.CommitOffsets commit) {
       // Without a generation, an empty group accepts a commit with any member ID.
       boolean needsNoMembership = commit.memberId().isEmpty() || commit.generation() < 0;
-      return needsNoMembership && (isClient || !commit.beginsTopic());
+      return needsNoMembership && (isClient || !commit.setsInitialOffsets());
     }
     return request instanceof GroupRequest.RemoveMember
         || (isClient
@@ -95,25 +96,32 @@ final class AuditLog {
             && it.body() instanceof TransactionRequest.InitProducer);
   }
 
-  /** Logs administrative commands to state machines. They are logged before they run, because only their sender decodes their individual results. */
-  static void requested(
-      Caller caller, RequiredPermission access, List<MachineAdminCommand> commands) {
+  /**
+   * Logs administrative commands to state machines. They are logged before they run, because only
+   * their sender decodes their individual results.
+   */
+  static void logCommands(
+      Caller caller, RequiredPermission permission, List<MachineAdminCommand> commands) {
     commands.stream()
         .filter(MachineAdminCommand::isAudited)
-        .forEach(it -> LOG.info("{}: {}: requested: {}", nameOf(caller), access, it));
+        .forEach(it -> LOG.info("{}: {}: requested: {}", nameOf(caller), permission, it));
   }
 
-  /** Logs an audited request if it has taken effect or may have. Repetitions of routine requests and polls of a backup task are suppressed. */
-  void answered(Caller caller, RequiredPermission access, Request<?> request, ErrorCode error) {
+  /**
+   * Logs an audited request if it has taken effect or may have. Repetitions of routine requests and
+   * polls of a backup task are suppressed.
+   */
+  void logResult(
+      Caller caller, RequiredPermission permission, Request<?> request, ErrorCode error) {
     if (!POSSIBLY_DONE.contains(error) || !LOG.isInfoEnabled()) {
       return;
     }
-    String subject = nameOf(caller) + ": " + access;
+    String subject = nameOf(caller) + ": " + permission;
     // Failures are counted separately, so that retries cannot use up the lines for the success.
     int count = 0;
-if (isAmbiguous(caller, request) && !ReservedResources.isOutbox(access.name())) {
-count = count(subject + request.getClass().getSimpleName() + error);
-}
+    if (isAmbiguous(caller, request) && !ReservedResources.isOutbox(permission.name())) {
+      count = incrementCount(subject + request.getClass().getSimpleName() + error);
+    }
     if (count > MAX_AMBIGUOUS_LINES) {
       return;
     }
@@ -122,46 +130,49 @@ count = count(subject + request.getClass().getSimpleName() + error);
             .formatted(
                 subject,
                 error == ErrorCode.NONE ? "done" : "result unknown (" + error + ")",
-                textOf(request),
+                describe(request),
                 count == MAX_AMBIGUOUS_LINES
                     ? " (repetitions are not logged for up to an hour)"
                     : "");
-    if (!(request instanceof ControllerRequest.RunBackupTask) || isNew(line)) {
+    if (!(request instanceof ControllerRequest.RunBackupTask) || rememberIfNew(line)) {
       LOG.info(line);
     }
   }
 
   /** Counts an occurrence of the key, and returns its total. All counters restart once an hour. */
-  private synchronized int count(String key) {
+  private synchronized int incrementCount(String key) {
     long now = System.nanoTime();
-    if (now - countingSince >= HOUR_NANOS || ambiguousRequests.size() == MAX_COUNTERS) {
+    if (now - countingSinceNanos >= COUNTING_PERIOD_NANOS
+        || ambiguousRequests.size() == MAX_COUNTERS) {
       ambiguousRequests.clear();
-      countingSince = now;
+      countingSinceNanos = now;
     }
     return ambiguousRequests.merge(key, 1, Integer::sum);
   }
 
   /** Remembers a line about a backup task, and returns false if it was already logged recently. */
-  private synchronized boolean isNew(String line) {
-    if (tasks.contains(line)) {
+  private synchronized boolean rememberIfNew(String line) {
+    if (recentTaskLines.contains(line)) {
       return false;
     }
-    if (tasks.size() == MAX_TASKS) {
-      tasks.removeFirst();
+    if (recentTaskLines.size() == MAX_TASK_LINES) {
+      recentTaskLines.removeFirst();
     }
-    return tasks.add(line);
+    return recentTaskLines.add(line);
   }
 
-  private static Object textOf(Request<?> request) {
+  private static Object describe(Request<?> request) {
     if (request instanceof ControllerRequest.CreateTopic create && create.assignment().isEmpty()) {
-Object replicationFactor = create.replicationFactor() == 0 ? "default" : create.replicationFactor();
-return "%s partitions, replication factor %s, settings %s".formatted(create.partitions(), replicationFactor, create.configs());
-}
-return request;
+      Object replicationFactor =
+          create.replicationFactor() == 0 ? "default" : create.replicationFactor();
+      return "%s partitions, replication factor %s, settings %s"
+          .formatted(create.partitions(), replicationFactor, create.configs());
+    }
+    return request;
   }
 
-  void denied(Caller caller, RequiredPermission access) {
-    denials.warn(() -> "%s: %s: denied".formatted(nameOf(caller), access));
+  void logDenial(Caller caller, RequiredPermission permission) {
+    denials.warn(() -> "%s: %s: denied".formatted(nameOf(caller), permission));
   }
 
   private static String nameOf(Caller caller) {

@@ -10,7 +10,7 @@ import io.tidemark.internal.protocol.RequiredPermission;
 public interface Authorizer {
 
   /** Allows everything to everyone. */
-  Authorizer ALL = (caller, access) -> true;
+  Authorizer ALLOW_ALL = (caller, permission) -> true;
 
-  boolean allows(Caller caller, RequiredPermission access);
+  boolean allows(Caller caller, RequiredPermission permission);
 }

@@ -36,7 +36,7 @@ public record Caller(Kind kind, String principal, String host) {
    * Returns the hash that represents the principal in its producer IDs and in the coordinators'
    * limits per principal. The hash is stored, so this function must never change.
    */
-  public int number() {
+  public int principalHash() {
     if (kind != Kind.CLIENT || principal.equals("ANONYMOUS")) {
       return ProducerIds.NO_PRINCIPAL;
     }

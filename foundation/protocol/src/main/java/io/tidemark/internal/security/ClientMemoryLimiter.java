@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class ClientMemoryLimiter {
   /** A connection whose buffers count against the limit. */
-  public interface Holder {
+  public interface Connection {
     String principal();
 
     /**
@@ -34,12 +34,12 @@ public final class ClientMemoryLimiter {
   }
 
   private final MemoryAccount memory;
-  private final long least;
-  private final Map<String, Long> requestBytesOf = new ConcurrentHashMap<>();
+  private final long minLimitBytes;
+  private final Map<String, Long> requestBytesByPrincipal = new ConcurrentHashMap<>();
   private final AtomicLong requestBytes = new AtomicLong();
 
   /** The last known buffer size of each connection that has buffered bytes. */
-  private final Map<Holder, Long> buffered = new HashMap<>();
+  private final Map<Connection, Long> bufferedBytesByConnection = new HashMap<>();
 
   private long bufferedBytes;
 
@@ -48,31 +48,36 @@ public final class ClientMemoryLimiter {
    *
    * @param memory the account whose limit applies once to buffers and once to requests in progress.
    *     One principal's requests may take half of that limit
-   * @param least a lower bound for the limit
+   * @param minLimitBytes a lower bound for the limit
    */
-  public ClientMemoryLimiter(MemoryAccount memory, long least) {
+  public ClientMemoryLimiter(MemoryAccount memory, long minLimitBytes) {
     this.memory = memory;
-    this.least = least;
+    this.minLimitBytes = minLimitBytes;
   }
 
   private long limit() {
-    return Math.max(least, memory.limit());
+    return Math.max(minLimitBytes, memory.limit());
   }
 
-  /** Charges a principal for the memory of a request in progress. A negative size releases the memory. */
-  public void addRequests(String principal, long bytes) {
+  /**
+   * Charges a principal for the memory of a request in progress. A negative size releases the
+   * memory.
+   */
+  public void addRequestBytes(String principal, long bytes) {
     requestBytes.addAndGet(bytes);
     memory.add(bytes);
-    requestBytesOf.merge(principal, bytes, (one, other) -> one + other == 0 ? null : one + other);
+    requestBytesByPrincipal.merge(
+        principal, bytes, (one, other) -> one + other == 0 ? null : one + other);
   }
 
   /** Returns whether there is enough memory to read another request from this principal. */
   public boolean acceptsRequests(String principal) {
-    return requestBytes.get() < limit() && requestBytesOf.getOrDefault(principal, 0L) < limit() / 2;
+    return requestBytes.get() < limit()
+        && requestBytesByPrincipal.getOrDefault(principal, 0L) < limit() / 2;
   }
 
   /** Accounts for the records that have been collected for responses that are not complete yet. */
-  public void addGathered(long bytes) {
+  public void addPendingResponseBytes(long bytes) {
     memory.add(bytes);
   }
 
@@ -80,39 +85,46 @@ public final class ClientMemoryLimiter {
    * Returns the memory left for records in responses. Half of the limit is kept for minimal
    * responses, so that a large number of consumers does not cause connections to be closed.
    */
-  public long roomForAnswers() {
+  public long availableResponseBytes() {
     return limit() / 2 - memory.bytes();
   }
 
-  /** Records the current size of a connection's buffers, and closes connections while the total exceeds the limit. */
-  public synchronized void buffersChanged(Holder holder) {
-    update(holder);
+  /**
+   * Records the current size of a connection's buffers, and closes connections while the total
+   * exceeds the limit.
+   */
+  public synchronized void handleBuffersChanged(Connection connection) {
+    refreshBufferSize(connection);
     if (bufferedBytes > limit()) {
       // Refresh all sizes first, so that no connection is closed for memory that is already free.
-List.copyOf(buffered.keySet()).forEach(this::update);
+      List.copyOf(bufferedBytesByConnection.keySet()).forEach(this::refreshBufferSize);
     }
     while (bufferedBytes > limit()) {
-      Holder largest = largest();
+      Connection largest = selectForEviction();
       largest.evict();
-      update(largest);
+      refreshBufferSize(largest);
     }
   }
 
-  private void update(Holder holder) {
-    long now = holder.bufferedBytes();
-    Long before = now == 0 ? buffered.remove(holder) : buffered.put(holder, now);
-    long change = now - (before == null ? 0 : before);
+  private void refreshBufferSize(Connection connection) {
+    long currentBytes = connection.bufferedBytes();
+    Long previousBytes =
+        currentBytes == 0
+            ? bufferedBytesByConnection.remove(connection)
+            : bufferedBytesByConnection.put(connection, currentBytes);
+    long change = currentBytes - (previousBytes == null ? 0 : previousBytes);
     bufferedBytes += change;
     memory.add(change);
   }
 
   /** Returns the largest connection of the principal whose connections buffer the most bytes. */
-  private Holder largest() {
+  private Connection selectForEviction() {
     Map<String, Long> byPrincipal = new HashMap<>();
-    buffered.forEach((holder, bytes) -> byPrincipal.merge(holder.principal(), bytes, Long::sum));
+    bufferedBytesByConnection.forEach(
+        (connection, bytes) -> byPrincipal.merge(connection.principal(), bytes, Long::sum));
     return Collections.max(
-        buffered.keySet(),
-        Comparator.<Holder>comparingLong(it -> byPrincipal.getOrDefault(it.principal(), 0L))
-            .thenComparingLong(buffered::get));
+        bufferedBytesByConnection.keySet(),
+        Comparator.<Connection>comparingLong(it -> byPrincipal.getOrDefault(it.principal(), 0L))
+            .thenComparingLong(bufferedBytesByConnection::get));
   }
 }

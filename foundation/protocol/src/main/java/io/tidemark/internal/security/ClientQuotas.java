@@ -33,9 +33,9 @@ public final class ClientQuotas {
    * The byte rates from the configuration, by user and by Kafka's name for the rate. The empty user
    * name holds the defaults.
    */
-  private final Map<String, Map<String, Long>> configured = new HashMap<>();
+  private final Map<String, Map<String, Long>> configuredByteRates = new HashMap<>();
 
-  private final Map<String, Long> requests = new HashMap<>();
+  private final Map<String, Long> configuredRequestRates = new HashMap<>();
   private Map<String, Map<String, String>> dynamicRates = Map.of();
 
   /**
@@ -44,32 +44,34 @@ public final class ClientQuotas {
    * @throws IllegalArgumentException if a setting is invalid
    */
   public ClientQuotas(Config config) {
-    this.defaultRates = rates(new SettingsReader(config), PATH);
-    configured.put("", byteRatesOf(defaultRates));
+    this.defaultRates = readRates(new SettingsReader(config), PATH);
+    configuredByteRates.put("", byteRatesOf(defaultRates));
     Config defaults = config.getConfig(PATH);
     String path = PATH + ".overrides";
     for (Config override :
-        new SettingsReader(config).blocks(path, "a list of blocks, each with a principal")) {
-      SettingsReader read = new SettingsReader(override.withFallback(defaults).atPath(path));
+        new SettingsReader(config).getConfigList(path, "a list of blocks, each with a principal")) {
+      SettingsReader reader = new SettingsReader(override.withFallback(defaults).atPath(path));
       if (!defaults.root().keySet().containsAll(override.withoutPath(PRINCIPAL).root().keySet())) {
-        read.fail(path, override.root().keySet(), "principal, bytes-in, bytes-out, requests");
+        reader.fail(path, override.root().keySet(), "principal, bytes-in, bytes-out, requests");
       }
-      String principal = SecuritySettings.principal(read, path, read.text(path + "." + PRINCIPAL));
-      PrincipalQuota.Rates rates = rates(read, path);
-      Map<String, Long> own = new HashMap<>(byteRatesOf(rates));
-      own.keySet()
+      String principal =
+          SecuritySettings.requirePrincipal(reader, path, reader.getString(path + "." + PRINCIPAL));
+      PrincipalQuota.Rates rates = readRates(reader, path);
+      Map<String, Long> overriddenRates = new HashMap<>(byteRatesOf(rates));
+      overriddenRates
+          .keySet()
           .removeIf(name -> !override.hasPath(name.equals(BYTES_IN) ? "bytes-in" : "bytes-out"));
-      configured.put(userOf(principal), own);
-      requests.put(userOf(principal), rates.requests());
-      of(principal);
+      configuredByteRates.put(userOf(principal), overriddenRates);
+      configuredRequestRates.put(userOf(principal), rates.requests());
+      quotaOf(principal);
     }
   }
 
-  private static PrincipalQuota.Rates rates(SettingsReader read, String path) {
+  private static PrincipalQuota.Rates readRates(SettingsReader reader, String path) {
     return new PrincipalQuota.Rates(
-        read.bytes(path + ".bytes-in", 0, 1L << 40),
-        read.bytes(path + ".bytes-out", 0, 1L << 40),
-        read.number(path + ".requests", 0, 100_000_000));
+        reader.getBytes(path + ".bytes-in", 0, 1L << 40),
+        reader.getBytes(path + ".bytes-out", 0, 1L << 40),
+        reader.getInt(path + ".requests", 0, 100_000_000));
   }
 
   private static Map<String, Long> byteRatesOf(PrincipalQuota.Rates rates) {
@@ -85,12 +87,12 @@ public final class ClientQuotas {
    *
    * @param principal the principal's name, including the prefix {@code User:}
    */
-  public PrincipalQuota of(String principal) {
-    PrincipalQuota known = quotas.get(principal);
-    return known != null ? known : add(principal);
+  public PrincipalQuota quotaOf(String principal) {
+    PrincipalQuota existing = quotas.get(principal);
+    return existing != null ? existing : createQuota(principal);
   }
 
-  private synchronized PrincipalQuota add(String principal) {
+  private synchronized PrincipalQuota createQuota(String principal) {
     return quotas.computeIfAbsent(
         quotas.size() < MAX_PRINCIPALS ? principal : "",
         it -> new PrincipalQuota(ratesOf(userOf(it)), System.nanoTime()));
@@ -101,11 +103,11 @@ public final class ClientQuotas {
    *
    * @param rates all such rates, by user and quota name. The empty user name holds the defaults
    */
-  public synchronized void change(Map<String, Map<String, String>> rates) {
+  public synchronized void setDynamicRates(Map<String, Map<String, String>> rates) {
     if (!rates.equals(dynamicRates)) {
       dynamicRates = rates;
       long now = System.nanoTime();
-      quotas.forEach((principal, quota) -> quota.change(ratesOf(userOf(principal)), now));
+      quotas.forEach((principal, quota) -> quota.updateByteRates(ratesOf(userOf(principal)), now));
     }
   }
 
@@ -113,15 +115,18 @@ public final class ClientQuotas {
     return new PrincipalQuota.Rates(
         rateOf(user, BYTES_IN),
         rateOf(user, BYTES_OUT),
-        requests.getOrDefault(user, defaultRates.requests()));
+        configuredRequestRates.getOrDefault(user, defaultRates.requests()));
   }
 
   /** Returns a user's effective value of the named byte rate, where 0 means no limit. */
   private long rateOf(String user, String name) {
-    String set = dynamicRates.getOrDefault(user, Map.of()).get(name);
-    Long own = set != null ? Long.valueOf(set) : configured.getOrDefault(user, Map.of()).get(name);
-    if (own != null) {
-      return own;
+    String dynamicRate = dynamicRates.getOrDefault(user, Map.of()).get(name);
+    Long userRate =
+        dynamicRate != null
+            ? Long.valueOf(dynamicRate)
+            : configuredByteRates.getOrDefault(user, Map.of()).get(name);
+    if (userRate != null) {
+      return userRate;
     }
     return user.isEmpty() ? 0 : rateOf("", name);
   }

@@ -1,6 +1,7 @@
 package io.tidemark.internal.security;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
+
 import com.typesafe.config.Config;
 import io.tidemark.internal.settings.SettingsReader;
 import java.net.InetAddress;
@@ -27,10 +28,10 @@ import java.util.Set;
  */
 public final class ConnectionLimits<C> {
   /** Maximum size of a message before authentication. */
-  public static final int GREETING_BYTES = 1 << 10;
+  public static final int MAX_HANDSHAKE_BYTES = 1 << 10;
 
   /** The time that a connection has to authenticate. */
-  public static final long GREETING_NANOS = SECONDS.toNanos(3);
+  public static final long HANDSHAKE_TIMEOUT_NANOS = SECONDS.toNanos(3);
 
   /**
    * Unauthenticated connections have their own limit, because each may hold the memory of a TLS
@@ -46,16 +47,16 @@ public final class ConnectionLimits<C> {
      * @param path the configuration section that contains the two limits
      */
     public static Maximum from(Config config, String path) {
-      SettingsReader read = new SettingsReader(config);
+      SettingsReader reader = new SettingsReader(config);
       return new Maximum(
-          read.number(path + ".max-connections", 1, 100_000),
-          read.number(path + ".max-connections-per-address", 1, 100_000));
+          reader.getInt(path + ".max-connections", 1, 100_000),
+          reader.getInt(path + ".max-connections-per-address", 1, 100_000));
     }
   }
 
   private final Maximum maximum;
-  private final Map<C, InetAddress> all = new HashMap<>();
-  private final Map<InetAddress, Integer> counts = new HashMap<>();
+  private final Map<C, InetAddress> addressByConnection = new HashMap<>();
+  private final Map<InetAddress, Integer> countByAddress = new HashMap<>();
 
   /** The unauthenticated connections of each address, oldest first. Empty sets are removed. */
   private final Map<InetAddress, Set<C>> unauthenticated = new LinkedHashMap<>();
@@ -71,27 +72,28 @@ public final class ConnectionLimits<C> {
    * which can be the new one.
    */
   public synchronized Optional<C> add(C connection, InetAddress address) {
-    all.put(connection, address);
+    addressByConnection.put(connection, address);
     unauthenticated.computeIfAbsent(address, it -> new LinkedHashSet<>()).add(connection);
     unauthenticatedCount++;
     Set<C> candidates = Set.of();
-    if (counts.merge(address, 1, Integer::sum) > maximum.perAddress()) {
+    if (countByAddress.merge(address, 1, Integer::sum) > maximum.perAddress()) {
       candidates = unauthenticated.get(address);
-    } else if (all.size() > maximum.total() || unauthenticatedCount > MAX_UNAUTHENTICATED) {
+    } else if (addressByConnection.size() > maximum.total()
+        || unauthenticatedCount > MAX_UNAUTHENTICATED) {
       candidates = Collections.max(unauthenticated.values(), Comparator.comparingInt(Set::size));
     }
-    Optional<C> surplus = candidates.stream().findFirst();
-    surplus.ifPresent(this::remove);
-    return surplus;
+    Optional<C> evicted = candidates.stream().findFirst();
+    evicted.ifPresent(this::remove);
+    return evicted;
   }
 
   /** Marks a connection as authenticated, so that no new connection can replace it. */
-  public synchronized void authenticated(C connection) {
-    InetAddress address = all.get(connection);
-    Set<C> waiting = unauthenticated.get(address);
-    if (waiting != null && waiting.remove(connection)) {
+  public synchronized void markAuthenticated(C connection) {
+    InetAddress address = addressByConnection.get(connection);
+    Set<C> connections = unauthenticated.get(address);
+    if (connections != null && connections.remove(connection)) {
       unauthenticatedCount--;
-      if (waiting.isEmpty()) {
+      if (connections.isEmpty()) {
         unauthenticated.remove(address);
       }
     }
@@ -99,8 +101,8 @@ public final class ConnectionLimits<C> {
 
   /** Stops counting a connection. This has no effect if it has already been removed. */
   public synchronized void remove(C connection) {
-    authenticated(connection);
-    counts.computeIfPresent(
-        all.remove(connection), (address, count) -> count == 1 ? null : count - 1);
+    markAuthenticated(connection);
+    countByAddress.computeIfPresent(
+        addressByConnection.remove(connection), (address, count) -> count == 1 ? null : count - 1);
   }
 }

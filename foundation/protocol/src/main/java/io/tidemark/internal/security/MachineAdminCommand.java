@@ -1,6 +1,5 @@
 package io.tidemark.internal.security;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.protocol.LengthPrefixedList;
@@ -10,6 +9,7 @@ import io.tidemark.internal.protocol.replica.SessionRequest.RunCommands;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A command that administers state machines, for example by discarding a timer whose command keeps
@@ -25,31 +25,36 @@ record MachineAdminCommand(MachineOperation operation, String id, String key, St
       MachineOperation.HANDLE.writeTo(new FieldWriter()).toBuffer().getShort();
 
   /** Finds the administrative commands in a batch. */
-  static List<MachineAdminCommand> allIn(RunCommands request, String topic) {
+  static List<MachineAdminCommand> findAll(RunCommands request, String topic) {
     boolean isLock = TopicName.LOCKS.equals(topic);
-    if (!TopicName.isOfMachines(topic) || (!isLock && areAllOrdinary(request.payload()))) {
+    if (!TopicName.isStateMachineTopic(topic) || (!isLock && areAllOrdinary(request.payload()))) {
       return List.of();
     }
-    List<MachineAdminCommand> found = new ArrayList<>();
+    List<MachineAdminCommand> adminCommands = new ArrayList<>();
     for (ByteBuffer bytes : split(request.payload())) {
       MachineAdminCommand command = read(bytes);
       if (command != null
           && (command.operation != MachineOperation.HANDLE
               || (isLock && command.action.contains("Revoke")))) {
-        found.add(command);
+        adminCommands.add(command);
       }
     }
-    return found;
+    return adminCommands;
   }
 
-  /** Returns whether the batch is well-formed and has only commands for the application's handler. This check allocates nothing, because every command passes through it. */
+  /**
+   * Returns whether the batch is well-formed and has only commands for the application's handler.
+   * This check allocates nothing, because every command passes through it.
+   */
   private static boolean areAllOrdinary(ByteBuffer batch) {
-    for (int at = batch.position(); at < batch.limit(); at += Integer.BYTES + batch.getInt(at)) {
-      int left = batch.limit() - at - Integer.BYTES;
-      if (left < Short.BYTES
-          || batch.getInt(at) < Short.BYTES
-          || batch.getInt(at) > left
-          || batch.getShort(at + Integer.BYTES) != ORDINARY_PREFIX) {
+    for (int position = batch.position();
+        position < batch.limit();
+        position += Integer.BYTES + batch.getInt(position)) {
+      int remainingBytes = batch.limit() - position - Integer.BYTES;
+      if (remainingBytes < Short.BYTES
+          || batch.getInt(position) < Short.BYTES
+          || batch.getInt(position) > remainingBytes
+          || batch.getShort(position + Integer.BYTES) != ORDINARY_PREFIX) {
         return false;
       }
     }
@@ -65,12 +70,15 @@ record MachineAdminCommand(MachineOperation operation, String id, String key, St
     }
   }
 
-  /** Decodes a command's header. Returns null if it is malformed, in which case the leader rejects this command and runs the others. */
+  /**
+   * Decodes a command's header. Returns null if it is malformed, in which case the leader rejects
+   * this command and runs the others.
+   */
   private static @Nullable MachineAdminCommand read(ByteBuffer bytes) {
     try {
       FieldReader in = new FieldReader(bytes);
       return new MachineAdminCommand(
-          MachineOperation.readFrom(in), in.text(), in.text(), in.text());
+          MachineOperation.readFrom(in), in.readString(), in.readString(), in.readString());
     } catch (RuntimeException malformed) {
       return null;
     }

@@ -1,6 +1,7 @@
 package io.tidemark.internal.security;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
+
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -12,7 +13,7 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class PrincipalQuota {
 
   /** The longest idle time for which a client earns credit. */
-private static final long MAX_CREDIT_NANOS = SECONDS.toNanos(1);
+  private static final long MAX_CREDIT_NANOS = SECONDS.toNanos(1);
 
   /** The allowed amounts per second, where 0 means no limit. */
   record Rates(long bytesIn, long bytesOut, long requests) {}
@@ -20,10 +21,10 @@ private static final long MAX_CREDIT_NANOS = SECONDS.toNanos(1);
   /**
    * Tracks the usage against one rate.
    *
-   * @param paidAt the time from which the usage so far is within the rate. An idle client earns
-   *     credit for at most one second
+   * @param withinRateAtNanos the time from which the usage so far is within the rate. An idle
+   *     client earns credit for at most one second
    */
-  private record Meter(long rate, AtomicLong paidAt) {
+  private record Meter(long rate, AtomicLong withinRateAtNanos) {
     Meter(long rate, long now) {
       this(rate, new AtomicLong(now - MAX_CREDIT_NANOS));
     }
@@ -31,12 +32,13 @@ private static final long MAX_CREDIT_NANOS = SECONDS.toNanos(1);
     void add(long amount, long now) {
       if (rate > 0) {
         long costNanos = SECONDS.toNanos(amount) / rate;
-paidAt.updateAndGet(at -> now + Math.max(at - now, -MAX_CREDIT_NANOS) + costNanos);
+        withinRateAtNanos.updateAndGet(
+            previousNanos -> now + Math.max(previousNanos - now, -MAX_CREDIT_NANOS) + costNanos);
       }
     }
 
-    long waitNanos(long now) {
-      return rate == 0 ? 0 : Math.max(0, paidAt.get() - now);
+    long throttleNanos(long now) {
+      return rate == 0 ? 0 : Math.max(0, withinRateAtNanos.get() - now);
     }
   }
 
@@ -54,7 +56,7 @@ paidAt.updateAndGet(at -> now + Math.max(at - now, -MAX_CREDIT_NANOS) + costNano
    * Applies new byte rates, also to open connections. Changing a rate cancels any delay that the
    * old rate has caused.
    */
-  void change(Rates rates, long now) {
+  void updateByteRates(Rates rates, long now) {
     if (rates.bytesIn() != bytesIn.rate()) {
       bytesIn = new Meter(rates.bytesIn(), now);
     }
@@ -64,19 +66,20 @@ paidAt.updateAndGet(at -> now + Math.max(at - now, -MAX_CREDIT_NANOS) + costNano
   }
 
   /** Counts a request of this size against the request rate and the incoming byte rate. */
-  public void received(long bytes, long now) {
+  public void recordRequest(long bytes, long now) {
     requests.add(1, now);
     bytesIn.add(bytes, now);
   }
 
   /** Counts a response of this size against the outgoing byte rate. */
-  public void sent(long bytes, long now) {
+  public void recordResponse(long bytes, long now) {
     bytesOut.add(bytes, now);
   }
 
   /** Returns how long the next request must wait, or 0 if the usage is within the quota. */
-  public long waitNanos(long now) {
+  public long throttleNanos(long now) {
     return Math.max(
-        requests.waitNanos(now), Math.max(bytesIn.waitNanos(now), bytesOut.waitNanos(now)));
+        requests.throttleNanos(now),
+        Math.max(bytesIn.throttleNanos(now), bytesOut.throttleNanos(now)));
   }
 }

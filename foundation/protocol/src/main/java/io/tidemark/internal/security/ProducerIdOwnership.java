@@ -28,14 +28,18 @@ public final class ProducerIdOwnership {
     }
     // Checking the first batch is enough, because the leader rejects a request with further
     // batches.
-    long id = RecordBatch.producerIdIn(request.batches());
-    return id < 0 || ProducerIds.principalOf(id) == caller.number();
+    long producerId = RecordBatch.peekProducerId(request.batches());
+    return producerId < 0 || ProducerIds.principalOf(producerId) == caller.principalHash();
   }
 
-  /** Embeds the hash of the caller's principal in a newly issued producer ID. Other responses are returned unchanged. */
-  static ControllerResponse own(Caller caller, ControllerResponse response) {
+  /**
+   * Embeds the hash of the caller's principal in a newly issued producer ID. Other responses are
+   * returned unchanged.
+   */
+  static ControllerResponse bindToCaller(Caller caller, ControllerResponse response) {
     return response instanceof ProducerIdGiven given
-        ? new ProducerIdGiven(given.error(), ProducerIds.of(caller.number(), given.producerId()))
+        ? new ProducerIdGiven(
+            given.error(), ProducerIds.of(caller.principalHash(), given.producerId()))
         : response;
   }
 
@@ -44,11 +48,13 @@ public final class ProducerIdOwnership {
    * whatever the client has claimed.
    */
   @SuppressWarnings("unchecked") // The result has the type of the request.
-  public static <A extends ReplicaResponse> ReplicaRequest<A> signed(
+  public static <A extends ReplicaResponse> ReplicaRequest<A> withCallerPrincipal(
       Caller caller, ReplicaRequest<A> request) {
-    if (request instanceof CoordinatorRequest forwarded && forwarded.body() instanceof InitProducer init) {
-return (ReplicaRequest<A>) new CoordinatorRequest(forwarded.partition(), init.by(caller.number()));
-}
-return request;
+    if (request instanceof CoordinatorRequest forwarded
+        && forwarded.body() instanceof InitProducer init) {
+      return (ReplicaRequest<A>)
+          new CoordinatorRequest(forwarded.partition(), init.withPrincipal(caller.principalHash()));
+    }
+    return request;
   }
 }

@@ -20,7 +20,8 @@ public final class RateLimitedLogger {
   }
 
   /**
-   * Logs a warning, unless one was logged within the last minute. The message is truncated, because it may contain text from an untrusted peer.
+   * Logs a warning, unless one was logged within the last minute. The message is truncated, because
+   * it may contain text from an untrusted peer.
    *
    * @param message is evaluated only if the warning is logged
    */

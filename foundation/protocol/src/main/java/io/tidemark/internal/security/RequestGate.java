@@ -1,6 +1,5 @@
 package io.tidemark.internal.security;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Acl;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
@@ -29,6 +28,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Authorizes, counts and times the requests that a broker receives for its partition replicas, its
@@ -40,23 +40,28 @@ import java.util.stream.Stream;
  * class is thread-safe.
  */
 public final class RequestGate {
-  private static final class Count {
-    private final LatencyRecorder times = new LatencyRecorder();
+  private static final class RequestMetrics {
+    private final LatencyRecorder latencies = new LatencyRecorder();
     private final LongAdder errors = new LongAdder();
     private final LongAdder bytes = new LongAdder();
 
-    /** Records the latency of a completed request, and either its error or the size of its records. */
-    void add(long produced, Response response, long since) {
-      times.record(System.nanoTime() - since);
+    /**
+     * Records the latency of a completed request, and either its error or the size of its records.
+     */
+    void add(long producedBytes, Response response, long startNanos) {
+      latencies.record(System.nanoTime() - startNanos);
       if (response.error() != ErrorCode.NONE) {
         errors.increment();
       } else {
-        bytes.add(response instanceof FetchResponse fetched ? fetched.sizeInBytes() : produced);
+        bytes.add(
+            response instanceof FetchResponse fetched ? fetched.sizeInBytes() : producedBytes);
       }
     }
   }
 
-  /** The name of each request class in metrics, such as {@code Produce} or {@code Group.Heartbeat}. */
+  /**
+   * The name of each request class in metrics, such as {@code Produce} or {@code Group.Heartbeat}.
+   */
   private static final ClassValue<String> NAMES =
       new ClassValue<>() {
         @Override
@@ -68,147 +73,175 @@ public final class RequestGate {
 
   private final AuditLog audit = new AuditLog();
   private final Authorizer authorizer;
-  private final Function<PartitionId, String> topics;
-  private final Map<String, Count> counts = new ConcurrentHashMap<>();
+  private final Function<PartitionId, String> topicNames;
+  private final Map<String, RequestMetrics> metricsByRequest = new ConcurrentHashMap<>();
 
   /**
    * Creates the gate for one broker.
    *
-   * @param topics returns the name of a partition's topic; empty when unknown
+   * @param topicNames returns the name of a partition's topic; empty when unknown
    */
-  public RequestGate(Authorizer authorizer, Function<PartitionId, String> topics) {
+  public RequestGate(Authorizer authorizer, Function<PartitionId, String> topicNames) {
     this.authorizer = authorizer;
-    this.topics = topics;
+    this.topicNames = topicNames;
   }
 
   /**
-   * Authorizes and counts a request to a replica, and lets {@code next} execute it if it is allowed.
+   * Authorizes and counts a request to a replica, and lets {@code handler} execute it if it is
+   * allowed.
    *
-   * @param answer receives exactly one response
-   * @param next executes the request, and passes the response to the callback that it is given
+   * @param onResponse receives exactly one response
+   * @param handler executes the request, and passes the response to the callback that it is given
    * @param <A> type of the response
    */
-  public <A extends ReplicaResponse> void pass(
-      Caller caller, ReplicaRequest<A> request, Consumer<A> answer, Consumer<Consumer<A>> next) {
-    if (request instanceof CoordinatorRequest && refusesIncomplete(request, answer)) {
+  public <A extends ReplicaResponse> void handleRequest(
+      Caller caller,
+      ReplicaRequest<A> request,
+      Consumer<A> onResponse,
+      Consumer<Consumer<A>> handler) {
+    if (request instanceof CoordinatorRequest && rejectIfIncomplete(request, onResponse)) {
       return;
     }
-    String topic = topics.apply(request.partition());
-    RequiredPermission access = request.access(topic);
+    String topic = topicNames.apply(request.partition());
+    RequiredPermission permission = request.requiredPermission(topic);
     if (request instanceof RunCommands batch) {
-      List<MachineAdminCommand> commands = MachineAdminCommand.allIn(batch, topic);
+      List<MachineAdminCommand> commands = MachineAdminCommand.findAll(batch, topic);
       if (!commands.isEmpty()) {
-        boolean needsNodePermission = caller.kind() == Caller.Kind.CLIENT && commands.stream().anyMatch(MachineAdminCommand::isForNodesOnly);
-RequiredPermission needed = needsNodePermission ? RequiredPermission.CLUSTER_ACTION : access;
-        pass(
+        boolean needsNodePermission =
+            caller.kind() == Caller.Kind.CLIENT
+                && commands.stream().anyMatch(MachineAdminCommand::isForNodesOnly);
+        RequiredPermission batchPermission =
+            needsNodePermission ? RequiredPermission.CLUSTER_ACTION : permission;
+        executeIfAuthorized(
             caller,
-            needed,
+            batchPermission,
             request,
-            answer,
-            counted -> {
-              AuditLog.requested(caller, needed, commands);
-              next.accept(counted);
+            onResponse,
+            recordAndRespond -> {
+              AuditLog.logCommands(caller, batchPermission, commands);
+              handler.accept(recordAndRespond);
             });
         return;
       }
     }
     if (request instanceof ProduceRequest produce
         && produce.transaction() != null
-        && !allows(caller, produce.transaction().access())) {
+        && !allows(caller, produce.transaction().requiredPermission())) {
       // The check below then fails with the error for the transactional ID, not for the topic.
-access = produce.transaction().access();
+      permission = produce.transaction().requiredPermission();
     }
     if (request instanceof ProduceRequest produce
         && !ProducerIdOwnership.mayWrite(caller, produce)) {
       String reason = "the batch has the producer id of another principal than " + caller.user();
-      A refusal = request.refused(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, reason);
-      pass(caller, access, request, answer, counted -> counted.accept(refusal));
+      A rejection = request.errorResponse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, reason);
+      executeIfAuthorized(
+          caller,
+          permission,
+          request,
+          onResponse,
+          recordAndRespond -> recordAndRespond.accept(rejection));
     } else {
-      pass(caller, access, request, answer, next);
+      executeIfAuthorized(caller, permission, request, onResponse, handler);
     }
   }
 
   /**
-   * Authorizes and counts a request to the controller, and lets {@code next} execute it if it is
+   * Authorizes and counts a request to the controller, and lets {@code handler} execute it if it is
    * allowed.
    */
-  public void pass(
+  public void handleRequest(
       Caller caller,
       ControllerRequest request,
-      Consumer<ControllerResponse> answer,
-      Consumer<Consumer<ControllerResponse>> next) {
-    if (refusesIncomplete(request, answer)) {
+      Consumer<ControllerResponse> onResponse,
+      Consumer<Consumer<ControllerResponse>> handler) {
+    if (rejectIfIncomplete(request, onResponse)) {
       return;
     }
-    pass(
+    executeIfAuthorized(
         caller,
-        request.access(),
+        request.requiredPermission(),
         request,
-        it -> answer.accept(ProducerIdOwnership.own(caller, it)),
-        next);
+        it -> onResponse.accept(ProducerIdOwnership.bindToCaller(caller, it)),
+        handler);
   }
 
   /**
-   * Authorizes and counts a request to a group coordinator, and lets {@code next} execute it if it
-   * is allowed.
+   * Authorizes and counts a request to a group coordinator, and lets {@code handler} execute it if
+   * it is allowed.
    */
-  public void pass(
+  public void handleRequest(
       Caller caller,
       GroupRequest request,
-      Consumer<GroupResponse> answer,
-      Consumer<Consumer<GroupResponse>> next) {
-    if (refusesIncomplete(request, answer)) {
+      Consumer<GroupResponse> onResponse,
+      Consumer<Consumer<GroupResponse>> handler) {
+    if (rejectIfIncomplete(request, onResponse)) {
       return;
     }
-    RequiredPermission access = request.access();
+    RequiredPermission permission = request.requiredPermission();
     if (caller.kind() != Caller.Kind.CLIENT) {
-      pass(caller, access, request, answer, next);
+      executeIfAuthorized(caller, permission, request, onResponse, handler);
       return;
     }
     if (ReservedResources.consumesAsOutbox(request)) {
-      reject(request, refusal(caller, access, request), answer);
+      reject(request, deny(caller, permission, request), onResponse);
       return;
     }
     // As in Kafka, a client needs access to the group and to its topics.
-    RequiredPermission decisive = access;
-if (allows(caller, access)) {
-decisive = topicsOf(request).filter(it -> !allows(caller, it)).findFirst().orElse(access);
-}
-    pass(caller, decisive, request, response -> answer.accept(visibleTo(caller, response)), next);
+    RequiredPermission decisivePermission = permission;
+    if (allows(caller, permission)) {
+      decisivePermission =
+          additionalPermissionsOf(request)
+              .filter(it -> !allows(caller, it))
+              .findFirst()
+              .orElse(permission);
+    }
+    executeIfAuthorized(
+        caller,
+        decisivePermission,
+        request,
+        response -> onResponse.accept(filterForCaller(caller, response)),
+        handler);
   }
 
   /**
    * Rejects a request in which a required field is null, and returns whether it did. Requests with
    * a fixed binary format, such as produce and fetch, cannot lack a field and need no such check.
    */
-  private <A extends Response> boolean refusesIncomplete(Request<A> request, Consumer<A> answer) {
-    String missing = RequestNullCheck.firstIn(request);
-    if (missing != null) {
-      A refusal =
-          request.refused(
+  private <A extends Response> boolean rejectIfIncomplete(
+      Request<A> request, Consumer<A> onResponse) {
+    String missingField = RequestNullCheck.findNullField(request);
+    if (missingField != null) {
+      A rejection =
+          request.errorResponse(
               ErrorCode.INVALID_REQUEST,
-              "%s has a null in '%s'; give it a value".formatted(nameOf(request), missing));
-      reject(request, refusal, answer);
+              "%s has a null in '%s'; give it a value"
+                  .formatted(metricNameOf(request), missingField));
+      reject(request, rejection, onResponse);
     }
-    return missing != null;
+    return missingField != null;
   }
 
-  private <A extends Response> void reject(Request<A> request, A refusal, Consumer<A> answer) {
-    countOf(nameOf(request)).add(0, refusal, System.nanoTime());
-    answer.accept(refusal);
+  private <A extends Response> void reject(
+      Request<A> request, A rejection, Consumer<A> onResponse) {
+    metricsOf(metricNameOf(request)).add(0, rejection, System.nanoTime());
+    onResponse.accept(rejection);
   }
 
-  /** Returns the permissions on topics and transactional IDs that a group request needs in addition to the permission on its group. */
-  private Stream<RequiredPermission> topicsOf(GroupRequest request) {
+  /**
+   * Returns the permissions on topics and transactional IDs that a group request needs in addition
+   * to the permission on its group.
+   */
+  private Stream<RequiredPermission> additionalPermissionsOf(GroupRequest request) {
     if (request instanceof GroupRequest.CommitOffsets commit) {
       return commit.offsets().stream()
-          .map(it -> RequiredPermission.topic(Operation.READ, topics.apply(it.partition())));
+          .map(it -> RequiredPermission.topic(Operation.READ, topicNames.apply(it.partition())));
     } else if (request instanceof GroupRequest.CommitInTransaction transactional) {
       return Stream.concat(
-          Stream.of(transactional.producer().access()), topicsOf(transactional.commit()));
+          Stream.of(transactional.producer().requiredPermission()),
+          additionalPermissionsOf(transactional.commit()));
     } else if (request instanceof GroupRequest.DeleteOffsets deletion) {
       return deletion.partitions().stream()
-          .map(it -> RequiredPermission.topic(Operation.READ, topics.apply(it)));
+          .map(it -> RequiredPermission.topic(Operation.READ, topicNames.apply(it)));
     }
     List<String> subscribed = subscriptionOf(request);
     return subscribed == null
@@ -218,10 +251,10 @@ decisive = topicsOf(request).filter(it -> !allows(caller, it)).findFirst().orEls
 
   /** Returns the topics to which a request subscribes, or null if it contains no subscription. */
   private static @Nullable List<String> subscriptionOf(GroupRequest request) {
-    if (request instanceof GroupRequest.Heartbeat beat) {
-      return beat.topics();
-    } else if (request instanceof GroupRequest.ConsumerHeartbeat beat) {
-      return beat.member().topics();
+    if (request instanceof GroupRequest.Heartbeat heartbeat) {
+      return heartbeat.topics();
+    } else if (request instanceof GroupRequest.ConsumerHeartbeat heartbeat) {
+      return heartbeat.member().topics();
     } else if (request instanceof GroupRequest.PatternMatched matched) {
       return matched.topics();
     } else if (request instanceof GroupRequest.JoinGroup join
@@ -231,101 +264,120 @@ decisive = topicsOf(request).filter(it -> !allows(caller, it)).findFirst().orEls
     return null;
   }
 
-  /** Removes from a response what a client may not see: the members and offsets of listed groups, and the offsets in topics that it may not describe. */
-  private GroupResponse visibleTo(Caller caller, GroupResponse response) {
+  /**
+   * Removes from a response what a client may not see: the members and offsets of listed groups,
+   * and the offsets in topics that it may not describe.
+   */
+  private GroupResponse filterForCaller(Caller caller, GroupResponse response) {
     if (response instanceof GroupResponse.GroupsListed page) {
       return page.withoutDetails();
     }
     Predicate<PartitionId> isVisible =
-        it -> allows(caller, RequiredPermission.topic(Operation.DESCRIBE, topics.apply(it)));
+        it -> allows(caller, RequiredPermission.topic(Operation.DESCRIBE, topicNames.apply(it)));
     if (response instanceof GroupResponse.OffsetsFetched fetched) {
-return new GroupResponse.OffsetsFetched(
-            fetched.error(),
-            fetched.offsets().stream().filter(it -> isVisible.test(it.partition())).toList(),
-            fetched.unstable().stream().filter(isVisible).toList());
-}
-return response;
+      return new GroupResponse.OffsetsFetched(
+          fetched.error(),
+          fetched.offsets().stream().filter(it -> isVisible.test(it.partition())).toList(),
+          fetched.unstable().stream().filter(isVisible).toList());
+    }
+    return response;
   }
 
   /**
-   * Checks a permission without counting or auditing. Use it for requests that the broker serves from its own metadata.
+   * Checks a permission without counting or auditing. Use it for requests that the broker serves
+   * from its own metadata.
    */
-  public boolean allows(Caller caller, RequiredPermission access) {
+  public boolean allows(Caller caller, RequiredPermission permission) {
     RequiredPermission additional =
-        caller.kind() == Caller.Kind.CLIENT ? ReservedResources.additionalPermission(access) : null;
-    return authorizer.allows(caller, access)
+        caller.kind() == Caller.Kind.CLIENT
+            ? ReservedResources.additionalPermission(permission)
+            : null;
+    return authorizer.allows(caller, permission)
         && (additional == null || authorizer.allows(caller, additional));
   }
 
-  /** Executes a request if the caller has the given permission, and otherwise rejects it. Records the result in the metrics and, if necessary, in the audit log. */
-  private <A extends Response> void pass(
+  /**
+   * Executes a request if the caller has the given permission, and otherwise rejects it. Records
+   * the result in the metrics and, if necessary, in the audit log.
+   */
+  private <A extends Response> void executeIfAuthorized(
       Caller caller,
-      RequiredPermission access,
+      RequiredPermission permission,
       Request<A> request,
-      Consumer<A> answer,
-      Consumer<Consumer<A>> next) {
-    long since = System.nanoTime();
+      Consumer<A> onResponse,
+      Consumer<Consumer<A>> handler) {
+    long startNanos = System.nanoTime();
     // Take the size now, because the leader later moves the buffer's position.
-    long produced = request instanceof ProduceRequest produce ? produce.batches().remaining() : 0;
-    Count count = countOf(nameOf(request));
-    Consumer<A> counted =
+    long producedBytes =
+        request instanceof ProduceRequest produce ? produce.batches().remaining() : 0;
+    RequestMetrics metrics = metricsOf(metricNameOf(request));
+    Consumer<A> recordAndRespond =
         response -> {
-          count.add(produced, response, since);
-          answer.accept(response);
+          metrics.add(producedBytes, response, startNanos);
+          onResponse.accept(response);
         };
-    if (!allows(caller, access)) {
-      counted.accept(refusal(caller, access, request));
-    } else if (AuditLog.covers(caller, access, request)) {
-      next.accept(
+    if (!allows(caller, permission)) {
+      recordAndRespond.accept(deny(caller, permission, request));
+    } else if (AuditLog.isAudited(caller, permission, request)) {
+      handler.accept(
           response -> {
-            audit.answered(caller, access, request, response.error());
-            counted.accept(response);
+            audit.logResult(caller, permission, request, response.error());
+            recordAndRespond.accept(response);
           });
     } else {
-      next.accept(counted);
+      handler.accept(recordAndRespond);
     }
   }
 
-  /** Logs that the caller lacks a permission, and returns the error response. An unknown topic gets a retriable error instead, which is not logged. */
-  private <A extends Response> A refusal(
-      Caller caller, RequiredPermission access, Request<A> request) {
-    if (access.resource() == Acl.Resource.TOPIC && "".equals(access.name())) {
+  /**
+   * Logs that the caller lacks a permission, and returns the error response. An unknown topic gets
+   * a retriable error instead, which is not logged.
+   */
+  private <A extends Response> A deny(
+      Caller caller, RequiredPermission permission, Request<A> request) {
+    if (permission.resource() == Acl.Resource.TOPIC && "".equals(permission.name())) {
       // The topic may be newer than this broker's metadata, so the client must be able to retry.
-      return request.refused(ErrorCode.UNKNOWN_TOPIC_ID, "this broker does not know the topic");
+      return request.errorResponse(
+          ErrorCode.UNKNOWN_TOPIC_ID, "this broker does not know the topic");
     }
-    audit.denied(caller, access);
-    return request.refused(
-        access.denied(),
+    audit.logDenial(caller, permission);
+    return request.errorResponse(
+        permission.authorizationError(),
         "'"
             + caller.user()
             + "' is not authorized for: "
-            + access
+            + permission
             + "; "
-            + ReservedResources.adviceFor(access));
+            + ReservedResources.adviceFor(permission));
   }
 
-  private Count countOf(String name) {
-    Count known = counts.get(name);
-    return known != null ? known : counts.computeIfAbsent(name, added -> new Count());
+  private RequestMetrics metricsOf(String name) {
+    RequestMetrics existing = metricsByRequest.get(name);
+    return existing != null
+        ? existing
+        : metricsByRequest.computeIfAbsent(name, added -> new RequestMetrics());
   }
 
-  /** Returns the name under which a request is counted. Followers' fetches have their own name, because they constantly wait for records, and would hide the latencies of consumers. */
-  private static String nameOf(Request<?> request) {
+  /**
+   * Returns the name under which a request is counted. Followers' fetches have their own name,
+   * because they constantly wait for records, and would hide the latencies of consumers.
+   */
+  private static String metricNameOf(Request<?> request) {
     return request instanceof FetchRequest fetch && fetch.fetcher() instanceof Fetcher.Follower
         ? "FetchFollower"
         : NAMES.get(request.getClass());
   }
 
   /** Returns the statistics of each request type that the broker has received. */
-  public List<RequestStatistics> counts() {
-    return counts.entrySet().stream()
+  public List<RequestStatistics> statistics() {
+    return metricsByRequest.entrySet().stream()
         .map(
-            each ->
+            entry ->
                 new RequestStatistics(
-                    each.getKey(),
-                    each.getValue().errors.sum(),
-                    each.getValue().bytes.sum(),
-                    each.getValue().times.snapshot()))
+                    entry.getKey(),
+                    entry.getValue().errors.sum(),
+                    entry.getValue().bytes.sum(),
+                    entry.getValue().latencies.snapshot()))
         .toList();
   }
 }

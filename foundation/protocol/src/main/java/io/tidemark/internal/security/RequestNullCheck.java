@@ -1,11 +1,10 @@
 package io.tidemark.internal.security;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.MayBeNull;
 import java.lang.reflect.RecordComponent;
 import java.util.Collection;
-import java.util.Iterator;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds null fields in a deserialized request, except those marked {@link MayBeNull}. {@link
@@ -23,38 +22,52 @@ public final class RequestNullCheck {
 
   private RequestNullCheck() {}
 
-  /** Returns the name of the first required field that is null or contains a null element, or null if the request is complete. */
-  public static @Nullable String firstIn(Object request) {
-    return find(request, "request");
+  /**
+   * Returns the name of the first required field that is null or contains a null element, or null
+   * if the request is complete.
+   */
+  public static @Nullable String findNullField(Object request) {
+    return findNull(request, "request");
   }
 
-  /** Searches the value of the field {@code name} recursively. Returns the name of the innermost field with a forbidden null, or null if there is none. */
-  private static @Nullable String find(@Nullable Object value, String name) {
+  /**
+   * Searches the value of the field {@code name} recursively. Returns the name of the innermost
+   * field with a forbidden null, or null if there is none.
+   */
+  private static @Nullable String findNull(@Nullable Object value, String name) {
     if (value == null) {
       return name;
     }
     if (value instanceof Map<?, ?> map) {
       // Check only the keys, because the controller has a better error for a setting without a
       // value.
-      return find(map.keySet(), name);
+      return findNull(map.keySet(), name);
     }
     if (value instanceof Collection<?> elements) {
-for (Object element : elements) {
-String missing = find(element, name);
-if (missing != null) { return missing; }
-}
-}
-for (RecordComponent component : COMPONENTS.get(value.getClass())) {
-if (component.getType().isPrimitive()) { continue; }
-Object fieldValue = read(component, value);
-if (fieldValue == null && component.isAnnotationPresent(MayBeNull.class)) { continue; }
-String missing = find(fieldValue, component.getName());
-if (missing != null) { return missing; }
-}
-return null;
+      for (Object element : elements) {
+        String missing = findNull(element, name);
+        if (missing != null) {
+          return missing;
+        }
+      }
+    }
+    for (RecordComponent component : COMPONENTS.get(value.getClass())) {
+      if (component.getType().isPrimitive()) {
+        continue;
+      }
+      Object fieldValue = readComponent(component, value);
+      if (fieldValue == null && component.isAnnotationPresent(MayBeNull.class)) {
+        continue;
+      }
+      String missing = findNull(fieldValue, component.getName());
+      if (missing != null) {
+        return missing;
+      }
+    }
+    return null;
   }
 
-  private static @Nullable Object read(RecordComponent component, Object record) {
+  private static @Nullable Object readComponent(RecordComponent component, Object record) {
     try {
       return component.getAccessor().invoke(record);
     } catch (ReflectiveOperationException e) {

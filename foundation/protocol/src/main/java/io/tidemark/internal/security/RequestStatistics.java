@@ -13,7 +13,7 @@ import io.tidemark.internal.metrics.LatencyHistogram;
  *     records or for replication
  */
 public record RequestStatistics(String request, long errors, long bytes, LatencyHistogram times) {
-  public long answered() {
+  public long responseCount() {
     return times.count();
   }
 }

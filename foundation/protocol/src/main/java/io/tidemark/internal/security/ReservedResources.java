@@ -1,12 +1,12 @@
 package io.tidemark.internal.security;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Acl;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.group.GroupRequest;
 import io.tidemark.internal.protocol.group.GroupRequestRules;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Protects the consumer groups, transactional IDs and topics that Tidemark itself depends on.
@@ -19,29 +19,36 @@ import io.tidemark.internal.protocol.group.GroupRequestRules;
  * <p>Invariant: these rules only ever add a condition to what the ACLs require.
  */
 public final class ReservedResources {
-  /** The permission that identifies an operator. Whoever has it can change the ACLs, and so could obtain any other permission. */
+  /**
+   * The permission that identifies an operator. Whoever has it can change the ACLs, and so could
+   * obtain any other permission.
+   */
   public static final RequiredPermission OPERATOR = RequiredPermission.cluster(Operation.ALTER);
 
   private ReservedResources() {}
 
   /** Returns what a client needs in addition to the given permission, or null for nothing. */
-  static @Nullable RequiredPermission additionalPermission(RequiredPermission access) {
-    Operation operation = access.operation();
+  static @Nullable RequiredPermission additionalPermission(RequiredPermission permission) {
+    Operation operation = permission.operation();
     if (operation == Operation.DESCRIBE || operation == Operation.DESCRIBE_CONFIGS) {
       return null;
     }
-    return switch (access.resource()) {
-      case GROUP -> isOutbox(access.name()) ? OPERATOR : null;
+    return switch (permission.resource()) {
+      case GROUP -> isOutbox(permission.name()) ? OPERATOR : null;
       // Any use of the ID would fence the outbox's producer or end its transaction.
-      case TRANSACTIONAL_ID -> isOutbox(access.name()) ? RequiredPermission.CLUSTER_ACTION : null;
-      case TOPIC -> changesInternalTopic(operation, access.name()) ? OPERATOR : null;
+      case TRANSACTIONAL_ID ->
+          isOutbox(permission.name()) ? RequiredPermission.CLUSTER_ACTION : null;
+      case TOPIC -> changesInternalTopic(operation, permission.name()) ? OPERATOR : null;
       case CLUSTER -> null;
     };
   }
 
-  /** Returns whether the operation changes an internal topic other than by a command to a state machine. */
+  /**
+   * Returns whether the operation changes an internal topic other than by a command to a state
+   * machine.
+   */
   private static boolean changesInternalTopic(Operation operation, String topic) {
-    boolean isCommand = operation == Operation.WRITE && TopicName.isOfMachines(topic);
+    boolean isCommand = operation == Operation.WRITE && TopicName.isStateMachineTopic(topic);
     return operation != Operation.READ && !isCommand && TopicName.isInternal(topic);
   }
 
@@ -53,8 +60,8 @@ public final class ReservedResources {
     boolean isReset =
         request instanceof GroupRequest.CommitOffsets commit
             && commit.memberId().isEmpty()
-            && !commit.beginsTopic();
-    return request.access().operation() == Operation.READ
+            && !commit.setsInitialOffsets();
+    return request.requiredPermission().operation() == Operation.READ
         && isOutbox(request.groupId())
         && !isReset;
   }
@@ -63,30 +70,34 @@ public final class ReservedResources {
    * Returns whether a matching rule is specific enough to grant the permission. Clients may use
    * locks and scheduled jobs, but a rule for all topics must not let every producer change them.
    */
-  public static boolean isGrantableBy(Acl acl, RequiredPermission access) {
-    return !changesLocksOrJobs(access) || acl.name().startsWith(TopicName.MACHINES);
+  public static boolean isGrantableBy(Acl acl, RequiredPermission permission) {
+    return !changesLocksOrJobs(permission) || acl.name().startsWith(TopicName.MACHINES);
   }
 
-  private static boolean changesLocksOrJobs(RequiredPermission access) {
-    return access.resource() == Acl.Resource.TOPIC
-        && access.operation() == Operation.WRITE
-        && (TopicName.LOCKS.equals(access.name()) || TopicName.JOBS.equals(access.name()));
+  private static boolean changesLocksOrJobs(RequiredPermission permission) {
+    return permission.resource() == Acl.Resource.TOPIC
+        && permission.operation() == Operation.WRITE
+        && (TopicName.LOCKS.equals(permission.name()) || TopicName.JOBS.equals(permission.name()));
   }
 
-  /** Returns the part of an error message that tells a caller without this permission what to do. */
-  public static String adviceFor(RequiredPermission access) {
-    RequiredPermission additional = additionalPermission(access);
-    if (access.operation() == Operation.CLUSTER_ACTION) {
+  /**
+   * Returns the part of an error message that tells a caller without this permission what to do.
+   */
+  public static String adviceFor(RequiredPermission permission) {
+    RequiredPermission additional = additionalPermission(permission);
+    if (permission.operation() == Operation.CLUSTER_ACTION) {
       return "only nodes may send this";
     } else if (additional == null) {
-      return changesLocksOrJobs(access) ? "add an ACL that names this topic" : "add an ACL";
+      return changesLocksOrJobs(permission) ? "add an ACL that names this topic" : "add an ACL";
     }
     return additional.equals(OPERATOR)
         ? "the name is reserved for Tidemark. Clients cannot use it as their own, and administering it also needs ALTER on the cluster"
         : "the name is reserved for Tidemark's outboxes, so choose another name";
   }
 
-  /** Returns whether a group ID or transactional ID has the prefix that is reserved for outboxes. */
+  /**
+   * Returns whether a group ID or transactional ID has the prefix that is reserved for outboxes.
+   */
   static boolean isOutbox(@Nullable String name) {
     return name != null && name.startsWith(GroupRequestRules.OUTBOX_PREFIX);
   }

@@ -34,7 +34,8 @@ public record SecuritySettings(
   private static final String ARTERY = "akka.remote.artery.";
 
   /**
-   * Shorter secrets are rejected, because an eavesdropper on a handshake can guess the secret offline.
+   * Shorter secrets are rejected, because an eavesdropper on a handshake can guess the secret
+   * offline.
    */
   private static final int MIN_SECRET_LENGTH = 16;
 
@@ -55,73 +56,79 @@ public record SecuritySettings(
    * @throws IllegalArgumentException if a setting is invalid. The message never contains a secret
    */
   public static SecuritySettings from(Config config) {
-    SettingsReader read = new SettingsReader(config);
-    boolean tls = read.text(ARTERY + "transport").equals("tls-tcp");
-    String secret = read.text(PATH + "secret");
+    SettingsReader reader = new SettingsReader(config);
+    boolean tls = reader.getString(ARTERY + "transport").equals("tls-tcp");
+    String secret = reader.getString(PATH + "secret");
     if (!secret.isEmpty() && secret.length() < MIN_SECRET_LENGTH) {
-      read.fail(PATH + "secret", "too short", "at least " + MIN_SECRET_LENGTH + " characters");
+      reader.fail(PATH + "secret", "too short", "at least " + MIN_SECRET_LENGTH + " characters");
     }
     Map<String, String> users = new HashMap<>();
-    for (String user : read.credentials(PATH + "users")) {
-      Login parsed = login(read, "users", user);
+    for (String user : reader.getCredentials(PATH + "users")) {
+      Login parsed = parseLogin(reader, "users", user);
       users.put(parsed.user(), parsed.secret());
     }
     if (secret.isEmpty() && !users.isEmpty()) {
-      read.fail(
+      reader.fail(
           PATH + "secret",
           "empty",
           "a secret when there are users, because a stranger could otherwise connect as a node");
     }
-    String login = read.text(PATH + "login");
+    String login = reader.getString(PATH + "login");
     if (tls && !(secret.isEmpty() && login.isEmpty())) {
-      read.fail(
+      reader.fail(
           PATH + (secret.isEmpty() ? "login" : "secret"),
           "set",
           "empty with TLS, where certificates identify nodes and clients");
     }
-    Set<String> superUsers = Set.copyOf(read.list(PATH + "super-users", "a list of \"User:name\""));
-    superUsers.forEach(it -> principal(read, PATH + "super-users", it));
+    Set<String> superUsers =
+        Set.copyOf(reader.getStringList(PATH + "super-users", "a list of \"User:name\""));
+    superUsers.forEach(it -> requirePrincipal(reader, PATH + "super-users", it));
     return new SecuritySettings(
         tls,
         secret,
         Map.copyOf(users),
-        login.isEmpty() ? new Login("", "") : login(read, "login", login),
-        read.isOn(PATH + "authorization"),
+        login.isEmpty() ? new Login("", "") : parseLogin(reader, "login", login),
+        reader.isOn(PATH + "authorization"),
         superUsers);
   }
 
   /** Returns the value of a setting after checking that it starts with {@code User:}. */
-  static String principal(SettingsReader read, String path, String value) {
-    return value.startsWith(Acl.USER) ? value : read.fail(path, value, "'User:' and a name");
+  static String requirePrincipal(SettingsReader reader, String path, String value) {
+    return value.startsWith(Acl.USER) ? value : reader.fail(path, value, "'User:' and a name");
   }
 
   /** Parses a setting of the form {@code name:secret}. */
-  private static Login login(SettingsReader read, String setting, String text) {
+  private static Login parseLogin(SettingsReader reader, String setting, String text) {
     Matcher parts = LOGIN.matcher(text);
-    if (parts.matches()) { return new Login(parts.group(1), parts.group(2)); }
-return read.fail(
-            PATH + setting,
-            "malformed",
-            "\"name:secret\", with letters, digits, '-' and '_' in the name, and at least %s characters in the secret"
-                .formatted(MIN_SECRET_LENGTH));
+    if (parts.matches()) {
+      return new Login(parts.group(1), parts.group(2));
+    }
+    return reader.fail(
+        PATH + setting,
+        "malformed",
+        "\"name:secret\", with letters, digits, '-' and '_' in the name, and at least %s characters in the secret"
+            .formatted(MIN_SECRET_LENGTH));
   }
 
   /**
    * Checks that a node without TLS listens only on a loopback address.
    *
    * @return warnings about the weaknesses that remain in a configuration with TLS
-   * @throws IllegalArgumentException if other hosts could reach the node without TLS, and {@code tidemark.security.insecure} does not allow that
+   * @throws IllegalArgumentException if other hosts could reach the node without TLS, and {@code
+   *     tidemark.security.insecure} does not allow that
    */
   public List<String> checkExposure(Config config) {
-    SettingsReader read = new SettingsReader(config);
-    boolean isBound = !read.text(ARTERY + "bind.hostname").isEmpty();
+    SettingsReader reader = new SettingsReader(config);
+    boolean isBound = !reader.getString(ARTERY + "bind.hostname").isEmpty();
     String path = ARTERY + (isBound ? "bind.hostname" : "canonical.hostname");
-    String host = read.text(path);
-    boolean insecure = read.isOn(PATH + "insecure");
+    String host = reader.getString(path);
+    boolean insecure = reader.isOn(PATH + "insecure");
     if (tls) {
       List<String> warnings = new ArrayList<>();
       if (authorization
-          && read.text(ARTERY + "ssl.ssl-engine-provider").endsWith(".ConfigSSLEngineProvider")) {
+          && reader
+              .getString(ARTERY + "ssl.ssl-engine-provider")
+              .endsWith(".ConfigSSLEngineProvider")) {
         warnings.add(
             "With ConfigSSLEngineProvider, Artery accepts a client's certificate as that of a node, for which no ACL applies. Close the nodes' ports to clients, or include tidemark-tls.conf");
       }
@@ -133,12 +140,12 @@ return read.fail(
     } else if (insecure || isLoopback(host)) {
       return List.of();
     } else if (!secret.isEmpty()) {
-      return read.fail(
+      return reader.fail(
           path,
           host,
           "a loopback address, because Artery's port does not check tidemark.security.secret. Use TLS; or let only nodes reach that port, and set tidemark.security.insecure = on (--insecure on the command line)");
     }
-    return read.fail(
+    return reader.fail(
         path,
         host,
         "a loopback address, because everybody who reaches this node could read and write all data. For another address, use TLS (docs/how-to/security.md), or set tidemark.security.insecure = on (--insecure on the command line)");

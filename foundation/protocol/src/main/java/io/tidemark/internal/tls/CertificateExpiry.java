@@ -16,29 +16,37 @@ import java.util.stream.Stream;
  */
 public record CertificateExpiry(Instant own, Optional<Instant> authority) {
   /**
-   * Determines when a certificate and its authorities expire. Trusted authorities that have not signed the chain do not count, so that an old authority that
-   * is left in a bundle raises no alert. If the root was renewed with the same key, its latest
-   * certificate counts.
+   * Determines when a certificate and its authorities expire. Trusted authorities that have not
+   * signed the chain do not count, so that an old authority that is left in a bundle raises no
+   * alert. If the root was renewed with the same key, its latest certificate counts.
    *
    * @param chain the port's certificate, followed by the intermediate authorities
    */
   public static CertificateExpiry of(List<X509Certificate> chain, List<X509Certificate> trusted) {
-    Stream<Instant> intermediates = chain.stream().skip(1).map(CertificateExpiry::endOf);
-    Stream<Instant> roots = endOfRoot(chain.get(chain.size() - 1), trusted).stream();
+    Stream<Instant> intermediates = chain.stream().skip(1).map(CertificateExpiry::expiryOf);
+    Stream<Instant> roots = earliestAuthorityExpiry(chain.get(chain.size() - 1), trusted).stream();
     return new CertificateExpiry(
-        endOf(chain.get(0)), Stream.concat(intermediates, roots).min(Comparator.naturalOrder()));
+        expiryOf(chain.get(0)), Stream.concat(intermediates, roots).min(Comparator.naturalOrder()));
   }
 
-  /** Returns the earliest expiry among the trusted authorities that vouch for a certificate, or empty if none has signed it. It follows the issuers up to the root, because the bundle may also contain intermediate authorities. */
-  private static Optional<Instant> endOfRoot(X509Certificate from, List<X509Certificate> trusted) {
-    List<X509Certificate> issuers = trusted.stream().filter(it -> hasSigned(it, from)).toList();
+  /**
+   * Returns the earliest expiry among the trusted authorities that vouch for a certificate, or
+   * empty if none has signed it. It follows the issuers up to the root, because the bundle may also
+   * contain intermediate authorities.
+   */
+  private static Optional<Instant> earliestAuthorityExpiry(
+      X509Certificate certificate, List<X509Certificate> trusted) {
+    List<X509Certificate> issuers =
+        trusted.stream().filter(it -> hasSigned(it, certificate)).toList();
     // Removing the issuers ends the recursion at a root, which has signed itself.
     List<X509Certificate> others = trusted.stream().filter(it -> !issuers.contains(it)).toList();
     return issuers.stream()
-        .max(Comparator.comparing(CertificateExpiry::endOf))
+        .max(Comparator.comparing(CertificateExpiry::expiryOf))
         .map(
             issuer ->
-                endOfRoot(issuer, others).filter(endOf(issuer)::isAfter).orElse(endOf(issuer)));
+                earliestAuthorityExpiry(issuer, others)
+                    .filter(expiryOf(issuer)::isAfter)
+                    .orElse(expiryOf(issuer)));
   }
 
   private static boolean hasSigned(X509Certificate issuer, X509Certificate certificate) {
@@ -53,7 +61,7 @@ public record CertificateExpiry(Instant own, Optional<Instant> authority) {
     }
   }
 
-  private static Instant endOf(X509Certificate certificate) {
+  private static Instant expiryOf(X509Certificate certificate) {
     return certificate.getNotAfter().toInstant();
   }
 }

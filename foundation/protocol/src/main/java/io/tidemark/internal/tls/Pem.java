@@ -1,6 +1,5 @@
 package io.tidemark.internal.tls;
 
-import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import java.io.ByteArrayInputStream;
@@ -23,6 +22,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The content of a PEM file with certificates or a private key. Java itself reads private keys only
@@ -57,18 +57,18 @@ public record Pem(Path file, String text) {
     for (Matcher block = CERTIFICATE.matcher(text); block.find(); ) {
       // A file that is still being written must not pass for a shorter chain or bundle.
       if (block.group(2) == null) {
-        throw unusable("a certificate in it is incomplete", null);
+        throw unusableFileError("a certificate in it is incomplete", null);
       }
       try {
         InputStream der = new ByteArrayInputStream(Base64.getMimeDecoder().decode(block.group(1)));
         certificates.add(
             (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(der));
       } catch (GeneralSecurityException | IllegalArgumentException e) {
-        throw unusable("a certificate in it is malformed: " + e.getMessage(), e);
+        throw unusableFileError("a certificate in it is malformed: " + e.getMessage(), e);
       }
     }
     if (certificates.isEmpty()) {
-      throw unusable("it has no line 'BEGIN CERTIFICATE'", null);
+      throw unusableFileError("it has no line 'BEGIN CERTIFICATE'", null);
     }
     return List.copyOf(certificates);
   }
@@ -77,7 +77,7 @@ public record Pem(Path file, String text) {
   public PrivateKey privateKeyOf(X509Certificate certificate) {
     Matcher block = PRIVATE_KEY.matcher(text);
     if (!block.find()) {
-      throw unusable(
+      throw unusableFileError(
           "it has no unencrypted private key in the format PKCS#8, PKCS#1 or SEC 1", null);
     }
     String mismatch =
@@ -90,13 +90,13 @@ public record Pem(Path file, String text) {
       PrivateKey key =
           KeyFactory.getInstance(publicKey.getAlgorithm())
               .generatePrivate(new PKCS8EncodedKeySpec(isPkcs8 ? der : toPkcs8(der, publicKey)));
-      if (arePair(key, publicKey)) {
+      if (isKeyPair(key, publicKey)) {
         return key;
       }
     } catch (GeneralSecurityException | IllegalArgumentException e) {
-      throw unusable(mismatch, e);
+      throw unusableFileError(mismatch, e);
     }
-    throw unusable(mismatch, null);
+    throw unusableFileError(mismatch, null);
   }
 
   /**
@@ -105,30 +105,30 @@ public record Pem(Path file, String text) {
    */
   private static byte[] toPkcs8(byte[] key, PublicKey publicKey) {
     ByteBuffer encoded = ByteBuffer.wrap(publicKey.getEncoded());
-    readHeader(encoded);
+    readDerHeader(encoded);
     int start = encoded.position();
-    int length = readHeader(encoded);
+    int length = readDerHeader(encoded);
     byte[] algorithm =
         Arrays.copyOfRange(publicKey.getEncoded(), start, encoded.position() + length);
-    return element(SEQUENCE, VERSION_0, algorithm, element(OCTET_STRING, key));
+    return encodeDerElement(SEQUENCE, VERSION_0, algorithm, encodeDerElement(OCTET_STRING, key));
   }
 
   /** Reads the tag and the length of a DER element, and returns the length. */
-  private static int readHeader(ByteBuffer der) {
+  private static int readDerHeader(ByteBuffer der) {
     der.get();
-    int first = Byte.toUnsignedInt(der.get());
-    if (first < 0x80) {
-      return first;
+    int firstByte = Byte.toUnsignedInt(der.get());
+    if (firstByte < 0x80) {
+      return firstByte;
     }
     int length = 0;
-    for (int i = 0; i < first - 0x80; i++) {
+    for (int i = 0; i < firstByte - 0x80; i++) {
       length = (length << 8) | Byte.toUnsignedInt(der.get());
     }
     return length;
   }
 
   /** Encodes a DER element with this tag, whose content is the concatenation of the parts. */
-  private static byte[] element(byte tag, byte[]... parts) {
+  private static byte[] encodeDerElement(byte tag, byte[]... parts) {
     int length = Arrays.stream(parts).mapToInt(part -> part.length).sum();
     ByteBuffer der = ByteBuffer.allocate(4 + length).put(tag);
     if (length < 0x80) {
@@ -145,7 +145,7 @@ public record Pem(Path file, String text) {
   }
 
   /** Returns whether two keys belong together, by signing and verifying a test message. */
-  private static boolean arePair(PrivateKey key, PublicKey publicKey)
+  private static boolean isKeyPair(PrivateKey key, PublicKey publicKey)
       throws GeneralSecurityException {
     Signature signature =
         Signature.getInstance(
@@ -164,7 +164,7 @@ public record Pem(Path file, String text) {
     return signature.verify(signed);
   }
 
-  private IllegalArgumentException unusable(String reason, @Nullable Exception cause) {
+  private IllegalArgumentException unusableFileError(String reason, @Nullable Exception cause) {
     return new IllegalArgumentException(
         "Cannot use the TLS file %s, because %s".formatted(file, reason), cause);
   }

@@ -32,14 +32,14 @@ public final class PemSslEngineProvider implements SSLEngineProvider {
   /** The type of an alternative name in RFC 5280. */
   private static final Integer DNS_NAME = 2;
 
-  private final TlsFileWatcher files;
+  private final TlsFileWatcher fileWatcher;
   private final String protocol;
   private final String[] cipherSuites;
 
   /** Creates the provider from the actor system's settings. Akka calls this by reflection. */
   public PemSslEngineProvider(ActorSystem system) {
     Config config = system.settings().config().getConfig(TlsFileWatcher.SETTINGS);
-    this.files = TlsFileWatcher.get(system);
+    this.fileWatcher = TlsFileWatcher.get(system);
     this.protocol = config.getString("protocol");
     // A cipher suite of TLS 1.2 names the type of the key, and Akka's default names only RSA.
     this.cipherSuites =
@@ -62,7 +62,7 @@ public final class PemSslEngineProvider implements SSLEngineProvider {
   }
 
   private SSLEngine createEngine(String host, int port, boolean isClient) {
-    SSLEngine engine = files.keys().context().createSSLEngine(host, port);
+    SSLEngine engine = fileWatcher.keys().context().createSSLEngine(host, port);
     engine.setUseClientMode(isClient);
     engine.setEnabledProtocols(new String[] {protocol});
     engine.setEnabledCipherSuites(cipherSuites);
@@ -82,15 +82,15 @@ public final class PemSslEngineProvider implements SSLEngineProvider {
   /** Returns an error unless the peer's certificate shares a name with this node's certificate. */
   private Option<Throwable> verifyIsNode(SSLSession session) {
     try {
-      Set<String> own = namesOf(files.keys().certificate());
-      Set<String> peer = namesOf((X509Certificate) session.getPeerCertificates()[0]);
-      if (!Collections.disjoint(own, peer)) {
+      Set<String> ownNames = namesOf(fileWatcher.keys().certificate());
+      Set<String> peerNames = namesOf((X509Certificate) session.getPeerCertificates()[0]);
+      if (!Collections.disjoint(ownNames, peerNames)) {
         return Option.empty();
       }
       return Option.apply(
           new IllegalArgumentException(
               "its names %s include none of this node's names %s. Give the certificates of all nodes a common name or a DNS name in common"
-                  .formatted(peer, own)));
+                  .formatted(peerNames, ownNames)));
     } catch (SSLPeerUnverifiedException | GeneralSecurityException | InvalidNameException e) {
       return Option.apply(e);
     }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.tls;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.AbstractExtensionId;
 import akka.actor.ActorSystem;
 import akka.actor.ExtendedActorSystem;
@@ -16,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -31,7 +31,7 @@ public final class TlsFileWatcher implements Extension {
   static final String SETTINGS = "akka.remote.artery.ssl.rotating-keys-engine";
 
   private static final Logger LOG = EscapingLogger.of(TlsFileWatcher.class);
-  private static final String WORK = "Reloading the TLS certificates";
+  private static final String TASK_NAME = "Reloading the TLS certificates";
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final int MAX_READS = 3;
 
@@ -44,11 +44,15 @@ public final class TlsFileWatcher implements Extension {
     }
   }
 
-  /** The files with the private key, the certificate chain and the trusted authorities, in this order. */
+  /**
+   * The files with the private key, the certificate chain and the trusted authorities, in this
+   * order.
+   */
   private final List<Path> files;
+
   private final SecureRandom random;
   private final BackgroundFailures failures;
-  private List<Pem> loaded = List.of();
+  private List<Pem> loadedContent = List.of();
   private String loggedFailure = "";
   private volatile @Nullable TlsKeys keys;
 
@@ -70,7 +74,7 @@ public final class TlsFileWatcher implements Extension {
         Stream.of("key-file", "cert-file", "ca-cert-file")
             .map(setting -> Path.of(config.getString(setting)))
             .toList();
-    this.random = randomNamed(config.getString("random-number-generator"));
+    this.random = createSecureRandom(config.getString("random-number-generator"));
     this.failures = BackgroundFailures.get(system);
     loadIfChanged();
     system
@@ -78,11 +82,11 @@ public final class TlsFileWatcher implements Extension {
         .scheduleWithFixedDelay(
             INTERVAL,
             INTERVAL,
-            FatalFailureMonitor.get(system).vital(this::reload),
+            FatalFailureMonitor.get(system).failNodeOnError(this::reload),
             system.dispatchers().lookup("tidemark.blocking-dispatcher"));
   }
 
-  private static SecureRandom randomNamed(String name) {
+  private static SecureRandom createSecureRandom(String name) {
     try {
       boolean isDefault = name.isEmpty() || name.equals("SecureRandom");
       return isDefault ? new SecureRandom() : SecureRandom.getInstance(name);
@@ -96,11 +100,16 @@ public final class TlsFileWatcher implements Extension {
 
   /** Returns the keys that new connections use. */
   TlsKeys keys() {
-    if (keys == null) { throw new IllegalStateException("the constructor either loads the first keys or fails"); }
-return keys;
+    if (keys == null) {
+      throw new IllegalStateException("the constructor either loads the first keys or fails");
+    }
+    return keys;
   }
 
-  /** Reloads the files if they have changed. If they are unusable, reports that and keeps the previous keys. */
+  /**
+   * Reloads the files if they have changed. If they are unusable, reports that and keeps the
+   * previous keys.
+   */
   synchronized void reload() {
     try {
       if (loadIfChanged()) {
@@ -110,10 +119,10 @@ return keys;
             keys().expiry().own());
       }
       loggedFailure = "";
-      failures.clear(WORK);
+      failures.clear(TASK_NAME);
     } catch (RuntimeException e) {
       String reason = String.valueOf(e.getMessage());
-      failures.report(WORK, reason);
+      failures.report(TASK_NAME, reason);
       if (!reason.equals(loggedFailure)) {
         loggedFailure = reason;
         LOG.warn("{}. The previous keys stay in use until the files are corrected", reason);
@@ -121,44 +130,51 @@ return keys;
     }
   }
 
-  /** Reads the files, and installs their keys if the content has changed. Returns whether it has. */
+  /**
+   * Reads the files, and installs their keys if the content has changed. Returns whether it has.
+   */
   private synchronized boolean loadIfChanged() {
-    List<Pem> content = read();
-    if (content.equals(loaded)) {
+    List<Pem> content = readFiles();
+    if (content.equals(loadedContent)) {
       return false;
     }
     // Kubernetes replaces all files at once, but that can happen between two of our reads.
     for (int i = 0; i < MAX_READS; i++) {
-      List<Pem> again = read();
-      if (again.equals(content)) {
+      List<Pem> secondRead = readFiles();
+      if (secondRead.equals(content)) {
         install(content);
         return true;
       }
-      content = again;
+      content = secondRead;
     }
     throw new IllegalArgumentException("The TLS files %s keep changing".formatted(files));
   }
 
-  /** Makes new connections use the content of the key, certificate and authority files. If the authorities reject the new certificate but accept the previous one, installs only the authorities and throws. */
+  /**
+   * Makes new connections use the content of the key, certificate and authority files. If the
+   * authorities reject the new certificate but accept the previous one, installs only the
+   * authorities and throws.
+   */
   private void install(List<Pem> content) {
     Pem authorities = content.get(2);
     TlsKeys next = TlsKeys.of(content.get(0), content.get(1), authorities, random);
-    if (next.rejection().isPresent() && !loaded.isEmpty()) {
+    if (next.rejection().isPresent() && !loadedContent.isEmpty()) {
       // The new authorities apply in any case, because one of the old ones may be compromised.
-      TlsKeys previous = TlsKeys.of(loaded.get(0), loaded.get(1), authorities, random);
+      TlsKeys previous =
+          TlsKeys.of(loadedContent.get(0), loadedContent.get(1), authorities, random);
       if (previous.rejection().isEmpty()) {
         keys = previous;
-        loaded = List.of(loaded.get(0), loaded.get(1), authorities);
+        loadedContent = List.of(loadedContent.get(0), loadedContent.get(1), authorities);
         throw new IllegalArgumentException(
             "The authorities in %s reject the new certificate in %s, so other nodes would reject it too (%s). If it comes from a new authority, first add that authority on all nodes"
                 .formatted(files.get(2), files.get(1), next.rejection().get()));
       }
     }
     keys = next;
-    loaded = content;
+    loadedContent = content;
   }
 
-  private List<Pem> read() {
+  private List<Pem> readFiles() {
     return files.stream().map(Pem::read).toList();
   }
 }

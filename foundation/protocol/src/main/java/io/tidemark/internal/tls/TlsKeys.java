@@ -39,25 +39,28 @@ public record TlsKeys(
     try {
       // The stores exist only in memory, so they need no password.
       char[] password = new char[0];
-      KeyStore own = emptyStore();
-      own.setKeyEntry(
+      KeyStore keyStore = emptyStore();
+      keyStore.setKeyEntry(
           "own", key.privateKeyOf(chain.get(0)), password, chain.toArray(X509Certificate[]::new));
-      KeyManagerFactory keys =
+      KeyManagerFactory keyManagers =
           KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-      keys.init(own, password);
+      keyManagers.init(keyStore, password);
 
-      KeyStore anchors = emptyStore();
+      KeyStore trustStore = emptyStore();
       for (int i = 0; i < trusted.size(); i++) {
-        anchors.setCertificateEntry("authority-" + i, trusted.get(i));
+        trustStore.setCertificateEntry("authority-" + i, trusted.get(i));
       }
-      TrustManagerFactory trust =
+      TrustManagerFactory trustManagers =
           TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-      trust.init(anchors);
+      trustManagers.init(trustStore);
 
       SSLContext context = SSLContext.getInstance("TLS");
-      context.init(keys.getKeyManagers(), trust.getTrustManagers(), random);
+      context.init(keyManagers.getKeyManagers(), trustManagers.getTrustManagers(), random);
       return new TlsKeys(
-          context, chain.get(0), CertificateExpiry.of(chain, trusted), rejectionOf(chain, trust));
+          context,
+          chain.get(0),
+          CertificateExpiry.of(chain, trusted),
+          rejectionOf(chain, trustManagers));
     } catch (GeneralSecurityException | IOException e) {
       throw new IllegalArgumentException(
           "Cannot use the TLS files %s, %s and %s: %s".formatted(key, certificates, authorities, e),
@@ -65,10 +68,12 @@ public record TlsKeys(
     }
   }
 
-  /** Returns why the trusted authorities reject the certificate chain, or empty if they accept it. */
+  /**
+   * Returns why the trusted authorities reject the certificate chain, or empty if they accept it.
+   */
   private static Optional<String> rejectionOf(
-      List<X509Certificate> chain, TrustManagerFactory trust) {
-    X509TrustManager manager = (X509TrustManager) trust.getTrustManagers()[0];
+      List<X509Certificate> chain, TrustManagerFactory trustManagers) {
+    X509TrustManager manager = (X509TrustManager) trustManagers.getTrustManagers()[0];
     String keyAlgorithm = chain.get(0).getPublicKey().getAlgorithm();
     try {
       manager.checkClientTrusted(chain.toArray(X509Certificate[]::new), keyAlgorithm);

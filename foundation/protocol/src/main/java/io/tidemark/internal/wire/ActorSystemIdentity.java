@@ -1,12 +1,12 @@
 package io.tidemark.internal.wire;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
 import io.tidemark.internal.protocol.IdentityCheck;
 import io.tidemark.internal.protocol.NodeIdentity;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The Akka extension that tells serializers and handshakes which cluster this actor system belongs
@@ -23,11 +23,11 @@ public final class ActorSystemIdentity implements Extension, IdentityCheck {
     }
   }
 
-  private volatile IdentityCheck client;
-  private volatile @Nullable IdentityCheck node;
+  private volatile IdentityCheck clientCheck;
+  private volatile @Nullable IdentityCheck nodeCheck;
 
   private ActorSystemIdentity() {
-    newClient();
+    resetClientCheck();
   }
 
   public static ActorSystemIdentity get(ActorSystem<?> system) {
@@ -38,31 +38,33 @@ public final class ActorSystemIdentity implements Extension, IdentityCheck {
    * Forgets the cluster that earlier clients were bound to, so that an actor system without a node
    * can connect to another cluster.
    */
-  public void newClient() {
-    client = new ClientClusterCheck().checking(() -> true);
+  public void resetClientCheck() {
+    clientCheck = new ClientClusterCheck().newConnectionCheck(() -> true);
   }
 
-  /** Installs the identity check of the node in this actor system, which replaces any earlier check. */
-  public void nodeChanged(IdentityCheck newer) {
-    node = newer;
+  /**
+   * Installs the identity check of the node in this actor system, which replaces any earlier check.
+   */
+  public void setNodeCheck(IdentityCheck check) {
+    nodeCheck = check;
   }
 
   /** Returns the node's identity check, or empty if no node has started in this actor system. */
-  public Optional<IdentityCheck> ofNode() {
-    return Optional.ofNullable(node);
+  public Optional<IdentityCheck> nodeCheck() {
+    return Optional.ofNullable(nodeCheck);
   }
 
   @Override
   public NodeIdentity self() {
-    return node == null ? client.self() : node.self();
+    return nodeCheck == null ? clientCheck.self() : nodeCheck.self();
   }
 
   @Override
   public Optional<IdentityCheck.Rejection> check(NodeIdentity peer) {
-    if (node != null) {
-      return node.check(peer);
+    if (nodeCheck != null) {
+      return nodeCheck.check(peer);
     }
     // A node without a cluster ID is harmless, because it can only respond that it is not ready.
-    return peer.cluster() == null ? Optional.empty() : client.check(peer);
+    return peer.cluster() == null ? Optional.empty() : clientCheck.check(peer);
   }
 }

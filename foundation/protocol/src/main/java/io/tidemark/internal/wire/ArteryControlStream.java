@@ -33,23 +33,27 @@ public final class ArteryControlStream {
     this.system = system;
   }
 
-  /** Sends a message through the control stream if its node is reachable, and otherwise through the ordinary stream. */
-  public void tell(ActorSelection to, ControlMessage message) {
-    boolean hasPriority = isReachableMember(system, to.anchorPath().address());
-    to.tell(hasPriority ? new Priority(message) : message, akka.actor.ActorRef.noSender());
+  /**
+   * Sends a message through the control stream if its node is reachable, and otherwise through the
+   * ordinary stream.
+   */
+  public void tell(ActorSelection recipient, ControlMessage message) {
+    boolean hasPriority = isReachableMember(system, recipient.anchorPath().address());
+    recipient.tell(hasPriority ? new Priority(message) : message, akka.actor.ActorRef.noSender());
   }
 
   /**
-   * Sends a message to a specific actor, through the control stream if its node is reachable. The message is wrapped in an empty selection that starts at the ref,
-   * so that it cannot reach a later actor with the same path.
+   * Sends a message to a specific actor, through the control stream if its node is reachable. The
+   * message is wrapped in an empty selection that starts at the ref, so that it cannot reach a
+   * later actor with the same path.
    */
-  public <T extends ControlMessage> void tell(ActorRef<T> to, T message) {
-    if (isReachableMember(system, to.path().address())) {
+  public <T extends ControlMessage> void tell(ActorRef<T> recipient, T message) {
+    if (isReachableMember(system, recipient.path().address())) {
       var selection =
           new ActorSelectionMessage(new Priority(message), List$.MODULE$.empty(), false);
-      Adapter.toClassic(to).tell(selection, akka.actor.ActorRef.noSender());
+      Adapter.toClassic(recipient).tell(selection, akka.actor.ActorRef.noSender());
     } else {
-      to.tell(message);
+      recipient.tell(message);
     }
   }
 

@@ -1,12 +1,12 @@
 package io.tidemark.internal.wire;
 
-import static io.tidemark.internal.wire.WireFormat.NOTHING;
-import static io.tidemark.internal.wire.WireFormat.error;
-import static io.tidemark.internal.wire.WireFormat.flag;
-import static io.tidemark.internal.wire.WireFormat.partition;
-import static io.tidemark.internal.wire.WireFormat.put;
-import static io.tidemark.internal.wire.WireFormat.putFlag;
-import static io.tidemark.internal.wire.WireFormat.text;
+import static io.tidemark.internal.wire.WireFormat.EMPTY_BUFFER;
+import static io.tidemark.internal.wire.WireFormat.readError;
+import static io.tidemark.internal.wire.WireFormat.readFlag;
+import static io.tidemark.internal.wire.WireFormat.readPartition;
+import static io.tidemark.internal.wire.WireFormat.readString;
+import static io.tidemark.internal.wire.WireFormat.write;
+import static io.tidemark.internal.wire.WireFormat.writeFlag;
 
 import io.tidemark.internal.protocol.replica.BackupRequest;
 import io.tidemark.internal.protocol.replica.BackupRequest.DescribeLog;
@@ -42,53 +42,53 @@ final class BackupWireFormat {
 
   static void writeRequest(ByteBuffer out, BackupRequest request) {
     if (request instanceof DescribeLog) {
-      begin(out, DESCRIBE_LOG, request);
+      writeHeader(out, DESCRIBE_LOG, request);
     } else if (request instanceof PauseCommits pause) {
-      begin(out, PAUSE_COMMITS, request).putLong(pause.maxPauseMs());
+      writeHeader(out, PAUSE_COMMITS, request).putLong(pause.maxPauseMs());
     } else if (request instanceof ResumeCommits) {
-      begin(out, RESUME_COMMITS, request);
+      writeHeader(out, RESUME_COMMITS, request);
     } else if (request instanceof UploadRecords upload) {
-      begin(out, UPLOAD_RECORDS, request).putLong(upload.endOffset());
+      writeHeader(out, UPLOAD_RECORDS, request).putLong(upload.endOffset());
     } else if (request instanceof DescribeRestore) {
-      begin(out, DESCRIBE_RESTORE, request);
+      writeHeader(out, DESCRIBE_RESTORE, request);
     } else {
       throw new IllegalArgumentException("no wire format for " + request);
     }
   }
 
   /** Writes the fields with which every request starts: its type, partition and leader epoch. */
-  private static ByteBuffer begin(ByteBuffer out, byte kind, BackupRequest request) {
-    put(out.put(kind), request.partition());
+  private static ByteBuffer writeHeader(ByteBuffer out, byte kind, BackupRequest request) {
+    write(out.put(kind), request.partition());
     return out.putInt(request.leaderEpoch());
   }
 
   static BackupRequest readRequest(ByteBuffer in) {
     byte kind = in.get();
     return switch (kind) {
-      case DESCRIBE_LOG -> new DescribeLog(partition(in), in.getInt());
-      case PAUSE_COMMITS -> new PauseCommits(partition(in), in.getInt(), in.getLong());
-      case RESUME_COMMITS -> new ResumeCommits(partition(in), in.getInt());
-      case UPLOAD_RECORDS -> new UploadRecords(partition(in), in.getInt(), in.getLong());
-      case DESCRIBE_RESTORE -> new DescribeRestore(partition(in), in.getInt());
-      default -> throw NewerFormatException.ofKind("backup request", kind);
+      case DESCRIBE_LOG -> new DescribeLog(readPartition(in), in.getInt());
+      case PAUSE_COMMITS -> new PauseCommits(readPartition(in), in.getInt(), in.getLong());
+      case RESUME_COMMITS -> new ResumeCommits(readPartition(in), in.getInt());
+      case UPLOAD_RECORDS -> new UploadRecords(readPartition(in), in.getInt(), in.getLong());
+      case DESCRIBE_RESTORE -> new DescribeRestore(readPartition(in), in.getInt());
+      default -> throw NewerFormatException.unknownKind("backup request", kind);
     };
   }
 
   static void writeResponse(ByteBuffer out, BackupResponse response) {
     if (response instanceof Failed failed) {
-      put(out.put(FAILED), failed.error());
-      put(out, failed.message());
+      write(out.put(FAILED), failed.error());
+      write(out, failed.message());
     } else if (response instanceof LogOffsets log) {
       out.put(LOG_OFFSETS).putLong(log.startOffset()).putLong(log.stableOffset());
-      putFlag(out.putLong(log.highWatermark()).putLong(log.endOffset()), log.sealed());
+      writeFlag(out.putLong(log.highWatermark()).putLong(log.endOffset()), log.sealed());
     } else if (response instanceof UploadProgress upload) {
       out.put(UPLOAD_PROGRESS).putLong(upload.localStartOffset()).putLong(upload.uploadedOffset());
-      put(out, upload.failure());
+      write(out, upload.failure());
     } else if (response instanceof RestoreProgress restore) {
       out.put(RESTORE_PROGRESS).putLong(restore.endOffset());
-      putFlag(out, restore.complete());
-      putFlag(out, restore.lost());
-      put(out, restore.failure());
+      writeFlag(out, restore.complete());
+      writeFlag(out, restore.lost());
+      write(out, restore.failure());
     } else {
       throw new IllegalArgumentException("no wire format for " + response);
     }
@@ -97,18 +97,22 @@ final class BackupWireFormat {
   static BackupResponse readResponse(ByteBuffer in) {
     byte kind = in.get();
     return switch (kind) {
-      case FAILED -> new Failed(error(in), text(in));
+      case FAILED -> new Failed(readError(in), readString(in));
       case LOG_OFFSETS ->
-          new LogOffsets(in.getLong(), in.getLong(), in.getLong(), in.getLong(), flag(in), NOTHING);
-      case UPLOAD_PROGRESS -> new UploadProgress(in.getLong(), in.getLong(), text(in));
-      case RESTORE_PROGRESS -> new RestoreProgress(in.getLong(), flag(in), flag(in), text(in));
-      default -> throw NewerFormatException.ofKind("backup response", kind);
+          new LogOffsets(
+              in.getLong(), in.getLong(), in.getLong(), in.getLong(), readFlag(in), EMPTY_BUFFER);
+      case UPLOAD_PROGRESS -> new UploadProgress(in.getLong(), in.getLong(), readString(in));
+      case RESTORE_PROGRESS ->
+          new RestoreProgress(in.getLong(), readFlag(in), readFlag(in), readString(in));
+      default -> throw NewerFormatException.unknownKind("backup response", kind);
     };
   }
 
-  /** Returns the bytes that follow a response's fields, which are its encoded leader epochs, if any. */
+  /**
+   * Returns the bytes that follow a response's fields, which are its encoded leader epochs, if any.
+   */
   static ByteBuffer payloadOf(BackupResponse response) {
-    return response instanceof LogOffsets log ? log.epochs() : NOTHING;
+    return response instanceof LogOffsets log ? log.epochs() : EMPTY_BUFFER;
   }
 
   static BackupResponse withPayload(BackupResponse response, ByteBuffer payload) {

@@ -23,15 +23,16 @@ public final class BrokerActorLookup {
    * @param address {@code host:port} of the node's actor system
    */
   public void tell(String address, BrokerMessage message) {
-    at(address).tell(message, akka.actor.ActorRef.noSender());
+    selectBroker(address).tell(message, akka.actor.ActorRef.noSender());
   }
 
   /**
-   * Returns a selection for the broker actor at this {@code host:port}. Messages to a ref do not reach a node that stopped cleanly and
-   * came back. Akka's transport keeps its address in quarantine until the new incarnation sends the
-   * first message, but brokers never do that to a client. Messages to a selection are not affected.
+   * Returns a selection for the broker actor at this {@code host:port}. Messages to a ref do not
+   * reach a node that stopped cleanly and came back. Akka's transport keeps its address in
+   * quarantine until the new incarnation sends the first message, but brokers never do that to a
+   * client. Messages to a selection are not affected.
    */
-  public ActorSelection at(String address) {
+  public ActorSelection selectBroker(String address) {
     return system
         .classicSystem()
         .actorSelection(system.address().protocol() + "://" + system.name() + "@" + address + PATH);

@@ -1,6 +1,5 @@
 package io.tidemark.internal.wire;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorRef;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
@@ -13,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The protocol of a node's broker actor. Clients and other nodes use it mainly to look up topics,
@@ -62,7 +62,15 @@ public sealed interface BrokerMessage {
     }
 
     public static TopicDescribed failed(ErrorCode error, @Nullable String topic) {
-      return new TopicDescribed(error, topic, /* topicId= */ null, /* maxBatchBytes= */ 0, /* partitions= */ List.of(), /* brokers= */ Map.of(), /* unfenced= */ List.of(), /* controllerId= */ -1);
+      return new TopicDescribed(
+          error,
+          topic,
+          /* topicId= */ null,
+          /* maxBatchBytes= */ 0,
+          /* partitions= */ List.of(),
+          /* brokers= */ Map.of(),
+          /* unfenced= */ List.of(),
+          /* controllerId= */ -1);
     }
   }
 
@@ -110,7 +118,8 @@ public sealed interface BrokerMessage {
       implements BrokerMessage, ControlMessage {}
 
   /**
-   * Forwards a request to the active controller. It is repeated until the controller responds or the request times out.
+   * Forwards a request to the active controller. It is repeated until the controller responds or
+   * the request times out.
    *
    * @param requestId returned with the response
    */

@@ -15,38 +15,42 @@ import java.util.function.BooleanSupplier;
  * quorum's voters were lost.
  */
 public final class ClientClusterCheck {
-  private NodeIdentity known = NodeIdentity.UNKNOWN;
+  private NodeIdentity boundCluster = NodeIdentity.UNKNOWN;
 
   /**
    * Returns the check for a connection to one node.
    *
-   * @param isGone whether no other node of the known cluster responds. While one does, a successor
-   *     is rejected, because it may be only a restore drill
+   * @param isBoundClusterGone whether no other node of the known cluster responds. While one does,
+   *     a successor is rejected, because it may be only a restore drill
    */
-  public IdentityCheck checking(BooleanSupplier isGone) {
+  public IdentityCheck newConnectionCheck(BooleanSupplier isBoundClusterGone) {
     return new IdentityCheck() {
       @Override
       public NodeIdentity self() {
-        return known();
+        return boundCluster();
       }
 
       @Override
       public Optional<Rejection> check(NodeIdentity node) {
-        return meet(node, isGone);
+        return checkAndBind(node, isBoundClusterGone);
       }
     };
   }
 
-  private synchronized NodeIdentity known() {
-    return known;
+  private synchronized NodeIdentity boundCluster() {
+    return boundCluster;
   }
 
-  /** Checks that a node belongs to the client's cluster or to an acceptable successor, and binds the client to the node's cluster if so. Otherwise returns why the node is rejected. */
-  private synchronized Optional<Rejection> meet(NodeIdentity node, BooleanSupplier isGone) {
-    if (known.cluster() == null
-        || node.hasHistoryOf(known)
-        || (node.continues(known) && isGone.getAsBoolean())) {
-      known = node.forClient();
+  /**
+   * Checks that a node belongs to the client's cluster or to an acceptable successor, and binds the
+   * client to the node's cluster if so. Otherwise returns why the node is rejected.
+   */
+  private synchronized Optional<Rejection> checkAndBind(
+      NodeIdentity node, BooleanSupplier isBoundClusterGone) {
+    if (boundCluster.cluster() == null
+        || node.hasSameClusterAndGeneration(boundCluster)
+        || (node.isSameOrSuccessorOf(boundCluster) && isBoundClusterGone.getAsBoolean())) {
+      boundCluster = node.forClient();
       return Optional.empty();
     }
     if (node.cluster() == null) {
@@ -55,6 +59,8 @@ public final class ClientClusterCheck {
     String reason =
         "the node belongs to %s, but this client to %s; check the addresses, or create a new client";
     return Optional.of(
-        new Rejection(reason.formatted(node.history(), known.history()), !node.continues(known)));
+        new Rejection(
+            reason.formatted(node.describeCluster(), boundCluster.describeCluster()),
+            !node.isSameOrSuccessorOf(boundCluster)));
   }
 }

@@ -32,12 +32,16 @@ import java.util.function.Predicate;
 /**
  * Encodes and decodes the requests and responses on the TCP connections between brokers and
  * Tidemark's clients outside of the Akka cluster. A response returns on the connection of its
- * request, so no actor refs are sent, and a {@link BrokerMessage}'s {@code replyTo} is null after decoding.
+ * request, so no actor refs are sent, and a {@link BrokerMessage}'s {@code replyTo} is null after
+ * decoding.
  */
 public final class ClientMessageCodec {
-  /** Omits the reply address when a request to a replica is written. Such a request must be decoded with {@link DataMessageCodec#readWithoutReplyTo}. */
-  public static final DataMessageCodec.Refs NO_REFS =
-      new DataMessageCodec.Refs() {
+  /**
+   * Omits the reply address when a request to a replica is written. Such a request must be decoded
+   * with {@link DataMessageCodec#readWithoutReplyTo}.
+   */
+  public static final DataMessageCodec.ActorRefCodec NO_REFS =
+      new DataMessageCodec.ActorRefCodec() {
         @Override
         public void put(ByteBuffer out, ActorRef<?> ref) {}
 
@@ -56,10 +60,10 @@ public final class ClientMessageCodec {
    * @param <A> the type of the response
    */
   public record Kind<Q extends BrokerMessage, A>(
-      int code, Class<Q> request, Class<A> answer, Function<Q, ActorRef<A>> replyTo) {
+      int code, Class<Q> requestClass, Class<A> responseClass, Function<Q, ActorRef<A>> replyTo) {
     /** Sends the response to the request's {@code replyTo} actor. */
-    public void reply(BrokerMessage asked, Object answered) {
-      replyTo.apply(request.cast(asked)).tell(answer.cast(answered));
+    public void reply(BrokerMessage request, Object response) {
+      replyTo.apply(requestClass.cast(request)).tell(responseClass.cast(response));
     }
   }
 
@@ -74,7 +78,7 @@ public final class ClientMessageCodec {
           new Kind<>(20, AskGroup.class, GroupAnswered.class, AskGroup::replyTo));
 
   private static final ObjectMapper MAPPER =
-      CBORMapper.builder(CborTagCheck.factory())
+      CBORMapper.builder(CborTagCheck.newFactory())
           // A truncated error text may end with half a surrogate pair, which must not fail the
           // encoding.
           .enable(CBORGenerator.Feature.LENIENT_UTF_ENCODING)
@@ -94,7 +98,7 @@ public final class ClientMessageCodec {
   /**
    * Returns whether a frame of this type carries a request to a replica, or the response to one.
    */
-  public static boolean isData(byte code) {
+  public static boolean isReplicaMessage(byte code) {
     return code >= 'A';
   }
 
@@ -104,7 +108,7 @@ public final class ClientMessageCodec {
    * @throws IllegalArgumentException when clients cannot send this message
    */
   public static Kind<?, ?> kindOf(BrokerMessage request) {
-    return find(kind -> kind.request().isInstance(request), request);
+    return find(kind -> kind.requestClass().isInstance(request), request);
   }
 
   /**
@@ -127,15 +131,16 @@ public final class ClientMessageCodec {
    * Builds the response with which a broker would reject the message. Returns empty if the
    * message's response type cannot carry a reason.
    */
-  public static Optional<Object> refusalOf(Object message, ErrorCode error, String reason) {
+  public static Optional<Object> errorResponseFor(Object message, ErrorCode error, String reason) {
     if (message instanceof ReplicaMessage.Ask ask) {
       return Optional.of(
-          new ReplicaMessage.Reply(ask.requestId(), ask.request().refused(error, reason)));
+          new ReplicaMessage.Reply(ask.requestId(), ask.request().errorResponse(error, reason)));
     } else if (message instanceof AskController ask) {
       return Optional.of(
-          new ControllerAnswered(ask.requestId(), ask.request().refused(error, reason)));
+          new ControllerAnswered(ask.requestId(), ask.request().errorResponse(error, reason)));
     } else if (message instanceof AskGroup ask) {
-      return Optional.of(new GroupAnswered(ask.requestId(), ask.request().refused(error, reason)));
+      return Optional.of(
+          new GroupAnswered(ask.requestId(), ask.request().errorResponse(error, reason)));
     }
     return Optional.empty();
   }

@@ -1,11 +1,11 @@
 package io.tidemark.internal.wire;
 
-import org.jspecify.annotations.Nullable;
 import com.typesafe.config.Config;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Maps the classes of {@link ControlMessage}s, the small CBOR messages between nodes, to the fixed
@@ -16,8 +16,8 @@ import java.util.Map;
 final class ControlMessageRegistry {
   private static final String SETTING = "tidemark.control-messages";
 
-  private final Map<String, Class<?>> types = new HashMap<>();
-  private final Map<Class<?>, String> names = new HashMap<>();
+  private final Map<String, Class<?>> typesByName = new HashMap<>();
+  private final Map<Class<?>, String> namesByType = new HashMap<>();
 
   /**
    * Registers the control messages that are nested in the given classes.
@@ -29,13 +29,16 @@ final class ControlMessageRegistry {
     for (Class<?> owner : owners) {
       for (Class<?> nested : owner.getDeclaredClasses()) {
         if (ControlMessage.class.isAssignableFrom(nested) && !nested.isInterface()) {
-          add(nested);
+          register(nested);
         }
       }
     }
   }
 
-  /** Creates the registry for the messages of all modules, which {@code tidemark.control-messages} lists. */
+  /**
+   * Creates the registry for the messages of all modules, which {@code tidemark.control-messages}
+   * lists.
+   */
   static ControlMessageRegistry of(Config config, ClassLoader loader) {
     List<Class<?>> owners = new ArrayList<>();
     for (Object owner : config.getObject(SETTING).unwrapped().values()) {
@@ -49,22 +52,22 @@ final class ControlMessageRegistry {
     return new ControlMessageRegistry(owners);
   }
 
-  private void add(Class<?> type) {
+  private void register(Class<?> type) {
     ControlMessage.Name name = type.getAnnotation(ControlMessage.Name.class);
     if (name == null) {
       throw new IllegalArgumentException(type.getName() + " needs a @ControlMessage.Name");
     }
-    Class<?> other = types.put(name.value(), type);
+    Class<?> other = typesByName.put(name.value(), type);
     if (other != null && other != type) {
       throw new IllegalArgumentException(
           "%s and %s are both named '%s'; rename the new one"
               .formatted(other.getName(), type.getName(), name.value()));
     }
-    names.put(type, name.value());
+    namesByType.put(type, name.value());
   }
 
   String nameOf(Class<?> type) {
-    String name = names.get(type);
+    String name = namesByType.get(type);
     if (name == null) {
       throw new IllegalArgumentException(
           "%s has no name on the wire; nest it in a class that %s lists"
@@ -75,6 +78,6 @@ final class ControlMessageRegistry {
 
   /** Returns the message class with this name on the wire, or null if there is none. */
   @Nullable Class<?> typeOf(String name) {
-    return types.get(name);
+    return typesByName.get(name);
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.wire;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.ExtendedActorSystem;
 import akka.actor.Identify;
 import akka.actor.typed.ActorRef;
@@ -27,6 +26,7 @@ import io.tidemark.internal.wire.ReplicaMessage.Ask;
 import java.io.IOException;
 import java.io.NotSerializableException;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The Akka serializer for {@link ControlMessage}s, the small messages between nodes such as
@@ -43,12 +43,12 @@ public final class ControlSerializer extends SerializerWithStringManifest {
   private static final int IDENTIFIER = 7_216_003;
 
   /** Marks a message that starts with the sender's identity. No CBOR item begins with this byte. */
-  private static final byte IDENTITY = (byte) 0xff;
+  private static final byte IDENTITY_MARKER = (byte) 0xff;
 
   private record Encoded(String manifest, byte[] bytes) {}
 
   private final ActorSystemIdentity identity;
-  private final ControlMessageRegistry names;
+  private final ControlMessageRegistry registry;
   private final RateLimitedLogger log =
       new RateLimitedLogger(EscapingLogger.of(ControlSerializer.class));
   private final ObjectMapper mapper;
@@ -57,7 +57,7 @@ public final class ControlSerializer extends SerializerWithStringManifest {
     // Akka creates this serializer while the actor system of each node or client starts.
     JacksonVersion.requireSupported();
     this.identity = ActorSystemIdentity.get(Adapter.toTyped(system));
-    this.names =
+    this.registry =
         ControlMessageRegistry.of(system.settings().config(), system.dynamicAccess().classLoader());
     this.mapper =
         CBORMapper.builder()
@@ -65,14 +65,17 @@ public final class ControlSerializer extends SerializerWithStringManifest {
             // encoding.
             .enable(CBORGenerator.Feature.LENIENT_UTF_ENCODING)
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-            .addModule(refs(ActorRefResolver.get(Adapter.toTyped(system))))
-            .addModule(nested(Ask.class, new WireSerializer(system)))
-            .addModule(nested(ReplicaMessage.Reply.class, new WireSerializer(system)))
+            .addModule(actorRefModule(ActorRefResolver.get(Adapter.toTyped(system))))
+            .addModule(dataMessageModule(Ask.class, new WireSerializer(system)))
+            .addModule(dataMessageModule(ReplicaMessage.Reply.class, new WireSerializer(system)))
             .build();
   }
 
-  /** Creates a Jackson module that keeps the binary format of a replica request or response that is nested in a control message. */
-  private static <T> SimpleModule nested(Class<T> type, WireSerializer wire) {
+  /**
+   * Creates a Jackson module that keeps the binary format of a replica request or response that is
+   * nested in a control message.
+   */
+  private static <T> SimpleModule dataMessageModule(Class<T> type, WireSerializer wire) {
     return new SimpleModule(type.getName())
         .addSerializer(
             type,
@@ -101,7 +104,7 @@ public final class ControlSerializer extends SerializerWithStringManifest {
 
   /** Creates a Jackson module that encodes actor refs as their full paths. */
   @SuppressWarnings("rawtypes")
-  private static SimpleModule refs(ActorRefResolver resolver) {
+  private static SimpleModule actorRefModule(ActorRefResolver resolver) {
     return new SimpleModule()
         .addSerializer(
             ActorRef.class,
@@ -134,7 +137,7 @@ public final class ControlSerializer extends SerializerWithStringManifest {
 
   @Override
   public String manifest(Object message) {
-    return names.nameOf(ArteryControlStream.unwrap(message).getClass());
+    return registry.nameOf(ArteryControlStream.unwrap(message).getClass());
   }
 
   @Override
@@ -148,7 +151,7 @@ public final class ControlSerializer extends SerializerWithStringManifest {
       }
       byte[] sender = self.encode();
       return ByteBuffer.allocate(1 + sender.length + body.length)
-          .put(IDENTITY)
+          .put(IDENTITY_MARKER)
           .put(sender)
           .put(body)
           .array();
@@ -158,29 +161,30 @@ public final class ControlSerializer extends SerializerWithStringManifest {
   }
 
   /**
-   * Decodes a control message. A message from another cluster is replaced by one that no actor sees.
+   * Decodes a control message. A message from another cluster is replaced by one that no actor
+   * sees.
    *
    * @throws NotSerializableException when a later release sent a message type that this release
    *     does not know
    */
   @Override
   public Object fromBinary(byte[] bytes, String manifest) throws NotSerializableException {
-    Class<?> type = names.typeOf(manifest);
+    Class<?> type = registry.typeOf(manifest);
     if (type == null) {
-      throw failure(
+      throw notSerializable(
           manifest + " is an unknown message type; a later release may have sent it", null);
     }
     ByteBuffer in = ByteBuffer.wrap(bytes);
-    if (bytes.length > 0 && bytes[0] == IDENTITY) {
+    if (bytes.length > 0 && bytes[0] == IDENTITY_MARKER) {
       var rejection = identity.check(NodeIdentity.decode(in.position(1)));
       if (rejection.isPresent()) {
-        return dropped(manifest, rejection.get());
+        return dropMessage(manifest, rejection.get());
       }
     }
     try {
       return mapper.readValue(bytes, in.position(), in.remaining(), type);
     } catch (IOException e) {
-      throw failure(manifest + " is unreadable: " + e.getMessage(), e);
+      throw notSerializable(manifest + " is unreadable: " + e.getMessage(), e);
     }
   }
 
@@ -189,14 +193,15 @@ public final class ControlSerializer extends SerializerWithStringManifest {
    * Identify} itself, so no actor sees it. Throwing instead would make Akka log a stack trace for
    * each message.
    */
-  private Identify dropped(String manifest, IdentityCheck.Rejection rejection) {
-    if (rejection.lasts()) {
+  private Identify dropMessage(String manifest, IdentityCheck.Rejection rejection) {
+    if (rejection.isPermanent()) {
       log.warn(() -> "A message '" + manifest + "' is dropped: " + rejection.reason());
     }
     return new Identify(rejection.reason());
   }
 
-  private static NotSerializableException failure(String message, @Nullable Exception cause) {
+  private static NotSerializableException notSerializable(
+      String message, @Nullable Exception cause) {
     NotSerializableException failure = new NotSerializableException(message);
     failure.initCause(cause);
     return failure;

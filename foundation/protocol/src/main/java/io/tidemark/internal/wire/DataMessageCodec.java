@@ -22,10 +22,10 @@ import java.nio.ByteBuffer;
  */
 public final class DataMessageCodec {
   private static final byte VERSION = 1;
-  private static final ByteBuffer NOTHING = ByteBuffer.allocate(0).asReadOnlyBuffer();
+  private static final ByteBuffer EMPTY_BUFFER = ByteBuffer.allocate(0).asReadOnlyBuffer();
 
   /** How a transport encodes actor refs. */
-  public interface Refs {
+  public interface ActorRefCodec {
     void put(ByteBuffer out, ActorRef<?> ref);
 
     /**
@@ -37,22 +37,22 @@ public final class DataMessageCodec {
   }
 
   /**
- * A decoded message that has no reply address.
- *
- * @param body a {@link ReplicaRequest} or a {@link ReplicaResponse}
- */
-public record Envelope(long requestId, Object body) {}
+   * A decoded message that has no reply address.
+   *
+   * @param body a {@link ReplicaRequest} or a {@link ReplicaResponse}
+   */
+  public record Envelope(long requestId, Object body) {}
 
-private DataMessageCodec() {}
+  private DataMessageCodec() {}
 
   /** Returns the ASCII letter that identifies the message's type on the wire. */
   public static byte kindOf(Data message) {
-    return WireCodec.of(bodyOf(message)).kind();
+    return WireCodec.forMessage(bodyOf(message)).kind();
   }
 
   /** Returns whether this type byte belongs to a request rather than a response. */
   public static boolean isRequest(byte kind) {
-    return WireCodec.ofKind(kind).isRequest();
+    return WireCodec.forKind(kind).isRequest();
   }
 
   private static Object bodyOf(Data message) {
@@ -65,7 +65,7 @@ private DataMessageCodec() {}
   }
 
   /** Writes all of a message except its payload, which {@link #tailOf} returns. */
-  public static void writeHead(Data message, ByteBuffer out, Refs refs) {
+  public static void writeHead(Data message, ByteBuffer out, ActorRefCodec refs) {
     out.put(VERSION);
     if (message instanceof Ask ask) {
       refs.put(out.putLong(ask.requestId()), ask.replyTo());
@@ -78,24 +78,28 @@ private DataMessageCodec() {}
   }
 
   private static <T> void writeFields(T body, ByteBuffer out) {
-    WireCodec<T> codec = WireCodec.of(body);
+    WireCodec<T> codec = WireCodec.forMessage(body);
     ExtensibleFields.write(out, body, codec.writer());
     if (codec.payload() != null) {
       out.putInt(
-          body instanceof FetchResponse fetched
-              ? fetched.sizeInBytes()
+          body instanceof FetchResponse fetchResponse
+              ? fetchResponse.sizeInBytes()
               : codec.payload().extract().apply(body).remaining());
     }
   }
 
-  /** Returns a view of the payload that follows the head, such as record batches. It may be empty. */
+  /**
+   * Returns a view of the payload that follows the head, such as record batches. It may be empty.
+   */
   public static ByteBuffer tailOf(Data message) {
     return tailOfBody(bodyOf(message));
   }
 
   private static <T> ByteBuffer tailOfBody(T body) {
-    WireCodec<T> codec = WireCodec.of(body);
-    return codec.payload() == null ? NOTHING : codec.payload().extract().apply(body).duplicate();
+    WireCodec<T> codec = WireCodec.forMessage(body);
+    return codec.payload() == null
+        ? EMPTY_BUFFER
+        : codec.payload().extract().apply(body).duplicate();
   }
 
   /**
@@ -104,27 +108,32 @@ private DataMessageCodec() {}
    * @throws NewerFormatException when only a later release can read it
    * @throws RuntimeException when the bytes are not a valid message
    */
-  public static Data read(byte kind, ByteBuffer in, Refs refs) {
-    NewerFormatException.check("message", in.get(), VERSION);
-    long id = in.getLong();
-    WireCodec<?> codec = WireCodec.ofKind(kind);
+  public static Data read(byte kind, ByteBuffer in, ActorRefCodec refs) {
+    NewerFormatException.checkVersion("message", in.get(), VERSION);
+    long requestId = in.getLong();
+    WireCodec<?> codec = WireCodec.forKind(kind);
     if (codec.isRequest()) {
       ActorRef<Reply> replyTo = refs.get(in);
-      return new Ask(id, (ReplicaRequest<?>) readBody(codec, in), replyTo);
+      return new Ask(requestId, (ReplicaRequest<?>) readBody(codec, in), replyTo);
     }
-    return new Reply(id, (ReplicaResponse) readBody(codec, in));
+    return new Reply(requestId, (ReplicaResponse) readBody(codec, in));
   }
 
-  /** Reads a message from the client port, where a request has no reply address because the response returns on the same connection. Otherwise this works like {@link #read}. */
-public static Envelope readWithoutReplyTo(byte kind, ByteBuffer in) {
-NewerFormatException.check("message", in.get(), VERSION);
-long requestId = in.getLong();
-return new Envelope(requestId, readBody(WireCodec.ofKind(kind), in));
-}
+  /**
+   * Reads a message from the client port, where a request has no reply address because the response
+   * returns on the same connection. Otherwise this works like {@link #read}.
+   */
+  public static Envelope readWithoutReplyTo(byte kind, ByteBuffer in) {
+    NewerFormatException.checkVersion("message", in.get(), VERSION);
+    long requestId = in.getLong();
+    return new Envelope(requestId, readBody(WireCodec.forKind(kind), in));
+  }
 
-private static <T> T readBody(WireCodec<T> codec, ByteBuffer in) {
+  private static <T> T readBody(WireCodec<T> codec, ByteBuffer in) {
     T body = ExtensibleFields.read(in, codec.reader());
-    if (codec.payload() == null) { return body; }
-return codec.payload().attach().apply(body, WireFormat.bytes(in));
+    if (codec.payload() == null) {
+      return body;
+    }
+    return codec.payload().attach().apply(body, WireFormat.readBytes(in));
   }
 }

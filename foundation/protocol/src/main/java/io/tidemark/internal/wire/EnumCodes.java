@@ -11,7 +11,7 @@ import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
 final class EnumCodes {
   private EnumCodes() {}
 
-  static byte of(Acks acks) {
+  static byte encode(Acks acks) {
     return switch (acks) {
       case NONE -> 0;
       case LEADER -> 1;
@@ -19,31 +19,31 @@ final class EnumCodes {
     };
   }
 
-  static Acks acks(byte code) {
+  static Acks decodeAcks(byte code) {
     return switch (code) {
       case 0 -> Acks.NONE;
       case 1 -> Acks.LEADER;
       case 2 -> Acks.ALL;
-      default -> throw unknown("acks", code);
+      default -> throw unknownCodeError("acks", code);
     };
   }
 
-  static byte of(IsolationLevel isolation) {
+  static byte encode(IsolationLevel isolation) {
     return switch (isolation) {
       case READ_UNCOMMITTED -> 0;
       case READ_COMMITTED -> 1;
     };
   }
 
-  static IsolationLevel isolation(byte code) {
+  static IsolationLevel decodeIsolation(byte code) {
     return switch (code) {
       case 0 -> IsolationLevel.READ_UNCOMMITTED;
       case 1 -> IsolationLevel.READ_COMMITTED;
-      default -> throw unknown("isolation", code);
+      default -> throw unknownCodeError("isolation", code);
     };
   }
 
-  static byte of(Position position) {
+  static byte encode(Position position) {
     return switch (position) {
       case EARLIEST -> 0;
       case LATEST -> 1;
@@ -52,17 +52,17 @@ final class EnumCodes {
     };
   }
 
-  static Position position(byte code) {
+  static Position decodePosition(byte code) {
     return switch (code) {
       case 0 -> Position.EARLIEST;
       case 1 -> Position.LATEST;
       case 2 -> Position.AT_TIME;
       case 3 -> Position.EARLIEST_LOCAL;
-      default -> throw unknown("position", code);
+      default -> throw unknownCodeError("position", code);
     };
   }
 
-  private static IllegalArgumentException unknown(String field, byte code) {
+  private static IllegalArgumentException unknownCodeError(String field, byte code) {
     return new IllegalArgumentException(
         "%s is an unknown code for %s; a later release may have sent it".formatted(code, field));
   }

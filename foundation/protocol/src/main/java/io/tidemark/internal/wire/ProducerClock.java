@@ -28,7 +28,7 @@ public final class ProducerClock implements Extension {
   }
 
   /** Makes producers take their timestamps from this clock instead of the system clock. */
-  public void follow(LongSupplier clockMs) {
+  public void setSource(LongSupplier clockMs) {
     clock = clockMs;
   }
 

@@ -1,6 +1,5 @@
 package io.tidemark.internal.wire;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorRef;
 import io.tidemark.internal.protocol.NodeIdentity;
 import io.tidemark.internal.protocol.PartitionId;
@@ -10,6 +9,7 @@ import io.tidemark.internal.protocol.controller.QuorumMessage;
 import io.tidemark.internal.protocol.controller.ReplicaLogEnd;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The actor protocol of a partition replica: the messages that it exchanges with clients, other
@@ -84,7 +84,16 @@ public sealed interface ReplicaMessage {
       return new Described(
           partition,
           brokerId,
-          /* leader= */ false, /* leaderEpoch= */ -1, /* lastEpoch= */ -1, /* startOffset= */ -1, /* endOffset= */ -1, /* highWatermark= */ -1, /* truncatedRecords= */ 0, /* refusedBatches= */ 0, failure, /* bytes= */ 0,
+          /* leader= */ false,
+          /* leaderEpoch= */ -1,
+          /* lastEpoch= */ -1,
+          /* startOffset= */ -1,
+          /* endOffset= */ -1,
+          /* highWatermark= */ -1,
+          /* truncatedRecords= */ 0,
+          /* refusedBatches= */ 0,
+          failure,
+          /* bytes= */ 0,
           ReplicationDetails.NONE);
     }
   }

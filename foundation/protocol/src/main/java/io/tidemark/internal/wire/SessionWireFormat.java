@@ -1,13 +1,13 @@
 package io.tidemark.internal.wire;
 
-import static io.tidemark.internal.wire.WireFormat.NOTHING;
-import static io.tidemark.internal.wire.WireFormat.bytes;
-import static io.tidemark.internal.wire.WireFormat.error;
-import static io.tidemark.internal.wire.WireFormat.flag;
-import static io.tidemark.internal.wire.WireFormat.partition;
-import static io.tidemark.internal.wire.WireFormat.put;
-import static io.tidemark.internal.wire.WireFormat.putFlag;
-import static io.tidemark.internal.wire.WireFormat.text;
+import static io.tidemark.internal.wire.WireFormat.EMPTY_BUFFER;
+import static io.tidemark.internal.wire.WireFormat.readBytes;
+import static io.tidemark.internal.wire.WireFormat.readError;
+import static io.tidemark.internal.wire.WireFormat.readFlag;
+import static io.tidemark.internal.wire.WireFormat.readPartition;
+import static io.tidemark.internal.wire.WireFormat.readString;
+import static io.tidemark.internal.wire.WireFormat.write;
+import static io.tidemark.internal.wire.WireFormat.writeFlag;
 
 import io.tidemark.internal.protocol.CommandTimeouts;
 import io.tidemark.internal.protocol.replica.SessionRequest;
@@ -51,31 +51,33 @@ final class SessionWireFormat {
 
   static void writeRequest(ByteBuffer out, SessionRequest request) {
     if (request instanceof RunCommands commands) {
-      begin(out, RUN_COMMANDS, request).putLong(commands.session()).putLong(commands.secret());
+      writeHeader(out, RUN_COMMANDS, request)
+          .putLong(commands.session())
+          .putLong(commands.secret());
       out.putLong(commands.firstSequence()).putLong(commands.acknowledgedBelow());
-      ByteBuffer times = commands.timesLeft().codes().duplicate();
-      out.putInt(commands.timesLeft().ageMs()).putInt(times.remaining()).put(times);
+      ByteBuffer timeoutCodes = commands.timesLeft().codes().duplicate();
+      out.putInt(commands.timesLeft().ageMs()).putInt(timeoutCodes.remaining()).put(timeoutCodes);
     } else if (request instanceof RunQueries queries) {
-      putFlag(begin(out, RUN_QUERIES, request), queries.linearizable());
+      writeFlag(writeHeader(out, RUN_QUERIES, request), queries.linearizable());
       out.putLong(queries.minOffset());
     } else if (request instanceof WatchQuery watch) {
-      begin(out, WATCH_QUERY, request).putLong(watch.fromOffset());
+      writeHeader(out, WATCH_QUERY, request).putLong(watch.fromOffset());
     } else if (request instanceof DeliverMessages) {
-      begin(out, DELIVER_MESSAGES, request);
+      writeHeader(out, DELIVER_MESSAGES, request);
     } else if (request instanceof OpenSession open) {
-      begin(out, OPEN_SESSION, request).putLong(open.secret());
+      writeHeader(out, OPEN_SESSION, request).putLong(open.secret());
     } else if (request instanceof QueryPeer query) {
-      begin(out, QUERY_PEER, request).putLong(query.minOffset());
+      writeHeader(out, QUERY_PEER, request).putLong(query.minOffset());
     } else if (request instanceof ReportVersion report) {
-      begin(out, REPORT_VERSION, request).putInt(report.brokerId()).putInt(report.version());
+      writeHeader(out, REPORT_VERSION, request).putInt(report.brokerId()).putInt(report.version());
     } else {
       throw new IllegalArgumentException("no wire format for " + request);
     }
   }
 
   /** Writes the fields with which every request starts: its type and its partition. */
-  private static ByteBuffer begin(ByteBuffer out, byte kind, SessionRequest request) {
-    put(out.put(kind), request.partition());
+  private static ByteBuffer writeHeader(ByteBuffer out, byte kind, SessionRequest request) {
+    write(out.put(kind), request.partition());
     return out;
   }
 
@@ -84,20 +86,21 @@ final class SessionWireFormat {
     return switch (kind) {
       case RUN_COMMANDS ->
           new RunCommands(
-              partition(in),
+              readPartition(in),
               in.getLong(),
               in.getLong(),
               in.getLong(),
               in.getLong(),
-              new CommandTimeouts(in.getInt(), bytes(in)),
-              NOTHING);
-      case RUN_QUERIES -> new RunQueries(partition(in), flag(in), in.getLong(), NOTHING);
-      case WATCH_QUERY -> new WatchQuery(partition(in), in.getLong(), NOTHING);
-      case DELIVER_MESSAGES -> new DeliverMessages(partition(in), NOTHING);
-      case OPEN_SESSION -> new OpenSession(partition(in), in.getLong());
-      case QUERY_PEER -> new QueryPeer(partition(in), in.getLong(), NOTHING);
-      case REPORT_VERSION -> new ReportVersion(partition(in), in.getInt(), in.getInt());
-      default -> throw NewerFormatException.ofKind("session request", kind);
+              new CommandTimeouts(in.getInt(), readBytes(in)),
+              EMPTY_BUFFER);
+      case RUN_QUERIES ->
+          new RunQueries(readPartition(in), readFlag(in), in.getLong(), EMPTY_BUFFER);
+      case WATCH_QUERY -> new WatchQuery(readPartition(in), in.getLong(), EMPTY_BUFFER);
+      case DELIVER_MESSAGES -> new DeliverMessages(readPartition(in), EMPTY_BUFFER);
+      case OPEN_SESSION -> new OpenSession(readPartition(in), in.getLong());
+      case QUERY_PEER -> new QueryPeer(readPartition(in), in.getLong(), EMPTY_BUFFER);
+      case REPORT_VERSION -> new ReportVersion(readPartition(in), in.getInt(), in.getInt());
+      default -> throw NewerFormatException.unknownKind("session request", kind);
     };
   }
 
@@ -111,8 +114,8 @@ final class SessionWireFormat {
     } else if (response instanceof VersionNoted) {
       out.put(VERSION_NOTED);
     } else if (response instanceof Failed failed) {
-      put(out.put(FAILED), failed.error());
-      put(out, failed.message());
+      write(out.put(FAILED), failed.error());
+      write(out, failed.message());
     } else {
       throw new IllegalArgumentException("no wire format for " + response);
     }
@@ -121,12 +124,12 @@ final class SessionWireFormat {
   static SessionResponse readResponse(ByteBuffer in) {
     byte kind = in.get();
     return switch (kind) {
-      case REPLIED -> new Replied(in.getLong(), NOTHING);
+      case REPLIED -> new Replied(in.getLong(), EMPTY_BUFFER);
       case DELIVERED -> new Delivered(in.getInt());
       case OPENED -> new Opened(in.getLong());
       case VERSION_NOTED -> new VersionNoted();
-      case FAILED -> new Failed(error(in), text(in));
-      default -> throw NewerFormatException.ofKind("session response", kind);
+      case FAILED -> new Failed(readError(in), readString(in));
+      default -> throw NewerFormatException.unknownKind("session response", kind);
     };
   }
 

@@ -1,6 +1,5 @@
 package io.tidemark.internal.wire;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.protocol.codec.CborCodec;
 import io.tidemark.internal.protocol.replica.BackupRequest;
@@ -46,6 +45,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Associates one type of replica request or response, such as a fetch request, with its type byte
@@ -53,7 +53,8 @@ import java.util.stream.Stream;
  * all such types.
  *
  * @param kind a letter that identifies the type in messages
- * @param payload gives access to a message's bulk payload, such as record batches, which is sent unchanged after the fields; null if the type has no such payload
+ * @param payload gives access to a message's bulk payload, such as record batches, which is sent
+ *     unchanged after the fields; null if the type has no such payload
  */
 record WireCodec<T>(
     byte kind,
@@ -62,88 +63,126 @@ record WireCodec<T>(
     Function<ByteBuffer, T> reader,
     @Nullable Payload<T> payload) {
 
-/**
- * The functions that separate a message from its bulk payload, and join the two again.
- *
- * @param extract returns the payload of a message that is being sent
- * @param attach returns a copy of a decoded message with the received payload
- */
-record Payload<T>(Function<T, ByteBuffer> extract, BiFunction<T, ByteBuffer, T> attach) {}
+  /**
+   * The functions that separate a message from its bulk payload, and join the two again.
+   *
+   * @param extract returns the payload of a message that is being sent
+   * @param attach returns a copy of a decoded message with the received payload
+   */
+  record Payload<T>(Function<T, ByteBuffer> extract, BiFunction<T, ByteBuffer, T> attach) {}
 
-  /** All codecs. Requests have capital letters, and their responses the same letters in lower case. */
+  /**
+   * All codecs. Requests have capital letters, and their responses the same letters in lower case.
+   */
   private static final List<WireCodec<?>> ALL =
       List.of(
-          of('F', FetchRequest.class, WireFormat::put, WireFormat::fetchRequest),
-          of('f', FetchResponse.class, WireFormat::put, WireFormat::fetchResponse)
-              .with(FetchResponse::records, FetchResponse::withRecords),
-          of('P', ProduceRequest.class, WireFormat::put, WireFormat::produceRequest)
-              .with(ProduceRequest::batches, ProduceRequest::withReceived),
-          of('p', ProduceResponse.class, WireFormat::put, WireFormat::produceResponse),
+          of('F', FetchRequest.class, WireFormat::write, WireFormat::readFetchRequest),
+          of('f', FetchResponse.class, WireFormat::write, WireFormat::readFetchResponse)
+              .withPayload(FetchResponse::records, FetchResponse::withRecords),
+          of('P', ProduceRequest.class, WireFormat::write, WireFormat::readProduceRequest)
+              .withPayload(ProduceRequest::batches, ProduceRequest::withReceivedBatches),
+          of('p', ProduceResponse.class, WireFormat::write, WireFormat::readProduceResponse),
           of(
               'E',
               OffsetsForLeaderEpochRequest.class,
-              WireFormat::put,
-              WireFormat::offsetsForLeaderEpochRequest),
+              WireFormat::write,
+              WireFormat::readOffsetsForLeaderEpochRequest),
           of(
               'e',
               OffsetsForLeaderEpochResponse.class,
-              WireFormat::put,
-              WireFormat::offsetsForLeaderEpochResponse),
-          of('A', ConfirmEpochRequest.class, WireFormat::put, WireFormat::confirmEpochRequest),
-          of('a', ConfirmEpochResponse.class, WireFormat::put, WireFormat::confirmEpochResponse),
-          of('G', WakeFollowerRequest.class, WireFormat::put, WireFormat::wakeFollowerRequest),
-          of('g', WakeFollowerResponse.class, WireFormat::put, WireFormat::wakeFollowerResponse),
+              WireFormat::write,
+              WireFormat::readOffsetsForLeaderEpochResponse),
+          of(
+              'A',
+              ConfirmEpochRequest.class,
+              WireFormat::write,
+              WireFormat::readConfirmEpochRequest),
+          of(
+              'a',
+              ConfirmEpochResponse.class,
+              WireFormat::write,
+              WireFormat::readConfirmEpochResponse),
+          of(
+              'G',
+              WakeFollowerRequest.class,
+              WireFormat::write,
+              WireFormat::readWakeFollowerRequest),
+          of(
+              'g',
+              WakeFollowerResponse.class,
+              WireFormat::write,
+              WireFormat::readWakeFollowerResponse),
           of(
               'I',
               FetchProducerIdsRequest.class,
-              WireFormat::put,
-              WireFormat::fetchProducerIdsRequest),
+              WireFormat::write,
+              WireFormat::readFetchProducerIdsRequest),
           of(
                   'i',
                   FetchProducerIdsResponse.class,
-                  WireFormat::put,
-                  WireFormat::fetchProducerIdsResponse)
-              .with(
-                  it -> it.producers().bytes(),
+                  WireFormat::write,
+                  WireFormat::readFetchProducerIdsResponse)
+              .withPayload(
+                  it -> it.producers().encode(),
                   (it, tail) ->
-                      new FetchProducerIdsResponse(it.error(), EarlierProducers.get(tail))),
+                      new FetchProducerIdsResponse(it.error(), EarlierProducers.decode(tail))),
           of(
               'H',
               PushHighWatermarkRequest.class,
-              WireFormat::put,
-              WireFormat::pushHighWatermarkRequest),
+              WireFormat::write,
+              WireFormat::readPushHighWatermarkRequest),
           of(
               'h',
               PushHighWatermarkResponse.class,
-              WireFormat::put,
-              WireFormat::pushHighWatermarkResponse),
-          of('L', ListOffsetsRequest.class, WireFormat::put, WireFormat::listOffsetsRequest),
-          of('l', ListOffsetsResponse.class, WireFormat::put, WireFormat::listOffsetsResponse),
-          of('D', DeleteRecordsRequest.class, WireFormat::put, WireFormat::deleteRecordsRequest),
-          of('d', DeleteRecordsResponse.class, WireFormat::put, WireFormat::deleteRecordsResponse),
-          of('S', FetchSnapshotRequest.class, WireFormat::put, WireFormat::fetchSnapshotRequest),
-          of('s', FetchSnapshotResponse.class, WireFormat::put, WireFormat::fetchSnapshotResponse)
-              .with(FetchSnapshotResponse::bytes, FetchSnapshotResponse::withBytes),
+              WireFormat::write,
+              WireFormat::readPushHighWatermarkResponse),
+          of('L', ListOffsetsRequest.class, WireFormat::write, WireFormat::readListOffsetsRequest),
+          of(
+              'l',
+              ListOffsetsResponse.class,
+              WireFormat::write,
+              WireFormat::readListOffsetsResponse),
+          of(
+              'D',
+              DeleteRecordsRequest.class,
+              WireFormat::write,
+              WireFormat::readDeleteRecordsRequest),
+          of(
+              'd',
+              DeleteRecordsResponse.class,
+              WireFormat::write,
+              WireFormat::readDeleteRecordsResponse),
+          of(
+              'S',
+              FetchSnapshotRequest.class,
+              WireFormat::write,
+              WireFormat::readFetchSnapshotRequest),
+          of(
+                  's',
+                  FetchSnapshotResponse.class,
+                  WireFormat::write,
+                  WireFormat::readFetchSnapshotResponse)
+              .withPayload(FetchSnapshotResponse::bytes, FetchSnapshotResponse::withBytes),
           of(
                   'C',
                   SessionRequest.class,
                   SessionWireFormat::writeRequest,
                   SessionWireFormat::readRequest)
-              .with(SessionRequest::payload, SessionRequest::withPayload),
+              .withPayload(SessionRequest::payload, SessionRequest::withPayload),
           of(
                   'c',
                   SessionResponse.class,
                   SessionWireFormat::writeResponse,
                   SessionWireFormat::readResponse)
-              .with(SessionResponse::replies, SessionWireFormat::withReplies),
-          of('W', ReadStreamRequest.class, WireFormat::put, WireFormat::readStreamRequest),
-          of('w', ReadStreamResponse.class, WireFormat::put, WireFormat::readStreamResponse)
-              .with(it -> it.page().batch(), ReadStreamResponse::withBatch),
+              .withPayload(SessionResponse::replies, SessionWireFormat::withReplies),
+          of('W', ReadStreamRequest.class, WireFormat::write, WireFormat::readReadStreamRequest),
+          of('w', ReadStreamResponse.class, WireFormat::write, WireFormat::readReadStreamResponse)
+              .withPayload(it -> it.page().batch(), ReadStreamResponse::withBatch),
           cbor('T', CoordinatorRequest.class),
           cbor('t', TransactionResponse.class),
           cbor('M', WriteMarkerRequest.class),
-          of('K', CompactRequest.class, WireFormat::put, WireFormat::compactRequest),
-          of('k', CompactResponse.class, WireFormat::put, WireFormat::compactResponse),
+          of('K', CompactRequest.class, WireFormat::write, WireFormat::readCompactRequest),
+          of('k', CompactResponse.class, WireFormat::write, WireFormat::readCompactResponse),
           of(
               'B',
               BackupRequest.class,
@@ -154,11 +193,11 @@ record Payload<T>(Function<T, ByteBuffer> extract, BiFunction<T, ByteBuffer, T> 
                   BackupResponse.class,
                   BackupWireFormat::writeResponse,
                   BackupWireFormat::readResponse)
-              .with(BackupWireFormat::payloadOf, BackupWireFormat::withPayload),
+              .withPayload(BackupWireFormat::payloadOf, BackupWireFormat::withPayload),
           cbor('R', DescribeProducersRequest.class),
           cbor('r', DescribeProducersResponse.class));
 
-  private static final Map<Class<?>, CborCodec<?>> CBOR = new ConcurrentHashMap<>();
+  private static final Map<Class<?>, CborCodec<?>> CBOR_CODECS = new ConcurrentHashMap<>();
   private static final Map<Class<?>, WireCodec<?>> BY_TYPE = new HashMap<>();
   private static final WireCodec<?>[] BY_KIND = new WireCodec<?>[Byte.MAX_VALUE + 1];
 
@@ -186,20 +225,23 @@ record Payload<T>(Function<T, ByteBuffer> extract, BiFunction<T, ByteBuffer, T> 
    */
   private static <T> WireCodec<T> cbor(char kind, Class<T> type) {
     return of(kind, type, (out, body) -> {}, in -> null)
-        .with(
-            body -> ByteBuffer.wrap(cborOf(type).encode(body)),
+        .withPayload(
+            body -> ByteBuffer.wrap(cborCodecFor(type).encode(body)),
             (none, tail) -> {
               byte[] bytes = new byte[tail.remaining()];
               tail.get(bytes);
-              return cborOf(type).decode(bytes);
+              return cborCodecFor(type).decode(bytes);
             });
   }
 
-  /** Returns the CBOR codec for a class. It is created on first use, so that it does not slow down the startup of nodes without transactions. */
+  /**
+   * Returns the CBOR codec for a class. It is created on first use, so that it does not slow down
+   * the startup of nodes without transactions.
+   */
   @SuppressWarnings("unchecked")
-  private static <T> CborCodec<T> cborOf(Class<T> type) {
+  private static <T> CborCodec<T> cborCodecFor(Class<T> type) {
     return (CborCodec<T>)
-        CBOR.computeIfAbsent(type, it -> new CborCodec<>("message", it, Map.of()));
+        CBOR_CODECS.computeIfAbsent(type, it -> new CborCodec<>("message", it, Map.of()));
   }
 
   /** Returns whether this is the codec of a request, whose type byte is a capital letter. */
@@ -207,14 +249,14 @@ record Payload<T>(Function<T, ByteBuffer> extract, BiFunction<T, ByteBuffer, T> 
     return kind <= 'Z';
   }
 
-  private WireCodec<T> with(
-      Function<T, ByteBuffer> itsRecords, BiFunction<T, ByteBuffer, T> withOthers) {
-    return new WireCodec<>(kind, type, writer, reader, new Payload<>(itsRecords, withOthers));
+  private WireCodec<T> withPayload(
+      Function<T, ByteBuffer> extract, BiFunction<T, ByteBuffer, T> attach) {
+    return new WireCodec<>(kind, type, writer, reader, new Payload<>(extract, attach));
   }
 
   /** Returns the codec for a request or a response. */
   @SuppressWarnings("unchecked")
-  static <T> WireCodec<T> of(T body) {
+  static <T> WireCodec<T> forMessage(T body) {
     WireCodec<?> codec = BY_TYPE.get(body.getClass());
     if (codec == null) {
       throw new IllegalArgumentException("no wire format for " + body.getClass());
@@ -227,10 +269,10 @@ record Payload<T>(Function<T, ByteBuffer> extract, BiFunction<T, ByteBuffer, T> 
    *
    * @throws NewerFormatException when only a later release knows this type
    */
-  static WireCodec<?> ofKind(byte kind) {
+  static WireCodec<?> forKind(byte kind) {
     WireCodec<?> codec = kind < 0 ? null : BY_KIND[kind];
     if (codec == null) {
-      throw NewerFormatException.ofKind("message", (char) kind);
+      throw NewerFormatException.unknownKind("message", (char) kind);
     }
     return codec;
   }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.wire;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.format.StreamPage;
@@ -42,6 +41,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes and reads the fields of requests to replicas and their responses, such as produce and
@@ -53,31 +53,33 @@ import java.util.UUID;
  * io.tidemark.internal.record.encoding.ExtensibleFields}).
  */
 final class WireFormat {
-  static final ByteBuffer NOTHING = ByteBuffer.allocate(0).asReadOnlyBuffer();
+  static final ByteBuffer EMPTY_BUFFER = ByteBuffer.allocate(0).asReadOnlyBuffer();
 
   private static final byte CONSUMER = 0;
   private static final byte FOLLOWER = 1;
 
   private WireFormat() {}
 
-  static void put(ByteBuffer out, FetchRequest r) {
-    if (r.fetcher() instanceof Fetcher.Follower follower) {
-      put(out.put(FOLLOWER), follower);
-    } else if (r.fetcher() instanceof Fetcher.Consumer consumer) {
-      put(out.put(CONSUMER), consumer.rack());
-      out.put(EnumCodes.of(consumer.isolation()));
+  static void write(ByteBuffer out, FetchRequest message) {
+    if (message.fetcher() instanceof Fetcher.Follower follower) {
+      write(out.put(FOLLOWER), follower);
+    } else if (message.fetcher() instanceof Fetcher.Consumer consumer) {
+      write(out.put(CONSUMER), consumer.rack());
+      out.put(EnumCodes.encode(consumer.isolation()));
     } else {
-      throw new IllegalArgumentException("no wire format for the fetcher " + r.fetcher());
+      throw new IllegalArgumentException("no wire format for the fetcher " + message.fetcher());
     }
-    put(out, r.partition());
-    out.putInt(r.leaderEpoch()).putLong(r.fetchOffset()).putInt(r.lastFetchedEpoch());
-    out.putInt(r.maxWaitMs()).putInt(r.minBytes()).putInt(r.maxBytes());
+    write(out, message.partition());
+    out.putInt(message.leaderEpoch())
+        .putLong(message.fetchOffset())
+        .putInt(message.lastFetchedEpoch());
+    out.putInt(message.maxWaitMs()).putInt(message.minBytes()).putInt(message.maxBytes());
   }
 
-  static FetchRequest fetchRequest(ByteBuffer in) {
+  static FetchRequest readFetchRequest(ByteBuffer in) {
     return new FetchRequest(
-        fetcher(in),
-        partition(in),
+        readFetcher(in),
+        readPartition(in),
         in.getInt(),
         in.getLong(),
         in.getInt(),
@@ -86,391 +88,427 @@ final class WireFormat {
         in.getInt());
   }
 
-  private static Fetcher fetcher(ByteBuffer in) {
+  private static Fetcher readFetcher(ByteBuffer in) {
     byte kind = in.get();
     return switch (kind) {
-      case CONSUMER -> new Fetcher.Consumer(text(in), EnumCodes.isolation(in.get()));
-      case FOLLOWER -> follower(in);
+      case CONSUMER -> new Fetcher.Consumer(readString(in), EnumCodes.decodeIsolation(in.get()));
+      case FOLLOWER -> readFollower(in);
       default ->
           throw new IllegalArgumentException("a fetch has the unknown kind of sender " + kind);
     };
   }
 
-  private static void put(ByteBuffer out, Fetcher.Follower follower) {
+  private static void write(ByteBuffer out, Fetcher.Follower follower) {
     out.putInt(follower.replicaId()).putLong(follower.brokerEpoch());
-    putFlag(out, follower.directoryId() != null);
+    writeFlag(out, follower.directoryId() != null);
     if (follower.directoryId() != null) {
-      put(out, follower.directoryId());
+      write(out, follower.directoryId());
     }
     out.putLong(follower.ackOffset()).putLong(follower.logStartOffset());
     out.putLong(follower.highWatermark());
-    putFlag(out, follower.parked());
-    putFlag(out, follower.hasWaitingConsumers());
-    putFlag(out, follower.offsetsOnly());
+    writeFlag(out, follower.parked());
+    writeFlag(out, follower.hasWaitingConsumers());
+    writeFlag(out, follower.offsetsOnly());
   }
 
-  private static Fetcher.Follower follower(ByteBuffer in) {
+  private static Fetcher.Follower readFollower(ByteBuffer in) {
     return new Fetcher.Follower(
         in.getInt(),
         in.getLong(),
-        flag(in) ? uuid(in) : null,
+        readFlag(in) ? readUuid(in) : null,
         in.getLong(),
         in.getLong(),
         in.getLong(),
-        flag(in),
-        flag(in),
-        flag(in));
+        readFlag(in),
+        readFlag(in),
+        readFlag(in));
   }
 
-  static void putFlag(ByteBuffer out, boolean flag) {
+  static void writeFlag(ByteBuffer out, boolean flag) {
     out.put((byte) (flag ? 1 : 0));
   }
 
-  static boolean flag(ByteBuffer in) {
+  static boolean readFlag(ByteBuffer in) {
     return in.get() != 0;
   }
 
-  static void put(ByteBuffer out, FetchResponse r) {
-    put(out, r.error());
-    out.putLong(r.highWatermark()).putLong(r.lastStableOffset()).putLong(r.logStartOffset());
-    putFlag(out, r.diverging() != null);
-    if (r.diverging() != null) {
-      out.putInt(r.diverging().epoch()).putLong(r.diverging().endOffset());
+  static void write(ByteBuffer out, FetchResponse message) {
+    write(out, message.error());
+    out.putLong(message.highWatermark())
+        .putLong(message.lastStableOffset())
+        .putLong(message.logStartOffset());
+    writeFlag(out, message.diverging() != null);
+    if (message.diverging() != null) {
+      out.putInt(message.diverging().epoch()).putLong(message.diverging().endOffset());
     }
-    put(out, r.currentLeader());
-    out.putInt(r.abortedTransactions().size());
-    r.abortedTransactions().forEach(t -> out.putLong(t.producerId()).putLong(t.firstOffset()));
-    out.putInt(r.preferredReadReplica());
-    FetchResponse.Cleaned cleaned = r.cleaned();
-    boolean isCleaned = !cleaned.equals(FetchResponse.Cleaned.NONE);
-    putFlag(out, isCleaned);
-    if (isCleaned) {
-      out.putLong(cleaned.highWatermark())
-          .putLong(cleaned.pass())
-          .putLong(cleaned.tombstonesRemovedBelow())
-          .putLong(cleaned.end());
+    write(out, message.currentLeader());
+    out.putInt(message.abortedTransactions().size());
+    message
+        .abortedTransactions()
+        .forEach(
+            transaction ->
+                out.putLong(transaction.producerId()).putLong(transaction.firstOffset()));
+    out.putInt(message.preferredReadReplica());
+    FetchResponse.Cleaned compaction = message.cleaned();
+    boolean isCompacted = !compaction.equals(FetchResponse.Cleaned.NONE);
+    writeFlag(out, isCompacted);
+    if (isCompacted) {
+      out.putLong(compaction.highWatermark())
+          .putLong(compaction.pass())
+          .putLong(compaction.tombstonesRemovedBelow())
+          .putLong(compaction.end());
     }
-    FetchResponse.Archived archived = r.archived();
+    FetchResponse.Archived archived = message.archived();
     if (!archived.equals(FetchResponse.Archived.NONE)) {
       out.put((byte) 1).putLong(archived.offset()).putLong(archived.stableOffset());
       out.putLong(archived.localStartOffset()).putInt(archived.lastRemoteEpoch());
     }
   }
 
-  static FetchResponse fetchResponse(ByteBuffer in) {
+  static FetchResponse readFetchResponse(ByteBuffer in) {
     return new FetchResponse(
-        error(in),
+        readError(in),
         in.getLong(),
         in.getLong(),
         in.getLong(),
         readDiverging(in),
-        leader(in),
-        aborted(in),
+        readLeader(in),
+        readAbortedTransactions(in),
         in.getInt(),
-        NOTHING,
+        EMPTY_BUFFER,
         List.of(),
-        readCompactionProgress(in), readArchiveProgress(in));
-}
-
-/** Reads where the fetcher's log diverges from the leader's, or returns null if it does not. */
-private static @Nullable Diverging readDiverging(ByteBuffer in) {
-if (!flag(in)) { return null; }
-return new Diverging(in.getInt(), in.getLong());
-}
-
-private static FetchResponse.Cleaned readCompactionProgress(ByteBuffer in) {
-if (!in.hasRemaining() || !flag(in)) { return FetchResponse.Cleaned.NONE; }
-return new FetchResponse.Cleaned(in.getLong(), in.getLong(), in.getLong(), in.getLong());
-}
-
-private static FetchResponse.Archived readArchiveProgress(ByteBuffer in) {
-if (!in.hasRemaining() || !flag(in)) { return FetchResponse.Archived.NONE; }
-return new FetchResponse.Archived(in.getLong(), in.getLong(), in.getLong(), in.getInt());
-}
-
-  private static List<AbortedTransaction> aborted(ByteBuffer in) {
-    List<AbortedTransaction> all = new ArrayList<>();
-    for (int left = in.getInt(); left > 0; left--) {
-      all.add(new AbortedTransaction(in.getLong(), in.getLong()));
-    }
-    return all;
+        readCompactionProgress(in),
+        readArchiveProgress(in));
   }
 
-  static void put(ByteBuffer out, ProduceRequest r) {
-    put(out, r.partition());
-    out.putInt(r.leaderEpoch()).put(EnumCodes.of(r.acks()));
-    TransactionalProducer producer = r.transaction();
-    putFlag(out, producer != null);
+  /** Reads where the fetcher's log diverges from the leader's, or returns null if it does not. */
+  private static @Nullable Diverging readDiverging(ByteBuffer in) {
+    if (!readFlag(in)) {
+      return null;
+    }
+    return new Diverging(in.getInt(), in.getLong());
+  }
+
+  private static FetchResponse.Cleaned readCompactionProgress(ByteBuffer in) {
+    if (!in.hasRemaining() || !readFlag(in)) {
+      return FetchResponse.Cleaned.NONE;
+    }
+    return new FetchResponse.Cleaned(in.getLong(), in.getLong(), in.getLong(), in.getLong());
+  }
+
+  private static FetchResponse.Archived readArchiveProgress(ByteBuffer in) {
+    if (!in.hasRemaining() || !readFlag(in)) {
+      return FetchResponse.Archived.NONE;
+    }
+    return new FetchResponse.Archived(in.getLong(), in.getLong(), in.getLong(), in.getInt());
+  }
+
+  private static List<AbortedTransaction> readAbortedTransactions(ByteBuffer in) {
+    List<AbortedTransaction> transactions = new ArrayList<>();
+    for (int remaining = in.getInt(); remaining > 0; remaining--) {
+      transactions.add(new AbortedTransaction(in.getLong(), in.getLong()));
+    }
+    return transactions;
+  }
+
+  static void write(ByteBuffer out, ProduceRequest message) {
+    write(out, message.partition());
+    out.putInt(message.leaderEpoch()).put(EnumCodes.encode(message.acks()));
+    TransactionalProducer producer = message.transaction();
+    writeFlag(out, producer != null);
     if (producer != null) {
-      put(out, producer.transactionalId());
+      write(out, producer.transactionalId());
       out.putLong(producer.producerId()).putShort(producer.epoch());
-      putFlag(out, producer.legacy());
+      writeFlag(out, producer.legacy());
     }
   }
 
-  static ProduceRequest produceRequest(ByteBuffer in) {
+  static ProduceRequest readProduceRequest(ByteBuffer in) {
     return new ProduceRequest(
-        partition(in),
+        readPartition(in),
         in.getInt(),
-        EnumCodes.acks(in.get()),
-        NOTHING,
+        EnumCodes.decodeAcks(in.get()),
+        EMPTY_BUFFER,
         readTransactionalProducer(in));
-}
-
-/** Reads the producer of a transactional write, or returns null for any other write. */
-private static @Nullable TransactionalProducer readTransactionalProducer(ByteBuffer in) {
-if (!flag(in)) { return null; }
-return new TransactionalProducer(text(in), in.getLong(), in.getShort(), flag(in));
-}
-
-  static void put(ByteBuffer out, ProduceResponse r) {
-    put(out, r.error());
-    out.putLong(r.baseOffset()).putLong(r.logStartOffset());
-    put(out, r.currentLeader());
-    put(out, r.message());
-    out.putLong(r.logAppendTimeMs());
   }
 
-  static ProduceResponse produceResponse(ByteBuffer in) {
+  /** Reads the producer of a transactional write, or returns null for any other write. */
+  private static @Nullable TransactionalProducer readTransactionalProducer(ByteBuffer in) {
+    if (!readFlag(in)) {
+      return null;
+    }
+    return new TransactionalProducer(readString(in), in.getLong(), in.getShort(), readFlag(in));
+  }
+
+  static void write(ByteBuffer out, ProduceResponse message) {
+    write(out, message.error());
+    out.putLong(message.baseOffset()).putLong(message.logStartOffset());
+    write(out, message.currentLeader());
+    write(out, message.message());
+    out.putLong(message.logAppendTimeMs());
+  }
+
+  static ProduceResponse readProduceResponse(ByteBuffer in) {
     return new ProduceResponse(
-        error(in), in.getLong(), in.getLong(), leader(in), text(in), in.getLong());
+        readError(in), in.getLong(), in.getLong(), readLeader(in), readString(in), in.getLong());
   }
 
-  static void put(ByteBuffer out, OffsetsForLeaderEpochRequest r) {
-    put(out, r.partition());
-    out.putInt(r.leaderEpoch()).putInt(r.epoch());
+  static void write(ByteBuffer out, OffsetsForLeaderEpochRequest message) {
+    write(out, message.partition());
+    out.putInt(message.leaderEpoch()).putInt(message.epoch());
   }
 
-  static OffsetsForLeaderEpochRequest offsetsForLeaderEpochRequest(ByteBuffer in) {
-    return new OffsetsForLeaderEpochRequest(partition(in), in.getInt(), in.getInt());
+  static OffsetsForLeaderEpochRequest readOffsetsForLeaderEpochRequest(ByteBuffer in) {
+    return new OffsetsForLeaderEpochRequest(readPartition(in), in.getInt(), in.getInt());
   }
 
-  static void put(ByteBuffer out, OffsetsForLeaderEpochResponse r) {
-    put(out, r.error());
-    out.putInt(r.epoch()).putLong(r.endOffset());
-    out.putLong(r.logStartOffset()).putLong(r.logEndOffset());
+  static void write(ByteBuffer out, OffsetsForLeaderEpochResponse message) {
+    write(out, message.error());
+    out.putInt(message.epoch()).putLong(message.endOffset());
+    out.putLong(message.logStartOffset()).putLong(message.logEndOffset());
   }
 
-  static OffsetsForLeaderEpochResponse offsetsForLeaderEpochResponse(ByteBuffer in) {
+  static OffsetsForLeaderEpochResponse readOffsetsForLeaderEpochResponse(ByteBuffer in) {
     return new OffsetsForLeaderEpochResponse(
-        error(in), in.getInt(), in.getLong(), in.getLong(), in.getLong());
+        readError(in), in.getInt(), in.getLong(), in.getLong(), in.getLong());
   }
 
-  static void put(ByteBuffer out, ConfirmEpochRequest r) {
-    put(out, r.partition());
-    out.putInt(r.leaderEpoch());
+  static void write(ByteBuffer out, ConfirmEpochRequest message) {
+    write(out, message.partition());
+    out.putInt(message.leaderEpoch());
   }
 
-  static ConfirmEpochRequest confirmEpochRequest(ByteBuffer in) {
-    return new ConfirmEpochRequest(partition(in), in.getInt());
+  static ConfirmEpochRequest readConfirmEpochRequest(ByteBuffer in) {
+    return new ConfirmEpochRequest(readPartition(in), in.getInt());
   }
 
-  static void put(ByteBuffer out, ConfirmEpochResponse r) {
-    put(out, r.error());
-    out.putInt(r.replicaId()).putInt(r.leaderEpoch());
+  static void write(ByteBuffer out, ConfirmEpochResponse message) {
+    write(out, message.error());
+    out.putInt(message.replicaId()).putInt(message.leaderEpoch());
   }
 
-  static ConfirmEpochResponse confirmEpochResponse(ByteBuffer in) {
-    return new ConfirmEpochResponse(error(in), in.getInt(), in.getInt());
+  static ConfirmEpochResponse readConfirmEpochResponse(ByteBuffer in) {
+    return new ConfirmEpochResponse(readError(in), in.getInt(), in.getInt());
   }
 
-  static void put(ByteBuffer out, WakeFollowerRequest r) {
-    put(out, r.partition());
-    out.putInt(r.leaderEpoch());
+  static void write(ByteBuffer out, WakeFollowerRequest message) {
+    write(out, message.partition());
+    out.putInt(message.leaderEpoch());
   }
 
-  static WakeFollowerRequest wakeFollowerRequest(ByteBuffer in) {
-    return new WakeFollowerRequest(partition(in), in.getInt());
+  static WakeFollowerRequest readWakeFollowerRequest(ByteBuffer in) {
+    return new WakeFollowerRequest(readPartition(in), in.getInt());
   }
 
-  static void put(ByteBuffer out, WakeFollowerResponse r) {
-    put(out, r.error());
+  static void write(ByteBuffer out, WakeFollowerResponse message) {
+    write(out, message.error());
   }
 
-  static WakeFollowerResponse wakeFollowerResponse(ByteBuffer in) {
-    return new WakeFollowerResponse(error(in));
+  static WakeFollowerResponse readWakeFollowerResponse(ByteBuffer in) {
+    return new WakeFollowerResponse(readError(in));
   }
 
-  static void put(ByteBuffer out, FetchProducerIdsRequest r) {
-    put(out, r.partition());
-    out.putInt(r.leaderEpoch());
+  static void write(ByteBuffer out, FetchProducerIdsRequest message) {
+    write(out, message.partition());
+    out.putInt(message.leaderEpoch());
   }
 
-  static FetchProducerIdsRequest fetchProducerIdsRequest(ByteBuffer in) {
-    return new FetchProducerIdsRequest(partition(in), in.getInt());
+  static FetchProducerIdsRequest readFetchProducerIdsRequest(ByteBuffer in) {
+    return new FetchProducerIdsRequest(readPartition(in), in.getInt());
   }
 
-  static void put(ByteBuffer out, FetchProducerIdsResponse r) {
-    put(out, r.error());
+  static void write(ByteBuffer out, FetchProducerIdsResponse message) {
+    write(out, message.error());
   }
 
-  static FetchProducerIdsResponse fetchProducerIdsResponse(ByteBuffer in) {
-    return new FetchProducerIdsResponse(error(in), EarlierProducers.UNKNOWN);
+  static FetchProducerIdsResponse readFetchProducerIdsResponse(ByteBuffer in) {
+    return new FetchProducerIdsResponse(readError(in), EarlierProducers.UNKNOWN);
   }
 
-  static void put(ByteBuffer out, PushHighWatermarkRequest r) {
-    put(out, r.partition());
+  static void write(ByteBuffer out, PushHighWatermarkRequest message) {
+    write(out, message.partition());
   }
 
-  static PushHighWatermarkRequest pushHighWatermarkRequest(ByteBuffer in) {
-    return new PushHighWatermarkRequest(partition(in));
+  static PushHighWatermarkRequest readPushHighWatermarkRequest(ByteBuffer in) {
+    return new PushHighWatermarkRequest(readPartition(in));
   }
 
-  static void put(ByteBuffer out, PushHighWatermarkResponse r) {
-    put(out, r.error());
+  static void write(ByteBuffer out, PushHighWatermarkResponse message) {
+    write(out, message.error());
   }
 
-  static PushHighWatermarkResponse pushHighWatermarkResponse(ByteBuffer in) {
-    return new PushHighWatermarkResponse(error(in));
+  static PushHighWatermarkResponse readPushHighWatermarkResponse(ByteBuffer in) {
+    return new PushHighWatermarkResponse(readError(in));
   }
 
-  static void put(ByteBuffer out, FetchSnapshotRequest r) {
-    out.putInt(r.replicaId());
-    put(out, r.directoryId());
-    out.putInt(r.leaderEpoch()).putLong(r.snapshotEnd()).putInt(r.snapshotEpoch());
-    out.putLong(r.position()).putInt(r.maxBytes());
+  static void write(ByteBuffer out, FetchSnapshotRequest message) {
+    out.putInt(message.replicaId());
+    write(out, message.directoryId());
+    out.putInt(message.leaderEpoch())
+        .putLong(message.snapshotEnd())
+        .putInt(message.snapshotEpoch());
+    out.putLong(message.position()).putInt(message.maxBytes());
   }
 
-  static FetchSnapshotRequest fetchSnapshotRequest(ByteBuffer in) {
+  static FetchSnapshotRequest readFetchSnapshotRequest(ByteBuffer in) {
     return new FetchSnapshotRequest(
-        in.getInt(), uuid(in), in.getInt(), in.getLong(), in.getInt(), in.getLong(), in.getInt());
+        in.getInt(),
+        readUuid(in),
+        in.getInt(),
+        in.getLong(),
+        in.getInt(),
+        in.getLong(),
+        in.getInt());
   }
 
-  static void put(ByteBuffer out, FetchSnapshotResponse r) {
-    put(out, r.error());
-    put(out, r.currentLeader());
-    out.putLong(r.snapshotEnd()).putInt(r.snapshotEpoch());
-    out.putInt(r.voters().size());
-    r.voters().forEach(voter -> ExtensibleFields.write(out, voter, WireFormat::put));
-    out.putLong(r.size()).putLong(r.position());
+  static void write(ByteBuffer out, FetchSnapshotResponse message) {
+    write(out, message.error());
+    write(out, message.currentLeader());
+    out.putLong(message.snapshotEnd()).putInt(message.snapshotEpoch());
+    out.putInt(message.voters().size());
+    message.voters().forEach(voter -> ExtensibleFields.write(out, voter, WireFormat::write));
+    out.putLong(message.size()).putLong(message.position());
   }
 
-  static FetchSnapshotResponse fetchSnapshotResponse(ByteBuffer in) {
-    ErrorCode error = error(in);
-    CurrentLeader leader = leader(in);
-    long end = in.getLong();
+  static FetchSnapshotResponse readFetchSnapshotResponse(ByteBuffer in) {
+    ErrorCode error = readError(in);
+    CurrentLeader leader = readLeader(in);
+    long snapshotEnd = in.getLong();
     int epoch = in.getInt();
     List<Voter> voters = new ArrayList<>();
-    for (int left = in.getInt(); left > 0; left--) {
-      voters.add(ExtensibleFields.read(in, f -> new Voter(f.getInt(), uuid(f), text(f))));
+    for (int remaining = in.getInt(); remaining > 0; remaining--) {
+      voters.add(
+          ExtensibleFields.read(
+              in, fields -> new Voter(fields.getInt(), readUuid(fields), readString(fields))));
     }
     return new FetchSnapshotResponse(
-        error, leader, end, epoch, voters, in.getLong(), in.getLong(), NOTHING);
+        error, leader, snapshotEnd, epoch, voters, in.getLong(), in.getLong(), EMPTY_BUFFER);
   }
 
-  private static void put(ByteBuffer out, Voter voter) {
-    put(out.putInt(voter.id()), voter.directoryId());
-    put(out, voter.address());
+  private static void write(ByteBuffer out, Voter voter) {
+    write(out.putInt(voter.id()), voter.directoryId());
+    write(out, voter.address());
   }
 
-  static void put(ByteBuffer out, ListOffsetsRequest r) {
-    put(out, r.partition());
-    out.putInt(r.leaderEpoch()).put(EnumCodes.of(r.position())).putLong(r.timestamp());
-    out.put(EnumCodes.of(r.isolation()));
+  static void write(ByteBuffer out, ListOffsetsRequest message) {
+    write(out, message.partition());
+    out.putInt(message.leaderEpoch())
+        .put(EnumCodes.encode(message.position()))
+        .putLong(message.timestamp());
+    out.put(EnumCodes.encode(message.isolation()));
   }
 
-  static ListOffsetsRequest listOffsetsRequest(ByteBuffer in) {
+  static ListOffsetsRequest readListOffsetsRequest(ByteBuffer in) {
     return new ListOffsetsRequest(
-        partition(in),
+        readPartition(in),
         in.getInt(),
-        EnumCodes.position(in.get()),
+        EnumCodes.decodePosition(in.get()),
         in.getLong(),
-        EnumCodes.isolation(in.get()));
+        EnumCodes.decodeIsolation(in.get()));
   }
 
-  static void put(ByteBuffer out, ListOffsetsResponse r) {
-    put(out, r.error());
-    out.putLong(r.offset()).putLong(r.timestamp()).putInt(r.leaderEpoch());
-    put(out, r.currentLeader());
+  static void write(ByteBuffer out, ListOffsetsResponse message) {
+    write(out, message.error());
+    out.putLong(message.offset()).putLong(message.timestamp()).putInt(message.leaderEpoch());
+    write(out, message.currentLeader());
   }
 
-  static ListOffsetsResponse listOffsetsResponse(ByteBuffer in) {
-    return new ListOffsetsResponse(error(in), in.getLong(), in.getLong(), in.getInt(), leader(in));
+  static ListOffsetsResponse readListOffsetsResponse(ByteBuffer in) {
+    return new ListOffsetsResponse(
+        readError(in), in.getLong(), in.getLong(), in.getInt(), readLeader(in));
   }
 
-  static void put(ByteBuffer out, DeleteRecordsRequest r) {
-    put(out, r.partition());
-    out.putInt(r.leaderEpoch()).putLong(r.offset());
+  static void write(ByteBuffer out, DeleteRecordsRequest message) {
+    write(out, message.partition());
+    out.putInt(message.leaderEpoch()).putLong(message.offset());
   }
 
-  static DeleteRecordsRequest deleteRecordsRequest(ByteBuffer in) {
-    return new DeleteRecordsRequest(partition(in), in.getInt(), in.getLong());
+  static DeleteRecordsRequest readDeleteRecordsRequest(ByteBuffer in) {
+    return new DeleteRecordsRequest(readPartition(in), in.getInt(), in.getLong());
   }
 
-  static void put(ByteBuffer out, DeleteRecordsResponse r) {
-    put(out, r.error());
-    out.putLong(r.logStartOffset());
-    put(out, r.currentLeader());
+  static void write(ByteBuffer out, DeleteRecordsResponse message) {
+    write(out, message.error());
+    out.putLong(message.logStartOffset());
+    write(out, message.currentLeader());
   }
 
-  static DeleteRecordsResponse deleteRecordsResponse(ByteBuffer in) {
-    return new DeleteRecordsResponse(error(in), in.getLong(), leader(in));
+  static DeleteRecordsResponse readDeleteRecordsResponse(ByteBuffer in) {
+    return new DeleteRecordsResponse(readError(in), in.getLong(), readLeader(in));
   }
 
-  static void put(ByteBuffer out, ReadStreamRequest r) {
-    put(out, r.partition());
-    StreamWalk walk = r.walk();
-    out.putLong(walk.offset()).putLong(walk.minOffset()).putLong(walk.minNumber());
-    out.putInt(walk.maxBytes()).putInt(walk.maxValueBytes()).putInt(r.maxWaitMs());
+  static void write(ByteBuffer out, ReadStreamRequest message) {
+    write(out, message.partition());
+    StreamWalk walk = message.walk();
+    out.putLong(walk.offset()).putLong(walk.minOffset()).putLong(walk.minSequenceNr());
+    out.putInt(walk.maxBytes()).putInt(walk.maxValueBytes()).putInt(message.maxWaitMs());
   }
 
-  static ReadStreamRequest readStreamRequest(ByteBuffer in) {
+  static ReadStreamRequest readReadStreamRequest(ByteBuffer in) {
     return new ReadStreamRequest(
-        partition(in),
+        readPartition(in),
         new StreamWalk(in.getLong(), in.getLong(), in.getLong(), in.getInt(), in.getInt()),
         in.getInt());
   }
 
-  static void put(ByteBuffer out, ReadStreamResponse r) {
-    put(out, r.error());
-    out.putLong(r.page().offset()).putLong(r.page().next()).putLong(r.page().minOffset());
+  static void write(ByteBuffer out, ReadStreamResponse message) {
+    write(out, message.error());
+    out.putLong(message.page().offset())
+        .putLong(message.page().nextOffset())
+        .putLong(message.page().minOffset());
   }
 
-  static ReadStreamResponse readStreamResponse(ByteBuffer in) {
+  static ReadStreamResponse readReadStreamResponse(ByteBuffer in) {
     return new ReadStreamResponse(
-        error(in), new StreamPage(in.getLong(), in.getLong(), in.getLong(), NOTHING));
+        readError(in), new StreamPage(in.getLong(), in.getLong(), in.getLong(), EMPTY_BUFFER));
   }
 
-  static void put(ByteBuffer out, CompactRequest r) {
-    put(out, r.partition());
-    out.putInt(r.leaderEpoch());
+  static void write(ByteBuffer out, CompactRequest message) {
+    write(out, message.partition());
+    out.putInt(message.leaderEpoch());
   }
 
-  static CompactRequest compactRequest(ByteBuffer in) {
-    return new CompactRequest(partition(in), in.getInt());
+  static CompactRequest readCompactRequest(ByteBuffer in) {
+    return new CompactRequest(readPartition(in), in.getInt());
   }
 
-  static void put(ByteBuffer out, CompactResponse r) {
-    put(out, r.error());
-    put(out, r.message());
-    put(out.putLong(r.freedBytes()).putLong(r.remainingBytes()), r.currentLeader());
+  static void write(ByteBuffer out, CompactResponse message) {
+    write(out, message.error());
+    write(out, message.message());
+    write(
+        out.putLong(message.freedBytes()).putLong(message.remainingBytes()),
+        message.currentLeader());
   }
 
-  static CompactResponse compactResponse(ByteBuffer in) {
-    return new CompactResponse(error(in), text(in), in.getLong(), in.getLong(), leader(in));
+  static CompactResponse readCompactResponse(ByteBuffer in) {
+    return new CompactResponse(
+        readError(in), readString(in), in.getLong(), in.getLong(), readLeader(in));
   }
 
-  static void put(ByteBuffer out, String text) {
+  static void write(ByteBuffer out, String text) {
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
     out.putInt(bytes.length).put(bytes);
   }
 
-  static String text(ByteBuffer in) {
-    byte[] bytes = new byte[length(in)];
+  static String readString(ByteBuffer in) {
+    byte[] bytes = new byte[readLength(in)];
     in.get(bytes);
     return new String(bytes, StandardCharsets.UTF_8);
   }
 
-  /** Reads length-prefixed bytes, and returns them as a view of the buffer. No copy is needed, because each message has its own buffer. */
-  static ByteBuffer bytes(ByteBuffer in) {
-    int length = length(in);
+  /**
+   * Reads length-prefixed bytes, and returns them as a view of the buffer. No copy is needed,
+   * because each message has its own buffer.
+   */
+  static ByteBuffer readBytes(ByteBuffer in) {
+    int length = readLength(in);
     ByteBuffer slice = in.slice(in.position(), length);
     in.position(in.position() + length);
     return slice;
   }
 
   /** Reads a length prefix, and checks that the buffer still contains that many bytes. */
-  private static int length(ByteBuffer in) {
+  private static int readLength(ByteBuffer in) {
     int length = in.getInt();
     if (length < 0 || length > in.remaining()) {
       throw new IllegalArgumentException(
@@ -483,36 +521,36 @@ return new TransactionalProducer(text(in), in.getLong(), in.getShort(), flag(in)
     return length;
   }
 
-  static void put(ByteBuffer out, PartitionId id) {
-    put(out, id.topicId());
+  static void write(ByteBuffer out, PartitionId id) {
+    write(out, id.topicId());
     out.putInt(id.partition());
   }
 
-  static PartitionId partition(ByteBuffer in) {
-    return new PartitionId(uuid(in), in.getInt());
+  static PartitionId readPartition(ByteBuffer in) {
+    return new PartitionId(readUuid(in), in.getInt());
   }
 
-  private static void put(ByteBuffer out, UUID id) {
+  private static void write(ByteBuffer out, UUID id) {
     out.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
   }
 
-  private static UUID uuid(ByteBuffer in) {
+  private static UUID readUuid(ByteBuffer in) {
     return new UUID(in.getLong(), in.getLong());
   }
 
-  private static void put(ByteBuffer out, CurrentLeader leader) {
+  private static void write(ByteBuffer out, CurrentLeader leader) {
     out.putInt(leader.leaderId()).putInt(leader.leaderEpoch());
   }
 
-  private static CurrentLeader leader(ByteBuffer in) {
+  private static CurrentLeader readLeader(ByteBuffer in) {
     return new CurrentLeader(in.getInt(), in.getInt());
   }
 
-  static void put(ByteBuffer out, ErrorCode error) {
+  static void write(ByteBuffer out, ErrorCode error) {
     out.putShort(error.code());
   }
 
-  static ErrorCode error(ByteBuffer in) {
+  static ErrorCode readError(ByteBuffer in) {
     return ErrorCode.of(in.getShort());
   }
 }

@@ -26,28 +26,28 @@ public final class WireSerializer extends SerializerWithStringManifest
   public static final int OVERHEAD_BYTES = 4_096;
 
   /** Encodes refs as text. */
-  private static final class RefTexts implements DataMessageCodec.Refs {
+  private static final class ActorPathCodec implements DataMessageCodec.ActorRefCodec {
     private final ActorRefResolver resolver;
 
-    RefTexts(ActorRefResolver resolver) {
+    ActorPathCodec(ActorRefResolver resolver) {
       this.resolver = resolver;
     }
 
     @Override
     public void put(ByteBuffer out, ActorRef<?> ref) {
-      WireFormat.put(out, resolver.toSerializationFormat(ref));
+      WireFormat.write(out, resolver.toSerializationFormat(ref));
     }
 
     @Override
     public <T> ActorRef<T> get(ByteBuffer in) {
-      return resolver.resolveActorRef(WireFormat.text(in));
+      return resolver.resolveActorRef(WireFormat.readString(in));
     }
   }
 
-  private final DataMessageCodec.Refs refs;
+  private final DataMessageCodec.ActorRefCodec refs;
 
   public WireSerializer(ExtendedActorSystem system) {
-    this.refs = new RefTexts(ActorRefResolver.get(Adapter.toTyped(system)));
+    this.refs = new ActorPathCodec(ActorRefResolver.get(Adapter.toTyped(system)));
   }
 
   @Override
@@ -56,28 +56,31 @@ public final class WireSerializer extends SerializerWithStringManifest
   }
 
   @Override
-  public String manifest(Object o) {
-    if (o instanceof Data data) {
+  public String manifest(Object message) {
+    if (message instanceof Data data) {
       return String.valueOf((char) DataMessageCodec.kindOf(data));
     }
-    throw new IllegalArgumentException("not a message of the data path: " + o.getClass());
+    throw new IllegalArgumentException("not a message of the data path: " + message.getClass());
   }
 
-  /** Writes a message into Artery's buffer in big-endian order, and then restores the buffer's own byte order. */
+  /**
+   * Writes a message into Artery's buffer in big-endian order, and then restores the buffer's own
+   * byte order.
+   */
   @Override
-  public void toBinary(Object o, ByteBuffer out) {
+  public void toBinary(Object message, ByteBuffer out) {
     ByteOrder order = out.order();
     out.order(ByteOrder.BIG_ENDIAN);
-    DataMessageCodec.writeHead((Data) o, out, refs);
-    out.put(DataMessageCodec.tailOf((Data) o));
+    DataMessageCodec.writeHead((Data) message, out, refs);
+    out.put(DataMessageCodec.tailOf((Data) message));
     out.order(order);
   }
 
   @Override
-  public byte[] toBinary(Object o) {
-    int tail = DataMessageCodec.tailOf((Data) o).remaining();
-    ByteBuffer buffer = ByteBuffer.allocate(OVERHEAD_BYTES + tail);
-    toBinary(o, buffer);
+  public byte[] toBinary(Object message) {
+    int tailBytes = DataMessageCodec.tailOf((Data) message).remaining();
+    ByteBuffer buffer = ByteBuffer.allocate(OVERHEAD_BYTES + tailBytes);
+    toBinary(message, buffer);
     byte[] bytes = new byte[buffer.position()];
     buffer.flip().get(bytes);
     return bytes;
@@ -86,9 +89,9 @@ public final class WireSerializer extends SerializerWithStringManifest
   /** Decodes a message from a copy of Artery's buffer, because Artery reuses the buffer. */
   @Override
   public Object fromBinary(ByteBuffer in, String manifest) {
-    byte[] own = new byte[in.remaining()];
-    in.get(own);
-    return fromBinary(own, manifest);
+    byte[] copy = new byte[in.remaining()];
+    in.get(copy);
+    return fromBinary(copy, manifest);
   }
 
   @Override

@@ -62,36 +62,36 @@ class DataChannelsTest {
       akka.log-dead-letters = off
       """;
 
-  private static final String NO_OTHER_WAY =
+  private static final String WITHOUT_ARTERY_FALLBACK =
       """
       akka.actor.serialization-bindings."io.tidemark.internal.wire.ReplicaMessage$Data" = none
       akka.loglevel = OFF
       """;
 
   private static ActorTestKit requesting;
-  private static ActorTestKit answering;
+  private static ActorTestKit responding;
 
   /** Whose transports carry everything. */
   private static ActorTestKit one;
 
   private static ActorTestKit other;
 
-  /** What {@link #answering} does with a request. */
+  /** What {@link #responding} does with a request. */
   private static volatile Consumer<Ask> replica;
 
   @BeforeAll
   static void start() {
-    requesting = start(NO_OTHER_WAY + REMOTE.formatted(0));
-    answering = start(NO_OTHER_WAY + REMOTE.formatted(0));
+    requesting = start(WITHOUT_ARTERY_FALLBACK + REMOTE.formatted(0));
+    responding = start(WITHOUT_ARTERY_FALLBACK + REMOTE.formatted(0));
     one = start(REMOTE.formatted(0));
     other = start(REMOTE.formatted(0));
-    DataChannels.get(answering.system()).listen(request -> replica.accept(request));
+    DataChannels.get(responding.system()).listen(request -> replica.accept(request));
     DataChannels.get(other.system()).listen(echo(other));
   }
 
   @BeforeEach
   void echoes() {
-    replica = echo(answering);
+    replica = echo(responding);
   }
 
   private static ActorTestKit start(String settings) {
@@ -101,7 +101,7 @@ class DataChannelsTest {
 
   @AfterAll
   static void stop() {
-    List.of(requesting, answering, one, other).forEach(ActorTestKit::shutdownTestKit);
+    List.of(requesting, responding, one, other).forEach(ActorTestKit::shutdownTestKit);
   }
 
   /** Answers with the request's records. */
@@ -133,7 +133,7 @@ class DataChannelsTest {
   }
 
   /** Sends until one comes through: the connection has to be made first. */
-  private void awaitAnswer(DataChannels channels, ActorTestKit node) {
+  private void awaitResponse(DataChannels channels, ActorTestKit node) {
     TestProbe<Reply> probe = (node == other ? one : requesting).createTestProbe();
     Awaitility.await("an answer")
         .pollInSameThread()
@@ -143,7 +143,7 @@ class DataChannelsTest {
         .atMost(TIMEOUT)
         .untilAsserted(
             () -> {
-              channels.ask(addressOf(node), produce(-1, new byte[0], probe.getRef()));
+              channels.sendRequest(addressOf(node), produce(-1, new byte[0], probe.getRef()));
               probe.receiveMessage(Duration.ofMillis(100));
             });
   }
@@ -151,7 +151,7 @@ class DataChannelsTest {
   @Test
   void requests_and_responses_of_any_size_arrive_intact_and_in_order_per_sender() {
     DataChannels channels = DataChannels.get(requesting.system());
-    awaitAnswer(channels, answering);
+    awaitResponse(channels, responding);
     long seed = ThreadLocalRandom.current().nextLong();
     Map<Integer, TestProbe<Reply>> probes = new HashMap<>();
     IntStream.range(0, 4).forEach(sender -> probes.put(sender, requesting.createTestProbe()));
@@ -162,8 +162,9 @@ class DataChannelsTest {
             sender -> {
               Random random = new Random(seed + sender);
               for (int i = 0; i < 500; i++) {
-                channels.ask(
-                    addressOf(answering), produce(i, records(random), probes.get(sender).getRef()));
+                channels.sendRequest(
+                    addressOf(responding),
+                    produce(i, records(random), probes.get(sender).getRef()));
               }
             });
 
@@ -188,9 +189,9 @@ class DataChannelsTest {
 
   @Test
   void a_received_message_is_handled_on_the_thread_that_read_it() {
-    TestProbe<String> threads = answering.createTestProbe();
+    TestProbe<String> threads = responding.createTestProbe();
     ActorRef<ReplicaMessage> actor =
-        answering.spawn(
+        responding.spawn(
             Behaviors.receiveMessage(
                 message -> {
                   threads.getRef().tell(Thread.currentThread().getName());
@@ -204,8 +205,9 @@ class DataChannelsTest {
     threads.awaitAssert(
         TIMEOUT,
         () -> {
-          channels.ask(
-              addressOf(answering), produce(1, new byte[9], requesting.createTestProbe().getRef()));
+          channels.sendRequest(
+              addressOf(responding),
+              produce(1, new byte[9], requesting.createTestProbe().getRef()));
           assertEquals("tidemark-data", threads.receiveMessage(Duration.ofMillis(100)));
           return null;
         });
@@ -215,18 +217,19 @@ class DataChannelsTest {
   @Tag("long")
   void a_channel_reconnects_to_a_node_that_returns_with_another_data_port() {
     DataChannels channels = DataChannels.get(requesting.system());
-    ActorTestKit node = start(NO_OTHER_WAY + REMOTE.formatted(0));
+    ActorTestKit node = start(WITHOUT_ARTERY_FALLBACK + REMOTE.formatted(0));
     try {
       DataChannels.get(node.system()).listen(echo(node));
-      awaitAnswer(channels, node);
+      awaitResponse(channels, node);
       int port = node.system().address().getPort().orElseThrow();
 
       node.shutdownTestKit();
-      channels.ask(addressOf(node), produce(1, new byte[9], requesting.createTestProbe().getRef()));
-      node = start(NO_OTHER_WAY + REMOTE.formatted(port));
+      channels.sendRequest(
+          addressOf(node), produce(1, new byte[9], requesting.createTestProbe().getRef()));
+      node = start(WITHOUT_ARTERY_FALLBACK + REMOTE.formatted(port));
       DataChannels.get(node.system()).listen(echo(node));
 
-      awaitAnswer(channels, node);
+      awaitResponse(channels, node);
     } finally {
       node.shutdownTestKit();
     }
@@ -234,17 +237,17 @@ class DataChannelsTest {
 
   @Test
   void requests_fall_back_to_artery_if_the_data_port_is_unreachable() {
-    assertAnswersAlthoughItNames(1);
+    assertRespondsDespiteWrongDataPort(1);
   }
 
   @Test
   void a_port_now_used_by_another_node_is_not_mistaken_for_the_intended_node() {
     replica = request -> {};
 
-    assertAnswersAlthoughItNames(DataChannels.get(answering.system()).port());
+    assertRespondsDespiteWrongDataPort(DataChannels.get(responding.system()).port());
   }
 
-  private void assertAnswersAlthoughItNames(int dataPort) {
+  private void assertRespondsDespiteWrongDataPort(int dataPort) {
     TestProbe<Reply> probe = one.createTestProbe();
     ActorTestKit node = start(REMOTE.formatted(0));
     try {
@@ -255,7 +258,7 @@ class DataChannelsTest {
               Props.empty());
       for (int i = 0; i < 100; i++) {
         DataChannels.get(one.system())
-            .ask(addressOf(node), produce(i, new byte[9], probe.getRef()));
+            .sendRequest(addressOf(node), produce(i, new byte[9], probe.getRef()));
         assertEquals(i, probe.receiveMessage(TIMEOUT).requestId());
       }
     } finally {
@@ -267,26 +270,27 @@ class DataChannelsTest {
   void a_peer_with_another_protocol_is_disconnected_without_affecting_others() throws IOException {
     TestProbe<Reply> probe = requesting.createTestProbe();
     DataChannels channels = DataChannels.get(requesting.system());
-    int port = DataChannels.get(answering.system()).port();
-    awaitAnswer(channels, answering);
+    int port = DataChannels.get(responding.system()).port();
+    awaitResponse(channels, responding);
 
-    byte[] hello = hello("akka://stranger@127.0.0.1:1", answering.system().address().toString());
+    byte[] hello = hello("akka://stranger@127.0.0.1:1", responding.system().address().toString());
     byte[] unknownRef = frame((byte) 'p', ByteBuffer.allocate(40).putInt(7).array());
     byte[] wrongHello = hello("akka://stranger@127.0.0.1:1", "akka://other@127.0.0.1:2");
-    assertIsCutOff(port, "GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-    assertIsCutOff(port, ByteBuffer.allocate(8).putInt(Integer.MAX_VALUE).array());
-    assertIsCutOff(port, frame(FrameFormat.PING, new byte[0]));
-    assertIsCutOff(port, wrongHello);
-    assertIsCutOff(
+    assertIsDisconnected(port, "GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+    assertIsDisconnected(port, ByteBuffer.allocate(8).putInt(Integer.MAX_VALUE).array());
+    assertIsDisconnected(port, frame(FrameFormat.PING, new byte[0]));
+    assertIsDisconnected(port, wrongHello);
+    assertIsDisconnected(
         port, concat(hello, frame(FrameFormat.REF, "akka://third@h:1/user/a".getBytes())));
-    assertIsCutOff(port, concat(hello, unknownRef));
-    assertIsCutOff(port, concat(hello, frame(FrameFormat.REF, "no/ref\n".getBytes()), unknownRef));
+    assertIsDisconnected(port, concat(hello, unknownRef));
+    assertIsDisconnected(
+        port, concat(hello, frame(FrameFormat.REF, "no/ref\n".getBytes()), unknownRef));
 
-    channels.ask(addressOf(answering), produce(5, new byte[9], probe.getRef()));
+    channels.sendRequest(addressOf(responding), produce(5, new byte[9], probe.getRef()));
     assertEquals(5, probe.receiveMessage(TIMEOUT).requestId());
   }
 
-  private static void assertIsCutOff(int port, byte[] sentBytes) throws IOException {
+  private static void assertIsDisconnected(int port, byte[] sentBytes) throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       socket.setSoTimeout((int) TIMEOUT.toMillis());
       socket.getOutputStream().write(sentBytes);
@@ -302,7 +306,7 @@ class DataChannelsTest {
 
   private static byte[] hello(String from, String to) {
     ByteBuffer head =
-        FrameFormat.hello(
+        FrameFormat.encodeHello(
                 new FrameFormat.Hello("data", from, to, "", ProtocolVersions.CURRENT, null))
             .head();
     byte[] bytes = new byte[head.remaining()];
@@ -343,12 +347,13 @@ class DataChannelsTest {
     assertTrue(DataChannels.isEnabled(encrypted));
     assertTrue(DataChannels.isEnabled(requesting.system().settings().config()));
     Config wrong = ConfigFactory.parseString("tidemark.data-connections = maybe");
-    String refusal =
+    String rejection =
         assertThrows(
                 IllegalArgumentException.class,
                 () -> DataChannels.checkSettings(wrong.withFallback(encrypted)))
             .getMessage();
-    assertTrue(refusal.matches("tidemark.data-connections is .*maybe.*allowed: on, off"), refusal);
+    assertTrue(
+        rejection.matches("tidemark.data-connections is .*maybe.*allowed: on, off"), rejection);
   }
 
   @Test
@@ -356,7 +361,7 @@ class DataChannelsTest {
 
     TestProbe<Reply> probe = one.createTestProbe();
     DataChannels channels = DataChannels.get(one.system());
-    awaitAnswer(channels, other);
+    awaitResponse(channels, other);
     String text = "x".repeat(100_000);
     Reply reply = new Reply(1, ProduceResponse.failed(ErrorCode.MESSAGE_TOO_LARGE, 1, 1, text));
 
@@ -368,19 +373,22 @@ class DataChannelsTest {
   @Test
   void unsolicited_responses_and_requests_with_a_reply_address_on_another_node_are_dropped() {
     DataChannels channels = DataChannels.get(requesting.system());
-    awaitAnswer(channels, answering);
-    TestProbe<ReplicaMessage> victim = answering.createTestProbe();
-    ActorRef<ReplicaMessage> target = seenFrom(requesting, answering, victim.getRef());
+    awaitResponse(channels, responding);
+    TestProbe<ReplicaMessage> victim = responding.createTestProbe();
+    ActorRef<ReplicaMessage> target = seenFrom(requesting, responding, victim.getRef());
 
     replica = victim.getRef()::tell;
 
     channels.tell(target, new Reply(1, emptyFetchResponse()));
-    channels.ask(addressOf(answering), produce(2, new byte[9], target));
-    channels.ask(
-        addressOf(answering), produce(3, new byte[9], requesting.createTestProbe().getRef()));
+    channels.sendRequest(addressOf(responding), produce(2, new byte[9], target));
+    channels.sendRequest(
+        addressOf(responding), produce(3, new byte[9], requesting.createTestProbe().getRef()));
 
     assertEquals(3, victim.expectMessageClass(Ask.class, TIMEOUT).requestId());
   }
 
-private static FetchResponse emptyFetchResponse() { return FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, /* leaderId= */ 1, /* leaderEpoch= */ 1); }
+  private static FetchResponse emptyFetchResponse() {
+    return FetchResponse.of(
+        /* highWatermark= */ 0, /* logStartOffset= */ 0, /* leaderId= */ 1, /* leaderEpoch= */ 1);
+  }
 }

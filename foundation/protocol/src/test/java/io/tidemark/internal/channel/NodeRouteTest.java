@@ -24,9 +24,9 @@ class NodeRouteTest implements NodeRoute.Network {
   private final TestInbox<ReplicaMessage> replicas = TestInbox.create();
   private final List<Ask> byConnection = new ArrayList<>();
   private long now;
-  private int lookUps;
+  private int lookups;
   private int connects;
-  private boolean reminds;
+  private boolean isTimerScheduled;
   private final NodeRoute route = new NodeRoute(this);
 
   @Override
@@ -35,8 +35,8 @@ class NodeRouteTest implements NodeRoute.Network {
   }
 
   @Override
-  public void lookUp(NodeRoute asking) {
-    lookUps++;
+  public void lookUp(NodeRoute requester) {
+    lookups++;
   }
 
   @Override
@@ -45,31 +45,31 @@ class NodeRouteTest implements NodeRoute.Network {
   }
 
   @Override
-  public void remind(NodeRoute asking) {
-    assertFalse(reminds, "one timer at a time");
-    reminds = true;
+  public void scheduleTick(NodeRoute requester) {
+    assertFalse(isTimerScheduled, "one timer at a time");
+    isTimerScheduled = true;
   }
 
-  private void pass(long nanos) {
+  private void advanceNanos(long nanos) {
     for (long until = now + nanos; now < until; ) {
-      now += NodeRoute.LOOKUP_NANOS;
-      if (reminds) {
-        reminds = false;
-        route.timePassed();
+      now += NodeRoute.LOOKUP_INTERVAL_NANOS;
+      if (isTimerScheduled) {
+        isTimerScheduled = false;
+        route.handleTimePassed();
       }
     }
   }
 
   /** Each for another partition. */
-  private void ask(int count, ByteBuffer records) {
+  private void sendRequests(int count, ByteBuffer records) {
     for (int i = 0; i < count; i++) {
       var request = new ProduceRequest(new PartitionId(new UUID(1, 1), i), Acks.ALL, records);
-      route.ask(new Ask(i, request, replicas.getRef().narrow()));
+      route.sendRequest(new Ask(i, request, replicas.getRef().narrow()));
     }
   }
 
-  private void ask(int count) {
-    ask(count, ByteBuffer.allocate(0));
+  private void sendRequests(int count) {
+    sendRequests(count, ByteBuffer.allocate(0));
   }
 
   private static List<Long> idsOf(List<? extends ReplicaMessage> requests) {
@@ -82,43 +82,43 @@ class NodeRouteTest implements NodeRoute.Network {
 
   @Test
   void requests_for_10000_partitions_need_one_lookup_and_keep_their_order() {
-    ask(10_000);
-    route.located(new Located(replicas.getRef(), PORT));
-    route.connected(byConnection::add);
-    pass(60 * SECOND);
+    sendRequests(10_000);
+    route.handleLocated(new Located(replicas.getRef(), PORT));
+    route.handleConnected(byConnection::add);
+    advanceNanos(60 * SECOND);
 
     assertEquals(upTo(10_000), idsOf(byConnection));
-    assertEquals(List.of(1, 1), List.of(lookUps, connects));
-    assertFalse(reminds);
+    assertEquals(List.of(1, 1), List.of(lookups, connects));
+    assertFalse(isTimerScheduled);
   }
 
   @Test
   void a_silent_node_is_looked_up_five_times_a_second_until_its_requests_expire() {
-    ask(10_000);
-    pass(60 * SECOND);
-    route.connected(byConnection::add);
+    sendRequests(10_000);
+    advanceNanos(60 * SECOND);
+    route.handleConnected(byConnection::add);
 
-    assertEquals(NodeRoute.HOLD_NANOS / NodeRoute.LOOKUP_NANOS, lookUps);
+    assertEquals(NodeRoute.QUEUE_TIMEOUT_NANOS / NodeRoute.LOOKUP_INTERVAL_NANOS, lookups);
     assertEquals(List.of(), byConnection);
   }
 
   @Test
   void waiting_requests_are_limited_in_bytes() {
-    ask(1_000, ByteBuffer.allocate(1 << 20));
-    route.connected(byConnection::add);
+    sendRequests(1_000, ByteBuffer.allocate(1 << 20));
+    route.handleConnected(byConnection::add);
 
     assertEquals(upTo(63), idsOf(byConnection));
   }
 
   @Test
   void after_one_connect_timeout_requests_fall_back_to_artery_without_waiting_again() {
-    ask(3);
-    route.located(new Located(replicas.getRef(), PORT));
-    pass(SECOND);
+    sendRequests(3);
+    route.handleLocated(new Located(replicas.getRef(), PORT));
+    advanceNanos(SECOND);
     assertEquals(upTo(3), idsOf(replicas.getAllReceived()));
 
-    route.located(new Located(replicas.getRef(), PORT));
-    ask(2);
+    route.handleLocated(new Located(replicas.getRef(), PORT));
+    sendRequests(2);
 
     assertEquals(upTo(2), idsOf(replicas.getAllReceived()));
     assertEquals(2, connects);
@@ -127,11 +127,11 @@ class NodeRouteTest implements NodeRoute.Network {
   @Test
   void without_a_connection_requests_wait_for_a_lookup_instead_of_using_an_expired_actor_ref() {
     TestInbox<ReplicaMessage> restarted = TestInbox.create();
-    route.located(new Located(replicas.getRef(), 0));
-    pass(NodeRoute.REF_NANOS);
+    route.handleLocated(new Located(replicas.getRef(), 0));
+    advanceNanos(NodeRoute.RECEIVER_TTL_NANOS);
 
-    ask(3);
-    route.located(new Located(restarted.getRef(), 0));
+    sendRequests(3);
+    route.handleLocated(new Located(restarted.getRef(), 0));
 
     assertFalse(replicas.hasMessages());
     assertEquals(upTo(3), idsOf(restarted.getAllReceived()));
@@ -139,22 +139,22 @@ class NodeRouteTest implements NodeRoute.Network {
 
   @Test
   void after_the_loss_of_a_connection_requests_wait_for_the_next_lookup() {
-    route.located(new Located(replicas.getRef(), PORT));
-    route.connected(byConnection::add);
-    route.disconnected();
+    route.handleLocated(new Located(replicas.getRef(), PORT));
+    route.handleConnected(byConnection::add);
+    route.handleDisconnected();
 
-    ask(3);
+    sendRequests(3);
 
     assertFalse(replicas.hasMessages());
-    assertEquals(1, lookUps);
+    assertEquals(1, lookups);
   }
 
   @Test
   void a_request_too_large_for_a_frame_falls_back_to_artery_without_delaying_other_requests() {
-    route.connected(request -> request.requestId() != 0 && byConnection.add(request));
+    route.handleConnected(request -> request.requestId() != 0 && byConnection.add(request));
 
-    ask(3);
-    route.located(new Located(replicas.getRef(), PORT));
+    sendRequests(3);
+    route.handleLocated(new Located(replicas.getRef(), PORT));
 
     assertEquals(List.of(1L, 2L), idsOf(byConnection));
     assertEquals(List.of(0L), idsOf(replicas.getAllReceived()));

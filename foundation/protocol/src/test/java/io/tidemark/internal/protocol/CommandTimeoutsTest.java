@@ -14,14 +14,15 @@ class CommandTimeoutsTest {
       long nanos = ms * MS;
       CommandTimeouts times = CommandTimeouts.of(1, it -> nanos);
 
-      assertTrue(times.isOver(0, nanos) && times.after(nanos).isOver(0, 0), ms + " ms");
-      assertFalse(times.isOver(0, nanos * 15 / 16), ms + " ms");
+      assertTrue(
+          times.hasExpired(0, nanos) && times.minusElapsed(nanos).hasExpired(0, 0), ms + " ms");
+      assertFalse(times.hasExpired(0, nanos * 15 / 16), ms + " ms");
     }
   }
 
   @Test
   void a_negative_timeout_is_already_expired_and_a_ten_minute_timeout_never_expires() {
-    assertTrue(CommandTimeouts.of(1, it -> -5 * MS).isOver(0, 0));
-    assertFalse(CommandTimeouts.of(1, it -> 600_000 * MS).isOver(0, Long.MAX_VALUE));
+    assertTrue(CommandTimeouts.of(1, it -> -5 * MS).hasExpired(0, 0));
+    assertFalse(CommandTimeouts.of(1, it -> 600_000 * MS).hasExpired(0, Long.MAX_VALUE));
   }
 }

@@ -15,23 +15,24 @@ class RetryTest {
   void backoff_doubles_up_to_its_limit_and_starts_again_after_a_reset() {
     Backoff backoff = new Backoff(3, 13);
 
-    assertEquals(List.of(3L, 6L, 12L, 13L, 13L), Stream.generate(backoff::next).limit(5).toList());
+    assertEquals(
+        List.of(3L, 6L, 12L, 13L, 13L), Stream.generate(backoff::nextDelay).limit(5).toList());
     backoff.reset();
-    assertEquals(3, backoff.next());
+    assertEquals(3, backoff.nextDelay());
   }
 
   @Test
   void a_request_id_stays_valid_across_retries_but_not_for_the_next_request() {
     RetryState request = new RetryState(new RequestIdGenerator(0));
-    long id = request.send(10);
+    long id = request.beginAttempt(10);
 
     request.retryAt(20);
-    assertEquals(id, request.send(30));
-    assertTrue(request.awaits(id));
-    request.end(40);
-    assertFalse(request.awaits(id));
-    request.send(50);
-    assertFalse(request.awaits(id));
+    assertEquals(id, request.beginAttempt(30));
+    assertTrue(request.awaitsResponse(id));
+    request.complete(40);
+    assertFalse(request.awaitsResponse(id));
+    request.beginAttempt(50);
+    assertFalse(request.awaitsResponse(id));
   }
 
   @Test
@@ -43,7 +44,8 @@ class RetryTest {
     assertThrows(IllegalStateException.class, () -> calls.add("third", 10));
     List<String> ended = new ArrayList<>();
 
-    calls.timePassed(10, call -> {}, it -> ended.addAll(List.of(it, calls.remove(second).value())));
+    calls.retryOrExpire(
+        10, call -> {}, it -> ended.addAll(List.of(it, calls.remove(second).value())));
 
     assertEquals(List.of("first", "second"), ended);
     assertTrue(calls.isEmpty());

@@ -23,7 +23,7 @@ class RoundPacerTest {
     }
     long started = now;
     now += nanos;
-    pacer.ended(started, calls, 0, now);
+    pacer.completeRound(started, calls, 0, now);
     return started - arrived;
   }
 
@@ -49,7 +49,7 @@ class RoundPacerTest {
     for (int i = 0; i < 1_000; i++) {
       round(100, 20 * MS);
       long waited = round(1, 20 * MS);
-      assertThat(waited).isLessThanOrEqualTo(AdaptiveLinger.MAX_NANOS);
+      assertThat(waited).isLessThanOrEqualTo(AdaptiveLinger.MAX_LINGER_NANOS);
       waits += waited > 0 ? 1 : 0;
     }
     assertThat(waits).as(waits + " waits").isLessThan(20);
@@ -67,7 +67,7 @@ class RoundPacerTest {
   @Test
   void a_slow_round_with_a_fast_latency_probe_is_not_mistaken_for_a_slow_network() {
     round(1, 6 * MS);
-    pacer.probed(now - 1_200 * US, now);
+    pacer.recordProbe(now - 1_200 * US, now);
     assertTrue(pacer.tryStart(1, false, now));
     assertFalse(pacer.tryStart(100, false, now + 5 * MS));
   }
@@ -88,8 +88,8 @@ class RoundPacerTest {
     while (now < 10_100 * MS) {
       round(1, 20 * MS);
     }
-    assertTrue(pacer.isFar());
-    pacer.probed(now - 200 * US, now);
-    assertFalse(pacer.isFar());
+    assertTrue(pacer.isNetworkSlow());
+    pacer.recordProbe(now - 200 * US, now);
+    assertFalse(pacer.isNetworkSlow());
   }
 }

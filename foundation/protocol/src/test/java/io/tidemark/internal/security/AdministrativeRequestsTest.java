@@ -128,7 +128,7 @@ class AdministrativeRequestsTest {
   void
       a_discard_timer_command_is_audited_even_after_ordinary_and_malformed_commands_in_its_batch() {
     assertThat(
-            passes(
+            isAllowed(
                 GUEST,
                 command(MachineOperation.HANDLE),
                 ByteBuffer.allocate(1),
@@ -143,16 +143,17 @@ class AdministrativeRequestsTest {
 
   @Test
   void outbox_commands_are_rejected_from_clients_and_accepted_from_the_local_application() {
-    assertThat(passes(OPERATOR, command(MachineOperation.HANDLE), command(MachineOperation.OUTBOX)))
+    assertThat(
+            isAllowed(OPERATOR, command(MachineOperation.HANDLE), command(MachineOperation.OUTBOX)))
         .isFalse();
-    assertThat(passes(Caller.APPLICATION, command(MachineOperation.OUTBOX))).isTrue();
+    assertThat(isAllowed(Caller.APPLICATION, command(MachineOperation.OUTBOX))).isTrue();
   }
 
   @Test
   void audit_lines_for_offset_resets_are_rate_limited_except_for_outbox_groups() {
     for (int i = 0; i < 12; i++) {
-      passes(GUEST, reset("billing"));
-      passes(OPERATOR, reset(OUTBOX));
+      isAllowed(GUEST, reset("billing"));
+      isAllowed(OPERATOR, reset(OUTBOX));
     }
 
     assertThat(lines.list).filteredOn(it -> it.toString().contains("guest")).hasSize(10);
@@ -166,12 +167,12 @@ class AdministrativeRequestsTest {
         List.of(
             GroupRequest.CommitOffsets.ofKafka("anonymous", "", -1, List.of()),
             GroupRequest.CommitOffsets.ofKafka("invented", "nobody", -1, List.of()),
-            GroupRequest.CommitOffsets.first("initial", List.of()),
+            GroupRequest.CommitOffsets.ofInitialOffsets("initial", List.of()),
             GroupRequest.CommitOffsets.ofKafka("ordinary", "member", 1, List.of()));
 
     for (var commit : commits) {
-      passes(GUEST, commit);
-      passes(GUEST, new GroupRequest.CommitInTransaction(commit, producer));
+      isAllowed(GUEST, commit);
+      isAllowed(GUEST, new GroupRequest.CommitInTransaction(commit, producer));
     }
 
     assertThat(lines.list).hasSize(6).noneMatch(it -> it.toString().contains("ordinary"));
@@ -182,10 +183,10 @@ class AdministrativeRequestsTest {
     List<GroupRequest> requests =
         recordsOf(GroupRequest.class).map(it -> (GroupRequest) sample(it)).toList();
 
-    assertThat(passes(GUEST, reset(OUTBOX))).isFalse();
-    assertThat(passedBy(GUEST, requests))
+    assertThat(isAllowed(GUEST, reset(OUTBOX))).isFalse();
+    assertThat(allowedFor(GUEST, requests))
         .containsOnly("FetchOffsets", "DescribeGroup", "DescribeProducers");
-    assertThat(passedBy(OPERATOR, requests))
+    assertThat(allowedFor(OPERATOR, requests))
         .containsOnly(
             "FetchOffsets",
             "DescribeGroup",
@@ -210,9 +211,9 @@ class AdministrativeRequestsTest {
     }
   }
 
-  private Stream<String> passedBy(Caller caller, List<GroupRequest> requests) {
+  private Stream<String> allowedFor(Caller caller, List<GroupRequest> requests) {
     return requests.stream()
-        .filter(it -> passes(caller, it))
+        .filter(it -> isAllowed(caller, it))
         .map(it -> it.getClass().getSimpleName());
   }
 
@@ -220,29 +221,34 @@ class AdministrativeRequestsTest {
     return GroupRequest.CommitOffsets.ofKafka(group, "", -1, List.of());
   }
 
-  private boolean passes(Caller caller, GroupRequest request) {
+  private boolean isAllowed(Caller caller, GroupRequest request) {
     List<ErrorCode> errors = new ArrayList<>();
-    gate.pass(
+    gate.handleRequest(
         caller,
         request,
         it -> errors.add(it.error()),
-        answer -> answer.accept(request.refused(ErrorCode.REQUEST_TIMED_OUT, "")));
+        respond -> respond.accept(request.errorResponse(ErrorCode.REQUEST_TIMED_OUT, "")));
     return errors.contains(ErrorCode.REQUEST_TIMED_OUT);
   }
 
-  private boolean passes(Caller caller, ByteBuffer... commands) {
+  private boolean isAllowed(Caller caller, ByteBuffer... commands) {
     List<Object> passed = new ArrayList<>();
     ByteBuffer batch = LengthPrefixedList.join(List.of(commands));
-    gate.pass(
+    gate.handleRequest(
         caller,
         ((RunCommands) sample(RunCommands.class)).withPayload(batch),
-        refusal -> {},
+        rejection -> {},
         passed::add);
     return !passed.isEmpty();
   }
 
   private static ByteBuffer command(MachineOperation operation) {
-    return operation.writeTo(new FieldWriter()).text("id").text("key").text("").toBuffer();
+    return operation
+        .writeTo(new FieldWriter())
+        .writeString("id")
+        .writeString("key")
+        .writeString("")
+        .toBuffer();
   }
 
   private static boolean isUnaudited(Request<?> request) {
@@ -250,14 +256,14 @@ class AdministrativeRequestsTest {
     if (request instanceof TransactionRequest it) {
       return isUnaudited(new CoordinatorRequest(PARTITION, it));
     } else if (request instanceof ControllerRequest it) {
-      access = it.access();
+      access = it.requiredPermission();
     } else if (request instanceof GroupRequest it) {
-      access = it.access();
+      access = it.requiredPermission();
     } else {
-      access = ((ReplicaRequest<?>) request).access("orders");
+      access = ((ReplicaRequest<?>) request).requiredPermission("orders");
     }
     return access.operation() != Operation.CLUSTER_ACTION
-        && !AuditLog.covers(GUEST, access, request);
+        && !AuditLog.isAudited(GUEST, access, request);
   }
 
   private static Stream<Class<?>> recordsOf(Class<?> type) {
@@ -302,7 +308,8 @@ class AdministrativeRequestsTest {
             .filter(
                 type ->
                     gate.allows(
-                        OPERATOR, ((ReplicaRequest<?>) sample(type)).access("__machines.order")))
+                        OPERATOR,
+                        ((ReplicaRequest<?>) sample(type)).requiredPermission("__machines.order")))
             .map(Class::getSimpleName);
 
     assertThat(openToClients)

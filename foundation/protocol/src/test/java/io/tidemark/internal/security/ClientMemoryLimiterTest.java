@@ -11,7 +11,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class ClientMemoryLimiterTest {
-  private record Held(String principal, AtomicLong bytes) implements ClientMemoryLimiter.Holder {
+  private record Held(String principal, AtomicLong bytes)
+      implements ClientMemoryLimiter.Connection {
     @Override
     public long bufferedBytes() {
       return bytes.get();
@@ -33,7 +34,7 @@ class ClientMemoryLimiterTest {
             new Held("hoarder", new AtomicLong(35)),
             new Held("honest", new AtomicLong(50)));
 
-    all.forEach(memory::buffersChanged);
+    all.forEach(memory::handleBuffersChanged);
 
     assertEquals(List.of(30L, 0L, 50L), all.stream().map(Held::bufferedBytes).toList());
   }
@@ -43,7 +44,7 @@ class ClientMemoryLimiterTest {
     ClientMemoryLimiter memory =
         new ClientMemoryLimiter(new MemoryBudget(0).open(MemoryCategory.REQUESTS, "port"), 200);
 
-    memory.addRequests("hoarder", 110);
+    memory.addRequestBytes("hoarder", 110);
 
     assertFalse(memory.acceptsRequests("hoarder"));
     assertTrue(memory.acceptsRequests("honest"));

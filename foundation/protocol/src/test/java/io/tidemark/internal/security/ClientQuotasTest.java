@@ -19,20 +19,20 @@ class ClientQuotasTest {
   /** How many seconds the quota makes a client wait that sends 100,000 bytes after a pause. */
   private static long secondsFor(PrincipalQuota quota, long day) {
     long now = System.nanoTime() + day * 86_400 * SECOND;
-    quota.received(100_000, now);
-    return quota.waitNanos(now) / SECOND;
+    quota.recordRequest(100_000, now);
+    return quota.throttleNanos(now) / SECOND;
   }
 
   @Test
   void a_rate_that_is_set_at_run_time_applies_to_open_connections_until_it_is_removed() {
-    PrincipalQuota alice = quotas.of("User:alice");
-    PrincipalQuota bob = quotas.of("User:bob");
+    PrincipalQuota alice = quotas.quotaOf("User:alice");
+    PrincipalQuota bob = quotas.quotaOf("User:bob");
 
-    quotas.change(Map.of("", Map.of(ClientQuotas.BYTES_IN, "10000")));
+    quotas.setDynamicRates(Map.of("", Map.of(ClientQuotas.BYTES_IN, "10000")));
     assertEquals(List.of(99L, 9L), List.of(secondsFor(alice, 1), secondsFor(bob, 1)));
-    quotas.change(Map.of("alice", Map.of(ClientQuotas.BYTES_IN, "20000")));
+    quotas.setDynamicRates(Map.of("alice", Map.of(ClientQuotas.BYTES_IN, "20000")));
     assertEquals(List.of(4L, 0L), List.of(secondsFor(alice, 2), secondsFor(bob, 2)));
-    quotas.change(Map.of());
+    quotas.setDynamicRates(Map.of());
     assertEquals(99, secondsFor(alice, 3));
   }
 }

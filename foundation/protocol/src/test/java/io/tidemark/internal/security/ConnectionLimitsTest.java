@@ -38,10 +38,10 @@ class ConnectionLimitsTest {
 
     assertEquals(Optional.of("idle"), limits.add("first", host(1)));
     limits.remove("idle");
-    limits.authenticated("first");
+    limits.markAuthenticated("first");
     assertEquals(Optional.of("same host"), limits.add("same host", host(1)));
     assertEquals(Optional.empty(), limits.add("second", host(2)));
-    limits.authenticated("second");
+    limits.markAuthenticated("second");
     assertEquals(Optional.of("third"), limits.add("third", host(3)));
     limits.remove("first");
     assertEquals(Optional.empty(), limits.add("third", host(1)));

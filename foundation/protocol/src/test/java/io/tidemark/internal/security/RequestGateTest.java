@@ -43,47 +43,55 @@ class RequestGateTest {
   private static final PartitionId ORDERS = new PartitionId(new UUID(1, 1), 0);
   private static final Caller CLIENT = new Caller(Caller.Kind.CLIENT, "alice", "10.0.0.1");
 
-  private final List<Response> answers = new ArrayList<>();
-  private final List<RequiredPermission> asked = new ArrayList<>();
+  private final List<Response> responses = new ArrayList<>();
+  private final List<RequiredPermission> checkedPermissions = new ArrayList<>();
   private final RequestGate gate = gate(true);
 
   private RequestGate gate(boolean allowed) {
     return new RequestGate(
         (caller, access) -> {
-          asked.add(access);
+          checkedPermissions.add(access);
           return allowed;
         },
         partition -> partition.equals(ORDERS) ? "orders" : "");
   }
 
   private static FetchRequest fetch() {
-    return FetchRequest.reader(ORDERS, /* leaderEpoch= */ 1, /* offset= */ 0, /* maxWaitMs= */ 0, /* maxBytes= */ 100);
+    return FetchRequest.forConsumer(
+        ORDERS, /* leaderEpoch= */ 1, /* offset= */ 0, /* maxWaitMs= */ 0, /* maxBytes= */ 100);
   }
 
   @Test
   void a_request_is_authorized_once_and_counted_when_it_is_answered() {
     List<java.util.function.Consumer<FetchResponse>> open = new ArrayList<>();
-    gate.pass(CLIENT, fetch(), answers::add, open::add);
+    gate.handleRequest(CLIENT, fetch(), responses::add, open::add);
 
-    assertEquals(List.of(RequiredPermission.topic(Operation.READ, "orders")), asked);
-    assertEquals(0, counts().get("Fetch").answered());
+    assertEquals(List.of(RequiredPermission.topic(Operation.READ, "orders")), checkedPermissions);
+    assertEquals(0, counts().get("Fetch").responseCount());
 
-    open.get(0).accept(FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, /* leaderId= */ 1, /* leaderEpoch= */ 1));
-    gate.pass(
+    open.get(0)
+        .accept(
+            FetchResponse.of(
+                /* highWatermark= */ 0,
+                /* logStartOffset= */ 0,
+                /* leaderId= */ 1,
+                /* leaderEpoch= */ 1));
+    gate.handleRequest(
         CLIENT,
         fetch(),
-        answers::add,
-        answer -> answer.accept(FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 1, 1)));
+        responses::add,
+        respond -> respond.accept(FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 1, 1)));
 
     RequestStatistics count = counts().get("Fetch");
-    assertEquals(2, answers.size());
-    assertEquals(2, count.answered());
+    assertEquals(2, responses.size());
+    assertEquals(2, count.responseCount());
     assertEquals(1, count.errors());
     assertThat(count.times().sumNanos()).isGreaterThan(0);
   }
 
   private Map<String, RequestStatistics> counts() {
-    return gate.counts().stream().collect(Collectors.toMap(RequestStatistics::request, it -> it));
+    return gate.statistics().stream()
+        .collect(Collectors.toMap(RequestStatistics::request, it -> it));
   }
 
   @Test
@@ -91,50 +99,53 @@ class RequestGateTest {
     RequestGate closed = gate(false);
     ListOffsetsRequest list = new ListOffsetsRequest(ORDERS, 1, Position.LATEST, -1);
 
-    closed.<ListOffsetsResponse>pass(CLIENT, list, answers::add, this::neverCalled);
-    closed.pass(CLIENT, new FetchOffsets("billing"), answers::add, this::neverCalled);
-    closed.pass(CLIENT, new AddVoter(4), answers::add, this::neverCalled);
+    closed.<ListOffsetsResponse>handleRequest(CLIENT, list, responses::add, this::neverCalled);
+    closed.handleRequest(CLIENT, new FetchOffsets("billing"), responses::add, this::neverCalled);
+    closed.handleRequest(CLIENT, new AddVoter(4), responses::add, this::neverCalled);
 
     assertEquals(
         List.of(
             ErrorCode.TOPIC_AUTHORIZATION_FAILED,
             ErrorCode.GROUP_AUTHORIZATION_FAILED,
             ErrorCode.CLUSTER_AUTHORIZATION_FAILED),
-        answers.stream().map(Response::error).toList());
-    assertTrue(answers.get(1).toString().contains("alice"), answers::toString);
-    assertTrue(answers.get(1).toString().contains("DESCRIBE GROUP 'billing'"), answers::toString);
-    assertEquals(3, closed.counts().stream().mapToLong(RequestStatistics::errors).sum());
+        responses.stream().map(Response::error).toList());
+    assertTrue(responses.get(1).toString().contains("alice"), responses::toString);
+    assertTrue(
+        responses.get(1).toString().contains("DESCRIBE GROUP 'billing'"), responses::toString);
+    assertEquals(3, closed.statistics().stream().mapToLong(RequestStatistics::errors).sum());
   }
 
   private static ProduceRequest produce(long producerId) {
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 100);
-    batch.producer(producerId, /* producerEpoch= */ (short) 0, /* baseSequence= */ 0).append(/* timestamp= */ 0, /* key= */ null, /* value= */ null, List.of());
+    batch
+        .setProducer(producerId, /* producerEpoch= */ (short) 0, /* baseSequence= */ 0)
+        .append(/* timestamp= */ 0, /* key= */ null, /* value= */ null, List.of());
     return new ProduceRequest(ORDERS, Acks.ALL, batch.build(0, -1));
   }
 
   @Test
   void a_client_writes_only_with_a_producer_id_of_its_own_principal() {
     Caller other = new Caller(Caller.Kind.CLIENT, "mallory", "10.0.0.1");
-    gate.pass(
+    gate.handleRequest(
         CLIENT,
         new InitProducerId(),
-        answers::add,
-        answer -> answer.accept(new ProducerIdGiven(ErrorCode.NONE, 7)));
-    long id = ((ProducerIdGiven) answers.remove(0)).producerId();
+        responses::add,
+        respond -> respond.accept(new ProducerIdGiven(ErrorCode.NONE, 7)));
+    long id = ((ProducerIdGiven) responses.remove(0)).producerId();
     List<Object> passed = new ArrayList<>();
 
-    gate.<ProduceResponse>pass(CLIENT, produce(id), answers::add, passed::add);
-    gate.<ProduceResponse>pass(other, produce(-1), answers::add, passed::add);
-    gate.<ProduceResponse>pass(other, produce(id), answers::add, this::neverCalled);
-    gate.<ProduceResponse>pass(other, produce(8), answers::add, this::neverCalled);
+    gate.<ProduceResponse>handleRequest(CLIENT, produce(id), responses::add, passed::add);
+    gate.<ProduceResponse>handleRequest(other, produce(-1), responses::add, passed::add);
+    gate.<ProduceResponse>handleRequest(other, produce(id), responses::add, this::neverCalled);
+    gate.<ProduceResponse>handleRequest(other, produce(8), responses::add, this::neverCalled);
 
     assertEquals(2, passed.size());
     assertEquals(
         List.of(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, ErrorCode.CLUSTER_AUTHORIZATION_FAILED),
-        answers.stream().map(Response::error).toList());
+        responses.stream().map(Response::error).toList());
   }
 
-  private void neverCalled(Object answer) {
+  private void neverCalled(Object respond) {
     throw new AssertionError("a refused request was carried out");
   }
 
@@ -142,21 +153,26 @@ class RequestGateTest {
   void a_request_with_a_null_field_is_rejected_unless_the_field_is_optional() {
     List<Object> passed = new ArrayList<>();
 
-    gate.pass(
+    gate.handleRequest(
         Caller.APPLICATION,
         new ControllerRequest.DeleteTopic(null, ORDERS.topicId()),
-        answers::add,
+        responses::add,
         passed::add);
-    gate.pass(
+    gate.handleRequest(
         CLIENT,
-        GroupRequest.CommitOffsets.ofKafka("g", "", 0, List.of(new CommittedOffset(/* partition= */ null, /* offset= */ 0, /* leaderEpoch= */ 0))),
-        answers::add,
+        GroupRequest.CommitOffsets.ofKafka(
+            "g",
+            "",
+            0,
+            List.of(
+                new CommittedOffset(/* partition= */ null, /* offset= */ 0, /* leaderEpoch= */ 0))),
+        responses::add,
         passed::add);
-    gate.pass(CLIENT, new ControllerRequest.ListAcls(null), answers::add, passed::add);
+    gate.handleRequest(CLIENT, new ControllerRequest.ListAcls(null), responses::add, passed::add);
 
     assertEquals(
         List.of(ErrorCode.INVALID_REQUEST, ErrorCode.INVALID_REQUEST),
-        answers.stream().map(Response::error).toList());
+        responses.stream().map(Response::error).toList());
     assertEquals(1, passed.size());
   }
 
@@ -165,21 +181,21 @@ class RequestGateTest {
     long any = 0;
     var commands =
         new RunCommands(
-            ORDERS, any, any, any, any, CommandTimeouts.UNLIMITED, LengthPrefixedList.NONE);
+            ORDERS, any, any, any, any, CommandTimeouts.UNLIMITED, LengthPrefixedList.EMPTY);
     for (SessionRequest write : List.of(new OpenSession(ORDERS, any), commands)) {
-      assertEquals(RequiredPermission.CLUSTER_ACTION, write.access("__journal"));
-      assertEquals(RequiredPermission.CLUSTER_ACTION, write.access("__journal.second"));
+      assertEquals(RequiredPermission.CLUSTER_ACTION, write.requiredPermission("__journal"));
+      assertEquals(RequiredPermission.CLUSTER_ACTION, write.requiredPermission("__journal.second"));
     }
   }
 
   @Test
   void delivering_state_machine_messages_requires_the_cluster_action_permission() {
-    var delivery = new DeliverMessages(ORDERS, LengthPrefixedList.NONE);
+    var delivery = new DeliverMessages(ORDERS, LengthPrefixedList.EMPTY);
     new RequestGate(
             (caller, access) -> !access.equals(RequiredPermission.CLUSTER_ACTION),
             it -> "__machines.orders")
-        .pass(CLIENT, delivery, answers::add, this::neverCalled);
+        .handleRequest(CLIENT, delivery, responses::add, this::neverCalled);
 
-    assertEquals(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, answers.get(0).error());
+    assertEquals(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, responses.get(0).error());
   }
 }

@@ -63,7 +63,7 @@ class ArteryControlStreamTest {
   void a_response_overtakes_a_slow_message_and_reaches_only_the_requesting_actor_incarnation() {
     join();
 
-    assertAnswerOvertakes();
+    assertResponseOvertakes();
   }
 
   @Test
@@ -77,18 +77,18 @@ class ArteryControlStreamTest {
     sender.system().classicSystem().eventStream().publish(gossip);
     await(() -> cluster.state().unreachable().size() == 1);
 
-    assertAnswerOvertakes();
+    assertResponseOvertakes();
   }
 
-  private void assertAnswerOvertakes() {
-    TestProbe<ControllerAnswered> asker = receiver.createTestProbe();
-    String path = ActorRefResolver.get(receiver.system()).toSerializationFormat(asker.ref());
+  private void assertResponseOvertakes() {
+    TestProbe<ControllerAnswered> requester = receiver.createTestProbe();
+    String path = ActorRefResolver.get(receiver.system()).toSerializationFormat(requester.ref());
     Semaphore serializer = new Semaphore(0);
     resolve(path).unsafeUpcast().tell(new Slow(serializer));
     try {
-      stream.tell(resolve(path.replaceFirst("#.*", "#1")), answer(1));
-      stream.tell(resolve(path), answer(2));
-      asker.expectMessage(answer(2));
+      stream.tell(resolve(path.replaceFirst("#.*", "#1")), response(1));
+      stream.tell(resolve(path), response(2));
+      requester.expectMessage(response(2));
     } finally {
       serializer.release();
     }
@@ -115,10 +115,10 @@ class ArteryControlStreamTest {
     var classic = sender.system().classicSystem();
     TestProbe<Dropped> dropped = sender.createTestProbe();
     classic.eventStream().subscribe(Adapter.toClassic(dropped.ref()), Dropped.class);
-    ActorSelection away = classic.actorSelection(receiver.system().address() + "/user/away");
+    ActorSelection unreachable = classic.actorSelection(receiver.system().address() + "/user/away");
 
     for (int i = 0; i < 1_000; i++) {
-      stream.tell(away, answer(i));
+      stream.tell(unreachable, response(i));
     }
 
     assertEquals("Due to overflow of send queue, size [256]", dropped.receiveMessage().reason());
@@ -145,7 +145,7 @@ class ArteryControlStreamTest {
     return ActorRefResolver.get(sender.system()).resolveActorRef(path);
   }
 
-  private static ControllerAnswered answer(long id) {
+  private static ControllerAnswered response(long id) {
     return new ControllerAnswered(id, new ControllerResponse.Done(ErrorCode.NONE));
   }
 }

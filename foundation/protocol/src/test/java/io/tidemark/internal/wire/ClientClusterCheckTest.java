@@ -15,17 +15,37 @@ class ClientClusterCheckTest {
 
   private final ClientClusterCheck cluster = new ClientClusterCheck();
 
-  private static NodeIdentity nodeWithoutCluster() { return nodeOf(/* clusterId= */ null, /* generation= */ 0); }
+  private static NodeIdentity nodeWithoutCluster() {
+    return nodeOf(/* clusterId= */ null, /* generation= */ 0);
+  }
 
-private static NodeIdentity restoredNodeOf(UUID clusterId, Restored source) { return nodeOf(clusterId, /* generation= */ 0, source); }
+  private static NodeIdentity restoredNodeOf(UUID clusterId, Restored source) {
+    return nodeOf(clusterId, /* generation= */ 0, source);
+  }
 
-private static NodeIdentity nodeOf(UUID clusterId, long generation) { return nodeOf(clusterId, generation, /* source= */ null); }
+  private static NodeIdentity nodeOf(UUID clusterId, long generation) {
+    return nodeOf(clusterId, generation, /* source= */ null);
+  }
 
-private static NodeIdentity nodeOf(UUID clusterId, long generation, Restored source) { return new NodeIdentity(clusterId, generation, source, /* id= */ -1, /* directory= */ null, /* address= */ "", /* voters= */ List.of(), /* endOffset= */ 0); }
+  private static NodeIdentity nodeOf(UUID clusterId, long generation, Restored source) {
+    return new NodeIdentity(
+        clusterId,
+        generation,
+        source,
+        /* id= */ -1,
+        /* directory= */ null,
+        /* address= */ "",
+        /* voters= */ List.of(),
+        /* endOffset= */ 0);
+  }
 
-private boolean accepts(NodeIdentity node) { return cluster.checking(() -> false).check(node).isEmpty(); }
+  private boolean accepts(NodeIdentity node) {
+    return cluster.newConnectionCheck(() -> false).check(node).isEmpty();
+  }
 
-private boolean acceptsWhenOwnClusterIsGone(NodeIdentity node) { return cluster.checking(() -> true).check(node).isEmpty(); }
+  private boolean acceptsWhenOwnClusterIsGone(NodeIdentity node) {
+    return cluster.newConnectionCheck(() -> true).check(node).isEmpty();
+  }
 
   @Test
   void a_client_rejects_a_different_cluster_and_an_older_generation_of_its_own_cluster() {
@@ -52,7 +72,9 @@ private boolean acceptsWhenOwnClusterIsGone(NodeIdentity node) { return cluster.
   @Test
   void a_client_of_a_restored_cluster_accepts_a_later_restore_but_not_an_earlier_restore() {
     assertTrue(accepts(restoredNodeOf(SECOND, new Restored(FIRST, 10))));
-    assertFalse(acceptsWhenOwnClusterIsGone(restoredNodeOf(new UUID(3, 3), new Restored(FIRST, 9))));
-    assertTrue(acceptsWhenOwnClusterIsGone(restoredNodeOf(new UUID(4, 4), new Restored(FIRST, 11))));
+    assertFalse(
+        acceptsWhenOwnClusterIsGone(restoredNodeOf(new UUID(3, 3), new Restored(FIRST, 9))));
+    assertTrue(
+        acceptsWhenOwnClusterIsGone(restoredNodeOf(new UUID(4, 4), new Restored(FIRST, 11))));
   }
 }

@@ -13,15 +13,16 @@ import org.junit.jupiter.api.Test;
 class EnumCodesTest {
   @Test
   void each_enum_constant_keeps_its_wire_code_and_unknown_codes_are_rejected() {
-    assertCodes(List.of(Acks.NONE, Acks.LEADER, Acks.ALL), EnumCodes::of, EnumCodes::acks);
+    assertCodes(
+        List.of(Acks.NONE, Acks.LEADER, Acks.ALL), EnumCodes::encode, EnumCodes::decodeAcks);
     assertCodes(
         List.of(IsolationLevel.READ_UNCOMMITTED, IsolationLevel.READ_COMMITTED),
-        EnumCodes::of,
-        EnumCodes::isolation);
+        EnumCodes::encode,
+        EnumCodes::decodeIsolation);
     assertCodes(
         List.of(Position.EARLIEST, Position.LATEST, Position.AT_TIME, Position.EARLIEST_LOCAL),
-        EnumCodes::of,
-        EnumCodes::position);
+        EnumCodes::encode,
+        EnumCodes::decodePosition);
   }
 
   private static <E extends Enum<E>> void assertCodes(

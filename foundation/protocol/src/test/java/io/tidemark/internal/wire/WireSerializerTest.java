@@ -46,10 +46,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 class WireSerializerTest {
   private static final PartitionId ID = new PartitionId(new UUID(7, 8), 3);
   private static final CurrentLeader LEADER = new CurrentLeader(2, 9);
-  /** The manifests of the messages whose fields are followed by records or another payload. */
-private static final List<String> MANIFESTS_WITH_TRAILING_PAYLOAD = List.of("f", "P", "s", "T", "t", "M", "R", "r", "w", "C", "c", "b");
 
-private static ActorTestKit kit;
+  /** The manifests of the messages whose fields are followed by records or another payload. */
+  private static final List<String> MANIFESTS_WITH_TRAILING_PAYLOAD =
+      List.of("f", "P", "s", "T", "t", "M", "R", "r", "w", "C", "c", "b");
+
+  private static ActorTestKit kit;
   private static WireSerializer serializer;
 
   @BeforeAll
@@ -74,31 +76,92 @@ private static ActorTestKit kit;
     TestProbe<ReplicaMessage.Data> probe = kit.createTestProbe();
     ByteBuffer bytes = ByteBuffer.wrap(new byte[] {1, 2, 3});
     FetchRequest follower =
-        new FetchRequest(new Fetcher.Follower(/* replicaId= */ 1, /* brokerEpoch= */ 2, new UUID(3, 4), /* ackOffset= */ 5, /* logStartOffset= */ 6, /* highWatermark= */ 7, /* parked= */ true, /* hasWaitingConsumers= */ false, /* offsetsOnly= */ false), ID, /* leaderEpoch= */ 8, /* fetchOffset= */ 9, /* lastFetchedEpoch= */ 10, /* maxWaitMs= */ 11, /* minBytes= */ 12, /* maxBytes= */ 13);
+        new FetchRequest(
+            new Fetcher.Follower(
+                /* replicaId= */ 1,
+                /* brokerEpoch= */ 2,
+                new UUID(3, 4),
+                /* ackOffset= */ 5,
+                /* logStartOffset= */ 6,
+                /* highWatermark= */ 7,
+                /* parked= */ true,
+                /* hasWaitingConsumers= */ false,
+                /* offsetsOnly= */ false),
+            ID,
+            /* leaderEpoch= */ 8,
+            /* fetchOffset= */ 9,
+            /* lastFetchedEpoch= */ 10,
+            /* maxWaitMs= */ 11,
+            /* minBytes= */ 12,
+            /* maxBytes= */ 13);
     Fetcher catchingUp =
-        new Fetcher.Follower(/* replicaId= */ 1, /* brokerEpoch= */ 2, /* directoryId= */ null, /* ackOffset= */ 5, /* logStartOffset= */ 6, /* highWatermark= */ 7, /* parked= */ false, /* hasWaitingConsumers= */ false, /* offsetsOnly= */ true);
+        new Fetcher.Follower(
+            /* replicaId= */ 1,
+            /* brokerEpoch= */ 2,
+            /* directoryId= */ null,
+            /* ackOffset= */ 5,
+            /* logStartOffset= */ 6,
+            /* highWatermark= */ 7,
+            /* parked= */ false,
+            /* hasWaitingConsumers= */ false,
+            /* offsetsOnly= */ true);
     Fetcher consumer = new Fetcher.Consumer("rack-\u20ac", IsolationLevel.READ_COMMITTED);
     FetchResponse response =
-        new FetchResponse(ErrorCode.NONE, /* highWatermark= */ 1, /* lastStableOffset= */ 2, /* logStartOffset= */ 3, new Diverging(4, 5), LEADER, List.of(new AbortedTransaction(6, 7)), /* preferredReadReplica= */ 8, bytes);
+        new FetchResponse(
+            ErrorCode.NONE,
+            /* highWatermark= */ 1,
+            /* lastStableOffset= */ 2,
+            /* logStartOffset= */ 3,
+            new Diverging(4, 5),
+            LEADER,
+            List.of(new AbortedTransaction(6, 7)),
+            /* preferredReadReplica= */ 8,
+            bytes);
     FetchSnapshotRequest snapshot =
-        new FetchSnapshotRequest(/* replicaId= */ 1, new UUID(3, 4), /* leaderEpoch= */ 5, FetchSnapshotRequest.LATEST, /* snapshotEpoch= */ -1, /* position= */ 8, /* maxBytes= */ 9);
+        new FetchSnapshotRequest(
+            /* replicaId= */ 1,
+            new UUID(3, 4),
+            /* leaderEpoch= */ 5,
+            FetchSnapshotRequest.LATEST,
+            /* snapshotEpoch= */ -1,
+            /* position= */ 8,
+            /* maxBytes= */ 9);
     FetchSnapshotResponse piece =
-        new FetchSnapshotResponse(ErrorCode.NONE, LEADER, /* snapshotEnd= */ 10, /* snapshotEpoch= */ 11, List.of(new Voter(1, new UUID(5, 6), "host-\u20ac:1")), /* size= */ 12, /* position= */ 13, bytes);
+        new FetchSnapshotResponse(
+            ErrorCode.NONE,
+            LEADER,
+            /* snapshotEnd= */ 10,
+            /* snapshotEpoch= */ 11,
+            List.of(new Voter(1, new UUID(5, 6), "host-\u20ac:1")),
+            /* size= */ 12,
+            /* position= */ 13,
+            bytes);
     return Stream.of(
         new ReplicaMessage.Ask(20, snapshot, probe.ref().narrow()),
         new ReplicaMessage.Reply(21, piece),
         new ReplicaMessage.Ask(1, follower, probe.ref().narrow()),
-        new ReplicaMessage.Ask(2, FetchRequest.reader(ID, /* leaderEpoch= */ 1, /* offset= */ 2, /* maxWaitMs= */ 3, /* maxBytes= */ 4), probe.ref().narrow()),
+        new ReplicaMessage.Ask(
+            2,
+            FetchRequest.forConsumer(
+                ID, /* leaderEpoch= */ 1, /* offset= */ 2, /* maxWaitMs= */ 3, /* maxBytes= */ 4),
+            probe.ref().narrow()),
         new ReplicaMessage.Reply(3, response),
         new ReplicaMessage.Reply(4, FetchResponse.failed(ErrorCode.KAFKA_STORAGE_ERROR, 1, 2)),
         new ReplicaMessage.Ask(
             5,
-            new ProduceRequest(ID, 4, Acks.ALL, bytes).withReceived(bytes),
+            new ProduceRequest(ID, 4, Acks.ALL, bytes).withReceivedBatches(bytes),
             probe.ref().narrow()),
         new ReplicaMessage.Reply(
             6, new ProduceResponse(ErrorCode.CORRUPT_MESSAGE, -1, -1, LEADER, "why, and \u20ac")),
         new ReplicaMessage.Ask(7, new OffsetsForLeaderEpochRequest(ID, 1, 2), probe.ref().narrow()),
-        new ReplicaMessage.Reply(8, new OffsetsForLeaderEpochResponse(ErrorCode.NONE, /* epoch= */ 1, /* endOffset= */ 2, /* logStartOffset= */ 3, /* logEndOffset= */ 4)),
+        new ReplicaMessage.Reply(
+            8,
+            new OffsetsForLeaderEpochResponse(
+                ErrorCode.NONE,
+                /* epoch= */ 1,
+                /* endOffset= */ 2,
+                /* logStartOffset= */ 3,
+                /* logEndOffset= */ 4)),
         new ReplicaMessage.Ask(20, follower.withFetcher(catchingUp), probe.ref().narrow()),
         new ReplicaMessage.Ask(21, follower.withFetcher(consumer), probe.ref().narrow()),
         new ReplicaMessage.Reply(
@@ -141,9 +204,10 @@ private static ActorTestKit kit;
     byte[] bytes = serializer.toBinary(message);
 
     for (int length = 0; length < bytes.length; length++) {
-      byte[] cut = java.util.Arrays.copyOf(bytes, length);
+      byte[] truncated = java.util.Arrays.copyOf(bytes, length);
       assertThrows(
-          RuntimeException.class, () -> serializer.fromBinary(cut, serializer.manifest(message)));
+          RuntimeException.class,
+          () -> serializer.fromBinary(truncated, serializer.manifest(message)));
     }
   }
 
@@ -154,12 +218,12 @@ private static ActorTestKit kit;
     byte[] bytes = serializer.toBinary(message);
     bytes[0] = 9;
 
-    IllegalArgumentException refused =
+    IllegalArgumentException rejection =
         assertThrows(
             IllegalArgumentException.class,
             () -> serializer.fromBinary(bytes, serializer.manifest(message)));
 
-    assertTrue(refused.getMessage().contains("message has version 9"), refused.getMessage());
+    assertTrue(rejection.getMessage().contains("message has version 9"), rejection.getMessage());
   }
 
   /** As a later release would write it: with a field more behind those of today. */

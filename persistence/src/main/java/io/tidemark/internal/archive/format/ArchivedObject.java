@@ -1,7 +1,7 @@
 package io.tidemark.internal.archive.format;
 
-import org.jspecify.annotations.Nullable;
 import static java.util.Objects.requireNonNull;
+
 import io.tidemark.internal.log.LogEvent.RemotePartInstalled;
 import io.tidemark.internal.log.producer.ProducerStates;
 import io.tidemark.internal.record.RecordBatch;
@@ -12,6 +12,7 @@ import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads one uploaded piece of a partition's log from the object store, and verifies its checksums.
@@ -33,61 +34,68 @@ public record ArchivedObject(
    * How much of a trailer is downloaded at first. A larger trailer takes a second read, after its
    * declared size has been checked.
    */
-  private static final int USUAL_TRAILER_BYTES = 1 << 20;
+  private static final int INITIAL_TRAILER_READ_BYTES = 1 << 20;
 
-  /** Opens an object by downloading and verifying its trailer. The batches are downloaded on demand. */
+  /**
+   * Opens an object by downloading and verifying its trailer. The batches are downloaded on demand.
+   */
   public static ArchivedObject open(PartitionFolder folder, ObjectName name) {
-    return of(folder, name, name.bytes(), download(folder, name, name.bytes()));
+    return fromDownload(folder, name, name.batchBytes(), download(folder, name, name.batchBytes()));
   }
 
   /**
-   * Downloads the bytes for {@link #of}: the batches from the position on, and at most 1 MiB of the
-   * trailer, however large the stored object is.
+   * Downloads the bytes for {@link #fromDownload}: the batches from the position on, and at most 1
+   * MiB of the trailer, however large the stored object is.
    */
   public static ByteBuffer download(PartitionFolder folder, ObjectName name, int position) {
-    return folder.get(name, position, name.bytes() - position + USUAL_TRAILER_BYTES);
+    return folder.get(name, position, name.batchBytes() - position + INITIAL_TRAILER_READ_BYTES);
   }
 
   /**
-   * Opens an object from bytes that were already downloaded, and checks that its trailer is intact and matches its name.
+   * Opens an object from bytes that were already downloaded, and checks that its trailer is intact
+   * and matches its name.
    *
    * @param position where the bytes begin in the object: at 0, or at the trailer
    * @param bytes the result of {@link #download}
    */
-  public static ArchivedObject of(
+  public static ArchivedObject fromDownload(
       PartitionFolder folder, ObjectName name, int position, ByteBuffer bytes) {
-    int batches = Math.min(name.bytes() - position, bytes.remaining());
-    ByteBuffer encoded = wholeTrailer(folder, name, bytes.slice().position(batches).slice());
+    int batchBytes = Math.min(name.batchBytes() - position, bytes.remaining());
+    ByteBuffer encoded = readWholeTrailer(folder, name, bytes.slice().position(batchBytes).slice());
     ObjectTrailer trailer = parse(folder, name, () -> ObjectTrailer.decode(encoded));
     if (trailer == null) {
-      throw folder.damaged(name, "its trailer is truncated, or has a wrong checksum");
+      throw folder.damagedException(name, "its trailer is truncated, or has a wrong checksum");
     }
     RemotePartInstalled state = trailer.state();
-    if (state.endOffset() != name.whole().end()
+    if (state.endOffset() != name.whole().endOffset()
         || state.epochs().latest() != name.whole().epoch()
-        || !trailer.fits(name)) {
-      throw folder.damaged(name, "it has the content of another object");
+        || !trailer.matches(name)) {
+      throw folder.damagedException(name, "it has the content of another object");
     }
     // Copy the batches, because a slice would also keep the trailer's bytes in memory.
     ByteBuffer content =
         position == 0
-            ? ByteBuffer.allocate(batches).put(bytes.slice().limit(batches)).flip()
+            ? ByteBuffer.allocate(batchBytes).put(bytes.slice().limit(batchBytes)).flip()
             : null;
     return new ArchivedObject(folder, name, trailer, content);
   }
 
-  /** Returns all bytes of the trailer. If the first download may have cut it off, the trailer is downloaded again with the size that it declares. */
-  private static ByteBuffer wholeTrailer(
+  /**
+   * Returns all bytes of the trailer. If the first download may have cut it off, the trailer is
+   * downloaded again with the size that it declares.
+   */
+  private static ByteBuffer readWholeTrailer(
       PartitionFolder folder, ObjectName name, ByteBuffer beginning) {
-    if (beginning.remaining() < USUAL_TRAILER_BYTES) {
+    if (beginning.remaining() < INITIAL_TRAILER_READ_BYTES) {
       return beginning;
     }
-    long declared = ObjectTrailer.declaredBytes(beginning);
-    if (declared < USUAL_TRAILER_BYTES || declared > ObjectTrailer.maxBytesOf(name)) {
-      throw folder.oversized(name);
+    long declaredBytes = ObjectTrailer.declaredBytes(beginning);
+    if (declaredBytes < INITIAL_TRAILER_READ_BYTES
+        || declaredBytes > ObjectTrailer.maxBytesOf(name)) {
+      throw folder.oversizedException(name);
     }
     // Read one extra byte, so that the checksum fails if anything follows the trailer.
-    return folder.get(name, name.bytes(), (int) declared + 1).slice();
+    return folder.get(name, name.batchBytes(), (int) declaredBytes + 1).slice();
   }
 
   /**
@@ -100,37 +108,40 @@ public record ArchivedObject(
     } catch (NewerFormatException e) {
       throw e;
     } catch (RuntimeException e) {
-      throw folder.damaged(name, "it is malformed (%.200s)".formatted(e));
+      throw folder.damagedException(name, "it is malformed (%.200s)".formatted(e));
     }
   }
 
-  /** Returns the number of byte ranges in the object's index, each of which is downloaded as a whole. */
-  public int ranges() {
+  /**
+   * Returns the number of byte ranges in the object's index, each of which is downloaded as a
+   * whole.
+   */
+  public int rangeCount() {
     return trailer.ranges().size();
   }
 
   /** Returns the index of the range that contains the offset. */
-  public int rangeOf(long offset) {
-    return BinarySearch.first(trailer.ranges(), it -> it.end() > offset);
+  public int rangeIndexOf(long offset) {
+    return BinarySearch.firstIndex(trailer.ranges(), it -> it.endOffset() > offset);
   }
 
   /** Returns the batches of the range with this index, after verifying the range's checksum. */
-  public ByteBuffer read(int index) {
+  public ByteBuffer readRange(int index) {
     ObjectTrailer.Range range = trailer.ranges().get(index);
     ByteBuffer batches =
         content != null
             ? content.slice(range.position(), range.bytes())
             : folder.get(name, range.position(), range.bytes()).slice();
     if (batches.limit() != range.bytes()
-        || Crc32cCombiner.of(batches, 0, range.bytes()) != range.crc()) {
-      throw folder.damaged(
+        || Crc32cCombiner.checksum(batches, 0, range.bytes()) != range.crc()) {
+      throw folder.damagedException(
           name,
           "the %s bytes at position %s have a wrong checksum"
               .formatted(range.bytes(), range.position()));
     }
-    List<RecordBatch> parsed = parse(folder, name, () -> RecordBatches.list(batches));
-    if (parsed.get(parsed.size() - 1).nextOffset() != range.end()) {
-      throw folder.damaged(
+    List<RecordBatch> parsed = parse(folder, name, () -> RecordBatches.parse(batches));
+    if (parsed.get(parsed.size() - 1).nextOffset() != range.endOffset()) {
+      throw folder.damagedException(
           name, "the batches at position %s do not match its index".formatted(range.position()));
     }
     return batches;
@@ -138,10 +149,10 @@ public record ArchivedObject(
 
   /** Reads the whole object, and throws if the checksum of any byte range or batch is wrong. */
   public void verify() {
-    for (int i = 0; i < ranges(); i++) {
-      for (RecordBatch batch : RecordBatches.list(read(i))) {
+    for (int i = 0; i < rangeCount(); i++) {
+      for (RecordBatch batch : RecordBatches.parse(readRange(i))) {
         if (!batch.checksumMatches()) {
-          throw folder.damaged(
+          throw folder.damagedException(
               name, "the batch at offset %s has a wrong checksum".formatted(batch.baseOffset()));
         }
       }
@@ -149,7 +160,9 @@ public record ArchivedObject(
   }
 
   /**
-   * Returns the state of the idempotent producers and open transactions at an offset. For the object's end, that state is in the trailer. For an offset within a merged object, it is rebuilt by reading the batches.
+   * Returns the state of the idempotent producers and open transactions at an offset. For the
+   * object's end, that state is in the trailer. For an offset within a merged object, it is rebuilt
+   * by reading the batches.
    *
    * @param offset an offset from the first entry of {@link ObjectName#ends} up to the object's end
    */
@@ -157,12 +170,15 @@ public record ArchivedObject(
     if (offset == trailer.state().endOffset()) {
       return trailer.state().producers();
     }
-    RemotePartInstalled earliestState = requireNonNull(trailer.earliest(), "only a merged object has state before its end");
-long from = earliestState.endOffset();
-ProducerStates producers = earliestState.producers();
-    for (int i = rangeOf(from); from < offset && i <= rangeOf(offset - 1); i++) {
-      for (RecordBatch batch : RecordBatches.list(read(i))) {
-        if (from < batch.nextOffset() && batch.nextOffset() <= offset) {
+    RemotePartInstalled earliestState =
+        requireNonNull(trailer.earliestState(), "only a merged object has state before its end");
+    long fromOffset = earliestState.endOffset();
+    ProducerStates producers = earliestState.producers();
+    for (int i = rangeIndexOf(fromOffset);
+        fromOffset < offset && i <= rangeIndexOf(offset - 1);
+        i++) {
+      for (RecordBatch batch : RecordBatches.parse(readRange(i))) {
+        if (fromOffset < batch.nextOffset() && batch.nextOffset() <= offset) {
           producers = producers.append(batch, batch.baseOffset(), batch.baseOffset());
         }
       }
@@ -176,11 +192,11 @@ ProducerStates producers = earliestState.producers();
    *
    * @param range the offsets and epochs of the log, which must include this object
    */
-  public RemotePartInstalled installFor(LogRange range) {
+  public RemotePartInstalled buildInstallEvent(LogRange range) {
     return new RemotePartInstalled(
-        range.start(),
-        name.end(),
-        range.epochs().truncateFromStart(range.start()).truncateFromEnd(name.end()),
-        producersAt(name.end()));
+        range.startOffset(),
+        name.endOffset(),
+        range.epochs().truncateFromStart(range.startOffset()).truncateFromEnd(name.endOffset()),
+        producersAt(name.endOffset()));
   }
 }

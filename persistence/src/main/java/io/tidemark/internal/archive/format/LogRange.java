@@ -1,26 +1,29 @@
 package io.tidemark.internal.archive.format;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.index.LeaderEpochs;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Identifies the records of a partition at the offsets [{@code startOffset}, {@code endOffset}), in order to
- * decide which objects in the object store contain them.
+ * Identifies the records of a partition at the offsets [{@code startOffset}, {@code endOffset}), in
+ * order to decide which objects in the object store contain them.
  *
  * <p>Offsets alone are not enough, because after an unclean leader election the store can hold
  * different records for the same offset. Only one leader writes in an epoch, so the offset and the
  * leader epoch together are unambiguous.
  */
-public record LogRange(long start, long end, LeaderEpochs epochs) {
+public record LogRange(long startOffset, long endOffset, LeaderEpochs epochs) {
 
-  /** Returns the range from a log's start up to the given offset, with all of the log's leader epochs. */
-  public static LogRange of(LogState log, long end) {
-    return new LogRange(log.startOffset(), end, log.epochs());
+  /**
+   * Returns the range from a log's start up to the given offset, with all of the log's leader
+   * epochs.
+   */
+  public static LogRange of(LogState log, long endOffset) {
+    return new LogRange(log.startOffset(), endOffset, log.epochs());
   }
 
   /** Returns the range of a leader's log, including all records that it will append later. */
-  public static LogRange ledAs(LogState log) {
+  public static LogRange unbounded(LogState log) {
     return new LogRange(log.startOffset(), Long.MAX_VALUE, log.epochs());
   }
 
@@ -31,9 +34,9 @@ public record LogRange(long start, long end, LeaderEpochs epochs) {
    * fencing.
    */
   public boolean includes(ObjectName object) {
-    long until = Math.min(object.end(), end);
-    return Math.max(start, object.first()) < until
-        && epochs.epochAt(until - 1) == object.epochAt(until - 1);
+    long commonEndOffset = Math.min(object.endOffset(), endOffset);
+    return Math.max(startOffset, object.firstOffset()) < commonEndOffset
+        && epochs.epochAt(commonEndOffset - 1) == object.epochAt(commonEndOffset - 1);
   }
 
   /**
@@ -45,10 +48,11 @@ public record LogRange(long start, long end, LeaderEpochs epochs) {
       return object;
     }
     for (int i = object.ends().size() - 1; i >= 0; i--) {
-      ObjectName.End each = object.ends().get(i);
-      long until = Math.min(each.offset(), epochs.endOffsetFor(each.epoch(), end).endOffset());
-      if (object.canEndAt(until) && includes(object.upTo(until))) {
-        return object.upTo(until);
+      ObjectName.End epochEnd = object.ends().get(i);
+      long commonEndOffset =
+          Math.min(epochEnd.offset(), epochs.endOffsetFor(epochEnd.epoch(), endOffset).endOffset());
+      if (object.canEndAt(commonEndOffset) && includes(object.upTo(commonEndOffset))) {
+        return object.upTo(commonEndOffset);
       }
     }
     return null;

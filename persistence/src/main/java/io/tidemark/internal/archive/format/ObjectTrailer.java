@@ -1,6 +1,5 @@
 package io.tidemark.internal.archive.format;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.LogEvent.RemotePartInstalled;
 import io.tidemark.internal.log.LogEventCodec;
 import io.tidemark.internal.log.producer.AbortedTransactionIndex;
@@ -10,6 +9,7 @@ import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The metadata that follows the record batches of an object in the object store. It lets a reader
@@ -24,57 +24,63 @@ import java.util.List;
  * @param tombstonesRemovedBelow in a copy of a compacted log, the offset below which compaction may
  *     have removed tombstones
  * @param state the epochs, producers and open transactions at the object's end
- * @param earliest for an object that was merged from several uploads, the same state at the lowest
- *     offset at which a reader can stop, which is the first entry of {@link ObjectName#ends}; null
- *     if that list has one entry
+ * @param earliestState for an object that was merged from several uploads, the same state at the
+ *     lowest offset at which a reader can stop, which is the first entry of {@link
+ *     ObjectName#ends}; null if that list has one entry
  */
 public record ObjectTrailer(
     List<Range> ranges,
     AbortedTransactionIndex aborted,
     long tombstonesRemovedBelow,
     RemotePartInstalled state,
-    @Nullable RemotePartInstalled earliest) {
+    @Nullable RemotePartInstalled earliestState) {
   private static final byte VERSION = 1;
   private static final int ENTRY_BYTES = 32;
 
   /**
    * One entry of the index, which describes consecutive batches that are downloaded together.
    *
-   * @param end the offset after its last batch
+   * @param endOffset the offset after its last batch
    * @param crc the CRC32C of the range's bytes. It is needed because a batch's own checksum covers
    *     neither its offset nor its epoch
    */
-  public record Range(long end, long maxTimestamp, int position, int bytes, int crc) {}
+  public record Range(long endOffset, long maxTimestamp, int position, int bytes, int crc) {}
 
   /**
-   * Returns the maximum size of the named object's trailer. The fixed part is for the producer state, and the
-   * rest is for aborted transactions, whose number grows with the size of the batches.
+   * Returns the maximum size of the named object's trailer. The fixed part is for the producer
+   * state, and the rest is for aborted transactions, whose number grows with the size of the
+   * batches.
    */
   static int maxBytesOf(ObjectName name) {
-    return (16 << 20) + name.bytes() / 2;
+    return (16 << 20) + name.batchBytes() / 2;
   }
 
-  /** Returns the size of an encoded trailer according to its length field, which has not been verified yet. */
+  /**
+   * Returns the size of an encoded trailer according to its length field, which has not been
+   * verified yet.
+   */
   static long declaredBytes(ByteBuffer beginning) {
-    int lengthAt = Integer.BYTES + 1;
-    return lengthAt + Integer.BYTES + Integer.toUnsignedLong(beginning.getInt(lengthAt));
+    int lengthPosition = Integer.BYTES + 1;
+    return lengthPosition
+        + Integer.BYTES
+        + Integer.toUnsignedLong(beginning.getInt(lengthPosition));
   }
 
   /** Returns whether the index covers exactly the bytes and offsets that the name announces. */
-  boolean fits(ObjectName name) {
+  boolean matches(ObjectName name) {
     long position = 0;
-    long offset = name.first();
+    long offset = name.firstOffset();
     for (Range range : ranges) {
-      if (range.position != position || range.bytes <= 0 || range.end <= offset) {
+      if (range.position != position || range.bytes <= 0 || range.endOffset <= offset) {
         return false;
       }
       position += range.bytes;
-      offset = range.end;
+      offset = range.endOffset;
     }
-    return position == name.bytes()
-        && offset == name.whole().end()
+    return position == name.batchBytes()
+        && offset == name.whole().endOffset()
         && (name.ends().size() == 1
-            || (earliest != null && earliest.endOffset() == name.ends().get(0).offset()));
+            || (earliestState != null && earliestState.endOffset() == name.ends().get(0).offset()));
   }
 
   /** Estimates how much heap this trailer takes. */
@@ -83,31 +89,35 @@ public record ObjectTrailer(
   }
 
   private int stateBytes() {
-    return LogEventCodec.sizeOf(state) + (earliest == null ? 0 : LogEventCodec.sizeOf(earliest));
+    return LogEventCodec.sizeOf(state)
+        + (earliestState == null ? 0 : LogEventCodec.sizeOf(earliestState));
   }
 
   public ByteBuffer encode() {
     int entries = ranges.size() + aborted.entries().size();
     ByteBuffer out = ByteBuffer.allocate(32 + entries * ENTRY_BYTES + stateBytes());
     ExtensibleFields.write(out.putInt(0).put(VERSION), this, ObjectTrailer::put);
-    return out.putInt(0, Crc32cCombiner.of(out, Integer.BYTES, out.position())).flip();
+    return out.putInt(0, Crc32cCombiner.checksum(out, Integer.BYTES, out.position())).flip();
   }
 
   private static void put(ByteBuffer out, ObjectTrailer trailer) {
     out.putInt(trailer.ranges.size());
     for (Range range : trailer.ranges) {
-      out.putLong(range.end).putLong(range.maxTimestamp).putInt(range.position).putInt(range.bytes);
+      out.putLong(range.endOffset)
+          .putLong(range.maxTimestamp)
+          .putInt(range.position)
+          .putInt(range.bytes);
       out.putInt(range.crc);
     }
     List<AbortedTransactionIndex.Entry> aborted = trailer.aborted.entries();
     out.putInt(aborted.size());
     for (AbortedTransactionIndex.Entry transaction : aborted) {
       out.putLong(transaction.producerId()).putLong(transaction.firstOffset());
-      out.putLong(transaction.markerOffset()).putLong(transaction.openFrom());
+      out.putLong(transaction.markerOffset()).putLong(transaction.lastStableOffset());
     }
     LogEventCodec.encode(trailer.state, out.putLong(trailer.tombstonesRemovedBelow));
-    if (trailer.earliest != null) {
-      LogEventCodec.encode(trailer.earliest, out);
+    if (trailer.earliestState != null) {
+      LogEventCodec.encode(trailer.earliestState, out);
     }
   }
 
@@ -118,20 +128,20 @@ public record ObjectTrailer(
    */
   static @Nullable ObjectTrailer decode(ByteBuffer in) {
     if (in.remaining() <= Integer.BYTES
-        || in.getInt() != Crc32cCombiner.of(in, in.position(), in.limit())) {
+        || in.getInt() != Crc32cCombiner.checksum(in, in.position(), in.limit())) {
       return null;
     }
-    NewerFormatException.check("the trailer of an object", in.get(), VERSION);
+    NewerFormatException.checkVersion("the trailer of an object", in.get(), VERSION);
     return ExtensibleFields.read(in, ObjectTrailer::get);
   }
 
   private static ObjectTrailer get(ByteBuffer in) {
     List<Range> ranges = new ArrayList<>();
-    for (int left = in.getInt(); left > 0; left--) {
+    for (int remaining = in.getInt(); remaining > 0; remaining--) {
       ranges.add(new Range(in.getLong(), in.getLong(), in.getInt(), in.getInt(), in.getInt()));
     }
     List<AbortedTransactionIndex.Entry> aborted = new ArrayList<>();
-    for (int left = in.getInt(); left > 0; left--) {
+    for (int remaining = in.getInt(); remaining > 0; remaining--) {
       aborted.add(
           new AbortedTransactionIndex.Entry(
               in.getLong(), in.getLong(), in.getLong(), in.getLong()));

@@ -21,22 +21,22 @@ public record PartitionFolder(ObjectStore store, String path) {
    */
   public static final int NAMES_AT_OFFSET = 1_000;
 
-  public static PartitionFolder of(ObjectStore store, UUID cluster, UUID topic, int partition) {
-    return new PartitionFolder(store, cluster + "/" + topic + "-" + partition + "/");
+  public static PartitionFolder of(ObjectStore store, UUID clusterId, UUID topicId, int partition) {
+    return new PartitionFolder(store, clusterId + "/" + topicId + "-" + partition + "/");
   }
 
   /** Lists the objects that end at this offset or later, sorted by end offset. */
-  public List<ObjectName> list(long fromEnd, int limit) {
+  public List<ObjectName> list(long minEndOffset, int limit) {
 
-    return store.list(path, path + ObjectName.digitsOf(fromEnd), limit).stream()
+    return store.list(path, path + ObjectName.formatOffset(minEndOffset), limit).stream()
         .map(key -> ObjectName.parse(key.substring(path.length())))
         .filter(Objects::nonNull)
         .toList();
   }
 
   /** Lists the folder, and returns whether the object exists. */
-  public boolean has(ObjectName name) {
-    return list(name.whole().end(), NAMES_AT_OFFSET).contains(name.whole());
+  public boolean exists(ObjectName name) {
+    return list(name.whole().endOffset(), NAMES_AT_OFFSET).contains(name.whole());
   }
 
   /** Uploads an object, whose content consists of its record batches and its trailer. */
@@ -63,8 +63,8 @@ public record PartitionFolder(ObjectStore store, String path) {
   /** Copies an object to a folder in the same store or in another one. */
   public void copyTo(ObjectName name, PartitionFolder other) {
     // Probe for a byte beyond the maximum size, so that an oversized object is never downloaded.
-if (get(name, maxBytesOf(name), 1).hasRemaining()) {
-      throw oversized(name);
+    if (get(name, maxBytesOf(name), 1).hasRemaining()) {
+      throw oversizedException(name);
     }
     if (store.equals(other.store)) {
       store.copy(path + name, other.path + name);
@@ -75,19 +75,19 @@ if (get(name, maxBytesOf(name), 1).hasRemaining()) {
 
   /** Returns the maximum size of an intact object with this name, including its trailer. */
   private static long maxBytesOf(ObjectName name) {
-    return (long) name.bytes() + ObjectTrailer.maxBytesOf(name);
+    return (long) name.batchBytes() + ObjectTrailer.maxBytesOf(name);
   }
 
-  ObjectStoreException oversized(ObjectName name) {
-    return damaged(name, "it is larger than its name and its trailer allow");
+  ObjectStoreException oversizedException(ObjectName name) {
+    return damagedException(name, "it is larger than its name and its trailer allow");
   }
 
-  ObjectStoreException damaged(ObjectName name, String why) {
-    return ObjectStoreException.damaged(store.urlOf(path + name), why);
+  ObjectStoreException damagedException(ObjectName name, String reason) {
+    return ObjectStoreException.damaged(store.urlOf(path + name), reason);
   }
 
   /** Creates the exception for an offset that none of the folder's objects contains. */
-  public ObjectStoreException lacks(long offset) {
+  public ObjectStoreException missingOffsetException(long offset) {
     return ObjectStoreException.missing("with offset " + offset + " in " + store.urlOf(path));
   }
 }

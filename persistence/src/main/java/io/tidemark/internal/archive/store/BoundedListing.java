@@ -16,49 +16,50 @@ import java.util.TreeSet;
  * are missing.
  */
 public final class BoundedListing {
-  private static final int OVERHEAD_BYTES = 80;
+  private static final int OVERHEAD_BYTES_PER_NAME = 80;
 
   private final NavigableSet<String> names = new TreeSet<>();
   private final ObjectStore store;
   private final String folder;
-  private final String after;
+  private final String startAfter;
   private final int limit;
   private final int maxBytes;
-  private long bytes;
+  private long heapBytes;
 
   /** Creates an empty listing for a call of {@link ObjectStore#list} with the same arguments. */
-  public BoundedListing(ObjectStore store, String folder, String after, int limit) {
-    this(store, folder, after, limit, StoreLimits.MAX_METADATA_BYTES);
+  public BoundedListing(ObjectStore store, String folder, String startAfter, int limit) {
+    this(store, folder, startAfter, limit, StoreLimits.MAX_METADATA_BYTES);
   }
 
-  BoundedListing(ObjectStore store, String folder, String after, int limit, int maxBytes) {
+  BoundedListing(ObjectStore store, String folder, String startAfter, int limit, int maxBytes) {
     this.store = store;
     this.folder = folder;
-    this.after = after;
+    this.startAfter = startAfter;
     this.limit = limit;
     this.maxBytes = maxBytes;
   }
 
   /**
-   * Adds a name, unless it is invalid or was not requested. Beyond the limit, the name that sorts last is dropped.
+   * Adds a name, unless it is invalid or was not requested. Beyond the limit, the name that sorts
+   * last is dropped.
    *
    * @throws ObjectStoreException if the names take too much heap
    */
   public void add(String name) {
     if (!name.startsWith(folder)
-        || name.compareTo(after) <= 0
+        || name.compareTo(startAfter) <= 0
         || !StoreLimits.isValidName(name)
         || StrayFiles.isStray(name.substring(name.lastIndexOf('/') + 1))
         || !names.add(name)) {
       return;
     }
-    bytes += OVERHEAD_BYTES + name.length();
+    heapBytes += OVERHEAD_BYTES_PER_NAME + name.length();
     if (names.size() > limit) {
       String dropped = names.last();
-names.remove(dropped);
-bytes -= OVERHEAD_BYTES + dropped.length();
+      names.remove(dropped);
+      heapBytes -= OVERHEAD_BYTES_PER_NAME + dropped.length();
     }
-    if (bytes > maxBytes) {
+    if (heapBytes > maxBytes) {
       throw new ObjectStoreException(
           "cannot list %s: it has at least %s entries, which is too many for this node. Remove what Tidemark has not written, or give the node a larger heap"
               .formatted(store.urlOf(folder), names.size()),

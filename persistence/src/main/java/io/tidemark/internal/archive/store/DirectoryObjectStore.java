@@ -1,7 +1,7 @@
 package io.tidemark.internal.archive.store;
 
 import static java.util.concurrent.TimeUnit.DAYS;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.internal.journal.files.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An {@link ObjectStore} that keeps each object as a file below a directory that all nodes share,
@@ -24,16 +25,16 @@ import java.util.UUID;
  */
 final class DirectoryObjectStore implements ObjectStore {
   /** The name prefix of files that are still being written. */
-  private static final String UNFINISHED = ".unfinished-";
+  private static final String TEMPORARY_PREFIX = ".unfinished-";
 
   /** The age from which a temporary file is assumed to be left over from a crash. */
-  private static final long ABANDONED_MS = DAYS.toMillis(1);
+  private static final long ABANDONED_AFTER_MS = DAYS.toMillis(1);
 
   /**
-   * The maximum number of bytes to read or write in one call, because the JDK keeps a native buffer for each
-   * thread that is as large as that thread's largest transfer.
+   * The maximum number of bytes to read or write in one call, because the JDK keeps a native buffer
+   * for each thread that is as large as that thread's largest transfer.
    */
-  private static final int STEP_BYTES = 256 << 10;
+  private static final int MAX_TRANSFER_BYTES = 256 << 10;
 
   private static final int WRITE_ATTEMPTS = 5;
 
@@ -47,43 +48,45 @@ final class DirectoryObjectStore implements ObjectStore {
   public void put(String name, List<ByteBuffer> content) {
     for (int attempt = 1; ; attempt++) {
       try (StoreDirectory directory = openFolderOf(name, /* forWriting= */ true)) {
-        write(directory, fileNameOf(name), content);
+        writeAtomically(directory, fileNameOf(name), content);
         return;
       } catch (IOException e) {
         // Retry if the folder has vanished. When two nodes create the same folder, one may replace
         // the other's while it is still empty.
         if (!(e instanceof NoSuchFileException) || attempt == WRITE_ATTEMPTS) {
-          throw failed("write", name, e);
+          throw wrapFailure("write", name, e);
         }
       }
     }
   }
 
   /** Writes a file under a temporary name, flushes it, and renames it to its final name. */
-  private static void write(StoreDirectory directory, String file, List<ByteBuffer> content)
-      throws IOException {
+  private static void writeAtomically(
+      StoreDirectory directory, String file, List<ByteBuffer> content) throws IOException {
     // Use a unique temporary name, because two nodes may write the same object at once.
-    String unfinished = UNFINISHED + UUID.randomUUID();
+    String temporary = TEMPORARY_PREFIX + UUID.randomUUID();
     try {
-      try (FileChannel out = directory.createFile(unfinished)) {
+      try (FileChannel out = directory.createFile(temporary)) {
         for (ByteBuffer part : content) {
-          for (int at = part.position(); at < part.limit(); ) {
-            at += out.write(part.slice(at, Math.min(STEP_BYTES, part.limit() - at)));
+          for (int position = part.position(); position < part.limit(); ) {
+            position +=
+                out.write(
+                    part.slice(position, Math.min(MAX_TRANSFER_BYTES, part.limit() - position)));
           }
         }
         out.force(true);
       }
-      directory.move(unfinished, directory, file);
+      directory.move(temporary, directory, file);
     } catch (IOException e) {
-      discard(directory, unfinished);
+      deleteQuietly(directory, temporary);
       throw e;
     }
     directory.flush();
   }
 
-  private static void discard(StoreDirectory directory, String unfinished) {
+  private static void deleteQuietly(StoreDirectory directory, String temporary) {
     try {
-      directory.deleteFile(unfinished);
+      directory.deleteFile(temporary);
     } catch (IOException ignored) {
       // The store may be read-only. A later listing tries again.
     }
@@ -100,25 +103,31 @@ final class DirectoryObjectStore implements ObjectStore {
         long available = Math.max(0, Math.min(maxBytes, in.size() - position));
         int size = StoreLimits.requireReadable(available, urlOf(name));
         ByteBuffer bytes = ByteBuffer.allocate(size);
-        for (int at = 0; at < size; at += STEP_BYTES) {
+        for (int bytesRead = 0; bytesRead < size; bytesRead += MAX_TRANSFER_BYTES) {
           DurableFiles.readFully(
-              in, bytes.slice(at, Math.min(STEP_BYTES, size - at)), position + at);
+              in,
+              bytes.slice(bytesRead, Math.min(MAX_TRANSFER_BYTES, size - bytesRead)),
+              position + bytesRead);
         }
         return bytes;
       }
     } catch (NoSuchFileException e) {
       throw ObjectStoreException.missing(urlOf(name));
     } catch (IOException e) {
-      throw failed("read", name, e);
+      throw wrapFailure("read", name, e);
     }
   }
 
   @Override
-  public List<String> list(String folder, String after, int limit) {
-    return list(folder, /* wantsFolders= */ false, new BoundedListing(this, folder, after, limit));
+  public List<String> list(String folder, String startAfter, int limit) {
+    return list(
+        folder, /* wantsFolders= */ false, new BoundedListing(this, folder, startAfter, limit));
   }
 
-  /** Lists either the folder's direct subfolders, or all objects in and below it. A missing folder counts as empty. */
+  /**
+   * Lists either the folder's direct subfolders, or all objects in and below it. A missing folder
+   * counts as empty.
+   */
   private List<String> list(String folder, boolean wantsFolders, BoundedListing listing) {
     try (StoreDirectory directory = openFolderOf(folder, /* forWriting= */ false)) {
       collect(directory, folder, wantsFolders, listing);
@@ -126,15 +135,16 @@ final class DirectoryObjectStore implements ObjectStore {
     } catch (NoSuchFileException e) {
       return List.of();
     } catch (DirectoryIteratorException e) {
-      throw failed("list", folder, e.getCause());
+      throw wrapFailure("list", folder, e.getCause());
     } catch (IOException e) {
-      throw failed("list", folder, e);
+      throw wrapFailure("list", folder, e);
     }
   }
 
   @Override
-  public List<String> folders(String folder) {
-    return list(folder, /* wantsFolders= */ true, new BoundedListing(this, folder, "", Integer.MAX_VALUE));
+  public List<String> listFolders(String folder) {
+    return list(
+        folder, /* wantsFolders= */ true, new BoundedListing(this, folder, "", Integer.MAX_VALUE));
   }
 
   /**
@@ -146,17 +156,17 @@ final class DirectoryObjectStore implements ObjectStore {
       throws IOException {
     for (Path entry : directory.entries()) {
       String file = entry.getFileName().toString();
-      boolean isUnfinished = file.startsWith(UNFINISHED);
-      if (!StoreLimits.isValidName(isUnfinished ? file.substring(1) : file)) {
+      boolean isTemporary = file.startsWith(TEMPORARY_PREFIX);
+      if (!StoreLimits.isValidName(isTemporary ? file.substring(1) : file)) {
         continue;
       }
       try {
         BasicFileAttributes attributes = directory.attributesOf(file);
         String name = folder + file;
-        if (isUnfinished) {
+        if (isTemporary) {
           if (System.currentTimeMillis() - attributes.lastModifiedTime().toMillis()
-              > ABANDONED_MS) {
-            discard(directory, file);
+              > ABANDONED_AFTER_MS) {
+            deleteQuietly(directory, file);
           }
         } else if (attributes.isRegularFile() && !wantsFolders) {
           listing.add(name);
@@ -175,8 +185,8 @@ final class DirectoryObjectStore implements ObjectStore {
   }
 
   @Override
-  public void copy(String from, String to) {
-    put(to, List.of(get(from, 0, Integer.MAX_VALUE)));
+  public void copy(String sourceName, String targetName) {
+    put(targetName, List.of(get(sourceName, 0, Integer.MAX_VALUE)));
   }
 
   @Override
@@ -188,7 +198,7 @@ final class DirectoryObjectStore implements ObjectStore {
     } catch (NoSuchFileException alreadyDeleted) {
       // Deleting is idempotent.
     } catch (IOException e) {
-      throw failed("delete", name, e);
+      throw wrapFailure("delete", name, e);
     }
   }
 
@@ -198,7 +208,7 @@ final class DirectoryObjectStore implements ObjectStore {
     return root.resolve(name).toString().replace(root.getFileSystem().getSeparator(), "/");
   }
 
-  boolean lacks(String folder) {
+  boolean isFolderMissing(String folder) {
     return Files.notExists(root.resolve(folder));
   }
 
@@ -226,7 +236,7 @@ final class DirectoryObjectStore implements ObjectStore {
 
   /** Creates a folder if it is missing, and makes sure that it survives a power loss. */
   private void ensureDurableFolder(StoreDirectory parent, String name) throws IOException {
-    if (!parent.has(name)) {
+    if (!parent.exists(name)) {
       createFolder(parent, name);
     }
     try (StoreDirectory folder = parent.openDirectory(name)) {
@@ -246,22 +256,23 @@ final class DirectoryObjectStore implements ObjectStore {
    * parent's path meanwhile.
    */
   private synchronized void createFolder(StoreDirectory parent, String name) throws IOException {
-    Path unfinished = root.resolve(UNFINISHED + UUID.randomUUID());
-    try (StoreDirectory top = StoreDirectory.openRoot(root)) {
-      Files.createDirectory(unfinished, DurableFiles.permissions(root, "rwx------"));
-      if (!parent.has(name)) {
-        top.move(unfinished.getFileName().toString(), parent, name);
+    Path temporary = root.resolve(TEMPORARY_PREFIX + UUID.randomUUID());
+    try (StoreDirectory rootDirectory = StoreDirectory.openRoot(root)) {
+      Files.createDirectory(temporary, DurableFiles.permissions(root, "rwx------"));
+      if (!parent.exists(name)) {
+        rootDirectory.move(temporary.getFileName().toString(), parent, name);
       }
     } catch (IOException e) {
-      if (!parent.has(name)) {
+      if (!parent.exists(name)) {
         throw e;
       }
     } finally {
-      Files.deleteIfExists(unfinished);
+      Files.deleteIfExists(temporary);
     }
   }
 
-  private ObjectStoreException failed(String action, String name, @Nullable IOException cause) {
+  private ObjectStoreException wrapFailure(
+      String action, String name, @Nullable IOException cause) {
     return new ObjectStoreException(
         "cannot %s %s: %s".formatted(action, urlOf(name), cause), cause);
   }

@@ -20,7 +20,8 @@ public interface ObjectStore extends AutoCloseable {
   void put(String name, List<ByteBuffer> content);
 
   /**
-   * Reads {@code maxBytes} of an object from a byte position on, or fewer if the object ends earlier.
+   * Reads {@code maxBytes} of an object from a byte position on, or fewer if the object ends
+   * earlier.
    *
    * @param maxBytes at least 1; {@link Integer#MAX_VALUE} reads to the end
    */
@@ -30,20 +31,20 @@ public interface ObjectStore extends AutoCloseable {
    * Returns the full names of the objects in a folder and below it, in ascending order.
    *
    * @param folder empty, or ends with {@code /}
-   * @param after only names that sort after this one are returned; empty for all
+   * @param startAfter only names that sort after this one are returned; empty for all
    * @param limit the maximum number of names, which may exceed the store's page size. A shorter
    *     result means that there are no more
    */
-  List<String> list(String folder, String after, int limit);
+  List<String> list(String folder, String startAfter, int limit);
 
   /**
-   * Returns the full names of the folders directly in a folder, in ascending order. Each ends with {@code
-   * /}. A folder whose objects were deleted may be among them.
+   * Returns the full names of the folders directly in a folder, in ascending order. Each ends with
+   * {@code /}. A folder whose objects were deleted may be among them.
    */
-  List<String> folders(String folder);
+  List<String> listFolders(String folder);
 
   /** Copies an object to another name within this store. */
-  void copy(String from, String to);
+  void copy(String sourceName, String targetName);
 
   /** Deletes the object. It is not an error if the object does not exist. */
   void delete(String name);

@@ -1,24 +1,28 @@
 package io.tidemark.internal.archive.store;
 
-import org.jspecify.annotations.Nullable;
 import java.util.Optional;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** A call of an {@link ObjectStore} has failed. The message names the store or the object. */
 public final class ObjectStoreException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  private final boolean lost;
+  private final boolean isMissingOrDamaged;
   private String damagedUrl = "";
 
-  /** Creates the exception for a failure that may be temporary, such as a timeout or wrong credentials. */
+  /**
+   * Creates the exception for a failure that may be temporary, such as a timeout or wrong
+   * credentials.
+   */
   public ObjectStoreException(String message, @Nullable Throwable cause) {
     this(message, cause, false);
   }
 
-  private ObjectStoreException(String message, @Nullable Throwable cause, boolean lost) {
+  private ObjectStoreException(
+      String message, @Nullable Throwable cause, boolean isMissingOrDamaged) {
     super(message, cause);
-    this.lost = lost;
+    this.isMissingOrDamaged = isMissingOrDamaged;
   }
 
   /** Creates the exception for an object that does not exist. */
@@ -27,20 +31,24 @@ public final class ObjectStoreException extends RuntimeException {
   }
 
   /** Creates the exception for an object whose content is corrupt. */
-  public static ObjectStoreException damaged(String url, String why) {
-    var failure = new ObjectStoreException("the object " + url + " is damaged: " + why, null, true);
+  public static ObjectStoreException damaged(String url, String reason) {
+    var failure =
+        new ObjectStoreException("the object " + url + " is damaged: " + reason, null, true);
     failure.damagedUrl = url;
     return failure;
   }
 
   /** Returns whether the store works, but the object is missing or damaged. */
-  public boolean isLost() {
-    return lost;
+  public boolean isMissingOrDamaged() {
+    return isMissingOrDamaged;
   }
 
-  /** Returns the full name of the damaged object, or empty unless this exception reports a damaged object in the given cluster's folder. */
-  public Optional<String> damagedIn(UUID cluster) {
-    int from = damagedUrl.lastIndexOf(cluster + "/");
-    return from < 0 ? Optional.empty() : Optional.of(damagedUrl.substring(from));
+  /**
+   * Returns the full name of the damaged object, or empty unless this exception reports a damaged
+   * object in the given cluster's folder.
+   */
+  public Optional<String> damagedObjectName(UUID clusterId) {
+    int nameStart = damagedUrl.lastIndexOf(clusterId + "/");
+    return nameStart < 0 ? Optional.empty() : Optional.of(damagedUrl.substring(nameStart));
   }
 }

@@ -54,7 +54,7 @@ record StoreDirectory(Path path, DirectoryStream<Path> entries) implements Close
     }
     // If the entry has just become a named pipe, opening "name" would block forever, whereas
     // "name/." fails. That form follows links, so the directory's identity is checked afterwards.
-    SecureDirectoryStream<Path> opened = secure.newDirectoryStream(relative(name + "/."));
+    SecureDirectoryStream<Path> opened = secure.newDirectoryStream(relativePath(name + "/."));
     try {
       Object identity =
           opened.getFileAttributeView(BasicFileAttributeView.class).readAttributes().fileKey();
@@ -71,12 +71,14 @@ record StoreDirectory(Path path, DirectoryStream<Path> entries) implements Close
   /** Reads the attributes of an entry, without following a symbolic link. */
   BasicFileAttributes attributesOf(String name) throws IOException {
     if (entries instanceof SecureDirectoryStream<Path> secure) {
-return secure.getFileAttributeView(relative(name), BasicFileAttributeView.class, NOFOLLOW_LINKS).readAttributes();
-}
-return Files.readAttributes(path.resolve(name), BasicFileAttributes.class, NOFOLLOW_LINKS);
+      return secure
+          .getFileAttributeView(relativePath(name), BasicFileAttributeView.class, NOFOLLOW_LINKS)
+          .readAttributes();
+    }
+    return Files.readAttributes(path.resolve(name), BasicFileAttributes.class, NOFOLLOW_LINKS);
   }
 
-  boolean has(String name) throws IOException {
+  boolean exists(String name) throws IOException {
     try {
       attributesOf(name);
       return true;
@@ -107,7 +109,7 @@ return Files.readAttributes(path.resolve(name), BasicFileAttributes.class, NOFOL
   private FileChannel open(String name, Set<OpenOption> options, FileAttribute<?>... attributes)
       throws IOException {
     return entries instanceof SecureDirectoryStream<Path> secure
-        ? (FileChannel) secure.newByteChannel(relative(name), options, attributes)
+        ? (FileChannel) secure.newByteChannel(relativePath(name), options, attributes)
         : FileChannel.open(path.resolve(name), options, attributes);
   }
 
@@ -115,7 +117,7 @@ return Files.readAttributes(path.resolve(name), BasicFileAttributes.class, NOFOL
   void move(String name, StoreDirectory target, String newName) throws IOException {
     if (entries instanceof SecureDirectoryStream<Path> from
         && target.entries instanceof SecureDirectoryStream<Path> to) {
-      from.move(relative(name), to, relative(newName));
+      from.move(relativePath(name), to, relativePath(newName));
     } else {
       DurableFiles.rename(path.resolve(name), target.path.resolve(newName));
     }
@@ -123,7 +125,7 @@ return Files.readAttributes(path.resolve(name), BasicFileAttributes.class, NOFOL
 
   void deleteFile(String name) throws IOException {
     if (entries instanceof SecureDirectoryStream<Path> secure) {
-      secure.deleteFile(relative(name));
+      secure.deleteFile(relativePath(name));
     } else {
       Files.delete(path.resolve(name));
     }
@@ -139,7 +141,7 @@ return Files.readAttributes(path.resolve(name), BasicFileAttributes.class, NOFOL
     }
   }
 
-  private Path relative(String name) {
+  private Path relativePath(String name) {
     return path.getFileSystem().getPath(name);
   }
 

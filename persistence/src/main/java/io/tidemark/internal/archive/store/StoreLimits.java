@@ -13,8 +13,9 @@ public final class StoreLimits {
       (int) Math.max(16 << 20, Math.min(512 << 20, Runtime.getRuntime().maxMemory() / 16));
 
   private static final int MAX_READ_BYTES = 2 * MAX_METADATA_BYTES;
-  private static final String PART = "(?!\\.)[ -~&&[^/\\\\]]{1,255}+";
-  private static final Pattern NAME = Pattern.compile("(?:%1$s/){0,8}(?:%1$s)?".formatted(PART));
+  private static final String NAME_PART_REGEX = "(?!\\.)[ -~&&[^/\\\\]]{1,255}+";
+  private static final Pattern NAME_PATTERN =
+      Pattern.compile("(?:%1$s/){0,8}(?:%1$s)?".formatted(NAME_PART_REGEX));
 
   private StoreLimits() {}
 
@@ -24,7 +25,7 @@ public final class StoreLimits {
    * 255 characters, or begins with a dot.
    */
   public static boolean isValidName(String name) {
-    return NAME.matcher(name).matches();
+    return NAME_PATTERN.matcher(name).matches();
   }
 
   /** Returns the name, or throws an {@link IllegalArgumentException} if it is not valid. */
@@ -36,7 +37,11 @@ public final class StoreLimits {
     return name;
   }
 
-  /** Returns the size of a read, or throws if the heap is too small for it. The exception does not mark the object as missing or damaged, because such objects are deleted, and a node with a larger heap may be able to read this one. */
+  /**
+   * Returns the size of a read, or throws if the heap is too small for it. The exception does not
+   * mark the object as missing or damaged, because such objects are deleted, and a node with a
+   * larger heap may be able to read this one.
+   */
   public static int requireReadable(long bytes, String url) {
     if (bytes > MAX_READ_BYTES) {
       throw new ObjectStoreException(
@@ -47,7 +52,11 @@ public final class StoreLimits {
     return (int) bytes;
   }
 
-  /** Returns how many bytes to read from a response of unknown length: as many as were requested, but at most one more than {@link #requireReadable} accepts, so that an oversized object is detected. */
+  /**
+   * Returns how many bytes to read from a response of unknown length: as many as were requested,
+   * but at most one more than {@link #requireReadable} accepts, so that an oversized object is
+   * detected.
+   */
   public static int bytesToRead(int maxBytes) {
     return Math.min(maxBytes, MAX_READ_BYTES + 1);
   }

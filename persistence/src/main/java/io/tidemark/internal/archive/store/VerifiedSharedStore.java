@@ -1,6 +1,5 @@
 package io.tidemark.internal.archive.store;
 
-import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
@@ -8,6 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Wraps a node's {@link ObjectStore}, and checks that at least one other node uses the same store.
@@ -29,7 +29,7 @@ public final class VerifiedSharedStore implements ObjectStore {
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final ObjectStore store;
-  private final int self;
+  private final int nodeId;
   private final Supplier<@Nullable UUID> clusterId;
   private final BooleanSupplier hasOtherNodes;
   private final BooleanSupplier hasBackups;
@@ -54,19 +54,20 @@ public final class VerifiedSharedStore implements ObjectStore {
    */
   public VerifiedSharedStore(
       ObjectStore store,
-      int self,
+      int nodeId,
       Supplier<@Nullable UUID> clusterId,
       BooleanSupplier hasOtherNodes,
       BooleanSupplier hasBackups) {
     this.hasBackups = hasBackups;
     this.store = store;
-    this.self = self;
+    this.nodeId = nodeId;
     this.clusterId = clusterId;
     this.hasOtherNodes = hasOtherNodes;
   }
 
   /**
-   * Writes the empty object that shows other nodes that this node uses the store, unless that object exists or the cluster has no other node. Blocks on the store.
+   * Writes the empty object that shows other nodes that this node uses the store, unless that
+   * object exists or the cluster has no other node. Blocks on the store.
    *
    * @return whether the store has the object of another node
    */
@@ -76,35 +77,41 @@ public final class VerifiedSharedStore implements ObjectStore {
       return isShared;
     }
     requireUsable();
-    String own = cluster + "/nodes/" + self;
-    List<String> nodes = store.list(cluster + "/nodes/", "", Integer.MAX_VALUE);
-    if (!nodes.contains(own)) {
-      store.put(own, List.of());
+    String ownObject = cluster + "/nodes/" + nodeId;
+    List<String> nodeObjects = store.list(cluster + "/nodes/", "", Integer.MAX_VALUE);
+    if (!nodeObjects.contains(ownObject)) {
+      store.put(ownObject, List.of());
     }
-    boolean hasOther = nodes.stream().anyMatch(it -> !it.equals(own));
+    boolean hasOther = nodeObjects.stream().anyMatch(it -> !it.equals(ownObject));
     isShared = hasOther && !(store instanceof DirectoryObjectStore);
     return hasOther;
   }
 
-  /** Throws if this store has been closed, or if it is a directory that lacks the folder with the cluster's existing backups. */
+  /**
+   * Throws if this store has been closed, or if it is a directory that lacks the folder with the
+   * cluster's existing backups.
+   */
   private void requireUsable() {
     // Fail after a shutdown, because nothing interrupts a thread that is waiting for other nodes,
     // and it would keep using the store.
     if (isClosed) {
-      throw new ObjectStoreException("node %s has stopped".formatted(self), null);
+      throw new ObjectStoreException("node %s has stopped".formatted(nodeId), null);
     }
     String folder = clusterId.get() + "/";
     if (store instanceof DirectoryObjectStore directory
         && hasBackups.getAsBoolean()
-        && directory.lacks(folder)) {
+        && directory.isFolderMissing(folder)) {
       throw new ObjectStoreException(
           "node %s misses the folder %s with the cluster's backups. Mount it, or correct tidemark.backup.url. To begin again in an empty store, create that folder"
-              .formatted(self, store.urlOf(folder)),
+              .formatted(nodeId, store.urlOf(folder)),
           null);
     }
   }
 
-  /** Throws unless another node also uses the store, or the cluster has no other node. At startup, it waits for the other nodes. Names outside of the cluster's folder are not checked. */
+  /**
+   * Throws unless another node also uses the store, or the cluster has no other node. At startup,
+   * it waits for the other nodes. Names outside of the cluster's folder are not checked.
+   */
   private void requireShared(String name) {
     if (!name.startsWith(clusterId.get() + "/")) {
       return;
@@ -122,7 +129,7 @@ public final class VerifiedSharedStore implements ObjectStore {
         throw new ObjectStoreException(
             ("no other node writes to the store %s of node %s. Give all nodes the same"
                     + " tidemark.backup.url, and mount a directory on each of them")
-                .formatted(store.urlOf(""), self),
+                .formatted(store.urlOf(""), nodeId),
             null);
       }
       LockSupport.parkNanos(RETRY_NANOS);
@@ -139,17 +146,17 @@ public final class VerifiedSharedStore implements ObjectStore {
   }
 
   @Override
-  public List<String> list(String folder, String after, int limit) {
-    List<String> names = store.list(folder, after, limit);
+  public List<String> list(String folder, String startAfter, int limit) {
+    List<String> names = store.list(folder, startAfter, limit);
     requireShared(folder);
     return names;
   }
 
   @Override
-  public void copy(String from, String to) {
-    requireShared(to);
-    store.copy(from, to);
-    requireShared(to);
+  public void copy(String sourceName, String targetName) {
+    requireShared(targetName);
+    store.copy(sourceName, targetName);
+    requireShared(targetName);
   }
 
   @Override
@@ -158,8 +165,8 @@ public final class VerifiedSharedStore implements ObjectStore {
   }
 
   @Override
-  public List<String> folders(String folder) {
-    return store.folders(folder);
+  public List<String> listFolders(String folder) {
+    return store.listFolders(folder);
   }
 
   @Override

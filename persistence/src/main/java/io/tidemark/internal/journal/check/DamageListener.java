@@ -7,9 +7,10 @@ package io.tidemark.internal.journal.check;
 @FunctionalInterface
 public interface DamageListener {
   /**
-   * Handles an unreadable log or snapshot. Each pass of the background check reports the damage again until it is repaired.
+   * Handles an unreadable log or snapshot. Each pass of the background check reports the damage
+   * again until it is repaired.
    *
    * @param damage the first damage in the log; later entries may be damaged too
    */
-  void damaged(String persistenceId, DamageReport damage);
+  void onDamage(String persistenceId, DamageReport damage);
 }

@@ -7,9 +7,10 @@ import java.nio.file.Path;
  *
  * @param position bytes from the start of the file
  * @param sequenceNr the first affected sequence number; 0 if it is unknown
- * @param what description of the damage
+ * @param description description of the damage
  */
-public record DamageReport(Path file, long position, long sequenceNr, String what, Kind kind) {
+public record DamageReport(
+    Path file, long position, long sequenceNr, String description, Kind kind) {
   /** The cases that the scrubber must tell apart. */
   public enum Kind {
     /** The log's content is damaged or incomplete. */
@@ -20,7 +21,7 @@ public record DamageReport(Path file, long position, long sequenceNr, String wha
     NEWER_FORMAT
   }
 
-  public DamageReport(Path file, long position, long sequenceNr, String what) {
-    this(file, position, sequenceNr, what, Kind.UNREADABLE);
+  public DamageReport(Path file, long position, long sequenceNr, String description) {
+    this(file, position, sequenceNr, description, Kind.UNREADABLE);
   }
 }

@@ -15,5 +15,5 @@ public interface EntryVisitor {
    *
    * @param position position of the entry in the segment file, in bytes
    */
-  void entry(StoredEntry entry, Path file, long position) throws IOException;
+  void visit(StoredEntry entry, Path file, long position) throws IOException;
 }

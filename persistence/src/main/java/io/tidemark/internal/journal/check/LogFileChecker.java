@@ -1,6 +1,5 @@
 package io.tidemark.internal.journal.check;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.files.FileHandlePool;
 import io.tidemark.internal.journal.log.DamagedLogException;
@@ -19,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Verifies the checksums and the order of all journal entries of one persistence ID, without
@@ -31,42 +31,45 @@ import java.util.function.LongConsumer;
  */
 final class LogFileChecker {
 
-  private static final int OPEN_FILES = 2;
+  private static final int MAX_OPEN_FILES = 2;
 
   /** An entry that is withheld from the visitor until its atomic write has been read completely. */
-  private record Pending(StoredEntry entry, Path file, long position) {}
+  private record PendingEntry(StoredEntry entry, Path file, long position) {}
 
   private final Path folder;
   private final EntryVisitor visitor;
-  private final LongConsumer progress;
+  private final LongConsumer onBytesRead;
   private final List<Segment> segments = new ArrayList<>();
-  private final List<Pending> pending = new ArrayList<>();
+  private final List<PendingEntry> pendingEntries = new ArrayList<>();
   private LogCheckpoint checkpoint = LogCheckpoint.NONE;
+
   /** The highest sequence number that is known to have been flushed. */
-  private long durable;
+  private long durableSequenceNr;
+
   /** The last sequence number of the last complete atomic write that was found. */
-  private long highest;
-  private long entries;
+  private long highestSequenceNr;
+
+  private long entryCount;
 
   /**
    * The last sequence number given to the visitor, so that a repeated check skips those entries.
    */
-  private long visited;
+  private long lastVisitedSequenceNr;
 
   /** The segment in which the last complete atomic write ends, and the position there. */
-  private int goodSegment;
+  private int lastValidSegmentIndex;
 
-  private long goodEnd;
+  private long validEndPosition;
 
   /** The sequence number and the byte position at which the scan found no further valid entry. */
-  private long badSequenceNr;
+  private long invalidSequenceNr;
 
-  private long badAt;
+  private long invalidPosition;
 
-  LogFileChecker(Path folder, EntryVisitor visitor, LongConsumer progress) {
+  LogFileChecker(Path folder, EntryVisitor visitor, LongConsumer onBytesRead) {
     this.folder = folder;
     this.visitor = visitor;
-    this.progress = progress;
+    this.onBytesRead = onBytesRead;
   }
 
   static boolean isSegment(Path file) {
@@ -79,12 +82,12 @@ final class LogFileChecker {
    */
   LogCheckResult check() throws IOException {
     segments.clear();
-    pending.clear();
+    pendingEntries.clear();
     checkpoint = LogCheckpoint.NONE;
-    durable = 0;
-    highest = 0;
-    entries = 0;
-    try (FileHandlePool files = new FileHandlePool(OPEN_FILES)) {
+    durableSequenceNr = 0;
+    highestSequenceNr = 0;
+    entryCount = 0;
+    try (FileHandlePool files = new FileHandlePool(MAX_OPEN_FILES)) {
       return check(files);
     }
   }
@@ -93,190 +96,219 @@ final class LogFileChecker {
     try {
       checkpoint = LogCheckpoint.read("", folder);
     } catch (DamagedLogException e) {
-      return result(0, new DamageReport(e.file(), 0, 1, "marks file is unreadable"));
+      return buildResult(0, new DamageReport(e.file(), 0, 1, "marks file is unreadable"));
     }
-    durable = checkpoint.durable();
-    highest = checkpoint.durable();
-    Optional<DamageReport> missing = openSegments(files);
-    if (missing.isPresent()) {
-      return result(0, missing.get());
+    durableSequenceNr = checkpoint.durableSequenceNr();
+    highestSequenceNr = checkpoint.durableSequenceNr();
+    Optional<DamageReport> headerDamage = openSegments(files);
+    if (headerDamage.isPresent()) {
+      return buildResult(0, headerDamage.get());
     }
     if (segments.isEmpty()) {
-      if (durable > checkpoint.deleted()) {
-return result(0, new DamageReport(folder, 0, checkpoint.deleted() + 1, "segments are missing"));
-}
-return result(0, null);
+      if (durableSequenceNr > checkpoint.deletedSequenceNr()) {
+        return buildResult(
+            0,
+            new DamageReport(
+                folder, 0, checkpoint.deletedSequenceNr() + 1, "segments are missing"));
+      }
+      return buildResult(0, null);
     }
-    if (segments.get(0).header.previousSequenceNr() > checkpoint.deleted()) {
-      return withoutBeginning();
+    if (segments.get(0).header.previousSequenceNr() > checkpoint.deletedSequenceNr()) {
+      return checkWithoutFirstSegment();
     }
     scan();
     long laterEntries = scanBeyondLastValid();
-    if (highest < checkpoint.deleted() && durable <= checkpoint.deleted()) {
+    if (highestSequenceNr < checkpoint.deletedSequenceNr()
+        && durableSequenceNr <= checkpoint.deletedSequenceNr()) {
       // After a power loss, segments of a completely deleted log can reappear.
-      highest = checkpoint.durable();
-      return result(0, null);
+      highestSequenceNr = checkpoint.durableSequenceNr();
+      return buildResult(0, null);
     }
-    if (highest < durable && hasGrown()) {
-      durable = highest;
+    if (highestSequenceNr < durableSequenceNr && hasGrownSinceScan()) {
+      durableSequenceNr = highestSequenceNr;
     }
-    if (highest < durable) {
-      return result(
+    if (highestSequenceNr < durableSequenceNr) {
+      return buildResult(
           0,
           new DamageReport(
-              segments.get(goodSegment).file,
-              badAt,
-              badSequenceNr,
+              segments.get(lastValidSegmentIndex).file,
+              invalidPosition,
+              invalidSequenceNr,
               "unreadable entry that was flushed to disk; %s later entries are readable"
                   .formatted(laterEntries)));
     }
-    return result(unfinished(), null);
+    return buildResult(countUnfinishedBytes(), null);
   }
 
-  /** Returns whether the entry at which the scan stopped has become readable, because a running node has written it since. */
-  private boolean hasGrown() throws IOException {
-    Segment segment = segments.get(goodSegment);
-    EntryCursor cursor = new EntryCursor(segment, badAt, segment.allocated());
+  /**
+   * Returns whether the entry at which the scan stopped has become readable, because a running node
+   * has written it since.
+   */
+  private boolean hasGrownSinceScan() throws IOException {
+    Segment segment = segments.get(lastValidSegmentIndex);
+    EntryCursor cursor = new EntryCursor(segment, invalidPosition, segment.allocatedBytes());
     return cursor.advance()
-        && cursor.previousSequenceNr() == badSequenceNr - 1
-        && cursor.sequenceNr() >= badSequenceNr;
+        && cursor.previousSequenceNr() == invalidSequenceNr - 1
+        && cursor.sequenceNr() >= invalidSequenceNr;
   }
 
   /** Builds the result of the check from what the scan has found so far. */
-  private LogCheckResult result(long unfinished, @Nullable DamageReport damage) {
-    long bytes = segments.stream().mapToLong(Segment::allocated).sum();
+  private LogCheckResult buildResult(long unfinishedBytes, @Nullable DamageReport damage) {
+    long bytes = segments.stream().mapToLong(Segment::allocatedBytes).sum();
     return new LogCheckResult(
-        checkpoint.deleted(),
-        highest,
-        durable,
-        entries,
+        checkpoint.deletedSequenceNr(),
+        highestSequenceNr,
+        durableSequenceNr,
+        entryCount,
         segments.size(),
         bytes,
-        unfinished,
+        unfinishedBytes,
         0,
         Optional.ofNullable(damage));
   }
 
-  /** Opens the log's segment files in order. Returns a report for the first one whose header cannot be used, or empty if all were opened. */
+  /**
+   * Opens the log's segment files in order. Returns a report for the first one whose header cannot
+   * be used, or empty if all were opened.
+   */
   private Optional<DamageReport> openSegments(FileHandlePool files) throws IOException {
     if (!Files.isDirectory(folder)) {
       return Optional.empty();
     }
-    List<Path> found =
+    List<Path> segmentFiles =
         DurableFiles.list(folder).stream().filter(LogFileChecker::isSegment).toList();
-    for (int i = 0; i < found.size(); i++) {
-      Path file = found.get(i);
-      if (i + 1 < found.size()
-          && SegmentFiles.firstSequenceNrIn(found.get(i + 1)) - 1 <= checkpoint.deleted()) {
+    for (int i = 0; i < segmentFiles.size(); i++) {
+      Path file = segmentFiles.get(i);
+      if (i + 1 < segmentFiles.size()
+          && SegmentFiles.firstSequenceNrOf(segmentFiles.get(i + 1)) - 1
+              <= checkpoint.deletedSequenceNr()) {
         // The segment has only deleted entries. A crash left it behind, and the next start
         // removes it.
         continue;
       }
-      ByteBuffer bytes = SegmentHeader.bytesIn(file);
+      ByteBuffer bytes = SegmentHeader.readBytes(file);
       long size = Files.size(file);
-      Optional<SegmentHeader> header = SegmentHeader.of(file, bytes, size);
+      Optional<SegmentHeader> header = SegmentHeader.decodeOrReconstruct(file, bytes, size);
       if (header.isEmpty()) {
-        boolean newer = SegmentHeader.isNewer(bytes);
+        boolean newer = SegmentHeader.isNewerFormat(bytes);
         DamageReport.Kind kind =
             newer ? DamageReport.Kind.NEWER_FORMAT : DamageReport.Kind.UNREADABLE;
-        String what = newer ? "a segment of a newer version" : "unreadable segment header";
+        String description = newer ? "a segment of a newer version" : "unreadable segment header";
         return Optional.of(
             new DamageReport(
-                file, 0, Math.max(1, SegmentFiles.firstSequenceNrIn(file)), what, kind));
+                file, 0, Math.max(1, SegmentFiles.firstSequenceNrOf(file)), description, kind));
       }
       segments.add(new Segment(files, file, header.get(), size));
     }
     return Optional.empty();
   }
 
-  /** Checks a log whose oldest segment is missing. That is damage if the missing entries had been flushed. Otherwise, all remaining segments count as an unfinished write. */
-  private LogCheckResult withoutBeginning() throws IOException {
-    goodSegment = 0;
-    goodEnd = SegmentHeader.SIZE;
+  /**
+   * Checks a log whose oldest segment is missing. That is damage if the missing entries had been
+   * flushed. Otherwise, all remaining segments count as an unfinished write.
+   */
+  private LogCheckResult checkWithoutFirstSegment() throws IOException {
+    lastValidSegmentIndex = 0;
+    validEndPosition = SegmentHeader.SIZE;
     scanBeyondLastValid();
-    if (durable > checkpoint.deleted()) {
-return result(0, new DamageReport(segments.get(0).file, 0, checkpoint.deleted() + 1, "the previous segment is missing"));
-}
-return result(segments.stream().mapToLong(Segment::allocated).sum(), null);
+    if (durableSequenceNr > checkpoint.deletedSequenceNr()) {
+      return buildResult(
+          0,
+          new DamageReport(
+              segments.get(0).file,
+              0,
+              checkpoint.deletedSequenceNr() + 1,
+              "the previous segment is missing"));
+    }
+    return buildResult(segments.stream().mapToLong(Segment::allocatedBytes).sum(), null);
   }
 
   /** Reads entries from the first segment on while they are valid and in sequence. */
   private void scan() throws IOException {
-    highest = segments.get(0).header.previousSequenceNr();
+    highestSequenceNr = segments.get(0).header.previousSequenceNr();
     for (int i = 0; i < segments.size(); i++) {
       Segment segment = segments.get(i);
-      durable = Math.max(durable, segment.header.durableSequenceNr());
-      if (segment.header.previousSequenceNr() != highest) {
+      durableSequenceNr = Math.max(durableSequenceNr, segment.header.durableSequenceNr());
+      if (segment.header.previousSequenceNr() != highestSequenceNr) {
         return;
       }
-      goodSegment = i;
-      goodEnd = SegmentHeader.SIZE;
+      lastValidSegmentIndex = i;
+      validEndPosition = SegmentHeader.SIZE;
       scan(segment);
     }
   }
 
-  /** Reads one segment's entries while they are valid and in sequence, and passes each complete atomic write to the visitor. */
+  /**
+   * Reads one segment's entries while they are valid and in sequence, and passes each complete
+   * atomic write to the visitor.
+   */
   private void scan(Segment segment) throws IOException {
-    EntryCursor cursor = new EntryCursor(segment, SegmentHeader.SIZE, segment.allocated());
-    long previous = highest;
+    EntryCursor cursor = new EntryCursor(segment, SegmentHeader.SIZE, segment.allocatedBytes());
+    long previousSequenceNr = highestSequenceNr;
     long reportedPosition = 0;
     while (cursor.advance()
-        && cursor.previousSequenceNr() == previous
-        && cursor.sequenceNr() > previous) {
-      previous = cursor.sequenceNr();
-      durable = Math.max(durable, cursor.durableSequenceNr());
-      pending.add(new Pending(cursor.entry(), segment.file, cursor.entryAt()));
-      if (!cursor.continues()) {
-        highest = previous;
-        goodEnd = cursor.position();
-        visitPending();
+        && cursor.previousSequenceNr() == previousSequenceNr
+        && cursor.sequenceNr() > previousSequenceNr) {
+      previousSequenceNr = cursor.sequenceNr();
+      durableSequenceNr = Math.max(durableSequenceNr, cursor.durableSequenceNr());
+      pendingEntries.add(new PendingEntry(cursor.entry(), segment.file, cursor.entryPosition()));
+      if (!cursor.continuesAtomicWrite()) {
+        highestSequenceNr = previousSequenceNr;
+        validEndPosition = cursor.position();
+        visitPendingEntries();
       }
-      progress.accept(cursor.position() - reportedPosition);
+      onBytesRead.accept(cursor.position() - reportedPosition);
       reportedPosition = cursor.position();
     }
-    badSequenceNr = previous + 1;
-    badAt = reportedPosition == 0 ? SegmentHeader.SIZE : reportedPosition;
-    pending.clear();
-    progress.accept(segment.allocated() - reportedPosition);
+    invalidSequenceNr = previousSequenceNr + 1;
+    invalidPosition = reportedPosition == 0 ? SegmentHeader.SIZE : reportedPosition;
+    pendingEntries.clear();
+    onBytesRead.accept(segment.allocatedBytes() - reportedPosition);
   }
 
-  /** Passes the entries of an atomic write that has been read completely to the visitor, except those that are deleted or were visited before. */
-  private void visitPending() throws IOException {
-    for (Pending each : pending) {
+  /**
+   * Passes the entries of an atomic write that has been read completely to the visitor, except
+   * those that are deleted or were visited before.
+   */
+  private void visitPendingEntries() throws IOException {
+    for (PendingEntry each : pendingEntries) {
       long sequenceNr = each.entry.sequenceNr();
-      if (sequenceNr > checkpoint.deleted()) {
-        entries++;
-        if (sequenceNr > visited) {
-          visitor.entry(each.entry, each.file, each.position);
-          visited = sequenceNr;
+      if (sequenceNr > checkpoint.deletedSequenceNr()) {
+        entryCount++;
+        if (sequenceNr > lastVisitedSequenceNr) {
+          visitor.visit(each.entry, each.file, each.position);
+          lastVisitedSequenceNr = sequenceNr;
         }
       }
     }
-    pending.clear();
+    pendingEntries.clear();
   }
 
-  /** Searches for readable entries after the point where the scan stopped, and returns their number. Each entry records how far the log had been flushed, so they can prove that the gap is damage. */
+  /**
+   * Searches for readable entries after the point where the scan stopped, and returns their number.
+   * Each entry records how far the log had been flushed, so they can prove that the gap is damage.
+   */
   private long scanBeyondLastValid() throws IOException {
-    long found = 0;
-    for (int i = goodSegment; i < segments.size(); i++) {
+    long readableEntries = 0;
+    for (int i = lastValidSegmentIndex; i < segments.size(); i++) {
       Segment segment = segments.get(i);
-      long from = i == goodSegment ? goodEnd : SegmentHeader.SIZE;
-      durable = Math.max(durable, segment.header.durableSequenceNr());
-      EntryCursor cursor = new EntryCursor(segment, from, segment.allocated());
-      while (cursor.search()) {
-        durable = Math.max(durable, cursor.durableSequenceNr());
-        found++;
+      long from = i == lastValidSegmentIndex ? validEndPosition : SegmentHeader.SIZE;
+      durableSequenceNr = Math.max(durableSequenceNr, segment.header.durableSequenceNr());
+      EntryCursor cursor = new EntryCursor(segment, from, segment.allocatedBytes());
+      while (cursor.advanceSkippingDamage()) {
+        durableSequenceNr = Math.max(durableSequenceNr, cursor.durableSequenceNr());
+        readableEntries++;
       }
     }
-    return found;
+    return readableEntries;
   }
 
   /** Returns how many bytes after the last complete atomic write a recovery would truncate. */
-  private long unfinished() throws IOException {
-    Segment last = segments.get(goodSegment);
-    long bytes = last.hasBytesBehind(goodEnd) ? last.allocated() - goodEnd : 0;
-    for (Segment unreachable : segments.subList(goodSegment + 1, segments.size())) {
-      bytes += unreachable.allocated();
+  private long countUnfinishedBytes() throws IOException {
+    Segment last = segments.get(lastValidSegmentIndex);
+    long bytes = last.hasDataAfter(validEndPosition) ? last.allocatedBytes() - validEndPosition : 0;
+    for (Segment unreachable : segments.subList(lastValidSegmentIndex + 1, segments.size())) {
+      bytes += unreachable.allocatedBytes();
     }
     return bytes;
   }

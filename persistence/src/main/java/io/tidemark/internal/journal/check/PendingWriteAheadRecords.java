@@ -1,6 +1,5 @@
 package io.tidemark.internal.journal.check;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.journal.commit.WriteAheadReader;
 import io.tidemark.internal.journal.segment.EntryFormat;
 import java.io.IOException;
@@ -9,6 +8,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds out which writes in a stopped node's write-ahead files are waiting to be replayed. After a
@@ -19,54 +19,60 @@ final class PendingWriteAheadRecords implements WriteAheadReader.Visitor {
   /**
    * The writes of one log that are waiting to be replayed.
    *
-   * @param from the lowest sequence number in these writes
+   * @param firstSequenceNr the lowest sequence number in these writes
    */
-  private record Waiting(int records, long from) {
-    private Waiting and(Waiting other) {
-      return new Waiting(records + other.records, Math.min(from, other.from));
+  private record PendingWrites(int recordCount, long firstSequenceNr) {
+    private PendingWrites merge(PendingWrites other) {
+      return new PendingWrites(
+          recordCount + other.recordCount, Math.min(firstSequenceNr, other.firstSequenceNr));
     }
   }
 
-  private final Map<String, Waiting> byFolder = new HashMap<>();
-  private final Map<Path, Long> damaged = new TreeMap<>();
+  private final Map<String, PendingWrites> writesByFolder = new HashMap<>();
+  private final Map<Path, Long> damagedFiles = new TreeMap<>();
 
   private PendingWriteAheadRecords() {}
 
   /** Reads all write-ahead files below the folder, and counts the records of each log. */
-  static PendingWriteAheadRecords in(Path ahead) throws IOException {
-    PendingWriteAheadRecords waiting = new PendingWriteAheadRecords();
-    for (Path file : WriteAheadReader.files(ahead)) {
-      WriteAheadReader.read(file, waiting);
+  static PendingWriteAheadRecords read(Path writeAheadFolder) throws IOException {
+    PendingWriteAheadRecords pending = new PendingWriteAheadRecords();
+    for (Path file : WriteAheadReader.listFiles(writeAheadFolder)) {
+      WriteAheadReader.read(file, pending);
     }
-    return waiting;
+    return pending;
   }
 
   @Override
-  public void on(WriteAheadReader.Entry entry) {
-    long first = entry.data().getLong(EntryFormat.SEQUENCE_NR);
-    byFolder.merge(entry.folder(), new Waiting(1, first), Waiting::and);
+  public void onWrite(WriteAheadReader.Entry entry) {
+    long firstSequenceNr = entry.data().getLong(EntryFormat.SEQUENCE_NR);
+    writesByFolder.merge(
+        entry.folderName(), new PendingWrites(1, firstSequenceNr), PendingWrites::merge);
   }
 
   @Override
-  public void damaged(Path file, long position, WriteAheadReader.@Nullable LostWrite lostWrite) {
-    damaged.putIfAbsent(file, position);
+  public void onDamage(Path file, long position, WriteAheadReader.@Nullable LostWrite lostWrite) {
+    damagedFiles.putIfAbsent(file, position);
   }
 
-  /** Returns the write-ahead files that lost flushed data, each with the byte position of its first damage. */
-  Map<Path, Long> damaged() {
-    return damaged;
+  /**
+   * Returns the write-ahead files that lost flushed data, each with the byte position of its first
+   * damage.
+   */
+  Map<Path, Long> damagedFiles() {
+    return damagedFiles;
   }
 
   /**
    * Adds a log's pending writes to the result of its check. Entries that are missing from the
    * segments no longer count as damage if they may be in a write-ahead file.
    */
-  LogCheckResult completing(String folder, LogCheckResult found) {
-    Waiting own = byFolder.get(folder);
-    if (own == null) {
-      return found;
+  LogCheckResult addPendingWrites(String folderName, LogCheckResult result) {
+    PendingWrites pending = writesByFolder.get(folderName);
+    if (pending == null) {
+      return result;
     }
-    Optional<DamageReport> damage = found.damage().filter(it -> it.sequenceNr() < own.from);
-    return found.withWaiting(own.records, damage);
+    Optional<DamageReport> damage =
+        result.damage().filter(it -> it.sequenceNr() < pending.firstSequenceNr);
+    return result.withPendingWrites(pending.recordCount, damage);
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.journal.check;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.StorageException;
 import io.tidemark.internal.journal.directory.DirectoryIdentity;
 import io.tidemark.internal.journal.directory.DirectoryLock;
@@ -25,6 +24,7 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a storage directory without changing it. It creates and changes no file, and keeps no lock,
@@ -59,7 +59,7 @@ public final class ReadOnlyStorage {
   private final SnapshotFiles snapshots;
 
   /** The writes that are pending in the write-ahead files; null until they are first needed. */
-  private @Nullable PendingWriteAheadRecords waiting;
+  private @Nullable PendingWriteAheadRecords pendingWrites;
 
   private ReadOnlyStorage(Path path, DirectoryIdentity identity) {
     this.path = path;
@@ -68,8 +68,8 @@ public final class ReadOnlyStorage {
   }
 
   /** Returns whether the path is the storage directory of a node. */
-  public static boolean isOne(Path path) {
-    return Files.exists(path.resolve(DirectoryIdentity.META));
+  public static boolean isStorageDirectory(Path path) {
+    return Files.exists(path.resolve(DirectoryIdentity.FILE_NAME));
   }
 
   /**
@@ -79,9 +79,9 @@ public final class ReadOnlyStorage {
    * @throws IOException when the directory cannot be read
    */
   public static ReadOnlyStorage open(Path path) throws IOException {
-    if (!isOne(path)) {
+    if (!isStorageDirectory(path)) {
       throw new StorageException(
-          path + ": not a storage directory, because it has no " + DirectoryIdentity.META);
+          path + ": not a storage directory, because it has no " + DirectoryIdentity.FILE_NAME);
     }
     return new ReadOnlyStorage(path, DirectoryIdentity.read(path));
   }
@@ -91,8 +91,10 @@ public final class ReadOnlyStorage {
     return identity;
   }
 
-  /** Determines whether a node is using the directory, and if not, whether it was closed cleanly. */
-  public UsageState use() throws IOException {
+  /**
+   * Determines whether a node is using the directory, and if not, whether it was closed cleanly.
+   */
+  public UsageState usageState() throws IOException {
     Path lock = path.resolve(DirectoryLock.FILE);
     if (Files.exists(lock) && isLocked(lock)) {
       return UsageState.IN_USE;
@@ -119,36 +121,42 @@ public final class ReadOnlyStorage {
   /** Lists the persistence IDs that have a log or a snapshot, in sorted order. */
   public List<String> persistenceIds() throws IOException {
     TreeSet<String> ids =
-        new TreeSet<>(LogFolderNames.list(path.resolve(StorageDirectory.JOURNAL)));
-    ids.addAll(LogFolderNames.list(path.resolve(StorageDirectory.SNAPSHOTS)));
+        new TreeSet<>(LogFolderNames.listPersistenceIds(path.resolve(StorageDirectory.JOURNAL)));
+    ids.addAll(LogFolderNames.listPersistenceIds(path.resolve(StorageDirectory.SNAPSHOTS)));
     return List.copyOf(ids);
   }
 
-  /** Lists the folders that contain segments or snapshots, but whose persistence ID cannot be determined. */
-  public List<Path> namelessFolders() throws IOException {
-    List<Path> nameless = new ArrayList<>();
-    for (String part : List.of(StorageDirectory.JOURNAL, StorageDirectory.SNAPSHOTS)) {
-      if (Files.isDirectory(path.resolve(part))) {
-        Set<String> known = new HashSet<>();
-        LogFolderNames.list(path.resolve(part)).forEach(id -> known.add(LogFolderNames.encode(id)));
-        DurableFiles.listFolders(path.resolve(part)).stream()
-            .filter(folder -> !known.contains(folder.getFileName().toString()))
-            .filter(ReadOnlyStorage::holdsData)
-            .forEach(nameless::add);
+  /**
+   * Lists the folders that contain segments or snapshots, but whose persistence ID cannot be
+   * determined.
+   */
+  public List<Path> unidentifiedFolders() throws IOException {
+    List<Path> unidentified = new ArrayList<>();
+    for (String subdirectory : List.of(StorageDirectory.JOURNAL, StorageDirectory.SNAPSHOTS)) {
+      if (Files.isDirectory(path.resolve(subdirectory))) {
+        Set<String> identifiedNames = new HashSet<>();
+        LogFolderNames.listPersistenceIds(path.resolve(subdirectory))
+            .forEach(id -> identifiedNames.add(LogFolderNames.encode(id)));
+        DurableFiles.listFolders(path.resolve(subdirectory)).stream()
+            .filter(folder -> !identifiedNames.contains(folder.getFileName().toString()))
+            .filter(ReadOnlyStorage::containsSegmentsOrSnapshots)
+            .forEach(unidentified::add);
       }
     }
-    return nameless;
+    return unidentified;
   }
 
-  private static boolean holdsData(Path folder) {
+  private static boolean containsSegmentsOrSnapshots(Path folder) {
     String[] names = folder.toFile().list();
     return names != null
         && Stream.of(names)
             .anyMatch(name -> name.endsWith(SegmentFiles.SUFFIX) || name.endsWith(".snap"));
   }
 
-  /** Returns the total size of a log's segment files, which is how much {@link #check} will read. */
-  public long bytes(String persistenceId) throws IOException {
+  /**
+   * Returns the total size of a log's segment files, which is how much {@link #check} will read.
+   */
+  public long logSizeBytes(String persistenceId) throws IOException {
     Path folder = journalFolder(persistenceId);
     long bytes = 0;
     if (Files.isDirectory(folder)) {
@@ -182,50 +190,51 @@ public final class ReadOnlyStorage {
    */
   public LogCheckResult check(String persistenceId, EntryVisitor visitor, LongConsumer progress)
       throws IOException {
-    LogFileChecker log = new LogFileChecker(journalFolder(persistenceId), visitor, progress);
+    LogFileChecker checker = new LogFileChecker(journalFolder(persistenceId), visitor, progress);
     int attempts = 0;
-    int vanished = 0;
+    int deletedSegments = 0;
     while (true) {
       try {
-        LogCheckResult found = log.check();
-        boolean inUse = use() == UsageState.IN_USE;
-        if (found.damage().isEmpty() || ++attempts == MAX_ATTEMPTS || !inUse) {
+        LogCheckResult result = checker.check();
+        boolean inUse = usageState() == UsageState.IN_USE;
+        if (result.damage().isEmpty() || ++attempts == MAX_ATTEMPTS || !inUse) {
           return inUse
-              ? found.withoutUnfinished()
-              : waiting().completing(LogFolderNames.encode(persistenceId), found);
+              ? result.withoutUnfinishedWrites()
+              : pendingWrites().addPendingWrites(LogFolderNames.encode(persistenceId), result);
         }
       } catch (NoSuchFileException e) {
         // The segment was deleted while it was read; the remaining entries are in later
         // segments.
-        if (++vanished == MAX_DELETED_SEGMENTS) {
+        if (++deletedSegments == MAX_DELETED_SEGMENTS) {
           throw e;
         }
       }
     }
   }
 
-  private PendingWriteAheadRecords waiting() throws IOException {
-    if (waiting == null) {
-      waiting = PendingWriteAheadRecords.in(path.resolve(StorageDirectory.AHEAD));
+  private PendingWriteAheadRecords pendingWrites() throws IOException {
+    if (pendingWrites == null) {
+      pendingWrites = PendingWriteAheadRecords.read(path.resolve(StorageDirectory.WRITE_AHEAD));
     }
-    return waiting;
+    return pendingWrites;
   }
 
   /**
-   * Returns the write-ahead files that lost flushed data, each with the byte position of its first damage, or none while a node is running.
-   * If only the process died, the segments still have that data. After a power loss, some logs may
-   * lack their last entries.
+   * Returns the write-ahead files that lost flushed data, each with the byte position of its first
+   * damage, or none while a node is running. If only the process died, the segments still have that
+   * data. After a power loss, some logs may lack their last entries.
    */
-  public Map<Path, Long> damagedWriteAhead() throws IOException {
-    return use() == UsageState.IN_USE ? Map.of() : waiting().damaged();
+  public Map<Path, Long> damagedWriteAheadFiles() throws IOException {
+    return usageState() == UsageState.IN_USE ? Map.of() : pendingWrites().damagedFiles();
   }
 
   /** Reads all snapshots of the ID, newest first, including damaged ones. */
-  public void snapshots(String persistenceId, Consumer<StoredSnapshot> visitor) throws IOException {
+  public void readSnapshots(String persistenceId, Consumer<StoredSnapshot> visitor)
+      throws IOException {
     for (SnapshotFiles.Key key : snapshots.list(persistenceId)) {
       Path file = snapshots.file(persistenceId, key);
       try {
-        Optional<SnapshotFiles.Content> content = snapshots.look(persistenceId, key);
+        Optional<SnapshotFiles.Content> content = snapshots.read(persistenceId, key);
         visitor.accept(
             new StoredSnapshot(
                 file,

@@ -10,11 +10,11 @@ import java.nio.file.Path;
  * damage. A scrub takes days, so without this position a node that restarts daily would only ever
  * check its first logs.
  *
- * @param beganAtMs when the scrub began, in ms since the epoch
- * @param lastLog the persistence ID of the last log that was checked, or empty for none. Logs are
- *     checked in the order of their IDs
+ * @param startedAtMs when the scrub began, in ms since the epoch
+ * @param lastCheckedId the persistence ID of the last log that was checked, or empty for none. Logs
+ *     are checked in the order of their IDs
  */
-record ScrubPosition(long beganAtMs, String lastLog) {
+record ScrubPosition(long startedAtMs, String lastCheckedId) {
   /**
    * Reads the stored position. Starts a new scrub if the file is missing or damaged, or if its
    * start time is in the future.
@@ -22,9 +22,9 @@ record ScrubPosition(long beganAtMs, String lastLog) {
   static ScrubPosition read(Path file, long nowMs) {
     try {
       String[] fields = new String(DurableFiles.read(file), StandardCharsets.UTF_8).split(" ", 2);
-      long beganAtMs = Long.parseLong(fields[0]);
-      return fields.length == 2 && 0 <= beganAtMs && beganAtMs <= nowMs
-          ? new ScrubPosition(beganAtMs, fields[1])
+      long startedAtMs = Long.parseLong(fields[0]);
+      return fields.length == 2 && 0 <= startedAtMs && startedAtMs <= nowMs
+          ? new ScrubPosition(startedAtMs, fields[1])
           : new ScrubPosition(nowMs, "");
     } catch (IOException | NumberFormatException e) {
       return new ScrubPosition(nowMs, "");
@@ -32,6 +32,6 @@ record ScrubPosition(long beganAtMs, String lastLog) {
   }
 
   void write(Path file) throws IOException {
-    DurableFiles.replace(file, StandardCharsets.UTF_8.encode(beganAtMs + " " + lastLog));
+    DurableFiles.replace(file, StandardCharsets.UTF_8.encode(startedAtMs + " " + lastCheckedId));
   }
 }

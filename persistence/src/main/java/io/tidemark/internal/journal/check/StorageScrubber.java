@@ -45,17 +45,19 @@ public final class StorageScrubber {
   private static final double CATCH_UP_SHARE = 0.05;
 
   /** Limits how often one scrub stores its position, because a node may have millions of logs. */
-  private static final int SAVES_PER_ROUND = 1_000;
+  private static final int MAX_SAVES_PER_PASS = 1_000;
 
-  private static final String WORK = "The scrub of the disk";
+  private static final String TASK_NAME = "The scrub of the disk";
 
   private final SegmentLogRegistry logs;
   private final SnapshotFiles snapshots;
   private final DamageListener listener;
   private final LongConsumer pause;
   private final CountDownLatch stopped = new CountDownLatch(1);
+
   /** How long to pause for each byte read, so that the scrub is spread over its interval. */
-  private double nanosForByte;
+  private double pauseNanosPerByte;
+
   private long bytesSincePause;
   private long bytesSinceSave;
   private Consumer<Exception> onFailure = failure -> {};
@@ -68,7 +70,7 @@ public final class StorageScrubber {
     this.logs = logs;
     this.snapshots = snapshots;
     this.listener = listener;
-    this.pause = this::await;
+    this.pause = this::sleepUnlessStopped;
   }
 
   /**
@@ -88,7 +90,8 @@ public final class StorageScrubber {
   }
 
   /**
-   * Checks all files once per interval, until {@link #stop} is called. The first pass starts with a delay, because a starting node has other data to read.
+   * Checks all files once per interval, until {@link #stop} is called. The first pass starts with a
+   * delay, because a starting node has other data to read.
    *
    * @param positionFile stores the position from which the scrub continues after a restart
    */
@@ -96,27 +99,30 @@ public final class StorageScrubber {
     onFailure =
         failure -> {
           hasFailed = true;
-          failures.report(WORK, failure);
+          failures.report(TASK_NAME, failure);
         };
-    await(interval.toNanos() / 100);
+    sleepUnlessStopped(interval.toNanos() / 100);
     while (stopped.getCount() > 0) {
-      long began = System.nanoTime();
+      long startNanos = System.nanoTime();
       hasFailed = false;
-      Duration untilNext = interval;
+      Duration untilNextPass = interval;
       try {
-        untilNext = round(interval, positionFile, System.currentTimeMillis());
+        untilNextPass = runPass(interval, positionFile, System.currentTimeMillis());
       } catch (IOException | RuntimeException e) {
         LOG.warn("Scrub failed; it starts again later: {}", e.toString());
         onFailure.accept(e);
       }
       if (!hasFailed) {
-        failures.clear(WORK);
+        failures.clear(TASK_NAME);
       }
-      await(Math.max(interval.toNanos() / 100, untilNext.toNanos() - (System.nanoTime() - began)));
+      sleepUnlessStopped(
+          Math.max(
+              interval.toNanos() / 100,
+              untilNextPass.toNanos() - (System.nanoTime() - startNanos)));
     }
   }
 
-  private void await(long nanos) {
+  private void sleepUnlessStopped(long nanos) {
     try {
       stopped.await(nanos, TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
@@ -125,47 +131,57 @@ public final class StorageScrubber {
   }
 
   /**
-   * Continues the pass over all logs from the stored position. If that pass is already finished, and began at least one interval ago, runs a new pass instead.
+   * Continues the pass over all logs from the stored position. If that pass is already finished,
+   * and began at least one interval ago, runs a new pass instead.
    *
    * @return the time from {@code nowMs} until the next scrub
    */
-  Duration round(Duration interval, Path positionFile, long nowMs) throws IOException {
+  Duration runPass(Duration interval, Path positionFile, long nowMs) throws IOException {
     ScrubPosition position = ScrubPosition.read(positionFile, nowMs);
-    List<String> remaining = logsAfter(position.lastLog());
-    if (remaining.isEmpty() && nowMs - position.beganAtMs() >= interval.toMillis()) {
+    List<String> remaining = persistenceIdsAfter(position.lastCheckedId());
+    if (remaining.isEmpty() && nowMs - position.startedAtMs() >= interval.toMillis()) {
       position = new ScrubPosition(nowMs, "");
-      remaining = logsAfter("");
+      remaining = persistenceIdsAfter("");
     }
-    save(position, positionFile);
+    savePosition(position, positionFile);
     long bytes = 1;
-    for (String id : remaining) {
-      bytes += bytesIn(logs.folder(id));
+    for (String persistenceId : remaining) {
+      bytes += folderSizeBytes(logs.folder(persistenceId));
     }
-    Duration elapsed = Duration.ofMillis(nowMs - position.beganAtMs());
+    Duration elapsed = Duration.ofMillis(nowMs - position.startedAtMs());
     double share = INTERVAL_SHARE - (double) elapsed.toMillis() / interval.toMillis();
-    nanosForByte = Math.max(CATCH_UP_SHARE, share) * interval.toNanos() / bytes;
+    pauseNanosPerByte = Math.max(CATCH_UP_SHARE, share) * interval.toNanos() / bytes;
     try {
-      for (String id : remaining) {
-        check(id);
-        position = new ScrubPosition(position.beganAtMs(), id);
-        if (bytesSinceSave >= Math.max(BYTES_BETWEEN_PAUSES, bytes / SAVES_PER_ROUND)) {
-          save(position, positionFile);
+      for (String persistenceId : remaining) {
+        checkLogAndSnapshots(persistenceId);
+        position = new ScrubPosition(position.startedAtMs(), persistenceId);
+        if (bytesSinceSave >= Math.max(BYTES_BETWEEN_PAUSES, bytes / MAX_SAVES_PER_PASS)) {
+          savePosition(position, positionFile);
         }
       }
-      save(position, positionFile);
+      savePosition(position, positionFile);
     } catch (CancellationException e) {
       LOG.debug("The storage is being closed", e);
     }
     return interval.minus(elapsed);
   }
 
-  /** Lists the persistence IDs that sort after the given one, in the order in which they are checked. */
-  private List<String> logsAfter(String lastLog) throws IOException {
-    return logs.persistenceIds().stream().filter(id -> id.compareTo(lastLog) > 0).sorted().toList();
+  /**
+   * Lists the persistence IDs that sort after the given one, in the order in which they are
+   * checked.
+   */
+  private List<String> persistenceIdsAfter(String lastCheckedId) throws IOException {
+    return logs.persistenceIds().stream()
+        .filter(persistenceId -> persistenceId.compareTo(lastCheckedId) > 0)
+        .sorted()
+        .toList();
   }
 
-  /** Stores how far the pass has got, so that it can continue after a restart. A failure is only logged. */
-  private void save(ScrubPosition position, Path file) {
+  /**
+   * Stores how far the pass has got, so that it can continue after a restart. A failure is only
+   * logged.
+   */
+  private void savePosition(ScrubPosition position, Path file) {
     bytesSinceSave = 0;
     try {
       if (stopped.getCount() > 0) {
@@ -178,7 +194,7 @@ public final class StorageScrubber {
     }
   }
 
-  private static long bytesIn(Path folder) throws IOException {
+  private static long folderSizeBytes(Path folder) throws IOException {
     long bytes = 0;
     for (Path file : DurableFiles.list(folder)) {
       try {
@@ -192,24 +208,26 @@ public final class StorageScrubber {
   }
 
   /** Verifies the log and the snapshots of one persistence ID, and reports any damage. */
-  private void check(String id) {
+  private void checkLogAndSnapshots(String persistenceId) {
     try {
       try {
-        Optional<DamageReport> damage = damageOf(id);
+        Optional<DamageReport> damage = findDamage(persistenceId);
         if (damage.isPresent()) {
-          report(id, damage.get());
+          reportDamage(persistenceId, damage.get());
         }
-        for (SnapshotFiles.Key key : snapshots.list(id)) {
-          checkSnapshot(id, key);
+        for (SnapshotFiles.Key key : snapshots.list(persistenceId)) {
+          checkSnapshot(persistenceId, key);
         }
       } catch (UnreadableFileException e) {
-        report(id, new DamageReport(e.file(), e.position(), 0, "read error"));
+        reportDamage(persistenceId, new DamageReport(e.file(), e.position(), 0, "read error"));
       }
     } catch (IOException | NewerFormatException e) {
       LOG.warn(
-          "Scrub cannot read the log of [{}]; the next scrub tries again: {}", id, e.toString());
+          "Scrub cannot read the log of [{}]; the next scrub tries again: {}",
+          persistenceId,
+          e.toString());
       // Do not report a failure that is merely caused by the log's deletion during the read.
-      if (Files.exists(logs.folder(id))
+      if (Files.exists(logs.folder(persistenceId))
           && !(e instanceof NoSuchFileException || e instanceof ClosedChannelException)) {
         onFailure.accept(e);
       }
@@ -220,22 +238,24 @@ public final class StorageScrubber {
    * Returns the first damage in a log. A log that is not in use is checked without opening it,
    * because the disk may hold far more logs than are in use.
    */
-  private Optional<DamageReport> damageOf(String id) throws IOException {
-    if (!logs.isOpen(id)) {
-      LogCheckResult found =
-          new LogFileChecker(logs.folder(id), (entry, file, at) -> {}, this::pace).check();
-      if (!logs.isOpen(id)) {
-        return found.damage().filter(it -> it.kind() != DamageReport.Kind.NEWER_FORMAT);
+  private Optional<DamageReport> findDamage(String persistenceId) throws IOException {
+    if (!logs.isInUse(persistenceId)) {
+      LogCheckResult result =
+          new LogFileChecker(
+                  logs.folder(persistenceId), (entry, file, position) -> {}, this::throttle)
+              .check();
+      if (!logs.isInUse(persistenceId)) {
+        return result.damage().filter(it -> it.kind() != DamageReport.Kind.NEWER_FORMAT);
       }
     }
     try {
-      SegmentLog log = logs.used(id);
+      SegmentLog log = logs.logIfInUse(persistenceId);
       if (log != null) {
-        LogCheckpoint.read(id, logs.folder(id));
+        LogCheckpoint.read(persistenceId, logs.folder(persistenceId));
         log.read(
             1,
             entry -> {
-              pace(entry.payload().remaining());
+              throttle(entry.payload().remaining());
               return true;
             });
         log.checkFiles();
@@ -244,16 +264,18 @@ public final class StorageScrubber {
     } catch (DamagedLogException e) {
       DamageReport.Kind kind =
           e.isFileMissing() ? DamageReport.Kind.MISSING_FILE : DamageReport.Kind.UNREADABLE;
-      return Optional.of(new DamageReport(e.file(), e.position(), e.sequenceNr(), e.what(), kind));
+      return Optional.of(
+          new DamageReport(e.file(), e.position(), e.sequenceNr(), e.description(), kind));
     }
   }
 
-  private void checkSnapshot(String id, SnapshotFiles.Key key) throws IOException {
-    Path file = snapshots.file(id, key);
+  private void checkSnapshot(String persistenceId, SnapshotFiles.Key key) throws IOException {
+    Path file = snapshots.file(persistenceId, key);
     try {
-      pace(Files.size(file));
-      if (!snapshots.isWhole(id, key)) {
-        report(id, new DamageReport(file, 0, key.sequenceNr(), "unreadable snapshot"));
+      throttle(Files.size(file));
+      if (!snapshots.isIntact(persistenceId, key)) {
+        reportDamage(
+            persistenceId, new DamageReport(file, 0, key.sequenceNr(), "unreadable snapshot"));
       }
     } catch (NoSuchFileException deletedMeanwhile) {
       LOG.debug("{} was deleted before it was read", file);
@@ -261,7 +283,7 @@ public final class StorageScrubber {
   }
 
   /** Logs the damage and notifies the listener, unless the damaged file has since been removed. */
-  private void report(String id, DamageReport damage) throws IOException {
+  private void reportDamage(String persistenceId, DamageReport damage) throws IOException {
     if (damage.kind() != DamageReport.Kind.MISSING_FILE && !DurableFiles.exists(damage.file())) {
       // The file is gone, for example because the log was quarantined during the read. A report
       // would start a repair of the new log that has taken its place.
@@ -269,11 +291,11 @@ public final class StorageScrubber {
     }
     LOG.error(
         "Scrub found damage in the log of [{}], file {} at position {}: {}",
-        id,
+        persistenceId,
         damage.file(),
         damage.position(),
-        damage.what());
-    listener.damaged(id, damage);
+        damage.description());
+    listener.onDamage(persistenceId, damage);
   }
 
   /**
@@ -281,14 +303,14 @@ public final class StorageScrubber {
    *
    * @throws CancellationException if the scrubber has been stopped
    */
-  private void pace(long bytes) {
+  private void throttle(long bytes) {
     if (stopped.getCount() == 0) {
       throw new CancellationException();
     }
     bytesSincePause += bytes;
     bytesSinceSave += bytes;
     if (bytesSincePause >= BYTES_BETWEEN_PAUSES) {
-      pause.accept((long) (bytesSincePause * nanosForByte));
+      pause.accept((long) (bytesSincePause * pauseNanosPerByte));
       bytesSincePause = 0;
     }
   }

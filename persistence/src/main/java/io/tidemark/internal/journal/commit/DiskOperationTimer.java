@@ -8,19 +8,19 @@ package io.tidemark.internal.journal.commit;
 public final class DiskOperationTimer {
   private static final long IDLE = Long.MIN_VALUE;
 
-  private volatile long stepBeganAt = IDLE;
+  private volatile long operationStartNanos = IDLE;
 
-  void stepBegins() {
-    stepBeganAt = System.nanoTime();
+  void startOperation() {
+    operationStartNanos = System.nanoTime();
   }
 
-  void idle() {
-    stepBeganAt = IDLE;
+  void markIdle() {
+    operationStartNanos = IDLE;
   }
 
   /** Returns how long the current operation has been running, or 0 while the writer is idle. */
   public long busyNanos() {
-    long began = stepBeganAt;
-    return began == IDLE ? 0 : System.nanoTime() - began;
+    long startNanos = operationStartNanos;
+    return startNanos == IDLE ? 0 : System.nanoTime() - startNanos;
   }
 }

@@ -1,7 +1,7 @@
 package io.tidemark.internal.journal.commit;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.common.StorageMetrics;
 import io.tidemark.internal.journal.files.DiskOperation;
 import io.tidemark.internal.journal.log.SegmentLog;
@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Appends a group of the local journal's writes to their logs, flushes them as the {@link
@@ -47,45 +48,45 @@ public final class GroupCommit {
   private static final int MAX_PREZEROED_BYTES = 16 * 1024;
 
   /** If a write on the caller's thread takes longer than this, the disk counts as overloaded. */
-  private static final long SLOW_NANOS = MILLISECONDS.toNanos(20);
+  private static final long SLOW_INLINE_WRITE_NANOS = MILLISECONDS.toNanos(20);
 
   /** How long callers leave all writes to the writer thread after one of theirs was slow. */
   private static final long INLINE_PAUSE_NANOS = MILLISECONDS.toNanos(200);
 
   /** A log that receives at least this many bytes in one group bypasses the write-ahead file. */
-  static final int LARGE = 128 * 1024;
+  static final int LARGE_WRITE_BYTES = 128 * 1024;
 
   /**
    * After a group has written to several logs, this many further groups use the write-ahead file
    * even if they write to only one log. Flushing that log's own file would also write its
    * preallocated zeros to disk, which later writes can otherwise replace in the page cache.
    */
-  static final int AHEAD_GROUPS = 16;
+  static final int STICKY_WRITE_AHEAD_GROUPS = 16;
 
   /**
    * A unit of work for a journal writer: either a write, or another action such as a recovery.
    *
-   * @param entries the atomic writes, all for one persistence ID; empty for an action
+   * @param writes the atomic writes, all for one persistence ID; empty for an action
    * @param bytes the total size of the atomic writes
    * @param action the action to run, or null for a write
-   * @param done completes with the result of the write or the action
+   * @param result completes with the result of the write or the action
    * @param deadlineNanos when the task fails if it is still waiting for space in the writer's queue
    */
   public record Task(
-      List<EncodedAtomicWrite> entries,
+      List<EncodedAtomicWrite> writes,
       long bytes,
       @Nullable Callable<?> action,
-      CompletableFuture<Object> done,
+      CompletableFuture<Object> result,
       long deadlineNanos) {
 
     /** Returns whether this is a write that is small enough to be grouped with others. */
-    boolean isSmall() {
-      return action == null && bytes < LARGE;
+    boolean isSmallWrite() {
+      return action == null && bytes < LARGE_WRITE_BYTES;
     }
 
     /** Returns the persistence ID that this task writes to, or null if the task is not a write. */
     @Nullable String persistenceId() {
-      return action == null ? entries.get(0).persistenceId() : null;
+      return action == null ? writes.get(0).persistenceId() : null;
     }
   }
 
@@ -95,9 +96,11 @@ public final class GroupCommit {
   private final @Nullable WriteAheadLog writeAheadLog;
   private final Consumer<SegmentLog> onUnflushed;
   private final StorageMetrics metrics;
-  private final DiskOperationTimer progress = new DiskOperationTimer();
+  private final DiskOperationTimer diskTimer = new DiskOperationTimer();
+
   /** How many more groups use the write-ahead file even if they write to only one log. */
-  private int aheadGroupsLeft;
+  private int writeAheadGroupsLeft;
+
   private long inlinePausedUntilNanos = System.nanoTime();
 
   /**
@@ -120,67 +123,76 @@ public final class GroupCommit {
     this.onUnflushed = onUnflushed;
     this.metrics = metrics;
     if (writeAheadLog != null) {
-      logs.addLostWrites(writeAheadLog);
+      logs.addLostWriteReplayer(writeAheadLog);
     }
   }
 
   /** The group's writes to one log. */
-  private static final class Written {
+  private static final class LogWrites {
     final SegmentLog log;
-final List<UnflushedWrite> placed = new ArrayList<>();
-    int entries;
+    final List<UnflushedWrite> appended = new ArrayList<>();
+    int entryCount;
     long bytes;
     long lastSequenceNr;
     @Nullable Throwable failure;
 
-Written(SegmentLog log) { this.log = log; } }
+    LogWrites(SegmentLog log) {
+      this.log = log;
+    }
+  }
 
-  /** Appends the tasks' entries, flushes them if the policy requires it, and completes each task's future. */
+  /**
+   * Appends the tasks' entries, flushes them if the policy requires it, and completes each task's
+   * future.
+   */
   public void commit(List<Task> tasks) {
     write(tasks).run();
   }
 
-  /** Appends the tasks' entries, flushes them if the policy requires it, and makes them visible to readers. Returns an action that completes the tasks' futures, which the caller must run. */
+  /**
+   * Appends the tasks' entries, flushes them if the policy requires it, and makes them visible to
+   * readers. Returns an action that completes the tasks' futures, which the caller must run.
+   */
   Runnable write(List<Task> tasks) {
-    Map<SegmentLog, Written> group = new LinkedHashMap<>();
-    IdentityHashMap<Task, Throwable> refused = new IdentityHashMap<>();
+    Map<SegmentLog, LogWrites> group = new LinkedHashMap<>();
+    IdentityHashMap<Task, Throwable> appendFailures = new IdentityHashMap<>();
     for (Task task : tasks) {
-      append(task, group, refused);
+      append(task, group, appendFailures);
     }
-    long forceNanos = 0;
+    long flushNanos = 0;
     if (policy == FlushPolicy.EACH_COMMIT) {
-      long began = System.nanoTime();
-      force(group.values());
-      forceNanos = System.nanoTime() - began;
+      long startNanos = System.nanoTime();
+      flush(group.values());
+      flushNanos = System.nanoTime() - startNanos;
     } else {
       group.keySet().forEach(onUnflushed);
     }
-    count(group.values(), forceNanos);
+    recordMetrics(group.values(), flushNanos);
     group.forEach(
-        (log, written) -> {
-          if (written.failure == null) {
-            attempt(written, () -> log.acknowledge(written.lastSequenceNr));
+        (log, logWrites) -> {
+          if (logWrites.failure == null) {
+            runRecordingFailure(logWrites, () -> log.acknowledge(logWrites.lastSequenceNr));
           }
         });
     return () -> {
       for (Task task : tasks) {
-        recycle(task);
-        complete(task, group, refused);
+        releaseBuffers(task);
+        completeTask(task, group, appendFailures);
       }
     };
   }
 
-  private void count(Collection<Written> group, long forceNanos) {
-    int entries = 0;
+  private void recordMetrics(Collection<LogWrites> group, long flushNanos) {
+    int entryCount = 0;
     long bytes = 0;
-    for (Written written : group) {
-      if (written.failure == null) {
-        entries += written.entries;
-        bytes += written.bytes;
+    for (LogWrites logWrites : group) {
+      if (logWrites.failure == null) {
+        entryCount += logWrites.entryCount;
+        bytes += logWrites.bytes;
       }
     }
-    if (entries > 0) {
-      metrics.committed(entries, bytes, forceNanos);
+    if (entryCount > 0) {
+      metrics.committed(entryCount, bytes, flushNanos);
     }
   }
 
@@ -188,43 +200,44 @@ Written(SegmentLog log) { this.log = log; } }
    * Returns whether the writes may run on the caller's thread, because they only copy bytes into
    * the page cache.
    *
-   * @param entries entries of a single log
+   * @param writes entries of a single log
    */
-  boolean isQuick(List<EncodedAtomicWrite> entries) {
+  boolean canCommitInline(List<EncodedAtomicWrite> writes) {
     if (policy == FlushPolicy.EACH_COMMIT || inlinePausedUntilNanos - System.nanoTime() > 0) {
       return false;
     }
     long bytes = 0;
-    for (EncodedAtomicWrite each : entries) {
-      if (each.boundary() != EncodedAtomicWrite.Boundary.NONE) {
+    for (EncodedAtomicWrite write : writes) {
+      if (write.boundary() != EncodedAtomicWrite.Boundary.NONE) {
         return false;
       }
-      bytes += each.size();
+      bytes += write.sizeInBytes();
     }
     return bytes <= MAX_INLINE_BYTES
-        && logs.log(entries.get(0).persistenceId()).hasRoomFor((int) bytes);
+        && logs.log(writes.get(0).persistenceId()).hasRoomFor((int) bytes);
   }
 
   /**
-   * Commits writes on the caller's thread. The caller must have checked them with {@link #isQuick}.
+   * Commits writes on the caller's thread. The caller must have checked them with {@link
+   * #canCommitInline}.
    *
    * @throws IOException as for {@link SegmentLog#append}
    */
-  public void now(List<EncodedAtomicWrite> all) throws IOException {
-    long began = System.nanoTime();
+  public void commitInline(List<EncodedAtomicWrite> writes) throws IOException {
+    long startNanos = System.nanoTime();
     try {
-      for (EncodedAtomicWrite entries : all) {
-        SegmentLog log = logs.log(entries.persistenceId());
-        log.append(entries, entries.size() <= MAX_PREZEROED_BYTES);
+      for (EncodedAtomicWrite write : writes) {
+        SegmentLog log = logs.log(write.persistenceId());
+        log.append(write, write.sizeInBytes() <= MAX_PREZEROED_BYTES);
         onUnflushed.accept(log);
-        log.acknowledge(entries.lastSequenceNr());
-        metrics.committed(entries.count(), entries.size(), 0);
+        log.acknowledge(write.lastSequenceNr());
+        metrics.committed(write.entryCount(), write.sizeInBytes(), 0);
       }
     } finally {
-      all.forEach(this::recycle);
-      long now = System.nanoTime();
-      if (now - began > SLOW_NANOS) {
-        inlinePausedUntilNanos = now + INLINE_PAUSE_NANOS;
+      writes.forEach(this::releaseBuffers);
+      long nowNanos = System.nanoTime();
+      if (nowNanos - startNanos > SLOW_INLINE_WRITE_NANOS) {
+        inlinePausedUntilNanos = nowNanos + INLINE_PAUSE_NANOS;
       }
     }
   }
@@ -233,111 +246,147 @@ Written(SegmentLog log) { this.log = log; } }
    * Appends one task's entries and records any failure. Continuing with the next task cannot leave
    * a gap, because a log that has failed rejects all later writes.
    */
-  private void append(Task task, Map<SegmentLog, Written> group, Map<Task, Throwable> refused) {
+  private void append(
+      Task task, Map<SegmentLog, LogWrites> group, Map<Task, Throwable> appendFailures) {
     try {
-      for (EncodedAtomicWrite entries : task.entries()) {
-        progress.stepBegins();
-        SegmentLog log = logs.log(entries.persistenceId());
-        if (writeAheadLog != null && entries.boundary() == EncodedAtomicWrite.Boundary.ALL_FILES) {
-          writeAheadLog.erase();
-          aheadGroupsLeft = 0;
+      for (EncodedAtomicWrite write : task.writes()) {
+        diskTimer.startOperation();
+        SegmentLog log = logs.log(write.persistenceId());
+        if (writeAheadLog != null && write.boundary() == EncodedAtomicWrite.Boundary.ALL_FILES) {
+          writeAheadLog.eraseAllFiles();
+          writeAheadGroupsLeft = 0;
         }
-        UnflushedWrite placed =
+        UnflushedWrite appended =
             log.append(
-                entries,
-                policy == FlushPolicy.EACH_COMMIT || entries.size() <= MAX_PREZEROED_BYTES);
-        Written written = group.computeIfAbsent(log, Written::new);
-        written.lastSequenceNr = entries.lastSequenceNr();
-        if (placed != null) {
-          written.placed.add(placed);
-          written.entries += entries.count();
-          written.bytes += placed.bytes().remaining();
+                write,
+                policy == FlushPolicy.EACH_COMMIT || write.sizeInBytes() <= MAX_PREZEROED_BYTES);
+        LogWrites logWrites = group.computeIfAbsent(log, LogWrites::new);
+        logWrites.lastSequenceNr = write.lastSequenceNr();
+        if (appended != null) {
+          logWrites.appended.add(appended);
+          logWrites.entryCount += write.entryCount();
+          logWrites.bytes += appended.bytes().remaining();
         }
       }
     } catch (IOException | RuntimeException | Error e) {
-      refused.put(task, e);
+      appendFailures.put(task, e);
     }
   }
 
-  /** Makes the group's writes durable: small writes to several logs with one flush of the write-ahead file, and all others by flushing their own logs. */
-private void force(Collection<Written> group) {
-List<Written> flushSeparately = new ArrayList<>();
-List<Written> small = new ArrayList<>();
-for (Written written : group) {
-if (written.bytes < LARGE) { small.add(written); } else { flushSeparately.add(written); }
-}
-boolean usesWriteAhead = small.size() > 1 || aheadGroupsLeft > 0;
-if (small.size() > 1) { aheadGroupsLeft = AHEAD_GROUPS; } else if (aheadGroupsLeft > 0) { aheadGroupsLeft--; }
-if (usesWriteAhead) {
-// A replay can restore a segment's bytes, but not a file that a power loss has removed.
-small.forEach(written -> attempt(written, written.log::forceNames));
-small.removeIf(written -> written.failure != null);
-}
-if (usesWriteAhead && writeAhead(small)) {
-for (Written written : small) { attempt(written, () -> written.log.isAhead(written.lastSequenceNr)); }
-} else { flushSeparately.addAll(small); }
-for (Written written : flushSeparately) { attempt(written, written.log::force); }
-}
+  /**
+   * Makes the group's writes durable: small writes to several logs with one flush of the
+   * write-ahead file, and all others by flushing their own logs.
+   */
+  private void flush(Collection<LogWrites> group) {
+    List<LogWrites> flushSeparately = new ArrayList<>();
+    List<LogWrites> small = new ArrayList<>();
+    for (LogWrites logWrites : group) {
+      if (logWrites.bytes < LARGE_WRITE_BYTES) {
+        small.add(logWrites);
+      } else {
+        flushSeparately.add(logWrites);
+      }
+    }
+    boolean usesWriteAhead = small.size() > 1 || writeAheadGroupsLeft > 0;
+    if (small.size() > 1) {
+      writeAheadGroupsLeft = STICKY_WRITE_AHEAD_GROUPS;
+    } else if (writeAheadGroupsLeft > 0) {
+      writeAheadGroupsLeft--;
+    }
+    if (usesWriteAhead) {
+      // A replay can restore a segment's bytes, but not a file that a power loss has removed.
+      small.forEach(
+          logWrites -> runRecordingFailure(logWrites, logWrites.log::flushDirectoryEntries));
+      small.removeIf(logWrites -> logWrites.failure != null);
+    }
+    if (usesWriteAhead && tryWriteAhead(small)) {
+      for (LogWrites logWrites : small) {
+        runRecordingFailure(
+            logWrites, () -> logWrites.log.markFlushedInWriteAheadLog(logWrites.lastSequenceNr));
+      }
+    } else {
+      flushSeparately.addAll(small);
+    }
+    for (LogWrites logWrites : flushSeparately) {
+      runRecordingFailure(logWrites, logWrites.log::flush);
+    }
+  }
 
-/** Copies the writes to the write-ahead file and flushes it. Returns false if that file is unavailable, so that the caller must flush each log. */
-private boolean writeAhead(List<Written> group) {
-if (writeAheadLog == null) { throw new IllegalStateException("A writer that flushes each commit needs a write-ahead log"); }
-List<UnflushedWrite> all = new ArrayList<>();
-group.forEach(written -> all.addAll(written.placed));
-progress.stepBegins();
-return writeAheadLog.write(all);
-}
+  /**
+   * Copies the writes to the write-ahead file and flushes it. Returns false if that file is
+   * unavailable, so that the caller must flush each log.
+   */
+  private boolean tryWriteAhead(List<LogWrites> group) {
+    if (writeAheadLog == null) {
+      throw new IllegalStateException("A writer that flushes each commit needs a write-ahead log");
+    }
+    List<UnflushedWrite> writes = new ArrayList<>();
+    group.forEach(logWrites -> writes.addAll(logWrites.appended));
+    diskTimer.startOperation();
+    return writeAheadLog.write(writes);
+  }
 
-  /** Runs a disk operation for one log. An exception is recorded as the failure of that log's writes, so that the rest of the group can still succeed. */
-  private void attempt(Written written, DiskOperation step) {
-    progress.stepBegins();
+  /**
+   * Runs a disk operation for one log. An exception is recorded as the failure of that log's
+   * writes, so that the rest of the group can still succeed.
+   */
+  private void runRecordingFailure(LogWrites logWrites, DiskOperation operation) {
+    diskTimer.startOperation();
     try {
-      step.run();
+      operation.run();
     } catch (IOException | RuntimeException | Error e) {
-      written.failure = e;
+      logWrites.failure = e;
     }
   }
 
   /** Completes a task's future, exceptionally if its append or the flush of its log has failed. */
-  private void complete(Task task, Map<SegmentLog, Written> group, Map<Task, Throwable> refused) {
-    Throwable failure = refused.get(task);
-    for (EncodedAtomicWrite entries : task.entries()) {
-      Written written = group.get(logs.log(entries.persistenceId()));
-      if (failure == null && written != null) { failure = written.failure; }
+  private void completeTask(
+      Task task, Map<SegmentLog, LogWrites> group, Map<Task, Throwable> appendFailures) {
+    Throwable failure = appendFailures.get(task);
+    for (EncodedAtomicWrite write : task.writes()) {
+      LogWrites logWrites = group.get(logs.log(write.persistenceId()));
+      if (failure == null && logWrites != null) {
+        failure = logWrites.failure;
+      }
     }
     if (failure == null) {
-      task.done().complete(null);
+      task.result().complete(null);
     } else {
-      task.done().completeExceptionally(failure);
+      task.result().completeExceptionally(failure);
     }
   }
 
   /** Returns the task's buffers to the pool. */
-  void recycle(Task task) {
-    task.entries().forEach(this::recycle);
+  void releaseBuffers(Task task) {
+    task.writes().forEach(this::releaseBuffers);
   }
 
-  private void recycle(EncodedAtomicWrite entries) {
-    if (entries.bytes() != null) {
-      buffers.giveBack(entries.bytes());
+  private void releaseBuffers(EncodedAtomicWrite write) {
+    if (write.bytes() != null) {
+      buffers.release(write.bytes());
     }
   }
 
-  public DiskOperationTimer progress() {
-    return progress;
+  public DiskOperationTimer diskTimer() {
+    return diskTimer;
   }
 
-  /** Stops using the active write-ahead file, if there is one, and deletes it once its logs are flushed. Call this after a log has been deleted or reset. */
-  public void retireAhead() {
+  /**
+   * Stops using the active write-ahead file, if there is one, and deletes it once its logs are
+   * flushed. Call this after a log has been deleted or reset.
+   */
+  public void retireWriteAheadFile() {
     if (writeAheadLog != null) {
-      writeAheadLog.retire();
+      writeAheadLog.retireActiveFile();
     }
   }
 
-  /** Closes the write-ahead files, if there are any, and deletes them if all logs have been flushed. */
-  void closeAhead(boolean settled) throws IOException {
+  /**
+   * Closes the write-ahead files, if there are any, and deletes them if all logs have been flushed.
+   */
+  void closeWriteAheadLog(boolean allLogsFlushed) throws IOException {
     if (writeAheadLog != null) {
-      writeAheadLog.close(settled);
+      writeAheadLog.close(allLogsFlushed);
     }
   }
 

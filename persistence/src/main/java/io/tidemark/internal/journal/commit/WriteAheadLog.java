@@ -1,6 +1,5 @@
 package io.tidemark.internal.journal.commit;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.files.FileHandlePool;
 import io.tidemark.internal.journal.log.DamagedLogException;
@@ -26,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -37,8 +37,8 @@ import org.slf4j.Logger;
  *
  * <p>Two files alternate. While one receives writes, a background thread <em>settles</em> the
  * other: it flushes all logs with writes in that file. If this takes too long, the active file
- * grows up to {@link #GROWTH} times its normal size. Beyond that, or after an I/O error, the caller
- * has to flush each log separately.
+ * grows up to {@link #MAX_GROWTH_FACTOR} times its normal size. Beyond that, or after an I/O error,
+ * the caller has to flush each log separately.
  *
  * <p>Invariant: a file is reused or deleted only after each of its logs has been flushed or found
  * to be damaged.
@@ -46,7 +46,7 @@ import org.slf4j.Logger;
 public final class WriteAheadLog implements LostWriteReplayer {
   private static final Logger LOG = EscapingLogger.of(WriteAheadLog.class);
   private static final long RETRY_MILLIS = 1_000;
-  private static final int GROWTH = 8;
+  private static final int MAX_GROWTH_FACTOR = 8;
 
   /**
    * The limit on files that are retained because a log cannot be flushed. Above it, no new
@@ -55,7 +55,7 @@ public final class WriteAheadLog implements LostWriteReplayer {
   private static final int MAX_RETAINED_FILES = 8;
 
   private final Path folder;
-  private final long capacity;
+  private final long capacityBytes;
   private final ScheduledExecutorService background;
   private final FileHandlePool files = new FileHandlePool(2);
   private final WriteBufferPool buffers = new WriteBufferPool(4 << 20);
@@ -64,24 +64,26 @@ public final class WriteAheadLog implements LostWriteReplayer {
   private final List<Path> unsettledFiles = new CopyOnWriteArrayList<>();
 
   private volatile BackgroundFailures failures = new BackgroundFailures(System::nanoTime);
+
   /** The file that receives writes, or null if the next write has to start one. */
-  private @Nullable Segment active;
+  private @Nullable Segment activeFile;
+
   /** The logs that have writes in the active file. */
   private Set<SegmentLog> activeLogs = new LinkedHashSet<>();
 
   /** Number of the last record, and of the last flushed record. */
-  private long last;
+  private long lastRecordNr;
 
-  private long lastFlushed;
+  private long lastFlushedRecordNr;
 
   /**
    * The log folder and sequence number of the last write. The next record repeats them, so that
    * replay can tell which log is affected if the last record is damaged.
    */
-  private String lastOwner = "/0";
+  private String lastWriteId = "/0";
 
   /** The settled file that is ready for reuse, or null. Its suffix excludes it from replay. */
-  private @Nullable Path spare;
+  private @Nullable Path spareFile;
 
   /** Whether the background thread is flushing the logs of the file that will be reused next. */
   private boolean settling;
@@ -96,11 +98,11 @@ public final class WriteAheadLog implements LostWriteReplayer {
    * Creates the write-ahead log of one writer thread, without touching the disk yet.
    *
    * @param folder the writer's own folder; created at the first write
-   * @param capacity size of each of the two files
+   * @param capacityBytes size of each of the two files
    */
-  public WriteAheadLog(Path folder, long capacity, ScheduledExecutorService background) {
+  public WriteAheadLog(Path folder, long capacityBytes, ScheduledExecutorService background) {
     this.folder = folder;
-    this.capacity = capacity;
+    this.capacityBytes = capacityBytes;
     this.background = background;
   }
 
@@ -116,35 +118,46 @@ public final class WriteAheadLog implements LostWriteReplayer {
     ByteBuffer records = encode(group);
     try {
       Segment file = fileWithRoomFor(records.remaining());
-if (file == null) { return false; }
-group.forEach(it -> activeLogs.add(it.log()));
-EntryFormat.seal(records, file.header.salt(), file.end(), last, lastFlushed);
-file.append(records, /* preallocate= */ true);
-last += group.size();
-file.force();
-      lastFlushed = last;
+      if (file == null) {
+        return false;
+      }
+      group.forEach(it -> activeLogs.add(it.log()));
+      EntryFormat.completeHeaders(
+          records, file.header.salt(), file.endPosition(), lastRecordNr, lastFlushedRecordNr);
+      file.append(records, /* preallocate= */ true);
+      lastRecordNr += group.size();
+      file.flush();
+      lastFlushedRecordNr = lastRecordNr;
       return true;
     } catch (IOException | RuntimeException | Error e) {
-      failed(e);
-      retire();
+      handleFailure(e);
+      retireActiveFile();
       return false;
     } finally {
-      buffers.giveBack(records);
+      buffers.release(records);
     }
   }
 
-  /** Encodes each write as one write-ahead record. Records reuse the format of journal entries: the manifest holds the name of the target segment, and the timestamp holds the position in it. */
+  /**
+   * Encodes each write as one write-ahead record. Records reuse the format of journal entries: the
+   * manifest holds the name of the target segment, and the timestamp holds the position in it.
+   */
   private ByteBuffer encode(List<UnflushedWrite> group) {
     EntryEncoder encoder = new EntryEncoder(buffers, 64 << 10);
-    long number = last;
-    for (UnflushedWrite placed : group) {
-      String segment = placed.segment().place;
-      ByteBuffer data = placed.bytes();
+    long recordNr = lastRecordNr;
+    for (UnflushedWrite write : group) {
+      String segmentPath = write.segment().relativePath;
+      ByteBuffer data = write.bytes();
       encoder.add(
-          ++number,
-          /* timestamp= */ placed.position(), /* serializerId= */ 0, /* manifest= */ segment, /* eventManifest= */ lastOwner, /* writerUuid= */ "", /* continuesAtomicWrite= */ false,
+          ++recordNr,
+          /* timestamp= */ write.position(),
+          /* serializerId= */ 0,
+          /* manifest= */ segmentPath,
+          /* eventManifest= */ lastWriteId,
+          /* writerUuid= */ "",
+          /* continuesAtomicWrite= */ false,
           into -> into.put(data.duplicate()));
-      lastOwner = segment.substring(0, segment.indexOf('/') + 1) + placed.lastSequenceNr();
+      lastWriteId = segmentPath.substring(0, segmentPath.indexOf('/') + 1) + write.lastSequenceNr();
     }
     return encoder.finish();
   }
@@ -154,21 +167,25 @@ file.force();
    * after a log is deleted or reset, because a replay would otherwise report the old log's writes
    * as missing from the new log.
    */
-  void retire() {
-    if (active != null) {
-      settle(active, activeLogs, /* reusable= */ false);
-      active = null;
+  void retireActiveFile() {
+    if (activeFile != null) {
+      settleInBackground(activeFile, activeLogs, /* reusable= */ false);
+      activeFile = null;
       activeLogs = new LinkedHashSet<>();
     }
   }
 
-  /** Deletes all write-ahead files as soon as their logs are flushed, so that no copy of erased data remains. A reused file would keep old records until new ones overwrite them, which may be never. */
-  void erase() {
-    retire();
+  /**
+   * Deletes all write-ahead files as soon as their logs are flushed, so that no copy of erased data
+   * remains. A reused file would keep old records until new ones overwrite them, which may be
+   * never.
+   */
+  void eraseAllFiles() {
+    retireActiveFile();
     synchronized (this) {
       erasing = settling;
-      Path unused = spare;
-      spare = null;
+      Path unused = spareFile;
+      spareFile = null;
       if (unused != null) {
         background.execute(() -> delete(unused));
       }
@@ -176,8 +193,8 @@ file.force();
   }
 
   /** Sets where to report failures that do not fail a write, and would otherwise go unnoticed. */
-  public void reportTo(BackgroundFailures ofNode) {
-    failures = ofNode;
+  public void reportFailuresTo(BackgroundFailures nodeFailures) {
+    failures = nodeFailures;
   }
 
   private void delete(Path file) {
@@ -190,33 +207,37 @@ file.force();
     }
   }
 
-  /** Returns the file to append the bytes to, after trying to switch files if the active one is full. Returns null if no file has room. */
-private @Nullable Segment fileWithRoomFor(long bytes) throws IOException {
-    if (active == null || active.end() + bytes > capacity) {
+  /**
+   * Returns the file to append the bytes to, after trying to switch files if the active one is
+   * full. Returns null if no file has room.
+   */
+  private @Nullable Segment fileWithRoomFor(long bytes) throws IOException {
+    if (activeFile == null || activeFile.endPosition() + bytes > capacityBytes) {
       switchFiles();
     }
-    boolean hasRoom = active != null && active.end() + bytes <= GROWTH * capacity;
-return hasRoom ? active : null;
+    boolean hasRoom =
+        activeFile != null && activeFile.endPosition() + bytes <= MAX_GROWTH_FACTOR * capacityBytes;
+    return hasRoom ? activeFile : null;
   }
 
   /** Switches to the other file, unless some of its logs are not flushed yet. */
   private void switchFiles() throws IOException {
-    Path used;
+    Path reusedFile;
     synchronized (this) {
       if (settling
           || unsettledFiles.size() > MAX_RETAINED_FILES
           || retryAtNanos - System.nanoTime() > 0) {
         return;
       }
-      used = spare;
-      spare = null;
+      reusedFile = spareFile;
+      spareFile = null;
     }
-    Segment next = begin(used);
-    if (active != null) {
-      settle(active, activeLogs, /* reusable= */ true);
+    Segment next = startFile(reusedFile);
+    if (activeFile != null) {
+      settleInBackground(activeFile, activeLogs, /* reusable= */ true);
       activeLogs = new LinkedHashSet<>();
     }
-    active = next;
+    activeFile = next;
   }
 
   /**
@@ -224,22 +245,24 @@ return hasRoom ? active : null;
    * faster, because the disk space is already allocated. The new name and checksum salt invalidate
    * the old records.
    */
-  private Segment begin(@Nullable Path used) throws IOException {
-    SegmentHeader header = SegmentHeader.create(last + 1, lastFlushed, GROWTH * capacity);
+  private Segment startFile(@Nullable Path reusedFile) throws IOException {
+    SegmentHeader header =
+        SegmentHeader.create(
+            lastRecordNr + 1, lastFlushedRecordNr, MAX_GROWTH_FACTOR * capacityBytes);
     Path file = folder.resolve(header.fileName());
     DurableFiles.createDirectory(folder);
-    if (used != null) {
-      DurableFiles.rename(used, file);
+    if (reusedFile != null) {
+      DurableFiles.rename(reusedFile, file);
     }
     try (FileChannel channel = DurableFiles.openOrCreate(file)) {
-      if (channel.size() > capacity) {
-        channel.truncate(capacity);
+      if (channel.size() > capacityBytes) {
+        channel.truncate(capacityBytes);
       }
       DurableFiles.writeFully(channel, header.encode(), 0);
       channel.force(true);
-      DurableFiles.forceDirectory(folder);
+      DurableFiles.flushDirectory(folder);
       Segment next = new Segment(files, file, header, channel.size());
-      failures.clear(work());
+      failures.clear(taskName());
       unsettledFiles.add(file);
       return next;
     } catch (IOException e) {
@@ -248,18 +271,23 @@ return hasRoom ? active : null;
     }
   }
 
-  /** Returns the name under which this write-ahead log's failures appear in the cluster's status. */
-  private String work() {
+  /**
+   * Returns the name under which this write-ahead log's failures appear in the cluster's status.
+   */
+  private String taskName() {
     return "The write-ahead file in " + folder;
   }
 
-  /** Reports a failure of the write-ahead file, and backs off for a second before starting a new file. */
-  private synchronized void failed(Throwable why) {
-    failures.reportBriefly(work(), why);
+  /**
+   * Reports a failure of the write-ahead file, and backs off for a second before starting a new
+   * file.
+   */
+  private synchronized void handleFailure(Throwable cause) {
+    failures.reportBriefly(taskName(), cause);
     LOG.warn(
         "Write-ahead file in {} failed; each log is flushed separately for now, which is slower: {}",
         folder,
-        why.toString());
+        cause.toString());
     retryAtNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(RETRY_MILLIS);
   }
 
@@ -268,36 +296,42 @@ return hasRoom ? active : null;
    *
    * @param reusable whether the file may become the spare
    */
-  private synchronized void settle(Segment file, Set<SegmentLog> logs, boolean reusable) {
+  private synchronized void settleInBackground(
+      Segment file, Set<SegmentLog> logs, boolean reusable) {
     settling |= reusable;
-    background.execute(() -> settleAll(file, logs, reusable));
+    background.execute(() -> settleFile(file, logs, reusable));
   }
 
   /**
    * Flushes the logs that have writes in the file. If one of them fails, the file is retained for
    * that log, but no longer keeps the writer from starting a new file.
    */
-  private void settleAll(Segment file, Set<SegmentLog> logs, boolean reusable) {
-    List<SegmentLog> left = unsettled(logs);
-    Path settled = null;
-if (reusable) {
-if (left.isEmpty()) { settled = rename(file); }
-boolean kept = keepAsSpare(settled);
-if (!kept && settled != null) { delete(settled); }
-}
-    if (settled == null) {
-      removeWhenSettled(file, left);
+  private void settleFile(Segment file, Set<SegmentLog> logs, boolean reusable) {
+    List<SegmentLog> unflushedLogs = tryFlushLogs(logs);
+    Path settledFile = null;
+    if (reusable) {
+      if (unflushedLogs.isEmpty()) {
+        settledFile = renameAsSettled(file);
+      }
+      boolean kept = keepAsSpare(settledFile);
+      if (!kept && settledFile != null) {
+        delete(settledFile);
+      }
+    }
+    if (settledFile == null) {
+      deleteWhenSettled(file, unflushedLogs);
     }
   }
 
   /**
-   * Ends the settling of a file, and keeps the file for reuse. Returns false if {@link #erase} was called meanwhile, so that the caller must delete the file.
+   * Ends the settling of a file, and keeps the file for reuse. Returns false if {@link
+   * #eraseAllFiles} was called meanwhile, so that the caller must delete the file.
    *
-   * @param settled the settled file, or null if it cannot be reused
+   * @param settledFile the settled file, or null if it cannot be reused
    */
-  private synchronized boolean keepAsSpare(@Nullable Path settled) {
+  private synchronized boolean keepAsSpare(@Nullable Path settledFile) {
     boolean kept = !erasing;
-    spare = kept ? settled : null;
+    spareFile = kept ? settledFile : null;
     settling = false;
     erasing = false;
     return kept;
@@ -306,25 +340,29 @@ if (!kept && settled != null) { delete(settled); }
   /**
    * Renames a settled file so that it is not replayed. Returns the new path, or null on failure.
    */
-  private @Nullable Path rename(Segment file) {
-    Path settled = file.file.resolveSibling(file.file.getFileName() + WriteAheadReplay.SETTLED);
+  private @Nullable Path renameAsSettled(Segment file) {
+    Path settledFile =
+        file.file.resolveSibling(file.file.getFileName() + WriteAheadReplay.SETTLED_SUFFIX);
     try {
-      DurableFiles.rename(file.file, settled);
-      files.forget(file.file);
+      DurableFiles.rename(file.file, settledFile);
+      files.evict(file.file);
       unsettledFiles.remove(file.file);
-      return settled;
+      return settledFile;
     } catch (IOException e) {
       LOG.debug("Write-ahead file {} is not reused: {}", file.file, e.toString());
       return null;
     }
   }
 
-  /** Flushes the logs, and returns those whose flush failed and must be retried. A damaged log is not retried. */
-  private static List<SegmentLog> unsettled(Iterable<SegmentLog> logs) {
-    List<SegmentLog> left = new ArrayList<>();
+  /**
+   * Flushes the logs, and returns those whose flush failed and must be retried. A damaged log is
+   * not retried.
+   */
+  private static List<SegmentLog> tryFlushLogs(Iterable<SegmentLog> logs) {
+    List<SegmentLog> unflushedLogs = new ArrayList<>();
     for (SegmentLog log : logs) {
       try {
-        log.settle();
+        log.flushOrRecover();
       } catch (DamagedLogException e) {
         LOG.debug(
             "Log of [{}] is damaged, which was reported before; the write-ahead file is not needed for it",
@@ -332,14 +370,17 @@ if (!kept && settled != null) { delete(settled); }
       } catch (IOException | RuntimeException e) {
         LOG.debug(
             "Log of [{}] cannot be flushed yet; its write-ahead file stays", log.persistenceId, e);
-        left.add(log);
+        unflushedLogs.add(log);
       }
     }
-    return left;
+    return unflushedLogs;
   }
 
-  /** Deletes a write-ahead file once the given logs have been flushed, retrying their flush every second. */
-  private void removeWhenSettled(Segment file, List<SegmentLog> logs) {
+  /**
+   * Deletes a write-ahead file once the given logs have been flushed, retrying their flush every
+   * second.
+   */
+  private void deleteWhenSettled(Segment file, List<SegmentLog> logs) {
     if (logs.isEmpty()) {
       unsettledFiles.remove(file.file);
       try {
@@ -353,19 +394,19 @@ if (!kept && settled != null) { delete(settled); }
       }
     } else if (!background.isShutdown()) {
       background.schedule(
-          () -> removeWhenSettled(file, unsettled(logs)), RETRY_MILLIS, TimeUnit.MILLISECONDS);
+          () -> deleteWhenSettled(file, tryFlushLogs(logs)), RETRY_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 
   /**
    * Closes the files. Call this after the last write.
    *
-   * @param settled whether the segments have all data of the files, so that the files can be
+   * @param allLogsFlushed whether the segments have all data of the files, so that the files can be
    *     deleted
    */
-  public void close(boolean settled) throws IOException {
+  public void close(boolean allLogsFlushed) throws IOException {
     files.close();
-    if (settled) {
+    if (allLogsFlushed) {
       for (Path file : DurableFiles.list(folder)) {
         Files.deleteIfExists(file);
       }
@@ -374,6 +415,6 @@ if (!kept && settled != null) { delete(settled); }
 
   @Override
   public void replay(Path folder, FileHandlePool files) throws IOException {
-    WriteAheadReplay.one(folder, unsettledFiles, files);
+    WriteAheadReplay.replayLog(folder, unsettledFiles, files);
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.journal.commit;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.files.FileHandlePool;
 import io.tidemark.internal.journal.segment.EntryCursor;
@@ -19,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the local journal's write-ahead files ({@link WriteAheadLog}), for recovery and inspection.
@@ -31,16 +31,16 @@ public final class WriteAheadReader {
   /**
    * One write, with the place in the segment where it belongs.
    *
-   * @param folder name of the log's folder
-   * @param segment name of the segment file
+   * @param folderName name of the log's folder
+   * @param segmentName name of the segment file
    * @param lastSequenceNr last sequence number in the data
    * @param position position in the segment
    * @param data the bytes; valid only until the visitor returns
    */
   public record Entry(
-      String folder, String segment, long lastSequenceNr, long position, ByteBuffer data) {
+      String folderName, String segmentName, long lastSequenceNr, long position, ByteBuffer data) {
 
-    private static Entry of(StoredEntry record) {
+    private static Entry decode(StoredEntry record) {
       int slash = record.manifest().indexOf('/');
       return new Entry(
           record.manifest().substring(0, slash),
@@ -49,46 +49,51 @@ public final class WriteAheadReader {
           record.timestamp(),
           record.payload());
     }
+  }
 
+  /**
+   * Identifies a write whose write-ahead record is unreadable.
+   *
+   * @param folderName the name of the log's folder
+   * @param lastSequenceNr the sequence number of the write's last entry
+   */
+  public record LostWrite(String folderName, long lastSequenceNr) {
+    /** Identifies the write before a record, whose log and sequence number the record repeats. */
+    private static LostWrite preceding(StoredEntry record) {
+      String previous = record.eventManifest();
+      int slash = previous.indexOf('/');
+      return new LostWrite(
+          previous.substring(0, slash), Long.parseLong(previous.substring(slash + 1)));
     }
-
-/**
- * Identifies a write whose write-ahead record is unreadable.
- *
- * @param folderName the name of the log's folder
- * @param lastSequenceNr the sequence number of the write's last entry
- */
-public record LostWrite(String folderName, long lastSequenceNr) {
-/** Identifies the write before a record, whose log and sequence number the record repeats. */
-private static LostWrite preceding(StoredEntry record) {
-String previous = record.eventManifest();
-int slash = previous.indexOf('/');
-return new LostWrite(previous.substring(0, slash), Long.parseLong(previous.substring(slash + 1)));
-} }
+  }
 
   /** Receives the writes of a write-ahead file in order, and the damage between them. */
   public interface Visitor {
     /** Receives the next readable write. */
-    void on(Entry entry) throws IOException;
+    void onWrite(Entry entry) throws IOException;
 
     /**
      * Handles records from this position on that were flushed but cannot be read.
      *
-     * @param lostWrite the affected write if only one record is unreadable, and otherwise null, because the affected logs are then unknown
+     * @param lostWrite the affected write if only one record is unreadable, and otherwise null,
+     *     because the affected logs are then unknown
      */
-    void damaged(Path file, long position, @Nullable LostWrite lostWrite) throws IOException;
+    void onDamage(Path file, long position, @Nullable LostWrite lostWrite) throws IOException;
   }
 
   /** A missing record. It is damage only if a later record proves that it was flushed. */
-  private record Missing(long number, long position, @Nullable LostWrite lostWrite) {}
+  private record MissingRecord(long recordNr, long position, @Nullable LostWrite lostWrite) {}
 
   private WriteAheadReader() {}
 
-  /** Lists the write-ahead files of all writer threads, with each writer's files from oldest to newest. */
-  public static List<Path> files(Path ahead) throws IOException {
+  /**
+   * Lists the write-ahead files of all writer threads, with each writer's files from oldest to
+   * newest.
+   */
+  public static List<Path> listFiles(Path writeAheadFolder) throws IOException {
     List<Path> files = new ArrayList<>();
-    for (Path writer : DurableFiles.listFolders(ahead)) {
-      files.addAll(DurableFiles.list(writer));
+    for (Path writerFolder : DurableFiles.listFolders(writeAheadFolder)) {
+      files.addAll(DurableFiles.list(writerFolder));
     }
     files.removeIf(it -> !it.toString().endsWith(SegmentFiles.SUFFIX));
     files.sort(Comparator.comparing(Path::toString));
@@ -102,21 +107,23 @@ return new LostWrite(previous.substring(0, slash), Long.parseLong(previous.subst
   public static void read(Path file, Visitor visitor) throws IOException {
     try (FileHandlePool files = new FileHandlePool(1)) {
       Segment records = open(file, files);
-      EntryCursor cursor = new EntryCursor(records, SegmentHeader.SIZE, records.allocated());
-      Deque<Missing> missing = new ArrayDeque<>();
-      long last = records.header.previousSequenceNr();
-      for (long end = SegmentHeader.SIZE; cursor.search(); end = cursor.position()) {
+      EntryCursor cursor = new EntryCursor(records, SegmentHeader.SIZE, records.allocatedBytes());
+      Deque<MissingRecord> missing = new ArrayDeque<>();
+      long lastRecordNr = records.header.previousSequenceNr();
+      for (long end = SegmentHeader.SIZE; cursor.advanceSkippingDamage(); end = cursor.position()) {
         StoredEntry record = cursor.entry();
-        long lost = cursor.previousSequenceNr() - last;
-        if (lost > 0) {
-          missing.add(new Missing(last + 1, end, lost == 1 ? LostWrite.preceding(record) : null));
+        long missingCount = cursor.previousSequenceNr() - lastRecordNr;
+        if (missingCount > 0) {
+          missing.add(
+              new MissingRecord(
+                  lastRecordNr + 1, end, missingCount == 1 ? LostWrite.preceding(record) : null));
         }
-        while (!missing.isEmpty() && missing.peek().number <= cursor.durableSequenceNr()) {
-          Missing damage = missing.poll();
-          visitor.damaged(file, damage.position, damage.lostWrite);
+        while (!missing.isEmpty() && missing.peek().recordNr <= cursor.durableSequenceNr()) {
+          MissingRecord damage = missing.poll();
+          visitor.onDamage(file, damage.position, damage.lostWrite);
         }
-        last = cursor.sequenceNr();
-        visitor.on(Entry.of(record));
+        lastRecordNr = cursor.sequenceNr();
+        visitor.onWrite(Entry.decode(record));
       }
     }
   }
@@ -128,9 +135,9 @@ return new LostWrite(previous.substring(0, slash), Long.parseLong(previous.subst
       DurableFiles.readFully(channel, bytes, 0);
       size = channel.size();
     }
-    SegmentHeader.check(file, bytes.flip());
+    SegmentHeader.checkFormatVersion(file, bytes.flip());
     SegmentHeader header =
-        SegmentHeader.of(file, bytes, size)
+        SegmentHeader.decodeOrReconstruct(file, bytes, size)
             .orElseThrow(() -> new IOException(file + " is not a write-ahead file"));
     return new Segment(files, file, header, size);
   }

@@ -6,9 +6,9 @@ import java.time.Duration;
  * Bounds the queue of a {@link JournalWriter}, so that writes fail instead of exhausting memory
  * when the disk is too slow. The values come from {@code tidemark.storage.queue}.
  *
- * @param entries maximum number of queued atomic writes
- * @param bytes maximum number of queued bytes; a single larger write is accepted when the queue is
- *     empty
+ * @param maxWrites maximum number of queued atomic writes
+ * @param maxBytes maximum number of queued bytes; a single larger write is accepted when the queue
+ *     is empty
  * @param maxWait how long a write waits for space in a full queue before it fails
  */
-public record WriteQueueLimits(int entries, long bytes, Duration maxWait) {}
+public record WriteQueueLimits(int maxWrites, long maxBytes, Duration maxWait) {}

@@ -1,7 +1,8 @@
 package io.tidemark.internal.journal.directory;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
 import static java.util.concurrent.TimeUnit.MINUTES;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;

@@ -28,7 +28,7 @@ import java.util.zip.CRC32C;
  * @param clusterId the data's cluster; empty until the broker joins one
  * @param generation increases when an operator forcibly recovers the controller quorum after the
  *     loss of its majority; initially 0
- * @param refusedGeneration the generation of a forced recovery that this node refuses to join,
+ * @param rejectedGeneration the generation of a forced recovery that this node refuses to join,
  *     because the node's own quorum still had its majority; 0 for none
  * @param level the highest feature level (version of the data formats) that the node has seen in
  *     its cluster
@@ -39,9 +39,9 @@ public record DirectoryIdentity(
     OptionalInt brokerId,
     Optional<UUID> clusterId,
     long generation,
-    long refusedGeneration,
+    long rejectedGeneration,
     FeatureLevel level) {
-  public static final String META = "meta.properties";
+  public static final String FILE_NAME = "meta.properties";
 
   /** The format version that this release writes and reads. */
   static final int FORMAT_VERSION = 6;
@@ -51,7 +51,7 @@ public record DirectoryIdentity(
   private static final String BROKER = "broker.id";
   private static final String CLUSTER = "cluster.id";
   private static final String GENERATION = "generation";
-  private static final String REFUSED = "generation.refused";
+  private static final String REJECTED_GENERATION = "generation.refused";
   private static final String LEVEL = "feature.level";
   private static final String LEVEL_SINCE = "feature.level.since";
   private static final String CHECKSUM = "checksum";
@@ -61,36 +61,36 @@ public record DirectoryIdentity(
    *
    * @throws StorageException when the directory belongs to another broker
    */
-  static DirectoryIdentity establish(Path directory, OptionalInt brokerId) throws IOException {
-    if (!DurableFiles.exists(directory.resolve(META))) {
-      UUID random = UUID.randomUUID();
-      DirectoryIdentity made =
+  static DirectoryIdentity readOrCreate(Path directory, OptionalInt brokerId) throws IOException {
+    if (!DurableFiles.exists(directory.resolve(FILE_NAME))) {
+      UUID newDirectoryId = UUID.randomUUID();
+      DirectoryIdentity created =
           new DirectoryIdentity(
-              FORMAT_VERSION, random, brokerId, Optional.empty(), 0, 0, FeatureLevel.NONE);
-      made.write(directory);
-      return made;
+              FORMAT_VERSION, newDirectoryId, brokerId, Optional.empty(), 0, 0, FeatureLevel.NONE);
+      created.write(directory);
+      return created;
     }
-    DirectoryIdentity found = read(directory);
-    if (brokerId.isEmpty() || brokerId.equals(found.brokerId)) {
-      return found;
+    DirectoryIdentity stored = read(directory);
+    if (brokerId.isEmpty() || brokerId.equals(stored.brokerId)) {
+      return stored;
     }
-    if (found.brokerId.isPresent()) {
+    if (stored.brokerId.isPresent()) {
       throw new StorageException(
           ("Storage directory %s belongs to broker %s, but this node is broker %s. Correct"
                   + " tidemark.broker.id or tidemark.storage.directory.")
-              .formatted(directory, found.brokerId.getAsInt(), brokerId.getAsInt()));
+              .formatted(directory, stored.brokerId.getAsInt(), brokerId.getAsInt()));
     }
-    DirectoryIdentity owned =
+    DirectoryIdentity withBroker =
         new DirectoryIdentity(
-            found.formatVersion,
-            found.directoryId,
+            stored.formatVersion,
+            stored.directoryId,
             brokerId,
-            found.clusterId,
-            found.generation,
-            found.refusedGeneration,
-            found.level);
-    owned.write(directory);
-    return owned;
+            stored.clusterId,
+            stored.generation,
+            stored.rejectedGeneration,
+            stored.level);
+    withBroker.write(directory);
+    return withBroker;
   }
 
   /**
@@ -98,7 +98,7 @@ public record DirectoryIdentity(
    *
    * @throws StorageException when the directory belongs to another cluster
    */
-  DirectoryIdentity withCluster(Path directory, UUID cluster) throws IOException {
+  DirectoryIdentity storeClusterId(Path directory, UUID cluster) throws IOException {
     if (clusterId.isPresent()) {
       if (!clusterId.get().equals(cluster)) {
         throw new StorageException(
@@ -116,53 +116,65 @@ public record DirectoryIdentity(
             brokerId,
             Optional.of(cluster),
             generation,
-            refusedGeneration,
+            rejectedGeneration,
             level);
     joined.write(directory);
     return joined;
   }
 
-  /** Stores and returns a copy of this identity with the given directory ID and quorum generation. */
-  DirectoryIdentity with(Path directory, UUID id, long newGeneration) throws IOException {
-    DirectoryIdentity next =
+  /**
+   * Stores and returns a copy of this identity with the given directory ID and quorum generation.
+   */
+  DirectoryIdentity storeIdAndGeneration(Path directory, UUID newDirectoryId, long newGeneration)
+      throws IOException {
+    DirectoryIdentity updated =
         new DirectoryIdentity(
-            formatVersion, id, brokerId, clusterId, newGeneration, refusedGeneration, level);
-    next.write(directory);
-    return next;
+            formatVersion,
+            newDirectoryId,
+            brokerId,
+            clusterId,
+            newGeneration,
+            rejectedGeneration,
+            level);
+    updated.write(directory);
+    return updated;
   }
 
-  /** Stores and returns a copy of this identity that names a forced quorum recovery which this node must not join. */
-  DirectoryIdentity refusing(Path directory, long refused) throws IOException {
-    var next =
+  /**
+   * Stores and returns a copy of this identity that names a forced quorum recovery which this node
+   * must not join.
+   */
+  DirectoryIdentity storeRejectedGeneration(Path directory, long rejected) throws IOException {
+    var updated =
         new DirectoryIdentity(
-            formatVersion, directoryId, brokerId, clusterId, generation, refused, level);
-    next.write(directory);
-    return next;
+            formatVersion, directoryId, brokerId, clusterId, generation, rejected, level);
+    updated.write(directory);
+    return updated;
   }
 
   /** Stores and returns a new identity that assigns the directory to another cluster. */
-  DirectoryIdentity forked(Path directory, UUID id, UUID cluster, long newGeneration)
+  DirectoryIdentity storeFork(Path directory, UUID newDirectoryId, UUID cluster, long newGeneration)
       throws IOException {
-    var next =
+    var updated =
         new DirectoryIdentity(
-            formatVersion, id, brokerId, Optional.of(cluster), newGeneration, 0, level);
-    next.write(directory);
-    return next;
+            formatVersion, newDirectoryId, brokerId, Optional.of(cluster), newGeneration, 0, level);
+    updated.write(directory);
+    return updated;
   }
 
   /** Stores and returns a copy of this identity with the given feature level. */
-  DirectoryIdentity with(Path directory, FeatureLevel newLevel) throws IOException {
-    DirectoryIdentity next =
+  DirectoryIdentity storeFeatureLevel(Path directory, FeatureLevel newLevel) throws IOException {
+    DirectoryIdentity updated =
         new DirectoryIdentity(
             formatVersion,
             directoryId,
             brokerId,
             clusterId,
             generation,
-            refusedGeneration,
+            rejectedGeneration,
             newLevel);
-    next.write(directory);
-    return next;
+    updated.write(directory);
+    return updated;
   }
 
   /**
@@ -172,68 +184,79 @@ public record DirectoryIdentity(
    *     it cannot be read
    */
   public static DirectoryIdentity read(Path directory) throws IOException {
-    DirectoryIdentity found = parse(directory);
-    Optional<String> refusal = found.refusal(directory);
-    if (refusal.isPresent()) {
-      throw new StorageException(refusal.get());
+    DirectoryIdentity stored = parse(directory);
+    Optional<String> error = stored.featureLevelError(directory);
+    if (error.isPresent()) {
+      throw new StorageException(error.get());
     }
-    return found;
+    return stored;
   }
 
   /**
-   * Returns an error message if this release does not support the directory's feature level, and otherwise empty.
+   * Returns an error message if this release does not support the directory's feature level, and
+   * otherwise empty.
    *
    * @throws StorageException when this build does not support its format, or it cannot be read
    */
-  public static Optional<String> levelRefusal(Path directory) throws IOException {
-    return parse(directory).refusal(directory);
+  public static Optional<String> findFeatureLevelError(Path directory) throws IOException {
+    return parse(directory).featureLevelError(directory);
   }
 
-  private Optional<String> refusal(Path directory) {
+  private Optional<String> featureLevelError(Path directory) {
     return BuildVersion.CURRENT
-        .misfit("the storage directory " + directory, level)
-        .map(misfit -> misfit + ". No file was changed.");
+        .describeIncompatibility("the storage directory " + directory, level)
+        .map(incompatibility -> incompatibility + ". No file was changed.");
   }
 
   /**
- * Returns an error message if a later release wrote the directory in a newer format, and otherwise empty.
- *
- * @throws StorageException when the format version cannot be read
- */
-public static Optional<String> findNewerFormatError(Path directory) throws IOException {
-Path file = directory.resolve(META);
-return findNewerFormatError(directory, number(file, loadMetaFile(file).properties(), FORMAT));
-}
+   * Returns an error message if a later release wrote the directory in a newer format, and
+   * otherwise empty.
+   *
+   * @throws StorageException when the format version cannot be read
+   */
+  public static Optional<String> findNewerFormatError(Path directory) throws IOException {
+    Path file = directory.resolve(FILE_NAME);
+    return findNewerFormatError(directory, parseInt(file, loadMetaFile(file).properties(), FORMAT));
+  }
 
-private static Optional<String> findNewerFormatError(Path directory, int version) {
-if (version <= FORMAT_VERSION) { return Optional.empty(); }
-return Optional.of(("Storage directory %s has format version %s, but this version of Tidemark reads versions up to %s."
- + " Run the version that wrote the directory, or a newer one.").formatted(directory, version, FORMAT_VERSION));
-}
+  private static Optional<String> findNewerFormatError(Path directory, int version) {
+    if (version <= FORMAT_VERSION) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        ("Storage directory %s has format version %s, but this version of Tidemark reads versions up to %s."
+                + " Run the version that wrote the directory, or a newer one.")
+            .formatted(directory, version, FORMAT_VERSION));
+  }
 
-private record MetaFile(String text, Properties properties) {}
+  private record MetaFile(String text, Properties properties) {}
 
-private static MetaFile loadMetaFile(Path file) throws IOException {
-try {
-String text = Files.readString(file);
-Properties properties = new Properties();
-properties.load(new StringReader(text));
-return new MetaFile(text, properties);
-} catch (IllegalArgumentException | java.nio.charset.CharacterCodingException e) { throw unreadable(file, "text in it"); }
-}
+  private static MetaFile loadMetaFile(Path file) throws IOException {
+    try {
+      String text = Files.readString(file);
+      Properties properties = new Properties();
+      properties.load(new StringReader(text));
+      return new MetaFile(text, properties);
+    } catch (IllegalArgumentException | java.nio.charset.CharacterCodingException e) {
+      throw invalidProperty(file, "text in it");
+    }
+  }
 
-/** Reads the file and verifies its format version and checksum, but not its feature level. */
-private static DirectoryIdentity parse(Path directory) throws IOException {
-Path file = directory.resolve(META);
-MetaFile metaFile = loadMetaFile(file);
-Properties meta = metaFile.properties();
-String text = metaFile.text();
-int version = number(file, meta, FORMAT);
-Optional<String> newerFormat = findNewerFormatError(directory, version);
-if (newerFormat.isPresent()) { throw new StorageException(newerFormat.get()); }
-    int end = text.indexOf(CHECKSUM + "=");
-    if (end >= 0 && !checksum(text.substring(0, end)).equals(meta.getProperty(CHECKSUM))) {
-      throw unreadable(file, CHECKSUM);
+  /** Reads the file and verifies its format version and checksum, but not its feature level. */
+  private static DirectoryIdentity parse(Path directory) throws IOException {
+    Path file = directory.resolve(FILE_NAME);
+    MetaFile metaFile = loadMetaFile(file);
+    Properties properties = metaFile.properties();
+    String text = metaFile.text();
+    int version = parseInt(file, properties, FORMAT);
+    Optional<String> newerFormat = findNewerFormatError(directory, version);
+    if (newerFormat.isPresent()) {
+      throw new StorageException(newerFormat.get());
+    }
+    int checksumStart = text.indexOf(CHECKSUM + "=");
+    if (checksumStart >= 0
+        && !checksum(text.substring(0, checksumStart)).equals(properties.getProperty(CHECKSUM))) {
+      throw invalidProperty(file, CHECKSUM);
     }
     if (version < FORMAT_VERSION) {
       throw new StorageException(
@@ -242,36 +265,37 @@ if (newerFormat.isPresent()) { throw new StorageException(newerFormat.get()); }
               .formatted(directory, version, FORMAT_VERSION));
     }
     OptionalInt broker =
-        meta.getProperty(BROKER) == null
+        properties.getProperty(BROKER) == null
             ? OptionalInt.empty()
-            : OptionalInt.of(number(file, meta, BROKER));
+            : OptionalInt.of(parseInt(file, properties, BROKER));
     Optional<UUID> cluster =
-        meta.getProperty(CLUSTER) == null
+        properties.getProperty(CLUSTER) == null
             ? Optional.empty()
-            : Optional.of(uuid(file, meta, CLUSTER));
+            : Optional.of(parseUuid(file, properties, CLUSTER));
 
     return new DirectoryIdentity(
         version,
-        uuid(file, meta, DIRECTORY),
+        parseUuid(file, properties, DIRECTORY),
         broker,
         cluster,
-        generation(file, meta, GENERATION),
-        generation(file, meta, REFUSED),
-        level(file, meta));
+        parseGeneration(file, properties, GENERATION),
+        parseGeneration(file, properties, REJECTED_GENERATION),
+        parseFeatureLevel(file, properties));
   }
 
-  private static long generation(Path file, Properties meta, String key) {
-    String digits = meta.getProperty(key, "0").trim();
+  private static long parseGeneration(Path file, Properties properties, String key) {
+    String digits = properties.getProperty(key, "0").trim();
     if (!digits.matches("[0-9]{1,18}")) {
-      throw unreadable(file, key);
+      throw invalidProperty(file, key);
     }
     return Long.parseLong(digits);
   }
 
-  private static FeatureLevel level(Path file, Properties meta) {
-    return meta.getProperty(LEVEL) == null
+  private static FeatureLevel parseFeatureLevel(Path file, Properties properties) {
+    return properties.getProperty(LEVEL) == null
         ? FeatureLevel.NONE
-        : new FeatureLevel(number(file, meta, LEVEL), meta.getProperty(LEVEL_SINCE, ""));
+        : new FeatureLevel(
+            parseInt(file, properties, LEVEL), properties.getProperty(LEVEL_SINCE, ""));
   }
 
   private void write(Path directory) throws IOException {
@@ -287,13 +311,14 @@ if (newerFormat.isPresent()) { throw new StorageException(newerFormat.get()); }
     if (generation > 0) {
       text.append(GENERATION).append('=').append(generation).append('\n');
     }
-    if (refusedGeneration > 0) {
-      text.append(REFUSED).append('=').append(refusedGeneration).append('\n');
+    if (rejectedGeneration > 0) {
+      text.append(REJECTED_GENERATION).append('=').append(rejectedGeneration).append('\n');
     }
     String checksum = checksum(text.toString());
     text.append(CHECKSUM).append('=').append(checksum).append('\n');
     DurableFiles.replace(
-        directory.resolve(META), ByteBuffer.wrap(text.toString().getBytes(StandardCharsets.UTF_8)));
+        directory.resolve(FILE_NAME),
+        ByteBuffer.wrap(text.toString().getBytes(StandardCharsets.UTF_8)));
   }
 
   /**
@@ -306,24 +331,24 @@ if (newerFormat.isPresent()) { throw new StorageException(newerFormat.get()); }
     return HexFormat.of().toHexDigits((int) crc.getValue());
   }
 
-  private static int number(Path file, Properties meta, String key) {
+  private static int parseInt(Path file, Properties properties, String key) {
     try {
-      return Integer.parseInt(meta.getProperty(key, "").trim());
+      return Integer.parseInt(properties.getProperty(key, "").trim());
     } catch (NumberFormatException e) {
-      throw unreadable(file, key);
+      throw invalidProperty(file, key);
     }
   }
 
-  private static UUID uuid(Path file, Properties meta, String key) {
+  private static UUID parseUuid(Path file, Properties properties, String key) {
     try {
-      return UUID.fromString(meta.getProperty(key, "").trim());
+      return UUID.fromString(properties.getProperty(key, "").trim());
     } catch (IllegalArgumentException e) {
-      throw unreadable(file, key);
+      throw invalidProperty(file, key);
     }
   }
 
   /** Creates the exception for a property that is missing or invalid. */
-  private static StorageException unreadable(Path file, String key) {
+  private static StorageException invalidProperty(Path file, String key) {
     return new StorageException(
         file + " has no valid " + key + ". Restore this file from a backup of the directory.");
   }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.journal.directory;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.StorageException;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.text.EscapingLogger;
@@ -17,6 +16,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -35,7 +35,7 @@ public final class DirectoryLock implements AutoCloseable {
    * Directories that this JVM has locked. POSIX releases a process's lock when the process closes
    * any descriptor of the file. So a second attempt must fail before it opens the lock file.
    */
-  private static final Set<Path> HELD_HERE = ConcurrentHashMap.newKeySet();
+  private static final Set<Path> LOCKED_BY_THIS_JVM = ConcurrentHashMap.newKeySet();
 
   private final Path directory;
   private final FileChannel channel;
@@ -44,12 +44,12 @@ public final class DirectoryLock implements AutoCloseable {
    * The lock file's file key, which reveals that the file has been replaced; null if the file
    * system has no such keys.
    */
-  private final @Nullable Object key;
+  private final @Nullable Object fileKey;
 
   private DirectoryLock(Path directory, FileChannel channel) throws IOException {
     this.directory = directory;
     this.channel = channel;
-    this.key = keyOf(directory.resolve(FILE));
+    this.fileKey = readFileKey(directory.resolve(FILE));
   }
 
   /**
@@ -58,23 +58,23 @@ public final class DirectoryLock implements AutoCloseable {
    * @param directory must exist
    * @throws StorageException when another process or ActorSystem holds it
    */
-  static DirectoryLock take(Path directory) throws IOException {
-    Path real = directory.toRealPath();
-    if (!HELD_HERE.add(real)) {
-      throw inUse(directory);
+  static DirectoryLock acquire(Path directory) throws IOException {
+    Path realPath = directory.toRealPath();
+    if (!LOCKED_BY_THIS_JVM.add(realPath)) {
+      throw inUseException(directory);
     }
     FileChannel channel = null;
     try {
       channel = DurableFiles.openOrCreate(directory.resolve(FILE));
       if (!tryLock(channel, /* shared= */ false)) {
-        throw inUse(directory);
+        throw inUseException(directory);
       }
-      return new DirectoryLock(real, channel);
+      return new DirectoryLock(realPath, channel);
     } catch (IOException | RuntimeException e) {
       if (channel != null) {
         channel.close();
       }
-      HELD_HERE.remove(real);
+      LOCKED_BY_THIS_JVM.remove(realPath);
       throw e;
     }
   }
@@ -84,14 +84,14 @@ public final class DirectoryLock implements AutoCloseable {
    * that moment fails, so use this only where the kernel does not list its locks.
    */
   public static boolean isHeld(Path directory) throws IOException {
-    Path real = directory.toRealPath();
-    if (!HELD_HERE.add(real)) {
+    Path realPath = directory.toRealPath();
+    if (!LOCKED_BY_THIS_JVM.add(realPath)) {
       return true;
     }
-    try (FileChannel channel = FileChannel.open(real.resolve(FILE))) {
+    try (FileChannel channel = FileChannel.open(realPath.resolve(FILE))) {
       return !tryLock(channel, /* shared= */ true);
     } finally {
-      HELD_HERE.remove(real);
+      LOCKED_BY_THIS_JVM.remove(realPath);
     }
   }
 
@@ -105,7 +105,7 @@ public final class DirectoryLock implements AutoCloseable {
     }
   }
 
-  private static StorageException inUse(Path path) {
+  private static StorageException inUseException(Path path) {
     return new StorageException(
         "Storage directory "
             + path
@@ -113,8 +113,10 @@ public final class DirectoryLock implements AutoCloseable {
             + " node its own directory (tidemark.storage.directory).");
   }
 
-  /** Returns the file system's identifier for a file, such as its inode, or null if there is none. */
-  private static @Nullable Object keyOf(Path file) throws IOException {
+  /**
+   * Returns the file system's identifier for a file, such as its inode, or null if there is none.
+   */
+  private static @Nullable Object readFileKey(Path file) throws IOException {
     return Files.readAttributes(file, BasicFileAttributes.class).fileKey();
   }
 
@@ -143,9 +145,9 @@ public final class DirectoryLock implements AutoCloseable {
   /**
    * Returns whether the directory was removed or replaced. Data that is written after that is lost.
    */
-  boolean isGone() {
+  boolean isRemovedOrReplaced() {
     try {
-      return !Objects.equals(key, keyOf(directory.resolve(FILE)));
+      return !Objects.equals(fileKey, readFileKey(directory.resolve(FILE)));
     } catch (NoSuchFileException e) {
       return true;
     } catch (IOException e) {
@@ -159,7 +161,7 @@ public final class DirectoryLock implements AutoCloseable {
     try {
       channel.close();
     } finally {
-      HELD_HERE.remove(directory);
+      LOCKED_BY_THIS_JVM.remove(directory);
     }
   }
 }

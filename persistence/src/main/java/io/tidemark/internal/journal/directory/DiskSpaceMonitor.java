@@ -1,6 +1,5 @@
 package io.tidemark.internal.journal.directory;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.segment.SegmentFiles;
 import io.tidemark.internal.text.EscapingLogger;
@@ -11,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -25,38 +25,39 @@ import org.slf4j.Logger;
  */
 public final class DiskSpaceMonitor {
   private static final Logger LOG = EscapingLogger.of(DiskSpaceMonitor.class);
-  private static final String RESERVE = "reserve";
-  private static final long MOST_RESERVED = 64L << 20;
+  private static final String RESERVE_FILE = "reserve";
+  private static final long MAX_RESERVE_BYTES = 64L << 20;
   private static final long MIB = 1 << 20;
 
   /**
    * On a small disk, the reserve and the space that producers must leave free are fractions of its
    * size.
    */
-  private static final int RESERVED_SHARE = 16;
+  private static final int RESERVE_DIVISOR = 16;
 
-  private static final int LEAST_SHARE = 8;
+  private static final int MIN_FREE_DIVISOR = 8;
 
   /**
    * The reserve is created at the latest when the free space falls to this multiple of its size.
    */
-  private static final int SCARCE = 16;
+  private static final int SCARCE_RESERVE_MULTIPLE = 16;
 
-  private static final int SCARCE_SHARE = 20;
+  private static final int SCARCE_DISK_DIVISOR = 20;
 
   private final Path directory;
-  private final Path file;
+  private final Path reserveFile;
   private final FileStore store;
   private final Executor background;
-  private final long total;
-  private final long reserved;
+  private final long totalBytes;
+  private final long reserveBytes;
   private final long minFreeBytes;
   private boolean isCreatingReserve;
   private boolean warned;
   private volatile long freeBytes;
   private volatile int usedPercent;
+
   /** The error message for producers, or null while there is enough space. */
-  private volatile @Nullable String refusal;
+  private volatile @Nullable String diskFullMessage;
 
   /**
    * Creates a monitor, and takes the first measurement.
@@ -67,18 +68,18 @@ public final class DiskSpaceMonitor {
   public DiskSpaceMonitor(Path directory, long minFreeBytes, Executor background)
       throws IOException {
     this.directory = directory;
-    this.file = directory.resolve(RESERVE);
+    this.reserveFile = directory.resolve(RESERVE_FILE);
     this.store = Files.getFileStore(directory);
     this.background = background;
-    this.total = store.getTotalSpace();
-    this.reserved = Math.min(MOST_RESERVED, total / RESERVED_SHARE);
-    this.minFreeBytes = Math.min(minFreeBytes, total / LEAST_SHARE);
-    look();
+    this.totalBytes = store.getTotalSpace();
+    this.reserveBytes = Math.min(MAX_RESERVE_BYTES, totalBytes / RESERVE_DIVISOR);
+    this.minFreeBytes = Math.min(minFreeBytes, totalBytes / MIN_FREE_DIVISOR);
+    measure();
   }
 
   /** Deletes the reserve file if less than its size is free, so that the node has room to start. */
-  static void makeRoom(Path directory) throws IOException {
-    Path reserve = directory.resolve(RESERVE);
+  static void releaseReserveIfFull(Path directory) throws IOException {
+    Path reserve = directory.resolve(RESERVE_FILE);
     if (DurableFiles.exists(reserve)
         && Files.getFileStore(directory).getUsableSpace() < Files.size(reserve)) {
       Files.delete(reserve);
@@ -89,45 +90,55 @@ public final class DiskSpaceMonitor {
    * Measures the free space, and creates or releases the reserve. Call this several times a second,
    * because a disk can fill up quickly.
    */
-  public final void look() throws IOException {
-    long free = store.getUsableSpace();
-    long used = store.getTotalSpace() - store.getUnallocatedSpace();
-    usedPercent = (int) (100.0 * used / Math.max(1, used + free));
+  public final void measure() throws IOException {
+    long usableBytes = store.getUsableSpace();
+    long usedBytes = store.getTotalSpace() - store.getUnallocatedSpace();
+    usedPercent = (int) (100.0 * usedBytes / Math.max(1, usedBytes + usableBytes));
     long reserveFileBytes = reserveFileBytes();
-    if (reserveFileBytes > 0 && free < reserved / 4) {
+    if (reserveFileBytes > 0 && usableBytes < reserveBytes / 4) {
       LOG.warn("Disk of {} is full; using the reserve for snapshots and deletions", directory);
-      Files.deleteIfExists(file);
-      free += reserveFileBytes;
+      Files.deleteIfExists(reserveFile);
+      usableBytes += reserveFileBytes;
       reserveFileBytes = 0;
-    } else if (reserveFileBytes < reserved && isWorthReserving(free + reserveFileBytes)) {
-      createReserve(free);
+    } else if (reserveFileBytes < reserveBytes
+        && shouldCreateReserve(usableBytes + reserveFileBytes)) {
+      createReserve(usableBytes);
     }
-    long left = free + reserveFileBytes - reserved;
-    freeBytes = left;
-    report(left < minFreeBytes ? describe(left) : null);
+    long availableBytes = usableBytes + reserveFileBytes - reserveBytes;
+    freeBytes = availableBytes;
+    updateDiskFullMessage(
+        availableBytes < minFreeBytes ? formatDiskFullMessage(availableBytes) : null);
   }
 
   private long reserveFileBytes() throws IOException {
     try {
-      return Files.size(file);
+      return Files.size(reserveFile);
     } catch (NoSuchFileException e) {
       return 0;
     }
   }
 
-  /** Returns whether space is scarce enough to need the reserve file, while twice its size is still free. */
-  private boolean isWorthReserving(long free) {
-    return free >= 2 * reserved && free <= Math.max(SCARCE * reserved, total / SCARCE_SHARE);
+  /**
+   * Returns whether space is scarce enough to need the reserve file, while twice its size is still
+   * free.
+   */
+  private boolean shouldCreateReserve(long usableBytes) {
+    return usableBytes >= 2 * reserveBytes
+        && usableBytes
+            <= Math.max(SCARCE_RESERVE_MULTIPLE * reserveBytes, totalBytes / SCARCE_DISK_DIVISOR);
   }
 
-  /** Starts to write the reserve file in the background, unless that is in progress. The first call also warns that the disk is nearly full. */
-  private synchronized void createReserve(long free) {
+  /**
+   * Starts to write the reserve file in the background, unless that is in progress. The first call
+   * also warns that the disk is nearly full.
+   */
+  private synchronized void createReserve(long usableBytes) {
     if (!warned) {
       warned = true;
       LOG.warn(
           "Disk of {} is nearly full: {} MiB are free. Topics without a retention or compaction keep every record; delete records or add space",
           directory,
-          free / MIB);
+          usableBytes / MIB);
     }
     if (!isCreatingReserve) {
       isCreatingReserve = true;
@@ -136,43 +147,50 @@ public final class DiskSpaceMonitor {
   }
 
   private void fillReserve() {
-    try (FileChannel channel = DurableFiles.openOrCreate(file)) {
-      for (long at = channel.size(); at < reserved; at += MIB) {
-        SegmentFiles.writeZeros(channel, at, Math.min(reserved, at + MIB));
+    try (FileChannel channel = DurableFiles.openOrCreate(reserveFile)) {
+      for (long position = channel.size(); position < reserveBytes; position += MIB) {
+        SegmentFiles.writeZeros(channel, position, Math.min(reserveBytes, position + MIB));
         channel.force(true);
       }
     } catch (IOException e) {
-      LOG.debug("Reserve file {} is incomplete: {}", file, e.toString());
+      LOG.debug("Reserve file {} is incomplete: {}", reserveFile, e.toString());
     }
     synchronized (this) {
       isCreatingReserve = false;
     }
   }
 
-  private String describe(long left) {
+  private String formatDiskFullMessage(long availableBytes) {
     return ("Disk full: %s of %s MiB free in %s; this node rejects records until %s MiB are free"
             + " (tidemark.storage.min-free-space). Delete records or shorten their retention")
-        .formatted(Math.max(0, left) / MIB, total / MIB, directory, minFreeBytes / MIB);
+        .formatted(
+            Math.max(0, availableBytes) / MIB, totalBytes / MIB, directory, minFreeBytes / MIB);
   }
 
-  /** Sets the error message for producers, or clears it if the argument is null. Logs when the node starts or stops rejecting records. */
-  private void report(@Nullable String next) {
-    String before = refusal;
-    refusal = next;
-    if (before == null && next != null) {
-      LOG.warn(next);
-    } else if (before != null && next == null) {
+  /**
+   * Sets the error message for producers, or clears it if the argument is null. Logs when the node
+   * starts or stops rejecting records.
+   */
+  private void updateDiskFullMessage(@Nullable String message) {
+    String previous = diskFullMessage;
+    diskFullMessage = message;
+    if (previous == null && message != null) {
+      LOG.warn(message);
+    } else if (previous != null && message == null) {
       LOG.info("Disk of {} has free space again; this node accepts records", directory);
     }
   }
 
-  /** Returns the error message with which to reject producers' records, or null while there is enough space. */
-  public @Nullable String refusal() {
-    return refusal;
+  /**
+   * Returns the error message with which to reject producers' records, or null while there is
+   * enough space.
+   */
+  public @Nullable String diskFullMessage() {
+    return diskFullMessage;
   }
 
   /** Returns whether only the reserve is left, which is for writes that free space. */
-  public boolean isInReserve() {
+  public boolean hasOnlyReserveLeft() {
     return freeBytes <= 0;
   }
 

@@ -18,14 +18,14 @@ import java.util.zip.CRC32C;
  * some.
  *
  * @param bootId the kernel's boot ID; {@code unknown} if there is none
- * @param unflushed journals that have acknowledged writes before a flush since the last clean
- *     shutdown
- * @param lossy journals that may have lost writes, until the node confirms that it has reported the
- *     loss; {@link #ALL} for every journal
+ * @param unflushedJournals journals that have acknowledged writes before a flush since the last
+ *     clean shutdown
+ * @param lossyJournals journals that may have lost writes, until the node confirms that it has
+ *     reported the loss; {@link #ALL_JOURNALS} for every journal
  */
-record LastRunState(String bootId, Set<String> unflushed, Set<String> lossy) {
-  static final String UNKNOWN = "unknown";
-  static final String ALL = "*";
+record LastRunState(String bootId, Set<String> unflushedJournals, Set<String> lossyJournals) {
+  static final String UNKNOWN_BOOT_ID = "unknown";
+  static final String ALL_JOURNALS = "*";
 
   private static final String BOOT = "boot=";
   private static final String UNFLUSHED = "unflushed=";
@@ -33,30 +33,30 @@ record LastRunState(String bootId, Set<String> unflushed, Set<String> lossy) {
   private static final String CHECKSUM = "checksum=";
 
   LastRunState {
-    unflushed = Set.copyOf(unflushed);
-    lossy = Set.copyOf(lossy);
+    unflushedJournals = Set.copyOf(unflushedJournals);
+    lossyJournals = Set.copyOf(lossyJournals);
   }
 
   /** Returns a copy that lists the journal plugin as acknowledging writes before flushing them. */
   LastRunState withUnflushed(String journal) {
-    return new LastRunState(bootId, with(unflushed, Set.of(journal)), lossy);
+    return new LastRunState(bootId, union(unflushedJournals, Set.of(journal)), lossyJournals);
   }
 
   /** Returns a copy that lists the journal plugins as possibly having lost writes. */
   LastRunState withLossy(Set<String> journals) {
-    return new LastRunState(bootId, unflushed, with(lossy, journals));
+    return new LastRunState(bootId, unflushedJournals, union(lossyJournals, journals));
   }
 
-  private static Set<String> with(Set<String> some, Set<String> more) {
-    Set<String> all = new TreeSet<>(some);
-    all.addAll(more);
+  private static Set<String> union(Set<String> first, Set<String> second) {
+    Set<String> all = new TreeSet<>(first);
+    all.addAll(second);
     return all;
   }
 
   ByteBuffer encode() {
     StringBuilder text = new StringBuilder(BOOT).append(bootId).append('\n');
-    new TreeSet<>(unflushed).forEach(it -> text.append(UNFLUSHED).append(it).append('\n'));
-    new TreeSet<>(lossy).forEach(it -> text.append(LOSSY).append(it).append('\n'));
+    new TreeSet<>(unflushedJournals).forEach(it -> text.append(UNFLUSHED).append(it).append('\n'));
+    new TreeSet<>(lossyJournals).forEach(it -> text.append(LOSSY).append(it).append('\n'));
     String checksum = checksum(text.toString());
     text.append(CHECKSUM).append(checksum).append('\n');
     return ByteBuffer.wrap(text.toString().getBytes(StandardCharsets.UTF_8));
@@ -65,23 +65,25 @@ record LastRunState(String bootId, Set<String> unflushed, Set<String> lossy) {
   /** Parses the content of a lock file, or returns empty if its checksum is missing or wrong. */
   static Optional<LastRunState> decode(String text) {
     // The file is overwritten in place, so the rest of an older text may follow the checksum.
-    int end = text.indexOf("\n" + CHECKSUM) + 1;
-    if (end == 0 || !text.startsWith(checksum(text.substring(0, end)), end + CHECKSUM.length())) {
+    int checksumStart = text.indexOf("\n" + CHECKSUM) + 1;
+    if (checksumStart == 0
+        || !text.startsWith(
+            checksum(text.substring(0, checksumStart)), checksumStart + CHECKSUM.length())) {
       return Optional.empty();
     }
-    String bootId = UNKNOWN;
-    Set<String> unflushed = new TreeSet<>();
-    Set<String> lossy = new TreeSet<>();
-    for (String line : text.substring(0, end).split("\n")) {
+    String bootId = UNKNOWN_BOOT_ID;
+    Set<String> unflushedJournals = new TreeSet<>();
+    Set<String> lossyJournals = new TreeSet<>();
+    for (String line : text.substring(0, checksumStart).split("\n")) {
       if (line.startsWith(BOOT)) {
         bootId = line.substring(BOOT.length());
       } else if (line.startsWith(UNFLUSHED)) {
-        unflushed.add(line.substring(UNFLUSHED.length()));
+        unflushedJournals.add(line.substring(UNFLUSHED.length()));
       } else if (line.startsWith(LOSSY)) {
-        lossy.add(line.substring(LOSSY.length()));
+        lossyJournals.add(line.substring(LOSSY.length()));
       }
     }
-    return Optional.of(new LastRunState(bootId, unflushed, lossy));
+    return Optional.of(new LastRunState(bootId, unflushedJournals, lossyJournals));
   }
 
   private static String checksum(String text) {

@@ -27,7 +27,7 @@ public final class LogFolderManifest {
   /** The leading dot keeps this name from colliding with the folder of any persistence ID. */
   public static final String FILE = ".manifest";
 
-  private static final String SUSPECT = "!";
+  private static final String SUSPECT_PREFIX = "!";
 
   private LogFolderManifest() {}
 
@@ -37,24 +37,24 @@ public final class LogFolderManifest {
   }
 
   /** Records that the log may lack entries, even if a later flush succeeds. Flushes the file. */
-  public static synchronized void suspect(Path folder) throws IOException {
-    append(folder, SUSPECT, /* flush= */ true);
+  public static synchronized void markSuspect(Path folder) throws IOException {
+    append(folder, SUSPECT_PREFIX, /* flush= */ true);
   }
 
-  private static void append(Path folder, String mark, boolean forced) throws IOException {
-    byte[] line = (mark + folder.getFileName() + "\n").getBytes(StandardCharsets.US_ASCII);
+  private static void append(Path folder, String prefix, boolean flush) throws IOException {
+    byte[] line = (prefix + folder.getFileName() + "\n").getBytes(StandardCharsets.US_ASCII);
     try (FileChannel file = DurableFiles.openOrCreate(folder.resolveSibling(FILE))) {
       DurableFiles.writeFully(file, ByteBuffer.wrap(line), file.size());
-      if (forced) {
+      if (flush) {
         file.force(true);
       }
     }
   }
 
   /** Records that all acknowledged entries of the log were found and are on disk. */
-  public static synchronized void trust(Path folder) throws IOException {
+  public static synchronized void clearSuspect(Path folder) throws IOException {
     Path file = folder.resolveSibling(FILE);
-    String line = SUSPECT + folder.getFileName() + "\n";
+    String line = SUSPECT_PREFIX + folder.getFileName() + "\n";
     String content = read(file);
     if (content.contains(line)) {
       write(file, content.replace(line, ""));
@@ -66,8 +66,8 @@ public final class LogFolderManifest {
     Path file = folder.resolveSibling(FILE);
     String name = folder.getFileName().toString();
     List<String> lines = new ArrayList<>(read(file).lines().toList());
-    if (lines.removeIf(line -> folderIn(line).equals(name))) {
-      write(file, lines(lines));
+    if (lines.removeIf(line -> folderNameOf(line).equals(name))) {
+      write(file, joinLines(lines));
     }
   }
 
@@ -80,49 +80,50 @@ public final class LogFolderManifest {
    *
    * @return the lines of logs that are gone or may lack entries
    */
-  static synchronized List<String> open(Path journal) throws IOException {
-    if (!DurableFiles.exists(journal)) {
+  static synchronized List<String> reconcile(Path journalFolder) throws IOException {
+    if (!DurableFiles.exists(journalFolder)) {
       return List.of();
     }
-    Path file = journal.resolve(FILE);
+    Path file = journalFolder.resolve(FILE);
     String content = read(file);
-    Collection<String> present = folders(journal);
-    Collection<String> known = new TreeSet<>(present);
+    Collection<String> existingFolders = listFolderNames(journalFolder);
+    Collection<String> allLines = new TreeSet<>(existingFolders);
     // Ignore an incomplete last line, which a crash can leave and which would look like a lost log.
-    content.substring(0, content.lastIndexOf('\n') + 1).lines().forEach(known::add);
-    String complete = lines(known);
-    if (!complete.equals(content)) {
-      write(file, complete);
+    content.substring(0, content.lastIndexOf('\n') + 1).lines().forEach(allLines::add);
+    String updatedContent = joinLines(allLines);
+    if (!updatedContent.equals(content)) {
+      write(file, updatedContent);
     }
-    known.removeAll(present);
-    return List.copyOf(known);
+    allLines.removeAll(existingFolders);
+    return List.copyOf(allLines);
   }
 
   /** Returns the folder name in a line of the file, without any leading {@code !}. */
-  static String folderIn(String line) {
-    return line.startsWith(SUSPECT) ? line.substring(SUSPECT.length()) : line;
+  static String folderNameOf(String line) {
+    return line.startsWith(SUSPECT_PREFIX) ? line.substring(SUSPECT_PREFIX.length()) : line;
   }
 
   /**
-   * Removes these lines, which {@link #open} returned and which have been reported. Lines that were
-   * added since then stay.
+   * Removes these lines, which {@link #reconcile} returned and which have been reported. Lines that
+   * were added since then stay.
    */
-  static synchronized void forget(Path journal, List<String> reported) throws IOException {
-    List<String> lines = new ArrayList<>(read(journal.resolve(FILE)).lines().toList());
-    reported.forEach(lines::remove);
-    write(journal.resolve(FILE), lines(lines));
+  static synchronized void removeReported(Path journalFolder, List<String> reportedLines)
+      throws IOException {
+    List<String> lines = new ArrayList<>(read(journalFolder.resolve(FILE)).lines().toList());
+    reportedLines.forEach(lines::remove);
+    write(journalFolder.resolve(FILE), joinLines(lines));
   }
 
-  private static Collection<String> folders(Path journal) throws IOException {
+  private static Collection<String> listFolderNames(Path journalFolder) throws IOException {
     Collection<String> names = new TreeSet<>();
-    for (Path folder : DurableFiles.listFolders(journal)) {
+    for (Path folder : DurableFiles.listFolders(journalFolder)) {
       LogFolderNames.requirePortable(folder);
       names.add(folder.getFileName().toString());
     }
     return names;
   }
 
-  private static String lines(Collection<String> names) {
+  private static String joinLines(Collection<String> names) {
     return names.stream().map(name -> name + "\n").collect(Collectors.joining());
   }
 

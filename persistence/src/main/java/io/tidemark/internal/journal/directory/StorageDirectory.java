@@ -1,6 +1,5 @@
 package io.tidemark.internal.journal.directory;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.StorageException;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.files.LogFolderNames;
@@ -15,6 +14,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Opens and locks the directory that holds all data of one node, and checks that it belongs to this
@@ -23,7 +23,7 @@ import java.util.UUID;
  * <p>It also determines whether acknowledged writes may have been lost since the last run, for
  * example through a power loss or a removed folder. The controller must learn of that, or it could
  * elect a leader that lacks committed records. A possible loss is therefore remembered across
- * restarts until {@link #acceptStart} confirms that it has been reported.
+ * restarts until {@link #confirmLossesReported} confirms that it has been reported.
  */
 public final class StorageDirectory implements AutoCloseable {
   /** How the directory's last use ended. This decides what may have been lost. */
@@ -35,15 +35,16 @@ public final class StorageDirectory implements AutoCloseable {
     /** The last process died, but the kernel kept running and has every completed write. */
     SAME_BOOT,
     /**
-     * The host went down while a process used the directory, and {@link #acceptStart} has not been
-     * called since. That process may be an earlier one that left acknowledged writes unflushed.
+     * The host went down while a process used the directory, and {@link #confirmLossesReported} has
+     * not been called since. That process may be an earlier one that left acknowledged writes
+     * unflushed.
      */
     UNCLEAN
   }
 
   public static final String JOURNAL = "journal";
   public static final String SNAPSHOTS = "snapshots";
-  public static final String AHEAD = "ahead";
+  public static final String WRITE_AHEAD = "ahead";
   static final String QUARANTINE = "aside";
   public static final String CLEAN_MARKER = "clean-shutdown";
   private static final String CLOCK = "clock";
@@ -51,11 +52,11 @@ public final class StorageDirectory implements AutoCloseable {
 
   private final Path path;
   private final DirectoryLock lock;
-  private final StartCondition start;
-  private final boolean flushedBefore;
+  private final StartCondition startCondition;
+  private final boolean earlierRunsFlushed;
 
   /** The manifest's lines for the logs that are gone or may lack entries. */
-  private final List<String> missing;
+  private final List<String> missingLogLines;
 
   /** Volatile, so that readers need not wait for the monitor, which is held during disk writes. */
   private volatile DirectoryIdentity identity;
@@ -64,15 +65,18 @@ public final class StorageDirectory implements AutoCloseable {
   private boolean open = true;
 
   private StorageDirectory(
-      DirectoryLock lock, DirectoryIdentity identity, StartCondition start, LastRunState runState)
+      DirectoryLock lock,
+      DirectoryIdentity identity,
+      StartCondition startCondition,
+      LastRunState runState)
       throws IOException {
     this.path = lock.directory();
-    this.missing = LogFolderManifest.open(path.resolve(JOURNAL));
+    this.missingLogLines = LogFolderManifest.reconcile(path.resolve(JOURNAL));
     this.lock = lock;
     this.identity = identity;
-    this.start = start;
+    this.startCondition = startCondition;
     this.runState = runState;
-    this.flushedBefore = runState.unflushed().isEmpty();
+    this.earlierRunsFlushed = runState.unflushedJournals().isEmpty();
   }
 
   /**
@@ -87,27 +91,30 @@ public final class StorageDirectory implements AutoCloseable {
     return open(path, brokerId, kernelBootId());
   }
 
-  /** Opens and locks the directory as if the kernel had the given boot ID, which lets tests simulate a reboot. An empty ID means that it is unknown. */
+  /**
+   * Opens and locks the directory as if the kernel had the given boot ID, which lets tests simulate
+   * a reboot. An empty ID means that it is unknown.
+   */
   public static StorageDirectory open(Path path, OptionalInt brokerId, String bootId) {
     DirectoryLock lock = null;
     try {
       DurableFiles.createDirectory(path);
-      if (DurableFiles.exists(path.resolve(DirectoryIdentity.META))) {
+      if (DurableFiles.exists(path.resolve(DirectoryIdentity.FILE_NAME))) {
         // Check the format and the feature level before touching the lock or the reserve file, so
         // that an incompatible release changes nothing.
         DirectoryIdentity.read(path);
       }
-      lock = DirectoryLock.take(path);
-      DiskSpaceMonitor.makeRoom(lock.directory());
-      return open(lock, DirectoryIdentity.establish(path, brokerId), bootId);
+      lock = DirectoryLock.acquire(path);
+      DiskSpaceMonitor.releaseReserveIfFull(lock.directory());
+      return open(lock, DirectoryIdentity.readOrCreate(path, brokerId), bootId);
     } catch (StorageException e) {
-      release(lock, e);
+      releaseAfterFailure(lock, e);
       throw e;
     } catch (IOException e) {
       StorageException failure =
           new StorageException(
               "Cannot open storage directory " + path + " (tidemark.storage.directory): " + e, e);
-      release(lock, failure);
+      releaseAfterFailure(lock, failure);
       throw failure;
     }
   }
@@ -116,20 +123,23 @@ public final class StorageDirectory implements AutoCloseable {
   private static StorageDirectory open(
       DirectoryLock lock, DirectoryIdentity identity, String bootId) throws IOException {
     Path path = lock.directory();
-    String last = lock.read();
-    StartCondition lastShutdown = lastShutdownKind(path, bootId, last);
-    LastRunState runState = nextRunState(lastShutdown, bootId, last);
+    String lockFileContent = lock.read();
+    StartCondition lastShutdown = lastShutdownKind(path, bootId, lockFileContent);
+    LastRunState runState = nextRunState(lastShutdown, bootId, lockFileContent);
     lock.write(runState.encode());
     Files.deleteIfExists(path.resolve(CLEAN_MARKER));
     flushDirectoryEntries(path);
     return new StorageDirectory(
         lock,
         identity,
-        runState.lossy().isEmpty() ? lastShutdown : StartCondition.UNCLEAN,
+        runState.lossyJournals().isEmpty() ? lastShutdown : StartCondition.UNCLEAN,
         runState);
   }
 
-  /** Reads the wall-clock time that the node recorded last, which is used to detect a clock jump across a restart. Returns empty if none was recorded. */
+  /**
+   * Reads the wall-clock time that the node recorded last, which is used to detect a clock jump
+   * across a restart. Returns empty if none was recorded.
+   */
   public Optional<ClockCheckpoint> recordedTime() {
     Path file = path.resolve(CLOCK);
     try {
@@ -141,7 +151,10 @@ public final class StorageDirectory implements AutoCloseable {
     }
   }
 
-  /** Stores the wall-clock time, so that the next start can detect a clock jump. File modification times cannot be used instead, because a wrong clock sets them, too. */
+  /**
+   * Stores the wall-clock time, so that the next start can detect a clock jump. File modification
+   * times cannot be used instead, because a wrong clock sets them, too.
+   */
   public synchronized void recordTime(ClockCheckpoint checkpoint) throws IOException {
     if (open) {
       DurableFiles.replace(path.resolve(CLOCK), StandardCharsets.UTF_8.encode(checkpoint.format()));
@@ -149,13 +162,13 @@ public final class StorageDirectory implements AutoCloseable {
   }
 
   /** Releases the lock, if it was acquired, after opening the directory has failed. */
-  private static void release(@Nullable DirectoryLock lock, StorageException reason) {
+  private static void releaseAfterFailure(@Nullable DirectoryLock lock, StorageException failure) {
     try {
       if (lock != null) {
         lock.close();
       }
     } catch (IOException e) {
-      reason.addSuppressed(e);
+      failure.addSuppressed(e);
     }
   }
 
@@ -164,54 +177,61 @@ public final class StorageDirectory implements AutoCloseable {
    * or removing a folder, but before making that change durable.
    */
   private static void flushDirectoryEntries(Path path) throws IOException {
-    DurableFiles.forceDirectory(path);
-    DurableFiles.forceEntryOf(path);
+    DurableFiles.flushDirectory(path);
+    DurableFiles.flushParentOf(path);
     for (Path folder : List.of(path.resolve(JOURNAL), path.resolve(SNAPSHOTS))) {
       if (DurableFiles.exists(folder)) {
-        DurableFiles.forceDirectory(folder);
+        DurableFiles.flushDirectory(folder);
       }
     }
   }
 
-  /** Determines how the previous run ended, from the marker file of a clean shutdown and the kernel's boot ID in the lock file. */
-  private static StartCondition lastShutdownKind(Path path, String bootId, String lockFile)
+  /**
+   * Determines how the previous run ended, from the marker file of a clean shutdown and the
+   * kernel's boot ID in the lock file.
+   */
+  private static StartCondition lastShutdownKind(Path path, String bootId, String lockFileContent)
       throws IOException {
     if (DurableFiles.exists(path.resolve(CLEAN_MARKER))) {
       return StartCondition.CLEAN_SHUTDOWN;
     }
-    if (lockFile.isEmpty()) {
+    if (lockFileContent.isEmpty()) {
       return DurableFiles.exists(path.resolve(JOURNAL))
           ? StartCondition.UNCLEAN
           : StartCondition.NEW;
     }
-    boolean same =
-        LastRunState.decode(lockFile).map(it -> it.bootId().equals(bootId)).orElse(false);
-    return same && !bootId.isEmpty() ? StartCondition.SAME_BOOT : StartCondition.UNCLEAN;
+    boolean sameBoot =
+        LastRunState.decode(lockFileContent).map(it -> it.bootId().equals(bootId)).orElse(false);
+    return sameBoot && !bootId.isEmpty() ? StartCondition.SAME_BOOT : StartCondition.UNCLEAN;
   }
 
-  /** Returns the state to store in the lock file for this run. It carries possible losses of writes over from the last run, until {@link #acceptStart} confirms that they have been reported. */
+  /**
+   * Returns the state to store in the lock file for this run. It carries possible losses of writes
+   * over from the last run, until {@link #confirmLossesReported} confirms that they have been
+   * reported.
+   */
   private static LastRunState nextRunState(
-      StartCondition lastShutdown, String bootId, String lockFile) {
-    String boot = bootId.isEmpty() ? LastRunState.UNKNOWN : bootId;
+      StartCondition lastShutdown, String bootId, String lockFileContent) {
+    String boot = bootId.isEmpty() ? LastRunState.UNKNOWN_BOOT_ID : bootId;
     if (lastShutdown == StartCondition.NEW) {
       return new LastRunState(boot, Set.of(), Set.of());
     }
     LastRunState last =
-        LastRunState.decode(lockFile)
-            .orElse(new LastRunState(boot, Set.of(), Set.of(LastRunState.ALL)));
+        LastRunState.decode(lockFileContent)
+            .orElse(new LastRunState(boot, Set.of(), Set.of(LastRunState.ALL_JOURNALS)));
     LastRunState next =
         new LastRunState(
             boot,
-            lastShutdown == StartCondition.SAME_BOOT ? last.unflushed() : Set.of(),
-            last.lossy());
-    return lastShutdown == StartCondition.UNCLEAN ? next.withLossy(last.unflushed()) : next;
+            lastShutdown == StartCondition.SAME_BOOT ? last.unflushedJournals() : Set.of(),
+            last.lossyJournals());
+    return lastShutdown == StartCondition.UNCLEAN ? next.withLossy(last.unflushedJournals()) : next;
   }
 
   /** Returns the ID that Linux generates at each boot, or an empty string on other systems. */
   private static String kernelBootId() {
     try {
       return Files.readString(KERNEL_BOOT_ID).trim();
-    } catch (IOException notThisKernel) {
+    } catch (IOException notLinux) {
       return "";
     }
   }
@@ -237,34 +257,37 @@ public final class StorageDirectory implements AutoCloseable {
    */
   public synchronized void recordCluster(UUID clusterId) throws IOException {
     if (open) {
-      identity = identity.withCluster(path, clusterId);
+      identity = identity.storeClusterId(path, clusterId);
     }
   }
 
-  /** Records the controller quorum's generation, which increases with each forced recovery of the quorum, unless the directory has a higher one. */
+  /**
+   * Records the controller quorum's generation, which increases with each forced recovery of the
+   * quorum, unless the directory has a higher one.
+   */
   public synchronized void recordGeneration(long generation) throws IOException {
     if (open && generation > identity.generation()) {
-      identity = identity.with(path, identity.directoryId(), generation);
+      identity = identity.storeIdAndGeneration(path, identity.directoryId(), generation);
     }
   }
 
   /** Records the generation of a forced quorum recovery that this node must never join. */
-  public synchronized void refuseGeneration(long generation) throws IOException {
-    if (open && generation > identity.refusedGeneration()) {
-      identity = identity.refusing(path, generation);
+  public synchronized void rejectGeneration(long generation) throws IOException {
+    if (open && generation > identity.rejectedGeneration()) {
+      identity = identity.storeRejectedGeneration(path, generation);
     }
   }
 
   /** Assigns the directory to another cluster, keeping its logs. */
   public synchronized void fork(UUID directoryId, UUID clusterId, long generation)
       throws IOException {
-    identity = identity.forked(path, directoryId, clusterId, generation);
+    identity = identity.storeFork(path, directoryId, clusterId, generation);
   }
 
   /** Records the cluster's feature level, unless the directory has a higher one. */
-  public synchronized void recordLevel(FeatureLevel level) throws IOException {
+  public synchronized void recordFeatureLevel(FeatureLevel level) throws IOException {
     if (open && level.number() > identity.level().number()) {
-      identity = identity.with(path, level);
+      identity = identity.storeFeatureLevel(path, level);
     }
   }
 
@@ -272,22 +295,22 @@ public final class StorageDirectory implements AutoCloseable {
    * Gives the directory a new ID, so that the cluster treats it as an empty disk. The logs are
    * kept, because they may hold the last copies of some records.
    */
-  public synchronized void renew(long generation) throws IOException {
+  public synchronized void renewDirectoryId(long generation) throws IOException {
     if (open) {
-      identity = identity.with(path, UUID.randomUUID(), generation);
+      identity = identity.storeIdAndGeneration(path, UUID.randomUUID(), generation);
     }
   }
 
   /** Returns how the directory's previous use ended, for example with a clean shutdown. */
-  public StartCondition start() {
-    return start;
+  public StartCondition startCondition() {
+    return startCondition;
   }
 
   /**
    * Returns whether the directory was removed or replaced. Data that is written after that is lost.
    */
-  public boolean isGone() {
-    return lock.isGone();
+  public boolean isRemovedOrReplaced() {
+    return lock.isRemovedOrReplaced();
   }
 
   /**
@@ -295,40 +318,42 @@ public final class StorageDirectory implements AutoCloseable {
    * acknowledged before this start. That is always true for journals that flush before they
    * acknowledge, even if their settings have changed since.
    */
-  public synchronized boolean isComplete(String journals) {
-    return runState.lossy().stream()
-        .noneMatch(journal -> journal.equals(LastRunState.ALL) || journal.startsWith(journals));
+  public synchronized boolean hasAllAcknowledgedWrites(String pluginPrefix) {
+    return runState.lossyJournals().stream()
+        .noneMatch(
+            journal ->
+                journal.equals(LastRunState.ALL_JOURNALS) || journal.startsWith(pluginPrefix));
   }
 
   /** Records that this journal acknowledges writes before they are flushed. */
-  public synchronized void acknowledgesUnflushed(String journal) throws IOException {
-    if (open && !runState.unflushed().contains(journal)) {
-      record(runState.withUnflushed(journal));
+  public synchronized void recordUnflushedJournal(String journal) throws IOException {
+    if (open && !runState.unflushedJournals().contains(journal)) {
+      storeRunState(runState.withUnflushed(journal));
     }
   }
 
   /** Records that any log may lack writes that were acknowledged and flushed. */
-  public synchronized void lostFlushed() throws IOException {
-    record(runState.withLossy(Set.of(LastRunState.ALL)));
+  public synchronized void recordLossOfFlushedWrites() throws IOException {
+    storeRunState(runState.withLossy(Set.of(LastRunState.ALL_JOURNALS)));
   }
 
-  private void record(LastRunState next) throws IOException {
+  private void storeRunState(LastRunState next) throws IOException {
     lock.write(next.encode());
     runState = next;
   }
 
   /** Returns whether earlier processes have flushed everything that they wrote. */
-  public boolean wasFlushedBefore() {
-    return flushedBefore;
+  public boolean wereEarlierRunsFlushed() {
+    return earlierRunsFlushed;
   }
 
   /**
-   * Returns the persistence IDs whose logs may lack acknowledged entries. Either their folder was removed
-   * since an earlier start, or the disk failed to store some entries.
+   * Returns the persistence IDs whose logs may lack acknowledged entries. Either their folder was
+   * removed since an earlier start, or the disk failed to store some entries.
    */
   public List<String> missingLogs() {
-    return missing.stream()
-        .map(LogFolderManifest::folderIn)
+    return missingLogLines.stream()
+        .map(LogFolderManifest::folderNameOf)
         .map(LogFolderNames::decode)
         .distinct()
         .toList();
@@ -339,29 +364,29 @@ public final class StorageDirectory implements AutoCloseable {
    * every later start is also unclean and reports the same missing logs, even after a clean
    * shutdown.
    */
-  public synchronized void acceptStart() throws IOException {
+  public synchronized void confirmLossesReported() throws IOException {
     if (open) {
-      record(new LastRunState(runState.bootId(), runState.unflushed(), Set.of()));
-      if (!missing.isEmpty()) {
-        LogFolderManifest.forget(journal(), missing);
+      storeRunState(new LastRunState(runState.bootId(), runState.unflushedJournals(), Set.of()));
+      if (!missingLogLines.isEmpty()) {
+        LogFolderManifest.removeReported(journalFolder(), missingLogLines);
       }
     }
   }
 
-  public Path journal() {
+  public Path journalFolder() {
     return path.resolve(JOURNAL);
   }
 
-  public Path ahead() {
-    return path.resolve(AHEAD);
+  public Path writeAheadFolder() {
+    return path.resolve(WRITE_AHEAD);
   }
 
   /** Returns the folder in which damaged logs stay until other replicas have restored them. */
-  public Path quarantine() {
+  public Path quarantineFolder() {
     return path.resolve(QUARANTINE);
   }
 
-  public Path snapshots() {
+  public Path snapshotFolder() {
     return path.resolve(SNAPSHOTS);
   }
 

@@ -32,17 +32,30 @@ import java.util.Set;
 public final class DurableFiles {
   private DurableFiles() {}
 
-  /** Returns the attributes that give a new file POSIX permissions such as {@code rw-------}, or none if its file system does not support them. */
-  public static FileAttribute<?>[] permissions(Path path, String posix) {
-    if (!path.getFileSystem().supportedFileAttributeViews().contains("posix")) { return new FileAttribute<?>[0]; }
-return new FileAttribute<?>[] { PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(posix)) }; }
+  /**
+   * Returns the attributes that give a new file POSIX permissions such as {@code rw-------}, or
+   * none if its file system does not support them.
+   */
+  public static FileAttribute<?>[] permissions(Path path, String posixPermissions) {
+    if (!path.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+      return new FileAttribute<?>[0];
+    }
+    return new FileAttribute<?>[] {
+      PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(posixPermissions))
+    };
+  }
 
-/** Returns the parent of a path that is known to have one, such as a file in the storage directory. */
-public static Path parentOf(Path path) {
-Path parent = path.getParent();
-if (parent == null) { throw new IllegalArgumentException(path + " has no parent directory"); }
-return parent;
-}
+  /**
+   * Returns the parent of a path that is known to have one, such as a file in the storage
+   * directory.
+   */
+  public static Path parentOf(Path path) {
+    Path parent = path.getParent();
+    if (parent == null) {
+      throw new IllegalArgumentException(path + " has no parent directory");
+    }
+    return parent;
+  }
 
   /**
    * Creates the directory and its missing parents with mode 0700, and flushes their entries. If the
@@ -52,29 +65,29 @@ return parent;
   public static void createDirectory(Path directory) throws IOException {
     if (exists(directory)) {
       if (isEmpty(directory)) {
-        forceEntryOf(directory);
+        flushParentOf(directory);
       }
       return;
     }
     Path parent = directory.toAbsolutePath().getParent();
     if (parent == null) {
-// A root cannot be created. On Windows, this is a drive that does not exist.
-throw new NoSuchFileException(directory.toString());
-}
-createDirectory(parent);
+      // A root cannot be created. On Windows, this is a drive that does not exist.
+      throw new NoSuchFileException(directory.toString());
+    }
+    createDirectory(parent);
     try {
       Files.createDirectory(directory, permissions(directory, "rwx------"));
     } catch (FileAlreadyExistsException e) {
       // Another thread created it, and may not have flushed it yet.
     }
-    forceDirectory(parent);
+    flushDirectory(parent);
   }
 
   /**
    * Creates the directory in an existing parent, if it does not exist. The caller flushes the
    * parent.
    */
-  static void createUnforced(Path directory) throws IOException {
+  static void createDirectoryWithoutFlush(Path directory) throws IOException {
     if (!exists(directory)) {
       Files.createDirectory(directory, permissions(directory, "rwx------"));
     }
@@ -89,13 +102,13 @@ createDirectory(parent);
   }
 
   /** Flushes the entry of an existing directory in its parent. */
-  public static void forceEntryOf(Path directory) throws IOException {
+  public static void flushParentOf(Path directory) throws IOException {
     Path parent = directory.toAbsolutePath().getParent();
     if (parent == null) {
       return;
     }
     try {
-      forceDirectory(parent);
+      flushDirectory(parent);
     } catch (AccessDeniedException e) {
       // Without access to the parent, assume that somebody else created the directory beforehand.
     }
@@ -114,14 +127,20 @@ createDirectory(parent);
     }
   }
 
-  /** Lists a directory in sorted order, without hidden files and others that file managers leave behind ({@link StrayFiles}). The list is empty if the directory does not exist. */
+  /**
+   * Lists a directory in sorted order, without hidden files and others that file managers leave
+   * behind ({@link StrayFiles}). The list is empty if the directory does not exist.
+   */
   public static List<Path> list(Path directory) throws IOException {
     return listAll(directory).stream()
         .filter(it -> !StrayFiles.isStray(it.getFileName().toString()))
         .toList();
   }
 
-  /** Lists the subdirectories that are not hidden, in sorted order. Fails if the type of an entry cannot be read. */
+  /**
+   * Lists the subdirectories that are not hidden, in sorted order. Fails if the type of an entry
+   * cannot be read.
+   */
   public static List<Path> listFolders(Path directory) throws IOException {
     List<Path> folders = new ArrayList<>();
     for (Path entry : listAll(directory)) {
@@ -137,18 +156,21 @@ createDirectory(parent);
     return folders;
   }
 
-  /** Lists a directory in sorted order, including hidden files. The list is empty if the directory does not exist. */
+  /**
+   * Lists a directory in sorted order, including hidden files. The list is empty if the directory
+   * does not exist.
+   */
   public static List<Path> listAll(Path directory) throws IOException {
-    List<Path> found = new ArrayList<>();
+    List<Path> entries = new ArrayList<>();
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
-      files.forEach(found::add);
+      files.forEach(entries::add);
     } catch (NoSuchFileException e) {
       return List.of();
     } catch (DirectoryIteratorException e) {
       throw e.getCause();
     }
-    Collections.sort(found);
-    return found;
+    Collections.sort(entries);
+    return entries;
   }
 
   /** Opens the file for reading and writing. Creates it with mode 0600 if it does not exist. */
@@ -163,21 +185,24 @@ createDirectory(parent);
    * content.
    */
   public static void replace(Path file, ByteBuffer content) throws IOException {
-    Path next = next(file);
+    Path temporaryFile = temporaryPathFor(file);
     try {
-      try (FileChannel channel = openOrCreate(next)) {
+      try (FileChannel channel = openOrCreate(temporaryFile)) {
         channel.truncate(0);
         writeFully(channel, content, 0);
         channel.force(true);
       }
-      moveIntoPlace(next, file);
+      moveIntoPlace(temporaryFile, file);
     } catch (IOException e) {
-      discard(next, e);
+      discard(temporaryFile, e);
       throw e;
     }
   }
 
-  /** Deletes a file whose write has failed, because it would waste space on a full disk. If the deletion fails too, its exception is added to {@code failure} as suppressed. */
+  /**
+   * Deletes a file whose write has failed, because it would waste space on a full disk. If the
+   * deletion fails too, its exception is added to {@code failure} as suppressed.
+   */
   public static void discard(Path unfinished, IOException failure) {
     try {
       Files.deleteIfExists(unfinished);
@@ -186,8 +211,11 @@ createDirectory(parent);
     }
   }
 
-  /** Returns the temporary path at which a file's new content is written before it is renamed into place. Such a file is never read if a crash leaves it behind. */
-  public static Path next(Path file) {
+  /**
+   * Returns the temporary path at which a file's new content is written before it is renamed into
+   * place. Such a file is never read if a crash leaves it behind.
+   */
+  public static Path temporaryPathFor(Path file) {
     return file.resolveSibling(file.getFileName() + ".next");
   }
 
@@ -204,17 +232,20 @@ createDirectory(parent);
     }
   }
 
-  /** Renames a file atomically, and flushes the target directory so that the rename survives a power loss. */
+  /**
+   * Renames a file atomically, and flushes the target directory so that the rename survives a power
+   * loss.
+   */
   public static void moveIntoPlace(Path from, Path to) throws IOException {
     rename(from, to);
-    forceDirectory(parentOf(to.toAbsolutePath()));
+    flushDirectory(parentOf(to.toAbsolutePath()));
   }
 
   /**
    * Flushes the directory, so that created, renamed and removed files in it survive a power loss.
    * Does nothing on Windows, where Java cannot open a directory.
    */
-  public static void forceDirectory(Path directory) throws IOException {
+  public static void flushDirectory(Path directory) throws IOException {
     if (WindowsFiles.isWindows(directory)) {
       return;
     }
@@ -225,19 +256,24 @@ createDirectory(parent);
 
   public static void writeFully(FileChannel channel, ByteBuffer bytes, long position)
       throws IOException {
-    long at = position;
+    long nextPosition = position;
     while (bytes.hasRemaining()) {
-      long start = at;
-      at += DirectMemory.transfer(bytes, (slice, done) -> channel.write(slice, start + done));
+      long start = nextPosition;
+      nextPosition +=
+          DirectMemory.transfer(
+              bytes, (slice, transferred) -> channel.write(slice, start + transferred));
     }
   }
 
   /** Reads a whole file, and reports a disk error as an {@link UnreadableFileException}. */
   public static byte[] read(Path file) throws IOException {
-    return UnreadableFileException.reading(file, 0, () -> readAllBytes(file));
+    return UnreadableFileException.wrapReadErrors(file, 0, () -> readAllBytes(file));
   }
 
-  /** Reads a whole file. Unlike {@link Files#readAllBytes}, it does not need as much direct memory as the file is long. */
+  /**
+   * Reads a whole file. Unlike {@link Files#readAllBytes}, it does not need as much direct memory
+   * as the file is long.
+   */
   public static byte[] readAllBytes(Path file) throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
       ByteBuffer bytes = ByteBuffer.allocate(Math.toIntExact(channel.size()));
@@ -249,14 +285,16 @@ createDirectory(parent);
   /** Reads from the position until the buffer is full or the file ends. */
   public static void readFully(FileChannel channel, ByteBuffer into, long position)
       throws IOException {
-    long at = position;
+    long nextPosition = position;
     while (into.hasRemaining()) {
-      long start = at;
-      int read = DirectMemory.transfer(into, (slice, done) -> channel.read(slice, start + done));
-      if (read < 0) {
+      long start = nextPosition;
+      int bytesRead =
+          DirectMemory.transfer(
+              into, (slice, transferred) -> channel.read(slice, start + transferred));
+      if (bytesRead < 0) {
         return;
       }
-      at += read;
+      nextPosition += bytesRead;
     }
   }
 }

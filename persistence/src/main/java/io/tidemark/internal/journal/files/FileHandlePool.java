@@ -1,6 +1,5 @@
 package io.tidemark.internal.journal.files;
 
-import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.ClosedChannelException;
@@ -16,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the number of open files, because a node can have more segment files than the operating
@@ -33,18 +33,22 @@ public final class FileHandlePool implements AutoCloseable {
 
   /** Computes a result from a pooled channel, which it must neither close nor keep. */
   public interface Action<T> {
-    T on(FileChannel channel) throws IOException;
+    T apply(FileChannel channel) throws IOException;
   }
 
   /** An action without a result. It extends {@link Action} so that a write allocates no adapter. */
-public interface VoidAction extends Action<Boolean> {
-void run(FileChannel channel) throws IOException;
+  public interface VoidAction extends Action<Boolean> {
+    void run(FileChannel channel) throws IOException;
 
-@Override default Boolean on(FileChannel channel) throws IOException { run(channel); return true; }
-}
+    @Override
+    default Boolean apply(FileChannel channel) throws IOException {
+      run(channel);
+      return true;
+    }
+  }
 
-/** Computes a result from files that it opens itself. */
-public interface Opening<T> {
+  /** Computes a result from files that it opens itself. */
+  public interface FileOperation<T> {
     T run() throws IOException;
   }
 
@@ -66,11 +70,13 @@ public interface Opening<T> {
   private final int configuredLimit;
   private int limit;
   private long raiseAtNanos;
-  private final Map<Key, Handle> handles = new LinkedHashMap<>(64, /* loadFactor= */ 0.75f, /* accessOrder= */ true);
+  private final Map<Key, Handle> handles =
+      new LinkedHashMap<>(64, /* loadFactor= */ 0.75f, /* accessOrder= */ true);
 
   private final Set<Path> unpooledFolders = ConcurrentHashMap.newKeySet();
+
   /** The reason why all file access fails, or null while the pool is usable. */
-  private volatile @Nullable IOException unusable;
+  private volatile @Nullable IOException unusableCause;
 
   public FileHandlePool(int limit) {
     this.configuredLimit = limit;
@@ -79,11 +85,11 @@ public interface Opening<T> {
 
   /** Blocks all further file access: every later call fails with this cause. */
   public void markUnusable(IOException cause) {
-    unusable = cause;
+    unusableCause = cause;
   }
 
   public boolean isUsable() {
-    return unusable == null;
+    return unusableCause == null;
   }
 
   /**
@@ -91,8 +97,8 @@ public interface Opening<T> {
    *
    * @throws IOException if {@link #markUnusable} has been called
    */
-  public void check() throws IOException {
-    IOException cause = unusable;
+  public void checkUsable() throws IOException {
+    IOException cause = unusableCause;
     if (cause != null) {
       throw new IOException(cause.getMessage(), cause);
     }
@@ -104,8 +110,8 @@ public interface Opening<T> {
    *
    * @param action must be safe to repeat
    */
-  public <T> T opening(Opening<T> action) throws IOException {
-    check();
+  public <T> T retryIfTooManyOpenFiles(FileOperation<T> action) throws IOException {
+    checkUsable();
     try {
       return action.run();
     } catch (FileSystemException e) {
@@ -116,19 +122,19 @@ public interface Opening<T> {
         throw e;
       }
       T result = action.run();
-      trimTo(half);
+      lowerLimit(half);
       return result;
     }
   }
 
   /** Lowers the pool's limit for a while, after the process has run out of file descriptors. */
-  private synchronized void trimTo(int handles) {
-    limit = Math.min(limit, handles);
+  private synchronized void lowerLimit(int maxHandles) {
+    limit = Math.min(limit, maxHandles);
     raiseAtNanos = System.nanoTime() + REDUCED_LIMIT_NANOS;
   }
 
   /** Doubles a lowered limit, at most once a minute, until it is back at the configured value. */
-  private void raiseLimit() {
+  private void raiseLimitIfDue() {
     if (limit < configuredLimit && System.nanoTime() - raiseAtNanos > 0) {
       limit = Math.min(configuredLimit, limit * 2);
       raiseAtNanos = System.nanoTime() + REDUCED_LIMIT_NANOS;
@@ -136,18 +142,19 @@ public interface Opening<T> {
   }
 
   /** Runs the action with the file's channel, which stays open until the action returns. */
-  public <T> T use(Path file, Access access, Action<T> action) throws IOException {
-    check();
+  public <T> T withChannel(Path file, Access access, Action<T> action) throws IOException {
+    checkUsable();
     Key key = new Key(file, access);
     for (boolean retry = access == Access.READ; ; retry = false) {
       Handle handle = acquire(key);
       try {
-        return action.on(handle.channel);
+        return action.apply(handle.channel);
       } catch (ClosedByInterruptException e) {
         retire(key, handle);
         throw e;
       } catch (ClosedChannelException e) {
-// An interrupt of another thread may have closed the shared channel, so a read retries once.
+        // An interrupt of another thread may have closed the shared channel, so a read retries
+        // once.
         retire(key, handle);
         if (!retry) {
           throw e;
@@ -159,20 +166,22 @@ public interface Opening<T> {
   }
 
   /** Runs an action without a result on the file's channel, which stays open until it returns. */
-public void run(Path file, Access access, VoidAction action) throws IOException { use(file, access, action); }
+  public void runWithChannel(Path file, Access access, VoidAction action) throws IOException {
+    withChannel(file, access, action);
+  }
 
-/** Returns a handle for the file, opening it if necessary. The caller must release the handle. */
-private synchronized Handle acquire(Key key) throws IOException {
+  /** Returns a handle for the file, opening it if necessary. The caller must release the handle. */
+  private synchronized Handle acquire(Key key) throws IOException {
     Handle handle = handles.get(key);
     if (handle == null) {
-      handle = new Handle(opening(() -> open(key)));
+      handle = new Handle(retryIfTooManyOpenFiles(() -> open(key)));
       handles.put(key, handle);
       if (unpooledFolders.stream().anyMatch(key.file::startsWith)) {
         retire(key, handle);
       }
     }
     handle.users++;
-    raiseLimit();
+    raiseLimitIfDue();
     closeUnusedAbove(limit);
     return handle;
   }
@@ -183,11 +192,14 @@ private synchronized Handle acquire(Key key) throws IOException {
         : FileChannel.open(key.file, StandardOpenOption.READ, StandardOpenOption.WRITE);
   }
 
-  /** Closes unused handles, least recently used first, until the pool has shrunk to the given size. Returns whether any handle was closed. */
-  private synchronized boolean closeUnusedAbove(int kept) throws IOException {
+  /**
+   * Closes unused handles, least recently used first, until the pool has shrunk to the given size.
+   * Returns whether any handle was closed.
+   */
+  private synchronized boolean closeUnusedAbove(int maxHandles) throws IOException {
     boolean closed = false;
     Iterator<Handle> oldestFirst = handles.values().iterator();
-    while (handles.size() > kept && oldestFirst.hasNext()) {
+    while (handles.size() > maxHandles && oldestFirst.hasNext()) {
       Handle candidate = oldestFirst.next();
       if (candidate.users == 0) {
         oldestFirst.remove();
@@ -199,12 +211,12 @@ private synchronized Handle acquire(Key key) throws IOException {
   }
 
   private void release(Handle handle) throws IOException {
-    boolean isLast;
+    boolean isLastUser;
     synchronized (this) {
       handle.users--;
-      isLast = handle.retired && handle.users == 0;
+      isLastUser = handle.retired && handle.users == 0;
     }
-    if (isLast) {
+    if (isLastUser) {
       handle.channel.close();
     }
   }
@@ -219,9 +231,9 @@ private synchronized Handle acquire(Key key) throws IOException {
    * Closes the handles of a deleted file as soon as nobody uses them. Closing can take long,
    * because it frees the file's space; other threads do not wait for it.
    */
-  public void forget(Path file) throws IOException {
+  public void evict(Path file) throws IOException {
     for (Access access : Access.values()) {
-      Handle unused = takeUnused(new Key(file, access));
+      Handle unused = removeHandle(new Key(file, access));
       if (unused != null) {
         unused.channel.close();
       }
@@ -229,9 +241,9 @@ private synchronized Handle acquire(Key key) throws IOException {
   }
 
   /** Closes the handles of all files in a moved or deleted folder, as soon as nobody uses them. */
-  public void forgetAllIn(Path folder) throws IOException {
-    for (Path file : filesIn(folder)) {
-      forget(file);
+  public void evictAllIn(Path folder) throws IOException {
+    for (Path file : pooledFilesIn(folder)) {
+      evict(file);
     }
   }
 
@@ -239,14 +251,14 @@ private synchronized Handle acquire(Key key) throws IOException {
   public void withoutPooling(Path folder, DiskOperation operation) throws IOException {
     unpooledFolders.add(folder);
     try {
-      forgetAllIn(folder);
+      evictAllIn(folder);
       operation.run();
     } finally {
       unpooledFolders.remove(folder);
     }
   }
 
-  private synchronized List<Path> filesIn(Path folder) {
+  private synchronized List<Path> pooledFilesIn(Path folder) {
     return handles.keySet().stream().map(Key::file).filter(it -> it.startsWith(folder)).toList();
   }
 
@@ -254,7 +266,7 @@ private synchronized Handle acquire(Key key) throws IOException {
    * Removes a handle from the pool, and returns it for the caller to close. Returns null if there
    * is no handle, or if its last user will close it.
    */
-  private synchronized @Nullable Handle takeUnused(Key key) {
+  private synchronized @Nullable Handle removeHandle(Key key) {
     Handle handle = handles.get(key);
     if (handle == null) {
       return null;

@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
  * folder stores the ID.
  */
 public final class LogFolderNames {
-  private static final int LONGEST = 200;
+  private static final int MAX_NAME_LENGTH = 200;
   private static final String ID_FILE = "id";
 
   private static final Pattern WINDOWS_DEVICE =
@@ -45,14 +45,15 @@ public final class LogFolderNames {
     for (int i = 0; i < utf8.length; i++) {
       char c = (char) (utf8[i] & 0xff);
       // Windows drops a trailing dot, so "a." would share the folder of "a".
-      boolean isSpecial = (i == 0 && isReserved(persistenceId)) || (i == utf8.length - 1 && c == '.');
-      if (isPlain(c) && !isSpecial) {
+      boolean mustEscape =
+          (i == 0 && isReserved(persistenceId)) || (i == utf8.length - 1 && c == '.');
+      if (isSafeCharacter(c) && !mustEscape) {
         name.append(c);
       } else {
         name.append('%').append(HexFormat.of().toHexDigits(utf8[i]));
       }
     }
-    return name.length() <= LONGEST ? name.toString() : "=" + sha256(utf8);
+    return name.length() <= MAX_NAME_LENGTH ? name.toString() : "=" + sha256(utf8);
   }
 
   private static boolean isReserved(String name) {
@@ -72,7 +73,7 @@ public final class LogFolderNames {
     }
   }
 
-  private static boolean isPlain(char c) {
+  private static boolean isSafeCharacter(char c) {
     return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || "-_.~".indexOf(c) >= 0;
   }
 
@@ -84,22 +85,27 @@ public final class LogFolderNames {
     }
   }
 
-  /** Creates a persistence ID's folder durably. If the folder's name is a hash, also stores the ID in a file inside it. */
-  public static void create(Path folder, String persistenceId) throws IOException {
-    create(folder, persistenceId, /* flush= */ true);
+  /**
+   * Creates a persistence ID's folder durably. If the folder's name is a hash, also stores the ID
+   * in a file inside it.
+   */
+  public static void createFolder(Path folder, String persistenceId) throws IOException {
+    createFolder(folder, persistenceId, /* flush= */ true);
   }
 
   /**
-   * Creates a persistence ID's folder. If the folder's name is a hash, also stores the ID in a file inside it.
+   * Creates a persistence ID's folder. If the folder's name is a hash, also stores the ID in a file
+   * inside it.
    *
-   * @param forced whether to flush the folder before returning; if false, the parent must exist,
-   *     and the caller flushes it
+   * @param flush whether to flush the folder before returning; if false, the parent must exist, and
+   *     the caller flushes it
    */
-  public static void create(Path folder, String persistenceId, boolean forced) throws IOException {
-    if (forced) {
+  public static void createFolder(Path folder, String persistenceId, boolean flush)
+      throws IOException {
+    if (flush) {
       DurableFiles.createDirectory(folder);
     } else {
-      DurableFiles.createUnforced(folder);
+      DurableFiles.createDirectoryWithoutFlush(folder);
     }
     if (folder.getFileName().toString().startsWith("=")
         && !DurableFiles.exists(folder.resolve(ID_FILE))) {
@@ -108,17 +114,23 @@ public final class LogFolderNames {
     }
   }
 
-  /** Lists the persistence IDs that have a folder in the parent, or none if the parent does not exist. */
-  public static List<String> list(Path parent) throws IOException {
+  /**
+   * Lists the persistence IDs that have a folder in the parent, or none if the parent does not
+   * exist.
+   */
+  public static List<String> listPersistenceIds(Path parent) throws IOException {
     List<String> ids = new ArrayList<>();
     for (Path folder : DurableFiles.listFolders(parent)) {
-      idOf(folder).ifPresent(ids::add);
+      persistenceIdOf(folder).ifPresent(ids::add);
     }
     return ids;
   }
 
-  /** Returns the folder's persistence ID, or empty if the journal did not create the folder or was interrupted while doing so. */
-  private static Optional<String> idOf(Path folder) throws IOException {
+  /**
+   * Returns the folder's persistence ID, or empty if the journal did not create the folder or was
+   * interrupted while doing so.
+   */
+  private static Optional<String> persistenceIdOf(Path folder) throws IOException {
     String name = folder.getFileName().toString();
     String id;
     if (!name.startsWith("=")) {
@@ -137,7 +149,7 @@ public final class LogFolderNames {
     byte[] utf8 = new byte[name.length()];
     int length = 0;
     for (int i = 0; i < name.length(); i++) {
-      if (name.startsWith("%", i) && isHex(name, i + 1) && isHex(name, i + 2)) {
+      if (name.startsWith("%", i) && isHexDigitAt(name, i + 1) && isHexDigitAt(name, i + 2)) {
         utf8[length++] = (byte) HexFormat.fromHexDigits(name, i + 1, i + 3);
         i += 2;
       } else {
@@ -147,7 +159,7 @@ public final class LogFolderNames {
     return new String(utf8, 0, length, StandardCharsets.UTF_8);
   }
 
-  private static boolean isHex(String name, int at) {
-    return at < name.length() && HexFormat.isHexDigit(name.charAt(at));
+  private static boolean isHexDigitAt(String name, int index) {
+    return index < name.length() && HexFormat.isHexDigit(name.charAt(index));
   }
 }

@@ -29,7 +29,7 @@ public final class UnreadableFileException extends IOException implements LogDam
    * descriptors says nothing about the disk, and is rethrown unchanged. So is a missing file,
    * because only the caller knows whether the file must exist.
    */
-  public static <T> T reading(Path file, long position, FileHandlePool.Opening<T> read)
+  public static <T> T wrapReadErrors(Path file, long position, FileHandlePool.FileOperation<T> read)
       throws IOException {
     try {
       return read.run();

@@ -13,7 +13,7 @@ import java.util.concurrent.locks.LockSupport;
  * renamed directory, is open.
  */
 public final class WindowsFiles {
-  private static final int ATTEMPTS = 100;
+  private static final int MAX_ATTEMPTS = 100;
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private WindowsFiles() {}
@@ -34,7 +34,7 @@ public final class WindowsFiles {
         // A sharing violation has no exception class of its own.
         boolean mayBeInUse =
             e instanceof AccessDeniedException || e.getClass() == FileSystemException.class;
-        if (!mayBeInUse || attempt == ATTEMPTS) {
+        if (!mayBeInUse || attempt == MAX_ATTEMPTS) {
           throw e;
         }
         LockSupport.parkNanos(PAUSE_NANOS);

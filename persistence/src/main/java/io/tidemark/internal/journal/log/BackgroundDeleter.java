@@ -49,35 +49,42 @@ public final class BackgroundDeleter {
     this.background = background;
   }
 
-  /** Deletes a log's entries up to and including the sequence number. The result completes when the segment files that held only those entries have been removed. */
-  public CompletionStage<Void> delete(SegmentLog log, long toSequenceNr) {
-    CompletableFuture<Void> done = new CompletableFuture<>();
-    run(0, done, () -> deleteTo(log, toSequenceNr, done));
-    return done;
+  /**
+   * Deletes a log's entries up to and including the sequence number. The result completes when the
+   * segment files that held only those entries have been removed.
+   */
+  public CompletionStage<Void> deleteEntriesTo(SegmentLog log, long toSequenceNr) {
+    CompletableFuture<Void> result = new CompletableFuture<>();
+    scheduleWithRetry(0, result, () -> deleteTo(log, toSequenceNr, result));
+    return result;
   }
 
-  private void deleteTo(SegmentLog log, long toSequenceNr, CompletableFuture<Void> done)
+  private void deleteTo(SegmentLog log, long toSequenceNr, CompletableFuture<Void> result)
       throws IOException {
     log.deleteTo(toSequenceNr);
-    removeNext(log::removeDeleted, done);
+    removeRemaining(log::removeDeletedSegment, result);
   }
 
   /** Deletes a folder that nobody uses, with all its content. */
-  public void delete(Path folder) {
-    CompletableFuture<Void> done = new CompletableFuture<>();
-    run(
+  public void deleteFolder(Path folder) {
+    CompletableFuture<Void> result = new CompletableFuture<>();
+    scheduleWithRetry(
         0,
-        done,
+        result,
         () -> {
-          try (Stream<Path> all = Files.walk(folder)) {
-            Deque<Path> left = new ArrayDeque<>(all.toList());
-            run(0, done, () -> removeNext(() -> removeLast(left), done));
+          try (Stream<Path> paths = Files.walk(folder)) {
+            Deque<Path> remaining = new ArrayDeque<>(paths.toList());
+            scheduleWithRetry(
+                0, result, () -> removeRemaining(() -> deleteLastPath(remaining), result));
           }
         });
   }
 
-  /** Deletes the last path of a folder's listing, in which files follow their parent directories. Returns false if no path is left. */
-  private static boolean removeLast(Deque<Path> files) throws IOException {
+  /**
+   * Deletes the last path of a folder's listing, in which files follow their parent directories.
+   * Returns false if no path is left.
+   */
+  private static boolean deleteLastPath(Deque<Path> files) throws IOException {
     if (files.isEmpty()) {
       return false;
     }
@@ -92,35 +99,42 @@ public final class BackgroundDeleter {
     return true;
   }
 
-  private interface Removal {
+  private interface FileRemover {
     /** Removes one file, or returns false if none is left. */
-    boolean next() throws IOException;
+    boolean removeNext() throws IOException;
   }
 
-  /** Schedules a step of a deletion, and retries it every second after an I/O error. A damaged log or any other exception fails {@code done} instead. */
-  private void run(long inNanos, CompletableFuture<Void> done, DiskOperation step) {
+  /**
+   * Schedules a step of a deletion, and retries it every second after an I/O error. A damaged log
+   * or any other exception fails {@code result} instead.
+   */
+  private void scheduleWithRetry(
+      long delayNanos, CompletableFuture<Void> result, DiskOperation step) {
     try {
       background.schedule(
           () -> {
             try {
               step.run();
             } catch (DamagedLogException | RuntimeException | Error e) {
-              done.completeExceptionally(e);
+              result.completeExceptionally(e);
             } catch (IOException e) {
-              logFailure(e);
-              run(RETRY_NANOS, done, step);
+              reportFailure(e);
+              scheduleWithRetry(RETRY_NANOS, result, step);
             }
           },
-          inNanos,
+          delayNanos,
           TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException e) {
       // The storage is closing. The remaining segments are removed when the log is opened again.
-      done.completeExceptionally(e);
+      result.completeExceptionally(e);
     }
   }
 
-  /** Reports a failed deletion in the cluster's status. Only the first failure is logged, until a deletion succeeds again. */
-  private void logFailure(IOException failure) {
+  /**
+   * Reports a failed deletion in the cluster's status. Only the first failure is logged, until a
+   * deletion succeeds again.
+   */
+  private void reportFailure(IOException failure) {
     if (!failing) {
       LOG.warn(
           "Cannot delete entries, so their disk space stays in use; retrying every second: {}",
@@ -130,18 +144,23 @@ public final class BackgroundDeleter {
     failures.reportBriefly("The deletion of files", failure);
   }
 
-  /** Removes the remaining files one at a time, with a pause after each, and then completes {@code done}. */
-  private void removeNext(Removal files, CompletableFuture<Void> done) throws IOException {
-    long began = System.nanoTime();
-    if (began - pausedUntilNanos < 0) {
-      run(pausedUntilNanos - began, done, () -> removeNext(files, done));
-    } else if (files.next()) {
-      long ended = System.nanoTime();
-      pausedUntilNanos = ended + PAUSE_FACTOR * (ended - began);
-      removeNext(files, done);
+  /**
+   * Removes the remaining files one at a time, with a pause after each, and then completes {@code
+   * result}.
+   */
+  private void removeRemaining(FileRemover remover, CompletableFuture<Void> result)
+      throws IOException {
+    long startNanos = System.nanoTime();
+    if (startNanos - pausedUntilNanos < 0) {
+      scheduleWithRetry(
+          pausedUntilNanos - startNanos, result, () -> removeRemaining(remover, result));
+    } else if (remover.removeNext()) {
+      long endNanos = System.nanoTime();
+      pausedUntilNanos = endNanos + PAUSE_FACTOR * (endNanos - startNanos);
+      removeRemaining(remover, result);
     } else {
       failing = false;
-      done.complete(null);
+      result.complete(null);
     }
   }
 }

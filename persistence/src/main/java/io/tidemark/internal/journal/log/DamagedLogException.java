@@ -16,12 +16,12 @@ public final class DamagedLogException extends IOException implements LogDamage 
   private final transient Path file;
   private final long position;
   private final long sequenceNr;
-  private final String what;
+  private final String description;
   private final boolean fileMissing;
 
   DamagedLogException(
-      String persistenceId, Path file, long position, long sequenceNr, String what) {
-    this(persistenceId, file, position, sequenceNr, what, /* fileMissing= */ false);
+      String persistenceId, Path file, long position, long sequenceNr, String description) {
+    this(persistenceId, file, position, sequenceNr, description, /* fileMissing= */ false);
   }
 
   private DamagedLogException(
@@ -29,13 +29,13 @@ public final class DamagedLogException extends IOException implements LogDamage 
       Path file,
       long position,
       long sequenceNr,
-      String what,
+      String description,
       boolean fileMissing) {
     super(
         "Log of ["
             + persistenceId
             + "] is damaged: "
-            + what
+            + description
             + " in "
             + file
             + " at position "
@@ -47,17 +47,22 @@ public final class DamagedLogException extends IOException implements LogDamage 
     this.file = file;
     this.position = position;
     this.sequenceNr = sequenceNr;
-    this.what = what;
+    this.description = description;
     this.fileMissing = fileMissing;
   }
 
-  static DamagedLogException missing(String persistenceId, Segment segment) {
+  static DamagedLogException missingSegment(String persistenceId, Segment segment) {
     return new DamagedLogException(
-        persistenceId, segment.file, 0, segment.header.firstSequenceNr(), "missing file", /* fileMissing= */ true);
+        persistenceId,
+        segment.file,
+        0,
+        segment.header.firstSequenceNr(),
+        "missing file",
+        /* fileMissing= */ true);
   }
 
-  public String what() {
-    return what;
+  public String description() {
+    return description;
   }
 
   public Path file() {

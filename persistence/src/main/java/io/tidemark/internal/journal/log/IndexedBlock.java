@@ -1,7 +1,5 @@
 package io.tidemark.internal.journal.log;
 
-import io.tidemark.internal.record.RecordSlice;
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.journal.segment.EntryCursor;
 import io.tidemark.internal.journal.segment.IndexFile;
 import io.tidemark.internal.journal.segment.IndexRow;
@@ -9,8 +7,10 @@ import io.tidemark.internal.journal.segment.Segment;
 import io.tidemark.internal.log.LogEventCodec;
 import io.tidemark.internal.log.read.OffsetSearch;
 import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordSlice;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A small byte range of a journal segment file that, according to the file's index, contains the
@@ -23,11 +23,14 @@ import java.nio.ByteBuffer;
  */
 record IndexedBlock(Segment segment, IndexRow row) {
 
-  /** Looks up the block that should contain the searched offset in the segments' indexes. Returns null if no index has a row at or before that offset. */
+  /**
+   * Looks up the block that should contain the searched offset in the segments' indexes. Returns
+   * null if no index has a row at or before that offset.
+   */
   static @Nullable IndexedBlock find(LogView log, OffsetSearch search) {
     IndexedBlock found = null;
-    for (var entry = log.segments().floorEntry(search.from());
-        entry != null && entry.getKey() < search.until();
+    for (var entry = log.segments().floorEntry(search.fromSequenceNr());
+        entry != null && entry.getKey() < search.untilSequenceNr();
         entry = log.segments().higherEntry(entry.getKey())) {
       IndexRow row =
           IndexFile.lookUp(
@@ -40,12 +43,15 @@ record IndexedBlock(Segment segment, IndexRow row) {
     return found;
   }
 
-  /** Reads the batch with the searched offset. Returns null if the block is unreadable or does not contain that batch. */
+  /**
+   * Reads the batch with the searched offset. Returns null if the block is unreadable or does not
+   * contain that batch.
+   */
   @Nullable RecordBatch read(OffsetSearch search) {
     ByteBuffer buffer = ByteBuffer.allocate(row.length());
     try {
       RecordSlice slice = row.slice();
-return slice == null ? readEntries(search, buffer) : readSlice(slice, search, buffer);
+      return slice == null ? readEntries(search, buffer) : readSlice(slice, search, buffer);
     } catch (IOException e) {
       // Compaction or a repair may have replaced the file. If the file is really unreadable, the
       // caller's slower fallback read reports the error.
@@ -53,25 +59,33 @@ return slice == null ? readEntries(search, buffer) : readSlice(slice, search, bu
     }
   }
 
-  /** Reads a block that is a part of one large journal entry. Returns the records around the searched offset as a batch, or null if they are damaged or no longer part of the log. */
-  private @Nullable RecordBatch readSlice(RecordSlice slice,OffsetSearch search, ByteBuffer buffer) throws IOException {
+  /**
+   * Reads a block that is a part of one large journal entry. Returns the records around the
+   * searched offset as a batch, or null if they are damaged or no longer part of the log.
+   */
+  private @Nullable RecordBatch readSlice(RecordSlice slice, OffsetSearch search, ByteBuffer buffer)
+      throws IOException {
     segment.read(buffer, row.position() + slice.position());
     RecordBatch batch = slice.batchAt(buffer.flip(), search.offset());
-    return batch != null && search.matches(row.sequenceNr(), batch, row.cleaned()) ? batch : null;
+    return batch != null && search.matches(row.sequenceNr(), batch, row.compacted()) ? batch : null;
   }
 
-  /** Reads a block that consists of whole journal entries. Returns the batch with the searched offset, or null if none of them has it. */
-  private @Nullable RecordBatch readEntries(OffsetSearch search, ByteBuffer buffer) throws IOException {
+  /**
+   * Reads a block that consists of whole journal entries. Returns the batch with the searched
+   * offset, or null if none of them has it.
+   */
+  private @Nullable RecordBatch readEntries(OffsetSearch search, ByteBuffer buffer)
+      throws IOException {
     var cursor = new EntryCursor(segment, row.position(), row.position() + row.length(), buffer);
     while (cursor.advance()) {
       ByteBuffer event = cursor.payload();
-      int at = LogEventCodec.positionOfBatches(event, 0, event.limit());
-      while (at >= 0 && at < event.limit()) {
-        RecordBatch batch = RecordBatch.at(event, at);
-        if (search.matches(cursor.sequenceNr(), batch, LogEventCodec.isCleaned(event, 0))) {
+      int position = LogEventCodec.positionOfBatches(event, 0, event.limit());
+      while (position >= 0 && position < event.limit()) {
+        RecordBatch batch = RecordBatch.at(event, position);
+        if (search.matches(cursor.sequenceNr(), batch, LogEventCodec.isCompacted(event, 0))) {
           return batch;
         }
-        at += batch.sizeInBytes();
+        position += batch.sizeInBytes();
       }
     }
     return null;

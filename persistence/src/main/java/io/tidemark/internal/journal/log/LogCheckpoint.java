@@ -1,6 +1,5 @@
 package io.tidemark.internal.journal.log;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.segment.Segment;
 import io.tidemark.internal.journal.segment.SegmentHeader;
@@ -10,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Records how far the journal entries of one persistence ID have been deleted and flushed. It is
@@ -19,17 +19,21 @@ import java.util.zip.CRC32C;
  * whether an unreadable last entry had been flushed. The checkpoint answers both questions, and
  * lets recovery skip the entries before it.
  *
- * @param deleted highest deleted sequence number; 0 if none is deleted
- * @param durable the sequence number up to which entries must exist, so that an unreadable entry is
- *     damage rather than an interrupted write. It also preserves the highest sequence number after
- *     all segment files have been deleted
+ * @param deletedSequenceNr highest deleted sequence number; 0 if none is deleted
+ * @param durableSequenceNr the sequence number up to which entries must exist, so that an
+ *     unreadable entry is damage rather than an interrupted write. It also preserves the highest
+ *     sequence number after all segment files have been deleted
  * @param position the byte position in the last segment file at which recovery starts to read; 0 if
- *     the entries up to {@code durable} were acknowledged but may have been lost
+ *     the entries up to {@code durableSequenceNr} were acknowledged but may have been lost
  * @param salt the random number that identifies that segment
  */
-public record LogCheckpoint(long deleted, long durable, long position, int salt) {
+public record LogCheckpoint(
+    long deletedSequenceNr, long durableSequenceNr, long position, int salt) {
   /** The checkpoint of a log that has no checkpoint file. */
-  public static final LogCheckpoint NONE = new LogCheckpoint(/* deletedSequenceNr= */ 0, /* durableSequenceNr= */ 0, /* position= */ 0, /* salt= */ 0);
+  public static final LogCheckpoint NONE =
+      new LogCheckpoint(
+          /* deletedSequenceNr= */ 0, /* durableSequenceNr= */ 0, /* position= */ 0, /* salt= */ 0);
+
   public static final String FILE = "marks";
   private static final int MAGIC = 0x544d4d4b;
   private static final int VERSION = 1;
@@ -50,54 +54,60 @@ public record LogCheckpoint(long deleted, long durable, long position, int salt)
     }
     byte[] content = Files.size(file) > MAX_SIZE ? new byte[0] : DurableFiles.read(file);
     ByteBuffer bytes = ByteBuffer.wrap(content);
-    boolean whole =
+    boolean intact =
         content.length >= SIZE
             && bytes.getInt(content.length - 4) == crc(content)
             && bytes.getInt() == MAGIC;
-    if (whole) {
-      NewerFormatException.check("marks " + file, bytes.getInt(), VERSION);
+    if (intact) {
+      NewerFormatException.checkVersion("marks " + file, bytes.getInt(), VERSION);
     }
-    if (!whole || content.length != SIZE) {
+    if (!intact || content.length != SIZE) {
       throw new DamagedLogException(persistenceId, file, 0, 1, "marks file is unreadable");
     }
     return new LogCheckpoint(bytes.getLong(), bytes.getLong(), bytes.getLong(), bytes.getInt());
   }
 
   /**
-   * Creates a checkpoint at the current end of a log. The log must be flushed before the checkpoint is stored.
+   * Creates a checkpoint at the current end of a log. The log must be flushed before the checkpoint
+   * is stored.
    *
-   * @param last the log's last segment; null if there is none
+   * @param lastSegment the log's last segment; null if there is none
    */
-  static LogCheckpoint of(long deleted, long durable, @Nullable Segment last) {
-    return last == null
-        ? new LogCheckpoint(deleted, durable, SegmentHeader.SIZE, 0)
-        : new LogCheckpoint(deleted, durable, last.end(), last.header.salt());
+  static LogCheckpoint atEnd(
+      long deletedSequenceNr, long durableSequenceNr, @Nullable Segment lastSegment) {
+    return lastSegment == null
+        ? new LogCheckpoint(deletedSequenceNr, durableSequenceNr, SegmentHeader.SIZE, 0)
+        : new LogCheckpoint(
+            deletedSequenceNr,
+            durableSequenceNr,
+            lastSegment.endPosition(),
+            lastSegment.header.salt());
   }
 
   /** Returns whether this checkpoint's position is in the segment, so recovery can start there. */
-  boolean endIn(Segment segment) {
-    return position > 0 && salt == segment.header.salt() && position <= segment.allocated();
+  boolean pointsInto(Segment segment) {
+    return position > 0 && salt == segment.header.salt() && position <= segment.allocatedBytes();
   }
 
   /**
    * Returns the sequence number up to which all entries were valid and on disk. Returns 0 for a
-   * checkpoint from {@link #claim}, whose entries may be lost.
+   * checkpoint from {@link #recordRequiredEntry}, whose entries may be lost.
    */
-  long checked() {
-    return position > 0 ? durable : 0;
+  long verifiedSequenceNr() {
+    return position > 0 ? durableSequenceNr : 0;
   }
 
   /**
    * Records that the log must have this entry, although it may be lost. Recovery then reports the
    * entry as damage instead of treating it as an unfinished write, unless the entry is deleted.
    */
-  public static void claim(Path folder, long sequenceNr) throws IOException {
+  public static void recordRequiredEntry(Path folder, long sequenceNr) throws IOException {
     if (!DurableFiles.exists(folder)) {
       return;
     }
     // An earlier start may have written this checkpoint without flushing it. Flush it now, because
     // the write-ahead file that proves the loss is about to be deleted.
-    DurableFiles.forceDirectory(folder);
+    DurableFiles.flushDirectory(folder);
     LogCheckpoint checkpoint;
     try {
       checkpoint = read(folder.getFileName().toString(), folder);
@@ -105,8 +115,8 @@ public record LogCheckpoint(long deleted, long durable, long position, int salt)
       // The log's own recovery reports the damage.
       return;
     }
-    if (sequenceNr > Math.max(checkpoint.deleted(), checkpoint.durable())) {
-      new LogCheckpoint(checkpoint.deleted(), sequenceNr, 0, 0).write(folder);
+    if (sequenceNr > Math.max(checkpoint.deletedSequenceNr(), checkpoint.durableSequenceNr())) {
+      new LogCheckpoint(checkpoint.deletedSequenceNr(), sequenceNr, 0, 0).write(folder);
     }
   }
 
@@ -115,8 +125,8 @@ public record LogCheckpoint(long deleted, long durable, long position, int salt)
     bytes
         .putInt(MAGIC)
         .putInt(VERSION)
-        .putLong(deleted)
-        .putLong(durable)
+        .putLong(deletedSequenceNr)
+        .putLong(durableSequenceNr)
         .putLong(position)
         .putInt(salt);
     bytes.putInt(crc(bytes.array()));

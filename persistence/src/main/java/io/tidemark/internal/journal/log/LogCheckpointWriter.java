@@ -1,6 +1,5 @@
 package io.tidemark.internal.journal.log;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.files.FileHandlePool;
 import io.tidemark.internal.journal.files.LogFolderNames;
@@ -8,6 +7,7 @@ import io.tidemark.internal.journal.segment.Segment;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the {@link LogCheckpoint} of one persistence ID's log in the local journal ({@link
@@ -25,7 +25,7 @@ final class LogCheckpointWriter {
   private volatile LogCheckpoint checkpoint = LogCheckpoint.NONE;
 
   /** The segment whose file is being removed; kept until the removal succeeds. */
-  private @Nullable Segment removing;
+  private @Nullable Segment segmentBeingRemoved;
 
   LogCheckpointWriter(String persistenceId, Path folder, FileHandlePool files) {
     this.persistenceId = persistenceId;
@@ -34,56 +34,58 @@ final class LogCheckpointWriter {
   }
 
   /** Sets the checkpoint that was found when the log was opened. */
-  void opened(LogCheckpoint found) {
-    checkpoint = found;
-    removing = null;
+  void initialize(LogCheckpoint stored) {
+    checkpoint = stored;
+    segmentBeingRemoved = null;
   }
 
-  long deleted() {
-    return checkpoint.deleted();
+  long deletedSequenceNr() {
+    return checkpoint.deletedSequenceNr();
   }
 
   /** Writes the checkpoint if it has changed. The caller must have flushed the log that far. */
-  void store(LogCheckpoint reached) throws IOException {
-    if (reached.durable() > 0 && !reached.equals(checkpoint)) {
-      checkpoint = files.opening(() -> write(reached));
+  void store(LogCheckpoint newCheckpoint) throws IOException {
+    if (newCheckpoint.durableSequenceNr() > 0 && !newCheckpoint.equals(checkpoint)) {
+      checkpoint = files.retryIfTooManyOpenFiles(() -> write(newCheckpoint));
     }
   }
 
   /**
    * Rewrites the checkpoint file during a repair.
    *
-   * @param assumed the checkpoint to write, or null to write the current checkpoint
+   * @param replacement the checkpoint to write, or null to write the current checkpoint
    */
-  void restore(@Nullable LogCheckpoint assumed) throws IOException {
-    LogCheckpoint restored = assumed == null ? checkpoint : assumed;
-    if (restored.durable() > 0) {
+  void restore(@Nullable LogCheckpoint replacement) throws IOException {
+    LogCheckpoint restored = replacement == null ? checkpoint : replacement;
+    if (restored.durableSequenceNr() > 0) {
       write(restored);
     }
   }
 
-  private LogCheckpoint write(LogCheckpoint next) throws IOException {
-    LogFolderNames.create(folder, persistenceId);
-    next.write(folder);
-    return next;
+  private LogCheckpoint write(LogCheckpoint newCheckpoint) throws IOException {
+    LogFolderNames.createFolder(folder, persistenceId);
+    newCheckpoint.write(folder);
+    return newCheckpoint;
   }
 
   /**
-   * Removes the file of one segment whose entries are all deleted. After a failure, the next call retries the same segment.
+   * Removes the file of one segment whose entries are all deleted. After a failure, the next call
+   * retries the same segment.
    *
-   * @param deletedSegment detaches the next such segment from the log, or returns null if there is none
+   * @param nextDeletedSegment detaches the next such segment from the log, or returns null if there
+   *     is none
    * @return whether a segment was removed
    */
-  boolean remove(Supplier<@Nullable Segment> deletedSegment) throws IOException {
-    if (removing == null) {
-      removing = deletedSegment.get();
+  boolean removeDeletedSegment(Supplier<@Nullable Segment> nextDeletedSegment) throws IOException {
+    if (segmentBeingRemoved == null) {
+      segmentBeingRemoved = nextDeletedSegment.get();
     }
-    if (removing == null) {
+    if (segmentBeingRemoved == null) {
       return false;
     }
-    removing.remove();
-    DurableFiles.forceDirectory(folder);
-    removing = null;
+    segmentBeingRemoved.remove();
+    DurableFiles.flushDirectory(folder);
+    segmentBeingRemoved = null;
     return true;
   }
 }

@@ -20,68 +20,71 @@ import java.util.concurrent.atomic.AtomicLong;
  * directory. This class is thread-safe.
  */
 final class LogContext {
-  private final Path folder;
-  private final SegmentSizes sizes;
+  private final Path journalFolder;
+  private final SegmentSizes segmentSizes;
   private final FileHandlePool files;
   private final StorageMetrics metrics;
   private final Executor background;
   private final IndexPageCache indexCache = new IndexPageCache();
-  private final List<LostWriteReplayer> lostWrites = new CopyOnWriteArrayList<>();
+  private final List<LostWriteReplayer> replayers = new CopyOnWriteArrayList<>();
 
   /** Number of log folders created, and how many of them are flushed. */
-  private final AtomicLong foldersMade = new AtomicLong();
+  private final AtomicLong foldersCreated = new AtomicLong();
 
-  private long foldersForced;
+  private long foldersFlushed;
   private volatile BackgroundFailures failures = new BackgroundFailures(System::nanoTime);
 
   /**
    * Creates the shared resources of one storage directory.
    *
-   * @param folder holds the folders of all logs
+   * @param journalFolder holds the folders of all logs
    */
   LogContext(
-      Path folder,
-      SegmentSizes sizes,
+      Path journalFolder,
+      SegmentSizes segmentSizes,
       FileHandlePool files,
       StorageMetrics metrics,
       Executor background) {
-    this.folder = folder;
-    this.sizes = sizes;
+    this.journalFolder = journalFolder;
+    this.segmentSizes = segmentSizes;
     this.files = files;
     this.metrics = metrics;
     this.background = background;
   }
 
-  void addLostWrites(LostWriteReplayer source) {
-    lostWrites.add(source);
+  void addLostWriteReplayer(LostWriteReplayer replayer) {
+    replayers.add(replayer);
   }
 
   /** Restores the entries that a failed log may have lost, from the write-ahead files. */
-  void replayLost(Path log) throws IOException {
-    for (LostWriteReplayer each : lostWrites) {
-      each.replay(log, files);
+  void replayLostWrites(Path logFolder) throws IOException {
+    for (LostWriteReplayer replayer : replayers) {
+      replayer.replay(logFolder, files);
     }
   }
 
-  /** Counts a newly created log folder, and returns the number to pass to {@link #forceFolder} to make it durable. */
-  long folderMade() {
-    return foldersMade.incrementAndGet();
+  /**
+   * Counts a newly created log folder, and returns the number to pass to {@link #flushNewFolder} to
+   * make it durable.
+   */
+  long registerNewFolder() {
+    return foldersCreated.incrementAndGet();
   }
 
   /**
    * Makes the creation of the log folder with this number durable by flushing the parent directory,
    * unless a flush for another log has already covered it.
    */
-  synchronized void forceFolder(long number) throws IOException {
-    if (number > foldersForced) {
-      long upTo = foldersMade.get();
-      DurableFiles.forceDirectory(folder);
-      foldersForced = upTo;
+  synchronized void flushNewFolder(long folderNr) throws IOException {
+    if (folderNr > foldersFlushed) {
+      long createdBeforeFlush = foldersCreated.get();
+      DurableFiles.flushDirectory(journalFolder);
+      foldersFlushed = createdBeforeFlush;
     }
   }
 
-  void reportTo(BackgroundFailures ofNode) {
-    failures = ofNode;
+  void reportFailuresTo(BackgroundFailures nodeFailures) {
+    failures = nodeFailures;
   }
 
   BackgroundFailures failures() {
@@ -92,8 +95,8 @@ final class LogContext {
     return indexCache;
   }
 
-  SegmentSizes sizes() {
-    return sizes;
+  SegmentSizes segmentSizes() {
+    return segmentSizes;
   }
 
   StorageMetrics metrics() {

@@ -1,9 +1,9 @@
 package io.tidemark.internal.journal.log;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -11,15 +11,17 @@ import org.slf4j.Logger;
  * failed, and rejects further writes until the log has been recovered. The content of the files is
  * unknown after such a failure, so appending could leave a gap before acknowledged entries.
  *
- * <p>Callers hold the log's lock, except for {@link #isPresent}.
+ * <p>Callers hold the log's lock, except for {@link #hasFailed}.
  */
 final class LogFailure {
   private static final Logger LOG = EscapingLogger.of(LogFailure.class);
 
   private final String persistenceId;
   private final Path folder;
+
   /** The first failure since the last recovery, or null if there was none. */
   private volatile @Nullable Throwable cause;
+
   private boolean repaired;
 
   LogFailure(String persistenceId, Path folder) {
@@ -28,7 +30,7 @@ final class LogFailure {
   }
 
   /** Records the first failure, and returns the exception to throw. */
-  IOException note(Throwable failure, long acknowledged) {
+  IOException record(Throwable failure, long acknowledgedSequenceNr) {
     if (cause == null) {
       cause = failure;
       LOG.error(
@@ -36,7 +38,7 @@ final class LogFailure {
               + " until its persistent actor has restarted and recovered",
           persistenceId,
           folder,
-          acknowledged,
+          acknowledgedSequenceNr,
           failure.toString(),
           failure instanceof IOException ? null : failure);
     }
@@ -44,7 +46,7 @@ final class LogFailure {
   }
 
   /** Throws if a write or flush has failed since the log's last recovery. */
-  void refuse() throws WriteRejectedException {
+  void rejectIfFailed() throws WriteRejectedException {
     if (cause != null) {
       throw new WriteRejectedException(
           "Log of ["
@@ -54,7 +56,7 @@ final class LogFailure {
     }
   }
 
-  boolean isPresent() {
+  boolean hasFailed() {
     return cause != null;
   }
 
@@ -67,7 +69,7 @@ final class LogFailure {
    * Records that the files are repaired. The log still rejects writes until its persistent actor
    * has recovered, and has thereby learned where the log ends.
    */
-  void filesRepaired() {
+  void markFilesRepaired() {
     repaired = true;
   }
 

@@ -24,7 +24,7 @@ final class LogFailureRecovery {
   private final LogContext context;
 
   /** The last reported damage, so that repeated attempts do not log it again. */
-  private String reported = "";
+  private String lastLoggedDamage = "";
 
   LogFailureRecovery(String persistenceId, Path folder, LogContext context) {
     this.persistenceId = persistenceId;
@@ -33,11 +33,11 @@ final class LogFailureRecovery {
   }
 
   /** Opens the log for the first time in this process. */
-  LogRecovery.Recovered open() throws IOException {
+  LogRecovery.RecoveredLog open() throws IOException {
     try {
       return recover(0, Long.MAX_VALUE);
     } catch (DamagedLogException e) {
-      report(e);
+      logDamage(e);
       throw e;
     }
   }
@@ -45,39 +45,45 @@ final class LogFailureRecovery {
   /**
    * Opens the log after a failure. Restores entries from the write-ahead files.
    *
-   * @param known the last entry that must be in the log
-   * @param settled the last entry that was flushed in its segment
+   * @param requiredSequenceNr the last entry that must be in the log
+   * @param flushedSequenceNr the last entry that was flushed in its segment
    */
-  LogRecovery.Recovered reopen(long known, long settled) throws IOException {
+  LogRecovery.RecoveredLog reopen(long requiredSequenceNr, long flushedSequenceNr)
+      throws IOException {
     try {
       if (DurableFiles.exists(folder)) {
         // A failed write may have created the folder without flushing the parent directory, in
         // which case a power loss could still remove the folder.
-        DurableFiles.forceEntryOf(folder);
+        DurableFiles.flushParentOf(folder);
       }
-      context.replayLost(folder);
-      LogRecovery.Recovered recovered = recover(known, settled);
-      LogFolderManifest.trust(folder);
+      context.replayLostWrites(folder);
+      LogRecovery.RecoveredLog recovered = recover(requiredSequenceNr, flushedSequenceNr);
+      LogFolderManifest.clearSuspect(folder);
       return recovered;
     } catch (DamagedLogException e) {
       // Record how far entries were acknowledged. Otherwise, recovery after a restart could mistake
       // the damage for an interrupted write and silently truncate the log.
-      LogCheckpoint.claim(folder, known);
-      report(e);
+      LogCheckpoint.recordRequiredEntry(folder, requiredSequenceNr);
+      logDamage(e);
       throw e;
     }
   }
 
-  private LogRecovery.Recovered recover(long known, long settled) throws IOException {
+  private LogRecovery.RecoveredLog recover(long requiredSequenceNr, long flushedSequenceNr)
+      throws IOException {
     FileHandlePool files = context.files();
-    return files.opening(() -> LogRecovery.recover(persistenceId, folder, files, known, settled));
+    return files.retryIfTooManyOpenFiles(
+        () ->
+            LogRecovery.recover(
+                persistenceId, folder, files, requiredSequenceNr, flushedSequenceNr));
   }
 
   /** Logs the damage, unless it is the same as the damage that was logged last. */
-  private void report(DamagedLogException damage) {
+  private void logDamage(DamagedLogException damage) {
     String message = String.valueOf(damage.getMessage());
-if (!message.equals(reported)) { reported = message;
-      LOG.error(reported);
+    if (!message.equals(lastLoggedDamage)) {
+      lastLoggedDamage = message;
+      LOG.error(lastLoggedDamage);
     }
   }
 
@@ -86,9 +92,9 @@ if (!message.equals(reported)) { reported = message;
    * next flush succeeds without it. Unless this process repairs the log, a later start must not
    * treat it as complete.
    */
-  void flushFailed() {
+  void recordFailedFlush() {
     try {
-      LogFolderManifest.suspect(folder);
+      LogFolderManifest.markSuspect(folder);
     } catch (IOException e) {
       LOG.error(
           "Cannot record the failed flush of [{}] in its journal; after a restart, this node may not notice that the log lacks entries",

@@ -1,6 +1,5 @@
 package io.tidemark.internal.journal.log;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.journal.files.DiskOperation;
 import io.tidemark.internal.journal.files.WindowsFiles;
 import io.tidemark.internal.journal.segment.RepairedSegment;
@@ -9,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Opens and closes the segment files that hold one persistence ID's events in the local journal
@@ -28,7 +28,7 @@ final class LogFiles {
   /** The log's segments, or null while the files are not open. */
   private volatile @Nullable SegmentChain segments;
 
-  private long cutBytes;
+  private long truncatedBytes;
 
   LogFiles(String persistenceId, Path folder, LogContext context) {
     this.persistenceId = persistenceId;
@@ -42,42 +42,53 @@ final class LogFiles {
     return segments;
   }
 
-/** Returns the segments of a log that the caller has opened. */
-SegmentChain requireSegments() {
-SegmentChain chain = segments;
-if (chain == null) { throw new IllegalStateException("Log of [" + persistenceId + "] is not open"); }
-return chain;
-}
+  /** Returns the segments of a log that the caller has opened. */
+  SegmentChain requireSegments() {
+    SegmentChain chain = segments;
+    if (chain == null) {
+      throw new IllegalStateException("Log of [" + persistenceId + "] is not open");
+    }
+    return chain;
+  }
 
   /** Returns how many bytes of unfinished writes recoveries of this log have truncated. */
-  long cutBytes() {
-    return cutBytes;
+  long truncatedBytes() {
+    return truncatedBytes;
   }
 
   /**
    * Finds the log's valid end, truncates what follows it, and flushes the rest.
    *
-   * @param end is set to the last sequence number that was found
-   * @param opened receives the log's stored checkpoint
+   * @param logEnd is set to the last sequence number that was found
+   * @param onCheckpoint receives the log's stored checkpoint
    */
-  void open(LogEndSequenceNumbers end, Consumer<LogCheckpoint> opened) throws IOException {
-    long began = System.nanoTime();
-    LogRecovery.Recovered recovered;
-if (segments == null) { recovered = recovery.open(); } else { recovered = recovery.reopen(end.known(), end.settled()); }
-    context.metrics().recovered(persistenceId, System.nanoTime() - began, recovered.scanned());
-    cutBytes += recovered.truncatedBytes();
-    opened.accept(recovered.checkpoint());
-    end.found(recovered.highest());
+  void open(LogEndSequenceNumbers logEnd, Consumer<LogCheckpoint> onCheckpoint) throws IOException {
+    long startNanos = System.nanoTime();
+    LogRecovery.RecoveredLog recovered;
+    if (segments == null) {
+      recovered = recovery.open();
+    } else {
+      recovered = recovery.reopen(logEnd.highestRequired(), logEnd.flushedInSegment());
+    }
+    context
+        .metrics()
+        .recovered(persistenceId, System.nanoTime() - startNanos, recovered.scannedBytes());
+    truncatedBytes += recovered.truncatedBytes();
+    onCheckpoint.accept(recovered.checkpoint());
+    logEnd.resetTo(recovered.highestSequenceNr());
     // The order matters: a reader that sees the log open, or its new end, must also see its
     // segments.
     if (segments == null) {
-      end.acknowledgeOnly(recovered.highest());
+      logEnd.resetAcknowledged(recovered.highestSequenceNr());
     }
-    forget(new SegmentChain(persistenceId, folder, context, recovered.segments()));
-    end.acknowledgeOnly(recovered.highest());
+    setSegments(new SegmentChain(persistenceId, folder, context, recovered.segments()));
+    logEnd.resetAcknowledged(recovered.highestSequenceNr());
   }
 
-  /** Runs an operation that renames the log's folder. On Windows, it first closes the folder's files, because the rename would otherwise fail. */
+  /**
+   * Runs an operation that renames the log's folder. On Windows, it first closes the folder's
+   * files, because the rename would otherwise fail.
+   */
   void moveAway(DiskOperation rename) throws IOException {
     if (WindowsFiles.isWindows(folder)) {
       context.files().withoutPooling(folder, rename);
@@ -87,42 +98,51 @@ if (segments == null) { recovered = recovery.open(); } else { recovered = recove
   }
 
   /** Closes the log's files after they have been moved away. The next use opens the log anew. */
-  void forget() throws IOException {
-    SegmentChain old = segments;
-    forget(null);
-    if (old != null) {
+  void close() throws IOException {
+    SegmentChain oldSegments = segments;
+    setSegments(null);
+    if (oldSegments != null) {
       // Reads in progress then treat the missing files as deleted instead of reporting damage.
-      old.all().clear();
+      oldSegments.byFirstSequenceNr().clear();
     }
-    context.files().forgetAllIn(folder);
+    context.files().evictAllIn(folder);
   }
 
   /**
    * Leaves the log open and empty, so that it never opens the files of a new log with the same
    * persistence ID.
    */
-  void stayEmpty() {
-    forget(new SegmentChain(persistenceId, folder, context, List.of()));
+  void makePermanentlyEmpty() {
+    setSegments(new SegmentChain(persistenceId, folder, context, List.of()));
   }
 
-  /** Replaces the log's segments, and subtracts the old ones from the metrics. Null marks the log as not open. */
-  private void forget(@Nullable SegmentChain next) {
+  /**
+   * Replaces the log's segments, and subtracts the old ones from the metrics. Null marks the log as
+   * not open.
+   */
+  private void setSegments(@Nullable SegmentChain newSegments) {
     if (segments != null) {
-      context.metrics().segments(-segments.all().size());
+      context.metrics().segments(-segments.byFirstSequenceNr().size());
     }
-    segments = next;
+    segments = newSegments;
   }
 
-  /** Moves a repaired segment into the place of the damaged one, on disk and, if the log is open, in memory. */
-  void replace(RepairedSegment repaired) throws IOException {
+  /**
+   * Moves a repaired segment into the place of the damaged one, on disk and, if the log is open, in
+   * memory.
+   */
+  void replaceSegment(RepairedSegment repaired) throws IOException {
     Segment segment = repaired.moveIntoPlace(context.files());
     if (segments != null) {
-      segments.replace(segment, repaired.last());
+      segments.replace(segment, repaired.lastSequenceNr());
     }
   }
 
-  /** Records on disk that a flush has failed, so that a later start knows that the log may lack acknowledged entries. */
-  void flushFailed() {
-    recovery.flushFailed();
+  /**
+   * Records on disk that a flush has failed, so that a later start knows that the log may lack
+   * acknowledged entries.
+   */
+  void recordFailedFlush() {
+    recovery.recordFailedFlush();
   }
 }

@@ -37,22 +37,27 @@ public final class LogRecovery {
   /**
    * A log that is completely on disk.
    *
-   * @param highest the last sequence number
+   * @param highestSequenceNr the last sequence number
    * @param truncatedBytes number of bytes of unfinished writes that were truncated
-   * @param scanned number of bytes that were read and checked
+   * @param scannedBytes number of bytes that were read and checked
    */
-  record Recovered(
+  record RecoveredLog(
       List<Segment> segments,
       LogCheckpoint checkpoint,
-      long highest,
+      long highestSequenceNr,
       long truncatedBytes,
-      long scanned) {}
+      long scannedBytes) {}
 
   private final String persistenceId;
   private final Path folder;
   private final FileHandlePool files;
-  /** The last sequence number that is flushed in its segment. Later entries are written again, because the kernel may have dropped them after a failed flush. */
-  private final long settled;
+
+  /**
+   * The last sequence number that is flushed in its segment. Later entries are written again,
+   * because the kernel may have dropped them after a failed flush.
+   */
+  private final long flushedSequenceNr;
+
   private final LogCheckpoint checkpoint;
   private final List<Segment> segments = new ArrayList<>();
 
@@ -69,131 +74,154 @@ public final class LogRecovery {
    * The highest sequence number that is known to have been flushed or acknowledged. An unreadable
    * entry at or below it is damage.
    */
-  private long durable;
+  private long durableSequenceNr;
 
   /**
-   * The index of the segment in which the valid entries end. {@link #goodEnd} is the byte position
-   * after the last complete atomic write in that segment.
+   * The index of the segment in which the valid entries end. {@link #validEndPosition} is the byte
+   * position after the last complete atomic write in that segment.
    */
-  private int goodSegment;
+  private int lastValidSegmentIndex;
 
-  private long goodEnd;
+  private long validEndPosition;
 
   /** Whether only zeros follow the valid entries, so that their segment needs no further search. */
   private boolean endsInZeros;
 
-  private long scanned;
+  private long scannedBytes;
+
   /** The last sequence number of the last complete atomic write that was found. */
-  private long highest;
+  private long highestSequenceNr;
 
   private LogRecovery(
-      String persistenceId, Path folder, FileHandlePool files, long acknowledged, long settled)
+      String persistenceId,
+      Path folder,
+      FileHandlePool files,
+      long acknowledgedSequenceNr,
+      long flushedSequenceNr)
       throws IOException {
     this.persistenceId = persistenceId;
     this.folder = folder;
     this.files = files;
-    this.settled = settled;
+    this.flushedSequenceNr = flushedSequenceNr;
     this.checkpoint = LogCheckpoint.read(persistenceId, folder);
-    this.durable = Math.max(checkpoint.durable(), acknowledged);
-    this.highest = checkpoint.durable();
+    this.durableSequenceNr = Math.max(checkpoint.durableSequenceNr(), acknowledgedSequenceNr);
+    this.highestSequenceNr = checkpoint.durableSequenceNr();
   }
 
   /**
    * Finds the log's valid end, truncates any interrupted write, and flushes the remaining entries.
    *
-   * @param acknowledged the last entry that this process knows to have been acknowledged; 0 at a
-   *     start
-   * @param settled the last entry that this process has flushed in its segment; higher than all
-   *     entries when no flush has failed, as at a start
+   * @param acknowledgedSequenceNr the last entry that this process knows to have been acknowledged;
+   *     0 at a start
+   * @param flushedSequenceNr the last entry that this process has flushed in its segment; higher
+   *     than all entries when no flush has failed, as at a start
    */
-  static Recovered recover(
-      String persistenceId, Path folder, FileHandlePool files, long acknowledged, long settled)
+  static RecoveredLog recover(
+      String persistenceId,
+      Path folder,
+      FileHandlePool files,
+      long acknowledgedSequenceNr,
+      long flushedSequenceNr)
       throws IOException {
-    return new LogRecovery(persistenceId, folder, files, acknowledged, settled).recover();
+    return new LogRecovery(persistenceId, folder, files, acknowledgedSequenceNr, flushedSequenceNr)
+        .recover();
   }
 
-  private Recovered recover() throws IOException {
+  private RecoveredLog recover() throws IOException {
     RepairedSegment.finishReplacements(folder, files);
     openSegments();
     if (segments.isEmpty()) {
-      if (durable > checkpoint.deleted()) {
-        throw damage(folder, 0, checkpoint.deleted() + 1, "segments are missing");
+      if (durableSequenceNr > checkpoint.deletedSequenceNr()) {
+        throw damageException(
+            folder, 0, checkpoint.deletedSequenceNr() + 1, "segments are missing");
       }
-      return new Recovered(List.of(), checkpoint, highest, 0, 0);
+      return new RecoveredLog(List.of(), checkpoint, highestSequenceNr, 0, 0);
     }
-    if (segments.get(0).header.previousSequenceNr() > checkpoint.deleted()) {
-      return withoutBeginning();
+    if (segments.get(0).header.previousSequenceNr() > checkpoint.deletedSequenceNr()) {
+      return recoverWithoutFirstSegment();
     }
-    int first = firstToScan();
-    scan(first);
-    Segment last = segments.get(goodSegment);
-    endsInZeros = !last.hasBytesBehind(goodEnd);
-    scanBeyond();
-    if (highest < checkpoint.deleted() && durable <= checkpoint.deleted()) {
-// After a power loss, segments of a completely deleted log can reappear.
-      return drop(0);
+    int firstSegmentIndex = firstSegmentToScan();
+    scan(firstSegmentIndex);
+    Segment lastSegment = segments.get(lastValidSegmentIndex);
+    endsInZeros = !lastSegment.hasDataAfter(validEndPosition);
+    scanBeyondLastValid();
+    if (highestSequenceNr < checkpoint.deletedSequenceNr()
+        && durableSequenceNr <= checkpoint.deletedSequenceNr()) {
+      // After a power loss, segments of a completely deleted log can reappear.
+      return deleteAllSegments(0);
     }
-    if (highest < durable) {
-      throw damage(last.file, goodEnd, highest + 1, "unreadable entry that was flushed to disk");
+    if (highestSequenceNr < durableSequenceNr) {
+      throw damageException(
+          lastSegment.file,
+          validEndPosition,
+          highestSequenceNr + 1,
+          "unreadable entry that was flushed to disk");
     }
-    long truncatedBytes = truncateAndFlush(first);
-    return new Recovered(List.copyOf(segments), checkpoint, highest, truncatedBytes, scanned);
+    long truncatedBytes = truncateAndFlush(firstSegmentIndex);
+    return new RecoveredLog(
+        List.copyOf(segments), checkpoint, highestSequenceNr, truncatedBytes, scannedBytes);
   }
 
   /**
    * Recovers a log whose oldest segment is missing. A power loss can remove an unflushed segment
    * and leave the next one, so this is damage only if the missing entries had been flushed.
    */
-  private Recovered withoutBeginning() throws IOException {
-    goodEnd = SegmentHeader.SIZE;
-    scanBeyond();
+  private RecoveredLog recoverWithoutFirstSegment() throws IOException {
+    validEndPosition = SegmentHeader.SIZE;
+    scanBeyondLastValid();
     Path oldest = segments.get(0).file;
-    if (durable > checkpoint.deleted()) {
-      throw damage(oldest, 0, checkpoint.deleted() + 1, "the previous segment is missing");
+    if (durableSequenceNr > checkpoint.deletedSequenceNr()) {
+      throw damageException(
+          oldest, 0, checkpoint.deletedSequenceNr() + 1, "the previous segment is missing");
     }
     LOG.warn(
         "Log of [{}]: truncated all entries after sequence number {} in {}, because the previous"
             + " segment is missing. Either it was not flushed before a crash, or the disk has lost it",
         persistenceId,
-        checkpoint.durable(),
+        checkpoint.durableSequenceNr(),
         oldest);
-    return drop(segments.stream().mapToLong(Segment::allocated).sum());
+    return deleteAllSegments(segments.stream().mapToLong(Segment::allocatedBytes).sum());
   }
 
   /** Drops all segments, for example those of a deleted log that reappeared after a power loss. */
-  private Recovered drop(long truncatedBytes) throws IOException {
+  private RecoveredLog deleteAllSegments(long truncatedBytes) throws IOException {
     for (Segment segment : segments) {
       segment.remove();
     }
-    DurableFiles.forceDirectory(folder);
-    return new Recovered(List.of(), checkpoint, checkpoint.durable(), truncatedBytes, scanned);
+    DurableFiles.flushDirectory(folder);
+    return new RecoveredLog(
+        List.of(), checkpoint, checkpoint.durableSequenceNr(), truncatedBytes, scannedBytes);
   }
 
-  /** Opens the log's segment files in order, and deletes the temporary files and fully deleted segments that a crash has left behind. */
+  /**
+   * Opens the log's segment files in order, and deletes the temporary files and fully deleted
+   * segments that a crash has left behind.
+   */
   private void openSegments() throws IOException {
-    List<Path> found = new ArrayList<>();
-    List<Path> all = DurableFiles.list(folder);
-    if (!all.isEmpty()) {
+    List<Path> segmentFiles = new ArrayList<>();
+    List<Path> allFiles = DurableFiles.list(folder);
+    if (!allFiles.isEmpty()) {
       // The files may have been created or renamed just before a crash, or a flush may have
       // failed. So flush the directory before deleting segments: the checkpoint of their deletion
       // must survive a power loss.
-      DurableFiles.forceDirectory(folder);
+      DurableFiles.flushDirectory(folder);
     }
-    for (Path file : all) {
+    for (Path file : allFiles) {
       String name = file.getFileName().toString();
       if (name.endsWith(SegmentFiles.SUFFIX)) {
-        found.add(file);
+        segmentFiles.add(file);
       } else if (name.endsWith(".next")) {
         // The thread that creates a spare segment may delete it at any time after a failure.
         Files.deleteIfExists(file);
       }
     }
-    for (int i = 0; i < found.size(); i++) {
-      if (i + 1 < found.size()
-          && SegmentFiles.firstSequenceNrIn(found.get(i + 1)) - 1 <= checkpoint.deleted()) {
-        removeDeleted(found.get(i));
+    for (int i = 0; i < segmentFiles.size(); i++) {
+      if (i + 1 < segmentFiles.size()
+          && SegmentFiles.firstSequenceNrOf(segmentFiles.get(i + 1)) - 1
+              <= checkpoint.deletedSequenceNr()) {
+        removeDeletedSegment(segmentFiles.get(i));
       } else {
-        segments.add(openSegment(found.get(i)));
+        segments.add(openSegment(segmentFiles.get(i)));
       }
     }
   }
@@ -202,20 +230,23 @@ public final class LogRecovery {
    * Removes a segment with only deleted entries. A crash can leave it behind, and after a power
    * loss it can reappear, possibly without its neighbours.
    */
-  private static void removeDeleted(Path segment) throws IOException {
+  private static void removeDeletedSegment(Path segment) throws IOException {
     Files.deleteIfExists(segment);
-    Files.deleteIfExists(SegmentFiles.indexOf(segment));
+    Files.deleteIfExists(SegmentFiles.indexFileOf(segment));
   }
 
-  /** Opens one segment file. A damaged header is reconstructed from the file's name, and is rewritten at the end of the recovery. */
+  /**
+   * Opens one segment file. A damaged header is reconstructed from the file's name, and is
+   * rewritten at the end of the recovery.
+   */
   private Segment openSegment(Path file) throws IOException {
-    ByteBuffer bytes = SegmentHeader.bytesIn(file);
+    ByteBuffer bytes = SegmentHeader.readBytes(file);
     long size = Files.size(file);
-    SegmentHeader.check(file, bytes);
-    SegmentHeader header = SegmentHeader.of(file, bytes, size).orElse(null);
+    SegmentHeader.checkFormatVersion(file, bytes);
+    SegmentHeader header = SegmentHeader.decodeOrReconstruct(file, bytes, size).orElse(null);
     if (header == null) {
-      throw damage(
-          file, 0, Math.max(1, SegmentFiles.firstSequenceNrIn(file)), "unreadable segment header");
+      throw damageException(
+          file, 0, Math.max(1, SegmentFiles.firstSequenceNrOf(file)), "unreadable segment header");
     }
     Segment segment = new Segment(files, file, header, Math.max(size, SegmentHeader.SIZE));
     if (!header.encode().equals(bytes)) {
@@ -228,103 +259,117 @@ public final class LogRecovery {
    * Returns the index of the segment at which the scan starts: the last segment whose predecessor
    * is known to be completely flushed, or else the first segment.
    */
-  private int firstToScan() {
+  private int firstSegmentToScan() {
     int index = segments.size() - 1;
-    while (index > 0 && !isCompleteBefore(segments.get(index).header)) {
+    while (index > 0 && !isFlushedBefore(segments.get(index).header)) {
       index--;
     }
     return index;
   }
 
   /** Returns whether all entries before the segment with this header are known to be flushed. */
-  private boolean isCompleteBefore(SegmentHeader header) {
-    return Math.max(header.durableSequenceNr(), checkpoint.checked())
+  private boolean isFlushedBefore(SegmentHeader header) {
+    return Math.max(header.durableSequenceNr(), checkpoint.verifiedSequenceNr())
         >= header.previousSequenceNr();
   }
 
-  /** Verifies the segments from the given index on, until one does not continue where its predecessor ends. */
-  private void scan(int first) throws IOException {
-    goodSegment = first;
-    goodEnd = SegmentHeader.SIZE;
-    highest = segments.get(first).header.previousSequenceNr();
-    for (int i = first; i < segments.size(); i++) {
+  /**
+   * Verifies the segments from the given index on, until one does not continue where its
+   * predecessor ends.
+   */
+  private void scan(int firstSegmentIndex) throws IOException {
+    lastValidSegmentIndex = firstSegmentIndex;
+    validEndPosition = SegmentHeader.SIZE;
+    highestSequenceNr = segments.get(firstSegmentIndex).header.previousSequenceNr();
+    for (int i = firstSegmentIndex; i < segments.size(); i++) {
       Segment segment = segments.get(i);
-      durable = Math.max(durable, segment.header.durableSequenceNr());
-      if (segment.header.previousSequenceNr() != highest) {
+      durableSequenceNr = Math.max(durableSequenceNr, segment.header.durableSequenceNr());
+      if (segment.header.previousSequenceNr() != highestSequenceNr) {
         return;
       }
-      goodSegment = i;
+      lastValidSegmentIndex = i;
       scan(segment);
     }
   }
 
-  /** Verifies and indexes a segment's entries, up to the first invalid one. Entries before the log's checkpoint are skipped, and are verified only when somebody reads them. */
+  /**
+   * Verifies and indexes a segment's entries, up to the first invalid one. Entries before the log's
+   * checkpoint are skipped, and are verified only when somebody reads them.
+   */
   private void scan(Segment segment) throws IOException {
-    goodEnd = SegmentHeader.SIZE;
-    if (checkpoint.endIn(segment)) {
-      highest = checkpoint.durable();
-      goodEnd = checkpoint.position();
+    validEndPosition = SegmentHeader.SIZE;
+    if (checkpoint.pointsInto(segment)) {
+      highestSequenceNr = checkpoint.durableSequenceNr();
+      validEndPosition = checkpoint.position();
     }
-    IndexFile.recover(segment, goodEnd);
-    long began = goodEnd;
-    EntryCursor cursor = new EntryCursor(segment, goodEnd, segment.allocated());
-    long previous = highest;
+    IndexFile.recover(segment, validEndPosition);
+    long startPosition = validEndPosition;
+    EntryCursor cursor = new EntryCursor(segment, validEndPosition, segment.allocatedBytes());
+    long previousSequenceNr = highestSequenceNr;
     while (cursor.advance()
-        && cursor.previousSequenceNr() == previous
-        && cursor.sequenceNr() > previous) {
-      previous = cursor.sequenceNr();
-      durable = Math.max(durable, cursor.durableSequenceNr());
+        && cursor.previousSequenceNr() == previousSequenceNr
+        && cursor.sequenceNr() > previousSequenceNr) {
+      previousSequenceNr = cursor.sequenceNr();
+      durableSequenceNr = Math.max(durableSequenceNr, cursor.durableSequenceNr());
       cursor.addToIndex();
-      if (!cursor.continues()) {
-        highest = previous;
-        goodEnd = cursor.position();
+      if (!cursor.continuesAtomicWrite()) {
+        highestSequenceNr = previousSequenceNr;
+        validEndPosition = cursor.position();
       }
     }
-    if (segment.endsAt(goodEnd)) {
-      staleIndexFiles.add(SegmentFiles.indexOf(segment.file));
+    if (segment.setEndPosition(validEndPosition)) {
+      staleIndexFiles.add(SegmentFiles.indexFileOf(segment.file));
     }
-    scanned += cursor.position() - began;
+    scannedBytes += cursor.position() - startPosition;
   }
 
-  /** Searches for readable entries after the point where the scan stopped. Each entry records how far the log had been flushed, so they can prove that the gap is damage. */
-  private void scanBeyond() throws IOException {
-    for (int i = goodSegment; i < segments.size(); i++) {
+  /**
+   * Searches for readable entries after the point where the scan stopped. Each entry records how
+   * far the log had been flushed, so they can prove that the gap is damage.
+   */
+  private void scanBeyondLastValid() throws IOException {
+    for (int i = lastValidSegmentIndex; i < segments.size(); i++) {
       Segment segment = segments.get(i);
-      long from = i == goodSegment ? goodEnd : SegmentHeader.SIZE;
-      durable = Math.max(durable, segment.header.durableSequenceNr());
-      if (i == goodSegment && endsInZeros) {
+      long from = i == lastValidSegmentIndex ? validEndPosition : SegmentHeader.SIZE;
+      durableSequenceNr = Math.max(durableSequenceNr, segment.header.durableSequenceNr());
+      if (i == lastValidSegmentIndex && endsInZeros) {
         continue;
       }
-      EntryCursor cursor = new EntryCursor(segment, from, segment.allocated());
-      while (cursor.search()) {
-        durable = Math.max(durable, cursor.durableSequenceNr());
+      EntryCursor cursor = new EntryCursor(segment, from, segment.allocatedBytes());
+      while (cursor.advanceSkippingDamage()) {
+        durableSequenceNr = Math.max(durableSequenceNr, cursor.durableSequenceNr());
       }
     }
   }
 
-  /** Removes everything after the last complete atomic write, and flushes the segments from the given index on. Returns the number of bytes removed. */
-  private long truncateAndFlush(int first) throws IOException {
-    Segment last = segments.get(goodSegment);
-    long truncatedBytes = endsInZeros ? 0 : last.allocated() - goodEnd;
-    boolean removed = segments.size() - 1 > goodSegment;
-    while (segments.size() - 1 > goodSegment) {
+  /**
+   * Removes everything after the last complete atomic write, and flushes the segments from the
+   * given index on. Returns the number of bytes removed.
+   */
+  private long truncateAndFlush(int firstSegmentIndex) throws IOException {
+    Segment lastSegment = segments.get(lastValidSegmentIndex);
+    long truncatedBytes = endsInZeros ? 0 : lastSegment.allocatedBytes() - validEndPosition;
+    boolean removed = segments.size() - 1 > lastValidSegmentIndex;
+    while (segments.size() - 1 > lastValidSegmentIndex) {
       Segment unreachable = segments.remove(segments.size() - 1);
-      truncatedBytes += unreachable.allocated();
+      truncatedBytes += unreachable.allocatedBytes();
       unreachable.remove();
     }
     for (Path index : staleIndexFiles) {
       removed |= Files.deleteIfExists(index);
     }
     if (removed) {
-      DurableFiles.forceDirectory(folder);
+      DurableFiles.flushDirectory(folder);
     }
     segmentsWithoutHeader.retainAll(segments);
     for (Segment segment : segmentsWithoutHeader) {
       segment.writeHeader();
     }
-    for (Segment segment : segments.subList(first, segments.size())) {
-      long from = Math.min(durable, settled);
-      segment.settle(segment.index.positionBefore(from), endsInZeros && segment.equals(last));
+    for (Segment segment : segments.subList(firstSegmentIndex, segments.size())) {
+      long rewriteFromSequenceNr = Math.min(durableSequenceNr, flushedSequenceNr);
+      segment.truncateAndFlush(
+          segment.index.positionBefore(rewriteFromSequenceNr),
+          endsInZeros && segment.equals(lastSegment));
     }
     if (truncatedBytes > 0) {
       LOG.warn(
@@ -334,14 +379,15 @@ public final class LogRecovery {
               + " lost or damaged it after the flush. A partition's replica fetches missing records"
               + " from the other replicas, if there are any",
           persistenceId,
-          highest,
-          last.file,
-          goodEnd);
+          highestSequenceNr,
+          lastSegment.file,
+          validEndPosition);
     }
     return truncatedBytes;
   }
 
-  private DamagedLogException damage(Path file, long position, long sequenceNr, String what) {
-    return new DamagedLogException(persistenceId, file, position, sequenceNr, what);
+  private DamagedLogException damageException(
+      Path file, long position, long sequenceNr, String description) {
+    return new DamagedLogException(persistenceId, file, position, sequenceNr, description);
   }
 }

@@ -20,15 +20,15 @@ import java.util.NavigableMap;
  *
  * @param segments the segments by first sequence number; shared with the log, which may delete
  *     segments meanwhile
- * @param deleted the highest deleted sequence number; entries up to it are hidden
- * @param upTo the sequence number of the last visible entry
+ * @param deletedSequenceNr the highest deleted sequence number; entries up to it are hidden
+ * @param acknowledgedSequenceNr the sequence number of the last visible entry
  * @param failures receives the error if a read rebuilds a segment's index and cannot store it
  */
 public record LogView(
     String persistenceId,
     NavigableMap<Long, Segment> segments,
-    long deleted,
-    long upTo,
+    long deletedSequenceNr,
+    long acknowledgedSequenceNr,
     IndexPageCache indexCache,
     BackgroundFailures failures) {
   public interface Reader {
@@ -36,7 +36,7 @@ public record LogView(
      * Handles the cursor's current entry. Its bytes are valid only during the call. Returns false
      * to stop.
      */
-    boolean on(EntryCursor entry) throws IOException;
+    boolean onEntry(EntryCursor cursor) throws IOException;
   }
 
   private static final long UNKNOWN = -1;
@@ -49,34 +49,43 @@ public record LogView(
   /**
    * Passes the entries from the sequence number on to the reader, in order.
    *
-   * @param little whether the reader needs only a few KiB, so that reading far ahead would be wasted
+   * @param smallRead whether the reader needs only a few KiB, so that reading far ahead would be
+   *     wasted
    */
-  void read(long fromSequenceNr, boolean little, Reader reader) throws IOException {
-    long from = Math.max(fromSequenceNr, deleted + 1);
-    Map.Entry<Long, Segment> at = segments.floorEntry(from);
-    if (at == null) {
-      at = segments.firstEntry();
+  void read(long fromSequenceNr, boolean smallRead, Reader reader) throws IOException {
+    long firstSequenceNr = Math.max(fromSequenceNr, deletedSequenceNr + 1);
+    Map.Entry<Long, Segment> current = segments.floorEntry(firstSequenceNr);
+    if (current == null) {
+      current = segments.firstEntry();
     }
-    while (at != null && at.getKey() <= upTo) {
-      Map.Entry<Long, Segment> next = segments.higherEntry(at.getKey());
-      long last = next == null ? upTo : Math.min(upTo, next.getValue().header.previousSequenceNr());
-      ByteBuffer buffer = ReadBufferPool.take();
+    while (current != null && current.getKey() <= acknowledgedSequenceNr) {
+      Map.Entry<Long, Segment> next = segments.higherEntry(current.getKey());
+      long lastSequenceNr =
+          next == null
+              ? acknowledgedSequenceNr
+              : Math.min(acknowledgedSequenceNr, next.getValue().header.previousSequenceNr());
+      ByteBuffer buffer = ReadBufferPool.acquire();
       try {
-        if (from <= last && !read(at.getValue(), from, last, buffer, little, reader)) {
+        if (firstSequenceNr <= lastSequenceNr
+            && !readSegment(
+                current.getValue(), firstSequenceNr, lastSequenceNr, buffer, smallRead, reader)) {
           return;
         }
       } catch (NoSuchFileException e) {
-        Map.Entry<Long, Segment> now = segments.floorEntry(at.getKey());
-        if (now != null) {
-          if (now.getValue() == at.getValue()) { throw DamagedLogException.missing(persistenceId, at.getValue()); }
-throw new IOException("A repair has replaced " + at.getValue().file + "; read again", e);
+        Map.Entry<Long, Segment> stillListed = segments.floorEntry(current.getKey());
+        if (stillListed != null) {
+          if (stillListed.getValue() == current.getValue()) {
+            throw DamagedLogException.missingSegment(persistenceId, current.getValue());
+          }
+          throw new IOException(
+              "A repair has replaced " + current.getValue().file + "; read again", e);
         }
         // The segment was deleted while it was read; the remaining entries are in later
         // segments.
       } finally {
         ReadBufferPool.release(buffer);
       }
-      at = next;
+      current = next;
     }
   }
 
@@ -86,43 +95,55 @@ throw new IOException("A repair has replaced " + at.getValue().file + "; read ag
    */
   void checkFiles() throws IOException {
     for (Segment segment : segments.values()) {
-      long first = segment.header.firstSequenceNr();
+      long firstSequenceNr = segment.header.firstSequenceNr();
       try {
-        if (!SegmentHeader.bytesIn(segment.file).equals(segment.header.encode())) {
+        if (!SegmentHeader.readBytes(segment.file).equals(segment.header.encode())) {
           throw new DamagedLogException(
-              persistenceId, segment.file, 0, first, "unreadable segment header");
+              persistenceId, segment.file, 0, firstSequenceNr, "unreadable segment header");
         }
       } catch (NoSuchFileException e) {
-        if (segments.get(first) == segment) {
-          throw DamagedLogException.missing(persistenceId, segment);
+        if (segments.get(firstSequenceNr) == segment) {
+          throw DamagedLogException.missingSegment(persistenceId, segment);
         }
       }
     }
   }
 
-  /** Passes one segment's entries between two sequence numbers, both included, to the reader. Returns false if the reader has stopped the read. */
-  private boolean read(
-      Segment segment, long from, long last, ByteBuffer buffer, boolean little, Reader reader)
+  /**
+   * Passes one segment's entries between two sequence numbers, both included, to the reader.
+   * Returns false if the reader has stopped the read.
+   */
+  private boolean readSegment(
+      Segment segment,
+      long firstSequenceNr,
+      long lastSequenceNr,
+      ByteBuffer buffer,
+      boolean smallRead,
+      Reader reader)
       throws IOException {
-    long start =
-        IndexFile.lookUp(segment, indexCache, failures, index -> index.positionBefore(from));
-    EntryCursor cursor = new EntryCursor(segment, start, segment.allocated(), buffer);
-    if (little) {
-      cursor.readLittleAhead();
+    long startPosition =
+        IndexFile.lookUp(
+            segment, indexCache, failures, index -> index.positionBefore(firstSequenceNr));
+    EntryCursor cursor = new EntryCursor(segment, startPosition, segment.allocatedBytes(), buffer);
+    if (smallRead) {
+      cursor.reduceReadAhead();
     }
-    boolean atStart = start == SegmentHeader.SIZE;
-    long previous = atStart ? segment.header.previousSequenceNr() : UNKNOWN;
-    while (previous < last) {
-      if (!cursor.advance() || (previous != UNKNOWN && cursor.previousSequenceNr() != previous)) {
+    boolean atStart = startPosition == SegmentHeader.SIZE;
+    long previousSequenceNr = atStart ? segment.header.previousSequenceNr() : UNKNOWN;
+    while (previousSequenceNr < lastSequenceNr) {
+      if (!cursor.advance()
+          || (previousSequenceNr != UNKNOWN && cursor.previousSequenceNr() != previousSequenceNr)) {
         throw new DamagedLogException(
             persistenceId,
             segment.file,
             cursor.position(),
-            Math.max(previous + 1, segment.header.firstSequenceNr()),
+            Math.max(previousSequenceNr + 1, segment.header.firstSequenceNr()),
             "unreadable entry");
       }
-      previous = cursor.sequenceNr();
-      if (previous >= from && previous <= last && !reader.on(cursor)) {
+      previousSequenceNr = cursor.sequenceNr();
+      if (previousSequenceNr >= firstSequenceNr
+          && previousSequenceNr <= lastSequenceNr
+          && !reader.onEntry(cursor)) {
         return false;
       }
     }

@@ -12,7 +12,7 @@ import java.util.Deque;
  */
 final class ReadBufferPool {
   /** Enough for the usual largest event with its headers. */
-  private static final int BYTES = (1 << 20) + (8 << 10);
+  private static final int DIRECT_BYTES = (1 << 20) + (8 << 10);
 
   /** The maximum number of direct buffers. Any further concurrent readers get heap buffers. */
   private static final int MAX_BUFFERS = DirectMemory.IS_SCARCE ? 0 : 8;
@@ -22,14 +22,14 @@ final class ReadBufferPool {
   /** Used as a stack, because the most recently released buffer may still be in the CPU cache. */
   private static final Deque<ByteBuffer> FREE = new ArrayDeque<>();
 
-  private static int created;
+  private static int createdBuffers;
 
   private ReadBufferPool() {}
 
-  static synchronized ByteBuffer take() {
-    if (FREE.isEmpty() && created < MAX_BUFFERS) {
-      FREE.push(ByteBuffer.allocateDirect(BYTES));
-      created++;
+  static synchronized ByteBuffer acquire() {
+    if (FREE.isEmpty() && createdBuffers < MAX_BUFFERS) {
+      FREE.push(ByteBuffer.allocateDirect(DIRECT_BYTES));
+      createdBuffers++;
     }
     return FREE.isEmpty() ? ByteBuffer.allocate(HEAP_BYTES) : FREE.pop();
   }

@@ -1,7 +1,5 @@
 package io.tidemark.internal.journal.log;
 
-import org.jspecify.annotations.Nullable;
-import java.nio.ByteBuffer;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.files.LogFolderNames;
 import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
@@ -12,6 +10,7 @@ import io.tidemark.internal.journal.segment.Segment;
 import io.tidemark.internal.journal.segment.SegmentHeader;
 import io.tidemark.internal.journal.segment.SegmentSizes;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -20,6 +19,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the ordered list of the segment files that hold one persistence ID's events in the local
@@ -27,7 +27,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
  * files need a flush, and hands the oldest segment over for removal once all its entries are
  * deleted.
  *
- * <p>Callers hold the log's lock, except that any thread may read {@link #all}.
+ * <p>Callers hold the log's lock, except that any thread may read {@link #byFirstSequenceNr}.
  */
 final class SegmentChain {
   private static final long EARLY_FLUSH_BYTES = 8 << 20;
@@ -36,101 +36,113 @@ final class SegmentChain {
   private final Path folder;
   private final LogContext context;
   private final NavigableMap<Long, Segment> segments = new ConcurrentSkipListMap<>();
-  private final Set<Segment> unforced = new LinkedHashSet<>();
+  private final Set<Segment> unflushedSegments = new LinkedHashSet<>();
   private final PreallocatedSegment spare;
-  private final UnflushedDirectoryEntries names;
+  private final UnflushedDirectoryEntries directoryEntries;
 
-  /** Bytes that were appended since {@link #hasMuchUnforced} last returned true. */
-  private long unforcedBytes;
+  /** Bytes that were appended since {@link #shouldStartEarlyFlush} last returned true. */
+  private long unflushedBytes;
 
   /** The last segment, or null if there is none. It is cached because each write needs it. */
-  private volatile @Nullable Segment last;
+  private volatile @Nullable Segment lastSegment;
 
   SegmentChain(String persistenceId, Path folder, LogContext context, List<Segment> recovered) {
     this.persistenceId = persistenceId;
     this.folder = folder;
     this.context = context;
     this.spare = new PreallocatedSegment(folder, context.background());
-    this.names = new UnflushedDirectoryEntries(folder, context);
+    this.directoryEntries = new UnflushedDirectoryEntries(folder, context);
     recovered.forEach(
         segment -> {
           segments.put(segment.header.firstSequenceNr(), segment);
-          last = segment;
+          lastSegment = segment;
         });
     context.metrics().segments(segments.size());
   }
 
-  /** Returns the segments by their first sequence number. The map is live, and safe to read concurrently. */
-  NavigableMap<Long, Segment> all() {
+  /**
+   * Returns the segments by their first sequence number. The map is live, and safe to read
+   * concurrently.
+   */
+  NavigableMap<Long, Segment> byFirstSequenceNr() {
     return segments;
   }
 
   /** Returns the segment that receives writes, or null if the log has no segments. */
-  @Nullable Segment last() {
-    return last;
+  @Nullable Segment lastSegment() {
+    return lastSegment;
   }
 
   /**
    * Fills in the entries' checksums, and returns the segment to which the caller must append them.
-   * A new segment is durable when its first entries and its {@link #names} are flushed.
+   * A new segment is durable when its first entries and its {@link #directoryEntries} are flushed.
    */
-  Segment prepareAppend(EncodedAtomicWrite write, ByteBuffer entries, LogEndSequenceNumbers end) throws IOException {
-    Segment segment = context.files().opening(() -> segmentFor(write, end));
-    EntryFormat.seal(
-        entries, segment.header.salt(), segment.end(), end.highest(), end.durable());
-    unforced.add(segment);
-    unforcedBytes += write.size();
+  Segment prepareAppend(EncodedAtomicWrite write, ByteBuffer entries, LogEndSequenceNumbers logEnd)
+      throws IOException {
+    Segment segment = context.files().retryIfTooManyOpenFiles(() -> segmentFor(write, logEnd));
+    EntryFormat.completeHeaders(
+        entries, segment.header.salt(), segment.endPosition(), logEnd.highest(), logEnd.durable());
+    unflushedSegments.add(segment);
+    unflushedBytes += write.sizeInBytes();
     return segment;
   }
 
-  /** Returns the segment for a write. Starts a new segment if the last one is full, or if the write must begin a new file. */
-  private Segment segmentFor(EncodedAtomicWrite write, LogEndSequenceNumbers end)
+  /**
+   * Returns the segment for a write. Starts a new segment if the last one is full, or if the write
+   * must begin a new file.
+   */
+  private Segment segmentFor(EncodedAtomicWrite write, LogEndSequenceNumbers logEnd)
       throws IOException {
-    int bytes = write.size();
+    int bytes = write.sizeInBytes();
     boolean rollsEarly =
-        write.boundary() != EncodedAtomicWrite.Boundary.NONE && last != null && !last.isEmpty();
-    SegmentSizes sizes = context.sizes();
-    if (!rollsEarly && last != null && last.hasRoomFor(bytes)) {
-      if (sizes.isLarge(last.header.capacity()) && last.end() > last.header.capacity() / 2) {
-        spare.prepare(sizes.next(last.header.capacity()));
+        write.boundary() != EncodedAtomicWrite.Boundary.NONE
+            && lastSegment != null
+            && !lastSegment.isEmpty();
+    SegmentSizes sizes = context.segmentSizes();
+    if (!rollsEarly && lastSegment != null && lastSegment.hasRoomFor(bytes)) {
+      if (sizes.shouldPrepareNext(lastSegment.header.capacity())
+          && lastSegment.endPosition() > lastSegment.header.capacity() / 2) {
+        spare.prepare(sizes.nextCapacity(lastSegment.header.capacity()));
       }
-      return last;
+      return lastSegment;
     }
-    long previousSize = last == null ? 0 : last.header.capacity();
-// If a segment is rolled before it is half full, base the next size on the bytes used.
-// Otherwise, frequent early rolls would create ever larger, mostly empty files.
-if (last != null && rollsEarly && last.end() <= previousSize / 2) { previousSize = last.end(); }
-return roll(Math.max(sizes.next(previousSize), SegmentHeader.SIZE + bytes), end);
-}
+    long previousSize = lastSegment == null ? 0 : lastSegment.header.capacity();
+    // If a segment is rolled before it is half full, base the next size on the bytes used.
+    // Otherwise, frequent early rolls would create ever larger, mostly empty files.
+    if (lastSegment != null && rollsEarly && lastSegment.endPosition() <= previousSize / 2) {
+      previousSize = lastSegment.endPosition();
+    }
+    return roll(Math.max(sizes.nextCapacity(previousSize), SegmentHeader.SIZE + bytes), logEnd);
+  }
 
-/** Finishes the last segment, if there is one, and creates the segment for the next writes. */
-private Segment roll(long capacity, LogEndSequenceNumbers end) throws IOException {
-    if (last == null) {
-      LogFolderNames.create(folder, persistenceId, /* flush= */ false);
-      if (end.highest() == 0) {
-        names.ofFolder();
+  /** Finishes the last segment, if there is one, and creates the segment for the next writes. */
+  private Segment roll(long capacity, LogEndSequenceNumbers logEnd) throws IOException {
+    if (lastSegment == null) {
+      LogFolderNames.createFolder(folder, persistenceId, /* flush= */ false);
+      if (logEnd.highest() == 0) {
+        directoryEntries.recordNewFolder();
       }
-    } else if (last.isEmpty()) {
-      removeTooSmall(last);
+    } else if (lastSegment.isEmpty()) {
+      removeEmptySegment(lastSegment);
     } else {
       // Recovery assumes that all durable entries before the last segment are flushed in their
       // segments.
-      if (end.durable() > end.settled()) {
-        last.force();
-        unforced.remove(last);
+      if (logEnd.durable() > logEnd.flushedInSegment()) {
+        lastSegment.flush();
+        unflushedSegments.remove(lastSegment);
       }
-      if (last.index.size() > 1) {
-        IndexFile.write(last, context.failures());
+      if (lastSegment.index.rowCount() > 1) {
+        IndexFile.write(lastSegment, context.failures());
       }
     }
-    SegmentHeader header = SegmentHeader.create(end.highest() + 1, end.durable(), capacity);
+    SegmentHeader header = SegmentHeader.create(logEnd.highest() + 1, logEnd.durable(), capacity);
     Segment next = Segment.create(context.files(), folder, spare, header);
-    names.ofSegment();
-    if (last != null && last.index.size() > 1) {
-      last.index.unload();
+    directoryEntries.recordNewSegment();
+    if (lastSegment != null && lastSegment.index.rowCount() > 1) {
+      lastSegment.index.unload();
     }
     segments.put(next.header.firstSequenceNr(), next);
-    last = next;
+    lastSegment = next;
     context.metrics().segments(1);
     return next;
   }
@@ -139,7 +151,11 @@ private Segment roll(long capacity, LogEndSequenceNumbers end) throws IOExceptio
    * Removes an empty segment that is too small, before its successor is created. Two segments must
    * never begin with the same sequence number.
    */
-  private void removeTooSmall(Segment empty) throws IOException { unforced.remove(empty); empty.remove(); DurableFiles.forceDirectory(folder); segments.remove(empty.header.firstSequenceNr());
+  private void removeEmptySegment(Segment empty) throws IOException {
+    unflushedSegments.remove(empty);
+    empty.remove();
+    DurableFiles.flushDirectory(folder);
+    segments.remove(empty.header.firstSequenceNr());
     context.metrics().segments(-1);
   }
 
@@ -147,30 +163,35 @@ private Segment roll(long capacity, LogEndSequenceNumbers end) throws IOExceptio
    * Returns whether so many bytes are unflushed that the disk should start writing them. Flushing
    * too much at once would delay all other writes. Returns true only once for the same bytes.
    */
-  boolean hasMuchUnforced() {
-    if (unforcedBytes < EARLY_FLUSH_BYTES) { return false; }
-unforcedBytes = 0;
-return true;
+  boolean shouldStartEarlyFlush() {
+    if (unflushedBytes < EARLY_FLUSH_BYTES) {
+      return false;
+    }
+    unflushedBytes = 0;
+    return true;
   }
 
-  /** Returns the segments with unflushed writes, and stops tracking them. The caller must flush them. */
-  List<Segment> takeUnforced() {
-    List<Segment> taken = new ArrayList<>(unforced);
-    unforced.clear();
-    unforcedBytes = 0;
-    return taken;
+  /**
+   * Returns the segments with unflushed writes, and stops tracking them. The caller must flush
+   * them.
+   */
+  List<Segment> drainUnflushedSegments() {
+    List<Segment> drained = new ArrayList<>(unflushedSegments);
+    unflushedSegments.clear();
+    unflushedBytes = 0;
+    return drained;
   }
 
   /** Makes the next write begin a new segment. */
-  void seal() {
-    if (last != null) {
-      last.seal();
+  void sealLastSegment() {
+    if (lastSegment != null) {
+      lastSegment.seal();
     }
   }
 
   /** Returns whether a segment ends with this entry. */
-  boolean hasBorderAfter(long sequenceNr, long highest) {
-    return sequenceNr == highest || segments.containsKey(sequenceNr + 1);
+  boolean hasSegmentEndingAt(long sequenceNr, long highestSequenceNr) {
+    return sequenceNr == highestSequenceNr || segments.containsKey(sequenceNr + 1);
   }
 
   /**
@@ -178,47 +199,52 @@ return true;
    * repaired segment must already be flushed.
    */
   void replace(Segment repaired, long lastSequenceNr) throws IOException {
-    long first = repaired.header.firstSequenceNr();
-    List<Segment> old = List.copyOf(segments.subMap(first, true, lastSequenceNr, true).values());
-    segments.put(first, repaired);
-    segments.subMap(first, false, lastSequenceNr, true).clear();
-    last = segments.lastEntry().getValue();
-    context.metrics().segments(1 - old.size());
-    for (Segment segment : old) {
-      unforced.remove(segment);
+    long firstSequenceNr = repaired.header.firstSequenceNr();
+    List<Segment> replaced =
+        List.copyOf(segments.subMap(firstSequenceNr, true, lastSequenceNr, true).values());
+    segments.put(firstSequenceNr, repaired);
+    segments.subMap(firstSequenceNr, false, lastSequenceNr, true).clear();
+    lastSegment = segments.lastEntry().getValue();
+    context.metrics().segments(1 - replaced.size());
+    for (Segment segment : replaced) {
+      unflushedSegments.remove(segment);
       segment.remove();
     }
   }
 
-  /** Returns the directory entries of new files, which must be flushed in addition to the files' content. */
-  UnflushedDirectoryEntries names() {
-    return names;
+  /**
+   * Returns the directory entries of new files, which must be flushed in addition to the files'
+   * content.
+   */
+  UnflushedDirectoryEntries directoryEntries() {
+    return directoryEntries;
   }
 
   /**
    * Takes the oldest segment out of the log if all its entries are deleted. The caller removes its
    * file. A segment without entries stays, because the next write uses it.
    *
-   * @param deleted highest deleted sequence number
-   * @param highest sequence number of the last entry
+   * @param deletedSequenceNr highest deleted sequence number
+   * @param highestSequenceNr sequence number of the last entry
    * @return null when there is no segment to remove
    */
-  @Nullable Segment takeDeleted(long deleted, long highest) {
+  @Nullable Segment detachDeletedSegment(long deletedSequenceNr, long highestSequenceNr) {
     Map.Entry<Long, Segment> oldest = segments.firstEntry();
     if (oldest == null) {
       return null;
     }
     Map.Entry<Long, Segment> second = segments.higherEntry(oldest.getKey());
-    long end = second == null ? highest : second.getValue().header.previousSequenceNr();
-    if (end > deleted || (second == null && oldest.getValue().isEmpty())) {
+    long lastSequenceNr =
+        second == null ? highestSequenceNr : second.getValue().header.previousSequenceNr();
+    if (lastSequenceNr > deletedSequenceNr || (second == null && oldest.getValue().isEmpty())) {
       return null;
     }
     segments.remove(oldest.getKey());
-    unforced.remove(oldest.getValue());
+    unflushedSegments.remove(oldest.getValue());
     context.metrics().segments(-1);
     if (second == null) {
-      last = null;
-      spare.drop();
+      lastSegment = null;
+      spare.discard();
     }
     return oldest.getValue();
   }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.journal.log;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.journal.files.DiskOperation;
 import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
 import io.tidemark.internal.journal.segment.IndexFile;
@@ -11,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Stores the serialized events (entries) of one persistence ID in a folder of append-only segment
@@ -27,7 +27,8 @@ public final class SegmentLog {
    * An atomic write that is in its segment in the page cache, but not flushed.
    *
    * @param position position of its entries in the segment
-   * @param bytes the encoded entries with their checksums; the buffer is reused after the group commit
+   * @param bytes the encoded entries with their checksums; the buffer is reused after the group
+   *     commit
    * @param lastSequenceNr sequence number of the last entry
    */
   public record UnflushedWrite(
@@ -46,7 +47,7 @@ public final class SegmentLog {
   private final LogContext context;
   private final LogFiles files;
   private final LogFailure failure;
-  private final LogEndSequenceNumbers end = new LogEndSequenceNumbers();
+  private final LogEndSequenceNumbers logEnd = new LogEndSequenceNumbers();
   private final LogCheckpointWriter checkpoints;
   private final AtomicReference<WriterChoice> writerChoice = new AtomicReference<>();
   private boolean removed;
@@ -76,32 +77,39 @@ public final class SegmentLog {
       synchronized (this) {
         openFiles();
         failure.clear();
-        end.writerRecovered();
-        return end.highest();
+        logEnd.resetNextExpected();
+        return logEnd.highest();
       }
     }
   }
 
-  /** Flushes all acknowledged entries in their segment files. After an earlier I/O error, it first checks the files and restores lost writes. Such a log still rejects writes until its persistent actor has recovered. */
-  public void settle() throws IOException {
+  /**
+   * Flushes all acknowledged entries in their segment files. After an earlier I/O error, it first
+   * checks the files and restores lost writes. Such a log still rejects writes until its persistent
+   * actor has recovered.
+   */
+  public void flushOrRecover() throws IOException {
     synchronized (flushLock) {
-      if (!failure.isPresent()) {
-        force();
+      if (!failure.hasFailed()) {
+        flush();
         return;
       }
       synchronized (this) {
         openFiles();
-        failure.filesRepaired();
+        failure.markFilesRepaired();
       }
     }
   }
 
-  /** Recovers the log's files if they are not open or have failed, and removes segments whose entries are all deleted. The caller must hold both the flush lock and this object's lock. */
+  /**
+   * Recovers the log's files if they are not open or have failed, and removes segments whose
+   * entries are all deleted. The caller must hold both the flush lock and this object's lock.
+   */
   private void openFiles() throws IOException {
     if (files.segments() == null || failure.needsRepair()) {
-      files.open(end, checkpoints::opened);
+      files.open(logEnd, checkpoints::initialize);
       for (boolean more = true; more; ) {
-        more = removeDeleted();
+        more = removeDeletedSegment();
       }
     }
   }
@@ -115,10 +123,10 @@ public final class SegmentLog {
       synchronized (this) {
         files.moveAway(removal);
         failure.clear();
-        checkpoints.opened(LogCheckpoint.NONE);
-        end.found(0);
-        end.acknowledgeOnly(0);
-        files.forget();
+        checkpoints.initialize(LogCheckpoint.NONE);
+        logEnd.resetTo(0);
+        logEnd.resetAcknowledged(0);
+        files.close();
       }
     }
   }
@@ -131,62 +139,72 @@ public final class SegmentLog {
     synchronized (flushLock) {
       synchronized (this) {
         resetToEmpty(removal);
-        files.stayEmpty();
+        files.makePermanentlyEmpty();
         removed = true;
       }
     }
   }
 
   /** Opens the log if it was never opened. Does not repair a failed log. */
-  void open() throws IOException {
+  void ensureOpen() throws IOException {
     if (files.segments() == null) {
       recover();
     }
   }
 
   /** Returns how many bytes of unfinished writes recoveries of this log have truncated. */
-  public synchronized long cutBytes() {
-    return files.cutBytes();
+  public synchronized long truncatedBytes() {
+    return files.truncatedBytes();
   }
 
   /**
-   * Appends the entries to the last segment, without flushing them or making them visible to readers.
+   * Appends the entries to the last segment, without flushing them or making them visible to
+   * readers.
    *
-   * @param zeroAhead whether to fill the file with zeros beyond the write, which makes flushes
+   * @param preallocate whether to fill the file with zeros beyond the write, which makes flushes
    *     after each write faster
-   * @return where the entries were written; null if the events could not be serialized, so that the write only uses up their sequence numbers
+   * @return where the entries were written; null if the events could not be serialized, so that the
+   *     write only uses up their sequence numbers
    * @throws WriteRejectedException when the write does not follow the last sequence number, or the
    *     log has failed before; nothing was written
    * @throws IOException when the write failed; recovery then finds out how much of it is on disk
    */
-  public @Nullable UnflushedWrite append(EncodedAtomicWrite write, boolean zeroAhead) throws IOException {
-    open();
+  public @Nullable UnflushedWrite append(EncodedAtomicWrite write, boolean preallocate)
+      throws IOException {
+    ensureOpen();
     synchronized (this) {
-      failure.refuse();
+      failure.rejectIfFailed();
       if (removed) {
         throw new WriteRejectedException("Log of [" + persistenceId + "] was deleted");
       }
-      end.refuseUnlessNext(persistenceId, write.firstSequenceNr());
+      logEnd.rejectUnlessNext(persistenceId, write.firstSequenceNr());
       ByteBuffer entries = write.bytes();
-UnflushedWrite placed = null;
-if (entries != null) { placed = place(write, entries, zeroAhead); }
-      end.expectAfter(write.lastSequenceNr());
-      return placed;
+      UnflushedWrite appended = null;
+      if (entries != null) {
+        appended = appendToSegment(write, entries, preallocate);
+      }
+      logEnd.expectAfter(write.lastSequenceNr());
+      return appended;
     }
   }
 
-  /** Writes encoded entries to a segment, and adds them to its index. A failed write marks the log as failed. */
-  private UnflushedWrite place(EncodedAtomicWrite write, ByteBuffer entries, boolean zeroAhead) throws IOException {
+  /**
+   * Writes encoded entries to a segment, and adds them to its index. A failed write marks the log
+   * as failed.
+   */
+  private UnflushedWrite appendToSegment(
+      EncodedAtomicWrite write, ByteBuffer entries, boolean preallocate) throws IOException {
     SegmentChain chain = segmentsForWrite();
-try { Segment segment = chain.prepareAppend(write, entries, end);
-      long position = segment.append(entries, zeroAhead);
+    try {
+      Segment segment = chain.prepareAppend(write, entries, logEnd);
+      long position = segment.append(entries, preallocate);
       segment.index.add(entries, position);
-      UnflushedWrite placed =
+      UnflushedWrite appended =
           new UnflushedWrite(this, segment, position, entries, write.lastSequenceNr());
-      end.appended(write.lastSequenceNr());
-      return placed;
+      logEnd.markAppended(write.lastSequenceNr());
+      return appended;
     } catch (IOException | RuntimeException | Error e) {
-      throw failed(e);
+      throw markFailed(e);
     }
   }
 
@@ -195,71 +213,84 @@ try { Segment segment = chain.prepareAppend(write, entries, end);
    *
    * @return the last flushed sequence number
    */
-  public long force() throws IOException {
+  public long flush() throws IOException {
     synchronized (flushLock) {
-      List<Segment> dirty;
+      List<Segment> unflushedSegments;
       SegmentChain chain;
-      long upTo;
+      long lastSequenceNr;
       synchronized (this) {
-        open();
-        failure.refuse();
+        ensureOpen();
+        failure.rejectIfFailed();
         chain = files.requireSegments();
-        dirty = chain.takeUnforced();
-        upTo = end.highest();
+        unflushedSegments = chain.drainUnflushedSegments();
+        lastSequenceNr = logEnd.highest();
       }
       try {
-        for (Segment segment : dirty) {
-          segment.force();
+        for (Segment segment : unflushedSegments) {
+          segment.flush();
         }
-        chain.names().force();
+        chain.directoryEntries().flush();
       } catch (IOException | RuntimeException | Error e) {
-        if (hasMoreAcknowledged()) {
-          files.flushFailed();
+        if (hasUnflushedAcknowledgedEntries()) {
+          files.recordFailedFlush();
         }
-        throw failed(e);
+        throw markFailed(e);
       }
       synchronized (this) {
-        failure.refuse();
-        end.settled(upTo);
-        return upTo;
+        failure.rejectIfFailed();
+        logEnd.markFlushedInSegment(lastSequenceNr);
+        return lastSequenceNr;
       }
     }
   }
 
-  private synchronized boolean hasMoreAcknowledged() {
-    return end.hasMoreAcknowledged();
+  private synchronized boolean hasUnflushedAcknowledgedEntries() {
+    return logEnd.hasUnflushedAcknowledgedEntries();
   }
 
-  /** Returns whether so many bytes are unflushed that the caller should start a flush before the periodic one. Returns true only once for the same bytes. */
-  synchronized boolean hasMuchUnforced() {
-    SegmentChain open = files.segments();
-    return open != null && open.hasMuchUnforced();
+  /**
+   * Returns whether so many bytes are unflushed that the caller should start a flush before the
+   * periodic one. Returns true only once for the same bytes.
+   */
+  synchronized boolean shouldStartEarlyFlush() {
+    SegmentChain chain = files.segments();
+    return chain != null && chain.shouldStartEarlyFlush();
   }
 
   /**
    * Flushes the directory entries of new segment files. This is needed even for writes that are in
    * a write-ahead file, which can restore the lost bytes of a segment but not a lost segment file.
    */
-  public void forceNames() throws IOException {
+  public void flushDirectoryEntries() throws IOException {
     SegmentChain chain = segmentsForWrite();
-try { chain.names().force(); } catch (IOException | RuntimeException | Error e) { throw failed(e); } }
-
-/** Returns the segments for a write in progress, or rejects it if the log has just been reset. */
-private SegmentChain segmentsForWrite() throws WriteRejectedException {
-SegmentChain chain = files.segments();
-if (chain == null) { throw new WriteRejectedException("Log of [" + persistenceId + "] was reset during the write"); }
-return chain;
-}
-
-  /** Records that entries up to the sequence number are flushed in a write-ahead file. */
-  public synchronized void isAhead(long sequenceNr) throws WriteRejectedException {
-    failure.refuse();
-    end.ahead(sequenceNr);
+    try {
+      chain.directoryEntries().flush();
+    } catch (IOException | RuntimeException | Error e) {
+      throw markFailed(e);
+    }
   }
 
-  /** Marks the log as failed, so that it rejects further writes, and returns the exception to throw. */
-  private synchronized IOException failed(Throwable cause) {
-    return failure.note(cause, end.acknowledged());
+  /** Returns the segments for a write in progress, or rejects it if the log has just been reset. */
+  private SegmentChain segmentsForWrite() throws WriteRejectedException {
+    SegmentChain chain = files.segments();
+    if (chain == null) {
+      throw new WriteRejectedException("Log of [" + persistenceId + "] was reset during the write");
+    }
+    return chain;
+  }
+
+  /** Records that entries up to the sequence number are flushed in a write-ahead file. */
+  public synchronized void markFlushedInWriteAheadLog(long sequenceNr)
+      throws WriteRejectedException {
+    failure.rejectIfFailed();
+    logEnd.markFlushedInWriteAheadLog(sequenceNr);
+  }
+
+  /**
+   * Marks the log as failed, so that it rejects further writes, and returns the exception to throw.
+   */
+  private synchronized IOException markFailed(Throwable cause) {
+    return failure.record(cause, logEnd.acknowledged());
   }
 
   /**
@@ -269,30 +300,34 @@ return chain;
    *     entries it has
    */
   public synchronized void acknowledge(long sequenceNr) throws WriteRejectedException {
-    failure.refuse();
-    end.acknowledge(sequenceNr);
+    failure.rejectIfFailed();
+    logEnd.acknowledge(sequenceNr);
   }
 
   /** Returns whether the log is open, has not failed, and contains this sequence number. */
-  public synchronized boolean holds(long sequenceNr) {
-    return files.segments() != null && !failure.isPresent() && sequenceNr <= end.highest();
+  public synchronized boolean contains(long sequenceNr) {
+    return files.segments() != null && !failure.hasFailed() && sequenceNr <= logEnd.highest();
   }
 
   /** Returns whether the bytes fit without creating a new file. */
   public boolean hasRoomFor(int bytes) {
-    SegmentChain open = files.segments();
-    Segment last = open == null ? null : open.last();
-    return last != null && last.hasRoomFor(bytes);
+    SegmentChain chain = files.segments();
+    Segment lastSegment = chain == null ? null : chain.lastSegment();
+    return lastSegment != null && lastSegment.hasRoomFor(bytes);
   }
 
-  /** Decides which of the journal's writer threads serves this log, and returns the decision. The first proposal is final, because a change of the thread could let a recovery overtake a queued write. */
+  /**
+   * Decides which of the journal's writer threads serves this log, and returns the decision. The
+   * first proposal is final, because a change of the thread could let a recovery overtake a queued
+   * write.
+   */
   public WriterChoice chooseWriter(WriterChoice proposed) {
     WriterChoice earlier = writerChoice.compareAndExchange(null, proposed);
     return earlier == null ? proposed : earlier;
   }
 
   public boolean hasFailed() {
-    return failure.isPresent();
+    return failure.hasFailed();
   }
 
   public Path folder() {
@@ -300,20 +335,22 @@ return chain;
   }
 
   /** Returns the last sequence number that readers can see. Opens the log if necessary. */
-  public long acknowledged() throws IOException {
-    open();
-    return end.acknowledged();
+  public long acknowledgedSequenceNr() throws IOException {
+    ensureOpen();
+    return logEnd.acknowledged();
   }
 
   /** Returns the highest deleted sequence number, or 0 if there is none or the log is not open. */
-  public long deleted() {
-    return checkpoints.deleted();
+  public long deletedSequenceNr() {
+    return checkpoints.deletedSequenceNr();
   }
 
-  /** Returns the highest deleted sequence number, or 0 if there is none. Opens the log if necessary. */
-  public long findDeleted() throws IOException {
-    open();
-    return deleted();
+  /**
+   * Returns the highest deleted sequence number, or 0 if there is none. Opens the log if necessary.
+   */
+  public long loadDeletedSequenceNr() throws IOException {
+    ensureOpen();
+    return deletedSequenceNr();
   }
 
   /**
@@ -324,22 +361,28 @@ return chain;
     deleteTo(0);
   }
 
-  /** Flushes the log, and records durably that the entries up to the sequence number are deleted. {@link #removeDeleted} frees their disk space later, even after a restart. */
+  /**
+   * Flushes the log, and records durably that the entries up to the sequence number are deleted.
+   * {@link #removeDeletedSegment} frees their disk space later, even after a restart.
+   */
   void deleteTo(long sequenceNr) throws IOException {
     synchronized (flushLock) {
-      open();
-      Segment last;
-      LogCheckpoint reached;
+      ensureOpen();
+      Segment lastSegment;
+      LogCheckpoint checkpoint;
       synchronized (this) {
-        long highest = end.highest();
-        last = files.requireSegments().last();
-        reached =
-            LogCheckpoint.of(Math.max(deleted(), Math.min(sequenceNr, highest)), highest, last);
+        long highestSequenceNr = logEnd.highest();
+        lastSegment = files.requireSegments().lastSegment();
+        checkpoint =
+            LogCheckpoint.atEnd(
+                Math.max(deletedSequenceNr(), Math.min(sequenceNr, highestSequenceNr)),
+                highestSequenceNr,
+                lastSegment);
       }
-      force();
-      checkpoints.store(reached);
-      if (last != null) {
-        IndexFile.write(last, context.failures());
+      flush();
+      checkpoints.store(checkpoint);
+      if (lastSegment != null) {
+        IndexFile.write(lastSegment, context.failures());
       }
     }
   }
@@ -350,17 +393,20 @@ return chain;
    *
    * @return whether a segment was removed
    */
-  boolean removeDeleted() throws IOException {
+  boolean removeDeletedSegment() throws IOException {
     synchronized (flushLock) {
-      return checkpoints.remove(this::takeDeletedSegment);
+      return checkpoints.removeDeletedSegment(this::detachDeletedSegment);
     }
   }
 
-  /** Detaches and returns the oldest segment if all its entries are deleted, and otherwise returns null. */
-  private synchronized @Nullable Segment takeDeletedSegment() {
+  /**
+   * Detaches and returns the oldest segment if all its entries are deleted, and otherwise returns
+   * null.
+   */
+  private synchronized @Nullable Segment detachDeletedSegment() {
     // The log may have been quarantined between two steps of a background deletion.
-SegmentChain chain = files.segments();
-return chain == null ? null : chain.takeDeleted(deleted(), end.highest());
+    SegmentChain chain = files.segments();
+    return chain == null ? null : chain.detachDeletedSegment(deletedSequenceNr(), logEnd.highest());
   }
 
   /** Returns the log's segments, or null if the log is not open. */
@@ -376,17 +422,21 @@ return chain == null ? null : chain.takeDeleted(deleted(), end.highest());
     view().read(fromSequenceNr, reader);
   }
 
-  /** Returns a view for reading the entries that are acknowledged now. Opens the log if necessary. */
+  /**
+   * Returns a view for reading the entries that are acknowledged now. Opens the log if necessary.
+   */
   LogView view() throws IOException {
-    long upTo = acknowledged();
+    long lastSequenceNr = acknowledgedSequenceNr();
     SegmentChain chain = files.segments();
-if (chain == null) {
-// Another thread has just reset the log, so it has to be opened again.
-return view();
-}
-return new LogView(persistenceId, chain.all(),
-        checkpoints.deleted(),
-        upTo,
+    if (chain == null) {
+      // Another thread has just reset the log, so it has to be opened again.
+      return view();
+    }
+    return new LogView(
+        persistenceId,
+        chain.byFirstSequenceNr(),
+        checkpoints.deletedSequenceNr(),
+        lastSequenceNr,
         context.indexCache(),
         context.failures());
   }
@@ -406,44 +456,47 @@ return new LogView(persistenceId, chain.all(),
    *
    * @return the last sequence number in the finished segments, which a repair can now replace
    */
-  public long seal() throws IOException {
-    long last;
+  public long sealLastSegment() throws IOException {
+    long lastSequenceNr;
     synchronized (this) {
-      last = end.highest();
-      files.requireSegments().seal();
+      lastSequenceNr = logEnd.highest();
+      files.requireSegments().sealLastSegment();
     }
-    settle();
-    return last;
+    flushOrRecover();
+    return lastSequenceNr;
   }
 
   /**
    * Rewrites the {@link LogCheckpoint} file during a repair. An open log knows its checkpoint, and
    * ignores the argument.
    *
-   * @param assumed the checkpoint to write if the log cannot be opened
+   * @param fallback the checkpoint to write if the log cannot be opened
    */
-  public void restoreMarks(LogCheckpoint assumed) throws IOException {
+  public void restoreCheckpoint(LogCheckpoint fallback) throws IOException {
     synchronized (flushLock) {
-      checkpoints.restore(isOpen() ? null : assumed);
+      checkpoints.restore(isOpen() ? null : fallback);
     }
   }
 
   /** Puts a repaired segment in the place of the segments with the same entries. */
-  public void replace(RepairedSegment repaired) throws IOException {
+  public void replaceSegment(RepairedSegment repaired) throws IOException {
     synchronized (flushLock) {
       synchronized (this) {
-        if (repaired.last() <= deleted()) {
-// The entries were deleted during the repair, so their file must not come back.
+        if (repaired.lastSequenceNr() <= deletedSequenceNr()) {
+          // The entries were deleted during the repair, so their file must not come back.
           return;
         }
         if (removed
-            || (isOpen() && !files.requireSegments().hasBorderAfter(repaired.last(), end.highest()))) {
+            || (isOpen()
+                && !files
+                    .requireSegments()
+                    .hasSegmentEndingAt(repaired.lastSequenceNr(), logEnd.highest()))) {
           throw new IOException("Log of [" + persistenceId + "] has changed during its repair");
         }
         try {
-          files.replace(repaired);
+          files.replaceSegment(repaired);
         } catch (IOException | RuntimeException | Error e) {
-          throw failed(e);
+          throw markFailed(e);
         }
       }
     }
@@ -460,14 +513,14 @@ return new LogView(persistenceId, chain.all(),
       return true;
     }
     try {
-      if (failure.isPresent()) {
-        settle();
+      if (failure.hasFailed()) {
+        flushOrRecover();
       } else {
         checkpoint();
       }
       return true;
     } catch (IOException e) {
-      failed(e);
+      markFailed(e);
       return false;
     }
   }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.journal.log;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.StorageMetrics;
 import io.tidemark.internal.journal.directory.LogFolderManifest;
 import io.tidemark.internal.journal.files.DiskOperation;
@@ -21,6 +20,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -42,28 +42,32 @@ public final class SegmentLogRegistry implements JournalEntrySource {
    * @param background runs work that writers should not wait for
    */
   public SegmentLogRegistry(
-      Path folder, SegmentSizes sizes, int openFiles, StorageMetrics metrics, Executor background)
+      Path folder,
+      SegmentSizes sizes,
+      int maxOpenFiles,
+      StorageMetrics metrics,
+      Executor background)
       throws IOException {
     DurableFiles.createDirectory(folder);
     this.folder = folder;
-    this.files = new FileHandlePool(openFiles);
+    this.files = new FileHandlePool(maxOpenFiles);
     this.context = new LogContext(folder, sizes, files, metrics, background);
   }
 
   /** Sets how much heap all logs together may use to cache their index files. */
   public void limitIndexCache(long bytes) {
-    context.indexCache().limitTo(bytes);
+    context.indexCache().setMaxBytes(bytes);
   }
 
   /** Sets where to report failures of background work, which no caller would otherwise see. */
-  public void reportTo(BackgroundFailures failures) {
-    context.reportTo(failures);
+  public void reportFailuresTo(BackgroundFailures failures) {
+    context.reportFailuresTo(failures);
   }
 
   /** Returns the log of the ID. Its files are opened at the first use. */
   public SegmentLog log(String persistenceId) {
-    SegmentLog known = logs.get(persistenceId);
-    return known != null ? known : logs.computeIfAbsent(persistenceId, this::newLog);
+    SegmentLog existing = logs.get(persistenceId);
+    return existing != null ? existing : logs.computeIfAbsent(persistenceId, this::newLog);
   }
 
   private SegmentLog newLog(String persistenceId) {
@@ -87,9 +91,11 @@ public final class SegmentLogRegistry implements JournalEntrySource {
     logs.remove(persistenceId, log);
   }
 
-  /** Registers a write-ahead log, from which logs restore their recent writes after an I/O error. */
-  public void addLostWrites(LostWriteReplayer files) {
-    context.addLostWrites(files);
+  /**
+   * Registers a write-ahead log, from which logs restore their recent writes after an I/O error.
+   */
+  public void addLostWriteReplayer(LostWriteReplayer replayer) {
+    context.addLostWriteReplayer(replayer);
   }
 
   /** Returns the folder of a persistence ID's log, which may not exist yet. */
@@ -97,19 +103,24 @@ public final class SegmentLogRegistry implements JournalEntrySource {
     return folder.resolve(LogFolderNames.encode(persistenceId));
   }
 
-  /** Returns a persistence ID's log, or null if it has not been used since the start or was deleted. */
-  public @Nullable SegmentLog used(String persistenceId) {
+  /**
+   * Returns a persistence ID's log, or null if it has not been used since the start or was deleted.
+   */
+  public @Nullable SegmentLog logIfInUse(String persistenceId) {
     return logs.get(persistenceId);
   }
 
   /** Returns whether the ID's log has been used since the start. */
-  public boolean isOpen(String persistenceId) {
+  public boolean isInUse(String persistenceId) {
     return logs.containsKey(persistenceId);
   }
 
-  /** Lists the persistence IDs that have a log on disk, including those whose entries are all deleted. */
+  /**
+   * Lists the persistence IDs that have a log on disk, including those whose entries are all
+   * deleted.
+   */
   public List<String> persistenceIds() throws IOException {
-    return LogFolderNames.list(folder);
+    return LogFolderNames.listPersistenceIds(folder);
   }
 
   @Override
@@ -118,37 +129,45 @@ public final class SegmentLogRegistry implements JournalEntrySource {
         .view()
         .read(
             fromSequenceNr,
-            visitor.readsLittle(),
-            entry -> visitor.entry(entry.sequenceNr(), entry.payload(), entry.payloadRegion()));
+            visitor.isSmallRead(),
+            entry -> visitor.visit(entry.sequenceNr(), entry.payload(), entry.payloadRegion()));
   }
 
   @Override
-  public long eventNear(String persistenceId, OffsetSearch search) throws IOException {
+  public long findEventNear(String persistenceId, OffsetSearch search) throws IOException {
     IndexedBlock block = IndexedBlock.find(log(persistenceId).view(), search);
-    return block == null ? search.from() : Math.max(search.from(), block.row().sequenceNr());
+    return block == null
+        ? search.fromSequenceNr()
+        : Math.max(search.fromSequenceNr(), block.row().sequenceNr());
   }
 
   @Override
-  public @Nullable RecordBatch readIndexed(String persistenceId, OffsetSearch search) throws IOException {
+  public @Nullable RecordBatch readIndexed(String persistenceId, OffsetSearch search)
+      throws IOException {
     LogView view = log(persistenceId).view();
-    IndexedBlock block = search.from() <= view.deleted() ? null : IndexedBlock.find(view, search);
+    IndexedBlock block =
+        search.fromSequenceNr() <= view.deletedSequenceNr()
+            ? null
+            : IndexedBlock.find(view, search);
     return block == null ? null : block.read(search);
   }
 
   /** Returns how many bytes of unfinished writes recovery has truncated, by persistence ID. */
-  public Map<String, Long> cuts() {
-    Map<String, Long> cuts = new HashMap<>();
+  public Map<String, Long> truncatedBytesByLog() {
+    Map<String, Long> bytesByLog = new HashMap<>();
     for (SegmentLog log : logs.values()) {
-      if (log.cutBytes() > 0) {
-        cuts.put(log.persistenceId, log.cutBytes());
+      if (log.truncatedBytes() > 0) {
+        bytesByLog.put(log.persistenceId, log.truncatedBytes());
       }
     }
-    return cuts;
+    return bytesByLog;
   }
 
-  /** Returns how many bytes of unfinished writes recovery has truncated in all logs since the start. */
-  public long cutBytes() {
-    return logs.values().stream().mapToLong(SegmentLog::cutBytes).sum();
+  /**
+   * Returns how many bytes of unfinished writes recovery has truncated in all logs since the start.
+   */
+  public long truncatedBytes() {
+    return logs.values().stream().mapToLong(SegmentLog::truncatedBytes).sum();
   }
 
   /** Returns whether file access is still allowed. */
@@ -161,7 +180,7 @@ public final class SegmentLogRegistry implements JournalEntrySource {
     files.markUnusable(cause);
   }
 
-  public FileHandlePool files() {
+  public FileHandlePool fileHandles() {
     return files;
   }
 
@@ -172,7 +191,7 @@ public final class SegmentLogRegistry implements JournalEntrySource {
    */
   public void openAll() throws IOException {
     for (String id : persistenceIds()) {
-      if (!isOpen(id)) {
+      if (!isInUse(id)) {
         try {
           log(id).recover();
         } catch (DamagedLogException e) {
@@ -188,11 +207,11 @@ public final class SegmentLogRegistry implements JournalEntrySource {
    * @return whether everything that was ever acknowledged is on disk
    */
   public boolean close() throws IOException {
-    boolean clean = true;
+    boolean allFlushed = true;
     for (SegmentLog log : logs.values()) {
-      clean &= log.close();
+      allFlushed &= log.close();
     }
     files.close();
-    return clean;
+    return allFlushed;
   }
 }

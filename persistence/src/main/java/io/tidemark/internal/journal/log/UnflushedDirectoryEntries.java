@@ -10,7 +10,7 @@ import java.nio.file.Path;
  * flushed yet. Until then, a power loss can remove a new file even if its content was flushed.
  * Deferring the directory's fsync to the log's next flush keeps it out of the append.
  *
- * <p>This class is thread-safe: {@link #force} returns only when all earlier directory entries are
+ * <p>This class is thread-safe: {@link #flush} returns only when all earlier directory entries are
  * durable.
  */
 final class UnflushedDirectoryEntries {
@@ -27,35 +27,37 @@ final class UnflushedDirectoryEntries {
     this.context = context;
   }
 
-  synchronized void ofFolder() {
-    folderNr = context.folderMade();
+  synchronized void recordNewFolder() {
+    folderNr = context.registerNewFolder();
   }
 
-  synchronized void ofSegment() {
+  synchronized void recordNewSegment() {
     segmentsCreated++;
   }
 
   /** Flushes the directory entries of the folder and the segments created before this call. */
-  void force() throws IOException {
-    long upTo;
-    long newFolder;
+  void flush() throws IOException {
+    long createdBeforeFlush;
+    long newFolderNr;
     synchronized (this) {
       if (segmentsFlushed == segmentsCreated) {
         return;
       }
-      upTo = segmentsCreated;
-      newFolder = folderNr;
+      createdBeforeFlush = segmentsCreated;
+      newFolderNr = folderNr;
     }
-    if (newFolder > 0) {
-      context.forceFolder(newFolder);
+    if (newFolderNr > 0) {
+      context.flushNewFolder(newFolderNr);
       // List the folder only once it is durable, or a power loss could look like a lost log.
       LogFolderManifest.add(folder);
     }
-    DurableFiles.forceDirectory(folder);
+    DurableFiles.flushDirectory(folder);
     synchronized (this) {
-      segmentsFlushed = Math.max(segmentsFlushed, upTo);
+      segmentsFlushed = Math.max(segmentsFlushed, createdBeforeFlush);
       // A folder that was created again during the flush still needs a flush of its own.
-if (folderNr == newFolder) { folderNr = 0; }
+      if (folderNr == newFolderNr) {
+        folderNr = 0;
+      }
     }
   }
 }

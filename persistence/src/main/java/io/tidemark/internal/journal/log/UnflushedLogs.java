@@ -25,22 +25,28 @@ public final class UnflushedLogs {
   /** Registers a log that has unflushed writes. Called on the journal's writer threads. */
   public void add(SegmentLog log) {
     logs.add(log);
-    if (log.hasMuchUnforced()) {
-      background.execute(() -> force(log));
+    if (log.shouldStartEarlyFlush()) {
+      background.execute(() -> flush(log));
     }
   }
 
-  /** Flushes all logs that have unflushed writes. The background thread calls this at each flush interval. */
-  public void forceAll() {
-    logs.forEach(this::force);
+  /**
+   * Flushes all logs that have unflushed writes. The background thread calls this at each flush
+   * interval.
+   */
+  public void flushAll() {
+    logs.forEach(this::flush);
   }
 
-  /** Flushes one log. After a failure, the log is flushed again at the next interval, unless it is damaged. */
-  private void force(SegmentLog log) {
+  /**
+   * Flushes one log. After a failure, the log is flushed again at the next interval, unless it is
+   * damaged.
+   */
+  private void flush(SegmentLog log) {
     // Remove the log first, so that a write during the flush adds it again.
-logs.remove(log);
+    logs.remove(log);
     try {
-      log.settle();
+      log.flushOrRecover();
     } catch (DamagedLogException e) {
       LOG.debug("Flush skipped: the log is damaged, which was reported before", e);
     } catch (IOException | RuntimeException e) {

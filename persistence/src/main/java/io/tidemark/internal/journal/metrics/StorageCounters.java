@@ -51,21 +51,21 @@ public final class StorageCounters implements StorageMetrics {
   private final LongAdder recoveryNanos = new LongAdder();
   private final LongAdder recoveryBytes = new LongAdder();
   private final LongAdder segments = new LongAdder();
-  private volatile StorageMetrics next;
+  private volatile StorageMetrics listener;
 
-  public StorageCounters(StorageMetrics next) {
-    this.next = next;
+  public StorageCounters(StorageMetrics listener) {
+    this.listener = listener;
   }
 
   @Override
-  public void committed(int entries, long bytes, long forceNanos) {
+  public void committed(int entries, long bytes, long flushNanos) {
     commits.increment();
     this.entries.add(entries);
     this.bytes.add(bytes);
-    if (forceNanos > 0) {
-      flushes.record(forceNanos);
+    if (flushNanos > 0) {
+      flushes.record(flushNanos);
     }
-    passOn(() -> next.committed(entries, bytes, forceNanos));
+    notifyListener(() -> listener.committed(entries, bytes, flushNanos));
   }
 
   @Override
@@ -73,25 +73,28 @@ public final class StorageCounters implements StorageMetrics {
     recoveries.increment();
     recoveryNanos.add(nanos);
     recoveryBytes.add(bytesScanned);
-    passOn(() -> next.recovered(persistenceId, nanos, bytesScanned));
+    notifyListener(() -> listener.recovered(persistenceId, nanos, bytesScanned));
   }
 
   @Override
   public void segments(int delta) {
     segments.add(delta);
-    passOn(() -> next.segments(delta));
+    notifyListener(() -> listener.segments(delta));
   }
 
-  /** Calls the application's listener. A listener that throws is disabled, because its failure must not fail a write. */
-  private void passOn(Runnable call) {
+  /**
+   * Calls the application's listener. A listener that throws is disabled, because its failure must
+   * not fail a write.
+   */
+  private void notifyListener(Runnable call) {
     try {
       call.run();
     } catch (Throwable e) {
       LOG.error(
           "Storage metrics listener {} failed and receives no more events; the storage continues",
-          next.getClass().getName(),
+          listener.getClass().getName(),
           e);
-      next = NONE;
+      listener = NONE;
     }
   }
 

@@ -59,12 +59,12 @@ final class JournalEventCodec {
     boolean encoded = false;
     try {
       for (int i = 0; i < events.size(); i++) {
-        add(encoder, adapter.apply(events.get(i)), i + 1 < events.size());
+        encodeEvent(encoder, adapter.apply(events.get(i)), i + 1 < events.size());
       }
       encoded = true;
     } finally {
       if (!encoded) {
-        encoder.abandon();
+        encoder.releaseBuffer();
       }
     }
     ByteBuffer bytes = encoder.finish();
@@ -77,12 +77,15 @@ final class JournalEventCodec {
         boundaryOf(events.get(0)));
   }
 
-  /** Returns whether the event must begin a new file. The event that starts a log compaction must, so that all earlier files can be deleted afterwards. */
+  /**
+   * Returns whether the event must begin a new file. The event that starts a log compaction must,
+   * so that all earlier files can be deleted afterwards.
+   */
   private static EncodedAtomicWrite.Boundary boundaryOf(PersistentRepr event) {
-    if (!(event.payload() instanceof LogEvent.CleaningStarted started)) {
+    if (!(event.payload() instanceof LogEvent.CompactionStarted started)) {
       return EncodedAtomicWrite.Boundary.NONE;
     }
-    return started.erases()
+    return started.erasesWriteAhead()
         ? EncodedAtomicWrite.Boundary.ALL_FILES
         : EncodedAtomicWrite.Boundary.SEGMENT;
   }
@@ -90,9 +93,10 @@ final class JournalEventCodec {
   /**
    * Serializes one event, and appends it to the encoder as a journal entry.
    *
-   * @param continues whether another event of the same atomic write follows
+   * @param continuesAtomicWrite whether another event of the same atomic write follows
    */
-  private void add(EntryEncoder encoder, PersistentRepr repr, boolean continues) throws Exception {
+  private void encodeEvent(EntryEncoder encoder, PersistentRepr repr, boolean continuesAtomicWrite)
+      throws Exception {
     if (repr.metadata().isDefined()) {
       throw new NotSerializableException(
           "This journal does not support event metadata (replicated event sourcing)");
@@ -114,7 +118,7 @@ final class JournalEventCodec {
         Serializers.manifestFor(serializer, event),
         repr.manifest(),
         repr.writerUuid(),
-        continues,
+        continuesAtomicWrite,
         payload);
   }
 
@@ -140,15 +144,15 @@ final class JournalEventCodec {
 
     @Override
     public int checksum(ByteBuffer written, int from, int to) {
-      return serializer instanceof PayloadChecksum knowing
-          ? knowing.checksum(event, written, from, to)
-          : Crc32cCombiner.of(written, from, to);
+      return serializer instanceof PayloadChecksum checksumProvider
+          ? checksumProvider.checksum(event, written, from, to)
+          : Crc32cCombiner.checksum(written, from, to);
     }
   }
 
   PersistentRepr decode(String persistenceId, StoredEntry entry) throws NotSerializableException {
     return new PersistentImpl(
-        event(entry),
+        deserializeEvent(entry),
         entry.sequenceNr(),
         persistenceId,
         entry.eventManifest(),
@@ -159,7 +163,7 @@ final class JournalEventCodec {
         Option.empty());
   }
 
-  private Object event(StoredEntry entry) throws NotSerializableException {
+  private Object deserializeEvent(StoredEntry entry) throws NotSerializableException {
     return serialization.deserializeByteBuffer(
         entry.payload(), entry.serializerId(), entry.manifest());
   }

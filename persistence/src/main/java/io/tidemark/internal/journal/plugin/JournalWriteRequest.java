@@ -1,6 +1,5 @@
 package io.tidemark.internal.journal.plugin;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.ActorRef;
 import akka.persistence.AtomicWrite;
 import akka.persistence.JournalProtocol.LoopMessageSuccess;
@@ -14,6 +13,7 @@ import akka.persistence.NonPersistentRepr;
 import akka.persistence.PersistentEnvelope;
 import akka.persistence.PersistentRepr;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import scala.collection.Iterator;
 import scala.jdk.javaapi.CollectionConverters;
 
@@ -30,7 +30,7 @@ final class JournalWriteRequest {
   private final ActorRef journal;
 
   /** The lock that is held while the responses to one request are sent. */
-  private final Object answering;
+  private final Object responseLock;
 
   private final List<PersistentEnvelope> messages;
   private final boolean confirmsBatch;
@@ -38,20 +38,23 @@ final class JournalWriteRequest {
   /**
    * Wraps a request that the journal actor has received.
    *
-   * @param answering the lock that all requests to one journal share
+   * @param responseLock the lock that all requests to one journal share
    * @param confirmsBatch whether to send {@code WriteMessagesSuccessful}, which a classic
    *     persistent actor needs, but a typed one ignores
    */
   JournalWriteRequest(
-      WriteMessages request, ActorRef journal, Object answering, boolean confirmsBatch) {
+      WriteMessages request, ActorRef journal, Object responseLock, boolean confirmsBatch) {
     this.confirmsBatch = confirmsBatch;
     this.request = request;
     this.journal = journal;
-    this.answering = answering;
+    this.responseLock = responseLock;
     this.messages = CollectionConverters.asJava(request.messages());
   }
 
-  /** Returns the request's atomic writes, without the messages of Akka's {@code defer}, which are not stored. */
+  /**
+   * Returns the request's atomic writes, without the messages of Akka's {@code defer}, which are
+   * not stored.
+   */
   List<AtomicWrite> writes() {
     if (messages.size() == 1 && messages.get(0) instanceof AtomicWrite only) {
       return List.of(only);
@@ -65,57 +68,63 @@ final class JournalWriteRequest {
   /**
    * Tells the persistent actor, for each event in order, that it was stored or rejected.
    *
-   * @param rejections for each atomic write, the reason why it was rejected, or null if it was stored; an empty list if all were stored
+   * @param rejections for each atomic write, the reason why it was rejected, or null if it was
+   *     stored; an empty list if all were stored
    */
-  void succeeded(List<@Nullable Throwable> rejections) {
-    synchronized (answering) {
+  void respondWithResults(List<@Nullable Throwable> rejections) {
+    synchronized (responseLock) {
       if (confirmsBatch) {
-        tell(WriteMessagesSuccessful$.MODULE$, journal);
+        respond(WriteMessagesSuccessful$.MODULE$, journal);
       }
-      int write = 0;
+      int writeIndex = 0;
       for (PersistentEnvelope message : messages) {
         if (message instanceof AtomicWrite atomic) {
-          Throwable rejection = rejections.isEmpty() ? null : rejections.get(write);
-          write++;
-          for (Iterator<PersistentRepr> all = atomic.payload().iterator(); all.hasNext(); ) {
-            PersistentRepr event = all.next();
-            tell(
+          Throwable rejection = rejections.isEmpty() ? null : rejections.get(writeIndex);
+          writeIndex++;
+          for (Iterator<PersistentRepr> events = atomic.payload().iterator(); events.hasNext(); ) {
+            PersistentRepr event = events.next();
+            respond(
                 rejection == null
                     ? new WriteMessageSuccess(event, request.actorInstanceId())
                     : new WriteMessageRejected(event, rejection, request.actorInstanceId()),
                 event.sender());
           }
         } else {
-          sendBack(message);
+          returnDeferredMessage(message);
         }
       }
     }
   }
 
   /** Tells the persistent actor that the request and each of its events have failed. */
-  void failed(Throwable cause) {
-    synchronized (answering) {
-      tell(new WriteMessagesFailed(cause, writes().size()), journal);
+  void respondWithFailure(Throwable cause) {
+    synchronized (responseLock) {
+      respond(new WriteMessagesFailed(cause, writes().size()), journal);
       for (PersistentEnvelope message : messages) {
         if (message instanceof AtomicWrite atomic) {
-          for (Iterator<PersistentRepr> all = atomic.payload().iterator(); all.hasNext(); ) {
-            PersistentRepr event = all.next();
-            tell(new WriteMessageFailure(event, cause, request.actorInstanceId()), event.sender());
+          for (Iterator<PersistentRepr> events = atomic.payload().iterator(); events.hasNext(); ) {
+            PersistentRepr event = events.next();
+            respond(
+                new WriteMessageFailure(event, cause, request.actorInstanceId()), event.sender());
           }
         } else {
-          sendBack(message);
+          returnDeferredMessage(message);
         }
       }
     }
   }
 
-  /** Returns a message of Akka's {@code defer} to the persistent actor, which then runs the deferred handler. */
-  private void sendBack(PersistentEnvelope message) {
+  /**
+   * Returns a message of Akka's {@code defer} to the persistent actor, which then runs the deferred
+   * handler.
+   */
+  private void returnDeferredMessage(PersistentEnvelope message) {
     NonPersistentRepr deferred = (NonPersistentRepr) message;
-    tell(new LoopMessageSuccess(deferred.payload(), request.actorInstanceId()), deferred.sender());
+    respond(
+        new LoopMessageSuccess(deferred.payload(), request.actorInstanceId()), deferred.sender());
   }
 
-  private void tell(Object answer, ActorRef sender) {
-    request.persistentActor().tell(answer, sender);
+  private void respond(Object response, ActorRef sender) {
+    request.persistentActor().tell(response, sender);
   }
 }

@@ -21,7 +21,7 @@ final class RelocatableActorDetector {
    * The classes of actors whose children may move to another node. They are given by name, because
    * their modules may not be on the class path.
    */
-  private static final Set<String> PARENTS =
+  private static final Set<String> RELOCATING_PARENTS =
       Set.of("akka.cluster.sharding.ShardRegion", "akka.cluster.singleton.ClusterSingletonManager");
 
   /** Settings in which more than one entry shows that other nodes will join the cluster. */
@@ -30,13 +30,13 @@ final class RelocatableActorDetector {
 
   private final ActorSystem system;
   private final boolean clustered;
-  private final boolean expectsOthers;
+  private final boolean expectsOtherNodes;
 
   RelocatableActorDetector(ExtendedActorSystem system) {
     Config config = system.settings().config();
     this.system = system;
     this.clustered = system.settings().HasCluster();
-    this.expectsOthers =
+    this.expectsOtherNodes =
         clustered
             && NODE_LISTS.stream()
                 .anyMatch(
@@ -44,29 +44,29 @@ final class RelocatableActorDetector {
   }
 
   /** Returns whether Akka may start this actor on another node. */
-  boolean contains(ActorRef actor) {
+  boolean isRelocatable(ActorRef actor) {
     return clustered
-        && hasMovingParent(actor)
-        && (expectsOthers || Cluster.get(system).state().members().size() > 1);
+        && hasRelocatingAncestor(actor)
+        && (expectsOtherNodes || Cluster.get(system).state().members().size() > 1);
   }
 
   /** Creates the exception that tells the user why the actor cannot use the local journal. */
-  static StorageException refusal(ActorRef actor, String journal) {
+  static StorageException rejectionFor(ActorRef actor, String pluginPath) {
     return new StorageException(
         ("%s cannot use the journal %s. This journal is on one node's disk, and Akka may move the"
                 + " actor to another node, where its events would be missing. Give sharded"
                 + " entities and singletons the replicated journal: add the module tidemark-entities,"
                 + " and include tidemark-journal.conf (docs/how-to/entities.md)."
                 + " For remember-entities, set akka.cluster.sharding.remember-entities-store = ddata")
-            .formatted(actor.path().toStringWithoutAddress(), journal));
+            .formatted(actor.path().toStringWithoutAddress(), pluginPath));
   }
 
   /** Returns whether the actor runs below a shard region or a cluster singleton manager. */
-  private static boolean hasMovingParent(ActorRef actor) {
+  private static boolean hasRelocatingAncestor(ActorRef actor) {
     ActorRef ref = actor;
     // The root guardian is its own parent.
     while (ref instanceof ActorRefWithCell local && local.getParent() != ref) {
-      if (PARENTS.contains(local.underlying().props().actorClass().getName())) {
+      if (RELOCATING_PARENTS.contains(local.underlying().props().actorClass().getName())) {
         return true;
       }
       ref = local.getParent();

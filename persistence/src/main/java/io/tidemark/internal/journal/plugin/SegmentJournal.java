@@ -1,6 +1,5 @@
 package io.tidemark.internal.journal.plugin;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.ActorRef;
 import akka.actor.ExtendedActorSystem;
 import akka.persistence.AtomicWrite;
@@ -34,6 +33,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import scala.PartialFunction;
 import scala.concurrent.Future;
 import scala.jdk.javaapi.FutureConverters;
@@ -50,27 +50,27 @@ import scala.runtime.BoxedUnit;
  * which events are on disk.
  */
 public final class SegmentJournal extends AsyncWriteJournal {
-  private static final String BLOCKING = "tidemark.blocking-dispatcher";
+  private static final String BLOCKING_DISPATCHER = "tidemark.blocking-dispatcher";
 
   /**
    * When more requests than this are waiting for serialization, writes are queued for the writer
    * threads instead of committed directly, because the groups are then worth waking a thread.
    */
-  private static final int BACKLOG = 64;
+  private static final int MAX_INLINE_BACKLOG = 64;
 
-  private final String path;
+  private final String pluginPath;
   private final RelocatableActorDetector relocatableActors;
   private final LocalStorage storage;
   private final JournalEventCodec codec;
   private final FlushPolicy policy;
   private final JournalWriterPool writers;
-  private final Executor replays;
-  private final ElasticThreadPool.TaskQueue serializers;
+  private final Executor replayExecutor;
+  private final ElasticThreadPool.TaskQueue serializationQueue;
 
   /** Keeps a recovery or a deletion from overtaking a write that is still being serialized. */
   private final PerEntitySequencer sequencer = new PerEntitySequencer();
 
-  private final Object replyLock = new Object();
+  private final Object responseLock = new Object();
 
   /**
    * Whether this instance stores the logs of partitions or of the controller quorum. Their events
@@ -81,36 +81,42 @@ public final class SegmentJournal extends AsyncWriteJournal {
   private final boolean storesPartitions;
 
   /** Creates the journal actor. Akka calls this with the plugin's configuration and its path. */
-  public SegmentJournal(Config config, String path) {
+  public SegmentJournal(Config config, String pluginPath) {
     ExtendedActorSystem system = (ExtendedActorSystem) context().system();
-    this.path = path;
-    storesPartitions = path.startsWith(PluginSettings.LOG_JOURNALS);
-    storesReplicatedLogs = storesPartitions || path.equals(PluginSettings.QUORUM);
+    this.pluginPath = pluginPath;
+    storesPartitions = pluginPath.startsWith(PluginSettings.LOG_JOURNAL_PREFIX);
+    storesReplicatedLogs = storesPartitions || pluginPath.equals(PluginSettings.QUORUM_JOURNAL);
     if (storesReplicatedLogs) {
       // Watch before anything can throw, because Akka does not retry a failed constructor.
       FatalFailureMonitor.get(system).watch(self());
     }
     relocatableActors = new RelocatableActorDetector(system);
     storage = LocalStorage.get(context().system());
-    codec = new JournalEventCodec(system, storage.buffers());
-    String writerSettingsPath = path.replace(PluginSettings.LOG_JOURNALS, "tidemark.journal.");
+    codec = new JournalEventCodec(system, storage.writeBuffers());
+    String writerSettingsPath =
+        pluginPath.replace(PluginSettings.LOG_JOURNAL_PREFIX, "tidemark.journal.");
     Config settings =
-        path.equals(writerSettingsPath) ? config.atPath(path) : system.settings().config();
+        pluginPath.equals(writerSettingsPath)
+            ? config.atPath(pluginPath)
+            : system.settings().config();
     policy = PluginSettings.flushPolicy(settings, writerSettingsPath);
     if (policy == FlushPolicy.OS) {
       try {
-        storage.directory().acknowledgesUnflushed(path);
+        storage.directory().recordUnflushedJournal(pluginPath);
       } catch (IOException e) {
         throw new StorageException(
-            "Journal " + path + " cannot write to its storage directory: " + e, e);
+            "Journal " + pluginPath + " cannot write to its storage directory: " + e, e);
       }
     }
     writers =
-        storage.writers(
+        storage.writerPool(
             writerSettingsPath, PluginSettings.writerCount(settings, writerSettingsPath), policy);
     ElasticThreadPool pool = ApplicationDispatcher.pool(system);
-    serializers = pool.newLane();
-    replays = storesReplicatedLogs ? system.dispatchers().lookup(BLOCKING) : pool.newParallelLane();
+    serializationQueue = pool.newLane();
+    replayExecutor =
+        storesReplicatedLogs
+            ? system.dispatchers().lookup(BLOCKING_DISPATCHER)
+            : pool.newParallelLane();
   }
 
   @Override
@@ -128,25 +134,26 @@ public final class SegmentJournal extends AsyncWriteJournal {
       // Only Tidemark's typed actors write to the partitions' journals.
       JournalWriteRequest write =
           new JournalWriteRequest(
-              request, self(), replyLock, /* confirmsBatch= */ !storesPartitions);
-      if (isRefused(request.persistentActor())) {
-        write.failed(refusal(request.persistentActor()));
+              request, self(), responseLock, /* confirmsBatch= */ !storesPartitions);
+      if (mustReject(request.persistentActor())) {
+        write.respondWithFailure(rejectionFor(request.persistentActor()));
       } else if (storesReplicatedLogs || write.writes().isEmpty()) {
-        write(write);
+        handleWriteRequest(write);
       } else {
         sequencer
             .run(
                 write.writes().get(0).persistenceId(),
-                () -> CompletableFuture.runAsync(() -> write(write), serializers))
+                () ->
+                    CompletableFuture.runAsync(() -> handleWriteRequest(write), serializationQueue))
             .exceptionally(
                 failure -> {
-                  write.failed(failure);
+                  write.respondWithFailure(failure);
                   return null;
                 });
       }
-    } else if (message instanceof ReplayMessages replay && isRefused(replay.persistentActor())) {
+    } else if (message instanceof ReplayMessages replay && mustReject(replay.persistentActor())) {
       ActorRef actor = replay.persistentActor();
-      actor.tell(new ReplayMessagesFailure(refusal(actor)), self());
+      actor.tell(new ReplayMessagesFailure(rejectionFor(actor)), self());
     } else {
       super.aroundReceive(receive, message);
     }
@@ -157,38 +164,48 @@ public final class SegmentJournal extends AsyncWriteJournal {
    * temporary or the actor may move to another node. Replicas' logs are exempt: they are sharded
    * too, but stay on their node.
    */
-  private boolean isRefused(ActorRef persistentActor) {
+  private boolean mustReject(ActorRef persistentActor) {
     return !storesReplicatedLogs
-        && (storage.isTemporary() || relocatableActors.contains(persistentActor));
+        && (storage.isTemporary() || relocatableActors.isRelocatable(persistentActor));
   }
 
-  /** Creates the exception that tells the user why the actor would lose its events in this journal. */
-  private StorageException refusal(ActorRef actor) {
-    if (storage.isTemporary()) { return new StorageException(
-            "%s cannot use the journal %s: tidemark.broker.storage is off, so its events would be lost when this node shuts down. Use the replicated journal (docs/how-to/entities.md)"
-                .formatted(actor.path().toStringWithoutAddress(), path))
-        ; }
-return RelocatableActorDetector.refusal(actor, path);
+  /**
+   * Creates the exception that tells the user why the actor would lose its events in this journal.
+   */
+  private StorageException rejectionFor(ActorRef actor) {
+    if (storage.isTemporary()) {
+      return new StorageException(
+          "%s cannot use the journal %s: tidemark.broker.storage is off, so its events would be lost when this node shuts down. Use the replicated journal (docs/how-to/entities.md)"
+              .formatted(actor.path().toStringWithoutAddress(), pluginPath));
+    }
+    return RelocatableActorDetector.rejectionFor(actor, pluginPath);
   }
 
-  /** Serializes and stores a request's events, and responds to the persistent actor. The write runs on this thread if it need not wait for the disk, and otherwise on a writer thread. */
-  private void write(JournalWriteRequest request) {
-    if (!storesReplicatedLogs && storage.space().isInReserve()) {
-      request.failed(new WriteRejectedException("Write rejected. " + storage.diskFull()));
+  /**
+   * Serializes and stores a request's events, and responds to the persistent actor. The write runs
+   * on this thread if it need not wait for the disk, and otherwise on a writer thread.
+   */
+  private void handleWriteRequest(JournalWriteRequest request) {
+    if (!storesReplicatedLogs && storage.diskSpace().hasOnlyReserveLeft()) {
+      request.respondWithFailure(
+          new WriteRejectedException("Write rejected. " + storage.diskFullMessage()));
       return;
     }
-    List<EncodedAtomicWrite> entries = new ArrayList<>();
+    List<EncodedAtomicWrite> encodedWrites = new ArrayList<>();
     List<@Nullable Throwable> rejections = new ArrayList<>();
-    boolean rejected = false;
+    boolean anyRejected = false;
     for (AtomicWrite write : request.writes()) {
       try {
-        entries.add(codec.encode(write, this::adaptToJournal));
+        encodedWrites.add(codec.encode(write, this::adaptToJournal));
         rejections.add(null);
       } catch (Throwable e) {
-        rejected = true;
-        entries.add(
+        anyRejected = true;
+        encodedWrites.add(
             new EncodedAtomicWrite(
-                write.persistenceId(), write.lowestSequenceNr(), write.highestSequenceNr(), /* bytes= */ null));
+                write.persistenceId(),
+                write.lowestSequenceNr(),
+                write.highestSequenceNr(),
+                /* bytes= */ null));
         rejections.add(e);
       }
     }
@@ -197,49 +214,49 @@ return RelocatableActorDetector.refusal(actor, path);
       // during the write.
       Thread.interrupted();
     }
-    if (entries.isEmpty()) {
-      request.succeeded(List.of());
+    if (encodedWrites.isEmpty()) {
+      request.respondWithResults(List.of());
       return;
     }
-    List<@Nullable Throwable> results = rejected ? rejections : List.of();
-    JournalWriter writer = writerOf(entries.get(0).persistenceId());
-    boolean done;
+    List<@Nullable Throwable> results = anyRejected ? rejections : List.of();
+    JournalWriter writer = writerFor(encodedWrites.get(0).persistenceId());
+    boolean committedInline;
     try {
-      done =
-          (storesReplicatedLogs || serializers.waiting() <= BACKLOG)
-              && writer.commitNow(entries, () -> request.succeeded(results));
+      committedInline =
+          (storesReplicatedLogs || serializationQueue.queuedTaskCount() <= MAX_INLINE_BACKLOG)
+              && writer.tryCommitInline(encodedWrites, () -> request.respondWithResults(results));
     } catch (IOException | RuntimeException | Error e) {
-      request.failed(e);
+      request.respondWithFailure(e);
       return;
     }
-    if (!done) {
+    if (!committedInline) {
       writer
-          .write(entries)
+          .write(encodedWrites)
           .whenComplete(
               (written, failure) -> {
                 if (failure == null) {
-                  request.succeeded(results);
+                  request.respondWithResults(results);
                 } else {
-                  request.failed(failure);
+                  request.respondWithFailure(failure);
                 }
               });
     }
   }
 
-  private JournalWriter writerOf(String persistenceId) {
+  private JournalWriter writerFor(String persistenceId) {
     WriterChoice choice = storage.logs().log(persistenceId).chooseWriter(WriterChoice.BY_HASH);
     // Without flushes, logs would gain nothing from one writer, and only wait for each other.
     return choice == WriterChoice.SHARED && policy == FlushPolicy.EACH_COMMIT
-        ? writers.shared()
-        : writers.of(persistenceId);
+        ? writers.sharedWriter()
+        : writers.writerFor(persistenceId);
   }
 
   /**
    * Submits a call to the ID's writer after all earlier writes of the ID, and before later ones.
    */
-  private <T> CompletionStage<T> inTurn(
+  private <T> CompletionStage<T> submitInOrder(
       String persistenceId, Function<JournalWriter, CompletionStage<T>> call) {
-    JournalWriter writer = writerOf(persistenceId);
+    JournalWriter writer = writerFor(persistenceId);
     return sequencer
         .run(persistenceId, () -> CompletableFuture.completedFuture(call.apply(writer)))
         .thenCompose(started -> started);
@@ -255,25 +272,32 @@ return RelocatableActorDetector.refusal(actor, path);
     SegmentLog log = storage.logs().log(persistenceId);
     // Never deletes events that are written after this call, even if the given number is higher.
     return FutureConverters.asScala(
-        inTurn(
+        submitInOrder(
                 persistenceId,
-                writer -> writer.run(() -> Math.min(toSequenceNr, log.acknowledged())))
-            .thenCompose(to -> storage.delete(log, to)));
+                writer ->
+                    writer.execute(() -> Math.min(toSequenceNr, log.acknowledgedSequenceNr())))
+            .thenCompose(to -> storage.deleteEntriesTo(log, to)));
   }
 
   @Override
   public Future<Long> doAsyncReadHighestSequenceNr(String persistenceId, long fromSequenceNr) {
     return FutureConverters.asScala(
-        inTurn(persistenceId, writer -> writer.recover(persistenceId))
-            .thenApply(highest -> atLeast(persistenceId, fromSequenceNr, highest)));
+        submitInOrder(persistenceId, writer -> writer.recover(persistenceId))
+            .thenApply(
+                highestSequenceNr ->
+                    requireLogReachesSnapshot(persistenceId, fromSequenceNr, highestSequenceNr)));
   }
 
-  /** Returns the log's highest sequence number, after checking that it is not below the snapshot's, which would mean that events have been lost. */
-  private static long atLeast(String persistenceId, long needed, long highest) {
-    if (highest < needed) {
-      throw new MissingEntriesException(persistenceId, highest, needed);
+  /**
+   * Returns the log's highest sequence number, after checking that it is not below the snapshot's,
+   * which would mean that events have been lost.
+   */
+  private static long requireLogReachesSnapshot(
+      String persistenceId, long snapshotSequenceNr, long highestSequenceNr) {
+    if (highestSequenceNr < snapshotSequenceNr) {
+      throw new MissingEntriesException(persistenceId, highestSequenceNr, snapshotSequenceNr);
     }
-    return highest;
+    return highestSequenceNr;
   }
 
   /**
@@ -285,38 +309,44 @@ return RelocatableActorDetector.refusal(actor, path);
       String persistenceId,
       long fromSequenceNr,
       long toSequenceNr,
-      long max,
+      long maxEvents,
       Consumer<PersistentRepr> replay) {
-    CompletableFuture<Void> done = new CompletableFuture<>();
-    replays.execute(
+    CompletableFuture<Void> result = new CompletableFuture<>();
+    replayExecutor.execute(
         () -> {
           try {
-            replay(persistenceId, fromSequenceNr, toSequenceNr, max, replay);
-            done.complete(null);
+            replay(persistenceId, fromSequenceNr, toSequenceNr, maxEvents, replay);
+            result.complete(null);
           } catch (Throwable e) {
-            done.completeExceptionally(e);
+            result.completeExceptionally(e);
           }
         });
-    return FutureConverters.asScala(done);
+    return FutureConverters.asScala(result);
   }
 
   private void replay(
-      String persistenceId, long from, long to, long max, Consumer<PersistentRepr> replay)
+      String persistenceId,
+      long fromSequenceNr,
+      long toSequenceNr,
+      long maxEvents,
+      Consumer<PersistentRepr> replay)
       throws IOException {
     SegmentLog log = storage.logs().log(persistenceId);
-    if (from > 1 && from <= log.deleted()) {
+    if (fromSequenceNr > 1 && fromSequenceNr <= log.deletedSequenceNr()) {
       throw new MissingSnapshotException(
-          persistenceId, log.deleted(), "the snapshot that covers them is missing or damaged");
+          persistenceId,
+          log.deletedSequenceNr(),
+          "the snapshot that covers them is missing or damaged");
     }
-    long[] left = {max};
+    long[] remaining = {maxEvents};
     log.read(
-        from,
+        fromSequenceNr,
         entry -> {
-          if (entry.sequenceNr() > to || left[0] <= 0) {
+          if (entry.sequenceNr() > toSequenceNr || remaining[0] <= 0) {
             return false;
           }
           replay.accept(codec.decode(persistenceId, entry.entry()));
-          return --left[0] > 0;
+          return --remaining[0] > 0;
         });
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.journal.plugin;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.ActorRef;
 import akka.actor.ActorSystem;
 import akka.actor.NoSerializationVerificationNeeded;
@@ -39,6 +38,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import scala.PartialFunction;
 import scala.concurrent.ExecutionContext;
@@ -59,48 +59,59 @@ public final class SegmentSnapshotStore extends AtomicSnapshotStore {
   private static final Logger LOG = EscapingLogger.of(SegmentSnapshotStore.class);
 
   /** Limits how many logs recover at the same time, and so the memory for it. Idle threads end. */
-  private static final ThreadPoolExecutor RECOVERIES = recoveries();
+  private static final ThreadPoolExecutor RECOVERY_EXECUTOR = newRecoveryExecutor();
 
-  private record FileStep(Runnable work) implements NoSerializationVerificationNeeded {}
+  private record RunFileOperation(Runnable work) implements NoSerializationVerificationNeeded {}
 
-  private record Stored(SnapshotMetadata metadata, Content content) {}
+  private record SerializedSnapshot(SnapshotMetadata metadata, Content content) {}
 
   private final PerEntitySequencer sequencer = new PerEntitySequencer();
-  private final Executor serializers;
+  private final Executor serializationExecutor;
 
   /** Runs file access inside this actor, so that no file changes after the actor has stopped. */
-  private final Executor disk;
+  private final Executor diskExecutor;
 
-  private final int keep;
+  private final int snapshotsToKeep;
   private final LocalStorage storage;
   private final SnapshotFiles files;
   private final Serialization serialization;
 
-  /** Rebuilds the states of replicas' logs, or is null in a store for an application's snapshots. */
-  private final @Nullable LogStateRecovery logStates;
+  /**
+   * Rebuilds the states of replicas' logs, or is null in a store for an application's snapshots.
+   */
+  private final @Nullable LogStateRecovery logStateRecovery;
 
-  /** Creates the snapshot store actor. Akka calls this with the plugin's configuration and its path. */
+  /**
+   * Creates the snapshot store actor. Akka calls this with the plugin's configuration and its path.
+   */
   public SegmentSnapshotStore(Config config, String path) {
-    keep = PluginSettings.snapshotsToKeep(config.atPath(path), path);
+    snapshotsToKeep = PluginSettings.snapshotsToKeep(config.atPath(path), path);
     ActorSystem system = context().system();
     storage = LocalStorage.get(system);
     files = storage.snapshots();
     serialization = SerializationExtension.get(system);
-    logStates =
-        path.equals(PluginSettings.LOG_SNAPSHOTS)
+    logStateRecovery =
+        path.equals(PluginSettings.LOG_SNAPSHOT_STORE)
             ? new LogStateRecovery(storage.logs(), files)
             : null;
     ActorRef self = self();
-    serializers = logStates == null ? ApplicationDispatcher.pool(system).newLane() : Runnable::run;
-    disk = logStates == null ? work -> self.tell(new FileStep(work), self) : Runnable::run;
+    serializationExecutor =
+        logStateRecovery == null ? ApplicationDispatcher.pool(system).newLane() : Runnable::run;
+    diskExecutor =
+        logStateRecovery == null
+            ? work -> self.tell(new RunFileOperation(work), self)
+            : Runnable::run;
   }
 
   @Override
   public PartialFunction<Object, BoxedUnit> receivePluginInternal() {
-    return ReceiveBuilder.create().match(FileStep.class, it -> it.work().run()).build().onMessage();
+    return ReceiveBuilder.create()
+        .match(RunFileOperation.class, it -> it.work().run())
+        .build()
+        .onMessage();
   }
 
-  private static ThreadPoolExecutor recoveries() {
+  private static ThreadPoolExecutor newRecoveryExecutor() {
     int threads = Runtime.getRuntime().availableProcessors();
     ThreadPoolExecutor executor =
         new ThreadPoolExecutor(
@@ -121,27 +132,40 @@ public final class SegmentSnapshotStore extends AtomicSnapshotStore {
   @Override
   public Future<Optional<SelectedSnapshot>> doLoadAsync(
       String persistenceId, SnapshotSelectionCriteria criteria) {
-    LogStateRecovery recovery = logStates;
-if (recovery != null) { return Futures.future(() -> recoverLogState(recovery, persistenceId, criteria), ExecutionContext.fromExecutor(RECOVERIES)); }
-return inOrder(persistenceId, () -> on(disk, () -> load(persistenceId, criteria, damaged -> {})).thenApplyAsync(stored -> stored.map(this::deserialize), serializers));
+    LogStateRecovery recovery = logStateRecovery;
+    if (recovery != null) {
+      return Futures.future(
+          () -> recoverLogState(recovery, persistenceId, criteria),
+          ExecutionContext.fromExecutor(RECOVERY_EXECUTOR));
+    }
+    return runInOrder(
+        persistenceId,
+        () ->
+            callAsync(diskExecutor, () -> load(persistenceId, criteria, damaged -> {}))
+                .thenApplyAsync(stored -> stored.map(this::deserialize), serializationExecutor));
   }
 
-  /** Loads the snapshot of a replica's log, and applies all later events to it, so that the log's actor has no events to replay. */
-  private Optional<SelectedSnapshot> recoverLogState(LogStateRecovery recovery, String persistenceId, SnapshotSelectionCriteria criteria) throws IOException {
+  /**
+   * Loads the snapshot of a replica's log, and applies all later events to it, so that the log's
+   * actor has no events to replay.
+   */
+  private Optional<SelectedSnapshot> recoverLogState(
+      LogStateRecovery recovery, String persistenceId, SnapshotSelectionCriteria criteria)
+      throws IOException {
     List<SnapshotFiles.Key> damaged = new ArrayList<>();
     Optional<SelectedSnapshot> stored =
         load(persistenceId, criteria, damaged::add).map(this::deserialize);
-    LogState old = stored.map(it -> (LogState) it.snapshot()).orElse(LogState.EMPTY);
-    LogState state = recovery.upToDate(persistenceId, old);
+    LogState snapshotState = stored.map(it -> (LogState) it.snapshot()).orElse(LogState.EMPTY);
+    LogState state = recovery.recoverState(persistenceId, snapshotState);
     recovery.deleteDamagedSnapshots(persistenceId, damaged, state);
-    if (state == old) {
+    if (state == snapshotState) {
       return stored;
     }
     SnapshotFiles.Key key = new SnapshotFiles.Key(state.sequenceNr(), System.currentTimeMillis());
     return Optional.of(SelectedSnapshot.create(metadata(persistenceId, key), state));
   }
 
-  private SelectedSnapshot deserialize(Stored stored) {
+  private SelectedSnapshot deserialize(SerializedSnapshot stored) {
     Content content = stored.content();
     return SelectedSnapshot.create(
         stored.metadata(),
@@ -153,18 +177,19 @@ return inOrder(persistenceId, () -> on(disk, () -> load(persistenceId, criteria,
   /**
    * Reads the newest undamaged snapshot that matches the criteria, without deserializing it.
    *
-   * @throws MissingSnapshotException if all matching snapshots are damaged, and replay cannot replace them because events have been deleted
+   * @throws MissingSnapshotException if all matching snapshots are damaged, and replay cannot
+   *     replace them because events have been deleted
    */
-  private Optional<Stored> load(
+  private Optional<SerializedSnapshot> load(
       String persistenceId,
       SnapshotSelectionCriteria criteria,
       Consumer<SnapshotFiles.Key> onDamaged)
       throws IOException {
-    List<SnapshotFiles.Key> candidates = select(persistenceId, matching(criteria));
+    List<SnapshotFiles.Key> candidates = listMatching(persistenceId, matching(criteria));
     for (SnapshotFiles.Key key : candidates) {
       Optional<Content> content = files.load(persistenceId, key);
       if (content.isPresent()) {
-        return Optional.of(new Stored(metadata(persistenceId, key), content.get()));
+        return Optional.of(new SerializedSnapshot(metadata(persistenceId, key), content.get()));
       }
       onDamaged.accept(key);
       LOG.warn(
@@ -172,11 +197,12 @@ return inOrder(persistenceId, () -> on(disk, () -> load(persistenceId, criteria,
           persistenceId,
           files.file(persistenceId, key));
     }
-    long deleted = candidates.isEmpty() ? 0 : storage.logs().log(persistenceId).findDeleted();
-    if (deleted > 0) {
+    long deletedSequenceNr =
+        candidates.isEmpty() ? 0 : storage.logs().log(persistenceId).loadDeletedSequenceNr();
+    if (deletedSequenceNr > 0) {
       throw new MissingSnapshotException(
           persistenceId,
-          deleted,
+          deletedSequenceNr,
           "all snapshots are damaged; the newest one is "
               + files.file(persistenceId, candidates.get(0)));
     }
@@ -195,17 +221,17 @@ return inOrder(persistenceId, () -> on(disk, () -> load(persistenceId, criteria,
             && key.timestamp() <= criteria.maxTimestamp();
   }
 
-  private List<SnapshotFiles.Key> select(
+  private List<SnapshotFiles.Key> listMatching(
       String persistenceId, Predicate<SnapshotFiles.Key> predicate) throws IOException {
     return files.list(persistenceId).stream().filter(predicate).toList();
   }
 
   @Override
   public Future<Void> doSaveAsync(SnapshotMetadata metadata, Object snapshot) {
-    return inOrder(
+    return runInOrder(
         metadata.persistenceId(),
         () ->
-            on(serializers, () -> serialize(snapshot))
+            callAsync(serializationExecutor, () -> serialize(snapshot))
                 .thenCompose(content -> save(metadata, content)));
   }
 
@@ -217,26 +243,29 @@ return inOrder(persistenceId, () -> on(disk, () -> load(persistenceId, criteria,
         serialization.serialize(snapshot).get());
   }
 
-  /** Writes a snapshot, flushes the journal before the snapshot becomes visible, and deletes surplus old snapshots. */
+  /**
+   * Writes a snapshot, flushes the journal before the snapshot becomes visible, and deletes surplus
+   * old snapshots.
+   */
   private CompletionStage<Void> save(SnapshotMetadata metadata, Content content) {
-    return on(
-        disk,
+    return callAsync(
+        diskExecutor,
         () -> {
-          storage.logs().files().check();
+          storage.logs().fileHandles().checkUsable();
           String id = metadata.persistenceId();
           SnapshotFiles.Key key =
               new SnapshotFiles.Key(metadata.sequenceNr(), metadata.timestamp());
           files.save(id, key, content, () -> storage.logs().log(id).checkpoint());
-          dropOld(id);
+          deleteOldSnapshots(id);
           return null;
         });
   }
 
   /** Deletes the oldest snapshots beyond the configured number to keep. */
-  private void dropOld(String persistenceId) throws IOException {
+  private void deleteOldSnapshots(String persistenceId) throws IOException {
     List<SnapshotFiles.Key> newestFirst = files.list(persistenceId);
-    if (keep > 0 && newestFirst.size() > keep) {
-      files.delete(persistenceId, newestFirst.subList(keep, newestFirst.size()));
+    if (snapshotsToKeep > 0 && newestFirst.size() > snapshotsToKeep) {
+      files.delete(persistenceId, newestFirst.subList(snapshotsToKeep, newestFirst.size()));
     }
   }
 
@@ -257,24 +286,24 @@ return inOrder(persistenceId, () -> on(disk, () -> load(persistenceId, criteria,
   private Future<Void> delete(String persistenceId, Predicate<SnapshotFiles.Key> predicate) {
     Callable<Void> deletion =
         () -> {
-          files.delete(persistenceId, select(persistenceId, predicate));
+          files.delete(persistenceId, listMatching(persistenceId, predicate));
           return null;
         };
-    return inOrder(persistenceId, () -> on(disk, deletion));
+    return runInOrder(persistenceId, () -> callAsync(diskExecutor, deletion));
   }
 
   /** Starts an operation once all earlier operations of the persistence ID have completed. */
-  private <T> Future<T> inOrder(String persistenceId, Supplier<CompletionStage<T>> call) {
+  private <T> Future<T> runInOrder(String persistenceId, Supplier<CompletionStage<T>> operation) {
     Promise<T> result = Futures.promise();
     sequencer
-        .run(persistenceId, call)
+        .run(persistenceId, operation)
         .handle(
             (value, wrapper) ->
                 wrapper == null ? result.success(value) : result.failure(wrapper.getCause()));
     return result.future();
   }
 
-  private static <T> CompletionStage<T> on(Executor executor, Callable<T> action) {
+  private static <T> CompletionStage<T> callAsync(Executor executor, Callable<T> action) {
     return CompletableFuture.supplyAsync(
         () -> {
           try {

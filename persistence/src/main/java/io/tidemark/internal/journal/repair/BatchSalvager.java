@@ -1,6 +1,5 @@
 package io.tidemark.internal.journal.repair;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.files.FileHandlePool;
 import io.tidemark.internal.journal.segment.DamagedSegment;
@@ -8,7 +7,7 @@ import io.tidemark.internal.journal.segment.EntryCursor;
 import io.tidemark.internal.journal.segment.SegmentFiles;
 import io.tidemark.internal.journal.segment.SegmentHeader;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
-import io.tidemark.internal.log.LogEvent.BatchesCleaned;
+import io.tidemark.internal.log.LogEvent.BatchesCompacted;
 import io.tidemark.internal.log.LogEventCodec;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.repair.MissingRange;
@@ -20,6 +19,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Searches this node's segment files for intact record batches that a replica on another node needs
@@ -43,67 +43,85 @@ final class BatchSalvager {
    * The position of the compacted event that was read last, because the next request usually
    * continues there; null for none.
    */
-  private @Nullable FilePosition lastCleaned;
+  private @Nullable FilePosition lastCompactedPosition;
 
-  private long lastCleanedNr;
+  private long lastCompactedSequenceNr;
 
   /**
    * Returns the first batches of the range, up to {@code maxBytes}, which only the first batch may
    * exceed. The result is empty if this node has no intact copy of that batch.
    */
   synchronized byte[] read(Path folder, MissingRange range, int maxBytes) throws IOException {
-    ByteArrayOutputStream found = new ByteArrayOutputStream();
-    List<Path> segments = DamagedSegment.filesIn(folder);
+    ByteArrayOutputStream output = new ByteArrayOutputStream();
+    List<Path> segments = DamagedSegment.listFiles(folder);
     try (FileHandlePool files = new FileHandlePool(2)) {
-      FilePosition known = resumePositions.remove(new RangeRequest(folder, range));
-      int first = known == null ? -1 : segments.indexOf(known.file());
+      FilePosition resumePosition = resumePositions.remove(new RangeRequest(folder, range));
+      int firstSegmentIndex = resumePosition == null ? -1 : segments.indexOf(resumePosition.file());
       long position = SegmentHeader.SIZE;
-if (known != null && first >= 0) { position = known.position(); } else { first = lastBeginningUpTo(range.from(), segments, files); }
-      boolean isPast = false;
-      for (int i = first; i < segments.size() && !isPast; i++) {
+      if (resumePosition != null && firstSegmentIndex >= 0) {
+        position = resumePosition.position();
+      } else {
+        firstSegmentIndex = findSegmentIndex(range.fromOffset(), segments, files);
+      }
+      boolean finished = false;
+      for (int i = firstSegmentIndex; i < segments.size() && !finished; i++) {
         DamagedSegment segment = DamagedSegment.open(files, segments.get(i));
-        isPast = collect(segment, position, range, maxBytes, found);
+        finished = collectBatches(segment, position, range, maxBytes, output);
         position = SegmentHeader.SIZE;
       }
     }
-    return found.toByteArray();
+    return output.toByteArray();
   }
 
-  /** Returns the first batches of a range in the compacted part of the log, from at most one journal event, or no bytes if they are unreadable. The batches are preceded by a header that says how far this log is compacted ({@link ReplacementBatches.Pass}). */
-  synchronized byte[] readCleaned(Path folder, LogState log, MissingRange range, int maxBytes)
+  /**
+   * Returns the first batches of a range in the compacted part of the log, from at most one journal
+   * event, or no bytes if they are unreadable. The batches are preceded by a header that says how
+   * far this log is compacted ({@link ReplacementBatches.Pass}).
+   */
+  synchronized byte[] readCompacted(Path folder, LogState log, MissingRange range, int maxBytes)
       throws IOException {
-    ByteArrayOutputStream found = new ByteArrayOutputStream();
-    found.writeBytes(ReplacementBatches.Pass.of(log).bytes());
-    MissingRange rest = range;
-    for (RecordBatch batch : cleanedBatches(folder, log.cleaning().eventAt(range.from()))) {
-      if (rest.beginsWith(batch)
-          && (rest == range || found.size() + batch.sizeInBytes() <= maxBytes)) {
-        write(batch, found);
-        rest = rest.after(batch);
+    ByteArrayOutputStream output = new ByteArrayOutputStream();
+    output.writeBytes(ReplacementBatches.Pass.of(log).encode());
+    MissingRange remainingRange = range;
+    for (RecordBatch batch :
+        readCompactedBatches(folder, log.compaction().sequenceNrAt(range.fromOffset()))) {
+      if (remainingRange.beginsWith(batch)
+          && (remainingRange == range || output.size() + batch.sizeInBytes() <= maxBytes)) {
+        write(batch, output);
+        remainingRange = remainingRange.after(batch);
       }
     }
-    return rest == range ? new byte[0] : found.toByteArray();
+    return remainingRange == range ? new byte[0] : output.toByteArray();
   }
 
-  /** Reads the batches of a journal event that compaction wrote. Returns none if the event is unreadable or deleted. */
-  private List<RecordBatch> cleanedBatches(Path folder, long sequenceNr) throws IOException {
+  /**
+   * Reads the batches of a journal event that compaction wrote. Returns none if the event is
+   * unreadable or deleted.
+   */
+  private List<RecordBatch> readCompactedBatches(Path folder, long sequenceNr) throws IOException {
     Path file = null;
-    for (Path each : DamagedSegment.filesIn(folder)) {
-      if (SegmentFiles.firstSequenceNrIn(each) <= sequenceNr) { file = each; }
+    for (Path candidate : DamagedSegment.listFiles(folder)) {
+      if (SegmentFiles.firstSequenceNrOf(candidate) <= sequenceNr) {
+        file = candidate;
+      }
     }
     if (file == null) {
       return List.of();
     }
     long position = SegmentHeader.SIZE;
-if (lastCleaned != null && file.equals(lastCleaned.file()) && lastCleanedNr <= sequenceNr) { position = lastCleaned.position(); }
-    lastCleaned = null;
+    if (lastCompactedPosition != null
+        && file.equals(lastCompactedPosition.file())
+        && lastCompactedSequenceNr <= sequenceNr) {
+      position = lastCompactedPosition.position();
+    }
+    lastCompactedPosition = null;
     try (FileHandlePool files = new FileHandlePool(2)) {
       EntryCursor cursor = DamagedSegment.open(files, file).cursorAt(position);
-      while (cursor.search() && cursor.sequenceNr() <= sequenceNr) {
+      while (cursor.advanceSkippingDamage() && cursor.sequenceNr() <= sequenceNr) {
         if (cursor.sequenceNr() == sequenceNr
-            && LogEventCodec.decode(cursor.entry().payload()) instanceof BatchesCleaned event) {
-          lastCleaned = new FilePosition(file, cursor.entryAt());
-          lastCleanedNr = sequenceNr;
+            && LogEventCodec.decode(cursor.entry().payload()) instanceof BatchesCompacted event) {
+          lastCompactedPosition = new FilePosition(file, cursor.entryPosition());
+          lastCompactedSequenceNr = sequenceNr;
           return event.content().list();
         }
       }
@@ -118,38 +136,46 @@ if (lastCleaned != null && file.equals(lastCleaned.file()) && lastCleanedNr <= s
   }
 
   /** Copies the range's batches from one segment. Returns whether the search is finished. */
-  private boolean collect(
+  private boolean collectBatches(
       DamagedSegment segment,
       long position,
       MissingRange range,
       int maxBytes,
-      ByteArrayOutputStream found)
+      ByteArrayOutputStream output)
       throws IOException {
-    MissingRange rest = range;
+    MissingRange remainingRange = range;
     boolean wasCommitted = false;
     EntryCursor cursor = segment.cursorAt(position);
-    for (BatchesAppended event = nextIn(cursor); event != null; event = nextIn(cursor)) {
+    for (BatchesAppended event = nextAppendEvent(cursor);
+        event != null;
+        event = nextAppendEvent(cursor)) {
       for (RecordBatch batch : event.content().list()) {
-        boolean isNext = rest.beginsWith(batch);
-        if (found.size() > 0 && (!isNext || found.size() + batch.sizeInBytes() > maxBytes)) {
-          remember(rest, new FilePosition(segment.file, cursor.entryAt()));
+        boolean isNext = remainingRange.beginsWith(batch);
+        if (output.size() > 0 && (!isNext || output.size() + batch.sizeInBytes() > maxBytes)) {
+          rememberResumePosition(
+              remainingRange, new FilePosition(segment.file, cursor.entryPosition()));
           return true;
         }
         if (isNext) {
-          write(batch, found);
-          rest = rest.after(batch);
+          write(batch, output);
+          remainingRange = remainingRange.after(batch);
         }
         // Keep searching until the offset is known to be committed. Before that, the log may have
         // been truncated and have received the wanted batch in a later segment.
-        wasCommitted = event.highWatermark() > range.from() && batch.leaderEpoch() >= range.epoch();
+        wasCommitted =
+            event.highWatermark() > range.fromOffset() && batch.leaderEpoch() >= range.epoch();
       }
     }
-    return found.size() > 0 || wasCommitted;
+    return output.size() > 0 || wasCommitted;
   }
 
-  /** Remembers where a read stopped, so that the request for the rest of the range can continue there. */
-  private void remember(MissingRange rest, FilePosition place) {
-    resumePositions.put(new RangeRequest(DurableFiles.parentOf(place.file()), rest), place);
+  /**
+   * Remembers where a read stopped, so that the request for the rest of the range can continue
+   * there.
+   */
+  private void rememberResumePosition(MissingRange remainingRange, FilePosition position) {
+    resumePositions.put(
+        new RangeRequest(DurableFiles.parentOf(position.file()), remainingRange), position);
     if (resumePositions.size() > MAX_RESUME_POSITIONS) {
       resumePositions.remove(resumePositions.keySet().iterator().next());
     }
@@ -159,27 +185,30 @@ if (lastCleaned != null && file.equals(lastCleaned.file()) && lastCleanedNr <= s
    * Deletes the oldest segments of a log that is not in use, as far as they end below an offset.
    */
   static void deleteBelow(Path folder, long offset) throws IOException {
-    List<Path> segments = DamagedSegment.filesIn(folder);
+    List<Path> segments = DamagedSegment.listFiles(folder);
     try (FileHandlePool files = new FileHandlePool(2)) {
-      int deleted = 0;
+      int deletedSegments = 0;
       for (int i = 1; i < segments.size(); i++) {
-        long begin = firstOffsetIn(segments.get(i), files);
-        if (begin > offset) {
+        long firstOffset = firstOffsetIn(segments.get(i), files);
+        if (firstOffset > offset) {
           return;
         }
-        for (; begin >= 0 && deleted < i; deleted++) {
-          DamagedSegment.open(files, segments.get(deleted)).remove();
+        for (; firstOffset >= 0 && deletedSegments < i; deletedSegments++) {
+          DamagedSegment.open(files, segments.get(deletedSegments)).remove();
         }
       }
     }
   }
 
-  /** Returns the index of the last segment whose first readable batch begins at or before the offset, or 0 if there is none. */
-  private static int lastBeginningUpTo(long offset, List<Path> segments, FileHandlePool files)
+  /**
+   * Returns the index of the last segment whose first readable batch begins at or before the
+   * offset, or 0 if there is none.
+   */
+  private static int findSegmentIndex(long offset, List<Path> segments, FileHandlePool files)
       throws IOException {
     for (int i = segments.size() - 1; i > 0; i--) {
-      long begin = firstOffsetIn(segments.get(i), files);
-      if (begin >= 0 && begin <= offset) {
+      long firstOffset = firstOffsetIn(segments.get(i), files);
+      if (firstOffset >= 0 && firstOffset <= offset) {
         return i;
       }
     }
@@ -189,13 +218,16 @@ if (lastCleaned != null && file.equals(lastCleaned.file()) && lastCleanedNr <= s
   /** Returns the base offset of the first readable batch, or −1 if the segment has none. */
   private static long firstOffsetIn(Path segment, FileHandlePool files) throws IOException {
     BatchesAppended first =
-        nextIn(DamagedSegment.open(files, segment).cursorAt(SegmentHeader.SIZE));
+        nextAppendEvent(DamagedSegment.open(files, segment).cursorAt(SegmentHeader.SIZE));
     return first == null ? -1 : first.content().list().get(0).baseOffset();
   }
 
-  /** Advances the cursor to the next readable event that appends batches, and returns that event, or null at the end of the segment. */
-  private static @Nullable BatchesAppended nextIn(EntryCursor cursor) throws IOException {
-    while (cursor.search()) {
+  /**
+   * Advances the cursor to the next readable event that appends batches, and returns that event, or
+   * null at the end of the segment.
+   */
+  private static @Nullable BatchesAppended nextAppendEvent(EntryCursor cursor) throws IOException {
+    while (cursor.advanceSkippingDamage()) {
       if (LogEventCodec.decode(cursor.payload()) instanceof BatchesAppended appended) {
         return appended;
       }

@@ -36,19 +36,20 @@ public final class LogStateRecovery {
   }
 
   /**
-   * Returns the log's current state, by applying the events after the snapshot one at a time. Returns the snapshot unchanged if the log has had an I/O error and is not recovered yet.
+   * Returns the log's current state, by applying the events after the snapshot one at a time.
+   * Returns the snapshot unchanged if the log has had an I/O error and is not recovered yet.
    *
    * @throws MissingSnapshotException if events after the snapshot are deleted or do not fit it
    */
-  public LogState upToDate(String persistenceId, LogState snapshot) throws IOException {
+  public LogState recoverState(String persistenceId, LogState snapshot) throws IOException {
     if (logs.log(persistenceId).hasFailed()) {
       return snapshot;
     }
-    long deleted = logs.log(persistenceId).findDeleted();
-    if (deleted > snapshot.sequenceNr()) {
+    long deletedSequenceNr = logs.log(persistenceId).loadDeletedSequenceNr();
+    if (deletedSequenceNr > snapshot.sequenceNr()) {
       throw new MissingSnapshotException(
           persistenceId,
-          deleted,
+          deletedSequenceNr,
           "the newest snapshot has sequence number " + snapshot.sequenceNr());
     }
     try {
@@ -62,7 +63,8 @@ public final class LogStateRecovery {
 
   /**
    * Deletes damaged snapshots whose events are all part of the recovered state. Otherwise, every
-   * start and every scrub would report them again, and {@link #save} would not replace them.
+   * start and every scrub would report them again, and {@link #saveSnapshots} would not replace
+   * them.
    */
   public void deleteDamagedSnapshots(
       String persistenceId, List<SnapshotFiles.Key> damaged, LogState recovered) {
@@ -90,7 +92,7 @@ public final class LogStateRecovery {
         (sequenceNr, payload) -> {
           boolean isNext = sequenceNr == state[0].sequenceNr() + 1;
           if (isNext) {
-            state[0] = state[0].apply(eventIn(payload));
+            state[0] = state[0].apply(decodeEvent(payload));
           }
           return isNext;
         });
@@ -101,31 +103,32 @@ public final class LogStateRecovery {
    * Decodes an event. Events without batches are copied first, because the log's state may keep
    * their bytes while the journal reuses the buffer.
    */
-  static LogEvent eventIn(ByteBuffer payload) {
+  static LogEvent decodeEvent(ByteBuffer payload) {
     LogEvent event = LogEventCodec.decode(payload.duplicate());
-    if (event instanceof BatchesAppended || event instanceof LogEvent.BatchesCleaned) {
+    if (event instanceof BatchesAppended || event instanceof LogEvent.BatchesCompacted) {
       return event;
     }
-    ByteBuffer own = ByteBuffer.allocate(payload.remaining()).put(payload.duplicate()).flip();
-    return LogEventCodec.decode(own);
+    ByteBuffer copy = ByteBuffer.allocate(payload.remaining()).put(payload.duplicate()).flip();
+    return LogEventCodec.decode(copy);
   }
 
   /**
    * Saves the states as additional snapshots. It does not flush the files: a power loss may damage
    * one, and recovery then uses the previous snapshot.
    *
-   * @param last states by persistence ID, without logs that have failed or been replaced since
+   * @param latestStates states by persistence ID, without logs that have failed or been replaced
+   *     since
    */
-  public void save(Map<String, LogState> last) {
+  public void saveSnapshots(Map<String, LogState> latestStates) {
 
-    last.forEach(
+    latestStates.forEach(
         (persistenceId, state) -> {
           try {
-            if (isNewer(persistenceId, state)) {
+            if (shouldSaveSnapshot(persistenceId, state)) {
               SnapshotFiles.Key key =
                   new SnapshotFiles.Key(state.sequenceNr(), System.currentTimeMillis());
 
-              snapshots.saveUnforced(persistenceId, key, contentOf(state));
+              snapshots.saveWithoutFlush(persistenceId, key, serialize(state));
             }
           } catch (IOException e) {
             LOG.warn(
@@ -136,7 +139,7 @@ public final class LogStateRecovery {
         });
   }
 
-  static Content contentOf(Object stateOrEvent) {
+  static Content serialize(Object stateOrEvent) {
     LogSerializer serializer = new LogSerializer(null);
     return new Content(
         serializer.identifier(),
@@ -144,10 +147,14 @@ public final class LogStateRecovery {
         serializer.toBinary(stateOrEvent));
   }
 
-  /** Returns whether the state is newer than the last snapshot, and the journal has all of its events. */
-  private boolean isNewer(String persistenceId, LogState state) throws IOException {
-    List<SnapshotFiles.Key> known = snapshots.list(persistenceId);
-    long snapshot = known.isEmpty() ? 0 : known.get(0).sequenceNr();
-    return snapshot < state.sequenceNr() && logs.log(persistenceId).holds(state.sequenceNr());
+  /**
+   * Returns whether the state is newer than the last snapshot, and the journal has all of its
+   * events.
+   */
+  private boolean shouldSaveSnapshot(String persistenceId, LogState state) throws IOException {
+    List<SnapshotFiles.Key> newestFirst = snapshots.list(persistenceId);
+    long snapshotSequenceNr = newestFirst.isEmpty() ? 0 : newestFirst.get(0).sequenceNr();
+    return snapshotSequenceNr < state.sequenceNr()
+        && logs.log(persistenceId).contains(state.sequenceNr());
   }
 }

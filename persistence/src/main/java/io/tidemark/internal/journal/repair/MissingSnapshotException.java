@@ -11,16 +11,17 @@ import java.io.IOException;
 public final class MissingSnapshotException extends IOException implements LogDamage {
   private static final long serialVersionUID = 1L;
 
-  public MissingSnapshotException(String persistenceId, long deleted, String snapshots) {
+  public MissingSnapshotException(
+      String persistenceId, long deletedSequenceNr, String snapshotProblem) {
     super(
         ("Events of [%s] are deleted up to sequence number %s, and %s. A replica's log is restored"
                 + " from other replicas automatically. For any other log, restore its snapshots from a backup.")
-            .formatted(persistenceId, deleted, snapshots));
+            .formatted(persistenceId, deletedSequenceNr, snapshotProblem));
   }
 
-  MissingSnapshotException(String persistenceId, IllegalStateException misfit) {
+  MissingSnapshotException(String persistenceId, IllegalStateException replayFailure) {
     super(
         "Events of [%s] cannot be replayed, and no snapshot covers them: %s"
-            .formatted(persistenceId, misfit.getMessage()));
+            .formatted(persistenceId, replayFailure.getMessage()));
   }
 }

@@ -20,52 +20,63 @@ import java.util.List;
  */
 public final class QuarantineDirectory {
   private final Path folder;
-  private final Path snapshots;
+  private final Path snapshotFolder;
 
-  public QuarantineDirectory(Path folder, Path snapshots) {
+  public QuarantineDirectory(Path folder, Path snapshotFolder) {
     this.folder = folder;
-    this.snapshots = snapshots;
+    this.snapshotFolder = snapshotFolder;
   }
 
   /** Moves a log's snapshots and segments into the quarantine, and resets the log to empty. */
-  public void take(SegmentLog log) throws IOException {
-    String name = log.folder().getFileName().toString();
-    Path logDirectory = folder.resolve(name);
+  public void quarantine(SegmentLog log) throws IOException {
+    String logFolderName = log.folder().getFileName().toString();
+    Path logDirectory = folder.resolve(logFolderName);
     DurableFiles.createDirectory(logDirectory);
-    int earlier = DurableFiles.list(logDirectory).size();
-    String suffix = earlier == 0 ? "" : "-" + earlier;
-    move(snapshots.resolve(name), logDirectory.resolve(StorageDirectory.SNAPSHOTS + suffix));
+    int earlierFolders = DurableFiles.list(logDirectory).size();
+    String suffix = earlierFolders == 0 ? "" : "-" + earlierFolders;
+    move(
+        snapshotFolder.resolve(logFolderName),
+        logDirectory.resolve(StorageDirectory.SNAPSHOTS + suffix));
     log.resetToEmpty(
         () -> move(log.folder(), logDirectory.resolve(StorageDirectory.JOURNAL + suffix)));
   }
 
   /** Moves the damaged copies to the folder {@code kept}, which the node never reads. */
-  public void keep(String name) throws IOException {
+  public void keepForOperator(String logFolderName) throws IOException {
     Path kept = folder.resolveSibling("kept");
     DurableFiles.createDirectory(kept);
-    move(folder.resolve(name), kept.resolve(name + "-" + System.currentTimeMillis()));
+    move(
+        folder.resolve(logFolderName),
+        kept.resolve(logFolderName + "-" + System.currentTimeMillis()));
   }
 
-  /** Lists the segment folders of a log's quarantined copies, one for each time that it was quarantined. */
-  List<Path> journalsOf(String name) throws IOException {
-    return DurableFiles.list(folder.resolve(name)).stream()
+  /**
+   * Lists the segment folders of a log's quarantined copies, one for each time that it was
+   * quarantined.
+   */
+  List<Path> listCopies(String logFolderName) throws IOException {
+    return DurableFiles.list(folder.resolve(logFolderName)).stream()
         .filter(path -> path.getFileName().toString().startsWith(StorageDirectory.JOURNAL))
         .toList();
   }
 
-  /** Returns a quarantined log's newest readable snapshot, or {@link LogState#EMPTY} if it has none. */
-  static LogState stateOf(Path journal) throws IOException {
-    String suffix = journal.getFileName().toString().substring(StorageDirectory.JOURNAL.length());
-    return RepairBaseState.newestIn(
-        new SnapshotFiles(DurableFiles.parentOf(journal)), StorageDirectory.SNAPSHOTS + suffix);
+  /**
+   * Returns a quarantined log's newest readable snapshot, or {@link LogState#EMPTY} if it has none.
+   */
+  static LogState readNewestSnapshot(Path segmentFolder) throws IOException {
+    String suffix =
+        segmentFolder.getFileName().toString().substring(StorageDirectory.JOURNAL.length());
+    return RepairBaseState.readNewestSnapshot(
+        new SnapshotFiles(DurableFiles.parentOf(segmentFolder)),
+        StorageDirectory.SNAPSHOTS + suffix);
   }
 
   /** Moves a folder, if it exists, and flushes both parent directories. */
   private static void move(Path from, Path to) throws IOException {
     if (DurableFiles.exists(from)) {
       DurableFiles.rename(from, to);
-      DurableFiles.forceDirectory(DurableFiles.parentOf(to));
-      DurableFiles.forceDirectory(DurableFiles.parentOf(from));
+      DurableFiles.flushDirectory(DurableFiles.parentOf(to));
+      DurableFiles.flushDirectory(DurableFiles.parentOf(from));
     }
   }
 }

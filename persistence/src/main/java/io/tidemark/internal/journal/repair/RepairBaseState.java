@@ -31,69 +31,78 @@ final class RepairBaseState {
 
   private final SegmentLog log;
   private final SnapshotFiles snapshots;
-  private final Consumer<LogState> corrections;
-  private final List<SnapshotFiles.Key> damaged = new ArrayList<>();
+  private final Consumer<LogState> onStateCorrected;
+  private final List<SnapshotFiles.Key> damagedSnapshots = new ArrayList<>();
   private LogState state;
   private boolean isSaved;
-  private long deleted;
-  private long durable;
+  private long deletedSequenceNr;
+  private long durableSequenceNr;
 
   /**
    * Reads the log's snapshots, and determines how far the log was deleted and flushed.
    *
-   * @param latest the last state that the log's actor had in this process
-   * @param corrections receives a corrected state, which replaces {@code latest}
+   * @param latestState the last state that the log's actor had in this process
+   * @param onStateCorrected receives a corrected state, which replaces {@code latestState}
    */
   RepairBaseState(
-      SegmentLog log, SnapshotFiles snapshots, LogState latest, Consumer<LogState> corrections)
+      SegmentLog log,
+      SnapshotFiles snapshots,
+      LogState latestState,
+      Consumer<LogState> onStateCorrected)
       throws IOException {
-    this.corrections = corrections;
+    this.onStateCorrected = onStateCorrected;
     this.log = log;
     this.snapshots = snapshots;
-    this.state = latest;
-    this.isSaved = latest.sequenceNr() == 0;
+    this.state = latestState;
+    this.isSaved = latestState.sequenceNr() == 0;
     for (SnapshotFiles.Key key : snapshots.list(log.persistenceId)) {
       considerSnapshot(key);
     }
     try {
-      log.settle();
-      deleted = log.deleted();
+      log.flushOrRecover();
+      deletedSequenceNr = log.deletedSequenceNr();
     } catch (IOException e) {
-      if (!LogDamage.isIn(e)) {
+      if (!LogDamage.isCauseOf(e)) {
         throw e;
       }
       inferCheckpoint();
     }
   }
 
-  /** Adopts a snapshot as the base state unless a newer state is known, or notes that the snapshot is damaged. */
+  /**
+   * Adopts a snapshot as the base state unless a newer state is known, or notes that the snapshot
+   * is damaged.
+   */
   private void considerSnapshot(SnapshotFiles.Key key) throws IOException {
     try {
       Optional<SnapshotFiles.Content> content = snapshots.load(log.persistenceId, key);
       if (content.isEmpty()) {
-        damaged.add(key);
+        damagedSnapshots.add(key);
       } else if (key.sequenceNr() >= state.sequenceNr()) {
-        state = stateIn(content.get());
+        state = deserializeState(content.get());
         isSaved = true;
       }
     } catch (UnreadableFileException e) {
-      damaged.add(key);
+      damagedSnapshots.add(key);
     } catch (NoSuchFileException deletedMeanwhile) {
       // A newer snapshot has replaced it.
     }
   }
 
-  private static LogState stateIn(SnapshotFiles.Content content) throws IOException {
+  private static LogState deserializeState(SnapshotFiles.Content content) throws IOException {
     return (LogState) new LogSerializer(null).fromBinary(content.payload(), content.manifest());
   }
 
-  /** Returns the state in the newest readable snapshot, or {@link LogState#EMPTY} if there is none. */
-  static LogState newestIn(SnapshotFiles snapshots, String persistenceId) throws IOException {
+  /**
+   * Returns the state in the newest readable snapshot, or {@link LogState#EMPTY} if there is none.
+   */
+  static LogState readNewestSnapshot(SnapshotFiles snapshots, String persistenceId)
+      throws IOException {
     for (SnapshotFiles.Key key : snapshots.list(persistenceId)) {
       try {
-        Optional<SnapshotFiles.Content> content = snapshots.look(persistenceId, key);
+        Optional<SnapshotFiles.Content> content = snapshots.read(persistenceId, key);
         if (content.isPresent()) {
-          return stateIn(content.get());
+          return deserializeState(content.get());
         }
       } catch (UnreadableFileException | NoSuchFileException lost) {
         // Try an older snapshot. The batches of an earlier compaction are valid too.
@@ -113,10 +122,14 @@ final class RepairBaseState {
     } catch (DamagedLogException | UnreadableFileException e) {
       checkpoint = LogCheckpoint.NONE;
     }
-    List<Path> files = DamagedSegment.filesIn(log.folder());
-    long first = files.isEmpty() ? Long.MAX_VALUE : SegmentFiles.firstSequenceNrIn(files.get(0));
-    deleted = Math.max(checkpoint.deleted(), Math.min(first, state.firstLiveSequenceNr()) - 1);
-    durable = Math.max(checkpoint.durable(), state.sequenceNr());
+    List<Path> files = DamagedSegment.listFiles(log.folder());
+    long firstSequenceNr =
+        files.isEmpty() ? Long.MAX_VALUE : SegmentFiles.firstSequenceNrOf(files.get(0));
+    deletedSequenceNr =
+        Math.max(
+            checkpoint.deletedSequenceNr(),
+            Math.min(firstSequenceNr, state.firstLiveSequenceNr()) - 1);
+    durableSequenceNr = Math.max(checkpoint.durableSequenceNr(), state.sequenceNr());
   }
 
   LogState state() {
@@ -124,32 +137,38 @@ final class RepairBaseState {
   }
 
   /** Returns the highest deleted sequence number. */
-  long deleted() {
-    return deleted;
+  long deletedSequenceNr() {
+    return deletedSequenceNr;
   }
 
-  /** Returns the highest sequence number that a log which is too damaged to open is known to have had, or 0 if the log could be opened. */
-  long durable() {
-    return durable;
+  /**
+   * Returns the highest sequence number that a log which is too damaged to open is known to have
+   * had, or 0 if the log could be opened.
+   */
+  long durableSequenceNr() {
+    return durableSequenceNr;
   }
 
-  /** Rewrites the log's checkpoint file, and replaces damaged or missing snapshots with the base state. */
-  void restoreMarksAndSnapshots() throws IOException {
-    log.restoreMarks(new LogCheckpoint(deleted, durable, 0, 0));
-    if (!damaged.isEmpty()
+  /**
+   * Rewrites the log's checkpoint file, and replaces damaged or missing snapshots with the base
+   * state.
+   */
+  void restoreCheckpointAndSnapshots() throws IOException {
+    log.restoreCheckpoint(new LogCheckpoint(deletedSequenceNr, durableSequenceNr, 0, 0));
+    if (!damagedSnapshots.isEmpty()
         || (state.sequenceNr() > 0 && snapshots.list(log.persistenceId).isEmpty())) {
-      save();
-      snapshots.delete(log.persistenceId, damaged);
+      ensureSnapshotSaved();
+      snapshots.delete(log.persistenceId, damagedSnapshots);
     }
   }
 
   /** Stores a corrected state, from which the log's next recovery begins. */
-  void replace(LogState corrected) throws IOException {
+  void replaceState(LogState corrected) throws IOException {
     List<SnapshotFiles.Key> older = snapshots.list(log.persistenceId);
-    long newest = older.stream().mapToLong(SnapshotFiles.Key::timestamp).max().orElse(0);
+    long newestTimestamp = older.stream().mapToLong(SnapshotFiles.Key::timestamp).max().orElse(0);
     state = corrected;
-    saveAt(Math.max(newest + 1, System.currentTimeMillis()));
-    corrections.accept(corrected);
+    saveSnapshot(Math.max(newestTimestamp + 1, System.currentTimeMillis()));
+    onStateCorrected.accept(corrected);
     snapshots.delete(log.persistenceId, older);
   }
 
@@ -157,15 +176,15 @@ final class RepairBaseState {
    * Saves the state as a snapshot, unless that is already done. Replay could not rebuild it,
    * because a repair does not restore lost events that had no batches.
    */
-  void save() throws IOException {
+  void ensureSnapshotSaved() throws IOException {
     if (!isSaved) {
-      saveAt(System.currentTimeMillis());
+      saveSnapshot(System.currentTimeMillis());
     }
   }
 
-  private void saveAt(long timestamp) throws IOException {
+  private void saveSnapshot(long timestamp) throws IOException {
     SnapshotFiles.Key key = new SnapshotFiles.Key(state.sequenceNr(), timestamp);
-    snapshots.save(log.persistenceId, key, LogStateRecovery.contentOf(state), () -> {});
+    snapshots.save(log.persistenceId, key, LogStateRecovery.serialize(state), () -> {});
     isSaved = true;
   }
 }

@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 
 /**
  * The broker's entry point for repairing damaged log files, which avoids copying a whole partition
- * because of one bad sector. On the damaged node, {@link #step} advances the repair and reports
- * which record batches are missing. On the other replicas' nodes, {@link #supply} reads those
+ * because of one bad sector. On the damaged node, {@link #runStep} advances the repair and reports
+ * which record batches are missing. On the other replicas' nodes, {@link #readBatches} reads those
  * batches. The broker carries them over the network.
  *
  * <p>The methods block on the disk. This class is thread-safe, but calls that change the same log
@@ -34,61 +34,63 @@ import org.slf4j.Logger;
 public final class ReplicaLogRepairer {
   private static final Logger LOG = EscapingLogger.of(ReplicaLogRepairer.class);
 
-  private static final int CLOSE_SECONDS = 3;
+  private static final int CLOSE_TIMEOUT_SECONDS = 3;
 
   private final SegmentLogRegistry logs;
   private final SnapshotFiles snapshots;
   private final QuarantineDirectory quarantine;
-  private final Function<String, LogState> latest;
-  private final BiConsumer<String, LogState> corrections;
+  private final Function<String, LogState> latestStates;
+  private final BiConsumer<String, LogState> onStateCorrected;
   private final BatchSalvager salvager = new BatchSalvager();
   private final Map<String, LogRepairAttempt> attempts = new ConcurrentHashMap<>();
 
   /** Lets {@code close} wait for the running steps, which share the read lock. */
-  private final ReadWriteLock steps = new ReentrantReadWriteLock();
+  private final ReadWriteLock stepLock = new ReentrantReadWriteLock();
 
-  private final LongAdder supplied = new LongAdder();
+  private final LongAdder suppliedBytes = new LongAdder();
   private volatile boolean closed;
 
   /**
    * Creates the repairer for all logs of one storage directory.
    *
-   * @param latest returns, by persistence ID, the last state that a log's actor had in this process
-   * @param corrections stores a state that a repair has corrected in its place
+   * @param latestStates returns, by persistence ID, the last state that a log's actor had in this
+   *     process
+   * @param onStateCorrected stores a state that a repair has corrected in its place
    */
   public ReplicaLogRepairer(
       SegmentLogRegistry logs,
       SnapshotFiles snapshots,
       QuarantineDirectory quarantine,
-      Function<String, LogState> latest,
-      BiConsumer<String, LogState> corrections) {
-    this.corrections = corrections;
+      Function<String, LogState> latestStates,
+      BiConsumer<String, LogState> onStateCorrected) {
+    this.onStateCorrected = onStateCorrected;
     this.logs = logs;
     this.snapshots = snapshots;
     this.quarantine = quarantine;
-    this.latest = latest;
+    this.latestStates = latestStates;
   }
 
   /**
    * Does the next step in repairing a log, or the first one of a new attempt.
    *
    * @param batches another replica's batches for the range that the last step reported as missing
-   * @param isStopped whether no actor uses the log until the attempt ends
+   * @param isReplicaStopped whether no actor uses the log until the attempt ends
    */
-  public RepairProgress step(String persistenceId, ReplacementBatches batches, boolean isStopped) {
-    steps.readLock().lock();
+  public RepairProgress runStep(
+      String persistenceId, ReplacementBatches batches, boolean isReplicaStopped) {
+    stepLock.readLock().lock();
     try {
-      return doStep(persistenceId, batches, isStopped);
+      return runStepLocked(persistenceId, batches, isReplicaStopped);
     } finally {
-      steps.readLock().unlock();
+      stepLock.readLock().unlock();
     }
   }
 
-  private RepairProgress doStep(
-      String persistenceId, ReplacementBatches batches, boolean isStopped) {
+  private RepairProgress runStepLocked(
+      String persistenceId, ReplacementBatches batches, boolean isReplicaStopped) {
     RepairProgress progress;
     try {
-      progress = attempt(persistenceId).step(batches, isStopped);
+      progress = getOrStartAttempt(persistenceId).runStep(batches, isReplicaStopped);
     } catch (IOException | RuntimeException e) {
       LOG.debug("A step in repairing [{}] failed", persistenceId, e);
       progress = new RepairProgress.Failed(e.toString());
@@ -100,8 +102,8 @@ public final class ReplicaLogRepairer {
   }
 
   /** Returns the log's repair in progress, or starts a new one. */
-  private LogRepairAttempt attempt(String persistenceId) throws IOException {
-    logs.files().check();
+  private LogRepairAttempt getOrStartAttempt(String persistenceId) throws IOException {
+    logs.fileHandles().checkUsable();
     if (closed) {
       throw new IOException("The storage is closed");
     }
@@ -111,8 +113,8 @@ public final class ReplicaLogRepairer {
           new RepairBaseState(
               log,
               snapshots,
-              latest.apply(persistenceId),
-              corrected -> corrections.accept(persistenceId, corrected));
+              latestStates.apply(persistenceId),
+              corrected -> onStateCorrected.accept(persistenceId, corrected));
       attempts.put(persistenceId, new LogRepairAttempt(log, base));
     }
     return attempts.get(persistenceId);
@@ -136,11 +138,11 @@ public final class ReplicaLogRepairer {
    */
   public void close() throws InterruptedException {
     closed = true;
-    if (steps.writeLock().tryLock(CLOSE_SECONDS, TimeUnit.SECONDS)) {
+    if (stepLock.writeLock().tryLock(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
       try {
         List.copyOf(attempts.keySet()).forEach(this::abandon);
       } finally {
-        steps.writeLock().unlock();
+        stepLock.writeLock().unlock();
       }
     }
   }
@@ -151,48 +153,58 @@ public final class ReplicaLogRepairer {
    * @param maxBytes the first batch may exceed it
    * @return empty when none of them has an intact copy of the first batch
    */
-  public byte[] supply(String persistenceId, MissingRange range, int maxBytes) throws IOException {
+  public byte[] readBatches(String persistenceId, MissingRange range, int maxBytes)
+      throws IOException {
     Path folder = logs.folder(persistenceId);
-    byte[] found =
-        range.isCleaned()
-            ? salvager.readCleaned(folder, stateOf(persistenceId), range, maxBytes)
+    byte[] batches =
+        range.isCompacted()
+            ? salvager.readCompacted(folder, loadLatestState(persistenceId), range, maxBytes)
             : salvager.read(folder, range, maxBytes);
-    for (Path old : quarantine.journalsOf(folder.getFileName().toString())) {
-      if (found.length == 0) {
-        found =
-            range.isCleaned()
-                ? salvager.readCleaned(old, QuarantineDirectory.stateOf(old), range, maxBytes)
-                : salvager.read(old, range, maxBytes);
+    for (Path quarantinedCopy : quarantine.listCopies(folder.getFileName().toString())) {
+      if (batches.length == 0) {
+        batches =
+            range.isCompacted()
+                ? salvager.readCompacted(
+                    quarantinedCopy,
+                    QuarantineDirectory.readNewestSnapshot(quarantinedCopy),
+                    range,
+                    maxBytes)
+                : salvager.read(quarantinedCopy, range, maxBytes);
       }
     }
-    supplied.add(found.length);
-    return found;
+    suppliedBytes.add(batches.length);
+    return batches;
   }
 
-  /** Returns the last state that the log's actor had in this process, or else its newest readable snapshot. */
-  private LogState stateOf(String persistenceId) throws IOException {
-    LogState state = latest.apply(persistenceId);
-    return state.sequenceNr() > 0 ? state : RepairBaseState.newestIn(snapshots, persistenceId);
+  /**
+   * Returns the last state that the log's actor had in this process, or else its newest readable
+   * snapshot.
+   */
+  private LogState loadLatestState(String persistenceId) throws IOException {
+    LogState state = latestStates.apply(persistenceId);
+    return state.sequenceNr() > 0
+        ? state
+        : RepairBaseState.readNewestSnapshot(snapshots, persistenceId);
   }
 
   /** Returns whether compaction may have removed the range's first batch. Does not block. */
-  public boolean hasCleaned(String persistenceId, MissingRange range) {
-    return range.from() < latest.apply(persistenceId).cleaning().highWatermark();
+  public boolean mayHaveCompacted(String persistenceId, MissingRange range) {
+    return range.fromOffset() < latestStates.apply(persistenceId).compaction().highWatermark();
   }
 
   /** Returns the total size of the batches that this node has read for other replicas' repairs. */
   public long suppliedBytes() {
-    return supplied.sum();
+    return suppliedBytes.sum();
   }
 
   /** Deletes those segments of a quarantined log whose records its replacement has on disk. */
   public void trimQuarantined(String persistenceId) throws IOException {
-    LogState state = latest.apply(persistenceId);
-    long copied = state.highWatermark();
-    if (copied > 0 && !state.isHalfCopied()) {
-      logs.log(persistenceId).settle();
-      for (Path old : quarantine.journalsOf(LogFolderNames.encode(persistenceId))) {
-        BatchSalvager.deleteBelow(old, copied);
+    LogState state = latestStates.apply(persistenceId);
+    long copiedToOffset = state.highWatermark();
+    if (copiedToOffset > 0 && !state.isPartiallyCopied()) {
+      logs.log(persistenceId).flushOrRecover();
+      for (Path quarantinedCopy : quarantine.listCopies(LogFolderNames.encode(persistenceId))) {
+        BatchSalvager.deleteBelow(quarantinedCopy, copiedToOffset);
       }
     }
   }

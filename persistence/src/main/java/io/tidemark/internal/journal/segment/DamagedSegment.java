@@ -16,7 +16,7 @@ import java.util.List;
  * as zeros, and so does a missing file.
  */
 public final class DamagedSegment extends Segment {
-  private static final int PAGE = 4096;
+  private static final int PAGE_BYTES = 4096;
 
   private boolean faulty;
 
@@ -25,36 +25,40 @@ public final class DamagedSegment extends Segment {
   }
 
   /** Lists the segment files in a folder, oldest first. */
-  public static List<Path> filesIn(Path folder) throws IOException {
+  public static List<Path> listFiles(Path folder) throws IOException {
     return DurableFiles.list(folder).stream()
-        .filter(file -> SegmentHeader.of(file, ByteBuffer.allocate(0), 0).isPresent())
+        .filter(
+            file -> SegmentHeader.decodeOrReconstruct(file, ByteBuffer.allocate(0), 0).isPresent())
         .toList();
   }
 
   /**
    * Opens a segment file, even if its header is damaged or the file has disappeared.
    *
-   * @param file one of {@link #filesIn}
+   * @param file one of {@link #listFiles}
    */
   public static DamagedSegment open(FileHandlePool files, Path file) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(0);
     long size = 0;
     try {
-      size = UnreadableFileException.reading(file, 0, () -> Files.size(file));
-      bytes = SegmentHeader.bytesIn(file);
+      size = UnreadableFileException.wrapReadErrors(file, 0, () -> Files.size(file));
+      bytes = SegmentHeader.readBytes(file);
     } catch (UnreadableFileException | NoSuchFileException e) {
       // Continue without the header: the file name also has the first sequence number and the salt.
     }
-    SegmentHeader.check(file, bytes);
-    SegmentHeader header = SegmentHeader.of(file, bytes, size).orElseThrow();
+    SegmentHeader.checkFormatVersion(file, bytes);
+    SegmentHeader header = SegmentHeader.decodeOrReconstruct(file, bytes, size).orElseThrow();
     DamagedSegment segment = new DamagedSegment(files, file, header, size);
     segment.faulty = !header.encode().equals(bytes);
     return segment;
   }
 
-  /** Returns a cursor that starts reading at the byte position. Use {@link EntryCursor#search} to skip damaged entries. */
+  /**
+   * Returns a cursor that starts reading at the byte position. Use {@link
+   * EntryCursor#advanceSkippingDamage} to skip damaged entries.
+   */
   public EntryCursor cursorAt(long position) {
-    return new EntryCursor(this, position, allocated());
+    return new EntryCursor(this, position, allocatedBytes());
   }
 
   /** Returns whether the header is damaged, or a read has failed so far. */
@@ -68,16 +72,19 @@ public final class DamagedSegment extends Segment {
       return;
     }
     // Retry page by page, so that one bad sector does not lose the data around it.
-    for (long at = position; into.hasRemaining(); ) {
-      int length = (int) Math.min(into.remaining(), PAGE - at % PAGE);
+    for (long pagePosition = position; into.hasRemaining(); ) {
+      int length = (int) Math.min(into.remaining(), PAGE_BYTES - pagePosition % PAGE_BYTES);
       ByteBuffer page = ByteBuffer.allocate(length);
-      tryToRead(page, at);
+      tryToRead(page, pagePosition);
       into.put(page.clear());
-      at += length;
+      pagePosition += length;
     }
   }
 
-  /** Reads into the buffer. If the file is unreadable or missing, marks the segment as faulty and returns false. */
+  /**
+   * Reads into the buffer. If the file is unreadable or missing, marks the segment as faulty and
+   * returns false.
+   */
   private boolean tryToRead(ByteBuffer into, long position) throws IOException {
     int start = into.position();
     try {

@@ -1,7 +1,7 @@
 package io.tidemark.internal.journal.segment;
 
-import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The serialized events of one Akka {@code AtomicWrite}, on their way from the journal plugin to a
@@ -35,11 +35,11 @@ public record EncodedAtomicWrite(
     this(persistenceId, firstSequenceNr, lastSequenceNr, bytes, Boundary.NONE);
   }
 
-  public int count() {
+  public int entryCount() {
     return (int) (lastSequenceNr - firstSequenceNr) + 1;
   }
 
-  public int size() {
+  public int sizeInBytes() {
     return bytes == null ? 0 : bytes.remaining();
   }
 }

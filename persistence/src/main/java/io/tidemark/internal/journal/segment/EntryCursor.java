@@ -10,19 +10,19 @@ import java.nio.charset.StandardCharsets;
  * verifies each entry's checksum.
  */
 public final class EntryCursor {
-  private static final int CHUNK = 128 * 1024;
-  private static final int LITTLE = 4 * 1024;
+  private static final int READ_AHEAD_BYTES = 128 * 1024;
+  private static final int SMALL_READ_AHEAD_BYTES = 4 * 1024;
 
   private final Segment segment;
   private final long limit;
 
-  /** The file's bytes from {@link #chunkAt} on. */
+  /** The file's bytes from {@link #chunkPosition} on. */
   private ByteBuffer chunk;
 
-  private long chunkAt;
-  private long entryAt;
+  private long chunkPosition;
+  private long entryPosition;
   private long position;
-  private int ahead = CHUNK;
+  private int readAheadBytes = READ_AHEAD_BYTES;
 
   /**
    * Creates a cursor before the entry at the position. It does not read bytes at or after the
@@ -33,7 +33,7 @@ public final class EntryCursor {
         segment,
         position,
         limit,
-        ByteBuffer.allocate((int) Math.min(CHUNK, Math.max(0, limit - position))));
+        ByteBuffer.allocate((int) Math.min(READ_AHEAD_BYTES, Math.max(0, limit - position))));
   }
 
   /** Creates a cursor that reads into the caller's buffer. */
@@ -45,39 +45,44 @@ public final class EntryCursor {
   }
 
   /** Reduces the read-ahead, for a reader that stops after a few entries. */
-  public void readLittleAhead() {
-    ahead = LITTLE;
+  public void reduceReadAhead() {
+    readAheadBytes = SMALL_READ_AHEAD_BYTES;
   }
 
   /** Moves to the next entry. Returns false, and does not move, if there is no valid entry. */
   public boolean advance() throws IOException {
     long available = limit - position;
-    if (available < EntryFormat.FIXED || !load(EntryFormat.FIXED)) {
+    if (available < EntryFormat.HEADER_SIZE || !ensureBuffered(EntryFormat.HEADER_SIZE)) {
       return false;
     }
-    int at = (int) (position - chunkAt);
-    if (!EntryFormat.isPlausible(chunk, at, available)) {
+    int index = (int) (position - chunkPosition);
+    if (!EntryFormat.hasValidLengths(chunk, index, available)) {
       return false;
     }
-    int length = chunk.getInt(at + EntryFormat.LENGTH);
-    if (!load(length)) {
+    int length = chunk.getInt(index + EntryFormat.LENGTH);
+    if (!ensureBuffered(length)) {
       return false;
     }
-    at = (int) (position - chunkAt);
+    index = (int) (position - chunkPosition);
     int crc =
-        EntryFormat.crc(chunk, at, length, EntryFormat.saltAt(segment.header.salt(), position));
-    if (crc != chunk.getInt(at + EntryFormat.CRC)) {
+        EntryFormat.crc(chunk, index, length, EntryFormat.saltAt(segment.header.salt(), position));
+    if (crc != chunk.getInt(index + EntryFormat.CRC)) {
       return false;
     }
-    entryAt = position;
+    entryPosition = position;
     position += length;
     return true;
   }
 
-  /** Moves to the next valid entry, skipping any damaged bytes by trying each multiple of 8. Returns false if no valid entry is left. */
-  public boolean search() throws IOException {
-    for (; limit - position >= EntryFormat.FIXED; position += 8) {
-      if (load(EntryFormat.FIXED) && chunk.getInt((int) (position - chunkAt)) != 0 && advance()) {
+  /**
+   * Moves to the next valid entry, skipping any damaged bytes by trying each multiple of 8. Returns
+   * false if no valid entry is left.
+   */
+  public boolean advanceSkippingDamage() throws IOException {
+    for (; limit - position >= EntryFormat.HEADER_SIZE; position += 8) {
+      if (ensureBuffered(EntryFormat.HEADER_SIZE)
+          && chunk.getInt((int) (position - chunkPosition)) != 0
+          && advance()) {
         return true;
       }
     }
@@ -88,25 +93,27 @@ public final class EntryCursor {
    * Makes this many bytes from the current position available in the buffer, reusing those that are
    * already there. Returns false if the file ends before that.
    */
-  private boolean load(int bytes) throws IOException {
-    if (position >= chunkAt && position + bytes <= chunkAt + chunk.limit()) {
+  private boolean ensureBuffered(int bytes) throws IOException {
+    if (position >= chunkPosition && position + bytes <= chunkPosition + chunk.limit()) {
       return true;
     }
-    int kept = (int) Math.max(0, chunkAt + chunk.limit() - position);
-    if (position < chunkAt || kept > chunk.limit()) {
-      kept = 0;
+    int keptBytes = (int) Math.max(0, chunkPosition + chunk.limit() - position);
+    if (position < chunkPosition || keptBytes > chunk.limit()) {
+      keptBytes = 0;
     }
     ByteBuffer next = bytes > chunk.capacity() ? ByteBuffer.allocate(bytes) : chunk;
-    if (next != chunk || kept < chunk.limit()) {
-      next.put(0, chunk, chunk.limit() - kept, kept);
+    if (next != chunk || keptBytes < chunk.limit()) {
+      next.put(0, chunk, chunk.limit() - keptBytes, keptBytes);
     }
     // After a large entry only the next header is read, because the reader may stop here.
     int bytesToRead =
-        Math.min(next.capacity(), bytes < ahead / 4 ? ahead : bytes + EntryFormat.FIXED);
-    next.clear().position(kept).limit((int) Math.min(bytesToRead, limit - position));
+        Math.min(
+            next.capacity(),
+            bytes < readAheadBytes / 4 ? readAheadBytes : bytes + EntryFormat.HEADER_SIZE);
+    next.clear().position(keptBytes).limit((int) Math.min(bytesToRead, limit - position));
     chunk = next;
-    chunkAt = position;
-    segment.read(chunk, position + kept);
+    chunkPosition = position;
+    segment.read(chunk, position + keptBytes);
     chunk.flip();
     return chunk.limit() >= bytes;
   }
@@ -118,55 +125,63 @@ public final class EntryCursor {
 
   /** Adds the current entry to the segment's index. */
   public void addToIndex() {
-    segment.index.add(chunk, field(0), entryAt);
+    segment.index.add(chunk, fieldIndex(0), entryPosition);
   }
 
   /** Returns the byte position of the current entry in the file. */
-  public long entryAt() {
-    return entryAt;
+  public long entryPosition() {
+    return entryPosition;
   }
 
   /** Returns the index in the read buffer of the current entry's field at this offset. */
-  private int field(int offset) {
-    return (int) (entryAt - chunkAt) + offset;
+  private int fieldIndex(int fieldOffset) {
+    return (int) (entryPosition - chunkPosition) + fieldOffset;
   }
 
   public long sequenceNr() {
-    return chunk.getLong(field(EntryFormat.SEQUENCE_NR));
+    return chunk.getLong(fieldIndex(EntryFormat.SEQUENCE_NR));
   }
 
   /** Returns the sequence number of the preceding entry, which each entry stores to reveal gaps. */
   public long previousSequenceNr() {
-    return chunk.getLong(field(EntryFormat.PREVIOUS));
+    return chunk.getLong(fieldIndex(EntryFormat.PREVIOUS_SEQUENCE_NR));
   }
 
-  /** Returns the sequence number up to which the log had been flushed when the current entry was written. */
+  /**
+   * Returns the sequence number up to which the log had been flushed when the current entry was
+   * written.
+   */
   public long durableSequenceNr() {
-    return chunk.getLong(field(EntryFormat.DURABLE));
+    return chunk.getLong(fieldIndex(EntryFormat.DURABLE_SEQUENCE_NR));
   }
 
   /** Returns whether the next entry belongs to the same atomic write as the current one. */
-  public boolean continues() {
-    return (chunk.get(field(EntryFormat.FLAGS)) & EntryFormat.CONTINUES) != 0;
+  public boolean continuesAtomicWrite() {
+    return (chunk.get(fieldIndex(EntryFormat.FLAGS)) & EntryFormat.CONTINUES) != 0;
   }
 
-  private int stringLength(int offset) {
-    return Short.toUnsignedInt(chunk.getShort(field(offset)));
+  private int stringLength(int fieldOffset) {
+    return Short.toUnsignedInt(chunk.getShort(fieldIndex(fieldOffset)));
   }
 
   /** Returns the current entry's serialized event, which is valid only until the cursor moves. */
   public ByteBuffer payload() {
-    return chunk.slice(payloadAt(), chunk.getInt(field(EntryFormat.PAYLOAD_LENGTH)));
+    return chunk.slice(payloadIndex(), chunk.getInt(fieldIndex(EntryFormat.PAYLOAD_LENGTH)));
   }
 
-  /** Returns the location of the current entry's serialized event in the file, for a zero-copy transfer. */
+  /**
+   * Returns the location of the current entry's serialized event in the file, for a zero-copy
+   * transfer.
+   */
   public FileRegion payloadRegion() {
     return new FileRegion(
-        segment, chunkAt + payloadAt(), chunk.getInt(field(EntryFormat.PAYLOAD_LENGTH)));
+        segment,
+        chunkPosition + payloadIndex(),
+        chunk.getInt(fieldIndex(EntryFormat.PAYLOAD_LENGTH)));
   }
 
-  private int payloadAt() {
-    return field(EntryFormat.FIXED)
+  private int payloadIndex() {
+    return fieldIndex(EntryFormat.HEADER_SIZE)
         + stringLength(EntryFormat.MANIFEST_LENGTH)
         + stringLength(EntryFormat.EVENT_MANIFEST_LENGTH)
         + stringLength(EntryFormat.WRITER_LENGTH);
@@ -174,23 +189,23 @@ public final class EntryCursor {
 
   /** Decodes the current entry. Its payload is valid only until the cursor moves. */
   public StoredEntry entry() {
-    int manifest = stringLength(EntryFormat.MANIFEST_LENGTH);
-    int eventManifest = stringLength(EntryFormat.EVENT_MANIFEST_LENGTH);
-    int writer = stringLength(EntryFormat.WRITER_LENGTH);
-    int at = field(EntryFormat.FIXED);
+    int manifestLength = stringLength(EntryFormat.MANIFEST_LENGTH);
+    int eventManifestLength = stringLength(EntryFormat.EVENT_MANIFEST_LENGTH);
+    int writerUuidLength = stringLength(EntryFormat.WRITER_LENGTH);
+    int index = fieldIndex(EntryFormat.HEADER_SIZE);
     return new StoredEntry(
         sequenceNr(),
-        chunk.getLong(field(EntryFormat.TIMESTAMP)),
-        chunk.getInt(field(EntryFormat.SERIALIZER_ID)),
-        utf8(at, manifest),
-        utf8(at + manifest, eventManifest),
-        utf8(at + manifest + eventManifest, writer),
+        chunk.getLong(fieldIndex(EntryFormat.TIMESTAMP)),
+        chunk.getInt(fieldIndex(EntryFormat.SERIALIZER_ID)),
+        readUtf8(index, manifestLength),
+        readUtf8(index + manifestLength, eventManifestLength),
+        readUtf8(index + manifestLength + eventManifestLength, writerUuidLength),
         payload());
   }
 
-  private String utf8(int at, int length) {
+  private String readUtf8(int index, int length) {
     byte[] bytes = new byte[length];
-    chunk.get(at, bytes);
+    chunk.get(index, bytes);
     return new String(bytes, StandardCharsets.UTF_8);
   }
 }

@@ -20,37 +20,38 @@ public final class EntryEncoder {
 
     /** Returns the checksum of the bytes between the two positions. */
     default int checksum(ByteBuffer written, int from, int to) {
-      return Crc32cCombiner.of(written, from, to);
+      return Crc32cCombiner.checksum(written, from, to);
     }
   }
 
   private static final byte[] ZEROS = new byte[8];
 
   /**
-   * A buffer above this size is replaced by a smaller one if it has more than {@link #MAX_ROOM}
-   * times the written size.
+   * A buffer above this size is replaced by a smaller one if it has more than {@link
+   * #MAX_OVERSIZE_FACTOR} times the written size.
    */
-  private static final int SMALL = 16 * 1024;
+  private static final int SMALL_BUFFER_BYTES = 16 * 1024;
 
-  private static final int MAX_ROOM = 8;
+  private static final int MAX_OVERSIZE_FACTOR = 8;
 
   private final WriteBufferPool buffers;
-  private ByteBuffer bytes;
+  private ByteBuffer buffer;
 
   /**
    * Creates an encoder with a buffer from the pool.
    *
-   * @param expected initial size of the buffer
+   * @param expectedBytes initial size of the buffer
    */
-  public EntryEncoder(WriteBufferPool buffers, int expected) {
+  public EntryEncoder(WriteBufferPool buffers, int expectedBytes) {
     this.buffers = buffers;
-    this.bytes = buffers.take(expected);
+    this.buffer = buffers.acquire(expectedBytes);
   }
 
   /**
-   * Appends one entry, without the checksum and the other fields that {@link EntryFormat#seal} sets later.
+   * Appends one entry, without the checksum and the other fields that {@link
+   * EntryFormat#completeHeaders} sets later.
    *
-   * @param continues whether another entry of the same atomic write follows
+   * @param continuesAtomicWrite whether another entry of the same atomic write follows
    */
   public void add(
       long sequenceNr,
@@ -59,73 +60,78 @@ public final class EntryEncoder {
       String manifest,
       String eventManifest,
       String writerUuid,
-      boolean continues,
+      boolean continuesAtomicWrite,
       PayloadWriter payload) {
-    byte[] manifestUtf8 = utf8("serializer manifest", manifest);
-    byte[] eventManifestUtf8 = utf8("event manifest", eventManifest);
-    byte[] writerUtf8 = utf8("writer uuid", writerUuid);
-    int start = bytes.position();
-    int payloadAt =
+    byte[] manifestUtf8 = encodeUtf8("serializer manifest", manifest);
+    byte[] eventManifestUtf8 = encodeUtf8("event manifest", eventManifest);
+    byte[] writerUtf8 = encodeUtf8("writer uuid", writerUuid);
+    int start = buffer.position();
+    int payloadStart =
         start
-            + EntryFormat.FIXED
+            + EntryFormat.HEADER_SIZE
             + manifestUtf8.length
             + eventManifestUtf8.length
             + writerUtf8.length;
-    reserve(payloadAt + 8);
-    bytes.position(start + EntryFormat.FIXED);
-    bytes.put(manifestUtf8).put(eventManifestUtf8).put(writerUtf8);
-    int payloadEnd = writePayload(payloadAt, payload);
-    reserve(payloadEnd + 8);
-    int length = EntryFormat.padded(payloadEnd - start);
-    bytes.position(payloadEnd).put(ZEROS, 0, length - (payloadEnd - start));
-    bytes.putInt(start + EntryFormat.LENGTH, length);
-    if (EntryFormat.hasPrecomputedChecksum(payloadEnd - payloadAt)) {
-      bytes.putInt(start + EntryFormat.CRC, payload.checksum(bytes, payloadAt, payloadEnd));
+    ensureCapacity(payloadStart + 8);
+    buffer.position(start + EntryFormat.HEADER_SIZE);
+    buffer.put(manifestUtf8).put(eventManifestUtf8).put(writerUtf8);
+    int payloadEnd = writePayload(payloadStart, payload);
+    ensureCapacity(payloadEnd + 8);
+    int length = EntryFormat.paddedLength(payloadEnd - start);
+    buffer.position(payloadEnd).put(ZEROS, 0, length - (payloadEnd - start));
+    buffer.putInt(start + EntryFormat.LENGTH, length);
+    if (EntryFormat.hasPrecomputedChecksum(payloadEnd - payloadStart)) {
+      buffer.putInt(start + EntryFormat.CRC, payload.checksum(buffer, payloadStart, payloadEnd));
     }
-    bytes.putLong(start + EntryFormat.SEQUENCE_NR, sequenceNr);
-    bytes.putLong(start + EntryFormat.TIMESTAMP, timestamp);
-    bytes.putInt(start + EntryFormat.SERIALIZER_ID, serializerId);
-    bytes.putInt(start + EntryFormat.PAYLOAD_LENGTH, payloadEnd - payloadAt);
-    bytes.putShort(start + EntryFormat.MANIFEST_LENGTH, (short) manifestUtf8.length);
-    bytes.putShort(start + EntryFormat.EVENT_MANIFEST_LENGTH, (short) eventManifestUtf8.length);
-    bytes.putShort(start + EntryFormat.WRITER_LENGTH, (short) writerUtf8.length);
-    bytes.putShort(start + EntryFormat.FLAGS, (short) (continues ? (EntryFormat.CONTINUES << 8) : 0));
+    buffer.putLong(start + EntryFormat.SEQUENCE_NR, sequenceNr);
+    buffer.putLong(start + EntryFormat.TIMESTAMP, timestamp);
+    buffer.putInt(start + EntryFormat.SERIALIZER_ID, serializerId);
+    buffer.putInt(start + EntryFormat.PAYLOAD_LENGTH, payloadEnd - payloadStart);
+    buffer.putShort(start + EntryFormat.MANIFEST_LENGTH, (short) manifestUtf8.length);
+    buffer.putShort(start + EntryFormat.EVENT_MANIFEST_LENGTH, (short) eventManifestUtf8.length);
+    buffer.putShort(start + EntryFormat.WRITER_LENGTH, (short) writerUtf8.length);
+    buffer.putShort(
+        start + EntryFormat.FLAGS,
+        (short) (continuesAtomicWrite ? (EntryFormat.CONTINUES << 8) : 0));
   }
 
-  /** Writes the payload at the position, doubling the buffer until it fits, and returns the position after it. */
-  private int writePayload(int at, PayloadWriter payload) {
+  /**
+   * Writes the payload at the position, doubling the buffer until it fits, and returns the position
+   * after it.
+   */
+  private int writePayload(int position, PayloadWriter payload) {
     while (true) {
       try {
-        bytes.position(at);
-        payload.write(bytes);
-        return bytes.position();
+        buffer.position(position);
+        payload.write(buffer);
+        return buffer.position();
       } catch (BufferOverflowException e) {
-        bytes.position(at);
-        reserve(Math.multiplyExact(bytes.capacity(), 2));
+        buffer.position(position);
+        ensureCapacity(Math.multiplyExact(buffer.capacity(), 2));
       }
     }
   }
 
   /** Grows the buffer to at least this capacity, keeping its position and content. */
-  private void reserve(int capacity) {
-    if (capacity > EntryFormat.LONGEST) {
+  private void ensureCapacity(int capacity) {
+    if (capacity > EntryFormat.MAX_ENTRY_BYTES) {
       throw new IllegalArgumentException(
-          "An atomic write must not be longer than " + EntryFormat.LONGEST + " bytes");
+          "An atomic write must not be longer than " + EntryFormat.MAX_ENTRY_BYTES + " bytes");
     }
-    if (capacity > bytes.capacity()) {
-      ByteBuffer larger = buffers.take(Math.max(capacity, bytes.capacity() * 2));
-      larger.put(bytes.flip());
-      buffers.giveBack(bytes);
-      bytes = larger;
+    if (capacity > buffer.capacity()) {
+      ByteBuffer larger = buffers.acquire(Math.max(capacity, buffer.capacity() * 2));
+      larger.put(buffer.flip());
+      buffers.release(buffer);
+      buffer = larger;
     }
   }
 
   /** Encodes a string field as UTF-8, and throws if it is too long for an entry. */
-  private static byte[] utf8(String what, String text) {
+  private static byte[] encodeUtf8(String fieldName, String text) {
     byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
-    if (utf8.length > EntryFormat.LONGEST_STRING) {
+    if (utf8.length > EntryFormat.MAX_STRING_BYTES) {
       throw new IllegalArgumentException(
-          "The " + what + " is longer than " + EntryFormat.LONGEST_STRING + " bytes");
+          "The " + fieldName + " is longer than " + EntryFormat.MAX_STRING_BYTES + " bytes");
     }
     return utf8;
   }
@@ -135,17 +141,18 @@ public final class EntryEncoder {
    * write queue's memory limit counts only the bytes in use.
    */
   public ByteBuffer finish() {
-    bytes.flip();
-    if (bytes.capacity() > SMALL && bytes.capacity() / MAX_ROOM > bytes.limit()) {
-      ByteBuffer fitting = buffers.take(bytes.limit()).put(bytes).flip();
-      buffers.giveBack(bytes);
-      bytes = fitting;
+    buffer.flip();
+    if (buffer.capacity() > SMALL_BUFFER_BYTES
+        && buffer.capacity() / MAX_OVERSIZE_FACTOR > buffer.limit()) {
+      ByteBuffer fitting = buffers.acquire(buffer.limit()).put(buffer).flip();
+      buffers.release(buffer);
+      buffer = fitting;
     }
-    return bytes;
+    return buffer;
   }
 
   /** Returns the buffer to the pool after encoding has failed. */
-  public void abandon() {
-    buffers.giveBack(bytes);
+  public void releaseBuffer() {
+    buffers.release(buffer);
   }
 }

@@ -14,8 +14,8 @@ public final class EntryFormat {
   static final int LENGTH = 0;
   public static final int CRC = 4;
   public static final int SEQUENCE_NR = 8;
-  static final int PREVIOUS = 16;
-  static final int DURABLE = 24;
+  static final int PREVIOUS_SEQUENCE_NR = 16;
+  static final int DURABLE_SEQUENCE_NR = 24;
   static final int TIMESTAMP = 32;
   static final int SERIALIZER_ID = 40;
   static final int PAYLOAD_LENGTH = 44;
@@ -23,26 +23,30 @@ public final class EntryFormat {
   static final int EVENT_MANIFEST_LENGTH = 50;
   static final int WRITER_LENGTH = 52;
   static final int FLAGS = 54;
-  public static final int FIXED = 56;
+  public static final int HEADER_SIZE = 56;
 
   /** The flag that says that the next entry belongs to the same atomic write. */
   static final byte CONTINUES = 1;
 
-  static final int LONGEST_STRING = 0xffff;
+  static final int MAX_STRING_BYTES = 0xffff;
 
   /** Maximum size of an entry. An entry up to this size gets its own segment if necessary. */
-  static final int LONGEST = 1 << 30;
+  static final int MAX_ENTRY_BYTES = 1 << 30;
 
   private EntryFormat() {}
 
   /** Rounds a length up to a multiple of 8. */
-  static int padded(int length) {
+  static int paddedLength(int length) {
     return (length + 7) & ~7;
   }
 
-  /** Returns whether a payload is large enough for its checksum to be computed during encoding. The entry's checksum field then holds that value until {@link #seal} completes the entry. */
+  /**
+   * Returns whether a payload is large enough for its checksum to be computed during encoding. The
+   * entry's checksum field then holds that value until {@link #completeHeaders} completes the
+   * entry.
+   */
   static boolean hasPrecomputedChecksum(int payloadLength) {
-    return payloadLength >= Crc32cCombiner.WORTH_JOINING;
+    return payloadLength >= Crc32cCombiner.MIN_BYTES_TO_COMBINE;
   }
 
   /**
@@ -50,25 +54,29 @@ public final class EntryFormat {
    * log, and the checksums.
    *
    * @param position where the first entry will be in the segment
-   * @param previous the sequence number of the log's last entry before these
-   * @param durable the sequence number up to which the log has been flushed
+   * @param previousSequenceNr the sequence number of the log's last entry before these
+   * @param durableSequenceNr the sequence number up to which the log has been flushed
    */
-  public static void seal(
-      ByteBuffer entries, int segmentSalt, long position, long previous, long durable) {
-    long before = previous;
-    int at = entries.position();
-    while (at < entries.limit()) {
-      int length = entries.getInt(at + LENGTH);
-      entries.putLong(at + PREVIOUS, before);
-      entries.putLong(at + DURABLE, durable);
-      int salt = saltAt(segmentSalt, position + at - entries.position());
+  public static void completeHeaders(
+      ByteBuffer entries,
+      int segmentSalt,
+      long position,
+      long previousSequenceNr,
+      long durableSequenceNr) {
+    long predecessor = previousSequenceNr;
+    int entryStart = entries.position();
+    while (entryStart < entries.limit()) {
+      int length = entries.getInt(entryStart + LENGTH);
+      entries.putLong(entryStart + PREVIOUS_SEQUENCE_NR, predecessor);
+      entries.putLong(entryStart + DURABLE_SEQUENCE_NR, durableSequenceNr);
+      int salt = saltAt(segmentSalt, position + entryStart - entries.position());
       int crc =
-          hasPrecomputedChecksum(entries.getInt(at + PAYLOAD_LENGTH))
-              ? crcAround(entries, at, length, salt)
-              : crc(entries, at, length, salt);
-      entries.putInt(at + CRC, crc);
-      before = entries.getLong(at + SEQUENCE_NR);
-      at += length;
+          hasPrecomputedChecksum(entries.getInt(entryStart + PAYLOAD_LENGTH))
+              ? crcFromPayloadChecksum(entries, entryStart, length, salt)
+              : crc(entries, entryStart, length, salt);
+      entries.putInt(entryStart + CRC, crc);
+      predecessor = entries.getLong(entryStart + SEQUENCE_NR);
+      entryStart += length;
     }
   }
 
@@ -84,51 +92,62 @@ public final class EntryFormat {
   /** Returns the sequence number of the last of the encoded entries. */
   public static long lastSequenceNr(ByteBuffer entries) {
     long last = 0;
-    for (int at = entries.position(); at < entries.limit(); at += entries.getInt(at + LENGTH)) {
-      last = entries.getLong(at + SEQUENCE_NR);
+    for (int entryStart = entries.position();
+        entryStart < entries.limit();
+        entryStart += entries.getInt(entryStart + LENGTH)) {
+      last = entries.getLong(entryStart + SEQUENCE_NR);
     }
     return last;
   }
 
-  /** Computes an entry's CRC-32C, which covers the salt and everything after the checksum field. The salt ties the entry to its file and position. */
-  public static int crc(ByteBuffer bytes, int at, int length, int salt) {
+  /**
+   * Computes an entry's CRC-32C, which covers the salt and everything after the checksum field. The
+   * salt ties the entry to its file and position.
+   */
+  public static int crc(ByteBuffer bytes, int entryStart, int length, int salt) {
     CRC32C crc = new CRC32C();
     crc.update(salt >>> 24);
     crc.update(salt >>> 16);
     crc.update(salt >>> 8);
     crc.update(salt);
-    crc.update(bytes.slice(at + SEQUENCE_NR, length - SEQUENCE_NR));
+    crc.update(bytes.slice(entryStart + SEQUENCE_NR, length - SEQUENCE_NR));
     return (int) crc.getValue();
   }
 
   /**
    * Computes an entry's checksum from its payload's known checksum, without reading the payload.
    */
-  private static int crcAround(ByteBuffer bytes, int at, int length, int salt) {
-    int payloadLength = bytes.getInt(at + PAYLOAD_LENGTH);
-    int payloadAt = at + FIXED + stringsLength(bytes, at);
-    int payloadEnd = payloadAt + payloadLength;
-    int crc = crc(bytes, at, payloadAt - at, salt);
-    crc = Crc32cCombiner.join(crc, bytes.getInt(at + CRC), payloadLength);
-    return Crc32cCombiner.join(
-        crc, Crc32cCombiner.of(bytes, payloadEnd, at + length), at + length - payloadEnd);
+  private static int crcFromPayloadChecksum(
+      ByteBuffer bytes, int entryStart, int length, int salt) {
+    int payloadLength = bytes.getInt(entryStart + PAYLOAD_LENGTH);
+    int payloadStart = entryStart + HEADER_SIZE + stringsLength(bytes, entryStart);
+    int payloadEnd = payloadStart + payloadLength;
+    int crc = crc(bytes, entryStart, payloadStart - entryStart, salt);
+    crc = Crc32cCombiner.combine(crc, bytes.getInt(entryStart + CRC), payloadLength);
+    return Crc32cCombiner.combine(
+        crc,
+        Crc32cCombiner.checksum(bytes, payloadEnd, entryStart + length),
+        entryStart + length - payloadEnd);
   }
 
   /** Returns the total length in bytes of an entry's two manifests and its writer UUID. */
-  static int stringsLength(ByteBuffer bytes, int at) {
-    return Short.toUnsignedInt(bytes.getShort(at + MANIFEST_LENGTH))
-        + Short.toUnsignedInt(bytes.getShort(at + EVENT_MANIFEST_LENGTH))
-        + Short.toUnsignedInt(bytes.getShort(at + WRITER_LENGTH));
+  static int stringsLength(ByteBuffer bytes, int entryStart) {
+    return Short.toUnsignedInt(bytes.getShort(entryStart + MANIFEST_LENGTH))
+        + Short.toUnsignedInt(bytes.getShort(entryStart + EVENT_MANIFEST_LENGTH))
+        + Short.toUnsignedInt(bytes.getShort(entryStart + WRITER_LENGTH));
   }
 
   /** Returns whether the lengths at the position describe an entry that ends within the limit. */
-  static boolean isPlausible(ByteBuffer bytes, int at, long available) {
-    int length = bytes.getInt(at + LENGTH);
-    int payload = bytes.getInt(at + PAYLOAD_LENGTH);
-    if (length < FIXED || length > available || length > LONGEST || (length & 7) != 0) {
+  static boolean hasValidLengths(ByteBuffer bytes, int entryStart, long availableBytes) {
+    int length = bytes.getInt(entryStart + LENGTH);
+    int payloadLength = bytes.getInt(entryStart + PAYLOAD_LENGTH);
+    if (length < HEADER_SIZE
+        || length > availableBytes
+        || length > MAX_ENTRY_BYTES
+        || (length & 7) != 0) {
       return false;
     }
-    long unpadded = (long) FIXED + stringsLength(bytes, at) + payload;
-    return payload >= 0 && ((unpadded + 7) & ~7L) == length;
+    long unpadded = (long) HEADER_SIZE + stringsLength(bytes, entryStart) + payloadLength;
+    return payloadLength >= 0 && ((unpadded + 7) & ~7L) == length;
   }
 }

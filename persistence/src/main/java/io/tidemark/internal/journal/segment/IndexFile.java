@@ -1,7 +1,7 @@
 package io.tidemark.internal.journal.segment;
 
-import org.jspecify.annotations.Nullable;
 import static java.util.Objects.requireNonNull;
+
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.files.FileHandlePool;
 import io.tidemark.internal.record.encoding.Crc32cCombiner;
@@ -17,6 +17,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -29,8 +30,8 @@ public final class IndexFile {
   private static final Logger LOG = EscapingLogger.of(IndexFile.class);
   private static final int MAGIC = 0x544d4958;
   private static final int VERSION = 2;
-  private static final int FIXED = 32;
-  private static final int CRC_AT = 24;
+  private static final int HEADER_SIZE = 32;
+  private static final int CRC_POSITION = 24;
 
   private IndexFile() {}
 
@@ -45,7 +46,7 @@ public final class IndexFile {
     synchronized (segment.index) {
       try {
         if (segment.index.isComplete() && !segment.index.isPagedOut()) {
-          replace(segment);
+          replaceFile(segment);
         }
         return true;
       } catch (IOException e) {
@@ -60,31 +61,31 @@ public final class IndexFile {
   }
 
   /** Writes the segment's index to a temporary file, and renames that over the index file. */
-  private static void replace(Segment segment) throws IOException {
+  private static void replaceFile(Segment segment) throws IOException {
     ByteBuffer rows = segment.index.encode();
-    ByteBuffer bytes = ByteBuffer.allocate(FIXED + rows.remaining());
+    ByteBuffer bytes = ByteBuffer.allocate(HEADER_SIZE + rows.remaining());
     bytes.putInt(MAGIC).putInt(VERSION);
     bytes.putInt(segment.header.salt()).putInt(rows.remaining());
-    bytes.putLong(segment.index.end());
-    bytes.position(FIXED);
+    bytes.putLong(segment.index.endPosition());
+    bytes.position(HEADER_SIZE);
     bytes.put(rows).flip();
-    bytes.putInt(CRC_AT, crc(bytes));
-    Path file = SegmentFiles.indexOf(segment.file);
-    Path next = DurableFiles.next(file);
+    bytes.putInt(CRC_POSITION, crc(bytes));
+    Path file = SegmentFiles.indexFileOf(segment.file);
+    Path temporaryFile = DurableFiles.temporaryPathFor(file);
     try {
-      try (FileChannel channel = DurableFiles.openOrCreate(next)) {
+      try (FileChannel channel = DurableFiles.openOrCreate(temporaryFile)) {
         channel.truncate(0);
         DurableFiles.writeFully(channel, bytes, 0);
       }
       // A pooled handle would keep reading the replaced file.
-      segment.files.forget(file);
-      DurableFiles.rename(next, file);
+      segment.files.evict(file);
+      DurableFiles.rename(temporaryFile, file);
       if (Files.notExists(segment.file)) {
         // The segment was deleted while a reader rebuilt its index.
         Files.deleteIfExists(file);
       }
     } catch (IOException e) {
-      DurableFiles.discard(next, e);
+      DurableFiles.discard(temporaryFile, e);
       throw e;
     }
   }
@@ -101,13 +102,13 @@ public final class IndexFile {
         try {
           return lookup.apply(index);
         } catch (UncheckedIOException e) {
-          reportUnreadable(segment, requireNonNull(e.getCause(), "it always wraps an IOException"));
+          logUnreadable(segment, requireNonNull(e.getCause(), "it always wraps an IOException"));
           index.unload();
         }
-      } else if (index.size() == 0) {
+      } else if (index.rowCount() == 0) {
         load(segment);
       }
-      boolean isStored = complete(segment, failures);
+      boolean isStored = completeIndex(segment, failures);
       T result = lookup.apply(index);
       if (isStored) {
         index.pageOut((position, length) -> readRows(segment, position, length), cache);
@@ -117,22 +118,27 @@ public final class IndexFile {
   }
 
   /** Adds the entries that the index lacks, and returns whether the index file has them all. */
-  private static boolean complete(Segment segment, BackgroundFailures failures) {
-    long storedEnd = segment.index.end();
-    if (!addEntries(segment, segment.allocated())) {
+  private static boolean completeIndex(Segment segment, BackgroundFailures failures) {
+    long storedEnd = segment.index.endPosition();
+    if (!addEntries(segment, segment.allocatedBytes())) {
       return false;
     }
     segment.index.markComplete();
-    return segment.index.end() == storedEnd
-        || (segment.index.size() > 1 && write(segment, failures));
+    return segment.index.endPosition() == storedEnd
+        || (segment.index.rowCount() > 1 && write(segment, failures));
   }
 
-  /** Reads a range of bytes from the index file. The position is relative to the end of the file's header. */
+  /**
+   * Reads a range of bytes from the index file. The position is relative to the end of the file's
+   * header.
+   */
   private static ByteBuffer readRows(Segment segment, int position, int length) throws IOException {
-    Path file = SegmentFiles.indexOf(segment.file);
+    Path file = SegmentFiles.indexFileOf(segment.file);
     ByteBuffer rows =
-        segment.files.use(
-            file, FileHandlePool.Access.READ, channel -> read(channel, FIXED + position, length));
+        segment.files.withChannel(
+            file,
+            FileHandlePool.Access.READ,
+            channel -> read(channel, HEADER_SIZE + position, length));
     if (rows.limit() < length) {
       throw new EOFException("the file is truncated");
     }
@@ -154,9 +160,9 @@ public final class IndexFile {
    * damage is left to the read that needs the entry.
    */
   private static boolean addEntries(Segment segment, long limit) {
-    EntryCursor cursor = new EntryCursor(segment, segment.index.end(), limit);
+    EntryCursor cursor = new EntryCursor(segment, segment.index.endPosition(), limit);
     // The index is usually complete already, so a large read would be wasted.
-    cursor.readLittleAhead();
+    cursor.reduceReadAhead();
     try {
       while (cursor.advance()) {
         cursor.addToIndex();
@@ -168,22 +174,25 @@ public final class IndexFile {
     }
   }
 
-  /** Loads the index file into the segment's index, unless the file is missing, damaged or belongs to another segment. */
+  /**
+   * Loads the index file into the segment's index, unless the file is missing, damaged or belongs
+   * to another segment.
+   */
   private static void load(Segment segment) {
     try (FileChannel channel =
-        FileChannel.open(SegmentFiles.indexOf(segment.file), StandardOpenOption.READ)) {
-      ByteBuffer header = read(channel, 0, FIXED);
-      long size = channel.size() - FIXED;
-      if (header.limit() == FIXED
-          && header.getInt(CRC_AT) == crc(header)
+        FileChannel.open(SegmentFiles.indexFileOf(segment.file), StandardOpenOption.READ)) {
+      ByteBuffer header = read(channel, 0, HEADER_SIZE);
+      long size = channel.size() - HEADER_SIZE;
+      if (header.limit() == HEADER_SIZE
+          && header.getInt(CRC_POSITION) == crc(header)
           && header.getInt() == MAGIC
           && header.getInt() == VERSION
           && header.getInt() == segment.header.salt()
           && header.getInt() == size) {
-        segment.index.restore(read(channel, FIXED, (int) size), header.getLong());
+        segment.index.restore(read(channel, HEADER_SIZE, (int) size), header.getLong());
       }
     } catch (IOException e) {
-      reportUnreadable(segment, e);
+      logUnreadable(segment, e);
     }
   }
 
@@ -193,18 +202,18 @@ public final class IndexFile {
     return bytes.flip();
   }
 
-  private static void reportUnreadable(Segment segment, IOException cause) {
+  private static void logUnreadable(Segment segment, IOException cause) {
     if (cause instanceof NoSuchFileException) {
       LOG.trace("{} has no index file", segment.file);
       return;
     }
     LOG.warn(
         "Cannot read index {}; the segment is read instead: {}",
-        SegmentFiles.indexOf(segment.file),
+        SegmentFiles.indexFileOf(segment.file),
         cause.toString());
   }
 
   private static int crc(ByteBuffer header) {
-    return Crc32cCombiner.of(header, 0, CRC_AT);
+    return Crc32cCombiner.checksum(header, 0, CRC_POSITION);
   }
 }

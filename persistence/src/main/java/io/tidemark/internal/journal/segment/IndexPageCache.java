@@ -1,10 +1,10 @@
 package io.tidemark.internal.journal.segment;
 
-import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the heap that all logs of a node use for pages of their index files ({@link
@@ -22,12 +22,12 @@ public final class IndexPageCache {
   private long maxBytes = DEFAULT_BYTES;
 
   /** Sets the limit. The cache always has room for one page. */
-  public synchronized void limitTo(long bytes) {
+  public synchronized void setMaxBytes(long bytes) {
     maxBytes = bytes;
   }
 
   /** Puts a page into an empty slot, which is cleared again when the page is evicted. */
-  synchronized void fill(AtomicReference<@Nullable ByteBuffer> slot, ByteBuffer page) {
+  synchronized void put(AtomicReference<@Nullable ByteBuffer> slot, ByteBuffer page) {
     while (!filledSlots.isEmpty() && filledSlots.size() >= maxBytes / PAGE_BYTES) {
       filledSlots.remove().set(null);
     }

@@ -1,9 +1,9 @@
 package io.tidemark.internal.journal.segment;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.record.RecordSlice;
 import io.tidemark.internal.record.encoding.Crc32cCombiner;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One row of the index ({@link SparseIndex}) that locates records in a segment file of the journal.
@@ -13,7 +13,7 @@ import java.nio.ByteBuffer;
  * @param sequenceNr the sequence number of the first entry
  * @param position the position of that entry in the segment
  * @param firstOffset the offset at which the row's records begin; negative if it has no records
- * @param cleaned whether compaction wrote the first entry
+ * @param compacted whether compaction wrote the first entry
  * @param length the size of the run or the slice in bytes
  * @param slice null for a run. The position of a slice is relative to its entry
  */
@@ -21,45 +21,57 @@ public record IndexRow(
     long sequenceNr,
     long position,
     long firstOffset,
-    boolean cleaned,
+    boolean compacted,
     int length,
     @Nullable RecordSlice slice) {
   static final int BYTES = 56;
-  private static final int CRC_AT = BYTES - Integer.BYTES;
+  private static final int CRC_POSITION = BYTES - Integer.BYTES;
+
   /** The zeros that are stored in the slice's fields if a row points to whole entries. */
   private static final RecordSlice NO_SLICE =
-      new RecordSlice(/* firstOffset= */ 0, /* position= */ 0, /* length= */ 0, /* crc= */ 0, RecordSlice.ContinuedBatch.NONE);
+      new RecordSlice(
+          /* firstOffset= */ 0,
+          /* position= */ 0,
+          /* length= */ 0,
+          /* crc= */ 0,
+          RecordSlice.ContinuedBatch.NONE);
 
   boolean hasRecords() {
     return firstOffset >= 0;
   }
 
   /** Returns a copy of this row whose entries end at the given byte position in the segment. */
-  IndexRow endingAt(long end) {
-    return new IndexRow(sequenceNr, position, firstOffset, cleaned, (int) (end - position), null);
+  IndexRow endingAt(long endPosition) {
+    return new IndexRow(
+        sequenceNr, position, firstOffset, compacted, (int) (endPosition - position), null);
   }
 
-  /** Encodes this row at its place among the rows. Its checksum includes the segment's random salt, to detect rows of other segments. */
-  void put(ByteBuffer rows, int number, int salt) {
-    ByteBuffer out = bytesOf(rows, number);
-    RecordSlice part = slice == null ? NO_SLICE : slice;
-    RecordSlice.ContinuedBatch batch = part.continued();
+  /**
+   * Encodes this row at its place among the rows. Its checksum includes the segment's random salt,
+   * to detect rows of other segments.
+   */
+  void encodeInto(ByteBuffer rows, int rowNumber, int salt) {
+    ByteBuffer out = bytesOf(rows, rowNumber);
+    RecordSlice storedSlice = slice == null ? NO_SLICE : slice;
+    RecordSlice.ContinuedBatch batch = storedSlice.continued();
     out.putLong(sequenceNr).putLong(position).putLong(firstOffset);
-    out.putInt(cleaned ? -length : length).putInt(part.position()).putInt(part.crc());
+    out.putInt(compacted ? -length : length)
+        .putInt(storedSlice.position())
+        .putInt(storedSlice.crc());
     out.putInt(batch.remainingBytes());
     out.putInt(batch.remainingBytes() == 0 ? 0 : (int) (firstOffset - batch.baseOffset()));
     out.putLong(batch.baseTimestamp());
-    out.putInt(checksum(out, number, salt));
+    out.putInt(checksum(out, rowNumber, salt));
   }
 
   /** Returns the bytes of one of several encoded rows. */
-  static ByteBuffer bytesOf(ByteBuffer rows, int number) {
-    return rows.slice(number * BYTES, BYTES);
+  static ByteBuffer bytesOf(ByteBuffer rows, int rowNumber) {
+    return rows.slice(rowNumber * BYTES, BYTES);
   }
 
   /** Decodes the row that has this number in its index, or returns null if it is damaged. */
-  static @Nullable IndexRow decode(ByteBuffer in, int number, int salt) {
-    if (in.getInt(CRC_AT) != checksum(in, number, salt)) {
+  static @Nullable IndexRow decode(ByteBuffer in, int rowNumber, int salt) {
+    if (in.getInt(CRC_POSITION) != checksum(in, rowNumber, salt)) {
       return null;
     }
     long sequenceNr = in.getLong();
@@ -76,7 +88,7 @@ public record IndexRow(
     return new IndexRow(sequenceNr, position, offset, signedLength < 0, length, slice);
   }
 
-  private static int checksum(ByteBuffer row, int number, int salt) {
-    return Crc32cCombiner.of(row, 0, CRC_AT) ^ salt ^ number;
+  private static int checksum(ByteBuffer row, int rowNumber, int salt) {
+    return Crc32cCombiner.checksum(row, 0, CRC_POSITION) ^ salt ^ rowNumber;
   }
 }

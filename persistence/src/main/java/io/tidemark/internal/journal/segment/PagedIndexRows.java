@@ -1,6 +1,5 @@
 package io.tidemark.internal.journal.segment;
 
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.journal.segment.IndexPageCache.PAGE_BYTES;
 import static io.tidemark.internal.journal.segment.IndexPageCache.PAGE_ROWS;
 
@@ -10,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the rows of a full segment's index from the index file, one page at a time, because the
@@ -54,11 +54,13 @@ final class PagedIndexRows {
    * Chooses the row that a binary search examines next, from {@code low} up to but excluding {@code
    * high}. That is the first row of a page, as long as the range contains one.
    */
-  static int pivot(int low, int high) {
+  static int choosePivot(int low, int high) {
     int firstPage = (low + PAGE_ROWS - 1) / PAGE_ROWS;
     int lastPage = (high - 1) / PAGE_ROWS;
-    if (firstPage <= lastPage) { return (firstPage + lastPage) / 2 * PAGE_ROWS; }
-return (low + high) >>> 1;
+    if (firstPage <= lastPage) {
+      return (firstPage + lastPage) / 2 * PAGE_ROWS;
+    }
+    return (low + high) >>> 1;
   }
 
   /**
@@ -66,25 +68,25 @@ return (low + high) >>> 1;
    *
    * @throws UncheckedIOException if the row's page is not cached and cannot be read
    */
-  ByteBuffer row(int number) {
-    int page = number / PAGE_ROWS;
-    int rowInPage = number % PAGE_ROWS;
+  ByteBuffer row(int rowNumber) {
+    int page = rowNumber / PAGE_ROWS;
+    int rowInPage = rowNumber % PAGE_ROWS;
     return rowInPage == 0
         ? IndexRow.bytesOf(firstRows, page)
-        : IndexRow.bytesOf(page(page), rowInPage);
+        : IndexRow.bytesOf(loadPage(page), rowInPage);
   }
 
   /** Returns a page from the cache, or else reads it from the index file and caches it. */
-  private ByteBuffer page(int number) {
-    ByteBuffer page = pages.get(number).get();
+  private ByteBuffer loadPage(int pageNumber) {
+    ByteBuffer page = pages.get(pageNumber).get();
     if (page == null) {
-      int position = number * PAGE_BYTES;
+      int position = pageNumber * PAGE_BYTES;
       try {
         page = source.read(position, Math.min(PAGE_BYTES, totalBytes - position));
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
-      cache.fill(pages.get(number), page);
+      cache.put(pages.get(pageNumber), page);
     }
     return page;
   }

@@ -1,16 +1,16 @@
 package io.tidemark.internal.journal.segment;
 
-import org.jspecify.annotations.Nullable;
-import java.util.OptionalLong;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -27,8 +27,11 @@ public final class PreallocatedSegment {
   private final Path file;
   private final Executor background;
 
-  /** The creation of the file, or null if none was requested. It completes with the number of zeroed bytes, or empty if it failed. */
-  private @Nullable CompletableFuture<OptionalLong> made;
+  /**
+   * The creation of the file, or null if none was requested. It completes with the number of zeroed
+   * bytes, or empty if it failed.
+   */
+  private @Nullable CompletableFuture<OptionalLong> creation;
 
   public PreallocatedSegment(Path folder, Executor background) {
     this.file = folder.resolve("spare.next");
@@ -37,26 +40,30 @@ public final class PreallocatedSegment {
 
   /** Starts creating the file, unless it exists or is being created. */
   public void prepare(long capacity) {
-    if (made != null) {
+    if (creation != null) {
       return;
     }
-    CompletableFuture<OptionalLong> making = new CompletableFuture<>();
+    CompletableFuture<OptionalLong> started = new CompletableFuture<>();
     try {
-      background.execute(() -> making.complete(make(capacity)));
-      made = making;
+      background.execute(() -> started.complete(createFile(capacity)));
+      creation = started;
     } catch (RejectedExecutionException e) {
       LOG.debug("No spare segment {}: the storage is closing", file);
     }
   }
 
-  /** Creates the file, fills its beginning with zeros, and flushes it. Returns the number of zeroed bytes, or empty after a failure. */
-  private OptionalLong make(long capacity) {
+  /**
+   * Creates the file, fills its beginning with zeros, and flushes it. Returns the number of zeroed
+   * bytes, or empty after a failure.
+   */
+  private OptionalLong createFile(long capacity) {
     try (FileChannel channel = DurableFiles.openOrCreate(file)) {
-      long zeroed = SegmentFiles.zero(channel, capacity);
-      channel.force(true); return OptionalLong.of(zeroed);
+      long zeroedBytes = SegmentFiles.preallocate(channel, capacity);
+      channel.force(true);
+      return OptionalLong.of(zeroedBytes);
     } catch (IOException | RuntimeException | Error e) {
       LOG.debug("Cannot create spare segment {}: {}", file, e.toString());
-      remove();
+      deleteFile();
       return OptionalLong.empty();
     }
   }
@@ -66,28 +73,28 @@ public final class PreallocatedSegment {
    *
    * @return the number of zeroed bytes; 0 if there is no spare segment
    */
-  long takeAs(Path next) throws IOException {
-    if (made == null || !made.isDone()) {
+  long moveIfReady(Path target) throws IOException {
+    if (creation == null || !creation.isDone()) {
       return 0;
     }
-    OptionalLong zeroed = made.join();
-    made = null;
-    if (zeroed.isEmpty() || !DurableFiles.exists(file)) {
+    OptionalLong zeroedBytes = creation.join();
+    creation = null;
+    if (zeroedBytes.isEmpty() || !DurableFiles.exists(file)) {
       return 0;
     }
-    DurableFiles.rename(file, next);
-    return zeroed.getAsLong();
+    DurableFiles.rename(file, target);
+    return zeroedBytes.getAsLong();
   }
 
   /** Deletes the spare file, to free its space when the log has become empty. */
-  public void drop() {
-    if (made != null) {
-      made.thenRun(this::remove);
-      made = null;
+  public void discard() {
+    if (creation != null) {
+      creation.thenRun(this::deleteFile);
+      creation = null;
     }
   }
 
-  private void remove() {
+  private void deleteFile() {
     try {
       Files.deleteIfExists(file);
     } catch (IOException e) {

@@ -20,101 +20,108 @@ import java.util.List;
  * replacement.
  */
 public final class RepairedSegment implements AutoCloseable {
-  private static final String STAGED = ".mended";
+  private static final String STAGED_SUFFIX = ".mended";
 
   private final WriteBufferPool buffers = new WriteBufferPool(4 << 20);
-  private final SegmentHeader draft;
-  private final long last;
+  private final SegmentHeader draftHeader;
+  private final long lastSequenceNr;
   private final Path file;
   private final FileChannel channel;
-  private long next;
+  private long nextSequenceNr;
   private long size = SegmentHeader.SIZE;
 
   /** Begins a segment for the entries between two sequence numbers, both included. */
-  public RepairedSegment(Path folder, long first, long last) throws IOException {
-    this.draft = SegmentHeader.create(first, first - 1, 0);
-    this.last = last;
-    this.next = first;
-    this.file = folder.resolve(draft.fileName());
-    this.channel = DurableFiles.openOrCreate(DurableFiles.next(file));
+  public RepairedSegment(Path folder, long firstSequenceNr, long lastSequenceNr)
+      throws IOException {
+    this.draftHeader = SegmentHeader.create(firstSequenceNr, firstSequenceNr - 1, 0);
+    this.lastSequenceNr = lastSequenceNr;
+    this.nextSequenceNr = firstSequenceNr;
+    this.file = folder.resolve(draftHeader.fileName());
+    this.channel = DurableFiles.openOrCreate(DurableFiles.temporaryPathFor(file));
   }
 
   /** Returns the sequence number with which the finished segment must end. */
-  public long last() {
-    return last;
+  public long lastSequenceNr() {
+    return lastSequenceNr;
   }
 
   /** Returns the sequence number that the next appended entry must have. */
-  public long next() {
-    return next;
+  public long nextSequenceNr() {
+    return nextSequenceNr;
   }
 
   public void append(StoredEntry entry) throws IOException {
-    if (entry.sequenceNr() != next) {
-      throw new IllegalArgumentException("expected entry " + next + ", not " + entry.sequenceNr());
+    if (entry.sequenceNr() != nextSequenceNr) {
+      throw new IllegalArgumentException(
+          "expected entry " + nextSequenceNr + ", not " + entry.sequenceNr());
     }
     EntryEncoder encoder = new EntryEncoder(buffers, entry.payload().remaining() + 256);
     encoder.add(
-        next,
+        nextSequenceNr,
         entry.timestamp(),
         entry.serializerId(),
         entry.manifest(),
         entry.eventManifest(),
-        entry.writerUuid(), /* continuesAtomicWrite= */ false,
+        entry.writerUuid(),
+        /* continuesAtomicWrite= */ false,
         into -> into.put(entry.payload().duplicate()));
     ByteBuffer bytes = encoder.finish();
     // Each entry can declare the whole segment durable, because the file is flushed before its use.
-    EntryFormat.seal(bytes, draft.salt(), size, next - 1, last);
+    EntryFormat.completeHeaders(
+        bytes, draftHeader.salt(), size, nextSequenceNr - 1, lastSequenceNr);
     int length = bytes.remaining();
     DurableFiles.writeFully(channel, bytes, size);
-    buffers.giveBack(bytes);
+    buffers.release(bytes);
     size += length;
-    next++;
+    nextSequenceNr++;
   }
 
   /** Returns a header whose capacity is the file's size, so that appends start a new segment. */
   private SegmentHeader header() {
     return new SegmentHeader(
-        draft.firstSequenceNr(), draft.durableSequenceNr(), size, draft.salt());
+        draftHeader.firstSequenceNr(), draftHeader.durableSequenceNr(), size, draftHeader.salt());
   }
 
   /** Writes the header and flushes. Call it after the last entry, before {@link #moveIntoPlace}. */
-  public void force() throws IOException {
+  public void finishAndFlush() throws IOException {
     DurableFiles.writeFully(channel, header().encode(), 0);
     channel.force(true);
   }
 
-  /** Gives the file its final name, deleting any old segment with the same first sequence number, and returns the new segment. */
+  /**
+   * Gives the file its final name, deleting any old segment with the same first sequence number,
+   * and returns the new segment.
+   */
   public Segment moveIntoPlace(FileHandlePool files) throws IOException {
-    Path staged = file.resolveSibling(file.getFileName() + STAGED);
-    DurableFiles.moveIntoPlace(DurableFiles.next(file), staged);
+    Path staged = file.resolveSibling(file.getFileName() + STAGED_SUFFIX);
+    DurableFiles.moveIntoPlace(DurableFiles.temporaryPathFor(file), staged);
     finishReplacements(DurableFiles.parentOf(file), files);
     Segment segment = new Segment(files, file, header(), size);
-    segment.endsAt(size);
+    segment.setEndPosition(size);
     return segment;
   }
 
   /** Replaces old segments with all repaired segments in the folder that are completely flushed. */
   public static void finishReplacements(Path folder, FileHandlePool files) throws IOException {
-    List<Path> all = DurableFiles.list(folder);
-    for (Path staged : all) {
+    List<Path> allFiles = DurableFiles.list(folder);
+    for (Path staged : allFiles) {
       String name = staged.getFileName().toString();
-      if (name.endsWith(STAGED)) {
+      if (name.endsWith(STAGED_SUFFIX)) {
         // Make the rename durable before deleting the old segment, or a power loss could lose both.
         // A process that crashed may not have flushed the directory.
-        DurableFiles.forceDirectory(folder);
-        for (Path old : all) {
+        DurableFiles.flushDirectory(folder);
+        for (Path old : allFiles) {
           if (old.toString().endsWith(SegmentFiles.SUFFIX)
-              && SegmentFiles.firstSequenceNrIn(old) == SegmentFiles.firstSequenceNrIn(staged)) {
-            Files.deleteIfExists(SegmentFiles.indexOf(old));
+              && SegmentFiles.firstSequenceNrOf(old) == SegmentFiles.firstSequenceNrOf(staged)) {
+            Files.deleteIfExists(SegmentFiles.indexFileOf(old));
             Files.deleteIfExists(old);
-            files.forget(old);
-            files.forget(SegmentFiles.indexOf(old));
+            files.evict(old);
+            files.evict(SegmentFiles.indexFileOf(old));
           }
         }
-        DurableFiles.forceDirectory(folder);
+        DurableFiles.flushDirectory(folder);
         DurableFiles.moveIntoPlace(
-            staged, folder.resolve(name.substring(0, name.length() - STAGED.length())));
+            staged, folder.resolve(name.substring(0, name.length() - STAGED_SUFFIX.length())));
       }
     }
   }
@@ -123,6 +130,6 @@ public final class RepairedSegment implements AutoCloseable {
   @Override
   public void close() throws IOException {
     channel.close();
-    Files.deleteIfExists(DurableFiles.next(file));
+    Files.deleteIfExists(DurableFiles.temporaryPathFor(file));
   }
 }

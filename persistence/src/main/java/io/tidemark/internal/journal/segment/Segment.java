@@ -31,25 +31,25 @@ public class Segment implements FileRegion.Source {
   /**
    * The path relative to the journal's directory, by which write-ahead records name the segment.
    */
-  public final String place;
+  public final String relativePath;
 
   public final SparseIndex index;
 
   /** Position of the next entry. */
-  private volatile long end = SegmentHeader.SIZE;
+  private volatile long endPosition = SegmentHeader.SIZE;
 
-  /** Size of the file; all bytes after {@link #end} are zeros. */
-  private volatile long allocated;
+  /** Size of the file; all bytes after {@link #endPosition} are zeros. */
+  private volatile long allocatedBytes;
 
   private volatile boolean sealed;
 
-  public Segment(FileHandlePool files, Path file, SegmentHeader header, long allocated) {
+  public Segment(FileHandlePool files, Path file, SegmentHeader header, long allocatedBytes) {
     this.files = files;
     this.file = file;
     this.header = header;
     this.index = new SparseIndex(header.salt());
-    this.place = DurableFiles.parentOf(file).getFileName() + "/" + file.getFileName();
-    this.allocated = allocated;
+    this.relativePath = DurableFiles.parentOf(file).getFileName() + "/" + file.getFileName();
+    this.allocatedBytes = allocatedBytes;
   }
 
   /** Creates a segment. A power loss can remove it until the file and its folder are flushed. */
@@ -57,96 +57,100 @@ public class Segment implements FileRegion.Source {
       FileHandlePool files, Path folder, PreallocatedSegment spare, SegmentHeader header)
       throws IOException {
     Path file = folder.resolve(header.fileName());
-    Path next = DurableFiles.next(file);
+    Path temporaryFile = DurableFiles.temporaryPathFor(file);
     try {
-      long allocated = spare.takeAs(next);
-      try (FileChannel channel = DurableFiles.openOrCreate(next)) {
-        if (allocated == 0) {
-          allocated = SegmentFiles.zero(channel, header.capacity());
+      long allocatedBytes = spare.moveIfReady(temporaryFile);
+      try (FileChannel channel = DurableFiles.openOrCreate(temporaryFile)) {
+        if (allocatedBytes == 0) {
+          allocatedBytes = SegmentFiles.preallocate(channel, header.capacity());
         }
         DurableFiles.writeFully(channel, header.encode(), 0);
       }
-      DurableFiles.rename(next, file);
-      Segment segment = new Segment(files, file, header, allocated);
+      DurableFiles.rename(temporaryFile, file);
+      Segment segment = new Segment(files, file, header, allocatedBytes);
       segment.index.markComplete();
       return segment;
     } catch (IOException e) {
-      DurableFiles.discard(next, e);
+      DurableFiles.discard(temporaryFile, e);
       throw e;
     }
   }
 
   public boolean hasRoomFor(int bytes) {
-    return !sealed && end + bytes <= header.capacity();
+    return !sealed && endPosition + bytes <= header.capacity();
   }
 
   public boolean isEmpty() {
-    return end == SegmentHeader.SIZE;
+    return endPosition == SegmentHeader.SIZE;
   }
 
   /** Returns the byte position at which the next entry will be written. */
-  public long end() {
-    return end;
+  public long endPosition() {
+    return endPosition;
   }
 
   /** Returns the size of the file, including the zeros after the last entry. */
-  public long allocated() {
-    return allocated;
+  public long allocatedBytes() {
+    return allocatedBytes;
   }
 
   /**
    * Writes entries that have their final checksums, without changing the buffer's position.
    *
-   * @param zeroAhead whether to zero space for later writes if none is left
+   * @param preallocate whether to zero space for later writes if none is left
    * @return the entries' position
    */
-  public long append(ByteBuffer entries, boolean zeroAhead) throws IOException {
+  public long append(ByteBuffer entries, boolean preallocate) throws IOException {
     ByteBuffer bytes = entries.duplicate();
-    long start = end;
-    long after = start + bytes.remaining();
-    files.run(file, Access.WRITE,
+    long start = endPosition;
+    long newEnd = start + bytes.remaining();
+    files.runWithChannel(
+        file,
+        Access.WRITE,
         channel -> {
-          long target = Math.max(allocated, after);
-          if (after > allocated && zeroAhead) {
-            target =
+          long newFileSize = Math.max(allocatedBytes, newEnd);
+          if (newEnd > allocatedBytes && preallocate) {
+            newFileSize =
                 Math.min(
                     header.capacity(),
-                    after + SegmentSizes.zerosBehind(bytes.remaining(), header.capacity()));
-            SegmentFiles.writeZeros(channel, after, target);
+                    newEnd + SegmentSizes.bytesToPreallocate(bytes.remaining(), header.capacity()));
+            SegmentFiles.writeZeros(channel, newEnd, newFileSize);
           }
           DurableFiles.writeFully(channel, bytes, start);
-          allocated = target;
+          allocatedBytes = newFileSize;
         });
-    end = after;
+    endPosition = newEnd;
     return start;
   }
 
   /** Writes and flushes a header that was lost. */
   public void writeHeader() throws IOException {
-    files.run(file, Access.WRITE,
+    files.runWithChannel(
+        file,
+        Access.WRITE,
         channel -> {
           DurableFiles.writeFully(channel, header.encode(), 0);
           channel.force(true);
         });
   }
 
-  public void force() throws IOException {
-    files.run(file, Access.WRITE,
-        channel -> channel.force(false));
+  public void flush() throws IOException {
+    files.runWithChannel(file, Access.WRITE, channel -> channel.force(false));
   }
 
   /** Reads from the position until the buffer is full or the file ends. */
   public void read(ByteBuffer into, long position) throws IOException {
-    files.check();
-    UnreadableFileException.reading(
+    files.checkUsable();
+    UnreadableFileException.wrapReadErrors(
         file,
         position,
         () ->
-            files.use(
+            files.withChannel(
                 file,
                 Access.READ,
                 channel -> {
-                  DurableFiles.readFully(channel, into, position); return into;
+                  DurableFiles.readFully(channel, into, position);
+                  return into;
                 }));
   }
 
@@ -157,16 +161,16 @@ public class Segment implements FileRegion.Source {
 
   @Override
   public long transfer(long position, long count, FileRegion.Target target) throws IOException {
-    return files.use(
+    return files.withChannel(
         file,
         Access.READ,
         channel -> {
           try {
-            long taken = target.transferFrom(channel, position, count);
-            if (!channel.isOpen() || (taken <= 0 && position >= channel.size())) {
+            long transferred = target.transferFrom(channel, position, count);
+            if (!channel.isOpen() || (transferred <= 0 && position >= channel.size())) {
               throw new FileSystemException(file.toString(), null, "unreadable at " + position);
             }
-            return taken;
+            return transferred;
           } catch (ClosedChannelException e) {
             // Wrap the exception so that the handle pool does not retry the transfer, which could
             // send some bytes twice.
@@ -176,24 +180,29 @@ public class Segment implements FileRegion.Source {
   }
 
   /**
-   * Truncates the segment at {@link #end} permanently: zeros the bytes after it, writes the bytes
-   * from the given position on again, and flushes all. Writing them again matters after a failed
-   * flush, because the page cache may hold bytes that the kernel will not write anymore.
+   * Truncates the segment at {@link #endPosition} permanently: zeros the bytes after it, writes the
+   * bytes from the given position on again, and flushes all. Writing them again matters after a
+   * failed flush, because the page cache may hold bytes that the kernel will not write anymore.
    *
    * @param endsInZeros whether the caller has checked that only zeros follow the end
    */
-  public void settle(long from, boolean endsInZeros) throws IOException {
-    long limit = endsInZeros ? end : allocated;
-    files.run(file, Access.WRITE,
+  public void truncateAndFlush(long rewriteFrom, boolean endsInZeros) throws IOException {
+    long limit = endsInZeros ? endPosition : allocatedBytes;
+    files.runWithChannel(
+        file,
+        Access.WRITE,
         channel -> {
           ByteBuffer chunk = ByteBuffer.allocate(64 * 1024);
-          for (long at = from; at < limit; at += chunk.limit()) {
-            chunk.clear().limit((int) Math.min(chunk.capacity(), allocated - at));
-            DurableFiles.readFully(channel, chunk, at);
-            int keep = (int) Math.max(0, Math.min(chunk.limit(), end - at));
-            if (keep > 0 || !isZero(chunk, keep)) {
-              Arrays.fill(chunk.array(), keep, chunk.limit(), (byte) 0);
-              DurableFiles.writeFully(channel, chunk.rewind(), at);
+          for (long chunkPosition = rewriteFrom;
+              chunkPosition < limit;
+              chunkPosition += chunk.limit()) {
+            chunk.clear().limit((int) Math.min(chunk.capacity(), allocatedBytes - chunkPosition));
+            DurableFiles.readFully(channel, chunk, chunkPosition);
+            int bytesToKeep =
+                (int) Math.max(0, Math.min(chunk.limit(), endPosition - chunkPosition));
+            if (bytesToKeep > 0 || !isAllZeros(chunk, bytesToKeep)) {
+              Arrays.fill(chunk.array(), bytesToKeep, chunk.limit(), (byte) 0);
+              DurableFiles.writeFully(channel, chunk.rewind(), chunkPosition);
             }
           }
           channel.force(true);
@@ -205,25 +214,27 @@ public class Segment implements FileRegion.Source {
    *
    * @return whether the index had rows after the position, which belong to truncated entries
    */
-  public boolean endsAt(long position) {
-    end = position;
-    return index.dropFrom(position);
+  public boolean setEndPosition(long position) {
+    endPosition = position;
+    return index.truncateTo(position);
   }
 
   /** Returns whether there are bytes other than zero after the position. */
-  public boolean hasBytesBehind(long position) throws IOException {
+  public boolean hasDataAfter(long position) throws IOException {
     ByteBuffer chunk = ByteBuffer.allocate(64 * 1024);
-    for (long at = position; at < allocated; at += chunk.limit()) {
-      chunk.clear().limit((int) Math.min(chunk.capacity(), allocated - at));
-      read(chunk, at);
-      if (!isZero(chunk, 0)) {
+    for (long chunkPosition = position;
+        chunkPosition < allocatedBytes;
+        chunkPosition += chunk.limit()) {
+      chunk.clear().limit((int) Math.min(chunk.capacity(), allocatedBytes - chunkPosition));
+      read(chunk, chunkPosition);
+      if (!isAllZeros(chunk, 0)) {
         return true;
       }
     }
     return false;
   }
 
-  private static boolean isZero(ByteBuffer chunk, int from) {
+  private static boolean isAllZeros(ByteBuffer chunk, int from) {
     for (int i = from; i < chunk.limit(); i++) {
       if (chunk.get(i) != 0) {
         return false;
@@ -235,8 +246,8 @@ public class Segment implements FileRegion.Source {
   /** Deletes the file. The caller flushes the folder. */
   public void remove() throws IOException {
     Files.deleteIfExists(file);
-    files.forget(file);
-    Files.deleteIfExists(SegmentFiles.indexOf(file));
-    files.forget(SegmentFiles.indexOf(file));
+    files.evict(file);
+    Files.deleteIfExists(SegmentFiles.indexFileOf(file));
+    files.evict(SegmentFiles.indexFileOf(file));
   }
 }

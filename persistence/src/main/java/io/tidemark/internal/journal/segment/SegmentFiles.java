@@ -26,8 +26,10 @@ public final class SegmentFiles {
     return String.format(Locale.ROOT, "%019d-%08x%s", firstSequenceNr, salt, SUFFIX);
   }
 
-  /** Parses a segment's first sequence number from its file name, or returns 0 if the name has none. */
-  public static long firstSequenceNrIn(Path file) {
+  /**
+   * Parses a segment's first sequence number from its file name, or returns 0 if the name has none.
+   */
+  public static long firstSequenceNrOf(Path file) {
     try {
       return Long.parseLong(file.getFileName().toString().substring(0, 19));
     } catch (IndexOutOfBoundsException | NumberFormatException e) {
@@ -36,7 +38,7 @@ public final class SegmentFiles {
   }
 
   /** Returns the path of a segment's index file. */
-  public static Path indexOf(Path segment) {
+  public static Path indexFileOf(Path segment) {
     String name = segment.getFileName().toString();
     return segment.resolveSibling(
         name.substring(0, name.length() - SUFFIX.length()) + INDEX_SUFFIX);
@@ -47,18 +49,18 @@ public final class SegmentFiles {
    *
    * @return the number of zeros
    */
-  static long zero(FileChannel channel, long capacity) throws IOException {
-    long allocated = Math.min(capacity, SegmentSizes.step(capacity));
+  static long preallocate(FileChannel channel, long capacity) throws IOException {
+    long allocated = Math.min(capacity, SegmentSizes.preallocationStep(capacity));
     channel.truncate(0);
     writeZeros(channel, 0, allocated);
     return allocated;
   }
 
   public static void writeZeros(FileChannel channel, long from, long to) throws IOException {
-    for (long at = from; at < to; ) {
+    for (long position = from; position < to; ) {
       ByteBuffer zeros = ZEROS.duplicate();
-      zeros.limit((int) Math.min(zeros.capacity(), to - at));
-      at += channel.write(zeros, at);
+      zeros.limit((int) Math.min(zeros.capacity(), to - position));
+      position += channel.write(zeros, position);
     }
   }
 }

@@ -30,8 +30,8 @@ public record SegmentHeader(long firstSequenceNr, long durableSequenceNr, long c
   public static final int SIZE = 64;
   private static final int MAGIC = 0x544d5347;
   private static final int VERSION = 1;
-  private static final int CRC_AT = 60;
-  private static final Pattern NAME = Pattern.compile("(\\d{19})-([0-9a-f]{8})\\.seg");
+  private static final int CRC_POSITION = 60;
+  private static final Pattern FILE_NAME_PATTERN = Pattern.compile("(\\d{19})-([0-9a-f]{8})\\.seg");
 
   /** Creates the header of a new segment, with a random salt. */
   public static SegmentHeader create(long firstSequenceNr, long durableSequenceNr, long capacity) {
@@ -52,14 +52,14 @@ public record SegmentHeader(long firstSequenceNr, long durableSequenceNr, long c
     ByteBuffer bytes = ByteBuffer.allocate(SIZE);
     bytes.putInt(MAGIC).putInt(VERSION);
     bytes.putLong(firstSequenceNr).putLong(durableSequenceNr).putLong(capacity).putInt(salt);
-    bytes.putInt(CRC_AT, crc(bytes));
+    bytes.putInt(CRC_POSITION, crc(bytes));
     return bytes.clear();
   }
 
   /** Decodes a header, or returns empty if the bytes are damaged or have an unsupported version. */
   static Optional<SegmentHeader> decode(ByteBuffer bytes) {
     if (bytes.remaining() < SIZE
-        || bytes.getInt(CRC_AT) != crc(bytes)
+        || bytes.getInt(CRC_POSITION) != crc(bytes)
         || bytes.getInt() != MAGIC
         || bytes.getInt() != VERSION) {
       return Optional.empty();
@@ -75,21 +75,26 @@ public record SegmentHeader(long firstSequenceNr, long durableSequenceNr, long c
    * @param bytes the first bytes of the file
    * @return empty when the file is not a segment, or a newer version wrote it
    */
-  public static Optional<SegmentHeader> of(Path file, ByteBuffer bytes, long size) {
+  public static Optional<SegmentHeader> decodeOrReconstruct(
+      Path file, ByteBuffer bytes, long fileSize) {
     Optional<SegmentHeader> header = decode(bytes.duplicate());
-    if (isNewer(bytes) || (header.isPresent() && file.endsWith(header.get().fileName()))) {
+    if (isNewerFormat(bytes) || (header.isPresent() && file.endsWith(header.get().fileName()))) {
       return header;
     }
-    Matcher name = NAME.matcher(file.getFileName().toString());
-    if (!name.matches()) { return Optional.empty(); }
-long firstSequenceNr = Long.parseLong(name.group(1));
-int salt = Integer.parseUnsignedInt(name.group(2), 16);
-return Optional.of(new SegmentHeader(firstSequenceNr, /* durableSequenceNr= */ 0, Math.max(size, SIZE), salt));
+    Matcher name = FILE_NAME_PATTERN.matcher(file.getFileName().toString());
+    if (!name.matches()) {
+      return Optional.empty();
+    }
+    long firstSequenceNr = Long.parseLong(name.group(1));
+    int salt = Integer.parseUnsignedInt(name.group(2), 16);
+    return Optional.of(
+        new SegmentHeader(
+            firstSequenceNr, /* durableSequenceNr= */ 0, Math.max(fileSize, SIZE), salt));
   }
 
   /** Reads the first bytes of a segment file. */
-  public static ByteBuffer bytesIn(Path file) throws IOException {
-    return UnreadableFileException.reading(
+  public static ByteBuffer readBytes(Path file) throws IOException {
+    return UnreadableFileException.wrapReadErrors(
         file,
         0,
         () -> {
@@ -102,11 +107,11 @@ return Optional.of(new SegmentHeader(firstSequenceNr, /* durableSequenceNr= */ 0
   }
 
   /** Returns whether a newer version wrote this header, which {@link #decode} cannot read. */
-  public static boolean isNewer(ByteBuffer bytes) {
+  public static boolean isNewerFormat(ByteBuffer bytes) {
     return bytes.remaining() >= SIZE
         && bytes.getInt(bytes.position()) == MAGIC
         && bytes.getInt(bytes.position() + 4) > VERSION
-        && bytes.getInt(CRC_AT) == crc(bytes);
+        && bytes.getInt(CRC_POSITION) == crc(bytes);
   }
 
   /**
@@ -115,15 +120,15 @@ return Optional.of(new SegmentHeader(firstSequenceNr, /* durableSequenceNr= */ 0
    * @param bytes the first bytes of the file
    * @throws NewerFormatException when only a later release can read the file
    */
-  public static void check(Path file, ByteBuffer bytes) {
-    if (isNewer(bytes)) {
-      NewerFormatException.check("segment " + file, bytes.getInt(4), VERSION);
+  public static void checkFormatVersion(Path file, ByteBuffer bytes) {
+    if (isNewerFormat(bytes)) {
+      NewerFormatException.checkVersion("segment " + file, bytes.getInt(4), VERSION);
     }
   }
 
   private static int crc(ByteBuffer bytes) {
     CRC32C crc = new CRC32C();
-    crc.update(bytes.slice(0, CRC_AT));
+    crc.update(bytes.slice(0, CRC_POSITION));
     return (int) crc.getValue();
   }
 }

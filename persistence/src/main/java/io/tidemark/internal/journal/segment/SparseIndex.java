@@ -1,12 +1,12 @@
 package io.tidemark.internal.journal.segment;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.LogEventCodec;
 import io.tidemark.internal.log.read.OffsetSearch;
 import io.tidemark.internal.record.RecordSlice;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Maps events' sequence numbers and records' offsets to byte positions in one segment file of the
@@ -26,19 +26,20 @@ public final class SparseIndex {
 
   private final int salt;
   private ByteBuffer rows = ByteBuffer.allocate(0);
-  private int size;
+  private int rowCount;
 
   /** Takes the place of {@link #rows} after {@link #pageOut}, and is null otherwise. */
   private @Nullable PagedIndexRows pagedRows;
 
   /** The position after the last indexed entry. */
-  private long end = SegmentHeader.SIZE;
+  private long endPosition = SegmentHeader.SIZE;
 
   /** The last row, while more entries may join it. Its length is updated only when it is needed. */
-  private @Nullable IndexRow openRun;
+  private @Nullable IndexRow openRow;
 
   /** Whether the last row covers the kind of batch that gets a row about every 16 KiB. */
-  private boolean isOpenRunDense;
+  private boolean isOpenRowDense;
+
   private boolean complete;
 
   SparseIndex(int salt) {
@@ -52,48 +53,56 @@ public final class SparseIndex {
    * @param position the position of the first entry in the segment
    */
   public synchronized void add(ByteBuffer entries, long position) {
-    for (int at = entries.position();
-        at < entries.limit();
-        at += entries.getInt(at + EntryFormat.LENGTH)) {
-      add(entries, at, position + at - entries.position());
+    for (int entryStart = entries.position();
+        entryStart < entries.limit();
+        entryStart += entries.getInt(entryStart + EntryFormat.LENGTH)) {
+      add(entries, entryStart, position + entryStart - entries.position());
     }
   }
 
-  /** Adds the single entry that begins at {@code at} in the buffer. */
-  synchronized void add(ByteBuffer bytes, int at, long position) {
-    if (position < end) {
+  /** Adds the single entry that begins at {@code entryStart} in the buffer. */
+  synchronized void add(ByteBuffer bytes, int entryStart, long position) {
+    if (position < endPosition) {
       return;
     }
     if (isPagedOut()) {
       // Rows in the file cannot be extended. Without them, reads merely start further back.
       unload();
     }
-    int length = bytes.getInt(at + EntryFormat.LENGTH);
-    int payload = at + EntryFormat.FIXED + EntryFormat.stringsLength(bytes, at);
-    int payloadEnd = payload + bytes.getInt(at + EntryFormat.PAYLOAD_LENGTH);
-    int batches = LogEventCodec.positionOfBatches(bytes, payload, payloadEnd);
-    boolean hasRecords = batches >= 0;
-    boolean dense = hasRecords && RecordSlice.isDivisible(bytes, batches);
-    if (position > end || !fitsOpenRun(length, hasRecords, dense)) {
-      closeRun();
-      long sequenceNr = bytes.getLong(at + EntryFormat.SEQUENCE_NR);
-      boolean cleaned = hasRecords && LogEventCodec.isCleaned(bytes, payload);
+    int length = bytes.getInt(entryStart + EntryFormat.LENGTH);
+    int payloadStart =
+        entryStart + EntryFormat.HEADER_SIZE + EntryFormat.stringsLength(bytes, entryStart);
+    int payloadEnd = payloadStart + bytes.getInt(entryStart + EntryFormat.PAYLOAD_LENGTH);
+    int batchesStart = LogEventCodec.positionOfBatches(bytes, payloadStart, payloadEnd);
+    boolean hasRecords = batchesStart >= 0;
+    boolean dense = hasRecords && RecordSlice.isDivisible(bytes, batchesStart);
+    if (position > endPosition || !fitsOpenRow(length, hasRecords, dense)) {
+      closeOpenRow();
+      long sequenceNr = bytes.getLong(entryStart + EntryFormat.SEQUENCE_NR);
+      boolean compacted = hasRecords && LogEventCodec.isCompacted(bytes, payloadStart);
       List<RecordSlice> slices = List.of();
-if (dense && length > DENSE_BYTES) { slices = RecordSlice.split(bytes.slice(at, payloadEnd - at).position(batches - at), DENSE_BYTES); }
+      if (dense && length > DENSE_BYTES) {
+        slices =
+            RecordSlice.split(
+                bytes
+                    .slice(entryStart, payloadEnd - entryStart)
+                    .position(batchesStart - entryStart),
+                DENSE_BYTES);
+      }
       for (RecordSlice slice : slices) {
-        put(
-            size++,
+        putRow(
+            rowCount++,
             new IndexRow(
-                sequenceNr, position, slice.firstOffset(), cleaned, slice.length(), slice));
+                sequenceNr, position, slice.firstOffset(), compacted, slice.length(), slice));
       }
       if (slices.isEmpty()) {
-        long baseOffset = hasRecords ? bytes.getLong(batches) : -1;
-        openRun = new IndexRow(sequenceNr, position, baseOffset, cleaned, length, null);
-        isOpenRunDense = dense;
-        size++;
+        long baseOffset = hasRecords ? bytes.getLong(batchesStart) : -1;
+        openRow = new IndexRow(sequenceNr, position, baseOffset, compacted, length, null);
+        isOpenRowDense = dense;
+        rowCount++;
       }
     }
-    end = position + length;
+    endPosition = position + length;
   }
 
   /**
@@ -101,44 +110,47 @@ if (dense && length > DENSE_BYTES) { slices = RecordSlice.split(bytes.slice(at, 
    *
    * @param dense whether the entry has the kind of batch that gets a row about every 16 KiB
    */
-  private boolean fitsOpenRun(int length, boolean hasRecords, boolean dense) {
+  private boolean fitsOpenRow(int length, boolean hasRecords, boolean dense) {
     // Start a new row at the first entry with records, because a search by offset skips rows that
     // begin without records.
-    if (openRun == null || (hasRecords && !openRun.hasRecords())) {
+    if (openRow == null || (hasRecords && !openRow.hasRecords())) {
       return false;
     }
-    long used = end - openRun.position();
-    return isOpenRunDense ? used + length <= DENSE_BYTES : !dense && used < SPARSE_BYTES;
+    long usedBytes = endPosition - openRow.position();
+    return isOpenRowDense ? usedBytes + length <= DENSE_BYTES : !dense && usedBytes < SPARSE_BYTES;
   }
 
   /** Encodes the last row with its current length, if that row is still being extended. */
-  private void storeOpenRun() {
-    if (openRun != null) {
-      put(size - 1, openRun.endingAt(end));
+  private void storeOpenRow() {
+    if (openRow != null) {
+      putRow(rowCount - 1, openRow.endingAt(endPosition));
     }
   }
 
   /** Finishes the last row, so that the next entry starts a new one. */
-  private void closeRun() {
-    storeOpenRun();
-    openRun = null;
+  private void closeOpenRow() {
+    storeOpenRow();
+    openRow = null;
   }
 
-  private void put(int number, IndexRow row) {
-    int needed = (number + 1) * IndexRow.BYTES;
-    if (needed > rows.capacity()) {
-      rows = ByteBuffer.allocate(needed + needed / 2).put(0, rows, 0, number * IndexRow.BYTES);
+  private void putRow(int rowNumber, IndexRow row) {
+    int neededBytes = (rowNumber + 1) * IndexRow.BYTES;
+    if (neededBytes > rows.capacity()) {
+      rows =
+          ByteBuffer.allocate(neededBytes + neededBytes / 2)
+              .put(0, rows, 0, rowNumber * IndexRow.BYTES);
     }
-    row.put(rows, number, salt);
+    row.encodeInto(rows, rowNumber, salt);
   }
 
   /** Returns the row with this number, or null if its checksum is wrong. */
-  private @Nullable IndexRow row(int number) {
-    if (openRun != null && number == size - 1) {
-      return openRun.endingAt(end);
+  private @Nullable IndexRow row(int rowNumber) {
+    if (openRow != null && rowNumber == rowCount - 1) {
+      return openRow.endingAt(endPosition);
     }
-    ByteBuffer bytes = pagedRows != null ? pagedRows.row(number) : IndexRow.bytesOf(rows, number);
-    return IndexRow.decode(bytes, number, salt);
+    ByteBuffer bytes =
+        pagedRows != null ? pagedRows.row(rowNumber) : IndexRow.bytesOf(rows, rowNumber);
+    return IndexRow.decode(bytes, rowNumber, salt);
   }
 
   /**
@@ -146,17 +158,17 @@ if (dense && length > DENSE_BYTES) { slices = RecordSlice.split(bytes.slice(at, 
    *
    * @return whether the index had such entries
    */
-  synchronized boolean dropFrom(long position) {
-    if (end <= position) {
+  synchronized boolean truncateTo(long position) {
+    if (endPosition <= position) {
       return false;
     }
-    closeRun();
-    end = position;
-    for (; size > 0; size--) {
-      IndexRow last = row(size - 1);
+    closeOpenRow();
+    endPosition = position;
+    for (; rowCount > 0; rowCount--) {
+      IndexRow last = row(rowCount - 1);
       if (last != null && last.position() < position) {
         if (last.slice() == null && last.position() + last.length() > position) {
-          put(size - 1, last.endingAt(position));
+          putRow(rowCount - 1, last.endingAt(position));
         }
         break;
       }
@@ -166,31 +178,40 @@ if (dense && length > DENSE_BYTES) { slices = RecordSlice.split(bytes.slice(at, 
 
   /** Returns the position of an entry at or shortly before the sequence number. */
   public synchronized long positionBefore(long sequenceNr) {
-    IndexRow found = last(row -> true, row -> row.sequenceNr() <= sequenceNr);
+    IndexRow found = findLastRow(row -> true, row -> row.sequenceNr() <= sequenceNr);
     return found == null ? SegmentHeader.SIZE : found.position();
   }
 
-  /** Returns the last row from which a forward read reaches the searched offset, or null if there is none. */
+  /**
+   * Returns the last row from which a forward read reaches the searched offset, or null if there is
+   * none.
+   */
   public synchronized @Nullable IndexRow rowFor(OffsetSearch search) {
-    return last(
+    return findLastRow(
         IndexRow::hasRecords,
-        row -> search.canStartAt(row.sequenceNr(), row.firstOffset(), row.cleaned()));
+        row -> search.canStartAt(row.sequenceNr(), row.firstOffset(), row.compacted()));
   }
 
-  /** Finds the last row that satisfies {@code before} by binary search, skipping damaged and irrelevant rows. Returns null if there is none. */
-  private @Nullable IndexRow last(Predicate<IndexRow> relevant, Predicate<IndexRow> before) {
+  /**
+   * Finds the last row that satisfies {@code isAtOrBeforeTarget} by binary search, skipping damaged
+   * and irrelevant rows. Returns null if there is none.
+   */
+  private @Nullable IndexRow findLastRow(
+      Predicate<IndexRow> isRelevant, Predicate<IndexRow> isAtOrBeforeTarget) {
     IndexRow found = null;
     int low = 0;
-    int high = size;
+    int high = rowCount;
     while (low < high) {
-      int middle = PagedIndexRows.pivot(low, high);
+      int middle = PagedIndexRows.choosePivot(low, high);
       int next = middle;
       IndexRow row = null;
       while (row == null && next < high) {
         IndexRow candidate = row(next++);
-        if (candidate != null && relevant.test(candidate)) { row = candidate; }
+        if (candidate != null && isRelevant.test(candidate)) {
+          row = candidate;
+        }
       }
-      if (row != null && before.test(row)) {
+      if (row != null && isAtOrBeforeTarget.test(row)) {
         found = row;
         low = next;
       } else {
@@ -204,8 +225,8 @@ if (dense && length > DENSE_BYTES) { slices = RecordSlice.split(bytes.slice(at, 
    * Returns the encoded rows, which are valid for as long as the caller holds this object's lock.
    */
   synchronized ByteBuffer encode() {
-    storeOpenRun();
-    return rows.slice(0, size * IndexRow.BYTES);
+    storeOpenRow();
+    return rows.slice(0, rowCount * IndexRow.BYTES);
   }
 
   /** Replaces the rows with stored ones, unless one of those is damaged. */
@@ -218,15 +239,15 @@ if (dense && length > DENSE_BYTES) { slices = RecordSlice.split(bytes.slice(at, 
     }
     rows = stored;
     pagedRows = null;
-    size = count;
-    end = storedEnd;
-    openRun = null;
+    rowCount = count;
+    endPosition = storedEnd;
+    openRow = null;
   }
 
   /** Frees the rows if they exceed one page, and from then on reads them from a stored copy. */
   synchronized void pageOut(PagedIndexRows.Source storedRows, IndexPageCache cache) {
-    if (size > IndexPageCache.PAGE_ROWS) {
-      closeRun();
+    if (rowCount > IndexPageCache.PAGE_ROWS) {
+      closeOpenRow();
       pagedRows = new PagedIndexRows(encode(), storedRows, cache);
       rows = ByteBuffer.allocate(0);
     }
@@ -254,11 +275,11 @@ if (dense && length > DENSE_BYTES) { slices = RecordSlice.split(bytes.slice(at, 
   }
 
   /** Returns the byte position after the last indexed entry. */
-  synchronized long end() {
-    return end;
+  synchronized long endPosition() {
+    return endPosition;
   }
 
-  public synchronized int size() {
-    return size;
+  public synchronized int rowCount() {
+    return rowCount;
   }
 }

@@ -12,32 +12,32 @@ import java.util.List;
  * all buffers when the pool is exhausted or direct memory is scarce.
  */
 public final class WriteBufferPool {
-  private static final int SMALLEST = 4 * 1024;
-  private static final int CLASSES = 11;
+  private static final int MIN_BUFFER_BYTES = 4 * 1024;
+  private static final int SIZE_CLASSES = 11;
 
-  private final List<ArrayDeque<ByteBuffer>> free = new ArrayList<>();
-  private final long limit;
-  private long allocated;
+  private final List<ArrayDeque<ByteBuffer>> freeBySizeClass = new ArrayList<>();
+  private final long maxBytes;
+  private long allocatedBytes;
 
   /** Creates a pool of at most this many bytes. */
-  public WriteBufferPool(long limit) {
-    this.limit = DirectMemory.IS_SCARCE ? 0 : limit;
-    for (int i = 0; i < CLASSES; i++) {
-      free.add(new ArrayDeque<>());
+  public WriteBufferPool(long maxBytes) {
+    this.maxBytes = DirectMemory.IS_SCARCE ? 0 : maxBytes;
+    for (int i = 0; i < SIZE_CLASSES; i++) {
+      freeBySizeClass.add(new ArrayDeque<>());
     }
   }
 
   /** Returns an empty buffer with at least this capacity. */
-  synchronized ByteBuffer take(int capacity) {
-    for (int i = 0; i < CLASSES; i++) {
-      int size = SMALLEST << i;
+  synchronized ByteBuffer acquire(int capacity) {
+    for (int i = 0; i < SIZE_CLASSES; i++) {
+      int size = MIN_BUFFER_BYTES << i;
       if (size >= capacity) {
-        ByteBuffer pooled = free.get(i).pollLast();
+        ByteBuffer pooled = freeBySizeClass.get(i).pollLast();
         if (pooled != null) {
           return pooled.clear();
         }
-        if (allocated + size <= limit) {
-          allocated += size;
+        if (allocatedBytes + size <= maxBytes) {
+          allocatedBytes += size;
           return ByteBuffer.allocateDirect(size);
         }
         return ByteBuffer.allocate(size);
@@ -47,12 +47,12 @@ public final class WriteBufferPool {
   }
 
   /** Returns a buffer to the pool. The caller must not use it afterwards. */
-  public synchronized void giveBack(ByteBuffer buffer) {
+  public synchronized void release(ByteBuffer buffer) {
     if (buffer.isDirect()) {
       int sizeClass =
           Integer.numberOfTrailingZeros(buffer.capacity())
-              - Integer.numberOfTrailingZeros(SMALLEST);
-      free.get(sizeClass).addLast(buffer);
+              - Integer.numberOfTrailingZeros(MIN_BUFFER_BYTES);
+      freeBySizeClass.get(sizeClass).addLast(buffer);
     }
   }
 }

@@ -36,11 +36,11 @@ public final class SnapshotFiles {
   /** A snapshot as serialized. */
   public record Content(int serializerId, String manifest, byte[] payload) {}
 
-  private static final Pattern NAME = Pattern.compile("(\\d{19})-(\\d{19})\\.snap");
+  private static final Pattern FILE_NAME_PATTERN = Pattern.compile("(\\d{19})-(\\d{19})\\.snap");
   private static final int MAGIC = 0x544d534e;
   private static final int VERSION = 1;
-  private static final int FIXED = 40;
-  private static final int CRC_AT = 36;
+  private static final int HEADER_SIZE = 40;
+  private static final int CRC_POSITION = 36;
 
   private final Path parent;
 
@@ -56,7 +56,7 @@ public final class SnapshotFiles {
   public List<Key> list(String persistenceId) throws IOException {
     List<Key> keys = new ArrayList<>();
     for (Path file : DurableFiles.list(folder(persistenceId))) {
-      Matcher name = NAME.matcher(file.getFileName().toString());
+      Matcher name = FILE_NAME_PATTERN.matcher(file.getFileName().toString());
       if (name.matches()) {
         keys.add(new Key(Long.parseLong(name.group(1)), Long.parseLong(name.group(2))));
       }
@@ -73,40 +73,40 @@ public final class SnapshotFiles {
    */
   public void save(String persistenceId, Key key, Content content, DiskOperation beforeVisible)
       throws IOException {
-    Path next = write(persistenceId, key, content, /* flush= */ true);
+    Path temporaryFile = writeTemporaryFile(persistenceId, key, content, /* flush= */ true);
     try {
       beforeVisible.run();
-      DurableFiles.moveIntoPlace(next, file(persistenceId, key));
+      DurableFiles.moveIntoPlace(temporaryFile, file(persistenceId, key));
     } catch (IOException e) {
-      DurableFiles.discard(next, e);
+      DurableFiles.discard(temporaryFile, e);
       throw e;
     }
   }
 
   /** Stores a snapshot without flushing it, so a power loss can damage or remove it. */
-  public void saveUnforced(String persistenceId, Key key, Content content) throws IOException {
-    Path next = write(persistenceId, key, content, /* flush= */ false);
-    DurableFiles.rename(next, file(persistenceId, key));
+  public void saveWithoutFlush(String persistenceId, Key key, Content content) throws IOException {
+    Path temporaryFile = writeTemporaryFile(persistenceId, key, content, /* flush= */ false);
+    DurableFiles.rename(temporaryFile, file(persistenceId, key));
   }
 
   /** Writes a snapshot to a temporary file, and returns that file for the caller to rename. */
-  private Path write(String persistenceId, Key key, Content content, boolean forced)
+  private Path writeTemporaryFile(String persistenceId, Key key, Content content, boolean flush)
       throws IOException {
     Path folder = folder(persistenceId);
-    LogFolderNames.create(folder, persistenceId);
+    LogFolderNames.createFolder(folder, persistenceId);
     removeUnfinished(folder);
-    Path next = DurableFiles.next(folder.resolve(key.fileName()));
-    try (FileChannel channel = DurableFiles.openOrCreate(next)) {
+    Path temporaryFile = DurableFiles.temporaryPathFor(folder.resolve(key.fileName()));
+    try (FileChannel channel = DurableFiles.openOrCreate(temporaryFile)) {
       channel.truncate(0);
       DurableFiles.writeFully(channel, encode(key, content), 0);
-      if (forced) {
+      if (flush) {
         channel.force(true);
       }
     } catch (IOException e) {
-      DurableFiles.discard(next, e);
+      DurableFiles.discard(temporaryFile, e);
       throw e;
     }
-    return next;
+    return temporaryFile;
   }
 
   /** Deletes files of snapshots that a crash interrupted. */
@@ -121,61 +121,78 @@ public final class SnapshotFiles {
   private static ByteBuffer encode(Key key, Content content) {
     byte[] manifest = content.manifest().getBytes(StandardCharsets.UTF_8);
     byte[] payload = content.payload();
-    ByteBuffer file = ByteBuffer.allocate(FIXED + manifest.length + payload.length);
+    ByteBuffer file = ByteBuffer.allocate(HEADER_SIZE + manifest.length + payload.length);
     file.putInt(MAGIC).putInt(VERSION).putLong(key.sequenceNr()).putLong(key.timestamp());
     file.putInt(content.serializerId()).putInt(manifest.length).putInt(payload.length);
     file.putInt(0).put(manifest).put(payload);
-    return file.putInt(CRC_AT, crc(file.array())).flip();
+    return file.putInt(CRC_POSITION, crc(file.array())).flip();
   }
 
   private static int crc(byte[] file) {
     CRC32C crc = new CRC32C();
-    crc.update(file, 0, CRC_AT);
-    crc.update(file, FIXED, file.length - FIXED);
+    crc.update(file, 0, CRC_POSITION);
+    crc.update(file, HEADER_SIZE, file.length - HEADER_SIZE);
     return (int) crc.getValue();
   }
 
-  /** Reads a snapshot for a recovery, or returns empty if the file is damaged. Unlike {@link #look}, it also flushes the folder, and throws if a newer release wrote the file. */
+  /**
+   * Reads a snapshot for a recovery, or returns empty if the file is damaged. Unlike {@link #read},
+   * it also flushes the folder, and throws if a newer release wrote the file.
+   */
   public Optional<Content> load(String persistenceId, Key key) throws IOException {
     Path file = file(persistenceId, key);
     byte[] bytes = DurableFiles.read(file);
     checkFormatVersion(file, bytes);
     // The caller may delete the events that this snapshot covers, so a power loss must not be able
     // to remove the file.
-    DurableFiles.forceDirectory(folder(persistenceId));
-    return contentOf(bytes, key);
-  }
-
-  /** Reads a snapshot without changing anything on disk. Returns empty if the file is damaged or has an unsupported version. */
-  public Optional<Content> look(String persistenceId, Key key) throws IOException {
-    return contentOf(DurableFiles.read(file(persistenceId, key)), key);
-  }
-
-  /** Returns whether the file is undamaged, in whatever version it was written. */
-  public boolean isWhole(String persistenceId, Key key) throws IOException {
-    return isWhole(DurableFiles.read(file(persistenceId, key)));
+    DurableFiles.flushDirectory(folder(persistenceId));
+    return decode(bytes, key);
   }
 
   /**
- * Checks that a snapshot file was not written in a newer format. A damaged file passes this check.
- *
- * @throws NewerFormatException when only a later release can read the file
- */
-public static void checkFormatVersion(Path file) throws IOException { checkFormatVersion(file, DurableFiles.read(file)); }
-
-private static void checkFormatVersion(Path file, byte[] bytes) {
-if (isWhole(bytes)) { NewerFormatException.check("snapshot " + file, ByteBuffer.wrap(bytes).getInt(4), VERSION); }
-}
-
-private static boolean isWhole(byte[] bytes) {
-    ByteBuffer file = ByteBuffer.wrap(bytes);
-    return bytes.length >= FIXED && file.getInt(CRC_AT) == crc(bytes) && file.getInt() == MAGIC;
+   * Reads a snapshot without changing anything on disk. Returns empty if the file is damaged or has
+   * an unsupported version.
+   */
+  public Optional<Content> read(String persistenceId, Key key) throws IOException {
+    return decode(DurableFiles.read(file(persistenceId, key)), key);
   }
 
-  /** Decodes a snapshot file, or returns empty if it is damaged, has an unsupported version, or does not match the key. */
-  private static Optional<Content> contentOf(byte[] bytes, Key key) {
+  /** Returns whether the file is undamaged, in whatever version it was written. */
+  public boolean isIntact(String persistenceId, Key key) throws IOException {
+    return isIntact(DurableFiles.read(file(persistenceId, key)));
+  }
+
+  /**
+   * Checks that a snapshot file was not written in a newer format. A damaged file passes this
+   * check.
+   *
+   * @throws NewerFormatException when only a later release can read the file
+   */
+  public static void checkFormatVersion(Path file) throws IOException {
+    checkFormatVersion(file, DurableFiles.read(file));
+  }
+
+  private static void checkFormatVersion(Path file, byte[] bytes) {
+    if (isIntact(bytes)) {
+      NewerFormatException.checkVersion(
+          "snapshot " + file, ByteBuffer.wrap(bytes).getInt(4), VERSION);
+    }
+  }
+
+  private static boolean isIntact(byte[] bytes) {
     ByteBuffer file = ByteBuffer.wrap(bytes);
-    if (!isWhole(bytes) || file.getInt() != MAGIC || file.getInt() != VERSION) {
+    return bytes.length >= HEADER_SIZE
+        && file.getInt(CRC_POSITION) == crc(bytes)
+        && file.getInt() == MAGIC;
+  }
+
+  /**
+   * Decodes a snapshot file, or returns empty if it is damaged, has an unsupported version, or does
+   * not match the key.
+   */
+  private static Optional<Content> decode(byte[] bytes, Key key) {
+    ByteBuffer file = ByteBuffer.wrap(bytes);
+    if (!isIntact(bytes) || file.getInt() != MAGIC || file.getInt() != VERSION) {
       return Optional.empty();
     }
     long sequenceNr = file.getLong();
@@ -187,12 +204,12 @@ private static boolean isWhole(byte[] bytes) {
     if (!sameKey
         || manifestLength < 0
         || payloadLength < 0
-        || (long) FIXED + manifestLength + payloadLength != bytes.length) {
+        || (long) HEADER_SIZE + manifestLength + payloadLength != bytes.length) {
       return Optional.empty();
     }
     byte[] manifest = new byte[manifestLength];
     byte[] payload = new byte[payloadLength];
-    file.position(FIXED).get(manifest).get(payload);
+    file.position(HEADER_SIZE).get(manifest).get(payload);
     return Optional.of(
         new Content(serializerId, new String(manifest, StandardCharsets.UTF_8), payload));
   }
@@ -210,7 +227,7 @@ private static boolean isWhole(byte[] bytes) {
       Files.deleteIfExists(file(persistenceId, key));
     }
     if (DurableFiles.exists(folder(persistenceId))) {
-      DurableFiles.forceDirectory(folder(persistenceId));
+      DurableFiles.flushDirectory(folder(persistenceId));
     }
   }
 }

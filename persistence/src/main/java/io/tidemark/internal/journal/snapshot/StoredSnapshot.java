@@ -1,8 +1,8 @@
 package io.tidemark.internal.journal.snapshot;
 
-import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The serialized content of a persistent actor's snapshot file, as read for the inspection tools.

@@ -36,59 +36,61 @@ final class JournalSpaceReclaimer {
 
   private final ActorContext<?> context;
   private final String persistenceId;
-  private final String journal;
-  private Snapshot older = Snapshot.NONE;
-  private Snapshot newer = Snapshot.NONE;
-  /** The sequence number up to which the journal was last told to delete events. */
-  private long deleted;
+  private final String journalPluginId;
+  private Snapshot previousSnapshot = Snapshot.NONE;
+  private Snapshot latestSnapshot = Snapshot.NONE;
 
-  JournalSpaceReclaimer(ActorContext<?> context, String persistenceId, String journal) {
+  /** The sequence number up to which the journal was last told to delete events. */
+  private long deletedToSequenceNr;
+
+  JournalSpaceReclaimer(ActorContext<?> context, String persistenceId, String journalPluginId) {
     this.context = context;
     this.persistenceId = persistenceId;
-    this.journal = journal;
+    this.journalPluginId = journalPluginId;
   }
 
   /**
    * Returns whether enough records have been removed since the last snapshot to justify another.
    */
-  boolean isWorthFreeing(LogState state) {
-    return hasMoreDeadThan(newer, state);
+  boolean needsFirstSnapshot(LogState state) {
+    return hasSpaceToFreeSince(latestSnapshot, state);
   }
 
   /** Returns whether one more snapshot is needed before the removed records can be deleted. */
-  boolean awaitsSecond(LogState state) {
-    return hasMoreDeadThan(older, state);
+  boolean needsSecondSnapshot(LogState state) {
+    return hasSpaceToFreeSince(previousSnapshot, state);
   }
 
   /**
-   * Returns whether enough records have been removed since the snapshot to be worth freeing. After a compaction pass, even a few bytes are worth freeing, because the maximum compaction lag
-   * may require a value to be erased from disk.
+   * Returns whether enough records have been removed since the snapshot to be worth freeing. After
+   * a compaction pass, even a few bytes are worth freeing, because the maximum compaction lag may
+   * require a value to be erased from disk.
    */
-  private static boolean hasMoreDeadThan(Snapshot snapshot, LogState state) {
-    return state.cleaning().pass() > Math.max(0, snapshot.sequenceNr())
-        || state.deadBytes() - snapshot.deadBytes() >= state.bytesWorthASnapshot();
+  private static boolean hasSpaceToFreeSince(Snapshot snapshot, LogState state) {
+    return state.compaction().passEndSequenceNr() > Math.max(0, snapshot.sequenceNr())
+        || state.deadBytes() - snapshot.deadBytes() >= state.minBytesBetweenSnapshots();
   }
 
   /**
    * Notes a new snapshot, and deletes the events that are no longer needed. Snapshots from before
    * the actor's start do not count, because it is unknown which of them still exist.
    */
-  void snapshotTaken(long sequenceNr, LogState state) {
-    older = newer;
-    newer = new Snapshot(sequenceNr, state.deadBytes());
-    long to = Math.min(state.firstLiveSequenceNr() - 1, older.sequenceNr());
-    if (to > deleted) {
-      deleted = to;
-      delete(to);
+  void handleSnapshotSaved(long sequenceNr, LogState state) {
+    previousSnapshot = latestSnapshot;
+    latestSnapshot = new Snapshot(sequenceNr, state.deadBytes());
+    long toSequenceNr = Math.min(state.firstLiveSequenceNr() - 1, previousSnapshot.sequenceNr());
+    if (toSequenceNr > deletedToSequenceNr) {
+      deletedToSequenceNr = toSequenceNr;
+      deleteEvents(toSequenceNr);
     }
   }
 
-  private void delete(long toSequenceNr) {
+  private void deleteEvents(long toSequenceNr) {
     Persistence persistence = Persistence.get(context.getSystem().classicSystem());
     persistence
-        .journalFor(journal, ConfigFactory.empty())
+        .journalFor(journalPluginId, ConfigFactory.empty())
         .tell(
-            new DeleteMessagesTo(persistenceId, toSequenceNr, spawnReplyHandler()),
+            new DeleteMessagesTo(persistenceId, toSequenceNr, spawnResponseHandler()),
             akka.actor.ActorRef.noSender());
   }
 
@@ -96,17 +98,17 @@ final class JournalSpaceReclaimer {
    * Spawns an actor that reports a failed deletion. It need not retry, because the next deletion
    * covers the same events.
    */
-  private akka.actor.ActorRef spawnReplyHandler() {
+  private akka.actor.ActorRef spawnResponseHandler() {
     return Adapter.toClassic(
         context.spawnAnonymous(
             ActorFailurePolicy.OWNER_DECIDES.supervise(
                 Behaviors.receive(
-                    (answering, answer) -> {
-                      if (answer instanceof DeleteMessagesFailure failure) {
-                        BackgroundFailures.get(answering.getSystem())
+                    (handlerContext, response) -> {
+                      if (response instanceof DeleteMessagesFailure failure) {
+                        BackgroundFailures.get(handlerContext.getSystem())
                             .reportBriefly("Freeing the space of a log", failure.cause());
-                        answering.setLoggerName(JournalSpaceReclaimer.class);
-                        EscapingLogger.of(answering.getLog())
+                        handlerContext.setLoggerName(JournalSpaceReclaimer.class);
+                        EscapingLogger.of(handlerContext.getLog())
                             .warn(
                                 "Cannot delete events of [{}] up to {}, so their disk space stays in use; the next deletion tries again",
                                 persistenceId,

@@ -44,12 +44,16 @@ public final class LatestLogStates implements Extension {
   }
 
   /** Returns the latest state, or {@link LogState#EMPTY} if the log has not been recovered yet. */
-  public LogState of(String persistenceId) {
+  public LogState stateOf(String persistenceId) {
     return states.getOrDefault(persistenceId, LogState.EMPTY);
   }
 
   /** Stores the state unless a newer one is known, as it may be after a failed recovery. */
-  public void reached(String persistenceId, LogState state) {
-    states.merge(persistenceId, state, (a, b) -> a.sequenceNr() > b.sequenceNr() ? a : b);
+  public void update(String persistenceId, LogState state) {
+    states.merge(
+        persistenceId,
+        state,
+        (existing, candidate) ->
+            existing.sequenceNr() > candidate.sequenceNr() ? existing : candidate);
   }
 }

@@ -48,19 +48,22 @@ final class LogRecoveryPermits implements Extension {
     this.permitter = permitter;
   }
 
-  /** Requests a recovery permit for a log's actor, and wraps its behavior so that only the first of its two permits is delivered. The actor must call {@link #release} after its recovery, or stop. */
+  /**
+   * Requests a recovery permit for a log's actor, and wraps its behavior so that only the first of
+   * its two permits is delivered. The actor must call {@link #release} after its recovery, or stop.
+   */
   @SuppressWarnings("unchecked")
   static <T> Behavior<T> request(ActorContext<T> context, Behavior<T> eventSourced) {
-    tell(context, RecoveryPermitter.RequestRecoveryPermit$.MODULE$);
-    return (Behavior<T>) Behaviors.intercept(FirstPermit::new, (Behavior<Object>) eventSourced);
+    tellPermitter(context, RecoveryPermitter.RequestRecoveryPermit$.MODULE$);
+    return (Behavior<T>) Behaviors.intercept(FirstPermitOnly::new, (Behavior<Object>) eventSourced);
   }
 
   /** Gives back the permit of an actor that has completed its recovery. */
   static void release(ActorContext<?> context) {
-    tell(context, RecoveryPermitter.ReturnRecoveryPermit$.MODULE$);
+    tellPermitter(context, RecoveryPermitter.ReturnRecoveryPermit$.MODULE$);
   }
 
-  private static void tell(ActorContext<?> context, Object message) {
+  private static void tellPermitter(ActorContext<?> context, Object message) {
     Id.INSTANCE
         .get(context.getSystem())
         .permitter
@@ -68,11 +71,11 @@ final class LogRecoveryPermits implements Extension {
   }
 
   /** Drops the second permit, which Akka would log as unhandled. */
-  private static final class FirstPermit extends BehaviorInterceptor<Object, Object> {
+  private static final class FirstPermitOnly extends BehaviorInterceptor<Object, Object> {
     private boolean isGranted;
 
     @SuppressWarnings("unchecked")
-    FirstPermit() {
+    FirstPermitOnly() {
       super((Class<Object>) (Class<?>) RecoveryPermitter.RecoveryPermitGranted$.class);
     }
 

@@ -19,11 +19,14 @@ import java.nio.ByteOrder;
  */
 public final class LogSerializer extends SerializerWithStringManifest
     implements ByteBufferSerializer, PayloadChecksum {
-  /** The serializer's ID, which Akka stores with all data that the serializer wrote. Never change it. */
+  /**
+   * The serializer's ID, which Akka stores with all data that the serializer wrote. Never change
+   * it.
+   */
   public static final int IDENTIFIER = 7_216_001;
 
-  private static final String EVENT = "E";
-  private static final String STATE = "S";
+  private static final String EVENT_MANIFEST = "E";
+  private static final String STATE_MANIFEST = "S";
 
   public LogSerializer(ExtendedActorSystem system) {}
 
@@ -35,14 +38,17 @@ public final class LogSerializer extends SerializerWithStringManifest
   @Override
   public String manifest(Object o) {
     if (o instanceof LogEvent) {
-      return EVENT;
+      return EVENT_MANIFEST;
     } else if (o instanceof LogState) {
-      return STATE;
+      return STATE_MANIFEST;
     }
     throw new IllegalArgumentException("neither a log event nor a log state: " + o.getClass());
   }
 
-  /** Serializes an event or a state in big-endian order, and then restores the buffer's own byte order. */
+  /**
+   * Serializes an event or a state in big-endian order, and then restores the buffer's own byte
+   * order.
+   */
   @Override
   public void toBinary(Object o, ByteBuffer buf) {
     ByteOrder order = buf.order();
@@ -59,7 +65,7 @@ public final class LogSerializer extends SerializerWithStringManifest
   public int checksum(Object event, ByteBuffer bytes, int from, int to) {
     return event instanceof BatchesAppended appended
         ? LogEventCodec.checksum(appended, bytes, from, to)
-        : Crc32cCombiner.of(bytes, from, to);
+        : Crc32cCombiner.checksum(bytes, from, to);
   }
 
   @Override
@@ -75,12 +81,15 @@ public final class LogSerializer extends SerializerWithStringManifest
     return bytes;
   }
 
-  /** Deserializes an event or a state from a copy of the bytes, because the journal reuses its buffer. */
+  /**
+   * Deserializes an event or a state from a copy of the bytes, because the journal reuses its
+   * buffer.
+   */
   @Override
   public Object fromBinary(ByteBuffer buf, String manifest) {
-    byte[] own = new byte[buf.remaining()];
-    buf.get(own);
-    return fromBinary(own, manifest);
+    byte[] copy = new byte[buf.remaining()];
+    buf.get(copy);
+    return fromBinary(copy, manifest);
   }
 
   @Override
@@ -96,8 +105,8 @@ public final class LogSerializer extends SerializerWithStringManifest
    */
   public static Object read(ByteBuffer in, String manifest) {
     return switch (manifest) {
-      case EVENT -> LogEventCodec.decode(in);
-      case STATE -> LogStateCodec.decode(in);
+      case EVENT_MANIFEST -> LogEventCodec.decode(in);
+      case STATE_MANIFEST -> LogStateCodec.decode(in);
       default -> throw new IllegalArgumentException("unknown manifest " + manifest);
     };
   }

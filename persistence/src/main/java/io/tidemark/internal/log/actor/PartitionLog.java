@@ -1,7 +1,5 @@
 package io.tidemark.internal.log.actor;
 
-import org.jspecify.annotations.Nullable;
-import akka.persistence.typed.javadsl.Effect;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.BackoffSupervisorStrategy;
 import akka.actor.typed.Behavior;
@@ -15,6 +13,7 @@ import akka.persistence.typed.RecoveryCompleted;
 import akka.persistence.typed.SnapshotCompleted;
 import akka.persistence.typed.SnapshotFailed;
 import akka.persistence.typed.javadsl.CommandHandler;
+import akka.persistence.typed.javadsl.Effect;
 import akka.persistence.typed.javadsl.EventHandler;
 import akka.persistence.typed.javadsl.EventSourcedBehavior;
 import akka.persistence.typed.javadsl.SignalHandler;
@@ -31,6 +30,7 @@ import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.text.EscapingLogger;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The event-sourced actor that stores one replica's log on the node's disk. Leaders and followers
@@ -43,14 +43,15 @@ import java.time.Duration;
  * themselves. Reads fetch the records directly from the journal's files, and bypass this actor.
  *
  * <p>The replica that owns this actor makes all decisions. It waits for {@link Recovered}, and then
- * sends one {@link Persist} at a time, each of which is confirmed with {@link Persisted}. If a write
- * fails, it is unknown whether the event is on disk, so this actor stops. The owner watches it.
+ * sends one {@link Persist} at a time, each of which is confirmed with {@link Persisted}. If a
+ * write fails, it is unknown whether the event is on disk, so this actor stops. The owner watches
+ * it.
  *
  * <p>Snapshots of the state keep recovery short. They also allow events to be deleted once
  * retention or compaction has removed their records.
  *
- * <p>Invariant: an event is deleted only when two snapshots cover it. Recovery therefore never needs
- * a deleted event, even if the newest snapshot is damaged.
+ * <p>Invariant: an event is deleted only when two snapshots cover it. Recovery therefore never
+ * needs a deleted event, even if the newest snapshot is damaged.
  */
 public final class PartitionLog
     extends EventSourcedBehavior<PartitionLog.Command, LogEvent, LogState> {
@@ -58,7 +59,9 @@ public final class PartitionLog
   /** A message to the log. The owner sends the public ones, and the log sends itself the others. */
   public sealed interface Command {}
 
-  /** Writes one event, such as an append or a truncation. The log responds with {@link Persisted}. */
+  /**
+   * Writes one event, such as an append or a truncation. The log responds with {@link Persisted}.
+   */
   public record Persist(LogEvent event) implements Command {}
 
   /** Stops the actor once the write in progress, if there is one, has completed. */
@@ -108,21 +111,21 @@ public final class PartitionLog
    * Stops the actor when the journal fails, and leaves reporting the failure to the owner. Akka
    * accepts only a backoff strategy for such failures, so this is one that allows no restarts.
    */
-  private static final BackoffSupervisorStrategy NOTIFY_OWNER =
+  private static final BackoffSupervisorStrategy STOP_WITHOUT_LOGGING =
       SupervisorStrategy.restartWithBackoff(Duration.ofMillis(1), Duration.ofMillis(1), 0)
           .withMaxRestarts(0)
           .withLoggingEnabled(false);
 
   private final ActorContext<Command> context;
-  private final String journal;
-  private final String snapshotStore;
+  private final String journalPluginId;
+  private final String snapshotPluginId;
   private final ActorRef<Notice> owner;
   private final JournalSpaceReclaimer spaceReclaimer;
-  private final LatestLogStates latest;
-  private final ShutdownSnapshot atShutdown = new ShutdownSnapshot();
+  private final LatestLogStates latestStates;
+  private final ShutdownSnapshot shutdownSnapshot = new ShutdownSnapshot();
 
   /** Whether the high watermark checkpoint that is being written must trigger a snapshot. */
-  private boolean secondSnapshotDue;
+  private boolean isSecondSnapshotPending;
 
   /** Whether a snapshot has failed, and its retry is scheduled or in progress. */
   private boolean isRetryingSnapshot;
@@ -131,32 +134,40 @@ public final class PartitionLog
    * Creates the actor for a replica's log. It recovers the log with this persistence ID, or starts
    * an empty log if there is none.
    *
-   * @param journal the path of the journal plugin's settings, which include the flush policy
-   * @param snapshotStore the path of the snapshot store's settings; it must keep at least two
+   * @param journalPluginId the path of the journal plugin's settings, which include the flush
+   *     policy
+   * @param snapshotPluginId the path of the snapshot store's settings; it must keep at least two
    *     snapshots
    * @param owner the replica, which receives the notices
    */
   public static Behavior<Command> create(
-      String persistenceId, String journal, String snapshotStore, ActorRef<Notice> owner) {
+      String persistenceId,
+      String journalPluginId,
+      String snapshotPluginId,
+      ActorRef<Notice> owner) {
     return Behaviors.setup(
         context ->
             new PartitionLog(
-                context, PersistenceId.ofUniqueId(persistenceId), journal, snapshotStore, owner));
+                context,
+                PersistenceId.ofUniqueId(persistenceId),
+                journalPluginId,
+                snapshotPluginId,
+                owner));
   }
 
   private PartitionLog(
       ActorContext<Command> context,
-      PersistenceId id,
-      String journal,
-      String snapshotStore,
+      PersistenceId persistenceId,
+      String journalPluginId,
+      String snapshotPluginId,
       ActorRef<Notice> owner) {
-    super(id);
+    super(persistenceId);
     this.context = context;
-    this.journal = journal;
-    this.snapshotStore = snapshotStore;
+    this.journalPluginId = journalPluginId;
+    this.snapshotPluginId = snapshotPluginId;
     this.owner = owner;
-    this.latest = LatestLogStates.get(context.getSystem());
-    this.spaceReclaimer = new JournalSpaceReclaimer(context, id.id(), journal);
+    this.latestStates = LatestLogStates.get(context.getSystem());
+    this.spaceReclaimer = new JournalSpaceReclaimer(context, persistenceId.id(), journalPluginId);
   }
 
   // Writing events
@@ -181,7 +192,7 @@ public final class PartitionLog
   /** Writes the owner's event to the journal, and sends the owner the new state afterwards. */
   private Effect<LogEvent, LogState> onPersist(Persist command) {
     // An append stores its time, so that retention does not depend on producers' clocks alone.
-    LogEvent event = command.event().at(System.currentTimeMillis());
+    LogEvent event = command.event().withWriteTime(System.currentTimeMillis());
     return Effect()
         .persist(event)
         .thenRun((LogState newState) -> publishState(newState))
@@ -195,7 +206,7 @@ public final class PartitionLog
   @Override
   public EventHandler<LogState, LogEvent> eventHandler() {
     return (state, event) -> {
-      atShutdown.count(event);
+      shutdownSnapshot.countBytes(event);
       return state.apply(event);
     };
   }
@@ -205,8 +216,8 @@ public final class PartitionLog
    * node's shutdown, and the repair of damaged files.
    */
   private void publishState(LogState state) {
-    atShutdown.persisted(state);
-    latest.reached(persistenceId().id(), state);
+    shutdownSnapshot.updateState(state);
+    latestStates.update(persistenceId().id(), state);
   }
 
   // Recovering and stopping
@@ -214,12 +225,12 @@ public final class PartitionLog
   @Override
   public SignalHandler<LogState> signalHandler() {
     return newSignalHandlerBuilder()
-        .onSignal(RecoveryCompleted.instance(), this::recovered)
-        .onSignal(PostStop.instance(), this::stopped)
+        .onSignal(RecoveryCompleted.instance(), this::onRecoveryCompleted)
+        .onSignal(PostStop.instance(), this::onPostStop)
         .onSignal(
             SnapshotCompleted.class,
-            (state, signal) -> snapshotTaken(signal.metadata().sequenceNr(), state))
-        .onSignal(SnapshotFailed.class, (state, signal) -> snapshotFailed(signal))
+            (state, signal) -> onSnapshotCompleted(signal.metadata().sequenceNr(), state))
+        .onSignal(SnapshotFailed.class, (state, signal) -> onSnapshotFailed(signal))
         .build();
   }
 
@@ -227,23 +238,23 @@ public final class PartitionLog
    * Checks that the recovered state is complete, and sends it to the owner. This is how a restarted
    * replica learns its log end offset and its leader epochs.
    */
-  private void recovered(LogState state) {
+  private void onRecoveryCompleted(LogState state) {
     LogRecoveryPermits.release(context);
 
     // The state counts the events that it has applied. If the snapshots are lost, Akka silently
     // replays only the events that have not been deleted, and the state would be wrong.
-    long last = lastSequenceNumber(context);
-    if (state.sequenceNr() != last) {
+    long journalSequenceNr = lastSequenceNumber(context);
+    if (state.sequenceNr() != journalSequenceNr) {
       throw new MissingEvents(
           "log of [%s] has only %s of %s events, because deleted events were needed to recover; the broker repairs it from the other replicas"
-              .formatted(persistenceId().id(), state.sequenceNr(), last));
+              .formatted(persistenceId().id(), state.sequenceNr(), journalSequenceNr));
     }
 
     publishState(state);
-    atShutdown.register(context.getSystem(), persistenceId().id(), snapshotStore);
+    shutdownSnapshot.register(context.getSystem(), persistenceId().id(), snapshotPluginId);
     owner.tell(new Recovered(state));
 
-    boolean wasCompacted = state.cleaning().pass() > 0;
+    boolean wasCompacted = state.compaction().passEndSequenceNr() > 0;
     if (wasCompacted) {
       // The node may have crashed before it deleted the events that the last compaction replaced.
       context.getSelf().tell(new TakeSecondSnapshot());
@@ -254,9 +265,9 @@ public final class PartitionLog
    * Cancels the snapshot at the node's shutdown, and leaves the last state behind. If the log has
    * stopped because its files are damaged, the repair needs that state.
    */
-  private void stopped(LogState state) {
-    atShutdown.cancel();
-    latest.reached(persistenceId().id(), state);
+  private void onPostStop(LogState state) {
+    shutdownSnapshot.cancel();
+    latestStates.update(persistenceId().id(), state);
   }
 
   // Taking snapshots, and deleting the events that they cover
@@ -269,19 +280,20 @@ public final class PartitionLog
   public boolean shouldSnapshot(LogState state, LogEvent event, long sequenceNr) {
     // Keep recovery short. Both appends and a running compaction write records to the journal.
     if (event instanceof BatchesAppended appended) {
-      return endsInterval(state, state.bytes(), appended.batches().remaining());
+      return crossesSnapshotInterval(state, state.appendedBytes(), appended.batches().remaining());
     }
-    CompactionState.Running pass = state.cleaning().running();
-    if (event instanceof LogEvent.BatchesCleaned cleaned && pass != null) {
-      return endsInterval(state, pass.written().bytes(), cleaned.content().buffer().remaining());
+    CompactionState.RunningPass runningPass = state.compaction().runningPass();
+    if (event instanceof LogEvent.BatchesCompacted compacted && runningPass != null) {
+      return crossesSnapshotInterval(
+          state, runningPass.written().bytes(), compacted.content().buffer().remaining());
     }
 
     // Free disk space. That takes two snapshots, and the first one leads to the second.
     if (mayMakeEventsObsolete(event)) {
-      return spaceReclaimer.isWorthFreeing(state);
+      return spaceReclaimer.needsFirstSnapshot(state);
     }
-    if (secondSnapshotDue && event instanceof HighWatermarkCheckpointed) {
-      secondSnapshotDue = false;
+    if (isSecondSnapshotPending && event instanceof HighWatermarkCheckpointed) {
+      isSecondSnapshotPending = false;
       return true;
     }
     return false;
@@ -291,30 +303,34 @@ public final class PartitionLog
    * Returns whether a write has taken the total size past a multiple of the snapshot interval. The
    * interval counts bytes instead of events, because an event can have a few bytes or a megabyte.
    *
-   * @param total the number of bytes written so far, including this write
-   * @param added the size of this write
+   * @param totalBytes the number of bytes written so far, including this write
+   * @param addedBytes the size of this write
    */
-  private static boolean endsInterval(LogState state, long total, int added) {
-    long interval = SNAPSHOT_INTERVAL_BYTES;
-    // A snapshot contains the log's index, so a very large log takes its large snapshots less often.
-    while (interval < state.bytesWorthASnapshot()) {
-      interval *= 2;
+  private static boolean crossesSnapshotInterval(LogState state, long totalBytes, int addedBytes) {
+    long intervalBytes = SNAPSHOT_INTERVAL_BYTES;
+    // A snapshot contains the log's index, so a very large log takes its large snapshots less
+    // often.
+    while (intervalBytes < state.minBytesBetweenSnapshots()) {
+      intervalBytes *= 2;
     }
-    return (total - added) / interval < total / interval;
+    return (totalBytes - addedBytes) / intervalBytes < totalBytes / intervalBytes;
   }
 
   /** Returns whether, after this event, reads may no longer need the journal's oldest events. */
   private static boolean mayMakeEventsObsolete(LogEvent event) {
     boolean deletesRecords = event instanceof LogStartAdvanced || event instanceof LogRestarted;
     boolean endsCompaction =
-        event instanceof LogEvent.BatchesCleaned || event instanceof LogEvent.CleaningStopped;
+        event instanceof LogEvent.BatchesCompacted || event instanceof LogEvent.CompactionStopped;
     boolean leavesRecordsToObjectStore =
         event instanceof LogEvent.LocalStartAdvanced
             || event instanceof LogEvent.RemotePartInstalled;
     // These are the controller quorum's snapshots of the metadata, not Akka's snapshots.
     boolean replacesMetadataRecords =
         event instanceof SnapshotTaken || event instanceof SnapshotInstalled;
-    return deletesRecords || endsCompaction || leavesRecordsToObjectStore || replacesMetadataRecords;
+    return deletesRecords
+        || endsCompaction
+        || leavesRecordsToObjectStore
+        || replacesMetadataRecords;
   }
 
   /**
@@ -323,18 +339,18 @@ public final class PartitionLog
    *
    * @param sequenceNr the sequence number of the last event that the new snapshot covers
    */
-  private void snapshotTaken(long sequenceNr, LogState state) {
-    atShutdown.snapshotTaken();
-    spaceReclaimer.snapshotTaken(sequenceNr, state);
-    if (spaceReclaimer.awaitsSecond(state)) {
+  private void onSnapshotCompleted(long sequenceNr, LogState state) {
+    shutdownSnapshot.handleSnapshotSaved();
+    spaceReclaimer.handleSnapshotSaved(sequenceNr, state);
+    if (spaceReclaimer.needsSecondSnapshot(state)) {
       context.getSelf().tell(new TakeSecondSnapshot());
     }
   }
 
   /** Triggers another snapshot, if obsolete events still cannot be deleted without one. */
   private Effect<LogEvent, LogState> onTakeSecondSnapshot(LogState state) {
-    secondSnapshotDue = spaceReclaimer.awaitsSecond(state);
-    if (!secondSnapshotDue) {
+    isSecondSnapshotPending = spaceReclaimer.needsSecondSnapshot(state);
+    if (!isSecondSnapshotPending) {
       return Effect().none();
     }
     // Akka takes a snapshot only after an event, so write one that repeats the high watermark.
@@ -344,7 +360,7 @@ public final class PartitionLog
   // Retrying a failed snapshot
 
   /** Logs that a snapshot has failed and schedules a retry, unless retries are already running. */
-  private void snapshotFailed(SnapshotFailed signal) {
+  private void onSnapshotFailed(SnapshotFailed signal) {
     if (isRetryingSnapshot) {
       return;
     }
@@ -366,18 +382,20 @@ public final class PartitionLog
    * would not work on a full disk, which has no room for the event.
    */
   private Effect<LogEvent, LogState> onRetrySnapshot(LogState state) {
-    SnapshotRetry.save(state, persistenceId().id(), snapshotStore, context.getSystem())
+    DirectSnapshotWriter.save(state, persistenceId().id(), snapshotPluginId, context.getSystem())
         .whenComplete(
             (saved, failure) -> context.getSelf().tell(new SnapshotRetried(state, failure)));
     return Effect().none();
   }
 
-  /** Frees disk space if the retried snapshot was stored, and otherwise schedules the next retry. */
+  /**
+   * Frees disk space if the retried snapshot was stored, and otherwise schedules the next retry.
+   */
   private Effect<LogEvent, LogState> onSnapshotRetried(SnapshotRetried result) {
     Throwable failure = result.failure();
     if (failure == null) {
       isRetryingSnapshot = false;
-      snapshotTaken(result.state().sequenceNr(), result.state());
+      onSnapshotCompleted(result.state().sequenceNr(), result.state());
     } else {
       BackgroundFailures.get(context.getSystem()).reportBriefly("Storing snapshots", failure);
       scheduleSnapshotRetry();
@@ -389,12 +407,12 @@ public final class PartitionLog
 
   @Override
   public String journalPluginId() {
-    return journal;
+    return journalPluginId;
   }
 
   @Override
   public String snapshotPluginId() {
-    return snapshotStore;
+    return snapshotPluginId;
   }
 
   /**
@@ -405,11 +423,13 @@ public final class PartitionLog
    */
   @Override
   @SuppressWarnings("unchecked")
-  public Behavior<Command> apply(TypedActorContext<Command> typed) {
+  public Behavior<Command> apply(TypedActorContext<Command> typedContext) {
     return LogRecoveryPermits.request(
         context,
         (Behavior<Command>)
-            createEventSourcedBehavior().withEventPublishing(false).onPersistFailure(NOTIFY_OWNER));
+            createEventSourcedBehavior()
+                .withEventPublishing(false)
+                .onPersistFailure(STOP_WITHOUT_LOGGING));
   }
 
   /** Signals that recovery needed deleted events, so that the broker must repair the log. */

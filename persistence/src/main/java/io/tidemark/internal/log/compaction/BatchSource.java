@@ -9,6 +9,6 @@ import java.nio.ByteBuffer;
  */
 @FunctionalInterface
 public interface BatchSource {
-  /** Returns whole batches of the range [{@code from}, {@code limit}), at least one. */
-  ByteBuffer read(long from, long limit, int maxBytes);
+  /** Returns whole batches of the range [{@code fromOffset}, {@code limitOffset}), at least one. */
+  ByteBuffer read(long fromOffset, long limitOffset, int maxBytes);
 }

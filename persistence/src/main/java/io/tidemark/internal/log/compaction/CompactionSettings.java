@@ -15,7 +15,11 @@ import static java.util.concurrent.TimeUnit.DAYS;
 public record CompactionSettings(
     long deleteRetentionMs, double minCleanableDirtyRatio, long minLagMs, long maxLagMs) {
   public static final CompactionSettings DEFAULT =
-      new CompactionSettings(/* deleteRetentionMs= */ DAYS.toMillis(1), /* minCleanableDirtyRatio= */ 0.5, /* minLagMs= */ 0, /* maxLagMs= */ Long.MAX_VALUE);
+      new CompactionSettings(
+          /* deleteRetentionMs= */ DAYS.toMillis(1),
+          /* minCleanableDirtyRatio= */ 0.5,
+          /* minLagMs= */ 0,
+          /* maxLagMs= */ Long.MAX_VALUE);
 
   /** Returns whether the topic limits how long overwritten and deleted values may stay on disk. */
   public boolean hasMaxLag() {

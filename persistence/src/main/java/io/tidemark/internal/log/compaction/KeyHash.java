@@ -18,15 +18,16 @@ public final class KeyHash {
   private long v2;
   private long v3;
 
-  private long first;
-private long second;
+  private long firstHalf;
+  private long secondHalf;
 
   public KeyHash(UUID salt) {
     this.salt = salt;
   }
 
   /**
-   * Hashes the key's remaining bytes. The result is available from {@link #first()} and {@link #second()} until the next call.
+   * Hashes the key's remaining bytes. The result is available from {@link #firstHalf()} and {@link
+   * #secondHalf()} until the next call.
    *
    * @param key a big-endian buffer, whose position does not change
    */
@@ -35,29 +36,29 @@ private long second;
     v1 = salt.getLeastSignificantBits() ^ 0x646f72616e646f6dL ^ 0xee;
     v2 = salt.getMostSignificantBits() ^ 0x6c7967656e657261L;
     v3 = salt.getLeastSignificantBits() ^ 0x7465646279746573L;
-    int at = key.position();
-    for (; at <= key.limit() - Long.BYTES; at += Long.BYTES) {
-      absorb(Long.reverseBytes(key.getLong(at)));
+    int position = key.position();
+    for (; position <= key.limit() - Long.BYTES; position += Long.BYTES) {
+      absorb(Long.reverseBytes(key.getLong(position)));
     }
-    long last = (long) key.remaining() << 56;
-    for (int shift = 0; at < key.limit(); at++, shift += Byte.SIZE) {
-      last |= (key.get(at) & 0xffL) << shift;
+    long lastWord = (long) key.remaining() << 56;
+    for (int shift = 0; position < key.limit(); position++, shift += Byte.SIZE) {
+      lastWord |= (key.get(position) & 0xffL) << shift;
     }
-    absorb(last);
+    absorb(lastWord);
     v2 ^= 0xee;
-    first = squeeze();
+    firstHalf = squeeze();
     v1 ^= 0xdd;
-    second = squeeze();
+    secondHalf = squeeze();
   }
 
   /** Returns the first 64 bits of the last hash. */
-  public long first() {
-    return first;
+  public long firstHalf() {
+    return firstHalf;
   }
 
   /** Returns the second 64 bits of the last hash. */
-  public long second() {
-    return second;
+  public long secondHalf() {
+    return secondHalf;
   }
 
   /** Mixes eight bytes of the key into the hash's internal state. */

@@ -1,6 +1,5 @@
 package io.tidemark.internal.log.compaction;
 
-
 import io.tidemark.internal.format.KeepFromHeader;
 import io.tidemark.internal.record.RecordReader;
 import java.util.List;
@@ -18,55 +17,60 @@ final class KeyLookupBuffer {
 
   /** A record's key hash and position. Instances are reused to avoid allocations. */
   static final class Entry {
-    private long first;
-private long second;
-private long offset;
-private long replacesBelow;
-private long number;
-private int bytes;
-private boolean isTombstone;
-private RecordContent content = RecordContent.DATA;
+    private long hashFirstHalf;
+    private long hashSecondHalf;
+    private long offset;
+    private long replacesBelow;
+    private long recordIndex;
+    private int bytes;
+    private boolean isTombstone;
+    private RecordContent content = RecordContent.DATA;
 
-/** Notes in the map that this record supersedes older records with its key. Returns false if the key is new and the map is full. */
-boolean addTo(KeyOffsetMap keys) {
-return keys.raise(first, second, replacesBelow);
-}
+    /**
+     * Notes in the map that this record supersedes older records with its key. Returns false if the
+     * key is new and the map is full.
+     */
+    boolean addTo(KeyOffsetMap keys) {
+      return keys.raiseOffset(hashFirstHalf, hashSecondHalf, replacesBelow);
+    }
 
-/** Returns whether, according to the map, a later record with the same key supersedes this one. */
-boolean isReplacedIn(KeyOffsetMap keys) {
-return offset < keys.get(first, second);
-}
+    /**
+     * Returns whether, according to the map, a later record with the same key supersedes this one.
+     */
+    boolean isReplacedIn(KeyOffsetMap keys) {
+      return offset < keys.get(hashFirstHalf, hashSecondHalf);
+    }
 
-long offset() {
-return offset;
-}
+    long offset() {
+      return offset;
+    }
 
-/** Returns the index of the record's bit in {@link ReplacedRecords}. */
-long recordIndex() {
-return number;
-}
+    /** Returns the index of the record's bit in {@link ReplacedRecords}. */
+    long recordIndex() {
+      return recordIndex;
+    }
 
-/** Returns the size of the record's key, value and headers. */
-int bytes() {
-return bytes;
-}
+    /** Returns the size of the record's key, value and headers. */
+    int bytes() {
+      return bytes;
+    }
 
-boolean isTombstone() {
-return isTombstone;
-}
+    boolean isTombstone() {
+      return isTombstone;
+    }
 
-RecordContent content() {
-return content;
-}
+    RecordContent content() {
+      return content;
+    }
   }
 
   private final List<Entry> entries = Stream.generate(Entry::new).limit(CAPACITY).toList();
   private final KeyHash hash;
-  private final boolean isInternal;
+  private final boolean isInternalTopic;
   private int size;
 
-  KeyLookupBuffer(UUID salt, boolean isInternal) {
-    this.isInternal = isInternal;
+  KeyLookupBuffer(UUID salt, boolean isInternalTopic) {
+    this.isInternalTopic = isInternalTopic;
     this.hash = new KeyHash(salt);
   }
 
@@ -74,22 +78,22 @@ return content;
    * Hashes a record's key and queues it for the next lookup.
    *
    * @param record must have a key
-   * @param number the record's bit in {@link ReplacedRecords}
+   * @param recordIndex the record's bit in {@link ReplacedRecords}
    * @param replacesBelow the offset below which the record supersedes others; used only while the
    *     table is being filled
    * @return whether the buffer is now full
    */
-  boolean add(RecordReader record, long number, long replacesBelow) {
+  boolean add(RecordReader record, long recordIndex, long replacesBelow) {
     hash.hash(record.requireKey());
     Entry entry = entries.get(size++);
-    entry.first = hash.first();
-    entry.second = hash.second();
+    entry.hashFirstHalf = hash.firstHalf();
+    entry.hashSecondHalf = hash.secondHalf();
     entry.offset = record.offset();
     entry.replacesBelow = replacesBelow;
-    entry.number = number;
+    entry.recordIndex = recordIndex;
     entry.bytes = record.bodyBytes();
     entry.isTombstone = KeepFromHeader.isTombstone(record);
-    entry.content = RecordContent.of(record, isInternal);
+    entry.content = RecordContent.of(record, isInternalTopic);
     return size == CAPACITY;
   }
 
@@ -97,12 +101,12 @@ return content;
    * Empties the buffer and returns its entries, after prefetching their slots in the table. The
    * entries are valid until the next {@link #add}.
    */
-  List<Entry> take(KeyOffsetMap keys) {
+  List<Entry> drain(KeyOffsetMap keys) {
     for (int i = 0; i < size; i++) {
-      keys.prefetch(entries.get(i).first);
+      keys.prefetch(entries.get(i).hashFirstHalf);
     }
-    List<Entry> taken = entries.subList(0, size);
+    List<Entry> drained = entries.subList(0, size);
     size = 0;
-    return taken;
+    return drained;
   }
 }

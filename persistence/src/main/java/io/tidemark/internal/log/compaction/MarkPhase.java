@@ -21,8 +21,8 @@ import java.util.function.LongPredicate;
  */
 final class MarkPhase {
   private final CompactionPassPlan plan;
-  private final CleanerSizes sizes;
-  private final Set<Long> remembered;
+  private final CompactionSizes sizes;
+  private final Set<Long> producerStateOffsets;
   private final ReplacedRecords replaced;
   private final KeyOffsetMap keys;
 
@@ -33,30 +33,32 @@ final class MarkPhase {
    * The offset of each producer's last batch within the pass. It is needed when the pass stops
    * short of the high watermark, because the log's state may remember only later batches.
    */
-  private final Map<Long, Long> lastBatches = new HashMap<>();
+  private final Map<Long, Long> lastBatchOffsets = new HashMap<>();
 
-  private final Map<Long, Long> lastMarkers = new HashMap<>();
+  private final Map<Long, Long> lastMarkerOffsets = new HashMap<>();
 
-  private OffsetRangeScanner scan;
-  private boolean filling;
+  private OffsetRangeScanner scanner;
+  private boolean isFillingMap;
 
   /**
    * The range of offsets whose keys are in the map in this round, which is one filling of the map
    * and one scan of the log. The end is set when the filling stops.
    */
-  private long roundStart;
+  private long roundStartOffset;
 
-  private long roundEnd;
-  private boolean lastRound;
+  private long roundEndOffset;
+  private boolean isLastRound;
+
   /** Whether a superseded record could not be noted, because the bit set ran out of memory. */
-  private boolean partial;
-  private long youngTimestamp = Long.MIN_VALUE;
+  private boolean isPartial;
+
+  private long firstTimestampWithinMinLag = Long.MIN_VALUE;
 
   /**
    * The offset of the first record within the minimum compaction lag, or −1. From there on, only
    * records with {@link KeepFromHeader#NO_LAG} supersede others.
    */
-  private long firstYoung = -1;
+  private long firstOffsetWithinMinLag = -1;
 
   /**
    * The index of the next record in the scan. It is reset in each round, as are the sizes below,
@@ -64,7 +66,7 @@ final class MarkPhase {
    */
   private long recordIndex;
 
-  private long allBytes;
+  private long totalBytes;
   private long deadBytes;
   private long tombstoneBytes;
   private long dirtyBytes;
@@ -72,82 +74,91 @@ final class MarkPhase {
   private boolean removesData;
   private boolean removesRemains;
   private boolean keepsTombstones;
-  private long blockedSince = Long.MAX_VALUE;
+  private long blockedSinceMs = Long.MAX_VALUE;
 
-  MarkPhase(CompactionPassPlan plan, CleanerSizes sizes, ReplacedRecords replaced) {
+  MarkPhase(CompactionPassPlan plan, CompactionSizes sizes, ReplacedRecords replaced) {
     this.plan = plan;
     this.sizes = sizes;
     this.replaced = replaced;
-    this.remembered = plan.rememberedBatches();
-    this.keys = new KeyOffsetMap(sizes.map(), plan.end() - plan.firstDirty());
-    this.pendingLookups = new KeyLookupBuffer(plan.salt(), plan.retained().isInternal());
-    beginFilling(plan.firstDirty());
+    this.producerStateOffsets = plan.producerStateOffsets();
+    this.keys = new KeyOffsetMap(sizes.keyMapBytes(), plan.endOffset() - plan.firstDirtyOffset());
+    this.pendingLookups = new KeyLookupBuffer(plan.salt(), plan.retained().isInternalTopic());
+    beginFilling(plan.firstDirtyOffset());
   }
 
-  /** Reads the next batches, and either adds their keys to the map or marks their superseded records. The last step returns {@link CleanerProgress.Marked}. */
-  CleanerProgress step(BatchSource source) {
-    if (filling) {
-      fill(scan.next(source));
-      return new CleanerProgress.Reading();
+  /**
+   * Reads the next batches, and either adds their keys to the map or marks their superseded
+   * records. The last step returns {@link CompactionStepResult.Marked}.
+   */
+  CompactionStepResult step(BatchSource source) {
+    if (isFillingMap) {
+      addKeys(scanner.readNext(source));
+      return new CompactionStepResult.Reading();
     }
-    scan.next(source).forEach(this::mark);
-    markWaiting();
-    if (scan.hasEnded() && (lastRound || partial)) {
-      return new CleanerProgress.Marked(
-          partial ? roundStart : roundEnd,
-          youngTimestamp,
-          partial,
-          new CleanerProgress.Bytes(allBytes, deadBytes, tombstoneBytes, dirtyBytes),
-          new CleanerProgress.Erasable(removesData, removesRemains, keepsTombstones, blockedSince));
+    scanner.readNext(source).forEach(this::mark);
+    markPendingRecords();
+    if (scanner.isAtEnd() && (isLastRound || isPartial)) {
+      return new CompactionStepResult.Marked(
+          isPartial ? roundStartOffset : roundEndOffset,
+          firstTimestampWithinMinLag,
+          isPartial,
+          new CompactionStepResult.Bytes(totalBytes, deadBytes, tombstoneBytes, dirtyBytes),
+          new CompactionStepResult.Erasable(
+              removesData, removesRemains, keepsTombstones, blockedSinceMs));
     }
-    if (scan.hasEnded()) {
+    if (scanner.isAtEnd()) {
       keys.clear();
-      beginFilling(roundEnd);
+      beginFilling(roundEndOffset);
     }
-    return new CleanerProgress.Reading();
+    return new CompactionStepResult.Reading();
   }
 
   /** Begins to fill the key map with the keys of the records from this offset on. */
-  private void beginFilling(long from) {
-    filling = true;
-    roundStart = from;
-    scan = new OffsetRangeScanner(from, plan.end(), sizes.read());
+  private void beginFilling(long fromOffset) {
+    isFillingMap = true;
+    roundStartOffset = fromOffset;
+    scanner = new OffsetRangeScanner(fromOffset, plan.endOffset(), sizes.readBytes());
   }
 
-  /** Adds the batches' keys to the map, and switches to marking when the map is full or no keys are left to add. */
-  private void fill(List<RecordBatch> batches) {
+  /**
+   * Adds the batches' keys to the map, and switches to marking when the map is full or no keys are
+   * left to add.
+   */
+  private void addKeys(List<RecordBatch> batches) {
     for (RecordBatch batch : batches) {
-      if (!plan.isHidden(batch) && !fill(batch)) {
+      if (!plan.isControlOrAborted(batch) && !addKeys(batch)) {
         return;
       }
     }
-    if (fillWaiting() && scan.hasEnded()) {
-      beginMarking(plan.end(), /* isFinalRound= */ true);
+    if (addPendingKeys() && scanner.isAtEnd()) {
+      beginMarking(plan.endOffset(), /* isFinalRound= */ true);
     }
   }
 
   /** Adds the batch's keys to the map. Returns false if this round's filling stops in the batch. */
-  private boolean fill(RecordBatch batch) {
+  private boolean addKeys(RecordBatch batch) {
     for (RecordReader record = batch.reader(); record.next(); ) {
-      if (record.offset() < roundStart) {
+      if (record.offset() < roundStartOffset) {
         continue;
       }
-      if (firstYoung < 0 && record.timestamp() > plan.retained().afterTimestamp()) {
-        if (!fillWaiting()) {
+      if (firstOffsetWithinMinLag < 0 && record.timestamp() > plan.retained().afterTimestamp()) {
+        if (!addPendingKeys()) {
           return false;
         }
-        youngTimestamp = record.timestamp();
-        firstYoung = record.offset();
+        firstTimestampWithinMinLag = record.timestamp();
+        firstOffsetWithinMinLag = record.offset();
       }
       if (record.offset() >= plan.retained().fromOffset()) {
-        if (fillWaiting()) {
+        if (addPendingKeys()) {
           beginMarking(record.offset(), /* isFinalRound= */ true);
         }
         return false;
       }
-      boolean replaces = record.hasKey() && (firstYoung < 0 || KeepFromHeader.hasNoLag(record));
-      long below = replaces ? KeepFromHeader.of(record, plan.retained().isInternal()) : 0;
-      if (below > 0 && pendingLookups.add(record, -1, below) && !fillWaiting()) {
+      boolean replaces =
+          record.hasKey() && (firstOffsetWithinMinLag < 0 || KeepFromHeader.hasNoLag(record));
+      long replacesBelow =
+          replaces ? KeepFromHeader.keepFromOffset(record, plan.retained().isInternalTopic()) : 0;
+      if (replacesBelow > 0 && pendingLookups.add(record, -1, replacesBelow) && !addPendingKeys()) {
         return false;
       }
     }
@@ -155,10 +166,10 @@ final class MarkPhase {
   }
 
   /** Moves the buffered keys into the map. Returns false if a full map has ended the filling. */
-  private boolean fillWaiting() {
-    for (KeyLookupBuffer.Entry record : pendingLookups.take(keys)) {
+  private boolean addPendingKeys() {
+    for (KeyLookupBuffer.Entry record : pendingLookups.drain(keys)) {
       // If a record within the minimum compaction lag does not fit, leave it to a later pass.
-      if (!record.addTo(keys) && firstYoung < 0) {
+      if (!record.addTo(keys) && firstOffsetWithinMinLag < 0) {
         beginMarking(record.offset(), /* isFinalRound= */ false);
         return false;
       }
@@ -169,16 +180,20 @@ final class MarkPhase {
   /**
    * Stops filling the key map, and begins to scan the log from its start for superseded records.
    *
-   * @param end the offset up to which keys were added to the map
-   * @param last whether no keys are left for another filling of the map
+   * @param endOffset the offset up to which keys were added to the map
+   * @param isFinalRound whether no keys are left for another filling of the map
    */
-  private void beginMarking(long end, boolean last) {
-    filling = false;
-    roundEnd = firstYoung < 0 ? end : firstYoung;
-    lastRound = last;
-    scan = new OffsetRangeScanner(plan.log().startOffset(), last ? plan.end() : end, sizes.read());
+  private void beginMarking(long endOffset, boolean isFinalRound) {
+    isFillingMap = false;
+    roundEndOffset = firstOffsetWithinMinLag < 0 ? endOffset : firstOffsetWithinMinLag;
+    isLastRound = isFinalRound;
+    scanner =
+        new OffsetRangeScanner(
+            plan.log().startOffset(),
+            isFinalRound ? plan.endOffset() : endOffset,
+            sizes.readBytes());
     recordIndex = 0;
-    allBytes = 0;
+    totalBytes = 0;
     deadBytes = 0;
     tombstoneBytes = 0;
     keepsTombstones = false;
@@ -190,81 +205,91 @@ final class MarkPhase {
    * the sweep must keep. A copy or a backup that ends at the pass's high watermark needs them to
    * rebuild the producers' state at that offset.
    */
-  LongPredicate keepsProducer() {
-    Set<Long> kept = new HashSet<>(remembered);
-    kept.addAll(lastBatches.values());
-    kept.addAll(lastMarkers.values());
-    long unread = plan.lags() && !lastRound ? roundEnd : Long.MAX_VALUE;
-    return offset -> offset >= unread || kept.contains(offset);
+  LongPredicate producerHeadersToKeep() {
+    Set<Long> kept = new HashSet<>(producerStateOffsets);
+    kept.addAll(lastBatchOffsets.values());
+    kept.addAll(lastMarkerOffsets.values());
+    long firstUnreadOffset =
+        plan.isLimitedByBackup() && !isLastRound ? roundEndOffset : Long.MAX_VALUE;
+    return offset -> offset >= firstUnreadOffset || kept.contains(offset);
   }
 
-  /** Adds a batch's records to the size statistics, and queues their keys for the lookup that shows whether they are superseded. */
+  /**
+   * Adds a batch's records to the size statistics, and queues their keys for the lookup that shows
+   * whether they are superseded.
+   */
   private void mark(RecordBatch batch) {
-    if (plan.lags()
+    if (plan.isLimitedByBackup()
         && batch.hasProducerId()
         && plan.log().producers().epochOf(batch.producerId()) >= 0) {
-      Map<Long, Long> lastOffsets = batch.isControl() ? lastMarkers : lastBatches;
-lastOffsets.put(batch.producerId(), batch.baseOffset());
+      Map<Long, Long> lastOffsets = batch.isControl() ? lastMarkerOffsets : lastBatchOffsets;
+      lastOffsets.put(batch.producerId(), batch.baseOffset());
     }
-    boolean hidden = plan.isHidden(batch);
-    boolean keptMarker = batch.isControl() && remembered.contains(batch.baseOffset());
+    boolean isControlOrAborted = plan.isControlOrAborted(batch);
+    boolean isKeptMarker = batch.isControl() && producerStateOffsets.contains(batch.baseOffset());
     for (RecordReader record = batch.reader(); record.next(); recordIndex++) {
       int bytes = record.bodyBytes();
-      allBytes += bytes;
-      if (hidden) {
-        if (!keptMarker) {
-deadBytes += bytes;
-}
+      totalBytes += bytes;
+      if (isControlOrAborted) {
+        if (!isKeptMarker) {
+          deadBytes += bytes;
+        }
         removesData |= !batch.isControl();
-      } else if (record.offset() >= roundEnd) {
+      } else if (record.offset() >= roundEndOffset) {
         dirtyBytes += bytes;
         noteIfBlocked(record);
-        if (firstYoung >= 0 && record.hasKey() && pendingLookups.add(record, recordIndex, 0)) {
-          markWaiting();
+        if (firstOffsetWithinMinLag >= 0
+            && record.hasKey()
+            && pendingLookups.add(record, recordIndex, 0)) {
+          markPendingRecords();
         }
-      } else if (replaced.contains(recordIndex) || plan.isExpired(record)) {
+      } else if (replaced.contains(recordIndex) || plan.isExpiredTombstone(record)) {
         deadBytes += bytes;
-        removesRemains |= plan.isExpired(record) && isData(record);
+        removesRemains |= plan.isExpiredTombstone(record) && isApplicationData(record);
       } else if (record.hasKey() && pendingLookups.add(record, recordIndex, 0)) {
-        markWaiting();
+        markPendingRecords();
       }
     }
   }
 
-  private boolean isData(RecordReader record) {
-    return RecordContent.of(record, plan.retained().isInternal()) == RecordContent.DATA;
+  private boolean isApplicationData(RecordReader record) {
+    return RecordContent.of(record, plan.retained().isInternalTopic()) == RecordContent.DATA;
   }
 
-  /** Tracks the timestamp of the oldest deletion or overwrite that cannot take effect yet, because it is beyond the offset up to which the log may be compacted. */
+  /**
+   * Tracks the timestamp of the oldest deletion or overwrite that cannot take effect yet, because
+   * it is beyond the offset up to which the log may be compacted.
+   */
   private void noteIfBlocked(RecordReader record) {
     if (record.offset() >= plan.retained().fromOffset()
-        && KeepFromHeader.of(record, plan.retained().isInternal()) > 0
-        && isData(record)) {
-      blockedSince = Math.min(blockedSince, record.timestamp());
+        && KeepFromHeader.keepFromOffset(record, plan.retained().isInternalTopic()) > 0
+        && isApplicationData(record)) {
+      blockedSinceMs = Math.min(blockedSinceMs, record.timestamp());
     }
   }
 
   /** Looks up the buffered keys in the map, and notes the superseded records in the bit set. */
-  private void markWaiting() {
-    long repliesBelow = plan.log().cleaning().history().erasure().remains().repliesBelow();
-    for (KeyLookupBuffer.Entry record : pendingLookups.take(keys)) {
+  private void markPendingRecords() {
+    long repliesBelow = plan.log().compaction().history().erasure().remains().repliesBelow();
+    for (KeyLookupBuffer.Entry record : pendingLookups.drain(keys)) {
       boolean isReplaced = record.isReplacedIn(keys);
-boolean isData = record.content() == RecordContent.DATA;
-boolean isDirty = record.offset() >= roundEnd;
-removesData |= isReplaced && isData;
-removesRemains |= isReplaced && record.content() == RecordContent.REPLIES && record.offset() < repliesBelow;
-if (isReplaced && replaced.add(record.recordIndex())) {
-deadBytes += record.bytes();
-if (isDirty) {
-dirtyBytes -= record.bytes();
-}
-} else {
-// A superseded record that does not fit into the bit set stays until the next pass.
-partial |= isReplaced;
-if (record.isTombstone() && !isDirty) {
-keepsTombstones |= isData;
-tombstoneBytes += record.bytes();
-}
+      boolean isData = record.content() == RecordContent.DATA;
+      boolean isDirty = record.offset() >= roundEndOffset;
+      removesData |= isReplaced && isData;
+      removesRemains |=
+          isReplaced && record.content() == RecordContent.REPLIES && record.offset() < repliesBelow;
+      if (isReplaced && replaced.add(record.recordIndex())) {
+        deadBytes += record.bytes();
+        if (isDirty) {
+          dirtyBytes -= record.bytes();
+        }
+      } else {
+        // A superseded record that does not fit into the bit set stays until the next pass.
+        isPartial |= isReplaced;
+        if (record.isTombstone() && !isDirty) {
+          keepsTombstones |= isData;
+          tombstoneBytes += record.bytes();
+        }
       }
     }
   }

@@ -10,31 +10,32 @@ import java.util.List;
  * and make their loss permanent.
  */
 final class OffsetRangeScanner {
-  private final long until;
+  private final long untilOffset;
   private final int readBytes;
-  private long offset;
+  private long nextOffset;
 
-  OffsetRangeScanner(long from, long until, int readBytes) {
-    this.offset = from;
-    this.until = until;
+  OffsetRangeScanner(long fromOffset, long untilOffset, int readBytes) {
+    this.nextOffset = fromOffset;
+    this.untilOffset = untilOffset;
     this.readBytes = readBytes;
   }
 
-  boolean hasEnded() {
-    return offset >= until;
+  boolean isAtEnd() {
+    return nextOffset >= untilOffset;
   }
 
   /** Reads the next batches of the range. Returns an empty list at the range's end. */
-  List<RecordBatch> next(BatchSource source) {
-    if (hasEnded()) {
+  List<RecordBatch> readNext(BatchSource source) {
+    if (isAtEnd()) {
       return List.of();
     }
     List<RecordBatch> batches =
-        RecordBatches.list(RecordBatches.upToGap(source.read(offset, until, readBytes), offset));
+        RecordBatches.parse(
+            RecordBatches.upToGap(source.read(nextOffset, untilOffset, readBytes), nextOffset));
     if (batches.isEmpty()) {
-      throw new IllegalStateException("the log has no batch for offset " + offset);
+      throw new IllegalStateException("the log has no batch for offset " + nextOffset);
     }
-    offset = batches.get(batches.size() - 1).nextOffset();
+    nextOffset = batches.get(batches.size() - 1).nextOffset();
     return batches;
   }
 }

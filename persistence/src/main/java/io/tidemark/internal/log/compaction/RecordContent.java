@@ -25,10 +25,13 @@ enum RecordContent {
   REPLIES,
   BOOKKEEPING;
 
-  private static final ByteBuffer SESSION_PREFIX = bytes("\0\0s");
+  private static final ByteBuffer SESSION_PREFIX = utf8("\0\0s");
 
-  /** The key prefix of the compaction limits of the replicated journal's outboxes. A state machine's ID may have this prefix, too, so only records with an empty value match. */
-  private static final ByteBuffer JOURNAL_OUTBOX_PREFIX = bytes("holds/");
+  /**
+   * The key prefix of the compaction limits of the replicated journal's outboxes. A state machine's
+   * ID may have this prefix, too, so only records with an empty value match.
+   */
+  private static final ByteBuffer JOURNAL_OUTBOX_PREFIX = utf8("holds/");
 
   private static final List<ByteBuffer> BOOKKEEPING_PREFIXES =
       Stream.of(
@@ -38,18 +41,21 @@ enum RecordContent {
               "\0w\0", // the monotonic cluster time
               "\0a\0", // the last accepted message ID
               "\0h\0") // the compaction limit of a state machine's outbox
-          .map(RecordContent::bytes)
+          .map(RecordContent::utf8)
           .toList();
 
-  /** Classifies the reader's current record by its key. Outside of Tidemark's internal topics, every record is application data. */
-  static RecordContent of(RecordReader record, boolean isInternal) {
-    if (!isInternal) {
-return DATA;
-}
-ByteBuffer key = record.key();
-if (key == null) {
-return DATA;
-}
+  /**
+   * Classifies the reader's current record by its key. Outside of Tidemark's internal topics, every
+   * record is application data.
+   */
+  static RecordContent of(RecordReader record, boolean isInternalTopic) {
+    if (!isInternalTopic) {
+      return DATA;
+    }
+    ByteBuffer key = record.key();
+    if (key == null) {
+      return DATA;
+    }
     if (startsWith(key, SESSION_PREFIX)) {
       return record.hasValue() ? REPLIES : BOOKKEEPING;
     }
@@ -59,20 +65,20 @@ return DATA;
       }
     }
     boolean isJournalOutbox = startsWith(key, JOURNAL_OUTBOX_PREFIX) && hasEmptyValue(record);
-return isJournalOutbox ? BOOKKEEPING : DATA;
-}
+    return isJournalOutbox ? BOOKKEEPING : DATA;
+  }
 
-private static boolean hasEmptyValue(RecordReader record) {
-ByteBuffer value = record.value();
-return value != null && !value.hasRemaining();
-}
+  private static boolean hasEmptyValue(RecordReader record) {
+    ByteBuffer value = record.value();
+    return value != null && !value.hasRemaining();
+  }
 
   private static boolean startsWith(ByteBuffer key, ByteBuffer prefix) {
     int mismatch = key.mismatch(prefix);
     return mismatch < 0 || mismatch == prefix.remaining();
   }
 
-  private static ByteBuffer bytes(String text) {
+  private static ByteBuffer utf8(String text) {
     return StandardCharsets.UTF_8.encode(text);
   }
 }

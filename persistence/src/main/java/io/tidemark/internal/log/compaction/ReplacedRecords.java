@@ -10,20 +10,20 @@ import java.util.List;
  * pass reads. Memory is allocated in pages as bits are set, up to a fixed limit.
  */
 final class ReplacedRecords {
-  private static final int PAGES = 4_096;
+  private static final int MAX_PAGES = 4_096;
 
   private final List<BitSet> pages = new ArrayList<>();
   private final int pageBits;
   private int pagesLeft;
 
   ReplacedRecords(int maxBytes) {
-    this.pageBits = Byte.SIZE * Math.max(1, maxBytes / PAGES);
-    this.pagesLeft = Math.min(maxBytes, PAGES);
+    this.pageBits = Byte.SIZE * Math.max(1, maxBytes / MAX_PAGES);
+    this.pagesLeft = Math.min(maxBytes, MAX_PAGES);
   }
 
   /** Marks a record as superseded. Returns false if there is no memory left for its bit. */
-  boolean add(long number) {
-    int page = Math.toIntExact(number / pageBits);
+  boolean add(long recordIndex) {
+    int page = Math.toIntExact(recordIndex / pageBits);
     while (pages.size() <= page) {
       pages.add(null);
     }
@@ -34,13 +34,13 @@ final class ReplacedRecords {
       pagesLeft--;
       pages.set(page, new BitSet(pageBits));
     }
-    pages.get(page).set((int) (number % pageBits));
+    pages.get(page).set((int) (recordIndex % pageBits));
     return true;
   }
 
-  boolean contains(long number) {
-    long page = number / pageBits;
+  boolean contains(long recordIndex) {
+    long page = recordIndex / pageBits;
     BitSet bits = page < pages.size() ? pages.get((int) page) : null;
-    return bits != null && bits.get((int) (number % pageBits));
+    return bits != null && bits.get((int) (recordIndex % pageBits));
   }
 }

@@ -1,8 +1,8 @@
 package io.tidemark.internal.log.compaction;
 
 import io.tidemark.internal.format.KeepFromHeader;
-import io.tidemark.internal.log.CleanedRange;
-import io.tidemark.internal.log.CleanedRange.Tombstones;
+import io.tidemark.internal.log.CompactedRange;
+import io.tidemark.internal.log.CompactedRange.Tombstones;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.record.BatchRewriter;
 import io.tidemark.internal.record.ParsedBatches;
@@ -16,105 +16,117 @@ import java.util.function.Predicate;
  * the records that {@link MarkPhase} found to be superseded, expired tombstones and aborted
  * records, but keeps the batch headers needed to recognize producers' retries.
  *
- * <p>The batches are returned as {@code BatchesCompacted} events for the replica to persist. The log
- * switches to them only with the last event, so an interrupted sweep loses nothing.
+ * <p>The batches are returned as {@code BatchesCompacted} events for the replica to persist. The
+ * log switches to them only with the last event, so an interrupted sweep loses nothing.
  */
 final class SweepPhase {
   private final CompactionPassPlan plan;
   private final int eventBytes;
   private final ReplacedRecords replaced;
-  private final long firstDirty;
-  private final LongPredicate keepsProducer;
-  private final OffsetRangeScanner scan;
-  private final BatchRewriter out;
+  private final long firstDirtyOffset;
+  private final LongPredicate keepsProducerHeader;
+  private final OffsetRangeScanner scanner;
+  private final BatchRewriter rewriter;
 
   /** The index of the next record's bit in {@code replaced}. */
   private long recordIndex;
 
   private long tombstonesRemovedBelow;
-  private boolean keptTombstone;
+  private boolean hasKeptTombstone;
 
   SweepPhase(
       CompactionPassPlan plan,
-      CleanerSizes sizes,
+      CompactionSizes sizes,
       ReplacedRecords replaced,
-      long firstDirty,
-      LongPredicate keepsProducer) {
+      long firstDirtyOffset,
+      LongPredicate keepsProducerHeader) {
     this.plan = plan;
-    this.eventBytes = sizes.eventFor(plan.log().liveBytes());
+    this.eventBytes = sizes.eventBytesFor(plan.log().liveBytes());
     this.replaced = replaced;
-    this.firstDirty = firstDirty;
-    this.keepsProducer = keepsProducer;
-    this.scan = new OffsetRangeScanner(plan.log().startOffset(), plan.end(), sizes.read());
-    this.out = new BatchRewriter(plan.log().startOffset(), sizes.batch());
-    this.tombstonesRemovedBelow = plan.log().cleaning().range().tombstonesRemovedBelow();
+    this.firstDirtyOffset = firstDirtyOffset;
+    this.keepsProducerHeader = keepsProducerHeader;
+    this.scanner =
+        new OffsetRangeScanner(plan.log().startOffset(), plan.endOffset(), sizes.readBytes());
+    this.rewriter = new BatchRewriter(plan.log().startOffset(), sizes.batchBytes());
+    this.tombstonesRemovedBelow = plan.log().compaction().range().tombstonesRemovedBelow();
   }
 
-  /** Reads and compacts the next batches. Returns an event to persist once enough surviving batches have accumulated, or the end of the pass is reached. */
-  CleanerProgress step(BatchSource source, long wallClockMs) {
-    if (out.finishedBytes() < eventBytes) {
-      scan.next(source).forEach(this::sweep);
+  /**
+   * Reads and compacts the next batches. Returns an event to persist once enough surviving batches
+   * have accumulated, or the end of the pass is reached.
+   */
+  CompactionStepResult step(BatchSource source, long wallClockMs) {
+    if (rewriter.finishedBytes() < eventBytes) {
+      scanner.readNext(source).forEach(this::sweep);
     }
-    if (scan.hasEnded()) {
-      out.coverTo(plan.end());
-    } else if (out.finishedBytes() < eventBytes) {
-      return new CleanerProgress.Reading();
+    if (scanner.isAtEnd()) {
+      rewriter.coverTo(plan.endOffset());
+    } else if (rewriter.finishedBytes() < eventBytes) {
+      return new CompactionStepResult.Reading();
     }
-    ParsedBatches batches = out.take(eventBytes);
-    boolean last = scan.hasEnded() && out.finishedBytes() == 0;
-    return new CleanerProgress.Swept(
-        new LogEvent.BatchesCleaned(batches, wallClockMs, last ? result(wallClockMs) : null));
+    ParsedBatches batches = rewriter.takeFinished(eventBytes);
+    boolean isLastEvent = scanner.isAtEnd() && rewriter.finishedBytes() == 0;
+    return new CompactionStepResult.Swept(
+        new LogEvent.BatchesCompacted(
+            batches, wallClockMs, isLastEvent ? completedRange(wallClockMs) : null));
   }
 
-  /** Copies a batch's surviving records to the output. They are merged with those of other batches, unless the batch's header is needed for its producer's state. */
+  /**
+   * Copies a batch's surviving records to the output. They are merged with those of other batches,
+   * unless the batch's header is needed for its producer's state.
+   */
   private void sweep(RecordBatch batch) {
-    if (batch.nextOffset() > plan.end()) {
+    if (batch.nextOffset() > plan.endOffset()) {
       throw new IllegalStateException(
-          "the pass ends at offset %s, inside a batch".formatted(plan.end()));
+          "the pass ends at offset %s, inside a batch".formatted(plan.endOffset()));
     }
-    long first = recordIndex;
-    Predicate<RecordReader> survives = plan.isHidden(batch) ? record -> false : this::survives;
-    if (!batch.hasProducerId() || !keepsProducer.test(batch.baseOffset())) {
-      out.merge(batch, survives);
+    long firstRecordIndex = recordIndex;
+    Predicate<RecordReader> survives =
+        plan.isControlOrAborted(batch) ? record -> false : this::survives;
+    if (!batch.hasProducerId() || !keepsProducerHeader.test(batch.baseOffset())) {
+      rewriter.merge(batch, survives);
     } else if (batch.isControl()) {
-      out.keepMarker(batch);
+      rewriter.keepMarker(batch);
     } else {
-      out.keepHeader(batch, survives);
+      rewriter.filterKeepingHeader(batch, survives);
     }
-    recordIndex = first + batch.recordCount();
+    recordIndex = firstRecordIndex + batch.recordCount();
   }
 
-  /** Returns whether compaction keeps the record, and notes which tombstones are kept or removed. It counts the records, so it must be called once for each, in order. */
+  /**
+   * Returns whether compaction keeps the record, and notes which tombstones are kept or removed. It
+   * counts the records, so it must be called once for each, in order.
+   */
   private boolean survives(RecordReader record) {
     if (replaced.contains(recordIndex++) || record.offset() < plan.log().startOffset()) {
       return false;
     }
-    if (plan.isExpired(record)) {
+    if (plan.isExpiredTombstone(record)) {
       tombstonesRemovedBelow = Math.max(tombstonesRemovedBelow, record.offset() + 1);
       return false;
     }
-    keptTombstone |= record.offset() < firstDirty && KeepFromHeader.isTombstone(record);
+    hasKeptTombstone |= record.offset() < firstDirtyOffset && KeepFromHeader.isTombstone(record);
     return true;
   }
 
   /**
    * Returns the result of the completed pass, which its last event stores.
    *
-   * <p>Only one group of tombstones has a running retention period. Later tombstones start theirs when
-   * that group has expired, so that frequent passes cannot postpone expiry forever.
+   * <p>Only one group of tombstones has a running retention period. Later tombstones start theirs
+   * when that group has expired, so that frequent passes cannot postpone expiry forever.
    */
-  private CleanedRange result(long wallClockMs) {
-    Tombstones expiring = plan.log().cleaning().range().expiring();
-    if (!keptTombstone) {
+  private CompactedRange completedRange(long wallClockMs) {
+    Tombstones expiring = plan.log().compaction().range().expiringTombstones();
+    if (!hasKeptTombstone) {
       expiring = Tombstones.NONE;
-    } else if (expiring.isEmpty() || !plan.retained().tombstones()) {
-      expiring = new Tombstones(firstDirty, wallClockMs);
+    } else if (expiring.isEmpty() || !plan.retained().keepsAllTombstones()) {
+      expiring = new Tombstones(firstDirtyOffset, wallClockMs);
     }
-    return new CleanedRange(
+    return new CompactedRange(
         plan.log().startOffset(),
-        plan.end(),
+        plan.endOffset(),
         plan.highWatermark(),
-        firstDirty,
+        firstDirtyOffset,
         tombstonesRemovedBelow,
         expiring);
   }

@@ -40,11 +40,11 @@ public final class LeaderEpochs {
    */
   public static LeaderEpochs of(List<Entry> entries) {
     for (int i = 1; i < entries.size(); i++) {
-      Entry before = entries.get(i - 1);
+      Entry previous = entries.get(i - 1);
       Entry entry = entries.get(i);
-      if (entry.epoch() <= before.epoch() || entry.startOffset() <= before.startOffset()) {
+      if (entry.epoch() <= previous.epoch() || entry.startOffset() <= previous.startOffset()) {
         throw new IllegalArgumentException(
-            "leader epochs not increasing: " + List.of(before, entry));
+            "leader epochs not increasing: " + List.of(previous, entry));
       }
     }
     return new LeaderEpochs(List.copyOf(entries));
@@ -99,19 +99,19 @@ public final class LeaderEpochs {
    * removes earlier epochs.
    */
   public LeaderEpochs truncateFromStart(long startOffset) {
-    int before = BinarySearch.first(entries, entry -> entry.startOffset() > startOffset);
-    if (before == 0) {
+    int nextIndex = BinarySearch.firstIndex(entries, entry -> entry.startOffset() > startOffset);
+    if (nextIndex == 0) {
       return this;
     }
-    List<Entry> kept = new ArrayList<>(entries.subList(before - 1, entries.size()));
+    List<Entry> kept = new ArrayList<>(entries.subList(nextIndex - 1, entries.size()));
     kept.set(0, new Entry(kept.get(0).epoch(), startOffset));
     return new LeaderEpochs(List.copyOf(kept));
   }
 
   /**
-   * Returns the end offset of {@code epoch} in this log: the start of the next higher epoch, or the log's end for
-   * the latest epoch. The epoch in the result is the highest known one that is not above the
-   * requested one. It tells the follower where to continue its search (KIP-279).
+   * Returns the end offset of {@code epoch} in this log: the start of the next higher epoch, or the
+   * log's end for the latest epoch. The epoch in the result is the highest known one that is not
+   * above the requested one. It tells the follower where to continue its search (KIP-279).
    */
   public OffsetsForLeaderEpoch endOffsetFor(int epoch, long logEndOffset) {
     if (entries.isEmpty() || epoch < 0 || epoch > latest()) {
@@ -120,15 +120,15 @@ public final class LeaderEpochs {
     if (epoch == latest()) {
       return new OffsetsForLeaderEpoch(epoch, logEndOffset);
     }
-    int next = BinarySearch.first(entries, entry -> entry.epoch() > epoch);
-    int known = next == 0 ? epoch : entries.get(next - 1).epoch();
-    return new OffsetsForLeaderEpoch(known, entries.get(next).startOffset());
+    int nextIndex = BinarySearch.firstIndex(entries, entry -> entry.epoch() > epoch);
+    int floorEpoch = nextIndex == 0 ? epoch : entries.get(nextIndex - 1).epoch();
+    return new OffsetsForLeaderEpoch(floorEpoch, entries.get(nextIndex).startOffset());
   }
 
   /** Returns the epoch of the record at {@code offset}, or −1 when it is unknown. */
   public int epochAt(long offset) {
-    int behind = BinarySearch.first(entries, entry -> entry.startOffset() > offset);
-    return behind == 0 ? -1 : entries.get(behind - 1).epoch();
+    int nextIndex = BinarySearch.firstIndex(entries, entry -> entry.startOffset() > offset);
+    return nextIndex == 0 ? -1 : entries.get(nextIndex - 1).epoch();
   }
 
   @Override

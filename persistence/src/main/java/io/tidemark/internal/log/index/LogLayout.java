@@ -16,58 +16,68 @@ package io.tidemark.internal.log.index;
 public record LogLayout(
     OffsetIndex index, TruncationHistory truncations, long endPosition, MaxTimestamp maxTimestamp) {
   public static final LogLayout EMPTY =
-      new LogLayout(OffsetIndex.EMPTY, TruncationHistory.NONE, 0, MaxTimestamp.OF_NONE);
+      new LogLayout(OffsetIndex.EMPTY, TruncationHistory.NONE, 0, MaxTimestamp.NONE);
 
-  public static final long SMALLEST_SPAN = 1 << 20;
+  public static final long MIN_SPAN_BYTES = 1 << 20;
 
   /**
-   * The maximum size at which a new span begins, which matches the journal's largest files. Space is freed file by file, so smaller spans would not
-   * free more of it.
+   * The maximum size at which a new span begins, which matches the journal's largest files. Space
+   * is freed file by file, so smaller spans would not free more of it.
    */
-  static final long LARGEST_SPAN = 64 << 20;
+  static final long MAX_SPAN_BYTES = 64 << 20;
 
   /** The target number of spans. A log gets more once its spans have reached the largest size. */
-  private static final int SPANS = 256;
+  private static final int TARGET_SPAN_COUNT = 256;
 
   /**
    * Returns the size at which the next span begins. It grows with the log to keep the index small.
    */
   private long spanBytes() {
-    long share = bytes() / SPANS;
-    return Math.max(SMALLEST_SPAN, Math.min(share, LARGEST_SPAN));
+    long targetBytes = bytes() / TARGET_SPAN_COUNT;
+    return Math.max(MIN_SPAN_BYTES, Math.min(targetBytes, MAX_SPAN_BYTES));
   }
 
-  LogLayout append(long baseOffset, long sequenceNr, int bytes, MaxTimestamp records) {
-    return append(baseOffset, sequenceNr, bytes, records, /* startNewSpan= */ false);
+  LogLayout append(long baseOffset, long sequenceNr, int bytes, MaxTimestamp newestTimestamp) {
+    return append(baseOffset, sequenceNr, bytes, newestTimestamp, /* startNewSpan= */ false);
   }
 
   /**
-   * Adds the batches of one event to the last span, or begins a new span with them if that one is full.
+   * Adds the batches of one event to the last span, or begins a new span with them if that one is
+   * full.
    *
-   * @param newSpan whether to begin a new span in any case
+   * @param startNewSpan whether to begin a new span in any case
    */
   public LogLayout append(
-      long baseOffset, long sequenceNr, int bytes, MaxTimestamp records, boolean newSpan) {
-    boolean due =
-        newSpan
+      long baseOffset,
+      long sequenceNr,
+      int bytes,
+      MaxTimestamp newestTimestamp,
+      boolean startNewSpan) {
+    boolean needsNewSpan =
+        startNewSpan
             || index.isEmpty()
             || endPosition - index.last().position() >= spanBytes()
             // Start a span after a truncation, so that reads need not scan the truncated events.
             || isFirstAfterTruncation(sequenceNr);
-    if (due) {
-OffsetIndex newIndex = index.add(baseOffset, sequenceNr, endPosition, maxTimestamp);
-return new LogLayout(newIndex, truncations, endPosition + bytes, records);
-}
-return new LogLayout(index, truncations, endPosition + bytes, maxTimestamp.and(records));
+    if (needsNewSpan) {
+      OffsetIndex newIndex = index.startSpan(baseOffset, sequenceNr, endPosition, maxTimestamp);
+      return new LogLayout(newIndex, truncations, endPosition + bytes, newestTimestamp);
+    }
+    return new LogLayout(
+        index, truncations, endPosition + bytes, maxTimestamp.max(newestTimestamp));
   }
 
-  /** Returns whether the event with this sequence number is the first append since the log was truncated. */
+  /**
+   * Returns whether the event with this sequence number is the first append since the log was
+   * truncated.
+   */
   private boolean isFirstAfterTruncation(long sequenceNr) {
     if (truncations.list().isEmpty()) {
       return false;
     }
-    long lastCut = truncations.list().get(truncations.list().size() - 1).firstLiveSequenceNr();
-    return index.last().sequenceNr() < lastCut && lastCut <= sequenceNr;
+    long truncationSequenceNr =
+        truncations.list().get(truncations.list().size() - 1).firstLiveSequenceNr();
+    return index.last().sequenceNr() < truncationSequenceNr && truncationSequenceNr <= sequenceNr;
   }
 
   /**
@@ -77,15 +87,15 @@ return new LogLayout(index, truncations, endPosition + bytes, maxTimestamp.and(r
    */
   public LogLayout truncateFromEnd(long endOffset, long sequenceNr) {
     OffsetIndex kept = index.truncateFromEnd(endOffset);
-    TruncationHistory cut = truncations.add(endOffset, sequenceNr);
+    TruncationHistory newTruncations = truncations.add(endOffset, sequenceNr);
     if (kept.size() == index.size()) {
-      return new LogLayout(kept, cut, endPosition, maxTimestamp);
+      return new LogLayout(kept, newTruncations, endPosition, maxTimestamp);
     }
     return new LogLayout(
         kept,
-        cut,
+        newTruncations,
         index.point(kept.size()).position(),
-        kept.isEmpty() ? MaxTimestamp.OF_NONE : kept.last().maxTimestamp());
+        kept.isEmpty() ? MaxTimestamp.NONE : kept.last().maxTimestamp());
   }
 
   /** Drops the spans before the one that contains the log's new start offset. */
@@ -98,19 +108,17 @@ return new LogLayout(index, truncations, endPosition + bytes, maxTimestamp.and(r
   }
 
   /**
-   * Drops the spans that contain only lower offsets. Unlike {@link #truncateFromStart}, it also drops the last span if that ends at the offset.
+   * Drops the spans that contain only lower offsets. Unlike {@link #truncateFromStart}, it also
+   * drops the last span if that ends at the offset.
    *
    * @param endOffset the offset at which the last span ends
    */
   public LogLayout dropBefore(long offset, long endOffset) {
     if (offset < endOffset) {
-return truncateFromStart(offset);
-}
-return new LogLayout(
-            OffsetIndex.EMPTY,
-            truncations.truncateFromStart(offset),
-            endPosition,
-            MaxTimestamp.OF_NONE);
+      return truncateFromStart(offset);
+    }
+    return new LogLayout(
+        OffsetIndex.EMPTY, truncations.truncateFromStart(offset), endPosition, MaxTimestamp.NONE);
   }
 
   /** Returns whether the last span begins before this event. */
@@ -122,10 +130,11 @@ return new LogLayout(
    * Returns whether removed batches may have outlasted the compaction pass that began with this
    * event, because a span begins before the event or the log was truncated after it.
    */
-  public boolean hasDeadBatchesAround(long sequenceNr) {
+  public boolean mayHaveDeadBatchesAfterPass(long sequenceNr) {
     boolean hasOlderSpan = !index.isEmpty() && index.point(0).sequenceNr() < sequenceNr;
-return hasOlderSpan
-        || truncations.list().stream().anyMatch(cut -> cut.firstLiveSequenceNr() > sequenceNr);
+    return hasOlderSpan
+        || truncations.list().stream()
+            .anyMatch(truncation -> truncation.firstLiveSequenceNr() > sequenceNr);
   }
 
   /** Returns the total size of the batches in all spans. */
@@ -133,43 +142,55 @@ return hasOlderSpan
     return endPosition - firstPosition();
   }
 
-  /** Returns the first offset of the span with this index, or {@code endOffset} for the index after the last span. */
+  /**
+   * Returns the first offset of the span with this index, or {@code endOffset} for the index after
+   * the last span.
+   */
   public long offsetOf(int span, long endOffset) {
     return span == index.size() ? endOffset : index.point(span).offset();
   }
 
-  /** Drops all batches, because the event with this sequence number has emptied the log. Byte positions continue from the old end. */
+  /**
+   * Drops all batches, because the event with this sequence number has emptied the log. Byte
+   * positions continue from the old end.
+   */
   public LogLayout restart(long sequenceNr) {
     return new LogLayout(
         OffsetIndex.EMPTY,
         TruncationHistory.NONE.add(Long.MIN_VALUE, sequenceNr),
         endPosition,
-        MaxTimestamp.OF_NONE);
+        MaxTimestamp.NONE);
   }
 
-  /** Returns the byte position of the first span, which is the total size of the batches that were dropped before it. */
+  /**
+   * Returns the byte position of the first span, which is the total size of the batches that were
+   * dropped before it.
+   */
   public long firstPosition() {
     return index.isEmpty() ? endPosition : index.point(0).position();
   }
 
-  private boolean isLast(int span) {
+  private boolean isLastSpan(int span) {
     return span + 1 == index.size();
   }
 
   /**
-   * Returns how many of the oldest spans retention can delete, because they exceed either the size limit or the age limit.
+   * Returns how many of the oldest spans retention can delete, because they exceed either the size
+   * limit or the age limit.
    *
    * @param retentionBytes the size of the newest batches to keep, or −1 for no size limit
-   * @param oldestTimestamp a span expires when all of its records are older than this time, in ms since the epoch
+   * @param oldestTimestamp a span expires when all of its records are older than this time, in ms
+   *     since the epoch
    */
   public int expiredSpans(long retentionBytes, long oldestTimestamp) {
     int expired = 0;
     while (expired < index.size()) {
-      boolean isLast = isLast(expired);
-      long behind = isLast ? endPosition : index.point(expired + 1).position();
-      boolean tooMuch = retentionBytes >= 0 && endPosition - behind >= retentionBytes;
-      MaxTimestamp records = isLast ? maxTimestamp : index.point(expired).maxTimestamp();
-      if (!tooMuch && records.agesFrom() >= oldestTimestamp) {
+      boolean isLast = isLastSpan(expired);
+      long spanEndPosition = isLast ? endPosition : index.point(expired + 1).position();
+      boolean exceedsSizeLimit =
+          retentionBytes >= 0 && endPosition - spanEndPosition >= retentionBytes;
+      MaxTimestamp newestTimestamp = isLast ? maxTimestamp : index.point(expired).maxTimestamp();
+      if (!exceedsSizeLimit && newestTimestamp.retentionTimestamp() >= oldestTimestamp) {
         break;
       }
       expired++;
@@ -180,39 +201,49 @@ return hasOlderSpan
   /**
    * A part of the journal that may contain the requested record.
    *
-   * @param from the first event; −1 when there is none
-   * @param until the first event after the part
+   * @param fromSequenceNr the first event; −1 when there is none
+   * @param untilSequenceNr the first event after the part
    * @param bytes approximate size of its batches
    */
-  public record EventRange(long from, long until, long bytes) {
-    private static final EventRange NONE = new EventRange(/* fromSequenceNr= */ -1, /* untilSequenceNr= */ -1, /* bytes= */ 0);
+  public record EventRange(long fromSequenceNr, long untilSequenceNr, long bytes) {
+    private static final EventRange NONE =
+        new EventRange(/* fromSequenceNr= */ -1, /* untilSequenceNr= */ -1, /* bytes= */ 0);
   }
 
   /**
    * Returns the events of the span with this offset, or of the first span for an earlier offset.
    */
-  public EventRange placeOf(long offset) {
-    return index.isEmpty() ? EventRange.NONE : placeOf(spanOf(offset));
+  public EventRange eventRangeOf(long offset) {
+    return index.isEmpty() ? EventRange.NONE : eventRangeOf(spanOf(offset));
   }
 
-  /** Returns the index of the span that contains the offset, or 0 for an offset before the first span. */
+  /**
+   * Returns the index of the span that contains the offset, or 0 for an offset before the first
+   * span.
+   */
   public int spanOf(long offset) {
     return Math.max(0, index.indexOf(offset));
   }
 
-  /** Returns the range of events in the span with this index. The range of the last span has no upper limit. */
-  private EventRange placeOf(int span) {
+  /**
+   * Returns the range of events in the span with this index. The range of the last span has no
+   * upper limit.
+   */
+  private EventRange eventRangeOf(int span) {
     OffsetIndex.Point begin = index.point(span);
-    if (isLast(span)) {
-return new EventRange(begin.sequenceNr(), Long.MAX_VALUE, endPosition - begin.position());
-}
-OffsetIndex.Point end = index.point(span + 1);
-return new EventRange(begin.sequenceNr(), end.sequenceNr(), end.position() - begin.position());
+    if (isLastSpan(span)) {
+      return new EventRange(begin.sequenceNr(), Long.MAX_VALUE, endPosition - begin.position());
+    }
+    OffsetIndex.Point end = index.point(span + 1);
+    return new EventRange(begin.sequenceNr(), end.sequenceNr(), end.position() - begin.position());
   }
 
-  /** Returns the offset from which to search for the first record with this timestamp or a later one, or {@link Long#MAX_VALUE} if there is no such record. */
+  /**
+   * Returns the offset from which to search for the first record with this timestamp or a later
+   * one, or {@link Long#MAX_VALUE} if there is no such record.
+   */
   public long offsetForTimestamp(long timestamp) {
-    int span = index.firstAtOrAfter(timestamp);
+    int span = index.firstSpanForTimestamp(timestamp);
     if (span < index.size()) {
       return index.point(span).offset();
     }

@@ -9,32 +9,36 @@ import java.util.List;
  * producer's clock.
  *
  * @param timestamp the latest timestamp from a producer; searches by time use it
- * @param agesFrom the time from which retention counts the age of the last record. It is the
- *     record's timestamp, but not later than its append. So a timestamp in the future does not
+ * @param retentionTimestamp the time from which retention counts the age of the last record. It is
+ *     the record's timestamp, but not later than its append. So a timestamp in the future does not
  *     delay retention
  */
-public record MaxTimestamp(long timestamp, long agesFrom) {
-  static final MaxTimestamp OF_NONE = new MaxTimestamp(Long.MIN_VALUE, Long.MIN_VALUE);
+public record MaxTimestamp(long timestamp, long retentionTimestamp) {
+  static final MaxTimestamp NONE = new MaxTimestamp(Long.MIN_VALUE, Long.MIN_VALUE);
 
   /** Returns the newest timestamp of batches that were appended at the given time. */
-  public static MaxTimestamp of(List<RecordBatch> batches, long appendedAt) {
-    MaxTimestamp maxTimestamp = OF_NONE;
+  public static MaxTimestamp of(List<RecordBatch> batches, long appendedAtMs) {
+    MaxTimestamp maxTimestamp = NONE;
     for (RecordBatch batch : batches) {
-      maxTimestamp = maxTimestamp.and(of(batch.maxTimestamp(), appendedAt));
+      maxTimestamp = maxTimestamp.max(of(batch.maxTimestamp(), appendedAtMs));
     }
     return maxTimestamp;
   }
 
-  /** Returns both variants for one batch, from its producer's timestamp and the time of its append. A negative time means unknown. If both times are unknown, the records never expire. */
-  private static MaxTimestamp of(long timestamp, long appendedAt) {
-    long given = timestamp < 0 ? Long.MAX_VALUE : timestamp;
-    long latest = appendedAt < 0 ? Long.MAX_VALUE : appendedAt;
-    return new MaxTimestamp(timestamp, Math.min(given, latest));
+  /**
+   * Returns both variants for one batch, from its producer's timestamp and the time of its append.
+   * A negative time means unknown. If both times are unknown, the records never expire.
+   */
+  private static MaxTimestamp of(long timestamp, long appendedAtMs) {
+    long producerTimeMs = timestamp < 0 ? Long.MAX_VALUE : timestamp;
+    long appendTimeMs = appendedAtMs < 0 ? Long.MAX_VALUE : appendedAtMs;
+    return new MaxTimestamp(timestamp, Math.min(producerTimeMs, appendTimeMs));
   }
 
   /** Returns the newest timestamp of the records of both ranges. */
-  MaxTimestamp and(MaxTimestamp other) {
+  MaxTimestamp max(MaxTimestamp other) {
     return new MaxTimestamp(
-        Math.max(timestamp, other.timestamp), Math.max(agesFrom, other.agesFrom));
+        Math.max(timestamp, other.timestamp),
+        Math.max(retentionTimestamp, other.retentionTimestamp));
   }
 }

@@ -62,26 +62,31 @@ public final class OffsetIndex {
   /**
    * Starts a new span.
    *
-   * @param newestBefore the newest timestamp in the previous span
+   * @param previousMaxTimestamp the newest timestamp in the previous span
    */
-  OffsetIndex add(long offset, long sequenceNr, long position, MaxTimestamp newestBefore) {
-    PVector<Point> ended = isEmpty() ? points : with(points, size() - 1, newestBefore);
-    return new OffsetIndex(ended).plus(offset, sequenceNr, position, MaxTimestamp.OF_NONE);
+  OffsetIndex startSpan(
+      long offset, long sequenceNr, long position, MaxTimestamp previousMaxTimestamp) {
+    PVector<Point> completed =
+        isEmpty() ? points : withMaxTimestamp(points, size() - 1, previousMaxTimestamp);
+    return new OffsetIndex(completed).plus(offset, sequenceNr, position, MaxTimestamp.NONE);
   }
 
   /** Adds a point that was read from a snapshot. */
   public OffsetIndex plus(long offset, long sequenceNr, long position, MaxTimestamp maxTimestamp) {
     Point point = new Point(offset, sequenceNr, position, maxTimestamp, Long.MIN_VALUE);
-    return new OffsetIndex(with(points.plus(point), size(), maxTimestamp));
+    return new OffsetIndex(withMaxTimestamp(points.plus(point), size(), maxTimestamp));
   }
 
-  /** Sets the newest timestamp of the span at an index, and recomputes that span's running maximum. */
-  private static PVector<Point> with(PVector<Point> points, int i, MaxTimestamp maxTimestamp) {
+  /**
+   * Sets the newest timestamp of the span at an index, and recomputes that span's running maximum.
+   */
+  private static PVector<Point> withMaxTimestamp(
+      PVector<Point> points, int i, MaxTimestamp maxTimestamp) {
     Point point = points.get(i);
-    long before = i == 0 ? Long.MIN_VALUE : points.get(i - 1).maxTimestampSoFar();
-    long soFar = Math.max(before, maxTimestamp.timestamp());
+    long previousMax = i == 0 ? Long.MIN_VALUE : points.get(i - 1).maxTimestampSoFar();
+    long maxSoFar = Math.max(previousMax, maxTimestamp.timestamp());
     return points.with(
-        i, new Point(point.offset(), point.sequenceNr(), point.position(), maxTimestamp, soFar));
+        i, new Point(point.offset(), point.sequenceNr(), point.position(), maxTimestamp, maxSoFar));
   }
 
   /** Removes the spans that begin at or after the log's new end offset. */
@@ -105,7 +110,7 @@ public final class OffsetIndex {
     }
     // Recompute the running maximum of the timestamps, which may have come from a removed span.
     for (int i = 0; i < kept.size(); i++) {
-      PVector<Point> corrected = with(kept, i, kept.get(i).maxTimestamp());
+      PVector<Point> corrected = withMaxTimestamp(kept, i, kept.get(i).maxTimestamp());
       if (corrected.get(i).maxTimestampSoFar() == kept.get(i).maxTimestampSoFar()) {
         break;
       }
@@ -114,24 +119,33 @@ public final class OffsetIndex {
     return new OffsetIndex(kept);
   }
 
-  /** Returns the index of the first span that begins after the event, or the number of spans if there is none. */
-  public int firstAfterEvent(long sequenceNr) {
-    return BinarySearch.first(points, point -> point.sequenceNr() > sequenceNr);
+  /**
+   * Returns the index of the first span that begins after the event, or the number of spans if
+   * there is none.
+   */
+  public int firstSpanAfterEvent(long sequenceNr) {
+    return BinarySearch.firstIndex(points, point -> point.sequenceNr() > sequenceNr);
   }
 
   /** Returns whether a span begins with an event in this inclusive range. */
   public boolean beginsSpanIn(long firstSequenceNr, long lastSequenceNr) {
-    return firstAfterEvent(firstSequenceNr - 1) < firstAfterEvent(lastSequenceNr);
+    return firstSpanAfterEvent(firstSequenceNr - 1) < firstSpanAfterEvent(lastSequenceNr);
   }
 
-  /** Returns the index of the span that contains the offset, or −1 if the first span begins after it. */
+  /**
+   * Returns the index of the span that contains the offset, or −1 if the first span begins after
+   * it.
+   */
   int indexOf(long offset) {
-    return BinarySearch.first(points, point -> point.offset() > offset) - 1;
+    return BinarySearch.firstIndex(points, point -> point.offset() > offset) - 1;
   }
 
-  /** Returns the index of the first span that has a record with this timestamp or a later one, or the number of spans if there is none. */
-  int firstAtOrAfter(long timestamp) {
-    return BinarySearch.first(points, point -> point.maxTimestampSoFar() >= timestamp);
+  /**
+   * Returns the index of the first span that has a record with this timestamp or a later one, or
+   * the number of spans if there is none.
+   */
+  int firstSpanForTimestamp(long timestamp) {
+    return BinarySearch.firstIndex(points, point -> point.maxTimestampSoFar() >= timestamp);
   }
 
   @Override

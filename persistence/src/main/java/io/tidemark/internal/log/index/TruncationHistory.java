@@ -21,30 +21,36 @@ public final class TruncationHistory {
 
   public static final TruncationHistory NONE = new TruncationHistory(List.of());
 
-  private final List<Truncation> cuts;
+  private final List<Truncation> truncations;
 
-  public TruncationHistory(List<Truncation> cuts) {
-    this.cuts = List.copyOf(cuts);
+  public TruncationHistory(List<Truncation> truncations) {
+    this.truncations = List.copyOf(truncations);
   }
 
   public List<Truncation> list() {
-    return cuts;
+    return truncations;
   }
 
-  /** Adds a truncation to the offset. Earlier truncations to the same or a higher offset are dropped, because the new one discards their batches too. */
+  /**
+   * Adds a truncation to the offset. Earlier truncations to the same or a higher offset are
+   * dropped, because the new one discards their batches too.
+   */
   TruncationHistory add(long offset, long firstLiveSequenceNr) {
-    List<Truncation> kept = new ArrayList<>(cuts);
+    List<Truncation> kept = new ArrayList<>(truncations);
     kept.removeIf(truncation -> truncation.offset() >= offset);
     kept.add(new Truncation(offset, firstLiveSequenceNr));
     return new TruncationHistory(kept);
   }
 
-  /** Removes all but the last of the truncations at or below the log's start, because they only affect events that are no longer read. */
+  /**
+   * Removes all but the last of the truncations at or below the log's start, because they only
+   * affect events that are no longer read.
+   */
   TruncationHistory truncateFromStart(long startOffset) {
-    if (cuts.isEmpty() || cuts.get(0).offset() > startOffset) {
+    if (truncations.isEmpty() || truncations.get(0).offset() > startOffset) {
       return this;
     }
-    List<Truncation> kept = new ArrayList<>(cuts);
+    List<Truncation> kept = new ArrayList<>(truncations);
     int last = -1;
     for (int i = 0; i < kept.size() && kept.get(i).offset() <= startOffset; i++) {
       last = i;
@@ -59,18 +65,19 @@ public final class TruncationHistory {
    * part of the log.
    */
   public boolean isLive(long baseOffset, long sequenceNr) {
-    int behind =
-        BinarySearch.first(cuts, truncation -> truncation.firstLiveSequenceNr() > sequenceNr);
-    return behind == cuts.size() || baseOffset < cuts.get(behind).offset();
+    int nextIndex =
+        BinarySearch.firstIndex(
+            truncations, truncation -> truncation.firstLiveSequenceNr() > sequenceNr);
+    return nextIndex == truncations.size() || baseOffset < truncations.get(nextIndex).offset();
   }
 
   @Override
   public boolean equals(Object other) {
-    return other instanceof TruncationHistory that && cuts.equals(that.cuts);
+    return other instanceof TruncationHistory that && truncations.equals(that.truncations);
   }
 
   @Override
   public int hashCode() {
-    return cuts.hashCode();
+    return truncations.hashCode();
   }
 }

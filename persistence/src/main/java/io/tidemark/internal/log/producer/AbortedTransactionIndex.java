@@ -22,9 +22,10 @@ public final class AbortedTransactionIndex {
   /**
    * One aborted transaction, which reaches from its first offset to its abort marker.
    *
-   * @param openFrom no transaction with a later marker begins before this offset
+   * @param lastStableOffset no transaction with a later marker begins before this offset
    */
-  public record Entry(long producerId, long firstOffset, long markerOffset, long openFrom) {}
+  public record Entry(
+      long producerId, long firstOffset, long markerOffset, long lastStableOffset) {}
 
   public static final AbortedTransactionIndex EMPTY =
       new AbortedTransactionIndex(TreePVector.empty());
@@ -64,16 +65,19 @@ public final class AbortedTransactionIndex {
         : (long) chunks.size() * chunks.get(chunks.size() / 2).bytes().length;
   }
 
-  /** Returns the aborted transactions that overlap the offsets [{@code from}, {@code until}). */
-  public List<Entry> overlapping(long from, long until) {
+  /**
+   * Returns the aborted transactions that overlap the offsets [{@code fromOffset}, {@code
+   * untilOffset}).
+   */
+  public List<Entry> overlapping(long fromOffset, long untilOffset) {
     List<Entry> found = new ArrayList<>();
-    for (int i = chunkFrom(from); i < chunks.size(); i++) {
+    for (int i = chunkIndexFor(fromOffset); i < chunks.size(); i++) {
       for (Entry entry : chunks.get(i).entries()) {
-        if (entry.markerOffset() >= from && entry.firstOffset() < until) {
+        if (entry.markerOffset() >= fromOffset && entry.firstOffset() < untilOffset) {
           found.add(entry);
         }
-        if (entry.markerOffset() >= from && entry.openFrom() >= until) {
-// All later transactions begin after the range.
+        if (entry.markerOffset() >= fromOffset && entry.lastStableOffset() >= untilOffset) {
+          // All later transactions begin after the range.
           return found;
         }
       }
@@ -90,31 +94,39 @@ public final class AbortedTransactionIndex {
             : chunks.with(last, chunks.get(last).plus(entry)));
   }
 
-  /** Keeps the entries whose markers are in [{@code from}, {@code until}). */
-  AbortedTransactionIndex keep(long from, long until) {
+  /** Keeps the entries whose markers are in [{@code fromOffset}, {@code untilOffset}). */
+  AbortedTransactionIndex retainRange(long fromOffset, long untilOffset) {
     PVector<Chunk> kept =
-        chunks.subList(chunkFrom(from), Math.min(chunks.size(), chunkFrom(until) + 1));
-    kept = trimmed(kept, kept.size() - 1, from, until);
-    return new AbortedTransactionIndex(trimmed(kept, 0, from, until));
+        chunks.subList(
+            chunkIndexFor(fromOffset), Math.min(chunks.size(), chunkIndexFor(untilOffset) + 1));
+    kept = trimChunk(kept, kept.size() - 1, fromOffset, untilOffset);
+    return new AbortedTransactionIndex(trimChunk(kept, 0, fromOffset, untilOffset));
   }
 
-  /** Removes the entries whose markers are outside of the offset range from one chunk of entries, and removes the chunk if it becomes empty. */
-  private static PVector<Chunk> trimmed(PVector<Chunk> chunks, int index, long from, long until) {
+  /**
+   * Removes the entries whose markers are outside of the offset range from one chunk of entries,
+   * and removes the chunk if it becomes empty.
+   */
+  private static PVector<Chunk> trimChunk(
+      PVector<Chunk> chunks, int index, long fromOffset, long untilOffset) {
     if (chunks.isEmpty()) {
       return chunks;
     }
     Chunk rest = Chunk.EMPTY;
     for (Entry entry : chunks.get(index).entries()) {
-      if (entry.markerOffset() >= from && entry.markerOffset() < until) {
+      if (entry.markerOffset() >= fromOffset && entry.markerOffset() < untilOffset) {
         rest = rest.plus(entry);
       }
     }
     return rest == Chunk.EMPTY ? chunks.minus(index) : chunks.with(index, rest);
   }
 
-  /** Returns the index of the first chunk of entries that has a marker at or after the offset, or the number of chunks if there is none. */
-  private int chunkFrom(long offset) {
-    return BinarySearch.first(chunks, chunk -> chunk.last().markerOffset() >= offset);
+  /**
+   * Returns the index of the first chunk of entries that has a marker at or after the offset, or
+   * the number of chunks if there is none.
+   */
+  private int chunkIndexFor(long offset) {
+    return BinarySearch.firstIndex(chunks, chunk -> chunk.last().markerOffset() >= offset);
   }
 
   /** Compares only the entries, because replicas may divide them into different chunks. */
@@ -142,7 +154,14 @@ public final class AbortedTransactionIndex {
   static final class Chunk {
     private static final int FULL_BYTES = 512;
 
-    static final Chunk EMPTY = new Chunk(new byte[0], new Entry(/* producerId= */ 0, /* firstOffset= */ 0, /* markerOffset= */ 0, /* lastStableOffset= */ 0));
+    static final Chunk EMPTY =
+        new Chunk(
+            new byte[0],
+            new Entry(
+                /* producerId= */ 0,
+                /* firstOffset= */ 0,
+                /* markerOffset= */ 0,
+                /* lastStableOffset= */ 0));
 
     private final byte[] bytes;
     private final Entry last;
@@ -158,7 +177,7 @@ public final class AbortedTransactionIndex {
      * @param bytes an encoded chunk with at least one entry
      */
     static Chunk of(byte[] bytes) {
-      List<Entry> entries = unpack(bytes);
+      List<Entry> entries = decode(bytes);
       if (entries.isEmpty()) {
         throw new IllegalArgumentException("an empty chunk of aborted transactions");
       }
@@ -180,27 +199,31 @@ public final class AbortedTransactionIndex {
 
     Chunk plus(Entry entry) {
       ByteBuffer out = ByteBuffer.allocate(bytes.length + 4 * Varint.MAX_LONG_BYTES).put(bytes);
-      long marker = entry.markerOffset();
+      long markerOffset = entry.markerOffset();
       Varint.put(out, entry.producerId() - last.producerId());
-      Varint.put(out, marker - last.markerOffset());
-      Varint.put(out, marker - entry.firstOffset());
-      Varint.put(out, marker - entry.openFrom());
+      Varint.put(out, markerOffset - last.markerOffset());
+      Varint.put(out, markerOffset - entry.firstOffset());
+      Varint.put(out, markerOffset - entry.lastStableOffset());
       return new Chunk(Arrays.copyOf(out.array(), out.position()), entry);
     }
 
     List<Entry> entries() {
-      return unpack(bytes);
+      return decode(bytes);
     }
 
-    private static List<Entry> unpack(byte[] bytes) {
+    private static List<Entry> decode(byte[] bytes) {
       List<Entry> entries = new ArrayList<>();
       long producerId = 0;
-      long marker = 0;
+      long markerOffset = 0;
       for (ByteBuffer in = ByteBuffer.wrap(bytes); in.hasRemaining(); ) {
         producerId += Varint.get(in);
-        marker += Varint.get(in);
+        markerOffset += Varint.get(in);
         entries.add(
-            new Entry(producerId, marker - Varint.get(in), marker, marker - Varint.get(in)));
+            new Entry(
+                producerId,
+                markerOffset - Varint.get(in),
+                markerOffset,
+                markerOffset - Varint.get(in)));
       }
       return entries;
     }

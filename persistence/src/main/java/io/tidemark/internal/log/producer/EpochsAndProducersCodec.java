@@ -17,7 +17,9 @@ import java.util.Map;
 public final class EpochsAndProducersCodec {
   private EpochsAndProducersCodec() {}
 
-  /** Returns the encoded size, including the transactions that {@link LogTransactionsCodec} writes. */
+  /**
+   * Returns the encoded size, including the transactions that {@link LogTransactionsCodec} writes.
+   */
   public static int sizeOf(LeaderEpochs epochs, ProducerStates producers) {
     int bytes = 4 + epochs.entries().size() * 12 + 4;
     for (List<Batch> batches : producers.asMap().values()) {
@@ -48,25 +50,25 @@ public final class EpochsAndProducersCodec {
     }
   }
 
-  public static LeaderEpochs epochs(ByteBuffer in) {
+  public static LeaderEpochs getEpochs(ByteBuffer in) {
     List<LeaderEpochs.Entry> entries = new ArrayList<>();
-    for (int left = in.getInt(); left > 0; left--) {
+    for (int remaining = in.getInt(); remaining > 0; remaining--) {
       entries.add(new LeaderEpochs.Entry(in.getInt(), in.getLong()));
     }
     return LeaderEpochs.of(entries);
   }
 
-  public static ProducerStates producers(ByteBuffer in) {
+  public static ProducerStates getProducers(ByteBuffer in) {
     Map<Long, List<Batch>> producers = new HashMap<>();
-    for (int left = in.getInt(); left > 0; left--) {
-      producers.put(in.getLong(), ExtensibleFields.read(in, EpochsAndProducersCodec::batches));
+    for (int remaining = in.getInt(); remaining > 0; remaining--) {
+      producers.put(in.getLong(), ExtensibleFields.read(in, EpochsAndProducersCodec::getBatches));
     }
     return ProducerStates.of(producers);
   }
 
-  private static List<Batch> batches(ByteBuffer in) {
+  private static List<Batch> getBatches(ByteBuffer in) {
     List<Batch> batches = new ArrayList<>();
-    for (int left = in.getInt(); left > 0; left--) {
+    for (int remaining = in.getInt(); remaining > 0; remaining--) {
       batches.add(new Batch(in.getShort(), in.getInt(), in.getInt(), in.getLong(), in.getLong()));
     }
     return List.copyOf(batches);

@@ -54,48 +54,53 @@ public record LogTransactions(
   }
 
   /** Returns the producer's open transaction, or {@link Open#NONE} if it has none. */
-  public Open openOf(long producerId) {
+  public Open openTransactionOf(long producerId) {
     return open.getOrDefault(producerId, Open.NONE);
   }
 
-  /** Returns the producer's last commit or abort marker, or {@link Marker#NONE} if none is known. */
-  public Marker markerOf(long producerId) {
+  /**
+   * Returns the producer's last commit or abort marker, or {@link Marker#NONE} if none is known.
+   */
+  public Marker lastMarkerOf(long producerId) {
     return markers.isEmpty() ? Marker.NONE : markers.getOrDefault(producerId, Marker.NONE);
   }
 
-  /** Returns the first offset of the oldest transaction that has no marker below the high watermark, but at most the high watermark. */
-  public long firstUnstable(long highWatermark) {
-    long first = firstOf(open, highWatermark);
+  /**
+   * Returns the first offset of the oldest transaction that has no marker below the high watermark,
+   * but at most the high watermark.
+   */
+  public long firstUnstableOffset(long highWatermark) {
+    long minOffset = minFirstOffset(open, highWatermark);
     for (int i = recent.size() - 1; i >= 0 && recent.get(i).offset() >= highWatermark; i--) {
-      first = Math.min(first, recent.get(i).open().firstOffset());
+      minOffset = Math.min(minOffset, recent.get(i).open().firstOffset());
     }
-    return first;
+    return minOffset;
   }
 
   /**
    * Returns the first offset of the oldest open transaction, or {@link Long#MAX_VALUE} for none.
    */
   public long firstOpenOffset() {
-    return firstOf(open, Long.MAX_VALUE);
+    return minFirstOffset(open, Long.MAX_VALUE);
   }
 
   /** Returns the lowest first offset of the given transactions, but at most {@code limit}. */
-  private static long firstOf(PMap<Long, Open> open, long limit) {
-    long first = limit;
+  private static long minFirstOffset(PMap<Long, Open> open, long limit) {
+    long minOffset = limit;
     if (!open.isEmpty()) {
       for (Open each : open.values()) {
-        first = Math.min(first, each.firstOffset());
+        minOffset = Math.min(minOffset, each.firstOffset());
       }
     }
-    return first;
+    return minOffset;
   }
 
   /**
    * Returns whether the producer has an open transaction or a marker that may still be truncated,
    * in which case the log must not forget it.
    */
-  boolean needs(long producerId) {
-    return isOpen(producerId) || markerOf(producerId).offset() >= undoableFrom;
+  boolean needsProducer(long producerId) {
+    return isOpen(producerId) || lastMarkerOf(producerId).offset() >= undoableFrom;
   }
 
   /**
@@ -105,7 +110,7 @@ public record LogTransactions(
    */
   LogTransactions append(RecordBatch batch, long offset, long highWatermark, int maxProducers) {
     if (batch.isControl()) {
-      return end(TransactionMarker.of(batch), offset, highWatermark, maxProducers);
+      return endTransaction(TransactionMarker.of(batch), offset, highWatermark, maxProducers);
     }
     if (isOpen(batch.producerId())) {
       return this;
@@ -118,21 +123,30 @@ public record LogTransactions(
         aborted);
   }
 
-  /** Applies a commit or abort marker at the given offset. It closes the producer's transaction, remembers how to undo that, and adds an aborted transaction to the index. */
-  private LogTransactions end(
+  /**
+   * Applies a commit or abort marker at the given offset. It closes the producer's transaction,
+   * remembers how to undo that, and adds an aborted transaction to the index.
+   */
+  private LogTransactions endTransaction(
       TransactionMarker marker, long offset, long highWatermark, int maxProducers) {
     long id = marker.producerId();
-    int committed = BinarySearch.first(recent, each -> each.offset() >= highWatermark);
-    List<Ended> kept = new ArrayList<>(recent.subList(committed, recent.size()));
-    kept.add(new Ended(id, offset, openOf(id), markerOf(id)));
+    int committedCount = BinarySearch.firstIndex(recent, each -> each.offset() >= highWatermark);
+    List<Ended> kept = new ArrayList<>(recent.subList(committedCount, recent.size()));
+    kept.add(new Ended(id, offset, openTransactionOf(id), lastMarkerOf(id)));
     PMap<Long, Open> stillOpen = open.minus(id);
-AbortedTransactionIndex newAborted = aborted;
-if (!marker.commit() && isOpen(id)) {
-newAborted = aborted.plus(new AbortedTransactionIndex.Entry(id, openOf(id).firstOffset(), offset, firstOf(stillOpen, offset + 1)));
-}
+    AbortedTransactionIndex newAborted = aborted;
+    if (!marker.commit() && isOpen(id)) {
+      newAborted =
+          aborted.plus(
+              new AbortedTransactionIndex.Entry(
+                  id,
+                  openTransactionOf(id).firstOffset(),
+                  offset,
+                  minFirstOffset(stillOpen, offset + 1)));
+    }
     return new LogTransactions(
         stillOpen,
-        withRoomFor(id, maxProducers)
+        markersWithRoomFor(id, maxProducers)
             .plus(
                 id,
                 new Marker(
@@ -141,31 +155,40 @@ newAborted = aborted.plus(new AbortedTransactionIndex.Entry(id, openOf(id).first
                     offset,
                     marker.transaction())),
         List.copyOf(kept),
-        committed == 0 ? undoableFrom : recent.get(committed - 1).offset() + 1,
+        committedCount == 0 ? undoableFrom : recent.get(committedCount - 1).offset() + 1,
         newAborted);
   }
 
-  /** Returns the producers' last markers, after evicting those of idle producers if adding this producer would exceed the limit. */
-  private PMap<Long, Marker> withRoomFor(long producerId, int maxProducers) {
+  /**
+   * Returns the producers' last markers, after evicting those of idle producers if adding this
+   * producer would exceed the limit.
+   */
+  private PMap<Long, Marker> markersWithRoomFor(long producerId, int maxProducers) {
     if (markers.size() < maxProducers || markers.containsKey(producerId)) {
       return markers;
     }
     return markers.minusAll(
-        ProducerIds.toForget(
-            markers.keySet().stream().filter(id -> !needs(id)), id -> markerOf(id).offset()));
+        ProducerIds.selectForEviction(
+            markers.keySet().stream().filter(id -> !needsProducer(id)),
+            id -> lastMarkerOf(id).offset()));
   }
 
-  /** Undoes the markers at or above the log's new end, which reopens their transactions, and drops the transactions that began there. */
+  /**
+   * Undoes the markers at or above the log's new end, which reopens their transactions, and drops
+   * the transactions that began there.
+   */
   LogTransactions truncateFromEnd(long endOffset) {
     PMap<Long, Open> reopened = open;
-    PMap<Long, Marker> last = markers;
-    int kept = BinarySearch.first(recent, each -> each.offset() >= endOffset);
-    for (int i = recent.size() - 1; i >= kept; i--) {
+    PMap<Long, Marker> restoredMarkers = markers;
+    int keptCount = BinarySearch.firstIndex(recent, each -> each.offset() >= endOffset);
+    for (int i = recent.size() - 1; i >= keptCount; i--) {
       Ended undone = recent.get(i);
       long id = undone.producerId();
       reopened = reopened.plus(id, undone.open());
-      last =
-          undone.previous().equals(Marker.NONE) ? last.minus(id) : last.plus(id, undone.previous());
+      restoredMarkers =
+          undone.previous().equals(Marker.NONE)
+              ? restoredMarkers.minus(id)
+              : restoredMarkers.plus(id, undone.previous());
     }
     for (Map.Entry<Long, Open> each : reopened.entrySet()) {
       if (each.getValue().firstOffset() >= endOffset) {
@@ -174,16 +197,16 @@ newAborted = aborted.plus(new AbortedTransactionIndex.Entry(id, openOf(id).first
     }
     return new LogTransactions(
         reopened,
-        last,
-        List.copyOf(recent.subList(0, kept)),
+        restoredMarkers,
+        List.copyOf(recent.subList(0, keptCount)),
         undoableFrom,
-        aborted.keep(0, endOffset));
+        aborted.retainRange(0, endOffset));
   }
 
   /** Drops the aborted transactions whose markers are below the log's new start. */
   LogTransactions truncateFromStart(long startOffset) {
     return new LogTransactions(
-        open, markers, recent, undoableFrom, aborted.keep(startOffset, Long.MAX_VALUE));
+        open, markers, recent, undoableFrom, aborted.retainRange(startOffset, Long.MAX_VALUE));
   }
 
   LogTransactions withoutMarkersOf(List<Long> producerIds) {

@@ -22,28 +22,33 @@ public final class LogTransactionsCodec {
 
   private LogTransactionsCodec() {}
 
-  static int sizeOf(LogTransactions all) {
+  static int sizeOf(LogTransactions transactions) {
     return 4 * Integer.BYTES
         + Long.BYTES
-        + all.open().size() * (8 + OPEN_BYTES)
-        + all.markers().size() * (8 + MARKER_BYTES)
-        + all.recent().size() * (16 + OPEN_BYTES + MARKER_BYTES)
-        + all.aborted().chunks().stream().mapToInt(it -> Integer.BYTES + it.bytes().length).sum();
+        + transactions.open().size() * (8 + OPEN_BYTES)
+        + transactions.markers().size() * (8 + MARKER_BYTES)
+        + transactions.recent().size() * (16 + OPEN_BYTES + MARKER_BYTES)
+        + transactions.aborted().chunks().stream()
+            .mapToInt(it -> Integer.BYTES + it.bytes().length)
+            .sum();
   }
 
-  public static void put(ByteBuffer out, LogTransactions all) {
-    out.putInt(all.open().size());
-    all.open().forEach((id, open) -> put(out.putLong(id), open));
-    out.putInt(all.markers().size());
-    all.markers().forEach((id, marker) -> put(out.putLong(id), marker));
-    out.putInt(all.recent().size());
-    for (Ended ended : all.recent()) {
+  public static void put(ByteBuffer out, LogTransactions transactions) {
+    out.putInt(transactions.open().size());
+    transactions.open().forEach((id, open) -> put(out.putLong(id), open));
+    out.putInt(transactions.markers().size());
+    transactions.markers().forEach((id, marker) -> put(out.putLong(id), marker));
+    out.putInt(transactions.recent().size());
+    for (Ended ended : transactions.recent()) {
       put(out.putLong(ended.producerId()).putLong(ended.offset()), ended.open());
       put(out, ended.previous());
     }
-    out.putInt(all.aborted().chunks().size());
-    all.aborted().chunks().forEach(chunk -> out.putInt(chunk.bytes().length).put(chunk.bytes()));
-    out.putLong(all.undoableFrom());
+    out.putInt(transactions.aborted().chunks().size());
+    transactions
+        .aborted()
+        .chunks()
+        .forEach(chunk -> out.putInt(chunk.bytes().length).put(chunk.bytes()));
+    out.putLong(transactions.undoableFrom());
   }
 
   private static void put(ByteBuffer out, Open open) {
@@ -57,19 +62,19 @@ public final class LogTransactionsCodec {
 
   public static LogTransactions get(ByteBuffer in) {
     PMap<Long, Open> open = HashTreePMap.empty();
-    for (int left = in.getInt(); left > 0; left--) {
-      open = open.plus(in.getLong(), open(in));
+    for (int remaining = in.getInt(); remaining > 0; remaining--) {
+      open = open.plus(in.getLong(), getOpenTransaction(in));
     }
     PMap<Long, Marker> markers = HashTreePMap.empty();
-    for (int left = in.getInt(); left > 0; left--) {
-      markers = markers.plus(in.getLong(), marker(in));
+    for (int remaining = in.getInt(); remaining > 0; remaining--) {
+      markers = markers.plus(in.getLong(), getMarker(in));
     }
     List<Ended> recent = new ArrayList<>();
-    for (int left = in.getInt(); left > 0; left--) {
-      recent.add(new Ended(in.getLong(), in.getLong(), open(in), marker(in)));
+    for (int remaining = in.getInt(); remaining > 0; remaining--) {
+      recent.add(new Ended(in.getLong(), in.getLong(), getOpenTransaction(in), getMarker(in)));
     }
     TreePVector<AbortedTransactionIndex.Chunk> chunks = TreePVector.empty();
-    for (int left = in.getInt(); left > 0; left--) {
+    for (int remaining = in.getInt(); remaining > 0; remaining--) {
       int length = in.getInt();
       if (length < 0 || length > in.remaining()) {
         throw new BufferUnderflowException();
@@ -82,11 +87,11 @@ public final class LogTransactionsCodec {
         open, markers, List.copyOf(recent), in.getLong(), new AbortedTransactionIndex(chunks));
   }
 
-  private static Open open(ByteBuffer in) {
+  private static Open getOpenTransaction(ByteBuffer in) {
     return new Open(in.getShort(), in.getLong());
   }
 
-  private static Marker marker(ByteBuffer in) {
+  private static Marker getMarker(ByteBuffer in) {
     return new Marker(in.getShort(), in.getInt(), in.getLong(), in.getLong());
   }
 }

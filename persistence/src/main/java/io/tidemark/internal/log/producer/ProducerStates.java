@@ -19,19 +19,19 @@ import org.pcollections.PMap;
  *
  * <p>A truncation can remove a producer's newest batches, and the older ones must then still be
  * known. This class therefore keeps all of a producer's batches at or above the high watermark, and
- * at least the last {@link #REMEMBERED} below it. A producer can be forgotten entirely after a day
- * without writes, or when the partition has more than about 10,000 producers. This class is
+ * at least the last {@link #RETAINED_BATCHES} below it. A producer can be forgotten entirely after
+ * a day without writes, or when the partition has more than about 10,000 producers. This class is
  * immutable.
  */
 public final class ProducerStates {
   /**
    * Maximum number of batches that a producer has in flight. Older batches are never sent again.
    */
-  public static final int REMEMBERED = 5;
+  public static final int RETAINED_BATCHES = 5;
 
   /**
-   * The maximum number of producers. At this limit, {@link ProducerIds#toForget} evicts a hundredth
-   * of the producers that no transaction needs, so at least 10,000 remain.
+   * The maximum number of producers. At this limit, {@link ProducerIds#selectForEviction} evicts a
+   * hundredth of the producers that no transaction needs, so at least 10,000 remain.
    */
   static final int MAX_PRODUCERS = EarlierProducers.MAX_IDS;
 
@@ -39,7 +39,7 @@ public final class ProducerStates {
    * How long a producer must be idle before it can expire. This matches the longest delivery
    * timeout, and the default of Kafka's {@code producer.id.expiration.ms}.
    */
-  private static final int SILENT_HOURS = 24;
+  private static final int EXPIRY_HOURS = 24;
 
   /** One batch of a producer. Sequences wrap at 2³¹−1. */
   public record Batch(
@@ -54,7 +54,7 @@ public final class ProducerStates {
     record Duplicate(long baseOffset, long lastOffset) implements Verdict {}
 
     /** The batch skips or repeats sequences. */
-    record OutOfOrder(int expected) implements Verdict {}
+    record OutOfOrder(int expectedSequence) implements Verdict {}
 
     /** The producer has been replaced by one with a newer epoch. */
     record Fenced(short currentEpoch) implements Verdict {}
@@ -75,14 +75,14 @@ public final class ProducerStates {
    * The high watermark at the end of each of the last 24 hours that this replica has run, oldest
    * first. Comparing a producer's last offset with these shows how long it has been idle.
    */
-  private final List<Long> hours;
+  private final List<Long> hourlyHighWatermarks;
 
   private ProducerStates(
       PMap<Long, List<Batch>> producers,
       LogTransactions transactions,
       EarlierProducers earlier,
-      List<Long> hours) {
-    this.hours = hours;
+      List<Long> hourlyHighWatermarks) {
+    this.hourlyHighWatermarks = hourlyHighWatermarks;
     this.earlier = earlier;
     this.transactions = transactions;
     this.producers = producers;
@@ -97,8 +97,8 @@ public final class ProducerStates {
     return transactions;
   }
 
-  public ProducerStates with(LogTransactions others) {
-    return new ProducerStates(producers, others, earlier, hours);
+  public ProducerStates with(LogTransactions replacement) {
+    return new ProducerStates(producers, replacement, earlier, hourlyHighWatermarks);
   }
 
   /**
@@ -109,56 +109,68 @@ public final class ProducerStates {
     return earlier;
   }
 
-  public ProducerStates with(EarlierProducers others) {
-    return new ProducerStates(producers, transactions, others, hours);
+  public ProducerStates with(EarlierProducers replacement) {
+    return new ProducerStates(producers, transactions, replacement, hourlyHighWatermarks);
   }
 
-  /** Returns the high watermark at the end of each of the last 24 hours that this replica has run, oldest first. */
-  public List<Long> hours() {
-    return hours;
+  /**
+   * Returns the high watermark at the end of each of the last 24 hours that this replica has run,
+   * oldest first.
+   */
+  public List<Long> hourlyHighWatermarks() {
+    return hourlyHighWatermarks;
   }
 
-  public ProducerStates withHours(List<Long> others) {
-    return new ProducerStates(producers, transactions, earlier, List.copyOf(others));
+  public ProducerStates withHourlyHighWatermarks(List<Long> highWatermarks) {
+    return new ProducerStates(producers, transactions, earlier, List.copyOf(highWatermarks));
   }
 
   /**
    * Records that the replica has run for another hour, which is how idle producers expire.
    *
-   * @param forgets whether to drop the producers without a batch or a marker for a day
+   * @param expiresIdleProducers whether to drop the producers without a batch or a marker for a day
    */
-  public ProducerStates aged(long highWatermark, boolean forgets) {
-    List<Long> later = new ArrayList<>(hours);
-    later.add(highWatermark);
-    long dayAgo = later.size() > SILENT_HOURS ? later.remove(0) : 0;
-    return (forgets ? withoutSilentSince(dayAgo) : this).withHours(later);
+  public ProducerStates advanceHour(long highWatermark, boolean expiresIdleProducers) {
+    List<Long> highWatermarks = new ArrayList<>(hourlyHighWatermarks);
+    highWatermarks.add(highWatermark);
+    long highWatermarkADayAgo = highWatermarks.size() > EXPIRY_HOURS ? highWatermarks.remove(0) : 0;
+    return (expiresIdleProducers ? withoutIdleSince(highWatermarkADayAgo) : this)
+        .withHourlyHighWatermarks(highWatermarks);
   }
 
-  /** Forgets the producers that have no batch or marker at or above the offset, unless a transaction still needs them. */
-  private ProducerStates withoutSilentSince(long offset) {
-    List<Long> silent =
+  /**
+   * Forgets the producers that have no batch or marker at or above the offset, unless a transaction
+   * still needs them.
+   */
+  private ProducerStates withoutIdleSince(long offset) {
+    List<Long> idleIds =
         Stream.concat(producers.keySet().stream(), transactions.markers().keySet().stream())
-            .filter(id -> !transactions.needs(id))
-            .filter(id -> Math.max(lastOffsetOf(id), transactions.markerOf(id).offset()) < offset)
+            .filter(id -> !transactions.needsProducer(id))
+            .filter(
+                id -> Math.max(lastOffsetOf(id), transactions.lastMarkerOf(id).offset()) < offset)
             .toList();
-    if (silent.isEmpty()) {
-return this;
-}
-return new ProducerStates(
-            producers.minusAll(silent),
-            transactions.withoutMarkersOf(silent),
-            EarlierProducers.UNKNOWN,
-            hours);
+    if (idleIds.isEmpty()) {
+      return this;
+    }
+    return new ProducerStates(
+        producers.minusAll(idleIds),
+        transactions.withoutMarkersOf(idleIds),
+        EarlierProducers.UNKNOWN,
+        hourlyHighWatermarks);
   }
 
   /** Returns the offset of the producer's last record, or −1 for an unknown producer. */
   private long lastOffsetOf(long producerId) {
-    List<Batch> known = producers.get(producerId);
-    return known == null ? -1 : known.get(known.size() - 1).lastOffset();
+    List<Batch> recentBatches = producers.get(producerId);
+    return recentBatches == null ? -1 : recentBatches.get(recentBatches.size() - 1).lastOffset();
   }
 
-  /** Returns the IDs of all producers that have written below the high watermark, or a value that says that they are unknown. The leader sends them to a follower that could not fetch the oldest batches. */
-  public EarlierProducers committed(long highWatermark) {
+  /**
+   * Returns the IDs of all producers that have written below the high watermark, or a value that
+   * says that they are unknown. The leader sends them to a follower that could not fetch the oldest
+   * batches.
+   */
+  public EarlierProducers committedProducerIds(long highWatermark) {
     Set<Long> ids = new HashSet<>(earlier.ids());
     producers.forEach(
         (id, batches) -> {
@@ -169,11 +181,15 @@ return new ProducerStates(
     return earlier.areKnown() ? EarlierProducers.of(ids) : earlier;
   }
 
-  /** Returns the producer's highest epoch in a batch or a transaction marker, or −1 for an unknown producer. */
+  /**
+   * Returns the producer's highest epoch in a batch or a transaction marker, or −1 for an unknown
+   * producer.
+   */
   public short epochOf(long producerId) {
-    List<Batch> known = producers.get(producerId);
-    short written = known == null ? -1 : known.get(known.size() - 1).producerEpoch();
-    return (short) Math.max(written, transactions.markerOf(producerId).producerEpoch());
+    List<Batch> recentBatches = producers.get(producerId);
+    short batchEpoch =
+        recentBatches == null ? -1 : recentBatches.get(recentBatches.size() - 1).producerEpoch();
+    return (short) Math.max(batchEpoch, transactions.lastMarkerOf(producerId).producerEpoch());
   }
 
   /** Returns each producer's latest batches, oldest first, by producer ID. */
@@ -181,32 +197,37 @@ return new ProducerStates(
     return producers;
   }
 
-  /** Checks a batch's producer epoch and sequence numbers, and returns whether the leader must append it, treat it as a duplicate or reject it. A batch of an unknown producer is accepted. */
+  /**
+   * Checks a batch's producer epoch and sequence numbers, and returns whether the leader must
+   * append it, treat it as a duplicate or reject it. A batch of an unknown producer is accepted.
+   */
   public Verdict check(RecordBatch batch) {
-    List<Batch> known = batch.hasProducerId() ? producers.get(batch.producerId()) : null;
-    short ended = transactions.markerOf(batch.producerId()).producerEpoch();
-    if (batch.hasProducerId() && batch.producerEpoch() < ended) {
-      return new Verdict.Fenced(ended);
+    List<Batch> recentBatches = batch.hasProducerId() ? producers.get(batch.producerId()) : null;
+    short markerEpoch = transactions.lastMarkerOf(batch.producerId()).producerEpoch();
+    if (batch.hasProducerId() && batch.producerEpoch() < markerEpoch) {
+      return new Verdict.Fenced(markerEpoch);
     }
-    if (known == null) {
+    if (recentBatches == null) {
       return ACCEPT;
     }
-    Batch last = known.get(known.size() - 1);
+    Batch last = recentBatches.get(recentBatches.size() - 1);
     if (batch.producerEpoch() < last.producerEpoch()) {
       return new Verdict.Fenced(last.producerEpoch());
     }
     if (batch.producerEpoch() > last.producerEpoch()) {
       return batch.baseSequence() == 0 ? ACCEPT : new Verdict.OutOfOrder(0);
     }
-    for (Batch earlier : known) {
-      if (earlier.producerEpoch() == batch.producerEpoch()
-          && earlier.firstSequence() == batch.baseSequence()
-          && earlier.lastSequence() == batch.lastSequence()) {
-        return new Verdict.Duplicate(earlier.baseOffset(), earlier.lastOffset());
+    for (Batch previous : recentBatches) {
+      if (previous.producerEpoch() == batch.producerEpoch()
+          && previous.firstSequence() == batch.baseSequence()
+          && previous.lastSequence() == batch.lastSequence()) {
+        return new Verdict.Duplicate(previous.baseOffset(), previous.lastOffset());
       }
     }
-    int expected = last.lastSequence() == Integer.MAX_VALUE ? 0 : last.lastSequence() + 1;
-    return batch.baseSequence() == expected ? ACCEPT : new Verdict.OutOfOrder(expected);
+    int expectedSequence = last.lastSequence() == Integer.MAX_VALUE ? 0 : last.lastSequence() + 1;
+    return batch.baseSequence() == expectedSequence
+        ? ACCEPT
+        : new Verdict.OutOfOrder(expectedSequence);
   }
 
   /**
@@ -219,39 +240,40 @@ return new ProducerStates(
     if (!batch.hasProducerId()) {
       return this;
     }
-    LogTransactions after =
+    LogTransactions newTransactions =
         batch.isTransactional()
             ? transactions.append(batch, baseOffset, highWatermark, MAX_PRODUCERS)
             : transactions;
     if (batch.isControl()) {
-      return with(after);
+      return with(newTransactions);
     }
-    List<Batch> known = producers.getOrDefault(batch.producerId(), List.of());
-    int committed = 0;
-    while (committed < known.size() && known.get(committed).lastOffset() < highWatermark) {
-      committed++;
+    List<Batch> recentBatches = producers.getOrDefault(batch.producerId(), List.of());
+    int committedCount = 0;
+    while (committedCount < recentBatches.size()
+        && recentBatches.get(committedCount).lastOffset() < highWatermark) {
+      committedCount++;
     }
-    int forgotten = Math.max(0, committed - REMEMBERED);
-    Batch[] next = new Batch[known.size() - forgotten + 1];
-    for (int i = forgotten; i < known.size(); i++) {
-      next[i - forgotten] = known.get(i);
+    int droppedCount = Math.max(0, committedCount - RETAINED_BATCHES);
+    Batch[] newBatches = new Batch[recentBatches.size() - droppedCount + 1];
+    for (int i = droppedCount; i < recentBatches.size(); i++) {
+      newBatches[i - droppedCount] = recentBatches.get(i);
     }
-    next[next.length - 1] =
+    newBatches[newBatches.length - 1] =
         new Batch(
             batch.producerEpoch(),
             batch.baseSequence(),
             batch.lastSequence(),
             baseOffset,
             baseOffset + batch.lastOffsetDelta());
-    PMap<Long, List<Batch>> room = producers;
-    if (known.isEmpty() && producers.size() >= MAX_PRODUCERS) {
-      room = room.minusAll(longestSilent());
+    PMap<Long, List<Batch>> keptProducers = producers;
+    if (recentBatches.isEmpty() && producers.size() >= MAX_PRODUCERS) {
+      keptProducers = keptProducers.minusAll(producersToEvict());
     }
     return new ProducerStates(
-        room.plus(batch.producerId(), List.of(next)),
-        after,
-        room.size() < producers.size() ? EarlierProducers.UNKNOWN : earlier,
-        hours);
+        keptProducers.plus(batch.producerId(), List.of(newBatches)),
+        newTransactions,
+        keptProducers.size() < producers.size() ? EarlierProducers.UNKNOWN : earlier,
+        hourlyHighWatermarks);
   }
 
   /** Forgets the batches and transaction markers at or above the log's new end offset. */
@@ -270,18 +292,24 @@ return new ProducerStates(
         kept,
         transactions.truncateFromEnd(endOffset),
         earlier,
-        hours.stream().map(highWatermark -> Math.min(highWatermark, endOffset)).toList());
+        hourlyHighWatermarks.stream()
+            .map(highWatermark -> Math.min(highWatermark, endOffset))
+            .toList());
   }
 
-  /** Forgets the aborted transactions that end below the log's new start. The producers' sequence numbers are kept, so that retries are still recognized. */
+  /**
+   * Forgets the aborted transactions that end below the log's new start. The producers' sequence
+   * numbers are kept, so that retries are still recognized.
+   */
   public ProducerStates truncateFromStart(long startOffset) {
     return with(transactions.truncateFromStart(startOffset));
   }
 
   /** Returns the IDs of the idle producers to evict when the partition has too many producers. */
-  private List<Long> longestSilent() {
-    return ProducerIds.toForget(
-        producers.keySet().stream().filter(id -> !transactions.needs(id)), this::lastOffsetOf);
+  private List<Long> producersToEvict() {
+    return ProducerIds.selectForEviction(
+        producers.keySet().stream().filter(id -> !transactions.needsProducer(id)),
+        this::lastOffsetOf);
   }
 
   @Override

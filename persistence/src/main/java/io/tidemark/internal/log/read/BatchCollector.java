@@ -1,6 +1,5 @@
 package io.tidemark.internal.log.read;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEventCodec;
 import io.tidemark.internal.log.LogState;
@@ -10,6 +9,7 @@ import io.tidemark.internal.record.RecordBatch;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the record batches for one read of {@link BatchReader} while the log's journal events
@@ -22,86 +22,86 @@ import java.util.List;
  */
 abstract class BatchCollector implements JournalEntrySource.Visitor {
   /** From this size on, an event or a read suggests a busy log, in which more large ones follow. */
-  private static final int LARGE = 32 << 10;
+  private static final int LARGE_BYTES = 32 << 10;
 
   /**
    * A read ends at this size even if it has found no record, because thousands of producers can
    * each leave empty batches.
    */
-  private static final int MAX_WITHOUT_RECORD = 1 << 20;
+  private static final int MAX_BYTES_WITHOUT_RECORD = 1 << 20;
 
   private final LogState log;
-  final long limit;
-  final long from;
+  final long limitOffset;
+  final long fromOffset;
   final int maxBytes;
-  private int bytes;
-private long nextOffset = -1;
-private long nextSequenceNr;
+  private int collectedBytes;
+  private long nextOffset = -1;
+  private long nextSequenceNr;
 
   private boolean hasRecord;
   private boolean needsSeek;
 
-  BatchCollector(LogState log, long from, long limit, int maxBytes) {
+  BatchCollector(LogState log, long fromOffset, long limitOffset, int maxBytes) {
     this.log = log;
-    this.from = from;
-    this.limit = limit;
+    this.fromOffset = fromOffset;
+    this.limitOffset = limitOffset;
     this.maxBytes = maxBytes;
   }
 
   @Override
-  public boolean readsLittle() {
-    return maxBytes < LARGE;
+  public boolean isSmallRead() {
+    return maxBytes < LARGE_BYTES;
   }
 
   int collectedBytes() {
-return bytes;
-}
+    return collectedBytes;
+  }
 
-/** Returns the offset after the last collected batch, or −1 if none has been collected. */
-long nextOffset() {
-return nextOffset;
-}
+  /** Returns the offset after the last collected batch, or −1 if none has been collected. */
+  long nextOffset() {
+    return nextOffset;
+  }
 
-/** Returns the sequence number of the first event that can contain {@link #nextOffset()}. */
-long nextSequenceNr() {
-return nextSequenceNr;
-}
+  /** Returns the sequence number of the first event that can contain {@link #nextOffset()}. */
+  long nextSequenceNr() {
+    return nextSequenceNr;
+  }
 
-/** Returns the next offset to collect. */
-  long wanted() {
-    return Math.max(from, nextOffset);
+  /** Returns the next offset to collect. */
+  long nextWantedOffset() {
+    return Math.max(fromOffset, nextOffset);
   }
 
   /**
    * Returns whether the read has to continue at another place in the journal, and resets that flag.
    */
-  boolean continuesElsewhere() {
-    boolean continues = needsSeek && wanted() < limit;
+  boolean getAndClearNeedsSeek() {
+    boolean continues = needsSeek && nextWantedOffset() < limitOffset;
     needsSeek = false;
     return continues;
   }
 
   @Override
-  public boolean entry(long sequenceNr, ByteBuffer payload) {
+  public boolean visit(long sequenceNr, ByteBuffer payload) {
     nextSequenceNr = sequenceNr;
     if (sequenceNr > log.sequenceNr()) {
       return false;
     }
     int eventBytes = payload.remaining();
     LogEvent event = LogEventCodec.decode(payload);
-    if (wanted() < log.cleaning().end()) {
+    if (nextWantedOffset() < log.compaction().endOffset()) {
       // Check that this is the expected event. If a later compaction pass has deleted that event,
       // the journal silently skips to another one.
       needsSeek =
-          sequenceNr == log.cleaning().layout().placeOf(wanted()).from()
-              && event instanceof LogEvent.BatchesCleaned cleaned
-              && addAll(cleaned.content().list(), TruncationHistory.NONE, sequenceNr)
+          sequenceNr == log.compaction().layout().eventRangeOf(nextWantedOffset()).fromSequenceNr()
+              && event instanceof LogEvent.BatchesCompacted compacted
+              && addAll(compacted.content().list(), TruncationHistory.NONE, sequenceNr)
               && !isFull(eventBytes);
       return false;
     }
-    if (event instanceof LogEvent.BatchesCleaned) {
-// Jump over the output of a compaction pass, to the appends that follow it.
-      needsSeek = log.layout().placeOf(wanted()).from() > sequenceNr;
+    if (event instanceof LogEvent.BatchesCompacted) {
+      // Jump over the output of a compaction pass, to the appends that follow it.
+      needsSeek = log.layout().eventRangeOf(nextWantedOffset()).fromSequenceNr() > sequenceNr;
       return false;
     }
     if (event instanceof LogEvent.BatchesAppended appended
@@ -121,17 +121,21 @@ return nextSequenceNr;
     }
     for (RecordBatch batch : batches) {
       bytesAfter -= batch.sizeInBytes();
-      if (batch.nextOffset() <= wanted() || !truncations.isLive(batch.baseOffset(), sequenceNr)) {
+      if (batch.nextOffset() <= nextWantedOffset()
+          || !truncations.isLive(batch.baseOffset(), sequenceNr)) {
         continue;
       }
-      boolean full = mayEnd() && bytes + batch.sizeInBytes() > maxBytes;
+      boolean exceedsMaxBytes = mayEnd() && collectedBytes + batch.sizeInBytes() > maxBytes;
       boolean hasGap = nextOffset >= 0 && batch.baseOffset() != nextOffset;
-      if (batch.baseOffset() >= limit || full || hasGap || !add(batch, bytesAfter)) {
+      if (batch.baseOffset() >= limitOffset
+          || exceedsMaxBytes
+          || hasGap
+          || !add(batch, bytesAfter)) {
         return false;
       }
-      bytes += batch.sizeInBytes();
+      collectedBytes += batch.sizeInBytes();
       nextOffset = batch.nextOffset();
-      hasRecord = hasRecord || batch.hasRecordFrom(from);
+      hasRecord = hasRecord || batch.hasRecordFrom(fromOffset);
     }
     return true;
   }
@@ -142,7 +146,10 @@ return nextSequenceNr;
    */
   private boolean isFull(int eventBytes) {
     return mayEnd()
-        && bytes >= (eventBytes < LARGE ? maxBytes : Math.max(maxBytes / 2, maxBytes - eventBytes));
+        && collectedBytes
+            >= (eventBytes < LARGE_BYTES
+                ? maxBytes
+                : Math.max(maxBytes / 2, maxBytes - eventBytes));
   }
 
   /**
@@ -150,12 +157,12 @@ return nextSequenceNr;
    * that has only batches emptied by compaction, so the read first tries to find a record.
    */
   boolean mayEnd() {
-    return hasRecord || bytes >= MAX_WITHOUT_RECORD;
+    return hasRecord || collectedBytes >= MAX_BYTES_WITHOUT_RECORD;
   }
 
   /** Returns whether batches have been collected that can serve as the result of the read. */
-  boolean hasAnswer() {
-    return bytes > 0;
+  boolean hasResult() {
+    return collectedBytes > 0;
   }
 
   /**
@@ -167,22 +174,23 @@ return nextSequenceNr;
 
   /** Copies the batches into one buffer. */
   static final class Bytes extends BatchCollector {
-    private static final int ANSWER = 1 << 20;
+    private static final int TYPICAL_RESPONSE_BYTES = 1 << 20;
 
-    private ByteBuffer found = ByteBuffer.allocate(0);
+    private ByteBuffer buffer = ByteBuffer.allocate(0);
 
-    Bytes(LogState log, long from, long limit, int maxBytes) {
-      super(log, from, limit, maxBytes);
+    Bytes(LogState log, long fromOffset, long limitOffset, int maxBytes) {
+      super(log, fromOffset, limitOffset, maxBytes);
     }
 
     @Override
     boolean add(RecordBatch batch, int bytesAfter) {
       int size = collectedBytes() + batch.sizeInBytes();
-      if (size > found.capacity()) {
-        int room = size < LARGE ? 2 * size : Math.max(4 * size, ANSWER);
-        found = ByteBuffer.allocate(Math.max(size, Math.min(room, maxBytes))).put(found.flip());
+      if (size > buffer.capacity()) {
+        int capacity = size < LARGE_BYTES ? 2 * size : Math.max(4 * size, TYPICAL_RESPONSE_BYTES);
+        buffer =
+            ByteBuffer.allocate(Math.max(size, Math.min(capacity, maxBytes))).put(buffer.flip());
       }
-      found.put(batch.buffer());
+      buffer.put(batch.buffer());
       return true;
     }
 
@@ -190,68 +198,77 @@ return nextSequenceNr;
      * Returns the collected batches. They are copied out of a mostly empty buffer, because memory
      * limits count only a buffer's content and not its capacity.
      */
-    ByteBuffer found() {
-      return collectedBytes() >= found.capacity() * 2L / 5
-          ? found.flip()
-          : ByteBuffer.allocate(collectedBytes()).put(found.flip()).flip();
+    ByteBuffer result() {
+      return collectedBytes() >= buffer.capacity() * 2L / 5
+          ? buffer.flip()
+          : ByteBuffer.allocate(collectedBytes()).put(buffer.flip()).flip();
     }
   }
 
   /** Notes where the batches are stored. */
   static final class Regions extends BatchCollector {
     /** The lowest average size at which regions beat copying, since each costs a system call. */
-    private static final int LEAST_AVERAGE = 12 << 10;
+    private static final int MIN_AVERAGE_REGION_BYTES = 12 << 10;
 
     /** Allows for a few small regions, such as transaction markers. */
-    private static final int SMALL_REGIONS = 4;
+    private static final int ALLOWED_SMALL_REGIONS = 4;
 
     /** If too many small regions end a read below this size, the batches are copied instead. */
-    private static final int LEAST_ANSWER = 256 << 10;
+    private static final int MIN_RESULT_BYTES = 256 << 10;
 
-    private final List<FileRegion> found = new ArrayList<>();
+    private final List<FileRegion> regions = new ArrayList<>();
+
     /** Where the current event is stored, or null if the journal does not report locations. */
-    private @Nullable FileRegion event;
-    private int batches;
+    private @Nullable FileRegion eventRegion;
 
-    Regions(LogState log, long from, long limit, int maxBytes) {
-      super(log, from, limit, maxBytes);
+    private int batchCount;
+
+    Regions(LogState log, long fromOffset, long limitOffset, int maxBytes) {
+      super(log, fromOffset, limitOffset, maxBytes);
     }
 
     @Override
-    public boolean entry(long sequenceNr, ByteBuffer payload, FileRegion stored) {
-      event = stored;
-      return entry(sequenceNr, payload) && found.size() < SMALL_REGIONS + collectedBytes() / LEAST_AVERAGE;
+    public boolean visit(long sequenceNr, ByteBuffer payload, FileRegion location) {
+      eventRegion = location;
+      return visit(sequenceNr, payload)
+          && regions.size() < ALLOWED_SMALL_REGIONS + collectedBytes() / MIN_AVERAGE_REGION_BYTES;
     }
 
     @Override
     boolean add(RecordBatch batch, int bytesAfter) {
-      boolean missesFirstOffset = found.isEmpty() && batch.baseOffset() > from;
-if (event == null || missesFirstOffset) {
+      boolean missesFirstOffset = regions.isEmpty() && batch.baseOffset() > fromOffset;
+      if (eventRegion == null || missesFirstOffset) {
         return false;
       }
-      long end = event.position() + event.bytes() - bytesAfter;
+      long end = eventRegion.position() + eventRegion.bytes() - bytesAfter;
       long start = end - batch.sizeInBytes();
-      FileRegion last = found.isEmpty() ? null : found.get(found.size() - 1);
-      if (last != null && last.file() == event.file() && last.position() + last.bytes() == start) {
+      FileRegion last = regions.isEmpty() ? null : regions.get(regions.size() - 1);
+      if (last != null
+          && last.file() == eventRegion.file()
+          && last.position() + last.bytes() == start) {
         // Extend the previous region, so that adjacent batches take one system call.
-start = found.remove(found.size() - 1).position();
+        start = regions.remove(regions.size() - 1).position();
       }
-      batches++;
-      found.add(new FileRegion(event.file(), start, (int) (end - start)));
+      batchCount++;
+      regions.add(new FileRegion(eventRegion.file(), start, (int) (end - start)));
       return true;
     }
 
     @Override
-    boolean hasAnswer() {
+    boolean hasResult() {
       // Several batches above the size limit may have to be trimmed, which requires a copy.
-boolean needsTrimming = collectedBytes() > maxBytes && batches != 1;
-boolean isLargeEnough = mayEnd() && collectedBytes() >= Math.min(maxBytes / 2, LEAST_ANSWER);
-return super.hasAnswer() && !needsTrimming && (nextOffset() >= limit || isLargeEnough);
+      boolean needsTrimming = collectedBytes() > maxBytes && batchCount != 1;
+      boolean isLargeEnough =
+          mayEnd() && collectedBytes() >= Math.min(maxBytes / 2, MIN_RESULT_BYTES);
+      return super.hasResult() && !needsTrimming && (nextOffset() >= limitOffset || isLargeEnough);
     }
 
-    /** Returns the file regions with the batches, or an empty list if the batches should be copied instead. */
-    List<FileRegion> found() {
-      return hasAnswer() ? List.copyOf(found) : List.of();
+    /**
+     * Returns the file regions with the batches, or an empty list if the batches should be copied
+     * instead.
+     */
+    List<FileRegion> result() {
+      return hasResult() ? List.copyOf(regions) : List.of();
     }
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.log.read;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.CompactionState;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.record.FileRegion;
@@ -12,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads record batches by offset or timestamp from a replica's files in the local journal, for
@@ -27,7 +27,7 @@ public final class BatchReader {
    * Number of recent reads whose end positions are kept, so that parallel readers can continue
    * there.
    */
-  private static final int MAX_ENDS = 16;
+  private static final int MAX_RESUME_POINTS = 16;
 
   private final JournalEntrySource source;
   private final String persistenceId;
@@ -48,69 +48,80 @@ public final class BatchReader {
   }
 
   /**
-   * Reads whole batches of the range [{@code from}, {@code limit}). The result exceeds {@code
-   * maxBytes} only if that is needed to reach the first record at or after {@code from}. Returns an
-   * empty buffer when the range has no batches. The result never has a gap: if records are deleted
-   * meanwhile, it ends before them or begins after them. Blocks on the disk.
+   * Reads whole batches of the range [{@code fromOffset}, {@code limitOffset}). The result exceeds
+   * {@code maxBytes} only if that is needed to reach the first record at or after {@code
+   * fromOffset}. Returns an empty buffer when the range has no batches. The result never has a gap:
+   * if records are deleted meanwhile, it ends before them or begins after them. Blocks on the disk.
    *
    * @param log the log's state; records that were appended later are not read
    * @throws IOException when the disk fails or an entry is damaged
    */
-  public ByteBuffer read(LogState log, long from, long limit, int maxBytes) throws IOException {
-    ByteBuffer found = readOnce(log, from, limit, maxBytes);
-    if (found.hasRemaining() && RecordBatch.at(found, 0).baseOffset() <= from) {
+  public ByteBuffer read(LogState log, long fromOffset, long limitOffset, int maxBytes)
+      throws IOException {
+    ByteBuffer found = readOnce(log, fromOffset, limitOffset, maxBytes);
+    if (found.hasRemaining() && RecordBatch.at(found, 0).baseOffset() <= fromOffset) {
       return found;
     }
     // A repair may have moved the batch to an earlier event than the remembered one.
     synchronized (this) {
-      resumePoints.remove(from);
+      resumePoints.remove(fromOffset);
     }
-    return readOnce(log, from, limit, maxBytes);
+    return readOnce(log, fromOffset, limitOffset, maxBytes);
   }
 
-  private ByteBuffer readOnce(LogState log, long from, long limit, int maxBytes)
+  private ByteBuffer readOnce(LogState log, long fromOffset, long limitOffset, int maxBytes)
       throws IOException {
-    BatchCollector.Bytes collector = new BatchCollector.Bytes(log, from, limit, maxBytes);
-    collect(log, from, limit, collector);
-    return collector.found();
+    BatchCollector.Bytes collector =
+        new BatchCollector.Bytes(log, fromOffset, limitOffset, maxBytes);
+    collect(log, fromOffset, limitOffset, collector);
+    return collector.result();
   }
 
   /**
    * Finds the batches and verifies the checksums like {@link #read}, but returns their positions in
    * the files, for a zero-copy transfer.
    *
-   * @return empty when the events are so small that {@link #read} is cheaper, or when {@code from}
-   *     is missing
+   * @return empty when the events are so small that {@link #read} is cheaper, or when {@code
+   *     fromOffset} is missing
    */
-  public List<FileRegion> locate(LogState log, long from, long limit, int maxBytes)
+  public List<FileRegion> locate(LogState log, long fromOffset, long limitOffset, int maxBytes)
       throws IOException {
-    BatchCollector.Regions collector = new BatchCollector.Regions(log, from, limit, maxBytes);
-    collect(log, from, limit, collector);
-    return collector.found();
+    BatchCollector.Regions collector =
+        new BatchCollector.Regions(log, fromOffset, limitOffset, maxBytes);
+    collect(log, fromOffset, limitOffset, collector);
+    return collector.result();
   }
 
-  /** Passes the events with the requested offsets to the collector, and remembers where the read ended. */
-  private void collect(LogState log, long from, long limit, BatchCollector collector)
+  /**
+   * Passes the events with the requested offsets to the collector, and remembers where the read
+   * ended.
+   */
+  private void collect(LogState log, long fromOffset, long limitOffset, BatchCollector collector)
       throws IOException {
-    for (boolean more = from < limit; more; more = collector.continuesElsewhere()) {
-      long first = firstEventFor(log, collector.wanted());
-      if (first >= 0) {
-        source.read(persistenceId, first, collector);
+    for (boolean more = fromOffset < limitOffset; more; more = collector.getAndClearNeedsSeek()) {
+      long firstSequenceNr = firstEventFor(log, collector.nextWantedOffset());
+      if (firstSequenceNr >= 0) {
+        source.read(persistenceId, firstSequenceNr, collector);
       }
     }
-    if (collector.hasAnswer() && collector.nextOffset() > log.cleaning().end()) {
-      ended(collector.nextOffset(), collector.nextSequenceNr());
+    if (collector.hasResult() && collector.nextOffset() > log.compaction().endOffset()) {
+      addResumePoint(collector.nextOffset(), collector.nextSequenceNr());
     }
   }
 
-  /** Returns the sequence number of the event at which a read of the offset begins, or −1 if there is none. */
+  /**
+   * Returns the sequence number of the event at which a read of the offset begins, or −1 if there
+   * is none.
+   */
   private long firstEventFor(LogState log, long offset) throws IOException {
-    OffsetSearch search = OffsetSearch.in(log, offset);
-    if (search.from() < 0 || search.until() == search.from() + 1) {
-      return search.from();
+    OffsetSearch search = OffsetSearch.of(log, offset);
+    if (search.fromSequenceNr() < 0 || search.untilSequenceNr() == search.fromSequenceNr() + 1) {
+      return search.fromSequenceNr();
     }
-    long known = endedBefore(offset, log);
-    return known >= search.from() ? known : source.eventNear(persistenceId, search);
+    long resumeSequenceNr = findResumePoint(offset, log);
+    return resumeSequenceNr >= search.fromSequenceNr()
+        ? resumeSequenceNr
+        : source.findEventNear(persistenceId, search);
   }
 
   /**
@@ -121,8 +132,8 @@ public final class BatchReader {
    * @throws IOException when the disk fails or an entry is damaged
    */
   public @Nullable RecordBatch batchAt(LogState log, long offset) throws IOException {
-    OffsetSearch search = OffsetSearch.in(log, offset);
-    if (offset < log.localStartOffset() || search.from() < 0) {
+    OffsetSearch search = OffsetSearch.of(log, offset);
+    if (offset < log.localStartOffset() || search.fromSequenceNr() < 0) {
       return null;
     }
     RecordBatch indexed = source.readIndexed(persistenceId, search);
@@ -139,16 +150,19 @@ public final class BatchReader {
    * or −1. An event that is newer than the given state is ignored, because it is not part of that
    * state's log.
    */
-  private synchronized long endedBefore(long from, LogState log) {
-    long sequenceNr = resumePoints.getOrDefault(from, -1L);
+  private synchronized long findResumePoint(long fromOffset, LogState log) {
+    long sequenceNr = resumePoints.getOrDefault(fromOffset, -1L);
     return sequenceNr <= log.sequenceNr() ? sequenceNr : -1;
   }
 
-  /** Remembers the event at which a read of this offset can begin, and evicts the oldest such entry if there are too many. */
-  private synchronized void ended(long nextOffset, long nextSequenceNr) {
+  /**
+   * Remembers the event at which a read of this offset can begin, and evicts the oldest such entry
+   * if there are too many.
+   */
+  private synchronized void addResumePoint(long nextOffset, long nextSequenceNr) {
     resumePoints.remove(nextOffset);
     resumePoints.put(nextOffset, nextSequenceNr);
-    if (resumePoints.size() > MAX_ENDS) {
+    if (resumePoints.size() > MAX_RESUME_POINTS) {
       resumePoints.remove(resumePoints.keySet().iterator().next());
     }
   }
@@ -161,53 +175,66 @@ public final class BatchReader {
   public record OffsetAndTimestamp(long offset, long timestamp) {}
 
   /**
-   * Finds the first record with this timestamp or a later one (KIP-79). The log's index gives the offset from which the records are scanned. Blocks on the disk.
+   * Finds the first record with this timestamp or a later one (KIP-79). The log's index gives the
+   * offset from which the records are scanned. Blocks on the disk.
    *
    * @param timestamp ms since the epoch
-   * @param limit only records below this offset count
+   * @param limitOffset only records below this offset count
    * @return the record's offset and timestamp, or null if there is no such record
    * @throws IOException when the disk fails or an entry is damaged
    */
-  public @Nullable OffsetAndTimestamp find(LogState log, long timestamp, long limit) throws IOException {
-    CompactionState cleaning = log.cleaning();
-    long cleanedFrom =
-        Math.max(log.localStartOffset(), cleaning.layout().offsetForTimestamp(timestamp));
-    OffsetAndTimestamp found = search(log, timestamp, cleanedFrom, Math.min(limit, cleaning.end()));
+  public @Nullable OffsetAndTimestamp findByTimestamp(
+      LogState log, long timestamp, long limitOffset) throws IOException {
+    CompactionState compaction = log.compaction();
+    long compactedFrom =
+        Math.max(log.localStartOffset(), compaction.layout().offsetForTimestamp(timestamp));
+    OffsetAndTimestamp found =
+        scanForTimestamp(
+            log, timestamp, compactedFrom, Math.min(limitOffset, compaction.endOffset()));
     long appendedFrom =
         Math.max(log.localStartOffset(), log.layout().offsetForTimestamp(timestamp));
     return found != null
         ? found
-        : search(log, timestamp, Math.max(appendedFrom, cleaning.end()), limit);
+        : scanForTimestamp(
+            log, timestamp, Math.max(appendedFrom, compaction.endOffset()), limitOffset);
   }
 
-  /** Scans the offsets [{@code from}, {@code limit}) for the first record with this timestamp or a later one. Returns null if there is none. */
-  private @Nullable OffsetAndTimestamp search(LogState log, long timestamp, long from, long limit)
-      throws IOException {
-    for (long next = from; next < limit; ) {
-      List<RecordBatch> batches = RecordBatches.list(read(log, next, limit, SEARCH_BYTES));
+  /**
+   * Scans the offsets [{@code fromOffset}, {@code limitOffset}) for the first record with this
+   * timestamp or a later one. Returns null if there is none.
+   */
+  private @Nullable OffsetAndTimestamp scanForTimestamp(
+      LogState log, long timestamp, long fromOffset, long limitOffset) throws IOException {
+    for (long nextOffset = fromOffset; nextOffset < limitOffset; ) {
+      List<RecordBatch> batches =
+          RecordBatches.parse(read(log, nextOffset, limitOffset, SEARCH_BYTES));
       if (batches.isEmpty()) {
         return null;
       }
       for (RecordBatch batch : batches) {
-        OffsetAndTimestamp found = firstIn(batch, timestamp, from, limit);
+        OffsetAndTimestamp found =
+            findByTimestampInBatch(batch, timestamp, fromOffset, limitOffset);
         if (found != null) {
           return found;
         }
-        next = batch.nextOffset();
+        nextOffset = batch.nextOffset();
       }
     }
     return null;
   }
 
-  /** Returns the batch's first record in [{@code from}, {@code limit}) that has this timestamp or a later one, or null if there is none. */
-  public static @Nullable OffsetAndTimestamp firstIn(
-      RecordBatch batch, long timestamp, long from, long limit) {
+  /**
+   * Returns the batch's first record in [{@code fromOffset}, {@code limitOffset}) that has this
+   * timestamp or a later one, or null if there is none.
+   */
+  public static @Nullable OffsetAndTimestamp findByTimestampInBatch(
+      RecordBatch batch, long timestamp, long fromOffset, long limitOffset) {
     if (batch.maxTimestamp() < timestamp) {
       return null;
     }
     for (RecordReader record = batch.reader(); record.next(); ) {
-      boolean served = record.offset() >= from && record.offset() < limit;
-      if (served && record.timestamp() >= timestamp) {
+      boolean isInRange = record.offset() >= fromOffset && record.offset() < limitOffset;
+      if (isInRange && record.timestamp() >= timestamp) {
         return new OffsetAndTimestamp(record.offset(), record.timestamp());
       }
     }

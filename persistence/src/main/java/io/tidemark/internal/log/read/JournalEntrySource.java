@@ -1,10 +1,10 @@
 package io.tidemark.internal.log.read;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.record.FileRegion;
 import io.tidemark.internal.record.RecordBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Gives direct access to the serialized events of a persistence ID in the local journal. A
@@ -17,17 +17,20 @@ public interface JournalEntrySource {
   /** Receives the events of a read, in order. */
   @FunctionalInterface
   interface Visitor {
-    /** Receives the bytes of one event, which are valid only during the call. Returns false to stop the read. */
-    boolean entry(long sequenceNr, ByteBuffer payload);
+    /**
+     * Receives the bytes of one event, which are valid only during the call. Returns false to stop
+     * the read.
+     */
+    boolean visit(long sequenceNr, ByteBuffer payload);
 
     /** Returns whether the visitor needs only a few KiB, so that reading ahead would be wasted. */
-    default boolean readsLittle() {
+    default boolean isSmallRead() {
       return false;
     }
 
     /** Receives an event together with its location in a file, if the source knows the location. */
-    default boolean entry(long sequenceNr, ByteBuffer payload, FileRegion stored) {
-      return entry(sequenceNr, payload);
+    default boolean visit(long sequenceNr, ByteBuffer payload, FileRegion location) {
+      return visit(sequenceNr, payload);
     }
   }
 
@@ -41,8 +44,8 @@ public interface JournalEntrySource {
   void read(String persistenceId, long fromSequenceNr, Visitor visitor) throws IOException;
 
   /** Returns the sequence number of an event at or shortly before the one with the offset. */
-  default long eventNear(String persistenceId, OffsetSearch search) throws IOException {
-    return search.from();
+  default long findEventNear(String persistenceId, OffsetSearch search) throws IOException {
+    return search.fromSequenceNr();
   }
 
   /**
@@ -52,7 +55,8 @@ public interface JournalEntrySource {
    * @return null if the index does not lead to an intact batch. The caller must then {@link #read}
    *     the events
    */
-  default @Nullable RecordBatch readIndexed(String persistenceId, OffsetSearch search) throws IOException {
+  default @Nullable RecordBatch readIndexed(String persistenceId, OffsetSearch search)
+      throws IOException {
     return null;
   }
 }

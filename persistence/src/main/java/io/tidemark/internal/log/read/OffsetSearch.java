@@ -13,22 +13,27 @@ import io.tidemark.internal.record.RecordBatch;
  * lists them all. Only the log's state knows which one counts, and this class brings that knowledge
  * to a search in the index.
  *
- * @param from the sequence number of the first event that can contain the offset; −1 if none can
- * @param until the sequence number after the last such event
+ * @param fromSequenceNr the sequence number of the first event that can contain the offset; −1 if
+ *     none can
+ * @param untilSequenceNr the sequence number after the last such event
  */
-public record OffsetSearch(long offset, long from, long until, TruncationHistory truncations) {
+public record OffsetSearch(
+    long offset, long fromSequenceNr, long untilSequenceNr, TruncationHistory truncations) {
 
-  /** Creates the search for an offset, limited to the events that can contain it according to the log's index. */
-  public static OffsetSearch in(LogState log, long offset) {
-    if (offset < log.cleaning().end()) {
-      long event = log.cleaning().eventAt(offset);
-      return new OffsetSearch(offset, event, event + 1, TruncationHistory.NONE);
+  /**
+   * Creates the search for an offset, limited to the events that can contain it according to the
+   * log's index.
+   */
+  public static OffsetSearch of(LogState log, long offset) {
+    if (offset < log.compaction().endOffset()) {
+      long sequenceNr = log.compaction().sequenceNrAt(offset);
+      return new OffsetSearch(offset, sequenceNr, sequenceNr + 1, TruncationHistory.NONE);
     }
-    LogLayout.EventRange span = log.layout().placeOf(offset);
+    LogLayout.EventRange span = log.layout().eventRangeOf(offset);
     return new OffsetSearch(
         offset,
-        span.from(),
-        Math.min(span.until(), log.sequenceNr() + 1),
+        span.fromSequenceNr(),
+        Math.min(span.untilSequenceNr(), log.sequenceNr() + 1),
         log.layout().truncations());
   }
 
@@ -37,22 +42,22 @@ public record OffsetSearch(long offset, long from, long until, TruncationHistory
    * the journal, the result changes from true to false once, which allows a binary search.
    *
    * @param sequenceNr the event that contains the records
-   * @param cleaned whether compaction wrote that event
+   * @param isCompacted whether compaction wrote that event
    */
-  public boolean canStartAt(long sequenceNr, long firstOffset, boolean cleaned) {
+  public boolean canStartAt(long sequenceNr, long firstOffset, boolean isCompacted) {
     // Compacted events at the end of the range hold older offsets. Counting them as starting points
     // would break the order that the binary search needs.
-    return sequenceNr < from
-        || (sequenceNr < until
+    return sequenceNr < fromSequenceNr
+        || (sequenceNr < untilSequenceNr
             && firstOffset <= offset
-            && (!cleaned || sequenceNr == from)
+            && (!isCompacted || sequenceNr == fromSequenceNr)
             && truncations.isLive(firstOffset, sequenceNr));
   }
 
   /** Returns whether this batch of an event is the one that the log has at the offset. */
-  public boolean matches(long sequenceNr, RecordBatch batch, boolean cleaned) {
-    return sequenceNr >= from
+  public boolean matches(long sequenceNr, RecordBatch batch, boolean isCompacted) {
+    return sequenceNr >= fromSequenceNr
         && offset < batch.nextOffset()
-        && canStartAt(sequenceNr, batch.baseOffset(), cleaned);
+        && canStartAt(sequenceNr, batch.baseOffset(), isCompacted);
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.log.repair;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.CompactionState;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
@@ -11,6 +10,7 @@ import io.tidemark.internal.record.RecordBatches;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Works out which offsets a run of unreadable events in a replica's local journal contained, and
@@ -30,107 +30,128 @@ public final class LostEvents {
    * A replacement event of this size takes no more batches, unless no other lost event is left to
    * take them before the next index entry.
    */
-  private static final int LARGE = 4 << 20;
+  private static final int TARGET_EVENT_BYTES = 4 << 20;
 
   private final OffsetIndex index;
   private final LeaderEpochs epochs;
-  private final long last;
-  private final long until;
+  private final long lastSequenceNr;
+  private final long untilOffset;
   private final List<RecordBatch> fetched = new ArrayList<>();
-  private long next;
+  private long nextSequenceNr;
 
   /** The end offset of the batches that have been put into replacement events. */
-  private long placedTo;
+  private long placedEndOffset;
 
-  private long fetchedTo;
+  private long fetchedEndOffset;
 
   private LostEvents(
-      OffsetIndex index, LeaderEpochs epochs, long first, long last, long from, long until) {
+      OffsetIndex index,
+      LeaderEpochs epochs,
+      long firstSequenceNr,
+      long lastSequenceNr,
+      long fromOffset,
+      long untilOffset) {
     this.index = index;
     this.epochs = epochs;
-    this.next = first;
-    this.last = last;
-    this.placedTo = from;
-    this.fetchedTo = from;
-    this.until = until;
+    this.nextSequenceNr = firstSequenceNr;
+    this.lastSequenceNr = lastSequenceNr;
+    this.placedEndOffset = fromOffset;
+    this.fetchedEndOffset = fromOffset;
+    this.untilOffset = untilOffset;
   }
 
   /**
    * Plans the replacement of lost events whose effects the log's state already includes.
    *
-   * @param before the offset after the last untruncated batch before the events; 0 when there is
+   * @param previousEndOffset the offset after the last untruncated batch before the events; 0 when
+   *     there is none
+   * @param nextBatch the first readable, untruncated batch after the events; null when there is
    *     none
-   * @param after the first readable, untruncated batch after the events; null when there is none
-   * @return the plan, or null if the events cannot be rebuilt, because they belong to a compaction pass, or may have had batches that were
-   *     copied from a compacted log
+   * @return the plan, or null if the events cannot be rebuilt, because they belong to a compaction
+   *     pass, or may have had batches that were copied from a compacted log
    */
-  public static @Nullable LostEvents within(
-      LogState log, long first, long last, long before, @Nullable RecordBatch after) {
+  public static @Nullable LostEvents withinState(
+      LogState log,
+      long firstSequenceNr,
+      long lastSequenceNr,
+      long previousEndOffset,
+      @Nullable RecordBatch nextBatch) {
     OffsetIndex index = log.layout().index();
-    long until = after == null ? log.endOffset() : after.baseOffset();
-    int span = index.firstAfterEvent(last);
+    long untilOffset = nextBatch == null ? log.endOffset() : nextBatch.baseOffset();
+    int span = index.firstSpanAfterEvent(lastSequenceNr);
     if (span < index.size()) {
-      until = Math.min(until, index.point(span).offset());
+      untilOffset = Math.min(untilOffset, index.point(span).offset());
     }
-    CompactionState cleaning = log.cleaning();
-    long from = Math.max(before, Math.max(log.localStartOffset(), cleaning.end()));
+    CompactionState compaction = log.compaction();
+    long fromOffset =
+        Math.max(previousEndOffset, Math.max(log.localStartOffset(), compaction.endOffset()));
     // Batches copied from a compacted log are read from ordinary appends only until this replica
     // completes a pass of its own, which rewrites all of them.
-    boolean wereCopied = cleaning.began() == 0 && from < Math.min(until, cleaning.highWatermark());
-    return cleaning.needsEventIn(first, last) || wereCopied
+    boolean wereCopied =
+        compaction.passStartSequenceNr() == 0
+            && fromOffset < Math.min(untilOffset, compaction.highWatermark());
+    return compaction.needsEventIn(firstSequenceNr, lastSequenceNr) || wereCopied
         ? null
-        : new LostEvents(index, log.epochs(), first, last, from, until);
+        : new LostEvents(
+            index, log.epochs(), firstSequenceNr, lastSequenceNr, fromOffset, untilOffset);
   }
 
   /**
    * Plans the replacement of lost events that directly follow the last event in the log's state.
    * Their content has to be inferred from that state and the next readable batch.
    *
-   * @param after the first readable batch after the events; null when there is none
-   * @return the plan, or null if the events cannot be rebuilt, because they may have truncated or compacted the log, or their offsets or
-   *     epochs are unknown
+   * @param nextBatch the first readable batch after the events; null when there is none
+   * @return the plan, or null if the events cannot be rebuilt, because they may have truncated or
+   *     compacted the log, or their offsets or epochs are unknown
    */
-  public static @Nullable LostEvents following(LogState log, long last, @Nullable RecordBatch after) {
-    boolean isCleaning = log.cleaning().running() != null || log.isHalfCopied();
-    if (after == null || after.baseOffset() < log.endOffset() || isCleaning) {
+  public static @Nullable LostEvents afterState(
+      LogState log, long lastSequenceNr, @Nullable RecordBatch nextBatch) {
+    boolean isCompacting = log.compaction().runningPass() != null || log.isPartiallyCopied();
+    if (nextBatch == null || nextBatch.baseOffset() < log.endOffset() || isCompacting) {
       return null;
     }
-    long first = log.sequenceNr() + 1;
-    boolean hadNoBatches = first == last && after.baseOffset() == log.endOffset();
-    if (!hadNoBatches && !log.isEmpty() && log.lastEpoch() != after.leaderEpoch()) {
+    long firstSequenceNr = log.sequenceNr() + 1;
+    boolean hadNoBatches =
+        firstSequenceNr == lastSequenceNr && nextBatch.baseOffset() == log.endOffset();
+    if (!hadNoBatches && !log.isEmpty() && log.lastEpoch() != nextBatch.leaderEpoch()) {
       return null;
     }
-    LeaderEpochs epoch = LeaderEpochs.EMPTY.assign(after.leaderEpoch(), log.endOffset());
+    LeaderEpochs epoch = LeaderEpochs.EMPTY.assign(nextBatch.leaderEpoch(), log.endOffset());
     return new LostEvents(
-        OffsetIndex.EMPTY, epoch, first, last, log.endOffset(), after.baseOffset());
+        OffsetIndex.EMPTY,
+        epoch,
+        firstSequenceNr,
+        lastSequenceNr,
+        log.endOffset(),
+        nextBatch.baseOffset());
   }
 
   /** Returns the batches that an event appended, except those that the log has truncated since. */
   public static List<RecordBatch> liveBatches(LogState log, long sequenceNr, LogEvent event) {
     if (!(event instanceof LogEvent.BatchesAppended appended)) {
-return List.of();
-}
-return appended.content().list().stream()
-            .filter(batch -> log.layout().truncations().isLive(batch.baseOffset(), sequenceNr))
-            .toList();
+      return List.of();
+    }
+    return appended.content().list().stream()
+        .filter(batch -> log.layout().truncations().isLive(batch.baseOffset(), sequenceNr))
+        .toList();
   }
 
   /** Returns whether a replacement has been built for every lost event. */
-  public boolean isReplaced() {
-    return next > last;
+  public boolean isComplete() {
+    return nextSequenceNr > lastSequenceNr;
   }
 
   /** Returns the offsets to fetch next, which all belong to one leader epoch. */
-  public MissingRange missing() {
-    int epoch = epochs.epochAt(fetchedTo);
-    long end = epochs.endOffsetFor(epoch, until).endOffset();
-    return new MissingRange(fetchedTo, Math.min(until, end), epoch);
+  public MissingRange nextMissingRange() {
+    int epoch = epochs.epochAt(fetchedEndOffset);
+    long end = epochs.endOffsetFor(epoch, untilOffset).endOffset();
+    return new MissingRange(fetchedEndOffset, Math.min(untilOffset, end), epoch);
   }
 
-  /** Adds another replica's batches for the start of {@link #missing}. */
+  /** Adds another replica's batches for the start of {@link #nextMissingRange}. */
   public void add(List<RecordBatch> batches) {
     fetched.addAll(batches);
-    fetchedTo = batches.get(batches.size() - 1).nextOffset();
+    fetchedEndOffset = batches.get(batches.size() - 1).nextOffset();
   }
 
   /**
@@ -138,24 +159,31 @@ return appended.content().list().stream()
    *
    * @param highWatermark a high watermark that the log had reached before the lost events
    */
-  public @Nullable LogEvent next(long highWatermark) {
+  public @Nullable LogEvent nextReplacement(long highWatermark) {
     // Spread the offsets up to the next index entry evenly over the lost events before that entry.
-int span = index.firstAfterEvent(next);
-    boolean endsEarlier = span < index.size() && index.point(span).sequenceNr() <= last;
-    long events = (endsEarlier ? index.point(span).sequenceNr() : last + 1) - next;
-    long offsets = (endsEarlier ? Math.min(until, index.point(span).offset()) : until) - placedTo;
-    long share = placedTo + (Math.max(0, offsets) + events - 1) / events;
-    long reached = placedTo;
+    int span = index.firstSpanAfterEvent(nextSequenceNr);
+    boolean reachesIndexEntry =
+        span < index.size() && index.point(span).sequenceNr() <= lastSequenceNr;
+    long eventsLeft =
+        (reachesIndexEntry ? index.point(span).sequenceNr() : lastSequenceNr + 1) - nextSequenceNr;
+    long offsetsLeft =
+        (reachesIndexEntry ? Math.min(untilOffset, index.point(span).offset()) : untilOffset)
+            - placedEndOffset;
+    long targetEndOffset =
+        placedEndOffset + (Math.max(0, offsetsLeft) + eventsLeft - 1) / eventsLeft;
+    long eventEndOffset = placedEndOffset;
     int count = 0;
-    for (long bytes = 0; reached < share && (bytes < LARGE || events == 1); count++) {
+    for (long bytes = 0;
+        eventEndOffset < targetEndOffset && (bytes < TARGET_EVENT_BYTES || eventsLeft == 1);
+        count++) {
       if (count == fetched.size()) {
         return null;
       }
       bytes += fetched.get(count).sizeInBytes();
-      reached = fetched.get(count).nextOffset();
+      eventEndOffset = fetched.get(count).nextOffset();
     }
-    next++;
-    placedTo = reached;
+    nextSequenceNr++;
+    placedEndOffset = eventEndOffset;
     if (count == 0) {
       return new LogEvent.HighWatermarkCheckpointed(highWatermark);
     }

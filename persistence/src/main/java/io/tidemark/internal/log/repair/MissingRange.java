@@ -12,21 +12,28 @@ import java.util.List;
  * other replicas. Only one leader writes in an epoch, so any replica's batch with the same offset
  * and epoch is a copy of the lost one (log matching, Raft §5.3).
  *
- * @param until the first offset after the range
- * @param isCleaned whether the range is in the compacted part of the log. Each replica groups these
- *     records into different batches, so the first and the last batch may reach beyond the range
+ * @param untilOffset the first offset after the range
+ * @param isCompacted whether the range is in the compacted part of the log. Each replica groups
+ *     these records into different batches, so the first and the last batch may reach beyond the
+ *     range
  */
-public record MissingRange(long from, long until, int epoch, boolean isCleaned) {
-  public MissingRange(long from, long until, int epoch) {
-    this(from, until, epoch, false);
+public record MissingRange(long fromOffset, long untilOffset, int epoch, boolean isCompacted) {
+  public MissingRange(long fromOffset, long untilOffset, int epoch) {
+    this(fromOffset, untilOffset, epoch, false);
   }
 
-  /** Returns whether the batch is intact, has the range's leader epoch and contains its first offset. Unless the range is compacted, the batch must also end within it and have all of its records. */
+  /**
+   * Returns whether the batch is intact, has the range's leader epoch and contains its first
+   * offset. Unless the range is compacted, the batch must also end within it and have all of its
+   * records.
+   */
   public boolean beginsWith(RecordBatch batch) {
     return batch.leaderEpoch() == epoch
-        && batch.baseOffset() <= from
-        && from < batch.nextOffset()
-        && (isCleaned ? from < until : batch.nextOffset() <= until && hasAllRecords(batch))
+        && batch.baseOffset() <= fromOffset
+        && fromOffset < batch.nextOffset()
+        && (isCompacted
+            ? fromOffset < untilOffset
+            : batch.nextOffset() <= untilOffset && hasAllRecords(batch))
         && batch.checksumMatches();
   }
 
@@ -36,29 +43,32 @@ public record MissingRange(long from, long until, int epoch, boolean isCleaned) 
   }
 
   /** Returns the part of the range that follows the batch. */
-  public MissingRange after(RecordBatch first) {
-    return new MissingRange(first.nextOffset(), until, epoch, isCleaned);
+  public MissingRange after(RecordBatch batch) {
+    return new MissingRange(batch.nextOffset(), untilOffset, epoch, isCompacted);
   }
 
-  /** Parses another replica's response for this range, and returns its batches up to the first one that is damaged or does not continue the range. */
-  public ReplacementBatches batchesIn(ByteBuffer answer) {
-    ByteBuffer in = answer.slice();
-    boolean hasPass = isCleaned && in.remaining() >= ReplacementBatches.Pass.BYTES;
+  /**
+   * Parses another replica's response for this range, and returns its batches up to the first one
+   * that is damaged or does not continue the range.
+   */
+  public ReplacementBatches parseResponse(ByteBuffer response) {
+    ByteBuffer in = response.slice();
+    boolean hasPass = isCompacted && in.remaining() >= ReplacementBatches.Pass.BYTES;
     ReplacementBatches.Pass pass = hasPass ? ReplacementBatches.Pass.get(in) : null;
-    List<RecordBatch> found = new ArrayList<>();
+    List<RecordBatch> batches = new ArrayList<>();
     try {
       MissingRange rest = this;
-      for (RecordBatch batch : RecordBatches.list(in.slice())) {
-        boolean isContiguous = found.isEmpty() || batch.baseOffset() == rest.from;
-if (!rest.beginsWith(batch) || !isContiguous) {
+      for (RecordBatch batch : RecordBatches.parse(in.slice())) {
+        boolean isContiguous = batches.isEmpty() || batch.baseOffset() == rest.fromOffset;
+        if (!rest.beginsWith(batch) || !isContiguous) {
           break;
         }
-        found.add(batch);
+        batches.add(batch);
         rest = rest.after(batch);
       }
     } catch (CorruptRecordException e) {
       return ReplacementBatches.NONE;
     }
-    return new ReplacementBatches(found, pass);
+    return new ReplacementBatches(batches, pass);
   }
 }

@@ -6,7 +6,10 @@ package io.tidemark.internal.log.repair;
  * give up and replace the whole log.
  */
 public sealed interface RepairProgress {
-  /** Returns whether the repair attempt is over, successfully or not, so that no further step follows. */
+  /**
+   * Returns whether the repair attempt is over, successfully or not, so that no further step
+   * follows.
+   */
   default boolean endsAttempt() {
     return !(this instanceof Advanced || this instanceof NeedsRecords || this instanceof Rejected);
   }

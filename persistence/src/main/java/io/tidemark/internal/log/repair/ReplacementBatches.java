@@ -1,11 +1,11 @@
 package io.tidemark.internal.log.repair;
 
-import org.jspecify.annotations.Nullable;
-import io.tidemark.internal.log.CleanedRange;
+import io.tidemark.internal.log.CompactedRange;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.record.RecordBatch;
 import java.nio.ByteBuffer;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The record batches that another replica has supplied to repair a {@link MissingRange} of a
@@ -18,27 +18,27 @@ public record ReplacementBatches(List<RecordBatch> batches, @Nullable Pass pass)
   public static final ReplacementBatches NONE = new ReplacementBatches(List.of(), null);
 
   /**
-   * The facts of the supplier's {@link CleanedRange} that the receiver needs.
+   * The facts of the supplier's {@link CompactedRange} that the receiver needs.
    *
    * @param lastEpoch the leader epoch of the last record below the cleaned high watermark
    */
   public record Pass(
-      long firstDirty, long highWatermark, int lastEpoch, long tombstonesRemovedBelow) {
+      long firstDirtyOffset, long highWatermark, int lastEpoch, long tombstonesRemovedBelow) {
     /** The encoded size in the supplier's response, where these fields precede the batches. */
     public static final int BYTES = 3 * Long.BYTES + Integer.BYTES;
 
     /** Describes the last compaction pass of the log that supplies the batches. */
     public static Pass of(LogState log) {
-      CleanedRange range = log.cleaning().range();
+      CompactedRange range = log.compaction().range();
       return new Pass(
-          range.firstDirty(),
+          range.firstDirtyOffset(),
           range.highWatermark(),
           log.epochs().epochAt(range.highWatermark() - 1),
           range.tombstonesRemovedBelow());
     }
 
-    public byte[] bytes() {
-      ByteBuffer out = ByteBuffer.allocate(BYTES).putLong(firstDirty).putLong(highWatermark);
+    public byte[] encode() {
+      ByteBuffer out = ByteBuffer.allocate(BYTES).putLong(firstDirtyOffset).putLong(highWatermark);
       return out.putInt(lastEpoch).putLong(tombstonesRemovedBelow).array();
     }
 

@@ -43,21 +43,40 @@ class ArchiveFormatTest {
           .apply(new LogEvent.BatchesAppended(inTransaction, 0))
           .apply(
               new LogEvent.BatchesAppended(
-                  ParsedBatches.stampBuffer(
-                      new TransactionMarker(/* producerId= */ 7, /* producerEpoch= */ (short) 0, /* commit= */ false, /* coordinatorEpoch= */ 0).batch(600).buffer(), 1, 3),
+                  ParsedBatches.parseAndAssignOffsets(
+                      new TransactionMarker(
+                              /* producerId= */ 7,
+                              /* producerEpoch= */ (short) 0,
+                              /* commit= */ false,
+                              /* coordinatorEpoch= */ 0)
+                          .toBatch(600)
+                          .buffer(),
+                      1,
+                      3),
                   2));
 
   private static ByteBuffer inTransaction() {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 64);
     builder.append(500, null, ByteBuffer.wrap(new byte[] {1}), List.of());
-    return ParsedBatches.stampBuffer(builder.producer(7, (short) 0, 0).buildTransactional(), 0, 3);
+    return ParsedBatches.parseAndAssignOffsets(
+        builder.setProducer(7, (short) 0, 0).buildTransactional(), 0, 3);
   }
 
   /** Returns the name of an object that was uploaded at the time of its newest record. */
-private static ObjectName objectCovering(long firstOffset, long endOffset, long timeMs, int batchBytes) { return new ObjectName(endOffset, firstOffset, /* epoch= */ 1, timeMs, timeMs, batchBytes, /* base= */ null); }
+  private static ObjectName objectCovering(
+      long firstOffset, long endOffset, long timeMs, int batchBytes) {
+    return new ObjectName(
+        endOffset, firstOffset, /* epoch= */ 1, timeMs, timeMs, batchBytes, /* base= */ null);
+  }
 
-private ArchivedObject upload(ObjectStore store) {
-    return new ObjectUpload(log, /* fromOffset= */ 0, /* limitOffset= */ 1, ProducerStates.EMPTY, /* base= */ null, /* maxBytes= */ 1 << 10)
+  private ArchivedObject upload(ObjectStore store) {
+    return new ObjectUpload(
+            log,
+            /* fromOffset= */ 0,
+            /* limitOffset= */ 1,
+            ProducerStates.EMPTY,
+            /* base= */ null,
+            /* maxBytes= */ 1 << 10)
         .run((from, limit, bytes) -> inTransaction, new PartitionFolder(store, ""), 900);
   }
 
@@ -72,16 +91,29 @@ private ArchivedObject upload(ObjectStore store) {
 
     assertEquals(upload(new DirectoryObjectStore(dir)).trailer(), object.trailer());
     assertEquals(
-        List.of(new AbortedTransactionIndex.Entry(/* producerId= */ 7, /* firstOffset= */ 0, /* markerOffset= */ 1, /* lastStableOffset= */ 2)),
+        List.of(
+            new AbortedTransactionIndex.Entry(
+                /* producerId= */ 7,
+                /* firstOffset= */ 0,
+                /* markerOffset= */ 1,
+                /* lastStableOffset= */ 2)),
         object.trailer().aborted().entries());
     assertEquals(0, object.trailer().state().producers().transactions().firstOpenOffset());
-    assertEquals(inTransaction, object.read(0));
+    assertEquals(inTransaction, object.readRange(0));
     assertEquals(inTransaction, ByteBuffer.wrap(Files.readAllBytes(FROZEN.resolve(NAME)), 0, 69));
   }
 
   @Test
   void object_names_survive_a_round_trip_and_malformed_names_parse_to_null() {
-    ObjectName part = new ObjectName(/* endOffset= */ 9, /* firstOffset= */ 2, /* epoch= */ 3, /* maxTimestamp= */ 4, /* uploadedAtMs= */ 5, /* batchBytes= */ 6, new ObjectName.Base(/* endOffset= */ 10, /* leaderEpoch= */ 7, /* compactedAtMs= */ 8));
+    ObjectName part =
+        new ObjectName(
+            /* endOffset= */ 9,
+            /* firstOffset= */ 2,
+            /* epoch= */ 3,
+            /* maxTimestamp= */ 4,
+            /* uploadedAtMs= */ 5,
+            /* batchBytes= */ 6,
+            new ObjectName.Base(/* endOffset= */ 10, /* leaderEpoch= */ 7, /* compactedAtMs= */ 8));
 
     assertEquals(part, ObjectName.parse(part.toString()));
     assertNull(ObjectName.parse("notes.txt"));
@@ -92,7 +124,8 @@ private ArchivedObject upload(ObjectStore store) {
 
   @Test
   void the_events_and_snapshots_of_a_tiered_log_survive_a_serialization_round_trip() {
-    LogEvent installed = upload(new DirectoryObjectStore(dir)).installFor(LogRange.of(log, 2));
+    LogEvent installed =
+        upload(new DirectoryObjectStore(dir)).buildInstallEvent(LogRange.of(log, 2));
     LogEvent advanced = new LogEvent.LocalStartAdvanced(1);
     LogSerializer serializer = new LogSerializer(null);
 
@@ -114,9 +147,27 @@ private ArchivedObject upload(ObjectStore store) {
                 objectCovering(10, 20, /* timeMs= */ 2, /* batchBytes= */ 100),
                 objectCovering(11, 30, /* timeMs= */ 3, /* batchBytes= */ 190)));
 
-    assertEquals(10, cover.expiredTo(/* logStartOffset= */ 0, /* limitOffset= */ 30, /* retentionBytes= */ 150, /* oldestTimestamp= */ Long.MIN_VALUE));
-    assertEquals(20, cover.expiredTo(/* logStartOffset= */ 0, /* limitOffset= */ 30, /* retentionBytes= */ -1, /* oldestTimestamp= */ 3));
-    assertEquals(10, cover.expiredTo(/* logStartOffset= */ 0, /* limitOffset= */ 19, /* retentionBytes= */ 0, /* oldestTimestamp= */ Long.MAX_VALUE));
+    assertEquals(
+        10,
+        cover.startAfterRetention(
+            /* logStartOffset= */ 0,
+            /* limitOffset= */ 30,
+            /* retentionBytes= */ 150,
+            /* oldestTimestamp= */ Long.MIN_VALUE));
+    assertEquals(
+        20,
+        cover.startAfterRetention(
+            /* logStartOffset= */ 0,
+            /* limitOffset= */ 30,
+            /* retentionBytes= */ -1,
+            /* oldestTimestamp= */ 3));
+    assertEquals(
+        10,
+        cover.startAfterRetention(
+            /* logStartOffset= */ 0,
+            /* limitOffset= */ 19,
+            /* retentionBytes= */ 0,
+            /* oldestTimestamp= */ Long.MAX_VALUE));
   }
 
   @Test
@@ -142,11 +193,20 @@ private ArchivedObject upload(ObjectStore store) {
     ArchivedObject object = upload(new DirectoryObjectStore(dir));
     var aborted =
         LongStream.range(0, abortedTransactions)
-            .mapToObj(i -> new AbortedTransactionIndex.Entry(i, /* firstOffset= */ 0, i + 1, /* lastStableOffset= */ 0))
+            .mapToObj(
+                i ->
+                    new AbortedTransactionIndex.Entry(
+                        i, /* firstOffset= */ 0, i + 1, /* lastStableOffset= */ 0))
             .toList();
     var trailer =
         new ObjectTrailer(
-            List.of(new ObjectTrailer.Range(/* endOffset= */ 1, /* maxTimestamp= */ 0, /* position= */ 0, rangeBytes, /* crc= */ 0)),
+            List.of(
+                new ObjectTrailer.Range(
+                    /* endOffset= */ 1,
+                    /* maxTimestamp= */ 0,
+                    /* position= */ 0,
+                    rangeBytes,
+                    /* crc= */ 0)),
             AbortedTransactionIndex.of(aborted),
             0,
             object.trailer().state(),
@@ -157,11 +217,18 @@ private ArchivedObject upload(ObjectStore store) {
 
   @Test
   void an_object_whose_index_has_a_forged_range_size_is_reported_as_damaged() {
-    assertThatThrownBy(() -> reopenedWith(/* rangeBytes= */ Integer.MAX_VALUE, /* abortedTransactions= */ 0)).hasMessageContaining("is damaged");
+    assertThatThrownBy(
+            () -> reopenedWith(/* rangeBytes= */ Integer.MAX_VALUE, /* abortedTransactions= */ 0))
+        .hasMessageContaining("is damaged");
   }
 
   @Test
   void an_object_trailer_with_40_000_aborted_transactions_is_read_completely() {
-    assertThat(reopenedWith(/* rangeBytes= */ 69, /* abortedTransactions= */ 40_000).trailer().aborted().entries()).hasSize(40_000);
+    assertThat(
+            reopenedWith(/* rangeBytes= */ 69, /* abortedTransactions= */ 40_000)
+                .trailer()
+                .aborted()
+                .entries())
+        .hasSize(40_000);
   }
 }

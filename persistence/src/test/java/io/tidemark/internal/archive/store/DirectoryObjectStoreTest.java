@@ -45,7 +45,7 @@ class DirectoryObjectStoreTest {
   void a_listing_is_sorted_by_full_object_name_and_honours_prefix_start_and_limit() {
     assertEquals(List.of("a-c/4", "a/1", "a/2", "a/b/3"), objectsIn(""));
     assertEquals(List.of("a/2"), store.list("a/", /* startAfter= */ "a/1", /* limit= */ 1));
-    assertEquals(List.of("a-c/", "a/"), store.folders(""));
+    assertEquals(List.of("a-c/", "a/"), store.listFolders(""));
     assertEquals(List.of(), objectsIn("none/"));
   }
 
@@ -69,19 +69,19 @@ class DirectoryObjectStoreTest {
     var failed = assertThrows(ObjectStoreException.class, () -> store.put("a/2/x", List.of()));
 
     assertEquals("the object " + dir.resolve("a/1") + " is missing", missing.getMessage());
-    assertTrue(missing.isLost());
+    assertTrue(missing.isMissingOrDamaged());
     assertThat(failed.getMessage()).startsWith("cannot write " + dir.resolve("a/2/x"));
-    assertFalse(failed.isLost());
+    assertFalse(failed.isMissingOrDamaged());
   }
 
   @Test
   void a_store_url_with_an_unknown_scheme_is_rejected() {
-    var refused =
+    var rejection =
         assertThrows(
             IllegalArgumentException.class,
             () -> ObjectStores.open("gs://b", ConfigFactory.empty()));
 
-    assertThat(refused.getMessage()).contains("use a directory or s3://");
+    assertThat(rejection.getMessage()).contains("use a directory or s3://");
   }
 
   private List<Runnable> operationsOn(String folder) {
@@ -99,7 +99,7 @@ class DirectoryObjectStoreTest {
     Files.createSymbolicLink(dir.resolve("a-c/file"), secret);
 
     assertThat(objectsIn("a-c/")).containsExactly("a-c/4");
-    assertThat(store.folders("a-c/")).isEmpty();
+    assertThat(store.listFolders("a-c/")).isEmpty();
     assertThatThrownBy(() -> store.copy("a-c/file", "copy")).hasMessageContaining("is damaged");
     operationsOn("a-c/folder/")
         .forEach(it -> assertThatThrownBy(it::run).hasMessageContaining("symbolic link"));
@@ -152,5 +152,7 @@ class DirectoryObjectStoreTest {
     }
   }
 
-private List<String> objectsIn(String folder) { return store.list(folder, /* startAfter= */ "", /* limit= */ 10); }
+  private List<String> objectsIn(String folder) {
+    return store.list(folder, /* startAfter= */ "", /* limit= */ 10);
+  }
 }

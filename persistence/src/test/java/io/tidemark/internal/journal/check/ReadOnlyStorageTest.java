@@ -12,8 +12,8 @@ import io.tidemark.internal.journal.directory.StorageDirectory;
 import io.tidemark.internal.journal.files.LogFolderNames;
 import io.tidemark.internal.journal.files.ManualExecutor;
 import io.tidemark.internal.journal.log.DamagedLogException;
-import io.tidemark.internal.journal.log.LogFixture;
 import io.tidemark.internal.journal.log.SegmentLog.UnflushedWrite;
+import io.tidemark.internal.journal.log.SegmentLogFixture;
 import io.tidemark.internal.journal.snapshot.SnapshotFiles;
 import io.tidemark.internal.journal.snapshot.StoredSnapshot;
 import io.tidemark.internal.record.encoding.NewerFormatException;
@@ -43,19 +43,19 @@ class ReadOnlyStorageTest {
 
   @TempDir Path parent;
   private Path directory;
-  private LogFixture fixture;
+  private SegmentLogFixture fixture;
 
   @BeforeEach
   void create() throws IOException {
     directory = parent.resolve("data");
     StorageDirectory.open(directory, OptionalInt.of(7)).markCleanAndClose();
-    fixture = new LogFixture(directory.resolve("journal"));
+    fixture = new SegmentLogFixture(directory.resolve("journal"));
   }
 
   /** What was found, and the entries that were visited. */
-  private record Look(LogCheckResult check, List<String> entries, long bytesRead) {}
+  private record Inspection(LogCheckResult check, List<String> entries, long bytesRead) {}
 
-  private static Look look(Path directory, String id) throws IOException {
+  private static Inspection inspect(Path directory, String id) throws IOException {
     List<String> entries = new ArrayList<>();
     long[] read = {0};
     LogCheckResult check =
@@ -66,7 +66,7 @@ class ReadOnlyStorageTest {
                     entries.add(
                         entry.sequenceNr() + "=" + StandardCharsets.UTF_8.decode(entry.payload())),
                 bytes -> read[0] += bytes);
-    return new Look(check, entries, read[0]);
+    return new Inspection(check, entries, read[0]);
   }
 
   private static Map<Path, byte[]> contents(Path directory) throws IOException {
@@ -92,30 +92,30 @@ class ReadOnlyStorageTest {
     for (int i = 1; i <= 40; i++) {
       fixture.commit("a", i, i + "-" + "x".repeat(700));
     }
-    LogFixture.delete(fixture.log("a"), 12);
+    SegmentLogFixture.delete(fixture.log("a"), 12);
 
-    Look look = look(directory, "a");
+    Inspection inspection = inspect(directory, "a");
 
-    assertEquals(fixture.read("a", 1), look.entries());
-    assertEquals(12, look.check().deleted());
-    assertEquals(40, look.check().highest());
-    assertEquals(28, look.check().entries());
-    assertEquals(fixture.segments("a").size(), look.check().segments());
-    assertTrue(look.check().damage().isEmpty());
-    assertEquals(0, look.check().unfinished());
-    assertEquals(look.check().bytes(), look.bytesRead());
-    assertEquals(look.check().bytes(), ReadOnlyStorage.open(directory).bytes("a"));
+    assertEquals(fixture.read("a", 1), inspection.entries());
+    assertEquals(12, inspection.check().deletedSequenceNr());
+    assertEquals(40, inspection.check().highestSequenceNr());
+    assertEquals(28, inspection.check().entries());
+    assertEquals(fixture.segments("a").size(), inspection.check().segments());
+    assertTrue(inspection.check().damage().isEmpty());
+    assertEquals(0, inspection.check().unfinishedBytes());
+    assertEquals(inspection.check().bytes(), inspection.bytesRead());
+    assertEquals(inspection.check().bytes(), ReadOnlyStorage.open(directory).logSizeBytes("a"));
   }
 
   @Test
   void a_fully_deleted_log_and_a_nonexistent_log_are_not_damaged() throws IOException {
     fixture.commit("a", 1, "one");
-    LogFixture.delete(fixture.log("a"), 1);
+    SegmentLogFixture.delete(fixture.log("a"), 1);
 
-    assertEquals(1, look(directory, "a").check().highest());
-    assertTrue(look(directory, "a").check().damage().isEmpty());
-    assertEquals(0, look(directory, "nobody").check().highest());
-    assertTrue(look(directory, "nobody").check().damage().isEmpty());
+    assertEquals(1, inspect(directory, "a").check().highestSequenceNr());
+    assertTrue(inspect(directory, "a").check().damage().isEmpty());
+    assertEquals(0, inspect(directory, "nobody").check().highestSequenceNr());
+    assertTrue(inspect(directory, "nobody").check().damage().isEmpty());
   }
 
   /**
@@ -131,12 +131,12 @@ class ReadOnlyStorageTest {
       String context = "seed " + seed + " round " + round;
       Path copy = parent.resolve("round-" + round);
       StorageDirectory.open(copy, OptionalInt.empty()).close();
-      LogFixture log = new LogFixture(copy.resolve("journal"));
+      SegmentLogFixture log = new SegmentLogFixture(copy.resolve("journal"));
       write(log, random);
-      harm(log, random);
+      damageRandomly(log, random);
       Map<Path, byte[]> before = contents(copy);
 
-      Look look = look(copy, "a");
+      Inspection inspection = inspect(copy, "a");
 
       assertSame(before, contents(copy));
       log.restart();
@@ -155,18 +155,21 @@ class ReadOnlyStorageTest {
         failure = e;
       }
       assertEquals(
-          failure != null, look.check().damage().isPresent(), context + " " + look.check());
+          failure != null,
+          inspection.check().damage().isPresent(),
+          context + " " + inspection.check());
       if (failure == null) {
-        assertEquals(highest, look.check().highest(), context);
-        assertEquals(served, look.entries(), context);
-        assertEquals(log.log("a").cutBytes() > 0, look.check().unfinished() > 0, context);
+        assertEquals(highest, inspection.check().highestSequenceNr(), context);
+        assertEquals(served, inspection.entries(), context);
+        assertEquals(
+            log.log("a").truncatedBytes() > 0, inspection.check().unfinishedBytes() > 0, context);
       } else {
         damaged++;
-        assertEquals(failure.file(), look.check().damage().get().file(), context);
+        assertEquals(failure.file(), inspection.check().damage().get().file(), context);
         // A start counts from the last whole atomic write, of up to three entries here.
-        long later = look.check().damage().get().sequenceNr() - failure.sequenceNr();
+        long later = inspection.check().damage().get().sequenceNr() - failure.sequenceNr();
         assertThat(later)
-            .as(context + " " + look.check() + failure.getMessage())
+            .as(context + " " + inspection.check() + failure.getMessage())
             .isGreaterThanOrEqualTo(0)
             .isLessThan(3);
       }
@@ -174,7 +177,7 @@ class ReadOnlyStorageTest {
     assertThat(damaged).as(damaged + " of " + ROUNDS).isGreaterThan(0).isLessThan(ROUNDS);
   }
 
-  private static void write(LogFixture log, Random random) throws IOException {
+  private static void write(SegmentLogFixture log, Random random) throws IOException {
     long next = 1;
     for (int i = 5 + random.nextInt(40); i > 0; i--) {
       String[] payloads = new String[1 + random.nextInt(3)];
@@ -182,14 +185,14 @@ class ReadOnlyStorageTest {
       log.write("a", next, payloads);
       next += payloads.length;
       if (random.nextInt(3) == 0) {
-        log.log("a").force();
+        log.log("a").flush();
       }
     }
     if (random.nextInt(3) == 0) {
       List<Path> before = log.segments("a");
       Path one = before.get(random.nextInt(before.size()));
       byte[] bytes = Files.readAllBytes(one);
-      LogFixture.delete(log.log("a"), random.nextInt((int) next));
+      SegmentLogFixture.delete(log.log("a"), random.nextInt((int) next));
       if (Files.exists(one.getParent()) && random.nextBoolean()) {
         // As a power loss may: what was removed is there again.
         Files.write(one, bytes);
@@ -197,19 +200,19 @@ class ReadOnlyStorageTest {
     }
   }
 
-  private static void harm(LogFixture log, Random random) throws IOException {
+  private static void damageRandomly(SegmentLogFixture log, Random random) throws IOException {
     List<Path> files = log.segments("a");
     if (files.isEmpty()) {
       return;
     }
     Path file = files.get(random.nextInt(files.size()));
-    List<Integer> entries = LogFixture.entryPositions(file);
+    List<Integer> entries = SegmentLogFixture.entryPositions(file);
     int end = entries.isEmpty() ? 64 : entries.get(entries.size() - 1) + 80;
     int at = random.nextInt(Math.min(end, (int) Files.size(file)));
     if (random.nextInt(4) == 0) {
       Files.write(file, Arrays.copyOf(Files.readAllBytes(file), at));
     } else {
-      LogFixture.damage(file, at);
+      SegmentLogFixture.damage(file, at);
     }
   }
 
@@ -225,21 +228,21 @@ class ReadOnlyStorageTest {
       group.add(fixture.log("a").append(fixture.entries("a", i, "a" + i), true));
       group.add(fixture.log("b").append(fixture.entries("b", i - 1, "b" + i), true));
       assertTrue(ahead.write(group));
-      fixture.log("a").isAhead(i);
+      fixture.log("a").markFlushedInWriteAheadLog(i);
     }
     Path segment = fixture.segments("a").get(0);
     byte[] bytes = Files.readAllBytes(segment);
-    int second = LogFixture.entryPositions(segment).get(1);
-    Arrays.fill(bytes, second, LogFixture.entryPositions(segment).get(3), (byte) 0);
+    int second = SegmentLogFixture.entryPositions(segment).get(1);
+    Arrays.fill(bytes, second, SegmentLogFixture.entryPositions(segment).get(3), (byte) 0);
     Files.write(segment, bytes);
 
-    Look look = look(directory, "a");
+    Inspection inspection = inspect(directory, "a");
 
-    assertEquals(3, look.check().waiting());
-    assertTrue(look.check().damage().isEmpty(), look.check().toString());
-    assertEquals(List.of("1=a1"), look.entries());
-    LogFixture.damage(segment, second - 8);
-    assertEquals(1, look(directory, "a").check().damage().orElseThrow().sequenceNr());
+    assertEquals(3, inspection.check().pendingWrites());
+    assertTrue(inspection.check().damage().isEmpty(), inspection.check().toString());
+    assertEquals(List.of("1=a1"), inspection.entries());
+    SegmentLogFixture.damage(segment, second - 8);
+    assertEquals(1, inspect(directory, "a").check().damage().orElseThrow().sequenceNr());
   }
 
   @Test
@@ -250,19 +253,20 @@ class ReadOnlyStorageTest {
     }
     List<Path> segments = fixture.segments("a");
     Files.delete(segments.get(1));
-    DamageReport hole = look(directory, "a").check().damage().orElseThrow();
+    DamageReport hole = inspect(directory, "a").check().damage().orElseThrow();
     assertEquals(segments.get(0), hole.file());
 
     Files.delete(segments.get(0));
-    DamageReport start = look(directory, "a").check().damage().orElseThrow();
-    assertEquals("the previous segment is missing", start.what());
+    DamageReport start = inspect(directory, "a").check().damage().orElseThrow();
+    assertEquals("the previous segment is missing", start.description());
     assertEquals(1, start.sequenceNr());
 
     fixture.commit("b", 1, "one");
-    LogFixture.delete(fixture.log("b"), 1);
-    LogFixture.damage(directory.resolve("journal/b/marks"), 9);
+    SegmentLogFixture.delete(fixture.log("b"), 1);
+    SegmentLogFixture.damage(directory.resolve("journal/b/marks"), 9);
     assertEquals(
-        "marks file is unreadable", look(directory, "b").check().damage().orElseThrow().what());
+        "marks file is unreadable",
+        inspect(directory, "b").check().damage().orElseThrow().description());
   }
 
   @Test
@@ -276,9 +280,9 @@ class ReadOnlyStorageTest {
     header.putInt(60, (int) crc.getValue());
     Files.write(segment, bytes);
 
-    DamageReport damage = look(directory, "a").check().damage().orElseThrow();
+    DamageReport damage = inspect(directory, "a").check().damage().orElseThrow();
 
-    assertEquals("a segment of a newer version", damage.what());
+    assertEquals("a segment of a newer version", damage.description());
     fixture.restart();
     NewerFormatException newer =
         assertThrows(NewerFormatException.class, () -> fixture.log("a").recover());
@@ -292,10 +296,10 @@ class ReadOnlyStorageTest {
       SnapshotFiles.Content content = new SnapshotFiles.Content(4, "m", new byte[] {1, 2, 3});
       snapshots.save("s", new SnapshotFiles.Key(i, 1_000 + i), content, () -> {});
     }
-    LogFixture.damage(snapshots.file("s", new SnapshotFiles.Key(2, 1_002)), 41);
+    SegmentLogFixture.damage(snapshots.file("s", new SnapshotFiles.Key(2, 1_002)), 41);
     List<StoredSnapshot> found = new ArrayList<>();
 
-    ReadOnlyStorage.open(directory).snapshots("s", found::add);
+    ReadOnlyStorage.open(directory).readSnapshots("s", found::add);
 
     assertEquals(List.of("s"), ReadOnlyStorage.open(directory).persistenceIds());
     assertEquals(List.of(2L, 1L), found.stream().map(StoredSnapshot::sequenceNr).toList());
@@ -306,18 +310,19 @@ class ReadOnlyStorageTest {
 
   @Test
   void the_check_reports_whether_the_directory_is_in_use_without_locking_it() throws IOException {
-    assertEquals(ReadOnlyStorage.UsageState.CLOSED, ReadOnlyStorage.open(directory).use());
+    assertEquals(ReadOnlyStorage.UsageState.CLOSED, ReadOnlyStorage.open(directory).usageState());
     try (StorageDirectory held = StorageDirectory.open(directory, OptionalInt.empty())) {
       Map<Path, byte[]> before = contents(directory);
       ReadOnlyStorage looked = ReadOnlyStorage.open(directory);
       if (Files.isReadable(Path.of("/proc/locks"))) {
-        assertEquals(ReadOnlyStorage.UsageState.IN_USE, looked.use());
+        assertEquals(ReadOnlyStorage.UsageState.IN_USE, looked.usageState());
       }
       assertEquals(held.directoryId(), looked.identity().directoryId());
       assertEquals(OptionalInt.of(7), looked.identity().brokerId());
       assertSame(before, contents(directory));
     }
-    assertEquals(ReadOnlyStorage.UsageState.NOT_CLOSED, ReadOnlyStorage.open(directory).use());
+    assertEquals(
+        ReadOnlyStorage.UsageState.NOT_CLOSED, ReadOnlyStorage.open(directory).usageState());
   }
 
   @Test
@@ -333,12 +338,12 @@ class ReadOnlyStorageTest {
       assertTrue(ahead.write(group));
     }
     ahead.close(false);
-    assertEquals(Map.of(), ReadOnlyStorage.open(directory).damagedWriteAhead());
+    assertEquals(Map.of(), ReadOnlyStorage.open(directory).damagedWriteAheadFiles());
 
-    Path file = LogFixture.segmentsIn(folder.resolve("writer")).get(0);
-    LogFixture.damage(file, 64 + 60);
+    Path file = SegmentLogFixture.segmentsIn(folder.resolve("writer")).get(0);
+    SegmentLogFixture.damage(file, 64 + 60);
 
-    assertEquals(Map.of(file, 64L), ReadOnlyStorage.open(directory).damagedWriteAhead());
+    assertEquals(Map.of(file, 64L), ReadOnlyStorage.open(directory).damagedWriteAheadFiles());
   }
 
   @Test
@@ -348,11 +353,11 @@ class ReadOnlyStorageTest {
     fixture.commit(longId, 1, "one");
     Path folder = directory.resolve("journal").resolve(LogFolderNames.encode(longId));
     Files.createDirectories(directory.resolve("journal/lost+found"));
-    assertEquals(List.of(), ReadOnlyStorage.open(directory).namelessFolders());
+    assertEquals(List.of(), ReadOnlyStorage.open(directory).unidentifiedFolders());
 
     Files.delete(folder.resolve("id"));
 
-    assertEquals(List.of(folder), ReadOnlyStorage.open(directory).namelessFolders());
+    assertEquals(List.of(folder), ReadOnlyStorage.open(directory).unidentifiedFolders());
     assertEquals(List.of(), ReadOnlyStorage.open(directory).persistenceIds());
   }
 
@@ -381,7 +386,7 @@ class ReadOnlyStorageTest {
                 for (int i = 1; i <= 3_000; i++) {
                   fixture.commit("a", i, "-".repeat(i % 600));
                   if (i % 700 == 0) {
-                    LogFixture.delete(fixture.log("a"), i - 300);
+                    SegmentLogFixture.delete(fixture.log("a"), i - 300);
                   }
                 }
               } catch (IOException e) {
@@ -389,17 +394,17 @@ class ReadOnlyStorageTest {
               }
             });
     writer.start();
-    int looks = 0;
-    while (writer.isAlive() || looks == 0) {
-      Look look = look(directory, "a");
-      assertTrue(look.check().damage().isEmpty(), look.check().toString());
+    int inspections = 0;
+    while (writer.isAlive() || inspections == 0) {
+      Inspection inspection = inspect(directory, "a");
+      assertTrue(inspection.check().damage().isEmpty(), inspection.check().toString());
       if (Files.isReadable(Path.of("/proc/locks"))) {
-        assertEquals(0, look.check().unfinished());
+        assertEquals(0, inspection.check().unfinishedBytes());
       }
-      looks++;
+      inspections++;
     }
     held.close();
-    assertEquals(3_000, look(directory, "a").check().highest());
+    assertEquals(3_000, inspect(directory, "a").check().highestSequenceNr());
   }
 
   @Test

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.internal.journal.FileVersionTest;
 import io.tidemark.internal.journal.files.QuietLogs;
 import io.tidemark.internal.journal.log.LogCheckpoint;
-import io.tidemark.internal.journal.log.LogFixture;
+import io.tidemark.internal.journal.log.SegmentLogFixture;
 import io.tidemark.internal.journal.repair.QuarantineDirectory;
 import io.tidemark.internal.journal.snapshot.SnapshotFiles;
 import java.io.IOException;
@@ -28,25 +28,25 @@ class StorageScrubberTest {
   private static final String BIG = "x".repeat(700);
 
   @TempDir Path directory;
-  private LogFixture fixture;
+  private SegmentLogFixture fixture;
   private SnapshotFiles snapshots;
   private final List<String> damaged = new ArrayList<>();
   private final List<DamageReport> damages = new ArrayList<>();
-  private long rested;
+  private long pausedNanos;
 
   @BeforeAll
-  static void silence() {
-    QuietLogs.begin();
+  static void muteLogging() {
+    QuietLogs.mute();
   }
 
   @AfterAll
-  static void speak() {
-    QuietLogs.end();
+  static void restoreLogging() {
+    QuietLogs.restore();
   }
 
   @BeforeEach
   void write() throws IOException {
-    fixture = new LogFixture(directory.resolve("journal"));
+    fixture = new SegmentLogFixture(directory.resolve("journal"));
     snapshots = new SnapshotFiles(directory.resolve("snapshots"));
     for (String id : List.of("open", "closed", "sound")) {
       for (int i = 1; i <= 20; i++) {
@@ -59,7 +59,7 @@ class StorageScrubberTest {
     fixture.restart();
   }
 
-  private StorageScrubber scrub() {
+  private StorageScrubber scrubber() {
     return new StorageScrubber(
         fixture.logs(),
         snapshots,
@@ -67,11 +67,11 @@ class StorageScrubberTest {
           damaged.add(id);
           damages.add(damage);
         },
-        nanos -> rested += nanos);
+        nanos -> pausedNanos += nanos);
   }
 
   private void damage(Path segment) throws IOException {
-    LogFixture.damage(segment, LogFixture.entryPositions(segment).get(2) + 60);
+    SegmentLogFixture.damage(segment, SegmentLogFixture.entryPositions(segment).get(2) + 60);
   }
 
   @Test
@@ -80,21 +80,21 @@ class StorageScrubberTest {
     damage(fixture.segments("open").get(1));
     damage(fixture.segments("closed").get(1));
 
-    scrub().round(Duration.ofDays(7), Files.createTempFile(directory, "scrub", ""), 0);
+    scrubber().runPass(Duration.ofDays(7), Files.createTempFile(directory, "scrub", ""), 0);
 
     assertEquals(List.of("closed", "open"), damaged);
     assertEquals(fixture.segments("closed").get(1), damages.get(0).file());
     assertEquals(fixture.segments("open").get(1), damages.get(1).file());
-    assertTrue(fixture.logs().isOpen("open"));
-    assertTrue(!fixture.logs().isOpen("closed"), "opened for nobody");
+    assertTrue(fixture.logs().isInUse("open"));
+    assertTrue(!fixture.logs().isInUse("closed"), "opened for nobody");
   }
 
   @Test
   void damaged_snapshots_are_found() throws IOException {
     Path snapshot = snapshots.file("closed", new SnapshotFiles.Key(20, 1));
-    LogFixture.damage(snapshot, 41);
+    SegmentLogFixture.damage(snapshot, 41);
 
-    scrub().round(Duration.ofDays(7), Files.createTempFile(directory, "scrub", ""), 0);
+    scrubber().runPass(Duration.ofDays(7), Files.createTempFile(directory, "scrub", ""), 0);
 
     assertEquals(List.of("closed"), damaged);
     assertEquals(snapshot, damages.get(0).file());
@@ -104,10 +104,10 @@ class StorageScrubberTest {
   void damaged_checkpoint_files_are_found_in_open_and_unopened_logs() throws IOException {
     assertEquals(20, fixture.log("open").recover());
     for (String id : List.of("open", "closed")) {
-      LogFixture.damage(fixture.logs().folder(id).resolve(LogCheckpoint.FILE), 20);
+      SegmentLogFixture.damage(fixture.logs().folder(id).resolve(LogCheckpoint.FILE), 20);
     }
 
-    scrub().round(Duration.ofDays(7), Files.createTempFile(directory, "scrub", ""), 0);
+    scrubber().runPass(Duration.ofDays(7), Files.createTempFile(directory, "scrub", ""), 0);
 
     assertEquals(List.of("closed", "open"), damaged);
   }
@@ -116,12 +116,13 @@ class StorageScrubberTest {
   void files_of_a_later_release_are_not_reported_as_damaged_and_the_rest_is_scrubbed()
       throws IOException {
     FileVersionTest.raiseSegmentVersion(fixture.segments("closed").get(1));
-    FileVersionTest.raiseCheckpointVersion(fixture.logs().folder("open").resolve(LogCheckpoint.FILE));
+    FileVersionTest.raiseCheckpointVersion(
+        fixture.logs().folder("open").resolve(LogCheckpoint.FILE));
     Path snapshot = snapshots.file("closed", new SnapshotFiles.Key(20, 1));
     FileVersionTest.raiseSnapshotVersion(snapshot);
     damage(fixture.segments("sound").get(1));
 
-    scrub().round(Duration.ofDays(7), Files.createTempFile(directory, "scrub", ""), 0);
+    scrubber().runPass(Duration.ofDays(7), Files.createTempFile(directory, "scrub", ""), 0);
 
     assertEquals(List.of("sound"), damaged);
   }
@@ -132,7 +133,7 @@ class StorageScrubberTest {
     fixture.commit("large", 1, "y".repeat(2 << 20));
     fixture.commit("large", 2, BIG);
     assertEquals(1, fixture.read("large", 2).size());
-    LogFixture.damage(fixture.segments("large").get(1), 200);
+    SegmentLogFixture.damage(fixture.segments("large").get(1), 200);
     QuarantineDirectory quarantine =
         new QuarantineDirectory(directory.resolve("aside"), directory.resolve("snapshots"));
 
@@ -142,12 +143,12 @@ class StorageScrubberTest {
             (id, damage) -> damaged.add(id),
             nanos -> {
               try {
-                quarantine.take(fixture.log("large"));
+                quarantine.quarantine(fixture.log("large"));
               } catch (IOException e) {
                 throw new UncheckedIOException(e);
               }
             })
-        .round(Duration.ofDays(7), Files.createTempFile(directory, "scrub", ""), 0);
+        .runPass(Duration.ofDays(7), Files.createTempFile(directory, "scrub", ""), 0);
 
     assertEquals(List.of(), damaged);
   }
@@ -158,9 +159,9 @@ class StorageScrubberTest {
       fixture.commit("large", i, "y".repeat(2 << 20));
     }
 
-    scrub().round(Duration.ofSeconds(100), Files.createTempFile(directory, "scrub", ""), 0);
+    scrubber().runPass(Duration.ofSeconds(100), Files.createTempFile(directory, "scrub", ""), 0);
 
-    double seconds = rested / 1e9;
+    double seconds = pausedNanos / 1e9;
     assertThat(seconds).as(seconds + " s").isNotNaN().isGreaterThan(60).isLessThanOrEqualTo(100);
     assertEquals(List.of(), damaged);
   }
@@ -168,7 +169,7 @@ class StorageScrubberTest {
   @Test
   void a_deleted_segment_is_reported_as_damage_even_while_its_file_handle_is_open(
       @TempDir Path journal) throws IOException {
-    LogFixture logs = new LogFixture(journal);
+    SegmentLogFixture logs = new SegmentLogFixture(journal);
     logs.commit("a", 1, "entry");
     logs.read("a", 1);
     Path file = logs.segments("a").get(0);
@@ -180,7 +181,7 @@ class StorageScrubberTest {
             new SnapshotFiles(journal.resolve("none")),
             (id, it) -> reported.add(it.file()),
             nanos -> {})
-        .round(Duration.ofSeconds(1), Files.createTempFile(directory, "scrub", ""), 0);
+        .runPass(Duration.ofSeconds(1), Files.createTempFile(directory, "scrub", ""), 0);
 
     assertEquals(List.of(file), reported);
   }
@@ -199,19 +200,19 @@ class StorageScrubberTest {
             snapshots,
             (id, damage) -> damaged.add(id),
             nanos -> {
-              if (ScrubPosition.read(position, 0).lastLog().equals("large")) {
+              if (ScrubPosition.read(position, 0).lastCheckedId().equals("large")) {
                 throw new CancellationException();
               }
             })
-        .round(week, position, 0);
+        .runPass(week, position, 0);
     assertEquals(List.of("closed"), damaged);
 
     for (int day = 1; day < 7; day++) {
-      scrub().round(week, position, Duration.ofDays(day).toMillis());
+      scrubber().runPass(week, position, Duration.ofDays(day).toMillis());
       assertEquals(List.of("closed", "sound"), damaged);
     }
 
-    scrub().round(week, position, week.toMillis());
+    scrubber().runPass(week, position, week.toMillis());
     assertEquals(List.of("closed", "sound", "closed", "sound"), damaged);
   }
 }

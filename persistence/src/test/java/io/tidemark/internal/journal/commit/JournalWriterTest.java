@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.StorageMetrics;
 import io.tidemark.internal.dispatch.Trampoline;
-import io.tidemark.internal.journal.log.LogFixture;
 import io.tidemark.internal.journal.log.SegmentLog;
+import io.tidemark.internal.journal.log.SegmentLogFixture;
 import io.tidemark.internal.journal.segment.WriteBufferPool;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -33,14 +33,14 @@ class JournalWriterTest {
       new WriteQueueLimits(2, 1 << 20, Duration.ofDays(1));
 
   @TempDir Path directory;
-  private LogFixture fixture;
-  private final List<SegmentLog> unforced = new ArrayList<>();
+  private SegmentLogFixture fixture;
+  private final List<SegmentLog> unflushed = new ArrayList<>();
   private final List<JournalWriter> writers = new ArrayList<>();
   private final ScheduledExecutorService background = Executors.newSingleThreadScheduledExecutor();
 
   @BeforeEach
   void open() throws IOException {
-    fixture = new LogFixture(directory);
+    fixture = new SegmentLogFixture(directory);
   }
 
   @AfterEach
@@ -61,8 +61,8 @@ class JournalWriterTest {
             policy,
             ahead,
             log -> {
-              synchronized (unforced) {
-                unforced.add(log);
+              synchronized (unflushed) {
+                unflushed.add(log);
               }
             },
             StorageMetrics.NONE);
@@ -88,7 +88,7 @@ class JournalWriterTest {
   private static CountDownLatch hang(JournalWriter writer) throws Exception {
     CountDownLatch hanging = new CountDownLatch(1);
     CountDownLatch release = new CountDownLatch(1);
-    writer.run(
+    writer.execute(
         () -> {
           hanging.countDown();
           return release.await(60, TimeUnit.SECONDS);
@@ -110,7 +110,7 @@ class JournalWriterTest {
     List<CompletableFuture<Object>> writes = new ArrayList<>();
     for (int sequenceNr = 1; sequenceNr <= 10; sequenceNr++) {
       for (int id = 0; id < 60; id++) {
-        writes.add(write(all.of("id-" + id), "id-" + id, sequenceNr));
+        writes.add(write(all.writerFor("id-" + id), "id-" + id, sequenceNr));
       }
     }
 
@@ -119,7 +119,7 @@ class JournalWriterTest {
     for (int id = 0; id < 60; id++) {
       assertEquals(10, fixture.read("id-" + id, 1).size());
     }
-    assertTrue(unforced.isEmpty());
+    assertTrue(unflushed.isEmpty());
   }
 
   @Test
@@ -127,7 +127,7 @@ class JournalWriterTest {
       throws Exception {
     await(write(writer(FlushPolicy.OS, TWO_ENTRIES), "a", 1));
 
-    assertEquals(List.of(fixture.log("a")), unforced);
+    assertEquals(List.of(fixture.log("a")), unflushed);
     assertEquals(List.of("1=entry"), fixture.read("a", 1));
   }
 
@@ -152,7 +152,7 @@ class JournalWriterTest {
     CountDownLatch release = hang(writer);
     write(writer, "a", 1);
     CompletableFuture<Long> highest =
-        writer.run(() -> fixture.log("a").recover()).toCompletableFuture();
+        writer.execute(() -> fixture.log("a").recover()).toCompletableFuture();
     release.countDown();
 
     assertEquals(1, highest.get(30, TimeUnit.SECONDS));
@@ -163,7 +163,7 @@ class JournalWriterTest {
       throws Exception {
     JournalWriter writer =
         writer(FlushPolicy.EACH_COMMIT, new WriteQueueLimits(100, 10 << 20, Duration.ofDays(1)));
-    String large = "x".repeat(GroupCommit.LARGE);
+    String large = "x".repeat(GroupCommit.LARGE_WRITE_BYTES);
     List<String> done = Collections.synchronizedList(new ArrayList<>());
     CountDownLatch release = hang(writer);
     List<CompletableFuture<?>> all =
@@ -173,7 +173,7 @@ class JournalWriterTest {
             recordCompletion(done, "c1", write(writer, "c", 1, "entry")),
             recordCompletion(done, "a2", write(writer, "a", 2, "entry")),
             recordCompletion(done, "b2", write(writer, "b", 2, "entry")),
-            recordCompletion(done, "action", writer.run(() -> 0).toCompletableFuture()),
+            recordCompletion(done, "action", writer.execute(() -> 0).toCompletableFuture()),
             recordCompletion(done, "c2", write(writer, "c", 2, "entry")));
     release.countDown();
 
@@ -195,7 +195,7 @@ class JournalWriterTest {
     for (int i = 1; i <= 4; i++) {
       writes.add(write(writer, "a", i));
     }
-    writer.expireHeld(System.nanoTime());
+    writer.expireOverflowTasks(System.nanoTime());
     release.countDown();
 
     await(CompletableFuture.allOf(writes.toArray(CompletableFuture[]::new)));
@@ -226,7 +226,7 @@ class JournalWriterTest {
     CompletableFuture<Object> accepted = write(writer, "a", 2);
     CompletableFuture<Object> held = write(writer, "a", 3);
 
-    writer.expireHeld(System.nanoTime() + Duration.ofDays(2).toNanos());
+    writer.expireOverflowTasks(System.nanoTime() + Duration.ofDays(2).toNanos());
 
     CompletionException failed = assertThrows(CompletionException.class, held::join);
     assertTrue(failed.getMessage().contains("tidemark.storage.queue"), failed.getMessage());
@@ -259,29 +259,30 @@ class JournalWriterTest {
     for (int sequenceNr = 1; sequenceNr <= 4; sequenceNr++) {
       await(write(writer, "a", sequenceNr));
     }
-    List<Long> forcedBefore = new ArrayList<>();
+    List<Long> flushedBefore = new ArrayList<>();
 
-    fixture.log("a").read(1, entry -> forcedBefore.add(entry.durableSequenceNr()));
+    fixture.log("a").read(1, entry -> flushedBefore.add(entry.durableSequenceNr()));
 
-    assertEquals(List.of(0L, 1L, 2L, 3L), forcedBefore);
+    assertEquals(List.of(0L, 1L, 2L, 3L), flushedBefore);
   }
 
   @Test
   void deferred_messages_are_sent_before_a_write_on_the_callers_thread_can_block()
       throws Exception {
     JournalWriter writer = writer(FlushPolicy.OS, TWO_ENTRIES);
-    writer.commit().recover("a");
+    writer.groupCommit().recover("a");
     fixture
         .logs()
         .log("a")
-        .append(fixture.entries("a", 1, "creates the file"), /* zeroAhead= */ false);
+        .append(fixture.entries("a", 1, "creates the file"), /* preallocate= */ false);
     List<String> steps = new ArrayList<>();
 
     Trampoline.run(
         () -> {
           Trampoline.defer(() -> steps.add("sent"));
           try {
-            writer.commitNow(List.of(fixture.entries("a", 2, "entry")), () -> steps.add("written"));
+            writer.tryCommitInline(
+                List.of(fixture.entries("a", 2, "entry")), () -> steps.add("written"));
           } catch (IOException e) {
             throw new UncheckedIOException(e);
           }

@@ -9,7 +9,7 @@ import io.tidemark.internal.journal.files.ManualExecutor;
 import io.tidemark.internal.journal.files.QuietLogs;
 import io.tidemark.internal.journal.files.SimulatedDisk;
 import io.tidemark.internal.journal.files.SimulatedDisk.Op;
-import io.tidemark.internal.journal.log.LogFixture;
+import io.tidemark.internal.journal.log.SegmentLogFixture;
 import io.tidemark.internal.journal.log.SegmentLogRegistry;
 import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
 import io.tidemark.internal.journal.segment.SegmentSizes;
@@ -19,7 +19,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.Random;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -38,16 +37,16 @@ class ManyActiveIdsTest {
   private final int[] written = new int[IDS];
   private SegmentLogRegistry logs;
   private GroupCommit commit;
-  private int forces;
+  private int flushes;
 
   @BeforeAll
-  static void silence() {
-    QuietLogs.begin();
+  static void muteLogging() {
+    QuietLogs.mute();
   }
 
   @AfterAll
-  static void speak() {
-    QuietLogs.end();
+  static void restoreLogging() {
+    QuietLogs.restore();
   }
 
   @BeforeEach
@@ -56,13 +55,13 @@ class ManyActiveIdsTest {
         StorageDirectory.open(disk.path("/data"), OptionalInt.empty(), "boot");
     logs =
         new SegmentLogRegistry(
-            directory.journal(),
+            directory.journalFolder(),
             new SegmentSizes(16 << 10, 1 << 20),
             4096,
             StorageMetrics.NONE,
             Runnable::run);
     WriteAheadLog ahead =
-        new WriteAheadLog(directory.ahead().resolve("writer"), 1 << 20, background);
+        new WriteAheadLog(directory.writeAheadFolder().resolve("writer"), 1 << 20, background);
     commit =
         new GroupCommit(
             logs,
@@ -76,14 +75,15 @@ class ManyActiveIdsTest {
   private void commitGroup(List<Integer> ids) {
     List<GroupCommit.Task> tasks = new ArrayList<>();
     for (int id : ids) {
-      EncodedAtomicWrite event = LogFixture.encoded("entity-" + id, ++written[id], "-".repeat(100));
-      tasks.add(LogFixture.writeTask(List.of(event)));
+      EncodedAtomicWrite event =
+          SegmentLogFixture.encoded("entity-" + id, ++written[id], "-".repeat(100));
+      tasks.add(SegmentLogFixture.writeTask(List.of(event)));
     }
     commit.commit(tasks);
-    tasks.forEach(it -> it.done().join());
+    tasks.forEach(it -> it.result().join());
   }
 
-  private List<Integer> any(Random random, int from) {
+  private List<Integer> randomIds(Random random, int from) {
     return random.ints(GROUP, from, IDS).boxed().toList();
   }
 
@@ -93,18 +93,18 @@ class ManyActiveIdsTest {
     for (int id = 0; id < IDS; id++) {
       commitGroup(List.of(id));
     }
-    disk.faults((op, path) -> forces += op == Op.FORCE ? 1 : 0);
+    disk.injectFaults((op, path) -> flushes += op == Op.FLUSH ? 1 : 0);
     Random random = new Random(1);
-    int most = 0;
+    int maxFlushes = 0;
     for (int i = 0; i < GROUPS; i++) {
-      forces = 0;
-      commitGroup(any(random, 0));
-      most = Math.max(most, forces);
+      flushes = 0;
+      commitGroup(randomIds(random, 0));
+      maxFlushes = Math.max(maxFlushes, flushes);
       if (i % 100 == 99) {
         background.runAll();
       }
     }
-    assertThat(most).as(most + " forces for a group").isLessThanOrEqualTo(2);
+    assertThat(maxFlushes).as(maxFlushes + " forces for a group").isLessThanOrEqualTo(2);
   }
 
   /**
@@ -113,12 +113,12 @@ class ManyActiveIdsTest {
    */
   @Test
   void the_first_writes_of_many_new_logs_cost_about_one_flush_per_log() {
-    disk.faults((op, path) -> forces += op == Op.FORCE || op == Op.FORCE_DIRECTORY ? 1 : 0);
+    disk.injectFaults((op, path) -> flushes += op == Op.FLUSH || op == Op.FLUSH_DIRECTORY ? 1 : 0);
 
     commitGroup(IntStream.range(0, IDS).boxed().toList());
 
-    assertThat(forces)
-        .as(forces + " forces for " + IDS + " new logs")
+    assertThat(flushes)
+        .as(flushes + " forces for " + IDS + " new logs")
         .isLessThanOrEqualTo(IDS + 20);
   }
 
@@ -129,24 +129,24 @@ class ManyActiveIdsTest {
       commitGroup(List.of(id));
     }
     commitGroup(List.of(0, 1, 2));
-    disk.faults(
+    disk.injectFaults(
         (op, path) -> {
-          forces += op == Op.FORCE ? 1 : 0;
-          if (op == Op.FORCE && path.toString().contains("entity-0/")) {
+          flushes += op == Op.FLUSH ? 1 : 0;
+          if (op == Op.FLUSH && path.toString().contains("entity-0/")) {
             throw new IOException("Input/output error");
           }
         });
     Random random = new Random(2);
-    int most = 0;
+    int maxFlushes = 0;
     for (int i = 0; i < GROUPS; i++) {
-      forces = 0;
-      commitGroup(any(random, 1));
-      most = Math.max(most, forces);
+      flushes = 0;
+      commitGroup(randomIds(random, 1));
+      maxFlushes = Math.max(maxFlushes, flushes);
       background.runAll();
     }
-    assertThat(most).as(most + " forces for a group").isLessThanOrEqualTo(2);
+    assertThat(maxFlushes).as(maxFlushes + " forces for a group").isLessThanOrEqualTo(2);
 
-    disk.well();
+    disk.clearFaults();
     assertEquals(2, logs.log("entity-0").recover());
     commitGroup(List.of(0, 1));
   }

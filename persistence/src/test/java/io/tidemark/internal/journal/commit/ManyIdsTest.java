@@ -3,7 +3,7 @@ package io.tidemark.internal.journal.commit;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.StorageMetrics;
-import io.tidemark.internal.journal.log.LogFixture;
+import io.tidemark.internal.journal.log.SegmentLogFixture;
 import io.tidemark.internal.journal.log.SegmentLogRegistry;
 import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
 import io.tidemark.internal.journal.segment.SegmentSizes;
@@ -48,21 +48,22 @@ class ManyIdsTest {
     writeAndRead(/* ids= */ 1_000, /* maxOpenFiles= */ 100_000, /* ulimit= */ 200);
   }
 
-  private void writeAndRead(int ids, int openFiles, int limit) throws Exception {
+  private void writeAndRead(int ids, int maxOpenFiles, int ulimit) throws Exception {
     Path directory =
         Files.isWritable(MEMORY) ? Files.createTempDirectory(MEMORY, "many-ids") : onDisk;
     try {
-      assertEquals(List.of("written " + ids, "read " + ids), run(directory, ids, openFiles, limit));
+      assertEquals(
+          List.of("written " + ids, "read " + ids), run(directory, ids, maxOpenFiles, ulimit));
     } finally {
       PathUtils.deleteDirectory(directory);
       Files.createDirectories(onDisk);
     }
   }
 
-  private static List<String> run(Path directory, int ids, int openFiles, int limit)
+  private static List<String> run(Path directory, int ids, int maxOpenFiles, int ulimit)
       throws IOException, InterruptedException {
     Process process =
-        JavaCommand.after("ulimit -n " + limit, Writer.class, directory, ids, openFiles)
+        JavaCommand.after("ulimit -n " + ulimit, Writer.class, directory, ids, maxOpenFiles)
             .redirectErrorStream(false)
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
@@ -79,12 +80,12 @@ class ManyIdsTest {
 
     private final Path directory;
     private final int ids;
-    private final int openFiles;
+    private final int maxOpenFiles;
 
-    private Writer(Path directory, int ids, int openFiles) {
+    private Writer(Path directory, int ids, int maxOpenFiles) {
       this.directory = directory;
       this.ids = ids;
-      this.openFiles = openFiles;
+      this.maxOpenFiles = maxOpenFiles;
     }
 
     public static void main(String[] args) throws Exception {
@@ -114,7 +115,8 @@ class ManyIdsTest {
       for (int round = 1; round <= 2; round++) {
         List<CompletableFuture<Object>> writes = new ArrayList<>();
         for (int id = 0; id < ids; id++) {
-          EncodedAtomicWrite entries = LogFixture.encoded("id-" + id, round, "event of " + id);
+          EncodedAtomicWrite entries =
+              SegmentLogFixture.encoded("id-" + id, round, "event of " + id);
           writes.add(writer.write(List.of(entries)).toCompletableFuture());
         }
         CompletableFuture.allOf(writes.toArray(CompletableFuture[]::new)).join();
@@ -129,7 +131,7 @@ class ManyIdsTest {
 
     private SegmentLogRegistry logs() throws IOException {
       return new SegmentLogRegistry(
-          directory.resolve("journal"), SIZES, openFiles, StorageMetrics.NONE, Runnable::run);
+          directory.resolve("journal"), SIZES, maxOpenFiles, StorageMetrics.NONE, Runnable::run);
     }
 
     private int read(SegmentLogRegistry logs) throws IOException {

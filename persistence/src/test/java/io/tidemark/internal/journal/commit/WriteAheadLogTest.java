@@ -1,19 +1,19 @@
 package io.tidemark.internal.journal.commit;
 
-import static org.junit.jupiter.api.Assertions.fail;
-import io.tidemark.internal.journal.files.SimulatedDisk.Op;
-import io.tidemark.internal.journal.files.SimulatedDisk;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import io.tidemark.common.StorageMetrics;
 import io.tidemark.internal.journal.StateCheckpointFile;
 import io.tidemark.internal.journal.files.ManualExecutor;
+import io.tidemark.internal.journal.files.SimulatedDisk;
+import io.tidemark.internal.journal.files.SimulatedDisk.Op;
 import io.tidemark.internal.journal.log.DamagedLogException;
-import io.tidemark.internal.journal.log.LogFixture;
+import io.tidemark.internal.journal.log.SegmentLogFixture;
 import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
 import io.tidemark.internal.journal.segment.SegmentFiles;
 import io.tidemark.internal.journal.segment.SegmentHeader;
@@ -28,7 +28,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -36,41 +35,44 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class WriteAheadLogTest {
-  private static final long SMALLEST = 1 << 20;
+  private static final long FILE_BYTES = 1 << 20;
 
   @TempDir Path parent;
   private Path journal;
   private Path ahead;
-  private LogFixture fixture;
-  private WriteAheadLog files;
+  private SegmentLogFixture fixture;
+  private WriteAheadLog writeAheadLog;
   private GroupCommit commit;
   private final ManualExecutor background = new ManualExecutor();
 
   @BeforeEach
   void open() throws IOException {
-    openIn(parent); }
+    openIn(parent);
+  }
 
-private void openIn(Path root) throws IOException { journal = root.resolve("journal"); ahead = root.resolve("ahead");
-    fixture = new LogFixture(journal);
-    files = new WriteAheadLog(ahead.resolve("writer"), SMALLEST, background);
+  private void openIn(Path root) throws IOException {
+    journal = root.resolve("journal");
+    ahead = root.resolve("ahead");
+    fixture = new SegmentLogFixture(journal);
+    writeAheadLog = new WriteAheadLog(ahead.resolve("writer"), FILE_BYTES, background);
     commit =
         new GroupCommit(
             fixture.logs(),
             new WriteBufferPool(0),
             FlushPolicy.EACH_COMMIT,
-            files,
+            writeAheadLog,
             log -> {},
             StorageMetrics.NONE);
   }
 
   private GroupCommit.Task task(String id, long sequenceNr, String payload) {
-    return LogFixture.writeTask(List.of(fixture.entries(id, sequenceNr, payload)));
+    return SegmentLogFixture.writeTask(List.of(fixture.entries(id, sequenceNr, payload)));
   }
 
   private void commit(GroupCommit.Task... tasks) {
     commit.commit(List.of(tasks));
     for (GroupCommit.Task task : tasks) {
-      task.done().join();
+      task.result().join();
     }
   }
 
@@ -86,11 +88,11 @@ private void openIn(Path root) throws IOException { journal = root.resolve("jour
   }
 
   private void restart() throws IOException {
-    WriteAheadReplay.all(ahead, journal, () -> {});
+    WriteAheadReplay.replayAll(ahead, journal, () -> {});
     fixture.restart();
   }
 
-  private List<Path> aheadFiles() throws IOException {
+  private List<Path> writeAheadFiles() throws IOException {
     try (Stream<Path> all = Files.list(ahead.resolve("writer"))) {
       return all.toList();
     }
@@ -105,26 +107,32 @@ private void openIn(Path root) throws IOException { journal = root.resolve("jour
   }
 
   @Test
-  void a_group_commit_flushes_only_the_write_ahead_file_and_is_replayed_after_a_power_loss() throws IOException {
-SimulatedDisk disk = new SimulatedDisk();
-openIn(disk.path("/"));
-// The first group also has to flush the folders of the files that it creates.
-commit(task("a", 1, "a1"), task("b", 1, "b1"));
-List<Path> flushed = new ArrayList<>();
-disk.faults((op, path) -> { if (op == Op.FORCE || op == Op.FORCE_DIRECTORY) { flushed.add(path); } });
+  void a_group_commit_flushes_only_the_write_ahead_file_and_is_replayed_after_a_power_loss()
+      throws IOException {
+    SimulatedDisk disk = new SimulatedDisk();
+    openIn(disk.path("/"));
+    // The first group also has to flush the folders of the files that it creates.
+    commit(task("a", 1, "a1"), task("b", 1, "b1"));
+    List<Path> flushed = new ArrayList<>();
+    disk.injectFaults(
+        (op, path) -> {
+          if (op == Op.FLUSH || op == Op.FLUSH_DIRECTORY) {
+            flushed.add(path);
+          }
+        });
 
-commit(task("a", 2, "a2"), task("b", 2, "b2"));
+    commit(task("a", 2, "a2"), task("b", 2, "b2"));
 
-assertEquals(List.of(aheadFiles().get(0)), flushed);
+    assertEquals(List.of(writeAheadFiles().get(0)), flushed);
 
-SimulatedDisk onlyFlushedData = disk.afterPowerLoss(options -> 0);
-openIn(onlyFlushedData.path("/"));
+    SimulatedDisk onlyFlushedData = disk.afterPowerLoss(options -> 0);
+    openIn(onlyFlushedData.path("/"));
 
     restart();
 
     assertEquals(List.of("1=a1", "2=a2"), fixture.read("a", 1));
     assertEquals(List.of("1=b1", "2=b2"), fixture.read("b", 1));
-    assertEquals(List.of(), aheadFiles());
+    assertEquals(List.of(), writeAheadFiles());
   }
 
   @Test
@@ -136,7 +144,7 @@ openIn(onlyFlushedData.path("/"));
     commit(task("a", 2, "x".repeat(150_000)), task("b", 1, "x".repeat(150_000)));
 
     assertFalse(Files.exists(ahead));
-    assertEquals(2, fixture.log("a").force());
+    assertEquals(2, fixture.log("a").flush());
   }
 
   @Test
@@ -154,13 +162,13 @@ openIn(onlyFlushedData.path("/"));
   @Test
   void the_write_ahead_file_is_bypassed_again_after_many_single_log_commits() throws IOException {
     commit(task("a", 1, "a1"), task("b", 1, "b1"));
-    for (int i = 0; i < GroupCommit.AHEAD_GROUPS; i++) {
+    for (int i = 0; i < GroupCommit.STICKY_WRITE_AHEAD_GROUPS; i++) {
       commit(task("a", 2 + i, "soon"));
     }
 
-    commit(task("a", 2 + GroupCommit.AHEAD_GROUPS, "later"));
+    commit(task("a", 2 + GroupCommit.STICKY_WRITE_AHEAD_GROUPS, "later"));
 
-    String written = Files.readString(aheadFiles().get(0), StandardCharsets.ISO_8859_1);
+    String written = Files.readString(writeAheadFiles().get(0), StandardCharsets.ISO_8859_1);
     assertThat(written).doesNotContain("later");
   }
 
@@ -168,7 +176,7 @@ openIn(onlyFlushedData.path("/"));
   void replay_drops_a_torn_last_record_and_restores_the_records_before_it() throws IOException {
     commit(task("a", 1, "ax1"), task("b", 1, "bx1"));
     commit(task("a", 2, "ax2"), task("b", 2, "bx2"));
-    Path file = aheadFiles().get(0);
+    Path file = writeAheadFiles().get(0);
     byte[] bytes = Files.readAllBytes(file);
     int cut = new String(bytes, StandardCharsets.ISO_8859_1).indexOf("bx2");
     bytes[cut] = 0;
@@ -182,22 +190,24 @@ openIn(onlyFlushedData.path("/"));
   }
 
   @Test
-  void a_torn_record_in_the_last_group_is_dropped_with_its_logs_later_records_and_is_not_damage() throws IOException {
-commit(task("a", 1, "first of a"), task("b", 1, "first of b"));
-commit(task("a", 2, "torn record"), task("a", 3, "third of a"), task("b", 2, "second of b"));
-flip(aheadFiles().get(0), "torn record");
-loseSegmentContents();
+  void a_torn_record_in_the_last_group_is_dropped_with_its_logs_later_records_and_is_not_damage()
+      throws IOException {
+    commit(task("a", 1, "first of a"), task("b", 1, "first of b"));
+    commit(task("a", 2, "torn record"), task("a", 3, "third of a"), task("b", 2, "second of b"));
+    damageText(writeAheadFiles().get(0), "torn record");
+    loseSegmentContents();
 
-WriteAheadReplay.all(ahead, journal, () -> fail("a torn record was reported as data loss"));
-fixture.restart();
+    WriteAheadReplay.replayAll(
+        ahead, journal, () -> fail("a torn record was reported as data loss"));
+    fixture.restart();
 
-assertEquals(1, fixture.log("a").recover());
-assertEquals(List.of("1=first of a"), fixture.read("a", 1));
-assertEquals(List.of("1=first of b", "2=second of b"), fixture.read("b", 1));
-}
+    assertEquals(1, fixture.log("a").recover());
+    assertEquals(List.of("1=first of a"), fixture.read("a", 1));
+    assertEquals(List.of("1=first of b", "2=second of b"), fixture.read("b", 1));
+  }
 
-@Test
-void a_write_that_requests_erasure_deletes_all_write_ahead_files_without_losing_entries()
+  @Test
+  void a_write_that_requests_erasure_deletes_all_write_ahead_files_without_losing_entries()
       throws IOException {
     int next = 1;
     for (boolean settled : List.of(true, false)) {
@@ -207,16 +217,16 @@ void a_write_that_requests_erasure_deletes_all_write_ahead_files_without_losing_
       if (settled) {
         background.runAll();
       }
-      assertEquals(2, aheadFiles().size());
+      assertEquals(2, writeAheadFiles().size());
       String id = "erasing-" + settled;
       EncodedAtomicWrite erasing =
           new EncodedAtomicWrite(
               id, 1, 1, fixture.entries(id, 1, "").bytes(), EncodedAtomicWrite.Boundary.ALL_FILES);
 
-      commit(LogFixture.writeTask(List.of(erasing)));
+      commit(SegmentLogFixture.writeTask(List.of(erasing)));
       background.runAll();
 
-      assertEquals(List.of(), aheadFiles());
+      assertEquals(List.of(), writeAheadFiles());
     }
     restart();
     assertEquals(500, fixture.read("a", 1).size());
@@ -232,9 +242,9 @@ void a_write_that_requests_erasure_deletes_all_write_ahead_files_without_losing_
       background.runAll();
       expected.add(i + "=" + payload);
     }
-    assertEquals(2, aheadFiles().size());
-    for (Path file : aheadFiles()) {
-      assertThat(Files.size(file)).as(file + " grows").isLessThan(2 * SMALLEST);
+    assertEquals(2, writeAheadFiles().size());
+    for (Path file : writeAheadFiles()) {
+      assertThat(Files.size(file)).as(file + " grows").isLessThan(2 * FILE_BYTES);
     }
 
     restart();
@@ -261,7 +271,7 @@ void a_write_that_requests_erasure_deletes_all_write_ahead_files_without_losing_
         .log("a")
         .resetToEmpty(() -> Files.move(journal.resolve("a"), parent.resolve("quarantined")));
 
-    files.retire();
+    writeAheadLog.retireActiveFile();
     background.runAll();
 
     commit(task("a", 1, "new"));
@@ -271,16 +281,16 @@ void a_write_that_requests_erasure_deletes_all_write_ahead_files_without_losing_
     assertEquals(2, fixture.log("b").recover());
   }
 
-  private static void flip(Path file, String text) throws IOException {
+  private static void damageText(Path file, String text) throws IOException {
     byte[] bytes = Files.readAllBytes(file);
-    LogFixture.damage(file, new String(bytes, StandardCharsets.ISO_8859_1).indexOf(text));
+    SegmentLogFixture.damage(file, new String(bytes, StandardCharsets.ISO_8859_1).indexOf(text));
   }
 
   @Test
   void a_damaged_write_ahead_record_fails_the_recovery_of_only_its_own_log() throws IOException {
     commit(task("a", 1, "ax1"), task("b", 1, "bx1"));
     commit(task("a", 2, "ax2"), task("b", 2, "bx2"));
-    flip(aheadFiles().get(0), "ax1");
+    damageText(writeAheadFiles().get(0), "ax1");
     loseSegmentContents();
 
     restart();
@@ -293,7 +303,7 @@ void a_write_that_requests_erasure_deletes_all_write_ahead_files_without_losing_
   void write_ahead_damage_does_not_affect_a_log_whose_segment_is_complete() throws IOException {
     commit(task("a", 1, "ax1"), task("b", 1, "bx1"));
     commit(task("a", 2, "ax2"), task("b", 2, "bx2"));
-    flip(aheadFiles().get(0), "ax1");
+    damageText(writeAheadFiles().get(0), "ax1");
 
     restart();
 
@@ -304,11 +314,11 @@ void a_write_that_requests_erasure_deletes_all_write_ahead_files_without_losing_
   void lost_write_ahead_records_of_an_unknown_log_are_reported() throws IOException {
     commit(task("a", 1, "ax1"), task("b", 1, "bx1"));
     commit(task("a", 2, "ax2"), task("b", 2, "bx2"));
-    flip(aheadFiles().get(0), "ax1");
-    flip(aheadFiles().get(0), "bx1");
+    damageText(writeAheadFiles().get(0), "ax1");
+    damageText(writeAheadFiles().get(0), "bx1");
     int[] reported = {0};
 
-    WriteAheadReplay.all(ahead, journal, () -> reported[0]++);
+    WriteAheadReplay.replayAll(ahead, journal, () -> reported[0]++);
 
     assertEquals(1, reported[0]);
   }
@@ -318,11 +328,11 @@ void a_write_that_requests_erasure_deletes_all_write_ahead_files_without_losing_
     commit(task("a", 1, "a1"), task("b", 1, "b1"));
     GroupCommit.Task wrong = task("a", 2, "a2");
     Path segment = fixture.segments("a").get(0);
-    fixture.logs().files().close();
+    fixture.logs().fileHandles().close();
     Path movedAway = segment.resolveSibling("moved");
     Files.move(segment, movedAway);
     commit.commit(List.of(wrong));
-    assertTrue(wrong.done().isCompletedExceptionally());
+    assertTrue(wrong.result().isCompletedExceptionally());
     Files.move(movedAway, segment);
     loseSegmentContents();
 
@@ -349,7 +359,7 @@ void a_write_that_requests_erasure_deletes_all_write_ahead_files_without_losing_
   void replay_does_not_restore_deleted_entries() throws IOException {
     commit(task("a", 1, "a1"), task("b", 1, "b1"));
     commit(task("a", 2, "a2"), task("b", 2, "b2"));
-    LogFixture.delete(fixture.log("a"), 2);
+    SegmentLogFixture.delete(fixture.log("a"), 2);
 
     restart();
 
@@ -361,7 +371,7 @@ void a_write_that_requests_erasure_deletes_all_write_ahead_files_without_losing_
   @Test
   void a_rejected_write_in_a_group_uses_up_its_sequence_number() throws IOException {
     GroupCommit.Task rejected =
-        LogFixture.writeTask(List.of(LogFixture.rejectedWrite("a", 1)));
+        SegmentLogFixture.writeTask(List.of(SegmentLogFixture.rejectedWrite("a", 1)));
     commit(rejected, task("b", 1, "b1"));
     commit(task("a", 2, "a2"), task("b", 2, "b2"));
 
@@ -375,16 +385,20 @@ void a_write_that_requests_erasure_deletes_all_write_ahead_files_without_losing_
       failures_to_write_checkpoint_index_and_write_ahead_files_are_reported_as_background_failures()
           throws IOException {
     BackgroundFailures failures = new BackgroundFailures(() -> 0);
-    fixture.logs().reportTo(failures);
-    files.reportTo(failures);
+    fixture.logs().reportFailuresTo(failures);
+    writeAheadLog.reportFailuresTo(failures);
     Files.createFile(ahead);
     commit(task("a", 1, "one"), task("b", 1, "two"));
-    Path blocked = SegmentFiles.indexOf(fixture.segments("a").get(0));
+    Path blocked = SegmentFiles.indexFileOf(fixture.segments("a").get(0));
     Files.createDirectories(blocked.resolve("obstacle"));
 
-    LogFixture.delete(fixture.log("a"), 0);
+    SegmentLogFixture.delete(fixture.log("a"), 0);
     new StateCheckpointFile(() -> blocked, failures)
-        .write(new CheckpointWriter().finish(new StateCheckpoint.Origin(/* log= */ "", /* schema= */ "", /* offset= */ 1, /* leaderEpoch= */ 0)));
+        .write(
+            new CheckpointWriter()
+                .finish(
+                    new StateCheckpoint.Origin(
+                        /* log= */ "", /* schema= */ "", /* offset= */ 1, /* leaderEpoch= */ 0)));
 
     assertEquals(
         List.of(

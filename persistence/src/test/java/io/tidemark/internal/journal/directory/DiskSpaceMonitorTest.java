@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 class DiskSpaceMonitorTest {
   private static final long RESERVED = SimulatedDisk.SIZE / 16;
-  private static final long LEAST = 10 << 20;
+  private static final long MIN_FREE_BYTES = 10 << 20;
 
   private final SimulatedDisk disk = new SimulatedDisk();
   private final Path directory = disk.path("/data");
@@ -25,34 +25,37 @@ class DiskSpaceMonitorTest {
   private DiskSpaceMonitor space;
 
   @BeforeAll
-  static void silence() {
-    QuietLogs.begin();
+  static void muteLogging() {
+    QuietLogs.mute();
   }
 
   @AfterAll
-  static void speak() {
-    QuietLogs.end();
+  static void restoreLogging() {
+    QuietLogs.restore();
   }
 
   @BeforeEach
   void open() throws IOException {
     Files.createDirectory(directory);
-    space = new DiskSpaceMonitor(directory, LEAST, Runnable::run);
+    space = new DiskSpaceMonitor(directory, MIN_FREE_BYTES, Runnable::run);
   }
 
   @Test
   void writes_are_rejected_while_free_space_is_below_min_free_space() throws IOException {
-    assertNull(space.refusal());
+    assertNull(space.diskFullMessage());
 
-    disk.free(LEAST - 1);
-    space.look();
+    disk.setFreeBytes(MIN_FREE_BYTES - 1);
+    space.measure();
 
-    assertTrue(space.refusal().contains("9 of 128 MiB free in /data"), space.refusal());
-    assertTrue(space.refusal().contains("tidemark.storage.min-free-space"), space.refusal());
-    assertFalse(space.isInReserve());
-    disk.free(LEAST);
-    space.look();
-    assertNull(space.refusal());
+    assertTrue(
+        space.diskFullMessage().contains("9 of 128 MiB free in /data"), space.diskFullMessage());
+    assertTrue(
+        space.diskFullMessage().contains("tidemark.storage.min-free-space"),
+        space.diskFullMessage());
+    assertFalse(space.hasOnlyReserveLeft());
+    disk.setFreeBytes(MIN_FREE_BYTES);
+    space.measure();
+    assertNull(space.diskFullMessage());
   }
 
   @Test
@@ -60,25 +63,25 @@ class DiskSpaceMonitorTest {
       throws IOException {
     assertEquals(RESERVED, Files.size(reserve));
 
-    disk.free(0);
-    space.look();
+    disk.setFreeBytes(0);
+    space.measure();
 
-    assertEquals(RESERVED, disk.free());
-    assertTrue(space.isInReserve());
-    space.look();
+    assertEquals(RESERVED, disk.freeBytes());
+    assertTrue(space.hasOnlyReserveLeft());
+    space.measure();
     assertFalse(Files.exists(reserve));
-    disk.free(3 * RESERVED);
-    space.look();
+    disk.setFreeBytes(3 * RESERVED);
+    space.measure();
     assertEquals(RESERVED, Files.size(reserve));
-    assertFalse(space.isInReserve());
+    assertFalse(space.hasOnlyReserveLeft());
   }
 
   @Test
   void startup_on_a_full_disk_frees_the_space_of_the_reserve_file() throws IOException {
-    disk.free(100);
+    disk.setFreeBytes(100);
 
-    DiskSpaceMonitor.makeRoom(directory);
+    DiskSpaceMonitor.releaseReserveIfFull(directory);
 
-    assertEquals(100 + RESERVED, disk.free());
+    assertEquals(100 + RESERVED, disk.freeBytes());
   }
 }

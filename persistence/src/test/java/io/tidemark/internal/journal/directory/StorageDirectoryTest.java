@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.common.StorageException;
 import io.tidemark.internal.journal.directory.StorageDirectory.StartCondition;
 import io.tidemark.internal.journal.files.LogFolderNames;
-import io.tidemark.internal.journal.log.LogFixture;
+import io.tidemark.internal.journal.log.SegmentLogFixture;
 import io.tidemark.internal.version.BuildVersion;
 import io.tidemark.internal.version.FeatureLevel;
 import io.tidemark.jvm.JavaCommand;
@@ -40,7 +40,7 @@ class StorageDirectoryTest {
     return parent.resolve("data");
   }
 
-  private static String refusal(Path path, OptionalInt broker) {
+  private static String rejectionMessage(Path path, OptionalInt broker) {
     return assertThrows(StorageException.class, () -> StorageDirectory.open(path, broker))
         .getMessage();
   }
@@ -51,8 +51,8 @@ class StorageDirectoryTest {
     UUID id;
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
       id = directory.directoryId();
-      assertEquals(StartCondition.NEW, directory.start());
-      assertTrue(directory.isComplete("os"));
+      assertEquals(StartCondition.NEW, directory.startCondition());
+      assertTrue(directory.hasAllAcknowledgedWrites("os"));
       assertEquals(
           "rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(path())));
       for (String file : new String[] {"meta.properties", "lock"}) {
@@ -73,8 +73,8 @@ class StorageDirectoryTest {
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
       assertEquals(List.of(), directory.missingLogs());
       for (String id : List.of("Kept", "removed-1", "Removed|2")) {
-        Path folder = directory.journal().resolve(LogFolderNames.encode(id));
-        LogFolderNames.create(folder, id);
+        Path folder = directory.journalFolder().resolve(LogFolderNames.encode(id));
+        LogFolderNames.createFolder(folder, id);
         LogFolderManifest.add(folder);
       }
     }
@@ -85,11 +85,11 @@ class StorageDirectoryTest {
       try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
         assertEquals(Set.of("removed-1", "Removed|2"), Set.copyOf(directory.missingLogs()));
         if (start == 1) {
-          directory.acceptStart();
+          directory.confirmLossesReported();
         }
       }
     }
-    assertEquals(List.of("Kept"), LogFolderNames.list(journal));
+    assertEquals(List.of("Kept"), LogFolderNames.listPersistenceIds(journal));
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
       assertEquals(List.of(), directory.missingLogs());
     }
@@ -98,7 +98,7 @@ class StorageDirectoryTest {
   @Test
   void a_start_does_not_rewrite_a_complete_manifest() throws IOException {
     StorageDirectory.open(path(), NONE).close();
-    LogFolderNames.create(path().resolve("journal/a"), "a");
+    LogFolderNames.createFolder(path().resolve("journal/a"), "a");
     StorageDirectory.open(path(), NONE).close();
     Path manifest = path().resolve("journal").resolve(LogFolderManifest.FILE);
     Object written = Files.getAttribute(manifest, "unix:ino");
@@ -112,8 +112,8 @@ class StorageDirectoryTest {
   void a_torn_manifest_does_not_report_existing_logs_as_missing() throws IOException {
     StorageDirectory.open(path(), NONE).close();
     Path journal = path().resolve("journal");
-    LogFolderNames.create(journal.resolve("first"), "first");
-    LogFolderNames.create(journal.resolve("second"), "second");
+    LogFolderNames.createFolder(journal.resolve("first"), "first");
+    LogFolderNames.createFolder(journal.resolve("second"), "second");
     Files.writeString(journal.resolve(LogFolderManifest.FILE), "first\nsec");
 
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
@@ -131,7 +131,7 @@ class StorageDirectoryTest {
       throws Exception {
     StorageDirectory directory = StorageDirectory.open(path(), NONE);
 
-    String message = refusal(path(), NONE);
+    String message = rejectionMessage(path(), NONE);
 
     assertTrue(message.contains(path().toString()) && message.contains("in use"), message);
     assertEquals(7, lockFromAnotherProcess());
@@ -169,7 +169,7 @@ class StorageDirectoryTest {
     StorageDirectory.open(path(), OptionalInt.of(3)).close();
     StorageDirectory.open(path(), NONE).close();
 
-    String message = refusal(path(), OptionalInt.of(4));
+    String message = rejectionMessage(path(), OptionalInt.of(4));
 
     assertTrue(message.contains("belongs to broker 3"), message);
     StorageDirectory.open(path(), OptionalInt.of(3)).close();
@@ -199,11 +199,12 @@ class StorageDirectoryTest {
           directory.identity());
       UUID other = UUID.randomUUID();
 
-      StorageException refused =
+      StorageException rejection =
           assertThrows(StorageException.class, () -> directory.recordCluster(other));
 
-      assertTrue(refused.getMessage().contains("belongs to cluster " + own), refused::getMessage);
-      assertTrue(refused.getMessage().contains(other.toString()), refused::getMessage);
+      assertTrue(
+          rejection.getMessage().contains("belongs to cluster " + own), rejection::getMessage);
+      assertTrue(rejection.getMessage().contains(other.toString()), rejection::getMessage);
       assertEquals(own, directory.identity().clusterId().orElseThrow());
     }
   }
@@ -215,7 +216,7 @@ class StorageDirectoryTest {
     Files.writeString(
         meta, Files.readString(meta).replaceFirst("format.version=.*", "format.version=99"));
 
-    String message = refusal(path(), NONE);
+    String message = rejectionMessage(path(), NONE);
 
     assertTrue(message.contains("format version 99"), message);
   }
@@ -226,7 +227,7 @@ class StorageDirectoryTest {
     Files.writeString(
         path().resolve("meta.properties"), "format.version=1\ndirectory.id=0-0-0-0-1");
 
-    String message = refusal(path(), NONE);
+    String message = rejectionMessage(path(), NONE);
 
     assertTrue(message.contains("format version 1, from a build before"), message);
   }
@@ -237,7 +238,7 @@ class StorageDirectoryTest {
     Path meta = path().resolve("meta.properties");
     Files.writeString(meta, "format.version=6\n");
 
-    assertThat(refusal(path(), NONE)).contains("directory.id");
+    assertThat(rejectionMessage(path(), NONE)).contains("directory.id");
     assertEquals("format.version=6\n", Files.readString(meta));
   }
 
@@ -246,17 +247,17 @@ class StorageDirectoryTest {
       throws IOException {
     StorageDirectory.open(path(), NONE, "boot-1").markCleanAndClose();
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot-2")) {
-      assertEquals(StartCondition.CLEAN_SHUTDOWN, directory.start());
-      assertTrue(directory.isComplete("os"));
+      assertEquals(StartCondition.CLEAN_SHUTDOWN, directory.startCondition());
+      assertTrue(directory.hasAllAcknowledgedWrites("os"));
     }
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot-2")) {
-      assertEquals(StartCondition.SAME_BOOT, directory.start());
-      assertTrue(directory.isComplete("os"));
-      directory.acknowledgesUnflushed("os");
+      assertEquals(StartCondition.SAME_BOOT, directory.startCondition());
+      assertTrue(directory.hasAllAcknowledgedWrites("os"));
+      directory.recordUnflushedJournal("os");
     }
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot-3")) {
-      assertEquals(StartCondition.UNCLEAN, directory.start());
-      assertFalse(directory.isComplete("os"));
+      assertEquals(StartCondition.UNCLEAN, directory.startCondition());
+      assertFalse(directory.hasAllAcknowledgedWrites("os"));
     }
   }
 
@@ -265,26 +266,26 @@ class StorageDirectoryTest {
       throws IOException {
     StorageDirectory.open(path(), NONE, "").close();
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "")) {
-      assertEquals(StartCondition.UNCLEAN, directory.start());
+      assertEquals(StartCondition.UNCLEAN, directory.startCondition());
     }
   }
 
   @Test
   void an_unclean_start_is_reported_until_it_is_accepted() throws IOException {
     StorageDirectory first = StorageDirectory.open(path(), NONE, "boot-1");
-    first.acknowledgesUnflushed("os");
+    first.recordUnflushedJournal("os");
     first.close();
     StorageDirectory.open(path(), NONE, "boot-2").close();
     StorageDirectory.open(path(), NONE, "boot-2").markCleanAndClose();
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot-2")) {
-      assertEquals(StartCondition.UNCLEAN, directory.start());
-      assertFalse(directory.isComplete("os"));
-      assertTrue(directory.isComplete("each-commit"));
-      directory.acceptStart();
+      assertEquals(StartCondition.UNCLEAN, directory.startCondition());
+      assertFalse(directory.hasAllAcknowledgedWrites("os"));
+      assertTrue(directory.hasAllAcknowledgedWrites("each-commit"));
+      directory.confirmLossesReported();
     }
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot-2")) {
-      assertEquals(StartCondition.SAME_BOOT, directory.start());
-      assertTrue(directory.isComplete("os"));
+      assertEquals(StartCondition.SAME_BOOT, directory.startCondition());
+      assertTrue(directory.hasAllAcknowledgedWrites("os"));
     }
   }
 
@@ -294,17 +295,17 @@ class StorageDirectoryTest {
       throws IOException {
     StorageDirectory.open(path(), NONE, "boot-1").close();
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot-2")) {
-      assertEquals(StartCondition.UNCLEAN, directory.start());
-      assertTrue(directory.isComplete("os"));
+      assertEquals(StartCondition.UNCLEAN, directory.startCondition());
+      assertTrue(directory.hasAllAcknowledgedWrites("os"));
     }
   }
 
   @Test
   void a_damaged_lock_file_counts_as_possible_data_loss() throws IOException {
     StorageDirectory.open(path(), NONE, "boot-1").close();
-    LogFixture.damage(path().resolve("lock"), 7);
+    SegmentLogFixture.damage(path().resolve("lock"), 7);
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot-1")) {
-      assertFalse(directory.isComplete("os"));
+      assertFalse(directory.hasAllAcknowledgedWrites("os"));
     }
   }
 
@@ -312,18 +313,18 @@ class StorageDirectoryTest {
   void a_log_whose_flush_failed_is_reported_missing_until_the_loss_is_accepted()
       throws IOException {
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot")) {
-      Path folder = Files.createDirectories(directory.journal().resolve("a"));
+      Path folder = Files.createDirectories(directory.journalFolder().resolve("a"));
       LogFolderManifest.add(folder);
-      LogFolderManifest.suspect(folder);
+      LogFolderManifest.markSuspect(folder);
     }
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot")) {
       assertEquals(List.of("a"), directory.missingLogs());
-      LogFolderManifest.suspect(directory.journal().resolve("a"));
-      directory.acceptStart();
+      LogFolderManifest.markSuspect(directory.journalFolder().resolve("a"));
+      directory.confirmLossesReported();
     }
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot")) {
       assertEquals(List.of("a"), directory.missingLogs());
-      LogFolderManifest.trust(directory.journal().resolve("a"));
+      LogFolderManifest.clearSuspect(directory.journalFolder().resolve("a"));
     }
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot")) {
       assertEquals(List.of(), directory.missingLogs());
@@ -337,17 +338,17 @@ class StorageDirectoryTest {
     Files.createDirectory(path().resolve("journal"));
     Files.delete(path().resolve("lock"));
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
-      assertEquals(StartCondition.UNCLEAN, directory.start());
+      assertEquals(StartCondition.UNCLEAN, directory.startCondition());
     }
   }
 
   @Test
   void a_directory_keeps_its_highest_feature_level_through_other_changes() throws IOException {
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
-      directory.recordLevel(FeatureLevel.of(2));
-      directory.recordLevel(FeatureLevel.of(1));
+      directory.recordFeatureLevel(FeatureLevel.of(2));
+      directory.recordFeatureLevel(FeatureLevel.of(1));
       directory.recordCluster(UUID.randomUUID());
-      directory.renew(7);
+      directory.renewDirectoryId(7);
     }
     StorageDirectory.open(path(), OptionalInt.of(3)).close();
 
@@ -359,16 +360,16 @@ class StorageDirectoryTest {
       a_directory_with_a_newer_feature_level_is_rejected_unchanged_and_the_error_names_the_required_release()
           throws IOException {
     StorageDirectory later = StorageDirectory.open(path(), NONE);
-    later.recordLevel(new FeatureLevel(BuildVersion.CURRENT.maxLevel() + 1, "99.0.0"));
+    later.recordFeatureLevel(new FeatureLevel(BuildVersion.CURRENT.maxLevel() + 1, "99.0.0"));
     later.markCleanAndClose();
     Files.delete(path().resolve(DirectoryLock.FILE));
     Map<Path, String> before = contents();
 
-    Exception refusal =
+    Exception rejection =
         assertThrows(
             StorageException.class, () -> StorageDirectory.open(path(), OptionalInt.of(3)));
 
-    assertTrue(refusal.getMessage().contains("Run Tidemark 99.0.0"), refusal::getMessage);
+    assertTrue(rejection.getMessage().contains("Run Tidemark 99.0.0"), rejection::getMessage);
     assertEquals(before, contents());
   }
 

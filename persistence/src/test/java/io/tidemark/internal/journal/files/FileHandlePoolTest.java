@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.StorageMetrics;
 import io.tidemark.internal.journal.files.SimulatedDisk.Op;
-import io.tidemark.internal.journal.log.LogFixture;
+import io.tidemark.internal.journal.log.SegmentLogFixture;
 import io.tidemark.internal.journal.log.SegmentLogRegistry;
 import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
 import java.io.IOException;
@@ -24,13 +24,13 @@ class FileHandlePoolTest {
   private static final int LOGS = 100;
 
   @BeforeAll
-  static void silence() {
-    QuietLogs.begin();
+  static void muteLogging() {
+    QuietLogs.mute();
   }
 
   @AfterAll
-  static void speak() {
-    QuietLogs.end();
+  static void restoreLogging() {
+    QuietLogs.restore();
   }
 
   /** Java gives a full disk the same exception as too many open files. */
@@ -39,28 +39,32 @@ class FileHandlePoolTest {
     SimulatedDisk disk = new SimulatedDisk();
     SegmentLogRegistry logs =
         new SegmentLogRegistry(
-            disk.path("/journal"), LogFixture.SMALL, LOGS, StorageMetrics.NONE, Runnable::run);
+            disk.path("/journal"),
+            SegmentLogFixture.SMALL_SEGMENTS,
+            LOGS,
+            StorageMetrics.NONE,
+            Runnable::run);
     writeToAll(logs, 1);
-    disk.faults(
+    disk.injectFaults(
         (op, path) -> {
           if (op == Op.CREATE) {
             throw new FileSystemException(path.toString(), null, "No space left on device");
           }
         });
     for (int i = 0; i < 12; i++) {
-      EncodedAtomicWrite event = LogFixture.encoded("new-" + i, 1, "x");
+      EncodedAtomicWrite event = SegmentLogFixture.encoded("new-" + i, 1, "x");
       assertThrows(IOException.class, () -> logs.log(event.persistenceId()).append(event, true));
     }
-    disk.well();
+    disk.clearFaults();
 
     writeToAll(logs, 2);
 
-    assertEquals(LOGS, logs.files().size());
+    assertEquals(LOGS, logs.fileHandles().size());
   }
 
   private static void writeToAll(SegmentLogRegistry logs, int sequenceNr) throws IOException {
     for (int i = 0; i < LOGS; i++) {
-      logs.log("a" + i).append(LogFixture.encoded("a" + i, sequenceNr, "x"), true);
+      logs.log("a" + i).append(SegmentLogFixture.encoded("a" + i, sequenceNr, "x"), true);
     }
   }
 
@@ -69,16 +73,16 @@ class FileHandlePoolTest {
       throws IOException {
     Path file = Files.createFile(folder.resolve("segment"));
     try (FileHandlePool pool = new FileHandlePool(10)) {
-      FileChannel before = pool.use(file, FileHandlePool.Access.WRITE, it -> it);
+      FileChannel before = pool.withChannel(file, FileHandlePool.Access.WRITE, it -> it);
 
       pool.withoutPooling(
           folder,
           () -> {
             assertFalse(before.isOpen());
-            assertFalse(pool.use(file, FileHandlePool.Access.READ, it -> it).isOpen());
+            assertFalse(pool.withChannel(file, FileHandlePool.Access.READ, it -> it).isOpen());
           });
 
-      assertTrue(pool.use(file, FileHandlePool.Access.READ, it -> it).isOpen());
+      assertTrue(pool.withChannel(file, FileHandlePool.Access.READ, it -> it).isOpen());
     }
   }
 }

@@ -50,12 +50,12 @@ class LogFolderNamesTest {
       assertThat(name.getBytes(StandardCharsets.UTF_8).length).as(name).isLessThanOrEqualTo(200);
       assertTrue(names.add(name.toLowerCase(Locale.ROOT)), name);
       assertThat(name).doesNotEndWith(".").isNotIn("nul", "com1.log", "desktop.ini");
-      LogFolderNames.create(parent.resolve(name), id);
+      LogFolderNames.createFolder(parent.resolve(name), id);
       LogFolderNames.requirePortable(parent.resolve(name));
     }
     Files.createFile(parent.resolve("desktop.ini"));
     Files.createFile(parent.resolve("notes.txt"));
 
-    assertEquals(Set.copyOf(NASTY), Set.copyOf(LogFolderNames.list(parent)));
+    assertEquals(Set.copyOf(NASTY), Set.copyOf(LogFolderNames.listPersistenceIds(parent)));
   }
 }

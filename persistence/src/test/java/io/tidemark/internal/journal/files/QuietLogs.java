@@ -12,11 +12,11 @@ public final class QuietLogs {
 
   private QuietLogs() {}
 
-  public static void begin() {
+  public static void mute() {
     JOURNAL.setLevel(Level.OFF);
   }
 
-  public static void end() {
+  public static void restore() {
     JOURNAL.setLevel(null);
   }
 }

@@ -72,21 +72,21 @@ final class SimulatedChannel extends FileChannel {
   @Override
   public void force(boolean metaData) throws IOException {
     try {
-      before(node.file() == null ? Op.FORCE_DIRECTORY : Op.FORCE);
+      before(node.file() == null ? Op.FLUSH_DIRECTORY : Op.FLUSH);
     } catch (IOException e) {
       synchronized (disk) {
-        node.forceFailed();
+        node.handleFailedFlush();
       }
       throw e;
     }
     synchronized (disk) {
-      node.force();
+      node.flush();
     }
   }
 
   @Override
   public long size() throws IOException {
-    before(Op.LOOK);
+    before(Op.STAT);
     synchronized (disk) {
       return node.file().size();
     }

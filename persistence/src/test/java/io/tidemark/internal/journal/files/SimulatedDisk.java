@@ -28,15 +28,15 @@ public final class SimulatedDisk {
   public static final long SIZE = 128 << 20;
 
   public enum Op {
-    LOOK,
+    STAT,
     OPEN,
     READ,
     WRITE,
-    FORCE,
+    FLUSH,
     CREATE,
     MOVE,
     DELETE,
-    FORCE_DIRECTORY
+    FLUSH_DIRECTORY
   }
 
   /** Called before each operation; what it throws, the operation throws, and does nothing. */
@@ -45,10 +45,10 @@ public final class SimulatedDisk {
   }
 
   /** A change to a directory; {@code node} is null where a name was taken away. */
-  private record Change(String takenAway, String name, Node node) {
+  private record Change(String removedName, String name, Node node) {
     void applyTo(Map<String, Node> entries) {
-      if (takenAway != null) {
-        entries.remove(takenAway);
+      if (removedName != null) {
+        entries.remove(removedName);
       }
       if (name != null) {
         entries.put(name, node);
@@ -60,7 +60,7 @@ public final class SimulatedDisk {
   static final class Node {
     private final File file;
     private final Map<String, Node> entries = new TreeMap<>();
-    private final Map<String, Node> forced = new TreeMap<>();
+    private final Map<String, Node> flushed = new TreeMap<>();
     private final List<Change> changes = new ArrayList<>();
 
     Node(File file) {
@@ -71,23 +71,23 @@ public final class SimulatedDisk {
       return file;
     }
 
-    private void change(String takenAway, String name, Node node) {
-      Change change = new Change(takenAway, name, node);
+    private void change(String removedName, String name, Node node) {
+      Change change = new Change(removedName, name, node);
       change.applyTo(entries);
       changes.add(change);
     }
 
-    void force() {
+    void flush() {
       if (file != null) {
-        file.force();
+        file.flush();
       } else {
-        forced.clear();
-        forced.putAll(entries);
+        flushed.clear();
+        flushed.putAll(entries);
         changes.clear();
       }
     }
 
-    void forceFailed() {
+    void handleFailedFlush() {
       if (file != null) {
         file.unwritten.clear();
       }
@@ -97,7 +97,7 @@ public final class SimulatedDisk {
       if (file != null) {
         return new Node(file.afterPowerLoss(choose));
       }
-      Map<String, Node> found = new TreeMap<>(forced);
+      Map<String, Node> found = new TreeMap<>(flushed);
       for (Change change : changes) {
         if (choose.applyAsInt(2) == 1) {
           change.applyTo(found);
@@ -105,14 +105,14 @@ public final class SimulatedDisk {
       }
       Node after = new Node(null);
       found.forEach((name, node) -> after.entries.put(name, node.afterPowerLoss(choose)));
-      after.force();
+      after.flush();
       return after;
     }
   }
 
   static final class File {
     private byte[] content = new byte[0];
-    private byte[] forced = new byte[0];
+    private byte[] flushed = new byte[0];
 
     /** By page: what it was after each write since it was last on disk. */
     private final Map<Integer, List<byte[]>> versions = new TreeMap<>();
@@ -159,8 +159,8 @@ public final class SimulatedDisk {
       return bytes;
     }
 
-    private void force() {
-      byte[] next = Arrays.copyOf(forced, content.length);
+    private void flush() {
+      byte[] next = Arrays.copyOf(flushed, content.length);
       for (int page : unwritten) {
         if (page * PAGE < content.length) {
           int length = Math.min(PAGE, content.length - page * PAGE);
@@ -169,26 +169,26 @@ public final class SimulatedDisk {
         versions.remove(page);
       }
       unwritten.clear();
-      forced = next;
+      flushed = next;
     }
 
     private File afterPowerLoss(IntUnaryOperator choose) {
       File after = new File();
-      int size = forced.length;
+      int size = flushed.length;
       if (content.length != size && choose.applyAsInt(2) == 1) {
         size = content.length;
       }
-      byte[] left = Arrays.copyOf(forced, size);
+      byte[] left = Arrays.copyOf(flushed, size);
       versions.forEach(
           (page, written) -> {
             int length = Math.min(PAGE, left.length - page * PAGE);
             if (length > 0) {
-              byte[] chosen = choosePage(page(forced, page), written, choose);
+              byte[] chosen = choosePage(page(flushed, page), written, choose);
               System.arraycopy(chosen, 0, left, page * PAGE, length);
             }
           });
       after.content = left;
-      after.forced = left.clone();
+      after.flushed = left.clone();
       return after;
     }
 
@@ -225,22 +225,22 @@ public final class SimulatedDisk {
     return fileSystem.getPath(text);
   }
 
-  public void faults(Faults next) {
+  public void injectFaults(Faults next) {
     faults = next;
   }
 
   /** Nothing fails any more, and there is room. */
-  public void well() {
+  public void clearFaults() {
     faults = (op, path) -> {};
     free = SIZE;
   }
 
-  public long free() {
+  public long freeBytes() {
     return free;
   }
 
   /** How many more bytes files can grow by. */
-  public void free(long bytes) {
+  public void setFreeBytes(long bytes) {
     free = bytes;
   }
 
@@ -262,10 +262,10 @@ public final class SimulatedDisk {
     Node copied = new Node(node.file == null ? null : new File());
     if (node.file != null) {
       copied.file.content = node.file.content.clone();
-      copied.file.forced = copied.file.content.clone();
+      copied.file.flushed = copied.file.content.clone();
     }
     node.entries.forEach((name, child) -> copied.entries.put(name, copy(child)));
-    copied.force();
+    copied.flush();
     return copied;
   }
 

@@ -34,12 +34,12 @@ final class SimulatedFileStore extends FileStore {
 
   @Override
   public long getUsableSpace() {
-    return disk.free();
+    return disk.freeBytes();
   }
 
   @Override
   public long getUnallocatedSpace() {
-    return disk.free();
+    return disk.freeBytes();
   }
 
   @Override

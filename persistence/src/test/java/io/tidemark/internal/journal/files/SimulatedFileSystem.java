@@ -158,13 +158,13 @@ final class SimulatedFileSystem extends FileSystem {
 
     @Override
     public void checkAccess(Path path, AccessMode... modes) throws IOException {
-      disk.node(Op.LOOK, path);
+      disk.node(Op.STAT, path);
     }
 
     @Override
     public <A extends BasicFileAttributes> A readAttributes(
         Path path, Class<A> type, LinkOption... options) throws IOException {
-      return type.cast(new Attributes(disk.node(Op.LOOK, path)));
+      return type.cast(new Attributes(disk.node(Op.STAT, path)));
     }
 
     @Override

@@ -1,18 +1,18 @@
 package io.tidemark.internal.journal.files;
 
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import org.junit.jupiter.api.condition.OS;
-import org.junit.jupiter.api.condition.EnabledOnOs;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
+import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 class WindowsFilesTest {
   @Test
@@ -33,11 +33,11 @@ class WindowsFilesTest {
                 }));
   }
 
-@Test
-@EnabledOnOs(OS.WINDOWS)
-void creating_a_directory_on_a_missing_drive_fails_with_an_io_exception() {
-Path drive = Path.of("Q:\\");
-assumeFalse(Files.exists(drive));
-assertThrows(IOException.class, () -> DurableFiles.createDirectory(drive.resolve("data")));
-}
+  @Test
+  @EnabledOnOs(OS.WINDOWS)
+  void creating_a_directory_on_a_missing_drive_fails_with_an_io_exception() {
+    Path drive = Path.of("Q:\\");
+    assumeFalse(Files.exists(drive));
+    assertThrows(IOException.class, () -> DurableFiles.createDirectory(drive.resolve("data")));
+  }
 }

@@ -34,16 +34,16 @@ class DeletionTest {
   @TempDir Path directory;
 
   @BeforeAll
-  static void silence() {
-    QuietLogs.begin();
+  static void muteLogging() {
+    QuietLogs.mute();
   }
 
   @AfterAll
-  static void speak() {
-    QuietLogs.end();
+  static void restoreLogging() {
+    QuietLogs.restore();
   }
 
-  private static void fill(LogFixture fixture) throws IOException {
+  private static void fill(SegmentLogFixture fixture) throws IOException {
     for (int i = 1; i <= EVENTS; i++) {
       fixture.commit("a", i, EVENT);
     }
@@ -56,18 +56,18 @@ class DeletionTest {
     int changes = 0;
     for (; !finished; changes++) {
       SimulatedDisk disk = new SimulatedDisk();
-      LogFixture fixture = new LogFixture(disk.path("/journal"));
+      SegmentLogFixture fixture = new SegmentLogFixture(disk.path("/journal"));
       fill(fixture);
       finished = deleteAll(fixture, disk, changes);
       for (long seed = 0; seed < 10; seed++) {
         Random random = new Random(seed);
         SimulatedDisk left = disk.afterPowerLoss(random::nextInt);
-        LogFixture after = new LogFixture(left.path("/journal"));
+        SegmentLogFixture after = new SegmentLogFixture(left.path("/journal"));
         String context = "changes " + changes + " seed " + seed;
 
         assertEquals(EVENTS, after.log("a").recover(), context);
 
-        LogFixture.delete(after.log("a"), EVENTS);
+        SegmentLogFixture.delete(after.log("a"), EVENTS);
         assertEquals(0, segments(left), context);
         after.restart();
         assertEquals(EVENTS, after.log("a").recover(), context);
@@ -78,21 +78,21 @@ class DeletionTest {
     assertThat(changes).as("only " + changes + " changes").isGreaterThan(5);
   }
 
-  private static boolean deleteAll(LogFixture fixture, SimulatedDisk disk, int changes) {
+  private static boolean deleteAll(SegmentLogFixture fixture, SimulatedDisk disk, int changes) {
     int[] left = {changes};
-    disk.faults(
+    disk.injectFaults(
         (op, path) -> {
-          if (op != Op.LOOK && op != Op.READ && op != Op.OPEN && left[0]-- <= 0) {
+          if (op != Op.STAT && op != Op.READ && op != Op.OPEN && left[0]-- <= 0) {
             throw new IOException("The power is off");
           }
         });
     try {
-      LogFixture.delete(fixture.log("a"), EVENTS);
+      SegmentLogFixture.delete(fixture.log("a"), EVENTS);
       return true;
     } catch (IOException e) {
       return false;
     } finally {
-      disk.well();
+      disk.clearFaults();
     }
   }
 
@@ -103,17 +103,17 @@ class DeletionTest {
   @Test
   void deleted_segments_left_by_a_crash_are_removed_at_the_next_start() throws IOException {
     SimulatedDisk disk = new SimulatedDisk();
-    LogFixture fixture = new LogFixture(disk.path("/journal"));
+    SegmentLogFixture fixture = new SegmentLogFixture(disk.path("/journal"));
     fill(fixture);
     assertThat(segments(disk)).isGreaterThan(2);
-    disk.faults(
+    disk.injectFaults(
         (op, path) -> {
           if (op == Op.DELETE) {
             throw new IOException("The power is off");
           }
         });
-    assertThrows(IOException.class, () -> LogFixture.delete(fixture.log("a"), EVENTS));
-    disk.well();
+    assertThrows(IOException.class, () -> SegmentLogFixture.delete(fixture.log("a"), EVENTS));
+    disk.clearFaults();
 
     fixture.restart();
 
@@ -124,17 +124,17 @@ class DeletionTest {
   @Test
   void segment_files_are_deleted_without_holding_the_logs_lock() throws IOException {
     SimulatedDisk disk = new SimulatedDisk();
-    LogFixture fixture = new LogFixture(disk.path("/journal"));
+    SegmentLogFixture fixture = new SegmentLogFixture(disk.path("/journal"));
     fill(fixture);
     List<Boolean> locked = new ArrayList<>();
-    disk.faults(
+    disk.injectFaults(
         (op, path) -> {
           if (op == Op.DELETE) {
             locked.add(Thread.holdsLock(fixture.log("a")));
           }
         });
 
-    LogFixture.delete(fixture.log("a"), EVENTS);
+    SegmentLogFixture.delete(fixture.log("a"), EVENTS);
 
     assertThat(locked.size()).isGreaterThan(2);
     assertFalse(locked.contains(true));
@@ -144,14 +144,14 @@ class DeletionTest {
   @Test
   void a_write_is_not_blocked_while_a_deletion_flushes_the_log_checkpoint() throws Exception {
     SimulatedDisk disk = new SimulatedDisk();
-    LogFixture fixture = new LogFixture(disk.path("/journal"));
+    SegmentLogFixture fixture = new SegmentLogFixture(disk.path("/journal"));
     fill(fixture);
-    CountDownLatch forcing = new CountDownLatch(1);
+    CountDownLatch flushing = new CountDownLatch(1);
     CountDownLatch written = new CountDownLatch(1);
-    disk.faults(
+    disk.injectFaults(
         (op, path) -> {
-          if (op == Op.FORCE && path.toString().contains(LogCheckpoint.FILE)) {
-            forcing.countDown();
+          if (op == Op.FLUSH && path.toString().contains(LogCheckpoint.FILE)) {
+            flushing.countDown();
             await(written);
           }
         });
@@ -164,7 +164,7 @@ class DeletionTest {
                 throw new UncheckedIOException(e);
               }
             });
-    await(forcing);
+    await(flushing);
 
     fixture.write("a", EVENTS + 1, "quick");
 
@@ -187,21 +187,21 @@ class DeletionTest {
   void deleting_an_empty_segment_spares_a_new_segment_with_the_same_first_entry()
       throws IOException {
     SimulatedDisk disk = new SimulatedDisk();
-    LogFixture fixture = new LogFixture(disk.path("/journal"));
+    SegmentLogFixture fixture = new SegmentLogFixture(disk.path("/journal"));
     fixture.commit("a", 1, "one");
-    disk.faults(
+    disk.injectFaults(
         (op, path) -> {
           if (op == Op.WRITE
-              && SegmentFiles.firstSequenceNrIn(path) == 2
+              && SegmentFiles.firstSequenceNrOf(path) == 2
               && path.toString().endsWith(SegmentFiles.SUFFIX)) {
             throw new IOException("No space left on device");
           }
         });
     assertThrows(IOException.class, () -> fixture.commit("a", 2, "x".repeat(5_000)));
-    disk.well();
+    disk.clearFaults();
     assertEquals(1, fixture.log("a").recover());
     boolean[] meanwhile = {false};
-    disk.faults(
+    disk.injectFaults(
         (op, path) -> {
           if (op == Op.DELETE && path.toString().endsWith(SegmentFiles.SUFFIX) && !meanwhile[0]) {
             meanwhile[0] = true;
@@ -209,9 +209,9 @@ class DeletionTest {
           }
         });
 
-    LogFixture.delete(fixture.log("a"), 1);
+    SegmentLogFixture.delete(fixture.log("a"), 1);
 
-    disk.well();
+    disk.clearFaults();
     assertTrue(meanwhile[0]);
     fixture.restart();
     assertEquals(2, fixture.log("a").recover());
@@ -220,13 +220,13 @@ class DeletionTest {
 
   @Test
   void deleting_entries_frees_disk_space() throws IOException {
-    LogFixture fixture = new LogFixture(directory);
+    SegmentLogFixture fixture = new SegmentLogFixture(directory);
     fill(fixture);
     long full = bytes();
 
-    LogFixture.delete(fixture.log("a"), EVENTS / 2);
+    SegmentLogFixture.delete(fixture.log("a"), EVENTS / 2);
     long half = bytes();
-    LogFixture.delete(fixture.log("a"), EVENTS);
+    SegmentLogFixture.delete(fixture.log("a"), EVENTS);
 
     assertThat(half).as(half + " of " + full + " bytes").isLessThan(full);
     assertThat(bytes()).as(bytes() + " bytes").isLessThan(100);
@@ -244,7 +244,7 @@ class DeletionTest {
 
   @Test
   void an_open_log_whose_folder_is_removed_does_not_restart_empty() throws IOException {
-    LogFixture fixture = new LogFixture(directory);
+    SegmentLogFixture fixture = new SegmentLogFixture(directory);
     fill(fixture);
     try (Stream<Path> files = Files.list(directory.resolve("a"))) {
       for (Path file : files.toList()) {
@@ -270,16 +270,16 @@ class DeletionTest {
   @Test
   void late_operations_on_a_removed_log_do_not_affect_a_new_log_with_the_same_persistence_id(
       @TempDir Path journal, @TempDir Path away) throws IOException {
-    LogFixture logs = new LogFixture(journal);
+    SegmentLogFixture logs = new SegmentLogFixture(journal);
     logs.commit("a", 1, "old");
     SegmentLog old = logs.log("a");
 
     logs.logs().remove("a", () -> Files.move(old.folder(), away.resolve("a")));
-    assertEquals(0, logs.logs().files().size());
+    assertEquals(0, logs.logs().fileHandles().size());
     assertEquals("", Files.readString(journal.resolve(LogFolderManifest.FILE)));
     logs.commit("a", 1, "new");
-    LogFixture.delete(old, 1);
-    old.settle();
+    SegmentLogFixture.delete(old, 1);
+    old.flushOrRecover();
 
     assertThrows(WriteRejectedException.class, () -> old.append(logs.entries("a", 2, "x"), true));
     logs.restart();

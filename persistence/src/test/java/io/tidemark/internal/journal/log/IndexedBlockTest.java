@@ -7,7 +7,7 @@ import io.tidemark.common.StorageMetrics;
 import io.tidemark.internal.journal.segment.IndexFile;
 import io.tidemark.internal.journal.segment.SegmentFiles;
 import io.tidemark.internal.journal.segment.SegmentSizes;
-import io.tidemark.internal.log.CleanedRange;
+import io.tidemark.internal.log.CompactedRange;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogFixtures;
 import io.tidemark.internal.log.LogState;
@@ -90,7 +90,7 @@ class IndexedBlockTest {
       add(new LogEvent.BatchesAppended(RecordBatches.join(batches), 0));
       expected.addAll(batches);
       // A truncation would abort a running compaction pass.
-      if (random.nextInt(20) == 0 && state.cleaning().running() == null) {
+      if (random.nextInt(20) == 0 && state.compaction().runningPass() == null) {
         add(new LogEvent.LogTruncated(expected.remove(expected.size() - 1).baseOffset()));
       } else if (random.nextInt(5) == 0) {
         add(new LogEvent.HighWatermarkCheckpointed(0));
@@ -101,7 +101,7 @@ class IndexedBlockTest {
   private void assertEachRecordTakesOneSmallRead() throws IOException {
     for (RecordBatch batch : expected) {
       for (Record record : batch.records()) {
-        OffsetSearch search = OffsetSearch.in(state, record.offset());
+        OffsetSearch search = OffsetSearch.of(state, record.offset());
         IndexedBlock block = IndexedBlock.find(logs.log(ID).view(), search);
         assertThat(block.row().length()).isLessThanOrEqualTo(16 << 10);
         assertThat(block.read(search).records()).contains(record);
@@ -110,7 +110,9 @@ class IndexedBlockTest {
   }
 
   private List<Path> indexFiles() throws IOException {
-    return LogFixture.segmentsIn(logs.folder(ID)).stream().map(SegmentFiles::indexOf).toList();
+    return SegmentLogFixture.segmentsIn(logs.folder(ID)).stream()
+        .map(SegmentFiles::indexFileOf)
+        .toList();
   }
 
   @Test
@@ -120,16 +122,16 @@ class IndexedBlockTest {
     List<RecordBatch> copies =
         expected.stream().map(it -> batch(it.baseOffset(), it.recordCount())).toList();
     long end = state.endOffset();
-    add(new LogEvent.CleaningStarted(false));
+    add(new LogEvent.CompactionStarted(false));
     append(100);
     for (RecordBatch copy : copies) {
-      add(new LogEvent.BatchesCleaned(new ParsedBatches(copy.buffer()), 0, null));
+      add(new LogEvent.BatchesCompacted(new ParsedBatches(copy.buffer()), 0, null));
       append(random.nextInt(5) / 4);
     }
     assertEachRecordTakesOneSmallRead();
 
-    var range = new CleanedRange(0, end, end, end, 0, CleanedRange.Tombstones.NONE);
-    add(new LogEvent.BatchesCleaned(new ParsedBatches(ByteBuffer.allocate(0)), 0, range));
+    var range = new CompactedRange(0, end, end, end, 0, CompactedRange.Tombstones.NONE);
+    add(new LogEvent.BatchesCompacted(new ParsedBatches(ByteBuffer.allocate(0)), 0, range));
     Collections.copy(expected, copies);
 
     assertEachRecordTakesOneSmallRead();
@@ -148,7 +150,7 @@ class IndexedBlockTest {
       switch (fault) {
         case "missing" -> Files.delete(index);
         case "outdated" -> Files.write(indexFiles().get(0), early);
-        case "damaged" -> LogFixture.damage(index, random.nextLong(Files.size(index)));
+        case "damaged" -> SegmentLogFixture.damage(index, random.nextLong(Files.size(index)));
         case "cut off" -> Files.write(index, Arrays.copyOf(Files.readAllBytes(index), 50));
         case "foreign" -> Files.write(index, early);
         default -> assertThat(index).exists();
@@ -170,7 +172,7 @@ class IndexedBlockTest {
     assertEachRecordTakesOneSmallRead();
     Path index = indexFiles().get(1);
     for (int i = 0; i < 30; i++) {
-      LogFixture.damage(index, random.nextLong(Files.size(index)));
+      SegmentLogFixture.damage(index, random.nextLong(Files.size(index)));
     }
 
     BatchReader reader = new BatchReader(logs, ID);
@@ -187,13 +189,13 @@ class IndexedBlockTest {
   @Test
   void index_rows_of_entries_lost_in_a_power_loss_are_discarded() throws IOException {
     append(200);
-    Path segment = LogFixture.segmentsIn(logs.folder(ID)).get(0);
+    Path segment = SegmentLogFixture.segmentsIn(logs.folder(ID)).get(0);
     byte[] flushed = Files.readAllBytes(segment);
     LogState before = state;
     int batches = expected.size();
     append(100);
-    IndexFile.write(logs.log(ID).segments().last(), logs.log(ID).view().failures());
-    logs.files().close();
+    IndexFile.write(logs.log(ID).segments().lastSegment(), logs.log(ID).view().failures());
+    logs.fileHandles().close();
     Files.write(segment, flushed);
     state = before;
     expected.subList(batches, expected.size()).clear();

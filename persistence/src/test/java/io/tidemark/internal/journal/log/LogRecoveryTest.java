@@ -22,11 +22,11 @@ class LogRecoveryTest {
   private static final String BIG = "x".repeat(700);
 
   @TempDir Path directory;
-  private LogFixture fixture;
+  private SegmentLogFixture fixture;
 
   @BeforeEach
   void open() throws IOException {
-    fixture = new LogFixture(directory);
+    fixture = new SegmentLogFixture(directory);
   }
 
   private Path onlySegment() throws IOException {
@@ -39,12 +39,12 @@ class LogRecoveryTest {
     fixture.commit("a", 1, "one");
     fixture.write("a", 2, "two");
     Path segment = onlySegment();
-    LogFixture.damage(segment, LogFixture.entryPositions(segment).get(1) + 60);
+    SegmentLogFixture.damage(segment, SegmentLogFixture.entryPositions(segment).get(1) + 60);
 
     fixture.restart();
 
     assertEquals(1, fixture.log("a").recover());
-    assertThat(fixture.logs().cutBytes()).isGreaterThan(0);
+    assertThat(fixture.logs().truncatedBytes()).isGreaterThan(0);
     fixture.commit("a", 2, "other");
     assertEquals(List.of("1=one", "2=other"), fixture.read("a", 1));
   }
@@ -56,7 +56,7 @@ class LogRecoveryTest {
     fixture.restart();
 
     assertEquals(1, fixture.log("a").recover());
-    assertEquals(0, fixture.logs().cutBytes());
+    assertEquals(0, fixture.logs().truncatedBytes());
   }
 
   @Test
@@ -83,9 +83,9 @@ class LogRecoveryTest {
     fixture.write("a", 2, "two");
     fixture.write("a", 3, "old");
     Path segment = onlySegment();
-    List<Integer> positions = LogFixture.entryPositions(segment);
+    List<Integer> positions = SegmentLogFixture.entryPositions(segment);
     byte[] before = Files.readAllBytes(segment);
-    LogFixture.damage(segment, positions.get(1) + 60);
+    SegmentLogFixture.damage(segment, positions.get(1) + 60);
     fixture.restart();
     assertEquals(1, fixture.log("a").recover());
 
@@ -104,7 +104,7 @@ class LogRecoveryTest {
     fixture.commit("a", 1, "one");
     fixture.write("a", 2, "two", "three", "four");
     Path segment = onlySegment();
-    LogFixture.damage(segment, LogFixture.entryPositions(segment).get(3) + 60);
+    SegmentLogFixture.damage(segment, SegmentLogFixture.entryPositions(segment).get(3) + 60);
 
     fixture.restart();
 
@@ -120,8 +120,8 @@ class LogRecoveryTest {
       fixture.commit("b", i, "entry");
     }
     Path segment = onlySegment();
-    int position = LogFixture.entryPositions(segment).get(1);
-    LogFixture.damage(segment, position + 60);
+    int position = SegmentLogFixture.entryPositions(segment).get(1);
+    SegmentLogFixture.damage(segment, position + 60);
     byte[] asDamaged = Files.readAllBytes(segment);
 
     fixture.restart();
@@ -144,7 +144,7 @@ class LogRecoveryTest {
       fixture.commit("a", i, BIG);
     }
     Path segment = fixture.segments("a").get(1);
-    LogFixture.damage(segment, LogFixture.entryPositions(segment).get(2) + 60);
+    SegmentLogFixture.damage(segment, SegmentLogFixture.entryPositions(segment).get(2) + 60);
 
     fixture.restart();
 
@@ -172,7 +172,7 @@ class LogRecoveryTest {
     fixture.commit("a", 2, "two");
     fixture.logs().close();
     Path segment = onlySegment();
-    LogFixture.damage(segment, LogFixture.entryPositions(segment).get(1) + 60);
+    SegmentLogFixture.damage(segment, SegmentLogFixture.entryPositions(segment).get(1) + 60);
 
     fixture.restart();
 
@@ -187,7 +187,7 @@ class LogRecoveryTest {
     fixture.logs().close();
     Path segment = onlySegment();
     byte[] bytes = Files.readAllBytes(segment);
-    Files.write(segment, Arrays.copyOf(bytes, LogFixture.entryPositions(segment).get(1)));
+    Files.write(segment, Arrays.copyOf(bytes, SegmentLogFixture.entryPositions(segment).get(1)));
 
     fixture.restart();
 
@@ -201,8 +201,8 @@ class LogRecoveryTest {
     fixture.log("a").checkpoint();
     fixture.commit("a", 3, "three");
     Path segment = onlySegment();
-    List<Integer> positions = LogFixture.entryPositions(segment);
-    LogFixture.damage(segment, positions.get(0) + 60);
+    List<Integer> positions = SegmentLogFixture.entryPositions(segment);
+    SegmentLogFixture.damage(segment, positions.get(0) + 60);
 
     fixture.restart();
 
@@ -217,7 +217,7 @@ class LogRecoveryTest {
     }
     fixture.log("a").checkpoint();
     List<Path> segments = fixture.segments("a");
-    LogFixture.damage(SegmentFiles.indexOf(segments.get(segments.size() - 1)), 40);
+    SegmentLogFixture.damage(SegmentFiles.indexFileOf(segments.get(segments.size() - 1)), 40);
 
     fixture.restart();
 
@@ -234,7 +234,7 @@ class LogRecoveryTest {
     }
     assertEquals(2, fixture.segments("a").size());
     Path first = fixture.segments("a").get(0);
-    LogFixture.damage(first, LogFixture.entryPositions(first).get(2) + 60);
+    SegmentLogFixture.damage(first, SegmentLogFixture.entryPositions(first).get(2) + 60);
 
     fixture.restart();
 
@@ -250,13 +250,13 @@ class LogRecoveryTest {
     fixture.commit("a", 1, "one");
     Path segment = onlySegment();
     Path movedAway = segment.resolveSibling("moved");
-    fixture.logs().files().forget(segment);
+    fixture.logs().fileHandles().evict(segment);
     Files.move(segment, movedAway);
     assertThrows(IOException.class, () -> fixture.write("a", 2, "two"));
     Files.move(movedAway, segment);
 
     assertThrows(WriteRejectedException.class, () -> fixture.write("a", 2, "two"));
-    assertThrows(WriteRejectedException.class, () -> fixture.log("a").force());
+    assertThrows(WriteRejectedException.class, () -> fixture.log("a").flush());
 
     assertEquals(1, fixture.log("a").recover());
     fixture.commit("a", 2, "two");
@@ -268,7 +268,7 @@ class LogRecoveryTest {
       throws IOException {
     fixture.write("a", 1, "lost");
     Path segment = onlySegment();
-    LogFixture.damage(segment, LogFixture.entryPositions(segment).get(0) + 60);
+    SegmentLogFixture.damage(segment, SegmentLogFixture.entryPositions(segment).get(0) + 60);
     fixture.restart();
     assertEquals(0, fixture.log("a").recover());
 
@@ -284,7 +284,7 @@ class LogRecoveryTest {
     fixture.commit("a", 1, "one");
     fixture.write("a", 2, BIG.repeat(10));
     Path second = fixture.segments("a").get(1);
-    LogFixture.damage(second, LogFixture.entryPositions(second).get(0) + 60);
+    SegmentLogFixture.damage(second, SegmentLogFixture.entryPositions(second).get(0) + 60);
     fixture.restart();
     assertEquals(1, fixture.log("a").recover());
     fixture.log("a").checkpoint();
@@ -305,7 +305,7 @@ class LogRecoveryTest {
     }
     Path oldest = fixture.segments("a").get(0);
     byte[] content = Files.readAllBytes(oldest);
-    LogFixture.delete(fixture.log("a"), 20);
+    SegmentLogFixture.delete(fixture.log("a"), 20);
     Files.write(oldest, content);
 
     fixture.restart();
@@ -323,13 +323,13 @@ class LogRecoveryTest {
     fixture.write("a", 2, "two");
     Path segment = onlySegment();
     Path movedAway = segment.resolveSibling("moved");
-    fixture.logs().files().forget(segment);
+    fixture.logs().fileHandles().evict(segment);
     Files.move(segment, movedAway);
-    assertThrows(IOException.class, () -> fixture.log("a").force());
+    assertThrows(IOException.class, () -> fixture.log("a").flush());
     Files.move(movedAway, segment);
 
     assertEquals(List.of("1=one"), fixture.read("a", 1));
-    assertThrows(WriteRejectedException.class, () -> fixture.log("a").force());
+    assertThrows(WriteRejectedException.class, () -> fixture.log("a").flush());
     assertThrows(WriteRejectedException.class, () -> fixture.write("a", 3, "three"));
 
     assertEquals(2, fixture.log("a").recover());

@@ -22,7 +22,7 @@ class LogViewTest {
   void reading_is_safe_while_the_log_is_written_rolled_and_deleted() throws Exception {
     long seed = System.nanoTime();
     System.out.println("LogViewTest seed " + seed);
-    LogFixture fixture = new LogFixture(directory);
+    SegmentLogFixture fixture = new SegmentLogFixture(directory);
     AtomicLong acknowledged = new AtomicLong();
     CompletableFuture<Void> reader =
         CompletableFuture.runAsync(() -> readUntilTheEnd(fixture, acknowledged, new Random(seed)));
@@ -32,7 +32,7 @@ class LogViewTest {
       fixture.log("a").acknowledge(i);
       acknowledged.set(i);
       if (i % 1_000 == 0) {
-        LogFixture.delete(fixture.log("a"), i - 500);
+        SegmentLogFixture.delete(fixture.log("a"), i - 500);
       }
     }
 
@@ -40,7 +40,8 @@ class LogViewTest {
   }
 
   /** What is read begins where it was asked for or above a deletion, and has no holes but those. */
-  private static void readUntilTheEnd(LogFixture fixture, AtomicLong acknowledged, Random random) {
+  private static void readUntilTheEnd(
+      SegmentLogFixture fixture, AtomicLong acknowledged, Random random) {
     for (long seen = 0; seen < ENTRIES; ) {
       long before = acknowledged.get();
       long from = 1 + (before == 0 ? 0 : random.nextInt((int) before));

@@ -13,12 +13,12 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests work that is still in progress when a damaged log is moved to the quarantine. */
 class SegmentLogResetTest {
   @TempDir Path directory;
-  private LogFixture fixture;
+  private SegmentLogFixture fixture;
   private SegmentLog log;
 
   @BeforeEach
   void createLog() throws IOException {
-    fixture = new LogFixture(directory.resolve("journal"));
+    fixture = new SegmentLogFixture(directory.resolve("journal"));
     fixture.commit("a", 1, "one");
     log = fixture.log("a");
   }
@@ -29,7 +29,7 @@ class SegmentLogResetTest {
 
     quarantine();
 
-    assertFalse(log.removeDeleted());
+    assertFalse(log.removeDeletedSegment());
   }
 
   @Test
@@ -39,7 +39,7 @@ class SegmentLogResetTest {
 
     quarantine();
 
-    assertThrows(WriteRejectedException.class, log::forceNames);
+    assertThrows(WriteRejectedException.class, log::flushDirectoryEntries);
     assertFalse(log.hasFailed());
   }
 

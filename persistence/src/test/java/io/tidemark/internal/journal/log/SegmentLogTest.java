@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.internal.journal.directory.LogFolderManifest;
-import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,11 +20,11 @@ class SegmentLogTest {
   private static final String BIG = "x".repeat(700);
 
   @TempDir Path directory;
-  private LogFixture fixture;
+  private SegmentLogFixture fixture;
 
   @BeforeEach
   void open() throws IOException {
-    fixture = new LogFixture(directory);
+    fixture = new SegmentLogFixture(directory);
   }
 
   @Test
@@ -56,7 +55,7 @@ class SegmentLogTest {
     fixture.write("a", 1, "one");
     assertFalse(Files.exists(directory.resolve(LogFolderManifest.FILE)));
 
-    fixture.log("a").force();
+    fixture.log("a").flush();
 
     assertEquals("a\n", Files.readString(directory.resolve(LogFolderManifest.FILE)));
   }
@@ -98,10 +97,11 @@ class SegmentLogTest {
       throws IOException {
     fixture.commit("a", 1, "one");
 
-    WriteRejectedException refused =
+    WriteRejectedException rejection =
         assertThrows(WriteRejectedException.class, () -> fixture.write("a", 3, "three"));
 
-    assertTrue(refused.getMessage().contains("expects sequence number 2"), refused.getMessage());
+    assertTrue(
+        rejection.getMessage().contains("expects sequence number 2"), rejection.getMessage());
     fixture.commit("a", 2, "two");
     assertEquals(List.of("1=one", "2=two"), fixture.read("a", 1));
   }
@@ -109,7 +109,7 @@ class SegmentLogTest {
   @Test
   void a_rejected_event_uses_up_its_sequence_number() throws IOException {
     fixture.commit("a", 1, "one");
-    fixture.log("a").append(LogFixture.rejectedWrite("a", 2), true);
+    fixture.log("a").append(SegmentLogFixture.rejectedWrite("a", 2), true);
     fixture.commit("a", 3, "three");
 
     fixture.restart();
@@ -125,7 +125,7 @@ class SegmentLogTest {
     }
     int before = fixture.segments("a").size();
 
-    LogFixture.delete(fixture.log("a"), 30);
+    SegmentLogFixture.delete(fixture.log("a"), 30);
 
     assertThat(fixture.segments("a").size()).isLessThan(before);
     assertEquals("31=" + BIG, fixture.read("a", 1).get(0));
@@ -140,7 +140,7 @@ class SegmentLogTest {
       fixture.commit("a", i, BIG);
     }
 
-    LogFixture.delete(fixture.log("a"), Long.MAX_VALUE);
+    SegmentLogFixture.delete(fixture.log("a"), Long.MAX_VALUE);
 
     assertEquals(List.of(), fixture.segments("a"));
     fixture.restart();
@@ -152,7 +152,7 @@ class SegmentLogTest {
 
   @Test
   void a_deletion_beyond_the_end_of_an_empty_log_does_not_affect_later_writes() throws IOException {
-    LogFixture.delete(fixture.log("a"), 5);
+    SegmentLogFixture.delete(fixture.log("a"), 5);
     assertEquals(0, fixture.log("a").recover());
 
     fixture.commit("a", 1, "one");
@@ -169,7 +169,7 @@ class SegmentLogTest {
     for (int i = 0; i < 50; i++) {
       assertEquals(List.of("1=one"), fixture.read("id-" + i, 1));
     }
-    assertThat(fixture.logs().files().size()).isLessThanOrEqualTo(8);
+    assertThat(fixture.logs().fileHandles().size()).isLessThanOrEqualTo(8);
   }
 
   @Test

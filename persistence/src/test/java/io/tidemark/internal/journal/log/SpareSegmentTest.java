@@ -31,8 +31,8 @@ class SpareSegmentTest {
   /** A log is large from its second segment on. */
   private static final SegmentSizes SIZES = new SegmentSizes(4096, 64 * 1024);
 
-  private static final int SECOND = 8192;
-  private static final int THIRD = 16 * 1024;
+  private static final int SECOND_SEGMENT_BYTES = 8192;
+  private static final int THIRD_SEGMENT_BYTES = 16 * 1024;
 
   private final SimulatedDisk disk = new SimulatedDisk();
   private final Path journal = disk.path("/journal");
@@ -54,9 +54,9 @@ class SpareSegmentTest {
   }
 
   private void write() throws IOException {
-    logs.log(ID).append(LogFixture.encoded(ID, written + 1, PAYLOAD), true);
+    logs.log(ID).append(SegmentLogFixture.encoded(ID, written + 1, PAYLOAD), true);
     written++;
-    logs.log(ID).acknowledge(logs.log(ID).force());
+    logs.log(ID).acknowledge(logs.log(ID).flush());
   }
 
   private List<Path> segments() throws IOException {
@@ -74,8 +74,10 @@ class SpareSegmentTest {
   /** Into the second half of the second segment, with room for more. */
   private void halfFill() throws IOException {
     writeUntilSegments(2);
-    int each = LogFixture.encoded(ID, 1, PAYLOAD).size();
-    for (int bytes = SegmentHeader.SIZE + each; bytes <= SECOND / 2 + each; bytes += each) {
+    int each = SegmentLogFixture.encoded(ID, 1, PAYLOAD).sizeInBytes();
+    for (int bytes = SegmentHeader.SIZE + each;
+        bytes <= SECOND_SEGMENT_BYTES / 2 + each;
+        bytes += each) {
       write();
     }
     assertEquals(2, segments().size());
@@ -85,7 +87,7 @@ class SpareSegmentTest {
     return disk.files().get(file.toString());
   }
 
-  private void assertAllThere() throws IOException {
+  private void assertAllEntriesReadable() throws IOException {
     List<String> read = new ArrayList<>();
     logs.read(ID, 1, (number, payload) -> read.add(StandardCharsets.UTF_8.decode(payload) + ""));
     assertEquals(written, read.size());
@@ -103,7 +105,7 @@ class SpareSegmentTest {
     assertFalse(DurableFiles.exists(spare), "made by the writer");
     background.runAll();
 
-    assertArrayEquals(new byte[THIRD], content(spare));
+    assertArrayEquals(new byte[THIRD_SEGMENT_BYTES], content(spare));
   }
 
   @Test
@@ -112,7 +114,7 @@ class SpareSegmentTest {
     halfFill();
     background.runAll();
     List<String> touched = new ArrayList<>();
-    disk.faults(
+    disk.injectFaults(
         (op, path) -> {
           if (path.toString().endsWith(".seg.next")) {
             touched.add(op.name());
@@ -123,26 +125,26 @@ class SpareSegmentTest {
 
     assertEquals(List.of("OPEN", "WRITE", "MOVE"), touched);
     assertFalse(DurableFiles.exists(spare));
-    assertEquals(THIRD, content(segments().get(2)).length);
-    assertAllThere();
+    assertEquals(THIRD_SEGMENT_BYTES, content(segments().get(2)).length);
+    assertAllEntriesReadable();
     writeUntilSegments(4);
-    assertAllThere();
+    assertAllEntriesReadable();
     open(background);
-    assertAllThere();
+    assertAllEntriesReadable();
   }
 
   @Test
   void the_writer_does_not_wait_for_an_unfinished_spare() throws IOException {
     halfFill();
     writeUntilSegments(3);
-    assertAllThere();
+    assertAllEntriesReadable();
 
     background.runAll();
     writeUntilSegments(5);
 
-    assertAllThere();
+    assertAllEntriesReadable();
     open(background);
-    assertAllThere();
+    assertAllEntriesReadable();
   }
 
   @Test
@@ -154,12 +156,12 @@ class SpareSegmentTest {
     open(background);
 
     assertFalse(DurableFiles.exists(spare));
-    assertAllThere();
+    assertAllEntriesReadable();
     write();
     background.runAll();
     assertTrue(DurableFiles.exists(spare));
     writeUntilSegments(4);
-    assertAllThere();
+    assertAllEntriesReadable();
   }
 
   @Test
@@ -167,7 +169,7 @@ class SpareSegmentTest {
     halfFill();
     background.runAll();
 
-    LogFixture.delete(logs.log(ID), written);
+    SegmentLogFixture.delete(logs.log(ID), written);
 
     assertFalse(DurableFiles.exists(spare));
     assertEquals(List.of(), segments());
@@ -176,7 +178,7 @@ class SpareSegmentTest {
   @Test
   void a_spare_created_while_the_log_is_emptied_is_removed() throws IOException {
     halfFill();
-    LogFixture.delete(logs.log(ID), written);
+    SegmentLogFixture.delete(logs.log(ID), written);
 
     background.runAll();
 
@@ -187,9 +189,9 @@ class SpareSegmentTest {
 
   @Test
   void the_log_continues_when_no_spare_can_be_created() throws IOException {
-    disk.faults(
+    disk.injectFaults(
         (op, path) -> {
-          if (path.equals(spare) && op != Op.LOOK && op != Op.DELETE) {
+          if (path.equals(spare) && op != Op.STAT && op != Op.DELETE) {
             throw new IOException("Input/output error");
           }
         });
@@ -197,10 +199,10 @@ class SpareSegmentTest {
     background.runAll();
     writeUntilSegments(4);
 
-    assertAllThere();
-    disk.well();
+    assertAllEntriesReadable();
+    disk.clearFaults();
     open(background);
-    assertAllThere();
+    assertAllEntriesReadable();
   }
 
   @Test
@@ -210,19 +212,20 @@ class SpareSegmentTest {
     background.runAll();
     writeUntilSegments(4);
 
-    assertAllThere();
+    assertAllEntriesReadable();
     open(background);
-    assertAllThere();
+    assertAllEntriesReadable();
   }
 
   @Test
   void an_existing_spare_file_with_old_content_is_zeroed_before_use() throws IOException {
     halfFill();
-    DurableFiles.replace(spare, LogFixture.encoded(ID, 1, "old".repeat(THIRD)).bytes());
+    DurableFiles.replace(
+        spare, SegmentLogFixture.encoded(ID, 1, "old".repeat(THIRD_SEGMENT_BYTES)).bytes());
 
     background.runAll();
 
-    assertArrayEquals(new byte[THIRD], content(spare));
+    assertArrayEquals(new byte[THIRD_SEGMENT_BYTES], content(spare));
   }
 
   @Test
@@ -234,7 +237,7 @@ class SpareSegmentTest {
         });
     writeUntilSegments(4);
 
-    assertAllThere();
+    assertAllEntriesReadable();
   }
 
   @Test
@@ -243,7 +246,7 @@ class SpareSegmentTest {
     background.runAll();
     Path leftOver = folder.resolve("0.seg.next");
     DurableFiles.openOrCreate(leftOver).close();
-    disk.faults(
+    disk.injectFaults(
         (op, path) -> {
           if (op == Op.DELETE && path.equals(leftOver)) {
             Files.delete(spare);
@@ -252,7 +255,7 @@ class SpareSegmentTest {
 
     open(background);
 
-    assertAllThere();
+    assertAllEntriesReadable();
   }
 
   @Test
@@ -260,16 +263,16 @@ class SpareSegmentTest {
       throws IOException {
     halfFill();
     SegmentLog log = logs.log(ID);
-    disk.faults(
+    disk.injectFaults(
         (op, path) -> {
           if (op == Op.WRITE && path.toString().endsWith(SegmentFiles.SUFFIX)) {
             throw new IOException("Input/output error");
           }
         });
     try {
-      log.append(LogFixture.encoded(ID, written + 1, PAYLOAD), true);
+      log.append(SegmentLogFixture.encoded(ID, written + 1, PAYLOAD), true);
     } catch (IOException e) {
-      disk.well();
+      disk.clearFaults();
     }
 
     assertEquals(written, log.recover());
@@ -279,8 +282,8 @@ class SpareSegmentTest {
     background.runAll();
     writeUntilSegments(5);
 
-    assertAllThere();
+    assertAllEntriesReadable();
     open(background);
-    assertAllThere();
+    assertAllEntriesReadable();
   }
 }

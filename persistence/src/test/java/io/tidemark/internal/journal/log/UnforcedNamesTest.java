@@ -26,7 +26,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.Random;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -42,17 +41,17 @@ class UnforcedNamesTest {
   private SimulatedDisk disk = new SimulatedDisk();
 
   @BeforeAll
-  static void silence() {
-    QuietLogs.begin();
+  static void muteLogging() {
+    QuietLogs.mute();
   }
 
   @AfterAll
-  static void speak() {
-    QuietLogs.end();
+  static void restoreLogging() {
+    QuietLogs.restore();
   }
 
   private void fail(Path path, Op failing) {
-    disk.faults(
+    disk.injectFaults(
         (op, at) -> {
           if (op == failing && at.equals(path)) {
             throw new IOException("Input/output error");
@@ -73,21 +72,21 @@ class UnforcedNamesTest {
   void a_directory_whose_flush_failed_is_flushed_again_by_the_next_snapshot_save()
       throws IOException {
     Key key = new Key(1, 1);
-    for (String unforced : List.of("/", "/data", "/data/snapshots")) {
+    for (String unflushed : List.of("/", "/data", "/data/snapshots")) {
       disk = new SimulatedDisk();
-      disk.faults(
+      disk.injectFaults(
           (op, path) -> {
-            if (op == Op.DELETE || op == Op.FORCE_DIRECTORY && path.toString().equals(unforced)) {
+            if (op == Op.DELETE || op == Op.FLUSH_DIRECTORY && path.toString().equals(unflushed)) {
               throw new IOException("Input/output error");
             }
           });
       assertThrows(IOException.class, () -> snapshots().save("a", key, STATE, () -> {}));
-      disk.well();
+      disk.clearFaults();
       snapshots().save("a", key, STATE, () -> {});
 
       losePower();
 
-      assertEquals(List.of(key), snapshots().list("a"), "below " + unforced);
+      assertEquals(List.of(key), snapshots().list("a"), "below " + unflushed);
     }
   }
 
@@ -95,9 +94,9 @@ class UnforcedNamesTest {
   void a_snapshot_deletion_whose_flush_failed_is_flushed_by_the_next_attempt() throws IOException {
     Key key = new Key(1, 1);
     snapshots().save("a", key, STATE, () -> {});
-    fail(disk.path("/data/snapshots/a"), Op.FORCE_DIRECTORY);
+    fail(disk.path("/data/snapshots/a"), Op.FLUSH_DIRECTORY);
     assertThrows(IOException.class, () -> snapshots().delete("a", List.of(key)));
-    disk.well();
+    disk.clearFaults();
     snapshots().delete("a", snapshots().list("a"));
 
     losePower();
@@ -110,18 +109,18 @@ class UnforcedNamesTest {
       throws IOException {
     for (long seed = 0; seed < 50; seed++) {
       disk = new SimulatedDisk();
-      LogFixture fixture = new LogFixture(disk.path("/journal"));
+      SegmentLogFixture fixture = new SegmentLogFixture(disk.path("/journal"));
       for (int i = 1; i <= 40; i++) {
         fixture.commit("a", i, "x".repeat(700));
       }
-      fail(disk.path("/journal/a"), Op.FORCE_DIRECTORY);
-      assertThrows(IOException.class, () -> LogFixture.delete(fixture.log("a"), 30));
+      fail(disk.path("/journal/a"), Op.FLUSH_DIRECTORY);
+      assertThrows(IOException.class, () -> SegmentLogFixture.delete(fixture.log("a"), 30));
       fixture.restart();
       assertThrows(IOException.class, () -> fixture.log("a").recover());
 
       disk = disk.afterPowerLoss(new Random(seed)::nextInt);
 
-      LogFixture after = new LogFixture(disk.path("/journal"));
+      SegmentLogFixture after = new SegmentLogFixture(disk.path("/journal"));
       assertEquals(40, after.log("a").recover(), "seed " + seed);
     }
   }
@@ -129,22 +128,22 @@ class UnforcedNamesTest {
   @Test
   void later_writes_go_to_a_replacement_segment_whose_directory_flush_failed() throws IOException {
     Path folder = disk.path("/journal/a");
-    LogFixture fixture = new LogFixture(folder.getParent());
+    SegmentLogFixture fixture = new SegmentLogFixture(folder.getParent());
     fixture.commit("a", 1, "one");
-    disk.faults(
+    disk.injectFaults(
         (op, path) -> {
           if (op == Op.WRITE
-              && SegmentFiles.firstSequenceNrIn(path) == 2
+              && SegmentFiles.firstSequenceNrOf(path) == 2
               && path.toString().endsWith(SegmentFiles.SUFFIX)) {
             throw new IOException("Input/output error");
           }
         });
     assertThrows(IOException.class, () -> fixture.commit("a", 2, "x".repeat(5_000)));
-    disk.well();
+    disk.clearFaults();
     assertEquals(1, fixture.log("a").recover());
-    fail(folder, Op.FORCE_DIRECTORY);
+    fail(folder, Op.FLUSH_DIRECTORY);
     assertThrows(IOException.class, () -> fixture.commit("a", 2, "x".repeat(10_000)));
-    disk.well();
+    disk.clearFaults();
     assertEquals(1, fixture.log("a").recover());
     fixture.commit("a", 2, "two");
 
@@ -158,7 +157,7 @@ class UnforcedNamesTest {
       throws IOException {
     Path journal = disk.path("/journal");
     Path ahead = disk.path("/ahead");
-    LogFixture fixture = new LogFixture(journal);
+    SegmentLogFixture fixture = new SegmentLogFixture(journal);
     ManualExecutor background = new ManualExecutor();
     WriteAheadLog files = new WriteAheadLog(ahead.resolve("writer"), 1 << 20, background);
     GroupCommit commit =
@@ -172,17 +171,17 @@ class UnforcedNamesTest {
     commit.commit(
         List.of("a", "b").stream()
             .map(it -> List.of(fixture.entries(it, 1, "one")))
-            .map(it -> LogFixture.writeTask(it))
+            .map(it -> SegmentLogFixture.writeTask(it))
             .toList());
     Files.delete(fixture.segments("a").get(0));
-    fail(journal.resolve("a"), Op.FORCE_DIRECTORY);
-    assertThrows(IOException.class, () -> WriteAheadReplay.all(ahead, journal, () -> {}));
-    disk.well();
-    WriteAheadReplay.all(ahead, journal, () -> {});
+    fail(journal.resolve("a"), Op.FLUSH_DIRECTORY);
+    assertThrows(IOException.class, () -> WriteAheadReplay.replayAll(ahead, journal, () -> {}));
+    disk.clearFaults();
+    WriteAheadReplay.replayAll(ahead, journal, () -> {});
 
     losePower();
 
-    LogFixture after = new LogFixture(disk.path("/journal"));
+    SegmentLogFixture after = new SegmentLogFixture(disk.path("/journal"));
     assertThrows(DamagedLogException.class, () -> after.log("a").recover());
   }
 
@@ -191,12 +190,12 @@ class UnforcedNamesTest {
     Path root = disk.path("/");
     Files.createDirectory(disk.path("/data"));
     Files.createDirectory(disk.path("/data/journal"));
-    fail(root, Op.LOOK);
+    fail(root, Op.STAT);
     StorageDirectory.open(disk.path("/data"), OptionalInt.empty(), "boot").close();
     losePower();
     assertTrue(DurableFiles.exists(disk.path("/data/lock")));
 
-    disk.faults(
+    disk.injectFaults(
         (op, path) -> {
           if (path.equals(root)) {
             throw new AccessDeniedException("/");

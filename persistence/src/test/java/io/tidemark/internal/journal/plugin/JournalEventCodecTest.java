@@ -16,7 +16,7 @@ import akka.testkit.javadsl.TestKit;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.common.Compression;
 import io.tidemark.internal.journal.TestConfig;
-import io.tidemark.internal.journal.log.LogFixture;
+import io.tidemark.internal.journal.log.SegmentLogFixture;
 import io.tidemark.internal.journal.segment.EntryFormat;
 import io.tidemark.internal.journal.segment.WriteBufferPool;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
@@ -38,14 +38,14 @@ class JournalEventCodecTest {
   @TempDir Path directory;
   private ActorSystem system;
   private JournalEventCodec codec;
-  private LogFixture fixture;
+  private SegmentLogFixture fixture;
 
   @BeforeEach
   void start() throws Exception {
     system =
         ActorSystem.create("codec", ConfigFactory.load(TestConfig.withJournal("os", directory)));
     codec = new JournalEventCodec((ExtendedActorSystem) system, new WriteBufferPool(1 << 20));
-    fixture = new LogFixture(directory);
+    fixture = new SegmentLogFixture(directory);
   }
 
   @AfterEach
@@ -118,7 +118,12 @@ class JournalEventCodecTest {
     BatchesAppended event = new BatchesAppended(batch, 0);
 
     ByteBuffer entry = codec.encode(write(repr(1, event)), UnaryOperator.identity()).bytes();
-    EntryFormat.seal(entry, /* segmentSalt= */ 0, /* position= */ 0, /* previousSequenceNr= */ 0, /* durableSequenceNr= */ 0);
+    EntryFormat.completeHeaders(
+        entry,
+        /* segmentSalt= */ 0,
+        /* position= */ 0,
+        /* previousSequenceNr= */ 0,
+        /* durableSequenceNr= */ 0);
 
     int ofBytes = EntryFormat.crc(entry, 0, entry.remaining(), 0);
     assertNotEquals(ofBytes, entry.getInt(EntryFormat.CRC), "the damage got a new checksum");

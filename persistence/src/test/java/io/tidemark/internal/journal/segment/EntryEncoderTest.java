@@ -1,11 +1,11 @@
 package io.tidemark.internal.journal.segment;
 
-import io.tidemark.internal.journal.log.LogFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.internal.journal.log.SegmentLogFixture;
 import java.nio.ByteBuffer;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -19,7 +19,8 @@ class EntryEncoderTest {
 
   private ByteBuffer encode(int expected, byte[] payload) {
     EntryEncoder encoder = new EntryEncoder(buffers, expected);
-    LogFixture.addEntry(encoder, /* sequenceNr= */ 1, /* continuesAtomicWrite= */ false, into -> into.put(payload));
+    SegmentLogFixture.addEntry(
+        encoder, /* sequenceNr= */ 1, /* continuesAtomicWrite= */ false, into -> into.put(payload));
     return encoder.finish();
   }
 
@@ -29,13 +30,13 @@ class EntryEncoderTest {
 
     assertThat(small.capacity()).as(small.toString()).isLessThanOrEqualTo(8 * 1024);
     assertEquals(encode(0, new byte[] {1, 2, 3}), small);
-    assertTrue(buffers.take(LARGE).isDirect(), "the large buffer is not free again");
+    assertTrue(buffers.acquire(LARGE).isDirect(), "the large buffer is not free again");
   }
 
   @Test
   void a_write_of_about_the_expected_size_is_not_copied() {
-    ByteBuffer free = buffers.take(LARGE);
-    buffers.giveBack(free);
+    ByteBuffer free = buffers.acquire(LARGE);
+    buffers.release(free);
 
     assertSame(free, encode(LARGE, new byte[LARGE / 2]));
   }
@@ -46,11 +47,32 @@ class EntryEncoderTest {
     byte[] payload = new byte[length];
     new Random(length).nextBytes(payload);
     EntryEncoder encoder = new EntryEncoder(buffers, 0);
-    encoder.add(/* sequenceNr= */ 7, /* timestamp= */ 1, /* serializerId= */ 4, /* manifest= */ "mani", /* eventManifest= */ "fest", /* writerUuid= */ "writer", /* continuesAtomicWrite= */ true, into -> into.put(payload));
-    encoder.add(/* sequenceNr= */ 8, /* timestamp= */ 1, /* serializerId= */ 4, /* manifest= */ "", /* eventManifest= */ "", /* writerUuid= */ "", /* continuesAtomicWrite= */ false, into -> into.put(payload));
+    encoder.add(
+        /* sequenceNr= */ 7,
+        /* timestamp= */ 1,
+        /* serializerId= */ 4,
+        /* manifest= */ "mani",
+        /* eventManifest= */ "fest",
+        /* writerUuid= */ "writer",
+        /* continuesAtomicWrite= */ true,
+        into -> into.put(payload));
+    encoder.add(
+        /* sequenceNr= */ 8,
+        /* timestamp= */ 1,
+        /* serializerId= */ 4,
+        /* manifest= */ "",
+        /* eventManifest= */ "",
+        /* writerUuid= */ "",
+        /* continuesAtomicWrite= */ false,
+        into -> into.put(payload));
     ByteBuffer bytes = encoder.finish();
 
-    EntryFormat.seal(bytes, /* segmentSalt= */ 42, SegmentHeader.SIZE, /* previousSequenceNr= */ 6, /* durableSequenceNr= */ 5);
+    EntryFormat.completeHeaders(
+        bytes,
+        /* segmentSalt= */ 42,
+        SegmentHeader.SIZE,
+        /* previousSequenceNr= */ 6,
+        /* durableSequenceNr= */ 5);
 
     int second = bytes.getInt(EntryFormat.LENGTH);
     for (int at : new int[] {0, second}) {

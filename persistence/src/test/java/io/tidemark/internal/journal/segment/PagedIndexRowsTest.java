@@ -20,7 +20,7 @@ class PagedIndexRowsTest {
   void createIndex() {
     ByteBuffer rows = ByteBuffer.allocate(ROWS * IndexRow.BYTES);
     for (int row = 0; row < ROWS; row++) {
-      new IndexRow(row, positionOf(row), row, false, ENTRY_BYTES, null).put(rows, row, SALT);
+      new IndexRow(row, positionOf(row), row, false, ENTRY_BYTES, null).encodeInto(rows, row, SALT);
     }
     index.restore(rows, positionOf(ROWS));
     index.pageOut(
@@ -51,7 +51,7 @@ class PagedIndexRowsTest {
 
   @Test
   void a_full_cache_evicts_pages_and_a_lookup_reads_only_the_page_with_its_row() {
-    cache.limitTo(IndexPageCache.PAGE_BYTES);
+    cache.setMaxBytes(IndexPageCache.PAGE_BYTES);
 
     lookUpAllRows();
     lookUpAllRows();

@@ -26,7 +26,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.internal.journal.LocalStorage;
 import io.tidemark.internal.journal.log.SegmentLog;
-import io.tidemark.internal.log.CleanedRange;
+import io.tidemark.internal.log.CompactedRange;
 import io.tidemark.internal.log.CompactionHistory;
 import io.tidemark.internal.log.ErasureProgress;
 import io.tidemark.internal.log.LogEvent;
@@ -163,8 +163,12 @@ class PartitionLogTest {
             kit -> {
               Started log = start(kit);
               log.persist(new LeaderEpochStarted(1, 0));
-              log.persist(new BatchesAppended(records(3).at(0).fromProducer(77, /* baseSequence= */ 0).inEpoch(1), 0));
-              log.persist(new BatchesAppended(records(2).at(3).fromProducer(77, /* baseSequence= */ 3).inEpoch(1), 3));
+              log.persist(
+                  new BatchesAppended(
+                      records(3).at(0).fromProducer(77, /* baseSequence= */ 0).inEpoch(1), 0));
+              log.persist(
+                  new BatchesAppended(
+                      records(2).at(3).fromProducer(77, /* baseSequence= */ 3).inEpoch(1), 3));
               return log.persist(new LogTruncated(3));
             });
 
@@ -176,32 +180,48 @@ class PartitionLogTest {
   void
       a_compacted_log_deletes_its_replaced_events_and_survives_a_restart_during_the_next_compaction()
           throws IOException {
-    ParsedBatches cleaned = new ParsedBatches(records(3).at(0).inEpoch(1));
-    CleanedRange range = new CleanedRange(/* startOffset= */ 0, /* endOffset= */ 3, /* highWatermark= */ 3, /* firstDirtyOffset= */ 2, /* tombstonesRemovedBelow= */ 1, new CleanedRange.Tombstones(/* belowOffset= */ 2, /* sinceMs= */ 77));
+    ParsedBatches compacted = new ParsedBatches(records(3).at(0).inEpoch(1));
+    CompactedRange range =
+        new CompactedRange(
+            /* startOffset= */ 0,
+            /* endOffset= */ 3,
+            /* highWatermark= */ 3,
+            /* firstDirtyOffset= */ 2,
+            /* tombstonesRemovedBelow= */ 1,
+            new CompactedRange.Tombstones(/* belowOffset= */ 2, /* sinceMs= */ 77));
     LogState written =
         inSystem(
             kit -> {
               Started log = start(kit);
-              log.persist(new LogEvent.LogRestarted(/* startOffset= */ 0, /* cleanedHighWatermark= */ 3, /* tombstonesRemovedBelow= */ 1));
-              log.persist(new BatchesAppended(cleaned, 3));
-              log.persist(new LogEvent.CleaningStarted(false));
-              log.persist(new LogEvent.CleaningStopped());
               log.persist(
-                  new LogEvent.CleaningRecorded(
+                  new LogEvent.LogRestarted(
+                      /* startOffset= */ 0,
+                      /* cleanedHighWatermark= */ 3,
+                      /* tombstonesRemovedBelow= */ 1));
+              log.persist(new BatchesAppended(compacted, 3));
+              log.persist(new LogEvent.CompactionStarted(false));
+              log.persist(new LogEvent.CompactionStopped());
+              log.persist(
+                  new LogEvent.CompactionRecorded(
                       0,
-                      new CompactionHistory.Scan(/* startedAtMs= */ 7, /* firstDirtyOffset= */ 2, /* appendedBytes= */ 90, /* dirtyBytes= */ 30, /* scansSinceSweep= */ 1),
-                      ErasureProgress.NONE.withSince(5)));
-              log.persist(new LogEvent.CleaningStarted(true));
-              LogState switched = log.persist(new LogEvent.BatchesCleaned(cleaned, 5, range));
+                      new CompactionHistory.Scan(
+                          /* startedAtMs= */ 7,
+                          /* firstDirtyOffset= */ 2,
+                          /* appendedBytes= */ 90,
+                          /* dirtyBytes= */ 30,
+                          /* scansSinceSweep= */ 1),
+                      ErasureProgress.NONE.withErasedUntil(5)));
+              log.persist(new LogEvent.CompactionStarted(true));
+              LogState switched = log.persist(new LogEvent.BatchesCompacted(compacted, 5, range));
               SegmentLog files = LocalStorage.get(kit.system()).logs().log("topic-0@1");
               Awaitility.await()
                   .atMost(Duration.ofMinutes(1))
-                  .until(() -> files.deleted() == switched.sequenceNr() - 1);
-              log.persist(new LogEvent.CleaningStarted(false));
-              return log.persist(new LogEvent.BatchesCleaned(cleaned, 6, null));
+                  .until(() -> files.deletedSequenceNr() == switched.sequenceNr() - 1);
+              log.persist(new LogEvent.CompactionStarted(false));
+              return log.persist(new LogEvent.BatchesCompacted(compacted, 6, null));
             });
 
-    assertEquals(range, written.cleaning().range());
+    assertEquals(range, written.compaction().range());
     assertEquals(written, inSystem(kit -> start(kit).state()));
   }
 
@@ -247,7 +267,7 @@ class PartitionLogTest {
             kit -> {
               Started log = start(kit);
               LogState state = log.state();
-              while (state.bytes() < PartitionLog.SNAPSHOT_INTERVAL_BYTES + batchBytes) {
+              while (state.appendedBytes() < PartitionLog.SNAPSHOT_INTERVAL_BYTES + batchBytes) {
                 state =
                     log.persist(
                         new BatchesAppended(
@@ -294,14 +314,14 @@ class PartitionLogTest {
     LoadSnapshotResult loaded =
         inSystem(
             kit -> {
-              TestProbe<Object> answers = kit.createTestProbe();
+              TestProbe<Object> responses = kit.createTestProbe();
               Persistence.get(kit.system().classicSystem())
                   .snapshotStoreFor(SNAPSHOTS, ConfigFactory.empty())
                   .tell(
                       new LoadSnapshot(
                           "topic-0@1", SnapshotSelectionCriteria.latest(), Long.MAX_VALUE),
-                      Adapter.toClassic(answers.getRef()));
-              return answers.expectMessageClass(LoadSnapshotResult.class);
+                      Adapter.toClassic(responses.getRef()));
+              return responses.expectMessageClass(LoadSnapshotResult.class);
             });
 
     assertEquals(written, loaded.snapshot().get().snapshot());
@@ -323,7 +343,7 @@ class PartitionLogTest {
 
   private static LogState appendUntil(Started log, LogState from, long bytes) {
     LogState state = from;
-    while (state.bytes() < bytes) {
+    while (state.appendedBytes() < bytes) {
       ByteBuffer batch = LogFixtures.largeBatch(0, state.endOffset(), 256 << 10);
       state = log.persist(new BatchesAppended(batch, state.endOffset()));
     }
@@ -481,10 +501,10 @@ class PartitionLogTest {
       throws IOException {
     JournalEntrySource disk =
         (id, first, visitor) ->
-            LocalStorage.get(kit.system()).eventReader().read(id, first, visitor::entry);
+            LocalStorage.get(kit.system()).eventReader().read(id, first, visitor::visit);
     ByteBuffer found =
         new BatchReader(disk, "topic-0@1").read(state, from, state.endOffset(), 1 << 20);
-    return RecordBatches.list(found).stream().map(RecordBatch::baseOffset).toList();
+    return RecordBatches.parse(found).stream().map(RecordBatch::baseOffset).toList();
   }
 
   @Test
@@ -493,7 +513,9 @@ class PartitionLogTest {
         inSystem(
             kit -> {
               Started log = start(kit);
-              log.persist(new BatchesAppended(records(3).at(0).fromProducer(77, /* baseSequence= */ 0).inEpoch(3), 3));
+              log.persist(
+                  new BatchesAppended(
+                      records(3).at(0).fromProducer(77, /* baseSequence= */ 0).inEpoch(3), 3));
               log.log().tell(new PartitionLog.Stop());
               log.owner().expectTerminated(log.log());
               assertDoesNotThrow(() -> LocalStorage.get(kit.system()).deleteLog("topic-0@1"));
@@ -553,7 +575,7 @@ class PartitionLogTest {
             kit -> {
               Started log = start(kit);
               LogState state = log.state();
-              while (state.bytes() < 256 << 10) {
+              while (state.appendedBytes() < 256 << 10) {
                 state =
                     log.persist(
                         new BatchesAppended(records(1_000).at(state.endOffset()).inEpoch(0), 0));

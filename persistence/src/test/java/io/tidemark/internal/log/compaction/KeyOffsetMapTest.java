@@ -16,7 +16,8 @@ class KeyOffsetMapTest {
   private static String hashOf(String hex) {
     KeyHash hash = new KeyHash(SALT);
     hash.hash(bytes(hex));
-    return "%016x%016x".formatted(Long.reverseBytes(hash.first()), Long.reverseBytes(hash.second()));
+    return "%016x%016x"
+        .formatted(Long.reverseBytes(hash.firstHalf()), Long.reverseBytes(hash.secondHalf()));
   }
 
   private static ByteBuffer bytes(String hex) {
@@ -28,7 +29,7 @@ class KeyOffsetMapTest {
     long spread = 0x9E3779B97F4A7C15L;
     KeyOffsetMap growing = new KeyOffsetMap(24 * 200_000, Long.MAX_VALUE);
     long count = 0;
-    while (growing.raise(count * spread, count, count + 1)) {
+    while (growing.raiseOffset(count * spread, count, count + 1)) {
       count++;
     }
 
@@ -64,7 +65,7 @@ class KeyOffsetMapTest {
 
   @Test
   void the_default_map_holds_a_million_keys_and_when_full_rejects_only_new_keys() {
-    KeyOffsetMap keys = new KeyOffsetMap(CleanerSizes.DEFAULT.map(), Long.MAX_VALUE);
+    KeyOffsetMap keys = new KeyOffsetMap(CompactionSizes.DEFAULT.keyMapBytes(), Long.MAX_VALUE);
     ByteBuffer key = ByteBuffer.allocate(Integer.BYTES);
     int held = 0;
     while (raise(keys, key.putInt(0, held), held + 1)) {
@@ -79,12 +80,12 @@ class KeyOffsetMapTest {
   private static boolean raise(KeyOffsetMap keys, ByteBuffer key, long offset) {
     KeyHash hash = new KeyHash(SALT);
     hash.hash(key);
-    return keys.raise(hash.first(), hash.second(), offset);
+    return keys.raiseOffset(hash.firstHalf(), hash.secondHalf(), offset);
   }
 
   private static long get(KeyOffsetMap keys, ByteBuffer key) {
     KeyHash hash = new KeyHash(SALT);
     hash.hash(key);
-    return keys.get(hash.first(), hash.second());
+    return keys.get(hash.firstHalf(), hash.secondHalf());
   }
 }

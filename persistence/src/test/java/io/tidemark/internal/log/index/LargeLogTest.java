@@ -8,7 +8,6 @@ import io.tidemark.internal.log.CompactionState;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEventCodec;
-import io.tidemark.internal.log.LogFixtures;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.LogStateCodec;
 import io.tidemark.internal.log.QuorumLogState;
@@ -80,7 +79,7 @@ class LargeLogTest {
     long more = most - retention;
     assertThat(more)
         .as(more / MIB + " MiB more")
-        .isLessThanOrEqualTo(Math.min(retention / 100, 2 * LogLayout.LARGEST_SPAN));
+        .isLessThanOrEqualTo(Math.min(retention / 100, 2 * LogLayout.MAX_SPAN_BYTES));
   }
 
   @ParameterizedTest
@@ -108,8 +107,8 @@ class LargeLogTest {
     private int visited;
 
     @Override
-    public long eventNear(String persistenceId, OffsetSearch search) {
-      long event = search.from();
+    public long findEventNear(String persistenceId, OffsetSearch search) {
+      long event = search.fromSequenceNr();
       while (search.canStartAt(event + 1, event, false)) {
         event++;
       }
@@ -123,7 +122,7 @@ class LargeLogTest {
         LogEvent event = new BatchesAppended(records(1).at(next - 1).inEpoch(1), next);
         ByteBuffer bytes = ByteBuffer.allocate(LogEventCodec.sizeOf(event));
         LogEventCodec.encode(event, bytes);
-        if (!visitor.entry(next, bytes.flip())) {
+        if (!visitor.visit(next, bytes.flip())) {
           return;
         }
       }
@@ -143,7 +142,7 @@ class LargeLogTest {
       journal.visited = 0;
       ByteBuffer found = new BatchReader(journal, "log").read(log, offset, end, 1);
 
-      assertEquals(offset, RecordBatches.list(found).get(0).baseOffset());
+      assertEquals(offset, RecordBatches.parse(found).get(0).baseOffset());
       assertThat(journal.visited).as(journal.visited + " events read").isLessThanOrEqualTo(10);
     }
   }
@@ -162,7 +161,7 @@ class LargeLogTest {
       ByteBuffer found =
           new BatchReader(journal, "log").read(state(0, end, layout), offset, end, 1);
 
-      assertEquals(offset, RecordBatches.list(found).get(0).baseOffset());
+      assertEquals(offset, RecordBatches.parse(found).get(0).baseOffset());
       assertThat(journal.visited).as(journal.visited + " events read").isLessThanOrEqualTo(5);
     }
   }
@@ -179,7 +178,7 @@ class LargeLogTest {
       assertThat(early).as(early + " events early").isGreaterThanOrEqualTo(0);
       assertThat(early * BATCH)
           .as(early + " events early")
-          .isLessThanOrEqualTo(LogLayout.LARGEST_SPAN);
+          .isLessThanOrEqualTo(LogLayout.MAX_SPAN_BYTES);
     }
     assertEquals(Long.MAX_VALUE, layout.offsetForTimestamp(end));
   }
@@ -189,7 +188,7 @@ class LargeLogTest {
   @Tag("long")
   void snapshots_take_at_most_one_percent_of_the_log_bytes_they_cover(long gib) {
     LogState log = state(0, gib * GIB / BATCH, grown(gib * GIB));
-    long interval = Math.max(PartitionLog.SNAPSHOT_INTERVAL_BYTES, log.bytesWorthASnapshot());
+    long interval = Math.max(PartitionLog.SNAPSHOT_INTERVAL_BYTES, log.minBytesBetweenSnapshots());
 
     assertThat((long) LogStateCodec.sizeOf(log))
         .as("for " + interval)
@@ -202,7 +201,7 @@ class LargeLogTest {
       throws IOException {
     long huge = 40 * GIB / BATCH;
     LogLayout layout =
-        new LogLayout(OffsetIndex.EMPTY, TruncationHistory.NONE, 0, MaxTimestamp.OF_NONE);
+        new LogLayout(OffsetIndex.EMPTY, TruncationHistory.NONE, 0, MaxTimestamp.NONE);
     layout = layout.append(0, 1, BATCH, new MaxTimestamp(0, 0));
     layout = new LogLayout(layout.index(), TruncationHistory.NONE, 40 * GIB, layout.maxTimestamp());
     for (long i = huge; i < 2 * huge; i++) {

@@ -15,7 +15,7 @@ import net.jqwik.api.Provide;
 import org.junit.jupiter.api.Test;
 
 class LeaderEpochsTest {
-  private static final LeaderEpochs SIX =
+  private static final LeaderEpochs SIX_EPOCHS =
       LeaderEpochs.EMPTY
           .assign(0, 0)
           .assign(3, 2)
@@ -26,16 +26,16 @@ class LeaderEpochsTest {
 
   @Test
   void s05_the_end_of_an_epoch_is_the_start_of_the_next() {
-    assertEquals(new OffsetsForLeaderEpoch(0, 2), SIX.endOffsetFor(2, 17));
-    assertEquals(new OffsetsForLeaderEpoch(4, 13), SIX.endOffsetFor(6, 17));
-    assertEquals(new OffsetsForLeaderEpoch(10, 17), SIX.endOffsetFor(10, 17));
-    assertEquals(OffsetsForLeaderEpoch.UNDEFINED, SIX.endOffsetFor(11, 17));
-    assertEquals(new OffsetsForLeaderEpoch(7, 14), SIX.endOffsetFor(7, 17));
+    assertEquals(new OffsetsForLeaderEpoch(0, 2), SIX_EPOCHS.endOffsetFor(2, 17));
+    assertEquals(new OffsetsForLeaderEpoch(4, 13), SIX_EPOCHS.endOffsetFor(6, 17));
+    assertEquals(new OffsetsForLeaderEpoch(10, 17), SIX_EPOCHS.endOffsetFor(10, 17));
+    assertEquals(OffsetsForLeaderEpoch.UNDEFINED, SIX_EPOCHS.endOffsetFor(11, 17));
+    assertEquals(new OffsetsForLeaderEpoch(7, 14), SIX_EPOCHS.endOffsetFor(7, 17));
   }
 
   @Test
   void s06_an_epoch_older_than_all_cached_epochs_ends_at_the_log_start_offset() {
-    LeaderEpochs trimmed = SIX.truncateFromStart(5);
+    LeaderEpochs trimmed = SIX_EPOCHS.truncateFromStart(5);
 
     assertEquals(new OffsetsForLeaderEpoch(2, 5), trimmed.endOffsetFor(2, 17));
     assertEquals(new OffsetsForLeaderEpoch(0, 5), trimmed.endOffsetFor(0, 17));
@@ -44,12 +44,12 @@ class LeaderEpochsTest {
   @Test
   void the_end_offset_is_undefined_for_an_empty_cache_or_an_undefined_epoch() {
     assertEquals(OffsetsForLeaderEpoch.UNDEFINED, LeaderEpochs.EMPTY.endOffsetFor(0, 0));
-    assertEquals(OffsetsForLeaderEpoch.UNDEFINED, SIX.endOffsetFor(-1, 17));
+    assertEquals(OffsetsForLeaderEpoch.UNDEFINED, SIX_EPOCHS.endOffsetFor(-1, 17));
   }
 
   @Test
   void assigning_the_current_epoch_again_at_a_later_offset_changes_nothing() {
-    assertEquals(SIX, SIX.assign(10, 20));
+    assertEquals(SIX_EPOCHS, SIX_EPOCHS.assign(10, 20));
   }
 
   @Test
@@ -61,15 +61,15 @@ class LeaderEpochsTest {
 
   @Test
   void truncation_removes_the_epochs_that_start_at_or_after_the_new_log_end() {
-    assertEquals(4, SIX.truncateFromEnd(13).latest());
-    assertEquals(7, SIX.truncateFromEnd(14).latest());
+    assertEquals(4, SIX_EPOCHS.truncateFromEnd(13).latest());
+    assertEquals(7, SIX_EPOCHS.truncateFromEnd(14).latest());
   }
 
   @Test
   void the_epoch_of_an_offset_is_the_latest_epoch_that_starts_at_or_before_it() {
-    assertEquals(3, SIX.epochAt(7));
-    assertEquals(4, SIX.epochAt(8));
-    assertEquals(-1, SIX.truncateFromStart(5).epochAt(4));
+    assertEquals(3, SIX_EPOCHS.epochAt(7));
+    assertEquals(4, SIX_EPOCHS.epochAt(8));
+    assertEquals(-1, SIX_EPOCHS.truncateFromStart(5).epochAt(4));
   }
 
   @Test
@@ -81,16 +81,16 @@ class LeaderEpochsTest {
 
   private enum Kind {
     ASSIGN,
-    CUT_END,
-    CUT_START
+    TRUNCATE_END,
+    TRUNCATE_START
   }
 
   private record Change(Kind kind, int epoch, long offset) {
     LeaderEpochs on(LeaderEpochs epochs) {
       return switch (kind) {
         case ASSIGN -> epochs.assign(epoch, offset);
-        case CUT_END -> epochs.truncateFromEnd(offset);
-        case CUT_START -> epochs.truncateFromStart(offset);
+        case TRUNCATE_END -> epochs.truncateFromEnd(offset);
+        case TRUNCATE_START -> epochs.truncateFromStart(offset);
       };
     }
   }
@@ -119,22 +119,22 @@ class LeaderEpochsTest {
 
   @Property
   void after_random_changes_an_epoch_ends_at_the_start_offset_of_the_next_higher_epoch(
-      @ForAll("changes") List<Change> changes, @ForAll("epoch") int asked) {
+      @ForAll("changes") List<Change> changes, @ForAll("epoch") int requestedEpoch) {
     LeaderEpochs epochs = LeaderEpochs.EMPTY;
     for (Change change : changes) {
       epochs = change.on(epochs);
     }
     long end = 100;
     long expected =
-        epochs.isEmpty() || asked > epochs.latest()
+        epochs.isEmpty() || requestedEpoch > epochs.latest()
             ? -1
             : epochs.entries().stream()
-                .filter(entry -> entry.epoch() > asked)
+                .filter(entry -> entry.epoch() > requestedEpoch)
                 .mapToLong(Entry::startOffset)
                 .findFirst()
                 .orElse(end);
 
-    assertEquals(expected, epochs.endOffsetFor(asked, end).endOffset());
+    assertEquals(expected, epochs.endOffsetFor(requestedEpoch, end).endOffset());
   }
 
   @Provide

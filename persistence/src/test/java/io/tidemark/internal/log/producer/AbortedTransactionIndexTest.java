@@ -38,7 +38,7 @@ class AbortedTransactionIndexTest {
               .filter(it -> it.markerOffset() >= from && it.firstOffset() < until)
               .toList(),
           index.overlapping(from, until));
-      index = index.keep(from, until);
+      index = index.retainRange(from, until);
       model.removeIf(it -> it.markerOffset() < from || it.markerOffset() >= until);
       assertEquals(model, index.entries());
     }

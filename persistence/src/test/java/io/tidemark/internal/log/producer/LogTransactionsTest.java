@@ -30,15 +30,15 @@ class LogTransactionsTest {
 
   private static LogState append(LogState log, long producer, Kind kind, long highWatermark) {
     RecordBatchBuilder builder =
-        new RecordBatchBuilder(Compression.NONE, 96).producer(producer, (short) 0, 0);
+        new RecordBatchBuilder(Compression.NONE, 96).setProducer(producer, (short) 0, 0);
     builder.append(/* timestamp= */ 0, /* key= */ null, /* value= */ null, List.of());
     RecordBatch batch =
         kind == Kind.WRITE
             ? RecordBatch.at(builder.buildTransactional(), 0)
-            : new TransactionMarker(producer, (short) 0, kind == Kind.COMMIT, 1).batch(0);
+            : new TransactionMarker(producer, (short) 0, kind == Kind.COMMIT, 1).toBatch(0);
     return log.apply(
         new BatchesAppended(
-            ParsedBatches.stamp(List.of(batch), log.endOffset(), 0), highWatermark));
+            ParsedBatches.assignOffsets(List.of(batch), log.endOffset(), 0), highWatermark));
   }
 
   private static LogState restored(LogState log) {

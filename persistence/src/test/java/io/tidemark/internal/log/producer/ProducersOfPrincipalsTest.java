@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class ProducersOfPrincipalsTest {
   private static RecordBatch batchOf(int principal, long producer) {
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 100);
-    batch.producer(ProducerIds.of(principal, producer), (short) 0, 0);
+    batch.setProducer(ProducerIds.of(principal, producer), (short) 0, 0);
     batch.append(/* timestamp= */ 0, /* key= */ null, /* value= */ null, List.of());
     return RecordBatch.at(batch.build(0, -1), 0);
   }

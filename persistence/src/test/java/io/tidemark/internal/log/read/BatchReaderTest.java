@@ -6,8 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent.LogRestarted;
 import io.tidemark.internal.log.LogEvent.LogTruncated;
-import io.tidemark.internal.log.LogFixtures;
-import io.tidemark.internal.log.LogFixtures.Memory;
+import io.tidemark.internal.log.LogFixtures.InMemoryLog;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
@@ -18,10 +17,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class BatchReaderTest {
-  private final Memory log = new Memory();
+  private final InMemoryLog log = new InMemoryLog();
 
   private List<Integer> epochsFrom(long offset) {
-    return RecordBatches.list(log.read(offset, log.state().endOffset(), 1 << 20)).stream()
+    return RecordBatches.parse(log.read(offset, log.state().endOffset(), 1 << 20)).stream()
         .map(RecordBatch::leaderEpoch)
         .toList();
   }
@@ -53,7 +52,7 @@ class BatchReaderTest {
                     from,
                     (sequenceNr, payload) -> {
                       visited.add(sequenceNr);
-                      return visitor.entry(sequenceNr, payload);
+                      return visitor.visit(sequenceNr, payload);
                     }),
             "log");
     LogState before = log.state();
@@ -72,7 +71,7 @@ class BatchReaderTest {
   }
 
   private static long end(ByteBuffer batches) {
-    List<RecordBatch> found = RecordBatches.list(batches);
+    List<RecordBatch> found = RecordBatches.parse(batches);
     return found.get(found.size() - 1).nextOffset();
   }
 
@@ -87,7 +86,7 @@ class BatchReaderTest {
                 id,
                 from,
                 (sequenceNr, payload) ->
-                    4 <= sequenceNr && sequenceNr <= 7 || visitor.entry(sequenceNr, payload));
+                    4 <= sequenceNr && sequenceNr <= 7 || visitor.visit(sequenceNr, payload));
 
     ByteBuffer found = new BatchReader(losing, "log").read(log.state(), 2, 20, 1 << 20);
 
@@ -100,6 +99,6 @@ class BatchReaderTest {
     LogState before = log.state();
     log.add(new BatchesAppended(records(2).at(2).inEpoch(1), 0));
 
-    assertEquals(1, RecordBatches.list(log.readUnder(before, 0)).size());
+    assertEquals(1, RecordBatches.parse(log.readAsOf(before, 0)).size());
   }
 }

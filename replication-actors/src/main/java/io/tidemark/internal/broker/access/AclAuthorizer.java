@@ -37,6 +37,6 @@ public final class AclAuthorizer implements Authorizer {
     }
     return !settings.authorization()
         || settings.superUsers().contains(caller.user())
-        || image.get().acls().allow(caller.user(), caller.host(), access);
+        || image.get().acls().allows(caller.user(), caller.host(), access);
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.broker.access;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
@@ -20,6 +19,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The interface through which code in a node's own process, such as the listener for Kafka clients,
@@ -37,30 +37,30 @@ public interface BrokerApi {
   MetadataImage image();
 
   /**
-   * Returns the last epoch in which this broker's replica has served as the leader, or −1 if it has never led. The {@link
-   * #image} names a leader earlier, while its replica is still starting.
+   * Returns the last epoch in which this broker's replica has served as the leader, or −1 if it has
+   * never led. The {@link #image} names a leader earlier, while its replica is still starting.
    */
-  int ledEpoch(PartitionId partition);
+  int lastLedEpoch(PartitionId partition);
 
   /**
    * Sends a request to this broker's replica of a partition.
    *
-   * @param answer receives exactly one response. It is NOT_LEADER_OR_FOLLOWER when this broker has no
-   *     such replica, or when the replica stops; in that case a record may or may not have been
-   *     written. The request or the replication settings determine the timeout
+   * @param callback receives exactly one response. It is NOT_LEADER_OR_FOLLOWER when this broker
+   *     has no such replica, or when the replica stops; in that case a record may or may not have
+   *     been written. The request or the replication settings determine the timeout
    * @param <A> type of the response
    */
-  <A extends ReplicaResponse> void ask(
-      Caller caller, ReplicaRequest<A> request, Consumer<A> answer);
+  <A extends ReplicaResponse> void sendToReplica(
+      Caller caller, ReplicaRequest<A> request, Consumer<A> callback);
 
   /**
-   * Sends a produce request like {@link #ask}, but decompresses and validates the batch on the calling network listener's
-   * thread, so that this work does not delay the replica.
+   * Sends a produce request like {@link #sendToReplica}, but decompresses and validates the batch
+   * on the calling network listener's thread, so that this work does not delay the replica.
    *
    * @return the number of bytes that were decompressed
    */
-  default int produce(Caller caller, ProduceRequest request, Consumer<ProduceResponse> answer) {
-    ask(caller, request, answer);
+  default int produce(Caller caller, ProduceRequest request, Consumer<ProduceResponse> callback) {
+    sendToReplica(caller, request, callback);
     return 0;
   }
 
@@ -69,38 +69,40 @@ public interface BrokerApi {
    * many partitions: first request each one without a wait, then wait here for those without
    * records.
    *
-   * @param beyond the next offset to read, by partition
+   * @param fetchOffsets the next offset to read, by partition
    * @param isolation with READ_COMMITTED, records of open transactions do not end the wait
-   * @param limit maximum time to wait
-   * @param ready called once, with a partition that has new records or a new leader; with an empty
-   *     value when the time is up
+   * @param maxWait maximum time to wait
+   * @param callback called once, with a partition that has new records or a new leader; with an
+   *     empty value when the time is up
    */
-  void await(
-      Map<PartitionId, Long> beyond,
+  void awaitRecords(
+      Map<PartitionId, Long> fetchOffsets,
       IsolationLevel isolation,
-      Duration limit,
-      Consumer<Optional<PartitionId>> ready);
+      Duration maxWait,
+      Consumer<Optional<PartitionId>> callback);
 
   /**
    * Sends a request to a group's coordinator on this broker. The coordinator is the leader of the
    * group's partition of the internal topic. If it is on another broker, the response is
    * NOT_COORDINATOR.
    *
-   * @param answer receives at most one response. It receives none when the coordinator fails, so use
-   *     a timeout
+   * @param callback receives at most one response. It receives none when the coordinator fails, so
+   *     use a timeout
    */
-  void group(Caller caller, GroupRequest request, Consumer<GroupResponse> answer);
+  void sendToGroupCoordinator(
+      Caller caller, GroupRequest request, Consumer<GroupResponse> callback);
 
   /**
    * Sends a request to the active controller, on whichever node it runs.
    *
-   * @param answer receives exactly one response, within 30 s
+   * @param callback receives exactly one response, within 30 s
    */
-  void control(Caller caller, ControllerRequest request, Consumer<ControllerResponse> answer);
+  void sendToController(
+      Caller caller, ControllerRequest request, Consumer<ControllerResponse> callback);
 
   /**
-   * Returns whether a caller has the given permission. Check this before you show a client parts of {@link
-   * #image}.
+   * Returns whether a caller has the given permission. Check this before you show a client parts of
+   * {@link #image}.
    */
   boolean allows(Caller caller, RequiredPermission access);
 
@@ -108,26 +110,33 @@ public interface BrokerApi {
    * Describes a topic and the brokers, with the addresses of their actor systems.
    *
    * @param topic the topic's name, or null to describe only the brokers
-   * @param answer receives exactly one response
+   * @param callback receives exactly one response
    */
-  void describeTopic(Caller caller, @Nullable String topic, Consumer<TopicDescribed> answer);
+  void describeTopic(Caller caller, @Nullable String topic, Consumer<TopicDescribed> callback);
 
   /**
    * Describes this broker's replica of a partition, and starts it if it does not run.
    *
-   * @param answer receives exactly one response; an empty one when the replica does not respond, or the caller may not describe its topic
+   * @param callback receives exactly one response; an empty one when the replica does not respond,
+   *     or the caller may not describe its topic
    */
   void describeReplica(
-      Caller caller, PartitionId partition, Consumer<Optional<ReplicaMessage.Described>> answer);
+      Caller caller, PartitionId partition, Consumer<Optional<ReplicaMessage.Described>> callback);
 
-  /** Requests the status of this broker and its replicas. This checks no permissions, so authorize each client that is shown the result. */
-  void status(Consumer<BrokerStatus> answer);
+  /**
+   * Requests the status of this broker and its replicas. This checks no permissions, so authorize
+   * each client that is shown the result.
+   */
+  void status(Consumer<BrokerStatus> callback);
 
-  /** Requests the total size of the records in this broker's replica. The result is 0 if {@link #describeReplica} finds no replica. */
-  default void replicaBytes(Caller caller, PartitionId partition, Consumer<Long> answer) {
+  /**
+   * Requests the total size of the records in this broker's replica. The result is 0 if {@link
+   * #describeReplica} finds no replica.
+   */
+  default void replicaBytes(Caller caller, PartitionId partition, Consumer<Long> callback) {
     describeReplica(
         caller,
         partition,
-        found -> answer.accept(found.map(ReplicaMessage.Described::bytes).orElse(0L)));
+        found -> callback.accept(found.map(ReplicaMessage.Described::bytes).orElse(0L)));
   }
 }

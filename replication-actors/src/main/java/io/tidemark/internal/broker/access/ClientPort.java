@@ -31,7 +31,9 @@ public interface ClientPort extends AutoCloseable {
   /** Returns the {@code host:port} at which clients reach this listener. */
   String address();
 
-  /** Returns when the listener's certificate expires, or nothing without TLS. This may read files. */
+  /**
+   * Returns when the listener's certificate expires, or nothing without TLS. This may read files.
+   */
   Optional<CertificateExpiry> certificateExpiry();
 
   /**
@@ -39,16 +41,16 @@ public interface ClientPort extends AutoCloseable {
    *
    * @param brokerId this node's broker ID
    * @param quotas the client quotas, which all of the node's listeners share
-   * @param threads starts a named thread, whose failure fails the node
-   * @param keysFailed receives the reason whenever the listener cannot reload its TLS keys
+   * @param threadStarter starts a named thread, whose failure fails the node
+   * @param onKeyReloadFailure receives the reason whenever the listener cannot reload its TLS keys
    */
   Runnable prepare(
       int brokerId,
       BrokerApi broker,
       ClientQuotas quotas,
       MemoryBudget memory,
-      BiConsumer<String, Runnable> threads,
-      Consumer<String> keysFailed);
+      BiConsumer<String, Runnable> threadStarter,
+      Consumer<String> onKeyReloadFailure);
 
   /** Closes the port and all its connections. */
   @Override

@@ -1,6 +1,5 @@
 package io.tidemark.internal.broker.access;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
@@ -22,6 +21,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Wraps a {@link BrokerApi}, the in-process interface for requests to the broker, so that response
@@ -32,12 +32,12 @@ import java.util.function.Consumer;
  * partition would cost more than handling them. Responses from state machines and the journal also
  * stay on the thread that built them.
  *
- * @param thread runs a task on the network listener's thread
+ * @param listenerThread runs a task on the network listener's thread
  */
-public record ResponseDispatchingBroker(Consumer<Runnable> thread, BrokerApi broker)
+public record ResponseDispatchingBroker(Consumer<Runnable> listenerThread, BrokerApi broker)
     implements BrokerApi {
-  private <T> Consumer<T> onListenerThread(Consumer<T> answer) {
-    return response -> thread.accept(() -> answer.accept(response));
+  private <T> Consumer<T> onListenerThread(Consumer<T> callback) {
+    return response -> listenerThread.accept(() -> callback.accept(response));
   }
 
   @Override
@@ -46,8 +46,8 @@ public record ResponseDispatchingBroker(Consumer<Runnable> thread, BrokerApi bro
   }
 
   @Override
-  public int ledEpoch(PartitionId partition) {
-    return broker.ledEpoch(partition);
+  public int lastLedEpoch(PartitionId partition) {
+    return broker.lastLedEpoch(partition);
   }
 
   @Override
@@ -56,50 +56,52 @@ public record ResponseDispatchingBroker(Consumer<Runnable> thread, BrokerApi bro
   }
 
   @Override
-  public <A extends ReplicaResponse> void ask(
-      Caller caller, ReplicaRequest<A> request, Consumer<A> answer) {
-    boolean stays = request instanceof FetchRequest || request instanceof SessionRequest;
-    broker.ask(caller, request, stays ? answer : onListenerThread(answer));
+  public <A extends ReplicaResponse> void sendToReplica(
+      Caller caller, ReplicaRequest<A> request, Consumer<A> callback) {
+    boolean staysOnThread = request instanceof FetchRequest || request instanceof SessionRequest;
+    broker.sendToReplica(caller, request, staysOnThread ? callback : onListenerThread(callback));
   }
 
   @Override
-  public int produce(Caller caller, ProduceRequest request, Consumer<ProduceResponse> answer) {
-    return broker.produce(caller, request, answer);
+  public int produce(Caller caller, ProduceRequest request, Consumer<ProduceResponse> callback) {
+    return broker.produce(caller, request, callback);
   }
 
   @Override
-  public void await(
-      Map<PartitionId, Long> beyond,
+  public void awaitRecords(
+      Map<PartitionId, Long> fetchOffsets,
       IsolationLevel isolation,
-      Duration limit,
-      Consumer<Optional<PartitionId>> ready) {
-    broker.await(beyond, isolation, limit, onListenerThread(ready));
+      Duration maxWait,
+      Consumer<Optional<PartitionId>> callback) {
+    broker.awaitRecords(fetchOffsets, isolation, maxWait, onListenerThread(callback));
   }
 
   @Override
-  public void group(Caller caller, GroupRequest request, Consumer<GroupResponse> answer) {
-    broker.group(caller, request, onListenerThread(answer));
+  public void sendToGroupCoordinator(
+      Caller caller, GroupRequest request, Consumer<GroupResponse> callback) {
+    broker.sendToGroupCoordinator(caller, request, onListenerThread(callback));
   }
 
   @Override
-  public void control(
-      Caller caller, ControllerRequest request, Consumer<ControllerResponse> answer) {
-    broker.control(caller, request, onListenerThread(answer));
+  public void sendToController(
+      Caller caller, ControllerRequest request, Consumer<ControllerResponse> callback) {
+    broker.sendToController(caller, request, onListenerThread(callback));
   }
 
   @Override
-  public void describeTopic(Caller caller, @Nullable String topic, Consumer<TopicDescribed> answer) {
-    broker.describeTopic(caller, topic, onListenerThread(answer));
+  public void describeTopic(
+      Caller caller, @Nullable String topic, Consumer<TopicDescribed> callback) {
+    broker.describeTopic(caller, topic, onListenerThread(callback));
   }
 
   @Override
   public void describeReplica(
-      Caller caller, PartitionId partition, Consumer<Optional<ReplicaMessage.Described>> answer) {
-    broker.describeReplica(caller, partition, onListenerThread(answer));
+      Caller caller, PartitionId partition, Consumer<Optional<ReplicaMessage.Described>> callback) {
+    broker.describeReplica(caller, partition, onListenerThread(callback));
   }
 
   @Override
-  public void status(Consumer<BrokerStatus> answer) {
-    broker.status(onListenerThread(answer));
+  public void status(Consumer<BrokerStatus> callback) {
+    broker.status(onListenerThread(callback));
   }
 }

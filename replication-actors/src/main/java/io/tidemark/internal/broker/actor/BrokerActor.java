@@ -1,8 +1,8 @@
 package io.tidemark.internal.broker.actor;
 
-import org.jspecify.annotations.Nullable;
-import static java.util.Objects.requireNonNull;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.Objects.requireNonNull;
+
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.DispatcherSelector;
@@ -62,6 +62,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The actor that runs a node's broker, which registers with the controller, sends heartbeats, and
@@ -82,24 +83,24 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
    * A request from this process to the controller, which has already passed the {@link
    * RequestGate}.
    */
-  record LocalControllerRequest(ControllerRequest request, Consumer<ControllerResponse> answer)
+  record LocalControllerRequest(ControllerRequest request, Consumer<ControllerResponse> callback)
       implements BrokerMessage.Local {}
 
   /**
    * A request from this process to a group's coordinator, which has already passed the {@link
    * RequestGate}.
    */
-  record LocalGroupRequest(GroupRequest request, Consumer<GroupResponse> answer)
+  record LocalGroupRequest(GroupRequest request, Consumer<GroupResponse> callback)
       implements BrokerMessage.Local {}
 
   /** Requests the state of this broker, for monitoring. */
-  record Inspect(MetadataImage image, Consumer<BrokerStatus> answer)
+  record GetStatus(MetadataImage image, Consumer<BrokerStatus> callback)
       implements BrokerMessage.Local {}
 
   /** The controlled shutdown is complete. */
   public record Left() {}
 
-  private record WrappedControllerResponse(ControllerAnswered answer)
+  private record WrappedControllerResponse(ControllerAnswered message)
       implements BrokerMessage.Local {}
 
   private record SummarizeTruncations() implements BrokerMessage.Local {}
@@ -116,7 +117,7 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
    * The broker's settings, and the other parts of the node with which it works.
    *
    * @param registration describes this broker
-   * @param running the replicas that run on this node
+   * @param localReplicas the replicas that run on this node
    * @param stored replicas with data on this node's disk
    * @param flushTimeMaxMs the disk hangs when a write or flush has lasted this long
    * @param imageObserver receives each new metadata image first; must not block
@@ -125,12 +126,12 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
    * @param voters number of voters in the controller quorum, which is the minimum number of brokers
    * @param coordinators the kinds of coordinators that this broker runs
    * @param gate checks each request from outside
-   * @param refused called if this broker can never join the cluster
+   * @param onRegistrationRejected called if this broker can never join the cluster
    */
   public record Setup(
       RegisterBroker registration,
       Replicas replicas,
-      LocalReplicas running,
+      LocalReplicas localReplicas,
       List<PartitionId> stored,
       LogFileOperations disk,
       long flushTimeMaxMs,
@@ -140,31 +141,32 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
       List<CoordinatorKind<?, ?, ?>> coordinators,
       RemoteReplicas remote,
       RequestGate gate,
-      Consumer<BrokerEffect.RegistrationRejected> refused) {}
+      Consumer<BrokerEffect.RegistrationRejected> onRegistrationRejected) {}
 
   private final Replicas replicas;
   private final BackgroundLogger logger = new BackgroundLogger(getContext());
   private final int self;
   private final Consumer<MetadataImage> imageObserver;
   private final Consumer<@Nullable String> controllerObserver;
-  private final Consumer<BrokerEffect.RegistrationRejected> refused;
-  private final LocalReplicas running;
+  private final Consumer<BrokerEffect.RegistrationRejected> onRegistrationRejected;
+  private final LocalReplicas localReplicas;
   private final LogFileOperations disk;
   private final LogFileEffectExecutor logFileExecutor;
   private final BrokerCore core;
   private final TimerScheduler<BrokerMessage> timers;
   private final ClusterClock clock = ClusterClock.get(getContext().getSystem());
   private final BrokerStatusCollector statusCollector = new BrokerStatusCollector();
-  private final ActorRef<ControllerAnswered> answers;
+  private final ActorRef<ControllerAnswered> responseAdapter;
   private final ActorRef<CoordinatorRuntimeActor.Command> coordinators;
   private final TruncationSummarizer truncations = new TruncationSummarizer();
   private final RequestGate gate;
   private final Map<Long, Consumer<ControllerResponse>> pendingRequests = new HashMap<>();
-  private final List<ActorRef<Left>> leaving = new ArrayList<>();
+  private final List<ActorRef<Left>> shutdownWaiters = new ArrayList<>();
 
   /** The transport to the active controller, or null while none is reachable. */
   private @Nullable Consumer<ReplicaMessage.ControllerAsk> controller;
-  private long tickAt = NEVER;
+
+  private long nextTickNanos = NEVER;
   private long nextToken;
 
   private BrokerActor(
@@ -176,22 +178,24 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
     this.imageObserver = setup.imageObserver();
     this.controllerObserver = setup.controllerObserver();
     this.gate = setup.gate();
-    this.refused = setup.refused();
-    this.running = setup.running();
+    this.onRegistrationRejected = setup.onRegistrationRejected();
+    this.localReplicas = setup.localReplicas();
     this.disk = setup.disk();
     this.core =
         new BrokerCore(
             new BrokerCore.Setup(
                 setup.registration(),
                 setup.stored(),
-                disk.quarantined(),
+                disk.quarantinedPartitions(),
                 setup.voters(),
                 setup.flushTimeMaxMs(),
                 UUID::randomUUID));
-    this.logFileExecutor = new LogFileEffectExecutor(self, disk, running, context, core::nameOf);
+    this.logFileExecutor =
+        new LogFileEffectExecutor(self, disk, localReplicas, context, core::nameOf);
     ActorRef<BrokerMessage> broker = context.getSelf();
-    disk.onDamage((partition, reason) -> broker.tell(new DamageFound(partition, reason)));
-    this.answers = context.messageAdapter(ControllerAnswered.class, WrappedControllerResponse::new);
+    disk.setDamageListener((partition, reason) -> broker.tell(new DamageFound(partition, reason)));
+    this.responseAdapter =
+        context.messageAdapter(ControllerAnswered.class, WrappedControllerResponse::new);
     this.coordinators =
         context.spawn(
             ActorFailurePolicy.RESTART.supervise(
@@ -204,11 +208,11 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
                                 setup.coordinators(),
                                 id,
                                 MemoryBudgetExtension.of(context.getSystem())),
-                        (request, answer) -> running.ask(request, true, answer::accept),
+                        (request, callback) -> localReplicas.send(request, true, callback::accept),
                         setup.remote(),
-                        (request, answer) ->
-                            broker.tell(new LocalControllerRequest(request, answer::accept)),
-                        running::limitCompaction))),
+                        (request, callback) ->
+                            broker.tell(new LocalControllerRequest(request, callback::accept)),
+                        localReplicas::limitCompaction))),
             "coordinators",
             DispatcherSelector.sameAsParent());
     this.timers = timers;
@@ -229,24 +233,25 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
         .onMessage(ListTopics.class, this::onListTopics)
         .onMessage(BrokerMessage.DescribeLogEnd.class, this::onDescribeLogEnd)
         .onMessage(DescribeReplica.class, this::onDescribeReplica)
-        .onMessage(AskController.class, this::onAskController)
-        .onMessage(AskGroup.class, this::onAskGroup)
-        .onMessage(LocalControllerRequest.class, this::onControl)
-        .onMessage(PartitionReplica.AskCoordinator.class, this::onAskCoordinator)
-        .onMessage(LocalGroupRequest.class, this::onGroup)
+        .onMessage(AskController.class, this::onControllerRequest)
+        .onMessage(AskGroup.class, this::onGroupRequest)
+        .onMessage(LocalControllerRequest.class, this::onLocalControllerRequest)
+        .onMessage(PartitionReplica.SendToCoordinator.class, this::onCoordinatorRequest)
+        .onMessage(LocalGroupRequest.class, this::onLocalGroupRequest)
         .onMessage(WrappedControllerResponse.class, this::onControllerResponse)
         .onMessage(ReplicaNotice.class, this::onNotice)
         .onMessage(
-            LogFileEffectExecutor.Ended.class,
-            it -> logFileExecutor.ended(it).map(this::run).orElse(this))
+            LogFileEffectExecutor.OperationCompleted.class,
+            it -> logFileExecutor.completeOperation(it).map(this::runCore).orElse(this))
         .onMessage(BrokerMessage.FetchRange.class, this::onFetchRange)
         .onMessage(BrokerMessage.RangeFetched.class, this::onRangeFetched)
         .onMessage(
-            PeerDied.class, it -> run(new BrokerInput.PeerDied(it.brokerId(), it.incarnation())))
+            PeerDied.class,
+            it -> runCore(new BrokerInput.PeerDied(it.brokerId(), it.incarnation())))
         .onMessage(VotersKnown.class, this::onVotersKnown)
         .onMessage(TruncationRecorder.Truncated.class, this::onTruncated)
         .onMessage(SummarizeTruncations.class, tick -> summarizeTruncations())
-        .onMessage(Inspect.class, this::onInspect)
+        .onMessage(GetStatus.class, this::onGetStatus)
         .onMessage(Leave.class, this::onLeave)
         .onMessage(Tick.class, this::onTick)
         .onSignal(PostStop.class, stopped -> summarizeTruncations())
@@ -256,105 +261,111 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
   private Behavior<BrokerMessage> onImageChanged(ImageChanged changed) {
     imageObserver.accept(changed.image());
     coordinators.tell(new CoordinatorRuntimeActor.ImageChanged(changed.image()));
-    return run(new BrokerInput.MetadataChanged(changed.change()));
+    return runCore(new BrokerInput.MetadataChanged(changed.change()));
   }
 
   private Behavior<BrokerMessage> onControllerMoved(ControllerMoved moved) {
     controller = moved.transport();
-    statusCollector.controllerMoved(moved.leader());
+    statusCollector.setController(moved.leader());
     controllerObserver.accept(moved.address());
-    return run(new BrokerInput.ControllerMoved(moved.leader(), controller != null));
+    return runCore(new BrokerInput.ControllerMoved(moved.leader(), controller != null));
   }
 
-  private Behavior<BrokerMessage> onDescribeTopic(DescribeTopic ask) {
-    ask.replyTo().tell(core.describe(ask.topic()));
-    return run(new BrokerInput.TopicRequested(ask.topic()));
+  private Behavior<BrokerMessage> onDescribeTopic(DescribeTopic message) {
+    message.replyTo().tell(core.describeTopic(message.topic()));
+    return runCore(new BrokerInput.TopicRequested(message.topic()));
   }
 
-  private Behavior<BrokerMessage> onListTopics(ListTopics ask) {
-    ask.replyTo().tell(core.topics(ask.after()));
+  private Behavior<BrokerMessage> onListTopics(ListTopics message) {
+    message.replyTo().tell(core.listTopics(message.after()));
     return this;
   }
 
-  private Behavior<BrokerMessage> onAskGroup(AskGroup ask) {
-    gate.pass(
-        CallerResolver.of(ask.replyTo()),
-        ask.request(),
+  private Behavior<BrokerMessage> onGroupRequest(AskGroup message) {
+    gate.handleRequest(
+        CallerResolver.of(message.replyTo()),
+        message.request(),
         response ->
-            ask.replyTo().tell(new GroupAnswered(ask.requestId(), response.forNativeClient())),
-        answer -> onGroup(new LocalGroupRequest(ask.request(), answer)));
+            message
+                .replyTo()
+                .tell(new GroupAnswered(message.requestId(), response.forNativeClient())),
+        callback -> onLocalGroupRequest(new LocalGroupRequest(message.request(), callback)));
     return this;
   }
 
-  private Behavior<BrokerMessage> onGroup(LocalGroupRequest ask) {
+  private Behavior<BrokerMessage> onLocalGroupRequest(LocalGroupRequest message) {
     coordinators.tell(
-        new CoordinatorRuntimeActor.Asked(
-            ask.request(), it -> ask.answer().accept((GroupResponse) it)));
-    return run(new BrokerInput.TopicRequested(TopicName.GROUPS));
+        new CoordinatorRuntimeActor.RequestReceived(
+            message.request(), it -> message.callback().accept((GroupResponse) it)));
+    return runCore(new BrokerInput.TopicRequested(TopicName.GROUPS));
   }
 
-  private Behavior<BrokerMessage> onAskCoordinator(PartitionReplica.AskCoordinator ask) {
-    coordinators.tell(new CoordinatorRuntimeActor.Asked(ask.request(), ask.answer()));
+  private Behavior<BrokerMessage> onCoordinatorRequest(PartitionReplica.SendToCoordinator message) {
+    coordinators.tell(
+        new CoordinatorRuntimeActor.RequestReceived(message.request(), message.callback()));
     return this;
   }
 
-  private Behavior<BrokerMessage> onDescribeReplica(DescribeReplica ask) {
-    String failure = core.failureOf(ask.partition());
+  private Behavior<BrokerMessage> onDescribeReplica(DescribeReplica message) {
+    String failure = core.offlineReasonOf(message.partition());
     if (failure == null) {
-      replicas.tell(ask.partition(), new ReplicaMessage.Describe(ask.replyTo()));
+      replicas.tell(message.partition(), new ReplicaMessage.Describe(message.replyTo()));
     } else {
-      ask.replyTo().tell(ReplicaMessage.Described.offline(ask.partition(), self, failure));
+      message.replyTo().tell(ReplicaMessage.Described.offline(message.partition(), self, failure));
     }
     return this;
   }
 
   private Behavior<BrokerMessage> onDescribeLogEnd(BrokerMessage.DescribeLogEnd request) {
-    ActorRef<ReplicaMessage> replica = running.find(request.partition());
-    if (replica != null && core.failureOf(request.partition()) == null) {
+    ActorRef<ReplicaMessage> replica = localReplicas.find(request.partition());
+    if (replica != null && core.offlineReasonOf(request.partition()) == null) {
       replica.tell(new PartitionReplica.ReportLogEnd(request.replyTo()));
     }
     return this;
   }
 
-  private Behavior<BrokerMessage> onAskController(AskController ask) {
-    gate.pass(
-        CallerResolver.of(ask.replyTo()),
-        ask.request(),
-        response -> ask.replyTo().tell(new ControllerAnswered(ask.requestId(), response)),
-        answer -> onControl(new LocalControllerRequest(ask.request(), answer)));
+  private Behavior<BrokerMessage> onControllerRequest(AskController message) {
+    gate.handleRequest(
+        CallerResolver.of(message.replyTo()),
+        message.request(),
+        response -> message.replyTo().tell(new ControllerAnswered(message.requestId(), response)),
+        callback ->
+            onLocalControllerRequest(new LocalControllerRequest(message.request(), callback)));
     return this;
   }
 
-  private Behavior<BrokerMessage> onControl(LocalControllerRequest ask) {
+  private Behavior<BrokerMessage> onLocalControllerRequest(LocalControllerRequest message) {
     long token = nextToken++;
-    pendingRequests.put(token, ask.answer());
-    return run(new BrokerInput.Requested(token, ask.request()));
+    pendingRequests.put(token, message.callback());
+    return runCore(new BrokerInput.ForwardRequested(token, message.request()));
   }
 
   private Behavior<BrokerMessage> onControllerResponse(WrappedControllerResponse wrapped) {
 
-    return run(
-        new BrokerInput.ControllerAnswered(
-            wrapped.answer().requestId(), wrapped.answer().response()));
+    return runCore(
+        new BrokerInput.ControllerResponded(
+            wrapped.message().requestId(), wrapped.message().response()));
   }
 
-  private Behavior<BrokerMessage> onVotersKnown(VotersKnown known) {
-    statusCollector.votersKnown(known.voters());
+  private Behavior<BrokerMessage> onVotersKnown(VotersKnown message) {
+    statusCollector.setVoters(message.voters());
     return this;
   }
 
-  private Behavior<BrokerMessage> onInspect(Inspect inspect) {
+  private Behavior<BrokerMessage> onGetStatus(GetStatus request) {
     var states =
-        inspect.image().partitionsOn(self).stream()
-            .map(it -> running.status(it, core.failureOf(it), core.isDamaged(it)));
-    inspect.answer().accept(statusCollector.status(states.toList(), running.maxFollowerLagMs()));
+        request.image().partitionsOn(self).stream()
+            .map(it -> localReplicas.status(it, core.offlineReasonOf(it), core.isDamaged(it)));
+    request
+        .callback()
+        .accept(statusCollector.status(states.toList(), localReplicas.maxFollowerLagMs()));
     return this;
   }
 
   private Behavior<BrokerMessage> onTruncated(TruncationRecorder.Truncated truncated) {
-    statusCollector.truncated(truncated.records());
+    statusCollector.recordTruncation(truncated.records());
     if (truncations.add(truncated.records())) {
-      report(BrokerEffect.Report.info( truncated.description()));
+      report(BrokerEffect.Report.info(truncated.description()));
     }
     if (!timers.isTimerActive(new SummarizeTruncations())) {
       timers.startSingleTimer(
@@ -364,57 +375,61 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
   }
 
   private Behavior<BrokerMessage> summarizeTruncations() {
-    truncations.endInterval(self).ifPresent(it -> report(BrokerEffect.Report.info( it)));
+    truncations.endInterval(self).ifPresent(it -> report(BrokerEffect.Report.info(it)));
     return this;
   }
 
   private Behavior<BrokerMessage> onLeave(Leave leave) {
-    leaving.add(leave.replyTo());
-    return run(new BrokerInput.LeaveRequested());
+    shutdownWaiters.add(leave.replyTo());
+    return runCore(new BrokerInput.ShutdownRequested());
   }
 
   private Behavior<BrokerMessage> onNotice(ReplicaNotice notice) {
-    core.noticed(notice, clock.nanos()).forEach(this::perform);
+    core.handleReplicaNotice(notice, clock.nanos()).forEach(this::execute);
     scheduleTick();
     return this;
   }
 
   /** Passes an input to the core, and executes the resulting effects. */
-  private Behavior<BrokerMessage> run(BrokerInput input) {
-    core.on(input, clock.nanos()).forEach(this::perform);
-    clock.set(core.clock());
+  private Behavior<BrokerMessage> runCore(BrokerInput input) {
+    core.on(input, clock.nanos()).forEach(this::execute);
+    clock.update(core.clockOffsets());
     scheduleTick();
     return this;
   }
 
   /** Starts the timer for the core's next tick, unless an earlier tick is already scheduled. */
   private void scheduleTick() {
-    long now = clock.nanos();
-    long wait = core.nanosToTick(now);
-    if (now + wait < tickAt) {
-      tickAt = now + wait;
-      timers.startSingleTimer(new Tick(), Duration.ofNanos(wait));
+    long nowNanos = clock.nanos();
+    long delayNanos = core.nanosUntilNextTick(nowNanos);
+    if (nowNanos + delayNanos < nextTickNanos) {
+      nextTickNanos = nowNanos + delayNanos;
+      timers.startSingleTimer(new Tick(), Duration.ofNanos(delayNanos));
     }
   }
 
-  private void perform(BrokerEffect effect) {
-    if (effect instanceof BrokerEffect.AskController ask) {
-      requireNonNull(controller, "the core sends only to a reachable controller").accept(new ReplicaMessage.ControllerAsk(ask.requestId(), ask.request(), answers));
-    } else if (effect instanceof BrokerEffect.Answer answer) {
-      requireNonNull(pendingRequests.remove(answer.token()), "the core responds once to each request").accept(answer.response());
-    } else if (effect instanceof BrokerEffect.TakeView take) {
-      replicas.tell(take.view().partition(), new PartitionReplica.TakeView(take.view()));
-    } else if (effect instanceof BrokerEffect.Remove remove) {
+  private void execute(BrokerEffect effect) {
+    if (effect instanceof BrokerEffect.SendToController send) {
+      requireNonNull(controller, "the core sends only to a reachable controller")
+          .accept(
+              new ReplicaMessage.ControllerAsk(send.requestId(), send.request(), responseAdapter));
+    } else if (effect instanceof BrokerEffect.Respond respond) {
+      requireNonNull(
+              pendingRequests.remove(respond.token()), "the core responds once to each request")
+          .accept(respond.response());
+    } else if (effect instanceof BrokerEffect.ApplyView apply) {
+      replicas.tell(apply.view().partition(), new PartitionReplica.UpdateView(apply.view()));
+    } else if (effect instanceof BrokerEffect.RemoveReplica remove) {
       replicas.tell(remove.partition(), new PartitionReplica.Remove());
-    } else if (effect instanceof BrokerEffect.Stop stop) {
+    } else if (effect instanceof BrokerEffect.StopReplica stop) {
       replicas.tell(stop.partition(), new PartitionReplica.Stop());
-    } else if (effect instanceof BrokerEffect.LogFileEffect onLogs) {
-      logFileExecutor.perform(onLogs);
-    } else if (effect instanceof BrokerEffect.Left) {
-      leaving.forEach(waiting -> waiting.tell(new Left()));
-      leaving.clear();
-    } else if (effect instanceof BrokerEffect.RegistrationRejected refusal) {
-      refused.accept(refusal);
+    } else if (effect instanceof BrokerEffect.LogFileEffect fileEffect) {
+      logFileExecutor.execute(fileEffect);
+    } else if (effect instanceof BrokerEffect.ShutdownCompleted) {
+      shutdownWaiters.forEach(waiting -> waiting.tell(new Left()));
+      shutdownWaiters.clear();
+    } else if (effect instanceof BrokerEffect.RegistrationRejected rejection) {
+      onRegistrationRejected.accept(rejection);
     } else if (effect instanceof BrokerEffect.Report report) {
       report(report);
     } else {
@@ -424,31 +439,34 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
 
   private Behavior<BrokerMessage> onTick(Tick tick) {
 
-    run(new BrokerInput.StandbysLoaded(running.loaded(), running.calling()));
-    run(disk.check());
-    run(new BrokerInput.ClockRead(System.currentTimeMillis()));
-    tickAt = NEVER;
-    return run(new BrokerInput.TimePassed());
+    runCore(
+        new BrokerInput.StandbysLoaded(
+            localReplicas.loadedPartitions(), localReplicas.partitionsWithExternalCalls()));
+    runCore(disk.checkDisk());
+    runCore(new BrokerInput.ClockRead(System.currentTimeMillis()));
+    nextTickNanos = NEVER;
+    return runCore(new BrokerInput.TimePassed());
   }
 
-  private Behavior<BrokerMessage> onFetchRange(BrokerMessage.FetchRange ask) {
-    MissingRange range = new MissingRange(ask.from(), ask.until(), ask.epoch(), ask.isCleaned());
-    return run(new BrokerInput.RangeRequested(ask.partition(), ask.brokerId(), range));
+  private Behavior<BrokerMessage> onFetchRange(BrokerMessage.FetchRange message) {
+    MissingRange range =
+        new MissingRange(message.from(), message.until(), message.epoch(), message.isCleaned());
+    return runCore(new BrokerInput.RangeRequested(message.partition(), message.brokerId(), range));
   }
 
-  private Behavior<BrokerMessage> onRangeFetched(BrokerMessage.RangeFetched answer) {
-    return run(
+  private Behavior<BrokerMessage> onRangeFetched(BrokerMessage.RangeFetched response) {
+    return runCore(
         new BrokerInput.RangeFetched(
-            answer.partition(),
-            answer.brokerId(),
-            answer.from(),
-            ByteBuffer.wrap(answer.batches()),
-            answer.cleaned()));
+            response.partition(),
+            response.brokerId(),
+            response.from(),
+            ByteBuffer.wrap(response.batches()),
+            response.cleaned()));
   }
 
   private void report(BrokerEffect.Report report) {
-    statusCollector.reported(report, System.currentTimeMillis());
-    if (report.error()) {
+    statusCollector.recordReport(report, System.currentTimeMillis());
+    if (report.isError()) {
       logger.error(report.message());
     } else {
       logger.info(report.message());

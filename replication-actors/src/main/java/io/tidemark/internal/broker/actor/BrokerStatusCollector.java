@@ -21,27 +21,27 @@ final class BrokerStatusCollector {
   private int controller = -1;
   private long truncatedRecords;
 
-  void truncated(long records) {
+  void recordTruncation(long records) {
     truncatedRecords += records;
   }
 
-  void controllerMoved(int leader) {
+  void setController(int leader) {
     controller = leader;
   }
 
-  void votersKnown(List<Voter> known) {
-    voters = known;
+  void setVoters(List<Voter> newVoters) {
+    voters = newVoters;
   }
 
   /** Adds a log line to the broker's recent events, unless it is meant only for the log. */
-  void reported(BrokerEffect.Report report, long timeMs) {
+  void recordReport(BrokerEffect.Report report, long timeMs) {
     if (!report.inHistory()) {
       return;
     }
     if (notices.size() == MAX_NOTICES) {
       notices.removeFirst();
     }
-    notices.add(new BrokerStatus.Notice(timeMs, report.error(), report.message()));
+    notices.add(new BrokerStatus.Notice(timeMs, report.isError(), report.message()));
   }
 
   BrokerStatus status(List<ReplicaStatus> replicas, long maxFollowerLagMs) {

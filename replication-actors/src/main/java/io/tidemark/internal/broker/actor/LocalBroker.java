@@ -1,6 +1,5 @@
 package io.tidemark.internal.broker.actor;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.Cancellable;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
@@ -46,6 +45,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import scala.concurrent.ExecutionContextExecutor;
 
@@ -57,15 +57,15 @@ import scala.concurrent.ExecutionContextExecutor;
 public final class LocalBroker implements BrokerApi {
   private static final Logger LOG = EscapingLogger.of(NodeLoggerNames.BROKER);
 
-  private static final Duration DESCRIBE = Duration.ofSeconds(3);
+  private static final Duration DESCRIBE_TIMEOUT = Duration.ofSeconds(3);
 
   private final ActorSystem<?> system;
 
   /**
-   * The dispatcher for timeouts and callbacks. The default dispatcher is avoided because the application may
-   * block it.
+   * The dispatcher for timeouts and callbacks. The default dispatcher is avoided because the
+   * application may block it.
    */
-  private final ExecutionContextExecutor threads;
+  private final ExecutionContextExecutor dispatcher;
 
   private final Consumer<BrokerMessage> broker;
   private final LocalReplicas replicas;
@@ -83,7 +83,7 @@ public final class LocalBroker implements BrokerApi {
       Supplier<MetadataImage> image,
       RequestGate gate) {
     this.system = system;
-    this.threads =
+    this.dispatcher =
         system.dispatchers().lookup(DispatcherSelector.fromConfig("tidemark.dispatcher"));
     this.broker = broker;
     this.replicas = replicas;
@@ -97,53 +97,57 @@ public final class LocalBroker implements BrokerApi {
   }
 
   @Override
-  public int ledEpoch(PartitionId partition) {
-    return replicas.ledEpoch(partition);
+  public int lastLedEpoch(PartitionId partition) {
+    return replicas.lastLedEpoch(partition);
   }
 
   @Override
-  public <A extends ReplicaResponse> void ask(
-      Caller caller, ReplicaRequest<A> request, Consumer<A> answer) {
-    gate.pass(
+  public <A extends ReplicaResponse> void sendToReplica(
+      Caller caller, ReplicaRequest<A> request, Consumer<A> callback) {
+    gate.handleRequest(
         caller,
         request,
-        guarded(answer),
-        counted -> replicas.ask(ProducerIdOwnership.signed(caller, request), counted));
+        catchingExceptions(callback),
+        gatedCallback ->
+            replicas.send(ProducerIdOwnership.withCallerPrincipal(caller, request), gatedCallback));
   }
 
   @Override
-  public int produce(Caller caller, ProduceRequest request, Consumer<ProduceResponse> answer) {
+  public int produce(Caller caller, ProduceRequest request, Consumer<ProduceResponse> callback) {
     int[] decompressed = {0};
-    gate.pass(
+    gate.handleRequest(
         caller,
         request,
-        guarded(answer),
-        counted -> decompressed[0] = replicas.produce(request, counted));
+        catchingExceptions(callback),
+        gatedCallback -> decompressed[0] = replicas.produce(request, gatedCallback));
     return decompressed[0];
   }
 
   @Override
-  public void await(
-      Map<PartitionId, Long> beyond,
+  public void awaitRecords(
+      Map<PartitionId, Long> fetchOffsets,
       IsolationLevel isolation,
-      Duration limit,
-      Consumer<Optional<PartitionId>> ready) {
+      Duration maxWait,
+      Consumer<Optional<PartitionId>> callback) {
     AtomicBoolean isOver = new AtomicBoolean();
-    Consumer<Optional<PartitionId>> woken = guarded(ready);
+    Consumer<Optional<PartitionId>> safeCallback = catchingExceptions(callback);
     Cancellable timer =
         system
             .scheduler()
-            .scheduleOnce(limit, () -> once(isOver, () -> woken.accept(Optional.empty())), threads);
-    beyond.forEach(
+            .scheduleOnce(
+                maxWait,
+                () -> runOnce(isOver, () -> safeCallback.accept(Optional.empty())),
+                dispatcher);
+    fetchOffsets.forEach(
         (partition, offset) -> {
           Runnable wake =
               () ->
-                  once(
+                  runOnce(
                       isOver,
                       () -> {
                         // Otherwise the timer keeps the caller's callback in memory until it fires.
                         timer.cancel();
-                        woken.accept(Optional.of(partition));
+                        safeCallback.accept(Optional.of(partition));
                       });
           ActorRef<ReplicaMessage> replica = replicas.find(partition);
           if (replica == null) {
@@ -155,19 +159,20 @@ public final class LocalBroker implements BrokerApi {
   }
 
   /**
-   * Wraps a callback so that its exceptions are logged, because they would otherwise stop the responding actor.
+   * Wraps a callback so that its exceptions are logged, because they would otherwise stop the
+   * responding actor.
    */
-  private static <T> Consumer<T> guarded(Consumer<T> answer) {
+  private static <T> Consumer<T> catchingExceptions(Consumer<T> callback) {
     return response -> {
       try {
-        answer.accept(response);
+        callback.accept(response);
       } catch (RuntimeException e) {
         LOG.error("A module of this node failed when it got the broker's answer {}", response, e);
       }
     };
   }
 
-  private static void once(AtomicBoolean isOver, Runnable action) {
+  private static void runOnce(AtomicBoolean isOver, Runnable action) {
     if (isOver.compareAndSet(false, true)) {
       action.run();
     }
@@ -181,36 +186,41 @@ public final class LocalBroker implements BrokerApi {
       }
 
       @Override
-      public boolean isOver() {
+      public boolean isDone() {
         return isOver.get();
       }
     };
   }
 
   @Override
-  public void group(Caller caller, GroupRequest request, Consumer<GroupResponse> answer) {
+  public void sendToGroupCoordinator(
+      Caller caller, GroupRequest request, Consumer<GroupResponse> callback) {
     // Attach the principal to requests that can create a group, all of which need READ permission
     // on it.
     boolean mayCreate =
-        caller.number() != ProducerIds.NO_PRINCIPAL
-            && request.access().equals(RequiredPermission.group(Operation.READ, request.groupId()));
-    GroupRequest signed =
-        mayCreate ? new GroupRequest.WithPrincipal(caller.number(), request) : request;
-    gate.pass(
+        caller.principalHash() != ProducerIds.NO_PRINCIPAL
+            && request
+                .requiredPermission()
+                .equals(RequiredPermission.group(Operation.READ, request.groupId()));
+    GroupRequest withPrincipal =
+        mayCreate ? new GroupRequest.WithPrincipal(caller.principalHash(), request) : request;
+    gate.handleRequest(
         caller,
         request,
-        guarded(answer),
-        counted -> broker.accept(new BrokerActor.LocalGroupRequest(signed, counted)));
+        catchingExceptions(callback),
+        gatedCallback ->
+            broker.accept(new BrokerActor.LocalGroupRequest(withPrincipal, gatedCallback)));
   }
 
   @Override
-  public void control(
-      Caller caller, ControllerRequest request, Consumer<ControllerResponse> answer) {
-    gate.pass(
+  public void sendToController(
+      Caller caller, ControllerRequest request, Consumer<ControllerResponse> callback) {
+    gate.handleRequest(
         caller,
         request,
-        guarded(answer),
-        counted -> broker.accept(new BrokerActor.LocalControllerRequest(request, counted)));
+        catchingExceptions(callback),
+        gatedCallback ->
+            broker.accept(new BrokerActor.LocalControllerRequest(request, gatedCallback)));
   }
 
   @Override
@@ -219,29 +229,30 @@ public final class LocalBroker implements BrokerApi {
   }
 
   @Override
-  public void describeTopic(Caller caller, @Nullable String topic, Consumer<TopicDescribed> answer) {
+  public void describeTopic(
+      Caller caller, @Nullable String topic, Consumer<TopicDescribed> callback) {
     // Tidemark's coordinator topics need no permission, because consumers find their group's
     // coordinator by looking up the partition leaders.
-    if (topic != null && image().backups().isClosed()) {
+    if (topic != null && image().backups().isClosedForRestore()) {
       // Reject the request during a restore, because the ACLs may not be restored yet.
-      answer.accept(TopicDescribed.failed(ErrorCode.RESTORING, topic));
+      callback.accept(TopicDescribed.failed(ErrorCode.RESTORING, topic));
     } else if (topic == null || TopicName.INTERNAL.contains(topic) || mayDescribe(caller, topic)) {
-      this.<TopicDescribed>describe(
+      this.<TopicDescribed>askBroker(
           replyTo -> new DescribeTopic(topic, replyTo),
-          found -> answer.accept(found.orElseGet(() -> TopicDescribed.notReady(topic))));
+          found -> callback.accept(found.orElseGet(() -> TopicDescribed.notReady(topic))));
     } else {
-      answer.accept(TopicDescribed.failed(ErrorCode.TOPIC_AUTHORIZATION_FAILED, topic));
+      callback.accept(TopicDescribed.failed(ErrorCode.TOPIC_AUTHORIZATION_FAILED, topic));
     }
   }
 
   @Override
   public void describeReplica(
-      Caller caller, PartitionId partition, Consumer<Optional<ReplicaMessage.Described>> answer) {
+      Caller caller, PartitionId partition, Consumer<Optional<ReplicaMessage.Described>> callback) {
     TopicImage topic = image().topicsById().get(partition.topicId());
     if (topic != null && mayDescribe(caller, topic.name())) {
-      describe(replyTo -> new DescribeReplica(partition, replyTo), answer);
+      askBroker(replyTo -> new DescribeReplica(partition, replyTo), callback);
     } else {
-      answer.accept(Optional.empty());
+      callback.accept(Optional.empty());
     }
   }
 
@@ -253,23 +264,24 @@ public final class LocalBroker implements BrokerApi {
    * Asks the broker's actor. Its ActorRef is not known here, so the ask pattern is used only to
    * obtain a reply address with a timeout.
    */
-  private <A> void describe(
-      Function<ActorRef<A>, BrokerMessage> question, Consumer<Optional<A>> answer) {
+  private <A> void askBroker(
+      Function<ActorRef<A>, BrokerMessage> requestFactory, Consumer<Optional<A>> callback) {
     ForeignStages.detachInline(
             AskPattern.<Object, A>ask(
                 system.ignoreRef(),
                 replyTo -> {
-                  broker.accept(question.apply(replyTo));
+                  broker.accept(requestFactory.apply(replyTo));
                   return replyTo;
                 },
-                DESCRIBE,
+                DESCRIBE_TIMEOUT,
                 system.scheduler()))
         .whenCompleteAsync(
-            (found, silence) -> guarded(answer).accept(Optional.ofNullable(found)), threads);
+            (found, timeout) -> catchingExceptions(callback).accept(Optional.ofNullable(found)),
+            dispatcher);
   }
 
   @Override
-  public void status(Consumer<BrokerStatus> answer) {
-    broker.accept(new BrokerActor.Inspect(image(), guarded(answer)));
+  public void status(Consumer<BrokerStatus> callback) {
+    broker.accept(new BrokerActor.GetStatus(image(), catchingExceptions(callback)));
   }
 }

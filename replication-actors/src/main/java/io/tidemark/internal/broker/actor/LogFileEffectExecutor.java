@@ -1,6 +1,5 @@
 package io.tidemark.internal.broker.actor;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.javadsl.ActorContext;
 import io.tidemark.internal.broker.BrokerEffect;
@@ -26,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -41,17 +41,17 @@ final class LogFileEffectExecutor {
    * The limit on concurrent reads for other brokers' repairs. Further requests are dropped, and
    * their senders retry or ask another broker.
    */
-  static final int MAX_SUPPLIES = 16;
+  static final int MAX_CONCURRENT_READS = 16;
 
   private final int self;
   private final LogFileOperations disk;
-  private final LocalReplicas running;
+  private final LocalReplicas localReplicas;
   private final ActorContext<BrokerMessage> context;
-  private final Function<PartitionId, String> names;
+  private final Function<PartitionId, String> partitionNames;
   private final BrokerActorLookup brokers;
 
   /** The ranges being read for other brokers. Only the actor adds to this set. */
-  private final Set<BrokerEffect.SupplyRange> supplies = ConcurrentHashMap.newKeySet();
+  private final Set<BrokerEffect.SupplyRange> rangeReads = ConcurrentHashMap.newKeySet();
 
   /**
    * The file operations that are running, so that an effect which the core repeats is not started
@@ -63,38 +63,40 @@ final class LogFileEffectExecutor {
    * The label under which each failure was reported. Clearing it needs the same label, which could
    * otherwise change when the topic's name becomes known.
    */
-  private final Map<BrokerEffect, String> failing = new HashMap<>();
+  private final Map<BrokerEffect, String> failureLabels = new HashMap<>();
 
   /**
    * Tells the broker's actor that a background file operation has finished.
    *
-   * @param result the input for the core if the operation has succeeded, or null if the core needs none
+   * @param result the input for the core if the operation has succeeded, or null if the core needs
+   *     none
    * @param failure why the operation has failed, or null
    */
-  record Ended(BrokerEffect.LogFileEffect effect, @Nullable BrokerInput result, @Nullable Throwable failure)
+  record OperationCompleted(
+      BrokerEffect.LogFileEffect effect, @Nullable BrokerInput result, @Nullable Throwable failure)
       implements BrokerMessage.Local {}
 
   LogFileEffectExecutor(
       int self,
       LogFileOperations disk,
-      LocalReplicas running,
+      LocalReplicas localReplicas,
       ActorContext<BrokerMessage> context,
-      Function<PartitionId, String> names) {
-    this.names = names;
+      Function<PartitionId, String> partitionNames) {
+    this.partitionNames = partitionNames;
     this.self = self;
     this.disk = disk;
-    this.running = running;
+    this.localReplicas = localReplicas;
     this.context = context;
     this.brokers = new BrokerActorLookup(context.getSystem());
   }
 
-  void perform(BrokerEffect.LogFileEffect effect) {
+  void execute(BrokerEffect.LogFileEffect effect) {
     PartitionId partition = effect.partition();
     if (effect instanceof BrokerEffect.RepairLog repair) {
       context.pipeToSelf(
           repair(repair),
           (progress, failure) ->
-              new Ended(
+              new OperationCompleted(
                   effect,
                   new BrokerInput.RepairProgressed(
                       partition,
@@ -105,22 +107,27 @@ final class LogFileEffectExecutor {
       brokers.tell(
           fetch.from().address(),
           new BrokerMessage.FetchRange(
-              partition, self, range.from(), range.until(), range.epoch(), range.isCleaned()));
+              partition,
+              self,
+              range.fromOffset(),
+              range.untilOffset(),
+              range.epoch(),
+              range.isCompacted()));
     } else if (effect instanceof BrokerEffect.SupplyRange supply) {
-      supply(supply);
+      serveRange(supply);
     } else if (effect instanceof BrokerEffect.QuarantineLog) {
-      whenStopped(effect, disk::quarantine, new BrokerInput.LogQuarantined(partition));
+      startIfReplicaStopped(effect, disk::quarantine, new BrokerInput.LogQuarantined(partition));
     } else if (effect instanceof BrokerEffect.EraseLog erase) {
-      whenStopped(
+      startIfReplicaStopped(
           effect,
           erase.keepsFiles() ? this::keepFilesAndErase : disk::erase,
           new BrokerInput.ReplicaErased(partition));
     } else if (effect instanceof BrokerEffect.DeleteQuarantined) {
-      once(effect, disk::deleteQuarantined, null);
+      startOperation(effect, disk::deleteQuarantined, null);
     } else if (effect instanceof BrokerEffect.KeepQuarantined) {
-      once(effect, disk::keepQuarantined, null);
+      startOperation(effect, disk::keepQuarantined, null);
     } else if (effect instanceof BrokerEffect.TrimQuarantined) {
-      once(effect, disk::trimQuarantined, null);
+      startOperation(effect, disk::trimQuarantined, null);
     } else {
       throw new IllegalArgumentException("unknown effect " + effect);
     }
@@ -133,7 +140,7 @@ final class LogFileEffectExecutor {
   }
 
   private CompletionStage<RepairProgress> repair(BrokerEffect.RepairLog repair) {
-    ActorRef<ReplicaMessage> replica = running.find(repair.partition());
+    ActorRef<ReplicaMessage> replica = localReplicas.find(repair.partition());
     if (repair.stopsReplica() && replica != null) {
       replica.tell(new PartitionReplica.Stop());
       return CompletableFuture.completedFuture(new RepairProgress.NeedsStop());
@@ -142,26 +149,27 @@ final class LogFileEffectExecutor {
   }
 
   /** Reads the batches that another broker has lost, and sends them to that broker. */
-  private void supply(BrokerEffect.SupplyRange supply) {
-    // A retry needs no read of its own, because its sender accepts the response to the first request.
-    if (supplies.size() >= MAX_SUPPLIES || !supplies.add(supply)) {
+  private void serveRange(BrokerEffect.SupplyRange supply) {
+    // A retry needs no read of its own, because its sender accepts the response to the first
+    // request.
+    if (rangeReads.size() >= MAX_CONCURRENT_READS || !rangeReads.add(supply)) {
       return;
     }
     PartitionId partition = supply.partition();
-    String name = names.apply(partition);
-    disk.supply(partition, supply.range(), supply.maxBytes())
+    String name = partitionNames.apply(partition);
+    disk.readRange(partition, supply.range(), supply.maxBytes())
         .whenComplete(
             (batches, failure) -> {
-              supplies.remove(supply);
+              rangeReads.remove(supply);
               if (failure == null) {
                 brokers.tell(
                     supply.to().address(),
                     new BrokerMessage.RangeFetched(
                         partition,
                         self,
-                        supply.range().from(),
+                        supply.range().fromOffset(),
                         batches,
-                        disk.hasCleaned(partition, supply.range())));
+                        disk.mayHaveCompacted(partition, supply.range())));
               } else {
                 LOG.warn(
                     "Cannot read {} of {} for broker {}, which asks again: {}",
@@ -173,50 +181,57 @@ final class LogFileEffectExecutor {
             });
   }
 
-  /** Starts a file operation if the replica is not running. Otherwise this tells the replica to stop, and relies on the core to repeat the effect. */
-  private void whenStopped(
+  /**
+   * Starts a file operation if the replica is not running. Otherwise this tells the replica to
+   * stop, and relies on the core to repeat the effect.
+   */
+  private void startIfReplicaStopped(
       BrokerEffect.LogFileEffect effect,
-      Function<PartitionId, CompletionStage<Void>> work,
+      Function<PartitionId, CompletionStage<Void>> operation,
       BrokerInput result) {
-    ActorRef<ReplicaMessage> replica = running.find(effect.partition());
+    ActorRef<ReplicaMessage> replica = localReplicas.find(effect.partition());
     if (replica == null) {
-      once(effect, work, result);
+      startOperation(effect, operation, result);
     } else {
       replica.tell(new PartitionReplica.Stop());
     }
   }
 
   /** Starts a file operation in the background, unless the same operation is still running. */
-  private void once(
+  private void startOperation(
       BrokerEffect.LogFileEffect effect,
-      Function<PartitionId, CompletionStage<Void>> work,
+      Function<PartitionId, CompletionStage<Void>> operation,
       @Nullable BrokerInput result) {
     if (inProgress.add(effect)) {
       context.pipeToSelf(
-          work.apply(effect.partition()), (none, failure) -> new Ended(effect, result, failure));
+          operation.apply(effect.partition()),
+          (none, failure) -> new OperationCompleted(effect, result, failure));
     }
   }
 
-  /** Finishes a file operation, and reports it if it failed. Returns the core's next input, if any. */
-  Optional<BrokerInput> ended(Ended ended) {
-    inProgress.remove(ended.effect());
+  /**
+   * Finishes a file operation, and reports it if it failed. Returns the core's next input, if any.
+   */
+  Optional<BrokerInput> completeOperation(OperationCompleted completed) {
+    inProgress.remove(completed.effect());
     String log =
         "the log of %s (%s)"
             .formatted(
-                names.apply(ended.effect().partition()), ended.effect().getClass().getSimpleName());
-    String work = failing.getOrDefault(ended.effect(), "Moving or deleting " + log);
-    if (ended.failure() != null) {
-      failing.put(ended.effect(), work);
-      BackgroundFailures.get(context.getSystem()).report(work, ended.failure());
+                partitionNames.apply(completed.effect().partition()),
+                completed.effect().getClass().getSimpleName());
+    String label = failureLabels.getOrDefault(completed.effect(), "Moving or deleting " + log);
+    if (completed.failure() != null) {
+      failureLabels.put(completed.effect(), label);
+      BackgroundFailures.get(context.getSystem()).report(label, completed.failure());
       new BackgroundLogger(context)
           .warn(
               "Cannot move or delete {}; the broker tries again, at the latest after its next start",
               log,
-              ended.failure());
+              completed.failure());
       return Optional.empty();
     }
-    BackgroundFailures.get(context.getSystem()).clear(work);
-    failing.remove(ended.effect());
-    return Optional.ofNullable(ended.result());
+    BackgroundFailures.get(context.getSystem()).clear(label);
+    failureLabels.remove(completed.effect());
+    return Optional.ofNullable(completed.result());
   }
 }

@@ -16,22 +16,28 @@ import java.util.function.BiConsumer;
  */
 public interface LogFileOperations {
   /**
-   * Runs the next step of a log's repair. An error is returned as the step's result, and does not fail the stage.
+   * Runs the next step of a log's repair. An error is returned as the step's result, and does not
+   * fail the stage.
    *
    * @param batches the batches that were fetched for the range that the previous step found missing
-   * @param isStopped whether the replica is stopped, so that the repair has exclusive access to the log
+   * @param isStopped whether the replica is stopped, so that the repair has exclusive access to the
+   *     log
    */
   CompletionStage<RepairProgress> repair(
       PartitionId partition, ReplacementBatches batches, boolean isStopped);
 
-  /** Reads the first intact batches of a range that another replica has lost, from the current or the quarantined log. The result is empty if there are none. */
-  CompletionStage<byte[]> supply(PartitionId partition, MissingRange range, int maxBytes);
+  /**
+   * Reads the first intact batches of a range that another replica has lost, from the current or
+   * the quarantined log. The result is empty if there are none.
+   */
+  CompletionStage<byte[]> readRange(PartitionId partition, MissingRange range, int maxBytes);
 
   /** Returns whether compaction may have removed the range's first batch. Does not block. */
-  boolean hasCleaned(PartitionId partition, MissingRange range);
+  boolean mayHaveCompacted(PartitionId partition, MissingRange range);
 
   /**
-   * Moves the log of a stopped replica to a quarantine folder, so that the replica next starts with an empty log.
+   * Moves the log of a stopped replica to a quarantine folder, so that the replica next starts with
+   * an empty log.
    */
   CompletionStage<Void> quarantine(PartitionId partition);
 
@@ -47,12 +53,18 @@ public interface LogFileOperations {
   /** Deletes those files of a quarantined log whose records the new log has. */
   CompletionStage<Void> trimQuarantined(PartitionId partition);
 
-  /** Sets the listener that is told when the background verification of checksums finds a corrupt log. The listener must not block. */
-  void onDamage(BiConsumer<PartitionId, String> listener);
+  /**
+   * Sets the listener that is told when the background verification of checksums finds a corrupt
+   * log. The listener must not block.
+   */
+  void setDamageListener(BiConsumer<PartitionId, String> listener);
 
-  /** Returns the free disk space, and how long the oldest unfinished write has lasted. This does not block, even while the disk hangs. */
-  BrokerInput.DiskChecked check();
+  /**
+   * Returns the free disk space, and how long the oldest unfinished write has lasted. This does not
+   * block, even while the disk hangs.
+   */
+  BrokerInput.DiskChecked checkDisk();
 
   /** Returns the partitions that have a quarantined log. */
-  List<PartitionId> quarantined();
+  List<PartitionId> quarantinedPartitions();
 }

@@ -25,7 +25,7 @@ public final class ClusterClock implements Extension {
         @Override
         public ClusterClock createExtension(ActorSystem<?> system) {
           ClusterClock clock = new ClusterClock(BackgroundFailures.get(system));
-          ProducerClock.get(system).follow(clock::nearestMs);
+          ProducerClock.get(system).setSource(clock::correctedWallClockMs);
           return clock;
         }
       };
@@ -34,9 +34,9 @@ public final class ClusterClock implements Extension {
 
   private record State(AgreedTimeOffsets offsets, ClockJumpGuard guard) {}
 
-  private final long origin = System.nanoTime();
+  private final long originNanos = System.nanoTime();
   private volatile State state = new State(AgreedTimeOffsets.UNKNOWN, ClockJumpGuard.NONE);
-  private volatile Consumer<ClockCheckpoint> checkpoints = checkpoint -> {};
+  private volatile Consumer<ClockCheckpoint> checkpointListener = checkpoint -> {};
   private final BackgroundFailures failures;
 
   private ClusterClock(BackgroundFailures failures) {
@@ -47,29 +47,34 @@ public final class ClusterClock implements Extension {
     return ID.apply(system);
   }
 
-  /** Returns the time on the monotonic clock to which the {@link AgreedTimeOffsets} are relative. */
+  /**
+   * Returns the time on the monotonic clock to which the {@link AgreedTimeOffsets} are relative.
+   */
   public long nanos() {
-    return System.nanoTime() - origin;
+    return System.nanoTime() - originNanos;
   }
 
   /**
-   * Restores the last trusted time from the node's previous run, so that a jump of the clock across the restart is detected. Call it before the broker starts.
+   * Restores the last trusted time from the node's previous run, so that a jump of the clock across
+   * the restart is detected. Call it before the broker starts.
    *
-   * @param newCheckpoints receives the checkpoint for the next run after each update; must not
-   *     block
+   * @param listener receives the checkpoint for the next run after each update; must not block
    */
-  public void resume(ClockCheckpoint last, Consumer<ClockCheckpoint> newCheckpoints) {
-    state = new State(AgreedTimeOffsets.UNKNOWN, ClockJumpGuard.resume(last));
-    checkpoints = newCheckpoints;
+  public void resume(ClockCheckpoint lastCheckpoint, Consumer<ClockCheckpoint> listener) {
+    state = new State(AgreedTimeOffsets.UNKNOWN, ClockJumpGuard.resume(lastCheckpoint));
+    checkpointListener = listener;
   }
 
-  /** Publishes the broker's latest estimate of the agreed time, and reports when a jump of the clock pauses time-based retention. */
-  public void set(AgreedTimeOffsets newer) {
+  /**
+   * Publishes the broker's latest estimate of the agreed time, and reports when a jump of the clock
+   * pauses time-based retention.
+   */
+  public void update(AgreedTimeOffsets newOffsets) {
     long nowMs = TimeUnit.NANOSECONDS.toMillis(nanos());
     State before = state;
-    ClockJumpGuard guard = before.guard().with(newer, nowMs);
-    state = new State(newer, guard);
-    if (!newer.isKnown()) {
+    ClockJumpGuard guard = before.guard().updated(newOffsets, nowMs);
+    state = new State(newOffsets, guard);
+    if (!newOffsets.isKnown()) {
       return;
     }
     if (guard.isPaused() && !(before.offsets().isKnown() && before.guard().isPaused())) {
@@ -79,34 +84,34 @@ public final class ClusterClock implements Extension {
     } else if (!guard.isPaused() && before.guard().isPaused()) {
       failures.clear(FAILURE_LABEL);
     }
-    checkpoints.accept(guard.checkpoint(nowMs));
+    checkpointListener.accept(guard.checkpoint(nowMs));
   }
 
   public AgreedTime now() {
-    State known = state;
-    AgreedTime time = known.offsets().at(nanos(), System.currentTimeMillis());
+    State current = state;
+    AgreedTime time = current.offsets().timeAt(nanos(), System.currentTimeMillis());
     return new AgreedTime(
-        time.earliestMs(), time.latestMs(), time.isKnown(), known.guard().isPaused());
+        time.earliestMs(), time.latestMs(), time.isKnown(), current.guard().isPaused());
   }
 
   /**
    * Returns a timestamp from which a later expiry will be measured. It is the later of the local
    * and the agreed time, because a timestamp that is too early would make data expire early.
    */
-  public long stampMs() {
-    long ownMs = System.currentTimeMillis();
-    return Math.max(ownMs, state.offsets().at(nanos(), ownMs).latestMs());
+  public long timestampForExpiryMs() {
+    long localMs = System.currentTimeMillis();
+    return Math.max(localMs, state.offsets().timeAt(nanos(), localMs).latestMs());
   }
 
   /** Returns this node's wall-clock time, clamped to the bounds of the agreed time. */
-  private long nearestMs() {
-    long ownMs = System.currentTimeMillis();
-    AgreedTime agreed = state.offsets().at(nanos(), ownMs);
-    return Math.max(agreed.earliestMs(), Math.min(ownMs, agreed.latestMs()));
+  private long correctedWallClockMs() {
+    long localMs = System.currentTimeMillis();
+    AgreedTime agreed = state.offsets().timeAt(nanos(), localMs);
+    return Math.max(agreed.earliestMs(), Math.min(localMs, agreed.latestMs()));
   }
 
   public ClockSkew skew() {
-    long ownMs = System.currentTimeMillis();
-    return ClockSkew.of(ownMs, state.offsets().at(nanos(), ownMs));
+    long localMs = System.currentTimeMillis();
+    return ClockSkew.of(localMs, state.offsets().timeAt(nanos(), localMs));
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.controller.actor;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
@@ -16,6 +15,7 @@ import io.tidemark.internal.wire.ReplicaMessage;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Starts the child actor that coordinates backups and restores when this node becomes the active
@@ -25,17 +25,20 @@ import java.util.function.Supplier;
 final class BackupActorSupervisor {
 
   /**
-   * Reports that the backup actor has terminated or, if {@code backoffElapsed} is true, that the backoff
-   * before its restart has elapsed.
+   * Reports that the backup actor has terminated or, if {@code backoffElapsed} is true, that the
+   * backoff before its restart has elapsed.
    */
-  record Stopped(ActorRef<BackupMessage> actor, boolean paused)
+  record Stopped(ActorRef<BackupMessage> actor, boolean backoffElapsed)
       implements ReplicaMessage.Local, DeadLetterSuppression {}
 
   private final ActorContext<ReplicaMessage> context;
   private final Function<ActorRef<ReplicaMessage>, Behavior<BackupMessage>> behavior;
   private final Supplier<BackupMessage.Metadata> metadata;
   private final RestartBackoff restarts = new RestartBackoff();
-  /** The most recently started backup actor, or null while this node is not the active controller. */
+
+  /**
+   * The most recently started backup actor, or null while this node is not the active controller.
+   */
   private @Nullable ActorRef<BackupMessage> actor;
 
   BackupActorSupervisor(
@@ -54,7 +57,7 @@ final class BackupActorSupervisor {
             ActorFailurePolicy.OWNER_DECIDES.supervise(behavior.apply(context.getSelf())),
             DispatcherSelector.sameAsParent());
     context.watchWith(actor, new Stopped(actor, false));
-    metadataChanged();
+    sendMetadata();
   }
 
   void stop() {
@@ -64,15 +67,20 @@ final class BackupActorSupervisor {
     }
   }
 
-  /** Schedules the restart of a failed backup actor, or restarts it if the backoff has elapsed. Messages about an actor that was stopped on purpose are ignored. */
-  void stopped(Stopped stopped) {
-    if (isCurrent(stopped.actor()) && stopped.paused()) {
+  /**
+   * Schedules the restart of a failed backup actor, or restarts it if the backoff has elapsed.
+   * Messages about an actor that was stopped on purpose are ignored.
+   */
+  void handleStopped(Stopped stopped) {
+    if (isCurrent(stopped.actor()) && stopped.backoffElapsed()) {
       start();
     } else if (isCurrent(stopped.actor())) {
       restarts
           .pauseAfterFailure(System.nanoTime())
           .ifPresentOrElse(
-              pause -> context.scheduleOnce(pause, context.getSelf(), new Stopped(stopped.actor(), true)),
+              pause ->
+                  context.scheduleOnce(
+                      pause, context.getSelf(), new Stopped(stopped.actor(), true)),
               () ->
                   FatalFailureMonitor.get(context.getSystem())
                       .fail(
@@ -85,14 +93,17 @@ final class BackupActorSupervisor {
     return sender.equals(actor);
   }
 
-  void metadataChanged() {
+  void sendMetadata() {
     if (actor != null) {
       actor.tell(metadata.get());
     }
   }
 
   /** Forwards a request to the backup actor, which exists only while the controller is active. */
-  void ask(ControllerRequest task, Consumer<ControllerResponse> answer) {
-    if (actor == null) { throw new IllegalStateException("only the active controller has a backup actor"); } actor.tell(new BackupMessage.Asked(task, answer));
+  void forward(ControllerRequest request, Consumer<ControllerResponse> respond) {
+    if (actor == null) {
+      throw new IllegalStateException("only the active controller has a backup actor");
+    }
+    actor.tell(new BackupMessage.RequestReceived(request, respond));
   }
 }

@@ -15,9 +15,9 @@ public interface BackupMessage {
    * Carries the committed metadata and the number of voters. It is the actor's first message, and
    * is sent again whenever the metadata changes.
    */
-  record Metadata(MetadataImage image, int voters) implements BackupMessage {}
+  record Metadata(MetadataImage image, int voterCount) implements BackupMessage {}
 
   /** Carries a client's request, and a callback for the response, which any thread may call. */
-  record Asked(ControllerRequest request, Consumer<ControllerResponse> answer)
+  record RequestReceived(ControllerRequest request, Consumer<ControllerResponse> respond)
       implements BackupMessage {}
 }

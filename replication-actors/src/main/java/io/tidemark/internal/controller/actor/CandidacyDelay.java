@@ -13,25 +13,28 @@ import java.time.Duration;
 final class CandidacyDelay {
   static final long DELAY_NANOS = Duration.ofSeconds(3).toNanos();
 
-  /** The gap between two pre-vote requests beyond which the second counts as the start of another election, even in the same epoch. */
+  /**
+   * The gap between two pre-vote requests beyond which the second counts as the start of another
+   * election, even in the same epoch.
+   */
   static final long ELECTION_GAP_NANOS = Duration.ofSeconds(10).toNanos();
 
   private int epoch = -1;
-  private long firstRequestAt;
-  private long lastRequestAt;
+  private long firstRequestNanos;
+  private long lastRequestNanos;
 
   /**
    * Returns whether a node that some peers cannot reach may send a pre-vote request now.
    *
    * @param requestEpoch the request's epoch, which pre-votes do not raise
-   * @param now a monotonic time in nanoseconds
+   * @param nowNanos a monotonic time in nanoseconds
    */
-  boolean allowsPreVote(int requestEpoch, long now) {
-    if (requestEpoch != epoch || now - lastRequestAt > ELECTION_GAP_NANOS) {
-      firstRequestAt = now;
+  boolean allowsPreVote(int requestEpoch, long nowNanos) {
+    if (requestEpoch != epoch || nowNanos - lastRequestNanos > ELECTION_GAP_NANOS) {
+      firstRequestNanos = nowNanos;
     }
     epoch = requestEpoch;
-    lastRequestAt = now;
-    return now - firstRequestAt >= DELAY_NANOS;
+    lastRequestNanos = nowNanos;
+    return nowNanos - firstRequestNanos >= DELAY_NANOS;
   }
 }

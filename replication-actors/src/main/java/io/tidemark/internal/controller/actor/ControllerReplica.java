@@ -1,8 +1,7 @@
 package io.tidemark.internal.controller.actor;
 
-import io.tidemark.internal.log.LogState;
-import org.jspecify.annotations.Nullable;
 import static java.util.Objects.requireNonNull;
+
 import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
@@ -25,6 +24,7 @@ import io.tidemark.internal.controller.member.QuorumMessageFilter.Sender;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.LogDamage;
 import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.actor.PartitionLog;
 import io.tidemark.internal.logging.NodeLoggerNames;
 import io.tidemark.internal.metadata.MetadataChange;
@@ -63,6 +63,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The actor on every node that replicates the metadata log, and that acts as the active controller
@@ -87,11 +88,15 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
    * Tells this node's broker which node leads the controller quorum.
    *
    * @param leader the leader's broker ID, or −1 if no leader is known
-   * @param address the address of the leader's node; null when there is no leader or its address is unknown
+   * @param address the address of the leader's node; null when there is no leader or its address is
+   *     unknown
    * @param transport sends requests to the controller, from any thread; null without an address
    */
   public record ControllerMoved(
-      int leader, @Nullable String address, @Nullable Consumer<ReplicaMessage.ControllerAsk> transport) implements BrokerMessage.Local {}
+      int leader,
+      @Nullable String address,
+      @Nullable Consumer<ReplicaMessage.ControllerAsk> transport)
+      implements BrokerMessage.Local {}
 
   /** Tells this node's broker the current voters of the controller quorum. */
   public record VotersKnown(List<Voter> voters) implements BrokerMessage.Local {}
@@ -112,7 +117,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
   public record Decide(
       ActorRef<BackupMessage> sender,
       MetadataDecision decision,
-      Consumer<ControllerResponse> answer)
+      Consumer<ControllerResponse> respond)
       implements ReplicaMessage.Local, DeadLetterSuppression {}
 
   private record WrappedLogNotice(PartitionLog.Notice notice) implements ReplicaMessage.Local {}
@@ -120,14 +125,14 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
   private record TimePassed() implements ReplicaMessage.Local, DeadLetterSuppression {}
 
   /** The outcome of reading the metadata log from disk: either the batches or the failure. */
-private record MetadataRead(@Nullable ByteBuffer batches, @Nullable Throwable failure)
+  private record MetadataRead(@Nullable ByteBuffer batches, @Nullable Throwable failure)
       implements ReplicaMessage.Local {}
 
   /**
    * The actor's settings, and its connections to the rest of the node.
    *
    * @param broker receives each new metadata image, and changes of the controller
-   * @param voters receives the voters with each new image; must not block
+   * @param votersListener receives the voters with each new image; must not block
    * @param backups creates the actor for backups, for this controller
    * @param isUnreachableForPeers whether running nodes have yet to reach this node after its start
    */
@@ -135,10 +140,10 @@ private record MetadataRead(@Nullable ByteBuffer batches, @Nullable Throwable fa
       QuorumMember member,
       QuorumSettings quorum,
       ControllerSettings controller,
-      LogAccess.StorageContext place,
+      LogAccess.StorageContext storage,
       QuorumMemberDirectory directory,
       ActorRef<BrokerMessage> broker,
-      BiConsumer<List<Voter>, MetadataImage> voters,
+      BiConsumer<List<Voter>, MetadataImage> votersListener,
       Function<ActorRef<ReplicaMessage>, Behavior<BackupMessage>> backups,
       BooleanSupplier isUnreachableForPeers) {}
 
@@ -150,8 +155,8 @@ private record MetadataRead(@Nullable ByteBuffer batches, @Nullable Throwable fa
   private final ControllerReplicaCore core;
   private final LogAccess log;
   private final TruncationRecorder truncations;
-  private final FetchResponder reads;
-  private final DeadlineTimer deadline;
+  private final FetchResponder fetchResponder;
+  private final DeadlineTimer timer;
   private final QuorumTransport transport;
   private final BackupActorSupervisor backups;
   private boolean stopped;
@@ -166,33 +171,35 @@ private record MetadataRead(@Nullable ByteBuffer batches, @Nullable Throwable fa
     this.setup = setup;
     this.applied = applied;
     this.quorum = new QuorumCore(setup.member(), setup.quorum());
-    this.deadline = new DeadlineTimer(timers, context.getSelf(), new TimePassed());
+    this.timer = new DeadlineTimer(timers, context.getSelf(), new TimePassed());
     this.transport =
         new QuorumTransport(context, setup.broker(), this::self, setup.isUnreachableForPeers());
     this.truncations =
-        new TruncationRecorder(setup.member().self(), () -> "the metadata log", setup.broker());
+        new TruncationRecorder(setup.member().brokerId(), () -> "the metadata log", setup.broker());
     this.log =
         new LogAccess(
             context,
-            setup.place(),
-            PartitionReplica.persistenceId(PartitionId.METADATA, setup.member().self()),
+            setup.storage(),
+            PartitionReplica.persistenceId(PartitionId.METADATA, setup.member().brokerId()),
             context.messageAdapter(PartitionLog.Notice.class, WrappedLogNotice::new));
     this.backups =
         new BackupActorSupervisor(
             context,
             setup.backups(),
             () -> new BackupMessage.Metadata(appliedImage(), quorum.voters().size()));
-    QuorumMember me = setup.member();
+    QuorumMember member = setup.member();
     QuorumMemberDirectory directory = setup.directory();
     var pending = new PendingRequests();
     var controller = new ControllerCore(setup.controller());
-    var check =
-        new StaleDirectoryCheck(me.directoryId(), directory::generation, quorum::log, this::appliedImage);
-    var parts =
+    var staleDirectoryCheck =
+        new StaleDirectoryCheck(
+            member.directoryId(), directory::generation, quorum::log, this::appliedImage);
+    var components =
         new ControllerReplicaComponents(
-            me, quorum, controller, check, pending, directory, transport, this);
-    this.core = new ControllerReplicaCore(parts, appliedImage());
-    this.reads = new FetchResponder(context, () -> "the metadata log", me.self(), log, pending);
+            member, quorum, controller, staleDirectoryCheck, pending, directory, transport, this);
+    this.core = new ControllerReplicaCore(components, appliedImage());
+    this.fetchResponder =
+        new FetchResponder(context, () -> "the metadata log", member.brokerId(), log, pending);
   }
 
   public static Behavior<ReplicaMessage> create(Setup setup) {
@@ -206,72 +213,86 @@ private record MetadataRead(@Nullable ByteBuffer batches, @Nullable Throwable fa
   @Override
   public Receive<ReplicaMessage> createReceive() {
     return newReceiveBuilder()
-        .onMessage(QuorumAsk.class, m -> step(() -> onAsk(m)))
+        .onMessage(QuorumAsk.class, m -> step(() -> onQuorumRequest(m)))
         .onMessage(
             ReplicaMessage.QuorumReply.class,
-            m -> answered(m, new QuorumInput.Answered(m.reply().requestId(), m.reply().response())))
+            m ->
+                onPeerResponse(
+                    m,
+                    new QuorumInput.ResponseReceived(m.reply().requestId(), m.reply().response())))
         .onMessage(WrappedLogNotice.class, this::onLogNotice)
-        .onMessage(ReplicaMessage.ControllerAsk.class, m -> step(() -> onControllerAsk(m)))
+        .onMessage(ReplicaMessage.ControllerAsk.class, m -> step(() -> onControllerRequest(m)))
         .onMessage(Decide.class, this::onDecide)
-        .onMessage(BackupActorSupervisor.Stopped.class, m -> step(() -> backups.stopped(m)))
+        .onMessage(BackupActorSupervisor.Stopped.class, m -> step(() -> backups.handleStopped(m)))
         .onMessage(TimePassed.class, this::onTimePassed)
         .onMessage(MetadataRead.class, this::onMetadataRead)
         .onMessage(
             ReplicaMessage.LogEndDescribed.class,
-            m -> step(() -> core.control(new LogEndReported(m.logEnd()))))
-        .onMessage(FetchResponder.ReadCompleted.class, m -> step(() -> reads.wasRead(m)))
-        .onMessage(Outdated.class, m -> step(() -> core.gate().outdated(m.from(), m.expected())))
+            m -> step(() -> core.handleControllerInput(new LogEndReported(m.logEnd()))))
+        .onMessage(
+            FetchResponder.ReadCompleted.class, m -> step(() -> fetchResponder.completeRead(m)))
+        .onMessage(
+            Outdated.class,
+            m -> step(() -> core.messageFilter().handleOutdated(m.from(), m.expected())))
         .onMessage(
             ReplicaMessage.Rejected.class,
-            m -> step(() -> core.gate().rejected(m.from(), m.reason())))
+            m -> step(() -> core.messageFilter().handleRejection(m.from(), m.reason())))
         .onMessage(ReplicaMessage.Vote.class, m -> step(() -> onVote(m)))
-        .onMessage(VoteReply.class, m -> answered(m, new QuorumInput.VoteAnswered(m.response())))
         .onMessage(
-            ReplicaMessage.Begin.class, m -> told(m, new QuorumInput.BeginArrived(m.message())))
-        .onMessage(ReplicaMessage.End.class, m -> told(m, new QuorumInput.EndArrived(m.message())))
+            VoteReply.class,
+            m -> onPeerResponse(m, new QuorumInput.VoteResponseReceived(m.response())))
+        .onMessage(
+            ReplicaMessage.Begin.class,
+            m -> onPeerMessage(m, new QuorumInput.BeginEpochReceived(m.message())))
+        .onMessage(
+            ReplicaMessage.End.class,
+            m -> onPeerMessage(m, new QuorumInput.EndEpochReceived(m.message())))
         .onMessage(ReplicaMessage.Hello.class, m -> step(() -> onHello(m)))
-        .onMessage(HelloReply.class, m -> answered(m, new QuorumInput.HelloAnswered(m.response())))
-        .onMessage(Suspect.class, m -> run(new QuorumInput.Suspected(m.voterId())))
-        .onMessage(CreateQuorum.class, m -> run(new QuorumInput.CreateRequested()))
-        .onMessage(Resign.class, m -> run(new QuorumInput.ResignRequested()))
+        .onMessage(
+            HelloReply.class,
+            m -> onPeerResponse(m, new QuorumInput.HelloResponseReceived(m.response())))
+        .onMessage(Suspect.class, m -> onQuorumInput(new QuorumInput.VoterSuspected(m.voterId())))
+        .onMessage(CreateQuorum.class, m -> onQuorumInput(new QuorumInput.CreateRequested()))
+        .onMessage(Resign.class, m -> onQuorumInput(new QuorumInput.ResignRequested()))
         .onSignal(Terminated.class, this::onLogTerminated)
         .onSignal(PostStop.class, this::onPostStop)
         .build();
   }
 
-  private void onAsk(QuorumAsk wrapped) {
+  private void onQuorumRequest(QuorumAsk wrapped) {
     ReplicaMessage.Ask ask = wrapped.ask();
-    core.gate()
-        .asked(
+    core.messageFilter()
+        .handleReplicaRequest(
             ask.request(),
-            sender(
+            senderOf(
                 wrapped,
                 ask.replyTo(),
                 response ->
                     new ReplicaMessage.QuorumReply(self(), new Reply(ask.requestId(), response))));
   }
 
-  private void onVote(ReplicaMessage.Vote ask) {
-    core.gate()
-        .askedToVote(
-            ask.request(),
-            ask.expected(),
-            sender(ask, ask.replyTo(), response -> new VoteReply(self(), response)));
+  private void onVote(ReplicaMessage.Vote vote) {
+    core.messageFilter()
+        .handleVoteRequest(
+            vote.request(),
+            vote.expected(),
+            senderOf(vote, vote.replyTo(), response -> new VoteReply(self(), response)));
   }
 
   private void onHello(ReplicaMessage.Hello hello) {
-    core.gate()
-        .greeted(
+    core.messageFilter()
+        .handleHello(
             hello.request(),
-            sender(hello, hello.replyTo(), response -> new HelloReply(self(), response)));
+            senderOf(hello, hello.replyTo(), response -> new HelloReply(self(), response)));
   }
 
   /**
-   * Creates the callbacks with which the message filter responds to another member's request, or rejects it.
+   * Creates the callbacks with which the message filter responds to another member's request, or
+   * rejects it.
    *
    * @param reply wraps a response in the message that carries it
    */
-  private <A> Sender<A> sender(
+  private <A> Sender<A> senderOf(
       FromQuorumMember request, ActorRef<?> replyTo, Function<A, FromQuorumMember> reply) {
     ActorRef<FromQuorumMember> member = replyTo.unsafeUpcast();
     return new Sender<>(
@@ -281,92 +302,102 @@ private record MetadataRead(@Nullable ByteBuffer batches, @Nullable Throwable fa
         reason -> transport.reply(member, new ReplicaMessage.Rejected(self(), reason)));
   }
 
-  private MetadataImage appliedImage() { return requireNonNull(applied.get(), "the applied metadata starts as the empty image"); }
-
-private LogState recoveredLog() { return requireNonNull(quorum.log(), "the log is recovered before it is read or written"); }
-
-private NodeIdentity self() {
-    return core.gate().self();
+  private MetadataImage appliedImage() {
+    return requireNonNull(applied.get(), "the applied metadata starts as the empty image");
   }
 
-  private Behavior<ReplicaMessage> told(FromQuorumMember message, QuorumInput input) {
-    return step(() -> core.gate().told(message.from(), input));
+  private LogState recoveredLog() {
+    return requireNonNull(quorum.log(), "the log is recovered before it is read or written");
   }
 
-  private Behavior<ReplicaMessage> answered(FromQuorumMember answer, QuorumInput input) {
-    return step(() -> core.gate().answered(answer.from(), input));
+  private NodeIdentity self() {
+    return core.messageFilter().self();
   }
 
-  private void onControllerAsk(ReplicaMessage.ControllerAsk ask) {
-    core.requested(ask.request(), response -> transport.answer(ask, response));
+  private Behavior<ReplicaMessage> onPeerMessage(FromQuorumMember message, QuorumInput input) {
+    return step(() -> core.messageFilter().handleMessage(message.from(), input));
+  }
+
+  private Behavior<ReplicaMessage> onPeerResponse(FromQuorumMember response, QuorumInput input) {
+    return step(() -> core.messageFilter().handleResponse(response.from(), input));
+  }
+
+  private void onControllerRequest(ReplicaMessage.ControllerAsk ask) {
+    core.handleRequest(ask.request(), response -> transport.sendControllerResponse(ask, response));
   }
 
   private Behavior<ReplicaMessage> onDecide(Decide decide) {
     return backups.isCurrent(decide.sender())
-        ? step(() -> core.decide(decide.decision(), decide.answer()))
+        ? step(() -> core.submitDecision(decide.decision(), decide.respond()))
         : this;
   }
 
   private Behavior<ReplicaMessage> onTimePassed(TimePassed tick) {
-    deadline.fired();
-    return step(core::timePassed);
+    timer.markFired();
+    return step(core::handleTimer);
   }
 
   private Behavior<ReplicaMessage> onLogNotice(WrappedLogNotice wrapped) {
     if (wrapped.notice() instanceof PartitionLog.Persisted persisted) {
-      truncations.persisted();
-      log.persisted(persisted.state());
-      return run(new QuorumInput.LogPersisted(persisted.state()));
+      truncations.handlePersisted();
+      log.handlePersisted(persisted.state());
+      return onQuorumInput(new QuorumInput.LogPersisted(persisted.state()));
     }
     if (wrapped.notice() instanceof PartitionLog.Recovered recovered) {
-      return run(new QuorumInput.LogRecovered(recovered.state()));
+      return onQuorumInput(new QuorumInput.LogRecovered(recovered.state()));
     }
     throw new IllegalArgumentException("unexpected notice " + wrapped.notice());
   }
 
-  /** Handles a failure of the metadata log's actor. If the log is corrupt, this actor stops too. Otherwise the quorum recovers the log later. */
+  /**
+   * Handles a failure of the metadata log's actor. If the log is corrupt, this actor stops too.
+   * Otherwise the quorum recovers the log later.
+   */
   private Behavior<ReplicaMessage> onLogTerminated(Terminated terminated) {
     Throwable cause = LogAccess.failureOf(terminated);
     logger.error(
         "metadata log of broker {} failed in epoch {}; its quorum member restarts: {}",
-        setup.member().self(),
+        setup.member().brokerId(),
         quorum.epoch(),
         LogAccess.reasonOf(cause));
-    run(new QuorumInput.LogFailed());
-    return LogDamage.isIn(cause) ? Behaviors.stopped() : this;
+    onQuorumInput(new QuorumInput.LogFailed());
+    return LogDamage.isCauseOf(cause) ? Behaviors.stopped() : this;
   }
 
   private Behavior<ReplicaMessage> onPostStop(PostStop signal) {
     log.close();
-    setup.broker().tell(new ControllerMoved(/* leader= */ -1, /* address= */ null, /* transport= */ null));
+    setup
+        .broker()
+        .tell(new ControllerMoved(/* leader= */ -1, /* address= */ null, /* transport= */ null));
     return this;
   }
 
   private Behavior<ReplicaMessage> onMetadataRead(MetadataRead read) {
-    ByteBuffer batches = read.batches(); if (batches == null) {
+    ByteBuffer batches = read.batches();
+    if (batches == null) {
       logger.error(
           "cannot read the metadata log of broker {} at offset {}; its quorum member restarts",
-          setup.member().self(),
+          setup.member().brokerId(),
           appliedImage().nextOffset(),
           read.failure());
       return Behaviors.stopped();
     }
-    return step(() -> core.wasRead(batches));
+    return step(() -> core.handleReadCompleted(batches));
   }
 
-  private Behavior<ReplicaMessage> run(QuorumInput input) {
-    return step(() -> core.give(input));
+  private Behavior<ReplicaMessage> onQuorumInput(QuorumInput input) {
+    return step(() -> core.handleQuorumInput(input));
   }
 
   /** Runs a message's handler, and then stops this actor if the core has asked for that. */
-  private Behavior<ReplicaMessage> step(Runnable input) {
-    input.run();
+  private Behavior<ReplicaMessage> step(Runnable handler) {
+    handler.run();
     return stopped ? Behaviors.stopped() : this;
   }
 
   @Override
   public long now() {
-    return deadline.now();
+    return timer.now();
   }
 
   @Override
@@ -380,13 +411,13 @@ private NodeIdentity self() {
   }
 
   @Override
-  public void wakeAt(long time) {
-    deadline.schedule(time, now());
+  public void wakeAt(long deadlineNanos) {
+    timer.schedule(deadlineNanos, now());
   }
 
   @Override
   public void persist(LogEvent event) {
-    truncations.writing(event, recoveredLog(), quorum.leaderId(), quorum.epoch());
+    truncations.handleWriteStarted(event, recoveredLog(), quorum.leaderId(), quorum.epoch());
     log.persist(event);
   }
 
@@ -396,33 +427,35 @@ private NodeIdentity self() {
   }
 
   @Override
-  public void answer(ReplicaEffect.ReadAndAnswer read) {
-    reads.answer(read);
+  public void readAndRespond(ReplicaEffect.ReadAndRespond read) {
+    fetchResponder.respond(read);
   }
 
   @Override
-  public @Nullable ByteBuffer read(long from, long limit, int maxBytes) {
-    ByteBuffer cached = log.cached(from, limit, maxBytes);
+  public @Nullable ByteBuffer read(long startOffset, long endOffset, int maxBytes) {
+    ByteBuffer cached = log.readCached(startOffset, endOffset, maxBytes);
     if (cached == null) {
-      getContext().pipeToSelf(log.read(recoveredLog(), from, limit, maxBytes), MetadataRead::new);
+      getContext()
+          .pipeToSelf(
+              log.read(recoveredLog(), startOffset, endOffset, maxBytes), MetadataRead::new);
     }
     return cached;
   }
 
   @Override
-  public void imageChanged(MetadataChange change, boolean isSnapshot) {
+  public void publishMetadata(MetadataChange change, boolean isSnapshot) {
     applied.set(change.after());
-    setup.voters().accept(quorum.voters(), change.after());
+    setup.votersListener().accept(quorum.voters(), change.after());
     setup.broker().tell(new VotersKnown(quorum.voters()));
     setup.broker().tell(new ImageChanged(change));
-    backups.metadataChanged();
+    backups.sendMetadata();
     if (!isSnapshot) {
       getContext().getSystem().classicSystem().getEventStream().publish(change);
     }
   }
 
   @Override
-  public void controllerMoved(int leader, @Nullable String address) {
+  public void announceController(int leader, @Nullable String address) {
     Consumer<ReplicaMessage.ControllerAsk> sendToController = null;
     if (setup.member().address().equals(address)) {
       sendToController = getContext().getSelf()::tell;
@@ -433,7 +466,7 @@ private NodeIdentity self() {
   }
 
   @Override
-  public void runBackups(boolean active) {
+  public void setBackupsActive(boolean active) {
     if (active) {
       backups.start();
     } else {
@@ -442,8 +475,8 @@ private NodeIdentity self() {
   }
 
   @Override
-  public void askBackups(ControllerRequest task, Consumer<ControllerResponse> answer) {
-    backups.ask(task, answer);
+  public void forwardToBackups(ControllerRequest request, Consumer<ControllerResponse> respond) {
+    backups.forward(request, respond);
   }
 
   @Override
@@ -456,14 +489,14 @@ private NodeIdentity self() {
   }
 
   @Override
-  public void fault(RuntimeException cause) {
+  public void reportFault(RuntimeException cause) {
     faults.report("the controller", cause);
   }
 
   @Override
   public void stop(String reason) {
     String line = "broker {} leaves the controller quorum in epoch {}: {}";
-    logger.error(line, setup.member().self(), quorum.epoch(), reason);
+    logger.error(line, setup.member().brokerId(), quorum.epoch(), reason);
     stopped = true;
   }
 }

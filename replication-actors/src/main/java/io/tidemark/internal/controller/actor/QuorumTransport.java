@@ -1,6 +1,7 @@
 package io.tidemark.internal.controller.actor;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import akka.actor.ActorSelection;
 import akka.actor.Address;
 import akka.actor.typed.ActorRef;
@@ -37,7 +38,7 @@ final class QuorumTransport implements ControllerPort.Network {
   private static final String PATH = "/system/tidemark/controller";
 
   /** The minimum time between two repetitions of a message to a node whose process is gone. */
-  private static final long REMOVED_INTERVAL_NANOS = MILLISECONDS.toNanos(2_500);
+  private static final long REMOVED_PEER_INTERVAL_NANOS = MILLISECONDS.toNanos(2_500);
 
   private record Repetition(String address, Class<?> type) {}
 
@@ -46,9 +47,9 @@ final class QuorumTransport implements ControllerPort.Network {
   private final Supplier<NodeIdentity> self;
   private final BooleanSupplier isUnreachableForPeers;
   private final CandidacyDelay candidacyDelay = new CandidacyDelay();
-  private final ArteryControlStream control;
+  private final ArteryControlStream controlStream;
   private final Map<String, ActorSelection> members = new HashMap<>();
-  private final Map<Repetition, Long> sentToRemovedAt = new HashMap<>();
+  private final Map<Repetition, Long> lastSentToRemovedNanos = new HashMap<>();
 
   QuorumTransport(
       ActorContext<ReplicaMessage> context,
@@ -57,19 +58,19 @@ final class QuorumTransport implements ControllerPort.Network {
       BooleanSupplier isUnreachableForPeers) {
     this.isUnreachableForPeers = isUnreachableForPeers;
     this.self = self;
-    this.control = new ArteryControlStream(context.getSystem());
+    this.controlStream = new ArteryControlStream(context.getSystem());
     this.context = context;
     this.broker = broker;
   }
 
   @Override
-  public void ask(String address, ReplicaEffect.Send send) {
+  public void sendReplicaRequest(String address, ReplicaEffect.Send send) {
     var ask = new ReplicaMessage.Ask(send.requestId(), send.request(), context.getSelf().narrow());
     tell(address, new ReplicaMessage.QuorumAsk(self.get(), ask));
   }
 
   @Override
-  public void askVote(
+  public void sendVoteRequest(
       String address, QuorumMessage.VoteRequest request, QuorumMessage.Expectation expected) {
     if (request.preVote()
         && isUnreachableForPeers.getAsBoolean()
@@ -82,18 +83,18 @@ final class QuorumTransport implements ControllerPort.Network {
   }
 
   @Override
-  public void greet(String address, QuorumMessage.HelloRequest hello) {
+  public void sendHello(String address, QuorumMessage.HelloRequest hello) {
     tellRarelyIfRemoved(
         address, new ReplicaMessage.Hello(self.get(), hello, context.getSelf().narrow()));
   }
 
   @Override
-  public void begin(String address, QuorumMessage.BeginQuorumEpoch message) {
+  public void sendBeginQuorumEpoch(String address, QuorumMessage.BeginQuorumEpoch message) {
     tellRarelyIfRemoved(address, new ReplicaMessage.Begin(self.get(), message));
   }
 
   @Override
-  public void end(String address, QuorumMessage.EndQuorumEpoch message) {
+  public void sendEndQuorumEpoch(String address, QuorumMessage.EndQuorumEpoch message) {
     tell(address, new ReplicaMessage.End(self.get(), message));
   }
 
@@ -106,38 +107,41 @@ final class QuorumTransport implements ControllerPort.Network {
   private void tellRarelyIfRemoved(String address, ReplicaMessage.FromQuorumMember message) {
     if (RemovedPeers.contains(context.getSystem(), memberAt(address).anchorPath().address())) {
       Repetition repetition = new Repetition(address, message.getClass());
-      long now = System.nanoTime();
-      Long previous = sentToRemovedAt.get(repetition);
-      if (previous != null && now - previous < REMOVED_INTERVAL_NANOS) {
+      long nowNanos = System.nanoTime();
+      Long previousNanos = lastSentToRemovedNanos.get(repetition);
+      if (previousNanos != null && nowNanos - previousNanos < REMOVED_PEER_INTERVAL_NANOS) {
         return;
       }
-      sentToRemovedAt.put(repetition, now);
+      lastSentToRemovedNanos.put(repetition, nowNanos);
     }
     tell(address, message);
   }
 
   private void tell(String address, ReplicaMessage.FromQuorumMember message) {
-    control.tell(memberAt(address), message);
+    controlStream.tell(memberAt(address), message);
   }
 
   private ActorSelection memberAt(String address) {
-    return members.computeIfAbsent(address, it -> at(it, PATH));
+    return members.computeIfAbsent(address, it -> selectActor(it, PATH));
   }
 
   @Override
   public void requestLogEnd(ControllerEffect.RequestLogEnd request) {
-    at(request.broker().address(), broker.path().toStringWithoutAddress())
+    selectActor(request.broker().address(), broker.path().toStringWithoutAddress())
         .tell(
             new BrokerMessage.DescribeLogEnd(request.partition(), context.getSelf().narrow()),
             akka.actor.ActorRef.noSender());
   }
 
-  /** Returns a function that sends requests to the controller at this address. Any thread may call that function. */
+  /**
+   * Returns a function that sends requests to the controller at this address. Any thread may call
+   * that function.
+   */
   Consumer<ReplicaMessage.ControllerAsk> senderTo(String address) {
-    ActorSelection member = at(address, PATH);
+    ActorSelection member = selectActor(address, PATH);
     return ask -> {
       if (renewsSession(ask.request())) {
-        control.tell(member, ask);
+        controlStream.tell(member, ask);
       } else {
         member.tell(ask, akka.actor.ActorRef.noSender());
       }
@@ -146,15 +150,15 @@ final class QuorumTransport implements ControllerPort.Network {
 
   void reply(
       ActorRef<ReplicaMessage.FromQuorumMember> member, ReplicaMessage.FromQuorumMember reply) {
-    control.tell(member, reply);
+    controlStream.tell(member, reply);
   }
 
-  void answer(ReplicaMessage.ControllerAsk ask, ControllerResponse response) {
-    var answer = new ReplicaMessage.ControllerAnswered(ask.requestId(), response);
+  void sendControllerResponse(ReplicaMessage.ControllerAsk ask, ControllerResponse response) {
+    var envelope = new ReplicaMessage.ControllerAnswered(ask.requestId(), response);
     if (renewsSession(ask.request())) {
-      control.tell(ask.replyTo(), answer);
+      controlStream.tell(ask.replyTo(), envelope);
     } else {
-      ask.replyTo().tell(answer);
+      ask.replyTo().tell(envelope);
     }
   }
 
@@ -172,9 +176,9 @@ final class QuorumTransport implements ControllerPort.Network {
    * be lost permanently: if the first one arrives before the actor exists, Akka's transport stores
    * the ref as a dead one, and later replaces it by a number.
    */
-  ActorSelection at(String address, String path) {
-    Address own = context.getSystem().address();
-    String node = own.protocol() + "://" + own.system() + "@" + address;
+  ActorSelection selectActor(String address, String path) {
+    Address ownAddress = context.getSystem().address();
+    String node = ownAddress.protocol() + "://" + ownAddress.system() + "@" + address;
     return Adapter.toClassic(context.getSystem()).actorSelection(node + path);
   }
 }

@@ -1,6 +1,6 @@
 package io.tidemark.internal.controller.config;
 
-import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+import static io.tidemark.internal.controller.decision.ControllerRejections.reject;
 
 import io.tidemark.common.Acl;
 import io.tidemark.common.ErrorCode;
@@ -23,25 +23,29 @@ public final class AclChanges {
 
   private AclChanges() {}
 
-  /** Creates and deletes the requested ACLs. If one of the new ACLs is invalid or a limit is exceeded, the whole request is rejected. */
+  /**
+   * Creates and deletes the requested ACLs. If one of the new ACLs is invalid or a limit is
+   * exceeded, the whole request is rejected.
+   */
   public static ControllerResponse alter(
       ControllerRequest.AlterAcls request, MetadataBatchBuilder changes) {
     if (request.create().size() + request.delete().size() > Acl.MAX_PER_MESSAGE) {
-      return refuse(
+      return reject(
           ErrorCode.INVALID_REQUEST,
           "one request can change at most %s ACLs; send several",
           Acl.MAX_PER_MESSAGE);
     }
     for (Acl acl : request.create()) {
-      String problem = AclRules.problemOf(acl); if (problem != null) {
-        return refuse(ErrorCode.INVALID_REQUEST, "%s", problem);
+      String problem = AclRules.validationErrorOf(acl);
+      if (problem != null) {
+        return reject(ErrorCode.INVALID_REQUEST, "%s", problem);
       }
     }
-    Set<Acl> known = changes.image().acls().all();
+    Set<Acl> existing = changes.image().acls().all();
     List<Acl> created =
-        request.create().stream().distinct().filter(acl -> !known.contains(acl)).toList();
-    if (known.size() + created.size() > MAX_ACLS) {
-      return refuse(
+        request.create().stream().distinct().filter(acl -> !existing.contains(acl)).toList();
+    if (existing.size() + created.size() > MAX_ACLS) {
+      return reject(
           ErrorCode.INVALID_REQUEST,
           "a cluster can have at most %s ACLs; replace some by rules for prefixes",
           MAX_ACLS);

@@ -1,8 +1,7 @@
 package io.tidemark.internal.controller.config;
 
+import static io.tidemark.internal.controller.decision.ControllerRejections.reject;
 import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
-import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.decision.ControllerEffect;
@@ -18,6 +17,7 @@ import io.tidemark.internal.version.BuildVersion;
 import io.tidemark.internal.version.FeatureLevel;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sets and raises the cluster's feature level on the active controller. Like Kafka's metadata
@@ -33,58 +33,78 @@ public final class FeatureLevelChanges {
    * How long a new cluster waits for all of its voters to register before it continues without
    * them.
    */
-  public static final long FIRST_NODES_NANOS = SECONDS.toNanos(10);
+  public static final long FIRST_REGISTRATIONS_TIMEOUT_NANOS = SECONDS.toNanos(10);
 
-  private final BuildVersion own;
+  private final BuildVersion localBuild;
   private final long raiseAfterNanos;
-  private final long activatedAt;
+  private final long activatedAtNanos;
 
-  /** The level that all nodes have supported since {@link #commonSince}. */
-  private int common;
+  /** The level that all nodes have supported since {@link #commonSinceNanos}. */
+  private int commonLevel;
 
-  private long commonSince;
+  private long commonSinceNanos;
 
-  public FeatureLevelChanges(BuildVersion own, long raiseAfterNanos, long now) {
-    this.own = own;
+  public FeatureLevelChanges(BuildVersion localBuild, long raiseAfterNanos, long nowNanos) {
+    this.localBuild = localBuild;
     this.raiseAfterNanos = raiseAfterNanos;
-    this.activatedAt = now;
+    this.activatedAtNanos = nowNanos;
   }
 
-  /** Returns the rejection of an operation that needs a higher feature level than the cluster has. */
-  public static Failed tooEarly(String name, int needed, FeaturesImage versions) {
-    if (versions.level().number() == 0) { return noLevelYet(); } return refuse(
-            ErrorCode.UNSUPPORTED_VERSION,
-            "this %s needs feature level %s, but the cluster is at level %s; upgrade all nodes, and then run 'tidemark raise-feature-level'",
-            name,
-            needed,
-            versions.level().number());
+  /**
+   * Returns the rejection of an operation that needs a higher feature level than the cluster has.
+   */
+  public static Failed rejectForLowLevel(
+      String operation, int requiredLevel, FeaturesImage features) {
+    if (features.level().number() == 0) {
+      return rejectForMissingLevel();
+    }
+    return reject(
+        ErrorCode.UNSUPPORTED_VERSION,
+        "this %s needs feature level %s, but the cluster is at level %s; upgrade all nodes, and then run 'tidemark raise-feature-level'",
+        operation,
+        requiredLevel,
+        features.level().number());
   }
 
-  private static Failed noLevelYet() {
-    return refuse(
+  private static Failed rejectForMissingLevel() {
+    return reject(
         ErrorCode.LEADER_NOT_AVAILABLE,
         "the cluster has no feature level until its first nodes have registered theirs; try again");
   }
 
-  /** Sets a new cluster's first feature level once its voters have registered or the wait for them has timed out. Later, raises the level when all nodes have supported a higher one for the configured time. */
-  public void step(
-      List<Voter> voters, MetadataBatchBuilder changes, long now, List<ControllerEffect> effects) {
+  /**
+   * Sets a new cluster's first feature level once its voters have registered or the wait for them
+   * has timed out. Later, raises the level when all nodes have supported a higher one for the
+   * configured time.
+   */
+  public void raiseIfDue(
+      List<Voter> voters,
+      MetadataBatchBuilder changes,
+      long nowNanos,
+      List<ControllerEffect> effects) {
     MetadataImage image = changes.image();
-    int level = image.versions().level().number();
-    if (reachable(image) != common) {
-      common = reachable(image);
-      commonSince = now;
+    int level = image.features().level().number();
+    if (highestCommonLevel(image) != commonLevel) {
+      commonLevel = highestCommonLevel(image);
+      commonSinceNanos = nowNanos;
     }
     // Set no level while a restore is pending, because a restored cluster must begin at the feature
     // level of its backup.
-    if (common <= level || image.backups().isClosed()) {
+    if (commonLevel <= level || image.backups().isClosedForRestore()) {
       return;
     }
-    boolean isDue; if (level == 0) {
-// Wait for all voters, because too high a level would lock out one with an older release.
-isDue = now - activatedAt >= FIRST_NODES_NANOS || voters.stream().allMatch(it -> image.brokers().containsKey(it.id())); } else { isDue = now - commonSince >= raiseAfterNanos && outOfService(image).isEmpty(); }
+    boolean isDue;
+    if (level == 0) {
+      // Wait for all voters, because too high a level would lock out one with an older release.
+      isDue =
+          nowNanos - activatedAtNanos >= FIRST_REGISTRATIONS_TIMEOUT_NANOS
+              || voters.stream().allMatch(it -> image.brokers().containsKey(it.id()));
+    } else {
+      isDue =
+          nowNanos - commonSinceNanos >= raiseAfterNanos && findBrokerOutOfService(image).isEmpty();
+    }
     if (isDue) {
-      set(common, changes, effects);
+      setLevel(commonLevel, changes, effects);
     }
   }
 
@@ -94,26 +114,27 @@ isDue = now - activatedAt >= FIRST_NODES_NANOS || voters.stream().allMatch(it ->
    *
    * @return a rejection if this cluster cannot use that level, and otherwise null
    */
-  public static @Nullable Failed adopt(FeatureLevel ofBackup, MetadataBatchBuilder changes) {
-    FeaturesImage versions = changes.image().versions();
-    int level = versions.level().number();
-    if (ofBackup.number() == 0 || ofBackup.number() == level) {
+  public static @Nullable Failed adoptBackupLevel(
+      FeatureLevel backupLevel, MetadataBatchBuilder changes) {
+    FeaturesImage features = changes.image().features();
+    int level = features.level().number();
+    if (backupLevel.number() == 0 || backupLevel.number() == level) {
       return null;
     }
-    if (!versions.builds().values().stream().allMatch(it -> it.supports(ofBackup.number()))) {
-      return refuse(
+    if (!features.builds().values().stream().allMatch(it -> it.supports(backupLevel.number()))) {
+      return reject(
           ErrorCode.UNSUPPORTED_VERSION,
           "the backup has feature level %s, which not all nodes support; restore it with the version that wrote it",
-          ofBackup.number());
+          backupLevel.number());
     }
     if (level > 0) {
-      return refuse(
+      return reject(
           ErrorCode.UNSUPPORTED_VERSION,
           "the backup has feature level %s, but this cluster is already at level %s. Start all nodes with empty directories and tidemark.restore.from: they then take the backup's level",
-          ofBackup.number(),
+          backupLevel.number(),
           level);
     }
-    changes.add(new MetadataRecord.FeatureLevelSet(ofBackup));
+    changes.add(new MetadataRecord.FeatureLevelSet(backupLevel));
     return null;
   }
 
@@ -123,28 +144,28 @@ isDue = now - activatedAt >= FIRST_NODES_NANOS || voters.stream().allMatch(it ->
    */
   public ControllerResponse raise(MetadataBatchBuilder changes, List<ControllerEffect> effects) {
     MetadataImage image = changes.image();
-    FeaturesImage versions = image.versions();
-    int level = versions.level().number();
-    int target = reachable(image);
+    FeaturesImage features = image.features();
+    int level = features.level().number();
+    int target = highestCommonLevel(image);
     if (level == 0) {
-      return noLevelYet();
+      return rejectForMissingLevel();
     }
     if (target > level) {
-      Optional<RegisteredBroker> absent = outOfService(image);
+      Optional<RegisteredBroker> absent = findBrokerOutOfService(image);
       if (absent.isPresent()) {
-        return refuse(
+        return reject(
             ErrorCode.INVALID_REQUEST,
             "the feature level stays at %s, because node %s is not in service; start that node, or drain and unregister it",
             level,
             absent.get().id());
       }
-      set(target, changes, effects);
-    } else if (versions.highestLevel() > level) {
-      return refuse(
+      setLevel(target, changes, effects);
+    } else if (features.highestLevel() > level) {
+      return reject(
           ErrorCode.UNSUPPORTED_VERSION,
           "the feature level stays at %s, because %s; upgrade all nodes first",
           level,
-          oldestNode(versions));
+          describeOutdatedNode(features));
     }
     return new ControllerResponse.LevelRaised(ErrorCode.NONE, Math.max(level, target));
   }
@@ -154,25 +175,32 @@ isDue = now - activatedAt >= FIRST_NODES_NANOS || voters.stream().allMatch(it ->
    * separately, because after a rollback it may become the controller while its registration still
    * shows the newer release.
    */
-  private int reachable(MetadataImage image) {
-    return Math.min(own.maxLevel(), image.versions().commonLevel());
+  private int highestCommonLevel(MetadataImage image) {
+    return Math.min(localBuild.maxLevel(), image.features().commonLevel());
   }
 
-  /** Describes, for an error message, a node whose release keeps the feature level from being raised. */
-  private String oldestNode(FeaturesImage versions) {
+  /**
+   * Describes, for an error message, a node whose release keeps the feature level from being
+   * raised.
+   */
+  private String describeOutdatedNode(FeaturesImage features) {
     String text = "%s runs %s, which supports %s";
-    return versions.builds().entrySet().stream()
-        .filter(it -> it.getValue().maxLevel() <= versions.level().number())
-        .map(it -> text.formatted("node " + it.getKey(), it.getValue(), it.getValue().levels()))
+    return features.builds().entrySet().stream()
+        .filter(it -> it.getValue().maxLevel() <= features.level().number())
+        .map(
+            it ->
+                text.formatted(
+                    "node " + it.getKey(), it.getValue(), it.getValue().describeLevels()))
         .findFirst()
-        .orElseGet(() -> text.formatted("the controller", own, own.levels()));
+        .orElseGet(() -> text.formatted("the controller", localBuild, localBuild.describeLevels()));
   }
 
-  private static Optional<RegisteredBroker> outOfService(MetadataImage image) {
-    return image.brokers().values().stream().filter(it -> !it.eligible()).findFirst();
+  private static Optional<RegisteredBroker> findBrokerOutOfService(MetadataImage image) {
+    return image.brokers().values().stream().filter(it -> !it.isEligible()).findFirst();
   }
 
-  private static void set(int level, MetadataBatchBuilder changes, List<ControllerEffect> effects) {
+  private static void setLevel(
+      int level, MetadataBatchBuilder changes, List<ControllerEffect> effects) {
     FeatureLevel next = FeatureLevel.of(level);
     changes.add(new MetadataRecord.FeatureLevelSet(next));
     effects.add(

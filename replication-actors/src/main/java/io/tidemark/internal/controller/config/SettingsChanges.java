@@ -1,6 +1,6 @@
 package io.tidemark.internal.controller.config;
 
-import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+import static io.tidemark.internal.controller.decision.ControllerRejections.reject;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
@@ -39,11 +39,14 @@ public final class SettingsChanges {
 
   private SettingsChanges() {}
 
-  /** Sets and removes settings of the broker or user that the request names. If one setting is unknown or invalid, the whole request is rejected. */
+  /**
+   * Sets and removes settings of the broker or user that the request names. If one setting is
+   * unknown or invalid, the whole request is rejected.
+   */
   public static ControllerResponse alter(AlterSettings request, MetadataBatchBuilder changes) {
     SettingsOwner owner = request.owner();
     if (!isValid(owner)) {
-      return refuse(
+      return reject(
           ErrorCode.INVALID_REQUEST,
           "'%.300s' is not a broker's id, or a user's name of 1 to %s characters",
           owner.name(),
@@ -53,27 +56,27 @@ public final class SettingsChanges {
     for (Map.Entry<String, String> setting : request.set().entrySet()) {
       Rule rule = rules.get(setting.getKey());
       if (rule == null) {
-        return refuse(
+        return reject(
             ErrorCode.INVALID_REQUEST,
             "%.300s cannot be changed at run time; allowed here: %s",
             setting.getKey(),
             new TreeSet<>(rules.keySet()));
       }
       if (!setting.getValue().matches(rule.pattern())) {
-        return refuse(
+        return reject(
             ErrorCode.INVALID_REQUEST,
             "%s has an invalid value; allowed: %s",
             setting.getKey(),
             rule.allowed());
       }
     }
-    RuntimeSettings known = changes.image().settings();
-    Map<String, String> values = new HashMap<>(known.of(owner));
+    RuntimeSettings current = changes.image().settings();
+    Map<String, String> values = new HashMap<>(current.of(owner));
     request.reset().forEach(values::remove);
     values.putAll(request.set());
-    if (!values.equals(known.of(owner))) {
-      if (known.of(owner).isEmpty() && known.all().size() >= MAX_OWNERS) {
-        return refuse(
+    if (!values.equals(current.of(owner))) {
+      if (current.of(owner).isEmpty() && current.all().size() >= MAX_OWNERS) {
+        return reject(
             ErrorCode.INVALID_REQUEST,
             "a cluster can store at most %s sets of settings, quotas and credentials; remove some",
             MAX_OWNERS);

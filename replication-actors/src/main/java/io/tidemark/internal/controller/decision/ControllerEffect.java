@@ -39,7 +39,9 @@ public sealed interface ControllerEffect {
   record RequestLogEnd(PartitionId partition, RegisteredBroker broker)
       implements ControllerEffect {}
 
-  /** Reports an exception that a decision has thrown. None of that decision's records are appended. */
+  /**
+   * Reports an exception that a decision has thrown. None of that decision's records are appended.
+   */
   record Fault(RuntimeException cause) implements ControllerEffect {}
 
   /** Logs a warning for the operator. */

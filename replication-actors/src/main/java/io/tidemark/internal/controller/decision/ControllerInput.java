@@ -31,12 +31,12 @@ public sealed interface ControllerInput {
    *
    * @param token identifies the request, and is returned with the reply
    */
-  record Requested(long token, ControllerRequest request) implements ControllerInput {}
+  record RequestReceived(long token, ControllerRequest request) implements ControllerInput {}
 
   /**
    * A metadata change that other code on this node submits. It gets a reply just as a request does.
    */
-  record Decide(long token, MetadataDecision decision) implements ControllerInput {}
+  record LocalDecision(long token, MetadataDecision decision) implements ControllerInput {}
 
   /**
    * The quorum has committed all records of the metadata log below {@code highWatermark}.
@@ -66,7 +66,7 @@ public sealed interface ControllerInput {
    *
    * @param voters the quorum's latest voters, even if their change is not committed yet
    */
-  record CheckLevel(List<Voter> voters) implements ControllerInput {}
+  record CheckFeatureLevel(List<Voter> voters) implements ControllerInput {}
 
   /** A replica's response to {@link ControllerEffect.RequestLogEnd}. */
   record LogEndReported(ReplicaLogEnd logEnd) implements ControllerInput {}

@@ -2,6 +2,7 @@ package io.tidemark.internal.controller.decision;
 
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.PartitionState;
@@ -29,7 +30,7 @@ public final class LoadedStandbys {
    * How long a leader may keep loading before a loaded follower replaces it. A new topic's replicas
    * finish loading at slightly different times, which should not cause an election.
    */
-  private static final long PATIENCE_NANOS = SECONDS.toNanos(2);
+  private static final long MAX_LEADER_LOADING_NANOS = SECONDS.toNanos(2);
 
   private static final int MAX_MOVES = 100;
 
@@ -42,17 +43,17 @@ public final class LoadedStandbys {
    * For each reassignment, the time since which all target replicas have been in sync and one of
    * them has been the leader.
    */
-  private final Map<PartitionId, Long> handedOverAt = new HashMap<>();
+  private final Map<PartitionId, Long> handedOverAtNanos = new HashMap<>();
 
-  private long reviewedAt;
+  private long reviewedAtNanos;
 
-  private final Map<Integer, Set<PartitionId>> byBroker = new HashMap<>();
+  private final Map<Integer, Set<PartitionId>> loadedByBroker = new HashMap<>();
 
   /**
    * For each partition, the time since which a follower has had the state loaded while the leader
    * has not.
    */
-  private Map<PartitionId, Long> waitingSince = Map.of();
+  private Map<PartitionId, Long> waitingSinceNanos = Map.of();
 
   /**
    * Stores what a broker's heartbeat says about its standbys.
@@ -60,13 +61,13 @@ public final class LoadedStandbys {
    * @param loaded the partitions whose state the broker has loaded
    * @param calling the partitions for which it may be running external calls
    */
-  public void reported(int broker, List<PartitionId> loaded, List<PartitionId> calling) {
+  public void recordReport(int broker, List<PartitionId> loaded, List<PartitionId> calling) {
     callingByBroker.put(broker, Set.copyOf(calling));
-    byBroker.put(broker, Set.copyOf(loaded));
+    loadedByBroker.put(broker, Set.copyOf(loaded));
   }
 
   boolean isLoaded(PartitionId partition, int broker) {
-    return byBroker.getOrDefault(broker, Set.of()).contains(partition);
+    return loadedByBroker.getOrDefault(broker, Set.of()).contains(partition);
   }
 
   /**
@@ -81,29 +82,34 @@ public final class LoadedStandbys {
     return assignment.adding().stream()
             .anyMatch(id -> hosts.contains(id) && !isLoaded(partition, id))
         && assignment.removing().stream()
-            .filter(id -> hosts.contains(id) && image.requirePartition(partition).isr().contains(id))
-            .anyMatch(id -> isLoaded(partition, id) || !byBroker.containsKey(id));
+            .filter(
+                id -> hosts.contains(id) && image.requirePartition(partition).isr().contains(id))
+            .anyMatch(id -> isLoaded(partition, id) || !loadedByBroker.containsKey(id));
   }
 
   /**
    * Returns whether completing a reassignment now would remove a replica whose external calls the
    * next leader would then repeat. Waiting is useless if no remaining replica can adopt them.
    */
-  boolean awaitsCalls(PartitionId partition, ReplicaAssignment assignment, MetadataImage image) {
+  boolean awaitsExternalCalls(
+      PartitionId partition, ReplicaAssignment assignment, MetadataImage image) {
     List<Integer> hosts = liveHosts(partition, image);
-    return reviewedAt - handedOverAt.getOrDefault(partition, reviewedAt) < MAX_CALL_WAIT_NANOS
+    return reviewedAtNanos - handedOverAtNanos.getOrDefault(partition, reviewedAtNanos)
+            < MAX_CALL_WAIT_NANOS
         && assignment.target().stream()
-            .anyMatch(id -> hosts.contains(id) && mayReport(byBroker, id, partition))
+            .anyMatch(
+                id -> hosts.contains(id) && isReportedOrUnknown(loadedByBroker, id, partition))
         && assignment.removing().stream()
-            .filter(id -> hosts.contains(id) && image.requirePartition(partition).isr().contains(id))
-            .anyMatch(id -> mayReport(callingByBroker, id, partition));
+            .filter(
+                id -> hosts.contains(id) && image.requirePartition(partition).isr().contains(id))
+            .anyMatch(id -> isReportedOrUnknown(callingByBroker, id, partition));
   }
 
   /**
    * Returns whether the broker has reported the partition. This is also assumed of a broker that
    * has not yet sent a heartbeat to this controller.
    */
-  private static boolean mayReport(
+  private static boolean isReportedOrUnknown(
       Map<Integer, Set<PartitionId>> reports, int broker, PartitionId partition) {
     return !reports.containsKey(broker) || reports.get(broker).contains(partition);
   }
@@ -112,7 +118,7 @@ public final class LoadedStandbys {
   private static List<Integer> liveHosts(PartitionId partition, MetadataImage image) {
     return image.hostsOf(image.requireTopic(partition.topicId()).name()).stream()
         .map(StateMachineHosts.Host::brokerId)
-        .filter(id -> image.requireBroker(id).eligible())
+        .filter(id -> image.requireBroker(id).isEligible())
         .toList();
   }
 
@@ -120,7 +126,7 @@ public final class LoadedStandbys {
    * Returns the state machine and journal partitions whose reassignments still have replicas to
    * remove. Also starts the timeout for external calls where the target replicas have taken over.
    */
-  public List<PartitionId> reviewReassignments(MetadataImage image, long now) {
+  public List<PartitionId> reviewReassignments(MetadataImage image, long nowNanos) {
     List<PartitionId> moving =
         image.hostings().keySet().stream()
             .flatMap(topic -> image.partitionsOf(topic).stream())
@@ -128,10 +134,10 @@ public final class LoadedStandbys {
             .toList();
     List<PartitionId> handedOver =
         moving.stream().filter(id -> isHandedOver(image.requirePartition(id))).toList();
-    handedOverAt.keySet().retainAll(Set.copyOf(handedOver));
-    handedOver.forEach(id -> handedOverAt.putIfAbsent(id, now));
+    handedOverAtNanos.keySet().retainAll(Set.copyOf(handedOver));
+    handedOver.forEach(id -> handedOverAtNanos.putIfAbsent(id, nowNanos));
     callingByBroker.keySet().retainAll(image.brokers().keySet());
-    reviewedAt = now;
+    reviewedAtNanos = nowNanos;
     return moving;
   }
 
@@ -145,21 +151,23 @@ public final class LoadedStandbys {
    * Returns the partitions whose leadership should move, because a follower has loaded the state
    * and the leader still has not, for example because it runs an older release.
    */
-  public List<PartitionId> toMove(MetadataImage image, long now) {
+  public List<PartitionId> findLeadershipsToMove(MetadataImage image, long nowNanos) {
     Map<PartitionId, Long> stillWaiting = new LinkedHashMap<>();
-    byBroker.keySet().retainAll(image.brokers().keySet());
-    for (Set<PartitionId> loaded : byBroker.values()) {
+    loadedByBroker.keySet().retainAll(image.brokers().keySet());
+    for (Set<PartitionId> loaded : loadedByBroker.values()) {
       for (PartitionId id : loaded) {
         PartitionState state = image.partition(id);
         if (state != null
-            && byBroker.containsKey(state.leader())
+            && loadedByBroker.containsKey(state.leader())
             && !isLoaded(id, state.leader())) {
-          stillWaiting.put(id, waitingSince.getOrDefault(id, now));
+          stillWaiting.put(id, waitingSinceNanos.getOrDefault(id, nowNanos));
         }
       }
     }
-    waitingSince = stillWaiting;
-    return stillWaiting.entrySet().stream().filter(entry -> now - entry.getValue() >= PATIENCE_NANOS).map(Map.Entry::getKey)
+    waitingSinceNanos = stillWaiting;
+    return stillWaiting.entrySet().stream()
+        .filter(entry -> nowNanos - entry.getValue() >= MAX_LEADER_LOADING_NANOS)
+        .map(Map.Entry::getKey)
         .sorted(Comparator.comparing(PartitionId::toString))
         .limit(MAX_MOVES)
         .toList();

@@ -63,12 +63,12 @@ public final class MetadataBatchBuilder {
   public void add(MetadataRecord record) {
     // Partition changes skip the round trip: they contain no text that could fail to encode, and a
     // failover waits for thousands of them.
-    MetadataRecord read =
+    MetadataRecord decoded =
         record instanceof PartitionChanged
             ? record
             : MetadataRecordCodec.decode(MetadataRecordCodec.encode(record));
-    image = image.apply(image.nextOffset(), read);
-    records.add(read);
+    image = image.apply(image.nextOffset(), decoded);
+    records.add(decoded);
   }
 
   /** Returns an action that removes all records that are added from now on. */
@@ -81,21 +81,24 @@ public final class MetadataBatchBuilder {
     };
   }
 
-  /** Computes a partition's next state with one of the methods of {@link PartitionLeaderElection}. An empty result means that nothing changes. */
+  /**
+   * Computes a partition's next state with one of the methods of {@link PartitionLeaderElection}.
+   * An empty result means that nothing changes.
+   */
   @FunctionalInterface
-  public interface Rule {
+  public interface ElectionRule {
     Optional<PartitionState> next(PartitionLeaderElection election, PartitionState state);
   }
 
   /** Applies an election rule once to each partition that has a replica on one of these brokers. */
-  public void reelect(Set<Integer> brokers, Rule rule) {
+  public void reelect(Set<Integer> brokers, ElectionRule rule) {
     Set<PartitionId> touched = new LinkedHashSet<>();
     brokers.forEach(broker -> touched.addAll(image.partitionsOn(broker)));
     touched.forEach(partition -> reelect(partition, rule));
   }
 
   /** Applies an election rule to an existing partition, and adds a record if its state changes. */
-  public void reelect(PartitionId partition, Rule rule) {
+  public void reelect(PartitionId partition, ElectionRule rule) {
     rule.next(electionOf(partition), image.requirePartition(partition))
         .ifPresent(state -> add(new PartitionChanged(partition, state)));
   }
@@ -110,13 +113,16 @@ public final class MetadataBatchBuilder {
     for (int id : brokers) {
       add(new BrokerFenced(id, image.requireBroker(id).epoch(), hasExpired.test(id)));
     }
-    reelect(brokers, (election, state) -> election.leave(state, brokers, Loss.NOTHING));
+    reelect(brokers, (election, state) -> election.removeFromIsr(state, brokers, Loss.NOTHING));
   }
 
-  /** Returns the election rules for an existing partition, based on the metadata in this batch. A broker whose replica of the partition is offline is treated as fenced. */
+  /**
+   * Returns the election rules for an existing partition, based on the metadata in this batch. A
+   * broker whose replica of the partition is offline is treated as fenced.
+   */
   public PartitionLeaderElection electionOf(PartitionId partition) {
     TopicImage topic = image.requireTopic(partition.topicId());
-    if (image.backups().fills(topic.id())) {
+    if (image.backups().isDownloading(topic.id())) {
       // The topic is still being restored, so treat all brokers as unavailable. Otherwise a replica
       // with only part of the backup could become the leader, for example in an unclean election.
       return new PartitionLeaderElection(Map.of(), topic.config());
@@ -126,21 +132,23 @@ public final class MetadataBatchBuilder {
         id -> !TopicName.hasStandbys(topic.name()) || standbys.isLoaded(partition, id);
     Predicate<ReplicaAssignment> awaitsLoading =
         assignment -> standbys.delaysReassignment(partition, assignment, image);
-    Predicate<ReplicaAssignment> awaitsCalls =
-        assignment -> standbys.awaitsCalls(partition, assignment, image);
+    Predicate<ReplicaAssignment> awaitsExternalCalls =
+        assignment -> standbys.awaitsExternalCalls(partition, assignment, image);
     if (offline.isEmpty()) {
       return new PartitionLeaderElection(
-          image.brokers(), topic.config(), isLoaded, awaitsLoading, awaitsCalls);
+          image.brokers(), topic.config(), isLoaded, awaitsLoading, awaitsExternalCalls);
     }
     Map<Integer, RegisteredBroker> brokers = new HashMap<>(image.brokers());
     offline.forEach(id -> brokers.computeIfPresent(id, (same, broker) -> broker.asFenced(false)));
     return new PartitionLeaderElection(
-        brokers, topic.config(), isLoaded, awaitsLoading, awaitsCalls);
+        brokers, topic.config(), isLoaded, awaitsLoading, awaitsExternalCalls);
   }
 
-  /** Applies a function to a node's administrative state, and adds a record if the state changes. */
+  /**
+   * Applies a function to a node's administrative state, and adds a record if the state changes.
+   */
   public void changeNode(int brokerId, UnaryOperator<NodeState> change) {
-    NodeState before = image.nodes().of(brokerId);
+    NodeState before = image.nodes().stateOf(brokerId);
     NodeState after = change.apply(before);
     if (!after.equals(before)) {
       add(new MetadataRecord.NodeChanged(brokerId, after));

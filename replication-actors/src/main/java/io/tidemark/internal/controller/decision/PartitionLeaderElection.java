@@ -1,6 +1,7 @@
 package io.tidemark.internal.controller.decision;
 
 import static java.util.Objects.requireNonNull;
+
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.metadata.PartitionState;
@@ -32,7 +33,7 @@ public final class PartitionLeaderElection {
    * A placeholder for a partition's unclean epoch. It means that the partition still awaits its
    * first election after a forced quorum recovery.
    */
-  public static final int EPOCH_TO_COME = Integer.MAX_VALUE;
+  public static final int PENDING_RECOVERY_EPOCH = Integer.MAX_VALUE;
 
   /** What a replica that leaves the ISR may have lost of the records that it has acknowledged. */
   public enum Loss {
@@ -51,10 +52,11 @@ public final class PartitionLeaderElection {
   private final TopicConfig config;
   private final IntPredicate isLoaded;
   private final Predicate<ReplicaAssignment> awaitsLoading;
-  private final Predicate<ReplicaAssignment> awaitsCalls;
+  private final Predicate<ReplicaAssignment> awaitsExternalCalls;
 
   /**
-   * Creates the election rules for a partition whose replicas have no state to load before they can lead.
+   * Creates the election rules for a partition whose replicas have no state to load before they can
+   * lead.
    *
    * @param brokers the brokers after the change that caused the election; a broker whose replica of
    *     this partition is offline counts as fenced
@@ -68,32 +70,42 @@ public final class PartitionLeaderElection {
    *
    * @param isLoaded whether a replica could lead at once; see {@link LoadedStandbys}
    * @param awaitsLoading whether a reassignment must wait until its new replicas have loaded
-   * @param awaitsCalls whether a reassignment must wait for the external calls of an old replica
+   * @param awaitsExternalCalls whether a reassignment must wait for the external calls of an old
+   *     replica
    */
   PartitionLeaderElection(
       Map<Integer, RegisteredBroker> brokers,
       TopicConfig config,
       IntPredicate isLoaded,
       Predicate<ReplicaAssignment> awaitsLoading,
-      Predicate<ReplicaAssignment> awaitsCalls) {
+      Predicate<ReplicaAssignment> awaitsExternalCalls) {
     this.brokers = brokers;
     this.config = config;
     this.isLoaded = isLoaded;
     this.awaitsLoading = awaitsLoading;
-    this.awaitsCalls = awaitsCalls;
+    this.awaitsExternalCalls = awaitsExternalCalls;
   }
 
   /**
    * Creates the state of a new partition. All live replicas are in sync, because the log is empty.
    */
-  public PartitionState create(List<Integer> replicas, boolean pinned) {
-    List<Integer> isr = replicas.stream().filter(this::eligible).toList();
+  public PartitionState initialState(List<Integer> replicas, boolean pinned) {
+    List<Integer> isr = replicas.stream().filter(this::isLive).toList();
     int leader = isr.isEmpty() ? PartitionState.NO_LEADER : isr.get(0);
     return new PartitionState(
         replicas,
         isr,
         List.of(),
-        leader, /* leaderEpoch= */ 0, /* partitionEpoch= */ 0, /* recovering= */ false, /* adding= */ List.of(), /* removing= */ List.of(), /* offline= */ List.of(), /* uncleanEpoch= */ 0, pinned, /* lastKnownElr= */ List.of(),
+        leader,
+        /* leaderEpoch= */ 0,
+        /* partitionEpoch= */ 0,
+        /* recovering= */ false,
+        /* adding= */ List.of(),
+        /* removing= */ List.of(),
+        /* offline= */ List.of(),
+        /* uncleanEpoch= */ 0,
+        pinned,
+        /* lastKnownElr= */ List.of(),
         /* provisional= */ false);
   }
 
@@ -101,37 +113,42 @@ public final class PartitionLeaderElection {
    * Elects a leader if there is none, or if the current one is shutting down and another can lead.
    */
   public Optional<PartitionState> elect(PartitionState state) {
-    return settle(state, Set.copyOf(state.isr()), state.recovering());
+    return computeNextState(state, Set.copyOf(state.isr()), state.recovering());
   }
 
   /** Starts a new leader epoch, with the current leader if it can still lead. */
-  public Optional<PartitionState> electNewLeader(PartitionState state) {
-    PartitionState now = elect(state).orElse(state);
-    if (now.leader() == PartitionState.NO_LEADER || now.leaderEpoch() > state.leaderEpoch()) {
-      return Optional.of(now).filter(it -> it != state);
+  public Optional<PartitionState> bumpLeaderEpoch(PartitionState state) {
+    PartitionState elected = elect(state).orElse(state);
+    if (elected.leader() == PartitionState.NO_LEADER
+        || elected.leaderEpoch() > state.leaderEpoch()) {
+      return Optional.of(elected).filter(it -> it != state);
     }
     return Optional.of(
-        withNewLeaderEpoch(now, now.leader(), now.isr(), now.elr(), now.recovering()));
+        withNewLeaderEpoch(
+            elected, elected.leader(), elected.isr(), elected.elr(), elected.recovering()));
   }
 
   /** Removes fenced brokers from the ISR, and also from the ELR if they may have lost records. */
-  public Optional<PartitionState> leave(PartitionState state, Set<Integer> leaving, Loss loss) {
+  public Optional<PartitionState> removeFromIsr(
+      PartitionState state, Set<Integer> leaving, Loss loss) {
     Set<Integer> isr = new HashSet<>(state.isr());
     isr.removeAll(leaving);
-    return settle(
+    return computeNextState(
         state, ReplicaAssignment.of(state), isr, new Departure(leaving, loss), state.recovering());
   }
 
   /**
-   * Removes a restarted broker from the ISR. If the leader is provisional, because it was elected while an eligible replica was missing, it leaves the ISR too, so that the
-   * returning log is compared with the leader's before it can be truncated to match it.
+   * Removes a restarted broker from the ISR. If the leader is provisional, because it was elected
+   * while an eligible replica was missing, it leaves the ISR too, so that the returning log is
+   * compared with the leader's before it can be truncated to match it.
    */
-  public Optional<PartitionState> restart(PartitionState state, int brokerId, Loss loss) {
+  public Optional<PartitionState> handleBrokerRestart(
+      PartitionState state, int brokerId, Loss loss) {
     if (!state.provisional()) {
-      return leave(state, Set.of(brokerId), loss);
+      return removeFromIsr(state, Set.of(brokerId), loss);
     }
     Departure departure = new Departure(Set.of(brokerId), loss);
-    return settle(
+    return computeNextState(
         state, ReplicaAssignment.of(state), /* isr= */ Set.of(), departure, state.recovering());
   }
 
@@ -139,21 +156,21 @@ public final class PartitionLeaderElection {
    * Removes a broker that is shutting down from the ISR, if another member can lead. The last
    * member stays until it is fenced, so that the partition works until the process ends.
    */
-  public Optional<PartitionState> handOver(PartitionState state, int brokerId) {
+  public Optional<PartitionState> handleControlledShutdown(PartitionState state, int brokerId) {
     Set<Integer> isr = new HashSet<>(state.isr());
     isr.remove(brokerId);
-    if (isr.stream().noneMatch(this::eligible)) {
+    if (isr.stream().noneMatch(this::isLive)) {
       return elect(state);
     }
-    return settle(state, isr, state.recovering());
+    return computeNextState(state, isr, state.recovering());
   }
 
   /**
-   * Sets the ISR, usually to the leader's validated proposal. It always increases the partition epoch, even without
-   * a change, so that older proposals can no longer be accepted.
+   * Sets the ISR, usually to the leader's validated proposal. It always increases the partition
+   * epoch, even without a change, so that older proposals can no longer be accepted.
    */
-  public PartitionState alter(PartitionState state, Set<Integer> isr, boolean recovering) {
-    return settle(state, isr, recovering).orElseGet(() -> withNextPartitionEpoch(state));
+  public PartitionState alterIsr(PartitionState state, Set<Integer> isr, boolean recovering) {
+    return computeNextState(state, isr, recovering).orElseGet(() -> withNextPartitionEpoch(state));
   }
 
   private static PartitionState withNextPartitionEpoch(PartitionState state) {
@@ -178,21 +195,28 @@ public final class PartitionLeaderElection {
     return config.uncleanLeaderElection();
   }
 
-  /** Returns whether the partition has had no leader since a forced recovery of the controller quorum. */
+  /**
+   * Returns whether the partition has had no leader since a forced recovery of the controller
+   * quorum.
+   */
   public static boolean awaitsRecovery(PartitionState state) {
-    return state.uncleanEpoch() == EPOCH_TO_COME;
-  }
-
-  /** Returns the replicas whose brokers are neither fenced nor shutting down, in the order of the assignment. */
-  public List<Integer> liveReplicas(PartitionState state) {
-    return inOrder(state.replicas(), this::eligible);
+    return state.uncleanEpoch() == PENDING_RECOVERY_EPOCH;
   }
 
   /**
-   * Elects a leader that is known to have all committed records, as the only in-sync replica. The other members of the ISR and ELR remain eligible while the ISR is smaller than min ISR.
+   * Returns the replicas whose brokers are neither fenced nor shutting down, in the order of the
+   * assignment.
+   */
+  public List<Integer> liveReplicas(PartitionState state) {
+    return filterInOrder(state.replicas(), this::isLive);
+  }
+
+  /**
+   * Elects a leader that is known to have all committed records, as the only in-sync replica. The
+   * other members of the ISR and ELR remain eligible while the ISR is smaller than min ISR.
    */
   public Optional<PartitionState> electCleanly(PartitionState state, int leader) {
-    return settle(state, Set.of(leader), state.recovering());
+    return computeNextState(state, Set.of(leader), state.recovering());
   }
 
   /**
@@ -207,7 +231,8 @@ public final class PartitionLeaderElection {
         List.of(),
         leader,
         epoch,
-        state.partitionEpoch() + 1, /* recovering= */ true,
+        state.partitionEpoch() + 1,
+        /* recovering= */ true,
         state.adding(),
         state.removing(),
         state.offline(),
@@ -217,11 +242,15 @@ public final class PartitionLeaderElection {
         /* provisional= */ false);
   }
 
-  /** Moves the leadership to the first replica in the assignment that is live, is in sync and has loaded its state. Returns empty if that replica already leads, if there is no such replica, or if the partition has no leader. */
-  public Optional<PartitionState> preferFirst(PartitionState state) {
+  /**
+   * Moves the leadership to the first replica in the assignment that is live, is in sync and has
+   * loaded its state. Returns empty if that replica already leads, if there is no such replica, or
+   * if the partition has no leader.
+   */
+  public Optional<PartitionState> electPreferred(PartitionState state) {
     Optional<Integer> first =
         state.replicas().stream()
-            .filter(id -> state.isr().contains(id) && eligible(id) && isLoaded.test(id))
+            .filter(id -> state.isr().contains(id) && isLive(id) && isLoaded.test(id))
             .findFirst();
     return first
         .filter(id -> state.leader() != PartitionState.NO_LEADER && id != state.leader())
@@ -249,12 +278,13 @@ public final class PartitionLeaderElection {
 
   /** Changes the replicas after a validated reassignment request. */
   public Optional<PartitionState> reassign(PartitionState state, ReplicaAssignment assignment) {
-    return settle(state, assignment, Set.copyOf(state.isr()), Departure.NONE, state.recovering());
+    return computeNextState(
+        state, assignment, Set.copyOf(state.isr()), Departure.NONE, state.recovering());
   }
 
-  private Optional<PartitionState> settle(
+  private Optional<PartitionState> computeNextState(
       PartitionState before, Set<Integer> isr, boolean recovering) {
-    return settle(before, ReplicaAssignment.of(before), isr, Departure.NONE, recovering);
+    return computeNextState(before, ReplicaAssignment.of(before), isr, Departure.NONE, recovering);
   }
 
   /**
@@ -263,37 +293,45 @@ public final class PartitionLeaderElection {
    * removed replica that still fetches could rejoin the ISR after it is assigned again, and then
    * delete its data when it learns of the earlier removal.
    */
-  private Optional<PartitionState> settle(
+  private Optional<PartitionState> computeNextState(
       PartitionState before,
       ReplicaAssignment assignment,
       Set<Integer> isr,
       Departure departure,
       boolean recovering) {
     // The replicas that have all committed records. Those outside the new ISR may join the ELR.
-Set<Integer> complete = new HashSet<>(before.elr());
-    complete.addAll(before.isr());
+    Set<Integer> completeReplicas = new HashSet<>(before.elr());
+    completeReplicas.addAll(before.isr());
     if (departure.loss() != Loss.NOTHING) {
-      complete.removeAll(departure.replicas());
+      completeReplicas.removeAll(departure.replicas());
     }
-    Outcome chosen = choose(before.leader(), assignment.replicas(), isr);
-    ReplicaAssignment next =
+    LeaderAndIsr chosen = chooseLeader(before.leader(), assignment.replicas(), isr);
+    ReplicaAssignment nextAssignment =
         assignment.isInProgress() && awaitsLoading.test(assignment)
             ? assignment
-            : assignment.completedBy(chosen.isr());
+            : assignment.completeIfInSync(chosen.isr());
     // Completing a reassignment may remove the chosen leader, so choose again in that case.
-Outcome completed =
-        next == assignment ? chosen : choose(chosen.leader(), next.replicas(), chosen.isr());
+    LeaderAndIsr completed =
+        nextAssignment == assignment
+            ? chosen
+            : chooseLeader(chosen.leader(), nextAssignment.replicas(), chosen.isr());
     // While an old replica still runs external calls, move only the leadership. The new leader can
     // then collect the calls' outcomes instead of repeating the calls.
     boolean keepsOldReplicas =
-        next != assignment && eligible(completed.leader()) && awaitsCalls.test(assignment);
-    Outcome outcome = keepsOldReplicas ? new Outcome(completed.leader(), chosen.isr()) : completed;
-    if (keepsOldReplicas) { next = assignment; }
-    List<Integer> replicas = next.replicas();
+        nextAssignment != assignment
+            && isLive(completed.leader())
+            && awaitsExternalCalls.test(assignment);
+    LeaderAndIsr outcome =
+        keepsOldReplicas ? new LeaderAndIsr(completed.leader(), chosen.isr()) : completed;
+    if (keepsOldReplicas) {
+      nextAssignment = assignment;
+    }
+    List<Integer> replicas = nextAssignment.replicas();
     List<Integer> elr =
-        outcome.isr().size() >= config.minIsr(next.replicationFactor())
+        outcome.isr().size() >= config.minIsr(nextAssignment.replicationFactor())
             ? List.of()
-            : inOrder(replicas, id -> complete.contains(id) && !outcome.isr().contains(id));
+            : filterInOrder(
+                replicas, id -> completeReplicas.contains(id) && !outcome.isr().contains(id));
     boolean sameEpoch =
         outcome.leader() == before.leader() && replicas.containsAll(before.replicas());
     boolean isProvisional =
@@ -307,25 +345,29 @@ Outcome completed =
             sameEpoch ? before.leaderEpoch() : before.leaderEpoch() + 1,
             before.partitionEpoch() + 1,
             recovering,
-            next.adding(),
-            next.removing(),
-            inOrder(replicas, before.offline()::contains),
+            nextAssignment.adding(),
+            nextAssignment.removing(),
+            filterInOrder(replicas, before.offline()::contains),
             before.uncleanEpoch(),
-            next.pinned(),
+            nextAssignment.pinned(),
             outcome.leader() == PartitionState.NO_LEADER
                 ? lastKnownElr(before, replicas, departure)
                 : List.of(),
             isProvisional);
-    return changed(before, after) ? Optional.of(after) : Optional.empty();
+    return hasChanged(before, after) ? Optional.of(after) : Optional.empty();
   }
 
-  /** Computes {@link PartitionState#lastKnownElr} for a change that leaves no leader: the members of the ISR and ELR when the partition last had one. The list is empty if one of them has lost its whole log or is no longer a replica. */
+  /**
+   * Computes {@link PartitionState#lastKnownElr} for a change that leaves no leader: the members of
+   * the ISR and ELR when the partition last had one. The list is empty if one of them has lost its
+   * whole log or is no longer a replica.
+   */
   private static List<Integer> lastKnownElr(
       PartitionState before, List<Integer> replicas, Departure departure) {
     List<Integer> members =
         before.leader() == PartitionState.NO_LEADER
             ? before.lastKnownElr()
-            : inOrder(before.replicas(), before::isComplete);
+            : filterInOrder(before.replicas(), before::hasAllCommittedRecords);
     boolean memberHasLostLog =
         departure.loss() == Loss.WHOLE_LOG && !Collections.disjoint(members, departure.replicas());
     if (memberHasLostLog || !replicas.containsAll(members)) {
@@ -335,34 +377,40 @@ Outcome completed =
     return members;
   }
 
-  /** Chooses the leader from the given in-sync replicas. It keeps the current leader if possible, and otherwise takes the first live replica, preferring one that has loaded its state. */
-  private Outcome choose(int currentLeader, List<Integer> replicas, Collection<Integer> inSync) {
-    List<Integer> isr = inOrder(replicas, inSync::contains);
-    boolean leads = isr.contains(currentLeader);
-    if (leads && eligible(currentLeader)) {
-      return new Outcome(currentLeader, isr);
+  /**
+   * Chooses the leader from the given in-sync replicas. It keeps the current leader if possible,
+   * and otherwise takes the first live replica, preferring one that has loaded its state.
+   */
+  private LeaderAndIsr chooseLeader(
+      int currentLeader, List<Integer> replicas, Collection<Integer> inSync) {
+    List<Integer> isr = filterInOrder(replicas, inSync::contains);
+    boolean isLeaderInSync = isr.contains(currentLeader);
+    if (isLeaderInSync && isLive(currentLeader)) {
+      return new LeaderAndIsr(currentLeader, isr);
     }
-    List<Integer> live = inOrder(isr, this::eligible);
-    Optional<Integer> next =
+    List<Integer> live = filterInOrder(isr, this::isLive);
+    Optional<Integer> successor =
         live.stream().filter(isLoaded::test).findFirst().or(() -> live.stream().findFirst());
-    if (next.isPresent()) {
-      return new Outcome(next.get(), isr);
+    if (successor.isPresent()) {
+      return new LeaderAndIsr(successor.get(), isr);
     }
     // A leader that is shutting down keeps serving until it is fenced, as nobody can take over.
-boolean stays = leads && !requireNonNull(brokers.get(currentLeader), "a leader is registered").fenced();
-    return new Outcome(stays ? currentLeader : PartitionState.NO_LEADER, isr);
+    boolean keepsLeader =
+        isLeaderInSync
+            && !requireNonNull(brokers.get(currentLeader), "a leader is registered").fenced();
+    return new LeaderAndIsr(keepsLeader ? currentLeader : PartitionState.NO_LEADER, isr);
   }
 
-  private boolean eligible(int brokerId) {
+  private boolean isLive(int brokerId) {
     RegisteredBroker broker = brokers.get(brokerId);
-    return broker != null && broker.eligible();
+    return broker != null && broker.isEligible();
   }
 
-  private static List<Integer> inOrder(List<Integer> replicas, IntPredicate which) {
-    return replicas.stream().filter(which::test).toList();
+  private static List<Integer> filterInOrder(List<Integer> replicas, IntPredicate condition) {
+    return replicas.stream().filter(condition::test).toList();
   }
 
-  private static boolean changed(PartitionState before, PartitionState after) {
+  private static boolean hasChanged(PartitionState before, PartitionState after) {
     return before.leader() != after.leader()
         || before.recovering() != after.recovering()
         || before.pinned() != after.pinned()
@@ -374,7 +422,7 @@ boolean stays = leads && !requireNonNull(brokers.get(currentLeader), "a leader i
         || !Set.copyOf(before.elr()).equals(Set.copyOf(after.elr()));
   }
 
-  private record Outcome(int leader, List<Integer> isr) {}
+  private record LeaderAndIsr(int leader, List<Integer> isr) {}
 
   /** The replicas that leave the ISR in a change, and what they may have lost. */
   private record Departure(Set<Integer> replicas, Loss loss) {

@@ -37,8 +37,11 @@ public record ReplicaAssignment(
     return without(replicas, adding);
   }
 
-  /** Returns the assignment that moves the partition to these replicas. It replaces any reassignment in progress. */
-  public ReplicaAssignment to(List<Integer> target) {
+  /**
+   * Returns the assignment that moves the partition to these replicas. It replaces any reassignment
+   * in progress.
+   */
+  public ReplicaAssignment reassignTo(List<Integer> target) {
     List<Integer> original = original();
     List<Integer> leaving = without(original, target);
     List<Integer> all = new ArrayList<>(target);
@@ -50,19 +53,25 @@ public record ReplicaAssignment(
     return new ReplicaAssignment(replicas, adding, removing, isPinned);
   }
 
-  /** Returns the completed assignment if all target replicas are in the given ISR, and otherwise this instance. It is not enough that the ISR has its previous size. */
-  ReplicaAssignment completedBy(Collection<Integer> isr) {
+  /**
+   * Returns the completed assignment if all target replicas are in the given ISR, and otherwise
+   * this instance. It is not enough that the ISR has its previous size.
+   */
+  ReplicaAssignment completeIfInSync(Collection<Integer> isr) {
     return isInProgress() && isr.containsAll(target())
         ? new ReplicaAssignment(target(), List.of(), List.of(), pinned)
         : this;
   }
 
-  /** Returns the number of replicas before or after the reassignment, whichever is smaller, like {@link PartitionState#replicationFactor}. */
+  /**
+   * Returns the number of replicas before or after the reassignment, whichever is smaller, like
+   * {@link PartitionState#replicationFactor}.
+   */
   int replicationFactor() {
     return replicas.size() - Math.max(adding.size(), removing.size());
   }
 
-  private static List<Integer> without(List<Integer> all, List<Integer> some) {
-    return all.stream().filter(id -> !some.contains(id)).toList();
+  private static List<Integer> without(List<Integer> all, List<Integer> excluded) {
+    return all.stream().filter(id -> !excluded.contains(id)).toList();
   }
 }

@@ -24,40 +24,49 @@ import java.util.stream.Stream;
  */
 final class DirectoryOffsetRecorder {
   private final long intervalNanos;
-  private long nextAt;
+  private long nextRecordNanos;
 
   DirectoryOffsetRecorder(long intervalNanos) {
     this.intervalNanos = intervalNanos;
   }
 
-  /** Adds a record with the offset of each data directory, if the interval has elapsed or a node is shutting down. */
-  void step(ControllerInput.Heal input, MetadataBatchBuilder changes, long now) {
+  /**
+   * Adds a record with the offset of each data directory, if the interval has elapsed or a node is
+   * shutting down.
+   */
+  void recordIfDue(ControllerInput.Heal input, MetadataBatchBuilder changes, long nowNanos) {
     MetadataImage image = changes.image();
     // Record at once while a node shuts down. It may later form a majority with a rolled-back node,
     // and needs recent offsets to detect that.
     boolean isAnyLeaving =
         image.brokers().values().stream()
             .anyMatch(broker -> broker.shuttingDown() && !broker.fenced());
-    if (now < nextAt && !isAnyLeaving) {
+    if (nowNanos < nextRecordNanos && !isAnyLeaving) {
       return;
     }
-    nextAt = now + intervalNanos;
-    Map<UUID, Long> seen = new TreeMap<>();
+    nextRecordNanos = nowNanos + intervalNanos;
+    Map<UUID, Long> offsetsByDirectory = new TreeMap<>();
     Stream.concat(
             input.voters().stream().map(Voter::directoryId),
             image.brokers().values().stream()
-                .filter(broker -> image.nodes().of(broker.id()).mode() != NodeState.Mode.NO_STORAGE)
+                .filter(
+                    broker ->
+                        image.nodes().stateOf(broker.id()).mode() != NodeState.Mode.NO_STORAGE)
                 .map(RegisteredBroker::directoryId))
-        .forEach(directory -> seen.put(directory, image.nodes().seenOffset(directory)));
+        .forEach(
+            directory -> offsetsByDirectory.put(directory, image.nodes().seenOffset(directory)));
     QuorumDescription quorum = input.quorum();
     Stream.concat(quorum.voters().stream(), quorum.observers().stream())
-        .filter(member -> member.directoryId() != null && seen.containsKey(member.directoryId()))
+        .filter(
+            member ->
+                member.directoryId() != null
+                    && offsetsByDirectory.containsKey(member.directoryId()))
         .forEach(
             member ->
-                seen.merge(
+                offsetsByDirectory.merge(
                     member.directoryId(),
                     Math.min(member.endOffset(), quorum.highWatermark()),
                     Math::max));
-    changes.add(NodesImage.recordOf(seen));
+    changes.add(NodesImage.toDirectoriesSeen(offsetsByDirectory));
   }
 }

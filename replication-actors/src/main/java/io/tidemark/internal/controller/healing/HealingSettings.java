@@ -10,16 +10,16 @@ import java.time.Duration;
  *     and its place as a voter of the controller quorum
  * @param rebalanceDelay how long the set of nodes must be unchanged before replicas are moved to
  *     even out the load
- * @param seenInterval how often the controller records how much of the metadata log each node has
- *     stored. A node that later starts from an outdated copy of its disk is detected by its shorter
- *     log, if the copy is at least about three intervals old
+ * @param directoryOffsetInterval how often the controller records how much of the metadata log each
+ *     node has stored. A node that later starts from an outdated copy of its disk is detected by
+ *     its shorter log, if the copy is at least about three intervals old
  * @param forgetAfter how long a failed node that has no persistent disk stays registered. Other
  *     nodes need the registration to revoke the failed node's lease and take over its entities
  */
 public record HealingSettings(
     Duration replaceDownNodeAfter,
     Duration rebalanceDelay,
-    Duration seenInterval,
+    Duration directoryOffsetInterval,
     Duration forgetAfter) {
   public static final HealingSettings DEFAULT =
       new HealingSettings(

@@ -15,23 +15,31 @@ final class NodeDowntimeTracker {
   /**
    * A node's recent outages.
    *
-   * @param since when the node last went down or came back
+   * @param sinceNanos when the node last went down or came back
    * @param earlierNanos the node's total downtime before that moment
    */
-  private record Streak(boolean isDown, long since, long earlierNanos, int absences) {
-    static Streak firstOutage(long now) { return new Streak(/* isDown= */ true, now, /* earlierNanos= */ 0, /* outageCount= */ 1); }
-
-long downNanos(long now) {
-      return earlierNanos + (isDown ? now - since : 0);
+  private record OutageHistory(
+      boolean isDown, long sinceNanos, long earlierNanos, int outageCount) {
+    static OutageHistory firstOutage(long nowNanos) {
+      return new OutageHistory(
+          /* isDown= */ true, nowNanos, /* earlierNanos= */ 0, /* outageCount= */ 1);
     }
 
-    Streak next(boolean down, long now) {
-      if (down == isDown) { return this; } return new Streak(down, now, downNanos(now), down ? absences + 1 : absences);
+    long downNanos(long nowNanos) {
+      return earlierNanos + (isDown ? nowNanos - sinceNanos : 0);
+    }
+
+    OutageHistory next(boolean down, long nowNanos) {
+      if (down == isDown) {
+        return this;
+      }
+      return new OutageHistory(
+          down, nowNanos, downNanos(nowNanos), down ? outageCount + 1 : outageCount);
     }
   }
 
   private final long limitNanos;
-  private final Map<Integer, Streak> streaks = new HashMap<>();
+  private final Map<Integer, OutageHistory> histories = new HashMap<>();
 
   NodeDowntimeTracker(long limitNanos) {
     this.limitNanos = limitNanos;
@@ -41,37 +49,45 @@ long downNanos(long now) {
    * Updates the downtimes from the brokers' fencing state. An unregistered node is remembered as
    * long as a running one, because its crash loop may continue.
    */
-  void update(Map<Integer, RegisteredBroker> brokers, long now) {
-    streaks
+  void update(Map<Integer, RegisteredBroker> brokers, long nowNanos) {
+    histories
         .values()
-        .removeIf(history -> !history.isDown() && now - history.since() >= limitNanos / 2);
-    streaks.replaceAll(
-        (id, history) -> history.next(brokers.containsKey(id) && brokers.get(id).fenced(), now));
+        .removeIf(
+            history -> !history.isDown() && nowNanos - history.sinceNanos() >= limitNanos / 2);
+    histories.replaceAll(
+        (id, history) ->
+            history.next(brokers.containsKey(id) && brokers.get(id).fenced(), nowNanos));
     brokers.values().stream()
         .filter(RegisteredBroker::fenced)
-        .forEach(broker -> streaks.putIfAbsent(broker.id(), Streak.firstOutage(now)));
+        .forEach(broker -> histories.putIfAbsent(broker.id(), OutageHistory.firstOutage(nowNanos)));
   }
 
   /**
    * Returns whether the node's accumulated downtime has reached the limit. The node must be down.
    */
-  boolean isOverLimit(int node, long now) {
-    return historyOfDownNode(node).downNanos(now) >= limitNanos;
+  boolean isOverLimit(int node, long nowNanos) {
+    return historyOfDownNode(node).downNanos(nowNanos) >= limitNanos;
   }
 
   /** Returns how long the node's current outage has lasted. The node must be down. */
-  long presentNanos(int node, long now) {
-    return now - historyOfDownNode(node).since();
+  long currentOutageNanos(int node, long nowNanos) {
+    return nowNanos - historyOfDownNode(node).sinceNanos();
   }
 
   /**
    * Returns whether a running node appears to be in a crash loop: at least three outages have added
    * up to the downtime limit, and it has not yet run long enough for them to be forgotten.
    */
-  boolean isOnProbation(int node) {
-    Streak streak = streaks.get(node);
-    return streak != null && streak.absences() > 2 && streak.earlierNanos() >= limitNanos;
+  boolean isInCrashLoop(int node) {
+    OutageHistory history = histories.get(node);
+    return history != null && history.outageCount() > 2 && history.earlierNanos() >= limitNanos;
   }
 
-private Streak historyOfDownNode(int node) { Streak history = streaks.get(node); if (history == null) { throw new IllegalStateException("node %s was not down at the last update".formatted(node)); } return history; }
+  private OutageHistory historyOfDownNode(int node) {
+    OutageHistory history = histories.get(node);
+    if (history == null) {
+      throw new IllegalStateException("node %s was not down at the last update".formatted(node));
+    }
+    return history;
+  }
 }

@@ -2,7 +2,7 @@ package io.tidemark.internal.controller.healing;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.decision.ControllerEffect;
 import io.tidemark.internal.controller.decision.ControllerInput.Heal;
@@ -22,6 +22,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Restores redundancy and balance without an operator. The active controller calls it periodically
@@ -47,28 +48,32 @@ public final class SelfHealing {
    * How long to wait before moving a replica to a node that runs its state machine type. Nodes that
    * start together register their types at slightly different times.
    */
-  private static final long HOST_PATIENCE_NANOS = SECONDS.toNanos(3);
+  private static final long HOST_MOVE_DELAY_NANOS = SECONDS.toNanos(3);
 
   private final HealingSettings settings;
   private final BrokerRegistration registration;
   private final Function<MetadataImage, ReassignmentPlan> planner;
-  private final VoterHealing voters = new VoterHealing();
+  private final VoterHealing voterHealing = new VoterHealing();
   private final VoterRackBalancer voterRacks;
-  private final DirectoryOffsetRecorder directories;
+  private final DirectoryOffsetRecorder directoryOffsets;
   private final NodeDowntimeTracker downtime;
   private int expectedVoters = Integer.MAX_VALUE;
 
   /** The metadata of the last plan if that plan had no moves, and otherwise null. */
-  private @Nullable MetadataImage planned;
+  private @Nullable MetadataImage imageWithoutMoves;
 
   /** The earliest time for the next plan, or {@link Long#MIN_VALUE} before the first run. */
-  private long planAt = Long.MIN_VALUE;
-  private List<RegisteredBroker> running = List.of();
+  private long nextPlanNanos = Long.MIN_VALUE;
 
-  /** The time since which rebalancing has been needed without any change in the set of running nodes. */
-  private long unevenSince;
+  private List<RegisteredBroker> runningBrokers = List.of();
 
-  private boolean wasEven = true;
+  /**
+   * The time since which rebalancing has been needed without any change in the set of running
+   * nodes.
+   */
+  private long unbalancedSinceNanos;
+
+  private boolean wasBalanced = true;
 
   public SelfHealing(
       HealingSettings settings,
@@ -79,22 +84,23 @@ public final class SelfHealing {
     this.registration = registration;
     this.downtime = new NodeDowntimeTracker(settings.replaceDownNodeAfter().toNanos());
     this.voterRacks =
-        new VoterRackBalancer(settings.rebalanceDelay().toNanos(), downtime::isOnProbation);
-    this.directories = new DirectoryOffsetRecorder(settings.seenInterval().toNanos());
+        new VoterRackBalancer(settings.rebalanceDelay().toNanos(), downtime::isInCrashLoop);
+    this.directoryOffsets =
+        new DirectoryOffsetRecorder(settings.directoryOffsetInterval().toNanos());
   }
 
   /**
    * Runs all healing checks once. The returned effects must be executed after the batch is
    * appended.
    */
-  public List<ControllerEffect> step(Heal input, MetadataBatchBuilder changes, long now) {
+  public List<ControllerEffect> runChecks(Heal input, MetadataBatchBuilder changes, long nowNanos) {
     List<ControllerEffect> effects = new ArrayList<>();
     expectedVoters = Math.max(input.voters().size(), input.lateVoters().size());
-    noticeAbsences(input.voters(), changes, now, effects);
-    voters.step(input, changes, effects);
-    voterRacks.step(input, changes, now);
-    move(changes, now, effects);
-    directories.step(input, changes, now);
+    updateLostNodes(input.voters(), changes, nowNanos, effects);
+    voterHealing.healVoters(input, changes, effects);
+    voterRacks.rebalanceIfDue(input, changes, nowNanos);
+    startDueMoves(changes, nowNanos, effects);
+    directoryOffsets.recordIfDue(input, changes, nowNanos);
     return effects;
   }
 
@@ -106,25 +112,32 @@ public final class SelfHealing {
     return expectedVoters;
   }
 
-  /** Marks nodes as lost when they have been down for too long, and clears that mark when they return. Unregisters nodes that are gone and are no longer replicas or voters. */
-  private void noticeAbsences(
-      List<Voter> voting, MetadataBatchBuilder changes, long now, List<ControllerEffect> effects) {
-    downtime.update(changes.image().brokers(), now);
+  /**
+   * Marks nodes as lost when they have been down for too long, and clears that mark when they
+   * return. Unregisters nodes that are gone and are no longer replicas or voters.
+   */
+  private void updateLostNodes(
+      List<Voter> currentVoters,
+      MetadataBatchBuilder changes,
+      long nowNanos,
+      List<ControllerEffect> effects) {
+    downtime.update(changes.image().brokers(), nowNanos);
     for (RegisteredBroker broker : changes.image().brokers().values()) {
       int id = broker.id();
-      NodeState node = changes.image().nodes().of(id);
+      NodeState node = changes.image().nodes().stateOf(id);
       if (!broker.fenced()) {
         changes.changeNode(id, it -> it.withLost(false));
-      } else if (!node.lost() && downtime.isOverLimit(id, now)) {
+      } else if (!node.lost() && downtime.isOverLimit(id, nowNanos)) {
         changes.changeNode(id, it -> it.withLost(true));
         effects.add(
             new ControllerEffect.Warn(
                 "Node %s has been down for %s s in total (tidemark.healing.replace-down-node-after). Other nodes take its replicas and its vote, if they can"
                     .formatted(id, settings.replaceDownNodeAfter().toSeconds())));
-      } else if ((node.lost() || (node.mode() == NodeState.Mode.NO_STORAGE && hasLeft(broker, now)))
+      } else if ((node.lost()
+              || (node.mode() == NodeState.Mode.NO_STORAGE && hasLeft(broker, nowNanos)))
           && node.takesVoteOf() == NodeState.NOBODY
-          && voting.stream().noneMatch(it -> it.id() == id)
-          && registration.unregister(id, changes, now).error() == ErrorCode.NONE) {
+          && currentVoters.stream().noneMatch(it -> it.id() == id)
+          && registration.unregister(id, changes, nowNanos).error() == ErrorCode.NONE) {
         effects.add(
             new ControllerEffect.Inform(
                 "Node %s is unregistered: it is down, and has no replicas and no vote"
@@ -133,45 +146,57 @@ public final class SelfHealing {
     }
   }
 
-  /** Returns whether a fenced node without storage counts as gone, because it has shut down gracefully or has been down for {@link HealingSettings#forgetAfter}. */
-  private boolean hasLeft(RegisteredBroker down, long now) {
-    return down.shuttingDown()
-        || downtime.presentNanos(down.id(), now) >= settings.forgetAfter().toNanos();
+  /**
+   * Returns whether a fenced node without storage counts as gone, because it has shut down
+   * gracefully or has been down for {@link HealingSettings#forgetAfter}.
+   */
+  private boolean hasLeft(RegisteredBroker fencedBroker, long nowNanos) {
+    return fencedBroker.shuttingDown()
+        || downtime.currentOutageNanos(fencedBroker.id(), nowNanos)
+            >= settings.forgetAfter().toNanos();
   }
 
-  /** Plans reassignments and starts those that are due. Moves that only improve the balance wait until the set of running nodes is stable. */
-  private void move(MetadataBatchBuilder changes, long now, List<ControllerEffect> effects) {
+  /**
+   * Plans reassignments and starts those that are due. Moves that only improve the balance wait
+   * until the set of running nodes is stable.
+   */
+  private void startDueMoves(
+      MetadataBatchBuilder changes, long nowNanos, List<ControllerEffect> effects) {
     MetadataImage image = changes.image();
     int pauses = image.partitions().size() / PLAN_PARTITIONS;
-    if (planAt == Long.MIN_VALUE) {
-      planAt = now + PLAN_PAUSE_NANOS * pauses;
+    if (nextPlanNanos == Long.MIN_VALUE) {
+      nextPlanNanos = nowNanos + PLAN_PAUSE_NANOS * pauses;
     }
-    boolean isTooEarly = pauses > 0 && now < planAt; if (isTooEarly || (planned != null && ReassignmentPlanner.hasSameInput(planned, image))) {
+    boolean isTooEarly = pauses > 0 && nowNanos < nextPlanNanos;
+    if (isTooEarly
+        || (imageWithoutMoves != null
+            && ReassignmentPlanner.hasSameInput(imageWithoutMoves, image))) {
       return;
     }
-    planAt = now + PLAN_PAUSE_NANOS * pauses;
+    nextPlanNanos = nowNanos + PLAN_PAUSE_NANOS * pauses;
     ReassignmentPlan plan = planner.apply(image);
     List<RegisteredBroker> eligible =
-        image.activeBrokers().stream().filter(RegisteredBroker::eligible).toList();
-    if (wasEven || !eligible.equals(running)) {
-      unevenSince = now;
+        image.activeBrokers().stream().filter(RegisteredBroker::isEligible).toList();
+    if (wasBalanced || !eligible.equals(runningBrokers)) {
+      unbalancedSinceNanos = nowNanos;
     }
-    running = eligible;
-    wasEven = plan.moves().isEmpty() && plan.running() == 0 && plan.waiting().isEmpty();
-    planned = plan.moves().isEmpty() ? image : null;
+    runningBrokers = eligible;
+    wasBalanced = plan.moves().isEmpty() && plan.running() == 0 && plan.waiting().isEmpty();
+    imageWithoutMoves = plan.moves().isEmpty() ? image : null;
 
     // Postpone balancing while a node is in a crash loop. Otherwise replicas would move back to
     // that node each time it starts.
-    boolean isAnyOnProbation = eligible.stream().anyMatch(it -> downtime.isOnProbation(it.id()));
+    boolean isAnyInCrashLoop = eligible.stream().anyMatch(it -> downtime.isInCrashLoop(it.id()));
     boolean isStable =
-        !isAnyOnProbation && now - unevenSince >= settings.rebalanceDelay().toNanos();
+        !isAnyInCrashLoop && nowNanos - unbalancedSinceNanos >= settings.rebalanceDelay().toNanos();
     Map<Purpose, Integer> started = new EnumMap<>(Purpose.class);
     for (ReassignmentPlan.Move move : plan.moves()) {
       boolean waits =
-          (move.purpose() == Purpose.HOST && now - unevenSince < HOST_PATIENCE_NANOS)
-              || (move.purpose() == Purpose.CANCEL && isAnyOnProbation);
+          (move.purpose() == Purpose.HOST
+                  && nowNanos - unbalancedSinceNanos < HOST_MOVE_DELAY_NANOS)
+              || (move.purpose() == Purpose.CANCEL && isAnyInCrashLoop);
       if (!waits && (isStable || move.purpose().isUrgent())) {
-        start(move, changes);
+        startMove(move, changes);
         started.merge(move.purpose(), 1, Integer::sum);
       }
     }
@@ -184,13 +209,13 @@ public final class SelfHealing {
                             count, count == 1 ? "partition" : "partitions", purpose.text()))));
   }
 
-  private static void start(ReassignmentPlan.Move move, MetadataBatchBuilder changes) {
+  private static void startMove(ReassignmentPlan.Move move, MetadataBatchBuilder changes) {
     changes.reelect(
         move.partition(),
         (election, state) ->
-            election.reassign(state, ReplicaAssignment.of(state).to(move.target())));
+            election.reassign(state, ReplicaAssignment.of(state).reassignTo(move.target())));
     if (move.purpose() == Purpose.LEADERS) {
-      changes.reelect(move.partition(), PartitionLeaderElection::preferFirst);
+      changes.reelect(move.partition(), PartitionLeaderElection::electPreferred);
     }
   }
 }

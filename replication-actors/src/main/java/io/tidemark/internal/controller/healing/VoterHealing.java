@@ -32,20 +32,29 @@ import java.util.stream.Stream;
  * them must not leave the quorum one voter short.
  */
 final class VoterHealing {
-  /** A counter that selects the pending changes in rotation, because the quorum may reject one until another is done. */
-  private int turn;
+  /**
+   * A counter that selects the pending changes in rotation, because the quorum may reject one until
+   * another is done.
+   */
+  private int nextChangeIndex;
 
-  /** Advances the running replacements of voters, and begins new ones where needed. While there are none, it grows or shrinks the quorum if necessary. */
-  void step(Heal input, MetadataBatchBuilder changes, List<ControllerEffect> effects) {
+  /**
+   * Advances the running replacements of voters, and begins new ones where needed. While there are
+   * none, it grows or shrinks the quorum if necessary.
+   */
+  void healVoters(Heal input, MetadataBatchBuilder changes, List<ControllerEffect> effects) {
     List<Voter> voters = input.voters();
-    List<VoterChange> due = new ArrayList<>();
+    List<VoterChange> pendingChanges = new ArrayList<>();
     for (int id : changes.image().nodes().states().keySet()) {
-      if (changes.image().nodes().of(id).takesVoteOf() != NOBODY) {
-        proceed(changes.image().requireBroker(id), voters, changes, effects).ifPresent(due::add);
+      if (changes.image().nodes().stateOf(id).takesVoteOf() != NOBODY) {
+        advanceReplacement(changes.image().requireBroker(id), voters, changes, effects)
+            .ifPresent(pendingChanges::add);
       }
     }
-    if (!due.isEmpty()) {
-      effects.add(new ControllerEffect.ChangeVoters(due.get(Math.floorMod(turn++, due.size()))));
+    if (!pendingChanges.isEmpty()) {
+      effects.add(
+          new ControllerEffect.ChangeVoters(
+              pendingChanges.get(Math.floorMod(nextChangeIndex++, pendingChanges.size()))));
     }
     voters.forEach(voter -> replaceIfNeeded(voter, voters, changes));
     if (isReplacementUnderWay(changes.image())) {
@@ -69,50 +78,53 @@ final class VoterHealing {
    * Advances the replacement of a voter by this successor. Returns the voter change to request from
    * the quorum next, if any.
    */
-  private static Optional<VoterChange> proceed(
+  private static Optional<VoterChange> advanceReplacement(
       RegisteredBroker successor,
       List<Voter> voters,
       MetadataBatchBuilder changes,
       List<ControllerEffect> effects) {
     MetadataImage image = changes.image();
     int id = successor.id();
-    NodeState node = image.nodes().of(id);
+    NodeState node = image.nodes().stateOf(id);
     int oldVoterId = node.takesVoteOf();
-    boolean votes = votes(successor, voters);
-    boolean oldIsListed = isListed(oldVoterId, voters) && !(oldVoterId == id && votes);
+    boolean successorIsVoter = isVoter(successor, voters);
+    boolean oldIsListed = hasVoterId(oldVoterId, voters) && !(oldVoterId == id && successorIsVoter);
     RegisteredBroker predecessor = image.brokers().get(oldVoterId);
-    boolean oldWorks = predecessor != null && !predecessor.fenced() && votes(predecessor, voters);
+    boolean oldVoterWorks =
+        predecessor != null && !predecessor.fenced() && isVoter(predecessor, voters);
 
-    if (votes && !oldIsListed) {
-      changes.changeNode(id, it -> it.takingVoteOf(NOBODY));
+    if (successorIsVoter && !oldIsListed) {
+      changes.changeNode(id, it -> it.replacingVoter(NOBODY));
       effects.add(
           new ControllerEffect.Inform(
               "Node %s is a voter now%s"
                   .formatted(id, oldVoterId == id ? "" : ", in place of node " + oldVoterId)));
-    } else if (votes) {
+    } else if (successorIsVoter) {
       // Both nodes are voters now, so remove the old one. If the successor has been marked as lost,
       // remove it instead, because the running voters might have no majority without the old voter.
       return Optional.of(new VoterChange.Remove(node.lost() ? id : oldVoterId));
-    } else if (predecessor != null && oldWorks && image.nodes().of(oldVoterId).stays()
+    } else if (predecessor != null
+        && oldVoterWorks
+        && image.nodes().stateOf(oldVoterId).staysInCluster()
         && !spreadsVoters(predecessor, successor, voters, image)) {
-// The old voter works and is not leaving, so the replacement is no longer needed.
-      changes.changeNode(id, it -> it.takingVoteOf(NOBODY));
-    } else if (!node.stays()) {
+      // The old voter works and is not leaving, so the replacement is no longer needed.
+      changes.changeNode(id, it -> it.replacingVoter(NOBODY));
+    } else if (!node.staysInCluster()) {
       // The successor is itself leaving, so choose another. An old voter that has returned with a
       // new data directory is considered separately, because the search skips the IDs of listed
       // voters.
-      successorOf(oldVoterId, voters, image)
-          .or(() -> Optional.ofNullable(predecessor).filter(it -> mayTakeVote(it, image)))
+      chooseSuccessor(oldVoterId, voters, image)
+          .or(() -> Optional.ofNullable(predecessor).filter(it -> mayBecomeVoter(it, image)))
           .ifPresent(
               other -> {
-                changes.changeNode(id, it -> it.takingVoteOf(NOBODY));
-                changes.changeNode(other.id(), it -> it.takingVoteOf(oldVoterId));
+                changes.changeNode(id, it -> it.replacingVoter(NOBODY));
+                changes.changeNode(other.id(), it -> it.replacingVoter(oldVoterId));
               });
-    } else if (successor.eligible()) {
+    } else if (successor.isEligible()) {
       // Remove a dead voter before adding its successor, because the larger quorum would need one
       // more vote for a majority.
-      if (isListed(id, voters) || (oldIsListed && !oldWorks)) {
-        return Optional.of(new VoterChange.Remove(isListed(id, voters) ? id : oldVoterId));
+      if (hasVoterId(id, voters) || (oldIsListed && !oldVoterWorks)) {
+        return Optional.of(new VoterChange.Remove(hasVoterId(id, voters) ? id : oldVoterId));
       }
       return Optional.of(
           new VoterChange.Add(new Voter(id, successor.directoryId(), successor.address())));
@@ -120,23 +132,26 @@ final class VoterHealing {
     return Optional.empty();
   }
 
-  /** Records a successor for a voter that is lost or draining. A voter that has returned with a new data directory becomes its own successor. */
+  /**
+   * Records a successor for a voter that is lost or draining. A voter that has returned with a new
+   * data directory becomes its own successor.
+   */
   private static void replaceIfNeeded(
       Voter voter, List<Voter> voters, MetadataBatchBuilder changes) {
     MetadataImage image = changes.image();
     int id = voter.id();
     RegisteredBroker broker = image.brokers().get(id);
     boolean isUnderWay =
-        image.nodes().of(id).takesVoteOf() != NOBODY
+        image.nodes().stateOf(id).takesVoteOf() != NOBODY
             || image.nodes().states().values().stream().anyMatch(it -> it.takesVoteOf() == id);
     if (broker == null || isUnderWay) {
       return;
     }
-    if (!image.nodes().of(id).stays()) {
-      successorOf(id, voters, image)
-          .ifPresent(other -> changes.changeNode(other.id(), it -> it.takingVoteOf(id)));
-    } else if (!votes(broker, voters)) {
-      changes.changeNode(id, it -> it.takingVoteOf(id));
+    if (!image.nodes().stateOf(id).staysInCluster()) {
+      chooseSuccessor(id, voters, image)
+          .ifPresent(other -> changes.changeNode(other.id(), it -> it.replacingVoter(id)));
+    } else if (!isVoter(broker, voters)) {
+      changes.changeNode(id, it -> it.replacingVoter(id));
     }
   }
 
@@ -145,7 +160,7 @@ final class VoterHealing {
     candidates(input.voters(), changes.image())
         .filter(it -> input.lateVoters().contains(it.address()))
         .findFirst()
-        .ifPresent(late -> changes.changeNode(late.id(), it -> it.takingVoteOf(late.id())));
+        .ifPresent(late -> changes.changeNode(late.id(), it -> it.replacingVoter(late.id())));
   }
 
   /**
@@ -156,13 +171,14 @@ final class VoterHealing {
       List<Voter> voters, MetadataBatchBuilder changes, List<ControllerEffect> effects) {
     MetadataImage image = changes.image();
     if (voters.isEmpty()
-        || voters.size() >= ReplicaCount.SAFE
+        || voters.size() >= ReplicaCount.MIN_FAULT_TOLERANT
         || isReducedOnPurpose(voters, image)
-        || voters.size() + candidatesWithDiskSpace(voters, image).count() < ReplicaCount.SAFE) {
+        || voters.size() + candidatesWithDiskSpace(voters, image).count()
+            < ReplicaCount.MIN_FAULT_TOLERANT) {
       return Optional.empty();
     }
-    RegisteredBroker next = successorOf(NOBODY, voters, image).orElseThrow();
-    if (image.nodes().of(next.id()).vote() != Vote.GROWN) {
+    RegisteredBroker next = chooseSuccessor(NOBODY, voters, image).orElseThrow();
+    if (image.nodes().stateOf(next.id()).vote() != Vote.GROWN) {
       changes.changeNode(next.id(), it -> it.with(Vote.GROWN));
       effects.add(
           new ControllerEffect.Inform(
@@ -175,8 +191,8 @@ final class VoterHealing {
   /** Returns whether an operator has removed a voter whose node is still in the cluster. */
   private static boolean isReducedOnPurpose(List<Voter> voters, MetadataImage image) {
     return image.nodes().states().entrySet().stream()
-        .filter(it -> it.getValue().vote() == Vote.REMOVED && it.getValue().stays())
-        .anyMatch(it -> !isListed(it.getKey(), voters));
+        .filter(it -> it.getValue().vote() == Vote.REMOVED && it.getValue().staysInCluster())
+        .anyMatch(it -> !hasVoterId(it.getKey(), voters));
   }
 
   /**
@@ -186,18 +202,18 @@ final class VoterHealing {
   private static Optional<VoterChange> shrink(List<Voter> voters, MetadataImage image) {
     boolean mayShrink =
         voters.size() > 1
-            && voters.stream().anyMatch(it -> image.nodes().of(it.id()).vote() == Vote.GROWN)
-            && image.activeBrokers().stream().allMatch(it -> isListed(it.id(), voters));
+            && voters.stream().anyMatch(it -> image.nodes().stateOf(it.id()).vote() == Vote.GROWN)
+            && image.activeBrokers().stream().allMatch(it -> hasVoterId(it.id(), voters));
     return voters.stream()
-        .filter(it -> mayShrink && image.nodes().of(it.id()).mode() == NodeState.Mode.DRAINING)
+        .filter(it -> mayShrink && image.nodes().stateOf(it.id()).mode() == NodeState.Mode.DRAINING)
         // Remove dead voters first. The quorum refuses to remove a running voter that it needs for
         // a majority.
-        .min(Comparator.comparing(it -> image.requireBroker(it.id()).eligible()))
+        .min(Comparator.comparing(it -> image.requireBroker(it.id()).isEligible()))
         .map(it -> new VoterChange.Remove(it.id()));
   }
 
   /** Chooses the node that replaces a voter, preferring the rack with the fewest other voters. */
-  private static Optional<RegisteredBroker> successorOf(
+  private static Optional<RegisteredBroker> chooseSuccessor(
       int oldVoterId, List<Voter> voters, MetadataImage image) {
     List<String> racks =
         voters.stream()
@@ -212,23 +228,23 @@ final class VoterHealing {
 
   static Stream<RegisteredBroker> candidatesWithDiskSpace(List<Voter> voters, MetadataImage image) {
     return candidates(voters, image)
-        .filter(it -> image.nodes().of(it.id()).disk() != NodeState.Disk.FULL);
+        .filter(it -> image.nodes().stateOf(it.id()).disk() != NodeState.Disk.FULL);
   }
 
   private static Stream<RegisteredBroker> candidates(List<Voter> voters, MetadataImage image) {
     return image.activeBrokers().stream()
-        .filter(it -> mayTakeVote(it, image) && !isListed(it.id(), voters));
+        .filter(it -> mayBecomeVoter(it, image) && !hasVoterId(it.id(), voters));
   }
 
-  private static boolean mayTakeVote(RegisteredBroker broker, MetadataImage image) {
-    NodeState node = image.nodes().of(broker.id());
-    return broker.eligible() && node.stays() && node.takesVoteOf() == NOBODY;
+  private static boolean mayBecomeVoter(RegisteredBroker broker, MetadataImage image) {
+    NodeState node = image.nodes().stateOf(broker.id());
+    return broker.isEligible() && node.staysInCluster() && node.takesVoteOf() == NOBODY;
   }
 
   /** Returns whether the successor is running, and would make the racks' voter counts more even. */
   static boolean spreadsVoters(
       RegisteredBroker voter, RegisteredBroker successor, List<Voter> voters, MetadataImage image) {
-    return successor.eligible()
+    return successor.isEligible()
         && votersInRackOf(voter, voters, image) - votersInRackOf(successor, voters, image) >= 2;
   }
 
@@ -239,12 +255,15 @@ final class VoterHealing {
         .count();
   }
 
-  private static boolean isListed(int id, List<Voter> voters) {
+  private static boolean hasVoterId(int id, List<Voter> voters) {
     return voters.stream().anyMatch(it -> it.id() == id);
   }
 
-  /** Returns whether the broker is a voter with its current data directory. After a disk replacement, only its ID matches a voter. */
-  static boolean votes(RegisteredBroker broker, List<Voter> voters) {
+  /**
+   * Returns whether the broker is a voter with its current data directory. After a disk
+   * replacement, only its ID matches a voter.
+   */
+  static boolean isVoter(RegisteredBroker broker, List<Voter> voters) {
     return voters.stream()
         .anyMatch(it -> it.id() == broker.id() && it.directoryId().equals(broker.directoryId()));
   }

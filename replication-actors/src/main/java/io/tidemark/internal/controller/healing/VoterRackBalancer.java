@@ -29,7 +29,7 @@ final class VoterRackBalancer {
   private final long delayNanos;
   private final IntPredicate isInCrashLoop;
   private Optional<Move> planned = Optional.empty();
-  private long plannedSince;
+  private long plannedSinceNanos;
 
   /**
    * Creates a balancer that never chooses a node in a crash loop as a successor.
@@ -41,26 +41,31 @@ final class VoterRackBalancer {
     this.isInCrashLoop = isInCrashLoop;
   }
 
-  /** Records a voter's successor once the same replacement has been possible for the whole delay. */
-  void step(Heal input, MetadataBatchBuilder changes, long now) {
+  /**
+   * Records a voter's successor once the same replacement has been possible for the whole delay.
+   */
+  void rebalanceIfDue(Heal input, MetadataBatchBuilder changes, long nowNanos) {
     Optional<Move> move = plan(input, changes.image());
     if (!move.equals(planned)) {
       planned = move;
-      plannedSince = now;
-    } else if (move.isPresent() && now - plannedSince >= delayNanos) {
+      plannedSinceNanos = nowNanos;
+    } else if (move.isPresent() && nowNanos - plannedSinceNanos >= delayNanos) {
       changes.changeNode(
-          move.get().successor().id(), it -> it.takingVoteOf(move.get().voter().id()));
+          move.get().successor().id(), it -> it.replacingVoter(move.get().voter().id()));
     }
   }
 
-  /** Finds a voter in the rack with the most voters, and a successor in a rack with at least two fewer. Returns empty if there is no such pair, or if balancing must wait. */
+  /**
+   * Finds a voter in the rack with the most voters, and a successor in a rack with at least two
+   * fewer. Returns empty if there is no such pair, or if balancing must wait.
+   */
   private Optional<Move> plan(Heal input, MetadataImage image) {
     List<Voter> voters = input.voters();
     List<RegisteredBroker> working =
         image.activeBrokers().stream()
-            .filter(it -> it.eligible() && VoterHealing.votes(it, voters))
+            .filter(it -> it.isEligible() && VoterHealing.isVoter(it, voters))
             .toList();
-    if (working.size() < Math.max(voters.size(), ReplicaCount.SAFE)
+    if (working.size() < Math.max(voters.size(), ReplicaCount.MIN_FAULT_TOLERANT)
         || image.settings().areMovesPaused()
         || VoterHealing.isReplacementUnderWay(image)) {
       return Optional.empty();
@@ -73,7 +78,9 @@ final class VoterRackBalancer {
             working, byVotersInRack.thenComparing(it -> it.id() != input.quorum().leaderId()));
     return VoterHealing.candidatesWithDiskSpace(voters, image)
         .filter(
-            it -> image.nodes().of(it.id()).vote() != Vote.REMOVED && !isInCrashLoop.test(it.id()))
+            it ->
+                image.nodes().stateOf(it.id()).vote() != Vote.REMOVED
+                    && !isInCrashLoop.test(it.id()))
         .filter(it -> VoterHealing.spreadsVoters(voter, it, voters, image))
         .min(byVotersInRack)
         .map(successor -> new Move(voter, successor));

@@ -1,6 +1,7 @@
 package io.tidemark.internal.controller.member;
 
 import static java.util.Objects.requireNonNull;
+
 import io.tidemark.internal.log.QuorumLogSnapshot;
 import io.tidemark.internal.metadata.MetadataBatchCodec;
 import io.tidemark.internal.metadata.MetadataChange;
@@ -17,7 +18,7 @@ import java.nio.ByteBuffer;
  * because records come directly from the quorum's leader while the local disk hangs or has failed.
  */
 final class CommittedMetadataLoader {
-  private static final int READ_BYTES = 1 << 20;
+  private static final int MAX_READ_BYTES = 1 << 20;
 
   private final QuorumCore quorum;
   private final ControllerPort port;
@@ -28,49 +29,53 @@ final class CommittedMetadataLoader {
     this.quorum = quorum;
     this.port = port;
     this.image = applied;
-    quorum.applied(image.nextOffset());
+    quorum.recordAppliedOffset(image.nextOffset());
   }
 
   MetadataImage image() {
     return image;
   }
 
-  /** Applies the committed records that are in memory, and returns whether the image has reached the high watermark. If not, a read from disk is in progress. */
+  /**
+   * Applies the committed records that are in memory, and returns whether the image has reached the
+   * high watermark. If not, a read from disk is in progress.
+   */
   boolean catchUp() {
-    load(requireNonNull(quorum.log(), "commits follow the log's recovery").snapshot());
+    loadSnapshot(requireNonNull(quorum.log(), "commits follow the log's recovery").snapshot());
     long limit = quorum.highWatermark();
     while (!reading && image.nextOffset() < limit) {
       reading = true;
-      ByteBuffer cached = port.read(image.nextOffset(), limit, READ_BYTES);
+      ByteBuffer cached = port.read(image.nextOffset(), limit, MAX_READ_BYTES);
       if (cached != null) {
-        wasRead(cached);
+        handleReadCompleted(cached);
       }
     }
     return !reading;
   }
 
-  void wasRead(ByteBuffer batches) {
+  void handleReadCompleted(ByteBuffer batches) {
     reading = false;
     apply(batches, quorum.highWatermark());
   }
 
   /** Applies the records below the limit, skipping those that the image already contains. */
   void apply(ByteBuffer batches, long limit) {
-    apply(MetadataBatchCodec.change(image, batches, limit, port::decode), false);
+    apply(MetadataBatchCodec.applyBatches(image, batches, limit, port::decode), false);
   }
 
   /** Replaces the image with the snapshot's content, if the snapshot is newer. */
-  void load(QuorumLogSnapshot snapshot) {
+  void loadSnapshot(QuorumLogSnapshot snapshot) {
     if (snapshot.endOffset() > image.nextOffset()) {
       apply(
-          MetadataChange.to(MetadataSnapshotCodec.load(snapshot.content(), snapshot.endOffset())),
+          MetadataChange.fromEmpty(
+              MetadataSnapshotCodec.load(snapshot.content(), snapshot.endOffset())),
           true);
     }
   }
 
   private void apply(MetadataChange change, boolean isSnapshot) {
     image = change.after();
-    quorum.applied(image.nextOffset());
-    port.imageChanged(change, isSnapshot);
+    quorum.recordAppliedOffset(image.nextOffset());
+    port.publishMetadata(change, isSnapshot);
   }
 }

@@ -15,7 +15,7 @@ public record ControllerReplicaComponents(
     QuorumMember member,
     QuorumCore quorum,
     ControllerCore controller,
-    StaleDirectoryCheck check,
+    StaleDirectoryCheck staleDirectoryCheck,
     PendingRequests pending,
     QuorumMemberDirectory directory,
     ControllerPort.Network network,

@@ -1,10 +1,9 @@
 package io.tidemark.internal.controller.member;
 
+import static io.tidemark.internal.controller.decision.ControllerRejections.reject;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
-import static io.tidemark.internal.time.Deadlines.NEVER;
-import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.decision.ControllerEffect;
@@ -32,6 +31,7 @@ import io.tidemark.internal.replication.ReplicaEffect;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Connects a node's Raft logic ({@link QuorumCore}) with its controller logic. On every node, it
@@ -50,8 +50,8 @@ public class ControllerReplicaCore {
   private static final long HEAL_NANOS = MILLISECONDS.toNanos(250);
 
   /**
-   * The interval between ticks while the controller is idle. It must stay well below the gap between inputs that {@code BrokerSessions} treats as a pause of
-   * the controller.
+   * The interval between ticks while the controller is idle. It must stay well below the gap
+   * between inputs that {@code BrokerSessions} treats as a pause of the controller.
    */
   private static final long IDLE_TICK_NANOS = HEAL_NANOS / 2;
 
@@ -62,27 +62,36 @@ public class ControllerReplicaCore {
    */
   private static final long MAX_TIMER_DELAY_NANOS = MILLISECONDS.toNanos(100);
 
-  private final ControllerReplicaComponents parts;
-  private final QuorumMember me;
+  private final ControllerReplicaComponents components;
+  private final QuorumMember member;
   private final QuorumCore quorum;
   private final PendingRequests pending;
   private final ControllerPort port;
   private final QuorumMessageFilter messageFilter;
   private final CommittedMetadataLoader metadata;
 
-  /** The epoch and first offset of this member's leadership, or null if it does not lead the quorum. */
+  /**
+   * The epoch and first offset of this member's leadership, or null if it does not lead the quorum.
+   */
   private QuorumEffect.@Nullable BecameLeader currentLeadership;
 
   /** When the next tick is due; {@code NEVER} while the controller is not active. */
-  private long tickAt = NEVER;
+  private long nextTickNanos = NEVER;
 
-  /** The time by which the next input is expected, which is never before the latest input. An input that comes much later reveals that the process was paused. */
-  private long dueAt = NEVER;
+  /**
+   * The time by which the next input is expected, which is never before the latest input. An input
+   * that comes much later reveals that the process was paused.
+   */
+  private long inputExpectedByNanos = NEVER;
 
-  private long lastInputAt;
-  private long healAt;
-  private long busyUntil;
-  /** The check that holds back a new cluster's first requests; null while the controller is not active. */
+  private long lastInputNanos;
+  private long nextHealNanos;
+  private long busyUntilNanos;
+
+  /**
+   * The check that holds back a new cluster's first requests; null while the controller is not
+   * active.
+   */
   private @Nullable StartupRestoreChanges startupRestore;
 
   /**
@@ -91,73 +100,83 @@ public class ControllerReplicaCore {
    * @param applied the metadata that this process has applied before
    */
   @SuppressWarnings("this-escape") // The filter only stores the callback during construction.
-  public ControllerReplicaCore(ControllerReplicaComponents parts, MetadataImage applied) {
-    this.parts = parts;
-    this.me = parts.member();
-    this.quorum = parts.quorum();
-    this.pending = parts.pending();
-    this.port = parts.port();
+  public ControllerReplicaCore(ControllerReplicaComponents components, MetadataImage applied) {
+    this.components = components;
+    this.member = components.member();
+    this.quorum = components.quorum();
+    this.pending = components.pending();
+    this.port = components.port();
     this.metadata = new CommittedMetadataLoader(quorum, port, applied);
-    this.messageFilter = new QuorumMessageFilter(parts, metadata::image, this::give);
+    this.messageFilter =
+        new QuorumMessageFilter(components, metadata::image, this::handleQuorumInput);
   }
 
   /** Returns the filter through which all messages from other quorum members must pass. */
-  public QuorumMessageFilter gate() {
+  public QuorumMessageFilter messageFilter() {
     return messageFilter;
   }
 
   /** Returns whether this node is the active controller. */
   public boolean isActive() {
-    return tickAt != NEVER;
+    return nextTickNanos != NEVER;
   }
 
   /**
    * Routes a request to the controller, to the backup actor or, if it concerns the voters, to the
    * quorum (KIP-853).
    */
-  public void requested(ControllerRequest request, Consumer<ControllerResponse> answer) {
-    ControllerResponse refusal = null;
+  public void handleRequest(ControllerRequest request, Consumer<ControllerResponse> respond) {
+    ControllerResponse rejection = null;
     boolean isForBackups = request instanceof ControllerRequest.RunBackupTask;
     try {
-      if (startupRestore != null) { refusal = startupRestore.refusalAtFirstStart(request, metadata.image(), quorum.voters(), port.now()); }
-// A topic is deleted only after a backup has saved its last records.
+      if (startupRestore != null) {
+        rejection =
+            startupRestore.checkRequestAtFirstStart(
+                request, metadata.image(), quorum.voters(), port.now());
+      }
+      // A topic is deleted only after a backup has saved its last records.
       isForBackups |= isActive() && TopicDeletion.of(request, metadata.image()) != null;
     } catch (RuntimeException e) {
-      port.fault(e);
-      refusal = ControllerRejections.after(e);
+      port.reportFault(e);
+      rejection = ControllerRejections.fromException(e);
     }
-    if (refusal != null) {
-      answer.accept(refusal);
+    if (rejection != null) {
+      respond.accept(rejection);
     } else if (request instanceof ControllerRequest.DescribeQuorum) {
-      answer.accept(describeQuorum());
+      respond.accept(describeQuorum());
     } else if (request instanceof ControllerRequest.ResignController resign) {
-      answer.accept(new ControllerResponse.Done(ErrorCode.NONE));
-      give(new QuorumInput.DiskHangs(resign.brokerId()));
+      respond.accept(new ControllerResponse.Done(ErrorCode.NONE));
+      handleQuorumInput(new QuorumInput.DiskHangs(resign.brokerId()));
     } else if (isActive() && isUnsafeGrowth(request)) {
-      answer.accept(
-          refuse(
+      respond.accept(
+          reject(
               ErrorCode.INCONSISTENT_VOTER_SET,
               "the cluster cannot grow yet, because node %s lists only itself in tidemark.controller.voters and would form a second cluster if it lost its disk. List three nodes in that setting and restart node %1$s. The new node then joins automatically",
-              me.self()));
+              member.brokerId()));
     } else if (isActive() && isForBackups) {
-      port.askBackups(request, answer);
+      port.forwardToBackups(request, respond);
     } else if (isActive() && request instanceof ControllerRequest.AddVoter add) {
-      addVoter(add.brokerId(), answer);
+      addVoter(add.brokerId(), respond);
     } else if (isActive() && request instanceof ControllerRequest.RemoveVoter remove) {
-      removeVoter(remove.brokerId(), answer);
+      removeVoter(remove.brokerId(), respond);
     } else if (isActive()
-        && request instanceof ControllerRequest.UnregisterBroker gone
-        && quorum.voters().stream().anyMatch(it -> it.id() == gone.brokerId())) {
+        && request instanceof ControllerRequest.UnregisterBroker unregister
+        && quorum.voters().stream().anyMatch(it -> it.id() == unregister.brokerId())) {
       String reason = "broker %s is a voter; remove the voter first";
-      answer.accept(refuse(ErrorCode.INVALID_REQUEST, reason, gone.brokerId()));
+      respond.accept(reject(ErrorCode.INVALID_REQUEST, reason, unregister.brokerId()));
     } else {
       // The controller rejects each request while it is not active.
-      control(new ControllerInput.Requested(pending.remember(answer), request));
+      handleControllerInput(
+          new ControllerInput.RequestReceived(pending.register(respond), request));
     }
   }
 
-private ControllerResponse describeQuorum() { if (!quorum.isLeader()) { return refuse(ErrorCode.NOT_CONTROLLER, "this node does not lead the quorum; ask its leader"); }
-return new ControllerResponse.QuorumDescribed(ErrorCode.NONE, quorum.describe(port.now())); }
+  private ControllerResponse describeQuorum() {
+    if (!quorum.isLeader()) {
+      return reject(ErrorCode.NOT_CONTROLLER, "this node does not lead the quorum; ask its leader");
+    }
+    return new ControllerResponse.QuorumDescribed(ErrorCode.NONE, quorum.describe(port.now()));
+  }
 
   /**
    * Returns whether the request would give the cluster another node with storage while this node's
@@ -165,63 +184,75 @@ return new ControllerResponse.QuorumDescribed(ErrorCode.NONE, quorum.describe(po
    * a first start, so it would form a second, empty cluster if the other nodes were down.
    */
   private boolean isUnsafeGrowth(ControllerRequest request) {
-    if (!me.bootstrapsAlone() || !(request instanceof ControllerRequest.RegisterBroker broker)) {
+    if (!member.bootstrapsAlone()
+        || !(request instanceof ControllerRequest.RegisterBroker broker)) {
       return false;
     }
     int id = broker.brokerId();
     MetadataImage image = metadata.image();
     boolean hadStorage =
-        image.brokers().containsKey(id) && image.nodes().of(id).mode() != NodeState.Mode.NO_STORAGE;
-    return id != me.self() && !broker.withoutStorage() && !hadStorage;
+        image.brokers().containsKey(id)
+            && image.nodes().stateOf(id).mode() != NodeState.Mode.NO_STORAGE;
+    return id != member.brokerId() && !broker.withoutStorage() && !hadStorage;
   }
 
-  private void addVoter(int id, Consumer<ControllerResponse> answer) {
+  private void addVoter(int id, Consumer<ControllerResponse> respond) {
     RegisteredBroker broker = metadata.image().brokers().get(id);
-    if (metadata.image().nodes().of(id).mode() != NodeState.Mode.ACTIVE) {
+    if (metadata.image().nodes().stateOf(id).mode() != NodeState.Mode.ACTIVE) {
       String reason = "broker %s cannot vote, because it is draining or has no storage";
-      answer.accept(refuse(ErrorCode.INVALID_REQUEST, reason, id));
+      respond.accept(reject(ErrorCode.INVALID_REQUEST, reason, id));
     } else if (broker == null) {
-      answer.accept(refuse(ErrorCode.BROKER_ID_NOT_REGISTERED, "broker %s is not registered", id));
+      respond.accept(reject(ErrorCode.BROKER_ID_NOT_REGISTERED, "broker %s is not registered", id));
     } else {
-      decide(NodeChanges.noteVote(id, /* isRemoved= */ false), ignored -> {});
+      submitDecision(NodeChanges.recordVoterIntent(id, /* isRemoved= */ false), ignored -> {});
       changeVoters(
-          new VoterChange.Add(new Voter(id, broker.directoryId(), broker.address())), answer);
+          new VoterChange.Add(new Voter(id, broker.directoryId(), broker.address())), respond);
     }
   }
 
-  private void removeVoter(int id, Consumer<ControllerResponse> answer) {
+  private void removeVoter(int id, Consumer<ControllerResponse> respond) {
     if (quorum.voters().stream().anyMatch(it -> it.id() == id)) {
       // Record the operator's intent before the removal, so that no later controller sees only the
       // removal and adds a voter again automatically.
-      decide(NodeChanges.noteVote(id, /* isRemoved= */ true), ignored -> {});
+      submitDecision(NodeChanges.recordVoterIntent(id, /* isRemoved= */ true), ignored -> {});
     }
-    changeVoters(new VoterChange.Remove(id), answer);
+    changeVoters(new VoterChange.Remove(id), respond);
   }
 
-  private void changeVoters(VoterChange change, Consumer<ControllerResponse> answer) {
-    give(new QuorumInput.VoterChangeRequested(pending.remember(answer), change));
+  private void changeVoters(VoterChange change, Consumer<ControllerResponse> respond) {
+    handleQuorumInput(new QuorumInput.VoterChangeRequested(pending.register(respond), change));
   }
 
-  /** Submits a metadata change to the controller. The callback receives the response once the change is committed or rejected. */
-  public void decide(MetadataDecision decision, Consumer<ControllerResponse> answer) {
-    control(new ControllerInput.Decide(pending.remember(answer), decision));
+  /**
+   * Submits a metadata change to the controller. The callback receives the response once the change
+   * is committed or rejected.
+   */
+  public void submitDecision(MetadataDecision decision, Consumer<ControllerResponse> respond) {
+    handleControllerInput(new ControllerInput.LocalDecision(pending.register(respond), decision));
   }
 
-  /** Handles the timer that {@link ControllerPort#wakeAt} has scheduled. It checks the quorum's timeouts, and runs whatever periodic work of the active controller is due. */
-  public void timePassed() {
-    long now = port.now();
-    boolean ticks = now >= tickAt;
-    if (ticks) { tickAt = nextTick(now); }
-    give(new QuorumInput.TimePassed());
-    if (ticks) {
-      control(new ControllerInput.Tick());
+  /**
+   * Handles the timer that {@link ControllerPort#wakeAt} has scheduled. It checks the quorum's
+   * timeouts, and runs whatever periodic work of the active controller is due.
+   */
+  public void handleTimer() {
+    long nowNanos = port.now();
+    boolean isTickDue = nowNanos >= nextTickNanos;
+    if (isTickDue) {
+      nextTickNanos = nextTick(nowNanos);
     }
-    if (isActive() && now >= healAt) {
-      healAt = now + HEAL_NANOS;
-      messageFilter.greetAbsent(now);
-      control(new ControllerInput.CheckLevel(quorum.voters()));
+    handleQuorumInput(new QuorumInput.TimePassed());
+    if (isTickDue) {
+      handleControllerInput(new ControllerInput.Tick());
+    }
+    if (isActive() && nowNanos >= nextHealNanos) {
+      nextHealNanos = nowNanos + HEAL_NANOS;
+      messageFilter.sendHelloToAbsentNodes(nowNanos);
+      handleControllerInput(new ControllerInput.CheckFeatureLevel(quorum.voters()));
       if (quorum.isLeader()) {
-        control(new ControllerInput.Heal(quorum.voters(), quorum.describe(now), me.lateVoters()));
+        handleControllerInput(
+            new ControllerInput.Heal(
+                quorum.voters(), quorum.describe(nowNanos), member.votersToAdd()));
       }
     }
   }
@@ -230,74 +261,84 @@ return new ControllerResponse.QuorumDescribed(ErrorCode.NONE, quorum.describe(po
    * Returns when the next tick is due. Ticks are more frequent shortly after a commit, and when a
    * broker's session is about to expire.
    */
-  private long nextTick(long now) {
-    boolean isBusy = now < busyUntil || parts.controller().fencesBy(now + IDLE_TICK_NANOS);
-    return now + (isBusy ? TICK_NANOS : IDLE_TICK_NANOS);
+  private long nextTick(long nowNanos) {
+    boolean isBusy =
+        nowNanos < busyUntilNanos
+            || components.controller().hasFencingDueBy(nowNanos + IDLE_TICK_NANOS);
+    return nowNanos + (isBusy ? TICK_NANOS : IDLE_TICK_NANOS);
   }
 
-  /** Applies the metadata batches that {@link ControllerPort#read} had to read from disk, and continues with further committed records. */
-  public void wasRead(ByteBuffer batches) {
-    metadata.wasRead(batches);
+  /**
+   * Applies the metadata batches that {@link ControllerPort#read} had to read from disk, and
+   * continues with further committed records.
+   */
+  public void handleReadCompleted(ByteBuffer batches) {
+    metadata.handleReadCompleted(batches);
     catchUp();
     messageFilter.update();
   }
 
-  /** Passes an input to the quorum's Raft logic, executes the resulting effects, and schedules the next timer. */
-  public void give(QuorumInput input) {
-    long now = port.now();
-    if (now - dueAt > MAX_TIMER_DELAY_NANOS) {
-      quorum.paused(now - dueAt);
+  /**
+   * Passes an input to the quorum's Raft logic, executes the resulting effects, and schedules the
+   * next timer.
+   */
+  public void handleQuorumInput(QuorumInput input) {
+    long nowNanos = port.now();
+    if (nowNanos - inputExpectedByNanos > MAX_TIMER_DELAY_NANOS) {
+      quorum.handleProcessPause(nowNanos - inputExpectedByNanos);
     }
     // An effect can cause a nested input, which must not count the same pause again.
-    dueAt = Math.max(dueAt, now);
-    lastInputAt = now;
-    performAll(quorum.on(input, now, port.random()));
+    inputExpectedByNanos = Math.max(inputExpectedByNanos, nowNanos);
+    lastInputNanos = nowNanos;
+    executeQuorumEffects(quorum.on(input, nowNanos, port.random()));
     messageFilter.update();
-    long wakeAt = Math.min(quorum.nextDeadline(now), tickAt);
-    dueAt = Math.max(wakeAt, lastInputAt);
-    port.wakeAt(wakeAt);
+    long wakeAtNanos = Math.min(quorum.nextDeadline(nowNanos), nextTickNanos);
+    inputExpectedByNanos = Math.max(wakeAtNanos, lastInputNanos);
+    port.wakeAt(wakeAtNanos);
   }
 
-  protected void performAll(List<QuorumEffect> effects) {
-    effects.forEach(this::perform);
+  protected void executeQuorumEffects(List<QuorumEffect> effects) {
+    effects.forEach(this::executeQuorumEffect);
   }
 
-  protected void perform(QuorumEffect effect) {
+  protected void executeQuorumEffect(QuorumEffect effect) {
     if (effect instanceof QuorumEffect.Replicate replicate) {
-      replicate(replicate.effect());
+      executeReplicaEffect(replicate.effect());
     } else if (effect instanceof QuorumEffect.HighWatermarkMoved) {
       catchUp();
     } else if (effect instanceof QuorumEffect.SnapshotLoaded loaded) {
-      port.reportInfo( "broker " + me.self() + " starts its metadata from a " + loaded.snapshot());
+      port.reportInfo(
+          "broker " + member.brokerId() + " starts its metadata from a " + loaded.snapshot());
       catchUp();
     } else if (effect instanceof QuorumEffect.RecordsRead read) {
       metadata.apply(read.batches(), read.endOffset());
     } else if (effect instanceof QuorumEffect.SnapshotRead read) {
-      metadata.load(read.snapshot());
+      metadata.loadSnapshot(read.snapshot());
     } else if (effect instanceof QuorumEffect.RecoverLog) {
       port.recoverLog();
     } else if (effect instanceof QuorumEffect.TakeSnapshot) {
       MetadataImage image = metadata.image();
-      give(new QuorumInput.SnapshotMade(image.nextOffset(), MetadataSnapshotCodec.of(image)));
+      handleQuorumInput(
+          new QuorumInput.SnapshotCreated(image.nextOffset(), MetadataSnapshotCodec.encode(image)));
     } else if (effect instanceof QuorumEffect.BecameLeader leadership) {
       currentLeadership = leadership;
-      activate();
+      activateIfCaughtUp();
     } else if (effect instanceof QuorumEffect.LostLeadership) {
       deactivate();
-    } else if (effect instanceof QuorumEffect.LeaderKnown known) {
-      announce(known.leaderId());
+    } else if (effect instanceof QuorumEffect.LeaderChanged leaderKnown) {
+      announceController(leaderKnown.leaderId());
     } else if (effect instanceof QuorumEffect.VotersAppended appended) {
-      control(new ControllerInput.ControlRecordAppended(appended.offset()));
-    } else if (effect instanceof QuorumEffect.AnswerVoterChange answer) {
-      pending.answer(
-          answer.token(),
-          answer.error() == ErrorCode.NONE
+      handleControllerInput(new ControllerInput.ControlRecordAppended(appended.offset()));
+    } else if (effect instanceof QuorumEffect.RespondToVoterChange reply) {
+      pending.respond(
+          reply.token(),
+          reply.error() == ErrorCode.NONE
               ? new ControllerResponse.Done(ErrorCode.NONE)
-              : new ControllerResponse.Failed(answer.error(), answer.message()));
-    } else if (effect instanceof QuorumEffect.AnswerVote answer) {
-      pending.answer(answer.token(), answer.response());
-    } else if (effect instanceof QuorumEffect.AnswerHello answer) {
-      pending.answer(answer.token(), answer.response());
+              : new ControllerResponse.Failed(reply.error(), reply.message()));
+    } else if (effect instanceof QuorumEffect.RespondToVote reply) {
+      pending.respond(reply.token(), reply.response());
+    } else if (effect instanceof QuorumEffect.RespondToHello reply) {
+      pending.respond(reply.token(), reply.response());
     } else if (effect instanceof QuorumEffect.Message message) {
       messageFilter.send(message);
     } else if (effect instanceof QuorumEffect.Fatal fatal) {
@@ -307,60 +348,71 @@ return new ControllerResponse.QuorumDescribed(ErrorCode.NONE, quorum.describe(po
     }
   }
 
-  private void replicate(ReplicaEffect effect) {
+  private void executeReplicaEffect(ReplicaEffect effect) {
     if (effect instanceof ReplicaEffect.Persist persist) {
       port.persist(persist.event());
-    } else if (effect instanceof ReplicaEffect.ReadAndAnswer read) {
-      port.answer(read);
+    } else if (effect instanceof ReplicaEffect.ReadAndRespond read) {
+      port.readAndRespond(read);
     } else if (effect instanceof ReplicaEffect.Send send) {
-      messageFilter.to(send.to(), address -> parts.network().ask(address, send));
-    } else if (effect instanceof ReplicaEffect.Answer answer) {
-      pending.answer(answer.token(), answer.response());
+      messageFilter.sendToMember(
+          send.to(), address -> components.network().sendReplicaRequest(address, send));
+    } else if (effect instanceof ReplicaEffect.Respond reply) {
+      pending.respond(reply.token(), reply.response());
     } else if (effect instanceof ReplicaEffect.Report report) {
-      String where = "Controller quorum on broker " + me.self() + " in epoch " + quorum.epoch();
-      port.report(report.warning(), where + ": " + report.message());
+      String logPrefix =
+          "Controller quorum on broker " + member.brokerId() + " in epoch " + quorum.epoch();
+      port.report(report.warning(), logPrefix + ": " + report.message());
     } else {
       throw new IllegalArgumentException("unknown quorum effect " + effect);
     }
   }
 
-  /** Applies the committed metadata records. If none remain to be read from disk, this also activates the controller of a new leader, and tells the controller the high watermark. */
+  /**
+   * Applies the committed metadata records. If none remain to be read from disk, this also
+   * activates the controller of a new leader, and tells the controller the high watermark.
+   */
   private void catchUp() {
     if (metadata.catchUp()) {
-      busyUntil = port.now() + IDLE_AFTER_NANOS;
-      activate();
-      control(new ControllerInput.Committed(quorum.highWatermark()));
+      busyUntilNanos = port.now() + IDLE_AFTER_NANOS;
+      activateIfCaughtUp();
+      handleControllerInput(new ControllerInput.Committed(quorum.highWatermark()));
     }
   }
 
-  /** Activates the controller if this node leads the quorum and has applied all records of earlier leaders. Before that, it would decide on outdated metadata. */
-  private void activate() {
+  /**
+   * Activates the controller if this node leads the quorum and has applied all records of earlier
+   * leaders. Before that, it would decide on outdated metadata.
+   */
+  private void activateIfCaughtUp() {
     if (currentLeadership == null
         || isActive()
         || metadata.image().nextOffset() != currentLeadership.firstOffset()) {
       return;
     }
-    tickAt = port.now() + TICK_NANOS;
-    healAt = port.now() + HEAL_NANOS;
+    nextTickNanos = port.now() + TICK_NANOS;
+    nextHealNanos = port.now() + HEAL_NANOS;
     startupRestore = new StartupRestoreChanges(port.now());
-    port.wakeAt(tickAt);
+    port.wakeAt(nextTickNanos);
     port.reportInfo(
         "broker %s is the active controller in epoch %s, because %s"
             .formatted(
-                me.self(), currentLeadership.epoch(), currentLeadership.reason().describe()));
-    control(
+                member.brokerId(),
+                currentLeadership.epoch(),
+                currentLeadership.reason().describe()));
+    handleControllerInput(
         new ControllerInput.Activated(
             currentLeadership.epoch(), metadata.image(), currentLeadership.firstOffset()));
-    port.runBackups(true);
-    announce(me.self());
+    port.setBackupsActive(true);
+    announceController(member.brokerId());
   }
 
   private void deactivate() {
     currentLeadership = null;
     if (isActive()) {
-      tickAt = NEVER;
-      startupRestore = null; port.runBackups(false);
-      control(new ControllerInput.Deactivated());
+      nextTickNanos = NEVER;
+      startupRestore = null;
+      port.setBackupsActive(false);
+      handleControllerInput(new ControllerInput.Deactivated());
     }
   }
 
@@ -368,35 +420,36 @@ return new ControllerResponse.QuorumDescribed(ErrorCode.NONE, quorum.describe(po
    * Tells the local broker where the controller is. This node announces itself only once it is
    * active, because it would reject requests before that.
    */
-  private void announce(int leader) {
-    if (isActive() || leader != me.self()) {
-      port.controllerMoved(leader, leader == me.self() ? me.address() : quorum.addressOf(leader));
+  private void announceController(int leader) {
+    if (isActive() || leader != member.brokerId()) {
+      port.announceController(
+          leader, leader == member.brokerId() ? member.address() : quorum.addressOf(leader));
     }
   }
 
   /** Passes an input to the controller's logic, and executes the resulting effects. */
-  public void control(ControllerInput input) {
-    parts.controller().on(input, port.now()).forEach(this::carryOut);
+  public void handleControllerInput(ControllerInput input) {
+    components.controller().on(input, port.now()).forEach(this::executeControllerEffect);
   }
 
-  protected void carryOut(ControllerEffect effect) {
+  protected void executeControllerEffect(ControllerEffect effect) {
     if (effect instanceof ControllerEffect.Reply reply) {
-      pending.answer(reply.token(), reply.response());
+      pending.respond(reply.token(), reply.response());
     } else if (effect instanceof ControllerEffect.Append append) {
       if (currentLeadership != null) {
-        ByteBuffer batch = MetadataBatchCodec.batchOf(append.records(), port.wallClockMs());
-        give(new QuorumInput.AppendRequested(currentLeadership.epoch(), batch));
+        ByteBuffer batch = MetadataBatchCodec.encodeBatch(append.records(), port.wallClockMs());
+        handleQuorumInput(new QuorumInput.AppendRequested(currentLeadership.epoch(), batch));
       }
     } else if (effect instanceof ControllerEffect.RequestLogEnd request) {
-      parts.network().requestLogEnd(request);
+      components.network().requestLogEnd(request);
     } else if (effect instanceof ControllerEffect.ChangeVoters voters) {
       changeVoters(voters.change(), ignored -> {});
-    } else if (effect instanceof ControllerEffect.Inform news) {
-      port.reportInfo( news.message());
+    } else if (effect instanceof ControllerEffect.Inform inform) {
+      port.reportInfo(inform.message());
     } else if (effect instanceof ControllerEffect.Warn warning) {
-      port.reportWarning( warning.message());
+      port.reportWarning(warning.message());
     } else if (effect instanceof ControllerEffect.Fault fault) {
-      port.fault(fault.cause());
+      port.reportFault(fault.cause());
     } else {
       throw new IllegalArgumentException("unknown effect " + effect);
     }

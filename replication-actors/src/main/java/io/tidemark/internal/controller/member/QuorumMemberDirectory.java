@@ -1,8 +1,8 @@
 package io.tidemark.internal.controller.member;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.quorum.ClusterIdentityCheck;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lets the controller quorum read and change the identity that is stored in this node's data
@@ -13,41 +13,50 @@ import java.util.UUID;
  * node. It keeps the members of the old and the rebuilt quorum apart.
  */
 public interface QuorumMemberDirectory {
-  /** Returns the ID of the cluster to which the directory's data belongs, or null for a new directory. */
+  /**
+   * Returns the ID of the cluster to which the directory's data belongs, or null for a new
+   * directory.
+   */
   @Nullable UUID clusterId();
 
   /** Returns the quorum generation that is stored in the directory. */
   long generation();
 
   /** Stores a higher generation. {@link #generation} returns it when it is durable. */
-  void adopt(long generation);
+  void adoptGeneration(long generation);
 
   /**
-   * Stores a new directory ID and the generation, and restarts the node. Until then, {@link #generation} does
-   * not change, because the old ID must never appear in the new generation.
+   * Stores a new directory ID and the generation, and restarts the node. Until then, {@link
+   * #generation} does not change, because the old ID must never appear in the new generation.
    *
    * @param reason completes a sentence for the operator that begins with "The directory"
    */
-  void renew(long generation, String reason);
+  void renewDirectoryId(long generation, String reason);
 
-  /** Returns the highest generation that this directory has declined to join ({@link #refuse}), or 0 if there is none. */
-  long refusedGeneration();
+  /**
+   * Returns the highest generation that this directory has declined to join ({@link
+   * #rejectGeneration}), or 0 if there is none.
+   */
+  long rejectedGeneration();
 
-  /** Records on disk that this directory will never join the rebuilt quorum of the given generation, and reports this to the operator. */
-  void refuse(long generation, String reason);
+  /**
+   * Records on disk that this directory will never join the rebuilt quorum of the given generation,
+   * and reports this to the operator.
+   */
+  void rejectGeneration(long generation, String reason);
 
   /** Reports that the configured voters will never accept this directory. */
-  void rejected(String reason);
+  void reportRejectedByVoters(String reason);
 
   /**
    * Reports that another running node has the broker ID of this node, whose directory is new. This
    * node fails permanently if the conflict persists.
    */
-  void idIsTaken(String reason);
+  void reportDuplicateBrokerId(String reason);
 
   /**
    * Publishes the updated identity check, which the rest of the node applies to its messages and
    * connections.
    */
-  void identityChanged(ClusterIdentityCheck check);
+  void publishIdentityCheck(ClusterIdentityCheck check);
 }

@@ -1,8 +1,8 @@
 package io.tidemark.internal.controller.member;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.internal.controller.node.BrokerRegistration;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.pcollections.PMap;
 import org.pcollections.TreePMap;
 
@@ -30,17 +31,17 @@ final class QuorumMemberIdentity {
    * How long the quorum counts as working after a commit. Even an idle controller commits every two
    * seconds, and the remaining time allows for an election.
    */
-  private static final long WORKS_NANOS = SECONDS.toNanos(10);
+  private static final long QUORUM_WORKING_NANOS = SECONDS.toNanos(10);
 
   /**
    * How long a new node waits for a cluster with the same voter settings before it considers
    * joining a cluster with different ones.
    */
-  private static final long CHOICE_NANOS = SECONDS.toNanos(2);
+  private static final long CLUSTER_CHOICE_DELAY_NANOS = SECONDS.toNanos(2);
 
-  private final ControllerReplicaComponents parts;
+  private final ControllerReplicaComponents components;
   private final Supplier<MetadataImage> image;
-  private final List<Integer> voters;
+  private final List<Integer> voterAddressHashes;
   private final ClusterIdMajorityCheck majorityCheck;
 
   /**
@@ -50,23 +51,24 @@ final class QuorumMemberIdentity {
   private @Nullable UUID chosenClusterId;
 
   /** When a new node stops waiting for a cluster with the same voter settings. */
-  private long chooseAt = NEVER;
+  private long choiceDeadlineNanos = NEVER;
 
   /**
    * The highest metadata offset seen so far; -1 before the log is recovered. It starts at the
    * recovered log's end, so that replaying old records is not mistaken for a working quorum.
    */
-  private long knownOffset = -1;
+  private long highestOffset = -1;
 
-  private long worksUntil;
+  private long quorumWorksUntilNanos;
+
   /** The address from which each registered broker last sent an accepted message, by broker ID. */
-  private PMap<Integer, String> metAt = TreePMap.empty();
+  private PMap<Integer, String> peerAddresses = TreePMap.empty();
 
-  QuorumMemberIdentity(ControllerReplicaComponents parts, Supplier<MetadataImage> image) {
-    this.parts = parts;
+  QuorumMemberIdentity(ControllerReplicaComponents components, Supplier<MetadataImage> image) {
+    this.components = components;
     this.image = image;
-    this.majorityCheck = new ClusterIdMajorityCheck(parts.member());
-    this.voters = NodeIdentity.hashesOf(parts.member().voterAddresses());
+    this.majorityCheck = new ClusterIdMajorityCheck(components.member());
+    this.voterAddressHashes = NodeIdentity.hashesOf(components.member().voterAddresses());
   }
 
   /**
@@ -74,29 +76,30 @@ final class QuorumMemberIdentity {
    * metadata.
    */
   void update() {
-    LogState log = parts.quorum().log();
+    LogState log = components.quorum().log();
     long applied = image.get().nextOffset();
-    if (knownOffset < 0 && log != null) {
-      knownOffset = Math.max(log.endOffset(), applied);
-    } else if (knownOffset >= 0 && applied > knownOffset) {
-      knownOffset = applied;
-      worksUntil = parts.port().now() + WORKS_NANOS;
+    if (highestOffset < 0 && log != null) {
+      highestOffset = Math.max(log.endOffset(), applied);
+    } else if (highestOffset >= 0 && applied > highestOffset) {
+      highestOffset = applied;
+      quorumWorksUntilNanos = components.port().now() + QUORUM_WORKING_NANOS;
     }
-    parts.directory().identityChanged(check());
+    components.directory().publishIdentityCheck(identityCheck());
   }
 
   /** Returns an offset that rises with each commit, and so shows whether the quorum still works. */
-  long progress() {
-    return knownOffset;
+  long progressOffset() {
+    return highestOffset;
   }
 
-  ClusterIdentityCheck check() {
-    return check(false);
+  ClusterIdentityCheck identityCheck() {
+    return identityCheck(false);
   }
 
-  private ClusterIdentityCheck check(boolean isVouched) {
-    long now = parts.port().now();
-    return new ClusterIdentityCheck(self(), image.get(), metAt, now < worksUntil, isVouched);
+  private ClusterIdentityCheck identityCheck(boolean hasMajorityForPeer) {
+    long nowNanos = components.port().now();
+    return new ClusterIdentityCheck(
+        self(), image.get(), peerAddresses, nowNanos < quorumWorksUntilNanos, hasMajorityForPeer);
   }
 
   /**
@@ -104,68 +107,77 @@ final class QuorumMemberIdentity {
    * voter settings has elapsed.
    */
   boolean isUndecided() {
-    return cluster() == null && parts.port().now() >= chooseAt;
+    return clusterId() == null && components.port().now() >= choiceDeadlineNanos;
   }
 
   NodeIdentity self() {
-    QuorumMember me = parts.member();
-    LogState log = parts.quorum().log();
+    QuorumMember member = components.member();
+    LogState log = components.quorum().log();
     RestoreOrigin origin = image.get().backups().origin();
     // Until its restore is finished, a cluster does not present itself as the original's successor,
     // so that the original's clients do not switch to a mere copy.
-    var source =
+    var restoredFrom =
         origin.exists() && !origin.paused()
             ? new NodeIdentity.Restored(origin.root(), origin.sinceMs())
             : null;
     return new NodeIdentity(
-        cluster(),
-        parts.directory().generation(),
-        source,
-        me.self(),
-        me.directoryId(),
-        me.address(),
-        voters,
+        clusterId(),
+        components.directory().generation(),
+        restoredFrom,
+        member.brokerId(),
+        member.directoryId(),
+        member.address(),
+        voterAddressHashes,
         log == null ? Long.MAX_VALUE : log.endOffset(),
-        registered(me));
+        lastRegistration(member));
   }
 
-  /** Returns this node's last registration in the applied metadata, or null if there is none for its current data directory. */
-  private NodeIdentity.@Nullable Registered registered(QuorumMember me) {
-    var own = image.get().brokers().get(me.self());
-    if (own == null || !own.directoryId().equals(me.directoryId())) { return null; } return new NodeIdentity.Registered(
-            own.epoch(),
-            own.incarnation().getLeastSignificantBits(),
-            own.address().hashCode(),
-            image.get().nextOffset());
+  /**
+   * Returns this node's last registration in the applied metadata, or null if there is none for its
+   * current data directory.
+   */
+  private NodeIdentity.@Nullable Registered lastRegistration(QuorumMember member) {
+    var broker = image.get().brokers().get(member.brokerId());
+    if (broker == null || !broker.directoryId().equals(member.directoryId())) {
+      return null;
+    }
+    return new NodeIdentity.Registered(
+        broker.epoch(),
+        broker.incarnation().getLeastSignificantBits(),
+        broker.address().hashCode(),
+        image.get().nextOffset());
   }
 
-  private @Nullable UUID cluster() {
-    UUID stored = parts.directory().clusterId();
-    UUID known = stored != null ? stored : image.get().clusterId();
-    return known != null ? known : chosenClusterId;
+  private @Nullable UUID clusterId() {
+    UUID stored = components.directory().clusterId();
+    UUID recordedId = stored != null ? stored : image.get().clusterId();
+    return recordedId != null ? recordedId : chosenClusterId;
   }
 
   /**
    * Checks a peer's identity, and returns the rejection, if any. A node without a cluster ID adopts
    * the cluster of the first peer that has one and is accepted.
    */
-  Optional<IdentityCheck.Rejection> meet(NodeIdentity peer, boolean wasAsked) {
-    if (cluster() == null) {
-      majorityCheck.heard(peer);
+  Optional<IdentityCheck.Rejection> checkPeer(NodeIdentity peer, boolean isResponse) {
+    if (clusterId() == null) {
+      majorityCheck.recordPeer(peer);
     }
     var rejection =
-        check(isUndecided() && majorityCheck.vouchFor(peer)).checkMember(peer, wasAsked);
-    if (cluster() == null && peer.cluster() != null) {
-      chooseAt = Math.min(chooseAt, parts.port().now() + CHOICE_NANOS);
+        identityCheck(isUndecided() && majorityCheck.hasMajorityFor(peer))
+            .checkMember(peer, isResponse);
+    if (clusterId() == null && peer.cluster() != null) {
+      choiceDeadlineNanos =
+          Math.min(choiceDeadlineNanos, components.port().now() + CLUSTER_CHOICE_DELAY_NANOS);
       chosenClusterId = rejection.isEmpty() ? peer.cluster() : null;
     }
     if (rejection.isEmpty()
-        && !peer.address().equals(metAt.get(peer.id()))
+        && !peer.address().equals(peerAddresses.get(peer.id()))
         && image.get().brokers().containsKey(peer.id())) {
-      if (metAt.size() >= BrokerRegistration.MAX_BROKERS) {
-// Entries of unregistered brokers are never removed, so start afresh to bound the map.
-metAt = TreePMap.empty(); }
-      metAt = metAt.plus(peer.id(), peer.address());
+      if (peerAddresses.size() >= BrokerRegistration.MAX_BROKERS) {
+        // Entries of unregistered brokers are never removed, so start afresh to bound the map.
+        peerAddresses = TreePMap.empty();
+      }
+      peerAddresses = peerAddresses.plus(peer.id(), peer.address());
     }
     return rejection;
   }

@@ -1,7 +1,7 @@
 package io.tidemark.internal.controller.member;
 
 import static java.util.concurrent.TimeUnit.MINUTES;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.NodeIdentity;
@@ -25,6 +25,7 @@ import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the messages of other nodes before they reach this node's Raft logic, which assumes that
@@ -43,41 +44,44 @@ public final class QuorumMessageFilter {
   /** The sender of a request, with a callback for each outcome. At most one of them is called. */
   public record Sender<A>(
       NodeIdentity identity,
-      Consumer<A> answer,
-      Consumer<Expectation> outdated,
-      Consumer<String> rejected) {}
+      Consumer<A> respond,
+      Consumer<Expectation> respondOutdated,
+      Consumer<String> reject) {}
 
-  private static final long WARN_AGAIN_NANOS = MINUTES.toNanos(1);
+  private static final long WARNING_INTERVAL_NANOS = MINUTES.toNanos(1);
 
-  private final ControllerReplicaComponents parts;
-  private final QuorumMember me;
-  private final StaleDirectoryCheck check;
+  private final ControllerReplicaComponents components;
+  private final QuorumMember member;
+  private final StaleDirectoryCheck staleDirectoryCheck;
   private final QuorumMemberIdentity identity;
   private final Consumer<QuorumInput> quorum;
 
   /** The addresses of the configured voters that have rejected this node. */
-  private final Set<String> rejecting = new HashSet<>();
+  private final Set<String> rejectingVoters = new HashSet<>();
 
   /** The address of a peer that is configured as its own only voter; null if none is known. */
-  private @Nullable String founder;
+  private @Nullable String founderAddress;
 
   private boolean isOpen;
-  private long warnAt;
+  private long nextWarningNanos;
 
   /** The highest generation above its own that this node has seen. */
-  private long rivalGeneration;
+  private long newerGeneration;
 
-  /** This node's metadata offset when it first saw that generation. It shows whether the node's own quorum has committed anything since. */
-  private long progressAtRival;
+  /**
+   * This node's metadata offset when it first saw that generation. It shows whether the node's own
+   * quorum has committed anything since.
+   */
+  private long offsetAtNewerGeneration;
 
   QuorumMessageFilter(
-      ControllerReplicaComponents parts,
+      ControllerReplicaComponents components,
       Supplier<MetadataImage> image,
       Consumer<QuorumInput> quorum) {
-    this.parts = parts;
-    this.me = parts.member();
-    this.check = parts.check();
-    this.identity = new QuorumMemberIdentity(parts, image);
+    this.components = components;
+    this.member = components.member();
+    this.staleDirectoryCheck = components.staleDirectoryCheck();
+    this.identity = new QuorumMemberIdentity(components, image);
     this.quorum = quorum;
   }
 
@@ -100,83 +104,98 @@ public final class QuorumMessageFilter {
    */
   void update() {
     identity.update();
-    if (!isOpen && parts.quorum().log() != null && check.expectationOf(null).isPresent()) {
+    if (!isOpen
+        && components.quorum().log() != null
+        && staleDirectoryCheck.expectationOf(null).isPresent()) {
       isOpen = true;
-      greet(parts.quorum().voters());
+      sendHelloToVoters(components.quorum().voters());
     }
   }
 
-  /** Checks another member's request for the metadata log, such as a fetch, and passes it to the quorum if it is accepted. */
-  public void asked(ReplicaRequest<?> request, Sender<ReplicaResponse> sender) {
-    pass(
-        check.asked(sender.identity().generation(), request),
+  /**
+   * Checks another member's request for the metadata log, such as a fetch, and passes it to the
+   * quorum if it is accepted.
+   */
+  public void handleReplicaRequest(ReplicaRequest<?> request, Sender<ReplicaResponse> sender) {
+    filterRequest(
+        staleDirectoryCheck.checkRequest(sender.identity().generation(), request),
         sender,
-        token -> new QuorumInput.Asked(token, request));
+        token -> new QuorumInput.RequestReceived(token, request));
   }
 
   /**
    * Checks a vote request, and passes it to the quorum if it is accepted.
    *
-   * @param expected the generation and the minimum log end offset that the candidate expects of this node's directory
+   * @param expected the generation and the minimum log end offset that the candidate expects of
+   *     this node's directory
    */
-  public void askedToVote(VoteRequest request, Expectation expected, Sender<VoteResponse> sender) {
-    pass(check.expected(expected), sender, token -> new QuorumInput.VoteArrived(token, request));
+  public void handleVoteRequest(
+      VoteRequest request, Expectation expected, Sender<VoteResponse> sender) {
+    filterRequest(
+        staleDirectoryCheck.checkOwnDirectory(expected),
+        sender,
+        token -> new QuorumInput.VoteRequestReceived(token, request));
   }
 
-  /** Checks a hello request, with which members discover each other, and passes it to the quorum if it is accepted. */
-  public void greeted(HelloRequest hello, Sender<HelloResponse> sender) {
+  /**
+   * Checks a hello request, with which members discover each other, and passes it to the quorum if
+   * it is accepted.
+   */
+  public void handleHello(HelloRequest hello, Sender<HelloResponse> sender) {
     // Only an invitation in generation 0 shows that this node belongs to the sender's cluster.
     // After a forced recovery, a cluster also invites former addresses, which may have been reused.
     NodeIdentity peer = sender.identity();
-    if (me.namesOnlyItself()
+    if (member.isOnlyConfiguredVoter()
         && hello.invites()
         && peer.generation() == 0
-        && peer.names(me.address())) {
-      claimedBy(peer);
+        && peer.listsVoter(member.address())) {
+      handleClaim(peer);
     }
-    pass(
-        check.greeted(sender.identity().generation()),
+    filterRequest(
+        staleDirectoryCheck.checkGeneration(sender.identity().generation()),
         sender,
-        token -> new QuorumInput.HelloArrived(token, hello));
+        token -> new QuorumInput.HelloRequestReceived(token, hello));
   }
 
   /** Checks and delivers a one-way message from a peer. */
-  public void told(NodeIdentity from, QuorumInput message) {
-    if (isOpen && admits(from, false, reason -> {})) {
+  public void handleMessage(NodeIdentity from, QuorumInput message) {
+    if (isOpen && admitPeer(from, false, reason -> {})) {
       deliver(from, message);
     }
   }
 
   /** Checks and delivers a peer's response to a request of this node. */
-  public void answered(NodeIdentity from, QuorumInput answer) {
-    if (admits(from, true, reason -> {})) {
-      if (answer instanceof QuorumInput.HelloAnswered it && leadsWithOwnId(it.response())) {
-        parts
+  public void handleResponse(NodeIdentity from, QuorumInput response) {
+    if (admitPeer(from, true, reason -> {})) {
+      if (response instanceof QuorumInput.HelloResponseReceived it
+          && leadsWithOwnId(it.response())) {
+        components
             .directory()
-            .idIsTaken(
+            .reportDuplicateBrokerId(
                 "broker %s is already running at %s; use another id for this one"
-                    .formatted(me.self(), from.address()));
+                    .formatted(member.brokerId(), from.address()));
       }
-      deliver(from, answer);
+      deliver(from, response);
     }
   }
 
   /**
-   * Returns whether the responding node leads the quorum, and has the same broker ID as this new node. The controller cannot report
-   * that conflict, because a member never follows a leader with its own ID.
+   * Returns whether the responding node leads the quorum, and has the same broker ID as this new
+   * node. The controller cannot report that conflict, because a member never follows a leader with
+   * its own ID.
    */
   private boolean leadsWithOwnId(HelloResponse other) {
-    return parts.directory().clusterId() == null
-        && other.id() == me.self()
-        && other.leaderId() == me.self()
-        && !other.directoryId().equals(me.directoryId())
-        && !other.address().equals(me.address());
+    return components.directory().clusterId() == null
+        && other.id() == member.brokerId()
+        && other.leaderId() == member.brokerId()
+        && !other.directoryId().equals(member.directoryId())
+        && !other.address().equals(member.address());
   }
 
   /** Handles a peer's reply that this node's generation or data directory is outdated. */
-  public void outdated(NodeIdentity from, Expectation expected) {
-    if (admits(from, true, reason -> {})) {
-      updateDirectory(check.expected(expected));
+  public void handleOutdated(NodeIdentity from, Expectation expected) {
+    if (admitPeer(from, true, reason -> {})) {
+      updateDirectory(staleDirectoryCheck.checkOwnDirectory(expected));
     }
   }
 
@@ -185,17 +204,17 @@ public final class QuorumMessageFilter {
    * stopped voter's address, so this node gives up only if at least half of its configured voters
    * reject it.
    */
-  public void rejected(NodeIdentity by, String reason) {
-    warn("is rejected by the node at " + by.address() + ": " + reason);
-    ClusterIdentityCheck own = identity.check();
-    if (!own.works()
+  public void handleRejection(NodeIdentity peer, String reason) {
+    warnRateLimited("is rejected by the node at " + peer.address() + ": " + reason);
+    ClusterIdentityCheck identityCheck = identity.identityCheck();
+    if (!identityCheck.isQuorumHealthy()
         && !isOnlyVoter()
-        && own.agreesWith(by)
-        && me.voterAddresses().contains(by.address())
-        && rejecting.add(by.address())
-        && 2 * rejecting.size() >= me.voterAddresses().size()
+        && identityCheck.sharesMostVotersWith(peer)
+        && member.voterAddresses().contains(peer.address())
+        && rejectingVoters.add(peer.address())
+        && 2 * rejectingVoters.size() >= member.voterAddresses().size()
         && !canOutvoteRejecting()) {
-      parts.directory().rejected(reason);
+      components.directory().reportRejectedByVoters(reason);
     }
   }
 
@@ -204,63 +223,73 @@ public final class QuorumMessageFilter {
    * only the cluster's first node, which could have lost its disk and formed another cluster.
    */
   private boolean canOutvoteRejecting() {
-    List<String> recorded = parts.quorum().voters().stream().map(Voter::address).toList();
-    boolean isAtHome = recorded.contains(me.address()) || recorded.containsAll(rejecting);
-    return isAtHome && 2 * recorded.stream().filter(rejecting::contains).count() < recorded.size();
+    List<String> voterAddresses =
+        components.quorum().voters().stream().map(Voter::address).toList();
+    boolean votersMatchDeployment =
+        voterAddresses.contains(member.address()) || voterAddresses.containsAll(rejectingVoters);
+    return votersMatchDeployment
+        && 2 * voterAddresses.stream().filter(rejectingVoters::contains).count()
+            < voterAddresses.size();
   }
 
   /**
    * Checks a peer's identity, and returns whether its message may be processed.
    *
-   * @param wasAsked whether the message responds to a request of this node
-   * @param rejected receives the reason if the peer is rejected permanently
+   * @param isResponse whether the message responds to a request of this node
+   * @param onRejection receives the reason if the peer is rejected permanently
    */
-  private boolean admits(NodeIdentity peer, boolean wasAsked, Consumer<String> rejected) {
-    var rejection = identity.meet(peer, wasAsked);
-    if (me.namesOnlyItself() && peer.voters().equals(self().voters())) {
-      claimedBy(peer);
+  private boolean admitPeer(NodeIdentity peer, boolean isResponse, Consumer<String> onRejection) {
+    var rejection = identity.checkPeer(peer, isResponse);
+    if (member.isOnlyConfiguredVoter() && peer.voters().equals(self().voters())) {
+      handleClaim(peer);
     }
-    if (rejection.isEmpty() && peer.voters().size() == 1 && peer.names(peer.address())) {
-      founder = peer.address();
-    } else if (rejection.isEmpty() && peer.address().equals(founder)) {
-      founder = null;
+    if (rejection.isEmpty() && peer.voters().size() == 1 && peer.listsVoter(peer.address())) {
+      founderAddress = peer.address();
+    } else if (rejection.isEmpty() && peer.address().equals(founderAddress)) {
+      founderAddress = null;
     }
-    if (rejection.isPresent() && rejection.get().lasts()) {
-      warn("ignores another node, and goes on: " + rejection.get().reason());
-      rejected.accept(rejection.get().reason());
-    } else if (rejection.isEmpty() && wasAsked) {
-      rejecting.clear();
-    } else if (wasAsked && identity.isUndecided()) {
-      warn(
+    if (rejection.isPresent() && rejection.get().isPermanent()) {
+      warnRateLimited("ignores another node, and goes on: " + rejection.get().reason());
+      onRejection.accept(rejection.get().reason());
+    } else if (rejection.isEmpty() && isResponse) {
+      rejectingVoters.clear();
+    } else if (isResponse && identity.isUndecided()) {
+      warnRateLimited(
           "waits for more of its voters, because %s. To join that cluster, use its tidemark.controller.voters"
               .formatted(rejection.get().reason()));
     }
     return rejection.isEmpty();
   }
 
-  /** Tells the quorum that this node, if it has no cluster ID yet, belongs to the peer's existing cluster. A node that has lost its disk could otherwise form a second cluster. */
-  private void claimedBy(NodeIdentity peer) {
+  /**
+   * Tells the quorum that this node, if it has no cluster ID yet, belongs to the peer's existing
+   * cluster. A node that has lost its disk could otherwise form a second cluster.
+   */
+  private void handleClaim(NodeIdentity peer) {
     if (self().cluster() == null && peer.cluster() != null) {
-      quorum.accept(new QuorumInput.Claimed(peer.address()));
+      quorum.accept(new QuorumInput.ExistingClusterFound(peer.address()));
     }
   }
 
-  private void warn(String event) {
-    if (parts.port().now() >= warnAt) {
-      warnAt = parts.port().now() + WARN_AGAIN_NANOS;
-      parts.port().reportWarning( "Node " + me.self() + " " + event);
+  private void warnRateLimited(String event) {
+    if (components.port().now() >= nextWarningNanos) {
+      nextWarningNanos = components.port().now() + WARNING_INTERVAL_NANOS;
+      components.port().reportWarning("Node " + member.brokerId() + " " + event);
     }
   }
 
-  /** Passes a message to the quorum if its sender has the same generation. A newer generation may make this node update its data directory instead. */
+  /**
+   * Passes a message to the quorum if its sender has the same generation. A newer generation may
+   * make this node update its data directory instead.
+   */
   private void deliver(NodeIdentity from, QuorumInput input) {
-    StaleDirectoryCheck.Verdict verdict = check.greeted(from.generation());
+    StaleDirectoryCheck.Verdict verdict = staleDirectoryCheck.checkGeneration(from.generation());
     if (verdict instanceof StaleDirectoryCheck.Accept) {
       // Learn a moved leader's address here. Its announcements keep postponing the timeout after
       // which this member would ask for the address.
-      if (input instanceof QuorumInput.BeginArrived
-          && !from.address().equals(parts.quorum().addressOf(from.id()))) {
-        quorum.accept(new QuorumInput.Moved(from.id(), from.directory(), from.address()));
+      if (input instanceof QuorumInput.BeginEpochReceived
+          && !from.address().equals(components.quorum().addressOf(from.id()))) {
+        quorum.accept(new QuorumInput.AddressChanged(from.id(), from.directory(), from.address()));
       }
       quorum.accept(input);
     } else {
@@ -268,74 +297,87 @@ public final class QuorumMessageFilter {
     }
   }
 
-  /** Passes a request to the quorum if both the sender's identity and the check for stale directories allow it. Otherwise the request is rejected or dropped. */
-  private void pass(
+  /**
+   * Passes a request to the quorum if both the sender's identity and the check for stale
+   * directories allow it. Otherwise the request is rejected or dropped.
+   */
+  private void filterRequest(
       StaleDirectoryCheck.Verdict verdict, Sender<?> sender, LongFunction<QuorumInput> input) {
-    if (!isOpen || !admits(sender.identity(), false, sender.rejected())) {
+    if (!isOpen || !admitPeer(sender.identity(), false, sender.reject())) {
       return;
     }
-    if (verdict instanceof StaleDirectoryCheck.Reject refusal) {
-      sender.outdated().accept(refusal.expected());
-    } else if (verdict instanceof StaleDirectoryCheck.Accept && !parts.quorum().dropsInputs()) {
-      quorum.accept(input.apply(parts.pending().remember(sender.answer())));
+    if (verdict instanceof StaleDirectoryCheck.Reject rejection) {
+      sender.respondOutdated().accept(rejection.expected());
+    } else if (verdict instanceof StaleDirectoryCheck.Accept
+        && !components.quorum().isInputQueueFull()) {
+      quorum.accept(input.apply(components.pending().register(sender.respond())));
     } else {
       updateDirectory(verdict);
     }
   }
 
-  /** Stores a newer generation, or restarts the node with a new directory ID, if the verdict requires it. */
+  /**
+   * Stores a newer generation, or restarts the node with a new directory ID, if the verdict
+   * requires it.
+   */
   private void updateDirectory(StaleDirectoryCheck.Verdict verdict) {
     if (verdict instanceof StaleDirectoryCheck.Adopt adopt) {
-      parts.directory().adopt(adopt.generation());
+      components.directory().adoptGeneration(adopt.generation());
     } else if (verdict instanceof StaleDirectoryCheck.Renew renew
         && isOpen
-        && (renew.generation() == parts.directory().generation() || yieldsTo(renew.generation()))) {
-      parts.directory().renew(renew.generation(), renew.reason());
-      parts.port().stop("its directory " + renew.reason());
+        && (renew.generation() == components.directory().generation()
+            || shouldJoinGeneration(renew.generation()))) {
+      components.directory().renewDirectoryId(renew.generation(), renew.reason());
+      components.port().stop("its directory " + renew.reason());
     }
   }
 
   /**
    * Returns whether this node should abandon its quorum for a newer generation. A commit in its own
-   * quorum proves that the majority was never lost. The decision to stay is stored on disk, because each
-   * restart briefly looks like a lost majority.
+   * quorum proves that the majority was never lost. The decision to stay is stored on disk, because
+   * each restart briefly looks like a lost majority.
    */
-  private boolean yieldsTo(long generation) {
-    if (generation > rivalGeneration) {
-      rivalGeneration = generation;
-      progressAtRival = identity.progress();
+  private boolean shouldJoinGeneration(long generation) {
+    if (generation > newerGeneration) {
+      newerGeneration = generation;
+      offsetAtNewerGeneration = identity.progressOffset();
     }
-    if (identity.progress() > progressAtRival
-        || generation <= parts.directory().refusedGeneration()) {
+    if (identity.progressOffset() > offsetAtNewerGeneration
+        || generation <= components.directory().rejectedGeneration()) {
       String reason =
           "another node has had a forced recovery, but this node's voters still have their majority. The two sides now run apart. Stop the nodes of the wrong side, and start them with empty directories";
-      warn("refuses generation " + generation + ": " + reason);
-      parts.directory().refuse(generation, reason);
+      warnRateLimited("refuses generation " + generation + ": " + reason);
+      components.directory().rejectGeneration(generation, reason);
       return false;
     }
-    return !identity.check().works() && !isOnlyVoter();
+    return !identity.identityCheck().isQuorumHealthy() && !isOnlyVoter();
   }
 
   private boolean isOnlyVoter() {
-    List<Voter> voters = parts.quorum().voters();
-    return voters.size() == 1 && voters.get(0).directoryId().equals(me.directoryId());
+    List<Voter> voters = components.quorum().voters();
+    return voters.size() == 1 && voters.get(0).directoryId().equals(member.directoryId());
   }
 
-  /** Sends one of the quorum's messages to another member. A vote request also says what this node expects of the voter's directory, so that a rolled-back voter does not vote. */
+  /**
+   * Sends one of the quorum's messages to another member. A vote request also says what this node
+   * expects of the voter's directory, so that a rolled-back voter does not vote.
+   */
   void send(QuorumEffect.Message effect) {
-    ControllerPort.Network network = parts.network();
-    if (effect instanceof QuorumEffect.SendVote vote) {
-      check
+    ControllerPort.Network network = components.network();
+    if (effect instanceof QuorumEffect.SendVoteRequest vote) {
+      staleDirectoryCheck
           .expectationOf(vote.request().voterDirectory())
           .ifPresent(
               expected ->
-                  to(vote.to(), address -> network.askVote(address, vote.request(), expected)));
-    } else if (effect instanceof QuorumEffect.SendBegin begin) {
-      to(begin.to(), address -> network.begin(address, begin.message()));
-    } else if (effect instanceof QuorumEffect.SendEnd end) {
-      to(end.to(), address -> network.end(address, end.message()));
+                  sendToMember(
+                      vote.to(),
+                      address -> network.sendVoteRequest(address, vote.request(), expected)));
+    } else if (effect instanceof QuorumEffect.SendBeginEpoch begin) {
+      sendToMember(begin.to(), address -> network.sendBeginQuorumEpoch(address, begin.message()));
+    } else if (effect instanceof QuorumEffect.SendEndEpoch end) {
+      sendToMember(end.to(), address -> network.sendEndQuorumEpoch(address, end.message()));
     } else if (effect instanceof QuorumEffect.SendHello hello) {
-      greet(hello.address(), hello.request());
+      sendHello(hello.address(), hello.request());
     } else {
       throw new IllegalArgumentException("unknown message " + effect);
     }
@@ -344,41 +386,46 @@ public final class QuorumMessageFilter {
   /**
    * Passes the member's address to the callback, or drops the message if the address is unknown.
    */
-  void to(int member, Consumer<String> send) {
-    Optional.ofNullable(parts.quorum().addressOf(member)).ifPresent(send);
+  void sendToMember(int memberId, Consumer<String> send) {
+    Optional.ofNullable(components.quorum().addressOf(memberId)).ifPresent(send);
   }
 
   /**
    * Sends a hello request to the other voters at startup, so that this node learns of a newer
    * generation before its first election.
    */
-  private void greet(List<Voter> voters) {
-    Stream.concat(me.voterAddresses().stream(), voters.stream().map(Voter::address))
-        .filter(address -> !voters.isEmpty() && !address.equals(me.address()))
+  private void sendHelloToVoters(List<Voter> voters) {
+    Stream.concat(member.voterAddresses().stream(), voters.stream().map(Voter::address))
+        .filter(address -> !voters.isEmpty() && !address.equals(member.address()))
         .distinct()
-        .forEach(address -> greet(address, false));
+        .forEach(address -> sendHello(address, false));
   }
 
-  /** Sends hello requests to absent nodes that might not find the controller themselves, for example after a forced recovery. */
-  void greetAbsent(long now) {
-    boolean seeksFounder = founder != null && parts.directory().generation() == 0;
-    check
-        .toGreet(now, seeksFounder ? List.of(founder) : me.voterAddresses())
-        .forEach(address -> greet(address, true));
+  /**
+   * Sends hello requests to absent nodes that might not find the controller themselves, for example
+   * after a forced recovery.
+   */
+  void sendHelloToAbsentNodes(long nowNanos) {
+    boolean seeksFounder = founderAddress != null && components.directory().generation() == 0;
+    staleDirectoryCheck
+        .pollAddressesToContact(
+            nowNanos, seeksFounder ? List.of(founderAddress) : member.voterAddresses())
+        .forEach(address -> sendHello(address, true));
   }
 
-  private void greet(String address, boolean invites) {
-    var hello = new HelloRequest(me.self(), me.directoryId(), me.address(), false, invites);
-    greet(address, hello);
+  private void sendHello(String address, boolean invites) {
+    var hello =
+        new HelloRequest(member.brokerId(), member.directoryId(), member.address(), false, invites);
+    sendHello(address, hello);
   }
 
-  private void greet(String address, HelloRequest hello) {
+  private void sendHello(String address, HelloRequest hello) {
     if (mayBeRecoveredCopy()) {
-      warn(
+      warnRateLimited(
           "invites no other node, because it has a new address after a forced recovery. If it has moved, name %s in tidemark.controller.voters on all nodes. If it is a copy, use 'tidemark quorum fork'"
-              .formatted(me.address()));
+              .formatted(member.address()));
     } else {
-      parts.network().greet(address, hello);
+      components.network().sendHello(address, hello);
     }
   }
 
@@ -388,9 +435,9 @@ public final class QuorumMessageFilter {
    * generation into the original cluster.
    */
   private boolean mayBeRecoveredCopy() {
-    return parts.directory().generation() > 0
+    return components.directory().generation() > 0
         && isOnlyVoter()
-        && !parts.quorum().voters().get(0).address().equals(me.address())
-        && !me.voterAddresses().contains(me.address());
+        && !components.quorum().voters().get(0).address().equals(member.address())
+        && !member.voterAddresses().contains(member.address());
   }
 }

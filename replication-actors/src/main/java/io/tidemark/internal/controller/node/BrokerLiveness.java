@@ -1,6 +1,6 @@
 package io.tidemark.internal.controller.node;
 
-import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+import static io.tidemark.internal.controller.decision.ControllerRejections.reject;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.clock.ClockMedianTracker;
@@ -63,19 +63,23 @@ public final class BrokerLiveness {
     this.firstOffset = firstOffset;
   }
 
-  /** Handles a broker's heartbeat, which renews its session unless the broker has stopped reading the metadata log. It also begins a controlled shutdown on request, or unfences a broker that has caught up. */
-  public ControllerResponse heartbeat(
+  /**
+   * Handles a broker's heartbeat, which renews its session unless the broker has stopped reading
+   * the metadata log. It also begins a controlled shutdown on request, or unfences a broker that
+   * has caught up.
+   */
+  public ControllerResponse handleHeartbeat(
       Heartbeat request, MetadataBatchBuilder changes, long highWatermark, long nowNanos) {
     int id = request.brokerId();
     RegisteredBroker broker = changes.image().brokers().get(id);
     if (broker == null) {
-      return refuse(
+      return reject(
           ErrorCode.BROKER_ID_NOT_REGISTERED,
           "broker %s is not registered; it must register first",
           id);
     }
     if (broker.epoch() != request.brokerEpoch()) {
-      return refuse(
+      return reject(
           ErrorCode.STALE_BROKER_EPOCH,
           "broker %s has epoch %s, but the request has epoch %s of another incarnation",
           id,
@@ -87,19 +91,21 @@ public final class BrokerLiveness {
     if (!isStale) {
       sessions.recordHeartbeat(id, nowNanos);
     }
-    standbys.reported(id, request.loaded(), request.calling());
+    standbys.recordReport(id, request.loaded(), request.calling());
     if (request.wantShutdown() && !broker.shuttingDown()) {
       changes.add(new BrokerShuttingDown(id, broker.epoch()));
-      changes.reelect(Set.of(id), (election, state) -> election.handOver(state, id));
-      sessions.statusChanged(id, changes.image().nextOffset());
+      changes.reelect(
+          Set.of(id), (election, state) -> election.handleControlledShutdown(state, id));
+      sessions.recordStatusChange(id, changes.image().nextOffset());
     } else if (!isStale && mayUnfence(broker, request)) {
       changes.add(new BrokerUnfenced(id, broker.epoch()));
       changes.reelect(Set.of(id), PartitionLeaderElection::elect);
-      sessions.statusChanged(id, changes.image().nextOffset());
+      sessions.recordStatusChange(id, changes.image().nextOffset());
     }
-    RegisteredBroker now = changes.image().requireBroker(id);
-    MedianTime time = clocks.on(id, request.clock(), changes.image().brokers().size(), nowNanos);
-    return new HeartbeatAnswered(ErrorCode.NONE, now.fenced(), now.shuttingDown(), time);
+    RegisteredBroker updated = changes.image().requireBroker(id);
+    MedianTime time =
+        clocks.recordReading(id, request.clock(), changes.image().brokers().size(), nowNanos);
+    return new HeartbeatAnswered(ErrorCode.NONE, updated.fenced(), updated.shuttingDown(), time);
   }
 
   /**
@@ -107,18 +113,18 @@ public final class BrokerLiveness {
    * something after the request. This proves that any later controller is elected after the
    * request, and that controller grants the broker a full session timeout.
    */
-  public ControllerResponse confirm(
+  public ControllerResponse confirmSession(
       ConfirmSession request, MetadataBatchBuilder changes, long nowNanos) {
     RegisteredBroker broker = changes.image().brokers().get(request.brokerId());
     if (broker == null || !broker.incarnation().equals(request.incarnation())) {
-      return refuse(
+      return reject(
           ErrorCode.BROKER_ID_NOT_REGISTERED,
           "this incarnation of broker %s is not registered",
           request.brokerId());
     }
     // A broker that was only reported dead keeps its lease, because the report may be wrong.
-if (broker.revoked() || (broker.fenced() && !broker.isSuspected())) {
-      return refuse(
+    if (broker.revoked() || (broker.fenced() && !broker.isSuspected())) {
+      return reject(
           ErrorCode.STALE_BROKER_EPOCH,
           "broker %s is fenced, or its lease is revoked; other nodes may do its work",
           broker.id());
@@ -126,14 +132,14 @@ if (broker.revoked() || (broker.fenced() && !broker.isSuspected())) {
     // A broker that is shutting down no longer reports its metadata offset, but its entities still
     // need the lease.
     if (!broker.shuttingDown() && sessions.isStale(broker.id(), nowNanos)) {
-      return refuse(
+      return reject(
           ErrorCode.STALE_BROKER_EPOCH,
           "broker %s reads no new metadata; check its link from the controller",
           broker.id());
     }
-    Optional<ControllerResponse> denial = recognition.grantLease(broker, changes, nowNanos);
-    if (denial.isPresent()) {
-      return denial.get();
+    Optional<ControllerResponse> rejection = recognition.grantLease(broker, changes, nowNanos);
+    if (rejection.isPresent()) {
+      return rejection.get();
     }
     sessions.recordHeartbeat(broker.id(), nowNanos);
     changes.add(new NoOperation());
@@ -141,21 +147,22 @@ if (broker.revoked() || (broker.fenced() && !broker.isSuspected())) {
   }
 
   /**
-   * Revokes a broker's lease so that another node can take over its entities. The request is rejected if either node's status has changed since the sender's metadata. A broker that has
+   * Revokes a broker's lease so that another node can take over its entities. The request is
+   * rejected if either node's status has changed since the sender's metadata. A broker that has
    * returned thus keeps its lease, and two brokers cannot both revoke each other's.
    */
-  public ControllerResponse revoke(RevokeLease request, MetadataBatchBuilder changes) {
+  public ControllerResponse revokeLease(RevokeLease request, MetadataBatchBuilder changes) {
     RegisteredBroker broker = changes.image().brokers().get(request.brokerId());
-    RegisteredBroker heir = changes.image().brokers().get(request.heirId());
-    long changedAt =
+    RegisteredBroker successor = changes.image().brokers().get(request.heirId());
+    long lastStatusOffset =
         Math.max(
             sessions.statusOffset(request.brokerId()), sessions.statusOffset(request.heirId()));
     if (broker == null
-        || heir == null
-        || heir.id() == broker.id()
-        || !heir.mayHoldLease()
-        || request.metadataOffset() < Math.max(firstOffset, changedAt)) {
-      return refuse(
+        || successor == null
+        || successor.id() == broker.id()
+        || !successor.mayHoldLease()
+        || request.metadataOffset() < Math.max(firstOffset, lastStatusOffset)) {
+      return reject(
           ErrorCode.INVALID_UPDATE_VERSION,
           "broker %s keeps its lease: broker %s cannot take over, or the metadata has changed",
           request.brokerId(),
@@ -167,12 +174,15 @@ if (broker.revoked() || (broker.fenced() && !broker.isSuspected())) {
     return new Done(ErrorCode.NONE);
   }
 
-  /** Fences a broker whose process is reported to have exited, without waiting for its session to time out. A report about an earlier process is ignored. */
-  public ControllerResponse died(BrokerDied request, MetadataBatchBuilder changes) {
+  /**
+   * Fences a broker whose process is reported to have exited, without waiting for its session to
+   * time out. A report about an earlier process is ignored.
+   */
+  public ControllerResponse handleBrokerDied(BrokerDied request, MetadataBatchBuilder changes) {
     RegisteredBroker broker = changes.image().brokers().get(request.brokerId());
     if (broker != null && !broker.fenced() && broker.incarnation().equals(request.incarnation())) {
       changes.fence(Set.of(broker.id()), id -> false);
-      wereFenced(Set.of(broker.id()), changes);
+      recordStatusChanges(Set.of(broker.id()), changes);
     }
     return new Done(ErrorCode.NONE);
   }
@@ -184,7 +194,7 @@ if (broker.revoked() || (broker.fenced() && !broker.isSuspected())) {
    */
   public void fenceFailedBrokers(MetadataBatchBuilder changes, long nowNanos) {
     MetadataImage image = changes.image();
-    Set<Integer> failed = sessions.failed(image, nowNanos);
+    Set<Integer> failed = sessions.failedBrokers(image, nowNanos);
     if (failed.isEmpty()) {
       return;
     }
@@ -193,7 +203,7 @@ if (broker.revoked() || (broker.fenced() && !broker.isSuspected())) {
       return;
     }
     changes.fence(failed, id -> !sessions.isValid(id, nowNanos));
-    wereFenced(failed, changes);
+    recordStatusChanges(failed, changes);
   }
 
   /**
@@ -204,19 +214,19 @@ if (broker.revoked() || (broker.fenced() && !broker.isSuspected())) {
     for (RegisteredBroker broker : changes.image().brokers().values()) {
       if (broker.isSuspected() && !sessions.isValid(broker.id(), nowNanos)) {
         changes.add(new SessionExpired(broker.id(), broker.epoch()));
-        sessions.statusChanged(broker.id(), changes.image().nextOffset());
+        sessions.recordStatusChange(broker.id(), changes.image().nextOffset());
       }
     }
   }
 
-  private void wereFenced(Set<Integer> brokers, MetadataBatchBuilder changes) {
-    brokers.forEach(id -> sessions.statusChanged(id, changes.image().nextOffset()));
+  private void recordStatusChanges(Set<Integer> brokers, MetadataBatchBuilder changes) {
+    brokers.forEach(id -> sessions.recordStatusChange(id, changes.image().nextOffset()));
   }
 
   /**
-   * Returns whether a fenced broker may return to service, for which it must have read the last metadata record about its own status. After a registration, it
-   * must lead with current metadata. After fencing, a heartbeat that was sent before the broker
-   * died must not unfence it.
+   * Returns whether a fenced broker may return to service, for which it must have read the last
+   * metadata record about its own status. After a registration, it must lead with current metadata.
+   * After fencing, a heartbeat that was sent before the broker died must not unfence it.
    */
   private boolean mayUnfence(RegisteredBroker broker, Heartbeat request) {
     return broker.fenced()

@@ -1,6 +1,6 @@
 package io.tidemark.internal.controller.node;
 
-import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+import static io.tidemark.internal.controller.decision.ControllerRejections.reject;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
@@ -34,7 +34,10 @@ import java.util.regex.Pattern;
 public final class BrokerRegistration {
   public static final int MAX_BROKERS = 1_000;
 
-  /** The format of a Kafka listener's address. It is validated here, because the address is passed on to Kafka clients unchanged. */
+  /**
+   * The format of a Kafka listener's address. It is validated here, because the address is passed
+   * on to Kafka clients unchanged.
+   */
   private static final Pattern KAFKA_ADDRESS = Pattern.compile("(\\S{1,255}:\\d{1,5})?");
 
   private static final Pattern VERSION = Pattern.compile("\\p{Graph}{0,100}");
@@ -45,16 +48,20 @@ public final class BrokerRegistration {
     this.sessions = sessions;
   }
 
-  /** Registers a broker's process and fences its previous one, or rejects the request, for example because a running node has the same ID. A retry from the same process gets the same broker epoch. */
+  /**
+   * Registers a broker's process and fences its previous one, or rejects the request, for example
+   * because a running node has the same ID. A retry from the same process gets the same broker
+   * epoch.
+   */
   public ControllerResponse register(
       RegisterBroker request, MetadataBatchBuilder changes, long nowNanos) {
     if (isMalformed(request)) {
-      return refuse(ErrorCode.INVALID_REQUEST, "incomplete broker registration: %s", request);
+      return reject(ErrorCode.INVALID_REQUEST, "incomplete broker registration: %s", request);
     }
     int id = request.brokerId();
     UUID cluster = changes.image().clusterId();
     if (request.clusterId() != null && !request.clusterId().equals(cluster)) {
-      return refuse(
+      return reject(
           ErrorCode.INCONSISTENT_CLUSTER_ID,
           "the directory of broker %s belongs to cluster %s, but this is cluster %s; either give the"
               + " broker an empty directory, or configure the voters of its own cluster",
@@ -62,60 +69,64 @@ public final class BrokerRegistration {
           request.clusterId(),
           cluster == null ? "(no cluster ID yet)" : cluster);
     }
-    Optional<String> misfit =
-        request.build().misfit("the cluster", changes.image().versions().level());
-    if (misfit.isPresent()) {
-      return refuse(ErrorCode.UNSUPPORTED_VERSION, "%s", misfit.get());
+    Optional<String> incompatibility =
+        request
+            .buildVersion()
+            .describeIncompatibility("the cluster", changes.image().features().level());
+    if (incompatibility.isPresent()) {
+      return reject(ErrorCode.UNSUPPORTED_VERSION, "%s", incompatibility.get());
     }
-    RegisteredBroker known = changes.image().brokers().get(id);
-    if (known == null && changes.image().brokers().size() >= MAX_BROKERS) {
-      return refuse(
+    RegisteredBroker existing = changes.image().brokers().get(id);
+    if (existing == null && changes.image().brokers().size() >= MAX_BROKERS) {
+      return reject(
           ErrorCode.INVALID_REQUEST,
           "the cluster already has the maximum of %s brokers",
           MAX_BROKERS);
     }
-    if (known != null && known.incarnation().equals(request.incarnation())) {
+    if (existing != null && existing.incarnation().equals(request.incarnation())) {
       sessions.recordHeartbeat(id, nowNanos);
-      return new BrokerRegistered(ErrorCode.NONE, known.epoch());
+      return new BrokerRegistered(ErrorCode.NONE, existing.epoch());
     }
-    if (known != null && !known.directoryId().equals(request.directoryId()) && keepsItsId(known, nowNanos)) {
+    if (existing != null
+        && !existing.directoryId().equals(request.directoryId())
+        && keepsItsId(existing, nowNanos)) {
       // Only a node with a new data directory is rejected permanently, because a node with data may
       // be the rightful owner of the broker ID.
       boolean isFinal =
           request.clusterId() == null
-              && !request.address().equals(known.address())
-              && sessions.outlasts(id, request.incarnation(), nowNanos);
-      return refuse(
+              && !request.address().equals(existing.address())
+              && sessions.detectDuplicate(id, request.incarnation(), nowNanos);
+      return reject(
           isFinal ? ErrorCode.FENCED_INSTANCE_ID : ErrorCode.DUPLICATE_BROKER_REGISTRATION,
           "broker %s is already running at %s with directory %s; stop that broker, or use another id for this one",
           id,
-          known.address(),
-          known.directoryId());
+          existing.address(),
+          existing.directoryId());
     }
-    if (known != null && request.metadataOffset() <= known.epoch()) {
+    if (existing != null && request.metadataOffset() <= existing.epoch()) {
       // Keep a delayed request of a dead process from replacing its successor's registration. The
       // dead process cannot have read that registration.
-      return refuse(
+      return reject(
           ErrorCode.INVALID_UPDATE_VERSION,
           "broker %s has not read its last registration at offset %s yet; try again",
           id,
-          known.epoch());
+          existing.epoch());
     }
     if (request.withoutStorage() && !changes.image().partitionsOn(id).isEmpty()) {
-      return refuse(
+      return reject(
           ErrorCode.DUPLICATE_BROKER_REGISTRATION,
           "broker %s has replicas, so it cannot run without storage; drain it first, or remove this node's id from its settings",
           id);
     }
-    if (known != null) {
+    if (existing != null) {
       if (OutageCheck.leavesOnlySilentReplicas(Set.of(id), changes.image(), sessions, nowNanos)) {
         sessions.recordRestart(id);
-        return refuse(
+        return reject(
             ErrorCode.BROKER_NOT_AVAILABLE,
             "broker %s can register when the controller knows which other brokers have failed with it; try again",
             id);
       }
-      fencePreviousProcess(known, request, changes);
+      fencePreviousProcess(existing, request, changes);
     }
     long epoch = changes.image().nextOffset();
     changes.add(
@@ -133,9 +144,9 @@ public final class BrokerRegistration {
             request.minLevel(),
             request.maxLevel()));
     changes.changeNode(id, node -> node.with(modeOf(request, node.mode())));
-    StartupRestoreChanges.set(id, request.restore(), changes);
+    StartupRestoreChanges.recordRestoreOrder(id, request.restore(), changes);
     sessions.recordHeartbeat(id, nowNanos);
-    sessions.statusChanged(id, changes.image().nextOffset());
+    sessions.recordStatusChange(id, changes.image().nextOffset());
     return new BrokerRegistered(ErrorCode.NONE, epoch);
   }
 
@@ -162,41 +173,42 @@ public final class BrokerRegistration {
     for (PartitionId partition : changes.image().partitionsOn(id)) {
       boolean hasLostLog = hasOtherDirectory || missingLogs.contains(partition);
       Loss loss = hasLostLog ? Loss.WHOLE_LOG : lossOfRestart;
-      changes.reelect(partition, (election, state) -> election.restart(state, id, loss));
+      changes.reelect(
+          partition, (election, state) -> election.handleBrokerRestart(state, id, loss));
       if (hasLostLog) {
-        ForcedQuorumRecovery.logLost(id, partition, changes);
+        ForcedQuorumRecovery.handleLostLog(id, partition, changes);
       }
     }
   }
 
   /**
-   * Unregisters a broker. The request is rejected until its session has expired, because other nodes assume
-   * that an unregistered broker holds no lease. An unknown ID succeeds, because the request may be
-   * a retry.
+   * Unregisters a broker. The request is rejected until its session has expired, because other
+   * nodes assume that an unregistered broker holds no lease. An unknown ID succeeds, because the
+   * request may be a retry.
    */
   public ControllerResponse unregister(int id, MetadataBatchBuilder changes, long nowNanos) {
-    RegisteredBroker known = changes.image().brokers().get(id);
-    if (known == null) {
+    RegisteredBroker existing = changes.image().brokers().get(id);
+    if (existing == null) {
       return new ControllerResponse.Done(ErrorCode.NONE);
     }
     var replicas = changes.image().partitionsOn(id);
     if (!replicas.isEmpty()) {
-      return refuse(
+      return reject(
           ErrorCode.INVALID_REQUEST,
           "broker %s still has %s replicas, such as %s; drain it first",
           id,
           replicas.size(),
           changes.image().nameOf(replicas.get(0)));
     }
-    if (sessions.isValid(id, nowNanos) || !known.fenced()) {
-      return refuse(
+    if (sessions.isValid(id, nowNanos) || !existing.fenced()) {
+      return reject(
           ErrorCode.INVALID_REQUEST,
           "broker %s may still run; stop it, wait %s ms, and try again",
           id,
           sessions.timeoutMs());
     }
-    changes.add(new MetadataRecord.BrokerUnregistered(id, known.epoch()));
-    StartupRestoreChanges.set(id, RestoreOrder.NONE, changes);
+    changes.add(new MetadataRecord.BrokerUnregistered(id, existing.epoch()));
+    StartupRestoreChanges.recordRestoreOrder(id, RestoreOrder.NONE, changes);
     sessions.forget(id);
     return new ControllerResponse.Done(ErrorCode.NONE);
   }

@@ -1,7 +1,8 @@
 package io.tidemark.internal.controller.node;
 
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import java.util.HashMap;
@@ -22,27 +23,30 @@ import java.util.UUID;
  * on this when they use the session as a lease for running entities.
  */
 public final class BrokerSessions {
-  /** The longest normal gap between two inputs of the controller. Ticks are more frequent, so a longer gap means that the controller was paused. */
-  private static final long MAX_STEP_NANOS = MILLISECONDS.toNanos(200);
+  /**
+   * The longest normal gap between two inputs of the controller. Ticks are more frequent, so a
+   * longer gap means that the controller was paused.
+   */
+  private static final long MAX_INPUT_GAP_NANOS = MILLISECONDS.toNanos(200);
 
   private final long timeoutNanos;
   private final Map<Integer, Session> sessions = new HashMap<>();
   private final Map<Integer, Progress> progress = new HashMap<>();
-  private final Map<Integer, CompetingIncarnation> rivals = new HashMap<>();
-  private long ranAt;
+  private final Map<Integer, CompetingIncarnation> competingIncarnations = new HashMap<>();
+  private long lastInputNanos;
   private long pausedNanos;
 
   public BrokerSessions(long timeoutNanos, long nowNanos) {
     this.timeoutNanos = timeoutNanos;
-    this.ranAt = nowNanos;
+    this.lastInputNanos = nowNanos;
   }
 
   /**
    * Detects and adds up the controller's own pauses. Call this before each input of the controller.
    */
-  public void controllerRuns(long nowNanos) {
-    pausedNanos += Math.max(0, nowNanos - ranAt - MAX_STEP_NANOS);
-    ranAt = nowNanos;
+  public void detectPause(long nowNanos) {
+    pausedNanos += Math.max(0, nowNanos - lastInputNanos - MAX_INPUT_GAP_NANOS);
+    lastInputNanos = nowNanos;
   }
 
   /**
@@ -64,7 +68,7 @@ public final class BrokerSessions {
   }
 
   /** Gives a full session timeout to a broker that registered with an earlier controller. */
-  public void takeOver(int brokerId, long nowNanos) {
+  public void inheritSession(int brokerId, long nowNanos) {
     sessions.put(
         brokerId, new Session(nowNanos - pausedNanos, statusOffset(brokerId), Contact.NONE));
   }
@@ -85,18 +89,23 @@ public final class BrokerSessions {
   /**
    * How much of the metadata log a broker has applied.
    *
-   * @param nanos when the broker was last caught up with the metadata log, or first reported this
-   *     offset
+   * @param lastProgressNanos when the broker was last caught up with the metadata log, or first
+   *     reported this offset
    */
-  private record Progress(long metadataOffset, boolean isCurrent, long nanos) {}
+  private record Progress(long metadataOffset, boolean isCurrent, long lastProgressNanos) {}
 
-  /** Records the metadata offset from a broker's heartbeat, so that {@link #isStale} can detect a broker that has stopped reading the log. */
+  /**
+   * Records the metadata offset from a broker's heartbeat, so that {@link #isStale} can detect a
+   * broker that has stopped reading the log.
+   */
   void recordProgress(int brokerId, long metadataOffset, long highWatermark, long nowNanos) {
     Progress last = progress.get(brokerId);
     boolean isCurrent = metadataOffset >= highWatermark;
     long progressedAtNanos = nowNanos - pausedNanos;
-if (!isCurrent && last != null && last.metadataOffset() == metadataOffset) { progressedAtNanos = last.nanos(); }
-progress.put(brokerId, new Progress(metadataOffset, isCurrent, progressedAtNanos));
+    if (!isCurrent && last != null && last.metadataOffset() == metadataOffset) {
+      progressedAtNanos = last.lastProgressNanos();
+    }
+    progress.put(brokerId, new Progress(metadataOffset, isCurrent, progressedAtNanos));
   }
 
   /**
@@ -108,7 +117,7 @@ progress.put(brokerId, new Progress(metadataOffset, isCurrent, progressedAtNanos
     Progress last = progress.get(brokerId);
     return last != null
         && !last.isCurrent()
-        && nowNanos - pausedNanos - last.nanos() > timeoutNanos / 2 * 3;
+        && nowNanos - pausedNanos - last.lastProgressNanos() > timeoutNanos / 2 * 3;
   }
 
   private record CompetingIncarnation(UUID incarnation, long sinceNanos) {}
@@ -118,31 +127,34 @@ progress.put(brokerId, new Progress(metadataOffset, isCurrent, progressedAtNanos
    * kept sending heartbeats for a full session timeout since then, which shows that the other
    * process is a duplicate rather than a replacement.
    */
-  boolean outlasts(int brokerId, UUID incarnation, long nowNanos) {
-    long now = nowNanos - pausedNanos;
-    CompetingIncarnation rival = rivals.get(brokerId);
-    if (rival == null || now - rival.sinceNanos() > 3 * timeoutNanos) {
-      rival = new CompetingIncarnation(incarnation, now);
-      rivals.put(brokerId, rival);
+  boolean detectDuplicate(int brokerId, UUID incarnation, long nowNanos) {
+    long unpausedNowNanos = nowNanos - pausedNanos;
+    CompetingIncarnation competitor = competingIncarnations.get(brokerId);
+    if (competitor == null || unpausedNowNanos - competitor.sinceNanos() > 3 * timeoutNanos) {
+      competitor = new CompetingIncarnation(incarnation, unpausedNowNanos);
+      competingIncarnations.put(brokerId, competitor);
     }
-    return rival.incarnation().equals(incarnation)
-        && requireSession(brokerId).lastHeartbeatNanos() - rival.sinceNanos() > timeoutNanos;
+    return competitor.incarnation().equals(incarnation)
+        && requireSession(brokerId).lastHeartbeatNanos() - competitor.sinceNanos() > timeoutNanos;
   }
 
   void forget(int brokerId) {
-    rivals.remove(brokerId);
+    competingIncarnations.remove(brokerId);
     progress.remove(brokerId);
     sessions.remove(brokerId);
   }
 
-  void statusChanged(int brokerId, long statusOffset) {
+  void recordStatusChange(int brokerId, long statusOffset) {
     sessions.computeIfPresent(
         brokerId,
         (id, session) ->
             new Session(session.lastHeartbeatNanos(), statusOffset, session.contact()));
   }
 
-  /** Returns the metadata log's end offset after this controller last changed the broker's status, for example by fencing it, or 0 if it has not done so. */
+  /**
+   * Returns the metadata log's end offset after this controller last changed the broker's status,
+   * for example by fencing it, or 0 if it has not done so.
+   */
   public long statusOffset(int brokerId) {
     Session session = sessions.get(brokerId);
     return session == null ? 0 : session.statusOffset();
@@ -157,7 +169,11 @@ progress.put(brokerId, new Progress(metadataOffset, isCurrent, progressedAtNanos
     return nanosSinceHeartbeat(brokerId, nowNanos) <= timeoutNanos;
   }
 
-  /** Returns whether the broker seems to have failed, even if its session is still valid. It has sent no heartbeat for half a session timeout, has sent none to this controller at all, or has restarted. */
+  /**
+   * Returns whether the broker seems to have failed, even if its session is still valid. It has
+   * sent no heartbeat for half a session timeout, has sent none to this controller at all, or has
+   * restarted.
+   */
   boolean isSilent(int brokerId, long nowNanos) {
     return nanosSinceHeartbeat(brokerId, nowNanos) > timeoutNanos / 2
         || requireSession(brokerId).contact() != Contact.HEARTBEAT;
@@ -168,7 +184,10 @@ progress.put(brokerId, new Progress(metadataOffset, isCurrent, progressedAtNanos
     return nanosSinceHeartbeat(brokerId, nowNanos) > timeoutNanos + timeoutNanos / 2;
   }
 
-  /** Returns the time since the broker's last heartbeat without the controller's own pauses, or {@link Long#MAX_VALUE} if the broker has no session. */
+  /**
+   * Returns the time since the broker's last heartbeat without the controller's own pauses, or
+   * {@link Long#MAX_VALUE} if the broker has no session.
+   */
   long nanosSinceHeartbeat(int brokerId, long nowNanos) {
     Session session = sessions.get(brokerId);
     return session == null ? Long.MAX_VALUE : nowNanos - pausedNanos - session.lastHeartbeatNanos();
@@ -177,7 +196,7 @@ progress.put(brokerId, new Progress(metadataOffset, isCurrent, progressedAtNanos
   /**
    * Returns the unfenced brokers whose sessions have timed out, or whose processes have restarted.
    */
-  public Set<Integer> failed(MetadataImage image, long nowNanos) {
+  public Set<Integer> failedBrokers(MetadataImage image, long nowNanos) {
     Set<Integer> failed = new TreeSet<>();
     for (RegisteredBroker broker : image.brokers().values()) {
       int id = broker.id();
@@ -189,6 +208,12 @@ progress.put(brokerId, new Progress(metadataOffset, isCurrent, progressedAtNanos
     return failed;
   }
 
-/** Returns the session of a broker that the caller has already found to have a valid one. */
-private Session requireSession(int brokerId) { Session session = sessions.get(brokerId); if (session == null) { throw new IllegalStateException("broker %s has no session".formatted(brokerId)); } return session; }
+  /** Returns the session of a broker that the caller has already found to have a valid one. */
+  private Session requireSession(int brokerId) {
+    Session session = sessions.get(brokerId);
+    if (session == null) {
+      throw new IllegalStateException("broker %s has no session".formatted(brokerId));
+    }
+    return session;
+  }
 }

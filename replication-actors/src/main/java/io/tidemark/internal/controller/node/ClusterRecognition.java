@@ -1,6 +1,6 @@
 package io.tidemark.internal.controller.node;
 
-import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+import static io.tidemark.internal.controller.decision.ControllerRejections.reject;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
@@ -58,9 +58,9 @@ public final class ClusterRecognition {
    * Recognizes the sender's cluster if the previous one has ended. If the previous one is running
    * and the sender is a member of another, the sender is excluded.
    */
-  public ControllerResponse claim(
+  public ControllerResponse handleClaim(
       ClaimRecognition request, MetadataBatchBuilder changes, long nowNanos) {
-    RecognizedCluster cluster = changes.image().nodes().recognized();
+    RecognizedCluster cluster = changes.image().nodes().recognizedCluster();
     Map<Long, RegisteredBroker> brokers = changes.image().brokersByUid();
     if (request.knownEpoch() != cluster.epoch() || !isUndecided(request.uid(), changes)) {
       return DONE;
@@ -72,20 +72,23 @@ public final class ClusterRecognition {
             .filter(Objects::nonNull)
             .filter(member -> !hasStopped(member, request, nowNanos))
             .toList();
-    long patience = patienceNanos(remaining.size(), cluster, request);
-    if (remaining.stream().allMatch(it -> isSilentFor(it, patience, nowNanos))) {
-      record(cluster.replacedByClusterOf(request.uid()), changes);
+    long minSilenceNanos = requiredSilenceNanos(remaining.size(), cluster, request);
+    if (remaining.stream().allMatch(it -> isSilentFor(it, minSilenceNanos, nowNanos))) {
+      recordCluster(cluster.replacedByClusterOf(request.uid()), changes);
     } else if (request.hasJoined() && remaining.stream().anyMatch(it -> isRunning(it, nowNanos))) {
-      record(cluster.excluding(List.of(request.uid())), changes);
+      recordCluster(cluster.excluding(List.of(request.uid())), changes);
     }
     return DONE;
   }
 
-  /** Adds the sender to the recognized cluster, if its Akka cluster contains a recognized member and it has not been excluded. */
-  public ControllerResponse add(AddClusterMember request, MetadataBatchBuilder changes) {
-    RecognizedCluster cluster = changes.image().nodes().recognized();
+  /**
+   * Adds the sender to the recognized cluster, if its Akka cluster contains a recognized member and
+   * it has not been excluded.
+   */
+  public ControllerResponse addMember(AddClusterMember request, MetadataBatchBuilder changes) {
+    RecognizedCluster cluster = changes.image().nodes().recognizedCluster();
     if (cluster.hasMember(request.knownMember()) && isUndecided(request.uid(), changes)) {
-      record(cluster.withMember(request.uid()), changes);
+      recordCluster(cluster.withMember(request.uid()), changes);
     }
     return DONE;
   }
@@ -94,35 +97,40 @@ public final class ClusterRecognition {
    * Excludes the members that Akka has removed. If both sides of a network partition have removed
    * each other, the side whose request arrives first remains the recognized cluster.
    */
-  public ControllerResponse remove(RemoveClusterMembers request, MetadataBatchBuilder changes) {
-    RecognizedCluster cluster = changes.image().nodes().recognized();
+  public ControllerResponse removeMembers(
+      RemoveClusterMembers request, MetadataBatchBuilder changes) {
+    RecognizedCluster cluster = changes.image().nodes().recognizedCluster();
     List<Long> removed = request.removed().stream().filter(cluster::hasMember).toList();
     if (cluster.hasMember(request.uid()) && !removed.isEmpty()) {
-      record(cluster.excluding(removed), changes);
+      recordCluster(cluster.excluding(removed), changes);
     }
     return DONE;
   }
 
-  /** Records that the broker gets a lease now, and returns empty. Returns a rejection instead if the broker is not in the recognized cluster, or the previous cluster's leases may still be valid. Call this after all other checks of the request. */
+  /**
+   * Records that the broker gets a lease now, and returns empty. Returns a rejection instead if the
+   * broker is not in the recognized cluster, or the previous cluster's leases may still be valid.
+   * Call this after all other checks of the request.
+   */
   Optional<ControllerResponse> grantLease(
       RegisteredBroker broker, MetadataBatchBuilder changes, long nowNanos) {
-    RecognizedCluster cluster = changes.image().nodes().recognized();
+    RecognizedCluster cluster = changes.image().nodes().recognizedCluster();
     if (!cluster.hasMember(broker.uid())) {
       return Optional.of(
-          refuse(
+          reject(
               ErrorCode.STALE_BROKER_EPOCH,
               "broker %s is not a member of the Akka cluster that the controller quorum recognizes",
               broker.id()));
     }
     if (cluster.awaitsOldLeases()) {
-      if (nowNanos - lastLeaseNanos <= sessionNanos()) {
+      if (nowNanos - lastLeaseNanos <= sessionTimeoutNanos()) {
         return Optional.of(
-            refuse(
+            reject(
                 ErrorCode.STALE_BROKER_EPOCH,
                 "broker %s gets its lease when the leases of the previous Akka cluster have expired",
                 broker.id()));
       }
-      record(cluster.afterOldLeases(), changes);
+      recordCluster(cluster.withOldLeasesExpired(), changes);
     }
     lastLeaseNanos = nowNanos;
     return Optional.empty();
@@ -130,13 +138,16 @@ public final class ClusterRecognition {
 
   /** Returns whether the process is a registered broker, and neither a member nor excluded. */
   private static boolean isUndecided(long uid, MetadataBatchBuilder changes) {
-    RecognizedCluster cluster = changes.image().nodes().recognized();
+    RecognizedCluster cluster = changes.image().nodes().recognizedCluster();
     return changes.image().brokersByUid().containsKey(uid)
         && !cluster.hasMember(uid)
         && !cluster.excludes(uid);
   }
 
-  /** Returns whether there is evidence beyond missing heartbeats that a member has stopped: its host refuses connections, it has announced its shutdown, or its lease was revoked. */
+  /**
+   * Returns whether there is evidence beyond missing heartbeats that a member has stopped: its host
+   * refuses connections, it has announced its shutdown, or its lease was revoked.
+   */
   private boolean hasStopped(RegisteredBroker member, ClaimRecognition request, long nowNanos) {
     if (request.refusingConnections().contains(member.uid())
         && isSilentFor(member, REFUSAL_SILENCE_NANOS, nowNanos)) {
@@ -147,33 +158,35 @@ public final class ClusterRecognition {
   }
 
   /**
-   * Returns how long members must have been silent before another cluster may replace them. They may only be behind a network partition, and run singletons until Akka's split-brain resolver downs them. With fast failover, a
-   * minority of the members stops as soon as its leases expire.
+   * Returns how long members must have been silent before another cluster may replace them. They
+   * may only be behind a network partition, and run singletons until Akka's split-brain resolver
+   * downs them. With fast failover, a minority of the members stops as soon as its leases expire.
    */
-  private long patienceNanos(int remaining, RecognizedCluster cluster, ClaimRecognition request) {
+  private long requiredSilenceNanos(
+      int remaining, RecognizedCluster cluster, ClaimRecognition request) {
     boolean isMinority = 2 * remaining < cluster.members().size();
     if (request.hasFastFailover() && isMinority) {
-      return sessionNanos();
+      return sessionTimeoutNanos();
     }
-    return Math.max(sessionNanos(), TimeUnit.MILLISECONDS.toNanos(request.downingTimeMs()));
+    return Math.max(sessionTimeoutNanos(), TimeUnit.MILLISECONDS.toNanos(request.downingTimeMs()));
   }
 
-  private boolean isSilentFor(RegisteredBroker member, long nanos, long nowNanos) {
-    return sessions.nanosSinceHeartbeat(member.id(), nowNanos) > nanos;
+  private boolean isSilentFor(RegisteredBroker member, long durationNanos, long nowNanos) {
+    return sessions.nanosSinceHeartbeat(member.id(), nowNanos) > durationNanos;
   }
 
   private boolean isRunning(RegisteredBroker member, long nowNanos) {
     return !member.shuttingDown() && !sessions.isSilent(member.id(), nowNanos);
   }
 
-  private long sessionNanos() {
+  private long sessionTimeoutNanos() {
     return TimeUnit.MILLISECONDS.toNanos(sessions.timeoutMs());
   }
 
   /**
    * Writes the new state without the processes that are no longer registered, to bound its size.
    */
-  private static void record(RecognizedCluster cluster, MetadataBatchBuilder changes) {
+  private static void recordCluster(RecognizedCluster cluster, MetadataBatchBuilder changes) {
     Map<Long, RegisteredBroker> brokers = changes.image().brokersByUid();
     changes.add(
         new RecognizedClusterChanged(

@@ -1,6 +1,6 @@
 package io.tidemark.internal.controller.node;
 
-import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+import static io.tidemark.internal.controller.decision.ControllerRejections.reject;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
@@ -23,57 +23,71 @@ import java.util.function.UnaryOperator;
 public final class NodeChanges {
   private NodeChanges() {}
 
-  /** Marks a broker as draining, so that its replicas move to other brokers. The request is rejected if too few brokers would be left for one of its partitions. */
-  public static ControllerResponse drain(int id, MetadataBatchBuilder changes) {
+  /**
+   * Marks a broker as draining, so that its replicas move to other brokers. The request is rejected
+   * if too few brokers would be left for one of its partitions.
+   */
+  public static ControllerResponse drain(int brokerId, MetadataBatchBuilder changes) {
     MetadataImage image = changes.image();
-    long others = image.activeBrokers().stream().filter(it -> it.id() != id).count();
-    for (PartitionId partition : image.partitionsOn(id)) {
+    long otherBrokerCount =
+        image.activeBrokers().stream().filter(it -> it.id() != brokerId).count();
+    for (PartitionId partition : image.partitionsOn(brokerId)) {
       List<Integer> target = ReplicaAssignment.of(image.requirePartition(partition)).target();
-      int fewest = image.replicaCountOf(partition).fewestIn(image.requirePartition(partition));
-      if (target.contains(id) && fewest > others) {
-        return refuse(
+      int minReplicas =
+          image.replicaCountOf(partition).minReplicasAfterDrain(image.requirePartition(partition));
+      if (target.contains(brokerId) && minReplicas > otherBrokerCount) {
+        return reject(
             ErrorCode.INVALID_REPLICA_ASSIGNMENT,
             "broker %s cannot be drained: %s has %s replicas, but only %s active brokers would be left; add a broker first",
-            id,
+            brokerId,
             image.nameOf(partition),
             target.size(),
-            others);
+            otherBrokerCount);
       }
     }
-    return setMode(id, Mode.DRAINING, changes);
+    return setMode(brokerId, Mode.DRAINING, changes);
   }
 
-  /** Sets whether a broker is active or draining, and forgets that an operator has removed it as a voter. A broker without storage is rejected. */
-  public static ControllerResponse setMode(int id, Mode mode, MetadataBatchBuilder changes) {
-    if (changes.image().nodes().of(id).mode() == Mode.NO_STORAGE) {
-      return refuse(
+  /**
+   * Sets whether a broker is active or draining, and forgets that an operator has removed it as a
+   * voter. A broker without storage is rejected.
+   */
+  public static ControllerResponse setMode(int brokerId, Mode mode, MetadataBatchBuilder changes) {
+    if (changes.image().nodes().stateOf(brokerId).mode() == Mode.NO_STORAGE) {
+      return reject(
           ErrorCode.INVALID_REQUEST,
           "broker %s has no storage, so it has no replicas; you can stop it at any time",
-          id);
+          brokerId);
     }
-    return change(id, node -> withoutRemoval(node).with(mode), changes);
+    return change(brokerId, node -> withoutVoterRemoval(node).with(mode), changes);
   }
 
   /**
    * Notes an operator's request to add or remove a voter, so that the controller does not undo a
    * removal by adding a voter automatically.
    */
-  public static MetadataDecision noteVote(int id, boolean isRemoved) {
+  public static MetadataDecision recordVoterIntent(int brokerId, boolean isRemoved) {
     return changes ->
-        change(id, node -> isRemoved ? node.with(Vote.REMOVED) : withoutRemoval(node), changes);
+        change(
+            brokerId,
+            node -> isRemoved ? node.with(Vote.REMOVED) : withoutVoterRemoval(node),
+            changes);
   }
 
-  private static NodeState withoutRemoval(NodeState node) {
+  private static NodeState withoutVoterRemoval(NodeState node) {
     return node.vote() == Vote.REMOVED ? node.with(Vote.USUAL) : node;
   }
 
-  /** Applies a change to a node's administrative state, or returns a rejection if the node is not registered. */
+  /**
+   * Applies a change to a node's administrative state, or returns a rejection if the node is not
+   * registered.
+   */
   public static ControllerResponse change(
-      int id, UnaryOperator<NodeState> change, MetadataBatchBuilder changes) {
-    if (!changes.image().brokers().containsKey(id)) {
-      return refuse(ErrorCode.BROKER_ID_NOT_REGISTERED, "broker %s is not registered", id);
+      int brokerId, UnaryOperator<NodeState> change, MetadataBatchBuilder changes) {
+    if (!changes.image().brokers().containsKey(brokerId)) {
+      return reject(ErrorCode.BROKER_ID_NOT_REGISTERED, "broker %s is not registered", brokerId);
     }
-    changes.changeNode(id, change);
+    changes.changeNode(brokerId, change);
     return new ControllerResponse.Done(ErrorCode.NONE);
   }
 }

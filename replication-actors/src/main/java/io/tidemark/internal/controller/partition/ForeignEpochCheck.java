@@ -1,6 +1,6 @@
 package io.tidemark.internal.controller.partition;
 
-import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+import static io.tidemark.internal.controller.decision.ControllerRejections.reject;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
@@ -21,26 +21,30 @@ import io.tidemark.internal.protocol.metadata.MetadataRecord.NoOperation;
 public final class ForeignEpochCheck {
   private ForeignEpochCheck() {}
 
-  /** Confirms that the partition has never reached the request's leader epoch, or rejects the request if it has. */
+  /**
+   * Confirms that the partition has never reached the request's leader epoch, or rejects the
+   * request if it has.
+   */
   public static ControllerResponse confirm(
       ConfirmForeignEpoch request, MetadataBatchBuilder changes) {
     if (!changes.image().partitionsOf(request.topic()).contains(request.partition())) {
-      return refuse(
+      return reject(
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
           "topic '%s' has no partition %s; look the topic up again",
           request.topic(),
           request.partition());
     }
-    if (request.leaderEpoch() <= changes.image().requirePartition(request.partition()).leaderEpoch()) {
+    if (request.leaderEpoch()
+        <= changes.image().requirePartition(request.partition()).leaderEpoch()) {
       // This error is not retriable, so the forwarding broker does not repeat the request.
-      return refuse(
+      return reject(
           ErrorCode.INVALID_REQUEST,
           "%s has reached leader epoch %s; keep the position and look for the current leader",
           changes.image().nameOf(request.partition()),
           request.leaderEpoch());
     }
     // The response waits for this record, which a deposed controller cannot commit.
-changes.add(new NoOperation());
+    changes.add(new NoOperation());
     return new ControllerResponse.Done(ErrorCode.NONE);
   }
 }

@@ -1,7 +1,8 @@
 package io.tidemark.internal.controller.partition;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
@@ -27,30 +28,37 @@ public final class LeaderRebalancer {
    */
   static final int MAX_MOVES = 100;
 
-  /** The maximum number of out-of-sync replicas that a broker may have and still get leaderships. A broker with more is still opening its logs and catching up, which would delay its first writes as a leader. */
-  private static final int MAX_BEHIND = 100;
+  /**
+   * The maximum number of out-of-sync replicas that a broker may have and still get leaderships. A
+   * broker with more is still opening its logs and catching up, which would delay its first writes
+   * as a leader.
+   */
+  private static final int MAX_OUT_OF_SYNC_REPLICAS = 100;
 
   static final long NEXT_MOVES_NANOS = SECONDS.toNanos(1);
 
   private final long intervalNanos;
-  private long nextAt;
+  private long nextRunNanos;
 
   /** When the next extra run is due, which moves only the leaderships of new partitions. */
-  private long earlyAt = NEVER;
+  private long extraRunNanos = NEVER;
 
-  public LeaderRebalancer(long intervalNanos, long now) {
+  public LeaderRebalancer(long intervalNanos, long nowNanos) {
     this.intervalNanos = intervalNanos;
-    this.nextAt = now + intervalNanos;
+    this.nextRunNanos = nowNanos + intervalNanos;
   }
 
   /** Schedules an extra run if a new partition's preferred leader has joined the ISR. */
-  public void isrChanged(PartitionState state, long now) {
+  public void handleIsrChange(PartitionState state, long nowNanos) {
     if (awaitsFirstMove(state)) {
-      earlyAt = Math.min(earlyAt, now + NEXT_MOVES_NANOS);
+      extraRunNanos = Math.min(extraRunNanos, nowNanos + NEXT_MOVES_NANOS);
     }
   }
 
-  /** Returns whether the partition still has its first leader, although the preferred leader is another replica that is now in sync. */
+  /**
+   * Returns whether the partition still has its first leader, although the preferred leader is
+   * another replica that is now in sync.
+   */
   private static boolean awaitsFirstMove(PartitionState state) {
     int preferred = state.replicas().get(0);
     return state.leaderEpoch() == 0
@@ -59,35 +67,37 @@ public final class LeaderRebalancer {
   }
 
   /** Moves leaderships to their preferred leaders, if a periodic or extra run is due. */
-  public void step(MetadataBatchBuilder changes, long now) {
-    if (now >= nextAt) {
-      boolean isDone = move(changes, state -> true);
-      nextAt = now + (isDone ? intervalNanos : Math.min(NEXT_MOVES_NANOS, intervalNanos));
-    } else if (now >= earlyAt) {
-      boolean isDone = move(changes, LeaderRebalancer::awaitsFirstMove);
-      earlyAt = isDone ? NEVER : now + NEXT_MOVES_NANOS;
+  public void rebalanceIfDue(MetadataBatchBuilder changes, long nowNanos) {
+    if (nowNanos >= nextRunNanos) {
+      boolean isDone = moveLeaderships(changes, state -> true);
+      nextRunNanos =
+          nowNanos + (isDone ? intervalNanos : Math.min(NEXT_MOVES_NANOS, intervalNanos));
+    } else if (nowNanos >= extraRunNanos) {
+      boolean isDone = moveLeaderships(changes, LeaderRebalancer::awaitsFirstMove);
+      extraRunNanos = isDone ? NEVER : nowNanos + NEXT_MOVES_NANOS;
     }
   }
 
   /** Counts the replicas that are catching up, by broker ID. */
-  private static Map<Integer, Integer> replicasBehind(MetadataImage image) {
-    Map<Integer, Integer> behind = new HashMap<>();
+  private static Map<Integer, Integer> countOutOfSyncReplicas(MetadataImage image) {
+    Map<Integer, Integer> outOfSyncCounts = new HashMap<>();
     for (PartitionState state : image.partitions().values()) {
       if (state.isr().size() < state.replicas().size() && !state.isr().isEmpty()) {
         state.replicas().stream()
             .filter(id -> !state.isr().contains(id) && !state.offline().contains(id))
-            .forEach(id -> behind.merge(id, 1, Integer::sum));
+            .forEach(id -> outOfSyncCounts.merge(id, 1, Integer::sum));
       }
     }
-    return behind;
+    return outOfSyncCounts;
   }
 
   /**
    * Moves the selected partitions' leaderships towards their preferred leaders. Returns false if it
    * stopped at the limit of moves.
    */
-  private static boolean move(MetadataBatchBuilder changes, Predicate<PartitionState> shouldMove) {
-    Map<Integer, Integer> behind = replicasBehind(changes.image());
+  private static boolean moveLeaderships(
+      MetadataBatchBuilder changes, Predicate<PartitionState> shouldMove) {
+    Map<Integer, Integer> outOfSyncCounts = countOutOfSyncReplicas(changes.image());
     int moves = 0;
     for (Map.Entry<PartitionId, PartitionState> entry : changes.image().partitions().entrySet()) {
       PartitionId partition = entry.getKey();
@@ -98,8 +108,10 @@ public final class LeaderRebalancer {
       Optional<PartitionState> moved =
           changes
               .electionOf(partition)
-              .preferFirst(state)
-              .filter(next -> behind.getOrDefault(next.leader(), 0) <= MAX_BEHIND);
+              .electPreferred(state)
+              .filter(
+                  next ->
+                      outOfSyncCounts.getOrDefault(next.leader(), 0) <= MAX_OUT_OF_SYNC_REPLICAS);
       moved.ifPresent(next -> changes.add(new PartitionChanged(partition, next)));
       if (moved.isPresent() && ++moves == MAX_MOVES) {
         return false;

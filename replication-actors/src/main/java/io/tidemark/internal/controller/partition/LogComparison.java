@@ -34,25 +34,35 @@ record LogComparison(PartitionState state, List<ReplicaLogEnd> logs) {
     return furthestOf(logs.stream());
   }
 
-  /** Returns the winner of a clean election, or empty if no complete replica (a member of the ISR or ELR) has reported its log. The winner is the furthest complete log, unless another log continues it. Such a log may hold committed records that the complete replica's disk has lost. */
+  /**
+   * Returns the winner of a clean election, or empty if no complete replica (a member of the ISR or
+   * ELR) has reported its log. The winner is the furthest complete log, unless another log
+   * continues it. Such a log may hold committed records that the complete replica's disk has lost.
+   */
   Optional<ReplicaLogEnd> furthestComplete() {
     // A shortened log can be the furthest if it has led provisionally, so the other complete logs
     // are searched for a continuation too. They go first, because any other log may have diverged.
     return furthestOf(logs.stream().filter(this::isComplete))
         .map(best -> furthestContinuationOf(best, this::isComplete))
-        .map(best -> furthestContinuationOf(best, log -> !bringsBackRecords(log, best)));
+        .map(best -> furthestContinuationOf(best, log -> !mayResurrectRecords(log, best)));
   }
 
-  /** Returns whether at least two members of the ISR or ELR have reported their logs. The winner then has all committed records even if one disk has lost some. */
+  /**
+   * Returns whether at least two members of the ISR or ELR have reported their logs. The winner
+   * then has all committed records even if one disk has lost some.
+   */
   boolean hasTwoCompleteLogs() {
     return logs.stream().filter(this::isComplete).count() >= 2;
   }
 
   private boolean isComplete(ReplicaLogEnd log) {
-    return state.isComplete(log.brokerId());
+    return state.hasAllCommittedRecords(log.brokerId());
   }
 
-  /** Returns the furthest candidate log that has the given log's records and more, or the given log if there is none. */
+  /**
+   * Returns the furthest candidate log that has the given log's records and more, or the given log
+   * if there is none.
+   */
   private ReplicaLogEnd furthestContinuationOf(
       ReplicaLogEnd complete, Predicate<ReplicaLogEnd> isCandidate) {
     return furthestOf(logs.stream().filter(isCandidate).filter(log -> continues(log, complete)))
@@ -62,7 +72,7 @@ record LogComparison(PartitionState state, List<ReplicaLogEnd> logs) {
   /**
    * Returns whether a log may have records that were deleted, or given up in an unclean election.
    */
-  private boolean bringsBackRecords(ReplicaLogEnd log, ReplicaLogEnd complete) {
+  private boolean mayResurrectRecords(ReplicaLogEnd log, ReplicaLogEnd complete) {
     return log.startOffset() < complete.startOffset() || log.lastEpoch() < state.uncleanEpoch();
   }
 
@@ -87,7 +97,7 @@ record LogComparison(PartitionState state, List<ReplicaLogEnd> logs) {
   }
 
   /** Returns the replicas that have not reported their logs. */
-  List<Integer> missing() {
+  List<Integer> missingReplicas() {
     return state.replicas().stream().filter(replica -> !hasReported(replica)).toList();
   }
 
@@ -111,10 +121,11 @@ record LogComparison(PartitionState state, List<ReplicaLogEnd> logs) {
                         .formatted(log.brokerId(), log.lastEpoch(), log.endOffset()))
             .collect(Collectors.joining(", "));
     return "Logs by broker: %s; no response from: %s; previously in sync or eligible: %s"
-        .formatted(ends, missing(), state.replicas().stream().filter(this::wasComplete).toList());
+        .formatted(
+            ends, missingReplicas(), state.replicas().stream().filter(this::wasComplete).toList());
   }
 
   private boolean wasComplete(int replica) {
-    return state.isComplete(replica) || state.lastKnownElr().contains(replica);
+    return state.hasAllCommittedRecords(replica) || state.lastKnownElr().contains(replica);
   }
 }

@@ -37,13 +37,22 @@ import java.util.concurrent.TimeUnit;
  * live.
  */
 public final class LogComparisonElections {
-  /** The maximum number of partitions whose replicas are asked for their log ends in one tick. Requests for thousands of partitions would overflow the transport's queues. */
+  /**
+   * The maximum number of partitions whose replicas are asked for their log ends in one tick.
+   * Requests for thousands of partitions would overflow the transport's queues.
+   */
   static final int MAX_POLLS_PER_TICK = 250;
 
-  /** How long a clean election waits for a second complete replica, in case the first one's disk has lost records. */
+  /**
+   * How long a clean election waits for a second complete replica, in case the first one's disk has
+   * lost records.
+   */
   static final long EXTENDED_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** How many session timeouts an election waits for missing replicas after a forced quorum recovery, so that their nodes have time to start. */
+  /**
+   * How many session timeouts an election waits for missing replicas after a forced quorum
+   * recovery, so that their nodes have time to start.
+   */
   static final int RECOVERY_WAIT_TIMEOUTS = 15;
 
   /** The reason why a partition may elect a leader. Only the first gives a clean election. */
@@ -67,7 +76,7 @@ public final class LogComparisonElections {
   private final Set<PartitionId> undecided = new LinkedHashSet<>();
 
   /** The metadata from which {@link #undecided} was computed. */
-  private MetadataImage examined;
+  private MetadataImage lastExaminedImage;
 
   private final Map<PartitionId, LogEndPoll> polls = new LinkedHashMap<>();
 
@@ -75,11 +84,11 @@ public final class LogComparisonElections {
    * The partitions for which an operator has requested an unclean election. A request expires when
    * the wait for the replicas times out.
    */
-  private final Set<PartitionId> requested = new HashSet<>();
+  private final Set<PartitionId> uncleanElectionRequests = new HashSet<>();
 
   public LogComparisonElections(MetadataImage image, long sessionTimeoutNanos) {
     this.sessionTimeoutNanos = sessionTimeoutNanos;
-    this.examined = image;
+    this.lastExaminedImage = image;
     image.partitions().forEach(this::track);
   }
 
@@ -88,8 +97,9 @@ public final class LogComparisonElections {
     if (record instanceof PartitionChanged changed) {
       track(changed.partition(), changed.state());
     } else if (record instanceof MetadataRecord.TopicDeleted deleted) {
-      for (Set<PartitionId> each : List.of(leaderless, undecided, polls.keySet(), requested)) {
-        each.removeIf(partition -> partition.topicId().equals(deleted.topicId()));
+      for (Set<PartitionId> partitions :
+          List.of(leaderless, undecided, polls.keySet(), uncleanElectionRequests)) {
+        partitions.removeIf(partition -> partition.topicId().equals(deleted.topicId()));
       }
     }
   }
@@ -107,53 +117,59 @@ public final class LogComparisonElections {
   private void stopPolling(PartitionId partition) {
     undecided.remove(partition);
     polls.remove(partition);
-    requested.remove(partition);
+    uncleanElectionRequests.remove(partition);
   }
 
   /** Allows an unclean election of this leaderless partition, whatever its topic's settings are. */
   void requestUncleanElection(PartitionId partition) {
-    requested.add(partition);
+    uncleanElectionRequests.add(partition);
     undecided.add(partition);
   }
 
-  /** Stores a replica's report of where its log ends, if an election for its partition is in progress. */
-  public void handleLogEnd(ReplicaLogEnd report, MetadataImage image, long now) {
+  /**
+   * Stores a replica's report of where its log ends, if an election for its partition is in
+   * progress.
+   */
+  public void handleLogEnd(ReplicaLogEnd report, MetadataImage image, long nowNanos) {
     LogEndPoll poll = polls.get(report.partition());
     if (poll != null) {
-      poll.addReport(report, image, now);
+      poll.addReport(report, image, nowNanos);
     }
   }
 
   /** Elects the leaders that can be elected now, and asks for the log ends that are missing. */
-  public void advance(MetadataBatchBuilder changes, long now, List<ControllerEffect> effects) {
+  public void advance(MetadataBatchBuilder changes, long nowNanos, List<ControllerEffect> effects) {
     if (mayHaveNewCandidates(changes.image())) {
       undecided.addAll(leaderless);
     }
-    examined = changes.image();
+    lastExaminedImage = changes.image();
     for (PartitionId partition : List.copyOf(undecided)) {
-      tryToElect(partition, changes, now, effects);
+      tryToElect(partition, changes, nowNanos, effects);
     }
     // The most overdue polls go first, so that unresponsive replicas cannot hold up the others.
     polls.values().stream()
-        .filter(poll -> poll.nextRequestAt() <= now)
-        .sorted(Comparator.comparingLong(LogEndPoll::nextRequestAt))
+        .filter(poll -> poll.nextRequestNanos() <= nowNanos)
+        .sorted(Comparator.comparingLong(LogEndPoll::nextRequestNanos))
         .limit(MAX_POLLS_PER_TICK)
-        .forEach(poll -> poll.sendRequests(changes.image(), now, effects));
+        .forEach(poll -> poll.sendRequests(changes.image(), nowNanos, effects));
   }
 
   @SuppressWarnings("ReferenceEquality") // Images share the maps that have not changed.
   private boolean mayHaveNewCandidates(MetadataImage image) {
-    return examined.brokers() != image.brokers()
-        || examined.topicsById() != image.topicsById()
-        || examined.backups().topics() != image.backups().topics()
-        || examined.nodes().survivor() != image.nodes().survivor();
+    return lastExaminedImage.brokers() != image.brokers()
+        || lastExaminedImage.topicsById() != image.topicsById()
+        || lastExaminedImage.backups().restoredTopics() != image.backups().restoredTopics()
+        || lastExaminedImage.nodes().survivor() != image.nodes().survivor();
   }
 
-  /** Elects a leader for the partition, if an election is allowed and all replicas have reported their logs or the wait for them has timed out. */
+  /**
+   * Elects a leader for the partition, if an election is allowed and all replicas have reported
+   * their logs or the wait for them has timed out.
+   */
   private void tryToElect(
       PartitionId partition,
       MetadataBatchBuilder changes,
-      long now,
+      long nowNanos,
       List<ControllerEffect> effects) {
     MetadataImage image = changes.image();
     PartitionState state = image.requirePartition(partition);
@@ -164,13 +180,13 @@ public final class LogComparisonElections {
       return;
     }
     Reason reason = found.get();
-    LogEndPoll poll = polls.computeIfAbsent(partition, id -> new LogEndPoll(id, now));
+    LogEndPoll poll = polls.computeIfAbsent(partition, id -> new LogEndPoll(id, nowNanos));
     LogComparison logs = poll.compare(election.liveReplicas(state), image);
-    boolean allResponded = logs.missing().isEmpty();
-    if (!allResponded && poll.waitedNanos(now) < maxWaitNanos(reason, logs)) {
+    boolean allResponded = logs.missingReplicas().isEmpty();
+    if (!allResponded && poll.waitedNanos(nowNanos) < maxWaitNanos(reason, logs)) {
       return;
     }
-    requested.remove(partition);
+    uncleanElectionRequests.remove(partition);
 
     if (reason == Reason.COMPLETE_REPLICA_IS_LIVE) {
       electCleanly(partition, logs, changes, effects);
@@ -187,17 +203,19 @@ public final class LogComparisonElections {
     }
   }
 
-  /** Returns why the partition may elect a leader now, or empty if it has one or must stay offline. */
+  /**
+   * Returns why the partition may elect a leader now, or empty if it has one or must stay offline.
+   */
   private Optional<Reason> reasonToElect(
       PartitionId partition, PartitionState state, PartitionLeaderElection election) {
     List<Integer> live = election.liveReplicas(state);
     if (state.leader() != PartitionState.NO_LEADER || live.isEmpty()) {
       return Optional.empty();
     }
-    if (live.stream().anyMatch(state::isComplete)) {
+    if (live.stream().anyMatch(state::hasAllCommittedRecords)) {
       return Optional.of(Reason.COMPLETE_REPLICA_IS_LIVE);
     }
-    if (requested.contains(partition)) {
+    if (uncleanElectionRequests.contains(partition)) {
       return Optional.of(Reason.LOSS_IS_ACCEPTED);
     }
     if (PartitionLeaderElection.awaitsRecovery(state)) {
@@ -250,7 +268,7 @@ public final class LogComparisonElections {
     PartitionState elected =
         changes.electionOf(partition).electCleanly(logs.state(), winner.get()).orElseThrow();
     // The ELR is empty if the winner can commit by itself, which makes the election final.
-    boolean isProvisional = logs.missing().stream().anyMatch(elected.elr()::contains);
+    boolean isProvisional = logs.missingReplicas().stream().anyMatch(elected.elr()::contains);
     changes.add(new PartitionChanged(partition, isProvisional ? elected.asProvisional() : elected));
     // After most outages, all logs are equal. A line for each partition would hide those that
     // differ.

@@ -27,20 +27,23 @@ final class LogEndPoll {
 
   private final PartitionId partition;
   private final Map<Integer, ReplicaLogEnd> reports = new HashMap<>();
-  private List<Integer> awaited = List.of();
-  private long waitingSince;
-  private long nextRequestAt;
+  private List<Integer> awaitedReplicas = List.of();
+  private long waitingSinceNanos;
+  private long nextRequestNanos;
 
-  LogEndPoll(PartitionId partition, long now) {
+  LogEndPoll(PartitionId partition, long nowNanos) {
     this.partition = partition;
-    this.waitingSince = now;
-    this.nextRequestAt = now;
+    this.waitingSinceNanos = nowNanos;
+    this.nextRequestNanos = nowNanos;
   }
 
-  /** Stores a replica's report unless it is outdated. Each replica's first report restarts the wait for the others. */
-  void addReport(ReplicaLogEnd report, MetadataImage image, long now) {
+  /**
+   * Stores a replica's report unless it is outdated. Each replica's first report restarts the wait
+   * for the others.
+   */
+  void addReport(ReplicaLogEnd report, MetadataImage image, long nowNanos) {
     if (isCurrent(report, image) && reports.put(report.brokerId(), report) == null) {
-      waitingSince = now;
+      waitingSinceNanos = nowNanos;
     }
   }
 
@@ -48,7 +51,8 @@ final class LogEndPoll {
   LogComparison compare(List<Integer> liveReplicas, MetadataImage image) {
     reports.keySet().retainAll(liveReplicas);
     reports.values().removeIf(report -> !isCurrent(report, image));
-    awaited = liveReplicas.stream().filter(replica -> !reports.containsKey(replica)).toList();
+    awaitedReplicas =
+        liveReplicas.stream().filter(replica -> !reports.containsKey(replica)).toList();
     return new LogComparison(
         image.requirePartition(partition),
         liveReplicas.stream().map(reports::get).filter(Objects::nonNull).toList());
@@ -63,19 +67,21 @@ final class LogEndPoll {
   }
 
   /** Returns the time since a further replica last responded, or since the poll began. */
-  long waitedNanos(long now) {
-    return now - waitingSince;
+  long waitedNanos(long nowNanos) {
+    return nowNanos - waitingSinceNanos;
   }
 
-  /** Returns when the next requests are due, or {@code NEVER} if all live replicas have responded. */
-  long nextRequestAt() {
-    return awaited.isEmpty() ? NEVER : nextRequestAt;
+  /**
+   * Returns when the next requests are due, or {@code NEVER} if all live replicas have responded.
+   */
+  long nextRequestNanos() {
+    return awaitedReplicas.isEmpty() ? NEVER : nextRequestNanos;
   }
 
   /** Requests the log ends of the live replicas that were missing from the last comparison. */
-  void sendRequests(MetadataImage image, long now, List<ControllerEffect> effects) {
-    nextRequestAt = now + RETRY_NANOS;
-    for (int replica : awaited) {
+  void sendRequests(MetadataImage image, long nowNanos, List<ControllerEffect> effects) {
+    nextRequestNanos = nowNanos + RETRY_NANOS;
+    for (int replica : awaitedReplicas) {
       effects.add(new RequestLogEnd(partition, image.requireBroker(replica)));
     }
   }

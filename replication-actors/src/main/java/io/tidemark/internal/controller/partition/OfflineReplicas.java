@@ -1,6 +1,6 @@
 package io.tidemark.internal.controller.partition;
 
-import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+import static io.tidemark.internal.controller.decision.ControllerRejections.reject;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
@@ -32,33 +32,39 @@ import java.util.Set;
 public final class OfflineReplicas {
   private OfflineReplicas() {}
 
-  /** Handles a broker's report of replicas whose logs have failed, are damaged, or work again, and elects new leaders where necessary. */
-  public static ControllerResponse report(ReportReplicas request, MetadataBatchBuilder changes) {
-    int id = request.brokerId();
-    if (!isCurrent(id, request.brokerEpoch(), changes.image())) {
-      return stale(id, request.brokerEpoch());
+  /**
+   * Handles a broker's report of replicas whose logs have failed, are damaged, or work again, and
+   * elects new leaders where necessary.
+   */
+  public static ControllerResponse handleReport(
+      ReportReplicas request, MetadataBatchBuilder changes) {
+    int brokerId = request.brokerId();
+    if (!isCurrentBrokerEpoch(brokerId, request.brokerEpoch(), changes.image())) {
+      return rejectStaleBrokerEpoch(brokerId, request.brokerEpoch());
     }
     if (isMalformed(request.offline())
         || isMalformed(request.damaged())
         || isMalformed(request.online())) {
-      return refuse(
+      return reject(
           ErrorCode.INVALID_REQUEST,
           "invalid replica report from broker %s: a list is missing or has more than %s replicas",
-          id,
+          brokerId,
           ReportReplicas.MAX_REPLICAS);
     }
     for (PartitionId partition : request.offline()) {
       PartitionState state = changes.image().partition(partition);
-      if (state != null && state.replicas().contains(id) && !state.offline().contains(id)) {
-        takeOffline(partition, id, changes);
+      if (state != null
+          && state.replicas().contains(brokerId)
+          && !state.offline().contains(brokerId)) {
+        takeOffline(partition, brokerId, changes);
       }
     }
-    request.damaged().forEach(partition -> markDamaged(partition, id, changes));
+    request.damaged().forEach(partition -> markDamaged(partition, brokerId, changes));
     for (PartitionId partition : request.online()) {
       PartitionState state = changes.image().partition(partition);
-      if (state != null && state.offline().contains(id)) {
-        setOffline(partition, id, /* isOffline= */ false, changes);
-        changes.reelect(partition, PartitionLeaderElection::electNewLeader);
+      if (state != null && state.offline().contains(brokerId)) {
+        setOffline(partition, brokerId, /* isOffline= */ false, changes);
+        changes.reelect(partition, PartitionLeaderElection::bumpLeaderEpoch);
       }
     }
     return new Done(ErrorCode.NONE);
@@ -68,46 +74,55 @@ public final class OfflineReplicas {
    * Takes a degraded broker's leader replicas offline where another in-sync replica can take over.
    * The controller decides this, because several brokers of one partition may ask at the same time.
    */
-  public static ControllerResponse stepAside(StepAside request, MetadataBatchBuilder changes) {
-    if (!isCurrent(request.brokerId(), request.brokerEpoch(), changes.image())) {
-      return stale(request.brokerId(), request.brokerEpoch());
+  public static ControllerResponse handleStepAside(
+      StepAside request, MetadataBatchBuilder changes) {
+    if (!isCurrentBrokerEpoch(request.brokerId(), request.brokerEpoch(), changes.image())) {
+      return rejectStaleBrokerEpoch(request.brokerId(), request.brokerEpoch());
     }
     for (PartitionId partition : changes.image().partitionsOn(request.brokerId())) {
-      if (handsOver(request, partition, changes.image())) {
+      if (wouldMoveLeadership(request, partition, changes.image())) {
         takeOffline(partition, request.brokerId(), changes);
       }
     }
     return new Done(ErrorCode.NONE);
   }
 
-  /** Returns whether a degraded broker's request to give up its leaderships would move the leadership of this partition. */
-  public static boolean handsOver(StepAside request, PartitionId partition, MetadataImage image) {
-    PartitionState state = image.requirePartition(partition); return state.leader() == request.brokerId()
+  /**
+   * Returns whether a degraded broker's request to give up its leaderships would move the
+   * leadership of this partition.
+   */
+  public static boolean wouldMoveLeadership(
+      StepAside request, PartitionId partition, MetadataImage image) {
+    PartitionState state = image.requirePartition(partition);
+    return state.leader() == request.brokerId()
         && hasOtherInSyncReplica(image, partition, request.brokerId())
-        && (!request.keepsMinInsync() || state.isr().size() > minInsync(image, partition));
+        && (!request.keepsMinInsync() || state.isr().size() > minIsr(image, partition));
   }
 
-  public static int minInsync(MetadataImage image, PartitionId partition) {
+  public static int minIsr(MetadataImage image, PartitionId partition) {
     int replicas = image.requirePartition(partition).replicationFactor();
     return image.requireTopic(partition.topicId()).config().minIsr(replicas);
   }
 
-  private static boolean isCurrent(int id, long brokerEpoch, MetadataImage image) {
-    RegisteredBroker broker = image.brokers().get(id);
+  private static boolean isCurrentBrokerEpoch(int brokerId, long brokerEpoch, MetadataImage image) {
+    RegisteredBroker broker = image.brokers().get(brokerId);
     return broker != null && broker.epoch() == brokerEpoch;
   }
 
-  private static ControllerResponse stale(int id, long brokerEpoch) {
-    return refuse(
+  private static ControllerResponse rejectStaleBrokerEpoch(int brokerId, long brokerEpoch) {
+    return reject(
         ErrorCode.STALE_BROKER_EPOCH,
         "broker %s reports replicas with epoch %s, which is not its current epoch",
-        id,
+        brokerId,
         brokerEpoch);
   }
 
-  private static void takeOffline(PartitionId partition, int id, MetadataBatchBuilder changes) {
-    setOffline(partition, id, /* isOffline= */ true, changes);
-    changes.reelect(partition, (election, now) -> election.leave(now, Set.of(id), Loss.NOTHING));
+  private static void takeOffline(
+      PartitionId partition, int brokerId, MetadataBatchBuilder changes) {
+    setOffline(partition, brokerId, /* isOffline= */ true, changes);
+    changes.reelect(
+        partition,
+        (election, current) -> election.removeFromIsr(current, Set.of(brokerId), Loss.NOTHING));
   }
 
   /**
@@ -115,17 +130,23 @@ public final class OfflineReplicas {
    * replicas, so that it may replace its log. Nothing happens unless another live replica is in
    * sync, because the damaged log may be the last copy of committed records.
    */
-  private static void markDamaged(PartitionId partition, int id, MetadataBatchBuilder changes) {
-    if (hasOtherInSyncReplica(changes.image(), partition, id)) { PartitionState state = changes.image().requirePartition(partition);
-      if (!state.offline().contains(id)) {
-        setOffline(partition, id, /* isOffline= */ true, changes);
+  private static void markDamaged(
+      PartitionId partition, int brokerId, MetadataBatchBuilder changes) {
+    if (hasOtherInSyncReplica(changes.image(), partition, brokerId)) {
+      PartitionState state = changes.image().requirePartition(partition);
+      if (!state.offline().contains(brokerId)) {
+        setOffline(partition, brokerId, /* isOffline= */ true, changes);
       }
       changes.reelect(
-          partition, (election, now) -> election.leave(now, Set.of(id), Loss.WHOLE_LOG));
+          partition,
+          (election, current) -> election.removeFromIsr(current, Set.of(brokerId), Loss.WHOLE_LOG));
     }
   }
 
-  /** Returns whether the broker has a replica of the partition, and another live broker is in its ISR. */
+  /**
+   * Returns whether the broker has a replica of the partition, and another live broker is in its
+   * ISR.
+   */
   public static boolean hasOtherInSyncReplica(
       MetadataImage image, PartitionId partition, int broker) {
     PartitionState state = image.partition(partition);
@@ -133,18 +154,18 @@ public final class OfflineReplicas {
         && state.replicas().contains(broker)
         && state.isr().stream()
             .filter(member -> member != broker)
-            .anyMatch(member -> image.requireBroker(member).eligible());
+            .anyMatch(member -> image.requireBroker(member).isEligible());
   }
 
   private static void setOffline(
-      PartitionId partition, int id, boolean isOffline, MetadataBatchBuilder to) {
-    PartitionState state = to.image().requirePartition(partition);
+      PartitionId partition, int brokerId, boolean isOffline, MetadataBatchBuilder changes) {
+    PartitionState state = changes.image().requirePartition(partition);
     List<Integer> offline = new ArrayList<>(state.offline());
-    offline.remove((Integer) id);
+    offline.remove((Integer) brokerId);
     if (isOffline) {
-      offline.add(id);
+      offline.add(brokerId);
     }
-    to.add(new PartitionChanged(partition, state.withOffline(offline)));
+    changes.add(new PartitionChanged(partition, state.withOffline(offline)));
   }
 
   private static boolean isMalformed(List<PartitionId> partitions) {

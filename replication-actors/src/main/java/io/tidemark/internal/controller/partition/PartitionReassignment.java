@@ -1,6 +1,6 @@
 package io.tidemark.internal.controller.partition;
 
-import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+import static io.tidemark.internal.controller.decision.ControllerRejections.reject;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
@@ -25,15 +25,18 @@ import java.util.Set;
 public final class PartitionReassignment {
   private PartitionReassignment() {}
 
-  /** Starts or replaces a partition's reassignment, or cancels it if the request's replicas are null. The response does not wait for the data to be copied. */
+  /**
+   * Starts or replaces a partition's reassignment, or cancels it if the request's replicas are
+   * null. The response does not wait for the data to be copied.
+   */
   public static ControllerResponse alter(
       AlterPartitionReassignment request, MetadataBatchBuilder changes) {
     List<PartitionId> partitions = changes.image().partitionsOf(request.topic());
     if (partitions.isEmpty()) {
-      return refuse(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "this topic does not exist");
+      return reject(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "this topic does not exist");
     }
     if (request.partition() < 0 || request.partition() >= partitions.size()) {
-      return refuse(
+      return reject(
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
           "partition %s does not exist; the topic has partitions 0 to %s",
           request.partition(),
@@ -41,31 +44,31 @@ public final class PartitionReassignment {
     }
     PartitionId partition = partitions.get(request.partition());
     PartitionState state = changes.image().requirePartition(partition);
-    ReplicaAssignment present = ReplicaAssignment.of(state);
-    if (request.replicas() == null && present.original().equals(present.replicas())) {
-      return refuse(
+    ReplicaAssignment current = ReplicaAssignment.of(state);
+    if (request.replicas() == null && current.original().equals(current.replicas())) {
+      return reject(
           ErrorCode.NO_REASSIGNMENT_IN_PROGRESS,
           "partition %s has no reassignment to cancel; its replicas are %s",
           request.partition(),
           state.replicas());
     }
-    List<Integer> target = request.replicas() == null ? present.original() : request.replicas();
-    Set<Integer> known = changes.image().brokers().keySet();
+    List<Integer> target = request.replicas() == null ? current.original() : request.replicas();
+    Set<Integer> registeredBrokers = changes.image().brokers().keySet();
     if (target.isEmpty()
         || target.stream().anyMatch(Objects::isNull)
         || new HashSet<>(target).size() < target.size()
-        || !known.containsAll(target)) {
-      return refuse(
+        || !registeredBrokers.containsAll(target)) {
+      return reject(
           ErrorCode.INVALID_REPLICA_ASSIGNMENT,
           "partition %s cannot be assigned to %s; allowed: one or more of the registered brokers %s, each once",
           request.partition(),
           target,
-          known);
+          registeredBrokers);
     }
     for (int id : target) {
-      NodeState.Mode mode = changes.image().nodes().of(id).mode();
+      NodeState.Mode mode = changes.image().nodes().stateOf(id).mode();
       if (mode != NodeState.Mode.ACTIVE && !state.replicas().contains(id)) {
-        return refuse(
+        return reject(
             ErrorCode.INVALID_REPLICA_ASSIGNMENT,
             "partition %s cannot be assigned to %s: broker %s %s",
             request.partition(),
@@ -74,17 +77,18 @@ public final class PartitionReassignment {
             mode == NodeState.Mode.DRAINING ? "is draining; activate it first" : "has no storage");
       }
     }
-    ReplicaAssignment targetAssignment = present.to(target).withPinned(true);
-    Set<Integer> complete = new HashSet<>(state.isr());
-    complete.addAll(state.elr());
-    if (!complete.isEmpty() && Collections.disjoint(complete, targetAssignment.replicas())) {
-      return refuse(
+    ReplicaAssignment targetAssignment = current.reassignTo(target).withPinned(true);
+    Set<Integer> completeReplicas = new HashSet<>(state.isr());
+    completeReplicas.addAll(state.elr());
+    if (!completeReplicas.isEmpty()
+        && Collections.disjoint(completeReplicas, targetAssignment.replicas())) {
+      return reject(
           ErrorCode.INVALID_REPLICA_ASSIGNMENT,
           "partition %s cannot be assigned to %s: only the brokers %s have all of its records, and the assignment must keep one of them;"
               + " wait until another one is in sync",
           request.partition(),
           targetAssignment.replicas(),
-          complete);
+          completeReplicas);
     }
     changes.reelect(partition, (election, before) -> election.reassign(before, targetAssignment));
     return new Done(ErrorCode.NONE);
@@ -94,7 +98,7 @@ public final class PartitionReassignment {
   public static ControllerResponse unpin(String topic, MetadataBatchBuilder changes) {
     List<PartitionId> partitions = changes.image().partitionsOf(topic);
     if (partitions.isEmpty()) {
-      return refuse(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "this topic does not exist");
+      return reject(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "this topic does not exist");
     }
     for (PartitionId partition : partitions) {
       changes.reelect(

@@ -31,16 +31,16 @@ import org.pcollections.HashTreePSet;
  * a manual assignment causes no other partition to move.
  */
 public final class NodeReplicaCounts {
-  private record OfTopic(UUID topicId, int node) {}
+  private record TopicOnNode(UUID topicId, int node) {}
 
   private final MetadataImage image;
 
   /** The IDs of the running nodes that have storage and are not being drained. */
   private final List<Integer> nodes;
 
-  private final boolean hasRacks;
-  private final Map<Integer, Integer> replicas = new HashMap<>();
-  private final Map<OfTopic, Integer> byTopic = new HashMap<>();
+  private final boolean hasMultipleRacks;
+  private final Map<Integer, Integer> countsByNode = new HashMap<>();
+  private final Map<TopicOnNode, Integer> countsByTopic = new HashMap<>();
   private final Set<PartitionId> moved = new HashSet<>();
 
   /** The nodes with offline replicas. Their disks may not work. */
@@ -56,17 +56,19 @@ public final class NodeReplicaCounts {
     this.image = image;
     this.nodes =
         image.activeBrokers().stream()
-            .filter(RegisteredBroker::eligible)
+            .filter(RegisteredBroker::isEligible)
             .map(RegisteredBroker::id)
             .toList();
-    this.hasRacks = racksOf(nodes) > 1;
+    this.hasMultipleRacks = countRacks(nodes) > 1;
     for (String topic : image.hostings().keySet()) {
       List<Integer> running =
           image.hostsOf(topic).stream()
               .map(StateMachineHosts.Host::brokerId)
               .filter(nodes::contains)
               .toList();
-      if (TopicName.isOfMachines(topic) && !running.isEmpty() && running.size() < nodes.size()) {
+      if (TopicName.isStateMachineTopic(topic)
+          && !running.isEmpty()
+          && running.size() < nodes.size()) {
         hosts.put(image.requireTopic(topic).id(), running);
       }
     }
@@ -74,25 +76,25 @@ public final class NodeReplicaCounts {
         .partitions()
         .forEach(
             (id, state) -> {
-              add(id, state, ReplicaAssignment.of(state).target(), 1);
+              adjustCounts(id, state, ReplicaAssignment.of(state).target(), 1);
               degradedNodes.addAll(state.offline());
             });
   }
 
-  private void add(PartitionId id, PartitionState state, List<Integer> target, int count) {
+  private void adjustCounts(PartitionId id, PartitionState state, List<Integer> target, int delta) {
     if (!state.pinned()) {
       for (int node : target) {
-        replicas.merge(node, count, Integer::sum);
-        byTopic.merge(new OfTopic(id.topicId(), node), count, Integer::sum);
+        countsByNode.merge(node, delta, Integer::sum);
+        countsByTopic.merge(new TopicOnNode(id.topicId(), node), delta, Integer::sum);
       }
     }
   }
 
   /** Updates the counts for a planned move of the partition to the target replicas. */
-  void moved(PartitionId id, List<Integer> target) {
+  void recordMove(PartitionId id, List<Integer> target) {
     PartitionState state = image.requirePartition(id);
-    add(id, state, ReplicaAssignment.of(state).target(), -1);
-    add(id, state, target, 1);
+    adjustCounts(id, state, ReplicaAssignment.of(state).target(), -1);
+    adjustCounts(id, state, target, 1);
     moved.add(id);
   }
 
@@ -100,11 +102,11 @@ public final class NodeReplicaCounts {
     return nodes;
   }
 
-  int of(int node) {
-    return replicas.getOrDefault(node, 0);
+  int replicaCount(int node) {
+    return countsByNode.getOrDefault(node, 0);
   }
 
-  boolean isMoved(PartitionId id) {
+  boolean hasPlannedMove(PartitionId id) {
     return moved.contains(id);
   }
 
@@ -113,20 +115,23 @@ public final class NodeReplicaCounts {
    * all of its replicas are in sync.
    */
   boolean isMovable(PartitionId id) {
-    return isAtRest(id)
+    return isSettled(id)
         && image.requirePartition(id).isr().size() == image.requirePartition(id).replicas().size();
   }
 
-  /** Returns whether the partition is neither pinned nor moving, and all of its replicas are on running nodes that are not being drained. */
-  private boolean isAtRest(PartitionId id) {
+  /**
+   * Returns whether the partition is neither pinned nor moving, and all of its replicas are on
+   * running nodes that are not being drained.
+   */
+  private boolean isSettled(PartitionId id) {
     PartitionState state = image.requirePartition(id);
     return !state.pinned()
-        && !isMoved(id)
+        && !hasPlannedMove(id)
         && !ReplicaAssignment.of(state).isInProgress()
         && nodes.containsAll(state.replicas());
   }
 
-  private Stream<PartitionId> on(int node) {
+  private Stream<PartitionId> partitionsOn(int node) {
     return image.assignments().getOrDefault(node, HashTreePSet.empty()).stream();
   }
 
@@ -135,11 +140,11 @@ public final class NodeReplicaCounts {
    * sync, so only the other replicas must be in the ISR.
    */
   List<PartitionId> removableFrom(int node) {
-    return on(node)
+    return partitionsOn(node)
         .filter(
             id -> {
               PartitionState state = image.requirePartition(id);
-              return isAtRest(id)
+              return isSettled(id)
                   && state.leader() != PartitionState.NO_LEADER
                   && state.replicas().stream()
                       .allMatch(it -> it == node || state.isr().contains(it));
@@ -147,15 +152,18 @@ public final class NodeReplicaCounts {
         .toList();
   }
 
-  boolean hasRacks() {
-    return hasRacks;
+  boolean hasMultipleRacks() {
+    return hasMultipleRacks;
   }
 
-  long racksOf(List<Integer> nodeIds) {
+  long countRacks(List<Integer> nodeIds) {
     return nodeIds.stream().map(id -> image.requireBroker(id).rack()).distinct().count();
   }
 
-  /** Returns a copy of the replica list in which node {@code to} takes the position of node {@code from}. */
+  /**
+   * Returns a copy of the replica list in which node {@code to} takes the position of node {@code
+   * from}.
+   */
   public static List<Integer> replaced(List<Integer> target, int from, int to) {
     return target.stream().map(id -> id == from ? to : id).toList();
   }
@@ -164,13 +172,13 @@ public final class NodeReplicaCounts {
    * Returns the replica list with one node replaced, or empty if no node can take the replica. It
    * prefers a node without offline replicas, then an unused rack, then the fewest replicas.
    */
-  Optional<List<Integer>> withSuccessor(List<Integer> target, int from) {
+  Optional<List<Integer>> withReplacement(List<Integer> target, int from) {
     return nodes.stream()
-        .filter(to -> mayTake(target, to))
+        .filter(to -> canAcceptReplica(target, to))
         .min(
             Comparator.<Integer, Boolean>comparing(degradedNodes::contains)
-                .thenComparingLong(to -> -racksOf(replaced(target, from, to)))
-                .thenComparingInt(this::of))
+                .thenComparingLong(to -> -countRacks(replaced(target, from, to)))
+                .thenComparingInt(this::replicaCount))
         .map(to -> replaced(target, from, to));
   }
 
@@ -179,18 +187,18 @@ public final class NodeReplicaCounts {
    * offline replicas, then nodes that run the state machine type, then unused racks, then the
    * fewest replicas.
    */
-  List<Integer> withMore(PartitionId id, int count) {
+  List<Integer> withAddedReplicas(PartitionId id, int count) {
     List<Integer> target = new ArrayList<>(image.requirePartition(id).replicas());
     List<Integer> preferred = hostsOf(id);
     for (int left = Math.min(count, nodes.size()); left > 0; left--) {
       nodes.stream()
-          .filter(to -> mayTake(target, to))
+          .filter(to -> canAcceptReplica(target, to))
           .min(
               Comparator.<Integer, Boolean>comparing(degradedNodes::contains)
                   .thenComparing(to -> !preferred.contains(to))
                   .thenComparingLong(
-                      to -> -racksOf(Stream.concat(target.stream(), Stream.of(to)).toList()))
-                  .thenComparingInt(this::of))
+                      to -> -countRacks(Stream.concat(target.stream(), Stream.of(to)).toList()))
+                  .thenComparingInt(this::replicaCount))
           .ifPresent(target::add);
     }
     return List.copyOf(target);
@@ -200,10 +208,10 @@ public final class NodeReplicaCounts {
    * Returns the partitions whose state machine type runs on some node, but on no node that has a
    * replica of the partition.
    */
-  List<PartitionId> withoutHost() {
+  List<PartitionId> partitionsWithoutHost() {
     return hosts.keySet().stream()
         .flatMap(it -> image.partitionsOf(image.requireTopic(it).name()).stream())
-        .filter(id -> hostsIn(id, image.requirePartition(id).replicas()) == 0)
+        .filter(id -> countHosts(id, image.requirePartition(id).replicas()) == 0)
         .toList();
   }
 
@@ -221,12 +229,12 @@ public final class NodeReplicaCounts {
             .filter(it -> !(state.adding().contains(it) && state.isr().contains(it)))
             .min(
                 Comparator.<Integer, Boolean>comparing(nodes::contains)
-                    .thenComparingInt(it -> -of(it)));
+                    .thenComparingInt(it -> -replicaCount(it)));
     return leaving.flatMap(
         from ->
             hostsOf(id).stream()
-                .filter(to -> mayTake(target, to))
-                .min(Comparator.comparingInt(this::of))
+                .filter(to -> canAcceptReplica(target, to))
+                .min(Comparator.comparingInt(this::replicaCount))
                 .map(to -> replaced(target, from, to)));
   }
 
@@ -236,19 +244,25 @@ public final class NodeReplicaCounts {
    */
   boolean keepsHosts(PartitionId id, List<Integer> target) {
     return !hosts.containsKey(id.topicId())
-        || hostsIn(id, target) >= hostsIn(id, ReplicaAssignment.of(image.requirePartition(id)).target());
+        || countHosts(id, target)
+            >= countHosts(id, ReplicaAssignment.of(image.requirePartition(id)).target());
   }
 
-  /** Returns the nodes that run the partition's state machine type, or all nodes if no node is preferable in that respect. */
-private List<Integer> hostsOf(PartitionId id) { return hosts.getOrDefault(id.topicId(), nodes); }
+  /**
+   * Returns the nodes that run the partition's state machine type, or all nodes if no node is
+   * preferable in that respect.
+   */
+  private List<Integer> hostsOf(PartitionId id) {
+    return hosts.getOrDefault(id.topicId(), nodes);
+  }
 
-/** Counts how many of the given nodes run the partition's state machine type. */
-private long hostsIn(PartitionId id, List<Integer> nodeIds) {
+  /** Counts how many of the given nodes run the partition's state machine type. */
+  private long countHosts(PartitionId id, List<Integer> nodeIds) {
     return nodeIds.stream().filter(hostsOf(id)::contains).count();
   }
 
-  private boolean mayTake(List<Integer> target, int node) {
-    return !target.contains(node) && image.nodes().of(node).disk() == NodeState.Disk.FREE;
+  private boolean canAcceptReplica(List<Integer> target, int node) {
+    return !target.contains(node) && image.nodes().stateOf(node).disk() == NodeState.Disk.FREE;
   }
 
   /**
@@ -256,12 +270,12 @@ private long hostsIn(PartitionId id, List<Integer> nodeIds) {
    * racks. Their replica counts must differ by at least two, or replicas would move back and forth
    * forever.
    */
-  boolean evensOut(List<Integer> target, int from, int to) {
-    return of(from) - of(to) >= 2
+  boolean improvesBalance(List<Integer> target, int from, int to) {
+    return replicaCount(from) - replicaCount(to) >= 2
         && nodes.contains(to)
         && !degradedNodes.contains(to)
-        && mayTake(target, to)
-        && (!hasRacks || racksOf(replaced(target, from, to)) >= racksOf(target));
+        && canAcceptReplica(target, to)
+        && (!hasMultipleRacks || countRacks(replaced(target, from, to)) >= countRacks(target));
   }
 
   /**
@@ -270,18 +284,21 @@ private long hostsIn(PartitionId id, List<Integer> nodeIds) {
    */
   Optional<Move> mostUsefulMove() {
     List<Integer> leastLoadedFirst =
-        nodes.stream().sorted(Comparator.comparingInt(this::of)).toList();
+        nodes.stream().sorted(Comparator.comparingInt(this::replicaCount)).toList();
     for (int i = leastLoadedFirst.size() - 1;
-        i > 0 && of(leastLoadedFirst.get(i)) - of(leastLoadedFirst.get(0)) >= 2;
+        i > 0 && replicaCount(leastLoadedFirst.get(i)) - replicaCount(leastLoadedFirst.get(0)) >= 2;
         i--) {
       int from = leastLoadedFirst.get(i);
-      List<PartitionId> movable = on(from).filter(this::isMovable).toList();
+      List<PartitionId> movable = partitionsOn(from).filter(this::isMovable).toList();
       for (int to : leastLoadedFirst.subList(0, i)) {
         Optional<Move> move =
             movable.stream()
-                .filter(id -> evensOut(image.requirePartition(id).replicas(), from, to))
-                .filter(id -> keepsHosts(id, replaced(image.requirePartition(id).replicas(), from, to)))
-                .max(Comparator.comparingInt(id -> ofTopic(id, from) - ofTopic(id, to)))
+                .filter(id -> improvesBalance(image.requirePartition(id).replicas(), from, to))
+                .filter(
+                    id -> keepsHosts(id, replaced(image.requirePartition(id).replicas(), from, to)))
+                .max(
+                    Comparator.comparingInt(
+                        id -> topicReplicaCount(id, from) - topicReplicaCount(id, to)))
                 .map(
                     id ->
                         new Move(
@@ -296,13 +313,14 @@ private long hostsIn(PartitionId id, List<Integer> nodeIds) {
     return Optional.empty();
   }
 
-  private int ofTopic(PartitionId id, int node) {
-    return byTopic.getOrDefault(new OfTopic(id.topicId(), node), 0);
+  private int topicReplicaCount(PartitionId id, int node) {
+    return countsByTopic.getOrDefault(new TopicOnNode(id.topicId(), node), 0);
   }
 
   /** Estimates how many replicas must still move for an even load. The result is at least 1. */
-  int surplus() {
-    double mean = nodes.stream().mapToInt(this::of).average().orElse(0);
-    return Math.max(1, (int) nodes.stream().mapToDouble(it -> Math.max(0, of(it) - mean)).sum());
+  int estimateRemainingMoves() {
+    double mean = nodes.stream().mapToInt(this::replicaCount).average().orElse(0);
+    return Math.max(
+        1, (int) nodes.stream().mapToDouble(it -> Math.max(0, replicaCount(it) - mean)).sum());
   }
 }

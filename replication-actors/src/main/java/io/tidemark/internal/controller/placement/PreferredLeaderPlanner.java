@@ -1,6 +1,5 @@
 package io.tidemark.internal.controller.placement;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.controller.placement.ReassignmentPlan.Move;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
@@ -19,6 +18,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.IntUnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Plans how to spread the preferred leaderships evenly over the nodes, first within each topic and
@@ -67,26 +67,29 @@ final class PreferredLeaderPlanner {
       return node == from || node == to || (previous != null && previous.visits(node));
     }
 
-    /** Returns a key that is equal for chains that can continue in the same ways, so that the search keeps only the first of them. */
+    /**
+     * Returns a key that is equal for chains that can continue in the same ways, so that the search
+     * keeps only the first of them.
+     */
     Object searchKey() {
       return difference() > 0 ? to : List.of(to, topic, sourceCount);
     }
   }
 
   private final MetadataImage image;
-  private final NodeReplicaCounts loads;
+  private final NodeReplicaCounts replicaCounts;
   private final Map<Integer, Integer> totals = new TreeMap<>();
   private final Map<UUID, TopicLeaders> topics = new LinkedHashMap<>();
   private final Map<PartitionId, Move> moves = new LinkedHashMap<>();
 
-  private PreferredLeaderPlanner(MetadataImage image, NodeReplicaCounts loads) {
+  private PreferredLeaderPlanner(MetadataImage image, NodeReplicaCounts replicaCounts) {
     this.image = image;
-    this.loads = loads;
-    loads.nodes().forEach(node -> totals.put(node, 0));
-    image.partitions().forEach(this::count);
+    this.replicaCounts = replicaCounts;
+    replicaCounts.nodes().forEach(node -> totals.put(node, 0));
+    image.partitions().forEach(this::countPreferredLeader);
   }
 
-  private void count(PartitionId id, PartitionState state) {
+  private void countPreferredLeader(PartitionId id, PartitionState state) {
     int leader = state.replicas().get(0);
     if (!state.pinned() && totals.containsKey(leader)) {
       totals.merge(leader, 1, Integer::sum);
@@ -98,24 +101,25 @@ final class PreferredLeaderPlanner {
    * Plans moves until their number reaches the limit. The last chain is never cut short, so the
    * result can exceed the limit.
    */
-  static List<Move> balance(MetadataImage image, NodeReplicaCounts loads, int limit) {
-    PreferredLeaderPlanner planner = new PreferredLeaderPlanner(image, loads);
+  static List<Move> balance(MetadataImage image, NodeReplicaCounts replicaCounts, int maxMoves) {
+    PreferredLeaderPlanner planner = new PreferredLeaderPlanner(image, replicaCounts);
     for (TopicLeaders topic : planner.topics.values()) {
-      planner.evenOut(List.of(topic), node -> topic.ledBy(node).size(), limit);
+      planner.evenOut(List.of(topic), node -> topic.ledBy(node).size(), maxMoves);
     }
-    planner.evenOut(planner.topics.values(), planner.totals::get, limit);
+    planner.evenOut(planner.topics.values(), planner.totals::get, maxMoves);
     return List.copyOf(planner.moves.values());
   }
 
   /** Transfers leaderships of the given topics until no chain evens out the nodes' counts. */
-  private void evenOut(Collection<TopicLeaders> usable, IntUnaryOperator count, int limit) {
-    while (moves.size() < limit) {
-      int least = totals.keySet().stream().mapToInt(count::applyAsInt).min().orElse(0);
+  private void evenOut(
+      Collection<TopicLeaders> usableTopics, IntUnaryOperator leaderCount, int maxMoves) {
+    while (moves.size() < maxMoves) {
+      int minCount = totals.keySet().stream().mapToInt(leaderCount::applyAsInt).min().orElse(0);
       Optional<Transfer> chain =
           totals.keySet().stream()
-              .filter(node -> count.applyAsInt(node) - least >= 2)
-              .sorted(Comparator.comparingInt(node -> -count.applyAsInt(node)))
-              .flatMap(busy -> findChain(busy, usable, count).stream())
+              .filter(node -> leaderCount.applyAsInt(node) - minCount >= 2)
+              .sorted(Comparator.comparingInt(node -> -leaderCount.applyAsInt(node)))
+              .flatMap(busyNode -> findChain(busyNode, usableTopics, leaderCount).stream())
               .findFirst();
       if (chain.isEmpty()) {
         return;
@@ -126,18 +130,21 @@ final class PreferredLeaderPlanner {
     }
   }
 
-  /** Searches breadth first for a chain of leadership transfers from the busy node to a node that has at least two fewer preferred leaderships. */
+  /**
+   * Searches breadth first for a chain of leadership transfers from the busy node to a node that
+   * has at least two fewer preferred leaderships.
+   */
   private Optional<Transfer> findChain(
-      int busy, Collection<TopicLeaders> usable, IntUnaryOperator count) {
+      int busyNode, Collection<TopicLeaders> usableTopics, IntUnaryOperator leaderCount) {
     Set<Object> seen = new HashSet<>();
-    List<Transfer> chains = continuations(null, busy, usable);
+    List<Transfer> chains = continuations(null, busyNode, usableTopics);
     while (!chains.isEmpty()) {
       Optional<Transfer> best =
           chains.stream()
               .filter(it -> it.difference() > 0)
-              .filter(it -> count.applyAsInt(busy) - count.applyAsInt(it.to()) >= 2)
+              .filter(it -> leaderCount.applyAsInt(busyNode) - leaderCount.applyAsInt(it.to()) >= 2)
               .min(
-                  Comparator.<Transfer>comparingInt(it -> count.applyAsInt(it.to()))
+                  Comparator.<Transfer>comparingInt(it -> leaderCount.applyAsInt(it.to()))
                       .thenComparing(it -> totals.get(it.to())));
       if (best.isPresent()) {
         return best;
@@ -148,7 +155,9 @@ final class PreferredLeaderPlanner {
           // A node that already has its share of this topic must pass one of its partitions on.
           longer.addAll(
               continuations(
-                  chain, chain.to(), chain.difference() > 0 ? usable : List.of(chain.topic())));
+                  chain,
+                  chain.to(),
+                  chain.difference() > 0 ? usableTopics : List.of(chain.topic())));
         }
       }
       chains = longer;
@@ -157,17 +166,19 @@ final class PreferredLeaderPlanner {
   }
 
   /**
-   * Returns all ways to extend a chain by transferring one of the node's leaderships to a node that is not in the chain yet.
+   * Returns all ways to extend a chain by transferring one of the node's leaderships to a node that
+   * is not in the chain yet.
    *
    * @param chain the chain so far, or null to begin a new one
    */
-  private List<Transfer> continuations(@Nullable Transfer chain, int from, Collection<TopicLeaders> usable) {
+  private List<Transfer> continuations(
+      @Nullable Transfer chain, int from, Collection<TopicLeaders> usableTopics) {
     List<Transfer> found = new ArrayList<>();
-    for (TopicLeaders topic : usable) {
+    for (TopicLeaders topic : usableTopics) {
       int sourceCount =
           chain != null && chain.topic() == topic ? chain.sourceCount() : topic.ledBy(from).size();
       for (PartitionId partition : topic.ledBy(from)) {
-        if (moves.containsKey(partition) || !loads.isMovable(partition)) {
+        if (moves.containsKey(partition) || !replicaCounts.isMovable(partition)) {
           continue;
         }
         for (int to : image.requirePartition(partition).replicas()) {

@@ -42,8 +42,7 @@ public record ReassignmentPlan(List<Move> moves, int running, Map<Obstacle, Inte
       this.text = text;
     }
 
-/** Returns the purpose as a phrase that follows "moves 3 partitions" in a log line. */
-
+    /** Returns the purpose as a phrase that follows "moves 3 partitions" in a log line. */
     public String text() {
       return text;
     }

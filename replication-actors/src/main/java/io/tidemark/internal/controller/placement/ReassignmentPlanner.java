@@ -1,6 +1,5 @@
 package io.tidemark.internal.controller.placement;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.controller.decision.ReplicaAssignment;
 import io.tidemark.internal.controller.placement.ReassignmentPlan.Move;
 import io.tidemark.internal.controller.placement.ReassignmentPlan.Obstacle;
@@ -19,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Plans the automatic partition reassignments that repair and balance the cluster. The plan depends
@@ -37,24 +37,26 @@ import java.util.Set;
  */
 public final class ReassignmentPlanner {
   private final MetadataImage image;
-  private final NodeReplicaCounts loads;
+  private final NodeReplicaCounts replicaCounts;
   private final List<Move> moves = new ArrayList<>();
   private final Map<Obstacle, Integer> waiting = new EnumMap<>(Obstacle.class);
+
   /** The nodes from which a running reassignment is already removing a replica. */
-  private final Set<Integer> shedding = new HashSet<>();
+  private final Set<Integer> nodesLosingReplicas = new HashSet<>();
+
   private final long downNodeCount;
-  private int running;
+  private int runningMoves;
 
   /**
    * The number of running reassignments that are making progress. Blocked ones do not count towards
    * the limit of concurrent moves.
    */
-  private int progressing;
+  private int progressingMoves;
 
   private ReassignmentPlanner(MetadataImage image) {
     this.image = image;
-    this.loads = new NodeReplicaCounts(image);
-    this.downNodeCount = image.activeBrokers().stream().filter(it -> !it.eligible()).count();
+    this.replicaCounts = new NodeReplicaCounts(image);
+    this.downNodeCount = image.activeBrokers().stream().filter(it -> !it.isEligible()).count();
   }
 
   public static ReassignmentPlan plan(MetadataImage image) {
@@ -84,7 +86,7 @@ public final class ReassignmentPlanner {
         .forEach(
             (id, state) -> {
               if (state.replicas().size() < image.brokers().size()
-                  && image.replicaCountOf(id).missingIn(state) > 0) {
+                  && image.replicaCountOf(id).missingReplicas(state) > 0) {
                 lackingReplicas.add(id);
               }
               if (!ReplicaAssignment.of(state).isInProgress()
@@ -92,21 +94,27 @@ public final class ReassignmentPlanner {
                 return;
               }
               List<Integer> target = ReplicaAssignment.of(state).target();
-              count(state, target);
-              if (target.stream().anyMatch(it -> image.nodes().of(it).lost())) { lost.add(id); } else { others.add(id); }
+              countRunningMove(state, target);
+              if (target.stream().anyMatch(it -> image.nodes().stateOf(it).lost())) {
+                lost.add(id);
+              } else {
+                others.add(id);
+              }
             });
-    lost.forEach(id -> replace(id, Purpose.HEAL));
-    others.forEach(id -> replace(id, Purpose.DRAIN));
-    lackingReplicas.forEach(this::grow);
-    loads.withoutHost().forEach(this::moveToHost);
+    lost.forEach(id -> replaceLeavingReplicas(id, Purpose.HEAL));
+    others.forEach(id -> replaceLeavingReplicas(id, Purpose.DRAIN));
+    lackingReplicas.forEach(this::addMissingReplicas);
+    replicaCounts.partitionsWithoutHost().forEach(this::moveToHost);
     others.forEach(this::cancelIfUseless);
-    loads.nodes().forEach(this::relieveIfFull);
+    replicaCounts.nodes().forEach(this::relieveIfFull);
     others.forEach(this::spreadOverRacks);
     balanceReplicas();
-    if (moves.isEmpty() && progressing == 0 && balanceObstacle() == null) {
-      moves.addAll(PreferredLeaderPlanner.balance(image, loads, ReassignmentPlan.MAX_MOVES));
+    if (moves.isEmpty() && progressingMoves == 0 && balanceObstacle() == null) {
+      moves.addAll(
+          PreferredLeaderPlanner.balance(image, replicaCounts, ReassignmentPlan.MAX_MOVES));
     }
-    return new ReassignmentPlan(List.copyOf(moves), running, Collections.unmodifiableMap(waiting));
+    return new ReassignmentPlan(
+        List.copyOf(moves), runningMoves, Collections.unmodifiableMap(waiting));
   }
 
   /**
@@ -115,20 +123,24 @@ public final class ReassignmentPlanner {
    * responds to no fetch while it plans.
    */
   private boolean isWellPlaced(List<Integer> replicas) {
-    return replicas.stream().allMatch(it -> image.nodes().of(it).stays()) && !sharesRack(replicas);
+    return replicas.stream().allMatch(it -> image.nodes().stateOf(it).staysInCluster())
+        && !sharesRack(replicas);
   }
 
   private boolean sharesRack(List<Integer> replicas) {
-    return loads.hasRacks() && loads.racksOf(replicas) < replicas.size();
+    return replicaCounts.hasMultipleRacks() && replicaCounts.countRacks(replicas) < replicas.size();
   }
 
-  /** Counts the partition's running reassignment, if it has one, as either making progress or waiting for some reason. */
-  private void count(PartitionState state, List<Integer> target) {
+  /**
+   * Counts the partition's running reassignment, if it has one, as either making progress or
+   * waiting for some reason.
+   */
+  private void countRunningMove(PartitionState state, List<Integer> target) {
     if (!ReplicaAssignment.of(state).isInProgress()) {
       return;
     }
-    running++;
-    shedding.addAll(state.removing());
+    runningMoves++;
+    nodesLosingReplicas.addAll(state.removing());
     if (state.leader() == PartitionState.NO_LEADER) {
       countWaiting(Obstacle.NO_LEADER, 1);
     } else if (state.isr().containsAll(target)) {
@@ -136,8 +148,8 @@ public final class ReassignmentPlanner {
     } else if (state.adding().stream().anyMatch(id -> isFull(id) && !state.isr().contains(id))) {
       countWaiting(Obstacle.DISK_FULL, 1);
     } else if (target.stream()
-        .allMatch(id -> image.requireBroker(id).eligible() && !state.offline().contains(id))) {
-      progressing++;
+        .allMatch(id -> image.requireBroker(id).isEligible() && !state.offline().contains(id))) {
+      progressingMoves++;
     } else {
       countWaiting(Obstacle.NODE_DOWN, 1);
     }
@@ -147,14 +159,14 @@ public final class ReassignmentPlanner {
    * Replaces all replicas on lost or draining nodes in one move, because a reassignment completes
    * only when all of its target replicas are in sync.
    */
-  private void replace(PartitionId id, Purpose purpose) {
+  private void replaceLeavingReplicas(PartitionId id, Purpose purpose) {
     PartitionState state = image.requirePartition(id);
     List<Integer> before = ReplicaAssignment.of(state).target();
     // An in-sync replica that the running reassignment has added must leave in a later move.
     // Changing the target now would drop it before its replacement is in sync.
     List<Integer> leaving =
         before.stream()
-            .filter(it -> !image.nodes().of(it).stays())
+            .filter(it -> !image.nodes().stateOf(it).staysInCluster())
             .filter(it -> !(state.adding().contains(it) && state.isr().contains(it)))
             .toList();
     if (leaving.isEmpty()) {
@@ -162,12 +174,12 @@ public final class ReassignmentPlanner {
     }
     List<Integer> target = before;
     for (int from : leaving) {
-      target = loads.withSuccessor(target, from).orElse(target);
+      target = replicaCounts.withReplacement(target, from).orElse(target);
     }
     boolean isDrained =
-        leaving.stream().noneMatch(it -> image.nodes().of(it).mode() == NodeState.Mode.ACTIVE);
+        leaving.stream().noneMatch(it -> image.nodes().stateOf(it).mode() == NodeState.Mode.ACTIVE);
     if (target.equals(before) && isDrained) {
-      target = shrunk(id, before, leaving);
+      target = shrinkIfAllowed(id, before, leaving);
     }
     if (state.leader() == PartitionState.NO_LEADER) {
       countWaiting(Obstacle.NO_LEADER, 1);
@@ -176,9 +188,10 @@ public final class ReassignmentPlanner {
       // overload the remaining nodes.
       countWaiting(Obstacle.MANY_DOWN, 1);
     } else if (target.equals(before)) {
-      countWaiting(before.containsAll(loads.nodes()) ? Obstacle.NO_NODE : Obstacle.NO_SPACE, 1);
+      countWaiting(
+          before.containsAll(replicaCounts.nodes()) ? Obstacle.NO_NODE : Obstacle.NO_SPACE, 1);
     } else {
-      start(id, target, purpose, obstacle());
+      addMoveUnlessBlocked(id, target, purpose, obstacle());
     }
   }
 
@@ -186,11 +199,12 @@ public final class ReassignmentPlanner {
    * Drops the replicas on draining nodes if no other node could take them, but not below the
    * topic's initial replication factor. It waits until all remaining replicas are in sync.
    */
-  private List<Integer> shrunk(PartitionId id, List<Integer> before, List<Integer> leaving) {
+  private List<Integer> shrinkIfAllowed(
+      PartitionId id, List<Integer> before, List<Integer> leaving) {
     PartitionState state = image.requirePartition(id);
     List<Integer> kept = before.stream().filter(it -> !leaving.contains(it)).toList();
     boolean mayShrink =
-        kept.size() >= image.replicaCountOf(id).fewestIn(state)
+        kept.size() >= image.replicaCountOf(id).minReplicasAfterDrain(state)
             && state.isr().containsAll(kept)
             && image.activeBrokers().stream().allMatch(it -> kept.contains(it.id()));
     return mayShrink ? kept : before;
@@ -200,30 +214,32 @@ public final class ReassignmentPlanner {
    * Adds the replicas that a partition lacks. Its minimum ISR size rises only when the reassignment
    * completes, so writes continue meanwhile.
    */
-  private void grow(PartitionId id) {
+  private void addMissingReplicas(PartitionId id) {
     PartitionState state = image.requirePartition(id);
-    if (loads.isMoved(id)
+    if (replicaCounts.hasPlannedMove(id)
         || !state.removing().isEmpty()
-        || state.replicas().containsAll(loads.nodes())) {
+        || state.replicas().containsAll(replicaCounts.nodes())) {
       return;
     }
-    List<Integer> target = loads.withMore(id, image.replicaCountOf(id).missingIn(state));
+    List<Integer> target =
+        replicaCounts.withAddedReplicas(id, image.replicaCountOf(id).missingReplicas(state));
     if (state.leader() == PartitionState.NO_LEADER) {
       countWaiting(Obstacle.NO_LEADER, 1);
     } else if (target.equals(state.replicas())) {
       countWaiting(Obstacle.NO_SPACE, 1);
     } else {
-      start(id, target, Purpose.GROW, obstacleToCopying(id));
+      addMoveUnlessBlocked(id, target, Purpose.GROW, obstacleToCopying(id));
     }
   }
 
   /** Plans to move one of the partition's replicas to a node that runs its state machine type. */
   private void moveToHost(PartitionId id) {
-    if (!loads.isMoved(id) && image.requirePartition(id).leader() != PartitionState.NO_LEADER) {
-      loads
+    if (!replicaCounts.hasPlannedMove(id)
+        && image.requirePartition(id).leader() != PartitionState.NO_LEADER) {
+      replicaCounts
           .withHost(id)
           .ifPresentOrElse(
-              target -> start(id, target, Purpose.HOST, obstacleToCopying(id)),
+              target -> addMoveUnlessBlocked(id, target, Purpose.HOST, obstacleToCopying(id)),
               () -> countWaiting(Obstacle.NO_SPACE, 1));
     }
   }
@@ -237,7 +253,7 @@ public final class ReassignmentPlanner {
     if (state.pinned()
         || state.adding().size() != 1
         || state.removing().size() != 1
-        || loads.isMoved(id)
+        || replicaCounts.hasPlannedMove(id)
         || obstacle() == Obstacle.PAUSED) {
       return;
     }
@@ -246,8 +262,8 @@ public final class ReassignmentPlanner {
     List<Integer> target = ReplicaAssignment.of(state).target();
     if (state.isr().contains(removed)
         && !state.isr().contains(added)
-        && loads.evensOut(target, added, removed)
-        && loads.keepsHosts(id, NodeReplicaCounts.replaced(target, added, removed))) {
+        && replicaCounts.improvesBalance(target, added, removed)
+        && replicaCounts.keepsHosts(id, NodeReplicaCounts.replaced(target, added, removed))) {
       addMove(id, NodeReplicaCounts.replaced(target, added, removed), Purpose.CANCEL);
     }
   }
@@ -257,45 +273,49 @@ public final class ReassignmentPlanner {
    * does not know how much space each replica frees.
    */
   private void relieveIfFull(int node) {
-    if (!isFull(node) || withdrawMoveTo(node) || shedding.contains(node)) {
+    if (!isFull(node) || withdrawMoveTo(node) || nodesLosingReplicas.contains(node)) {
       return;
     }
-    for (PartitionId id : loads.removableFrom(node)) {
+    for (PartitionId id : replicaCounts.removableFrom(node)) {
       Optional<List<Integer>> target =
-          loads
-              .withSuccessor(replicasOf(id), node)
-              .filter(it -> loads.keepsHosts(id, it))
-              .filter(it -> loads.racksOf(it) >= loads.racksOf(replicasOf(id)));
+          replicaCounts
+              .withReplacement(replicasOf(id), node)
+              .filter(it -> replicaCounts.keepsHosts(id, it))
+              .filter(
+                  it -> replicaCounts.countRacks(it) >= replicaCounts.countRacks(replicasOf(id)));
       if (target.isPresent()) {
-        start(id, target.get(), Purpose.DISK, obstacleToCopying(id));
+        addMoveUnlessBlocked(id, target.get(), Purpose.DISK, obstacleToCopying(id));
         return;
       }
     }
   }
 
   private boolean isFull(int node) {
-    return image.nodes().of(node).disk() == NodeState.Disk.FULL;
+    return image.nodes().stateOf(node).disk() == NodeState.Disk.FULL;
   }
 
   /**
-   * Cancels or redirects one unfinished move to a node whose disk is full, and returns whether it did. Cancelling all of them
-   * at once would free so much space that the same moves would be planned again.
+   * Cancels or redirects one unfinished move to a node whose disk is full, and returns whether it
+   * did. Cancelling all of them at once would free so much space that the same moves would be
+   * planned again.
    */
   private boolean withdrawMoveTo(int node) {
     for (PartitionId id : image.partitionsOn(node)) {
       PartitionState state = image.requirePartition(id);
       boolean isManualMove =
-          state.pinned() && state.removing().stream().allMatch(it -> image.nodes().of(it).stays());
-      if (!isUnfinishedCopy(state, node) || isManualMove || loads.isMoved(id)) {
+          state.pinned()
+              && state.removing().stream()
+                  .allMatch(it -> image.nodes().stateOf(it).staysInCluster());
+      if (!isUnfinishedCopy(state, node) || isManualMove || replicaCounts.hasPlannedMove(id)) {
         continue;
       }
       List<Integer> before = ReplicaAssignment.of(state).target();
       Optional<List<Integer>> target =
           state.removing().stream()
-              .filter(it -> image.nodes().of(it).stays())
+              .filter(it -> image.nodes().stateOf(it).staysInCluster())
               .findFirst()
-              .map(back -> NodeReplicaCounts.replaced(before, node, back))
-              .or(() -> loads.withSuccessor(before, node));
+              .map(oldReplica -> NodeReplicaCounts.replaced(before, node, oldReplica))
+              .or(() -> replicaCounts.withReplacement(before, node));
       if (target.isPresent() && obstacle() != Obstacle.PAUSED) {
         addMove(id, target.get(), Purpose.DISK);
         return true;
@@ -310,30 +330,30 @@ public final class ReassignmentPlanner {
    */
   private static boolean isUnfinishedCopy(PartitionState state, int node) {
     return state.adding().contains(node)
-        && !state.isComplete(node)
+        && !state.hasAllCommittedRecords(node)
         && state.leader() != PartitionState.NO_LEADER;
   }
 
   private void spreadOverRacks(PartitionId id) {
     List<Integer> replicas = replicasOf(id);
-    if (sharesRack(replicas) && loads.isMovable(id)) {
+    if (sharesRack(replicas) && replicaCounts.isMovable(id)) {
       replicas.stream()
-          .sorted(Comparator.comparingInt(it -> -loads.of(it)))
-          .flatMap(from -> loads.withSuccessor(replicas, from).stream())
-          .filter(target -> loads.keepsHosts(id, target))
-          .filter(target -> loads.racksOf(target) > loads.racksOf(replicas))
+          .sorted(Comparator.comparingInt(it -> -replicaCounts.replicaCount(it)))
+          .flatMap(from -> replicaCounts.withReplacement(replicas, from).stream())
+          .filter(target -> replicaCounts.keepsHosts(id, target))
+          .filter(target -> replicaCounts.countRacks(target) > replicaCounts.countRacks(replicas))
           .findFirst()
-          .ifPresent(target -> start(id, target, Purpose.RACKS, balanceObstacle()));
+          .ifPresent(target -> addMoveUnlessBlocked(id, target, Purpose.RACKS, balanceObstacle()));
     }
   }
 
   private void balanceReplicas() {
-    for (Optional<Move> next = loads.mostUsefulMove();
+    for (Optional<Move> next = replicaCounts.mostUsefulMove();
         next.isPresent();
-        next = loads.mostUsefulMove()) {
+        next = replicaCounts.mostUsefulMove()) {
       Obstacle obstacle = balanceObstacle();
       if (obstacle != null) {
-        countWaiting(obstacle, loads.surplus());
+        countWaiting(obstacle, replicaCounts.estimateRemainingMoves());
         return;
       }
       addMove(next.get().partition(), next.get().target(), Purpose.REPLICAS);
@@ -349,12 +369,14 @@ public final class ReassignmentPlanner {
     if (image.settings().areMovesPaused()) {
       return Obstacle.PAUSED;
     }
-    return progressing + moves.size() >= ReassignmentPlan.MAX_MOVES ? Obstacle.LIMIT : null;
+    return progressingMoves + moves.size() >= ReassignmentPlan.MAX_MOVES ? Obstacle.LIMIT : null;
   }
 
   /**
-   * Returns why the partition may not get a new replica now, or null if it may. A provisional leader was elected while an eligible replica was missing, so its log may be short. A copy that joined the ISR would make its election final. Only
-   * healing and draining, which give a node up, may do that.
+   * Returns why the partition may not get a new replica now, or null if it may. A provisional
+   * leader was elected while an eligible replica was missing, so its log may be short. A copy that
+   * joined the ISR would make its election final. Only healing and draining, which give a node up,
+   * may do that.
    */
   private @Nullable Obstacle obstacleToCopying(PartitionId id) {
     return image.requirePartition(id).provisional() ? Obstacle.PROVISIONAL_LEADER : obstacle();
@@ -368,14 +390,24 @@ public final class ReassignmentPlanner {
     boolean isAnyTemporarilyDown =
         downNodeCount > 0
             && image.activeBrokers().stream()
-                .anyMatch(it -> !it.eligible() && !image.nodes().of(it.id()).lost());
+                .anyMatch(it -> !it.isEligible() && !image.nodes().stateOf(it.id()).lost());
     return isAnyTemporarilyDown ? Obstacle.NODE_DOWN : obstacle();
   }
 
   /** Adds the move to the plan if there is no obstacle, and otherwise counts it as waiting. */
-private void start(PartitionId id, List<Integer> target, Purpose purpose, @Nullable Obstacle obstacle) { if (obstacle == null) { addMove(id, target, purpose); } else { countWaiting(obstacle, 1); } }
+  private void addMoveUnlessBlocked(
+      PartitionId id, List<Integer> target, Purpose purpose, @Nullable Obstacle obstacle) {
+    if (obstacle == null) {
+      addMove(id, target, purpose);
+    } else {
+      countWaiting(obstacle, 1);
+    }
+  }
 
-private void addMove(PartitionId id, List<Integer> target, Purpose purpose) { moves.add(new Move(id, target, purpose)); loads.moved(id, target); }
+  private void addMove(PartitionId id, List<Integer> target, Purpose purpose) {
+    moves.add(new Move(id, target, purpose));
+    replicaCounts.recordMove(id, target);
+  }
 
   private void countWaiting(Obstacle obstacle, int count) {
     waiting.merge(obstacle, count, Integer::sum);

@@ -24,13 +24,13 @@ import java.util.stream.IntStream;
  */
 public final class ReplicaPlacement {
   private final List<RegisteredBroker> eligible;
-  private final List<RegisteredBroker> others;
+  private final List<RegisteredBroker> ineligible;
   private final List<RegisteredBroker> all;
 
   public ReplicaPlacement(Collection<RegisteredBroker> brokers) {
-    eligible = ring(brokers.stream().filter(RegisteredBroker::eligible).toList());
-    others = ring(brokers.stream().filter(broker -> !broker.eligible()).toList());
-    all = ring(List.copyOf(brokers));
+    eligible = buildRing(brokers.stream().filter(RegisteredBroker::isEligible).toList());
+    ineligible = buildRing(brokers.stream().filter(broker -> !broker.isEligible()).toList());
+    all = buildRing(List.copyOf(brokers));
   }
 
   /**
@@ -50,10 +50,11 @@ public final class ReplicaPlacement {
     List<List<Integer>> placed = new ArrayList<>(partitions);
     for (int partition = 0; partition < partitions; partition++) {
       List<RegisteredBroker> chosen = new ArrayList<>(replicationFactor);
-      choose(eligible, replicationFactor, partition, start, shift, chosen);
+      chooseReplicas(eligible, replicationFactor, partition, start, shift, chosen);
       if (chosen.size() < replicationFactor) {
-        choose(others, replicationFactor, partition, start, shift, chosen);
-        chosen.sort(Comparator.comparingInt(inTurn(all, partition, start, shift)::indexOf));
+        chooseReplicas(ineligible, replicationFactor, partition, start, shift, chosen);
+        chosen.sort(
+            Comparator.comparingInt(candidatesInOrder(all, partition, start, shift)::indexOf));
       }
       placed.add(chosen.stream().map(RegisteredBroker::id).toList());
     }
@@ -61,71 +62,85 @@ public final class ReplicaPlacement {
   }
 
   /**
-   * Returns the position in the ring of the broker with the fewest preferred leaderships, which should lead a new topic's first partition. Otherwise, the leaders of many small topics would be distributed at random.
+   * Returns the position in the ring of the broker with the fewest preferred leaderships, which
+   * should lead a new topic's first partition. Otherwise, the leaders of many small topics would be
+   * distributed at random.
    *
-   * @param led the number of preferred leaderships, by broker ID
-   * @param toss an arbitrary number that selects among brokers with equally few leaderships
+   * @param leaderCounts the number of preferred leaderships, by broker ID
+   * @param tieBreaker an arbitrary number that selects among brokers with equally few leaderships
    */
-  public int fewestLeaderships(Map<Integer, Integer> led, int replicationFactor, int toss) {
+  public int firstLeaderPosition(
+      Map<Integer, Integer> leaderCounts, int replicationFactor, int tieBreaker) {
     List<RegisteredBroker> ring = replicationFactor > eligible.size() ? all : eligible;
 
     return IntStream.range(0, ring.size())
-        .map(place -> Math.floorMod(toss + place, ring.size()))
+        .map(position -> Math.floorMod(tieBreaker + position, ring.size()))
         .boxed()
-        .min(Comparator.comparingInt(place -> led.getOrDefault(ring.get(place).id(), 0)))
+        .min(
+            Comparator.comparingInt(
+                position -> leaderCounts.getOrDefault(ring.get(position).id(), 0)))
         .orElse(0);
   }
 
-  /** Adds brokers from the ring to {@code chosen} until the partition has enough replicas or no broker is left, preferring the racks that it uses least. */
-  private static void choose(
+  /**
+   * Adds brokers from the ring to {@code chosen} until the partition has enough replicas or no
+   * broker is left, preferring the racks that it uses least.
+   */
+  private static void chooseReplicas(
       List<RegisteredBroker> ring,
       int replicaCount,
       int partition,
       int start,
       int shift,
       List<RegisteredBroker> chosen) {
-    List<RegisteredBroker> candidates = inTurn(ring, partition, start, shift);
+    List<RegisteredBroker> candidates = candidatesInOrder(ring, partition, start, shift);
     while (chosen.size() < replicaCount && !candidates.isEmpty()) {
-      Map<String, Long> used = new HashMap<>();
-      chosen.forEach(broker -> used.merge(broker.rack(), 1L, Long::sum));
+      Map<String, Long> replicasByRack = new HashMap<>();
+      chosen.forEach(broker -> replicasByRack.merge(broker.rack(), 1L, Long::sum));
       RegisteredBroker next =
           candidates.stream()
-              .min(Comparator.comparingLong(broker -> used.getOrDefault(broker.rack(), 0L)))
+              .min(
+                  Comparator.comparingLong(
+                      broker -> replicasByRack.getOrDefault(broker.rack(), 0L)))
               .orElseThrow();
       candidates.remove(next);
       chosen.add(next);
     }
   }
 
-  /** Returns the ring's brokers in the order in which one partition considers them: first its leader, and then the others, beginning at the followers' distance from that leader. */
-  private static List<RegisteredBroker> inTurn(
+  /**
+   * Returns the ring's brokers in the order in which one partition considers them: first its
+   * leader, and then the others, beginning at the followers' distance from that leader.
+   */
+  private static List<RegisteredBroker> candidatesInOrder(
       List<RegisteredBroker> ring, int partition, int start, int shift) {
     int size = ring.size();
-    List<RegisteredBroker> turn = new ArrayList<>(size);
+    List<RegisteredBroker> ordered = new ArrayList<>(size);
     if (size == 0) {
-      return turn;
+      return ordered;
     }
     int first = Math.floorMod((long) start + partition, size);
-    turn.add(ring.get(first));
+    ordered.add(ring.get(first));
     int followers = size - 1;
     for (int i = 0; i < followers; i++) {
       long distance = Math.floorMod((long) shift + partition / size + i, followers);
-      turn.add(ring.get((int) ((first + 1 + distance) % size)));
+      ordered.add(ring.get((int) ((first + 1 + distance) % size)));
     }
-    return turn;
+    return ordered;
   }
 
   /** Orders the brokers so that their racks alternate. */
-  private static List<RegisteredBroker> ring(List<RegisteredBroker> brokers) {
+  private static List<RegisteredBroker> buildRing(List<RegisteredBroker> brokers) {
     Map<String, List<RegisteredBroker>> racks = new TreeMap<>();
     brokers.stream()
         .sorted(Comparator.comparingInt(RegisteredBroker::id))
-        .forEach(b -> racks.computeIfAbsent(b.rack(), rack -> new ArrayList<>()).add(b));
+        .forEach(
+            broker -> racks.computeIfAbsent(broker.rack(), rack -> new ArrayList<>()).add(broker));
     List<RegisteredBroker> ring = new ArrayList<>(brokers.size());
-    for (int place = 0; ring.size() < brokers.size(); place++) {
+    for (int position = 0; ring.size() < brokers.size(); position++) {
       for (List<RegisteredBroker> rack : racks.values()) {
-        if (place < rack.size()) {
-          ring.add(rack.get(place));
+        if (position < rack.size()) {
+          ring.add(rack.get(position));
         }
       }
     }

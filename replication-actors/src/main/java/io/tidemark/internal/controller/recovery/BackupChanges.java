@@ -1,7 +1,6 @@
 package io.tidemark.internal.controller.recovery;
 
-import org.jspecify.annotations.Nullable;
-import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+import static io.tidemark.internal.controller.decision.ControllerRejections.reject;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.catalog.BackupManifest;
@@ -36,39 +35,48 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Builds the metadata changes with which the active controller records the status of backups and
  * advances a restore. Keeping this state in the metadata log lets a new controller continue after a
  * failover, and each change is safe to repeat.
  *
- * <p>The restore of a whole cluster first blocks writes ({@link #seal}) and confirms that the
- * cluster is empty ({@link #checked}). It then creates the backup's topics without leaders ({@link
- * #create}), and elects leaders once the replicas have downloaded their records ({@link #open}).
+ * <p>The restore of a whole cluster first blocks writes ({@link #beginClusterRestore}) and confirms
+ * that the cluster is empty ({@link #completeEmptinessCheck}). It then creates the backup's topics
+ * without leaders ({@link #restoreNextBatch}), and elects leaders once the replicas have downloaded
+ * their records ({@link #openTopic}).
  */
 public final class BackupChanges {
 
-  /** The number of records in a metadata batch at which no further topic is added. A topic is never split across batches. */
+  /**
+   * The number of records in a metadata batch at which no further topic is added. A topic is never
+   * split across batches.
+   */
   private static final int BATCH_RECORDS = 500;
 
   private static final ControllerResponse DONE = new ControllerResponse.Done(ErrorCode.NONE);
-  private static final ControllerResponse CHANGED =
-      refuse(ErrorCode.LEADER_NOT_AVAILABLE, "a leader, a topic or a setting has just changed");
+  private static final ControllerResponse METADATA_CHANGED =
+      reject(ErrorCode.LEADER_NOT_AVAILABLE, "a leader, a topic or a setting has just changed");
 
   private BackupChanges() {}
 
-  public static MetadataDecision report(BackupStatus status) {
+  public static MetadataDecision recordStatus(BackupStatus status) {
     return changes -> {
       changes.add(new MetadataRecord.BackupsChanged(status));
       return DONE;
     };
   }
 
-  /** Returns a decision that updates this cluster's right to write to its folder in the backup store. */
-  public static MetadataDecision writer(UnaryOperator<StoreOwnership> change) {
+  /**
+   * Returns a decision that updates this cluster's right to write to its folder in the backup
+   * store.
+   */
+  public static MetadataDecision updateStoreOwnership(UnaryOperator<StoreOwnership> change) {
     return changes -> {
       changes.add(
-          new MetadataRecord.StoreWriterChanged(change.apply(changes.image().backups().writer())));
+          new MetadataRecord.StoreWriterChanged(
+              change.apply(changes.image().backups().storeOwnership())));
       return DONE;
     };
   }
@@ -77,21 +85,24 @@ public final class BackupChanges {
    * Confirms that no leader, topic or setting has changed while a backup manifest was captured.
    * Committing a record also proves that no newer controller has elected other leaders.
    *
-   * @param asked the metadata at the time when the capture began
+   * @param earlierImage the metadata at the time when the capture began
    */
-  public static MetadataDecision confirmCut(MetadataImage asked, long backupId) {
+  public static MetadataDecision confirmManifest(MetadataImage earlierImage, long backupId) {
     return changes -> {
-      MetadataImage now = changes.image();
+      MetadataImage latestImage = changes.image();
       boolean isSame =
-          asked.topicsByName().equals(now.topicsByName())
-              && asked.acls().all().equals(now.acls().all())
-              && asked.settings().equals(now.settings())
-              && asked.partitions().keySet().stream()
+          earlierImage.topicsByName().equals(latestImage.topicsByName())
+              && earlierImage.acls().all().equals(latestImage.acls().all())
+              && earlierImage.settings().equals(latestImage.settings())
+              && earlierImage.partitions().keySet().stream()
                   .allMatch(
                       partition ->
-                          asked.requirePartition(partition).leaderEpoch()
-                              == now.requirePartition(partition).leaderEpoch());
-      if (!isSame) { return CHANGED; } return writer(it -> it.advancedTo(backupId)).decide(changes);
+                          earlierImage.requirePartition(partition).leaderEpoch()
+                              == latestImage.requirePartition(partition).leaderEpoch());
+      if (!isSame) {
+        return METADATA_CHANGED;
+      }
+      return updateStoreOwnership(it -> it.advancedTo(backupId)).decide(changes);
     };
   }
 
@@ -99,43 +110,50 @@ public final class BackupChanges {
    * Returns a rejection if the metadata shows that the cluster has been used, or null if a whole
    * backup may be restored into it.
    */
-  public static @Nullable ControllerResponse refuseRestore(MetadataImage image) {
-    if (image.backups().topics().isEmpty()
-        && image.topicsByName().keySet().stream().anyMatch(TopicName::isOfJournal)) {
+  public static @Nullable ControllerResponse checkClusterIsUnused(MetadataImage image) {
+    if (image.backups().restoredTopics().isEmpty()
+        && image.topicsByName().keySet().stream().anyMatch(TopicName::isJournalTopic)) {
       // An entity that has already recovered from the empty journal would not see its restored
       // events.
-      return notEmpty("entities have used its journal");
+      return rejectUsedCluster("entities have used its journal");
     }
     // A producer ID that this cluster has assigned may also occur in the backup. The restored logs
     // would then drop that producer's batches as duplicates.
-    if (image.nextProducerId() > 0 || !image.backups().topics().isEmpty()) { return notEmpty("producers have used it, or it was restored before"); } return null;
+    if (image.nextProducerId() > 0 || !image.backups().restoredTopics().isEmpty()) {
+      return rejectUsedCluster("producers have used it, or it was restored before");
+    }
+    return null;
   }
 
   /** Returns the rejection of a restore into a cluster that has already been used. */
-  public static ControllerResponse notEmpty(String reason) {
-    return refuse(
+  public static ControllerResponse rejectUsedCluster(String reason) {
+    return reject(
         ErrorCode.INVALID_REQUEST,
         "cannot restore into this cluster, because %s. Nothing was changed. Start nodes with empty directories and tidemark.restore.from; or restore one topic under a new name",
         reason);
   }
 
   /**
-   * Begins the restore of a whole cluster by blocking its writes. Side effects are always paused, because only the
-   * operator knows whether the original cluster still runs the same timers and jobs.
+   * Begins the restore of a whole cluster by blocking its writes. Side effects are always paused,
+   * because only the operator knows whether the original cluster still runs the same timers and
+   * jobs.
    */
-  public static MetadataDecision seal(
+  public static MetadataDecision beginClusterRestore(
       BackupManifest manifest, RestoreState restore, RestoreOrigin origin) {
     return changes -> {
-      ControllerResponse refusal = refuseRestore(changes.image());
-      if (refusal == null) { refusal = FeatureLevelChanges.adopt(manifest.metadata().versions().level(), changes); }
-      if (refusal != null) {
-        return refusal;
+      ControllerResponse rejection = checkClusterIsUnused(changes.image());
+      if (rejection == null) {
+        rejection =
+            FeatureLevelChanges.adoptBackupLevel(manifest.metadata().features().level(), changes);
       }
-      Collection<RestoreOrder> orders = changes.image().backups().orders().values();
+      if (rejection != null) {
+        return rejection;
+      }
+      Collection<RestoreOrder> orders = changes.image().backups().restoreOrders().values();
       changes.add(
           new MetadataRecord.OriginChanged(
-              origin.with(orders.stream().findFirst().orElse(RestoreOrder.NONE), true)));
-      return enter(restore, Phase.CHECKING, changes);
+              origin.withOrder(orders.stream().findFirst().orElse(RestoreOrder.NONE), true)));
+      return enterPhase(restore, Phase.CHECKING, changes);
     };
   }
 
@@ -143,19 +161,19 @@ public final class BackupChanges {
    * Records the result of checking whether the cluster is empty. If it is, the restore continues.
    * Otherwise the restore is abandoned, and writes are no longer blocked.
    */
-  public static MetadataDecision checked(BackupManifest manifest, boolean isEmpty) {
+  public static MetadataDecision completeEmptinessCheck(BackupManifest manifest, boolean isEmpty) {
     return changes -> {
       RestoreState restore = changes.image().backups().restore();
       if (restore.phase() != Phase.CHECKING) {
         return DONE;
       }
-      if (!isEmpty || refuseRestore(changes.image()) != null) {
+      if (!isEmpty || checkClusterIsUnused(changes.image()) != null) {
         return abandonRestore(restore, changes);
       }
       long firstId =
           epochBaseOf(manifest, changes).producerIdAfter(manifest.metadata().nextProducerId());
       changes.add(new MetadataRecord.ProducerIdsGiven(firstId));
-      changes.add(new MetadataRecord.RestoreChanged(restore.in(Phase.CREATING, firstId)));
+      changes.add(new MetadataRecord.RestoreChanged(restore.withPhase(Phase.CREATING, firstId)));
       return DONE;
     };
   }
@@ -165,10 +183,10 @@ public final class BackupChanges {
    * take precedence. An empty topic with the same name is replaced, because restored offsets and
    * transactions refer to topics by ID.
    *
-   * @param voters the number of voters. A topic is created only when this many brokers are
+   * @param voterCount the number of voters. A topic is created only when this many brokers are
    *     registered, or as many as its replication factor if that is lower
    */
-  public static MetadataDecision create(BackupManifest manifest, int voters) {
+  public static MetadataDecision restoreNextBatch(BackupManifest manifest, int voterCount) {
     return changes -> {
       if (changes.image().backups().restore().phase() != Phase.CREATING) {
         return DONE;
@@ -181,17 +199,19 @@ public final class BackupChanges {
         }
         if (!image.topicsById().containsKey(topic.id())
             && !image.deletedTopics().contains(topic.id())) {
-          ControllerResponse refusal =
-              add(manifest, topic, topic.name(), topic.id(), voters, changes);
-          if (refusal != null) {
+          ControllerResponse rejection =
+              createTopic(manifest, topic, topic.name(), topic.id(), voterCount, changes);
+          if (rejection != null) {
             // A rejection must add no records, so first commit what the batch already has.
-return changes.isEmpty() ? refusal : DONE;
+            return changes.isEmpty() ? rejection : DONE;
           }
         }
       }
       if (changes.records().size() >= BATCH_RECORDS) {
-// The batch is full, so some settings may be left for the next one.
-return DONE; } return enter(changes.image().backups().restore(), Phase.FILLING, changes);
+        // The batch is full, so some settings may be left for the next one.
+        return DONE;
+      }
+      return enterPhase(changes.image().backups().restore(), Phase.FILLING, changes);
     };
   }
 
@@ -233,22 +253,22 @@ return DONE; } return enter(changes.image().backups().restore(), Phase.FILLING, 
   }
 
   /** Begins the restore of one topic under a new name. */
-  public static MetadataDecision copy(
-      BackupManifest manifest, RestoreState restore, UUID newId, int voters) {
+  public static MetadataDecision beginTopicRestore(
+      BackupManifest manifest, RestoreState restore, UUID newId, int voterCount) {
     return changes -> {
       MetadataImage image = changes.image();
-      
+
       String name = restore.copy().newName();
-      if (image.backups().isClosed()) {
-        return refuse(
+      if (image.backups().isClosedForRestore()) {
+        return reject(
             ErrorCode.INVALID_REQUEST,
             "tidemark.restore.from must restore the whole cluster first");
       }
-      if (TopicName.problemOf(name) != null) {
-        return refuse(ErrorCode.INVALID_TOPIC_EXCEPTION, "%s", TopicName.problemOf(name));
+      if (TopicName.validationErrorOf(name) != null) {
+        return reject(ErrorCode.INVALID_TOPIC_EXCEPTION, "%s", TopicName.validationErrorOf(name));
       }
       if (image.topicsByName().containsKey(name)) {
-        return refuse(
+        return reject(
             ErrorCode.TOPIC_ALREADY_EXISTS,
             "topic '%s' already exists, and a restore never overwrites data; choose another name",
             name);
@@ -256,55 +276,62 @@ return DONE; } return enter(changes.image().backups().restore(), Phase.FILLING, 
       if (image.topicsById().containsKey(newId)
           || image.deletedTopics().contains(newId)
           || newId.equals(PartitionId.METADATA.topicId())) {
-        return refuse(ErrorCode.INVALID_REQUEST, "topic '%s' was deleted during its restore", name);
+        return reject(ErrorCode.INVALID_REQUEST, "topic '%s' was deleted during its restore", name);
       }
-      TopicImage topic = manifest.metadata().requireTopic(restore.copy().topic()); ControllerResponse refusal = NewPartitions.refuseCount(name, 0, topic.partitions(), image);
-      if (refusal == null) { refusal = add(manifest, topic, name, newId, voters, changes); } if (refusal != null) { return refusal; } return enter(restore, Phase.FILLING, changes);
+      TopicImage topic = manifest.metadata().requireTopic(restore.copy().topic());
+      ControllerResponse rejection = NewPartitions.checkCount(name, 0, topic.partitions(), image);
+      if (rejection == null) {
+        rejection = createTopic(manifest, topic, name, newId, voterCount, changes);
+      }
+      if (rejection != null) {
+        return rejection;
+      }
+      return enterPhase(restore, Phase.FILLING, changes);
     };
   }
 
   /**
    * Creates one of the backup's topics, without leaders. Returns a rejection, or null on success.
    */
-  private static @Nullable ControllerResponse add(
+  private static @Nullable ControllerResponse createTopic(
       BackupManifest manifest,
       TopicImage topic,
       String name,
       UUID id,
-      int voters,
+      int voterCount,
       MetadataBatchBuilder changes) {
     List<PartitionState> states =
         manifest.metadata().partitionsOf(topic.name()).stream()
             .map(manifest.metadata()::requirePartition)
             .toList();
-    int wanted =
+    int wantedReplicas =
         states.stream()
             .mapToInt(PartitionState::replicationFactor)
             .reduce(topic.replicas().wanted(), Math::max);
-    int brokers = changes.image().activeBrokers().size();
-    if (brokers < Math.min(wanted, voters)) {
-      return refuse(
+    int brokerCount = changes.image().activeBrokers().size();
+    if (brokerCount < Math.min(wantedReplicas, voterCount)) {
+      return reject(
           ErrorCode.LEADER_NOT_AVAILABLE,
           "topic '%s' needs %s replicas, but only %s brokers are registered",
           name,
-          Math.min(wanted, voters),
-          brokers);
+          Math.min(wantedReplicas, voterCount),
+          brokerCount);
     }
     NewPartitions partitions =
-        new NewPartitions(name, states.size(), Math.min(wanted, brokers), List.of());
-    ControllerResponse refusal = partitions.refusal(changes.image());
-    if (refusal != null) {
-      return refusal;
+        new NewPartitions(name, states.size(), Math.min(wantedReplicas, brokerCount), List.of());
+    ControllerResponse rejection = partitions.checkReplicas(changes.image());
+    if (rejection != null) {
+      return rejection;
     }
-    TopicImage empty = changes.image().topicsByName().get(name);
-    if (empty != null) {
-      changes.add(new MetadataRecord.TopicDeleted(empty.id()));
+    TopicImage emptyTopic = changes.image().topicsByName().get(name);
+    if (emptyTopic != null) {
+      changes.add(new MetadataRecord.TopicDeleted(emptyTopic.id()));
     }
-    ReplicaCount replicas = new ReplicaCount(partitions.replicationFactor(), wanted);
+    ReplicaCount replicas = new ReplicaCount(partitions.replicationFactor(), wantedReplicas);
     changes.add(
         new MetadataRecord.TopicCreated(name, id, topic.configs(), topic.defaults(), replicas));
     changes.add(new MetadataRecord.TopicRestored(id, /* filling= */ true));
-    List<List<Integer>> placed = partitions.placement(id, changes.image());
+    List<List<Integer>> placed = partitions.placeReplicas(id, changes.image());
     RestoreEpochBase epochBase = epochBaseOf(manifest, changes);
     for (int i = 0; i < placed.size(); i++) {
       int epoch = epochBase.epochAfter(states.get(i).leaderEpoch());
@@ -337,23 +364,25 @@ return DONE; } return enter(changes.image().backups().restore(), Phase.FILLING, 
   public static List<Integer> liveReplicas(PartitionId partition, MetadataImage image) {
     PartitionState state = image.requirePartition(partition);
     return state.replicas().stream()
-        .filter(it -> image.requireBroker(it).eligible() && !state.offline().contains(it))
+        .filter(it -> image.requireBroker(it).isEligible() && !state.offline().contains(it))
         .toList();
   }
 
   /**
    * Elects the first leaders of a restored topic.
    *
-   * @param asked the metadata at the time when the topic's live replicas were asked whether their
-   *     logs are complete. A restart or a failed log changes the metadata, and voids those reports
+   * @param earlierImage the metadata at the time when the topic's live replicas were asked whether
+   *     their logs are complete. A restart or a failed log changes the metadata, and voids those
+   *     reports
    */
-  public static MetadataDecision open(TopicImage topic, MetadataImage asked) {
+  public static MetadataDecision openTopic(TopicImage topic, MetadataImage earlierImage) {
     return changes -> {
       MetadataImage image = changes.image();
-      List<PartitionId> partitions = asked.partitionsOf(topic.name());
-      if (!image.brokers().equals(asked.brokers())
-          || !partitions.stream().allMatch(it -> asked.requirePartition(it).equals(image.partition(it)))) {
-        return CHANGED;
+      List<PartitionId> partitions = earlierImage.partitionsOf(topic.name());
+      if (!image.brokers().equals(earlierImage.brokers())
+          || !partitions.stream()
+              .allMatch(it -> earlierImage.requirePartition(it).equals(image.partition(it)))) {
+        return METADATA_CHANGED;
       }
       changes.add(new MetadataRecord.TopicRestored(topic.id(), /* filling= */ false));
       for (PartitionId id : partitions) {
@@ -363,7 +392,7 @@ return DONE; } return enter(changes.image().backups().restore(), Phase.FILLING, 
           continue;
         }
         Set<Integer> isr = Set.copyOf(liveReplicas(id, image));
-        changes.reelect(id, (election, state) -> Optional.of(election.alter(state, isr, false)));
+        changes.reelect(id, (election, state) -> Optional.of(election.alterIsr(state, isr, false)));
       }
       return DONE;
     };
@@ -371,15 +400,15 @@ return DONE; } return enter(changes.image().backups().restore(), Phase.FILLING, 
 
   /**
    * Ends a restore whose topics all have leaders, or were deleted. Paused work resumes only with
-   * {@link #finish}.
+   * {@link #finishRestore}.
    */
-  public static MetadataDecision opened() {
+  public static MetadataDecision markRestoreOpen() {
     return changes -> {
       BackupsImage before = changes.image().backups();
       if (before.restore().phase() != Phase.FILLING) {
         return DONE;
       }
-      return enter(before.restore(), Phase.OPEN, changes);
+      return enterPhase(before.restore(), Phase.OPEN, changes);
     };
   }
 
@@ -387,31 +416,44 @@ return DONE; } return enter(changes.image().backups().restore(), Phase.FILLING, 
    * Cancels a restore. A partly restored single topic is deleted, whereas a partly restored cluster
    * stays closed to clients.
    */
-  public static MetadataDecision cancel() {
+  public static MetadataDecision cancelRestore() {
     return changes -> {
       BackupsImage before = changes.image().backups();
       RestoreState restore = before.restore();
       if (!restore.running()) {
-        if (before.isClosed()) { return refuse(ErrorCode.INVALID_REQUEST, "the restore has not begun; restart the nodes without tidemark.restore.from"); } return DONE;
+        if (before.isClosedForRestore()) {
+          return reject(
+              ErrorCode.INVALID_REQUEST,
+              "the restore has not begun; restart the nodes without tidemark.restore.from");
+        }
+        return DONE;
       }
-      if (restore.whole()) {
+      if (restore.coversWholeCluster()) {
         // Until the cluster is known to be empty, it may have data of its own, so unblock its
         // writes instead of leaving it closed.
-        if (restore.phase() == Phase.CHECKING && !before.isClosed()) { return abandonRestore(restore, changes); } return enter(restore, Phase.CANCELLED, changes);
+        if (restore.phase() == Phase.CHECKING && !before.isClosedForRestore()) {
+          return abandonRestore(restore, changes);
+        }
+        return enterPhase(restore, Phase.CANCELLED, changes);
       }
-      before.topics().keySet().stream()
-          .filter(before::fills)
+      before.restoredTopics().keySet().stream()
+          .filter(before::isDownloading)
           .forEach(it -> changes.add(new MetadataRecord.TopicDeleted(it)));
-      return enter(
-          restore, changes.image().backups().topics().isEmpty() ? Phase.NONE : Phase.OPEN, changes);
+      return enterPhase(
+          restore,
+          changes.image().backups().restoredTopics().isEmpty() ? Phase.NONE : Phase.OPEN,
+          changes);
     };
   }
 
-  /** Handles the operator's request to resume the work that a restore has paused, such as timers and retention. It is rejected while the restore is incomplete. */
-  public static ControllerResponse finish(MetadataBatchBuilder changes) {
+  /**
+   * Handles the operator's request to resume the work that a restore has paused, such as timers and
+   * retention. It is rejected while the restore is incomplete.
+   */
+  public static ControllerResponse finishRestore(MetadataBatchBuilder changes) {
     RestoreState restore = changes.image().backups().restore();
-    if (restore.running() || changes.image().backups().isClosed()) {
-      return refuse(
+    if (restore.running() || changes.image().backups().isClosedForRestore()) {
+      return reject(
           ErrorCode.INVALID_REQUEST,
           "%s",
           restore.cancelled()
@@ -420,17 +462,25 @@ return DONE; } return enter(changes.image().backups().restore(), Phase.FILLING, 
     }
     RestoreOrigin origin = changes.image().backups().origin();
     if (origin.paused()) {
-      changes.add(new MetadataRecord.OriginChanged(origin.with(origin.order(), false)));
+      changes.add(new MetadataRecord.OriginChanged(origin.withOrder(origin.order(), false)));
     }
-    if (restore.phase() == Phase.NONE) { return DONE; } return enter(restore, Phase.NONE, changes); }
+    if (restore.phase() == Phase.NONE) {
+      return DONE;
+    }
+    return enterPhase(restore, Phase.NONE, changes);
+  }
 
-/** Gives up a restore that has not created anything yet, which unblocks the cluster's writes. */
-private static ControllerResponse abandonRestore(RestoreState restore, MetadataBatchBuilder changes) { changes.add(new MetadataRecord.OriginChanged(RestoreOrigin.NONE)); return enter(restore, Phase.NONE, changes); }
+  /** Gives up a restore that has not created anything yet, which unblocks the cluster's writes. */
+  private static ControllerResponse abandonRestore(
+      RestoreState restore, MetadataBatchBuilder changes) {
+    changes.add(new MetadataRecord.OriginChanged(RestoreOrigin.NONE));
+    return enterPhase(restore, Phase.NONE, changes);
+  }
 
-  private static ControllerResponse enter(
+  private static ControllerResponse enterPhase(
       RestoreState restore, Phase phase, MetadataBatchBuilder changes) {
     long fencedBelow = changes.image().backups().restore().fencedBelow();
-    changes.add(new MetadataRecord.RestoreChanged(restore.in(phase, fencedBelow)));
+    changes.add(new MetadataRecord.RestoreChanged(restore.withPhase(phase, fencedBelow)));
     return DONE;
   }
 }

@@ -54,21 +54,23 @@ public final class ForcedQuorumRecovery {
    *
    * @param wallClockMs the current time in ms since 1970
    */
-  public static long nextGeneration(long known, long wallClockMs) {
-    return Math.max(known + 1, wallClockMs);
+  public static long nextGeneration(long highestKnownGeneration, long wallClockMs) {
+    return Math.max(highestKnownGeneration + 1, wallClockMs);
   }
 
   /**
-   * Creates the snapshot that replaces the survivor's metadata log, and that lists the survivor as the only voter.
+   * Creates the snapshot that replaces the survivor's metadata log, and that lists the survivor as
+   * the only voter.
    *
    * @param image the metadata of the whole log
    */
-  public static QuorumLogSnapshot snapshot(LogState log, MetadataImage image, Voter survivor) {
+  public static QuorumLogSnapshot createSnapshot(
+      LogState log, MetadataImage image, Voter survivor) {
     return new QuorumLogSnapshot(
         log.endOffset() + OFFSET_LEAP,
         Math.max(log.lastEpoch(), EpochLimits.isDamaged(log) ? 0 : log.vote().epoch()) + EPOCH_LEAP,
         List.of(survivor),
-        MetadataSnapshotCodec.of(recover(image, log.voters(), survivor.id())));
+        MetadataSnapshotCodec.encode(recover(image, log.voters(), survivor.id())));
   }
 
   /**
@@ -76,76 +78,88 @@ public final class ForcedQuorumRecovery {
    * starts like a restored cluster, with timers, external calls and jobs paused, because the
    * original runs the same ones.
    */
-  public static MetadataImage forked(MetadataImage image, UUID cluster) {
+  public static MetadataImage fork(MetadataImage image, UUID cluster) {
     MetadataBatchBuilder changes = new MetadataBatchBuilder(image);
     changes.add(new MetadataRecord.ClusterNamed(cluster));
     changes.add(new MetadataRecord.BackupsChanged(BackupStatus.OFF));
     // Clear the restore history, so that a later restore does not mistake the fork for the
     // successor of the clusters from which the original was restored.
-    changes.add(new MetadataRecord.OriginChanged(RestoreOrigin.NONE.with(RestoreOrder.NONE, true)));
+    changes.add(
+        new MetadataRecord.OriginChanged(RestoreOrigin.NONE.withOrder(RestoreOrder.NONE, true)));
     changes.add(new MetadataRecord.StoreWriterChanged(StoreOwnership.NONE));
     return changes.image();
   }
 
-  /** Returns the metadata with which the rebuilt quorum starts: all brokers are fenced, the lost voters are marked for replacement, and no partition has a leader or in-sync replicas. */
+  /**
+   * Returns the metadata with which the rebuilt quorum starts: all brokers are fenced, the lost
+   * voters are marked for replacement, and no partition has a leader or in-sync replicas.
+   */
   public static MetadataImage recover(MetadataImage image, List<Voter> voters, int survivor) {
     MetadataBatchBuilder changes = new MetadataBatchBuilder(image);
     changes.add(new MetadataRecord.QuorumRecovered(survivor));
-    BackupChanges.writer(
-            it -> it.recovered(RegisteredBroker.addressHashes(image.brokers().values())))
+    BackupChanges.updateStoreOwnership(
+            it -> it.afterQuorumRecovery(RegisteredBroker.addressHashes(image.brokers().values())))
         .decide(changes);
     changes.add(new MetadataRecord.ProducerIdsGiven(image.nextProducerId() + OFFSET_LEAP));
     for (RegisteredBroker broker : image.brokers().values()) {
       changes.add(new MetadataRecord.BrokerFenced(broker.id(), broker.epoch(), true));
     }
-    changes.changeNode(survivor, node -> node.takingVoteOf(NodeState.NOBODY));
+    changes.changeNode(survivor, node -> node.replacingVoter(NodeState.NOBODY));
     // Mark the lost voters for replacement, so that the quorum regains its size with nodes that
     // have the same IDs, or else with other nodes.
-    List<Integer> lost =
+    List<Integer> lostVoters =
         new ArrayList<>(
             voters.stream().map(Voter::id).filter(image.brokers()::containsKey).toList());
-    if (!lost.remove((Integer) survivor) && !lost.isEmpty()) {
-      changes.changeNode(lost.remove(0), node -> node.withLost(true));
+    if (!lostVoters.remove((Integer) survivor) && !lostVoters.isEmpty()) {
+      changes.changeNode(lostVoters.remove(0), node -> node.withLost(true));
     }
-    lost.forEach(id -> changes.changeNode(id, node -> node.withLost(true).takingVoteOf(id)));
+    lostVoters.forEach(
+        id -> changes.changeNode(id, node -> node.withLost(true).replacingVoter(id)));
     image
         .partitions()
         .forEach(
             (id, state) ->
                 changes.add(
                     new MetadataRecord.PartitionChanged(
-                        id, distrusted(state, hasKeptUp(survivor, id, image)))));
+                        id, resetPartition(state, hasKeptUp(survivor, id, image)))));
     return changes.image();
   }
 
-  /** Returns whether the survivor's replica is believed to have kept up with the partition. Only then does an empty log on the survivor mean that the partition had no records. */
+  /**
+   * Returns whether the survivor's replica is believed to have kept up with the partition. Only
+   * then does an empty log on the survivor mean that the partition had no records.
+   */
   private static boolean hasKeptUp(int survivor, PartitionId id, MetadataImage image) {
     PartitionState state = image.requirePartition(id);
     if (PartitionLeaderElection.awaitsRecovery(state)) {
       return survivor == image.nodes().survivor() && !state.recovering();
     }
     if (state.isr().isEmpty() && state.elr().isEmpty()) {
-      return image.backups().fills(id.topicId());
+      return image.backups().isDownloading(id.topicId());
     }
     RegisteredBroker broker = image.requireBroker(survivor);
     boolean hasLeft =
         (broker.shuttingDown() || broker.expired()) && !state.adding().contains(survivor);
-    return hasLeft || state.isComplete(survivor);
+    return hasLeft || state.hasAllCommittedRecords(survivor);
   }
 
   /**
    * Handles a node that has started without its log of the partition. If it is the survivor, its
    * empty log no longer counts as proof that the partition had no records.
    */
-  public static void logLost(int brokerId, PartitionId id, MetadataBatchBuilder changes) {
+  public static void handleLostLog(int brokerId, PartitionId id, MetadataBatchBuilder changes) {
     if (brokerId == changes.image().nodes().survivor()
         && PartitionLeaderElection.awaitsRecovery(changes.image().requirePartition(id))) {
-      changes.reelect(id, (election, state) -> Optional.of(election.alter(state, Set.of(), true)));
+      changes.reelect(
+          id, (election, state) -> Optional.of(election.alterIsr(state, Set.of(), true)));
     }
   }
 
-  /** Returns the partition's state after a forced recovery, without a leader, ISR or ELR, and with epochs that have jumped ahead. */
-  private static PartitionState distrusted(PartitionState state, boolean survivorHasKeptUp) {
+  /**
+   * Returns the partition's state after a forced recovery, without a leader, ISR or ELR, and with
+   * epochs that have jumped ahead.
+   */
+  private static PartitionState resetPartition(PartitionState state, boolean survivorHasKeptUp) {
     int epoch = state.leaderEpoch() + EPOCH_LEAP;
     return new PartitionState(
         state.replicas(),
@@ -158,7 +172,7 @@ public final class ForcedQuorumRecovery {
         state.adding(),
         state.removing(),
         state.offline(),
-        PartitionLeaderElection.EPOCH_TO_COME,
+        PartitionLeaderElection.PENDING_RECOVERY_EPOCH,
         state.pinned(),
         List.of(),
         /* provisional= */ false);

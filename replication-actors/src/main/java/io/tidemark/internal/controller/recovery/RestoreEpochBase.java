@@ -1,6 +1,7 @@
 package io.tidemark.internal.controller.recovery;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import java.time.Instant;
 
 /**
@@ -18,15 +19,15 @@ record RestoreEpochBase(long backupMs, long restoreMs) {
    * The minimum increase of an epoch. It covers the elections since the backup even if the clocks
    * are wrong.
    */
-  private static final int MIN_EPOCHS = 1 << 20;
+  private static final int MIN_EPOCH_INCREASE = 1 << 20;
 
   /**
-   * The highest epoch that is derived from the clock. It keeps a clock that is far ahead from using up more than half of all epochs. A correct clock
-   * reaches this limit in 2060.
+   * The highest epoch that is derived from the clock. It keeps a clock that is far ahead from using
+   * up more than half of all epochs. A correct clock reaches this limit in 2060.
    */
   private static final int MAX_EPOCH_BY_CLOCK = 1 << 30;
 
-  private static final long FIRST_MS = Instant.parse("2026-01-01T00:00:00Z").toEpochMilli();
+  private static final long CLOCK_ORIGIN_MS = Instant.parse("2026-01-01T00:00:00Z").toEpochMilli();
   private static final int PRODUCER_IDS_PER_SECOND = 1 << 12;
 
   /**
@@ -34,21 +35,24 @@ record RestoreEpochBase(long backupMs, long restoreMs) {
    * than a partition has.
    */
   int epochAfter(int inBackup) {
-    return Math.toIntExact(after(inBackup, 1));
+    return Math.toIntExact(firstValueAfter(inBackup, 1));
   }
 
   /** Returns the first producer ID after the restore, given the next unused ID in the backup. */
   long producerIdAfter(long inBackup) {
-    return after(inBackup, PRODUCER_IDS_PER_SECOND);
+    return firstValueAfter(inBackup, PRODUCER_IDS_PER_SECOND);
   }
 
-  /** Returns a value above any that a counter can have reached since the backup, if it rises by at most {@code perSecond} each second. */
-  private long after(long inBackup, long perSecond) {
-    long least = inBackup + MIN_EPOCHS * perSecond;
-    long byClock = MILLISECONDS.toSeconds(restoreMs - FIRST_MS) * perSecond;
+  /**
+   * Returns a value above any that a counter can have reached since the backup, if it rises by at
+   * most {@code perSecond} each second.
+   */
+  private long firstValueAfter(long inBackup, long perSecond) {
+    long min = inBackup + MIN_EPOCH_INCREASE * perSecond;
+    long byClock = MILLISECONDS.toSeconds(restoreMs - CLOCK_ORIGIN_MS) * perSecond;
     // Soon after an earlier restore, the minimum exceeds the value derived from the clock. Adding
     // the backup's age keeps two restores of the same backup from getting the same value.
-    long byAge = least + MILLISECONDS.toSeconds(restoreMs - backupMs) * perSecond;
-    return Math.max(least, Math.min(Math.max(byClock, byAge), MAX_EPOCH_BY_CLOCK * perSecond));
+    long byAge = min + MILLISECONDS.toSeconds(restoreMs - backupMs) * perSecond;
+    return Math.max(min, Math.min(Math.max(byClock, byAge), MAX_EPOCH_BY_CLOCK * perSecond));
   }
 }

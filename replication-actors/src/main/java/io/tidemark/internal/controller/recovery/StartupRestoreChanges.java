@@ -1,7 +1,6 @@
 package io.tidemark.internal.controller.recovery;
 
-import org.jspecify.annotations.Nullable;
-import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+import static io.tidemark.internal.controller.decision.ControllerRejections.reject;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.config.FeatureLevelChanges;
@@ -17,6 +16,7 @@ import io.tidemark.internal.protocol.metadata.RestoreState;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Makes the controller of a new cluster reject requests such as topic creation until the restore
@@ -32,7 +32,7 @@ public final class StartupRestoreChanges {
    * The requests that must wait for the restore, because they would write data or return results
    * from the empty cluster.
    */
-  private static final Set<Class<?>> WAITING =
+  private static final Set<Class<?>> BLOCKED_REQUESTS =
       Set.of(
           ControllerRequest.CreateTopic.class,
           ControllerRequest.CreateInternalTopic.class,
@@ -44,11 +44,11 @@ public final class StartupRestoreChanges {
           ControllerRequest.AlterAcls.class,
           ControllerRequest.ListAcls.class);
 
-  private final Set<Integer> heard = new HashSet<>();
-  private final long activatedAt;
+  private final Set<Integer> votersWithoutRestore = new HashSet<>();
+  private final long activatedAtNanos;
 
-  public StartupRestoreChanges(long now) {
-    this.activatedAt = now;
+  public StartupRestoreChanges(long nowNanos) {
+    this.activatedAtNanos = nowNanos;
   }
 
   /**
@@ -56,49 +56,56 @@ public final class StartupRestoreChanges {
    * null. The restore settings may be on only one voter. A node without them therefore cannot be
    * the first to register until all voters have asked to register, or ten seconds have passed.
    */
-  public @Nullable ControllerResponse refusalAtFirstStart(
-      ControllerRequest request, MetadataImage committed, List<Voter> voters, long now) {
+  public @Nullable ControllerResponse checkRequestAtFirstStart(
+      ControllerRequest request, MetadataImage committed, List<Voter> voters, long nowNanos) {
     if (!committed.brokers().isEmpty()) {
       return null;
     }
-    boolean waits = WAITING.contains(request.getClass());
+    boolean waits = BLOCKED_REQUESTS.contains(request.getClass());
     if (request instanceof ControllerRequest.RegisterBroker node) {
       List<Integer> ids = voters.stream().map(Voter::id).toList();
       boolean hasNoOrder = RestoreOrder.NONE.equals(node.restore());
       if (hasNoOrder && ids.contains(node.brokerId())) {
-        heard.add(node.brokerId());
+        votersWithoutRestore.add(node.brokerId());
       }
       waits =
           hasNoOrder
-              && !heard.containsAll(ids)
-              && now - activatedAt < FeatureLevelChanges.FIRST_NODES_NANOS;
+              && !votersWithoutRestore.containsAll(ids)
+              && nowNanos - activatedAtNanos
+                  < FeatureLevelChanges.FIRST_REGISTRATIONS_TIMEOUT_NANOS;
     }
     return waits
-        ? refuse(ErrorCode.LEADER_NOT_AVAILABLE, "the new cluster waits for its voters; try again")
+        ? reject(ErrorCode.LEADER_NOT_AVAILABLE, "the new cluster waits for its voters; try again")
         : null;
   }
 
   /** Returns a rejection if the request must wait for the restore, and otherwise null. */
-  public static @Nullable ControllerResponse refusal(ControllerRequest request, MetadataImage image) {
-    if (!image.backups().isClosed() || !WAITING.contains(request.getClass())) { return null; }
-if (image.backups().restore().cancelled()) { return refuse(ErrorCode.RESTORING, "%s", RestoreState.CANCELLED_TEXT); }
-return refuse(ErrorCode.RESTORING, "the cluster is being restored; try again");
+  public static @Nullable ControllerResponse checkRequest(
+      ControllerRequest request, MetadataImage image) {
+    if (!image.backups().isClosedForRestore() || !BLOCKED_REQUESTS.contains(request.getClass())) {
+      return null;
+    }
+    if (image.backups().restore().cancelled()) {
+      return reject(ErrorCode.RESTORING, "%s", RestoreState.CANCELLED_TEXT);
+    }
+    return reject(ErrorCode.RESTORING, "the cluster is being restored; try again");
   }
 
   /**
    * Records the restore settings with which a node has registered, so that a restart can correct or
    * remove them. They are ignored while a restore runs, and in a cluster that already has data.
    */
-  public static void set(int brokerId, RestoreOrder order, MetadataBatchBuilder changes) {
+  public static void recordRestoreOrder(
+      int brokerId, RestoreOrder order, MetadataBatchBuilder changes) {
     MetadataImage image = changes.image();
     BackupsImage backups = image.backups();
     boolean isNew =
         image.topicsById().isEmpty()
             && image.deletedTopics().isEmpty()
             && image.nextProducerId() == 0;
-    if ((isNew || backups.isClosed())
+    if ((isNew || backups.isClosedForRestore())
         && !backups.restore().running()
-        && !order.equals(backups.orders().getOrDefault(brokerId, RestoreOrder.NONE))) {
+        && !order.equals(backups.restoreOrders().getOrDefault(brokerId, RestoreOrder.NONE))) {
       changes.add(new MetadataRecord.RestoreOrdered(brokerId, order));
     }
   }

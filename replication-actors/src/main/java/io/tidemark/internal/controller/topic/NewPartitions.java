@@ -1,7 +1,6 @@
 package io.tidemark.internal.controller.topic;
 
-import org.jspecify.annotations.Nullable;
-import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+import static io.tidemark.internal.controller.decision.ControllerRejections.reject;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
@@ -23,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Validates and creates the partitions that the controller adds to a new or existing topic. It
@@ -41,28 +41,33 @@ public record NewPartitions(
    * The cluster-wide limit on partitions. It bounds the single metadata batch that changes all
    * partitions of a failed broker.
    */
-  public static final int MAX_PARTITIONS_IN_ALL = 10_000;
+  public static final int MAX_PARTITIONS_PER_CLUSTER = 10_000;
 
-  /** Checks that a topic may grow from {@code present} to {@code total} partitions, given the limits per topic and per cluster. Returns a rejection, or null if it may. */
-  public static @Nullable Failed refuseCount(String topic, int present, int total, MetadataImage image) {
-    if (total <= present || total > MAX_PARTITIONS) {
-      return refuse(
+  /**
+   * Checks that a topic may grow from {@code current} to {@code total} partitions, given the limits
+   * per topic and per cluster. Returns a rejection, or null if it may.
+   */
+  public static @Nullable Failed checkCount(
+      String topic, int current, int total, MetadataImage image) {
+    if (total <= current || total > MAX_PARTITIONS) {
+      return reject(
           ErrorCode.INVALID_PARTITIONS,
           "topic '%s' cannot have %s partitions; allowed: %s to %s",
           topic,
           total,
-          present + 1,
+          current + 1,
           MAX_PARTITIONS);
     }
-    int room = MAX_PARTITIONS_IN_ALL - (total - present);
-    if (image.partitions().size() > room && ofApplications(image) > room) {
-      return refuse(
+    int maxExisting = MAX_PARTITIONS_PER_CLUSTER - (total - current);
+    if (image.partitions().size() > maxExisting
+        && countApplicationPartitions(image) > maxExisting) {
+      return reject(
           ErrorCode.INVALID_PARTITIONS,
           "topic '%s' cannot have %s partitions: the limit for all topics together is %s, and %s exist already",
           topic,
           total,
-          MAX_PARTITIONS_IN_ALL,
-          ofApplications(image));
+          MAX_PARTITIONS_PER_CLUSTER,
+          countApplicationPartitions(image));
     }
     return null;
   }
@@ -71,25 +76,28 @@ public record NewPartitions(
    * Counts the partitions to which the cluster-wide limit applies. Internal topics are excluded, so
    * that the limit does not depend on when they are created.
    */
-  public static int ofApplications(MetadataImage image) {
+  public static int countApplicationPartitions(MetadataImage image) {
     return image.topicsById().values().stream()
         .filter(topic -> !TopicName.isInternal(topic.name()))
         .mapToInt(TopicImage::partitions)
         .sum();
   }
 
-  /** Checks that the active brokers can host these partitions. Returns a rejection, or null if they can. */
-  public @Nullable Failed refusal(MetadataImage image) {
+  /**
+   * Checks that the active brokers can host these partitions. Returns a rejection, or null if they
+   * can.
+   */
+  public @Nullable Failed checkReplicas(MetadataImage image) {
     Map<Integer, RegisteredBroker> brokers = new TreeMap<>();
     image.activeBrokers().forEach(broker -> brokers.put(broker.id(), broker));
-    if (brokers.values().stream().noneMatch(RegisteredBroker::eligible)) {
-      return refuse(
+    if (brokers.values().stream().noneMatch(RegisteredBroker::isEligible)) {
+      return reject(
           ErrorCode.LEADER_NOT_AVAILABLE,
           "topic '%s': no broker is available for its replicas; try again",
           topic);
     }
     if (replicationFactor < 1 || replicationFactor > brokers.size()) {
-      return refuse(
+      return reject(
           ErrorCode.INVALID_REPLICATION_FACTOR,
           "topic '%s' cannot have replication factor %s; allowed: 1 to the number of active brokers, %s so far",
           topic,
@@ -97,7 +105,7 @@ public record NewPartitions(
           brokers.size());
     }
     if (!assignment.isEmpty() && assignment.size() != count) {
-      return refuse(
+      return reject(
           ErrorCode.INVALID_REPLICA_ASSIGNMENT,
           "topic '%s' gets %s partitions, but the assignment has %s",
           topic,
@@ -108,8 +116,8 @@ public record NewPartitions(
       if (replicas.size() != replicationFactor
           || new HashSet<>(replicas).size() < replicas.size()
           || !brokers.keySet().containsAll(replicas)
-          || replicas.stream().map(brokers::get).noneMatch(RegisteredBroker::eligible)) {
-        return refuse(
+          || replicas.stream().map(brokers::get).noneMatch(RegisteredBroker::isEligible)) {
+        return reject(
             ErrorCode.INVALID_REPLICA_ASSIGNMENT,
             "topic '%s' cannot have a partition on %.200s; allowed: %s different brokers of %s, of which one runs",
             topic,
@@ -122,26 +130,29 @@ public record NewPartitions(
   }
 
   /**
-   * Adds the records that create these partitions, with their first leaders. The topic must already exist in the batch's metadata.
+   * Adds the records that create these partitions, with their first leaders. The topic must already
+   * exist in the batch's metadata.
    *
-   * @param required a broker that gets a replica of each partition if it can host replicas, or {@link #ANY_BROKER}
+   * @param requiredBroker a broker that gets a replica of each partition if it can host replicas,
+   *     or {@link #ANY_BROKER}
    */
-  void addTo(MetadataBatchBuilder changes, int required) {
+  void addTo(MetadataBatchBuilder changes, int requiredBroker) {
     MetadataImage image = changes.image();
-    TopicImage known = image.requireTopic(topic);
-    PartitionLeaderElection election = new PartitionLeaderElection(image.brokers(), known.config());
+    TopicImage topicImage = image.requireTopic(topic);
+    PartitionLeaderElection election =
+        new PartitionLeaderElection(image.brokers(), topicImage.config());
     PartitionLeaderElection withoutRejoining =
-        new PartitionLeaderElection(withRejoiningBrokersFenced(image), known.config());
+        new PartitionLeaderElection(withRejoiningBrokersFenced(image), topicImage.config());
     boolean isPinned = !assignment.isEmpty();
-    int next = known.partitions();
+    int nextPartition = topicImage.partitions();
     for (List<Integer> replicas :
-        assignment.isEmpty() ? placement(known.id(), image) : assignment) {
-      List<Integer> placed = including(required, replicas, image);
-      PartitionState state = withoutRejoining.create(placed, isPinned);
+        assignment.isEmpty() ? placeReplicas(topicImage.id(), image) : assignment) {
+      List<Integer> placed = withRequiredBroker(requiredBroker, replicas, image);
+      PartitionState state = withoutRejoining.initialState(placed, isPinned);
       if (state.isr().isEmpty()) {
-        state = election.create(placed, isPinned);
+        state = election.initialState(placed, isPinned);
       }
-      changes.add(new PartitionChanged(new PartitionId(known.id(), next++), state));
+      changes.add(new PartitionChanged(new PartitionId(topicImage.id(), nextPartition++), state));
     }
   }
 
@@ -160,14 +171,19 @@ public record NewPartitions(
     return brokers;
   }
 
-  /** Returns whether the broker has restarted and is not back in the Akka cluster: it is no recognized member, and has replicas but none in sync. A broker of a new cluster does not count, so that the first leaders are spread evenly. */
+  /**
+   * Returns whether the broker has restarted and is not back in the Akka cluster: it is no
+   * recognized member, and has replicas but none in sync. A broker of a new cluster does not count,
+   * so that the first leaders are spread evenly.
+   */
   private static boolean isRejoining(RegisteredBroker broker, MetadataImage image) {
-    if (image.nodes().recognized().hasMember(broker.uid())) {
+    if (image.nodes().recognizedCluster().hasMember(broker.uid())) {
       return false;
     }
     List<PartitionId> replicas = image.partitionsOn(broker.id());
     return !replicas.isEmpty()
-        && replicas.stream().noneMatch(it -> image.requirePartition(it).isr().contains(broker.id()));
+        && replicas.stream()
+            .noneMatch(it -> image.requirePartition(it).isr().contains(broker.id()));
   }
 
   /**
@@ -175,11 +191,12 @@ public record NewPartitions(
    * replica. It replaces a replica in its own rack, which preserves the spread over racks, or else
    * the last replica.
    */
-  private List<Integer> including(int required, List<Integer> replicas, MetadataImage image) {
-    RegisteredBroker broker = image.brokers().get(required);
+  private List<Integer> withRequiredBroker(
+      int requiredBroker, List<Integer> replicas, MetadataImage image) {
+    RegisteredBroker broker = image.brokers().get(requiredBroker);
     if (broker == null
-        || replicas.contains(required)
-        || !broker.eligible()
+        || replicas.contains(requiredBroker)
+        || !broker.isEligible()
         || !candidates(image).contains(broker)) {
       return replicas;
     }
@@ -188,16 +205,20 @@ public record NewPartitions(
             .filter(it -> image.requireBroker(it).rack().equals(broker.rack()))
             .reduce((earlier, later) -> later)
             .orElse(replicas.get(replicas.size() - 1));
-    return NodeReplicaCounts.replaced(replicas, replaced, required);
+    return NodeReplicaCounts.replaced(replicas, replaced, requiredBroker);
   }
 
-  /** Chooses the brokers for each new partition, with the preferred leader first. The topic's random ID serves as the seed, so that the controller stays deterministic. */
-  public List<List<Integer>> placement(UUID topicId, MetadataImage image) {
+  /**
+   * Chooses the brokers for each new partition, with the preferred leader first. The topic's random
+   * ID serves as the seed, so that the controller stays deterministic.
+   */
+  public List<List<Integer>> placeReplicas(UUID topicId, MetadataImage image) {
     ReplicaPlacement placement = new ReplicaPlacement(candidates(image));
 
-    int toss = Long.hashCode(topicId.getLeastSignificantBits());
+    int tieBreaker = Long.hashCode(topicId.getLeastSignificantBits());
     int shift = Long.hashCode(topicId.getMostSignificantBits());
-    int start = placement.fewestLeaderships(image.preferredLeaders(), replicationFactor, toss);
+    int start =
+        placement.firstLeaderPosition(image.preferredLeaders(), replicationFactor, tieBreaker);
     return placement.place(count, replicationFactor, start, shift);
   }
 
@@ -206,10 +227,12 @@ public record NewPartitions(
    * long as enough others are running.
    */
   private List<RegisteredBroker> candidates(MetadataImage image) {
-    List<RegisteredBroker> withRoom =
+    List<RegisteredBroker> withDiskSpace =
         image.activeBrokers().stream()
-            .filter(it -> it.eligible() && image.nodes().of(it.id()).disk() != NodeState.Disk.FULL)
+            .filter(
+                it ->
+                    it.isEligible() && image.nodes().stateOf(it.id()).disk() != NodeState.Disk.FULL)
             .toList();
-    return withRoom.size() >= replicationFactor ? withRoom : image.activeBrokers();
+    return withDiskSpace.size() >= replicationFactor ? withDiskSpace : image.activeBrokers();
   }
 }

@@ -1,7 +1,6 @@
 package io.tidemark.internal.controller.topic;
 
-import org.jspecify.annotations.Nullable;
-import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+import static io.tidemark.internal.controller.decision.ControllerRejections.reject;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
@@ -23,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Manages the topics that store replicated state machines and the entity journal, on the active
@@ -35,7 +35,10 @@ import java.util.UUID;
 public final class StateTopicChanges {
   private static final ControllerResponse DONE = new ControllerResponse.Done(ErrorCode.NONE);
 
-  /** The default settings of these topics. They replace the configured topic defaults, which could delete state or block its writes. */
+  /**
+   * The default settings of these topics. They replace the configured topic defaults, which could
+   * delete state or block its writes.
+   */
   private static final Map<String, String> DEFAULTS =
       Map.of(
           TopicConfig.MIN_INSYNC_REPLICAS, "2",
@@ -51,22 +54,25 @@ public final class StateTopicChanges {
 
   private StateTopicChanges() {}
 
-  /** Records that a node runs a state machine type or the journal, and creates its topic if necessary. */
-  public static ControllerResponse host(HostState request, MetadataBatchBuilder changes) {
+  /**
+   * Records that a node runs a state machine type or the journal, and creates its topic if
+   * necessary.
+   */
+  public static ControllerResponse registerHost(HostState request, MetadataBatchBuilder changes) {
     MetadataImage image = changes.image();
     String name = request.topic().name();
     Host host = request.host();
     if (!image.isRegistered(host)) {
-      return refuse(
+      return reject(
           ErrorCode.STALE_BROKER_EPOCH,
           "this process of node %s is not registered",
           host.brokerId());
     }
-    if (image.backups().restore().seals()) {
-      return refuse(ErrorCode.LEADER_NOT_AVAILABLE, "the cluster is being restored; try again");
+    if (image.backups().restore().blocksWrites()) {
+      return reject(ErrorCode.LEADER_NOT_AVAILABLE, "the cluster is being restored; try again");
     }
     if (!image.topicsByName().containsKey(name)) {
-      ControllerResponse created = create(request, changes);
+      ControllerResponse created = createTopic(request, changes);
       if (created.error() != ErrorCode.NONE) {
         return created;
       }
@@ -79,8 +85,9 @@ public final class StateTopicChanges {
       StateMachineHosts after =
           new StateMachineHosts(before.removals(), newer(before.newest(), host.retention()), hosts);
       changes.add(new MetadataRecord.HostingChanged(name, after));
-      if (TopicName.isOfMachines(name)) {
-        keepEvents(changes.image().requireTopic(name), after.retention().eventsMs(), changes);
+      if (TopicName.isStateMachineTopic(name)) {
+        setEventRetention(
+            changes.image().requireTopic(name), after.retention().eventsMs(), changes);
       }
     }
     return DONE;
@@ -99,7 +106,10 @@ public final class StateTopicChanges {
         .toList();
   }
 
-  /** Returns the declaration with the higher version, or the longer retention times of both if their versions are equal. */
+  /**
+   * Returns the declaration with the higher version, or the longer retention times of both if their
+   * versions are equal.
+   */
   private static DeclaredRetention newer(DeclaredRetention one, DeclaredRetention other) {
     if (one.version() == other.version()) {
       return one.max(other);
@@ -107,38 +117,47 @@ public final class StateTopicChanges {
     return one.version() > other.version() ? one : other;
   }
 
-  private static ControllerResponse create(HostState request, MetadataBatchBuilder changes) {
-    CreateTopic asked = request.topic();
-    Map<String, String> defaults = new TreeMap<>(asked.configs());
+  private static ControllerResponse createTopic(HostState request, MetadataBatchBuilder changes) {
+    CreateTopic requestedTopic = request.topic();
+    Map<String, String> defaults = new TreeMap<>(requestedTopic.configs());
     defaults.putAll(DEFAULTS);
     // A state machine topic needs replicas on the requesting node, which may be the only one that
     // runs the type. The journal runs on every node as soon as its topic exists.
-    int required =
-        TopicName.isOfMachines(asked.name()) ? request.host().brokerId() : NewPartitions.ANY_BROKER;
+    int requiredBroker =
+        TopicName.isStateMachineTopic(requestedTopic.name())
+            ? request.host().brokerId()
+            : NewPartitions.ANY_BROKER;
     return TopicCreation.create(
         new CreateTopic(
-                asked.topicId(),
-                asked.name(),
-                asked.partitions(),
-                asked.replicationFactor(),
+                requestedTopic.topicId(),
+                requestedTopic.name(),
+                requestedTopic.partitions(),
+                requestedTopic.replicationFactor(),
                 Map.of())
-            .growingTo(ReplicaCount.SAFE),
+            .withWantedReplicas(ReplicaCount.MIN_FAULT_TOLERANT),
         defaults,
-        required,
+        requiredBroker,
         changes);
   }
 
-  /** Sets the topic's minimum compaction lag, so that events are kept for at least the given time. */
-  private static void keepEvents(TopicImage topic, long ms, MetadataBatchBuilder changes) {
+  /**
+   * Sets the topic's minimum compaction lag, so that events are kept for at least the given time.
+   */
+  private static void setEventRetention(
+      TopicImage topic, long retentionMs, MetadataBatchBuilder changes) {
     Map<String, String> configs = new TreeMap<>(topic.configs());
-    configs.put(TopicConfig.MIN_COMPACTION_LAG, String.valueOf(ms));
+    configs.put(TopicConfig.MIN_COMPACTION_LAG, String.valueOf(retentionMs));
     if (!configs.equals(topic.configs())) {
       changes.add(new MetadataRecord.TopicConfigured(topic.id(), configs));
     }
   }
 
-  /** Removes a state machine type and deletes its topic. The request is rejected if a node runs the type, or has run it since the client's {@link #checkRemoval}. */
-  public static ControllerResponse remove(RemoveMachineType request, MetadataBatchBuilder changes) {
+  /**
+   * Removes a state machine type and deletes its topic. The request is rejected if a node runs the
+   * type, or has run it since the client's {@link #checkRemoval}.
+   */
+  public static ControllerResponse removeMachineType(
+      RemoveMachineType request, MetadataBatchBuilder changes) {
     MetadataImage image = changes.image();
     if (image.deletedTopics().contains(request.topicId())) {
       return DONE;
@@ -166,9 +185,9 @@ public final class StateTopicChanges {
   public static ControllerResponse checkRemoval(String type, UUID topicId, MetadataImage image) {
     TopicImage topic = image.topicsByName().get(TopicName.MACHINES + type);
     if (topic == null || !topic.id().equals(topicId)) {
-      return refuse(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "machine type '%s' does not exist", type);
+      return reject(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "machine type '%s' does not exist", type);
     }
-    String obstacle = obstacle(topic.name(), image);
+    String obstacle = obstacleToRemoval(topic.name(), image);
     if (obstacle != null) {
       return rejectRemoval(type, obstacle);
     }
@@ -178,12 +197,12 @@ public final class StateTopicChanges {
   }
 
   private static ControllerResponse rejectRemoval(String type, String reason) {
-    return refuse(
+    return reject(
         ErrorCode.INVALID_REQUEST, "machine type '%s' cannot be removed: %s", type, reason);
   }
 
   /** Returns why the state machine type's topic cannot be removed, or null if it can. */
-  private static @Nullable String obstacle(String topic, MetadataImage image) {
+  private static @Nullable String obstacleToRemoval(String topic, MetadataImage image) {
     if (topic.equals(TopicName.LOCKS)) {
       return "a caller may still hold a lock. 'tidemark release-lock' frees one";
     }
@@ -195,7 +214,10 @@ public final class StateTopicChanges {
       return "a cluster can remove types only %s times".formatted(StateMachineHosts.MAX_REMOVALS);
     }
     List<Integer> hosts = image.hostsOf(topic).stream().map(Host::brokerId).sorted().toList();
-    if (hosts.isEmpty()) { return null; } return "the nodes %s have started it. Restart them without it, and with its name in tidemark.retired-machine-types, or remove those that are gone for good"
-            .formatted(hosts);
+    if (hosts.isEmpty()) {
+      return null;
+    }
+    return "the nodes %s have started it. Restart them without it, and with its name in tidemark.retired-machine-types, or remove those that are gone for good"
+        .formatted(hosts);
   }
 }

@@ -1,7 +1,6 @@
 package io.tidemark.internal.controller.topic;
 
-import org.jspecify.annotations.Nullable;
-import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+import static io.tidemark.internal.controller.decision.ControllerRejections.reject;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -14,6 +13,7 @@ import io.tidemark.internal.protocol.controller.ControllerResponse;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Rejects ordinary topic administration requests that would damage the topics in which state
@@ -38,9 +38,10 @@ public final class StateTopicGuard {
    * Returns a rejection if the request would damage a state machine or journal topic, and otherwise
    * null.
    */
-  public static @Nullable ControllerResponse refusal(ControllerRequest request, MetadataImage image) {
+  public static @Nullable ControllerResponse checkRequest(
+      ControllerRequest request, MetadataImage image) {
     if (request instanceof CreateTopic topicRequest && TopicName.hasStandbys(topicRequest.name())) {
-      return refused(
+      return rejectForStateTopic(
           ErrorCode.INVALID_TOPIC_EXCEPTION,
           topicRequest.name(),
           "only the nodes that run it create it");
@@ -48,53 +49,67 @@ public final class StateTopicGuard {
     if (request instanceof ControllerRequest.DeleteTopic topicRequest
         && TopicName.hasStandbys(topicRequest.topic())) {
       String remedy =
-          TopicName.isOfMachines(topicRequest.topic())
+          TopicName.isStateMachineTopic(topicRequest.topic())
               ? "Use removeMachineType or 'tidemark remove-machine-type'"
               : "Purge single entities";
-      return refused(
+      return rejectForStateTopic(
           ErrorCode.INVALID_TOPIC_EXCEPTION,
           topicRequest.topic(),
           "it cannot be deleted as a topic. " + remedy);
     }
     if (request instanceof ControllerRequest.CreatePartitions topicRequest
         && TopicName.hasStandbys(topicRequest.topic())) {
-      return refused(
+      return rejectForStateTopic(
           ErrorCode.INVALID_PARTITIONS, topicRequest.topic(), "its number of partitions is fixed");
     }
-    if (request instanceof AlterTopicConfigs topicRequest && TopicName.hasStandbys(topicRequest.topic())) { return refusalOfSettings(topicRequest, image); } return null;
+    if (request instanceof AlterTopicConfigs topicRequest
+        && TopicName.hasStandbys(topicRequest.topic())) {
+      return checkConfigChange(topicRequest, image);
+    }
+    return null;
   }
 
-  /** Checks that the request changes only harmless settings, and that the topic can still survive the loss of a node. Returns a rejection, or null if the change is allowed. */
-  private static @Nullable ControllerResponse refusalOfSettings(
+  /**
+   * Checks that the request changes only harmless settings, and that the topic can still survive
+   * the loss of a node. Returns a rejection, or null if the change is allowed.
+   */
+  private static @Nullable ControllerResponse checkConfigChange(
       AlterTopicConfigs request, MetadataImage image) {
     String topic = request.topic();
     Set<String> allowed = new TreeSet<>(TUNABLE);
-    if (!TopicName.isOfMachines(topic)) {
+    if (!TopicName.isStateMachineTopic(topic)) {
       // A state machine type's minimum compaction lag comes from the retention that its code
       // declares. The journal has no such declaration, so operators may set the lag.
       allowed.add(TopicConfig.MIN_COMPACTION_LAG);
     }
     if (!allowed.containsAll(request.set().keySet()) || !allowed.containsAll(request.reset())) {
-      return refused(
+      return rejectForStateTopic(
           ErrorCode.INVALID_CONFIG, topic, "only these settings can be changed: " + allowed);
     }
-    // With a min ISR of 1, the loss of a node could lose writes. With all replicas, it would block them.
-int highestMinIsr =
+    // With a min ISR of 1, the loss of a node could lose writes. With all replicas, it would block
+    // them.
+    int highestMinIsr =
         Math.max(
             2,
             image.partitionsOf(topic).stream()
                 .mapToInt(partition -> image.requirePartition(partition).replicationFactor() - 1)
                 .min()
                 .orElse(0));
-    String asked = request.set().getOrDefault(TopicConfig.MIN_INSYNC_REPLICAS, "2");
-    if (IntStream.rangeClosed(2, highestMinIsr).mapToObj(String::valueOf).anyMatch(asked::equals)) { return null; } return refused(
-            ErrorCode.INVALID_CONFIG,
-            topic,
-            "it must survive the loss of a node: %s = %.20s; allowed: 2 to %s"
-                .formatted(TopicConfig.MIN_INSYNC_REPLICAS, asked, highestMinIsr));
+    String requestedMinIsr = request.set().getOrDefault(TopicConfig.MIN_INSYNC_REPLICAS, "2");
+    if (IntStream.rangeClosed(2, highestMinIsr)
+        .mapToObj(String::valueOf)
+        .anyMatch(requestedMinIsr::equals)) {
+      return null;
+    }
+    return rejectForStateTopic(
+        ErrorCode.INVALID_CONFIG,
+        topic,
+        "it must survive the loss of a node: %s = %.20s; allowed: 2 to %s"
+            .formatted(TopicConfig.MIN_INSYNC_REPLICAS, requestedMinIsr, highestMinIsr));
   }
 
-  private static ControllerResponse refused(ErrorCode error, String topic, String rule) {
-    return refuse(error, "topic '%s' is for replicated state, so %s", topic, rule);
+  private static ControllerResponse rejectForStateTopic(
+      ErrorCode error, String topic, String rule) {
+    return reject(error, "topic '%s' is for replicated state, so %s", topic, rule);
   }
 }

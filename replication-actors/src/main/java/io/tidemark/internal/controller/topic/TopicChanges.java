@@ -1,7 +1,6 @@
 package io.tidemark.internal.controller.topic;
 
-import org.jspecify.annotations.Nullable;
-import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+import static io.tidemark.internal.controller.decision.ControllerRejections.reject;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
@@ -25,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles, on the active controller, the requests to delete a topic, add partitions to it, and read
@@ -35,61 +35,70 @@ public final class TopicChanges {
 
   private TopicChanges() {}
 
-  /** Deletes a topic if both its name and its ID match, so that a late retry cannot delete a newer topic of the same name. */
+  /**
+   * Deletes a topic if both its name and its ID match, so that a late retry cannot delete a newer
+   * topic of the same name.
+   */
   public static ControllerResponse delete(DeleteTopic request, MetadataBatchBuilder changes) {
     if (changes.image().deletedTopics().contains(request.topicId())) {
       return DONE;
     }
-    return change(
+    return changeTopic(
         request.topic(),
         changes,
         topic -> {
           if (!topic.id().equals(request.topicId())) {
-            return unknown(topic.name());
+            return rejectUnknownTopic(topic.name());
           }
           changes.add(new TopicDeleted(topic.id()));
           return DONE;
         });
   }
 
-  public static ControllerResponse extend(CreatePartitions request, MetadataBatchBuilder changes) {
-    return change(
+  public static ControllerResponse addPartitions(
+      CreatePartitions request, MetadataBatchBuilder changes) {
+    return changeTopic(
         request.topic(),
         changes,
-        topic -> request.count() == topic.partitions() ? DONE : extend(topic, request, changes));
+        topic ->
+            request.count() == topic.partitions() ? DONE : addPartitions(topic, request, changes));
   }
 
-  private static ControllerResponse extend(
+  private static ControllerResponse addPartitions(
       TopicImage topic, CreatePartitions request, MetadataBatchBuilder changes) {
 
     MetadataImage image = changes.image();
-    if (image.backups().fills(topic.id())) {
-      return refuse(
+    if (image.backups().isDownloading(topic.id())) {
+      return reject(
           ErrorCode.INVALID_PARTITIONS,
           "topic '%s' cannot get more partitions until it is restored",
           topic.name());
     }
     int replicas =
-        ReplicaAssignment.of(image.requirePartition(new PartitionId(topic.id(), 0))).target().size();
+        ReplicaAssignment.of(image.requirePartition(new PartitionId(topic.id(), 0)))
+            .target()
+            .size();
     NewPartitions added =
         new NewPartitions(
             topic.name(), request.count() - topic.partitions(), replicas, request.assignment());
-    Failed refusal =
-        NewPartitions.refuseCount(topic.name(), topic.partitions(), request.count(), image);
-    if (refusal == null) { refusal = added.refusal(image); }
-    if (refusal != null) {
-      return refusal;
+    Failed rejection =
+        NewPartitions.checkCount(topic.name(), topic.partitions(), request.count(), image);
+    if (rejection == null) {
+      rejection = added.checkReplicas(image);
+    }
+    if (rejection != null) {
+      return rejection;
     }
     added.addTo(changes, NewPartitions.ANY_BROKER);
     return DONE;
   }
 
-  public static ControllerResponse configure(
+  public static ControllerResponse alterConfigs(
       AlterTopicConfigs request, MetadataBatchBuilder changes) {
-    return change(request.topic(), changes, topic -> configure(topic, request, changes));
+    return changeTopic(request.topic(), changes, topic -> alterConfigs(topic, request, changes));
   }
 
-  private static ControllerResponse configure(
+  private static ControllerResponse alterConfigs(
       TopicImage topic, AlterTopicConfigs request, MetadataBatchBuilder changes) {
     Map<String, String> configs = new HashMap<>(topic.configs());
     request.reset().forEach(configs::remove);
@@ -110,7 +119,7 @@ public final class TopicChanges {
           "tiering cannot be disabled, because old records may be only in the store. To keep all new records on the disks, set local.retention.bytes and local.retention.ms to -1";
     }
     if (problem != null) {
-      return refuse(ErrorCode.INVALID_CONFIG, "topic '%s': %s", topic.name(), problem);
+      return reject(ErrorCode.INVALID_CONFIG, "topic '%s': %s", topic.name(), problem);
     }
     if (!configs.equals(topic.configs())) {
       changes.add(new TopicConfigured(topic.id(), configs));
@@ -124,31 +133,39 @@ public final class TopicChanges {
         changes.reelect(
             partition,
             (election, state) ->
-                Optional.of(election.alter(state, Set.copyOf(state.isr()), state.recovering())));
+                Optional.of(election.alterIsr(state, Set.copyOf(state.isr()), state.recovering())));
       }
     }
     return DONE;
   }
 
-  public static ControllerResponse configs(String name, MetadataImage image) {
+  public static ControllerResponse describeConfigs(String name, MetadataImage image) {
     TopicImage topic = name == null ? null : image.topicsByName().get(name);
-    return topic == null ? unknown(name) : new TopicConfigs(ErrorCode.NONE, topic.allConfigs());
+    return topic == null
+        ? rejectUnknownTopic(name)
+        : new TopicConfigs(ErrorCode.NONE, topic.allConfigs());
   }
 
-  /** Looks up a topic and applies the change to it. Returns a rejection if the topic does not exist or is internal. */
-  private static ControllerResponse change(
+  /**
+   * Looks up a topic and applies the change to it. Returns a rejection if the topic does not exist
+   * or is internal.
+   */
+  private static ControllerResponse changeTopic(
       String name, MetadataBatchBuilder changes, Function<TopicImage, ControllerResponse> change) {
     TopicImage topic = name == null ? null : changes.image().topicsByName().get(name);
     if (topic == null) {
-      return unknown(name);
+      return rejectUnknownTopic(name);
     }
-    if (TopicName.INTERNAL.contains(name)) { return refuse(
-            ErrorCode.INVALID_TOPIC_EXCEPTION,
-            "topic '%s' is internal; only its replicas can be changed",
-            name); } return change.apply(topic);
+    if (TopicName.INTERNAL.contains(name)) {
+      return reject(
+          ErrorCode.INVALID_TOPIC_EXCEPTION,
+          "topic '%s' is internal; only its replicas can be changed",
+          name);
+    }
+    return change.apply(topic);
   }
 
-  private static Failed unknown(@Nullable String name) {
-    return refuse(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "topic '%s' does not exist", name);
+  private static Failed rejectUnknownTopic(@Nullable String name) {
+    return reject(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "topic '%s' does not exist", name);
   }
 }

@@ -1,6 +1,6 @@
 package io.tidemark.internal.controller.topic;
 
-import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+import static io.tidemark.internal.controller.decision.ControllerRejections.reject;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
@@ -26,7 +26,10 @@ import java.util.function.Function;
  */
 public final class TopicCreation {
 
-  /** The settings of internal topics. The coordinators depend on them, so the configured topic defaults do not apply. */
+  /**
+   * The settings of internal topics. The coordinators depend on them, so the configured topic
+   * defaults do not apply.
+   */
   private static final Map<String, String> INTERNAL_CONFIG =
       Map.of(
           TopicConfig.MIN_INSYNC_REPLICAS, "2",
@@ -40,35 +43,38 @@ public final class TopicCreation {
   /**
    * Creates an internal topic, if it does not exist.
    *
-   * @param voters how many voters the quorum is meant to have; fewer than the settings list, if the
-   *     cluster has shrunk
+   * @param expectedVoters how many voters the quorum is meant to have; fewer than the settings
+   *     list, if the cluster has shrunk
    */
   public static ControllerResponse createInternal(
-      CreateInternalTopic request, int voters, MetadataBatchBuilder changes) {
-    TopicImage known = changes.image().topicsByName().get(request.name());
-    if (known != null) {
-      return new ControllerResponse.TopicCreated(ErrorCode.NONE, known.id());
+      CreateInternalTopic request, int expectedVoters, MetadataBatchBuilder changes) {
+    TopicImage existing = changes.image().topicsByName().get(request.name());
+    if (existing != null) {
+      return new ControllerResponse.TopicCreated(ErrorCode.NONE, existing.id());
     }
     CreateTopic topic =
         new CreateTopic(request.topicId(), request.name(), request.partitions(), 0, INTERNAL_CONFIG)
-            .growingTo(ReplicaCount.SAFE);
+            .withWantedReplicas(ReplicaCount.MIN_FAULT_TOLERANT);
     return withReplicationFactor(
         topic,
-        Math.min(voters, request.brokers()),
+        Math.min(expectedVoters, request.brokers()),
         changes.image(),
-        resolved -> place(resolved, Map.of(), NewPartitions.ANY_BROKER, changes));
+        resolved -> addTopicRecords(resolved, Map.of(), NewPartitions.ANY_BROKER, changes));
   }
 
   /**
    * Creates the topic that a client has requested.
    *
-   * @param voters how many voters the quorum is meant to have
+   * @param expectedVoters how many voters the quorum is meant to have
    */
   public static ControllerResponse createRequested(
-      CreateTopic request, Map<String, String> defaults, int voters, MetadataBatchBuilder changes) {
+      CreateTopic request,
+      Map<String, String> defaults,
+      int expectedVoters,
+      MetadataBatchBuilder changes) {
     return withReplicationFactor(
         request,
-        voters,
+        expectedVoters,
         changes.image(),
         resolved -> create(resolved, defaults, NewPartitions.ANY_BROKER, changes));
   }
@@ -90,7 +96,7 @@ public final class TopicCreation {
     int brokers = image.activeBrokers().size();
     int replicas = Math.min(request.wantedReplicas(), Math.max(brokers, expectedBrokers));
     if (brokers < replicas) {
-      return refuse(
+      return reject(
           ErrorCode.LEADER_NOT_AVAILABLE,
           "topic '%s' needs %s replicas, but only %s brokers are registered; try again",
           request.name(),
@@ -101,61 +107,70 @@ public final class TopicCreation {
   }
 
   /**
-   * Validates the topic's name, ID and partition count, and creates it. A retry with the same topic ID succeeds without a change.
+   * Validates the topic's name, ID and partition count, and creates it. A retry with the same topic
+   * ID succeeds without a change.
    *
-   * @param defaults the values of settings that the request does not contain. They are stored with the topic, because the defaults can differ between nodes and change later
-   * @param required a broker that should get a replica of each partition, or {@link NewPartitions#ANY_BROKER}
+   * @param defaults the values of settings that the request does not contain. They are stored with
+   *     the topic, because the defaults can differ between nodes and change later
+   * @param requiredBroker a broker that should get a replica of each partition, or {@link
+   *     NewPartitions#ANY_BROKER}
    */
   static ControllerResponse create(
       CreateTopic request,
       Map<String, String> defaults,
-      int required,
+      int requiredBroker,
       MetadataBatchBuilder changes) {
     MetadataImage image = changes.image();
     String name = request.name();
-    String problem = TopicName.problemOf(name);
+    String problem = TopicName.validationErrorOf(name);
     if (problem != null) {
-      return refuse(ErrorCode.INVALID_TOPIC_EXCEPTION, "%s", problem);
+      return reject(ErrorCode.INVALID_TOPIC_EXCEPTION, "%s", problem);
     }
     if (TopicName.INTERNAL.contains(name)) {
-      return refuse(
+      return reject(
           ErrorCode.INVALID_TOPIC_EXCEPTION,
           "topic '%s' is internal: it is created automatically at its first use",
           name);
     }
     if (request.topicId() == null) {
-      return refuse(
+      return reject(
           ErrorCode.INVALID_REQUEST, "the request to create topic '%s' has no topic id", name);
     }
     if (request.topicId().equals(PartitionId.METADATA.topicId())) {
-      return refuse(
+      return reject(
           ErrorCode.INVALID_REQUEST, "topic '%s' cannot have the id of the metadata log", name);
     }
-    TopicImage known = image.topicsByName().get(name);
-    if (known != null && known.id().equals(request.topicId())) {
+    TopicImage existing = image.topicsByName().get(name);
+    if (existing != null && existing.id().equals(request.topicId())) {
       // This is a retry: the response to an earlier request was lost.
-      return new ControllerResponse.TopicCreated(ErrorCode.NONE, known.id());
+      return new ControllerResponse.TopicCreated(ErrorCode.NONE, existing.id());
     }
-    if (known != null || image.topicsById().containsKey(request.topicId())) {
-      return refuse(ErrorCode.TOPIC_ALREADY_EXISTS, "topic '%s' already exists", name);
+    if (existing != null || image.topicsById().containsKey(request.topicId())) {
+      return reject(ErrorCode.TOPIC_ALREADY_EXISTS, "topic '%s' already exists", name);
     }
     if (image.deletedTopics().contains(request.topicId())) {
       // A delayed retry must not recreate a deleted topic, because brokers may still have old logs
       // with this topic ID.
-      return refuse(ErrorCode.INVALID_REQUEST, "topic '%s' was created, and deleted since", name);
+      return reject(ErrorCode.INVALID_REQUEST, "topic '%s' was created, and deleted since", name);
     }
-    Failed refusal = NewPartitions.refuseCount(name, 0, request.partitions(), image);
-    if (refusal != null) { return refusal; } return place(request, defaults, required, changes);
+    Failed rejection = NewPartitions.checkCount(name, 0, request.partitions(), image);
+    if (rejection != null) {
+      return rejection;
+    }
+    return addTopicRecords(request, defaults, requiredBroker, changes);
   }
 
-  /** Validates the topic's replicas and settings, and adds the records that create the topic and its partitions. */
-  private static ControllerResponse place(
+  /**
+   * Validates the topic's replicas and settings, and adds the records that create the topic and its
+   * partitions.
+   */
+  private static ControllerResponse addTopicRecords(
       CreateTopic request,
       Map<String, String> defaults,
-      int required,
+      int requiredBroker,
       MetadataBatchBuilder changes) {
-    if (changes.image().backups().restore().seals()) {
-      return refuse(
+    if (changes.image().backups().restore().blocksWrites()) {
+      return reject(
           ErrorCode.LEADER_NOT_AVAILABLE,
           "topic '%s': the cluster is being restored; try again",
           request.name());
@@ -166,12 +181,12 @@ public final class TopicCreation {
             request.partitions(),
             request.replicationFactor(),
             request.assignment());
-    Failed refusal = partitions.refusal(changes.image());
-    if (refusal != null) {
-      return refusal;
+    Failed rejection = partitions.checkReplicas(changes.image());
+    if (rejection != null) {
+      return rejection;
     }
     if (request.configs() == null) {
-      return refuse(
+      return reject(
           ErrorCode.INVALID_CONFIG,
           "the request to create topic '%s' has no settings",
           request.name());
@@ -184,13 +199,13 @@ public final class TopicCreation {
     }
 
     if (problem != null) {
-      return refuse(ErrorCode.INVALID_CONFIG, "topic '%s': %s", request.name(), problem);
+      return reject(ErrorCode.INVALID_CONFIG, "topic '%s': %s", request.name(), problem);
     }
     int initial = request.replicationFactor();
     ReplicaCount replicas = new ReplicaCount(initial, Math.max(initial, request.wantedReplicas()));
     changes.add(
         new TopicCreated(request.name(), request.topicId(), request.configs(), defaults, replicas));
-    partitions.addTo(changes, required);
+    partitions.addTo(changes, requiredBroker);
     return new ControllerResponse.TopicCreated(ErrorCode.NONE, request.topicId());
   }
 }

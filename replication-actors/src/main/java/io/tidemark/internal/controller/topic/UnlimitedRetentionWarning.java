@@ -16,16 +16,20 @@ import java.util.List;
 public final class UnlimitedRetentionWarning {
   private boolean warned;
 
-  /** Adds the warning to the effects if the new topic keeps its records forever without having asked for that, unless this controller has already warned. */
-  public void created(CreateTopic request, MetadataImage image, List<ControllerEffect> effects) {
+  /**
+   * Adds the warning to the effects if the new topic keeps its records forever without having asked
+   * for that, unless this controller has already warned.
+   */
+  public void warnIfUnlimited(
+      CreateTopic request, MetadataImage image, List<ControllerEffect> effects) {
     TopicConfig config = image.requireTopic(request.topicId()).config();
-    boolean asked =
+    boolean hasExplicitRetention =
         request.configs().containsKey(TopicConfig.RETENTION_BYTES)
             || request.configs().containsKey(TopicConfig.RETENTION_TIME);
     boolean unlimited =
         config.retentionBytes() == TopicConfig.UNLIMITED
             && config.retentionMs() == TopicConfig.UNLIMITED;
-    if (unlimited && config.compaction() == null && !asked && !warned) {
+    if (unlimited && config.compaction() == null && !hasExplicitRetention && !warned) {
       warned = true;
       String message =
           "Topic '%s' keeps its records forever, which fills up the disks. Set %s or %s when you"

@@ -1,7 +1,7 @@
 package io.tidemark.internal.coordinator.actor;
 
-import org.jspecify.annotations.Nullable;
 import static java.util.Objects.requireNonNull;
+
 import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
@@ -14,7 +14,6 @@ import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.tidemark.internal.clock.actor.ClusterClock;
 import io.tidemark.internal.coordinator.CoordinatorCore;
-import io.tidemark.internal.coordinator.CoordinatorRuntime;
 import io.tidemark.internal.coordinator.CoordinatorRuntimeEffect;
 import io.tidemark.internal.dispatch.PreciseTimer;
 import io.tidemark.internal.logging.NodeLoggerNames;
@@ -37,6 +36,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Provides the timers, messaging and background threads for a {@link CoordinatorCore}, which makes
@@ -51,15 +51,19 @@ public final class CoordinatorRuntimeActor
   public record ImageChanged(MetadataImage image) implements Command {}
 
   /** A request for the core, with the callback that receives its response. */
-  public record Asked(Request<?> request, Consumer<Response> answer) implements Command {}
+  public record RequestReceived(Request<?> request, Consumer<Response> callback)
+      implements Command {}
 
   /**
    * Tells the actor to take requests from a queue outside its mailbox; {@code next} returns null
    * when that queue is empty.
    */
-  record Drain(Supplier<@Nullable Asked> next) implements Command, DeadLetterSuppression {}
+  record Drain(Supplier<@Nullable RequestReceived> next)
+      implements Command, DeadLetterSuppression {}
 
-  /** Tells the core to save the state that speeds up its next start, and then to run {@code done}. */
+  /**
+   * Tells the core to save the state that speeds up its next start, and then to run {@code done}.
+   */
   public record PrepareStop(Runnable done) implements Command {}
 
   /** Rejects the pending requests, and stops the actor. */
@@ -82,17 +86,17 @@ public final class CoordinatorRuntimeActor
       BiConsumer<ControllerRequest, Consumer<Response>> controller,
       BiConsumer<PartitionId, ReplicaInput.LimitCompaction> compactionLimits) {}
 
-  private record Answered(long requestId, Response response)
+  private record ResponseReceived(long requestId, Response response)
       implements Command, DeadLetterSuppression {}
 
-  private record Failed(Throwable cause) implements Command {}
+  private record OffloadFailed(Throwable cause) implements Command {}
 
   private record Tick() implements Command {}
 
   private record Deadline() implements Command, DeadLetterSuppression {}
 
   private static final int MAX_DRAINED = 256;
-  private static final long ORIGIN = System.nanoTime();
+  private static final long ORIGIN_NANOS = System.nanoTime();
 
   private final TimerScheduler<Command> timers;
   private final PreciseTimer<Command> deadline;
@@ -122,11 +126,11 @@ public final class CoordinatorRuntimeActor
     this.image = image;
     // Derive the first request ID from the clock, so that a response from before a restart cannot
     // match a new request.
-    this.core = setup.core().apply(System.nanoTime() - ORIGIN);
+    this.core = setup.core().apply(System.nanoTime() - ORIGIN_NANOS);
 
     this.replies =
         context.messageAdapter(
-            ReplicaMessage.Reply.class, it -> new Answered(it.requestId(), it.response()));
+            ReplicaMessage.Reply.class, it -> new ResponseReceived(it.requestId(), it.response()));
     context.getSelf().tell(new ImageChanged(latestImage()));
   }
 
@@ -141,13 +145,16 @@ public final class CoordinatorRuntimeActor
   @Override
   public Receive<Command> createReceive() {
     return newReceiveBuilder()
-        .onMessage(Answered.class, it -> perform(core().answered(it.requestId(), it.response())))
-        .onMessage(Asked.class, it -> perform(core().asked(it.request(), it.answer())))
+        .onMessage(
+            ResponseReceived.class,
+            it -> execute(core().handleResponse(it.requestId(), it.response())))
+        .onMessage(
+            RequestReceived.class, it -> execute(core().handleRequest(it.request(), it.callback())))
         .onMessage(Drain.class, this::onDrain)
-        .onMessage(Deadline.class, it -> perform(core().deadlineReached()))
-        .onMessage(PrepareStop.class, it -> perform(core().prepareStop(it.done())))
+        .onMessage(Deadline.class, it -> execute(core().handleDeadline()))
+        .onMessage(PrepareStop.class, it -> execute(core().prepareStop(it.done())))
         .onMessage(Stop.class, this::onStop)
-        .onMessage(Failed.class, this::onFailed)
+        .onMessage(OffloadFailed.class, this::onFailed)
         .onMessage(Tick.class, this::onTick)
         .onMessage(ImageChanged.class, this::onImageChanged)
         .onSignal(
@@ -164,7 +171,7 @@ public final class CoordinatorRuntimeActor
       image.set(changed.image());
     }
 
-    return perform(core().imageChanged(changed.image()));
+    return execute(core().handleMetadataChange(changed.image()));
   }
 
   private MetadataImage latestImage() {
@@ -175,11 +182,11 @@ public final class CoordinatorRuntimeActor
     // Take several requests, because a restart may have dropped their Drain messages. Do not take
     // all, because commit notifications in the mailbox would starve.
     for (int i = 0; i < MAX_DRAINED; i++) {
-      Asked next = drain.next().get();
+      RequestReceived next = drain.next().get();
       if (next == null) {
         break;
       }
-      perform(core().asked(next.request(), next.answer()));
+      execute(core().handleRequest(next.request(), next.callback()));
     }
     return this;
   }
@@ -189,43 +196,43 @@ public final class CoordinatorRuntimeActor
     return Behaviors.stopped();
   }
 
-  private Behavior<Command> onFailed(Failed failed) {
+  private Behavior<Command> onFailed(OffloadFailed failed) {
     throw new IllegalStateException(
         "a coordinator's work on another thread failed", failed.cause());
   }
 
   private Behavior<Command> onTick(Tick tick) {
     tickMs = 0;
-    return perform(core().timePassed());
+    return execute(core().handleTimePassed());
   }
 
   /** Gives the core the current time, and returns it for the next input. */
   private CoordinatorCore core() {
-    return core.at(System.nanoTime() - ORIGIN, clock.now());
+    return core.atTime(System.nanoTime() - ORIGIN_NANOS, clock.now());
   }
 
   /** Executes the core's effects, and schedules its next deadline and tick. */
-  private Behavior<Command> perform(List<CoordinatorRuntimeEffect> effects) {
-    effects.forEach(this::perform);
-    deadline.scheduleBy(core.nextDeadline(), System.nanoTime() - ORIGIN);
-    int wanted = core.tickMs();
-    if (wanted > 0 && (tickMs == 0 || wanted < tickMs)) {
-      tickMs = wanted;
-      timers.startSingleTimer(new Tick(), Duration.ofMillis(wanted));
+  private Behavior<Command> execute(List<CoordinatorRuntimeEffect> effects) {
+    effects.forEach(this::execute);
+    deadline.scheduleBy(core.nextDeadline(), System.nanoTime() - ORIGIN_NANOS);
+    int requestedTickMs = core.tickMs();
+    if (requestedTickMs > 0 && (tickMs == 0 || requestedTickMs < tickMs)) {
+      tickMs = requestedTickMs;
+      timers.startSingleTimer(new Tick(), Duration.ofMillis(requestedTickMs));
     }
     return this;
   }
 
-  private void perform(CoordinatorRuntimeEffect effect) {
+  private void execute(CoordinatorRuntimeEffect effect) {
     if (effect instanceof CoordinatorRuntimeEffect.Send send && send.broker() == setup.self()) {
-      setup.replicas().accept(send.request(), answerTo(send.requestId()));
+      setup.replicas().accept(send.request(), callbackFor(send.requestId()));
     } else if (effect instanceof CoordinatorRuntimeEffect.Send send) {
       setup
           .remote()
-          .ask(send.broker(), new ReplicaMessage.Ask(send.requestId(), send.request(), replies));
+          .send(send.broker(), new ReplicaMessage.Ask(send.requestId(), send.request(), replies));
 
-    } else if (effect instanceof CoordinatorRuntimeEffect.AskController ask) {
-      setup.controller().accept(ask.request(), answerTo(ask.requestId()));
+    } else if (effect instanceof CoordinatorRuntimeEffect.SendToController toController) {
+      setup.controller().accept(toController.request(), callbackFor(toController.requestId()));
     } else if (effect instanceof CoordinatorRuntimeEffect.LimitCompaction limit) {
       setup
           .compactionLimits()
@@ -233,9 +240,9 @@ public final class CoordinatorRuntimeActor
               limit.partition(),
               new ReplicaInput.LimitCompaction(limit.offset(), limit.noLagBytes()));
     } else if (effect instanceof CoordinatorRuntimeEffect.Launch launch) {
-      launch.work().accept(answerTo(launch.requestId()));
+      launch.work().accept(callbackFor(launch.requestId()));
     } else if (effect instanceof CoordinatorRuntimeEffect.Yield next) {
-      answerTo(next.requestId()).accept(next.answer());
+      callbackFor(next.requestId()).accept(next.response());
     } else if (effect instanceof CoordinatorRuntimeEffect.Offload offload) {
       getContext()
           .pipeToSelf(
@@ -246,9 +253,11 @@ public final class CoordinatorRuntimeActor
                       .dispatchers()
                       .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"))),
               (done, failure) ->
-                  failure == null ? new Answered(offload.requestId(), done) : new Failed(failure));
+                  failure == null
+                      ? new ResponseReceived(offload.requestId(), done)
+                      : new OffloadFailed(failure));
     } else if (effect instanceof CoordinatorRuntimeEffect.Fault fault) {
-      faults.report(fault.decider(), fault.cause());
+      faults.report(fault.source(), fault.cause());
     } else if (effect instanceof CoordinatorRuntimeEffect.Report report) {
       if (report.warning()) {
         EscapingLogger.of(getContext().getLog()).warn(report.message());
@@ -260,8 +269,8 @@ public final class CoordinatorRuntimeActor
     }
   }
 
-  private Consumer<Response> answerTo(long requestId) {
+  private Consumer<Response> callbackFor(long requestId) {
     ActorRef<Command> self = getContext().getSelf();
-    return response -> self.tell(new Answered(requestId, response));
+    return response -> self.tell(new ResponseReceived(requestId, response));
   }
 }

@@ -1,9 +1,8 @@
 package io.tidemark.internal.coordinator.actor;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorRef;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.coordinator.actor.CoordinatorRuntimeActor.Asked;
+import io.tidemark.internal.coordinator.actor.CoordinatorRuntimeActor.RequestReceived;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.protocol.Response;
 import io.tidemark.internal.protocol.replica.SessionRequest;
@@ -11,6 +10,7 @@ import io.tidemark.internal.protocol.replica.SessionRequest.WatchQuery;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A bounded queue of client requests for the actor that runs one replica of a state machine or
@@ -28,11 +28,12 @@ public final class StandbyInbox {
   private static final long MIN_BYTES = 1 << 20;
 
   /** The fixed overhead that is charged for each request in addition to its payload. */
-  private static final int REQUEST_BYTES = 1_024;
+  private static final int REQUEST_OVERHEAD_BYTES = 1_024;
 
-  private record Waiting(SessionRequest request, Consumer<Response> answer, long since) {}
+  private record QueuedRequest(
+      SessionRequest request, Consumer<Response> callback, long enqueuedAtNanos) {}
 
-  private final Queue<Waiting> queue = new ConcurrentLinkedQueue<>();
+  private final Queue<QueuedRequest> queue = new ConcurrentLinkedQueue<>();
   private final MemoryAccount memory;
   private volatile boolean closed;
 
@@ -40,30 +41,33 @@ public final class StandbyInbox {
     this.memory = memory;
   }
 
-  /** Queues a request and notifies the actor, or rejects the request if the queue is full or closed. */
+  /**
+   * Queues a request and notifies the actor, or rejects the request if the queue is full or closed.
+   */
   public void offer(
       SessionRequest request,
-      Consumer<Response> answer,
+      Consumer<Response> callback,
       ActorRef<CoordinatorRuntimeActor.Command> actor) {
-    if (add(request, answer)) {
+    if (add(request, callback)) {
       actor.tell(new CoordinatorRuntimeActor.Drain(this::poll));
     }
   }
 
   /** Queues a request and returns true, or rejects it through its callback and returns false. */
-  boolean add(SessionRequest request, Consumer<Response> answer) {
-    long held = memory.bytes();
+  boolean add(SessionRequest request, Consumer<Response> callback) {
+    long queuedBytes = memory.bytes();
     // For a watch request, count the queued bytes twice, so that watches cannot fill more than half
     // of the queue and crowd out other requests.
-    long more = bytesOf(request) + (request instanceof WatchQuery ? held : 0);
-    if (held >= MIN_BYTES && (held + more > MAX_BYTES || !memory.hasRoom(more))) {
+    long requiredBytes = bytesOf(request) + (request instanceof WatchQuery ? queuedBytes : 0);
+    if (queuedBytes >= MIN_BYTES
+        && (queuedBytes + requiredBytes > MAX_BYTES || !memory.hasRoom(requiredBytes))) {
       String reason =
           "too many requests are waiting for this partition; one of its handlers may block";
-      answer.accept(request.refused(ErrorCode.REQUEST_TIMED_OUT, reason));
+      callback.accept(request.errorResponse(ErrorCode.REQUEST_TIMED_OUT, reason));
       return false;
     }
     memory.add(bytesOf(request));
-    queue.add(new Waiting(request, answer, System.nanoTime()));
+    queue.add(new QueuedRequest(request, callback, System.nanoTime()));
     // Checked after adding, because a concurrent close() may already have emptied the queue.
     if (closed) {
       rejectAll();
@@ -73,17 +77,21 @@ public final class StandbyInbox {
   }
 
   private static int bytesOf(SessionRequest request) {
-    return REQUEST_BYTES + request.payload().remaining();
+    return REQUEST_OVERHEAD_BYTES + request.payload().remaining();
   }
 
-  /** Removes the oldest request, and deducts its time in the queue from its timeout. Returns null if the queue is empty. */
-  private @Nullable Asked poll() {
-    Waiting next = queue.poll();
+  /**
+   * Removes the oldest request, and deducts its time in the queue from its timeout. Returns null if
+   * the queue is empty.
+   */
+  private @Nullable RequestReceived poll() {
+    QueuedRequest next = queue.poll();
     if (next == null) {
       return null;
     }
     memory.add(-bytesOf(next.request()));
-    return new Asked(next.request().after(System.nanoTime() - next.since()), next.answer());
+    return new RequestReceived(
+        next.request().minusElapsed(System.nanoTime() - next.enqueuedAtNanos()), next.callback());
   }
 
   /** Rejects all waiting and later requests. Call this method when the actor stops. */
@@ -94,8 +102,9 @@ public final class StandbyInbox {
   }
 
   private void rejectAll() {
-    for (Waiting next = queue.poll(); next != null; next = queue.poll()) {
-      next.answer().accept(next.request().refused(ErrorCode.NOT_COORDINATOR, "it has stopped"));
+    for (QueuedRequest next = queue.poll(); next != null; next = queue.poll()) {
+      next.callback()
+          .accept(next.request().errorResponse(ErrorCode.NOT_COORDINATOR, "it has stopped"));
     }
   }
 }

@@ -19,27 +19,35 @@ import java.util.function.Supplier;
 public final class MajorityCommitRule implements CommitRule {
   private final int self;
   private final Supplier<VoterSet> voters;
-  private final long epochStart;
+  private final long epochStartOffset;
 
-  public MajorityCommitRule(int self, Supplier<VoterSet> voters, long epochStart) {
+  public MajorityCommitRule(int self, Supplier<VoterSet> voters, long epochStartOffset) {
     this.self = self;
     this.voters = voters;
-    this.epochStart = epochStart;
+    this.epochStartOffset = epochStartOffset;
   }
 
   @Override
-  public long committed(long endOffset, Map<Integer, FollowerProgress> followers, long nowNanos) {
-    long[] ends =
+  public long committedOffset(
+      long endOffset, Map<Integer, FollowerProgress> followers, long nowNanos) {
+    long[] flushedOffsets =
         voters.get().list().stream()
-            .mapToLong(voter -> flushed(voter, endOffset, followers))
+            .mapToLong(voter -> flushedOffsetOf(voter, endOffset, followers))
             .sorted()
             .toArray();
-    long committed = ends.length == 0 ? NONE : ends[ends.length - voters.get().majority()];
-    return committed > epochStart ? committed : NONE;
+    long committed =
+        flushedOffsets.length == 0
+            ? NONE
+            : flushedOffsets[flushedOffsets.length - voters.get().majority()];
+    return committed > epochStartOffset ? committed : NONE;
   }
 
-  /** Returns the offset up to which a voter has flushed the log, or −1 if it has not fetched with the data directory that the voter set names. */
-  private long flushed(Voter voter, long endOffset, Map<Integer, FollowerProgress> followers) {
+  /**
+   * Returns the offset up to which a voter has flushed the log, or −1 if it has not fetched with
+   * the data directory that the voter set names.
+   */
+  private long flushedOffsetOf(
+      Voter voter, long endOffset, Map<Integer, FollowerProgress> followers) {
     if (voter.id() == self) {
       return endOffset;
     }

@@ -14,7 +14,7 @@ import java.nio.ByteBuffer;
  */
 final class QuorumAppendBuffer {
   private final LogWriter writer;
-  private final PendingBatches gathered;
+  private final PendingBatches pendingBatches;
 
   /**
    * Creates an empty buffer for the leader of this epoch.
@@ -23,28 +23,28 @@ final class QuorumAppendBuffer {
    */
   QuorumAppendBuffer(int epoch, LogWriter writer, long endOffset) {
     this.writer = writer;
-    this.gathered = new PendingBatches(epoch, endOffset);
+    this.pendingBatches = new PendingBatches(epoch, endOffset);
   }
 
   /** Returns the log end offset, including the appends that are not durable yet. */
   long endOffset() {
-    return gathered.endOffset();
+    return pendingBatches.endOffset();
   }
 
   void append(ByteBuffer batches, long highWatermark, QuorumStep step) {
-    RecordBatches.list(batches).forEach(gathered::add);
-    flush(highWatermark, step);
+    RecordBatches.parse(batches).forEach(pendingBatches::add);
+    maybeWrite(highWatermark, step);
   }
 
   /**
    * Writes the collected appends if the disk is free. Otherwise they wait, together with further
    * appends.
    */
-  void flush(long highWatermark, QuorumStep step) {
-    if (writer.isBusy() || gathered.isEmpty()) {
+  void maybeWrite(long highWatermark, QuorumStep step) {
+    if (writer.isBusy() || pendingBatches.isEmpty()) {
       return;
     }
-    ParsedBatches event = gathered.take();
-    step.replicate(out -> writer.write(new BatchesAppended(event, highWatermark), out));
+    ParsedBatches batches = pendingBatches.drainNextWrite();
+    step.replicate(out -> writer.write(new BatchesAppended(batches, highWatermark), out));
   }
 }

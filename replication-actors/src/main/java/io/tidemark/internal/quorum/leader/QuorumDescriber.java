@@ -1,6 +1,7 @@
 package io.tidemark.internal.quorum.leader;
 
 import static java.util.concurrent.TimeUnit.MINUTES;
+
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.protocol.controller.QuorumDescription;
 import io.tidemark.internal.protocol.controller.QuorumDescription.Replica;
@@ -16,14 +17,15 @@ import java.util.TreeMap;
  */
 final class QuorumDescriber {
   /** How long an observer is still listed after its last fetch. */
-  private static final long OBSERVER_NANOS = MINUTES.toNanos(5);
+  private static final long OBSERVER_EXPIRY_NANOS = MINUTES.toNanos(5);
 
   /** The offset and times of a voter that has not fetched from this leader. */
   private static final int UNKNOWN = -1;
 
   private QuorumDescriber() {}
 
-  static QuorumDescription of(LeaderCore leader, VoterSet voters, long endOffset, long now) {
+  static QuorumDescription describe(
+      LeaderCore leader, VoterSet voters, long endOffset, long nowNanos) {
     int self = leader.currentLeader().leaderId();
     Map<Integer, Replica> voting = new TreeMap<>();
     for (Voter voter : voters.list()) {
@@ -39,9 +41,9 @@ final class QuorumDescriber {
         .forEach(
             (id, progress) -> {
               if (voters.contains(id, progress.directoryId())) {
-                voting.put(id, progress.describe(id, now));
-              } else if (progress.hasFetchedWithin(OBSERVER_NANOS, now)) {
-                observing.put(id, progress.describe(id, now));
+                voting.put(id, progress.describe(id, nowNanos));
+              } else if (progress.hasFetchedWithin(OBSERVER_EXPIRY_NANOS, nowNanos)) {
+                observing.put(id, progress.describe(id, nowNanos));
               }
             });
     return new QuorumDescription(

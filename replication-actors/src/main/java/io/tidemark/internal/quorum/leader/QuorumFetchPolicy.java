@@ -12,11 +12,14 @@ import io.tidemark.internal.replication.leader.FetchPolicy;
 final class QuorumFetchPolicy implements FetchPolicy {
   /** Allows any node to fetch the metadata log, although only voters count for the majority. */
   @Override
-  public ErrorCode admit(PartitionId partition, Fetcher.Follower follower) {
+  public ErrorCode validateFollower(PartitionId partition, Fetcher.Follower follower) {
     return partition.equals(PartitionId.METADATA) ? ErrorCode.NONE : ErrorCode.UNKNOWN_TOPIC_ID;
   }
 
-  /** Returns 0, so that a new high watermark is sent immediately, because the controller's responses wait for it. */
+  /**
+   * Returns 0, so that a new high watermark is sent immediately, because the controller's responses
+   * wait for it.
+   */
   @Override
   public long highWatermarkIntervalNanos(Fetcher.Follower follower) {
     return 0;

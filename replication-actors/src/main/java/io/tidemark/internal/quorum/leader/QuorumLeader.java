@@ -1,9 +1,8 @@
 package io.tidemark.internal.quorum.leader;
 
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
-import org.jspecify.annotations.Nullable;
-import io.tidemark.internal.quorum.leader.VoterChangeHandler.ChangeDecision;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
 import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.Voter;
@@ -26,6 +25,7 @@ import io.tidemark.internal.protocol.replica.FetchSnapshotResponse;
 import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.quorum.leader.VoterChangeHandler.ChangeDecision;
 import io.tidemark.internal.quorum.model.QuorumEffect;
 import io.tidemark.internal.quorum.model.QuorumSettings;
 import io.tidemark.internal.quorum.model.QuorumStep;
@@ -42,6 +42,7 @@ import java.nio.ByteBuffer;
 import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The leader role of a controller quorum member during one epoch. It appends to the metadata log,
@@ -60,37 +61,39 @@ public final class QuorumLeader {
 
   private final int self;
   private final QuorumSettings settings;
-  private final VoteStore store;
+  private final VoteStore voteStore;
   private final LogWriter writer;
-  private final SlowLeaderDiskDetector ownDisk;
+  private final SlowLeaderDiskDetector slowDiskDetector;
   private final LeaderCore core;
-  private final VoterChangeHandler changes;
+  private final VoterChangeHandler voterChanges;
   private final QuorumAppendBuffer appends;
-  private final VoterLivenessTracker contact;
+  private final VoterLivenessTracker liveness;
   private final HelloRequest hello;
   private final long slowVotersNanos;
-  /** When BeginQuorumEpoch is next sent to the voters that do not fetch. */
-  private long beginAt = NEVER;
 
-  public QuorumLeader(int self, int epoch, VoterSet voters, QuorumSettings settings, Start from) {
+  /** When BeginQuorumEpoch is next sent to the voters that do not fetch. */
+  private long nextAnnouncementNanos = NEVER;
+
+  public QuorumLeader(
+      int self, int epoch, VoterSet voters, QuorumSettings settings, InitialState initial) {
     this.self = self;
     this.settings = settings;
-    this.store = from.store();
-    this.writer = store.writer();
-    this.ownDisk = new SlowLeaderDiskDetector(writer, settings.fetchTimeoutNanos() / 2);
+    this.voteStore = initial.voteStore();
+    this.writer = voteStore.writer();
+    this.slowDiskDetector = new SlowLeaderDiskDetector(writer, settings.fetchTimeoutNanos() / 2);
     long end = writer.log().endOffset();
     this.core =
         new LeaderCore(
             new CurrentLeader(self, epoch),
             writer,
-            from.rule(),
+            initial.commitRule(),
             new QuorumFetchPolicy(),
-            from.highWatermark());
-    long votersAt = writer.log().quorum().voterSets().latestOffset();
-    this.contact = from.contact();
-    this.hello = from.hello();
-    this.slowVotersNanos = from.slowVotersNanos();
-    this.changes = new VoterChangeHandler(core, settings, contact, voters, votersAt);
+            initial.highWatermark());
+    long votersOffset = writer.log().quorum().voterSets().latestOffset();
+    this.liveness = initial.liveness();
+    this.hello = initial.hello();
+    this.slowVotersNanos = initial.slowVotersNanos();
+    this.voterChanges = new VoterChangeHandler(core, settings, liveness, voters, votersOffset);
     // The epoch's first record, which start() writes, gets the current log end offset.
     this.appends = new QuorumAppendBuffer(epoch, writer, end + 1);
   }
@@ -101,11 +104,11 @@ public final class QuorumLeader {
    * @param hello contains this leader's address
    * @param slowVotersNanos how much longer the voters may be silent, because their votes were slow
    */
-  public record Start(
-      VoteStore store,
-      CommitRule rule,
+  public record InitialState(
+      VoteStore voteStore,
+      CommitRule commitRule,
       long highWatermark,
-      VoterLivenessTracker contact,
+      VoterLivenessTracker liveness,
       HelloRequest hello,
       long slowVotersNanos) {}
 
@@ -118,7 +121,7 @@ public final class QuorumLeader {
     ByteBuffer key = ByteBuffer.allocate(4).putShort((short) 0).putShort(LEADER_CHANGE).flip();
     ByteBuffer value = ByteBuffer.allocate(8).putInt(self).putInt(core.epoch()).flip();
     builder.append(0, key, value, List.of());
-    ByteBuffer first = builder.buildControl(core.epochStart(), core.epoch());
+    ByteBuffer first = builder.buildControl(core.epochStartOffset(), core.epoch());
     step.replicate(
         out -> {
           core.start(out);
@@ -139,33 +142,35 @@ public final class QuorumLeader {
   }
 
   /** Returns whether the first record of the epoch is committed. */
-  public boolean isUsable() {
-    return core.highWatermark() > core.epochStart();
+  public boolean hasCommittedInEpoch() {
+    return core.highWatermark() > core.epochStartOffset();
   }
 
-  /** Handles a request for the metadata log. Every request gets a response, immediately or later. */
-  public void asked(long token, ReplicaRequest<?> request, QuorumStep step) {
+  /**
+   * Handles a request for the metadata log. Every request gets a response, immediately or later.
+   */
+  public void handleRequest(long token, ReplicaRequest<?> request, QuorumStep step) {
     if (request instanceof FetchRequest fetch) {
-      fetch(token, fetch, step);
-    } else if (request instanceof FetchSnapshotRequest piece) {
-      fetchSnapshot(token, piece, step);
-    } else if (request instanceof OffsetsForLeaderEpochRequest end) {
-      step.replicate(out -> core.offsetsForLeaderEpoch(token, end, out));
+      handleFetch(token, fetch, step);
+    } else if (request instanceof FetchSnapshotRequest snapshotRequest) {
+      handleFetchSnapshot(token, snapshotRequest, step);
+    } else if (request instanceof OffsetsForLeaderEpochRequest epochRequest) {
+      step.replicate(out -> core.handleOffsetsForLeaderEpoch(token, epochRequest, out));
     } else {
-      step.answer(
+      step.respond(
           token,
-          request.refused(
+          request.errorResponse(
               ErrorCode.INVALID_REQUEST,
               core.currentLeader(),
               "clients cannot write to the metadata log; send requests to the controller instead"));
     }
   }
 
-  private void fetch(long token, FetchRequest request, QuorumStep step) {
+  private void handleFetch(long token, FetchRequest request, QuorumStep step) {
     if (request.fetcher() instanceof Fetcher.Follower follower) {
-      followerFetch(token, request, follower, step);
+      handleFollowerFetch(token, request, follower, step);
     } else if (request.fetcher() instanceof Fetcher.Consumer consumer) {
-      consumerFetch(token, request, consumer, step);
+      handleConsumerFetch(token, request, consumer, step);
     } else {
       throw new IllegalArgumentException("unknown fetcher in " + request);
     }
@@ -175,34 +180,35 @@ public final class QuorumLeader {
    * Handles a follower's fetch. Any fetch with this epoch proves that the voter follows, whatever
    * its log contains.
    */
-  private void followerFetch(
+  private void handleFollowerFetch(
       long token, FetchRequest request, Fetcher.Follower follower, QuorumStep step) {
     if (request.leaderEpoch() == core.epoch()) {
       recordContact(follower.replicaId(), follower.directoryId(), step);
     }
     if (needsSnapshot(request)) {
-      step.answer(token, snapshotNeeded());
+      step.respond(token, snapshotNeededResponse());
     } else {
-      step.replicate(out -> core.followerFetch(token, request, follower, out));
+      step.replicate(out -> core.handleFollowerFetch(token, request, follower, out));
     }
   }
 
-  private void consumerFetch(
+  private void handleConsumerFetch(
       long token, FetchRequest request, Fetcher.Consumer consumer, QuorumStep step) {
     if (request.fetchOffset() < core.startOffset() && core.isStarted()) {
-      step.answer(token, snapshotNeeded());
+      step.respond(token, snapshotNeededResponse());
     } else {
-      step.replicate(out -> core.consumerFetch(token, request, consumer, out));
+      step.replicate(out -> core.handleConsumerFetch(token, request, consumer, out));
     }
   }
 
-  private FetchResponse snapshotNeeded() {
+  private FetchResponse snapshotNeededResponse() {
     return FetchResponse.failed(ErrorCode.SNAPSHOT_NEEDED, self, core.epoch());
   }
 
   /**
-   * Returns whether the follower needs a snapshot. Its log then cannot be compared with the leader's, because the records before this log's start
-   * are deleted together with their epochs (KIP-630).
+   * Returns whether the follower needs a snapshot. Its log then cannot be compared with the
+   * leader's, because the records before this log's start are deleted together with their epochs
+   * (KIP-630).
    */
   private boolean needsSnapshot(FetchRequest request) {
     LogState log = writer.log();
@@ -210,10 +216,10 @@ public final class QuorumLeader {
     if (start == 0 || checkEpoch(request.leaderEpoch()) != ErrorCode.NONE) {
       return false;
     }
-    int before = log.quorum().startEpoch();
+    int epochBeforeStart = log.quorum().startEpoch();
     return request.fetchOffset() < start
-        || request.lastFetchedEpoch() < before
-        || (request.fetchOffset() == start && request.lastFetchedEpoch() != before);
+        || request.lastFetchedEpoch() < epochBeforeStart
+        || (request.fetchOffset() == start && request.lastFetchedEpoch() != epochBeforeStart);
   }
 
   private ErrorCode checkEpoch(int requestEpoch) {
@@ -226,7 +232,7 @@ public final class QuorumLeader {
   }
 
   /** Sends a part of the snapshot. The request counts as a sign of life, like a fetch. */
-  private void fetchSnapshot(long token, FetchSnapshotRequest request, QuorumStep step) {
+  private void handleFetchSnapshot(long token, FetchSnapshotRequest request, QuorumStep step) {
     QuorumLogSnapshot snapshot = writer.log().snapshot();
     boolean isLatest =
         request.snapshotEnd() == snapshot.endOffset()
@@ -242,13 +248,13 @@ public final class QuorumLeader {
       }
     }
     if (error != ErrorCode.NONE) {
-      step.answer(token, FetchSnapshotResponse.failed(error, self, core.epoch()));
+      step.respond(token, FetchSnapshotResponse.failed(error, self, core.epoch()));
       return;
     }
     int position = (int) request.position();
     int length = Math.min(size - position, Math.max(1, request.maxBytes()));
     ByteBuffer content = snapshot.content();
-    step.answer(
+    step.respond(
         token,
         new FetchSnapshotResponse(
             ErrorCode.NONE,
@@ -264,41 +270,45 @@ public final class QuorumLeader {
   /** Records a request as a sign that its sender follows this leader, if the sender is a voter. */
   private void recordContact(int replica, @Nullable UUID directory, QuorumStep step) {
     if (voters().contains(replica, directory)) {
-      contact.fetched(replica, step.now());
+      liveness.recordFetch(replica, step.now());
     }
   }
 
-  /** Extends the wait for the voters' fetches by the duration of a process pause, during which this leader could not receive them. */
-  public void paused(long nanos) {
-    contact.paused(nanos);
+  /**
+   * Extends the wait for the voters' fetches by the duration of a process pause, during which this
+   * leader could not receive them.
+   */
+  public void handleProcessPause(long pauseNanos) {
+    liveness.handleProcessPause(pauseNanos);
   }
 
   /** Treats a voter as silent until its next fetch, because its process was reported dead. */
-  public void suspected(int voter) {
-    contact.suspected(voter);
+  public void suspectVoter(int voter) {
+    liveness.suspect(voter);
   }
 
   public void append(ByteBuffer batches, QuorumStep step) {
     appends.append(batches, core.highWatermark(), step);
   }
 
-  public QuorumDescription describe(long now) {
-    return QuorumDescriber.of(core, voters(), endOffset(), now);
+  public QuorumDescription describe(long nowNanos) {
+    return QuorumDescriber.describe(core, voters(), endOffset(), nowNanos);
   }
 
   public VoterSet voters() {
-    return changes.voters();
+    return voterChanges.voters();
   }
 
   /** Changes the voters. The new set is valid immediately, before it is committed (KIP-853). */
   public void changeVoters(long token, VoterChange change, QuorumStep step) {
-    ChangeDecision decision = changes.next(change, step.now());
+    ChangeDecision decision = voterChanges.decide(change, step.now());
     if (decision instanceof VoterChangeHandler.Accepted accepted) {
       appendVoters(token, change, accepted.voters(), step);
     } else if (decision instanceof VoterChangeHandler.AlreadyApplied) {
-      step.add(QuorumEffect.AnswerVoterChange.success(token));
+      step.add(QuorumEffect.RespondToVoterChange.success(token));
     } else if (decision instanceof VoterChangeHandler.Rejection rejection) {
-      step.add(new QuorumEffect.AnswerVoterChange(token, rejection.error(), rejection.message()));
+      step.add(
+          new QuorumEffect.RespondToVoterChange(token, rejection.error(), rejection.message()));
     } else {
       throw new IllegalArgumentException("unknown decision " + decision);
     }
@@ -306,129 +316,144 @@ public final class QuorumLeader {
 
   private void appendVoters(long token, VoterChange change, VoterSet newVoters, QuorumStep step) {
     long offset = appends.endOffset();
-    changes.appended(newVoters, offset, token);
+    voterChanges.recordAppended(newVoters, offset, token);
     if (change instanceof VoterChange.Add add) {
       // The new voter has so far fetched as an observer, which is not tracked. Record a fetch
       // now, or it would count as silent since the start of the epoch.
-      contact.fetched(add.voter().id(), step.now());
+      liveness.recordFetch(add.voter().id(), step.now());
     }
     step.add(new QuorumEffect.VotersAppended(offset));
-    appends.append(VotersRecord.batch(newVoters.list()), core.highWatermark(), step);
+    appends.append(VotersRecord.createBatch(newVoters.list()), core.highWatermark(), step);
   }
 
   /** Responds to the pending request to change the voters, if that change is now committed. */
   public void maybeCompleteVoterChange(QuorumStep step) {
-    changes.advanced(step);
+    voterChanges.maybeComplete(step);
   }
 
   /** Returns whether this leader's own removal from the voters is committed. */
-  public boolean isRemoved() {
-    return changes.isCommitted() && !voters().contains(self);
+  public boolean isRemovedFromVoters() {
+    return voterChanges.isCommitted() && !voters().contains(self);
   }
 
-  /** Handles a finished write: starts to write the buffered appends, and advances the high watermark. Once the start of the epoch is durable, the leader also announces itself. */
-  public void persisted(LogEvent event, QuorumStep step) {
-    ownDisk.persisted(event);
+  /**
+   * Handles a finished write: starts to write the buffered appends, and advances the high
+   * watermark. Once the start of the epoch is durable, the leader also announces itself.
+   */
+  public void handlePersisted(LogEvent event, QuorumStep step) {
+    slowDiskDetector.handlePersisted(event);
     if (event instanceof LeaderEpochStarted) {
-      core.epochStarted();
-      begin(step);
+      core.markEpochStarted();
+      sendBeginQuorumEpoch(step);
     }
-    appends.flush(core.highWatermark(), step);
-    step.replicate(out -> core.advance(out));
+    appends.maybeWrite(core.highWatermark(), step);
+    step.replicate(out -> core.advanceHighWatermark(out));
   }
 
-  public void timePassed(QuorumStep step) {
-    if (step.now() >= beginAt) {
-      begin(step);
+  public void handleTimePassed(QuorumStep step) {
+    if (step.now() >= nextAnnouncementNanos) {
+      sendBeginQuorumEpoch(step);
     }
-    step.replicate(out -> core.answerDelayed(out));
+    step.replicate(out -> core.completeDelayedFetches(out));
   }
 
   /**
    * Sends BeginQuorumEpoch to voters that do not fetch, because they may not know this leader or
    * its address.
    */
-  private void begin(QuorumStep step) {
-    beginAt = step.now() + settings.electionTimeoutNanos() / 2;
+  private void sendBeginQuorumEpoch(QuorumStep step) {
+    nextAnnouncementNanos = step.now() + settings.electionTimeoutNanos() / 2;
     for (Voter voter : voters().without(self)) {
-      if (contact.isSilent(voter.id(), step.now())) {
+      if (liveness.isSilent(voter.id(), step.now())) {
         step.add(new QuorumEffect.SendHello(voter.address(), hello));
         step.add(
-            new QuorumEffect.SendBegin(
+            new QuorumEffect.SendBeginEpoch(
                 voter.id(), new BeginQuorumEpoch(core.epoch(), self, voter.directoryId())));
       }
     }
   }
 
-  public boolean hasLostMajority(long now) {
-    return now >= majorityLapsesAt();
+  public boolean hasLostMajority(long nowNanos) {
+    return nowNanos >= majorityDeadlineNanos();
   }
 
   /** Returns for how long no majority of the voters has fetched. */
-  public long majoritySilenceMs(long now) {
-    return NANOSECONDS.toMillis(now - contact.majorityFetchedAt(voters()));
+  public long majoritySilenceMs(long nowNanos) {
+    return NANOSECONDS.toMillis(nowNanos - liveness.lastMajorityFetchNanos(voters()));
   }
 
   /**
-   * Returns when the leader must resign for lack of fetches. Slow disks extend the time, because a follower
-   * does not fetch while it writes.
+   * Returns when the leader must resign for lack of fetches. Slow disks extend the time, because a
+   * follower does not fetch while it writes.
    */
-  private long majorityLapsesAt() {
-    long at = contact.majorityLapsesAt(voters());
-    return at == NEVER ? at : at + store.slowDiskNanos() + slowVotersNanos;
+  private long majorityDeadlineNanos() {
+    long deadlineNanos = liveness.majorityDeadlineNanos(voters());
+    return deadlineNanos == NEVER
+        ? deadlineNanos
+        : deadlineNanos + voteStore.slowDiskNanos() + slowVotersNanos;
   }
 
   /**
    * Returns whether this leader's disk is still writing records that a majority of other voters
    * flushed long ago.
    */
-  public boolean isHeldUpByDisk(long now) {
+  public boolean isHeldUpByDisk(long nowNanos) {
     if (!writer.isBusy()) {
       return false;
     }
-    long[] others = voters().without(self).stream().mapToLong(this::flushed).sorted().toArray();
+    long[] followerOffsets =
+        voters().without(self).stream().mapToLong(this::flushedOffsetOf).sorted().toArray();
     int majority = voters().majority();
-    return ownDisk.lags(others.length < majority ? -1 : others[others.length - majority], now);
+    return slowDiskDetector.isLagging(
+        followerOffsets.length < majority ? -1 : followerOffsets[followerOffsets.length - majority],
+        nowNanos);
   }
 
   /** Returns whether enough other voters are alive to elect a leader without this one. */
-  public boolean canBeReplaced(long now) {
-    return voters().without(self).stream().filter(it -> !contact.isSilent(it.id(), now)).count()
+  public boolean canBeReplaced(long nowNanos) {
+    return voters().without(self).stream()
+            .filter(it -> !liveness.isSilent(it.id(), nowNanos))
+            .count()
         >= voters().majority();
   }
 
-  /** Announces this leader's resignation to the other voters. It asks the voter with the longest log to stand for election first, because that voter is most likely to win. */
-  public void sendEnd(ResignationCause cause, QuorumStep step) {
+  /**
+   * Announces this leader's resignation to the other voters. It asks the voter with the longest log
+   * to stand for election first, because that voter is most likely to win.
+   */
+  public void sendEndQuorumEpoch(ResignationCause cause, QuorumStep step) {
     List<Voter> successors =
         voters().without(self).stream()
-            .sorted(Comparator.comparingLong(this::flushed).reversed())
+            .sorted(Comparator.comparingLong(this::flushedOffsetOf).reversed())
             .toList();
     List<Integer> order = successors.stream().map(Voter::id).toList();
-    for (Voter to : successors) {
+    for (Voter successor : successors) {
       EndQuorumEpoch message =
-          new EndQuorumEpoch(core.epoch(), self, to.directoryId(), order, cause);
-      step.add(new QuorumEffect.SendEnd(to.id(), message));
+          new EndQuorumEpoch(core.epoch(), self, successor.directoryId(), order, cause);
+      step.add(new QuorumEffect.SendEndEpoch(successor.id(), message));
     }
   }
 
   /** Returns the log end offset that another voter has acknowledged in this epoch, or −1. */
-  public long flushed(Voter voter) {
+  public long flushedOffsetOf(Voter voter) {
     FollowerProgress progress = core.followers().get(voter.id());
     return progress != null && voter.directoryId().equals(progress.directoryId())
         ? progress.endOffset()
         : FollowerProgress.UNKNOWN;
   }
 
-  /** Ends the leader role: fails the waiting requests, and tells the node that it no longer leads. */
-  public void end(QuorumStep step) {
+  /**
+   * Ends the leader role: fails the waiting requests, and tells the node that it no longer leads.
+   */
+  public void stopLeading(QuorumStep step) {
     step.replicate(out -> core.end(ErrorCode.NOT_LEADER_OR_FOLLOWER, out));
-    changes.end(step);
+    voterChanges.failPendingRequest(step);
     step.add(new QuorumEffect.LostLeadership(core.epoch()));
   }
 
-  public long nextDeadline(long now) {
+  public long nextDeadline(long nowNanos) {
     return Math.min(
-        Math.min(beginAt, majorityLapsesAt()),
-        Math.min(ownDisk.nextDeadline(), core.nextDeadline(now)));
+        Math.min(nextAnnouncementNanos, majorityDeadlineNanos()),
+        Math.min(slowDiskDetector.nextDeadline(), core.nextDeadline(nowNanos)));
   }
 }

@@ -14,9 +14,9 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Validates requests to add or remove a voter on the controller quorum's leader, and responds to them
- * once the change is committed (KIP-853). It rejects changes that would leave the quorum without a
- * live majority.
+ * Validates requests to add or remove a voter on the controller quorum's leader, and responds to
+ * them once the change is committed (KIP-853). It rejects changes that would leave the quorum
+ * without a live majority.
  *
  * <p>Invariant: a change adds or removes one voter, and begins only after the previous change is
  * committed. Any majority of the old voters therefore overlaps with any majority of the new voters,
@@ -29,22 +29,22 @@ final class VoterChangeHandler {
   private VoterSet voters;
 
   /** Offset of the record with the current voters. */
-  private long offset;
+  private long votersOffset;
 
   /** The token of the request that waits for that record's commit, or −1 if there is none. */
-  private long token = -1;
+  private long pendingToken = -1;
 
   VoterChangeHandler(
       LeaderCore core,
       QuorumSettings settings,
       VoterLivenessTracker liveness,
       VoterSet voters,
-      long offset) {
+      long votersOffset) {
     this.core = core;
     this.settings = settings;
     this.liveness = liveness;
     this.voters = voters;
-    this.offset = offset;
+    this.votersOffset = votersOffset;
   }
 
   /** What the leader does about a request to change the voters. */
@@ -64,122 +64,129 @@ final class VoterChangeHandler {
 
   /** Returns whether the record with the current voters is committed. */
   boolean isCommitted() {
-    return core.highWatermark() > offset;
+    return core.highWatermark() > votersOffset;
   }
 
   /** Decides whether the voters can be changed now, without changing them. */
-  ChangeDecision next(VoterChange change, long now) {
+  ChangeDecision decide(VoterChange change, long nowNanos) {
     // Until the epoch's first record is committed, an earlier leader's change may still compete
     // with this one.
-    if (core.highWatermark() <= core.epochStart() || !isCommitted()) {
+    if (core.highWatermark() <= core.epochStartOffset() || !isCommitted()) {
       return new Rejection(
-              ErrorCode.REQUEST_TIMED_OUT,
-              "the last voter change, or the leader's epoch, is not committed yet; try again");
+          ErrorCode.REQUEST_TIMED_OUT,
+          "the last voter change, or the leader's epoch, is not committed yet; try again");
     }
     if (change instanceof VoterChange.Add add) {
-      return checkNewcomer(add.voter(), now);
+      return checkAddition(add.voter(), nowNanos);
     } else if (change instanceof VoterChange.Remove remove) {
-      return checkRemoval(remove.id(), now);
+      return checkRemoval(remove.id(), nowNanos);
     } else {
       throw new IllegalArgumentException("unknown change of the voters: " + change);
     }
   }
 
   /**
-   * Decides whether an observer can become a voter. It must have caught up first. Otherwise it would increase the required majority
-   * without contributing to it.
+   * Decides whether an observer can become a voter. It must have caught up first. Otherwise it
+   * would increase the required majority without contributing to it.
    */
-  private ChangeDecision checkNewcomer(Voter newcomer, long now) {
-    if (voters.contains(newcomer.id(), newcomer.directoryId())) {
+  private ChangeDecision checkAddition(Voter newVoter, long nowNanos) {
+    if (voters.contains(newVoter.id(), newVoter.directoryId())) {
       return new AlreadyApplied();
     }
-    if (voters.contains(newcomer.id())) {
+    if (voters.contains(newVoter.id())) {
       return new Rejection(
           ErrorCode.DUPLICATE_VOTER,
           "broker %s is already a voter with another directory; remove that voter first"
-              .formatted(newcomer.id()));
+              .formatted(newVoter.id()));
     }
-    FollowerProgress progress = core.followers().get(newcomer.id());
+    FollowerProgress progress = core.followers().get(newVoter.id());
     boolean caughtUp =
         progress != null
-            && newcomer.directoryId().equals(progress.directoryId())
+            && newVoter.directoryId().equals(progress.directoryId())
             && progress.endOffset() >= core.highWatermark()
-            && progress.hasFetchedWithin(settings.fetchTimeoutNanos(), now);
+            && progress.hasFetchedWithin(settings.fetchTimeoutNanos(), nowNanos);
     if (!caughtUp) {
       return new Rejection(
-            ErrorCode.REQUEST_TIMED_OUT,
-            "broker %s has not caught up with offset %s yet; try again"
-                .formatted(newcomer.id(), core.highWatermark()));
+          ErrorCode.REQUEST_TIMED_OUT,
+          "broker %s has not caught up with offset %s yet; try again"
+              .formatted(newVoter.id(), core.highWatermark()));
     }
-    List<Voter> next = new ArrayList<>(voters.list());
-    next.add(newcomer);
-    return checkMajority(next, now);
+    List<Voter> newVoters = new ArrayList<>(voters.list());
+    newVoters.add(newVoter);
+    return checkMajority(newVoters, nowNanos);
   }
 
-  private ChangeDecision checkRemoval(int id, long now) {
+  private ChangeDecision checkRemoval(int id, long nowNanos) {
     if (!voters.contains(id)) {
       return new Rejection(ErrorCode.VOTER_NOT_FOUND, "broker %s is not a voter".formatted(id));
     }
-    List<Voter> next = voters.without(id);
-    if (next.isEmpty()) {
+    List<Voter> newVoters = voters.without(id);
+    if (newVoters.isEmpty()) {
       return new Rejection(
-            ErrorCode.INVALID_REQUEST,
-            "broker %s is the last voter and cannot be removed".formatted(id));
+          ErrorCode.INVALID_REQUEST,
+          "broker %s is the last voter and cannot be removed".formatted(id));
     }
-    return checkMajority(next, now);
+    return checkMajority(newVoters, nowNanos);
   }
 
   /**
-   * Accepts the new voters only if a majority of them is alive, because they must commit the change themselves. Otherwise no record
-   * could be committed anymore, and no later change could repair that. etcd calls this check strict
-   * reconfiguration.
+   * Accepts the new voters only if a majority of them is alive, because they must commit the change
+   * themselves. Otherwise no record could be committed anymore, and no later change could repair
+   * that. etcd calls this check strict reconfiguration.
    */
-  private ChangeDecision checkMajority(List<Voter> next, long now) {
+  private ChangeDecision checkMajority(List<Voter> newVoters, long nowNanos) {
     // Excludes the new voter, which has just fetched, and the leader itself.
     List<Voter> silent =
-        next.stream()
+        newVoters.stream()
             .filter(voters.without(core.self())::contains)
-            .filter(voter -> liveness.isSilent(voter.id(), now))
+            .filter(voter -> liveness.isSilent(voter.id(), nowNanos))
             .toList();
-    int needed = new VoterSet(next).majority();
-    if (next.size() - silent.size() >= needed) {
-      return new Accepted(new VoterSet(next));
+    int needed = new VoterSet(newVoters).majority();
+    if (newVoters.size() - silent.size() >= needed) {
+      return new Accepted(new VoterSet(newVoters));
     }
-    boolean gone = silent.stream().allMatch(voter -> liveness.isGone(voter.id(), now));
+    boolean allAreDown =
+        silent.stream().allMatch(voter -> liveness.isProbablyDown(voter.id(), nowNanos));
     String names =
         silent.stream()
             .map(voter -> "broker %s at %s".formatted(voter.id(), voter.address()))
             .collect(Collectors.joining(", "));
     return new Rejection(
-        gone ? ErrorCode.INVALID_REQUEST : ErrorCode.REQUEST_TIMED_OUT,
+        allAreDown ? ErrorCode.INVALID_REQUEST : ErrorCode.REQUEST_TIMED_OUT,
         ("this change would stop the controller quorum: %s of the %s remaining voters must run, but"
                 + " these do not answer: %s. Start them, or remove them first")
-            .formatted(needed, next.size(), names));
+            .formatted(needed, newVoters.size(), names));
   }
 
-  /** Switches to the voters that the leader appends at this offset, and remembers the request that waits for their commit. */
-  void appended(VoterSet next, long at, long requester) {
-    voters = next;
-    offset = at;
-    token = requester;
+  /**
+   * Switches to the voters that the leader appends at this offset, and remembers the request that
+   * waits for their commit.
+   */
+  void recordAppended(VoterSet newVoters, long recordOffset, long requestToken) {
+    voters = newVoters;
+    votersOffset = recordOffset;
+    pendingToken = requestToken;
   }
 
   /** Responds to the waiting request if its change is now committed. */
-  void advanced(QuorumStep step) {
-    if (token >= 0 && isCommitted()) {
-      step.add(QuorumEffect.AnswerVoterChange.success(token));
-      token = -1;
+  void maybeComplete(QuorumStep step) {
+    if (pendingToken >= 0 && isCommitted()) {
+      step.add(QuorumEffect.RespondToVoterChange.success(pendingToken));
+      pendingToken = -1;
     }
   }
 
-  /** Tells the waiting request, if there is one, that its outcome is unknown because the leadership has ended. */
-  void end(QuorumStep step) {
-    if (token >= 0) {
-      step.add(new QuorumEffect.AnswerVoterChange(token,
+  /**
+   * Tells the waiting request, if there is one, that its outcome is unknown because the leadership
+   * has ended.
+   */
+  void failPendingRequest(QuorumStep step) {
+    if (pendingToken >= 0) {
+      step.add(
+          new QuorumEffect.RespondToVoterChange(
+              pendingToken,
               ErrorCode.NOT_CONTROLLER,
               "this node lost the leadership, and it is unknown whether the voters have changed; check and try again"));
     }
   }
-
-  
 }

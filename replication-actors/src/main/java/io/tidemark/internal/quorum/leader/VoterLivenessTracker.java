@@ -1,6 +1,7 @@
 package io.tidemark.internal.quorum.leader;
 
 import static io.tidemark.internal.time.Deadlines.NEVER;
+
 import io.tidemark.internal.quorum.model.QuorumSettings;
 import io.tidemark.internal.quorum.model.VoterSet;
 import java.util.Comparator;
@@ -19,67 +20,76 @@ import java.util.Set;
 public final class VoterLivenessTracker {
   private final int self;
   private final QuorumSettings settings;
-  private long since;
-  private final Map<Integer, Long> fetchedAt = new HashMap<>();
+  private long electedAtNanos;
+  private final Map<Integer, Long> lastFetchNanos = new HashMap<>();
   private final Set<Integer> suspected = new HashSet<>();
 
-  public VoterLivenessTracker(int self, QuorumSettings settings, long since) {
+  public VoterLivenessTracker(int self, QuorumSettings settings, long electedAtNanos) {
     this.self = self;
     this.settings = settings;
-    this.since = since;
+    this.electedAtNanos = electedAtNanos;
   }
 
-  void fetched(int voter, long now) {
-    fetchedAt.put(voter, now);
+  void recordFetch(int voter, long nowNanos) {
+    lastFetchNanos.put(voter, nowNanos);
     suspected.remove(voter);
   }
 
-  /** Shifts all fetch times by the duration of a pause of the leader's process, so that the pause does not count as the voters' silence. */
-  void paused(long nanos) {
-    since += nanos;
-    fetchedAt.replaceAll((voter, at) -> at + nanos);
+  /**
+   * Shifts all fetch times by the duration of a pause of the leader's process, so that the pause
+   * does not count as the voters' silence.
+   */
+  void handleProcessPause(long pauseNanos) {
+    electedAtNanos += pauseNanos;
+    lastFetchNanos.replaceAll((voter, fetchNanos) -> fetchNanos + pauseNanos);
   }
 
   /**
    * Marks a voter as silent because its process was reported dead. The report can be wrong, so the
    * voter's earlier fetches still count towards the majority.
    */
-  void suspected(int voter) {
+  void suspect(int voter) {
     suspected.add(voter);
   }
 
   /**
-   * Returns whether a voter was reported dead, or has not fetched within half of the fetch timeout. A live voter fetches within a third of the fetch timeout,
-   * even when idle.
+   * Returns whether a voter was reported dead, or has not fetched within half of the fetch timeout.
+   * A live voter fetches within a third of the fetch timeout, even when idle.
    */
-  public boolean isSilent(int voter, long now) {
-    Long at = fetchedAt.get(voter);
-    return at == null || now - at > settings.fetchTimeoutNanos() / 2 || suspected.contains(voter);
+  public boolean isSilent(int voter, long nowNanos) {
+    Long fetchNanos = lastFetchNanos.get(voter);
+    return fetchNanos == null
+        || nowNanos - fetchNanos > settings.fetchTimeoutNanos() / 2
+        || suspected.contains(voter);
   }
 
   /**
    * Returns whether a voter has been silent for so long that it is probably down. If it has never
    * fetched, the time counts from this leader's election.
    */
-  boolean isGone(int voter, long now) {
-    return now - fetchedAt.getOrDefault(voter, since) > settings.fetchTimeoutNanos();
+  boolean isProbablyDown(int voter, long nowNanos) {
+    return nowNanos - lastFetchNanos.getOrDefault(voter, electedAtNanos)
+        > settings.fetchTimeoutNanos();
   }
 
   /** Returns when the leader must resign, unless another voter fetches before that. */
-  long majorityLapsesAt(VoterSet voters) {
-    long at = majorityFetchedAt(voters);
-    return at == NEVER ? at : at + settings.fetchTimeoutNanos() * 3 / 2;
+  long majorityDeadlineNanos(VoterSet voters) {
+    long fetchNanos = lastMajorityFetchNanos(voters);
+    return fetchNanos == NEVER ? fetchNanos : fetchNanos + settings.fetchTimeoutNanos() * 3 / 2;
   }
 
-  /** Returns the latest time since which a majority of the voters has fetched, or {@code NEVER} if the leader alone is a majority and needs no fetches. */
-  long majorityFetchedAt(VoterSet voters) {
+  /**
+   * Returns the latest time since which a majority of the voters has fetched, or {@code NEVER} if
+   * the leader alone is a majority and needs no fetches.
+   */
+  long lastMajorityFetchNanos(VoterSet voters) {
     int needed = voters.majority() - (voters.contains(self) ? 1 : 0);
     if (needed == 0) {
       return NEVER;
     }
     List<Long> latestFirst =
         voters.without(self).stream()
-            .map(voter -> fetchedAt.getOrDefault(voter.id(), since))
+            .map(voter -> lastFetchNanos.getOrDefault(voter.id(), electedAtNanos))
             .sorted(Comparator.reverseOrder())
             .toList();
     return latestFirst.get(needed - 1);

@@ -18,19 +18,22 @@ import java.nio.ByteBuffer;
  */
 public sealed interface QuorumEffect {
 
-  /** An effect of the replication code that the quorum shares with partitions: a write, a request, a response or a log line. */
+  /**
+   * An effect of the replication code that the quorum shares with partitions: a write, a request, a
+   * response or a log line.
+   */
   record Replicate(ReplicaEffect effect) implements QuorumEffect {}
 
   /** A message to another member. */
   sealed interface Message extends QuorumEffect {}
 
-  record SendVote(int to, VoteRequest request) implements Message {}
+  record SendVoteRequest(int to, VoteRequest request) implements Message {}
 
-  record AnswerVote(long token, VoteResponse response) implements QuorumEffect {}
+  record RespondToVote(long token, VoteResponse response) implements QuorumEffect {}
 
   /**
-   * The log has grown. Create a snapshot and return it as {@code QuorumInput.SnapshotCreated}, so that
-   * older records can be deleted.
+   * The log has grown. Create a snapshot and return it as {@code QuorumInput.SnapshotCreated}, so
+   * that older records can be deleted.
    */
   record TakeSnapshot() implements QuorumEffect {}
 
@@ -65,23 +68,23 @@ public sealed interface QuorumEffect {
    *
    * @param message why the change failed and what to do; empty on success
    */
-  record AnswerVoterChange(long token, ErrorCode error, String message) implements QuorumEffect {
-    public static AnswerVoterChange success(long token) {
-      return new AnswerVoterChange(token, ErrorCode.NONE, "");
+  record RespondToVoterChange(long token, ErrorCode error, String message) implements QuorumEffect {
+    public static RespondToVoterChange success(long token) {
+      return new RespondToVoterChange(token, ErrorCode.NONE, "");
     }
   }
 
-  record SendBegin(int to, BeginQuorumEpoch message) implements Message {}
+  record SendBeginEpoch(int to, BeginQuorumEpoch message) implements Message {}
 
-  record SendEnd(int to, EndQuorumEpoch message) implements Message {}
+  record SendEndEpoch(int to, EndQuorumEpoch message) implements Message {}
 
   record SendHello(String address, HelloRequest request) implements Message {}
 
-  record AnswerHello(long token, HelloResponse response) implements QuorumEffect {}
+  record RespondToHello(long token, HelloResponse response) implements QuorumEffect {}
 
   /**
-   * This member is the leader and can act as the controller: the first record of its epoch is committed, and so
-   * are all older ones (Raft §8).
+   * This member is the leader and can act as the controller: the first record of its epoch is
+   * committed, and so are all older ones (Raft §8).
    *
    * @param firstOffset offset of the next append, after everything that was appended so far
    */
@@ -94,7 +97,7 @@ public sealed interface QuorumEffect {
   record LostLeadership(int epoch) implements QuorumEffect {}
 
   /** The leader or its address has changed. The ID is −1 if there is no known leader. */
-  record LeaderKnown(int leaderId, int epoch) implements QuorumEffect {}
+  record LeaderChanged(int leaderId, int epoch) implements QuorumEffect {}
 
   /** All records below this offset are committed. The offset never decreases. */
   record HighWatermarkMoved(long highWatermark) implements QuorumEffect {}

@@ -1,6 +1,5 @@
 package io.tidemark.internal.quorum.model;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
 import io.tidemark.internal.protocol.controller.QuorumMessage.EndQuorumEpoch;
@@ -12,6 +11,7 @@ import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import java.nio.ByteBuffer;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An event that drives {@code QuorumCore}, the controller quorum's Raft logic: a message from
@@ -28,11 +28,14 @@ public sealed interface QuorumInput {
   /** The log or its recovery has failed. It is unknown whether it contains the event in flight. */
   record LogFailed() implements QuorumInput {}
 
-  /** A request for the metadata log, such as a fetch, has arrived. Its response carries the same token. */
-  record Asked(long token, ReplicaRequest<?> request) implements QuorumInput {}
+  /**
+   * A request for the metadata log, such as a fetch, has arrived. Its response carries the same
+   * token.
+   */
+  record RequestReceived(long token, ReplicaRequest<?> request) implements QuorumInput {}
 
   /** The response to one of this member's replication requests has arrived. */
-  record Answered(long requestId, ReplicaResponse response) implements QuorumInput {}
+  record ResponseReceived(long requestId, ReplicaResponse response) implements QuorumInput {}
 
   /**
    * The snapshot that {@link QuorumEffect.TakeSnapshot} requested.
@@ -40,19 +43,19 @@ public sealed interface QuorumInput {
    * @param endOffset the content covers all committed records below this offset
    * @param content record batches; must never be written to
    */
-  record SnapshotMade(long endOffset, ByteBuffer content) implements QuorumInput {}
+  record SnapshotCreated(long endOffset, ByteBuffer content) implements QuorumInput {}
 
-  record VoteArrived(long token, VoteRequest request) implements QuorumInput {}
+  record VoteRequestReceived(long token, VoteRequest request) implements QuorumInput {}
 
-  record VoteAnswered(VoteResponse response) implements QuorumInput {}
+  record VoteResponseReceived(VoteResponse response) implements QuorumInput {}
 
-  record BeginArrived(BeginQuorumEpoch message) implements QuorumInput {}
+  record BeginEpochReceived(BeginQuorumEpoch message) implements QuorumInput {}
 
-  record EndArrived(EndQuorumEpoch message) implements QuorumInput {}
+  record EndEpochReceived(EndQuorumEpoch message) implements QuorumInput {}
 
-  record HelloArrived(long token, HelloRequest request) implements QuorumInput {}
+  record HelloRequestReceived(long token, HelloRequest request) implements QuorumInput {}
 
-  record HelloAnswered(HelloResponse response) implements QuorumInput {}
+  record HelloResponseReceived(HelloResponse response) implements QuorumInput {}
 
   /**
    * Records to append. They are dropped without a response unless this member leads {@code epoch}.
@@ -63,8 +66,8 @@ public sealed interface QuorumInput {
   record AppendRequested(int epoch, ByteBuffer batches) implements QuorumInput {}
 
   /**
-   * A request to change the voters. The response has the same token, and is sent after the change is
-   * committed.
+   * A request to change the voters. The response has the same token, and is sent after the change
+   * is committed.
    */
   record VoterChangeRequested(long token, VoterChange change) implements QuorumInput {}
 
@@ -77,16 +80,16 @@ public sealed interface QuorumInput {
   /**
    * A node of an existing cluster, at this address, has this member as its only configured voter.
    */
-  record Claimed(String address) implements QuorumInput {}
+  record ExistingClusterFound(String address) implements QuorumInput {}
 
   /** The member with this ID has sent a message from a new address. */
-  record Moved(int id, @Nullable UUID directory, String address) implements QuorumInput {}
+  record AddressChanged(int id, @Nullable UUID directory, String address) implements QuorumInput {}
 
   /**
    * The process of the voter with this ID was reported dead. The report can be wrong, so a pre-vote
    * precedes any election.
    */
-  record Suspected(int voterId) implements QuorumInput {}
+  record VoterSuspected(int voterId) implements QuorumInput {}
 
   /**
    * The given broker's disk hangs. If that is this member and it leads, it resigns, provided that

@@ -7,7 +7,7 @@ import java.util.UUID;
  * This node's identity in the controller quorum, and the settings with which it finds the other
  * members at startup.
  *
- * @param self this node's broker ID
+ * @param brokerId this node's broker ID
  * @param directoryId ID of its data directory; a new directory has a new ID (KIP-853)
  * @param address the address at which other members reach this node. For a voter, it must match the
  *     entry in their {@code voterAddresses}
@@ -17,7 +17,11 @@ import java.util.UUID;
  *     run, or on an operator's command
  */
 public record QuorumMember(
-    int self, UUID directoryId, String address, List<String> voterAddresses, Bootstrap bootstrap) {
+    int brokerId,
+    UUID directoryId,
+    String address,
+    List<String> voterAddresses,
+    Bootstrap bootstrap) {
 
   /** How the first voters are chosen. All of them must have the same setting. */
   public enum Bootstrap {
@@ -34,12 +38,15 @@ public record QuorumMember(
     voterAddresses = List.copyOf(voterAddresses);
   }
 
-  /** Returns the addresses of the nodes that the controller adds as voters when they first run. The list is empty unless the quorum is created manually. */
-  public List<String> lateVoters() {
+  /**
+   * Returns the addresses of the nodes that the controller adds as voters when they first run. The
+   * list is empty unless the quorum is created manually.
+   */
+  public List<String> votersToAdd() {
     return bootstrap == Bootstrap.MANUAL ? voterAddresses : List.of();
   }
 
-  public boolean namesOnlyItself() {
+  public boolean isOnlyConfiguredVoter() {
     return voterAddresses.equals(List.of(address));
   }
 
@@ -47,10 +54,10 @@ public record QuorumMember(
    * Returns whether this node, given an empty directory, forms a cluster without asking anybody.
    */
   public boolean bootstrapsAlone() {
-    return namesOnlyItself() && bootstrap == Bootstrap.TOGETHER;
+    return isOnlyConfiguredVoter() && bootstrap == Bootstrap.TOGETHER;
   }
 
-  public boolean isAmongFirstVoters() {
+  public boolean isConfiguredVoter() {
     return voterAddresses.contains(address);
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.internal.quorum.model;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import io.tidemark.internal.replication.ReplicaSettings;
 
 /**
@@ -38,11 +39,19 @@ public record QuorumSettings(
     long snapshotIntervalBytes,
     int singleNodeBootstrapDelayMs) {
 
-  
   private static final int PENDING_MAX_BYTES = 16 << 20;
 
   public static final QuorumSettings DEFAULT =
-      new QuorumSettings(/* electionTimeoutMs= */ 500, /* fetchTimeoutMs= */ 1_000, /* requestTimeoutMs= */ 400, /* fetchMaxWaitMs= */ 250, /* retryBackoffMs= */ 50, /* helloIntervalMs= */ 200, /* fetchMaxBytes= */ 1 << 20, /* snapshotIntervalBytes= */ 4 << 20, /* singleNodeBootstrapDelayMs= */ 2_000);
+      new QuorumSettings(
+          /* electionTimeoutMs= */ 500,
+          /* fetchTimeoutMs= */ 1_000,
+          /* requestTimeoutMs= */ 400,
+          /* fetchMaxWaitMs= */ 250,
+          /* retryBackoffMs= */ 50,
+          /* helloIntervalMs= */ 200,
+          /* fetchMaxBytes= */ 1 << 20,
+          /* snapshotIntervalBytes= */ 4 << 20,
+          /* singleNodeBootstrapDelayMs= */ 2_000);
 
   public long electionTimeoutNanos() {
     return MILLISECONDS.toNanos(electionTimeoutMs);
@@ -68,7 +77,10 @@ public record QuorumSettings(
     return MILLISECONDS.toNanos(helloIntervalMs);
   }
 
-  /** Returns the settings for replicating the metadata log. The fetch timeout serves as the maximum lag time, so that an idle fetch waits at most a third of it. */
+  /**
+   * Returns the settings for replicating the metadata log. The fetch timeout serves as the maximum
+   * lag time, so that an idle fetch waits at most a third of it.
+   */
   public ReplicaSettings replication() {
     return new ReplicaSettings(
         fetchMaxBytes,

@@ -35,18 +35,24 @@ public final class QuorumStep {
     return effects;
   }
 
-  /** Runs replication code that the quorum shares with partitions, and adds its effects to this step. */
+  /**
+   * Runs replication code that the quorum shares with partitions, and adds its effects to this
+   * step.
+   */
   public void replicate(Consumer<ReplicaStep> work) {
     ReplicaStep out = new ReplicaStep(now);
     work.accept(out);
     out.effects().forEach(effect -> add(new QuorumEffect.Replicate(effect)));
   }
 
-  public void answer(long token, ReplicaResponse response) {
-    add(new QuorumEffect.Replicate(new ReplicaEffect.Answer(token, response)));
+  public void respond(long token, ReplicaResponse response) {
+    add(new QuorumEffect.Replicate(new ReplicaEffect.Respond(token, response)));
   }
 
-  /** Returns the next pseudorandom number from 0 to {@code bound}, exclusive, derived from this step's seed with SplitMix64. */
+  /**
+   * Returns the next pseudorandom number from 0 to {@code bound}, exclusive, derived from this
+   * step's seed with SplitMix64.
+   */
   public long random(long bound) {
     entropy += 0x9E3779B97F4A7C15L;
     long mixed = (entropy ^ (entropy >>> 30)) * 0xBF58476D1CE4E5B9L;

@@ -1,18 +1,19 @@
 package io.tidemark.internal.quorum.model;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.QuorumVote;
 import io.tidemark.internal.log.LogEvent.VoteRecorded;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.replication.LogWriter;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes a controller quorum member's election state (epoch, vote, leader and initial voters) to
- * disk, and delays dependent actions until the write is durable. A member that announced this state and then forgot it in a crash could help to elect two
- * leaders.
+ * disk, and delays dependent actions until the write is durable. A member that announced this state
+ * and then forgot it in a crash could help to elect two leaders.
  *
  * <p>Invariants: (1) An action that depends on election state runs only when that state is on disk
  * (Raft §5.2: persistent state before any response). (2) A new role, such as follower or leader,
@@ -29,10 +30,11 @@ public final class VoteStore {
 
   private @Nullable LogWriter writer;
   private QuorumVote vote = QuorumVote.NONE;
+
   /** The action that runs when all writes have finished, or null if none is waiting. */
   private @Nullable Consumer<QuorumStep> continuation;
 
-  public void recovered(LogState log) {
+  public void handleLogRecovered(LogState log) {
     writer = new LogWriter(log);
     vote = log.vote();
   }
@@ -51,8 +53,8 @@ public final class VoteStore {
   }
 
   /**
-   * Returns the time to add to a timeout that waits for other members' disks, estimated from the local
-   * disk. With fixed timeouts, no election could finish while all disks are slow.
+   * Returns the time to add to a timeout that waits for other members' disks, estimated from the
+   * local disk. With fixed timeouts, no election could finish while all disks are slow.
    */
   public long slowDiskNanos() {
     return ELECTION_WRITES * Math.min(SLOWEST_WRITE_NANOS, writer().usualWriteNanos());
@@ -63,44 +65,53 @@ public final class VoteStore {
     return vote;
   }
 
-  /** Returns whether other inputs must wait, because the log is not recovered yet or a change of role is waiting for the disk. */
+  /**
+   * Returns whether other inputs must wait, because the log is not recovered yet or a change of
+   * role is waiting for the disk.
+   */
   public boolean isPending() {
     return writer == null || continuation != null;
   }
 
-  /** Writes the election state if it has changed, and runs {@code then} once it and all earlier writes are durable, which may be immediately. */
-  public void keep(QuorumVote next, QuorumStep step, Consumer<QuorumStep> then) {
-    if (next.equals(vote)) {
-      whenWriterIdle(step, then);
+  /**
+   * Writes the election state if it has changed, and runs {@code whenDurable} once it and all
+   * earlier writes are durable, which may be immediately.
+   */
+  public void persistVote(QuorumVote newVote, QuorumStep step, Consumer<QuorumStep> whenDurable) {
+    if (newVote.equals(vote)) {
+      whenWriterIdle(step, whenDurable);
     } else {
-      vote = next;
-      record(new VoteRecorded(next), step, then);
+      vote = newVote;
+      persist(new VoteRecorded(newVote), step, whenDurable);
     }
   }
 
   /** Drops the queued events of a role that has ended. */
-  public void dropQueued() {
+  public void dropQueuedWrites() {
     if (writer != null) {
       writer.dropQueued();
     }
   }
 
-  /** Discards the action that waits for the disk, because the log has failed or the member has stopped. */
-  public void abandon() {
+  /**
+   * Discards the action that waits for the disk, because the log has failed or the member has
+   * stopped.
+   */
+  public void cancelPendingAction() {
     continuation = null;
   }
 
-  /** Writes the event, and runs {@code then} when it is durable. */
-  public void record(LogEvent event, QuorumStep step, Consumer<QuorumStep> then) {
+  /** Writes the event, and runs {@code whenDurable} when it is durable. */
+  public void persist(LogEvent event, QuorumStep step, Consumer<QuorumStep> whenDurable) {
     step.replicate(out -> writer().write(event, out));
-    whenWriterIdle(step, then);
+    whenWriterIdle(step, whenDurable);
   }
 
-  private void whenWriterIdle(QuorumStep step, Consumer<QuorumStep> then) {
+  private void whenWriterIdle(QuorumStep step, Consumer<QuorumStep> whenDurable) {
     if (writer().isBusy()) {
-      continuation = then;
+      continuation = whenDurable;
     } else {
-      then.accept(step);
+      whenDurable.accept(step);
     }
   }
 
@@ -108,16 +119,16 @@ public final class VoteStore {
    * Handles a finished write. Returns its event for the current role to process, or null if a role
    * change was waiting for the write.
    */
-  public @Nullable LogEvent persisted(LogState log, QuorumStep step) {
+  public @Nullable LogEvent handlePersisted(LogState log, QuorumStep step) {
     LogEvent[] written = new LogEvent[1];
-    step.replicate(out -> written[0] = writer().persisted(log, out));
+    step.replicate(out -> written[0] = writer().completeWrite(log, out));
     if (continuation == null) {
       return written[0];
     }
     if (!writer().isBusy()) {
-      Consumer<QuorumStep> then = continuation;
+      Consumer<QuorumStep> whenDurable = continuation;
       continuation = null;
-      then.accept(step);
+      whenDurable.accept(step);
     }
     return null;
   }

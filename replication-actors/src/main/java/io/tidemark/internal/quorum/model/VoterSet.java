@@ -1,9 +1,9 @@
 package io.tidemark.internal.quorum.model;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.Voter;
 import java.util.List;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The nodes that vote in the controller quorum. A voter is identified by both its broker ID and its
@@ -27,16 +27,16 @@ public record VoterSet(List<Voter> list) {
   }
 
   /**
-   * Returns this member's delay before it stands for election, spread over {@code range}. Each
+   * Returns this member's delay before it stands for election, spread over {@code rangeNanos}. Each
    * voter has its own slot, because simultaneous candidates would split the vote (Raft §9.3).
    */
-  public long turnOf(int self, long range, QuorumStep step) {
-    long slot = range / Math.max(1, list.size());
+  public long electionDelayNanos(int self, long rangeNanos, QuorumStep step) {
+    long slotNanos = rangeNanos / Math.max(1, list.size());
     int rank = 0;
     while (rank < list.size() && list.get(rank).id() != self) {
       rank++;
     }
-    return rank * slot + step.random(slot);
+    return rank * slotNanos + step.random(slotNanos);
   }
 
   public List<Voter> without(int id) {

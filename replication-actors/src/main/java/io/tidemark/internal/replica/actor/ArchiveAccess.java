@@ -1,7 +1,7 @@
 package io.tidemark.internal.replica.actor;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
+
 import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.javadsl.ActorContext;
 import io.tidemark.common.ErrorCode;
@@ -21,6 +21,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Performs one replica's operations on the object store that holds backups and tiered records:
@@ -35,7 +36,7 @@ final class ArchiveAccess {
    *
    * @param failure null unless a read of the disk or the store has failed
    */
-  record Ended(ReplicaInput input, @Nullable Throwable failure)
+  record TaskCompleted(ReplicaInput input, @Nullable Throwable failure)
       implements ReplicaMessage.Local, DeadLetterSuppression {}
 
   /**
@@ -43,7 +44,7 @@ final class ArchiveAccess {
    *
    * @param failure null unless the store has failed
    */
-  record ReadEnded(long token, ReplicaResponse response, @Nullable String failure)
+  record ReadCompleted(long token, ReplicaResponse response, @Nullable String failure)
       implements ReplicaMessage.Local, DeadLetterSuppression {}
 
   /**
@@ -77,8 +78,11 @@ final class ArchiveAccess {
   }
 
   /** Starts an upload or a listing of the partition's objects. */
-void run(ArchiveTask task) { NodeObjectStore store = archive;
-if (store == null) { throw new IllegalStateException("a node without an object store has no uploads"); }
+  void run(ArchiveTask task) {
+    NodeObjectStore store = archive;
+    if (store == null) {
+      throw new IllegalStateException("a node without an object store has no uploads");
+    }
     ClusterClock clock = ClusterClock.get(context.getSystem());
     BatchSource disk = log.sourceOf(task.log());
     BatchSource source =
@@ -92,68 +96,83 @@ if (store == null) { throw new IllegalStateException("a node without an object s
           return batches;
         };
     context.pipeToSelf(
-        store.upload(() -> task.run(source, store.folderOf(partition), clock.stampMs())),
+        store.upload(
+            () -> task.run(source, store.folderOf(partition), clock.timestampForExpiryMs())),
         (progress, failure) ->
-            new Ended(new ReplicaInput.ArchiveUsed(task, progress, reasonOf(failure)), failure));
+            new TaskCompleted(
+                new ReplicaInput.ArchiveTaskCompleted(task, progress, reasonOf(failure)), failure));
   }
 
-  /** Starts reading the log's state at the leader's local start offset, from which a follower of a tiered topic continues. */
+  /**
+   * Starts reading the log's state at the leader's local start offset, from which a follower of a
+   * tiered topic continues.
+   */
   void run(ReplicaEffect.ReadTrailer read) {
     context.pipeToSelf(
-        remote(it -> it.install(read.startOffset(), read.localStartOffset(), read.epoch())),
+        readFromStore(
+            it -> it.buildInstallEvent(read.startOffset(), read.localStartOffset(), read.epoch())),
         (event, failure) ->
-            new Ended(
+            new TaskCompleted(
                 new ReplicaInput.TrailerRead(read.requestId(), event, reasonOf(failure)), null));
   }
 
-  /** Reads the records for a fetch from the object store. If the store is slow, the response has no records. */
-  void answer(ReplicaEffect.ReadAndAnswer read) {
+  /**
+   * Reads the records for a fetch from the object store. If the store is slow, the response has no
+   * records.
+   */
+  void respond(ReplicaEffect.ReadAndRespond read) {
     context.pipeToSelf(
-        remote(it -> it.read(read.log(), read.from(), read.limit(), read.maxBytes()))
-            .thenApply(it -> read.answerWith(it.batches(), it.aborted()))
-            .completeOnTimeout(read.head(), FETCH_WAIT_MS, TimeUnit.MILLISECONDS),
+        readFromStore(
+                it -> it.read(read.log(), read.fromOffset(), read.limitOffset(), read.maxBytes()))
+            .thenApply(it -> read.responseWith(it.batches(), it.aborted()))
+            .completeOnTimeout(read.emptyResponse(), FETCH_WAIT_MS, TimeUnit.MILLISECONDS),
         (response, failure) ->
-            new ReadEnded(
+            new ReadCompleted(
                 read.token(),
-                failure == null ? response : read.failed(errorOf(failure)),
+                failure == null ? response : read.errorResponse(errorOf(failure)),
                 reasonOf(failure)));
   }
 
   /** Searches the object store for a timestamp, and then the disk if the store has no match. */
-  void answer(ReplicaEffect.FindAndAnswer find) {
+  void respond(ReplicaEffect.SearchAndRespond search) {
     context.pipeToSelf(
-        remote(it -> it.find(find.log(), find.timestamp(), find.limit()))
+        readFromStore(
+                it -> it.findByTimestamp(search.log(), search.timestamp(), search.limitOffset()))
             .orTimeout(SEARCH_WAIT_MS, TimeUnit.MILLISECONDS),
         (found, failure) -> {
           if (failure == null && found == null) {
-            return new FetchResponder.SearchDisk(find);
+            return new FetchResponder.SearchDisk(search);
           }
           ListOffsetsResponse response =
               failure == null
-                  ? find.answerWith(found)
-                  : ListOffsetsResponse.failed(errorOf(failure), find.notFound().currentLeader());
-          return new ReadEnded(find.token(), response, reasonOf(failure));
+                  ? search.responseWith(found)
+                  : ListOffsetsResponse.failed(errorOf(failure), search.notFound().currentLeader());
+          return new ReadCompleted(search.token(), response, reasonOf(failure));
         });
   }
 
   /** Runs a read of this partition's objects, which fails if the node has no object store. */
-  private <T> CompletableFuture<T> remote(Function<RemoteLogReader, CompletableFuture<T>> read) {
-    if (archive == null) { return CompletableFuture.failedFuture(
-            new IllegalStateException(
-                "old records are in an object store, but tidemark.backup.url is not set on this node"))
-        ; } return archive.read(partition, read);
+  private <T> CompletableFuture<T> readFromStore(
+      Function<RemoteLogReader, CompletableFuture<T>> read) {
+    if (archive == null) {
+      return CompletableFuture.failedFuture(
+          new IllegalStateException(
+              "old records are in an object store, but tidemark.backup.url is not set on this node"));
+    }
+    return archive.read(partition, read);
   }
 
   /**
-   * Returns the error code for a failed read: a retriable error if the store is unreachable, and a storage error if an object is
-   * lost.
+   * Returns the error code for a failed read: a retriable error if the store is unreachable, and a
+   * storage error if an object is lost.
    */
   private static ErrorCode errorOf(Throwable failure) {
     Throwable cause = causeOf(failure);
-    boolean isTemporary = cause instanceof TimeoutException || (cause instanceof ObjectStoreException storeFailure && !storeFailure.isLost());
-return isTemporary
-        ? ErrorCode.OFFSET_NOT_AVAILABLE
-        : ErrorCode.KAFKA_STORAGE_ERROR;
+    boolean isTemporary =
+        cause instanceof TimeoutException
+            || (cause instanceof ObjectStoreException storeFailure
+                && !storeFailure.isMissingOrDamaged());
+    return isTemporary ? ErrorCode.OFFSET_NOT_AVAILABLE : ErrorCode.KAFKA_STORAGE_ERROR;
   }
 
   private static @Nullable Throwable causeOf(Throwable failure) {

@@ -14,17 +14,19 @@ import org.slf4j.MDC;
 
 /**
  * Writes an actor's log lines on a separate thread. If the application's log file is on a hanging
- * disk, logging directly would block the actors that send and respond to heartbeats, and running nodes
- * would be taken for dead. Lines are dropped while 10,000 others are waiting. Repetitions of a
- * warning or an error are summarized, because these actors retry.
+ * disk, logging directly would block the actors that send and respond to heartbeats, and running
+ * nodes would be taken for dead. Lines are dropped while 10,000 others are waiting. Repetitions of
+ * a warning or an error are summarized, because these actors retry.
  */
 public final class BackgroundLogger {
   private static final Executor THREAD =
       new ThreadPoolExecutor(
-          /* corePoolSize= */ 0, /* maximumPoolSize= */ 1, /* keepAliveTime= */ 10,
+          /* corePoolSize= */ 0,
+          /* maximumPoolSize= */ 1,
+          /* keepAliveTime= */ 10,
           TimeUnit.SECONDS,
           new ArrayBlockingQueue<>(10_000),
-          BackgroundLogger::daemon,
+          BackgroundLogger::newDaemonThread,
           new ThreadPoolExecutor.DiscardPolicy());
 
   private final ActorContext<?> context;
@@ -35,7 +37,7 @@ public final class BackgroundLogger {
     this.context = context;
   }
 
-  private static Thread daemon(Runnable work) {
+  private static Thread newDaemonThread(Runnable work) {
     Thread thread = new Thread(work, "tidemark-logging");
     thread.setDaemon(true);
     return thread;
@@ -56,10 +58,10 @@ public final class BackgroundLogger {
   /** Queues a log line for the logging thread, together with the actor's current MDC. */
   private void write(Consumer<Logger> line) {
     Logger log = EscapingLogger.of(context.getLog(), throttle);
-    Map<String, String> source = MDC.getCopyOfContextMap();
+    Map<String, String> mdc = MDC.getCopyOfContextMap();
     THREAD.execute(
         () -> {
-          MDC.setContextMap(source == null ? Map.of() : source);
+          MDC.setContextMap(mdc == null ? Map.of() : mdc);
           line.accept(log);
         });
   }

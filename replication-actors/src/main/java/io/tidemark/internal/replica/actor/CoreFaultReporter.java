@@ -22,11 +22,11 @@ public final class CoreFaultReporter {
   /**
    * Logs the exception, and shows it in the cluster's status for a short time.
    *
-   * @param decider the name of the failed component for the message, such as "the controller"
+   * @param component the name of the failed component for the message, such as "the controller"
    */
-  public void report(String decider, RuntimeException cause) {
-    failures.reportBriefly("A decision of " + decider, cause);
+  public void report(String component, RuntimeException cause) {
+    failures.reportBriefly("A decision of " + component, cause);
     log.error(
-        "A decision of {} has failed. The node goes on. Please report this bug", decider, cause);
+        "A decision of {} has failed. The node goes on. Please report this bug", component, cause);
   }
 }

@@ -1,8 +1,9 @@
 package io.tidemark.internal.replica.actor;
 
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.tidemark.internal.dispatch.PreciseTimer;
@@ -15,18 +16,17 @@ import java.time.Duration;
  * can be two ticks (20 ms) late, so shorter delays use a {@code PreciseTimer}.
  */
 public final class DeadlineTimer {
-  
 
   /** Two ticks of Akka's scheduler with its default setting. */
-  private static final long SHORT_NANOS = MILLISECONDS.toNanos(20);
+  private static final long MAX_PRECISE_DELAY_NANOS = MILLISECONDS.toNanos(20);
 
   /** The common origin of all timers, so that their times can be compared. */
   private static final long ORIGIN = System.nanoTime();
 
   private final TimerScheduler<ReplicaMessage> timers;
   private final ReplicaMessage tick;
-  private final PreciseTimer<ReplicaMessage> soon;
-  private long firesAt = NEVER;
+  private final PreciseTimer<ReplicaMessage> preciseTimer;
+  private long firesAtNanos = NEVER;
 
   /**
    * Creates a timer that is not set yet.
@@ -37,40 +37,44 @@ public final class DeadlineTimer {
       TimerScheduler<ReplicaMessage> timers, ActorRef<ReplicaMessage> actor, ReplicaMessage tick) {
     this.timers = timers;
     this.tick = tick;
-    this.soon = new PreciseTimer<>(actor, tick);
+    this.preciseTimer = new PreciseTimer<>(actor, tick);
   }
 
   /** Returns the monotonic time in nanoseconds, starting at zero. */
   public long now() {
-    return sinceOrigin();
+    return nanosSinceOrigin();
   }
 
   /** Returns the same time as {@link #now}, for threads that have no timer. */
-  static long sinceOrigin() {
+  static long nanosSinceOrigin() {
     return System.nanoTime() - ORIGIN;
   }
 
-  /** Notes that the actor has received the timer's message, so that a later deadline can be scheduled. */
-  public void fired() {
-    firesAt = NEVER;
+  /**
+   * Notes that the actor has received the timer's message, so that a later deadline can be
+   * scheduled.
+   */
+  public void markFired() {
+    firesAtNanos = NEVER;
   }
 
   /**
    * Sets the timer, unless it is already due to fire earlier. No deadline is lost that way, because
    * the actor schedules its next deadline again when the timer fires.
    */
-  public void schedule(long deadline, long now) {
-    if (deadline >= firesAt) {
+  public void schedule(long deadlineNanos, long now) {
+    if (deadlineNanos >= firesAtNanos) {
       return;
     }
-    firesAt = deadline;
-    long wait = deadline - now;
-    if (wait > 0 && wait < SHORT_NANOS) {
+    firesAtNanos = deadlineNanos;
+    long delayNanos = deadlineNanos - now;
+    if (delayNanos > 0 && delayNanos < MAX_PRECISE_DELAY_NANOS) {
       timers.cancel(tick);
-      soon.scheduleIn(wait);
+      preciseTimer.scheduleIn(delayNanos);
     } else {
-      soon.cancel();
-      timers.startSingleTimer(tick, Duration.ofMillis(Math.max(1, NANOSECONDS.toMillis(wait))));
+      preciseTimer.cancel();
+      timers.startSingleTimer(
+          tick, Duration.ofMillis(Math.max(1, NANOSECONDS.toMillis(delayNanos))));
     }
   }
 }

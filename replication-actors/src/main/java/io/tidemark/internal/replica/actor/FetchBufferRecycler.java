@@ -1,11 +1,12 @@
 package io.tidemark.internal.replica.actor;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.internal.channel.socket.FrameBufferPool;
 import io.tidemark.internal.log.LogEvent;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Returns the byte array of a follower's latest fetch response to the network buffer pool once its
@@ -18,13 +19,15 @@ import java.util.function.Consumer;
 @SuppressWarnings("ByteBufferBackingArray") // It needs the whole array, and reads nothing.
 final class FetchBufferRecycler {
   /** How long recycling is suspended after a read from this replica's cache. */
-  private static final long READERS_STAY_NANOS = SECONDS.toNanos(5);
+  private static final long SUSPEND_AFTER_READ_NANOS = SECONDS.toNanos(5);
 
   private final Consumer<byte[]> pool;
+
   /** The array to recycle when its records are durable; null if there is none. */
   private byte @Nullable [] array;
+
   private boolean wasRead;
-  private long readAt;
+  private long lastReadNanos;
 
   FetchBufferRecycler(Consumer<byte[]> pool) {
     this.pool = pool;
@@ -34,28 +37,28 @@ final class FetchBufferRecycler {
    * Marks the array of a fetch response for recycling. Do not call this on a follower that accepts
    * pushed records, because it may still have them buffered.
    */
-  void received(ByteBuffer records, long now) {
-    boolean isWanted = wasRead && now - readAt < READERS_STAY_NANOS;
+  void markForRecycling(ByteBuffer records, long now) {
+    boolean wasReadRecently = wasRead && now - lastReadNanos < SUSPEND_AFTER_READ_NANOS;
     boolean isLarge = records.hasArray() && records.remaining() >= FrameBufferPool.MIN_BYTES;
-    array = isLarge && !isWanted ? records.array() : null;
+    array = isLarge && !wasReadRecently ? records.array() : null;
   }
 
   /** Cancels the pending recycling, because new metadata may make this replica the leader. */
-  void viewChanged() {
+  void cancel() {
     array = null;
   }
 
   /** Notes a read from this replica's cache, which suspends recycling for a few seconds. */
-  void read(long now) {
+  void recordRead(long now) {
     wasRead = true;
-    readAt = now;
+    lastReadNanos = now;
   }
 
   /**
    * Recycles the array of a durable append if possible. If this returns true, the event's batches
    * must no longer be read or cached.
    */
-  boolean release(LogEvent.BatchesAppended written) {
+  boolean tryRecycle(LogEvent.BatchesAppended written) {
     ByteBuffer bytes = written.content().buffer();
     if (!bytes.hasArray() || bytes.array() != array) {
       return false;

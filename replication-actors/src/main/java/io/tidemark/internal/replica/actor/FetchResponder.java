@@ -1,7 +1,7 @@
 package io.tidemark.internal.replica.actor;
 
-import org.jspecify.annotations.Nullable;
 import static java.util.concurrent.TimeUnit.MINUTES;
+
 import akka.actor.typed.javadsl.ActorContext;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.logging.NodeLoggerNames;
@@ -13,30 +13,31 @@ import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.wire.ReplicaMessage;
 import java.nio.ByteBuffer;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Reads the records for a fetch that a replica has decided to serve, and sends the response.
- * Recent records come from memory at once. Older records and timestamp searches need the disk, and
- * are handled on another thread so that the replica's actor never blocks.
+ * Reads the records for a fetch that a replica has decided to serve, and sends the response. Recent
+ * records come from memory at once. Older records and timestamp searches need the disk, and are
+ * handled on another thread so that the replica's actor never blocks.
  */
 public final class FetchResponder {
 
   /**
-   * The result of a read from disk; pass it to {@link #wasRead}.
+   * The result of a read from disk; pass it to {@link #completeRead}.
    *
    * @param failure null when the read succeeded
    */
-  public record ReadCompleted(ReplicaEffect.Answer answer, boolean throttled, @Nullable Throwable failure)
+  public record ReadCompleted(
+      ReplicaEffect.Respond effect, boolean throttled, @Nullable Throwable failure)
       implements ReplicaMessage.Local {}
 
   /** Continues a timestamp search on the disk, because the object store has no matching record. */
-  record SearchDisk(ReplicaEffect.FindAndAnswer find) implements ReplicaMessage.Local {}
+  record SearchDisk(ReplicaEffect.SearchAndRespond search) implements ReplicaMessage.Local {}
 
   /** Number of bytes that were sent to a throttled follower. */
-  record Sent(int bytes) implements ReplicaMessage.Local {}
+  record RecordsSent(int bytes) implements ReplicaMessage.Local {}
 
   private static final Logger LOG = EscapingLogger.of(NodeLoggerNames.REPLICA);
 
@@ -44,117 +45,122 @@ public final class FetchResponder {
    * Minimum interval between two error reports, because readers repeat failed fetches and timestamp
    * searches.
    */
-  private static final long QUIET_NANOS = MINUTES.toNanos(1);
+  private static final long LOG_INTERVAL_NANOS = MINUTES.toNanos(1);
 
   private final ActorContext<ReplicaMessage> context;
-  private final Supplier<String> name;
+  private final Supplier<String> partitionName;
   private final int broker;
   private final LogAccess log;
   private final PendingRequests pendingRequests;
 
-  private long loggedAt = System.nanoTime() - QUIET_NANOS;
+  private long lastLoggedNanos = System.nanoTime() - LOG_INTERVAL_NANOS;
 
   /**
    * Creates the responder for the replica whose actor has this context.
    *
-   * @param name readable name of the partition
+   * @param partitionName readable name of the partition
    */
   public FetchResponder(
       ActorContext<ReplicaMessage> context,
-      Supplier<String> name,
+      Supplier<String> partitionName,
       int broker,
       LogAccess log,
       PendingRequests pendingRequests) {
     this.context = context;
-    this.name = name;
+    this.partitionName = partitionName;
     this.broker = broker;
     this.log = log;
     this.pendingRequests = pendingRequests;
   }
 
   /** Responds to a fetch from the cache, or starts reading its records from disk. */
-  public void answer(ReplicaEffect.ReadAndAnswer read) {
-    ByteBuffer cached = log.cached(read.from(), read.limit(), read.maxBytes());
+  public void respond(ReplicaEffect.ReadAndRespond read) {
+    ByteBuffer cached = log.readCached(read.fromOffset(), read.limitOffset(), read.maxBytes());
     if (cached != null) {
-      answer(new ReplicaEffect.Answer(read.token(), read.answerWith(cached)), read.throttled());
+      sendResponse(
+          new ReplicaEffect.Respond(read.token(), read.responseWith(cached)), read.throttled());
       return;
     }
     context.pipeToSelf(
         log.read(read),
         (response, failure) ->
             new ReadCompleted(
-                new ReplicaEffect.Answer(
+                new ReplicaEffect.Respond(
                     read.token(),
                     failure == null
-                        ? read.checked(response, log.state())
-                        : readFailed(read, failure)),
+                        ? read.revalidate(response, log.state())
+                        : handleReadFailure(read, failure)),
                 read.throttled(),
                 failure));
   }
 
   /** Searches the disk for the first record with a timestamp. */
-  public void answer(ReplicaEffect.FindAndAnswer find) {
+  public void respond(ReplicaEffect.SearchAndRespond search) {
     context.pipeToSelf(
-        log.find(find),
+        log.searchTimestamp(search),
         (found, failure) ->
             new ReadCompleted(
-                new ReplicaEffect.Answer(
-                    find.token(),
+                new ReplicaEffect.Respond(
+                    search.token(),
                     failure == null
-                        ? find.checked(found, log.state())
-                        : searchFailed(find, failure)),
+                        ? search.revalidate(found, log.state())
+                        : handleSearchFailure(search, failure)),
                 false,
                 failure));
   }
 
   /** Reads a page of the records of one entity or state machine from disk. */
-  void answer(ReplicaEffect.WalkAndAnswer walk) {
+  void respond(ReplicaEffect.ReadStreamAndRespond walk) {
     context.pipeToSelf(
         log.read(walk),
         (page, failure) ->
             new ReadCompleted(
-                new ReplicaEffect.Answer(
+                new ReplicaEffect.Respond(
                     walk.token(),
                     failure == null
                         ? page
-                        : ReadStreamResponse.failed(readFailed(walk.walk().offset(), failure))),
+                        : ReadStreamResponse.failed(
+                            handleReadFailure(walk.walk().offset(), failure))),
                 false,
                 failure));
   }
 
   /** Sends the response for a completed disk read. */
-  public void wasRead(ReadCompleted read) {
-    answer(read.answer(), read.throttled());
+  public void completeRead(ReadCompleted read) {
+    sendResponse(read.effect(), read.throttled());
   }
 
-  /** Sends a response and, for a throttled follower, has its records charged to the replication quota. */
-  private void answer(ReplicaEffect.Answer answer, boolean throttled) {
-    pendingRequests.answer(answer.token(), answer.response());
-    if (throttled && answer.response() instanceof FetchResponse fetch) {
-      context.getSelf().tell(new Sent(fetch.records().remaining()));
+  /**
+   * Sends a response and, for a throttled follower, has its records charged to the replication
+   * quota.
+   */
+  private void sendResponse(ReplicaEffect.Respond effect, boolean throttled) {
+    pendingRequests.respond(effect.token(), effect.response());
+    if (throttled && effect.response() instanceof FetchResponse fetch) {
+      context.getSelf().tell(new RecordsSent(fetch.records().remaining()));
     }
   }
 
-  private FetchResponse readFailed(ReplicaEffect.ReadAndAnswer read, Throwable failure) {
-    return read.failed(readFailed(read.from(), failure));
+  private FetchResponse handleReadFailure(ReplicaEffect.ReadAndRespond read, Throwable failure) {
+    return read.errorResponse(handleReadFailure(read.fromOffset(), failure));
   }
 
   /** Returns true at most once a minute, which limits how often failed reads are logged. */
   private boolean mayLogFailure() {
     long now = System.nanoTime();
-    if (now - loggedAt < QUIET_NANOS) {
+    if (now - lastLoggedNanos < LOG_INTERVAL_NANOS) {
       return false;
     }
-    loggedAt = now;
+    lastLoggedNanos = now;
     return true;
   }
 
   /** Logs a failed disk read, and returns the error code for its response. */
-  private ErrorCode readFailed(long offset, Throwable failure) {
+  private ErrorCode handleReadFailure(long offset, Throwable failure) {
     if (mayLogFailure()) {
       LOG.error(
           "cannot read {} on broker {} at offset {}; readers retry",
-          name.get(),
+          partitionName.get(),
           broker,
           offset,
           failure);
@@ -163,16 +169,17 @@ public final class FetchResponder {
   }
 
   /** Logs a failed timestamp search, and returns its error response. */
-  ListOffsetsResponse searchFailed(ReplicaEffect.FindAndAnswer find, Throwable failure) {
+  ListOffsetsResponse handleSearchFailure(
+      ReplicaEffect.SearchAndRespond search, Throwable failure) {
     if (mayLogFailure()) {
       LOG.error(
           "cannot search {} on broker {} for time {}; readers retry",
-          name.get(),
+          partitionName.get(),
           broker,
-          find.timestamp(),
+          search.timestamp(),
           failure);
     }
     return ListOffsetsResponse.failed(
-        ErrorCode.KAFKA_STORAGE_ERROR, find.notFound().currentLeader());
+        ErrorCode.KAFKA_STORAGE_ERROR, search.notFound().currentLeader());
   }
 }

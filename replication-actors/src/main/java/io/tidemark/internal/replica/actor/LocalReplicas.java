@@ -1,6 +1,5 @@
 package io.tidemark.internal.replica.actor;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorRef;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
@@ -25,6 +24,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A thread-safe registry of the partition replicas that run in this process. Network listeners, the
@@ -41,17 +41,17 @@ public final class LocalReplicas {
    * @param internal whether it comes from a coordinator on this broker. Only such requests can
    *     write to an internal topic. The flag is not part of the wire format, so clients cannot set
    *     it
-   * @param answer receives the response on the replica's thread; receives nothing when the replica
-   *     stops
+   * @param callback receives the response on the replica's thread; receives nothing when the
+   *     replica stops
    */
   public record Request(
-      ReplicaRequest<?> request, boolean internal, Consumer<ReplicaResponse> answer)
+      ReplicaRequest<?> request, boolean internal, Consumer<ReplicaResponse> callback)
       implements ReplicaMessage.Local {
 
     @SuppressWarnings("unchecked")
     static <A extends ReplicaResponse> Request of(
-        ReplicaRequest<A> request, boolean internal, Consumer<A> answer) {
-      return new Request(request, internal, response -> answer.accept((A) response));
+        ReplicaRequest<A> request, boolean internal, Consumer<A> callback) {
+      return new Request(request, internal, response -> callback.accept((A) response));
     }
   }
 
@@ -65,77 +65,77 @@ public final class LocalReplicas {
       "the replica has stopped; it is unknown whether the record was written";
 
   /** A running replica and its pending requests. */
-  private record Running(
+  private record RunningReplica(
       ActorRef<ReplicaMessage> ref,
-      Set<Pending<?>> pending,
+      Set<PendingRequest<?>> pending,
       ReplicaOffsets offsets,
-      AtomicReference<ReplicaTopicConfig> rules) {}
+      AtomicReference<ReplicaTopicConfig> topicConfig) {}
 
   /**
    * A request and its callback. Only the thread that removes it from the replica's pending set may
    * respond, so the caller gets exactly one response.
    */
-  private static final class Pending<A extends ReplicaResponse> {
+  private static final class PendingRequest<A extends ReplicaResponse> {
     private final ReplicaRequest<A> request;
-    private final Consumer<A> answer;
+    private final Consumer<A> callback;
 
-    Pending(ReplicaRequest<A> request, Consumer<A> answer) {
+    PendingRequest(ReplicaRequest<A> request, Consumer<A> callback) {
       this.request = request;
-      this.answer = answer;
+      this.callback = callback;
     }
 
-    void refuse(String reason) {
-      answer.accept(
-          request.refused(ErrorCode.NOT_LEADER_OR_FOLLOWER, CurrentLeader.UNKNOWN, reason));
+    void reject(String reason) {
+      callback.accept(
+          request.errorResponse(ErrorCode.NOT_LEADER_OR_FOLLOWER, CurrentLeader.UNKNOWN, reason));
     }
   }
 
-  private final Map<PartitionId, Running> running = new ConcurrentHashMap<>();
+  private final Map<PartitionId, RunningReplica> running = new ConcurrentHashMap<>();
 
   private final Map<PartitionId, BiConsumer<SessionRequest, Consumer<Response>>> standbys =
       new ConcurrentHashMap<>();
 
-  private volatile Supplier<List<PartitionId>> loaded = List::of;
-  private volatile Supplier<List<PartitionId>> calling = List::of;
+  private volatile Supplier<List<PartitionId>> loadedPartitions = List::of;
+  private volatile Supplier<List<PartitionId>> partitionsWithExternalCalls = List::of;
 
   /** Registers the standby that receives the partition's commands and queries from now on. */
-  public void attach(
+  public void attachStandby(
       PartitionId partition, BiConsumer<SessionRequest, Consumer<Response>> standby) {
     standbys.put(partition, standby);
   }
 
-  public void detach(PartitionId partition) {
+  public void detachStandby(PartitionId partition) {
     standbys.remove(partition);
   }
 
   /** Sets the function that lists the partitions whose standbys have loaded their state. */
-  public void setLoaded(Supplier<List<PartitionId>> source) {
-    loaded = source;
+  public void setLoadedPartitions(Supplier<List<PartitionId>> source) {
+    loadedPartitions = source;
   }
 
   /** Sets the function that lists the partitions whose standbys may be running external calls. */
-  public void setCalling(Supplier<List<PartitionId>> source) {
-    calling = source;
+  public void setPartitionsWithExternalCalls(Supplier<List<PartitionId>> source) {
+    partitionsWithExternalCalls = source;
   }
 
   /** Returns the partitions whose standbys may be running external calls. */
-  public List<PartitionId> calling() {
-    return calling.get();
+  public List<PartitionId> partitionsWithExternalCalls() {
+    return partitionsWithExternalCalls.get();
   }
 
   /** Returns the partitions whose standbys have loaded their state. */
-  public List<PartitionId> loaded() {
-    return loaded.get();
+  public List<PartitionId> loadedPartitions() {
+    return loadedPartitions.get();
   }
 
   /** Passes a command or query to the partition's standby, or rejects it if there is none. */
-  public void askStandby(SessionRequest request, Consumer<Response> answer) {
+  public void sendToStandby(SessionRequest request, Consumer<Response> callback) {
     BiConsumer<SessionRequest, Consumer<Response>> standby = standbys.get(request.partition());
     if (standby == null) {
       String reason = "the node of this replica has not started this type; call init on each node";
-      answer.accept(request.refused(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, reason));
+      callback.accept(request.errorResponse(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, reason));
     } else {
-      standby.accept(request, answer);
+      standby.accept(request, callback);
     }
   }
 
@@ -148,124 +148,137 @@ public final class LocalReplicas {
   }
 
   /** Registers a running replica, and returns the object in which it publishes its offsets. */
-  ReplicaOffsets enter(PartitionId partition, ActorRef<ReplicaMessage> replica) {
+  ReplicaOffsets register(PartitionId partition, ActorRef<ReplicaMessage> replica) {
     ReplicaOffsets offsets = new ReplicaOffsets();
     running.put(
         partition,
-        new Running(replica, ConcurrentHashMap.newKeySet(), offsets, new AtomicReference<>()));
+        new RunningReplica(
+            replica, ConcurrentHashMap.newKeySet(), offsets, new AtomicReference<>()));
     return offsets;
   }
 
-  /** Publishes the topic settings that a replica uses, so that other threads can validate its batches. */
-  void applies(PartitionId partition, ReplicaTopicConfig rules) {
-    Running found = running.get(partition);
-    if (found != null) {
-      found.rules().set(rules);
+  /**
+   * Publishes the topic settings that a replica uses, so that other threads can validate its
+   * batches.
+   */
+  void publishTopicConfig(PartitionId partition, ReplicaTopicConfig topicConfig) {
+    RunningReplica replica = running.get(partition);
+    if (replica != null) {
+      replica.topicConfig().set(topicConfig);
     }
   }
 
-  /** Removes a replica and fails its pending requests, unless a new one of the same partition has already been added. */
-  void leave(PartitionId partition, ActorRef<ReplicaMessage> replica) {
-    Running left = running.get(partition);
-    if (left != null && left.ref().equals(replica)) {
-      running.remove(partition, left);
-      left.pending().forEach(each -> refuse(left, each));
+  /**
+   * Removes a replica and fails its pending requests, unless a new one of the same partition has
+   * already been added.
+   */
+  void unregister(PartitionId partition, ActorRef<ReplicaMessage> replica) {
+    RunningReplica stopped = running.get(partition);
+    if (stopped != null && stopped.ref().equals(replica)) {
+      running.remove(partition, stopped);
+      stopped.pending().forEach(each -> reject(stopped, each));
     }
   }
 
   /** Fails a request to a stopped replica, unless the request already has its response. */
-  private static void refuse(Running left, Pending<?> pending) {
-    if (left.pending().remove(pending)) {
-      pending.refuse(STOPPED);
+  private static void reject(RunningReplica stopped, PendingRequest<?> pending) {
+    if (stopped.pending().remove(pending)) {
+      pending.reject(STOPPED);
     }
   }
 
   /** Returns the last epoch in which the running replica has served as the leader; −1 for none. */
-  public int ledEpoch(PartitionId partition) {
-    Running found = running.get(partition);
-    return found == null ? -1 : found.offsets().ledEpoch();
+  public int lastLedEpoch(PartitionId partition) {
+    RunningReplica replica = running.get(partition);
+    return replica == null ? -1 : replica.offsets().lastLedEpoch();
   }
 
   /** Returns the actor of the partition's replica, or null if none runs here. */
   public @Nullable ActorRef<ReplicaMessage> find(PartitionId partition) {
-    Running found = running.get(partition);
-    return found == null ? null : found.ref();
+    RunningReplica replica = running.get(partition);
+    return replica == null ? null : replica.ref();
   }
 
   /**
    * Sends a request to the local replica.
    *
-   * @param answer receives exactly one response, even if the replica stops
+   * @param callback receives exactly one response, even if the replica stops
    * @param <A> type of the response
    */
-  public <A extends ReplicaResponse> void ask(ReplicaRequest<A> request, Consumer<A> answer) {
-    ask(request, false, answer);
+  public <A extends ReplicaResponse> void send(ReplicaRequest<A> request, Consumer<A> callback) {
+    send(request, false, callback);
   }
 
   /**
-   * Sends a produce request to the local replica, but first validates a compressed batch on the caller's thread. Even a small batch can
-   * take long to decompress, and the replica's thread also serves the followers.
+   * Sends a produce request to the local replica, but first validates a compressed batch on the
+   * caller's thread. Even a small batch can take long to decompress, and the replica's thread also
+   * serves the followers.
    *
    * @return how many bytes it has decompressed
    */
-  public int produce(ProduceRequest request, Consumer<ProduceResponse> answer) {
-    Running found = running.get(request.partition());
-    ReplicaTopicConfig rules = found == null ? null : found.rules().get();
-    if (rules == null || !RecordBatch.isCompressedIn(request.batches())) {
-      ask(request, answer);
+  public int produce(ProduceRequest request, Consumer<ProduceResponse> callback) {
+    RunningReplica replica = running.get(request.partition());
+    ReplicaTopicConfig topicConfig = replica == null ? null : replica.topicConfig().get();
+    if (topicConfig == null || !RecordBatch.isFirstBatchCompressed(request.batches())) {
+      send(request, callback);
       return 0;
     }
-    ProduceValidation check = ProduceValidation.of(request.batches(), rules);
-    if (check.batch() == null) {
-      answer.accept(request.refused(check.error(), CurrentLeader.UNKNOWN, check.reason()));
+    ProduceValidation validation = ProduceValidation.of(request.batches(), topicConfig);
+    if (validation.batch() == null) {
+      callback.accept(
+          request.errorResponse(validation.error(), CurrentLeader.UNKNOWN, validation.reason()));
     } else {
-      ask(request.withChecked(check.batch().buffer()), answer);
+      send(request.withValidatedBatch(validation.batch().buffer()), callback);
     }
-    return check.decompressedBytes();
+    return validation.decompressedBytes();
   }
 
   /**
-   * Sends a request to the local replica or its standby. The callback receives exactly one response, which is an error if the replica is not running or stops.
+   * Sends a request to the local replica or its standby. The callback receives exactly one
+   * response, which is an error if the replica is not running or stops.
    *
    * @param internal whether the request comes from a coordinator of this broker
    */
-  public <A extends ReplicaResponse> void ask(
-      ReplicaRequest<A> request, boolean internal, Consumer<A> answer) {
-    Running found = running.get(request.partition());
-    Pending<A> pending = new Pending<>(request, answer);
-    if (found == null) {
-      pending.refuse("this broker runs no replica of the partition; nothing was written");
+  public <A extends ReplicaResponse> void send(
+      ReplicaRequest<A> request, boolean internal, Consumer<A> callback) {
+    RunningReplica replica = running.get(request.partition());
+    PendingRequest<A> pending = new PendingRequest<>(request, callback);
+    if (replica == null) {
+      pending.reject("this broker runs no replica of the partition; nothing was written");
       return;
     }
-    found.pending().add(pending);
-    Request once =
+    replica.pending().add(pending);
+    Request tracked =
         Request.of(
             request,
             internal,
             response -> {
-              if (found.pending().remove(pending)) {
-                answer.accept(response);
+              if (replica.pending().remove(pending)) {
+                callback.accept(response);
               }
             });
-    if (request instanceof SessionRequest call) {
-      askStandby(call, response -> once.answer().accept((ReplicaResponse) response));
+    if (request instanceof SessionRequest sessionRequest) {
+      sendToStandby(
+          sessionRequest, response -> tracked.callback().accept((ReplicaResponse) response));
     } else {
-      found.ref().tell(once);
+      replica.ref().tell(tracked);
     }
-    if (running.get(request.partition()) != found) {
+    if (running.get(request.partition()) != replica) {
       // The replica may have stopped before this request was added, and would not respond to it.
-      refuse(found, pending);
+      reject(replica, pending);
     }
   }
 
   /** Combines a replica's published offsets with the log failure that its broker has recorded. */
   public ReplicaStatus status(PartitionId partition, @Nullable String failure, boolean damaged) {
-    Running found = running.get(partition);
-    return (found == null ? new ReplicaOffsets() : found.offsets())
+    RunningReplica replica = running.get(partition);
+    return (replica == null ? new ReplicaOffsets() : replica.offsets())
         .status(partition, failure, damaged);
   }
 
-  /** Returns the longest time for which a follower of one of this node's leaders has lagged behind. */
+  /**
+   * Returns the longest time for which a follower of one of this node's leaders has lagged behind.
+   */
   public long maxFollowerLagMs() {
     return running.values().stream().mapToLong(it -> it.offsets().followerLagMs()).max().orElse(0);
   }

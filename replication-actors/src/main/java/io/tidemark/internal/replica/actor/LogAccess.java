@@ -1,6 +1,5 @@
 package io.tidemark.internal.replica.actor;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ChildFailed;
 import akka.actor.typed.DispatcherSelector;
@@ -14,8 +13,8 @@ import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.actor.PartitionLog;
 import io.tidemark.internal.log.compaction.BatchSource;
-import io.tidemark.internal.log.compaction.CleanerProgress;
-import io.tidemark.internal.log.compaction.LogCleaner;
+import io.tidemark.internal.log.compaction.CompactionStepResult;
+import io.tidemark.internal.log.compaction.LogCompactor;
 import io.tidemark.internal.log.read.BatchReader;
 import io.tidemark.internal.log.read.JournalEntrySource;
 import io.tidemark.internal.protocol.replica.FetchResponse;
@@ -38,6 +37,7 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Gives a replica's actor non-blocking access to its log. Writes go to an event-sourced child
@@ -53,7 +53,7 @@ public final class LogAccess {
    * @param snapshotStore path of the snapshot store's settings
    * @param source reads events back from the journal
    * @param cacheBudget memory limit for all caches of the node
-   * @param diskFull returns why records are rejected; null while there is enough disk space
+   * @param diskFullReason returns why records are rejected; null while there is enough disk space
    * @param freeBytes returns the free disk space that a compaction pass may use
    * @param eraseCheckpoint deletes the state checkpoint of a persistence ID if it is below the
    *     offset up to which the log is compacted; blocks on the disk
@@ -63,25 +63,27 @@ public final class LogAccess {
       String snapshotStore,
       JournalEntrySource source,
       LogTailCache.Budget cacheBudget,
-      Supplier<@Nullable String> diskFull,
+      Supplier<@Nullable String> diskFullReason,
       LongSupplier freeBytes,
       ObjLongConsumer<String> eraseCheckpoint) {}
 
   public static final String CLIENT_DISPATCHER = NodeDiskReads.CLIENT_DISPATCHER;
 
-  private final Supplier<ActorRef<PartitionLog.Command>> starter;
+  private final Supplier<ActorRef<PartitionLog.Command>> spawnLogActor;
   private final BatchReader reader;
   private final LogTailCache cache;
   private final FetchBufferRecycler recycler;
-  private final Executor blocking;
+  private final Executor diskExecutor;
   private final NodeDiskReads reads;
-  private final Supplier<@Nullable String> diskFull;
+  private final Supplier<@Nullable String> diskFullReason;
   private final LongSupplier freeBytes;
   private final LongConsumer eraseCheckpoint;
   private final ClusterClock clock;
-  private ActorRef<PartitionLog.Command> writer;
+  private ActorRef<PartitionLog.Command> logActor;
+
   /** The event that is being written; null if there is none. */
-  private @Nullable LogEvent writing;
+  private @Nullable LogEvent inFlight;
+
   private LogState state = LogState.EMPTY;
 
   /**
@@ -101,18 +103,18 @@ public final class LogAccess {
       ActorRef<PartitionLog.Notice> owner) {
     this.reader = new BatchReader(storage.source(), persistenceId);
     this.cache = new LogTailCache(storage.cacheBudget());
-    this.recycler = new FetchBufferRecycler(DataChannels.get(context.getSystem())::release);
-    this.diskFull = storage.diskFull();
+    this.recycler = new FetchBufferRecycler(DataChannels.get(context.getSystem())::releaseFrame);
+    this.diskFullReason = storage.diskFullReason();
     this.clock = ClusterClock.get(context.getSystem());
     this.freeBytes = storage.freeBytes();
     this.eraseCheckpoint = offset -> storage.eraseCheckpoint().accept(persistenceId, offset);
-    this.blocking =
+    this.diskExecutor =
         context
             .getSystem()
             .dispatchers()
             .lookup(DispatcherSelector.fromConfig(NodeDiskReads.DISK_DISPATCHER));
     this.reads = NodeDiskReads.of(context.getSystem());
-    this.starter =
+    this.spawnLogActor =
         () -> {
           ActorRef<PartitionLog.Command> child =
               context.spawn(
@@ -124,36 +126,39 @@ public final class LogAccess {
           context.watch(child);
           return child;
         };
-    this.writer = starter.get();
+    this.logActor = spawnLogActor.get();
   }
 
   /** Starts the log's actor again after it has failed. The recovered log may have more records. */
   public void recover() {
     generation = new Object();
     cache.clear();
-    writing = null;
-    writer = starter.get();
+    inFlight = null;
+    logActor = spawnLogActor.get();
   }
 
   /** Returns the node's last measurement of its free disk space. */
-  ReplicaInput.Disk disk() {
-    return new ReplicaInput.Disk(freeBytes.getAsLong(), diskFull.get());
+  ReplicaInput.DiskSpace diskSpace() {
+    return new ReplicaInput.DiskSpace(freeBytes.getAsLong(), diskFullReason.get());
   }
 
-  FetchBufferRecycler fetched() {
+  FetchBufferRecycler fetchBuffers() {
     return recycler;
   }
 
   /** Sets the state that the log's actor has recovered from disk. */
-  void recovered(LogState recovered) {
+  void handleRecovered(LogState recovered) {
     setState(recovered);
   }
 
-  /** Sets the log's durable state. If compaction has advanced, it also deletes an older state checkpoint, which could still contain the erased data. */
+  /**
+   * Sets the log's durable state. If compaction has advanced, it also deletes an older state
+   * checkpoint, which could still contain the erased data.
+   */
   private void setState(LogState next) {
-    long compactedTo = next.cleaning().highWatermark();
-    if (compactedTo > state.cleaning().highWatermark()) {
-      blocking.execute(() -> eraseCheckpoint.accept(compactedTo));
+    long compactedTo = next.compaction().highWatermark();
+    if (compactedTo > state.compaction().highWatermark()) {
+      diskExecutor.execute(() -> eraseCheckpoint.accept(compactedTo));
     }
     state = next;
   }
@@ -165,30 +170,30 @@ public final class LogAccess {
 
   /** Sends an event to the log's actor, which notifies the owner when the event is durable. */
   public void persist(LogEvent event) {
-    writing = event;
-    writer.tell(new PartitionLog.Persist(event));
+    inFlight = event;
+    logActor.tell(new PartitionLog.Persist(event));
   }
 
   /** Stops the log's actor after the write and the snapshot that may be in flight. */
   public void stop() {
-    writer.tell(new PartitionLog.Stop());
+    logActor.tell(new PartitionLog.Stop());
   }
 
   /** Updates the log's state and the cache after the event in flight has become durable. */
-  public void persisted(LogState after) {
+  public void handlePersisted(LogState after) {
     setState(after);
-    if (writing instanceof LogEvent.BatchesAppended appended && recycler.release(appended)) {
+    if (inFlight instanceof LogEvent.BatchesAppended appended && recycler.tryRecycle(appended)) {
       cache.clear();
-    } else if (writing instanceof LogEvent.BatchesAppended appended) {
+    } else if (inFlight instanceof LogEvent.BatchesAppended appended) {
       cache.append(appended.content().list(), System.nanoTime());
-    } else if (writing instanceof LogEvent.LogTruncated) {
+    } else if (inFlight instanceof LogEvent.LogTruncated) {
       cache.truncate(state.endOffset());
-    } else if (writing instanceof LogEvent.LogRestarted
-        || writing instanceof LogEvent.RemotePartInstalled
-        || writing instanceof LogEvent.SnapshotInstalled) {
+    } else if (inFlight instanceof LogEvent.LogRestarted
+        || inFlight instanceof LogEvent.RemotePartInstalled
+        || inFlight instanceof LogEvent.SnapshotInstalled) {
       cache.clear();
     }
-    writing = null;
+    inFlight = null;
   }
 
   /** Empties the cache if the log is idle, and returns whether the cache still has batches. */
@@ -197,82 +202,95 @@ public final class LogAccess {
   }
 
   /** Returns the batches if they are in memory; otherwise null. */
-  public @Nullable ByteBuffer cached(long from, long limit, int maxBytes) {
-    recycler.read(System.nanoTime());
+  public @Nullable ByteBuffer readCached(long fromOffset, long limit, int maxBytes) {
+    recycler.recordRead(System.nanoTime());
     // The cache may still hold batches that compaction has replaced.
-    return from < state.cleaning().highWatermark() ? null : cache.read(from, limit, maxBytes);
+    return fromOffset < state.compaction().highWatermark()
+        ? null
+        : cache.read(fromOffset, limit, maxBytes);
   }
 
   /** Returns a source of the batches in this state of the log. Its reads block on the disk. */
   BatchSource sourceOf(LogState log) {
-    return (from, limit, maxBytes) -> unchecked(() -> reader.read(log, from, limit, maxBytes));
+    return (fromOffset, limit, maxBytes) ->
+        unchecked(() -> reader.read(log, fromOffset, limit, maxBytes));
   }
 
   /** Runs one step of a compaction run, on another thread than the actor's. */
-  CompletionStage<CleanerProgress> clean(LogCleaner cleaner) {
-    BatchSource source = sourceOf(cleaner.plan().log());
-    return offThread(() -> cleaner.step(source, clock.now().latestMs()));
+  CompletionStage<CompactionStepResult> runCompactionStep(LogCompactor compactor) {
+    BatchSource source = sourceOf(compactor.plan().log());
+    return runOnDiskThread(() -> compactor.step(source, clock.now().latestMs()));
   }
 
   /** Reads the batches from disk, on another thread than the actor's. */
-  public CompletionStage<ByteBuffer> read(LogState log, long from, long limit, int maxBytes) {
-    return offThread(() -> reader.read(log, from, limit, maxBytes));
+  public CompletionStage<ByteBuffer> read(LogState log, long fromOffset, long limit, int maxBytes) {
+    return runOnDiskThread(() -> reader.read(log, fromOffset, limit, maxBytes));
   }
 
   /** The result of a disk read: file regions for a zero-copy transfer, or otherwise the records. */
-  private record Fetched(List<FileRegion> regions, @Nullable ByteBuffer records) {}
+  private record FetchResult(List<FileRegion> regions, @Nullable ByteBuffer records) {}
 
   /** Reads the response to a fetch from disk, on another thread than the actor's. */
-  CompletionStage<FetchResponse> read(ReplicaEffect.ReadAndAnswer read) {
+  CompletionStage<FetchResponse> read(ReplicaEffect.ReadAndRespond read) {
     // Only external clients' fetches use zero-copy, so that flag selects the queue.
-    return shared(
-            read.zeroCopy() ? reads.clients : reads.fetches, DiskRead.of(read), () -> fetch(read))
+    return queueSharedRead(
+            read.zeroCopy() ? reads.clients : reads.fetches,
+            DiskRead.of(read),
+            () -> readBlocking(read))
         .thenApply(
             fetched -> {
               if (fetched == null) {
-                return read.failed(ErrorCode.OFFSET_NOT_AVAILABLE);
+                return read.errorResponse(ErrorCode.OFFSET_NOT_AVAILABLE);
               }
               return fetched.records() != null
-                  ? read.answerUpToGap(fetched.records().duplicate())
-                  : read.head().withRegions(fetched.regions());
+                  ? read.responseUpToGap(fetched.records().duplicate())
+                  : read.emptyResponse().withRegions(fetched.regions());
             });
   }
 
-  /** Locates a fetch's batches in their files for a zero-copy transfer, or reads them if that is not possible. This blocks on the disk. */
-  private Fetched fetch(ReplicaEffect.ReadAndAnswer read) throws IOException {
+  /**
+   * Locates a fetch's batches in their files for a zero-copy transfer, or reads them if that is not
+   * possible. This blocks on the disk.
+   */
+  private FetchResult readBlocking(ReplicaEffect.ReadAndRespond read) throws IOException {
     List<FileRegion> regions =
-        reader.locate(read.log(), read.from(), read.regionLimit(), read.maxBytes());
-    if (!regions.isEmpty()) { return new Fetched(regions, null); }
-return new Fetched(regions, reader.read(read.log(), read.from(), read.limit(), read.maxBytes()));
+        reader.locate(read.log(), read.fromOffset(), read.zeroCopyLimit(), read.maxBytes());
+    if (!regions.isEmpty()) {
+      return new FetchResult(regions, null);
+    }
+    return new FetchResult(
+        regions, reader.read(read.log(), read.fromOffset(), read.limitOffset(), read.maxBytes()));
   }
 
   /** The result of a search below an offset; {@code found} is null if no record matches. */
-  private record Searched(BatchReader.@Nullable OffsetAndTimestamp found, long limit) {}
+  private record SearchResult(BatchReader.@Nullable OffsetAndTimestamp found, long limit) {}
 
   /** Searches the disk for a timestamp, on another thread than the actor's. */
-  CompletionStage<ListOffsetsResponse> find(ReplicaEffect.FindAndAnswer find) {
-    return find(find, DiskRead.of(find));
+  CompletionStage<ListOffsetsResponse> searchTimestamp(ReplicaEffect.SearchAndRespond search) {
+    return searchTimestamp(search, DiskRead.of(search));
   }
 
-  private CompletionStage<ListOffsetsResponse> find(
-      ReplicaEffect.FindAndAnswer find, DiskRead read) {
-    return shared(
+  private CompletionStage<ListOffsetsResponse> searchTimestamp(
+      ReplicaEffect.SearchAndRespond search, DiskRead read) {
+    return queueSharedRead(
             reads.clients,
             read,
             () ->
-                new Searched(reader.find(find.log(), find.timestamp(), find.limit()), find.limit()))
+                new SearchResult(
+                    reader.findByTimestamp(search.log(), search.timestamp(), search.limitOffset()),
+                    search.limitOffset()))
         .thenCompose(
             searched -> {
               if (searched == null) {
                 return CompletableFuture.completedFuture(
                     ListOffsetsResponse.failed(
-                        ErrorCode.OFFSET_NOT_AVAILABLE, find.notFound().currentLeader()));
+                        ErrorCode.OFFSET_NOT_AVAILABLE, search.notFound().currentLeader()));
               }
               // Search again if the shared search had a lower limit, because a matching record may
               // have been appended after it began.
-              return searched.found() == null && searched.limit() < find.limit()
-                  ? find(find, read.within(find.limit()))
-                  : CompletableFuture.completedFuture(find.answerWith(searched.found()));
+              return searched.found() == null && searched.limit() < search.limitOffset()
+                  ? searchTimestamp(search, read.scopedTo(search.limitOffset()))
+                  : CompletableFuture.completedFuture(search.responseWith(searched.found()));
             });
   }
 
@@ -280,12 +298,12 @@ return new Fetched(regions, reader.read(read.log(), read.from(), read.limit(), r
    * Reads a page of the records of one entity or state machine from disk, on another thread than
    * the actor's.
    */
-  CompletionStage<ReadStreamResponse> read(ReplicaEffect.WalkAndAnswer read) {
-    StreamWalk.Batches batches = offset -> reader.batchAt(read.log(), offset);
-    return shared(
+  CompletionStage<ReadStreamResponse> read(ReplicaEffect.ReadStreamAndRespond read) {
+    StreamWalk.BatchSource batches = offset -> reader.batchAt(read.log(), offset);
+    return queueSharedRead(
             reads.streams,
             DiskRead.of(read),
-            () -> ReadStreamResponse.of(read.walk().read(batches)))
+            () -> ReadStreamResponse.of(read.walk().readPage(batches)))
         .thenApply(
             page ->
                 page == null ? ReadStreamResponse.failed(ErrorCode.OFFSET_NOT_AVAILABLE) : page);
@@ -299,16 +317,16 @@ return new Fetched(regions, reader.read(read.log(), read.from(), read.limit(), r
    * Queues a read that identical requests, such as retries, can share. Completes with null if the
    * queue rejected or dropped the read, or the log was closed or recovered in the meantime.
    */
-  private <T> CompletionStage<T> shared(
-      NodeDiskReads.Readers readers, DiskRead read, BlockingRead<T> work) {
+  private <T> CompletionStage<T> queueSharedRead(
+      NodeDiskReads.ReadExecutor readers, DiskRead read, BlockingRead<T> work) {
     Object current = generation;
-    return readers.run(
-        read.within(current), () -> current.equals(generation) ? unchecked(work) : null);
+    return readers.submit(
+        read.scopedTo(current), () -> current.equals(generation) ? unchecked(work) : null);
   }
 
   /** Runs a read without queueing. That is safe for callers that have only one read outstanding. */
-  private <T> CompletionStage<T> offThread(BlockingRead<T> read) {
-    return CompletableFuture.supplyAsync(() -> unchecked(read), blocking);
+  private <T> CompletionStage<T> runOnDiskThread(BlockingRead<T> read) {
+    return CompletableFuture.supplyAsync(() -> unchecked(read), diskExecutor);
   }
 
   private static <T> T unchecked(BlockingRead<T> read) {
@@ -326,7 +344,9 @@ return new Fetched(regions, reader.read(read.log(), read.from(), read.limit(), r
         : new IllegalStateException("the log's actor has stopped");
   }
 
-  /** Returns the message of the failure's root cause, because the outer exceptions only repeat it. */
+  /**
+   * Returns the message of the failure's root cause, because the outer exceptions only repeat it.
+   */
   public static String reasonOf(Throwable failure) {
     Throwable cause = failure;
     while (cause.getCause() != null) {

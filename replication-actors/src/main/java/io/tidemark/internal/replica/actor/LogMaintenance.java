@@ -6,7 +6,7 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.ReceiveBuilder;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.tidemark.internal.clock.actor.ClusterClock;
-import io.tidemark.internal.log.compaction.CleanerProgress;
+import io.tidemark.internal.log.compaction.CompactionStepResult;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.wire.ReplicaMessage;
@@ -30,7 +30,7 @@ final class LogMaintenance {
   private record CheckCompaction() implements ReplicaMessage.Local, DeadLetterSuppression {}
 
   private record CompactionStepCompleted(
-      @Nullable CleanerProgress progress, @Nullable Throwable failure)
+      @Nullable CompactionStepResult progress, @Nullable Throwable failure)
       implements ReplicaMessage.Local, DeadLetterSuppression {}
 
   private final ActorContext<ReplicaMessage> context;
@@ -62,14 +62,14 @@ final class LogMaintenance {
       context.getSelf().tell(new CheckRetention());
     } else if (effect instanceof ReplicaEffect.CheckCompaction) {
       context.getSelf().tell(new CheckCompaction());
-    } else if (effect instanceof ReplicaEffect.Clean step) {
-      context.pipeToSelf(log.clean(step.cleaner()), CompactionStepCompleted::new);
-    } else if (effect instanceof ReplicaEffect.UseArchive run) {
+    } else if (effect instanceof ReplicaEffect.RunCompactionStep step) {
+      context.pipeToSelf(log.runCompactionStep(step.compactor()), CompactionStepCompleted::new);
+    } else if (effect instanceof ReplicaEffect.RunArchiveTask run) {
       archive.run(run.task());
     } else if (effect instanceof ReplicaEffect.ReadTrailer read) {
       archive.run(read);
     } else if (effect instanceof ReplicaEffect.ReadBackup read) {
-      backup.read(read, context);
+      backup.startRead(read, context);
     } else {
       throw new IllegalArgumentException("unknown effect " + effect);
     }
@@ -88,17 +88,20 @@ final class LogMaintenance {
         .onMessage(CheckCompaction.class, tick -> runCore.apply(compactionCheck()))
         .onMessage(CompactionStepCompleted.class, step -> runCore.apply(completeStep(step)))
         .onMessage(LocalReplicas.LimitCompaction.class, message -> runCore.apply(message.limit()))
-        .onMessage(ArchiveAccess.Ended.class, task -> runCore.apply(completeTask(task)))
-        .onMessage(ReplicaBackupReader.Read.class, read -> runCore.apply(backup.ended(read)));
+        .onMessage(ArchiveAccess.TaskCompleted.class, task -> runCore.apply(completeTask(task)))
+        .onMessage(
+            ReplicaBackupReader.ReadCompleted.class,
+            read -> runCore.apply(backup.completeRead(read)));
   }
 
   private ReplicaInput retentionCheck() {
-    boolean diskNearlyFull = log.disk().nearlyFull();
+    boolean diskNearlyFull = log.diskSpace().nearlyFull();
     return new ReplicaInput.CheckRetention(clock.now().reachedMs(diskNearlyFull), diskNearlyFull);
   }
 
   private ReplicaInput compactionCheck() {
-    return new ReplicaInput.CheckCompaction(clock.now().reachedMs(), log.disk(), UUID.randomUUID());
+    return new ReplicaInput.CheckCompaction(
+        clock.now().reachedMs(), log.diskSpace(), UUID.randomUUID());
   }
 
   /** Reports the failure of a compaction step, if any, and returns the step's result. */
@@ -108,11 +111,11 @@ final class LogMaintenance {
       reason = LogAccess.reasonOf(step.failure());
       failureListener.accept(step.failure());
     }
-    return new ReplicaInput.Cleaned(step.progress(), reason, log.disk());
+    return new ReplicaInput.CompactionStepCompleted(step.progress(), reason, log.diskSpace());
   }
 
   /** Reports the failure of an operation on the object store, if any, and returns its result. */
-  private ReplicaInput completeTask(ArchiveAccess.Ended task) {
+  private ReplicaInput completeTask(ArchiveAccess.TaskCompleted task) {
     if (task.failure() != null) {
       failureListener.accept(task.failure());
     }
@@ -132,7 +135,7 @@ final class LogMaintenance {
 
   /** Frees the backup data that was downloaded in advance, unless the replica may restore now. */
   void maybeReleaseReadAhead(boolean hasRestoreTurn) {
-    backup.releaseUnless(hasRestoreTurn);
+    backup.maybeReleaseReadAhead(hasRestoreTurn);
   }
 
   /** Stops uploads and downloads, because the replica has stopped. */

@@ -1,7 +1,7 @@
 package io.tidemark.internal.replica.actor;
 
-import org.jspecify.annotations.Nullable;
 import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
@@ -12,8 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the newest batches of one log in memory, so that followers and readers that keep up need no
@@ -37,24 +37,28 @@ public final class LogTailCache {
       this.used = memory.open(MemoryCategory.TAIL_CACHE, "logs");
     }
 
-    /** Returns whether a cache of this size must evict batches to keep the node within the budget. */
+    /**
+     * Returns whether a cache of this size must evict batches to keep the node within the budget.
+     */
     private boolean isExceeded(long cacheBytes) {
       long maxBytes = used.limit();
       long reserved = maxBytes / 8;
-      return cacheBytes > SMALL_BYTES
+      return cacheBytes > SMALL_CACHE_BYTES
           ? used.bytes() > maxBytes - reserved
           : used.bytes() > maxBytes && usedBySmall.get() > reserved;
     }
 
     /** Accounts for a change in the size of one cache. */
-    private void resized(long from, long to) {
-      used.add(to - from);
-      usedBySmall.addAndGet((to > SMALL_BYTES ? 0 : to) - (from > SMALL_BYTES ? 0 : from));
+    private void recordResize(long oldBytes, long newBytes) {
+      used.add(newBytes - oldBytes);
+      usedBySmall.addAndGet(
+          (newBytes > SMALL_CACHE_BYTES ? 0 : newBytes)
+              - (oldBytes > SMALL_CACHE_BYTES ? 0 : oldBytes));
     }
   }
 
-  private static final int SMALL_BYTES = 64 << 10;
-  private static final int LAST_BYTES = 1 << 10;
+  private static final int SMALL_CACHE_BYTES = 64 << 10;
+  private static final int TINY_BATCH_BYTES = 1 << 10;
 
   /** Maximum memory for one log. */
   private static final int MAX_BYTES = 4 << 20;
@@ -84,8 +88,8 @@ public final class LogTailCache {
    */
   private long generationStartOffset;
 
-  private long generationStartedAt;
-  private long appendedAt;
+  private long generationStartNanos;
+  private long lastAppendNanos;
 
   public LogTailCache(Budget budget) {
     this.budget = budget;
@@ -97,10 +101,10 @@ public final class LogTailCache {
    * @param now nanoseconds from any origin
    */
   public void append(List<RecordBatch> appended, long now) {
-    appendedAt = now;
+    lastAppendNanos = now;
     if (batches.isEmpty()) {
       startGeneration(now);
-    } else if (now - generationStartedAt >= RETENTION_NANOS) {
+    } else if (now - generationStartNanos >= RETENTION_NANOS) {
       while (!batches.isEmpty() && batches.firstKey() < generationStartOffset) {
         removeFirst();
       }
@@ -108,16 +112,22 @@ public final class LogTailCache {
     }
     for (RecordBatch batch : appended) {
       batches.put(batch.baseOffset(), batch);
-      count(batch.sizeInBytes());
+      adjustSize(batch.sizeInBytes());
     }
-    while (mustEvict()) { removeFirst(); } }
+    while (mustEvict()) {
+      removeFirst();
+    }
+  }
 
-/** Returns whether the cache exceeds its own size limit or the node's budget. */
-private boolean mustEvict() {
-if (batches.size() > 1) { return bytes > MAX_BYTES || budget.isExceeded(bytes); }
-// Over budget, even the newest batch is evicted unless it is tiny. One large batch for each of
-// thousands of logs could exhaust the heap.
-return bytes > LAST_BYTES && budget.isExceeded(bytes); }
+  /** Returns whether the cache exceeds its own size limit or the node's budget. */
+  private boolean mustEvict() {
+    if (batches.size() > 1) {
+      return bytes > MAX_BYTES || budget.isExceeded(bytes);
+    }
+    // Over budget, even the newest batch is evicted unless it is tiny. One large batch for each of
+    // thousands of logs could exhaust the heap.
+    return bytes > TINY_BATCH_BYTES && budget.isExceeded(bytes);
+  }
 
   /**
    * Empties the cache if the log is idle, which frees its memory for other logs.
@@ -125,7 +135,7 @@ return bytes > LAST_BYTES && budget.isExceeded(bytes); }
    * @return whether the cache still has batches
    */
   public boolean expire(long now) {
-    if (now - appendedAt >= RETENTION_NANOS) {
+    if (now - lastAppendNanos >= RETENTION_NANOS) {
       clear();
     }
     return !batches.isEmpty();
@@ -134,36 +144,36 @@ return bytes > LAST_BYTES && budget.isExceeded(bytes); }
   /** Marks the batches that are cached now for eviction after the retention time. */
   private void startGeneration(long now) {
     generationStartOffset = batches.isEmpty() ? 0 : batches.lastEntry().getValue().nextOffset();
-    generationStartedAt = now;
+    generationStartNanos = now;
   }
 
   private void removeFirst() {
-    count(-batches.pollFirstEntry().getValue().sizeInBytes());
+    adjustSize(-batches.pollFirstEntry().getValue().sizeInBytes());
   }
 
   /** Removes the batches that a truncation of the log to this offset has discarded. */
   public void truncate(long endOffset) {
     while (!batches.isEmpty() && batches.lastEntry().getValue().lastOffset() >= endOffset) {
-      count(-batches.pollLastEntry().getValue().sizeInBytes());
+      adjustSize(-batches.pollLastEntry().getValue().sizeInBytes());
     }
   }
 
   public void clear() {
-    count(-bytes);
+    adjustSize(-bytes);
     batches.clear();
   }
 
-  private void count(long change) {
-    budget.resized(bytes, bytes + change);
-    bytes += change;
+  private void adjustSize(long deltaBytes) {
+    budget.recordResize(bytes, bytes + deltaBytes);
+    bytes += deltaBytes;
   }
 
   /**
-   * Returns batches of the range [{@code from}, {@code limit}), at most {@code maxBytes} but at
-   * least one batch. Returns null when {@code from} is before the cached batches.
+   * Returns batches of the range [{@code fromOffset}, {@code limit}), at most {@code maxBytes} but
+   * at least one batch. Returns null when {@code fromOffset} is before the cached batches.
    */
-  public @Nullable ByteBuffer read(long from, long limit, int maxBytes) {
-    Long first = batches.floorKey(from);
+  public @Nullable ByteBuffer read(long fromOffset, long limit, int maxBytes) {
+    Long first = batches.floorKey(fromOffset);
     if (first == null) {
       return null;
     }
@@ -174,10 +184,10 @@ return bytes > LAST_BYTES && budget.isExceeded(bytes); }
       if (batch.baseOffset() >= limit || (size > 0 && size + batch.sizeInBytes() > maxBytes)) {
         break;
       }
-      if (last != null && size >= NO_COPY_BYTES && !batch.isBehind(last)) {
+      if (last != null && size >= NO_COPY_BYTES && !batch.directlyFollows(last)) {
         break;
       }
-      if (batch.nextOffset() > from) {
+      if (batch.nextOffset() > fromOffset) {
         found.add(batch);
         size += batch.sizeInBytes();
         last = batch;

@@ -1,6 +1,5 @@
 package io.tidemark.internal.replica.actor;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.AbstractExtensionId;
 import akka.actor.ClassicActorSystemProvider;
 import akka.actor.ExtendedActorSystem;
@@ -11,6 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the disk reads with which a node's replicas serve requests, such as fetches, on background
@@ -37,48 +37,53 @@ final class NodeDiskReads implements Extension {
     }
   }
 
-  final Readers streams;
-  final Readers fetches;
-  final Readers clients;
+  final ReadExecutor streams;
+  final ReadExecutor fetches;
+  final ReadExecutor clients;
 
   private NodeDiskReads(ExtendedActorSystem system) {
-    this.streams = readers(system, DISK_DISPATCHER, 2);
-    this.fetches = readers(system, DISK_DISPATCHER, 1);
-    this.clients = readers(system, CLIENT_DISPATCHER, 1);
+    this.streams = createExecutor(system, DISK_DISPATCHER, 2);
+    this.fetches = createExecutor(system, DISK_DISPATCHER, 1);
+    this.clients = createExecutor(system, CLIENT_DISPATCHER, 1);
   }
 
   static NodeDiskReads of(ClassicActorSystemProvider system) {
     return Id.INSTANCE.get(system);
   }
 
-  /** Creates a queue whose reads may use the dispatcher's number of threads divided by {@code divisor}. */
-  private static Readers readers(ExtendedActorSystem system, String dispatcher, int divisor) {
+  /**
+   * Creates a queue whose reads may use the dispatcher's number of threads divided by {@code
+   * divisor}.
+   */
+  private static ReadExecutor createExecutor(
+      ExtendedActorSystem system, String dispatcher, int divisor) {
     var config = system.settings().config();
     String path = dispatcher + ".thread-pool-executor.fixed-pool-size";
     // An application may have configured a dispatcher that has no fixed size.
     int threads =
         config.hasPath(path) && !config.getString(path).equals("off") ? config.getInt(path) : 16;
-    return new Readers(system.dispatchers().lookup(dispatcher), Math.max(1, threads / divisor));
+    return new ReadExecutor(
+        system.dispatchers().lookup(dispatcher), Math.max(1, threads / divisor));
   }
 
   /** One queue, and the threads that serve it. */
-  static final class Readers {
+  static final class ReadExecutor {
     private record Request(Supplier<?> work, CompletableFuture<Object> result) {}
 
     private final Executor threads;
     private final DiskReadQueue<Request> queue;
 
-    Readers(Executor threads, int maxRunning) {
+    ReadExecutor(Executor threads, int maxRunning) {
       this.threads = threads;
       this.queue = new DiskReadQueue<>(maxRunning);
     }
 
     /**
-     * Queues a read. The stage completes with a result that other requests may share, or with null if the read was rejected
-     * or dropped.
+     * Queues a read. The stage completes with a result that other requests may share, or with null
+     * if the read was rejected or dropped.
      */
     @SuppressWarnings("unchecked") // Reads with equal keys have the same type of result.
-    <T> CompletionStage<T> run(DiskRead read, Supplier<T> work) {
+    <T> CompletionStage<T> submit(DiskRead read, Supplier<T> work) {
       Request request = new Request(work, new CompletableFuture<>());
       DiskReadQueue.Admission<Request> admission;
       synchronized (queue) {
@@ -102,8 +107,12 @@ final class NodeDiskReads implements Extension {
       }
     }
 
-    /** Gives a read's result to all requests that share it, drops expired requests, and starts the next read. */
-    private void finish(DiskReadQueue.Job<Request> job, @Nullable Object result, @Nullable Throwable failure) {
+    /**
+     * Gives a read's result to all requests that share it, drops expired requests, and starts the
+     * next read.
+     */
+    private void finish(
+        DiskReadQueue.Job<Request> job, @Nullable Object result, @Nullable Throwable failure) {
       DiskReadQueue.Completion<Request> completion;
       synchronized (queue) {
         completion = queue.finish(job, System.nanoTime());

@@ -1,6 +1,5 @@
 package io.tidemark.internal.replica.actor;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.archive.ArchiveSettings;
 import io.tidemark.internal.archive.RemoteLogReader;
 import io.tidemark.internal.archive.RemoteReadCache;
@@ -22,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Gives all replicas of a node access to the object store (such as S3) for backups and tiered
@@ -37,10 +37,12 @@ public final class NodeObjectStore implements AutoCloseable {
   private final FencedObjectStore store;
   private final ArchiveSettings settings;
   private final Supplier<@Nullable UUID> clusterId;
-  private final ThreadPoolExecutor uploads = pool("tidemark-upload", /* threads= */ 4, /* queueCapacity= */ 100_000);
-  private final ThreadPoolExecutor reads = pool("tidemark-remote-read", /* threads= */ 8, /* queueCapacity= */ 1_000);
+  private final ThreadPoolExecutor uploads =
+      createPool("tidemark-upload", /* threads= */ 4, /* queueCapacity= */ 100_000);
+  private final ThreadPoolExecutor reads =
+      createPool("tidemark-remote-read", /* threads= */ 8, /* queueCapacity= */ 1_000);
   private final RemoteReadCache cache;
-  private final MemoryAccount uploading;
+  private final MemoryAccount uploadMemory;
   private volatile CompletableFuture<?> announcing = CompletableFuture.completedFuture(null);
 
   /**
@@ -59,17 +61,17 @@ public final class NodeObjectStore implements AutoCloseable {
     this.cache =
         new RemoteReadCache(
             it -> run(reads, READ_TIMEOUT, it), memory.open(MemoryCategory.ARCHIVE, "cache"));
-    this.uploading = memory.open(MemoryCategory.ARCHIVE, "uploads");
+    this.uploadMemory = memory.open(MemoryCategory.ARCHIVE, "uploads");
   }
 
-  private static ThreadPoolExecutor pool(String name, int threads, int waiting) {
+  private static ThreadPoolExecutor createPool(String name, int threads, int queueCapacity) {
     ThreadPoolExecutor pool =
         new ThreadPoolExecutor(
             threads,
             threads,
             1,
             TimeUnit.MINUTES,
-            new LinkedBlockingQueue<>(waiting),
+            new LinkedBlockingQueue<>(queueCapacity),
             work -> {
               Thread thread = new Thread(work, name);
               thread.setDaemon(true);
@@ -89,7 +91,7 @@ public final class NodeObjectStore implements AutoCloseable {
    * node that leads no partition may not access the store otherwise. Failures are ignored here,
    * since uploads report them.
    */
-  public void announce(Runnable call) {
+  public void announce(Runnable operation) {
     if (announcing.isDone()) {
       // Use the read pool to avoid a deadlock: all upload threads may be waiting for the
       // controller, which in turn waits for this announcement.
@@ -98,8 +100,8 @@ public final class NodeObjectStore implements AutoCloseable {
               reads,
               READ_TIMEOUT,
               () -> {
-                call.run();
-                return call;
+                operation.run();
+                return operation;
               });
     }
   }
@@ -108,7 +110,10 @@ public final class NodeObjectStore implements AutoCloseable {
     return settings;
   }
 
-  /** Returns the partition's folder in the store. This fails until the node knows its cluster's ID, which is part of the path. */
+  /**
+   * Returns the partition's folder in the store. This fails until the node knows its cluster's ID,
+   * which is part of the path.
+   */
   PartitionFolder folderOf(PartitionId id) {
     UUID cluster = clusterId.get();
     if (cluster == null) {
@@ -124,17 +129,20 @@ public final class NodeObjectStore implements AutoCloseable {
         .thenCompose(it -> read.apply(new RemoteLogReader(folderOf(it), cache)));
   }
 
-  /** Runs a task on the upload pool, and charges the size of one object to the memory budget while it runs. */
+  /**
+   * Runs a task on the upload pool, and charges the size of one object to the memory budget while
+   * it runs.
+   */
   <T> CompletableFuture<T> upload(Supplier<T> task) {
     return run(
         uploads,
         UPLOAD_TIMEOUT,
         () -> {
-          uploading.add(settings.objectBytes());
+          uploadMemory.add(settings.objectBytes());
           try {
             return store.asWriter(task);
           } finally {
-            uploading.add(-settings.objectBytes());
+            uploadMemory.add(-settings.objectBytes());
           }
         });
   }
@@ -143,25 +151,28 @@ public final class NodeObjectStore implements AutoCloseable {
    * Runs a store operation with a timeout. An operation that times out while it is queued is
    * skipped.
    */
-  private <T> CompletableFuture<T> run(ThreadPoolExecutor pool, Duration limit, Supplier<T> call) {
+  private <T> CompletableFuture<T> run(
+      ThreadPoolExecutor pool, Duration timeout, Supplier<T> operation) {
     CompletableFuture<T> result;
     try {
-      result = CompletableFuture.supplyAsync(call, pool);
+      result = CompletableFuture.supplyAsync(operation, pool);
     } catch (RejectedExecutionException e) {
-      return CompletableFuture.failedFuture(unresponsive("has too many waiting requests"));
+      return CompletableFuture.failedFuture(
+          unresponsiveStoreException("has too many waiting requests"));
     }
     return result
-        .orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS)
+        .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
         .exceptionallyCompose(
             failure ->
                 CompletableFuture.failedFuture(
                     failure instanceof TimeoutException
-                        ? unresponsive("has not answered for " + limit.toMinutes() + " minutes")
+                        ? unresponsiveStoreException(
+                            "has not answered for " + timeout.toMinutes() + " minutes")
                         : failure));
   }
 
-  private ObjectStoreException unresponsive(String what) {
-    return new ObjectStoreException("the store " + store.urlOf("") + " " + what, null);
+  private ObjectStoreException unresponsiveStoreException(String symptom) {
+    return new ObjectStoreException("the store " + store.urlOf("") + " " + symptom, null);
   }
 
   @Override

@@ -9,5 +9,5 @@ import io.tidemark.internal.wire.ReplicaMessage;
 @FunctionalInterface
 public interface RemoteReplicas {
   /** Sends a request to the broker's replica of its partition. It can be lost. */
-  void ask(int broker, ReplicaMessage.Ask request);
+  void send(int broker, ReplicaMessage.Ask request);
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.replica.actor;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.DispatcherSelector;
@@ -14,6 +13,7 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.wire.ReplicaMessage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Downloads the next part of a partition's backup while its replica is being restored. The read
@@ -24,11 +24,12 @@ public final class ReplicaBackupReader {
 
   private static final String DISPATCHER = "tidemark.restore-dispatcher";
 
-  record Read(ReplicaInput.BackupRead input)
+  record ReadCompleted(ReplicaInput.BackupRead input)
       implements ReplicaMessage.Local, DeadLetterSuppression {}
 
   private final BackupCatalogProvider catalogs;
   private final PartitionId partition;
+
   /** The reader of the partition's backup; null until the first read opens it. */
   private @Nullable BackupLogReader source;
 
@@ -39,7 +40,7 @@ public final class ReplicaBackupReader {
   private @Nullable MemoryAccount readAhead;
 
   /** The read that is using the source on another thread, or null. */
-  private ReplicaEffect.@Nullable ReadBackup running;
+  private ReplicaEffect.@Nullable ReadBackup runningRead;
 
   ReplicaBackupReader(BackupCatalogProvider catalogs, PartitionId partition) {
     this.catalogs = catalogs;
@@ -47,41 +48,43 @@ public final class ReplicaBackupReader {
   }
 
   /** Starts downloading the log's next event. The first read of a restore opens the backup. */
-  void read(ReplicaEffect.ReadBackup read, ActorContext<ReplicaMessage> context) {
-    if (read.begins() != null) {
+  void startRead(ReplicaEffect.ReadBackup read, ActorContext<ReplicaMessage> context) {
+    if (read.restoreToOpen() != null) {
       close();
-      source = new BackupLogReader(catalogs, read.begins(), partition);
+      source = new BackupLogReader(catalogs, read.restoreToOpen(), partition);
     }
-    if (source == null) { throw new IllegalStateException("the first read of a restore must name its backup"); }
-if (readAhead == null) {
+    if (source == null) {
+      throw new IllegalStateException("the first read of a restore must name its backup");
+    }
+    if (readAhead == null) {
       readAhead =
           MemoryBudgetExtension.of(context.getSystem()).open(MemoryCategory.ARCHIVE, "restores");
       source.startReadingAhead(readAhead);
     }
-    running = read;
+    runningRead = read;
     BackupLogReader log = source;
     ActorRef<ReplicaMessage> self = context.getSelf();
     context
         .getSystem()
         .dispatchers()
         .lookup(DispatcherSelector.fromConfig(DISPATCHER))
-        .execute(() -> self.tell(new Read(ReplicaInput.BackupRead.of(read, log))));
+        .execute(() -> self.tell(new ReadCompleted(ReplicaInput.BackupRead.of(read, log))));
   }
 
   /**
    * Frees the data that was downloaded in advance if the replica has finished restoring or waits
    * for permission to continue. Call this after each input.
    */
-  void releaseUnless(boolean hasTurn) {
-    if (readAhead != null && !hasTurn && running == null) {
+  void maybeReleaseReadAhead(boolean hasTurn) {
+    if (readAhead != null && !hasTurn && runningRead == null) {
       close();
     }
   }
 
   /** Notes that the read has ended, and returns its result. */
-  ReplicaInput.BackupRead ended(Read read) {
-    if (running != null && running.requestId() == read.input().requestId()) {
-      running = null;
+  ReplicaInput.BackupRead completeRead(ReadCompleted read) {
+    if (runningRead != null && runningRead.requestId() == read.input().requestId()) {
+      runningRead = null;
     }
     return read.input();
   }
@@ -90,7 +93,7 @@ if (readAhead == null) {
   void close() {
     if (readAhead != null) {
       // The source is not thread-safe, so leave it alone while a read uses it.
-if (source != null && running == null) {
+      if (source != null && runningRead == null) {
         source.stopReadingAhead();
       }
       readAhead.close();

@@ -1,7 +1,8 @@
 package io.tidemark.internal.replica.actor;
 
-import io.tidemark.internal.log.LogState;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
+import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replica.ReplicaCore;
@@ -10,7 +11,6 @@ import io.tidemark.internal.wire.ReplicaMessage;
 import io.tidemark.internal.wire.ReplicationDetails;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Builds a running replica's response when a client or the dashboard asks for its state. The
@@ -24,7 +24,12 @@ final class ReplicaDescriber {
   private ReplicaDescriber() {}
 
   static ReplicaMessage.Described describe(
-      PartitionId partition, int self, ReplicaCore core, LogState log, TruncationRecorder truncations, long now) {
+      PartitionId partition,
+      int self,
+      ReplicaCore core,
+      LogState log,
+      TruncationRecorder truncations,
+      long now) {
     return new ReplicaMessage.Described(
         partition,
         self,
@@ -35,7 +40,7 @@ final class ReplicaDescriber {
         log.endOffset(),
         core.highWatermark(),
         truncations.truncatedRecords(),
-        core.refusedBatches(),
+        core.rejectedBatches(),
         null,
         log.liveBytes(),
         new ReplicationDetails(epochsOf(log), followersOf(core, log, now), truncations.recent()));
@@ -48,12 +53,13 @@ final class ReplicaDescriber {
         .toList();
   }
 
-  private static List<ReplicationDetails.Follower> followersOf(ReplicaCore core, LogState log, long now) {
+  private static List<ReplicationDetails.Follower> followersOf(
+      ReplicaCore core, LogState log, long now) {
     List<ReplicationDetails.Follower> followers = new ArrayList<>();
     if (core.isLeader()) {
       for (var entry : core.followers().entrySet()) {
         FollowerProgress progress = entry.getValue();
-        long lagNanos = Math.max(0, now - progress.lagsSince(log.endOffset()));
+        long lagNanos = Math.max(0, now - progress.laggingSinceNanos(log.endOffset()));
         followers.add(
             new ReplicationDetails.Follower(
                 entry.getKey(), progress.endOffset(), NANOSECONDS.toMillis(lagNanos)));

@@ -1,19 +1,19 @@
 package io.tidemark.internal.replica.actor;
 
-import org.jspecify.annotations.Nullable;
-import io.tidemark.internal.log.LogState;
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.MINUTES;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
+import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replica.ArchiveStatus;
 import io.tidemark.internal.replica.ReplicaCore;
 import io.tidemark.internal.replica.ReplicaStatus;
 import io.tidemark.internal.replica.compaction.CompactionStatus;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Publishes a replica's offsets and health to other threads, so that monitoring can read them
@@ -21,8 +21,8 @@ import java.util.concurrent.atomic.AtomicReference;
  * updates must be cheap, and use no locks.
  */
 final class ReplicaOffsets {
-  private final AtomicLong start = new AtomicLong(-1);
-  private final AtomicLong end = new AtomicLong(-1);
+  private final AtomicLong startOffset = new AtomicLong(-1);
+  private final AtomicLong endOffset = new AtomicLong(-1);
   private final AtomicLong highWatermark = new AtomicLong(-1);
   private final AtomicLong bytes = new AtomicLong();
 
@@ -30,57 +30,61 @@ final class ReplicaOffsets {
   private final AtomicReference<CompactionStatus> compaction =
       new AtomicReference<>(CompactionStatus.NONE);
 
-  private final AtomicLong localStart = new AtomicLong();
+  private final AtomicLong localStartOffset = new AtomicLong();
   private final AtomicReference<@Nullable String> archiveFailure = new AtomicReference<>();
-  private final AtomicInteger ledEpoch = new AtomicInteger(-1);
-  private final AtomicLong followersLagSince = new AtomicLong(Long.MAX_VALUE);
+  private final AtomicInteger lastLedEpoch = new AtomicInteger(-1);
+  private final AtomicLong followersLagSinceNanos = new AtomicLong(Long.MAX_VALUE);
   private volatile @Nullable String readFailure;
-  private volatile long readFailedAt;
+  private volatile long readFailedAtNanos;
 
   /**
    * Shows a failed read from the object store in the status for a minute. Returns false if an
    * earlier failure is still shown, so that the caller does not log every retry.
    */
-  boolean remoteReadFailed(String reason) {
-    boolean isNews = recentReadFailure() == null;
-    if (isNews) {
-      readFailedAt = System.nanoTime();
+  boolean recordRemoteReadFailure(String reason) {
+    boolean isNew = recentReadFailure() == null;
+    if (isNew) {
+      readFailedAtNanos = System.nanoTime();
       readFailure = reason;
     }
-    return isNews;
-  }
-
-  /** Returns why a read from the object store has failed within the last minute, or null if none has. */
-  private @Nullable String recentReadFailure() {
-    String reason = readFailure;
-    return System.nanoTime() - readFailedAt < MINUTES.toNanos(1) ? reason : null;
+    return isNew;
   }
 
   /**
-   * Returns the longest lag of a follower. It is computed on each call, because a silent follower's lag
-   * grows even while the idle leader publishes no updates.
+   * Returns why a read from the object store has failed within the last minute, or null if none
+   * has.
+   */
+  private @Nullable String recentReadFailure() {
+    String reason = readFailure;
+    return System.nanoTime() - readFailedAtNanos < MINUTES.toNanos(1) ? reason : null;
+  }
+
+  /**
+   * Returns the longest lag of a follower. It is computed on each call, because a silent follower's
+   * lag grows even while the idle leader publishes no updates.
    */
   long followerLagMs() {
     return NANOSECONDS.toMillis(
-        Math.max(0, DeadlineTimer.sinceOrigin() - followersLagSince.get()));
+        Math.max(0, DeadlineTimer.nanosSinceOrigin() - followersLagSinceNanos.get()));
   }
 
   /** Returns the last epoch in which the replica has served as the leader, or −1 if it has not. */
-  int ledEpoch() {
-    return ledEpoch.get();
+  int lastLedEpoch() {
+    return lastLedEpoch.get();
   }
 
   /** Publishes the core's current values. Only the replica's actor calls this. */
   void update(ReplicaCore core) {
     if (core.isLeader()) {
-      ledEpoch.setRelease(core.leaderEpoch());
+      lastLedEpoch.setRelease(core.leaderEpoch());
     }
-    LogState log = core.log(); if (log != null) {
-      start.setRelease(log.startOffset());
+    LogState log = core.log();
+    if (log != null) {
+      startOffset.setRelease(log.startOffset());
       // Publish this before the end offset, from which readers conclude that the log is recovered.
-      localStart.setRelease(log.hasRemotePart() ? log.localStartOffset() : 0);
-      end.setRelease(log.endOffset());
-      followersLagSince.setRelease(core.followersLagSince());
+      localStartOffset.setRelease(log.hasRemotePart() ? log.localStartOffset() : 0);
+      endOffset.setRelease(log.endOffset());
+      followersLagSinceNanos.setRelease(core.followersLagSinceNanos());
       bytes.setRelease(log.liveBytes());
       highWatermark.setRelease(core.highWatermark());
       compaction.setRelease(core.compactionStatus());
@@ -94,17 +98,18 @@ final class ReplicaOffsets {
     // Read the high watermark before the end offset, so that concurrent appends cannot make it
     // appear to be beyond the log's end.
     long committed = highWatermark.get();
-    String upload = archiveFailure.get();
+    String uploadFailure = archiveFailure.get();
     return new ReplicaStatus(
         partition,
-        start.get(),
-        end.get(),
+        startOffset.get(),
+        endOffset.get(),
         committed,
         bytes.get(),
         failure,
         damaged,
         compaction.getAcquire(),
         aheadOfLeader.get(),
-        new ArchiveStatus(localStart.get(), upload != null ? upload : recentReadFailure()));
+        new ArchiveStatus(
+            localStartOffset.get(), uploadFailure != null ? uploadFailure : recentReadFailure()));
   }
 }

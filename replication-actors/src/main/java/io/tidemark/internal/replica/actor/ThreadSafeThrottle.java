@@ -1,16 +1,16 @@
 package io.tidemark.internal.replica.actor;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.archive.format.ArchivedObject;
-import io.tidemark.internal.log.compaction.CleanerSizes;
+import io.tidemark.internal.log.compaction.CompactionSizes;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.replication.throttle.CatchUpScheduler;
-import io.tidemark.internal.replication.throttle.CleanerPermit;
+import io.tidemark.internal.replication.throttle.CompactionPermit;
 import io.tidemark.internal.replication.throttle.FetchRetryPacer;
 import io.tidemark.internal.replication.throttle.ReplicationThrottle;
 import io.tidemark.internal.replication.throttle.TokenBucket;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Provides a thread-safe {@link ReplicationThrottle}, the set of node-wide limits on background
@@ -21,46 +21,48 @@ public final class ThreadSafeThrottle {
   private ThreadSafeThrottle() {}
 
   /**
-   * Creates a thread-safe {@link ReplicationThrottle#at(long, int)} whose restores and compaction
-   * are sized to the memory budget.
+   * Creates a thread-safe {@link ReplicationThrottle#create(long, int)} whose restores and
+   * compaction are sized to the memory budget.
    */
-  public static ReplicationThrottle at(long bytesPerSecond, int processors, MemoryBudget memory) {
+  public static ReplicationThrottle create(
+      long bytesPerSecond, int processors, MemoryBudget memory) {
     ReplicationThrottle locked =
-        ReplicationThrottle.at(bytesPerSecond, processors, LockedBucket::new, LockedScheduler::new);
+        ReplicationThrottle.create(
+            bytesPerSecond, processors, LockedBucket::new, LockedScheduler::new);
     return new ReplicationThrottle(
         locked.toFollowers(),
         locked.fromLeaders(),
-        locked.turns(),
-        locked.nearTurns(),
-        new Restores(memory.open(MemoryCategory.ARCHIVE, "restores")),
-        new LockedTurn(memory.open(MemoryCategory.COMPACTION, "cleaner")),
-        locked.moves(),
+        locked.largeLagTurns(),
+        locked.smallLagTurns(),
+        new RestoreScheduler(memory.open(MemoryCategory.ARCHIVE, "restores")),
+        new LockedPermit(memory.open(MemoryCategory.COMPACTION, "cleaner")),
+        locked.reassignments(),
         new LockedPacer());
   }
 
-  private static final class Restores extends CatchUpScheduler {
+  private static final class RestoreScheduler extends CatchUpScheduler {
     /** The memory of one restoring replica, which downloads one range while it writes another. */
     private static final long TURN_BYTES = 2L * ArchivedObject.RANGE_BYTES;
 
     private final MemoryAccount memory;
 
-    Restores(MemoryAccount memory) {
+    RestoreScheduler(MemoryAccount memory) {
       super(
           (int) Math.max(1, Math.min(ReplicationThrottle.MAX_TURNS, memory.limit() / TURN_BYTES)));
       this.memory = memory;
     }
 
     @Override
-    public synchronized long opensAt(Object who, long now) {
-      long at = super.opensAt(who, now);
-      memory.set(turns() * TURN_BYTES);
-      return at;
+    public synchronized long requestTurn(Object replica, long now) {
+      long turnAtNanos = super.requestTurn(replica, now);
+      memory.set(activeTurns() * TURN_BYTES);
+      return turnAtNanos;
     }
 
     @Override
-    public synchronized void leave(Object who) {
-      super.leave(who);
-      memory.set(turns() * TURN_BYTES);
+    public synchronized void releaseTurn(Object replica) {
+      super.releaseTurn(replica);
+      memory.set(activeTurns() * TURN_BYTES);
     }
   }
 
@@ -75,67 +77,67 @@ public final class ThreadSafeThrottle {
     }
 
     @Override
-    public synchronized void take(long bytes, long now) {
-      super.take(bytes, now);
+    public synchronized void consume(long bytes, long now) {
+      super.consume(bytes, now);
     }
 
     @Override
-    public synchronized long opensAt(long now) {
-      return super.opensAt(now);
+    public synchronized long availableAtNanos(long now) {
+      return super.availableAtNanos(now);
     }
   }
 
   private static final class LockedScheduler extends CatchUpScheduler {
-    LockedScheduler(int atOnce) {
-      super(atOnce);
+    LockedScheduler(int maxTurns) {
+      super(maxTurns);
     }
 
     @Override
-    public synchronized long opensAt(Object who, long now) {
-      return super.opensAt(who, now);
+    public synchronized long requestTurn(Object replica, long now) {
+      return super.requestTurn(replica, now);
     }
 
     @Override
-    public synchronized void leave(Object who) {
-      super.leave(who);
+    public synchronized void releaseTurn(Object replica) {
+      super.releaseTurn(replica);
     }
   }
 
   private static final class LockedPacer extends FetchRetryPacer {
     @Override
-    public synchronized long reserve(int broker, long earliest) {
-      return super.reserve(broker, earliest);
+    public synchronized long reserve(int broker, long now) {
+      return super.reserve(broker, now);
     }
   }
 
-  private static final class LockedTurn extends CleanerPermit {
+  private static final class LockedPermit extends CompactionPermit {
     private final MemoryAccount memory;
     private @Nullable Object holder;
 
-    LockedTurn(MemoryAccount memory) {
-      super(CleanerSizes.DEFAULT);
+    LockedPermit(MemoryAccount memory) {
+      super(CompactionSizes.DEFAULT);
       this.memory = memory;
     }
 
     @Override
-    public CleanerSizes sizes() {
-      return super.sizes().within(memory.limit());
+    public CompactionSizes sizes() {
+      return super.sizes().limitedTo(memory.limit());
     }
 
     @Override
-    public synchronized long await(Object who) {
-      long pause = super.await(who);
-      if (pause == 0) {
-        holder = who;
-        memory.set((long) sizes().map() + sizes().replacedRecords());
+    public synchronized long tryAcquire(Object replica) {
+      long delayNanos = super.tryAcquire(replica);
+      if (delayNanos == 0) {
+        holder = replica;
+        memory.set((long) sizes().keyMapBytes() + sizes().replacedRecordsBytes());
       }
-      return pause;
+      return delayNanos;
     }
 
     @Override
-    public synchronized void leave(Object who) {
-      super.leave(who);
-      if (who.equals(holder)) {
+    public synchronized void release(Object replica) {
+      super.release(replica);
+      if (replica.equals(holder)) {
         holder = null;
         memory.set(0);
       }

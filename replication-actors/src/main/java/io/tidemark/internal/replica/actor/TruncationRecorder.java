@@ -1,7 +1,7 @@
 package io.tidemark.internal.replica.actor;
 
-import org.jspecify.annotations.Nullable;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
 import akka.actor.typed.ActorRef;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
@@ -10,8 +10,8 @@ import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.ReplicationDetails;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Watches the writes of one replica for truncations. It reports each truncation to the broker,
@@ -44,10 +44,13 @@ public final class TruncationRecorder {
     this.broker = broker;
   }
 
-  /** Prepares a report if the write that is beginning discards records. A replica has only one write in flight at a time. */
-  public void writing(LogEvent event, LogState log, int leader, int leaderEpoch) {
+  /**
+   * Prepares a report if the write that is beginning discards records. A replica has only one write
+   * in flight at a time.
+   */
+  public void handleWriteStarted(LogEvent event, LogState log, int leader, int leaderEpoch) {
     inFlight = null; // The previous write may have failed.
-    DiscardedRecords discarded = DiscardedRecords.by(event, log).orElse(null);
+    DiscardedRecords discarded = DiscardedRecords.causedBy(event, log).orElse(null);
     if (discarded != null) {
       inFlight =
           new Truncated(
@@ -57,7 +60,7 @@ public final class TruncationRecorder {
   }
 
   /** Reports the truncation, if any, of the write that has just become durable. */
-  public void persisted() {
+  public void handlePersisted() {
     if (inFlight == null) {
       return;
     }

@@ -1,16 +1,17 @@
 package io.tidemark.internal.replica.compaction;
 
-import static java.util.concurrent.TimeUnit.MINUTES;
 import static java.util.concurrent.TimeUnit.DAYS;
+import static java.util.concurrent.TimeUnit.MINUTES;
 import static java.util.concurrent.TimeUnit.SECONDS;
-import io.tidemark.internal.log.CleanedRange.Tombstones;
+
+import io.tidemark.internal.log.CompactedRange.Tombstones;
 import io.tidemark.internal.log.CompactionHistory;
 import io.tidemark.internal.log.CompactionHistory.Scan;
 import io.tidemark.internal.log.LogState;
-import io.tidemark.internal.log.compaction.CleanerProgress;
-import io.tidemark.internal.log.compaction.CleanerProgress.Marked;
 import io.tidemark.internal.log.compaction.CompactionPassPlan;
 import io.tidemark.internal.log.compaction.CompactionSettings;
+import io.tidemark.internal.log.compaction.CompactionStepResult;
+import io.tidemark.internal.log.compaction.CompactionStepResult.Marked;
 import io.tidemark.internal.replica.model.ReplicaInput;
 
 /**
@@ -27,7 +28,7 @@ import io.tidemark.internal.replica.model.ReplicaInput;
  */
 final class CompactionSchedule {
   /** Without a maximum lag, new records are scanned after this time, however few they are. */
-  private static final long DAY_MS = DAYS.toMillis(1);
+  private static final long MAX_SCAN_INTERVAL_MS = DAYS.toMillis(1);
 
   /**
    * With fewer new bytes than this, a pass starts only after {@link #SMALL_PASS_MS}, because each
@@ -39,18 +40,18 @@ final class CompactionSchedule {
 
   /**
    * After a pass, an internal topic is not compacted for space until it has this many new bytes or
-   * {@link #REST_MS} has passed. A busy log with a small state would otherwise copy that state
+   * {@link #COOLDOWN_MS} has passed. A busy log with a small state would otherwise copy that state
    * several times a second.
    */
-  private static final long REST_BYTES = 64 << 20;
+  private static final long COOLDOWN_BYTES = 64 << 20;
 
-  private static final long REST_MS = SECONDS.toMillis(10);
+  private static final long COOLDOWN_MS = SECONDS.toMillis(10);
 
   /**
    * The spare disk space that is required to postpone a pass. It is well above the default of
    * {@code min-free-space}, so that postponing compaction does not cause writes to be rejected.
    */
-  private static final long REST_FREE_BYTES = 1 << 30;
+  private static final long COOLDOWN_MIN_FREE_BYTES = 1 << 30;
 
   /**
    * A sweep is forced after this many passes without one, because each pass starts a new file and
@@ -58,8 +59,11 @@ final class CompactionSchedule {
    */
   private static final int MAX_WITHOUT_SWEEP = 100;
 
-  /** The time of a scan that has not happened. It can be subtracted from a real time without an overflow. */
-  private static final long NEVER = Long.MIN_VALUE / 2;
+  /**
+   * The time of a scan that has not happened. It can be subtracted from a real time without an
+   * overflow.
+   */
+  private static final long LONG_AGO = Long.MIN_VALUE / 2;
 
   /** Why a pass runs, which decides how much it must find to rewrite the log. */
   enum Purpose {
@@ -73,56 +77,57 @@ final class CompactionSchedule {
   private final ErasureDeadline deadline;
 
   /** When this schedule was created, or the last pass that had to erase began. */
-  private long erasedAt;
+  private long lastErasureMs;
 
   /**
    * These fields describe the last scan: when it began, the first offset that it could not compact,
    * and how many bytes had been appended by then.
    */
-  private long markedAt = NEVER;
+  private long lastScanMs = LONG_AGO;
 
-  private long markedAtWallClockMs = NEVER;
-  private long markedTo;
-  private long markedBytes;
-  private long markedNoLagBytes;
+  private long lastScanWallClockMs = LONG_AGO;
+  private long firstDirtyOffset;
+  private long bytesAtLastScan;
+  private long noLagBytesAtLastScan;
 
   /**
    * The size of the records that the last scan could not compact yet. The next field has the
    * timestamp of the first record that was too young.
    */
-  private long leftBytes;
+  private long remainingDirtyBytes;
 
   private long youngTimestamp = Long.MIN_VALUE;
-  private boolean partial;
-  private int withoutSweep;
+  private boolean lastScanWasPartial;
+  private int passesWithoutSweep;
 
   CompactionSchedule(CompactionSettings settings, boolean isInternal, LogState log, long now) {
     this.isInternal = isInternal;
     this.settings = settings;
     this.deadline = new ErasureDeadline(settings);
-    this.erasedAt = now;
-    forget(log);
+    this.lastErasureMs = now;
+    resetFrom(log);
   }
 
   /**
    * Discards the scan result in memory, and continues from the scan that is stored in the log, or
    * from the last sweep if none is stored.
    */
-  void forget(LogState log) {
-    Scan scan = log.cleaning().history().scan();
+  void resetFrom(LogState log) {
+    Scan scan = log.compaction().history().scan();
     if (scan.equals(Scan.NONE)) {
-      markedTo = log.cleaning().range().firstDirty();
-      markedBytes = log.bytes() - (log.liveBytes() - log.cleaning().bytes());
-      leftBytes = markedTo < log.cleaning().end() ? log.cleaning().bytes() : 0;
+      firstDirtyOffset = log.compaction().range().firstDirtyOffset();
+      bytesAtLastScan = log.appendedBytes() - (log.liveBytes() - log.compaction().bytes());
+      remainingDirtyBytes =
+          firstDirtyOffset < log.compaction().endOffset() ? log.compaction().bytes() : 0;
     } else {
-      markedTo = scan.firstDirty();
-      markedBytes = scan.appendedBytes();
-      leftBytes = scan.dirtyBytes();
-      markedAtWallClockMs = scan.at();
-      withoutSweep = scan.withoutSweep();
+      firstDirtyOffset = scan.firstDirtyOffset();
+      bytesAtLastScan = scan.appendedBytes();
+      remainingDirtyBytes = scan.dirtyBytes();
+      lastScanWallClockMs = scan.startedAtMs();
+      passesWithoutSweep = scan.scansSinceSweep();
     }
-    youngTimestamp = estimateYoungTimestamp(log.cleaning().history());
-    partial = false;
+    youngTimestamp = estimateYoungTimestamp(log.compaction().history());
+    lastScanWasPartial = false;
   }
 
   /**
@@ -133,7 +138,7 @@ final class CompactionSchedule {
    */
   private long estimateYoungTimestamp(CompactionHistory history) {
     return isInternal && settings.hasMaxLag() && history.scan().dirtyBytes() > 0
-        ? Math.min(history.erasure().since(), history.backlog().since())
+        ? Math.min(history.erasure().erasedUntilMs(), history.backlog().sinceMs())
         : Long.MIN_VALUE;
   }
 
@@ -141,26 +146,36 @@ final class CompactionSchedule {
     return settings;
   }
 
-  ErasureDeadline deadline() {
+  ErasureDeadline erasureDeadline() {
     return deadline;
   }
 
   /** Returns whether a pass should start now, to erase deleted data or to free space. */
-  boolean isDue(LogObservation observation, ReplicaInput.Disk disk) {
+  boolean isDue(LogObservation observation, ReplicaInput.DiskSpace disk) {
     return deadline.isDue(observation)
         || mustEraseWithoutClock(observation)
         || isDueForSpace(observation, disk);
   }
 
-  /** Returns whether a pass is due regardless of the erasure deadline: the last pass was partial, enough new records have accumulated, or old records and tombstones await their routine scan. */
-  boolean isDueForSpace(LogObservation observation, ReplicaInput.Disk disk) {
-    if (partial) { return true; }
-if (!rests(observation, disk) && (isDirty(observation) || isDirtyWithoutLag(observation))) { return true; }
-if (settings.hasMaxLag()) {
-// The erasure deadline already brings a pass for old records and expired tombstones.
-return false; }
-boolean isScanOverdue = hasNewCleanableRecords(observation) && sinceMarkMs(observation) >= DAY_MS;
-return isScanOverdue || tombstonesAreDue(observation);
+  /**
+   * Returns whether a pass is due regardless of the erasure deadline: the last pass was partial,
+   * enough new records have accumulated, or old records and tombstones await their routine scan.
+   */
+  boolean isDueForSpace(LogObservation observation, ReplicaInput.DiskSpace disk) {
+    if (lastScanWasPartial) {
+      return true;
+    }
+    if (!isCoolingDown(observation, disk)
+        && (isDirty(observation) || isDirtyWithoutLag(observation))) {
+      return true;
+    }
+    if (settings.hasMaxLag()) {
+      // The erasure deadline already brings a pass for old records and expired tombstones.
+      return false;
+    }
+    boolean isScanOverdue =
+        hasNewCompactableRecords(observation) && lastScanAgeMs(observation) >= MAX_SCAN_INTERVAL_MS;
+    return isScanOverdue || tombstonesAreDue(observation);
   }
 
   /** Returns the purpose of a pass that starts now without a request. */
@@ -182,81 +197,100 @@ return isScanOverdue || tombstonesAreDue(observation);
   private boolean mustEraseWithoutClock(LogObservation observation) {
     return !observation.knowsTime()
         && deadline.hasWork(observation)
-        && observation.now() - erasedAt >= deadline.periodMs();
+        && observation.now() - lastErasureMs >= deadline.periodMs();
   }
 
   /**
    * Returns the age of the last scan. For a scan from before a restart, this needs the wall clock.
    */
-  private long sinceMarkMs(LogObservation observation) {
-    if (markedAt != NEVER) {
-      return observation.now() - markedAt;
+  private long lastScanAgeMs(LogObservation observation) {
+    if (lastScanMs != LONG_AGO) {
+      return observation.now() - lastScanMs;
     }
     return observation.knowsTime()
-        ? Math.abs(observation.wallClockMs() - markedAtWallClockMs)
-        : observation.now() - erasedAt;
+        ? Math.abs(observation.wallClockMs() - lastScanWallClockMs)
+        : observation.now() - lastErasureMs;
   }
 
-  /** Returns whether records may be compacted now that the last scan did not reach, or had to leave because they were too young. */
-  private boolean hasNewCleanableRecords(LogObservation observation) {
-    return observation.cleanable() > Math.max(markedTo, observation.log().startOffset())
-        && youngTimestamp <= youngAfter(observation);
+  /**
+   * Returns whether records may be compacted now that the last scan did not reach, or had to leave
+   * because they were too young.
+   */
+  private boolean hasNewCompactableRecords(LogObservation observation) {
+    return observation.compactableEnd()
+            > Math.max(firstDirtyOffset, observation.log().startOffset())
+        && youngTimestamp <= maxCompactableTimestamp(observation);
   }
 
   /** Returns the newest timestamp that {@code min.compaction.lag.ms} allows to be compacted. */
-  private long youngAfter(LogObservation observation) {
+  private long maxCompactableTimestamp(LogObservation observation) {
     return settings.minLagMs() == 0
         ? Long.MAX_VALUE
         : observation.wallClockMs() - settings.minLagMs();
   }
 
-  /** Returns when the pause after an internal topic's last pass ends. Other topics have no such pause, and get a time in the past. */
-  long restEndsAt() {
-    return isInternal ? markedAt + REST_MS : NEVER;
+  /**
+   * Returns when the pause after an internal topic's last pass ends. Other topics have no such
+   * pause, and get a time in the past.
+   */
+  long cooldownEndMs() {
+    return isInternal ? lastScanMs + COOLDOWN_MS : LONG_AGO;
   }
 
-  /** Returns whether compaction for space is postponed, because the last pass was recent, little has been appended since, and the disk has ample room. */
-  private boolean rests(LogObservation observation, ReplicaInput.Disk disk) {
-    return observation.now() < restEndsAt()
-        && observation.log().bytes() - markedBytes < REST_BYTES
+  /**
+   * Returns whether compaction for space is postponed, because the last pass was recent, little has
+   * been appended since, and the disk has ample room.
+   */
+  private boolean isCoolingDown(LogObservation observation, ReplicaInput.DiskSpace disk) {
+    return observation.now() < cooldownEndMs()
+        && observation.log().appendedBytes() - bytesAtLastScan < COOLDOWN_BYTES
         && !disk.nearlyFull()
-        && disk.freeBytes() >= 2 * observation.log().liveBytes() + REST_FREE_BYTES;
+        && disk.freeBytes() >= 2 * observation.log().liveBytes() + COOLDOWN_MIN_FREE_BYTES;
   }
 
-  /** Returns whether the uncompacted part of the log has reached {@code min.cleanable.dirty.ratio}, and is large or old enough to justify a pass. */
+  /**
+   * Returns whether the uncompacted part of the log has reached {@code min.cleanable.dirty.ratio},
+   * and is large or old enough to justify a pass.
+   */
   private boolean isDirty(LogObservation observation) {
-    long sinceMark = sinceMarkMs(observation);
-    long dirty =
-        observation.log().bytes()
-            - markedBytes
-            + (sinceMark >= settings.minLagMs() ? leftBytes : 0);
-    return hasNewCleanableRecords(observation)
-        && dirty >= settings.minCleanableDirtyRatio() * observation.log().liveBytes()
-        && (dirty >= SMALL_PASS_BYTES || sinceMark >= SMALL_PASS_MS);
+    long scanAgeMs = lastScanAgeMs(observation);
+    long dirtyBytes =
+        observation.log().appendedBytes()
+            - bytesAtLastScan
+            + (scanAgeMs >= settings.minLagMs() ? remainingDirtyBytes : 0);
+    return hasNewCompactableRecords(observation)
+        && dirtyBytes >= settings.minCleanableDirtyRatio() * observation.log().liveBytes()
+        && (dirtyBytes >= SMALL_PASS_BYTES || scanAgeMs >= SMALL_PASS_MS);
   }
 
-  /** Returns whether the records that are exempt from {@code min.compaction.lag.ms} have reached the dirty ratio on their own since the last scan. */
+  /**
+   * Returns whether the records that are exempt from {@code min.compaction.lag.ms} have reached the
+   * dirty ratio on their own since the last scan.
+   */
   private boolean isDirtyWithoutLag(LogObservation observation) {
     // A lower count than at the last scan means that the standby was reloaded and restarted its
     // count.
-    long fresh =
+    long newBytes =
         observation.noLagBytes()
-            - (observation.noLagBytes() < markedNoLagBytes ? 0 : markedNoLagBytes);
-    return fresh >= SMALL_PASS_BYTES
-        && fresh >= settings.minCleanableDirtyRatio() * observation.log().liveBytes();
+            - (observation.noLagBytes() < noLagBytesAtLastScan ? 0 : noLagBytesAtLastScan);
+    return newBytes >= SMALL_PASS_BYTES
+        && newBytes >= settings.minCleanableDirtyRatio() * observation.log().liveBytes();
   }
 
-  /** Returns whether expired tombstones justify a pass. In a log that still receives records, they trigger only one scan. */
+  /**
+   * Returns whether expired tombstones justify a pass. In a log that still receives records, they
+   * trigger only one scan.
+   */
   private boolean tombstonesAreDue(LogObservation observation) {
-    return haveExpired(observation.log(), observation.wallClockMs())
-        && (!hasNewCleanableRecords(observation)
-            || !haveExpired(observation.log(), markedAtWallClockMs));
+    return hasExpiredTombstones(observation.log(), observation.wallClockMs())
+        && (!hasNewCompactableRecords(observation)
+            || !hasExpiredTombstones(observation.log(), lastScanWallClockMs));
   }
 
   /** Returns whether the log has tombstones whose retention period has ended by the given time. */
-  private boolean haveExpired(LogState log, long wallClockMs) {
-    Tombstones expiring = log.cleaning().range().expiring();
-    return !expiring.isEmpty() && wallClockMs - expiring.since() >= settings.deleteRetentionMs();
+  private boolean hasExpiredTombstones(LogState log, long wallClockMs) {
+    Tombstones expiring = log.compaction().range().expiringTombstones();
+    return !expiring.isEmpty() && wallClockMs - expiring.sinceMs() >= settings.deleteRetentionMs();
   }
 
   /**
@@ -267,8 +301,8 @@ return isScanOverdue || tombstonesAreDue(observation);
   CompactionPassPlan.Retained retained(LogObservation observation, long limit) {
     return new CompactionPassPlan.Retained(
         limit,
-        youngAfter(observation),
-        !haveExpired(observation.log(), observation.wallClockMs()),
+        maxCompactableTimestamp(observation),
+        !hasExpiredTombstones(observation.log(), observation.wallClockMs()),
         isInternal);
   }
 
@@ -280,20 +314,31 @@ return isScanOverdue || tombstonesAreDue(observation);
    * @param observation the log and the time when the scan began
    */
   boolean isWorthSweeping(LogObservation observation, Marked marked, Purpose purpose) {
-    boolean erases = purpose == Purpose.REQUEST;
-    CleanerProgress.Bytes bytes = marked.bytes();
+    boolean isRequested = purpose == Purpose.REQUEST;
+    CompactionStepResult.Bytes bytes = marked.bytes();
     // Count tombstones as a gain while none are expiring, because only a sweep starts their
     // retention period.
     long gain =
         bytes.dead()
-            + (observation.log().cleaning().range().expiring().isEmpty() ? bytes.tombstones() : 0);
-    double share = erases ? 0 : Math.min(0.5, settings.minCleanableDirtyRatio()) * 2 / 3;
-    boolean freesEnough = gain > 0 && gain >= share * bytes.all();
-boolean erasesOnRequest = erases && observation.log().hasResidue();
-boolean erasesForDeadline = purpose == Purpose.DEADLINE && deadline.needsSweep(observation, marked.erasable());
-boolean removesTombstones = !settings.hasMaxLag() && haveExpired(observation.log(), observation.wallClockMs()) && !hasNewCleanableRecords(observation);
-return freesEnough || erasesOnRequest || erasesForDeadline || removesTombstones || marked.partial()
-        || withoutSweep >= MAX_WITHOUT_SWEEP;
+            + (observation.log().compaction().range().expiringTombstones().isEmpty()
+                ? bytes.tombstones()
+                : 0);
+    double minGainRatio =
+        isRequested ? 0 : Math.min(0.5, settings.minCleanableDirtyRatio()) * 2 / 3;
+    boolean freesEnough = gain > 0 && gain >= minGainRatio * bytes.total();
+    boolean erasesOnRequest = isRequested && observation.log().mayHaveRemovedRecordsOnDisk();
+    boolean erasesForDeadline =
+        purpose == Purpose.DEADLINE && deadline.needsSweep(observation, marked.erasable());
+    boolean removesTombstones =
+        !settings.hasMaxLag()
+            && hasExpiredTombstones(observation.log(), observation.wallClockMs())
+            && !hasNewCompactableRecords(observation);
+    return freesEnough
+        || erasesOnRequest
+        || erasesForDeadline
+        || removesTombstones
+        || marked.isPartial()
+        || passesWithoutSweep >= MAX_WITHOUT_SWEEP;
   }
 
   /**
@@ -302,22 +347,30 @@ return freesEnough || erasesOnRequest || erasesForDeadline || removesTombstones 
    * @param observation the log and the time when the scan began
    * @return the scan result to store in the log
    */
-  Scan passEnded(LogObservation observation, Marked marked, Purpose purpose, boolean swept) {
-    if (purpose != Purpose.SPACE) { erasedAt = observation.now(); }
-    markedAt = observation.now();
-    markedAtWallClockMs = observation.wallClockMs();
-    markedTo = marked.firstDirty();
-    markedNoLagBytes = observation.noLagBytes();
-    markedBytes = observation.log().bytes();
-    leftBytes = share(observation.log().liveBytes(), marked.bytes().dirty(), marked);
-    youngTimestamp = marked.youngTimestamp();
-    partial = marked.partial();
-    withoutSweep = swept ? 0 : withoutSweep + 1;
-    return new Scan(markedAtWallClockMs, markedTo, markedBytes, leftBytes, withoutSweep);
+  Scan recordPass(LogObservation observation, Marked marked, Purpose purpose, boolean swept) {
+    if (purpose != Purpose.SPACE) {
+      lastErasureMs = observation.now();
+    }
+    lastScanMs = observation.now();
+    lastScanWallClockMs = observation.wallClockMs();
+    firstDirtyOffset = marked.firstDirtyOffset();
+    noLagBytesAtLastScan = observation.noLagBytes();
+    bytesAtLastScan = observation.log().appendedBytes();
+    remainingDirtyBytes =
+        estimateStoredBytes(observation.log().liveBytes(), marked.bytes().dirty(), marked);
+    youngTimestamp = marked.firstTimestampWithinMinLag();
+    lastScanWasPartial = marked.isPartial();
+    passesWithoutSweep = swept ? 0 : passesWithoutSweep + 1;
+    return new Scan(
+        lastScanWallClockMs,
+        firstDirtyOffset,
+        bytesAtLastScan,
+        remainingDirtyBytes,
+        passesWithoutSweep);
   }
 
   /** Estimates the stored size of some records of a pass, which may be compressed. */
-  static long share(long storedBytes, long recordBytes, Marked marked) {
-    return (long) ((double) storedBytes * recordBytes / Math.max(1, marked.bytes().all()));
+  static long estimateStoredBytes(long storedBytes, long recordBytes, Marked marked) {
+    return (long) ((double) storedBytes * recordBytes / Math.max(1, marked.bytes().total()));
   }
 }

@@ -26,5 +26,14 @@ public record CompactionStatus(
     long cleanedBytes,
     long logBytes,
     long deadBytes) {
-  public static final CompactionStatus NONE = new CompactionStatus(/* failure= */ null, /* overdueMs= */ 0, /* overdueReason= */ null, /* passes= */ 0, /* freedBytes= */ 0, /* cleanedBytes= */ 0, /* logBytes= */ 0, /* deadBytes= */ 0);
+  public static final CompactionStatus NONE =
+      new CompactionStatus(
+          /* failure= */ null,
+          /* overdueMs= */ 0,
+          /* overdueReason= */ null,
+          /* passes= */ 0,
+          /* freedBytes= */ 0,
+          /* cleanedBytes= */ 0,
+          /* logBytes= */ 0,
+          /* deadBytes= */ 0);
 }

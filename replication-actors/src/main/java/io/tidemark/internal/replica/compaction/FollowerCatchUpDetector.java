@@ -14,28 +14,29 @@ final class FollowerCatchUpDetector {
   /** A follower that has not advanced for this long no longer counts, in ms. */
   private static final long STALLED_MS = 1_000;
 
-  private final Map<Integer, Long> ends = new HashMap<>();
-  private long advancingUntil;
+  private final Map<Integer, Long> endOffsets = new HashMap<>();
+  private long advancingUntilMs;
 
   /**
-   * Compares the followers' log end offsets with those of the previous call, and notes whether an out-of-sync follower has advanced.
+   * Compares the followers' log end offsets with those of the previous call, and notes whether an
+   * out-of-sync follower has advanced.
    *
    * @param followers empty unless this replica leads
-   * @param now monotonic time in ms
+   * @param nowMs monotonic time in ms
    */
-  void look(Map<Integer, FollowerProgress> followers, List<Integer> isr, long now) {
-    ends.keySet().retainAll(followers.keySet());
+  void observe(Map<Integer, FollowerProgress> followers, List<Integer> isr, long nowMs) {
+    endOffsets.keySet().retainAll(followers.keySet());
     followers.forEach(
         (id, progress) -> {
-          Long before = ends.put(id, progress.endOffset());
+          Long before = endOffsets.put(id, progress.endOffset());
           if (before != null && before != progress.endOffset() && !isr.contains(id)) {
-            advancingUntil = now + STALLED_MS;
+            advancingUntilMs = nowMs + STALLED_MS;
           }
         });
   }
 
   /** Returns whether an out-of-sync follower was seen to advance within the last second. */
-  boolean isAnyAdvancing(long now) {
-    return now < advancingUntil;
+  boolean isAnyAdvancing(long nowMs) {
+    return nowMs < advancingUntilMs;
   }
 }

@@ -1,10 +1,10 @@
 package io.tidemark.internal.replica.compaction;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.replica.FetchResponse.Archived;
-import io.tidemark.internal.replication.ReplicaSettings;
 
 /**
  * Tells log compaction how far the partition has been uploaded to the backup store. A backup needs
@@ -26,12 +26,12 @@ public record UploadCompactionLimit(
 
   /** Returns whether a pass up to this offset needs no further upload. */
   boolean allows(LogState log, long offset) {
-    return archived.offset() >= Math.max(offset, log.cleaning().highWatermark());
+    return archived.offset() >= Math.max(offset, log.compaction().highWatermark());
   }
 
   /**
-   * Returns how long an urgent pass waits for an upload. The wait is limited so that data can be erased
-   * even while the store is unreachable.
+   * Returns how long an urgent pass waits for an upload. The wait is limited so that data can be
+   * erased even while the store is unreachable.
    */
   long waitNanos() {
     return MILLISECONDS.toNanos(Math.min(MAX_WAIT_MS, uploadIntervalMs));

@@ -1,13 +1,13 @@
 package io.tidemark.internal.replica.leader;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.protocol.replica.BackupResponse.LogOffsets;
 import io.tidemark.internal.replication.LogWriter;
-import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.leader.LeaderCore;
 import java.nio.ByteBuffer;
 
@@ -23,11 +23,11 @@ import java.nio.ByteBuffer;
  */
 public final class HighWatermarkPause {
 
-  private static final long MAX_HOLD_MS = SECONDS.toMillis(20);
+  private static final long MAX_PAUSE_MS = SECONDS.toMillis(20);
 
   private final LeaderCore leader;
   private final LogWriter writer;
-  private long endsAt = NEVER;
+  private long deadlineNanos = NEVER;
 
   public HighWatermarkPause(LeaderCore leader, LogWriter writer) {
     this.leader = leader;
@@ -36,33 +36,33 @@ public final class HighWatermarkPause {
 
   /** Pauses the high watermark. A repeated request does not extend the pause. */
   public void start(long maxPauseMs, long now) {
-    long limit = Math.max(0, Math.min(maxPauseMs, MAX_HOLD_MS));
-    endsAt = Math.min(endsAt, now + MILLISECONDS.toNanos(limit));
-    leader.holdHighWatermark(true);
+    long pauseMs = Math.max(0, Math.min(maxPauseMs, MAX_PAUSE_MS));
+    deadlineNanos = Math.min(deadlineNanos, now + MILLISECONDS.toNanos(pauseMs));
+    leader.setHighWatermarkPaused(true);
   }
 
   /** Ends the pause, and returns the given offsets with the leader epochs that belong to them. */
   public LogOffsets end(LogOffsets paused) {
     ByteBuffer epochs =
-        BackupManifest.encode(LogRange.of(writer.log(), paused.highWatermark()).epochs());
-    release();
+        BackupManifest.encodeEpochs(LogRange.of(writer.log(), paused.highWatermark()).epochs());
+    resume();
     return paused.withEpochs(epochs);
   }
 
   /** Ends the pause if it has expired. */
-  public void timePassed(long now) {
-    if (now >= endsAt) {
-      release();
+  public void handleTimePassed(long now) {
+    if (now >= deadlineNanos) {
+      resume();
     }
   }
 
-  private void release() {
-    endsAt = NEVER;
-    leader.holdHighWatermark(false);
+  private void resume() {
+    deadlineNanos = NEVER;
+    leader.setHighWatermarkPaused(false);
   }
 
   /** Returns when the current pause expires, or {@code NEVER} if there is none. */
   public long nextDeadline() {
-    return endsAt;
+    return deadlineNanos;
   }
 }

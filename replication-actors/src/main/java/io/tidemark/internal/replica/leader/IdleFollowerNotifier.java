@@ -1,8 +1,8 @@
 package io.tidemark.internal.replica.leader;
 
-import org.jspecify.annotations.Nullable;
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import io.tidemark.internal.protocol.replica.WakeFollowerRequest;
 import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.ReplicaEffect;
@@ -10,6 +10,7 @@ import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.ReplicaStep;
 import io.tidemark.internal.replication.leader.FollowerProgress;
 import io.tidemark.internal.replication.leader.LeaderCore;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lets a partition's leader prompt an in-sync follower that is behind but has stopped fetching.
@@ -28,7 +29,7 @@ public final class IdleFollowerNotifier {
   private final LeaderCore leader;
   private final InSyncReplicas isr;
   private final LogWriter writer;
-  private final long silenceNanos;
+  private final long wakeUpDelayNanos;
 
   private long endOffset;
 
@@ -37,7 +38,7 @@ public final class IdleFollowerNotifier {
     this.leader = leader;
     this.isr = isr;
     this.writer = writer;
-    this.silenceNanos = MILLISECONDS.toNanos(settings.requestTimeoutMs());
+    this.wakeUpDelayNanos = MILLISECONDS.toNanos(settings.requestTimeoutMs());
 
     this.endOffset = writer.log().endOffset();
   }
@@ -46,12 +47,12 @@ public final class IdleFollowerNotifier {
    * After an append, marks the followers that had the whole log as caught up until now. Otherwise
    * an idle follower's lag would count from its last fetch, which may be minutes old.
    */
-  public void persisted(ReplicaStep step) {
+  public void handlePersisted(ReplicaStep step) {
     if (writer.log().endOffset() > endOffset) {
       for (int replica : isr.view().state().replicas()) {
-        FollowerProgress progress = inSync(replica);
+        FollowerProgress progress = progressIfInSync(replica);
         if (progress != null && progress.endOffset() == endOffset) {
-          progress.caughtUpAt(step.now());
+          progress.markCaughtUpAt(step.now());
         }
       }
       endOffset = writer.log().endOffset();
@@ -61,12 +62,12 @@ public final class IdleFollowerNotifier {
   /**
    * Returns the progress of an in-sync follower; null for the leader and for out-of-sync followers.
    */
-  private @Nullable FollowerProgress inSync(int replica) {
+  private @Nullable FollowerProgress progressIfInSync(int replica) {
     return isr.isInMaximalIsr(replica) ? leader.followers().get(replica) : null;
   }
 
   /** Returns whether no in-sync follower lags, however long ago it has fetched. */
-  public boolean allAreAtTheEnd() {
+  public boolean areAllCaughtUp() {
     for (int replica : isr.view().state().replicas()) {
       FollowerProgress progress = leader.followers().get(replica);
       if (replica != leader.self()
@@ -78,19 +79,24 @@ public final class IdleFollowerNotifier {
     return true;
   }
 
-  /** Returns when to wake an in-sync follower, or {@code NEVER} if it is up to date or its fetch is waiting here. */
-private long wakeUpAt(int replica, FollowerProgress progress) {
-boolean isMissed = progress.hasFetched()
+  /**
+   * Returns when to wake an in-sync follower, or {@code NEVER} if it is up to date or its fetch is
+   * waiting here.
+   */
+  private long nextWakeUpNanos(int replica, FollowerProgress progress) {
+    boolean isFetchExpected =
+        progress.hasFetched()
             && (progress.endOffset() < endOffset || progress.startOffset() < leader.startOffset())
-            && !leader.holdsFetchOf(replica);
-    return isMissed ? progress.wakeUpAt(silenceNanos) : NEVER;
+            && !leader.hasDelayedFetchOf(replica);
+    return isFetchExpected ? progress.nextWakeUpNanos(wakeUpDelayNanos) : NEVER;
   }
 
   /** Sends a wake-up request to each in-sync follower whose next fetch is overdue. */
-  public void timePassed(ReplicaStep step) {
+  public void handleTimePassed(ReplicaStep step) {
     for (int replica : isr.view().state().replicas()) {
-      FollowerProgress progress = inSync(replica);
-if (progress != null && step.now() >= wakeUpAt(replica, progress)) { progress.woken(step.now());
+      FollowerProgress progress = progressIfInSync(replica);
+      if (progress != null && step.now() >= nextWakeUpNanos(replica, progress)) {
+        progress.recordWakeUp(step.now());
         var wakeUp = new WakeFollowerRequest(isr.view().partition(), leader.epoch());
         step.add(new ReplicaEffect.Send(NO_REQUEST, replica, wakeUp));
       }
@@ -100,8 +106,10 @@ if (progress != null && step.now() >= wakeUpAt(replica, progress)) { progress.wo
   public long nextDeadline() {
     long next = NEVER;
     for (int replica : isr.view().state().replicas()) {
-      FollowerProgress progress = inSync(replica);
-if (progress != null) { next = Math.min(next, wakeUpAt(replica, progress)); }
+      FollowerProgress progress = progressIfInSync(replica);
+      if (progress != null) {
+        next = Math.min(next, nextWakeUpNanos(replica, progress));
+      }
     }
     return next;
   }

@@ -1,10 +1,10 @@
 package io.tidemark.internal.replica.leader;
 
-import org.jspecify.annotations.Nullable;
-import io.tidemark.internal.archive.CoveringObjects;
-import static java.util.concurrent.TimeUnit.SECONDS;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.archive.CoveringObjects;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.LogStartAdvanced;
 import io.tidemark.internal.log.LogState;
@@ -15,12 +15,12 @@ import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replica.model.ReplicaTopicConfig;
 import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.ReplicaEffect;
-import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.ReplicaStep;
 import io.tidemark.internal.replication.leader.LeaderCore;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Deletes old records on a partition's leader by advancing the log start offset, for retention or
@@ -45,7 +45,7 @@ public final class LogStartOffsetTracker {
   /** How long a deletion may wait for the in-sync replicas before its result counts as unknown. */
   private static final long TIMEOUT_NANOS = SECONDS.toNanos(30);
 
-  private record Waiting(long token, long offset, long deadlineNanos) {}
+  private record PendingDeletion(long token, long offset, long deadlineNanos) {}
 
   private final LeaderCore leader;
   private final InSyncReplicas isr;
@@ -54,7 +54,7 @@ public final class LogStartOffsetTracker {
   /** The uploads for which deletions must wait; null without an object store. */
   private final @Nullable UploadScheduler uploads;
 
-  private final List<Waiting> waiting = new ArrayList<>();
+  private final List<PendingDeletion> waiting = new ArrayList<>();
 
   /** The highest start offset that is written or waits for its write. */
   private long requestedStart;
@@ -70,7 +70,7 @@ public final class LogStartOffsetTracker {
    * The highest offset of any DeleteRecords request. The deletion may still be waiting for an
    * upload.
    */
-  private long deletedTo;
+  private long maxDeleteOffset;
 
   /** Total appended bytes at the last retention check. */
   private long checkedAtBytes;
@@ -82,27 +82,32 @@ public final class LogStartOffsetTracker {
     this.isr = isr;
     this.writer = writer;
     this.requestedStart = writer.log().startOffset();
-    this.checkedAtBytes = writer.log().bytes();
+    this.checkedAtBytes = writer.log().appendedBytes();
   }
 
-  /** Deletes the records that exceed the topic's retention limits, and the local copies of tiered records that exceed its local limits. */
+  /**
+   * Deletes the records that exceed the topic's retention limits, and the local copies of tiered
+   * records that exceed its local limits.
+   */
   public void checkRetention(
       ReplicaTopicConfig topic, ReplicaInput.CheckRetention check, ReplicaStep step) {
     LogState log = writer.log();
-    checkedAtBytes = log.bytes();
-    long oldest = oldest(topic.retentionMs(), check);
+    checkedAtBytes = log.appendedBytes();
+    long minTimestamp = minRetainedTimestamp(topic.retentionMs(), check);
     long expired =
         log.hasRemotePart()
-            ? expiredObjects(log.startOffset(), topic.retentionBytes(), oldest)
-            : log.startAfterRetention(topic.retentionBytes(), oldest, leader.highWatermark());
-    long start = check.diskNearlyFull() ? expired : uploadedOf(expired);
-    if (start > requestedStart) {
+            ? endOfExpiredObjects(log.startOffset(), topic.retentionBytes(), minTimestamp)
+            : log.startAfterRetention(topic.retentionBytes(), minTimestamp, leader.highWatermark());
+    long startOffset = check.diskNearlyFull() ? expired : limitToUploaded(expired);
+    if (startOffset > requestedStart) {
       step.add(
-          ReplicaEffect.Report.info("retention deletes the offsets %s to %s".formatted(log.startOffset(), start - 1)));
+          ReplicaEffect.Report.info(
+              "retention deletes the offsets %s to %s"
+                  .formatted(log.startOffset(), startOffset - 1)));
     }
-    advance(Math.max(start, withoutObjects()), step);
+    advanceLogStart(Math.max(startOffset, firstAvailableOffset()), step);
     if (uploads != null && check.diskNearlyFull()) {
-      advance(deletedTo, step);
+      advanceLogStart(maxDeleteOffset, step);
     }
     // A store that lacks tiered records may be configured by mistake. Keep the local records,
     // because the correct store would not have them.
@@ -114,19 +119,24 @@ public final class LogStartOffsetTracker {
   }
 
   /** Returns the oldest timestamp that the retention time still keeps. */
-  private static long oldest(long retentionMs, ReplicaInput.CheckRetention check) {
+  private static long minRetainedTimestamp(long retentionMs, ReplicaInput.CheckRetention check) {
     return retentionMs == ReplicaTopicConfig.UNLIMITED
         ? Long.MIN_VALUE
         : check.wallClockMs() - retentionMs;
   }
 
-  /** Returns the offset up to which uploaded objects exceed the given limits, or {@code from} if none does or the store has not been listed yet. */
-  private long expiredObjects(long from, long retentionBytes, long oldest) {
-    if (uploads == null || uploads.cover() == null) {
-      return from;
+  /**
+   * Returns the offset up to which uploaded objects exceed the given limits, or {@code fromOffset}
+   * if none does or the store has not been listed yet.
+   */
+  private long endOfExpiredObjects(long fromOffset, long retentionBytes, long minTimestamp) {
+    if (uploads == null || uploads.coveringObjects() == null) {
+      return fromOffset;
     }
     long limit = Math.min(uploads.archivedOffset(), leader.highWatermark());
-    return uploads.cover().expiredTo(from, limit, retentionBytes, oldest);
+    return uploads
+        .coveringObjects()
+        .startAfterRetention(fromOffset, limit, retentionBytes, minTimestamp);
   }
 
   /**
@@ -137,16 +147,20 @@ public final class LogStartOffsetTracker {
       TieredStorageConfig tiering, ReplicaInput.CheckRetention check, ReplicaStep step) {
     LogState log = writer.log();
     CoveringObjects objects = uploadedObjects();
-if (objects == null) {
-// Until the store has been listed, no record is known to be uploaded.
-return; }
-long from = Math.max(log.localStartOffset(), Math.max(requestedStart, requestedLocalStart));
-    long local = expiredObjects(from, tiering.localBytes(), oldest(tiering.localMs(), check));
-    if (local > from
+    if (objects == null) {
+      // Until the store has been listed, no record is known to be uploaded.
+      return;
+    }
+    long fromOffset =
+        Math.max(log.localStartOffset(), Math.max(requestedStart, requestedLocalStart));
+    long localStart =
+        endOfExpiredObjects(
+            fromOffset, tiering.localBytes(), minRetainedTimestamp(tiering.localMs(), check));
+    if (localStart > fromOffset
         && log.startOffset()
-            >= Math.max(log.cleaning().highWatermark(), objects.cleanedHighWatermark())) {
-      requestedLocalStart = local;
-      write(step);
+            >= Math.max(log.compaction().highWatermark(), objects.cleanedHighWatermark())) {
+      requestedLocalStart = localStart;
+      writeStartOffsets(step);
     }
   }
 
@@ -154,35 +168,44 @@ long from = Math.max(log.localStartOffset(), Math.max(requestedStart, requestedL
    * Returns how far the log start offset can advance towards the given offset without deleting
    * records before their upload, and requests the upload of the rest.
    */
-  private long uploadedOf(long start) {
+  private long limitToUploaded(long startOffset) {
     if (uploads == null) {
-      return start;
+      return startOffset;
     }
-    uploads.request(start);
-    return Math.min(start, uploads.archivedOffset());
+    uploads.requestUpload(startOffset);
+    return Math.min(startOffset, uploads.archivedOffset());
   }
 
   /**
    * Returns the offset below which records are neither on the disk nor in the store. After an
    * unclean election, a tiered log's start offset may be lower than that, and must be advanced.
    */
-  private long withoutObjects() {
+  private long firstAvailableOffset() {
     CoveringObjects objects = uploadedObjects();
-return objects == null ? 0 : Math.min(objects.start(), writer.log().localStartOffset()); }
+    return objects == null ? 0 : Math.min(objects.startOffset(), writer.log().localStartOffset());
+  }
 
-/** Returns the log's objects in the store, or null if there is no store or it has not been listed yet. */
-private @Nullable CoveringObjects uploadedObjects() { return uploads == null ? null : uploads.cover(); }
+  /**
+   * Returns the log's objects in the store, or null if there is no store or it has not been listed
+   * yet.
+   */
+  private @Nullable CoveringObjects uploadedObjects() {
+    return uploads == null ? null : uploads.coveringObjects();
+  }
 
   /** Continues the deletions that were waiting for an upload. */
-  public void uploaded(ReplicaTopicConfig topic, ReplicaStep step) {
-    advance(Math.max(withoutObjects(), uploadedOf(deletedTo)), step);
+  public void handleUploadProgress(ReplicaTopicConfig topic, ReplicaStep step) {
+    advanceLogStart(Math.max(firstAvailableOffset(), limitToUploaded(maxDeleteOffset)), step);
     if (topic.hasRetention()) {
       step.add(new ReplicaEffect.CheckRetention());
     }
   }
 
-  /** Starts deleting the records below the requested offset. The response waits until all in-sync replicas have deleted them. */
-  public void delete(long token, DeleteRecordsRequest request, ReplicaStep step) {
+  /**
+   * Starts deleting the records below the requested offset. The response waits until all in-sync
+   * replicas have deleted them.
+   */
+  public void handleDeleteRecords(long token, DeleteRecordsRequest request, ReplicaStep step) {
     long highWatermark = leader.highWatermark();
     long offset = request.deletesAllCommitted() ? highWatermark : request.offset();
     ErrorCode error = leader.checkEpoch(request.leaderEpoch());
@@ -196,27 +219,30 @@ private @Nullable CoveringObjects uploadedObjects() { return uploads == null ? n
       fail(token, error, step);
       return;
     }
-    waiting.add(new Waiting(token, offset, step.now() + TIMEOUT_NANOS));
-    deletedTo = Math.max(deletedTo, offset);
-    advance(uploadedOf(offset), step);
+    waiting.add(new PendingDeletion(token, offset, step.now() + TIMEOUT_NANOS));
+    maxDeleteOffset = Math.max(maxDeleteOffset, offset);
+    advanceLogStart(limitToUploaded(offset), step);
     if (requestedStart < offset) {
       // The deletion waits for an upload. The check finds out whether the disk is too full to wait.
       step.add(new ReplicaEffect.CheckRetention());
     }
-    confirm(step);
+    completeDeletions(step);
   }
 
-  /** Raises the log start offset to the given offset, and warns if that deletes records which have not been uploaded. */
-  private void advance(long start, ReplicaStep step) {
-    if (start > requestedStart) {
+  /**
+   * Raises the log start offset to the given offset, and warns if that deletes records which have
+   * not been uploaded.
+   */
+  private void advanceLogStart(long startOffset, ReplicaStep step) {
+    if (startOffset > requestedStart) {
       if (uploads != null
-          && start > Math.max(uploads.archivedOffset(), writer.log().localStartOffset())) {
+          && startOffset > Math.max(uploads.archivedOffset(), writer.log().localStartOffset())) {
         String message =
             "the disk is nearly full, so the offsets below %s are deleted before their upload; backups that need them stay incomplete";
-        step.add(ReplicaEffect.Report.warning(message.formatted(start)));
+        step.add(ReplicaEffect.Report.warning(message.formatted(startOffset)));
       }
-      requestedStart = start;
-      write(step);
+      requestedStart = startOffset;
+      writeStartOffsets(step);
     }
   }
 
@@ -225,7 +251,7 @@ private @Nullable CoveringObjects uploadedObjects() { return uploads == null ? n
    * deletions share one write, because every upload can cause a deletion, and a queue of them would
    * delay appends.
    */
-  private void write(ReplicaStep step) {
+  private void writeStartOffsets(ReplicaStep step) {
     LogState log = writer.log();
     if (log.startOffset() < writtenStart || log.localStartOffset() < writtenLocalStart) {
       return;
@@ -244,35 +270,36 @@ private @Nullable CoveringObjects uploadedObjects() { return uploads == null ? n
    * Continues waiting deletions after a log write, and checks retention if the log has grown
    * enough.
    */
-  public void persisted(ReplicaStep step) {
-    write(step);
-    if (writer.log().bytes() - checkedAtBytes >= CHECK_BYTES) {
-      checkedAtBytes = writer.log().bytes();
+  public void handlePersisted(ReplicaStep step) {
+    writeStartOffsets(step);
+    if (writer.log().appendedBytes() - checkedAtBytes >= CHECK_BYTES) {
+      checkedAtBytes = writer.log().appendedBytes();
       step.add(new ReplicaEffect.CheckRetention());
     }
-    confirm(step);
+    completeDeletions(step);
   }
 
   /**
-   * Responds to the DeleteRecords requests that all in-sync replicas have applied, or that have timed
-   * out.
+   * Responds to the DeleteRecords requests that all in-sync replicas have applied, or that have
+   * timed out.
    */
-  public void confirm(ReplicaStep step) {
+  public void completeDeletions(ReplicaStep step) {
     if (waiting.isEmpty()) {
       return;
     }
-    leader.sendLogStart(step);
-    long start = writer.log().startOffset();
-    long everywhere = Math.min(start, isr.lowestStart(leader.followers()));
-    for (Iterator<Waiting> all = waiting.iterator(); all.hasNext(); ) {
-      Waiting next = all.next();
-      if (next.offset() > everywhere && step.now() >= next.deadlineNanos()) {
-        all.remove();
-        fail(next.token(), ErrorCode.REQUEST_TIMED_OUT, step);
-      } else if (next.offset() <= everywhere) {
-        all.remove();
-        step.answer(
-            next.token(), new DeleteRecordsResponse(ErrorCode.NONE, start, leader.currentLeader()));
+    leader.sendLogStartOffset(step);
+    long startOffset = writer.log().startOffset();
+    long replicatedStart = Math.min(startOffset, isr.minLogStartOffset(leader.followers()));
+    for (Iterator<PendingDeletion> iterator = waiting.iterator(); iterator.hasNext(); ) {
+      PendingDeletion deletion = iterator.next();
+      if (deletion.offset() > replicatedStart && step.now() >= deletion.deadlineNanos()) {
+        iterator.remove();
+        fail(deletion.token(), ErrorCode.REQUEST_TIMED_OUT, step);
+      } else if (deletion.offset() <= replicatedStart) {
+        iterator.remove();
+        step.respond(
+            deletion.token(),
+            new DeleteRecordsResponse(ErrorCode.NONE, startOffset, leader.currentLeader()));
       }
     }
   }
@@ -282,12 +309,12 @@ private @Nullable CoveringObjects uploadedObjects() { return uploads == null ? n
   }
 
   /** Fails all waiting DeleteRecords requests, because the leadership has ended. */
-  public void end(ErrorCode error, ReplicaStep step) {
-    waiting.forEach(each -> fail(each.token(), error, step));
+  public void failAll(ErrorCode error, ReplicaStep step) {
+    waiting.forEach(deletion -> fail(deletion.token(), error, step));
     waiting.clear();
   }
 
   private void fail(long token, ErrorCode error, ReplicaStep step) {
-    step.answer(token, DeleteRecordsResponse.failed(error, leader.currentLeader()));
+    step.respond(token, DeleteRecordsResponse.failed(error, leader.currentLeader()));
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.replica.leader;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.Fetcher;
@@ -10,6 +9,7 @@ import io.tidemark.internal.replication.leader.FetchPolicy;
 import io.tidemark.internal.replication.leader.FollowerProgress;
 import io.tidemark.internal.replication.throttle.TokenBucket;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The rules by which a partition's leader treats fetches. Only assigned replicas whose broker
@@ -27,7 +27,7 @@ public final class PartitionFetchPolicy implements FetchPolicy {
   }
 
   @Override
-  public ErrorCode admit(PartitionId partition, Fetcher.Follower follower) {
+  public ErrorCode validateFollower(PartitionId partition, Fetcher.Follower follower) {
     Peer peer = isr.view().peers().get(follower.replicaId());
     if (peer == null || !isr.view().state().replicas().contains(follower.replicaId())) {
       return ErrorCode.UNKNOWN_LEADER_EPOCH;
@@ -43,28 +43,41 @@ public final class PartitionFetchPolicy implements FetchPolicy {
   }
 
   /**
-   * Returns true for the in-sync followers of internal topics, whose writers limit how often they append. On other
-   * topics, each small append of a producer would cost an extra message.
+   * Returns true for the in-sync followers of internal topics, whose writers limit how often they
+   * append. On other topics, each small append of a producer would cost an extra message.
    */
   @Override
   public boolean pushesTo(int replica) {
     return isr.view().topic().internal() && isr.contains(replica);
   }
 
-  /** Returns an in-sync follower in the consumer's rack that has the offset, or −1 if the leader should serve the consumer. Among several candidates, it selects the follower with the highest end offset. */
+  /**
+   * Returns an in-sync follower in the consumer's rack that has the offset, or −1 if the leader
+   * should serve the consumer. Among several candidates, it selects the follower with the highest
+   * end offset.
+   */
   @Override
   public int preferredReadReplica(
       String rack, long fetchOffset, Map<Integer, FollowerProgress> followers) {
     if (rack.isEmpty() || rack.equals(isr.view().rack())) {
       return -1;
     }
-    int closest = -1; long closestEndOffset = -1;
+    int closest = -1;
+    long closestEndOffset = -1;
     for (int replica : isr.view().state().replicas()) {
       FollowerProgress progress = followers.get(replica);
       Peer peer = isr.view().peers().get(replica);
-if (progress == null || peer == null) { continue; }
-boolean serves = isr.contains(replica) && progress.holds(fetchOffset) && isr.isEligible(replica, progress) && peer.rack().equals(rack);
-if (serves && (closest < 0 || progress.endOffset() > closestEndOffset)) { closest = replica; closestEndOffset = progress.endOffset();
+      if (progress == null || peer == null) {
+        continue;
+      }
+      boolean canServe =
+          isr.contains(replica)
+              && progress.containsOffset(fetchOffset)
+              && isr.isEligible(replica, progress)
+              && peer.rack().equals(rack);
+      if (canServe && (closest < 0 || progress.endOffset() > closestEndOffset)) {
+        closest = replica;
+        closestEndOffset = progress.endOffset();
       }
     }
     return closest;
@@ -73,17 +86,17 @@ if (serves && (closest < 0 || progress.endOffset() > closestEndOffset)) { closes
   @Override
   public long highWatermarkIntervalNanos(Fetcher.Follower follower) {
     return follower.hasWaitingConsumers()
-        ? ReplicaSettings.HIGH_WATERMARK_READERS_INTERVAL_NANOS
+        ? ReplicaSettings.HIGH_WATERMARK_CONSUMER_INTERVAL_NANOS
         : ReplicaSettings.HIGH_WATERMARK_INTERVAL_NANOS;
   }
 
   @Override
-  public boolean waitsFor(int replica, FollowerProgress progress, long endOffset, long now) {
-    return isr.keepsFetching(replica, progress, endOffset, now);
+  public boolean commitWaitsFor(int replica, FollowerProgress progress, long endOffset, long now) {
+    return isr.isEligibleAndFetching(replica, progress, endOffset, now);
   }
 
   @Override
-  public boolean isComplete(int replica) {
-    return isr.isComplete(replica);
+  public boolean hasAllCommittedRecords(int replica) {
+    return isr.hasAllCommittedRecords(replica);
   }
 }

@@ -1,8 +1,9 @@
 package io.tidemark.internal.replica.leader;
 
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static java.util.concurrent.TimeUnit.SECONDS;
-import static io.tidemark.internal.time.Deadlines.NEVER;
+
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.producer.LogTransactions;
@@ -44,7 +45,7 @@ public final class PartitionTransactions {
    * within this time. With a shorter timeout, every response of a coordinator with a slow disk
    * would come too late.
    */
-  private static final long ANSWER_NANOS = SECONDS.toNanos(30);
+  private static final long VERIFICATION_TIMEOUT_NANOS = SECONDS.toNanos(30);
 
   /**
    * A transaction that is open for this long is reported as hanging. It exceeds any transaction
@@ -59,38 +60,41 @@ public final class PartitionTransactions {
   private record Verification(
       long requestId,
       TransactionalProducer producer,
-      long lastMarker,
-      long deadline,
+      long lastMarkerOffset,
+      long deadlineNanos,
       List<ValidatedProduce> writes) {}
 
   private final PendingProduces produces;
   private final ReplicaSettings settings;
-  private final Map<Long, Verification> byProducer = new LinkedHashMap<>();
+  private final Map<Long, Verification> verificationsByProducer = new LinkedHashMap<>();
 
   /**
    * The lowest sequence number attempted by each legacy producer that has no batch in the log yet.
    */
-  private final Map<TransactionalProducer, Integer> firstTried = new LinkedHashMap<>();
+  private final Map<TransactionalProducer, Integer> firstAttemptedSequences = new LinkedHashMap<>();
 
-  private final RequestIdGenerator ids;
-  private int waiting;
+  private final RequestIdGenerator requestIds;
+  private int waitingBatches;
   private long waitingBytes;
-  private long oldestOpen = -1;
-  private long reportAt;
+  private long oldestOpenOffset = -1;
+  private long reportHangingAtNanos;
 
   public PartitionTransactions(
-      PendingProduces produces, ReplicaSettings settings, RequestIdGenerator ids) {
+      PendingProduces produces, ReplicaSettings settings, RequestIdGenerator requestIds) {
     this.produces = produces;
     this.settings = settings;
-    this.ids = ids;
+    this.requestIds = requestIds;
   }
 
-  /** Checks a batch against its producer's transaction, and passes it on to be appended. The first batch of a transaction waits for the coordinator's confirmation. */
-  public void produce(ValidatedProduce write, ReplicaStep step) {
+  /**
+   * Checks a batch against its producer's transaction, and passes it on to be appended. The first
+   * batch of a transaction waits for the coordinator's confirmation.
+   */
+  public void handleProduce(ValidatedProduce write, ReplicaStep step) {
     RecordBatch batch = write.batch();
     TransactionalProducer producer = write.request().transaction();
     if (!batch.isTransactional() && logTransactions().isOpen(batch.producerId())) {
-      refuse(
+      reject(
           write,
           ErrorCode.INVALID_TXN_STATE,
           "the producer has an open transaction, so all of its batches must be transactional",
@@ -102,13 +106,13 @@ public final class PartitionTransactions {
         || producer.epoch() != batch.producerEpoch()
         || !batch.hasProducerId()
         || write.request().acks() != Acks.ALL) {
-      refuse(
+      reject(
           write,
           ErrorCode.INVALID_REQUEST,
           "a transactional batch needs a transactional id, a producer id and acks=all",
           step);
     } else {
-      admit(write, false, step);
+      handleTransactionalBatch(write, false, step);
     }
   }
 
@@ -117,25 +121,27 @@ public final class PartitionTransactions {
    *
    * @param verified whether the coordinator has just confirmed this batch's transaction
    */
-  private void admit(ValidatedProduce write, boolean verified, ReplicaStep step) {
-    TransactionalProducer producer = producerOf(write.request()); long id = producer.producerId();
-    if (byProducer.containsKey(id)) {
-// The batch must not overtake the producer's earlier batches, which are still waiting.
-      await(write, step);
-    } else if (logTransactions().openOf(id).producerEpoch() == producer.epoch()
+  private void handleTransactionalBatch(
+      ValidatedProduce write, boolean verified, ReplicaStep step) {
+    TransactionalProducer producer = producerOf(write.request());
+    long producerId = producer.producerId();
+    if (verificationsByProducer.containsKey(producerId)) {
+      // The batch must not overtake the producer's earlier batches, which are still waiting.
+      awaitVerification(write, step);
+    } else if (logTransactions().openTransactionOf(producerId).producerEpoch() == producer.epoch()
         || !(produces.producers().check(write.batch()) instanceof Verdict.Accept)) {
-// No transaction begins here: it is already open, or the batch is a duplicate or invalid.
+      // No transaction begins here: it is already open, or the batch is a duplicate or invalid.
       produces.append(write, step);
     } else if (write.batch().baseSequence() != firstSequence(producer, write.batch())) {
-      refuse(
+      reject(
           write,
           ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
           "an earlier batch of this transaction is missing",
           step);
     } else if (!verified) {
-      await(write, step);
-    } else if (logTransactions().isOpen(id)) {
-      refuse(
+      awaitVerification(write, step);
+    } else if (logTransactions().isOpen(producerId)) {
+      reject(
           write,
           ErrorCode.TRANSACTION_ABORTABLE,
           "an unclean leader election lost the end of an earlier transaction; an abort ends both",
@@ -155,88 +161,106 @@ public final class PartitionTransactions {
       return 0;
     }
     if (produces.producers().asMap().containsKey(producer.producerId())) {
-      firstTried.remove(producer);
+      firstAttemptedSequences.remove(producer);
       return batch.baseSequence();
     }
-    if (firstTried.size() >= MAX_WAITING) {
-      firstTried.remove(firstTried.keySet().iterator().next());
+    if (firstAttemptedSequences.size() >= MAX_WAITING) {
+      firstAttemptedSequences.remove(firstAttemptedSequences.keySet().iterator().next());
     }
-    return firstTried.merge(producer, batch.baseSequence(), Math::min);
+    return firstAttemptedSequences.merge(producer, batch.baseSequence(), Math::min);
   }
 
-  /** Queues the batch until the coordinator confirms its transaction, or rejects it if too many batches are waiting. */
-  private void await(ValidatedProduce write, ReplicaStep step) {
-    if (waiting >= MAX_WAITING || waitingBytes >= settings.pendingMaxBytes()) {
-      refuse(
+  /**
+   * Queues the batch until the coordinator confirms its transaction, or rejects it if too many
+   * batches are waiting.
+   */
+  private void awaitVerification(ValidatedProduce write, ReplicaStep step) {
+    if (waitingBatches >= MAX_WAITING || waitingBytes >= settings.pendingMaxBytes()) {
+      reject(
           write,
           ErrorCode.REQUEST_TIMED_OUT,
           "too many batches wait for transaction coordinators; nothing was written",
           step);
       return;
     }
-    waiting++;
+    waitingBatches++;
     waitingBytes += write.batch().sizeInBytes();
-    byProducer
-        .computeIfAbsent(write.batch().producerId(), id -> ask(write.request(), step))
+    verificationsByProducer
+        .computeIfAbsent(
+            write.batch().producerId(), id -> requestVerification(write.request(), step))
         .writes()
         .add(write);
   }
 
-  /** Requests the coordinator's confirmation that this partition is part of the producer's transaction. */
-  private Verification ask(ProduceRequest request, ReplicaStep step) {
+  /**
+   * Requests the coordinator's confirmation that this partition is part of the producer's
+   * transaction.
+   */
+  private Verification requestVerification(ProduceRequest request, ReplicaStep step) {
     TransactionalProducer producer = producerOf(request);
-    long id = ids.next();
+    long requestId = requestIds.next();
     step.add(
-        new ReplicaEffect.Verify(
-            id, TransactionRequest.AddPartitions.before(producer, request.partition())));
-    long deadline = step.now() + ANSWER_NANOS;
+        new ReplicaEffect.VerifyTransaction(
+            requestId,
+            TransactionRequest.AddPartitions.forFirstWrite(producer, request.partition())));
+    long deadlineNanos = step.now() + VERIFICATION_TIMEOUT_NANOS;
     return new Verification(
-        id,
+        requestId,
         producer,
-        logTransactions().markerOf(producer.producerId()).offset(),
-        deadline,
+        logTransactions().lastMarkerOf(producer.producerId()).offset(),
+        deadlineNanos,
         new ArrayList<>());
   }
 
-  /** Handles the coordinator's response, and appends or rejects the batches that waited for it. If a marker was appended in the meantime, the batches are checked again. */
-  public void answered(long requestId, TransactionResponse response, ReplicaStep step) {
-    for (Verification asked : take(it -> it.requestId() == requestId)) {
+  /**
+   * Handles the coordinator's response, and appends or rejects the batches that waited for it. If a
+   * marker was appended in the meantime, the batches are checked again.
+   */
+  public void handleVerificationResponse(
+      long requestId, TransactionResponse response, ReplicaStep step) {
+    for (Verification verification : removeMatching(it -> it.requestId() == requestId)) {
       boolean noMarkerSince =
-          logTransactions().markerOf(asked.producer().producerId()).offset() == asked.lastMarker();
-      for (ValidatedProduce write : asked.writes()) {
-        boolean covered = noMarkerSince && producerOf(write.request()).equals(asked.producer());
-        if (covered && response instanceof TransactionResponse.Failed failed) {
-          refuse(write, failed.errorOfWrite(ErrorCode.NOT_ENOUGH_REPLICAS), failed.message(), step);
+          logTransactions().lastMarkerOf(verification.producer().producerId()).offset()
+              == verification.lastMarkerOffset();
+      for (ValidatedProduce write : verification.writes()) {
+        boolean responseApplies =
+            noMarkerSince && producerOf(write.request()).equals(verification.producer());
+        if (responseApplies && response instanceof TransactionResponse.Failed failed) {
+          reject(write, failed.toWriteError(ErrorCode.NOT_ENOUGH_REPLICAS), failed.message(), step);
         } else {
-          admit(write, covered, step);
+          handleTransactionalBatch(write, responseApplies, step);
         }
       }
     }
   }
 
-  /** Appends a commit or abort marker, unless it is a retry or has an outdated coordinator or producer epoch. A successful response waits until the marker is committed. */
-  public void writeMarker(ReplicaInput.Asked ask, WriteMarkerRequest request, ReplicaStep step) {
+  /**
+   * Appends a commit or abort marker, unless it is a retry or has an outdated coordinator or
+   * producer epoch. A successful response waits until the marker is committed.
+   */
+  public void handleWriteMarker(
+      ReplicaInput.RequestReceived received, WriteMarkerRequest request, ReplicaStep step) {
     TransactionMarker marker = request.marker();
-    firstTried.keySet().removeIf(it -> it.producerId() == marker.producerId());
-    LogTransactions.Marker last = logTransactions().markerOf(marker.producerId());
+    firstAttemptedSequences.keySet().removeIf(it -> it.producerId() == marker.producerId());
+    LogTransactions.Marker last = logTransactions().lastMarkerOf(marker.producerId());
     if (marker.coordinatorEpoch() < last.coordinatorEpoch()) {
       produces.fail(
-          ask.token(),
+          received.token(),
           ErrorCode.TRANSACTION_COORDINATOR_FENCED,
           "a coordinator of epoch %s has written a marker".formatted(last.coordinatorEpoch()),
           step);
     } else if (marker.producerEpoch() == last.producerEpoch()
         && marker.isBefore(last.transaction() + 1)) {
       // This marker is a retry. Appending it again could end a later transaction of the same epoch.
-      produces.waitFor(ask.token(), Acks.ALL, last.offset(), last.offset() + 1, step);
-    } else if (request.mayEnd(produces.producers().epochOf(marker.producerId()))) {
-      produces.appendMarker(ask.token(), marker.batch(ask.wallClockMs()), step);
+      produces.awaitAcks(received.token(), Acks.ALL, last.offset(), last.offset() + 1, step);
+    } else if (request.mayEndTransactionOf(produces.producers().epochOf(marker.producerId()))) {
+      produces.appendMarker(received.token(), marker.toBatch(received.wallClockMs()), step);
     } else if (marker.producerEpoch() == last.producerEpoch()
         && !logTransactions().isOpen(marker.producerId())) {
-      produces.waitFor(ask.token(), Acks.ALL, last.offset(), last.offset() + 1, step);
+      produces.awaitAcks(received.token(), Acks.ALL, last.offset(), last.offset() + 1, step);
     } else {
       produces.fail(
-          ask.token(),
+          received.token(),
           ErrorCode.INVALID_PRODUCER_EPOCH,
           "the producer has begun a later transaction",
           step);
@@ -244,9 +268,9 @@ public final class PartitionTransactions {
   }
 
   /** Rejects the batches whose confirmation has timed out, and reports hanging transactions. */
-  public void timePassed(ReplicaStep step) {
-    refuseAll(
-        verification -> verification.deadline() <= step.now(),
+  public void handleTimePassed(ReplicaStep step) {
+    rejectMatching(
+        verification -> verification.deadlineNanos() <= step.now(),
         ErrorCode.REQUEST_TIMED_OUT,
         "the transaction coordinator does not answer; nothing was written",
         step);
@@ -258,59 +282,72 @@ public final class PartitionTransactions {
   /** Warns every 20 minutes while the same transaction remains the oldest open one. */
   private void reportHanging(ReplicaStep step) {
     long oldest = logTransactions().firstOpenOffset();
-    if (oldest == oldestOpen && step.now() < reportAt) {
+    if (oldest == oldestOpenOffset && step.now() < reportHangingAtNanos) {
       return;
     }
-    if (oldest == oldestOpen) {
+    if (oldest == oldestOpenOffset) {
       step.add(
-          ReplicaEffect.Report.warning("the transaction at offset %s has been open for over 20 minutes and blocks read_committed; end it with: kafka-transactions abort --topic TOPIC --partition NUMBER --start-offset %s"
+          ReplicaEffect.Report.warning(
+              "the transaction at offset %s has been open for over 20 minutes and blocks read_committed; end it with: kafka-transactions abort --topic TOPIC --partition NUMBER --start-offset %s"
                   .formatted(oldest, oldest)));
     }
-    oldestOpen = oldest;
-    reportAt = step.now() + HANGING_NANOS;
+    oldestOpenOffset = oldest;
+    reportHangingAtNanos = step.now() + HANGING_NANOS;
   }
 
   public long nextDeadline() {
-    return byProducer.isEmpty() ? NEVER : byProducer.values().iterator().next().deadline();
+    return verificationsByProducer.isEmpty()
+        ? NEVER
+        : verificationsByProducer.values().iterator().next().deadlineNanos();
   }
 
   /** Rejects all batches that wait for a coordinator, because the leadership has ended. */
-  public void end(ErrorCode error, String reason, ReplicaStep step) {
-    refuseAll(it -> true, error, reason, step);
+  public void failAll(ErrorCode error, String reason, ReplicaStep step) {
+    rejectMatching(it -> true, error, reason, step);
   }
 
-  private void refuseAll(
-      Predicate<Verification> which, ErrorCode error, String reason, ReplicaStep step) {
-    take(which)
-        .forEach(asked -> asked.writes().forEach(write -> refuse(write, error, reason, step)));
+  private void rejectMatching(
+      Predicate<Verification> filter, ErrorCode error, String reason, ReplicaStep step) {
+    removeMatching(filter)
+        .forEach(
+            verification ->
+                verification.writes().forEach(write -> reject(write, error, reason, step)));
   }
 
   /** Removes and returns the pending verifications that match the filter. */
-  private List<Verification> take(Predicate<Verification> which) {
-    if (byProducer.isEmpty()) {
+  private List<Verification> removeMatching(Predicate<Verification> filter) {
+    if (verificationsByProducer.isEmpty()) {
       return List.of();
     }
-    List<Verification> taken = byProducer.values().stream().filter(which).toList();
-    for (Verification each : taken) {
-      byProducer.remove(each.producer().producerId());
-      waiting -= each.writes().size();
-      each.writes().forEach(write -> waitingBytes -= write.batch().sizeInBytes());
+    List<Verification> removed = verificationsByProducer.values().stream().filter(filter).toList();
+    for (Verification verification : removed) {
+      verificationsByProducer.remove(verification.producer().producerId());
+      waitingBatches -= verification.writes().size();
+      verification.writes().forEach(write -> waitingBytes -= write.batch().sizeInBytes());
     }
-    return taken;
+    return removed;
   }
 
-  /** Returns the log's open transactions and latest markers, including those of batches that are not durable yet. */
+  /**
+   * Returns the log's open transactions and latest markers, including those of batches that are not
+   * durable yet.
+   */
   private LogTransactions logTransactions() {
     return produces.producers().transactions();
   }
 
-  private void refuse(ValidatedProduce write, ErrorCode error, String reason, ReplicaStep step) {
-    produces.fail(write.ask().token(), error, reason, step);
+  private void reject(ValidatedProduce write, ErrorCode error, String reason, ReplicaStep step) {
+    produces.fail(write.received().token(), error, reason, step);
   }
 
-/** Returns the producer of a request that {@link #produce} has accepted as transactional. */
-private static TransactionalProducer producerOf(ProduceRequest request) {
-TransactionalProducer producer = request.transaction();
-if (producer == null) { throw new IllegalStateException("a transactional batch was accepted without its producer"); }
-return producer; }
+  /**
+   * Returns the producer of a request that {@link #handleProduce} has accepted as transactional.
+   */
+  private static TransactionalProducer producerOf(ProduceRequest request) {
+    TransactionalProducer producer = request.transaction();
+    if (producer == null) {
+      throw new IllegalStateException("a transactional batch was accepted without its producer");
+    }
+    return producer;
+  }
 }

@@ -1,10 +1,9 @@
 package io.tidemark.internal.replica.leader;
 
-import org.jspecify.annotations.Nullable;
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static io.tidemark.internal.time.Deadlines.NEVER;
 import static io.tidemark.internal.invariant.Invariant.ACKS_ALL_WAITS_FOR_COMMIT;
 import static io.tidemark.internal.invariant.Invariant.ONLY_DURABLE_RECORDS_ARE_ACKNOWLEDGED;
+import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
@@ -29,6 +28,7 @@ import io.tidemark.internal.replication.leader.PendingBatches;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Iterator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles produce requests on a partition's leader, from validation to the response.
@@ -43,10 +43,10 @@ import java.util.Iterator;
 public final class PendingProduces {
   private static final int MAX_WAITING = 10_000;
 
-/** How long a write may wait for the in-sync replicas before its result counts as unknown. */
-private static final long ACKS_TIMEOUT_NANOS = SECONDS.toNanos(30);
+  /** How long a write may wait for the in-sync replicas before its result counts as unknown. */
+  private static final long ACKS_TIMEOUT_NANOS = SECONDS.toNanos(30);
 
-  private record Waiting(
+  private record PendingProduce(
       long token,
       Acks acks,
       long baseOffset,
@@ -59,8 +59,8 @@ private static final long ACKS_TIMEOUT_NANOS = SECONDS.toNanos(30);
   private final ReplicaSettings settings;
   private final LogWriter writer;
   private final PendingBatches pendingBatches;
-  private final Deque<Waiting> awaitingDisk = new ArrayDeque<>();
-  private final Deque<Waiting> awaitingCommit = new ArrayDeque<>();
+  private final Deque<PendingProduce> awaitingDisk = new ArrayDeque<>();
+  private final Deque<PendingProduce> awaitingCommit = new ArrayDeque<>();
   private final UnknownProducerPolicy unknownProducers;
   private final ReplicaMemoryAccount memory;
   private ProducerStates producers;
@@ -84,21 +84,22 @@ private static final long ACKS_TIMEOUT_NANOS = SECONDS.toNanos(30);
     this.producers = writer.log().producers();
   }
 
-  
-
-/** Checks the format and size of the request's batch, and returns the valid batch with its request. If there is no valid batch, it rejects the request and returns null. */
-public @Nullable ValidatedProduce validate(
-      ReplicaInput.Asked ask, ProduceRequest request, ReplicaStep step) {
-    long token = ask.token();
+  /**
+   * Checks the format and size of the request's batch, and returns the valid batch with its
+   * request. If there is no valid batch, it rejects the request and returns null.
+   */
+  public @Nullable ValidatedProduce validateOrReject(
+      ReplicaInput.RequestReceived received, ProduceRequest request, ReplicaStep step) {
+    long token = received.token();
     ReplicaTopicConfig topic = isr.view().topic();
-    boolean isTrusted = ask.internal() || (request.checked() && !topic.internal());
+    boolean isTrusted = received.internal() || (request.checked() && !topic.internal());
     if (isTrusted && request.batches().remaining() <= topic.maxBatchBytes()) {
       // Skip validation: a coordinator in this process has just built the batch, or a network
       // listener has already validated it.
       return new ValidatedProduce(
-          ask, request, RecordBatch.at(request.batches(), request.batches().position()));
+          received, request, RecordBatch.at(request.batches(), request.batches().position()));
     }
-    if (topic.internal() && !ask.internal()) {
+    if (topic.internal() && !received.internal()) {
       fail(
           token,
           ErrorCode.INVALID_TOPIC_EXCEPTION,
@@ -106,11 +107,11 @@ public @Nullable ValidatedProduce validate(
           step);
       return null;
     }
-    ProduceValidation check = ProduceValidation.of(request.batches(), topic);
-    if (check.batch() != null) {
-      return new ValidatedProduce(ask, request, check.batch());
+    ProduceValidation validation = ProduceValidation.of(request.batches(), topic);
+    if (validation.batch() != null) {
+      return new ValidatedProduce(received, request, validation.batch());
     }
-    fail(token, check.error(), check.reason(), step);
+    fail(token, validation.error(), validation.reason(), step);
     return null;
   }
 
@@ -126,30 +127,30 @@ public @Nullable ValidatedProduce validate(
 
   /** Appends a transaction's commit or abort marker, and responds when the marker is committed. */
   void appendMarker(long token, RecordBatch marker, ReplicaStep step) {
-    if (requireMinInsync(token, step)) {
+    if (checkMinIsrOrReject(token, step)) {
       accept(token, Acks.ALL, marker, /* fromNetwork= */ false, /* logAppendTimeMs= */ -1, step);
     }
   }
 
   /** Returns whether the ISR has its minimum size, and rejects the request if it does not. */
-  private boolean requireMinInsync(long token, ReplicaStep step) {
-    if (!isr.hasMinInsync()) {
+  private boolean checkMinIsrOrReject(long token, ReplicaStep step) {
+    if (!isr.hasMinSize()) {
       String message =
           "%s replicas are in sync, but min.insync.replicas requires %s"
               .formatted(isr.size(), isr.view().effectiveMinInsync());
       fail(token, ErrorCode.NOT_ENOUGH_REPLICAS, message, step);
     }
-    return isr.hasMinInsync();
+    return isr.hasMinSize();
   }
 
   /** Checks a batch against the log, and appends it. */
   void append(ValidatedProduce write, ReplicaStep step) {
-    ReplicaInput.Asked ask = write.ask();
-    long token = ask.token();
+    ReplicaInput.RequestReceived received = write.received();
+    long token = received.token();
     RecordBatch batch = write.batch();
     Acks acks = write.request().acks();
-    if (acks == Acks.ALL && !requireMinInsync(token, step)) {
-      unknownProducers.refused(batch, producers, step.now());
+    if (acks == Acks.ALL && !checkMinIsrOrReject(token, step)) {
+      unknownProducers.recordRejection(batch, producers, step.now());
       return;
     }
     if (!write.request().mayAppendAt(endOffset())) {
@@ -166,7 +167,7 @@ public @Nullable ValidatedProduce validate(
     }
     TopicRestoreState restore = isr.view().restore();
     if (restore.sealed()) {
-      unknownProducers.refused(batch, producers, step.now());
+      unknownProducers.recordRejection(batch, producers, step.now());
       fail(
           token,
           ErrorCode.NOT_ENOUGH_REPLICAS,
@@ -175,30 +176,30 @@ public @Nullable ValidatedProduce validate(
       return;
     }
     if (batch.isTransactional() && restore.fences(batch.producerId())) {
-      fail(token, ErrorCode.INVALID_PRODUCER_EPOCH, TopicRestoreState.FENCED, step);
+      fail(token, ErrorCode.INVALID_PRODUCER_EPOCH, TopicRestoreState.FENCED_MESSAGE, step);
       return;
     }
-    String full = memory.refusalOf(batch, producers);
-    if (full != null) {
-      unknownProducers.refused(batch, producers, step.now());
-      fail(token, ErrorCode.MEMORY_FULL, full, step);
+    String memoryFullReason = memory.rejectionReason(batch, producers);
+    if (memoryFullReason != null) {
+      unknownProducers.recordRejection(batch, producers, step.now());
+      fail(token, ErrorCode.MEMORY_FULL, memoryFullReason, step);
       return;
     }
     // Internal writers are exempt from this memory limit. A rejection would force a coordinator or
     // a replicated state's leader to restart, and they have limits of their own.
-    if (!ask.internal()
-        && !memory.takesWrites()
+    if (!received.internal()
+        && !memory.acceptsWrites()
         && producers.check(batch) instanceof Verdict.Accept) {
-      refuseForNow(token, batch, step);
+      rejectAsOverloaded(token, batch, step);
       return;
     }
     Verdict verdict = producers.check(batch);
     if (verdict instanceof Verdict.Duplicate duplicate) {
-      waitFor(token, acks, duplicate.baseOffset(), duplicate.lastOffset() + 1, step);
+      awaitAcks(token, acks, duplicate.baseOffset(), duplicate.lastOffset() + 1, step);
     } else if (verdict instanceof Verdict.OutOfOrder order) {
       String message =
           "sequence %s of producer %s is out of order; expected %s"
-              .formatted(batch.baseSequence(), batch.producerId(), order.expected());
+              .formatted(batch.baseSequence(), batch.producerId(), order.expectedSequence());
       fail(token, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, message, step);
     } else if (verdict instanceof Verdict.Fenced fenced) {
       String message =
@@ -207,7 +208,7 @@ public @Nullable ValidatedProduce validate(
       fail(token, ErrorCode.INVALID_PRODUCER_EPOCH, message, step);
     } else if (!(verdict instanceof Verdict.Accept)) {
       throw new IllegalArgumentException("unknown verdict " + verdict);
-    } else if (!unknownProducers.admits(batch, producers, step.now())) {
+    } else if (!unknownProducers.tryAccept(batch, producers, step.now())) {
       // Use NOT_ENOUGH_REPLICAS, because all clients retry it and take it to mean that nothing was
       // written.
       String message =
@@ -219,10 +220,13 @@ public @Nullable ValidatedProduce validate(
     }
   }
 
-  /** Rejects a batch with invalid timestamps, and otherwise accepts it. If the topic uses the log append time, the batch is stamped with that time first. */
+  /**
+   * Rejects a batch with invalid timestamps, and otherwise accepts it. If the topic uses the log
+   * append time, the batch is stamped with that time first.
+   */
   private void applyTimestampRules(ValidatedProduce write, ReplicaStep step) {
-    long token = write.ask().token();
-    long wallClockMs = write.ask().wallClockMs();
+    long token = write.received().token();
+    long wallClockMs = write.received().wallClockMs();
     Acks acks = write.request().acks();
     RecordBatch batch = write.batch();
     TimestampRules rules = isr.view().topic().timestamps();
@@ -236,51 +240,60 @@ public @Nullable ValidatedProduce validate(
     }
   }
 
-  /** Assigns offsets to a batch and queues it for the disk, or rejects it if too much is already waiting. */
+  /**
+   * Assigns offsets to a batch and queues it for the disk, or rejects it if too much is already
+   * waiting.
+   */
   private void accept(
       long token,
       Acks acks,
       RecordBatch batch,
-      boolean received,
+      boolean fromNetwork,
       long logAppendTimeMs,
       ReplicaStep step) {
     // The byte limit does not apply while nothing is pending, or a batch larger than the limit
     // could never be written.
     if ((pendingBytes > 0 && pendingBytes + batch.sizeInBytes() > settings.pendingMaxBytes())
         || awaitingCommit.size() + awaitingDisk.size() >= MAX_WAITING) {
-      refuseForNow(token, batch, step);
+      rejectAsOverloaded(token, batch, step);
       return;
     }
     long baseOffset = pendingBatches.endOffset();
     producers = producers.append(batch, baseOffset, leader.highWatermark());
-    pendingBatches.add(batch, received);
+    pendingBatches.add(batch, fromNetwork);
     pendingBytes += batch.sizeInBytes();
-    memory.countUnwritten(pendingBytes);
-    long deadline = step.now() + ACKS_TIMEOUT_NANOS;
-    waitFor(
-        new Waiting(token, acks, baseOffset, pendingBatches.endOffset(), logAppendTimeMs, deadline),
+    memory.setUnwrittenBytes(pendingBytes);
+    long deadlineNanos = step.now() + ACKS_TIMEOUT_NANOS;
+    awaitAcks(
+        new PendingProduce(
+            token, acks, baseOffset, pendingBatches.endOffset(), logAppendTimeMs, deadlineNanos),
         step);
-    flush(step);
+    maybeStartWrite(step);
   }
 
   /** Rejects a batch with a retriable error, because too many writes are waiting. */
-  private void refuseForNow(long token, RecordBatch batch, ReplicaStep step) {
-    unknownProducers.refused(batch, producers, step.now());
+  private void rejectAsOverloaded(long token, RecordBatch batch, ReplicaStep step) {
+    unknownProducers.recordRejection(batch, producers, step.now());
     String message =
         "the leader's disk is too slow: %s bytes and %s requests are waiting; nothing was written"
             .formatted(pendingBytes, awaitingCommit.size() + awaitingDisk.size());
     fail(token, ErrorCode.REQUEST_TIMED_OUT, message, step);
   }
 
-  /** Acknowledges a retry of records that were already accepted, as soon as they are as durable as {@code acks} requires. */
-  void waitFor(long token, Acks acks, long baseOffset, long end, ReplicaStep step) {
+  /**
+   * Acknowledges a retry of records that were already accepted, as soon as they are as durable as
+   * {@code acks} requires.
+   */
+  void awaitAcks(long token, Acks acks, long baseOffset, long endOffset, ReplicaStep step) {
 
-    waitFor(new Waiting(token, acks, baseOffset, end, -1, step.now() + ACKS_TIMEOUT_NANOS), step);
+    awaitAcks(
+        new PendingProduce(token, acks, baseOffset, endOffset, -1, step.now() + ACKS_TIMEOUT_NANOS),
+        step);
   }
 
-  private void waitFor(Waiting waiting, ReplicaStep step) {
+  private void awaitAcks(PendingProduce waiting, ReplicaStep step) {
     if (hasRequiredAcks(waiting)) {
-      succeed(waiting, step);
+      respondWithOffset(waiting, step);
     } else if (waiting.acks() == Acks.LEADER) {
       awaitingDisk.add(waiting);
     } else if (waiting.acks() == Acks.ALL) {
@@ -288,7 +301,7 @@ public @Nullable ValidatedProduce validate(
     }
   }
 
-  private boolean hasRequiredAcks(Waiting waiting) {
+  private boolean hasRequiredAcks(PendingProduce waiting) {
     return switch (waiting.acks()) {
       case NONE -> true;
       case LEADER -> waiting.endOffset() <= writer.log().endOffset();
@@ -300,44 +313,55 @@ public @Nullable ValidatedProduce validate(
    * Writes the collected batches if the disk is free. Otherwise they wait, together with further
    * batches.
    */
-  public void flush(ReplicaStep step) {
+  public void maybeStartWrite(ReplicaStep step) {
     if (writer.isBusy() || pendingBatches.isEmpty()) {
       return;
     }
-    writer.write(new BatchesAppended(pendingBatches.take(), leader.highWatermark()), step);
+    writer.write(
+        new BatchesAppended(pendingBatches.drainNextWrite(), leader.highWatermark()), step);
   }
 
-  /** Releases the memory of a durable append, or applies the expiry of producers that another durable event has caused. */
-  public void persisted(LogEvent event) {
+  /**
+   * Releases the memory of a durable append, or applies the expiry of producers that another
+   * durable event has caused.
+   */
+  public void handlePersisted(LogEvent event) {
     if (event instanceof BatchesAppended appended) {
       pendingBytes -= appended.batches().remaining();
-      memory.countUnwritten(pendingBytes);
+      memory.setUnwrittenBytes(pendingBytes);
     } else if (event instanceof LogEvent.ProducersAged aged) {
-      producers = producers.aged(aged.highWatermark(), aged.forgets());
+      producers = producers.advanceHour(aged.highWatermark(), aged.expiresIdleProducers());
     } else {
       LogState log = writer.log();
-      producers = producers.truncateFromStart(Math.max(log.startOffset(), log.cleaning().end()));
+      producers =
+          producers.truncateFromStart(Math.max(log.startOffset(), log.compaction().endOffset()));
     }
   }
 
-  /** Responds to the produce requests whose records have become durable (acks=1) or committed (acks=all). */
-  public void advanced(ReplicaStep step) {
-    answer(awaitingDisk, step);
-    answer(awaitingCommit, step);
+  /**
+   * Responds to the produce requests whose records have become durable (acks=1) or committed
+   * (acks=all).
+   */
+  public void completeAcknowledged(ReplicaStep step) {
+    completeAcknowledgedIn(awaitingDisk, step);
+    completeAcknowledgedIn(awaitingCommit, step);
   }
 
-  /** Responds to the queue's requests that have their required acknowledgements. It checks the whole queue, because a retry may wait for a lower offset than the requests before it. */
-  private void answer(Deque<Waiting> queue, ReplicaStep step) {
-    for (Iterator<Waiting> all = queue.iterator(); all.hasNext(); ) {
-      Waiting waiting = all.next();
+  /**
+   * Responds to the queue's requests that have their required acknowledgements. It checks the whole
+   * queue, because a retry may wait for a lower offset than the requests before it.
+   */
+  private void completeAcknowledgedIn(Deque<PendingProduce> queue, ReplicaStep step) {
+    for (Iterator<PendingProduce> iterator = queue.iterator(); iterator.hasNext(); ) {
+      PendingProduce waiting = iterator.next();
       if (hasRequiredAcks(waiting)) {
-        all.remove();
-        succeed(waiting, step);
+        iterator.remove();
+        respondWithOffset(waiting, step);
       }
     }
   }
 
-  private void succeed(Waiting waiting, ReplicaStep step) {
+  private void respondWithOffset(PendingProduce waiting, ReplicaStep step) {
     LogState log = writer.log();
     ONLY_DURABLE_RECORDS_ARE_ACKNOWLEDGED.check(
         waiting.acks() == Acks.NONE || waiting.endOffset() <= log.endOffset(),
@@ -349,7 +373,7 @@ public @Nullable ValidatedProduce validate(
         "the batch ends at offset %s, high watermark %s",
         waiting.endOffset(),
         leader.highWatermark());
-    step.answer(
+    step.respond(
         waiting.token(),
         new ProduceResponse(
             ErrorCode.NONE,
@@ -361,7 +385,7 @@ public @Nullable ValidatedProduce validate(
   }
 
   /** Fails the requests whose records were not committed in time. */
-  public void timePassed(ReplicaStep step) {
+  public void handleTimePassed(ReplicaStep step) {
     while (!awaitingCommit.isEmpty() && awaitingCommit.peek().deadlineNanos() <= step.now()) {
       fail(
           awaitingCommit.poll().token(),
@@ -375,16 +399,19 @@ public @Nullable ValidatedProduce validate(
     return awaitingCommit.isEmpty() ? NEVER : awaitingCommit.peek().deadlineNanos();
   }
 
-  /** Fails all waiting requests, because the leadership has ended. It is unknown whether the next leader's log has the waiting writes. */
-  public void end(ErrorCode error, String message, ReplicaStep step) {
+  /**
+   * Fails all waiting requests, because the leadership has ended. It is unknown whether the next
+   * leader's log has the waiting writes.
+   */
+  public void failAll(ErrorCode error, String message, ReplicaStep step) {
     awaitingDisk.forEach(waiting -> fail(waiting.token(), error, message, step));
     awaitingCommit.forEach(waiting -> fail(waiting.token(), error, message, step));
     awaitingDisk.clear();
     awaitingCommit.clear();
-    memory.countUnwritten(0);
+    memory.setUnwrittenBytes(0);
   }
 
   void fail(long token, ErrorCode error, String message, ReplicaStep step) {
-    step.answer(token, ProduceResponse.failed(error, leader.self(), leader.epoch(), message));
+    step.respond(token, ProduceResponse.failed(error, leader.self(), leader.epoch(), message));
   }
 }

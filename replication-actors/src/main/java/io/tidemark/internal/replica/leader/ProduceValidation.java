@@ -1,6 +1,5 @@
 package io.tidemark.internal.replica.leader;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.record.CorruptRecordException;
 import io.tidemark.internal.record.RecordBatch;
@@ -8,6 +7,7 @@ import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.record.RecordTooLargeException;
 import io.tidemark.internal.replica.model.ReplicaTopicConfig;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The result of checking that a produce request contains exactly one well-formed record batch that
@@ -25,7 +25,7 @@ public record ProduceValidation(
     int[] bytes = {RecordBatches.maxDecompressedBytes(batches.remaining(), topic.maxBatchBytes())};
     try {
       // Count the batches first, so that an invalid request causes no decompression work.
-      int count = RecordBatches.list(batches).size();
+      int count = RecordBatches.parse(batches).size();
       if (count > 1) {
         String reason = count + " batches, but a produce request must have exactly 1";
         return new ProduceValidation(null, ErrorCode.INVALID_REQUEST, reason, 0);

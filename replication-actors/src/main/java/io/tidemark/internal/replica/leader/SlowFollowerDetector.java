@@ -1,9 +1,10 @@
 package io.tidemark.internal.replica.leader;
 
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
-import static java.util.concurrent.TimeUnit.SECONDS;
 import static io.tidemark.internal.time.Deadlines.NEVER;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.PauseAwareTimer;
 import io.tidemark.internal.replication.ReplicaSettings;
@@ -32,39 +33,41 @@ import java.util.Map;
  * again.
  */
 public final class SlowFollowerDetector {
-  private static final long NOTHING = -1;
-  private static final long MOST_FIRST_PAUSE_NANOS = SECONDS.toNanos(2);
+  private static final long NO_OFFSET = -1;
+  private static final long MAX_FIRST_PROBATION_NANOS = SECONDS.toNanos(2);
+
   /** The first probation, as a multiple of the minimum time after which a follower is late. */
-  private static final int FIRST_PAUSE_LIMITS = 10;
-  private static final int PAUSE_GROWTH = 4;
+  private static final int FIRST_PROBATION_FACTOR = 10;
+
+  private static final int PROBATION_GROWTH = 4;
 
   /**
    * Probation grows only if a follower is late again within this multiple of the first probation. A
    * node with one garbage collection pause per minute must not spend most of its time outside the
    * ISR.
    */
-  private static final int SOON_PAUSES = 5;
+  private static final int RELAPSE_WINDOW_FACTOR = 5;
 
   /**
    * The longest probation, as a multiple of the first. It is limited because under full load, a
    * healthy follower may keep up only while the leader waits for it.
    */
-  private static final int LONGEST_PAUSES = 30;
+  private static final int MAX_PROBATION_FACTOR = 30;
 
   /** Each faster write lowers the majority's usual latency by up to one part in this many. */
-  private static final int DECAY = 16;
+  private static final int LATENCY_DECAY_DIVISOR = 16;
 
   /**
    * With saturated CPUs, a healthy follower may be silent for this multiple of the majority's usual
    * latency.
    */
-  private static final int SILENT_TIMES = 8;
+  private static final int SILENCE_FACTOR = 8;
 
   /**
    * A follower's delays may add up to this multiple of the usual latency, because a backlog takes
    * several fetches.
    */
-  private static final int SLOW_TIMES = 32;
+  private static final int TOTAL_DELAY_FACTOR = 32;
 
   /** The state of one follower, which is discarded when its broker epoch changes. */
   private static final class Follower {
@@ -77,7 +80,7 @@ public final class SlowFollowerDetector {
     private final PauseAwareTimer timer = new PauseAwareTimer();
 
     /** The majority's end offset that this follower has to reach next. */
-    private long owed = NOTHING;
+    private long targetOffset = NO_OFFSET;
 
     private long endOffset;
 
@@ -91,9 +94,9 @@ public final class SlowFollowerDetector {
 
     private boolean late;
     private boolean onProbation;
-    private long pauseNanos;
-    private long probationFrom;
-    private long probationUntil;
+    private long probationNanos;
+    private long probationStartNanos;
+    private long probationEndNanos;
 
     Follower(long brokerEpoch) {
       this.brokerEpoch = brokerEpoch;
@@ -103,40 +106,41 @@ public final class SlowFollowerDetector {
   private final Map<Integer, Follower> followers = new HashMap<>();
   private final InSyncReplicas isr;
   private final long minLimitNanos;
-  private final long heldBackNanos;
+  private final long fetchWaitNanos;
   private final long maxLimitNanos;
-  private final long firstFetchNanos;
+  private final long firstFetchTimeoutNanos;
   private final long firstProbationNanos;
 
   /** The log end offset for which the majority's latency is currently being measured. */
-  private long timedOffset = NOTHING;
+  private long timedOffset = NO_OFFSET;
 
-  private long timedSince;
-  private long lastNanos;
+  private long timedSinceNanos;
+  private long lastLatencyNanos;
 
   /**
    * The majority's usual latency: a decaying maximum that rises only after two consecutive slow
    * writes, so that a single stall does not count.
    */
-  private long usualNanos;
+  private long usualLatencyNanos;
 
   public SlowFollowerDetector(InSyncReplicas isr, ReplicaSettings settings) {
     this.isr = isr;
     // With a minimum fetch size, the leader itself delays responses, which must not count against
     // the follower.
-    long heldBackMs = settings.fetchMinBytes() > 1 ? settings.idleWaitMaxMs() : 0;
+    long fetchWaitMs = settings.fetchMinBytes() > 1 ? settings.idleWaitMaxMs() : 0;
     minLimitNanos = MILLISECONDS.toNanos(settings.slowFollowerTimeMaxMs());
-    heldBackNanos = MILLISECONDS.toNanos(heldBackMs);
+    fetchWaitNanos = MILLISECONDS.toNanos(fetchWaitMs);
     maxLimitNanos = MILLISECONDS.toNanos(settings.flushTimeMaxMs());
-    firstFetchNanos = MILLISECONDS.toNanos(settings.requestTimeoutMs());
-    firstProbationNanos = Math.min(MOST_FIRST_PAUSE_NANOS, FIRST_PAUSE_LIMITS * minLimitNanos);
+    firstFetchTimeoutNanos = MILLISECONDS.toNanos(settings.requestTimeoutMs());
+    firstProbationNanos =
+        Math.min(MAX_FIRST_PROBATION_NANOS, FIRST_PROBATION_FACTOR * minLimitNanos);
   }
 
   /**
-   * Returns the number of members that must remain in the ISR: a majority, and at least the minimum ISR
-   * size.
+   * Returns the number of members that must remain in the ISR: a majority, and at least the minimum
+   * ISR size.
    */
-  private int enough() {
+  private int minRemainingMembers() {
     return Math.max(
         isr.view().effectiveMinInsync(), isr.view().state().replicationFactor() / 2 + 1);
   }
@@ -145,48 +149,52 @@ public final class SlowFollowerDetector {
    * Returns whether the follower is barred from joining the ISR because it is late or on probation.
    * Probation is waived if too few members keep up.
    */
-  public boolean keepsOut(int replica) {
-    return isLate(replica) || (isOnProbation(replica) && punctualMembers() >= enough());
+  public boolean isBarredFromIsr(int replica) {
+    return isLate(replica)
+        || (isOnProbation(replica) && countPunctualMembers() >= minRemainingMembers());
   }
 
   /** Returns how many members of the ISR are not late. */
-  private int punctualMembers() {
+  private int countPunctualMembers() {
     int count = 0;
     for (int member : isr.view().state().isr()) {
-      if (!isLate(member)) { count++; }
+      if (!isLate(member)) {
+        count++;
+      }
     }
     return count;
   }
 
   /**
-   * Removes followers that delay the commit of records which {@link #enough} replicas already have.
+   * Removes followers that delay the commit of records which {@link #minRemainingMembers} replicas
+   * already have.
    *
    * @return whether a follower's lateness or probation has changed, so that the caller must check
    *     the high watermark and the ISR again
    */
   public boolean maybeRemoveLate(LeaderCore leader, LogWriter writer, ReplicaStep step) {
     List<Integer> replicas = isr.view().state().replicas();
-    if (replicas.size() <= enough()) {
+    if (replicas.size() <= minRemainingMembers()) {
       followers.clear();
-      timedOffset = NOTHING;
+      timedOffset = NO_OFFSET;
       return false;
     }
     long endOffset = writer.log().endOffset();
-    long majorityEnd = majorityEnd(leader, endOffset);
-    majorityReached(majorityEnd, writer.withInFlight().endOffset(), step.now());
+    long majorityEnd = majorityEndOffset(leader, endOffset);
+    measureMajorityLatency(majorityEnd, writer.withInFlight().endOffset(), step.now());
     boolean changed = false;
     for (int replica : replicas) {
       FollowerProgress progress = leader.followers().get(replica);
       if (progress != null) {
-        boolean holdsUp =
+        boolean delaysCommit =
             majorityEnd > leader.highWatermark()
                 && (isr.isInMaximalIsr(replica)
                     || isr.isAboutToJoin(replica, progress, endOffset, step.now()));
-        changed |= compare(replica, progress, holdsUp, majorityEnd, step.now());
+        changed |= updateLateness(replica, progress, delaysCommit, majorityEnd, step.now());
       }
     }
-    if (mayRemove(isr.size() - punctualMembers())) {
-      isr.remove(
+    if (mayRemove(isr.size() - countPunctualMembers())) {
+      isr.proposeRemoval(
           isr.view().state().isr().stream().filter(this::isLate).toList(),
           "for at least %s ms (slow-follower-time-max), they have held up records that the others had; they return when they keep up"
               .formatted(NANOSECONDS.toMillis(minLimitNanos)),
@@ -203,42 +211,56 @@ public final class SlowFollowerDetector {
   void maybeRemoveSilent(Collection<Integer> silent, LeaderCore leader, ReplicaStep step) {
     List<Integer> members = silent.stream().filter(isr::contains).toList();
     if (mayRemove(members.size())) {
-      silent.forEach(replica -> wasSilent(replica, step.now()));
-      isr.remove(
+      silent.forEach(replica -> beginProbationForSilence(replica, step.now()));
+      isr.proposeRemoval(
           members, "they do not answer, and hold up reads of the latest offset", leader, step);
     }
   }
 
-  /** Returns whether this many members can be removed now: enough members must remain, and no other ISR change may be pending. */
+  /**
+   * Returns whether this many members can be removed now: enough members must remain, and no other
+   * ISR change may be pending.
+   */
   private boolean mayRemove(int members) {
-    return members > 0 && isr.size() - members >= enough() && !isr.isPending();
+    return members > 0
+        && isr.size() - members >= minRemainingMembers()
+        && !isr.hasPendingProposal();
   }
 
-  /** Returns the highest offset that the leader and enough followers for a majority and the minimum ISR size have, or −1 if there is none. */
-  private long majorityEnd(LeaderCore leader, long endOffset) {
+  /**
+   * Returns the highest offset that the leader and enough followers for a majority and the minimum
+   * ISR size have, or −1 if there is none.
+   */
+  private long majorityEndOffset(LeaderCore leader, long endOffset) {
     long highest = -1;
     for (int replica : isr.view().state().replicas()) {
-      long candidate = Math.min(endOffset, usableEnd(replica, leader));
+      long candidate = Math.min(endOffset, eligibleEndOffset(replica, leader));
       int holders = 1;
       for (int other : isr.view().state().replicas()) {
-        if (usableEnd(other, leader) >= candidate) { holders++; }
+        if (eligibleEndOffset(other, leader) >= candidate) {
+          holders++;
+        }
       }
-      if (holders >= enough()) { highest = Math.max(highest, candidate); }
+      if (holders >= minRemainingMembers()) {
+        highest = Math.max(highest, candidate);
+      }
     }
     return highest;
   }
 
   /** Returns the offset that all in-sync followers have reached, or −1 if there are none. */
-  public long slowestEnd(LeaderCore leader) {
+  public long minInSyncEndOffset(LeaderCore leader) {
     long lowest = Long.MAX_VALUE;
     for (int member : isr.view().state().isr()) {
-      if (member != leader.self()) { lowest = Math.min(lowest, usableEnd(member, leader)); }
+      if (member != leader.self()) {
+        lowest = Math.min(lowest, eligibleEndOffset(member, leader));
+      }
     }
     return lowest == Long.MAX_VALUE ? -1 : lowest;
   }
 
   /** Returns the end offset of a follower that is in the ISR or could join it; otherwise −1. */
-  private long usableEnd(int replica, LeaderCore leader) {
+  private long eligibleEndOffset(int replica, LeaderCore leader) {
     FollowerProgress progress = leader.followers().get(replica);
     return progress != null && isr.isEligible(replica, progress) ? progress.endOffset() : -1;
   }
@@ -248,33 +270,41 @@ public final class SlowFollowerDetector {
    *
    * @param endOffset the leader's log end offset, including the append in flight
    */
-  private void majorityReached(long majorityEnd, long endOffset, long now) {
-    if (timedOffset != NOTHING && majorityEnd >= timedOffset) {
-      long took = Math.max(0, now - timedSince);
-      usualNanos = Math.max(Math.min(took, lastNanos), usualNanos - usualNanos / DECAY);
-      lastNanos = took;
-      timedOffset = NOTHING;
+  private void measureMajorityLatency(long majorityEnd, long endOffset, long now) {
+    if (timedOffset != NO_OFFSET && majorityEnd >= timedOffset) {
+      long latencyNanos = Math.max(0, now - timedSinceNanos);
+      usualLatencyNanos =
+          Math.max(
+              Math.min(latencyNanos, lastLatencyNanos),
+              usualLatencyNanos - usualLatencyNanos / LATENCY_DECAY_DIVISOR);
+      lastLatencyNanos = latencyNanos;
+      timedOffset = NO_OFFSET;
     }
-    if (timedOffset == NOTHING && majorityEnd < endOffset) {
+    if (timedOffset == NO_OFFSET && majorityEnd < endOffset) {
       timedOffset = endOffset;
-      timedSince = now;
+      timedSinceNanos = now;
     }
   }
 
-  /** Returns how long a follower may delay commits: the given multiple of the majority's usual latency, within the configured bounds. */
-  private long limitNanos(int usualTimes) {
-    long scaled = PauseAwareTimer.limit(usualTimes * usualNanos, lastNanos);
+  /**
+   * Returns how long a follower may delay commits: the given multiple of the majority's usual
+   * latency, within the configured bounds.
+   */
+  private long limitNanos(int latencyFactor) {
+    long scaled =
+        PauseAwareTimer.timeoutNanosAfter(latencyFactor * usualLatencyNanos, lastLatencyNanos);
     return Math.max(minLimitNanos, Math.min(scaled, maxLimitNanos));
   }
 
   /**
-   * Compares a follower's progress with the majority's, and updates whether it is late or on probation.
+   * Compares a follower's progress with the majority's, and updates whether it is late or on
+   * probation.
    *
-   * @param holdsUp whether the high watermark waits for this follower now
+   * @param delaysCommit whether the high watermark waits for this follower now
    * @return whether the follower has become late, or has ceased to be late or on probation
    */
-  private boolean compare(
-      int replica, FollowerProgress progress, boolean holdsUp, long majorityEnd, long now) {
+  private boolean updateLateness(
+      int replica, FollowerProgress progress, boolean delaysCommit, long majorityEnd, long now) {
     Follower follower = followers.get(replica);
     if (follower == null || follower.brokerEpoch != progress.brokerEpoch()) {
       follower = new Follower(progress.brokerEpoch());
@@ -283,52 +313,57 @@ public final class SlowFollowerDetector {
     boolean wasLate = follower.late;
     boolean wasOnProbation = follower.onProbation;
     if (progress.endOffset() != follower.endOffset) {
-      acknowledged(follower, progress.endOffset(), now);
+      recordAcknowledgement(follower, progress.endOffset(), now);
     }
-    if (progress.endOffset() >= follower.owed || !(holdsUp || follower.onProbation)) {
-      follower.owed = NOTHING;
+    if (progress.endOffset() >= follower.targetOffset || !(delaysCommit || follower.onProbation)) {
+      follower.targetOffset = NO_OFFSET;
       if (follower.late) {
         follower.late = false;
-        follower.probationUntil =
-            Math.min(now + follower.pauseNanos, follower.probationFrom + maxProbationNanos());
+        follower.probationEndNanos =
+            Math.min(
+                now + follower.probationNanos, follower.probationStartNanos + maxProbationNanos());
       }
     }
-    follower.onProbation &= follower.late || now < follower.probationUntil;
-    if (follower.owed == NOTHING
+    follower.onProbation &= follower.late || now < follower.probationEndNanos;
+    if (follower.targetOffset == NO_OFFSET
         && progress.endOffset() < majorityEnd
-        && (holdsUp || follower.onProbation)) {
-      follower.owed = majorityEnd;
+        && (delaysCommit || follower.onProbation)) {
+      follower.targetOffset = majorityEnd;
       follower.hasBacklog = false;
       follower.timer.start(now);
     }
-    if (follower.owed != NOTHING
+    if (follower.targetOffset != NO_OFFSET
         && !follower.late
-        && follower.timer.isOver(limitFor(follower, progress), now)) {
+        && follower.timer.hasExpired(allowedWaitNanos(follower, progress), now)) {
       follower.late = true;
       beginProbation(follower, now);
     }
     return follower.late != wasLate || follower.onProbation != wasOnProbation;
   }
 
-  
-
   /**
-   * Returns the delay below which a write counts as quick. It is stricter on probation, so that a follower
-   * near the limit does not keep leaving and rejoining the ISR.
+   * Returns the delay below which a write counts as quick. It is stricter on probation, so that a
+   * follower near the limit does not keep leaving and rejoining the ISR.
    */
-  private long quickNanos(boolean strict) {
-    long limit = limitNanos(SILENT_TIMES);
-    long least = limit / ReplicaSettings.SLOW_WRITES / (strict ? 2 : 1);
-    return heldBackNanos + Math.min(PauseAwareTimer.limit(least, lastNanos), limit);
+  private long quickWriteNanos(boolean strict) {
+    long limit = limitNanos(SILENCE_FACTOR);
+    long minNanos = limit / ReplicaSettings.SLOW_WRITES_PER_TIMEOUT / (strict ? 2 : 1);
+    return fetchWaitNanos
+        + Math.min(PauseAwareTimer.timeoutNanosAfter(minNanos, lastLatencyNanos), limit);
   }
 
-  /** Adds the time that the follower needed for this acknowledgement to its accumulated delay, or clears that delay if the follower was quick. */
-  private void acknowledged(Follower follower, long endOffset, long now) {
-    long waited = follower.owed == NOTHING ? 0 : follower.timer.waitedNanos(now);
-    follower.hasBacklog = endOffset < follower.owed;
+  /**
+   * Adds the time that the follower needed for this acknowledgement to its accumulated delay, or
+   * clears that delay if the follower was quick.
+   */
+  private void recordAcknowledgement(Follower follower, long endOffset, long now) {
+    long waitedNanos = follower.targetOffset == NO_OFFSET ? 0 : follower.timer.waitedNanos(now);
+    follower.hasBacklog = endOffset < follower.targetOffset;
     boolean keepsUp =
-        !follower.late && !follower.hasBacklog && waited < quickNanos(follower.onProbation);
-    follower.delayNanos = keepsUp ? 0 : follower.delayNanos + waited;
+        !follower.late
+            && !follower.hasBacklog
+            && waitedNanos < quickWriteNanos(follower.onProbation);
+    follower.delayNanos = keepsUp ? 0 : follower.delayNanos + waitedNanos;
     follower.endOffset = endOffset;
     follower.timer.start(now);
   }
@@ -337,44 +372,47 @@ public final class SlowFollowerDetector {
    * Returns how long the current wait may last before the follower is late. Before its first fetch,
    * it gets at least a request timeout to learn of the epoch and perhaps create its log.
    */
-  private long limitFor(Follower follower, FollowerProgress progress) {
-    long silence = heldBackNanos + limitNanos(SILENT_TIMES);
+  private long allowedWaitNanos(Follower follower, FollowerProgress progress) {
+    long silenceLimitNanos = fetchWaitNanos + limitNanos(SILENCE_FACTOR);
     if (!progress.hasFetched()) {
-      return Math.max(silence, firstFetchNanos);
+      return Math.max(silenceLimitNanos, firstFetchTimeoutNanos);
     }
-    long left = heldBackNanos + limitNanos(SLOW_TIMES) - follower.delayNanos;
+    long remainingNanos = fetchWaitNanos + limitNanos(TOTAL_DELAY_FACTOR) - follower.delayNanos;
     // Unless the follower has a backlog, leave it time for one quick write, which would clear its
     // accumulated delays.
-    long chance = follower.hasBacklog ? MILLISECONDS.toNanos(1) : quickNanos(true);
-    return Math.min(silence, Math.max(left, chance));
+    long graceNanos = follower.hasBacklog ? MILLISECONDS.toNanos(1) : quickWriteNanos(true);
+    return Math.min(silenceLimitNanos, Math.max(remainingNanos, graceNanos));
   }
 
-  /** Puts a follower on probation, for longer than last time if its previous probation ended recently. */
+  /**
+   * Puts a follower on probation, for longer than last time if its previous probation ended
+   * recently.
+   */
   private void beginProbation(Follower follower, long now) {
     if (!follower.onProbation) {
-      boolean again =
-          follower.pauseNanos > 0
-              && now - follower.probationUntil < SOON_PAUSES * firstProbationNanos;
-      follower.pauseNanos =
-          again
-              ? Math.min(PAUSE_GROWTH * follower.pauseNanos, maxProbationNanos())
+      boolean isRelapse =
+          follower.probationNanos > 0
+              && now - follower.probationEndNanos < RELAPSE_WINDOW_FACTOR * firstProbationNanos;
+      follower.probationNanos =
+          isRelapse
+              ? Math.min(PROBATION_GROWTH * follower.probationNanos, maxProbationNanos())
               : firstProbationNanos;
       follower.onProbation = true;
-      follower.probationFrom = now;
+      follower.probationStartNanos = now;
     }
   }
 
   /** Begins a probation for a follower that did not respond to a leadership check. */
-  private void wasSilent(int replica, long now) {
+  private void beginProbationForSilence(int replica, long now) {
     Follower follower = followers.get(replica);
     if (follower != null && !follower.onProbation) {
       beginProbation(follower, now);
-      follower.probationUntil = now + follower.pauseNanos;
+      follower.probationEndNanos = now + follower.probationNanos;
     }
   }
 
   private long maxProbationNanos() {
-    return LONGEST_PAUSES * firstProbationNanos;
+    return MAX_PROBATION_FACTOR * firstProbationNanos;
   }
 
   private boolean isLate(int replica) {
@@ -390,11 +428,11 @@ public final class SlowFollowerDetector {
   public long nextDeadline() {
     long next = NEVER;
     for (Follower follower : followers.values()) {
-      if (!follower.late && follower.owed != NOTHING) {
-        next = Math.min(next, follower.timer.nextLook());
+      if (!follower.late && follower.targetOffset != NO_OFFSET) {
+        next = Math.min(next, follower.timer.nextPollNanos());
       }
       if (!follower.late && follower.onProbation) {
-        next = Math.min(next, follower.probationUntil);
+        next = Math.min(next, follower.probationEndNanos);
       }
     }
     return next;

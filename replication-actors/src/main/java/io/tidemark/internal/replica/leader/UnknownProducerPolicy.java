@@ -1,7 +1,7 @@
 package io.tidemark.internal.replica.leader;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.producer.ProducerStates;
@@ -11,6 +11,7 @@ import io.tidemark.internal.record.CorruptRecordException;
 import io.tidemark.internal.record.RecordBatch;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a leader accepts a batch from an idempotent producer of which its log has no
@@ -36,17 +37,17 @@ public final class UnknownProducerPolicy {
    * How long a rejection counts. A batch that is not retried by then is assumed to have been
    * abandoned or written by another leader.
    */
-  private static final long RETRY_NANOS = SECONDS.toNanos(10);
+  private static final long REJECTION_EXPIRY_NANOS = SECONDS.toNanos(10);
 
-  private record Rejection(int sequence, long at) {
-    boolean isOld(long now) {
-      return now - at > RETRY_NANOS;
+  private record Rejection(int sequence, long rejectedAtNanos) {
+    boolean isExpired(long now) {
+      return now - rejectedAtNanos > REJECTION_EXPIRY_NANOS;
     }
   }
 
-  private final Map<Long, Rejection> lowestRefused = new LinkedHashMap<>();
+  private final Map<Long, Rejection> lowestRejected = new LinkedHashMap<>();
 
-  private static boolean isFirst(RecordBatch batch, ProducerStates producers) {
+  private static boolean isFromUnknownProducer(RecordBatch batch, ProducerStates producers) {
     return batch.hasProducerId()
         && !batch.isControl()
         && !producers.asMap().containsKey(batch.producerId());
@@ -58,12 +59,12 @@ public final class UnknownProducerPolicy {
    *
    * @param log null until the log is recovered
    */
-  public void refused(ReplicaRequest<?> request, @Nullable LogState log, long now) {
+  public void recordRejection(ReplicaRequest<?> request, @Nullable LogState log, long now) {
     if (request instanceof ProduceRequest produce
         && log != null
         && !log.producers().earlier().equals(EarlierProducers.NONE)) {
       try {
-        refused(
+        recordRejection(
             RecordBatch.at(produce.batches(), produce.batches().position()), log.producers(), now);
       } catch (CorruptRecordException e) {
         // A retry of a corrupt batch cannot be written either, so later batches need not wait for
@@ -76,46 +77,49 @@ public final class UnknownProducerPolicy {
    * Remembers a batch that the leader rejected with a retriable error, so that the producer's later
    * batches do not overtake its retry.
    */
-  void refused(RecordBatch batch, ProducerStates producers, long now) {
-    if (isFirst(batch, producers)) {
-      remember(batch, now);
+  void recordRejection(RecordBatch batch, ProducerStates producers, long now) {
+    if (isFromUnknownProducer(batch, producers)) {
+      tryRemember(batch, now);
     }
   }
 
-  /** Returns whether the batch may be appended. It returns false, and remembers the rejection, if the producer is unknown and an earlier batch of that producer seems to be missing. */
-  boolean admits(RecordBatch batch, ProducerStates producers, long now) {
-    if (!isFirst(batch, producers)) {
+  /**
+   * Returns whether the batch may be appended. It returns false, and remembers the rejection, if
+   * the producer is unknown and an earlier batch of that producer seems to be missing.
+   */
+  boolean tryAccept(RecordBatch batch, ProducerStates producers, long now) {
+    if (!isFromUnknownProducer(batch, producers)) {
       return true;
     }
-    Rejection lowest = lowestRefused.get(batch.producerId());
+    Rejection lowest = lowestRejected.get(batch.producerId());
     if (batch.baseSequence() == 0
         || (lowest != null && lowest.sequence() == batch.baseSequence())
         || (producers.earlier().mayInclude(batch.producerId())
-            && (lowest == null || lowest.isOld(now)))) {
-      lowestRefused.remove(batch.producerId());
+            && (lowest == null || lowest.isExpired(now)))) {
+      lowestRejected.remove(batch.producerId());
       return true;
     }
-    if (remember(batch, now)) {
+    if (tryRemember(batch, now)) {
       return false;
     }
     // The table is full, so accept the batch. If it were rejected, producers could keep evicting
     // each other's entries before their retries arrive.
-    lowestRefused.remove(lowestRefused.keySet().iterator().next());
+    lowestRejected.remove(lowestRejected.keySet().iterator().next());
     return true;
   }
 
   /**
    * Records the producer's lowest rejected sequence number, or returns false if the table is full.
    */
-  private boolean remember(RecordBatch batch, long now) {
-    Rejection lowest = lowestRefused.get(batch.producerId());
+  private boolean tryRemember(RecordBatch batch, long now) {
+    Rejection lowest = lowestRejected.get(batch.producerId());
     if (lowest == null
-        && lowestRefused.size() == MAX_PRODUCERS
-        && !lowestRefused.values().removeIf(it -> it.isOld(now))) {
+        && lowestRejected.size() == MAX_PRODUCERS
+        && !lowestRejected.values().removeIf(it -> it.isExpired(now))) {
       return false;
     }
-    if (lowest == null || lowest.isOld(now) || batch.baseSequence() <= lowest.sequence()) {
-      lowestRefused.put(batch.producerId(), new Rejection(batch.baseSequence(), now));
+    if (lowest == null || lowest.isExpired(now) || batch.baseSequence() <= lowest.sequence()) {
+      lowestRejected.put(batch.producerId(), new Rejection(batch.baseSequence(), now));
     }
     return true;
   }

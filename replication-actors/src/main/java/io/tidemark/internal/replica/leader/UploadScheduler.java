@@ -1,9 +1,9 @@
 package io.tidemark.internal.replica.leader;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.internal.archive.ArchiveProgress;
 import io.tidemark.internal.archive.ArchiveSettings;
 import io.tidemark.internal.archive.ArchiveTask;
@@ -14,11 +14,11 @@ import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replica.model.ReplicaTopicConfig;
 import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.ReplicaEffect;
-import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.ReplicaStep;
 import io.tidemark.internal.replication.leader.LeaderCore;
 import io.tidemark.internal.retry.Backoff;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when a partition's leader uploads records to the object store for backups and tiered
@@ -33,7 +33,6 @@ import java.util.List;
  * offset are uploaded. Appends and commits never wait for the store.
  */
 public final class UploadScheduler {
-  
 
   private static final long FIRST_BACKOFF_MS = 100;
   private static final long MAX_BACKOFF_MS = SECONDS.toMillis(30);
@@ -58,23 +57,23 @@ public final class UploadScheduler {
   private @Nullable ArchiveProgress progress;
 
   /** The upload or listing in progress; null if there is none. */
-  private @Nullable ArchiveTask running;
+  private @Nullable ArchiveTask runningTask;
 
   /**
    * The records below this offset are uploaded as soon as the last stable offset reaches it. It
    * begins at the start of this epoch, so that a new leader uploads what earlier leaders have left.
    */
-  private long wanted;
+  private long requestedOffset;
 
   /** The records below this stable offset are uploaded without delay. */
-  private long due;
+  private long dueOffset;
 
   /** An estimate of how many of the bytes ever appended to the log have been uploaded. */
   private long uploadedBytes;
 
-  private long uploadAt = NEVER;
-  private long listAt;
-  private long retryAt;
+  private long nextUploadNanos = NEVER;
+  private long nextListingNanos;
+  private long retryAtNanos;
   private final Backoff backoffMs;
   private boolean lastWasBase;
   private @Nullable String failure;
@@ -91,30 +90,37 @@ public final class UploadScheduler {
         new Backoff(FIRST_BACKOFF_MS, Math.min(MAX_BACKOFF_MS, settings.uploadIntervalMs()));
     this.leader = leader;
     this.writer = writer;
-    this.wanted = leader.epochStart();
-    this.uploadedBytes = writer.log().bytes();
-    leader.archived(0, 0);
-  }
-
-  /** Returns the offset up to which the store has all records from the local start offset onwards. */
-  public long archivedOffset() {
-    return Math.max(writer.log().localStartOffset(), progress == null ? 0 : progress.offset());
-  }
-
-  /** Returns the objects that hold this log's uploaded records, or null before the first listing. */
-  @Nullable CoveringObjects cover() {
-    return progress == null ? null : progress.cover();
+    this.requestedOffset = leader.epochStartOffset();
+    this.uploadedBytes = writer.log().appendedBytes();
+    leader.setArchived(0, 0);
   }
 
   /**
-   * Returns why the store lacks records, or null if it works. A successful listing alone does not clear an
-   * upload failure, because a full store can still be listed.
+   * Returns the offset up to which the store has all records from the local start offset onwards.
+   */
+  public long archivedOffset() {
+    return Math.max(
+        writer.log().localStartOffset(), progress == null ? 0 : progress.uploadedEndOffset());
+  }
+
+  /**
+   * Returns the objects that hold this log's uploaded records, or null before the first listing.
+   */
+  @Nullable CoveringObjects coveringObjects() {
+    return progress == null ? null : progress.covering();
+  }
+
+  /**
+   * Returns why the store lacks records, or null if it works. A successful listing alone does not
+   * clear an upload failure, because a full store can still be listed.
    */
   public @Nullable String failure() {
-    if (failure != null || !lacksTieredRecords()) { return failure; }
-return "records below offset "
-            + lostBelow
-            + " were only in the store, which lacks them. Set tidemark.backup.url as it was, or copy the objects there. To accept the loss, delete the records below that offset";
+    if (failure != null || !lacksTieredRecords()) {
+      return failure;
+    }
+    return "records below offset "
+        + lostBelow
+        + " were only in the store, which lacks them. Set tidemark.backup.url as it was, or copy the objects there. To accept the loss, delete the records below that offset";
   }
 
   /** Returns whether the log has records that are neither on the local disk nor in the store. */
@@ -122,49 +128,60 @@ return "records below offset "
     return writer.log().startOffset() < lostBelow;
   }
 
-  /** Returns whether the upload of a base is under way, which a compaction pass would force to begin again. */
+  /**
+   * Returns whether the upload of a base is under way, which a compaction pass would force to begin
+   * again.
+   */
   public boolean isUploadingBase() {
-    if (failure != null) { return false; }
-if (running instanceof ArchiveTask.Upload upload && upload.base() != null) { return true; }
-return progress != null && !progress.baseParts().isEmpty() && baseIsDue(writer.log(), progress);
+    if (failure != null) {
+      return false;
+    }
+    if (runningTask instanceof ArchiveTask.Upload upload && upload.base() != null) {
+      return true;
+    }
+    return progress != null && !progress.baseParts().isEmpty() && isBaseDue(writer.log(), progress);
   }
 
   /** Uploads the records below this offset as soon as their transactions have ended. */
-  public void request(long offset) {
-    wanted = Math.max(wanted, offset);
+  public void requestUpload(long offset) {
+    requestedOffset = Math.max(requestedOffset, offset);
   }
 
   /**
    * Handles the controller's report that the store lacks records below this offset. If they count
    * as uploaded, an object may have been lost, so the store is listed again.
    */
-  public void onMissingUpTo(long offset, long now) {
+  public void handleMissingRecords(long offset, long now) {
     if (offset <= archivedOffset()) {
-      listAt = Math.min(listAt, now);
+      nextListingNanos = Math.min(nextListingNanos, now);
     }
   }
 
   /** Starts a listing or an upload if one is due. Call this after every input to the leader. */
-  public void advance(ReplicaTopicConfig topic, ReplicaStep step) {
+  public void maybeStartTask(ReplicaTopicConfig topic, ReplicaStep step) {
     if (!leader.isStarted()) {
       return;
     }
     LogState log = writer.log();
-    long stable = log.lastStableOffset(leader.highWatermark());
-    if (step.now() >= uploadAt) {
-      due = stable;
-      uploadAt = NEVER;
-    } else if (stable >= wanted) {
-      due = Math.max(due, wanted);
+    long stableOffset = log.lastStableOffset(leader.highWatermark());
+    if (step.now() >= nextUploadNanos) {
+      dueOffset = stableOffset;
+      nextUploadNanos = NEVER;
+    } else if (stableOffset >= requestedOffset) {
+      dueOffset = Math.max(dueOffset, requestedOffset);
     }
-    if (uploadAt == NEVER && Math.max(due, archivedOffset()) < stable) {
-      uploadAt = step.now() + MILLISECONDS.toNanos(intervalMs(topic));
+    if (nextUploadNanos == NEVER && Math.max(dueOffset, archivedOffset()) < stableOffset) {
+      nextUploadNanos = step.now() + MILLISECONDS.toNanos(intervalMs(topic));
     }
-    if (running == null && step.now() >= retryAt) {
-      retryAt = 0;
-      if (progress == null || step.now() >= listAt) { running = new ArchiveTask.Listing(log, progress); } else { running = nextUpload(log, progress, stable); }
-      if (running != null) {
-        step.add(new ReplicaEffect.UseArchive(running));
+    if (runningTask == null && step.now() >= retryAtNanos) {
+      retryAtNanos = 0;
+      if (progress == null || step.now() >= nextListingNanos) {
+        runningTask = new ArchiveTask.Listing(log, progress);
+      } else {
+        runningTask = nextUpload(log, progress, stableOffset);
+      }
+      if (runningTask != null) {
+        step.add(new ReplicaEffect.RunArchiveTask(runningTask));
       } else {
         failure = null;
       }
@@ -172,8 +189,8 @@ return progress != null && !progress.baseParts().isEmpty() && baseIsDue(writer.l
   }
 
   /**
-   * Returns the upload interval. It is shortened for a topic with a small maximum compaction lag, because
-   * compaction waits for uploads.
+   * Returns the upload interval. It is shortened for a topic with a small maximum compaction lag,
+   * because compaction waits for uploads.
    */
   private long intervalMs(ReplicaTopicConfig topic) {
     long lagMs = topic.compaction() == null ? Long.MAX_VALUE : topic.compaction().maxLagMs();
@@ -184,27 +201,34 @@ return progress != null && !progress.baseParts().isEmpty() && baseIsDue(writer.l
    * Returns the next upload, or null if none is due. New records alternate with the parts of a
    * base, so that neither starves the other.
    */
-  private @Nullable ArchiveTask nextUpload(LogState log, ArchiveProgress uploaded, long stable) {
-    long from = archivedOffset();
-    boolean records =
-        from < stable
+  private @Nullable ArchiveTask nextUpload(
+      LogState log, ArchiveProgress uploaded, long stableOffset) {
+    long fromOffset = archivedOffset();
+    boolean areRecordsDue =
+        fromOffset < stableOffset
             && !lacksBase(log)
-            && (from < due || log.bytes() - uploadedBytes >= settings.objectBytes());
+            && (fromOffset < dueOffset
+                || log.appendedBytes() - uploadedBytes >= settings.objectBytes());
     lastWasBase =
-        !(records && lastWasBase) && baseIsDue(log, uploaded) && log.cleaning().highWatermark() <= stable;
+        !(areRecordsDue && lastWasBase)
+            && isBaseDue(log, uploaded)
+            && log.compaction().highWatermark() <= stableOffset;
     if (lastWasBase) {
       ObjectName.Base base = baseOf(log);
-      return new ArchiveTask.Upload(log, uploaded, base.end(), base, settings.objectBytes());
+      return new ArchiveTask.Upload(log, uploaded, base.endOffset(), base, settings.objectBytes());
     }
-    return records
-        ? new ArchiveTask.Upload(log, uploaded, stable, null, settings.objectBytes())
+    return areRecordsDue
+        ? new ArchiveTask.Upload(log, uploaded, stableOffset, null, settings.objectBytes())
         : null;
   }
 
-  /** Returns the identity of the base that this leader would upload for the log's current compacted part. */
+  /**
+   * Returns the identity of the base that this leader would upload for the log's current compacted
+   * part.
+   */
   private ObjectName.Base baseOf(LogState log) {
     return new ObjectName.Base(
-        log.cleaning().highWatermark(), leader.epoch(), log.cleaning().history().sweptAt());
+        log.compaction().highWatermark(), leader.epoch(), log.compaction().history().sweptAtMs());
   }
 
   /**
@@ -212,23 +236,28 @@ return progress != null && !progress.baseParts().isEmpty() && baseIsDue(writer.l
    * transaction markers, so they cannot extend the uploaded log, and a new base is needed.
    */
   private boolean lacksBase(LogState log) {
-    return archivedOffset() < log.cleaning().highWatermark() && !log.hasRemotePart();
+    return archivedOffset() < log.compaction().highWatermark() && !log.hasRemotePart();
   }
 
   /**
    * Returns whether a new base should be uploaded. Values that compaction has erased leave the
    * store only after a newer base, so a rewritten log gets a base within the base interval.
    */
-  private boolean baseIsDue(LogState log, ArchiveProgress uploaded) {
-    long end = log.cleaning().highWatermark();
-    if (end <= Math.max(log.startOffset(), uploaded.cover().start()) || log.hasRemotePart()) {
+  private boolean isBaseDue(LogState log, ArchiveProgress uploaded) {
+    long end = log.compaction().highWatermark();
+    if (end <= Math.max(log.startOffset(), uploaded.covering().startOffset())
+        || log.hasRemotePart()) {
       return false;
     }
-    if (lacksBase(log)) { return true; }
-ObjectName.Base known = uploaded.cover().base();
-boolean isOutdated = known == null || wasRewrittenAfter(known, baseOf(log), uploaded.wallClockMs());
-long worthBytes = BYTES_PER_BASE_BYTE * Math.max(log.liveBytes(), settings.objectBytes());
-return isOutdated && (uploaded.bytesAfterBase() >= worthBytes || msUntilBase(uploaded) <= 0);
+    if (lacksBase(log)) {
+      return true;
+    }
+    ObjectName.Base storedBase = uploaded.covering().base();
+    boolean isOutdated =
+        storedBase == null || wasRewrittenAfter(storedBase, baseOf(log), uploaded.wallClockMs());
+    long thresholdBytes = BYTES_PER_BASE_BYTE * Math.max(log.liveBytes(), settings.objectBytes());
+    return isOutdated
+        && (uploaded.bytesAfterBase() >= thresholdBytes || msUntilBase(uploaded) <= 0);
   }
 
   /**
@@ -237,82 +266,96 @@ return isOutdated && (uploaded.bytesAfterBase() >= worthBytes || msUntilBase(upl
    * erased more. If the two compaction times cannot be compared, because this log is a copy or the
    * other leader's clock was ahead, the log counts as rewritten.
    */
-  private static boolean wasRewrittenAfter(ObjectName.Base known, ObjectName.Base own, long wallClockMs) {
-    return ObjectName.Base.ORDER.compare(known, own) < 0
-        && (known.end() < own.end()
-            || known.pass() < own.pass()
-            || own.pass() == 0
-            || known.pass() > wallClockMs);
+  private static boolean wasRewrittenAfter(
+      ObjectName.Base storedBase, ObjectName.Base localBase, long wallClockMs) {
+    return ObjectName.Base.ORDER.compare(storedBase, localBase) < 0
+        && (storedBase.endOffset() < localBase.endOffset()
+            || storedBase.compactedAtMs() < localBase.compactedAtMs()
+            || localBase.compactedAtMs() == 0
+            || storedBase.compactedAtMs() > wallClockMs);
   }
 
   /**
-   * Returns the time left in the base interval, as of the last upload or listing. An object stamped by a
-   * clock that was far ahead does not postpone the base.
+   * Returns the time left in the base interval, as of the last upload or listing. An object stamped
+   * by a clock that was far ahead does not postpone the base.
    */
   private long msUntilBase(ArchiveProgress uploaded) {
-List<ObjectName> objects = uploaded.cover().objects();
-if (objects.isEmpty()) { return NEVER; }
-long ageMs = Math.abs(uploaded.wallClockMs() - objects.get(0).uploadedAt());
-return settings.baseIntervalMs() - ageMs;
+    List<ObjectName> objects = uploaded.covering().objects();
+    if (objects.isEmpty()) {
+      return NEVER;
+    }
+    long ageMs = Math.abs(uploaded.wallClockMs() - objects.get(0).uploadedAtMs());
+    return settings.baseIntervalMs() - ageMs;
   }
 
   /**
    * Handles the result of an upload or listing, and returns whether the archived offset may have
    * changed.
    */
-  public boolean ended(ReplicaInput.ArchiveUsed result, ReplicaStep step) {
-    if (result.task() != running) {
-// The task was started in an earlier leader epoch.
+  public boolean handleResult(ReplicaInput.ArchiveTaskCompleted result, ReplicaStep step) {
+    if (result.task() != runningTask) {
+      // The task was started in an earlier leader epoch.
       return false;
     }
-    running = null;
+    runningTask = null;
     if (result.failure() != null) {
-      failed("%.500s".formatted(result.failure()), step);
+      handleFailure("%.500s".formatted(result.failure()), step);
       return false;
     }
-    if (result.progress() == null) { throw new IllegalArgumentException("a task has ended with neither a result nor a failure"); }
-if (result.task() instanceof ArchiveTask.Upload upload) {
+    if (result.progress() == null) {
+      throw new IllegalArgumentException("a task has ended with neither a result nor a failure");
+    }
+    if (result.task() instanceof ArchiveTask.Upload upload) {
       failure = null;
 
       if (upload.base() == null) {
         uploadedBytes =
-            result.progress().offset() >= upload.limit()
-                ? upload.log().bytes()
+            result.progress().uploadedEndOffset() >= upload.limitOffset()
+                ? upload.log().appendedBytes()
                 : uploadedBytes + settings.objectBytes();
       }
     } else {
-      listAt = step.now() + MILLISECONDS.toNanos(INTERVALS_PER_LISTING * settings.uploadIntervalMs());
+      nextListingNanos =
+          step.now() + MILLISECONDS.toNanos(INTERVALS_PER_LISTING * settings.uploadIntervalMs());
     }
     progress = result.progress();
-    lostBelow = progress.cover().lastGapEnd(result.task().log().localStartOffset());
+    lostBelow = progress.covering().lastGapEnd(result.task().log().localStartOffset());
     if (lacksTieredRecords()) {
-      listAt = Math.min(listAt, step.now() + MILLISECONDS.toNanos(MAX_BACKOFF_MS));
+      nextListingNanos =
+          Math.min(nextListingNanos, step.now() + MILLISECONDS.toNanos(MAX_BACKOFF_MS));
     }
     long untilBaseMs = msUntilBase(progress);
-if (0 < untilBaseMs && untilBaseMs < NEVER) {
+    if (0 < untilBaseMs && untilBaseMs < NEVER) {
       // Schedule a listing for when the base is due. An idle leader would not notice otherwise,
       // because it learns the wall-clock time only from the results of store operations.
-      listAt = Math.min(listAt, step.now() + MILLISECONDS.toNanos(untilBaseMs));
+      nextListingNanos = Math.min(nextListingNanos, step.now() + MILLISECONDS.toNanos(untilBaseMs));
     }
-    leader.archived(progress.offset(), progress.stableOffset(writer.log()));
+    leader.setArchived(progress.uploadedEndOffset(), progress.lastStableOffset(writer.log()));
     return true;
   }
 
-  /** Schedules a retry after a failed upload or listing, and warns about the first failure of a series. */
-  private void failed(String reason, ReplicaStep step) {
+  /**
+   * Schedules a retry after a failed upload or listing, and warns about the first failure of a
+   * series.
+   */
+  private void handleFailure(String reason, ReplicaStep step) {
     if (failure == null) {
       step.add(
-          ReplicaEffect.Report.warning("cannot upload records; they stay on the disk until a retry succeeds: " + reason));
+          ReplicaEffect.Report.warning(
+              "cannot upload records; they stay on the disk until a retry succeeds: " + reason));
       backoffMs.reset();
     }
     failure = reason;
-    retryAt = step.now() + MILLISECONDS.toNanos(backoffMs.next());
+    retryAtNanos = step.now() + MILLISECONDS.toNanos(backoffMs.nextDelay());
     // The upload may have succeeded despite the error, so list the store before retrying.
-    listAt = 0;
+    nextListingNanos = 0;
   }
 
   public long nextDeadline() {
-    long nextTask = running != null || !leader.isStarted() ? NEVER : Math.max(retryAt, listAt);
-    return Math.min(uploadAt, nextTask);
+    long nextTask =
+        runningTask != null || !leader.isStarted()
+            ? NEVER
+            : Math.max(retryAtNanos, nextListingNanos);
+    return Math.min(nextUploadNanos, nextTask);
   }
 }

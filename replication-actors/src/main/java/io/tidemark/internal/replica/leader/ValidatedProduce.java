@@ -8,4 +8,5 @@ import io.tidemark.internal.replica.model.ReplicaInput;
  * A produce request whose record batch has passed the format and size checks. The leader still has
  * to check it against the producer's sequence numbers and transaction before appending it.
  */
-public record ValidatedProduce(ReplicaInput.Asked ask, ProduceRequest request, RecordBatch batch) {}
+public record ValidatedProduce(
+    ReplicaInput.RequestReceived received, ProduceRequest request, RecordBatch batch) {}

@@ -22,27 +22,31 @@ public record DiskRead(List<Object> key, long limit, int maxWaitMs) {
   /** Fetches and searches do not state their timeout, so this is the default of Kafka's clients. */
   private static final int DEFAULT_WAIT_MS = 30_000;
 
-  public static DiskRead of(ReplicaEffect.ReadAndAnswer fetch) {
-    var what = List.of(fetch.from(), fetch.maxBytes(), fetch.zeroCopy(), fetch.readsCommitted());
-    return new DiskRead(keyOf(fetch.log(), what), fetch.limit(), DEFAULT_WAIT_MS);
+  public static DiskRead of(ReplicaEffect.ReadAndRespond fetch) {
+    var parameters =
+        List.of(fetch.fromOffset(), fetch.maxBytes(), fetch.zeroCopy(), fetch.readsCommitted());
+    return new DiskRead(keyOf(fetch.log(), parameters), fetch.limitOffset(), DEFAULT_WAIT_MS);
   }
 
-  public static DiskRead of(ReplicaEffect.FindAndAnswer search) {
-    var what = List.of(search.timestamp(), search.log().localStartOffset());
-    return new DiskRead(keyOf(search.log(), what), search.limit(), DEFAULT_WAIT_MS);
+  public static DiskRead of(ReplicaEffect.SearchAndRespond search) {
+    var parameters = List.of(search.timestamp(), search.log().localStartOffset());
+    return new DiskRead(keyOf(search.log(), parameters), search.limitOffset(), DEFAULT_WAIT_MS);
   }
 
-  public static DiskRead of(ReplicaEffect.WalkAndAnswer read) {
+  public static DiskRead of(ReplicaEffect.ReadStreamAndRespond read) {
     return new DiskRead(keyOf(read.log(), read.walk()), read.walk().offset() + 1, read.maxWaitMs());
   }
 
-  /** Builds a key from the read's parameters. The key changes whenever the log is compacted or truncated. */
-  private static List<Object> keyOf(LogState log, Object what) {
-    return List.of(log.cleaning().pass(), log.layout().truncations(), what);
+  /**
+   * Builds a key from the read's parameters. The key changes whenever the log is compacted or
+   * truncated.
+   */
+  private static List<Object> keyOf(LogState log, Object parameters) {
+    return List.of(log.compaction().passEndSequenceNr(), log.layout().truncations(), parameters);
   }
 
   /** Returns a read that is shared only with reads in an equal scope, such as the same log. */
-  public DiskRead within(Object scope) {
+  public DiskRead scopedTo(Object scope) {
     return new DiskRead(List.of(scope, key), limit, maxWaitMs);
   }
 }

@@ -1,13 +1,14 @@
 package io.tidemark.internal.replica.model;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Queues the disk reads with which a node's replicas serve fetches and similar requests, and limits
@@ -35,14 +36,17 @@ public final class DiskReadQueue<R> {
     private final DiskRead read;
     private final R first;
     private final List<R> requests = new ArrayList<>(1);
-    private long wantedUntil = Long.MIN_VALUE;
+    private long deadlineNanos = Long.MIN_VALUE;
 
     private Job(DiskRead read, R first) {
       this.read = read;
       this.first = first;
     }
 
-    /** Returns the request that created this job. Its read is carried out for all the job's requests. */
+    /**
+     * Returns the request that created this job. Its read is carried out for all the job's
+     * requests.
+     */
     public R first() {
       return first;
     }
@@ -74,22 +78,24 @@ public final class DiskReadQueue<R> {
   }
 
   /**
-   * Adds a request, which joins an identical read if there is one, and is rejected if too many requests are waiting. If the result has a started job, the caller must carry it out and then call {@link #finish}.
+   * Adds a request, which joins an identical read if there is one, and is rejected if too many
+   * requests are waiting. If the result has a started job, the caller must carry it out and then
+   * call {@link #finish}.
    */
   public Admission<R> add(DiskRead read, R request, long now) {
     List<Job<R>> similar = jobs.getOrDefault(read.key(), List.of());
     // A consumer that joined a follower's read, which has a higher limit, would see uncommitted
     // records.
-    Job<R> known =
+    Job<R> existing =
         similar.stream().filter(it -> it.read.limit() <= read.limit()).findFirst().orElse(null);
-    Job<R> job = known == null ? new Job<>(read, request) : known;
+    Job<R> job = existing == null ? new Job<>(read, request) : existing;
     if (requests >= MAX_REQUESTS || job.requests.size() >= MAX_REQUESTS_PER_READ) {
       return new Admission<>(false, null);
     }
     requests++;
     job.requests.add(request);
-    job.wantedUntil = Math.max(job.wantedUntil, now + MILLISECONDS.toNanos(read.maxWaitMs()));
-    if (known == null) {
+    job.deadlineNanos = Math.max(job.deadlineNanos, now + MILLISECONDS.toNanos(read.maxWaitMs()));
+    if (existing == null) {
       jobs.computeIfAbsent(read.key(), key -> new ArrayList<>(1)).add(job);
       if (++jobCount <= maxRunning) {
         return new Admission<>(true, job);
@@ -102,7 +108,7 @@ public final class DiskReadQueue<R> {
   /** Completes a running read, and selects the next queued read for which somebody still waits. */
   public Completion<R> finish(Job<R> job, long now) {
     List<R> dropped = new ArrayList<>();
-    while (!queued.isEmpty() && queued.peek().wantedUntil < now) {
+    while (!queued.isEmpty() && queued.peek().deadlineNanos < now) {
       dropped.addAll(remove(queued.remove()));
     }
     return new Completion<>(remove(job), dropped, queued.poll());
@@ -112,7 +118,10 @@ public final class DiskReadQueue<R> {
   private List<R> remove(Job<R> job) {
     jobs.computeIfPresent(
         job.read.key(),
-        (key, similar) -> { similar.remove(job); return similar.isEmpty() ? null : similar; });
+        (key, similar) -> {
+          similar.remove(job);
+          return similar.isEmpty() ? null : similar;
+        });
     jobCount--;
     requests -= job.requests.size();
     return job.requests;

@@ -51,11 +51,14 @@ public record PartitionView(
   public record Peer(long brokerEpoch, boolean eligible, String rack) {}
 
   /** Returns the same view with a newer partition state from the controller. */
-  public PartitionView with(PartitionState newer) {
-    return new PartitionView(partition, newer, brokerEpoch, rack, topic, peers, restore);
+  public PartitionView withState(PartitionState newState) {
+    return new PartitionView(partition, newState, brokerEpoch, rack, topic, peers, restore);
   }
 
-  /** Returns the topic's minimum ISR size, capped at the replication factor so that it can be reached. */
+  /**
+   * Returns the topic's minimum ISR size, capped at the replication factor so that it can be
+   * reached.
+   */
   public int effectiveMinInsync() {
     return Math.min(topic.minInsyncReplicas(), state.replicationFactor());
   }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.replica.model;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.archive.ArchiveProgress;
 import io.tidemark.internal.archive.ArchiveTask;
@@ -8,13 +7,14 @@ import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.catalog.BackupLogReader;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
-import io.tidemark.internal.log.compaction.CleanerProgress;
+import io.tidemark.internal.log.compaction.CompactionStepResult;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.replication.ReplicaEffect;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An event to which a partition replica's decision logic, {@code ReplicaCore}, reacts: a request, a
@@ -46,30 +46,33 @@ public sealed interface ReplicaInput {
    *     topics
    * @param wallClockMs ms since the epoch, comparable with records' timestamps
    */
-  record Asked(long token, ReplicaRequest<?> request, boolean internal, long wallClockMs)
+  record RequestReceived(long token, ReplicaRequest<?> request, boolean internal, long wallClockMs)
       implements ReplicaInput {}
 
   /** The response to a request that this replica has sent, such as a fetch. */
-record Answered(long requestId, ReplicaResponse response) implements ReplicaInput {}
+  record ResponseReceived(long requestId, ReplicaResponse response) implements ReplicaInput {}
 
-/**
- * The controller's response to a proposed ISR.
- *
- * @param state the partition's new state; null on an error
- */
-record IsrAnswered(long requestId, ErrorCode error, @Nullable PartitionState state) implements ReplicaInput {
-public static IsrAnswered of(long requestId, ControllerResponse response) {
-var state = response instanceof ControllerResponse.PartitionAltered it ? it.state() : null;
-return new IsrAnswered(requestId, response.error(), state); } }
+  /**
+   * The controller's response to a proposed ISR.
+   *
+   * @param state the partition's new state; null on an error
+   */
+  record IsrResponseReceived(long requestId, ErrorCode error, @Nullable PartitionState state)
+      implements ReplicaInput {
+    public static IsrResponseReceived of(long requestId, ControllerResponse response) {
+      var state = response instanceof ControllerResponse.PartitionAltered it ? it.state() : null;
+      return new IsrResponseReceived(requestId, response.error(), state);
+    }
+  }
 
-/** The time of {@code ReplicaCore.nextDeadline} has come. */
-record TimePassed() implements ReplicaInput {}
+  /** The time of {@code ReplicaCore.nextDeadline} has come. */
+  record TimePassed() implements ReplicaInput {}
 
-/** Records of this size were sent to a throttled follower. */
-record RecordsSent(int bytes) implements ReplicaInput {}
+  /** Records of this size were sent to a throttled follower. */
+  record RecordsSent(int bytes) implements ReplicaInput {}
 
-/** An input for background work on the log: retention, compaction, tiered storage and backups. */
-sealed interface Maintenance extends ReplicaInput {}
+  /** An input for background work on the log: retention, compaction, tiered storage and backups. */
+  sealed interface Maintenance extends ReplicaInput {}
 
   /**
    * Time to check for records that can be deleted.
@@ -84,7 +87,9 @@ sealed interface Maintenance extends ReplicaInput {}
    * @param progress null if the task failed
    * @param failure why it failed; otherwise null
    */
-  record ArchiveUsed(ArchiveTask task, @Nullable ArchiveProgress progress, @Nullable String failure) implements Maintenance {}
+  record ArchiveTaskCompleted(
+      ArchiveTask task, @Nullable ArchiveProgress progress, @Nullable String failure)
+      implements Maintenance {}
 
   /**
    * The result of {@code ReplicaEffect.ReadTrailer}.
@@ -92,7 +97,9 @@ sealed interface Maintenance extends ReplicaInput {}
    * @param event null if the read failed
    * @param failure why it failed; otherwise null
    */
-  record TrailerRead(long requestId, LogEvent.@Nullable RemotePartInstalled event, @Nullable String failure) implements Maintenance {}
+  record TrailerRead(
+      long requestId, LogEvent.@Nullable RemotePartInstalled event, @Nullable String failure)
+      implements Maintenance {}
 
   /**
    * Time to check whether compaction is due, as requested by {@code ReplicaEffect.CheckCompaction}.
@@ -100,19 +107,19 @@ sealed interface Maintenance extends ReplicaInput {}
    * @param wallClockMs ms since the epoch, comparable with records' timestamps
    * @param salt secret and random, for the hashes of keys
    */
-  record CheckCompaction(long wallClockMs, Disk disk, UUID salt) implements Maintenance {}
+  record CheckCompaction(long wallClockMs, DiskSpace disk, UUID salt) implements Maintenance {}
 
   /**
    * The space on the replica's disk.
    *
    * @param freeBytes without the reserve for snapshots and deletions
-   * @param refusal why the node rejects records; null while it accepts them
+   * @param rejectionReason why the node rejects records; null while it accepts them
    */
-  record Disk(long freeBytes, @Nullable String refusal) {
-    public static final Disk EMPTY = new Disk(Long.MAX_VALUE, null);
+  record DiskSpace(long freeBytes, @Nullable String rejectionReason) {
+    public static final DiskSpace UNLIMITED = new DiskSpace(Long.MAX_VALUE, null);
 
     public boolean nearlyFull() {
-      return refusal != null;
+      return rejectionReason != null;
     }
   }
 
@@ -122,7 +129,9 @@ sealed interface Maintenance extends ReplicaInput {}
    * @param progress null if the step failed
    * @param failure why it failed; otherwise null
    */
-  record Cleaned(@Nullable CleanerProgress progress, @Nullable String failure, Disk disk) implements Maintenance {}
+  record CompactionStepCompleted(
+      @Nullable CompactionStepResult progress, @Nullable String failure, DiskSpace disk)
+      implements Maintenance {}
 
   /**
    * Keeps compaction below this offset, because a reader on this node still needs the later
@@ -141,19 +150,22 @@ sealed interface Maintenance extends ReplicaInput {}
    * @param failure null unless it has failed
    * @param lost whether it has failed for good, until somebody repairs the store or a setting
    */
-  record BackupRead(long requestId, @Nullable LogEvent event, @Nullable String failure, boolean lost) implements Maintenance {
+  record BackupRead(
+      long requestId, @Nullable LogEvent event, @Nullable String failure, boolean lost)
+      implements Maintenance {
 
-    /** Reads the log's next event from the backup, and returns the event or the failure. This blocks on the object store. */
+    /**
+     * Reads the log's next event from the backup, and returns the event or the failure. This blocks
+     * on the object store.
+     */
     public static BackupRead of(ReplicaEffect.ReadBackup read, BackupLogReader source) {
       try {
-        return new BackupRead(read.requestId(), source.next(read.log()), null, false);
+        return new BackupRead(read.requestId(), source.readNextEvent(read.log()), null, false);
       } catch (ObjectStoreException e) {
-        return new BackupRead(read.requestId(), null, e.getMessage(), e.isLost());
+        return new BackupRead(read.requestId(), null, e.getMessage(), e.isMissingOrDamaged());
       } catch (RuntimeException e) {
         return new BackupRead(read.requestId(), null, e.toString(), true);
       }
     }
   }
-
-  
 }

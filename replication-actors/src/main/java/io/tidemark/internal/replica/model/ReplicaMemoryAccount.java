@@ -1,14 +1,15 @@
 package io.tidemark.internal.replica.model;
 
-import static java.util.concurrent.TimeUnit.HOURS;
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.HOURS;
+
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.producer.ProducerStates;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.record.RecordBatch;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Charges a replica's idempotent producer state and the record batches that wait for its disk to
@@ -20,52 +21,61 @@ public final class ReplicaMemoryAccount {
   private static final int PRODUCER_BYTES = 360;
 
   private static final int MARKER_BYTES = 160;
-  private static final long HOUR_NANOS = HOURS.toNanos(1);
+  private static final long AGING_INTERVAL_NANOS = HOURS.toNanos(1);
 
   /** A partition accepts this many producers even when the memory budget is used up. */
-  private static final int FEW_PRODUCERS = 20;
+  private static final int GUARANTEED_PRODUCERS = 20;
 
   private final MemoryAccount producers;
   private final MemoryAccount writes;
-  private long agesAt = NEVER;
+  private long nextAgingNanos = NEVER;
 
   public ReplicaMemoryAccount(MemoryBudget budget, String topic) {
     this.producers = budget.open(MemoryCategory.PRODUCERS, topic);
     this.writes = budget.open(MemoryCategory.WRITES, topic);
   }
 
-  /** Updates the memory that is charged for producer state, and schedules the expiry of idle producers if there are more than a few. */
-  public void count(ProducerStates states, long now) {
+  /**
+   * Updates the memory that is charged for producer state, and schedules the expiry of idle
+   * producers if there are more than a few.
+   */
+  public void updateProducerBytes(ProducerStates states, long now) {
     long bytes =
         (long) PRODUCER_BYTES * states.asMap().size()
             + (long) MARKER_BYTES * states.transactions().markers().size();
     producers.set(bytes);
-    agesAt =
-        bytes < FEW_PRODUCERS * PRODUCER_BYTES
+    nextAgingNanos =
+        bytes < GUARANTEED_PRODUCERS * PRODUCER_BYTES
             ? NEVER
-            : Math.min(agesAt, now + HOUR_NANOS);
+            : Math.min(nextAgingNanos, now + AGING_INTERVAL_NANOS);
   }
 
   /**
-   * Returns when the producer state must next be aged with {@link #age}, so that idle producers can expire.
+   * Returns when the producer state must next be aged with {@link #ageProducers}, so that idle
+   * producers can expire.
    */
-  public long agesAt() {
-    return agesAt;
+  public long nextAgingNanos() {
+    return nextAgingNanos;
   }
 
-  /** Returns the hourly log event that ages the producer state, so that idle producers can expire when memory is scarce, and schedules the next one. */
-  public LogEvent age(long highWatermark, long now) {
-    agesAt = now + HOUR_NANOS;
+  /**
+   * Returns the hourly log event that ages the producer state, so that idle producers can expire
+   * when memory is scarce, and schedules the next one.
+   */
+  public LogEvent ageProducers(long highWatermark, long now) {
+    nextAgingNanos = now + AGING_INTERVAL_NANOS;
     return new LogEvent.ProducersAged(highWatermark, producers.isScarce());
   }
 
   /** Sets the memory that is charged for batches that wait for the disk. */
-  public void countUnwritten(long bytes) {
+  public void setUnwrittenBytes(long bytes) {
     writes.set(bytes);
   }
 
-  /** Returns whether the batches that wait for the disk are within their share of the memory budget. */
-  public boolean takesWrites() {
+  /**
+   * Returns whether the batches that wait for the disk are within their share of the memory budget.
+   */
+  public boolean acceptsWrites() {
     return !writes.isAboveShare();
   }
 
@@ -73,13 +83,13 @@ public final class ReplicaMemoryAccount {
    * Returns why a new producer's batch is rejected for lack of memory, or null. Evicting another
    * producer instead could let that producer's retries be appended twice.
    */
-  public @Nullable String refusalOf(RecordBatch batch, ProducerStates states) {
-    int known = states.asMap().size();
-    boolean grows =
-        known >= FEW_PRODUCERS
+  public @Nullable String rejectionReason(RecordBatch batch, ProducerStates states) {
+    int producerCount = states.asMap().size();
+    boolean needsMemory =
+        producerCount >= GUARANTEED_PRODUCERS
             && batch.hasProducerId()
             && !states.asMap().containsKey(batch.producerId());
-    return grows && !producers.hasRoom(PRODUCER_BYTES) ? producers.refusal() : null;
+    return needsMemory && !producers.hasRoom(PRODUCER_BYTES) ? producers.rejectionMessage() : null;
   }
 
   public void close() {

@@ -36,5 +36,5 @@ public sealed interface ReplicaNotice extends BrokerMessage.Local {
   record DiskIsSlow() implements ReplicaNotice {}
 
   /** Tells the broker that the metadata has arrived. */
-  record ViewTaken(PartitionId partition, PartitionView view) implements ReplicaNotice {}
+  record ViewReceived(PartitionId partition, PartitionView view) implements ReplicaNotice {}
 }

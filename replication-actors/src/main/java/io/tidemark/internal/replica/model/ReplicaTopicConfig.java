@@ -1,9 +1,9 @@
 package io.tidemark.internal.replica.model;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.compaction.CompactionSettings;
 import io.tidemark.internal.metadata.TieredStorageConfig;
 import io.tidemark.internal.metadata.TimestampRules;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The settings of a topic that its replicas need.
@@ -30,7 +30,10 @@ public record ReplicaTopicConfig(
     @Nullable TieredStorageConfig tiering) {
   public static final long UNLIMITED = -1;
 
-  /** Creates the settings of a topic that keeps the producers' timestamps and is neither compacted nor tiered. */
+  /**
+   * Creates the settings of a topic that keeps the producers' timestamps and is neither compacted
+   * nor tiered.
+   */
   public ReplicaTopicConfig(
       int minInsyncReplicas,
       int maxBatchBytes,
@@ -43,13 +46,16 @@ public record ReplicaTopicConfig(
         maxBatchBytes,
         retentionBytes,
         retentionMs,
-        TimestampRules.upTo(timestampAfterMaxMs),
+        TimestampRules.withFutureLimit(timestampAfterMaxMs),
         internal,
         null,
         null);
   }
 
-  /** Returns whether old records leave the local disk, because of a size limit, an age limit or tiered storage. */
+  /**
+   * Returns whether old records leave the local disk, because of a size limit, an age limit or
+   * tiered storage.
+   */
   public boolean hasRetention() {
     return retentionBytes != UNLIMITED || retentionMs != UNLIMITED || tiering != null;
   }

@@ -1,8 +1,8 @@
 package io.tidemark.internal.replication.follower;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.replication.throttle.CatchUpScheduler;
 import io.tidemark.internal.replication.throttle.ReplicationThrottle;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Delays the fetches of one out-of-sync follower, so that catching up does not starve clients and
@@ -18,14 +18,14 @@ final class CatchUpThrottle {
   /**
    * A replica that lacks at most this many records does not wait behind those that lack much more.
    */
-  static final long NEAR_RECORDS = 1_000;
+  static final long SMALL_LAG_RECORDS = 1_000;
 
   private final ReplicationThrottle throttle;
-  private boolean knowsLeader;
+  private boolean knowsLeaderOffsets;
   private boolean hasCaughtUp;
 
   /** The queue in which the replica waits or has a turn; null for none. */
-  private @Nullable CatchUpScheduler turns;
+  private @Nullable CatchUpScheduler scheduler;
 
   CatchUpThrottle(ReplicationThrottle throttle) {
     this.throttle = throttle;
@@ -35,47 +35,54 @@ final class CatchUpThrottle {
    * Returns the time of the next fetch, or the time at which to call again if the replica must
    * wait. Each call preserves the replica's place in the queue.
    *
-   * @param missing known number of committed records that this replica lacks
+   * @param missingRecords known number of committed records that this replica lacks
    */
-  long opensAt(long missing, long now) {
-    if (knowsLeader && missing <= 0) {
-      leave();
+  long nextFetchNanos(long missingRecords, long now) {
+    if (knowsLeaderOffsets && missingRecords <= 0) {
+      releaseTurn();
       hasCaughtUp = true;
     }
     if (hasCaughtUp) {
       return now;
     }
-    long opensAt = throttle.fromLeaders().opensAt(now);
-    if (knowsLeader) {
-      opensAt = Math.max(opensAt, turnAt(missing, now));
+    long allowedAtNanos = throttle.fromLeaders().availableAtNanos(now);
+    if (knowsLeaderOffsets) {
+      allowedAtNanos = Math.max(allowedAtNanos, requestTurn(missingRecords, now));
     }
-    return Math.min(opensAt, now + CatchUpScheduler.LEASE_NANOS / 2);
+    return Math.min(allowedAtNanos, now + CatchUpScheduler.LEASE_NANOS / 2);
   }
 
-  /** Requests a turn, and returns {@code now} if the replica has one, or otherwise the time at which to poll again. */
-  private long turnAt(long missing, long now) {
-    if (turns == null) {
-      turns = missing <= NEAR_RECORDS ? throttle.nearTurns() : throttle.turns();
+  /**
+   * Requests a turn, and returns {@code now} if the replica has one, or otherwise the time at which
+   * to poll again.
+   */
+  private long requestTurn(long missingRecords, long now) {
+    if (scheduler == null) {
+      scheduler =
+          missingRecords <= SMALL_LAG_RECORDS ? throttle.smallLagTurns() : throttle.largeLagTurns();
     }
-    return turns.opensAt(this, now);
+    return scheduler.requestTurn(this, now);
   }
 
   /** Returns whether the next fetch requests only offsets and no records. */
   boolean fetchesOffsetsOnly() {
-    return !knowsLeader;
+    return !knowsLeaderOffsets;
   }
 
-  /** Charges a successful fetch to the node's rate limit. From then on, the leader's offsets are known. */
-  void received(long bytes, long now) {
-    knowsLeader = true;
-    throttle.fromLeaders().take(bytes, now);
+  /**
+   * Charges a successful fetch to the node's rate limit. From then on, the leader's offsets are
+   * known.
+   */
+  void recordFetch(long bytes, long now) {
+    knowsLeaderOffsets = true;
+    throttle.fromLeaders().consume(bytes, now);
   }
 
   /** Gives up the turn, or the place in the queue. */
-  void leave() {
-    if (turns != null) {
-      turns.leave(this);
-      turns = null;
+  void releaseTurn() {
+    if (scheduler != null) {
+      scheduler.releaseTurn(this);
+      scheduler = null;
     }
   }
 }

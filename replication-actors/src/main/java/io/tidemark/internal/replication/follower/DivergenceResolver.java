@@ -25,19 +25,24 @@ import java.util.List;
  * log and stops fetching.
  */
 final class DivergenceResolver {
-/** What the follower must do about a log that does not match its leader's. */
-sealed interface Resolution {
-/** The follower writes this event, which truncates or empties its log, and then fetches again. */
-record Discard(LogEvent truncation) implements Resolution {}
+  /** What the follower must do about a log that does not match its leader's. */
+  sealed interface Resolution {
+    /**
+     * The follower writes this event, which truncates or empties its log, and then fetches again.
+     */
+    record Discard(LogEvent truncation) implements Resolution {}
 
-/** The follower keeps its log and stops fetching, because it may have the last copy of committed records. */
-record LeaderLacksCommittedRecords() implements Resolution {}
+    /**
+     * The follower keeps its log and stops fetching, because it may have the last copy of committed
+     * records.
+     */
+    record LeaderLacksCommittedRecords() implements Resolution {}
 
-/** The leader's offsets give no reason to change the log, so the follower retries its fetch. */
-record FetchAgain() implements Resolution {}
-}
+    /** The leader's offsets give no reason to change the log, so the follower retries its fetch. */
+    record FetchAgain() implements Resolution {}
+  }
 
-  private final FollowerIdentity who;
+  private final FollowerIdentity identity;
   private final LogWriter writer;
   private final FollowerHighWatermark highWatermark;
 
@@ -49,8 +54,9 @@ record FetchAgain() implements Resolution {}
 
   private boolean aheadOfLeader;
 
-  DivergenceResolver(FollowerIdentity who, LogWriter writer, FollowerHighWatermark highWatermark) {
-    this.who = who;
+  DivergenceResolver(
+      FollowerIdentity identity, LogWriter writer, FollowerHighWatermark highWatermark) {
+    this.identity = identity;
     this.writer = writer;
     this.highWatermark = highWatermark;
   }
@@ -71,100 +77,118 @@ record FetchAgain() implements Resolution {}
    * @param epoch the highest epoch that both logs may have in common
    * @param endOffset the end of that epoch in the leader's log
    */
-Resolution diverged(int epoch, long endOffset, long leaderStart, ReplicaStep step) {
+  Resolution resolveDivergence(
+      int epoch, long endOffset, long leaderStartOffset, ReplicaStep step) {
     LogState log = writer.log();
-    boolean endsBefore = endOffset < log.startOffset();
-    if (endsBefore || (endOffset <= leaderStart && log.startOffset() < leaderStart)) {
+    boolean epochEndsBeforeLog = endOffset < log.startOffset();
+    if (epochEndsBeforeLog
+        || (endOffset <= leaderStartOffset && log.startOffset() < leaderStartOffset)) {
       // The common epoch ends before one of the logs starts, so they share no record.
-      return restartAt(leaderStart, step);
+      return restartAt(leaderStartOffset, step);
     }
     return truncateTo(
-        FollowerLogRules.cutAt(log, highWatermark.local(), epoch, endOffset), leaderStart, step);
+        FollowerLogRules.truncationOffset(log, highWatermark.local(), epoch, endOffset),
+        leaderStartOffset,
+        step);
   }
 
-  /**
-   * Compares the log with the leader's offsets, after the fetch offset was out of range.
-   *
-   */
-Resolution outOfRange(OffsetsForLeaderEpochResponse leader, ReplicaStep step) {
+  /** Compares the log with the leader's offsets, after the fetch offset was out of range. */
+  Resolution resolveOutOfRange(OffsetsForLeaderEpochResponse leaderOffsets, ReplicaStep step) {
     LogState log = writer.log();
-    long leaderStart = leader.logStartOffset();
-    if (leader.logEndOffset() < log.startOffset()
-        || (log.epochs().isEmpty() && log.startOffset() != leaderStart)) {
-      return restartAt(leaderStart, step);
+    long leaderStartOffset = leaderOffsets.logStartOffset();
+    if (leaderOffsets.logEndOffset() < log.startOffset()
+        || (log.epochs().isEmpty() && log.startOffset() != leaderStartOffset)) {
+      return restartAt(leaderStartOffset, step);
     }
-    if (leader.logEndOffset() < log.endOffset() && leader.endOffset() >= 0) {
+    if (leaderOffsets.logEndOffset() < log.endOffset() && leaderOffsets.endOffset() >= 0) {
       // The end of an epoch is always the end of a batch. The leader's log end may be inside a
       // batch of this log.
-      return diverged(leader.epoch(), leader.endOffset(), leaderStart, step);
+      return resolveDivergence(
+          leaderOffsets.epoch(), leaderOffsets.endOffset(), leaderStartOffset, step);
     }
-    if (leaderStart > log.endOffset()) {
-      return restartAt(leaderStart, step);
+    if (leaderStartOffset > log.endOffset()) {
+      return restartAt(leaderStartOffset, step);
     }
-    if (leader.endOffset() < 0 && !log.epochs().isEmpty()) {
+    if (leaderOffsets.endOffset() < 0 && !log.epochs().isEmpty()) {
       // The leader never had this log's last epoch, so it has none of that epoch's records.
       List<LeaderEpochs.Entry> epochs = log.epochs().entries();
-      long end = Math.max(log.startOffset(), epochs.get(epochs.size() - 1).startOffset());
-      return truncateTo(end, leaderStart, step); }
-return new Resolution.FetchAgain();
+      long truncationOffset =
+          Math.max(log.startOffset(), epochs.get(epochs.size() - 1).startOffset());
+      return truncateTo(truncationOffset, leaderStartOffset, step);
+    }
+    return new Resolution.FetchAgain();
   }
 
   /** Decides to discard the records from this offset on, unless committed records must be kept. */
-  private Resolution truncateTo(long end, long leaderStart, ReplicaStep step) {
+  private Resolution truncateTo(long truncationOffset, long leaderStartOffset, ReplicaStep step) {
     highWatermark.forgetLeader();
-    if (refusesToLose(end, step)) {
+    if (mustKeepRecords(truncationOffset, step)) {
       return new Resolution.LeaderLacksCommittedRecords();
     }
     LogState log = writer.log();
-    reportTruncation(log, end, step);
-    if (end < Math.max(log.transactions().undoableFrom(), log.localStartOffset())) {
+    reportTruncation(log, truncationOffset, step);
+    if (truncationOffset < Math.max(log.transactions().undoableFrom(), log.localStartOffset())) {
       // An unclean election has removed committed transaction markers, or records in the object
       // store. The follower copies the whole log again, to learn which transactions are open.
-      highWatermark.setLeader(leaderStart);
-      return new Resolution.Discard(new LogRestarted(leaderStart));
+      highWatermark.setLeader(leaderStartOffset);
+      return new Resolution.Discard(new LogRestarted(leaderStartOffset));
     }
-    return new Resolution.Discard(new LogTruncated(end));
+    return new Resolution.Discard(new LogTruncated(truncationOffset));
   }
 
-  /** Decides to continue with an empty log at this offset, unless committed records must be kept. */
+  /**
+   * Decides to continue with an empty log at this offset, unless committed records must be kept.
+   */
   private Resolution restartAt(long offset, ReplicaStep step) {
-    if (refusesToLose(offset, step)) {
+    if (mustKeepRecords(offset, step)) {
       return new Resolution.LeaderLacksCommittedRecords();
     }
     highWatermark.setLeader(offset);
     LogState log = writer.log();
     step.add(
-        Report.warning("restarting the log at offset %s to follow broker %s, which has none of the records in this log [%s, %s)"
-                .formatted(offset, who.leader(), log.startOffset(), log.endOffset())));
+        Report.warning(
+            "restarting the log at offset %s to follow broker %s, which has none of the records in this log [%s, %s)"
+                .formatted(offset, identity.leader(), log.startOffset(), log.endOffset())));
     return new Resolution.Discard(new LogRestarted(offset));
   }
 
   /**
-   * Returns whether discarding the records from this offset is forbidden, and warns if so. Only
-   * an unclean election may lose committed records. Without one, the leader may run on an old copy
-   * of its directory, and this log may hold the last copy of those records.
+   * Returns whether discarding the records from this offset is forbidden, and warns if so. Only an
+   * unclean election may lose committed records. Without one, the leader may run on an old copy of
+   * its directory, and this log may hold the last copy of those records.
    */
-  private boolean refusesToLose(long from, ReplicaStep step) {
+  private boolean mustKeepRecords(long fromOffset, ReplicaStep step) {
     LogState log = writer.log();
     aheadOfLeader =
-        Math.max(from, log.startOffset()) < highWatermark.local()
+        Math.max(fromOffset, log.startOffset()) < highWatermark.local()
             && log.epochs().epochAt(highWatermark.local() - 1) >= uncleanEpoch;
     if (aheadOfLeader) {
       String message =
           "broker %s leads epoch %s, but lacks the committed records from offset %s to %s; its disk may have lost writes, or be an old copy. This replica keeps its log, and does not follow. See 'A leader lacks committed records' in docs/how-to/troubleshooting.md";
       step.add(
-          Report.warning(message.formatted(who.leader(), who.leaderEpoch(), from, highWatermark.local())));
+          Report.warning(
+              message.formatted(
+                  identity.leader(), identity.leaderEpoch(), fromOffset, highWatermark.local())));
     }
     return aheadOfLeader;
   }
 
   /** Logs the truncation, as a warning if it loses committed records. */
-  private void reportTruncation(LogState log, long end, ReplicaStep step) {
-    if (end == log.endOffset()) {
+  private void reportTruncation(LogState log, long truncationOffset, ReplicaStep step) {
+    if (truncationOffset == log.endOffset()) {
       return;
     }
-    long lost = Math.max(0, highWatermark.local() - end);
-    String message = "truncating the log from offset %s to %s to follow broker %s in epoch %s".formatted(log.endOffset(), end, who.leader(), who.leaderEpoch());
-if (lost > 0) { step.add(Report.warning(message + ": " + lost + " records below the high watermark are lost")); } else { step.add(Report.info(message)); }
+    long lostRecords = Math.max(0, highWatermark.local() - truncationOffset);
+    String message =
+        "truncating the log from offset %s to %s to follow broker %s in epoch %s"
+            .formatted(
+                log.endOffset(), truncationOffset, identity.leader(), identity.leaderEpoch());
+    if (lostRecords > 0) {
+      step.add(
+          Report.warning(
+              message + ": " + lostRecords + " records below the high watermark are lost"));
+    } else {
+      step.add(Report.info(message));
+    }
   }
 }

@@ -1,9 +1,8 @@
 package io.tidemark.internal.replication.follower;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.replica.FetchProducerIdsRequest;
@@ -19,6 +18,7 @@ import io.tidemark.internal.replication.throttle.FetchRetryPacer;
 import io.tidemark.internal.replication.throttle.ReplicationThrottle;
 import io.tidemark.internal.retry.RequestIdGenerator;
 import io.tidemark.internal.retry.RetryState;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends a follower's requests to its leader, and decides when each of them is due.
@@ -54,42 +54,46 @@ final class FetchScheduler {
     FENCED
   }
 
-  private static final long LONGEST_PAUSE_NANOS = SECONDS.toNanos(1);
+  private static final long MAX_BACKOFF_NANOS = SECONDS.toNanos(1);
 
-  private final FollowerIdentity who;
+  private final FollowerIdentity identity;
   private final ReplicaSettings settings;
   private final LogWriter writer;
   private final FollowerHighWatermark highWatermark;
-  private final PushedRecordBuffer pushed;
-  private final RetryState request;
+  private final PushedRecordBuffer pushedRecords;
+  private final RetryState outstanding;
   private Phase phase = Phase.BACKING_OFF;
-  private long consumersWaitUntil;
+  private long consumersWaitUntilNanos;
 
   /** Whether the last fetch has told the leader that consumers are waiting here. */
   private boolean hasReportedConsumers;
 
   /** How long the leader may hold the next fetch. It grows while the partition is idle. */
   private int waitMs;
-  private boolean takesPushes;
+
+  private boolean acceptsPushes;
   private boolean leaderForgotProducers;
 
-  /** The throttle for catching up; null while this replica is in sync, because it is not throttled then. */
-  private @Nullable CatchUpThrottle catchUp;
+  /**
+   * The throttle for catching up; null while this replica is in sync, because it is not throttled
+   * then.
+   */
+  private @Nullable CatchUpThrottle catchUpThrottle;
 
   /**
    * Spaces out the node's retries. Null in the controller quorum, whose fetches serve as heartbeats
    * and are therefore neither delayed nor parked.
    */
-  private @Nullable FetchRetryPacer retries;
+  private @Nullable FetchRetryPacer retryPacer;
 
   /** Whether the next deadline triggers a retry that must first reserve a time with the pacer. */
-  private boolean retriesNext;
+  private boolean mustPaceNextRetry;
 
   /** Whether the next fetch is waiting for the rate limit or for permission to catch up. */
   private boolean throttled;
 
   /** When the current series of failures began; {@link Long#MAX_VALUE} after a success. */
-  private long failingSince = Long.MAX_VALUE;
+  private long failingSinceNanos = Long.MAX_VALUE;
 
   /** Whether the outstanding request is for the records after the append in flight. */
   private boolean fetchingAhead;
@@ -98,17 +102,17 @@ final class FetchScheduler {
   private @Nullable FetchRequest lastFetch;
 
   FetchScheduler(
-      FollowerIdentity who,
+      FollowerIdentity identity,
       ReplicaSettings settings,
       LogWriter writer,
       FollowerHighWatermark highWatermark,
       RequestIdGenerator ids) {
-    this.who = who;
+    this.identity = identity;
     this.settings = settings;
     this.writer = writer;
     this.highWatermark = highWatermark;
-    this.pushed = new PushedRecordBuffer(who.leaderEpoch(), settings.fetchMaxBytes());
-    this.request = new RetryState(ids);
+    this.pushedRecords = new PushedRecordBuffer(identity.leaderEpoch(), settings.fetchMaxBytes());
+    this.outstanding = new RetryState(ids);
     this.waitMs = settings.fetchMaxWaitMs();
   }
 
@@ -116,32 +120,43 @@ final class FetchScheduler {
     return phase;
   }
 
-  /** Returns the fetch that was sent last. Call this only while awaiting or handling a fetch response. */
-FetchRequest lastFetch() { if (lastFetch == null) { throw new IllegalStateException("no fetch has been sent yet"); }
+  /**
+   * Returns the fetch that was sent last. Call this only while awaiting or handling a fetch
+   * response.
+   */
+  FetchRequest lastFetch() {
+    if (lastFetch == null) {
+      throw new IllegalStateException("no fetch has been sent yet");
+    }
     return lastFetch;
   }
 
-  /** Returns the buffer for records that the leader has sent as additional responses to these fetches. */
-  PushedRecordBuffer pushed() {
-    return pushed;
+  /**
+   * Returns the buffer for records that the leader has sent as additional responses to these
+   * fetches.
+   */
+  PushedRecordBuffer pushedRecords() {
+    return pushedRecords;
   }
 
   /** Returns whether this is the ID of the outstanding request. */
-  boolean awaits(long answeredId) {
-    return request.awaits(answeredId);
+  boolean awaits(long requestId) {
+    return outstanding.awaitsResponse(requestId);
   }
 
-  /** Sets whether this follower accepts records that the leader sends without waiting for a fetch. */
-  void setTakesPushes(boolean takes) {
-    takesPushes = takes;
+  /**
+   * Sets whether this follower accepts records that the leader sends without waiting for a fetch.
+   */
+  void setAcceptsPushes(boolean accepts) {
+    acceptsPushes = accepts;
   }
 
   /** Asks the leader for prompt updates of the high watermark until the given time. */
-  void consumersWaitUntil(long until, ReplicaStep step) {
-    consumersWaitUntil = Math.max(consumersWaitUntil, until);
+  void expectConsumersUntil(long untilNanos, ReplicaStep step) {
+    consumersWaitUntilNanos = Math.max(consumersWaitUntilNanos, untilNanos);
     // The outstanding fetch has allowed the leader to postpone an update that is now awaited.
     if (phase == Phase.FETCHING
-        && catchUp == null
+        && catchUpThrottle == null
         && !fetchingAhead
         && !hasReportedConsumers
         && highWatermark.local() < writer.log().endOffset()) {
@@ -151,28 +166,32 @@ FetchRequest lastFetch() { if (lastFetch == null) { throw new IllegalStateExcept
 
   /** Starts throttling fetches when this replica leaves the ISR, and stops when it rejoins. */
   void setInSync(boolean inSync, ReplicationThrottle throttle, long now) {
-    retries = throttle.retries();
-    if (!inSync && catchUp == null) {
-      catchUp = new CatchUpThrottle(throttle);
+    retryPacer = throttle.retries();
+    if (!inSync && catchUpThrottle == null) {
+      catchUpThrottle = new CatchUpThrottle(throttle);
       // Repeat a parked fetch at once, because the leader adds a follower back to the ISR only if
       // it has fetched recently.
-      if (isParked()) { request.retryAt(Math.min(request.dueAt(), now)); }
-    } else if (inSync && catchUp != null) {
+      if (isParked()) {
+        outstanding.retryAt(Math.min(outstanding.nextSendAt(), now));
+      }
+    } else if (inSync && catchUpThrottle != null) {
       releaseTurn();
-      catchUp = null;
-      if (phase == Phase.BACKING_OFF) { request.retryAt(now); }
+      catchUpThrottle = null;
+      if (phase == Phase.BACKING_OFF) {
+        outstanding.retryAt(now);
+      }
     }
   }
 
   /** Sends the first fetch. */
   void start(ReplicaStep step) {
-    consumersWaitUntil = step.now();
+    consumersWaitUntilNanos = step.now();
     fetch(step);
   }
 
   /** Starts a new fetch from the log end offset, which supersedes any outstanding request. */
   void fetch(ReplicaStep step) {
-    request.end(NEVER);
+    outstanding.complete(NEVER);
     attemptFetch(step);
   }
 
@@ -186,28 +205,33 @@ FetchRequest lastFetch() { if (lastFetch == null) { throw new IllegalStateExcept
    */
   void fetchAfterEmptyResponse(boolean progressed, boolean awaitsUpload, ReplicaStep step) {
     if (lastFetch().maxWaitMs() == 0) {
-      pushed.forgetMissing();
+      pushedRecords.forgetMissing();
     }
     // An empty response to a lagging replica means that the leader is throttling it, and not that
     // the partition is idle.
     boolean idle = !progressed && !fetchingAhead && highWatermark.missingFrom(writer.log()) <= 0;
     waitMs = idle ? Math.min(2 * waitMs, settings.idleWaitMaxMs()) : settings.fetchMaxWaitMs();
     if (idle && !awaitsUpload && mayPark()) {
-      send(writer.log(), FetchRequest.PARKED_WAIT_MS, /* parked= */ true, step);
+      sendFetch(writer.log(), FetchRequest.PARKED_WAIT_MS, /* parked= */ true, step);
     } else {
       fetch(step);
     }
   }
 
   private boolean mayPark() {
-    return retries != null && catchUp == null && highWatermark.local() == writer.log().endOffset();
+    return retryPacer != null
+        && catchUpThrottle == null
+        && highWatermark.local() == writer.log().endOffset();
   }
 
   private boolean isParked() {
     return phase == Phase.FETCHING && lastFetch().isParked();
   }
 
-  /** Replaces a parked fetch with a new one, because the leader reports that it is waiting for this follower. */
+  /**
+   * Replaces a parked fetch with a new one, because the leader reports that it is waiting for this
+   * follower.
+   */
   void wakeUp(ReplicaStep step) {
     if (isParked()) {
       resetWait();
@@ -228,45 +252,57 @@ FetchRequest lastFetch() { if (lastFetch == null) { throw new IllegalStateExcept
    */
   void fetchAhead(ReplicaStep step) {
     LogState withInFlight = writer.withInFlight();
-    if (withInFlight != writer.log() && mayFetchAt(withInFlight, step.now()) <= step.now()) {
+    if (withInFlight != writer.log() && nextFetchNanos(withInFlight, step.now()) <= step.now()) {
       fetchingAhead = true;
-      send(withInFlight, 0, /* parked= */ false, step);
+      sendFetch(withInFlight, 0, /* parked= */ false, step);
     }
   }
 
-  /** Requests the leader's log offsets, and the offset at which this log's last epoch ends in the leader's log. */
-  void askForEpochOffsets(ReplicaStep step) {
-    pushed.reset();
+  /**
+   * Requests the leader's log offsets, and the offset at which this log's last epoch ends in the
+   * leader's log.
+   */
+  void requestEpochOffsets(ReplicaStep step) {
+    pushedRecords.reset();
     phase = Phase.FETCHING_EPOCH_OFFSETS;
     int epoch = Math.max(0, writer.log().lastEpoch());
-    ask(new OffsetsForLeaderEpochRequest(who.partition(), who.leaderEpoch(), epoch), 0, step);
+    sendRequest(
+        new OffsetsForLeaderEpochRequest(identity.partition(), identity.leaderEpoch(), epoch),
+        0,
+        step);
   }
 
-  /** Continues fetching without the IDs of the producers that wrote before this log's start, because the leader does not know them either. */
+  /**
+   * Continues fetching without the IDs of the producers that wrote before this log's start, because
+   * the leader does not know them either.
+   */
   void fetchWithoutProducers(ReplicaStep step) {
     leaderForgotProducers = true;
     fetch(step);
   }
 
-  /** Suspends fetching while the log's state is read from the object store, and returns the request ID for that read. The read always completes, so it needs no deadline. */
+  /**
+   * Suspends fetching while the log's state is read from the object store, and returns the request
+   * ID for that read. The read always completes, so it needs no deadline.
+   */
   long awaitTrailer() {
     releaseTurn();
-    pushed.reset();
+    pushedRecords.reset();
     phase = Phase.READING_TRAILER;
     fetchingAhead = false;
-    return request.send(NEVER);
+    return outstanding.beginAttempt(NEVER);
   }
 
   /** Marks the outstanding request as complete, so that it is not retried. */
-  void answered() {
-    request.end(NEVER);
+  void completeRequest() {
+    outstanding.complete(NEVER);
   }
 
   /** Resets the backoff, and charges the fetched bytes to the throttle. */
-  void succeeded(int bytes, long now) {
-    failingSince = Long.MAX_VALUE;
-    if (catchUp != null) {
-      catchUp.received(bytes, now);
+  void recordSuccess(int bytes, long now) {
+    failingSinceNanos = Long.MAX_VALUE;
+    if (catchUpThrottle != null) {
+      catchUpThrottle.recordFetch(bytes, now);
     }
   }
 
@@ -274,10 +310,12 @@ FetchRequest lastFetch() { if (lastFetch == null) { throw new IllegalStateExcept
   void awaitWrite() {
     phase = Phase.WRITING;
     fetchingAhead = false;
-    request.end(NEVER);
+    outstanding.complete(NEVER);
   }
 
-  /** Sends the next fetch after a log write, unless that fetch was already sent during the write. */
+  /**
+   * Sends the next fetch after a log write, unless that fetch was already sent during the write.
+   */
   void resumeAfterWrite(ReplicaStep step) {
     if (fetchingAhead) {
       phase = Phase.FETCHING;
@@ -287,10 +325,10 @@ FetchRequest lastFetch() { if (lastFetch == null) { throw new IllegalStateExcept
   }
 
   /** Stops fetching for the rest of this leader epoch. */
-  void fenced() {
+  void stopFetching() {
     releaseTurn();
     phase = Phase.FENCED;
-    request.end(NEVER);
+    outstanding.complete(NEVER);
   }
 
   /**
@@ -300,31 +338,33 @@ FetchRequest lastFetch() { if (lastFetch == null) { throw new IllegalStateExcept
   void backOff(long now) {
     releaseTurn();
     phase = Phase.BACKING_OFF;
-    failingSince = Math.min(failingSince, now);
-    long grown = retries == null ? 0 : Math.min((now - failingSince) / 2, LONGEST_PAUSE_NANOS);
-    request.end(now + Math.max(grown, MILLISECONDS.toNanos(settings.retryBackoffMs())));
-    retriesNext = true;
+    failingSinceNanos = Math.min(failingSinceNanos, now);
+    long backoffNanos =
+        retryPacer == null ? 0 : Math.min((now - failingSinceNanos) / 2, MAX_BACKOFF_NANOS);
+    outstanding.complete(
+        now + Math.max(backoffNanos, MILLISECONDS.toNanos(settings.retryBackoffMs())));
+    mustPaceNextRetry = true;
   }
 
   /** Lets another replica of this node catch up instead. */
   void releaseTurn() {
-    if (catchUp != null) {
-      catchUp.leave();
+    if (catchUpThrottle != null) {
+      catchUpThrottle.releaseTurn();
     }
   }
 
   long nextDeadline() {
-    return phase == Phase.WRITING ? NEVER : request.dueAt();
+    return phase == Phase.WRITING ? NEVER : outstanding.nextSendAt();
   }
 
   /** Sends the next request if a backoff has ended or the outstanding request has timed out. */
-  void timePassed(ReplicaStep step) {
+  void handleTimePassed(ReplicaStep step) {
     if (step.now() < nextDeadline()) {
       return;
     }
-    if (retriesNext && retries != null) {
-      retriesNext = false;
-      request.retryAt(retries.reserve(who.leader(), step.now()));
+    if (mustPaceNextRetry && retryPacer != null) {
+      mustPaceNextRetry = false;
+      outstanding.retryAt(retryPacer.reserve(identity.leader(), step.now()));
       if (step.now() < nextDeadline()) {
         return;
       }
@@ -336,65 +376,81 @@ FetchRequest lastFetch() { if (lastFetch == null) { throw new IllegalStateExcept
       releaseTurn();
     }
     if (phase == Phase.FETCHING_EPOCH_OFFSETS) {
-      askForEpochOffsets(step);
+      requestEpochOffsets(step);
     } else {
       attemptFetch(step);
     }
   }
 
-  /** Sends a fetch, unless the throttle postpones it or the follower must first request the producer IDs of deleted records. */
+  /**
+   * Sends a fetch, unless the throttle postpones it or the follower must first request the producer
+   * IDs of deleted records.
+   */
   private void attemptFetch(ReplicaStep step) {
     fetchingAhead = false;
     // Ask which producers wrote before this log's start. If this replica becomes the leader, it
     // must be able to tell a new producer from one whose batches were deleted.
     boolean lacksProducers =
-        catchUp != null && !leaderForgotProducers && !writer.log().producers().earlier().areKnown();
+        catchUpThrottle != null
+            && !leaderForgotProducers
+            && !writer.log().producers().earlier().areKnown();
     // A retry keeps its request ID, so it must be the same kind of request as the first attempt.
-boolean requestsProducers = request.isOpen() ? phase == Phase.FETCHING_PRODUCERS : lacksProducers;
-if (requestsProducers) {
+    boolean requestsProducers =
+        outstanding.isOpen() ? phase == Phase.FETCHING_PRODUCERS : lacksProducers;
+    if (requestsProducers) {
       phase = Phase.FETCHING_PRODUCERS;
-      ask(new FetchProducerIdsRequest(who.partition(), who.leaderEpoch()), 0, step);
+      sendRequest(
+          new FetchProducerIdsRequest(identity.partition(), identity.leaderEpoch()), 0, step);
       return;
     }
-    long opensAt = mayFetchAt(writer.log(), step.now());
-    throttled = opensAt > step.now();
+    long allowedAtNanos = nextFetchNanos(writer.log(), step.now());
+    throttled = allowedAtNanos > step.now();
     if (throttled) {
       // Stay in FETCHING while a retry is throttled, so that a late response to the first attempt
       // is still accepted.
-      phase = request.isOpen() ? Phase.FETCHING : Phase.BACKING_OFF;
-      request.retryAt(opensAt);
-      retriesNext = false;
+      phase = outstanding.isOpen() ? Phase.FETCHING : Phase.BACKING_OFF;
+      outstanding.retryAt(allowedAtNanos);
+      mustPaceNextRetry = false;
       return;
     }
     phase = Phase.FETCHING;
     // If pushed records were lost, fetch without a wait. The leader would otherwise hold the fetch,
     // because it assumes that those records are still in transit.
-    boolean isUrgent = fetchesOffsetsOnly() || pushed.areMissing(writer.log().endOffset());
-    send(writer.log(), isUrgent ? 0 : waitMs, /* parked= */ false, step);
+    boolean isUrgent =
+        fetchesOffsetsOnly() || pushedRecords.hasMissingRecords(writer.log().endOffset());
+    sendFetch(writer.log(), isUrgent ? 0 : waitMs, /* parked= */ false, step);
   }
 
-  /** Returns {@code now} if the throttle allows a fetch, or otherwise the time at which to try again. */
-  private long mayFetchAt(LogState withInFlight, long now) {
-    return catchUp == null ? now : catchUp.opensAt(highWatermark.missingFrom(withInFlight), now);
+  /**
+   * Returns {@code now} if the throttle allows a fetch, or otherwise the time at which to try
+   * again.
+   */
+  private long nextFetchNanos(LogState withInFlight, long now) {
+    return catchUpThrottle == null
+        ? now
+        : catchUpThrottle.nextFetchNanos(highWatermark.missingFrom(withInFlight), now);
   }
 
   private boolean fetchesOffsetsOnly() {
-    return catchUp != null && catchUp.fetchesOffsetsOnly();
+    return catchUpThrottle != null && catchUpThrottle.fetchesOffsetsOnly();
   }
 
-  /** Sends a fetch for the records that follow the given state of the log. The fetch acknowledges only the records that are durable. */
-  private void send(LogState withInFlight, int maxWaitMs, boolean parked, ReplicaStep step) {
+  /**
+   * Sends a fetch for the records that follow the given state of the log. The fetch acknowledges
+   * only the records that are durable.
+   */
+  private void sendFetch(LogState withInFlight, int maxWaitMs, boolean parked, ReplicaStep step) {
     throttled = false;
-    boolean hasWaitingConsumers = consumersWaitUntil - step.now() > 0;
+    boolean hasWaitingConsumers = consumersWaitUntilNanos - step.now() > 0;
     hasReportedConsumers = hasWaitingConsumers;
     // Waiting for more bytes would delay those consumers or the commands of an internal topic,
     // and a parked fetch would delay a small write for minutes.
-    int minBytes = parked || hasWaitingConsumers || takesPushes ? 1 : settings.fetchMinBytes();
+    int minBytes = parked || hasWaitingConsumers || acceptsPushes ? 1 : settings.fetchMinBytes();
     var follower =
         new Fetcher.Follower(
-            who.self(),
-            who.brokerEpoch(),
-            who.directoryId(),
+            identity.self(),
+            identity.brokerEpoch(),
+            identity.directoryId(),
             writer.log().endOffset(),
             writer.log().startOffset(),
             highWatermark.local(),
@@ -404,25 +460,25 @@ if (requestsProducers) {
     lastFetch =
         new FetchRequest(
             follower,
-            who.partition(),
-            who.leaderEpoch(),
+            identity.partition(),
+            identity.leaderEpoch(),
             withInFlight.endOffset(),
             withInFlight.lastEpoch(),
             maxWaitMs,
             minBytes,
             settings.fetchMaxBytes());
-    long id = ask(lastFetch, maxWaitMs, step);
-    if (takesPushes) {
-      pushed.fetchSent(id);
+    long requestId = sendRequest(lastFetch, maxWaitMs, step);
+    if (acceptsPushes) {
+      pushedRecords.recordFetchSent(requestId);
     }
   }
 
   /** Sends a request to the leader, starts its timeout, and returns its request ID. */
-  private long ask(ReplicaRequest<?> question, int maxWaitMs, ReplicaStep step) {
-    retriesNext = true;
-    long timeout = MILLISECONDS.toNanos(maxWaitMs + settings.requestTimeoutMs());
-    long id = request.send(step.now() + timeout);
-    step.add(new Send(id, who.leader(), question));
-    return id;
+  private long sendRequest(ReplicaRequest<?> request, int maxWaitMs, ReplicaStep step) {
+    mustPaceNextRetry = true;
+    long timeoutNanos = MILLISECONDS.toNanos(maxWaitMs + settings.requestTimeoutMs());
+    long requestId = outstanding.beginAttempt(step.now() + timeoutNanos);
+    step.add(new Send(requestId, identity.leader(), request));
+    return requestId;
   }
 }

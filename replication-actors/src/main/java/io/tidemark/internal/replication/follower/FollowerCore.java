@@ -1,7 +1,5 @@
 package io.tidemark.internal.replication.follower;
 
-import org.jspecify.annotations.Nullable;
-import io.tidemark.internal.replication.follower.DivergenceResolver.Resolution;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
@@ -16,10 +14,12 @@ import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.ReplicaEffect.Report;
 import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.ReplicaStep;
+import io.tidemark.internal.replication.follower.DivergenceResolver.Resolution;
 import io.tidemark.internal.replication.follower.FetchScheduler.Phase;
 import io.tidemark.internal.replication.throttle.ReplicationThrottle;
 import io.tidemark.internal.retry.RequestIdGenerator;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The follower's side of log replication during one leader epoch, for a partition or for the
@@ -36,38 +36,48 @@ import java.util.List;
  *
  * <p>Invariant: a fetch response is applied only to the log for which it was requested, without any
  * other append or truncation in between. Only the response to the one outstanding request counts,
- * and that response is held back until the follower's previous append is durable. The exception is Tidemark's internal topics, whose leaders also <em>push</em> records, that is, send them without waiting for a fetch. {@link PushedRecordBuffer} explains why that is safe.
+ * and that response is held back until the follower's previous append is durable. The exception is
+ * Tidemark's internal topics, whose leaders also <em>push</em> records, that is, send them without
+ * waiting for a fetch. {@link PushedRecordBuffer} explains why that is safe.
  */
 public final class FollowerCore {
-  private final FollowerIdentity who;
+  private final FollowerIdentity identity;
   private final LogWriter writer;
   private final FollowerHighWatermark highWatermark;
   private final FetchScheduler fetcher;
-  private final PushedRecordBuffer pushed;
-  private final LeaderCleanupTracker cleanup;
-  private final DivergenceResolver divergence;
+  private final PushedRecordBuffer pushedRecords;
+  private final LeaderCleanupTracker leaderCleanup;
+  private final DivergenceResolver divergenceResolver;
   private final FollowerInvariants invariants;
-  private long badBatches;
-  /** Why the log's state could not be read from the object store; null unless the last attempt failed. */
-  private @Nullable String trailerFailure;
-  private boolean cleans;
+  private long rejectedBatches;
 
-  /** A response that has arrived while the previous append is still in flight; null if there is none. */
-  private @Nullable FetchResponse fetchedAhead;
+  /**
+   * Why the log's state could not be read from the object store; null unless the last attempt
+   * failed.
+   */
+  private @Nullable String trailerFailure;
+
+  private boolean compacted;
+
+  /**
+   * A response that has arrived while the previous append is still in flight; null if there is
+   * none.
+   */
+  private @Nullable FetchResponse deferredResponse;
 
   public FollowerCore(
-      FollowerIdentity who,
+      FollowerIdentity identity,
       ReplicaSettings settings,
       LogWriter writer,
       long initialHighWatermark,
-      RequestIdGenerator ids) {
-    this.who = who;
+      RequestIdGenerator requestIds) {
+    this.identity = identity;
     this.writer = writer;
     this.highWatermark = new FollowerHighWatermark(initialHighWatermark);
-    this.fetcher = new FetchScheduler(who, settings, writer, highWatermark, ids);
-    this.pushed = fetcher.pushed();
-    this.cleanup = new LeaderCleanupTracker(who);
-    this.divergence = new DivergenceResolver(who, writer, highWatermark);
+    this.fetcher = new FetchScheduler(identity, settings, writer, highWatermark, requestIds);
+    this.pushedRecords = fetcher.pushedRecords();
+    this.leaderCleanup = new LeaderCleanupTracker(identity);
+    this.divergenceResolver = new DivergenceResolver(identity, writer, highWatermark);
     this.invariants = new FollowerInvariants(initialHighWatermark);
   }
 
@@ -78,199 +88,236 @@ public final class FollowerCore {
     fetcher.start(step);
   }
 
-  /** Handles a fetch response from the leader. The response to the outstanding fetch is applied as soon as the previous append is durable. Any other response is ignored, unless it has pushed records that may continue the log. */
-  public void fetchAnswered(long answeredId, FetchResponse response, ReplicaStep step) {
+  /**
+   * Handles a fetch response from the leader. The response to the outstanding fetch is applied as
+   * soon as the previous append is durable. Any other response is ignored, unless it has pushed
+   * records that may continue the log.
+   */
+  public void handleFetchResponse(long requestId, FetchResponse response, ReplicaStep step) {
     invariants.observe(response);
     Phase phase = fetcher.phase();
     if (phase != Phase.FETCHING && phase != Phase.WRITING) {
       return;
     }
-    List<RecordBatch> batches = pushed.received(answeredId, response, writer.log());
+    List<RecordBatch> pushedBatches =
+        pushedRecords.inspectResponse(requestId, response, writer.log());
     // A push carries the ID of the fetch, and may overtake the actual response to that fetch.
-boolean skips =
-        batches != null
-            && !batches.isEmpty()
-            && batches.get(0).baseOffset() > fetcher.lastFetch().fetchOffset();
-    boolean isAwaited = fetcher.awaits(answeredId) && fetchedAhead == null && !skips;
+    boolean leavesGap =
+        pushedBatches != null
+            && !pushedBatches.isEmpty()
+            && pushedBatches.get(0).baseOffset() > fetcher.lastFetch().fetchOffset();
+    boolean isAwaited = fetcher.awaits(requestId) && deferredResponse == null && !leavesGap;
     if (isAwaited && phase == Phase.FETCHING) {
-      handle(response, step);
+      applyResponse(response, step);
     } else if (isAwaited) {
       // The previous append is not durable yet.
-fetchedAhead = response;
-    } else if (batches != null) {
+      deferredResponse = response;
+    } else if (pushedBatches != null) {
       // Buffer the pushed records until the log has reached their offset.
-pushed.keep(response, batches);
-      highWatermark.setLeader(Math.max(highWatermark.leader(), pushed.highWatermark()));
+      pushedRecords.add(response, pushedBatches);
+      highWatermark.setLeader(Math.max(highWatermark.leader(), pushedRecords.highWatermark()));
       highWatermark.followLeader(writer.log());
-      takePushed(step);
+      applyPushedRecords(step);
     }
   }
 
-  /** Acts on the awaited fetch response, which contains an error, a divergence, or the records that continue the log. */
-  private void handle(FetchResponse response, ReplicaStep step) {
-    fetcher.answered();
-    String problem = FollowerLogRules.problemOfOffsets(response);
+  /**
+   * Acts on the awaited fetch response, which contains an error, a divergence, or the records that
+   * continue the log.
+   */
+  private void applyResponse(FetchResponse response, ReplicaStep step) {
+    fetcher.completeRequest();
+    String problem = FollowerLogRules.findInvalidOffset(response);
     FetchResponse.Diverging diverging = response.diverging();
     if (response.error() == ErrorCode.OFFSET_OUT_OF_RANGE) {
       // The leader's offsets will show whether this log is too far behind, or has diverged.
-fetcher.askForEpochOffsets(step);
+      fetcher.requestEpochOffsets(step);
     } else if (response.error() != ErrorCode.NONE) {
-      failed(response.error(), step);
+      handleError(response.error(), step);
     } else if (problem != null) {
-      refuse(problem, step);
+      rejectResponse(problem, step);
     } else if (diverging != null) {
       // The response's high watermark is ignored, because it refers to a different log.
-handleDivergence(diverging, response.logStartOffset(), step);
+      handleDivergence(diverging, response.logStartOffset(), step);
     } else {
-      accept(response, step);
+      acceptRecords(response, step);
     }
   }
 
-  /** Notes the leader's high watermark and appends the response's records, unless the follower must first remove old records as its leader has done. */
-  private void accept(FetchResponse response, ReplicaStep step) {
+  /**
+   * Notes the leader's high watermark and appends the response's records, unless the follower must
+   * first remove old records as its leader has done.
+   */
+  private void acceptRecords(FetchResponse response, ReplicaStep step) {
     LogState log = writer.log();
-    highWatermark.setLeader(Math.max(response.highWatermark(), pushed.highWatermark()));
-    cleanup.update(response);
-    if (cleanup.needsTrailer(log)) {
+    highWatermark.setLeader(Math.max(response.highWatermark(), pushedRecords.highWatermark()));
+    leaderCleanup.update(response);
+    if (leaderCleanup.needsTrailer(log)) {
       // The next records are only in the object store, so the follower skips them (KIP-405).
-step.add(cleanup.readTrailer(fetcher.awaitTrailer()));
+      step.add(leaderCleanup.readTrailer(fetcher.awaitTrailer()));
       return;
     }
     trailerFailure = null;
-    fetcher.succeeded(response.records().remaining(), step.now());
-    LogEvent deletion = deletionBefore(response, log, step);
+    fetcher.recordSuccess(response.records().remaining(), step.now());
+    LogEvent deletion = deletionBeforeAppend(response, log, step);
     if (deletion != null) {
       // The response's records are fetched again when the deletion is durable.
       write(deletion, step);
     } else {
-      append(FollowerLogRules.check(log, response.records(), who.leaderEpoch()), step);
+      append(
+          FollowerLogRules.validateBatches(log, response.records(), identity.leaderEpoch()), step);
     }
   }
 
   /** Appends the batches up to the first invalid one, or fetches again if there are none. */
-  private void append(FollowerLogRules.ValidatedBatches checked, ReplicaStep step) {
-    if (checked.problem() != null) {
-      badBatches++;
-      warn("rejected records from broker %s in epoch %s: %s", checked.problem(), step);
+  private void append(FollowerLogRules.ValidatedBatches validated, ReplicaStep step) {
+    if (validated.problem() != null) {
+      rejectedBatches++;
+      warn("rejected records from broker %s in epoch %s: %s", validated.problem(), step);
     }
-    List<RecordBatch> batches = checked.good().list();
+    List<RecordBatch> batches = validated.valid().list();
     if (!batches.isEmpty()) {
       fetcher.resetWait();
-      long end = batches.get(batches.size() - 1).nextOffset();
+      long newEndOffset = batches.get(batches.size() - 1).nextOffset();
       // The append also stores the high watermark: the leader's, as far as this log will reach.
-long committed = Math.max(writer.log().startOffset(), Math.min(highWatermark.leader(), end));
-      write(new BatchesAppended(checked.good(), committed), step);
-      if (checked.problem() == null && end < highWatermark.leader()) {
+      long newHighWatermark =
+          Math.max(writer.log().startOffset(), Math.min(highWatermark.leader(), newEndOffset));
+      write(new BatchesAppended(validated.valid(), newHighWatermark), step);
+      if (validated.problem() == null && newEndOffset < highWatermark.leader()) {
         // The follower is catching up, so it lets the network and the disk work in parallel.
-fetcher.fetchAhead(step);
+        fetcher.fetchAhead(step);
       }
-    } else if (checked.problem() != null) {
+    } else if (validated.problem() != null) {
       fetcher.backOff(step.now());
     } else {
       boolean progressed = highWatermark.followLeader(writer.log());
-      boolean awaitsUpload = cleans && archived().offset() < highWatermark.local();
+      boolean awaitsUpload = compacted && archived().offset() < highWatermark.local();
       fetcher.fetchAfterEmptyResponse(progressed, awaitsUpload, step);
     }
   }
 
-  /** Writes an event to the log, and suspends fetching until {@link #persisted} is called. */
+  /** Writes an event to the log, and suspends fetching until {@link #handlePersisted} is called. */
   private void write(LogEvent event, ReplicaStep step) {
     if (event instanceof LogTruncated || event instanceof LogRestarted) {
       // Records that were pushed earlier need not continue the truncated log.
-pushed.reset();
+      pushedRecords.reset();
     }
     fetcher.awaitWrite();
     writer.write(event, step);
   }
 
-  /** Continues after a write has become durable. The high watermark may now cover the new records, and the next fetch acknowledges them. */
-  public void persisted(ReplicaStep step) {
+  /**
+   * Continues after a write has become durable. The high watermark may now cover the new records,
+   * and the next fetch acknowledges them.
+   */
+  public void handlePersisted(ReplicaStep step) {
     boolean writing = fetcher.phase() == Phase.WRITING;
     if (writing && writer.isBusy()) {
       // This was another write, such as compaction's. The follower's own write may be about to
-// discard records that the leader lacks, which must not count as committed in the meantime.
+      // discard records that the leader lacks, which must not count as committed in the meantime.
       highWatermark.keepWithin(writer.log());
       return;
     }
     highWatermark.followLeader(writer.log());
     if (writing) {
-      FetchResponse response = fetchedAhead;
-      fetchedAhead = null;
+      FetchResponse response = deferredResponse;
+      deferredResponse = null;
       fetcher.resumeAfterWrite(step);
       if (response != null) {
-        handle(response, step);
+        applyResponse(response, step);
       }
-      takePushed(step);
+      applyPushedRecords(step);
     }
   }
 
   // Truncating a log that has diverged from the leader's
 
-  /** Discards the records that the leader does not have, after the leader has reported where the last common epoch ends. */
-private void handleDivergence(FetchResponse.Diverging diverging, long leaderStartOffset, ReplicaStep step) {
-Resolution decision = divergence.diverged(diverging.epoch(), diverging.endOffset(), leaderStartOffset, step);
-TruncationInvariants.checkDivergence(writer.log(), highWatermark(), diverging, leaderStartOffset, decision);
-truncate(decision, step); }
+  /**
+   * Discards the records that the leader does not have, after the leader has reported where the
+   * last common epoch ends.
+   */
+  private void handleDivergence(
+      FetchResponse.Diverging diverging, long leaderStartOffset, ReplicaStep step) {
+    Resolution resolution =
+        divergenceResolver.resolveDivergence(
+            diverging.epoch(), diverging.endOffset(), leaderStartOffset, step);
+    TruncationInvariants.checkDivergence(
+        writer.log(), highWatermark(), diverging, leaderStartOffset, resolution);
+    applyResolution(resolution, step);
+  }
 
-  /** Compares the log with the leader's offsets after a fetch was out of range, and truncates or empties it if necessary. */
-  public void offsetsForLeaderEpochAnswered(
-      long answeredId, OffsetsForLeaderEpochResponse response, ReplicaStep step) {
-    if (!awaits(answeredId) || fetcher.phase() != Phase.FETCHING_EPOCH_OFFSETS) {
+  /**
+   * Compares the log with the leader's offsets after a fetch was out of range, and truncates or
+   * empties it if necessary.
+   */
+  public void handleOffsetsForLeaderEpochResponse(
+      long requestId, OffsetsForLeaderEpochResponse response, ReplicaStep step) {
+    if (!awaits(requestId) || fetcher.phase() != Phase.FETCHING_EPOCH_OFFSETS) {
       return;
     }
     if (response.error() != ErrorCode.NONE) {
-      failed(response.error(), step);
+      handleError(response.error(), step);
     } else if (response.logStartOffset() > response.logEndOffset()) {
-      refuse("a log start offset above the log end offset", step);
+      rejectResponse("a log start offset above the log end offset", step);
     } else {
-      Resolution decision = divergence.outOfRange(response, step);
-      TruncationInvariants.checkOutOfRange(writer.log(), response, decision);
-      truncate(decision, step);
+      Resolution resolution = divergenceResolver.resolveOutOfRange(response, step);
+      TruncationInvariants.checkOutOfRange(writer.log(), response, resolution);
+      applyResolution(resolution, step);
     }
   }
 
   /** Carries out the decision about a log that does not match the leader's. */
-private void truncate(Resolution resolution, ReplicaStep step) {
-if (resolution instanceof Resolution.Discard discard) { write(discard.truncation(), step);
-} else if (resolution instanceof Resolution.LeaderLacksCommittedRecords) { fetcher.fenced();
-} else if (resolution instanceof Resolution.FetchAgain) { fetcher.backOff(step.now());
-} else { throw new IllegalArgumentException("unknown resolution " + resolution); }
+  private void applyResolution(Resolution resolution, ReplicaStep step) {
+    if (resolution instanceof Resolution.Discard discard) {
+      write(discard.truncation(), step);
+    } else if (resolution instanceof Resolution.LeaderLacksCommittedRecords) {
+      fetcher.stopFetching();
+    } else if (resolution instanceof Resolution.FetchAgain) {
+      fetcher.backOff(step.now());
+    } else {
+      throw new IllegalArgumentException("unknown resolution " + resolution);
+    }
   }
 
   /** Forbids truncating records that were committed in this epoch or a later one. */
   public void keepCommittedSince(int lastUncleanEpoch) {
-    divergence.keepCommittedSince(lastUncleanEpoch);
+    divergenceResolver.keepCommittedSince(lastUncleanEpoch);
   }
 
   /** Returns whether the follower has stopped, because the leader lacks committed records. */
   public boolean isAheadOfLeader() {
-    return divergence.isAheadOfLeader();
+    return divergenceResolver.isAheadOfLeader();
   }
 
   // Errors and timeouts
 
-  /** Retries after an error, unless the error shows that this leader epoch is over. The follower then waits for new metadata. */
-  private void failed(ErrorCode error, ReplicaStep step) {
+  /**
+   * Retries after an error, unless the error shows that this leader epoch is over. The follower
+   * then waits for new metadata.
+   */
+  private void handleError(ErrorCode error, ReplicaStep step) {
     if (error == ErrorCode.FENCED_LEADER_EPOCH) {
-      fetcher.fenced();
+      fetcher.stopFetching();
     } else {
       fetcher.backOff(step.now());
     }
   }
 
-  /** Warns of a response whose offsets no leader's log can have, and fetches again after a backoff. */
-  private void refuse(String problem, ReplicaStep step) {
+  /**
+   * Warns of a response whose offsets no leader's log can have, and fetches again after a backoff.
+   */
+  private void rejectResponse(String problem, ReplicaStep step) {
     warn("ignored an invalid answer from broker %s in epoch %s: %s; asking again", problem, step);
     fetcher.backOff(step.now());
   }
 
   private void warn(String format, String problem, ReplicaStep step) {
-    step.add(Report.warning(format.formatted(who.leader(), who.leaderEpoch(), problem)));
+    step.add(Report.warning(format.formatted(identity.leader(), identity.leaderEpoch(), problem)));
   }
 
   /** Ends a pause, or repeats a request that has timed out. */
-  public void timePassed(ReplicaStep step) {
-    fetcher.timePassed(step);
+  public void handleTimePassed(ReplicaStep step) {
+    fetcher.handleTimePassed(step);
   }
 
   public long nextDeadline() {
@@ -287,30 +334,34 @@ if (resolution instanceof Resolution.Discard discard) { write(discard.truncation
 
   // Following a leader that has removed old records
 
-  /** Returns the event that follows the leader's compaction, retention or tiering, and must be written before the next append. Returns null if there is nothing to delete. */
-  private @Nullable LogEvent deletionBefore(FetchResponse response, LogState log, ReplicaStep step) {
-    LogEvent restart = cleanup.followCompaction(log, response.cleaned(), step);
+  /**
+   * Returns the event that follows the leader's compaction, retention or tiering, and must be
+   * written before the next append. Returns null if there is nothing to delete.
+   */
+  private @Nullable LogEvent deletionBeforeAppend(
+      FetchResponse response, LogState log, ReplicaStep step) {
+    LogEvent restart = leaderCleanup.followCompaction(log, response.cleaned(), step);
     if (restart != null) {
       return restart;
     }
-    LogEvent newStart = cleanup.followLogStart(log, highWatermark.local());
+    LogEvent newStart = leaderCleanup.followLogStart(log, highWatermark.local());
     if (newStart != null) {
       fetcher.resetWait();
       return newStart;
     }
-    return cleanup.followLocalStart(log);
+    return leaderCleanup.followLocalStart(log);
   }
 
   /**
    * Stores the IDs of the producers that wrote before this log's start, if the leader knows them.
    */
-  public void producerIdsAnswered(
-      long answeredId, FetchProducerIdsResponse response, ReplicaStep step) {
-    if (!awaits(answeredId) || fetcher.phase() != Phase.FETCHING_PRODUCERS) {
+  public void handleProducerIdsResponse(
+      long requestId, FetchProducerIdsResponse response, ReplicaStep step) {
+    if (!awaits(requestId) || fetcher.phase() != Phase.FETCHING_PRODUCERS) {
       return;
     }
     if (response.error() != ErrorCode.NONE) {
-      failed(response.error(), step);
+      handleError(response.error(), step);
     } else if (response.producers().areKnown()) {
       write(new LogEvent.ProducersLearned(response.producers()), step);
     } else {
@@ -324,8 +375,9 @@ if (resolution instanceof Resolution.Discard discard) { write(discard.truncation
    *
    * @param event the log event that makes the replacement; null if the read has failed
    */
-  public void trailerRead(long answeredId, @Nullable LogEvent event, @Nullable String failure, ReplicaStep step) {
-    if (!awaits(answeredId) || fetcher.phase() != Phase.READING_TRAILER) {
+  public void handleTrailerRead(
+      long requestId, @Nullable LogEvent event, @Nullable String failure, ReplicaStep step) {
+    if (!awaits(requestId) || fetcher.phase() != Phase.READING_TRAILER) {
       return;
     }
     if (event != null) {
@@ -345,14 +397,15 @@ if (resolution instanceof Resolution.Discard discard) { write(discard.truncation
    * Handles buffered pushed records as if they were the response to the outstanding fetch, or
    * fetches again if a push was lost.
    */
-  private void takePushed(ReplicaStep step) {
+  private void applyPushedRecords(ReplicaStep step) {
     if (fetcher.phase() != Phase.FETCHING) {
       return;
     }
-    FetchResponse next = pushed.take(writer.log().endOffset());
+    FetchResponse next = pushedRecords.drain(writer.log().endOffset());
     if (next != null) {
-      handle(next, step);
-    } else if (pushed.areMissing(writer.log().endOffset()) && fetcher.lastFetch().maxWaitMs() > 0) {
+      applyResponse(next, step);
+    } else if (pushedRecords.hasMissingRecords(writer.log().endOffset())
+        && fetcher.lastFetch().maxWaitMs() > 0) {
       fetcher.fetch(step);
     }
   }
@@ -360,13 +413,13 @@ if (resolution instanceof Resolution.Discard discard) { write(discard.truncation
   /**
    * Sets whether this follower accepts records that the leader sends without waiting for a fetch.
    */
-  public void setTakesPushes(boolean takes) {
-    fetcher.setTakesPushes(takes);
+  public void setAcceptsPushes(boolean accepts) {
+    fetcher.setAcceptsPushes(accepts);
   }
 
   /** Asks the leader for prompt updates of the high watermark until the given time. */
-  public void consumersWaitUntil(long until, ReplicaStep step) {
-    fetcher.consumersWaitUntil(until, step);
+  public void expectConsumersUntil(long untilNanos, ReplicaStep step) {
+    fetcher.expectConsumersUntil(untilNanos, step);
   }
 
   /**
@@ -374,8 +427,8 @@ if (resolution instanceof Resolution.Discard discard) { write(discard.truncation
    * then avoids minutes-long fetches until it has heard of the upload. A lost response would
    * otherwise delay compaction.
    */
-  public void setCleans(boolean isCompacted) {
-    cleans = isCompacted;
+  public void setCompacted(boolean isCompacted) {
+    compacted = isCompacted;
   }
 
   /** Sets whether this replica is in sync. An in-sync replica is not throttled. */
@@ -383,15 +436,18 @@ if (resolution instanceof Resolution.Discard discard) { write(discard.truncation
     fetcher.setInSync(inSync, throttle, now);
   }
 
-  /** Gives up this replica's turn to catch up. Only a few lagging replicas of a node fetch at a time, so another replica may be waiting for that turn. */
-  public void end() {
+  /**
+   * Gives up this replica's turn to catch up. Only a few lagging replicas of a node fetch at a
+   * time, so another replica may be waiting for that turn.
+   */
+  public void releaseTurn() {
     fetcher.releaseTurn();
   }
 
   // The follower's state
 
-  public FollowerIdentity following() {
-    return who;
+  public FollowerIdentity identity() {
+    return identity;
   }
 
   public long highWatermark() {
@@ -400,30 +456,30 @@ if (resolution instanceof Resolution.Discard discard) { write(discard.truncation
 
   /** Returns how far the log is in the object store, according to the leader's last response. */
   public FetchResponse.Archived archived() {
-    return cleanup.archived();
+    return leaderCleanup.archived();
   }
 
   /**
-   * Returns why this follower could not read the log's state from the object store, or null if the read
-   * succeeded or was not needed.
+   * Returns why this follower could not read the log's state from the object store, or null if the
+   * read succeeded or was not needed.
    */
   public @Nullable String trailerFailure() {
     return trailerFailure;
   }
 
   /** Returns how many fetched batches were rejected as corrupt or misplaced. */
-  public long badBatches() {
-    return badBatches;
+  public long rejectedBatches() {
+    return rejectedBatches;
   }
 
   /** Returns whether the request is outstanding, even if its response must wait for the disk. */
-  public boolean awaits(long answeredId) {
-    return fetcher.awaits(answeredId);
+  public boolean awaits(long requestId) {
+    return fetcher.awaits(requestId);
   }
 
   /** Returns whether the request is outstanding, and its response would be applied at once. */
-  public boolean isAnswerTo(long answeredId) {
-    return awaits(answeredId) && fetcher.phase() != Phase.WRITING;
+  public boolean isReadyForResponse(long requestId) {
+    return awaits(requestId) && fetcher.phase() != Phase.WRITING;
   }
 
   /** Checks this follower's state and effects. Call this at the end of each step. */

@@ -1,8 +1,8 @@
 package io.tidemark.internal.replication.follower;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.PartitionId;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Identifies a follower, its leader and their leader epoch, for the requests that the follower

@@ -19,24 +19,26 @@ import java.util.List;
  */
 final class FollowerInvariants {
   /** The highest offset below which this follower has reason to consider all records committed. */
-  private long committed;
+  private long committedOffset;
 
   FollowerInvariants(long initialHighWatermark) {
-    committed = initialHighWatermark;
+    committedOffset = initialHighWatermark;
   }
 
   /** Remembers the high watermark that the leader has announced in this response. */
   void observe(FetchResponse response) {
     // The high watermark of a diverging response refers to other records than the follower has.
     if (response.error() == ErrorCode.NONE && response.diverging() == null) {
-      committed = Math.max(committed, response.highWatermark());
+      committedOffset = Math.max(committedOffset, response.highWatermark());
     }
   }
 
-  /** Checks the follower's high watermark, and the fetches and appends that it has just decided on. */
+  /**
+   * Checks the follower's high watermark, and the fetches and appends that it has just decided on.
+   */
   void checkStep(long highWatermark, LogState log, List<ReplicaEffect> effects) {
     // A leader deletes only committed records, and the follower may have restarted after them.
-    committed = Math.max(committed, log.localStartOffset());
+    committedOffset = Math.max(committedOffset, log.localStartOffset());
     checkCommitted(highWatermark);
     COMMITTED_RECORDS_ARE_DURABLE.check(
         highWatermark <= log.endOffset(),
@@ -67,9 +69,9 @@ final class FollowerInvariants {
   /** Checks that a high watermark does not exceed what the leader has announced. */
   private void checkCommitted(long highWatermark) {
     FOLLOWER_COMMITS_ONLY_AFTER_ITS_LEADER.check(
-        highWatermark <= committed,
+        highWatermark <= committedOffset,
         "high watermark %s, but the leader has announced only %s",
         highWatermark,
-        committed);
+        committedOffset);
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.replication.follower;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
@@ -12,6 +11,7 @@ import io.tidemark.internal.record.RecordBatch;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The stateless checks with which a follower keeps a corrupt fetch response out of its log: batches
@@ -30,18 +30,18 @@ public final class FollowerLogRules {
    * @param leaderEpoch the highest epoch in the leader's log that is not above the requested one
    * @param leaderEnd end of that epoch in the leader's log
    */
-  static long cutAt(LogState log, long highWatermark, int leaderEpoch, long leaderEnd) {
+  static long truncationOffset(LogState log, long highWatermark, int leaderEpoch, long leaderEnd) {
     if (log.epochs().isEmpty()) {
       return highWatermark;
     }
-    OffsetsForLeaderEpoch own = log.endOffsetFor(leaderEpoch);
-    if (!own.isDefined()) {
+    OffsetsForLeaderEpoch localEpochEnd = log.endOffsetFor(leaderEpoch);
+    if (!localEpochEnd.isDefined()) {
       return clamp(log, leaderEnd);
     }
-    if (own.epoch() != leaderEpoch) {
-      return clamp(log, own.endOffset());
+    if (localEpochEnd.epoch() != leaderEpoch) {
+      return clamp(log, localEpochEnd.endOffset());
     }
-    return clamp(log, Math.min(own.endOffset(), leaderEnd));
+    return clamp(log, Math.min(localEpochEnd.endOffset(), leaderEnd));
   }
 
   /**
@@ -51,10 +51,15 @@ public final class FollowerLogRules {
    * could acknowledge the retry of a lost batch, or wait for a transaction marker that it has
    * missed.
    */
-  static LogEvent startAt(LogState log, long start, long highWatermark, int leaderEpoch) {
-    boolean uncompared =
-        start == log.endOffset() && highWatermark < start && log.lastEpoch() < leaderEpoch;
-    return uncompared ? new LogEvent.LogRestarted(start) : new LogEvent.LogStartAdvanced(start);
+  static LogEvent deletionBelow(
+      LogState log, long startOffset, long highWatermark, int leaderEpoch) {
+    boolean cannotBeVerified =
+        startOffset == log.endOffset()
+            && highWatermark < startOffset
+            && log.lastEpoch() < leaderEpoch;
+    return cannotBeVerified
+        ? new LogEvent.LogRestarted(startOffset)
+        : new LogEvent.LogStartAdvanced(startOffset);
   }
 
   /** Limits the offset to the range from the log start offset to the log end offset. */
@@ -65,16 +70,16 @@ public final class FollowerLogRules {
   /**
    * The result of validating the batches of a fetch response.
    *
-   * @param good the batches that may be appended
+   * @param valid the batches that may be appended
    * @param problem why the next batch is invalid; null when all are valid
    */
-  public record ValidatedBatches(ParsedBatches good, @Nullable String problem) {}
+  public record ValidatedBatches(ParsedBatches valid, @Nullable String problem) {}
 
   /**
    * Describes an offset in a successful response that no leader's log can have, or returns null.
    * Following such an offset would delete records that the follower must keep.
    */
-  static @Nullable String problemOfOffsets(FetchResponse response) {
+  static @Nullable String findInvalidOffset(FetchResponse response) {
     if (response.error() != ErrorCode.NONE) {
       return null;
     }
@@ -91,34 +96,36 @@ public final class FollowerLogRules {
   }
 
   /** Returns the batches that continue the log, up to the first invalid one. */
-  public static ValidatedBatches check(LogState log, ByteBuffer records, int ownEpoch) {
-    ByteBuffer rest = records.duplicate();
-    long expected = log.endOffset();
-    boolean empty = log.isEmpty();
-    int good = rest.position();
+  public static ValidatedBatches validateBatches(
+      LogState log, ByteBuffer records, int leaderEpoch) {
+    ByteBuffer buffer = records.duplicate();
+    long expectedOffset = log.endOffset();
+    boolean isLogEmpty = log.isEmpty();
+    int position = buffer.position();
     int epoch = log.lastEpoch();
     String problem = null;
     List<RecordBatch> batches = new ArrayList<>();
-    while (problem == null && good < rest.limit()) {
+    while (problem == null && position < buffer.limit()) {
       try {
-        RecordBatch batch = RecordBatch.at(rest, good);
-        problem = problemOf(batch, log, expected, empty, ownEpoch);
+        RecordBatch batch = RecordBatch.at(buffer, position);
+        problem = findBatchProblem(batch, log, expectedOffset, isLogEmpty, leaderEpoch);
         if (problem == null && batch.leaderEpoch() < epoch) {
           problem =
               "batch with epoch " + batch.leaderEpoch() + " after a batch with epoch " + epoch;
         }
         if (problem == null) {
           epoch = batch.leaderEpoch();
-          expected = batch.nextOffset();
-          empty = false;
+          expectedOffset = batch.nextOffset();
+          isLogEmpty = false;
           batches.add(batch);
-          good += batch.sizeInBytes();
+          position += batch.sizeInBytes();
         }
       } catch (CorruptRecordException e) {
         problem = e.getMessage();
       }
     }
-    return new ValidatedBatches(new ParsedBatches(rest.limit(good).slice(), batches), problem);
+    return new ValidatedBatches(
+        new ParsedBatches(buffer.limit(position).slice(), batches), problem);
   }
 
   /**
@@ -126,20 +133,22 @@ public final class FollowerLogRules {
    *
    * @throws CorruptRecordException when the batch itself is damaged
    */
-  private static @Nullable String problemOf(
-      RecordBatch batch, LogState log, long expected, boolean empty, int ownEpoch) {
+  private static @Nullable String findBatchProblem(
+      RecordBatch batch, LogState log, long expectedOffset, boolean isLogEmpty, int leaderEpoch) {
     // The log start offset may lie inside a batch, which the leader sends as a whole.
-boolean holdsStart =
-        empty && batch.baseOffset() <= log.startOffset() && log.startOffset() <= batch.lastOffset();
-    if (batch.baseOffset() != expected && !holdsStart) {
-      return "batch at offset " + batch.baseOffset() + " where " + expected + " is expected";
+    boolean containsLogStart =
+        isLogEmpty
+            && batch.baseOffset() <= log.startOffset()
+            && log.startOffset() <= batch.lastOffset();
+    if (batch.baseOffset() != expectedOffset && !containsLogStart) {
+      return "batch at offset " + batch.baseOffset() + " where " + expectedOffset + " is expected";
     }
-    if (batch.leaderEpoch() > ownEpoch) {
-      return "batch with epoch " + batch.leaderEpoch() + " from a leader with epoch " + ownEpoch;
+    if (batch.leaderEpoch() > leaderEpoch) {
+      return "batch with epoch " + batch.leaderEpoch() + " from a leader with epoch " + leaderEpoch;
     }
     // Only compaction leaves gaps between the offsets within a batch.
-if (batch.recordCount() != batch.lastOffsetDelta() + 1
-        && batch.nextOffset() > log.cleaning().highWatermark()) {
+    if (batch.recordCount() != batch.lastOffsetDelta() + 1
+        && batch.nextOffset() > log.compaction().highWatermark()) {
       return "batch at offset " + batch.baseOffset() + " has a gap";
     }
     batch.validate();

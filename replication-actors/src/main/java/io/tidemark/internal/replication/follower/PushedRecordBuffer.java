@@ -1,6 +1,5 @@
 package io.tidemark.internal.replication.follower;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.replica.FetchResponse;
@@ -9,6 +8,7 @@ import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Buffers records that a leader has pushed to a follower, until the follower has finished its
@@ -33,8 +33,10 @@ final class PushedRecordBuffer {
 
   /** The request ID of the oldest fetch whose responses may be treated as pushes. */
   private long firstFetchId = NO_FETCH;
+
   /** An offset up to which the leader is known to have sent records. */
-  private long seenEnd;
+  private long sentEndOffset;
+
   private long highWatermark;
 
   PushedRecordBuffer(int leaderEpoch, int maxBytes) {
@@ -42,9 +44,12 @@ final class PushedRecordBuffer {
     this.maxBytes = maxBytes;
   }
 
-  /** Accepts pushed records from now on as responses to the fetch with this ID, and to later fetches. */
-  void fetchSent(long id) {
-    firstFetchId = Math.min(firstFetchId, id);
+  /**
+   * Accepts pushed records from now on as responses to the fetch with this ID, and to later
+   * fetches.
+   */
+  void recordFetchSent(long requestId) {
+    firstFetchId = Math.min(firstFetchId, requestId);
   }
 
   /**
@@ -53,7 +58,7 @@ final class PushedRecordBuffer {
    */
   void reset() {
     firstFetchId = NO_FETCH;
-    seenEnd = 0;
+    sentEndOffset = 0;
     highWatermark = 0;
     clear();
   }
@@ -63,18 +68,19 @@ final class PushedRecordBuffer {
    *
    * @return the response's batches; null if it may not be treated as a push
    */
-  @Nullable List<RecordBatch> received(long id, FetchResponse response, LogState log) {
-    if (id < firstFetchId
+  @Nullable List<RecordBatch> inspectResponse(
+      long requestId, FetchResponse response, LogState log) {
+    if (requestId < firstFetchId
         || response.error() != ErrorCode.NONE
         || response.diverging() != null
         || log.lastEpoch() != leaderEpoch
-        || log.isHalfCopied()
+        || log.isPartiallyCopied()
         || log.endOffset() < response.cleaned().highWatermark()) {
       return null;
     }
     try {
-      List<RecordBatch> received = RecordBatches.list(response.records());
-      received.forEach(it -> seenEnd = Math.max(seenEnd, it.baseOffset() + 1));
+      List<RecordBatch> received = RecordBatches.parse(response.records());
+      received.forEach(it -> sentEndOffset = Math.max(sentEndOffset, it.baseOffset() + 1));
       highWatermark = Math.max(highWatermark, response.highWatermark());
       return received;
     } catch (CorruptRecordException e) {
@@ -83,8 +89,11 @@ final class PushedRecordBuffer {
     }
   }
 
-  /** Buffers the batches of a response. If the buffer is full, they are dropped, and the follower fetches them again later. */
-  void keep(FetchResponse response, List<RecordBatch> received) {
+  /**
+   * Buffers the batches of a response. If the buffer is full, they are dropped, and the follower
+   * fetches them again later.
+   */
+  void add(FetchResponse response, List<RecordBatch> received) {
     if (!received.isEmpty() && (bytes == 0 || bytes + response.sizeInBytes() <= maxBytes)) {
       lastResponse = response;
       batches.addAll(received);
@@ -96,19 +105,20 @@ final class PushedRecordBuffer {
    * Empties the buffer, and returns the batches that continue the log as a single response, or null
    * if no batch continues the log.
    */
-  @Nullable FetchResponse take(long endOffset) { if (lastResponse == null) {
+  @Nullable FetchResponse drain(long endOffset) {
+    if (lastResponse == null) {
       return null;
     }
-    List<RecordBatch> next = new ArrayList<>(batches.size());
-    long expected = endOffset;
+    List<RecordBatch> continuation = new ArrayList<>(batches.size());
+    long expectedOffset = endOffset;
     for (RecordBatch batch : batches) {
-      if (batch.baseOffset() == expected) {
-        next.add(batch);
-        expected = batch.nextOffset();
+      if (batch.baseOffset() == expectedOffset) {
+        continuation.add(batch);
+        expectedOffset = batch.nextOffset();
       }
     }
     FetchResponse joined =
-        next.isEmpty() ? null : lastResponse.withRecords(RecordBatches.join(next));
+        continuation.isEmpty() ? null : lastResponse.withRecords(RecordBatches.join(continuation));
     clear();
     return joined;
   }
@@ -120,19 +130,21 @@ final class PushedRecordBuffer {
   }
 
   /** Returns whether records that the leader has sent were lost or dropped. */
-  boolean areMissing(long endOffset) {
-    return batches.isEmpty() && endOffset < seenEnd;
+  boolean hasMissingRecords(long endOffset) {
+    return batches.isEmpty() && endOffset < sentEndOffset;
   }
 
   /**
-   * Forgets that pushed records are missing. The leader has responded to a fetch without those records,
-   * so fetching again without a wait would be a busy loop.
+   * Forgets that pushed records are missing. The leader has responded to a fetch without those
+   * records, so fetching again without a wait would be a busy loop.
    */
   void forgetMissing() {
-    seenEnd = 0;
+    sentEndOffset = 0;
   }
 
-  /** Returns the highest high watermark in the accepted responses, which may arrive in any order. */
+  /**
+   * Returns the highest high watermark in the accepted responses, which may arrive in any order.
+   */
   long highWatermark() {
     return highWatermark;
   }

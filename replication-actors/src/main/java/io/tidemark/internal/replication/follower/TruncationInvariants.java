@@ -1,6 +1,5 @@
 package io.tidemark.internal.replication.follower;
 
-import io.tidemark.internal.replication.follower.DivergenceResolver.Resolution;
 import static io.tidemark.internal.invariant.Invariant.TRUNCATION_KEEPS_MATCHING_RECORDS;
 import static io.tidemark.internal.invariant.Invariant.TRUNCATION_REMOVES_DIVERGED_RECORDS;
 
@@ -9,6 +8,7 @@ import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
+import io.tidemark.internal.replication.follower.DivergenceResolver.Resolution;
 
 /**
  * Checks the decisions of {@link DivergenceResolver} against the leader's response.
@@ -20,13 +20,19 @@ final class TruncationInvariants {
   private TruncationInvariants() {}
 
   /** Checks how the follower resolves a divergence that a fetch response has reported. */
-static void checkDivergence(LogState log, long highWatermark, FetchResponse.Diverging leader, long leaderStartOffset, Resolution decision) {
-if (decision instanceof Resolution.Discard discard && discard.truncation() instanceof LogEvent.LogTruncated truncated) {
-      checkTruncation(log, leader.epoch(), leader.endOffset(), truncated.endOffset());
+  static void checkDivergence(
+      LogState log,
+      long highWatermark,
+      FetchResponse.Diverging diverging,
+      long leaderStartOffset,
+      Resolution resolution) {
+    if (resolution instanceof Resolution.Discard discard
+        && discard.truncation() instanceof LogEvent.LogTruncated truncated) {
+      checkTruncation(log, diverging.epoch(), diverging.endOffset(), truncated.endOffset());
       return;
     }
-    long matchingEnd = Math.min(endOfEpoch(log, leader.epoch()), leader.endOffset());
-    if (!(decision instanceof Resolution.Discard restart)) {
+    long matchingEnd = Math.min(endOfEpoch(log, diverging.epoch()), diverging.endOffset());
+    if (!(resolution instanceof Resolution.Discard restart)) {
       // Otherwise the follower would blame a healthy leader for its own miscalculation.
       TRUNCATION_KEEPS_MATCHING_RECORDS.check(
           matchingEnd < highWatermark,
@@ -35,30 +41,34 @@ if (decision instanceof Resolution.Discard discard && discard.truncation() insta
           highWatermark);
       return;
     }
-    boolean sharesNoRecord =
-        matchingEnd <= Math.max(log.localStartOffset(), leaderStartOffset);
+    boolean sharesNoRecord = matchingEnd <= Math.max(log.localStartOffset(), leaderStartOffset);
     boolean mustRebuildTransactions = matchingEnd < log.transactions().undoableFrom();
     TRUNCATION_KEEPS_MATCHING_RECORDS.check(
         sharesNoRecord || mustRebuildTransactions,
         "the logs match up to offset %s, but the follower writes %s",
-        matchingEnd, restart.truncation());
+        matchingEnd,
+        restart.truncation());
   }
 
   /** Checks the reaction to the leader's offsets, after a fetch was out of range. */
   static void checkOutOfRange(
-      LogState log, OffsetsForLeaderEpochResponse leader, Resolution decision) {
-if (!(decision instanceof Resolution.Discard discard && discard.truncation() instanceof LogEvent.LogTruncated truncated)) {
+      LogState log, OffsetsForLeaderEpochResponse leaderOffsets, Resolution resolution) {
+    if (!(resolution instanceof Resolution.Discard discard
+        && discard.truncation() instanceof LogEvent.LogTruncated truncated)) {
       return;
     }
-    if (leader.endOffset() >= 0) {
-      checkTruncation(log, leader.epoch(), leader.endOffset(), truncated.endOffset());
+    if (leaderOffsets.endOffset() >= 0) {
+      checkTruncation(log, leaderOffsets.epoch(), leaderOffsets.endOffset(), truncated.endOffset());
     } else {
       // The leader lacks this log's last epoch, but may have all records of the earlier epochs.
       checkTruncation(log, log.lastEpoch() - 1, log.endOffset(), truncated.endOffset());
     }
   }
 
-  /** Checks that a truncation keeps all records that may match the leader's, and removes those that are known to differ. */
+  /**
+   * Checks that a truncation keeps all records that may match the leader's, and removes those that
+   * are known to differ.
+   */
   private static void checkTruncation(LogState log, int epoch, long leaderEnd, long newEnd) {
     if (epoch < 0 || log.epochs().isEmpty()) {
       // Without epochs, the logs cannot be compared.

@@ -8,13 +8,15 @@ import java.util.Map;
  * majority of its voters. This interface lets both share the rest of the replication code.
  */
 public interface CommitRule {
-  /** The result of {@link #committed} while no further records can be committed. */
+  /** The result of {@link #committedOffset} while no further records can be committed. */
   long NONE = -1;
 
   /**
-   * Returns the offset below which all records are committed according to the followers' acknowledgements, or {@link #NONE}. It can be lower than the leader's high watermark, which never decreases.
+   * Returns the offset below which all records are committed according to the followers'
+   * acknowledgements, or {@link #NONE}. It can be lower than the leader's high watermark, which
+   * never decreases.
    *
    * @param endOffset the leader's durable log end offset
    */
-  long committed(long endOffset, Map<Integer, FollowerProgress> followers, long nowNanos);
+  long committedOffset(long endOffset, Map<Integer, FollowerProgress> followers, long nowNanos);
 }

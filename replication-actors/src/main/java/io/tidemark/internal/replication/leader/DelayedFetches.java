@@ -1,7 +1,7 @@
 package io.tidemark.internal.replication.leader;
 
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.Fetcher;
@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Holds long-polling fetches at a replica until records arrive or their maximum wait has passed.
@@ -19,7 +20,7 @@ import java.util.function.Predicate;
  */
 public final class DelayedFetches {
   /** The maximum number of waiting consumers. Further consumers get an immediate response. */
-  static final int MAX_READERS = 1_000;
+  static final int MAX_CONSUMERS = 1_000;
 
   /**
    * A fetch that waits for records.
@@ -39,68 +40,68 @@ public final class DelayedFetches {
      * in the log are sent whatever their size.
      */
     public boolean hasMinBytes(LogState log) {
-      long appended = log.bytes() - bytesAtStart;
+      long appended = log.appendedBytes() - bytesAtStart;
       return appended == 0 || appended >= request.minBytes();
     }
   }
 
-  private final Map<Integer, DelayedFetch<Fetcher.Follower>> replicas = new LinkedHashMap<>();
-  private final Map<Long, DelayedFetch<Fetcher.Consumer>> readers = new LinkedHashMap<>();
+  private final Map<Integer, DelayedFetch<Fetcher.Follower>> followers = new LinkedHashMap<>();
+  private final Map<Long, DelayedFetch<Fetcher.Consumer>> consumers = new LinkedHashMap<>();
 
   void addFollower(DelayedFetch<Fetcher.Follower> delayed) {
-    replicas.put(delayed.fetcher().replicaId(), delayed);
+    followers.put(delayed.fetcher().replicaId(), delayed);
   }
 
   /** Adds a consumer's fetch, or returns false if too many consumers are waiting already. */
   public boolean addConsumer(DelayedFetch<Fetcher.Consumer> delayed) {
-    if (readers.size() >= MAX_READERS) {
+    if (consumers.size() >= MAX_CONSUMERS) {
       return false;
     }
-    readers.put(delayed.token(), delayed);
+    consumers.put(delayed.token(), delayed);
     return true;
   }
 
   /** Removes and returns the follower's waiting fetch, or returns null if it has none. */
-  @Nullable DelayedFetch<Fetcher.Follower> takeOlder(int replicaId) {
-    return replicas.remove(replicaId);
+  @Nullable DelayedFetch<Fetcher.Follower> removeFetchOf(int replicaId) {
+    return followers.remove(replicaId);
   }
 
   /** Returns the follower's waiting fetch, or null if it has none. */
   @Nullable DelayedFetch<Fetcher.Follower> fetchOf(int replicaId) {
-    return replicas.get(replicaId);
+    return followers.get(replicaId);
   }
 
   /** Removes and returns the followers' fetches that are ready. */
-  List<DelayedFetch<Fetcher.Follower>> takeFollowers(
+  List<DelayedFetch<Fetcher.Follower>> removeFollowers(
       Predicate<DelayedFetch<Fetcher.Follower>> ready) {
-    return take(replicas, ready);
+    return removeReady(followers, ready);
   }
 
   /** Removes and returns the consumers' fetches that are ready. */
-  public List<DelayedFetch<Fetcher.Consumer>> takeConsumers(
+  public List<DelayedFetch<Fetcher.Consumer>> removeConsumers(
       Predicate<DelayedFetch<Fetcher.Consumer>> ready) {
-    return take(readers, ready);
+    return removeReady(consumers, ready);
   }
 
-  private static <T> List<T> take(Map<?, T> waiting, Predicate<T> ready) {
-    List<T> taken = new ArrayList<>();
-    for (Iterator<T> all = waiting.values().iterator(); all.hasNext(); ) {
-      T delayed = all.next();
+  private static <T> List<T> removeReady(Map<?, T> waiting, Predicate<T> ready) {
+    List<T> removed = new ArrayList<>();
+    for (Iterator<T> iterator = waiting.values().iterator(); iterator.hasNext(); ) {
+      T delayed = iterator.next();
       if (ready.test(delayed)) {
-        all.remove();
-        taken.add(delayed);
+        iterator.remove();
+        removed.add(delayed);
       }
     }
-    return taken;
+    return removed;
   }
 
   public boolean hasConsumers() {
-    return !readers.isEmpty();
+    return !consumers.isEmpty();
   }
 
   /** Returns whether a consumer waits for the very next record, and not for a larger batch. */
   public boolean hasConsumerOfNextRecord() {
-    for (DelayedFetch<?> delayed : readers.values()) {
+    for (DelayedFetch<?> delayed : consumers.values()) {
       if (delayed.request().minBytes() <= 1) {
         return true;
       }
@@ -108,17 +109,17 @@ public final class DelayedFetches {
     return false;
   }
 
-  Iterable<DelayedFetch<Fetcher.Follower>> ofReplicas() {
-    return replicas.values();
+  Iterable<DelayedFetch<Fetcher.Follower>> followerFetches() {
+    return followers.values();
   }
 
   /** Returns when the first of the waiting fetches expires. */
   public long nextDeadline() {
     long next = NEVER;
-    for (DelayedFetch<?> delayed : replicas.values()) {
+    for (DelayedFetch<?> delayed : followers.values()) {
       next = Math.min(next, delayed.deadlineNanos());
     }
-    for (DelayedFetch<?> delayed : readers.values()) {
+    for (DelayedFetch<?> delayed : consumers.values()) {
       next = Math.min(next, delayed.deadlineNanos());
     }
     return next;

@@ -1,11 +1,11 @@
 package io.tidemark.internal.replication.leader;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.replication.throttle.TokenBucket;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides who may fetch from a leader, which followers are throttled, and whether a consumer is
@@ -17,9 +17,12 @@ public interface FetchPolicy {
    * Returns NONE if this follower may fetch here, and otherwise the error to respond with. A
    * rejected fetch acknowledges nothing.
    */
-  ErrorCode admit(PartitionId partition, Fetcher.Follower follower);
+  ErrorCode validateFollower(PartitionId partition, Fetcher.Follower follower);
 
-  /** Returns the rate limit for records that are sent to this follower (KIP-73), or null if it is not throttled. */
+  /**
+   * Returns the rate limit for records that are sent to this follower (KIP-73), or null if it is
+   * not throttled.
+   */
   default @Nullable TokenBucket replicationQuota(int replica) {
     return null;
   }
@@ -30,7 +33,8 @@ public interface FetchPolicy {
    *
    * @param endOffset the leader's durable log end offset
    */
-  default boolean waitsFor(int replica, FollowerProgress progress, long endOffset, long nowNanos) {
+  default boolean commitWaitsFor(
+      int replica, FollowerProgress progress, long endOffset, long nowNanos) {
     return false;
   }
 
@@ -39,7 +43,7 @@ public interface FetchPolicy {
    * prove with an epoch that its log is a part of the leader's, or start at the beginning of the
    * leader's log.
    */
-  default boolean isComplete(int replica) {
+  default boolean hasAllCommittedRecords(int replica) {
     return true;
   }
 
@@ -51,12 +55,18 @@ public interface FetchPolicy {
     return false;
   }
 
-  /** Returns a replica that is closer to the consumer and can serve its fetch, or −1 if there is none (KIP-392). */
+  /**
+   * Returns a replica that is closer to the consumer and can serve its fetch, or −1 if there is
+   * none (KIP-392).
+   */
   default int preferredReadReplica(
       String rack, long fetchOffset, Map<Integer, FollowerProgress> followers) {
     return -1;
   }
 
-  /** Returns the minimum interval between responses to this follower that contain only a newer high watermark. */
+  /**
+   * Returns the minimum interval between responses to this follower that contain only a newer high
+   * watermark.
+   */
   long highWatermarkIntervalNanos(Fetcher.Follower follower);
 }

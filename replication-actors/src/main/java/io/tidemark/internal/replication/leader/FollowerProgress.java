@@ -1,11 +1,11 @@
 package io.tidemark.internal.replication.leader;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.internal.protocol.controller.QuorumDescription;
 import io.tidemark.internal.protocol.replica.FetchResponse;
-import io.tidemark.internal.replication.ReplicaSettings;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a leader has learned from one follower's fetches in the current leader epoch: how far the
@@ -18,7 +18,7 @@ import java.util.UUID;
 public final class FollowerProgress {
   public static final long UNKNOWN = -1;
 
-  private static final int MAX_DOUBLINGS = 5;
+  private static final int MAX_WAKE_UP_DOUBLINGS = 5;
 
   private long endOffset = UNKNOWN;
   private long brokerEpoch = -1;
@@ -28,18 +28,24 @@ public final class FollowerProgress {
   private boolean everCaughtUp;
   private long lastFetchNanos;
   private long leaderEndAtLastFetch = Long.MAX_VALUE;
-  private long lastUpdateNanos;
-  private boolean everUpdated;
+  private long highWatermarkSentNanos;
+  private boolean everSentHighWatermark;
   private long lastContactNanos;
   private int wakeUps;
 
-  final PushWindow pushes = new PushWindow();
+  final PushWindow pushWindow = new PushWindow();
 
-  /** How far the log was uploaded to the object store according to the last response to this follower. */
+  /**
+   * How far the log was uploaded to the object store according to the last response to this
+   * follower.
+   */
   private FetchResponse.Archived archived = FetchResponse.Archived.NONE;
 
-  /** Starts tracking a follower that has not fetched yet. At the start of an epoch, members of the ISR count as caught up, and others do not. */
-  public static FollowerProgress at(long nowNanos, boolean inSync) {
+  /**
+   * Starts tracking a follower that has not fetched yet. At the start of an epoch, members of the
+   * ISR count as caught up, and others do not.
+   */
+  public static FollowerProgress initial(long nowNanos, boolean inSync) {
     FollowerProgress progress = new FollowerProgress();
     progress.everCaughtUp = inSync;
     progress.caughtUpNanos = nowNanos;
@@ -51,29 +57,31 @@ public final class FollowerProgress {
    * end as of its previous fetch (KIP-16). The caught-up time never decreases, even if the clock
    * jumps.
    */
-  void fetched(long ackOffset, long epoch, long leaderEnd, long nowNanos) {
-    if (epoch != brokerEpoch && brokerEpoch >= 0) {
+  void recordFetch(long ackOffset, long fetchBrokerEpoch, long leaderEndOffset, long nowNanos) {
+    if (fetchBrokerEpoch != brokerEpoch && brokerEpoch >= 0) {
       // The follower's broker has restarted and may have lost records, so its earlier
       // acknowledgements no longer count.
       endOffset = UNKNOWN;
       everCaughtUp = false;
       leaderEndAtLastFetch = Long.MAX_VALUE;
     }
-    if (ackOffset >= leaderEnd) {
-      caughtUpAt(nowNanos);
+    if (ackOffset >= leaderEndOffset) {
+      markCaughtUpAt(nowNanos);
     } else if (ackOffset >= leaderEndAtLastFetch) {
-      caughtUpAt(lastFetchNanos);
+      markCaughtUpAt(lastFetchNanos);
     }
     endOffset = ackOffset;
-    brokerEpoch = epoch;
+    brokerEpoch = fetchBrokerEpoch;
     lastFetchNanos = nowNanos;
-    leaderEndAtLastFetch = leaderEnd;
+    leaderEndAtLastFetch = leaderEndOffset;
     lastContactNanos = nowNanos;
     wakeUps = 0;
   }
 
-  /** Records that the leader has responded to a fetch, and so expects the follower to fetch again. */
-  void answered(long nowNanos) {
+  /**
+   * Records that the leader has responded to a fetch, and so expects the follower to fetch again.
+   */
+  void recordResponse(long nowNanos) {
     lastContactNanos = nowNanos;
   }
 
@@ -81,23 +89,27 @@ public final class FollowerProgress {
    * Returns when to send a wake-up request if the follower has not fetched by then. The delay
    * doubles with each wake-up, up to a limit.
    */
-  public long wakeUpAt(long firstPauseNanos) {
-    return lastContactNanos + (firstPauseNanos << Math.min(wakeUps, MAX_DOUBLINGS));
+  public long nextWakeUpNanos(long firstDelayNanos) {
+    return lastContactNanos + (firstDelayNanos << Math.min(wakeUps, MAX_WAKE_UP_DOUBLINGS));
   }
 
-  /** Records that the leader has sent a wake-up request, which prompts the follower to fetch again. */
-  public void woken(long nowNanos) {
+  /**
+   * Records that the leader has sent a wake-up request, which prompts the follower to fetch again.
+   */
+  public void recordWakeUp(long nowNanos) {
     lastContactNanos = nowNanos;
     wakeUps++;
   }
 
-  /** Discards the follower's acknowledgement, because the follower may be about to empty its log. */
+  /**
+   * Discards the follower's acknowledgement, because the follower may be about to empty its log.
+   */
   void forgetEndOffset() {
     endOffset = UNKNOWN;
   }
 
   /** Records that the follower had all of the leader's records at the given time. */
-  public void caughtUpAt(long nanos) {
+  public void markCaughtUpAt(long nanos) {
     if (!everCaughtUp || nanos - caughtUpNanos > 0) {
       caughtUpNanos = nanos;
     }
@@ -108,21 +120,26 @@ public final class FollowerProgress {
     return endOffset;
   }
 
-  /** Returns the broker epoch in the follower's last fetch, which changes when its broker restarts. */
+  /**
+   * Returns the broker epoch in the follower's last fetch, which changes when its broker restarts.
+   */
   public long brokerEpoch() {
     return brokerEpoch;
   }
 
-  /** Returns the ID of the data directory to which {@link #endOffset()} refers (KIP-853). Only members of the controller quorum send it, so it is null for a partition. */
+  /**
+   * Returns the ID of the data directory to which {@link #endOffset()} refers (KIP-853). Only
+   * members of the controller quorum send it, so it is null for a partition.
+   */
   public @Nullable UUID directoryId() {
     return directoryId;
   }
 
-  void fetchedFrom(@Nullable UUID directory) {
+  void setDirectoryId(@Nullable UUID directory) {
     directoryId = directory;
   }
 
-  void startsAt(long offset) {
+  void setStartOffset(long offset) {
     startOffset = offset;
   }
 
@@ -133,7 +150,7 @@ public final class FollowerProgress {
   /**
    * Returns whether the offset lies within the follower's log, so that a consumer can read there.
    */
-  public boolean holds(long offset) {
+  public boolean containsOffset(long offset) {
     return hasFetched() && startOffset <= offset && offset <= endOffset;
   }
 
@@ -146,13 +163,17 @@ public final class FollowerProgress {
    * has them now. If it has never caught up, its lag counts from when this leader began to track
    * it.
    */
-  public long lagsSince(long leaderEnd) {
-    return Math.max(0, endOffset) >= leaderEnd ? Long.MAX_VALUE : caughtUpNanos;
+  public long laggingSinceNanos(long leaderEndOffset) {
+    return Math.max(0, endOffset) >= leaderEndOffset ? Long.MAX_VALUE : caughtUpNanos;
   }
 
-  /** Returns whether the follower has all of the leader's records, or had all of them within the maximum lag time. */
-  public boolean isCaughtUp(long leaderEnd, long nowNanos, long lagTimeNanos) {
-    return endOffset == leaderEnd || (everCaughtUp && nowNanos - caughtUpNanos <= lagTimeNanos);
+  /**
+   * Returns whether the follower has all of the leader's records, or had all of them within the
+   * maximum lag time.
+   */
+  public boolean isCaughtUp(long leaderEndOffset, long nowNanos, long lagTimeNanos) {
+    return endOffset == leaderEndOffset
+        || (everCaughtUp && nowNanos - caughtUpNanos <= lagTimeNanos);
   }
 
   /** Returns whether the follower has fetched within the last {@code nanos}. */
@@ -176,17 +197,24 @@ public final class FollowerProgress {
 
   /** Returns when the next response with only a newer high watermark may be sent. */
   long nextHighWatermarkUpdate(long intervalNanos, long nowNanos) {
-    return everUpdated ? lastUpdateNanos + intervalNanos : nowNanos;
+    return everSentHighWatermark ? highWatermarkSentNanos + intervalNanos : nowNanos;
   }
 
-  void highWatermarkSent(long nowNanos) {
-    everUpdated = true;
-    lastUpdateNanos = nowNanos;
+  void recordHighWatermarkSent(long nowNanos) {
+    everSentHighWatermark = true;
+    highWatermarkSentNanos = nowNanos;
   }
 
-/** Records how far the log was uploaded to the object store according to a response to this follower. */
-void recordArchivedSent(FetchResponse.Archived sent) { archived = sent; }
+  /**
+   * Records how far the log was uploaded to the object store according to a response to this
+   * follower.
+   */
+  void recordArchivedSent(FetchResponse.Archived sent) {
+    archived = sent;
+  }
 
-/** Returns whether the last response to this follower carried this upload progress. */
-boolean knowsArchived(FetchResponse.Archived current) { return archived.equals(current); }
+  /** Returns whether the last response to this follower carried this upload progress. */
+  boolean knowsArchived(FetchResponse.Archived current) {
+    return archived.equals(current);
+  }
 }

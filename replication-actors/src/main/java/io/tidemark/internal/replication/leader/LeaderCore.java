@@ -1,6 +1,7 @@
 package io.tidemark.internal.replication.leader;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.format.EarlierProducers;
@@ -24,7 +25,6 @@ import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
 import io.tidemark.internal.replication.LogResponses;
 import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.ReplicaEffect;
-import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.ReplicaStep;
 import io.tidemark.internal.replication.leader.DelayedFetches.DelayedFetch;
 import io.tidemark.internal.replication.throttle.TokenBucket;
@@ -39,7 +39,8 @@ import java.util.Map;
  *
  * <p>Followers that keep up receive an append while the leader is still writing it, so that all
  * disks work in parallel. If that write fails, the leader must give up the epoch, because it could
- * otherwise write different records at the same offsets. For Tidemark's internal topics, the leader also <em>pushes</em> each append, that is, sends it without waiting for the next fetch.
+ * otherwise write different records at the same offsets. For Tidemark's internal topics, the leader
+ * also <em>pushes</em> each append, that is, sends it without waiting for the next fetch.
  *
  * <p>Invariants: the high watermark never decreases, and never exceeds what is durable on the
  * leader. No request succeeds before the start of the epoch is durably recorded in the log.
@@ -50,15 +51,22 @@ public final class LeaderCore {
   private final LogWriter writer;
   private final CommitRule commitRule;
   private final FetchPolicy policy;
-  /** The log end offset when this epoch began. All records below it were appended in earlier epochs. */
-  private final long epochStart;
+
+  /**
+   * The log end offset when this epoch began. All records below it were appended in earlier epochs.
+   */
+  private final long epochStartOffset;
+
   /** What each follower has acknowledged in this epoch, by broker ID. */
   private final Map<Integer, FollowerProgress> followers = new HashMap<>();
-  private final DelayedFetches delayed = new DelayedFetches();
+
+  private final DelayedFetches delayedFetches = new DelayedFetches();
   private long highWatermark;
   private boolean started;
+
   /** How far the log has been uploaded to the object store. */
   private FetchResponse.Archived archived = FetchResponse.Archived.NONE;
+
   private boolean highWatermarkPaused;
 
   /**
@@ -78,7 +86,7 @@ public final class LeaderCore {
     this.policy = policy;
     this.writer = writer;
     this.commitRule = commitRule;
-    this.epochStart = log.endOffset();
+    this.epochStartOffset = log.endOffset();
     this.highWatermark = Math.max(log.startOffset(), Math.min(highWatermark, log.endOffset()));
   }
 
@@ -87,11 +95,11 @@ public final class LeaderCore {
    * diverge.
    */
   public void start(ReplicaStep step) {
-    writer.write(new LeaderEpochStarted(epoch, epochStart), step);
+    writer.write(new LeaderEpochStarted(epoch, epochStartOffset), step);
   }
 
   /** Begins serving requests, because the write of {@link #start} is durable. */
-  public void epochStarted() {
+  public void markEpochStarted() {
     started = true;
   }
 
@@ -104,54 +112,59 @@ public final class LeaderCore {
    *
    * @return whether the fetch acknowledged records
    */
-  public boolean followerFetch(
+  public boolean handleFollowerFetch(
       long token, FetchRequest request, Follower follower, ReplicaStep step) {
-    ErrorCode error = admit(request, follower);
+    ErrorCode error = validateFollower(request, follower);
     if (error != ErrorCode.NONE) {
-      fail(token, error, step);
+      rejectFetch(token, error, step);
       return false;
     }
     int replica = follower.replicaId();
-    answerSupersededFetch(replica, step);
-    if (lacksHistory(request, replica) || isOutOfRange(request)) {
-      outOfRange(token, replica, step);
+    completeSupersededFetch(replica, step);
+    if (hasUnverifiablePosition(request, replica) || isOutOfRange(request)) {
+      rejectOutOfRange(token, replica, step);
       return false;
     }
-    if (endsBefore(request)) {
-// The follower must truncate first, because its offsets refer to other records than this log's.
-step.answer(token, divergence(request)); return false;
+    if (hasDiverged(request)) {
+      // The follower must truncate first, because its offsets refer to other records than this
+      // log's.
+      step.respond(token, divergingResponse(request));
+      return false;
     }
-    acknowledge(token, request, follower, step);
+    recordAcknowledgement(token, request, follower, step);
     int waitMs = request.maxWaitMs();
-    if (progressOf(replica).pushes.covers(request)) {
-// These records were already pushed. If no newer fetch arrives soon, they are sent again.
+    if (progressOf(replica).pushWindow.isInTransit(request)) {
+      // These records were already pushed. If no newer fetch arrives soon, they are sent again.
       waitMs = Math.min(waitMs, PushWindow.RESEND_MS);
     }
-    DelayedFetch<Follower> fetch = delayedFetch(token, request, follower, waitMs, step.now());
+    DelayedFetch<Follower> fetch = toDelayedFetch(token, request, follower, waitMs, step.now());
     if (waitMs <= 0 || isReadyForFollower(fetch, step.now())) {
-      answerFollower(fetch, step);
+      respondToFollower(fetch, step);
     } else {
-      delayed.addFollower(fetch);
+      delayedFetches.addFollower(fetch);
     }
     pushAppend(step);
     return true;
   }
 
   /** Records how much the follower has stored, which may advance the high watermark. */
-  private void acknowledge(long token, FetchRequest request, Follower follower, ReplicaStep step) {
+  private void recordAcknowledgement(
+      long token, FetchRequest request, Follower follower, ReplicaStep step) {
     int replica = follower.replicaId();
     FollowerProgress progress =
-        followers.computeIfAbsent(replica, id -> FollowerProgress.at(step.now(), /* inSync= */ false));
-    long durable = writer.log().endOffset();
-    progress.fetched(follower.ackOffset(), follower.brokerEpoch(), durable, step.now());
-    progress.fetchedFrom(follower.directoryId());
-    progress.startsAt(follower.logStartOffset());
+        followers.computeIfAbsent(
+            replica, id -> FollowerProgress.initial(step.now(), /* inSync= */ false));
+    long durableEndOffset = writer.log().endOffset();
+    progress.recordFetch(
+        follower.ackOffset(), follower.brokerEpoch(), durableEndOffset, step.now());
+    progress.setDirectoryId(follower.directoryId());
+    progress.setStartOffset(follower.logStartOffset());
     LeaderInvariants.checkAcknowledgement(request, follower, progress, writer.withInFlight());
-    advance(step);
+    advanceHighWatermark(step);
     // A log that ends in this epoch is a prefix of the leader's, so pushes need no further check.
-boolean takesPushes = request.lastFetchedEpoch() == epoch && policy.pushesTo(replica);
-    progress.pushes.fetched(request, follower, takesPushes, progress::caughtUpAt);
-    if (takesPushes) {
+    boolean acceptsPushes = request.lastFetchedEpoch() == epoch && policy.pushesTo(replica);
+    progress.pushWindow.recordFetch(request, follower, acceptsPushes, progress::markCaughtUpAt);
+    if (acceptsPushes) {
       step.add(new ReplicaEffect.KeepFetch(replica, token));
     }
   }
@@ -160,61 +173,67 @@ boolean takesPushes = request.lastFetchedEpoch() == epoch && policy.pushesTo(rep
    * Updates the high watermark and responds to waiting fetches after the log's end, the ISR or an
    * acknowledgement changed.
    */
-  public void advance(ReplicaStep step) {
-    long durable = writer.log().endOffset();
+  public void advanceHighWatermark(ReplicaStep step) {
+    long durableEndOffset = writer.log().endOffset();
     // A majority of followers may already have records on disk that this leader is still
     // writing.
-    long committed = Math.min(durable, commitRule.committed(durable, followers, step.now()));
+    long committed =
+        Math.min(
+            durableEndOffset, commitRule.committedOffset(durableEndOffset, followers, step.now()));
     if (committed > highWatermark && !highWatermarkPaused) {
       highWatermark = committed;
     }
-    answerDelayed(step);
+    completeDelayedFetches(step);
   }
 
-  /** Responds to a follower's fetch with the high watermark, and with records if any may be sent. */
-  private void answerFollower(DelayedFetch<Follower> fetch, ReplicaStep step) {
+  /**
+   * Responds to a follower's fetch with the high watermark, and with records if any may be sent.
+   */
+  private void respondToFollower(DelayedFetch<Follower> fetch, ReplicaStep step) {
     FollowerProgress progress = progressOf(fetch);
-    progress.answered(step.now());
+    progress.recordResponse(step.now());
     progress.recordArchivedSent(archived());
-    progress.pushes.highWatermarkSent(highWatermark);
-    FetchResponse head = emptyResponse().with(archived);
+    progress.pushWindow.recordHighWatermarkSent(highWatermark);
+    FetchResponse emptyResponse = emptyResponse().with(archived);
     if (writer.log().hasRemotePart()
         && fetch.request().fetchOffset() < writer.log().localStartOffset()) {
       // These records are in the object store. The follower refers to them there instead of
       // copying them.
-      step.answer(fetch.token(), head);
+      step.respond(fetch.token(), emptyResponse);
     } else if (maySendRecords(fetch, step.now())) {
-      sendRecords(fetch, head, step);
+      sendRecords(fetch, emptyResponse, step);
     } else {
-      progress.highWatermarkSent(step.now());
-      step.answer(fetch.token(), head);
+      progress.recordHighWatermarkSent(step.now());
+      step.respond(fetch.token(), emptyResponse);
     }
   }
 
   /** Sends a follower the records from its fetch offset on, whether or not they are committed. */
-  private void sendRecords(DelayedFetch<Follower> fetch, FetchResponse head, ReplicaStep step) {
+  private void sendRecords(
+      DelayedFetch<Follower> fetch, FetchResponse emptyResponse, ReplicaStep step) {
     FollowerProgress progress = progressOf(fetch);
     if (lacksHighWatermark(fetch) && !fetch.fetcher().hasWaitingConsumers()) {
       // Responses with records carry the high watermark too, so postpone the next empty update. A
       // follower that serves consumers is exempt, because they are waiting for that update.
-      progress.highWatermarkSent(step.now());
+      progress.recordHighWatermarkSent(step.now());
     }
-    long from = fetch.request().fetchOffset();
+    long fromOffset = fetch.request().fetchOffset();
     int maxBytes = fetch.request().maxBytes();
-    long durable = writer.log().endOffset();
-    if (from >= durable) {
-// The leader is still writing these records, so they come from memory.
-      progress.pushes.answered(from, limitFor(fetch.fetcher()));
-      step.answer(fetch.token(), head.withRecords(writer.inFlight(from, maxBytes)));
+    long durableEndOffset = writer.log().endOffset();
+    if (fromOffset >= durableEndOffset) {
+      // The leader is still writing these records, so they come from memory.
+      progress.pushWindow.recordResponse(fromOffset, sendableEndOffset(fetch.fetcher()));
+      step.respond(
+          fetch.token(), emptyResponse.withRecords(writer.readInFlight(fromOffset, maxBytes)));
       return;
     }
-    progress.pushes.answered(from, durable);
+    progress.pushWindow.recordResponse(fromOffset, durableEndOffset);
     step.add(
-        new ReplicaEffect.ReadAndAnswer(
+        new ReplicaEffect.ReadAndRespond(
             fetch.token(),
-            head,
-            from,
-            durable,
+            emptyResponse,
+            fromOffset,
+            durableEndOffset,
             maxBytes,
             writer.log(),
             isThrottled(fetch.fetcher()),
@@ -225,18 +244,24 @@ boolean takesPushes = request.lastFetchedEpoch() == epoch && policy.pushesTo(rep
 
   // Checking a fetch's epochs and offset
 
-  /** Checks a follower's leader epoch and broker epoch, and that it may fetch here. Returns the error to respond with, or NONE. */
-  private ErrorCode admit(FetchRequest request, Follower follower) {
+  /**
+   * Checks a follower's leader epoch and broker epoch, and that it may fetch here. Returns the
+   * error to respond with, or NONE.
+   */
+  private ErrorCode validateFollower(FetchRequest request, Follower follower) {
     ErrorCode error = checkEpoch(request.leaderEpoch());
     if (error != ErrorCode.NONE) {
       return error;
     }
-    return isOfOlderIncarnation(follower)
+    return hasStaleBrokerEpoch(follower)
         ? ErrorCode.NOT_LEADER_OR_FOLLOWER
-        : policy.admit(request.partition(), follower);
+        : policy.validateFollower(request.partition(), follower);
   }
 
-  /** Checks a request's leader epoch, and returns the error to respond with, or NONE. A client that does not know the epoch sends −1. */
+  /**
+   * Checks a request's leader epoch, and returns the error to respond with, or NONE. A client that
+   * does not know the epoch sends −1.
+   */
   public ErrorCode checkEpoch(int requestEpoch) {
     if (requestEpoch >= 0 && requestEpoch < epoch) {
       return ErrorCode.FENCED_LEADER_EPOCH;
@@ -251,9 +276,9 @@ boolean takesPushes = request.lastFetchedEpoch() == epoch && policy.pushesTo(rep
    * Returns whether the fetch has an outdated broker epoch. The follower's broker may have
    * restarted since, and lost the records that this fetch acknowledges (KIP-903).
    */
-  private boolean isOfOlderIncarnation(Follower follower) {
-    FollowerProgress known = followers.get(follower.replicaId());
-    return known != null && follower.brokerEpoch() < known.brokerEpoch();
+  private boolean hasStaleBrokerEpoch(Follower follower) {
+    FollowerProgress progress = followers.get(follower.replicaId());
+    return progress != null && follower.brokerEpoch() < progress.brokerEpoch();
   }
 
   /**
@@ -276,88 +301,98 @@ boolean takesPushes = request.lastFetchedEpoch() == epoch && policy.pushesTo(rep
    * Its position cannot be verified without an epoch: after an unclean election, the leader may
    * have written records below the fetch offset that the follower never received.
    */
-  private boolean lacksHistory(FetchRequest request, int replica) {
+  private boolean hasUnverifiablePosition(FetchRequest request, int replica) {
     return request.lastFetchedEpoch() < 0
         && request.fetchOffset() > writer.withInFlight().startOffset()
-        && !policy.isComplete(replica);
+        && !policy.hasAllCommittedRecords(replica);
   }
 
   /**
    * Responds with OFFSET_OUT_OF_RANGE. The follower may then empty its log, so its earlier
    * acknowledgement must no longer qualify it to join the ISR.
    */
-  private void outOfRange(long token, int replica, ReplicaStep step) {
-    FollowerProgress follower = followers.get(replica);
-    if (follower != null && !policy.isComplete(replica)) {
-      follower.forgetEndOffset();
+  private void rejectOutOfRange(long token, int replica, ReplicaStep step) {
+    FollowerProgress progress = followers.get(replica);
+    if (progress != null && !policy.hasAllCommittedRecords(replica)) {
+      progress.forgetEndOffset();
     }
-    fail(token, ErrorCode.OFFSET_OUT_OF_RANGE, step);
+    rejectFetch(token, ErrorCode.OFFSET_OUT_OF_RANGE, step);
   }
 
   /**
    * Returns whether the sender has seen records that this log does not have. A later leader may
    * have them, even from an epoch before this one.
    */
-  public boolean endsBefore(FetchRequest request) {
+  public boolean hasDiverged(FetchRequest request) {
     LogState log = writer.withInFlight();
     if (request.lastFetchedEpoch() < 0) {
       return log.endOffset() < request.fetchOffset();
     }
-    OffsetsForLeaderEpoch end = log.endOffsetFor(request.lastFetchedEpoch());
-    return end.epoch() < request.lastFetchedEpoch() || end.endOffset() < request.fetchOffset();
+    OffsetsForLeaderEpoch epochEnd = log.endOffsetFor(request.lastFetchedEpoch());
+    return epochEnd.epoch() < request.lastFetchedEpoch()
+        || epochEnd.endOffset() < request.fetchOffset();
   }
 
-  /** Returns the response that tells the sender where its last epoch, or the closest earlier epoch, ends in this log. */
-  private FetchResponse divergence(FetchRequest request) {
-    OffsetsForLeaderEpoch end = writer.withInFlight().endOffsetFor(request.lastFetchedEpoch());
-    return emptyResponse().divergingAt(end.epoch(), end.endOffset());
+  /**
+   * Returns the response that tells the sender where its last epoch, or the closest earlier epoch,
+   * ends in this log.
+   */
+  private FetchResponse divergingResponse(FetchRequest request) {
+    OffsetsForLeaderEpoch epochEnd = writer.withInFlight().endOffsetFor(request.lastFetchedEpoch());
+    return emptyResponse().divergingAt(epochEnd.epoch(), epochEnd.endOffset());
   }
 
   // A consumer's fetch, which stops at the high watermark
 
   /** Handles a consumer's fetch, which reads only committed records. */
-  public void consumerFetch(long token, FetchRequest request, Consumer consumer, ReplicaStep step) {
+  public void handleConsumerFetch(
+      long token, FetchRequest request, Consumer consumer, ReplicaStep step) {
     ErrorCode error = checkEpoch(request.leaderEpoch());
     if (error != ErrorCode.NONE) {
-      fail(token, error, step);
+      rejectFetch(token, error, step);
       return;
     }
     if (isOutOfRange(request)) {
-      fail(token, ErrorCode.OFFSET_OUT_OF_RANGE, step);
+      rejectFetch(token, ErrorCode.OFFSET_OUT_OF_RANGE, step);
       return;
     }
-    if (endsBefore(request)) {
-      step.answer(token, divergence(request));
+    if (hasDiverged(request)) {
+      step.respond(token, divergingResponse(request));
       return;
     }
     int preferred = policy.preferredReadReplica(consumer.rack(), request.fetchOffset(), followers);
     if (preferred >= 0) {
-      step.answer(token, emptyResponse().preferring(preferred));
+      step.respond(token, emptyResponse().withPreferredReadReplica(preferred));
       return;
     }
     DelayedFetch<Consumer> fetch =
-        delayedFetch(token, request, consumer, request.maxWaitMs(), step.now());
-    if (request.maxWaitMs() <= 0 || isReadyForConsumer(fetch) || !delayed.addConsumer(fetch)) {
-      answerConsumer(fetch, step);
+        toDelayedFetch(token, request, consumer, request.maxWaitMs(), step.now());
+    if (request.maxWaitMs() <= 0
+        || isReadyForConsumer(fetch)
+        || !delayedFetches.addConsumer(fetch)) {
+      respondToConsumer(fetch, step);
     }
     pushAppend(step);
   }
 
-  /** Responds to a consumer's fetch with the committed records from its fetch offset on, if there are any. */
-  private void answerConsumer(DelayedFetch<Consumer> fetch, ReplicaStep step) {
+  /**
+   * Responds to a consumer's fetch with the committed records from its fetch offset on, if there
+   * are any.
+   */
+  private void respondToConsumer(DelayedFetch<Consumer> fetch, ReplicaStep step) {
     Consumer consumer = fetch.fetcher();
-    long from = fetch.request().fetchOffset();
-    long limit = readableUpTo(consumer.isolation());
+    long fromOffset = fetch.request().fetchOffset();
+    long limit = readableEndOffset(consumer.isolation());
     LeaderInvariants.checkConsumerRead(limit, highWatermark);
-    if (from < startOffset()) {
+    if (fromOffset < startOffset()) {
       // The records were deleted while the consumer waited.
-      fail(fetch.token(), ErrorCode.OFFSET_OUT_OF_RANGE, step);
-    } else if (from < limit) {
+      rejectFetch(fetch.token(), ErrorCode.OFFSET_OUT_OF_RANGE, step);
+    } else if (fromOffset < limit) {
       step.add(
-          new ReplicaEffect.ReadAndAnswer(
+          new ReplicaEffect.ReadAndRespond(
               fetch.token(),
               emptyResponse(),
-              from,
+              fromOffset,
               limit,
               fetch.request().maxBytes(),
               writer.log(),
@@ -366,12 +401,15 @@ boolean takesPushes = request.lastFetchedEpoch() == epoch && policy.pushesTo(rep
               consumer.zeroCopy(),
               consumer.untilRecord()));
     } else {
-      step.answer(fetch.token(), emptyResponse());
+      step.respond(fetch.token(), emptyResponse());
     }
   }
 
-  /** Returns the offset below which consumers may read: the high watermark or, with read_committed, the last stable offset. */
-  private long readableUpTo(IsolationLevel isolation) {
+  /**
+   * Returns the offset below which consumers may read: the high watermark or, with read_committed,
+   * the last stable offset.
+   */
+  private long readableEndOffset(IsolationLevel isolation) {
     return isolation == IsolationLevel.READ_COMMITTED
         ? writer.log().lastStableOffset(highWatermark)
         : highWatermark;
@@ -379,32 +417,39 @@ boolean takesPushes = request.lastFetchedEpoch() == epoch && policy.pushesTo(rep
 
   // Fetches that wait for records
 
-  /** Combines a fetch with its deadline and the log's current size, so that it can wait for records. */
-  private <F extends Fetcher> DelayedFetch<F> delayedFetch(
+  /**
+   * Combines a fetch with its deadline and the log's current size, so that it can wait for records.
+   */
+  private <F extends Fetcher> DelayedFetch<F> toDelayedFetch(
       long token, FetchRequest request, F fetcher, int waitMs, long now) {
-    long deadline = now + MILLISECONDS.toNanos(waitMs);
-    return new DelayedFetch<>(token, request, fetcher, deadline, writer.withInFlight().bytes());
+    long deadlineNanos = now + MILLISECONDS.toNanos(waitMs);
+    return new DelayedFetch<>(
+        token, request, fetcher, deadlineNanos, writer.withInFlight().appendedBytes());
   }
 
   /**
-   * Responds to the waiting fetches that have expired, or for which there are new records or offsets.
+   * Responds to the waiting fetches that have expired, or for which there are new records or
+   * offsets.
    */
-  public void answerDelayed(ReplicaStep step) {
+  public void completeDelayedFetches(ReplicaStep step) {
     long now = step.now();
     for (DelayedFetch<Follower> fetch :
-        delayed.takeFollowers(it -> isReadyForFollower(it, now) || it.isExpired(now))) {
-      answerFollower(fetch, step);
+        delayedFetches.removeFollowers(it -> isReadyForFollower(it, now) || it.isExpired(now))) {
+      respondToFollower(fetch, step);
     }
-    if (delayed.hasConsumers()) {
+    if (delayedFetches.hasConsumers()) {
       for (DelayedFetch<Consumer> fetch :
-          delayed.takeConsumers(it -> isReadyForConsumer(it) || it.isExpired(now))) {
-        answerConsumer(fetch, step);
+          delayedFetches.removeConsumers(it -> isReadyForConsumer(it) || it.isExpired(now))) {
+        respondToConsumer(fetch, step);
       }
     }
     pushAppend(step);
   }
 
-  /** Returns whether there is something to tell the follower now: enough records, a newer high watermark, or the progress of uploads or deletions. */
+  /**
+   * Returns whether there is something to tell the follower now: enough records, a newer high
+   * watermark, or the progress of uploads or deletions.
+   */
   private boolean isReadyForFollower(DelayedFetch<Follower> fetch, long now) {
     if (isPushed(fetch)) {
       return false;
@@ -417,15 +462,18 @@ boolean takesPushes = request.lastFetchedEpoch() == epoch && policy.pushesTo(rep
       return fetch.hasMinBytes(writer.withInFlight());
     }
     // An idle follower's parked fetch can wait for minutes, which would delay its deletions.
-if (fetch.fetcher().parked() && fetch.fetcher().logStartOffset() < startOffset()) {
+    if (fetch.fetcher().parked() && fetch.fetcher().logStartOffset() < startOffset()) {
       return true;
     }
-    return lacksHighWatermark(fetch) && highWatermarkUpdateAt(fetch, now) - now <= 0;
+    return lacksHighWatermark(fetch) && nextHighWatermarkUpdateNanos(fetch, now) - now <= 0;
   }
 
-  /** Returns whether the consumer may read the record at its fetch offset, and the fetch's minimum size is reached. */
+  /**
+   * Returns whether the consumer may read the record at its fetch offset, and the fetch's minimum
+   * size is reached.
+   */
   private boolean isReadyForConsumer(DelayedFetch<Consumer> fetch) {
-    return fetch.request().fetchOffset() < readableUpTo(fetch.fetcher().isolation())
+    return fetch.request().fetchOffset() < readableEndOffset(fetch.fetcher().isolation())
         && fetch.hasMinBytes(writer.withInFlight());
   }
 
@@ -437,57 +485,71 @@ if (fetch.fetcher().parked() && fetch.fetcher().logStartOffset() < startOffset()
     return fetch.fetcher().highWatermark() < Math.min(highWatermark, fetch.request().fetchOffset());
   }
 
-  /** Returns when the follower may next get a response that contains only a newer high watermark. */
-  private long highWatermarkUpdateAt(DelayedFetch<Follower> fetch, long now) {
+  /**
+   * Returns when the follower may next get a response that contains only a newer high watermark.
+   */
+  private long nextHighWatermarkUpdateNanos(DelayedFetch<Follower> fetch, long now) {
     return progressOf(fetch)
         .nextHighWatermarkUpdate(policy.highWatermarkIntervalNanos(fetch.fetcher()), now);
   }
 
-  /** Sends an empty response to the follower's previous fetch if it is still waiting, so that every request gets a response. */
-  private void answerSupersededFetch(int follower, ReplicaStep step) {
-    DelayedFetch<Follower> older = delayed.takeOlder(follower);
-    if (older != null) {
-      step.answer(older.token(), emptyResponse().with(archived()));
+  /**
+   * Sends an empty response to the follower's previous fetch if it is still waiting, so that every
+   * request gets a response.
+   */
+  private void completeSupersededFetch(int follower, ReplicaStep step) {
+    DelayedFetch<Follower> superseded = delayedFetches.removeFetchOf(follower);
+    if (superseded != null) {
+      step.respond(superseded.token(), emptyResponse().with(archived()));
     }
   }
 
-  /** Responds at once to the waiting followers that do not have the current log start offset, so that they delete their old records too. */
-  public void sendLogStart(ReplicaStep step) {
+  /**
+   * Responds at once to the waiting followers that do not have the current log start offset, so
+   * that they delete their old records too.
+   */
+  public void sendLogStartOffset(ReplicaStep step) {
     long start = writer.log().startOffset();
     for (DelayedFetch<Follower> fetch :
-        delayed.takeFollowers(it -> it.fetcher().logStartOffset() < start)) {
-      answerFollower(fetch, step);
+        delayedFetches.removeFollowers(it -> it.fetcher().logStartOffset() < start)) {
+      respondToFollower(fetch, step);
     }
   }
 
   /** Returns whether a fetch of that follower waits here. */
-  public boolean holdsFetchOf(int follower) {
-    return delayed.fetchOf(follower) != null;
+  public boolean hasDelayedFetchOf(int follower) {
+    return delayedFetches.fetchOf(follower) != null;
   }
 
-  /** Returns when a waiting fetch next needs a response: because it expires, an update of the high watermark is due, or the replication quota allows records again. */
+  /**
+   * Returns when a waiting fetch next needs a response: because it expires, an update of the high
+   * watermark is due, or the replication quota allows records again.
+   */
   public long nextDeadline(long now) {
-    long next = delayed.nextDeadline();
-    for (DelayedFetch<Follower> fetch : delayed.ofReplicas()) {
+    long next = delayedFetches.nextDeadline();
+    for (DelayedFetch<Follower> fetch : delayedFetches.followerFetches()) {
       if (lacksHighWatermark(fetch) && !isPushed(fetch)) {
-        next = Math.min(next, highWatermarkUpdateAt(fetch, now));
+        next = Math.min(next, nextHighWatermarkUpdateNanos(fetch, now));
       }
-      long maySendAt = maySendAt(fetch.fetcher().replicaId(), now);
-      if (maySendAt > now && fetch.request().fetchOffset() < limitFor(fetch.fetcher())) {
-        next = Math.min(next, maySendAt);
+      long sendAtNanos = nextSendNanos(fetch.fetcher().replicaId(), now);
+      if (sendAtNanos > now && fetch.request().fetchOffset() < sendableEndOffset(fetch.fetcher())) {
+        next = Math.min(next, sendAtNanos);
       }
     }
     return next;
   }
 
   /**
-   * Ends the leadership, and fails all waiting fetches so that their senders find the new
-   * leader.
+   * Ends the leadership, and fails all waiting fetches so that their senders find the new leader.
    */
   public void end(ErrorCode error, ReplicaStep step) {
-    FetchResponse over = FetchResponse.failed(error, PartitionState.NO_LEADER, epoch);
-    delayed.takeFollowers(fetch -> true).forEach(fetch -> step.answer(fetch.token(), over));
-    delayed.takeConsumers(fetch -> true).forEach(fetch -> step.answer(fetch.token(), over));
+    FetchResponse errorResponse = FetchResponse.failed(error, PartitionState.NO_LEADER, epoch);
+    delayedFetches
+        .removeFollowers(fetch -> true)
+        .forEach(fetch -> step.respond(fetch.token(), errorResponse));
+    delayedFetches
+        .removeConsumers(fetch -> true)
+        .forEach(fetch -> step.respond(fetch.token(), errorResponse));
   }
 
   // Throttling followers that are out of sync
@@ -499,15 +561,15 @@ if (fetch.fetcher().parked() && fetch.fetcher().logStartOffset() < startOffset()
   private boolean maySendRecords(DelayedFetch<Follower> fetch, long now) {
     Follower follower = fetch.fetcher();
     return !follower.offsetsOnly()
-        && fetch.request().fetchOffset() < limitFor(follower)
-        && maySendAt(follower.replicaId(), now) <= now;
+        && fetch.request().fetchOffset() < sendableEndOffset(follower)
+        && nextSendNanos(follower.replicaId(), now) <= now;
   }
 
   /**
    * Returns the end of the records that a follower may get. Only followers that are not throttled
    * get the append in flight.
    */
-  private long limitFor(Follower follower) {
+  private long sendableEndOffset(Follower follower) {
     return (isThrottled(follower) ? writer.log() : writer.withInFlight()).endOffset();
   }
 
@@ -516,30 +578,41 @@ if (fetch.fetcher().parked() && fetch.fetcher().logStartOffset() < startOffset()
   }
 
   /** Returns when the replication quota next allows sending records to this follower. */
-  private long maySendAt(int replica, long now) {
+  private long nextSendNanos(int replica, long now) {
     TokenBucket throttle = policy.replicationQuota(replica);
     if (throttle == null) {
       return now;
     }
-    long end = writer.log().endOffset();
+    long endOffset = writer.log().endOffset();
     // Commits already wait for a follower that is about to join the ISR, so do not throttle it.
-return policy.waitsFor(replica, progressOf(replica), end, now) ? now : throttle.opensAt(now);
+    return policy.commitWaitsFor(replica, progressOf(replica), endOffset, now)
+        ? now
+        : throttle.availableAtNanos(now);
   }
 
   // Pushing records without waiting for a fetch
 
-  /** Sends the append in flight, without waiting for a fetch, to the followers that accept pushes and were sent all records before it. */
+  /**
+   * Sends the append in flight, without waiting for a fetch, to the followers that accept pushes
+   * and were sent all records before it.
+   */
   private void pushAppend(ReplicaStep step) {
     int bytes = writer.inFlightBytes();
     if (bytes == 0) {
       return;
     }
-    long from = writer.log().endOffset();
+    long fromOffset = writer.log().endOffset();
     followers.forEach(
-        (id, follower) -> {
-          if (follower.pushes.takes(from, bytes) && policy.pushesTo(id) && !waitsForBytes(id)) {
-            follower.pushes.pushed(writer.withInFlight().endOffset(), bytes, step.now());
-            push(id, follower, emptyResponse().withRecords(writer.inFlight(from, bytes)), step);
+        (replica, progress) -> {
+          if (progress.pushWindow.canPush(fromOffset, bytes)
+              && policy.pushesTo(replica)
+              && !waitsForMinBytes(replica)) {
+            progress.pushWindow.recordPush(writer.withInFlight().endOffset(), bytes, step.now());
+            push(
+                replica,
+                progress,
+                emptyResponse().withRecords(writer.readInFlight(fromOffset, bytes)),
+                step);
           }
         });
   }
@@ -550,75 +623,97 @@ return policy.waitsFor(replica, progressOf(replica), end, now) ? now : throttle.
    */
   public void pushHighWatermark(ReplicaStep step) {
     followers.forEach(
-        (id, follower) -> {
-          if (follower.pushes.isOpen()
-              && follower.pushes.highWatermark() < highWatermark
-              && policy.pushesTo(id)) {
-            push(id, follower, emptyResponse(), step);
+        (replica, progress) -> {
+          if (progress.pushWindow.isOpen()
+              && progress.pushWindow.highWatermark() < highWatermark
+              && policy.pushesTo(replica)) {
+            push(replica, progress, emptyResponse(), step);
           }
         });
   }
 
   /**
-   * Pushes a response to a follower. If one of its fetches is waiting, the response goes to that fetch,
-   * which saves a message.
+   * Pushes a response to a follower. If one of its fetches is waiting, the response goes to that
+   * fetch, which saves a message.
    */
-  private void push(int id, FollowerProgress follower, FetchResponse response, ReplicaStep step) {
-    follower.pushes.highWatermarkSent(highWatermark);
-    follower.highWatermarkSent(step.now());
-    follower.recordArchivedSent(archived());
-    DelayedFetch<Follower> waiting = delayed.takeOlder(id);
+  private void push(
+      int replica, FollowerProgress progress, FetchResponse response, ReplicaStep step) {
+    progress.pushWindow.recordHighWatermarkSent(highWatermark);
+    progress.recordHighWatermarkSent(step.now());
+    progress.recordArchivedSent(archived());
+    DelayedFetch<Follower> waiting = delayedFetches.removeFetchOf(replica);
     if (waiting == null) {
-      step.add(new ReplicaEffect.Push(id, response.with(archived)));
+      step.add(new ReplicaEffect.Push(replica, response.with(archived)));
     } else {
-      follower.answered(step.now());
-      step.answer(waiting.token(), response.with(archived));
+      progress.recordResponse(step.now());
+      step.respond(waiting.token(), response.with(archived));
     }
   }
 
   /** Returns whether the records that this fetch requests were already pushed to the follower. */
   private boolean isPushed(DelayedFetch<Follower> fetch) {
-    return progressOf(fetch).pushes.covers(fetch.request());
+    return progressOf(fetch).pushWindow.isInTransit(fetch.request());
   }
 
-  /** Returns whether the follower has a fetch waiting for records that were not pushed. A push would bypass that fetch's minimum size. */
-  private boolean waitsForBytes(int follower) {
-    DelayedFetch<Follower> waiting = delayed.fetchOf(follower);
+  /**
+   * Returns whether the follower has a fetch waiting for records that were not pushed. A push would
+   * bypass that fetch's minimum size.
+   */
+  private boolean waitsForMinBytes(int follower) {
+    DelayedFetch<Follower> waiting = delayedFetches.fetchOf(follower);
     return waiting != null && !isPushed(waiting);
   }
 
   // Looking up offsets and producers
 
-  /** Responds with the offset at which the requested epoch ends in this log, from which the sender can tell where its own log diverges (KIP-101). */
-  public void offsetsForLeaderEpoch(
+  /**
+   * Responds with the offset at which the requested epoch ends in this log, from which the sender
+   * can tell where its own log diverges (KIP-101).
+   */
+  public void handleOffsetsForLeaderEpoch(
       long token, OffsetsForLeaderEpochRequest request, ReplicaStep step) {
     LogState log = writer.withInFlight();
     ErrorCode error = checkEpoch(request.leaderEpoch());
-    if (error != ErrorCode.NONE) { step.answer(token, OffsetsForLeaderEpochResponse.failed(error)); return; }
-OffsetsForLeaderEpoch end = log.endOffsetFor(request.epoch());
-var response = new OffsetsForLeaderEpochResponse(ErrorCode.NONE, end.epoch(), end.endOffset(), log.startOffset(), log.endOffset());
-    step.answer(token, response);
+    if (error != ErrorCode.NONE) {
+      step.respond(token, OffsetsForLeaderEpochResponse.failed(error));
+      return;
+    }
+    OffsetsForLeaderEpoch epochEnd = log.endOffsetFor(request.epoch());
+    var response =
+        new OffsetsForLeaderEpochResponse(
+            ErrorCode.NONE,
+            epochEnd.epoch(),
+            epochEnd.endOffset(),
+            log.startOffset(),
+            log.endOffset());
+    step.respond(token, response);
   }
 
-  /** Responds with the log's earliest or latest offset, or starts a search for the first record at or after a timestamp. */
-  public void listOffsets(long token, ListOffsetsRequest request, ReplicaStep step) {
+  /**
+   * Responds with the log's earliest or latest offset, or starts a search for the first record at
+   * or after a timestamp.
+   */
+  public void handleListOffsets(long token, ListOffsetsRequest request, ReplicaStep step) {
     ErrorCode error = checkEpoch(request.leaderEpoch());
-    if (error == ErrorCode.NONE && request.position() == Position.LATEST && !knowsLatest()) {
+    if (error == ErrorCode.NONE && request.position() == Position.LATEST && !knowsLatestOffset()) {
       error = ErrorCode.OFFSET_NOT_AVAILABLE;
     }
-    if (error != ErrorCode.NONE) { step.answer(token, ListOffsetsResponse.failed(error, currentLeader())); return; }
-if (request.position() == Position.AT_TIME) {
+    if (error != ErrorCode.NONE) {
+      step.respond(token, ListOffsetsResponse.failed(error, currentLeader()));
+      return;
+    }
+    if (request.position() == Position.AT_TIME) {
       // If no record below the high watermark matches, one above it may already be committed.
       ListOffsetsResponse notFound =
-          knowsLatest()
+          knowsLatestOffset()
               ? ListOffsetsResponse.of(-1, currentLeader())
               : ListOffsetsResponse.failed(ErrorCode.OFFSET_NOT_AVAILABLE, currentLeader());
       step.add(
-          new ReplicaEffect.FindAndAnswer(
+          new ReplicaEffect.SearchAndRespond(
               token,
               notFound,
               request.timestamp(),
-              readableUpTo(request.isolation()),
+              readableEndOffset(request.isolation()),
               writer.log()));
       return;
     }
@@ -626,43 +721,52 @@ if (request.position() == Position.AT_TIME) {
         switch (request.position()) {
           case EARLIEST -> writer.log().startOffset();
           case EARLIEST_LOCAL -> writer.log().localStartOffset();
-          case LATEST, AT_TIME -> readableUpTo(request.isolation());
+          case LATEST, AT_TIME -> readableEndOffset(request.isolation());
         };
     int epochAtOffset = writer.log().epochs().epochAt(offset);
-step.answer(token, new ListOffsetsResponse(ErrorCode.NONE, offset, -1, epochAtOffset, currentLeader()));
+    step.respond(
+        token, new ListOffsetsResponse(ErrorCode.NONE, offset, -1, epochAtOffset, currentLeader()));
   }
 
   /**
    * Returns whether the high watermark has reached the start of this epoch. Until then, an earlier
    * leader may have committed records above it, so the latest offset is unknown (KIP-207).
    */
-  public boolean knowsLatest() {
-    return highWatermark >= epochStart;
+  public boolean knowsLatestOffset() {
+    return highWatermark >= epochStartOffset;
   }
 
-  /** Responds with the IDs of the producers that have written committed records. A follower needs them if those records were deleted before it could copy them. */
-  public void fetchProducerIds(long token, FetchProducerIdsRequest request, ReplicaStep step) {
+  /**
+   * Responds with the IDs of the producers that have written committed records. A follower needs
+   * them if those records were deleted before it could copy them.
+   */
+  public void handleFetchProducerIds(
+      long token, FetchProducerIdsRequest request, ReplicaStep step) {
     ErrorCode error = checkEpoch(request.leaderEpoch());
     if (error != ErrorCode.NONE) {
-      step.answer(token, FetchProducerIdsResponse.failed(error));
+      step.respond(token, FetchProducerIdsResponse.failed(error));
       return;
     }
-    EarlierProducers producers = writer.withInFlight().producers().committed(highWatermark);
-    step.answer(token, new FetchProducerIdsResponse(ErrorCode.NONE, producers));
+    EarlierProducers producers =
+        writer.withInFlight().producers().committedProducerIds(highWatermark);
+    step.respond(token, new FetchProducerIdsResponse(ErrorCode.NONE, producers));
   }
 
   // Backups and tiered storage
 
-  /** Pauses or resumes the high watermark. A backup pauses it briefly, to record the offsets of all partitions at one moment. */
-  public void holdHighWatermark(boolean holds) {
-    highWatermarkPaused = holds;
+  /**
+   * Pauses or resumes the high watermark. A backup pauses it briefly, to record the offsets of all
+   * partitions at one moment.
+   */
+  public void setHighWatermarkPaused(boolean paused) {
+    highWatermarkPaused = paused;
   }
 
   /**
    * Sets how far the log has been uploaded to the object store ({@link FetchResponse.Archived}).
    * Followers learn this from their next fetch responses.
    */
-  public void archived(long offset, long stableOffset) {
+  public void setArchived(long offset, long stableOffset) {
     archived = new FetchResponse.Archived(offset, stableOffset, 0, -1);
   }
 
@@ -686,8 +790,8 @@ step.answer(token, new ListOffsetsResponse(ErrorCode.NONE, offset, -1, epochAtOf
     return new CurrentLeader(self, epoch);
   }
 
-  public long epochStart() {
-    return epochStart;
+  public long epochStartOffset() {
+    return epochStartOffset;
   }
 
   /** Returns whether the start of this epoch is durably recorded in the log. */
@@ -708,19 +812,23 @@ step.answer(token, new ListOffsetsResponse(ErrorCode.NONE, offset, -1, epochAtOf
   }
 
   private FollowerProgress progressOf(DelayedFetch<Follower> fetch) {
-    return progressOf(fetch.fetcher().replicaId()); }
+    return progressOf(fetch.fetcher().replicaId());
+  }
 
   /** Returns the progress of a follower that has sent a valid fetch in this epoch. */
-private FollowerProgress progressOf(int replica) {
-FollowerProgress progress = followers.get(replica);
-if (progress == null) { throw new IllegalStateException("broker " + replica + " has fetched, but is not tracked"); }
-return progress; }
+  private FollowerProgress progressOf(int replica) {
+    FollowerProgress progress = followers.get(replica);
+    if (progress == null) {
+      throw new IllegalStateException("broker " + replica + " has fetched, but is not tracked");
+    }
+    return progress;
+  }
 
   private FetchResponse emptyResponse() {
     return LogResponses.emptyFetch(writer.log(), highWatermark, currentLeader());
   }
 
-  private void fail(long token, ErrorCode error, ReplicaStep step) {
-    step.answer(token, FetchResponse.failed(error, self, epoch));
+  private void rejectFetch(long token, ErrorCode error, ReplicaStep step) {
+    step.respond(token, FetchResponse.failed(error, self, epoch));
   }
 }

@@ -20,10 +20,10 @@ public final class PendingBatches {
    */
   private static final int MAX_EVENT_BYTES = 1 << 20;
 
-  private record Waiting(RecordBatch batch, boolean inPlace) {}
+  private record QueuedBatch(RecordBatch batch, boolean stampInPlace) {}
 
   private final int leaderEpoch;
-  private final Deque<Waiting> waiting = new ArrayDeque<>();
+  private final Deque<QueuedBatch> waiting = new ArrayDeque<>();
 
   /** The offset of the first waiting batch. */
   private long baseOffset;
@@ -58,10 +58,11 @@ public final class PendingBatches {
   /**
    * Queues a batch, and reserves its offsets.
    *
-   * @param received whether the batch came from the network, so that no other code uses its buffer
+   * @param fromNetwork whether the batch came from the network, so that no other code uses its
+   *     buffer
    */
-  public void add(RecordBatch batch, boolean received) {
-    waiting.add(new Waiting(batch, received && batch.fillsItsArray()));
+  public void add(RecordBatch batch, boolean fromNetwork) {
+    waiting.add(new QueuedBatch(batch, fromNetwork && batch.fillsItsArray()));
     endOffset += batch.lastOffsetDelta() + 1L;
   }
 
@@ -69,10 +70,13 @@ public final class PendingBatches {
     return waiting.isEmpty();
   }
 
-  /** Removes the batches for the next log write, and returns them stamped with their offsets and the leader epoch. At least one batch must be waiting. */
-  public ParsedBatches take() {
+  /**
+   * Removes the batches for the next log write, and returns them stamped with their offsets and the
+   * leader epoch. At least one batch must be waiting.
+   */
+  public ParsedBatches drainNextWrite() {
     List<RecordBatch> parts = new ArrayList<>();
-    boolean inPlace = waiting.element().inPlace();
+    boolean stampInPlace = waiting.element().stampInPlace();
     int bytes = 0;
     while (!waiting.isEmpty()
         && (bytes == 0 || bytes + waiting.peek().batch().sizeInBytes() <= MAX_EVENT_BYTES)) {
@@ -80,9 +84,9 @@ public final class PendingBatches {
       parts.add(waiting.poll().batch());
     }
     ParsedBatches event =
-        inPlace && parts.size() == 1
-            ? ParsedBatches.stampInPlace(parts.get(0), baseOffset, leaderEpoch)
-            : ParsedBatches.stamp(parts, baseOffset, leaderEpoch);
+        stampInPlace && parts.size() == 1
+            ? ParsedBatches.assignOffsetsInPlace(parts.get(0), baseOffset, leaderEpoch)
+            : ParsedBatches.assignOffsets(parts, baseOffset, leaderEpoch);
     baseOffset = event.list().get(parts.size() - 1).nextOffset();
     return event;
   }

@@ -20,7 +20,7 @@ final class PushWindow {
    */
   static final int RESEND_MS = 150;
 
-  private record Push(long endOffset, int bytes, long sentAt) {}
+  private record Push(long endOffset, int bytes, long sentAtNanos) {}
 
   private final Deque<Push> unacknowledged = new ArrayDeque<>();
   private long bytes;
@@ -29,42 +29,43 @@ final class PushWindow {
   private int maxBytes;
 
   /** The offsets in [from, end) were pushed. Earlier records were sent in response to fetches. */
-  private long from;
+  private long pushedFromOffset;
 
-  private long end;
+  private long pushedEndOffset;
   private long highWatermark;
 
   /**
    * Processes a fetch's acknowledgement. Under steady writes, a distant follower never reaches the
    * leader's log end, so it counts as caught up as of the time when the acknowledged push was sent.
    */
-  void fetched(
+  void recordFetch(
       FetchRequest request,
       Fetcher.Follower follower,
-      boolean takesPushes,
-      LongConsumer caughtUpAt) {
-    maxBytes = takesPushes && !follower.offsetsOnly() ? request.maxBytes() : 0;
+      boolean acceptsPushes,
+      LongConsumer markCaughtUpAt) {
+    maxBytes = acceptsPushes && !follower.offsetsOnly() ? request.maxBytes() : 0;
     while (!unacknowledged.isEmpty() && unacknowledged.peek().endOffset() <= follower.ackOffset()) {
       Push push = unacknowledged.remove();
       bytes -= push.bytes();
-      caughtUpAt.accept(push.sentAt());
+      markCaughtUpAt.accept(push.sentAtNanos());
     }
-    if (request.fetchOffset() >= end) {
-      from = request.fetchOffset();
-      end = from;
+    if (request.fetchOffset() >= pushedEndOffset) {
+      pushedFromOffset = request.fetchOffset();
+      pushedEndOffset = pushedFromOffset;
     }
   }
 
   /**
-   * Records that the leader has responded to a fetch with records below the limit. If those records were sent
-   * before, the follower has dropped the later pushes too, so they no longer count as in transit.
+   * Records that the leader has responded to a fetch with records below the limit. If those records
+   * were sent before, the follower has dropped the later pushes too, so they no longer count as in
+   * transit.
    */
-  void answered(long fetchOffset, long limit) {
-    if (fetchOffset >= end) {
-      from = limit;
-      end = limit;
+  void recordResponse(long fetchOffset, long limit) {
+    if (fetchOffset >= pushedEndOffset) {
+      pushedFromOffset = limit;
+      pushedEndOffset = limit;
     } else {
-      end = Math.min(end, limit);
+      pushedEndOffset = Math.min(pushedEndOffset, limit);
     }
   }
 
@@ -74,21 +75,28 @@ final class PushWindow {
   }
 
   /** Returns whether the records of this fetch are already on their way. */
-  boolean covers(FetchRequest request) {
-    return isOpen() && from <= request.fetchOffset() && request.fetchOffset() < end;
+  boolean isInTransit(FetchRequest request) {
+    return isOpen()
+        && pushedFromOffset <= request.fetchOffset()
+        && request.fetchOffset() < pushedEndOffset;
   }
 
-  /** Returns whether an append at this offset continues what the follower was sent, and fits within the limit of unacknowledged bytes. */
-  boolean takes(long offset, int moreBytes) {
-    return offset == end && moreBytes > 0 && bytes + moreBytes <= maxBytes;
+  /**
+   * Returns whether an append at this offset continues what the follower was sent, and fits within
+   * the limit of unacknowledged bytes.
+   */
+  boolean canPush(long offset, int appendBytes) {
+    return offset == pushedEndOffset && appendBytes > 0 && bytes + appendBytes <= maxBytes;
   }
 
-  /** Records that the records up to this offset have been pushed, and await their acknowledgement. */
-  void pushed(long endOffset, int moreBytes, long now) {
-    end = endOffset;
+  /**
+   * Records that the records up to this offset have been pushed, and await their acknowledgement.
+   */
+  void recordPush(long endOffset, int appendBytes, long now) {
+    pushedEndOffset = endOffset;
     if (unacknowledged.isEmpty() || unacknowledged.peekLast().endOffset() < endOffset) {
-      unacknowledged.add(new Push(endOffset, moreBytes, now));
-      bytes += moreBytes;
+      unacknowledged.add(new Push(endOffset, appendBytes, now));
+      bytes += appendBytes;
     }
   }
 
@@ -97,7 +105,7 @@ final class PushWindow {
     return highWatermark;
   }
 
-  void highWatermarkSent(long sent) {
+  void recordHighWatermarkSent(long sent) {
     highWatermark = sent;
   }
 }

@@ -1,9 +1,9 @@
 package io.tidemark.internal.replication.leader;
 
-import io.tidemark.internal.time.Deadlines;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.PauseAwareTimer;
+import io.tidemark.internal.time.Deadlines;
 
 /**
  * Detects that a leader's own disk is delaying commits, so that leadership can move to a healthier
@@ -12,28 +12,28 @@ import io.tidemark.internal.replication.PauseAwareTimer;
  * would not help.
  */
 public final class SlowLeaderDiskDetector {
-  private static final long NEVER = -1;
+  private static final long NOT_MEASURED = -1;
 
   private final LogWriter writer;
-  private final long leastNanos;
+  private final long minDelayNanos;
   private final PauseAwareTimer timer = new PauseAwareTimer();
 
   /** How long the followers needed for the append in flight. */
-  private long followersNanos = NEVER;
+  private long followersNanos = NOT_MEASURED;
 
-  private boolean lags;
+  private boolean lagging;
 
   /** The total duration of the consecutive slow writes that preceded the write in flight. */
-  private long earlierNanos;
+  private long earlierSlowWritesNanos;
 
   /**
    * Creates a detector that times the writes of this log.
    *
-   * @param leastNanos the disk lags if it needs at least this much longer than the followers
+   * @param minDelayNanos the disk lags if it needs at least this much longer than the followers
    */
-  public SlowLeaderDiskDetector(LogWriter writer, long leastNanos) {
+  public SlowLeaderDiskDetector(LogWriter writer, long minDelayNanos) {
     this.writer = writer;
-    this.leastNanos = leastNanos;
+    this.minDelayNanos = minDelayNanos;
   }
 
   /**
@@ -43,24 +43,25 @@ public final class SlowLeaderDiskDetector {
    * @param followersEnd the offset up to which the followers that could replace this leader have
    *     flushed their logs
    */
-  public boolean lags(long followersEnd, long now) {
-    if (!lags && haveWholeAppend(followersEnd)) {
-      if (followersNanos == NEVER) {
-        followersNanos = Math.max(0, now - writer.startedAt());
+  public boolean isLagging(long followersEnd, long now) {
+    if (!lagging && followersHaveWholeAppend(followersEnd)) {
+      if (followersNanos == NOT_MEASURED) {
+        followersNanos = Math.max(0, now - writer.writeStartNanos());
         timer.start(now);
       }
-      lags = timer.isOver(PauseAwareTimer.limit(leastNanos, followersNanos), now);
-    } else if (!lags) {
-      followersNanos = NEVER;
+      lagging =
+          timer.hasExpired(PauseAwareTimer.timeoutNanosAfter(minDelayNanos, followersNanos), now);
+    } else if (!lagging) {
+      followersNanos = NOT_MEASURED;
     }
-    return lags;
+    return lagging;
   }
 
   /**
    * Returns whether the followers have the entire append in flight. Under load, one append spans
    * several fetches, and timing only a part of it would make the leader's disk look slow.
    */
-  private boolean haveWholeAppend(long followersEnd) {
+  private boolean followersHaveWholeAppend(long followersEnd) {
     return writer.isBusy()
         && followersEnd > writer.log().endOffset()
         && followersEnd >= writer.withInFlight().endOffset();
@@ -69,24 +70,25 @@ public final class SlowLeaderDiskDetector {
   /**
    * Returns when the current series of slow writes began, leaving out the idle time between them.
    */
-  public long slowSince() {
-    return writer.startedAt() - earlierNanos;
+  public long slowSinceNanos() {
+    return writer.writeStartNanos() - earlierSlowWritesNanos;
   }
 
   /**
    * Adds a finished write to the series of slow writes, or ends that series. Only appends can be
    * compared with the followers, so any other write is judged by its duration alone.
    */
-  public void persisted(LogEvent event) {
-    long took = writer.lastWriteNanos();
-    boolean wasSlow = event instanceof LogEvent.BatchesAppended ? lags : took > leastNanos;
-    earlierNanos = wasSlow ? earlierNanos + took : 0;
-    followersNanos = NEVER;
-    lags = false;
+  public void handlePersisted(LogEvent event) {
+    long durationNanos = writer.lastWriteNanos();
+    boolean wasSlow =
+        event instanceof LogEvent.BatchesAppended ? lagging : durationNanos > minDelayNanos;
+    earlierSlowWritesNanos = wasSlow ? earlierSlowWritesNanos + durationNanos : 0;
+    followersNanos = NOT_MEASURED;
+    lagging = false;
   }
 
-  /** Returns when {@link #lags} must be called again. */
+  /** Returns when {@link #lagging} must be called again. */
   public long nextDeadline() {
-    return lags || followersNanos == NEVER ? Deadlines.NEVER : timer.nextLook();
+    return lagging || followersNanos == NOT_MEASURED ? Deadlines.NEVER : timer.nextPollNanos();
   }
 }

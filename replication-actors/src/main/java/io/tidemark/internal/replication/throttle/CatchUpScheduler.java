@@ -2,6 +2,7 @@ package io.tidemark.internal.replication.throttle;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
+
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -27,19 +28,19 @@ public class CatchUpScheduler {
    */
   public static final long LEASE_NANOS = SECONDS.toNanos(10);
 
-  private static final long PAUSE_NANOS = MILLISECONDS.toNanos(20);
-  private static final long LONG_PAUSE_NANOS = SECONDS.toNanos(1);
+  private static final long POLL_INTERVAL_NANOS = MILLISECONDS.toNanos(20);
+  private static final long LONG_POLL_INTERVAL_NANOS = SECONDS.toNanos(1);
 
   /**
    * The polling delay per queue position. It takes effect beyond position 1,000, and keeps a long
    * queue from polling too often.
    */
-  private static final long PAUSE_FOR_A_PLACE_NANOS = MILLISECONDS.toNanos(1);
+  private static final long POLL_DELAY_PER_POSITION_NANOS = MILLISECONDS.toNanos(1);
 
   /** The start of a turn, and the last time that its holder renewed it. */
-  private record Turn(long since, long seen) {}
+  private record Turn(long startedAtNanos, long renewedAtNanos) {}
 
-  private final int atOnce;
+  private final int maxTurns;
   private final Map<Object, Turn> holders = new LinkedHashMap<>();
 
   private final ReplicaWaitQueue waiting = new ReplicaWaitQueue();
@@ -47,46 +48,49 @@ public class CatchUpScheduler {
   /**
    * Creates a scheduler in which no replica has a turn yet.
    *
-   * @param atOnce maximum number of simultaneous turns, from 1 to 64
+   * @param maxTurns maximum number of simultaneous turns, from 1 to 64
    */
-  public CatchUpScheduler(int atOnce) {
-    this.atOnce = atOnce;
+  public CatchUpScheduler(int maxTurns) {
+    this.maxTurns = maxTurns;
   }
 
   /**
    * Requests a turn or renews the current one.
    *
-   * @param who identifies the replica; must be the same object each time
+   * @param replica identifies the replica; must be the same object each time
    * @return {@code now} if the replica has a turn; otherwise the time to ask again
    */
-  public long opensAt(Object who, long now) {
-    holders.values().removeIf(turn -> now - turn.seen() > LEASE_NANOS);
-    waiting.dropSilent(now - LEASE_NANOS);
-    Turn held = holders.remove(who);
-    boolean isOver = held != null && now - held.since() >= TURN_NANOS && !waiting.isEmpty();
-    if (held != null && !isOver) {
-      holders.put(who, new Turn(held.since(), now));
+  public long requestTurn(Object replica, long now) {
+    holders.values().removeIf(turn -> now - turn.renewedAtNanos() > LEASE_NANOS);
+    waiting.removeInactive(now - LEASE_NANOS);
+    Turn held = holders.remove(replica);
+    boolean mustYield =
+        held != null && now - held.startedAtNanos() >= TURN_NANOS && !waiting.isEmpty();
+    if (held != null && !mustYield) {
+      holders.put(replica, new Turn(held.startedAtNanos(), now));
       return now;
     }
-    int place = waiting.ask(who, now);
-    if (place < atOnce - holders.size()) {
-      waiting.leave(who);
-      holders.put(who, new Turn(now, now));
+    int position = waiting.pollPosition(replica, now);
+    if (position < maxTurns - holders.size()) {
+      waiting.remove(replica);
+      holders.put(replica, new Turn(now, now));
       return now;
     }
     // A replica far back in the queue asks less often, because it will not get a turn soon.
-    long pause = Math.min(LONG_PAUSE_NANOS, PAUSE_NANOS * (1 + place / atOnce));
-    return now + Math.max(pause, Math.min(LEASE_NANOS / 2, PAUSE_FOR_A_PLACE_NANOS * place));
+    long delayNanos =
+        Math.min(LONG_POLL_INTERVAL_NANOS, POLL_INTERVAL_NANOS * (1 + position / maxTurns));
+    return now
+        + Math.max(delayNanos, Math.min(LEASE_NANOS / 2, POLL_DELAY_PER_POSITION_NANOS * position));
   }
 
   /** Returns how many replicas have a turn now. */
-  protected int turns() {
+  protected int activeTurns() {
     return holders.size();
   }
 
   /** Ends the turn, or removes the replica from the queue. */
-  public void leave(Object who) {
-    holders.remove(who);
-    waiting.leave(who);
+  public void releaseTurn(Object replica) {
+    holders.remove(replica);
+    waiting.remove(replica);
   }
 }

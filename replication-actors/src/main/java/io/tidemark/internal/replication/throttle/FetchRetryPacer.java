@@ -1,7 +1,8 @@
 package io.tidemark.internal.replication.throttle;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import java.util.HashMap;
 import java.util.Map;
 
@@ -20,18 +21,19 @@ public class FetchRetryPacer {
    * The longest delay of a retry, which suffices for 10,000 followers. A longer backlog is assumed
    * to consist of abandoned retries, and is discarded.
    */
-  private static final long MAX_PAUSE_NANOS = SECONDS.toNanos(10);
+  private static final long MAX_DELAY_NANOS = SECONDS.toNanos(10);
 
-  private final Map<Integer, Long> nextFree = new HashMap<>();
+  private final Map<Integer, Long> nextSlotByBroker = new HashMap<>();
 
   /**
    * Reserves and returns the time of one retry to that broker. Call it when the follower's own
    * pause has ended, because later retries queue behind this one.
    */
   public long reserve(int broker, long now) {
-    long free = nextFree.getOrDefault(broker, now);
-    long at = free > now && free - now <= MAX_PAUSE_NANOS ? free : now;
-    nextFree.put(broker, at + SPACING_NANOS);
-    return at;
+    long nextSlotNanos = nextSlotByBroker.getOrDefault(broker, now);
+    long retryAtNanos =
+        nextSlotNanos > now && nextSlotNanos - now <= MAX_DELAY_NANOS ? nextSlotNanos : now;
+    nextSlotByBroker.put(broker, retryAtNanos + SPACING_NANOS);
+    return retryAtNanos;
   }
 }

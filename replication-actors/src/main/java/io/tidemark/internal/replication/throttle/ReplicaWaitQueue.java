@@ -12,52 +12,52 @@ import java.util.Map;
  */
 final class ReplicaWaitQueue {
   /** The number of positions at the front of the queue that are counted exactly. */
-  static final int COUNTED_PLACES = 64;
+  static final int EXACT_POSITIONS = 64;
 
-  private static final class Waiting {
+  private static final class Waiter {
     private final long ticket;
-    private long askedAt;
+    private long lastPollNanos;
 
-    Waiting(long ticket) {
+    Waiter(long ticket) {
       this.ticket = ticket;
     }
   }
 
-  private final Map<Object, Waiting> queue = new LinkedHashMap<>();
+  private final Map<Object, Waiter> queue = new LinkedHashMap<>();
   private long nextTicket;
 
   /**
    * Adds the replica to the queue, or renews its place.
    *
-   * @return the number of replicas ahead of it. From {@link #COUNTED_PLACES} on, this may include
+   * @return the number of replicas ahead of it. From {@link #EXACT_POSITIONS} on, this may include
    *     replicas that have left
    */
-  int ask(Object who, long now) {
-    Waiting own = queue.computeIfAbsent(who, it -> new Waiting(nextTicket++));
-    own.askedAt = now;
-    Iterator<Waiting> ahead = queue.values().iterator();
-    Waiting other = ahead.next();
-    int place = 0;
-    for (; other != own && place < COUNTED_PLACES; place++) {
+  int pollPosition(Object replica, long now) {
+    Waiter waiter = queue.computeIfAbsent(replica, it -> new Waiter(nextTicket++));
+    waiter.lastPollNanos = now;
+    Iterator<Waiter> ahead = queue.values().iterator();
+    Waiter other = ahead.next();
+    int position = 0;
+    for (; other != waiter && position < EXACT_POSITIONS; position++) {
       other = ahead.next();
     }
-    return (int) Math.min(queue.size() - 1, place + own.ticket - other.ticket);
+    return (int) Math.min(queue.size() - 1, position + waiter.ticket - other.ticket);
   }
 
   /** Removes the replicas near the front of the queue that have not polled since the given time. */
-  void dropSilent(long since) {
-    Iterator<Waiting> all = queue.values().iterator();
-    for (int kept = 0; all.hasNext() && kept < COUNTED_PLACES; ) {
-      if (all.next().askedAt - since < 0) {
-        all.remove();
+  void removeInactive(long sinceNanos) {
+    Iterator<Waiter> iterator = queue.values().iterator();
+    for (int kept = 0; iterator.hasNext() && kept < EXACT_POSITIONS; ) {
+      if (iterator.next().lastPollNanos - sinceNanos < 0) {
+        iterator.remove();
       } else {
         kept++;
       }
     }
   }
 
-  void leave(Object who) {
-    queue.remove(who);
+  void remove(Object replica) {
+    queue.remove(replica);
   }
 
   boolean isEmpty() {

@@ -1,6 +1,6 @@
 package io.tidemark.internal.replication.throttle;
 
-import io.tidemark.internal.log.compaction.CleanerSizes;
+import io.tidemark.internal.log.compaction.CompactionSizes;
 import java.util.function.IntFunction;
 import java.util.function.LongFunction;
 
@@ -12,49 +12,63 @@ import java.util.function.LongFunction;
  * @param toFollowers limits the bytes per second that the node's leaders send to out-of-sync
  *     followers
  * @param fromLeaders limits the bytes per second that the node's out-of-sync followers receive
- * @param turns limits how many followers that are more than 1,000 records behind fetch at the same
- *     time
- * @param nearTurns limits how many of the other out-of-sync followers fetch at the same time
+ * @param largeLagTurns limits how many followers that are more than 1,000 records behind fetch at
+ *     the same time
+ * @param smallLagTurns limits how many of the other out-of-sync followers fetch at the same time
  * @param restores limits how many replicas download a backup at the same time. The limit is
  *     separate so that a hanging object store cannot keep followers from catching up
- * @param cleaning lets only one replica at a time compact its log
- * @param moves limits the bytes per second for replicas that a partition reassignment is adding.
- *     These bytes also count towards {@code fromLeaders}
+ * @param compaction lets only one replica at a time compact its log
+ * @param reassignments limits the bytes per second for replicas that a partition reassignment is
+ *     adding. These bytes also count towards {@code fromLeaders}
  * @param retries spaces out the followers' fetch retries, so that they cannot flood a slow broker
  */
 public record ReplicationThrottle(
     TokenBucket toFollowers,
     TokenBucket fromLeaders,
-    CatchUpScheduler turns,
-    CatchUpScheduler nearTurns,
+    CatchUpScheduler largeLagTurns,
+    CatchUpScheduler smallLagTurns,
     CatchUpScheduler restores,
-    CleanerPermit cleaning,
-    TokenBucket moves,
+    CompactionPermit compaction,
+    TokenBucket reassignments,
     FetchRetryPacer retries) {
 
   /** Returns the same limits with another permit for log compaction. */
-  public ReplicationThrottle with(CleanerPermit other) {
+  public ReplicationThrottle with(CompactionPermit other) {
     return new ReplicationThrottle(
-        toFollowers, fromLeaders, turns, nearTurns, restores, other, moves, retries);
+        toFollowers,
+        fromLeaders,
+        largeLagTurns,
+        smallLagTurns,
+        restores,
+        other,
+        reassignments,
+        retries);
   }
 
   /** Returns the limits for a replica that a partition reassignment is adding. */
-  public ReplicationThrottle ofMoves() {
+  public ReplicationThrottle forReassignment() {
     TokenBucket both =
         new TokenBucket(0) {
           @Override
-          public void take(long bytes, long now) {
-            fromLeaders.take(bytes, now);
-            moves.take(bytes, now);
+          public void consume(long bytes, long now) {
+            fromLeaders.consume(bytes, now);
+            reassignments.consume(bytes, now);
           }
 
           @Override
-          public long opensAt(long now) {
-            return Math.max(fromLeaders.opensAt(now), moves.opensAt(now));
+          public long availableAtNanos(long now) {
+            return Math.max(fromLeaders.availableAtNanos(now), reassignments.availableAtNanos(now));
           }
         };
     return new ReplicationThrottle(
-        toFollowers, both, turns, nearTurns, restores, cleaning, moves, retries);
+        toFollowers,
+        both,
+        largeLagTurns,
+        smallLagTurns,
+        restores,
+        compaction,
+        reassignments,
+        retries);
   }
 
   /**
@@ -67,13 +81,13 @@ public record ReplicationThrottle(
    * How many nearly caught-up followers may fetch at once. They finish quickly, and after a restart
    * there can be thousands.
    */
-  private static final int NEAR_TURNS = 16;
+  private static final int MAX_SMALL_LAG_TURNS = 16;
 
   /**
    * The processors needed per replica that catches up: about one for copying, and one that is left
    * for clients.
    */
-  private static final int PROCESSORS_FOR_A_TURN = 2;
+  private static final int PROCESSORS_PER_TURN = 2;
 
   /**
    * Creates limits that are not thread-safe. Actors use {@code replica.actor.ThreadSafeThrottle}.
@@ -81,24 +95,24 @@ public record ReplicationThrottle(
    * @param bytesPerSecond limit in each direction; 0 for none
    * @param processors number of the node's processors
    */
-  public static ReplicationThrottle at(long bytesPerSecond, int processors) {
-    return at(bytesPerSecond, processors, TokenBucket::new, CatchUpScheduler::new);
+  public static ReplicationThrottle create(long bytesPerSecond, int processors) {
+    return create(bytesPerSecond, processors, TokenBucket::new, CatchUpScheduler::new);
   }
 
   /** Creates the limits with the given factories, which may supply thread-safe implementations. */
-  public static ReplicationThrottle at(
+  public static ReplicationThrottle create(
       long bytesPerSecond,
       int processors,
       LongFunction<TokenBucket> bucket,
       IntFunction<CatchUpScheduler> scheduler) {
-    int turns = Math.max(1, Math.min(MAX_TURNS, processors / PROCESSORS_FOR_A_TURN));
+    int maxTurns = Math.max(1, Math.min(MAX_TURNS, processors / PROCESSORS_PER_TURN));
     return new ReplicationThrottle(
         bucket.apply(bytesPerSecond),
         bucket.apply(bytesPerSecond),
-        scheduler.apply(turns),
-        scheduler.apply(NEAR_TURNS),
+        scheduler.apply(maxTurns),
+        scheduler.apply(MAX_SMALL_LAG_TURNS),
         scheduler.apply(MAX_TURNS),
-        new CleanerPermit(CleanerSizes.DEFAULT),
+        new CompactionPermit(CompactionSizes.DEFAULT),
         bucket.apply(0),
         new FetchRetryPacer());
   }

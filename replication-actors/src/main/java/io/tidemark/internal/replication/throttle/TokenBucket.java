@@ -11,12 +11,11 @@ import static java.util.concurrent.TimeUnit.SECONDS;
  * clock. Not thread-safe: for actors, {@code replica.actor.ThreadSafeThrottle} adds the lock.
  */
 public class TokenBucket {
-  
 
   private long bytesPerSecond;
   private double tokens;
-  private long filledAt;
-  private boolean filled;
+  private long lastRefillNanos;
+  private boolean everFilled;
 
   /**
    * Creates a bucket that starts with one second's worth of bytes.
@@ -32,35 +31,38 @@ public class TokenBucket {
     if (newBytesPerSecond != bytesPerSecond) {
       bytesPerSecond = newBytesPerSecond;
       tokens = 0;
-      filled = false;
+      everFilled = false;
     }
   }
 
   /** Counts bytes that have been sent. */
-  public void take(long bytes, long now) {
+  public void consume(long bytes, long now) {
     if (bytesPerSecond > 0) {
-      fill(now);
+      refill(now);
       tokens -= bytes;
     }
   }
 
-  /** Returns the earliest time at which further bytes may be sent, which is {@code now} if the balance is positive. */
-  public long opensAt(long now) {
+  /**
+   * Returns the earliest time at which further bytes may be sent, which is {@code now} if the
+   * balance is positive.
+   */
+  public long availableAtNanos(long now) {
     if (bytesPerSecond == 0) {
       return now;
     }
-    fill(now);
+    refill(now);
     return tokens > 0 ? now : now + 1 + (long) (-tokens / bytesPerSecond * SECONDS.toNanos(1));
   }
 
   /** Adds the tokens earned since the last refill, or none if the clock has gone back. */
-  private void fill(long now) {
+  private void refill(long now) {
     double bytesPerNano = (double) bytesPerSecond / SECONDS.toNanos(1);
-double gained = filled ? (now - filledAt) * bytesPerNano : bytesPerSecond;
+    double gained = everFilled ? (now - lastRefillNanos) * bytesPerNano : bytesPerSecond;
     if (gained > 0) {
       tokens = Math.min((double) bytesPerSecond, tokens + gained);
-      filledAt = now;
-      filled = true;
+      lastRefillNanos = now;
+      everFilled = true;
     }
   }
 }

@@ -45,7 +45,7 @@ class NodeOnlyRequestsTest {
   }
 
   private static FetchRequest fetchOfFollower(int replicaId) {
-    var follower = Fetcher.Follower.at(replicaId, /* brokerEpoch= */ 1, /* offset= */ 0);
+    var follower = Fetcher.Follower.caughtUpTo(replicaId, /* brokerEpoch= */ 1, /* offset= */ 0);
     return FetchRequest.of(
         follower, PARTITION, EPOCH, /* offset= */ 0, /* maxWaitMs= */ 0, /* maxBytes= */ 1);
   }
@@ -60,7 +60,7 @@ class NodeOnlyRequestsTest {
 
   private List<ErrorCode> outcomes(Caller caller, ReplicaRequest<?> request) {
     List<ErrorCode> outcomes = new ArrayList<>();
-    gate.pass(
+    gate.handleRequest(
         caller,
         request,
         rejection -> outcomes.add(rejection.error()),

@@ -29,7 +29,6 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition
 import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
-import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.replica.actor.LocalReplicas;
 import io.tidemark.internal.replica.actor.TruncationRecorder;
 import io.tidemark.internal.replica.model.ReplicaNotice.ReplicaFailed;
@@ -68,7 +67,9 @@ class BrokerActorTest {
               (disk, method, arguments) ->
                   switch (method.getName()) {
                     case "quarantined" -> List.of();
-                    case "check" -> new BrokerInput.DiskChecked(/* busyNanos= */ 0, /* full= */ false, /* freeBytes= */ 1 << 30);
+                    case "check" ->
+                        new BrokerInput.DiskChecked(
+                            /* busyNanos= */ 0, /* full= */ false, /* freeBytes= */ 1 << 30);
                     default -> new CompletableFuture<>();
                   });
 
@@ -82,7 +83,17 @@ class BrokerActorTest {
     kit = ActorTestKit.create("broker", ConfigFactory.load());
     controller = kit.createTestProbe();
     RegisterBroker registration =
-        BrokerFixtures.registration(/* id= */ 3, INCARNATION, new UUID(2, 2), new UUID(9, 9), "host:1", /* livenessPort= */ 0, /* rack= */ "", /* maxMessageBytes= */ 1 << 20, /* clean= */ true, /* lost= */ List.of());
+        BrokerFixtures.registration(
+            /* id= */ 3,
+            INCARNATION,
+            new UUID(2, 2),
+            new UUID(9, 9),
+            "host:1",
+            /* livenessPort= */ 0,
+            /* rack= */ "",
+            /* maxMessageBytes= */ 1 << 20,
+            /* clean= */ true,
+            /* lost= */ List.of());
     broker =
         kit.spawn(
             BrokerActor.create(
@@ -98,15 +109,16 @@ class BrokerActorTest {
                     1,
                     List.of(),
                     (broker, request) -> {},
-                    new RequestGate(Authorizer.ALL, partition -> ""),
-                    refused -> {})));
+                    new RequestGate(Authorizer.ALLOW_ALL, partition -> ""),
+                    rejected -> {})));
     broker.tell(new ControllerMoved(1, "host:1", controller.getRef()::tell));
-    ControllerAsk ask = asked(RegisterBroker.class);
-    ask.replyTo()
+    ControllerAsk request = expectRequest(RegisterBroker.class);
+    request
+        .replyTo()
         .tell(
             new ReplicaMessage.ControllerAnswered(
-                ask.requestId(), new ControllerResponse.BrokerRegistered(ErrorCode.NONE, 5)));
-    asked(ControllerRequest.Heartbeat.class);
+                request.requestId(), new ControllerResponse.BrokerRegistered(ErrorCode.NONE, 5)));
+    expectRequest(ControllerRequest.Heartbeat.class);
   }
 
   @AfterEach
@@ -115,13 +127,13 @@ class BrokerActorTest {
   }
 
   /** The next such request at the controller; others are passed over. */
-  private ControllerAsk asked(Class<? extends ControllerRequest> kind) {
+  private ControllerAsk expectRequest(Class<? extends ControllerRequest> kind) {
     return (ControllerAsk)
         controller
             .fishForMessage(
                 TIMEOUT,
                 message ->
-                    message instanceof ControllerAsk ask && kind.isInstance(ask.request())
+                    message instanceof ControllerAsk request && kind.isInstance(request.request())
                         ? FishingOutcomes.complete()
                         : FishingOutcomes.continueAndIgnore())
             .get(0);
@@ -130,16 +142,24 @@ class BrokerActorTest {
   @Test
   void an_isr_proposal_is_forwarded_in_a_batch_and_the_leader_gets_its_individual_response() {
     TestProbe<ReplicaMessage.ControllerAnswered> leader = kit.createTestProbe();
-    AlterPartition proposal = new AlterPartition(PARTITION, /* leaderId= */ 3, /* brokerEpoch= */ 5, /* leaderEpoch= */ 1, /* partitionEpoch= */ 1, /* isr= */ List.of(), /* recovering= */ false);
-    ControllerResponse answer = new ControllerResponse.Failed(ErrorCode.INELIGIBLE_REPLICA, "");
+    AlterPartition proposal =
+        new AlterPartition(
+            PARTITION,
+            /* leaderId= */ 3,
+            /* brokerEpoch= */ 5,
+            /* leaderEpoch= */ 1,
+            /* partitionEpoch= */ 1,
+            /* isr= */ List.of(),
+            /* recovering= */ false);
+    ControllerResponse response = new ControllerResponse.Failed(ErrorCode.INELIGIBLE_REPLICA, "");
     broker.tell(new BrokerMessage.AskController(1, proposal, leader.getRef()));
 
-    ControllerAsk ask = asked(ControllerRequest.AlterPartitions.class);
-    var answers = new ControllerResponse.PartitionsAltered(ErrorCode.NONE, List.of(answer));
-    ask.replyTo().tell(new ReplicaMessage.ControllerAnswered(ask.requestId(), answers));
+    ControllerAsk request = expectRequest(ControllerRequest.AlterPartitions.class);
+    var responses = new ControllerResponse.PartitionsAltered(ErrorCode.NONE, List.of(response));
+    request.replyTo().tell(new ReplicaMessage.ControllerAnswered(request.requestId(), responses));
 
-    assertEquals(new ControllerRequest.AlterPartitions(List.of(proposal)), ask.request());
-    leader.expectMessage(TIMEOUT, new ReplicaMessage.ControllerAnswered(1, answer));
+    assertEquals(new ControllerRequest.AlterPartitions(List.of(proposal)), request.request());
+    leader.expectMessage(TIMEOUT, new ReplicaMessage.ControllerAnswered(1, response));
   }
 
   @Test
@@ -155,11 +175,11 @@ class BrokerActorTest {
     for (MetadataRecord record : before) {
       image = image.apply(image.nextOffset(), record);
     }
-    broker.tell(new ImageChanged(MetadataChange.to(image)));
+    broker.tell(new ImageChanged(MetadataChange.fromEmpty(image)));
     assertEquals(ErrorCode.BROKER_NOT_AVAILABLE, describe("orders").error());
 
     MetadataImage current = image.apply(image.nextOffset(), registration(INCARNATION));
-    broker.tell(new ImageChanged(MetadataChange.to(current)));
+    broker.tell(new ImageChanged(MetadataChange.fromEmpty(current)));
 
     assertEquals(Map.of(3, "host:1"), describe("orders").brokers());
     assertEquals(List.of(), describe("orders").unfenced());
@@ -167,7 +187,8 @@ class BrokerActorTest {
 
   @Test
   void describing_a_failed_replica_returns_its_error_without_starting_the_replica() {
-    broker.tell(new ReplicaFailed(PARTITION, /* ledEpoch= */ 1, "a bit flipped", /* damaged= */ true));
+    broker.tell(
+        new ReplicaFailed(PARTITION, /* ledEpoch= */ 1, "a bit flipped", /* damaged= */ true));
     TestProbe<ReplicaMessage.Described> described = kit.createTestProbe();
 
     broker.tell(new BrokerMessage.DescribeReplica(PARTITION, described.getRef()));
@@ -192,13 +213,14 @@ class BrokerActorTest {
     Logger log = (Logger) LoggerFactory.getLogger(NodeLoggerNames.BROKER);
     log.addAppender(file);
     try {
-      broker.tell(new ReplicaFailed(PARTITION, /* ledEpoch= */ 1, "the disk failed", /* damaged= */ false));
+      broker.tell(
+          new ReplicaFailed(PARTITION, /* ledEpoch= */ 1, "the disk failed", /* damaged= */ false));
       assertTrue(blocked.tryAcquire(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
 
       controller = kit.createTestProbe();
       broker.tell(new ControllerMoved(2, "host:2", controller.getRef()::tell));
 
-      asked(ControllerRequest.Heartbeat.class);
+      expectRequest(ControllerRequest.Heartbeat.class);
     } finally {
       disk.complete(null);
       log.detachAppender(file);
@@ -206,7 +228,7 @@ class BrokerActorTest {
   }
 
   private static MetadataRecord registration(UUID incarnation) {
-    return BrokerFixtures.registered(/* id= */ 3, incarnation, new UUID(2, 2), "host:1");
+    return BrokerFixtures.registrationRecord(/* id= */ 3, incarnation, new UUID(2, 2), "host:1");
   }
 
   private TopicDescribed describe(String topic) {
@@ -267,20 +289,20 @@ class BrokerActorTest {
             .apply(
                 2,
                 new MetadataRecord.PartitionChanged(
-                    PARTITION,
-                    partitionOn(3).leaderEpoch(1).partitionEpoch(1).build()));
+                    PARTITION, partitionOn(3).leaderEpoch(1).partitionEpoch(1).build()));
     MetadataImage deleted = created.apply(3, new MetadataRecord.TopicDeleted(PARTITION.topicId()));
-    broker.tell(new ImageChanged(MetadataChange.to(created)));
+    broker.tell(new ImageChanged(MetadataChange.fromEmpty(created)));
     broker.tell(new ImageChanged(MetadataChange.between(created, deleted)));
 
-    broker.tell(new ReplicaFailed(PARTITION, /* ledEpoch= */ 1, "the disk failed", /* damaged= */ false));
+    broker.tell(
+        new ReplicaFailed(PARTITION, /* ledEpoch= */ 1, "the disk failed", /* damaged= */ false));
 
     assertThat(status().notices()).anyMatch(it -> it.message().contains("topic 'orders'"));
   }
 
   private BrokerStatus status() {
-    TestProbe<BrokerStatus> answer = kit.createTestProbe();
-    broker.tell(new BrokerActor.Inspect(MetadataImage.EMPTY, answer.getRef()::tell));
-    return answer.receiveMessage(TIMEOUT);
+    TestProbe<BrokerStatus> response = kit.createTestProbe();
+    broker.tell(new BrokerActor.GetStatus(MetadataImage.EMPTY, response.getRef()::tell));
+    return response.receiveMessage(TIMEOUT);
   }
 }

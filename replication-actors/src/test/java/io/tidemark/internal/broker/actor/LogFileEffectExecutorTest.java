@@ -67,18 +67,17 @@ class LogFileEffectExecutorTest {
 
   @Test
   void the_number_of_running_reads_is_bounded() {
-    for (int offset = 0; offset <= LogFileEffectExecutor.MAX_SUPPLIES; offset++) {
+    for (int offset = 0; offset <= LogFileEffectExecutor.MAX_CONCURRENT_READS; offset++) {
       request(2, offset);
     }
 
-    assertThat(reads).hasSize(LogFileEffectExecutor.MAX_SUPPLIES);
+    assertThat(reads).hasSize(LogFileEffectExecutor.MAX_CONCURRENT_READS);
   }
 
   private void request(int brokerId, long offset) {
     MetadataImage image =
-        MetadataImage.EMPTY.apply(
-            0, BrokerFixtures.registered(brokerId, ID, ID, "host:1"));
-    executor.perform(
+        MetadataImage.EMPTY.apply(0, BrokerFixtures.registrationRecord(brokerId, ID, ID, "host:1"));
+    executor.execute(
         new BrokerEffect.SupplyRange(
             new PartitionId(ID, 0),
             image.brokers().get(brokerId),

@@ -21,7 +21,8 @@ class ClusterClockTest {
       long own = System.currentTimeMillis();
 
       ClusterClock.get(kit.system())
-          .set(new AgreedTimeOffsets(own + earliest * DAY_MS, own + latest * DAY_MS, true, false));
+          .update(
+              new AgreedTimeOffsets(own + earliest * DAY_MS, own + latest * DAY_MS, true, false));
 
       assertEquals(used, (double) (ProducerClock.get(kit.system()).nowMs() - own) / DAY_MS, 0.1);
     } finally {

@@ -136,7 +136,23 @@ class QuorumTransportTest {
                 }));
     String address = addressOf(early.system());
     RegisteredBroker broker =
-        new RegisteredBroker(/* id= */ 2, /* epoch= */ 9, new UUID(2, 2), new UUID(3, 3), address, /* livenessPort= */ 0, /* rack= */ "", /* maxMessageBytes= */ 1 << 20, /* fenced= */ false, /* shuttingDown= */ false, /* interrupted= */ false, /* expired= */ false, /* kafkaAddress= */ "", /* clientPort= */ 0, /* revoked= */ false, /* expiredWhileFenced= */ false);
+        new RegisteredBroker(
+            /* id= */ 2,
+            /* epoch= */ 9,
+            new UUID(2, 2),
+            new UUID(3, 3),
+            address,
+            /* livenessPort= */ 0,
+            /* rack= */ "",
+            /* maxMessageBytes= */ 1 << 20,
+            /* fenced= */ false,
+            /* shuttingDown= */ false,
+            /* interrupted= */ false,
+            /* expired= */ false,
+            /* kafkaAddress= */ "",
+            /* clientPort= */ 0,
+            /* revoked= */ false,
+            /* expiredWhileFenced= */ false);
     TestProbe<ReplicaMessage> reports = early.createTestProbe();
 
     early.spawn(
@@ -169,22 +185,50 @@ class QuorumTransportTest {
     var records = new ReplicaMessage.Ask(1, produce, remote.narrow());
     var heartbeat =
         new ReplicaMessage.ControllerAsk(
-            2, new Heartbeat(/* brokerId= */ 1, /* brokerEpoch= */ 5, /* metadataOffset= */ 7, /* wantShutdown= */ false, /* loaded= */ List.of(), ClockReading.NONE), remote.narrow());
-    var granted = new VoteResponse(ErrorCode.NONE, /* voter= */ 1, /* epoch= */ 1, /* leaderId= */ -1, /* granted= */ true, /* preVote= */ false);
-    DataChannels.get(early.system()).ask(address, records);
+            2,
+            new Heartbeat(
+                /* brokerId= */ 1,
+                /* brokerEpoch= */ 5,
+                /* metadataOffset= */ 7,
+                /* wantShutdown= */ false,
+                /* loaded= */ List.of(),
+                ClockReading.NONE),
+            remote.narrow());
+    var granted =
+        new VoteResponse(
+            ErrorCode.NONE,
+            /* voter= */ 1,
+            /* epoch= */ 1,
+            /* leaderId= */ -1,
+            /* granted= */ true,
+            /* preVote= */ false);
+    DataChannels.get(early.system()).sendRequest(address, records);
     arrived.expectMessageClass(ReplicaMessage.Ask.class);
 
     Semaphore end = new Semaphore(0);
-    transport.at(address, "/user/nobody").tell(new Congestion(end), akka.actor.ActorRef.noSender());
+    transport
+        .selectActor(address, "/user/nobody")
+        .tell(new Congestion(end), akka.actor.ActorRef.noSender());
     try {
-      DataChannels.get(early.system()).ask(address, records);
-      transport.askVote(address, new VoteRequest(/* epoch= */ 1, /* candidateId= */ 1, id, /* voter= */ 2, id, /* lastEpoch= */ 0, /* endOffset= */ 0, /* preVote= */ false), null);
+      DataChannels.get(early.system()).sendRequest(address, records);
+      transport.sendVoteRequest(
+          address,
+          new VoteRequest(
+              /* epoch= */ 1,
+              /* candidateId= */ 1,
+              id,
+              /* voter= */ 2,
+              id,
+              /* lastEpoch= */ 0,
+              /* endOffset= */ 0,
+              /* preVote= */ false),
+          null);
       arrived.expectMessageClass(ReplicaMessage.Vote.class);
       transport.reply(remote.narrow(), new ReplicaMessage.VoteReply(NodeIdentity.UNKNOWN, granted));
       arrived.expectMessageClass(ReplicaMessage.VoteReply.class);
       transport.senderTo(address).accept(heartbeat);
       arrived.expectMessageClass(ReplicaMessage.ControllerAsk.class);
-      transport.answer(heartbeat, new ControllerResponse.Done(ErrorCode.NONE));
+      transport.sendControllerResponse(heartbeat, new ControllerResponse.Done(ErrorCode.NONE));
       arrived.expectMessageClass(ReplicaMessage.ControllerAnswered.class);
     } finally {
       end.release();
@@ -231,7 +275,8 @@ class QuorumTransportTest {
                   timers.startTimerWithFixedDelay(tick, EACH);
                   return Behaviors.receiveMessage(
                       message -> {
-                        mail.begin(address, new BeginQuorumEpoch(++epoch[0], 1, null));
+                        mail.sendBeginQuorumEpoch(
+                            address, new BeginQuorumEpoch(++epoch[0], 1, null));
                         return Behaviors.same();
                       });
                 }));

@@ -45,31 +45,32 @@ class FeatureLevelChangesTest {
 
   private ControllerResponse register(int id, BuildVersion build) {
     return controller.register(
-        BrokerFixtures.running(build, ControllerFixture.registration(id, ++starts, /* clean= */ true, id)));
+        BrokerFixtures.withBuild(
+            build, ControllerFixture.registration(id, ++starts, /* clean= */ true, id)));
   }
 
-  private void run(BuildVersion build, int... ids) {
+  private void startBrokers(BuildVersion build, int... ids) {
     for (int id : ids) {
       assertEquals(ErrorCode.NONE, register(id, build).error());
-      controller.beat(id);
+      controller.heartbeat(id);
     }
   }
 
   private int levelAfter(long nanos) {
     controller.now += nanos;
-    controller.send(new ControllerInput.CheckLevel(VOTERS));
-    return controller.image.versions().level().number();
+    controller.send(new ControllerInput.CheckFeatureLevel(VOTERS));
+    return controller.image.features().level().number();
   }
 
   @Test
   void a_new_cluster_starts_at_the_highest_feature_level_that_all_voters_support() {
     for (BuildVersion last : List.of(OLD, NEW)) {
       controller = new ControllerFixture(ControllerSettings.DEFAULT, NEW, 0);
-      run(NEW, 1, 2);
+      startBrokers(NEW, 1, 2);
       assertEquals(0, levelAfter(SECOND));
-      assertTrue(controller.error(AlterSettings.pauseMoves(true)).isRetriable());
+      assertTrue(controller.errorOf(AlterSettings.pauseMoves(true)).isRetriable());
 
-      run(last, 3);
+      startBrokers(last, 3);
       assertEquals(last.maxLevel(), levelAfter(0));
     }
   }
@@ -77,28 +78,28 @@ class FeatureLevelChangesTest {
   @Test
   void a_new_cluster_sets_its_feature_level_after_a_timeout_if_a_voter_never_registers() {
     controller = new ControllerFixture(ControllerSettings.DEFAULT, NEW, 0);
-    run(NEW, 1, 2);
+    startBrokers(NEW, 1, 2);
 
-    assertEquals(2, levelAfter(FeatureLevelChanges.FIRST_NODES_NANOS));
+    assertEquals(2, levelAfter(FeatureLevelChanges.FIRST_REGISTRATIONS_TIMEOUT_NANOS));
   }
 
   @Test
   void upgraded_nodes_write_no_new_record_and_can_roll_back_until_the_level_is_raised() {
-    run(NEW, 1, 2, 3);
+    startBrokers(NEW, 1, 2, 3);
     assertEquals(1, levelAfter(100 * SECOND));
     int batches = controller.batches.size();
 
     assertEquals(
         "this AlterSettings needs feature level 2, but the cluster is at level 1; upgrade all nodes, and then run 'tidemark raise-feature-level'",
-        controller.message(AlterSettings.pauseMoves(true)));
+        controller.errorMessageOf(AlterSettings.pauseMoves(true)));
     assertEquals(batches, controller.batches.size());
-    run(OLD, 2);
+    startBrokers(OLD, 2);
   }
 
   @Test
   void a_decision_with_a_record_above_the_current_feature_level_is_rejected_and_appends_nothing() {
     controller.send(
-        new ControllerInput.Decide(
+        new ControllerInput.LocalDecision(
             -7,
             changes -> {
               changes.add(
@@ -107,63 +108,65 @@ class FeatureLevelChangesTest {
               return new ControllerResponse.Done(ErrorCode.NONE);
             }));
 
-    assertEquals(ErrorCode.UNSUPPORTED_VERSION, controller.replies.get(-7L).error());
+    assertEquals(ErrorCode.UNSUPPORTED_VERSION, controller.responses.get(-7L).error());
     assertEquals(List.of(), controller.batches);
   }
 
   @Test
   void a_raised_level_allows_new_record_types_and_rejects_the_registration_of_an_old_build() {
-    run(NEW, 1, 2, 3);
+    startBrokers(NEW, 1, 2, 3);
     ControllerResponse raised = new ControllerResponse.LevelRaised(ErrorCode.NONE, 2);
 
-    assertEquals(raised, controller.ask(new RaiseLevel()));
-    assertEquals(raised, controller.ask(new RaiseLevel()));
-    assertEquals(ErrorCode.NONE, controller.error(AlterSettings.pauseMoves(true)));
+    assertEquals(raised, controller.request(new RaiseLevel()));
+    assertEquals(raised, controller.request(new RaiseLevel()));
+    assertEquals(ErrorCode.NONE, controller.errorOf(AlterSettings.pauseMoves(true)));
     assertEquals(
         new ControllerResponse.Failed(
             ErrorCode.UNSUPPORTED_VERSION,
             "Tidemark 1.0 supports only level 1, but the cluster is at feature level 2. Run Tidemark 0.1.0, or a later version that supports level 2"),
         register(2, OLD));
-    assertEquals(NEW, controller.image.versions().of(2));
+    assertEquals(NEW, controller.image.features().buildOf(2));
   }
 
   @Test
   void a_build_that_no_longer_supports_the_cluster_level_is_rejected_with_the_level_to_raise_to() {
-    ControllerResponse refusal = register(1, new BuildVersion("3.0", 2, 3));
+    ControllerResponse rejection = register(1, new BuildVersion("3.0", 2, 3));
 
     assertTrue(
-        refusal.toString().contains("raise the level to 2 before you upgrade"), refusal::toString);
+        rejection.toString().contains("raise the level to 2 before you upgrade"),
+        rejection::toString);
   }
 
   @Test
   void a_node_with_an_old_build_blocks_raising_the_level_until_it_is_unregistered() {
-    run(NEW, 1, 2);
-    run(OLD, 3);
-    controller.die(3);
-    assertThat(controller.message(new RaiseLevel())).contains("node 3 runs Tidemark 1.0");
+    startBrokers(NEW, 1, 2);
+    startBrokers(OLD, 3);
+    controller.reportCrash(3);
+    assertThat(controller.errorMessageOf(new RaiseLevel())).contains("node 3 runs Tidemark 1.0");
 
     controller.now += 10 * SECOND;
-    assertEquals(ErrorCode.NONE, controller.error(new ControllerRequest.UnregisterBroker(3)));
-    assertEquals(ErrorCode.NONE, controller.error(new RaiseLevel()));
+    assertEquals(ErrorCode.NONE, controller.errorOf(new ControllerRequest.UnregisterBroker(3)));
+    assertEquals(ErrorCode.NONE, controller.errorOf(new RaiseLevel()));
   }
 
   @Test
   void a_stopping_or_crashed_node_blocks_raising_the_level_because_it_may_be_rolling_back() {
-    run(NEW, 1, 2, 3);
-    controller.leave(3);
-    assertThat(controller.message(new RaiseLevel())).contains("node 3 is not in service");
+    startBrokers(NEW, 1, 2, 3);
+    controller.requestShutdown(3);
+    assertThat(controller.errorMessageOf(new RaiseLevel())).contains("node 3 is not in service");
 
-    controller.die(3);
-    assertThat(controller.message(new RaiseLevel())).contains("node 3 is not in service");
+    controller.reportCrash(3);
+    assertThat(controller.errorMessageOf(new RaiseLevel())).contains("node 3 is not in service");
   }
 
   @Test
   void
       a_rolled_back_controller_blocks_raising_the_level_although_all_registrations_show_the_new_build() {
     controller = new ControllerFixture(ControllerSettings.DEFAULT, OLD, 1);
-    run(NEW, 1, 2, 3);
+    startBrokers(NEW, 1, 2, 3);
 
-    assertThat(controller.message(new RaiseLevel())).contains("the controller runs Tidemark 1.0");
+    assertThat(controller.errorMessageOf(new RaiseLevel()))
+        .contains("the controller runs Tidemark 1.0");
   }
 
   @Test
@@ -180,27 +183,27 @@ class FeatureLevelChangesTest {
                 Duration.ofSeconds(10)),
             NEW,
             1);
-    run(NEW, 1, 2, 3);
+    startBrokers(NEW, 1, 2, 3);
     assertEquals(1, levelAfter(0));
-    run(OLD, 3);
+    startBrokers(OLD, 3);
     assertEquals(1, levelAfter(9 * SECOND));
-    run(NEW, 3);
+    startBrokers(NEW, 3);
     assertEquals(1, levelAfter(0));
     assertEquals(1, levelAfter(9 * SECOND));
-    controller.die(2);
+    controller.reportCrash(2);
     assertEquals(1, levelAfter(SECOND));
 
-    run(NEW, 2);
+    startBrokers(NEW, 2);
     assertEquals(2, levelAfter(0));
   }
 
   @Test
   void a_snapshot_begins_with_the_feature_level_and_keeps_the_build_versions() {
-    run(NEW, 1);
-    run(OLD, 2);
-    ByteBuffer snapshot = MetadataSnapshotCodec.of(controller.image);
+    startBrokers(NEW, 1);
+    startBrokers(OLD, 2);
+    ByteBuffer snapshot = MetadataSnapshotCodec.encode(controller.image);
 
-    assertEquals(controller.image.versions(), MetadataSnapshotCodec.load(snapshot, 9).versions());
+    assertEquals(controller.image.features(), MetadataSnapshotCodec.load(snapshot, 9).features());
     assertEquals(
         ByteBuffer.wrap(
             MetadataRecordCodec.encode(new MetadataRecord.FeatureLevelSet(FeatureLevel.of(1)))),
@@ -211,12 +214,12 @@ class FeatureLevelChangesTest {
   void reading_metadata_with_an_unsupported_feature_level_fails_and_names_the_required_version() {
     FeatureLevel later = new FeatureLevel(BuildVersion.CURRENT.maxLevel() + 1, "99.0.0");
     ByteBuffer batch =
-        MetadataBatchCodec.batchOf(List.of(new MetadataRecord.FeatureLevelSet(later)), 0);
+        MetadataBatchCodec.encodeBatch(List.of(new MetadataRecord.FeatureLevelSet(later)), 0);
 
-    Exception refusal =
+    Exception rejection =
         assertThrows(
             UnsupportedFeatureLevelException.class,
-            () -> MetadataBatchCodec.change(MetadataImage.EMPTY, batch, 1));
-    assertTrue(refusal.getMessage().contains("Run Tidemark 99.0.0"), refusal::getMessage);
+            () -> MetadataBatchCodec.applyBatches(MetadataImage.EMPTY, batch, 1));
+    assertTrue(rejection.getMessage().contains("Run Tidemark 99.0.0"), rejection::getMessage);
   }
 }

@@ -25,14 +25,14 @@ class FailedDecisionTest {
   private void assertFailedAlone() {
     assertEquals(1, faults.size());
     assertEquals(List.of(), controller.batches);
-    assertEquals(1, controller.state(controller.create("next", 1, Map.of())).leader());
+    assertEquals(1, controller.state(controller.createTopic("next", 1, Map.of())).leader());
   }
 
   /** DescribeQuorum stands for any kind of request that has no branch in the controller. */
   @Test
   void an_exception_while_handling_a_request_fails_only_that_request() {
     assertEquals(
-        UnexpectedServerError.ERROR, controller.error(new ControllerRequest.DescribeQuorum()));
+        UnexpectedServerError.ERROR, controller.errorOf(new ControllerRequest.DescribeQuorum()));
     assertFailedAlone();
   }
 
@@ -54,7 +54,7 @@ class FailedDecisionTest {
         image -> {
           throw new IllegalStateException("a bug");
         };
-    controller.vote(1);
+    controller.addVoters(1);
 
     for (int i = 0; i < 1_000 && faults.isEmpty(); i++) {
       controller.now += ControllerFixture.SECOND;

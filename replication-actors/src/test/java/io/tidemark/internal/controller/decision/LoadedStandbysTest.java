@@ -34,21 +34,22 @@ class LoadedStandbysTest {
     cluster.start(2);
     assertEquals(
         ErrorCode.NONE,
-        cluster.error(new ControllerRequest.AlterPartitionReassignment(TOPIC, 0, List.of(2))));
+        cluster.errorOf(new ControllerRequest.AlterPartitionReassignment(TOPIC, 0, List.of(2))));
   }
 
   private void host(int node) {
     var host =
         new StateMachineHosts.Host(
             node, cluster.image.brokers().get(node).incarnation(), DeclaredRetention.NONE);
-    cluster.ask(new HostState(new CreateTopic(cluster.topicId(), TOPIC, 1, 1, Map.of()), host));
+    cluster.request(
+        new HostState(new CreateTopic(cluster.newTopicId(), TOPIC, 1, 1, Map.of()), host));
   }
 
   private void reportLoaded(int node, PartitionId... calling) {
-    cluster.ask(
+    cluster.request(
         new ControllerRequest.Heartbeat(
             node,
-            cluster.epoch(node),
+            cluster.brokerEpoch(node),
             cluster.image.nextOffset(),
             false,
             List.of(partition),
@@ -114,7 +115,7 @@ class LoadedStandbysTest {
     host(2);
     cluster.send(new ControllerInput.Activated(2, cluster.image, cluster.image.nextOffset()));
     // Node 2 reports that it is still loading, so the wait for external calls does not apply.
-    cluster.beat(2);
+    cluster.heartbeat(2);
 
     assertEquals(List.of(2, 1), replicasAfterCatchingUp());
   }
@@ -127,7 +128,7 @@ class LoadedStandbysTest {
   @Test
   void a_reassignment_completes_at_once_if_the_standby_on_the_old_replica_is_no_longer_loaded() {
     host(2);
-    cluster.beat(1);
+    cluster.heartbeat(1);
 
     assertEquals(List.of(2), replicasAfterCatchingUp());
   }
@@ -136,7 +137,7 @@ class LoadedStandbysTest {
   void a_reassignment_completes_at_once_if_the_old_replica_has_crashed() {
     host(2);
     cluster.catchUp();
-    cluster.die(1);
+    cluster.reportCrash(1);
 
     assertEquals(List.of(2), replicasAfterCatchingUp());
   }

@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class PartitionLeaderElectionTest {
@@ -38,7 +37,7 @@ class PartitionLeaderElectionTest {
   void the_first_live_member_of_the_isr_in_assignment_order_leads() {
     PartitionState before = state(List.of(1, 2, 3), List.of(1, 2, 3), List.of(), 1);
     PartitionState after =
-        election(SAFE, 2, 3).leave(before, Set.of(1), Loss.NOTHING).orElseThrow();
+        election(SAFE, 2, 3).removeFromIsr(before, Set.of(1), Loss.NOTHING).orElseThrow();
     assertEquals(2, after.leader());
     assertEquals(List.of(2, 3), after.isr());
     assertEquals(List.of(), after.elr());
@@ -50,7 +49,7 @@ class PartitionLeaderElectionTest {
   void a_replica_that_leaves_an_isr_below_min_isr_stays_eligible() {
     PartitionState before = state(List.of(1, 2, 3), List.of(1, 2), List.of(), 1);
     PartitionState after =
-        election(SAFE, 1, 3).leave(before, Set.of(2), Loss.NOTHING).orElseThrow();
+        election(SAFE, 1, 3).removeFromIsr(before, Set.of(2), Loss.NOTHING).orElseThrow();
     assertEquals(List.of(1), after.isr());
     assertEquals(List.of(2), after.elr());
     assertEquals(5, after.leaderEpoch(), "the leader stays, so does its epoch");
@@ -59,7 +58,8 @@ class PartitionLeaderElectionTest {
   @Test
   void the_last_member_of_the_isr_becomes_eligible_and_the_partition_leaderless() {
     PartitionState before = state(List.of(1, 2, 3), List.of(1), List.of(2), 1);
-    PartitionState after = election(SAFE, 3).leave(before, Set.of(1), Loss.NOTHING).orElseThrow();
+    PartitionState after =
+        election(SAFE, 3).removeFromIsr(before, Set.of(1), Loss.NOTHING).orElseThrow();
     assertEquals(List.of(), after.isr());
     assertEquals(List.of(1, 2), after.elr());
     assertEquals(PartitionState.NO_LEADER, after.leader());
@@ -98,7 +98,7 @@ class PartitionLeaderElectionTest {
   @Test
   void the_elr_is_emptied_when_the_isr_has_min_isr_members_again() {
     PartitionState before = state(List.of(1, 2, 3), List.of(1), List.of(2), 1);
-    PartitionState after = election(SAFE, 1, 3).alter(before, Set.of(1, 3), false);
+    PartitionState after = election(SAFE, 1, 3).alterIsr(before, Set.of(1, 3), false);
     assertEquals(List.of(1, 3), after.isr());
     assertEquals(List.of(), after.elr());
   }
@@ -124,11 +124,11 @@ class PartitionLeaderElectionTest {
   void a_replica_leaves_isr_and_elr_after_an_unclean_restart() {
     PartitionState before = state(List.of(1, 2, 3), List.of(1), List.of(2), 1);
     PartitionState leader =
-        election(SAFE, 3).leave(before, Set.of(1), Loss.UNFLUSHED_WRITES).orElseThrow();
+        election(SAFE, 3).removeFromIsr(before, Set.of(1), Loss.UNFLUSHED_WRITES).orElseThrow();
     assertEquals(List.of(), leader.isr());
     assertEquals(List.of(2), leader.elr());
     PartitionState both =
-        election(SAFE, 3).leave(leader, Set.of(2), Loss.UNFLUSHED_WRITES).orElseThrow();
+        election(SAFE, 3).removeFromIsr(leader, Set.of(2), Loss.UNFLUSHED_WRITES).orElseThrow();
     assertEquals(List.of(), both.elr());
     assertEquals(leader.leaderEpoch(), both.leaderEpoch(), "it was leaderless before");
   }
@@ -139,7 +139,8 @@ class PartitionLeaderElectionTest {
     Map<Integer, RegisteredBroker> brokers = brokers(2);
     brokers.put(1, broker(1, false).withShuttingDown());
     assertEquals(
-        Optional.empty(), new PartitionLeaderElection(brokers, UNCLEAN).handOver(before, 1));
+        Optional.empty(),
+        new PartitionLeaderElection(brokers, UNCLEAN).handleControlledShutdown(before, 1));
   }
 
   @Test
@@ -147,13 +148,16 @@ class PartitionLeaderElectionTest {
     PartitionState before = state(List.of(1, 2), List.of(1), List.of(2), 1);
     Map<Integer, RegisteredBroker> brokers = brokers(2);
     brokers.put(1, broker(1, false).withShuttingDown());
-    assertEquals(Optional.empty(), new PartitionLeaderElection(brokers, SAFE).handOver(before, 1));
+    assertEquals(
+        Optional.empty(),
+        new PartitionLeaderElection(brokers, SAFE).handleControlledShutdown(before, 1));
   }
 
   @Test
   void the_replication_factor_caps_min_isr() {
     PartitionState before = state(List.of(1), List.of(1), List.of(), 1);
-    PartitionState after = election(SAFE).leave(before, Set.of(1), Loss.NOTHING).orElseThrow();
+    PartitionState after =
+        election(SAFE).removeFromIsr(before, Set.of(1), Loss.NOTHING).orElseThrow();
     assertEquals(List.of(1), after.elr());
     PartitionState back = election(SAFE, 1).electCleanly(after, 1).orElseThrow();
     assertEquals(List.of(1), back.isr());
@@ -162,7 +166,13 @@ class PartitionLeaderElectionTest {
 
   private static PartitionState state(
       List<Integer> replicas, List<Integer> isr, List<Integer> elr, int leader) {
-    return partitionOn(replicas).isr(isr).elr(elr).leader(leader).leaderEpoch(5).partitionEpoch(8).build();
+    return partitionOn(replicas)
+        .isr(isr)
+        .elr(elr)
+        .leader(leader)
+        .leaderEpoch(5)
+        .partitionEpoch(8)
+        .build();
   }
 
   private static PartitionLeaderElection election(TopicConfig config, int... live) {

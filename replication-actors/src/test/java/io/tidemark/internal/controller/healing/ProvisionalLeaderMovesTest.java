@@ -31,27 +31,28 @@ class ProvisionalLeaderMovesTest {
 
   @Test
   void a_provisional_leader_is_not_copied_to_a_node_that_runs_its_state_machine_type() {
-    var topic = new CreateTopic(cluster.topicId(), "__machines.invoices", 1, 2, Map.of());
+    var topic = new CreateTopic(cluster.newTopicId(), "__machines.invoices", 1, 2, Map.of());
     var host =
         new StateMachineHosts.Host(
             SPARE, cluster.image.brokers().get(SPARE).incarnation(), DeclaredRetention.NONE);
-    cluster.ask(new HostState(topic, host));
+    cluster.request(new HostState(topic, host));
 
     assertMoveWaits(planWithProvisionalLeaderOf("__machines.invoices"));
   }
 
   @Test
   void a_partition_with_a_provisional_leader_gets_no_additional_replica() {
-    cluster.ask(new CreateTopic(cluster.topicId(), "orders", 1, 2, Map.of()).growingTo(3));
+    cluster.request(
+        new CreateTopic(cluster.newTopicId(), "orders", 1, 2, Map.of()).withWantedReplicas(3));
 
     assertMoveWaits(planWithProvisionalLeaderOf("orders"));
   }
 
   private ReassignmentPlan planWithProvisionalLeaderOf(String topic) {
     PartitionId partition = cluster.image.partitionsOf(topic).get(0);
-    cluster.ask(new AlterPartitionReassignment(topic, 0, List.of(LEADER, MISSING)));
+    cluster.request(new AlterPartitionReassignment(topic, 0, List.of(LEADER, MISSING)));
     cluster.catchUp();
-    cluster.die(MISSING);
+    cluster.reportCrash(MISSING);
     PartitionState before = cluster.state(partition);
     var elected =
         new PartitionState(

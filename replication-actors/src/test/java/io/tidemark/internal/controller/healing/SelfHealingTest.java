@@ -2,7 +2,6 @@ package io.tidemark.internal.controller.healing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.sun.management.ThreadMXBean;
 import io.tidemark.common.ErrorCode;
@@ -38,11 +37,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestFactory;
-import org.junit.jupiter.api.function.Executable;
 
 class SelfHealingTest {
   private static final Duration REPLACE_DOWN_NODE_AFTER =
@@ -52,11 +47,11 @@ class SelfHealingTest {
   private final ControllerFixture cluster = ControllerFixture.withBrokers(1, 2, 3);
 
   private void succeeds(ControllerRequest request) {
-    assertEquals(ErrorCode.NONE, cluster.error(request));
+    assertEquals(ErrorCode.NONE, cluster.errorOf(request));
   }
 
   private void create(String name, int partitions, int replicas) {
-    succeeds(new CreateTopic(cluster.topicId(), name, partitions, replicas, Map.of()));
+    succeeds(new CreateTopic(cluster.newTopicId(), name, partitions, replicas, Map.of()));
   }
 
   private void replaceDownNodeAfter(Duration time) {
@@ -96,8 +91,18 @@ class SelfHealingTest {
 
   private void startInRack(int id, String rack) {
     cluster.register(
-        BrokerFixtures.registration(id, new UUID(id, 7), new UUID(id, 0), /* clusterId= */ null, "host" + id + ":1", /* livenessPort= */ 0, rack, /* maxMessageBytes= */ 1 << 20, /* clean= */ true, /* lost= */ List.of()));
-    cluster.beat(id);
+        BrokerFixtures.registration(
+            id,
+            new UUID(id, 7),
+            new UUID(id, 0),
+            /* clusterId= */ null,
+            "host" + id + ":1",
+            /* livenessPort= */ 0,
+            rack,
+            /* maxMessageBytes= */ 1 << 20,
+            /* clean= */ true,
+            /* lost= */ List.of()));
+    cluster.heartbeat(id);
   }
 
   @Test
@@ -135,7 +140,14 @@ class SelfHealingTest {
     for (int node = 1; node <= 3; node++) {
       List<Integer> replicas = List.of(node, node % 3 + 1, (node + 1) % 3 + 1);
       succeeds(
-          new CreateTopic(cluster.topicId(), "t" + node, /* partitions= */ 6, /* replicationFactor= */ 3, Map.of(), Collections.nCopies(6, replicas), /* validateOnly= */ false));
+          new CreateTopic(
+              cluster.newTopicId(),
+              "t" + node,
+              /* partitions= */ 6,
+              /* replicationFactor= */ 3,
+              Map.of(),
+              Collections.nCopies(6, replicas),
+              /* validateOnly= */ false));
       succeeds(new ControllerRequest.UnpinTopic("t" + node));
     }
 
@@ -151,7 +163,7 @@ class SelfHealingTest {
   private void growFromOneRackToThree() {
     List<String> racks = List.of("a", "a", "a", "b", "b", "c", "c");
     IntStream.rangeClosed(1, 7).forEach(id -> startInRack(id, racks.get(id - 1)));
-    cluster.vote(1, 2, 3);
+    cluster.addVoters(1, 2, 3);
   }
 
   @Test
@@ -166,7 +178,7 @@ class SelfHealingTest {
 
   private List<Integer> successors() {
     return cluster.image.brokers().keySet().stream()
-        .filter(id -> cluster.image.nodes().of(id).takesVoteOf() != NodeState.NOBODY)
+        .filter(id -> cluster.image.nodes().stateOf(id).takesVoteOf() != NodeState.NOBODY)
         .toList();
   }
 
@@ -189,7 +201,7 @@ class SelfHealingTest {
   @Test
   void no_voter_moves_if_that_would_only_swap_the_voter_counts_of_two_racks() {
     IntStream.rangeClosed(1, 4).forEach(id -> startInRack(id, id <= 2 ? "a" : "b"));
-    cluster.vote(1, 2, 3);
+    cluster.addVoters(1, 2, 3);
 
     replaceDownNodeAfter(REBALANCE_DELAY);
 
@@ -199,10 +211,10 @@ class SelfHealingTest {
   @Test
   void a_node_in_a_crash_loop_is_not_chosen_as_a_new_voter() {
     IntStream.rangeClosed(1, 3).forEach(id -> startInRack(id, "a"));
-    cluster.vote(1, 2, 3);
+    cluster.addVoters(1, 2, 3);
     cluster.start(4);
     for (int start = 2; start < 8; start++) {
-      cluster.die(4);
+      cluster.reportCrash(4);
       replaceDownNodeAfter(Duration.ofMinutes(5));
       cluster.restartCleanly(4, start);
       cluster.heal();
@@ -218,7 +230,7 @@ class SelfHealingTest {
     growFromOneRackToThree();
     succeeds(AlterSettings.pauseMoves(true));
     settle();
-    cluster.die(3);
+    cluster.reportCrash(3);
     succeeds(AlterSettings.pauseMoves(false));
     settle();
 
@@ -228,10 +240,10 @@ class SelfHealingTest {
   @Test
   void spreading_voters_over_racks_skips_a_manually_removed_voter_and_a_crashed_successor() {
     growFromOneRackToThree();
-    cluster.decide(NodeChanges.noteVote(6, true));
+    cluster.decide(NodeChanges.recordVoterIntent(6, true));
     replaceDownNodeAfter(REBALANCE_DELAY);
-    assertEquals(2, cluster.image.nodes().of(4).takesVoteOf());
-    cluster.die(4);
+    assertEquals(2, cluster.image.nodes().stateOf(4).takesVoteOf());
+    cluster.reportCrash(4);
 
     settle();
     settle();
@@ -244,7 +256,7 @@ class SelfHealingTest {
     cluster.start(4);
     create("orders", 8, 3);
     for (int start = 2; start < 8; start++) {
-      cluster.die(4);
+      cluster.reportCrash(4);
       replaceDownNodeAfter(Duration.ofMinutes(5));
       cluster.restartCleanly(4, start);
       replaceDownNodeAfter(Duration.ofMinutes(1));
@@ -260,7 +272,7 @@ class SelfHealingTest {
   @Test
   void downtimes_separated_by_long_uptimes_do_not_add_up_to_a_node_replacement() {
     for (int start = 2; start < 5; start++) {
-      cluster.die(3);
+      cluster.reportCrash(3);
       replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER.minusSeconds(1));
       assertEquals(List.of(), cluster.warnings);
       cluster.restartCleanly(3, start);
@@ -331,7 +343,14 @@ class SelfHealingTest {
   @Test
   void manually_assigned_replicas_are_not_rebalanced_until_the_topic_is_unpinned() {
     succeeds(
-        new CreateTopic(cluster.topicId(), "own", /* partitions= */ 2, /* replicationFactor= */ 1, Map.of(), List.of(List.of(1), List.of(1)), /* validateOnly= */ false));
+        new CreateTopic(
+            cluster.newTopicId(),
+            "own",
+            /* partitions= */ 2,
+            /* replicationFactor= */ 1,
+            Map.of(),
+            List.of(List.of(1), List.of(1)),
+            /* validateOnly= */ false));
     create("moved", 1, 1);
     succeeds(new ControllerRequest.AlterPartitionReassignment("moved", 0, List.of(1)));
     settle();
@@ -358,7 +377,7 @@ class SelfHealingTest {
     assertEquals(List.of(60, 60, 60, 0, 0), replicasOn(1, 2, 3, 4, 5));
     assertEquals(
         ErrorCode.INVALID_REPLICA_ASSIGNMENT,
-        cluster.error(new ControllerRequest.AlterPartitionReassignment("later", 0, List.of(4))));
+        cluster.errorOf(new ControllerRequest.AlterPartitionReassignment("later", 0, List.of(4))));
     succeeds(new ControllerRequest.ActivateBroker(4));
     settle();
     assertEquals(List.of(45, 0), replicasOn(4, 5));
@@ -367,9 +386,9 @@ class SelfHealingTest {
   @Test
   void a_node_that_stays_down_loses_its_replicas_and_its_vote_and_is_then_unregistered() {
     create("orders", 6, 3);
-    cluster.vote(1, 2, 3);
+    cluster.addVoters(1, 2, 3);
     cluster.start(4);
-    cluster.die(3);
+    cluster.reportCrash(3);
 
     replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER.minusSeconds(1));
     assertEquals(List.of(6, 0), replicasOn(3, 4));
@@ -386,11 +405,11 @@ class SelfHealingTest {
   void unnecessary_reassignments_are_cancelled_when_a_lost_node_returns_before_they_complete() {
     create("orders", 8, 3);
     cluster.start(4);
-    cluster.die(3);
+    cluster.reportCrash(3);
     replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER);
 
     cluster.restartCleanly(3, /* incarnation= */ 2);
-    cluster.image.partitions().keySet().forEach(id -> cluster.propose(id, List.of(1, 2, 3)));
+    cluster.image.partitions().keySet().forEach(id -> cluster.proposeIsr(id, List.of(1, 2, 3)));
     cluster.heal();
 
     assertEquals(4, plan().running());
@@ -400,8 +419,8 @@ class SelfHealingTest {
   void nothing_is_healed_while_half_of_the_nodes_are_down_unless_they_are_drained() {
     create("orders", 6, 2);
     cluster.start(4);
-    cluster.die(2);
-    cluster.die(3);
+    cluster.reportCrash(2);
+    cluster.reportCrash(3);
 
     replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER);
     assertEquals(List.of(0), replicasOn(4));
@@ -414,10 +433,10 @@ class SelfHealingTest {
 
   @Test
   void a_drain_keeps_a_newly_added_in_sync_replica_even_if_its_node_is_drained_too() {
-    PartitionId orders = cluster.create("orders", 3, Map.of());
+    PartitionId orders = cluster.createTopic("orders", 3, Map.of());
     cluster.start(4);
     cluster.start(5);
-    cluster.die(2);
+    cluster.reportCrash(2);
     succeeds(new DrainBroker(1));
     cluster.heal();
     cluster.catchUp();
@@ -445,17 +464,17 @@ class SelfHealingTest {
 
   @Test
   void a_node_with_a_full_disk_loses_its_out_of_sync_replica_and_is_not_chosen_as_a_voter() {
-    PartitionId orders = cluster.create("orders", 3, Map.of());
+    PartitionId orders = cluster.createTopic("orders", 3, Map.of());
     int leader = cluster.state(orders).leader();
     int full = leader % 3 + 1;
     cluster.start(4);
-    cluster.propose(orders, List.of(leader, 6 - leader - full));
+    cluster.proposeIsr(orders, List.of(leader, 6 - leader - full));
     succeeds(new ReportDisk(full, NodeState.Disk.FULL));
     cluster.heal();
     assertEquals(List.of(full), cluster.state(orders).removing());
 
     succeeds(new ReportDisk(6 - leader - full, NodeState.Disk.FULL));
-    cluster.vote(leader);
+    cluster.addVoters(leader);
     succeeds(new DrainBroker(leader));
     settle();
     assertEquals(List.of(4), voters());
@@ -481,7 +500,7 @@ class SelfHealingTest {
   void healing_that_has_filled_a_disk_continues_on_a_new_node() {
     create("orders", 60, 3);
     cluster.start(4);
-    cluster.die(3);
+    cluster.reportCrash(3);
     replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER);
     succeeds(new ReportDisk(4, NodeState.Disk.FULL));
     cluster.heal();
@@ -500,7 +519,7 @@ class SelfHealingTest {
     replaceDownNodeAfter(REBALANCE_DELAY);
     succeeds(
         new ControllerRequest.ReportReplicas(
-            4, cluster.epoch(4), cluster.image.partitionsOn(4), List.of(), List.of()));
+            4, cluster.brokerEpoch(4), cluster.image.partitionsOn(4), List.of(), List.of()));
     cluster.start(5);
 
     replaceDownNodeAfter(REBALANCE_DELAY);
@@ -510,13 +529,21 @@ class SelfHealingTest {
 
   @Test
   void a_node_with_one_failed_log_takes_a_lost_replica_if_no_other_node_can() {
-    PartitionId orders = cluster.create("orders", 3, Map.of());
+    PartitionId orders = cluster.createTopic("orders", 3, Map.of());
     cluster.start(4);
-    succeeds(new CreateTopic(cluster.topicId(), "own", /* partitions= */ 1, /* replicationFactor= */ 1, Map.of(), List.of(List.of(4)), /* validateOnly= */ false));
+    succeeds(
+        new CreateTopic(
+            cluster.newTopicId(),
+            "own",
+            /* partitions= */ 1,
+            /* replicationFactor= */ 1,
+            Map.of(),
+            List.of(List.of(4)),
+            /* validateOnly= */ false));
     succeeds(
         new ControllerRequest.ReportReplicas(
-            4, cluster.epoch(4), cluster.image.partitionsOn(4), List.of(), List.of()));
-    cluster.die(3);
+            4, cluster.brokerEpoch(4), cluster.image.partitionsOn(4), List.of(), List.of()));
+    cluster.reportCrash(3);
 
     replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER);
 
@@ -537,11 +564,14 @@ class SelfHealingTest {
   @Test
   void
       a_node_without_storage_gets_no_replica_vote_or_id_with_replicas_and_is_unregistered_after_stopping() {
-    cluster.vote(1, 2, 3);
-    cluster.register(BrokerFixtures.withoutStorage(ControllerFixture.registration(4, /* incarnation= */ 1, /* clean= */ true, /* directory= */ 4)));
-    cluster.beat(4);
+    cluster.addVoters(1, 2, 3);
+    cluster.register(
+        BrokerFixtures.withoutStorage(
+            ControllerFixture.registration(
+                4, /* incarnation= */ 1, /* clean= */ true, /* directory= */ 4)));
+    cluster.heartbeat(4);
     create("orders", 8, 3);
-    cluster.die(3);
+    cluster.reportCrash(3);
     replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER);
     settle();
 
@@ -550,11 +580,13 @@ class SelfHealingTest {
     assertEquals(Map.of(Obstacle.NO_NODE, 8), waiting());
     assertEquals(
         ErrorCode.DUPLICATE_BROKER_REGISTRATION,
-        cluster.error(
-            BrokerFixtures.withoutStorage(ControllerFixture.registration(3, /* incarnation= */ 2, /* clean= */ true, /* directory= */ 33))));
+        cluster.errorOf(
+            BrokerFixtures.withoutStorage(
+                ControllerFixture.registration(
+                    3, /* incarnation= */ 2, /* clean= */ true, /* directory= */ 33))));
 
-    cluster.leave(4);
-    cluster.die(4);
+    cluster.requestShutdown(4);
+    cluster.reportCrash(4);
     replaceDownNodeAfter(ControllerSettings.DEFAULT.sessionTimeout().multipliedBy(2));
     assertEquals(Set.of(1, 2, 3), cluster.image.brokers().keySet());
   }
@@ -562,9 +594,12 @@ class SelfHealingTest {
   @Test
   void
       a_crashed_node_without_storage_is_unregistered_only_after_others_had_time_to_revoke_its_lease() {
-    cluster.register(BrokerFixtures.withoutStorage(ControllerFixture.registration(4, /* incarnation= */ 1, /* clean= */ true, /* directory= */ 4)));
-    cluster.beat(4);
-    cluster.die(4);
+    cluster.register(
+        BrokerFixtures.withoutStorage(
+            ControllerFixture.registration(
+                4, /* incarnation= */ 1, /* clean= */ true, /* directory= */ 4)));
+    cluster.heartbeat(4);
+    cluster.reportCrash(4);
 
     replaceDownNodeAfter(HealingSettings.DEFAULT.forgetAfter().minusSeconds(1));
     succeeds(new ControllerRequest.RevokeLease(4, 1, cluster.image.nextOffset()));
@@ -575,11 +610,11 @@ class SelfHealingTest {
 
   @Test
   void a_voter_with_a_new_directory_is_added_again_even_if_the_controller_changes_midway() {
-    cluster.vote(1, 2, 3);
-    cluster.die(3);
+    cluster.addVoters(1, 2, 3);
+    cluster.reportCrash(3);
     cluster.expireFencedBrokers();
     cluster.register(3, /* incarnation= */ 2, /* clean= */ false, /* directory= */ 33);
-    cluster.beat(3);
+    cluster.heartbeat(3);
 
     cluster.heal();
     cluster.heal();
@@ -589,12 +624,12 @@ class SelfHealingTest {
     cluster.heal();
 
     assertEquals(new UUID(33, 0), cluster.voters.get(2).directoryId());
-    assertEquals(NodeState.ACTIVE, cluster.image.nodes().of(3));
+    assertEquals(NodeState.ACTIVE, cluster.image.nodes().stateOf(3));
   }
 
   @Test
   void a_draining_voter_is_removed_only_after_its_successor_has_become_a_voter() {
-    cluster.vote(1, 2, 3);
+    cluster.addVoters(1, 2, 3);
     succeeds(new DrainBroker(1));
     settle();
     assertEquals(List.of(1, 2, 3), voters());
@@ -610,13 +645,13 @@ class SelfHealingTest {
   @Test
   void
       a_successor_that_crashes_before_the_old_voter_is_removed_is_itself_removed_from_the_voters() {
-    cluster.vote(1, 2, 3);
+    cluster.addVoters(1, 2, 3);
     succeeds(new DrainBroker(1));
     cluster.start(4);
     cluster.heal();
     cluster.heal();
-    cluster.die(4);
-    cluster.refusesRemovalOf = 1;
+    cluster.reportCrash(4);
+    cluster.rejectsRemovalOf = 1;
 
     settle();
     replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER);
@@ -626,13 +661,13 @@ class SelfHealingTest {
 
   @Test
   void a_voter_with_a_new_directory_gets_its_vote_back_when_its_successor_is_lost() {
-    cluster.vote(1, 2, 3);
+    cluster.addVoters(1, 2, 3);
     cluster.start(4);
-    cluster.die(3);
+    cluster.reportCrash(3);
     replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER);
-    cluster.die(4);
+    cluster.reportCrash(4);
     cluster.register(3, /* incarnation= */ 2, /* clean= */ false, /* directory= */ 33);
-    cluster.beat(3);
+    cluster.heartbeat(3);
 
     replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER);
     settle();
@@ -642,7 +677,7 @@ class SelfHealingTest {
 
   @Test
   void only_registered_brokers_listed_in_the_voters_setting_are_added_as_late_voters() {
-    cluster.vote(1);
+    cluster.addVoters(1);
     cluster.lateVoters.addAll(List.of("host1:1", "host3:1", "host9:1"));
 
     settle();
@@ -654,21 +689,28 @@ class SelfHealingTest {
   void
       after_a_forced_recovery_an_empty_replica_is_not_elected_while_a_missing_replica_may_have_records() {
     succeeds(
-        new CreateTopic(cluster.topicId(), "orders", /* partitions= */ 1, /* replicationFactor= */ 2, Map.of(), List.of(List.of(1, 2)), /* validateOnly= */ false));
+        new CreateTopic(
+            cluster.newTopicId(),
+            "orders",
+            /* partitions= */ 1,
+            /* replicationFactor= */ 2,
+            Map.of(),
+            List.of(List.of(1, 2)),
+            /* validateOnly= */ false));
     PartitionId orders = cluster.image.partitionsOf("orders").get(0);
-    cluster.vote(1, 2, 3);
+    cluster.addVoters(1, 2, 3);
     cluster.image = ForcedQuorumRecovery.recover(cluster.image, cluster.voters, 3);
     cluster.send(new ControllerInput.Activated(2, cluster.image, cluster.image.nextOffset()));
     cluster.register(1, /* incarnation= */ 2, /* clean= */ false, /* directory= */ 11);
-    cluster.logEnds(1, /* lastEpoch= */ -1, /* endOffset= */ 0);
+    cluster.setLogEnd(1, /* lastEpoch= */ -1, /* endOffset= */ 0);
     for (int tick = 0; tick < 300; tick++) {
-      cluster.beat(1);
+      cluster.heartbeat(1);
       cluster.tickAt(cluster.now + ControllerFixture.SECOND / 5);
     }
     assertEquals(PartitionState.NO_LEADER, cluster.state(orders).leader());
 
     cluster.restartCleanly(2, /* incarnation= */ 2);
-    cluster.logEnds(2, /* lastEpoch= */ 0, /* endOffset= */ 10);
+    cluster.setLogEnd(2, /* lastEpoch= */ 0, /* endOffset= */ 10);
     cluster.tickAt(cluster.now + ControllerFixture.SECOND / 5);
     cluster.tick();
 
@@ -679,29 +721,35 @@ class SelfHealingTest {
   @Test
   void after_a_forced_recovery_from_metadata_of_an_unfinished_restore_the_longest_log_is_elected() {
     succeeds(
-        new CreateTopic(cluster.topicId(), "orders", /* partitions= */ 1, /* replicationFactor= */ 2, Map.of(), List.of(List.of(1, 2)), /* validateOnly= */ false));
+        new CreateTopic(
+            cluster.newTopicId(),
+            "orders",
+            /* partitions= */ 1,
+            /* replicationFactor= */ 2,
+            Map.of(),
+            List.of(List.of(1, 2)),
+            /* validateOnly= */ false));
     PartitionId orders = cluster.image.partitionsOf("orders").get(0);
-    cluster.vote(1, 2, 3);
+    cluster.addVoters(1, 2, 3);
     MetadataImage filling =
         cluster.image.apply(cluster.image.nextOffset(), new TopicRestored(orders.topicId(), true));
     cluster.image = ForcedQuorumRecovery.recover(filling, cluster.voters, 1);
     cluster.send(new ControllerInput.Activated(2, cluster.image, cluster.image.nextOffset()));
     cluster.restartCleanly(1, /* incarnation= */ 2);
     cluster.restartCleanly(2, /* incarnation= */ 2);
-    cluster.logEnds(1, /* lastEpoch= */ 0, /* endOffset= */ 10);
-    cluster.logEnds(2, /* lastEpoch= */ 1, /* endOffset= */ 20);
+    cluster.setLogEnd(1, /* lastEpoch= */ 0, /* endOffset= */ 10);
+    cluster.setLogEnd(2, /* lastEpoch= */ 1, /* endOffset= */ 20);
     cluster.tick();
 
     cluster.send(
-        new ControllerInput.Decide(
-            -1, BackupChanges.open(cluster.image.topicsByName().get("orders"), cluster.image)));
+        new ControllerInput.LocalDecision(
+            -1,
+            BackupChanges.openTopic(cluster.image.topicsByName().get("orders"), cluster.image)));
     cluster.tick();
     cluster.tick();
 
     assertEquals(2, cluster.state(orders).leader());
   }
-
-  
 
   @Test
   void a_snapshot_keeps_the_node_states_and_the_cluster_settings() {
@@ -712,7 +760,7 @@ class SelfHealingTest {
 
     for (MetadataImage each : List.of(cluster.image, image)) {
       MetadataImage loaded =
-          MetadataSnapshotCodec.load(MetadataSnapshotCodec.of(each), each.nextOffset());
+          MetadataSnapshotCodec.load(MetadataSnapshotCodec.encode(each), each.nextOffset());
       assertEquals(each.nodes(), loaded.nodes());
       assertEquals(each.settings(), loaded.settings());
     }

@@ -1,7 +1,7 @@
 package io.tidemark.internal.controller.member;
 
-import static io.tidemark.internal.quorum.LoneMember.voteGrantedBy;
 import static io.tidemark.internal.quorum.LoneMember.preVoteGrantedBy;
+import static io.tidemark.internal.quorum.LoneMember.voteGrantedBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -23,7 +23,6 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.UnregisterBrok
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;
-import io.tidemark.internal.protocol.controller.QuorumMessage.VoteResponse;
 import io.tidemark.internal.quorum.LoneMember;
 import io.tidemark.internal.quorum.QuorumCore;
 import io.tidemark.internal.quorum.StaleDirectoryCheck;
@@ -84,21 +83,29 @@ class ControllerReplicaCoreTest {
         new ControllerReplicaComponents(
             me, quorum, controller, check, new PendingRequests(), all, all, all);
     core = new ControllerReplicaCore(parts, MetadataImage.EMPTY);
-    core.give(new QuorumInput.LogRecovered(disk.state()));
+    core.handleQuorumInput(new QuorumInput.LogRecovered(disk.state()));
     flush();
   }
 
   /** If it is elected then, it waits for a read of its log. */
   private void waitForOthers() {
     now += QuorumSettings.DEFAULT.singleNodeBootstrapDelayMs() * 1_000_000L;
-    core.timePassed();
+    core.handleTimer();
     flush();
-    core.timePassed();
+    core.handleTimer();
     flush();
   }
 
   private static NodeIdentity peer(long generation, String address, String... voters) {
-    return new NodeIdentity(new UUID(7, 7), generation, /* restoredFrom= */ null, /* id= */ 2, new UUID(2, 0), address, NodeIdentity.hashesOf(List.of(voters)), /* endOffset= */ 9);
+    return new NodeIdentity(
+        new UUID(7, 7),
+        generation,
+        /* restoredFrom= */ null,
+        /* id= */ 2,
+        new UUID(2, 0),
+        address,
+        NodeIdentity.hashesOf(List.of(voters)),
+        /* endOffset= */ 9);
   }
 
   private void hearFromClusterWith(String... voters) {
@@ -106,10 +113,10 @@ class ControllerReplicaCoreTest {
   }
 
   private void hearFrom(NodeIdentity peer, boolean invites) {
-    core.gate()
-        .greeted(
+    core.messageFilter()
+        .handleHello(
             new HelloRequest(2, peer.directory(), peer.address(), false, invites),
-            new QuorumMessageFilter.Sender<>(peer, answer -> {}, outdated -> {}, reason -> {}));
+            new QuorumMessageFilter.Sender<>(peer, response -> {}, outdated -> {}, reason -> {}));
   }
 
   private Object called(String method, Object[] with) {
@@ -136,14 +143,14 @@ class ControllerReplicaCoreTest {
   private void flush() {
     while (!writes.isEmpty()) {
       disk.put(writes.remove());
-      core.give(new QuorumInput.LogPersisted(disk.state()));
+      core.handleQuorumInput(new QuorumInput.LogPersisted(disk.state()));
     }
   }
 
   private ErrorCode errorOf(ControllerRequest request) {
-    List<ControllerResponse> answers = new ArrayList<>();
-    core.requested(request, answers::add);
-    return answers.get(0).error();
+    List<ControllerResponse> responses = new ArrayList<>();
+    core.handleRequest(request, responses::add);
+    return responses.get(0).error();
   }
 
   @Test
@@ -154,7 +161,7 @@ class ControllerReplicaCoreTest {
     assertEquals(ErrorCode.NOT_CONTROLLER, errorOf(new AddVoter(2)));
     assertEquals(ErrorCode.NOT_CONTROLLER, errorOf(new RemoveVoter(1)));
 
-    core.wasRead(reads.remove());
+    core.handleReadCompleted(reads.remove());
 
     assertEquals(1, Collections.frequency(announced, 1));
     assertEquals(ErrorCode.BROKER_ID_NOT_REGISTERED, errorOf(new AddVoter(2)));
@@ -164,8 +171,8 @@ class ControllerReplicaCoreTest {
   @Test
   void a_leader_whose_log_fails_neither_becomes_the_active_controller_nor_describes_the_quorum() {
     waitForOthers();
-    core.give(new QuorumInput.LogFailed());
-    core.wasRead(reads.remove());
+    core.handleQuorumInput(new QuorumInput.LogFailed());
+    core.handleReadCompleted(reads.remove());
 
     assertFalse(core.isActive());
     assertEquals(ErrorCode.NOT_CONTROLLER, errorOf(new DescribeQuorum()));
@@ -174,7 +181,7 @@ class ControllerReplicaCoreTest {
   @Test
   void only_a_broker_that_is_not_a_voter_can_be_unregistered() {
     waitForOthers();
-    core.wasRead(reads.remove());
+    core.handleReadCompleted(reads.remove());
 
     assertEquals(ErrorCode.INVALID_REQUEST, errorOf(new UnregisterBroker(1)));
     assertEquals(ErrorCode.NONE, errorOf(new UnregisterBroker(2)));
@@ -201,9 +208,10 @@ class ControllerReplicaCoreTest {
 
   @Test
   void begin_quorum_epoch_updates_the_address_of_a_leader_that_has_moved() {
-    var begin = new QuorumInput.BeginArrived(new BeginQuorumEpoch(1, 2, new UUID(1, 0)));
-    core.gate().answered(peer(0, "host2:1", "host1:1"), new QuorumInput.TimePassed());
-    core.gate().told(peer(0, "host2:9", "host1:1"), begin);
+    var begin = new QuorumInput.BeginEpochReceived(new BeginQuorumEpoch(1, 2, new UUID(1, 0)));
+    core.messageFilter()
+        .handleResponse(peer(0, "host2:1", "host1:1"), new QuorumInput.TimePassed());
+    core.messageFilter().handleMessage(peer(0, "host2:9", "host1:1"), begin);
 
     assertEquals("host2:9", quorum.addressOf(2));
   }
@@ -230,7 +238,7 @@ class ControllerReplicaCoreTest {
     disk.put(new LogEvent.VotersRecorded(List.of(new Voter(1, new UUID(1, 0), recorded))));
     startWith(listed, "host2:1", "host3:1");
     waitForOthers();
-    core.gate().greetAbsent(now);
+    core.messageFilter().sendHelloToAbsentNodes(now);
 
     assertEquals(greets, !greeted.isEmpty());
   }
@@ -250,10 +258,10 @@ class ControllerReplicaCoreTest {
     hearFromClusterWith("host2:1");
     waitForOthers();
     hearFromClusterWith("host2:1");
-    assertNull(core.gate().self().cluster());
+    assertNull(core.messageFilter().self().cluster());
 
     hearFrom(peer(0, "host3:1", "host2:1"), false);
-    assertEquals(new UUID(7, 7), core.gate().self().cluster());
+    assertEquals(new UUID(7, 7), core.messageFilter().self().cluster());
   }
 
   @ParameterizedTest
@@ -269,7 +277,8 @@ class ControllerReplicaCoreTest {
                 new Voter(3, new UUID(3, 0), "host3:1"))));
     startWith("host2:1");
 
-    core.gate().rejected(peer(0, "host2:1", "host2:1"), "belongs to another cluster");
+    core.messageFilter()
+        .handleRejection(peer(0, "host2:1", "host2:1"), "belongs to another cluster");
 
     assertEquals(givesUp, hasGivenUp);
   }
@@ -281,13 +290,13 @@ class ControllerReplicaCoreTest {
 
   private List<ErrorCode> errorsOnceActive(ControllerRequest request) {
     waitForOthers();
-    core.wasRead(reads.remove());
-    core.requested(registrationOf(1), answer -> {});
+    core.handleReadCompleted(reads.remove());
+    core.handleRequest(registrationOf(1), response -> {});
     List<ErrorCode> errors = new ArrayList<>();
-    core.requested(request, answer -> errors.add(answer.error()));
+    core.handleRequest(request, response -> errors.add(response.error()));
     flush();
     while (!reads.isEmpty()) {
-      core.wasRead(reads.remove());
+      core.handleReadCompleted(reads.remove());
       flush();
     }
     return errors;
@@ -328,7 +337,7 @@ class ControllerReplicaCoreTest {
   private void pass(int steps, long stepMs) {
     for (int step = 0; step < steps; step++) {
       now += stepMs * 1_000_000;
-      core.timePassed();
+      core.handleTimer();
       flush();
     }
   }
@@ -357,10 +366,9 @@ class ControllerReplicaCoreTest {
   void a_leader_does_not_count_its_own_pause_as_the_loss_of_its_majority() {
     startAsOneOfThreeVoters();
     pass(20, 50);
-    core.give(preVoteGrantedBy(2, /* epoch= */ 0));
+    core.handleQuorumInput(preVoteGrantedBy(2, /* epoch= */ 0));
     flush();
-    core.give(
-        voteGrantedBy(2, /* epoch= */ 1));
+    core.handleQuorumInput(voteGrantedBy(2, /* epoch= */ 1));
     flush();
 
     pass(1, 3_000);

@@ -39,7 +39,7 @@ class BrokerLivenessTest {
     controller.tick();
     assertFalse(broker(1).fenced() || broker(2).fenced());
 
-    controller.beat(1);
+    controller.heartbeat(1);
     controller.tickAt(controller.now + 2 * SECOND);
     assertFalse(broker(1).fenced());
     assertTrue(broker(2).fenced());
@@ -58,11 +58,17 @@ class BrokerLivenessTest {
   /** Broker 1 sends heartbeats and asks for its lease. Broker 2's lease adds metadata. */
   private void runWithOffsets(int seconds, LongSupplier offsetOfBroker1) {
     for (int i = 0; i < seconds; i++) {
-      controller.ask(new ConfirmSession(2, new UUID(2, 1)));
-      controller.beat(2);
-      controller.ask(
-          new Heartbeat(/* brokerId= */ 1, controller.epoch(1), offsetOfBroker1.getAsLong(), /* wantShutdown= */ false, /* loaded= */ List.of(), ClockReading.NONE));
-      controller.ask(new ConfirmSession(1, new UUID(1, 1)));
+      controller.request(new ConfirmSession(2, new UUID(2, 1)));
+      controller.heartbeat(2);
+      controller.request(
+          new Heartbeat(
+              /* brokerId= */ 1,
+              controller.brokerEpoch(1),
+              offsetOfBroker1.getAsLong(),
+              /* wantShutdown= */ false,
+              /* loaded= */ List.of(),
+              ClockReading.NONE));
+      controller.request(new ConfirmSession(1, new UUID(1, 1)));
       controller.tickAt(controller.now + SECOND);
     }
   }
@@ -75,7 +81,7 @@ class BrokerLivenessTest {
     assertTrue(broker(1).fenced());
     assertFalse(broker(2).fenced());
 
-    controller.beat(1);
+    controller.heartbeat(1);
     assertFalse(broker(1).fenced());
   }
 
@@ -92,38 +98,44 @@ class BrokerLivenessTest {
   @Test
   void a_broker_that_shuts_down_keeps_its_lease_although_its_last_heartbeat_was_behind() {
     long behind = controller.image.nextOffset() - 1;
-    controller.ask(
-        new Heartbeat(/* brokerId= */ 1, controller.epoch(1), behind, /* wantShutdown= */ true, /* loaded= */ List.of(), ClockReading.NONE));
+    controller.request(
+        new Heartbeat(
+            /* brokerId= */ 1,
+            controller.brokerEpoch(1),
+            behind,
+            /* wantShutdown= */ true,
+            /* loaded= */ List.of(),
+            ClockReading.NONE));
 
     for (int second = 0; second < 10; second++) {
-      assertEquals(ErrorCode.NONE, controller.error(new ConfirmSession(1, new UUID(1, 1))));
+      assertEquals(ErrorCode.NONE, controller.errorOf(new ConfirmSession(1, new UUID(1, 1))));
       controller.tickAt(controller.now + SECOND);
     }
 
     controller.tickAt(controller.now + 2 * SECOND);
-    assertTrue(broker(1).isSilent());
+    assertTrue(broker(1).hasSessionExpired());
   }
 
   @Test
   void a_revoked_lease_is_never_confirmed_again() {
-    controller.die(1);
-    controller.ask(revocation(1, 2));
-    controller.beat(1);
+    controller.reportCrash(1);
+    controller.request(revocation(1, 2));
+    controller.heartbeat(1);
 
     assertFalse(broker(1).fenced());
     assertEquals(
-        ErrorCode.STALE_BROKER_EPOCH, controller.error(new ConfirmSession(1, new UUID(1, 1))));
-    var snapshot = MetadataSnapshotCodec.of(controller.image);
+        ErrorCode.STALE_BROKER_EPOCH, controller.errorOf(new ConfirmSession(1, new UUID(1, 1))));
+    var snapshot = MetadataSnapshotCodec.encode(controller.image);
     assertTrue(MetadataSnapshotCodec.load(snapshot, 99).brokers().get(1).revoked());
   }
 
   @Test
   void a_broker_that_returns_before_the_revocation_keeps_its_lease() {
-    controller.die(1);
+    controller.reportCrash(1);
     RevokeLease late = revocation(1, 2);
-    controller.beat(1);
+    controller.heartbeat(1);
 
-    assertEquals(ErrorCode.INVALID_UPDATE_VERSION, controller.error(late));
+    assertEquals(ErrorCode.INVALID_UPDATE_VERSION, controller.errorOf(late));
     assertTrue(broker(1).mayHoldLease());
   }
 
@@ -134,14 +146,14 @@ class BrokerLivenessTest {
     controller.send(
         new ControllerInput.Activated(2, controller.image, controller.image.nextOffset()));
 
-    assertEquals(ErrorCode.INVALID_UPDATE_VERSION, controller.error(late));
+    assertEquals(ErrorCode.INVALID_UPDATE_VERSION, controller.errorOf(late));
   }
 
   @Test
   void if_two_brokers_revoke_each_others_leases_only_the_first_revocation_succeeds() {
     RevokeLease second = revocation(2, 1);
-    controller.ask(revocation(1, 2));
-    controller.ask(second);
+    controller.request(revocation(1, 2));
+    controller.request(second);
 
     assertTrue(broker(1).revoked());
     assertFalse(broker(2).revoked());
@@ -149,10 +161,13 @@ class BrokerLivenessTest {
 
   @Test
   void a_late_registration_of_a_dead_process_does_not_replace_its_successor() {
-    var late = ControllerFixture.registration(1, /* incarnation= */ 2, /* clean= */ true, /* directory= */ 1).at(controller.image.nextOffset());
+    var late =
+        ControllerFixture.registration(
+                1, /* incarnation= */ 2, /* clean= */ true, /* directory= */ 1)
+            .withMetadataOffset(controller.image.nextOffset());
     controller.restartCleanly(1, /* incarnation= */ 3);
 
-    assertEquals(ErrorCode.INVALID_UPDATE_VERSION, controller.error(late));
+    assertEquals(ErrorCode.INVALID_UPDATE_VERSION, controller.errorOf(late));
     assertEquals(new UUID(1, 3), broker(1).incarnation());
     assertFalse(broker(1).fenced());
   }
@@ -161,53 +176,57 @@ class BrokerLivenessTest {
   void
       a_crash_report_does_not_end_the_lease_of_a_broker_that_had_recovered_from_an_expired_session() {
     controller.tickAt(controller.now + 3 * SECOND);
-    assertTrue(broker(1).isSilent());
-    controller.beat(1);
-    controller.die(1);
+    assertTrue(broker(1).hasSessionExpired());
+    controller.heartbeat(1);
+    controller.reportCrash(1);
 
-    assertFalse(broker(1).isSilent());
+    assertFalse(broker(1).hasSessionExpired());
   }
 
   @Test
   void a_broker_that_is_wrongly_reported_dead_keeps_renewing_its_lease() {
-    controller.die(1);
+    controller.reportCrash(1);
 
     for (int second = 0; second < 5; second++) {
-      assertEquals(ErrorCode.NONE, controller.error(new ConfirmSession(1, new UUID(1, 1))));
+      assertEquals(ErrorCode.NONE, controller.errorOf(new ConfirmSession(1, new UUID(1, 1))));
       controller.tickAt(controller.now + SECOND);
     }
 
     assertTrue(broker(1).isSuspected());
-    controller.beat(1);
+    controller.heartbeat(1);
     assertFalse(broker(1).fenced());
   }
 
   @Test
   void the_lease_of_a_crashed_broker_ends_when_its_session_expires() {
-    controller.die(1);
+    controller.reportCrash(1);
     controller.tickAt(controller.now + 2 * SECOND);
-    assertFalse(broker(1).isSilent());
+    assertFalse(broker(1).hasSessionExpired());
 
     controller.tickAt(controller.now + 1);
 
-    assertTrue(broker(1).isSilent());
+    assertTrue(broker(1).hasSessionExpired());
     assertFalse(broker(1).expired(), "the status still shows a crash");
     assertEquals(
-        ErrorCode.STALE_BROKER_EPOCH, controller.error(new ConfirmSession(1, new UUID(1, 1))));
-    var snapshot = MetadataSnapshotCodec.of(controller.image);
+        ErrorCode.STALE_BROKER_EPOCH, controller.errorOf(new ConfirmSession(1, new UUID(1, 1))));
+    var snapshot = MetadataSnapshotCodec.encode(controller.image);
     assertEquals(broker(1), MetadataSnapshotCodec.load(snapshot, 99).brokers().get(1));
   }
 
   @Test
   void a_broker_that_is_reported_dead_keeps_its_id_until_its_session_expires() {
-    controller.die(1);
-    var duplicate = ControllerFixture.registration(1, /* incarnation= */ 2, /* clean= */ true, /* directory= */ 7);
+    controller.reportCrash(1);
+    var duplicate =
+        ControllerFixture.registration(
+            1, /* incarnation= */ 2, /* clean= */ true, /* directory= */ 7);
 
     assertEquals(
         ErrorCode.DUPLICATE_BROKER_REGISTRATION,
-        controller.error(duplicate.at(controller.image.nextOffset())));
+        controller.errorOf(duplicate.withMetadataOffset(controller.image.nextOffset())));
 
     controller.tickAt(controller.now + 3 * SECOND);
-    assertEquals(ErrorCode.NONE, controller.error(duplicate.at(controller.image.nextOffset())));
+    assertEquals(
+        ErrorCode.NONE,
+        controller.errorOf(duplicate.withMetadataOffset(controller.image.nextOffset())));
   }
 }

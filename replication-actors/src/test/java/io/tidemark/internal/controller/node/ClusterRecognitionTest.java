@@ -38,33 +38,52 @@ class ClusterRecognitionTest {
   }
 
   private RecognizedCluster cluster() {
-    return controller.image.nodes().recognized();
+    return controller.image.nodes().recognizedCluster();
   }
 
   private void claim(long uid, Long... refusing) {
-    controller.ask(
-        new ClaimRecognition(uid, cluster().epoch(), /* hasJoined= */ false, List.of(refusing), DOWNING_MS, /* hasFastFailover= */ false));
+    controller.request(
+        new ClaimRecognition(
+            uid,
+            cluster().epoch(),
+            /* hasJoined= */ false,
+            List.of(refusing),
+            DOWNING_MS,
+            /* hasFastFailover= */ false));
   }
 
   private void claimWithFastFailover(long uid) {
-    controller.ask(
-        new ClaimRecognition(uid, cluster().epoch(), /* hasJoined= */ false, /* refusingConnections= */ List.of(), DOWNING_MS, /* hasFastFailover= */ true));
+    controller.request(
+        new ClaimRecognition(
+            uid,
+            cluster().epoch(),
+            /* hasJoined= */ false,
+            /* refusingConnections= */ List.of(),
+            DOWNING_MS,
+            /* hasFastFailover= */ true));
   }
 
   private void claimAsMemberOfAnotherCluster(long uid, long knownEpoch) {
-    controller.ask(new ClaimRecognition(uid, knownEpoch, /* hasJoined= */ true, /* refusingConnections= */ List.of(), DOWNING_MS, /* hasFastFailover= */ false));
+    controller.request(
+        new ClaimRecognition(
+            uid,
+            knownEpoch,
+            /* hasJoined= */ true,
+            /* refusingConnections= */ List.of(),
+            DOWNING_MS,
+            /* hasFastFailover= */ false));
   }
 
   private void formClusterOfThree() {
     claim(11);
-    controller.ask(new AddClusterMember(21, 11));
-    controller.ask(new AddClusterMember(31, 21));
+    controller.request(new AddClusterMember(21, 11));
+    controller.request(new AddClusterMember(31, 21));
     assertEquals(List.of(11L, 21L, 31L), cluster().members());
   }
 
   private boolean getsLease(int brokerId) {
     var incarnation = controller.image.brokers().get(brokerId).incarnation();
-    return controller.error(new ConfirmSession(brokerId, incarnation)) == ErrorCode.NONE;
+    return controller.errorOf(new ConfirmSession(brokerId, incarnation)) == ErrorCode.NONE;
   }
 
   @Test
@@ -85,7 +104,7 @@ class ClusterRecognitionTest {
     assertEquals(RecognizedCluster.NONE, cluster());
 
     claim(11);
-    controller.ask(new AddClusterMember(99, 11));
+    controller.request(new AddClusterMember(99, 11));
     assertEquals(List.of(11L), cluster().members());
   }
 
@@ -94,8 +113,8 @@ class ClusterRecognitionTest {
     claim(11);
 
     claimAsMemberOfAnotherCluster(21, 1);
-    controller.ask(new AddClusterMember(31, 21));
-    controller.ask(new AddClusterMember(21, 11));
+    controller.request(new AddClusterMember(31, 21));
+    controller.request(new AddClusterMember(21, 11));
 
     assertEquals(new RecognizedCluster(1, List.of(11L), List.of(21L), false), cluster());
   }
@@ -122,7 +141,7 @@ class ClusterRecognitionTest {
     controller.run(2 * SECOND, 2, 3);
     claim(21);
     assertEquals(new RecognizedCluster(2, List.of(21L), List.of(11L), true), cluster());
-    controller.beat(1);
+    controller.heartbeat(1);
     assertFalse(getsLease(1));
   }
 
@@ -144,7 +163,7 @@ class ClusterRecognitionTest {
   @Test
   void a_member_that_shuts_down_delays_a_new_cluster_only_until_its_session_expires() {
     claim(11);
-    controller.leave(1);
+    controller.requestShutdown(1);
     claim(21);
     assertEquals(List.of(11L), cluster().members());
 
@@ -203,7 +222,7 @@ class ClusterRecognitionTest {
 
     controller.run(60 * SECOND, 1, 2, 3);
     claimWithFastFailover(12);
-    controller.ask(new AddClusterMember(12, 31));
+    controller.request(new AddClusterMember(12, 31));
 
     assertEquals(new RecognizedCluster(1, List.of(31L, 12L), List.of(), false), cluster());
   }
@@ -237,8 +256,8 @@ class ClusterRecognitionTest {
   void if_two_sides_of_a_network_partition_remove_each_other_only_the_first_removal_is_accepted() {
     formClusterOfThree();
 
-    controller.ask(new RemoveClusterMembers(11, List.of(31L)));
-    controller.ask(new RemoveClusterMembers(31, List.of(11L, 21L)));
+    controller.request(new RemoveClusterMembers(11, List.of(31L)));
+    controller.request(new RemoveClusterMembers(31, List.of(11L, 21L)));
 
     assertEquals(new RecognizedCluster(1, List.of(11L, 21L), List.of(31L), false), cluster());
     assertFalse(getsLease(3));
@@ -250,11 +269,11 @@ class ClusterRecognitionTest {
     formClusterOfThree();
 
     MetadataImage recovered = ForcedQuorumRecovery.recover(controller.image, List.of(), 1);
-    assertEquals(List.of(), recovered.nodes().recognized().members());
+    assertEquals(List.of(), recovered.nodes().recognizedCluster().members());
 
     MetadataImage later =
         recovered.apply(recovered.nextOffset(), new RecognizedClusterChanged(cluster()));
-    MetadataImage loaded = MetadataSnapshotCodec.load(MetadataSnapshotCodec.of(later), 99);
-    assertEquals(cluster(), loaded.nodes().recognized());
+    MetadataImage loaded = MetadataSnapshotCodec.load(MetadataSnapshotCodec.encode(later), 99);
+    assertEquals(cluster(), loaded.nodes().recognizedCluster());
   }
 }

@@ -36,24 +36,25 @@ class GrowthTest {
   private final ControllerFixture cluster = ControllerFixture.withBrokers(1);
 
   GrowthTest() {
-    cluster.vote(1);
+    cluster.addVoters(1);
     cluster.heal();
     var host =
         new StateMachineHosts.Host(
             1, cluster.image.brokers().get(1).incarnation(), DeclaredRetention.NONE);
     succeeds(new ControllerRequest.HostState(topic(TopicName.JOURNAL, 1), host));
     succeeds(new ControllerRequest.HostState(topic(TopicName.LOCKS, 1), host));
-    succeeds(new ControllerRequest.CreateInternalTopic(TopicName.GROUPS, cluster.topicId(), 8, 1));
-    succeeds(topic("orders", 0).growingTo(3));
+    succeeds(
+        new ControllerRequest.CreateInternalTopic(TopicName.GROUPS, cluster.newTopicId(), 8, 1));
+    succeeds(topic("orders", 0).withWantedReplicas(3));
     succeeds(new ControllerRequest.CreatePartitions("orders", 60, List.of(), false));
   }
 
   private CreateTopic topic(String name, int replicas) {
-    return new CreateTopic(cluster.topicId(), name, 1, replicas, Map.of());
+    return new CreateTopic(cluster.newTopicId(), name, 1, replicas, Map.of());
   }
 
   private void succeeds(ControllerRequest request) {
-    assertEquals(ErrorCode.NONE, cluster.error(request));
+    assertEquals(ErrorCode.NONE, cluster.errorOf(request));
   }
 
   private void start(int... nodes) {
@@ -98,7 +99,7 @@ class GrowthTest {
   @Test
   void target_replication_factors_survive_a_controller_start_from_a_snapshot() {
     long end = cluster.image.nextOffset();
-    cluster.image = MetadataSnapshotCodec.load(MetadataSnapshotCodec.of(cluster.image), end);
+    cluster.image = MetadataSnapshotCodec.load(MetadataSnapshotCodec.encode(cluster.image), end);
     cluster.send(new ControllerInput.Activated(2, cluster.image, end));
 
     start(2, 3);
@@ -111,7 +112,7 @@ class GrowthTest {
       a_node_that_crashes_while_catching_up_does_not_raise_the_replication_factor_and_is_replaced() {
     cluster.start(2);
     cluster.heal();
-    cluster.die(2);
+    cluster.reportCrash(2);
     settle();
     assertEquals(Set.of(1), replicationFactors());
 
@@ -143,7 +144,7 @@ class GrowthTest {
     assertEquals(Set.of(1), replicationFactors());
     assertEquals(List.of(2), replicasOf("orders"));
     assertEquals(List.of(2), voters());
-    assertEquals(ErrorCode.INVALID_REPLICA_ASSIGNMENT, cluster.error(new DrainBroker(2)));
+    assertEquals(ErrorCode.INVALID_REPLICA_ASSIGNMENT, cluster.errorOf(new DrainBroker(2)));
 
     start(4, 5);
     assertEquals(Set.of(3), replicationFactors());
@@ -153,7 +154,7 @@ class GrowthTest {
   @Test
   void a_drain_removes_no_replica_while_another_replica_is_down() {
     start(2, 3);
-    cluster.die(2);
+    cluster.reportCrash(2);
     succeeds(new DrainBroker(3));
     settle();
 
@@ -163,15 +164,15 @@ class GrowthTest {
   @Test
   void a_drain_is_rejected_if_a_topic_would_fall_below_its_initial_replication_factor() {
     start(2, 3);
-    succeeds(topic("later", 0).growingTo(3));
+    succeeds(topic("later", 0).withWantedReplicas(3));
 
-    assertEquals(ErrorCode.INVALID_REPLICA_ASSIGNMENT, cluster.error(new DrainBroker(3)));
+    assertEquals(ErrorCode.INVALID_REPLICA_ASSIGNMENT, cluster.errorOf(new DrainBroker(3)));
   }
 
   @Test
   void a_manually_removed_voter_is_replaced_only_when_its_node_is_drained() {
     start(2, 3, 4);
-    decide(NodeChanges.noteVote(3, true));
+    decide(NodeChanges.recordVoterIntent(3, true));
     cluster.voters.removeIf(it -> it.id() == 3);
     settle();
     assertEquals(List.of(1, 2), voters());
@@ -185,7 +186,7 @@ class GrowthTest {
   void a_topic_restored_on_a_single_node_regains_its_replication_factor_when_nodes_are_added() {
     ControllerFixture old = ControllerFixture.withBrokers(1, 2, 3);
     PartitionId id = new PartitionId(new UUID(99, 99), 0);
-    old.ask(new CreateTopic(id.topicId(), "restored", 1, 3, Map.of()));
+    old.request(new CreateTopic(id.topicId(), "restored", 1, 3, Map.of()));
     BackupManifest cut =
         new BackupManifest(
             new Backup(new UUID(1, 1), 1, 1),
@@ -197,10 +198,10 @@ class GrowthTest {
           changes.add(new MetadataRecord.TopicDeleted(journal));
           return new ControllerResponse.Done(ErrorCode.NONE);
         });
-    decide(BackupChanges.seal(cut, RestoreState.NONE, RestoreOrigin.NONE));
-    decide(BackupChanges.checked(cut, true));
-    decide(BackupChanges.create(cut, 1));
-    decide(BackupChanges.open(cluster.image.topicsByName().get("restored"), cluster.image));
+    decide(BackupChanges.beginClusterRestore(cut, RestoreState.NONE, RestoreOrigin.NONE));
+    decide(BackupChanges.completeEmptinessCheck(cut, true));
+    decide(BackupChanges.restoreNextBatch(cut, 1));
+    decide(BackupChanges.openTopic(cluster.image.topicsByName().get("restored"), cluster.image));
     assertEquals(List.of(1), replicasOf("restored"));
 
     start(2, 3);
@@ -209,7 +210,7 @@ class GrowthTest {
   }
 
   private void decide(MetadataDecision decision) {
-    cluster.replies.clear();
-    cluster.send(new ControllerInput.Decide(-1, decision));
+    cluster.responses.clear();
+    cluster.send(new ControllerInput.LocalDecision(-1, decision));
   }
 }

@@ -23,12 +23,12 @@ class LastReplicaScenariosTest {
 
   @Test
   void s30_the_elr_member_is_elected_after_the_last_isr_member_restarts_uncleanly() {
-    PartitionId partition = controller.create("orders", 3, Map.of());
+    PartitionId partition = controller.createTopic("orders", 3, Map.of());
     int last = controller.state(partition).leader();
     int eligible = controller.state(partition).replicas().get(1);
     int behind = controller.state(partition).replicas().get(2);
-    assertEquals(ErrorCode.NONE, controller.propose(partition, List.of(last, eligible)));
-    controller.die(eligible);
+    assertEquals(ErrorCode.NONE, controller.proposeIsr(partition, List.of(last, eligible)));
+    controller.reportCrash(eligible);
     assertEquals(List.of(last), controller.state(partition).isr());
     assertEquals(List.of(eligible), controller.state(partition).elr());
 
@@ -41,18 +41,18 @@ class LastReplicaScenariosTest {
     assertEquals(eligible, controller.state(partition).leader());
     assertEquals(List.of(eligible), controller.state(partition).isr());
     assertFalse(controller.state(partition).recovering());
-    assertEquals(ErrorCode.NONE, controller.propose(partition, List.of(eligible, behind)));
+    assertEquals(ErrorCode.NONE, controller.proposeIsr(partition, List.of(eligible, behind)));
     assertEquals(List.of(), controller.state(partition).elr());
   }
 
   @Test
   void a_broker_that_restarts_without_one_log_leaves_the_elr_of_only_that_partition() {
-    PartitionId removed = controller.create("removed", 3, Map.of());
-    PartitionId kept = controller.create("kept", 3, Map.of());
-    List.of(1, 2, 3).forEach(controller::die);
+    PartitionId removed = controller.createTopic("removed", 3, Map.of());
+    PartitionId kept = controller.createTopic("kept", 3, Map.of());
+    List.of(1, 2, 3).forEach(controller::reportCrash);
     assertTrue(controller.state(removed).elr().contains(3));
 
-    controller.restartWithout(3, /* incarnation= */ 2, List.of(removed));
+    controller.restartWithoutLogs(3, /* incarnation= */ 2, List.of(removed));
     electWithEqualLogs(3);
 
     assertEquals(3, controller.state(kept).leader());
@@ -67,7 +67,7 @@ class LastReplicaScenariosTest {
 
   @Test
   void s31_a_partition_whose_replicas_all_restarted_uncleanly_has_no_eligible_replica() {
-    PartitionId partition = controller.create("orders", 3, Map.of());
+    PartitionId partition = controller.createTopic("orders", 3, Map.of());
     allRestartUncleanly();
     PartitionState state = controller.state(partition);
     assertEquals(PartitionState.NO_LEADER, state.leader());
@@ -77,8 +77,8 @@ class LastReplicaScenariosTest {
 
   private PartitionId lostByAll() {
     PartitionId partition =
-        controller.create("orders", 3, Map.of(TopicConfig.UNCLEAN_LEADER_ELECTION, "true"));
-    List.of(1, 2, 3).forEach(controller::die);
+        controller.createTopic("orders", 3, Map.of(TopicConfig.UNCLEAN_LEADER_ELECTION, "true"));
+    List.of(1, 2, 3).forEach(controller::reportCrash);
     allRestartUncleanly();
     assertEquals(PartitionState.NO_LEADER, controller.state(partition).leader());
     return partition;
@@ -88,9 +88,9 @@ class LastReplicaScenariosTest {
   void s31_an_unclean_election_picks_the_newest_last_epoch_and_then_the_longest_log() {
     PartitionId partition = lostByAll();
     int epoch = controller.state(partition).leaderEpoch();
-    controller.logEnds(1, /* lastEpoch= */ 4, /* endOffset= */ 90);
-    controller.logEnds(2, /* lastEpoch= */ 5, /* endOffset= */ 70);
-    controller.logEnds(3, /* lastEpoch= */ 5, /* endOffset= */ 80);
+    controller.setLogEnd(1, /* lastEpoch= */ 4, /* endOffset= */ 90);
+    controller.setLogEnd(2, /* lastEpoch= */ 5, /* endOffset= */ 70);
+    controller.setLogEnd(3, /* lastEpoch= */ 5, /* endOffset= */ 80);
 
     controller.tick();
 
@@ -105,9 +105,9 @@ class LastReplicaScenariosTest {
   @Test
   void s31_an_unclean_election_logs_a_warning_with_the_epochs_and_offsets_of_the_replicas() {
     lostByAll();
-    controller.logEnds(1, /* lastEpoch= */ 4, /* endOffset= */ 90);
-    controller.logEnds(2, /* lastEpoch= */ 5, /* endOffset= */ 70);
-    controller.logEnds(3, /* lastEpoch= */ 5, /* endOffset= */ 80);
+    controller.setLogEnd(1, /* lastEpoch= */ 4, /* endOffset= */ 90);
+    controller.setLogEnd(2, /* lastEpoch= */ 5, /* endOffset= */ 70);
+    controller.setLogEnd(3, /* lastEpoch= */ 5, /* endOffset= */ 80);
 
     controller.tick();
 
@@ -121,14 +121,14 @@ class LastReplicaScenariosTest {
   @Test
   void s31_an_unclean_election_waits_for_a_silent_replica_until_a_timeout() {
     PartitionId partition = lostByAll();
-    controller.logEnds(2, /* lastEpoch= */ 5, /* endOffset= */ 70);
-    long asked = controller.now;
+    controller.setLogEnd(2, /* lastEpoch= */ 5, /* endOffset= */ 70);
+    long requestedAt = controller.now;
 
     controller.tick();
     assertEquals(PartitionState.NO_LEADER, controller.state(partition).leader());
-    controller.tickAt(asked + TIMEOUT_NANOS - 1);
+    controller.tickAt(requestedAt + TIMEOUT_NANOS - 1);
     assertEquals(PartitionState.NO_LEADER, controller.state(partition).leader());
-    controller.tickAt(asked + TIMEOUT_NANOS);
+    controller.tickAt(requestedAt + TIMEOUT_NANOS);
 
     assertEquals(2, controller.state(partition).leader());
     assertThat(controller.warnings.get(0)).contains("no response from: [1, 3]");
@@ -138,20 +138,20 @@ class LastReplicaScenariosTest {
   void s31_a_late_log_end_report_from_before_the_previous_election_is_ignored() {
     PartitionId partition = lostByAll();
     controller.tick();
-    controller.logEnds(1, /* lastEpoch= */ 5, /* endOffset= */ 90);
+    controller.setLogEnd(1, /* lastEpoch= */ 5, /* endOffset= */ 90);
     var early = controller.logEndReport(partition, 1);
-    List.of(1, 2, 3).forEach(id -> controller.logEnds(id, /* lastEpoch= */ 5, 70 + id));
+    List.of(1, 2, 3).forEach(id -> controller.setLogEnd(id, /* lastEpoch= */ 5, 70 + id));
     controller.tickAt(controller.now + LogEndPoll.RETRY_NANOS);
     controller.tick();
     assertEquals(3, controller.state(partition).leader());
-    controller.die(3);
+    controller.reportCrash(3);
     controller.tick();
 
     controller.send(early);
-    long asked = controller.now;
-    controller.tickAt(asked + TIMEOUT_NANOS / 2);
-    List.of(1, 2).forEach(controller::beat);
-    controller.tickAt(asked + TIMEOUT_NANOS);
+    long requestedAt = controller.now;
+    controller.tickAt(requestedAt + TIMEOUT_NANOS / 2);
+    List.of(1, 2).forEach(controller::heartbeat);
+    controller.tickAt(requestedAt + TIMEOUT_NANOS);
 
     assertEquals(2, controller.state(partition).leader());
   }
@@ -160,25 +160,25 @@ class LastReplicaScenariosTest {
   void s31_without_log_end_reports_the_partition_stays_offline_and_the_requests_are_retried() {
     PartitionId partition = lostByAll();
     controller.tick();
-    assertEquals(3, controller.asked.size());
+    assertEquals(3, controller.logEndRequests.size());
 
     for (int i = 0; i < 20; i++) {
-      List.of(1, 2, 3).forEach(controller::beat);
+      List.of(1, 2, 3).forEach(controller::heartbeat);
       controller.tickAt(controller.now + LogEndPoll.RETRY_NANOS);
     }
 
     assertEquals(PartitionState.NO_LEADER, controller.state(partition).leader());
-    assertEquals(63, controller.asked.size());
+    assertEquals(63, controller.logEndRequests.size());
   }
 
   @Test
   void s31_a_log_end_report_from_an_earlier_broker_incarnation_is_ignored() {
     PartitionId partition = lostByAll();
-    controller.logEnds(1, /* lastEpoch= */ 4, /* endOffset= */ 90);
-    controller.logEnds(2, /* lastEpoch= */ 5, /* endOffset= */ 70);
+    controller.setLogEnd(1, /* lastEpoch= */ 4, /* endOffset= */ 90);
+    controller.setLogEnd(2, /* lastEpoch= */ 5, /* endOffset= */ 70);
     controller.send(new ControllerInput.Tick());
     controller.restartUncleanly(2, /* incarnation= */ 3);
-    controller.die(3);
+    controller.reportCrash(3);
 
     controller.tickAt(controller.now + TIMEOUT_NANOS);
 
@@ -188,17 +188,17 @@ class LastReplicaScenariosTest {
   @Test
   void s31_an_elr_member_that_returns_during_an_unclean_election_is_elected_cleanly() {
     PartitionId partition =
-        controller.create(
+        controller.createTopic(
             "orders",
             3,
             Map.of(
                 TopicConfig.UNCLEAN_LEADER_ELECTION, "true", TopicConfig.MIN_INSYNC_REPLICAS, "1"));
     int last = controller.state(partition).leader();
-    assertEquals(ErrorCode.NONE, controller.propose(partition, List.of(last)));
-    controller.die(last);
+    assertEquals(ErrorCode.NONE, controller.proposeIsr(partition, List.of(last)));
+    controller.reportCrash(last);
     assertEquals(PartitionState.NO_LEADER, controller.state(partition).leader());
     controller.send(new ControllerInput.Tick());
-    assertEquals(2, controller.asked.size());
+    assertEquals(2, controller.logEndRequests.size());
 
     controller.restartCleanly(last, /* incarnation= */ 2);
     electWithEqualLogs(1, 2, 3);
@@ -211,12 +211,13 @@ class LastReplicaScenariosTest {
   @Test
   void recovery_ends_when_the_leader_proposes_its_current_isr() {
     PartitionId partition = lostByAll();
-    List.of(1, 2, 3).forEach(id -> controller.logEnds(id, /* lastEpoch= */ 0, /* endOffset= */ 0));
+    List.of(1, 2, 3)
+        .forEach(id -> controller.setLogEnd(id, /* lastEpoch= */ 0, /* endOffset= */ 0));
     controller.tick();
     PartitionState state = controller.state(partition);
     assertTrue(state.recovering());
 
-    assertEquals(ErrorCode.NONE, controller.propose(partition, List.of(state.leader())));
+    assertEquals(ErrorCode.NONE, controller.proposeIsr(partition, List.of(state.leader())));
 
     assertFalse(controller.state(partition).recovering());
     assertEquals(state.leaderEpoch(), controller.state(partition).leaderEpoch());
@@ -224,20 +225,20 @@ class LastReplicaScenariosTest {
 
   @Test
   void s29_a_fenced_follower_leaves_the_isr_at_once_without_a_new_leader_epoch() {
-    PartitionId partition = controller.create("orders", 3, Map.of());
+    PartitionId partition = controller.createTopic("orders", 3, Map.of());
     int follower = controller.state(partition).replicas().get(2);
     int leaderEpoch = controller.state(partition).leaderEpoch();
-    controller.die(follower);
+    controller.reportCrash(follower);
     assertFalse(controller.state(partition).isr().contains(follower));
     assertEquals(leaderEpoch, controller.state(partition).leaderEpoch());
   }
 
   @Test
   void s27_an_isr_proposal_from_a_deposed_leader_is_rejected_with_fenced_leader_epoch() {
-    PartitionId partition = controller.create("orders", 3, Map.of());
-    var proposal = controller.proposal(partition, controller.state(partition).isr());
-    controller.die(controller.state(partition).leader());
-    assertEquals(ErrorCode.FENCED_LEADER_EPOCH, controller.error(proposal));
+    PartitionId partition = controller.createTopic("orders", 3, Map.of());
+    var proposal = controller.isrProposal(partition, controller.state(partition).isr());
+    controller.reportCrash(controller.state(partition).leader());
+    assertEquals(ErrorCode.FENCED_LEADER_EPOCH, controller.errorOf(proposal));
   }
 
   /** Runs the controller until no election can still be waiting for another broker than these. */
@@ -247,7 +248,8 @@ class LastReplicaScenariosTest {
   }
 
   private void allRestartUncleanly() {
-    List.of(1, 2, 3).forEach(id -> controller.register(id, /* incarnation= */ 2, /* clean= */ false));
-    List.of(1, 2, 3).forEach(controller::beat);
+    List.of(1, 2, 3)
+        .forEach(id -> controller.register(id, /* incarnation= */ 2, /* clean= */ false));
+    List.of(1, 2, 3).forEach(controller::heartbeat);
   }
 }

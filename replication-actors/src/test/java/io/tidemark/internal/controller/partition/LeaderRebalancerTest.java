@@ -28,7 +28,7 @@ class LeaderRebalancerTest {
   private List<PartitionId> topic(int partitions) {
     TopicCreated created =
         (TopicCreated)
-            controller.ask(new CreateTopic(new UUID(5, 5), "orders", partitions, 3, Map.of()));
+            controller.request(new CreateTopic(new UUID(5, 5), "orders", partitions, 3, Map.of()));
     return IntStream.range(0, partitions)
         .mapToObj(number -> new PartitionId(created.topicId(), number))
         .toList();
@@ -36,17 +36,17 @@ class LeaderRebalancerTest {
 
   private void restartInTurn(List<PartitionId> partitions) {
     for (int id = 1; id <= 3; id++) {
-      controller.die(id);
+      controller.reportCrash(id);
       controller.restartCleanly(id, /* incarnation= */ 2);
       for (PartitionId partition : partitions) {
-        assertEquals(ErrorCode.NONE, controller.propose(partition, List.of(1, 2, 3)));
+        assertEquals(ErrorCode.NONE, controller.proposeIsr(partition, List.of(1, 2, 3)));
       }
     }
   }
 
   private void pass(long nanos) {
     for (long passed = 0; passed < nanos; passed += SECOND) {
-      List.of(1, 2, 3).forEach(controller::beat);
+      List.of(1, 2, 3).forEach(controller::heartbeat);
       controller.tickAt(controller.now + SECOND);
     }
   }
@@ -91,12 +91,13 @@ class LeaderRebalancerTest {
   void a_preferred_replica_outside_the_isr_is_skipped_in_favour_of_the_next_replica() {
     PartitionId partition = topic(1).get(0);
     List<Integer> replicas = controller.state(partition).replicas();
-    controller.die(replicas.get(0));
-    controller.die(replicas.get(1));
+    controller.reportCrash(replicas.get(0));
+    controller.reportCrash(replicas.get(1));
     controller.restartCleanly(replicas.get(0), /* incarnation= */ 2);
     controller.restartCleanly(replicas.get(1), /* incarnation= */ 2);
     assertEquals(
-        ErrorCode.NONE, controller.propose(partition, List.of(replicas.get(1), replicas.get(2))));
+        ErrorCode.NONE,
+        controller.proposeIsr(partition, List.of(replicas.get(1), replicas.get(2))));
     assertEquals(replicas.get(2), controller.state(partition).leader());
 
     pass(INTERVAL);
@@ -137,13 +138,13 @@ class LeaderRebalancerTest {
   @Test
   void
       leaders_of_a_topic_created_while_brokers_were_down_are_balanced_as_soon_as_the_isr_is_complete() {
-    List.of(2, 3).forEach(controller::die);
+    List.of(2, 3).forEach(controller::reportCrash);
     List<PartitionId> partitions = topic(6);
     assertEquals(2, balanced(partitions));
 
     List.of(2, 3).forEach(id -> controller.restartCleanly(id, /* incarnation= */ 2));
     partitions.forEach(
-        it -> assertEquals(ErrorCode.NONE, controller.propose(it, List.of(1, 2, 3))));
+        it -> assertEquals(ErrorCode.NONE, controller.proposeIsr(it, List.of(1, 2, 3))));
     pass(2 * SECOND);
 
     assertEquals(6, balanced(partitions));

@@ -19,21 +19,21 @@ class OfflineReplicasTest {
   private final ControllerFixture controller = ControllerFixture.withBrokers(1, 2, 3);
 
   private ErrorCode offline(int broker, PartitionId partition) {
-    return controller.error(
+    return controller.errorOf(
         new ReportReplicas(
-            broker, controller.epoch(broker), List.of(partition), List.of(), List.of()));
+            broker, controller.brokerEpoch(broker), List.of(partition), List.of(), List.of()));
   }
 
   private ErrorCode online(int broker, PartitionId partition) {
-    return controller.error(
+    return controller.errorOf(
         new ReportReplicas(
-            broker, controller.epoch(broker), List.of(), List.of(), List.of(partition)));
+            broker, controller.brokerEpoch(broker), List.of(), List.of(), List.of(partition)));
   }
 
   @Test
   void a_leader_whose_log_failed_loses_only_that_partition_and_the_leader_epoch_increases() {
-    PartitionId bad = controller.create("bad", 3, Map.of());
-    PartitionId good = controller.create("good", 3, Map.of());
+    PartitionId bad = controller.createTopic("bad", 3, Map.of());
+    PartitionId good = controller.createTopic("good", 3, Map.of());
     PartitionState before = controller.state(bad);
     PartitionState others = controller.state(good);
 
@@ -51,12 +51,12 @@ class OfflineReplicasTest {
   private void stepAside(int broker, boolean keepsMinInsync) {
     assertEquals(
         ErrorCode.NONE,
-        controller.error(new StepAside(broker, controller.epoch(broker), keepsMinInsync)));
+        controller.errorOf(new StepAside(broker, controller.brokerEpoch(broker), keepsMinInsync)));
   }
 
   @Test
   void leaders_with_hanging_disks_go_offline_until_only_one_isr_member_is_left() {
-    PartitionId partition = controller.create("orders", 3, Map.of("min-insync-replicas", "2"));
+    PartitionId partition = controller.createTopic("orders", 3, Map.of("min-insync-replicas", "2"));
 
     for (int i = 0; i < 3; i++) {
       stepAside(controller.state(partition).leader(), false);
@@ -69,7 +69,7 @@ class OfflineReplicasTest {
 
   @Test
   void leaders_with_slow_or_full_disks_go_offline_only_down_to_min_isr() {
-    PartitionId partition = controller.create("orders", 3, Map.of("min-insync-replicas", "2"));
+    PartitionId partition = controller.createTopic("orders", 3, Map.of("min-insync-replicas", "2"));
     int first = controller.state(partition).leader();
 
     for (int i = 0; i < 3; i++) {
@@ -82,7 +82,7 @@ class OfflineReplicasTest {
 
   @Test
   void a_single_offline_replica_is_reelected_in_a_newer_epoch_only_when_it_is_reported_online() {
-    PartitionId partition = controller.create("single", 1, Map.of());
+    PartitionId partition = controller.createTopic("single", 1, Map.of());
     PartitionState before = controller.state(partition);
     int only = before.leader();
 
@@ -101,7 +101,7 @@ class OfflineReplicasTest {
 
   @Test
   void a_follower_whose_log_failed_leaves_the_in_sync_replicas_at_once() {
-    PartitionId partition = controller.create("orders", 3, Map.of());
+    PartitionId partition = controller.createTopic("orders", 3, Map.of());
     PartitionState before = controller.state(partition);
     int follower = before.leader() % 3 + 1;
 
@@ -116,38 +116,38 @@ class OfflineReplicasTest {
 
   @Test
   void an_offline_replica_cannot_join_the_isr_until_it_is_reported_online() {
-    PartitionId partition = controller.create("orders", 3, Map.of());
+    PartitionId partition = controller.createTopic("orders", 3, Map.of());
     int leader = controller.state(partition).leader();
     int follower = leader % 3 + 1;
     offline(follower, partition);
 
     assertEquals(
-        ErrorCode.INELIGIBLE_REPLICA, controller.propose(partition, List.of(leader, follower)));
+        ErrorCode.INELIGIBLE_REPLICA, controller.proposeIsr(partition, List.of(leader, follower)));
     online(follower, partition);
 
-    assertEquals(ErrorCode.NONE, controller.propose(partition, List.of(1, 2, 3)));
+    assertEquals(ErrorCode.NONE, controller.proposeIsr(partition, List.of(1, 2, 3)));
   }
 
   @Test
   void a_report_from_an_older_broker_incarnation_is_rejected_as_stale() {
-    PartitionId partition = controller.create("orders", 3, Map.of());
+    PartitionId partition = controller.createTopic("orders", 3, Map.of());
     ReportReplicas old =
-        new ReportReplicas(1, controller.epoch(1), List.of(partition), List.of(), List.of());
+        new ReportReplicas(1, controller.brokerEpoch(1), List.of(partition), List.of(), List.of());
     controller.restartCleanly(1, /* incarnation= */ 2);
 
-    assertEquals(ErrorCode.STALE_BROKER_EPOCH, controller.error(old));
+    assertEquals(ErrorCode.STALE_BROKER_EPOCH, controller.errorOf(old));
     assertEquals(List.of(), controller.state(partition).offline());
   }
 
   private ErrorCode damaged(int broker, PartitionId partition) {
-    return controller.error(
+    return controller.errorOf(
         new ReportReplicas(
-            broker, controller.epoch(broker), List.of(), List.of(partition), List.of()));
+            broker, controller.brokerEpoch(broker), List.of(), List.of(partition), List.of()));
   }
 
   @Test
   void a_leader_with_a_damaged_log_hands_over_and_is_no_longer_eligible() {
-    PartitionId partition = controller.create("orders", 2, Map.of("min-insync-replicas", "2"));
+    PartitionId partition = controller.createTopic("orders", 2, Map.of("min-insync-replicas", "2"));
     int leader = controller.state(partition).leader();
 
     damaged(leader, partition);
@@ -161,11 +161,11 @@ class OfflineReplicasTest {
 
   @Test
   void the_last_in_sync_replica_stays_in_the_isr_even_with_a_damaged_log() {
-    PartitionId partition = controller.create("orders", 2, Map.of());
+    PartitionId partition = controller.createTopic("orders", 2, Map.of());
     int leader = controller.state(partition).leader();
     controller.state(partition).replicas().stream()
         .filter(it -> it != leader)
-        .forEach(controller::die);
+        .forEach(controller::reportCrash);
     PartitionState before = controller.state(partition);
 
     damaged(leader, partition);
@@ -175,7 +175,7 @@ class OfflineReplicasTest {
 
   @Test
   void a_replica_that_comes_back_online_bumps_the_leader_epoch_to_fence_its_old_fetches() {
-    PartitionId partition = controller.create("orders", 3, Map.of());
+    PartitionId partition = controller.createTopic("orders", 3, Map.of());
     PartitionState before = controller.state(partition);
     int follower = before.leader() % 3 + 1;
     offline(follower, partition);

@@ -50,7 +50,7 @@ class OutageElectionTest {
 
   @Test
   void the_only_elr_member_loses_the_election_to_a_replica_whose_log_extends_its_log() {
-    List.of(3, 2, 1).forEach(controller::die);
+    List.of(3, 2, 1).forEach(controller::reportCrash);
     assertThat(controller.state(minIsrOne).elr()).containsExactly(1);
     loseLastWriteOn(1);
     reportIntactLogs(2, 3);
@@ -116,8 +116,8 @@ class OutageElectionTest {
     controller.failOver();
     restart(1, 2);
     controller.run(SESSION_TIMEOUT + MOMENT, 1, 2);
-    controller.propose(orders, List.of(1, 2));
-    controller.die(2);
+    controller.proposeIsr(orders, List.of(1, 2));
+    controller.reportCrash(2);
 
     restart(3);
 
@@ -127,9 +127,9 @@ class OutageElectionTest {
 
   @Test
   void an_outdated_log_does_not_shorten_the_wait_for_a_second_eligible_replica() {
-    List.of(3, 2, 1).forEach(controller::die);
+    List.of(3, 2, 1).forEach(controller::reportCrash);
     loseLastWriteOn(1);
-    controller.logEnds(3, /* lastEpoch= */ 0, COMMITTED_END / 2);
+    controller.setLogEnd(3, /* lastEpoch= */ 0, COMMITTED_END / 2);
     restart(1, 3);
     controller.run(EXTENDED_WAIT / 2, 1, 3);
 
@@ -158,7 +158,7 @@ class OutageElectionTest {
     controller.restartCleanly(2, ++incarnation);
 
     assertThat(leaderOf(orders)).isEqualTo(3);
-    assertThat(controller.asked).isEmpty();
+    assertThat(controller.logEndRequests).isEmpty();
   }
 
   @Test
@@ -167,7 +167,7 @@ class OutageElectionTest {
     assertThat(controller.register(1, ++incarnation, /* clean= */ true))
         .isNotInstanceOf(BrokerRegistered.class);
 
-    controller.beat(2);
+    controller.heartbeat(2);
 
     assertThat(controller.register(1, incarnation, /* clean= */ true))
         .isInstanceOf(BrokerRegistered.class);
@@ -202,7 +202,7 @@ class OutageElectionTest {
   void
       after_an_unclean_restart_of_all_replicas_a_replica_with_a_new_directory_prevents_the_election() {
     reportIntactLogs(1, 2);
-    controller.logEnds(3, /* lastEpoch= */ -1, /* endOffset= */ 0);
+    controller.setLogEnd(3, /* lastEpoch= */ -1, /* endOffset= */ 0);
     controller.failOver();
     restart(/* clean= */ false, 1, 2);
 
@@ -217,11 +217,11 @@ class OutageElectionTest {
   void no_election_is_unclean_while_an_eligible_replica_is_live_but_has_not_responded() {
     PartitionId unclean =
         createTopic("unclean", Map.of(TopicConfig.UNCLEAN_LEADER_ELECTION, "true"));
-    List.of(3, 2, 1).forEach(controller::die);
+    List.of(3, 2, 1).forEach(controller::reportCrash);
     loseLastWriteOn(3);
     restart(2, 3);
 
-    controller.ask(new ElectLeader("orders", 0, /* unclean= */ true));
+    controller.request(new ElectLeader("orders", 0, /* unclean= */ true));
     controller.run(2 * EXTENDED_WAIT, 2, 3);
 
     assertThat(leaderOf(orders)).isEqualTo(NO_LEADER);
@@ -231,7 +231,7 @@ class OutageElectionTest {
   @Test
   void elections_of_many_partitions_wait_for_a_missing_replica_concurrently() {
     int partitions = 3 * LogComparisonElections.MAX_POLLS_PER_TICK;
-    controller.ask(new CreateTopic(controller.topicId(), "wide", partitions, 3, Map.of()));
+    controller.request(new CreateTopic(controller.newTopicId(), "wide", partitions, 3, Map.of()));
     reportIntactLogs(1, 2);
     controller.failOver();
 
@@ -245,9 +245,16 @@ class OutageElectionTest {
 
   /** Creates a topic with one partition, which broker 1 leads. */
   private PartitionId createTopic(String name, Map<String, String> configs) {
-    PartitionId partition = new PartitionId(controller.topicId(), 0);
-    controller.ask(
-        new CreateTopic(partition.topicId(), name, /* partitions= */ 1, /* replicationFactor= */ 3, configs, List.of(List.of(1, 2, 3)), /* validateOnly= */ false));
+    PartitionId partition = new PartitionId(controller.newTopicId(), 0);
+    controller.request(
+        new CreateTopic(
+            partition.topicId(),
+            name,
+            /* partitions= */ 1,
+            /* replicationFactor= */ 3,
+            configs,
+            List.of(List.of(1, 2, 3)),
+            /* validateOnly= */ false));
     return partition;
   }
 
@@ -256,11 +263,12 @@ class OutageElectionTest {
   }
 
   private void reportIntactLogs(int... brokers) {
-    IntStream.of(brokers).forEach(id -> controller.logEnds(id, /* lastEpoch= */ 0, COMMITTED_END));
+    IntStream.of(brokers)
+        .forEach(id -> controller.setLogEnd(id, /* lastEpoch= */ 0, COMMITTED_END));
   }
 
   private void loseLastWriteOn(int broker) {
-    controller.logEnds(broker, /* lastEpoch= */ 0, COMMITTED_END - 1);
+    controller.setLogEnd(broker, /* lastEpoch= */ 0, COMMITTED_END - 1);
   }
 
   private void restart(int... brokers) {
@@ -278,7 +286,7 @@ class OutageElectionTest {
       registered = 0;
       for (int id : brokers) {
         if (controller.register(id, incarnation, clean) instanceof BrokerRegistered) {
-          controller.beat(id);
+          controller.heartbeat(id);
           registered++;
         }
       }

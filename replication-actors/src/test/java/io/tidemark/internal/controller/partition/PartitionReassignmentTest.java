@@ -24,38 +24,38 @@ class PartitionReassignmentTest {
   }
 
   private ErrorCode reassign(Integer... replicas) {
-    return controller.error(new AlterPartitionReassignment("orders", 0, List.of(replicas)));
+    return controller.errorOf(new AlterPartitionReassignment("orders", 0, List.of(replicas)));
   }
 
   private ErrorCode cancel() {
-    return controller.error(new AlterPartitionReassignment("orders", 0, null));
+    return controller.errorOf(new AlterPartitionReassignment("orders", 0, null));
   }
 
   /** A partition on exactly these brokers, all of them in sync, the first one its leader. */
-  private void on(Integer... replicas) {
-    partition = controller.create("orders", replicas.length, Map.of());
+  private void createPartitionOn(Integer... replicas) {
+    partition = controller.createTopic("orders", replicas.length, Map.of());
     reassign(replicas[0]);
-    inSync(state().replicas());
+    proposeIsr(state().replicas());
     reassign(replicas);
-    inSync(state().replicas());
+    proposeIsr(state().replicas());
     assertEquals(List.of(replicas), state().replicas());
     assertEquals(List.of(), state().adding());
     assertEquals(List.of(), state().removing());
   }
 
-  private void inSync(List<Integer> isr) {
+  private void proposeIsr(List<Integer> isr) {
     List<Integer> members = new ArrayList<>(isr);
     if (!members.contains(state().leader())) {
       members.add(state().leader());
     }
-    assertEquals(ErrorCode.NONE, controller.propose(partition, members));
+    assertEquals(ErrorCode.NONE, controller.proposeIsr(partition, members));
   }
 
   @Test
   void
       s43_old_replicas_stay_until_all_target_replicas_are_in_sync_and_then_the_removed_leader_hands_over() {
-    on(0, 1, 2, 3, 4);
-    List.of(1, 2, 3, 4).forEach(controller::die);
+    createPartitionOn(0, 1, 2, 3, 4);
+    List.of(1, 2, 3, 4).forEach(controller::reportCrash);
     controller.restartCleanly(1, /* incarnation= */ 2);
     assertEquals(0, state().leader());
     int epoch = state().leaderEpoch();
@@ -65,16 +65,16 @@ class PartitionReassignmentTest {
     assertEquals(List.of(5), state().adding());
     assertEquals(List.of(0, 1), state().removing());
 
-    inSync(List.of(0, 1, 5));
+    proposeIsr(List.of(0, 1, 5));
     assertEquals(List.of(2, 3, 4, 5, 0, 1), state().replicas(), "5 alone is no ISR to live on");
     assertEquals(0, state().leader());
     assertEquals(epoch, state().leaderEpoch());
 
     List.of(2, 3, 4).forEach(id -> controller.restartCleanly(id, /* incarnation= */ 2));
-    inSync(List.of(0, 1, 2, 3, 5));
+    proposeIsr(List.of(0, 1, 2, 3, 5));
     assertEquals(List.of(0, 1), state().removing());
 
-    inSync(List.of(0, 2, 3, 4, 5));
+    proposeIsr(List.of(0, 2, 3, 4, 5));
     assertEquals(List.of(2, 3, 4, 5), state().replicas());
     assertEquals(List.of(2, 3, 4, 5), state().isr());
     assertEquals(List.of(), state().adding());
@@ -85,12 +85,12 @@ class PartitionReassignmentTest {
 
   @Test
   void a_leader_that_stays_keeps_its_epoch_until_a_replica_is_removed() {
-    on(0, 1, 2);
+    createPartitionOn(0, 1, 2);
     int epoch = state().leaderEpoch();
 
     reassign(1, 0, 3);
     assertEquals(epoch, state().leaderEpoch());
-    inSync(List.of(0, 1, 2, 3));
+    proposeIsr(List.of(0, 1, 2, 3));
 
     assertEquals(List.of(1, 0, 3), state().replicas());
     assertEquals(0, state().leader());
@@ -99,7 +99,7 @@ class PartitionReassignmentTest {
 
   @Test
   void a_removed_replica_is_added_again_in_a_new_leader_epoch() {
-    on(0, 1, 2);
+    createPartitionOn(0, 1, 2);
     int epoch = state().leaderEpoch();
 
     reassign(0, 1);
@@ -112,7 +112,7 @@ class PartitionReassignmentTest {
 
   @Test
   void removing_replicas_completes_at_once_if_the_target_replicas_are_in_sync() {
-    on(0, 1, 2);
+    createPartitionOn(0, 1, 2);
 
     reassign(2, 1);
 
@@ -123,7 +123,7 @@ class PartitionReassignmentTest {
 
   @Test
   void moving_the_only_replica_keeps_the_effective_replication_factor_at_one() {
-    on(0);
+    createPartitionOn(0);
 
     reassign(1);
 
@@ -131,16 +131,16 @@ class PartitionReassignmentTest {
     assertEquals(1, state().replicationFactor(), "one in-sync replica is still enough");
     assertEquals(List.of(0), state().isr());
     assertEquals(0, state().leader());
-    inSync(List.of(0, 1));
+    proposeIsr(List.of(0, 1));
     assertEquals(List.of(1), state().replicas());
     assertEquals(1, state().leader());
   }
 
   @Test
   void cancelling_a_reassignment_restores_the_original_replicas() {
-    on(0, 1, 2);
+    createPartitionOn(0, 1, 2);
     reassign(3, 4, 5);
-    inSync(List.of(0, 1, 2, 3));
+    proposeIsr(List.of(0, 1, 2, 3));
 
     assertEquals(ErrorCode.NONE, cancel());
 
@@ -152,14 +152,14 @@ class PartitionReassignmentTest {
 
   @Test
   void a_cancelled_reassignment_takes_the_leadership_from_an_added_replica() {
-    on(0, 1, 2);
+    createPartitionOn(0, 1, 2);
     reassign(3, 4, 5);
-    inSync(List.of(0, 1, 3));
-    controller.die(0);
-    controller.die(1);
+    proposeIsr(List.of(0, 1, 3));
+    controller.reportCrash(0);
+    controller.reportCrash(1);
     assertEquals(3, state().leader());
     controller.restartCleanly(0, /* incarnation= */ 2);
-    inSync(List.of(0, 3));
+    proposeIsr(List.of(0, 3));
     int epoch = state().leaderEpoch();
 
     assertEquals(ErrorCode.NONE, cancel());
@@ -171,9 +171,9 @@ class PartitionReassignmentTest {
 
   @Test
   void cancelling_is_rejected_when_only_added_replicas_have_all_records() {
-    on(0, 1);
+    createPartitionOn(0, 1);
     reassign(3, 4);
-    inSync(List.of(0, 1, 3));
+    proposeIsr(List.of(0, 1, 3));
     controller.restartUncleanly(0, /* incarnation= */ 2);
     controller.restartUncleanly(1, /* incarnation= */ 2);
     assertEquals(List.of(3), state().isr());
@@ -185,9 +185,9 @@ class PartitionReassignmentTest {
 
   @Test
   void a_reassignment_that_would_drop_the_only_replica_with_all_records_is_rejected() {
-    on(0, 1);
+    createPartitionOn(0, 1);
     reassign(3, 4);
-    inSync(List.of(0, 1, 3));
+    proposeIsr(List.of(0, 1, 3));
     controller.restartUncleanly(0, /* incarnation= */ 2);
     controller.restartUncleanly(1, /* incarnation= */ 2);
     PartitionState before = state();
@@ -201,15 +201,15 @@ class PartitionReassignmentTest {
 
   @Test
   void cancelling_fails_when_no_reassignment_is_in_progress() {
-    on(0, 1);
+    createPartitionOn(0, 1);
     assertEquals(ErrorCode.NO_REASSIGNMENT_IN_PROGRESS, cancel());
   }
 
   @Test
   void a_new_reassignment_replaces_the_one_in_progress() {
-    on(0, 1, 2);
+    createPartitionOn(0, 1, 2);
     reassign(0, 1, 3);
-    inSync(List.of(0, 1, 2, 3));
+    proposeIsr(List.of(0, 1, 2, 3));
     assertEquals(List.of(0, 1, 3), state().replicas(), "done");
     reassign(0, 1, 4);
 
@@ -222,7 +222,7 @@ class PartitionReassignmentTest {
 
   @Test
   void a_repeated_request_changes_nothing() {
-    on(0, 1, 2);
+    createPartitionOn(0, 1, 2);
     reassign(3, 4, 5);
     int partitionEpoch = state().partitionEpoch();
 
@@ -233,7 +233,7 @@ class PartitionReassignmentTest {
 
   @Test
   void a_reassignment_that_only_reorders_the_replicas_keeps_the_current_leader() {
-    on(0, 1, 2);
+    createPartitionOn(0, 1, 2);
 
     reassign(2, 1, 0);
 
@@ -244,35 +244,37 @@ class PartitionReassignmentTest {
 
   @Test
   void unknown_duplicate_and_empty_broker_lists_are_rejected() {
-    on(0, 1, 2);
+    createPartitionOn(0, 1, 2);
     assertEquals(ErrorCode.INVALID_REPLICA_ASSIGNMENT, reassign(0, 9));
     assertEquals(ErrorCode.INVALID_REPLICA_ASSIGNMENT, reassign(0, 0));
     assertEquals(ErrorCode.INVALID_REPLICA_ASSIGNMENT, reassign());
     AlterPartitionReassignment noReplicas =
         new AlterPartitionReassignment("orders", 0, Arrays.asList(1, null));
-    assertEquals(ErrorCode.INVALID_REPLICA_ASSIGNMENT, controller.error(noReplicas));
+    assertEquals(ErrorCode.INVALID_REPLICA_ASSIGNMENT, controller.errorOf(noReplicas));
   }
 
   @Test
   void reassigning_an_unknown_partition_is_rejected() {
-    on(0, 1, 2);
-    refusesUnknown("partition 1 does not exist; the topic has partitions 0 to 0", "orders", 1);
-    refusesUnknown("partition -1 does not exist; the topic has partitions 0 to 0", "orders", -1);
-    refusesUnknown("this topic does not exist", "others", 0);
-    refusesUnknown("this topic does not exist", null, 0);
+    createPartitionOn(0, 1, 2);
+    assertRejectedAsUnknown(
+        "partition 1 does not exist; the topic has partitions 0 to 0", "orders", 1);
+    assertRejectedAsUnknown(
+        "partition -1 does not exist; the topic has partitions 0 to 0", "orders", -1);
+    assertRejectedAsUnknown("this topic does not exist", "others", 0);
+    assertRejectedAsUnknown("this topic does not exist", null, 0);
   }
 
-  private void refusesUnknown(String reason, String topic, int number) {
+  private void assertRejectedAsUnknown(String reason, String topic, int number) {
     AlterPartitionReassignment request = new AlterPartitionReassignment(topic, number, List.of(1));
-    assertEquals(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, controller.error(request));
-    assertEquals(reason, controller.message(request));
+    assertEquals(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, controller.errorOf(request));
+    assertEquals(reason, controller.errorMessageOf(request));
   }
 
   @Test
   void cancelling_is_accepted_when_the_isr_is_already_empty_after_unclean_restarts() {
-    on(0, 1);
+    createPartitionOn(0, 1);
     reassign(0, 1, 3);
-    inSync(List.of(0, 1, 3));
+    proposeIsr(List.of(0, 1, 3));
     reassign(0, 1, 3, 4);
     assertEquals(List.of(4), state().adding());
     List.of(0, 1, 3).forEach(id -> controller.restartUncleanly(id, /* incarnation= */ 2));

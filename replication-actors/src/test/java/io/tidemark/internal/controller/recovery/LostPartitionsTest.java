@@ -17,21 +17,28 @@ import org.junit.jupiter.api.Test;
 /** A partition on the nodes 1 and 2 whose records no replica has any more. */
 class LostPartitionsTest {
   private final ControllerFixture cluster = ControllerFixture.withBrokers(1, 2, 3);
-  private final PartitionId orders = new PartitionId(cluster.topicId(), 0);
+  private final PartitionId orders = new PartitionId(cluster.newTopicId(), 0);
   private int run = 1;
 
   LostPartitionsTest() {
-    cluster.ask(
-        new CreateTopic(orders.topicId(), "orders", /* partitions= */ 1, /* replicationFactor= */ 2, Map.of(), List.of(List.of(1, 2)), /* validateOnly= */ false));
-    cluster.vote(1, 2, 3);
+    cluster.request(
+        new CreateTopic(
+            orders.topicId(),
+            "orders",
+            /* partitions= */ 1,
+            /* replicationFactor= */ 2,
+            Map.of(),
+            List.of(List.of(1, 2)),
+            /* validateOnly= */ false));
+    cluster.addVoters(1, 2, 3);
   }
 
   private void recoverOn(int survivor, PartitionId... removedLogs) {
     cluster.image = ForcedQuorumRecovery.recover(cluster.image, cluster.voters, survivor);
     cluster.send(new ControllerInput.Activated(++run, cluster.image, cluster.image.nextOffset()));
     for (int id = 1; id <= 3; id++) {
-      cluster.restartWithout(id, run, List.of(removedLogs));
-      cluster.logEnds(id, /* lastEpoch= */ -1, /* endOffset= */ 0);
+      cluster.restartWithoutLogs(id, run, List.of(removedLogs));
+      cluster.setLogEnd(id, /* lastEpoch= */ -1, /* endOffset= */ 0);
     }
     cluster.tick();
   }
@@ -41,7 +48,7 @@ class LostPartitionsTest {
     assertEquals(PartitionState.NO_LEADER, cluster.state(orders).leader());
     assertTrue(cluster.image.isLost(orders));
 
-    cluster.ask(new ElectLeader("orders", 0, true));
+    cluster.request(new ElectLeader("orders", 0, true));
     cluster.tick();
 
     assertEquals(1, cluster.state(orders).leader());
@@ -51,13 +58,13 @@ class LostPartitionsTest {
   @Test
   void a_partition_whose_replicas_all_have_new_disks_stays_offline_until_an_unclean_election() {
     for (int id = 1; id <= 2; id++) {
-      cluster.die(id);
+      cluster.reportCrash(id);
     }
     cluster.expireFencedBrokers();
     for (int id = 1; id <= 2; id++) {
       cluster.register(id, /* incarnation= */ 2, /* clean= */ true, 10 + id);
-      cluster.beat(id);
-      cluster.logEnds(id, /* lastEpoch= */ -1, /* endOffset= */ 0);
+      cluster.heartbeat(id);
+      cluster.setLogEnd(id, /* lastEpoch= */ -1, /* endOffset= */ 0);
     }
 
     assertLostUntilAccepted();
@@ -81,7 +88,7 @@ class LostPartitionsTest {
 
   @Test
   void a_partition_stays_offline_after_a_forced_recovery_on_a_replica_that_had_not_caught_up() {
-    cluster.restartWithout(1, /* incarnation= */ 100, List.of(orders));
+    cluster.restartWithoutLogs(1, /* incarnation= */ 100, List.of(orders));
     recoverOn(1);
 
     assertLostUntilAccepted();
@@ -99,7 +106,7 @@ class LostPartitionsTest {
     recoverOn(3);
 
     cluster.restartCleanly(2, /* incarnation= */ 100);
-    cluster.logEnds(2, /* lastEpoch= */ 0, /* endOffset= */ 10);
+    cluster.setLogEnd(2, /* lastEpoch= */ 0, /* endOffset= */ 10);
     cluster.tick();
 
     assertEquals(2, cluster.state(orders).leader());

@@ -26,7 +26,7 @@ class RestoreEpochBaseTest {
 
   private static MetadataImage original() {
     ControllerFixture cluster = ControllerFixture.withBrokers(1);
-    cluster.ask(new CreateTopic(ORDERS.topicId(), "orders", 1, 1, Map.of()));
+    cluster.request(new CreateTopic(ORDERS.topicId(), "orders", 1, 1, Map.of()));
     return cluster.image;
   }
 
@@ -39,9 +39,9 @@ class RestoreEpochBaseTest {
     RestoreOrigin origin =
         new RestoreOrigin(CLUSTER, CLUSTER, nowMs, List.of(), RestoreOrder.NONE, false);
     MetadataBatchBuilder changes = new MetadataBatchBuilder(ControllerFixture.withBrokers(1).image);
-    BackupChanges.seal(cut, RestoreState.NONE, origin).decide(changes);
-    BackupChanges.checked(cut, true).decide(changes);
-    BackupChanges.create(cut, 1).decide(changes);
+    BackupChanges.beginClusterRestore(cut, RestoreState.NONE, origin).decide(changes);
+    BackupChanges.completeEmptinessCheck(cut, true).decide(changes);
+    BackupChanges.restoreNextBatch(cut, 1).decide(changes);
     return changes.image();
   }
 

@@ -51,38 +51,46 @@ class StartupRestoreChangesTest {
   private long token;
 
   private RegisterBroker node(int id, RestoreOrder order) {
-    return BrokerFixtures.ordering(order, ControllerFixture.registration(id, ++starts, /* clean= */ true, id));
+    return BrokerFixtures.withRestoreOrder(
+        order, ControllerFixture.registration(id, ++starts, /* clean= */ true, id));
   }
 
   private void start(int id, RestoreOrder order) {
     cluster.register(node(id, order));
-    cluster.beat(id);
-    cluster.send(new ControllerInput.CheckLevel(List.of()));
+    cluster.heartbeat(id);
+    cluster.send(new ControllerInput.CheckFeatureLevel(List.of()));
   }
 
   private ErrorCode decide(MetadataDecision decision) {
-    cluster.send(new ControllerInput.Decide(--token, decision));
-    return cluster.replies.get(token).error();
+    cluster.send(new ControllerInput.LocalDecision(--token, decision));
+    return cluster.responses.get(token).error();
   }
 
   private ErrorCode begin(long timeMs) {
     var restore =
-        new RestoreState(Phase.NONE, "/store", BACKUP, timeMs, RestoreState.TopicCopy.NONE, /* tiers= */ false, /* fencedBelow= */ 0);
-    return decide(BackupChanges.seal(OF_LEVEL_1, restore, RestoreOrigin.NONE));
+        new RestoreState(
+            Phase.NONE,
+            "/store",
+            BACKUP,
+            timeMs,
+            RestoreState.TopicCopy.NONE,
+            /* tiers= */ false,
+            /* fencedBelow= */ 0);
+    return decide(BackupChanges.beginClusterRestore(OF_LEVEL_1, restore, RestoreOrigin.NONE));
   }
 
   private void restore(RestoreOrder order) {
     start(1, order);
     begin(order.timeMs());
-    decide(BackupChanges.checked(OF_LEVEL_1, true));
-    decide(BackupChanges.create(OF_LEVEL_1, 1));
-    decide(BackupChanges.opened());
+    decide(BackupChanges.completeEmptinessCheck(OF_LEVEL_1, true));
+    decide(BackupChanges.restoreNextBatch(OF_LEVEL_1, 1));
+    decide(BackupChanges.markRestoreOpen());
   }
 
   /** As a node with a snapshot sees it. */
   private BackupsImage backups() {
     return MetadataSnapshotCodec.load(
-            MetadataSnapshotCodec.of(cluster.image), cluster.image.nextOffset())
+            MetadataSnapshotCodec.encode(cluster.image), cluster.image.nextOffset())
         .backups();
   }
 
@@ -92,15 +100,15 @@ class StartupRestoreChangesTest {
     start(1, ORDER);
     start(2, RestoreOrder.NONE);
 
-    assertTrue(backups().isClosed());
-    assertEquals(ErrorCode.RESTORING, cluster.error(new InitProducerId()));
+    assertTrue(backups().isClosedForRestore());
+    assertEquals(ErrorCode.RESTORING, cluster.errorOf(new InitProducerId()));
     assertEquals(
         ErrorCode.RESTORING,
-        cluster.error(new CreateTopic(cluster.topicId(), "orders", 1, 1, Map.of())));
+        cluster.errorOf(new CreateTopic(cluster.newTopicId(), "orders", 1, 1, Map.of())));
 
     start(1, RestoreOrder.NONE);
 
-    assertEquals(ErrorCode.NONE, cluster.error(new InitProducerId()));
+    assertEquals(ErrorCode.NONE, cluster.errorOf(new InitProducerId()));
   }
 
   @Test
@@ -109,7 +117,7 @@ class StartupRestoreChangesTest {
     List<Voter> voters =
         List.of(new Voter(1, new UUID(1, 0), "a:1"), new Voter(2, new UUID(2, 0), "b:1"));
     Predicate<ControllerRequest> waits =
-        it -> orders.refusalAtFirstStart(it, cluster.image, voters, 0) != null;
+        it -> orders.checkRequestAtFirstStart(it, cluster.image, voters, 0) != null;
 
     assertTrue(waits.test(new InitProducerId()));
     assertTrue(waits.test(node(1, RestoreOrder.NONE)));
@@ -121,11 +129,11 @@ class StartupRestoreChangesTest {
   @Test
   void a_cluster_with_data_ignores_the_restore_setting() {
     start(1, RestoreOrder.NONE);
-    cluster.create("orders", 1, Map.of());
+    cluster.createTopic("orders", 1, Map.of());
 
     start(2, ORDER);
 
-    assertFalse(backups().isClosed());
+    assertFalse(backups().isClosedForRestore());
   }
 
   @Test
@@ -135,18 +143,18 @@ class StartupRestoreChangesTest {
 
     start(1, RestoreOrder.NONE);
 
-    assertTrue(backups().isClosed());
+    assertTrue(backups().isClosedForRestore());
   }
 
   @Test
   void a_finished_restore_is_not_repeated_and_keeps_the_feature_level_of_the_backup() {
     restore(ORDER);
-    cluster.ask(new ControllerRequest.FinishRestore());
+    cluster.request(new ControllerRequest.FinishRestore());
     start(1, ORDER);
 
     assertFalse(backups().pausesSideEffects());
     assertEquals(Phase.NONE, backups().restore().phase());
-    assertEquals(1, cluster.image.versions().level().number());
+    assertEquals(1, cluster.image.features().level().number());
   }
 
   @Test
@@ -169,10 +177,10 @@ class StartupRestoreChangesTest {
     restore(ORDER);
     start(1, RestoreOrder.NONE);
 
-    assertFalse(backups().isClosed());
+    assertFalse(backups().isClosedForRestore());
     assertTrue(backups().pausesSideEffects());
 
-    cluster.ask(new ControllerRequest.FinishRestore());
+    cluster.request(new ControllerRequest.FinishRestore());
 
     assertFalse(backups().pausesSideEffects());
   }
@@ -180,9 +188,9 @@ class StartupRestoreChangesTest {
   @Test
   void a_forked_cluster_starts_with_side_effects_paused() {
     restore(ORDER);
-    cluster.ask(new ControllerRequest.FinishRestore());
+    cluster.request(new ControllerRequest.FinishRestore());
 
     assertTrue(
-        ForcedQuorumRecovery.forked(cluster.image, new UUID(8, 8)).backups().pausesSideEffects());
+        ForcedQuorumRecovery.fork(cluster.image, new UUID(8, 8)).backups().pausesSideEffects());
   }
 }

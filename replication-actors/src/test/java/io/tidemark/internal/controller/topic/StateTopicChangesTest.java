@@ -42,15 +42,19 @@ class StateTopicChangesTest {
     HostState request =
         new HostState(
             new CreateTopic(
-                cluster.topicId(), topic, 10, 3, Map.of(MIN_LAG, "50", MAX_LAG, "" + 7 * DAY_MS)),
+                cluster.newTopicId(),
+                topic,
+                10,
+                3,
+                Map.of(MIN_LAG, "50", MAX_LAG, "" + 7 * DAY_MS)),
             new StateMachineHosts.Host(
                 node, cluster.image.brokers().get(node).incarnation(), retention));
-    assertEquals(ErrorCode.NONE, cluster.error(request));
+    assertEquals(ErrorCode.NONE, cluster.errorOf(request));
     return request;
   }
 
   private void restart(int node) {
-    cluster.die(node);
+    cluster.reportCrash(node);
     cluster.restartCleanly(node, ++incarnations);
   }
 
@@ -70,15 +74,15 @@ class StateTopicChangesTest {
     return new AlterTopicConfigs(topic, Map.of(key, value), List.of(), false);
   }
 
-  private void refuses(ControllerRequest request) {
+  private void assertRejected(ControllerRequest request) {
     long before = cluster.image.nextOffset();
-    assertNotEquals(ErrorCode.NONE, cluster.error(request), request.toString());
+    assertNotEquals(ErrorCode.NONE, cluster.errorOf(request), request.toString());
     assertEquals(before, cluster.image.nextOffset());
   }
 
   private void settle() {
     for (int round = 0; round < 20; round++) {
-      cluster.image.partitions().forEach((id, state) -> cluster.propose(id, state.replicas()));
+      cluster.image.partitions().forEach((id, state) -> cluster.proposeIsr(id, state.replicas()));
       cluster.now += HealingSettings.DEFAULT.rebalanceDelay().toNanos();
       cluster.heal();
     }
@@ -92,7 +96,8 @@ class StateTopicChangesTest {
     UUID incarnationAtStartup = new UUID(99, process);
     var host = new StateMachineHosts.Host(1, incarnationAtStartup, DeclaredRetention.NONE);
 
-    cluster.ask(new HostState(new CreateTopic(cluster.topicId(), TOPIC, 1, 3, Map.of()), host));
+    cluster.request(
+        new HostState(new CreateTopic(cluster.newTopicId(), TOPIC, 1, 3, Map.of()), host));
 
     assertEquals(List.of(host), cluster.image.hostsOf(TOPIC));
   }
@@ -100,33 +105,36 @@ class StateTopicChangesTest {
   @Test
   void internal_partitions_do_not_count_towards_the_partition_limit_ratio() {
     host(1, TOPIC, DeclaredRetention.NONE);
-    cluster.error(new CreateTopic(cluster.topicId(), "orders", 100, 3, Map.of()));
+    cluster.errorOf(new CreateTopic(cluster.newTopicId(), "orders", 100, 3, Map.of()));
 
-    assertEquals(0.01, ClusterLimits.RATIOS.get("partitions").applyAsDouble(cluster.image));
+    assertEquals(0.01, ClusterLimits.USAGE_RATIOS.get("partitions").applyAsDouble(cluster.image));
   }
 
   @Test
   void unsafe_topic_requests_are_rejected_for_state_machine_and_journal_topics() {
     for (String name : List.of(TOPIC, TopicName.JOURNAL)) {
-      refuses(new CreateTopic(cluster.topicId(), name, 1, 1, Map.of()));
-      host(1, name, new DeclaredRetention(/* version= */ 1, /* eventsMs= */ 50, /* idempotencyMs= */ 1));
-      refuses(new DeleteTopic(name, topic(name).id()));
-      refuses(new CreatePartitions(name, 11, List.of(), false));
-      refuses(new AlterTopicConfigs(name, Map.of(), List.of("delete.retention.ms"), false));
-      refuses(set(name, "cleanup-policy", "delete"));
-      refuses(set(name, "remote.storage.enable", "true"));
-      refuses(set(name, "min-insync-replicas", "1"));
-      refuses(set(name, "min-insync-replicas", "3"));
-      refuses(set(name, "max.compaction.lag.ms", "49"));
-      assertEquals(ErrorCode.NONE, cluster.error(set(name, "max.compaction.lag.ms", "50")));
+      assertRejected(new CreateTopic(cluster.newTopicId(), name, 1, 1, Map.of()));
+      host(
+          1,
+          name,
+          new DeclaredRetention(/* version= */ 1, /* eventsMs= */ 50, /* idempotencyMs= */ 1));
+      assertRejected(new DeleteTopic(name, topic(name).id()));
+      assertRejected(new CreatePartitions(name, 11, List.of(), false));
+      assertRejected(new AlterTopicConfigs(name, Map.of(), List.of("delete.retention.ms"), false));
+      assertRejected(set(name, "cleanup-policy", "delete"));
+      assertRejected(set(name, "remote.storage.enable", "true"));
+      assertRejected(set(name, "min-insync-replicas", "1"));
+      assertRejected(set(name, "min-insync-replicas", "3"));
+      assertRejected(set(name, "max.compaction.lag.ms", "49"));
+      assertEquals(ErrorCode.NONE, cluster.errorOf(set(name, "max.compaction.lag.ms", "50")));
     }
-    refuses(set(TOPIC, "min.compaction.lag.ms", "0"));
+    assertRejected(set(TOPIC, "min.compaction.lag.ms", "0"));
   }
 
   @Test
   void a_longer_declared_retention_applies_at_once_and_survives_a_rollback() {
     assertEquals(0, deploy(1, /* version= */ 1, /* retentionMs= */ 0));
-    cluster.ask(set(TOPIC, "max.compaction.lag.ms", "5"));
+    cluster.request(set(TOPIC, "max.compaction.lag.ms", "5"));
     assertEquals(7, deploy(1, /* version= */ 1, /* retentionMs= */ 7));
     assertEquals(7, deploy(1, /* version= */ 1, /* retentionMs= */ 0));
     assertEquals(30, deploy(1, /* version= */ 2, /* retentionMs= */ 30));
@@ -157,7 +165,7 @@ class StateTopicChangesTest {
   @Test
   void an_operators_erasure_deadline_is_exceeded_only_while_the_event_retention_is_longer() {
     deploy(1, /* version= */ 1, /* retentionMs= */ 0);
-    cluster.ask(set(TOPIC, MAX_LAG, "" + 7 * DAY_MS));
+    cluster.request(set(TOPIC, MAX_LAG, "" + 7 * DAY_MS));
 
     deploy(1, /* version= */ 2, /* retentionMs= */ 5 * DAY_MS);
     assertMaxLag(7 * DAY_MS, TOPIC);
@@ -165,7 +173,7 @@ class StateTopicChangesTest {
     assertMaxLag(30 * DAY_MS, TOPIC);
     deploy(1, /* version= */ 4, /* retentionMs= */ 5 * DAY_MS);
     assertMaxLag(7 * DAY_MS, TOPIC);
-    cluster.ask(new AlterTopicConfigs(TOPIC, Map.of(), List.of(MAX_LAG), false));
+    cluster.request(new AlterTopicConfigs(TOPIC, Map.of(), List.of(MAX_LAG), false));
     assertMaxLag(11 * DAY_MS, TOPIC);
   }
 
@@ -174,14 +182,14 @@ class StateTopicChangesTest {
     String journal = TopicName.JOURNAL;
     host(1, journal, DeclaredRetention.NONE);
 
-    cluster.ask(set(journal, MIN_LAG, "" + 7 * DAY_MS));
+    cluster.request(set(journal, MIN_LAG, "" + 7 * DAY_MS));
     assertMaxLag(13 * DAY_MS, journal);
-    cluster.ask(set(journal, MIN_LAG, "" + DAY_MS));
+    cluster.request(set(journal, MIN_LAG, "" + DAY_MS));
     assertMaxLag(7 * DAY_MS, journal);
-    refuses(set(journal, MIN_LAG, "a week"));
+    assertRejected(set(journal, MIN_LAG, "a week"));
 
-    cluster.ask(set(journal, MAX_LAG, "" + 3 * DAY_MS));
-    refuses(set(journal, MIN_LAG, "" + 4 * DAY_MS));
+    cluster.request(set(journal, MAX_LAG, "" + 3 * DAY_MS));
+    assertRejected(set(journal, MIN_LAG, "" + 4 * DAY_MS));
     assertMaxLag(3 * DAY_MS, journal);
   }
 
@@ -213,27 +221,27 @@ class StateTopicChangesTest {
     HostState first = host(1, TOPIC, DeclaredRetention.NONE);
     RemoveMachineType remove =
         new RemoveMachineType("cart", topic(TOPIC).id(), List.of(first.host().incarnation()));
-    refuses(remove);
-    cluster.die(1);
-    refuses(remove);
+    assertRejected(remove);
+    cluster.reportCrash(1);
+    assertRejected(remove);
     restart(1);
-    assertEquals(ErrorCode.NONE, cluster.error(remove));
-    refuses(first);
+    assertEquals(ErrorCode.NONE, cluster.errorOf(remove));
+    assertRejected(first);
 
     HostState second = host(1, TOPIC, DeclaredRetention.NONE);
-    cluster.ask(remove);
+    cluster.request(remove);
     assertEquals(second.topic().topicId(), topic(TOPIC).id());
     assertEquals(1, cluster.image.hosting(TOPIC).removals());
     assertEquals(
         cluster.image.hostings(),
-        MetadataSnapshotCodec.load(MetadataSnapshotCodec.of(cluster.image), 0).hostings());
+        MetadataSnapshotCodec.load(MetadataSnapshotCodec.encode(cluster.image), 0).hostings());
   }
 
   @Test
   void removing_the_locks_state_machine_type_is_rejected() {
     HostState locks = host(1, TopicName.LOCKS, DeclaredRetention.NONE);
     restart(1);
-    refuses(
+    assertRejected(
         new RemoveMachineType(
             "locks", topic(TopicName.LOCKS).id(), List.of(locks.host().incarnation())));
   }
@@ -242,19 +250,19 @@ class StateTopicChangesTest {
   void a_state_machine_type_that_was_hosted_again_since_the_removal_check_is_not_removed() {
     host(1, TOPIC, DeclaredRetention.NONE);
     var check = new CheckMachineTypeRemoval("cart", topic(TOPIC).id());
-    refuses(check);
+    assertRejected(check);
     restart(1);
     RemoveMachineType delayed = removalAfter(check);
 
     host(1, TOPIC, DeclaredRetention.NONE);
     restart(1);
 
-    refuses(delayed);
-    assertEquals(ErrorCode.NONE, cluster.error(removalAfter(check)));
+    assertRejected(delayed);
+    assertEquals(ErrorCode.NONE, cluster.errorOf(removalAfter(check)));
   }
 
   private RemoveMachineType removalAfter(CheckMachineTypeRemoval check) {
-    var allowed = (RemovalAllowed) cluster.ask(check);
+    var allowed = (RemovalAllowed) cluster.request(check);
     return new RemoveMachineType(check.type(), check.topicId(), allowed.formerHosts());
   }
 }

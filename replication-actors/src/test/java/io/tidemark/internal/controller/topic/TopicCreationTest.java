@@ -25,7 +25,7 @@ class TopicCreationTest {
 
   @Test
   void a_topic_and_all_its_partitions_are_created_in_one_batch() {
-    controller.ask(new CreateTopic(controller.topicId(), "orders", 6, 3, Map.of()));
+    controller.request(new CreateTopic(controller.newTopicId(), "orders", 6, 3, Map.of()));
     assertEquals(7, controller.batches.get(controller.batches.size() - 1).size());
     List<PartitionId> partitions = controller.image.partitionsOf("orders");
     assertEquals(6, partitions.size());
@@ -39,22 +39,22 @@ class TopicCreationTest {
 
   @Test
   void only_live_replicas_are_in_the_first_isr() {
-    controller.die(2);
-    PartitionId partition = controller.create("orders", 3, Map.of());
+    controller.reportCrash(2);
+    PartitionId partition = controller.createTopic("orders", 3, Map.of());
     assertEquals(3, controller.state(partition).replicas().size());
     assertFalse(controller.state(partition).isr().contains(2));
   }
 
   @Test
   void a_restarted_broker_is_left_out_of_a_new_isr_until_it_is_back_in_the_akka_cluster() {
-    controller.create("old", 3, Map.of());
-    controller.die(2);
+    controller.createTopic("old", 3, Map.of());
+    controller.reportCrash(2);
     controller.restartCleanly(2, /* incarnation= */ 2);
     assertFalse(controller.image.brokers().get(2).fenced());
 
-    PartitionId whileOutside = controller.create("early", 3, Map.of());
+    PartitionId whileOutside = controller.createTopic("early", 3, Map.of());
     controller.withAkkaClusterOf(2);
-    PartitionId afterJoining = controller.create("late", 3, Map.of());
+    PartitionId afterJoining = controller.createTopic("late", 3, Map.of());
 
     assertFalse(controller.state(whileOutside).isr().contains(2));
     assertTrue(controller.state(afterJoining).isr().contains(2));
@@ -75,18 +75,18 @@ class TopicCreationTest {
     ControllerFixture young = ControllerFixture.withBrokers(1, 2);
     assertEquals(
         ErrorCode.LEADER_NOT_AVAILABLE,
-        young.ask(new CreateInternalTopic(TopicName.GROUPS, young.topicId(), 8, 3)).error());
+        young.request(new CreateInternalTopic(TopicName.GROUPS, young.newTopicId(), 8, 3)).error());
 
     assertEquals(
         ErrorCode.NONE,
         controller
-            .ask(new CreateInternalTopic(TopicName.GROUPS, controller.topicId(), 8, 3))
+            .request(new CreateInternalTopic(TopicName.GROUPS, controller.newTopicId(), 8, 3))
             .error());
     List<PartitionId> partitions = controller.image.partitionsOf(TopicName.GROUPS);
     assertEquals(
         ErrorCode.NONE,
         controller
-            .ask(new CreateInternalTopic(TopicName.GROUPS, controller.topicId(), 8, 3))
+            .request(new CreateInternalTopic(TopicName.GROUPS, controller.newTopicId(), 8, 3))
             .error());
 
     assertEquals(8, partitions.size());
@@ -118,7 +118,7 @@ class TopicCreationTest {
 
   @Test
   void creating_a_topic_without_a_possible_leader_fails_with_a_retriable_error() {
-    List.of(1, 2, 3).forEach(controller::die);
+    List.of(1, 2, 3).forEach(controller::reportCrash);
     assertEquals(ErrorCode.LEADER_NOT_AVAILABLE, error("orders", 1, 1, Map.of()));
   }
 
@@ -144,7 +144,8 @@ class TopicCreationTest {
       Map<String, String> configs = Map.ofEntries(wrong);
       assertEquals(ErrorCode.INVALID_CONFIG, error("orders", 1, 1, configs));
       String message =
-          controller.message(new CreateTopic(controller.topicId(), "orders", 1, 1, configs));
+          controller.errorMessageOf(
+              new CreateTopic(controller.newTopicId(), "orders", 1, 1, configs));
       assertTrue(message.contains(wrong.getKey() + " = " + wrong.getValue()), message);
       assertTrue(message.contains("allowed: "), message);
     }
@@ -158,7 +159,7 @@ class TopicCreationTest {
     ControllerFixture withoutDefaults = new ControllerFixture(ControllerSettings.DEFAULT);
     List.of(1, 2, 3).forEach(withoutDefaults::start);
     PartitionId partition =
-        withoutDefaults.create("orders", 3, Map.of(TopicConfig.MIN_INSYNC_REPLICAS, "3"));
+        withoutDefaults.createTopic("orders", 3, Map.of(TopicConfig.MIN_INSYNC_REPLICAS, "3"));
     assertEquals(
         new TopicConfig(
             /* minInsyncReplicas= */ 3,
@@ -178,7 +179,7 @@ class TopicCreationTest {
 
     TopicCreation.create(
         new CreateTopic(
-            controller.topicId(), "orders", 1, 3, Map.of(TopicConfig.MIN_INSYNC_REPLICAS, "3")),
+            controller.newTopicId(), "orders", 1, 3, Map.of(TopicConfig.MIN_INSYNC_REPLICAS, "3")),
         Map.of(TopicConfig.MIN_INSYNC_REPLICAS, "1", TopicConfig.RETENTION_TIME, "1 h"),
         NewPartitions.ANY_BROKER,
         changes);
@@ -218,21 +219,21 @@ class TopicCreationTest {
     ControllerFixture empty = ControllerFixture.withBrokers();
     assertEquals(
         ErrorCode.LEADER_NOT_AVAILABLE,
-        empty.error(new CreateTopic(empty.topicId(), "orders", 1, 1, Map.of())));
+        empty.errorOf(new CreateTopic(empty.newTopicId(), "orders", 1, 1, Map.of())));
   }
 
   @Test
   void a_repeated_create_topic_request_is_idempotent() {
-    CreateTopic request = new CreateTopic(controller.topicId(), "orders", 1, 1, Map.of());
-    assertEquals(ErrorCode.NONE, controller.error(request));
-    assertEquals(ErrorCode.NONE, controller.error(request));
+    CreateTopic request = new CreateTopic(controller.newTopicId(), "orders", 1, 1, Map.of());
+    assertEquals(ErrorCode.NONE, controller.errorOf(request));
+    assertEquals(ErrorCode.NONE, controller.errorOf(request));
     assertEquals(1, controller.image.topicsById().size());
   }
 
   private ErrorCode error(
       String name, int partitions, int replicationFactor, Map<String, String> configs) {
-    return controller.error(
-        new CreateTopic(controller.topicId(), name, partitions, replicationFactor, configs));
+    return controller.errorOf(
+        new CreateTopic(controller.newTopicId(), name, partitions, replicationFactor, configs));
   }
 
   @Test
@@ -242,8 +243,9 @@ class TopicCreationTest {
 
     assertEquals(
         ErrorCode.INVALID_REQUEST,
-        one.error(new CreateTopic(PartitionId.METADATA.topicId(), "a", 1, 1, Map.of())));
+        one.errorOf(new CreateTopic(PartitionId.METADATA.topicId(), "a", 1, 1, Map.of())));
     assertEquals(
-        ErrorCode.INVALID_CONFIG, one.error(new CreateTopic(one.topicId(), "a", 1, 1, padded)));
+        ErrorCode.INVALID_CONFIG,
+        one.errorOf(new CreateTopic(one.newTopicId(), "a", 1, 1, padded)));
   }
 }

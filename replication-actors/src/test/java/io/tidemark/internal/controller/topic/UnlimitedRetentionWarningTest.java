@@ -41,6 +41,6 @@ class UnlimitedRetentionWarningTest {
   }
 
   private void create(String name, Map<String, String> configs) {
-    controller.ask(new CreateTopic(UUID.randomUUID(), name, 1, 1, configs));
+    controller.request(new CreateTopic(UUID.randomUUID(), name, 1, 1, configs));
   }
 }

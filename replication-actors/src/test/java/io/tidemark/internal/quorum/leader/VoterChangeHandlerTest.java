@@ -1,10 +1,10 @@
 package io.tidemark.internal.quorum.leader;
 
-import static io.tidemark.internal.quorum.VoteRequestBuilder.candidate;
 import static io.tidemark.internal.quorum.LoneMember.directory;
 import static io.tidemark.internal.quorum.LoneMember.fetch;
 import static io.tidemark.internal.quorum.LoneMember.knewLeader;
 import static io.tidemark.internal.quorum.LoneMember.records;
+import static io.tidemark.internal.quorum.VoteRequestBuilder.candidate;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -20,8 +20,8 @@ import io.tidemark.internal.quorum.LoneMember;
 import io.tidemark.internal.quorum.QuorumSimulation;
 import io.tidemark.internal.quorum.QuorumSimulation.Node;
 import io.tidemark.internal.quorum.model.QuorumEffect;
-import io.tidemark.internal.quorum.model.QuorumEffect.AnswerVoterChange;
 import io.tidemark.internal.quorum.model.QuorumEffect.LostLeadership;
+import io.tidemark.internal.quorum.model.QuorumEffect.RespondToVoterChange;
 import io.tidemark.internal.quorum.model.QuorumEffect.VotersAppended;
 import io.tidemark.internal.quorum.model.QuorumInput;
 import io.tidemark.internal.quorum.model.QuorumSettings;
@@ -47,12 +47,13 @@ class VoterChangeHandlerTest {
   }
 
   private static void acknowledges(LoneMember leader, int id, UUID directory, long offset) {
-    leader.give(
-        new QuorumInput.Asked(100 + id, fetch(id, directory, /* epoch= */ 1, offset, offset > 0 ? 1 : -1)));
+    leader.handle(
+        new QuorumInput.RequestReceived(
+            100 + id, fetch(id, directory, /* epoch= */ 1, offset, offset > 0 ? 1 : -1)));
   }
 
   private static LoneMember change(LoneMember leader, VoterChange change) {
-    return leader.give(new QuorumInput.VoterChangeRequested(7, change));
+    return leader.handle(new QuorumInput.VoterChangeRequested(7, change));
   }
 
   private static LoneMember add(LoneMember leader, Voter voter) {
@@ -63,8 +64,8 @@ class VoterChangeHandlerTest {
     return change(leader, new VoterChange.Remove(id));
   }
 
-  private static ErrorCode answer(LoneMember leader) {
-    return leader.only(AnswerVoterChange.class).error();
+  private static ErrorCode errorOf(LoneMember leader) {
+    return leader.onlyEffect(RespondToVoterChange.class).error();
   }
 
   private static List<Integer> voters(LoneMember member) {
@@ -78,8 +79,8 @@ class VoterChangeHandlerTest {
     acknowledges(leader, 4, directory(4), 1);
 
     add(leader, FOURTH);
-    assertEquals(1, leader.only(VotersAppended.class).offset());
-    assertEquals(List.of(), leader.all(AnswerVoterChange.class));
+    assertEquals(1, leader.onlyEffect(VotersAppended.class).offset());
+    assertEquals(List.of(), leader.effects(RespondToVoterChange.class));
     assertEquals(List.of(1, 2, 3, 4), voters(leader));
     assertEquals(leader.core.voters(), leader.disk.state().voters());
 
@@ -87,7 +88,7 @@ class VoterChangeHandlerTest {
     assertEquals(1, leader.core.highWatermark(), "two of four are no majority");
     acknowledges(leader, 4, directory(4), 2);
     assertEquals(2, leader.core.highWatermark());
-    assertEquals(ErrorCode.NONE, answer(leader));
+    assertEquals(ErrorCode.NONE, errorOf(leader));
   }
 
   @Test
@@ -95,14 +96,14 @@ class VoterChangeHandlerTest {
     LoneMember leader = leading();
     remove(leader, 3);
     acknowledges(leader, 2, directory(2), 2);
-    remove(leader, 2).pass(10 * QuorumSettings.DEFAULT.fetchTimeoutMs());
+    remove(leader, 2).advanceMs(10 * QuorumSettings.DEFAULT.fetchTimeoutMs());
     acknowledges(leader, 4, directory(4), 3);
 
-    add(leader, FOURTH).pass(1);
+    add(leader, FOURTH).advanceMs(1);
 
     assertEquals(List.of(1, 4), voters(leader));
     assertTrue(leader.core.isLeader());
-    assertFalse(leader.pass(2 * QuorumSettings.DEFAULT.fetchTimeoutMs()).core.isLeader());
+    assertFalse(leader.advanceMs(2 * QuorumSettings.DEFAULT.fetchTimeoutMs()).core.isLeader());
   }
 
   @Test
@@ -120,25 +121,25 @@ class VoterChangeHandlerTest {
   @Test
   void adding_a_voter_that_has_not_caught_up_fails_with_a_retriable_error() {
     LoneMember leader = leading();
-    assertEquals(ErrorCode.REQUEST_TIMED_OUT, answer(add(leader, FOURTH)));
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(add(leader, FOURTH)));
 
     acknowledges(leader, 4, directory(4), 0);
-    assertEquals(ErrorCode.REQUEST_TIMED_OUT, answer(add(leader, FOURTH)));
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(add(leader, FOURTH)));
 
     acknowledges(leader, 4, directory(5), 1);
-    assertEquals(ErrorCode.REQUEST_TIMED_OUT, answer(add(leader, FOURTH)), "another disk has");
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(add(leader, FOURTH)), "another disk has");
 
     acknowledges(leader, 4, directory(4), 1);
-    assertEquals(List.of(), add(leader, FOURTH).all(AnswerVoterChange.class));
+    assertEquals(List.of(), add(leader, FOURTH).effects(RespondToVoterChange.class));
   }
 
   @Test
   void adding_a_voter_that_has_stopped_fetching_fails_with_a_retriable_error() {
     LoneMember leader = leading();
     acknowledges(leader, 4, directory(4), 1);
-    leader.pass(QuorumSettings.DEFAULT.fetchTimeoutMs() + 1);
+    leader.advanceMs(QuorumSettings.DEFAULT.fetchTimeoutMs() + 1);
 
-    assertEquals(ErrorCode.REQUEST_TIMED_OUT, answer(add(leader, FOURTH)));
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(add(leader, FOURTH)));
   }
 
   @Test
@@ -147,7 +148,7 @@ class VoterChangeHandlerTest {
     acknowledges(leader, 4, directory(4), 1);
     add(leader, FOURTH);
 
-    assertEquals(ErrorCode.REQUEST_TIMED_OUT, answer(remove(leader, 3)));
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(remove(leader, 3)));
     assertEquals(List.of(1, 2, 3, 4), voters(leader));
   }
 
@@ -155,7 +156,7 @@ class VoterChangeHandlerTest {
   void a_voter_change_is_rejected_until_the_leader_has_committed_a_record_of_its_epoch() {
     LoneMember leader = LoneMember.leading();
 
-    assertEquals(ErrorCode.REQUEST_TIMED_OUT, answer(remove(leader, 3)));
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(remove(leader, 3)));
     assertEquals(List.of(1, 2, 3), voters(leader));
   }
 
@@ -164,11 +165,11 @@ class VoterChangeHandlerTest {
     LoneMember leader = leading();
     Voter wiped = new Voter(3, new UUID(3, 3), "host3:1");
     acknowledges(leader, 3, wiped.directoryId(), 1);
-    assertEquals(ErrorCode.DUPLICATE_VOTER, answer(add(leader, wiped)));
+    assertEquals(ErrorCode.DUPLICATE_VOTER, errorOf(add(leader, wiped)));
 
     remove(leader, 3);
     acknowledges(leader, 2, directory(2), 2);
-    assertEquals(ErrorCode.NONE, answer(leader));
+    assertEquals(ErrorCode.NONE, errorOf(leader));
     acknowledges(leader, 3, wiped.directoryId(), 2);
     add(leader, wiped);
 
@@ -181,8 +182,8 @@ class VoterChangeHandlerTest {
   void a_voter_change_with_no_effect_is_answered_at_once() {
     LoneMember leader = leading();
 
-    assertEquals(ErrorCode.NONE, answer(add(leader, LoneMember.VOTERS.get(1))));
-    assertEquals(ErrorCode.VOTER_NOT_FOUND, answer(remove(leader, 9)));
+    assertEquals(ErrorCode.NONE, errorOf(add(leader, LoneMember.VOTERS.get(1))));
+    assertEquals(ErrorCode.VOTER_NOT_FOUND, errorOf(remove(leader, 9)));
     assertEquals(1, leader.disk.state().endOffset());
   }
 
@@ -191,12 +192,12 @@ class VoterChangeHandlerTest {
     LoneMember leader = leading();
     remove(leader, 2);
     acknowledges(leader, 3, directory(3), 2);
-    assertEquals(ErrorCode.NONE, answer(leader));
+    assertEquals(ErrorCode.NONE, errorOf(leader));
     remove(leader, 3);
     assertEquals(3, leader.core.highWatermark(), "it is a majority by itself");
-    assertEquals(ErrorCode.NONE, answer(leader));
+    assertEquals(ErrorCode.NONE, errorOf(leader));
 
-    assertEquals(ErrorCode.INVALID_REQUEST, answer(remove(leader, 1)));
+    assertEquals(ErrorCode.INVALID_REQUEST, errorOf(remove(leader, 1)));
     assertEquals(List.of(1), voters(leader));
   }
 
@@ -210,12 +211,13 @@ class VoterChangeHandlerTest {
     assertEquals(1, leader.core.highWatermark(), "its own disk is no vote");
     acknowledges(leader, 3, directory(3), 2);
 
-    assertEquals(ErrorCode.NONE, answer(leader));
-    assertEquals(1, leader.only(LostLeadership.class).epoch());
+    assertEquals(ErrorCode.NONE, errorOf(leader));
+    assertEquals(1, leader.onlyEffect(LostLeadership.class).epoch());
     assertFalse(leader.core.isLeader());
     assertEquals(List.of(2, 3), voters(leader));
-    leader.pass(10_000);
-    assertEquals(List.of(), leader.all(QuorumEffect.SendVote.class), "it does not stand again");
+    leader.advanceMs(10_000);
+    assertEquals(
+        List.of(), leader.effects(QuorumEffect.SendVoteRequest.class), "it does not stand again");
   }
 
   @Test
@@ -224,16 +226,16 @@ class VoterChangeHandlerTest {
     acknowledges(leader, 4, directory(4), 1);
     add(leader, FOURTH);
 
-    leader.pass(10_000);
+    leader.advanceMs(10_000);
 
-    assertEquals(ErrorCode.NOT_CONTROLLER, answer(leader));
+    assertEquals(ErrorCode.NOT_CONTROLLER, errorOf(leader));
   }
 
   @Test
   void only_a_leader_changes_voters() {
     LoneMember member = LoneMember.restartedWith(knewLeader(4, 2));
 
-    assertEquals(ErrorCode.NOT_CONTROLLER, answer(remove(member, 3)));
+    assertEquals(ErrorCode.NOT_CONTROLLER, errorOf(remove(member, 3)));
   }
 
   @Test
@@ -241,13 +243,24 @@ class VoterChangeHandlerTest {
     List<Voter> more = new ArrayList<>(LoneMember.VOTERS);
     more.add(FOURTH);
     BatchesAppended record =
-        new BatchesAppended(ParsedBatches.stampBuffer(VotersRecord.batch(more), 3, 2), 0);
-    LoneMember member = LoneMember.restartedWith(records(/* epoch= */ 1, /* from= */ 0, /* count= */ 3, /* highWatermark= */ 0), record, knewLeader(4, 2));
+        new BatchesAppended(
+            ParsedBatches.parseAndAssignOffsets(VotersRecord.createBatch(more), 3, 2), 0);
+    LoneMember member =
+        LoneMember.restartedWith(
+            records(/* epoch= */ 1, /* from= */ 0, /* count= */ 3, /* highWatermark= */ 0),
+            record,
+            knewLeader(4, 2));
     assertEquals(List.of(1, 2, 3, 4), voters(member));
-    long id = member.sent(FetchRequest.class).get(0).requestId();
+    long id = member.sentRequests(FetchRequest.class).get(0).requestId();
 
-    FetchResponse diverging = FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, /* leaderId= */ 2, /* leaderEpoch= */ 4).divergingAt(1, 3);
-    member.give(new QuorumInput.Answered(id, diverging));
+    FetchResponse diverging =
+        FetchResponse.of(
+                /* highWatermark= */ 0,
+                /* logStartOffset= */ 0,
+                /* leaderId= */ 2,
+                /* leaderEpoch= */ 4)
+            .divergingAt(1, 3);
+    member.handle(new QuorumInput.ResponseReceived(id, diverging));
 
     assertEquals(3, member.disk.state().endOffset());
     assertEquals(List.of(1, 2, 3), voters(member));
@@ -257,28 +270,37 @@ class VoterChangeHandlerTest {
   void a_vote_is_granted_to_a_candidate_that_is_not_in_the_local_voter_set_yet() {
     LoneMember member = LoneMember.restartedWith();
 
-    assertTrue(member.vote(candidate(4).inEpoch(3).lastEpoch(5).endOffset(9).voteRequest()).granted());
+    assertTrue(
+        member
+            .requestVote(candidate(4).inEpoch(3).lastEpoch(5).endOffset(9).voteRequest())
+            .granted());
   }
 
   @Test
   void a_member_grants_its_vote_before_it_learns_that_it_is_a_voter() {
     UUID own = new UUID(9, 9);
     LoneMember member = LoneMember.restarted(own);
-    VoteRequest request = candidate(2).inEpoch(3).lastEpoch(5).endOffset(9).toDirectory(own).voteRequest();
+    VoteRequest request =
+        candidate(2).inEpoch(3).lastEpoch(5).endOffset(9).toDirectory(own).voteRequest();
 
-    assertTrue(member.vote(request).granted());
+    assertTrue(member.requestVote(request).granted());
   }
 
   @Test
   void a_member_with_an_empty_directory_grants_no_vote() {
     LoneMember member = LoneMember.withEmptyDisk();
 
-    assertEquals(ErrorCode.INCONSISTENT_VOTER_SET, member.vote(candidate(2).inEpoch(3).lastEpoch(5).endOffset(9).voteRequest()).error());
+    assertEquals(
+        ErrorCode.INCONSISTENT_VOTER_SET,
+        member
+            .requestVote(candidate(2).inEpoch(3).lastEpoch(5).endOffset(9).voteRequest())
+            .error());
   }
 
   @Test
   void a_wiped_voter_is_replaced_by_its_new_directory_and_counts_again() {
-    QuorumSimulation simulation = new QuorumSimulation(/* seed= */ 853, /* voters= */ 3, /* observers= */ 0);
+    QuorumSimulation simulation =
+        new QuorumSimulation(/* seed= */ 853, /* voters= */ 3, /* observers= */ 0);
     assertTrue(simulation.runUntil(5_000, () -> simulation.leader() != null));
     simulation.run(500);
     Node leader = simulation.leader();
@@ -288,12 +310,12 @@ class VoterChangeHandlerTest {
     simulation.restart(wiped.id);
     simulation.run(1_000);
 
-    simulation.change(leader, new VoterChange.Remove(wiped.id));
+    simulation.changeVoters(leader, new VoterChange.Remove(wiped.id));
     simulation.run(500);
-    simulation.change(leader, new VoterChange.Add(wiped.voter()));
+    simulation.changeVoters(leader, new VoterChange.Add(wiped.voter()));
     simulation.run(500);
 
-    assertEquals(2, leader.effects(AnswerVoterChange.class).size());
+    assertEquals(2, leader.effects(RespondToVoterChange.class).size());
     assertTrue(leader.core.voters().contains(wiped.voter()));
     simulation.crash(6 - leader.id - wiped.id);
     int committed = simulation.invariants().committedRecords();
@@ -304,15 +326,17 @@ class VoterChangeHandlerTest {
 
   @Test
   void all_voters_are_replaced_one_by_one_and_the_new_ones_elect_a_leader() {
-    QuorumSimulation simulation = new QuorumSimulation(/* seed= */ 854, /* voters= */ 2, /* observers= */ 2);
+    QuorumSimulation simulation =
+        new QuorumSimulation(/* seed= */ 854, /* voters= */ 2, /* observers= */ 2);
     assertTrue(simulation.runUntil(5_000, () -> simulation.leader() != null));
     simulation.run(1_000);
     for (int id : List.of(3, 4)) {
-      simulation.change(simulation.leader(), new VoterChange.Add(simulation.node(id).voter()));
+      simulation.changeVoters(
+          simulation.leader(), new VoterChange.Add(simulation.node(id).voter()));
       simulation.run(1_000);
     }
     for (int id : List.of(1, 2)) {
-      simulation.change(simulation.leader(), new VoterChange.Remove(id));
+      simulation.changeVoters(simulation.leader(), new VoterChange.Remove(id));
       simulation.run(1_000);
       assertTrue(simulation.runUntil(10_000, () -> simulation.leader() != null));
     }
@@ -329,13 +353,13 @@ class VoterChangeHandlerTest {
   @Test
   void a_voter_that_restarts_with_another_directory_warns_once_that_it_cannot_vote() {
     LoneMember member = LoneMember.restarted(new UUID(0, 99));
-    List<ReplicaEffect.Report> reports = member.replica(ReplicaEffect.Report.class);
+    List<ReplicaEffect.Report> reports = member.replicaEffects(ReplicaEffect.Report.class);
 
     assertEquals(1, reports.size());
     assertTrue(reports.get(0).warning());
     assertTrue(reports.get(0).message().contains("cannot vote"), reports.get(0).message());
-    member.pass(1_000);
-    assertEquals(List.of(), member.replica(ReplicaEffect.Report.class));
-    assertEquals(List.of(), LoneMember.restartedWith().replica(ReplicaEffect.Report.class));
+    member.advanceMs(1_000);
+    assertEquals(List.of(), member.replicaEffects(ReplicaEffect.Report.class));
+    assertEquals(List.of(), LoneMember.restartedWith().replicaEffects(ReplicaEffect.Report.class));
   }
 }

@@ -21,37 +21,37 @@ class FetchBufferRecyclerTest {
 
   @Test
   void a_fetch_buffer_is_returned_to_the_pool_once_after_its_records_are_written() {
-    frame.received(records, 0);
+    frame.markForRecycling(records, 0);
 
-    assertTrue(frame.release(event));
-    assertFalse(frame.release(event));
+    assertTrue(frame.tryRecycle(event));
+    assertFalse(frame.tryRecycle(event));
     assertEquals(List.of(records.array()), pool);
   }
 
   @Test
   void no_buffer_is_recycled_if_another_response_arrived_during_the_write() {
-    frame.received(records, 0);
-    frame.received(ByteBuffer.allocate(FrameBufferPool.MIN_BYTES), 0);
+    frame.markForRecycling(records, 0);
+    frame.markForRecycling(ByteBuffer.allocate(FrameBufferPool.MIN_BYTES), 0);
 
-    assertFalse(frame.release(event));
+    assertFalse(frame.tryRecycle(event));
     assertEquals(List.of(), pool);
   }
 
   @Test
   void a_buffer_is_not_recycled_after_a_partition_state_change() {
-    frame.received(records, 0);
-    frame.viewChanged();
+    frame.markForRecycling(records, 0);
+    frame.cancel();
 
-    assertFalse(frame.release(event));
+    assertFalse(frame.tryRecycle(event));
   }
 
   @Test
   void buffers_are_not_recycled_while_the_replica_has_recent_readers() {
-    frame.read(0);
-    frame.received(records, 1);
-    assertFalse(frame.release(event));
+    frame.recordRead(0);
+    frame.markForRecycling(records, 1);
+    assertFalse(frame.tryRecycle(event));
 
-    frame.received(records, TimeUnit.MINUTES.toNanos(1));
-    assertTrue(frame.release(event));
+    frame.markForRecycling(records, TimeUnit.MINUTES.toNanos(1));
+    assertTrue(frame.tryRecycle(event));
   }
 }

@@ -17,7 +17,13 @@ import org.slf4j.LoggerFactory;
 class FetchResponderTest {
   @Test
   void every_failed_timestamp_search_gets_an_error_but_only_the_first_is_logged() {
-    var responder = new FetchResponder(/* context= */ null, () -> "orders-0", /* broker= */ 1, /* log= */ null, /* pendingRequests= */ null);
+    var responder =
+        new FetchResponder(
+            /* context= */ null,
+            () -> "orders-0",
+            /* broker= */ 1,
+            /* log= */ null,
+            /* pendingRequests= */ null);
     Logger logger = (Logger) LoggerFactory.getLogger(NodeLoggerNames.REPLICA);
     Level level = logger.getLevel();
     var lines = new ListAppender<ILoggingEvent>();
@@ -27,8 +33,13 @@ class FetchResponderTest {
     try {
       for (long timestamp = 1; timestamp <= 3; timestamp++) {
         var search =
-            new ReplicaEffect.FindAndAnswer(/* token= */ 0, ListOffsetsResponse.of(-1, null), timestamp, /* limitOffset= */ 10, /* log= */ null);
-        assertThat(responder.searchFailed(search, new IOException("bad sector")).error())
+            new ReplicaEffect.SearchAndRespond(
+                /* token= */ 0,
+                ListOffsetsResponse.of(-1, null),
+                timestamp,
+                /* limitOffset= */ 10,
+                /* log= */ null);
+        assertThat(responder.handleSearchFailure(search, new IOException("bad sector")).error())
             .isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
       }
     } finally {

@@ -1,9 +1,8 @@
 package io.tidemark.internal.replica.actor;
 
-import io.tidemark.internal.record.RecordBatch;
-import static io.tidemark.internal.replica.ScenarioBatches.numbered;
+import static io.tidemark.internal.replica.ScenarioBatches.numberedBatch;
 import static io.tidemark.internal.replica.ScenarioBatches.records;
-import static io.tidemark.internal.replica.ScenarioBatches.stored;
+import static io.tidemark.internal.replica.ScenarioBatches.storedBatch;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -12,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -29,7 +29,9 @@ class LogTailCacheTest {
     cache.append(twoRecordsAt(2), 0);
 
     assertEquals(4, records(cache.read(/* fromOffset= */ 1, /* limit= */ 4, MAX_BYTES)).size());
-    assertEquals(List.of("2@0 r2", "3@0 r3"), records(cache.read(/* fromOffset= */ 2, /* limit= */ 4, MAX_BYTES)));
+    assertEquals(
+        List.of("2@0 r2", "3@0 r3"),
+        records(cache.read(/* fromOffset= */ 2, /* limit= */ 4, MAX_BYTES)));
   }
 
   @Test
@@ -37,7 +39,9 @@ class LogTailCacheTest {
     cache.append(oneRecordAt(0), 0);
     cache.append(oneRecordAt(1), 0);
 
-    assertEquals(List.of("0@0 r0"), records(cache.read(/* fromOffset= */ 0, /* limit= */ 2, /* maxBytes= */ 1)));
+    assertEquals(
+        List.of("0@0 r0"),
+        records(cache.read(/* fromOffset= */ 0, /* limit= */ 2, /* maxBytes= */ 1)));
   }
 
   @Test
@@ -45,7 +49,8 @@ class LogTailCacheTest {
     cache.append(oneRecordAt(0), 0);
     cache.append(oneRecordAt(1), 0);
 
-    assertEquals(List.of("0@0 r0"), records(cache.read(/* fromOffset= */ 0, /* limit= */ 1, MAX_BYTES)));
+    assertEquals(
+        List.of("0@0 r0"), records(cache.read(/* fromOffset= */ 0, /* limit= */ 1, MAX_BYTES)));
   }
 
   @Test
@@ -58,11 +63,13 @@ class LogTailCacheTest {
   @Test
   void truncated_batches_are_removed_and_their_replacements_are_read() {
     cache.append(oneRecordAt(0), 0);
-    cache.append(RecordBatches.list(stored(0, 1, "cut")), 0);
+    cache.append(RecordBatches.parse(storedBatch(0, 1, "cut")), 0);
     cache.truncate(1);
-    cache.append(RecordBatches.list(stored(1, 1, "new")), 0);
+    cache.append(RecordBatches.parse(storedBatch(1, 1, "new")), 0);
 
-    assertEquals(List.of("0@0 r0", "1@1 new"), records(cache.read(/* fromOffset= */ 0, /* limit= */ 2, MAX_BYTES)));
+    assertEquals(
+        List.of("0@0 r0", "1@1 new"),
+        records(cache.read(/* fromOffset= */ 0, /* limit= */ 2, MAX_BYTES)));
   }
 
   @Test
@@ -127,29 +134,34 @@ class LogTailCacheTest {
     cache.append(oneRecordAt(2), second);
     cache.truncate(1);
 
-    cache.append(RecordBatches.list(stored(1, 1, "new")), 2 * second);
+    cache.append(RecordBatches.parse(storedBatch(1, 1, "new")), 2 * second);
 
-    assertEquals(List.of("1@1 new"), records(cache.read(/* fromOffset= */ 1, /* limit= */ 2, MAX_BYTES)));
+    assertEquals(
+        List.of("1@1 new"), records(cache.read(/* fromOffset= */ 1, /* limit= */ 2, MAX_BYTES)));
   }
 
   @Test
   void a_large_batch_is_not_copied_to_join_it_with_a_batch_in_another_buffer() {
     String much = "x".repeat(130 << 10);
-    cache.append(RecordBatches.list(stored(0, 0, much)), 0);
-    cache.append(RecordBatches.list(stored(0, 1, "elsewhere")), 0);
+    cache.append(RecordBatches.parse(storedBatch(0, 0, much)), 0);
+    cache.append(RecordBatches.parse(storedBatch(0, 1, "elsewhere")), 0);
 
-    assertEquals(List.of("0@0 " + much), records(cache.read(/* fromOffset= */ 0, /* limit= */ 2, MAX_BYTES)));
-    assertEquals(List.of("1@0 elsewhere"), records(cache.read(/* fromOffset= */ 1, /* limit= */ 2, MAX_BYTES)));
+    assertEquals(
+        List.of("0@0 " + much),
+        records(cache.read(/* fromOffset= */ 0, /* limit= */ 2, MAX_BYTES)));
+    assertEquals(
+        List.of("1@0 elsewhere"),
+        records(cache.read(/* fromOffset= */ 1, /* limit= */ 2, MAX_BYTES)));
   }
 
   @Test
   void batches_appended_together_are_returned_together_and_share_their_memory() {
     String much = "x".repeat(130 << 10);
-    ByteBuffer first = stored(0, 0, much);
-    ByteBuffer second = stored(0, 1, "behind it");
+    ByteBuffer first = storedBatch(0, 0, much);
+    ByteBuffer second = storedBatch(0, 1, "behind it");
     ByteBuffer event = ByteBuffer.allocate(first.remaining() + second.remaining());
     event.put(first).put(second).flip();
-    cache.append(RecordBatches.list(event), 0);
+    cache.append(RecordBatches.parse(event), 0);
 
     ByteBuffer read = cache.read(/* fromOffset= */ 0, /* limit= */ 2, MAX_BYTES);
     event.put(event.limit() - 1, (byte) '!');
@@ -163,16 +175,17 @@ class LogTailCacheTest {
     LogTailCache.Budget budget = new LogTailCache.Budget(memory);
 
     for (int log = 0; log < 20; log++) {
-      new LogTailCache(budget).append(RecordBatches.list(stored(0, 0, "x".repeat(200_000))), 0);
+      new LogTailCache(budget)
+          .append(RecordBatches.parse(storedBatch(0, 0, "x".repeat(200_000))), 0);
     }
 
-    assertEquals(4, memory.used(MemoryCategory.TAIL_CACHE) / 200_000);
+    assertEquals(4, memory.usedBytes(MemoryCategory.TAIL_CACHE) / 200_000);
   }
 
   @Test
   void a_log_with_small_batches_keeps_them_while_another_log_fills_the_cache() {
     LogTailCache.Budget budget = new LogTailCache.Budget(new MemoryBudget(10 << 20));
-    new LogTailCache(budget).append(RecordBatches.list(stored(0, 0, "x".repeat(917_000))), 0);
+    new LogTailCache(budget).append(RecordBatches.parse(storedBatch(0, 0, "x".repeat(917_000))), 0);
     LogTailCache small = new LogTailCache(budget);
 
     for (int offset = 0; offset < 10_000; offset++) {
@@ -183,7 +196,11 @@ class LogTailCacheTest {
     assertNull(small.read(/* fromOffset= */ 8_000, /* limit= */ 10_000, MAX_BYTES));
   }
 
-private static List<RecordBatch> oneRecordAt(long offset) { return RecordBatches.list(numbered(/* epoch= */ 0, offset, /* count= */ 1)); }
+  private static List<RecordBatch> oneRecordAt(long offset) {
+    return RecordBatches.parse(numberedBatch(/* epoch= */ 0, offset, /* count= */ 1));
+  }
 
-  private static List<RecordBatch> twoRecordsAt(long baseOffset) { return RecordBatches.list(numbered(/* epoch= */ 0, baseOffset, /* count= */ 2)); }
+  private static List<RecordBatch> twoRecordsAt(long baseOffset) {
+    return RecordBatches.parse(numberedBatch(/* epoch= */ 0, baseOffset, /* count= */ 2));
+  }
 }

@@ -13,10 +13,14 @@ import org.junit.jupiter.api.Test;
 class ThreadSafeThrottleTest {
   @Test
   void every_public_method_of_the_components_of_a_shared_throttle_is_synchronized() {
-    ReplicationThrottle shared = ThreadSafeThrottle.at(1, 2, MemoryBudget.unlimited());
+    ReplicationThrottle shared = ThreadSafeThrottle.create(1, 2, MemoryBudget.unlimited());
 
     List<Method> unlocked =
-        Stream.of(shared.toFollowers(), shared.fromLeaders(), shared.turns(), shared.nearTurns())
+        Stream.of(
+                shared.toFollowers(),
+                shared.fromLeaders(),
+                shared.largeLagTurns(),
+                shared.smallLagTurns())
             .flatMap(part -> Stream.of(part.getClass().getMethods()))
             .filter(method -> method.getDeclaringClass() != Object.class)
             .filter(method -> !Modifier.isSynchronized(method.getModifiers()))

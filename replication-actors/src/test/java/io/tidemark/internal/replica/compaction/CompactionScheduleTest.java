@@ -1,13 +1,13 @@
 package io.tidemark.internal.replica.compaction;
 
-import static io.tidemark.internal.replica.CompactedPartition.tombstone;
-import static io.tidemark.internal.replica.CompactedPartition.tombstoneAt;
-import static io.tidemark.internal.replica.CompactedPartition.recordAt;
 import static io.tidemark.internal.log.compaction.CompactionSettings.DEFAULT;
 import static io.tidemark.internal.replica.CompactedPartition.DAY;
-import static io.tidemark.internal.replica.CompactedPartition.TINY;
+import static io.tidemark.internal.replica.CompactedPartition.TINY_BUFFERS;
 import static io.tidemark.internal.replica.CompactedPartition.builder;
 import static io.tidemark.internal.replica.CompactedPartition.inTransaction;
+import static io.tidemark.internal.replica.CompactedPartition.recordAt;
+import static io.tidemark.internal.replica.CompactedPartition.tombstone;
+import static io.tidemark.internal.replica.CompactedPartition.tombstoneAt;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -31,10 +31,11 @@ import org.junit.jupiter.api.Test;
 class CompactionScheduleTest {
   private static final long MINUTE = 60_000;
 
-  private CompactedPartition partition = CompactedPartition.alone(DEFAULT, TINY);
+  private CompactedPartition partition =
+      CompactedPartition.withSingleReplica(DEFAULT, TINY_BUFFERS);
 
   private void with(CompactionSettings settings) {
-    partition = CompactedPartition.alone(settings, TINY);
+    partition = CompactedPartition.withSingleReplica(settings, TINY_BUFFERS);
   }
 
   private void writeKeys(int from, int to) {
@@ -47,24 +48,24 @@ class CompactionScheduleTest {
     writeKeys(0, 20);
 
     for (int i = 0; i < 3; i++) {
-      partition.pass(DAY);
+      partition.advanceMs(DAY);
     }
 
     assertEquals(1, partition.status(1).passes());
-    assertEquals(0, partition.log(1).cleaning().pass());
-    assertNull(partition.log(1).cleaning().running());
+    assertEquals(0, partition.log(1).compaction().passEndSequenceNr());
+    assertNull(partition.log(1).compaction().runningPass());
   }
 
   @Test
   void compaction_starts_when_the_dirty_ratio_is_reached() {
     writeKeys(0, 20);
-    partition.pass(10 * MINUTE);
+    partition.advanceMs(10 * MINUTE);
     writeKeys(0, 19);
-    partition.pass(10 * MINUTE);
+    partition.advanceMs(10 * MINUTE);
     assertEquals(1, partition.status(1).passes());
 
     writeKeys(19, 20);
-    partition.pass(MINUTE);
+    partition.advanceMs(MINUTE);
 
     assertEquals(20, partition.records(1).size());
   }
@@ -78,7 +79,7 @@ class CompactionScheduleTest {
             /* minLagMs= */ DAY,
             /* maxLagMs= */ 7 * DAY));
     partition.write("a=1", "s=" + "1".repeat(100), "a=2");
-    partition.pass(10 * MINUTE);
+    partition.advanceMs(10 * MINUTE);
     RecordBatchBuilder state = CompactedPartition.builder();
     ByteBuffer text = ByteBuffer.wrap(new byte[] {'s'});
     state.append(
@@ -86,10 +87,12 @@ class CompactionScheduleTest {
     partition.write(state.build(0, -1));
 
     partition.scenario.input(1, new ReplicaInput.LimitCompaction(4, 1 << 20));
-    partition.pass(MINUTE);
-    assertEquals(List.of(recordAt(0, "a", "1"), recordAt(2, "a", "2"), recordAt(3, "s", "s")), partition.records(1));
+    partition.advanceMs(MINUTE);
+    assertEquals(
+        List.of(recordAt(0, "a", "1"), recordAt(2, "a", "2"), recordAt(3, "s", "s")),
+        partition.records(1));
 
-    partition.pass(6 * DAY);
+    partition.advanceMs(6 * DAY);
     assertEquals(List.of(recordAt(2, "a", "2"), recordAt(3, "s", "s")), partition.records(1));
   }
 
@@ -105,7 +108,7 @@ class CompactionScheduleTest {
       writeKeys(0, 20);
       writeKeys(0, 5);
 
-      partition.pass(MINUTE);
+      partition.advanceMs(MINUTE);
 
       assertEquals(ratio == 0.5 ? 25 : 20, partition.records(1).size());
     }
@@ -129,21 +132,21 @@ class CompactionScheduleTest {
   @Test
   @Tag("long")
   void an_internal_topic_is_compacted_again_only_after_many_new_bytes_or_a_pause() {
-    partition = CompactedPartition.internal(DEFAULT, TINY);
+    partition = CompactedPartition.ofInternalTopic(DEFAULT, TINY_BUFFERS);
     writeMegabytes(60);
     assertEquals(1, partition.status(1).passes());
 
     writeMegabytes(15);
     assertEquals(2, partition.status(1).passes());
 
-    partition.pass(10_000);
+    partition.advanceMs(10_000);
     assertEquals(3, partition.status(1).passes());
   }
 
   @Test
   void an_internal_topic_is_compacted_without_pauses_when_disk_space_is_low() {
-    partition = CompactedPartition.internal(DEFAULT, TINY);
-    partition.scenario.replica(1).space = new ReplicaInput.Disk(500 << 20, null);
+    partition = CompactedPartition.ofInternalTopic(DEFAULT, TINY_BUFFERS);
+    partition.scenario.replica(1).diskSpace = new ReplicaInput.DiskSpace(500 << 20, null);
 
     writeMegabytes(10);
 
@@ -159,13 +162,15 @@ class CompactionScheduleTest {
             /* minLagMs= */ 60 * MINUTE,
             /* maxLagMs= */ Long.MAX_VALUE));
     partition.write("a=1", "a=2");
-    partition.pass(50 * MINUTE);
+    partition.advanceMs(50 * MINUTE);
     partition.write("a=3", "a=4");
-    partition.pass(11 * MINUTE);
+    partition.advanceMs(11 * MINUTE);
     partition.compact(1);
-    assertEquals(List.of(recordAt(1, "a", "2"), recordAt(2, "a", "3"), recordAt(3, "a", "4")), partition.records(1));
+    assertEquals(
+        List.of(recordAt(1, "a", "2"), recordAt(2, "a", "3"), recordAt(3, "a", "4")),
+        partition.records(1));
 
-    partition.pass(61 * MINUTE);
+    partition.advanceMs(61 * MINUTE);
 
     assertEquals(List.of(recordAt(3, "a", "4")), partition.records(1));
   }
@@ -176,12 +181,12 @@ class CompactionScheduleTest {
     writeKeys(0, 20);
     partition.write(tombstone("k100"));
     partition.compact(1);
-    partition.pass(DAY - MINUTE);
+    partition.advanceMs(DAY - MINUTE);
     assertThat(partition.records(1)).endsWith(tombstoneAt(20, "k100"));
 
-    partition.pass(2 * MINUTE);
+    partition.advanceMs(2 * MINUTE);
     long passes = partition.status(1).passes();
-    partition.pass(3 * DAY);
+    partition.advanceMs(3 * DAY);
 
     assertThat(partition.records(1)).endsWith(recordAt(19, "k119", "1"));
     assertEquals(passes, partition.status(1).passes());
@@ -198,13 +203,13 @@ class CompactionScheduleTest {
             /* minLagMs= */ 0,
             /* maxLagMs= */ 4 * MINUTE));
     writeKeys(0, 20);
-    partition.pass(MINUTE);
+    partition.advanceMs(MINUTE);
     partition.write(tombstone("k100"));
     long deletion = partition.log(1).sequenceNr();
 
-    partition.pass(3 * MINUTE);
+    partition.advanceMs(3 * MINUTE);
     long passes = partition.status(1).passes();
-    partition.pass(60 * MINUTE);
+    partition.advanceMs(60 * MINUTE);
 
     assertThat(partition.records(1)).startsWith(recordAt(1, "k101", "1"));
     assertThat(partition.log(1).firstLiveSequenceNr()).isGreaterThan(deletion);
@@ -221,12 +226,12 @@ class CompactionScheduleTest {
             /* minLagMs= */ 0,
             /* maxLagMs= */ 4 * MINUTE));
     writeKeys(0, 3);
-    partition.pass(MINUTE);
+    partition.advanceMs(MINUTE);
     long written = partition.log(1).sequenceNr();
     partition.scenario.deleteBefore(1, 3);
-    partition.scenario.pump();
+    partition.scenario.runUntilIdle();
 
-    partition.pass(3 * MINUTE);
+    partition.advanceMs(3 * MINUTE);
 
     assertThat(partition.log(1).firstLiveSequenceNr()).isGreaterThan(written);
   }
@@ -240,14 +245,18 @@ class CompactionScheduleTest {
                 /* minCleanableDirtyRatio= */ 0.5,
                 /* minLagMs= */ 0,
                 /* maxLagMs= */ 4 * MINUTE),
-            TINY,
+            TINY_BUFFERS,
             1);
     partition.store(
-        1, 0, builder("a=1").build(0, -1), inTransaction(/* producerId= */ 7, /* sequence= */ 0, "b=1"), builder(tombstone("a")).build(0, -1));
+        1,
+        0,
+        builder("a=1").build(0, -1),
+        inTransaction(/* producerId= */ 7, /* sequence= */ 0, "b=1"),
+        builder(tombstone("a")).build(0, -1));
     partition.scenario.electAlone(1, /* leaderEpoch= */ 1);
 
     for (int i = 0; i < 5; i++) {
-      partition.pass(MINUTE);
+      partition.advanceMs(MINUTE);
     }
 
     assertThat(partition.status(1).overdueMs()).isGreaterThan(0);
@@ -261,15 +270,15 @@ class CompactionScheduleTest {
   void a_compaction_without_enough_disk_space_fails_before_it_writes_and_is_retried() {
     writeKeys(0, 20);
     writeKeys(0, 20);
-    partition.scenario.replica(1).space = new ReplicaInput.Disk(500, "full");
+    partition.scenario.replica(1).diskSpace = new ReplicaInput.DiskSpace(500, "full");
 
     CompactResponse failed = partition.compact(1);
     assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, failed.error());
     assertTrue(failed.message().contains("the disk has only 500"), failed.message());
     partition.scenario.settle();
     assertEquals(0, partition.log(1).deadBytes());
-    partition.scenario.replica(1).space = new ReplicaInput.Disk(5_000, "full");
-    partition.pass(1_000);
+    partition.scenario.replica(1).diskSpace = new ReplicaInput.DiskSpace(5_000, "full");
+    partition.advanceMs(1_000);
 
     assertNull(partition.status(1).failure());
     assertEquals(20, partition.records(1).size());
@@ -278,20 +287,20 @@ class CompactionScheduleTest {
   /** Checks scenario c15 of docs/internals/protocol.md. */
   @Test
   void a_compaction_that_always_fails_backs_off_is_reported_and_does_not_block_other_partitions() {
-    CompactedPartition other = new CompactedPartition(DEFAULT, TINY, 1);
+    CompactedPartition other = new CompactedPartition(DEFAULT, TINY_BUFFERS, 1);
     other.scenario.replica(1).throttle = partition.scenario.replica(1).throttle;
     other.scenario.electAlone(1, /* leaderEpoch= */ 1);
-    other.scenario.pump();
+    other.scenario.runUntilIdle();
     other.write("a=1", "a=2");
     partition.write("a=1", "a=2");
-    partition.scenario.replica(1).cleanerFailure = "unreadable entry";
+    partition.scenario.replica(1).compactionFailure = "unreadable entry";
 
     for (int i = 0; i < 60; i++) {
-      partition.pass(1_000);
+      partition.advanceMs(1_000);
     }
     assertEquals(6, partition.scenario.replica(1).warnings.size());
-    partition.pass(180 * MINUTE);
-    other.pass(MINUTE);
+    partition.advanceMs(180 * MINUTE);
+    other.advanceMs(MINUTE);
 
     assertEquals("unreadable entry", partition.status(1).failure());
     assertEquals("the last pass failed: unreadable entry", partition.status(1).overdueReason());
@@ -301,41 +310,42 @@ class CompactionScheduleTest {
 
   @Test
   void a_node_runs_one_compaction_at_a_time_and_a_removed_replica_releases_its_permit() {
-    CompactedPartition other = new CompactedPartition(DEFAULT, TINY, 1);
+    CompactedPartition other = new CompactedPartition(DEFAULT, TINY_BUFFERS, 1);
     other.scenario.replica(1).throttle = partition.scenario.replica(1).throttle;
     other.scenario.electAlone(1, /* leaderEpoch= */ 1);
     partition.write("a=1");
-    partition.scenario.cleanersHold = true;
+    partition.scenario.compactionPaused = true;
     long first = partition.scenario.compact(1);
     long second = other.scenario.compact(1);
-    other.pass(MINUTE);
-    assertNull(other.scenario.compacted(second));
+    other.advanceMs(MINUTE);
+    assertNull(other.scenario.compactResponse(second));
 
     partition.scenario.input(1, new ReplicaInput.Removed());
-    other.pass(100);
+    other.advanceMs(100);
 
-    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, partition.scenario.compacted(first).error());
-    assertEquals(ErrorCode.NONE, other.scenario.compacted(second).error());
+    assertEquals(
+        ErrorCode.NOT_LEADER_OR_FOLLOWER, partition.scenario.compactResponse(first).error());
+    assertEquals(ErrorCode.NONE, other.scenario.compactResponse(second).error());
   }
 
   @Test
   void a_hanging_read_fails_the_compaction_and_releases_the_permit_and_compaction_later_resumes() {
     partition.write("a=1", "a=2");
-    partition.scenario.cleanersHold = true;
+    partition.scenario.compactionPaused = true;
     long token = partition.scenario.compact(1);
-    partition.runUntil(() -> partition.scenario.replica(1).cleaning != null);
+    partition.runUntil(() -> partition.scenario.replica(1).runningCompaction != null);
 
-    partition.pass(3 * MINUTE);
-    partition.pass(3 * MINUTE);
+    partition.advanceMs(3 * MINUTE);
+    partition.advanceMs(3 * MINUTE);
     assertEquals(
         "a read of the log has not ended after 120 s",
-        partition.scenario.compacted(token).message());
-    assertNull(partition.log(1).cleaning().running());
-    assertEquals(0, partition.scenario.replica(1).throttle.cleaning().await(this));
-    partition.scenario.replica(1).throttle.cleaning().leave(this);
-    partition.scenario.cleanersHold = false;
-    partition.scenario.pump();
-    partition.pass(MINUTE);
+        partition.scenario.compactResponse(token).message());
+    assertNull(partition.log(1).compaction().runningPass());
+    assertEquals(0, partition.scenario.replica(1).throttle.compaction().tryAcquire(this));
+    partition.scenario.replica(1).throttle.compaction().release(this);
+    partition.scenario.compactionPaused = false;
+    partition.scenario.runUntilIdle();
+    partition.advanceMs(MINUTE);
 
     assertEquals(List.of(recordAt(1, "a", "2")), partition.records(1));
   }
@@ -343,15 +353,15 @@ class CompactionScheduleTest {
   @Test
   void a_compact_request_is_not_satisfied_by_a_pass_that_began_before_the_latest_tombstone() {
     partition.write("a=1", "b=1", tombstone("a"));
-    partition.scenario.cleanersHold = true;
+    partition.scenario.compactionPaused = true;
     long first = partition.scenario.compact(1);
-    partition.runUntil(() -> partition.scenario.replica(1).cleaning != null);
+    partition.runUntil(() -> partition.scenario.replica(1).runningCompaction != null);
     partition.write(tombstone("b"));
-    partition.scenario.cleanersHold = false;
+    partition.scenario.compactionPaused = false;
 
     partition.compact(1);
 
-    assertEquals(ErrorCode.NONE, partition.scenario.compacted(first).error());
+    assertEquals(ErrorCode.NONE, partition.scenario.compactResponse(first).error());
     assertEquals(List.of(tombstoneAt(2, "a"), tombstoneAt(3, "b")), partition.records(1));
   }
 
@@ -361,41 +371,44 @@ class CompactionScheduleTest {
     writeKeys(0, 40);
     writeKeys(0, 40);
     long token = partition.scenario.compact(1);
-    partition.runUntil(() -> partition.log(1).cleaning().running() != null);
+    partition.runUntil(() -> partition.log(1).compaction().runningPass() != null);
     long started = partition.log(1).sequenceNr();
     partition.runUntil(() -> partition.log(1).sequenceNr() > started);
 
-    partition.scenario.replica(1).space = new ReplicaInput.Disk(1_000, null);
+    partition.scenario.replica(1).diskSpace = new ReplicaInput.DiskSpace(1_000, null);
     partition.scenario.settle();
 
-    assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, partition.scenario.compacted(token).error());
+    assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, partition.scenario.compactResponse(token).error());
     assertEquals(started + 2, partition.log(1).sequenceNr());
   }
 
   @Test
   void a_compaction_pauses_for_as_long_as_its_last_step_took() {
     partition.write("a=1");
-    partition.scenario.cleanersHold = true;
+    partition.scenario.compactionPaused = true;
     partition.scenario.compact(1);
-    partition.runUntil(() -> partition.scenario.replica(1).cleaning != null);
-    partition.scenario.pass(40);
-    partition.scenario.stepCleaner(1);
+    partition.runUntil(() -> partition.scenario.replica(1).runningCompaction != null);
+    partition.scenario.advanceMs(40);
+    partition.scenario.stepCompaction(1);
 
-    partition.scenario.pass(39);
-    assertNull(partition.scenario.replica(1).cleaning);
-    partition.scenario.pass(1);
-    assertNotNull(partition.scenario.replica(1).cleaning);
+    partition.scenario.advanceMs(39);
+    assertNull(partition.scenario.replica(1).runningCompaction);
+    partition.scenario.advanceMs(1);
+    assertNotNull(partition.scenario.replica(1).runningCompaction);
   }
 
   @Test
   void an_internal_topic_is_not_compacted_before_its_reader_sets_a_compaction_limit() {
     partition.write("a=1", "a=2");
-    partition.scenario.ruledBy(CompactedPartition.rules(DEFAULT, 1 << 20, true)).sendViews();
-    partition.pass(DAY);
+    partition
+        .scenario
+        .withTopicConfig(CompactedPartition.topicConfig(DEFAULT, 1 << 20, true))
+        .sendViews();
+    partition.advanceMs(DAY);
     assertEquals(List.of(recordAt(0, "a", "1"), recordAt(1, "a", "2")), partition.records(1));
 
     partition.scenario.input(1, new ReplicaInput.LimitCompaction(2, 0));
-    partition.pass(MINUTE);
+    partition.advanceMs(MINUTE);
 
     assertEquals(List.of(recordAt(1, "a", "2")), partition.records(1));
   }

@@ -1,10 +1,10 @@
 package io.tidemark.internal.replica.compaction;
 
-import static io.tidemark.internal.replica.CompactedPartition.tombstone;
-import static io.tidemark.internal.replica.CompactedPartition.compactionLags;
-import static io.tidemark.internal.replica.CompactedPartition.abortMarker;
 import static io.tidemark.internal.replica.CompactedPartition.DAY;
-import static io.tidemark.internal.replica.CompactedPartition.TINY;
+import static io.tidemark.internal.replica.CompactedPartition.TINY_BUFFERS;
+import static io.tidemark.internal.replica.CompactedPartition.abortMarker;
+import static io.tidemark.internal.replica.CompactedPartition.compactionLags;
+import static io.tidemark.internal.replica.CompactedPartition.tombstone;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -35,15 +35,15 @@ class ErasureDeadlineTest {
   }
 
   private void given(long minLagMs) {
-    partition = CompactedPartition.internal(settings(minLagMs), TINY);
+    partition = CompactedPartition.ofInternalTopic(settings(minLagMs), TINY_BUFFERS);
     partition.write(BALLAST, "anna=secret");
     hours(48);
   }
 
   private void hours(int count) {
     for (int hour = 0; hour < count; hour++) {
-      partition.pass(HOUR);
-      sweeps.add(partition.log(1).cleaning().pass());
+      partition.advanceMs(HOUR);
+      sweeps.add(partition.log(1).compaction().passEndSequenceNr());
     }
     sweeps.remove(0L);
   }
@@ -83,7 +83,9 @@ class ErasureDeadlineTest {
         70,
         day -> {
           partition.write("k" + day + "=secret", tombstone("k" + day));
-          assertThat(partition.records(1)).filteredOn(record -> record.key().equals("k" + (day - 6))).noneMatch(record -> "secret".equals(record.value()));
+          assertThat(partition.records(1))
+              .filteredOn(record -> record.key().equals("k" + (day - 6)))
+              .noneMatch(record -> "secret".equals(record.value()));
         });
     assertThat(sweeps).hasSizeBetween(10, 16);
   }
@@ -93,8 +95,8 @@ class ErasureDeadlineTest {
   void the_number_of_rewrites_depends_on_the_gap_between_min_and_max_compaction_lag(
       int maxLagDays, int least, int most) {
     partition =
-        CompactedPartition.internal(
-            compactionLags(/* minLagMs= */ 7 * DAY, maxLagDays * DAY), TINY);
+        CompactedPartition.ofInternalTopic(
+            compactionLags(/* minLagMs= */ 7 * DAY, maxLagDays * DAY), TINY_BUFFERS);
     partition.write(BALLAST);
 
     for (int hour = 0; hour < 21 * 24; hour += 3) {
@@ -123,8 +125,8 @@ class ErasureDeadlineTest {
   void the_maximum_lag_also_limits_how_long_deleted_keys_stay_in_a_busy_log(
       int minLagDays, int maxLagDays, int erasedAfterDays) {
     partition =
-        CompactedPartition.internal(
-            compactionLags(minLagDays * DAY, maxLagDays * DAY), TINY);
+        CompactedPartition.ofInternalTopic(
+            compactionLags(minLagDays * DAY, maxLagDays * DAY), TINY_BUFFERS);
     partition.write(BALLAST);
 
     restartDaily(
@@ -152,7 +154,13 @@ class ErasureDeadlineTest {
   @Test
   void tombstones_cause_no_rewrite_before_they_expire() {
     partition =
-        CompactedPartition.internal(new CompactionSettings(/* deleteRetentionMs= */ 30 * DAY, /* minCleanableDirtyRatio= */ 0.5, /* minLagMs= */ 0, /* maxLagMs= */ 7 * DAY), TINY);
+        CompactedPartition.ofInternalTopic(
+            new CompactionSettings(
+                /* deleteRetentionMs= */ 30 * DAY,
+                /* minCleanableDirtyRatio= */ 0.5,
+                /* minLagMs= */ 0,
+                /* maxLagMs= */ 7 * DAY),
+            TINY_BUFFERS);
     partition.write(BALLAST, "anna=secret", tombstone("anna"));
 
     hours(21 * 24);
@@ -172,7 +180,7 @@ class ErasureDeadlineTest {
 
   @Test
   void aborted_records_are_erased() {
-    partition = new CompactedPartition(settings(0), TINY, 1);
+    partition = new CompactedPartition(settings(0), TINY_BUFFERS, 1);
     partition.store(
         1,
         0,
@@ -220,7 +228,7 @@ class ErasureDeadlineTest {
 
   @Test
   void a_restart_does_not_scan_a_log_that_has_grown_until_its_records_reach_the_minimum_lag() {
-    partition = CompactedPartition.internal(settings(DAY), TINY);
+    partition = CompactedPartition.ofInternalTopic(settings(DAY), TINY_BUFFERS);
     partition.write("anna=1");
     hours(1);
     partition.write(BALLAST, BALLAST);
@@ -277,11 +285,11 @@ class ErasureDeadlineTest {
   }
 
   private void deleteWhileFollowerIsDown() {
-    partition = new CompactedPartition(settings(0), TINY, 1, 2);
+    partition = new CompactedPartition(settings(0), TINY_BUFFERS, 1, 2);
     partition.scenario.elect(/* leader= */ 1, /* leaderEpoch= */ 1, /* isr...= */ 1, 2);
     partition.scenario.settle();
     partition.write(BALLAST, "anna=secret");
-    partition.pass(1_000);
+    partition.advanceMs(1_000);
     partition.compact(1);
     partition.compact(2);
     partition.scenario.settle();
@@ -308,13 +316,13 @@ class ErasureDeadlineTest {
     partition.runUntil(() -> partition.log(2).endOffset() == 3);
     hours(3 * 24);
     assertThat(partition.values(2)).doesNotContain("secret");
-    assertThat(partition.log(2).cleaning().history().backlog().endOffset()).isZero();
+    assertThat(partition.log(2).compaction().history().backlog().endOffset()).isZero();
   }
 
   @Test
   void
       a_rewrite_that_stops_at_an_open_transaction_neither_postpones_the_deadline_nor_is_repeated() {
-    partition = new CompactedPartition(settings(0), TINY, 1);
+    partition = new CompactedPartition(settings(0), TINY_BUFFERS, 1);
     partition.store(
         1,
         0,
@@ -324,7 +332,8 @@ class ErasureDeadlineTest {
     hours(2);
     restartDaily(3, day -> {});
     assertThat(sweeps).hasSize(1);
-    // A new log's first deadline is after a quarter of the maximum lag (42 h), and 74 h have passed.
+    // A new log's first deadline is after a quarter of the maximum lag (42 h), and 74 h have
+    // passed.
     assertThat(partition.status(1).overdueMs()).isBetween(29 * HOUR, 33 * HOUR);
     assertThat(partition.status(1).overdueReason()).contains("transaction is open");
   }

@@ -43,24 +43,24 @@ class LeadershipCheckTest {
     scenario.settle();
   }
 
-  private long askLatest() {
-    return scenario.askOffset(A, Position.LATEST, -1);
+  private long requestLatestOffset() {
+    return scenario.requestOffset(A, Position.LATEST, -1);
   }
 
-  private List<Packet> questions() {
+  private List<Packet> confirmationRequests() {
     return scenario.network.stream()
-        .filter(packet -> packet.asks(ConfirmEpochRequest.class))
+        .filter(packet -> packet.isRequest(ConfirmEpochRequest.class))
         .toList();
   }
 
   @Test
   void the_latest_offset_is_answered_when_all_in_sync_replicas_confirm_the_leader() {
-    long asked = askLatest();
-    assertNull(scenario.listed(asked));
+    long token = requestLatestOffset();
+    assertNull(scenario.listOffsetsResponse(token));
 
-    scenario.pump();
+    scenario.runUntilIdle();
 
-    assertEquals(1, scenario.listed(asked).offset());
+    assertEquals(1, scenario.listOffsetsResponse(token).offset());
   }
 
   @Test
@@ -71,64 +71,64 @@ class LeadershipCheckTest {
     scenario.produce(B, Acks.ALL, "newer");
     scenario.settle();
 
-    long asked = askLatest();
+    long token = requestLatestOffset();
     scenario.settle();
-    assertNull(scenario.listed(asked));
-    scenario.pass(ReplicaSettings.DEFAULT.requestTimeoutMs());
+    assertNull(scenario.listOffsetsResponse(token));
+    scenario.advanceMs(ReplicaSettings.DEFAULT.requestTimeoutMs());
 
-    assertEquals(ErrorCode.OFFSET_NOT_AVAILABLE, scenario.listed(asked).error());
+    assertEquals(ErrorCode.OFFSET_NOT_AVAILABLE, scenario.listOffsetsResponse(token).error());
   }
 
   @Test
   void a_leader_learns_from_a_follower_that_it_was_replaced() {
     scenario.decide(B, /* leaderEpoch= */ 2, B, C);
-    scenario.tell(B);
+    scenario.sendViewTo(B);
 
-    long asked = askLatest();
-    scenario.pump();
+    long token = requestLatestOffset();
+    scenario.runUntilIdle();
 
-    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, scenario.listed(asked).error());
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, scenario.listOffsetsResponse(token).error());
   }
 
   @Test
   void an_elr_member_must_also_confirm_the_leadership() {
     scenario.isolate(C);
-    scenario.eligible(C);
+    scenario.moveToElr(C);
 
-    long asked = askLatest();
-    scenario.pump();
-    assertNull(scenario.listed(asked));
+    long token = requestLatestOffset();
+    scenario.runUntilIdle();
+    assertNull(scenario.listOffsetsResponse(token));
     scenario.heal(C);
     scenario.settle();
-    scenario.pass(ReplicaSettings.DEFAULT.requestTimeoutMs() / 2);
-    scenario.pump();
+    scenario.advanceMs(ReplicaSettings.DEFAULT.requestTimeoutMs() / 2);
+    scenario.runUntilIdle();
 
-    assertEquals(1, scenario.listed(asked).offset());
+    assertEquals(1, scenario.listOffsetsResponse(token).offset());
   }
 
   @Test
   void requests_that_arrive_during_a_confirmation_round_share_the_next_round() {
-    long first = askLatest();
-    long second = askLatest();
-    long third = askLatest();
-    assertEquals(2, questions().size());
+    long first = requestLatestOffset();
+    long second = requestLatestOffset();
+    long third = requestLatestOffset();
+    assertEquals(2, confirmationRequests().size());
 
-    while (scenario.listed(first) == null) {
+    while (scenario.listOffsetsResponse(first) == null) {
       scenario.deliver(scenario.network.poll());
     }
 
-    assertNull(scenario.listed(second));
-    assertEquals(2, questions().size());
-    scenario.pump();
-    assertEquals(1, scenario.listed(second).offset());
-    assertEquals(1, scenario.listed(third).offset());
+    assertNull(scenario.listOffsetsResponse(second));
+    assertEquals(2, confirmationRequests().size());
+    scenario.runUntilIdle();
+    assertEquals(1, scenario.listOffsetsResponse(second).offset());
+    assertEquals(1, scenario.listOffsetsResponse(third).offset());
   }
 
   @Test
   void requests_of_the_running_and_of_the_next_confirmation_round_fail_when_the_leadership_ends() {
-    long inRunningRound = askLatest();
-    long inNextRound = askLatest();
-    assertEquals(2, questions().size(), "only one round has started");
+    long inRunningRound = requestLatestOffset();
+    long inNextRound = requestLatestOffset();
+    assertEquals(2, confirmationRequests().size(), "only one round has started");
 
     scenario.elect(B, /* leaderEpoch= */ 2, B, C);
 
@@ -139,13 +139,13 @@ class LeadershipCheckTest {
   @Test
   void a_replica_that_left_the_isr_need_not_confirm() {
     scenario.isolate(C);
-    long asked = askLatest();
-    scenario.pump();
-    assertNull(scenario.listed(asked));
+    long token = requestLatestOffset();
+    scenario.runUntilIdle();
+    assertNull(scenario.listOffsetsResponse(token));
 
     scenario.elect(A, /* leaderEpoch= */ 1, A, B);
 
-    assertEquals(1, scenario.listed(asked).offset());
+    assertEquals(1, scenario.listOffsetsResponse(token).offset());
   }
 
   @Test
@@ -154,7 +154,7 @@ class LeadershipCheckTest {
     scenario.replica(C).eligible = false;
     scenario.elect(A, /* leaderEpoch= */ 1, A);
 
-    assertEquals(1, scenario.listed(askLatest()).offset());
+    assertEquals(1, scenario.listOffsetsResponse(requestLatestOffset()).offset());
   }
 
   /** A's log ends at offset 1, and A does not know that B leads and has committed more. */
@@ -162,16 +162,23 @@ class LeadershipCheckTest {
     scenario.elect(A, /* leaderEpoch= */ 2, A, B, C);
     scenario.settle();
     scenario.decide(B, /* leaderEpoch= */ 3, B, C);
-    scenario.tell(B);
-    scenario.tell(C);
+    scenario.sendViewTo(B);
+    scenario.sendViewTo(C);
   }
 
   private FetchResponse readBeyondTheEnd(int lastEpoch) {
-    long asked =
-        scenario.ask(
-            A, FetchRequest.reader(ReplicaScenario.PARTITION, /* leaderEpoch= */ -1, /* offset= */ 2, /* maxWaitMs= */ 0, /* maxBytes= */ 1_024).after(lastEpoch));
-    scenario.pump();
-    return scenario.fetchedBy(asked);
+    long token =
+        scenario.sendRequest(
+            A,
+            FetchRequest.forConsumer(
+                    ReplicaScenario.PARTITION,
+                    /* leaderEpoch= */ -1,
+                    /* offset= */ 2,
+                    /* maxWaitMs= */ 0,
+                    /* maxBytes= */ 1_024)
+                .withLastFetchedEpoch(lastEpoch));
+    scenario.runUntilIdle();
+    return scenario.fetchResponse(token);
   }
 
   @Test
@@ -187,8 +194,9 @@ class LeadershipCheckTest {
 
     assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, readBeyondTheEnd(-1).error());
     long deletion = scenario.deleteBefore(A, 2);
-    scenario.pump();
-    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, scenario.deletion(deletion).error());
+    scenario.runUntilIdle();
+    assertEquals(
+        ErrorCode.NOT_LEADER_OR_FOLLOWER, scenario.deleteRecordsResponse(deletion).error());
   }
 
   @Test
@@ -203,17 +211,19 @@ class LeadershipCheckTest {
 
     assertThrows(
         IllegalArgumentException.class,
-        () -> scenario.replica(A).core.on(new ReplicaInput.Answered(1, unknown), 0));
+        () -> scenario.replica(A).core.on(new ReplicaInput.ResponseReceived(1, unknown), 0));
   }
 
   /** Lets B confirm the leadership, and gives the leader this response in place of C's. */
   private ListOffsetsResponse latestOffsetIfCResponds(ReplicaResponse response) {
-    long asked = askLatest();
-    scenario.deliver(scenario.intercept(it -> it.asks(ConfirmEpochRequest.class) && it.to() == C));
-    long requestId = scenario.intercept(it -> it.answers(ConfirmEpochResponse.class)).requestId();
-    scenario.pump();
-    scenario.input(A, new ReplicaInput.Answered(requestId, response));
-    return scenario.listed(asked);
+    long token = requestLatestOffset();
+    scenario.deliver(
+        scenario.intercept(it -> it.isRequest(ConfirmEpochRequest.class) && it.to() == C));
+    long requestId =
+        scenario.intercept(it -> it.isResponse(ConfirmEpochResponse.class)).requestId();
+    scenario.runUntilIdle();
+    scenario.input(A, new ReplicaInput.ResponseReceived(requestId, response));
+    return scenario.listOffsetsResponse(token);
   }
 
   @Test
@@ -252,9 +262,9 @@ class LeadershipCheckTest {
 
   @Test
   void a_replica_does_not_confirm_an_epoch_that_it_does_not_know_yet() {
-    long asked = scenario.ask(B, new ConfirmEpochRequest(ReplicaScenario.PARTITION, 2));
+    long token = scenario.sendRequest(B, new ConfirmEpochRequest(ReplicaScenario.PARTITION, 2));
 
-    assertEquals(ErrorCode.UNKNOWN_LEADER_EPOCH, scenario.errorOf(asked));
+    assertEquals(ErrorCode.UNKNOWN_LEADER_EPOCH, scenario.errorOf(token));
   }
 
   @Test
@@ -269,7 +279,10 @@ class LeadershipCheckTest {
       for (int replica : List.of(A, B)) {
         assertEquals(
             List.of(),
-            scenario.replica(replica).core.on(new ReplicaInput.Answered(1, late), scenario.now()));
+            scenario
+                .replica(replica)
+                .core
+                .on(new ReplicaInput.ResponseReceived(1, late), scenario.now()));
       }
     }
   }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.replica.leader;
 
-import io.tidemark.internal.replica.ScenarioBatches;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -13,6 +12,7 @@ import io.tidemark.internal.log.LogEvent.LogStartAdvanced;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
 import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
 import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.internal.replica.ScenarioBatches;
 import io.tidemark.internal.replica.ScenarioDisk;
 import io.tidemark.internal.replica.ScenarioReplica;
 import io.tidemark.internal.replica.model.ReplicaInput;
@@ -55,15 +55,15 @@ class LogStartOffsetTrackerTest {
     a.inEpoch(0).withBatchUpTo(10).withHighWatermark(10);
     scenario.isolate(A);
     scenario.minInsync(2).electProvisionally(A, /* leaderEpoch= */ 1);
-    scenario.tell(A);
+    scenario.sendViewTo(A);
     scenario.settle();
 
     long request = scenario.deleteBefore(A, 5);
     scenario.settle();
-    scenario.pass(Duration.ofMinutes(1).toMillis());
+    scenario.advanceMs(Duration.ofMinutes(1).toMillis());
 
-    assertEquals(5, a.start());
-    assertEquals(ErrorCode.REQUEST_TIMED_OUT, scenario.deletion(request).error());
+    assertEquals(5, a.startOffset());
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, scenario.deleteRecordsResponse(request).error());
   }
 
   @Test
@@ -73,20 +73,22 @@ class LogStartOffsetTrackerTest {
     scenario.settle();
     write(3);
     scenario.isolate(B);
-    scenario.pass(Duration.ofMinutes(1).toMillis());
-    scenario.eligible(B);
+    scenario.advanceMs(Duration.ofMinutes(1).toMillis());
+    scenario.moveToElr(B);
 
     long request = scenario.deleteBefore(A, 2);
     scenario.settle();
-    scenario.pass(Duration.ofMinutes(1).toMillis());
+    scenario.advanceMs(Duration.ofMinutes(1).toMillis());
 
-    assertEquals(2, a.start());
-    assertEquals(ErrorCode.REQUEST_TIMED_OUT, scenario.deletion(request).error());
+    assertEquals(2, a.startOffset());
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, scenario.deleteRecordsResponse(request).error());
   }
 
   @Test
   void size_retention_keeps_at_least_the_configured_bytes_and_followers_apply_it_too() {
-    scenario.keeping(/* bytes= */ 2L * LARGE, ReplicaTopicConfig.UNLIMITED).elect(A, /* leaderEpoch= */ 0, A, B, C);
+    scenario
+        .withRetention(/* bytes= */ 2L * LARGE, ReplicaTopicConfig.UNLIMITED)
+        .elect(A, /* leaderEpoch= */ 0, A, B, C);
     scenario.settle();
     write(8);
 
@@ -94,44 +96,50 @@ class LogStartOffsetTrackerTest {
     scenario.settle();
     write(1);
 
-    assertEquals(6, a.start());
-    assertEquals(6, b.start());
+    assertEquals(6, a.startOffset());
+    assertEquals(6, b.startOffset());
     assertEquals(a.log(), b.log());
   }
 
   @Test
   void size_retention_of_a_fast_growing_log_does_not_wait_for_the_periodic_check() {
-    scenario.keeping(/* bytes= */ 2L * LARGE, ReplicaTopicConfig.UNLIMITED).elect(A, /* leaderEpoch= */ 0, A);
+    scenario
+        .withRetention(/* bytes= */ 2L * LARGE, ReplicaTopicConfig.UNLIMITED)
+        .elect(A, /* leaderEpoch= */ 0, A);
     scenario.settle();
     int enough = (64 << 20) / LARGE + 1;
 
     write(enough - 2);
-    assertEquals(0, a.start());
+    assertEquals(0, a.startOffset());
     write(2);
 
-    assertThat(a.start()).as(a.start() + " of " + enough).isGreaterThan(enough - 6);
+    assertThat(a.startOffset()).as(a.startOffset() + " of " + enough).isGreaterThan(enough - 6);
   }
 
   @Test
   void time_retention_deletes_all_expired_records() {
-    scenario.keeping(ReplicaTopicConfig.UNLIMITED, /* millis= */ 1_000).elect(A, /* leaderEpoch= */ 0, A, B, C);
+    scenario
+        .withRetention(ReplicaTopicConfig.UNLIMITED, /* millis= */ 1_000)
+        .elect(A, /* leaderEpoch= */ 0, A, B, C);
     scenario.settle();
     write(3);
 
     checkRetention(A, WRITTEN_AT + 1_000);
-    scenario.pump();
-    assertEquals(0, a.start());
+    scenario.runUntilIdle();
+    assertEquals(0, a.startOffset());
     checkRetention(A, WRITTEN_AT + 1_001);
     scenario.settle();
     write(1);
 
-    assertEquals(3, a.start());
-    assertEquals(3, b.start());
+    assertEquals(3, a.startOffset());
+    assertEquals(3, b.startOffset());
   }
 
   @Test
   void a_record_with_a_far_future_timestamp_does_not_block_time_retention() {
-    scenario.keeping(ReplicaTopicConfig.UNLIMITED, /* millis= */ 1_000).elect(A, /* leaderEpoch= */ 0, A, B, C);
+    scenario
+        .withRetention(ReplicaTopicConfig.UNLIMITED, /* millis= */ 1_000)
+        .elect(A, /* leaderEpoch= */ 0, A, B, C);
     scenario.settle();
     RecordBatchBuilder odd = new RecordBatchBuilder(Compression.NONE, 64);
     odd.append(WRITTEN_AT * 1_000, null, ByteBuffer.allocate(LARGE), List.of());
@@ -141,13 +149,13 @@ class LogStartOffsetTrackerTest {
     checkRetention(A, scenario.wallClockMs() + 1_001);
     scenario.settle();
 
-    assertEquals(a.end(), a.start());
+    assertEquals(a.endOffset(), a.startOffset());
   }
 
   @Test
   void retention_never_goes_beyond_the_high_watermark() {
-    scenario.holdController();
-    scenario.keeping(/* bytes= */ 1, /* millis= */ 1).elect(A, /* leaderEpoch= */ 0, A, B, C);
+    scenario.pauseController();
+    scenario.withRetention(/* bytes= */ 1, /* millis= */ 1).elect(A, /* leaderEpoch= */ 0, A, B, C);
     scenario.settle();
     write(2);
     scenario.isolate(B);
@@ -158,30 +166,32 @@ class LogStartOffsetTrackerTest {
     scenario.settle();
 
     assertEquals(2, a.highWatermark());
-    assertEquals(2, a.start());
+    assertEquals(2, a.startOffset());
   }
 
   @Test
   void no_records_are_deleted_without_retention_or_by_a_follower_on_its_own() {
     scenario
-        .keeping(ReplicaTopicConfig.UNLIMITED, ReplicaTopicConfig.UNLIMITED)
+        .withRetention(ReplicaTopicConfig.UNLIMITED, ReplicaTopicConfig.UNLIMITED)
         .elect(A, /* leaderEpoch= */ 0, A, B, C);
     scenario.settle();
     write(3);
     checkRetention(A, Long.MAX_VALUE);
     scenario.settle();
-    assertEquals(0, a.start());
+    assertEquals(0, a.startOffset());
 
-    scenario.keeping(/* bytes= */ 1, /* millis= */ 1).elect(A, /* leaderEpoch= */ 0, A, B, C);
+    scenario.withRetention(/* bytes= */ 1, /* millis= */ 1).elect(A, /* leaderEpoch= */ 0, A, B, C);
     checkRetention(B, Long.MAX_VALUE);
     scenario.settle();
 
-    assertEquals(0, b.start());
+    assertEquals(0, b.startOffset());
   }
 
   @Test
   void a_new_log_start_is_written_after_the_pending_append() {
-    scenario.keeping(ReplicaTopicConfig.UNLIMITED, /* millis= */ 1).elect(A, /* leaderEpoch= */ 0, A);
+    scenario
+        .withRetention(ReplicaTopicConfig.UNLIMITED, /* millis= */ 1)
+        .elect(A, /* leaderEpoch= */ 0, A);
     scenario.settle();
     write(1);
     scenario.produce(A, Acks.LEADER, "in flight");
@@ -190,8 +200,8 @@ class LogStartOffsetTrackerTest {
     scenario.produce(A, Acks.LEADER, "behind it");
     scenario.settle();
 
-    assertEquals(1, a.start());
-    assertEquals(3, a.end());
+    assertEquals(1, a.startOffset());
+    assertEquals(3, a.endOffset());
   }
 
   @Test
@@ -199,14 +209,14 @@ class LogStartOffsetTrackerTest {
     a.inEpoch(0).withBatchUpTo(10).withHighWatermark(10).with(new LogStartAdvanced(8));
     b.inEpoch(0).withBatchUpTo(10).withHighWatermark(5);
     scenario.elect(A, /* leaderEpoch= */ 1, A, B);
-    scenario.persisted(A);
+    scenario.completeWrite(A);
     scenario.deliver(scenario.intercept(p -> p.from() == B));
     scenario.deliver(scenario.intercept(p -> p.to() == B));
     assertTrue(b.disk.isWriting());
 
-    scenario.persisted(B);
+    scenario.completeWrite(B);
 
-    assertEquals(8, b.start());
+    assertEquals(8, b.startOffset());
     assertEquals(10, b.highWatermark());
   }
 
@@ -215,17 +225,17 @@ class LogStartOffsetTrackerTest {
     scenario.elect(A, /* leaderEpoch= */ 0, A, B, C);
     scenario.settle();
     write(4);
-    scenario.holdDisks();
+    scenario.pauseDisks();
 
     long deletion = scenario.deleteBefore(A, 3);
-    assertNull(scenario.deletion(deletion));
-    scenario.releaseDisks();
+    assertNull(scenario.deleteRecordsResponse(deletion));
+    scenario.resumeDisks();
     scenario.settle();
 
-    assertEquals(3, scenario.deletion(deletion).logStartOffset());
-    assertEquals(3, b.start());
+    assertEquals(3, scenario.deleteRecordsResponse(deletion).logStartOffset());
+    assertEquals(3, b.startOffset());
     long below = scenario.read(A, /* offset= */ 2, /* maxWaitMs= */ 0);
-    assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, scenario.fetchedBy(below).error());
+    assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, scenario.fetchResponse(below).error());
   }
 
   @Test
@@ -238,12 +248,13 @@ class LogStartOffsetTrackerTest {
     scenario.settle();
     long again = scenario.deleteBefore(A, 1);
 
-    assertEquals(2, scenario.deletion(all).logStartOffset());
-    assertEquals(2, scenario.deletion(again).logStartOffset());
+    assertEquals(2, scenario.deleteRecordsResponse(all).logStartOffset());
+    assertEquals(2, scenario.deleteRecordsResponse(again).logStartOffset());
   }
 
   @Test
-  void a_deletion_waits_for_the_in_sync_follower_so_that_the_records_stay_deleted_after_a_failover() {
+  void
+      a_deletion_waits_for_the_in_sync_follower_so_that_the_records_stay_deleted_after_a_failover() {
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.settle();
     write(4);
@@ -251,21 +262,22 @@ class LogStartOffsetTrackerTest {
 
     long deletion = scenario.deleteBefore(A, 3);
     scenario.settle();
-    assertNull(scenario.deletion(deletion));
+    assertNull(scenario.deleteRecordsResponse(deletion));
     scenario.heal(B);
-    scenario.pass(ReplicaSettings.DEFAULT.requestTimeoutMs() + ReplicaSettings.IDLE_WAIT_MAX_MS);
+    scenario.advanceMs(
+        ReplicaSettings.DEFAULT.requestTimeoutMs() + ReplicaSettings.IDLE_WAIT_MAX_MS);
     scenario.settle();
 
-    assertEquals(3, scenario.deletion(deletion).logStartOffset());
-    assertEquals(3, b.start());
+    assertEquals(3, scenario.deleteRecordsResponse(deletion).logStartOffset());
+    assertEquals(3, b.startOffset());
 
     scenario.crash(A);
     scenario.elect(B, /* leaderEpoch= */ 1, B);
     scenario.settle();
     long readOfDeletedRecord = scenario.read(B, /* offset= */ 2, /* maxWaitMs= */ 0);
-    scenario.pump();
+    scenario.runUntilIdle();
 
-    assertEquals(3, scenario.list(B, Position.EARLIEST, -1).offset());
+    assertEquals(3, scenario.listOffsets(B, Position.EARLIEST, -1).offset());
     assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, scenario.errorOf(readOfDeletedRecord));
   }
 
@@ -277,11 +289,12 @@ class LogStartOffsetTrackerTest {
 
     long beyond = scenario.deleteBefore(A, 2);
     long elsewhere = scenario.deleteBefore(B, 1);
-    scenario.pump();
+    scenario.runUntilIdle();
 
-    assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, scenario.deletion(beyond).error());
-    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, scenario.deletion(elsewhere).error());
-    assertEquals(0, a.start());
+    assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, scenario.deleteRecordsResponse(beyond).error());
+    assertEquals(
+        ErrorCode.NOT_LEADER_OR_FOLLOWER, scenario.deleteRecordsResponse(elsewhere).error());
+    assertEquals(0, a.startOffset());
   }
 
   @Test
@@ -289,12 +302,13 @@ class LogStartOffsetTrackerTest {
     scenario.elect(A, /* leaderEpoch= */ 0, A, B, C);
     scenario.settle();
     write(1);
-    scenario.holdDisks();
+    scenario.pauseDisks();
     long deletion = scenario.deleteBefore(A, 1);
 
     scenario.elect(B, /* leaderEpoch= */ 1, A, B, C);
 
-    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, scenario.deletion(deletion).error());
+    assertEquals(
+        ErrorCode.NOT_LEADER_OR_FOLLOWER, scenario.deleteRecordsResponse(deletion).error());
   }
 
   @Test
@@ -303,7 +317,7 @@ class LogStartOffsetTrackerTest {
     scenario.elect(A, /* leaderEpoch= */ 1, A);
     scenario.settle();
 
-    assertEquals(4, scenario.list(A, Position.EARLIEST, -1).offset());
+    assertEquals(4, scenario.listOffsets(A, Position.EARLIEST, -1).offset());
   }
 
   @Test
@@ -312,10 +326,10 @@ class LogStartOffsetTrackerTest {
     scenario.elect(A, /* leaderEpoch= */ 1, A);
     scenario.settle();
 
-    ListOffsetsResponse found = scenario.list(A, Position.AT_TIME, WRITTEN_AT);
+    ListOffsetsResponse found = scenario.listOffsets(A, Position.AT_TIME, WRITTEN_AT);
     assertEquals(4, found.offset());
     assertEquals(WRITTEN_AT, found.timestamp());
-    ListOffsetsResponse none = scenario.list(A, Position.AT_TIME, WRITTEN_AT + 1);
+    ListOffsetsResponse none = scenario.listOffsets(A, Position.AT_TIME, WRITTEN_AT + 1);
     assertEquals(ErrorCode.NONE, none.error());
     assertEquals(-1, none.offset());
   }
@@ -325,16 +339,16 @@ class LogStartOffsetTrackerTest {
     scenario.elect(A, /* leaderEpoch= */ 0, A, B, C);
     scenario.settle();
     write(1);
-    scenario.holdDisks();
-    scenario.produce(A, Acks.LEADER, ScenarioBatches.batchAt(WRITTEN_AT + 1));
-    scenario.persisted(A);
-    assertEquals(2, a.end());
+    scenario.pauseDisks();
+    scenario.produce(A, Acks.LEADER, ScenarioBatches.batchWithTimestamp(WRITTEN_AT + 1));
+    scenario.completeWrite(A);
+    assertEquals(2, a.endOffset());
 
-    assertEquals(-1, scenario.list(A, Position.AT_TIME, WRITTEN_AT + 1).offset());
+    assertEquals(-1, scenario.listOffsets(A, Position.AT_TIME, WRITTEN_AT + 1).offset());
 
-    scenario.releaseDisks();
+    scenario.resumeDisks();
     scenario.settle();
-    assertEquals(1, scenario.list(A, Position.AT_TIME, WRITTEN_AT + 1).offset());
+    assertEquals(1, scenario.listOffsets(A, Position.AT_TIME, WRITTEN_AT + 1).offset());
   }
 
   @Test
@@ -342,13 +356,13 @@ class LogStartOffsetTrackerTest {
     a.inEpoch(0).withBatchUpTo(2).withBatchUpTo(5).withHighWatermark(2);
     b.inEpoch(0).withBatchUpTo(5).withHighWatermark(5);
     scenario.elect(A, /* leaderEpoch= */ 1, A, B);
-    scenario.persisted(A);
+    scenario.completeWrite(A);
 
-    assertEquals(0, scenario.list(A, Position.AT_TIME, WRITTEN_AT).offset());
-    ListOffsetsResponse unknown = scenario.list(A, Position.AT_TIME, WRITTEN_AT + 1);
+    assertEquals(0, scenario.listOffsets(A, Position.AT_TIME, WRITTEN_AT).offset());
+    ListOffsetsResponse unknown = scenario.listOffsets(A, Position.AT_TIME, WRITTEN_AT + 1);
     assertEquals(ErrorCode.OFFSET_NOT_AVAILABLE, unknown.error());
     scenario.settle();
 
-    assertEquals(ErrorCode.NONE, scenario.list(A, Position.AT_TIME, WRITTEN_AT + 1).error());
+    assertEquals(ErrorCode.NONE, scenario.listOffsets(A, Position.AT_TIME, WRITTEN_AT + 1).error());
   }
 }

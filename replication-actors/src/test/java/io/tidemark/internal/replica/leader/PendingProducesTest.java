@@ -1,7 +1,7 @@
 package io.tidemark.internal.replica.leader;
 
 import static io.tidemark.internal.replica.ScenarioBatches.batch;
-import static io.tidemark.internal.replica.ScenarioBatches.batchOf;
+import static io.tidemark.internal.replica.ScenarioBatches.idempotentBatch;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -33,17 +33,18 @@ class PendingProducesTest {
 
   @BeforeEach
   void lead() {
-    scenario.holdController();
+    scenario.pauseController();
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.crash(B);
-    scenario.pump();
+    scenario.runUntilIdle();
   }
 
   private long write(Acks acks, int sequence, String... values) {
-    return scenario.produce(A, acks, batchOf(PRODUCER, /* producerEpoch= */ 0, sequence, values));
+    return scenario.produce(
+        A, acks, idempotentBatch(PRODUCER, /* producerEpoch= */ 0, sequence, values));
   }
 
-  private void refusedOnce(int sequence) {
+  private void assertWriteIsRejected(int sequence) {
     assertEquals(
         ErrorCode.NOT_ENOUGH_REPLICAS, scenario.errorOf(write(Acks.LEADER, sequence, "m")));
   }
@@ -54,25 +55,25 @@ class PendingProducesTest {
 
   private long offsetOf(long token) {
     assertEquals(ErrorCode.NONE, scenario.errorOf(token));
-    return scenario.answerTo(token).baseOffset();
+    return scenario.produceResponse(token).baseOffset();
   }
 
   @Test
   void with_acks_none_the_leader_responds_before_the_disk_write() {
-    long taken = scenario.produce(A, Acks.NONE, "m");
+    long accepted = scenario.produce(A, Acks.NONE, "m");
 
-    assertEquals(0, a.end());
-    assertEquals(ErrorCode.NONE, scenario.errorOf(taken));
-    scenario.pump();
-    assertEquals(1, a.end());
+    assertEquals(0, a.endOffset());
+    assertEquals(ErrorCode.NONE, scenario.errorOf(accepted));
+    scenario.runUntilIdle();
+    assertEquals(1, a.endOffset());
   }
 
   @Test
   void with_acks_leader_the_response_waits_for_the_disk_write_of_the_leader() {
     long written = scenario.produce(A, Acks.LEADER, "m");
-    assertNull(scenario.answerTo(written));
+    assertNull(scenario.produceResponse(written));
 
-    scenario.persisted(A);
+    scenario.completeWrite(A);
 
     assertEquals(0, offsetOf(written));
   }
@@ -80,8 +81,8 @@ class PendingProducesTest {
   @Test
   void with_acks_all_the_response_waits_until_the_followers_have_the_record() {
     long written = scenario.produce(A, Acks.ALL, "m");
-    scenario.pump();
-    assertNull(scenario.answerTo(written));
+    scenario.runUntilIdle();
+    assertNull(scenario.produceResponse(written));
 
     followerHas(1);
 
@@ -95,10 +96,10 @@ class PendingProducesTest {
     scenario.produce(A, Acks.LEADER, "third");
     long before = a.disk.state().sequenceNr();
 
-    scenario.pump();
+    scenario.runUntilIdle();
 
     assertEquals(before + 2, a.disk.state().sequenceNr());
-    assertEquals(3, a.end());
+    assertEquals(3, a.endOffset());
   }
 
   @Test
@@ -106,9 +107,9 @@ class PendingProducesTest {
     long first = write(Acks.LEADER, 0, "m");
     long repeat = write(Acks.LEADER, 0, "m");
 
-    scenario.pump();
+    scenario.runUntilIdle();
 
-    assertEquals(1, a.end());
+    assertEquals(1, a.endOffset());
     assertEquals(0, offsetOf(first));
     assertEquals(0, offsetOf(repeat));
   }
@@ -119,36 +120,36 @@ class PendingProducesTest {
     write(Acks.LEADER, 1, "gathered");
     long repeat = write(Acks.LEADER, 1, "gathered");
 
-    scenario.pump();
+    scenario.runUntilIdle();
 
-    assertEquals(2, a.end());
+    assertEquals(2, a.endOffset());
     assertEquals(1, offsetOf(repeat));
   }
 
   @Test
   void a_retry_of_a_stored_batch_is_not_acknowledged_before_the_batch_is_committed() {
     write(Acks.ALL, 0, "m");
-    scenario.pump();
+    scenario.runUntilIdle();
     long repeat = write(Acks.ALL, 0, "m");
-    scenario.pump();
-    assertNull(scenario.answerTo(repeat));
+    scenario.runUntilIdle();
+    assertNull(scenario.produceResponse(repeat));
 
     followerHas(1);
 
     assertEquals(0, offsetOf(repeat));
-    assertEquals(1, a.end());
+    assertEquals(1, a.endOffset());
   }
 
   @Test
   void a_retry_of_the_fifth_most_recent_batch_of_a_producer_is_deduplicated() {
     for (int sequence = 0; sequence < 9; sequence++) {
       write(Acks.LEADER, sequence, "m");
-      scenario.pump();
+      scenario.runUntilIdle();
       followerHas(sequence + 1);
     }
 
     assertEquals(4, offsetOf(write(Acks.LEADER, 4, "m")));
-    assertEquals(9, a.end());
+    assertEquals(9, a.endOffset());
   }
 
   @Test
@@ -164,7 +165,7 @@ class PendingProducesTest {
     long early = write(Acks.LEADER, 1, "second");
     long first = write(Acks.LEADER, 0, "first");
     long second = write(Acks.LEADER, 1, "second");
-    scenario.pump();
+    scenario.runUntilIdle();
 
     assertEquals(0, offsetOf(first));
     assertEquals(1, offsetOf(second));
@@ -177,7 +178,7 @@ class PendingProducesTest {
     write(Acks.LEADER, 41, "m");
     assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS, scenario.errorOf(write(Acks.LEADER, 42, "m")));
     long written = write(Acks.LEADER, 41, "m");
-    scenario.pump();
+    scenario.runUntilIdle();
 
     assertEquals(0, offsetOf(written));
   }
@@ -185,10 +186,10 @@ class PendingProducesTest {
   private void leadWithoutTheFirstRecords(int minInsync) {
     scenario = new ReplicaScenario(A, B).minInsync(minInsync);
     scenario.replica(A).startingAt(7);
-    scenario.holdController();
+    scenario.pauseController();
     scenario.elect(A, /* leaderEpoch= */ 0, A);
     scenario.crash(B);
-    scenario.pump();
+    scenario.runUntilIdle();
   }
 
   @Test
@@ -196,7 +197,7 @@ class PendingProducesTest {
       a_leader_without_the_start_of_the_log_accepts_any_sequence_number_from_an_unknown_producer() {
     leadWithoutTheFirstRecords(1);
     long next = write(Acks.LEADER, 7, "m");
-    scenario.pump();
+    scenario.runUntilIdle();
 
     assertEquals(7, offsetOf(next));
   }
@@ -205,19 +206,27 @@ class PendingProducesTest {
   void
       a_replica_that_caught_up_after_a_record_deletion_distinguishes_new_producers_from_earlier_producers() {
     scenario.elect(A, /* leaderEpoch= */ 1, A);
-    scenario.pump();
+    scenario.runUntilIdle();
     write(Acks.LEADER, 0, "deleted");
-    scenario.pump();
+    scenario.runUntilIdle();
     scenario.deleteBefore(A, 1);
-    scenario.pump();
+    scenario.runUntilIdle();
     scenario.restart(B);
     scenario.settle();
     scenario.elect(B, /* leaderEpoch= */ 2, B);
-    scenario.pump();
+    scenario.runUntilIdle();
 
-    long overtaking = scenario.produce(B, Acks.LEADER, batchOf(PRODUCER + 1, /* producerEpoch= */ 0, /* sequence= */ 1, "second"));
-    long next = scenario.produce(B, Acks.LEADER, batchOf(PRODUCER, /* producerEpoch= */ 0, /* sequence= */ 1, "next"));
-    scenario.pump();
+    long overtaking =
+        scenario.produce(
+            B,
+            Acks.LEADER,
+            idempotentBatch(PRODUCER + 1, /* producerEpoch= */ 0, /* sequence= */ 1, "second"));
+    long next =
+        scenario.produce(
+            B,
+            Acks.LEADER,
+            idempotentBatch(PRODUCER, /* producerEpoch= */ 0, /* sequence= */ 1, "next"));
+    scenario.runUntilIdle();
 
     assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS, scenario.errorOf(overtaking));
     assertEquals(1, offsetOf(next));
@@ -227,9 +236,9 @@ class PendingProducesTest {
   void a_leader_without_the_start_of_the_log_lets_no_batch_overtake_a_rejected_batch() {
     leadWithoutTheFirstRecords(2);
     assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS, scenario.errorOf(write(Acks.ALL, 7, "m")));
-    refusedOnce(8);
+    assertWriteIsRejected(8);
     long retry = write(Acks.LEADER, 7, "m");
-    scenario.pump();
+    scenario.runUntilIdle();
 
     assertEquals(7, offsetOf(retry));
   }
@@ -242,10 +251,10 @@ class PendingProducesTest {
     scenario.elect(leader, /* leaderEpoch= */ 1, leader);
     assertTrue(scenario.errorOf(write(Acks.LEADER, 0, "m")).isRetriable());
     scenario.elect(A, /* leaderEpoch= */ 2, A);
-    scenario.pump();
+    scenario.runUntilIdle();
     long early = write(Acks.LEADER, 1, "m");
     long retry = write(Acks.LEADER, 0, "m");
-    scenario.pump();
+    scenario.runUntilIdle();
 
     assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS, scenario.errorOf(early));
     assertEquals(7, offsetOf(retry));
@@ -254,33 +263,33 @@ class PendingProducesTest {
   @Test
   void
       a_producer_that_abandons_a_rejected_batch_can_continue_with_the_next_sequence_number_after_a_timeout() {
-    refusedOnce(5);
-    scenario.pass(6_000);
-    refusedOnce(6);
-    scenario.pass(6_000);
-    refusedOnce(6);
+    assertWriteIsRejected(5);
+    scenario.advanceMs(6_000);
+    assertWriteIsRejected(6);
+    scenario.advanceMs(6_000);
+    assertWriteIsRejected(6);
     long retry = write(Acks.LEADER, 6, "m");
-    scenario.pump();
+    scenario.runUntilIdle();
 
     assertEquals(0, offsetOf(retry));
   }
 
   @Test
   void sequence_numbers_wrap_to_zero_after_the_maximum() {
-    refusedOnce(Integer.MAX_VALUE - 1);
+    assertWriteIsRejected(Integer.MAX_VALUE - 1);
     write(Acks.LEADER, Integer.MAX_VALUE - 1, "last but one", "last");
     long wrapped = write(Acks.LEADER, 0, "first again");
-    scenario.pump();
+    scenario.runUntilIdle();
 
     assertEquals(2, offsetOf(wrapped));
   }
 
   @Test
   void a_batch_may_span_the_sequence_wraparound() {
-    refusedOnce(Integer.MAX_VALUE);
+    assertWriteIsRejected(Integer.MAX_VALUE);
     write(Acks.LEADER, Integer.MAX_VALUE, "last", "first again");
     long next = write(Acks.LEADER, 1, "second");
-    scenario.pump();
+    scenario.runUntilIdle();
 
     assertEquals(2, offsetOf(next));
   }
@@ -288,9 +297,17 @@ class PendingProducesTest {
   @Test
   void an_older_producer_epoch_is_rejected_and_a_newer_epoch_must_start_at_sequence_number_zero() {
     write(Acks.LEADER, 0, "m");
-    long late = scenario.produce(A, Acks.LEADER, batchOf(PRODUCER, /* producerEpoch= */ 1, /* sequence= */ 1, "not the first"));
-    long first = scenario.produce(A, Acks.LEADER, batchOf(PRODUCER, /* producerEpoch= */ 1, /* sequence= */ 0, "the first"));
-    scenario.pump();
+    long late =
+        scenario.produce(
+            A,
+            Acks.LEADER,
+            idempotentBatch(PRODUCER, /* producerEpoch= */ 1, /* sequence= */ 1, "not the first"));
+    long first =
+        scenario.produce(
+            A,
+            Acks.LEADER,
+            idempotentBatch(PRODUCER, /* producerEpoch= */ 1, /* sequence= */ 0, "the first"));
+    scenario.runUntilIdle();
     long older = write(Acks.LEADER, 1, "of epoch 0");
 
     assertEquals(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, scenario.errorOf(late));
@@ -303,23 +320,23 @@ class PendingProducesTest {
     scenario = new ReplicaScenario(new ReplicaSettingsBuilder().pendingMaxBytes(2_000).build(), A);
     a = scenario.replica(A);
     scenario.elect(A, /* leaderEpoch= */ 0, A);
-    scenario.pump();
+    scenario.runUntilIdle();
     String large = "x".repeat(1_500);
     scenario.produce(A, Acks.LEADER, large);
 
-    long refused = scenario.produce(A, Acks.LEADER, large);
-    assertEquals(ErrorCode.REQUEST_TIMED_OUT, scenario.errorOf(refused));
-    scenario.pump();
+    long rejected = scenario.produce(A, Acks.LEADER, large);
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, scenario.errorOf(rejected));
+    scenario.runUntilIdle();
     long accepted = scenario.produce(A, Acks.LEADER, large);
-    scenario.pump();
+    scenario.runUntilIdle();
 
     assertEquals(1, offsetOf(accepted));
   }
 
   private void leadWithMemory(long bytes) {
-    a.core.countIn(new ReplicaMemoryAccount(new MemoryBudget(bytes), "orders"));
+    a.core.setMemoryAccount(new ReplicaMemoryAccount(new MemoryBudget(bytes), "orders"));
     scenario.elect(A, /* leaderEpoch= */ 1, A);
-    scenario.pump();
+    scenario.runUntilIdle();
   }
 
   @Test
@@ -328,9 +345,9 @@ class PendingProducesTest {
     write(Acks.LEADER, 0, "x".repeat(1_500));
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, scenario.errorOf(write(Acks.LEADER, 1, "m")));
 
-    scenario.pump();
+    scenario.runUntilIdle();
     long accepted = write(Acks.LEADER, 1, "m");
-    scenario.pump();
+    scenario.runUntilIdle();
     assertEquals(1, offsetOf(accepted));
   }
 
@@ -340,26 +357,34 @@ class PendingProducesTest {
     leadWithMemory(20_000);
     long last = 0;
     for (int producer = 0; producer < 40; producer++) {
-      last = scenario.produce(A, Acks.LEADER, batchOf(producer, /* producerEpoch= */ 0, /* sequence= */ 0, "m"));
-      scenario.pump();
+      last =
+          scenario.produce(
+              A,
+              Acks.LEADER,
+              idempotentBatch(producer, /* producerEpoch= */ 0, /* sequence= */ 0, "m"));
+      scenario.runUntilIdle();
     }
     long known = write(Acks.LEADER, 1, "m");
-    scenario.pump();
+    scenario.runUntilIdle();
 
     assertEquals(ErrorCode.MEMORY_FULL, scenario.errorOf(last));
     assertEquals(ErrorCode.NONE, scenario.errorOf(known));
   }
 
   private ErrorCode firstWriteOf(int producer) {
-    long write = scenario.produce(A, Acks.LEADER, batchOf(producer, /* producerEpoch= */ 0, /* sequence= */ 0, "m"));
-    scenario.pump();
+    long write =
+        scenario.produce(
+            A,
+            Acks.LEADER,
+            idempotentBatch(producer, /* producerEpoch= */ 0, /* sequence= */ 0, "m"));
+    scenario.runUntilIdle();
     return scenario.errorOf(write);
   }
 
   private void passHours(int hours) {
     for (int i = 0; i < hours; i++) {
-      scenario.pass(3_600_000);
-      scenario.pump();
+      scenario.advanceMs(3_600_000);
+      scenario.runUntilIdle();
     }
   }
 
@@ -371,13 +396,20 @@ class PendingProducesTest {
     }
     passHours(24);
     assertEquals(ErrorCode.MEMORY_FULL, firstWriteOf(200));
-    scenario.produce(A, Acks.LEADER, batchOf(/* producerId= */ 100, /* producerEpoch= */ 0, /* sequence= */ 1, "m"));
+    scenario.produce(
+        A,
+        Acks.LEADER,
+        idempotentBatch(/* producerId= */ 100, /* producerEpoch= */ 0, /* sequence= */ 1, "m"));
     passHours(1);
 
     assertEquals(ErrorCode.NONE, firstWriteOf(200));
     assertEquals(Set.of(100L, 200L), a.core.log().producers().asMap().keySet());
-    long resumed = scenario.produce(A, Acks.LEADER, batchOf(/* producerId= */ 101, /* producerEpoch= */ 0, /* sequence= */ 1, "m"));
-    scenario.pump();
+    long resumed =
+        scenario.produce(
+            A,
+            Acks.LEADER,
+            idempotentBatch(/* producerId= */ 101, /* producerEpoch= */ 0, /* sequence= */ 1, "m"));
+    scenario.runUntilIdle();
     assertEquals(ErrorCode.NONE, scenario.errorOf(resumed));
   }
 
@@ -402,9 +434,9 @@ class PendingProducesTest {
   @Test
   void an_acks_all_produce_that_the_followers_do_not_acknowledge_times_out() {
     long written = scenario.produce(A, Acks.ALL, "m");
-    scenario.pump();
+    scenario.runUntilIdle();
 
-    scenario.pass(30_000);
+    scenario.advanceMs(30_000);
 
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, scenario.errorOf(written));
   }
@@ -414,7 +446,7 @@ class PendingProducesTest {
     long written = scenario.produce(A, Acks.LEADER, "m");
 
     scenario.input(A, new ReplicaInput.LogFailed());
-    scenario.tell(A);
+    scenario.sendViewTo(A);
 
     assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, scenario.errorOf(written));
     long after = scenario.produce(A, Acks.LEADER, "m");

@@ -3,7 +3,7 @@ package io.tidemark.internal.replica.model;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.common.Compression;
-import io.tidemark.internal.log.CleanedRange;
+import io.tidemark.internal.log.CompactedRange;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.record.ParsedBatches;
@@ -79,8 +79,8 @@ class DiskReadQueueTest {
     var nothing = new ParsedBatches(ByteBuffer.allocate(0));
     LogState compacted =
         LogState.EMPTY
-            .apply(new LogEvent.CleaningStarted(false))
-            .apply(new LogEvent.BatchesCleaned(nothing, 0, CleanedRange.NONE));
+            .apply(new LogEvent.CompactionStarted(false))
+            .apply(new LogEvent.BatchesCompacted(nothing, 0, CompactedRange.NONE));
 
     assertThat(keyIn(compacted)).isNotEqualTo(keyIn(LogState.EMPTY));
   }
@@ -97,6 +97,9 @@ class DiskReadQueueTest {
   }
 
   private static Object keyIn(LogState log) {
-    return DiskRead.of(new ReplicaEffect.FindAndAnswer(/* token= */ 0, /* notFound= */ null, /* timestamp= */ 0, log.endOffset(), log)).key();
+    return DiskRead.of(
+            new ReplicaEffect.SearchAndRespond(
+                /* token= */ 0, /* notFound= */ null, /* timestamp= */ 0, log.endOffset(), log))
+        .key();
   }
 }

@@ -2,7 +2,7 @@ package io.tidemark.internal.replica.model;
 
 import static io.tidemark.internal.replica.ScenarioBatches.TIMESTAMP;
 import static io.tidemark.internal.replica.ScenarioBatches.batch;
-import static io.tidemark.internal.replica.ScenarioBatches.batchAt;
+import static io.tidemark.internal.replica.ScenarioBatches.batchWithTimestamp;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -22,7 +22,7 @@ class ReplicaTopicConfigTest {
 
   private void lead(long timestampAfterMaxMs, boolean internal) {
     long all = ReplicaTopicConfig.UNLIMITED;
-    scenario.ruledBy(
+    scenario.withTopicConfig(
         new ReplicaTopicConfig(
             /* minInsyncReplicas= */ 1,
             /* maxBatchBytes= */ 1 << 20,
@@ -35,7 +35,7 @@ class ReplicaTopicConfigTest {
   }
 
   private ErrorCode write(long timestamp) {
-    long token = scenario.produce(A, Acks.ALL, batchAt(timestamp));
+    long token = scenario.produce(A, Acks.ALL, batchWithTimestamp(timestamp));
     scenario.settle();
     return scenario.errorOf(token);
   }
@@ -48,7 +48,7 @@ class ReplicaTopicConfigTest {
     assertEquals(ErrorCode.INVALID_TIMESTAMP, write(TIMESTAMP + HOUR_MS + 1));
     assertEquals(ErrorCode.INVALID_TIMESTAMP, write(TIMESTAMP * 1_000));
     assertEquals(ErrorCode.NONE, write(0));
-    assertEquals(2, a.end());
+    assertEquals(2, a.endOffset());
   }
 
   @Test
@@ -67,9 +67,9 @@ class ReplicaTopicConfigTest {
     scenario.settle();
 
     assertEquals(ErrorCode.INVALID_TOPIC_EXCEPTION, scenario.errorOf(foreign));
-    assertThat(scenario.answerTo(foreign).message()).contains("internal topic");
+    assertThat(scenario.produceResponse(foreign).message()).contains("internal topic");
     assertEquals(ErrorCode.NONE, scenario.errorOf(own));
-    assertEquals(1, a.end());
+    assertEquals(1, a.endOffset());
   }
 
   @Test
@@ -80,12 +80,13 @@ class ReplicaTopicConfigTest {
 
     long foreign = scenario.deleteBefore(A, 1, false);
     scenario.settle();
-    assertEquals(ErrorCode.INVALID_TOPIC_EXCEPTION, scenario.deletion(foreign).error());
-    assertEquals(0, a.start());
+    assertEquals(
+        ErrorCode.INVALID_TOPIC_EXCEPTION, scenario.deleteRecordsResponse(foreign).error());
+    assertEquals(0, a.startOffset());
     long own = scenario.deleteBefore(A, 1, true);
     scenario.settle();
 
-    assertEquals(ErrorCode.NONE, scenario.deletion(own).error());
-    assertEquals(1, a.start());
+    assertEquals(ErrorCode.NONE, scenario.deleteRecordsResponse(own).error());
+    assertEquals(1, a.startOffset());
   }
 }

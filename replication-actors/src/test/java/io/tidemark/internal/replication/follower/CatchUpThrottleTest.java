@@ -7,18 +7,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.log.compaction.CleanerSizes;
+import io.tidemark.internal.log.compaction.CompactionSizes;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.replica.ScenarioReplica;
 import io.tidemark.internal.replica.model.ReplicaInput;
-import io.tidemark.internal.replica.model.ReplicaInput.Answered;
+import io.tidemark.internal.replica.model.ReplicaInput.ResponseReceived;
 import io.tidemark.internal.replication.ReplicaScenario;
 import io.tidemark.internal.replication.ReplicaScenario.Packet;
 import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.throttle.CatchUpScheduler;
-import io.tidemark.internal.replication.throttle.CleanerPermit;
+import io.tidemark.internal.replication.throttle.CompactionPermit;
 import io.tidemark.internal.replication.throttle.FetchRetryPacer;
 import io.tidemark.internal.replication.throttle.ReplicationThrottle;
 import io.tidemark.internal.replication.throttle.TokenBucket;
@@ -44,29 +44,29 @@ class CatchUpThrottleTest {
 
   private void lead() {
     scenario.elect(A, /* leaderEpoch= */ 1, A);
-    scenario.persisted(A);
+    scenario.completeWrite(A);
   }
 
   private boolean otherGetsTurn() {
-    return turns.opensAt(OTHER, scenario.now()) <= scenario.now();
+    return turns.requestTurn(OTHER, scenario.now()) <= scenario.now();
   }
 
   private FetchRequest fetched() {
-    return fetch().fetch();
+    return interceptFetch().fetch();
   }
 
-  private Packet fetch() {
-    return scenario.intercept(p -> p.from() == B && p.asks(FetchRequest.class));
+  private Packet interceptFetch() {
+    return scenario.intercept(p -> p.from() == B && p.isRequest(FetchRequest.class));
   }
 
-  private Packet answer() {
-    return scenario.intercept(p -> p.to() == B && p.answers(FetchResponse.class));
+  private Packet interceptResponse() {
+    return scenario.intercept(p -> p.to() == B && p.isResponse(FetchResponse.class));
   }
 
-  private FetchRequest fetchAndAnswer() {
-    Packet fetch = fetch();
+  private FetchRequest completeFetch() {
+    Packet fetch = interceptFetch();
     scenario.deliver(fetch);
-    scenario.deliver(answer());
+    scenario.deliver(interceptResponse());
     return fetch.fetch();
   }
 
@@ -74,29 +74,29 @@ class CatchUpThrottleTest {
   void a_follower_checks_its_lag_before_it_takes_a_catch_up_turn() {
     lead();
 
-    FetchRequest first = fetchAndAnswer();
+    FetchRequest first = completeFetch();
     assertTrue(isOffsetsOnly(first));
     assertEquals(0, first.maxWaitMs());
     assertFalse(b.disk.isWriting());
-    FetchRequest second = fetchAndAnswer();
+    FetchRequest second = completeFetch();
 
     assertEquals(ReplicaSettings.DEFAULT.fetchMaxBytes(), second.maxBytes());
     assertFalse(otherGetsTurn());
-    scenario.persisted(B);
+    scenario.completeWrite(B);
     assertTrue(otherGetsTurn(), "what is committed is here");
-    assertEquals(3, b.end());
+    assertEquals(3, b.endOffset());
   }
 
   @Test
   void a_follower_does_not_fetch_while_another_replica_has_the_catch_up_turn() {
     otherGetsTurn();
     lead();
-    fetchAndAnswer();
-    scenario.pass(100);
+    completeFetch();
+    scenario.advanceMs(100);
     assertTrue(scenario.network.isEmpty());
 
-    turns.leave(OTHER);
-    scenario.pass(100);
+    turns.releaseTurn(OTHER);
+    scenario.advanceMs(100);
 
     assertFalse(isOffsetsOnly(fetched()));
   }
@@ -105,12 +105,12 @@ class CatchUpThrottleTest {
   void
       a_late_fetch_response_is_applied_even_after_the_catch_up_turn_has_passed_to_another_replica() {
     lead();
-    fetchAndAnswer();
-    scenario.deliver(fetch());
-    Packet late = answer();
+    completeFetch();
+    scenario.deliver(interceptFetch());
+    Packet late = interceptResponse();
     for (int passed = 0; passed < 4_000; passed += 50) {
       otherGetsTurn();
-      scenario.pass(50);
+      scenario.advanceMs(50);
     }
     assertTrue(otherGetsTurn());
 
@@ -124,7 +124,7 @@ class CatchUpThrottleTest {
     otherGetsTurn();
     b.inEpoch(0).withBatch("1").withBatch("2").withBatch("3");
     lead();
-    fetchAndAnswer();
+    completeFetch();
     scenario.settle();
 
     assertEquals(a.log(), b.log());
@@ -135,26 +135,26 @@ class CatchUpThrottleTest {
   @Test
   void a_follower_that_caught_up_once_needs_no_turn_when_it_lags_again() {
     lead();
-    fetchAndAnswer();
-    fetchAndAnswer();
+    completeFetch();
+    completeFetch();
     for (int i = 0; i < 3; i++) {
       scenario.produce(A, Acks.ALL, "x".repeat(500_000));
-      scenario.persisted(A);
+      scenario.completeWrite(A);
     }
-    scenario.persisted(B);
+    scenario.completeWrite(B);
     assertTrue(otherGetsTurn());
 
-    fetchAndAnswer();
-    scenario.persisted(B);
-    assertThat(b.end()).isLessThan(a.highWatermark());
-    fetchAndAnswer();
-    scenario.persisted(B);
+    completeFetch();
+    scenario.completeWrite(B);
+    assertThat(b.endOffset()).isLessThan(a.highWatermark());
+    completeFetch();
+    scenario.completeWrite(B);
     scenario.settle();
 
     assertEquals(2, scenario.state().isr().size());
     long acknowledged = scenario.produce(A, Acks.ALL, "new");
     scenario.settle();
-    assertEquals(ErrorCode.NONE, scenario.answerTo(acknowledged).error());
+    assertEquals(ErrorCode.NONE, scenario.produceResponse(acknowledged).error());
   }
 
   /**
@@ -165,31 +165,35 @@ class CatchUpThrottleTest {
       a_joining_follower_that_stops_fetching_holds_back_the_high_watermark_only_until_a_deadline() {
     lead();
     scenario.crash(B);
-    scenario.ask(A, scenario.request(B, /* offset= */ 0, /* lastEpoch= */ -1, /* maxWaitMs= */ 0));
+    scenario.sendRequest(
+        A,
+        scenario.followerFetchRequest(B, /* offset= */ 0, /* lastEpoch= */ -1, /* maxWaitMs= */ 0));
     for (int i = 4; i <= 6; i++) {
       scenario.produce(A, Acks.ALL, String.valueOf(i));
-      scenario.persisted(A);
+      scenario.completeWrite(A);
     }
-    scenario.ask(A, scenario.request(B, /* offset= */ 3, /* lastEpoch= */ 0, /* maxWaitMs= */ 0));
+    scenario.sendRequest(
+        A,
+        scenario.followerFetchRequest(B, /* offset= */ 3, /* lastEpoch= */ 0, /* maxWaitMs= */ 0));
     long token = scenario.produce(A, Acks.ALL, "7");
-    scenario.persisted(A);
+    scenario.completeWrite(A);
     assertEquals(6, a.highWatermark());
 
     long deadline = a.core.nextDeadline(scenario.now());
-    scenario.pass((deadline - scenario.now()) / ReplicaScenario.MS + 1);
+    scenario.advanceMs((deadline - scenario.now()) / ReplicaScenario.MS + 1);
 
     assertThat(deadline).isLessThanOrEqualTo(scenario.now());
     assertEquals(7, a.highWatermark());
-    assertEquals(ErrorCode.NONE, scenario.answerTo(token).error());
+    assertEquals(ErrorCode.NONE, scenario.produceResponse(token).error());
   }
 
   @Test
   void a_follower_with_a_small_lag_does_not_queue_behind_those_with_a_large_lag() {
     CatchUpScheduler far = new CatchUpScheduler(1);
     b.throttle = throttle(new TokenBucket(0), new TokenBucket(0), far, turns);
-    far.opensAt(OTHER, scenario.now());
+    far.requestTurn(OTHER, scenario.now());
     lead();
-    fetchAndAnswer();
+    completeFetch();
 
     assertFalse(isOffsetsOnly(fetched()));
   }
@@ -198,12 +202,12 @@ class CatchUpThrottleTest {
   void a_follower_with_a_large_lag_waits_in_the_queue_for_large_lags() {
     CatchUpScheduler far = new CatchUpScheduler(1);
     b.throttle = throttle(new TokenBucket(0), new TokenBucket(0), far, turns);
-    far.opensAt(OTHER, scenario.now());
+    far.requestTurn(OTHER, scenario.now());
     a.inEpoch(0)
-        .withBatchUpTo(4 + CatchUpThrottle.NEAR_RECORDS)
-        .withHighWatermark(4 + CatchUpThrottle.NEAR_RECORDS);
+        .withBatchUpTo(4 + CatchUpThrottle.SMALL_LAG_RECORDS)
+        .withHighWatermark(4 + CatchUpThrottle.SMALL_LAG_RECORDS);
     lead();
-    fetchAndAnswer();
+    completeFetch();
 
     assertTrue(scenario.network.isEmpty());
     assertTrue(otherGetsTurn());
@@ -214,11 +218,11 @@ class CatchUpThrottleTest {
     TokenBucket bucket = new TokenBucket(1);
     b.throttle = throttle(new TokenBucket(0), bucket, new CatchUpScheduler(1), turns);
     lead();
-    scenario.deliver(fetch());
-    bucket.take(60, scenario.now());
-    scenario.deliver(answer());
+    scenario.deliver(interceptFetch());
+    bucket.consume(60, scenario.now());
+    scenario.deliver(interceptResponse());
     for (int second = 0; second < 15; second++) {
-      scenario.pass(1_000);
+      scenario.advanceMs(1_000);
     }
 
     assertTrue(scenario.network.isEmpty());
@@ -228,7 +232,7 @@ class CatchUpThrottleTest {
   @Test
   void the_catch_up_turn_is_released_when_the_replica_is_closed() {
     lead();
-    fetchAndAnswer();
+    completeFetch();
     assertFalse(otherGetsTurn());
 
     b.core.close();
@@ -239,11 +243,16 @@ class CatchUpThrottleTest {
   @Test
   void empty_responses_do_not_increase_the_fetch_wait_of_a_lagging_follower() {
     lead();
-    fetchAndAnswer();
+    completeFetch();
     for (int i = 0; i < 5; i++) {
-      scenario.deliver(fetch());
-      long id = answer().requestId();
-      scenario.input(B, new Answered(id, FetchResponse.of(/* highWatermark= */ 3, /* logStartOffset= */ 0, A, /* leaderEpoch= */ 1)));
+      scenario.deliver(interceptFetch());
+      long id = interceptResponse().requestId();
+      scenario.input(
+          B,
+          new ResponseReceived(
+              id,
+              FetchResponse.of(
+                  /* highWatermark= */ 3, /* logStartOffset= */ 0, A, /* leaderEpoch= */ 1)));
     }
 
     assertEquals(ReplicaSettings.DEFAULT.fetchMaxWaitMs(), fetched().maxWaitMs());
@@ -253,21 +262,21 @@ class CatchUpThrottleTest {
   void a_follower_added_to_the_isr_needs_no_catch_up_turn() {
     otherGetsTurn();
     lead();
-    fetchAndAnswer();
+    completeFetch();
     assertTrue(scenario.network.isEmpty());
 
     scenario.elect(A, /* leaderEpoch= */ 1, A, B);
-    scenario.pass(0);
+    scenario.advanceMs(0);
 
     assertFalse(isOffsetsOnly(fetched()));
-    turns.leave(OTHER);
+    turns.releaseTurn(OTHER);
     assertTrue(otherGetsTurn(), "it does not wait in the queue either");
   }
 
   @Test
   void the_catch_up_turn_is_released_when_the_log_fails() {
     lead();
-    fetchAndAnswer();
+    completeFetch();
     assertFalse(otherGetsTurn());
 
     scenario.input(B, new ReplicaInput.LogFailed());
@@ -278,11 +287,11 @@ class CatchUpThrottleTest {
   @Test
   void the_catch_up_turn_is_released_when_a_fetch_times_out() {
     lead();
-    fetchAndAnswer();
-    fetch();
+    completeFetch();
+    interceptFetch();
     assertFalse(otherGetsTurn());
 
-    scenario.pass(3_000);
+    scenario.advanceMs(3_000);
 
     assertTrue(otherGetsTurn());
   }
@@ -303,12 +312,12 @@ class CatchUpThrottleTest {
 
   private void fetchFails(FetchResponse failed) {
     lead();
-    fetchAndAnswer();
-    scenario.deliver(fetch());
+    completeFetch();
+    scenario.deliver(interceptFetch());
     assertFalse(otherGetsTurn());
-    turns.leave(OTHER);
-    long id = answer().requestId();
-    scenario.input(B, new Answered(id, failed));
+    turns.releaseTurn(OTHER);
+    long id = interceptResponse().requestId();
+    scenario.input(B, new ResponseReceived(id, failed));
   }
 
   @Test
@@ -318,25 +327,25 @@ class CatchUpThrottleTest {
     }
     a.withHighWatermark(103);
     lead();
-    scenario.holdDisks();
-    fetchAndAnswer();
-    fetchAndAnswer();
+    scenario.pauseDisks();
+    completeFetch();
+    completeFetch();
     assertTrue(b.disk.isWriting());
     assertFalse(otherGetsTurn());
-    Packet ahead = fetch();
-    scenario.pass(6_000);
+    Packet ahead = interceptFetch();
+    scenario.advanceMs(6_000);
     assertTrue(scenario.network.isEmpty());
     scenario.deliver(ahead);
-    scenario.deliver(answer());
+    scenario.deliver(interceptResponse());
 
-    scenario.persisted(B);
+    scenario.completeWrite(B);
 
     assertTrue(otherGetsTurn(), "the turn has lasted for long enough");
   }
 
   private static ReplicationThrottle throttle(
       TokenBucket out, TokenBucket in, CatchUpScheduler far, CatchUpScheduler near) {
-    var cleaner = new CleanerPermit(CleanerSizes.DEFAULT);
+    var cleaner = new CompactionPermit(CompactionSizes.DEFAULT);
     return new ReplicationThrottle(
         out,
         in,

@@ -13,7 +13,10 @@ import io.tidemark.internal.replication.ReplicaStep;
 import io.tidemark.internal.replication.follower.DivergenceResolver.Resolution;
 import org.junit.jupiter.api.Test;
 
-/** Tests the truncation of a follower's log that has records of two epochs, of which only the first batch is known to be committed. */
+/**
+ * Tests the truncation of a follower's log that has records of two epochs, of which only the first
+ * batch is known to be committed.
+ */
 class DivergenceResolverTest {
   private static final int LEADER = 1;
   private static final int FOLLOWER = 2;
@@ -25,23 +28,45 @@ class DivergenceResolverTest {
   private static final long LEADER_LOG_START = 0;
   private static final long LEADER_LOG_END = 9;
 
-  private final LogState log = new ScenarioReplica(FOLLOWER).inEpoch(FIRST_EPOCH).withBatchUpTo(HIGH_WATERMARK).withHighWatermark(HIGH_WATERMARK).withBatchUpTo(LAST_EPOCH_START).inEpoch(LAST_EPOCH).withBatchUpTo(LOG_END).disk.state();
+  private final LogState log =
+      new ScenarioReplica(FOLLOWER)
+          .inEpoch(FIRST_EPOCH)
+          .withBatchUpTo(HIGH_WATERMARK)
+          .withHighWatermark(HIGH_WATERMARK)
+          .withBatchUpTo(LAST_EPOCH_START)
+          .inEpoch(LAST_EPOCH)
+          .withBatchUpTo(LOG_END)
+          .disk
+          .state();
   private final FollowerHighWatermark highWatermark = new FollowerHighWatermark(HIGH_WATERMARK);
-  private final DivergenceResolver resolver = new DivergenceResolver(new FollowerIdentity(ReplicaScenario.PARTITION, FOLLOWER, /* brokerEpoch= */ 1, /* directoryId= */ null, LEADER, /* leaderEpoch= */ LAST_EPOCH + 1), new LogWriter(log), highWatermark);
+  private final DivergenceResolver resolver =
+      new DivergenceResolver(
+          new FollowerIdentity(
+              ReplicaScenario.PARTITION,
+              FOLLOWER,
+              /* brokerEpoch= */ 1,
+              /* directoryId= */ null,
+              LEADER,
+              /* leaderEpoch= */ LAST_EPOCH + 1),
+          new LogWriter(log),
+          highWatermark);
   private final ReplicaStep step = new ReplicaStep(0);
 
   @Test
   void after_an_out_of_range_fetch_a_last_epoch_that_the_leader_never_had_is_truncated() {
     var epochIsUnknown = leaderOffsets(/* epoch= */ -1, /* endOffset= */ -1);
 
-    assertThat(resolver.outOfRange(epochIsUnknown, step)).isEqualTo(new Resolution.Discard(new LogTruncated(LAST_EPOCH_START)));
+    assertThat(resolver.resolveOutOfRange(epochIsUnknown, step))
+        .isEqualTo(new Resolution.Discard(new LogTruncated(LAST_EPOCH_START)));
   }
 
   @Test
-  void after_an_out_of_range_fetch_a_log_that_matches_the_leader_is_kept_and_the_fetch_is_retried() {
+  void
+      after_an_out_of_range_fetch_a_log_that_matches_the_leader_is_kept_and_the_fetch_is_retried() {
     var epochMatches = leaderOffsets(LAST_EPOCH, LOG_END);
 
-    assertThat(resolver.outOfRange(epochMatches, step)).isEqualTo(new Resolution.FetchAgain());
+    assertThat(resolver.resolveOutOfRange(epochMatches, step))
+        .isEqualTo(new Resolution.FetchAgain());
   }
 
   /** The remaining records may have diverged too, which only the next fetch will show. */
@@ -50,7 +75,8 @@ class DivergenceResolverTest {
     var truncation = new LogTruncated(LAST_EPOCH_START);
     highWatermark.setLeader(LEADER_LOG_END);
 
-    Resolution resolution = resolver.diverged(FIRST_EPOCH, LAST_EPOCH_START, LEADER_LOG_START, step);
+    Resolution resolution =
+        resolver.resolveDivergence(FIRST_EPOCH, LAST_EPOCH_START, LEADER_LOG_START, step);
     highWatermark.followLeader(log.apply(truncation));
 
     assertThat(resolution).isEqualTo(new Resolution.Discard(truncation));
@@ -58,6 +84,7 @@ class DivergenceResolverTest {
   }
 
   private static OffsetsForLeaderEpochResponse leaderOffsets(int epoch, long endOffset) {
-    return new OffsetsForLeaderEpochResponse(ErrorCode.NONE, epoch, endOffset, LEADER_LOG_START, LEADER_LOG_END);
+    return new OffsetsForLeaderEpochResponse(
+        ErrorCode.NONE, epoch, endOffset, LEADER_LOG_START, LEADER_LOG_END);
   }
 }

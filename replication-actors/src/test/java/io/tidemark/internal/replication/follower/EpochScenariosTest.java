@@ -34,11 +34,11 @@ class EpochScenariosTest {
     a.inEpoch(0).withBatch("m0").withBatch("m1").withHighWatermark(2);
     b.inEpoch(0).withBatch("m0").withBatch("m1").withHighWatermark(1);
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
-    scenario.pump();
+    scenario.runUntilIdle();
 
     scenario.crash(B);
     scenario.restart(B);
-    scenario.pump();
+    scenario.runUntilIdle();
     scenario.crash(A);
     scenario.elect(B, /* leaderEpoch= */ 1, B);
     scenario.settle();
@@ -54,16 +54,16 @@ class EpochScenariosTest {
     scenario.decide(B, /* leaderEpoch= */ 1, B);
     b.newCore(ReplicaScenario.PARTITION, ReplicaSettings.DEFAULT);
     scenario.input(B, new ReplicaInput.LogRecovered(b.disk.state()));
-    scenario.tell(B);
-    scenario.pump();
+    scenario.sendViewTo(B);
+    scenario.runUntilIdle();
     scenario.produce(B, Acks.LEADER, "m3");
-    scenario.pump();
+    scenario.runUntilIdle();
 
-    FetchResponse answer = scenario.fetchAs(A, B, /* offset= */ 2, /* lastEpoch= */ 0);
+    FetchResponse response = scenario.fetchAs(A, B, /* offset= */ 2, /* lastEpoch= */ 0);
     scenario.sendViews();
     scenario.settle();
 
-    assertEquals(new Diverging(/* epoch= */ 0, /* endOffset= */ 1), answer.diverging());
+    assertEquals(new Diverging(/* epoch= */ 0, /* endOffset= */ 1), response.diverging());
     assertEquals(List.of("0@0 m1", "1@1 m3"), a.log());
     assertEquals(b.log(), a.log());
   }
@@ -72,12 +72,17 @@ class EpochScenariosTest {
   void s03_after_a_fast_failover_the_follower_truncates_to_the_end_of_its_own_epoch() {
     a.inEpoch(0).withBatchUpTo(5).withBatchUpTo(7).inEpoch(2).withBatchUpTo(9);
     b.inEpoch(0).withBatchUpTo(5).inEpoch(1).withBatchUpTo(9);
-    assertEquals(5, FollowerLogRules.cutAt(b.disk.state(), /* highWatermark= */ 0, /* leaderEpoch= */ 0, /* leaderEnd= */ 7));
+    assertEquals(
+        5,
+        FollowerLogRules.truncationOffset(
+            b.disk.state(), /* highWatermark= */ 0, /* leaderEpoch= */ 0, /* leaderEnd= */ 7));
 
     scenario.elect(A, /* leaderEpoch= */ 2, A);
     scenario.settle();
 
-    assertEquals(List.of(epochEntry(0, /* startOffset= */ 0), epochEntry(2, /* startOffset= */ 7)), b.epochs());
+    assertEquals(
+        List.of(epochEntry(0, /* startOffset= */ 0), epochEntry(2, /* startOffset= */ 7)),
+        b.epochs());
     assertEquals(a.log(), b.log());
   }
 
@@ -88,7 +93,7 @@ class EpochScenariosTest {
     List<Long> fetchOffsets = new ArrayList<>();
     scenario.onSend =
         sent -> {
-          if (sent.asks(FetchRequest.class) && sent.from() == B) {
+          if (sent.isRequest(FetchRequest.class) && sent.from() == B) {
             fetchOffsets.add(sent.fetch().fetchOffset());
           }
         };
@@ -97,7 +102,12 @@ class EpochScenariosTest {
     scenario.settle();
 
     assertThat(fetchOffsets).as("each round truncates one epoch").startsWith(3L, 2L, 1L);
-    assertEquals(List.of(epochEntry(0, /* startOffset= */ 0), epochEntry(2, /* startOffset= */ 1), epochEntry(5, /* startOffset= */ 2)), b.epochs());
+    assertEquals(
+        List.of(
+            epochEntry(0, /* startOffset= */ 0),
+            epochEntry(2, /* startOffset= */ 1),
+            epochEntry(5, /* startOffset= */ 2)),
+        b.epochs());
     assertEquals(a.log(), b.log());
   }
 
@@ -113,14 +123,22 @@ class EpochScenariosTest {
         .inEpoch(9)
         .withBatchUpTo(17);
     scenario.elect(A, /* leaderEpoch= */ 10, A);
-    scenario.pump();
+    scenario.runUntilIdle();
   }
 
   @Test
   void s05_the_leader_finds_the_end_of_every_epoch() {
     leaderWithSixEpochs();
 
-    assertEquals(List.of(epochEntry(0, /* startOffset= */ 0), epochEntry(3, /* startOffset= */ 2), epochEntry(4, /* startOffset= */ 8), epochEntry(7, /* startOffset= */ 13), epochEntry(9, /* startOffset= */ 14), epochEntry(10, /* startOffset= */ 17)), a.epochs());
+    assertEquals(
+        List.of(
+            epochEntry(0, /* startOffset= */ 0),
+            epochEntry(3, /* startOffset= */ 2),
+            epochEntry(4, /* startOffset= */ 8),
+            epochEntry(7, /* startOffset= */ 13),
+            epochEntry(9, /* startOffset= */ 14),
+            epochEntry(10, /* startOffset= */ 17)),
+        a.epochs());
     assertEquals(
         new Diverging(/* epoch= */ 0, /* endOffset= */ 2),
         scenario.fetchAs(B, A, /* offset= */ 5, /* lastEpoch= */ 2).diverging());
@@ -142,7 +160,7 @@ class EpochScenariosTest {
     a.disk.put(new LogStartAdvanced(5));
     scenario.crash(A);
     scenario.restart(A);
-    scenario.pump();
+    scenario.runUntilIdle();
 
     assertEquals(
         new Diverging(/* epoch= */ 3, /* endOffset= */ 8),
@@ -172,7 +190,9 @@ class EpochScenariosTest {
     scenario.produce(A, Acks.LEADER, "next");
     scenario.settle();
 
-    assertEquals(List.of(epochEntry(4, /* startOffset= */ 0), epochEntry(6, /* startOffset= */ 5)), b.epochs());
+    assertEquals(
+        List.of(epochEntry(4, /* startOffset= */ 0), epochEntry(6, /* startOffset= */ 5)),
+        b.epochs());
     assertEquals(a.log(), b.log());
   }
 
@@ -184,7 +204,7 @@ class EpochScenariosTest {
 
     scenario.settle();
 
-    assertEquals(5, b.end());
+    assertEquals(5, b.endOffset());
     assertEquals(a.log(), b.log());
   }
 
@@ -196,7 +216,7 @@ class EpochScenariosTest {
     scenario.settle();
     scenario.isolate(B);
     scenario.elect(A, /* leaderEpoch= */ 4, A);
-    scenario.pump();
+    scenario.runUntilIdle();
     scenario.elect(A, /* leaderEpoch= */ 5, A);
     scenario.settle();
     scenario.produce(A, Acks.LEADER, "of epoch 5");

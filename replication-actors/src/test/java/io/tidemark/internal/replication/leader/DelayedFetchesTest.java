@@ -27,14 +27,16 @@ class DelayedFetchesTest {
 
   @BeforeEach
   void lead() {
-    scenario.holdController();
+    scenario.pauseController();
     scenario.elect(A, /* leaderEpoch= */ 0, A, B, C);
     scenario.crash(B);
     scenario.crash(C);
-    scenario.pump();
+    scenario.runUntilIdle();
   }
 
-  private long fetch(int follower, long offset, long highWatermark) { return fetch(follower, offset, highWatermark, /* minBytes= */ 1); }
+  private long fetch(int follower, long offset, long highWatermark) {
+    return fetch(follower, offset, highWatermark, /* minBytes= */ 1);
+  }
 
   private long fetch(int follower, long offset, long highWatermark, int minBytes) {
     return fetch(follower, offset, highWatermark, minBytes, /* hasWaitingConsumers= */ false);
@@ -42,7 +44,8 @@ class DelayedFetchesTest {
 
   private long fetch(
       int follower, long offset, long highWatermark, int minBytes, boolean hasWaitingConsumers) {
-    FetchRequest any = scenario.request(follower, offset, /* lastEpoch= */ 0, /* maxWaitMs= */ 500);
+    FetchRequest any =
+        scenario.followerFetchRequest(follower, offset, /* lastEpoch= */ 0, /* maxWaitMs= */ 500);
     var fetcher =
         new Fetcher.Follower(
             follower,
@@ -54,7 +57,7 @@ class DelayedFetchesTest {
             /* parked= */ false,
             hasWaitingConsumers,
             /* offsetsOnly= */ false);
-    return scenario.ask(
+    return scenario.sendRequest(
         A,
         new FetchRequest(
             fetcher,
@@ -69,29 +72,29 @@ class DelayedFetchesTest {
 
   private void append(String value) {
     scenario.produce(A, Acks.LEADER, value);
-    scenario.pump();
+    scenario.runUntilIdle();
   }
 
   @Test
   void a_waiting_follower_fetch_gets_a_record_before_the_leader_has_flushed_it() {
     long waiting = fetch(B, /* offset= */ 0, /* highWatermark= */ 0);
-    assertNull(scenario.fetchedBy(waiting));
+    assertNull(scenario.fetchResponse(waiting));
 
     scenario.produce(A, Acks.LEADER, "m");
 
-    assertTrue(scenario.fetchedBy(waiting).records().hasRemaining());
-    assertEquals(0, scenario.fetchedBy(waiting).highWatermark());
+    assertTrue(scenario.fetchResponse(waiting).records().hasRemaining());
+    assertEquals(0, scenario.fetchResponse(waiting).highWatermark());
   }
 
   @Test
   void a_fetch_waits_until_min_bytes_are_available() {
     long waiting = fetch(B, /* offset= */ 0, /* highWatermark= */ 0, /* minBytes= */ 200);
     append("short");
-    assertNull(scenario.fetchedBy(waiting));
+    assertNull(scenario.fetchResponse(waiting));
 
     append("x".repeat(200));
 
-    assertTrue(scenario.fetchedBy(waiting).records().hasRemaining());
+    assertTrue(scenario.fetchResponse(waiting).records().hasRemaining());
   }
 
   @Test
@@ -99,21 +102,21 @@ class DelayedFetchesTest {
     long waiting = fetch(B, /* offset= */ 0, /* highWatermark= */ 0, /* minBytes= */ 200);
     append("short");
 
-    scenario.pass(500);
+    scenario.advanceMs(500);
 
-    assertTrue(scenario.fetchedBy(waiting).records().hasRemaining());
+    assertTrue(scenario.fetchResponse(waiting).records().hasRemaining());
   }
 
   @Test
   void a_new_fetch_from_a_follower_completes_its_previous_fetch_without_records() {
     long older = fetch(B, /* offset= */ 0, /* highWatermark= */ 0);
     long newer = fetch(B, /* offset= */ 0, /* highWatermark= */ 0);
-    assertFalse(scenario.fetchedBy(older).records().hasRemaining());
-    assertNull(scenario.fetchedBy(newer));
+    assertFalse(scenario.fetchResponse(older).records().hasRemaining());
+    assertNull(scenario.fetchResponse(newer));
 
     append("m");
 
-    assertTrue(scenario.fetchedBy(newer).records().hasRemaining());
+    assertTrue(scenario.fetchResponse(newer).records().hasRemaining());
   }
 
   @ParameterizedTest
@@ -123,21 +126,21 @@ class DelayedFetchesTest {
     append("m0");
     append("m1");
     long first = fetch(B, /* offset= */ 2, /* highWatermark= */ 0, minBytes, hasWaitingConsumers);
-    assertNull(scenario.fetchedBy(first));
+    assertNull(scenario.fetchResponse(first));
     fetch(C, /* offset= */ 1, /* highWatermark= */ 0);
-    assertEquals(1, scenario.fetchedBy(first).highWatermark());
+    assertEquals(1, scenario.fetchResponse(first).highWatermark());
 
     long second = fetch(B, /* offset= */ 2, /* highWatermark= */ 1, minBytes, hasWaitingConsumers);
     fetch(C, /* offset= */ 2, /* highWatermark= */ 1);
-    assertNull(scenario.fetchedBy(second));
+    assertNull(scenario.fetchResponse(second));
     assertThat(scenario.replica(A).core.nextDeadline(scenario.now()))
         .isLessThanOrEqualTo(scenario.now() + millis * ReplicaScenario.MS);
-    scenario.pass(millis - 1);
-    assertNull(scenario.fetchedBy(second));
-    scenario.pass(1);
+    scenario.advanceMs(millis - 1);
+    assertNull(scenario.fetchResponse(second));
+    scenario.advanceMs(1);
 
-    assertEquals(2, scenario.fetchedBy(second).highWatermark());
-    assertFalse(scenario.fetchedBy(second).records().hasRemaining());
+    assertEquals(2, scenario.fetchResponse(second).highWatermark());
+    assertFalse(scenario.fetchResponse(second).records().hasRemaining());
   }
 
   @Test
@@ -149,14 +152,14 @@ class DelayedFetchesTest {
 
     for (int end = 2; end < 12; end++) {
       append("m");
-      FetchResponse records = scenario.fetchedBy(fetch(B, end - 1, known));
+      FetchResponse records = scenario.fetchResponse(fetch(B, end - 1, known));
       assertTrue(records.records().hasRemaining());
       known = records.highWatermark();
       long waiting = fetch(B, end, known);
       fetch(C, end, end);
-      scenario.pass(30);
+      scenario.advanceMs(30);
 
-      assertNull(scenario.fetchedBy(waiting), "an answer without records at offset " + end);
+      assertNull(scenario.fetchResponse(waiting), "an answer without records at offset " + end);
     }
   }
 
@@ -166,42 +169,66 @@ class DelayedFetchesTest {
     fetch(B, /* offset= */ 1, /* highWatermark= */ 1);
     fetch(C, /* offset= */ 1, /* highWatermark= */ 1);
     append("m1");
-    assertEquals(1, scenario.fetchedBy(fetch(B, /* offset= */ 1, /* highWatermark= */ 0)).highWatermark());
+    assertEquals(
+        1,
+        scenario.fetchResponse(fetch(B, /* offset= */ 1, /* highWatermark= */ 0)).highWatermark());
     long waiting = fetch(B, /* offset= */ 2, /* highWatermark= */ 1);
     fetch(C, /* offset= */ 2, /* highWatermark= */ 2);
 
-    scenario.pass(99);
-    assertNull(scenario.fetchedBy(waiting));
-    scenario.pass(1);
+    scenario.advanceMs(99);
+    assertNull(scenario.fetchResponse(waiting));
+    scenario.advanceMs(1);
 
-    assertEquals(2, scenario.fetchedBy(waiting).highWatermark());
+    assertEquals(2, scenario.fetchResponse(waiting).highWatermark());
   }
 
   @Test
   void records_do_not_delay_the_high_watermark_for_a_follower_with_readers() {
     append("m0");
-    fetch(B, /* offset= */ 1, /* highWatermark= */ 1, /* minBytes= */ 1, /* hasWaitingConsumers= */ true);
+    fetch(
+        B,
+        /* offset= */ 1,
+        /* highWatermark= */ 1,
+        /* minBytes= */ 1,
+        /* hasWaitingConsumers= */ true);
     fetch(C, /* offset= */ 1, /* highWatermark= */ 1);
-    scenario.pass(5);
+    scenario.advanceMs(5);
     append("m1");
     assertEquals(
-        1, scenario.fetchedBy(fetch(B, /* offset= */ 1, /* highWatermark= */ 0, /* minBytes= */ 1, /* hasWaitingConsumers= */ true)).highWatermark());
-    long waiting = fetch(B, /* offset= */ 2, /* highWatermark= */ 1, /* minBytes= */ 1, /* hasWaitingConsumers= */ true);
+        1,
+        scenario
+            .fetchResponse(
+                fetch(
+                    B,
+                    /* offset= */ 1,
+                    /* highWatermark= */ 0,
+                    /* minBytes= */ 1,
+                    /* hasWaitingConsumers= */ true))
+            .highWatermark());
+    long waiting =
+        fetch(
+            B,
+            /* offset= */ 2,
+            /* highWatermark= */ 1,
+            /* minBytes= */ 1,
+            /* hasWaitingConsumers= */ true);
 
     fetch(C, /* offset= */ 2, /* highWatermark= */ 2);
 
-    assertEquals(2, scenario.fetchedBy(waiting).highWatermark());
+    assertEquals(2, scenario.fetchResponse(waiting).highWatermark());
   }
 
   @Test
   void records_with_an_unchanged_high_watermark_do_not_delay_the_next_update() {
     append("m0");
-    assertEquals(0, scenario.fetchedBy(fetch(B, /* offset= */ 0, /* highWatermark= */ 0)).highWatermark());
+    assertEquals(
+        0,
+        scenario.fetchResponse(fetch(B, /* offset= */ 0, /* highWatermark= */ 0)).highWatermark());
     long waiting = fetch(B, /* offset= */ 1, /* highWatermark= */ 0);
 
     fetch(C, /* offset= */ 1, /* highWatermark= */ 0);
 
-    assertEquals(1, scenario.fetchedBy(waiting).highWatermark());
+    assertEquals(1, scenario.fetchResponse(waiting).highWatermark());
   }
 
   @Test
@@ -210,20 +237,20 @@ class DelayedFetchesTest {
 
     scenario.elect(C, /* leaderEpoch= */ 1, C);
 
-    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, scenario.fetchedBy(waiting).error());
-    assertEquals(-1, scenario.fetchedBy(waiting).currentLeader().leaderId());
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, scenario.fetchResponse(waiting).error());
+    assertEquals(-1, scenario.fetchResponse(waiting).currentLeader().leaderId());
   }
 
   @Test
   void a_waiting_consumer_fetch_completes_when_the_high_watermark_advances() {
     long waiting = scenario.read(A, /* offset= */ 0, /* maxWaitMs= */ 500);
     append("m");
-    assertNull(scenario.fetchedBy(waiting));
+    assertNull(scenario.fetchResponse(waiting));
 
     fetch(B, /* offset= */ 1, /* highWatermark= */ 0);
     fetch(C, /* offset= */ 1, /* highWatermark= */ 0);
 
-    assertTrue(scenario.fetchedBy(waiting).records().hasRemaining());
+    assertTrue(scenario.fetchResponse(waiting).records().hasRemaining());
   }
 
   @Test
@@ -239,8 +266,20 @@ class DelayedFetchesTest {
   void a_non_leader_rejects_a_fetch_with_a_mismatched_leader_epoch_with_the_epoch_error() {
     scenario.elect(C, /* leaderEpoch= */ 2, C);
 
-    FetchRequest newer = FetchRequest.reader(ReplicaScenario.PARTITION, /* leaderEpoch= */ 3, /* offset= */ 0, /* maxWaitMs= */ 0, /* maxBytes= */ 1);
-    FetchRequest older = FetchRequest.reader(ReplicaScenario.PARTITION, /* leaderEpoch= */ 1, /* offset= */ 0, /* maxWaitMs= */ 0, /* maxBytes= */ 1);
+    FetchRequest newer =
+        FetchRequest.forConsumer(
+            ReplicaScenario.PARTITION,
+            /* leaderEpoch= */ 3,
+            /* offset= */ 0,
+            /* maxWaitMs= */ 0,
+            /* maxBytes= */ 1);
+    FetchRequest older =
+        FetchRequest.forConsumer(
+            ReplicaScenario.PARTITION,
+            /* leaderEpoch= */ 1,
+            /* offset= */ 0,
+            /* maxWaitMs= */ 0,
+            /* maxBytes= */ 1);
 
     assertEquals(ErrorCode.UNKNOWN_LEADER_EPOCH, scenario.fetch(A, newer).error());
     assertEquals(ErrorCode.FENCED_LEADER_EPOCH, scenario.fetch(A, older).error());
@@ -253,7 +292,7 @@ class DelayedFetchesTest {
     fetch(C, /* offset= */ 1, /* highWatermark= */ 0);
 
     FetchRequest request =
-        FetchRequest.reader(
+        FetchRequest.forConsumer(
             ReplicaScenario.PARTITION,
             /* leaderEpoch= */ 0,
             /* offset= */ 0,

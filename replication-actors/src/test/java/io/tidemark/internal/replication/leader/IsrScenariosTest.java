@@ -30,7 +30,7 @@ class IsrScenariosTest {
 
   @BeforeEach
   void theTestDecides() {
-    scenario.holdController();
+    scenario.pauseController();
   }
 
   /** Followers fetch only by the test's hand. */
@@ -38,13 +38,13 @@ class IsrScenariosTest {
     scenario.elect(A, epoch, isr);
     scenario.crash(B);
     scenario.crash(C);
-    scenario.pump();
+    scenario.runUntilIdle();
   }
 
   private void append(int records) {
     for (int i = 0; i < records; i++) {
       scenario.produce(A, Acks.LEADER, "more");
-      scenario.pump();
+      scenario.runUntilIdle();
     }
   }
 
@@ -84,12 +84,14 @@ class IsrScenariosTest {
   void a_follower_with_a_waiting_fetch_is_proposed_for_the_isr_as_soon_as_its_broker_is_eligible() {
     scenario.replica(C).eligible = false;
     leadAlone(0, A, B);
-    scenario.ask(
-        A, scenario.request(C, /* offset= */ 0, /* lastEpoch= */ -1, /* maxWaitMs= */ 10_000));
+    scenario.sendRequest(
+        A,
+        scenario.followerFetchRequest(
+            C, /* offset= */ 0, /* lastEpoch= */ -1, /* maxWaitMs= */ 10_000));
     assertTrue(scenario.proposals.isEmpty());
     scenario.replica(C).eligible = true;
 
-    scenario.tell(A);
+    scenario.sendViewTo(A);
 
     assertEquals(Set.of(A, B, C), Set.copyOf(scenario.proposals.peek().isr()));
   }
@@ -106,7 +108,7 @@ class IsrScenariosTest {
         scenario.fetchAs(C, A, /* offset= */ 10, /* lastEpoch= */ -1).error());
     scenario.replica(C).eligible = true;
 
-    scenario.tell(A);
+    scenario.sendViewTo(A);
 
     assertTrue(scenario.proposals.isEmpty());
     scenario.fetchAs(C, A, /* offset= */ 10, /* lastEpoch= */ 0);
@@ -149,9 +151,9 @@ class IsrScenariosTest {
     leadAlone(0, A, B, C);
     append(10);
     scenario.fetchAs(B, A, /* offset= */ 10, /* lastEpoch= */ 0);
-    scenario.pass(ReplicaSettings.DEFAULT.lagTimeMaxMs() / 2 + 1);
+    scenario.advanceMs(ReplicaSettings.DEFAULT.lagTimeMaxMs() / 2 + 1);
     scenario.fetchAs(B, A, /* offset= */ 10, /* lastEpoch= */ 0);
-    scenario.pass(ReplicaSettings.DEFAULT.lagTimeMaxMs() / 2 + 1);
+    scenario.advanceMs(ReplicaSettings.DEFAULT.lagTimeMaxMs() / 2 + 1);
     Proposal shrink = scenario.proposals.poll();
     assertEquals(List.of(A, B), shrink.isr());
     assertEquals(0, a.highWatermark());
@@ -181,15 +183,16 @@ class IsrScenariosTest {
     scenario.minInsync(2);
     leadAlone(0, A);
 
-    long refused = scenario.produce(A, Acks.ALL, "m");
+    long rejected = scenario.produce(A, Acks.ALL, "m");
 
-    assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS, scenario.errorOf(refused));
-    scenario.pump();
-    assertEquals(0, a.end());
+    assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS, scenario.errorOf(rejected));
+    scenario.runUntilIdle();
+    assertEquals(0, a.endOffset());
   }
 
   @Test
-  void s24_a_controller_response_that_arrives_after_newer_metadata_neither_changes_the_isr_nor_delays_commits() {
+  void
+      s24_a_controller_response_that_arrives_after_newer_metadata_neither_changes_the_isr_nor_delays_commits() {
     leadAlone(0, A, B);
     append(1);
     scenario.fetchAs(B, A, /* offset= */ 1, /* lastEpoch= */ 0);
@@ -200,18 +203,21 @@ class IsrScenariosTest {
     scenario.replica(B).eligible = false;
     scenario.replica(C).eligible = false;
     scenario.decide(A, /* leaderEpoch= */ 0, A);
-    scenario.tell(A);
+    scenario.sendViewTo(A);
 
-    scenario.input(A, new ReplicaInput.IsrAnswered(expand.effect().requestId(), ErrorCode.NONE, expanded));
+    scenario.input(
+        A,
+        new ReplicaInput.IsrResponseReceived(
+            expand.effect().requestId(), ErrorCode.NONE, expanded));
     append(1);
 
     assertEquals(2, a.highWatermark(), "the leader commits without B and C");
-    scenario.pass(ReplicaSettings.DEFAULT.requestTimeoutMs() + 1);
+    scenario.advanceMs(ReplicaSettings.DEFAULT.requestTimeoutMs() + 1);
     assertTrue(scenario.proposals.isEmpty());
 
     // The leader's next proposal shows which ISR and partition epoch it considers current.
     scenario.replica(C).eligible = true;
-    scenario.tell(A);
+    scenario.sendViewTo(A);
     scenario.fetchAs(C, A, /* offset= */ 2, /* lastEpoch= */ 0);
     Proposal next = scenario.proposals.remove();
     assertEquals(List.of(A, C), next.isr());
@@ -226,14 +232,14 @@ class IsrScenariosTest {
     scenario.fetchAs(C, A, /* offset= */ 1, /* lastEpoch= */ 0);
     scenario.proposals.poll();
     scenario.decide(A, /* leaderEpoch= */ 0, A, B, C);
-    scenario.pass(ReplicaSettings.DEFAULT.requestTimeoutMs() + 1);
+    scenario.advanceMs(ReplicaSettings.DEFAULT.requestTimeoutMs() + 1);
     Proposal retry = scenario.proposals.poll();
     scenario.accept(retry);
     append(1);
 
     scenario.fetchAs(B, A, /* offset= */ 2, /* lastEpoch= */ 0);
     assertEquals(1, a.highWatermark());
-    scenario.tell(A);
+    scenario.sendViewTo(A);
     scenario.fetchAs(C, A, /* offset= */ 2, /* lastEpoch= */ 0);
 
     assertEquals(2, a.highWatermark());
@@ -245,9 +251,9 @@ class IsrScenariosTest {
     leadAlone(0, A, B);
     scenario.fetchAs(B, A, /* offset= */ 0, /* lastEpoch= */ -1);
     scenario.fetchAs(C, A, /* offset= */ 0, /* lastEpoch= */ -1);
-    scenario.answer(scenario.proposals.poll(), ErrorCode.NOT_CONTROLLER);
+    scenario.respondToProposal(scenario.proposals.poll(), ErrorCode.NOT_CONTROLLER);
 
-    scenario.pass(ReplicaSettings.DEFAULT.retryBackoffMs());
+    scenario.advanceMs(ReplicaSettings.DEFAULT.retryBackoffMs());
 
     assertEquals(Set.of(A, B, C), Set.copyOf(scenario.proposals.poll().isr()));
   }
@@ -261,13 +267,13 @@ class IsrScenariosTest {
     scenario.replica(C).brokerEpoch++;
     append(2);
     long waiting = scenario.produce(A, Acks.ALL, "m");
-    scenario.pump();
-    scenario.tell(A);
+    scenario.runUntilIdle();
+    scenario.sendViewTo(A);
     scenario.fetchAs(B, A, /* offset= */ 7, /* lastEpoch= */ 0);
-    assertNull(scenario.answerTo(waiting));
+    assertNull(scenario.produceResponse(waiting));
 
     scenario.accept(expand);
-    scenario.pass(ReplicaSettings.DEFAULT.retryBackoffMs());
+    scenario.advanceMs(ReplicaSettings.DEFAULT.retryBackoffMs());
     scenario.accept(scenario.proposals.poll());
 
     assertEquals(7, a.highWatermark());
@@ -282,10 +288,10 @@ class IsrScenariosTest {
     scenario.fetchAs(C, A, /* offset= */ 4, /* lastEpoch= */ 0);
     scenario.proposals.poll();
     scenario.replica(C).brokerEpoch++;
-    scenario.tell(A);
+    scenario.sendViewTo(A);
     scenario.fetchAs(C, A, /* offset= */ 0, /* lastEpoch= */ -1);
 
-    scenario.pass(ReplicaSettings.DEFAULT.requestTimeoutMs() + 1);
+    scenario.advanceMs(ReplicaSettings.DEFAULT.requestTimeoutMs() + 1);
     scenario.accept(scenario.proposals.poll());
 
     assertEquals(List.of(A, B), scenario.state().isr());
@@ -306,13 +312,29 @@ class IsrScenariosTest {
   @Test
   void s36_a_follower_that_reaches_the_previous_log_end_was_caught_up_at_its_previous_fetch() {
     long ms = MILLISECONDS.toNanos(1);
-    FollowerProgress follower = FollowerProgress.at(0, false);
+    FollowerProgress follower = FollowerProgress.initial(0, false);
 
-    follower.fetched(/* ackOffset= */ 5, /* fetchBrokerEpoch= */ 1, /* leaderEndOffset= */ 10, /* nowNanos= */ 5_000 * ms);
-    follower.fetched(/* ackOffset= */ 10, /* fetchBrokerEpoch= */ 1, /* leaderEndOffset= */ 15, /* nowNanos= */ 10_000 * ms);
+    follower.recordFetch(
+        /* ackOffset= */ 5,
+        /* fetchBrokerEpoch= */ 1,
+        /* leaderEndOffset= */ 10,
+        /* nowNanos= */ 5_000 * ms);
+    follower.recordFetch(
+        /* ackOffset= */ 10,
+        /* fetchBrokerEpoch= */ 1,
+        /* leaderEndOffset= */ 15,
+        /* nowNanos= */ 10_000 * ms);
 
-    assertTrue(follower.isCaughtUp(/* leaderEndOffset= */ 15, /* nowNanos= */ 35_000 * ms, /* lagTimeNanos= */ 30_000 * ms));
-    assertTrue(!follower.isCaughtUp(/* leaderEndOffset= */ 15, /* nowNanos= */ 35_001 * ms, /* lagTimeNanos= */ 30_000 * ms));
+    assertTrue(
+        follower.isCaughtUp(
+            /* leaderEndOffset= */ 15,
+            /* nowNanos= */ 35_000 * ms,
+            /* lagTimeNanos= */ 30_000 * ms));
+    assertTrue(
+        !follower.isCaughtUp(
+            /* leaderEndOffset= */ 15,
+            /* nowNanos= */ 35_001 * ms,
+            /* lagTimeNanos= */ 30_000 * ms));
   }
 
   @Test
@@ -321,7 +343,7 @@ class IsrScenariosTest {
     scenario.fetchAs(B, A, /* offset= */ 0, /* lastEpoch= */ -1);
 
     for (int hour = 0; hour < 24; hour++) {
-      scenario.pass(3_600_000);
+      scenario.advanceMs(3_600_000);
     }
 
     assertTrue(scenario.proposals.isEmpty());
@@ -334,18 +356,27 @@ class IsrScenariosTest {
     scenario.fetchAs(B, A, /* offset= */ 1, /* lastEpoch= */ 0);
     scenario.fetchAs(C, A, /* offset= */ 0, /* lastEpoch= */ -1);
 
-    scenario.pass(60_000);
+    scenario.advanceMs(60_000);
 
     assertEquals(List.of(A, B), scenario.proposals.poll().isr());
   }
 
   @Test
   void s37_a_backward_clock_jump_does_not_penalize_a_follower() {
-    FollowerProgress follower = FollowerProgress.at(0, true);
-    follower.fetched(/* ackOffset= */ 5, /* fetchBrokerEpoch= */ 1, /* leaderEndOffset= */ 5, /* nowNanos= */ 100);
+    FollowerProgress follower = FollowerProgress.initial(0, true);
+    follower.recordFetch(
+        /* ackOffset= */ 5,
+        /* fetchBrokerEpoch= */ 1,
+        /* leaderEndOffset= */ 5,
+        /* nowNanos= */ 100);
 
-    follower.fetched(/* ackOffset= */ 5, /* fetchBrokerEpoch= */ 1, /* leaderEndOffset= */ 5, /* nowNanos= */ 50);
+    follower.recordFetch(
+        /* ackOffset= */ 5,
+        /* fetchBrokerEpoch= */ 1,
+        /* leaderEndOffset= */ 5,
+        /* nowNanos= */ 50);
 
-    assertTrue(follower.isCaughtUp(/* leaderEndOffset= */ 9, /* nowNanos= */ 110, /* lagTimeNanos= */ 10));
+    assertTrue(
+        follower.isCaughtUp(/* leaderEndOffset= */ 9, /* nowNanos= */ 110, /* lagTimeNanos= */ 10));
   }
 }

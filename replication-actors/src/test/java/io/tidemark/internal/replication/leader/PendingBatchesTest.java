@@ -29,11 +29,11 @@ class PendingBatchesTest {
   @Test
   void offsets_continue_from_one_write_to_the_next() {
     gathered.add(RecordBatch.at(produced(), 0));
-    gathered.take();
+    gathered.drainNextWrite();
 
     gathered.add(RecordBatch.at(produced(), 0));
 
-    assertStamped(gathered.take(), 42);
+    assertStamped(gathered.drainNextWrite(), 42);
     assertEquals(44, gathered.endOffset());
   }
 
@@ -42,7 +42,7 @@ class PendingBatchesTest {
     ByteBuffer kept = produced();
     gathered.add(RecordBatch.at(kept, 0));
 
-    ParsedBatches event = gathered.take();
+    ParsedBatches event = gathered.drainNextWrite();
 
     assertNotSame(kept.array(), event.buffer().array());
     assertStamped(event, 40);
@@ -53,13 +53,13 @@ class PendingBatchesTest {
   void a_received_batch_is_copied_only_if_it_would_retain_a_much_larger_buffer() {
     ByteBuffer frame = ByteBuffer.allocate(produced().remaining()).put(produced()).flip();
     gathered.add(RecordBatch.at(frame, 0), true);
-    ParsedBatches event = gathered.take();
+    ParsedBatches event = gathered.drainNextWrite();
     assertSame(frame.array(), event.buffer().array());
     assertStamped(event, 40);
 
     ByteBuffer padded = ByteBuffer.allocate(1 << 10).put(produced()).flip();
     gathered.add(RecordBatch.at(padded, 0), true);
-    assertNotSame(padded.array(), gathered.take().buffer().array());
+    assertNotSame(padded.array(), gathered.drainNextWrite().buffer().array());
   }
 
   @Test
@@ -68,7 +68,7 @@ class PendingBatchesTest {
     gathered.add(RecordBatch.at(produced(), 0));
     gathered.add(RecordBatch.at(produced(), 0));
 
-    assertStamped(gathered.take(), 40, 42, 44);
+    assertStamped(gathered.drainNextWrite(), 40, 42, 44);
     assertTrue(gathered.isEmpty());
   }
 

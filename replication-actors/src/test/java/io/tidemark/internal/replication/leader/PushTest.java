@@ -33,7 +33,7 @@ class PushTest {
           /* timestampAfterMaxMs= */ -1,
           /* internal= */ true);
 
-  private final ReplicaScenario cluster = new ReplicaScenario(1, 2).ruledBy(INTERNAL_TOPIC);
+  private final ReplicaScenario cluster = new ReplicaScenario(1, 2).withTopicConfig(INTERNAL_TOPIC);
 
   @BeforeEach
   void commitFirstRecord() {
@@ -50,12 +50,12 @@ class PushTest {
 
   private long append(String value) {
     long token = cluster.produce(1, Acks.ALL, ScenarioBatches.batch(value), true);
-    cluster.persisted(1);
+    cluster.completeWrite(1);
     return token;
   }
 
   private static int bytesOf(Packet packet) {
-    return packet.input() instanceof ReplicaInput.Answered it
+    return packet.input() instanceof ReplicaInput.ResponseReceived it
             && it.response() instanceof FetchResponse fetched
         ? fetched.sizeInBytes()
         : 0;
@@ -77,7 +77,7 @@ class PushTest {
     cluster.onSend = it -> assertEquals(0, bytesOf(it));
     for (int i = 0; i < pushes.size(); i++) {
       cluster.deliver(pushes.get(i));
-      cluster.pump();
+      cluster.runUntilIdle();
       assertEquals(2 + i, committed(1));
     }
   }
@@ -89,9 +89,9 @@ class PushTest {
       cluster.deliver(push);
       cluster.deliver(push);
     }
-    cluster.persisted(2);
+    cluster.completeWrite(2);
     assertEquals(2, cluster.network.peekLast().follower().ackOffset());
-    cluster.persisted(2);
+    cluster.completeWrite(2);
     assertEquals(4, cluster.network.peekLast().follower().ackOffset());
   }
 
@@ -100,7 +100,7 @@ class PushTest {
     append("a");
     appendAndIntercept("b");
     append("c");
-    cluster.pump();
+    cluster.runUntilIdle();
     assertEquals(4, committed(1));
   }
 
@@ -108,22 +108,22 @@ class PushTest {
   void a_lost_last_push_is_sent_again_after_a_pause() {
     cluster.deliver(appendAndIntercept("a"));
     appendAndIntercept("b");
-    cluster.pump();
+    cluster.runUntilIdle();
     assertEquals(2, committed(1));
-    cluster.pass(PushWindow.RESEND_MS);
-    cluster.pump();
+    cluster.advanceMs(PushWindow.RESEND_MS);
+    cluster.runUntilIdle();
     assertEquals(3, committed(1));
   }
 
   @Test
   void a_push_of_an_earlier_epoch_is_ignored() {
     cluster.deliver(appendAndIntercept("a"));
-    cluster.persisted(2);
+    cluster.completeWrite(2);
     Packet late = appendAndIntercept("b");
     cluster.elect(/* leader= */ 1, /* leaderEpoch= */ 2, /* isr...= */ 1, 2);
     cluster.network.clear();
     cluster.deliver(late);
-    cluster.pump();
+    cluster.runUntilIdle();
     assertEquals(2, cluster.replica(2).core.log().endOffset());
   }
 
@@ -133,7 +133,7 @@ class PushTest {
       append("x".repeat(300_000));
     }
     assertEquals(1 + 3, cluster.network.size());
-    cluster.pump();
+    cluster.runUntilIdle();
     assertEquals(11, committed(1));
   }
 
@@ -145,8 +145,8 @@ class PushTest {
       if (underWay.size() > 3) {
         cluster.deliver(underWay.remove(0));
       }
-      cluster.pump();
-      cluster.pass(50);
+      cluster.runUntilIdle();
+      cluster.advanceMs(50);
     }
     assertEquals(List.of(1, 2), cluster.state().isr());
   }
@@ -155,8 +155,8 @@ class PushTest {
   void a_latest_offset_request_sends_the_high_watermark_to_the_follower_at_once() {
     for (int end = 2; end < 5; end++) {
       append("a");
-      cluster.pump();
-      cluster.latest(1);
+      cluster.runUntilIdle();
+      cluster.latestOffset(1);
       assertEquals(end, committed(2));
     }
   }
@@ -168,63 +168,68 @@ class PushTest {
             .withExpectedOffset(2);
     assertEquals(
         ErrorCode.NOT_ENOUGH_REPLICAS,
-        cluster.errorOf(cluster.ask(1, second, /* internal= */ true)));
+        cluster.errorOf(cluster.sendRequest(1, second, /* internal= */ true)));
     append("a");
-    long retry = cluster.ask(1, second, /* internal= */ true);
-    cluster.pump();
-    assertEquals(2, cluster.answerTo(retry).baseOffset());
+    long retry = cluster.sendRequest(1, second, /* internal= */ true);
+    cluster.runUntilIdle();
+    assertEquals(2, cluster.produceResponse(retry).baseOffset());
   }
 
   @Test
   void
       on_a_slow_network_leadership_checks_overlap_and_an_earlier_check_confirms_no_later_request() {
-    cluster.askOffset(1, ListOffsetsRequest.Position.LATEST, -1);
-    cluster.pass(20);
-    cluster.pump();
-    long first = cluster.askOffset(1, ListOffsetsRequest.Position.LATEST, -1);
-    cluster.pass(5);
-    long second = cluster.askOffset(1, ListOffsetsRequest.Position.LATEST, -1);
+    cluster.requestOffset(1, ListOffsetsRequest.Position.LATEST, -1);
+    cluster.advanceMs(20);
+    cluster.runUntilIdle();
+    long first = cluster.requestOffset(1, ListOffsetsRequest.Position.LATEST, -1);
+    cluster.advanceMs(5);
+    long second = cluster.requestOffset(1, ListOffsetsRequest.Position.LATEST, -1);
     assertEquals(2, cluster.network.size());
 
     cluster.network.removeLast();
-    cluster.pump();
+    cluster.runUntilIdle();
     assertEquals(ErrorCode.NONE, cluster.errorOf(first));
-    assertNull(cluster.listed(second));
+    assertNull(cluster.listOffsetsResponse(second));
 
-    cluster.pass(5);
-    cluster.latest(1);
+    cluster.advanceMs(5);
+    cluster.latestOffset(1);
     assertEquals(ErrorCode.NONE, cluster.errorOf(second));
   }
 
   @Test
   void the_high_watermark_is_pushed_on_request_but_not_for_a_lookup_of_the_earliest_offset() {
     append("second");
-    cluster.pump();
+    cluster.runUntilIdle();
     // The follower has just received a high watermark, so the next update is not due yet.
     append("third");
-    cluster.pump();
+    cluster.runUntilIdle();
 
-    cluster.askOffset(1, ListOffsetsRequest.Position.EARLIEST, -1);
-    cluster.pump();
+    cluster.requestOffset(1, ListOffsetsRequest.Position.EARLIEST, -1);
+    cluster.runUntilIdle();
     assertEquals(2, cluster.replica(2).highWatermark());
 
-    cluster.ask(1, new PushHighWatermarkRequest(ReplicaScenario.PARTITION));
-    cluster.pump();
+    cluster.sendRequest(1, new PushHighWatermarkRequest(ReplicaScenario.PARTITION));
+    cluster.runUntilIdle();
     assertEquals(3, cluster.replica(2).highWatermark());
   }
 
   /** Fetches from the follower's high watermark, as the standby on its node does. */
   private long fetchAsStandby(int minBytes) {
     var request =
-        FetchRequest.reader(ReplicaScenario.PARTITION, /* leaderEpoch= */ -1, committed(2), /* maxWaitMs= */ 250, /* maxBytes= */ 1 << 20);
-    return cluster.ask(2, request.withMinBytes(minBytes), /* internal= */ true);
+        FetchRequest.forConsumer(
+            ReplicaScenario.PARTITION,
+            /* leaderEpoch= */ -1,
+            committed(2),
+            /* maxWaitMs= */ 250,
+            /* maxBytes= */ 1 << 20);
+    return cluster.sendRequest(2, request.withMinBytes(minBytes), /* internal= */ true);
   }
 
   private void appendAndWait(String value) {
     append(value);
-    cluster.pump();
-    cluster.pass(20);
-    cluster.pump();
+    cluster.runUntilIdle();
+    cluster.advanceMs(20);
+    cluster.runUntilIdle();
   }
 
   @Test
@@ -236,11 +241,11 @@ class PushTest {
 
     List.of("a", "b", "c").forEach(this::appendAndWait);
 
-    assertEquals(3, sent.stream().filter(packet -> packet.asks(FetchRequest.class)).count());
-    assertNull(cluster.fetchedBy(batch));
+    assertEquals(3, sent.stream().filter(packet -> packet.isRequest(FetchRequest.class)).count());
+    assertNull(cluster.fetchResponse(batch));
 
     appendAndWait("d".repeat(1_000));
-    assertEquals(5, cluster.fetchedBy(batch).highWatermark());
+    assertEquals(5, cluster.fetchResponse(batch).highWatermark());
   }
 
   @Test
@@ -251,9 +256,9 @@ class PushTest {
     assertEquals(2, committed(2));
 
     long next = fetchAsStandby(/* minBytes= */ 1);
-    cluster.pump();
+    cluster.runUntilIdle();
 
-    assertEquals(3, cluster.fetchedBy(next).highWatermark());
+    assertEquals(3, cluster.fetchResponse(next).highWatermark());
   }
 
   @Test
@@ -261,13 +266,13 @@ class PushTest {
     appendAndWait("second");
     cluster.settle();
     fetchAsStandby(/* minBytes= */ 1);
-    cluster.pass(200);
+    cluster.advanceMs(200);
     appendAndWait("third");
     long next = fetchAsStandby(/* minBytes= */ 1);
 
     appendAndWait("fourth");
 
-    assertEquals(4, cluster.fetchedBy(next).highWatermark());
+    assertEquals(4, cluster.fetchResponse(next).highWatermark());
   }
 
   @Test
@@ -283,13 +288,13 @@ class PushTest {
             defaults.retryBackoffMs(),
             defaults.pendingMaxBytes(),
             defaults.retentionCheckMs());
-    ReplicaScenario partition = new ReplicaScenario(settings, 1, 2).ruledBy(INTERNAL_TOPIC);
+    ReplicaScenario partition = new ReplicaScenario(settings, 1, 2).withTopicConfig(INTERNAL_TOPIC);
     partition.elect(/* leader= */ 1, /* leaderEpoch= */ 1, /* isr...= */ 1, 2);
     partition.settle();
 
     for (String value : List.of("first", "second")) {
       partition.produce(1, Acks.ALL, ScenarioBatches.batch(value), /* internal= */ true);
-      partition.pump();
+      partition.runUntilIdle();
     }
 
     assertEquals(2, partition.replica(1).highWatermark());

@@ -18,8 +18,10 @@ class SlowLeaderDiskDetectorTest {
     LogWriter writer = new LogWriter(LogState.EMPTY);
     SlowLeaderDiskDetector disk = new SlowLeaderDiskDetector(writer, 200 * MS);
     writer.write(
-        new LogEvent.BatchesAppended(ScenarioBatches.numbered(/* epoch= */ 0, /* baseOffset= */ 0, /* count= */ 16), 0), new ReplicaStep(0));
-    return LongStream.range(0, 1_000).anyMatch(ms -> disk.lags(followersEnd, ms * MS));
+        new LogEvent.BatchesAppended(
+            ScenarioBatches.numberedBatch(/* epoch= */ 0, /* baseOffset= */ 0, /* count= */ 16), 0),
+        new ReplicaStep(0));
+    return LongStream.range(0, 1_000).anyMatch(ms -> disk.isLagging(followersEnd, ms * MS));
   }
 
   @Test

@@ -19,44 +19,44 @@ class CatchUpSchedulerTest {
   private long now = 1_000 * MS;
   private CatchUpScheduler turns = new CatchUpScheduler(2);
 
-  private boolean asks(Object who) {
-    return turns.opensAt(who, now) <= now;
+  private boolean requestTurn(Object replica) {
+    return turns.requestTurn(replica, now) <= now;
   }
 
   @Test
   void concurrent_turns_are_limited_and_other_replicas_get_a_retry_time() {
-    assertTrue(asks("a"));
-    assertTrue(asks("b"));
+    assertTrue(requestTurn("a"));
+    assertTrue(requestTurn("b"));
 
-    long again = turns.opensAt("c", now);
+    long again = turns.requestTurn("c", now);
 
     assertThat(again).isGreaterThan(now);
-    assertTrue(asks("a"), "it goes on");
+    assertTrue(requestTurn("a"), "it goes on");
   }
 
   @Test
   void turns_are_granted_in_request_order() {
-    asks("a");
-    asks("b");
-    asks("c");
-    asks("d");
-    turns.leave("a");
+    requestTurn("a");
+    requestTurn("b");
+    requestTurn("c");
+    requestTurn("d");
+    turns.releaseTurn("a");
 
-    assertFalse(asks("d"));
-    assertTrue(asks("c"));
-    assertFalse(asks("d"));
-    turns.leave("b");
-    assertTrue(asks("d"));
+    assertFalse(requestTurn("d"));
+    assertTrue(requestTurn("c"));
+    assertFalse(requestTurn("d"));
+    turns.releaseTurn("b");
+    assertTrue(requestTurn("d"));
   }
 
   @Test
   void a_replica_far_back_in_the_queue_polls_less_often_but_at_least_every_second() {
-    asks("a");
-    asks("b");
-    long first = turns.opensAt("c", now) - now;
+    requestTurn("a");
+    requestTurn("b");
+    long first = turns.requestTurn("c", now) - now;
     long last = 0;
     for (int i = 0; i < 1_000; i++) {
-      long pause = turns.opensAt(i, now) - now;
+      long pause = turns.requestTurn(i, now) - now;
       assertThat(pause).isGreaterThanOrEqualTo(last);
       last = pause;
     }
@@ -67,50 +67,50 @@ class CatchUpSchedulerTest {
 
   @Test
   void a_turn_continues_while_the_queue_is_empty() {
-    asks("a");
+    requestTurn("a");
     for (int i = 0; i < 20; i++) {
       now += CatchUpScheduler.TURN_NANOS / 2;
-      assertTrue(asks("a"));
+      assertTrue(requestTurn("a"));
     }
   }
 
   @Test
   void a_long_turn_ends_when_others_wait_and_its_holder_moves_to_the_back_of_the_queue() {
-    asks("a");
-    asks("b");
-    asks("c");
+    requestTurn("a");
+    requestTurn("b");
+    requestTurn("c");
     now += CatchUpScheduler.TURN_NANOS;
 
-    assertFalse(asks("a"));
-    assertTrue(asks("c"));
-    assertFalse(asks("a"));
-    assertFalse(asks("b"), "c came, so it waits behind a");
-    assertTrue(asks("a"));
+    assertFalse(requestTurn("a"));
+    assertTrue(requestTurn("c"));
+    assertFalse(requestTurn("a"));
+    assertFalse(requestTurn("b"), "c came, so it waits behind a");
+    assertTrue(requestTurn("a"));
   }
 
   @Test
   void a_replica_that_disappears_loses_its_turn_and_its_queue_position() {
-    asks("a");
-    asks("b");
-    asks("gone");
+    requestTurn("a");
+    requestTurn("b");
+    requestTurn("gone");
     now += CatchUpScheduler.LEASE_NANOS / 2;
-    asks("late");
+    requestTurn("late");
     now += CatchUpScheduler.LEASE_NANOS / 2 + 1;
 
-    assertTrue(asks("late"));
-    assertTrue(asks("later"));
+    assertTrue(requestTurn("late"));
+    assertTrue(requestTurn("later"));
   }
 
   @Test
   void a_replica_that_leaves_the_queue_does_not_delay_the_others() {
-    asks("a");
-    asks("b");
-    asks("c");
-    asks("d");
-    turns.leave("c");
-    turns.leave("b");
+    requestTurn("a");
+    requestTurn("b");
+    requestTurn("c");
+    requestTurn("d");
+    turns.releaseTurn("c");
+    turns.releaseTurn("b");
 
-    assertTrue(asks("d"));
+    assertTrue(requestTurn("d"));
   }
 
   /**
@@ -133,20 +133,20 @@ class CatchUpSchedulerTest {
     while (!due.isEmpty()) {
       assertThat(now).as("seed " + seed + ": " + due.size() + " still wait").isLessThan(end);
       List<Integer> requesting = new ArrayList<>(due.keySet());
-      requesting.removeIf(who -> due.get(who) > now);
+      requesting.removeIf(replica -> due.get(replica) > now);
       int fetching = 0;
-      for (Integer who : requesting) {
-        long opens = turns.opensAt(who, now);
+      for (Integer replica : requesting) {
+        long opens = turns.requestTurn(replica, now);
         if (opens > now) {
-          due.put(who, opens);
-        } else if (left.merge(who, -1, Integer::sum) <= 0) {
-          due.remove(who);
+          due.put(replica, opens);
+        } else if (left.merge(replica, -1, Integer::sum) <= 0) {
+          due.remove(replica);
           if (random.nextInt(10) > 0) {
-            turns.leave(who);
+            turns.releaseTurn(replica);
           }
         } else {
           fetching++;
-          due.put(who, now + (5 + random.nextInt(200)) * MS);
+          due.put(replica, now + (5 + random.nextInt(200)) * MS);
         }
       }
       assertThat(fetching).as("seed " + seed).isLessThanOrEqualTo(most * 2);

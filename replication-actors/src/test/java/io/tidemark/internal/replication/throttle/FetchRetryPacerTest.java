@@ -26,10 +26,10 @@ class FetchRetryPacerTest {
     ReplicaScenario scenario = new ReplicaScenario(LEADER, FOLLOWER);
     scenario.elect(LEADER, /* leaderEpoch= */ 0, LEADER, FOLLOWER);
     scenario.decide(LEADER, /* leaderEpoch= */ 1, LEADER, FOLLOWER);
-    scenario.tell(FOLLOWER);
+    scenario.sendViewTo(FOLLOWER);
     for (int i = 0; i < 5; i++) {
-      scenario.pass(1_000);
-      scenario.pump();
+      scenario.advanceMs(1_000);
+      scenario.runUntilIdle();
     }
     long now = scenario.now();
     assertThat(scenario.replica(FOLLOWER).core.nextDeadline(now))

@@ -3,7 +3,7 @@ package io.tidemark.internal.replication.throttle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.internal.log.compaction.CleanerSizes;
+import io.tidemark.internal.log.compaction.CompactionSizes;
 import java.util.List;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
@@ -46,10 +46,10 @@ class ReplicaWaitQueueTest {
 
   @Test
   void replicas_waiting_for_the_compaction_permit_poll_rarely_and_cause_no_linear_search() {
-    CleanerPermit turn = new CleanerPermit(CleanerSizes.DEFAULT);
+    CompactionPermit turn = new CompactionPermit(CompactionSizes.DEFAULT);
 
-    assertThat(requestsPerSecond(turn::await)).isLessThan(REPLICAS / 5);
-    replicas.forEach(turn::leave);
+    assertThat(requestsPerSecond(turn::tryAcquire)).isLessThan(REPLICAS / 5);
+    replicas.forEach(turn::release);
 
     assertThat(comparisons).as(comparisons + " comparisons").isLessThanOrEqualTo(REPLICAS);
   }
@@ -58,18 +58,18 @@ class ReplicaWaitQueueTest {
   void replicas_waiting_for_a_catch_up_turn_poll_rarely() {
     CatchUpScheduler turns = new CatchUpScheduler(1);
 
-    assertThat(requestsPerSecond(it -> turns.opensAt(it, 0))).isLessThan(REPLICAS / 2);
+    assertThat(requestsPerSecond(it -> turns.requestTurn(it, 0))).isLessThan(REPLICAS / 2);
   }
 
   @Test
   void queue_positions_are_exact_at_the_front_and_never_underestimated_further_back() {
     ReplicaWaitQueue line = new ReplicaWaitQueue();
-    replicas.forEach(it -> line.ask(it, 0));
-    replicas.stream().filter(it -> it.number % 2 == 1).forEach(line::leave);
+    replicas.forEach(it -> line.pollPosition(it, 0));
+    replicas.stream().filter(it -> it.number % 2 == 1).forEach(line::remove);
 
     for (int place = 0; place < REPLICAS / 2; place++) {
-      int told = line.ask(replicas.get(2 * place), 0);
-      if (place <= ReplicaWaitQueue.COUNTED_PLACES) {
+      int told = line.pollPosition(replicas.get(2 * place), 0);
+      if (place <= ReplicaWaitQueue.EXACT_POSITIONS) {
         assertEquals(place, told);
       }
       assertThat(told).isGreaterThanOrEqualTo(place).isLessThan(REPLICAS / 2);

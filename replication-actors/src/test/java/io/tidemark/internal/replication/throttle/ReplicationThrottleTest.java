@@ -37,9 +37,9 @@ class ReplicationThrottleTest {
       a.inEpoch(0).withBatch("x".repeat(RECORD));
     }
     a.withHighWatermark(10);
-    scenario.holdController();
+    scenario.pauseController();
     scenario.elect(A, /* leaderEpoch= */ 1, isr);
-    scenario.persisted(A);
+    scenario.completeWrite(A);
   }
 
   private void leadAlone(Integer... isr) {
@@ -49,61 +49,62 @@ class ReplicationThrottleTest {
   }
 
   private long fetch(int follower, long offset, int waitMs) {
-    return scenario.ask(A, scenario.request(follower, offset, offset == 0 ? -1 : 0, waitMs));
+    return scenario.sendRequest(
+        A, scenario.followerFetchRequest(follower, offset, offset == 0 ? -1 : 0, waitMs));
   }
 
   private boolean hasRecords(long token) {
-    return scenario.fetchedBy(token).records().hasRemaining();
+    return scenario.fetchResponse(token).records().hasRemaining();
   }
 
   @Test
   void a_leader_limits_an_out_of_sync_follower_to_the_throttled_rate() {
-    a.throttle = ReplicationThrottle.at(2 * RECORD, 2);
+    a.throttle = ReplicationThrottle.create(2 * RECORD, 2);
     leadAlone(A);
 
     assertTrue(hasRecords(fetch(B, 0, 0)));
     assertFalse(hasRecords(fetch(B, 5, 0)));
     long parked = fetch(B, 5, 10_000);
-    scenario.pass(3_000);
-    assertNull(scenario.fetchedBy(parked));
-    scenario.pass(2_000);
+    scenario.advanceMs(3_000);
+    assertNull(scenario.fetchResponse(parked));
+    scenario.advanceMs(2_000);
 
     assertTrue(hasRecords(parked));
   }
 
   @Test
   void a_throttled_fetch_ignores_new_records_and_returns_empty_at_its_max_wait() {
-    a.throttle = ReplicationThrottle.at(1, 2);
+    a.throttle = ReplicationThrottle.create(1, 2);
     leadAlone(A);
     fetch(B, 0, 0);
 
     long parked = fetch(B, 1, 500);
     scenario.produce(A, Acks.LEADER, "more");
-    scenario.persisted(A);
-    assertNull(scenario.fetchedBy(parked));
-    scenario.pass(500);
+    scenario.completeWrite(A);
+    assertNull(scenario.fetchResponse(parked));
+    scenario.advanceMs(500);
 
     assertFalse(hasRecords(parked));
-    assertEquals(ErrorCode.NONE, scenario.fetchedBy(parked).error());
+    assertEquals(ErrorCode.NONE, scenario.fetchResponse(parked).error());
   }
 
   @Test
   void the_leader_schedules_a_timer_to_complete_a_throttled_fetch_when_the_rate_allows_it() {
-    a.throttle = ReplicationThrottle.at(2 * RECORD, 2);
+    a.throttle = ReplicationThrottle.create(2 * RECORD, 2);
     leadAlone(A);
     fetch(B, 0, 0);
     long parked = fetch(B, 5, 60_000);
 
     long next = a.core.nextDeadline(scenario.now());
     assertThat(next).isLessThan(scenario.now() + 5_000 * ReplicaScenario.MS);
-    scenario.pass((next - scenario.now()) / ReplicaScenario.MS + 1);
+    scenario.advanceMs((next - scenario.now()) / ReplicaScenario.MS + 1);
 
     assertTrue(hasRecords(parked));
   }
 
   @Test
   void neither_replicas_in_sync_nor_readers_are_throttled() {
-    a.throttle = ReplicationThrottle.at(1, 2);
+    a.throttle = ReplicationThrottle.create(1, 2);
     leadAlone(A, B);
     fetch(C, 0, 0);
     assertFalse(hasRecords(fetch(C, 5, 0)));
@@ -115,27 +116,27 @@ class ReplicationThrottleTest {
 
   @Test
   void a_follower_out_of_sync_delays_its_next_fetch_and_stays_responsive() {
-    b.throttle = ReplicationThrottle.at(RECORD / 4, 2);
+    b.throttle = ReplicationThrottle.create(RECORD / 4, 2);
     catchUpUntilThrottled();
 
     long reader = scenario.read(B, /* offset= */ 0, /* maxWaitMs= */ 0);
-    assertEquals(ErrorCode.NONE, scenario.fetchedBy(reader).error());
+    assertEquals(ErrorCode.NONE, scenario.fetchResponse(reader).error());
     assertThat(b.core.nextDeadline(scenario.now()))
         .isGreaterThan(scenario.now() + 3_000 * ReplicaScenario.MS);
-    scenario.pass(2_500);
+    scenario.advanceMs(2_500);
     assertTrue(scenario.network.isEmpty());
-    scenario.pass(2_500);
+    scenario.advanceMs(2_500);
 
     assertEquals(B, scenario.network.peek().from());
   }
 
   @Test
   void a_throttled_follower_fetches_at_once_when_it_joins_the_isr() {
-    b.throttle = ReplicationThrottle.at(1, 2);
+    b.throttle = ReplicationThrottle.create(1, 2);
     catchUpUntilThrottled();
 
     scenario.elect(A, /* leaderEpoch= */ 1, A, B);
-    scenario.pass(0);
+    scenario.advanceMs(0);
 
     assertEquals(B, scenario.network.peek().from());
   }
@@ -143,8 +144,8 @@ class ReplicationThrottleTest {
   /** The high watermark waits for a joining follower, so throttling it would delay commits. */
   @Test
   void a_follower_that_is_about_to_join_the_isr_is_throttled_by_neither_leader_nor_follower() {
-    a.throttle = ReplicationThrottle.at(1, 2);
-    b.throttle = ReplicationThrottle.at(1, 2);
+    a.throttle = ReplicationThrottle.create(1, 2);
+    b.throttle = ReplicationThrottle.create(1, 2);
     for (int i = 0; i < 10; i++) {
       b.inEpoch(0).withBatch("x".repeat(RECORD));
     }
@@ -153,17 +154,17 @@ class ReplicationThrottleTest {
     while (!scenario.network.isEmpty()) {
       scenario.deliver(scenario.network.poll());
     }
-    a.throttle.toFollowers().take(1_000_000, scenario.now());
-    b.throttle.fromLeaders().take(1_000_000, scenario.now());
+    a.throttle.toFollowers().consume(1_000_000, scenario.now());
+    b.throttle.fromLeaders().consume(1_000_000, scenario.now());
 
     scenario.produce(A, Acks.ALL, "more");
-    scenario.persisted(A);
+    scenario.completeWrite(A);
     scenario.produce(A, Acks.ALL, "and more");
-    scenario.persisted(A);
+    scenario.completeWrite(A);
     scenario.settle();
 
-    assertEquals(a.end(), b.end());
-    assertEquals(a.end(), a.highWatermark());
+    assertEquals(a.endOffset(), b.endOffset());
+    assertEquals(a.endOffset(), a.highWatermark());
   }
 
   /** The first fetch asks how far the leader is, the second brings one batch of the ten. */
@@ -172,19 +173,19 @@ class ReplicationThrottleTest {
     scenario.crash(C);
     fetchOnce();
     fetchOnce();
-    scenario.persisted(B);
-    assertEquals(1, b.end());
+    scenario.completeWrite(B);
+    assertEquals(1, b.endOffset());
     assertTrue(scenario.network.isEmpty());
   }
 
   private void fetchOnce() {
-    scenario.deliver(scenario.intercept(p -> p.asks(FetchRequest.class)));
-    scenario.deliver(scenario.intercept(p -> p.answers(FetchResponse.class)));
+    scenario.deliver(scenario.intercept(p -> p.isRequest(FetchRequest.class)));
+    scenario.deliver(scenario.intercept(p -> p.isResponse(FetchResponse.class)));
   }
 
   @Test
   void an_in_sync_follower_fetches_without_delay() {
-    b.throttle = ReplicationThrottle.at(1, 2);
+    b.throttle = ReplicationThrottle.create(1, 2);
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.settle();
     scenario.produce(A, Acks.LEADER, "x".repeat(RECORD));
@@ -203,9 +204,9 @@ class ReplicationThrottleTest {
   }
 
   private static int turns(int processors) {
-    CatchUpScheduler turns = ReplicationThrottle.at(0, processors).turns();
+    CatchUpScheduler turns = ReplicationThrottle.create(0, processors).largeLagTurns();
     int given = 0;
-    while (turns.opensAt(new Object(), 0) <= 0) {
+    while (turns.requestTurn(new Object(), 0) <= 0) {
       given++;
     }
     return given;

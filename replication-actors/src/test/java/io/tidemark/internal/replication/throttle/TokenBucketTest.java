@@ -12,7 +12,7 @@ class TokenBucketTest {
   private final TokenBucket bucket = new TokenBucket(1_000);
 
   private void assertOpensAfter(long nanos, long now) {
-    long opens = bucket.opensAt(now);
+    long opens = bucket.availableAtNanos(now);
     assertThat(opens)
         .as(() -> "opens at " + opens)
         .isGreaterThan(now + nanos - 2)
@@ -21,29 +21,29 @@ class TokenBucketTest {
 
   @Test
   void the_bucket_allows_a_burst_of_one_second() {
-    bucket.take(999, START);
+    bucket.consume(999, START);
 
-    assertEquals(START, bucket.opensAt(START));
-    bucket.take(1, START);
-    assertThat(bucket.opensAt(START)).isGreaterThan(START);
+    assertEquals(START, bucket.availableAtNanos(START));
+    bucket.consume(1, START);
+    assertThat(bucket.availableAtNanos(START)).isGreaterThan(START);
   }
 
   @Test
   void an_overdraft_is_repaid_before_more_bytes_pass() {
-    bucket.take(3_000, START);
+    bucket.consume(3_000, START);
 
     assertOpensAfter(2 * SECOND, START);
     assertOpensAfter(SECOND, START + SECOND);
     long later = START + 2 * SECOND + 2_000_000;
-    assertEquals(later, bucket.opensAt(later));
+    assertEquals(later, bucket.availableAtNanos(later));
   }
 
   @Test
   void the_bucket_holds_at_most_one_second_of_tokens() {
-    bucket.take(1, START);
+    bucket.consume(1, START);
     long later = START + 3_600 * SECOND;
 
-    bucket.take(1_500, later);
+    bucket.consume(1_500, later);
 
     assertOpensAfter(SECOND / 2, later);
   }
@@ -53,8 +53,8 @@ class TokenBucketTest {
     long now = START;
     long passed = 0;
     while (now < START + 100 * SECOND) {
-      now = Math.max(now, bucket.opensAt(now));
-      bucket.take(70, now);
+      now = Math.max(now, bucket.availableAtNanos(now));
+      bucket.consume(70, now);
       passed += 70;
     }
 
@@ -63,7 +63,7 @@ class TokenBucketTest {
 
   @Test
   void a_backward_clock_jump_adds_no_tokens() {
-    bucket.take(2_000, START);
+    bucket.consume(2_000, START);
 
     assertOpensAfter(SECOND, START - 5 * SECOND);
     assertOpensAfter(SECOND, START);
@@ -72,8 +72,8 @@ class TokenBucketTest {
   @Test
   void a_rate_of_zero_means_unlimited() {
     TokenBucket open = new TokenBucket(0);
-    open.take(Long.MAX_VALUE, START);
+    open.consume(Long.MAX_VALUE, START);
 
-    assertEquals(START, open.opensAt(START));
+    assertEquals(START, open.availableAtNanos(START));
   }
 }

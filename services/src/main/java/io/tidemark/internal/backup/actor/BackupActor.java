@@ -1,6 +1,5 @@
 package io.tidemark.internal.backup.actor;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
@@ -36,6 +35,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the backup and restore logic ({@link BackupCoreSupervisor}) as a child of the active
@@ -51,13 +51,13 @@ public final class BackupActor extends AbstractBehavior<BackupMessage> implement
       BackupSettings settings,
       BackupCatalogProvider catalogs,
       RemoteReplicas replicas,
-      long process) {}
+      long processId) {}
 
   private record Tick() implements BackupMessage, DeadLetterSuppression {}
 
   private record Callback(Runnable action) implements BackupMessage, DeadLetterSuppression {}
 
-  private record Answered(ReplicaMessage.Reply reply)
+  private record ResponseReceived(ReplicaMessage.Reply reply)
       implements BackupMessage, DeadLetterSuppression {}
 
   private final Setup setup;
@@ -66,12 +66,18 @@ public final class BackupActor extends AbstractBehavior<BackupMessage> implement
   private final ActorRef<ReplicaMessage.Reply> replies;
   private final ActorRef<BackupMessage> self = getContext().getSelf();
   private final BackgroundLogger logger = new BackgroundLogger(getContext());
-  private final long origin = System.nanoTime();
+  private final long originNanos = System.nanoTime();
   private final BackgroundFailures failures = BackgroundFailures.get(getContext().getSystem());
-  /** The tasks whose failures this actor has shown in the cluster's status, and must clear when it stops. */
-  private final Set<String> failing = new HashSet<>();
+
+  /**
+   * The tasks whose failures this actor has shown in the cluster's status, and must clear when it
+   * stops.
+   */
+  private final Set<String> failingTasks = new HashSet<>();
+
   private final CoreFaultReporter faults = new CoreFaultReporter(getContext());
   private final BackupCoreSupervisor core;
+
   /** The latest committed metadata; null until the actor's first message delivers it. */
   private BackupMessage.@Nullable Metadata metadata;
 
@@ -85,8 +91,8 @@ public final class BackupActor extends AbstractBehavior<BackupMessage> implement
     this.setup = setup;
     this.timers = timers;
     this.controller = controller;
-    this.core = new BackupCoreSupervisor(setup.settings(), this, this::fault);
-    this.replies = context.messageAdapter(ReplicaMessage.Reply.class, Answered::new);
+    this.core = new BackupCoreSupervisor(setup.settings(), this, this::handleCoreFailure);
+    this.replies = context.messageAdapter(ReplicaMessage.Reply.class, ResponseReceived::new);
   }
 
   public static Behavior<BackupMessage> create(Setup setup, ActorRef<ReplicaMessage> controller) {
@@ -99,27 +105,35 @@ public final class BackupActor extends AbstractBehavior<BackupMessage> implement
   public Receive<BackupMessage> createReceive() {
     return newReceiveBuilder()
         .onMessage(
-            Answered.class,
-            it -> run(() -> core.answered(it.reply().requestId(), it.reply().response())))
-        .onMessage(Callback.class, it -> run(it.action()))
-        .onMessage(Tick.class, it -> run(() -> {}))
-        .onMessage(BackupMessage.Metadata.class, it -> run(() -> metadata = it))
+            ResponseReceived.class,
+            it ->
+                handleInput(
+                    () -> core.handleResponse(it.reply().requestId(), it.reply().response())))
+        .onMessage(Callback.class, it -> handleInput(it.action()))
+        .onMessage(Tick.class, it -> handleInput(() -> {}))
+        .onMessage(BackupMessage.Metadata.class, it -> handleInput(() -> metadata = it))
         .onMessage(
-            BackupMessage.Asked.class,
-            it -> run(() -> it.answer().accept(core.asked(it.request()))))
-        .onSignal(PostStop.class, this::onEnd)
-        .onSignal(PreRestart.class, this::onEnd)
+            BackupMessage.RequestReceived.class,
+            it -> handleInput(() -> it.respond().accept(core.handleRequest(it.request()))))
+        .onSignal(PostStop.class, this::onStop)
+        .onSignal(PreRestart.class, this::onStop)
         .build();
   }
 
-  /** Reports an unexpected exception of the core, and clears the failures that the discarded core had shown in the status. */
-  private void fault(RuntimeException cause) {
-    failing.forEach(failures::clear);
+  /**
+   * Reports an unexpected exception of the core, and clears the failures that the discarded core
+   * had shown in the status.
+   */
+  private void handleCoreFailure(RuntimeException cause) {
+    failingTasks.forEach(failures::clear);
     faults.report("the backup", cause);
   }
 
-  /** Runs an input, lets the core start the work that is due, and schedules a tick unless the core is idle. */
-  private Behavior<BackupMessage> run(Runnable input) {
+  /**
+   * Runs an input, lets the core start the work that is due, and schedules a tick unless the core
+   * is idle.
+   */
+  private Behavior<BackupMessage> handleInput(Runnable input) {
     input.run();
     core.step();
     if (!core.isIdle() && !timers.isTimerActive(new Tick())) {
@@ -134,16 +148,20 @@ public final class BackupActor extends AbstractBehavior<BackupMessage> implement
   }
 
   @Override
-  public int voters() {
-    return requireMetadata().voters(); }
+  public int voterCount() {
+    return requireMetadata().voterCount();
+  }
 
-private BackupMessage.Metadata requireMetadata() {
-if (metadata == null) { throw new IllegalStateException("the metadata must be the backup actor's first message"); }
-return metadata; }
+  private BackupMessage.Metadata requireMetadata() {
+    if (metadata == null) {
+      throw new IllegalStateException("the metadata must be the backup actor's first message");
+    }
+    return metadata;
+  }
 
   @Override
   public long nowMs() {
-    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - origin);
+    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - originNanos);
   }
 
   @Override
@@ -152,18 +170,20 @@ return metadata; }
   }
 
   @Override
-  public long process() {
-    return setup.process();
+  public long processId() {
+    return setup.processId();
   }
 
   @Override
   public void send(int broker, long requestId, ReplicaRequest<?> request) {
-    setup.replicas().ask(broker, new ReplicaMessage.Ask(core.sentId(requestId), request, replies));
+    setup
+        .replicas()
+        .send(broker, new ReplicaMessage.Ask(core.wireRequestId(requestId), request, replies));
   }
 
   @Override
-  public void decide(MetadataDecision decision, Consumer<ControllerResponse> answer) {
-    controller.tell(new ControllerReplica.Decide(self, decision, inActor(answer)));
+  public void submitChange(MetadataDecision decision, Consumer<ControllerResponse> onResponse) {
+    controller.tell(new ControllerReplica.Decide(self, decision, bindToActor(onResponse)));
   }
 
   @Override
@@ -171,8 +191,8 @@ return metadata; }
       Function<BackupCatalogProvider, T> work,
       Consumer<T> done,
       Consumer<RuntimeException> failed) {
-    Consumer<T> onResult = inActor(done);
-    Consumer<RuntimeException> onFailure = inActor(failed);
+    Consumer<T> onResult = bindToActor(done);
+    Consumer<RuntimeException> onFailure = bindToActor(failed);
     getContext()
         .getSystem()
         .dispatchers()
@@ -188,13 +208,13 @@ return metadata; }
   }
 
   /** Wraps a callback so that any thread may call it, and it then runs inside this actor. */
-  private <T> Consumer<T> inActor(Consumer<T> callback) {
-    Consumer<T> bound = core.bound(callback);
+  private <T> Consumer<T> bindToActor(Consumer<T> callback) {
+    Consumer<T> bound = core.bindToCurrentRun(callback);
     return result -> self.tell(new Callback(() -> bound.accept(result)));
   }
 
   @Override
-  public void report(boolean warning, String message) {
+  public void log(boolean warning, String message) {
     if (warning) {
       logger.warn(message);
     } else {
@@ -207,13 +227,13 @@ return metadata; }
     if (reason == null) {
       failures.clear(work);
     } else {
-      failing.add(work);
+      failingTasks.add(work);
       failures.report(work, reason);
     }
   }
 
-  private Behavior<BackupMessage> onEnd(Signal signal) {
-    failing.forEach(failures::clear);
+  private Behavior<BackupMessage> onStop(Signal signal) {
+    failingTasks.forEach(failures::clear);
     return this;
   }
 }

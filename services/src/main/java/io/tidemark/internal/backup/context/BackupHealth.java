@@ -1,6 +1,5 @@
 package io.tidemark.internal.backup.context;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Backup;
 import io.tidemark.internal.controller.recovery.BackupChanges;
 import io.tidemark.internal.protocol.metadata.BackupStatus;
@@ -8,6 +7,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the time of the last complete backup and the current problems of the active controller's
@@ -22,7 +22,7 @@ public final class BackupHealth {
    */
   public enum ProblemSource {
     /** The cluster cannot acquire or renew the ownership of its folder in the store. */
-    FOLDER,
+    OWNERSHIP,
     /** Another cluster with the same ID is trying to write to the folder. */
     RIVAL,
     /** The last backup lacks something, or an earlier controller had a problem. */
@@ -30,7 +30,7 @@ public final class BackupHealth {
     /** A captured manifest cannot be completed, for example because uploads fail. */
     STORE,
     /** The partitions' end offsets cannot be captured for a manifest. */
-    CUTS,
+    CAPTURE,
     EXPIRY,
     MERGES,
     SCRUB
@@ -39,57 +39,72 @@ public final class BackupHealth {
   private final BackupPort port;
   private final BackupSettings settings;
   private final Map<ProblemSource, String> problems = new EnumMap<>(ProblemSource.class);
-  private final long sinceMs;
+  private final long enabledSinceMs;
   private long lastCompleteMs;
+
   /** How long commits were paused for the last complete backup. */
-  private long holdMs;
+  private long commitPauseMs;
+
   private boolean reporting;
-  private long reportAt;
-  private long failures;
+  private long nextReportMs;
+  private long failureCount;
   private @Nullable String lastFailure;
 
   public BackupHealth(BackupPort port, BackupSettings settings) {
     this.port = port;
     this.settings = settings;
-    BackupStatus known = port.image().backups().status();
-    this.sinceMs = known.enabled() ? known.sinceMs() : Math.max(1, port.wallClockMs());
-    this.lastCompleteMs = known.lastCompleteMs();
-    this.holdMs = known.holdMs();
-    if (!known.problem().isEmpty()) {
-      problems.put(ProblemSource.LAST_BACKUP, known.problem());
+    BackupStatus committed = port.image().backups().status();
+    this.enabledSinceMs =
+        committed.enabled() ? committed.sinceMs() : Math.max(1, port.wallClockMs());
+    this.lastCompleteMs = committed.lastCompleteMs();
+    this.commitPauseMs = committed.holdMs();
+    if (!committed.problem().isEmpty()) {
+      problems.put(ProblemSource.LAST_BACKUP, committed.problem());
     }
   }
 
   public BackupStatus status() {
-    if (!settings.enabled()) { return BackupStatus.OFF; }
-String problem = problems.values().stream().distinct().collect(Collectors.joining("; "));
-return new BackupStatus(sinceMs, lastCompleteMs, settings.overdueMs(), holdMs, BackupResponses.shortened(problem));
+    if (!settings.enabled()) {
+      return BackupStatus.OFF;
+    }
+    String problem = problems.values().stream().distinct().collect(Collectors.joining("; "));
+    return new BackupStatus(
+        enabledSinceMs,
+        lastCompleteMs,
+        settings.overdueMs(),
+        commitPauseMs,
+        BackupResponses.truncate(problem));
   }
 
   /** Records a complete backup, and how long commits were paused for it. */
-  public void completed(Backup backup, long heldMs) {
+  public void recordBackup(Backup backup, long pauseMs) {
     lastCompleteMs = backup.timeMs();
-    holdMs = heldMs;
+    commitPauseMs = pauseMs;
   }
 
-  /** Records the current problem of a source, and logs a warning if that source had no problem before. */
-  public void set(ProblemSource part, @Nullable String reason) {
-    if (problems.put(part, BackupResponses.shortened(reason)) == null) {
-      port.logWarning( "Backups have a problem, and the controller retries: " + problems.get(part));
+  /**
+   * Records the current problem of a source, and logs a warning if that source had no problem
+   * before.
+   */
+  public void setProblem(ProblemSource source, @Nullable String reason) {
+    if (problems.put(source, BackupResponses.truncate(reason)) == null) {
+      port.logWarning(
+          "Backups have a problem, and the controller retries: " + problems.get(source));
     }
   }
 
   /**
-   * Records a problem like {@link #set}, and also fails the requests that are waiting for a backup.
+   * Records a problem like {@link #setProblem}, and also fails the requests that are waiting for a
+   * backup.
    */
-  public void fail(ProblemSource part, @Nullable String reason) {
-    set(part, reason);
-    failures++;
-    lastFailure = problems.get(part);
+  public void fail(ProblemSource source, @Nullable String reason) {
+    setProblem(source, reason);
+    failureCount++;
+    lastFailure = problems.get(source);
   }
 
-  public void clear(ProblemSource part) {
-    problems.remove(part);
+  public void clearProblem(ProblemSource source) {
+    problems.remove(source);
   }
 
   /**
@@ -97,8 +112,8 @@ return new BackupStatus(sinceMs, lastCompleteMs, settings.overdueMs(), holdMs, B
    * occurs after this call.
    */
   public Supplier<@Nullable String> nextFailure() {
-    long before = failures;
-    return () -> failures > before ? lastFailure : null;
+    long before = failureCount;
+    return () -> failureCount > before ? lastFailure : null;
   }
 
   /** Returns whether the committed metadata has the current status. */
@@ -106,12 +121,14 @@ return new BackupStatus(sinceMs, lastCompleteMs, settings.overdueMs(), holdMs, B
     return status().equals(port.image().backups().status());
   }
 
-  /** Writes the status to the metadata log if it has changed, with a short pause between two writes. */
+  /**
+   * Writes the status to the metadata log if it has changed, with a short pause between two writes.
+   */
   public void step() {
-    if (!reporting && port.nowMs() >= reportAt && !isReported()) {
+    if (!reporting && port.nowMs() >= nextReportMs && !isReported()) {
       reporting = true;
-      reportAt = port.nowMs() + settings.holdMs();
-      port.decide(BackupChanges.report(status()), answer -> reporting = false);
+      nextReportMs = port.nowMs() + settings.commitPauseMs();
+      port.submitChange(BackupChanges.recordStatus(status()), response -> reporting = false);
     }
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.backup.context;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.catalog.BackupCatalogProvider;
 import io.tidemark.internal.controller.decision.MetadataDecision;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -8,6 +7,7 @@ import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Gives the controller's backup and restore logic access to the metadata, clocks, replicas and
@@ -25,13 +25,13 @@ public interface BackupPort {
   MetadataImage image();
 
   /** Returns the number of voters in the controller quorum. */
-  int voters();
+  int voterCount();
 
   /** Returns the monotonic time in milliseconds, from an arbitrary origin. */
   long nowMs();
 
   /** Returns the ID of this run of the node's process: the lower 64 bits of its incarnation ID. */
-  long process();
+  long processId();
 
   /** Returns the wall-clock time on which most nodes agree, in milliseconds since 1970. */
   long wallClockMs();
@@ -40,27 +40,33 @@ public interface BackupPort {
    * Sends a request to a replica. The response goes to {@code BackupCore.handleResponse}, unless a
    * message is lost.
    */
-  void send(int broker, long requestId, ReplicaRequest<?> request);
+  void send(int brokerId, long requestId, ReplicaRequest<?> request);
 
   /**
    * Submits a metadata change to this node's controller. If that controller is replaced, the backup
    * logic is stopped too.
    */
-  void decide(MetadataDecision decision, Consumer<ControllerResponse> answer);
+  void submitChange(MetadataDecision decision, Consumer<ControllerResponse> onResponse);
 
   /**
-   * Runs blocking object store work on another thread, and then calls either {@code done} or {@code
-   * failed}.
+   * Runs blocking object store work on another thread, and then calls either {@code onResult} or
+   * {@code onFailure}.
    */
   <T> void offload(
-      Function<BackupCatalogProvider, T> work, Consumer<T> done, Consumer<RuntimeException> failed);
+      Function<BackupCatalogProvider, T> work,
+      Consumer<T> onResult,
+      Consumer<RuntimeException> onFailure);
 
   /** Writes a message to the node's application log. */
-  void report(boolean warning, String message);
+  void log(boolean warning, String message);
 
-default void logInfo(String message) { report(/* warning= */ false, message); }
+  default void logInfo(String message) {
+    log(/* warning= */ false, message);
+  }
 
-default void logWarning(String message) { report(/* warning= */ true, message); }
+  default void logWarning(String message) {
+    log(/* warning= */ true, message);
+  }
 
   /**
    * Shows in the cluster's status why the named work is failing. A null reason clears the entry.

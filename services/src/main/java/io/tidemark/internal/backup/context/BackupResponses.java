@@ -1,6 +1,5 @@
 package io.tidemark.internal.backup.context;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Backup;
 import io.tidemark.common.BackupProgress;
 import io.tidemark.common.ErrorCode;
@@ -8,6 +7,7 @@ import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.BackupTaskState;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Creates the controller's responses to a client that polls a long-running backup task, such as
@@ -15,18 +15,32 @@ import java.util.List;
  */
 public final class BackupResponses {
 
-  private static final int MAX_TEXT = 1_000;
+  private static final int MAX_TEXT_LENGTH = 1_000;
 
   private BackupResponses() {}
 
   public static ControllerResponse running(BackupProgress progress) {
-    return new BackupTaskState(ErrorCode.NONE, /* done= */ false, progress, List.of(), /* check= */ null, /* warning= */ false);
+    return new BackupTaskState(
+        ErrorCode.NONE,
+        /* done= */ false,
+        progress,
+        List.of(),
+        /* check= */ null,
+        /* warning= */ false);
   }
 
-  /** Returns the final response of a task, with the backups that it concerned and its total units of progress. */
+  /**
+   * Returns the final response of a task, with the backups that it concerned and its total units of
+   * progress.
+   */
   public static ControllerResponse done(List<Backup> backups, long total) {
     return new BackupTaskState(
-        ErrorCode.NONE, /* done= */ true, new BackupProgress("done", total, total), backups, /* check= */ null, /* warning= */ false);
+        ErrorCode.NONE,
+        /* done= */ true,
+        new BackupProgress("done", total, total),
+        backups,
+        /* check= */ null,
+        /* warning= */ false);
   }
 
   /**
@@ -35,11 +49,15 @@ public final class BackupResponses {
    */
   public static ControllerResponse done(BackupManifest manifest, long total) {
     String step =
-        manifest.older().isEmpty() ? "done" : shortened("done, but " + manifest.olderText());
+        manifest.older().isEmpty()
+            ? "done"
+            : truncate("done, but " + manifest.describeOlderPartitions());
     return new BackupTaskState(
-        ErrorCode.NONE, /* done= */ true,
+        ErrorCode.NONE,
+        /* done= */ true,
         new BackupProgress(step, total, total),
-        List.of(manifest.backup()), /* check= */ null,
+        List.of(manifest.backup()),
+        /* check= */ null,
         !manifest.older().isEmpty());
   }
 
@@ -48,15 +66,15 @@ public final class BackupResponses {
         failure instanceof IllegalArgumentException
             ? ErrorCode.INVALID_REQUEST
             : ErrorCode.KAFKA_STORAGE_ERROR,
-        shortened(failure.getMessage()));
+        truncate(failure.getMessage()));
   }
 
   /**
    * Truncates a text, such as an object store's error message, to a bounded length. The text may be
    * null.
    */
-  public static String shortened(@Nullable String text) {
+  public static String truncate(@Nullable String text) {
     String whole = String.valueOf(text);
-    return whole.substring(0, Math.min(whole.length(), MAX_TEXT));
+    return whole.substring(0, Math.min(whole.length(), MAX_TEXT_LENGTH));
   }
 }

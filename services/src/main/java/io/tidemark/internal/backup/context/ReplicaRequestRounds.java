@@ -1,6 +1,5 @@
 package io.tidemark.internal.backup.context;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
@@ -15,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends requests to many partition replicas at once, and calls back with all of the responses. One
@@ -25,8 +25,8 @@ import java.util.function.Consumer;
  * always receives exactly one response per request, in the order of the requests.
  */
 public final class ReplicaRequestRounds {
-  private static final int ATTEMPTS = 25;
-  private static final int TIMED_ATTEMPTS = 8;
+  private static final int MAX_ATTEMPTS = 25;
+  private static final int MAX_TIMED_ATTEMPTS = 8;
 
   /** Creates the request for a partition's current leader. */
   @FunctionalInterface
@@ -51,23 +51,27 @@ public final class ReplicaRequestRounds {
   private final class Round<A extends ReplicaResponse> {
     private final long firstId = nextRequestId;
     private final List<AddressedRequest> requests;
-    private final Class<A> type;
-    private final Consumer<List<A>> done;
-    private final List<A> answers;
+    private final Class<A> responseType;
+    private final Consumer<List<A>> onComplete;
+    private final List<A> responses;
     private final MetadataImage image = port.image();
     private final long timeoutMs;
-    private final long startedAt = port.nowMs();
-    private Map<Integer, Long> delays = new HashMap<>();
-    private long deadline;
+    private final long startedAtMs = port.nowMs();
+    private Map<Integer, Long> latenciesMs = new HashMap<>();
+    private long deadlineMs;
     private int attemptsLeft;
-    private int missing;
+    private int missingResponses;
 
-    Round(List<AddressedRequest> requests, Class<A> type, long timeoutMs, Consumer<List<A>> done) {
+    Round(
+        List<AddressedRequest> requests,
+        Class<A> responseType,
+        long timeoutMs,
+        Consumer<List<A>> onComplete) {
       this.requests = requests;
-      this.type = type;
-      this.done = done;
-      this.answers = new ArrayList<>(Collections.nCopies(requests.size(), null));
-      this.missing = requests.size();
+      this.responseType = responseType;
+      this.onComplete = onComplete;
+      this.responses = new ArrayList<>(Collections.nCopies(requests.size(), null));
+      this.missingResponses = requests.size();
       this.timeoutMs = timeoutMs;
     }
 
@@ -77,14 +81,16 @@ public final class ReplicaRequestRounds {
      */
     void send() {
       attemptsLeft--;
-      deadline = port.nowMs() + timeoutMs;
+      deadlineMs = port.nowMs() + timeoutMs;
       for (int i = 0; i < requests.size(); i++) {
         AddressedRequest addressed = requests.get(i);
         if (addressed.broker() == PartitionState.NO_LEADER) {
-          answered(
+          handleResponse(
               firstId + i,
-              addressed.request().refused(ErrorCode.LEADER_NOT_AVAILABLE, "it has no leader"));
-        } else if (answers.get(i) == null) {
+              addressed
+                  .request()
+                  .errorResponse(ErrorCode.LEADER_NOT_AVAILABLE, "it has no leader"));
+        } else if (responses.get(i) == null) {
           port.send(addressed.broker(), firstId + i, addressed.request());
         }
       }
@@ -94,32 +100,33 @@ public final class ReplicaRequestRounds {
      * Returns whether to retry. Retries stop when the metadata of brokers or partitions changes,
      * because the requests may then be addressed to the wrong brokers.
      */
-    boolean mayRepeat() {
+    boolean mayRetry() {
       return attemptsLeft > 0
           && image.brokers().equals(port.image().brokers())
           && image.partitions().equals(port.image().partitions());
     }
 
     /** Records a response, unless it is a duplicate or belongs to another round. */
-void answered(long requestId, ReplicaResponse response) {
+    void handleResponse(long requestId, ReplicaResponse response) {
       long index = requestId - firstId;
-      if (index >= 0 && index < answers.size() && answers.get((int) index) == null) {
-        answers.set((int) index, type.cast(response));
-        missing--;
+      if (index >= 0 && index < responses.size() && responses.get((int) index) == null) {
+        responses.set((int) index, responseType.cast(response));
+        missingResponses--;
         if (response.error() == ErrorCode.NONE) {
-          delays.put(requests.get((int) index).broker(), port.nowMs() - startedAt);
+          latenciesMs.put(requests.get((int) index).broker(), port.nowMs() - startedAtMs);
         }
       }
     }
 
     /** Fills in a timeout error for each missing response, and calls the round's callback. */
-    void end() {
-      for (int i = 0; i < requests.size() && missing > 0; i++) {
+    void complete() {
+      for (int i = 0; i < requests.size() && missingResponses > 0; i++) {
         String reason = "broker %s does not answer".formatted(requests.get(i).broker());
-        answered(
-            firstId + i, requests.get(i).request().refused(ErrorCode.REQUEST_TIMED_OUT, reason));
+        handleResponse(
+            firstId + i,
+            requests.get(i).request().errorResponse(ErrorCode.REQUEST_TIMED_OUT, reason));
       }
-      done.accept(answers);
+      onComplete.accept(responses);
     }
   }
 
@@ -134,36 +141,45 @@ void answered(long requestId, ReplicaResponse response) {
   /**
    * Starts a round that resends its unanswered requests after each timeout.
    *
-   * @param done receives one response per request, in order, with a timeout error for each request
-   *     that stayed unanswered
+   * @param onComplete receives one response per request, in order, with a timeout error for each
+   *     request that stayed unanswered
    */
-  public <A extends ReplicaResponse> void ask(
-      List<AddressedRequest> requests, Class<A> type, long timeoutMs, Consumer<List<A>> done) {
-    start(new Round<>(requests, type, timeoutMs, done), ATTEMPTS);
+  public <A extends ReplicaResponse> void sendWithRetries(
+      List<AddressedRequest> requests,
+      Class<A> responseType,
+      long timeoutMs,
+      Consumer<List<A>> onComplete) {
+    start(new Round<>(requests, responseType, timeoutMs, onComplete), MAX_ATTEMPTS);
   }
 
   /**
-   * Starts a round that measures how long each broker takes to respond. It makes fewer attempts than {@link #ask}.
+   * Starts a round that measures how long each broker takes to respond. It makes fewer attempts
+   * than {@link #sendWithRetries}.
    *
-   * @param delays receives, by broker ID, the milliseconds until the broker's last successful response
+   * @param latenciesMs receives, by broker ID, the milliseconds until the broker's last successful
+   *     response
    */
-  public void askTimed(
+  public void sendTimed(
       List<AddressedRequest> requests,
       long timeoutMs,
-      Map<Integer, Long> delays,
-      Consumer<List<BackupResponse>> done) {
-    Round<BackupResponse> round = new Round<>(requests, BackupResponse.class, timeoutMs, done);
-    round.delays = delays;
-    start(round, TIMED_ATTEMPTS);
+      Map<Integer, Long> latenciesMs,
+      Consumer<List<BackupResponse>> onComplete) {
+    Round<BackupResponse> round =
+        new Round<>(requests, BackupResponse.class, timeoutMs, onComplete);
+    round.latenciesMs = latenciesMs;
+    start(round, MAX_TIMED_ATTEMPTS);
   }
 
   /**
    * Sends each request only once. Use this when a late response is useless, as when leaders pause
    * their high watermarks.
    */
-  public <A extends ReplicaResponse> void askOnce(
-      List<AddressedRequest> requests, Class<A> type, long timeoutMs, Consumer<List<A>> done) {
-    start(new Round<>(requests, type, timeoutMs, done), 1);
+  public <A extends ReplicaResponse> void sendOnce(
+      List<AddressedRequest> requests,
+      Class<A> responseType,
+      long timeoutMs,
+      Consumer<List<A>> onComplete) {
+    start(new Round<>(requests, responseType, timeoutMs, onComplete), 1);
   }
 
   private void start(Round<?> round, int attempts) {
@@ -171,12 +187,12 @@ void answered(long requestId, ReplicaResponse response) {
     rounds.add(round);
     round.attemptsLeft = attempts;
     round.send();
-    endRounds();
+    completeOrRetryRounds();
   }
 
-  public void answered(long requestId, ReplicaResponse response) {
-    rounds.forEach(it -> it.answered(requestId, response));
-    endRounds();
+  public void handleResponse(long requestId, ReplicaResponse response) {
+    rounds.forEach(it -> it.handleResponse(requestId, response));
+    completeOrRetryRounds();
   }
 
   public boolean isIdle() {
@@ -187,26 +203,32 @@ void answered(long requestId, ReplicaResponse response) {
    * Completes the rounds that have all responses, and retries or completes those that have timed
    * out.
    */
-  public void endRounds() {
+  public void completeOrRetryRounds() {
     for (Round<?> round : List.copyOf(rounds)) {
-      boolean isLate = round.missing > 0 && port.nowMs() >= round.deadline;
-      if (isLate && round.mayRepeat()) {
+      boolean hasTimedOut = round.missingResponses > 0 && port.nowMs() >= round.deadlineMs;
+      if (hasTimedOut && round.mayRetry()) {
         round.send();
-      } else if ((round.missing == 0 || isLate) && rounds.remove(round)) {
-        round.end();
+      } else if ((round.missingResponses == 0 || hasTimedOut) && rounds.remove(round)) {
+        round.complete();
       }
     }
   }
 
-  /** Describes the first error among the responses, with the name of its partition, or returns null if there is none. */
-  public static @Nullable String problemOf(
-      List<PartitionId> asked, List<BackupResponse> answers, MetadataImage image) {
-    for (int i = 0; i < asked.size(); i++) {
-      if (answers.get(i) instanceof BackupResponse.Failed answer) {
-        String reason = switch (answer.error()) {
-case REQUEST_TIMED_OUT, LEADER_NOT_AVAILABLE, OFFSET_NOT_AVAILABLE -> answer.message();
-default -> "its leader is changing"; };
-return "%s: %s".formatted(image.nameOf(asked.get(i)), reason);
+  /**
+   * Describes the first error among the responses, with the name of its partition, or returns null
+   * if there is none.
+   */
+  public static @Nullable String describeFirstError(
+      List<PartitionId> partitions, List<BackupResponse> responses, MetadataImage image) {
+    for (int i = 0; i < partitions.size(); i++) {
+      if (responses.get(i) instanceof BackupResponse.Failed failure) {
+        String reason =
+            switch (failure.error()) {
+              case REQUEST_TIMED_OUT, LEADER_NOT_AVAILABLE, OFFSET_NOT_AVAILABLE ->
+                  failure.message();
+              default -> "its leader is changing";
+            };
+        return "%s: %s".formatted(image.nameOf(partitions.get(i)), reason);
       }
     }
     return null;

@@ -1,7 +1,7 @@
 package io.tidemark.internal.backup.continuous;
 
 import static java.util.concurrent.TimeUnit.HOURS;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.common.Backup;
 import io.tidemark.internal.archive.ArchiveListing;
 import io.tidemark.internal.archive.format.LogRange;
@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Deletes backups that are older than {@code tidemark.backup.retention}, and then the stored
@@ -31,7 +32,7 @@ import java.util.UUID;
  * backups.
  */
 final class BackupExpiry {
-  private static final long MAX_PAUSE_MS = HOURS.toMillis(1);
+  private static final long MAX_INTERVAL_MS = HOURS.toMillis(1);
 
   /**
    * The outcome of one run.
@@ -45,7 +46,7 @@ final class BackupExpiry {
   private final BackupSettings settings;
   private final BackupHealth health;
   private boolean running;
-  private long runAt;
+  private long nextRunMs;
   private @Nullable BackupManifest oldest;
 
   BackupExpiry(BackupPort port, BackupSettings settings, BackupHealth health) {
@@ -58,27 +59,31 @@ final class BackupExpiry {
     return running;
   }
 
-  /** Returns the oldest backup that the last run has kept, or null if that run did not determine it. */
+  /**
+   * Returns the oldest backup that the last run has kept, or null if that run did not determine it.
+   */
   @Nullable BackupManifest oldest() {
     return oldest;
   }
 
   /** Starts deleting expired backups in the background, if the next run is due. */
   void step(BackupManifest newest) {
-    if (running || port.nowMs() < runAt) {
+    if (running || port.nowMs() < nextRunMs) {
       return;
     }
-    long now = port.wallClockMs();
+    long wallClockMs = port.wallClockMs();
     running = true;
-    runAt =
+    nextRunMs =
         port.nowMs()
-            + Math.min(MAX_PAUSE_MS, Math.max(settings.intervalMs(), settings.retentionMs() / 10));
+            + Math.min(
+                MAX_INTERVAL_MS, Math.max(settings.intervalMs(), settings.retentionMs() / 10));
     port.offload(
-        catalogs -> run(catalogs.at(""), newest, now, settings.retentionMs()),
+        catalogs ->
+            deleteExpired(catalogs.catalogAt(""), newest, wallClockMs, settings.retentionMs()),
         result -> {
           oldest = result.oldest();
           running = false;
-          health.clear(ProblemSource.EXPIRY);
+          health.clearProblem(ProblemSource.EXPIRY);
           if (result.deletedBackups() > 0) {
             port.logInfo(
                 "Deleted %s backups that were older than tidemark.backup.retention"
@@ -87,8 +92,9 @@ final class BackupExpiry {
         },
         failure -> {
           running = false;
-          runAt = Math.min(runAt, port.nowMs() + settings.intervalMs());
-          health.set(ProblemSource.EXPIRY, "cannot delete old backups: " + failure.getMessage());
+          nextRunMs = Math.min(nextRunMs, port.nowMs() + settings.intervalMs());
+          health.setProblem(
+              ProblemSource.EXPIRY, "cannot delete old backups: " + failure.getMessage());
         });
   }
 
@@ -99,20 +105,23 @@ final class BackupExpiry {
    * @param nowMs the time in ms since 1970. Retention counts back from the newest backup if that is
    *     earlier, so that a cluster that cannot take backups keeps those that it has
    */
-  static Result run(BackupCatalog catalog, BackupManifest newest, long nowMs, long ownRetentionMs) {
+  static Result deleteExpired(
+      BackupCatalog catalog, BackupManifest newest, long nowMs, long ownRetentionMs) {
     Backup last = newest.backup();
     BackupExpiryConstraints constraints = new BackupExpiryConstraints(catalog, last.clusterId());
     long retentionMs =
-        constraints.retentionMs(newest.metadata().brokers().keySet(), ownRetentionMs);
+        constraints.maxRetentionMs(newest.metadata().brokers().keySet(), ownRetentionMs);
     long horizonMs = Math.min(nowMs, last.timeMs()) - retentionMs;
-    long horizonId = Math.min(last.id() - retentionMs, constraints.pinnedFrom(last));
+    long horizonId = Math.min(last.id() - retentionMs, constraints.lowestPinnedBackupId(last));
     List<Backup> old = new ArrayList<>(catalog.list(last.clusterId()));
     BackupManifest oldest = null;
     // Search from newest to oldest, so that one backup with a timestamp in the future does not keep
     // all later ones from expiring.
     while (oldest == null && !old.isEmpty()) {
       Backup candidate = old.remove(old.size() - 1);
-      if (candidate.id() <= horizonId && candidate.timeMs() <= horizonMs) { oldest = catalog.readIfIntact(candidate); }
+      if (candidate.id() <= horizonId && candidate.timeMs() <= horizonMs) {
+        oldest = catalog.readIfIntact(candidate);
+      }
     }
     if (oldest == null) {
       return new Result(0, null);
@@ -124,7 +133,7 @@ final class BackupExpiry {
       // Another cluster may have just pinned this backup for a restore. It pins before it reads the
       // manifest, so either it notices the deletion, or this check sees the pin and puts the
       // manifest back.
-      if (constraints.pinnedFrom(last) < keptId) {
+      if (constraints.lowestPinnedBackupId(last) < keptId) {
         Optional.ofNullable(deleted).ifPresent(catalog::write);
         return new Result(old.indexOf(backup), null);
       }
@@ -136,7 +145,10 @@ final class BackupExpiry {
     return new Result(old.size(), oldest);
   }
 
-  /** Deletes the objects that no backup from the oldest to the newest needs, including those of topics that were deleted before the oldest. */
+  /**
+   * Deletes the objects that no backup from the oldest to the newest needs, including those of
+   * topics that were deleted before the oldest.
+   */
   private static void deleteObjects(
       BackupCatalog catalog, BackupManifest oldest, BackupManifest newest) {
     UUID cluster = newest.backup().clusterId();

@@ -40,13 +40,13 @@ final class BackupScrubber {
 
   private record UnreadObject(PartitionFolder folder, ObjectName name) {}
 
-private final BackupPort port;
+  private final BackupPort port;
   private final BackupSettings settings;
   private final BackupHealth health;
   private final Consumer<String> onLoss;
   private boolean running;
-  private long runAt;
-  private long passAt;
+  private long nextRunMs;
+  private long nextPassMs;
 
   /**
    * The partitions that this pass has yet to visit. During a read, only the background thread uses
@@ -62,33 +62,37 @@ private final BackupPort port;
     this.settings = settings;
     this.health = health;
     this.onLoss = onLoss;
-    this.runAt = port.nowMs() + settings.intervalMs();
+    this.nextRunMs = port.nowMs() + settings.intervalMs();
   }
 
-  /** Starts reading the next objects of the newest backup in the background, at most once per backup interval. */
-  void step(BackupManifest last) {
-    if (running || port.nowMs() < runAt) {
+  /**
+   * Starts reading the next objects of the newest backup in the background, at most once per backup
+   * interval.
+   */
+  void step(BackupManifest lastBackup) {
+    if (running || port.nowMs() < nextRunMs) {
       return;
     }
-    if (partitions.isEmpty() && objects.isEmpty() && port.nowMs() >= passAt) {
-      passAt = port.nowMs() + INTERVALS_PER_PASS * settings.intervalMs();
-      partitions.addAll(last.partitions().keySet());
+    if (partitions.isEmpty() && objects.isEmpty() && port.nowMs() >= nextPassMs) {
+      nextPassMs = port.nowMs() + INTERVALS_PER_PASS * settings.intervalMs();
+      partitions.addAll(lastBackup.partitions().keySet());
       // Vary the first partition, or frequent controller failovers would keep the last partitions
       // from ever being checked.
-      Collections.rotate(partitions, (int) last.backup().id());
+      Collections.rotate(partitions, (int) lastBackup.backup().id());
     }
     running = true;
-    runAt = port.nowMs() + settings.intervalMs();
+    nextRunMs = port.nowMs() + settings.intervalMs();
     port.offload(
-        catalogs -> read(catalogs.at(""), last),
-        found -> {
+        catalogs -> readNextObjects(catalogs.catalogAt(""), lastBackup),
+        losses -> {
           running = false;
-          health.clear(ProblemSource.SCRUB);
-          found.stream().findFirst().ifPresent(onLoss);
+          health.clearProblem(ProblemSource.SCRUB);
+          losses.stream().findFirst().ifPresent(onLoss);
         },
         failure -> {
           running = false;
-          health.set(ProblemSource.SCRUB, "cannot read the last backup: " + failure.getMessage());
+          health.setProblem(
+              ProblemSource.SCRUB, "cannot read the last backup: " + failure.getMessage());
         });
   }
 
@@ -96,44 +100,50 @@ private final BackupPort port;
    * Reads the next objects of this pass, and returns a description of each loss or corruption
    * found. This method blocks.
    */
-  private List<String> read(BackupCatalog catalog, BackupManifest last) {
-    UUID cluster = last.backup().clusterId();
-    List<String> found = new ArrayList<>();
-    if (catalog.readIfIntact(last.backup()) == null) {
-      found.add(
-          "the manifest of the backup of %s is missing or damaged".formatted(last.backup().time()));
+  private List<String> readNextObjects(BackupCatalog catalog, BackupManifest lastBackup) {
+    UUID cluster = lastBackup.backup().clusterId();
+    List<String> losses = new ArrayList<>();
+    if (catalog.readIfIntact(lastBackup.backup()) == null) {
+      losses.add(
+          "the manifest of the backup of %s is missing or damaged"
+              .formatted(lastBackup.backup().time()));
     }
     long bytes = 0;
     for (int i = 0; i < READS_PER_INTERVAL && bytes < BYTES_PER_INTERVAL; i++) {
       if (!objects.isEmpty()) {
         // The object stays queued until it has been read, so that a failed read is retried.
-PartitionFolder folder = objects.element().folder();
-ObjectName name = objects.element().name();
-        bytes += name.bytes();
+        PartitionFolder folder = objects.element().folder();
+        ObjectName name = objects.element().name();
+        bytes += name.batchBytes();
         if (!DamagedObjects.isIntact(folder, name)
-            && new DamagedObjects(catalog.store(), cluster).check(folder.path() + name)) {
-          found.add(PendingManifest.damageOf(folder, name));
+            && new DamagedObjects(catalog.store(), cluster).checkAndRecord(folder.path() + name)) {
+          losses.add(PendingManifest.describeDamage(folder, name));
         }
         objects.remove();
       } else if (!partitions.isEmpty()) {
         PartitionId id = partitions.remove(partitions.size() - 1);
         PartitionFolder folder = catalog.folder(cluster, id);
-        Optional.ofNullable(last.partitions().get(id))
-            .ifPresent(it -> list(folder, it.range(), last.backup().id(), found));
+        Optional.ofNullable(lastBackup.partitions().get(id))
+            .ifPresent(it -> queueObjects(folder, it.range(), lastBackup.backup().id(), losses));
       }
     }
-    return found;
+    return losses;
   }
 
-  /** Queues the objects that contain an offset range, and adds a description to {@code found} if some of its records are missing. */
-  private void list(PartitionFolder folder,LogRange range, long backupId, List<String> found) {
-    CoveringObjects cover = ArchiveListing.list(folder).cover(range);
+  /**
+   * Queues the objects that contain an offset range, and adds a description to {@code losses} if
+   * some of its records are missing.
+   */
+  private void queueObjects(
+      PartitionFolder folder, LogRange range, long backupId, List<String> losses) {
+    CoveringObjects cover = ArchiveListing.list(folder).selectCovering(range);
     // Reading a large partition can take longer than a controller runs, so the start varies.
     List<ObjectName> rotated = new ArrayList<>(cover.objects());
     Collections.rotate(rotated, (int) backupId);
     rotated.forEach(name -> objects.add(new UnreadObject(folder, name)));
     if (!cover.isComplete()) {
-      found.add(folder.lacks(cover.firstMissingFrom(cover.start())).getMessage());
+      losses.add(
+          folder.missingOffsetException(cover.firstMissingFrom(cover.startOffset())).getMessage());
     }
   }
 }

@@ -1,8 +1,8 @@
 package io.tidemark.internal.backup.continuous;
 
-import static java.util.concurrent.TimeUnit.MINUTES;
-import org.jspecify.annotations.Nullable;
 import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.TimeUnit.MINUTES;
+
 import io.tidemark.common.BackupProgress;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.archive.store.ObjectStoreException;
@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Schedules the active controller's backups, both periodically and on request. Partition leaders
@@ -48,17 +49,22 @@ public final class ContinuousBackup {
   private final BackupSettings settings;
   private final BooleanSupplier mayExpire;
   private final BackupHealth health;
-  private final StoreFolderOwnership owner;
-  private final PendingManifestWriter pending;
+  private final StoreFolderOwnership ownership;
+  private final PendingManifestWriter manifestWriter;
   private final BackupExpiry expiry;
   private final ObjectMergeScheduler merges;
   private final BackupScrubber scrubber;
   private final ManifestCaptureAttempt.AttemptHistory history =
       new ManifestCaptureAttempt.AttemptHistory();
-  /** Whether, at the last step, an operator had finished a restore, but no backup had recorded that yet. */
+
+  /**
+   * Whether, at the last step, an operator had finished a restore, but no backup had recorded that
+   * yet.
+   */
   private boolean wasFinishUnsaved;
+
   private boolean capturing;
-  private long captureAt;
+  private long nextCaptureMs;
 
   /** The sequence number of the latest attempt to capture a manifest. */
   private long attempts;
@@ -66,7 +72,7 @@ public final class ContinuousBackup {
   /** The first attempt that can satisfy the latest request for an urgent backup. */
   private long awaitedAttempt;
 
-  private long urgentUntil;
+  private long urgentUntilMs;
   private Supplier<@Nullable String> urgentFailure = () -> null;
 
   public ContinuousBackup(
@@ -79,48 +85,62 @@ public final class ContinuousBackup {
     this.settings = settings;
     this.mayExpire = mayExpire;
     this.health = new BackupHealth(port, settings);
-    this.owner = new StoreFolderOwnership(port, settings, health);
-    this.pending = new PendingManifestWriter(port, rounds, settings, health);
+    this.ownership = new StoreFolderOwnership(port, settings, health);
+    this.manifestWriter = new PendingManifestWriter(port, rounds, settings, health);
     this.expiry = new BackupExpiry(port, settings, health);
     this.merges =
-        new ObjectMergeScheduler(port, settings, health, it -> suspect(List.of(it), () -> {}));
-    this.scrubber = new BackupScrubber(port, settings, health, this::lost);
+        new ObjectMergeScheduler(port, settings, health, it -> handleLosses(List.of(it), () -> {}));
+    this.scrubber = new BackupScrubber(port, settings, health, this::reportLossAndRepair);
     // Delay the first backup, because a new controller usually has partition leaders to elect
     // first.
-    this.captureAt = port.nowMs() + Math.min(settings.intervalMs(), settings.timeoutMs());
+    this.nextCaptureMs = port.nowMs() + Math.min(settings.intervalMs(), settings.timeoutMs());
   }
 
   /**
    * Starts a backup now. The returned supplier gives the current response each time the client
    * polls.
    */
-  public Supplier<ControllerResponse> take() {
+  public Supplier<ControllerResponse> takeBackup() {
     if (!settings.enabled()) {
-      return () -> new ControllerResponse.Failed(ErrorCode.INVALID_CONFIG, BackupSettings.NO_STORE);
+      return () ->
+          new ControllerResponse.Failed(ErrorCode.INVALID_CONFIG, BackupSettings.NO_STORE_MESSAGE);
     }
     requestUrgentBackup();
-    merges.backupRequested();
+    merges.handleBackupRequested();
     long attempt = awaitedAttempt;
     Supplier<@Nullable String> failure = health.nextFailure();
     return () -> {
-      urgentUntil = port.nowMs() + URGENT_MS;
-      if (pending.completed() >= attempt) {
-        BackupManifest manifest = requireNonNull(pending.last(), "a completed attempt leaves its manifest");
-return BackupResponses.done(manifest, manifest.partitions().size()); }
-String reason = failure.get();
-if (reason != null) { return new ControllerResponse.Failed(ErrorCode.KAFKA_STORAGE_ERROR, reason); }
-if (!owner.owns()) { return BackupResponses.running(new BackupProgress("checking that no other cluster writes to the store", /* done= */ 0, /* total= */ 0)); }
-return BackupResponses.running(pending.progress());
+      urgentUntilMs = port.nowMs() + URGENT_MS;
+      if (manifestWriter.lastCompletedAttempt() >= attempt) {
+        BackupManifest manifest =
+            requireNonNull(manifestWriter.lastBackup(), "a completed attempt leaves its manifest");
+        return BackupResponses.done(manifest, manifest.partitions().size());
+      }
+      String reason = failure.get();
+      if (reason != null) {
+        return new ControllerResponse.Failed(ErrorCode.KAFKA_STORAGE_ERROR, reason);
+      }
+      if (!ownership.isOwner()) {
+        return BackupResponses.running(
+            new BackupProgress(
+                "checking that no other cluster writes to the store",
+                /* done= */ 0,
+                /* total= */ 0));
+      }
+      return BackupResponses.running(manifestWriter.progress());
     };
   }
 
-  /** Makes the next backup due at once, and marks it as urgent, so that leaders are asked to upload ahead of their schedule. */
+  /**
+   * Makes the next backup due at once, and marks it as urgent, so that leaders are asked to upload
+   * ahead of their schedule.
+   */
   private void requestUrgentBackup() {
     awaitedAttempt = attempts + 1;
-    captureAt = port.nowMs();
-    urgentUntil = port.nowMs() + URGENT_MS;
+    nextCaptureMs = port.nowMs();
+    urgentUntilMs = port.nowMs() + URGENT_MS;
     urgentFailure = health.nextFailure();
-    pending.showStep("asking the leaders");
+    manifestWriter.showStep("asking the leaders");
   }
 
   /**
@@ -128,8 +148,8 @@ return BackupResponses.running(pending.progress());
    * store is not polled at the higher rate.
    */
   private boolean isUrgent() {
-    return awaitedAttempt > pending.completed()
-        && port.nowMs() < urgentUntil
+    return awaitedAttempt > manifestWriter.lastCompletedAttempt()
+        && port.nowMs() < urgentUntilMs
         && urgentFailure.get() == null;
   }
 
@@ -137,19 +157,20 @@ return BackupResponses.running(pending.progress());
    * Reports a missing or corrupt object, and starts an urgent backup. The problem stays in the
    * status until a new backup has found all of its objects.
    */
-  private void lost(String reason) {
-    health.set(ProblemSource.LAST_BACKUP, reason);
+  private void reportLossAndRepair(String reason) {
+    health.setProblem(ProblemSource.LAST_BACKUP, reason);
     requestUrgentBackup();
-    pending.distrustBefore(awaitedAttempt);
+    manifestWriter.requireFullListingUntil(awaitedAttempt);
   }
 
   /**
    * Handles missing or corrupt objects that a reader has found. If they are in this cluster's own
    * folder, it records the damage and starts a new backup to repair it.
    *
-   * @param done runs after the attempt to record the damage, or at once if there is nothing to record
+   * @param done runs after the attempt to record the damage, or at once if there is nothing to
+   *     record
    */
-  public void suspect(List<ObjectStoreException> losses, Runnable done) {
+  public void handleLosses(List<ObjectStoreException> losses, Runnable done) {
     UUID cluster = port.image().clusterId();
     String reason =
         losses.stream()
@@ -157,22 +178,22 @@ return BackupResponses.running(pending.progress());
             .filter(it -> it.contains(cluster + "/"))
             .findFirst()
             .orElse(null);
-    if (cluster == null || reason == null || !owner.owns()) {
+    if (cluster == null || reason == null || !ownership.isOwner()) {
       done.run();
       return;
     }
     port.offload(
         catalogs ->
             losses.stream()
-                .flatMap(loss -> loss.damagedIn(cluster).stream())
-                .filter(new DamagedObjects(catalogs.at("").store(), cluster)::check)
+                .flatMap(loss -> loss.damagedObjectName(cluster).stream())
+                .filter(new DamagedObjects(catalogs.catalogAt("").store(), cluster)::checkAndRecord)
                 .toList(),
         damaged -> {
-          lost(reason);
+          reportLossAndRepair(reason);
           done.run();
         },
         failure -> {
-          health.set(ProblemSource.SCRUB, reason);
+          health.setProblem(ProblemSource.SCRUB, reason);
           done.run();
         });
   }
@@ -185,8 +206,10 @@ return BackupResponses.running(pending.progress());
    * Returns the newest backup, or null if this controller has not completed one or the cluster does
    * not own its folder in the store.
    */
-  public @Nullable BackupManifest last() {
-    return pending.completed() > 0 && owner.owns() ? pending.last() : null;
+  public @Nullable BackupManifest lastBackup() {
+    return manifestWriter.lastCompletedAttempt() > 0 && ownership.isOwner()
+        ? manifestWriter.lastBackup()
+        : null;
   }
 
   /** Returns whether expired backups are being deleted right now. */
@@ -194,21 +217,24 @@ return BackupResponses.running(pending.progress());
     return expiry.isRunning();
   }
 
-  /** Renews the ownership of the store's folder and, if the cluster owns it, starts the backups and maintenance tasks that are due. */
+  /**
+   * Renews the ownership of the store's folder and, if the cluster owns it, starts the backups and
+   * maintenance tasks that are due.
+   */
   public void step() {
     health.step();
     if (settings.enabled()) {
-      owner.step();
+      ownership.step();
     }
-    if (!owner.owns()) {
+    if (!ownership.isOwner()) {
       // The folder may be emptied while this cluster does not own it, so the next backup must not
       // assume that earlier objects still exist.
-      pending.distrustBefore(attempts + 1);
+      manifestWriter.requireFullListingUntil(attempts + 1);
       return;
     }
     boolean isFinishUnsaved =
-        pending.last() != null
-            && pending.last().metadata().backups().origin().paused()
+        manifestWriter.lastBackup() != null
+            && manifestWriter.lastBackup().metadata().backups().origin().paused()
             && !port.image().backups().origin().paused();
     if (isFinishUnsaved && !wasFinishUnsaved) {
       // The operator has just finished the restore. Until a backup records that, another
@@ -218,20 +244,20 @@ return BackupResponses.running(pending.progress());
     wasFinishUnsaved = isFinishUnsaved;
     RestoreState restore = port.image().backups().restore();
     if (!capturing
-        && port.nowMs() >= captureAt
-        && !port.image().backups().isClosed()
-        && !(restore.running() && restore.whole())) {
+        && port.nowMs() >= nextCaptureMs
+        && !port.image().backups().isClosedForRestore()
+        && !(restore.running() && restore.coversWholeCluster())) {
       captureManifest();
     }
-    pending.step(isUrgent() ? awaitedAttempt : Long.MAX_VALUE);
-    if (pending.last() != null) {
-      scrubber.step(pending.last());
+    manifestWriter.step(isUrgent() ? awaitedAttempt : Long.MAX_VALUE);
+    if (manifestWriter.lastBackup() != null) {
+      scrubber.step(manifestWriter.lastBackup());
     }
-    if (last() != null && owner.mayDelete() && mayExpire.getAsBoolean()) {
-      expiry.step(last());
+    if (lastBackup() != null && ownership.mayDelete() && mayExpire.getAsBoolean()) {
+      expiry.step(lastBackup());
     }
-    if (last() != null && owner.mayDelete()) {
-      merges.step(expiry.oldest(), last());
+    if (lastBackup() != null && ownership.mayDelete()) {
+      merges.step(expiry.oldest(), lastBackup());
     }
   }
 
@@ -243,39 +269,43 @@ return BackupResponses.running(pending.progress());
     }
     long attempt = ++attempts;
     capturing = true;
-    captureAt =
+    nextCaptureMs =
         port.nowMs() + Math.min(settings.intervalMs(), isUrgent() ? URGENT_MS : Long.MAX_VALUE);
-    new ManifestCaptureAttempt(port, rounds, settings, history, this::attemptFailed)
+    new ManifestCaptureAttempt(port, rounds, settings, history, this::handleCaptureFailure)
         .start(
-            owner::stopwatch,
-            (manifest, holdMs) -> taken(new PendingManifest(manifest, attempt, holdMs)));
+            ownership::clusterTimeMs,
+            (manifest, commitPauseMs) ->
+                handleCapturedManifest(new PendingManifest(manifest, attempt, commitPauseMs)));
   }
 
   /**
    * Schedules a retry with exponential backoff, up to the backup interval, because each attempt may
    * delay commits.
    */
-  private void attemptFailed(String reason) {
+  private void handleCaptureFailure(String reason) {
     capturing = false;
-    captureWithin(settings.holdMs() << Math.min(history.failures(), isUrgent() ? 3 : 16));
-    pending.showStep("retrying, because " + reason);
+    captureWithin(settings.commitPauseMs() << Math.min(history.failures(), isUrgent() ? 3 : 16));
+    manifestWriter.showStep("retrying, because " + reason);
     if (history.failures() > 3) {
-      health.set(ProblemSource.CUTS, "no backup can be taken: " + reason);
+      health.setProblem(ProblemSource.CAPTURE, "no backup can be taken: " + reason);
     }
   }
 
-  /** Queues a captured manifest until its records are uploaded. If it omits unavailable partitions, the next attempt is brought forward. */
-  private void taken(PendingManifest manifest) {
+  /**
+   * Queues a captured manifest until its records are uploaded. If it omits unavailable partitions,
+   * the next attempt is brought forward.
+   */
+  private void handleCapturedManifest(PendingManifest manifest) {
     capturing = false;
-    health.clear(ProblemSource.CUTS);
-    pending.add(manifest);
+    health.clearProblem(ProblemSource.CAPTURE);
+    manifestWriter.add(manifest);
     if (!manifest.unavailable.isEmpty()) {
       captureWithin(isUrgent() ? 5 * settings.timeoutMs() : URGENT_MS);
     }
   }
 
   /** Makes the next attempt to capture a manifest start after this delay at the latest. */
-  private void captureWithin(long ms) {
-    captureAt = Math.min(captureAt, port.nowMs() + ms);
+  private void captureWithin(long delayMs) {
+    nextCaptureMs = Math.min(nextCaptureMs, port.nowMs() + delayMs);
   }
 }

@@ -55,7 +55,7 @@ final class ManifestCaptureAttempt {
   static final class AttemptHistory {
     private int failures;
     private boolean hadSlowLeaders;
-    private final Map<PartitionId, Long> unavailableSince = new HashMap<>();
+    private final Map<PartitionId, Long> unavailableSinceMs = new HashMap<>();
 
     /** Returns the number of failed attempts since the last successful one. */
     int failures() {
@@ -76,34 +76,41 @@ final class ManifestCaptureAttempt {
   private final MetadataImage image;
   private final List<PartitionId> partitions;
   private final long roundMs;
-  private final long startedAt;
-  private final Consumer<String> failed;
-  /** How long each broker took to respond in the first round; empty if this attempt does not measure it. */
-  private final Map<Integer, Long> delays = new HashMap<>();
-  private final List<BackupResponse> held = new ArrayList<>();
+  private final long startedAtMs;
+  private final Consumer<String> onFailure;
 
-  /** The time that is added to timeouts and pauses for the slowest leader; 0 if no leader is slow. */
-  private long slowMs;
+  /**
+   * How long each broker took to respond in the first round; empty if this attempt does not measure
+   * it.
+   */
+  private final Map<Integer, Long> latenciesMs = new HashMap<>();
 
-  private long heldAt;
+  private final List<BackupResponse> pauseResponses = new ArrayList<>();
+
+  /**
+   * The time that is added to timeouts and pauses for the slowest leader; 0 if no leader is slow.
+   */
+  private long slowLeaderAllowanceMs;
+
+  private long pausedAtMs;
 
   ManifestCaptureAttempt(
       BackupPort port,
       ReplicaRequestRounds rounds,
       BackupSettings settings,
       AttemptHistory history,
-      Consumer<String> failed) {
+      Consumer<String> onFailure) {
     this.port = port;
     this.rounds = rounds;
     this.settings = settings;
     this.history = history;
-    this.failed =
+    this.onFailure =
         reason -> {
           history.failures++;
-          failed.accept(reason);
+          onFailure.accept(reason);
         };
     this.image = port.image();
-    this.startedAt = port.nowMs();
+    this.startedAtMs = port.nowMs();
     this.partitions = new ArrayList<>(partitionsOf(image));
     this.roundMs = settings.roundMs(partitions.size());
   }
@@ -114,7 +121,7 @@ final class ManifestCaptureAttempt {
    */
   static List<PartitionId> partitionsOf(MetadataImage image) {
     return image.topicsByName().values().stream()
-        .filter(it -> !image.backups().fills(it.id()))
+        .filter(it -> !image.backups().isDownloading(it.id()))
         .flatMap(it -> image.partitionsOf(it.name()).stream())
         .toList();
   }
@@ -122,141 +129,182 @@ final class ManifestCaptureAttempt {
   /**
    * Starts the attempt with the first round of requests, which checks that all leaders respond.
    *
-   * @param ids supplies the backup's ID
-   * @param taken receives the manifest, and how long the high watermarks were paused, in ms
+   * @param backupIds supplies the backup's ID
+   * @param onCaptured receives the manifest, and how long the high watermarks were paused, in ms
    */
-  void start(LongSupplier ids, BiConsumer<BackupManifest, Long> taken) {
+  void start(LongSupplier backupIds, BiConsumer<BackupManifest, Long> onCaptured) {
     Consumer<List<BackupResponse>> next =
         described -> {
-          if (!fails(withoutUnavailable(described))) {
-            pauseCommits(() -> release(ids.getAsLong(), taken));
+          if (!failOnError(dropUnavailablePartitions(described))) {
+            pauseCommits(() -> resumeCommits(backupIds.getAsLong(), onCaptured));
           }
         };
-    if (history.failures >= 2 || history.hadSlowLeaders || hasLongUnavailable()) {
-      rounds.askTimed(
-          requestsFor(partitions, DescribeLog::new), settings.timeoutMs() + roundMs, delays, next);
+    if (history.failures >= 2 || history.hadSlowLeaders || hasLongUnavailablePartition()) {
+      rounds.sendTimed(
+          requestsFor(partitions, DescribeLog::new),
+          settings.timeoutMs() + roundMs,
+          latenciesMs,
+          next);
     } else {
-      ask(requestsFor(partitions, DescribeLog::new), next);
+      sendRound(requestsFor(partitions, DescribeLog::new), next);
     }
   }
 
-  private boolean hasLongUnavailable() {
-    return history.unavailableSince.values().stream().anyMatch(this::isLongAgo);
+  private boolean hasLongUnavailablePartition() {
+    return history.unavailableSinceMs.values().stream().anyMatch(this::isUnavailableTooLong);
   }
 
-  /** Returns whether a partition that has been unavailable since this time should be left out of the manifest. */
-  private boolean isLongAgo(long ms) {
-    return startedAt - ms >= UNAVAILABLE_TIMEOUTS * settings.timeoutMs();
+  /**
+   * Returns whether a partition that has been unavailable since this time should be left out of the
+   * manifest.
+   */
+  private boolean isUnavailableTooLong(long sinceMs) {
+    return startedAtMs - sinceMs >= UNAVAILABLE_TIMEOUTS * settings.timeoutMs();
   }
 
-  /** Records which partitions are unavailable, and drops those that have been so for too long from this attempt. Returns the responses of the remaining partitions. */
-  private List<BackupResponse> withoutUnavailable(List<BackupResponse> answers) {
-    List<PartitionId> asked = List.copyOf(partitions);
-    Map<PartitionId, Long> before = Map.copyOf(history.unavailableSince);
+  /**
+   * Records which partitions are unavailable, and drops those that have been so for too long from
+   * this attempt. Returns the responses of the remaining partitions.
+   */
+  private List<BackupResponse> dropUnavailablePartitions(List<BackupResponse> responses) {
+    List<PartitionId> targets = List.copyOf(partitions);
+    Map<PartitionId, Long> before = Map.copyOf(history.unavailableSinceMs);
     List<BackupResponse> kept = new ArrayList<>();
     partitions.clear();
-    history.unavailableSince.clear();
-    for (int i = 0; i < asked.size(); i++) {
-      long since = before.getOrDefault(asked.get(i), startedAt);
-      boolean isUnavailable = answers.get(i).error() != ErrorCode.NONE;
+    history.unavailableSinceMs.clear();
+    for (int i = 0; i < targets.size(); i++) {
+      long sinceMs = before.getOrDefault(targets.get(i), startedAtMs);
+      boolean isUnavailable = responses.get(i).error() != ErrorCode.NONE;
       if (isUnavailable) {
-        history.unavailableSince.put(asked.get(i), since);
+        history.unavailableSinceMs.put(targets.get(i), sinceMs);
       }
-      if (!isUnavailable || !isLongAgo(since)) {
-        partitions.add(asked.get(i));
-        kept.add(answers.get(i));
+      if (!isUnavailable || !isUnavailableTooLong(sinceMs)) {
+        partitions.add(targets.get(i));
+        kept.add(responses.get(i));
       }
     }
     return kept;
   }
 
-  private boolean isSlow(PartitionId id) {
-    return delays.getOrDefault(image.requirePartition(id).leader(), 0L) > roundMs / 2;
+  private boolean hasSlowLeader(PartitionId id) {
+    return latenciesMs.getOrDefault(image.requirePartition(id).leader(), 0L) > roundMs / 2;
   }
 
-  /** Asks the leaders to stop advancing their high watermarks, the slow leaders first, and then runs {@code next}. */
+  /**
+   * Asks the leaders to stop advancing their high watermarks, the slow leaders first, and then runs
+   * {@code next}.
+   */
   private void pauseCommits(Runnable next) {
-    partitions.sort(Comparator.comparing(it -> !isSlow(it)));
-    int slow = (int) partitions.stream().filter(this::isSlow).count();
-    history.hadSlowLeaders = slow > 0;
-    slowMs = slow == 0 ? 0 : 2 * Collections.max(delays.values());
-    heldAt = port.nowMs();
-    ask(
-        requestsFor(partitions.subList(0, slow), pauseFor(roundMs + slowMs)),
+    partitions.sort(Comparator.comparing(it -> !hasSlowLeader(it)));
+    int slowCount = (int) partitions.stream().filter(this::hasSlowLeader).count();
+    history.hadSlowLeaders = slowCount > 0;
+    slowLeaderAllowanceMs = slowCount == 0 ? 0 : 2 * Collections.max(latenciesMs.values());
+    pausedAtMs = port.nowMs();
+    sendRound(
+        requestsFor(
+            partitions.subList(0, slowCount), pauseRequestFactory(roundMs + slowLeaderAllowanceMs)),
         first -> {
-          held.addAll(first);
-          ask(
-              requestsFor(partitions.subList(slow, partitions.size()), pauseFor(roundMs)),
+          pauseResponses.addAll(first);
+          sendRound(
+              requestsFor(
+                  partitions.subList(slowCount, partitions.size()), pauseRequestFactory(roundMs)),
               others -> {
-                held.addAll(others);
+                pauseResponses.addAll(others);
                 next.run();
               });
         });
   }
 
-  private static RequestFactory pauseFor(long maxPauseMs) {
+  private static RequestFactory pauseRequestFactory(long maxPauseMs) {
     return (partition, leaderEpoch) -> new PauseCommits(partition, leaderEpoch, maxPauseMs);
   }
 
-  /** Lets the leaders commit again. If no high watermark has moved and the controller confirms that no leader has changed, passes the manifest to {@code taken}. */
-  private void release(long id, BiConsumer<BackupManifest, Long> taken) {
-    Backup backup = new Backup(image.requireClusterId(), id, port.wallClockMs());
-    ask(
+  /**
+   * Lets the leaders commit again. If no high watermark has moved and the controller confirms that
+   * no leader has changed, passes the manifest to {@code onCaptured}.
+   */
+  private void resumeCommits(long backupId, BiConsumer<BackupManifest, Long> onCaptured) {
+    Backup backup = new Backup(image.requireClusterId(), backupId, port.wallClockMs());
+    sendRound(
         requestsFor(partitions, ResumeCommits::new),
-        released -> {
-          if (fails(held) || fails(released)) { return; }
-if (hasHighWatermarkMoved(released)) {
-// A pause has timed out, so the offsets may not all be from the same instant.
-failed.accept("the leaders have not all answered within %s ms; a node or the network is slow".formatted(roundMs));
-return; }
-Map<PartitionId, BackupManifest.PartitionRange> parts = partsOf(released);
-          long holdMs = port.nowMs() - heldAt;
-          port.decide(
-                BackupChanges.confirmCut(image, id),
-                answer -> {
-                  if (answer instanceof ControllerResponse.Failed refusal) {
-                    failed.accept(refusal.message());
-                  } else {
-                    history.failures = 0;
-                    taken.accept(new BackupManifest(backup, image, parts), holdMs); } }); }); }
+        resumeResponses -> {
+          if (failOnError(pauseResponses) || failOnError(resumeResponses)) {
+            return;
+          }
+          if (hasHighWatermarkMoved(resumeResponses)) {
+            // A pause has timed out, so the offsets may not all be from the same instant.
+            onFailure.accept(
+                "the leaders have not all answered within %s ms; a node or the network is slow"
+                    .formatted(roundMs));
+            return;
+          }
+          Map<PartitionId, BackupManifest.PartitionRange> ranges = rangesOf(resumeResponses);
+          long commitPauseMs = port.nowMs() - pausedAtMs;
+          port.submitChange(
+              BackupChanges.confirmManifest(image, backupId),
+              response -> {
+                if (response instanceof ControllerResponse.Failed rejection) {
+                  onFailure.accept(rejection.message());
+                } else {
+                  history.failures = 0;
+                  onCaptured.accept(new BackupManifest(backup, image, ranges), commitPauseMs);
+                }
+              });
+        });
+  }
 
-/** Returns whether any leader reported a different high watermark when it resumed than when it paused. */
-private boolean hasHighWatermarkMoved(List<BackupResponse> released) {
-for (int i = 0; i < partitions.size(); i++) {
-LogOffsets atPause = (LogOffsets) held.get(i);
-LogOffsets atResume = (LogOffsets) released.get(i);
-if (atResume.highWatermark() != atPause.highWatermark()) { return true; } }
-return false; }
-
-  private Map<PartitionId, BackupManifest.PartitionRange> partsOf(List<BackupResponse> released) {
-    Map<PartitionId, BackupManifest.PartitionRange> parts = new LinkedHashMap<>();
+  /**
+   * Returns whether any leader reported a different high watermark when it resumed than when it
+   * paused.
+   */
+  private boolean hasHighWatermarkMoved(List<BackupResponse> resumeResponses) {
     for (int i = 0; i < partitions.size(); i++) {
-      LogOffsets last = (LogOffsets) released.get(i);
+      LogOffsets atPause = (LogOffsets) pauseResponses.get(i);
+      LogOffsets atResume = (LogOffsets) resumeResponses.get(i);
+      if (atResume.highWatermark() != atPause.highWatermark()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private Map<PartitionId, BackupManifest.PartitionRange> rangesOf(
+      List<BackupResponse> resumeResponses) {
+    Map<PartitionId, BackupManifest.PartitionRange> ranges = new LinkedHashMap<>();
+    for (int i = 0; i < partitions.size(); i++) {
+      LogOffsets offsets = (LogOffsets) resumeResponses.get(i);
       LogRange range =
           new LogRange(
-              last.startOffset(), last.highWatermark(), BackupManifest.epochsIn(last.epochs()));
-      parts.put(partitions.get(i), new BackupManifest.PartitionRange(range, last.stableOffset()));
+              offsets.startOffset(),
+              offsets.highWatermark(),
+              BackupManifest.decodeEpochs(offsets.epochs()));
+      ranges.put(
+          partitions.get(i), new BackupManifest.PartitionRange(range, offsets.stableOffset()));
     }
-    return parts;
+    return ranges;
   }
 
   private List<ReplicaRequestRounds.AddressedRequest> requestsFor(
-      List<PartitionId> asked, RequestFactory factory) {
-    return asked.stream()
+      List<PartitionId> targets, RequestFactory factory) {
+    return targets.stream()
         .map(it -> ReplicaRequestRounds.AddressedRequest.toLeader(it, image, factory))
         .toList();
   }
 
-  private void ask(
+  private void sendRound(
       List<ReplicaRequestRounds.AddressedRequest> requests, Consumer<List<BackupResponse>> done) {
-    rounds.askOnce(requests, BackupResponse.class, settings.timeoutMs() + roundMs + slowMs, done);
+    rounds.sendOnce(
+        requests,
+        BackupResponse.class,
+        settings.timeoutMs() + roundMs + slowLeaderAllowanceMs,
+        done);
   }
 
   /** Fails the attempt if any response has an error, and returns whether it did. */
-  private boolean fails(List<BackupResponse> answers) {
-    String problem = ReplicaRequestRounds.problemOf(partitions, answers, image);
+  private boolean failOnError(List<BackupResponse> responses) {
+    String problem = ReplicaRequestRounds.describeFirstError(partitions, responses, image);
     if (problem != null) {
-      failed.accept(problem);
+      onFailure.accept(problem);
     }
     return problem != null;
   }

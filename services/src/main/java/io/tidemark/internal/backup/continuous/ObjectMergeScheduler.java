@@ -1,7 +1,7 @@
 package io.tidemark.internal.backup.continuous;
 
-import org.jspecify.annotations.Nullable;
 import static java.util.Objects.requireNonNull;
+
 import io.tidemark.internal.archive.ArchiveListing;
 import io.tidemark.internal.archive.ObjectMergePass;
 import io.tidemark.internal.archive.ObjectMergePolicy;
@@ -20,6 +20,7 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Schedules the merging of small objects in the backup store, on the active controller. Frequent
@@ -35,7 +36,7 @@ public final class ObjectMergeScheduler {
   private static final int UPLOADS_PER_ROUND = 12;
 
   /** The maximum number of concurrent merge passes, each of which holds an object in memory. */
-  private static final int AT_ONCE = 2;
+  private static final int MAX_CONCURRENT_PASSES = 2;
 
   /** How long replaced objects stay, so that no listing misses both them and their replacement. */
   private static final long GRACE_MS = 30_000;
@@ -50,21 +51,23 @@ public final class ObjectMergeScheduler {
    * The partitions that need a second pass in this round, to delete replaced objects or to retry
    * after a failure.
    */
-  private final Set<PartitionId> rewritten = new LinkedHashSet<>();
+  private final Set<PartitionId> needsSecondPass = new LinkedHashSet<>();
 
   /** The partitions that the next round must visit even if they have no new records. */
   private final Set<PartitionId> unfinished = new HashSet<>();
 
-  /** The oldest backup when this round began; null until some backup is older than the retention. */
+  /**
+   * The oldest backup when this round began; null until some backup is older than the retention.
+   */
   private @Nullable BackupManifest oldest;
 
   /** The newest backup when this round began; null before the first round. */
   private @Nullable BackupManifest newest;
 
   private boolean isSecondPass;
-  private int running;
-  private long roundAt;
-  private long graceEndsAt;
+  private int runningPasses;
+  private long nextRoundMs;
+  private long graceDeadlineMs;
 
   /** Whether a pass has failed since the queue was last filled. */
   private boolean hasFailed;
@@ -84,103 +87,125 @@ public final class ObjectMergeScheduler {
    * Brings the next round forward, because a backup on request adds an object to each active
    * partition, just as a regular upload does.
    */
-  void backupRequested() {
-    roundAt -= settings.uploadIntervalMs();
+  void handleBackupRequested() {
+    nextRoundMs -= settings.uploadIntervalMs();
   }
 
   /**
-   * Starts merge passes up to the concurrency limit, and begins the next round over the partitions when it is due.
+   * Starts merge passes up to the concurrency limit, and begins the next round over the partitions
+   * when it is due.
    *
-   * @param first the oldest backup that the expiry has kept; null for none
-   * @param last the newest backup
+   * @param oldestBackup the oldest backup that the expiry has kept; null for none
+   * @param newestBackup the newest backup
    */
-  public void step(@Nullable BackupManifest first, BackupManifest last) {
-    if (running == 0 && queue.isEmpty() && port.nowMs() >= graceEndsAt) {
-      isSecondPass = !rewritten.isEmpty();
-      queue.addAll(rewritten);
-      rewritten.clear();
+  public void step(@Nullable BackupManifest oldestBackup, BackupManifest newestBackup) {
+    if (runningPasses == 0 && queue.isEmpty() && port.nowMs() >= graceDeadlineMs) {
+      isSecondPass = !needsSecondPass.isEmpty();
+      queue.addAll(needsSecondPass);
+      needsSecondPass.clear();
       hasFailed = false;
       boolean hasExpired =
-          first != null && (oldest == null || !oldest.backup().equals(first.backup()));
-      if (!isSecondPass && (hasExpired || newest == null || port.nowMs() >= roundAt)) {
-        beginRound(first, last, hasExpired || newest == null ? Map.of() : newest.partitions());
+          oldestBackup != null
+              && (oldest == null || !oldest.backup().equals(oldestBackup.backup()));
+      if (!isSecondPass && (hasExpired || newest == null || port.nowMs() >= nextRoundMs)) {
+        beginRound(
+            oldestBackup,
+            newestBackup,
+            hasExpired || newest == null ? Map.of() : newest.partitions());
       }
     }
-    while (running < AT_ONCE && !queue.isEmpty()) {
-      pass(queue.remove());
+    while (runningPasses < MAX_CONCURRENT_PASSES && !queue.isEmpty()) {
+      startPass(queue.remove());
     }
   }
 
   /**
    * Queues the partitions of both backups for merging.
    *
-   * @param visited the offset ranges in the previous round. A partition whose range is unchanged is skipped, unless it has work left
+   * @param visited the offset ranges in the previous round. A partition whose range is unchanged is
+   *     skipped, unless it has work left
    */
   private void beginRound(
-      @Nullable BackupManifest first,
-      BackupManifest last,
+      @Nullable BackupManifest oldestBackup,
+      BackupManifest newestBackup,
       Map<PartitionId, BackupManifest.PartitionRange> visited) {
-    roundAt = port.nowMs() + UPLOADS_PER_ROUND * settings.uploadIntervalMs();
-    oldest = first;
-    newest = last;
-    Set<PartitionId> all = new LinkedHashSet<>(last.partitions().keySet());
-    if (first != null) { all.addAll(first.partitions().keySet()); }
+    nextRoundMs = port.nowMs() + UPLOADS_PER_ROUND * settings.uploadIntervalMs();
+    oldest = oldestBackup;
+    newest = newestBackup;
+    Set<PartitionId> all = new LinkedHashSet<>(newestBackup.partitions().keySet());
+    if (oldestBackup != null) {
+      all.addAll(oldestBackup.partitions().keySet());
+    }
     all.removeIf(
         partition ->
             !unfinished.contains(partition)
                 && visited.containsKey(partition)
-                && visited.get(partition).equals(last.partitions().get(partition)));
+                && visited.get(partition).equals(newestBackup.partitions().get(partition)));
     unfinished.clear();
     queue.addAll(all);
     clearProblemIfDone();
   }
 
   /** Merges and trims the objects of one partition in the background. */
-  private void pass(PartitionId id) {
+  private void startPass(PartitionId id) {
     BackupManifest last = latestManifestWith(id);
     BackupManifest.PartitionRange first = oldest == null ? null : oldest.partitions().get(id);
     TopicConfig config = last.metadata().requireTopic(id.topicId()).config();
     ObjectMergePolicy policy =
         ObjectMergePolicy.forRetention(config.retentionBytes(), config.retentionMs());
-    running++;
+    runningPasses++;
     port.offload(
         catalogs -> {
-          PartitionFolder folder = catalogs.at("").folder(last.backup().clusterId(), id);
-          return new ObjectMergePass(folder, ArchiveListing.list(folder), catalogs.readers())
+          PartitionFolder folder = catalogs.catalogAt("").folder(last.backup().clusterId(), id);
+          return new ObjectMergePass(
+                  folder, ArchiveListing.list(folder), catalogs.prefetchThreads())
               .run(first == null ? null : first.range(), last.requirePartition(id).range(), policy);
         },
         hasWritten -> {
           if (hasWritten) {
-            passAgain(id);
+            scheduleAnotherPass(id);
           }
-          running--;
+          runningPasses--;
           clearProblemIfDone();
         },
-        failed -> {
-          if (failed instanceof ObjectStoreException it && it.isLost()) {
+        failure -> {
+          if (failure instanceof ObjectStoreException it && it.isMissingOrDamaged()) {
             onLoss.accept(it);
           } else {
             hasFailed = true;
-            roundAt = Math.min(roundAt, port.nowMs() + settings.intervalMs());
-            health.set(
+            nextRoundMs = Math.min(nextRoundMs, port.nowMs() + settings.intervalMs());
+            health.setProblem(
                 BackupHealth.ProblemSource.MERGES,
-                "cannot merge or trim objects: " + failed.getMessage());
+                "cannot merge or trim objects: " + failure.getMessage());
           }
-          passAgain(id);
-          running--;
+          scheduleAnotherPass(id);
+          runningPasses--;
           clearProblemIfDone();
         });
   }
 
-  /** Returns the round's newest backup, or its oldest backup for a partition that has since been deleted. */
-private BackupManifest latestManifestWith(PartitionId id) {
-if (newest != null && newest.partitions().containsKey(id)) { return newest; }
-return requireNonNull(oldest, "a queued partition is in the newest or the oldest backup"); }
+  /**
+   * Returns the round's newest backup, or its oldest backup for a partition that has since been
+   * deleted.
+   */
+  private BackupManifest latestManifestWith(PartitionId id) {
+    if (newest != null && newest.partitions().containsKey(id)) {
+      return newest;
+    }
+    return requireNonNull(oldest, "a queued partition is in the newest or the oldest backup");
+  }
 
-/** Schedules a second pass over the partition after the grace period or, if this was the second pass, a visit in the next round. */
-private void passAgain(PartitionId id) {
-    if (isSecondPass) { unfinished.add(id); } else { rewritten.add(id); }
-    graceEndsAt =
+  /**
+   * Schedules a second pass over the partition after the grace period or, if this was the second
+   * pass, a visit in the next round.
+   */
+  private void scheduleAnotherPass(PartitionId id) {
+    if (isSecondPass) {
+      unfinished.add(id);
+    } else {
+      needsSecondPass.add(id);
+    }
+    graceDeadlineMs =
         port.nowMs()
             + Math.min(
                 GRACE_MS,
@@ -188,8 +213,8 @@ private void passAgain(PartitionId id) {
   }
 
   private void clearProblemIfDone() {
-    if (running == 0 && queue.isEmpty() && !hasFailed) {
-      health.clear(BackupHealth.ProblemSource.MERGES);
+    if (runningPasses == 0 && queue.isEmpty() && !hasFailed) {
+      health.clearProblem(BackupHealth.ProblemSource.MERGES);
     }
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.backup.continuous;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.archive.ArchiveListing;
 import io.tidemark.internal.archive.CoveringObjects;
 import io.tidemark.internal.archive.format.LogRange;
@@ -15,6 +14,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A backup whose end offsets have been captured in a manifest, but whose records may not all be
@@ -29,12 +29,13 @@ final class PendingManifest {
   /**
    * Records that were uploaded earlier, but whose object is now missing or corrupt.
    *
-   * @param damaged the full name of their object; null if it is missing
+   * @param damagedObject the full name of their object; null if it is missing
    */
-  record LostRecords(PartitionId partition, long offset, @Nullable String damaged, String text) {}
+  record LostRecords(
+      PartitionId partition, long offset, @Nullable String damagedObject, String description) {}
 
   /**
-   * The manifest. {@link #complete} may remove deleted topics from it, and add ranges from the
+   * The manifest. {@link #tryComplete} may remove deleted topics from it, and add ranges from the
    * previous backup for unavailable partitions.
    */
   private BackupManifest manifest;
@@ -43,7 +44,7 @@ final class PendingManifest {
   final long attempt;
 
   /** How long commits were paused to capture the manifest. */
-  final long holdMs;
+  final long commitPauseMs;
 
   /** The partitions that were left out of the manifest because their leaders were unavailable. */
   final List<PartitionId> unavailable;
@@ -52,10 +53,10 @@ final class PendingManifest {
   private final List<LostRecords> losses = new ArrayList<>();
   private boolean listsAll;
   private Set<String> damaged = Set.of();
-  private boolean isSalvaged;
+  private boolean hasTriedPartial;
 
-  PendingManifest(BackupManifest manifest, long attempt, long holdMs) {
-    this.holdMs = holdMs;
+  PendingManifest(BackupManifest manifest, long attempt, long commitPauseMs) {
+    this.commitPauseMs = commitPauseMs;
     this.manifest = manifest;
     this.attempt = attempt;
     this.missing = new LinkedHashSet<>(manifest.partitions().keySet());
@@ -65,13 +66,15 @@ final class PendingManifest {
             .toList();
   }
 
-BackupManifest manifest() { return manifest; }
+  BackupManifest manifest() {
+    return manifest;
+  }
 
   /**
    * Returns the partitions whose records have not yet been found in the store. A check can stop at
    * the first incomplete partition, so later ones may in fact be complete.
    */
-  List<PartitionId> missing() {
+  List<PartitionId> missingPartitions() {
     return List.copyOf(missing);
   }
 
@@ -81,7 +84,8 @@ BackupManifest manifest() { return manifest; }
         .filter(
             loss ->
                 later.partitions().containsKey(loss.partition())
-                    && later.partitions().get(loss.partition()).range().start() <= loss.offset())
+                    && later.partitions().get(loss.partition()).range().startOffset()
+                        <= loss.offset())
         .toList();
   }
 
@@ -89,7 +93,7 @@ BackupManifest manifest() { return manifest; }
    * Makes future checks list all objects that the manifest needs, instead of assuming that the
    * previous backup's objects still exist.
    */
-  void listAll(Set<String> damagedObjects) {
+  void requireFullListing(Set<String> damagedObjects) {
     if (!listsAll || !damaged.containsAll(damagedObjects)) {
       listsAll = true;
       missing.addAll(manifest.partitions().keySet());
@@ -98,45 +102,60 @@ BackupManifest manifest() { return manifest; }
   }
 
   /**
-   * Writes the manifest if the store has all of its records, and returns whether it did. This method blocks.
+   * Writes the manifest if the store has all of its records, and returns whether it did. This
+   * method blocks.
    *
-   * <p>A topic's uploads stop when it is deleted. A deleted topic that is not in the previous backup is therefore dropped from the manifest, or short-lived topics could prevent all backups.
+   * <p>A topic's uploads stop when it is deleted. A deleted topic that is not in the previous
+   * backup is therefore dropped from the manifest, or short-lived topics could prevent all backups.
    *
-   * @param last the last complete manifest; null for none
+   * @param lastBackup the last complete manifest; null for none
    */
-  boolean complete(BackupCatalog catalog, @Nullable BackupManifest last, MetadataImage now) {
+  boolean tryComplete(
+      BackupCatalog catalog, @Nullable BackupManifest lastBackup, MetadataImage currentImage) {
     losses.clear();
-    for (PartitionId id : missing()) {
+    for (PartitionId id : missingPartitions()) {
       int lostBefore = losses.size();
-      if (isStored(id, catalog, last)) {
+      if (isStored(id, catalog, lastBackup)) {
         missing.remove(id);
-      } else if (now.isDeleted(id)
-          && (last == null || !last.metadata().topicsById().containsKey(id.topicId()))) {
+      } else if (currentImage.isDeleted(id)
+          && (lastBackup == null
+              || !lastBackup.metadata().topicsById().containsKey(id.topicId()))) {
         manifest = manifest.withoutTopicsOf(List.of(id));
         missing.remove(id);
       } else if (losses.size() == lostBefore) {
-// The partition is waiting for an upload, so listing the others would be wasted.
+        // The partition is waiting for an upload, so listing the others would be wasted.
         return false;
       }
     }
-    if (!missing.isEmpty()) { return false; }
-if (unavailable.isEmpty()) { catalog.write(manifest); return true; }
-if (last != null) {
-var fallback = new UnavailablePartitionFallback(manifest, last, unavailable);
-if (fallback.areSafe(catalog)) {
-BackupManifest completed = fallback.whole(); catalog.write(completed); manifest = completed; return true; } }
-salvage(catalog, last);
-return false; }
+    if (!missing.isEmpty()) {
+      return false;
+    }
+    if (unavailable.isEmpty()) {
+      catalog.write(manifest);
+      return true;
+    }
+    if (lastBackup != null) {
+      var fallback = new UnavailablePartitionFallback(manifest, lastBackup, unavailable);
+      if (fallback.isSafe(catalog)) {
+        BackupManifest completed = fallback.completedManifest();
+        catalog.write(completed);
+        manifest = completed;
+        return true;
+      }
+    }
+    writePartial(catalog, lastBackup);
+    return false;
+  }
 
   /**
    * Writes a partial manifest of the topics that are completely in the store, at most once. This
    * method blocks.
    */
-  void salvage(BackupCatalog catalog, @Nullable BackupManifest last) {
-    if (isSalvaged) {
+  void writePartial(BackupCatalog catalog, @Nullable BackupManifest lastBackup) {
+    if (hasTriedPartial) {
       return;
     }
-    missing.removeIf(it -> isStored(it, catalog, last));
+    missing.removeIf(it -> isStored(it, catalog, lastBackup));
     BackupManifest partial = manifest.withoutTopicsOf(missing).withoutTopicsOf(unavailable);
     // A partial manifest must include the transactions topic, because restoring a single topic
     // needs the outcomes of its transactions.
@@ -147,43 +166,53 @@ return false; }
             .containsAll(manifest.metadata().partitionsOf(TopicName.TRANSACTIONS))) {
       catalog.writePartial(partial);
     }
-    isSalvaged = true;
+    hasTriedPartial = true;
   }
 
-  /** Returns whether the store has all of the partition's records for this manifest, in objects that are not known to be corrupt. Records any losses that it finds. */
-  private boolean isStored(PartitionId id, BackupCatalog catalog, @Nullable BackupManifest last) {
+  /**
+   * Returns whether the store has all of the partition's records for this manifest, in objects that
+   * are not known to be corrupt. Records any losses that it finds.
+   */
+  private boolean isStored(
+      PartitionId id, BackupCatalog catalog, @Nullable BackupManifest lastBackup) {
     BackupManifest.PartitionRange part = manifest.partitions().get(id);
-    if (part == null || part.range().start() == part.range().end()) {
+    if (part == null || part.range().startOffset() == part.range().endOffset()) {
       return true;
     }
     LogRange range = part.range();
     PartitionFolder folder = catalog.folder(manifest.backup().clusterId(), id);
-    BackupManifest.PartitionRange before = last == null ? null : last.partitions().get(id);
-    boolean wasStored = before != null && continues(before.range(), range, folder);
+    BackupManifest.PartitionRange before =
+        lastBackup == null ? null : lastBackup.partitions().get(id);
+    boolean wasStored = before != null && isContinuationStored(before.range(), range, folder);
     if (wasStored && !listsAll) {
       return true;
     }
-    CoveringObjects cover = ArchiveListing.list(folder).cover(range);
-    List<ObjectName> bad =
+    CoveringObjects cover = ArchiveListing.list(folder).selectCovering(range);
+    List<ObjectName> corrupt =
         damaged.isEmpty()
             ? List.of()
             : cover.objects().stream().filter(it -> damaged.contains(folder.path() + it)).toList();
-    bad.forEach(
+    corrupt.forEach(
         name ->
             losses.add(
                 new LostRecords(
                     id,
-                    Math.max(name.first(), cover.start()),
+                    Math.max(name.firstOffset(), cover.startOffset()),
                     folder.path() + name,
-                    damageOf(folder, name))));
+                    describeDamage(folder, name))));
     if (wasStored && !cover.isComplete()) {
-      long offset = cover.firstMissingFrom(cover.start());
-      losses.add(new LostRecords(id, offset, null, String.valueOf(folder.lacks(offset).getMessage())));
+      long offset = cover.firstMissingFrom(cover.startOffset());
+      losses.add(
+          new LostRecords(
+              id,
+              offset,
+              null,
+              String.valueOf(folder.missingOffsetException(offset).getMessage())));
     }
-    return cover.isComplete() && bad.isEmpty();
+    return cover.isComplete() && corrupt.isEmpty();
   }
 
-  static String damageOf(PartitionFolder folder, ObjectName name) {
+  static String describeDamage(PartitionFolder folder, ObjectName name) {
     return "the object %s is damaged".formatted(folder.store().urlOf(folder.path() + name));
   }
 
@@ -192,15 +221,19 @@ return false; }
    * the store too. Only the objects after the stored range are listed, and none for an idle
    * partition.
    */
-  private static boolean continues(LogRange stored, LogRange range, PartitionFolder folder) {
-    long from = Math.max(stored.end(), range.start());
-    if (range.start() < stored.start()
-        || range.end() < from
-        ) { return false; }
-if (from > range.start() && range.epochs().epochAt(from - 1) != stored.epochs().epochAt(from - 1)) {
-// The log has diverged from the stored range, for example in an unclean election.
-return false; }
-    return ArchiveListing.uploadsOf(new LogRange(from, range.end(), range.epochs()), folder)
+  private static boolean isContinuationStored(
+      LogRange stored, LogRange range, PartitionFolder folder) {
+    long from = Math.max(stored.endOffset(), range.startOffset());
+    if (range.startOffset() < stored.startOffset() || range.endOffset() < from) {
+      return false;
+    }
+    if (from > range.startOffset()
+        && range.epochs().epochAt(from - 1) != stored.epochs().epochAt(from - 1)) {
+      // The log has diverged from the stored range, for example in an unclean election.
+      return false;
+    }
+    return ArchiveListing.listOriginalUploads(
+            new LogRange(from, range.endOffset(), range.epochs()), folder)
         .isComplete();
   }
 }

@@ -1,7 +1,7 @@
 package io.tidemark.internal.backup.continuous;
 
 import static java.util.concurrent.TimeUnit.HOURS;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.common.Backup;
 import io.tidemark.common.BackupProgress;
 import io.tidemark.internal.backup.context.BackupHealth;
@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Completes backups on the active controller. A backup's manifest fixes each partition's end
@@ -56,10 +57,11 @@ final class PendingManifestWriter {
   /**
    * The result of checking the pending manifests against the store.
    *
-   * @param before the last backup before this check, or null
+   * @param previousBackup the last backup before this check, or null
    * @param complete the newest manifest that this check has completed, or null
    */
-  private record Checked(@Nullable BackupManifest before, @Nullable PendingManifest complete) {}
+  private record CheckResult(
+      @Nullable BackupManifest previousBackup, @Nullable PendingManifest complete) {}
 
   private final BackupPort port;
   private final ReplicaRequestRounds rounds;
@@ -67,17 +69,21 @@ final class PendingManifestWriter {
   private final BackupHealth health;
   private final List<PendingManifest> pending = new ArrayList<>();
   private boolean checking;
-  private long checkedAt;
-  private long listAllAt;
+  private long lastCheckMs;
+  private long nextFullListingMs;
   private int lastRequestCount;
 
   private long lastCompletedAttempt;
 
   private long lastCheckedAttempt;
-  /** The sequence number of the first attempt to capture a manifest after a possible loss of objects. */
-  private long trustedFrom;
 
-  private @Nullable BackupManifest last;
+  /**
+   * The sequence number of the first attempt to capture a manifest after a possible loss of
+   * objects.
+   */
+  private long firstTrustedAttempt;
+
+  private @Nullable BackupManifest lastBackup;
   private BackupProgress progress = new BackupProgress("", /* done= */ 0, /* total= */ 0);
 
   PendingManifestWriter(
@@ -88,20 +94,30 @@ final class PendingManifestWriter {
     this.health = health;
   }
 
-  /** Returns the sequence number of the capture attempt whose manifest was completed last, or 0 if there is none. */
-  long completed() {
+  /**
+   * Returns the sequence number of the capture attempt whose manifest was completed last, or 0 if
+   * there is none.
+   */
+  long lastCompletedAttempt() {
     return lastCompletedAttempt;
   }
 
-  /** Returns the last complete backup, or null if there is none or the store has not been checked yet. */
-  @Nullable BackupManifest last() {
-    return last;
+  /**
+   * Returns the last complete backup, or null if there is none or the store has not been checked
+   * yet.
+   */
+  @Nullable BackupManifest lastBackup() {
+    return lastBackup;
   }
 
-BackupProgress progress() { return progress; }
+  BackupProgress progress() {
+    return progress;
+  }
 
-/** Sets the text that tells waiting clients what the backup is doing. */
-void showStep(String description) { progress = new BackupProgress(description, /* done= */ 0, /* total= */ 0); }
+  /** Sets the text that tells waiting clients what the backup is doing. */
+  void showStep(String description) {
+    progress = new BackupProgress(description, /* done= */ 0, /* total= */ 0);
+  }
 
   void add(PendingManifest manifest) {
     if (pending.size() == MAX_PENDING) {
@@ -116,36 +132,41 @@ void showStep(String description) { progress = new BackupProgress(description, /
    * Lists all objects in each check until this attempt or a later one completes, because earlier
    * attempts may rely on an object that has since been lost.
    */
-  void distrustBefore(long attempt) {
-    trustedFrom = attempt;
+  void requireFullListingUntil(long attempt) {
+    firstTrustedAttempt = attempt;
   }
 
   /**
-   * Checks the pending manifests against the store, if one of them is new or the polling interval has elapsed.
+   * Checks the pending manifests against the store, if one of them is new or the polling interval
+   * has elapsed.
    *
-   * @param urgentFrom the number of the first attempt whose manifest is urgent; {@link
+   * @param firstUrgentAttempt the number of the first attempt whose manifest is urgent; {@link
    *     Long#MAX_VALUE} for none
    */
-  void step(long urgentFrom) {
+  void step(long firstUrgentAttempt) {
     if (checking || pending.isEmpty()) {
       return;
     }
     long newest = pending.get(pending.size() - 1).attempt;
     long pauseMs =
-        newest < urgentFrom
+        newest < firstUrgentAttempt
             ? Math.min(MAX_CHECK_PAUSE_MS, settings.intervalMs() / 6)
             : settings.roundMs(lastRequestCount) / 2;
-    if (newest > lastCheckedAttempt || port.nowMs() >= checkedAt + pauseMs) {
-      check(List.copyOf(pending), newest >= urgentFrom);
+    if (newest > lastCheckedAttempt || port.nowMs() >= lastCheckMs + pauseMs) {
+      checkStore(List.copyOf(pending), newest >= firstUrgentAttempt);
     }
   }
 
-  /** Writes, in the background, each manifest whose records are all in the store. If the manifests have been stuck for long, writes a partial backup instead. */
-  private void check(List<PendingManifest> manifests, boolean isUrgent) {
+  /**
+   * Writes, in the background, each manifest whose records are all in the store. If the manifests
+   * have been stuck for long, writes a partial backup instead.
+   */
+  private void checkStore(List<PendingManifest> manifests, boolean isUrgent) {
     PendingManifest newest = manifests.get(manifests.size() - 1);
-    BackupManifest known = last;
+    BackupManifest cachedBackup = lastBackup;
     MetadataImage image = port.image();
-    boolean listsAll = isUrgent || lastCompletedAttempt < trustedFrom || port.nowMs() >= listAllAt;
+    boolean listsAll =
+        isUrgent || lastCompletedAttempt < firstTrustedAttempt || port.nowMs() >= nextFullListingMs;
     boolean isNew = newest.attempt > lastCheckedAttempt;
     boolean isStuck =
         newest.manifest().backup().id() - manifests.get(0).manifest().backup().id()
@@ -154,48 +175,57 @@ void showStep(String description) { progress = new BackupProgress(description, /
     checking = true;
     port.offload(
         catalogs -> {
-          BackupCatalog catalog = catalogs.at("");
+          BackupCatalog catalog = catalogs.catalogAt("");
           if (listsAll) {
-            Set<String> damaged = damagedIn(catalog, image.requireClusterId(), isNew);
-            manifests.forEach(it -> it.listAll(damaged));
+            Set<String> damaged = listDamagedObjects(catalog, image.requireClusterId(), isNew);
+            manifests.forEach(it -> it.requireFullListing(damaged));
           }
-          BackupManifest before = known != null ? known : lastIn(catalog, image.requireClusterId());
+          BackupManifest previousBackup =
+              cachedBackup != null
+                  ? cachedBackup
+                  : readLastBackup(catalog, image.requireClusterId());
           PendingManifest complete = null;
           for (PendingManifest each : manifests) {
-            if (each.complete(catalog, complete == null ? before : complete.manifest(), image)) {
+            if (each.tryComplete(
+                catalog, complete == null ? previousBackup : complete.manifest(), image)) {
               complete = each;
             }
           }
           if (complete == null && isStuck) {
             // Save a partial backup. Take a manifest from the middle of the queue, whose records
             // the healthy leaders have had time to upload.
-            manifests.get(Math.max(0, manifests.size() / 2 - 1)).salvage(catalog, before);
+            manifests
+                .get(Math.max(0, manifests.size() / 2 - 1))
+                .writePartial(catalog, previousBackup);
           }
-          return new Checked(before, complete);
+          return new CheckResult(previousBackup, complete);
         },
         result -> {
-          last = result.before();
+          lastBackup = result.previousBackup();
           if (result.complete() != null) {
-            if (listsAll) { listAllAt = port.nowMs() + LIST_ALL_INTERVAL_MS; }
-            completed(result.complete());
-          } else if (last == null && health.status().lastCompleteMs() > 0) {
-            health.set(
+            if (listsAll) {
+              nextFullListingMs = port.nowMs() + LIST_ALL_INTERVAL_MS;
+            }
+            recordCompletion(result.complete());
+          } else if (lastBackup == null && health.status().lastCompleteMs() > 0) {
+            health.setProblem(
                 ProblemSource.LAST_BACKUP,
                 "the store lacks the last backup, and the next one is not complete yet");
           }
-          checked(manifests, isUrgent || (isStuck && isNew));
+          handleIncompleteManifests(manifests, isUrgent || (isStuck && isNew));
         },
-        this::storeFailed);
+        this::handleStoreFailure);
   }
 
   /**
    * Lists the objects known to be corrupt. For each new manifest they are read again, because an
    * operator may have put intact copies back.
    */
-  private static Set<String> damagedIn(BackupCatalog catalog, UUID cluster, boolean readsAgain) {
+  private static Set<String> listDamagedObjects(
+      BackupCatalog catalog, UUID cluster, boolean readsAgain) {
     DamagedObjects notes = new DamagedObjects(catalog.store(), cluster);
     return notes.list().stream()
-        .filter(it -> !readsAgain || notes.check(it))
+        .filter(it -> !readsAgain || notes.checkAndRecord(it))
         .collect(Collectors.toSet());
   }
 
@@ -203,33 +233,34 @@ void showStep(String description) { progress = new BackupProgress(description, /
    * Reads the last backup that an earlier controller took. Returns null if there is none or it is
    * corrupt, which must not prevent new backups.
    */
-  private static @Nullable BackupManifest lastIn(BackupCatalog catalog, UUID cluster) {
+  private static @Nullable BackupManifest readLastBackup(BackupCatalog catalog, UUID cluster) {
     List<Backup> all = catalog.list(cluster);
     return all.isEmpty() ? null : catalog.readIfIntact(all.get(all.size() - 1));
   }
 
   /** Makes a manifest that has been written the last backup, and updates the backup status. */
-  private void completed(PendingManifest complete) {
+  private void recordCompletion(PendingManifest complete) {
     // Drop earlier manifests too. If they are still incomplete, the records that they lack no
     // longer exist.
     pending.removeIf(it -> it.attempt <= complete.attempt);
-    last = complete.manifest();
+    lastBackup = complete.manifest();
     lastCompletedAttempt = complete.attempt;
-    health.completed(last.backup(), complete.holdMs);
-    health.clear(ProblemSource.STORE);
-    if (!last.older().isEmpty()) {
-      health.set(ProblemSource.LAST_BACKUP, last.olderText());
-    } else if (lastCompletedAttempt >= trustedFrom) {
-      health.clear(ProblemSource.LAST_BACKUP);
+    health.recordBackup(lastBackup.backup(), complete.commitPauseMs);
+    health.clearProblem(ProblemSource.STORE);
+    if (!lastBackup.older().isEmpty()) {
+      health.setProblem(ProblemSource.LAST_BACKUP, lastBackup.describeOlderPartitions());
+    } else if (lastCompletedAttempt >= firstTrustedAttempt) {
+      health.clearProblem(ProblemSource.LAST_BACKUP);
     }
   }
 
   /**
-   * Reports why the checked manifests are still incomplete, and asks the leaders to upload lost records again.
+   * Reports why the checked manifests are still incomplete, and asks the leaders to upload lost
+   * records again.
    *
    * @param uploadsNow whether to request the newest manifest's other missing records too
    */
-  private void checked(List<PendingManifest> manifests, boolean uploadsNow) {
+  private void handleIncompleteManifests(List<PendingManifest> manifests, boolean uploadsNow) {
     PendingManifest newest = manifests.get(manifests.size() - 1);
     // Collect the losses of all incomplete manifests. The newest alone could hide a loss, because
     // its check stops at a partition that awaits an upload.
@@ -240,27 +271,28 @@ void showStep(String description) { progress = new BackupProgress(description, /
             .distinct()
             .toList();
     if (!losses.isEmpty()) {
-      listAllAt = port.nowMs();
-      health.set(ProblemSource.LAST_BACKUP, losses.get(0).text());
+      nextFullListingMs = port.nowMs();
+      health.setProblem(ProblemSource.LAST_BACKUP, losses.get(0).description());
     }
-    if (newest.attempt > lastCompletedAttempt && newest.missing().isEmpty()) {
+    if (newest.attempt > lastCompletedAttempt && newest.missingPartitions().isEmpty()) {
       String reason =
           "%s is unavailable, so newer backups can restore only single other topics"
               .formatted(newest.manifest().metadata().nameOf(newest.unavailable.get(0)));
-      health.set(ProblemSource.STORE, reason);
+      health.setProblem(ProblemSource.STORE, reason);
       showStep("waiting, because " + reason);
     }
-    pending.removeIf(it -> it.attempt <= newest.attempt && it.missing().isEmpty());
-    Set<PartitionId> wanted = new LinkedHashSet<>(uploadsNow ? newest.missing() : List.of());
-    losses.forEach(it -> wanted.add(it.partition()));
-    upload(
+    pending.removeIf(it -> it.attempt <= newest.attempt && it.missingPartitions().isEmpty());
+    Set<PartitionId> toUpload =
+        new LinkedHashSet<>(uploadsNow ? newest.missingPartitions() : List.of());
+    losses.forEach(it -> toUpload.add(it.partition()));
+    requestUploads(
         newest.manifest(),
-        wanted.stream().filter(port.image().partitions()::containsKey).toList(),
+        toUpload.stream().filter(port.image().partitions()::containsKey).toList(),
         losses);
   }
 
   /** Asks the leaders of the missing partitions to upload now, ahead of their schedule. */
-  private void upload(
+  private void requestUploads(
       BackupManifest manifest, List<PartitionId> missing, List<LostRecords> losses) {
     int total = manifest.partitions().size();
     lastRequestCount = missing.size();
@@ -272,7 +304,7 @@ void showStep(String description) { progress = new BackupProgress(description, /
               total - missing.size(),
               total);
     }
-    List<ReplicaRequestRounds.AddressedRequest> questions =
+    List<ReplicaRequestRounds.AddressedRequest> requests =
         missing.stream()
             .map(
                 partition ->
@@ -281,13 +313,14 @@ void showStep(String description) { progress = new BackupProgress(description, /
                         port.image(),
                         (id, epoch) ->
                             new UploadRecords(
-                                id, epoch, manifest.requirePartition(id).range().end())))
+                                id, epoch, manifest.requirePartition(id).range().endOffset())))
             .toList();
-    Consumer<List<BackupResponse>> done = answers -> answered(missing, answers, losses);
+    Consumer<List<BackupResponse>> done =
+        responses -> handleUploadResponses(missing, responses, losses);
     if (losses.isEmpty()) {
-      rounds.askOnce(questions, BackupResponse.class, settings.timeoutMs(), done);
+      rounds.sendOnce(requests, BackupResponse.class, settings.timeoutMs(), done);
     } else {
-      rounds.ask(questions, BackupResponse.class, settings.timeoutMs(), done);
+      rounds.sendWithRetries(requests, BackupResponse.class, settings.timeoutMs(), done);
     }
   }
 
@@ -295,10 +328,10 @@ void showStep(String description) { progress = new BackupProgress(description, /
    * Handles the leaders' responses. A corrupt object is deleted only if the leader can upload its
    * records again, because it may otherwise be the only copy of those that are still readable.
    */
-  private void answered(
-      List<PartitionId> partitions, List<BackupResponse> answers, List<LostRecords> losses) {
-    for (BackupResponse answer : answers) {
-      if (answer instanceof UploadProgress upload && !upload.failure().isEmpty()) {
+  private void handleUploadResponses(
+      List<PartitionId> partitions, List<BackupResponse> responses, List<LostRecords> losses) {
+    for (BackupResponse response : responses) {
+      if (response instanceof UploadProgress upload && !upload.failure().isEmpty()) {
         health.fail(ProblemSource.STORE, upload.failure());
         break;
       }
@@ -306,27 +339,28 @@ void showStep(String description) { progress = new BackupProgress(description, /
     List<String> replaceable = new ArrayList<>();
     for (LostRecords loss : losses) {
       int index = partitions.indexOf(loss.partition());
-      if (index < 0 || !(answers.get(index) instanceof UploadProgress upload)) {
+      if (index < 0 || !(responses.get(index) instanceof UploadProgress upload)) {
         continue;
       }
       if (upload.localStartOffset() > loss.offset()) {
         health.fail(
             ProblemSource.STORE,
-            loss.text()
+            loss.description()
                 + ", and its records are on no disk. Put a copy back, or delete those records");
-      } else if (loss.damaged() != null && upload.failure().isEmpty()) {
-        replaceable.add(loss.damaged());
+      } else if (loss.damagedObject() != null && upload.failure().isEmpty()) {
+        replaceable.add(loss.damagedObject());
       }
     }
     if (replaceable.isEmpty()) {
-      pause();
+      finishCheck();
       return;
     }
     UUID cluster = port.image().requireClusterId();
     port.offload(
         catalogs ->
             replaceable.stream()
-                .filter(new DamagedObjects(catalogs.at("").store(), cluster)::delete)
+                .filter(
+                    new DamagedObjects(catalogs.catalogAt("").store(), cluster)::deleteIfDamaged)
                 .toList(),
         deleted -> {
           deleted.forEach(
@@ -334,18 +368,18 @@ void showStep(String description) { progress = new BackupProgress(description, /
                   port.logWarning(
                       "Deleted the damaged object %s; its leader uploads the records again"
                           .formatted(objectName)));
-          pause();
+          finishCheck();
         },
-        this::storeFailed);
+        this::handleStoreFailure);
   }
 
-  private void storeFailed(RuntimeException failure) {
+  private void handleStoreFailure(RuntimeException failure) {
     health.fail(ProblemSource.STORE, failure.getMessage());
-    pause();
+    finishCheck();
   }
 
-  private void pause() {
+  private void finishCheck() {
     checking = false;
-    checkedAt = port.nowMs();
+    lastCheckMs = port.nowMs();
   }
 }

@@ -34,17 +34,17 @@ import java.util.stream.StreamSupport;
  * such as those of entities, state machines and consumer groups.
  */
 record UnavailablePartitionFallback(
-    BackupManifest manifest, BackupManifest last, List<PartitionId> unavailable) {
+    BackupManifest manifest, BackupManifest lastBackup, List<PartitionId> unavailable) {
 
   /**
    * Returns whether the older ranges can be used without splitting a transaction or rolling back an
    * internal topic. This method blocks.
    */
-  boolean areSafe(BackupCatalog catalog) {
+  boolean isSafe(BackupCatalog catalog) {
     MetadataImage image = manifest.metadata();
-    return  last.backup().id() < manifest.backup().id()
+    return lastBackup.backup().id() < manifest.backup().id()
         && !manifest.partitions().isEmpty()
-        && last.partitions().keySet().containsAll(unavailable)
+        && lastBackup.partitions().keySet().containsAll(unavailable)
         && unavailable.stream()
             .noneMatch(it -> TopicName.isInternal(image.requireTopic(it.topicId()).name()))
         && image.partitionsOf(TopicName.TRANSACTIONS).stream()
@@ -56,41 +56,50 @@ record UnavailablePartitionFallback(
    * coordinator has written since the last backup.
    */
   private boolean maySplitTransaction(PartitionId coordinator, BackupCatalog catalog) {
-    LogRange now = manifest.requirePartition(coordinator).range();
-    BackupManifest.PartitionRange part = last.partitions().get(coordinator);
-    long from = part == null ? 0 : part.range().end();
+    LogRange currentRange = manifest.requirePartition(coordinator).range();
+    BackupManifest.PartitionRange part = lastBackup.partitions().get(coordinator);
+    long from = part == null ? 0 : part.range().endOffset();
     LeaderEpochs epochs = part == null ? LeaderEpochs.EMPTY : part.range().epochs();
-    if (from > now.end()
-        || (from > now.start() && now.epochs().epochAt(from - 1) != epochs.epochAt(from - 1))) {
+    if (from > currentRange.endOffset()
+        || (from > currentRange.startOffset()
+            && currentRange.epochs().epochAt(from - 1) != epochs.epochAt(from - 1))) {
       // The log has diverged from the last backup in an unclean election, so a split cannot be
       // ruled out.
       return true;
     }
     // Combine the leader epochs of both backups, because the log may now start after the last
     // backup's end.
-    int known = epochs.latest();
-    List<LeaderEpochs.Entry> both =
+    int lastBackupEpoch = epochs.latest();
+    List<LeaderEpochs.Entry> combinedEpochs =
         Stream.concat(
-                epochs.entries().stream().filter(it -> it.startOffset() < now.start()),
-                now.epochs().entries().stream().filter(it -> it.epoch() > known))
+                epochs.entries().stream()
+                    .filter(it -> it.startOffset() < currentRange.startOffset()),
+                currentRange.epochs().entries().stream().filter(it -> it.epoch() > lastBackupEpoch))
             .toList();
     PartitionFolder folder = catalog.folder(manifest.backup().clusterId(), coordinator);
     CoveringObjects cover =
-        ArchiveListing.uploadsOf(
+        ArchiveListing.listOriginalUploads(
             new LogRange(
-                from, now.end(), from < now.start() ? LeaderEpochs.of(both) : now.epochs()),
+                from,
+                currentRange.endOffset(),
+                from < currentRange.startOffset()
+                    ? LeaderEpochs.of(combinedEpochs)
+                    : currentRange.epochs()),
             folder);
     return !cover.isComplete()
         || cover.objects().stream()
             .anyMatch(it -> splitsTransaction(ArchivedObject.open(folder, it), cover));
   }
 
-  /** Returns whether an object of a transaction coordinator's log has a record in the covered range that rules out the fallback. */
+  /**
+   * Returns whether an object of a transaction coordinator's log has a record in the covered range
+   * that rules out the fallback.
+   */
   private boolean splitsTransaction(ArchivedObject object, CoveringObjects cover) {
-    return IntStream.range(0, object.ranges())
+    return IntStream.range(0, object.rangeCount())
         .boxed()
-        .flatMap(it -> RecordBatches.list(object.read(it)).stream())
-        .filter(it -> it.nextOffset() > cover.start() && it.baseOffset() < cover.end())
+        .flatMap(it -> RecordBatches.parse(object.readRange(it)).stream())
+        .filter(it -> it.nextOffset() > cover.startOffset() && it.baseOffset() < cover.endOffset())
         .flatMap(it -> StreamSupport.stream(it.records().spliterator(), false))
         .anyMatch(this::splitsTransaction);
   }
@@ -100,20 +109,31 @@ record UnavailablePartitionFallback(
    * lacks the records of later commits and the markers of its own open transactions.
    */
   private boolean splitsTransaction(Record record) {
-    if (!(TransactionRecord.CODEC.decode(SelectedBackup.valueOf(record)) instanceof TransactionRecord.Changed change)) { return false; }
-boolean commitsToUnavailable = change.state() == TransactionState.PREPARE_COMMIT && !Collections.disjoint(change.partitions(), unavailable);
-return commitsToUnavailable || unavailable.stream().map(last::requirePartition).anyMatch(part -> part.stable() < part.range().end());
+    if (!(TransactionRecord.CODEC.decode(SelectedBackup.valueOf(record))
+        instanceof TransactionRecord.Changed change)) {
+      return false;
+    }
+    boolean commitsToUnavailable =
+        change.state() == TransactionState.PREPARE_COMMIT
+            && !Collections.disjoint(change.partitions(), unavailable);
+    return commitsToUnavailable
+        || unavailable.stream()
+            .map(lastBackup::requirePartition)
+            .anyMatch(part -> part.stable() < part.range().endOffset());
   }
 
-  /** Returns the manifest with the previous backup's offset ranges added for the unavailable partitions. */
-  BackupManifest whole() {
-    Map<PartitionId, BackupManifest.PartitionRange> parts =
+  /**
+   * Returns the manifest with the previous backup's offset ranges added for the unavailable
+   * partitions.
+   */
+  BackupManifest completedManifest() {
+    Map<PartitionId, BackupManifest.PartitionRange> ranges =
         new LinkedHashMap<>(manifest.partitions());
     Map<PartitionId, Long> older = new LinkedHashMap<>();
     for (PartitionId id : unavailable) {
-      parts.put(id, last.requirePartition(id));
-      older.put(id, last.older().getOrDefault(id, last.backup().timeMs()));
+      ranges.put(id, lastBackup.requirePartition(id));
+      older.put(id, lastBackup.older().getOrDefault(id, lastBackup.backup().timeMs()));
     }
-    return new BackupManifest(manifest.backup(), manifest.metadata(), parts, older);
+    return new BackupManifest(manifest.backup(), manifest.metadata(), ranges, older);
   }
 }

@@ -2,7 +2,7 @@ package io.tidemark.internal.backup.ownership;
 
 import static java.util.concurrent.TimeUnit.DAYS;
 import static java.util.concurrent.TimeUnit.MINUTES;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.common.Backup;
 import io.tidemark.internal.backup.context.BackupHealth;
 import io.tidemark.internal.backup.context.BackupHealth.ProblemSource;
@@ -24,6 +24,7 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Acquires and renews the cluster's exclusive right to write to its folder in the backup store. It
@@ -45,24 +46,25 @@ public final class StoreFolderOwnership {
    * How many claims, one per lease period, must go unanswered before the folder is taken. A running
    * owner checks for claims every two periods.
    */
-  private static final int CLAIMS = 5;
+  private static final int REQUIRED_CLAIMS = 5;
 
   /**
    * The number of claims for a cluster that has moved or was recovered by force. It waits longer,
    * so that an original that starts at the same time wins.
    */
-  private static final int DOUBTFUL_CLAIMS = 20;
+  private static final int REQUIRED_CLAIMS_IN_DOUBT = 20;
 
   /** For how many lease periods a competing cluster is still reported after it was last seen. */
   private static final int RIVAL_LEASES = 20;
+
   /** How many consecutive failures of the store are needed before a problem is reported. */
-  private static final int FAILURES = 3;
+  private static final int FAILURES_BEFORE_REPORT = 3;
 
   /**
    * How often the owner writes a new token. A clone made before the last token is fenced even while
    * the original is down.
    */
-  private static final long MARK_INTERVAL_MS = MINUTES.toMillis(1);
+  private static final long TOKEN_INTERVAL_MS = MINUTES.toMillis(1);
 
   /**
    * How far the metadata may lag behind the store's token after a forced quorum recovery. A larger
@@ -73,8 +75,9 @@ public final class StoreFolderOwnership {
   private static final long MAX_DELETION_PAUSE_MS = DAYS.toMillis(1);
 
   /**
-   * The highest backup ID that is believed. Backup IDs count milliseconds, so a higher ID in the store is forged. Continuing after it could
-   * overflow the 18 digits in the names of tokens and manifests, which would stop backups for good.
+   * The highest backup ID that is believed. Backup IDs count milliseconds, so a higher ID in the
+   * store is forged. Continuing after it could overflow the 18 digits in the names of tokens and
+   * manifests, which would stop backups for good.
    */
   private static final long MAX_PLAUSIBLE_ID = 1_000_000_000_000_000L;
 
@@ -82,43 +85,49 @@ public final class StoreFolderOwnership {
   private final BackupSettings settings;
   private final BackupHealth health;
   private boolean busy;
-  private long checkAt;
+  private long nextCheckMs;
   private int failures;
   private int claims;
 
-  /** The store's highest fencing token when this cluster made its first claim; null if there was none. */
-  private @Nullable FencingToken claimed;
+  /**
+   * The store's highest fencing token when this cluster made its first claim; null if there was
+   * none.
+   */
+  private @Nullable FencingToken tokenAtFirstClaim;
 
   /**
    * The ownership state as of the last successful check of the store; null unless this cluster owns
    * the folder.
    */
-  private @Nullable StoreOwnership owned;
+  private @Nullable StoreOwnership confirmedOwnership;
 
   /** The number of the last fencing token that this owner has stored. */
-  private long written;
+  private long lastWrittenToken;
 
   /** The brokers whose processes were allowed to write to the folder at the last renewal. */
-  private Map<Integer, RegisteredBroker> admitted = Map.of();
-  private long clusterTimeOffset = Long.MIN_VALUE;
+  private Map<Integer, RegisteredBroker> admittedBrokers = Map.of();
+
+  private long clusterTimeOffsetMs = Long.MIN_VALUE;
+
   /** The address of the competing cluster that was last seen, or empty. */
-  private String rival;
-  private long rivalAt;
+  private String rivalAddress;
+
+  private long rivalSeenMs;
 
   public StoreFolderOwnership(BackupPort port, BackupSettings settings, BackupHealth health) {
     this.port = port;
     this.settings = settings;
     this.health = health;
-    this.rival = writer().rival();
-    this.rivalAt = port.nowMs();
+    this.rivalAddress = committedOwnership().rival();
+    this.rivalSeenMs = port.nowMs();
   }
 
-  private StoreOwnership writer() {
-    return port.image().backups().writer();
+  private StoreOwnership committedOwnership() {
+    return port.image().backups().storeOwnership();
   }
 
-  public boolean owns() {
-    return owned != null;
+  public boolean isOwner() {
+    return confirmedOwnership != null;
   }
 
   /**
@@ -126,139 +135,175 @@ public final class StoreFolderOwnership {
    * the fenced cluster may be the real one, and its tiered records exist only in this folder.
    */
   public boolean mayDelete() {
-    return owns()
-        && writer().rival().isEmpty()
-        && (rival.isEmpty()
-            || port.nowMs() - rivalAt > Math.min(MAX_DELETION_PAUSE_MS, settings.retentionMs()));
+    return isOwner()
+        && committedOwnership().rival().isEmpty()
+        && (rivalAddress.isEmpty()
+            || port.nowMs() - rivalSeenMs
+                > Math.min(MAX_DELETION_PAUSE_MS, settings.retentionMs()));
   }
 
   /**
    * Returns the monotonic cluster time in ms, from which fencing tokens and backup IDs are taken.
    * It continues above the last committed token, and no wall clock can advance it.
    */
-  public long stopwatch() {
-    long now = port.nowMs();
-    clusterTimeOffset = Math.max(clusterTimeOffset, writer().mark().number() + 1 - now);
-    return now + clusterTimeOffset;
+  public long clusterTimeMs() {
+    long nowMs = port.nowMs();
+    clusterTimeOffsetMs =
+        Math.max(clusterTimeOffsetMs, committedOwnership().currentToken().number() + 1 - nowMs);
+    return nowMs + clusterTimeOffsetMs;
   }
 
-  /** Lists the fencing tokens in the store when a check is due, and then acquires, renews or gives up the ownership. */
+  /**
+   * Lists the fencing tokens in the store when a check is due, and then acquires, renews or gives
+   * up the ownership.
+   */
   public void step() {
-    if (!busy && port.image().clusterId() != null && (port.nowMs() >= checkAt || hasNews())) {
+    if (!busy
+        && port.image().clusterId() != null
+        && (port.nowMs() >= nextCheckMs || needsEarlyRenewal())) {
       busy = true;
       UUID cluster = port.image().requireClusterId();
       port.offload(
-          catalogs -> new FencingTokenFolder(catalogs.at("").store(), cluster).list(),
-          this::listed,
-          this::failed);
+          catalogs -> new FencingTokenFolder(catalogs.catalogAt("").store(), cluster).list(),
+          this::handleListing,
+          this::handleStoreFailure);
     }
   }
 
-  /** Returns whether the owner should renew early, because the brokers or the committed ownership have changed. */
-  private boolean hasNews() {
-    return owned != null && failures == 0
-        && !(owned.equals(writer()) && admitted.equals(port.image().brokers()));
+  /**
+   * Returns whether the owner should renew early, because the brokers or the committed ownership
+   * have changed.
+   */
+  private boolean needsEarlyRenewal() {
+    return confirmedOwnership != null
+        && failures == 0
+        && !(confirmedOwnership.equals(committedOwnership())
+            && admittedBrokers.equals(port.image().brokers()));
   }
 
-  /** Compares the store's highest fencing token with the metadata, and then renews the ownership, takes the folder, claims it, or fences this cluster. */
-  private void listed(Listing found) {
-    FencingToken top = found.top();
-    StoreOwnership writer = writer();
-    if (owns() && top != null && top.number() < written) {
+  /**
+   * Compares the store's highest fencing token with the metadata, and then renews the ownership,
+   * takes the folder, claims it, or fences this cluster.
+   */
+  private void handleListing(Listing listing) {
+    FencingToken highestToken = listing.highestToken();
+    StoreOwnership committed = committedOwnership();
+    if (isOwner() && highestToken != null && highestToken.number() < lastWrittenToken) {
       // A token that this cluster wrote is gone, so the store was rolled back. Dropping the
       // ownership makes the next backup check that its older objects still exist.
-      owned = null;
-      pause(1);
+      confirmedOwnership = null;
+      scheduleNextCheck(1);
       return;
     }
-    if (top != null
-        && writer.knows(top)
-        && top.term() == writer.mark().term()
-        && (writer.admits(port.process()) || top.term() == port.process())) {
-      renewOwnership(found);
+    if (highestToken != null
+        && committed.hasIssued(highestToken)
+        && highestToken.term() == committed.currentToken().term()
+        && (committed.mayWrite(port.processId()) || highestToken.term() == port.processId())) {
+      renewOwnership(listing);
       return;
     }
-    owned = null;
-    if (claims == 0) { claimed = top; }
+    confirmedOwnership = null;
+    if (claims == 0) {
+      tokenAtFirstClaim = highestToken;
+    }
     boolean isDoubtful =
-        writer.standing() != Status.NORMAL || !writer.addresses().equals(addresses());
-    boolean hasWaited = claims >= (isDoubtful || ownAddress().isEmpty() ? DOUBTFUL_CLAIMS : CLAIMS);
-    if (top != null && !writer.knows(top) && !mayBeFromLostQuorum(top)) {
+        committed.standing() != Status.NORMAL
+            || !committed.addresses().equals(brokerAddressHashes());
+    boolean hasWaited =
+        claims
+            >= (isDoubtful || ownAddress().isEmpty() ? REQUIRED_CLAIMS_IN_DOUBT : REQUIRED_CLAIMS);
+    if (highestToken != null
+        && !committed.hasIssued(highestToken)
+        && !mayBeFromLostQuorum(highestToken)) {
       fenceSelf();
-    } else if (top == null || (hasWaited && hasKnownOrConfirmedAddress())) {
-      takeOwnership(found);
+    } else if (highestToken == null || (hasWaited && hasKnownOrConfirmedAddress())) {
+      takeOwnership(listing);
     } else {
       if (hasWaited && ownAddress().isPresent()) {
         health.fail(
-            ProblemSource.FOLDER,
+            ProblemSource.OWNERSHIP,
             ("all nodes have new addresses, so this cluster may be a copy, and uploads nothing."
                     + " Give a copy an ID of its own with 'tidemark quorum fork'. If this is the original,"
                     + " set tidemark.backup.new-cluster-address = \"%s\" on all nodes")
                 .formatted(ownAddress().get()));
       }
-      write(FencingTokenFolder::claim, 1, () -> claims++);
+      write(FencingTokenFolder::writeClaim, 1, () -> claims++);
     }
   }
 
-  /** Returns whether a live broker has one of the owner's recorded addresses or the address that an operator has confirmed, or no addresses are recorded yet. */
+  /**
+   * Returns whether a live broker has one of the owner's recorded addresses or the address that an
+   * operator has confirmed, or no addresses are recorded yet.
+   */
   private boolean hasKnownOrConfirmedAddress() {
-    List<Integer> home = writer().addresses();
-    return home.isEmpty()
+    List<Integer> ownerAddresses = committedOwnership().addresses();
+    return ownerAddresses.isEmpty()
         || port.image().brokers().values().stream()
             .filter(broker -> !broker.fenced())
             .anyMatch(
                 broker ->
-                    home.contains(broker.addressHash())
+                    ownerAddresses.contains(broker.addressHash())
                         || broker.address().equals(settings.newClusterAddress()));
   }
 
-  /** Returns whether an unknown token may be this cluster's own, whose metadata record was lost in a forced quorum recovery. */
-  private boolean mayBeFromLostQuorum(FencingToken top) {
-    return writer().standing() == Status.RECOVERED
-        && top.equals(claimed)
-        && top.number() - writer().mark().number() <= MAX_LOST_MS;
+  /**
+   * Returns whether an unknown token may be this cluster's own, whose metadata record was lost in a
+   * forced quorum recovery.
+   */
+  private boolean mayBeFromLostQuorum(FencingToken highestToken) {
+    return committedOwnership().standing() == Status.RECOVERED
+        && highestToken.equals(tokenAtFirstClaim)
+        && highestToken.number() - committedOwnership().currentToken().number() <= MAX_LOST_MS;
   }
 
-  /** Allows the current brokers to write, and reports any competing cluster. Also writes a new fencing token if one is due or another cluster has claimed the folder. */
-  private void renewOwnership(Listing found) {
-    if (found.rival().isPresent()) {
-      rival = found.rival().get();
-      rivalAt = port.nowMs();
+  /**
+   * Allows the current brokers to write, and reports any competing cluster. Also writes a new
+   * fencing token if one is due or another cluster has claimed the folder.
+   */
+  private void renewOwnership(Listing listing) {
+    if (listing.rivalAddress().isPresent()) {
+      rivalAddress = listing.rivalAddress().get();
+      rivalSeenMs = port.nowMs();
     }
-    String other = port.nowMs() - rivalAt < RIVAL_LEASES * settings.leaseMs() ? rival : "";
-    if (other.isEmpty()) {
-      health.clear(ProblemSource.RIVAL);
+    String recentRival =
+        port.nowMs() - rivalSeenMs < RIVAL_LEASES * settings.leaseMs() ? rivalAddress : "";
+    if (recentRival.isEmpty()) {
+      health.clearProblem(ProblemSource.RIVAL);
     } else {
-      health.set(
+      health.setProblem(
           ProblemSource.RIVAL,
           ("another cluster with the same ID, at %s, wants to write to this cluster's folder in the"
                   + " store. It is fenced, and no backup expires while it runs. Stop it, or give it an"
                   + " ID of its own with 'tidemark quorum fork'")
-              .formatted(other));
+              .formatted(recentRival));
     }
-    long now = stopwatch();
-    long number = found.isClaimed() || now - writer().mark().number() > MARK_INTERVAL_MS ? now : 0;
-    admitted = port.image().brokers();
+    long nowMs = clusterTimeMs();
+    long number =
+        listing.isClaimed()
+                || nowMs - committedOwnership().currentToken().number() > TOKEN_INTERVAL_MS
+            ? nowMs
+            : 0;
+    admittedBrokers = port.image().brokers();
     List<Long> processes =
         Stream.concat(
-                Stream.of(port.process()),
-                admitted.values().stream().map(StoreFolderOwnership::processOf))
+                Stream.of(port.processId()),
+                admittedBrokers.values().stream().map(StoreFolderOwnership::processIdOf))
             .distinct()
             .sorted()
             .toList();
-    List<Integer> addresses = addresses();
+    List<Integer> addresses = brokerAddressHashes();
     claims = 0;
     commit(
-        ownership -> ownership.advancedTo(number).admitting(processes, addresses, other),
+        ownership -> ownership.advancedTo(number).withWriters(processes, addresses, recentRival),
         () -> {
-          owned = writer();
-          FencingToken mark = owned.mark();
+          confirmedOwnership = committedOwnership();
+          FencingToken token = confirmedOwnership.currentToken();
           write(
-              folder -> folder.mark(mark, found),
+              folder -> folder.writeToken(token, listing),
               2,
               () -> {
-                written = mark.number();
-                health.clear(ProblemSource.FOLDER);
+                lastWrittenToken = token.number();
+                health.clearProblem(ProblemSource.OWNERSHIP);
               });
         });
   }
@@ -267,26 +312,31 @@ public final class StoreFolderOwnership {
    * Takes over the folder by writing a first token. The nodes may write only after the next check,
    * when an earlier owner's leases have expired.
    */
-  private void takeOwnership(Listing found) {
+  private void takeOwnership(Listing listing) {
     UUID cluster = port.image().requireClusterId();
-    FencingToken top = found.top();
+    FencingToken highestToken = listing.highestToken();
     port.offload(
         catalogs ->
-            catalogs.at("").list(cluster).stream()
+            catalogs.catalogAt("").list(cluster).stream()
                 .mapToLong(Backup::id)
                 .filter(id -> id <= MAX_PLAUSIBLE_ID)
                 .max()
                 .orElse(0),
         lastId -> {
-          long above = Math.max(lastId, top == null ? 0 : top.number());
-          FencingToken first = new FencingToken(Math.max(above + 1, stopwatch()), port.process());
+          long highestUsed = Math.max(lastId, highestToken == null ? 0 : highestToken.number());
+          FencingToken first =
+              new FencingToken(Math.max(highestUsed + 1, clusterTimeMs()), port.processId());
           // Pass no notes for deletion, so that the next check still detects a competing cluster.
-          Listing tokens = new Listing(found.tokens(), List.of());
+          Listing tokens = new Listing(listing.tokens(), List.of());
           commit(
-              ownership -> ownership.beginning(first, top),
-              () -> write(folder -> folder.mark(first, tokens), top == null ? 0 : 1, () -> {}));
+              ownership -> ownership.withNewClaim(first, highestToken),
+              () ->
+                  write(
+                      folder -> folder.writeToken(first, tokens),
+                      highestToken == null ? 0 : 1,
+                      () -> {}));
         },
-        this::failed);
+        this::handleStoreFailure);
   }
 
   /**
@@ -297,72 +347,78 @@ public final class StoreFolderOwnership {
     String address = ownAddress().orElse("unknown");
     claims = 0;
     commit(
-        StoreOwnership::fenced,
+        StoreOwnership::asFenced,
         () -> {
-          health.clear(ProblemSource.RIVAL);
-          health.fail(ProblemSource.FOLDER, FencedObjectStore.FENCED);
-          write(folder -> folder.protest(address), 2, () -> {});
+          health.clearProblem(ProblemSource.RIVAL);
+          health.fail(ProblemSource.OWNERSHIP, FencedObjectStore.FENCED);
+          write(folder -> folder.writeRivalNote(address), 2, () -> {});
         });
   }
 
-  private static long processOf(RegisteredBroker broker) {
+  private static long processIdOf(RegisteredBroker broker) {
     return broker.incarnation().getLeastSignificantBits();
   }
 
   private Optional<String> ownAddress() {
     return port.image().brokers().values().stream()
-        .filter(broker -> processOf(broker) == port.process())
+        .filter(broker -> processIdOf(broker) == port.processId())
         .map(RegisteredBroker::address)
         .findAny();
   }
 
-  private List<Integer> addresses() {
+  private List<Integer> brokerAddressHashes() {
     return RegisteredBroker.addressHashes(port.image().brokers().values());
   }
 
-  /** Commits a change of the ownership to the metadata log, and then runs {@code next}. If the controller rejects the change, the ownership is dropped instead. */
+  /**
+   * Commits a change of the ownership to the metadata log, and then runs {@code next}. If the
+   * controller rejects the change, the ownership is dropped instead.
+   */
   private void commit(UnaryOperator<StoreOwnership> change, Runnable next) {
-    if (change.apply(writer()).equals(writer())) {
+    if (change.apply(committedOwnership()).equals(committedOwnership())) {
       next.run();
       return;
     }
-    port.decide(
-        BackupChanges.writer(change),
-        answer -> {
-          if (answer instanceof ControllerResponse.Failed) {
-            owned = null;
-            pause(1);
+    port.submitChange(
+        BackupChanges.updateStoreOwnership(change),
+        response -> {
+          if (response instanceof ControllerResponse.Failed) {
+            confirmedOwnership = null;
+            scheduleNextCheck(1);
           } else {
             next.run();
           }
         });
   }
 
-  /** Changes the folder of fencing tokens in the background. On success, runs {@code done} and schedules the next check after the given number of lease periods. */
+  /**
+   * Changes the folder of fencing tokens in the background. On success, runs {@code done} and
+   * schedules the next check after the given number of lease periods.
+   */
   private void write(Consumer<FencingTokenFolder> change, int pauseLeases, Runnable done) {
     UUID cluster = port.image().requireClusterId();
     port.offload(
         catalogs -> {
-          change.accept(new FencingTokenFolder(catalogs.at("").store(), cluster));
+          change.accept(new FencingTokenFolder(catalogs.catalogAt("").store(), cluster));
           return cluster;
         },
-        written -> {
+        ignored -> {
           failures = 0;
           done.run();
-          pause(pauseLeases);
+          scheduleNextCheck(pauseLeases);
         },
-        this::failed);
+        this::handleStoreFailure);
   }
 
-  private void failed(RuntimeException failure) {
-    if (++failures >= FAILURES && writer().standing() != Status.FENCED) {
-      health.fail(ProblemSource.FOLDER, failure.getMessage());
+  private void handleStoreFailure(RuntimeException failure) {
+    if (++failures >= FAILURES_BEFORE_REPORT && committedOwnership().standing() != Status.FENCED) {
+      health.fail(ProblemSource.OWNERSHIP, failure.getMessage());
     }
-    pause(1);
+    scheduleNextCheck(1);
   }
 
-  private void pause(int leases) {
+  private void scheduleNextCheck(int leasePeriods) {
     busy = false;
-    checkAt = port.nowMs() + leases * settings.leaseMs();
+    nextCheckMs = port.nowMs() + leasePeriods * settings.leaseMs();
   }
 }

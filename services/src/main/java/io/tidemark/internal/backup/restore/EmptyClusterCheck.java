@@ -1,6 +1,5 @@
 package io.tidemark.internal.backup.restore;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.backup.context.ReplicaRequestRounds;
 import io.tidemark.internal.coordinator.group.record.GroupRecord;
 import io.tidemark.internal.coordinator.group.record.GroupRecordCodec;
@@ -20,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks that a cluster has no application data before the backup of a whole cluster is restored
@@ -29,23 +29,27 @@ import java.util.function.Consumer;
  *
  * @param sealed whether the check also requires that all leaders already reject writes, so that an
  *     empty cluster is certain to stay empty
- * @param found called with a description of the data that was found, or with null if the cluster is
- *     empty
- * @param retry called instead, with the reason, if the check was inconclusive and must be repeated
+ * @param onResult called with a description of the data that was found, or with null if the cluster
+ *     is empty
+ * @param onInconclusive called instead, with the reason, if the check was inconclusive and must be
+ *     repeated
  */
 public record EmptyClusterCheck(
-    MetadataImage image, boolean sealed, Consumer<@Nullable String> found, Consumer<String> retry) {
+    MetadataImage image,
+    boolean sealed,
+    Consumer<@Nullable String> onResult,
+    Consumer<String> onInconclusive) {
 
   private static final int FETCH_BYTES = 64 << 10;
 
   /** Starts the check by asking all partition leaders for their offsets. */
   public void start(ReplicaRequestRounds rounds, long timeoutMs) {
-    List<PartitionId> all =
+    List<PartitionId> partitions =
         image.topicsByName().keySet().stream()
             .flatMap(it -> image.partitionsOf(it).stream())
             .toList();
-    rounds.ask(
-        all.stream()
+    rounds.sendWithRetries(
+        partitions.stream()
             .map(
                 partition ->
                     ReplicaRequestRounds.AddressedRequest.toLeader(
@@ -53,43 +57,48 @@ public record EmptyClusterCheck(
             .toList(),
         BackupResponse.class,
         timeoutMs,
-        answers -> {
-          Map<PartitionId, Long> ends = new LinkedHashMap<>();
-          for (int i = 0; i < all.size(); i++) {
-            if (!(answers.get(i) instanceof LogOffsets answer)) {
+        responses -> {
+          Map<PartitionId, Long> endOffsets = new LinkedHashMap<>();
+          for (int i = 0; i < partitions.size(); i++) {
+            if (!(responses.get(i) instanceof LogOffsets offsets)) {
               continue;
             }
-            if (answer.startOffset() > 0
-                || (answer.endOffset() > 0 && !TopicName.isInternal(topicOf(all.get(i))))) {
-              found.accept(hasRecords(all.get(i)));
+            if (offsets.startOffset() > 0
+                || (offsets.endOffset() > 0 && !TopicName.isInternal(topicOf(partitions.get(i))))) {
+              onResult.accept(describeNonEmptyTopic(partitions.get(i)));
               return;
-            } else if (answer.endOffset() > 0) {
-              ends.put(all.get(i), answer.endOffset());
+            } else if (offsets.endOffset() > 0) {
+              endOffsets.put(partitions.get(i), offsets.endOffset());
             }
           }
-          String problem = ReplicaRequestRounds.problemOf(all, answers, image);
+          String problem = ReplicaRequestRounds.describeFirstError(partitions, responses, image);
           if (problem == null
-              && answers.stream()
+              && responses.stream()
                   .map(LogOffsets.class::cast)
                   .allMatch(
                       it -> (it.sealed() || !sealed) && it.highWatermark() == it.endOffset())) {
-            read(ends, rounds, timeoutMs);
+            readInternalTopics(endOffsets, rounds, timeoutMs);
           } else {
-            retry.accept(Objects.requireNonNullElse(problem, "the leaders still write"));
+            onInconclusive.accept(Objects.requireNonNullElse(problem, "the leaders still write"));
           }
         });
   }
 
-  /** Fetches the non-empty partitions of internal topics, and reports whether they contain application data. A partition that does not fit into one fetch counts as data. */
-  private void read(Map<PartitionId, Long> ends, ReplicaRequestRounds rounds, long timeoutMs) {
-    List<PartitionId> asked = List.copyOf(ends.keySet()); List<Long> expectedEnds = List.copyOf(ends.values());
-    rounds.ask(
-        asked.stream()
+  /**
+   * Fetches the non-empty partitions of internal topics, and reports whether they contain
+   * application data. A partition that does not fit into one fetch counts as data.
+   */
+  private void readInternalTopics(
+      Map<PartitionId, Long> endOffsets, ReplicaRequestRounds rounds, long timeoutMs) {
+    List<PartitionId> partitions = List.copyOf(endOffsets.keySet());
+    List<Long> expectedEnds = List.copyOf(endOffsets.values());
+    rounds.sendWithRetries(
+        partitions.stream()
             .map(
                 partition ->
                     new ReplicaRequestRounds.AddressedRequest(
                         image.requirePartition(partition).leader(),
-                        FetchRequest.reader(
+                        FetchRequest.forConsumer(
                             partition,
                             image.requirePartition(partition).leaderEpoch(),
                             0,
@@ -98,21 +107,21 @@ public record EmptyClusterCheck(
             .toList(),
         FetchResponse.class,
         timeoutMs,
-        answers -> {
-          for (int i = 0; i < asked.size(); i++) {
-            PartitionId id = asked.get(i);
-            List<RecordBatch> batches = RecordBatches.list(answers.get(i).records());
+        responses -> {
+          for (int i = 0; i < partitions.size(); i++) {
+            PartitionId id = partitions.get(i);
+            List<RecordBatch> batches = RecordBatches.parse(responses.get(i).records());
             if (batches.isEmpty()) {
-              retry.accept(image.nameOf(id) + " cannot be read");
+              onInconclusive.accept(image.nameOf(id) + " cannot be read");
               return;
             }
             if (batches.get(batches.size() - 1).nextOffset() < expectedEnds.get(i)
                 || batches.stream().anyMatch(it -> hasData(topicOf(id), it))) {
-              found.accept(hasRecords(id));
+              onResult.accept(describeNonEmptyTopic(id));
               return;
             }
           }
-          found.accept(null);
+          onResult.accept(null);
         });
   }
 
@@ -136,7 +145,7 @@ public record EmptyClusterCheck(
     return image.requireTopic(id.topicId()).name();
   }
 
-  private String hasRecords(PartitionId id) {
+  private String describeNonEmptyTopic(PartitionId id) {
     return "topic '%s' has records".formatted(topicOf(id));
   }
 }

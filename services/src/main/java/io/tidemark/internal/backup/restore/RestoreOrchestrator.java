@@ -1,6 +1,5 @@
 package io.tidemark.internal.backup.restore;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.BackupProgress;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.archive.store.ObjectStoreException;
@@ -26,6 +25,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the restore of a whole cluster or a single topic from a backup, on the active controller. It
@@ -38,9 +38,9 @@ import java.util.function.Supplier;
  */
 public final class RestoreOrchestrator {
 
-  private static final int MAX_CALLS = 32;
+  private static final int MAX_REQUESTS = 32;
 
-  private record Chosen(SelectedBackup choice, RestoreOrigin origin) {}
+  private record RestorePlan(SelectedBackup selected, RestoreOrigin origin) {}
 
   private record TaskRequest(UUID id, BackupTask task) {}
 
@@ -52,29 +52,34 @@ public final class RestoreOrchestrator {
   private final SourceBackupPin pin;
 
   /** The most recent requests that have waited for a restore, and whether it was cancelled. */
-  private final Map<UUID, Boolean> waiting = new LinkedHashMap<>();
+  private final Map<UUID, Boolean> cancelledByRequestId = new LinkedHashMap<>();
 
-  private final List<Consumer<ControllerResponse>> cancels = new ArrayList<>();
+  private final List<Consumer<ControllerResponse>> cancelCallbacks = new ArrayList<>();
   private boolean busy;
-  private long stepAt;
+  private long nextStepMs;
 
-  private boolean hasAskedToFinish;
+  private boolean hasRemindedToFinish;
 
   /** The request whose restore has not begun yet; null for none. */
   private @Nullable TaskRequest pendingRequest;
 
   /** The last rejected request, whose client gets the error when it polls again; null for none. */
-  private @Nullable RejectedRequest refused;
+  private @Nullable RejectedRequest lastRejected;
+
   /** The manifest of the backup that is being restored; null until it has been read. */
   private @Nullable BackupManifest manifest;
-  private @Nullable RestoreProgressTracker progressTracker;
-  private String step = "";
 
-  /** Whether {@link #step} describes a failure that is being retried, rather than progress. */
+  private @Nullable RestoreProgressTracker progressTracker;
+  private String stepDescription = "";
+
+  /**
+   * Whether {@link #stepDescription} describes a failure that is being retried, rather than
+   * progress.
+   */
   private boolean retrying;
 
   /** The error message about a missing or corrupt object that blocks the restore, or null. */
-  private @Nullable String lostObject;
+  private @Nullable String lossMessage;
 
   public RestoreOrchestrator(
       BackupPort port, ReplicaRequestRounds rounds, BackupSettings settings) {
@@ -89,12 +94,12 @@ public final class RestoreOrchestrator {
   }
 
   public boolean isIdle() {
-    return !hasWork() && pin.isIdle() && cancels.isEmpty();
+    return !hasWork() && pin.isIdle() && cancelCallbacks.isEmpty();
   }
 
   /** Returns the IDs of the most recent restore requests. */
-  public Set<UUID> openCalls() {
-    return waiting.keySet();
+  public Set<UUID> openRequestIds() {
+    return cancelledByRequestId.keySet();
   }
 
   private boolean hasWork() {
@@ -106,65 +111,73 @@ public final class RestoreOrchestrator {
    * polls.
    */
   public Supplier<ControllerResponse> cancel() {
-    ControllerResponse[] answer = {BackupResponses.running(new BackupProgress("cancelling", 0, 0))};
-    if (cancels.size() == MAX_CALLS) {
-      cancels.remove(0);
+    ControllerResponse[] currentResponse = {
+      BackupResponses.running(new BackupProgress("cancelling", 0, 0))
+    };
+    if (cancelCallbacks.size() == MAX_REQUESTS) {
+      cancelCallbacks.remove(0);
     }
-    cancels.add(
+    cancelCallbacks.add(
         response ->
-            answer[0] =
+            currentResponse[0] =
                 response instanceof ControllerResponse.Failed
                     ? response
                     : BackupResponses.done(List.of(), 0));
-    return () -> answer[0];
+    return () -> currentResponse[0];
   }
 
-  /** Commits the cancellation, and responds to the clients that requested it. This runs only between two steps of the restore, so that none of its metadata changes can follow the cancellation. */
-  private void cancelNow() {
+  /**
+   * Commits the cancellation, and responds to the clients that requested it. This runs only between
+   * two steps of the restore, so that none of its metadata changes can follow the cancellation.
+   */
+  private void commitCancellation() {
     boolean wasRunning = hasWork();
     busy = true;
-    port.decide(
-        BackupChanges.cancel(),
-        answer -> {
-          if (wasRunning && !(answer instanceof ControllerResponse.Failed)) {
-            waiting.replaceAll((id, before) -> true);
+    port.submitChange(
+        BackupChanges.cancelRestore(),
+        response -> {
+          if (wasRunning && !(response instanceof ControllerResponse.Failed)) {
+            cancelledByRequestId.replaceAll((id, before) -> true);
             pendingRequest = null;
-            lostObject = null;
+            lossMessage = null;
           }
-          cancels.forEach(it -> it.accept(answer));
-          cancels.clear();
-          pause("", 0);
+          cancelCallbacks.forEach(it -> it.accept(response));
+          cancelCallbacks.clear();
+          scheduleNextStep("", 0);
         });
   }
 
   /** Returns why the running restore makes no progress, or null if nothing blocks it. */
   @Nullable String problem() {
-    return lostObject == null && retrying ? step : lostObject;
+    return lossMessage == null && retrying ? stepDescription : lossMessage;
   }
 
-  /** Accepts a request for a restore, or returns that restore's progress or result if the client is polling. Rejects the request while another restore is running. */
-  public ControllerResponse answer(UUID id, BackupTask task) {
+  /**
+   * Accepts a request for a restore, or returns that restore's progress or result if the client is
+   * polling. Rejects the request while another restore is running.
+   */
+  public ControllerResponse handleRequest(UUID requestId, BackupTask task) {
     RestoreState state = state();
-    if (refused != null && refused.id().equals(id)) {
-      return refused.response();
+    if (lastRejected != null && lastRejected.id().equals(requestId)) {
+      return lastRejected.response();
     }
-    if (state.cancelled() || waiting.computeIfAbsent(id, it -> false)) {
+    if (state.cancelled() || cancelledByRequestId.computeIfAbsent(requestId, it -> false)) {
       return new ControllerResponse.Failed(
           ErrorCode.INVALID_REQUEST,
           state.cancelled() ? RestoreState.CANCELLED_TEXT : "the restore was cancelled");
     }
-    if (waiting.size() > MAX_CALLS) {
-      waiting.remove(waiting.keySet().iterator().next());
+    if (cancelledByRequestId.size() > MAX_REQUESTS) {
+      cancelledByRequestId.remove(cancelledByRequestId.keySet().iterator().next());
     }
-    if (isFor(task, state) && !state.running()) {
+    if (matchesRestore(task, state) && !state.running()) {
       return progressTracker == null || manifest == null
           ? BackupResponses.done(List.of(state.backup()), 0)
           : BackupResponses.done(manifest, progressTracker.progress("").total());
     }
-    if (isFor(task, state) && lostObject != null) {
+    if (matchesRestore(task, state) && lossMessage != null) {
       return new ControllerResponse.Failed(
           ErrorCode.KAFKA_STORAGE_ERROR,
-          lostObject
+          lossMessage
               + ". The restore continues when the object is back; repeat this request to wait for it, or cancel it");
     }
     if (isOtherRestoreActive(task, state)) {
@@ -173,132 +186,172 @@ public final class RestoreOrchestrator {
     }
     if (!state.running()) {
       if (pendingRequest == null) {
-        step = "looking for the backup";
+        stepDescription = "looking for the backup";
         retrying = false;
       }
-      pendingRequest = new TaskRequest(id, task);
+      pendingRequest = new TaskRequest(requestId, task);
     }
     return BackupResponses.running(
         state.phase() == Phase.FILLING && progressTracker != null
-            ? progressTracker.progress(step)
-            : new BackupProgress(step, 0, 0));
+            ? progressTracker.progress(stepDescription)
+            : new BackupProgress(stepDescription, 0, 0));
   }
 
   private boolean isOtherRestoreActive(BackupTask task, RestoreState state) {
-if (state.running()) { return !isFor(task, state); }
-return pendingRequest != null && !pendingRequest.task().equals(task); }
+    if (state.running()) {
+      return !matchesRestore(task, state);
+    }
+    return pendingRequest != null && !pendingRequest.task().equals(task);
+  }
 
-/** Returns whether the running or finished restore in the metadata is the one that the task asks for. */
-private boolean isFor(BackupTask task, RestoreState state) {
+  /**
+   * Returns whether the running or finished restore in the metadata is the one that the task asks
+   * for.
+   */
+  private boolean matchesRestore(BackupTask task, RestoreState state) {
     return state.phase() != Phase.NONE
         && state.url().equals(task.url())
         && state.askedMs() == task.timeMs()
         && (task.clusterId() == null || task.clusterId().equals(state.backup().clusterId()))
         && state.copy().topic().equals(task.topic())
         && state.copy().newName().equals(task.newName())
-        && (state.whole() || hasRestored(task.newName()));
+        && (state.coversWholeCluster() || isRestoredTopic(task.newName()));
   }
 
-  private boolean hasRestored(String name) {
+  private boolean isRestoredTopic(String name) {
     TopicImage topic = port.image().topicsByName().get(name);
-    return topic != null && port.image().backups().topics().containsKey(topic.id());
+    return topic != null && port.image().backups().restoredTopics().containsKey(topic.id());
   }
 
   /**
    * Reminds the operator to finish the restore. Each new controller logs this once, because a
    * cluster with paused side effects otherwise appears to work normally.
    */
-  private void askToFinish() {
-    if (!hasAskedToFinish && !state().running() && port.image().backups().origin().paused()) {
-      hasAskedToFinish = true;
+  private void remindToFinish() {
+    if (!hasRemindedToFinish && !state().running() && port.image().backups().origin().paused()) {
+      hasRemindedToFinish = true;
       port.logWarning(
           "This cluster was restored or forked, so its timers, external calls, jobs, outboxes, projections and leader elections are paused. To resume them, check the data, make sure that the original cluster cannot do the same work, and run 'tidemark restore --finish'");
     }
   }
 
-  /** Starts the next step of the restore, according to its phase in the metadata, unless a step is still in progress. */
+  /**
+   * Starts the next step of the restore, according to its phase in the metadata, unless a step is
+   * still in progress.
+   */
   public void step() {
-    askToFinish();
+    remindToFinish();
     RestoreState state = state();
-    if (!busy && !cancels.isEmpty()) {
-      cancelNow();
+    if (!busy && !cancelCallbacks.isEmpty()) {
+      commitCancellation();
     }
     if (!pin.step(state.running() ? !state.cancelled() : busy)
         || !hasWork()
         || busy
-        || port.nowMs() < stepAt
+        || port.nowMs() < nextStepMs
         || port.image().clusterId() == null) {
       return;
     }
     busy = true;
     if (!state.running()) {
-      begin(requirePendingRequest());
+      selectBackup(requirePendingRequest());
       return;
     }
     pendingRequest = null;
     if (manifest == null) {
-      port.offload(catalogs -> catalogs.cutOf(state), this::read, this::storeFailed);
+      port.offload(
+          catalogs -> catalogs.manifestOf(state),
+          this::handleManifestRead,
+          this::handleStoreFailure);
     } else if (state.phase() == Phase.CHECKING) {
       BackupManifest source = manifest;
-check(/* sealed= */ true, data -> decide(BackupChanges.checked(source, data == null)));
+      checkClusterIsEmpty(
+          /* sealed= */ true,
+          data -> submitChange(BackupChanges.completeEmptinessCheck(source, data == null)));
     } else if (state.phase() == Phase.CREATING) {
-      decide(BackupChanges.create(manifest, port.voters()));
-    } else if (port.image().backups().topics().containsValue(true)) {
-      if (progressTracker == null) { progressTracker = new RestoreProgressTracker(port, rounds, settings, manifest); }
-      progressTracker.step(this::polled);
+      submitChange(BackupChanges.restoreNextBatch(manifest, port.voterCount()));
+    } else if (port.image().backups().restoredTopics().containsValue(true)) {
+      if (progressTracker == null) {
+        progressTracker = new RestoreProgressTracker(port, rounds, settings, manifest);
+      }
+      progressTracker.poll(this::handlePollResult);
     } else {
       port.logInfo(
           "The backup of %s of cluster %s is restored"
               .formatted(state.backup().time(), state.backup().clusterId()));
       if (!manifest.older().isEmpty()) {
-        port.logWarning( "In the restored backup, " + manifest.olderText());
+        port.logWarning("In the restored backup, " + manifest.describeOlderPartitions());
       }
-      decide(BackupChanges.opened());
+      submitChange(BackupChanges.markRestoreOpen());
     }
   }
 
   private TaskRequest requirePendingRequest() {
-if (pendingRequest == null) { throw new IllegalStateException("a request stays pending until its restore begins or is rejected"); }
-return pendingRequest; }
+    if (pendingRequest == null) {
+      throw new IllegalStateException(
+          "a request stays pending until its restore begins or is rejected");
+    }
+    return pendingRequest;
+  }
 
-/** Selects the backup for a request in the background, protects it from expiry, and then begins the restore. */
-private void begin(TaskRequest call) { UUID own = port.image().requireClusterId();
+  /**
+   * Selects the backup for a request in the background, protects it from expiry, and then begins
+   * the restore.
+   */
+  private void selectBackup(TaskRequest request) {
+    UUID ownClusterId = port.image().requireClusterId();
     progressTracker = null;
-    lostObject = null;
-    ControllerResponse refusal =
-        call.task().topic().isEmpty() ? BackupChanges.refuseRestore(port.image()) : null;
-    if (refusal != null) {
-      refuse(refusal);
+    lossMessage = null;
+    ControllerResponse rejection =
+        request.task().topic().isEmpty() ? BackupChanges.checkClusterIsUnused(port.image()) : null;
+    if (rejection != null) {
+      rejectPendingRequest(rejection);
       return;
     }
-    long now = port.wallClockMs();
+    long wallClockMs = port.wallClockMs();
     port.offload(
         catalogs -> {
           SelectedBackup selected =
-              SelectedBackup.of(call.task(), own, settings.enabled(), catalogs);
-          if (!selected.restore().whole()) { return new Chosen(selected, RestoreOrigin.NONE); }
-ClusterLineage lineage = ClusterLineage.in(catalogs.at(call.task().url()), /* skipsUnreadable= */ true);
-return new Chosen(selected, lineage.originOf(selected.manifest(), now));
+              SelectedBackup.select(request.task(), ownClusterId, settings.enabled(), catalogs);
+          if (!selected.restore().coversWholeCluster()) {
+            return new RestorePlan(selected, RestoreOrigin.NONE);
+          }
+          ClusterLineage lineage =
+              ClusterLineage.readFrom(
+                  catalogs.catalogAt(request.task().url()), /* skipsUnreadable= */ true);
+          return new RestorePlan(selected, lineage.originOf(selected.manifest(), wallClockMs));
         },
-        chosen -> pin.begin(chosen.choice().restore(), () -> begin(call, chosen), this::refuse),
-        this::refuse);
+        plan ->
+            pin.acquire(
+                plan.selected().restore(),
+                () -> beginRestore(request, plan),
+                this::rejectPendingRequest),
+        this::rejectPendingRequest);
   }
 
-  /** Records the start of the restore in the metadata. The restore of a whole cluster is rejected if this cluster already has data. */
-  private void begin(TaskRequest call, Chosen chosen) {
-    SelectedBackup choice = chosen.choice();
-    manifest = choice.manifest();
-    if (!choice.restore().whole()) {
-      decide(BackupChanges.copy(manifest, choice.restore(), call.id(), port.voters()));
+  /**
+   * Records the start of the restore in the metadata. The restore of a whole cluster is rejected if
+   * this cluster already has data.
+   */
+  private void beginRestore(TaskRequest request, RestorePlan plan) {
+    SelectedBackup selected = plan.selected();
+    manifest = selected.manifest();
+    if (!selected.restore().coversWholeCluster()) {
+      submitChange(
+          BackupChanges.beginTopicRestore(
+              manifest, selected.restore(), request.id(), port.voterCount()));
       return;
     }
     // This first check keeps a mistaken request from stopping the writes of a cluster in use.
-    check(/* sealed= */ false,
+    checkClusterIsEmpty(
+        /* sealed= */ false,
         data -> {
           if (data == null) {
-            decide(BackupChanges.seal(choice.manifest(), choice.restore(), chosen.origin()));
+            submitChange(
+                BackupChanges.beginClusterRestore(
+                    selected.manifest(), selected.restore(), plan.origin()));
           } else {
-            refuse(BackupChanges.notEmpty(data));
+            rejectPendingRequest(BackupChanges.rejectUsedCluster(data));
           }
         });
   }
@@ -307,73 +360,87 @@ return new Chosen(selected, lineage.originOf(selected.manifest(), now));
    * Runs an {@link EmptyClusterCheck}, and schedules a retry if it is inconclusive.
    *
    * @param sealed whether all leaders must already reject writes
-   * @param found receives a description of the data that was found, or null if the cluster is empty
+   * @param onResult receives a description of the data that was found, or null if the cluster is
+   *     empty
    */
-  private void check(boolean sealed, Consumer<@Nullable String> found) {
+  private void checkClusterIsEmpty(boolean sealed, Consumer<@Nullable String> onResult) {
     new EmptyClusterCheck(
             port.image(),
             sealed,
-            found,
-            why -> pause("checking that the cluster is empty; " + why, settings.holdMs()))
+            onResult,
+            reason ->
+                scheduleNextStep(
+                    "checking that the cluster is empty; " + reason, settings.commitPauseMs()))
         .start(rounds, settings.timeoutMs());
   }
 
-  /** Submits a metadata change to the controller. A failure is retried, unless it is permanent and the restore has not begun, in which case the request is rejected. */
-  private void decide(MetadataDecision decision) {
-    port.decide(
+  /**
+   * Submits a metadata change to the controller. A failure is retried, unless it is permanent and
+   * the restore has not begun, in which case the request is rejected.
+   */
+  private void submitChange(MetadataDecision decision) {
+    port.submitChange(
         decision,
-        answer -> {
-          if (!(answer instanceof ControllerResponse.Failed failed)) {
+        response -> {
+          if (!(response instanceof ControllerResponse.Failed failed)) {
             pendingRequest = null;
-            pause("creating the topics", 0);
+            scheduleNextStep("creating the topics", 0);
           } else if (pendingRequest != null && !failed.error().isRetriable()) {
-            refuse(failed);
+            rejectPendingRequest(failed);
           } else {
-            retryLater("waiting, because " + failed.message(), settings.holdMs());
+            retryLater("waiting, because " + failed.message(), settings.commitPauseMs());
           }
         });
   }
 
-  private void refuse(RuntimeException failure) {
-    refuse(BackupResponses.failed(failure));
+  private void rejectPendingRequest(RuntimeException failure) {
+    rejectPendingRequest(BackupResponses.failed(failure));
   }
 
-  private void refuse(ControllerResponse response) {
-    refused = new RejectedRequest(requirePendingRequest().id(), response);
+  private void rejectPendingRequest(ControllerResponse response) {
+    lastRejected = new RejectedRequest(requirePendingRequest().id(), response);
     pendingRequest = null;
     manifest = null;
     busy = false;
   }
 
-  private void read(BackupManifest found) {
-    manifest = found;
-    lostObject = null;
+  private void handleManifestRead(BackupManifest loaded) {
+    manifest = loaded;
+    lossMessage = null;
     busy = false;
   }
 
-  /** Schedules another attempt to read the manifest. Waiting clients get an error, unless the failure may be temporary. */
-  private void storeFailed(RuntimeException failure) {
-    lostObject =
-        failure instanceof ObjectStoreException it && !it.isLost() ? null : failure.getMessage();
+  /**
+   * Schedules another attempt to read the manifest. Waiting clients get an error, unless the
+   * failure may be temporary.
+   */
+  private void handleStoreFailure(RuntimeException failure) {
+    lossMessage =
+        failure instanceof ObjectStoreException it && !it.isMissingOrDamaged()
+            ? null
+            : failure.getMessage();
     retryLater("retrying, because " + failure.getMessage(), settings.timeoutMs());
   }
 
-  private void polled(RestoreProgressTracker.Poll poll) {
-    lostObject = poll.lost();
-    pause(poll.step(), poll.pauseMs());
+  private void handlePollResult(RestoreProgressTracker.PollResult poll) {
+    lossMessage = poll.lossMessage();
+    scheduleNextStep(poll.step(), poll.pauseMs());
     retrying = poll.retrying();
   }
 
-  private void retryLater(String reason, long ms) {
-    pause(reason, ms);
+  private void retryLater(String reason, long delayMs) {
+    scheduleNextStep(reason, delayMs);
     retrying = true;
   }
 
-  /** Ends the current step, shows the given text as the restore's progress, and schedules the next step. */
-  private void pause(String reason, long ms) {
+  /**
+   * Ends the current step, shows the given text as the restore's progress, and schedules the next
+   * step.
+   */
+  private void scheduleNextStep(String reason, long delayMs) {
     retrying = false;
-    step = BackupResponses.shortened(reason);
-    stepAt = port.nowMs() + ms;
+    stepDescription = BackupResponses.truncate(reason);
+    nextStepMs = port.nowMs() + delayMs;
     busy = false;
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.backup.restore;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.BackupProgress;
 import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.backup.context.BackupPort;
@@ -25,6 +24,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Polls the replicas that are downloading a backup during a restore, and reports their progress.
@@ -38,9 +38,9 @@ final class RestoreProgressTracker {
    * The result of polling the replicas once.
    *
    * @param retrying whether {@code step} describes a failure that is being retried
-   * @param lost names a missing or damaged object; null for none
+   * @param lossMessage names a missing or damaged object; null for none
    */
-  record Poll(String step, boolean retrying, @Nullable String lost, long pauseMs) {}
+  record PollResult(String step, boolean retrying, @Nullable String lossMessage, long pauseMs) {}
 
   /**
    * The maximum number of topics whose first elections are requested at once, so that they do not
@@ -55,7 +55,7 @@ final class RestoreProgressTracker {
   private final RestoreState restore;
   private final TieredObjectCopier tieredCopier;
   private final Set<UUID> opening = new HashSet<>();
-  private final long total;
+  private final long totalOffsets;
   private long remainingOffsets;
 
   RestoreProgressTracker(
@@ -70,95 +70,105 @@ final class RestoreProgressTracker {
     this.restore = port.image().backups().restore();
     this.tieredCopier = new TieredObjectCopier(port, restore);
     Collection<PartitionId> all =
-        restore.whole()
+        restore.coversWholeCluster()
             ? manifest.partitions().keySet()
             : manifest.metadata().partitionsOf(restore.copy().topic());
-    this.total =
+    this.totalOffsets =
         all.stream()
             .map(it -> manifest.requirePartition(it).range())
-            .mapToLong(it -> it.end() - it.start())
+            .mapToLong(it -> it.endOffset() - it.startOffset())
             .sum();
-    this.remainingOffsets = total;
+    this.remainingOffsets = totalOffsets;
   }
 
   BackupProgress progress(String step) {
-    return new BackupProgress(step, total - remainingOffsets, total);
+    return new BackupProgress(step, totalOffsets - remainingOffsets, totalOffsets);
   }
 
-  /** Asks the live replicas of all topics that are being restored for their progress, and passes the result to {@code done}. */
-  void step(Consumer<Poll> done) {
+  /**
+   * Asks the live replicas of all topics that are being restored for their progress, and passes the
+   * result to {@code done}.
+   */
+  void poll(Consumer<PollResult> done) {
     MetadataImage image = port.image();
     List<TopicImage> topics =
         image.topicsByName().values().stream()
-            .filter(it -> image.backups().fills(it.id()))
+            .filter(it -> image.backups().isDownloading(it.id()))
             .toList();
-    List<ReplicaRequestRounds.AddressedRequest> questions = new ArrayList<>();
+    List<ReplicaRequestRounds.AddressedRequest> requests = new ArrayList<>();
     for (TopicImage topic : topics) {
       for (PartitionId id : image.partitionsOf(topic.name())) {
         BackupRequest request = new DescribeRestore(id, image.requirePartition(id).leaderEpoch());
         BackupChanges.liveReplicas(id, image)
-            .forEach(it -> questions.add(new ReplicaRequestRounds.AddressedRequest(it, request)));
+            .forEach(it -> requests.add(new ReplicaRequestRounds.AddressedRequest(it, request)));
       }
     }
-    long pauseMs = settings.roundMs(questions.size());
-    rounds.ask(
-        questions,
+    long pauseMs = settings.roundMs(requests.size());
+    rounds.sendWithRetries(
+        requests,
         BackupResponse.class,
         settings.timeoutMs() + pauseMs,
-        answers -> done.accept(answered(image, topics, answers.iterator(), pauseMs / 2)));
+        responses ->
+            done.accept(handleResponses(image, topics, responses.iterator(), pauseMs / 2)));
   }
 
-  /** Sums up the replicas' progress, and requests leader elections for the topics that are completely restored. */
-  private Poll answered(
+  /**
+   * Sums up the replicas' progress, and requests leader elections for the topics that are
+   * completely restored.
+   */
+  private PollResult handleResponses(
       MetadataImage image,
       List<TopicImage> topics,
-      Iterator<BackupResponse> answers,
+      Iterator<BackupResponse> responses,
       long pauseMs) {
     String step = "reading the backup";
     boolean retrying = false;
-    String lost = null;
-    long left = 0;
+    String lossMessage = null;
+    long offsetsLeft = 0;
     for (TopicImage topic : topics) {
       boolean complete = true;
       for (PartitionId id : image.partitionsOf(topic.name())) {
         LogRange range =
             manifest.requirePartition(BackupLogReader.sourceOf(id, restore, manifest)).range();
         List<Integer> live = BackupChanges.liveReplicas(id, image);
-        long slowest = live.isEmpty() ? 0 : range.end();
+        long minEndOffset = live.isEmpty() ? 0 : range.endOffset();
         complete &= !live.isEmpty();
         if (live.isEmpty()) {
           step = "waiting for a node with a replica of " + image.nameOf(id);
           retrying = false;
         }
         for (int broker : live) {
-          RestoreProgress answer =
-              answers.next() instanceof RestoreProgress reported
+          RestoreProgress response =
+              responses.next() instanceof RestoreProgress reported
                   ? reported
                   : RestoreProgress.copyingAt(0);
-          complete &= answer.complete();
-          slowest = Math.min(slowest, answer.endOffset());
-          if (answer.lost()) {
-            lost =
+          complete &= response.complete();
+          minEndOffset = Math.min(minEndOffset, response.endOffset());
+          if (response.lost()) {
+            lossMessage =
                 "broker %s cannot restore %s: %s"
-                    .formatted(broker, image.nameOf(id), answer.failure());
-          } else if (!answer.complete() && !answer.failure().isEmpty()) {
-            step = "broker %s retries, because %s".formatted(broker, answer.failure());
+                    .formatted(broker, image.nameOf(id), response.failure());
+          } else if (!response.complete() && !response.failure().isEmpty()) {
+            step = "broker %s retries, because %s".formatted(broker, response.failure());
             retrying = true;
           }
         }
-        left += range.end() - Math.max(range.start(), slowest);
+        offsetsLeft += range.endOffset() - Math.max(range.startOffset(), minEndOffset);
       }
       if (complete
           && BackupLogReader.staysTiered(topic.id(), restore, manifest)
-          && !tieredCopier.haveCopied(topic)) {
-        step = tieredCopier.step();
+          && !tieredCopier.continueCopying(topic)) {
+        step = tieredCopier.describeProgress();
         retrying = tieredCopier.isRetrying();
-        if (lost == null) { lost = tieredCopier.lost(); }
+        if (lossMessage == null) {
+          lossMessage = tieredCopier.lossMessage();
+        }
       } else if (complete && opening.size() < MAX_OPENING && opening.add(topic.id())) {
-        port.decide(BackupChanges.open(topic, image), answer -> opening.remove(topic.id()));
+        port.submitChange(
+            BackupChanges.openTopic(topic, image), response -> opening.remove(topic.id()));
       }
     }
-    remainingOffsets = Math.min(remainingOffsets, left);
-    return new Poll(step, retrying, lost, pauseMs);
+    remainingOffsets = Math.min(remainingOffsets, offsetsLeft);
+    return new PollResult(step, retrying, lossMessage, pauseMs);
   }
 }

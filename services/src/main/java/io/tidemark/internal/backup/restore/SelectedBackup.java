@@ -26,8 +26,9 @@ import java.util.stream.Stream;
 
 /**
  * The backup that was chosen for a restore request, together with the restore's initial state for
- * the metadata log. {@link #of} searches the object store for the newest backup at or before the
- * requested time. If the backups of several clusters could be meant, it fails rather than guess.
+ * the metadata log. {@link #select} searches the object store for the newest backup at or before
+ * the requested time. If the backups of several clusters could be meant, it fails rather than
+ * guess.
  */
 public record SelectedBackup(BackupManifest manifest, RestoreState restore) {
 
@@ -35,19 +36,19 @@ public record SelectedBackup(BackupManifest manifest, RestoreState restore) {
    * How many partial manifests are searched for a topic. If all of them lack it, that topic is
    * probably the one that could not be backed up.
    */
-  private static final int MAX_PARTIAL = 32;
+  private static final int MAX_PARTIAL_MANIFESTS = 32;
 
   /**
    * Selects the backup for a restore request. This method blocks.
    *
-   * @param own the ID of the restoring cluster
+   * @param ownClusterId the ID of the restoring cluster
    * @param hasStore whether that cluster has an object store for tiered records
    * @throws IllegalArgumentException if no backup matches, or backups of several clusters do
    */
-  static SelectedBackup of(
-      BackupTask task, UUID own, boolean hasStore, BackupCatalogProvider catalogs) {
-    BackupManifest manifest = choose(task, own, catalogs.at(task.url()));
-    RestoreState whole =
+  static SelectedBackup select(
+      BackupTask task, UUID ownClusterId, boolean hasStore, BackupCatalogProvider catalogs) {
+    BackupManifest manifest = chooseManifest(task, ownClusterId, catalogs.catalogAt(task.url()));
+    RestoreState clusterRestore =
         new RestoreState(
             RestoreState.Phase.NONE,
             task.url(),
@@ -57,7 +58,7 @@ public record SelectedBackup(BackupManifest manifest, RestoreState restore) {
             hasStore,
             0);
     if (task.topic().isEmpty()) {
-      return new SelectedBackup(manifest, whole);
+      return new SelectedBackup(manifest, clusterRestore);
     }
     if (TopicName.isInternal(task.topic()) || TopicName.isInternal(task.newName())) {
       throw new IllegalArgumentException(
@@ -71,32 +72,44 @@ public record SelectedBackup(BackupManifest manifest, RestoreState restore) {
     }
     RestoreState.TopicCopy copy =
         new RestoreState.TopicCopy(
-            task.topic(), task.newName(), commits(manifest, whole, catalogs));
+            task.topic(),
+            task.newName(),
+            readCommittingProducerIds(manifest, clusterRestore, catalogs));
     return new SelectedBackup(
         manifest,
         new RestoreState(
-            whole.phase(), whole.url(), whole.backup(), whole.askedMs(), copy, false, 0));
+            clusterRestore.phase(),
+            clusterRestore.url(),
+            clusterRestore.backup(),
+            clusterRestore.askedMs(),
+            copy,
+            false,
+            0));
   }
 
   /**
    * Chooses the cluster first, and then its backup. The requested time must not select another
    * cluster merely because the intended one has no backup that old.
    */
-  private static BackupManifest choose(BackupTask task, UUID own, BackupCatalog catalog) {
-    boolean isWhole = task.topic().isEmpty();
+  private static BackupManifest chooseManifest(
+      BackupTask task, UUID ownClusterId, BackupCatalog catalog) {
+    boolean isWholeCluster = task.topic().isEmpty();
     UUID cluster = task.clusterId();
     if (cluster == null) {
       boolean usesOwn =
-          !isWhole && (task.url().isEmpty() || catalog.store().folders("").contains(own + "/"));
-      cluster = usesOwn ? own : onlyOther(task, own, catalog);
+          !isWholeCluster
+              && (task.url().isEmpty()
+                  || catalog.store().listFolders("").contains(ownClusterId + "/"));
+      cluster = usesOwn ? ownClusterId : onlyOtherCluster(task, ownClusterId, catalog);
     }
-    List<Backup> all = isWhole && cluster.equals(own) ? List.of() : catalog.list(cluster);
-    Backup whole = latestFirst(all, task).findFirst().orElse(null);
-    if (!isWhole) {
+    List<Backup> all =
+        isWholeCluster && cluster.equals(ownClusterId) ? List.of() : catalog.list(cluster);
+    Backup latestComplete = latestFirst(all, task).findFirst().orElse(null);
+    if (!isWholeCluster) {
       for (Backup candidate :
           latestFirst(catalog.listPartial(cluster), task)
-              .filter(it -> whole == null || it.id() > whole.id())
-              .limit(MAX_PARTIAL)
+              .filter(it -> latestComplete == null || it.id() > latestComplete.id())
+              .limit(MAX_PARTIAL_MANIFESTS)
               .toList()) {
         BackupManifest partial = catalog.read(candidate);
         if (hasTopic(partial, task)) {
@@ -104,9 +117,9 @@ public record SelectedBackup(BackupManifest manifest, RestoreState restore) {
         }
       }
     }
-    BackupManifest manifest = whole == null ? null : catalog.read(whole);
-    if (manifest == null || (isWhole && manifest.topics().isEmpty())) {
-      throw noBackup(task, "cluster " + cluster, catalog);
+    BackupManifest manifest = latestComplete == null ? null : catalog.read(latestComplete);
+    if (manifest == null || (isWholeCluster && manifest.topics().isEmpty())) {
+      throw noBackupException(task, "cluster " + cluster, catalog);
     }
     return manifest;
   }
@@ -131,28 +144,30 @@ public record SelectedBackup(BackupManifest manifest, RestoreState restore) {
    * Returns the only other cluster with backups in the store, or fails. The restoring cluster is
    * ignored, because it may already have backed up its own empty state there.
    */
-  private static UUID onlyOther(BackupTask task, UUID own, BackupCatalog catalog) {
+  private static UUID onlyOtherCluster(BackupTask task, UUID ownClusterId, BackupCatalog catalog) {
     List<Backup> others =
-        catalog.list().stream().filter(it -> !it.clusterId().equals(own)).toList();
+        catalog.list().stream().filter(it -> !it.clusterId().equals(ownClusterId)).toList();
     // Avoid reading manifests if there is only one cluster, so that a corrupt latest manifest does
     // not prevent restoring an earlier one.
     if (others.stream().map(Backup::clusterId).distinct().count() == 1) {
       return others.get(0).clusterId();
     }
     List<ClusterLineage.Member> members =
-        ClusterLineage.in(catalog, /* skipsUnreadable= */ false).members().stream()
-            .filter(it -> !it.id().equals(own) && it.origin().sinceMs() <= task.timeMs())
+        ClusterLineage.readFrom(catalog, /* skipsUnreadable= */ false).members().stream()
+            .filter(it -> !it.id().equals(ownClusterId) && it.origin().sinceMs() <= task.timeMs())
             .toList();
     if (members.size() == 1) {
       return members.get(0).id();
     }
-    if (members.isEmpty()) { throw noBackup(task, "another cluster", catalog); }
-throw new IllegalArgumentException(
-            "%s has backups of several clusters; choose one by its ID: %s"
-                .formatted(catalog.store().urlOf(""), members));
+    if (members.isEmpty()) {
+      throw noBackupException(task, "another cluster", catalog);
+    }
+    throw new IllegalArgumentException(
+        "%s has backups of several clusters; choose one by its ID: %s"
+            .formatted(catalog.store().urlOf(""), members));
   }
 
-  private static IllegalArgumentException noBackup(
+  private static IllegalArgumentException noBackupException(
       BackupTask task, String cluster, BackupCatalog catalog) {
     return new IllegalArgumentException(
         "%s has no backup of %s with topics%s; list its backups"
@@ -169,31 +184,36 @@ throw new IllegalArgumentException(
    * the backup. The backup has all of their records but may lack their markers, which the restore
    * of a single topic must add.
    */
-  private static List<Long> commits(
-      BackupManifest manifest, RestoreState whole, BackupCatalogProvider catalogs) {
-    Map<String, Long> decided = new TreeMap<>();
+  private static List<Long> readCommittingProducerIds(
+      BackupManifest manifest, RestoreState clusterRestore, BackupCatalogProvider catalogs) {
+    Map<String, Long> committing = new TreeMap<>();
     for (PartitionId id : manifest.metadata().partitionsOf(TopicName.TRANSACTIONS)) {
-      BackupLogReader source = new BackupLogReader(catalogs, whole, id);
+      BackupLogReader source = new BackupLogReader(catalogs, clusterRestore, id);
       LogState log = LogState.EMPTY;
-      for (LogEvent event = source.next(log); event != null; event = source.next(log)) {
+      for (LogEvent event = source.readNextEvent(log);
+          event != null;
+          event = source.readNextEvent(log)) {
         log = log.apply(event);
         if (event instanceof LogEvent.BatchesAppended appended) {
-          appended.content().list().forEach(batch -> note(batch, decided));
+          appended.content().list().forEach(batch -> trackCommits(batch, committing));
         }
       }
     }
-    return List.copyOf(decided.values());
+    return List.copyOf(committing.values());
   }
 
-  /** Applies a batch of a transaction coordinator's log to the map that holds, by transactional ID, the producer IDs of the transactions that are committing. */
-  private static void note(RecordBatch batch, Map<String, Long> decided) {
+  /**
+   * Applies a batch of a transaction coordinator's log to the map that holds, by transactional ID,
+   * the producer IDs of the transactions that are committing.
+   */
+  private static void trackCommits(RecordBatch batch, Map<String, Long> committing) {
     for (Record record : batch.records()) {
       if (TransactionRecord.CODEC.decode(valueOf(record))
               instanceof TransactionRecord.Changed change
           && change.epoch() == batch.leaderEpoch()) {
-        decided.remove(change.id());
+        committing.remove(change.id());
         if (change.state() == TransactionState.PREPARE_COMMIT) {
-          decided.put(change.id(), change.marker().producerId());
+          committing.put(change.id(), change.marker().producerId());
         }
       }
     }

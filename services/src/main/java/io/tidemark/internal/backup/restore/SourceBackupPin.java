@@ -1,7 +1,7 @@
 package io.tidemark.internal.backup.restore;
 
 import static java.util.concurrent.TimeUnit.MINUTES;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.internal.backup.context.BackupPort;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.catalog.BackupExpiryConstraints;
@@ -9,6 +9,7 @@ import io.tidemark.internal.protocol.metadata.RestoreState;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the backup that this cluster is restoring from being deleted by the cluster that wrote it,
@@ -27,16 +28,17 @@ final class SourceBackupPin {
 
   private boolean busy;
   private boolean hasWarned;
-  private long renewAt;
+  private long nextRenewalMs;
 
   SourceBackupPin(BackupPort port, BackupSettings settings) {
     this.port = port;
     this.settings = settings;
-    RestoreState known = port.image().backups().restore();
-    this.pinned = known.phase() != RestoreState.Phase.NONE && isForeign(known) ? known : null;
+    RestoreState restore = port.image().backups().restore();
+    this.pinned =
+        restore.phase() != RestoreState.Phase.NONE && isFromOtherCluster(restore) ? restore : null;
   }
 
-  private boolean isForeign(RestoreState restore) {
+  private boolean isFromOtherCluster(RestoreState restore) {
     return !restore.backup().clusterId().equals(port.image().clusterId());
   }
 
@@ -47,17 +49,17 @@ final class SourceBackupPin {
   /**
    * Pins the backup before its restore begins.
    *
-   * @param expired gets the failure if the backup has expired meanwhile
+   * @param onExpired gets the failure if the backup has expired meanwhile
    */
-  void begin(RestoreState restore, Runnable next, Consumer<RuntimeException> expired) {
-    if (isForeign(restore)) {
+  void acquire(RestoreState restore, Runnable next, Consumer<RuntimeException> onExpired) {
+    if (isFromOtherCluster(restore)) {
       pin(
           restore,
           () ->
               port.offload(
-                  catalogs -> catalogs.at(restore.url()).read(restore.backup()),
+                  catalogs -> catalogs.catalogAt(restore.url()).read(restore.backup()),
                   manifest -> next.run(),
-                  expired));
+                  onExpired));
     } else {
       next.run();
     }
@@ -70,8 +72,8 @@ final class SourceBackupPin {
   boolean step(boolean isNeeded) {
     if (!busy && pinned != null && !isNeeded) {
       // Ignore a failure, because the source cluster deletes an abandoned pin after a day.
-      change(pinned, BackupExpiryConstraints::unpin, failure -> pinned = null);
-    } else if (!busy && pinned != null && port.nowMs() >= renewAt) {
+      updatePin(pinned, BackupExpiryConstraints::unpin, failure -> pinned = null);
+    } else if (!busy && pinned != null && port.nowMs() >= nextRenewalMs) {
       pin(pinned, () -> {});
     }
     return !busy;
@@ -83,11 +85,11 @@ final class SourceBackupPin {
    */
   private void pin(RestoreState restore, Runnable next) {
     pinned = restore;
-    change(
+    updatePin(
         restore,
-        (constraints, own) -> constraints.pin(own, restore.backup()),
+        (constraints, ownClusterId) -> constraints.pin(ownClusterId, restore.backup()),
         failure -> {
-          renewAt = port.nowMs() + (failure == null ? RENEWAL_MS : 10 * settings.timeoutMs());
+          nextRenewalMs = port.nowMs() + (failure == null ? RENEWAL_MS : 10 * settings.timeoutMs());
           if (failure != null && !hasWarned) {
             hasWarned = true;
             port.logWarning(
@@ -98,24 +100,28 @@ final class SourceBackupPin {
         });
   }
 
-  /** Writes or removes the pin in the background, and then calls {@code ended} with the failure, or with null on success. */
-  private void change(
+  /**
+   * Writes or removes the pin in the background, and then calls {@code onComplete} with the
+   * failure, or with null on success.
+   */
+  private void updatePin(
       RestoreState restore,
       BiConsumer<BackupExpiryConstraints, UUID> change,
-      Consumer<@Nullable RuntimeException> ended) {
-    UUID own = port.image().requireClusterId();
+      Consumer<@Nullable RuntimeException> onComplete) {
+    UUID ownClusterId = port.image().requireClusterId();
     Consumer<@Nullable RuntimeException> next =
         failure -> {
           busy = false;
-          ended.accept(failure);
+          onComplete.accept(failure);
         };
     busy = true;
     port.offload(
         catalogs -> {
           change.accept(
-              new BackupExpiryConstraints(catalogs.at(restore.url()), restore.backup().clusterId()),
-              own);
-          return own;
+              new BackupExpiryConstraints(
+                  catalogs.catalogAt(restore.url()), restore.backup().clusterId()),
+              ownClusterId);
+          return ownClusterId;
         },
         done -> next.accept(null),
         next);

@@ -1,6 +1,5 @@
 package io.tidemark.internal.backup.restore;
 
-import org.jspecify.annotations.Nullable;
 import static java.util.stream.Collectors.joining;
 
 import io.tidemark.internal.backup.context.BackupPort;
@@ -18,6 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Starts the restore of a new cluster whose nodes have the setting {@code tidemark.restore.from}.
@@ -35,7 +35,7 @@ public final class StartupRestore {
   private final RestoreOrchestrator restores;
   private final BackupSettings settings;
   private long attempts;
-  private long attemptAt;
+  private long nextAttemptMs;
   private boolean choosing;
 
   /** The restore task that has been chosen but has not started yet, or null. */
@@ -49,35 +49,40 @@ public final class StartupRestore {
     this.settings = settings;
   }
 
-  /** Chooses and submits the restore task if the cluster is waiting for a restore, and reports the problems of a running restore. */
+  /**
+   * Chooses and submits the restore task if the cluster is waiting for a restore, and reports the
+   * problems of a running restore.
+   */
   public void step() {
     BackupsImage backups = port.image().backups();
-    if (!backups.isClosed() || backups.restore().running()) {
+    if (!backups.isClosedForRestore() || backups.restore().running()) {
       task = null;
-      report(backups.restore().running() ? restores.problem() : null);
+      reportProblem(backups.restore().running() ? restores.problem() : null);
     } else if (task != null) {
-      if (restores.answer(new UUID(0, attempts), task) instanceof ControllerResponse.Failed it) {
-        failed(it.message());
+      if (restores.handleRequest(new UUID(0, attempts), task)
+          instanceof ControllerResponse.Failed it) {
+        reportAndRetryLater(it.message());
       }
     } else if (!choosing
-        && port.nowMs() >= attemptAt
-        && port.image().brokers().size() >= port.voters()) {
-      choose(backups.orders());
+        && port.nowMs() >= nextAttemptMs
+        && port.image().brokers().size() >= port.voterCount()) {
+      chooseTask(backups.restoreOrders());
     }
   }
 
   /**
-   * Checks that the nodes' restore settings agree, and then determines in the background whose backups to restore.
+   * Checks that the nodes' restore settings agree, and then determines in the background whose
+   * backups to restore.
    *
    * @param orders the restore settings by broker ID
    */
-  private void choose(Map<Integer, RestoreOrder> orders) {
+  private void chooseTask(Map<Integer, RestoreOrder> orders) {
     attempts++;
     RestoreOrder order = orders.values().iterator().next();
-    if (!orders.values().stream().allMatch(order::asksSameAs)) {
-      failed(
+    if (!orders.values().stream().allMatch(order::selectsSameBackupAs)) {
+      reportAndRetryLater(
           "the nodes differ in tidemark.restore; restart those that are wrong: "
-              + nodesBySettings(orders));
+              + describeNodesBySettings(orders));
       return;
     }
     choosing = true;
@@ -85,31 +90,32 @@ public final class StartupRestore {
         catalogs -> {
           // Read the cluster's own store first. If both URLs name the same store, a backup taken
           // between the two reads would otherwise look like newer data elsewhere.
-          ClusterLineage own =
+          ClusterLineage ownStore =
               settings.enabled()
-                  ? ClusterLineage.in(catalogs.at(""), order.namesCluster())
+                  ? ClusterLineage.readFrom(catalogs.catalogAt(""), order.hasClusterId())
                   : new ClusterLineage(List.of());
-          return ClusterLineage.in(catalogs.at(order.url()), order.namesCluster())
-              .choose(order, own);
+          return ClusterLineage.readFrom(catalogs.catalogAt(order.url()), order.hasClusterId())
+              .chooseCluster(order, ownStore);
         },
         cluster -> {
           choosing = false;
-          task = orders.equals(port.image().backups().orders()) ? order.taskFor(cluster) : null;
+          task =
+              orders.equals(port.image().backups().restoreOrders()) ? order.taskFor(cluster) : null;
         },
-        failure -> failed(BackupResponses.shortened(failure.getMessage())));
+        failure -> reportAndRetryLater(BackupResponses.truncate(failure.getMessage())));
   }
 
   /**
    * Groups the nodes by their settings to keep the text short, because the status truncates long
    * reasons.
    */
-  private static String nodesBySettings(Map<Integer, RestoreOrder> orders) {
+  private static String describeNodesBySettings(Map<Integer, RestoreOrder> orders) {
     Map<String, List<Integer>> nodes = new TreeMap<>();
     orders.forEach(
         (id, order) -> {
           String text =
               order.url()
-                  + (order.namesCluster() ? " of cluster " + order.clusterId() : "")
+                  + (order.hasClusterId() ? " of cluster " + order.clusterId() : "")
                   + (order.timeMs() == Long.MAX_VALUE
                       ? ""
                       : " at " + Instant.ofEpochMilli(order.timeMs()));
@@ -120,23 +126,23 @@ public final class StartupRestore {
         .collect(joining("; "));
   }
 
-  private void failed(String reason) {
+  private void reportAndRetryLater(String reason) {
     choosing = false;
     task = null;
-    attemptAt = port.nowMs() + Math.min(attempts, 10) * settings.timeoutMs();
-    report(reason);
+    nextAttemptMs = port.nowMs() + Math.min(attempts, 10) * settings.timeoutMs();
+    reportProblem(reason);
   }
 
   /**
    * Shows the problem in the cluster's status, or clears it if null. During a restore, only the
    * first of consecutive problems is logged, because each poll may report a different one.
    */
-  private void report(@Nullable String reason) {
+  private void reportProblem(@Nullable String reason) {
     if (Objects.equals(reason, problem)) {
       return;
     }
     if (reason != null && (problem == null || restores.isIdle())) {
-      port.logWarning( "The restore cannot continue, and the controller retries: " + reason);
+      port.logWarning("The restore cannot continue, and the controller retries: " + reason);
     }
     problem = reason;
     port.setFailure(FAILURE_LABEL, reason);

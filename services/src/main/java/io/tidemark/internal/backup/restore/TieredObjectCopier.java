@@ -1,6 +1,5 @@
 package io.tidemark.internal.backup.restore;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.archive.ArchiveListing;
 import io.tidemark.internal.archive.ObjectRewrite;
 import io.tidemark.internal.archive.format.ObjectName;
@@ -21,6 +20,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Copies the old records of topics with tiered storage from the backup into the restored cluster's
@@ -30,9 +30,12 @@ import java.util.function.Predicate;
  */
 final class TieredObjectCopier {
 
-  private static final int AT_ONCE = 4;
+  private static final int MAX_CONCURRENT_OPERATIONS = 4;
 
-  /** A blocking operation for one topic, which returns the further operations that it has found necessary. */
+  /**
+   * A blocking operation for one topic, which returns the further operations that it has found
+   * necessary.
+   */
   private record Work(UUID topicId, Function<BackupCatalogProvider, List<Work>> run) {}
 
   private final BackupPort port;
@@ -44,7 +47,7 @@ final class TieredObjectCopier {
   private final Map<UUID, Integer> unfinished = new HashMap<>();
 
   private int running;
-  private @Nullable RuntimeException failure;
+  private @Nullable RuntimeException lastFailure;
 
   TieredObjectCopier(BackupPort port, RestoreState restore) {
     this.port = port;
@@ -53,43 +56,53 @@ final class TieredObjectCopier {
   }
 
   /** Starts or continues copying the topic's objects, and returns whether all have been copied. */
-  boolean haveCopied(TopicImage topic) {
+  boolean continueCopying(TopicImage topic) {
     if (unfinished.putIfAbsent(topic.id(), topic.partitions()) == null) {
       for (int i = 0; i < topic.partitions(); i++) {
         PartitionId id = new PartitionId(topic.id(), i);
-        queue.add(new Work(topic.id(), catalogs -> copiesOf(id, it -> true, catalogs)));
+        queue.add(new Work(topic.id(), catalogs -> planCopies(id, it -> true, catalogs)));
       }
     }
-    start();
+    startQueuedWork();
     return unfinished.get(topic.id()) == 0;
   }
 
-  /** Returns a copy operation for each of the partition's tiered objects that matches the filter and has not been copied yet. This method blocks. */
-  private List<Work> copiesOf(
-      PartitionId id, Predicate<ObjectName> wanted, BackupCatalogProvider catalogs) {
+  /**
+   * Returns a copy operation for each of the partition's tiered objects that matches the filter and
+   * has not been copied yet. This method blocks.
+   */
+  private List<Work> planCopies(
+      PartitionId id, Predicate<ObjectName> filter, BackupCatalogProvider catalogs) {
     Set<ObjectName> copied =
-        Set.copyOf(ArchiveListing.list(catalogs.at("").folder(ownClusterId, id)).names());
+        Set.copyOf(ArchiveListing.list(catalogs.catalogAt("").folder(ownClusterId, id)).names());
     return new BackupLogReader(catalogs, restore, id)
-        .remote().stream()
-            .filter(it -> wanted.test(it) && !copied.contains(it))
+        .tieredObjects().stream()
+            .filter(it -> filter.test(it) && !copied.contains(it))
             .map(name -> new Work(id.topicId(), it -> copy(id, name, it)))
             .toList();
   }
 
-  /** Copies one object. If a merge has replaced it, returns the operations that copy its replacements instead. This method blocks. */
+  /**
+   * Copies one object. If a merge has replaced it, returns the operations that copy its
+   * replacements instead. This method blocks.
+   */
   private List<Work> copy(PartitionId id, ObjectName name, BackupCatalogProvider catalogs) {
-    PartitionFolder from = catalogs.at(restore.url()).folder(restore.backup().clusterId(), id);
-    PartitionFolder to = catalogs.at("").folder(ownClusterId, id);
+    PartitionFolder from =
+        catalogs.catalogAt(restore.url()).folder(restore.backup().clusterId(), id);
+    PartitionFolder to = catalogs.catalogAt("").folder(ownClusterId, id);
     try {
       ObjectRewrite.copy(name, from, to);
       return List.of();
     } catch (ObjectStoreException e) {
-      if (!e.isLost() || from.has(name)) {
+      if (!e.isMissingOrDamaged() || from.exists(name)) {
         throw e;
       }
       // The source cluster has probably merged the object, so copy its replacement. If the records
       // are really lost, the new listing fails.
-      return copiesOf(id, it -> it.first() < name.end() && name.first() < it.end(), catalogs);
+      return planCopies(
+          id,
+          it -> it.firstOffset() < name.endOffset() && name.firstOffset() < it.endOffset(),
+          catalogs);
     }
   }
 
@@ -97,40 +110,44 @@ final class TieredObjectCopier {
    * Starts queued work up to the concurrency limit. A failure does not call this method, so that a
    * failing store is not retried in a tight loop.
    */
-  private void start() {
+  private void startQueuedWork() {
     for (;
-        running < AT_ONCE && !port.image().backups().restore().cancelled() && !queue.isEmpty();
+        running < MAX_CONCURRENT_OPERATIONS
+            && !port.image().backups().restore().cancelled()
+            && !queue.isEmpty();
         running++) {
       Work work = queue.remove();
       port.offload(
           work.run(),
           more -> {
             running--;
-            failure = null;
+            lastFailure = null;
             queue.addAll(more);
             unfinished.merge(work.topicId(), more.size() - 1, Integer::sum);
-            start();
+            startQueuedWork();
           },
-          failed -> {
+          cause -> {
             running--;
-            failure = failed;
+            lastFailure = cause;
             queue.add(work);
           });
     }
   }
 
   boolean isRetrying() {
-    return failure != null;
+    return lastFailure != null;
   }
 
-  String step() {
-    return failure == null
+  String describeProgress() {
+    return lastFailure == null
         ? "copying the objects of tiered topics; %s are left".formatted(queue.size() + running)
-        : "retrying, because " + failure.getMessage();
+        : "retrying, because " + lastFailure.getMessage();
   }
 
   /** Returns the last failure's message if an object was missing or corrupt, and otherwise null. */
-  @Nullable String lost() {
-    return failure instanceof ObjectStoreException it && it.isLost() ? it.getMessage() : null;
+  @Nullable String lossMessage() {
+    return lastFailure instanceof ObjectStoreException it && it.isMissingOrDamaged()
+        ? it.getMessage()
+        : null;
   }
 }

@@ -16,25 +16,30 @@ import java.util.Set;
 final class ClassicAssignorSelection {
   private ClassicAssignorSelection() {}
 
-  /** Returns the assignor that most members prefer among those that all support, or an empty string if there are no members. */
+  /**
+   * Returns the assignor that most members prefer among those that all support, or an empty string
+   * if there are no members.
+   */
   static String vote(List<ClassicMembership> members) {
-    Set<String> common = common(members);
+    Set<String> common = commonAssignors(members);
     Map<String, Integer> votes = new LinkedHashMap<>();
     for (ClassicMembership member : members) {
-      String favourite = names(member).stream().filter(common::contains).findFirst().orElseThrow();
+      String favourite =
+          assignorNames(member).stream().filter(common::contains).findFirst().orElseThrow();
       votes.merge(favourite, 1, Integer::sum);
     }
     return votes.keySet().stream().max(Comparator.comparing(votes::get)).orElse("");
   }
 
   /** Returns the names of the assignors that all members support. */
-  static Set<String> common(List<ClassicMembership> members) {
-    Set<String> common = new HashSet<>(members.isEmpty() ? List.of() : names(members.get(0)));
-    members.forEach(it -> common.retainAll(names(it)));
+  static Set<String> commonAssignors(List<ClassicMembership> members) {
+    Set<String> common =
+        new HashSet<>(members.isEmpty() ? List.of() : assignorNames(members.get(0)));
+    members.forEach(it -> common.retainAll(assignorNames(it)));
     return common;
   }
 
-  private static List<String> names(ClassicMembership member) {
+  private static List<String> assignorNames(ClassicMembership member) {
     return member.protocols().stream().map(ClassicMembership.Protocol::name).toList();
   }
 }

@@ -1,7 +1,7 @@
 package io.tidemark.internal.coordinator.group;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.GroupState;
 import io.tidemark.internal.coordinator.group.record.GroupRecord.ClassicState;
@@ -20,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the rebalances for those members of one group that use Kafka's classic (JoinGroup and
@@ -35,10 +36,10 @@ import java.util.function.Consumer;
  * coordinator's log before a member learns of it, and has only one assignment.
  */
 final class ClassicGroup {
-  private static final Failed UNKNOWN =
+  private static final Failed UNKNOWN_MEMBER =
       new Failed(
           ErrorCode.UNKNOWN_MEMBER_ID, "the group has removed this member; join as a new one");
-  static final Failed FENCED =
+  static final Failed FENCED_INSTANCE =
       new Failed(
           ErrorCode.FENCED_INSTANCE_ID, "another process has joined with this group.instance.id");
 
@@ -47,9 +48,12 @@ final class ClassicGroup {
     /**
      * Queues a write of the group's record. Subsequent responses are delayed until it is committed.
      */
-    void changed();
+    void queueWrite();
 
-    /** Returns whether the coordinator must compute the assignments, because some members use another protocol. */
+    /**
+     * Returns whether the coordinator must compute the assignments, because some members use
+     * another protocol.
+     */
     boolean coordinatorAssigns();
 
     /** Computes the coordinator's assignments by member ID, after all members have joined. */
@@ -67,8 +71,13 @@ final class ClassicGroup {
 
   private GroupState state = GroupState.EMPTY;
   private int generation;
-  /** Whether the coordinator, rather than the group leader, has computed this generation's assignments. */
-  private boolean byCoordinator;
+
+  /**
+   * Whether the coordinator, rather than the group leader, has computed this generation's
+   * assignments.
+   */
+  private boolean assignedByCoordinator;
+
   private String protocolType = "";
   private String protocol = "";
 
@@ -76,7 +85,7 @@ final class ClassicGroup {
    * The deadline of the current rebalance phase. Members that have not joined or synced by then are
    * removed.
    */
-  private long rebalanceDeadline;
+  private long rebalanceDeadlineNanos;
 
   ClassicGroup(String groupId, Context context) {
     this.groupId = groupId;
@@ -130,33 +139,42 @@ final class ClassicGroup {
     return members.stream().filter(it -> it != same).map(ClassicMember::membership).toList();
   }
 
-  /** Returns the member that has this member ID or the same static instance ID, or null if there is none. */
+  /**
+   * Returns the member that has this member ID or the same static instance ID, or null if there is
+   * none.
+   */
   private @Nullable ClassicMember find(String memberId) {
-    String lasting = ClassicMemberIds.lasting(memberId);
+    String stableId = ClassicMemberIds.stablePartOf(memberId);
     return members.stream()
-        .filter(it -> ClassicMemberIds.lasting(it.id()).equals(lasting))
+        .filter(it -> ClassicMemberIds.stablePartOf(it.id()).equals(stableId))
         .findFirst()
         .orElse(null);
   }
 
   /** Returns a member whose ID has already been validated. */
-private ClassicMember requireMember(String memberId) {
-ClassicMember member = find(memberId);
-if (member == null) { throw new IllegalStateException("group '%s' has no member '%s'".formatted(groupId, memberId)); }
-return member; }
-
-/** Returns a rejection if the member is unknown or another process has taken over its static instance ID, and otherwise null. */
-private @Nullable Failed rejectUnknownMember(String memberId) {
+  private ClassicMember requireMember(String memberId) {
     ClassicMember member = find(memberId);
     if (member == null) {
-      return UNKNOWN;
+      throw new IllegalStateException("group '%s' has no member '%s'".formatted(groupId, memberId));
     }
-    return member.id().equals(memberId) ? null : FENCED;
+    return member;
+  }
+
+  /**
+   * Returns a rejection if the member is unknown or another process has taken over its static
+   * instance ID, and otherwise null.
+   */
+  private @Nullable Failed validateMember(String memberId) {
+    ClassicMember member = find(memberId);
+    if (member == null) {
+      return UNKNOWN_MEMBER;
+    }
+    return member.id().equals(memberId) ? null : FENCED_INSTANCE;
   }
 
   /** Returns a rejection, or null if the member is known and has the current generation. */
-  @Nullable Failed refuseOutdated(String memberId, int claimedGeneration) {
-    Failed unknownMember = rejectUnknownMember(memberId);
+  @Nullable Failed validateGeneration(String memberId, int claimedGeneration) {
+    Failed unknownMember = validateMember(memberId);
     if (unknownMember != null) {
       return unknownMember;
     }
@@ -173,21 +191,24 @@ private @Nullable Failed rejectUnknownMember(String memberId) {
    * Renews a member's session. Returns an error if the member is outdated or must rejoin, and
    * otherwise null.
    */
-  @Nullable Failed heartbeat(String memberId, int claimedGeneration, long now) {
-    Failed refusal = refuseOutdated(memberId, claimedGeneration);
-    if (refusal != null) {
-      return refusal;
+  @Nullable Failed handleHeartbeat(String memberId, int claimedGeneration, long nowNanos) {
+    Failed rejection = validateGeneration(memberId, claimedGeneration);
+    if (rejection != null) {
+      return rejection;
     }
-    requireMember(memberId).recordHeartbeat(now);
+    requireMember(memberId).recordHeartbeat(nowNanos);
     return state == GroupState.PREPARING_REBALANCE ? ClassicMember.REJOIN : null;
   }
 
-  /** Adds or updates a member. If that requires a rebalance, the response waits until all members have joined. */
-  void join(JoinGroup request, Consumer<GroupResponse> answer, long now) {
+  /**
+   * Adds or updates a member. If that requires a rebalance, the response waits until all members
+   * have joined.
+   */
+  void handleJoin(JoinGroup request, Consumer<GroupResponse> respond, long nowNanos) {
     ClassicMembership joining = request.member();
-    Failed unknownMember = rejectUnknownMember(joining.id());
+    Failed unknownMember = validateMember(joining.id());
     if (unknownMember != null && !request.isNew()) {
-      answer.accept(unknownMember);
+      respond.accept(unknownMember);
       return;
     }
     ClassicMember member = find(joining.id());
@@ -196,18 +217,18 @@ private @Nullable Failed rejectUnknownMember(String memberId) {
       member = new ClassicMember(joining, ClassicMember.NO_ASSIGNMENT);
       members.add(member);
     } else if (request.isNew()) {
-      member.answer(FENCED, now);
-      context.changed();
+      member.respond(FENCED_INSTANCE, nowNanos);
+      context.queueWrite();
     }
     member.rejoin(joining);
     protocolType = request.protocolType();
     if (keepsGeneration) {
-      member.recordHeartbeat(now);
-      answer.accept(joined(member));
+      member.recordHeartbeat(nowNanos);
+      respond.accept(joinResponse(member));
     } else {
-      prepareRebalance(now);
-      member.await(answer, now);
-      completeJoins(now);
+      prepareRebalance(nowNanos);
+      member.awaitResponse(respond, nowNanos);
+      maybeCompleteJoins(nowNanos);
     }
   }
 
@@ -219,123 +240,149 @@ private @Nullable Failed rejectUnknownMember(String memberId) {
     if (request.isNew()) {
       return state == GroupState.STABLE
           && request.member().metadata(protocol).isPresent()
-          && member.passesAssignmentTo(request.member(), protocolType);
+          && member.canPassAssignmentTo(request.member(), protocolType);
     }
-    boolean isAssigned = state == GroupState.STABLE && !leads(member);
+    boolean isAssigned = state == GroupState.STABLE && !isLeader(member);
     return (isAssigned || state == GroupState.COMPLETING_REBALANCE)
         && member.membership().protocols().equals(request.member().protocols());
   }
 
-  private boolean leads(ClassicMember member) {
-    return !byCoordinator && member == members.get(0);
+  private boolean isLeader(ClassicMember member) {
+    return !assignedByCoordinator && member == members.get(0);
   }
 
-  /** Starts a rebalance unless members are already joining one, and tells the members that await a response to join again. */
-  private void prepareRebalance(long now) {
+  /**
+   * Starts a rebalance unless members are already joining one, and tells the members that await a
+   * response to join again.
+   */
+  private void prepareRebalance(long nowNanos) {
     if (state != GroupState.PREPARING_REBALANCE) {
-      enter(GroupState.PREPARING_REBALANCE, now);
-      members.forEach(it -> it.answer(ClassicMember.REJOIN, now));
+      transitionTo(GroupState.PREPARING_REBALANCE, nowNanos);
+      members.forEach(it -> it.respond(ClassicMember.REJOIN, nowNanos));
     }
   }
 
-  /** Changes the group's state, restarts the rebalance timeout, and queues a write of the group's record. */
-  private void enter(GroupState next, long now) {
+  /**
+   * Changes the group's state, restarts the rebalance timeout, and queues a write of the group's
+   * record.
+   */
+  private void transitionTo(GroupState next, long nowNanos) {
     state = next;
     int maxRebalanceTimeoutMs =
         members.stream().mapToInt(it -> it.membership().rebalanceTimeoutMs()).max().orElse(0);
-    rebalanceDeadline = now + MILLISECONDS.toNanos(maxRebalanceTimeoutMs);
-    context.changed();
+    rebalanceDeadlineNanos = nowNanos + MILLISECONDS.toNanos(maxRebalanceTimeoutMs);
+    context.queueWrite();
   }
 
-  /** Starts the next generation and responds to the JoinGroup requests, if all members have joined. */
-  private void completeJoins(long now) {
-    if (!members.stream().allMatch(ClassicMember::isWaiting)) {
+  /**
+   * Starts the next generation and responds to the JoinGroup requests, if all members have joined.
+   */
+  private void maybeCompleteJoins(long nowNanos) {
+    if (!members.stream().allMatch(ClassicMember::isAwaitingResponse)) {
       return;
     }
     generation++;
-    protocol = ClassicAssignorSelection.vote(members.stream().map(ClassicMember::membership).toList());
+    protocol =
+        ClassicAssignorSelection.vote(members.stream().map(ClassicMember::membership).toList());
     members.forEach(ClassicMember::startGeneration);
-    byCoordinator = context.coordinatorAssigns();
-    if (byCoordinator) {
-      assign(context.assign());
+    assignedByCoordinator = context.coordinatorAssigns();
+    if (assignedByCoordinator) {
+      applyAssignments(context.assign());
     }
-    GroupState next = byCoordinator ? GroupState.STABLE : GroupState.COMPLETING_REBALANCE;
-    enter(members.isEmpty() ? GroupState.EMPTY : next, now);
-    members.forEach(it -> it.answer(joined(it), now));
+    GroupState next = assignedByCoordinator ? GroupState.STABLE : GroupState.COMPLETING_REBALANCE;
+    transitionTo(members.isEmpty() ? GroupState.EMPTY : next, nowNanos);
+    members.forEach(it -> it.respond(joinResponse(it), nowNanos));
   }
 
-  private void assign(Map<String, ByteBuffer> assignments) {
+  private void applyAssignments(Map<String, ByteBuffer> assignments) {
     members.forEach(
         member ->
             member.assign(assignments.getOrDefault(member.id(), ClassicMember.NO_ASSIGNMENT)));
   }
 
-  /** Creates a member's JoinGroup response. Only the group leader's response lists the members and their subscriptions. */
-  private Joined joined(ClassicMember member) {
-    boolean leads = leads(member);
+  /**
+   * Creates a member's JoinGroup response. Only the group leader's response lists the members and
+   * their subscriptions.
+   */
+  private Joined joinResponse(ClassicMember member) {
+    boolean isLeader = isLeader(member);
     Map<String, ByteBuffer> all = new LinkedHashMap<>();
-    if (leads) {
+    if (isLeader) {
       members.forEach(it -> all.put(it.id(), it.membership().metadata(protocol).orElseThrow()));
     }
     return new Joined(
         ErrorCode.NONE,
         generation,
         protocol,
-        byCoordinator ? Joined.NO_LEADER : members.get(0).id(),
+        assignedByCoordinator ? Joined.NO_LEADER : members.get(0).id(),
         all,
-        leads && state == GroupState.STABLE);
+        isLeader && state == GroupState.STABLE);
   }
 
-  /** Responds to a SyncGroup request with the member's assignment, as soon as the group leader or the coordinator has provided it. */
-  void sync(SyncGroup request, Consumer<GroupResponse> answer, long now) {
+  /**
+   * Responds to a SyncGroup request with the member's assignment, as soon as the group leader or
+   * the coordinator has provided it.
+   */
+  void handleSync(SyncGroup request, Consumer<GroupResponse> respond, long nowNanos) {
     if (state == GroupState.COMPLETING_REBALANCE && context.coordinatorAssigns()) {
       // A member of another protocol has just joined. Rebalance again, because the group leader's
       // assignment does not include that member.
-      prepareRebalance(now);
+      prepareRebalance(nowNanos);
     }
-    Failed refusal = heartbeat(request.memberId(), request.generation(), now);
-    if (refusal != null) {
-      answer.accept(refusal);
+    Failed rejection = handleHeartbeat(request.memberId(), request.generation(), nowNanos);
+    if (rejection != null) {
+      respond.accept(rejection);
       return;
     }
     ClassicMember member = requireMember(request.memberId());
-    member.await(answer, now);
+    member.awaitResponse(respond, nowNanos);
     member.recordSync();
-    if (state == GroupState.COMPLETING_REBALANCE && leads(member)) {
-      assign(request.assignments());
-      enter(GroupState.STABLE, now);
+    if (state == GroupState.COMPLETING_REBALANCE && isLeader(member)) {
+      applyAssignments(request.assignments());
+      transitionTo(GroupState.STABLE, nowNanos);
     }
     if (state == GroupState.STABLE) {
-      members.forEach(it -> it.answer(new Synced(ErrorCode.NONE, it.assignment()), now));
+      members.forEach(it -> it.respond(new Synced(ErrorCode.NONE, it.assignment()), nowNanos));
     }
   }
 
   /** Removes a member. An operator may identify a static member by its instance ID alone. */
-  GroupResponse leave(String memberId, long now) {
-    Failed unknownMember = rejectUnknownMember(memberId);
-    boolean matchesByInstanceId = unknownMember == FENCED && ClassicMemberIds.isInstance(memberId);
-if (unknownMember != null && !matchesByInstanceId) {
+  GroupResponse handleLeave(String memberId, long nowNanos) {
+    Failed unknownMember = validateMember(memberId);
+    boolean matchesByInstanceId =
+        unknownMember == FENCED_INSTANCE && ClassicMemberIds.isInstanceIdOnly(memberId);
+    if (unknownMember != null && !matchesByInstanceId) {
       return unknownMember;
     }
-    remove(List.of(requireMember(memberId)), now);
+    removeAndRebalance(List.of(requireMember(memberId)), nowNanos);
     return new Done(ErrorCode.NONE);
   }
 
-  /** Removes the members whose session or rebalance timeout has elapsed, and starts a rebalance if the assignments are outdated. */
-  void timePassed(long now) {
-    boolean isOverdue = rebalanceDeadline <= now;
-    List<ClassicMember> gone =
-        members.stream().filter(it -> it.isSilent(now) || (isOverdue && isAwaited(it))).toList();
-    if (!gone.isEmpty()) {
-      remove(gone, now);
+  /**
+   * Removes the members whose session or rebalance timeout has elapsed, and starts a rebalance if
+   * the assignments are outdated.
+   */
+  void handleTimePassed(long nowNanos) {
+    boolean isOverdue = rebalanceDeadlineNanos <= nowNanos;
+    List<ClassicMember> departed =
+        members.stream()
+            .filter(it -> it.isSessionExpired(nowNanos) || (isOverdue && isAwaited(it)))
+            .toList();
+    if (!departed.isEmpty()) {
+      removeAndRebalance(departed, nowNanos);
     } else if (isAssignmentOutdated()) {
-      prepareRebalance(now);
+      prepareRebalance(nowNanos);
     }
   }
 
-  /** Returns whether the current rebalance phase is still waiting for this member's JoinGroup or SyncGroup request. */
+  /**
+   * Returns whether the current rebalance phase is still waiting for this member's JoinGroup or
+   * SyncGroup request.
+   */
   private boolean isAwaited(ClassicMember member) {
-    return state == GroupState.PREPARING_REBALANCE ? !member.isWaiting() : !member.hasSynced();
+    return state == GroupState.PREPARING_REBALANCE
+        ? !member.isAwaitingResponse()
+        : !member.hasSynced();
   }
 
   /**
@@ -345,26 +392,31 @@ if (unknownMember != null && !matchesByInstanceId) {
   private boolean isAssignmentOutdated() {
     return state == GroupState.STABLE
         && members.stream().allMatch(ClassicMember::hasSynced)
-        && (context.coordinatorAssigns() ? context.needsRebalance() : byCoordinator);
+        && (context.coordinatorAssigns() ? context.needsRebalance() : assignedByCoordinator);
   }
 
-  private void remove(List<ClassicMember> gone, long now) {
-    members.removeAll(gone);
-    context.changed();
-    gone.forEach(it -> it.answer(UNKNOWN, now));
-    prepareRebalance(now);
-    completeJoins(now);
+  private void removeAndRebalance(List<ClassicMember> departed, long nowNanos) {
+    members.removeAll(departed);
+    context.queueWrite();
+    departed.forEach(it -> it.respond(UNKNOWN_MEMBER, nowNanos));
+    prepareRebalance(nowNanos);
+    maybeCompleteJoins(nowNanos);
   }
 
-  ClassicState record() {
+  ClassicState toRecord() {
     return new ClassicState(
-        generation, protocolType, protocol, state == GroupState.STABLE, byCoordinator, members());
+        generation,
+        protocolType,
+        protocol,
+        state == GroupState.STABLE,
+        assignedByCoordinator,
+        members());
   }
 
   /** Initializes this newly created group from its record in the log. */
   void restore(ClassicState record) {
     generation = record.generation();
-    byCoordinator = record.byCoordinator();
+    assignedByCoordinator = record.byCoordinator();
     protocolType = record.protocolType();
     protocol = record.protocol();
     record.members().forEach(it -> members.add(new ClassicMember(it.member(), it.assignment())));
@@ -373,11 +425,14 @@ if (unknownMember != null && !matchesByInstanceId) {
     }
   }
 
-  /** Starts the members' sessions after a failover, and restarts a rebalance that the previous coordinator did not finish. */
-  void loaded(long now) {
-    members.forEach(it -> it.recordHeartbeat(now));
+  /**
+   * Starts the members' sessions after a failover, and restarts a rebalance that the previous
+   * coordinator did not finish.
+   */
+  void resumeAfterLoad(long nowNanos) {
+    members.forEach(it -> it.recordHeartbeat(nowNanos));
     if (state == GroupState.PREPARING_REBALANCE) {
-      enter(state, now);
+      transitionTo(state, nowNanos);
     }
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.coordinator.group;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.group.ClassicMembership;
 import io.tidemark.internal.protocol.group.GroupRequest.JoinGroup;
@@ -10,6 +9,7 @@ import io.tidemark.internal.protocol.group.GroupResponse.Failed;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Validates Kafka's JoinGroup and SyncGroup requests before they change a group. It rejects a
@@ -23,43 +23,47 @@ final class ClassicGroupAdmission {
   private ClassicGroupAdmission() {}
 
   /** Returns a rejection, or null if the member may join the group. */
-  static @Nullable Failed refuse(JoinGroup request, Group group, GroupSettings settings) {
+  static @Nullable Failed validateJoin(JoinGroup request, Group group, GroupSettings settings) {
     ClassicMembership joining = request.member();
-    String session =
-        GroupRequestRules.faultOfSession(
+    String sessionProblem =
+        GroupRequestRules.sessionTimeoutErrorOf(
             joining.sessionTimeoutMs(), GroupRequestRules.MAX_CLASSIC_SESSION_TIMEOUT_MS);
-    if (session != null) {
-      return new Failed(ErrorCode.INVALID_SESSION_TIMEOUT, session);
+    if (sessionProblem != null) {
+      return new Failed(ErrorCode.INVALID_SESSION_TIMEOUT, sessionProblem);
     }
-    String fault = faultOf(request);
-    if (fault != null) {
-      return new Failed(ErrorCode.INVALID_REQUEST, fault);
+    String problem = validateProtocols(request);
+    if (problem != null) {
+      return new Failed(ErrorCode.INVALID_REQUEST, problem);
     }
     List<ClassicMembership> all =
-        new ArrayList<>(group.classic() == null ? List.of() : group.classic().othersThan(joining.id()));
+        new ArrayList<>(
+            group.classic() == null ? List.of() : group.classic().othersThan(joining.id()));
     all.add(joining);
     List<Group.Member> others =
         group.members.values().stream().filter(it -> !it.isProxy()).toList();
-    boolean fits =
+    boolean isCompatible =
         (!group.hasClassicMembers() || group.protocolType().equals(request.protocolType()))
             && (others.isEmpty() || joining.acceptsAnyAssignor(request.protocolType()));
-    if (!fits || ClassicAssignorSelection.common(all).isEmpty()) {
-      return inconsistent(group);
+    if (!isCompatible || ClassicAssignorSelection.commonAssignors(all).isEmpty()) {
+      return inconsistentProtocolError(group);
     }
     if (all.size() + others.size() > settings.maxMembers()) {
       return new Failed(
           ErrorCode.GROUP_MAX_SIZE_REACHED,
           "group '%s' already has %s members".formatted(group.id, settings.maxMembers()));
     }
-    return settings.refuseSize(
+    return settings.validateSize(
         "subscription",
         joining.estimatedBytes(),
         all.stream().mapToLong(ClassicMembership::estimatedBytes).sum()
             + others.stream().mapToLong(Group.Member::estimatedBytes).sum());
   }
 
-  /** Returns an error message if the request has too many protocols or overlong protocol names, and otherwise null. */
-  private static @Nullable String faultOf(JoinGroup request) {
+  /**
+   * Returns an error message if the request has too many protocols or overlong protocol names, and
+   * otherwise null.
+   */
+  private static @Nullable String validateProtocols(JoinGroup request) {
     List<ClassicMembership.Protocol> protocols = request.member().protocols();
     if (request.protocolType().length() > MAX_NAME_LENGTH
         || protocols.size() > MAX_PROTOCOLS
@@ -71,13 +75,13 @@ final class ClassicGroupAdmission {
   }
 
   /** Returns a rejection, or null if the assignments are within the size limits. */
-  static @Nullable Failed refuse(SyncGroup request, GroupSettings settings) {
+  static @Nullable Failed validateSync(SyncGroup request, GroupSettings settings) {
     var sizes =
         request.assignments().values().stream().mapToInt(ByteBuffer::remaining).summaryStatistics();
-    return settings.refuseSize("assignment", sizes.getMax(), sizes.getSum());
+    return settings.validateSize("assignment", sizes.getMax(), sizes.getSum());
   }
 
-  static Failed inconsistent(Group group) {
+  static Failed inconsistentProtocolError(Group group) {
     return new Failed(
         ErrorCode.INCONSISTENT_GROUP_PROTOCOL,
         "the members of group '%s' assign their work in another way; use another group id"

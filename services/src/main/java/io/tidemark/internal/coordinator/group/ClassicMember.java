@@ -1,7 +1,7 @@
 package io.tidemark.internal.coordinator.group;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.group.ClassicMembership;
 import io.tidemark.internal.protocol.group.ConsumerProtocol;
@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The coordinator's state for one member of Kafka's classic group protocol: its subscription,
@@ -22,7 +23,6 @@ final class ClassicMember {
   static final Failed REJOIN =
       new Failed(ErrorCode.REBALANCE_IN_PROGRESS, "the group is rebalancing; join again");
   static final ByteBuffer NO_ASSIGNMENT = ByteBuffer.allocate(0);
-  
 
   private ClassicMembership membership;
   private ByteBuffer assignment;
@@ -33,9 +33,9 @@ final class ClassicMember {
   private boolean hasSynced = true;
 
   /** The callback of the member's unanswered JoinGroup or SyncGroup request, or null. */
-  private @Nullable Consumer<GroupResponse> waiting;
+  private @Nullable Consumer<GroupResponse> pendingCallback;
 
-  private long deadline;
+  private long sessionDeadlineNanos;
 
   ClassicMember(ClassicMembership membership, ByteBuffer assignment) {
     this.membership = membership;
@@ -46,33 +46,47 @@ final class ClassicMember {
     return membership.id();
   }
 
-ClassicMembership membership() { return membership; }
+  ClassicMembership membership() {
+    return membership;
+  }
 
-ByteBuffer assignment() { return assignment; }
+  ByteBuffer assignment() {
+    return assignment;
+  }
 
-boolean hasSynced() { return hasSynced; }
+  boolean hasSynced() {
+    return hasSynced;
+  }
 
-/** Adopts the member ID, timeouts and subscription of a new JoinGroup request. */
-void rejoin(ClassicMembership newMembership) { membership = newMembership; }
+  /** Adopts the member ID, timeouts and subscription of a new JoinGroup request. */
+  void rejoin(ClassicMembership newMembership) {
+    membership = newMembership;
+  }
 
-/** Records that a generation has begun, for which the member has yet to send SyncGroup. */
-void startGeneration() { hasSynced = false; }
+  /** Records that a generation has begun, for which the member has yet to send SyncGroup. */
+  void startGeneration() {
+    hasSynced = false;
+  }
 
-void recordSync() { hasSynced = true; }
+  void recordSync() {
+    hasSynced = true;
+  }
 
-void assign(ByteBuffer newAssignment) { assignment = newAssignment; }
+  void assign(ByteBuffer newAssignment) {
+    assignment = newAssignment;
+  }
 
   /**
    * Returns whether this static member can keep its assignment after a restart, without a
    * rebalance. A consumer cannot if its topics have changed, or if it was revoking partitions,
    * because only its next join would release them (KIP-429).
    */
-  boolean passesAssignmentTo(ClassicMembership successor, String protocolType) {
+  boolean canPassAssignmentTo(ClassicMembership successor, String protocolType) {
     if (!membership.acceptsAnyAssignor(protocolType)) {
       return true;
     }
     ConsumerProtocol.Subscription before = membership.subscription().orElseThrow();
-    Map<String, List<Integer>> assigned = ConsumerProtocol.assignment(assignment);
+    Map<String, List<Integer>> assigned = ConsumerProtocol.decodeAssignment(assignment);
     for (var owned : before.owned().entrySet()) {
       var kept = new HashSet<>(assigned.getOrDefault(owned.getKey(), List.of()));
       if (!kept.containsAll(owned.getValue())) {
@@ -82,37 +96,40 @@ void assign(ByteBuffer newAssignment) { assignment = newAssignment; }
     return successor.subscription().filter(it -> it.topics().equals(before.topics())).isPresent();
   }
 
-  void recordHeartbeat(long now) {
-    deadline = now + MILLISECONDS.toNanos(membership.sessionTimeoutMs());
+  void recordHeartbeat(long nowNanos) {
+    sessionDeadlineNanos = nowNanos + MILLISECONDS.toNanos(membership.sessionTimeoutMs());
   }
 
   /**
    * Returns whether the session has expired. A member that is waiting for a response is exempt,
    * because it sends no heartbeats meanwhile.
    */
-  boolean isSilent(long now) {
-    return !isWaiting() && deadline <= now;
+  boolean isSessionExpired(long nowNanos) {
+    return !isAwaitingResponse() && sessionDeadlineNanos <= nowNanos;
   }
 
-  boolean isWaiting() {
-    return waiting != null;
+  boolean isAwaitingResponse() {
+    return pendingCallback != null;
   }
 
-  /** Keeps the callback of a JoinGroup or SyncGroup request for a later response. An earlier pending request is told to rejoin. */
-  void await(Consumer<GroupResponse> answer, long now) {
-    answer(REJOIN, now);
-    waiting = answer;
+  /**
+   * Keeps the callback of a JoinGroup or SyncGroup request for a later response. An earlier pending
+   * request is told to rejoin.
+   */
+  void awaitResponse(Consumer<GroupResponse> callback, long nowNanos) {
+    respond(REJOIN, nowNanos);
+    pendingCallback = callback;
   }
 
   /**
    * Responds to the member's pending JoinGroup or SyncGroup request, if any, and then renews its
    * session.
    */
-  void answer(GroupResponse response, long now) {
-    if (waiting != null) {
-      waiting.accept(response);
-      waiting = null;
-      recordHeartbeat(now);
+  void respond(GroupResponse response, long nowNanos) {
+    if (pendingCallback != null) {
+      pendingCallback.accept(response);
+      pendingCallback = null;
+      recordHeartbeat(nowNanos);
     }
   }
 }

@@ -34,7 +34,7 @@ final class ClassicProtocolHandler {
    * IDs with which no member has joined yet, the oldest first (KIP-394). They are not in the log: a
    * client whose ID is lost asks for another one.
    */
-  private final Set<String> reserved = new LinkedHashSet<>();
+  private final Set<String> reservedMemberIds = new LinkedHashSet<>();
 
   private final class Context implements ClassicGroup.Context {
     private final Group group;
@@ -44,8 +44,8 @@ final class ClassicProtocolHandler {
     }
 
     @Override
-    public void changed() {
-      groups.changed(group);
+    public void queueWrite() {
+      groups.queueWrite(group);
     }
 
     @Override
@@ -55,18 +55,18 @@ final class ClassicProtocolHandler {
 
     @Override
     public Map<String, ByteBuffer> assign() {
-      MixedProtocolGroup mixed = groups.mixed(group);
+      MixedProtocolGroup mixed = groups.mixedProtocolView(group);
       if (mixed.updateProxies()) {
-        groups.newGeneration(group);
+        groups.startGeneration(group);
       }
-      mixed.release();
-      groups.settle(group);
+      mixed.releaseRevoked();
+      groups.reconcile(group);
       return mixed.assign();
     }
 
     @Override
     public boolean needsRebalance() {
-      return groups.mixed(group).needsRebalance();
+      return groups.mixedProtocolView(group).needsRebalance();
     }
   }
 
@@ -77,104 +77,123 @@ final class ClassicProtocolHandler {
 
   /** Adds the classic members to a group that was just restored from this record. */
   void load(GroupChanged record) {
-    Group group = groups.find(record.groupId());
+    Group group = groups.getOrNew(record.groupId());
     for (GroupRecord.ClassicState stored : record.classic()) {
-      ClassicGroup classic = of(group); group.attachClassic(classic); classic.restore(stored);
-      groups.mixed(group).restoreTopics();
+      ClassicGroup classic = classicGroupOf(group);
+      group.attachClassic(classic);
+      classic.restore(stored);
+      groups.mixedProtocolView(group).restoreTopics();
     }
     if (group.hasMembers()) {
       group.markActive();
     }
   }
 
-  /** Returns the group's classic protocol state or, if it has none, an empty state that is not attached to the group. */
-  private ClassicGroup of(Group group) {
-    return group.classic() != null ? group.classic() : new ClassicGroup(group.id, new Context(group));
+  /**
+   * Returns the group's classic protocol state or, if it has none, an empty state that is not
+   * attached to the group.
+   */
+  private ClassicGroup classicGroupOf(Group group) {
+    return group.classic() != null
+        ? group.classic()
+        : new ClassicGroup(group.id, new Context(group));
   }
 
-  /** Remembers a member ID with which a client is about to join, and forgets the oldest reservation if there are too many. */
-  GroupResponse reserve(ReserveMemberId request) {
-    reserved.add(request.memberId());
-    if (reserved.size() > MAX_RESERVED_IDS) {
-      reserved.remove(reserved.iterator().next());
+  /**
+   * Remembers a member ID with which a client is about to join, and forgets the oldest reservation
+   * if there are too many.
+   */
+  GroupResponse reserveMemberId(ReserveMemberId request) {
+    reservedMemberIds.add(request.memberId());
+    if (reservedMemberIds.size() > MAX_RESERVED_IDS) {
+      reservedMemberIds.remove(reservedMemberIds.iterator().next());
     }
     return new Done(ErrorCode.NONE);
   }
 
-  /** Checks a JoinGroup request against the limits and the members of other protocols, and passes it to the group, which is created if necessary. */
-  void join(JoinGroup request, Consumer<GroupResponse> answer, long now) {
-    Group group = groups.find(request.groupId());
-    String id = request.member().id();
-    boolean isNew = reserved.remove(id) || request.isNew();
-    Group.Member ofInstance = group.consumerOf(ClassicMemberIds.instanceOf(id));
-    Failed refusal =
-        ofInstance != null && !(isNew && ofInstance.requireConsumer().isAway())
-            ? ClassicGroup.FENCED
-            : ClassicGroupAdmission.refuse(request, group, settings);
-    if (refusal == null && group.coordinatorAssigns()) {
-      refusal =
-          groups.refuseSize(group, 0, 0, request.member().subscription().orElseThrow().topics());
+  /**
+   * Checks a JoinGroup request against the limits and the members of other protocols, and passes it
+   * to the group, which is created if necessary.
+   */
+  void handleJoin(JoinGroup request, Consumer<GroupResponse> respond, long nowNanos) {
+    Group group = groups.getOrNew(request.groupId());
+    String memberId = request.member().id();
+    boolean isNew = reservedMemberIds.remove(memberId) || request.isNew();
+    Group.Member instanceOwner = group.findStaticConsumer(ClassicMemberIds.instanceIdOf(memberId));
+    Failed rejection =
+        instanceOwner != null && !(isNew && instanceOwner.requireConsumer().hasLeftTemporarily())
+            ? ClassicGroup.FENCED_INSTANCE
+            : ClassicGroupAdmission.validateJoin(request, group, settings);
+    if (rejection == null && group.coordinatorAssigns()) {
+      rejection =
+          groups.admitSubscription(
+              group, 0, 0, request.member().subscription().orElseThrow().topics());
     }
-    if (refusal == null) {
-      long before = group.classic() == null ? 0 : group.classic().bytesOf(id);
-      refusal = groups.reserve(request.member().estimatedBytes() - before);
+    if (rejection == null) {
+      long previousBytes = group.classic() == null ? 0 : group.classic().bytesOf(memberId);
+      rejection = groups.reserveHeap(request.member().estimatedBytes() - previousBytes);
     }
-    if (refusal == null && isNew) {
-      refusal = groups.keep(group);
+    if (rejection == null && isNew) {
+      rejection = groups.register(group);
     }
-    if (refusal != null) {
-      answer.accept(refusal);
+    if (rejection != null) {
+      respond.accept(rejection);
       return;
     }
-    if (ofInstance != null) {
+    if (instanceOwner != null) {
       // The static member has switched from KIP-848 to the classic protocol, so remove its old
       // membership.
-      groups.remove(group, List.of(ofInstance));
+      groups.removeMembers(group, List.of(instanceOwner));
     }
     if (isNew) {
-      group.attachClassic(of(group));
+      group.attachClassic(classicGroupOf(group));
       group.markActive();
     }
-    of(group)
-        .join(
-            new JoinGroup(group.id, isNew, request.protocolType(), request.member()), answer, now);
+    classicGroupOf(group)
+        .handleJoin(
+            new JoinGroup(group.id, isNew, request.protocolType(), request.member()),
+            respond,
+            nowNanos);
   }
 
-  /** Checks the size of the assignments in a SyncGroup request, and passes the request to the group. */
-  void sync(SyncGroup request, Consumer<GroupResponse> answer, long now) {
-    Failed refusal = ClassicGroupAdmission.refuse(request, settings);
-    if (refusal == null) {
+  /**
+   * Checks the size of the assignments in a SyncGroup request, and passes the request to the group.
+   */
+  void handleSync(SyncGroup request, Consumer<GroupResponse> respond, long nowNanos) {
+    Failed rejection = ClassicGroupAdmission.validateSync(request, settings);
+    if (rejection == null) {
       long bytes = request.assignments().values().stream().mapToLong(ByteBuffer::remaining).sum();
-      refusal = groups.reserve(bytes - groups.find(request.groupId()).assignmentBytes());
+      rejection = groups.reserveHeap(bytes - groups.getOrNew(request.groupId()).assignmentBytes());
     }
-    if (refusal == null) {
-      of(groups.find(request.groupId())).sync(request, answer, now);
+    if (rejection == null) {
+      classicGroupOf(groups.getOrNew(request.groupId())).handleSync(request, respond, nowNanos);
     } else {
-      answer.accept(refusal);
+      respond.accept(rejection);
     }
   }
 
-  GroupResponse heartbeat(ClassicHeartbeat request, long now) {
-    Failed refusal =
-        of(groups.find(request.groupId())).heartbeat(request.memberId(), request.generation(), now);
-    return refusal == null ? new Done(ErrorCode.NONE) : refusal;
+  GroupResponse handleHeartbeat(ClassicHeartbeat request, long nowNanos) {
+    Failed rejection =
+        classicGroupOf(groups.getOrNew(request.groupId()))
+            .handleHeartbeat(request.memberId(), request.generation(), nowNanos);
+    return rejection == null ? new Done(ErrorCode.NONE) : rejection;
   }
 
   /**
    * Removes a member, whichever protocol it uses, because operators send this request for all kinds
    * of members.
    */
-  GroupResponse remove(RemoveMember request, long now) {
-    Group group = groups.find(request.groupId());
-    String id = request.memberId();
+  GroupResponse handleRemoveMember(RemoveMember request, long nowNanos) {
+    Group group = groups.getOrNew(request.groupId());
+    String memberId = request.memberId();
     Group.Member member =
-        ClassicMemberIds.isInstance(id)
-            ? group.consumerOf(ClassicMemberIds.instanceOf(id))
-            : group.members.get(id);
+        ClassicMemberIds.isInstanceIdOnly(memberId)
+            ? group.findStaticConsumer(ClassicMemberIds.instanceIdOf(memberId))
+            : group.members.get(memberId);
     if (member == null || member.isProxy()) {
-      return of(group).leave(id, now);
+      return classicGroupOf(group).handleLeave(memberId, nowNanos);
     }
-    groups.remove(group, List.of(member));
+    groups.removeMembers(group, List.of(member));
     return new Done(ErrorCode.NONE);
   }
 }

@@ -1,8 +1,8 @@
 package io.tidemark.internal.coordinator.group;
 
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import org.jspecify.annotations.Nullable;
 import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import io.tidemark.common.GroupState;
 import io.tidemark.internal.coordinator.TopicIdAndPartitionCount;
 import io.tidemark.internal.coordinator.group.record.GroupRecord;
@@ -22,6 +22,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The members, partition assignments and committed offsets of one consumer group at its
@@ -29,8 +30,8 @@ import java.util.function.LongSupplier;
  *
  * <p>If all members use Kafka's classic protocol, one of them assigns the partitions (see {@link
  * ClassicGroup}). Otherwise the coordinator assigns them, and rebalancing is incremental. {@link
- * #plan} computes a target assignment, and {@link #settle} moves towards it as partitions become
- * free, so members keep reading the partitions that do not move.
+ * #computeTargetAssignment} computes a target assignment, and {@link #reconcile} moves towards it
+ * as partitions become free, so members keep reading the partitions that do not move.
  *
  * <p>Invariant: when the coordinator assigns, a partition is held by at most one member. Its next
  * owner gets it only after the current owner has revoked it or was removed.
@@ -41,22 +42,24 @@ final class Group {
 
   static final String RANGE = "range";
 
-  
-
   /**
    * A member whose partitions the coordinator assigns: a native consumer (Tidemark's own client), a
    * KIP-848 consumer, or a proxy that stands in for a consumer of the classic protocol.
    */
   static final class Member {
     /** The prefix of the member IDs of proxies. */
-    static final String PROXY = "classic#";
+    static final String PROXY_PREFIX = "classic#";
 
     final String id;
 
-    /** The coordinator's last assignment version when a native member joined. A request with no higher version comes from an earlier membership. */
-    final long joined;
+    /**
+     * The coordinator's last assignment version when a native member joined. A request with no
+     * higher version comes from an earlier membership.
+     */
+    final long joinVersion;
 
-    private List<String> topics; private int sessionTimeoutMs;
+    private List<String> topics;
+    private int sessionTimeoutMs;
 
     /** The partitions that this member owns or has yet to revoke. No other member may get them. */
     final Set<PartitionId> held = new HashSet<>();
@@ -65,8 +68,8 @@ final class Group {
     private Set<PartitionId> target = Set.of();
 
     /**
-     * The assignment that is sent to the member with {@link #version}; null before the first
-     * assignment.
+     * The assignment that is sent to the member with {@link #assignmentVersion}; null before the
+     * first assignment.
      */
     private @Nullable Set<PartitionId> sentAssignment;
 
@@ -77,70 +80,104 @@ final class Group {
      * For a proxy, the classic consumer's assignment in the current generation; null until first
      * needed.
      */
-    private @Nullable Set<PartitionId> ofGeneration;
+    private @Nullable Set<PartitionId> classicAssignment;
 
-    /** The version of the member's assignment, which increases whenever the coordinator changes the assignment. */
-private long version;
+    /**
+     * The version of the member's assignment, which increases whenever the coordinator changes the
+     * assignment.
+     */
+    private long assignmentVersion;
 
-/** The sequence number of a native member's last accepted offset commit. */
-private long commitSequence;
+    /** The sequence number of a native member's last accepted offset commit. */
+    private long commitSequence;
 
-private long deadline;
+    private long sessionDeadlineNanos;
 
     /** The cached size, or −1. It is cached because every join sums the sizes of all members. */
     private int bytes = -1;
 
-    private Member(String id, long joined, List<String> topics, int sessionTimeoutMs) {
+    private Member(String id, long joinVersion, List<String> topics, int sessionTimeoutMs) {
       this.id = id;
-      this.joined = joined;
+      this.joinVersion = joinVersion;
       this.topics = List.copyOf(topics);
       this.sessionTimeoutMs = sessionTimeoutMs;
     }
 
-    List<String> topics() { return topics; }
+    List<String> topics() {
+      return topics;
+    }
 
-/** Returns the partitions that the member will own when the rebalance is complete. */
-Set<PartitionId> target() { return target; }
+    /** Returns the partitions that the member will own when the rebalance is complete. */
+    Set<PartitionId> target() {
+      return target;
+    }
 
-long assignmentVersion() { return version; }
+    long assignmentVersion() {
+      return assignmentVersion;
+    }
 
-/** Returns the member's KIP-848 state, or null if it uses another protocol. */
-@Nullable ConsumerProtocolMember consumer() { return consumer; }
+    /** Returns the member's KIP-848 state, or null if it uses another protocol. */
+    @Nullable ConsumerProtocolMember consumer() {
+      return consumer;
+    }
 
-/** Returns the KIP-848 state of a member that is known to use that protocol. */
-ConsumerProtocolMember requireConsumer() {
-if (consumer == null) { throw new IllegalStateException("member '%s' does not use the consumer protocol".formatted(id)); }
-return consumer; }
+    /** Returns the KIP-848 state of a member that is known to use that protocol. */
+    ConsumerProtocolMember requireConsumer() {
+      if (consumer == null) {
+        throw new IllegalStateException(
+            "member '%s' does not use the consumer protocol".formatted(id));
+      }
+      return consumer;
+    }
 
-/** Replaces the state of a KIP-848 consumer that has joined again with the same subscription. */
-void rejoin(ConsumerProtocolMember newConsumer, int newSessionTimeoutMs) { consumer = newConsumer; sessionTimeoutMs = newSessionTimeoutMs; }
+    /**
+     * Replaces the state of a KIP-848 consumer that has joined again with the same subscription.
+     */
+    void rejoin(ConsumerProtocolMember newConsumer, int newSessionTimeoutMs) {
+      consumer = newConsumer;
+      sessionTimeoutMs = newSessionTimeoutMs;
+    }
 
-/** Returns the assignment that this proxy's classic consumer has in the current generation, or null if it has not been recorded. */
-@Nullable Set<PartitionId> classicAssignment() { return ofGeneration; }
+    /**
+     * Returns the assignment that this proxy's classic consumer has in the current generation, or
+     * null if it has not been recorded.
+     */
+    @Nullable Set<PartitionId> classicAssignment() {
+      return classicAssignment;
+    }
 
-void recordClassicAssignment(Set<PartitionId> partitions) { ofGeneration = partitions; }
+    void recordClassicAssignment(Set<PartitionId> partitions) {
+      classicAssignment = partitions;
+    }
 
-/** Records the sequence number of an offset commit. Returns false if this commit or a later one was already accepted. */
-boolean tryAdvanceCommitSequence(long sequence) {
-if (sequence <= commitSequence) { return false; }
-commitSequence = sequence; return true; }
+    /**
+     * Records the sequence number of an offset commit. Returns false if this commit or a later one
+     * was already accepted.
+     */
+    boolean tryAdvanceCommitSequence(long sequence) {
+      if (sequence <= commitSequence) {
+        return false;
+      }
+      commitSequence = sequence;
+      return true;
+    }
 
-void subscribe(List<String> newTopics) {
+    void subscribe(List<String> newTopics) {
       topics = newTopics;
       bytes = -1;
     }
 
-    void recordHeartbeat(long now) {
-      deadline = now + MILLISECONDS.toNanos(sessionTimeoutMs);
+    void recordHeartbeat(long nowNanos) {
+      sessionDeadlineNanos = nowNanos + MILLISECONDS.toNanos(sessionTimeoutMs);
     }
 
     /** Returns whether the member holds exactly its target assignment. */
-    boolean isSettled() {
+    boolean isReconciled() {
       return held.equals(target);
     }
 
     boolean isProxy() {
-      return id.startsWith(PROXY);
+      return id.startsWith(PROXY_PREFIX);
     }
 
     /** Returns whether the member uses Tidemark's own client. */
@@ -152,14 +189,19 @@ void subscribe(List<String> newTopics) {
      * Returns whether the session or rebalance timeout has elapsed. A proxy never expires, because
      * the classic group tracks its consumer's session.
      */
-    boolean isExpired(long now) {
-      return !isProxy() && (deadline <= now || (consumer != null && consumer.isOverdue(now)));
+    boolean isExpired(long nowNanos) {
+      return !isProxy()
+          && (sessionDeadlineNanos <= nowNanos
+              || (consumer != null && consumer.isRevocationOverdue(nowNanos)));
     }
 
     /** Returns the partitions that the member holds and does not have to revoke. */
     Set<PartitionId> assignment() {
-      if (sentAssignment == null) { throw new IllegalStateException("member '%s' must get an assignment when it joins or is loaded".formatted(id)); }
-return sentAssignment;
+      if (sentAssignment == null) {
+        throw new IllegalStateException(
+            "member '%s' must get an assignment when it joins or is loaded".formatted(id));
+      }
+      return sentAssignment;
     }
 
     /**
@@ -174,15 +216,15 @@ return sentAssignment;
       return isProxy() ? 0 : bytes;
     }
 
-    private GroupRecord.Member record() {
+    private GroupRecord.Member toRecord() {
       List<PartitionId> all = List.copyOf(held);
       return new GroupRecord.Member(
           id,
-          joined,
+          joinVersion,
           isNative() ? topics : List.of(),
           sessionTimeoutMs,
           all,
-          consumer == null ? List.of() : List.of(consumer.record(all)));
+          consumer == null ? List.of() : List.of(consumer.toRecord(all)));
     }
   }
 
@@ -194,7 +236,10 @@ return sentAssignment;
   /** The highest member epoch assigned to a KIP-848 consumer so far. No epoch is assigned twice. */
   private int memberEpoch;
 
-  /** The wall-clock time from which the retention of an unused group counts; −1 while the group has members, or until it is next found idle. */
+  /**
+   * The wall-clock time from which the retention of an unused group counts; −1 while the group has
+   * members, or until it is next found idle.
+   */
   private long idleSinceMs = -1;
 
   /**
@@ -205,60 +250,88 @@ return sentAssignment;
 
   final Map<String, Member> members = new TreeMap<>();
   final Map<PartitionId, CommittedOffset> offsets = new HashMap<>();
-  final PendingTransactionalOffsets pending = new PendingTransactionalOffsets();
+  final PendingTransactionalOffsets pendingOffsets = new PendingTransactionalOffsets();
+
   /** The ID of the member that holds each partition. */
   private final Map<PartitionId, String> holders = new HashMap<>();
+
   private final Map<UUID, String> topicNames = new HashMap<>();
 
   Group(String id) {
     this.id = id;
   }
 
-  int generation() { return generation; }
+  int generation() {
+    return generation;
+  }
 
-void incrementGeneration() { generation++; }
+  void incrementGeneration() {
+    generation++;
+  }
 
-/** Allocates a member epoch that no KIP-848 consumer of this group has had before. */
-int nextMemberEpoch() { return ++memberEpoch; }
+  /** Allocates a member epoch that no KIP-848 consumer of this group has had before. */
+  int nextMemberEpoch() {
+    return ++memberEpoch;
+  }
 
-/** Returns the wall-clock time since which the group has been unused, or −1 if it is not marked as idle. */
-long idleSinceMs() { return idleSinceMs; }
+  /**
+   * Returns the wall-clock time since which the group has been unused, or −1 if it is not marked as
+   * idle.
+   */
+  long idleSinceMs() {
+    return idleSinceMs;
+  }
 
-/** Starts the retention period after which an unused group expires. */
-void markIdle(long wallClockMs) { idleSinceMs = wallClockMs; }
+  /** Starts the retention period after which an unused group expires. */
+  void markIdle(long wallClockMs) {
+    idleSinceMs = wallClockMs;
+  }
 
-/** Cancels the retention period, because the group has members or new offsets. */
-void markActive() { idleSinceMs = -1; }
+  /** Cancels the retention period, because the group has members or new offsets. */
+  void markActive() {
+    idleSinceMs = -1;
+  }
 
-/** Returns the state of Kafka's classic protocol, or null unless the group's current or most recent members use it. */
-@Nullable ClassicGroup classic() { return classic; }
+  /**
+   * Returns the state of Kafka's classic protocol, or null unless the group's current or most
+   * recent members use it.
+   */
+  @Nullable ClassicGroup classic() {
+    return classic;
+  }
 
-/** Sets the state of Kafka's classic protocol, when a member of that protocol joins or is loaded. */
-void attachClassic(ClassicGroup classicGroup) { classic = classicGroup; }
+  /**
+   * Sets the state of Kafka's classic protocol, when a member of that protocol joins or is loaded.
+   */
+  void attachClassic(ClassicGroup classicGroup) {
+    classic = classicGroup;
+  }
 
-/** Adds a member whose partitions the coordinator assigns. It holds no partitions yet. */
-Member add(String memberId, long joined, List<String> topics, int sessionTimeoutMs) {
-    Member member = new Member(memberId, joined, topics, sessionTimeoutMs);
+  /** Adds a member whose partitions the coordinator assigns. It holds no partitions yet. */
+  Member add(String memberId, long joinVersion, List<String> topics, int sessionTimeoutMs) {
+    Member member = new Member(memberId, joinVersion, topics, sessionTimeoutMs);
     members.put(memberId, member);
     if (!hasClassicMembers()) {
       classic = null;
     }
-    markActive(); return member;
+    markActive();
+    return member;
   }
 
   /**
    * Adds a consumer that uses KIP-848.
    *
-   * @param before the member that the new consumer replaces and whose partitions it inherits, or
-   *     null
+   * @param predecessor the member that the new consumer replaces and whose partitions it inherits,
+   *     or null
    */
-  Member addConsumer(ConsumerProtocolMember consumer, int sessionTimeoutMs, @Nullable Member before) {
-    if (before != null) {
-      remove(before);
+  Member addConsumer(
+      ConsumerProtocolMember consumer, int sessionTimeoutMs, @Nullable Member predecessor) {
+    if (predecessor != null) {
+      remove(predecessor);
     }
     Member member = add(consumer.membership().id(), 0, consumer.topics(), sessionTimeoutMs);
     member.consumer = consumer;
-    assignFreePartitions(member, before == null ? Set.of() : before.held);
+    assignFreePartitions(member, predecessor == null ? Set.of() : predecessor.held);
     return member;
   }
 
@@ -271,11 +344,19 @@ Member add(String memberId, long joined, List<String> topics, int sessionTimeout
     }
   }
 
-  /** Returns the KIP-848 consumer with this static instance ID, or null if there is none or the ID is null or empty. */
-  @Nullable Member consumerOf(@Nullable String instanceId) {
-if (instanceId == null || instanceId.isEmpty()) { return null; }
-return members.values().stream().filter(it -> it.consumer != null && it.consumer.membership().instanceId().equals(instanceId)).findAny()
-            .orElse(null);
+  /**
+   * Returns the KIP-848 consumer with this static instance ID, or null if there is none or the ID
+   * is null or empty.
+   */
+  @Nullable Member findStaticConsumer(@Nullable String instanceId) {
+    if (instanceId == null || instanceId.isEmpty()) {
+      return null;
+    }
+    return members.values().stream()
+        .filter(
+            it -> it.consumer != null && it.consumer.membership().instanceId().equals(instanceId))
+        .findAny()
+        .orElse(null);
   }
 
   void remove(Member member) {
@@ -300,19 +381,22 @@ return members.values().stream().filter(it -> it.consumer != null && it.consumer
     }
   }
 
-  GroupRecord.GroupChanged record(int epoch) {
+  GroupRecord.GroupChanged toRecord(int epoch) {
     return new GroupRecord.GroupChanged(
         epoch,
         id,
         generation,
-        members.values().stream().map(Member::record).toList(),
+        members.values().stream().map(Member::toRecord).toList(),
         memberEpoch,
-        classic == null ? List.of() : List.of(classic.record()));
+        classic == null ? List.of() : List.of(classic.toRecord()));
   }
 
-  /** Creates the next log record of the group's transactional offsets: those that are pending, and those that were committed since the last such record. */
-  GroupRecord pendingRecord(int epoch) {
-    return pending.record(epoch, id, offsets);
+  /**
+   * Creates the next log record of the group's transactional offsets: those that are pending, and
+   * those that were committed since the last such record.
+   */
+  GroupRecord nextPendingOffsetsRecord(int epoch) {
+    return pendingOffsets.nextRecord(epoch, id, offsets);
   }
 
   boolean hasMembers() {
@@ -331,7 +415,7 @@ return members.values().stream().filter(it -> it.consumer != null && it.consumer
     return !members.values().stream().allMatch(Member::isProxy);
   }
 
-  int size() {
+  int memberCount() {
     return (int) members.values().stream().filter(it -> !it.isProxy()).count()
         + (classic == null ? 0 : classic.size());
   }
@@ -343,7 +427,7 @@ return members.values().stream().filter(it -> it.consumer != null && it.consumer
     if (!hasMembers()) {
       return GroupState.EMPTY;
     }
-    return members.values().stream().allMatch(Member::isSettled)
+    return members.values().stream().allMatch(Member::isReconciled)
         ? GroupState.STABLE
         : GroupState.COMPLETING_REBALANCE;
   }
@@ -359,12 +443,17 @@ return members.values().stream().filter(it -> it.consumer != null && it.consumer
   }
 
   /**
-   * Returns the name of the coordinator's assignor. It is "range", unless all members are KIP-848 consumers and none of
-   * them has asked for "range".
+   * Returns the name of the coordinator's assignor. It is "range", unless all members are KIP-848
+   * consumers and none of them has asked for "range".
    */
-  String assignor() { boolean allAcceptUniform = members.values().stream()
-            .allMatch(it -> it.consumer != null && !it.consumer.membership().requireAssignor().equals(RANGE))
-        ; return allAcceptUniform ? UNIFORM : RANGE;
+  String assignor() {
+    boolean allAcceptUniform =
+        members.values().stream()
+            .allMatch(
+                it ->
+                    it.consumer != null
+                        && !it.consumer.membership().requireAssignor().equals(RANGE));
+    return allAcceptUniform ? UNIFORM : RANGE;
   }
 
   /**
@@ -394,7 +483,7 @@ return members.values().stream().filter(it -> it.consumer != null && it.consumer
 
   /** Returns whether the group has ever had members, or has committed or pending offsets. */
   boolean exists() {
-    return hadMembers() || !offsets.isEmpty() || !pending.isEmpty();
+    return hadMembers() || !offsets.isEmpty() || !pendingOffsets.isEmpty();
   }
 
   /** Returns the estimated size of all members' IDs and subscriptions in bytes. */
@@ -407,36 +496,48 @@ return members.values().stream().filter(it -> it.consumer != null && it.consumer
     return classic == null ? 0 : classic.assignmentBytes();
   }
 
-  /** Computes a new target assignment; {@link #settle} applies it step by step. */
-  void plan(Map<String, TopicIdAndPartitionCount> topics) {
+  /** Computes a new target assignment; {@link #reconcile} applies it step by step. */
+  void computeTargetAssignment(Map<String, TopicIdAndPartitionCount> topics) {
     Map<String, List<String>> subscriptions = new HashMap<>();
     Map<List<String>, List<String>> distinct = new HashMap<>();
     List<String> last = List.of();
     for (Member member : members.values()) {
       // Share one instance among equal subscriptions, so that later comparisons are fast.
-      if (!last.equals(member.topics)) { last = distinct.computeIfAbsent(member.topics, it -> it); }
+      if (!last.equals(member.topics)) {
+        last = distinct.computeIfAbsent(member.topics, it -> it);
+      }
       member.topics = last;
       subscriptions.put(member.id, member.topics);
     }
     topicNames.clear();
-    for (List<String> subscription : distinct.keySet()) { for (String name : subscription) {
-TopicIdAndPartitionCount topic = topics.get(name);
-if (topic != null) { topicNames.put(topic.id(), name); } } }
+    for (List<String> subscription : distinct.keySet()) {
+      for (String name : subscription) {
+        TopicIdAndPartitionCount topic = topics.get(name);
+        if (topic != null) {
+          topicNames.put(topic.id(), name);
+        }
+      }
+    }
     Map<String, Set<PartitionId>> plan =
         PartitionAssignor.assign(subscriptions, topics, holders, assignor().equals(RANGE));
-    for (Member member : members.values()) { member.target = requireNonNull(plan.get(member.id), "the assignor covers every member"); }
+    for (Member member : members.values()) {
+      member.target = requireNonNull(plan.get(member.id), "the assignor covers every member");
+    }
   }
 
-  /** Frees the member's partitions other than those that it still holds, and returns whether there were any. */
+  /**
+   * Frees the member's partitions other than those that it still holds, and returns whether there
+   * were any.
+   */
   boolean releasePartitions(Member member, Collection<PartitionId> stillHeld) {
-    Set<PartitionId> gone = new HashSet<>(member.held);
-    stillHeld.forEach(gone::remove);
-    for (PartitionId partition : gone) {
+    Set<PartitionId> released = new HashSet<>(member.held);
+    stillHeld.forEach(released::remove);
+    for (PartitionId partition : released) {
       member.held.remove(partition);
       member.assignment().remove(partition);
       holders.remove(partition);
     }
-    return !gone.isEmpty();
+    return !released.isEmpty();
   }
 
   /**
@@ -445,36 +546,41 @@ if (topic != null) { topicNames.put(topic.id(), name); } } }
    *
    * @return whether any partition was assigned or released
    */
-  boolean settle(LongSupplier versions) {
-    boolean given = false;
+  boolean reconcile(LongSupplier versions) {
+    boolean changed = false;
     for (Member member : members.values()) {
-      if (member.consumer != null && !member.isSettled()) { given |= releaseUnread(member); }
+      if (member.consumer != null && !member.isReconciled()) {
+        changed |= releaseRevoked(member);
+      }
     }
     // A partition with offsets in an open transaction gets no new owner, because the transaction's
     // outcome decides where that owner starts reading.
-    Set<PartitionId> unstable = pending.partitions();
+    Set<PartitionId> unstable = pendingOffsets.partitions();
     for (Member member : members.values()) {
-      if (member.isSettled() && member.held.equals(member.sentAssignment)) {
+      if (member.isReconciled() && member.held.equals(member.sentAssignment)) {
         continue;
       }
       for (PartitionId partition : member.target) {
         if (!unstable.contains(partition) && holders.putIfAbsent(partition, member.id) == null) {
           member.held.add(partition);
-          given = true;
+          changed = true;
         }
       }
       Set<PartitionId> toRead = new HashSet<>(member.held);
       toRead.retainAll(member.target);
       if (!toRead.equals(member.sentAssignment)) {
         member.sentAssignment = toRead;
-        member.version = versions.getAsLong();
+        member.assignmentVersion = versions.getAsLong();
       }
     }
-    return given;
+    return changed;
   }
 
-  /** Frees the partitions that must move to another member, and that this KIP-848 consumer has revoked or was never sent. Returns whether there were any. */
-  private boolean releaseUnread(Member member) {
+  /**
+   * Frees the partitions that must move to another member, and that this KIP-848 consumer has
+   * revoked or was never sent. Returns whether there were any.
+   */
+  private boolean releaseRevoked(Member member) {
     List<PartitionId> unread =
         member.held.stream()
             .filter(it -> !member.target.contains(it) && !member.requireConsumer().mayRead(it))
@@ -484,10 +590,13 @@ if (topic != null) { topicNames.put(topic.id(), name); } } }
     return !unread.isEmpty();
   }
 
-  /** Returns whether an open transaction has offsets in a partition that the member would start to read. */
-  boolean startIsPending(Member member, List<PartitionId> reading) {
-    Set<PartitionId> unstable = pending.partitions();
-    reading.forEach(unstable::remove);
+  /**
+   * Returns whether an open transaction has offsets in a partition that the member would start to
+   * read.
+   */
+  boolean hasPendingStartOffset(Member member, List<PartitionId> alreadyReading) {
+    Set<PartitionId> unstable = pendingOffsets.partitions();
+    alreadyReading.forEach(unstable::remove);
     return unstable.stream().anyMatch(member.assignment()::contains);
   }
 
@@ -499,13 +608,16 @@ if (topic != null) { topicNames.put(topic.id(), name); } } }
             Comparator.comparing(PartitionId::topicId).thenComparingInt(PartitionId::partition));
     inOrder.addAll(member.assignment());
     for (PartitionId partition : inOrder) {
-      CommittedOffset at = offsets.getOrDefault(partition, new CommittedOffset(partition, -1, -1));
+      CommittedOffset committed =
+          offsets.getOrDefault(partition, new CommittedOffset(partition, -1, -1));
       all.add(
           new AssignedPartition(
               partition,
-              requireNonNull(topicNames.get(partition.topicId()), "only partitions of existing topics are assigned"),
-              Math.max(-1, at.offset()),
-              at.leaderEpoch()));
+              requireNonNull(
+                  topicNames.get(partition.topicId()),
+                  "only partitions of existing topics are assigned"),
+              Math.max(-1, committed.offset()),
+              committed.leaderEpoch()));
     }
     return all;
   }
@@ -514,9 +626,9 @@ if (topic != null) { topicNames.put(topic.id(), name); } } }
    * Returns an upper bound on the size of the group's offsets once the given and all pending
    * offsets are committed.
    */
-  int offsetBytesWith(List<CommittedOffset> more) {
+  int offsetBytesWith(List<CommittedOffset> additional) {
     int bytes = GroupRecord.bytesOf(offsets.values());
-    for (List<CommittedOffset> later : List.of(more, pending.offsets())) {
+    for (List<CommittedOffset> later : List.of(additional, pendingOffsets.offsets())) {
       for (CommittedOffset each : later) {
         CommittedOffset before = offsets.get(each.partition());
         bytes +=

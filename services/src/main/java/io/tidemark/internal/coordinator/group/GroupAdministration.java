@@ -37,9 +37,9 @@ final class GroupAdministration {
   }
 
   GroupResponse describe(String groupId) {
-    Group group = groups.find(groupId);
+    Group group = groups.getOrNew(groupId);
     if (!group.exists()) {
-      return notFound(group);
+      return notFoundError(group);
     }
     String leadersAssignor = group.classic() == null ? "" : group.classic().protocol();
     return new GroupDescribed(
@@ -61,14 +61,17 @@ final class GroupAdministration {
         group.consumerEpoch());
   }
 
-  /** Deletes a group and its offsets, unless it has members or open transactions, or stores the progress of an outbox. */
+  /**
+   * Deletes a group and its offsets, unless it has members or open transactions, or stores the
+   * progress of an outbox.
+   */
   GroupResponse delete(String groupId) {
-    Group group = groups.find(groupId);
+    Group group = groups.getOrNew(groupId);
     if (!group.exists()) {
-      return notFound(group);
+      return notFoundError(group);
     }
-    if (group.hasMembers() || !group.pending.isEmpty()) {
-      return notEmpty(group);
+    if (group.hasMembers() || !group.pendingOffsets.isEmpty()) {
+      return notEmptyError(group);
     }
     if (group.id.startsWith(GroupRequestRules.OUTBOX_PREFIX) && hasLiveOffsets(group)) {
       return new Failed(
@@ -85,18 +88,18 @@ final class GroupAdministration {
    * duplicates, and clients cannot remove them by name.
    */
   private boolean hasLiveOffsets(Group group) {
-    Set<UUID> read =
+    Set<UUID> topicIds =
         group.offsets.keySet().stream().map(PartitionId::topicId).collect(Collectors.toSet());
-    return groups.topics().values().stream().anyMatch(it -> read.contains(it.id()));
+    return groups.topics().values().stream().anyMatch(it -> topicIds.contains(it.id()));
   }
 
   GroupResponse deleteOffsets(DeleteOffsets request) {
-    Group group = groups.find(request.groupId());
+    Group group = groups.getOrNew(request.groupId());
     if (!group.exists()) {
-      return notFound(group);
+      return notFoundError(group);
     }
     if (group.hasClassicMembers() && !group.protocolType().equals(ConsumerProtocol.TYPE)) {
-      return notEmpty(group);
+      return notEmptyError(group);
     }
     Set<UUID> subscribed =
         group.subscribedTopics().stream()
@@ -120,15 +123,15 @@ final class GroupAdministration {
   }
 
   void apply(OffsetsDeleted record) {
-    record.partitions().forEach(groups.find(record.groupId()).offsets::remove);
+    record.partitions().forEach(groups.getOrNew(record.groupId()).offsets::remove);
   }
 
-  private static Failed notFound(Group group) {
+  private static Failed notFoundError(Group group) {
     return new Failed(
         ErrorCode.GROUP_ID_NOT_FOUND, "group '%s' does not exist".formatted(group.id));
   }
 
-  private static Failed notEmpty(Group group) {
+  private static Failed notEmptyError(Group group) {
     return new Failed(
         ErrorCode.NON_EMPTY_GROUP,
         "group '%s' has members or open transactions; stop them first".formatted(group.id));

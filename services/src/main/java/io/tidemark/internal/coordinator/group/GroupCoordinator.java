@@ -41,7 +41,7 @@ public final class GroupCoordinator
   private final GroupAdministration administration;
   private final GroupPrincipalLimits principalLimits;
   private final MemberRecordReader memberReader = new MemberRecordReader();
-  private boolean leads;
+  private boolean isLoaded;
 
   private GroupCoordinator(
       PartitionId partition, int epoch, GroupSettings settings, CoordinatorLog<GroupRecord> log) {
@@ -66,7 +66,7 @@ public final class GroupCoordinator
   }
 
   @Override
-  public GroupRecord started() {
+  public GroupRecord startRecord() {
     return new GroupRecord.CoordinatorStarted(epoch);
   }
 
@@ -99,86 +99,87 @@ public final class GroupCoordinator
   }
 
   @Override
-  public void lead(long firstOffset, long now) {
+  public void activate(long firstOffset, long nowNanos) {
     memberReader.largeGroups().forEach(this::restore);
     memberReader.clear();
-    leads = true;
-    groups.loaded(firstOffset << VERSION_BITS, now);
+    isLoaded = true;
+    groups.resumeAfterLoad(firstOffset << VERSION_BITS, nowNanos);
   }
 
   @Override
-  public void on(GroupRequest request, Consumer<GroupResponse> answer, long now) {
-    GroupResponse invalid = GroupRequestRules.refuseId(request);
-    if (invalid != null) {
-      answer.accept(invalid);
-    } else if (request instanceof GroupRequest.WithPrincipal signed) {
-      principalLimits.on(signed, answer, () -> on(signed.request(), answer, now));
+  public void on(GroupRequest request, Consumer<GroupResponse> respond, long nowNanos) {
+    GroupResponse rejection = GroupRequestRules.validateGroupId(request);
+    if (rejection != null) {
+      respond.accept(rejection);
+    } else if (request instanceof GroupRequest.WithPrincipal authenticated) {
+      principalLimits.handleRequest(
+          authenticated, respond, () -> on(authenticated.request(), respond, nowNanos));
     } else if (request instanceof GroupRequest.JoinGroup join) {
-      classic.join(join, answer, now);
+      classic.handleJoin(join, respond, nowNanos);
     } else if (request instanceof GroupRequest.SyncGroup sync) {
-      classic.sync(sync, answer, now);
+      classic.handleSync(sync, respond, nowNanos);
     } else if (request instanceof GroupRequest.ClassicHeartbeat heartbeat) {
-      answer.accept(classic.heartbeat(heartbeat, now));
+      respond.accept(classic.handleHeartbeat(heartbeat, nowNanos));
     } else if (request instanceof GroupRequest.ReserveMemberId reservation) {
-      answer.accept(classic.reserve(reservation));
+      respond.accept(classic.reserveMemberId(reservation));
     } else if (request instanceof GroupRequest.RemoveMember removal) {
-      answer.accept(classic.remove(removal, now));
+      respond.accept(classic.handleRemoveMember(removal, nowNanos));
     } else if (request instanceof GroupRequest.ConsumerHeartbeat heartbeat) {
-      answer.accept(consumers.heartbeat(heartbeat, now));
+      respond.accept(consumers.handleHeartbeat(heartbeat, nowNanos));
     } else if (request instanceof GroupRequest.PatternMatched matched) {
-      answer.accept(consumers.patternMatched(matched));
+      respond.accept(consumers.handlePatternMatched(matched));
     } else if (request instanceof GroupRequest.DescribeGroup) {
-      answer.accept(administration.describe(request.groupId()));
+      respond.accept(administration.describe(request.groupId()));
     } else if (request instanceof GroupRequest.DeleteGroup) {
-      answer.accept(administration.delete(request.groupId()));
+      respond.accept(administration.delete(request.groupId()));
     } else if (request instanceof GroupRequest.DeleteOffsets deletion) {
-      answer.accept(administration.deleteOffsets(deletion));
+      respond.accept(administration.deleteOffsets(deletion));
     } else if (request instanceof GroupRequest.CommitInTransaction commit) {
-      transactions.commit(commit, answer);
+      transactions.handleCommit(commit, respond);
     } else if (request instanceof GroupRequest.WriteMarker marker) {
-      answer.accept(transactions.writeMarker(marker.request()));
+      respond.accept(transactions.handleMarker(marker.request()));
     } else if (request instanceof GroupRequest.DescribeProducers) {
-      answer.accept(transactions.describe());
+      respond.accept(transactions.describeProducers());
     } else {
-      answer.accept(groups.on(request, now));
+      respond.accept(groups.handleRequest(request, nowNanos));
     }
   }
 
   @Override
-  public void topicsChanged(Map<String, TopicIdAndPartitionCount> topics) {
-    groups.topicsChanged(topics, leads);
+  public void handleTopicsChanged(Map<String, TopicIdAndPartitionCount> topics) {
+    groups.handleTopicsChanged(topics, isLoaded);
   }
 
   @Override
-  public void nodeFenced(NodeTag node) {
+  public void handleNodeFenced(NodeTag node) {
     for (String id : groups.ids()) {
       Group group = groups.requireGroup(id);
-      List<Group.Member> gone =
+      List<Group.Member> fencedMembers =
           group.members.values().stream()
               .filter(it -> it.isNative() && node.isTagOf(it.id))
               .toList();
-      if (!gone.isEmpty()) {
-        groups.remove(group, gone);
+      if (!fencedMembers.isEmpty()) {
+        groups.removeMembers(group, fencedMembers);
       }
     }
   }
 
   @Override
-  public void restoreChanged(TopicRestoreState restore) {
-    groups.setExpiryEnabled(!restore.kept());
+  public void handleRestoreChange(TopicRestoreState restore) {
+    groups.setExpiryEnabled(!restore.retentionPaused());
   }
 
   @Override
-  public void timePassed(long now, long wallClockMs) {
-    groups.timePassed(now, wallClockMs);
-    transactions.timePassed(now);
-    if (leads) {
+  public void handleTimePassed(long nowNanos, long wallClockMs) {
+    groups.handleTimePassed(nowNanos, wallClockMs);
+    transactions.warnAboutHangingOffsets(nowNanos);
+    if (isLoaded) {
       principalLimits.forgetRemovedGroups();
     }
   }
 
   @Override
-  public GroupResponse refused(ErrorCode error, String reason) {
+  public GroupResponse errorResponse(ErrorCode error, String reason) {
     return new GroupResponse.Failed(error, reason);
   }
 
@@ -199,6 +200,6 @@ public final class GroupCoordinator
 
   @Override
   public List<GroupRecord> stateOf(String groupId) {
-    return principalLimits.withOwner(groupId, groups.wholeState(groupId));
+    return principalLimits.withOwner(groupId, groups.snapshotRecords(groupId));
   }
 }

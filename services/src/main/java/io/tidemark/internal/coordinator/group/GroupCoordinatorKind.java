@@ -33,17 +33,23 @@ public record GroupCoordinatorKind(GroupSettings settings)
   @Override
   public boolean route(
       Request<?> request,
-      Consumer<Response> answer,
-      BiConsumer<GroupRequest, Consumer<GroupResponse>> to) {
+      Consumer<Response> respond,
+      BiConsumer<GroupRequest, Consumer<GroupResponse>> coordinator) {
     if (request instanceof GroupRequest group) {
-      to.accept(group, answer::accept);
+      coordinator.accept(group, respond::accept);
       return true;
     }
     if (request instanceof WriteMarkerRequest marker) {
-      to.accept(
+      coordinator.accept(
           new GroupRequest.WriteMarker(marker),
-          done ->
-              answer.accept(new ProduceResponse(done.error(), /* baseOffset= */ -1, /* logStartOffset= */ -1, CurrentLeader.UNKNOWN, /* message= */ "")));
+          response ->
+              respond.accept(
+                  new ProduceResponse(
+                      response.error(),
+                      /* baseOffset= */ -1,
+                      /* logStartOffset= */ -1,
+                      CurrentLeader.UNKNOWN,
+                      /* message= */ "")));
       return true;
     }
     return false;
@@ -66,7 +72,7 @@ public record GroupCoordinatorKind(GroupSettings settings)
   }
 
   @Override
-  public GroupResponse refused(ErrorCode error, String reason) {
+  public GroupResponse errorResponse(ErrorCode error, String reason) {
     return new GroupResponse.Failed(error, reason);
   }
 
@@ -85,7 +91,7 @@ public record GroupCoordinatorKind(GroupSettings settings)
    * time could delete committed offsets early.
    */
   @Override
-  public boolean believes(AgreedTime time) {
+  public boolean trustsTime(AgreedTime time) {
     return time.isKnown() && !time.isDoubted();
   }
 }

@@ -29,7 +29,10 @@ final class GroupListing {
 
   private GroupListing() {}
 
-  /** Lists as many of the given groups as fit into one page. The response says whether more groups remain. */
+  /**
+   * Lists as many of the given groups as fit into one page. The response says whether more groups
+   * remain.
+   */
   static GroupsListed firstPage(
       Collection<Group> groups, Map<String, TopicIdAndPartitionCount> topics) {
     List<ListedGroup> page = new ArrayList<>();
@@ -40,7 +43,10 @@ final class GroupListing {
         ListedGroup listed = describe(group, topics);
         page.add(listed);
         // The empty ID asks for the first page, so no page may end with that group.
-        if (!group.id.isEmpty()) { entries += 1 + group.id.length() / ENTRY_BYTES + listed.members().size() + group.offsets.size(); }
+        if (!group.id.isEmpty()) {
+          entries +=
+              1 + group.id.length() / ENTRY_BYTES + listed.members().size() + group.offsets.size();
+        }
       }
     }
     return new GroupsListed(ErrorCode.NONE, page, rest.hasNext());

@@ -40,29 +40,31 @@ final class GroupPrincipalLimits {
   }
 
   /**
-   * Rejects a request for an unknown group if its principal may create no more groups. Otherwise executes the request, and records the principal as the owner of a group that it creates.
+   * Rejects a request for an unknown group if its principal may create no more groups. Otherwise
+   * executes the request, and records the principal as the owner of a group that it creates.
    *
    * @param execute handles the request and responds to the client
    */
-  void on(GroupRequest.WithPrincipal signed, Consumer<GroupResponse> answer, Runnable execute) {
-    String id = signed.groupId();
-    int principal = signed.principal();
+  void handleRequest(
+      GroupRequest.WithPrincipal request, Consumer<GroupResponse> respond, Runnable execute) {
+    String id = request.groupId();
+    int principal = request.principal();
     if (groups.get(id) != null) {
       execute.run();
       return;
     }
     if (!limits.hasRoom(principal, maxGroups - groups.ids().size())) {
-      answer.accept(
-          signed.refused(
+      respond.accept(
+          request.errorResponse(
               ErrorCode.GROUP_MAX_SIZE_REACHED,
               "the coordinator has %s of at most %s groups, and %s of them are this principal's; a principal gets half of the room that others leave, so delete unused groups"
                   .formatted(groups.ids().size(), maxGroups, limits.countOf(principal))));
       return;
     }
-    if (signed.request() instanceof GroupRequest.CommitInTransaction) {
+    if (request.request() instanceof GroupRequest.CommitInTransaction) {
       // Create the group now. This request would create it only after a verification, so many
       // concurrent requests could otherwise pass the limit.
-      groups.keep(groups.find(id));
+      groups.register(groups.getOrNew(id));
     }
     execute.run();
     if (groups.get(id) != null) {

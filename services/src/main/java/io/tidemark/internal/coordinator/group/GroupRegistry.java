@@ -1,7 +1,7 @@
 package io.tidemark.internal.coordinator.group;
 
 import static java.util.concurrent.TimeUnit.MINUTES;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.CoordinatorLog;
 import io.tidemark.internal.coordinator.TopicIdAndPartitionCount;
@@ -36,6 +36,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Holds all consumer groups of one group coordinator, enforces their size limits, and removes
@@ -59,21 +60,23 @@ final class GroupRegistry {
   private final int epoch;
   private final GroupSettings settings;
   private final CoordinatorLog<GroupRecord> log;
-  private final MemberRecordWriter members;
+  private final MemberRecordWriter memberWriter;
   private final TreeMap<String, Group> groups = new TreeMap<>();
+
   /** The IDs of the groups for which a membership record is queued but not yet written. */
-  private final Set<String> queued = new HashSet<>();
+  private final Set<String> queuedGroupIds = new HashSet<>();
+
   private Map<String, TopicIdAndPartitionCount> topics = Map.of();
   private int partitionsOfAllTopics;
-  private long lastVersion;
+  private long lastAssignmentVersion;
 
   /**
    * Whether unused groups expire. False between a restore and the operator's confirmation of it.
    */
-  private boolean expires = true;
+  private boolean isExpiryEnabled = true;
 
   /** All assignment versions that this coordinator issues are above this value. */
-  private long versionsFrom;
+  private long baseVersion;
 
   /**
    * Creates an empty registry for the coordinator with this leader epoch.
@@ -84,7 +87,7 @@ final class GroupRegistry {
     this.epoch = epoch;
     this.settings = settings;
     this.log = log;
-    this.members =
+    this.memberWriter =
         new MemberRecordWriter(
             Math.min(settings.maxMemberBytes(), settings.log().appendBytes() / 8));
   }
@@ -96,42 +99,47 @@ final class GroupRegistry {
 
   void load(OffsetsCommitted record) {
     Group group = groups.computeIfAbsent(record.groupId(), Group::new);
-    put(group, record.offsets());
+    putOffsets(group, record.offsets());
   }
 
   void load(GroupIdle record) {
     Group group = groups.computeIfAbsent(record.groupId(), Group::new);
     // Members may have joined before this record was written.
-    if (group.hasMembers()) { group.markActive(); } else { group.markIdle(record.sinceMs()); }
+    if (group.hasMembers()) {
+      group.markActive();
+    } else {
+      group.markIdle(record.sinceMs());
+    }
   }
 
   void load(GroupExpired record) {
     groups.remove(record.groupId());
   }
 
-  private static void put(Group group, List<CommittedOffset> offsets) {
+  private static void putOffsets(Group group, List<CommittedOffset> offsets) {
     offsets.forEach(offset -> group.offsets.put(offset.partition(), offset));
     group.markActive();
   }
 
   /**
-   * Computes the assignments and starts the sessions after the log has been replayed. All members get a full session, because the time of their last heartbeat is unknown.
+   * Computes the assignments and starts the sessions after the log has been replayed. All members
+   * get a full session, because the time of their last heartbeat is unknown.
    *
-   * @param newVersionsFrom a value above all assignment versions of earlier coordinators
+   * @param newBaseVersion a value above all assignment versions of earlier coordinators
    */
-  void loaded(long newVersionsFrom, long now) {
-    versionsFrom = newVersionsFrom;
-    lastVersion = newVersionsFrom;
+  void resumeAfterLoad(long newBaseVersion, long nowNanos) {
+    baseVersion = newBaseVersion;
+    lastAssignmentVersion = newBaseVersion;
     for (Group group : groups.values()) {
       for (Group.Member member : group.members.values()) {
-        member.recordHeartbeat(now);
+        member.recordHeartbeat(nowNanos);
         if (member.consumer() != null) {
-          member.consumer().awaitRevocation(now);
+          member.consumer().updateRevocationDeadline(nowNanos);
         }
       }
-      plan(group);
+      recomputeAssignment(group);
       if (group.classic() != null) {
-        group.classic().loaded(now);
+        group.classic().resumeAfterLoad(nowNanos);
       }
     }
   }
@@ -141,35 +149,40 @@ final class GroupRegistry {
         * groups.values().stream()
             .mapToLong(
                 group ->
-                    emptyBytes(group)
+                    overheadBytes(group)
                         + group.membershipBytes()
                         + group.assignmentBytes()
                         + group.offsetBytesWith(List.of()))
             .sum();
   }
 
-  /** Returns the used fraction of each limit. For a limit that applies per group, the largest group counts. */
-  Map<CapacityLimit, Double> usedRatios(double ofGroups) {
+  /**
+   * Returns the used fraction of each limit. For a limit that applies per group, the largest group
+   * counts.
+   */
+  Map<CapacityLimit, Double> usedRatios(double groupCountRatio) {
     return Map.of(
         CapacityLimit.GROUPS,
-        ofGroups,
+        groupCountRatio,
         CapacityLimit.GROUP_MEMBERS,
-        most(Group::size) / settings.maxMembers(),
+        maxOverGroups(Group::memberCount) / settings.maxMembers(),
         CapacityLimit.GROUP_BYTES,
-        most(it -> Math.max(it.membershipBytes(), it.assignmentBytes()))
+        maxOverGroups(it -> Math.max(it.membershipBytes(), it.assignmentBytes()))
             / GroupSettings.MAX_GROUP_BYTES,
         CapacityLimit.GROUP_PARTITIONS,
-        most(it -> partitionsOf(it.subscribedTopics())) / settings.maxPartitions(),
+        maxOverGroups(it -> countPartitions(it.subscribedTopics())) / settings.maxPartitions(),
         CapacityLimit.GROUP_OFFSETS,
-        most(it -> it.offsetBytesWith(List.of())) / settings.maxOffsetBytes());
+        maxOverGroups(it -> it.offsetBytesWith(List.of())) / settings.maxOffsetBytes());
   }
 
-  private double most(ToLongFunction<Group> size) {
+  private double maxOverGroups(ToLongFunction<Group> size) {
     return (double) groups.values().stream().mapToLong(size).max().orElse(0);
   }
 
-  /** Returns the fixed overhead of a group, in the unit of {@link #reserve}: bytes in the log. */
-  private static long emptyBytes(Group group) {
+  /**
+   * Returns the fixed overhead of a group, in the unit of {@link #reserveHeap}: bytes in the log.
+   */
+  private static long overheadBytes(Group group) {
     return (long) GROUP_BYTES / HEAP_RATIO + group.id.length();
   }
 
@@ -177,102 +190,118 @@ final class GroupRegistry {
    * Reserves heap for a group whose records grow by this many bytes. Returns the rejection, or null
    * on success.
    */
-  @Nullable Failed reserve(long bytes) {
-    String refusal = log.reserve(HEAP_RATIO * bytes);
-    return refusal == null ? null : new Failed(ErrorCode.GROUP_MAX_SIZE_REACHED, refusal);
+  @Nullable Failed reserveHeap(long bytes) {
+    String rejection = log.reserveHeap(HEAP_RATIO * bytes);
+    return rejection == null ? null : new Failed(ErrorCode.GROUP_MAX_SIZE_REACHED, rejection);
   }
 
   /** Enables or suspends the expiry of unused groups. */
-void setExpiryEnabled(boolean enabled) { expires = enabled; }
+  void setExpiryEnabled(boolean enabled) {
+    isExpiryEnabled = enabled;
+  }
 
-Set<String> ids() {
+  Set<String> ids() {
     return groups.keySet();
   }
 
-  /** Handles a request to list groups or to commit or fetch offsets, or a native consumer's heartbeat or departure. */
-  GroupResponse on(GroupRequest request, long now) {
+  /**
+   * Handles a request to list groups or to commit or fetch offsets, or a native consumer's
+   * heartbeat or departure.
+   */
+  GroupResponse handleRequest(GroupRequest request, long nowNanos) {
     String id = request.groupId();
     if (request instanceof GroupRequest.ListGroups list) {
       return GroupListing.firstPage(
           groups.tailMap(list.after(), list.after().isEmpty()).values(), topics);
     }
-    Group group = find(id);
+    Group group = getOrNew(id);
     if (request instanceof Heartbeat heartbeat) {
-      return heartbeat(group, heartbeat, now);
+      return handleHeartbeat(group, heartbeat, nowNanos);
     }
     if (request instanceof CommitOffsets commit) {
-      return commit(group, commit, now);
+      return handleCommit(group, commit, nowNanos);
     }
     if (request instanceof Leave leave) {
-      return leave(group, leave);
+      return handleLeave(group, leave);
     }
     if (request instanceof FetchOffsets fetch) {
       List<CommittedOffset> offsets = new ArrayList<>();
       groups.getOrDefault(fetch.groupId(), group).offsets.values().forEach(offsets::add);
-      return new OffsetsFetched(ErrorCode.NONE, offsets, List.copyOf(group.pending.partitions()));
+      return new OffsetsFetched(
+          ErrorCode.NONE, offsets, List.copyOf(group.pendingOffsets.partitions()));
     }
     throw new IllegalArgumentException("unknown request " + request);
   }
 
-  /** Handles a native consumer's heartbeat: adds the member if it is joining, renews its session, applies a new subscription or frees revoked partitions, and returns its assignment. */
-  private GroupResponse heartbeat(Group group, Heartbeat heartbeat, long now) {
-    String fault = GroupRequestRules.faultOf(heartbeat);
-    if (fault != null) {
-      return new Failed(ErrorCode.INVALID_REQUEST, fault);
+  /**
+   * Handles a native consumer's heartbeat: adds the member if it is joining, renews its session,
+   * applies a new subscription or frees revoked partitions, and returns its assignment.
+   */
+  private GroupResponse handleHeartbeat(Group group, Heartbeat heartbeat, long nowNanos) {
+    String problem = GroupRequestRules.validationErrorOf(heartbeat);
+    if (problem != null) {
+      return new Failed(ErrorCode.INVALID_REQUEST, problem);
     }
     Group.Member member = group.members.get(heartbeat.memberId());
     if (member == null ? heartbeat.generation() != Heartbeat.JOIN : !member.isNative()) {
-      return OffsetCommitFencing.unknown(group.id, heartbeat.memberId());
+      return OffsetCommitFencing.unknownMemberError(group.id, heartbeat.memberId());
     }
     if (member == null) {
-      Failed refusal = admit(group, heartbeat.memberId(), bytesOf(heartbeat), heartbeat.topics());
-      if (refusal != null) {
-        return refusal;
+      Failed rejection =
+          admitMember(
+              group, heartbeat.memberId(), subscriptionBytes(heartbeat), heartbeat.topics());
+      if (rejection != null) {
+        return rejection;
       }
       member =
           group.add(
               heartbeat.memberId(),
-              lastVersion,
+              lastAssignmentVersion,
               subscribedTopics(heartbeat),
               heartbeat.sessionTimeoutMs());
-      newGeneration(group);
+      startGeneration(group);
     }
     boolean joins = heartbeat.generation() == Heartbeat.JOIN;
-    if (!joins && heartbeat.version() <= member.joined) {
-// The heartbeat comes from an earlier membership with the same member ID.
-      return OffsetCommitFencing.unknown(group.id, member.id);
+    if (!joins && heartbeat.version() <= member.joinVersion) {
+      // The heartbeat comes from an earlier membership with the same member ID.
+      return OffsetCommitFencing.unknownMemberError(group.id, member.id);
     }
-    member.recordHeartbeat(now);
+    member.recordHeartbeat(nowNanos);
     if (!joins && heartbeat.generation() != group.generation()) {
-      return assigned(ErrorCode.ILLEGAL_GENERATION, group, member, heartbeat);
+      return heartbeatResponse(ErrorCode.ILLEGAL_GENERATION, group, member, heartbeat);
     }
     if (!member.topics().equals(subscribedTopics(heartbeat))) {
-      Failed refusal =
-          refuseSize(group, member.estimatedBytes(), bytesOf(heartbeat), heartbeat.topics());
-      if (refusal != null) {
-        return refusal;
+      Failed rejection =
+          admitSubscription(
+              group, member.estimatedBytes(), subscriptionBytes(heartbeat), heartbeat.topics());
+      if (rejection != null) {
+        return rejection;
       }
       member.subscribe(subscribedTopics(heartbeat));
-      newGeneration(group);
+      startGeneration(group);
     } else if (heartbeat.version() == member.assignmentVersion()
         && group.releasePartitions(member, heartbeat.held())) {
-      settle(group);
-      changed(group);
+      reconcile(group);
+      queueWrite(group);
     }
-    return assigned(ErrorCode.NONE, group, member, heartbeat);
+    return heartbeatResponse(ErrorCode.NONE, group, member, heartbeat);
   }
 
   private static List<String> subscribedTopics(Heartbeat heartbeat) {
     return List.copyOf(new TreeSet<>(heartbeat.topics()));
   }
 
-  /** Creates the response to a native consumer's heartbeat, which omits the assignment if the consumer already has its version. */
-  private static GroupResponse assigned(
+  /**
+   * Creates the response to a native consumer's heartbeat, which omits the assignment if the
+   * consumer already has its version.
+   */
+  private static GroupResponse heartbeatResponse(
       ErrorCode error, Group group, Group.Member member, Heartbeat heartbeat) {
     long knownVersion = heartbeat.version();
     // Withhold the assignment while a transaction may still change its start offsets. After a
     // failover, the log may contain a partition's new owner but not yet the transaction's outcome.
-    if (knownVersion != member.assignmentVersion() && group.startIsPending(member, heartbeat.held())) {
+    if (knownVersion != member.assignmentVersion()
+        && group.hasPendingStartOffset(member, heartbeat.held())) {
       return new Failed(
           ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
           "an open transaction may still change where member '%s' starts; try again"
@@ -283,10 +312,10 @@ Set<String> ids() {
         group.generation(),
         member.assignmentVersion(),
         knownVersion == member.assignmentVersion() ? null : group.assignment(member),
-        member.isSettled());
+        member.isReconciled());
   }
 
-  private static int bytesOf(Heartbeat heartbeat) {
+  private static int subscriptionBytes(Heartbeat heartbeat) {
     return GroupRecord.Member.sizeOf(heartbeat.memberId(), heartbeat.topics());
   }
 
@@ -294,100 +323,123 @@ Set<String> ids() {
    * Checks whether a new member may join and have the coordinator assign its partitions, and
    * registers the group if necessary. Returns a rejection, or null on success.
    */
-  @Nullable Failed admit(Group group, String memberId, int bytes, List<String> wanted) {
-    if (memberId.startsWith(Group.Member.PROXY)) {
+  @Nullable Failed admitMember(
+      Group group, String memberId, int bytes, List<String> subscribedTopics) {
+    if (memberId.startsWith(Group.Member.PROXY_PREFIX)) {
       return new Failed(
-          ErrorCode.INVALID_REQUEST, "a member id must not begin with " + Group.Member.PROXY);
+          ErrorCode.INVALID_REQUEST,
+          "a member id must not begin with " + Group.Member.PROXY_PREFIX);
     }
     if (group.classic() != null && !group.classic().acceptsAnyAssignor()) {
-      return ClassicGroupAdmission.inconsistent(group);
+      return ClassicGroupAdmission.inconsistentProtocolError(group);
     }
-    if (group.size() >= settings.maxMembers()) {
-      return full("group '%s' already has %s members".formatted(group.id, group.size()));
+    if (group.memberCount() >= settings.maxMembers()) {
+      return limitReachedError(
+          "group '%s' already has %s members".formatted(group.id, group.memberCount()));
     }
-    Failed refusal = refuseSize(group, 0, bytes, wanted);
-    if (refusal != null) { return refusal; }
-return keep(group);
+    Failed rejection = admitSubscription(group, 0, bytes, subscribedTopics);
+    if (rejection != null) {
+      return rejection;
+    }
+    return register(group);
   }
 
   /**
    * Checks the group's size and partition limits for a member whose subscription changes from
-   * {@code before} to {@code after} bytes, and reserves the heap. Returns a rejection, or null on
-   * success.
+   * {@code oldBytes} to {@code newBytes} bytes, and reserves the heap. Returns a rejection, or null
+   * on success.
    */
-  @Nullable Failed refuseSize(Group group, int before, int after, List<String> wanted) {
-    Failed refusal =
-        settings.refuseSize("subscription", after, (long) group.membershipBytes() - before + after);
-    if (refusal == null) { refusal = reserve((long) after - before); }
-    if (refusal != null || partitionsOfAllTopics <= settings.maxPartitions()) {
-      return refusal;
+  @Nullable Failed admitSubscription(
+      Group group, int oldBytes, int newBytes, List<String> subscribedTopics) {
+    Failed rejection =
+        settings.validateSize(
+            "subscription", newBytes, (long) group.membershipBytes() - oldBytes + newBytes);
+    if (rejection == null) {
+      rejection = reserveHeap((long) newBytes - oldBytes);
+    }
+    if (rejection != null || partitionsOfAllTopics <= settings.maxPartitions()) {
+      return rejection;
     }
     Set<String> all = group.subscribedTopics();
-    all.addAll(wanted);
-    int partitions = partitionsOf(all);
-    if (partitions <= settings.maxPartitions()) { return null; }
-return full(
-            "group '%s' would read %s partitions, and its record holds %s with this frame size"
-                .formatted(group.id, partitions, settings.maxPartitions()));
+    all.addAll(subscribedTopics);
+    int partitions = countPartitions(all);
+    if (partitions <= settings.maxPartitions()) {
+      return null;
+    }
+    return limitReachedError(
+        "group '%s' would read %s partitions, and its record holds %s with this frame size"
+            .formatted(group.id, partitions, settings.maxPartitions()));
   }
 
-  private int partitionsOf(Set<String> names) {
-    return names.stream()
+  private int countPartitions(Set<String> topicNames) {
+    return topicNames.stream()
         .map(topics::get)
         .filter(Objects::nonNull)
         .mapToInt(TopicIdAndPartitionCount::count)
         .sum();
   }
 
-  /** Checks the limit on the number of groups and reserves heap, unless the group is already registered. Returns a rejection, or null on success. */
-  private @Nullable Failed refuseToTake(Group group) {
+  /**
+   * Checks the limit on the number of groups and reserves heap, unless the group is already
+   * registered. Returns a rejection, or null on success.
+   */
+  private @Nullable Failed admitGroup(Group group) {
     if (groups.containsKey(group.id)) {
       return null;
     }
-    if (groups.size() < settings.maxGroups()) { return reserve(emptyBytes(group)); }
-return full(
-            "the coordinator of group '%s' already has %s groups"
-                .formatted(group.id, groups.size()));
+    if (groups.size() < settings.maxGroups()) {
+      return reserveHeap(overheadBytes(group));
+    }
+    return limitReachedError(
+        "the coordinator of group '%s' already has %s groups".formatted(group.id, groups.size()));
   }
 
-  private static Failed full(String what) {
-    return new Failed(ErrorCode.GROUP_MAX_SIZE_REACHED, what + "; the maximum is reached");
+  private static Failed limitReachedError(String reason) {
+    return new Failed(ErrorCode.GROUP_MAX_SIZE_REACHED, reason + "; the maximum is reached");
   }
 
-  /** Commits offsets outside a transaction. For a native or classic member, the commit also counts as a heartbeat. */
-  private GroupResponse commit(Group group, CommitOffsets commit, long now) {
-    String fault = GroupRequestRules.faultOf(commit);
-    if (fault != null) {
-      return new Failed(ErrorCode.INVALID_REQUEST, fault);
+  /**
+   * Commits offsets outside a transaction. For a native or classic member, the commit also counts
+   * as a heartbeat.
+   */
+  private GroupResponse handleCommit(Group group, CommitOffsets commit, long nowNanos) {
+    String problem = GroupRequestRules.validationErrorOf(commit);
+    if (problem != null) {
+      return new Failed(ErrorCode.INVALID_REQUEST, problem);
     }
     Group.Member member = group.members.get(commit.memberId());
     if (member != null && member.isNative()) {
-      member.recordHeartbeat(now);
+      member.recordHeartbeat(nowNanos);
     } else if (group.classic() != null) {
-      group.classic().heartbeat(commit.memberId(), commit.generation(), now);
+      group.classic().handleHeartbeat(commit.memberId(), commit.generation(), nowNanos);
     }
-    Failed refusal = admit(group, commit, /* inTransaction= */ false);
-    if (refusal != null) {
-      return refusal;
+    Failed rejection = admitCommit(group, commit, /* inTransaction= */ false);
+    if (rejection != null) {
+      return rejection;
     }
     // A delayed or repeated commit must not overwrite the offsets of a later one.
-if (member != null && member.isNative() && !member.tryAdvanceCommitSequence(commit.sequence())) { return new Done(ErrorCode.NONE); }
-
-    if (commit.beginsTopic() && hasBegun(group, commit.offsets())) {
+    if (member != null
+        && member.isNative()
+        && !member.tryAdvanceCommitSequence(commit.sequence())) {
       return new Done(ErrorCode.NONE);
     }
-    put(group, commit.offsets());
-    log.append(() -> committed(group, commit.offsets()));
-    if (!group.pending.isEmpty() && !commit.beginsTopic()) {
-      group.pending.replaced(commit.offsets());
-      pendingChanged(group, List.of());
+
+    if (commit.setsInitialOffsets() && hasOffsetsInTopicsOf(group, commit.offsets())) {
+      return new Done(ErrorCode.NONE);
+    }
+    putOffsets(group, commit.offsets());
+    log.append(() -> offsetsRecord(group, commit.offsets()));
+    if (!group.pendingOffsets.isEmpty() && !commit.setsInitialOffsets()) {
+      group.pendingOffsets.dropSuperseded(commit.offsets());
+      handlePendingOffsetsChanged(group, List.of());
     }
     return new Done(ErrorCode.NONE);
   }
 
   /** Returns whether the group already has a committed offset in any topic of the given offsets. */
-  private static boolean hasBegun(Group group, List<CommittedOffset> first) {
-    Set<UUID> ids = first.stream().map(it -> it.partition().topicId()).collect(Collectors.toSet());
+  private static boolean hasOffsetsInTopicsOf(Group group, List<CommittedOffset> offsets) {
+    Set<UUID> ids =
+        offsets.stream().map(it -> it.partition().topicId()).collect(Collectors.toSet());
     return group.offsets.values().stream()
         .anyMatch(it -> it.offset() >= 0 && ids.contains(it.partition().topicId()));
   }
@@ -397,38 +449,48 @@ if (member != null && member.isNative() && !member.tryAdvanceCommitSequence(comm
     return groups.get(id);
   }
 
-/** Returns a group that is known to be registered. */
-Group requireGroup(String id) {
-Group group = groups.get(id);
-if (group == null) { throw new IllegalStateException("group '%s' is not registered".formatted(id)); }
-return group; }
+  /** Returns a group that is known to be registered. */
+  Group requireGroup(String id) {
+    Group group = groups.get(id);
+    if (group == null) {
+      throw new IllegalStateException("group '%s' is not registered".formatted(id));
+    }
+    return group;
+  }
 
   /**
    * Checks whether the offsets may be added to a transaction, and registers the group if necessary.
    * Returns a rejection, or null on success.
    */
   @Nullable Failed admitInTransaction(CommitOffsets commit) {
-    String fault = GroupRequestRules.faultOf(commit);
-    if (fault != null) { return new Failed(ErrorCode.INVALID_REQUEST, fault); }
-return admit(find(commit.groupId()), commit, /* inTransaction= */ true);
+    String problem = GroupRequestRules.validationErrorOf(commit);
+    if (problem != null) {
+      return new Failed(ErrorCode.INVALID_REQUEST, problem);
+    }
+    return admitCommit(getOrNew(commit.groupId()), commit, /* inTransaction= */ true);
   }
 
-  /** Checks an offset commit against the sender's membership and the size limits, reserves the heap, and registers the group if necessary. Returns a rejection, or null on success. */
-  private @Nullable Failed admit(Group group, CommitOffsets commit, boolean inTransaction) {
-    Failed refusal = OffsetCommitFencing.refuse(group, commit, inTransaction, versionsFrom);
-    if (refusal == null && !makeRoom(group, commit.offsets())) {
+  /**
+   * Checks an offset commit against the sender's membership and the size limits, reserves the heap,
+   * and registers the group if necessary. Returns a rejection, or null on success.
+   */
+  private @Nullable Failed admitCommit(Group group, CommitOffsets commit, boolean inTransaction) {
+    Failed rejection = OffsetCommitFencing.validate(group, commit, inTransaction, baseVersion);
+    if (rejection == null && !makeRoom(group, commit.offsets())) {
       return new Failed(
           ErrorCode.INVALID_COMMIT_OFFSET_SIZE,
           "the offsets of group '%s' would take more than %s bytes; use less metadata, or delete old offsets"
               .formatted(group.id, settings.maxOffsetBytes()));
     }
-    if (refusal == null) {
-      refusal =
-          reserve(
+    if (rejection == null) {
+      rejection =
+          reserveHeap(
               (long) group.offsetBytesWith(commit.offsets()) - group.offsetBytesWith(List.of()));
     }
-    if (refusal != null) { return refusal; }
-return keep(group);
+    if (rejection != null) {
+      return rejection;
+    }
+    return register(group);
   }
 
   /**
@@ -441,57 +503,61 @@ return keep(group);
     }
     Set<UUID> existing =
         topics.values().stream().map(TopicIdAndPartitionCount::id).collect(Collectors.toSet());
-    List<PartitionId> gone =
+    List<PartitionId> removed =
         group.offsets.keySet().stream().filter(it -> !existing.contains(it.topicId())).toList();
-    if (!gone.isEmpty()) {
-      gone.forEach(group.offsets::remove);
-      log.append(() -> new GroupRecord.OffsetsDeleted(epoch, group.id, gone));
+    if (!removed.isEmpty()) {
+      removed.forEach(group.offsets::remove);
+      log.append(() -> new GroupRecord.OffsetsDeleted(epoch, group.id, removed));
     }
     return group.offsetBytesWith(offsets) <= settings.maxOffsetBytes();
   }
 
   /**
    * Returns the group. For an unknown ID, returns a new empty group, which is not registered until
-   * {@link #keep} is called.
+   * {@link #register} is called.
    */
-  Group find(String id) {
+  Group getOrNew(String id) {
     return groups.getOrDefault(id, new Group(id));
   }
 
-  /** Registers the group if it is new. Returns a rejection if there is no room for it, and otherwise null. */
-  @Nullable Failed keep(Group group) {
-    Failed refusal = refuseToTake(group);
-    if (refusal == null) {
+  /**
+   * Registers the group if it is new. Returns a rejection if there is no room for it, and otherwise
+   * null.
+   */
+  @Nullable Failed register(Group group) {
+    Failed rejection = admitGroup(group);
+    if (rejection == null) {
       groups.put(group.id, group);
     }
-    return refusal;
+    return rejection;
   }
 
   void delete(Group group) {
     groups.remove(group.id);
     // If the group is recreated, it must queue a new record. A record that is already queued
     // precedes the deletion, which would erase it on replay.
-    queued.remove(group.id);
-    deleted(group);
+    queuedGroupIds.remove(group.id);
+    queueDeletionRecord(group);
   }
 
-  private void deleted(Group group) {
+  private void queueDeletionRecord(Group group) {
     log.append(
         () -> {
-          members.forget(group.id);
+          memberWriter.forget(group.id);
           return new GroupExpired(epoch, group.id);
         });
   }
 
   /**
-   * Queues a write of the group's transactional offsets after they have changed, and assigns the partitions that a transaction no longer blocks.
+   * Queues a write of the group's transactional offsets after they have changed, and assigns the
+   * partitions that a transaction no longer blocks.
    *
    * @param committed offsets whose transaction has just committed
    */
-  void pendingChanged(Group group, List<CommittedOffset> committed) {
-    put(group, committed);
-    log.append(() -> group.pendingRecord(epoch));
-    settle(group);
+  void handlePendingOffsetsChanged(Group group, List<CommittedOffset> committed) {
+    putOffsets(group, committed);
+    log.append(() -> group.nextPendingOffsetsRecord(epoch));
+    reconcile(group);
   }
 
   /**
@@ -499,7 +565,7 @@ return keep(group);
    * group's state may precede this record in the log, and must not be overwritten with older
    * offsets.
    */
-  private OffsetsCommitted committed(Group group, List<CommittedOffset> offsets) {
+  private OffsetsCommitted offsetsRecord(Group group, List<CommittedOffset> offsets) {
     return new OffsetsCommitted(
         epoch,
         group.id,
@@ -511,78 +577,82 @@ return keep(group);
             .toList());
   }
 
-  private GroupResponse leave(Group group, Leave leave) {
+  private GroupResponse handleLeave(Group group, Leave leave) {
     Group.Member member = group.members.get(leave.memberId());
     if (member != null && member.isNative()) {
-      remove(group, List.of(member));
+      removeMembers(group, List.of(member));
     }
     return new Done(ErrorCode.NONE);
   }
 
-  void remove(Group group, List<Group.Member> gone) {
-    gone.forEach(group::remove);
-    newGeneration(group);
+  void removeMembers(Group group, List<Group.Member> removed) {
+    removed.forEach(group::remove);
+    startGeneration(group);
   }
 
   /**
-   * Stores the current topics, and rebalances the groups that subscribe to a topic that was created, deleted or expanded.
+   * Stores the current topics, and rebalances the groups that subscribe to a topic that was
+   * created, deleted or expanded.
    *
    * @param loaded whether all groups have been read from the log
    */
-  void topicsChanged(Map<String, TopicIdAndPartitionCount> newer, boolean loaded) {
+  void handleTopicsChanged(Map<String, TopicIdAndPartitionCount> newTopics, boolean loaded) {
     Map<String, TopicIdAndPartitionCount> before = topics;
-    topics = newer;
-    partitionsOfAllTopics = newer.values().stream().mapToInt(TopicIdAndPartitionCount::count).sum();
+    topics = newTopics;
+    partitionsOfAllTopics =
+        newTopics.values().stream().mapToInt(TopicIdAndPartitionCount::count).sum();
     if (!loaded) {
       return;
     }
     for (Group group : groups.values()) {
-      boolean concerned =
+      boolean isAffected =
           group.members.values().stream()
               .flatMap(member -> member.topics().stream())
-              .anyMatch(topic -> !Objects.equals(before.get(topic), newer.get(topic)));
-      if (concerned) {
-        newGeneration(group);
+              .anyMatch(topic -> !Objects.equals(before.get(topic), newTopics.get(topic)));
+      if (isAffected) {
+        startGeneration(group);
       }
     }
   }
 
   /**
-   * Removes the members that have timed out, and the groups that have been unused for longer than their retention.
+   * Removes the members that have timed out, and the groups that have been unused for longer than
+   * their retention.
    *
-   * @param timeMs the wall-clock time in milliseconds since 1970; −1 while it is unknown
+   * @param wallClockMs the wall-clock time in milliseconds since 1970; −1 while it is unknown
    */
-  void timePassed(long now, long timeMs) {
+  void handleTimePassed(long nowNanos, long wallClockMs) {
     for (Group group : groups.values()) {
       List<Group.Member> expired =
-          group.members.values().stream().filter(it -> it.isExpired(now)).toList();
+          group.members.values().stream().filter(it -> it.isExpired(nowNanos)).toList();
       if (!expired.isEmpty()) {
-        remove(group, expired);
+        removeMembers(group, expired);
       }
       if (group.classic() != null) {
-        group.classic().timePassed(now);
+        group.classic().handleTimePassed(nowNanos);
       }
     }
     groups
         .values()
         .removeIf(
             group ->
-                timeMs >= 0
+                wallClockMs >= 0
                     && !group.hasMembers()
-                    && group.pending.isEmpty()
+                    && group.pendingOffsets.isEmpty()
                     && (group.offsets.isEmpty()
                         || !group.id.startsWith(GroupRequestRules.OUTBOX_PREFIX))
-                    && isExpired(group, timeMs));
+                    && expireIfDue(group, wallClockMs));
   }
 
   /**
-   * Queues the deletion record of an unused group whose retention has elapsed, and returns whether it did. When an idle group is first seen, the time is written to
-   * the log, so that a failover does not start the period again.
+   * Queues the deletion record of an unused group whose retention has elapsed, and returns whether
+   * it did. When an idle group is first seen, the time is written to the log, so that a failover
+   * does not start the period again.
    */
-  private boolean isExpired(Group group, long timeMs) {
+  private boolean expireIfDue(Group group, long wallClockMs) {
     if (group.idleSinceMs() < 0) {
-      GroupIdle idle = new GroupIdle(epoch, group.id, timeMs);
-      group.markIdle(timeMs);
+      GroupIdle idle = new GroupIdle(epoch, group.id, wallClockMs);
+      group.markIdle(wallClockMs);
       log.append(() -> idle);
     }
     long retentionMs =
@@ -591,9 +661,11 @@ return keep(group);
             : settings.offsetsRetentionMs();
     // Do not expire a group that has a queued record, which could recreate the group on replay.
     boolean expired =
-        expires && timeMs - group.idleSinceMs() >= retentionMs && !queued.contains(group.id);
+        isExpiryEnabled
+            && wallClockMs - group.idleSinceMs() >= retentionMs
+            && !queuedGroupIds.contains(group.id);
     if (expired) {
-      deleted(group);
+      queueDeletionRecord(group);
     }
     return expired;
   }
@@ -602,38 +674,47 @@ return keep(group);
     return topics;
   }
 
-  /** Returns a view of the group that lets its classic consumers take part in the coordinator's assignment. */
-  MixedProtocolGroup mixed(Group group) {
+  /**
+   * Returns a view of the group that lets its classic consumers take part in the coordinator's
+   * assignment.
+   */
+  MixedProtocolGroup mixedProtocolView(Group group) {
     return new MixedProtocolGroup(group, topics);
   }
 
-  /** Increments the group's generation and recomputes its assignment, after its members or their topics have changed. */
-  void newGeneration(Group group) {
+  /**
+   * Increments the group's generation and recomputes its assignment, after its members or their
+   * topics have changed.
+   */
+  void startGeneration(Group group) {
     group.incrementGeneration();
-    mixed(group).membersChanged();
-    changed(group);
-    plan(group);
+    mixedProtocolView(group).handleMembersChanged();
+    queueWrite(group);
+    recomputeAssignment(group);
   }
 
-  private void plan(Group group) {
-    group.plan(topics);
-    settle(group);
+  private void recomputeAssignment(Group group) {
+    group.computeTargetAssignment(topics);
+    reconcile(group);
   }
 
-  /** Moves free partitions to their target members, and queues a write of the group if any partition was assigned or released. */
-  void settle(Group group) {
-    if (group.settle(() -> ++lastVersion)) {
-      changed(group);
+  /**
+   * Moves free partitions to their target members, and queues a write of the group if any partition
+   * was assigned or released.
+   */
+  void reconcile(Group group) {
+    if (group.reconcile(() -> ++lastAssignmentVersion)) {
+      queueWrite(group);
     }
   }
 
   /** Queues a write of the group's members and assignments, unless one is already queued. */
-  void changed(Group group) {
-    if (queued.add(group.id)) {
+  void queueWrite(Group group) {
+    if (queuedGroupIds.add(group.id)) {
       log.appendAll(
           () -> {
-            queued.remove(group.id);
-            return members.recordsOf(groups.getOrDefault(group.id, group).record(epoch));
+            queuedGroupIds.remove(group.id);
+            return memberWriter.recordsOf(groups.getOrDefault(group.id, group).toRecord(epoch));
           });
     }
   }
@@ -642,7 +723,7 @@ return keep(group);
    * Returns the records that rebuild a group's current state. A group that has no state is removed
    * instead.
    */
-  List<GroupRecord> wholeState(String groupId) {
+  List<GroupRecord> snapshotRecords(String groupId) {
     Group group = groups.get(groupId);
     if (group == null) {
       return List.of();
@@ -656,14 +737,14 @@ return keep(group);
     if (!group.offsets.isEmpty()) {
       all.add(new OffsetsCommitted(epoch, groupId, List.copyOf(group.offsets.values())));
     }
-    if (!group.pending.isEmpty()) {
-      all.add(group.pendingRecord(epoch));
+    if (!group.pendingOffsets.isEmpty()) {
+      all.add(group.nextPendingOffsetsRecord(epoch));
     }
     // A crash may keep only a prefix of these records. Members come after the offsets, so that no
     // member is recovered with a partition but without its offset.
     if (group.hadMembers()) {
-      members.forget(groupId);
-      all.addAll(members.recordsOf(group.record(epoch)));
+      memberWriter.forget(groupId);
+      all.addAll(memberWriter.recordsOf(group.toRecord(epoch)));
     }
     if (group.idleSinceMs() >= 0) {
       all.add(new GroupIdle(epoch, groupId, group.idleSinceMs()));

@@ -1,11 +1,12 @@
 package io.tidemark.internal.coordinator.group;
 
 import static java.util.concurrent.TimeUnit.DAYS;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.CoordinatorSettings;
 import io.tidemark.internal.coordinator.group.record.GroupRecord;
 import io.tidemark.internal.protocol.group.GroupResponse;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The size limits and the offset retention of a consumer group coordinator.
@@ -27,7 +28,7 @@ public record GroupSettings(
     CoordinatorSettings log,
     long offsetsRetentionMs) {
 
-  private static final long SEVEN_DAYS_MS = DAYS.toMillis(7);
+  private static final long DEFAULT_OFFSETS_RETENTION_MS = DAYS.toMillis(7);
 
   /**
    * The limit for all subscriptions of a group, which a classic group leader receives in one
@@ -37,7 +38,12 @@ public record GroupSettings(
 
   /** The default limits, with which a member with 10,000 partitions fits into one batch. */
   public static final GroupSettings DEFAULT =
-      new GroupSettings(/* maxGroups= */ 10_000, /* maxMembers= */ 1_000, /* maxMemberBytes= */ 256 << 10, CoordinatorSettings.DEFAULT, SEVEN_DAYS_MS);
+      new GroupSettings(
+          /* maxGroups= */ 10_000,
+          /* maxMembers= */ 1_000,
+          /* maxMemberBytes= */ 256 << 10,
+          CoordinatorSettings.DEFAULT,
+          DEFAULT_OFFSETS_RETENTION_MS);
 
   /**
    * Returns the size limit for a group's committed offsets, and separately for its pending offsets,
@@ -59,12 +65,14 @@ public record GroupSettings(
    * Returns a rejection if the member's size or the group's total size exceeds its limit, and
    * otherwise null.
    */
-  GroupResponse.@Nullable Failed refuseSize(String what, int ofMember, long ofGroup) {
-    if (ofMember <= maxMemberBytes && ofGroup <= MAX_GROUP_BYTES) { return null; }
-return new GroupResponse.Failed(
-            ErrorCode.GROUP_MAX_SIZE_REACHED,
-            "a member's %s would need %s bytes of %s, and those of its group %s of %s; divide the topics among several groups"
-                .formatted(what, ofMember, maxMemberBytes, ofGroup, MAX_GROUP_BYTES));
+  GroupResponse.@Nullable Failed validateSize(String subject, int memberBytes, long groupBytes) {
+    if (memberBytes <= maxMemberBytes && groupBytes <= MAX_GROUP_BYTES) {
+      return null;
+    }
+    return new GroupResponse.Failed(
+        ErrorCode.GROUP_MAX_SIZE_REACHED,
+        "a member's %s would need %s bytes of %s, and those of its group %s of %s; divide the topics among several groups"
+            .formatted(subject, memberBytes, maxMemberBytes, groupBytes, MAX_GROUP_BYTES));
   }
 
   /**
@@ -75,11 +83,11 @@ return new GroupResponse.Failed(
         maxGroups,
         maxMembers,
         Math.min(maxMemberBytes, maxBatchBytes / 4),
-        log.within(maxBatchBytes),
+        log.limitedToBatchSize(maxBatchBytes),
         offsetsRetentionMs);
   }
 
-  public GroupSettings withOffsetsRetention(long ms) {
-    return new GroupSettings(maxGroups, maxMembers, maxMemberBytes, log, ms);
+  public GroupSettings withOffsetsRetention(long retentionMs) {
+    return new GroupSettings(maxGroups, maxMembers, maxMemberBytes, log, retentionMs);
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.coordinator.group;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.coordinator.TopicIdAndPartitionCount;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.group.ClassicMemberIds;
@@ -16,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lets consumers of Kafka's classic group protocol share a group with Tidemark's own consumers or
@@ -32,17 +31,17 @@ import java.util.function.Consumer;
  * partitions they still own.
  */
 record MixedProtocolGroup(Group group, Map<String, TopicIdAndPartitionCount> topics) {
-  private static final Subscription NOTHING = new Subscription(List.of(), Map.of());
+  private static final Subscription EMPTY_SUBSCRIPTION = new Subscription(List.of(), Map.of());
 
   private static String proxyId(ClassicMembership member) {
-    return Group.Member.PROXY + ClassicMemberIds.lasting(member.id());
+    return Group.Member.PROXY_PREFIX + ClassicMemberIds.stablePartOf(member.id());
   }
 
   private static Subscription subscription(ClassicMembership member) {
-    return member.subscription().orElse(NOTHING);
+    return member.subscription().orElse(EMPTY_SUBSCRIPTION);
   }
 
-  private List<ClassicMembership.Assigned> consumers() {
+  private List<ClassicMembership.Assigned> classicConsumers() {
     return group.classic() == null ? List.of() : group.classic().members();
   }
 
@@ -54,23 +53,28 @@ record MixedProtocolGroup(Group group, Map<String, TopicIdAndPartitionCount> top
     return group.members.get(proxyId(consumer.member()));
   }
 
-/** Returns a classic consumer's proxy, which {@link #updateProxies} must have created. */
-private Group.Member requireProxy(ClassicMembership.Assigned consumer) {
-Group.Member proxy = proxyOf(consumer);
-if (proxy == null) { throw new IllegalStateException("classic consumer '%s' has no proxy".formatted(consumer.member().id())); }
-return proxy; }
+  /** Returns a classic consumer's proxy, which {@link #updateProxies} must have created. */
+  private Group.Member requireProxy(ClassicMembership.Assigned consumer) {
+    Group.Member proxy = proxyOf(consumer);
+    if (proxy == null) {
+      throw new IllegalStateException(
+          "classic consumer '%s' has no proxy".formatted(consumer.member().id()));
+    }
+    return proxy;
+  }
 
   /**
    * Creates the proxies when the first member of another protocol joins, and removes them when the
    * last one leaves.
    */
-  void membersChanged() {
+  void handleMembersChanged() {
     if (!group.coordinatorAssigns()) {
       proxies().forEach(group::remove);
     } else if (proxies().isEmpty()) {
       updateProxies();
-      consumers().forEach(it -> group.assignFreePartitions(requireProxy(it), assignmentOf(it)));
-      consumers().forEach(it -> group.assignFreePartitions(requireProxy(it), ownedBy(it)));
+      classicConsumers()
+          .forEach(it -> group.assignFreePartitions(requireProxy(it), assignmentOf(it)));
+      classicConsumers().forEach(it -> group.assignFreePartitions(requireProxy(it), ownedBy(it)));
     }
   }
 
@@ -79,18 +83,19 @@ return proxy; }
    * assignment must be recomputed.
    */
   boolean updateProxies() {
-    Set<Group.Member> gone = new HashSet<>(proxies());
+    Set<Group.Member> obsolete = new HashSet<>(proxies());
     boolean changed = false;
-    for (ClassicMembership.Assigned consumer : consumers()) {
+    for (ClassicMembership.Assigned consumer : classicConsumers()) {
       Group.Member proxy = proxyOf(consumer);
       if (proxy == null) {
         proxy = group.add(proxyId(consumer.member()), 0, List.of(), 0);
       }
-      List<String> wanted = subscription(consumer.member()).topics();
-      changed |= !gone.remove(proxy) || !wanted.equals(proxy.topics()); proxy.subscribe(wanted);
+      List<String> subscribedTopics = subscription(consumer.member()).topics();
+      changed |= !obsolete.remove(proxy) || !subscribedTopics.equals(proxy.topics());
+      proxy.subscribe(subscribedTopics);
     }
-    gone.forEach(group::remove);
-    return changed || !gone.isEmpty();
+    obsolete.forEach(group::remove);
+    return changed || !obsolete.isEmpty();
   }
 
   /**
@@ -98,28 +103,36 @@ return proxy; }
    * does not store them twice.
    */
   void restoreTopics() {
-    for (ClassicMembership.Assigned consumer : consumers()) {
-Group.Member proxy = proxyOf(consumer);
-if (proxy != null) { proxy.subscribe(subscription(consumer.member()).topics()); } }
+    for (ClassicMembership.Assigned consumer : classicConsumers()) {
+      Group.Member proxy = proxyOf(consumer);
+      if (proxy != null) {
+        proxy.subscribe(subscription(consumer.member()).topics());
+      }
+    }
   }
 
   /**
    * Releases the partitions that must move and that their consumers no longer own. Call this only
    * when all classic consumers have rejoined.
    */
-  void release() {
-    for (ClassicMembership.Assigned consumer : consumers()) {
-      Group.Member proxy = requireProxy(consumer); Set<PartitionId> kept = ownedBy(consumer);
+  void releaseRevoked() {
+    for (ClassicMembership.Assigned consumer : classicConsumers()) {
+      Group.Member proxy = requireProxy(consumer);
+      Set<PartitionId> kept = ownedBy(consumer);
       kept.addAll(proxy.target());
       group.releasePartitions(proxy, kept);
     }
   }
 
-  /** Encodes each proxy's partitions as its consumer's assignment for the next generation, and returns the assignments by member ID. */
+  /**
+   * Encodes each proxy's partitions as its consumer's assignment for the next generation, and
+   * returns the assignments by member ID.
+   */
   Map<String, ByteBuffer> assign() {
     Map<String, ByteBuffer> all = new HashMap<>();
-    for (ClassicMembership.Assigned consumer : consumers()) {
-      Group.Member proxy = requireProxy(consumer); proxy.recordClassicAssignment(new HashSet<>(proxy.assignment()));
+    for (ClassicMembership.Assigned consumer : classicConsumers()) {
+      Group.Member proxy = requireProxy(consumer);
+      proxy.recordClassicAssignment(new HashSet<>(proxy.assignment()));
       Map<String, List<Integer>> partitionsByTopic = new TreeMap<>();
       for (AssignedPartition each : group.assignment(proxy)) {
         partitionsByTopic
@@ -131,17 +144,21 @@ if (proxy != null) { proxy.subscribe(subscription(consumer.member()).topics()); 
     return all;
   }
 
-  /** Returns whether a classic consumer must get or release a partition, which requires a rebalance. */
+  /**
+   * Returns whether a classic consumer must get or release a partition, which requires a rebalance.
+   */
   boolean needsRebalance() {
-    for (ClassicMembership.Assigned consumer : consumers()) {
+    for (ClassicMembership.Assigned consumer : classicConsumers()) {
       Group.Member proxy = proxyOf(consumer);
       if (proxy == null) {
         return true;
       }
       Set<PartitionId> assigned = proxy.classicAssignment();
-if (assigned == null) { assigned = assignmentOf(consumer); proxy.recordClassicAssignment(assigned); }
-      if (!assigned.equals(proxy.held)
-          || !assigned.equals(proxy.assignment())) {
+      if (assigned == null) {
+        assigned = assignmentOf(consumer);
+        proxy.recordClassicAssignment(assigned);
+      }
+      if (!assigned.equals(proxy.held) || !assigned.equals(proxy.assignment())) {
         return true;
       }
     }
@@ -149,21 +166,27 @@ if (assigned == null) { assigned = assignmentOf(consumer); proxy.recordClassicAs
   }
 
   Set<PartitionId> assignmentOf(ClassicMembership.Assigned consumer) {
-    return existing(ConsumerProtocol.assignment(consumer.assignment()));
+    return existingPartitions(ConsumerProtocol.decodeAssignment(consumer.assignment()));
   }
 
   /** Returns the partitions that the consumer reported as still owned when it last joined. */
   private Set<PartitionId> ownedBy(ClassicMembership.Assigned consumer) {
-    return existing(subscription(consumer.member()).owned());
+    return existingPartitions(subscription(consumer.member()).owned());
   }
 
-  /** Converts topic names and partition numbers to IDs, and omits the partitions that do not exist. */
-  private Set<PartitionId> existing(Map<String, List<Integer>> partitionsByTopic) {
+  /**
+   * Converts topic names and partition numbers to IDs, and omits the partitions that do not exist.
+   */
+  private Set<PartitionId> existingPartitions(Map<String, List<Integer>> partitionsByTopic) {
     Set<PartitionId> all = new HashSet<>();
     partitionsByTopic.forEach(
-        (name, ofTopic) -> {
+        (name, partitionNumbers) -> {
           TopicIdAndPartitionCount topic = topics.get(name);
-          if (topic != null) { ofTopic.stream().filter(it -> it >= 0 && it < topic.count()).forEach(it -> all.add(new PartitionId(topic.id(), it))); }
+          if (topic != null) {
+            partitionNumbers.stream()
+                .filter(it -> it >= 0 && it < topic.count())
+                .forEach(it -> all.add(new PartitionId(topic.id(), it)));
+          }
         });
     return all;
   }

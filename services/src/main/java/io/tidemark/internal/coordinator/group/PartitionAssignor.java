@@ -1,7 +1,7 @@
 package io.tidemark.internal.coordinator.group;
 
-import org.jspecify.annotations.Nullable;
 import static java.util.Objects.requireNonNull;
+
 import io.tidemark.internal.coordinator.TopicIdAndPartitionCount;
 import io.tidemark.internal.protocol.PartitionId;
 import java.util.ArrayList;
@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Computes a consumer group's partition assignment at the group coordinator. It spreads the
@@ -31,14 +32,15 @@ import java.util.UUID;
  */
 final class PartitionAssignor {
   /**
-   * The members that subscribe to a topic, as indexes of {@link #ids}. Topics with the same
+   * The members that subscribe to a topic, as indexes of {@link #memberIds}. Topics with the same
    * subscribers share one instance.
    */
   private final class Subscribers {
     private final BitSet members;
-    private int least;
+    private int leastLoaded;
+
     /** The value of {@link #moves} when the least loaded member was cached. */
-    private long leastAt = -1;
+    private long cachedAtMove = -1;
 
     Subscribers(BitSet members) {
       this.members = members;
@@ -46,14 +48,16 @@ final class PartitionAssignor {
 
     /** Returns the index of the subscriber that has the fewest partitions. */
     int leastLoaded() {
-      if (leastAt != moves) {
-        leastAt = moves;
-        least = members.nextSetBit(0);
-        for (int i = least; i >= 0; i = members.nextSetBit(i + 1)) {
-          if (load[i] < load[least]) { least = i; }
+      if (cachedAtMove != moves) {
+        cachedAtMove = moves;
+        leastLoaded = members.nextSetBit(0);
+        for (int i = leastLoaded; i >= 0; i = members.nextSetBit(i + 1)) {
+          if (load[i] < load[leastLoaded]) {
+            leastLoaded = i;
+          }
         }
       }
-      return least;
+      return leastLoaded;
     }
   }
 
@@ -76,24 +80,28 @@ final class PartitionAssignor {
    */
   private record Key(Subscribers members, int partitions, @Nullable String topic) {}
 
-  private final List<String> ids;
-  /** The number of partitions that each member has, in the order of {@link #ids}. */
+  private final List<String> memberIds;
+
+  /** The number of partitions that each member has, in the order of {@link #memberIds}. */
   private final int[] load;
+
   private long moves;
   private final List<Unit> units = new ArrayList<>();
 
   private PartitionAssignor(
       Map<String, List<String>> subscriptions,
       Map<String, TopicIdAndPartitionCount> topics,
-      boolean together) {
-    ids = subscriptions.keySet().stream().sorted().toList();
-    load = new int[ids.size()];
+      boolean coPartitioned) {
+    memberIds = subscriptions.keySet().stream().sorted().toList();
+    load = new int[memberIds.size()];
     Map<List<String>, BitSet> bySubscription = new HashMap<>();
     // Handle each run of members with equal subscriptions at once. Hashing the topic list for every
     // member would cost more than the rest of the assignment.
-    for (int from = 0, to = 0; from < ids.size(); from = to) {
-      List<String> names = requireNonNull(subscriptions.get(ids.get(from)), "the member IDs are this map's keys");
-      while (to < ids.size() && names.equals(subscriptions.get(ids.get(to)))) {
+    for (int from = 0, to = 0; from < memberIds.size(); from = to) {
+      List<String> names =
+          requireNonNull(
+              subscriptions.get(memberIds.get(from)), "the member IDs are this map's keys");
+      while (to < memberIds.size() && names.equals(subscriptions.get(memberIds.get(to)))) {
         to++;
       }
       bySubscription.computeIfAbsent(names, key -> new BitSet()).set(from, to);
@@ -103,7 +111,7 @@ final class PartitionAssignor {
         (names, members) ->
             names.forEach(it -> subscribers.computeIfAbsent(it, key -> new BitSet()).or(members)));
     Map<BitSet, Subscribers> shared = new HashMap<>();
-    Map<Key, List<UUID>> alike = new LinkedHashMap<>();
+    Map<Key, List<UUID>> topicsByKey = new LinkedHashMap<>();
     subscribers.forEach(
         (name, members) -> {
           TopicIdAndPartitionCount topic = topics.get(name);
@@ -112,11 +120,11 @@ final class PartitionAssignor {
                 new Key(
                     shared.computeIfAbsent(members, Subscribers::new),
                     topic.count(),
-                    together ? null : name);
-            alike.computeIfAbsent(key, absent -> new ArrayList<>()).add(topic.id());
+                    coPartitioned ? null : name);
+            topicsByKey.computeIfAbsent(key, absent -> new ArrayList<>()).add(topic.id());
           }
         });
-    alike.forEach(
+    topicsByKey.forEach(
         (key, topicIds) -> {
           for (int i = 0; i < key.partitions(); i++) {
             int number = i;
@@ -135,37 +143,45 @@ final class PartitionAssignor {
    *
    * @param subscriptions topics by member ID
    * @param topics the existing topics
-   * @param held the current assignment
-   * @param together whether partitions of the same number stay together
+   * @param currentOwners the current assignment
+   * @param coPartitioned whether partitions of the same number stay together
    */
   static Map<String, Set<PartitionId>> assign(
       Map<String, List<String>> subscriptions,
       Map<String, TopicIdAndPartitionCount> topics,
-      Map<PartitionId, String> held,
-      boolean together) {
-    return new PartitionAssignor(subscriptions, topics, together).result(held);
+      Map<PartitionId, String> currentOwners,
+      boolean coPartitioned) {
+    return new PartitionAssignor(subscriptions, topics, coPartitioned)
+        .computeAssignment(currentOwners);
   }
 
-  /** Leaves partitions with their current owners, gives the others to the least loaded subscribers, and then evens out the load. */
-  private Map<String, Set<PartitionId>> result(Map<PartitionId, String> held) {
+  /**
+   * Leaves partitions with their current owners, gives the others to the least loaded subscribers,
+   * and then evens out the load.
+   */
+  private Map<String, Set<PartitionId>> computeAssignment(Map<PartitionId, String> currentOwners) {
     for (Unit unit : units) {
       unit.partitions.stream()
-          .map(held::get)
-          .map(holder -> holder == null ? -1 : Collections.binarySearch(ids, holder))
+          .map(currentOwners::get)
+          .map(holder -> holder == null ? -1 : Collections.binarySearch(memberIds, holder))
           .filter(holder -> holder >= 0 && unit.subscribers.members.get(holder))
           .findFirst()
-          .ifPresent(holder -> give(unit, holder));
+          .ifPresent(holder -> assignUnit(unit, holder));
     }
     for (Unit unit : units) {
       if (unit.owner < 0) {
-        give(unit, unit.subscribers.leastLoaded());
+        assignUnit(unit, unit.subscribers.leastLoaded());
       }
     }
     while (balanceLoads()) {}
     Map<String, Set<PartitionId>> assignment = new HashMap<>();
     List<Set<PartitionId>> byMemberIndex = new ArrayList<>();
-for (String memberId : ids) { Set<PartitionId> partitions = new HashSet<>(); assignment.put(memberId, partitions); byMemberIndex.add(partitions); }
-units.forEach(unit -> byMemberIndex.get(unit.owner).addAll(unit.partitions));
+    for (String memberId : memberIds) {
+      Set<PartitionId> partitions = new HashSet<>();
+      assignment.put(memberId, partitions);
+      byMemberIndex.add(partitions);
+    }
+    units.forEach(unit -> byMemberIndex.get(unit.owner).addAll(unit.partitions));
     return assignment;
   }
 
@@ -176,17 +192,17 @@ units.forEach(unit -> byMemberIndex.get(unit.owner).addAll(unit.partitions));
   private boolean balanceLoads() {
     boolean moved = false;
     for (Unit unit : units) {
-      int least = unit.subscribers.leastLoaded();
-      if (load[unit.owner] > load[least] + unit.partitions.size()) {
+      int leastLoaded = unit.subscribers.leastLoaded();
+      if (load[unit.owner] > load[leastLoaded] + unit.partitions.size()) {
         load[unit.owner] -= unit.partitions.size();
-        give(unit, least);
+        assignUnit(unit, leastLoaded);
         moved = true;
       }
     }
     return moved;
   }
 
-  private void give(Unit unit, int member) {
+  private void assignUnit(Unit unit, int member) {
     unit.owner = member;
     load[member] += unit.partitions.size();
     moves++;

@@ -1,6 +1,5 @@
 package io.tidemark.internal.coordinator.group;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.coordinator.group.record.GroupRecord;
 import io.tidemark.internal.coordinator.group.record.GroupRecord.Pending;
 import io.tidemark.internal.protocol.PartitionId;
@@ -15,6 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Holds the consumer offsets that open transactions have written for one group. They become the
@@ -44,14 +44,14 @@ final class PendingTransactionalOffsets {
   }
 
   /** Returns the newest entry of each open transaction, which has its current epochs. */
-  List<Pending> all() {
+  List<Pending> openTransactions() {
     Map<Long, Pending> newest = new LinkedHashMap<>();
     entries.forEach(entry -> newest.put(entry.producerId(), entry));
     return List.copyOf(newest.values());
   }
 
   /** Returns the producer's newest entry, or null if it has no open transaction in this group. */
-  @Nullable Pending of(long producerId) {
+  @Nullable Pending newestEntryOf(long producerId) {
     return entries.stream()
         .filter(entry -> entry.producerId() == producerId)
         .reduce((older, newer) -> newer)
@@ -59,9 +59,9 @@ final class PendingTransactionalOffsets {
   }
 
   /** Returns the estimated size that the next log record would have if these offsets were added. */
-  int bytesWith(Pending more) {
+  int bytesWith(Pending added) {
     return GroupRecord.bytesOf(unwritten.values())
-        + entriesWith(more).stream().mapToInt(Pending::estimatedBytes).sum();
+        + entriesWith(added).stream().mapToInt(Pending::estimatedBytes).sum();
   }
 
   List<CommittedOffset> offsets() {
@@ -74,8 +74,8 @@ final class PendingTransactionalOffsets {
     return all;
   }
 
-  void add(Pending more) {
-    restore(entriesWith(more));
+  void add(Pending added) {
+    restore(entriesWith(added));
   }
 
   /**
@@ -83,14 +83,14 @@ final class PendingTransactionalOffsets {
    * earlier offsets move into the new entry, unless they would pass another transaction's offset
    * for the same partition.
    */
-  private List<Pending> entriesWith(Pending more) {
+  private List<Pending> entriesWith(Pending added) {
     List<Pending> result = new ArrayList<>();
-    List<CommittedOffset> newest = new ArrayList<>(more.offsets());
-    Set<PartitionId> resent = partitionsOf(more.offsets());
+    List<CommittedOffset> newest = new ArrayList<>(added.offsets());
+    Set<PartitionId> resent = partitionsOf(added.offsets());
     Set<PartitionId> overtaken = new HashSet<>();
     for (int i = entries.size() - 1; i >= 0; i--) {
       Pending entry = entries.get(i);
-      if (entry.producerId() != more.producerId()) {
+      if (entry.producerId() != added.producerId()) {
         overtaken.addAll(partitionsOf(entry.offsets()));
         result.add(entry);
         continue;
@@ -108,18 +108,18 @@ final class PendingTransactionalOffsets {
       }
     }
     Collections.reverse(result);
-    result.add(more.with(newest));
+    result.add(added.with(newest));
     return result;
   }
 
   /** Drops the pending offsets that a later non-transactional commit has superseded. */
-  void replaced(List<CommittedOffset> later) {
+  void dropSuperseded(List<CommittedOffset> later) {
     Set<PartitionId> superseded = partitionsOf(later);
     entries.replaceAll(entry -> without(entry, superseded));
   }
 
   /** Ends a producer's transaction, and returns the offsets that it commits; none if it aborts. */
-  List<CommittedOffset> end(long producerId, boolean commit) {
+  List<CommittedOffset> endTransaction(long producerId, boolean commit) {
     List<CommittedOffset> committed = new ArrayList<>();
     Set<PartitionId> superseded = new HashSet<>();
     // A committed offset supersedes only those that other transactions have sent before it.
@@ -141,17 +141,18 @@ final class PendingTransactionalOffsets {
     return offsets.stream().map(CommittedOffset::partition).collect(Collectors.toSet());
   }
 
-  private static Pending without(Pending pending, Set<PartitionId> gone) {
+  private static Pending without(Pending pending, Set<PartitionId> excluded) {
     return pending.with(
-        pending.offsets().stream().filter(it -> !gone.contains(it.partition())).toList());
+        pending.offsets().stream().filter(it -> !excluded.contains(it.partition())).toList());
   }
 
   /**
-   * Creates the next log record, with all pending offsets and those that transactions have committed since the previous record.
+   * Creates the next log record, with all pending offsets and those that transactions have
+   * committed since the previous record.
    *
    * @param offsets the group's current committed offsets
    */
-  GroupRecord record(int epoch, String groupId, Map<PartitionId, CommittedOffset> offsets) {
+  GroupRecord nextRecord(int epoch, String groupId, Map<PartitionId, CommittedOffset> offsets) {
     List<CommittedOffset> committed =
         unwritten.keySet().stream().map(offsets::get).filter(Objects::nonNull).toList();
     unwritten.clear();

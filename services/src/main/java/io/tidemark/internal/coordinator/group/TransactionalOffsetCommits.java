@@ -1,7 +1,8 @@
 package io.tidemark.internal.coordinator.group;
 
-import static java.util.concurrent.TimeUnit.MINUTES;
 import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.TimeUnit.MINUTES;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.CoordinatorLog;
 import io.tidemark.internal.coordinator.group.record.GroupRecord;
@@ -44,14 +45,14 @@ final class TransactionalOffsetCommits {
    */
   private static final long HANGING_NANOS = MINUTES.toNanos(20);
 
-  private static final long CHECK_NANOS = MINUTES.toNanos(1);
+  private static final long CHECK_INTERVAL_NANOS = MINUTES.toNanos(1);
 
   private final int epoch;
   private final PartitionId partition;
   private final GroupRegistry groups;
   private final GroupSettings settings;
   private final CoordinatorLog<GroupRecord> log;
-  private final Set<String> withPending = new TreeSet<>();
+  private final Set<String> pendingGroupIds = new TreeSet<>();
 
   /**
    * The producer ID of each unanswered request to a transaction coordinator, by verification ID. A
@@ -62,11 +63,13 @@ final class TransactionalOffsetCommits {
   private long nextVerificationId;
 
   /** The offsets of one transaction in one group. */
-  private record Held(String groupId, long producerId, short producerEpoch, long transaction) {}
+  private record GroupTransaction(
+      String groupId, long producerId, short producerEpoch, long transaction) {}
 
   /** When to warn next about each transaction whose offsets are still pending. */
-  private Map<Held, Long> reportAt = new HashMap<>();
-  private long checkAt = Long.MIN_VALUE;
+  private Map<GroupTransaction, Long> warningDeadlinesNanos = new HashMap<>();
+
+  private long nextCheckNanos = Long.MIN_VALUE;
 
   TransactionalOffsetCommits(
       int epoch,
@@ -84,97 +87,119 @@ final class TransactionalOffsetCommits {
   void load(GroupRecord.OffsetsPending record) {
     groups.load(
         new GroupRecord.OffsetsCommitted(record.epoch(), record.groupId(), record.committed()));
-    groups.requireGroup(record.groupId()).pending.restore(record.pending());
-    withPending.add(record.groupId());
+    groups.requireGroup(record.groupId()).pendingOffsets.restore(record.pending());
+    pendingGroupIds.add(record.groupId());
   }
 
-  /** Has the transaction coordinator confirm that the transaction includes the partition that stores the group, and then stores the offsets as pending. */
-  void commit(GroupRequest.CommitInTransaction request, Consumer<GroupResponse> answer) {
+  /**
+   * Has the transaction coordinator confirm that the transaction includes the partition that stores
+   * the group, and then stores the offsets as pending.
+   */
+  void handleCommit(GroupRequest.CommitInTransaction request, Consumer<GroupResponse> respond) {
     long verificationId = nextVerificationId++;
     verifications.put(verificationId, request.producer().producerId());
-    log.ask(
-        TransactionRequest.AddPartitions.before(request.producer(), partition),
+    log.sendAfterCommit(
+        TransactionRequest.AddPartitions.forFirstWrite(request.producer(), partition),
         response -> {
           if (verifications.remove(verificationId) == null) {
-// A marker has arrived meanwhile, so the confirmed transaction may be over. Verify again.
-            commit(request, answer);
+            // A marker has arrived meanwhile, so the confirmed transaction may be over. Verify
+            // again.
+            handleCommit(request, respond);
           } else if (response instanceof TransactionResponse.Failed failed) {
-            answer.accept(
-                request.refused(
-                    failed.errorOfWrite(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS), failed.message()));
+            respond.accept(
+                request.errorResponse(
+                    failed.toWriteError(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS), failed.message()));
           } else {
-            answer.accept(store(request, (TransactionResponse.Accepted) response));
+            respond.accept(storePendingOffsets(request, (TransactionResponse.Accepted) response));
           }
         });
   }
 
-  /** Adds the offsets of a verified transaction to the group's pending offsets, unless the member is fenced or a limit is reached. */
-  private GroupResponse store(
+  /**
+   * Adds the offsets of a verified transaction to the group's pending offsets, unless the member is
+   * fenced or a limit is reached.
+   */
+  private GroupResponse storePendingOffsets(
       GroupRequest.CommitInTransaction request, TransactionResponse.Accepted added) {
-    GroupResponse refusal = groups.admitInTransaction(request.commit());
-    if (refusal != null) {
-      return refusal;
+    GroupResponse rejection = groups.admitInTransaction(request.commit());
+    if (rejection != null) {
+      return rejection;
     }
     Group group = groups.requireGroup(request.groupId());
     TransactionalProducer producer = request.producer();
-    Pending more =
+    Pending pending =
         new Pending(
             producer.producerId(),
             producer.epoch(),
             added.coordinatorEpoch(),
             added.transaction(),
             request.commit().offsets());
-    if (group.pending.bytesWith(more) > settings.maxOffsetBytes()) {
-      return request.refused(
+    if (group.pendingOffsets.bytesWith(pending) > settings.maxOffsetBytes()) {
+      return request.errorResponse(
           ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
           "the offsets of open transactions would take more than %s bytes in group '%s'; try again"
               .formatted(settings.maxOffsetBytes(), group.id));
     }
-    group.pending.add(more);
-    withPending.add(group.id);
-    groups.pendingChanged(group, List.of());
+    group.pendingOffsets.add(pending);
+    pendingGroupIds.add(group.id);
+    groups.handlePendingOffsetsChanged(group, List.of());
     return new GroupResponse.Done(ErrorCode.NONE);
   }
 
-  /** Commits or drops a producer's pending offsets in all groups, as its transaction marker says. Rejects an outdated marker. */
-  GroupResponse writeMarker(WriteMarkerRequest request) {
+  /**
+   * Commits or drops a producer's pending offsets in all groups, as its transaction marker says.
+   * Rejects an outdated marker.
+   */
+  GroupResponse handleMarker(WriteMarkerRequest request) {
     TransactionMarker marker = request.marker();
     verifications.values().removeIf(producerId -> producerId == marker.producerId());
-    List<Group> concerned =
-        waiting().stream().filter(it -> it.pending.of(marker.producerId()) != null).toList();
-    if (concerned.isEmpty()) {
+    List<Group> affected =
+        groupsWithPendingOffsets().stream()
+            .filter(it -> it.pendingOffsets.newestEntryOf(marker.producerId()) != null)
+            .toList();
+    if (affected.isEmpty()) {
       // Write a no-op record before acknowledging the marker. The write fails if this coordinator
       // has been replaced, and its successor may hold offsets that need the marker.
       log.append(() -> new GroupRecord.CoordinatorStarted(epoch));
     }
-    for (Group group : concerned) {
-      Pending pending = requireNonNull(group.pending.of(marker.producerId()), "the group was selected for this producer's offsets");
+    for (Group group : affected) {
+      Pending pending =
+          requireNonNull(
+              group.pendingOffsets.newestEntryOf(marker.producerId()),
+              "the group was selected for this producer's offsets");
       if (marker.coordinatorEpoch() < pending.coordinatorEpoch()) {
         return new GroupResponse.Done(ErrorCode.TRANSACTION_COORDINATOR_FENCED);
       }
-      if (!request.mayEnd(pending.producerEpoch()) || marker.isBefore(pending.transaction())) {
+      if (!request.mayEndTransactionOf(pending.producerEpoch())
+          || marker.isBefore(pending.transaction())) {
         return new GroupResponse.Done(ErrorCode.INVALID_PRODUCER_EPOCH);
       }
     }
-    concerned.forEach(
+    affected.forEach(
         group ->
-            groups.pendingChanged(group, group.pending.end(marker.producerId(), marker.commit())));
+            groups.handlePendingOffsetsChanged(
+                group, group.pendingOffsets.endTransaction(marker.producerId(), marker.commit())));
     return new GroupResponse.Done(ErrorCode.NONE);
   }
 
-  private List<Group> waiting() {
-    withPending.removeIf(id -> { Group group = groups.get(id); return group == null || group.pending.isEmpty(); });
-    return withPending.stream().map(groups::requireGroup).toList();
+  private List<Group> groupsWithPendingOffsets() {
+    pendingGroupIds.removeIf(
+        id -> {
+          Group group = groups.get(id);
+          return group == null || group.pendingOffsets.isEmpty();
+        });
+    return pendingGroupIds.stream().map(groups::requireGroup).toList();
   }
 
   /**
-   * Describes the open transactions, as a partition's leader describes its own (KIP-664). They have no first
-   * offset here. Tools select a transaction by that offset, so the producer ID stands in for it.
+   * Describes the open transactions, as a partition's leader describes its own (KIP-664). They have
+   * no first offset here. Tools select a transaction by that offset, so the producer ID stands in
+   * for it.
    */
-  GroupResponse describe() {
+  GroupResponse describeProducers() {
     Map<Long, ActiveProducer> open = new TreeMap<>();
-    for (Group group : waiting()) {
-      for (Pending pending : group.pending.all()) {
+    for (Group group : groupsWithPendingOffsets()) {
+      for (Pending pending : group.pendingOffsets.openTransactions()) {
         long id = pending.producerId();
         open.put(
             id,
@@ -188,21 +213,22 @@ final class TransactionalOffsetCommits {
    * Warns about offsets that have been pending for so long that their transaction's marker must
    * have been lost.
    */
-  void timePassed(long now) {
-    if (now < checkAt) {
+  void warnAboutHangingOffsets(long nowNanos) {
+    if (nowNanos < nextCheckNanos) {
       return;
     }
-    checkAt = now + CHECK_NANOS;
-    Map<Held, Long> before = reportAt;
-    reportAt = new HashMap<>();
-    for (Group group : waiting()) {
-      for (Pending pending : group.pending.all()) {
-        Held held =
-            new Held(
+    nextCheckNanos = nowNanos + CHECK_INTERVAL_NANOS;
+    Map<GroupTransaction, Long> before = warningDeadlinesNanos;
+    warningDeadlinesNanos = new HashMap<>();
+    for (Group group : groupsWithPendingOffsets()) {
+      for (Pending pending : group.pendingOffsets.openTransactions()) {
+        GroupTransaction key =
+            new GroupTransaction(
                 group.id, pending.producerId(), pending.producerEpoch(), pending.transaction());
-        long due = before.getOrDefault(held, now + HANGING_NANOS);
-        reportAt.put(held, now < due ? due : now + HANGING_NANOS);
-        if (now >= due) {
+        long deadlineNanos = before.getOrDefault(key, nowNanos + HANGING_NANOS);
+        warningDeadlinesNanos.put(
+            key, nowNanos < deadlineNanos ? deadlineNanos : nowNanos + HANGING_NANOS);
+        if (nowNanos >= deadlineNanos) {
           log.warn(
               "Offsets of producer %s have waited for their transaction for over 20 minutes, and block group '%.300s'; end it with: kafka-transactions abort --topic %s --partition %s --start-offset %1$s"
                   .formatted(

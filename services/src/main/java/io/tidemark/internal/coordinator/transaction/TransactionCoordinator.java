@@ -2,7 +2,7 @@ package io.tidemark.internal.coordinator.transaction;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.Coordinator;
 import io.tidemark.internal.coordinator.CoordinatorLog;
@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Coordinates Kafka-style transactions for the transactional IDs that map to one partition of the
@@ -48,22 +49,23 @@ public final class TransactionCoordinator
   private static final long LATE_WRITE_NANOS = SECONDS.toNanos(2);
 
   private record PendingRequest(
-      TransactionRequest request, Consumer<TransactionResponse> answer, long deadline) {}
+      TransactionRequest request, Consumer<TransactionResponse> respond, long deadlineNanos) {}
 
   private final int epoch;
   private final CoordinatorLog<TransactionRecord> log;
   private final TransactionStore store;
   private final TransactionMarkerSender markers;
   private final TransactionRules rules;
+
   /** The retries of the requests that cannot be handled yet, by transactional ID. */
-  private final Map<String, List<Runnable>> waiting = new TreeMap<>();
+  private final Map<String, List<Runnable>> waitingRequests = new TreeMap<>();
 
   /** The next new producer ID; −1 until the controller has given one. */
-  private long spareId = -1;
+  private long spareProducerId = -1;
 
-  private boolean askedForId;
+  private boolean isProducerIdRequested;
   private TopicRestoreState restore = TopicRestoreState.NONE;
-  private long now;
+  private long nowNanos;
 
   /** The wall-clock time at the last tick, in ms since 1970; −1 while it is unknown. */
   private long wallClockMs = -1;
@@ -79,7 +81,7 @@ public final class TransactionCoordinator
             epoch,
             store,
             markers,
-            this::takeProducerId,
+            this::consumeSpareProducerId,
             settings.maxRecordBytes() / TransactionRecord.PARTITION_BYTES);
   }
 
@@ -95,7 +97,7 @@ public final class TransactionCoordinator
   }
 
   @Override
-  public TransactionRecord started() {
+  public TransactionRecord startRecord() {
     return new TransactionRecord.Confirmed(epoch);
   }
 
@@ -105,110 +107,123 @@ public final class TransactionCoordinator
   }
 
   @Override
-  public void restoreChanged(TopicRestoreState newer) {
-    restore = newer;
+  public void handleRestoreChange(TopicRestoreState newRestore) {
+    restore = newRestore;
   }
 
   @Override
-  public void lead(long firstOffset, long at) {
-    now = at;
-    store
-        .all()
-        .values()
-        .forEach(
-            metadata -> metadata.applyRestore(restore));
-    store.busy().stream().filter(metadata -> metadata.state().isPrepared()).forEach(markers::send);
+  public void activate(long firstOffset, long timeNanos) {
+    nowNanos = timeNanos;
+    store.all().values().forEach(metadata -> metadata.applyRestore(restore));
+    store.activeTransactions().stream()
+        .filter(metadata -> metadata.state().isPrepared())
+        .forEach(markers::sendMarkers);
   }
 
   @Override
-  public void on(TransactionRequest request, Consumer<TransactionResponse> answer, long at) {
-    now = at;
+  public void on(
+      TransactionRequest request, Consumer<TransactionResponse> respond, long timeNanos) {
+    nowNanos = timeNanos;
     if (request instanceof ListTransactions) {
-      answer.accept(described(store.all().values()));
+      respond.accept(describe(store.all().values()));
     } else if (request instanceof DescribeTransaction) {
-      TransactionMetadata known = store.all().get(request.transactionalId());
-      answer.accept(
-          known == null
-              ? refused(ErrorCode.TRANSACTIONAL_ID_NOT_FOUND, "the transactional id is unknown")
-              : described(List.of(known)));
+      TransactionMetadata metadata = store.all().get(request.transactionalId());
+      respond.accept(
+          metadata == null
+              ? errorResponse(
+                  ErrorCode.TRANSACTIONAL_ID_NOT_FOUND, "the transactional id is unknown")
+              : describe(List.of(metadata)));
     } else if (restore.fences(TransactionRules.producerOf(request).producerId())) {
-      answer.accept(refused(ErrorCode.PRODUCER_FENCED, TopicRestoreState.FENCED));
+      respond.accept(errorResponse(ErrorCode.PRODUCER_FENCED, TopicRestoreState.FENCED_MESSAGE));
     } else {
-      decide(new PendingRequest(request, answer, now + MAX_WAIT_NANOS));
+      processRequest(new PendingRequest(request, respond, nowNanos + MAX_WAIT_NANOS));
     }
   }
 
-  private static TransactionResponse described(Collection<TransactionMetadata> all) {
+  private static TransactionResponse describe(Collection<TransactionMetadata> all) {
     return new TransactionResponse.Described(
         ErrorCode.NONE, all.stream().map(TransactionMetadata::description).toList());
   }
 
-  /** Applies a request and responds to it. After a retriable error, the request instead waits for another attempt, until its deadline. */
-  private void decide(PendingRequest call) {
-    String id = call.request().transactionalId();
-    TransactionMetadata known = store.all().get(id);
+  /**
+   * Applies a request and responds to it. After a retriable error, the request instead waits for
+   * another attempt, until its deadline.
+   */
+  private void processRequest(PendingRequest pending) {
+    String transactionalId = pending.request().transactionalId();
+    TransactionMetadata metadata = store.all().get(transactionalId);
     TransactionResponse response;
-if (wallClockMs >= 0 && hasNextEpoch(known)) { response = rules.decide(call.request(), known, wallClockMs); } else {
-response = refused(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "the transaction coordinator waits for a producer id from the controller"); }
-    if (response.error().isRetriable() && now < call.deadline()) {
-      waiting
-          .computeIfAbsent(id, key -> new ArrayList<>())
-          .add(log.ofThisRequest(() -> decide(call)));
+    if (wallClockMs >= 0 && ensureNextEpochAvailable(metadata)) {
+      response = rules.handleRequest(pending.request(), metadata, wallClockMs);
     } else {
-      store.confirm();
-      call.answer().accept(response);
+      response =
+          errorResponse(
+              ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+              "the transaction coordinator waits for a producer id from the controller");
+    }
+    if (response.error().isRetriable() && nowNanos < pending.deadlineNanos()) {
+      waitingRequests
+          .computeIfAbsent(transactionalId, key -> new ArrayList<>())
+          .add(log.bindToCurrentRequest(() -> processRequest(pending)));
+    } else {
+      store.confirmLeadership();
+      pending.respond().accept(response);
     }
   }
 
   /**
-   * Returns whether the producer epoch can be bumped now. If that needs a new producer ID and none is in reserve, requests one from the controller and returns false.
+   * Returns whether the producer epoch can be bumped now. If that needs a new producer ID and none
+   * is in reserve, requests one from the controller and returns false.
    *
-   * @param known the state of the transactional ID, or null if the ID is new
+   * @param metadata the state of the transactional ID, or null if the ID is new
    */
-  private boolean hasNextEpoch(@Nullable TransactionMetadata known) {
-    if (spareId >= 0 || (known != null && !known.isExhausted())) {
+  private boolean ensureNextEpochAvailable(@Nullable TransactionMetadata metadata) {
+    if (spareProducerId >= 0 || (metadata != null && !metadata.needsNewProducerId())) {
       return true;
     }
-    if (!askedForId) {
-      askedForId = true;
-      log.ask(new ControllerRequest.InitProducerId(), this::producerIdGiven);
+    if (!isProducerIdRequested) {
+      isProducerIdRequested = true;
+      log.sendAfterCommit(new ControllerRequest.InitProducerId(), this::handleProducerIdResponse);
     }
     return false;
   }
 
-  private void producerIdGiven(ControllerResponse response) {
-    askedForId = false;
+  private void handleProducerIdResponse(ControllerResponse response) {
+    isProducerIdRequested = false;
     if (response instanceof ControllerResponse.ProducerIdGiven given) {
-      spareId = given.producerId();
-      resumeAll();
+      spareProducerId = given.producerId();
+      retryAllWaitingRequests();
     }
   }
 
-  private long takeProducerId() {
-    long taken = spareId;
-    spareId = -1;
-    return taken;
+  private long consumeSpareProducerId() {
+    long producerId = spareProducerId;
+    spareProducerId = -1;
+    return producerId;
   }
 
-  /** Completes a transaction whose markers are all written, and retries the requests that were waiting for it. */
+  /**
+   * Completes a transaction whose markers are all written, and retries the requests that were
+   * waiting for it.
+   */
   private void complete(TransactionMetadata transaction) {
-    transaction.become(
+    transaction.transitionTo(
         transaction.state().isDecided(true)
             ? TransactionState.COMPLETE_COMMIT
             : TransactionState.COMPLETE_ABORT);
-    store.changed(transaction, transaction.updatedMs());
-    resume(transaction.id);
+    store.update(transaction, transaction.updatedMs());
+    retryWaitingRequests(transaction.id);
   }
 
-  private void resume(String id) {
-    List<Runnable> calls = waiting.remove(id);
-    if (calls != null) {
-      calls.forEach(Runnable::run);
+  private void retryWaitingRequests(String transactionalId) {
+    List<Runnable> retries = waitingRequests.remove(transactionalId);
+    if (retries != null) {
+      retries.forEach(Runnable::run);
     }
   }
 
-  private void resumeAll() {
-    List.copyOf(waiting.keySet()).forEach(this::resume);
+  private void retryAllWaitingRequests() {
+    List.copyOf(waitingRequests.keySet()).forEach(this::retryWaitingRequests);
   }
 
   /**
@@ -216,33 +231,34 @@ response = refused(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "the transaction coor
    * timeout, they would block consumer groups and read_committed consumers.
    */
   @Override
-  public void nodeFenced(NodeTag node) {
+  public void handleNodeFenced(NodeTag node) {
     store.all().values().stream()
-        .filter(metadata -> NodeTag.in(metadata.owner().instance()).equals(node))
-        .forEach(metadata -> metadata.abandon(now + LATE_WRITE_NANOS));
+        .filter(metadata -> NodeTag.extractFrom(metadata.owner().instance()).equals(node))
+        .forEach(metadata -> metadata.abandon(nowNanos + LATE_WRITE_NANOS));
   }
 
   @Override
-  public void topicsChanged(Map<String, TopicIdAndPartitionCount> topics) {
-    markers.topicsChanged(topics.values());
+  public void handleTopicsChanged(Map<String, TopicIdAndPartitionCount> topics) {
+    markers.handleTopicsChanged(topics.values());
   }
 
   @Override
-  public void timePassed(long at, long atMs) {
-    now = at;
-    wallClockMs = atMs;
+  public void handleTimePassed(long timeNanos, long newWallClockMs) {
+    nowNanos = timeNanos;
+    wallClockMs = newWallClockMs;
     markers.retry();
-    for (TransactionMetadata each : store.busy()) {
-      if ((each.isOverdue(wallClockMs) || each.isAbandoned(now)) && hasNextEpoch(each)) {
-        rules.prepare(each, /* commit= */ false, /* legacy= */ false, wallClockMs);
+    for (TransactionMetadata each : store.activeTransactions()) {
+      if ((each.isOverdue(wallClockMs) || each.isAbandoned(nowNanos))
+          && ensureNextEpochAvailable(each)) {
+        rules.prepareEnd(each, /* commit= */ false, /* legacy= */ false, wallClockMs);
       }
     }
     store.expire(wallClockMs);
-    resumeAll();
+    retryAllWaitingRequests();
   }
 
   @Override
-  public TransactionResponse refused(ErrorCode error, String reason) {
+  public TransactionResponse errorResponse(ErrorCode error, String reason) {
     return new TransactionResponse.Failed(error, reason);
   }
 
@@ -255,7 +271,7 @@ response = refused(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "the transaction coor
   public Map<CapacityLimit, Double> usedRatios() {
     return Map.of(
         CapacityLimit.TRANSACTIONAL_IDS,
-        store.shares().usedRatio(store.all().size(), TransactionRules.MAX_IDS));
+        store.principalLimits().usedRatio(store.all().size(), TransactionRules.MAX_IDS));
   }
 
   @Override
@@ -264,7 +280,7 @@ response = refused(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "the transaction coor
   }
 
   @Override
-  public List<TransactionRecord> stateOf(String id) {
-    return List.of(store.recordOf(id));
+  public List<TransactionRecord> stateOf(String transactionalId) {
+    return List.of(store.recordOf(transactionalId));
   }
 }

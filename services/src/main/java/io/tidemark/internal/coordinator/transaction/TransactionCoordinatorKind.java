@@ -32,41 +32,43 @@ public record TransactionCoordinatorKind(CoordinatorSettings settings)
   @Override
   public boolean route(
       Request<?> request,
-      Consumer<Response> answer,
-      BiConsumer<TransactionRequest, Consumer<TransactionResponse>> to) {
-    if (request instanceof CoordinatorRequest carried) {
-      to.accept(carried.body(), answer::accept);
+      Consumer<Response> respond,
+      BiConsumer<TransactionRequest, Consumer<TransactionResponse>> coordinator) {
+    if (request instanceof CoordinatorRequest envelope) {
+      coordinator.accept(envelope.body(), respond::accept);
       return true;
     }
     return false;
   }
 
   @Override
-  public Optional<Function<TopicImage, ReplicaRequest<?>>> addressing(Request<?> request) {
+  public Optional<Function<TopicImage, ReplicaRequest<?>>> forwardingFunction(Request<?> request) {
     return request instanceof TransactionRequest body
-        ? Optional.of(topic -> addressed(body, topic))
+        ? Optional.of(topic -> addressToCoordinator(body, topic))
         : Optional.empty();
   }
 
-  /** Wraps a request for the partition of the transactions topic whose coordinator must handle it. */
-  private CoordinatorRequest addressed(TransactionRequest body, TopicImage topic) {
+  /**
+   * Wraps a request for the partition of the transactions topic whose coordinator must handle it.
+   */
+  private CoordinatorRequest addressToCoordinator(TransactionRequest body, TopicImage topic) {
     return new CoordinatorRequest(
         new PartitionId(topic.id(), partitionOf(body, topic.partitions())), body);
   }
 
   @Override
   public int partitionOf(TransactionRequest request, int partitions) {
-    return request.partitionOf(partitions);
+    return request.coordinatorPartition(partitions);
   }
 
   @Override
   public Coordinator<TransactionRequest, TransactionResponse, TransactionRecord> create(
       PartitionId partition, int leaderEpoch, int maxBatchBytes) {
-    return TransactionCoordinator.create(leaderEpoch, settings.within(maxBatchBytes));
+    return TransactionCoordinator.create(leaderEpoch, settings.limitedToBatchSize(maxBatchBytes));
   }
 
   @Override
-  public TransactionResponse refused(ErrorCode error, String reason) {
+  public TransactionResponse errorResponse(ErrorCode error, String reason) {
     return new TransactionResponse.Failed(error, reason);
   }
 

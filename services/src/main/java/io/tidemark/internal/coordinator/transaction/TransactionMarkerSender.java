@@ -1,6 +1,5 @@
 package io.tidemark.internal.coordinator.transaction;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.CoordinatorLog;
 import io.tidemark.internal.coordinator.TopicIdAndPartitionCount;
@@ -14,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Carries out the second phase of a transaction's two-phase commit. Once the coordinator's decision
@@ -23,7 +23,7 @@ import java.util.function.Consumer;
 final class TransactionMarkerSender {
   private final int epoch;
   private final CoordinatorLog<TransactionRecord> log;
-  private final Consumer<TransactionMetadata> written;
+  private final Consumer<TransactionMetadata> onComplete;
   private final List<Runnable> retries = new ArrayList<>();
   private final Map<UUID, Integer> partitionCounts = new HashMap<>();
 
@@ -36,16 +36,16 @@ final class TransactionMarkerSender {
   /**
    * Creates the sender for the coordinator with this leader epoch.
    *
-   * @param written called when a transaction needs no further markers
+   * @param onComplete called when a transaction needs no further markers
    */
   TransactionMarkerSender(
-      int epoch, CoordinatorLog<TransactionRecord> log, Consumer<TransactionMetadata> written) {
+      int epoch, CoordinatorLog<TransactionRecord> log, Consumer<TransactionMetadata> onComplete) {
     this.epoch = epoch;
     this.log = log;
-    this.written = written;
+    this.onComplete = onComplete;
   }
 
-  void topicsChanged(Collection<TopicIdAndPartitionCount> topics) {
+  void handleTopicsChanged(Collection<TopicIdAndPartitionCount> topics) {
     newerTopics = topics;
   }
 
@@ -63,22 +63,24 @@ final class TransactionMarkerSender {
   }
 
   /** Sends a commit or abort marker to each partition of a transaction whose outcome is decided. */
-  void send(TransactionMetadata decided) {
-    if (decided.partitions.isEmpty()) {
+  void sendMarkers(TransactionMetadata transaction) {
+    if (transaction.partitions.isEmpty()) {
       // No markers are needed, but complete the transaction only at the next tick. Otherwise
       // waiting requests could change its state before the commit or abort is answered.
-      retries.add(() -> written.accept(decided));
+      retries.add(() -> onComplete.accept(transaction));
       return;
     }
-    TransactionMarker marker =
-        decided.toMarker(epoch);
-    decided.partitions.forEach(
-        id -> send(decided, new WriteMarkerRequest(id, marker, decided.isLegacy())));
+    TransactionMarker marker = transaction.toMarker(epoch);
+    transaction.partitions.forEach(
+        id -> sendMarker(transaction, new WriteMarkerRequest(id, marker, transaction.isLegacy())));
   }
 
-  /** Sends one partition's marker, and queues a retry if that fails. The last confirmed marker completes the transaction. */
-  private void send(TransactionMetadata decided, WriteMarkerRequest request) {
-    log.ask(
+  /**
+   * Sends one partition's marker, and queues a retry if that fails. The last confirmed marker
+   * completes the transaction.
+   */
+  private void sendMarker(TransactionMetadata transaction, WriteMarkerRequest request) {
+    log.sendAfterCommit(
         request,
         response -> {
           // A partition with a later epoch of the producer has ended this transaction already.
@@ -86,18 +88,21 @@ final class TransactionMarkerSender {
               response.error() == ErrorCode.NONE
                   || response.error() == ErrorCode.INVALID_PRODUCER_EPOCH;
           if (!ended && exists(request.partition())) {
-            retries.add(() -> send(decided, request));
-          } else if (decided.partitions.remove(request.partition())
-              && decided.partitions.isEmpty()) {
-            written.accept(decided);
+            retries.add(() -> sendMarker(transaction, request));
+          } else if (transaction.partitions.remove(request.partition())
+              && transaction.partitions.isEmpty()) {
+            onComplete.accept(transaction);
           }
         });
   }
 
-  /** Resends the markers that have failed since the last tick, and completes the transactions that need no markers. */
+  /**
+   * Resends the markers that have failed since the last tick, and completes the transactions that
+   * need no markers.
+   */
   void retry() {
-    List<Runnable> due = List.copyOf(retries);
+    List<Runnable> dueRetries = List.copyOf(retries);
     retries.clear();
-    due.forEach(Runnable::run);
+    dueRetries.forEach(Runnable::run);
   }
 }

@@ -1,23 +1,24 @@
 package io.tidemark.internal.coordinator.transaction;
 
-import io.tidemark.internal.record.TransactionMarker;
-import io.tidemark.internal.metadata.TopicRestoreState;
-import org.jspecify.annotations.Nullable;
-import java.util.Collection;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.transaction.TransactionRecord.Identity;
 import io.tidemark.internal.coordinator.transaction.TransactionRecord.Owner;
+import io.tidemark.internal.metadata.TopicRestoreState;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TransactionState;
 import io.tidemark.internal.protocol.TransactionalProducer;
 import io.tidemark.internal.protocol.replica.TransactionResponse;
 import io.tidemark.internal.record.ProducerIds;
+import io.tidemark.internal.record.TransactionMarker;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The transaction coordinator's state for one transactional ID: the producer that owns it, the
@@ -32,15 +33,17 @@ final class TransactionMetadata {
   static final short MAX_EPOCH = Short.MAX_VALUE - 1;
 
   final String id;
+
   /** The producer that last took over the ID; null only while the ID's first request is handled. */
-private @Nullable Owner owner;
+  private @Nullable Owner owner;
+
   private Identity current = Identity.NONE;
 
   /** The producer ID and epoch before the last epoch bump, which identify the owner's retries. */
-  private Identity last = Identity.NONE;
+  private Identity previous = Identity.NONE;
 
   /** The producer ID and epoch in the markers of the last commit or abort. */
-  private Identity marker = Identity.NONE;
+  private Identity markerIdentity = Identity.NONE;
 
   /**
    * Whether the last commit or abort kept the producer epoch, as for clients from before KIP-890.
@@ -51,7 +54,7 @@ private @Nullable Owner owner;
    * The sequence number of the latest transaction, which distinguishes transactions that share a
    * producer epoch.
    */
-  private long number;
+  private long sequenceNumber;
 
   private TransactionState state = TransactionState.EMPTY;
 
@@ -76,7 +79,7 @@ private @Nullable Owner owner;
    */
   private Identity abandoned = Identity.NONE;
 
-  private long abandonedUntil;
+  private long abandonedUntilNanos;
 
   TransactionMetadata(String id) {
     this.id = id;
@@ -86,10 +89,10 @@ private @Nullable Owner owner;
     id = record.id();
     owner = record.owner();
     current = record.current();
-    last = record.last();
-    marker = record.marker();
+    previous = record.last();
+    markerIdentity = record.marker();
     legacy = record.legacy();
-    number = record.number();
+    sequenceNumber = record.number();
     state = record.state();
     partitions.addAll(record.partitions());
     startedMs = record.startedMs();
@@ -101,67 +104,109 @@ private @Nullable Owner owner;
   }
 
   /** Returns the producer that most recently took over the transactional ID. */
-Owner owner() {
-if (owner == null) { throw new IllegalStateException("transactional id '%s' must get an owner before it is stored".formatted(id)); }
-return owner; }
+  Owner owner() {
+    if (owner == null) {
+      throw new IllegalStateException(
+          "transactional id '%s' must get an owner before it is stored".formatted(id));
+    }
+    return owner;
+  }
 
-/** Returns the current producer ID and epoch. */
-Identity current() { return current; }
+  /** Returns the current producer ID and epoch. */
+  Identity current() {
+    return current;
+  }
 
-/** Returns whether the last commit or abort kept the producer epoch, as for clients from before KIP-890. */
-boolean isLegacy() { return legacy; }
+  /**
+   * Returns whether the last commit or abort kept the producer epoch, as for clients from before
+   * KIP-890.
+   */
+  boolean isLegacy() {
+    return legacy;
+  }
 
-/** Returns the sequence number of this ID's latest transaction. */
-long sequenceNumber() { return number; }
+  /** Returns the sequence number of this ID's latest transaction. */
+  long sequenceNumber() {
+    return sequenceNumber;
+  }
 
-long updatedMs() { return updatedMs; }
+  long updatedMs() {
+    return updatedMs;
+  }
 
-/** Records the time of a change, from which the ID's expiry counts. */
-void markUpdated(long wallClockMs) { updatedMs = wallClockMs; }
+  /** Records the time of a change, from which the ID's expiry counts. */
+  void markUpdated(long wallClockMs) {
+    updatedMs = wallClockMs;
+  }
 
-/** Records whether the current producer ID was issued before the cluster was restored from a backup, and must be replaced. */
-void applyRestore(TopicRestoreState restore) { predatesRestore = restore.fences(current.producerId()); }
+  /**
+   * Records whether the current producer ID was issued before the cluster was restored from a
+   * backup, and must be replaced.
+   */
+  void applyRestore(TopicRestoreState restore) {
+    predatesRestore = restore.fences(current.producerId());
+  }
 
-/** Gives the transactional ID to a new producer instance. */
-void changeOwner(Owner newOwner) { owner = newOwner;
-// The earlier instance must not learn the new epoch by repeating a request.
-last = Identity.NONE; }
+  /** Gives the transactional ID to a new producer instance. */
+  void changeOwner(Owner newOwner) {
+    owner = newOwner;
+    // The earlier instance must not learn the new epoch by repeating a request.
+    previous = Identity.NONE;
+  }
 
-/** Adds partitions to the open transaction, and begins a transaction if none is open. */
-void addPartitions(Collection<PartitionId> added, long wallClockMs) {
-if (state != TransactionState.ONGOING) { startedMs = wallClockMs; number++; }
-become(TransactionState.ONGOING);
-partitions.addAll(added); }
+  /** Adds partitions to the open transaction, and begins a transaction if none is open. */
+  void addPartitions(Collection<PartitionId> added, long wallClockMs) {
+    if (state != TransactionState.ONGOING) {
+      startedMs = wallClockMs;
+      sequenceNumber++;
+    }
+    transitionTo(TransactionState.ONGOING);
+    partitions.addAll(added);
+  }
 
-/** Records the decision to commit or abort, and the producer ID and epoch for its markers. */
-void prepareEnd(boolean commit, boolean keepsEpoch) {
-become(commit ? TransactionState.PREPARE_COMMIT : TransactionState.PREPARE_ABORT);
-legacy = keepsEpoch;
-marker = keepsEpoch ? current : current.next(); }
+  /** Records the decision to commit or abort, and the producer ID and epoch for its markers. */
+  void prepareEnd(boolean commit, boolean keepsEpoch) {
+    transitionTo(commit ? TransactionState.PREPARE_COMMIT : TransactionState.PREPARE_ABORT);
+    legacy = keepsEpoch;
+    markerIdentity = keepsEpoch ? current : current.withNextEpoch();
+  }
 
-/** Creates the commit or abort marker of the transaction, whose outcome must be decided. */
-TransactionMarker toMarker(int coordinatorEpoch) {
-return new TransactionMarker(marker.producerId(), marker.epoch(), state.isDecided(true), coordinatorEpoch, legacy ? number : TransactionMarker.UNNUMBERED); }
+  /** Creates the commit or abort marker of the transaction, whose outcome must be decided. */
+  TransactionMarker toMarker(int coordinatorEpoch) {
+    return new TransactionMarker(
+        markerIdentity.producerId(),
+        markerIdentity.epoch(),
+        state.isDecided(true),
+        coordinatorEpoch,
+        legacy ? sequenceNumber : TransactionMarker.UNNUMBERED);
+  }
 
-/** Changes the transaction's state, and throws if the transition is illegal. */
-void become(TransactionState next) {
-    if (!state.mayBecome(next)) {
+  /** Changes the transaction's state, and throws if the transition is illegal. */
+  void transitionTo(TransactionState next) {
+    if (!state.canTransitionTo(next)) {
       throw new IllegalStateException(
           "transaction '%s' cannot change from %s to %s".formatted(id, state, next));
     }
     state = next;
   }
 
-  /** Returns whether {@link #nextEpoch} needs a new producer ID. */
-  boolean isExhausted() {
+  /** Returns whether {@link #bumpEpoch} needs a new producer ID. */
+  boolean needsNewProducerId() {
     return current.producerId() < 0 || current.epoch() >= MAX_EPOCH || predatesRestore;
   }
 
-  /** Increments the producer epoch, or switches to a new producer ID with epoch 0 if the current ID cannot be used any more. */
-  void nextEpoch(LongSupplier producerIds) {
+  /**
+   * Increments the producer epoch, or switches to a new producer ID with epoch 0 if the current ID
+   * cannot be used any more.
+   */
+  void bumpEpoch(LongSupplier producerIds) {
     int principal = ProducerIds.principalOf(current.producerId());
-    last = current;
-    if (isExhausted()) { current = new Identity(ProducerIds.of(principal, producerIds.getAsLong()), (short) 0); } else { current = current.next(); }
+    previous = current;
+    if (needsNewProducerId()) {
+      current = new Identity(ProducerIds.of(principal, producerIds.getAsLong()), (short) 0);
+    } else {
+      current = current.withNextEpoch();
+    }
     predatesRestore = false;
   }
 
@@ -169,7 +214,7 @@ void become(TransactionState next) {
    * Replaces the principal that is encoded in the producer ID. The ID's other bits and the epoch
    * are kept, so no combination of ID and epoch is issued twice.
    */
-  void handTo(int principal) {
+  void changePrincipal(int principal) {
     current = new Identity(ProducerIds.of(principal, current.producerId()), current.epoch());
   }
 
@@ -177,47 +222,65 @@ void become(TransactionState next) {
     return current.equals(Identity.of(producer));
   }
 
-  /** Returns whether the producer has the ID and epoch from before the last epoch bump, as a retry does. */
-  boolean isLast(TransactionalProducer producer) {
-    return last.producerId() >= 0 && last.equals(Identity.of(producer));
+  /**
+   * Returns whether the producer has the ID and epoch from before the last epoch bump, as a retry
+   * does.
+   */
+  boolean isPrevious(TransactionalProducer producer) {
+    return previous.producerId() >= 0 && previous.equals(Identity.of(producer));
   }
 
   /**
    * Marks the open transaction for abort. If none is open, this applies to one that begins before
    * the given time.
    */
-  void abandon(long until) {
+  void abandon(long untilNanos) {
     abandoned = current;
-    abandonedUntil = state == TransactionState.ONGOING ? NEVER : until;
+    abandonedUntilNanos = state == TransactionState.ONGOING ? NEVER : untilNanos;
   }
 
-  /** Returns whether the open transaction must be aborted because its producer's node was fenced. */
-  boolean isAbandoned(long now) {
-    return state == TransactionState.ONGOING && current.equals(abandoned) && now < abandonedUntil;
+  /**
+   * Returns whether the open transaction must be aborted because its producer's node was fenced.
+   */
+  boolean isAbandoned(long nowNanos) {
+    return state == TransactionState.ONGOING
+        && current.equals(abandoned)
+        && nowNanos < abandonedUntilNanos;
   }
 
-  /** Returns whether the open transaction must be aborted because it has timed out or was restored from a backup. */
+  /**
+   * Returns whether the open transaction must be aborted because it has timed out or was restored
+   * from a backup.
+   */
   boolean isOverdue(long wallClockMs) {
     return state == TransactionState.ONGOING
         && (predatesRestore || wallClockMs - startedMs >= owner().timeoutMs());
   }
 
   /** Creates the error response for a producer whose ID or epoch is not the current one. */
-  TransactionResponse fenced(TransactionalProducer producer) {
-    if (isLast(producer)) { return new TransactionResponse.Failed(ErrorCode.PRODUCER_FENCED, "the transaction of '%s' has already ended, perhaps by its timeout of %s ms, or because its node was fenced"
-                .formatted(id, owner().timeoutMs())); }
-return new TransactionResponse.Failed(ErrorCode.PRODUCER_FENCED, "%s took over the transactional id '%s' at %s; give each running producer an id of its own"
-                .formatted(owner().name(), id, Instant.ofEpochMilli(owner().sinceMs())));
+  TransactionResponse fencedError(TransactionalProducer producer) {
+    if (isPrevious(producer)) {
+      return new TransactionResponse.Failed(
+          ErrorCode.PRODUCER_FENCED,
+          "the transaction of '%s' has already ended, perhaps by its timeout of %s ms, or because its node was fenced"
+              .formatted(id, owner().timeoutMs()));
+    }
+    return new TransactionResponse.Failed(
+        ErrorCode.PRODUCER_FENCED,
+        "%s took over the transactional id '%s' at %s; give each running producer an id of its own"
+            .formatted(owner().name(), id, Instant.ofEpochMilli(owner().sinceMs())));
   }
 
-  TransactionRecord record(int epoch) {
+  TransactionRecord toRecord(int epoch) {
     return new TransactionRecord.Changed(
         epoch,
-        id, owner(), current,
-        last,
-        marker,
+        id,
+        owner(),
+        current,
+        previous,
+        markerIdentity,
         legacy,
-        number,
+        sequenceNumber,
         state,
         List.copyOf(partitions),
         startedMs,

@@ -72,7 +72,7 @@ public sealed interface TransactionRecord extends CoordinatorRecord {
       return new Identity(producer.producerId(), producer.epoch());
     }
 
-    Identity next() {
+    Identity withNextEpoch() {
       return new Identity(producerId, (short) (epoch + 1));
     }
   }

@@ -1,8 +1,6 @@
 package io.tidemark.internal.coordinator.transaction;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.coordinator.transaction.TransactionRecord.Identity;
 import io.tidemark.internal.coordinator.transaction.TransactionRecord.Owner;
 import io.tidemark.internal.protocol.TransactionState;
 import io.tidemark.internal.protocol.TransactionalProducer;
@@ -12,6 +10,7 @@ import io.tidemark.internal.protocol.replica.TransactionRequest.EndTransaction;
 import io.tidemark.internal.protocol.replica.TransactionRequest.InitProducer;
 import io.tidemark.internal.protocol.replica.TransactionResponse;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The state transitions with which the transaction coordinator initializes a producer, adds
@@ -45,28 +44,36 @@ final class TransactionRules {
   }
 
   /**
-   * Applies a request to initialize a producer, add partitions or end a transaction, and returns the response.
+   * Applies a request to initialize a producer, add partitions or end a transaction, and returns
+   * the response.
    *
-   * @param known the state of the transactional ID, or null if the coordinator does not know the ID
+   * @param existing the state of the transactional ID, or null if the coordinator does not know the
+   *     ID
    */
-  TransactionResponse decide(TransactionRequest request, @Nullable TransactionMetadata known, long nowMs) {
+  TransactionResponse handleRequest(
+      TransactionRequest request, @Nullable TransactionMetadata existing, long nowMs) {
     if (request instanceof InitProducer init) {
-      TransactionResponse invalid = validate(init, known == null);
-      if (invalid != null) { return invalid; }
-return init(init, known, nowMs);
-    } else if (known == null) {
-      return failed(
+      TransactionResponse rejection = admitProducer(init, existing == null);
+      if (rejection != null) {
+        return rejection;
+      }
+      return handleInitProducer(init, existing, nowMs);
+    } else if (existing == null) {
+      return errorResponse(
           ErrorCode.INVALID_PRODUCER_ID_MAPPING,
           "the transactional id is unknown, or was not used for 7 days; create a new producer");
     } else if (request instanceof AddPartitions add) {
-      return add(add, known, nowMs);
+      return handleAddPartitions(add, existing, nowMs);
     } else if (request instanceof EndTransaction end) {
-      return end(end, known, nowMs);
+      return handleEndTransaction(end, existing, nowMs);
     }
     throw new IllegalArgumentException("unknown request " + request);
   }
 
-  /** Returns the producer that sent a request, which must be of a type that {@link #decide} handles. */
+  /**
+   * Returns the producer that sent a request, which must be of a type that {@link #handleRequest}
+   * handles.
+   */
   static TransactionalProducer producerOf(TransactionRequest request) {
     if (request instanceof InitProducer init) {
       return init.producer();
@@ -76,158 +83,184 @@ return init(init, known, nowMs);
         : ((EndTransaction) request).producer();
   }
 
-  /** Checks the transaction timeout and, for a new transactional ID, reserves heap and checks the limit on IDs. Returns a rejection, or null on success. */
-  private @Nullable TransactionResponse validate(InitProducer init, boolean isNew) {
+  /**
+   * Checks the transaction timeout and, for a new transactional ID, reserves heap and checks the
+   * limit on IDs. Returns a rejection, or null on success.
+   */
+  private @Nullable TransactionResponse admitProducer(InitProducer init, boolean isNew) {
 
     if (init.timeoutMs() <= 0 || init.timeoutMs() > InitProducer.MAX_TIMEOUT_MS) {
-      return failed(
+      return errorResponse(
           ErrorCode.INVALID_TRANSACTION_TIMEOUT,
           "invalid transaction timeout of %s ms; allowed: 1 to %s",
           init.timeoutMs(),
           InitProducer.MAX_TIMEOUT_MS);
     }
-    if (!isNew) { return null; }
-String full = store.reserveId();
-    if (full != null) {
-      return failed(ErrorCode.INVALID_REQUEST, "%s", full);
+    if (!isNew) {
+      return null;
     }
-    if (store.shares().hasRoom(init.principal(), MAX_IDS - store.all().size())) { return null; }
-return failed(
-            ErrorCode.INVALID_REQUEST,
-            "the coordinator already has %s transactional ids of at most %s, and a principal gets half of the room that others leave; use the same ids after a restart",
-            store.all().size(),
-            MAX_IDS);
+    String memoryProblem = store.reserveHeapForId();
+    if (memoryProblem != null) {
+      return errorResponse(ErrorCode.INVALID_REQUEST, "%s", memoryProblem);
+    }
+    if (store.principalLimits().hasRoom(init.principal(), MAX_IDS - store.all().size())) {
+      return null;
+    }
+    return errorResponse(
+        ErrorCode.INVALID_REQUEST,
+        "the coordinator already has %s transactional ids of at most %s, and a principal gets half of the room that others leave; use the same ids after a restart",
+        store.all().size(),
+        MAX_IDS);
   }
 
-  /** Gives a producer a new epoch, which fences earlier producers with the same transactional ID. If a transaction is open, it is aborted, and the request must be retried. */
-  private TransactionResponse init(InitProducer init, @Nullable TransactionMetadata known, long nowMs) {
+  /**
+   * Gives a producer a new epoch, which fences earlier producers with the same transactional ID. If
+   * a transaction is open, it is aborted, and the request must be retried.
+   */
+  private TransactionResponse handleInitProducer(
+      InitProducer init, @Nullable TransactionMetadata existing, long nowMs) {
     TransactionMetadata transaction =
-        known == null ? new TransactionMetadata(init.transactionalId()) : known;
-    boolean takesOver = known == null || init.producer().producerId() < 0;
+        existing == null ? new TransactionMetadata(init.transactionalId()) : existing;
+    boolean takesOver = existing == null || init.producer().producerId() < 0;
     if (transaction.state().isPrepared()) {
-      return concurrent();
+      return concurrentTransactionsError();
     }
-    boolean repeats =
+    boolean isRetry =
         takesOver
-            ? known != null && known.owner().instance().equals(init.instance())
-            : transaction.isLast(init.producer());
-    if (repeats) {
-      return accepted(transaction);
+            ? existing != null && existing.owner().instance().equals(init.instance())
+            : transaction.isPrevious(init.producer());
+    if (isRetry) {
+      return acceptedResponse(transaction);
     }
     if (!takesOver && !transaction.isCurrent(init.producer())) {
-      return transaction.fenced(init.producer());
+      return transaction.fencedError(init.producer());
     }
     boolean aborts = transaction.state() == TransactionState.ONGOING;
     if (aborts) {
-      prepare(transaction, /* commit= */ false, /* legacy= */ false, nowMs);
+      prepareEnd(transaction, /* commit= */ false, /* legacy= */ false, nowMs);
     } else {
-      transaction.nextEpoch(producerIds);
-      transaction.become(TransactionState.EMPTY);
+      transaction.bumpEpoch(producerIds);
+      transaction.transitionTo(TransactionState.EMPTY);
     }
-    transaction.handTo(init.principal());
+    transaction.changePrincipal(init.principal());
     if (takesOver) {
       String name = init.owner().substring(0, Math.min(init.owner().length(), MAX_OWNER_LENGTH));
       transaction.changeOwner(new Owner(init.instance(), name, nowMs, init.timeoutMs()));
     }
-    store.changed(transaction, nowMs);
-    return aborts ? concurrent() : accepted(transaction);
+    store.update(transaction, nowMs);
+    return aborts ? concurrentTransactionsError() : acceptedResponse(transaction);
   }
 
-  /** Adds partitions to the producer's transaction, which begins if necessary, or only verifies that they belong to it if the request says so. */
-  private TransactionResponse add(AddPartitions add, TransactionMetadata transaction, long nowMs) {
+  /**
+   * Adds partitions to the producer's transaction, which begins if necessary, or only verifies that
+   * they belong to it if the request says so.
+   */
+  private TransactionResponse handleAddPartitions(
+      AddPartitions add, TransactionMetadata transaction, long nowMs) {
     boolean ongoing = transaction.state() == TransactionState.ONGOING;
     if (!transaction.isCurrent(add.producer())) {
-      return transaction.fenced(add.producer());
+      return transaction.fencedError(add.producer());
     }
     if (ongoing && transaction.partitions.containsAll(add.partitions())) {
-      return accepted(transaction);
+      return acceptedResponse(transaction);
     }
     if (add.verifyOnly() || add.partitions().isEmpty()) {
-      return failed(
+      return errorResponse(
           ErrorCode.INVALID_TXN_STATE,
           "the partition is not part of an open transaction of '%s'",
           transaction.id);
     }
     if (transaction.state().isPrepared()) {
-      return concurrent();
+      return concurrentTransactionsError();
     }
     if (!add.partitions().stream().allMatch(markers::exists)) {
-      return failed(
+      return errorResponse(
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
           "the transaction coordinator does not know the partition yet; try again");
     }
     if (transaction.partitions.size() + add.partitions().size() > maxPartitions) {
-      return failed(
+      return errorResponse(
           ErrorCode.INVALID_REQUEST,
           "a transaction can write to %s partitions; use smaller transactions, or raise Akka's frame size to 2 MiB",
           maxPartitions);
     }
     transaction.addPartitions(add.partitions(), nowMs);
-    store.changed(transaction, nowMs);
-    return accepted(transaction);
+    store.update(transaction, nowMs);
+    return acceptedResponse(transaction);
   }
 
-  /** Commits or aborts the producer's open transaction, or recognizes the request as a retry. An abort without an open transaction still bumps the epoch, except for clients from before KIP-890. */
-  private TransactionResponse end(EndTransaction end, TransactionMetadata transaction, long nowMs) {
+  /**
+   * Commits or aborts the producer's open transaction, or recognizes the request as a retry. An
+   * abort without an open transaction still bumps the epoch, except for clients from before
+   * KIP-890.
+   */
+  private TransactionResponse handleEndTransaction(
+      EndTransaction end, TransactionMetadata transaction, long nowMs) {
     TransactionalProducer producer = end.producer();
     TransactionState state = transaction.state();
     boolean isCurrent = transaction.isCurrent(producer);
     if (isCurrent && state == TransactionState.ONGOING) {
-      prepare(transaction, end.commit(), producer.legacy(), nowMs);
-      return accepted(transaction);
+      prepareEnd(transaction, end.commit(), producer.legacy(), nowMs);
+      return acceptedResponse(transaction);
     }
-    if (producer.legacy() ? isCurrent : transaction.isLast(producer)) {
-      return repeated(end, transaction);
+    if (producer.legacy() ? isCurrent : transaction.isPrevious(producer)) {
+      return handleRepeatedEnd(end, transaction);
     }
     if (!isCurrent) {
-      return transaction.fenced(producer);
+      return transaction.fencedError(producer);
     }
     if (state.isPrepared()) {
-      return concurrent();
+      return concurrentTransactionsError();
     }
     if (end.commit()) {
-      return failed(
+      return errorResponse(
           ErrorCode.INVALID_TXN_STATE, "'%s' has no open transaction to commit", transaction.id);
     }
-    prepare(transaction, /* commit= */ false, /* legacy= */ false, nowMs);
-    return accepted(transaction);
+    prepareEnd(transaction, /* commit= */ false, /* legacy= */ false, nowMs);
+    return acceptedResponse(transaction);
   }
 
-  /** Responds to a request to end a transaction that is no longer open. The request succeeds only if it asks for the outcome that was decided. */
-  private TransactionResponse repeated(EndTransaction end, TransactionMetadata transaction) {
+  /**
+   * Responds to a request to end a transaction that is no longer open. The request succeeds only if
+   * it asks for the outcome that was decided.
+   */
+  private TransactionResponse handleRepeatedEnd(
+      EndTransaction end, TransactionMetadata transaction) {
     TransactionState state = transaction.state();
     if (state.isDecided(end.commit())) {
-      return accepted(transaction);
+      return acceptedResponse(transaction);
     }
     if (end.producer().legacy() || state.isDecided(true)) {
-      return failed(
+      return errorResponse(
           ErrorCode.INVALID_TXN_STATE,
           "the transaction of '%s' is in the state %s",
           transaction.id,
           state);
     }
-    if (state.isDecided(false)) { return failed(
-            ErrorCode.TRANSACTION_ABORTABLE,
-            "the transaction of '%s' was open for longer than its timeout of %s ms, or its node was fenced",
-            transaction.id,
-            transaction.owner().timeoutMs()); }
-return transaction.fenced(end.producer());
+    if (state.isDecided(false)) {
+      return errorResponse(
+          ErrorCode.TRANSACTION_ABORTABLE,
+          "the transaction of '%s' was open for longer than its timeout of %s ms, or its node was fenced",
+          transaction.id,
+          transaction.owner().timeoutMs());
+    }
+    return transaction.fencedError(end.producer());
   }
 
   /**
    * Records the decision to commit or abort, and sends the markers. Unless {@code legacy} is set,
    * it also bumps the producer epoch to fence the transaction's delayed writes.
    */
-  void prepare(TransactionMetadata transaction, boolean commit, boolean legacy, long nowMs) {
+  void prepareEnd(TransactionMetadata transaction, boolean commit, boolean legacy, long nowMs) {
     transaction.prepareEnd(commit, legacy);
     if (!legacy) {
-      transaction.nextEpoch(producerIds);
+      transaction.bumpEpoch(producerIds);
     }
-    store.changed(transaction, nowMs);
-    markers.send(transaction);
+    store.update(transaction, nowMs);
+    markers.sendMarkers(transaction);
   }
 
-  private TransactionResponse accepted(TransactionMetadata transaction) {
+  private TransactionResponse acceptedResponse(TransactionMetadata transaction) {
     return new TransactionResponse.Accepted(
         ErrorCode.NONE,
         transaction.current().producerId(),
@@ -236,13 +269,14 @@ return transaction.fenced(end.producer());
         transaction.sequenceNumber());
   }
 
-  private static TransactionResponse concurrent() {
-    return failed(
+  private static TransactionResponse concurrentTransactionsError() {
+    return errorResponse(
         ErrorCode.CONCURRENT_TRANSACTIONS,
         "the previous transaction has not ended in all of its partitions; check that they have leaders and enough in-sync replicas");
   }
 
-  private static TransactionResponse failed(ErrorCode error, String format, Object... values) {
+  private static TransactionResponse errorResponse(
+      ErrorCode error, String format, Object... values) {
     return new TransactionResponse.Failed(error, format.formatted(values));
   }
 }

@@ -1,8 +1,8 @@
 package io.tidemark.internal.coordinator.transaction;
 
-import static java.util.concurrent.TimeUnit.MINUTES;
 import static java.util.concurrent.TimeUnit.DAYS;
-import org.jspecify.annotations.Nullable;
+import static java.util.concurrent.TimeUnit.MINUTES;
+
 import io.tidemark.internal.coordinator.CoordinatorLog;
 import io.tidemark.internal.coordinator.PrincipalLimits;
 import io.tidemark.internal.record.ProducerIds;
@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the state of a transaction coordinator's transactional IDs in memory, queues each change
@@ -29,12 +30,13 @@ final class TransactionStore {
   private final Map<String, TransactionMetadata> all = new TreeMap<>();
 
   /** The ids with an open or a prepared transaction. */
-  private final Map<String, TransactionMetadata> busy = new TreeMap<>();
+  private final Map<String, TransactionMetadata> active = new TreeMap<>();
 
   /** The transactional IDs for which a record is queued but not yet written. */
   private final Set<String> unwritten = new HashSet<>();
-  private final PrincipalLimits shares = new PrincipalLimits();
-  private long checkedMs;
+
+  private final PrincipalLimits principalLimits = new PrincipalLimits();
+  private long lastExpiryCheckMs;
 
   TransactionStore(int epoch, CoordinatorLog<TransactionRecord> log) {
     this.epoch = epoch;
@@ -46,8 +48,8 @@ final class TransactionStore {
       put(new TransactionMetadata(changed));
     } else if (record instanceof TransactionRecord.Expired expired) {
       all.remove(expired.id());
-      shares.remove(expired.id());
-      busy.remove(expired.id());
+      principalLimits.remove(expired.id());
+      active.remove(expired.id());
     } else if (!(record instanceof TransactionRecord.Confirmed)) {
       throw new IllegalArgumentException("unknown record " + record);
     }
@@ -59,24 +61,24 @@ final class TransactionStore {
 
   long heapBytes() {
     return (long) ID_BYTES * all.size()
-        + PARTITION_BYTES * busy.values().stream().mapToLong(it -> it.partitions.size()).sum();
+        + PARTITION_BYTES * active.values().stream().mapToLong(it -> it.partitions.size()).sum();
   }
 
   /**
    * Reserves heap for a new transactional ID. Returns null on success, or the reason for the
    * rejection.
    */
-  @Nullable String reserveId() {
-    return log.reserve(ID_BYTES);
+  @Nullable String reserveHeapForId() {
+    return log.reserveHeap(ID_BYTES);
   }
 
-  PrincipalLimits shares() {
-    return shares;
+  PrincipalLimits principalLimits() {
+    return principalLimits;
   }
 
   /** Returns the transactions that are open or are waiting for their markers. */
-  List<TransactionMetadata> busy() {
-    return List.copyOf(busy.values());
+  List<TransactionMetadata> activeTransactions() {
+    return List.copyOf(active.values());
   }
 
   /**
@@ -84,30 +86,36 @@ final class TransactionStore {
    *
    * @param wallClockMs the time of the change, or −1 to keep the previous time
    */
-  void changed(TransactionMetadata transaction, long wallClockMs) {
-    if (wallClockMs >= 0) { transaction.markUpdated(wallClockMs); }
+  void update(TransactionMetadata transaction, long wallClockMs) {
+    if (wallClockMs >= 0) {
+      transaction.markUpdated(wallClockMs);
+    }
     put(transaction);
-    write(transaction.id);
+    queueWrite(transaction.id);
   }
 
   private void put(TransactionMetadata transaction) {
     all.put(transaction.id, transaction);
-    shares.put(transaction.id, ProducerIds.principalOf(transaction.current().producerId()));
+    principalLimits.put(
+        transaction.id, ProducerIds.principalOf(transaction.current().producerId()));
     if (transaction.state().isIdle()) {
-      busy.remove(transaction.id);
+      active.remove(transaction.id);
     } else {
-      busy.put(transaction.id, transaction);
+      active.put(transaction.id, transaction);
     }
   }
 
-  /** Makes the next response wait for a write. A coordinator that was replaced cannot write, so it never responds from outdated state. */
-  void confirm() {
+  /**
+   * Makes the next response wait for a write. A coordinator that was replaced cannot write, so it
+   * never responds from outdated state.
+   */
+  void confirmLeadership() {
     if (unwritten.isEmpty()) {
       log.append(() -> new TransactionRecord.Confirmed(epoch));
     }
   }
 
-  private void write(String id) {
+  private void queueWrite(String id) {
     if (unwritten.add(id)) {
       log.append(
           () -> {
@@ -117,24 +125,30 @@ final class TransactionStore {
     }
   }
 
-  /** Returns a record of the transactional ID's current state, or of its expiry if the ID no longer exists. */
+  /**
+   * Returns a record of the transactional ID's current state, or of its expiry if the ID no longer
+   * exists.
+   */
   TransactionRecord recordOf(String id) {
     return all.containsKey(id)
-        ? all.get(id).record(epoch)
+        ? all.get(id).toRecord(epoch)
         : new TransactionRecord.Expired(epoch, id);
   }
 
-  /** Removes the transactional IDs that have been idle for seven days. It searches for them at most once a minute. */
+  /**
+   * Removes the transactional IDs that have been idle for seven days. It searches for them at most
+   * once a minute.
+   */
   void expire(long wallClockMs) {
-    if (Math.abs(wallClockMs - checkedMs) < EXPIRY_CHECK_MS) {
+    if (Math.abs(wallClockMs - lastExpiryCheckMs) < EXPIRY_CHECK_MS) {
       return;
     }
-    checkedMs = wallClockMs;
+    lastExpiryCheckMs = wallClockMs;
     for (TransactionMetadata each : List.copyOf(all.values())) {
       if (each.state().isIdle() && wallClockMs - each.updatedMs() >= EXPIRY_MS) {
         all.remove(each.id);
-        shares.remove(each.id);
-        write(each.id);
+        principalLimits.remove(each.id);
+        queueWrite(each.id);
       }
     }
   }

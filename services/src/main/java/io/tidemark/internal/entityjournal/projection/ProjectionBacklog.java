@@ -54,26 +54,32 @@ public record ProjectionBacklog(JournalPartitions journal) {
       String persistenceId, List<StoredProjection> projections) {
     List<StoredProjection> readers =
         projections.stream().filter(it -> mayRead(it, persistenceId)).toList();
-    return Stages.all(
+    return Stages.mapAsync(
             readers,
             reader ->
-                isBehindWith(reader, persistenceId)
+                isBehindOnEntity(reader, persistenceId)
                     .thenApply(isBehind -> Optional.of(reader.id().name()).filter(it -> isBehind)))
         .thenApply(names -> names.stream().flatMap(Optional::stream).distinct().sorted().toList());
   }
 
-  /** Returns whether the projection's query could select the entity, judging by the entity's slice and type. */
+  /**
+   * Returns whether the projection's query could select the entity, judging by the entity's slice
+   * and type.
+   */
   private boolean mayRead(StoredProjection projection, String persistenceId) {
     StreamId entity = StreamId.Kind.EVENTS.of(persistenceId);
     return queryOf(projection)
-        .filter(query -> query.filter().hasSliceOf(entity))
+        .filter(query -> query.filter().includesSliceOf(entity))
         .filter(
             query -> !query.isBySlices() || query.selection().name().equals(entity.entityType()))
         .isPresent();
   }
 
-  /** Returns whether the projection has yet to process an event or the durable state of this entity. */
-  private CompletionStage<Boolean> isBehindWith(StoredProjection projection, String persistenceId) {
+  /**
+   * Returns whether the projection has yet to process an event or the durable state of this entity.
+   */
+  private CompletionStage<Boolean> isBehindOnEntity(
+      StoredProjection projection, String persistenceId) {
     int slice = StreamId.Kind.EVENTS.of(persistenceId).slice();
     Query query = queryOf(projection).orElseThrow().inSlices(slice, slice);
     return isBehind(projection, query, persistenceId::equals);
@@ -85,7 +91,8 @@ public record ProjectionBacklog(JournalPartitions journal) {
   }
 
   /**
-   * Returns whether the projection has yet to process an event of an entity whose persistence ID matches the predicate.
+   * Returns whether the projection has yet to process an event of an entity whose persistence ID
+   * matches the predicate.
    *
    * @param projection the stored progress, for which {@link #isSourceOf} must be true
    */
@@ -99,54 +106,69 @@ public record ProjectionBacklog(JournalPartitions journal) {
     Predicate<ScannedRecord> isWanted =
         entry -> persistenceIds.test(entry.id().persistenceId()) && !entry.isPurge();
     // A projection whose offset is not in the log's history cannot have processed anything new.
-    return Stages.all(
+    return Stages.mapAsync(
             query.partitions(),
             partition ->
-                firstPage(partition, query.filter(), startOf(projection, partition), isWanted)
+                scanToFirstEvent(
+                        partition,
+                        query.filter(),
+                        firstUnprocessedPosition(projection, partition),
+                        isWanted)
                     .thenApply(page -> page.diverges() || hasEvent(page, isWanted)))
         .thenApply(partitions -> partitions.contains(true));
   }
 
-  /** Estimates how many events follow a projection's stored position. The result is {@link Lag#NONE} if that position does not refer to a query of this journal. */
+  /**
+   * Estimates how many events follow a projection's stored position. The result is {@link Lag#NONE}
+   * if that position does not refer to a query of this journal.
+   */
   public CompletionStage<Lag> lagOf(StoredProjection projection) {
     List<Integer> partitions = queryOf(projection).map(Query::partitions).orElse(List.of());
-    return Stages.all(partitions, partition -> lagIn(projection, partition))
+    return Stages.mapAsync(partitions, partition -> lagInPartition(projection, partition))
         .thenApply(lags -> lags.stream().reduce(Lag.NONE, Lag::plus));
   }
 
-  private CompletionStage<Lag> lagIn(StoredProjection projection, int partition) {
+  private CompletionStage<Lag> lagInPartition(StoredProjection projection, int partition) {
     ScanFilter filter = queryOf(projection).orElseThrow().filter();
     Optional<Position> position = projection.record().positionIn(partition);
-    return firstPage(partition, filter, startOf(projection, partition), entry -> true)
-        .thenApply(page -> lagOf(page, position));
+    return scanToFirstEvent(
+            partition, filter, firstUnprocessedPosition(projection, partition), entry -> true)
+        .thenApply(page -> estimateLag(page, position));
   }
 
-  /** Counts the events in the first unprocessed page of a partition. If further pages follow, it extrapolates the count to the end of the log. */
-  private static Lag lagOf(ScanPage page, Optional<Position> position) {
+  /**
+   * Counts the events in the first unprocessed page of a partition. If further pages follow, it
+   * extrapolates the count to the end of the log.
+   */
+  private static Lag estimateLag(ScanPage page, Optional<Position> position) {
     if (page.diverges()) {
       // The projection cannot continue, and has to start again from the beginning.
       return new Lag(page.end().offset(), Long.MAX_VALUE);
     }
     long events = 0;
-    long oldest = Long.MAX_VALUE;
+    long oldestTimestamp = Long.MAX_VALUE;
     for (ScannedRecord entry : page.entries()) {
-      events += eventsIn(entry);
+      events += countEvents(entry);
       if (position.isPresent() && entry.offset() < position.get().next().offset()) {
         // An event adapter may have split the events, so at least one is still unprocessed.
         events = Math.max(1, events - position.get().emitted());
       }
-      oldest = Math.min(oldest, timestampOf(entry));
+      oldestTimestamp = Math.min(oldestTimestamp, timestampOf(entry));
     }
     if (page.isCut() && events > 0) {
-      long first = page.entries().get(0).offset();
-      double share = (double) (page.next().offset() - first) / (page.end().offset() - first);
-      events = Math.round(events / share);
+      long firstOffset = page.entries().get(0).offset();
+      double scannedFraction =
+          (double) (page.next().offset() - firstOffset) / (page.end().offset() - firstOffset);
+      events = Math.round(events / scannedFraction);
     }
-    return new Lag(events, oldest);
+    return new Lag(events, oldestTimestamp);
   }
 
-  /** Scans a partition, and returns the first page with an event that matches the predicate, or the last page if there is no such event. */
-  private CompletionStage<ScanPage> firstPage(
+  /**
+   * Scans a partition, and returns the first page with an event that matches the predicate, or the
+   * last page if there is no such event.
+   */
+  private CompletionStage<ScanPage> scanToFirstEvent(
       int partition, ScanFilter filter, LogPosition from, Predicate<ScannedRecord> isWanted) {
     return journal
         .scan(
@@ -156,35 +178,45 @@ public record ProjectionBacklog(JournalPartitions journal) {
         .thenCompose(
             page -> {
               if (page.isCut() && !hasEvent(page, isWanted)) {
-                return firstPage(partition, filter, page.next(), isWanted);
+                return scanToFirstEvent(partition, filter, page.next(), isWanted);
               }
               return CompletableFuture.completedFuture(page);
             });
   }
 
-  /** Returns the query whose progress is stored, or empty if there is none or it reads another journal. */
+  /**
+   * Returns the query whose progress is stored, or empty if there is none or it reads another
+   * journal.
+   */
   private Optional<Query> queryOf(StoredProjection projection) {
     return projection.trackedQuery().filter(query -> query.journal().equals(journal.journal()));
   }
 
-  /** Returns the position of the first record in a partition that the projection has not fully processed. */
-  private static LogPosition startOf(StoredProjection projection, int partition) {
+  /**
+   * Returns the position of the first record in a partition that the projection has not fully
+   * processed.
+   */
+  private static LogPosition firstUnprocessedPosition(StoredProjection projection, int partition) {
     Optional<Position> position = projection.record().positionIn(partition);
     LogPosition next = position.map(Position::next).orElse(LogPosition.START);
     if (position.isPresent() && position.get().emitted() > 0) {
       // The projection stopped within an atomic write, so that write's record is read again.
-return new LogPosition(next.journal(), next.offset() - 1, /* epoch= */ -1);
+      return new LogPosition(next.journal(), next.offset() - 1, /* epoch= */ -1);
     }
     return next;
   }
 
   private static boolean hasEvent(ScanPage page, Predicate<ScannedRecord> isWanted) {
-    return page.entries().stream().anyMatch(entry -> isWanted.test(entry) && eventsIn(entry) > 0);
+    return page.entries().stream()
+        .anyMatch(entry -> isWanted.test(entry) && countEvents(entry) > 0);
   }
 
-  /** Counts the events in a record. A durable state counts as one event, and so does a write that was too large for one record. */
-  private static int eventsIn(ScannedRecord entry) {
-    JournalRecord content = entry.content();
+  /**
+   * Counts the events in a record. A durable state counts as one event, and so does a write that
+   * was too large for one record.
+   */
+  private static int countEvents(ScannedRecord entry) {
+    JournalRecord content = entry.decodeValue();
     if (content instanceof JournalRecord.Events write) {
       return write.events().size();
     }
@@ -193,9 +225,12 @@ return new LogPosition(next.journal(), next.offset() - 1, /* epoch= */ -1);
     return isEvent ? 1 : 0;
   }
 
-  /** Returns when a record's first event or state was written, or {@link Long#MAX_VALUE} if that is unknown. */
+  /**
+   * Returns when a record's first event or state was written, or {@link Long#MAX_VALUE} if that is
+   * unknown.
+   */
   private static long timestampOf(ScannedRecord entry) {
-    JournalRecord content = entry.content();
+    JournalRecord content = entry.decodeValue();
     if (content instanceof JournalRecord.Events write && !write.events().isEmpty()) {
       return write.events().get(0).timestamp();
     }

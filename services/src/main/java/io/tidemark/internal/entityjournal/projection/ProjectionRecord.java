@@ -24,7 +24,8 @@ public record ProjectionRecord(
     List<SerializedOffset> offset) {
 
   public static final ProjectionRecord NEW =
-      new ProjectionRecord(ProjectionSource.UNKNOWN, Phase.NEW, /* isPaused= */ false, List.of(), List.of());
+      new ProjectionRecord(
+          ProjectionSource.UNKNOWN, Phase.NEW, /* isPaused= */ false, List.of(), List.of());
 
   private static final int VERSION = 1;
 
@@ -91,38 +92,47 @@ public record ProjectionRecord(
   }
 
   ByteBuffer encode() {
-    FieldWriter out = new FieldWriter().number(VERSION);
+    FieldWriter out = new FieldWriter().writeVarlong(VERSION);
     ProjectionSource.write(out, source);
-    out.text(phase.name()).number(isPaused ? 1 : 0).list(positions, ProjectionRecord::write);
-    out.list(
-        offset, (to, entry) -> to.text(entry.key()).text(entry.manifest()).text(entry.value()));
+    out.writeString(phase.name())
+        .writeVarlong(isPaused ? 1 : 0)
+        .writeList(positions, ProjectionRecord::writePosition);
+    out.writeList(
+        offset,
+        (entryOut, entry) ->
+            entryOut
+                .writeString(entry.key())
+                .writeString(entry.manifest())
+                .writeString(entry.value()));
     return out.toBuffer();
   }
 
-  private static void write(FieldWriter out, Position position) {
+  private static void writePosition(FieldWriter out, Position position) {
     LogPosition next = position.next();
-    out.number(position.partition()).number(next.journal()).number(next.offset());
-    out.number(next.epoch()).number(position.emitted());
+    out.writeVarlong(position.partition()).writeVarlong(next.journal()).writeVarlong(next.offset());
+    out.writeVarlong(next.epoch()).writeVarlong(position.emitted());
   }
 
   static ProjectionRecord decode(ByteBuffer bytes) {
     FieldReader in = new FieldReader(bytes);
-    int version = (int) in.number();
+    int version = (int) in.readVarlong();
     if (version != VERSION) {
-      throw NewerFormatException.ofKind("projection offset", version);
+      throw NewerFormatException.unknownKind("projection offset", version);
     }
     return new ProjectionRecord(
         ProjectionSource.read(in),
-        Phase.valueOf(in.text()),
-        in.number() == 1,
-        in.list(ProjectionRecord::readPosition),
-        in.list(entry -> new SerializedOffset(entry.text(), entry.text(), entry.text())));
+        Phase.valueOf(in.readString()),
+        in.readVarlong() == 1,
+        in.readList(ProjectionRecord::readPosition),
+        in.readList(
+            entry ->
+                new SerializedOffset(entry.readString(), entry.readString(), entry.readString())));
   }
 
   private static Position readPosition(FieldReader in) {
     return new Position(
-        (int) in.number(),
-        new LogPosition((int) in.number(), in.number(), (int) in.number()),
-        (int) in.number());
+        (int) in.readVarlong(),
+        new LogPosition((int) in.readVarlong(), in.readVarlong(), (int) in.readVarlong()),
+        (int) in.readVarlong());
   }
 }

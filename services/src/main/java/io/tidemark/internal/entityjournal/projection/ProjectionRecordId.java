@@ -14,7 +14,10 @@ public sealed interface ProjectionRecordId {
    * reads by slices, the offset.
    */
   record Instance(String name, String key) implements ProjectionRecordId {
-    /** Returns the text that identifies this instance in errors and, while it keeps failing, in the cluster's status. */
+    /**
+     * Returns the text that identifies this instance in errors and, while it keeps failing, in the
+     * cluster's status.
+     */
     public String describe() {
       return descriptionPrefix(name) + key + "')";
     }
@@ -36,43 +39,46 @@ public sealed interface ProjectionRecordId {
   /** Where the instances of a projection begin after a journal migration. */
   record Migrated(String name) implements ProjectionRecordId {}
 
-  /** Returns a text that is unique to this record. It becomes part of the persistence ID of the durable state that stores the record. */
+  /**
+   * Returns a text that is unique to this record. It becomes part of the persistence ID of the
+   * durable state that stores the record.
+   */
   default String path() {
     // Names and keys may contain any character, so the length keeps different IDs apart.
-    String start = name().length() + ":" + name();
+    String prefix = name().length() + ":" + name();
     if (this instanceof Instance instance) {
-      return start + "/key/" + instance.key();
+      return prefix + "/key/" + instance.key();
     }
     if (this instanceof Slices slices) {
       ProjectionSource.Query query = slices.query();
       return "%s/slices/%s/%s/%s%s"
           .formatted(
-              start,
+              prefix,
               query.minSlice(),
               query.journal().topic(),
               query.selection().kind().prefix(),
               query.selection().name());
     }
-    return start + "/migrated";
+    return prefix + "/migrated";
   }
 
   static void write(FieldWriter out, ProjectionRecordId id) {
     if (id instanceof Instance instance) {
-      out.number(1).text(id.name()).text(instance.key());
+      out.writeVarlong(1).writeString(id.name()).writeString(instance.key());
     } else if (id instanceof Slices slices) {
-      ProjectionSource.write(out.number(2).text(id.name()), slices.query());
+      ProjectionSource.write(out.writeVarlong(2).writeString(id.name()), slices.query());
     } else {
-      out.number(3).text(id.name());
+      out.writeVarlong(3).writeString(id.name());
     }
   }
 
   static ProjectionRecordId read(FieldReader in) {
-    int kind = (int) in.number();
+    int kind = (int) in.readVarlong();
     return switch (kind) {
-      case 1 -> new Instance(in.text(), in.text());
-      case 2 -> new Slices(in.text(), (ProjectionSource.Query) ProjectionSource.read(in));
-      case 3 -> new Migrated(in.text());
-      default -> throw NewerFormatException.ofKind("projection record", kind);
+      case 1 -> new Instance(in.readString(), in.readString());
+      case 2 -> new Slices(in.readString(), (ProjectionSource.Query) ProjectionSource.read(in));
+      case 3 -> new Migrated(in.readString());
+      default -> throw NewerFormatException.unknownKind("projection record", kind);
     };
   }
 }

@@ -34,7 +34,10 @@ public sealed interface ProjectionSource {
   record Query(JournalTopic journal, IndexKey selection, int minSlice, int maxSlice)
       implements ProjectionSource {
 
-    /** Returns whether the query selects an entity type, as {@code eventsBySlices} does, rather than a tag. */
+    /**
+     * Returns whether the query selects an entity type, as {@code eventsBySlices} does, rather than
+     * a tag.
+     */
     public boolean isBySlices() {
       return selection.by() == IndexKey.Attribute.TYPE;
     }
@@ -87,28 +90,30 @@ public sealed interface ProjectionSource {
 
   static void write(FieldWriter out, ProjectionSource source) {
     if (source instanceof Query query) {
-      out.number(1).text(query.journal().topic()).number(query.journal().partitions());
+      out.writeVarlong(1)
+          .writeString(query.journal().topic())
+          .writeVarlong(query.journal().partitions());
       IndexKey.write(out, query.selection());
-      out.number(query.minSlice()).number(query.maxSlice());
+      out.writeVarlong(query.minSlice()).writeVarlong(query.maxSlice());
     } else if (source instanceof Topic topic) {
-      out.number(2).text(topic.topic()).number(topic.partition());
+      out.writeVarlong(2).writeString(topic.topic()).writeVarlong(topic.partition());
     } else {
-      out.number(0);
+      out.writeVarlong(0);
     }
   }
 
   static ProjectionSource read(FieldReader in) {
-    int kind = (int) in.number();
+    int kind = (int) in.readVarlong();
     return switch (kind) {
       case 0 -> UNKNOWN;
       case 1 ->
           new Query(
-              new JournalTopic(in.text(), (int) in.number()),
+              new JournalTopic(in.readString(), (int) in.readVarlong()),
               IndexKey.read(in),
-              (int) in.number(),
-              (int) in.number());
-      case 2 -> new Topic(in.text(), (int) in.number());
-      default -> throw NewerFormatException.ofKind("projection source", kind);
+              (int) in.readVarlong(),
+              (int) in.readVarlong());
+      case 2 -> new Topic(in.readString(), (int) in.readVarlong());
+      default -> throw NewerFormatException.unknownKind("projection source", kind);
     };
   }
 }

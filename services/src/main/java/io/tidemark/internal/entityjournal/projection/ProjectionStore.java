@@ -40,16 +40,19 @@ public final class ProjectionStore {
   public static final String ENTITY_TYPE = "tidemark-projection";
 
   /** The start of the persistence IDs of all durable states that this class writes. */
-  public static final String PREFIX = ENTITY_TYPE + "|";
+  public static final String PERSISTENCE_ID_PREFIX = ENTITY_TYPE + "|";
 
-  private static final String DIRECTORY = PREFIX + "directory";
+  private static final String DIRECTORY_ID = PERSISTENCE_ID_PREFIX + "directory";
   private static final int MAX_RECORDS = 10_000;
 
-  /** How often a conflicting write is attempted. The limit can be high, because each conflict means that another writer has succeeded. */
+  /**
+   * How often a conflicting write is attempted. The limit can be high, because each conflict means
+   * that another writer has succeeded.
+   */
   private static final int MAX_ATTEMPTS = 100;
 
   /** The ID of Akka's serializer for byte arrays. */
-  private static final int BYTES_SERIALIZER = 4;
+  private static final int BYTES_SERIALIZER_ID = 4;
 
   private final StateStore states;
 
@@ -64,10 +67,13 @@ public final class ProjectionStore {
 
   /** Reads the records of all projections. */
   public CompletionStage<List<StoredProjection>> list() {
-    return ids().thenCompose(ids -> Stages.all(ids, this::read));
+    return readDirectory().thenCompose(ids -> Stages.mapAsync(ids, this::read));
   }
 
-  /** Reads a projection's stored progress. If nothing is stored, the result has the phase {@code NEW}. */
+  /**
+   * Reads a projection's stored progress. If nothing is stored, the result has the phase {@code
+   * NEW}.
+   */
   public CompletionStage<StoredProjection> read(ProjectionRecordId id) {
     return states
         .get(persistenceIdOf(id))
@@ -86,93 +92,114 @@ public final class ProjectionStore {
     return ProjectionRecord.NEW;
   }
 
-  /** Replaces a record, unless another writer has changed it since {@code old} was read. In that case, the stage fails with an exception for which {@link #isConflict} is true. */
-  public CompletionStage<StoredProjection> replace(StoredProjection old, ProjectionRecord record) {
-    long revision = old.revision() + 1;
-    return put(persistenceIdOf(old.id()), revision, record.encode())
-        .thenApply(done -> new StoredProjection(old.id(), revision, record));
+  /**
+   * Replaces a record, unless another writer has changed it since {@code current} was read. In that
+   * case, the stage fails with an exception for which {@link #isConflict} is true.
+   */
+  public CompletionStage<StoredProjection> replace(
+      StoredProjection current, ProjectionRecord record) {
+    long revision = current.revision() + 1;
+    return put(persistenceIdOf(current.id()), revision, record.encode())
+        .thenApply(done -> new StoredProjection(current.id(), revision, record));
   }
 
   /**
-   * Applies a change to the newest revision of a record. It writes even if the content stays the same, so that further writes of the projection instance that last wrote the record fail.
+   * Applies a change to the newest revision of a record. It writes even if the content stays the
+   * same, so that further writes of the projection instance that last wrote the record fail.
    *
    * @param change computes the new content, and is called again after each conflict
    */
   public CompletionStage<StoredProjection> takeOver(
       ProjectionRecordId id, UnaryOperator<ProjectionRecord> change) {
-    return retryConflicts(
-        MAX_ATTEMPTS, () -> read(id).thenCompose(old -> replace(old, change.apply(old.record()))));
+    return retryOnConflict(
+        MAX_ATTEMPTS,
+        () -> read(id).thenCompose(current -> replace(current, change.apply(current.record()))));
   }
 
   /** Adds records to the directory. Call it before writing them for the first time. */
   public CompletionStage<Void> register(Collection<? extends ProjectionRecordId> ids) {
-    return changeDirectory(all -> all.addAll(ids));
+    return updateDirectory(directory -> directory.addAll(ids));
   }
 
   /** Deletes all records of a projection. */
   public CompletionStage<Void> remove(String name) {
     // The directory changes last, so that a repeated call still finds the remaining records.
-    return ids()
+    return readDirectory()
         .thenApply(ids -> ids.stream().filter(id -> id.name().equals(name)).toList())
         .thenCompose(
             ids ->
-                Stages.all(ids, this::delete)
-                    .thenCompose(done -> changeDirectory(all -> ids.forEach(all::remove))));
+                Stages.mapAsync(ids, this::delete)
+                    .thenCompose(
+                        done -> updateDirectory(directory -> ids.forEach(directory::remove))));
   }
 
   private CompletionStage<Void> delete(ProjectionRecordId id) {
-    return retryConflicts(MAX_ATTEMPTS, () -> states.delete(persistenceIdOf(id), /* revision= */ 0, /* timestamp= */ 0));
+    return retryOnConflict(
+        MAX_ATTEMPTS,
+        () -> states.delete(persistenceIdOf(id), /* revision= */ 0, /* timestamp= */ 0));
   }
 
   /** Returns whether a write has failed because another writer has replaced the revision. */
   public static boolean isConflict(Throwable failure) {
-    return FailureCauses.cause(failure) instanceof JournalException refusal
-        && refusal.error() == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
+    return FailureCauses.unwrap(failure) instanceof JournalException rejection
+        && rejection.error() == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
   }
 
-  private CompletionStage<List<ProjectionRecordId>> ids() {
-    return states.get(DIRECTORY).thenApply(ProjectionStore::idsIn);
+  private CompletionStage<List<ProjectionRecordId>> readDirectory() {
+    return states.get(DIRECTORY_ID).thenApply(ProjectionStore::decodeDirectory);
   }
 
-  /** Reads the directory, applies a change to its set of IDs and writes it back, starting over after a conflict. */
-  private CompletionStage<Void> changeDirectory(Consumer<Set<ProjectionRecordId>> change) {
+  /**
+   * Reads the directory, applies a change to its set of IDs and writes it back, starting over after
+   * a conflict.
+   */
+  private CompletionStage<Void> updateDirectory(Consumer<Set<ProjectionRecordId>> change) {
     return directoryChanges.run(
-        DIRECTORY,
+        DIRECTORY_ID,
         () ->
-            retryConflicts(
+            retryOnConflict(
                 MAX_ATTEMPTS,
-                () -> states.get(DIRECTORY).thenCompose(old -> writeDirectory(old, change))));
+                () ->
+                    states
+                        .get(DIRECTORY_ID)
+                        .thenCompose(current -> writeDirectory(current, change))));
   }
 
-  /** Applies a change to the given revision of the directory, and writes the result if it differs. */
+  /**
+   * Applies a change to the given revision of the directory, and writes the result if it differs.
+   */
   private CompletionStage<Void> writeDirectory(
-      Optional<State> old, Consumer<Set<ProjectionRecordId>> change) {
-    Set<ProjectionRecordId> before = new LinkedHashSet<>(idsIn(old));
-    Set<ProjectionRecordId> after = new LinkedHashSet<>(before);
-    change.accept(after);
-    if (after.equals(before)) {
+      Optional<State> current, Consumer<Set<ProjectionRecordId>> change) {
+    Set<ProjectionRecordId> oldIds = new LinkedHashSet<>(decodeDirectory(current));
+    Set<ProjectionRecordId> newIds = new LinkedHashSet<>(oldIds);
+    change.accept(newIds);
+    if (newIds.equals(oldIds)) {
       return CompletableFuture.completedFuture(null);
     }
-    if (after.size() > MAX_RECORDS) {
+    if (newIds.size() > MAX_RECORDS) {
       throw new JournalException(
           ErrorCode.INVALID_REQUEST,
           "No further projection can start, because the journal holds at most %s offsets. Remove unused projections with TidemarkProjection.remove"
               .formatted(MAX_RECORDS));
     }
-    ByteBuffer bytes = new FieldWriter().list(after, ProjectionRecordId::write).toBuffer();
-    return put(DIRECTORY, revisionOf(old) + 1, bytes);
+    ByteBuffer bytes = new FieldWriter().writeList(newIds, ProjectionRecordId::write).toBuffer();
+    return put(DIRECTORY_ID, revisionOf(current) + 1, bytes);
   }
 
   private CompletionStage<Void> put(String persistenceId, long revision, ByteBuffer bytes) {
     // The tag keeps these states out of a query for the application's untagged states. Nothing
     // reads their timestamp.
     return states.put(
-        persistenceId, revision, 0, PREFIX, new SerializedPayload(BYTES_SERIALIZER, "", bytes));
+        persistenceId,
+        revision,
+        0,
+        PERSISTENCE_ID_PREFIX,
+        new SerializedPayload(BYTES_SERIALIZER_ID, "", bytes));
   }
 
   /** Runs a write, and repeats it while it conflicts with another writer and attempts remain. */
-  private static <T> CompletionStage<T> retryConflicts(
-      int attempts, Supplier<CompletionStage<T>> write) {
+  private static <T> CompletionStage<T> retryOnConflict(
+      int attemptsLeft, Supplier<CompletionStage<T>> write) {
     return write
         .get()
         .<CompletionStage<T>>handle(
@@ -180,17 +207,17 @@ public final class ProjectionStore {
               if (failure == null) {
                 return CompletableFuture.completedFuture(result);
               }
-              if (attempts > 1 && isConflict(failure)) {
-                return retryConflicts(attempts - 1, write);
+              if (attemptsLeft > 1 && isConflict(failure)) {
+                return retryOnConflict(attemptsLeft - 1, write);
               }
               return CompletableFuture.failedFuture(failure);
             })
         .thenCompose(Function.identity());
   }
 
-  private static List<ProjectionRecordId> idsIn(Optional<State> directory) {
+  private static List<ProjectionRecordId> decodeDirectory(Optional<State> directory) {
     return bytesOf(directory)
-        .map(bytes -> new FieldReader(bytes).list(ProjectionRecordId::read))
+        .map(bytes -> new FieldReader(bytes).readList(ProjectionRecordId::read))
         .orElse(List.of());
   }
 
@@ -199,7 +226,7 @@ public final class ProjectionStore {
   }
 
   private static String persistenceIdOf(ProjectionRecordId id) {
-    return PREFIX + id.path();
+    return PERSISTENCE_ID_PREFIX + id.path();
   }
 
   private static long revisionOf(Optional<State> state) {

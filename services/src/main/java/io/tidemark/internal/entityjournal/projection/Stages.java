@@ -14,8 +14,12 @@ public final class Stages {
 
   private Stages() {}
 
-  /** Runs the operation for each element, and returns the results in the order of the list. Up to 16 operations run at a time. After a failure, the stage waits for the running operations, and starts no others. */
-  public static <T, R> CompletionStage<List<R>> all(
+  /**
+   * Runs the operation for each element, and returns the results in the order of the list. Up to 16
+   * operations run at a time. After a failure, the stage waits for the running operations, and
+   * starts no others.
+   */
+  public static <T, R> CompletionStage<List<R>> mapAsync(
       List<T> elements, Function<T, CompletionStage<R>> operation) {
     List<R> results = new ArrayList<>();
     CompletionStage<Void> previous = CompletableFuture.completedFuture(null);

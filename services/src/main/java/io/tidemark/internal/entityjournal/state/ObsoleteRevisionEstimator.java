@@ -10,32 +10,32 @@ package io.tidemark.internal.entityjournal.state;
  */
 final class ObsoleteRevisionEstimator {
   /** The estimated bytes of the revisions that were superseded by records below an offset. */
-  private record Count(long end, long bytes) {}
+  private record Count(long endOffset, long bytes) {}
 
-  private Count all = new Count(0, 0);
+  private Count total = new Count(0, 0);
 
   /**
    * The count to report next. It stays fixed until the limit reaches it, because under load the
    * limit never catches up with the newest record.
    */
-  private Count next = all;
+  private Count nextToReport = total;
 
-  private long released;
+  private long reportedBytes;
 
   /** Records that the durable state at this offset supersedes a revision of about this size. */
   void add(long offset, int bytes) {
-    all = new Count(offset + 1, all.bytes() + bytes);
+    total = new Count(offset + 1, total.bytes() + bytes);
   }
 
   /**
    * Returns the total of superseded bytes so far that are known to lie below the offset up to which
    * compaction may run.
    */
-  long releaseBelow(long limit) {
-    if (next.end() <= limit) {
-      released = (all.end() <= limit ? all : next).bytes();
-      next = all;
+  long reportBytesBelow(long compactionLimit) {
+    if (nextToReport.endOffset() <= compactionLimit) {
+      reportedBytes = (total.endOffset() <= compactionLimit ? total : nextToReport).bytes();
+      nextToReport = total;
     }
-    return released;
+    return reportedBytes;
   }
 }

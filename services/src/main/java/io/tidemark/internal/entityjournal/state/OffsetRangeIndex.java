@@ -23,28 +23,28 @@ final class OffsetRangeIndex {
    * How many keys get their own entry. Further keys are hashed into the same number of shared
    * entries.
    */
-  static final int MAX_TERMS = 2_048;
+  static final int MAX_KEYS = 2_048;
 
   static final int MAX_RANGES = 32 << 10;
 
   /**
    * Ranges this close are merged, because reading the records between them is as cheap as a seek.
    */
-  private static final int LEAST_GAP = 128;
+  private static final int MIN_MERGE_GAP = 128;
 
   /** A range of log offsets whose end is exclusive. */
   record Range(long start, long end) {
     static final Range NONE = new Range(Long.MAX_VALUE, Long.MAX_VALUE);
   }
 
-  private final Map<Long, Ranges> terms = new HashMap<>();
-  private int ranges;
+  private final Map<Long, Ranges> rangesByKey = new HashMap<>();
+  private int rangeCount;
 
   /** Records that the key occurs at this offset. Offsets must not decrease between calls. */
-  void add(IndexKey term, long offset) {
-    Ranges own = terms.computeIfAbsent(keyOf(term), key -> new Ranges());
-    ranges += own.add(offset, offset + 1);
-    if (ranges > MAX_RANGES) {
+  void add(IndexKey indexKey, long offset) {
+    Ranges keyRanges = rangesByKey.computeIfAbsent(mapKeyOf(indexKey), key -> new Ranges());
+    rangeCount += keyRanges.add(offset, offset + 1);
+    if (rangeCount > MAX_RANGES) {
       shrink();
     }
   }
@@ -53,62 +53,79 @@ final class OffsetRangeIndex {
    * Chooses the map entry for a tag or entity type. The choice is stable, because entries are never
    * removed.
    */
-  private long keyOf(IndexKey term) {
-    long own = term.indexKey();
-    return terms.size() < MAX_TERMS || terms.containsKey(own)
-        ? own
-        : Long.MIN_VALUE + Math.floorMod(own, MAX_TERMS);
+  private long mapKeyOf(IndexKey indexKey) {
+    long hash = indexKey.indexHash();
+    return rangesByKey.size() < MAX_KEYS || rangesByKey.containsKey(hash)
+        ? hash
+        : Long.MIN_VALUE + Math.floorMod(hash, MAX_KEYS);
   }
 
-  /** Merges ranges of the keys that have the most of them, until the index is at most three quarters full. */
+  /**
+   * Merges ranges of the keys that have the most of them, until the index is at most three quarters
+   * full.
+   */
   private void shrink() {
-    while (ranges > MAX_RANGES / 4 * 3) {
-      int most =
-          terms.values().stream().mapToInt(termRanges -> termRanges.size).max().orElseThrow();
-      terms.replaceAll(
-          (key, termRanges) -> termRanges.size > most / 2 ? termRanges.coarser() : termRanges);
-      ranges = terms.values().stream().mapToInt(termRanges -> termRanges.size / 2).sum();
+    while (rangeCount > MAX_RANGES / 4 * 3) {
+      int maxBoundCount =
+          rangesByKey.values().stream()
+              .mapToInt(keyRanges -> keyRanges.boundCount)
+              .max()
+              .orElseThrow();
+      rangesByKey.replaceAll(
+          (key, keyRanges) ->
+              keyRanges.boundCount > maxBoundCount / 2 ? keyRanges.withDoubledGap() : keyRanges);
+      rangeCount =
+          rangesByKey.values().stream().mapToInt(keyRanges -> keyRanges.boundCount / 2).sum();
     }
   }
 
-  /** Returns the first range at or after an offset that may contain one of the keys, or {@link Range#NONE}. */
-  Range next(List<IndexKey> wanted, long from) {
+  /**
+   * Returns the first range at or after an offset that may contain one of the keys, or {@link
+   * Range#NONE}.
+   */
+  Range nextRange(List<IndexKey> indexKeys, long fromOffset) {
     Range first = Range.NONE;
-    for (IndexKey term : wanted) {
-      Ranges own = terms.get(keyOf(term));
-      Range found = own == null ? Range.NONE : own.next(from);
-      if (found.start() < first.start()) { first = found; }
+    for (IndexKey indexKey : indexKeys) {
+      Ranges keyRanges = rangesByKey.get(mapKeyOf(indexKey));
+      Range candidate = keyRanges == null ? Range.NONE : keyRanges.nextRange(fromOffset);
+      if (candidate.start() < first.start()) {
+        first = candidate;
+      }
     }
     return first;
   }
 
-  void write(FieldWriter out) {
-    out.number(terms.size());
-    terms.forEach(
-        (key, termRanges) -> {
-          out.number(key).number(termRanges.gap).number(termRanges.size / 2);
-          Arrays.stream(termRanges.bounds, 0, termRanges.size).forEach(out::number);
+  void writeCheckpoint(FieldWriter out) {
+    out.writeVarlong(rangesByKey.size());
+    rangesByKey.forEach(
+        (key, keyRanges) -> {
+          out.writeVarlong(key)
+              .writeVarlong(keyRanges.mergeGap)
+              .writeVarlong(keyRanges.boundCount / 2);
+          Arrays.stream(keyRanges.bounds, 0, keyRanges.boundCount).forEach(out::writeVarlong);
         });
   }
 
-  void read(FieldReader in) {
-    for (long left = readBetween(in, 0, 2L * MAX_TERMS); left > 0; left--) {
-      Ranges own = new Ranges();
-      terms.put(in.number(), own);
+  void readCheckpoint(FieldReader in) {
+    for (long keysLeft = readBetween(in, 0, 2L * MAX_KEYS); keysLeft > 0; keysLeft--) {
+      Ranges keyRanges = new Ranges();
+      rangesByKey.put(in.readVarlong(), keyRanges);
       // With a gap of zero, shrink() would never merge a range and would loop forever.
-      own.gap = readBetween(in, LEAST_GAP, Long.MAX_VALUE);
+      keyRanges.mergeGap = readBetween(in, MIN_MERGE_GAP, Long.MAX_VALUE);
       long end = 0;
-      for (long count = readBetween(in, 0, MAX_RANGES - ranges); count > 0; count--) {
+      for (long rangesLeft = readBetween(in, 0, MAX_RANGES - rangeCount);
+          rangesLeft > 0;
+          rangesLeft--) {
         long start = readBetween(in, end, Long.MAX_VALUE - 1);
         end = readBetween(in, start + 1, Long.MAX_VALUE);
-        ranges += own.add(start, end);
+        rangeCount += keyRanges.add(start, end);
       }
     }
   }
 
   /** Reads a number from a checkpoint, and throws if it is outside the inclusive bounds. */
   private static long readBetween(FieldReader in, long min, long max) {
-    long value = in.number();
+    long value = in.readVarlong();
     if (value < min || value > max) {
       throw new IllegalArgumentException(
           "the index of tags has the value %s where %s to %s is expected"
@@ -122,41 +139,49 @@ final class OffsetRangeIndex {
     /** The ranges as alternating start and end offsets, in strictly increasing order. */
     private long[] bounds = new long[2];
 
-    private int size;
-    /** The largest distance at which a new range is merged into the previous one. */
-    private long gap = LEAST_GAP;
+    private int boundCount;
 
-    /** Appends a range, or extends the last range if that is close enough. Returns how many ranges were added, which is 1 or 0. */
+    /** The largest distance at which a new range is merged into the previous one. */
+    private long mergeGap = MIN_MERGE_GAP;
+
+    /**
+     * Appends a range, or extends the last range if that is close enough. Returns how many ranges
+     * were added, which is 1 or 0.
+     */
     int add(long start, long end) {
-      if (size > 0 && start - bounds[size - 1] <= gap) {
-        bounds[size - 1] = end;
+      if (boundCount > 0 && start - bounds[boundCount - 1] <= mergeGap) {
+        bounds[boundCount - 1] = end;
         return 0;
       }
-      if (size >= bounds.length) { bounds = Arrays.copyOf(bounds, 2 * size); }
-      bounds[size++] = start;
-      bounds[size++] = end;
+      if (boundCount >= bounds.length) {
+        bounds = Arrays.copyOf(bounds, 2 * boundCount);
+      }
+      bounds[boundCount++] = start;
+      bounds[boundCount++] = end;
       return 1;
     }
 
     /** Returns a copy that merges ranges over twice the distance. */
-    Ranges coarser() {
-      Ranges joined = new Ranges();
-      joined.gap = 2 * gap;
-      for (int i = 0; i < size; i += 2) {
-        joined.add(bounds[i], bounds[i + 1]);
+    Ranges withDoubledGap() {
+      Ranges merged = new Ranges();
+      merged.mergeGap = 2 * mergeGap;
+      for (int i = 0; i < boundCount; i += 2) {
+        merged.add(bounds[i], bounds[i + 1]);
       }
-      return joined;
+      return merged;
     }
 
-    /** Returns the part of the first range that lies at or after an offset, or {@link Range#NONE}. */
-    Range next(long from) {
-      int found = Arrays.binarySearch(bounds, 0, size, from);
-      int firstHigherBound = found >= 0 ? found + 1 : -found - 1;
-// Start offsets have even indexes, so rounding down finds the range of that bound.
-int start = firstHigherBound / 2 * 2;
-      return start == size
+    /**
+     * Returns the part of the first range that lies at or after an offset, or {@link Range#NONE}.
+     */
+    Range nextRange(long fromOffset) {
+      int searchResult = Arrays.binarySearch(bounds, 0, boundCount, fromOffset);
+      int firstHigherBound = searchResult >= 0 ? searchResult + 1 : -searchResult - 1;
+      // Start offsets have even indexes, so rounding down finds the range of that bound.
+      int startIndex = firstHigherBound / 2 * 2;
+      return startIndex == boundCount
           ? Range.NONE
-          : new Range(Math.max(from, bounds[start]), bounds[start + 1]);
+          : new Range(Math.max(fromOffset, bounds[startIndex]), bounds[startIndex + 1]);
     }
   }
 }

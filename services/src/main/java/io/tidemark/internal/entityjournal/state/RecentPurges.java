@@ -24,78 +24,90 @@ import java.util.UUID;
  * because queries need the entry to skip the erased records.
  */
 final class RecentPurges {
-  private static final int KEPT_STREAMS = 10_000;
+  private static final int RETAINED_PURGES = 10_000;
 
   /** The offsets of committed purges by the hash of the stream's key, oldest first. */
   private final Map<Long, Long> committed = new LinkedHashMap<>();
 
-  private final Map<Long, Long> inFlight = new HashMap<>();
-  private long last = -1;
+  private final Map<Long, Long> uncommitted = new HashMap<>();
+  private long lastCommittedOffset = -1;
 
   /** Remembers a purge that the leader has appended but not yet committed. */
-  void appended(String key, long offset) {
-    inFlight.put(hash(key), offset);
+  void addUncommitted(String key, long offset) {
+    uncommitted.put(hash(key), offset);
   }
 
   /** Remembers a committed purge, which replaces any earlier purge of the same key. */
-  void applied(String key, long offset) {
+  void addCommitted(String key, long offset) {
     long hash = hash(key);
-    inFlight.remove(hash, offset);
+    uncommitted.remove(hash, offset);
     // Removing the key first moves it to the end, which keeps the map in the order of offsets.
-committed.remove(hash);
+    committed.remove(hash);
     committed.put(hash, offset);
-    last = offset;
+    lastCommittedOffset = offset;
   }
 
   /** Returns the offset of the last committed purge of any entity, or −1 if there is none. */
-  long last() {
-    return last;
+  long lastCommittedOffset() {
+    return lastCommittedOffset;
   }
 
   /** Returns whether a later, committed purge has erased the entity's record at this offset. */
-  boolean hides(StreamId id, long offset) {
-    return offset < last && offset < lastOf(id);
+  boolean isErased(StreamId id, long offset) {
+    return offset < lastCommittedOffset && offset < committedOffsetOf(id);
   }
 
-  /** Returns the offset of the last committed purge of an entity's events, snapshots or state, or −1 if none is known. */
-  long lastOf(StreamId id) {
+  /**
+   * Returns the offset of the last committed purge of an entity's events, snapshots or state, or −1
+   * if none is known.
+   */
+  long committedOffsetOf(StreamId id) {
     return committed.getOrDefault(hash(id.key()), -1L);
   }
 
-  boolean hasSurplus() {
-    return committed.size() > KEPT_STREAMS;
+  boolean exceedsRetention() {
+    return committed.size() > RETAINED_PURGES;
   }
 
-  /** Forgets the oldest purges while more than {@link #KEPT_STREAMS} are remembered, but only below the offset up to which compaction has removed tombstones. Queries still need the later purges to skip erased records. */
+  /**
+   * Forgets the oldest purges while more than {@link #RETAINED_PURGES} are remembered, but only
+   * below the offset up to which compaction has removed tombstones. Queries still need the later
+   * purges to skip erased records.
+   */
   void forgetBelow(long offset) {
     Iterator<Long> oldest = committed.values().iterator();
-    while (hasSurplus() && oldest.next() < offset) {
+    while (exceedsRetention() && oldest.next() < offset) {
       oldest.remove();
     }
   }
 
   /** Forgets the uncommitted purges when this replica stops leading. */
-  void stepDown() {
-    inFlight.clear();
+  void discardUncommitted() {
+    uncommitted.clear();
   }
 
   boolean isEmpty() {
-    return committed.isEmpty() && inFlight.isEmpty();
+    return committed.isEmpty() && uncommitted.isEmpty();
   }
 
-  /** Returns the offset of the last purge of an entity's events, snapshots or state, even if it is not committed yet, or −1 if none is known. */
-  long offsetOf(StreamId id) {
+  /**
+   * Returns the offset of the last purge of an entity's events, snapshots or state, even if it is
+   * not committed yet, or −1 if none is known.
+   */
+  long latestOffsetOf(StreamId id) {
     long hash = hash(id.key());
-    return inFlight.getOrDefault(hash, committed.getOrDefault(hash, -1L));
+    return uncommitted.getOrDefault(hash, committed.getOrDefault(hash, -1L));
   }
 
-  void write(FieldWriter to) {
-    to.list(committed.entrySet(), (out, it) -> out.number(it.getKey()).number(it.getValue()));
+  void writeCheckpoint(FieldWriter fields) {
+    fields.writeList(
+        committed.entrySet(),
+        (out, it) -> out.writeVarlong(it.getKey()).writeVarlong(it.getValue()));
   }
 
-  void read(FieldReader in) {
-    in.list(it -> committed.put(it.number(), it.number()));
-    last = committed.values().stream().reduce(-1L, Math::max);
+  void readCheckpoint(FieldReader in) {
+    in.readList(it -> committed.put(it.readVarlong(), it.readVarlong()));
+    lastCommittedOffset = committed.values().stream().reduce(-1L, Math::max);
   }
 
   private static long hash(String key) {

@@ -1,7 +1,7 @@
 package io.tidemark.internal.entityjournal.state;
 
 import static java.util.concurrent.TimeUnit.MINUTES;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.entityjournal.IndexKey;
 import io.tidemark.internal.entityjournal.JournalCommand;
@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves each {@link ScanRequest}, such as one page of {@code eventsByTag}, on a replica of the
@@ -43,38 +44,40 @@ import java.util.function.Consumer;
  */
 final class ScanExecutor {
   private static final int MAX_FETCH_BYTES = 256 << 10;
-  private static final int MAX_FETCHES = 16;
-  private static final int MAX_SCANS_OF_FETCH = 256;
+  private static final int MAX_CONCURRENT_FETCHES = 16;
+  private static final int MAX_SCANS_PER_FETCH = 256;
 
   /** The assumed size of a record, for estimating how many bytes to fetch for an offset range. */
-  private static final int RECORD_BYTES = 1 << 10;
+  private static final int ASSUMED_RECORD_BYTES = 1 << 10;
 
-  private static final long FORGET_NANOS = MINUTES.toNanos(1);
+  private static final long PURGE_EXPIRY_INTERVAL_NANOS = MINUTES.toNanos(1);
 
-  private final ReplicatedStateContext host;
+  private final ReplicatedStateContext context;
   private final StreamIndex heads;
   private final OffsetRangeIndex index = new OffsetRangeIndex();
   private final Set<Runnable> watches = new LinkedHashSet<>();
   private final RecentPurges purges;
+
   /** The offset of the last applied record that belongs to an entity, or −1 if there is none. */
-  private long lastEntry = -1;
+  private long lastEntityOffset = -1;
+
   private LeaderEpochs epochs = LeaderEpochs.EMPTY;
 
   /**
    * The scans that wait for a log read, by offset. They share reads, so that the retries of one
    * slow scan cannot use up the limit on concurrent reads.
    */
-  private final Map<Long, List<Consumer<FetchResponse>>> fetches = new HashMap<>();
+  private final Map<Long, List<Consumer<FetchResponse>>> pendingFetches = new HashMap<>();
 
-  private long forgotAt;
+  private long lastPurgeExpiryNanos;
 
-  ScanExecutor(ReplicatedStateContext host, StreamIndex heads, RecentPurges purges) {
-    this.host = host;
+  ScanExecutor(ReplicatedStateContext context, StreamIndex heads, RecentPurges purges) {
+    this.context = context;
     this.heads = heads;
     this.purges = purges;
   }
 
-  void epochAt(int epoch, long offset) {
+  void recordLeaderEpoch(int epoch, long offset) {
     epochs = epochs.assign(epoch, offset);
   }
 
@@ -84,60 +87,72 @@ final class ScanExecutor {
     if (entry == null) {
       return;
     }
-    for (IndexKey term : entry.terms()) {
-      if (term.by() != IndexKey.Attribute.ENTITY) {
-        index.add(term, record.offset());
+    for (IndexKey indexKey : entry.indexKeys()) {
+      if (indexKey.by() != IndexKey.Attribute.ENTITY) {
+        index.add(indexKey, record.offset());
       }
     }
-    lastEntry = record.offset();
+    lastEntityOffset = record.offset();
   }
 
-  /** Runs the callback at once if the record at the offset is applied, and otherwise after the next records are applied. Returns an action that cancels the wait. */
-  Runnable watch(long offset, Runnable changed) {
-    if (host.applied() > offset) {
-      changed.run();
+  /**
+   * Runs the callback at once if the record at the offset is applied, and otherwise after the next
+   * records are applied. Returns an action that cancels the wait.
+   */
+  Runnable watch(long offset, Runnable onChange) {
+    if (context.appliedOffset() > offset) {
+      onChange.run();
     } else {
-      watches.add(changed);
+      watches.add(onChange);
     }
-    return () -> watches.remove(changed);
+    return () -> watches.remove(onChange);
   }
 
-  void afterApply() {
+  void notifyWatches() {
     watches.forEach(Runnable::run);
     watches.clear();
   }
 
-  /** Handles an encoded scan request, and passes the encoded page or error to the callback. The callback gets null if this replica cannot read its log now, and the client then retries at the leader. */
-  void query(ByteBuffer query, Consumer<@Nullable ByteBuffer> answer) {
+  /**
+   * Handles an encoded scan request, and passes the encoded page or error to the callback. The
+   * callback gets null if this replica cannot read its log now, and the client then retries at the
+   * leader.
+   */
+  void handleScanRequest(ByteBuffer query, Consumer<@Nullable ByteBuffer> respond) {
     ScanRequest scan;
     try {
       scan = ScanRequest.decode(query);
     } catch (IllegalArgumentException e) {
-      answer.accept(
-          JournalCommand.Result.failure(
+      respond.accept(
+          JournalCommand.Result.encodeFailure(
               ErrorCode.INVALID_REQUEST, "the scan request is malformed"));
       return;
     }
     LogPosition from = scan.from();
-    long limit = Math.max(from.offset(), Math.min(scan.until(), host.applied()));
-    OffsetRangeIndex.Range range = index.next(scan.filter().terms(), from.offset());
+    long endOffset = Math.max(from.offset(), Math.min(scan.until(), context.appliedOffset()));
+    OffsetRangeIndex.Range range = index.nextRange(scan.filter().terms(), from.offset());
     if (!isInHistory(from)) {
-      answer.accept(
-          ScanPage.diverging(positionAt(commonEnd(from)), positionAt(host.applied()))
+      respond.accept(
+          ScanPage.diverging(positionAt(commonEndOffset(from)), positionAt(context.appliedOffset()))
               .encode());
-    } else if (range.start() >= limit) {
+    } else if (range.start() >= endOffset) {
       // The index rules out any match, so the log need not be read.
-List<ScannedRecord> found = scan.findsLastPurge() ? lastPurges(scan) : List.of();
-answer.accept(page(/* isCut= */ false, limit, /* cleanedTo= */ 0, found));
-    } else if (!hasRoomAt(range.start())) {
-      answer.accept(null);
+      List<ScannedRecord> entries = scan.findsLastPurge() ? lastPurges(scan) : List.of();
+      respond.accept(encodePage(/* isCut= */ false, endOffset, /* cleanedTo= */ 0, entries));
+    } else if (!canFetchAt(range.start())) {
+      respond.accept(null);
     } else {
-      long guess = (Math.min(range.end(), limit) - range.start()) * RECORD_BYTES;
-      long bytes = Math.min(guess, Math.min(MAX_FETCH_BYTES, 4L * scan.maxBytes()));
+      long estimatedBytes =
+          (Math.min(range.end(), endOffset) - range.start()) * ASSUMED_RECORD_BYTES;
+      long maxBytes = Math.min(estimatedBytes, Math.min(MAX_FETCH_BYTES, 4L * scan.maxBytes()));
       fetch(
           range.start(),
-          (int) Math.max(1, bytes),
-          it -> host.runQuery(answer, guardedRespond -> guardedRespond.accept(pageOf(scan, range.start(), limit, it))));
+          (int) Math.max(1, maxBytes),
+          it ->
+              context.runQueryStep(
+                  respond,
+                  guardedRespond ->
+                      guardedRespond.accept(buildPage(scan, range.start(), endOffset, it))));
     }
   }
 
@@ -145,90 +160,121 @@ answer.accept(page(/* isCut= */ false, limit, /* cleanedTo= */ 0, found));
   private List<ScannedRecord> lastPurges(ScanRequest scan) {
     return scan.filter().terms().stream()
         .map(it -> it.kind().of(it.name()))
-        .map(id -> ScannedRecord.purge(id, purges.lastOf(id), -1, ScannedRecord.NO_VALUE))
+        .map(
+            id -> ScannedRecord.purge(id, purges.committedOffsetOf(id), -1, ScannedRecord.NO_VALUE))
         .filter(it -> it.offset() >= 0)
         .toList();
   }
 
-  /** Returns whether a reader's position lies in the applied part of this log, with the same topic ID and leader epoch. */
+  /**
+   * Returns whether a reader's position lies in the applied part of this log, with the same topic
+   * ID and leader epoch.
+   */
   private boolean isInHistory(LogPosition position) {
-    LogPosition own = positionAt(position.offset());
-    return position.offset() <= host.applied()
-        && (position.journal() == 0 || position.journal() == own.journal())
-        && (position.epoch() < 0 || position.epoch() == own.epoch());
+    LogPosition localPosition = positionAt(position.offset());
+    return position.offset() <= context.appliedOffset()
+        && (position.journal() == 0 || position.journal() == localPosition.journal())
+        && (position.epoch() < 0 || position.epoch() == localPosition.epoch());
   }
 
-  /** Returns the offset up to which this log agrees with the log in which a reader has reached the given position. */
-  private long commonEnd(LogPosition other) {
-    var end = epochs.endOffsetFor(other.epoch(), host.applied());
-    return Math.min(other.offset(), end.isDefined() ? end.endOffset() : host.applied());
+  /**
+   * Returns the offset up to which this log agrees with the log in which a reader has reached the
+   * given position.
+   */
+  private long commonEndOffset(LogPosition readerPosition) {
+    var end = epochs.endOffsetFor(readerPosition.epoch(), context.appliedOffset());
+    return Math.min(
+        readerPosition.offset(), end.isDefined() ? end.endOffset() : context.appliedOffset());
   }
 
   private LogPosition positionAt(long offset) {
     return new LogPosition(
-        host.partition().topicId().hashCode(), offset, epochs.epochAt(offset - 1));
+        context.partition().topicId().hashCode(), offset, epochs.epochAt(offset - 1));
   }
 
-  /** Returns whether another scan may start or share a log read at this offset without exceeding the limits on concurrent reads. */
-  private boolean hasRoomAt(long offset) {
-    var waiting = fetches.get(offset);
-    return waiting == null ? fetches.size() < MAX_FETCHES : waiting.size() < MAX_SCANS_OF_FETCH;
+  /**
+   * Returns whether another scan may start or share a log read at this offset without exceeding the
+   * limits on concurrent reads.
+   */
+  private boolean canFetchAt(long offset) {
+    var waiting = pendingFetches.get(offset);
+    return waiting == null
+        ? pendingFetches.size() < MAX_CONCURRENT_FETCHES
+        : waiting.size() < MAX_SCANS_PER_FETCH;
   }
 
-  /** Reads the local log from an offset, or shares the response of a read that is already in flight for that offset. */
-  private void fetch(long offset, int bytes, Consumer<FetchResponse> then) {
-    var waiting = fetches.computeIfAbsent(offset, it -> new ArrayList<>());
-    waiting.add(then);
+  /**
+   * Reads the local log from an offset, or shares the response of a read that is already in flight
+   * for that offset.
+   */
+  private void fetch(long offset, int maxBytes, Consumer<FetchResponse> onResponse) {
+    var waiting = pendingFetches.computeIfAbsent(offset, it -> new ArrayList<>());
+    waiting.add(onResponse);
     if (waiting.size() == 1) {
-      host.askLog(
-          FetchRequest.reader(host.partition(), /* leaderEpoch= */ -1, offset, /* maxWaitMs= */ 0, bytes),
+      context.sendToLocalReplica(
+          FetchRequest.forConsumer(
+              context.partition(), /* leaderEpoch= */ -1, offset, /* maxWaitMs= */ 0, maxBytes),
           response -> {
-            fetches.remove(offset);
+            pendingFetches.remove(offset);
             waiting.forEach(it -> it.accept(response));
           });
     }
   }
 
-  /** Encodes a page with the fetched records that match the scan. Returns null if the fetch brought no usable batch, which makes the client retry at the leader. */
-  private @Nullable ByteBuffer pageOf(ScanRequest scan, long start, long limit, FetchResponse fetched) {
-    List<ScannedRecord> found = new ArrayList<>();
+  /**
+   * Encodes a page with the fetched records that match the scan. Returns null if the fetch brought
+   * no usable batch, which makes the client retry at the leader.
+   */
+  private @Nullable ByteBuffer buildPage(
+      ScanRequest scan, long startOffset, long endOffset, FetchResponse fetched) {
+    List<ScannedRecord> entries = new ArrayList<>();
     long cleanedTo = fetched.cleaned().highWatermark();
-    long room = Math.min(scan.maxBytes(), host.maxBytes() / 2);
-    long next = start;
-    for (RecordBatch batch : RecordBatches.list(fetched.records().duplicate())) {
-      if (next >= limit || batch.baseOffset() > next || !batch.checksumMatches()) {
+    long remainingBytes = Math.min(scan.maxBytes(), context.maxBytes() / 2);
+    long nextOffset = startOffset;
+    for (RecordBatch batch : RecordBatches.parse(fetched.records().duplicate())) {
+      if (nextOffset >= endOffset || batch.baseOffset() > nextOffset || !batch.checksumMatches()) {
         break;
       }
-      for (RecordReader reader = batch.reader(); reader.next() && reader.offset() < limit; ) {
+      for (RecordReader reader = batch.reader(); reader.next() && reader.offset() < endOffset; ) {
         // The first batch may begin before the requested offset.
-if (reader.offset() < start) { continue; }
-ScannedRecord entry = select(scan.filter(), reader.record(), batch.leaderEpoch(), limit);
+        if (reader.offset() < startOffset) {
+          continue;
+        }
+        ScannedRecord entry =
+            selectRecord(scan.filter(), reader.record(), batch.leaderEpoch(), endOffset);
         if (entry != null) {
-          room -= entry.bytes();
-          if (room < 0 && !found.isEmpty()) {
-            return page(/* isCut= */ true, entry.offset(), cleanedTo, found);
+          remainingBytes -= entry.estimatedHeapBytes();
+          if (remainingBytes < 0 && !entries.isEmpty()) {
+            return encodePage(/* isCut= */ true, entry.offset(), cleanedTo, entries);
           }
-          found.add(entry);
+          entries.add(entry);
         }
       }
-      next = Math.max(next, batch.nextOffset());
+      nextOffset = Math.max(nextOffset, batch.nextOffset());
     }
-    long skippedTo = Math.min(limit, index.next(scan.filter().terms(), next).start());
-    return next == start ? null : page(skippedTo < limit, skippedTo, cleanedTo, found);
+    long nextCandidateOffset =
+        Math.min(endOffset, index.nextRange(scan.filter().terms(), nextOffset).start());
+    return nextOffset == startOffset
+        ? null
+        : encodePage(nextCandidateOffset < endOffset, nextCandidateOffset, cleanedTo, entries);
   }
 
-  /** Converts a log record into an entry of the response. Returns null if the record does not match the filter, was erased, or is a durable state whose newest revision the scan will reach. */
-  private @Nullable ScannedRecord select(ScanFilter filter, Record record, int epoch, long limit) {
+  /**
+   * Converts a log record into an entry of the response. Returns null if the record does not match
+   * the filter, was erased, or is a durable state whose newest revision the scan will reach.
+   */
+  private @Nullable ScannedRecord selectRecord(
+      ScanFilter filter, Record record, int epoch, long endOffset) {
     ScannedRecord entry = ScannedRecord.of(record, epoch);
-    if (entry == null || !filter.matches(entry) || purges.hides(entry.id(), entry.offset())) {
+    if (entry == null || !filter.matches(entry) || purges.isErased(entry.id(), entry.offset())) {
       return null;
     }
     if (entry.id().kind() == StreamId.Kind.STATE && !entry.isPurge()) {
       StreamHead head = heads.get(record.requireKey());
-      if (head.number() > entry.link().number()) {
+      if (head.sequenceNr() > entry.link().sequenceNr()) {
         // If the newest revision is beyond the scan's end, report this one as replaced. Otherwise a
         // state that changes constantly would never be found.
-        return head.offset() < limit
+        return head.offset() < endOffset
             ? null
             : entry.with(ScannedRecord.Status.REPLACED, entry.value());
       }
@@ -238,30 +284,45 @@ ScannedRecord entry = select(scan.filter(), reader.record(), batch.leaderEpoch()
   }
 
   /** Encodes the response to a scan. {@link ScanPage} describes the parameters. */
-  private ByteBuffer page(boolean isCut, long next, long cleanedTo, List<ScannedRecord> found) {
-    LogPosition end = positionAt(host.applied());
+  private ByteBuffer encodePage(
+      boolean isCut, long nextOffset, long cleanedTo, List<ScannedRecord> entries) {
+    LogPosition end = positionAt(context.appliedOffset());
     return new ScanPage(
-            /* diverges= */ false, isCut, positionAt(next), end, lastEntry, purges.last(), cleanedTo, found)
+            /* diverges= */ false,
+            isCut,
+            positionAt(nextOffset),
+            end,
+            lastEntityOffset,
+            purges.lastCommittedOffset(),
+            cleanedTo,
+            entries)
         .encode();
   }
 
-  /** Forgets erased entities whose tombstones compaction has removed, if too many are remembered. It asks the log how far compaction has come at most once a minute. */
-  void timePassed() {
-    if (purges.hasSurplus() && host.now() - forgotAt >= FORGET_NANOS) {
-      forgotAt = host.now();
-      fetch(host.applied(), 1, it -> purges.forgetBelow(it.cleaned().tombstonesRemovedBelow()));
+  /**
+   * Forgets erased entities whose tombstones compaction has removed, if too many are remembered. It
+   * asks the log how far compaction has come at most once a minute.
+   */
+  void expirePurges() {
+    if (purges.exceedsRetention()
+        && context.nowNanos() - lastPurgeExpiryNanos >= PURGE_EXPIRY_INTERVAL_NANOS) {
+      lastPurgeExpiryNanos = context.nowNanos();
+      fetch(
+          context.appliedOffset(),
+          1,
+          it -> purges.forgetBelow(it.cleaned().tombstonesRemovedBelow()));
     }
   }
 
-  void write(CheckpointWriter out) {
+  void writeCheckpoint(CheckpointWriter out) {
     out.addEpochs(epochs);
-    index.write(out.fields);
-    out.fields.number(lastEntry);
+    index.writeCheckpoint(out.fields);
+    out.fields.writeVarlong(lastEntityOffset);
   }
 
-  void read(CheckpointReader in) {
+  void readCheckpoint(CheckpointReader in) {
     epochs = in.readEpochs();
-    index.read(in.fields);
-    lastEntry = in.fields.number();
+    index.readCheckpoint(in.fields);
+    lastEntityOffset = in.fields.readVarlong();
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.internal.entityjournal.store;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.internal.entityjournal.EntityHeads;
@@ -33,16 +34,15 @@ import java.util.function.Supplier;
  */
 public final class CommandDeadlines {
   private static final long UNKNOWN = Long.MIN_VALUE;
-  
 
-  private final LongSupplier nanos;
-  private final Function<JournalCommand, CompletionStage<Result>> leader;
+  private final LongSupplier nanoClock;
+  private final Function<JournalCommand, CompletionStage<Result>> sendToLeader;
 
   /**
    * The leader's clock minus this node's monotonic clock. A slow reply makes it smaller, which is
    * safe.
    */
-  private volatile long aheadMs = UNKNOWN;
+  private volatile long leaderClockOffsetMs = UNKNOWN;
 
   private final AtomicLong failedCommands = new AtomicLong();
 
@@ -50,16 +50,20 @@ public final class CommandDeadlines {
   private final AtomicLong supersededCommands = new AtomicLong();
 
   public CommandDeadlines(
-      LongSupplier nanos, Function<JournalCommand, CompletionStage<Result>> leader) {
-    this.nanos = nanos;
-    this.leader = leader;
+      LongSupplier nanoClock, Function<JournalCommand, CompletionStage<Result>> sendToLeader) {
+    this.nanoClock = nanoClock;
+    this.sendToLeader = sendToLeader;
   }
 
-  /** Sends a command to the leader, with a deadline shortly before the caller's timeout, and keeps track of whether it fails. */
+  /**
+   * Sends a command to the leader, with a deadline shortly before the caller's timeout, and keeps
+   * track of whether it fails.
+   */
   public CompletionStage<Result> run(JournalCommand command, long timeoutNanos) {
     long failedBefore = failedCommands.get();
     // The last sixth of the timeout is a margin for clock differences between leaders.
-    return run(command, NANOSECONDS.toMillis(timeoutNanos) * 5 / 6, /* isFirstAttempt= */ true)
+    return sendAttempt(
+            command, NANOSECONDS.toMillis(timeoutNanos) * 5 / 6, /* isFirstAttempt= */ true)
         .whenComplete(
             (result, failure) -> {
               if (failure == null) {
@@ -71,8 +75,9 @@ public final class CommandDeadlines {
   }
 
   /**
-   * Reads where a recovering entity's stored data ends, and learns the leader's time from the response. Returns empty if a command that was reported as
-   * failed could still run after the read.
+   * Reads where a recovering entity's stored data ends, and learns the leader's time from the
+   * response. Returns empty if a command that was reported as failed could still run after the
+   * read.
    */
   public CompletionStage<Optional<EntityHeads>> readHeads(
       Supplier<CompletionStage<Optional<EntityHeads>>> read) {
@@ -90,30 +95,37 @@ public final class CommandDeadlines {
   }
 
   private void learnLeaderTime(long timeMs) {
-    aheadMs = timeMs - NANOSECONDS.toMillis(nanos.getAsLong());
+    leaderClockOffsetMs = timeMs - NANOSECONDS.toMillis(nanoClock.getAsLong());
   }
 
   /** Attaches a deadline on the leader's clock to a command, unless that clock is not yet known. */
-private JournalCommand withDeadline(JournalCommand command, long validMs) {
-long clockOffsetMs = aheadMs;
-if (clockOffsetMs == UNKNOWN) { return command; }
-long leaderTimeMs = NANOSECONDS.toMillis(nanos.getAsLong()) + clockOffsetMs;
-return new JournalCommand.WithDeadline(leaderTimeMs + validMs, command);
-}
+  private JournalCommand withDeadline(JournalCommand command, long validForMs) {
+    long clockOffsetMs = leaderClockOffsetMs;
+    if (clockOffsetMs == UNKNOWN) {
+      return command;
+    }
+    long leaderTimeMs = NANOSECONDS.toMillis(nanoClock.getAsLong()) + clockOffsetMs;
+    return new JournalCommand.WithDeadline(leaderTimeMs + validForMs, command);
+  }
 
-/** Sends a command with a deadline. If the first attempt reaches the leader too late, it sends the command once more. */
-private CompletionStage<Result> run(JournalCommand command, long validMs, boolean isFirst) {
-return leader.apply(withDeadline(command, validMs))
+  /**
+   * Sends a command with a deadline. If the first attempt reaches the leader too late, it sends the
+   * command once more.
+   */
+  private CompletionStage<Result> sendAttempt(
+      JournalCommand command, long validForMs, boolean isFirstAttempt) {
+    return sendToLeader
+        .apply(withDeadline(command, validForMs))
         .thenCompose(
             result -> {
               if (result.position() >= 0) {
                 learnLeaderTime(result.timeMs());
               }
               // A rejection has a position only if the command missed its deadline.
-if (result.accepted() || result.position() < 0) {
+              if (result.accepted() || result.position() < 0) {
                 return CompletableFuture.completedFuture(result);
               }
-              if (!isFirst) {
+              if (!isFirstAttempt) {
                 throw new JournalException(
                     ErrorCode.REQUEST_TIMED_OUT,
                     "the request reached the leader too late. Nothing was written. Check the cluster with bin/tidemark status");
@@ -121,7 +133,7 @@ if (result.accepted() || result.position() < 0) {
               // The deadline passed although the caller is still waiting, as after a jump of the
               // leader's clock or an outage. Nothing was written, so retry once with a new
               // deadline.
-              return run(command, validMs, /* isFirstAttempt= */ false);
+              return sendAttempt(command, validForMs, /* isFirstAttempt= */ false);
             });
   }
 }

@@ -27,11 +27,12 @@ public final class EntityIncarnation {
   private final String persistenceId;
 
   /** The actor's last sequence number, which can be ahead of the highest one in the journal. */
-  private long last;
+  private long actorSequenceNr;
 
   /** The highest sequence number that the journal is expected to have. */
-  private long stored;
-  private volatile long since = JournalCommand.ANY;
+  private long storedSequenceNr;
+
+  private volatile long asOfOffset = JournalCommand.ANY;
 
   public EntityIncarnation(String persistenceId) {
     this.persistenceId = persistenceId;
@@ -42,42 +43,52 @@ public final class EntityIncarnation {
   }
 
   /**
-   * Returns the log offset as of which the actor's state is current. A purge (erasure) of the entity at or above that offset makes
-   * the state stale. Any thread may call this.
+   * Returns the log offset as of which the actor's state is current. A purge (erasure) of the
+   * entity at or above that offset makes the state stale. Any thread may call this.
    */
-  public long since() {
-    return since;
+  public long asOfOffset() {
+    return asOfOffset;
   }
 
   /**
    * Looks up where the entity's stored events end. A write that has failed before this call is
    * either included or never stored.
    *
-   * @param snapshot the sequence number of the snapshot that the actor has loaded, or 0 for none
-   * @param known the result of the lookup, if this recovery has already made it after all of this node's writes of the entity
+   * @param snapshotSequenceNr the sequence number of the snapshot that the actor has loaded, or 0
+   *     for none
+   * @param knownHeads the result of the lookup, if this recovery has already made it after all of
+   *     this node's writes of the entity
    */
   public CompletionStage<StreamHead> recover(
-      EventStore store, long snapshot, Optional<EntityHeads> known) {
-    EntityStream events = store.stream(persistenceId, since);
-    return known
+      EventStore store, long snapshotSequenceNr, Optional<EntityHeads> knownHeads) {
+    EntityStream events = store.stream(persistenceId, asOfOffset);
+    return knownHeads
         .<CompletionStage<JournalCommand.Result>>map(
-            heads -> CompletableFuture.completedFuture(heads.recoveryOf(StreamId.Kind.EVENTS)))
+            heads ->
+                CompletableFuture.completedFuture(heads.toRecoveryResult(StreamId.Kind.EVENTS)))
         .orElseGet(events::recover)
         .thenCompose(
             recovered -> {
-              stored = recovered.head().number();
-              last = Math.max(stored, snapshot);
-              since = recovered.position();
-              if (stored == 0 && snapshot > 0) { return checkSnapshot(events.streams()).thenApply(done -> recovered.head()); }
-return CompletableFuture.completedFuture(recovered.head());
+              storedSequenceNr = recovered.head().sequenceNr();
+              actorSequenceNr = Math.max(storedSequenceNr, snapshotSequenceNr);
+              asOfOffset = recovered.position();
+              if (storedSequenceNr == 0 && snapshotSequenceNr > 0) {
+                return useSnapshotOffset(events.partitions()).thenApply(done -> recovered.head());
+              }
+              return CompletableFuture.completedFuture(recovered.head());
             });
   }
 
-  /** Sets {@link #since()} to the offset of the entity's last snapshot record, for an actor that recovers from a snapshot without any stored events. If the snapshot is not in this journal, its age is unknown. The offset is then 0, so that any purge of the entity invalidates the actor's state. */
-  private CompletionStage<Void> checkSnapshot(JournalPartitions streams) {
-    return new EntityStream(streams, StreamId.Kind.SNAPSHOTS.of(persistenceId))
-        .head()
-        .thenAccept(head -> since = Math.max(0, head.offset()));
+  /**
+   * Sets {@link #asOfOffset()} to the offset of the entity's last snapshot record, for an actor
+   * that recovers from a snapshot without any stored events. If the snapshot is not in this
+   * journal, its age is unknown. The offset is then 0, so that any purge of the entity invalidates
+   * the actor's state.
+   */
+  private CompletionStage<Void> useSnapshotOffset(JournalPartitions partitions) {
+    return new EntityStream(partitions, StreamId.Kind.SNAPSHOTS.of(persistenceId))
+        .readHead()
+        .thenAccept(head -> asOfOffset = Math.max(0, head.offset()));
   }
 
   /**
@@ -85,23 +96,26 @@ return CompletableFuture.completedFuture(recovered.head());
    *
    * @param entries the writes of the batch that were not rejected; possibly none
    */
-  public CompletionStage<Void> write(EventStore store, long from, long to, List<Entry> entries) {
-    if (from != last + 1) {
-// The batch does not continue what this instance has seen, so no known gap applies to it.
-stored = from - 1; }
+  public CompletionStage<Void> write(
+      EventStore store, long fromSequenceNr, long toSequenceNr, List<Entry> entries) {
+    if (fromSequenceNr != actorSequenceNr + 1) {
+      // The batch does not continue what this instance has seen, so no known gap applies to it.
+      storedSequenceNr = fromSequenceNr - 1;
+    }
     if (entries.isEmpty()) {
-      last = to;
+      actorSequenceNr = toSequenceNr;
       return CompletableFuture.completedFuture(null);
     }
-    last = from - 1;
+    actorSequenceNr = fromSequenceNr - 1;
     // An actor without any state has nothing that a purge could have removed.
-    EntityStream stream = store.stream(persistenceId, from == 1 ? JournalCommand.ANY : since);
-    return LargeValueStore.appendAfter(stream, stored, entries)
+    EntityStream stream =
+        store.stream(persistenceId, fromSequenceNr == 1 ? JournalCommand.ANY : asOfOffset);
+    return LargeValueStore.appendAfter(stream, storedSequenceNr, entries)
         .thenAccept(
             head -> {
-              stored = head.number();
-              last = to;
-              since = head.offset();
+              storedSequenceNr = head.sequenceNr();
+              actorSequenceNr = toSequenceNr;
+              asOfOffset = head.offset();
             });
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.entityjournal.store;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.internal.entityjournal.JournalRecord;
@@ -15,6 +14,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads one entity's events from the replicated journal in sequence order, one page at a time.
@@ -26,16 +26,16 @@ import java.util.concurrent.CompletionStage;
  */
 public final class EventReplay {
   private final EntityStream stream;
-  private final long to;
+  private final long toSequenceNr;
 
   /** The pages that are left, the oldest first. */
-  private final Deque<StreamWalk> pages = new ArrayDeque<>();
+  private final Deque<StreamWalk> remainingPages = new ArrayDeque<>();
 
   /** The rest of the current page, the oldest first. Its large writes are loaded one at a time. */
-  private final Deque<Record> unread = new ArrayDeque<>();
+  private final Deque<Record> unreadRecords = new ArrayDeque<>();
 
   /** The head from which to follow the links backwards, or null once the replay has begun. */
-  private @Nullable StreamHead head;
+  private @Nullable StreamHead initialHead;
 
   /**
    * The offset of the entity's last record when the replay began. A requested sequence number at a
@@ -44,20 +44,22 @@ public final class EventReplay {
   private long lastOffset;
 
   private int pageBytes = EntityStream.PAGE_BYTES;
+
   /** The lowest sequence number that has yet to be returned. */
-  private long from;
-  private long deletedTo;
+  private long fromSequenceNr;
+
+  private long deletedToSequenceNr;
 
   /** The offset of the last large write whose load has begun. */
-  private long loaded = -1;
+  private long lastLargeWriteOffset = -1;
 
   private boolean hasEmitted;
 
-  EventReplay(EntityStream stream, StreamHead head, long from, long to) {
+  EventReplay(EntityStream stream, StreamHead initialHead, long fromSequenceNr, long toSequenceNr) {
     this.stream = stream;
-    this.head = head;
-    this.from = Math.max(1, from);
-    this.to = Math.min(to, head.number());
+    this.initialHead = initialHead;
+    this.fromSequenceNr = Math.max(1, fromSequenceNr);
+    this.toSequenceNr = Math.min(toSequenceNr, initialHead.sequenceNr());
   }
 
   /** Sets the page size. Call this before reading the first page. */
@@ -67,113 +69,153 @@ public final class EventReplay {
   }
 
   public boolean hasNext() {
-    return from <= to && (head != null || !pages.isEmpty() || !unread.isEmpty());
+    return fromSequenceNr <= toSequenceNr
+        && (initialHead != null || !remainingPages.isEmpty() || !unreadRecords.isEmpty());
   }
 
-  /** Returns the sequence number up to which the requested events were deleted. It is 0 if no deletion was found, or if the first page has not been read yet. */
-  public long deletedTo() {
-    return deletedTo;
+  /**
+   * Returns the sequence number up to which the requested events were deleted. It is 0 if no
+   * deletion was found, or if the first page has not been read yet.
+   */
+  public long deletedToSequenceNr() {
+    return deletedToSequenceNr;
   }
 
-  /** Reads the next events. The list may be empty even if more events follow. Call this again only after the result has completed. */
+  /**
+   * Reads the next events. The list may be empty even if more events follow. Call this again only
+   * after the result has completed.
+   */
   public CompletionStage<List<StoredEvent>> next() {
-    if (head != null) {
-      StreamHead known = head;
-      head = null;
-      return stream.fromHead(CompletableFuture.completedFuture(known), this::walkBack);
+    if (initialHead != null) {
+      StreamHead head = initialHead;
+      initialHead = null;
+      return stream.runFromHead(CompletableFuture.completedFuture(head), this::locatePages);
     }
-    if (unread.isEmpty()) { return nextPage().exceptionallyCompose(this::restartAfterCompaction); }
-return nextLarge().exceptionallyCompose(this::restartAfterCompaction);
-}
-
-/** Locates the remaining pages again if compaction has removed a record during the replay, and passes on any other failure. */
-private CompletionStage<List<StoredEvent>> restartAfterCompaction(Throwable failure) {
-if (EntityStream.isOvertaken(failure)) { return stream.fromHead(this::walkBack); }
-return CompletableFuture.failedFuture(failure);
+    if (unreadRecords.isEmpty()) {
+      return readNextPage().exceptionallyCompose(this::restartAfterCompaction);
+    }
+    return readLargeWrite().exceptionallyCompose(this::restartAfterCompaction);
   }
 
-  private CompletionStage<List<StoredEvent>> nextPage() {
+  /**
+   * Locates the remaining pages again if compaction has removed a record during the replay, and
+   * passes on any other failure.
+   */
+  private CompletionStage<List<StoredEvent>> restartAfterCompaction(Throwable failure) {
+    if (EntityStream.isConcurrentChange(failure)) {
+      return stream.runFromHead(this::locatePages);
+    }
+    return CompletableFuture.failedFuture(failure);
+  }
+
+  private CompletionStage<List<StoredEvent>> readNextPage() {
     return stream
-        .page(pages.remove())
+        .readPage(remainingPages.remove())
         .thenCompose(
-            page -> { if (page.next() >= 0) {
-// A page can end earlier than on the first read if its records are now batched
-// differently. Find the page boundaries again, so that no event is skipped.
-return stream.fromHead(this::walkBack); }
-return CompletableFuture.completedFuture(eventsOf(stream.recordsOf(page))); });
+            page -> {
+              if (page.nextOffset() >= 0) {
+                // A page can end earlier than on the first read if its records are now batched
+                // differently. Find the page boundaries again, so that no event is skipped.
+                return stream.runFromHead(this::locatePages);
+              }
+              return CompletableFuture.completedFuture(beginPage(stream.recordsOf(page)));
+            });
   }
 
-  /** Loads the next atomic write, which was too large for one record. Returns its events and those that follow in the page, up to the next such write. */
-  private CompletionStage<List<StoredEvent>> nextLarge() {
+  /**
+   * Loads the next atomic write, which was too large for one record. Returns its events and those
+   * that follow in the page, up to the next such write.
+   */
+  private CompletionStage<List<StoredEvent>> readLargeWrite() {
     // The previous attempt to load this value failed, and it has not been deleted since. Retrying
     // would loop forever.
-    if (loaded == unread.element().offset()) {
+    if (lastLargeWriteOffset == unreadRecords.element().offset()) {
       return CompletableFuture.failedFuture(
-          stream.failure(
-              ErrorCode.CORRUPT_MESSAGE, "its write at offset %s lacks a part".formatted(loaded)));
+          stream.newException(
+              ErrorCode.CORRUPT_MESSAGE,
+              "its write at offset %s lacks a part".formatted(lastLargeWriteOffset)));
     }
-    loaded = unread.element().offset();
-    var large = (JournalRecord.LargeValueCommit) JournalRecord.decode(unread.element().requireValue());
-    return LargeValueStore.load(stream, large)
+    lastLargeWriteOffset = unreadRecords.element().offset();
+    var commit =
+        (JournalRecord.LargeValueCommit)
+            JournalRecord.decode(unreadRecords.element().requireValue());
+    return LargeValueStore.load(stream, commit)
         .thenApply(
             value -> {
               List<StoredEvent> events = new ArrayList<>();
-              take(JournalRecord.decode(value), events);
-              return takeUntilLarge(events);
+              consumeRecord(JournalRecord.decode(value), events);
+              return consumeUntilLargeWrite(events);
             });
   }
 
-  /** Discards the pages found so far, locates them again from the entity's last record, and returns the first events that have not been returned yet. */
-  private CompletionStage<List<StoredEvent>> walkBack(StreamHead current) {
+  /**
+   * Discards the pages found so far, locates them again from the entity's last record, and returns
+   * the first events that have not been returned yet.
+   */
+  private CompletionStage<List<StoredEvent>> locatePages(StreamHead head) {
     // Only a purge lowers an entity's highest sequence number.
-if (current.number() < to) {
-      throw purged();
+    if (head.sequenceNr() < toSequenceNr) {
+      throw purgedException();
     }
-    if (!hasEmitted) { lastOffset = current.offset(); }
-    pages.clear();
-    unread.clear();
-    return walkBack(new StreamWalk(current.offset(), 0, from, pageBytes, Integer.MAX_VALUE));
+    if (!hasEmitted) {
+      lastOffset = head.offset();
+    }
+    remainingPages.clear();
+    unreadRecords.clear();
+    return locatePages(
+        new StreamWalk(head.offset(), 0, fromSequenceNr, pageBytes, Integer.MAX_VALUE));
   }
 
-  /** Follows the links backwards, notes each page's boundaries and any deletions, and returns the first events of the oldest page. */
-  private CompletionStage<List<StoredEvent>> walkBack(StreamWalk walk) {
+  /**
+   * Follows the links backwards, notes each page's boundaries and any deletions, and returns the
+   * first events of the oldest page.
+   */
+  private CompletionStage<List<StoredEvent>> locatePages(StreamWalk walk) {
     return stream
-        .page(walk)
+        .readPage(walk)
         .thenCompose(
             page -> {
               List<Record> records = stream.recordsOf(page);
-              records.forEach(it -> deletedTo = Math.max(deletedTo, deletedBy(it)));
-              if (page.next() >= 0) {
-                long floor = records.get(records.size() - 1).offset();
-                pages.push(
-                    new StreamWalk(walk.offset(), floor, 0, Integer.MAX_VALUE, Integer.MAX_VALUE));
-                return walkBack(walk.after(page));
+              records.forEach(
+                  it -> deletedToSequenceNr = Math.max(deletedToSequenceNr, deletionBoundOf(it)));
+              if (page.nextOffset() >= 0) {
+                long oldestOffset = records.get(records.size() - 1).offset();
+                remainingPages.push(
+                    new StreamWalk(
+                        walk.offset(), oldestOffset, 0, Integer.MAX_VALUE, Integer.MAX_VALUE));
+                return locatePages(walk.after(page));
               }
               // The caller already has earlier events, so continuing would leave a silent gap.
-if (hasEmitted && deletedTo >= from) {
-                throw stream.failure(
+              if (hasEmitted && deletedToSequenceNr >= fromSequenceNr) {
+                throw stream.newException(
                     ErrorCode.EVENTS_DELETED,
                     "its events up to %s were deleted while they were read; read again"
-                        .formatted(deletedTo));
+                        .formatted(deletedToSequenceNr));
               }
-              return CompletableFuture.completedFuture(eventsOf(records));
+              return CompletableFuture.completedFuture(beginPage(records));
             });
   }
 
-  /** Makes these records the current page, and returns their events up to the first write that was too large for one record. */
-  private List<StoredEvent> eventsOf(List<Record> newestFirst) {
-    newestFirst.forEach(unread::push);
-    return takeUntilLarge(new ArrayList<>());
+  /**
+   * Makes these records the current page, and returns their events up to the first write that was
+   * too large for one record.
+   */
+  private List<StoredEvent> beginPage(List<Record> newestFirst) {
+    newestFirst.forEach(unreadRecords::push);
+    return consumeUntilLargeWrite(new ArrayList<>());
   }
 
-  /** Adds the events of the current page's unread records to the list, and returns the list. It stops at a write that was too large for one record, which must be loaded separately. */
-  private List<StoredEvent> takeUntilLarge(List<StoredEvent> events) {
-    while (!unread.isEmpty()) {
-      JournalRecord value = JournalRecord.decode(unread.element().requireValue());
+  /**
+   * Adds the events of the current page's unread records to the list, and returns the list. It
+   * stops at a write that was too large for one record, which must be loaded separately.
+   */
+  private List<StoredEvent> consumeUntilLargeWrite(List<StoredEvent> events) {
+    while (!unreadRecords.isEmpty()) {
+      JournalRecord value = JournalRecord.decode(unreadRecords.element().requireValue());
       if (value instanceof JournalRecord.LargeValueCommit) {
         break;
       }
-      take(value, events);
+      consumeRecord(value, events);
     }
     hasEmitted |= !events.isEmpty();
     return events;
@@ -183,26 +225,28 @@ if (hasEmitted && deletedTo >= from) {
    * Consumes the first unread record, whose decoded value is given, and adds its requested,
    * undeleted events to the list.
    */
-  private void take(JournalRecord value, List<StoredEvent> events) {
-    Record record = unread.remove();
+  private void consumeRecord(JournalRecord value, List<StoredEvent> events) {
+    Record record = unreadRecords.remove();
     if (value instanceof JournalRecord.Events write) {
       for (StoredEvent event : write.events()) {
-        if (event.sequenceNr() >= from
-            && event.sequenceNr() > deletedTo
-            && event.sequenceNr() <= to) {
+        if (event.sequenceNr() >= fromSequenceNr
+            && event.sequenceNr() > deletedToSequenceNr
+            && event.sequenceNr() <= toSequenceNr) {
           if (record.offset() > lastOffset) {
-            throw purged();
+            throw purgedException();
           }
           events.add(event);
         }
       }
     }
-    from = Math.max(from, StreamLinkHeader.requireIn(record.headers()).number() + 1);
+    fromSequenceNr =
+        Math.max(fromSequenceNr, StreamLinkHeader.requireIn(record.headers()).sequenceNr() + 1);
   }
 
   /** Creates the exception for an entity that was erased during the replay. */
-  private JournalException purged() {
-    return stream.failure(ErrorCode.EVENTS_DELETED, "it was purged while its events were read");
+  private JournalException purgedException() {
+    return stream.newException(
+        ErrorCode.EVENTS_DELETED, "it was purged while its events were read");
   }
 
   /**
@@ -210,9 +254,12 @@ if (hasEmitted && deletedTo >= from) {
    * The result is capped at the entity's highest sequence number at that record, so that the
    * deletion cannot hide later events even if a purge has reset the sequence numbers.
    */
-  static long deletedBy(Record record) {
-    if (JournalRecord.fieldsOf(record.requireValue()) instanceof JournalRecord.EventsDeleted deletion) {
-return Math.min(deletion.toSequenceNr(), StreamLinkHeader.requireIn(record.headers()).number()); }
-return 0;
+  static long deletionBoundOf(Record record) {
+    if (JournalRecord.decodeLeadingFields(record.requireValue())
+        instanceof JournalRecord.EventsDeleted deletion) {
+      return Math.min(
+          deletion.toSequenceNr(), StreamLinkHeader.requireIn(record.headers()).sequenceNr());
+    }
+    return 0;
   }
 }

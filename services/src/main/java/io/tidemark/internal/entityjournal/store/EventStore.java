@@ -23,10 +23,10 @@ import java.util.concurrent.CompletionStage;
  * marker that hides the events at once, and log compaction removes them later.
  */
 public final class EventStore {
-  private final JournalPartitions streams;
+  private final JournalPartitions partitions;
 
-  public EventStore(JournalPartitions streams) {
-    this.streams = streams;
+  public EventStore(JournalPartitions partitions) {
+    this.partitions = partitions;
   }
 
   /**
@@ -34,14 +34,14 @@ public final class EventStore {
    *
    * @throws JournalException if the write is too large
    */
-  public Entry entryOf(String persistenceId, List<StoredEvent> events) {
+  public Entry encodeWrite(String persistenceId, List<StoredEvent> events) {
 
-    long last = events.get(events.size() - 1).sequenceNr();
-    return LargeValueStore.entryOf(
+    long lastSequenceNr = events.get(events.size() - 1).sequenceNr();
+    return LargeValueStore.encodeEntry(
         stream(persistenceId),
-        last,
+        lastSequenceNr,
         Entry.KEEP_ALL,
-        new JournalRecord.Events(streams.node(), events));
+        new JournalRecord.Events(partitions.brokerId(), events));
   }
 
   /**
@@ -50,17 +50,22 @@ public final class EventStore {
    *
    * @param origin a negative number that identifies the source journal
    */
-  public Entry migrated(String persistenceId, int origin, long highest, List<StoredEvent> events) {
-    return LargeValueStore.entryOf(
-        stream(persistenceId), highest, Entry.KEEP_ALL, new JournalRecord.Events(origin, events));
+  public Entry encodeMigratedWrite(
+      String persistenceId, int origin, long highestSequenceNr, List<StoredEvent> events) {
+    return LargeValueStore.encodeEntry(
+        stream(persistenceId),
+        highestSequenceNr,
+        Entry.KEEP_ALL,
+        new JournalRecord.Events(origin, events));
   }
 
   /**
-   * Appends the entries if the entity's highest sequence number is {@code highest}. The entries may
-   * skip sequence numbers.
+   * Appends the entries if the entity's highest sequence number is {@code expectedSequenceNr}. The
+   * entries may skip sequence numbers.
    */
-  public CompletionStage<Void> append(String persistenceId, long highest, List<Entry> entries) {
-    return LargeValueStore.appendAfter(stream(persistenceId), highest, entries)
+  public CompletionStage<Void> append(
+      String persistenceId, long expectedSequenceNr, List<Entry> entries) {
+    return LargeValueStore.appendAfter(stream(persistenceId), expectedSequenceNr, entries)
         .thenApply(head -> null);
   }
 
@@ -68,38 +73,40 @@ public final class EventStore {
    * Reads the entity's highest sequence number and last offset, which reflect all writes that were
    * acknowledged before the call.
    */
-  public CompletionStage<StreamHead> head(String persistenceId) {
-    return stream(persistenceId).head();
+  public CompletionStage<StreamHead> readHead(String persistenceId) {
+    return stream(persistenceId).readHead();
   }
 
   /**
    * Creates a replay of the undeleted events between two inclusive sequence numbers.
    *
-   * @param head the entity's highest sequence number and last offset, beyond which nothing is replayed
+   * @param head the entity's highest sequence number and last offset, beyond which nothing is
+   *     replayed
    */
-  public EventReplay replay(String persistenceId, StreamHead head, long from, long to) {
-    return new EventReplay(stream(persistenceId), head, from, to);
+  public EventReplay replay(
+      String persistenceId, StreamHead head, long fromSequenceNr, long toSequenceNr) {
+    return new EventReplay(stream(persistenceId), head, fromSequenceNr, toSequenceNr);
   }
 
   /** Finds the offset of the record with the entity's last event, or −1 if there is none. */
   public CompletionStage<Long> lastEventOffset(String persistenceId) {
     EntityStream stream = stream(persistenceId);
-    return stream.fromHead(
+    return stream.runFromHead(
         head -> {
-          long[] found = {-1};
+          long[] eventOffset = {-1};
           return stream
-              .walk(
+              .readBackwards(
                   EntityStream.recordByRecord(head, /* minSequenceNr= */ 0),
                   record -> {
                     JournalRecord value = JournalRecord.decode(record.requireValue());
                     if (value instanceof JournalRecord.LargeValueCommit
                         || (value instanceof JournalRecord.Events write
                             && !write.events().isEmpty())) {
-                      found[0] = record.offset();
+                      eventOffset[0] = record.offset();
                     }
-                    return found[0] < 0;
+                    return eventOffset[0] < 0;
                   })
-              .thenApply(done -> found[0]);
+              .thenApply(done -> eventOffset[0]);
         });
   }
 
@@ -111,50 +118,61 @@ public final class EventStore {
   /**
    * Deletes the events up to a sequence number on behalf of a running actor.
    *
-   * @param since the requesting actor's {@link EntityIncarnation#since}, so that the deletion fails
-   *     if the entity was purged meanwhile
+   * @param asOfOffset the requesting actor's {@link EntityIncarnation#asOfOffset}, so that the
+   *     deletion fails if the entity was purged meanwhile
    */
-  public CompletionStage<Void> delete(String persistenceId, long toSequenceNr, long since) {
+  public CompletionStage<Void> delete(String persistenceId, long toSequenceNr, long asOfOffset) {
     return stream(persistenceId)
-        .fromHead(
+        .runFromHead(
             head ->
                 delete(
-                    stream(persistenceId, since == JournalCommand.ANY ? head.offset() : since),
+                    stream(
+                        persistenceId,
+                        asOfOffset == JournalCommand.ANY ? head.offset() : asOfOffset),
                     head,
-                    Math.min(toSequenceNr, head.number())));
+                    Math.min(toSequenceNr, head.sequenceNr())));
   }
 
-  /** Appends the marker that deletes the events up to a sequence number, unless an earlier deletion already covers them. */
-  private static CompletionStage<Void> delete(EntityStream stream, StreamHead head, long to) {
+  /**
+   * Appends the marker that deletes the events up to a sequence number, unless an earlier deletion
+   * already covers them.
+   */
+  private static CompletionStage<Void> delete(
+      EntityStream stream, StreamHead head, long toSequenceNr) {
     // Find the offset from which compaction must keep records. It must spare events that are
     // appended meanwhile, atomic writes with an undeleted event, and the parts of a large write
     // that may still complete.
     long[] keepFrom = {head.offset() + 1};
-    boolean[] isNeeded = {to > 0};
+    boolean[] needsDeletion = {toSequenceNr > 0};
     return stream
-        .walk(
+        .readBackwards(
             new StreamWalk(
-                head.offset(), 0, to, EntityStream.PAGE_BYTES, JournalRecord.FIELDS_BYTES),
+                head.offset(),
+                0,
+                toSequenceNr,
+                EntityStream.PAGE_BYTES,
+                JournalRecord.LEADING_FIELDS_BYTES),
             record -> {
-              JournalRecord value = JournalRecord.fieldsOf(record.requireValue());
-              if (StreamLinkHeader.requireIn(record.headers()).number() > to
+              JournalRecord value = JournalRecord.decodeLeadingFields(record.requireValue());
+              if (StreamLinkHeader.requireIn(record.headers()).sequenceNr() > toSequenceNr
                   || value instanceof JournalRecord.LargeValuePart) {
                 keepFrom[0] =
                     value instanceof JournalRecord.LargeValueCommit commit
                         ? commit.firstPart()
                         : record.offset();
               }
-              isNeeded[0] &= EventReplay.deletedBy(record) < to;
-              return isNeeded[0];
+              needsDeletion[0] &= EventReplay.deletionBoundOf(record) < toSequenceNr;
+              return needsDeletion[0];
             })
         .thenCompose(
             done -> {
-              if (!isNeeded[0]) {
+              if (!needsDeletion[0]) {
                 return CompletableFuture.completedFuture(null);
               }
-              Entry entry = new Entry(0, keepFrom[0], new JournalRecord.EventsDeleted(to).encode());
+              Entry entry =
+                  new Entry(0, keepFrom[0], new JournalRecord.EventsDeleted(toSequenceNr).encode());
               return stream
-                  .appendBehind(JournalCommand.ANY, JournalCommand.ANY, List.of(entry))
+                  .compareAndAppend(JournalCommand.ANY, JournalCommand.ANY, List.of(entry))
                   .thenApply(result -> null);
             });
   }
@@ -167,7 +185,10 @@ public final class EventStore {
     return purge(new JournalCommand.Purge(persistenceId, "")).thenApply(erased -> null);
   }
 
-  /** Erases an entity completely. If the entity has written more than the command expects, nothing is erased and the result is false. */
+  /**
+   * Erases an entity completely. If the entity has written more than the command expects, nothing
+   * is erased and the result is false.
+   */
   public CompletionStage<Boolean> purge(JournalCommand.Purge purge) {
     return stream(purge.persistenceId()).purge(purge);
   }
@@ -176,7 +197,7 @@ public final class EventStore {
     return stream(persistenceId, JournalCommand.ANY);
   }
 
-  EntityStream stream(String persistenceId, long since) {
-    return new EntityStream(streams, StreamId.Kind.EVENTS.of(persistenceId), since);
+  EntityStream stream(String persistenceId, long asOfOffset) {
+    return new EntityStream(partitions, StreamId.Kind.EVENTS.of(persistenceId), asOfOffset);
   }
 }

@@ -1,7 +1,7 @@
 package io.tidemark.internal.entityjournal.store;
 
-import io.tidemark.common.JournalException;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
 import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalCommand.Entry;
 import io.tidemark.internal.entityjournal.JournalPartitions;
@@ -43,36 +43,43 @@ public final class LargeValueStore {
    * and compaction has removed its parts.
    */
   public static CompletionStage<Optional<ByteBuffer>> load(
-      JournalPartitions streams, StreamId id, LargeValueCommit large) {
-    return load(new EntityStream(streams, id), large)
+      JournalPartitions partitions, StreamId id, LargeValueCommit commit) {
+    return load(new EntityStream(partitions, id), commit)
         .thenApply(Optional::of)
         .exceptionallyCompose(
             failure ->
-                EntityStream.isOvertaken(failure)
+                EntityStream.isConcurrentChange(failure)
                     ? CompletableFuture.completedFuture(Optional.empty())
                     : CompletableFuture.failedFuture(failure));
   }
 
   /** Reserves memory for a value, and then reads and joins its parts. */
-  static CompletionStage<ByteBuffer> load(EntityStream stream, LargeValueCommit large) {
+  static CompletionStage<ByteBuffer> load(EntityStream stream, LargeValueCommit commit) {
     long maxValueBytes =
-        Math.min(MAX_BYTES, (large.lastPart() - large.firstPart() + 1) * stream.room());
-    return stream.withMemory(maxValueBytes, () -> join(stream, large));
+        Math.min(MAX_BYTES, (commit.lastPart() - commit.firstPart() + 1) * stream.maxValueBytes());
+    return stream.withReservedMemory(maxValueBytes, () -> readAndJoinParts(stream, commit));
   }
 
-  private static CompletionStage<ByteBuffer> join(EntityStream stream, LargeValueCommit large) {
+  private static CompletionStage<ByteBuffer> readAndJoinParts(
+      EntityStream stream, LargeValueCommit commit) {
     Deque<ByteBuffer> parts = new ArrayDeque<>();
     return stream
-        .walk(
+        .readBackwards(
             new StreamWalk(
-                large.lastPart(), large.firstPart(), 0, EntityStream.PAGE_BYTES, Integer.MAX_VALUE),
-            it -> parts.offerFirst(((LargeValuePart) JournalRecord.decode(it.requireValue())).bytes()))
+                commit.lastPart(),
+                commit.firstPart(),
+                0,
+                EntityStream.PAGE_BYTES,
+                Integer.MAX_VALUE),
+            it ->
+                parts.offerFirst(
+                    ((LargeValuePart) JournalRecord.decode(it.requireValue())).bytes()))
         .thenApply(
             done -> {
-              ByteBuffer all =
+              ByteBuffer value =
                   ByteBuffer.allocate(parts.stream().mapToInt(ByteBuffer::remaining).sum());
-              parts.forEach(all::put);
-              return all.flip();
+              parts.forEach(value::put);
+              return value.flip();
             });
   }
 
@@ -80,107 +87,143 @@ public final class LargeValueStore {
    * Encodes events or a durable state as an entry to append.
    *
    * @param keepFrom the offset below which compaction may remove the entity's earlier records
-   * @throws JournalException if the value exceeds {@link #MAX_BYTES}, or its tags do not fit into one record
+   * @throws JournalException if the value exceeds {@link #MAX_BYTES}, or its tags do not fit into
+   *     one record
    */
-  static Entry entryOf(EntityStream stream, long number, long keepFrom, JournalRecord record) {
+  static Entry encodeEntry(
+      EntityStream stream, long sequenceNr, long keepFrom, JournalRecord record) {
     ByteBuffer value = record.encode();
-    if (value.remaining() > stream.room()) {
-      require(stream, "write " + number, value, MAX_BYTES);
-      require(
+    if (value.remaining() > stream.maxValueBytes()) {
+      requireMaxSize(stream, "write " + sequenceNr, value, MAX_BYTES);
+      requireMaxSize(
           stream,
-          "the list of tags of write " + number,
+          "the list of tags of write " + sequenceNr,
           encodeCommit(record, Long.MAX_VALUE, Long.MAX_VALUE),
-          stream.room());
+          stream.maxValueBytes());
     }
-    return new Entry(number, keepFrom, value);
+    return new Entry(sequenceNr, keepFrom, value);
   }
 
-  private static void require(EntityStream stream, String what, ByteBuffer value, int limit) {
-    if (value.remaining() > limit) {
-      throw stream.failure(
+  private static void requireMaxSize(
+      EntityStream stream, String description, ByteBuffer value, int maxBytes) {
+    if (value.remaining() > maxBytes) {
+      throw stream.newException(
           ErrorCode.MESSAGE_TOO_LARGE,
           "%s has %s bytes, but the limit is %s. Make it smaller"
-              .formatted(what, value.remaining(), limit));
+              .formatted(description, value.remaining(), maxBytes));
     }
   }
 
-  /** Encodes the commit record for a value. It repeats the value's tags, so that replicas can index the value without reading its parts. */
-  private static ByteBuffer encodeCommit(JournalRecord record, long firstPart, long lastPart) {
+  /**
+   * Encodes the commit record for a value. It repeats the value's tags, so that replicas can index
+   * the value without reading its parts.
+   */
+  private static ByteBuffer encodeCommit(
+      JournalRecord record, long firstPartOffset, long lastPartOffset) {
     if (record instanceof JournalRecord.Events write) {
       List<String> tags =
           write.events().stream().flatMap(it -> it.tags().stream()).distinct().toList();
-      return new LargeValueCommit(firstPart, lastPart, write.migrated(), tags).encode();
+      return new LargeValueCommit(firstPartOffset, lastPartOffset, write.migrated(), tags).encode();
     }
     var state = (JournalRecord.State) record;
-    return new LargeValueCommit(firstPart, lastPart, state.node() < 0, List.of(state.tag()))
+    return new LargeValueCommit(
+            firstPartOffset, lastPartOffset, state.node() < 0, List.of(state.tag()))
         .encode();
   }
 
   /**
    * Appends entries of any size, provided that the stream's highest sequence number is {@code
-   * number}.
+   * expectedSequenceNr}.
    *
    * <p>If several commands are needed, each waits for the previous one. Otherwise, after the first
    * was rejected because of a second writer, the next could happen to continue that writer's
    * events.
    */
   static CompletionStage<StreamHead> appendAfter(
-      EntityStream stream, long number, List<Entry> entries) {
-    int overhead = JournalCommand.RECORD_BYTES + 3 * stream.id().key().length();
-    int room = stream.room();
+      EntityStream stream, long expectedSequenceNr, List<Entry> entries) {
+    int overhead = JournalCommand.RECORD_OVERHEAD_BYTES + 3 * stream.id().key().length();
+    int maxBytes = stream.maxValueBytes();
     int count = 1;
     long bytes = entries.get(0).value().remaining();
-    boolean isLarge = bytes > room;
+    boolean isLarge = bytes > maxBytes;
     while (count < entries.size()) {
-bytes += overhead + entries.get(count).value().remaining();
-if (bytes > room) { break; }
-count++; }
-    CompletionStage<StreamHead> first;
-if (isLarge) { first = append(stream, number, entries.get(0)); } else { first = stream.appendBehind(number, JournalCommand.ANY, entries.subList(0, count)); }
-    List<Entry> rest = entries.subList(count, entries.size());
-    if (rest.isEmpty()) { return first; }
-return first.thenCompose(head -> appendAfter(stream, head.number(), rest));
+      bytes += overhead + entries.get(count).value().remaining();
+      if (bytes > maxBytes) {
+        break;
+      }
+      count++;
+    }
+    CompletionStage<StreamHead> firstAppend;
+    if (isLarge) {
+      firstAppend = appendInParts(stream, expectedSequenceNr, entries.get(0));
+    } else {
+      firstAppend =
+          stream.compareAndAppend(
+              expectedSequenceNr, JournalCommand.ANY, entries.subList(0, count));
+    }
+    List<Entry> remainingEntries = entries.subList(count, entries.size());
+    if (remainingEntries.isEmpty()) {
+      return firstAppend;
+    }
+    return firstAppend.thenCompose(
+        head -> appendAfter(stream, head.sequenceNr(), remainingEntries));
   }
 
   /**
    * Writes one large value as parts and a commit record, and starts over if a deletion is appended
    * in between.
    */
-  private static CompletionStage<StreamHead> append(
-      EntityStream stream, long highest, Entry whole) {
-    return stream.fromHead(
+  private static CompletionStage<StreamHead> appendInParts(
+      EntityStream stream, long expectedSequenceNr, Entry entry) {
+    return stream.runFromHead(
         head ->
-            new Attempt(stream, highest, whole, head.offset()).continueAt(/* writtenBytes= */ 0, /* firstPartOffset= */ -1, head.offset()));
+            new Attempt(stream, expectedSequenceNr, entry, head.offset())
+                .appendRemainingParts(
+                    /* writtenBytes= */ 0, /* firstPartOffset= */ -1, head.offset()));
   }
 
   /**
-   * One attempt to write a large value, which fails if another record of the stream comes between its parts.
+   * One attempt to write a large value, which fails if another record of the stream comes between
+   * its parts.
    *
-   * @param before the offset of the stream's last record before the parts
+   * @param previousOffset the offset of the stream's last record before the parts
    */
-  private record Attempt(EntityStream stream, long highest, Entry whole, long before) {
+  private record Attempt(
+      EntityStream stream, long expectedSequenceNr, Entry entry, long previousOffset) {
     /**
      * Appends the value's remaining parts one at a time, and then its commit record.
      *
-     * @param firstPart the offset of the first part, or −1 if none is written yet
-     * @param last the offset of the record that the next append must directly follow in the stream
+     * @param firstPartOffset the offset of the first part, or −1 if none is written yet
+     * @param expectedOffset the offset of the record that the next append must directly follow in
+     *     the stream
      */
-    CompletionStage<StreamHead> continueAt(int written, long firstPart, long last) {
-      ByteBuffer all = whole.value();
-      int size = Math.min(all.remaining() - written, stream.room() - JournalRecord.FIELDS_BYTES);
-      if (size == 0) {
-        ByteBuffer large = encodeCommit(JournalRecord.decode(all), firstPart, last);
-        long keepFrom = Math.min(whole.keepFrom(), firstPart);
-        return stream.appendBehind(
-            highest, last, List.of(new Entry(whole.number(), keepFrom, before, large)));
+    CompletionStage<StreamHead> appendRemainingParts(
+        int writtenBytes, long firstPartOffset, long expectedOffset) {
+      ByteBuffer value = entry.value();
+      int partBytes =
+          Math.min(
+              value.remaining() - writtenBytes,
+              stream.maxValueBytes() - JournalRecord.LEADING_FIELDS_BYTES);
+      if (partBytes == 0) {
+        ByteBuffer commit =
+            encodeCommit(JournalRecord.decode(value), firstPartOffset, expectedOffset);
+        long keepFrom = Math.min(entry.keepFrom(), firstPartOffset);
+        return stream.compareAndAppend(
+            expectedSequenceNr,
+            expectedOffset,
+            List.of(new Entry(entry.number(), keepFrom, previousOffset, commit)));
       }
-      ByteBuffer part = new LargeValuePart(all.slice(all.position() + written, size)).encode();
+      ByteBuffer part =
+          new LargeValuePart(value.slice(value.position() + writtenBytes, partBytes)).encode();
       return stream
-          .appendBehind(highest, last, List.of(new Entry(0, Entry.KEEP_ALL, part)))
+          .compareAndAppend(
+              expectedSequenceNr, expectedOffset, List.of(new Entry(0, Entry.KEEP_ALL, part)))
           .thenCompose(
               head ->
-                  continueAt(
-                      written + size, written == 0 ? head.offset() : firstPart, head.offset()));
+                  appendRemainingParts(
+                      writtenBytes + partBytes,
+                      writtenBytes == 0 ? head.offset() : firstPartOffset,
+                      head.offset()));
     }
   }
 }

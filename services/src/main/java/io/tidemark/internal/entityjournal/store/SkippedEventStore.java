@@ -10,7 +10,6 @@ import io.tidemark.internal.entityjournal.ScannedRecord;
 import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
-import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.record.Record;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -27,18 +26,18 @@ import java.util.concurrent.CompletionStage;
  *
  * @param reader the kind and name of the outbox, such as {@code outbox/orders}
  */
-public record SkippedEventStore(JournalPartitions streams, String reader) {
+public record SkippedEventStore(JournalPartitions partitions, String reader) {
   /** Records the event on which the reader has failed, replacing the partition's previous one. */
-  public CompletionStage<?> noteFailure(ScannedRecord write, long sequenceNr) {
+  public CompletionStage<?> recordFailure(ScannedRecord write, long sequenceNr) {
     FieldWriter value =
-        new FieldWriter().text(hashOf(write.id(), sequenceNr)).number(write.offset());
+        new FieldWriter().writeString(hashOf(write.id(), sequenceNr)).writeVarlong(write.offset());
     return put(partitionOf(write.id()), failureKey(), value.toBuffer());
   }
 
   /** Returns whether an operator has marked this event of an atomic write as skipped. */
   public CompletionStage<Boolean> isSkipped(ScannedRecord write, long sequenceNr) {
-    return streams
-        .head(partitionOf(write.id()), skipKey(write.offset(), sequenceNr))
+    return partitions
+        .readHead(partitionOf(write.id()), skipKey(write.offset(), sequenceNr))
         .thenApply(head -> head.offset() >= 0);
   }
 
@@ -48,19 +47,21 @@ public record SkippedEventStore(JournalPartitions streams, String reader) {
    */
   public CompletionStage<?> skip(String persistenceId, long sequenceNr) {
     StreamId id = StreamId.Kind.EVENTS.of(persistenceId);
-    return streams
-        .head(partitionOf(id), failureKey())
+    return partitions
+        .readHead(partitionOf(id), failureKey())
         .thenCompose(
             head ->
-                new EntityStream(streams, id)
-                    .page(EntityStream.recordByRecord(head, /* minSequenceNr= */ 0)))
+                new EntityStream(partitions, id)
+                    .readPage(EntityStream.recordByRecord(head, /* minSequenceNr= */ 0)))
         .thenCompose(
             page -> {
               for (Record failure : page.records()) {
                 FieldReader in = new FieldReader(failure.requireValue());
-                if (in.text().equals(hashOf(id, sequenceNr))) {
+                if (in.readString().equals(hashOf(id, sequenceNr))) {
                   return put(
-                      partitionOf(id), skipKey(in.number(), sequenceNr), ByteBuffer.allocate(0));
+                      partitionOf(id),
+                      skipKey(in.readVarlong(), sequenceNr),
+                      ByteBuffer.allocate(0));
                 }
               }
               throw new JournalException(
@@ -74,11 +75,12 @@ public record SkippedEventStore(JournalPartitions streams, String reader) {
   private CompletionStage<JournalCommand.Result> put(int partition, String key, ByteBuffer value) {
     long any = JournalCommand.ANY;
     var entry = new JournalCommand.Entry(0, JournalCommand.Entry.KEEP_NONE, value);
-    return streams.run(partition, new JournalCommand.Append(key, any, any, any, List.of(entry)));
+    return partitions.runCommand(
+        partition, new JournalCommand.Append(key, any, any, any, List.of(entry)));
   }
 
   private int partitionOf(StreamId id) {
-    return streams.journal().partitionOf(id);
+    return partitions.journal().partitionOf(id);
   }
 
   private String failureKey() {

@@ -1,6 +1,5 @@
 package io.tidemark.internal.entityjournal.store;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.dispatch.PerEntitySequencer;
 import io.tidemark.internal.entityjournal.EntityHeads;
@@ -28,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Saves, loads and deletes entity snapshots in the replicated journal. This class is thread-safe.
@@ -42,7 +42,7 @@ import java.util.function.UnaryOperator;
  * entity's snapshots in the meantime.
  */
 public final class SnapshotStore {
-  private static final int SEARCH_BYTES = 16 << 10;
+  private static final int SEARCH_PAGE_BYTES = 16 << 10;
 
   /**
    * An entity's serialized state as of a sequence number.
@@ -55,11 +55,11 @@ public final class SnapshotStore {
       SerializedPayload state,
       Optional<SerializedPayload> metadata) {}
 
-  private final JournalPartitions streams;
-  private final PerEntitySequencer order = new PerEntitySequencer();
+  private final JournalPartitions partitions;
+  private final PerEntitySequencer sequencer = new PerEntitySequencer();
 
-  public SnapshotStore(JournalPartitions streams) {
-    this.streams = streams;
+  public SnapshotStore(JournalPartitions partitions) {
+    this.partitions = partitions;
   }
 
   public CompletionStage<Void> save(String persistenceId, Snapshot snapshot) {
@@ -69,35 +69,56 @@ public final class SnapshotStore {
   /**
    * Saves a snapshot on behalf of a running actor.
    *
-   * @param since the saving actor's {@link EntityIncarnation#since}, so that the save fails if the
-   *     entity was purged meanwhile
+   * @param asOfOffset the saving actor's {@link EntityIncarnation#asOfOffset}, so that the save
+   *     fails if the entity was purged meanwhile
    */
-  public CompletionStage<Void> save(String persistenceId, Snapshot snapshot, long since) {
+  public CompletionStage<Void> save(String persistenceId, Snapshot snapshot, long asOfOffset) {
     FieldWriter out = new FieldWriter();
     SerializedPayload.write(out, snapshot.state());
     SerializedPayload.writeOptional(out, snapshot.metadata());
-    return order.run(
+    return sequencer.run(
         persistenceId,
-        () -> save(stream(persistenceId, since), snapshot, out.toBuffer(), 0, JournalCommand.ANY));
+        () ->
+            appendParts(
+                stream(persistenceId, asOfOffset),
+                snapshot,
+                out.toBuffer(),
+                0,
+                JournalCommand.ANY));
   }
 
   /**
    * Appends the parts of an encoded snapshot one at a time, beginning with the given part.
    *
-   * @param behind the offset of the previous part, or {@link JournalCommand#ANY} for the first part
+   * @param expectedOffset the offset of the previous part, or {@link JournalCommand#ANY} for the
+   *     first part
    */
-  private static CompletionStage<Void> save(
-      EntityStream stream, Snapshot snapshot, ByteBuffer all, int index, long behind) {
-    int size = Math.min(EntityStream.PAGE_BYTES, stream.room() - JournalRecord.FIELDS_BYTES);
-    int count = (all.remaining() - 1) / size + 1;
-    ByteBuffer bytes = all.slice(index * size, Math.min(size, all.remaining() - index * size));
-    var part = new SnapshotPart(snapshot.sequenceNr(), snapshot.timestamp(), index, count, bytes);
+  private static CompletionStage<Void> appendParts(
+      EntityStream stream,
+      Snapshot snapshot,
+      ByteBuffer encoded,
+      int partIndex,
+      long expectedOffset) {
+    int partBytes =
+        Math.min(
+            EntityStream.PAGE_BYTES, stream.maxValueBytes() - JournalRecord.LEADING_FIELDS_BYTES);
+    int partCount = (encoded.remaining() - 1) / partBytes + 1;
+    ByteBuffer bytes =
+        encoded.slice(
+            partIndex * partBytes,
+            Math.min(partBytes, encoded.remaining() - partIndex * partBytes));
+    var part =
+        new SnapshotPart(snapshot.sequenceNr(), snapshot.timestamp(), partIndex, partCount, bytes);
 
-    return appendBehind(
-            stream, behind, new Entry(snapshot.sequenceNr(), Entry.KEEP_ALL, part.encode()))
+    return compareAndAppend(
+            stream, expectedOffset, new Entry(snapshot.sequenceNr(), Entry.KEEP_ALL, part.encode()))
         .thenCompose(
-            offset -> { if (part.isLast()) { return CompletableFuture.completedFuture(null); }
-return save(stream, snapshot, all, index + 1, offset); });
+            offset -> {
+              if (part.isLast()) {
+                return CompletableFuture.completedFuture(null);
+              }
+              return appendParts(stream, snapshot, encoded, partIndex + 1, offset);
+            });
   }
 
   /**
@@ -106,14 +127,20 @@ return save(stream, snapshot, all, index + 1, offset); });
    */
   public CompletionStage<Optional<Snapshot>> load(String persistenceId, SnapshotRange range) {
     EntityStream stream = stream(persistenceId, JournalCommand.ANY);
-    return order.run(
-        persistenceId, () -> stream.fromHead(head -> load(stream, head, new Search(range, /* maxParts= */ 1))));
+    return sequencer.run(
+        persistenceId,
+        () ->
+            stream.runFromHead(
+                head -> runSearch(stream, head, new Search(range, /* maxParts= */ 1))));
   }
 
   /**
-   * Loads the snapshot with the highest sequence number in the range, as the first step of an entity's recovery. It begins by looking up where the entity's stored data ends.
+   * Loads the snapshot with the highest sequence number in the range, as the first step of an
+   * entity's recovery. It begins by looking up where the entity's stored data ends.
    *
-   * @param ifNoSnapshots receives the result of that lookup if the entity has no snapshots, so that the replay of events need not repeat it. Loading a snapshot can take long, so a replay after a snapshot does repeat it
+   * @param ifNoSnapshots receives the result of that lookup if the entity has no snapshots, so that
+   *     the replay of events need not repeat it. Loading a snapshot can take long, so a replay
+   *     after a snapshot does repeat it
    * @param aroundLookup wraps the lookup, and so can delay the reading of records
    */
   public CompletionStage<Optional<Snapshot>> loadForRecovery(
@@ -122,36 +149,57 @@ return save(stream, snapshot, all, index + 1, offset); });
       Consumer<EntityHeads> ifNoSnapshots,
       UnaryOperator<CompletionStage<StreamHead>> aroundLookup) {
     EntityStream stream = stream(persistenceId, JournalCommand.ANY);
-    return order.run(
+    return sequencer.run(
         persistenceId,
         () ->
-            stream.fromHead(
-                aroundLookup.apply(headForRecovery(stream, ifNoSnapshots)),
-                head -> load(stream, head, new Search(range, /* maxParts= */ 1))));
+            stream.runFromHead(
+                aroundLookup.apply(readHeadForRecovery(stream, ifNoSnapshots)),
+                head -> runSearch(stream, head, new Search(range, /* maxParts= */ 1))));
   }
 
-  /** Looks up the entity's last snapshot record. If there is none, and the same response also says where the entity's events end, that response is passed to the callback. */
-  private static CompletionStage<StreamHead> headForRecovery(
+  /**
+   * Looks up the entity's last snapshot record. If there is none, and the same response also says
+   * where the entity's events end, that response is passed to the callback.
+   */
+  private static CompletionStage<StreamHead> readHeadForRecovery(
       EntityStream stream, Consumer<EntityHeads> ifNoSnapshots) {
     return stream
-        .settledHeads()
+        .readEntityHeads()
         .thenCompose(
             heads -> {
               heads.filter(it -> it.snapshots().offset() < 0).ifPresent(ifNoSnapshots);
-              if (heads.isEmpty()) { return stream.head(); }
-return CompletableFuture.completedFuture(heads.get().snapshots());
+              if (heads.isEmpty()) {
+                return stream.readHead();
+              }
+              return CompletableFuture.completedFuture(heads.get().snapshots());
             });
   }
 
-  /** Searches the entity's snapshot records from newest to oldest. If the search stops at a snapshot that has more parts than it may hold, this reserves memory for that snapshot and searches again. */
-  private static CompletionStage<Optional<Snapshot>> load(
+  /**
+   * Searches the entity's snapshot records from newest to oldest. If the search stops at a snapshot
+   * that has more parts than it may hold, this reserves memory for that snapshot and searches
+   * again.
+   */
+  private static CompletionStage<Optional<Snapshot>> runSearch(
       EntityStream stream, StreamHead head, Search search) {
-    var walk = new StreamWalk(head.offset(), /* minOffset= */ 0, /* minSequenceNr= */ 0, SEARCH_BYTES, Integer.MAX_VALUE);
+    var walk =
+        new StreamWalk(
+            head.offset(),
+            /* minOffset= */ 0,
+            /* minSequenceNr= */ 0,
+            SEARCH_PAGE_BYTES,
+            Integer.MAX_VALUE);
     return stream
-        .walk(walk, search::visit)
+        .readBackwards(walk, search::visit)
         .thenCompose(
-            done -> { if (search.neededParts == 0) { return CompletableFuture.completedFuture(search.result(stream)); }
-return stream.withMemory((long) search.neededParts * EntityStream.PAGE_BYTES, () -> load(stream, head, new Search(search.range, Integer.MAX_VALUE))); });
+            done -> {
+              if (search.neededParts == 0) {
+                return CompletableFuture.completedFuture(search.assembleSnapshot(stream));
+              }
+              return stream.withReservedMemory(
+                  (long) search.neededParts * EntityStream.PAGE_BYTES,
+                  () -> runSearch(stream, head, new Search(search.range, Integer.MAX_VALUE)));
+            });
   }
 
   /**
@@ -165,77 +213,100 @@ return stream.withMemory((long) search.neededParts * EntityStream.PAGE_BYTES, ()
   /**
    * Deletes the snapshots in the range on behalf of a running actor.
    *
-   * @param since the actor's {@link EntityIncarnation#since}, so that the deletion fails if the entity was purged meanwhile
+   * @param asOfOffset the actor's {@link EntityIncarnation#asOfOffset}, so that the deletion fails
+   *     if the entity was purged meanwhile
    */
-  public CompletionStage<Void> delete(String persistenceId, SnapshotRange range, long since) {
-    EntityStream stream = stream(persistenceId, since);
-    return order.run(persistenceId, () -> stream.fromHead(head -> delete(stream, head, range)));
+  public CompletionStage<Void> delete(String persistenceId, SnapshotRange range, long asOfOffset) {
+    EntityStream stream = stream(persistenceId, asOfOffset);
+    return sequencer.run(
+        persistenceId, () -> stream.runFromHead(head -> delete(stream, head, range)));
   }
 
-  /** Appends a deletion if any snapshot is in the range. The deletion lets compaction remove all records before the oldest remaining snapshot. */
+  /**
+   * Appends a deletion if any snapshot is in the range. The deletion lets compaction remove all
+   * records before the oldest remaining snapshot.
+   */
   private static CompletionStage<Void> delete(
       EntityStream stream, StreamHead head, SnapshotRange range) {
-    Undeleted undeleted = new Undeleted();
+    LivePartFilter liveParts = new LivePartFilter();
     long[] keepFrom = {Entry.KEEP_NONE};
-    boolean[] isNeeded = {false};
+    boolean[] needsDeletion = {false};
     return stream
-        .walk(
+        .readBackwards(
             new StreamWalk(
-                head.offset(), /* minOffset= */ 0, /* minSequenceNr= */ 0, EntityStream.PAGE_BYTES, JournalRecord.FIELDS_BYTES),
+                head.offset(),
+                /* minOffset= */ 0,
+                /* minSequenceNr= */ 0,
+                EntityStream.PAGE_BYTES,
+                JournalRecord.LEADING_FIELDS_BYTES),
             record -> {
-              SnapshotPart part = undeleted.partIn(record);
+              SnapshotPart part = liveParts.select(record);
               if (part != null && range.contains(part)) {
-                isNeeded[0] = true;
+                needsDeletion[0] = true;
               } else if (part != null) {
                 keepFrom[0] = record.offset();
               }
               return true;
             })
         .thenCompose(
-            done -> { if (!isNeeded[0]) { return CompletableFuture.completedFuture(null); }
-Entry deletion = new Entry(0, keepFrom[0], range.encode());
-return appendBehind(stream, head.offset(), deletion).thenApply(offset -> null); });
+            done -> {
+              if (!needsDeletion[0]) {
+                return CompletableFuture.completedFuture(null);
+              }
+              Entry deletion = new Entry(0, keepFrom[0], range.encode());
+              return compareAndAppend(stream, head.offset(), deletion).thenApply(offset -> null);
+            });
   }
 
-  /** Appends an entry if the entity's last snapshot record is at the expected offset, and returns the entry's offset. */
-  private static CompletionStage<Long> appendBehind(EntityStream stream, long offset, Entry entry) {
+  /**
+   * Appends an entry if the entity's last snapshot record is at the expected offset, and returns
+   * the entry's offset.
+   */
+  private static CompletionStage<Long> compareAndAppend(
+      EntityStream stream, long expectedOffset, Entry entry) {
     return stream
-        .appendBehind(JournalCommand.ANY, offset, List.of(entry))
+        .compareAndAppend(JournalCommand.ANY, expectedOffset, List.of(entry))
         .thenApply(StreamHead::offset);
   }
 
-  private EntityStream stream(String persistenceId, long since) {
-    return new EntityStream(streams, StreamId.Kind.SNAPSHOTS.of(persistenceId), since);
+  private EntityStream stream(String persistenceId, long asOfOffset) {
+    return new EntityStream(partitions, StreamId.Kind.SNAPSHOTS.of(persistenceId), asOfOffset);
   }
 
   /** Selects the parts of complete, undeleted snapshots from records that are read newest first. */
-  private static final class Undeleted {
-    private final List<SnapshotRange> deleted = new ArrayList<>();
+  private static final class LivePartFilter {
+    private final List<SnapshotRange> deletedRanges = new ArrayList<>();
 
     /** The index of the part that must come next; −1 between snapshots. */
-    private int expected = -1;
+    private int expectedPartIndex = -1;
 
-    /** Examines the next older record. Returns its content if it is a part of a complete, undeleted snapshot, and null otherwise. */
-    @Nullable SnapshotPart partIn(Record record) {
+    /**
+     * Examines the next older record. Returns its content if it is a part of a complete, undeleted
+     * snapshot, and null otherwise.
+     */
+    @Nullable SnapshotPart select(Record record) {
       JournalRecord value = JournalRecord.decode(record.requireValue());
       if (value instanceof SnapshotRange range) {
-        deleted.add(range);
+        deletedRanges.add(range);
       } else if (value instanceof SnapshotPart part
-          && (part.isLast() || part.index() == expected)) {
-        expected = part.index() - 1;
-        return deleted.stream().anyMatch(it -> it.contains(part)) ? null : part;
+          && (part.isLast() || part.index() == expectedPartIndex)) {
+        expectedPartIndex = part.index() - 1;
+        return deletedRanges.stream().anyMatch(it -> it.contains(part)) ? null : part;
       }
       return null;
     }
   }
 
-  /** Finds the snapshot with the highest sequence number in a range, among records that are read newest first. */
+  /**
+   * Finds the snapshot with the highest sequence number in a range, among records that are read
+   * newest first.
+   */
   private static final class Search {
-    private final Undeleted undeleted = new Undeleted();
+    private final LivePartFilter liveParts = new LivePartFilter();
     private final SnapshotRange range;
 
     /** The parts read so far of the best matching snapshot, in ascending order. */
-    private final Deque<SnapshotPart> best = new ArrayDeque<>();
+    private final Deque<SnapshotPart> bestParts = new ArrayDeque<>();
 
     private final int maxParts;
 
@@ -249,46 +320,52 @@ return appendBehind(stream, head.offset(), deletion).thenApply(offset -> null); 
 
     /** Examines the next older record, and returns whether the search must continue. */
     boolean visit(Record record) {
-      SnapshotPart part = undeleted.partIn(record);
+      SnapshotPart part = liveParts.select(record);
       if (part != null && isIncomplete()) {
-        best.push(part);
+        bestParts.push(part);
       } else if (part != null
           && part.isLast()
           && range.contains(part)
-          && (best.isEmpty() || part.sequenceNr() > best.getFirst().sequenceNr())) {
-        best.clear();
+          && (bestParts.isEmpty() || part.sequenceNr() > bestParts.getFirst().sequenceNr())) {
+        bestParts.clear();
         if (part.count() > maxParts) {
           neededParts = part.count();
           return false;
         }
-        best.push(part);
+        bestParts.push(part);
       }
-      long possible =
-          Math.min(range.maxSequenceNr(), StreamLinkHeader.requireIn(record.headers()).number());
-      return best.isEmpty() || isIncomplete() || best.getFirst().sequenceNr() < possible;
+      long maxRemainingSequenceNr =
+          Math.min(
+              range.maxSequenceNr(), StreamLinkHeader.requireIn(record.headers()).sequenceNr());
+      return bestParts.isEmpty()
+          || isIncomplete()
+          || bestParts.getFirst().sequenceNr() < maxRemainingSequenceNr;
     }
 
     /** Returns whether earlier parts of the best snapshot so far have yet to be read. */
     private boolean isIncomplete() {
-      return !best.isEmpty() && best.getFirst().index() > 0;
+      return !bestParts.isEmpty() && bestParts.getFirst().index() > 0;
     }
 
-    /** Joins and decodes the parts of the snapshot that was found, if any. It throws if a part is missing. */
-    Optional<Snapshot> result(EntityStream stream) {
-      if (best.isEmpty()) {
+    /**
+     * Joins and decodes the parts of the snapshot that was found, if any. It throws if a part is
+     * missing.
+     */
+    Optional<Snapshot> assembleSnapshot(EntityStream stream) {
+      if (bestParts.isEmpty()) {
         return Optional.empty();
       }
-      SnapshotPart first = best.getFirst();
-      if (best.size() != first.count()) {
-        throw stream.failure(
+      SnapshotPart first = bestParts.getFirst();
+      if (bestParts.size() != first.count()) {
+        throw stream.newException(
             ErrorCode.CORRUPT_MESSAGE,
             "its snapshot %s has only %s of %s parts"
-                .formatted(first.sequenceNr(), best.size(), first.count()));
+                .formatted(first.sequenceNr(), bestParts.size(), first.count()));
       }
-      ByteBuffer all =
-          ByteBuffer.allocate(best.stream().mapToInt(it -> it.bytes().remaining()).sum());
-      best.forEach(it -> all.put(it.bytes()));
-      FieldReader in = new FieldReader(all.flip());
+      ByteBuffer encoded =
+          ByteBuffer.allocate(bestParts.stream().mapToInt(it -> it.bytes().remaining()).sum());
+      bestParts.forEach(it -> encoded.put(it.bytes()));
+      FieldReader in = new FieldReader(encoded.flip());
       return Optional.of(
           new Snapshot(
               first.sequenceNr(),

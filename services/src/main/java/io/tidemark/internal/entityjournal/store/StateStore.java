@@ -9,7 +9,6 @@ import io.tidemark.internal.entityjournal.JournalRecord;
 import io.tidemark.internal.entityjournal.JournalRecord.State;
 import io.tidemark.internal.entityjournal.SerializedPayload;
 import io.tidemark.internal.entityjournal.StreamId;
-import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.stream.StreamHead;
 import java.util.List;
 import java.util.Optional;
@@ -25,50 +24,53 @@ import java.util.concurrent.CompletionStage;
  * continue to increase after it.
  */
 public final class StateStore {
-  private final JournalPartitions streams;
+  private final JournalPartitions partitions;
 
   /**
    * Orders each entity's operations, because Akka sends the next change without waiting for a
    * deletion to complete.
    */
-  private final PerEntitySequencer order = new PerEntitySequencer();
+  private final PerEntitySequencer sequencer = new PerEntitySequencer();
 
-  public StateStore(JournalPartitions streams) {
-    this.streams = streams;
+  public StateStore(JournalPartitions partitions) {
+    this.partitions = partitions;
   }
 
   /** Reads the latest revision, or empty if the entity has never had a state or was purged. */
   public CompletionStage<Optional<State>> get(String persistenceId) {
-    return order.run(persistenceId, () -> read(stream(persistenceId)));
+    return sequencer.run(persistenceId, () -> read(stream(persistenceId)));
   }
 
   /**
-   * Reads the latest revision for a recovering entity. Unlike {@link #get}, it guarantees that an update that failed earlier is either included in
-   * the result or never stored.
+   * Reads the latest revision for a recovering entity. Unlike {@link #get}, it guarantees that an
+   * update that failed earlier is either included in the result or never stored.
    */
   public CompletionStage<Optional<State>> recover(String persistenceId) {
     EntityStream stream = stream(persistenceId);
-    return order.run(
+    return sequencer.run(
         persistenceId,
         () ->
-            stream.fromHead(
+            stream.runFromHead(
                 stream.recover().thenApply(JournalCommand.Result::head),
                 head -> read(stream, head)));
   }
 
-  /** Stores a state if its revision is exactly one above the stored revision, and fails otherwise. */
+  /**
+   * Stores a state if its revision is exactly one above the stored revision, and fails otherwise.
+   */
   public CompletionStage<Void> put(
       String persistenceId, long revision, long timestamp, String tag, SerializedPayload value) {
-    State state = new State(streams.node(), revision, timestamp, tag, Optional.of(value));
+    State state = new State(partitions.brokerId(), revision, timestamp, tag, Optional.of(value));
     return replace(persistenceId, revision - 1, state);
   }
 
   /**
-   * Stores a state if the stored revision is {@code current}, which is 0 for a new entity. The new
-   * revision must be higher, but need not be the next one.
+   * Stores a state if the stored revision is {@code expectedRevision}, which is 0 for a new entity.
+   * The new revision must be higher, but need not be the next one.
    */
-  public CompletionStage<Void> replace(String persistenceId, long current, State state) {
-    return order.run(persistenceId, () -> write(stream(persistenceId), current, state));
+  public CompletionStage<Void> replace(String persistenceId, long expectedRevision, State state) {
+    return sequencer.run(
+        persistenceId, () -> write(stream(persistenceId), expectedRevision, state));
   }
 
   /**
@@ -78,55 +80,70 @@ public final class StateStore {
    */
   public CompletionStage<Void> delete(String persistenceId, long revision, long timestamp) {
     EntityStream stream = stream(persistenceId);
-    return order.run(
+    return sequencer.run(
         persistenceId,
         () ->
             read(stream)
                 .thenCompose(
-                    old -> {
-                      if (revision == 0 && old.isEmpty()) {
+                    stored -> {
+                      if (revision == 0 && stored.isEmpty()) {
                         return CompletableFuture.completedFuture(null);
                       }
-                      long next = revision > 0 ? revision : old.map(State::revision).orElse(0L) + 1;
-                      String tag = old.map(State::tag).orElse("");
+                      long deletionRevision =
+                          revision > 0 ? revision : stored.map(State::revision).orElse(0L) + 1;
+                      String tag = stored.map(State::tag).orElse("");
                       return write(
                           stream,
-                          next - 1,
-                          new State(streams.node(), next, timestamp, tag, Optional.empty()));
+                          deletionRevision - 1,
+                          new State(
+                              partitions.brokerId(),
+                              deletionRevision,
+                              timestamp,
+                              tag,
+                              Optional.empty()));
                     }));
   }
 
   private static CompletionStage<Optional<State>> read(EntityStream stream) {
-    return stream.fromHead(head -> read(stream, head));
+    return stream.runFromHead(head -> read(stream, head));
   }
 
-  /** Reads the newest complete state, going backwards from the given last record. It skips the parts of a large state whose write has not finished. */
+  /**
+   * Reads the newest complete state, going backwards from the given last record. It skips the parts
+   * of a large state whose write has not finished.
+   */
   private static CompletionStage<Optional<State>> read(EntityStream stream, StreamHead head) {
-    JournalRecord[] last = {null};
+    JournalRecord[] lastRead = {null};
     return stream
-        .walk(
+        .readBackwards(
             EntityStream.recordByRecord(head, /* minSequenceNr= */ 1),
             record -> {
-              last[0] = JournalRecord.decode(record.requireValue());
-              return last[0] instanceof JournalRecord.LargeValuePart;
+              lastRead[0] = JournalRecord.decode(record.requireValue());
+              return lastRead[0] instanceof JournalRecord.LargeValuePart;
             })
         .thenCompose(
-            done -> { if (last[0] instanceof JournalRecord.LargeValueCommit large) { return LargeValueStore.load(stream, large).thenApply(JournalRecord::decode); }
-return CompletableFuture.completedFuture(last[0]); })
+            done -> {
+              if (lastRead[0] instanceof JournalRecord.LargeValueCommit commit) {
+                return LargeValueStore.load(stream, commit).thenApply(JournalRecord::decode);
+              }
+              return CompletableFuture.completedFuture(lastRead[0]);
+            })
         .thenApply(it -> Optional.ofNullable((State) it));
   }
 
-  private static CompletionStage<Void> write(EntityStream stream, long current, State state) {
-    if (state.revision() <= Math.max(0, current)) {
-      throw stream.failure(
+  private static CompletionStage<Void> write(
+      EntityStream stream, long expectedRevision, State state) {
+    if (state.revision() <= Math.max(0, expectedRevision)) {
+      throw stream.newException(
           ErrorCode.INVALID_REQUEST,
           "revisions begin at 1 and rise, but this is " + state.revision());
     }
-    Entry entry = LargeValueStore.entryOf(stream, state.revision(), Entry.KEEP_NONE, state);
-    return LargeValueStore.appendAfter(stream, current, List.of(entry)).thenApply(head -> null);
+    Entry entry = LargeValueStore.encodeEntry(stream, state.revision(), Entry.KEEP_NONE, state);
+    return LargeValueStore.appendAfter(stream, expectedRevision, List.of(entry))
+        .thenApply(head -> null);
   }
 
   private EntityStream stream(String persistenceId) {
-    return new EntityStream(streams, StreamId.Kind.STATE.of(persistenceId));
+    return new EntityStream(partitions, StreamId.Kind.STATE.of(persistenceId));
   }
 }

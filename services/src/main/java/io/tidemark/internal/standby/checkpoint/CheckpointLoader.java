@@ -1,8 +1,8 @@
 package io.tidemark.internal.standby.checkpoint;
 
-import static java.util.concurrent.TimeUnit.MINUTES;
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.MINUTES;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.CoordinatorRequestSender;
 import io.tidemark.internal.protocol.PartitionId;
@@ -17,6 +17,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Loads the checkpoint of a state machine or journal partition when its replica starts. A
@@ -44,9 +45,9 @@ public final class CheckpointLoader {
     /**
      * Fills the state from a checkpoint that matches the log.
      *
-     * @param cleaned how far the log has been compacted
+     * @param compaction how far the log has been compacted
      */
-    void restore(StateCheckpoint checkpoint, FetchResponse.Cleaned cleaned);
+    void restore(StateCheckpoint checkpoint, FetchResponse.Cleaned compaction);
 
     /**
      * Makes the state replay the whole log.
@@ -60,11 +61,15 @@ public final class CheckpointLoader {
   private final CoordinatorRequestSender sender;
   private final CheckpointStore store;
   private final Target target;
-  /** The checkpoint that is being compared with the log, or null until it has been read from disk. */
+
+  /**
+   * The checkpoint that is being compared with the log, or null until it has been read from disk.
+   */
   private @Nullable StateCheckpoint candidate;
-  private boolean isBusy;
-  private long retryAt;
-  private long giveUpAt = NEVER;
+
+  private boolean isStepInProgress;
+  private long retryAtNanos;
+  private long commitDeadlineNanos = NEVER;
 
   public CheckpointLoader(
       PartitionId partition,
@@ -77,54 +82,67 @@ public final class CheckpointLoader {
     this.target = target;
   }
 
-  /** Starts the next step, which is to read the checkpoint or to compare it with the log. Call this after each input, until the target has received the result. */
+  /**
+   * Starts the next step, which is to read the checkpoint or to compare it with the log. Call this
+   * after each input, until the target has received the result.
+   */
   public void advance() {
-    if (isBusy || sender.nowNanos() < retryAt) {
+    if (isStepInProgress || sender.nowNanos() < retryAtNanos) {
       return;
     }
-    isBusy = true;
+    isStepInProgress = true;
     StateCheckpoint checkpoint = candidate;
-if (checkpoint == null) {
-      sender.offload(store::read, this::wasRead);
+    if (checkpoint == null) {
+      sender.offload(store::read, this::handleCheckpointRead);
     } else {
       fetch(checkpoint.origin().offset(), response -> checkCommitted(checkpoint, response));
     }
   }
 
-  /** Keeps the checkpoint from disk for further checks if it belongs to this log and this code. Otherwise the whole log is replayed. */
-  private void wasRead(Optional<StateCheckpoint> found) {
-    if (found.isEmpty()) {
+  /**
+   * Keeps the checkpoint from disk for further checks if it belongs to this log and this code.
+   * Otherwise the whole log is replayed.
+   */
+  private void handleCheckpointRead(Optional<StateCheckpoint> stored) {
+    if (stored.isEmpty()) {
       target.startWithoutCheckpoint(null);
-    } else if (!found.get().origin().log().equals(target.origin().log())) {
+    } else if (!stored.get().origin().log().equals(target.origin().log())) {
       target.startWithoutCheckpoint("it belongs to another log, or precedes an unclean election");
-    } else if (!found.get().origin().schema().equals(target.origin().schema())) {
+    } else if (!stored.get().origin().schema().equals(target.origin().schema())) {
       target.startWithoutCheckpoint("it was written by code with another version or other classes");
     } else {
-      candidate = found.get();
-      isBusy = false;
+      candidate = stored.get();
+      isStepInProgress = false;
     }
   }
 
-  /** Fetches the batch at an offset from the local log, and passes a successful response to the callback. After an error, it retries later or abandons the checkpoint. */
-  private void fetch(long offset, Consumer<FetchResponse> then) {
-    sender.askLog(
-        FetchRequest.reader(partition, /* leaderEpoch= */ -1, offset, /* maxWaitMs= */ 0, /* maxBytes= */ 1),
+  /**
+   * Fetches the batch at an offset from the local log, and passes a successful response to the
+   * callback. After an error, it retries later or abandons the checkpoint.
+   */
+  private void fetch(long offset, Consumer<FetchResponse> onSuccess) {
+    sender.sendToLocalReplica(
+        FetchRequest.forConsumer(
+            partition, /* leaderEpoch= */ -1, offset, /* maxWaitMs= */ 0, /* maxBytes= */ 1),
         response -> {
           ErrorCode error = response.error();
           if (error == ErrorCode.NONE) {
-            then.accept(response);
+            onSuccess.accept(response);
           } else if (error == ErrorCode.OFFSET_NOT_AVAILABLE) {
             awaitCommit();
           } else if (error.isRetriable()) {
-            retry();
+            scheduleRetry();
           } else {
             target.startWithoutCheckpoint("reading the log at its offset failed with " + error);
           }
         });
   }
 
-  /** Fetches the last batch that the checkpoint covers if the high watermark has reached the checkpoint, and waits otherwise. */
-  private void checkCommitted(StateCheckpoint checkpoint,FetchResponse response) {
+  /**
+   * Fetches the last batch that the checkpoint covers if the high watermark has reached the
+   * checkpoint, and waits otherwise.
+   */
+  private void checkCommitted(StateCheckpoint checkpoint, FetchResponse response) {
     long offset = checkpoint.origin().offset();
     if (response.highWatermark() < offset) {
       awaitCommit();
@@ -133,24 +151,33 @@ if (checkpoint == null) {
     }
   }
 
-  /** Schedules another check of the high watermark, or abandons the checkpoint after a minute of waiting. */
+  /**
+   * Schedules another check of the high watermark, or abandons the checkpoint after a minute of
+   * waiting.
+   */
   private void awaitCommit() {
-    giveUpAt = Math.min(giveUpAt, sender.nowNanos() + COMMIT_WAIT_NANOS);
-    if (sender.nowNanos() < giveUpAt) {
-      retry();
+    commitDeadlineNanos = Math.min(commitDeadlineNanos, sender.nowNanos() + COMMIT_WAIT_NANOS);
+    if (sender.nowNanos() < commitDeadlineNanos) {
+      scheduleRetry();
     } else {
       target.startWithoutCheckpoint("the log is still not committed up to its offset");
     }
   }
 
-  /** Lets a later input repeat the comparison with the log. Repeating it at once would be a busy loop. */
-  private void retry() {
-    isBusy = false;
-    retryAt = sender.nowNanos() + 1;
+  /**
+   * Lets a later input repeat the comparison with the log. Repeating it at once would be a busy
+   * loop.
+   */
+  private void scheduleRetry() {
+    isStepInProgress = false;
+    retryAtNanos = sender.nowNanos() + 1;
   }
 
-  /** Restores the checkpoint if the last batch that it covers has the expected leader epoch, and compaction has removed no later tombstone. */
-  private void checkLastBatch(StateCheckpoint checkpoint,FetchResponse response) {
+  /**
+   * Restores the checkpoint if the last batch that it covers has the expected leader epoch, and
+   * compaction has removed no later tombstone.
+   */
+  private void checkLastBatch(StateCheckpoint checkpoint, FetchResponse response) {
     if (response.cleaned().tombstonesRemovedBelow() > checkpoint.origin().offset()) {
       target.startWithoutCheckpoint("compaction has removed deletions that followed it");
     } else if (!response.records().hasRemaining()) {
@@ -164,7 +191,7 @@ if (checkpoint == null) {
 
   private static boolean beginsWithEpoch(ByteBuffer records, int leaderEpoch) {
     try {
-      List<RecordBatch> batches = RecordBatches.list(records.duplicate());
+      List<RecordBatch> batches = RecordBatches.parse(records.duplicate());
       return !batches.isEmpty() && batches.get(0).leaderEpoch() == leaderEpoch;
     } catch (CorruptRecordException e) {
       return false;

@@ -1,8 +1,8 @@
 package io.tidemark.internal.standby.checkpoint;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.CoordinatorRequestSender;
 import io.tidemark.internal.memory.MemoryAccount;
@@ -13,6 +13,7 @@ import io.tidemark.internal.stream.CheckpointStore;
 import io.tidemark.internal.stream.StateCheckpoint;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when a replica of a state machine or journal partition writes or deletes its checkpoint.
@@ -36,15 +37,15 @@ public final class CheckpointScheduler {
    */
   private static final long REPLACE_WITHIN_NANOS = SECONDS.toNanos(30);
 
-  private static final long RETRY_NANOS = SECONDS.toNanos(10);
-  private static final long POLL_NANOS = SECONDS.toNanos(2);
-  
+  private static final long RETRY_BACKOFF_NANOS = SECONDS.toNanos(10);
+  private static final long POLL_INTERVAL_NANOS = SECONDS.toNanos(2);
 
   /**
    * Says where and how often a replica writes checkpoints.
    *
    * @param store holds the checkpoint, or is null for a replica without checkpoints
-   * @param intervalBytes the minimum size of the keys and values that are applied between two periodic checkpoints
+   * @param intervalBytes the minimum size of the keys and values that are applied between two
+   *     periodic checkpoints
    */
   public record Setup(@Nullable CheckpointStore store, long intervalBytes) {
     public static final Setup NONE = new Setup(null, 0);
@@ -53,9 +54,12 @@ public final class CheckpointScheduler {
   /** The state that is saved. */
   public interface Source {
     /** Returns the offset below which all records are applied. */
-    long applied();
+    long appliedOffset();
 
-    /** Returns whether the state is valid and has applied the whole compacted part of the log. Until then, it may be inconsistent. */
+    /**
+     * Returns whether the state is valid and has applied the whole compacted part of the log. Until
+     * then, it may be inconsistent.
+     */
     boolean isComplete();
 
     /** Returns whether the state is complete and has recently reached the high watermark. */
@@ -72,33 +76,40 @@ public final class CheckpointScheduler {
   private final CoordinatorRequestSender sender;
 
   /** The offset of the stored checkpoint; 0 for none. */
-  private long stored;
+  private long storedOffset;
 
-  private long cleanedTo;
-  private long bytesSince;
-  private long deleteAt = NEVER;
-  private long retryAt;
-  private long pollAt;
+  private long compactedToOffset;
+  private long bytesSinceCheckpoint;
+  private long deleteAtNanos = NEVER;
+  private long retryAtNanos;
+  private long nextPollNanos;
   private boolean isInvalid;
-  private boolean isBusy;
+  private boolean isOperationInProgress;
 
-  /** The callback of a graceful shutdown that waits for its checkpoint to begin, or null if there is none. */
-  private @Nullable Runnable stopping;
+  /**
+   * The callback of a graceful shutdown that waits for its checkpoint to begin, or null if there is
+   * none.
+   */
+  private @Nullable Runnable stopCallback;
 
   public CheckpointScheduler(Setup setup, CoordinatorRequestSender sender) {
     this.setup = setup;
     this.sender = sender;
   }
 
-  /** Creates the loader that restores the stored checkpoint at startup, or returns null for a replica without checkpoints. */
-  public @Nullable CheckpointLoader newLoader(PartitionId partition, CheckpointLoader.Target target) {
+  /**
+   * Creates the loader that restores the stored checkpoint at startup, or returns null for a
+   * replica without checkpoints.
+   */
+  public @Nullable CheckpointLoader newLoader(
+      PartitionId partition, CheckpointLoader.Target target) {
     CheckpointStore store = setup.store();
-return store == null ? null : new CheckpointLoader(partition, sender, store, target);
+    return store == null ? null : new CheckpointLoader(partition, sender, store, target);
   }
 
   /** Records the offset of the checkpoint from which the state was loaded. */
-  public void restored(long offset) {
-    stored = offset;
+  public void markRestored(long offset) {
+    storedOffset = offset;
   }
 
   /**
@@ -109,25 +120,33 @@ return store == null ? null : new CheckpointLoader(partition, sender, store, tar
   }
 
   /** Counts the size of an applied record towards the next periodic checkpoint. */
-  public void applied(int bytes) {
-    bytesSince += bytes;
+  public void recordAppliedBytes(int bytes) {
+    bytesSinceCheckpoint += bytes;
   }
 
   /** Records how far the log is compacted, according to a fetch response. */
-  public void observe(FetchResponse.Cleaned cleaned) {
-    cleanedTo = cleaned.highWatermark();
+  public void updateCompactionProgress(FetchResponse.Cleaned compaction) {
+    compactedToOffset = compaction.highWatermark();
   }
 
-  /** Requests from the local replica how far the log is compacted, at most every two seconds. Only a leader needs this, because a follower learns it from its regular fetches. */
-  public void pollLog(PartitionId partition, long applied) {
-    if (stored > 0 && sender.nowNanos() >= pollAt && stored < applied) {
-      pollAt = NEVER;
-      sender.askLog(
-          FetchRequest.reader(partition, /* leaderEpoch= */ -1, applied, /* maxWaitMs= */ 0, /* maxBytes= */ 1),
+  /**
+   * Requests from the local replica how far the log is compacted, at most every two seconds. Only a
+   * leader needs this, because a follower learns it from its regular fetches.
+   */
+  public void pollCompactionProgress(PartitionId partition, long appliedOffset) {
+    if (storedOffset > 0 && sender.nowNanos() >= nextPollNanos && storedOffset < appliedOffset) {
+      nextPollNanos = NEVER;
+      sender.sendToLocalReplica(
+          FetchRequest.forConsumer(
+              partition,
+              /* leaderEpoch= */ -1,
+              appliedOffset,
+              /* maxWaitMs= */ 0,
+              /* maxBytes= */ 1),
           response -> {
-            pollAt = sender.nowNanos() + POLL_NANOS;
+            nextPollNanos = sender.nowNanos() + POLL_INTERVAL_NANOS;
             if (response.error() == ErrorCode.NONE) {
-              observe(response.cleaned());
+              updateCompactionProgress(response.cleaned());
             }
           });
     }
@@ -136,35 +155,41 @@ return store == null ? null : new CheckpointLoader(partition, sender, store, tar
   /**
    * Makes {@link #advance} write a checkpoint for a graceful shutdown.
    *
-   * @param done runs when the write has ended, or when no checkpoint will be written
+   * @param onDone runs when the write has ended, or when no checkpoint will be written
    */
-  public void prepareStop(Runnable done) {
-    stopping = done;
-    retryAt = 0;
+  public void prepareStop(Runnable onDone) {
+    stopCallback = onDone;
+    retryAtNanos = 0;
   }
 
   /** Returns whether a graceful shutdown is waiting for its checkpoint to begin. */
   public boolean isStopping() {
-    return stopping != null;
+    return stopCallback != null;
   }
 
   /** Starts the write or deletion that is due. Call it only between batches of records. */
   public void advance(Source state, MemoryAccount memory) {
-    if (isBusy) {
+    if (isOperationInProgress) {
       return;
     }
     CheckpointStore store = setup.store();
-if (store == null || sender.nowNanos() < retryAt) {
-      takeStop().run();
+    if (store == null || sender.nowNanos() < retryAtNanos) {
+      removeStopCallback().run();
       return;
     }
-    boolean isPassed = stored > 0 && stored < cleanedTo;
-    if (isPassed) { deleteAt = Math.min(deleteAt, sender.nowNanos() + REPLACE_WITHIN_NANOS); } else { deleteAt = NEVER; }
-    if (isInvalid || sender.nowNanos() >= deleteAt) {
+    boolean isBehindCompaction = storedOffset > 0 && storedOffset < compactedToOffset;
+    if (isBehindCompaction) {
+      deleteAtNanos = Math.min(deleteAtNanos, sender.nowNanos() + REPLACE_WITHIN_NANOS);
+    } else {
+      deleteAtNanos = NEVER;
+    }
+    if (isInvalid || sender.nowNanos() >= deleteAtNanos) {
       delete(store);
-    } else if (!state.isComplete() || state.applied() <= stored || state.applied() < cleanedTo) {
-      takeStop().run();
-    } else if ((isStopping() || isPassed || hasGrown(state))
+    } else if (!state.isComplete()
+        || state.appliedOffset() <= storedOffset
+        || state.appliedOffset() < compactedToOffset) {
+      removeStopCallback().run();
+    } else if ((isStopping() || isBehindCompaction || hasLogGrownEnough(state))
         && memory.admits(state.checkpointBytes())) {
       write(store, state, memory);
     }
@@ -174,58 +199,68 @@ if (store == null || sender.nowNanos() < retryAt) {
    * Returns whether the log has grown enough for a new checkpoint. Requiring at least the
    * checkpoint's own size bounds the write amplification.
    */
-  private boolean hasGrown(Source state) {
-    return bytesSince >= setup.intervalBytes()
-        && bytesSince >= state.checkpointBytes()
+  private boolean hasLogGrownEnough(Source state) {
+    return bytesSinceCheckpoint >= setup.intervalBytes()
+        && bytesSinceCheckpoint >= state.checkpointBytes()
         && state.isCaughtUp();
   }
 
-  /** Removes and returns the callback of a waiting shutdown, or an action that does nothing if there is none. */
-  private Runnable takeStop() {
-    Runnable done = stopping == null ? () -> {} : stopping;
-    stopping = null;
-    return done;
+  /**
+   * Removes and returns the callback of a waiting shutdown, or an action that does nothing if there
+   * is none.
+   */
+  private Runnable removeStopCallback() {
+    Runnable onDone = stopCallback == null ? () -> {} : stopCallback;
+    stopCallback = null;
+    return onDone;
   }
 
   /** Copies the state, and writes the copy as a checkpoint on another thread. */
-  private void write(CheckpointStore store,Source state, MemoryAccount memory) {
-    long offset = state.applied();
-    bytesSince = 0;
-    Runnable done = takeStop();
+  private void write(CheckpointStore store, Source state, MemoryAccount memory) {
+    long offset = state.appliedOffset();
+    bytesSinceCheckpoint = 0;
+    Runnable onDone = removeStopCallback();
     memory.set(state.checkpointBytes());
     Supplier<StateCheckpoint> copy = state.capture();
-    run(
+    runInBackground(
         () -> store.write(copy.get()),
         succeeded -> {
           memory.set(0);
-          if (succeeded) { stored = offset; deleteAt = NEVER; } else {
-// Even a failed write may have left a file. Assume that a checkpoint exists, so that
-// it is replaced or deleted after the next compaction.
-stored = Math.max(stored, 1); }
-          done.run();
+          if (succeeded) {
+            storedOffset = offset;
+            deleteAtNanos = NEVER;
+          } else {
+            // Even a failed write may have left a file. Assume that a checkpoint exists, so that
+            // it is replaced or deleted after the next compaction.
+            storedOffset = Math.max(storedOffset, 1);
+          }
+          onDone.run();
         });
   }
 
   /** Deletes the stored checkpoint on another thread. A failed deletion is retried later. */
   private void delete(CheckpointStore store) {
     isInvalid = false;
-    run(
+    runInBackground(
         store::delete,
         succeeded -> {
-          stored = 0;
+          storedOffset = 0;
           isInvalid |= !succeeded;
         });
   }
 
-  /** Runs a write or deletion on another thread, and tells the callback whether it succeeded. A failure delays the next operation. */
-  private void run(Supplier<Boolean> work, Consumer<Boolean> then) {
-    isBusy = true;
+  /**
+   * Runs a write or deletion on another thread, and tells the callback whether it succeeded. A
+   * failure delays the next operation.
+   */
+  private void runInBackground(Supplier<Boolean> work, Consumer<Boolean> onResult) {
+    isOperationInProgress = true;
     sender.offload(
         work,
         succeeded -> {
-          isBusy = false;
-          retryAt = succeeded ? 0 : sender.nowNanos() + RETRY_NANOS;
-          then.accept(succeeded);
+          isOperationInProgress = false;
+          retryAtNanos = succeeded ? 0 : sender.nowNanos() + RETRY_BACKOFF_NANOS;
+          onResult.accept(succeeded);
         });
   }
 }

@@ -8,7 +8,7 @@ public final class BackupSchedules {
           /* intervalMs= */ 1_000,
           /* retentionMs= */ 1_000,
           /* overdueMs= */ 1_000,
-          /* holdMs= */ 200,
+          /* commitPauseMs= */ 200,
           /* uploadIntervalMs= */ 1_000,
           /* newClusterAddress= */ "");
 
@@ -18,7 +18,7 @@ public final class BackupSchedules {
           /* intervalMs= */ 3_600_000,
           /* retentionMs= */ 7_200_000,
           /* overdueMs= */ 7_200_000,
-          /* holdMs= */ 200,
+          /* commitPauseMs= */ 200,
           /* uploadIntervalMs= */ 1_000,
           /* newClusterAddress= */ "");
 

@@ -21,21 +21,21 @@ class BackupExpiryTest {
 
   private final MemoryStore store = new MemoryStore();
   private final BackupCatalog catalog = new BackupCatalog(store);
-  private final BackupExpiryConstraints holds = new BackupExpiryConstraints(catalog, CLUSTER);
+  private final BackupExpiryConstraints constraints = new BackupExpiryConstraints(catalog, CLUSTER);
   private BackupManifest newest;
 
   BackupExpiryTest() {
-    LongStream.of(100, 200, 300, 400, 500).forEach(this::take);
+    LongStream.of(100, 200, 300, 400, 500).forEach(this::writeBackup);
   }
 
-  private void take(long ms) {
+  private void writeBackup(long ms) {
     newest =
         new BackupManifest(new Backup(CLUSTER, ms, ms), new ScriptedCluster(store).image, Map.of());
     catalog.write(newest);
   }
 
   private long oldestAfterExpiry(ObjectStore used) {
-    BackupExpiry.run(new BackupCatalog(used), newest, Long.MAX_VALUE, 150);
+    BackupExpiry.deleteExpired(new BackupCatalog(used), newest, Long.MAX_VALUE, 150);
     return catalog.list(CLUSTER).get(0).id();
   }
 
@@ -46,8 +46,8 @@ class BackupExpiryTest {
 
   @Test
   void expiry_uses_the_longest_retention_among_the_registered_nodes() {
-    holds.setRetention(1, 250);
-    holds.setRetention(9, 1_000);
+    constraints.setRetention(1, 250);
+    constraints.setRetention(9, 1_000);
 
     assertEquals(200, oldestAfterExpiry(store));
   }
@@ -61,10 +61,10 @@ class BackupExpiryTest {
 
   @Test
   void a_pinned_backup_does_not_expire_until_the_pin_is_a_day_old() {
-    holds.pin(READER, catalog.list(CLUSTER).get(1));
+    constraints.pin(READER, catalog.list(CLUSTER).get(1));
     assertEquals(200, oldestAfterExpiry(store));
 
-    take(Duration.ofHours(25).toMillis());
+    writeBackup(Duration.ofHours(25).toMillis());
     assertEquals(500, oldestAfterExpiry(store));
   }
 
@@ -74,7 +74,7 @@ class BackupExpiryTest {
         new MemoryStore(store) {
           @Override
           public void delete(String name) {
-            holds.pin(READER, catalog.list(CLUSTER).get(0));
+            constraints.pin(READER, catalog.list(CLUSTER).get(0));
             super.delete(name);
           }
         };

@@ -1,7 +1,7 @@
 package io.tidemark.internal.backup.continuous;
 
 import static io.tidemark.internal.backup.ScriptedCluster.SETTINGS;
-import static io.tidemark.internal.backup.ScriptedCluster.assertHas;
+import static io.tidemark.internal.backup.ScriptedCluster.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.Backup;
@@ -47,7 +47,7 @@ class BackupScrubberTest {
     scrubOnce();
 
     assertEquals(1, losses.size());
-    assertHas("1970-01-01T00:00:01Z is missing or damaged", losses.get(0));
+    assertContains("1970-01-01T00:00:01Z is missing or damaged", losses.get(0));
   }
 
   @Test

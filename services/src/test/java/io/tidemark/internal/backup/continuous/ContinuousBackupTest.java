@@ -1,6 +1,6 @@
 package io.tidemark.internal.backup.continuous;
 
-import static io.tidemark.internal.backup.ScriptedCluster.assertHas;
+import static io.tidemark.internal.backup.ScriptedCluster.assertContains;
 import static io.tidemark.internal.backup.ScriptedCluster.run;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -42,8 +42,8 @@ class ContinuousBackupTest {
 
   private final MemoryStore store = new MemoryStore();
   private final ScriptedCluster cluster = new ScriptedCluster(store);
-  private final PartitionId orders = cluster.create("orders", 1);
-  private final PartitionId scratch = cluster.create("scratch", 2);
+  private final PartitionId orders = cluster.createTopic("orders", 1);
+  private final PartitionId scratch = cluster.createTopic("scratch", 2);
   private LogState transactions = LogState.EMPTY;
 
   ContinuousBackupTest() {
@@ -53,29 +53,49 @@ class ContinuousBackupTest {
   private String uploadGarbage() {
     String name =
         cluster.catalog.folder(cluster.image.clusterId(), orders).path()
-            + new ObjectName(/* endOffset= */ 1, /* firstOffset= */ 0, /* epoch= */ 0, /* maxTimestamp= */ 0, /* uploadedAtMs= */ 0, /* batchBytes= */ 9, /* base= */ null);
+            + new ObjectName(
+                /* endOffset= */ 1,
+                /* firstOffset= */ 0,
+                /* epoch= */ 0,
+                /* maxTimestamp= */ 0,
+                /* uploadedAtMs= */ 0,
+                /* batchBytes= */ 9,
+                /* base= */ null);
     store.put(name, List.of(ByteBuffer.allocate(20)));
-    cluster.ends.put(orders, 1L);
+    cluster.endOffsets.put(orders, 1L);
     return name;
   }
 
   private void commit(PartitionId coordinator, PartitionId written) {
     var producer = new TransactionRecord.Identity(1, (short) 0);
     var record =
-        new TransactionRecord.Changed(/* epoch= */ 0, "id", new TransactionRecord.Owner(new UUID(0, 0), /* name= */ "", /* sinceMs= */ 0, /* timeoutMs= */ 1), /* current= */ producer, /* last= */ producer, /* marker= */ producer, /* legacy= */ false, /* number= */ 1, TransactionState.PREPARE_COMMIT, List.of(written), /* startedMs= */ 0, /* updatedMs= */ 0);
+        new TransactionRecord.Changed(
+            /* epoch= */ 0,
+            "id",
+            new TransactionRecord.Owner(
+                new UUID(0, 0), /* name= */ "", /* sinceMs= */ 0, /* timeoutMs= */ 1),
+            /* current= */ producer,
+            /* last= */ producer,
+            /* marker= */ producer,
+            /* legacy= */ false,
+            /* number= */ 1,
+            TransactionState.PREPARE_COMMIT,
+            List.of(written),
+            /* startedMs= */ 0,
+            /* updatedMs= */ 0);
     long from = transactions.endOffset();
     PendingBatches pending = new PendingBatches(0, from);
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 1_024);
     batch.append(0, null, ByteBuffer.wrap(TransactionRecord.CODEC.encode(record)), List.of());
     pending.add(RecordBatch.at(batch.build(0, -1), 0));
-    ParsedBatches batches = pending.take();
+    ParsedBatches batches = pending.drainNextWrite();
     transactions = transactions.apply(new LogEvent.BatchesAppended(batches, from + 1));
     new ObjectUpload(transactions, from, from + 1, ProducerStates.EMPTY, null, 1_024)
         .run(
             (start, limit, bytes) -> RecordBatches.join(batches.list()),
             cluster.catalog.folder(cluster.image.clusterId(), coordinator),
             0);
-    cluster.ends.put(coordinator, from + 1);
+    cluster.endOffsets.put(coordinator, from + 1);
   }
 
   private void assertOnlySingleTopicsAreBackedUp() {
@@ -92,34 +112,35 @@ class ContinuousBackupTest {
   @Test
   void
       backups_reuse_the_last_state_of_an_offline_partition_and_report_this_until_it_has_a_leader() {
-    cluster.lead(scratch, PartitionState.NO_LEADER);
+    cluster.setLeader(scratch, PartitionState.NO_LEADER);
 
-    assertHas("done, but partition 0 of topic 'scratch' was unavailable", cluster.await(TAKE));
+    assertContains(
+        "done, but partition 0 of topic 'scratch' was unavailable", cluster.awaitTask(TAKE));
     run(30_000, cluster);
-    assertHas("as of 1970-01-01T00:00:03Z", cluster.problem());
+    assertContains("as of 1970-01-01T00:00:03Z", cluster.problem());
     assertEquals(Map.of(scratch, 3_000L), cluster.catalog.read(cluster.backups().get(0)).older());
 
-    cluster.lead(scratch, 2);
+    cluster.setLeader(scratch, 2);
     run(2_000, cluster);
     assertEquals("", cluster.problem());
   }
 
   @Test
   void backups_become_partial_once_a_transaction_commits_to_an_offline_partition() {
-    PartitionId coordinator = cluster.create(TopicName.TRANSACTIONS, 1);
-    cluster.lead(scratch, PartitionState.NO_LEADER);
+    PartitionId coordinator = cluster.createTopic(TopicName.TRANSACTIONS, 1);
+    cluster.setLeader(scratch, PartitionState.NO_LEADER);
     commit(coordinator, orders);
-    assertHas("done, but", cluster.await(TAKE));
+    assertContains("done, but", cluster.awaitTask(TAKE));
 
     commit(coordinator, scratch);
 
     assertOnlySingleTopicsAreBackedUp();
-    assertHas("'scratch' is unavailable", cluster.problem());
+    assertContains("'scratch' is unavailable", cluster.problem());
   }
 
   @Test
   void a_topic_whose_upload_never_completes_does_not_prevent_partial_backups_of_other_topics() {
-    cluster.ends.put(scratch, 1L);
+    cluster.endOffsets.put(scratch, 1L);
 
     assertOnlySingleTopicsAreBackedUp();
   }
@@ -127,10 +148,10 @@ class ContinuousBackupTest {
   @Test
   void
       a_slow_leader_is_included_in_the_backup_without_prolonging_the_commit_pause_of_other_leaders() {
-    cluster.delays.put(2, 3_000L);
+    cluster.responseDelaysMs.put(2, 3_000L);
 
-    assertHas("step=done, done=2", cluster.await(TAKE));
-    assertEquals(Map.of(1, 200L, 2, 6_200L), cluster.longestHold);
+    assertContains("step=done, done=2", cluster.awaitTask(TAKE));
+    assertEquals(Map.of(1, 200L, 2, 6_200L), cluster.longestPauseMs);
   }
 
   @Test
@@ -140,7 +161,7 @@ class ContinuousBackupTest {
     run(12_000, cluster);
 
     assertThrows(ObjectStoreException.class, () -> store.bytesOf(object));
-    assertHas("is missing", cluster.problem());
+    assertContains("is missing", cluster.problem());
   }
 
   @Test
@@ -152,7 +173,7 @@ class ContinuousBackupTest {
     run(4_000, cluster);
 
     assertEquals(List.of(), cluster.backups());
-    assertHas("missing", cluster.problem());
+    assertContains("missing", cluster.problem());
   }
 
   @Test
@@ -166,18 +187,18 @@ class ContinuousBackupTest {
         .forEach(store::delete);
     run(4_000, cluster);
 
-    assertHas("missing", cluster.problem());
+    assertContains("missing", cluster.problem());
   }
 
   @Test
   void a_store_that_lacks_the_last_backup_is_reported_after_a_restart() {
-    cluster.ends.put(orders, 1L);
+    cluster.endOffsets.put(orders, 1L);
     store.list("", "", Integer.MAX_VALUE).forEach(store::delete);
     cluster.restartAt("production:1");
 
     run(3_000, cluster);
 
-    assertHas("lacks the last backup", cluster.problem());
+    assertContains("lacks the last backup", cluster.problem());
   }
 
   @Test
@@ -186,9 +207,9 @@ class ContinuousBackupTest {
     String object = uploadGarbage();
     cluster.localStart = 1;
     run(12_000, cluster);
-    cluster.newController();
+    cluster.failOverController();
 
-    assertHas("is damaged, and its records are on no disk", cluster.await(TAKE));
+    assertContains("is damaged, and its records are on no disk", cluster.awaitTask(TAKE));
     assertEquals(20, store.bytesOf(object).length);
   }
 

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.common.Backup;
 import io.tidemark.internal.archive.MemoryStore;
 import io.tidemark.internal.archive.format.LogRange;
-import io.tidemark.internal.backup.QuietPort;
+import io.tidemark.internal.backup.StubBackupPort;
 import io.tidemark.internal.backup.context.BackupSchedules;
 import io.tidemark.internal.backup.context.ReplicaRequestRounds;
 import io.tidemark.internal.backup.restore.EmptyClusterCheck;
@@ -33,34 +33,34 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 /** A controller with two partitions, whose leaders answer as the test says. */
-class ManifestCaptureAttemptTest extends QuietPort {
+class ManifestCaptureAttemptTest extends StubBackupPort {
 
   private static final UUID TOPIC = new UUID(1, 1);
 
   private final ReplicaRequestRounds rounds = new ReplicaRequestRounds(this);
-  private final Map<Long, BackupRequest> asked = new LinkedHashMap<>();
-  private BackupManifest cut;
+  private final Map<Long, BackupRequest> pendingRequests = new LinkedHashMap<>();
+  private BackupManifest manifest;
   private String failure;
 
   ManifestCaptureAttemptTest() {
     apply(new MetadataRecord.ClusterNamed(new UUID(7, 7)));
     apply(new MetadataRecord.TopicCreated("orders", TOPIC, Map.of()));
-    lead(0, 0);
-    lead(1, 0);
+    setLeaderEpoch(0, 0);
+    setLeaderEpoch(1, 0);
     new ManifestCaptureAttempt(
             this,
             rounds,
             BackupSchedules.EVERY_SECOND,
             new ManifestCaptureAttempt.AttemptHistory(),
             why -> failure = why)
-        .start(() -> 1, (taken, holdMs) -> cut = taken);
+        .start(() -> 1, (taken, holdMs) -> manifest = taken);
   }
 
   private void apply(MetadataRecord record) {
     image = image.apply(image.nextOffset(), record);
   }
 
-  private void lead(int partition, int epoch) {
+  private void setLeaderEpoch(int partition, int epoch) {
     apply(
         new MetadataRecord.PartitionChanged(
             new PartitionId(TOPIC, partition),
@@ -68,49 +68,52 @@ class ManifestCaptureAttemptTest extends QuietPort {
   }
 
   /** The leaders without a high watermark here stay silent until their time is up. */
-  private void answer(Class<? extends BackupRequest> kind, long... highWatermarks) {
-    assertEquals(List.of(kind, kind), asked.values().stream().map(Object::getClass).toList());
-    List<Long> ids = List.copyOf(asked.keySet());
-    asked.clear();
+  private void respondTo(Class<? extends BackupRequest> kind, long... highWatermarks) {
+    assertEquals(
+        List.of(kind, kind), pendingRequests.values().stream().map(Object::getClass).toList());
+    List<Long> ids = List.copyOf(pendingRequests.keySet());
+    pendingRequests.clear();
     for (int i = 0; i < highWatermarks.length; i++) {
       long end = highWatermarks[i];
-      rounds.answered(ids.get(i), new LogOffsets(0, end, end, end, false, ByteBuffer.allocate(0)));
+      rounds.handleResponse(
+          ids.get(i), new LogOffsets(0, end, end, end, false, ByteBuffer.allocate(0)));
     }
     if (highWatermarks.length < ids.size()) {
       nowMs += 10_000;
-      rounds.endRounds();
+      rounds.completeOrRetryRounds();
     }
   }
 
   private void assertFailed(String reason) {
-    assertNull(cut);
+    assertNull(manifest);
     assertTrue(failure.contains(reason), failure);
   }
 
   @Test
   void the_manifest_has_the_high_watermarks_at_which_commits_were_paused() {
-    answer(DescribeLog.class, 1, 2);
-    answer(PauseCommits.class, 3, 4);
-    answer(ResumeCommits.class, 3, 4);
+    respondTo(DescribeLog.class, 1, 2);
+    respondTo(PauseCommits.class, 3, 4);
+    respondTo(ResumeCommits.class, 3, 4);
 
     assertEquals(
-        List.of(3L, 4L), cut.partitions().values().stream().map(it -> it.range().end()).toList());
+        List.of(3L, 4L),
+        manifest.partitions().values().stream().map(it -> it.range().endOffset()).toList());
   }
 
   @Test
   void an_unresponsive_leader_fails_the_capture_before_any_leader_pauses_commits() {
-    answer(DescribeLog.class, 1);
+    respondTo(DescribeLog.class, 1);
 
     assertFailed("partition 1 of topic 'orders': broker 1 does not answer");
-    assertEquals(Map.of(), asked);
+    assertEquals(Map.of(), pendingRequests);
   }
 
   /** Checks scenario a03. */
   @Test
   void a_leader_that_ignores_the_pause_request_fails_the_capture_and_all_leaders_are_resumed() {
-    answer(DescribeLog.class, 1, 2);
-    answer(PauseCommits.class, 3);
-    answer(ResumeCommits.class, 3, 4);
+    respondTo(DescribeLog.class, 1, 2);
+    respondTo(PauseCommits.class, 3);
+    respondTo(ResumeCommits.class, 3, 4);
 
     assertFailed("does not answer");
   }
@@ -118,9 +121,9 @@ class ManifestCaptureAttemptTest extends QuietPort {
   /** Checks scenario a03. */
   @Test
   void a_high_watermark_that_advances_during_the_commit_pause_fails_the_capture() {
-    answer(DescribeLog.class, 1, 2);
-    answer(PauseCommits.class, 3, 4);
-    answer(ResumeCommits.class, 3, 5);
+    respondTo(DescribeLog.class, 1, 2);
+    respondTo(PauseCommits.class, 3, 4);
+    respondTo(ResumeCommits.class, 3, 5);
 
     assertFailed("within 200 ms");
   }
@@ -128,10 +131,10 @@ class ManifestCaptureAttemptTest extends QuietPort {
   /** Checks scenario a03. */
   @Test
   void a_leader_epoch_change_during_the_commit_pause_fails_the_capture() {
-    answer(DescribeLog.class, 1, 2);
-    answer(PauseCommits.class, 3, 4);
-    lead(1, 1);
-    answer(ResumeCommits.class, 3, 4);
+    respondTo(DescribeLog.class, 1, 2);
+    respondTo(PauseCommits.class, 3, 4);
+    setLeaderEpoch(1, 1);
+    respondTo(ResumeCommits.class, 3, 4);
 
     assertFailed("has just changed");
   }
@@ -150,30 +153,30 @@ class ManifestCaptureAttemptTest extends QuietPort {
                 new PartitionId(TOPIC, 1),
                 new BackupManifest.PartitionRange(empty, 0)));
     BackupCatalog catalog = new BackupCatalog(new MemoryStore());
-    assertFalse(new PendingManifest(waiting, 1, 0).complete(catalog, null, image));
+    assertFalse(new PendingManifest(waiting, 1, 0).tryComplete(catalog, null, image));
     BackupManifest earlier = new BackupManifest(waiting.backup(), image, Map.of());
 
     apply(new MetadataRecord.TopicDeleted(TOPIC));
 
-    assertFalse(new PendingManifest(waiting, 1, 0).complete(catalog, earlier, image));
-    assertTrue(new PendingManifest(waiting, 1, 0).complete(catalog, null, image));
+    assertFalse(new PendingManifest(waiting, 1, 0).tryComplete(catalog, earlier, image));
+    assertTrue(new PendingManifest(waiting, 1, 0).tryComplete(catalog, null, image));
     assertEquals(List.of(), catalog.read(waiting.backup()).topics());
   }
 
   @Override
   public void send(int broker, long requestId, ReplicaRequest<?> request) {
-    asked.put(requestId, (BackupRequest) request);
+    pendingRequests.put(requestId, (BackupRequest) request);
   }
 
   @Test
   void the_empty_cluster_check_before_a_restore_retries_instead_of_failing_when_leaders_time_out() {
-    asked.clear();
+    pendingRequests.clear();
     List<String> results = new ArrayList<>();
     new EmptyClusterCheck(image, false, results::add, results::add).start(rounds, 1_000);
 
-    answer(DescribeLog.class);
+    respondTo(DescribeLog.class);
     assertEquals(List.of(), results);
-    answer(DescribeLog.class, 1, 2);
+    respondTo(DescribeLog.class, 1, 2);
 
     assertEquals(List.of("topic 'orders' has records"), results);
   }

@@ -20,7 +20,7 @@ class ClusterLineageTest {
     var order = new RestoreOrder("backups", RestoreOrder.NO_CLUSTER, 1_000, false);
 
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> lineage.choose(order, lineage))
+        .isThrownBy(() -> lineage.chooseCluster(order, lineage))
         .withMessageContainingAll("damaged", cluster.toString());
   }
 }

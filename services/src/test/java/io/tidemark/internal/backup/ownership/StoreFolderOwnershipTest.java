@@ -1,6 +1,6 @@
 package io.tidemark.internal.backup.ownership;
 
-import static io.tidemark.internal.backup.ScriptedCluster.assertHas;
+import static io.tidemark.internal.backup.ScriptedCluster.assertContains;
 import static io.tidemark.internal.backup.ScriptedCluster.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -28,7 +28,7 @@ class StoreFolderOwnershipTest {
 
   private static boolean writes(ScriptedCluster cluster) {
     try {
-      cluster.fenced.delete(cluster.image.clusterId() + "/any");
+      cluster.fencedStore.delete(cluster.image.clusterId() + "/any");
       return true;
     } catch (ObjectStoreException e) {
       return false;
@@ -39,7 +39,7 @@ class StoreFolderOwnershipTest {
     List<Integer> registered = RegisteredBroker.addressHashes(cluster.image.brokers().values());
     cluster.apply(
         new MetadataRecord.StoreWriterChanged(
-            cluster.image.backups().writer().recovered(registered)));
+            cluster.image.backups().storeOwnership().afterQuorumRecovery(registered)));
     return cluster;
   }
 
@@ -49,8 +49,8 @@ class StoreFolderOwnershipTest {
       run(100, staging, production);
     }
     assertTrue(writes(production));
-    assertHas("this one is fenced", staging.problem());
-    assertHas("another cluster with the same ID, at ", production.problem());
+    assertContains("this one is fenced", staging.problem());
+    assertContains("another cluster with the same ID, at ", production.problem());
   }
 
   @Test
@@ -60,14 +60,14 @@ class StoreFolderOwnershipTest {
     run(60_000, staging);
 
     assertNeverWrites(staging);
-    assertHas("quorum fork", staging.await(new BackupTask(BackupTask.Kind.TAKE, "")));
+    assertContains("quorum fork", staging.awaitTask(new BackupTask(BackupTask.Kind.TAKE, "")));
   }
 
   @Test
   void
       an_up_to_date_clone_at_the_same_address_is_fenced_even_if_the_originals_backups_are_stalled() {
-    production.create("silent", 2);
-    production.delays.put(2, 1_000_000L);
+    production.createTopic("silent", 2);
+    production.responseDelaysMs.put(2, 1_000_000L);
     ScriptedCluster staging = production.copy();
     staging.restartAt("production:1");
 
@@ -143,7 +143,7 @@ class StoreFolderOwnershipTest {
     run(60_000, production, staging);
 
     assertTrue(staging.backups().containsAll(before));
-    assertHas("production:1", staging.problem());
+    assertContains("production:1", staging.problem());
     run(60_000, staging);
     assertEquals("", staging.problem());
     assertFalse(staging.backups().contains(before.get(0)));
@@ -167,7 +167,7 @@ class StoreFolderOwnershipTest {
   @Test
   void backups_continue_without_delay_after_a_controller_failover() {
     int before = production.backups().size();
-    production.newController();
+    production.failOverController();
 
     run(1_100, production);
 
@@ -181,7 +181,7 @@ class StoreFolderOwnershipTest {
     ScriptedCluster staging = isRecovered ? recovered(production.copy()) : production.copy();
     run(120_000, staging);
     assertFalse(writes(staging));
-    assertHas("new-cluster-address = \"staging:1\"", staging.problem());
+    assertContains("new-cluster-address = \"staging:1\"", staging.problem());
 
     production.restartAt("production:1");
     assertNeverWrites(staging);

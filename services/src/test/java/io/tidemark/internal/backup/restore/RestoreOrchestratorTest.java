@@ -1,6 +1,6 @@
 package io.tidemark.internal.backup.restore;
 
-import static io.tidemark.internal.backup.ScriptedCluster.assertHas;
+import static io.tidemark.internal.backup.ScriptedCluster.assertContains;
 import static io.tidemark.internal.backup.ScriptedCluster.run;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -35,7 +35,7 @@ class RestoreOrchestratorTest {
   private final ScriptedCluster other = new ScriptedCluster(store);
 
   RestoreOrchestratorTest() {
-    production.create("orders", 1);
+    production.createTopic("orders", 1);
     run(3_000, production, other);
   }
 
@@ -45,7 +45,8 @@ class RestoreOrchestratorTest {
   }
 
   private Backup chosen(BackupTask task) {
-    return SelectedBackup.of(task, production.image.clusterId(), true, url -> production.catalog)
+    return SelectedBackup.select(
+            task, production.image.clusterId(), true, url -> production.catalog)
         .manifest()
         .backup();
   }
@@ -53,14 +54,14 @@ class RestoreOrchestratorTest {
   @Test
   void
       restoring_to_a_time_whose_backup_has_expired_fails_instead_of_using_another_clusters_backup() {
-    other.create("orders", 1);
+    other.createTopic("orders", 1);
     run(3_000, other);
     run(30_000, production);
 
-    assertHas(
+    assertContains(
         "no backup of cluster " + production.image.clusterId(),
-        production.await(restore("orders", 6_000)));
-    assertHas("several clusters", new ScriptedCluster(store).await(restore("", 6_000)));
+        production.awaitTask(restore("orders", 6_000)));
+    assertContains("several clusters", new ScriptedCluster(store).awaitTask(restore("", 6_000)));
   }
 
   @Test
@@ -76,7 +77,7 @@ class RestoreOrchestratorTest {
 
   @Test
   void a_topic_restore_chooses_a_partial_backup_that_is_newer_than_the_last_full_backup() {
-    production.create("never-backed-up", PartitionState.NO_LEADER);
+    production.createTopic("never-backed-up", PartitionState.NO_LEADER);
     run(20_000, production);
 
     assertThat(chosen(restore("orders", LATEST)).timeMs()).isGreaterThan(20_000);
@@ -84,32 +85,32 @@ class RestoreOrchestratorTest {
 
   @Test
   void a_backup_that_another_cluster_is_restoring_does_not_expire_until_the_restore_is_cancelled() {
-    other.ask(CALL, restore("", LATEST));
+    other.requestTask(CALL, restore("", LATEST));
     run(30_000, other, production);
     Backup used = other.image.backups().restore().backup();
     assertEquals(used, production.backups().get(0));
 
-    other.newController();
-    other.await(CANCEL);
+    other.failOverController();
+    other.awaitTask(CANCEL);
     run(2_000, other, production);
 
     assertFalse(production.backups().contains(used));
-    assertTrue(other.image.backups().isClosed());
-    assertHas("empty directories", other.ask(CALL, restore("", LATEST)));
+    assertTrue(other.image.backups().isClosedForRestore());
+    assertContains("empty directories", other.requestTask(CALL, restore("", LATEST)));
   }
 
   @Test
   void
       cancelling_a_topic_restore_deletes_the_new_topic_and_only_a_new_request_id_restarts_the_restore() {
-    production.ask(CALL, restore("orders", LATEST));
+    production.requestTask(CALL, restore("orders", LATEST));
     run(1_000, production);
 
-    production.await(CANCEL);
+    production.awaitTask(CANCEL);
 
-    assertHas("was cancelled", production.ask(CALL, restore("orders", LATEST)));
+    assertContains("was cancelled", production.requestTask(CALL, restore("orders", LATEST)));
     run(1_000, production);
     assertEquals(Set.of("orders"), production.image.topicsByName().keySet());
-    production.await(restore("orders", LATEST));
+    production.awaitTask(restore("orders", LATEST));
     assertEquals(Set.of("orders", "copy"), production.image.topicsByName().keySet());
   }
 
@@ -149,7 +150,7 @@ class RestoreOrchestratorTest {
   void a_finished_restore_is_backed_up_at_once() {
     other.settings = BackupSchedules.HOURLY;
     other.apply(restoredFromProduction(true));
-    other.newController();
+    other.failOverController();
     run(5_000, other);
     int before = other.backups().size();
 
@@ -162,13 +163,13 @@ class RestoreOrchestratorTest {
   @Test
   void
       a_new_controller_requests_immediate_uploads_if_no_backup_was_taken_since_the_restore_finished() {
-    var orders = other.create("orders", 1);
+    var orders = other.createTopic("orders", 1);
     other.apply(restoredFromProduction(true));
     run(5_000, other);
 
-    other.ends.put(orders, 1L);
+    other.endOffsets.put(orders, 1L);
     other.apply(restoredFromProduction(false));
-    other.newController();
+    other.failOverController();
     run(5_000, other);
 
     assertThat(other.uploadRequests).isGreaterThan(0);

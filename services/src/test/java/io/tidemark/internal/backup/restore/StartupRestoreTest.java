@@ -10,7 +10,7 @@ import io.tidemark.internal.archive.MemoryStore;
 import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.backup.BackupCore;
-import io.tidemark.internal.backup.QuietPort;
+import io.tidemark.internal.backup.StubBackupPort;
 import io.tidemark.internal.backup.context.BackupSchedules;
 import io.tidemark.internal.catalog.BackupCatalog;
 import io.tidemark.internal.catalog.BackupCatalogProvider;
@@ -32,12 +32,12 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 /** Which backup {@code tidemark.restore.from} takes, and when it waits for an operator. */
-class StartupRestoreTest extends QuietPort {
+class StartupRestoreTest extends StubBackupPort {
   private static final RestoreOrder LATEST = order(NO_CLUSTER, Long.MAX_VALUE);
 
   private final BackupCatalog store = new BackupCatalog(new MemoryStore());
   private BackupCatalog own = store;
-  private boolean isAway;
+  private boolean isStoreUnreachable;
   private long clusters;
   private BackupCore core;
 
@@ -51,7 +51,7 @@ class StartupRestoreTest extends QuietPort {
       Consumer<T> done,
       Consumer<RuntimeException> failed) {
     try {
-      if (isAway) {
+      if (isStoreUnreachable) {
         throw new ObjectStoreException("the store is away", null);
       }
       done.accept(work.apply(url -> url.isEmpty() ? own : store));
@@ -61,25 +61,25 @@ class StartupRestoreTest extends QuietPort {
   }
 
   @Override
-  public void decide(MetadataDecision decision, Consumer<ControllerResponse> answer) {
+  public void submitChange(MetadataDecision decision, Consumer<ControllerResponse> respond) {
     MetadataBatchBuilder changes = new MetadataBatchBuilder(image);
     ControllerResponse response = decision.decide(changes);
     image = changes.image();
-    answer.accept(response);
+    respond.accept(response);
   }
 
   private void add(MetadataRecord record) {
     image = image.apply(image.nextOffset(), record);
   }
 
-  private void found() {
+  private void createCluster() {
     image = ControllerFixture.withBrokers(1).image;
     add(new MetadataRecord.ClusterNamed(new UUID(9, ++clusters)));
   }
 
   /** Starts a new cluster, and returns the backup that it restores; null for none. */
   private Backup start(RestoreOrder... orders) {
-    found();
+    createCluster();
     for (int i = 0; i < orders.length; i++) {
       add(new MetadataRecord.RestoreOrdered(i + 1, orders[i]));
     }
@@ -99,12 +99,12 @@ class StartupRestoreTest extends QuietPort {
   /** Takes a backup after the operator has finished the restore. */
   private Backup backUp() {
     RestoreOrigin origin = image.backups().origin();
-    return backUp(image.clusterId(), origin.with(origin.order(), false));
+    return backUp(image.clusterId(), origin.withOrder(origin.order(), false));
   }
 
   private Backup backUp(UUID cluster, RestoreOrigin origin) {
     ControllerFixture source = ControllerFixture.withBrokers(1);
-    PartitionId orders = source.create("orders", 1, Map.of());
+    PartitionId orders = source.createTopic("orders", 1, Map.of());
     image = source.image;
     add(new MetadataRecord.ClusterNamed(cluster));
     add(new MetadataRecord.OriginChanged(origin));
@@ -122,7 +122,7 @@ class StartupRestoreTest extends QuietPort {
   }
 
   private Backup backUpNewCluster() {
-    found();
+    createCluster();
     return backUp();
   }
 
@@ -139,10 +139,10 @@ class StartupRestoreTest extends QuietPort {
   @Test
   void the_restore_waits_for_an_unreachable_store_and_starts_when_the_store_returns() {
     Backup backup = backUpNewCluster();
-    isAway = true;
+    isStoreUnreachable = true;
     assertWaits("the store is away", LATEST);
 
-    isAway = false;
+    isStoreUnreachable = false;
 
     assertEquals(backup, run());
     core.step();
@@ -203,7 +203,7 @@ class StartupRestoreTest extends QuietPort {
     Backup first = backUpNewCluster();
     start(LATEST);
     UUID staging = image.clusterId();
-    RestoreOrigin ofStaging = image.backups().origin().with(LATEST, true);
+    RestoreOrigin ofStaging = image.backups().origin().withOrder(LATEST, true);
     Backup last = backUp(first.clusterId(), RestoreOrigin.NONE);
     backUp(staging, ofStaging);
 
@@ -214,7 +214,7 @@ class StartupRestoreTest extends QuietPort {
   @Test
   void
       a_restore_drill_can_use_the_backup_of_a_forked_cluster_whose_side_effects_are_still_paused() {
-    Backup fork = backUp(new UUID(8, 8), RestoreOrigin.NONE.with(RestoreOrder.NONE, true));
+    Backup fork = backUp(new UUID(8, 8), RestoreOrigin.NONE.withOrder(RestoreOrder.NONE, true));
 
     assertEquals(fork, start(new RestoreOrder("/store", NO_CLUSTER, Long.MAX_VALUE, true)));
   }
@@ -297,7 +297,7 @@ class StartupRestoreTest extends QuietPort {
   void backups_of_an_unfinished_restore_make_the_next_restore_wait_for_an_explicit_cluster_id() {
     Backup original = backUpNewCluster();
     start(LATEST);
-    Backup moved = backUp(image.clusterId(), image.backups().origin().with(LATEST, true));
+    Backup moved = backUp(image.clusterId(), image.backups().origin().withOrder(LATEST, true));
 
     assertWaits("several clusters", LATEST);
     assertEquals(moved, start(order(moved.clusterId(), Long.MAX_VALUE)));

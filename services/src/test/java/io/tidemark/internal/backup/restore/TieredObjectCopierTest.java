@@ -1,7 +1,6 @@
 package io.tidemark.internal.backup.restore;
 
-import io.tidemark.internal.backup.SingleReplicaStates;
-import static io.tidemark.internal.backup.ScriptedCluster.assertHas;
+import static io.tidemark.internal.backup.ScriptedCluster.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -16,6 +15,7 @@ import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.archive.format.ObjectName;
 import io.tidemark.internal.archive.format.PartitionFolder;
 import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.SingleReplicaStates;
 import io.tidemark.internal.backup.StorePort;
 import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.log.LogEvent;
@@ -26,7 +26,6 @@ import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
-import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.metadata.RestoreState;
 import io.tidemark.internal.record.ParsedBatches;
 import io.tidemark.internal.record.RecordBatch;
@@ -73,8 +72,7 @@ class TieredObjectCopierTest {
             new MetadataRecord.ClusterNamed(SOURCE),
             new MetadataRecord.TopicCreated(
                 "orders", ORDERS.topicId(), Map.of(TopicConfig.REMOTE_STORAGE, "true")),
-            new MetadataRecord.PartitionChanged(
-                ORDERS, SingleReplicaStates.ledBy(1)));
+            new MetadataRecord.PartitionChanged(ORDERS, SingleReplicaStates.ledBy(1)));
     Backup backup = new Backup(SOURCE, 1, 1_000);
     BackupManifest.PartitionRange part =
         new BackupManifest.PartitionRange(new LogRange(0, 1, log.epochs()), 1);
@@ -84,8 +82,15 @@ class TieredObjectCopierTest {
     copies =
         new TieredObjectCopier(
             port,
-            new RestoreState(RestoreState.Phase.FILLING, /* url= */ "", backup, /* askedMs= */ 0, RestoreState.TopicCopy.NONE, /* tiers= */ true, /* fencedBelow= */ 0));
-    copies.haveCopied(topic);
+            new RestoreState(
+                RestoreState.Phase.FILLING,
+                /* url= */ "",
+                backup,
+                /* askedMs= */ 0,
+                RestoreState.TopicCopy.NONE,
+                /* tiers= */ true,
+                /* fencedBelow= */ 0));
+    copies.continueCopying(topic);
     port.runOffloaded();
   }
 
@@ -102,19 +107,25 @@ class TieredObjectCopierTest {
     batch.append(0, null, ByteBuffer.allocate(10), List.of());
     PendingBatches pending = new PendingBatches(0, 0);
     pending.add(RecordBatch.at(batch.build(0, -1), 0));
-    return pending.take();
+    return pending.drainNextWrite();
   }
 
   private ObjectName upload(long timeMs) {
-    return new ObjectUpload(log, /* fromOffset= */ 0, /* limitOffset= */ 1, ProducerStates.EMPTY, /* base= */ null, /* maxBytes= */ 1_024)
+    return new ObjectUpload(
+            log,
+            /* fromOffset= */ 0,
+            /* limitOffset= */ 1,
+            ProducerStates.EMPTY,
+            /* base= */ null,
+            /* maxBytes= */ 1_024)
         .run((start, limit, bytes) -> RecordBatches.join(batches.list()), source, timeMs)
         .name();
   }
 
   private void assertNextAttemptCopies(ObjectName expected) {
-    assertFalse(copies.haveCopied(topic));
+    assertFalse(copies.continueCopying(topic));
     port.runOffloaded();
-    assertTrue(copies.haveCopied(topic));
+    assertTrue(copies.continueCopying(topic));
     assertEquals(
         List.of(expected), ArchiveListing.list(port.catalog.folder(RESTORED, ORDERS)).names());
   }
@@ -125,9 +136,9 @@ class TieredObjectCopierTest {
 
     port.runOffloaded();
 
-    assertEquals("retrying, because access denied", copies.step());
+    assertEquals("retrying, because access denied", copies.describeProgress());
     assertTrue(copies.isRetrying());
-    assertNull(copies.lost());
+    assertNull(copies.lossMessage());
     copyFailure = null;
     assertNextAttemptCopies(object);
   }
@@ -138,8 +149,8 @@ class TieredObjectCopierTest {
 
     port.runOffloaded();
 
-    assertHas(object + " is damaged", String.valueOf(copies.lost()));
-    assertFalse(copies.haveCopied(topic));
+    assertContains(object + " is damaged", String.valueOf(copies.lossMessage()));
+    assertFalse(copies.continueCopying(topic));
   }
 
   @Test
@@ -149,7 +160,7 @@ class TieredObjectCopierTest {
 
     port.runOffloaded();
 
-    assertNull(copies.lost());
+    assertNull(copies.lossMessage());
     assertNextAttemptCopies(replacement);
   }
 }

@@ -68,17 +68,23 @@ class GroupCoordinatorsTest {
         kit.spawn(
             ActorFailurePolicy.RESTART.supervise(
                 CoordinatorRuntimeActor.create(
-                    new CoordinatorRuntimeActor.Setup(SELF, id ->
+                    new CoordinatorRuntimeActor.Setup(
+                        SELF,
+                        id ->
                             new CoordinatorRuntime(
-                                SELF, List.of(new GroupCoordinatorKind(GroupSettings.DEFAULT)), id), (request, answer) -> {
+                                SELF, List.of(new GroupCoordinatorKind(GroupSettings.DEFAULT)), id),
+                        (request, respond) -> {
                           if (failures.getAndDecrement() > 0) {
                             throw new IllegalStateException("fails as the test says");
                           }
-                          answer.accept(
+                          respond.accept(
                               List.of(replica, second)
                                   .get(request.partition().partition())
-                                  .answer(request));
-                        }, /* remote= */ null, /* controller= */ null, /* compactionLimits= */ null))));
+                                  .handle(request));
+                        },
+                        /* remote= */ null,
+                        /* controller= */ null,
+                        /* compactionLimits= */ null))));
   }
 
   @AfterEach
@@ -86,7 +92,7 @@ class GroupCoordinatorsTest {
     kit.shutdownTestKit();
   }
 
-  private void leads(int broker, int epoch) {
+  private void setLeader(int broker, int epoch) {
     coordinators.tell(new CoordinatorRuntimeActor.ImageChanged(image(broker, epoch)));
   }
 
@@ -98,34 +104,43 @@ class GroupCoordinatorsTest {
             new TopicCreated(TopicName.GROUPS, GROUPS, Map.of()),
             new PartitionChanged(
                 new PartitionId(GROUPS, 0),
-                new PartitionState(all, all, /* elr= */ List.of(), broker, epoch, epoch, /* recovering= */ false)),
+                new PartitionState(
+                    all, all, /* elr= */ List.of(), broker, epoch, epoch, /* recovering= */ false)),
             new TopicCreated("orders", ORDERS, Map.of()),
             new PartitionChanged(
-                ORDERS_0, new PartitionState(all, all, /* elr= */ List.of(), /* leader= */ 1, /* leaderEpoch= */ 1, /* partitionEpoch= */ 1, /* recovering= */ false)));
+                ORDERS_0,
+                new PartitionState(
+                    all,
+                    all,
+                    /* elr= */ List.of(),
+                    /* leader= */ 1,
+                    /* leaderEpoch= */ 1,
+                    /* partitionEpoch= */ 1,
+                    /* recovering= */ false)));
     for (MetadataRecord record : records) {
       image = image.apply(image.nextOffset(), record);
     }
     return image;
   }
 
-  private GroupResponse ask(GroupRequest request) {
+  private GroupResponse request(GroupRequest request) {
     long id = ++requests;
     coordinators.tell(
-        new CoordinatorRuntimeActor.Asked(
+        new CoordinatorRuntimeActor.RequestReceived(
             request,
             response -> member.getRef().tell(new GroupAnswered(id, (GroupResponse) response))));
-    GroupAnswered answer = member.receiveMessage(TIMEOUT);
-    assertEquals(id, answer.requestId());
-    return answer.response();
+    GroupAnswered envelope = member.receiveMessage(TIMEOUT);
+    assertEquals(id, envelope.requestId());
+    return envelope.response();
   }
 
   /** As members do: again while that may help. */
-  private GroupResponse askUntilAnswered(GroupRequest request) {
+  private GroupResponse requestWithRetries(GroupRequest request) {
     return member.awaitAssert(
         TIMEOUT,
         Duration.ofMillis(20),
         () -> {
-          GroupResponse response = ask(request);
+          GroupResponse response = request(request);
           assertTrue(!response.error().isRetriable(), response::toString);
           return response;
         });
@@ -136,65 +151,66 @@ class GroupCoordinatorsTest {
   }
 
   private Assigned joined(String id) {
-    return (Assigned) askUntilAnswered(join(id));
+    return (Assigned) requestWithRetries(join(id));
   }
 
   @Test
   void a_member_joins_at_the_partition_leader_and_is_rejected_by_other_brokers() {
-    assertEquals(ErrorCode.NOT_COORDINATOR, ask(join("a")).error());
+    assertEquals(ErrorCode.NOT_COORDINATOR, request(join("a")).error());
 
-    leads(SELF, 1);
+    setLeader(SELF, 1);
     assertEquals(ORDERS_0, joined("a").partitions().get(0).partition());
 
-    leads(2, 2);
-    assertEquals(ErrorCode.NOT_COORDINATOR, ask(join("a")).error());
+    setLeader(2, 2);
+    assertEquals(ErrorCode.NOT_COORDINATOR, request(join("a")).error());
   }
 
   @Test
   void a_write_rejected_for_too_few_in_sync_replicas_is_retried() {
-    replica.fails(ErrorCode.LEADER_NOT_AVAILABLE, ErrorCode.NOT_LEADER_OR_FOLLOWER);
-    leads(SELF, 1);
+    replica.failNextWrites(ErrorCode.LEADER_NOT_AVAILABLE, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    setLeader(SELF, 1);
     joined("a");
-    replica.fails(ErrorCode.NOT_ENOUGH_REPLICAS, ErrorCode.NOT_ENOUGH_REPLICAS);
+    replica.failNextWrites(ErrorCode.NOT_ENOUGH_REPLICAS, ErrorCode.NOT_ENOUGH_REPLICAS);
 
-    Assigned second = (Assigned) ask(join("b"));
+    Assigned second = (Assigned) request(join("b"));
 
     assertEquals(2, second.generation());
-    assertEquals(4, replica.refused());
+    assertEquals(4, replica.rejectedWrites());
   }
 
   @Test
   void the_coordinator_reloads_its_log_after_a_write_with_an_unknown_outcome() {
-    leads(SELF, 1);
+    setLeader(SELF, 1);
     joined("a");
-    replica.fails(ErrorCode.REQUEST_TIMED_OUT);
+    replica.failNextWrites(ErrorCode.REQUEST_TIMED_OUT);
 
-    assertEquals(ErrorCode.NOT_COORDINATOR, ask(join("b")).error());
+    assertEquals(ErrorCode.NOT_COORDINATOR, request(join("b")).error());
 
     assertEquals(2, joined("b").generation(), "the write had been made");
   }
 
   @Test
   void a_new_epoch_on_the_same_broker_reads_the_records_of_the_old_epoch() {
-    leads(SELF, 1);
+    setLeader(SELF, 1);
     Assigned joined = joined("a");
     List<CommittedOffset> offsets = List.of(new CommittedOffset(ORDERS_0, 42, 1));
     CommitOffsets commit = new CommitOffsets("billing", "a", 1, joined.version(), 1, offsets);
-    assertEquals(ErrorCode.NONE, ask(commit).error());
+    assertEquals(ErrorCode.NONE, request(commit).error());
 
-    replica.leadsIn(3);
-    leads(SELF, 3);
+    replica.setLeaderEpoch(3);
+    setLeader(SELF, 3);
 
-    OffsetsFetched fetched = (OffsetsFetched) askUntilAnswered(new FetchOffsets("billing"));
+    OffsetsFetched fetched = (OffsetsFetched) requestWithRetries(new FetchOffsets("billing"));
     assertEquals(offsets, fetched.offsets());
-    assertEquals(ErrorCode.ILLEGAL_GENERATION, ask(commit).error(), "from before the fail-over");
+    assertEquals(
+        ErrorCode.ILLEGAL_GENERATION, request(commit).error(), "from before the fail-over");
   }
 
   @Test
   void failed_coordinators_restart_automatically() {
     failures.set(2);
 
-    leads(SELF, 1);
+    setLeader(SELF, 1);
 
     assertEquals(1, joined("a").generation());
     assertThat(failures.get()).as("it had failed twice").isLessThan(0);
@@ -205,7 +221,7 @@ class GroupCoordinatorsTest {
   void an_unreadable_log_stops_only_the_groups_of_its_partition_and_only_temporarily() {
     RecordBatchBuilder garbage = new RecordBatchBuilder(Compression.NONE, 100);
     garbage.append(0, null, ByteBuffer.wrap(new byte[] {99}), List.of());
-    replica.holds(garbage.build(0, -1));
+    replica.addBatch(garbage.build(0, -1));
     MetadataImage one = image(SELF, 1);
     PartitionState led = one.partition(new PartitionId(GROUPS, 0));
     PartitionChanged another = new PartitionChanged(new PartitionId(GROUPS, 1), led);
@@ -218,24 +234,24 @@ class GroupCoordinatorsTest {
           return null;
         });
 
-    assertEquals(ErrorCode.NONE, askUntilAnswered(joinOf("a")).error(), "in partition 1");
+    assertEquals(ErrorCode.NONE, requestWithRetries(joinOf("a")).error(), "in partition 1");
     assertEquals(
-        ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ask(joinOf("b")).error(), "in partition 0");
+        ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, request(joinOf("b")).error(), "in partition 0");
 
-    replica.deletesItsFirstBatch();
+    replica.deleteFirstBatch();
 
-    assertEquals(ErrorCode.NONE, askUntilAnswered(joinOf("b")).error());
+    assertEquals(ErrorCode.NONE, requestWithRetries(joinOf("b")).error());
   }
 
   @Test
   @Tag("long")
   void a_coordinator_does_not_finish_loading_while_its_log_has_a_gap() {
-    leads(SELF, 1);
+    setLeader(SELF, 1);
     assertEquals(1, joined("a").generation());
-    ByteBuffer lost = replica.losesItsFirstBatch();
-    replica.leadsIn(2);
+    ByteBuffer lost = replica.loseFirstBatch();
+    replica.setLeaderEpoch(2);
 
-    leads(SELF, 2);
+    setLeader(SELF, 2);
 
     int fetches = replica.fetches();
     member.awaitAssert(
@@ -244,16 +260,16 @@ class GroupCoordinatorsTest {
           assertThat(replica.fetches()).isGreaterThan(fetches);
           return null;
         });
-    assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ask(joinOf("a")).error());
-    replica.findsItsFirstBatch(lost);
-    assertEquals(ErrorCode.NONE, askUntilAnswered(joinOf("a")).error());
+    assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, request(joinOf("a")).error());
+    replica.restoreFirstBatch(lost);
+    assertEquals(ErrorCode.NONE, requestWithRetries(joinOf("a")).error());
   }
 
   @Test
   @Tag("long")
   void loading_a_damaged_log_is_retried_without_appending_a_record_per_attempt() {
-    replica.isDamaged(true);
-    leads(SELF, 1);
+    replica.setDamaged(true);
+    setLeader(SELF, 1);
     member.awaitAssert(
         TIMEOUT,
         () -> {
@@ -261,10 +277,10 @@ class GroupCoordinatorsTest {
           return null;
         });
 
-    replica.isDamaged(false);
+    replica.setDamaged(false);
 
-    assertEquals(ErrorCode.NONE, askUntilAnswered(joinOf("a")).error());
-    assertEquals(2, replica.end(), "its start and the group");
+    assertEquals(ErrorCode.NONE, requestWithRetries(joinOf("a")).error());
+    assertEquals(2, replica.endOffset(), "its start and the group");
   }
 
   private static Heartbeat joinOf(String group) {

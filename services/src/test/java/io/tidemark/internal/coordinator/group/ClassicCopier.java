@@ -70,7 +70,8 @@ final class ClassicCopier extends SimulatedCopier {
     if (!mustJoin && !isLeaving) {
       if (sim.now >= heartbeatAt) {
         heartbeatAt = sim.now + HEARTBEAT_NANOS;
-        ask(new ClassicHeartbeat(GROUP, id, generation), REQUEST_TIMEOUT_MS, done -> {});
+        sendGroupRequest(
+            new ClassicHeartbeat(GROUP, id, generation), REQUEST_TIMEOUT_MS, done -> {});
       }
       return true;
     }
@@ -79,16 +80,17 @@ final class ClassicCopier extends SimulatedCopier {
       if (!isLeaving) {
         join();
       } else if (instanceId != null) {
-        end();
+        exit();
       } else {
         isWaiting = true;
-        send(new RemoveMember(GROUP, id), REQUEST_TIMEOUT_MS, done -> end());
+        send(new RemoveMember(GROUP, id), REQUEST_TIMEOUT_MS, done -> exit());
       }
     }
     return false;
   }
 
-  private void ask(GroupRequest request, int timeoutMs, Consumer<GroupResponse> success) {
+  private void sendGroupRequest(
+      GroupRequest request, int timeoutMs, Consumer<GroupResponse> success) {
     isWaiting = true;
     send(
         request,
@@ -98,18 +100,18 @@ final class ClassicCopier extends SimulatedCopier {
           if (response.error() == ErrorCode.NONE) {
             success.accept(response);
           } else if (!response.error().isRetriable()) {
-            refused(response);
+            handleRejection(response);
           }
         });
   }
 
-  private void refused(GroupResponse response) {
+  private void handleRejection(GroupResponse response) {
     mustJoin = true;
     switch (response.error()) {
       case REBALANCE_IN_PROGRESS -> {}
       case UNKNOWN_MEMBER_ID, ILLEGAL_GENERATION -> {
         if (generation >= 0) {
-          expelled(response);
+          handleExpulsion(response);
         }
         generation = -1;
         id = response.error() == ErrorCode.UNKNOWN_MEMBER_ID ? "" : id;
@@ -117,42 +119,44 @@ final class ClassicCopier extends SimulatedCopier {
       case FENCED_INSTANCE_ID -> {
         // Its predecessor of the other protocol may not have got through to say goodbye.
         if (generation >= 0) {
-          expelled(response);
+          handleExpulsion(response);
         }
-        end();
+        exit();
       }
       default -> throw new AssertionError(name + " got " + response);
     }
   }
 
   private void join() {
-    String asked =
+    String requestedId =
         id.isEmpty()
-            ? ClassicMemberIds.classic(name, new UUID(0, sim.random.nextLong()), instanceId)
+            ? ClassicMemberIds.newMemberId(name, new UUID(0, sim.random.nextLong()), instanceId)
             : id;
     if (id.isEmpty() && instanceId == null) {
-      ask(new ReserveMemberId(GROUP, asked), REQUEST_TIMEOUT_MS, done -> id = asked);
+      sendGroupRequest(
+          new ReserveMemberId(GROUP, requestedId), REQUEST_TIMEOUT_MS, done -> id = requestedId);
       return;
     }
     var protocol = new ClassicMembership.Protocol("modulo", subscription(positions.keySet()));
     var member =
-        new ClassicMembership(asked, name, "host", SESSION_MS, REBALANCE_MS, List.of(protocol));
-    ask(
+        new ClassicMembership(
+            requestedId, name, "host", SESSION_MS, REBALANCE_MS, List.of(protocol));
+    sendGroupRequest(
         new JoinGroup(GROUP, id.isEmpty(), ConsumerProtocol.TYPE, member),
         REBALANCE_MS + REQUEST_TIMEOUT_MS,
         response -> {
           Joined joined = (Joined) response;
-          id = asked;
+          id = requestedId;
           generation = joined.generation();
           leads = joined.leaderId().equals(id);
-          ask(
+          sendGroupRequest(
               new SyncGroup(
                   GROUP,
                   id,
                   generation,
                   leads && !joined.skipAssignment() ? assign(joined) : Map.of()),
               REBALANCE_MS + REQUEST_TIMEOUT_MS,
-              synced -> take((Synced) synced));
+              synced -> applyAssignment((Synced) synced));
         });
   }
 
@@ -165,7 +169,10 @@ final class ClassicCopier extends SimulatedCopier {
             (member, metadata) ->
                 owned.put(
                     member,
-                    ConsumerProtocol.subscription(metadata).orElseThrow().owned().get(TOPIC)));
+                    ConsumerProtocol.decodeSubscription(metadata)
+                        .orElseThrow()
+                        .owned()
+                        .get(TOPIC)));
     List<String> members = owned.keySet().stream().sorted().toList();
     Map<String, ByteBuffer> all = new HashMap<>();
     for (int i = 0; i < members.size(); i++) {
@@ -183,9 +190,11 @@ final class ClassicCopier extends SimulatedCopier {
     return all;
   }
 
-  private void take(Synced synced) {
+  private void applyAssignment(Synced synced) {
     List<PartitionId> assigned =
-        ConsumerProtocol.assignment(synced.assignment()).getOrDefault(TOPIC, List.of()).stream()
+        ConsumerProtocol.decodeAssignment(synced.assignment())
+            .getOrDefault(TOPIC, List.of())
+            .stream()
             .map(it -> new PartitionId(GroupSimulation.TOPIC_ID, it))
             .toList();
     assigned.forEach(this::own);

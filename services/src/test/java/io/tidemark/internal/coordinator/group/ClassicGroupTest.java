@@ -27,11 +27,11 @@ import org.junit.jupiter.api.Test;
 class ClassicGroupTest {
   private static final int SESSION_MS = 10_000;
   private static final int REBALANCE_MS = 15_000;
-  private static final String A = ClassicMemberIds.classic("worker", new UUID(0, 1), null);
-  private static final String B = ClassicMemberIds.classic("worker", new UUID(0, 2), "b");
-  private static final String C = ClassicMemberIds.classic("worker", new UUID(0, 3), null);
+  private static final String A = ClassicMemberIds.newMemberId("worker", new UUID(0, 1), null);
+  private static final String B = ClassicMemberIds.newMemberId("worker", new UUID(0, 2), "b");
+  private static final String C = ClassicMemberIds.newMemberId("worker", new UUID(0, 3), null);
 
-  private final CoordinatorFixture coordinator = CoordinatorFixture.of(1);
+  private final CoordinatorFixture coordinator = CoordinatorFixture.withPartitions(1);
 
   private static ByteBuffer bytes(String text) {
     return ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
@@ -57,13 +57,13 @@ class ClassicGroupTest {
     return coordinator.replies.get(token);
   }
 
-  private ErrorCode beat(String id, int generation) {
-    return coordinator.ask(new ClassicHeartbeat(GROUP, id, generation)).error();
+  private ErrorCode heartbeat(String id, int generation) {
+    return coordinator.request(new ClassicHeartbeat(GROUP, id, generation)).error();
   }
 
   private ErrorCode commit(String id, int generation) {
     return coordinator
-        .ask(GroupRequest.CommitOffsets.ofKafka(GROUP, id, generation, List.of()))
+        .request(GroupRequest.CommitOffsets.ofKafka(GROUP, id, generation, List.of()))
         .error();
   }
 
@@ -83,10 +83,10 @@ class ClassicGroupTest {
         new Joined(ErrorCode.NONE, 2, "old", A, Map.of(A, bytes(A), B, bytes(B)), false),
         joinBoth());
     long follower = sync(B, 2);
-    coordinator.hold();
+    coordinator.pauseLogCommits();
     sync(A, 2);
     assertNull(reply(follower));
-    coordinator.commit();
+    coordinator.commitPendingWrite();
     assertEquals(new Synced(ErrorCode.NONE, bytes("right")), reply(follower));
   }
 
@@ -94,8 +94,8 @@ class ClassicGroupTest {
   void a_stable_group_keeps_its_generation_and_assignments_after_a_coordinator_failover() {
     stabilize();
     coordinator.failOver(2);
-    coordinator.pass(SESSION_MS - 1);
-    assertEquals(ErrorCode.NONE, beat(A, 2));
+    coordinator.advanceMillis(SESSION_MS - 1);
+    assertEquals(ErrorCode.NONE, heartbeat(A, 2));
     assertEquals(new Synced(ErrorCode.NONE, bytes("right")), reply(sync(B, 2)));
   }
 
@@ -123,7 +123,7 @@ class ClassicGroupTest {
   void a_group_leader_whose_session_expires_before_sync_group_is_replaced() {
     joinBoth();
     long follower = sync(B, 2);
-    coordinator.pass(SESSION_MS);
+    coordinator.advanceMillis(SESSION_MS);
     assertEquals(ErrorCode.REBALANCE_IN_PROGRESS, reply(follower).error());
     assertEquals(B, ((Joined) reply(join(B, false, "old"))).leaderId());
     assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, reply(join(A, false, "old")).error());
@@ -133,22 +133,23 @@ class ClassicGroupTest {
   void heartbeats_do_not_delay_a_rebalance_beyond_its_timeout() {
     stabilize();
     long leader = join(A, false, "old");
-    coordinator.pass(REBALANCE_MS / 2);
-    assertEquals(ErrorCode.REBALANCE_IN_PROGRESS, beat(B, 2));
-    coordinator.pass(REBALANCE_MS / 2);
+    coordinator.advanceMillis(REBALANCE_MS / 2);
+    assertEquals(ErrorCode.REBALANCE_IN_PROGRESS, heartbeat(B, 2));
+    coordinator.advanceMillis(REBALANCE_MS / 2);
     assertEquals(Set.of(A), ((Joined) reply(leader)).members().keySet());
   }
 
   @Test
   void a_static_member_restarts_without_a_rebalance_and_fences_its_predecessor() {
     stabilize();
-    String restarted = ClassicMemberIds.classic("worker", new UUID(0, 4), "b");
+    String restarted = ClassicMemberIds.newMemberId("worker", new UUID(0, 4), "b");
     join(restarted, true, "old");
     coordinator.failOver(2);
     assertEquals(new Synced(ErrorCode.NONE, bytes("right")), reply(sync(restarted, 2)));
     assertEquals(ErrorCode.FENCED_INSTANCE_ID, commit(B, 2));
-    assertEquals(ErrorCode.FENCED_INSTANCE_ID, coordinator.ask(new RemoveMember(GROUP, B)).error());
-    assertEquals(ErrorCode.NONE, beat(A, 2));
+    assertEquals(
+        ErrorCode.FENCED_INSTANCE_ID, coordinator.request(new RemoveMember(GROUP, B)).error());
+    assertEquals(ErrorCode.NONE, heartbeat(A, 2));
   }
 
   @Test
@@ -156,8 +157,8 @@ class ClassicGroupTest {
     stabilize();
     assertEquals(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, reply(join(C, true, "new")).error());
     assertEquals(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, coordinator.join("native").error());
-    coordinator.ask(new RemoveMember(GROUP, A));
-    coordinator.ask(new RemoveMember(GROUP, ClassicMemberIds.ofInstance("b")));
+    coordinator.request(new RemoveMember(GROUP, A));
+    coordinator.request(new RemoveMember(GROUP, ClassicMemberIds.ofInstance("b")));
     assertEquals(ErrorCode.NONE, coordinator.join("native").error());
     coordinator.failOver(2);
     assertEquals(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, reply(join(C, true, "old")).error());

@@ -37,7 +37,7 @@ final class ConsumerCopier extends SimulatedCopier {
       drop(positions.keySet());
       isWaiting = true;
       int last = instanceId == null ? ConsumerHeartbeat.LEAVE : ConsumerHeartbeat.LEAVE_STATIC;
-      send(heartbeat(last), REQUEST_TIMEOUT_MS, done -> end());
+      send(heartbeat(last), REQUEST_TIMEOUT_MS, done -> exit());
     }
     boolean revokes = !revoking.isEmpty() && sim.now >= revokeAt;
     if (revokes && drain()) {
@@ -47,14 +47,14 @@ final class ConsumerCopier extends SimulatedCopier {
     if (!isWaiting && (hasChanged || sendsAll || sim.now >= heartbeatAt)) {
       heartbeatAt = sim.now + HEARTBEAT_NANOS;
       isWaiting = true;
-      send(heartbeat(epoch), REQUEST_TIMEOUT_MS, this::answered);
+      send(heartbeat(epoch), REQUEST_TIMEOUT_MS, this::handleHeartbeatResponse);
       hasChanged = false;
       sendsAll = false;
     }
     return !isLeaving && !revokes;
   }
 
-  private ConsumerHeartbeat heartbeat(int itsEpoch) {
+  private ConsumerHeartbeat heartbeat(int memberEpoch) {
     var member =
         new ConsumerMembership(
             name,
@@ -66,10 +66,10 @@ final class ConsumerCopier extends SimulatedCopier {
             sendsAll ? List.of(GroupSimulation.TOPIC) : null,
             null);
     var owned = sendsAll || hasChanged ? List.copyOf(positions.keySet()) : null;
-    return new ConsumerHeartbeat(GROUP, member, itsEpoch, owned, SESSION_MS);
+    return new ConsumerHeartbeat(GROUP, member, memberEpoch, owned, SESSION_MS);
   }
 
-  private void answered(GroupResponse response) {
+  private void handleHeartbeatResponse(GroupResponse response) {
     isWaiting = false;
     if (response instanceof ConsumerAssigned assigned) {
       epoch = assigned.epoch();
@@ -88,15 +88,15 @@ final class ConsumerCopier extends SimulatedCopier {
     switch (response.error()) {
       case NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, REQUEST_TIMED_OUT -> {}
       case UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH -> {
-        expelled(response);
+        handleExpulsion(response);
         epoch = ConsumerHeartbeat.JOIN;
       }
       case FENCED_INSTANCE_ID -> {
-        expelled(response);
-        end();
+        handleExpulsion(response);
+        exit();
       }
       // Its predecessor has not got through to say goodbye.
-      case UNRELEASED_INSTANCE_ID -> end();
+      case UNRELEASED_INSTANCE_ID -> exit();
       default -> throw new AssertionError(name + " got " + response);
     }
   }

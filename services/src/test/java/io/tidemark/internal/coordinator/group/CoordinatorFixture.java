@@ -36,19 +36,19 @@ final class CoordinatorFixture {
 
   final List<StoredRecord<GroupRecord>> log = new ArrayList<>();
   final Map<Long, GroupResponse> replies = new HashMap<>();
-  final Map<String, Assigned> last = new HashMap<>();
+  final Map<String, Assigned> lastAssignments = new HashMap<>();
   Coordinator<GroupRequest, GroupResponse, GroupRecord> core;
   final List<String> warnings = new ArrayList<>();
   long deletedBefore = -1;
   long now;
   private List<GroupRecord> held;
-  private boolean holding;
+  private boolean areLogCommitsPaused;
   private long nextToken;
   private GroupSettings settings = GroupSettings.DEFAULT;
 
-  static CoordinatorFixture of(int partitions) {
+  static CoordinatorFixture withPartitions(int partitions) {
     CoordinatorFixture fixture = new CoordinatorFixture();
-    fixture.lead(1, partitions);
+    fixture.startCoordinator(1, partitions);
     return fixture;
   }
 
@@ -61,41 +61,41 @@ final class CoordinatorFixture {
     return new PartitionId(TOPIC, number);
   }
 
-  static Set<Integer> numbers(Assigned assigned) {
+  static Set<Integer> partitionNumbers(Assigned assigned) {
     return assigned.partitions().stream()
         .map(AssignedPartition::partition)
         .map(PartitionId::partition)
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  void lead(int epoch, int partitions) {
+  void startCoordinator(int epoch, int partitions) {
     core = GroupCoordinator.create(new PartitionId(new UUID(9, 9), 0), epoch, settings);
-    topic(partitions);
+    setPartitionCount(partitions);
     perform(core.start());
   }
 
   /** The log is what was not deleted, and is written at once again. */
   void failOver(int epoch) {
     log.removeIf(record -> record.offset() < deletedBefore);
-    holding = false;
+    areLogCommitsPaused = false;
     held = null;
-    lead(epoch, 4);
+    startCoordinator(epoch, 4);
   }
 
-  void topic(int partitions) {
-    topics(Map.of("orders", new TopicIdAndPartitionCount(TOPIC, partitions)));
+  void setPartitionCount(int partitions) {
+    setTopics(Map.of("orders", new TopicIdAndPartitionCount(TOPIC, partitions)));
   }
 
-  void topics(Map<String, TopicIdAndPartitionCount> all) {
-    perform(core.topicsChanged(all));
+  void setTopics(Map<String, TopicIdAndPartitionCount> all) {
+    perform(core.handleTopicsChanged(all));
   }
 
-  /** From now on what is written is not committed, until {@link #commit}. */
-  void hold() {
-    holding = true;
+  /** From now on what is written is not committed, until {@link #commitPendingWrite}. */
+  void pauseLogCommits() {
+    areLogCommitsPaused = true;
   }
 
-  void commit() {
+  void commitPendingWrite() {
     List<GroupRecord> records = held;
     held = null;
     if (records != null) {
@@ -108,7 +108,7 @@ final class CoordinatorFixture {
     for (GroupRecord record : records) {
       log.add(new StoredRecord<>(end(), core.epoch(), record));
     }
-    perform(core.appended(base));
+    perform(core.handleAppendCommitted(base));
   }
 
   private long end() {
@@ -119,11 +119,11 @@ final class CoordinatorFixture {
     for (CoordinatorEffect<GroupResponse, GroupRecord> effect : effects) {
       if (effect instanceof CoordinatorEffect.Append<GroupResponse, GroupRecord> append) {
         held = append.records();
-        if (!holding) {
-          commit();
+        if (!areLogCommitsPaused) {
+          commitPendingWrite();
         }
       } else if (effect instanceof CoordinatorEffect.Read) {
-        perform(core.read(List.copyOf(log), end(), now));
+        perform(core.replay(List.copyOf(log), end(), now));
       } else if (effect instanceof CoordinatorEffect.Reply<GroupResponse, GroupRecord> reply) {
         replies.put(reply.token(), reply.response());
       } else if (effect
@@ -141,7 +141,7 @@ final class CoordinatorFixture {
     return token;
   }
 
-  GroupResponse ask(GroupRequest request) {
+  GroupResponse request(GroupRequest request) {
     return replies.get(send(request));
   }
 
@@ -150,40 +150,42 @@ final class CoordinatorFixture {
   }
 
   /** Sends a heartbeat with the generation and version of the member's last assignment. */
-  Assigned beat(String member, Integer... reads) {
-    Assigned known = last.get(member);
-    return (Assigned) heartbeat(member, known.generation(), known.version(), reads);
+  Assigned nextHeartbeat(String member, Integer... owned) {
+    Assigned known = lastAssignments.get(member);
+    return (Assigned) heartbeat(member, known.generation(), known.version(), owned);
   }
 
-  GroupResponse heartbeat(String member, int generation, long version, Integer... reads) {
+  GroupResponse heartbeat(String member, int generation, long version, Integer... owned) {
     List<PartitionId> held = new ArrayList<>();
-    for (int each : reads) {
+    for (int each : owned) {
       held.add(partition(each));
     }
     GroupResponse response =
-        ask(new Heartbeat(GROUP, member, generation, version, held, List.of("orders"), 10_000));
+        request(new Heartbeat(GROUP, member, generation, version, held, List.of("orders"), 10_000));
     if (response instanceof Assigned assigned) {
-      last.put(member, assigned);
+      lastAssignments.put(member, assigned);
     }
     return response;
   }
 
-  GroupResponse commitAsNonMember(PartitionId partition, long offset) { return commit(/* member= */ "", /* generation= */ 0, partition, offset); }
+  GroupResponse commitAsNonMember(PartitionId partition, long offset) {
+    return commitOffset(/* member= */ "", /* generation= */ 0, partition, offset);
+  }
 
-GroupResponse commit(String member, int generation, PartitionId partition, long offset) {
-    return ask(
+  GroupResponse commitOffset(String member, int generation, PartitionId partition, long offset) {
+    return request(
         new CommitOffsets(
             GROUP,
             member,
             generation,
-            last.containsKey(member) ? last.get(member).version() : 0,
+            lastAssignments.containsKey(member) ? lastAssignments.get(member).version() : 0,
             nextToken + 1,
             List.of(new CommittedOffset(partition, offset, /* leaderEpoch= */ 3))));
   }
 
-  void pass(long ms) {
+  void advanceMillis(long ms) {
     now += ms * MS;
-    perform(core.timePassed(now, EPOCH_MS + now / MS));
+    perform(core.handleTimePassed(now, EPOCH_MS + now / MS));
   }
 
   void stop() {

@@ -23,7 +23,14 @@ final class CopyLedger {
   private final boolean isExactlyOnce;
   private final Map<PartitionId, Long> next = new HashMap<>();
   private final Map<PartitionId, Long> offsets = new HashMap<>();
-  private GroupChanged group = new GroupChanged(/* epoch= */ 0, /* groupId= */ "", /* generation= */ 0, /* members= */ List.of(), /* memberEpoch= */ 0, /* classic= */ List.of());
+  private GroupChanged group =
+      new GroupChanged(
+          /* epoch= */ 0,
+          /* groupId= */ "",
+          /* generation= */ 0,
+          /* members= */ List.of(),
+          /* memberEpoch= */ 0,
+          /* classic= */ List.of());
   private long changedAt;
 
   CopyLedger(GroupSimulation sim, boolean isExactlyOnce) {
@@ -80,7 +87,7 @@ final class CopyLedger {
   }
 
   private static boolean isProxy(GroupRecord.Member member) {
-    return member.id().startsWith(Group.Member.PROXY);
+    return member.id().startsWith(Group.Member.PROXY_PREFIX);
   }
 
   private static boolean isMixed(GroupChanged group) {
@@ -113,6 +120,4 @@ final class CopyLedger {
             .filter(it -> !it.members().isEmpty())
             .allMatch(ClassicState::stable);
   }
-
-  
 }

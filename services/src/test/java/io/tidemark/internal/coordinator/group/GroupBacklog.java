@@ -5,7 +5,6 @@ import static io.tidemark.internal.coordinator.group.GroupSimulation.MS;
 
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.group.CommittedOffset;
-import io.tidemark.internal.protocol.group.GroupRequest.CommitOffsets;
 import java.util.List;
 
 /**
@@ -45,7 +44,7 @@ final class GroupBacklog {
     String group = "lone-" + sim.random.nextInt(Math.min(MAX_GROUPS, 1 + commits / 20));
     CommittedOffset offset =
         new CommittedOffset(new PartitionId(GroupSimulation.TOPIC_ID, 0), commits, 0);
-    sim.ask(
+    sim.sendRequest(
         sim.leader,
         nonMemberCommit(group, /* sequence= */ commits, List.of(offset)),
         response -> sim.count("lone-commit-" + response.error()));

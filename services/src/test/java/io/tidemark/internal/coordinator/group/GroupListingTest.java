@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.group.CommittedOffset;
-import io.tidemark.internal.protocol.group.GroupRequest.CommitOffsets;
 import io.tidemark.internal.protocol.group.GroupRequest.ListGroups;
 import io.tidemark.internal.protocol.group.GroupResponse.GroupsListed;
 import io.tidemark.internal.protocol.group.GroupResponse.ListedMember;
@@ -16,10 +15,10 @@ import org.junit.jupiter.api.Test;
 
 class GroupListingTest {
   private static final PartitionId PARTITION = CoordinatorFixture.partition(0);
-  private final CoordinatorFixture coordinator = CoordinatorFixture.of(1);
+  private final CoordinatorFixture coordinator = CoordinatorFixture.withPartitions(1);
 
   private GroupsListed after(String group) {
-    return (GroupsListed) coordinator.ask(new ListGroups(0, group));
+    return (GroupsListed) coordinator.request(new ListGroups(0, group));
   }
 
   @Test
@@ -34,7 +33,7 @@ class GroupListingTest {
   void a_long_group_listing_is_split_into_pages_that_add_up_to_the_number_of_groups() {
     List<CommittedOffset> offsets = List.of(new CommittedOffset(PARTITION, 7, 1));
     for (int i = 0; i < GroupListing.PAGE_ENTRIES; i++) {
-      coordinator.ask(nonMemberCommit("g" + i, offsets));
+      coordinator.request(nonMemberCommit("g" + i, offsets));
     }
 
     GroupsListed first = after("");

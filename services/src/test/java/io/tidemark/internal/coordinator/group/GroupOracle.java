@@ -54,8 +54,6 @@ final class GroupOracle {
     this.sim = sim;
   }
 
-  
-
   void consumed(PartitionId partition, long offset, int epoch) {
     consumedIn(partition, epoch).set((int) offset);
   }
@@ -107,7 +105,7 @@ final class GroupOracle {
    * A coordinator that has read its log knows the offsets of all groups. One that is about to
    * expire may be gone with the older log already.
    */
-  void compare(GroupSimulation.Leader coordinator) {
+  void checkLoadedOffsets(GroupSimulation.Leader coordinator) {
     others.forEach(
         (group, known) -> {
           if (sim.now / GroupSimulation.MS
@@ -116,7 +114,7 @@ final class GroupOracle {
             return;
           }
           Set<CommittedOffset> expected = Set.copyOf(known.values());
-          coordinator.ask(
+          coordinator.handleRequest(
               new FetchOffsets(group),
               response -> {
                 if (response instanceof OffsetsFetched fetched) {
@@ -174,7 +172,7 @@ final class GroupOracle {
     return new Delivery(generation);
   }
 
-  void answered(Delivery delivery, GroupRequest request, GroupResponse response) {
+  void checkResponse(Delivery delivery, GroupRequest request, GroupResponse response) {
     if (!request.groupId().equals(SIMULATED)) {
       return;
     }
@@ -211,17 +209,17 @@ final class GroupOracle {
   /**
    * Of the live generation nobody else reads it, and it begins where the group was.
    *
-   * @param asked the offsets when the member asked
+   * @param offsetsAtRequest the offsets when the member asked
    */
-  void started(
+  void checkPartitionStart(
       SimulatedMember member,
       AssignedPartition partition,
-      Map<PartitionId, CommittedOffset> asked) {
+      Map<PartitionId, CommittedOffset> offsetsAtRequest) {
     if (!members.contains(member.id)) {
       return;
     }
     // What had expired meanwhile is not known any more.
-    CommittedOffset before = offsetIn(asked, partition.partition());
+    CommittedOffset before = offsetIn(offsetsAtRequest, partition.partition());
     CommittedOffset now = offsetIn(offsets, partition.partition());
     CommittedOffset known = before.isBeyond(now) ? now : before;
     check(
@@ -232,7 +230,7 @@ final class GroupOracle {
         member.id,
         partition.partition(),
         partition.offset(),
-        asked);
+        offsetsAtRequest);
     for (SimulatedMember other : sim.members.values()) {
       check(
           other == member || !other.reads(partition.partition()) || !members.contains(other.id),

@@ -11,26 +11,26 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class GroupPrincipalLimitsTest {
-  private final CoordinatorFixture coordinator = CoordinatorFixture.of(4);
+  private final CoordinatorFixture coordinator = CoordinatorFixture.withPartitions(4);
 
   private ErrorCode commit(int principal, String group) {
     var offset = new CommittedOffset(CoordinatorFixture.partition(0), 7, 3);
     var commit = nonMemberCommit(group, List.of(offset));
-    return coordinator.ask(new GroupRequest.WithPrincipal(principal, commit)).error();
+    return coordinator.request(new GroupRequest.WithPrincipal(principal, commit)).error();
   }
 
-  private int takeAll() {
-    int taken = 0;
-    while (commit(1, "greedy-" + taken) == ErrorCode.NONE) {
-      taken++;
+  private int createGroupsUpToLimit() {
+    int created = 0;
+    while (commit(1, "greedy-" + created) == ErrorCode.NONE) {
+      created++;
     }
-    return taken;
+    return created;
   }
 
   @Test
   void
       a_principal_is_limited_to_half_of_the_maximum_groups_even_after_a_log_rewrite_and_failover() {
-    assertEquals(GroupSettings.DEFAULT.maxGroups() / 2, takeAll());
+    assertEquals(GroupSettings.DEFAULT.maxGroups() / 2, createGroupsUpToLimit());
     // Until a rewrite of the log has replaced the first records of the owners.
     long first = coordinator.log.get(coordinator.log.size() - 1).offset();
     for (int i = 0; i < 1_000_000 && coordinator.deletedBefore <= first; i++) {
@@ -47,10 +47,10 @@ class GroupPrincipalLimitsTest {
 
   @Test
   void a_deleted_group_no_longer_counts_against_its_principals_limit() {
-    takeAll();
+    createGroupsUpToLimit();
 
-    coordinator.ask(new GroupRequest.DeleteGroup("greedy-0"));
-    coordinator.pass(1);
+    coordinator.request(new GroupRequest.DeleteGroup("greedy-0"));
+    coordinator.advanceMillis(1);
 
     assertEquals(ErrorCode.NONE, commit(1, "more"));
     assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, commit(1, "even more"));

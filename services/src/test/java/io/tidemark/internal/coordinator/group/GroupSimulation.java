@@ -13,10 +13,7 @@ import io.tidemark.internal.protocol.Request;
 import io.tidemark.internal.protocol.Response;
 import io.tidemark.internal.protocol.group.GroupRequest;
 import io.tidemark.internal.protocol.group.GroupRequest.CommitOffsets;
-import io.tidemark.internal.protocol.group.GroupRequest.Heartbeat;
 import io.tidemark.internal.protocol.group.GroupResponse;
-import io.tidemark.internal.protocol.group.GroupResponse.Assigned;
-import io.tidemark.internal.protocol.group.GroupResponse.AssignedPartition;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -28,8 +25,6 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 
 /**
  * A group in virtual time: members, a coordinator that moves between brokers, a log that loses what
@@ -47,8 +42,6 @@ public final class GroupSimulation {
   static final PartitionId LOG = new PartitionId(new UUID(9, 9), 0);
   private static final int STEPS = 2_000;
 
-  
-
   private record Event(long at, long order, Runnable action) implements Comparable<Event> {
     @Override
     public int compareTo(Event other) {
@@ -60,7 +53,7 @@ public final class GroupSimulation {
   public final class Leader {
     public final int broker;
     public final Coordinator<GroupRequest, GroupResponse, GroupRecord> core;
-    private final Map<Long, Answer> asked = new HashMap<>();
+    private final Map<Long, ResponseHandler> pendingRequests = new HashMap<>();
     private final Set<GroupRequest> accepted = new HashSet<>();
     private long nextToken;
     boolean gone;
@@ -81,7 +74,7 @@ public final class GroupSimulation {
                       /* rewriteBytes= */ 6_000,
                       /* retryBackoffMs= */ 100),
                   retentionMs));
-      core.topicsChanged(topics());
+      core.handleTopicsChanged(topics());
       perform(core.start());
       tick();
     }
@@ -91,19 +84,19 @@ public final class GroupSimulation {
           50 * MS,
           () -> {
             if (!gone) {
-              perform(core.timePassed(now, now / MS));
+              perform(core.handleTimePassed(now, now / MS));
               tick();
             }
           });
     }
 
     void topicsChanged() {
-      perform(core.topicsChanged(topics()));
+      perform(core.handleTopicsChanged(topics()));
     }
 
-    void ask(GroupRequest request, Answer answer) {
+    void handleRequest(GroupRequest request, ResponseHandler respond) {
       long token = nextToken++;
-      asked.put(token, answer);
+      pendingRequests.put(token, respond);
       perform(core.on(token, request, now));
     }
 
@@ -121,11 +114,14 @@ public final class GroupSimulation {
         } else if (effect instanceof CoordinatorEffect.Read<GroupResponse, GroupRecord> read) {
           after(random.nextInt(30) * MS, () -> read(read.offset()));
         } else if (effect instanceof CoordinatorEffect.Reply<GroupResponse, GroupRecord> reply) {
-          asked.remove(reply.token()).accept(reply.response());
-        } else if (effect instanceof CoordinatorEffect.Ask<GroupResponse, GroupRecord> ask) {
-          Response response = transactionCoordinator.apply(ask.request());
+          pendingRequests.remove(reply.token()).accept(reply.response());
+        } else if (effect
+            instanceof CoordinatorEffect.SendRequest<GroupResponse, GroupRecord> outgoing) {
+          Response response = transactionCoordinator.apply(outgoing.request());
           after(
-              delay(), () -> perform(gone ? List.of() : core.answered(ask.requestId(), response)));
+              delay(),
+              () ->
+                  perform(gone ? List.of() : core.handleResponse(outgoing.requestId(), response)));
         } else if (effect
             instanceof CoordinatorEffect.DeleteBefore<GroupResponse, GroupRecord> delete) {
           log.deleteBefore(delete.offset());
@@ -141,24 +137,24 @@ public final class GroupSimulation {
       List<StoredRecord<GroupRecord>> records = log.read(offset, 1 + random.nextInt(20));
       long next = records.isEmpty() ? offset : records.get(records.size() - 1).offset() + 1;
       count("loaded");
-      perform(core.read(records, next, now));
+      perform(core.replay(records, next, now));
       if (core.epoch() == epoch) {
-        oracle.compare(this);
+        oracle.checkLoadedOffsets(this);
       }
     }
 
     public void appended(long baseOffset) {
       if (!gone) {
-        perform(core.appended(baseOffset));
+        perform(core.handleAppendCommitted(baseOffset));
       }
     }
 
-    public void refused() {
-      core.appendRefused(now);
+    public void handleRejectedAppend() {
+      core.handleAppendRejected(now);
     }
   }
 
-  interface Answer {
+  interface ResponseHandler {
     void accept(GroupResponse response);
   }
 
@@ -175,9 +171,9 @@ public final class GroupSimulation {
   int partitions;
   public int leader = 1;
   public int epoch;
-  double dropped;
-  double doubled;
-  double late;
+  double dropProbability;
+  double duplicateProbability;
+  double delayProbability;
   private int nextMember = 1;
   private final GroupBacklog backlog;
   private boolean healed;
@@ -188,18 +184,18 @@ public final class GroupSimulation {
   Function<Request<?>, Response> transactionCoordinator;
 
   /** Runs a group of native members, and then one with Kafka's members. */
-  public static void run(long seed,  Map<String, Long> coverage) {
+  public static void run(long seed, Map<String, Long> coverage) {
     new GroupSimulation(seed, coverage).run();
     new KafkaGroupSimulation(seed, coverage).run();
   }
 
-  GroupSimulation(long seed,  Map<String, Long> coverage) {
+  GroupSimulation(long seed, Map<String, Long> coverage) {
     this.random = new SplittableRandom(seed);
     this.coverage = coverage;
     this.partitions = 1 + random.nextInt(5);
-    this.dropped = random.nextInt(3) * 0.05;
-    this.doubled = random.nextInt(3) * 0.1;
-    this.late = random.nextInt(3) * 0.05;
+    this.dropProbability = random.nextInt(3) * 0.05;
+    this.duplicateProbability = random.nextInt(3) * 0.1;
+    this.delayProbability = random.nextInt(3) * 0.05;
     this.backlog = new GroupBacklog(this, random.nextBoolean() ? 0 : 1 + random.nextInt(30));
   }
 
@@ -223,12 +219,12 @@ public final class GroupSimulation {
 
   /** In order mostly, as a connection does. */
   void send(Runnable delivery) {
-    if (random.nextDouble() < dropped) {
+    if (random.nextDouble() < dropProbability) {
       count("message-dropped");
       return;
     }
     transmit(delivery);
-    if (random.nextDouble() < doubled) {
+    if (random.nextDouble() < duplicateProbability) {
       count("message-doubled");
       transmit(delivery);
     }
@@ -241,7 +237,7 @@ public final class GroupSimulation {
   /** How long a message takes. */
   long delay() {
     long delay = MS + random.nextInt(20) * MS;
-    if (random.nextDouble() < late) {
+    if (random.nextDouble() < delayProbability) {
       count("message-late");
       delay += random.nextInt(random.nextBoolean() ? 400 : 5_000) * MS;
     }
@@ -252,7 +248,7 @@ public final class GroupSimulation {
     failOver(1);
     addMember();
     addMember();
-    plan();
+    scheduleNextFault();
     backlog.start();
     for (int i = 0; i < STEPS; i++) {
       step();
@@ -272,13 +268,13 @@ public final class GroupSimulation {
   }
 
   /** One piece of trouble after the other. */
-  private void plan() {
+  private void scheduleNextFault() {
     after(
         (50 + random.nextInt(800)) * MS,
         () -> {
           if (!healed) {
             injectFault();
-            plan();
+            scheduleNextFault();
           }
         });
   }
@@ -318,7 +314,7 @@ public final class GroupSimulation {
             new PartitionId(TOPIC_ID, random.nextInt(partitions)),
             random.nextInt(SimulatedTopic.END));
       }
-      default -> log.refusing = now + random.nextInt(1_500) * MS;
+      default -> log.rejectsUntilNanos = now + random.nextInt(1_500) * MS;
     }
   }
 
@@ -372,7 +368,7 @@ public final class GroupSimulation {
   }
 
   /** It is not known what became of its append; the same broker may go on in the same epoch. */
-  public void unknown(Leader coordinator) {
+  public void handleUnknownAppendOutcome(Leader coordinator) {
     coordinator.stop();
     if (coordinators.get(coordinator.broker) == coordinator && leader == coordinator.broker) {
       count("coordinator-restarted");
@@ -381,7 +377,7 @@ public final class GroupSimulation {
   }
 
   /** To whatever runs on the broker. */
-  void ask(int broker, GroupRequest request, Answer answer) {
+  void sendRequest(int broker, GroupRequest request, ResponseHandler respond) {
     send(
         () -> {
           Leader coordinator = coordinators.get(broker);
@@ -389,7 +385,7 @@ public final class GroupSimulation {
             return;
           }
           GroupOracle.Delivery delivery = oracle.delivered();
-          coordinator.ask(
+          coordinator.handleRequest(
               request,
               response -> {
                 count(request.getClass().getSimpleName() + "-" + response.error());
@@ -399,15 +395,12 @@ public final class GroupSimulation {
                         && response.error() == ErrorCode.NONE
                         && !coordinator.accepted.add(request);
                 if (!isRepeated) {
-                  oracle.answered(delivery, request, response);
+                  oracle.checkResponse(delivery, request, response);
                 }
-                send(() -> answer.accept(response));
-                
+                send(() -> respond.accept(response));
               });
         });
   }
-
-  
 
   boolean isHealed() {
     return healed;
@@ -415,10 +408,10 @@ public final class GroupSimulation {
 
   private void heal() {
     healed = true;
-    dropped = 0;
-    doubled = 0;
-    late = 0;
-    log.refusing = 0;
+    dropProbability = 0;
+    duplicateProbability = 0;
+    delayProbability = 0;
+    log.rejectsUntilNanos = 0;
     members.values().forEach(member -> member.pausedUntil = 0);
     addMember();
     failOver(leader);

@@ -1,7 +1,6 @@
 package io.tidemark.internal.coordinator.group;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -10,8 +9,6 @@ import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Groups under hostile conditions. {@code -Dtidemark.group.seed} and {@code -Dtidemark.group.runs}
@@ -21,13 +18,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 class GroupSimulationTest {
   private static final long FIRST_SEED = Long.getLong("tidemark.group.seed", 1);
   private static final int RUNS = Integer.getInteger("tidemark.group.runs", 150);
-  
 
-  private static void run(long seed,  Map<String, Long> coverage) {
+  private static void run(long seed, Map<String, Long> coverage) {
     try {
       GroupSimulation.run(seed, coverage);
     } catch (AssertionError | RuntimeException e) {
-      throw new AssertionError("-Dtidemark.group.seed=" + seed  + ": " + e, e);
+      throw new AssertionError("-Dtidemark.group.seed=" + seed + ": " + e, e);
     }
   }
 
@@ -35,7 +31,7 @@ class GroupSimulationTest {
   void groups_keep_their_invariants_and_stabilize() {
     Map<String, Long> coverage = new TreeMap<>();
     for (long seed = FIRST_SEED; seed < FIRST_SEED + RUNS; seed++) {
-      run(seed,  coverage);
+      run(seed, coverage);
     }
 
     List<String> unseen =
@@ -83,7 +79,7 @@ class GroupSimulationTest {
     unseen.removeAll(coverage.keySet());
     // The rarest case occurs about once in 150 runs.
     for (int more = 0; RUNS >= 150 && !unseen.isEmpty() && more < 1_000; more++) {
-      run(FIRST_SEED + RUNS + more,  coverage);
+      run(FIRST_SEED + RUNS + more, coverage);
       unseen.removeAll(coverage.keySet());
     }
     assertEquals(List.of(), RUNS < 150 ? List.of() : unseen, coverage::toString);
@@ -93,9 +89,7 @@ class GroupSimulationTest {
   void groups_keep_their_invariants_with_random_seeds() {
     long first = ThreadLocalRandom.current().nextLong(1L << 40);
     for (long seed = first; seed < first + RUNS; seed++) {
-      run(seed,  new TreeMap<>());
+      run(seed, new TreeMap<>());
     }
   }
-
-  
 }

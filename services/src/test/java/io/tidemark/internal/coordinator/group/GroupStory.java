@@ -12,7 +12,7 @@ public final class GroupStory implements Story {
   private final CoordinatorFixture coordinator;
 
   public GroupStory(int partitions) {
-    coordinator = CoordinatorFixture.of(partitions);
+    coordinator = CoordinatorFixture.withPartitions(partitions);
   }
 
   @Override
@@ -21,14 +21,22 @@ public final class GroupStory implements Story {
       case "group" -> {}
       case "join" -> show(coordinator.join(command.word(1)), trace);
       case "heartbeat" ->
-          show(coordinator.beat(command.word(1), command.numbers().toArray(Integer[]::new)), trace);
+          show(
+              coordinator.nextHeartbeat(command.word(1), command.numbers().toArray(Integer[]::new)),
+              trace);
       case "commit" -> {
         String member = command.word(1);
-        int generation = coordinator.last.get(member).generation();
-        show(coordinator.commit(member, generation, CoordinatorFixture.partition(command.number(0)), command.number(1)), trace);
+        int generation = coordinator.lastAssignments.get(member).generation();
+        show(
+            coordinator.commitOffset(
+                member,
+                generation,
+                CoordinatorFixture.partition(command.number(0)),
+                command.number(1)),
+            trace);
       }
       case "leave" ->
-          show(coordinator.ask(new Leave(CoordinatorFixture.GROUP, command.word(1))), trace);
+          show(coordinator.request(new Leave(CoordinatorFixture.GROUP, command.word(1))), trace);
       default -> throw command.unknown();
     }
   }
@@ -36,7 +44,9 @@ public final class GroupStory implements Story {
   private static void show(GroupResponse response, Consumer<String> trace) {
     if (response instanceof Assigned assigned) {
       String partitions =
-          assigned.partitions() == null ? "as before" : CoordinatorFixture.numbers(assigned) + "";
+          assigned.partitions() == null
+              ? "as before"
+              : CoordinatorFixture.partitionNumbers(assigned) + "";
       trace.accept(
           "%s, generation %s, partitions %s"
               .formatted(assigned.error(), assigned.generation(), partitions));

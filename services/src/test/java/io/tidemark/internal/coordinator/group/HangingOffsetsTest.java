@@ -20,13 +20,13 @@ class HangingOffsetsTest {
     coordinator.log.add(
         new StoredRecord<>(
             0, 0, new GroupRecord.OffsetsPending(0, "billing", List.of(pending), List.of())));
-    coordinator.lead(1, 1);
+    coordinator.startCoordinator(1, 1);
 
-    coordinator.pass(1);
-    coordinator.pass(19 * MINUTE_MS);
+    coordinator.advanceMillis(1);
+    coordinator.advanceMillis(19 * MINUTE_MS);
     assertEquals(List.of(), coordinator.warnings);
-    coordinator.pass(MINUTE_MS);
-    coordinator.pass(MINUTE_MS);
+    coordinator.advanceMillis(MINUTE_MS);
+    coordinator.advanceMillis(MINUTE_MS);
 
     assertEquals(1, coordinator.warnings.size());
     String warning = coordinator.warnings.get(0);

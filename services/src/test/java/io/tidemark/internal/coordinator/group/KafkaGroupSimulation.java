@@ -25,7 +25,7 @@ final class KafkaGroupSimulation {
   static final int SESSION_MS = 6_000;
   static final int REBALANCE_MS = 8_000;
 
-  private static final int TROUBLE_MS = 25_000;
+  private static final int FAULT_PHASE_MS = 25_000;
   private static final int MAX_MEMBERS = 4;
   private static final int RECORD_EVERY_MS = 400;
 
@@ -53,7 +53,6 @@ final class KafkaGroupSimulation {
   final boolean usesTransactions;
   final CopyLedger ledger;
   final SimulatedTransactions transactions;
-  
 
   /** The number of partitions that the last leader of the classic members has assigned. */
   int assignedPartitions;
@@ -64,9 +63,9 @@ final class KafkaGroupSimulation {
   private final List<Kind> kinds;
   private final List<SimulatedCopier> members = new ArrayList<>();
   private int nextName;
-  private final long troubleEnds = TROUBLE_MS * MS;
+  private final long faultsEndNanos = FAULT_PHASE_MS * MS;
 
-  KafkaGroupSimulation(long seed,  Map<String, Long> coverage) {
+  KafkaGroupSimulation(long seed, Map<String, Long> coverage) {
     sim = new GroupSimulation(seed, coverage);
     isCalm = sim.random.nextInt(3) == 0;
     usesTransactions = sim.random.nextInt(3) > 0;
@@ -79,17 +78,17 @@ final class KafkaGroupSimulation {
     transactions = new SimulatedTransactions(sim);
     sim.retentionMs = Long.MAX_VALUE;
     sim.committed = ledger::committed;
-    sim.transactionCoordinator = transactions::answer;
-    sim.doubled = 0; // Kafka's clients use connections.
+    sim.transactionCoordinator = transactions::handleRequest;
+    sim.duplicateProbability = 0; // Kafka's clients use connections.
     if (isCalm) {
-      sim.dropped = 0;
-      sim.late = 0;
+      sim.dropProbability = 0;
+      sim.delayProbability = 0;
     }
   }
 
   /** The end of each partition; it grows while the trouble lasts. */
   long end() {
-    return Math.min(sim.now, troubleEnds) / MS / RECORD_EVERY_MS + 1;
+    return Math.min(sim.now, faultsEndNanos) / MS / RECORD_EVERY_MS + 1;
   }
 
   List<PartitionId> partitions() {
@@ -102,23 +101,23 @@ final class KafkaGroupSimulation {
     sim.failOver(1);
     start(null);
     start(null);
-    while (sim.now < troubleEnds) {
-      pass(100 + sim.random.nextInt(2_500));
+    while (sim.now < faultsEndNanos) {
+      advanceMillis(100 + sim.random.nextInt(2_500));
       injectFault();
     }
-    sim.dropped = 0;
-    sim.late = 0;
+    sim.dropProbability = 0;
+    sim.delayProbability = 0;
     members.forEach(it -> it.pausedUntil = 0);
-    pass(DRAIN_MS);
+    advanceMillis(DRAIN_MS);
     start(null);
     await(() -> missing().isEmpty(), this::missing);
 
     String before = ledger.membership();
     for (int i = 0; i < 2; i++) {
       sim.failOver(sim.leader % GroupSimulation.BROKERS + 1);
-      pass(1_000);
+      advanceMillis(1_000);
     }
-    pass(SESSION_MS + 500);
+    advanceMillis(SESSION_MS + 500);
     check(
         before.equals(ledger.membership()) && missing().isEmpty(),
         "a move of the coordinator changed %s to %s; %s",
@@ -128,14 +127,14 @@ final class KafkaGroupSimulation {
     sim.count("moved-at-rest");
   }
 
-  private void pass(int ms) {
+  private void advanceMillis(int ms) {
     for (long end = sim.now + ms * MS; sim.now < end; ) {
       sim.step();
     }
   }
 
   private void await(BooleanSupplier condition, Supplier<String> missing) {
-    for (long end = sim.now + 90_000 * MS; !condition.getAsBoolean(); pass(250)) {
+    for (long end = sim.now + 90_000 * MS; !condition.getAsBoolean(); advanceMillis(250)) {
       check(sim.now < end, "not at rest after healing: %s", missing.get());
     }
   }
@@ -176,7 +175,7 @@ final class KafkaGroupSimulation {
 
   /** A static member has stopped. Most of them come back soon. */
   void stopped(String instanceId) {
-    if (sim.now < troubleEnds && sim.random.nextInt(4) > 0) {
+    if (sim.now < faultsEndNanos && sim.random.nextInt(4) > 0) {
       sim.count("static-restart");
       sim.after(sim.random.nextInt(1_500) * MS, () -> start(instanceId));
     }
@@ -198,9 +197,9 @@ final class KafkaGroupSimulation {
     } else if (fault == 8) {
       sim.addPartition();
     } else if (fault == 9) {
-      one.end();
+      one.exit();
     } else if (fault == 10) {
-      sim.log.refusing = sim.now + sim.random.nextInt(1_500) * MS;
+      sim.log.rejectsUntilNanos = sim.now + sim.random.nextInt(1_500) * MS;
     } else {
       one.pausedUntil = sim.now + sim.random.nextInt(3 * SESSION_MS) * MS;
       if (fault == 11 && one.instanceId != null) {

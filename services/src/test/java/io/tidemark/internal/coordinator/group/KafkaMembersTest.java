@@ -1,8 +1,8 @@
 package io.tidemark.internal.coordinator.group;
 
-import static io.tidemark.internal.coordinator.group.GroupFixtures.owning;
 import static io.tidemark.internal.coordinator.group.CoordinatorFixture.GROUP;
-import static io.tidemark.internal.coordinator.group.CoordinatorFixture.numbers;
+import static io.tidemark.internal.coordinator.group.CoordinatorFixture.partitionNumbers;
+import static io.tidemark.internal.coordinator.group.GroupFixtures.owning;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -47,7 +47,7 @@ class KafkaMembersTest {
   private static final int SESSION_MS = 10_000;
   private static final int REBALANCE_MS = 5_000;
 
-  private final CoordinatorFixture coordinator = CoordinatorFixture.of(4);
+  private final CoordinatorFixture coordinator = CoordinatorFixture.withPartitions(4);
 
   private static List<PartitionId> partitions(Integer... numbers) {
     return Stream.of(numbers).map(CoordinatorFixture::partition).toList();
@@ -56,13 +56,15 @@ class KafkaMembersTest {
   private GroupResponse send(
       String id, List<String> topics, String pattern, int epoch, Integer... owned) {
     var member = new ConsumerMembership(id, "", "app", "host", REBALANCE_MS, null, topics, pattern);
-    return coordinator.ask(
+    return coordinator.request(
         new ConsumerHeartbeat(GROUP, member, epoch, partitions(owned), SESSION_MS));
   }
 
-  private GroupResponse sendWithSameSubscription(String id, int epoch, Integer... owned) { return send(id, /* topics= */ null, /* pattern= */ null, epoch, owned); }
+  private GroupResponse sendWithSameSubscription(String id, int epoch, Integer... owned) {
+    return send(id, /* topics= */ null, /* pattern= */ null, epoch, owned);
+  }
 
-private ConsumerAssigned beat(String id, int epoch, Integer... owned) {
+  private ConsumerAssigned heartbeat(String id, int epoch, Integer... owned) {
     return (ConsumerAssigned) send(id, List.of("orders"), null, epoch, owned);
   }
 
@@ -72,59 +74,60 @@ private ConsumerAssigned beat(String id, int epoch, Integer... owned) {
 
   private ErrorCode commit(String id, int epoch, int partition) {
     var offset = new CommittedOffset(CoordinatorFixture.partition(partition), 7, 0);
-    return coordinator.ask(CommitOffsets.ofKafka(GROUP, id, epoch, List.of(offset))).error();
+    return coordinator.request(CommitOffsets.ofKafka(GROUP, id, epoch, List.of(offset))).error();
   }
 
   @Test
   void
       a_commit_with_an_older_member_epoch_is_accepted_only_for_partitions_owned_since_that_epoch() {
-    int first = beat("a", ConsumerHeartbeat.JOIN).epoch();
-    beat("b", ConsumerHeartbeat.JOIN);
-    int revoking = beat("a", first, owning(0, 1, 2, 3)).epoch();
+    int first = heartbeat("a", ConsumerHeartbeat.JOIN).epoch();
+    heartbeat("b", ConsumerHeartbeat.JOIN);
+    int revoking = heartbeat("a", first, owning(0, 1, 2, 3)).epoch();
     assertEquals(ErrorCode.NONE, commit("a", first, /* partition= */ 0));
-    int revoked = beat("a", revoking, owning(2, 3)).epoch();
+    int revoked = heartbeat("a", revoking, owning(2, 3)).epoch();
     sendWithSameSubscription("b", ConsumerHeartbeat.LEAVE);
-    ConsumerAssigned returned = beat("a", revoked, owning(2, 3));
+    ConsumerAssigned returned = heartbeat("a", revoked, owning(2, 3));
     coordinator.failOver(2);
 
     assertEquals(List.of(0, 1, 2, 3), numbersOf(returned));
     assertEquals(ErrorCode.NONE, commit("a", first, /* partition= */ 2));
     assertEquals(ErrorCode.STALE_MEMBER_EPOCH, commit("a", revoking, /* partition= */ 0));
     assertEquals(ErrorCode.NONE, commit("a", returned.epoch(), /* partition= */ 0));
-    assertEquals(ErrorCode.STALE_MEMBER_EPOCH, commit("a", returned.epoch() + 1, /* partition= */ 0));
+    assertEquals(
+        ErrorCode.STALE_MEMBER_EPOCH, commit("a", returned.epoch() + 1, /* partition= */ 0));
   }
 
   @Test
   void a_lost_heartbeat_response_is_repeated_after_a_failover_and_older_member_epochs_are_fenced() {
-    int first = beat("a", ConsumerHeartbeat.JOIN).epoch();
-    beat("b", ConsumerHeartbeat.JOIN);
-    ConsumerAssigned lost = beat("a", first, owning(0, 1, 2, 3));
+    int first = heartbeat("a", ConsumerHeartbeat.JOIN).epoch();
+    heartbeat("b", ConsumerHeartbeat.JOIN);
+    ConsumerAssigned lost = heartbeat("a", first, owning(0, 1, 2, 3));
     coordinator.failOver(2);
 
-    ConsumerAssigned again = beat("a", first, owning(0, 1, 2, 3));
+    ConsumerAssigned again = heartbeat("a", first, owning(0, 1, 2, 3));
 
     assertEquals(lost.epoch(), again.epoch());
     assertEquals(List.of(2, 3), numbersOf(again));
-    beat("a", again.epoch(), owning(2, 3));
+    heartbeat("a", again.epoch(), owning(2, 3));
     assertEquals(ErrorCode.FENCED_MEMBER_EPOCH, sendWithSameSubscription("a", first).error());
   }
 
   @Test
   void revoked_partitions_are_reassigned_even_if_the_previous_heartbeat_response_was_lost() {
-    int first = beat("a", ConsumerHeartbeat.JOIN).epoch();
-    int other = beat("b", ConsumerHeartbeat.JOIN).epoch();
-    int revoking = beat("a", first, owning(0, 1, 2, 3)).epoch();
-    beat("a", revoking, owning(1, 2, 3));
+    int first = heartbeat("a", ConsumerHeartbeat.JOIN).epoch();
+    int other = heartbeat("b", ConsumerHeartbeat.JOIN).epoch();
+    int revoking = heartbeat("a", first, owning(0, 1, 2, 3)).epoch();
+    heartbeat("a", revoking, owning(1, 2, 3));
 
-    beat("a", revoking, owning(2, 3));
+    heartbeat("a", revoking, owning(2, 3));
 
-    assertEquals(List.of(0, 1), numbersOf(beat("b", other)));
+    assertEquals(List.of(0, 1), numbersOf(heartbeat("b", other)));
   }
 
   private ErrorCode fencingOfTransaction(Group group, String id, int generation) {
     var commit = CommitOffsets.ofKafka(GROUP, id, generation, List.of());
-    GroupResponse refusal = OffsetCommitFencing.refuse(group, commit, true, 0);
-    return refusal == null ? ErrorCode.NONE : refusal.error();
+    GroupResponse rejection = OffsetCommitFencing.validate(group, commit, true, 0);
+    return rejection == null ? ErrorCode.NONE : rejection.error();
   }
 
   @Test
@@ -160,28 +163,31 @@ private ConsumerAssigned beat(String id, int epoch, Integer... owned) {
 
   @Test
   void a_member_that_does_not_revoke_within_its_rebalance_timeout_is_removed() {
-    int first = beat("a", ConsumerHeartbeat.JOIN).epoch();
-    int other = beat("b", ConsumerHeartbeat.JOIN).epoch();
-    int revoking = beat("a", first, owning(0, 1, 2, 3)).epoch();
-    coordinator.pass(REBALANCE_MS - 1);
-    beat("a", revoking, owning(0, 1, 2, 3));
-    assertEquals(List.of(), numbersOf(beat("b", other)));
+    int first = heartbeat("a", ConsumerHeartbeat.JOIN).epoch();
+    int other = heartbeat("b", ConsumerHeartbeat.JOIN).epoch();
+    int revoking = heartbeat("a", first, owning(0, 1, 2, 3)).epoch();
+    coordinator.advanceMillis(REBALANCE_MS - 1);
+    heartbeat("a", revoking, owning(0, 1, 2, 3));
+    assertEquals(List.of(), numbersOf(heartbeat("b", other)));
 
-    coordinator.pass(1);
+    coordinator.advanceMillis(1);
 
     assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, commit("a", revoking, /* partition= */ 2));
-    assertEquals(List.of(0, 1, 2, 3), numbersOf(beat("b", other)));
+    assertEquals(List.of(0, 1, 2, 3), numbersOf(heartbeat("b", other)));
   }
 
   @Test
   void a_regex_subscription_keeps_its_topics_after_a_failover_and_is_marked_for_matching_again() {
-    int epoch = ((ConsumerAssigned) send("a", List.of(), /* pattern= */ "o.*", ConsumerHeartbeat.JOIN)).epoch();
-    coordinator.ask(new PatternMatched(GROUP, "a", "o.*", List.of("orders"), 17));
-    coordinator.ask(new PatternMatched(GROUP, "a", "outdated", List.of(), 18));
+    int epoch =
+        ((ConsumerAssigned) send("a", List.of(), /* pattern= */ "o.*", ConsumerHeartbeat.JOIN))
+            .epoch();
+    coordinator.request(new PatternMatched(GROUP, "a", "o.*", List.of("orders"), 17));
+    coordinator.request(new PatternMatched(GROUP, "a", "outdated", List.of(), 18));
     var matched = (ConsumerAssigned) sendWithSameSubscription("a", epoch);
     coordinator.failOver(2);
 
-    var moved = (ConsumerAssigned) sendWithSameSubscription("a", matched.epoch(), owning(0, 1, 2, 3));
+    var moved =
+        (ConsumerAssigned) sendWithSameSubscription("a", matched.epoch(), owning(0, 1, 2, 3));
 
     assertEquals(List.of(17L, -1L), List.of(matched.matchedAt(), moved.matchedAt()));
     assertEquals(List.of(0, 1, 2, 3), numbersOf(moved));
@@ -204,29 +210,30 @@ private ConsumerAssigned beat(String id, int epoch, Integer... owned) {
   private List<Integer> sync(String id, int generation, Integer... own) {
     ByteBuffer assignment = ConsumerProtocol.encodeAssignment(Map.of("orders", List.of(own)));
     var synced =
-        (Synced) coordinator.ask(new SyncGroup(GROUP, id, generation, Map.of(id, assignment)));
-    return ConsumerProtocol.assignment(synced.assignment()).get("orders");
+        (Synced) coordinator.request(new SyncGroup(GROUP, id, generation, Map.of(id, assignment)));
+    return ConsumerProtocol.decodeAssignment(synced.assignment()).get("orders");
   }
 
-  private ErrorCode classicBeat(String id, int generation) {
-    coordinator.pass(1);
-    return coordinator.ask(new ClassicHeartbeat(GROUP, id, generation)).error();
+  private ErrorCode classicHeartbeat(String id, int generation) {
+    coordinator.advanceMillis(1);
+    return coordinator.request(new ClassicHeartbeat(GROUP, id, generation)).error();
   }
 
   @Test
   void a_native_member_gets_a_partition_only_after_the_cooperative_consumer_has_revoked_it() {
     sync("c", joined("c", /* isNew= */ true).generation(), owning(0, 1, 2, 3));
-    assertEquals(Set.of(), numbers((Assigned) coordinator.join("native")));
-    assertEquals(ErrorCode.REBALANCE_IN_PROGRESS, classicBeat("c", 1));
+    assertEquals(Set.of(), partitionNumbers((Assigned) coordinator.join("native")));
+    assertEquals(ErrorCode.REBALANCE_IN_PROGRESS, classicHeartbeat("c", 1));
 
     assertEquals(Joined.NO_LEADER, joined("c", /* isNew= */ false, owning(0, 1, 2, 3)).leaderId());
     assertEquals(List.of(2, 3), sync("c", /* generation= */ 2));
     coordinator.failOver(2);
-    assertEquals(Set.of(), numbers(coordinator.beat("native")));
-    assertEquals(List.of(2, 3), sync("c", joined("c", /* isNew= */ false, owning(2, 3)).generation()));
+    assertEquals(Set.of(), partitionNumbers(coordinator.nextHeartbeat("native")));
+    assertEquals(
+        List.of(2, 3), sync("c", joined("c", /* isNew= */ false, owning(2, 3)).generation()));
 
-    assertEquals(Set.of(0, 1), numbers(coordinator.beat("native")));
-    assertEquals(ErrorCode.NONE, classicBeat("c", 3));
+    assertEquals(Set.of(0, 1), partitionNumbers(coordinator.nextHeartbeat("native")));
+    assertEquals(ErrorCode.NONE, classicHeartbeat("c", 3));
   }
 
   @Test
@@ -234,9 +241,9 @@ private ConsumerAssigned beat(String id, int epoch, Integer... owned) {
     coordinator.join("native");
     sync("c", joined("c", /* isNew= */ true).generation());
 
-    coordinator.ask(new Leave(GROUP, "native"));
+    coordinator.request(new Leave(GROUP, "native"));
 
-    assertEquals(ErrorCode.REBALANCE_IN_PROGRESS, classicBeat("c", 1));
+    assertEquals(ErrorCode.REBALANCE_IN_PROGRESS, classicHeartbeat("c", 1));
     assertEquals("c", joined("c", /* isNew= */ false).leaderId());
     assertEquals(List.of(1), sync("c", /* generation= */ 2, owning(1)));
   }
@@ -250,11 +257,13 @@ private ConsumerAssigned beat(String id, int epoch, Integer... owned) {
 
   @Test
   void a_reserved_member_id_cannot_rejoin_after_the_member_was_removed() {
-    coordinator.ask(new ReserveMemberId(GROUP, "c"));
+    coordinator.request(new ReserveMemberId(GROUP, "c"));
     assertEquals(1, joined("c", /* isNew= */ false).generation());
-    coordinator.ask(new RemoveMember(GROUP, "c"));
+    coordinator.request(new RemoveMember(GROUP, "c"));
 
-    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, coordinator.replies.get(join("c", /* isNew= */ false)).error());
+    assertEquals(
+        ErrorCode.UNKNOWN_MEMBER_ID,
+        coordinator.replies.get(join("c", /* isNew= */ false)).error());
   }
 
   @Test
@@ -264,10 +273,10 @@ private ConsumerAssigned beat(String id, int epoch, Integer... owned) {
     assertNull(coordinator.replies.get(follower));
     sync("a", joined("a", /* isNew= */ false).generation(), owning(0));
 
-    coordinator.pass(REBALANCE_MS);
+    coordinator.advanceMillis(REBALANCE_MS);
 
-    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, classicBeat("b", 2));
-    assertEquals(ErrorCode.REBALANCE_IN_PROGRESS, classicBeat("a", 2));
+    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, classicHeartbeat("b", 2));
+    assertEquals(ErrorCode.REBALANCE_IN_PROGRESS, classicHeartbeat("a", 2));
   }
 
   @Test
@@ -277,28 +286,30 @@ private ConsumerAssigned beat(String id, int epoch, Integer... owned) {
 
     assertEquals(
         ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC,
-        coordinator.ask(new DeleteOffsets(GROUP, partitions(0))).error());
-    assertEquals(ErrorCode.NONE, coordinator.ask(new DeleteOffsets(GROUP, List.of(other))).error());
+        coordinator.request(new DeleteOffsets(GROUP, partitions(0))).error());
+    assertEquals(
+        ErrorCode.NONE, coordinator.request(new DeleteOffsets(GROUP, List.of(other))).error());
   }
 
   @Test
   void a_group_without_members_and_offsets_expires_after_ten_minutes() {
     joined("c", /* isNew= */ true);
-    coordinator.ask(new RemoveMember(GROUP, "c"));
-    coordinator.pass(1);
-    coordinator.pass(599_999);
-    assertEquals(ErrorCode.NONE, coordinator.ask(new DescribeGroup(GROUP)).error());
+    coordinator.request(new RemoveMember(GROUP, "c"));
+    coordinator.advanceMillis(1);
+    coordinator.advanceMillis(599_999);
+    assertEquals(ErrorCode.NONE, coordinator.request(new DescribeGroup(GROUP)).error());
 
-    coordinator.pass(1);
+    coordinator.advanceMillis(1);
 
-    assertEquals(ErrorCode.GROUP_ID_NOT_FOUND, coordinator.ask(new DescribeGroup(GROUP)).error());
+    assertEquals(
+        ErrorCode.GROUP_ID_NOT_FOUND, coordinator.request(new DescribeGroup(GROUP)).error());
   }
 
   @Test
   void the_record_of_a_mixed_group_is_no_larger_than_estimated() {
-    IntStream.range(0, 20).forEach(i -> beat("€".repeat(i + 1), ConsumerHeartbeat.JOIN));
+    IntStream.range(0, 20).forEach(i -> heartbeat("€".repeat(i + 1), ConsumerHeartbeat.JOIN));
     IntStream.range(0, 20).forEach(i -> join("€".repeat(i) + "c", /* isNew= */ true));
-    coordinator.pass(REBALANCE_MS);
+    coordinator.advanceMillis(REBALANCE_MS);
 
     for (var stored : coordinator.log) {
       byte[] bytes = GroupRecordCodec.encode(stored.record());
@@ -310,10 +321,12 @@ private ConsumerAssigned beat(String id, int epoch, Integer... owned) {
 
   @Test
   void a_subscription_too_large_for_the_group_record_is_rejected_except_from_classic_consumers() {
-    coordinator.with(GroupSettings.DEFAULT.within(256 << 10)).lead(2, 9_000);
+    coordinator.with(GroupSettings.DEFAULT.within(256 << 10)).startCoordinator(2, 9_000);
 
     assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, coordinator.join("native").error());
-    assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, send("a", List.of("orders"), /* pattern= */ null, ConsumerHeartbeat.JOIN).error());
+    assertEquals(
+        ErrorCode.GROUP_MAX_SIZE_REACHED,
+        send("a", List.of("orders"), /* pattern= */ null, ConsumerHeartbeat.JOIN).error());
     assertEquals(1, joined("c", /* isNew= */ true).generation());
   }
 
@@ -321,7 +334,7 @@ private ConsumerAssigned beat(String id, int epoch, Integer... owned) {
   void a_subscription_or_assignment_with_a_forged_array_length_decodes_as_empty() {
     ByteBuffer lying = ByteBuffer.allocate(8).putShort((short) 1).putInt(Integer.MAX_VALUE);
 
-    assertEquals(Optional.empty(), ConsumerProtocol.subscription(lying.rewind()));
-    assertEquals(Map.of(), ConsumerProtocol.assignment(lying));
+    assertEquals(Optional.empty(), ConsumerProtocol.decodeSubscription(lying.rewind()));
+    assertEquals(Map.of(), ConsumerProtocol.decodeAssignment(lying));
   }
 }

@@ -36,16 +36,16 @@ final class NativeCopier extends SimulatedCopier {
 
   @Override
   CommitOffsets commitOf(List<CommittedOffset> offsets) {
-    return core.membership().with(offsets);
+    return core.membership().withOffsets(offsets);
   }
 
   @Override
   boolean step() {
-    perform(isLeaving ? core.leave(sim.now) : core.timePassed(sim.now));
+    perform(isLeaving ? core.leave(sim.now) : core.handleTimePassed(sim.now));
     if (!isInTransaction()) {
       for (PartitionId partition : List.copyOf(revoking)) {
         drop(List.of(partition));
-        perform(core.stopped(partition, null, sim.now));
+        perform(core.handlePartitionStopped(partition, null, sim.now));
       }
     }
     return !isGone();
@@ -59,21 +59,22 @@ final class NativeCopier extends SimulatedCopier {
     if (effect instanceof GroupMemberEffect.FindCoordinator) {
       int leader = sim.leader;
       int epoch = sim.epoch;
-      sim.send(() -> whenAwake(() -> perform(core.coordinatorFound(leader, epoch, sim.now))));
+      sim.send(() -> whenAwake(() -> perform(core.handleCoordinatorFound(leader, epoch, sim.now))));
     } else if (effect instanceof GroupMemberEffect.Send send) {
-      sim.ask(
+      sim.sendRequest(
           send.broker(),
           send.request(),
-          response -> whenAwake(() -> perform(core.answered(send.requestId(), response, sim.now))));
+          response ->
+              whenAwake(() -> perform(core.handleResponse(send.requestId(), response, sim.now))));
     } else if (effect instanceof GroupMemberEffect.Start start) {
       positions.put(start.partition().partition(), Math.max(0, start.partition().offset()));
     } else if (effect instanceof GroupMemberEffect.Revoke revoke) {
       revoking.add(revoke.partition());
-    } else if (effect instanceof GroupMemberEffect.Rejected refused && !isLeaving) {
+    } else if (effect instanceof GroupMemberEffect.Rejected rejected && !isLeaving) {
       // The last heartbeat of a leaving member may arrive after its goodbye.
-      expelled(new Failed(refused.error(), refused.toString()));
+      handleExpulsion(new Failed(rejected.error(), rejected.toString()));
     } else if (effect instanceof GroupMemberEffect.Left) {
-      end();
+      exit();
     }
   }
 }

@@ -27,14 +27,16 @@ class PendingTransactionalOffsetsTest {
   }
 
   private void commit(long producer) {
-    pending.end(producer, true).forEach(offset -> committed.put(offset.partition(), offset));
+    pending
+        .endTransaction(producer, true)
+        .forEach(offset -> committed.put(offset.partition(), offset));
   }
 
   /**
    * Returns the record that the coordinator writes after a change, and when it compacts its log.
    */
   private OffsetsPending record() {
-    return (OffsetsPending) pending.record(EPOCH, "billing", committed);
+    return (OffsetsPending) pending.nextRecord(EPOCH, "billing", committed);
   }
 
   private void failOver() {
@@ -48,7 +50,7 @@ class PendingTransactionalOffsetsTest {
     send(FIRST, 0, 10);
     send(SECOND, 0, 20);
     send(FIRST, 1, 5);
-    assertThat(pending.all()).hasSize(2);
+    assertThat(pending.openTransactions()).hasSize(2);
 
     commit(FIRST);
     commit(SECOND);
@@ -86,7 +88,7 @@ class PendingTransactionalOffsetsTest {
         open.remove(producer)
             .forEach((partition, offset) -> expected.merge(partition, offset, Math::max));
       } else {
-        assertThat(pending.end(producer, false)).isEmpty();
+        assertThat(pending.endTransaction(producer, false)).isEmpty();
         open.remove(producer);
       }
       if (random.nextBoolean()) {

@@ -18,31 +18,30 @@ final class SimulatedConnection {
   private static final GroupResponse BROKEN =
       new GroupResponse.Failed(ErrorCode.NOT_COORDINATOR, "the connection has ended");
 
-  private static final class Call {
+  private static final class PendingRequest {
     private final long deadline;
-    private final Consumer<GroupResponse> answer;
+    private final Consumer<GroupResponse> respond;
 
-    Call(long deadline, Consumer<GroupResponse> answer) {
+    PendingRequest(long deadline, Consumer<GroupResponse> respond) {
       this.deadline = deadline;
-      this.answer = answer;
+      this.respond = respond;
     }
   }
 
   private final GroupSimulation sim;
-  private final List<Call> calls = new ArrayList<>();
+  private final List<PendingRequest> pendingRequests = new ArrayList<>();
   private GroupSimulation.Leader coordinator;
   private long lastArrival;
-  private long lastAnswer;
+  private long lastResponseNanos;
 
   SimulatedConnection(GroupSimulation sim) {
     this.sim = sim;
-    
   }
 
   /** Returns whether requests can be sent. The client calls it regularly. */
   boolean poll() {
     if (coordinator != null
-        && (coordinator.gone || calls.stream().anyMatch(it -> it.deadline <= sim.now))) {
+        && (coordinator.gone || pendingRequests.stream().anyMatch(it -> it.deadline <= sim.now))) {
       close();
     }
     if (coordinator == null) {
@@ -53,45 +52,46 @@ final class SimulatedConnection {
 
   void close() {
     coordinator = null;
-    List<Call> failed = List.copyOf(calls);
-    calls.clear();
-    failed.forEach(it -> it.answer.accept(BROKEN));
+    List<PendingRequest> failed = List.copyOf(pendingRequests);
+    pendingRequests.clear();
+    failed.forEach(it -> it.respond.accept(BROKEN));
   }
 
-  void send(GroupRequest request, int timeoutMs, Consumer<GroupResponse> answer) {
-    Call call = new Call(sim.now + timeoutMs * MS, answer);
+  void send(GroupRequest request, int timeoutMs, Consumer<GroupResponse> respond) {
+    PendingRequest pending = new PendingRequest(sim.now + timeoutMs * MS, respond);
     GroupSimulation.Leader to = coordinator;
-    calls.add(call);
+    pendingRequests.add(pending);
     lastArrival = Math.max(lastArrival, sim.now + sim.delay());
     sim.after(
-        lastArrival - sim.now ,
+        lastArrival - sim.now,
         () -> {
-          if (!calls.contains(call)) {
+          if (!pendingRequests.contains(pending)) {
             return;
           }
           if (to == null || to.gone || isLost()) {
             close();
           } else {
-            to.ask( request, response -> answered(call, request, response));
+            to.handleRequest(request, response -> deliverResponse(pending, request, response));
           }
         });
   }
 
-  private void answered(Call call, GroupRequest request, GroupResponse response) {
+  private void deliverResponse(
+      PendingRequest pending, GroupRequest request, GroupResponse response) {
     sim.count(request.getClass().getSimpleName() + "-" + response.error());
-    lastAnswer = Math.max(lastAnswer, sim.now + sim.delay());
+    lastResponseNanos = Math.max(lastResponseNanos, sim.now + sim.delay());
     sim.after(
-        lastAnswer - sim.now,
+        lastResponseNanos - sim.now,
         () -> {
-          if (calls.contains(call) && isLost()) {
+          if (pendingRequests.contains(pending) && isLost()) {
             close();
-          } else if (calls.remove(call)) {
-            call.answer.accept(response);
+          } else if (pendingRequests.remove(pending)) {
+            pending.respond.accept(response);
           }
         });
   }
 
   private boolean isLost() {
-    return sim.random.nextDouble() < sim.dropped / 2;
+    return sim.random.nextDouble() < sim.dropProbability / 2;
   }
 }

@@ -91,7 +91,7 @@ abstract class SimulatedCopier {
   }
 
   /** Its process ends. */
-  void end() {
+  void exit() {
     if (!isGone && instanceId != null) {
       world.stopped(instanceId);
     }
@@ -120,8 +120,8 @@ abstract class SimulatedCopier {
     }
   }
 
-  void send(GroupRequest request, int timeoutMs, Consumer<GroupResponse> answer) {
-    connection.send(request, timeoutMs, response -> whenAwake(() -> answer.accept(response)));
+  void send(GroupRequest request, int timeoutMs, Consumer<GroupResponse> respond) {
+    connection.send(request, timeoutMs, response -> whenAwake(() -> respond.accept(response)));
   }
 
   void own(PartitionId partition) {
@@ -140,9 +140,9 @@ abstract class SimulatedCopier {
   }
 
   /** The group has removed or fenced this member. */
-  void expelled(GroupResponse refusal) {
-    check(!world.isCalm, "%s is healthy, and got %s", name, refusal);
-    sim.count("expelled-" + refusal.error());
+  void handleExpulsion(GroupResponse rejection) {
+    check(!world.isCalm, "%s is healthy, and got %s", name, rejection);
+    sim.count("expelled-" + rejection.error());
     drop(positions.keySet());
   }
 

@@ -22,9 +22,7 @@ final class SimulatedMember {
   private final GroupMemberCore core;
   private final Map<PartitionId, CommittedOffset> positions = new HashMap<>();
   private final Set<Long> commits = new HashSet<>();
-  private Map<PartitionId, CommittedOffset> asked = Map.of();
-
-  
+  private Map<PartitionId, CommittedOffset> offsetsAtLastHeartbeat = Map.of();
 
   private long nextToken;
   private boolean gone;
@@ -71,7 +69,7 @@ final class SimulatedMember {
             return;
           }
           if (sim.now >= pausedUntil) {
-            perform(core.timePassed(sim.now));
+            perform(core.handleTimePassed(sim.now));
             consume();
           }
           tick();
@@ -79,24 +77,24 @@ final class SimulatedMember {
   }
 
   private void consume() {
-    for (PartitionId partition : List.copyOf(core.reading())) {
-      CommittedOffset at = positions.get(partition);
-      if (at != null && sim.random.nextInt(3) == 0) {
-        positions.put(partition, readOne(at));
+    for (PartitionId partition : List.copyOf(core.activePartitions())) {
+      CommittedOffset position = positions.get(partition);
+      if (position != null && sim.random.nextInt(3) == 0) {
+        positions.put(partition, readOne(position));
       }
-      if (at != null && sim.random.nextInt(4) == 0) {
+      if (position != null && sim.random.nextInt(4) == 0) {
         commit(positions.get(partition));
       }
     }
   }
 
   /** From a leader that may be deposed, but is none of those before the last record. */
-  private CommittedOffset readOne(CommittedOffset at) {
-    PartitionId partition = at.partition();
+  private CommittedOffset readOne(CommittedOffset position) {
+    PartitionId partition = position.partition();
     int current = sim.topic.epoch(partition);
-    int leader = sim.random.nextInt(4) == 0 ? Math.max(0, at.leaderEpoch()) : current;
-    CommittedOffset from = sim.topic.common(at, leader);
-    if (from.offset() < at.offset()) {
+    int leader = sim.random.nextInt(4) == 0 ? Math.max(0, position.leaderEpoch()) : current;
+    CommittedOffset from = sim.topic.common(position, leader);
+    if (from.offset() < position.offset()) {
       sim.count("position-truncated");
     }
     if (from.offset() == SimulatedTopic.END) {
@@ -132,19 +130,20 @@ final class SimulatedMember {
     if (effect instanceof GroupMemberEffect.FindCoordinator) {
       int leader = sim.leader;
       int epoch = sim.epoch;
-      sim.send(() -> whenAwake(() -> perform(core.coordinatorFound(leader, epoch, sim.now))));
+      sim.send(() -> whenAwake(() -> perform(core.handleCoordinatorFound(leader, epoch, sim.now))));
     } else if (effect instanceof GroupMemberEffect.Send send) {
       if (send.request() instanceof Heartbeat) {
-        asked = sim.oracle.offsets();
+        offsetsAtLastHeartbeat = sim.oracle.offsets();
       }
-      sim.ask(
+      sim.sendRequest(
           send.broker(),
           send.request(),
-          response -> whenAwake(() -> perform(core.answered(send.requestId(), response, sim.now))));
+          response ->
+              whenAwake(() -> perform(core.handleResponse(send.requestId(), response, sim.now))));
     } else if (effect instanceof GroupMemberEffect.Start start) {
       PartitionId partition = start.partition().partition();
       sim.count("started");
-      sim.oracle.started(this, start.partition(), asked);
+      sim.oracle.checkPartitionStart(this, start.partition(), offsetsAtLastHeartbeat);
       positions.put(
           partition,
           new CommittedOffset(
@@ -160,8 +159,8 @@ final class SimulatedMember {
     } else if (effect instanceof GroupMemberEffect.CommitFailed failed) {
       sim.count("commit-failed");
       commits.remove(failed.token());
-    } else if (effect instanceof GroupMemberEffect.Rejected refused) {
-      throw new AssertionError("refused: " + refused);
+    } else if (effect instanceof GroupMemberEffect.Rejected rejected) {
+      throw new AssertionError("refused: " + rejected);
     } else if (effect instanceof GroupMemberEffect.Left) {
       gone = true;
       positions.clear();
@@ -170,13 +169,13 @@ final class SimulatedMember {
 
   /** Half of them commit what they have read, the others let the drain time-out pass. */
   private void stopped(PartitionId partition) {
-    CommittedOffset at = positions.remove(partition);
-    if (at == null) {
+    CommittedOffset position = positions.remove(partition);
+    if (position == null) {
       return;
     }
     if (sim.random.nextBoolean()) {
-      commit(at);
+      commit(position);
     }
-    perform(core.stopped(partition, at, sim.now));
+    perform(core.handlePartitionStopped(partition, position, sim.now));
   }
 }

@@ -35,16 +35,16 @@ final class SimulatedTransactions {
       boolean wasOpen = open.remove(producer.transactionalId()) != null;
       if (wasOpen) {
         sim.count(commit ? "transaction-committed" : "transaction-aborted");
-        mark(new TransactionMarker(producer.producerId(), (short) 1, commit, 0));
+        writeMarker(new TransactionMarker(producer.producerId(), (short) 1, commit, 0));
       }
       return wasOpen;
     }
 
-    private void mark(TransactionMarker marker) {
+    private void writeMarker(TransactionMarker marker) {
       if (isMarked) {
         return;
       }
-      sim.ask(
+      sim.sendRequest(
           sim.leader,
           new GroupRequest.WriteMarker(new WriteMarkerRequest(GroupSimulation.LOG, marker, false)),
           response -> {
@@ -53,7 +53,7 @@ final class SimulatedTransactions {
               ended.run();
             }
           });
-      sim.after(RETRY_NANOS, () -> mark(marker));
+      sim.after(RETRY_NANOS, () -> writeMarker(marker));
     }
   }
 
@@ -76,7 +76,7 @@ final class SimulatedTransactions {
   }
 
   /** The group's coordinator asks to join a transaction. */
-  Response answer(Request<?> request) {
+  Response handleRequest(Request<?> request) {
     Transaction transaction = open.get(((TransactionRequest) request).transactionalId());
     return transaction == null
         ? new TransactionResponse.Failed(ErrorCode.PRODUCER_FENCED, "the transaction has ended")

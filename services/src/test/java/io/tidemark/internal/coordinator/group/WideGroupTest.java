@@ -1,7 +1,7 @@
 package io.tidemark.internal.coordinator.group;
 
-import static io.tidemark.internal.coordinator.group.GroupFixtures.joinRequest;
 import static io.tidemark.internal.coordinator.group.CoordinatorFixture.GROUP;
+import static io.tidemark.internal.coordinator.group.GroupFixtures.joinRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -37,8 +37,8 @@ class WideGroupTest {
 
   @BeforeEach
   void lead() {
-    coordinator.lead(1, 4);
-    coordinator.topics(
+    coordinator.startCoordinator(1, 4);
+    coordinator.setTopics(
         TOPICS.stream()
             .collect(
                 Collectors.toMap(
@@ -46,7 +46,8 @@ class WideGroupTest {
   }
 
   private GroupResponse.GroupDescribed described() {
-    return (GroupResponse.GroupDescribed) coordinator.ask(new GroupRequest.DescribeGroup(GROUP));
+    return (GroupResponse.GroupDescribed)
+        coordinator.request(new GroupRequest.DescribeGroup(GROUP));
   }
 
   /** No two subscriptions are equal, as with sticky assignors. */
@@ -64,16 +65,26 @@ class WideGroupTest {
             new ClassicMembership("m" + number, "app", "host", 10_000, 10_000, protocols)));
   }
 
-  private static ConsumerMembership consumerOfAllTopics(String id) { return new ConsumerMembership(id, /* instanceId= */ "", "app", "host", /* rebalanceTimeoutMs= */ 10_000, /* assignor= */ null, TOPICS, /* pattern= */ null); }
+  private static ConsumerMembership consumerOfAllTopics(String id) {
+    return new ConsumerMembership(
+        id,
+        /* instanceId= */ "",
+        "app",
+        "host",
+        /* rebalanceTimeoutMs= */ 10_000,
+        /* assignor= */ null,
+        TOPICS,
+        /* pattern= */ null);
+  }
 
-private void formClassic(int members) {
+  private void formClassic(int members) {
     IntStream.range(0, members).forEach(it -> joinClassic(it, true));
     var joined = (GroupResponse.Joined) coordinator.replies.get(joinClassic(0, false));
     assertEquals(members, joined.members().size());
     assertEquals(
         ErrorCode.NONE,
         coordinator
-            .ask(new GroupRequest.SyncGroup(GROUP, "m0", joined.generation(), joined.members()))
+            .request(new GroupRequest.SyncGroup(GROUP, "m0", joined.generation(), joined.members()))
             .error());
   }
 
@@ -105,13 +116,15 @@ private void formClassic(int members) {
       assertEquals(
           ErrorCode.NONE,
           coordinator
-              .ask(new GroupRequest.ConsumerHeartbeat(GROUP, consumer, /* epoch= */ 0, /* owned= */ List.of(), /* sessionTimeoutMs= */ 10_000))
+              .request(
+                  new GroupRequest.ConsumerHeartbeat(
+                      GROUP,
+                      consumer,
+                      /* epoch= */ 0,
+                      /* owned= */ List.of(),
+                      /* sessionTimeoutMs= */ 10_000))
               .error());
-      assertEquals(
-          ErrorCode.NONE,
-          coordinator
-              .ask(joinRequest("n" + i, TOPICS))
-              .error());
+      assertEquals(ErrorCode.NONE, coordinator.request(joinRequest("n" + i, TOPICS)).error());
     }
 
     failOverWithASmallLog();
@@ -121,14 +134,20 @@ private void formClassic(int members) {
   @Test
   void a_retried_join_gets_its_partitions_in_a_new_member_epoch_without_another_rebalance() {
     var consumer = consumerOfAllTopics("c");
-    var join = new GroupRequest.ConsumerHeartbeat(GROUP, consumer, /* epoch= */ 0, /* owned= */ List.of(), /* sessionTimeoutMs= */ 10_000);
+    var join =
+        new GroupRequest.ConsumerHeartbeat(
+            GROUP,
+            consumer,
+            /* epoch= */ 0,
+            /* owned= */ List.of(),
+            /* sessionTimeoutMs= */ 10_000);
     var other = joinRequest("n", TOPICS);
-    var first = (GroupResponse.ConsumerAssigned) coordinator.ask(join);
-    var before = (GroupResponse.Assigned) coordinator.ask(other);
+    var first = (GroupResponse.ConsumerAssigned) coordinator.request(join);
+    var before = (GroupResponse.Assigned) coordinator.request(other);
 
-    var second = (GroupResponse.ConsumerAssigned) coordinator.ask(join);
+    var second = (GroupResponse.ConsumerAssigned) coordinator.request(join);
 
-    var after = (GroupResponse.Assigned) coordinator.ask(other);
+    var after = (GroupResponse.Assigned) coordinator.request(other);
     assertThat(second.epoch()).isGreaterThan(first.epoch());
     assertEquals(500, second.partitions().size());
     assertEquals(500, after.partitions().size());
@@ -155,12 +174,12 @@ private void formClassic(int members) {
   void
       a_group_leader_that_leaves_and_rejoins_within_one_write_is_the_last_member_after_a_failover() {
     formClassic(20);
-    coordinator.hold();
+    coordinator.pauseLogCommits();
     coordinator.send(new GroupRequest.RemoveMember(GROUP, "m5"));
     coordinator.send(new GroupRequest.RemoveMember(GROUP, "m0"));
     joinClassic(0, true);
-    coordinator.commit();
-    coordinator.commit();
+    coordinator.commitPendingWrite();
+    coordinator.commitPendingWrite();
 
     coordinator.failOver(2);
 

@@ -21,11 +21,11 @@ class TransactionSharesTest implements CoordinatorLog<TransactionRecord> {
   private final List<TransactionRecord> records = new ArrayList<>();
   private TransactionStore store = new TransactionStore(1, this);
   private long nextId;
-  private String noMemory;
+  private String memoryError;
 
   @Override
-  public String reserve(long heapBytes) {
-    return noMemory;
+  public String reserveHeap(long heapBytes) {
+    return memoryError;
   }
 
   @Override
@@ -34,7 +34,7 @@ class TransactionSharesTest implements CoordinatorLog<TransactionRecord> {
   }
 
   @Override
-  public <T extends Response> void ask(Request<T> request, Consumer<T> answer) {
+  public <T extends Response> void sendAfterCommit(Request<T> request, Consumer<T> respond) {
     throw new AssertionError("no transaction is open, but it asks " + request);
   }
 
@@ -48,7 +48,7 @@ class TransactionSharesTest implements CoordinatorLog<TransactionRecord> {
     var init = new InitProducer(producer, 1_000, new UUID(principal, nextId), "test", principal);
     return new TransactionRules(
             1, store, new TransactionMarkerSender(1, this, it -> {}), () -> nextId++, 100)
-        .decide(init, store.all().get(id), 0);
+        .handleRequest(init, store.all().get(id), 0);
   }
 
   @Test
@@ -61,7 +61,7 @@ class TransactionSharesTest implements CoordinatorLog<TransactionRecord> {
     records.forEach(store::load);
 
     assertEquals(50_000, taken);
-    assertEquals(1, store.shares().usedRatio(taken, TransactionRules.MAX_IDS));
+    assertEquals(1, store.principalLimits().usedRatio(taken, TransactionRules.MAX_IDS));
     assertEquals(ErrorCode.INVALID_REQUEST, init(1, "more").error());
     assertEquals(ErrorCode.NONE, init(1, "greedy-0").error());
     assertEquals(ErrorCode.NONE, init(2, "modest").error());
@@ -79,12 +79,12 @@ class TransactionSharesTest implements CoordinatorLog<TransactionRecord> {
   @Test
   void with_memory_full_new_transactional_ids_are_rejected_but_existing_ids_are_accepted() {
     init(1, "old");
-    noMemory = "full";
+    memoryError = "full";
     assertEquals(ErrorCode.INVALID_REQUEST, init(1, "new").error());
     assertEquals(ErrorCode.NONE, init(1, "old").error());
     assertEquals(1, store.all().size());
 
-    noMemory = null;
+    memoryError = null;
     assertEquals(ErrorCode.NONE, init(1, "new").error());
   }
 }

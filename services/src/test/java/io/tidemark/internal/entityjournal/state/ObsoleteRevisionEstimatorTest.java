@@ -11,11 +11,11 @@ class ObsoleteRevisionEstimatorTest {
     ObsoleteRevisionEstimator old = new ObsoleteRevisionEstimator();
 
     old.add(5, 100);
-    assertEquals(0, old.releaseBelow(5));
+    assertEquals(0, old.reportBytesBelow(5));
     old.add(6, 100);
-    assertEquals(100, old.releaseBelow(6));
+    assertEquals(100, old.reportBytesBelow(6));
     old.add(7, 100);
-    assertEquals(100, old.releaseBelow(6));
-    assertEquals(300, old.releaseBelow(8));
+    assertEquals(100, old.reportBytesBelow(6));
+    assertEquals(300, old.reportBytesBelow(8));
   }
 }

@@ -23,15 +23,15 @@ class OffsetRangeIndexTest {
       written.add(termAt(i), 100L * i);
     }
     FieldWriter out = new FieldWriter();
-    written.write(out);
+    written.writeCheckpoint(out);
     OffsetRangeIndex index = new OffsetRangeIndex();
-    index.read(new FieldReader(out.toBuffer()));
+    index.readCheckpoint(new FieldReader(out.toBuffer()));
 
     assertThat(out.toBuffer().remaining()).isLessThan(12 * OffsetRangeIndex.MAX_RANGES);
     for (int i = 0; i < 200_000; i++) {
-      assertEquals(100L * i, index.next(List.of(termAt(i)), 100L * i).start());
+      assertEquals(100L * i, index.nextRange(List.of(termAt(i)), 100L * i).start());
     }
     assertEquals(
-        new OffsetRangeIndex.Range(5_000_000, 5_000_001), index.next(List.of(termAt(0)), 1));
+        new OffsetRangeIndex.Range(5_000_000, 5_000_001), index.nextRange(List.of(termAt(0)), 1));
   }
 }

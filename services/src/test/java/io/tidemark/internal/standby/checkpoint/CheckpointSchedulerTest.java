@@ -19,20 +19,29 @@ import org.junit.jupiter.api.Test;
 
 /** When a checkpoint must not be written, and what follows a failed write or deletion. */
 class CheckpointSchedulerTest {
-  private record State(long applied, boolean isComplete, boolean isCaughtUp, long checkpointBytes)
+  private record State(
+      long appliedOffset, boolean isComplete, boolean isCaughtUp, long checkpointBytes)
       implements CheckpointScheduler.Source {
     @Override
     public Supplier<StateCheckpoint> capture() {
       return () -> null;
     }
 
-State withApplied(long offset) { return new State(offset, isComplete, isCaughtUp, checkpointBytes); }
+    State withApplied(long offset) {
+      return new State(offset, isComplete, isCaughtUp, checkpointBytes);
+    }
 
-State incomplete() { return new State(applied, /* isComplete= */ false, isCaughtUp, checkpointBytes); }
+    State incomplete() {
+      return new State(appliedOffset, /* isComplete= */ false, isCaughtUp, checkpointBytes);
+    }
 
-State notCaughtUp() { return new State(applied, isComplete, /* isCaughtUp= */ false, checkpointBytes); }
+    State notCaughtUp() {
+      return new State(appliedOffset, isComplete, /* isCaughtUp= */ false, checkpointBytes);
+    }
 
-State withCheckpointBytes(long bytes) { return new State(applied, isComplete, isCaughtUp, bytes); }
+    State withCheckpointBytes(long bytes) {
+      return new State(appliedOffset, isComplete, isCaughtUp, bytes);
+    }
   }
 
   private final class FailingStore implements CheckpointStore {
@@ -54,7 +63,12 @@ State withCheckpointBytes(long bytes) { return new State(applied, isComplete, is
     }
   }
 
-  private static final State READY = new State(/* applied= */ 10, /* isComplete= */ true, /* isCaughtUp= */ true, /* checkpointBytes= */ 50);
+  private static final State READY =
+      new State(
+          /* appliedOffset= */ 10,
+          /* isComplete= */ true,
+          /* isCaughtUp= */ true,
+          /* checkpointBytes= */ 50);
 
   private final List<String> attempts = new ArrayList<>();
   private final CoordinatorRequestSender sender = new CoordinatorRequestSender(1, List.of(), 0);
@@ -67,20 +81,20 @@ State withCheckpointBytes(long bytes) { return new State(applied, isComplete, is
     attempts.clear();
     sender.beginInput(SECONDS.toNanos(seconds), sender.agreedTime());
     scheduler.advance(state, memory);
-    for (CoordinatorRuntimeEffect effect : sender.takeEffects()) {
+    for (CoordinatorRuntimeEffect effect : sender.drainEffects()) {
       var offload = (CoordinatorRuntimeEffect.Offload) effect;
-      sender.answered(offload.requestId(), offload.work().get());
+      sender.handleResponse(offload.requestId(), offload.work().get());
     }
     return attempts;
   }
 
   @Test
   void a_periodic_checkpoint_waits_for_enough_records_a_current_state_and_free_memory() {
-    scheduler.applied(99);
+    scheduler.recordAppliedBytes(99);
     assertThat(attemptsAt(0, READY)).isEmpty();
 
-    scheduler.applied(1);
-    scheduler.restored(5);
+    scheduler.recordAppliedBytes(1);
+    scheduler.markRestored(5);
     assertThat(attemptsAt(0, READY.withApplied(5))).as("unchanged").isEmpty();
     assertThat(attemptsAt(0, READY.incomplete())).as("incomplete").isEmpty();
     assertThat(attemptsAt(0, READY.notCaughtUp())).as("loading").isEmpty();
@@ -94,10 +108,15 @@ State withCheckpointBytes(long bytes) { return new State(applied, isComplete, is
 
   @Test
   void after_a_failed_write_and_a_compaction_the_checkpoint_file_is_deleted_with_retries() {
-    scheduler.applied(100);
+    scheduler.recordAppliedBytes(100);
     assertThat(attemptsAt(0, READY)).containsExactly("write");
 
-    scheduler.observe(new FetchResponse.Cleaned(/* highWatermark= */ 20, /* pass= */ 1, /* tombstonesRemovedBelow= */ 0, /* end= */ 20));
+    scheduler.updateCompactionProgress(
+        new FetchResponse.Cleaned(
+            /* highWatermark= */ 20,
+            /* pass= */ 1,
+            /* tombstonesRemovedBelow= */ 0,
+            /* end= */ 20));
 
     assertThat(attemptsAt(10, READY)).as("the state is behind the compaction").isEmpty();
     assertThat(attemptsAt(40, READY)).containsExactly("delete");
@@ -107,7 +126,7 @@ State withCheckpointBytes(long bytes) { return new State(applied, isComplete, is
 
   @Test
   void a_deletion_waits_for_the_running_write() {
-    scheduler.applied(100);
+    scheduler.recordAppliedBytes(100);
     scheduler.advance(READY, memory);
 
     scheduler.invalidate();

@@ -119,7 +119,7 @@ public final class BudgetCommand implements Callable<Integer> {
     if (names.contains(IDLE)) {
       bench.createTopic(IDLE, IDLE_PARTITIONS);
       rest(bench, SETTLE_SECONDS);
-      bench.progress().report("idle for " + idleSeconds + " s");
+      bench.progress().printMessage("idle for " + idleSeconds + " s");
       Reading idle = meter.measure(() -> rest(bench, idleSeconds));
       for (CostMetric count : CostMetric.USUAL) {
         add(budget, figures, IDLE, count, 60 * idle.perSecond(count));
@@ -148,7 +148,7 @@ public final class BudgetCommand implements Callable<Integer> {
   private void measure(BudgetWorkload work, BenchCluster bench, CostMeter meter, RunResults figures)
       throws Exception {
     work.prepare(bench.processes());
-    bench.progress().report("counting " + work.name());
+    bench.progress().printMessage("counting " + work.name());
     work.warmUp();
     List<Reading> rounds = new ArrayList<>();
     for (int i = 0; i < work.rounds(); i++) {

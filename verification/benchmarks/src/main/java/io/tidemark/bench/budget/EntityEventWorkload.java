@@ -100,7 +100,7 @@ public final class EntityEventWorkload implements BudgetWorkload {
   @Override
   public long run() throws Exception {
     var system = cluster.system().classicSystem();
-    for (String node : cluster.nodes().addresses()) {
+    for (String node : cluster.nodes().remotingAddresses()) {
       var starter =
           system.actorSelection(NodeAddressLookup.of(system, node) + "/system/" + STARTER);
       await(Patterns.ask(starter, EVENTS_PER_NODE, Duration.ofSeconds(60)));

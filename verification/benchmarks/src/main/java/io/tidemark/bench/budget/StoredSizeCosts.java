@@ -111,7 +111,7 @@ final class StoredSizeCosts {
   }
 
   private void countIdleDay() throws Exception {
-    bench.progress().report("counting an idle day");
+    bench.progress().printMessage("counting an idle day");
     setDayLength(SHORT_DAY_MS);
     // The first erasure deadline after a write scans the log once. That is a cost of the write.
     idleWeek();
@@ -143,7 +143,7 @@ final class StoredSizeCosts {
   }
 
   private void countRestart() throws Exception {
-    bench.progress().report("counting a restart");
+    bench.progress().printMessage("counting a restart");
     long before = bytesReadByParentAndNode();
     bench.nodes().stop(RESTARTED_NODE);
     long readByStop = HostStatistics.bytesRead(ProcessHandle.current().pid()) - before;
@@ -167,7 +167,7 @@ final class StoredSizeCosts {
   }
 
   private void countRecovery() throws Exception {
-    bench.progress().report("counting a recovery");
+    bench.progress().printMessage("counting a recovery");
     List<Reading> rounds = new ArrayList<>();
     for (int i = 0; i < ROUNDS; i++) {
       rounds.add(meter.measure(this::recoverNextEntities));

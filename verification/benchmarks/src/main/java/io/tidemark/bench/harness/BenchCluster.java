@@ -226,7 +226,7 @@ public final class BenchCluster {
 
   /** The size of a node's files that have this text in their paths. */
   public long diskBytesOf(int id, String text) {
-    return sizeOf(nodes.dataOf(id).toFile(), text);
+    return sizeOf(nodes.dataDirectoryOf(id).toFile(), text);
   }
 
   /** A file that was just deleted counts as empty. */
@@ -241,7 +241,7 @@ public final class BenchCluster {
   /** The metrics of a node with a management port, in the format of Prometheus. */
   public String metricsOf(int id) throws IOException {
     try (InputStream in =
-        URI.create("http://" + nodes.httpOf(id) + "/metrics").toURL().openStream()) {
+        URI.create("http://" + nodes.httpAddressOf(id) + "/metrics").toURL().openStream()) {
       return new String(in.readAllBytes(), UTF_8);
     }
   }
@@ -257,14 +257,14 @@ public final class BenchCluster {
   }
 
   private void showLog(int id, String what) {
-    progress.report("node " + id + what);
+    progress.printMessage("node " + id + what);
     try {
-      List<String> lines = Files.readAllLines(nodes.logOf(id));
+      List<String> lines = Files.readAllLines(nodes.logFileOf(id));
       lines
           .subList(Math.max(0, lines.size() - TAIL_LINES), lines.size())
-          .forEach(line -> progress.report("  " + line));
+          .forEach(line -> progress.printMessage("  " + line));
     } catch (IOException e) {
-      progress.report("  its log cannot be read: " + e);
+      progress.printMessage("  its log cannot be read: " + e);
     }
   }
 
@@ -285,11 +285,11 @@ public final class BenchCluster {
     if (cluster != null) {
       cluster.system().terminate();
     }
-    nodes.discard();
+    nodes.killAllAndClose();
     try {
       TemporaryDirectories.delete(dir);
     } catch (IOException e) {
-      progress.report("cannot remove " + dir + ": " + e);
+      progress.printMessage("cannot remove " + dir + ": " + e);
     }
   }
 }

@@ -41,10 +41,10 @@ public final class BenchmarkRunner {
     List<RunResults> all = new ArrayList<>();
     for (int i = 1; i <= options.runs(); i++) {
       if (options.runs() > 1) {
-        progress.report("run " + i + " of " + options.runs());
+        progress.printMessage("run " + i + " of " + options.runs());
       }
       all.add(BenchCluster.run(options, settings, progress, benchmark));
-      progress.end();
+      progress.endLine();
     }
     BenchmarkReport report = new BenchmarkReport(options.name(), parameters, all);
     report.print(System.out);

@@ -31,9 +31,9 @@ public record JvmCounters(
 
   public static JvmCounters now() {
     return new JvmCounters(
-        FaultHooks.messages(),
-        FaultHooks.frames(),
-        FaultHooks.flushes(),
+        FaultHooks.messageCount(),
+        FaultHooks.frameCount(),
+        FaultHooks.flushCount(),
         totalAllocatedBytes().orElse(0),
         ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed(),
         ManagementFactory.getThreadMXBean().getThreadCount(),

@@ -31,10 +31,10 @@ public record MeasurementWindow(
       BenchCluster cluster, AckRecorder tally, int warmup, int seconds) throws Exception {
     awaitMoreThan(0, cluster, tally);
     if (warmup > 0) {
-      cluster.progress().report("warming up for " + warmup + " s");
+      cluster.progress().printMessage("warming up for " + warmup + " s");
       cluster.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(warmup));
     }
-    cluster.progress().report("measuring for " + seconds + " s");
+    cluster.progress().printMessage("measuring for " + seconds + " s");
     ResourceUsage before = ResourceUsage.of(cluster);
     tally.takeLatencies();
     long first = tally.acknowledged();

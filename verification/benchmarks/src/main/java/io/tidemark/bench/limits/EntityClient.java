@@ -76,7 +76,7 @@ public final class EntityClient {
             outcome -> {
               if (outcome == EntityOutcome.RECOVERY_FAILED
                   && failedRecoveries.incrementAndGet() == 1) {
-                bench.progress().report("the first recovery has failed: " + request);
+                bench.progress().printMessage("the first recovery has failed: " + request);
               }
               if (outcome == EntityOutcome.DONE) {
                 result.complete(outcome);
@@ -110,7 +110,7 @@ public final class EntityClient {
 
   private CompletionStage<Object> ask(int node, String message) {
     var system = bench.processes().system().classicSystem();
-    var address = NodeAddressLookup.of(system, bench.nodes().addresses().get(node - 1));
+    var address = NodeAddressLookup.of(system, bench.nodes().remotingAddresses().get(node - 1));
     return Patterns.ask(
         system.actorSelection(address + "/system/" + StoredDataExtension.ACTOR_NAME),
         message,

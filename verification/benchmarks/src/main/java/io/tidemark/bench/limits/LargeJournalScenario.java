@@ -67,7 +67,7 @@ final class LargeJournalScenario {
 
   RunResults run() throws Exception {
     long seed = new Random().nextLong();
-    bench.progress().report("seed " + seed);
+    bench.progress().printMessage("seed " + seed);
     entities.connect(IDS);
     // If the host cannot evict files, fail before the long filling.
     evictFiles();
@@ -150,7 +150,7 @@ final class LargeJournalScenario {
   private void replaceDisk() throws Exception {
     int node = BenchCluster.NODES;
     kill(node);
-    TemporaryDirectories.delete(bench.nodes().dataOf(node));
+    TemporaryDirectories.delete(bench.nodes().dataDirectoryOf(node));
     awaitFenced();
     measure(
         "replace.startUntilInSync",
@@ -164,7 +164,7 @@ final class LargeJournalScenario {
   }
 
   private void kill(int node) throws InterruptedException {
-    bench.progress().report("killing node " + node);
+    bench.progress().printMessage("killing node " + node);
     entities.disconnect(List.of(node));
     bench.nodes().kill(node);
   }
@@ -180,9 +180,9 @@ final class LargeJournalScenario {
   }
 
   private void evictFiles() throws Exception {
-    bench.progress().report("evicting the nodes' files from the page cache");
+    bench.progress().printMessage("evicting the nodes' files from the page cache");
     for (int id : IDS) {
-      PageCache.evict(bench.nodes().dataOf(id).toFile());
+      PageCache.evict(bench.nodes().dataDirectoryOf(id).toFile());
     }
   }
 
@@ -231,6 +231,6 @@ final class LargeJournalScenario {
   /** Also prints the figure at once, so that it is not lost if a later step fails. */
   private void report(String phase, String name, String label, double value) {
     figures.add(phase + "." + name, phase + ": " + label, value, 1);
-    bench.progress().report(String.format(Locale.ROOT, "%s: %s: %,.1f", phase, label, value));
+    bench.progress().printMessage(String.format(Locale.ROOT, "%s: %s: %,.1f", phase, label, value));
   }
 }

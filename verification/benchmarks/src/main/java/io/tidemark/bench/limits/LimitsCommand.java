@@ -217,7 +217,7 @@ public final class LimitsCommand implements Callable<Integer> {
     }
     bench
         .progress()
-        .report(
+        .printMessage(
             String.format(
                 Locale.ROOT,
                 "%s: %.0f s, %d MiB of heap, %d threads",

@@ -51,7 +51,7 @@ public final class RetryingRequestRunner {
           throw new IllegalStateException(what + ": " + failed.cause(), failed.cause());
         }
         if (repeated++ == repeatedBefore) {
-          progress.report(
+          progress.printMessage(
               "retrying failed requests; the first failure: " + failed.cause().getMessage());
         }
         start(call, failed.number(), done, failures);
@@ -95,7 +95,7 @@ public final class RetryingRequestRunner {
   }
 
   void report(String message) {
-    progress.report(message);
+    progress.printMessage(message);
   }
 
   public long repeated() {

@@ -225,7 +225,7 @@ public final class MachinesBenchCommand implements Callable<Integer> {
       returns[i] = takeStall(load);
       bench
           .progress()
-          .report(
+          .printMessage(
               String.format(
                   Locale.ROOT,
                   "kill %d: node %d, stall %.0f ms, at its return %.0f ms",

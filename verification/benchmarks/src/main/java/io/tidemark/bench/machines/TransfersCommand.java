@@ -167,7 +167,8 @@ public final class TransfersCommand implements Callable<Integer> {
       long plain = takeStallMs(commands.tally);
       bench
           .progress()
-          .report("node %s: transfers stalled %s ms, commands %s ms".formatted(node, stall, plain));
+          .printMessage(
+              "node %s: transfers stalled %s ms, commands %s ms".formatted(node, stall, plain));
       longest = Math.max(longest, stall);
       longestPlain = Math.max(longestPlain, plain);
     }

@@ -112,7 +112,7 @@ public final class BusyClusterCommand implements Callable<Integer> {
             inFlight,
             SendSchedule.closedLoop(inFlight),
             RecordWriter.Key.NONE);
-    bench.progress().report("warming up for " + time.warmup() + " s");
+    bench.progress().printMessage("warming up for " + time.warmup() + " s");
     bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(time.warmup()));
     Epochs before = Epochs.of(bench);
     MeasurementWindow window = MeasurementWindow.measure(bench, tally, 0, time.seconds());
@@ -143,12 +143,12 @@ public final class BusyClusterCommand implements Callable<Integer> {
   private static void showWarnings(BenchCluster bench) throws IOException {
     for (int id : BenchCluster.IDS) {
       List<String> warnings =
-          Files.readAllLines(bench.nodes().logOf(id)).stream()
+          Files.readAllLines(bench.nodes().logFileOf(id)).stream()
               .filter(it -> it.contains("WARN"))
               .toList();
       warnings.stream()
           .skip(Math.max(0, warnings.size() - SHOWN_WARNINGS))
-          .forEach(line -> bench.progress().report("node " + id + ": " + line));
+          .forEach(line -> bench.progress().printMessage("node " + id + ": " + line));
     }
   }
 }

@@ -87,7 +87,7 @@ final class OfferedLoad {
                 if (now - since <= timeout.toNanos()) {
                   phase.inTime.acknowledged(0, since, now);
                 }
-              } else if (isRefusal(FailureCauses.cause(failure))) {
+              } else if (isRefusal(FailureCauses.unwrap(failure))) {
                 refused.increment();
                 phase.refused.acknowledged(0, since, now);
               }

@@ -94,7 +94,7 @@ public final class OverloadCommand implements Callable<Integer> {
   private RunResults measure(BenchCluster bench) throws Exception {
     RunResults figures = new RunResults();
     for (String name : targets) {
-      bench.progress().report("calling the " + name);
+      bench.progress().printMessage("calling the " + name);
       OfferedLoad load =
           name.equals("machines")
               ? new OfferedLoad(

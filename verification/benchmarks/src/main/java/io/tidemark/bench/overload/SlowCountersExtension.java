@@ -133,7 +133,7 @@ public final class SlowCountersExtension extends AbstractExtensionId<Extension> 
   public static Target entities(ProcessCluster cluster) {
     var system = cluster.system().classicSystem();
     List<ActorSelection> regions =
-        cluster.nodes().addresses().stream()
+        cluster.nodes().remotingAddresses().stream()
             .map(
                 it ->
                     system.actorSelection(

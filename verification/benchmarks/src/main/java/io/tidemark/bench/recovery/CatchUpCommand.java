@@ -98,7 +98,7 @@ public final class CatchUpCommand implements Callable<Integer> {
     Histogram before = tally.takeLatencies();
 
     bench.nodes().kill(emptied);
-    TemporaryDirectories.delete(bench.nodes().dataOf(emptied));
+    TemporaryDirectories.delete(bench.nodes().dataDirectoryOf(emptied));
     bench.processes().awaitTopic("node away", TOPIC, it -> !it.unfenced().contains(emptied));
     bench.nodes().start(emptied);
     bench.processes().awaitTopic("node back", TOPIC, it -> it.unfenced().contains(emptied));

@@ -126,7 +126,7 @@ public final class EntityFailoverCommand implements Callable<Integer> {
     return (nodes, id) -> {
       List<String> all = settings(means);
       if (fault.equals("cut")) {
-        faults.put(id, new NodeFaults(nodes.directoryOf(id)).withLinks());
+        faults.put(id, new NodeFaults(nodes.directoryOf(id)).withNetworkFaults());
         all.addAll(faults.get(id).jvmOptions());
       }
       return all;
@@ -157,11 +157,11 @@ public final class EntityFailoverCommand implements Callable<Integer> {
     RunResults figures = measureOne(bench);
     if (by.equals("both")) {
       bench.nodes().killAll();
-      bench.progress().report("the same with Akka's split-brain resolver and its defaults");
+      bench.progress().printMessage("the same with Akka's split-brain resolver and its defaults");
       RunResults akka =
           BenchCluster.run(cluster, nodeOptions("akka"), bench.progress(), this::measureOne);
       double most = akka.byName().get(MOST).value();
-      akka.faults().forEach(it -> bench.progress().report("with Akka's defaults: " + it));
+      akka.faults().forEach(it -> bench.progress().printMessage("with Akka's defaults: " + it));
       figures
           .add("akkaBackMaxMs", "with Akka's defaults, max, ms", most, 0)
           .add("ratio", "so many times as long", most / figures.byName().get(MOST).value(), 1);
@@ -173,7 +173,10 @@ public final class EntityFailoverCommand implements Callable<Integer> {
     stayed = 0;
     AccountLoad load =
         new AccountLoad(
-            bench.processes().system().classicSystem(), bench.nodes().addresses(), accounts, rate);
+            bench.processes().system().classicSystem(),
+            bench.nodes().remotingAddresses(),
+            accounts,
+            rate);
     await(bench, "accounts on all nodes", () -> load.owners().size() == BenchCluster.NODES);
     long begunAt = System.nanoTime();
     long before = load.deposits();
@@ -188,7 +191,9 @@ public final class EntityFailoverCommand implements Callable<Integer> {
     long lost = audit.lost();
     long overlap = load.overlaps();
     if (lost + audit.duplicates() == 0) {
-      bench.progress().report(String.format(Locale.ROOT, "all %,d balances are right", accounts));
+      bench
+          .progress()
+          .printMessage(String.format(Locale.ROOT, "all %,d balances are right", accounts));
     }
     return new RunResults()
         .add("eventsPerSecond", "events a second, with the faults", perSecond, 0)
@@ -228,7 +233,7 @@ public final class EntityFailoverCommand implements Callable<Integer> {
     int failing = node.equals("controller") ? controller : other;
     bench.pauseUntil(System.nanoTime() + SETTLE_NANOS);
 
-    String address = bench.nodes().addresses().get(failing - 1);
+    String address = bench.nodes().remotingAddresses().get(failing - 1);
     // On a busy machine, the node may have lost its session and its accounts meanwhile.
     await(bench, "accounts on node " + failing, () -> !load.mark(address).isEmpty());
     long failedAt = System.nanoTime();
@@ -239,7 +244,7 @@ public final class EntityFailoverCommand implements Callable<Integer> {
         Arrays.stream(load.backAt()).mapToDouble(at -> (at - failedAt) / MILLI).sorted().toArray();
     bench
         .progress()
-        .report(
+        .printMessage(
             String.format(
                 Locale.ROOT,
                 "%s of node %d%s: %d accounts back after %.0f ms (p50), %.0f ms (max)",

@@ -47,8 +47,8 @@ enum EntityNodeFault {
       faults.forEach(
           (id, other) -> {
             if (id != node) {
-              faults.get(node).cutLink(ports, other, bench.nodes().portsOf(id));
-              other.cutLink(bench.nodes().portsOf(id), faults.get(node), ports);
+              faults.get(node).blockTrafficTo(ports, other, bench.nodes().portsOf(id));
+              other.blockTrafficTo(bench.nodes().portsOf(id), faults.get(node), ports);
             }
           });
     }

@@ -148,12 +148,12 @@ public final class FailoverCommand implements Callable<Integer> {
             inFlight,
             SendSchedule.atRate(inFlight, rate, System.nanoTime()),
             RecordWriter.Key.NUMBER);
-    bench.progress().report("warming up for " + warmup + " s");
+    bench.progress().printMessage("warming up for " + warmup + " s");
     bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(warmup));
     List<Kill> all = new ArrayList<>();
     for (int i = 1; i <= kills; i++) {
       Kill kill = killOnce(bench, tally);
-      bench.progress().report("kill " + i + ": " + kill.text());
+      bench.progress().printMessage("kill " + i + ": " + kill.text());
       all.add(kill);
     }
     await(writer.stop());

@@ -131,7 +131,7 @@ public final class CompactionCommand implements Callable<Integer> {
   private void measureDisk(
       BenchCluster bench, TopicDescription topic, AckRecorder tally, RunResults figures)
       throws InterruptedException {
-    bench.progress().report("overwriting for " + (time.warmup() + time.seconds()) + " s");
+    bench.progress().printMessage("overwriting for " + (time.warmup() + time.seconds()) + " s");
     bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(time.warmup()));
     tally.takeLatencies();
     long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(time.seconds());
@@ -144,7 +144,7 @@ public final class CompactionCommand implements Callable<Integer> {
     }
     bench
         .progress()
-        .report(String.format(Locale.ROOT, "largest size on a node: %,.1f MB", largest / MB));
+        .printMessage(String.format(Locale.ROOT, "largest size on a node: %,.1f MB", largest / MB));
     figures
         .add("writtenMb", "written, MB", tally.acknowledged() * load.size() / MB, 0)
         .add("liveMb", "live keys and values, MB", liveBytes() / MB, 1)
@@ -156,7 +156,7 @@ public final class CompactionCommand implements Callable<Integer> {
 
   private void measurePasses(BenchCluster bench, AckRecorder tally, RunResults figures)
       throws Exception {
-    bench.progress().report("requesting " + passes + " passes");
+    bench.progress().printMessage("requesting " + passes + " passes");
     // Compact once first, so that the nodes have no reason to start a pass of their own during the
     // measurement.
     await(bench.client().admin().compact(TOPIC));

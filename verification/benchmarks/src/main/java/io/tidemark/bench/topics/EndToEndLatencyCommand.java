@@ -89,7 +89,7 @@ public final class EndToEndLatencyCommand implements Callable<Integer> {
     ActorSystem<?> system = bench.processes().system();
     TidemarkClient client =
         asNode
-            ? TidemarkClient.connectByRemoting(system, bench.nodes().addresses())
+            ? TidemarkClient.connectByRemoting(system, bench.nodes().remotingAddresses())
             : bench.client();
     List<CompletionStage<Done>> streams = readAlong(client, system, read);
     AckRecorder written = new AckRecorder(load.partitions());

@@ -127,7 +127,7 @@ public final class FeatureCostCommand implements Callable<Integer> {
       int at = Math.max(0, pair);
       with.bench
           .progress()
-          .report(
+          .printMessage(
               String.format(
                   Locale.ROOT,
                   "%s: %.0f records/s with %s, %.0f without",

@@ -106,9 +106,9 @@ public final class IdleClusterCommand implements Callable<Integer> {
 
   static RunResults measureIdle(BenchCluster bench, DurationOptions time, RunResults figures)
       throws Exception {
-    bench.progress().report("settling for " + time.warmup() + " s");
+    bench.progress().printMessage("settling for " + time.warmup() + " s");
     bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(time.warmup()));
-    bench.progress().report("measuring for " + time.seconds() + " s");
+    bench.progress().printMessage("measuring for " + time.seconds() + " s");
     ResourceUsage before = ResourceUsage.of(bench);
     bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(time.seconds()));
     ResourceUsageDelta used = ResourceUsageDelta.between(before, ResourceUsage.of(bench));

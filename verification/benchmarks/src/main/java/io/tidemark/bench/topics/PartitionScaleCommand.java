@@ -58,7 +58,7 @@ public final class PartitionScaleCommand implements Callable<Integer> {
       names = "--partitions",
       paramLabel = "N",
       description = "Number of partitions, created in topics of 100 (default: ${DEFAULT-VALUE}).")
-  private int partitions = NewPartitions.MAX_PARTITIONS_IN_ALL;
+  private int partitions = NewPartitions.MAX_PARTITIONS_PER_CLUSTER;
 
   @Option(names = "--kill-controller", description = "Kills the active controller's node.")
   private boolean killsController;
@@ -67,7 +67,7 @@ public final class PartitionScaleCommand implements Callable<Integer> {
   public Integer call() throws Exception {
     cluster.check();
     time.check(cluster);
-    cluster.require("--partitions", partitions, 1, NewPartitions.MAX_PARTITIONS_IN_ALL);
+    cluster.require("--partitions", partitions, 1, NewPartitions.MAX_PARTITIONS_PER_CLUSTER);
     Map<String, Object> parameters = new LinkedHashMap<>();
     parameters.put("partitions", partitions);
     parameters.put("killController", killsController);
@@ -140,7 +140,7 @@ public final class PartitionScaleCommand implements Callable<Integer> {
       long began = System.nanoTime();
       action.run();
       double seconds = (System.nanoTime() - began) / 1e9;
-      bench.progress().report(String.format(Locale.ROOT, "%s: %.1f s", label, seconds));
+      bench.progress().printMessage(String.format(Locale.ROOT, "%s: %.1f s", label, seconds));
       figures
           .add(name + "Seconds", label + ", s", seconds, 1)
           .add(
@@ -248,7 +248,7 @@ public final class PartitionScaleCommand implements Callable<Integer> {
     private long linesWith(String text, List<Integer> nodes) throws IOException {
       long count = 0;
       for (int id : nodes) {
-        try (Stream<String> lines = Files.lines(bench.nodes().logOf(id))) {
+        try (Stream<String> lines = Files.lines(bench.nodes().logFileOf(id))) {
           count += lines.filter(line -> line.contains(text)).count();
         }
       }

@@ -85,8 +85,8 @@ public final class RemotingCommand implements Callable<Integer> {
             ratios[pair]);
       }
       System.out.printf(Locale.ROOT, "median ratio %.2f%n", MeasurementWindow.median(ratios));
-      plain.discard();
-      embedded.discard();
+      plain.killAllAndClose();
+      embedded.killAllAndClose();
     }
     TemporaryDirectories.delete(directory);
     return 0;
@@ -101,9 +101,9 @@ public final class RemotingCommand implements Callable<Integer> {
 
   private static void start(NodeProcesses nodes, boolean withTidemark) throws IOException {
     int seed = nodes.arteryPortOf(1);
-    String voters = String.join("\", \"", nodes.addresses());
+    String voters = String.join("\", \"", nodes.remotingAddresses());
     for (int id = 1; id <= 2; id++) {
-      String directory = ConfigUtil.quoteString(nodes.dataOf(id).toString());
+      String directory = ConfigUtil.quoteString(nodes.dataDirectoryOf(id).toString());
       String node = withTidemark ? NODE.formatted(voters, id, directory) : "";
       nodes.start(id, List.of(node + PLAIN.formatted(seed, nodes.arteryPortOf(id))));
     }
@@ -111,16 +111,16 @@ public final class RemotingCommand implements Callable<Integer> {
 
   private static Result measure(NodeProcesses nodes, int seconds)
       throws IOException, InterruptedException {
-    int earlier = results(nodes.logOf(2)).size();
+    int earlier = results(nodes.logFileOf(2)).size();
     Process sender = nodes.process(2);
     sender.outputWriter(UTF_8).append(seconds + "\n").flush();
     sender.waitFor(seconds, TimeUnit.SECONDS);
-    while (results(nodes.logOf(2)).size() == earlier) {
+    while (results(nodes.logFileOf(2)).size() == earlier) {
       if (sender.waitFor(100, TimeUnit.MILLISECONDS)) {
-        throw new IllegalStateException("The sender has exited. See " + nodes.logOf(2));
+        throw new IllegalStateException("The sender has exited. See " + nodes.logFileOf(2));
       }
     }
-    return results(nodes.logOf(2)).get(earlier);
+    return results(nodes.logFileOf(2)).get(earlier);
   }
 
   private static List<Result> results(Path log) throws IOException {

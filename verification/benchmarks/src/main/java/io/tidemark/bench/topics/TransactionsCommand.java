@@ -78,7 +78,7 @@ public final class TransactionsCommand implements Callable<Integer> {
           kill % 2 == 0
               ? leader(bench, TopicName.TRANSACTIONS, ID.hashCode())
               : leader(bench, TOPIC, kill);
-      bench.progress().report("killing node " + victim);
+      bench.progress().printMessage("killing node " + victim);
       bench.nodes().kill(victim);
       long before = commits.acknowledged();
       bench.processes().awaitCluster("commits go on", any -> commits.acknowledged() > before + 10);

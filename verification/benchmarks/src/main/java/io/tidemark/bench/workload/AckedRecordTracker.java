@@ -48,7 +48,7 @@ public final class AckedRecordTracker extends AckRecorder {
       long end = await(reader.latest());
       for (long next = 0; next < end; ) {
         PartitionReader.Batches response = await(reader.fetch(next));
-        for (RecordBatch batch : RecordBatches.list(response.records().duplicate())) {
+        for (RecordBatch batch : RecordBatches.parse(response.records().duplicate())) {
           batch.validate();
           for (Record record : batch.records()) {
             duplicates += see(seen, record);

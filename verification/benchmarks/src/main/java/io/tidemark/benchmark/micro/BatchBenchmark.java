@@ -31,7 +31,7 @@ public class BatchBenchmark extends MicroBenchmark {
   public void build() {
     value = ByteBuffer.allocate(valueBytes);
     produced = SampleBatches.produced(valueBytes);
-    stored = ParsedBatches.stampBuffer(produced, 1_000, 1);
+    stored = ParsedBatches.parseAndAssignOffsets(produced, 1_000, 1);
   }
 
   /** Like the producer, starts with a buffer that is an eighth larger than the previous batch. */
@@ -50,7 +50,7 @@ public class BatchBenchmark extends MicroBenchmark {
 
   @Benchmark
   public void readAsConsumer(Blackhole out) {
-    for (RecordBatch batch : RecordBatches.list(stored)) {
+    for (RecordBatch batch : RecordBatches.parse(stored)) {
       batch.validate();
       for (Record record : batch.records()) {
         out.consume(record);

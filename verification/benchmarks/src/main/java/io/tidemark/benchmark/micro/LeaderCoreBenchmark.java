@@ -15,9 +15,9 @@ import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.replica.ReplicaCore;
 import io.tidemark.internal.replica.model.PartitionView;
 import io.tidemark.internal.replica.model.PartitionView.Peer;
-import io.tidemark.internal.replica.model.ReplicaInput.Asked;
 import io.tidemark.internal.replica.model.ReplicaInput.LogPersisted;
 import io.tidemark.internal.replica.model.ReplicaInput.LogRecovered;
+import io.tidemark.internal.replica.model.ReplicaInput.RequestReceived;
 import io.tidemark.internal.replica.model.ReplicaInput.ViewChanged;
 import io.tidemark.internal.replica.model.ReplicaTopicConfig;
 import io.tidemark.internal.replication.ReplicaEffect;
@@ -67,11 +67,11 @@ public class LeaderCoreBenchmark extends MicroBenchmark {
     SampleBatches.append(builder, LONG_BATCH, ByteBuffer.allocate(1));
     ByteBuffer batch = builder.build(0, -1);
     while (longLog.endOffset() < LONG_LOG) {
-      ByteBuffer next = ParsedBatches.stampBuffer(batch, longLog.endOffset(), EPOCH);
+      ByteBuffer next = ParsedBatches.parseAndAssignOffsets(batch, longLog.endOffset(), EPOCH);
       longLog = longLog.apply(new BatchesAppended(next, 0));
     }
     for (int i = 0; i < BATCHES; i++) {
-      builder.producer(1, (short) 0, i * SampleBatches.RECORDS);
+      builder.setProducer(1, (short) 0, i * SampleBatches.RECORDS);
       SampleBatches.append(builder, SampleBatches.RECORDS, ByteBuffer.allocate(VALUE_BYTES));
       batches.add(builder.build(0, -1));
     }
@@ -82,7 +82,7 @@ public class LeaderCoreBenchmark extends MicroBenchmark {
   private void lead() {
     core = leader(longLog, FOLLOWERS);
     // This follower has the whole log, so the measured follower determines the high watermark.
-    core.on(new Asked(0, fetch(OTHER, LONG_LOG), false, 0), NOW);
+    core.on(new RequestReceived(0, fetch(OTHER, LONG_LOG), false, 0), NOW);
     fetched = 0;
   }
 
@@ -98,7 +98,8 @@ public class LeaderCoreBenchmark extends MicroBenchmark {
         new PartitionState(replicas, replicas, List.of(), LEADER, EPOCH, 0, false);
     ReplicaTopicConfig rules = ReplicaTopicConfig.keepingAll(replicas.size(), 1 << 20);
     ReplicaCore leader =
-        new ReplicaCore(LEADER, PARTITION, ReplicaSettings.DEFAULT, ReplicationThrottle.at(0, 2));
+        new ReplicaCore(
+            LEADER, PARTITION, ReplicaSettings.DEFAULT, ReplicationThrottle.create(0, 2));
     leader.on(
         new ViewChanged(new PartitionView(PARTITION, state, BROKER_EPOCH, "", rules, followers)),
         NOW);
@@ -118,7 +119,7 @@ public class LeaderCoreBenchmark extends MicroBenchmark {
 
   private static FetchRequest fetch(int replica, long offset) {
     return new FetchRequest(
-        Fetcher.Follower.at(replica, BROKER_EPOCH, offset),
+        Fetcher.Follower.caughtUpTo(replica, BROKER_EPOCH, offset),
         PARTITION,
         EPOCH,
         offset,
@@ -135,7 +136,7 @@ public class LeaderCoreBenchmark extends MicroBenchmark {
       lead();
     }
     fetched++;
-    return core.on(new Asked(fetched, fetch(FOLLOWER, fetched), false, 0), NOW);
+    return core.on(new RequestReceived(fetched, fetch(FOLLOWER, fetched), false, 0), NOW);
   }
 
   /**
@@ -149,7 +150,7 @@ public class LeaderCoreBenchmark extends MicroBenchmark {
     }
     ProduceRequest request = new ProduceRequest(PARTITION, Acks.ALL, batches.get(produced));
     produced++;
-    return persist(alone, alone.on(new Asked(produced, request, false, 0), NOW));
+    return persist(alone, alone.on(new RequestReceived(produced, request, false, 0), NOW));
   }
 
   @TearDown(Level.Iteration)

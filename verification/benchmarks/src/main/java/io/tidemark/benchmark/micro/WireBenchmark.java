@@ -46,7 +46,7 @@ public class WireBenchmark extends MicroBenchmark {
         new Ask(
             1,
             new FetchRequest(
-                Fetcher.Follower.at(2, /* brokerEpoch= */ 7, /* offset= */ 100),
+                Fetcher.Follower.caughtUpTo(2, /* brokerEpoch= */ 7, /* offset= */ 100),
                 partition,
                 /* leaderEpoch= */ 1,
                 /* fetchOffset= */ 100,

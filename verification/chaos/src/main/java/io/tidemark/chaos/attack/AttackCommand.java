@@ -59,19 +59,19 @@ public final class AttackCommand implements Callable<Integer> {
 
   @Mixin private ClusterOptions cluster;
   @Mixin private LoadOptions load = new LoadOptions(8);
-  @Mixin private DurationOptions time;
+  @Mixin private DurationOptions duration;
 
   @Option(
       names = "--moves",
       paramLabel = "N",
       description = "Hostile connections and frames a second (default: ${DEFAULT-VALUE}).")
-  private int moves = 200;
+  private int movesPerSecond = 200;
 
   @Option(
       names = "--hoarders",
       paramLabel = "N",
       description = "Connections that leave 2 MiB unfinished (default: ${DEFAULT-VALUE}).")
-  private int hoarders = 140;
+  private int unfinishedFrames = 140;
 
   @Option(
       names = "--seed",
@@ -82,21 +82,21 @@ public final class AttackCommand implements Callable<Integer> {
   public Integer call() throws Exception {
     cluster.check();
     load.check(cluster);
-    time.check(cluster);
-    cluster.require("--moves", moves, 1, 100_000);
+    duration.check(cluster);
+    cluster.require("--moves", movesPerSecond, 1, 100_000);
     cluster.require(
         cluster.security() != ClusterSecurity.Mode.NONE,
         "--security none allows everything to everybody; allowed: secret, tls");
     cluster.require(load.acks() == Acks.ALL, "--acks; allowed: all");
     Map<String, Object> parameters = new LinkedHashMap<>();
-    parameters.put("moves", moves);
+    parameters.put("moves", movesPerSecond);
     parameters.put("seed", seed);
-    time.addTo(parameters);
+    duration.addTo(parameters);
     cluster.addTo(parameters);
-    return BenchmarkRunner.execute(cluster, parameters, this::optionsOf, this::measure);
+    return BenchmarkRunner.execute(cluster, parameters, this::jvmOptionsOf, this::measure);
   }
 
-  private List<String> optionsOf(NodeProcesses nodes, int id) {
+  private List<String> jvmOptionsOf(NodeProcesses nodes, int id) {
     return List.of(
         "-Xms256m",
         "-Xmx256m",
@@ -105,44 +105,44 @@ public final class AttackCommand implements Callable<Integer> {
   }
 
   private RunResults measure(BenchCluster bench) throws Exception {
-    TopicDescription before = bench.createTopic(TargetCluster.FORBIDDEN, load.partitions());
+    TopicDescription topic = bench.createTopic(TargetCluster.FORBIDDEN, load.partitions());
     TargetCluster target =
         new TargetCluster(
             bench.nodes(),
             bench.processes().system().address().protocol(),
             bench.security(),
-            before.topicId(),
+            topic.topicId(),
             createSandbox(bench));
-    List<String> earlierLines = logLines(bench);
-    AckRecorder tally = new AckRecorder(load.partitions());
+    List<String> earlierLines = readLogLines(bench);
+    AckRecorder acks = new AckRecorder(load.partitions());
     InFlightLimit inFlight = load.inFlightLimit(1);
     RecordWriter writer =
         new RecordWriter(
             load.target(bench.client(), TargetCluster.FORBIDDEN),
-            tally,
+            acks,
             inFlight,
             SendSchedule.atRate(inFlight, RECORDS_PER_SECOND, System.nanoTime()),
             RecordWriter.Key.NONE);
-    RunResults figures = new RunResults();
+    RunResults results = new RunResults();
     try (Attacker attacker = new Attacker(target, seed)) {
-      bench.progress().report("flooding node " + before.controllerId() + " with seed " + seed);
-      attacker.flood(before.controllerId(), hoarders);
+      bench.progress().printMessage("flooding node " + topic.controllerId() + " with seed " + seed);
+      attacker.flood(topic.controllerId(), unfinishedFrames);
       // A new client must be able to connect while the attacker holds its connections open.
       await(
           TidemarkClient.connect(
                   bench.processes().system(),
-                  List.of(bench.nodes().clientAddresses().get(before.controllerId() - 1)))
+                  List.of(bench.nodes().clientAddresses().get(topic.controllerId() - 1)))
               .describeCluster());
-      bench.progress().report("attacking all nodes");
-      attack(bench, attacker, time.warmup());
-      compare(bench, attacker, tally, figures);
-      addLeakCounts(attacker, figures);
+      bench.progress().printMessage("attacking all nodes");
+      attack(bench, attacker, duration.warmup());
+      compareLatencies(bench, attacker, acks, results);
+      addLeakCounts(attacker, results);
     }
     await(writer.stop());
-    RecordCountCheck.of(bench, TargetCluster.FORBIDDEN, tally).addTo(figures, load.acks(), tally);
-    List<String> lines = logLines(bench);
+    RecordCountCheck.of(bench, TargetCluster.FORBIDDEN, acks).addTo(results, load.acks(), acks);
+    List<String> lines = readLogLines(bench);
     lines.removeAll(earlierLines);
-    List<String> bad =
+    List<String> errorLines =
         lines.stream()
             .filter(
                 it ->
@@ -150,17 +150,21 @@ public final class AttackCommand implements Callable<Integer> {
                         || it.contains("Error in thread")
                         || it.contains("is the active controller"))
             .toList();
-    return figures
+    return results
         .add(
             "warnings",
             "warnings of the nodes",
             lines.stream().filter(it -> it.contains(" WARN ")).count(),
             0)
         .faultIf(
-            !bad.isEmpty(), "an error, or a new controller: " + bad.stream().limit(5).toList());
+            !errorLines.isEmpty(),
+            "an error, or a new controller: " + errorLines.stream().limit(5).toList());
   }
 
-  /** Creates the topic that the attacker may use, with its ACLs and a few records, and returns the topic's ID. */
+  /**
+   * Creates the topic that the attacker may use, with its ACLs and a few records, and returns the
+   * topic's ID.
+   */
   private static UUID createSandbox(BenchCluster bench) throws Exception {
     String guest = bench.security().principalOf(ClusterSecurity.GUEST);
     List<Acl> rules =
@@ -191,50 +195,60 @@ public final class AttackCommand implements Callable<Integer> {
 
   /** Performs all hostile actions scheduled for this many seconds, even if that takes longer. */
   private void attack(BenchCluster bench, Attacker attacker, int seconds) {
-    long start = System.nanoTime();
-    for (long i = 0; i < (long) seconds * moves; i++) {
-      LockSupport.parkNanos(SendSchedule.intendedAt(start, moves, i) - System.nanoTime());
-      attacker.move();
+    long startNanos = System.nanoTime();
+    for (long i = 0; i < (long) seconds * movesPerSecond; i++) {
+      LockSupport.parkNanos(
+          SendSchedule.intendedAt(startNanos, movesPerSecond, i) - System.nanoTime());
+      attacker.performRandomMove();
     }
     bench.processes().checkNodes();
   }
 
-  /** Alternates between seconds with and without an attack, and reports the producer's latencies for both. */
-  private void compare(BenchCluster bench, Attacker attacker, AckRecorder tally, RunResults figures)
+  /**
+   * Alternates between seconds with and without an attack, and reports the producer's latencies for
+   * both.
+   */
+  private void compareLatencies(
+      BenchCluster bench, Attacker attacker, AckRecorder acks, RunResults results)
       throws InterruptedException {
-    Histogram calm = new Histogram(3);
-    Histogram attacked = new Histogram(3);
+    Histogram baselineLatencies = new Histogram(3);
+    Histogram attackLatencies = new Histogram(3);
     long attackNanos = 0;
-    tally.takeLatencies();
-    for (int second = 0; second < time.seconds(); second++) {
+    acks.takeLatencies();
+    for (int second = 0; second < duration.seconds(); second++) {
       bench.pauseUntil(System.nanoTime() + SECOND);
-      calm.add(tally.takeLatencies());
-      long start = System.nanoTime();
+      baselineLatencies.add(acks.takeLatencies());
+      long startNanos = System.nanoTime();
       attack(bench, attacker, 1);
-      attackNanos += System.nanoTime() - start;
-      attacked.add(tally.takeLatencies());
+      attackNanos += System.nanoTime() - startNanos;
+      attackLatencies.add(acks.takeLatencies());
     }
-    MeasurementWindow.addLatencies(figures, "calm", ", calm", calm);
-    MeasurementWindow.addLatencies(figures, "attacked", ", attacked", attacked);
-    figures.add(
-        "movesPerSecond", "moves/s", (double) moves * time.seconds() * SECOND / attackNanos, 0);
+    MeasurementWindow.addLatencies(results, "calm", ", calm", baselineLatencies);
+    MeasurementWindow.addLatencies(results, "attacked", ", attacked", attackLatencies);
+    results.add(
+        "movesPerSecond",
+        "moves/s",
+        (double) movesPerSecond * duration.seconds() * SECOND / attackNanos,
+        0);
   }
 
-  private static void addLeakCounts(Attacker attacker, RunResults figures) {
+  private static void addLeakCounts(Attacker attacker, RunResults results) {
     DataLeakCounter leaks = attacker.leaks();
-    figures
-        .add("connections", "hostile connections", attacker.connections(), 0)
-        .add("answers", "hostile requests answered", leaks.answers(), 0)
-        .add("allowedBatches", "allowed batches read", leaks.ownBatches(), 0)
-        .add("stolenBatches", "forbidden batches read", leaks.foreignBatches(), 0)
-        .faultIf(leaks.foreignBatches() > 0, "the attacker has read forbidden records")
-        .faultIf(leaks.admissions() > 0, leaks.admissions() + " forged greetings were accepted");
+    results
+        .add("connections", "hostile connections", attacker.connectionCount(), 0)
+        .add("answers", "hostile requests answered", leaks.responses(), 0)
+        .add("allowedBatches", "allowed batches read", leaks.permittedBatches(), 0)
+        .add("stolenBatches", "forbidden batches read", leaks.forbiddenBatches(), 0)
+        .faultIf(leaks.forbiddenBatches() > 0, "the attacker has read forbidden records")
+        .faultIf(
+            leaks.acceptedForgeries() > 0,
+            leaks.acceptedForgeries() + " forged greetings were accepted");
   }
 
-  private static List<String> logLines(BenchCluster bench) throws IOException {
+  private static List<String> readLogLines(BenchCluster bench) throws IOException {
     List<String> lines = new ArrayList<>();
     for (int id : BenchCluster.IDS) {
-      lines.addAll(Files.readAllLines(bench.nodes().logOf(id)));
+      lines.addAll(Files.readAllLines(bench.nodes().logFileOf(id)));
     }
     return lines;
   }

@@ -30,18 +30,26 @@ import javax.net.ssl.SSLContext;
  * a move.
  */
 public final class Attacker implements AutoCloseable {
-  private static final int MAX_FRAME = 2 << 20;
-  private static final List<Integer> LENGTHS =
+  private static final int MAX_FRAME_BYTES = 2 << 20;
+  private static final List<Integer> EXTREME_FRAME_LENGTHS =
       List.of(
-          Integer.MIN_VALUE, -1, 0, 1, 1_024, 1_025, MAX_FRAME, MAX_FRAME + 1, Integer.MAX_VALUE);
-  private static final int HELD_CONNECTIONS = 3_000;
-  private static final int SOURCES = 20;
+          Integer.MIN_VALUE,
+          -1,
+          0,
+          1,
+          1_024,
+          1_025,
+          MAX_FRAME_BYTES,
+          MAX_FRAME_BYTES + 1,
+          Integer.MAX_VALUE);
+  private static final int MAX_OPEN_CONNECTIONS = 3_000;
+  private static final int SOURCE_ADDRESSES = 20;
 
   private interface Move {
-    void against(int node) throws IOException;
+    void runAgainst(int node) throws IOException;
   }
 
-  private record Slow(HostileSocket socket, ByteBuffer unsent) {}
+  private record SlowHandshake(HostileSocket socket, ByteBuffer unsent) {}
 
   private final TargetCluster target;
   private final Random random;
@@ -54,10 +62,10 @@ public final class Attacker implements AutoCloseable {
   /** Contains each move once per percent of its probability. */
   private final List<Move> moves = new ArrayList<>();
 
-  private final Deque<HostileSocket> held = new ArrayDeque<>();
-  private final Deque<Slow> slow = new ArrayDeque<>();
+  private final Deque<HostileSocket> openSockets = new ArrayDeque<>();
+  private final Deque<SlowHandshake> slowHandshakes = new ArrayDeque<>();
   private final Map<Integer, HostileSocket> sessions = new HashMap<>();
-  private long connections;
+  private long connectionCount;
 
   public Attacker(TargetCluster target, long seed) throws IOException, GeneralSecurityException {
     this.target = target;
@@ -67,93 +75,104 @@ public final class Attacker implements AutoCloseable {
         target.security().mode() == ClusterSecurity.Mode.TLS
             ? target.security().tlsOf(ClusterSecurity.GUEST)
             : null;
-    share(15, this::toAnyPort);
-    share(20, node -> toAnyPort(node).send(randomFrame()));
-    share(15, this::greetSlowly);
-    share(1, this::impersonateNode);
-    share(1, this::replay);
-    share(1, this::endSession);
-    share(2, node -> session(node).send(changed(requests.next())));
-    share(3, this::steal);
-    share(42, node -> session(node).send(requests.next()));
+    addMove(15, this::connectToRandomPort);
+    addMove(20, node -> connectToRandomPort(node).send(randomFrame()));
+    addMove(15, this::continueSlowHandshake);
+    addMove(1, this::impersonateNode);
+    addMove(1, this::replayHandshake);
+    addMove(1, this::abandonSession);
+    addMove(2, node -> session(node).send(corruptRandomByte(requests.nextFrame())));
+    addMove(3, this::fetchForbiddenRecords);
+    addMove(42, node -> session(node).send(requests.nextFrame()));
   }
 
-  private void share(int percent, Move move) {
+  private void addMove(int percent, Move move) {
     moves.addAll(Collections.nCopies(percent, move));
   }
 
   /** Performs one random hostile action against a random node. */
-  public void move() {
-    attempt(moves.get(random.nextInt(moves.size())), anyNode());
+  public void performRandomMove() {
+    attempt(moves.get(random.nextInt(moves.size())), randomNode());
   }
 
   /**
    * Tries to exhaust the memory and the connections of one node, as fast as it can.
    *
-   * @param hoarders how many connections send all but the last bytes of a frame of the maximum size, which the node then has to buffer
+   * @param unfinishedFrames how many connections send all but the last bytes of a frame of the
+   *     maximum size, which the node then has to buffer
    */
-  public void flood(int node, int hoarders) {
-    for (int i = 0; i < hoarders; i++) {
+  public void flood(int node, int unfinishedFrames) {
+    for (int i = 0; i < unfinishedFrames; i++) {
       attempt(
-          it -> login(it).send(ByteBuffer.allocate(MAX_FRAME - 1).putInt(MAX_FRAME).array()), node);
+          it ->
+              login(it)
+                  .send(ByteBuffer.allocate(MAX_FRAME_BYTES - 1).putInt(MAX_FRAME_BYTES).array()),
+          node);
     }
     attempt(this::fetchWithoutReading, node);
-    for (int i = 0; i < HELD_CONNECTIONS; i++) {
-      byte[] start = i % 2 == 0 ? new byte[0] : ByteBuffer.allocate(7).putInt(MAX_FRAME).array();
-      attempt(it -> toAnyPort(it).send(start), node);
+    for (int i = 0; i < MAX_OPEN_CONNECTIONS; i++) {
+      byte[] framePrefix =
+          i % 2 == 0 ? new byte[0] : ByteBuffer.allocate(7).putInt(MAX_FRAME_BYTES).array();
+      attempt(it -> connectToRandomPort(it).send(framePrefix), node);
     }
   }
 
   private static void attempt(Move move, int node) {
     try {
-      move.against(node);
+      move.runAgainst(node);
     } catch (IOException e) {
       // The node has closed the connection, as it should.
       return;
     }
   }
 
-  private int anyNode() {
+  private int randomNode() {
     return 1 + random.nextInt(target.nodes().count());
   }
 
-  private HostileSocket toAnyPort(int node) throws IOException {
+  private HostileSocket connectToRandomPort(int node) throws IOException {
     List<Integer> ports = target.portsOf(node);
     return connect(ports.get(random.nextInt(ports.size())));
   }
 
   private HostileSocket connect(int port) throws IOException {
-    if (held.size() >= HELD_CONNECTIONS) {
-      held.remove().close();
+    if (openSockets.size() >= MAX_OPEN_CONNECTIONS) {
+      openSockets.remove().close();
     }
-    held.add(new HostileSocket(1 + random.nextInt(SOURCES), port));
-    connections++;
-    return held.getLast();
+    openSockets.add(new HostileSocket(1 + random.nextInt(SOURCE_ADDRESSES), port));
+    connectionCount++;
+    return openSockets.getLast();
   }
 
   /** Performs the handshake with the guest user's credentials, while claiming the given name. */
-  private HostileSocket greet(int node, PortKind port, String name) throws IOException {
+  private HostileSocket handshake(int node, PortKind port, String name) throws IOException {
     HostileSocket socket = connect(target.nodes().portOf(node, port));
     if (tls == null) {
-      socket.greet(
-          HostileSocket.hello(port, name), target.security().secretOf(ClusterSecurity.GUEST));
+      socket.handshake(
+          HostileSocket.helloFrame(port, name), target.security().secretOf(ClusterSecurity.GUEST));
     } else {
-      socket.greet(HostileSocket.hello(port, name), tls);
+      socket.handshake(HostileSocket.helloFrame(port, name), tls);
     }
     return socket;
   }
 
-  /** Connects to a node's client port as the guest user. With TLS, the handshake claims the administrator's name, which the node must ignore in favour of the certificate. */
+  /**
+   * Connects to a node's client port as the guest user. With TLS, the handshake claims the
+   * administrator's name, which the node must ignore in favour of the certificate.
+   */
   private HostileSocket login(int node) throws IOException {
-    return greet(
+    return handshake(
         node, PortKind.CLIENT, tls == null ? ClusterSecurity.GUEST : "CN=" + ClusterSecurity.ADMIN);
   }
 
-  /** Returns an authenticated connection to the node, and logs in again if the previous one was closed. */
+  /**
+   * Returns an authenticated connection to the node, and logs in again if the previous one was
+   * closed.
+   */
   private HostileSocket session(int node) throws IOException {
     if (!sessions.containsKey(node) || sessions.get(node).isClosed()) {
       sessions.put(node, login(node));
-      leaks.collect(sessions.get(node), false);
+      leaks.startReading(sessions.get(node), false);
     }
     return sessions.get(node);
   }
@@ -162,67 +181,77 @@ public final class Attacker implements AutoCloseable {
     byte[] frame = new byte[5 + random.nextInt(1 << random.nextInt(12))];
     random.nextBytes(frame);
     int length =
-        random.nextBoolean() ? frame.length - 4 : LENGTHS.get(random.nextInt(LENGTHS.size()));
+        random.nextBoolean()
+            ? frame.length - 4
+            : EXTREME_FRAME_LENGTHS.get(random.nextInt(EXTREME_FRAME_LENGTHS.size()));
     return ByteBuffer.wrap(frame).putInt(length).array();
   }
 
   /** Abandons a session after a random frame, whose length field may swallow all later requests. */
-  private void endSession(int node) throws IOException {
+  private void abandonSession(int node) throws IOException {
     session(node).send(randomFrame());
     sessions.remove(node);
   }
 
-  private byte[] changed(byte[] frame) {
+  private byte[] corruptRandomByte(byte[] frame) {
     frame[random.nextInt(4, frame.length)] = (byte) random.nextInt();
     return frame;
   }
 
   /** Sends one more byte of a valid handshake on one of many connections, as in Slowloris. */
-  private void greetSlowly(int node) throws IOException {
-    Slow next =
-        slow.size() < SOURCES
-            ? new Slow(toAnyPort(node), ByteBuffer.wrap(session(node).recorded()))
-            : slow.remove();
+  private void continueSlowHandshake(int node) throws IOException {
+    SlowHandshake next =
+        slowHandshakes.size() < SOURCE_ADDRESSES
+            ? new SlowHandshake(
+                connectToRandomPort(node), ByteBuffer.wrap(session(node).recordedBytes()))
+            : slowHandshakes.remove();
     next.socket().send(new byte[] {next.unsent().get()});
     if (next.unsent().hasRemaining()) {
-      slow.add(next);
+      slowHandshakes.add(next);
     }
   }
 
-  /** Connects to a port that is meant for other nodes, and pretends to be a node. It claims either a real node's address, or an address on the host that the guest's certificate names. */
+  /**
+   * Connects to a port that is meant for other nodes, and pretends to be a node. It claims either a
+   * real node's address, or an address on the host that the guest's certificate names.
+   */
   private void impersonateNode(int node) throws IOException {
     String claimed =
-        target.addressOf(anyNode()).replace("0.1:", random.nextBoolean() ? "0.1:" : "0.2:");
+        target.addressOf(randomNode()).replace("0.1:", random.nextBoolean() ? "0.1:" : "0.2:");
     HostileSocket socket =
-        greet(node, random.nextBoolean() ? PortKind.DATA : PortKind.LIVENESS, claimed);
-    leaks.collect(socket, true);
+        handshake(node, random.nextBoolean() ? PortKind.DATA : PortKind.LIVENESS, claimed);
+    leaks.startReading(socket, true);
     socket.send(
         HostileSocket.frame(
             HostileSocket.REF,
             UTF_8.encode(target.addressOf(node) + "/system/tidemark/controller")));
-    socket.send(requests.next());
+    socket.send(requests.nextFrame());
   }
 
-  private void replay(int node) throws IOException {
+  private void replayHandshake(int node) throws IOException {
     HostileSocket socket = connect(target.nodes().portOf(node, PortKind.CLIENT));
-    leaks.collect(socket, true);
-    socket.send(session(node).recorded());
+    leaks.startReading(socket, true);
+    socket.send(session(node).recordedBytes());
   }
 
-  /** Tries to fetch the forbidden topic, both as a consumer and as a follower. It also fetches the permitted topic, to prove that such requests are well formed. */
-  private void steal(int node) throws IOException {
-    PartitionId forbidden = new PartitionId(target.forbidden(), 0);
+  /**
+   * Tries to fetch the forbidden topic, both as a consumer and as a follower. It also fetches the
+   * permitted topic, to prove that such requests are well formed.
+   */
+  private void fetchForbiddenRecords(int node) throws IOException {
+    PartitionId forbidden = new PartitionId(target.forbiddenTopicId(), 0);
     for (FetchRequest fetch :
         List.of(
-            FetchRequest.reader(forbidden, -1, 0, 0, 1),
+            FetchRequest.forConsumer(forbidden, -1, 0, 0, 1),
             FetchRequest.of(
-                Fetcher.Follower.at(anyNode(), /* brokerEpoch= */ Long.MAX_VALUE, /* offset= */ 0),
+                Fetcher.Follower.caughtUpTo(
+                    randomNode(), /* brokerEpoch= */ Long.MAX_VALUE, /* offset= */ 0),
                 forbidden,
                 /* leaderEpoch= */ -1,
                 /* offset= */ 0,
                 /* maxWaitMs= */ 0,
                 /* maxBytes= */ 1),
-            FetchRequest.reader(filled(), -1, 0, 0, 1))) {
+            FetchRequest.forConsumer(filledPartition(), -1, 0, 0, 1))) {
       session(node).send(ExtremeRequestGenerator.frameOf(fetch));
     }
   }
@@ -233,25 +262,25 @@ public final class Attacker implements AutoCloseable {
     for (int i = 0; i < 2_000; i++) {
       socket.send(
           ExtremeRequestGenerator.frameOf(
-              FetchRequest.reader(filled(), -1, 0, 0, Integer.MAX_VALUE)));
+              FetchRequest.forConsumer(filledPartition(), -1, 0, 0, Integer.MAX_VALUE)));
     }
   }
 
-  private PartitionId filled() {
-    return new PartitionId(target.sandbox(), TargetCluster.FILLED_PARTITION);
+  private PartitionId filledPartition() {
+    return new PartitionId(target.sandboxTopicId(), TargetCluster.FILLED_PARTITION);
   }
 
   public DataLeakCounter leaks() {
     return leaks;
   }
 
-  public long connections() {
-    return connections;
+  public long connectionCount() {
+    return connectionCount;
   }
 
   @Override
   public void close() throws IOException {
-    for (HostileSocket socket : held) {
+    for (HostileSocket socket : openSockets) {
       socket.close();
     }
   }

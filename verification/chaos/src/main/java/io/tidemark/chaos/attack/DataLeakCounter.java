@@ -16,26 +16,26 @@ import java.util.concurrent.atomic.LongAdder;
  * the attacker's own batches lack. This class is thread-safe.
  */
 public final class DataLeakCounter {
-  private final LongAdder answers = new LongAdder();
-  private final LongAdder ownBatches = new LongAdder();
-  private final LongAdder foreignBatches = new LongAdder();
-  private final LongAdder admissions = new LongAdder();
+  private final LongAdder responses = new LongAdder();
+  private final LongAdder permittedBatches = new LongAdder();
+  private final LongAdder forbiddenBatches = new LongAdder();
+  private final LongAdder acceptedForgeries = new LongAdder();
 
   /**
    * Starts a thread that reads and counts the responses on a connection until it closes.
    *
    * @param forged whether the connection's handshake is forged, so that the node must reject it
    */
-  void collect(HostileSocket socket, boolean forged) {
-    Thread reader = new Thread(() -> read(socket, forged), "attack-reader");
+  void startReading(HostileSocket socket, boolean forged) {
+    Thread reader = new Thread(() -> readUntilClosed(socket, forged), "attack-reader");
     reader.setDaemon(true);
     reader.start();
   }
 
-  private void read(HostileSocket socket, boolean forged) {
+  private void readUntilClosed(HostileSocket socket, boolean forged) {
     try (socket) {
       while (true) {
-        count(socket.receive(), forged);
+        countFrame(socket.receive(), forged);
       }
     } catch (IOException e) {
       // The usual end of a hostile connection.
@@ -43,40 +43,48 @@ public final class DataLeakCounter {
     }
   }
 
-  private void count(ByteBuffer frame, boolean forged) {
+  private void countFrame(ByteBuffer frame, boolean forged) {
     byte kind = frame.get();
     if (forged) {
-      admissions.add(kind == HostileSocket.WELCOME ? 1 : 0);
+      acceptedForgeries.add(kind == HostileSocket.WELCOME ? 1 : 0);
     } else if (kind > HostileSocket.WELCOME) {
-      answers.increment();
+      responses.increment();
       frame.getInt();
-      if (ClientMessageCodec.isData(kind)
+      if (ClientMessageCodec.isReplicaMessage(kind)
           && DataMessageCodec.read(kind, frame, ClientMessageCodec.NO_REFS)
               instanceof ReplicaMessage.Reply reply
           && reply.response() instanceof FetchResponse fetched) {
-        RecordBatches.list(fetched.records())
-            .forEach(batch -> (batch.producerId() < 0 ? ownBatches : foreignBatches).increment());
+        RecordBatches.parse(fetched.records())
+            .forEach(
+                batch ->
+                    (batch.producerId() < 0 ? permittedBatches : forbiddenBatches).increment());
       }
     }
   }
 
   /** Returns how many responses the attacker has received while logged in, including errors. */
-  public long answers() {
-    return answers.sum();
+  public long responses() {
+    return responses.sum();
   }
 
-  /** Returns how many batches the attacker has fetched from the topic that it may read. A positive number proves that its fetch requests work. */
-  public long ownBatches() {
-    return ownBatches.sum();
+  /**
+   * Returns how many batches the attacker has fetched from the topic that it may read. A positive
+   * number proves that its fetch requests work.
+   */
+  public long permittedBatches() {
+    return permittedBatches.sum();
   }
 
-  /** Returns how many of the legitimate producer's batches the attacker has fetched, which must be 0. */
-  public long foreignBatches() {
-    return foreignBatches.sum();
+  /**
+   * Returns how many of the legitimate producer's batches the attacker has fetched, which must be
+   * 0.
+   */
+  public long forbiddenBatches() {
+    return forbiddenBatches.sum();
   }
 
   /** Returns the number of forged or replayed handshakes that a node has accepted. */
-  public long admissions() {
-    return admissions.sum();
+  public long acceptedForgeries() {
+    return acceptedForgeries.sum();
   }
 }

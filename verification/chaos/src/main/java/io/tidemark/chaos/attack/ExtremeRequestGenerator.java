@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  * Long.MAX_VALUE} or null.
  */
 final class ExtremeRequestGenerator {
-  private static final List<Long> NUMBERS =
+  private static final List<Long> EXTREME_NUMBERS =
       List.of(
           -2L,
           2L,
@@ -39,7 +39,7 @@ final class ExtremeRequestGenerator {
           (long) Integer.MAX_VALUE,
           Long.MIN_VALUE,
           Long.MAX_VALUE);
-  private static final List<String> TEXTS =
+  private static final List<String> EXTREME_STRINGS =
       List.of("", TargetCluster.FORBIDDEN, TopicName.GROUPS, "*", "../%s\n\0", "x".repeat(3_000));
 
   private final Random random;
@@ -51,25 +51,26 @@ final class ExtremeRequestGenerator {
   }
 
   /** Returns a random request, encoded as a frame for the client port. */
-  byte[] next() {
+  byte[] nextFrame() {
     while (true) {
       try {
         return random.nextBoolean()
-            ? frameOf((ReplicaRequest<?>) make(ReplicaRequest.class))
-            : frameOf((BrokerMessage) make(BrokerMessage.class));
+            ? frameOf((ReplicaRequest<?>) generateValue(ReplicaRequest.class))
+            : frameOf((BrokerMessage) generateValue(BrokerMessage.class));
       } catch (ReflectiveOperationException | RuntimeException e) {
-        // This request cannot be built or encoded. The attacker's corrupted frames cover such values.
+        // This request cannot be built or encoded. The attacker's corrupted frames cover such
+        // values.
         continue;
       }
     }
   }
 
   static byte[] frameOf(ReplicaRequest<?> request) {
-    ReplicaMessage.Ask ask = new ReplicaMessage.Ask(1, request, null);
-    ByteBuffer tail = DataMessageCodec.tailOf(ask);
+    ReplicaMessage.Ask message = new ReplicaMessage.Ask(1, request, null);
+    ByteBuffer tail = DataMessageCodec.tailOf(message);
     ByteBuffer body = ByteBuffer.allocate(WireSerializer.OVERHEAD_BYTES + tail.remaining());
-    DataMessageCodec.writeHead(ask, body.putInt(0), ClientMessageCodec.NO_REFS);
-    return HostileSocket.frame(DataMessageCodec.kindOf(ask), body.put(tail).flip());
+    DataMessageCodec.writeHead(message, body.putInt(0), ClientMessageCodec.NO_REFS);
+    return HostileSocket.frame(DataMessageCodec.kindOf(message), body.put(tail).flip());
   }
 
   private static byte[] frameOf(BrokerMessage request) {
@@ -79,16 +80,19 @@ final class ExtremeRequestGenerator {
         ByteBuffer.allocate(4 + body.remaining()).putInt(0).put(body).flip());
   }
 
-  /** Builds a batch with one record. It has no producer ID, which distinguishes it from the legitimate producer's batches. */
-  private static ByteBuffer batch(long timestamp) {
+  /**
+   * Builds a batch with one record. It has no producer ID, which distinguishes it from the
+   * legitimate producer's batches.
+   */
+  private static ByteBuffer buildBatch(long timestamp) {
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 100);
     batch.append(timestamp, null, ByteBuffer.allocate(10), List.of());
     return batch.build(0, -1);
   }
 
-  private Object make(Type generic) throws ReflectiveOperationException {
-    if (generic instanceof ParameterizedType of) {
-      return container(of);
+  private Object generateValue(Type generic) throws ReflectiveOperationException {
+    if (generic instanceof ParameterizedType parameterized) {
+      return generateCollection(parameterized);
     }
     Class<?> type = (Class<?>) generic;
     if (!type.isPrimitive() && random.nextInt(50) == 0) {
@@ -98,47 +102,50 @@ final class ExtremeRequestGenerator {
     } else if (type.isSealed() && type != ByteBuffer.class) {
       // ByteBuffer is sealed, too, since Java 19.
 
-      return make(oneOf(List.of(type.getPermittedSubclasses())));
+      return generateValue(oneOf(List.of(type.getPermittedSubclasses())));
     }
-    return type.isRecord() ? record(type) : scalar(type);
+    return type.isRecord() ? generateRecord(type) : generateScalar(type);
   }
 
-  private Object container(ParameterizedType of) throws ReflectiveOperationException {
-    Type[] arguments = of.getActualTypeArguments();
-    if (of.getRawType() == List.class && random.nextInt(20) > 0) {
-      return Collections.nCopies(oneOf(List.of(0, 1, 1, 1, 2, 101)), make(arguments[0]));
+  private Object generateCollection(ParameterizedType parameterized)
+      throws ReflectiveOperationException {
+    Type[] arguments = parameterized.getActualTypeArguments();
+    if (parameterized.getRawType() == List.class && random.nextInt(20) > 0) {
+      return Collections.nCopies(oneOf(List.of(0, 1, 1, 1, 2, 101)), generateValue(arguments[0]));
     }
-    return of.getRawType() == Map.class
-        ? Collections.singletonMap(make(arguments[0]), make(arguments[1]))
+    return parameterized.getRawType() == Map.class
+        ? Collections.singletonMap(generateValue(arguments[0]), generateValue(arguments[1]))
         : null;
   }
 
-  private Object record(Class<?> type) throws ReflectiveOperationException {
+  private Object generateRecord(Class<?> type) throws ReflectiveOperationException {
     RecordComponent[] components = type.getRecordComponents();
     List<Object> values = new ArrayList<>();
     for (RecordComponent component : components) {
-      values.add(make(component.getGenericType()));
+      values.add(generateValue(component.getGenericType()));
     }
     return type.getConstructor(
             Stream.of(components).map(RecordComponent::getType).toArray(Class<?>[]::new))
         .newInstance(values.toArray());
   }
 
-  private Object scalar(Class<?> type) {
+  private Object generateScalar(Class<?> type) {
     boolean isExtreme = random.nextInt(3) == 0;
-    long number = isExtreme ? oneOf(NUMBERS) : random.nextInt(3) - 1;
+    long number = isExtreme ? oneOf(EXTREME_NUMBERS) : random.nextInt(3) - 1;
     return switch (type.getSimpleName()) {
       case "short" -> (short) number;
       case "int", "Integer" -> (int) number;
       case "long", "Long" -> number;
       case "boolean" -> isExtreme;
-      case "String" -> isExtreme ? oneOf(TEXTS) : TargetCluster.SANDBOX;
+      case "String" -> isExtreme ? oneOf(EXTREME_STRINGS) : TargetCluster.SANDBOX;
       case "UUID" ->
           isExtreme
-              ? oneOf(List.of(target.forbidden(), PartitionId.METADATA.topicId(), new UUID(-1, -1)))
-              : target.sandbox();
+              ? oneOf(
+                  List.of(
+                      target.forbiddenTopicId(), PartitionId.METADATA.topicId(), new UUID(-1, -1)))
+              : target.sandboxTopicId();
       case "ByteBuffer" ->
-          random.nextInt(5) == 0 ? ByteBuffer.allocate(random.nextInt(100)) : batch(number);
+          random.nextInt(5) == 0 ? ByteBuffer.allocate(random.nextInt(100)) : buildBatch(number);
       default -> null;
     };
   }

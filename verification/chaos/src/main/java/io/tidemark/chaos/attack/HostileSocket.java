@@ -33,14 +33,14 @@ final class HostileSocket implements AutoCloseable {
   private static final int RECORDED_BYTES = 4_096;
 
   private final ByteArrayOutputStream recorded = new ByteArrayOutputStream();
-  private final Socket plain =
+  private final Socket tcpSocket =
       new Socket() {
         @Override
         public OutputStream getOutputStream() throws IOException {
           return new Recording(super.getOutputStream());
         }
       };
-  private Socket socket = plain;
+  private Socket socket = tcpSocket;
 
   private final class Recording extends FilterOutputStream {
     Recording(OutputStream out) {
@@ -55,15 +55,16 @@ final class HostileSocket implements AutoCloseable {
   }
 
   /**
-   * Connects to a local port from the address {@code 127.0.0.x}, so that the attacker can appear as many hosts.
+   * Connects to a local port from the address {@code 127.0.0.x}, so that the attacker can appear as
+   * many hosts.
    *
-   * @param source the last byte of that address
+   * @param sourceAddressByte the last byte of that address
    */
-  HostileSocket(int source, int port) throws IOException {
-    plain.bind(new InetSocketAddress("127.0.0." + source, 0));
-    plain.connect(new InetSocketAddress("127.0.0.1", port), TIMEOUT_MILLIS);
-    plain.setSoTimeout(TIMEOUT_MILLIS);
-    plain.setTcpNoDelay(true);
+  HostileSocket(int sourceAddressByte, int port) throws IOException {
+    tcpSocket.bind(new InetSocketAddress("127.0.0." + sourceAddressByte, 0));
+    tcpSocket.connect(new InetSocketAddress("127.0.0.1", port), TIMEOUT_MILLIS);
+    tcpSocket.setSoTimeout(TIMEOUT_MILLIS);
+    tcpSocket.setTcpNoDelay(true);
   }
 
   static byte[] frame(int kind, ByteBuffer body) {
@@ -74,9 +75,9 @@ final class HostileSocket implements AutoCloseable {
         .array();
   }
 
-  static byte[] hello(PortKind port, String from) {
+  static byte[] helloFrame(PortKind port, String claimedName) {
     ByteBuffer body = ByteBuffer.allocate(1_000).put("tide\2".getBytes(UTF_8));
-    for (String text : List.of(port.toString(), from, "", "nonce")) {
+    for (String text : List.of(port.toString(), claimedName, "", "nonce")) {
       body.putInt(text.length()).put(text.getBytes(UTF_8));
     }
     // The lowest version comes last, and the proof of a secret covers it.
@@ -84,13 +85,13 @@ final class HostileSocket implements AutoCloseable {
   }
 
   /** Starts TLS with a client certificate, and sends the first handshake frame. */
-  void greet(byte[] hello, SSLContext tls) throws IOException {
-    socket = tls.getSocketFactory().createSocket(plain, "127.0.0.1", plain.getPort(), true);
+  void handshake(byte[] hello, SSLContext tls) throws IOException {
+    socket = tls.getSocketFactory().createSocket(tcpSocket, "127.0.0.1", tcpSocket.getPort(), true);
     send(hello);
   }
 
   /** Sends the first handshake frame, and responds to the node's challenge with the secret. */
-  void greet(byte[] hello, String secret) throws IOException {
+  void handshake(byte[] hello, String secret) throws IOException {
     send(hello);
     try {
       Mac mac = Mac.getInstance("HmacSHA256");
@@ -119,17 +120,19 @@ final class HostileSocket implements AutoCloseable {
     return ByteBuffer.wrap(frame);
   }
 
-  /** Returns the first bytes that were sent on this connection, as an eavesdropper would see them. */
-  byte[] recorded() {
+  /**
+   * Returns the first bytes that were sent on this connection, as an eavesdropper would see them.
+   */
+  byte[] recordedBytes() {
     return recorded.toByteArray();
   }
 
   boolean isClosed() {
-    return plain.isClosed();
+    return tcpSocket.isClosed();
   }
 
   @Override
   public void close() throws IOException {
-    plain.close();
+    tcpSocket.close();
   }
 }

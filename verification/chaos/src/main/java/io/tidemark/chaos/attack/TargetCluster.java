@@ -14,11 +14,15 @@ import java.util.stream.Stream;
  * cluster that it attacks.
  *
  * @param protocol the protocol in the nodes' Akka addresses
- * @param forbidden the ID of the topic to which no ACL gives the attacker access
- * @param sandbox the ID of the topic that the attacker may read and write
+ * @param forbiddenTopicId the ID of the topic to which no ACL gives the attacker access
+ * @param sandboxTopicId the ID of the topic that the attacker may read and write
  */
 public record TargetCluster(
-    NodeProcesses nodes, String protocol, ClusterSecurity security, UUID forbidden, UUID sandbox) {
+    NodeProcesses nodes,
+    String protocol,
+    ClusterSecurity security,
+    UUID forbiddenTopicId,
+    UUID sandboxTopicId) {
   /** The topic and group that the attacker may use, so that some requests pass authorization. */
   public static final String SANDBOX = "sandbox";
 
@@ -42,6 +46,10 @@ public record TargetCluster(
   }
 
   String addressOf(int node) {
-    return protocol + "://" + ProcessCluster.SYSTEM + "@" + nodes.addresses().get(node - 1);
+    return protocol
+        + "://"
+        + ProcessCluster.SYSTEM_NAME
+        + "@"
+        + nodes.remotingAddresses().get(node - 1);
   }
 }

@@ -48,11 +48,14 @@ public final class DamageRepairCommand implements Callable<Integer> {
   private static final int MAX_RATE = 100_000;
   private static final int MAX_SECONDS = 24 * 3600;
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
-  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   @Mixin private ClusterOptions cluster;
 
-  /** The producer's options. Records are small by default, because the nodes verify all their files every few seconds. */
+  /**
+   * The producer's options. Records are small by default, because the nodes verify all their files
+   * every few seconds.
+   */
   @Mixin private LoadOptions load = new LoadOptions(4, 100);
 
   @Option(
@@ -67,7 +70,7 @@ public final class DamageRepairCommand implements Callable<Integer> {
       description =
           "Seconds between two bit flips. Each flip also waits for the previous repair"
               + " (default: ${DEFAULT-VALUE}).")
-  private int every = 10;
+  private int intervalSeconds = 10;
 
   @Option(
       names = "--rate",
@@ -82,11 +85,11 @@ public final class DamageRepairCommand implements Callable<Integer> {
     cluster.check();
     load.check(cluster);
     cluster.require("--seconds", seconds, 1, MAX_SECONDS);
-    cluster.require("--every", every, 1, MAX_SECONDS);
+    cluster.require("--every", intervalSeconds, 1, MAX_SECONDS);
     cluster.require("--rate", rate, 1, MAX_RATE);
     Map<String, Object> parameters = new LinkedHashMap<>();
     parameters.put("seconds", seconds);
-    parameters.put("every", every);
+    parameters.put("every", intervalSeconds);
     parameters.put("rate", rate);
     load.addTo(parameters);
     cluster.addTo(parameters);
@@ -96,34 +99,42 @@ public final class DamageRepairCommand implements Callable<Integer> {
 
   private RunResults measure(BenchCluster bench) throws Exception {
     TopicDescription topic = bench.createTopic(TOPIC, load.partitions());
-    AckedRecordTracker tally = new AckedRecordTracker(load.partitions(), System.nanoTime());
-    List<CompletionStage<Done>> readers = readAlong(bench);
+    AckedRecordTracker ackedRecords = new AckedRecordTracker(load.partitions(), System.nanoTime());
+    List<CompletionStage<Done>> readers = startReaders(bench);
     InFlightLimit inFlight = load.inFlightLimit(1);
     RecordWriter writer =
         new RecordWriter(
             load.target(bench.client(), TOPIC),
-            tally,
+            ackedRecords,
             inFlight,
             SendSchedule.atRate(inFlight, rate, System.nanoTime()),
             RecordWriter.Key.NUMBER);
-    double[] repairs = damage(bench, topic);
+    double[] repairTimesMs = corruptRepeatedly(bench, topic);
     await(writer.stop());
-    RunResults figures =
+    RunResults results =
         new RunResults()
-            .add("damaged", "damaged files", repairs.length, 0)
-            .add("repairP50Ms", "until repaired, p50, ms", MeasurementWindow.median(repairs), 0)
-            .add("repairMaxMs", "until repaired, max, ms", repairs[repairs.length - 1], 0)
-            .add("acknowledged", "acknowledged", tally.acknowledged(), 0)
+            .add("damaged", "damaged files", repairTimesMs.length, 0)
+            .add(
+                "repairP50Ms",
+                "until repaired, p50, ms",
+                MeasurementWindow.median(repairTimesMs),
+                0)
+            .add(
+                "repairMaxMs",
+                "until repaired, max, ms",
+                repairTimesMs[repairTimesMs.length - 1],
+                0)
+            .add("acknowledged", "acknowledged", ackedRecords.acknowledged(), 0)
             .faultIf(
                 readers.stream().anyMatch(it -> it.toCompletableFuture().isDone()),
                 "a concurrent reader got an error")
             .faultIf(!areReplicasIdentical(bench), "the replicas differ");
-    MeasurementWindow.addLatencies(figures, "", "", tally.takeLatencies());
-    tally.readBack(bench, TOPIC).addTo(figures, load.acks(), tally);
-    return figures;
+    MeasurementWindow.addLatencies(results, "", "", ackedRecords.takeLatencies());
+    ackedRecords.readBack(bench, TOPIC).addTo(results, load.acks(), ackedRecords);
+    return results;
   }
 
-  private List<CompletionStage<Done>> readAlong(BenchCluster bench) throws Exception {
+  private List<CompletionStage<Done>> startReaders(BenchCluster bench) throws Exception {
     List<CompletionStage<Done>> readers = new ArrayList<>();
     for (int partition = 0; partition < load.partitions(); partition++) {
       PartitionReader reader = await(bench.client().reader(TOPIC, partition));
@@ -132,46 +143,55 @@ public final class DamageRepairCommand implements Callable<Integer> {
     return readers;
   }
 
-  /** Corrupts one file after another until the time is up, and returns the duration of each repair in milliseconds, in ascending order. */
-  private double[] damage(BenchCluster bench, TopicDescription topic) throws Exception {
-    List<Double> repairs = new ArrayList<>();
-    long began = System.nanoTime();
-    long end = began + TimeUnit.SECONDS.toNanos(seconds);
-    for (long next = began; next < end; ) {
-      next = Math.max(next + TimeUnit.SECONDS.toNanos(every), System.nanoTime());
-      bench.pauseUntil(next);
-      double millis = damageOnce(bench, topic) / 1e6;
-      repairs.add(millis);
+  /**
+   * Corrupts one file after another until the time is up, and returns the duration of each repair
+   * in milliseconds, in ascending order.
+   */
+  private double[] corruptRepeatedly(BenchCluster bench, TopicDescription topic) throws Exception {
+    List<Double> repairTimesMs = new ArrayList<>();
+    long startNanos = System.nanoTime();
+    long endNanos = startNanos + TimeUnit.SECONDS.toNanos(seconds);
+    for (long nextCorruptionNanos = startNanos; nextCorruptionNanos < endNanos; ) {
+      nextCorruptionNanos =
+          Math.max(
+              nextCorruptionNanos + TimeUnit.SECONDS.toNanos(intervalSeconds), System.nanoTime());
+      bench.pauseUntil(nextCorruptionNanos);
+      double millis = corruptAndAwaitRepair(bench, topic) / 1e6;
+      repairTimesMs.add(millis);
     }
-    return repairs.stream().mapToDouble(Double::doubleValue).sorted().toArray();
+    return repairTimesMs.stream().mapToDouble(Double::doubleValue).sorted().toArray();
   }
 
-  /** Flips a bit on a random node, and returns the nanoseconds until the log was repaired and all replicas were in sync again. */
-  private long damageOnce(BenchCluster bench, TopicDescription topic) throws Exception {
+  /**
+   * Flips a bit on a random node, and returns the nanoseconds until the log was repaired and all
+   * replicas were in sync again.
+   */
+  private long corruptAndAwaitRepair(BenchCluster bench, TopicDescription topic) throws Exception {
     int node = 1 + random.nextInt(bench.nodes().count());
-    long damagedAt = System.nanoTime();
+    long corruptedAtNanos = System.nanoTime();
     FlippedBit damage =
-        FlippedBit.in(bench.nodes().dataOf(node), topic.topicId().toString(), random);
-    bench.progress().report("damaged " + damage.file() + " at position " + damage.position());
+        FlippedBit.flipRandomBit(
+            bench.nodes().dataDirectoryOf(node), topic.topicId().toString(), random);
+    bench.progress().printMessage("damaged " + damage.file() + " at position " + damage.position());
     for (int partition = 0; partition < load.partitions(); partition++) {
       readFromStart(bench, partition);
     }
-    while (!damage.isRepaired(bench.nodes().dataOf(node))) {
-      if (System.nanoTime() - damagedAt > TIMEOUT_NANOS) {
+    while (!damage.isRepaired(bench.nodes().dataDirectoryOf(node))) {
+      if (System.nanoTime() - corruptedAtNanos > TIMEOUT_NANOS) {
         throw new IllegalStateException(
             "node %s has not repaired %s within %s s"
                 .formatted(node, damage.file(), TimeUnit.NANOSECONDS.toSeconds(TIMEOUT_NANOS)));
       }
-      bench.pauseUntil(System.nanoTime() + LOOK_NANOS);
+      bench.pauseUntil(System.nanoTime() + POLL_INTERVAL_NANOS);
     }
     bench.processes().awaitInSync("replicas in sync", TOPIC);
-    return System.nanoTime() - damagedAt;
+    return System.nanoTime() - corruptedAtNanos;
   }
 
   private static void readFromStart(BenchCluster bench, int partition) throws Exception {
     PartitionReader reader = await(bench.client().reader(TOPIC, partition));
-    long end = await(reader.latest());
-    await(reader.source(0).take(end).runWith(Sink.ignore(), bench.processes().system()));
+    long endOffset = await(reader.latest());
+    await(reader.source(0).take(endOffset).runWith(Sink.ignore(), bench.processes().system()));
     reader.stop();
   }
 
@@ -179,9 +199,9 @@ public final class DamageRepairCommand implements Callable<Integer> {
     TopicDescription topic = bench.processes().awaitInSync("replicas in sync", TOPIC);
     for (int partition = 0; partition < load.partitions(); partition++) {
       PartitionReader reader = await(bench.client().reader(TOPIC, partition));
-      long end = await(reader.latest());
+      long endOffset = await(reader.latest());
       reader.stop();
-      if (!ReplicaContentComparison.isIdentical(bench.client(), topic, partition, end)) {
+      if (!ReplicaContentComparison.isIdentical(bench.client(), topic, partition, endOffset)) {
         return false;
       }
     }

@@ -20,17 +20,19 @@ import java.util.stream.Stream;
  * @param file a segment or a snapshot of the replica's log
  */
 record FlippedBit(Path file, long position) {
-  private static final int CHUNK = 64 * 1024;
+  private static final int CHUNK_BYTES = 64 * 1024;
 
   /**
-   * Flips a random bit in a random segment or snapshot file of a topic, and returns the bit's location.
+   * Flips a random bit in a random segment or snapshot file of a topic, and returns the bit's
+   * location.
    *
-   * @param data the storage directory of the node whose replica is corrupted
+   * @param dataDirectory the storage directory of the node whose replica is corrupted
    */
-  static FlippedBit in(Path data, String topicId, Random random) throws IOException {
+  static FlippedBit flipRandomBit(Path dataDirectory, String topicId, Random random)
+      throws IOException {
     List<Path> files = new ArrayList<>();
     for (String kind : List.of("journal", "snapshots")) {
-      for (Path log : list(data.resolve(kind))) {
+      for (Path log : list(dataDirectory.resolve(kind))) {
         if (log.getFileName().toString().startsWith(topicId)) {
           files.addAll(list(log));
         }
@@ -40,14 +42,14 @@ record FlippedBit(Path file, long position) {
     Path file = files.get(random.nextInt(files.size()));
     try (FileChannel channel =
         FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-      long position = (long) (random.nextDouble() * endOf(channel));
-      ByteBuffer one = ByteBuffer.allocate(1);
-      channel.read(one, position);
-      one.put(0, (byte) (one.get(0) ^ 1 << random.nextInt(Byte.SIZE))).rewind();
-      channel.write(one, position);
+      long position = (long) (random.nextDouble() * findEndOfData(channel));
+      ByteBuffer singleByte = ByteBuffer.allocate(1);
+      channel.read(singleByte, position);
+      singleByte.put(0, (byte) (singleByte.get(0) ^ 1 << random.nextInt(Byte.SIZE))).rewind();
+      channel.write(singleByte, position);
       return new FlippedBit(file, position);
     } catch (NoSuchFileException deletedMeanwhile) {
-      return in(data, topicId, random);
+      return flipRandomBit(dataDirectory, topicId, random);
     }
   }
 
@@ -61,21 +63,25 @@ record FlippedBit(Path file, long position) {
   }
 
   /** Returns the end of the file's data, ignoring the zeros that follow a segment's last entry. */
-  private static long endOf(FileChannel channel) throws IOException {
-    ByteBuffer chunk = ByteBuffer.allocate(CHUNK);
-    for (long from = (channel.size() - 1) / CHUNK * CHUNK; from >= 0; from -= CHUNK) {
-      channel.read(chunk.clear(), from);
-      for (int at = chunk.position() - 1; at >= 0; at--) {
-        if (chunk.get(at) != 0) {
-          return from + at + 1;
+  private static long findEndOfData(FileChannel channel) throws IOException {
+    ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
+    for (long chunkStart = (channel.size() - 1) / CHUNK_BYTES * CHUNK_BYTES;
+        chunkStart >= 0;
+        chunkStart -= CHUNK_BYTES) {
+      channel.read(chunk.clear(), chunkStart);
+      for (int index = chunk.position() - 1; index >= 0; index--) {
+        if (chunk.get(index) != 0) {
+          return chunkStart + index + 1;
         }
       }
     }
     throw new IOException("a file without content cannot be damaged");
   }
 
-  /** Returns whether the node has replaced the corrupted log, and has deleted the quarantined copy. */
-  boolean isRepaired(Path data) throws IOException {
-    return !Files.exists(file) && list(data.resolve("aside")).isEmpty();
+  /**
+   * Returns whether the node has replaced the corrupted log, and has deleted the quarantined copy.
+   */
+  boolean isRepaired(Path dataDirectory) throws IOException {
+    return !Files.exists(file) && list(dataDirectory.resolve("aside")).isEmpty();
   }
 }

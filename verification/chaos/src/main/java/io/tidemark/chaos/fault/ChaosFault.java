@@ -14,11 +14,13 @@ import java.util.Set;
  */
 public record ChaosFault(
     FaultKind kind, int node, int peer, long amountMs, long startMs, long endMs) {
-  Set<Integer> nodes() {
-    return kind.part() == FaultKind.Part.LINK ? Set.of(node, peer) : Set.of(node);
+  Set<Integer> affectedNodes() {
+    return kind.component() == FaultKind.Component.LINK ? Set.of(node, peer) : Set.of(node);
   }
 
-  /** Returns a description of the fault that is short enough for the chart, such as {@code kill 2}. */
+  /**
+   * Returns a description of the fault that is short enough for the chart, such as {@code kill 2}.
+   */
   public String label() {
     return switch (kind) {
       case CUT -> "cut %s-%s".formatted(node, peer);

@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
  */
 public record FaultEpisode(List<ChaosFault> faults) {
   /** Returns whether at most one node is faulty. A network partition counts for its first node. */
-  public boolean hasOneSickNode() {
+  public boolean affectsAtMostOneNode() {
     return faults.stream().map(ChaosFault::node).distinct().count() <= 1;
   }
 
@@ -20,16 +20,19 @@ public record FaultEpisode(List<ChaosFault> faults) {
    * Returns how many of the given nodes shut down without a fault that justifies it. A network
    * partition between two nodes justifies the shutdown of one of them, but not of both.
    */
-  public int healthyAmong(Set<Integer> ended) {
-    Set<Integer> rest = new HashSet<>(ended);
-    List<ChaosFault> reasons = faults.stream().filter(it -> it.kind().mayEndItsNode()).toList();
-    reasons.stream().filter(it -> it.nodes().size() == 1).forEach(it -> rest.remove(it.node()));
-    for (ChaosFault link : reasons) {
-      if (link.nodes().size() > 1 && !rest.remove(link.node())) {
-        rest.remove(link.peer());
+  public int countUnjustifiedExits(Set<Integer> exitedNodes) {
+    Set<Integer> unjustified = new HashSet<>(exitedNodes);
+    List<ChaosFault> justifyingFaults =
+        faults.stream().filter(it -> it.kind().justifiesShutdown()).toList();
+    justifyingFaults.stream()
+        .filter(it -> it.affectedNodes().size() == 1)
+        .forEach(it -> unjustified.remove(it.node()));
+    for (ChaosFault link : justifyingFaults) {
+      if (link.affectedNodes().size() > 1 && !unjustified.remove(link.node())) {
+        unjustified.remove(link.peer());
       }
     }
-    return rest.size();
+    return unjustified.size();
   }
 
   @Override

@@ -7,24 +7,24 @@ import java.util.Locale;
  * between two nodes. {@code docs/internals/chaos.md} describes each kind.
  */
 public enum FaultKind {
-  KILL(Part.PROCESS),
-  RESTART(Part.PROCESS),
-  PAUSE(Part.PROCESS),
-  CHANGED_ADDRESS(Part.PROCESS),
-  SILENT_HOST(Part.PROCESS),
-  CUT(Part.LINK),
-  CUT_ONE_WAY(Part.LINK),
-  SLOW_DISK(Part.DISK),
-  HANGING_DISK(Part.DISK),
-  FULL_DISK(Part.DISK),
-  SLOW_DNS(Part.DNS),
-  BLOCKED_DISPATCHER(Part.DISPATCHER),
-  CLOCK_JUMP(Part.CLOCK);
+  KILL(Component.PROCESS),
+  RESTART(Component.PROCESS),
+  PAUSE(Component.PROCESS),
+  CHANGED_ADDRESS(Component.PROCESS),
+  SILENT_HOST(Component.PROCESS),
+  CUT(Component.LINK),
+  CUT_ONE_WAY(Component.LINK),
+  SLOW_DISK(Component.DISK),
+  HANGING_DISK(Component.DISK),
+  FULL_DISK(Component.DISK),
+  SLOW_DNS(Component.DNS),
+  BLOCKED_DISPATCHER(Component.DISPATCHER),
+  CLOCK_JUMP(Component.CLOCK);
 
   /**
    * The component that a fault affects. Each component of a node has at most one fault at a time.
    */
-  public enum Part {
+  public enum Component {
     PROCESS,
     LINK,
     DISK,
@@ -33,14 +33,14 @@ public enum FaultKind {
     CLOCK
   }
 
-  private final Part part;
+  private final Component component;
 
-  FaultKind(Part part) {
-    this.part = part;
+  FaultKind(Component component) {
+    this.component = component;
   }
 
-  public Part part() {
-    return part;
+  public Component component() {
+    return component;
   }
 
   /** Returns whether the node has a new IP address after this fault. */
@@ -49,8 +49,10 @@ public enum FaultKind {
   }
 
   /** Returns whether the node may shut down under this fault without failing the test. */
-  boolean mayEndItsNode() {
-    return part == Part.PROCESS || part == Part.LINK || part == Part.DISK;
+  boolean justifiesShutdown() {
+    return component == Component.PROCESS
+        || component == Component.LINK
+        || component == Component.DISK;
   }
 
   /** Returns the name that {@code --faults} accepts, such as {@code slow-disk}. */

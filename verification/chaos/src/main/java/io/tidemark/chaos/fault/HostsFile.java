@@ -31,9 +31,9 @@ public final class HostsFile {
   private final Map<Integer, InetAddress> addresses = new TreeMap<>();
   private int addressesUsed;
 
-  HostsFile(Path file, int nodes) throws IOException {
+  HostsFile(Path file, int nodeCount) throws IOException {
     this.file = file.toAbsolutePath();
-    for (int id = 1; id <= nodes; id++) {
+    for (int id = 1; id <= nodeCount; id++) {
       addresses.put(id, InetAddress.getByAddress(new byte[] {127, 0, 0, 1}));
     }
     write();
@@ -43,11 +43,11 @@ public final class HostsFile {
    * Writes the file, and makes this JVM resolve all names through it. The JDK chooses its resolver
    * only once, so call this before anything else uses {@link InetAddress}.
    */
-  public static HostsFile install(Path file, int nodes) throws IOException {
+  public static HostsFile install(Path file, int nodeCount) throws IOException {
     System.setProperty(PROPERTY, file.toAbsolutePath().toString());
     // The test's clients get the same short DNS cache as the nodes.
     Security.setProperty("networkaddress.cache.ttl", "1");
-    HostsFile hosts = new HostsFile(file, nodes);
+    HostsFile hosts = new HostsFile(file, nodeCount);
     try {
       InetAddress.getAllByName(nameOf(1));
     } catch (UnknownHostException e) {
@@ -67,14 +67,14 @@ public final class HostsFile {
   /** Returns whether there are loopback addresses besides 127.0.0.1, as on Linux but not macOS. */
   public static boolean canChangeAddresses() {
     try (ServerSocket probe = new ServerSocket()) {
-      probe.bind(new InetSocketAddress(furtherAddress(0), 0));
+      probe.bind(new InetSocketAddress(additionalLoopbackAddress(0), 0));
       return true;
     } catch (IOException notLocal) {
       return false;
     }
   }
 
-  private static InetAddress furtherAddress(int index) throws UnknownHostException {
+  private static InetAddress additionalLoopbackAddress(int index) throws UnknownHostException {
     int third = index / VALUES_PER_BYTE % VALUES_PER_BYTE;
     int fourth = 1 + index % VALUES_PER_BYTE;
     return InetAddress.getByAddress(new byte[] {127, 1, (byte) third, (byte) fourth});
@@ -90,7 +90,7 @@ public final class HostsFile {
 
   /** Points the node's name to an address that no node has had recently. */
   void changeAddress(int id) throws IOException {
-    addresses.put(id, furtherAddress(addressesUsed++));
+    addresses.put(id, additionalLoopbackAddress(addressesUsed++));
     write();
   }
 
@@ -98,7 +98,7 @@ public final class HostsFile {
   private void write() throws IOException {
     List<String> lines = new ArrayList<>(List.of("127.0.0.1 localhost"));
     addresses.forEach((id, address) -> lines.add(address.getHostAddress() + " " + nameOf(id)));
-    Path next = Files.write(file.resolveSibling(file.getFileName() + ".next"), lines);
-    Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+    Path temporaryFile = Files.write(file.resolveSibling(file.getFileName() + ".next"), lines);
+    Files.move(temporaryFile, file, StandardCopyOption.ATOMIC_MOVE);
   }
 }

@@ -22,8 +22,8 @@ import java.util.TreeSet;
  */
 public final class Nemesis {
   /** Ends a fault. */
-  public interface Cure {
-    void apply() throws Exception;
+  public interface ActiveFault {
+    void end() throws Exception;
   }
 
   private final NodeProcesses nodes;
@@ -32,35 +32,39 @@ public final class Nemesis {
   private final Map<Integer, Process> stopping = new HashMap<>();
   private final Set<Integer> exited = new TreeSet<>();
 
-  /** The nodes that are shutting down, and whose IP address must become unreachable once they have exited. */
+  /**
+   * The nodes that are shutting down, and whose IP address must become unreachable once they have
+   * exited.
+   */
   private final Set<Integer> leavingAddress = new HashSet<>();
 
-  private final HostsFile names;
+  private final HostsFile hostsFile;
   private final NodeHosts hosts;
 
-  public Nemesis(NodeProcesses nodes, HostsFile names) {
+  public Nemesis(NodeProcesses nodes, HostsFile hostsFile) {
     this.nodes = nodes;
-    this.names = names;
+    this.hostsFile = hostsFile;
     for (int id = 1; id <= nodes.count(); id++) {
-      faults.put(id, new NodeFaults(nodes.directoryOf(id)).withLinks());
+      faults.put(id, new NodeFaults(nodes.directoryOf(id)).withNetworkFaults());
     }
-    this.hosts = new NodeHosts(nodes, names, faults.values());
+    this.hosts = new NodeHosts(nodes, hostsFile, faults.values());
   }
 
   /**
    * Returns the JVM options that let the test inject faults into a node and observe its shutdowns.
    *
-   * @param withAgent whether to load the Java agent, which most faults need but which slows the node's start
+   * @param withAgent whether to load the Java agent, which most faults need but which slows the
+   *     node's start
    */
   public List<String> jvmOptions(int id, boolean withAgent) {
     List<String> options = new ArrayList<>(withAgent ? faults.get(id).jvmOptions() : List.of());
-    options.add("-D" + ShutdownRecorder.FILE + "=" + shutdownsOf(id));
-    options.add(names.jvmOption());
+    options.add("-D" + ShutdownRecorder.FILE_PROPERTY + "=" + shutdownFileOf(id));
+    options.add(hostsFile.jvmOption());
     return options;
   }
 
   /** Starts a fault, and returns the action that ends it. */
-  public Cure inject(ChaosFault fault) throws IOException, InterruptedException {
+  public ActiveFault inject(ChaosFault fault) throws IOException, InterruptedException {
     int id = fault.node();
     NodeFaults node = faults.get(id);
     Duration amount = Duration.ofMillis(fault.amountMs());
@@ -83,15 +87,15 @@ public final class Nemesis {
         yield keepDown(id);
       }
       case SILENT_HOST -> {
-        hosts.vanish(id);
+        hosts.simulateHostLoss(id);
         yield keepDown(id);
       }
       case CUT -> {
-        Runnable there = cut(id, fault.peer());
-        Runnable back = cut(fault.peer(), id);
-        yield () -> List.of(there, back).forEach(Runnable::run);
+        Runnable unblockOutbound = blockTraffic(id, fault.peer());
+        Runnable unblockInbound = blockTraffic(fault.peer(), id);
+        yield () -> List.of(unblockOutbound, unblockInbound).forEach(Runnable::run);
       }
-      case CUT_ONE_WAY -> cut(id, fault.peer())::run;
+      case CUT_ONE_WAY -> blockTraffic(id, fault.peer())::run;
       case SLOW_DISK -> node.slowDisk(amount)::run;
       case HANGING_DISK -> node.hangDisk()::run;
       case FULL_DISK -> node.fillDisk()::run;
@@ -101,26 +105,29 @@ public final class Nemesis {
     };
   }
 
-  private Cure keepDown(int id) {
+  private ActiveFault keepDown(int id) {
     keptDown.add(id);
     return () -> keptDown.remove(id);
   }
 
-  private Runnable cut(int from, int to) {
-    return faults.get(from).cutLink(nodes.portsOf(from), faults.get(to), nodes.portsOf(to));
+  private Runnable blockTraffic(int from, int to) {
+    return faults.get(from).blockTrafficTo(nodes.portsOf(from), faults.get(to), nodes.portsOf(to));
   }
 
-  /** Restarts the nodes that have exited, unless a fault still keeps them down. Returns whether all nodes were already running. */
-  public boolean supervise() throws IOException {
+  /**
+   * Restarts the nodes that have exited, unless a fault still keeps them down. Returns whether all
+   * nodes were already running.
+   */
+  public boolean restartExitedNodes() throws IOException {
     stopping.values().removeIf(it -> !it.isAlive());
-    boolean allRun = true;
+    boolean allRunning = true;
     for (int id : faults.keySet()) {
       if (!stopping.containsKey(id) && leavingAddress.remove(id)) {
-        hosts.silence(id);
+        hosts.blackholeAddress(id);
       }
       Process process = nodes.process(id);
       if (process == null || !process.isAlive()) {
-        allRun = false;
+        allRunning = false;
         if (process != null) {
           exited.add(id);
         }
@@ -130,7 +137,7 @@ public final class Nemesis {
         }
       }
     }
-    return allRun;
+    return allRunning;
   }
 
   /** Returns the process IDs of the nodes that the test has not stopped. */
@@ -142,8 +149,10 @@ public final class Nemesis {
         .toList();
   }
 
-  /** Describes why not all nodes are running, after {@link #supervise} has returned false. */
-  public String missing() {
+  /**
+   * Describes why not all nodes are running, after {@link #restartExitedNodes} has returned false.
+   */
+  public String describeMissingNodes() {
     return stopping.isEmpty()
         ? "a node is down"
         : "nodes %s are still stopping".formatted(stopping.keySet());
@@ -154,25 +163,28 @@ public final class Nemesis {
     for (int id : faults.keySet()) {
       Process process = stopping.getOrDefault(id, nodes.process(id));
       if (process != null) {
-        ThreadDump.append(process, nodes.logOf(id));
+        ThreadDump.append(process, nodes.logFileOf(id));
       }
     }
   }
 
-  /** Returns the nodes whose process has exited or whose actor system has shut down since the previous call, without the test having stopped them. */
-  public Set<Integer> takeEnded() {
-    Set<Integer> ended = new TreeSet<>(exited);
+  /**
+   * Returns the nodes whose process has exited or whose actor system has shut down since the
+   * previous call, without the test having stopped them.
+   */
+  public Set<Integer> drainUnrequestedExits() {
+    Set<Integer> nodeIds = new TreeSet<>(exited);
     exited.clear();
-    faults.keySet().stream().filter(id -> shutdownsOf(id).delete()).forEach(ended::add);
-    return ended;
+    faults.keySet().stream().filter(id -> shutdownFileOf(id).delete()).forEach(nodeIds::add);
+    return nodeIds;
   }
 
   /** Forgets a shutdown of the node's actor system that the test provoked on purpose. */
-  public void excuseShutdown(int id) throws IOException {
-    Files.deleteIfExists(shutdownsOf(id).toPath());
+  public void ignoreShutdown(int id) throws IOException {
+    Files.deleteIfExists(shutdownFileOf(id).toPath());
   }
 
-  private File shutdownsOf(int id) {
+  private File shutdownFileOf(int id) {
     return nodes.directoryOf(id).resolve("shutdowns").toFile();
   }
 

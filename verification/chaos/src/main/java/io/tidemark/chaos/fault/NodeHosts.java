@@ -28,37 +28,46 @@ import java.util.stream.Stream;
  */
 final class NodeHosts implements Closeable {
   private final NodeProcesses nodes;
-  private final HostsFile names;
+  private final HostsFile hostsFile;
   private final Collection<NodeFaults> agents;
 
-  /** By node ID, the sockets, suspended process and injected faults that keep the node's previous address unresponsive. */
+  /**
+   * By node ID, the sockets, suspended process and injected faults that keep the node's previous
+   * address unresponsive.
+   */
   private final Map<Integer, List<Closeable>> previousHosts = new HashMap<>();
 
   /** The nodes whose names still point to a silent address. */
-  private final Set<Integer> moving = new HashSet<>();
+  private final Set<Integer> awaitingNewAddress = new HashSet<>();
 
-  NodeHosts(NodeProcesses nodes, HostsFile names, Collection<NodeFaults> agents) {
+  NodeHosts(NodeProcesses nodes, HostsFile hostsFile, Collection<NodeFaults> agents) {
     this.nodes = nodes;
-    this.names = names;
+    this.hostsFile = hostsFile;
     this.agents = agents;
   }
 
-  /** Simulates a host that disappears. It suspends the node permanently with all its connections open, and makes new connection attempts time out. */
-  void vanish(int id) throws IOException {
+  /**
+   * Simulates a host that disappears. It suspends the node permanently with all its connections
+   * open, and makes new connection attempts time out.
+   */
+  void simulateHostLoss(int id) throws IOException {
     Process suspended = nodes.abandon(id);
-    silence(id);
+    blackholeAddress(id);
     previousHosts.get(id).add(suspended::destroyForcibly);
   }
 
-  /** Makes connection attempts to all of a node's ports time out. The node must have exited or be suspended. */
-  void silence(int id) throws IOException {
+  /**
+   * Makes connection attempts to all of a node's ports time out. The node must have exited or be
+   * suspended.
+   */
+  void blackholeAddress(int id) throws IOException {
     releasePreviousHost(id);
     List<Closeable> resources = new ArrayList<>();
     previousHosts.put(id, resources);
-    moving.add(id);
+    awaitingNewAddress.add(id);
     List<InetSocketAddress> ports =
         Stream.concat(nodes.portsOf(id).stream(), Stream.of(nodes.kafkaPortOf(id)))
-            .map(port -> new InetSocketAddress(names.addressOf(id), port))
+            .map(port -> new InetSocketAddress(hostsFile.addressOf(id), port))
             .toList();
     for (NodeFaults agent : agents) {
       resources.add(agent.bypassRelay(ports)::run);
@@ -68,11 +77,14 @@ final class NodeHosts implements Closeable {
     }
   }
 
-  /** Gives the node a new IP address if its current one was made unresponsive. Call it before each start. */
+  /**
+   * Gives the node a new IP address if its current one was made unresponsive. Call it before each
+   * start.
+   */
   void prepareStart(int id) throws IOException {
-    if (moving.remove(id)) {
-      names.changeAddress(id);
-      breakLock(nodes.dataOf(id).resolve(DirectoryLock.FILE));
+    if (awaitingNewAddress.remove(id)) {
+      hostsFile.changeAddress(id);
+      breakLock(nodes.dataDirectoryOf(id).resolve(DirectoryLock.FILE));
     }
   }
 

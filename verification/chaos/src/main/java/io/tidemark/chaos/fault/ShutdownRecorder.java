@@ -22,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
 public final class ShutdownRecorder extends AbstractExtensionId<Extension>
     implements ExtensionIdProvider {
   /** The system property that names the file to which the shutdown reasons are appended. */
-  static final String FILE = "tidemark.bench.shutdowns";
+  static final String FILE_PROPERTY = "tidemark.bench.shutdowns";
 
   @Override
   public ShutdownRecorder lookup() {
@@ -35,14 +35,14 @@ public final class ShutdownRecorder extends AbstractExtensionId<Extension>
     shutdown.addTask(
         CoordinatedShutdown.PhaseBeforeServiceUnbind(),
         "chaos-note-shutdown",
-        () -> note(shutdown.getShutdownReason().orElseThrow()));
+        () -> recordShutdown(shutdown.getShutdownReason().orElseThrow()));
     return new Extension() {};
   }
 
-  private static CompletableFuture<Done> note(CoordinatedShutdown.Reason reason) {
+  private static CompletableFuture<Done> recordShutdown(CoordinatedShutdown.Reason reason) {
     if (!reason.equals(CoordinatedShutdown.jvmExitReason())) {
       // Avoid FileChannel, because the injected disk faults apply to it.
-      try (Writer file = new FileWriter(System.getProperty(FILE), UTF_8, true)) {
+      try (Writer file = new FileWriter(System.getProperty(FILE_PROPERTY), UTF_8, true)) {
         file.write(reason + "\n");
       } catch (IOException e) {
         return CompletableFuture.failedFuture(e);

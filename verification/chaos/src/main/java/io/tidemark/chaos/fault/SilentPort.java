@@ -19,7 +19,10 @@ import java.net.SocketTimeoutException;
 final class SilentPort implements Closeable {
   private static final int CONNECT_MILLIS = 100;
 
-  /** The limit on attempts to fill the accept queue, which is well above the longest queue of a node's ports. */
+  /**
+   * The limit on attempts to fill the accept queue, which is well above the longest queue of a
+   * node's ports.
+   */
   private static final int MAX_CONNECTIONS = 5_000;
 
   private final ServerSocket listener = new ServerSocket();

@@ -13,7 +13,10 @@ final class ThreadDump {
 
   private ThreadDump() {}
 
-  /** Appends the JVM's thread dump, or the error message of {@code jcmd}, to the file. It waits for at most 20 seconds. */
+  /**
+   * Appends the JVM's thread dump, or the error message of {@code jcmd}, to the file. It waits for
+   * at most 20 seconds.
+   */
   static void append(Process jvm, Path file) throws IOException, InterruptedException {
     String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
     Process dump =

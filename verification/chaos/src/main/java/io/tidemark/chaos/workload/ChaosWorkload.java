@@ -9,10 +9,16 @@ import java.io.IOException;
  * violated guarantees, such as a lost acknowledged write.
  */
 public interface ChaosWorkload {
-  /** Returns one lower-case word that identifies the workload in {@code --loads}, the report and the chart. */
+  /**
+   * Returns one lower-case word that identifies the workload in {@code --loads}, the report and the
+   * chart.
+   */
   String name();
 
-  /** Returns the HOCON settings that each node needs for this workload. It is called before the nodes start. */
+  /**
+   * Returns the HOCON settings that each node needs for this workload. It is called before the
+   * nodes start.
+   */
   default String nodeSettings() throws IOException {
     return "";
   }
@@ -24,8 +30,8 @@ public interface ChaosWorkload {
    * Deliberately violates the guarantees that this workload checks, to prove that {@link
    * #stopAndCheck} notices. With {@code --plant}, it is called once, while the cluster is healthy.
    */
-  void plant() throws Exception;
+  void plantViolations() throws Exception;
 
   /** Stops the workload after the last fault, and reports all violated guarantees. */
-  void stopAndCheck(ViolationLog findings) throws Exception;
+  void stopAndCheck(ViolationLog violations) throws Exception;
 }

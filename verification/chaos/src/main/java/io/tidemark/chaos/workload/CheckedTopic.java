@@ -36,12 +36,15 @@ final class CheckedTopic {
   /** The number of partitions, which lets each node lead one. */
   static final int PARTITIONS = 3;
 
-  /** How long the final check waits for the consumer, which is longer than a group takes to replace a member. */
-  private static final long DELIVERY_NANOS = TimeUnit.SECONDS.toNanos(30);
+  /**
+   * How long the final check waits for the consumer, which is longer than a group takes to replace
+   * a member.
+   */
+  private static final long DELIVERY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private final ProcessCluster cluster;
   private final String name;
-  private final ViolationLog found = new ViolationLog();
+  private final ViolationLog historyViolations = new ViolationLog();
   private final List<PartitionHistory> histories;
 
   CheckedTopic(ProcessCluster cluster, String name) throws Exception {
@@ -49,7 +52,7 @@ final class CheckedTopic {
     this.name = name;
     this.histories =
         IntStream.range(0, PARTITIONS)
-            .mapToObj(it -> new PartitionHistory(name + "-" + it, found))
+            .mapToObj(it -> new PartitionHistory(name + "-" + it, historyViolations))
             .toList();
     create(cluster, name, Map.of());
   }
@@ -72,66 +75,74 @@ final class CheckedTopic {
     return histories.get(partition);
   }
 
-  ProducerRecord<String, String> record(int partition, int number) {
+  ProducerRecord<String, String> newRecord(int partition, int sequenceNumber) {
     return new ProducerRecord<>(
-        name, partition, String.valueOf(number), String.valueOf(System.nanoTime()));
+        name, partition, String.valueOf(sequenceNumber), String.valueOf(System.nanoTime()));
   }
 
   /**
    * Sends a partition's next record, and records its outcome in the partition's history.
    *
-   * @param onAcknowledged receives the time at which the record was sent, from {@link System#nanoTime}
+   * @param onAcknowledged receives the time at which the record was sent, from {@link
+   *     System#nanoTime}
    */
   void sendNext(
       Producer<String, String> producer,
       int partition,
       OperationTimeline timeline,
       LongConsumer onAcknowledged) {
-    long sentAt = System.nanoTime();
-    int number = history(partition).next();
+    long sentAtNanos = System.nanoTime();
+    int sequenceNumber = history(partition).nextSequenceNumber();
     producer
-        .send(record(partition, number))
+        .send(newRecord(partition, sequenceNumber))
         .whenComplete(
-            (written, failure) -> {
+            (metadata, failure) -> {
               if (failure == null) {
-                history(partition).acknowledged(number, written.offset());
-                onAcknowledged.accept(sentAt);
+                history(partition).recordAcknowledgement(sequenceNumber, metadata.offset());
+                onAcknowledged.accept(sentAtNanos);
               } else {
-                timeline.failed(failure);
-                if (isDefinite(failure)) {
-                  history(partition).aborted(number);
+                timeline.recordFailure(failure);
+                if (isDefinitelyNotWritten(failure)) {
+                  history(partition).recordAbort(sequenceNumber);
                 }
               }
             });
   }
 
-  private static boolean isDefinite(Throwable failure) {
+  private static boolean isDefinitelyNotWritten(Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     return cause instanceof ProducerException it && !it.mayBeWritten();
   }
 
-  void delivered(ConsumerRecord<String, String> record) {
-    history(record.partition()).delivered(Integer.parseInt(record.key()), record.offset());
+  void recordDelivery(ConsumerRecord<String, String> record) {
+    history(record.partition()).recordDelivery(Integer.parseInt(record.key()), record.offset());
   }
 
-  /** Records a delivery to a consumer that is never restarted, and must therefore receive each record once and in order. */
-  void deliveredOnce(ConsumerRecord<String, String> record) {
-    history(record.partition()).deliveredOnce(Integer.parseInt(record.key()), record.offset());
+  /**
+   * Records a delivery to a consumer that is never restarted, and must therefore receive each
+   * record once and in order.
+   */
+  void recordOrderedDelivery(ConsumerRecord<String, String> record) {
+    history(record.partition())
+        .recordOrderedDelivery(Integer.parseInt(record.key()), record.offset());
   }
 
-  /** Reads the whole topic, and reports lost, duplicated, reordered and undelivered records, as well as replicas that differ. Call it after the producer has closed, while the consumer still runs. */
-  void check(ViolationLog findings) throws Exception {
+  /**
+   * Reads the whole topic, and reports lost, duplicated, reordered and undelivered records, as well
+   * as replicas that differ. Call it after the producer has closed, while the consumer still runs.
+   */
+  void check(ViolationLog violations) throws Exception {
     for (int partition = 0; partition < PARTITIONS; partition++) {
       readBack(partition);
     }
-    long until = System.nanoTime() + DELIVERY_NANOS;
-    while (!histories.stream().allMatch(PartitionHistory::isDelivered)
-        && System.nanoTime() - until < 0) {
+    long deadlineNanos = System.nanoTime() + DELIVERY_TIMEOUT_NANOS;
+    while (!histories.stream().allMatch(PartitionHistory::hasConsumerCaughtUp)
+        && System.nanoTime() - deadlineNanos < 0) {
       TimeUnit.MILLISECONDS.sleep(50);
     }
     histories.forEach(PartitionHistory::check);
-    findings.addAll(found);
-    compareReplicas(cluster, name, findings);
+    violations.addAll(historyViolations);
+    compareReplicas(cluster, name, violations);
   }
 
   private void readBack(int partition) throws Exception {
@@ -139,42 +150,49 @@ final class CheckedTopic {
         await(cluster.client().reader(name, partition, IsolationLevel.READ_COMMITTED));
     await(
         reader
-            .source(0, endOf(cluster, name, partition))
+            .source(0, fetchEndOffset(cluster, name, partition))
             .runWith(
                 Sink.foreach(
                     it -> {
                       String key = StandardCharsets.UTF_8.decode(it.key().duplicate()).toString();
-                      history(partition).stored(Integer.parseInt(key), it.offset());
+                      history(partition).recordStored(Integer.parseInt(key), it.offset());
                     }),
                 cluster.system()));
     reader.stop();
   }
 
-  /** Returns the sequence numbers that are stored in some partitions but not in all, which reveals a transaction that was not atomic. Call {@link #check} first. */
-  BitSet storedInOnlySome() {
-    BitSet some = new BitSet();
+  /**
+   * Returns the sequence numbers that are stored in some partitions but not in all, which reveals a
+   * transaction that was not atomic. Call {@link #check} first.
+   */
+  BitSet partiallyStoredSequenceNumbers() {
+    BitSet partial = new BitSet();
     for (PartitionHistory one : histories) {
       for (PartitionHistory other : histories) {
-        some.or(PartitionHistory.without(one.storedNumbers(), other.storedNumbers()));
+        partial.or(
+            PartitionHistory.difference(
+                one.storedSequenceNumbers(), other.storedSequenceNumbers()));
       }
     }
-    return some;
+    return partial;
   }
 
-  static void compareReplicas(ProcessCluster cluster, String name, ViolationLog findings)
+  static void compareReplicas(ProcessCluster cluster, String name, ViolationLog violations)
       throws Exception {
     TopicDescription topic = cluster.awaitInSync("checking " + name, name);
     for (int i = 0; i < PARTITIONS; i++) {
-      boolean same =
-          ReplicaContentComparison.isIdentical(cluster.client(), topic, i, endOf(cluster, name, i));
-      findings.add(ViolationKind.DIVERGED, same ? 0 : 1, name + "-" + i);
+      boolean identical =
+          ReplicaContentComparison.isIdentical(
+              cluster.client(), topic, i, fetchEndOffset(cluster, name, i));
+      violations.add(ViolationKind.DIVERGED, identical ? 0 : 1, name + "-" + i);
     }
   }
 
-  private static long endOf(ProcessCluster cluster, String name, int partition) throws Exception {
+  private static long fetchEndOffset(ProcessCluster cluster, String name, int partition)
+      throws Exception {
     PartitionReader reader = await(cluster.client().reader(name, partition));
-    long end = await(reader.latest());
+    long endOffset = await(reader.latest());
     reader.stop();
-    return end;
+    return endOffset;
   }
 }

@@ -24,15 +24,15 @@ final class CompactionWorkload implements ChaosWorkload {
   private static final int WRITES_PER_KEY = 8;
   private static final int KEY_STRIDE = 7;
   private static final int DELETE_EVERY = 4;
-  private static final long PASS_MILLIS = 5_000;
+  private static final long COMPACTION_INTERVAL_MS = 5_000;
 
   private final KeyHistory history = new KeyHistory();
   private ProcessCluster cluster;
   private Producer<String, String> producer;
-  private Table<String, String> follower;
+  private Table<String, String> liveTable;
   private RepeatingTask writer;
-  private RepeatingTask passes;
-  private int number;
+  private RepeatingTask compactionTrigger;
+  private int writeCount;
 
   @Override
   public String name() {
@@ -40,60 +40,65 @@ final class CompactionWorkload implements ChaosWorkload {
   }
 
   @Override
-  public void start(ProcessCluster started, OperationTimeline timeline) throws Exception {
-    cluster = started;
+  public void start(ProcessCluster startedCluster, OperationTimeline timeline) throws Exception {
+    cluster = startedCluster;
     CheckedTopic.create(cluster, name(), Map.of("cleanup-policy", "compact"));
     producer = Producer.create(CheckedTopic.producerSettings(cluster));
-    follower = Table.of(CheckedTopic.consumerSettings(cluster), name());
+    liveTable = Table.of(CheckedTopic.consumerSettings(cluster), name());
     writer = new RepeatingTask(name(), Duration.ofMillis(30), () -> write(timeline));
-    passes =
+    compactionTrigger =
         new RepeatingTask(
             "passes",
-            Duration.ofMillis(PASS_MILLIS),
+            Duration.ofMillis(COMPACTION_INTERVAL_MS),
             () ->
                 BlockingRequests.awaitQuietly(
-                    cluster.client().admin().compact(name()).toCompletableFuture(), PASS_MILLIS));
+                    cluster.client().admin().compact(name()).toCompletableFuture(),
+                    COMPACTION_INTERVAL_MS));
   }
 
   private void write(OperationTimeline timeline) {
-    int remaining = number % WRITES_PER_KEY;
-    int key = number / WRITES_PER_KEY + remaining * KEY_STRIDE;
-    String value = remaining == 0 && key % DELETE_EVERY == 0 ? null : String.valueOf(number);
-    number++;
-    long sentAt = System.nanoTime();
-    Runnable acknowledged = history.sent(String.valueOf(key), value);
+    int remaining = writeCount % WRITES_PER_KEY;
+    int key = writeCount / WRITES_PER_KEY + remaining * KEY_STRIDE;
+    String value = remaining == 0 && key % DELETE_EVERY == 0 ? null : String.valueOf(writeCount);
+    writeCount++;
+    long sentAtNanos = System.nanoTime();
+    Runnable onAcknowledged = history.recordWrite(String.valueOf(key), value);
     producer
-        .send(record(key, value))
-        .whenComplete((written, failure) -> timeline.failedIf(failure))
+        .send(newRecord(key, value))
+        .whenComplete((written, failure) -> timeline.recordFailureIfPresent(failure))
         .thenRun(
             () -> {
-              acknowledged.run();
-              timeline.succeeded(key % PARTITIONS, sentAt);
+              onAcknowledged.run();
+              timeline.recordSuccess(key % PARTITIONS, sentAtNanos);
             });
   }
 
-  private ProducerRecord<String, String> record(int key, String value) {
+  private ProducerRecord<String, String> newRecord(int key, String value) {
     return new ProducerRecord<>(name(), key % PARTITIONS, String.valueOf(key), value);
   }
 
-  /** Writes a value for the first deleted key without recording the write, so that the check must report a stale value. */
+  /**
+   * Writes a value for the first deleted key without recording the write, so that the check must
+   * report a stale value.
+   */
   @Override
-  public void plant() throws Exception {
-    await(producer.send(record(0, "planted")));
+  public void plantViolations() throws Exception {
+    await(producer.send(newRecord(0, "planted")));
   }
 
   @Override
-  public void stopAndCheck(ViolationLog findings) throws Exception {
+  public void stopAndCheck(ViolationLog violations) throws Exception {
     writer.stop();
-    passes.stop();
+    compactionTrigger.stop();
     await(producer.close());
-    try (Table<String, String> fresh = Table.of(CheckedTopic.consumerSettings(cluster), name())) {
-      await(fresh.caughtUp());
-      history.check(fresh.snapshot(), "a new table", findings);
+    try (Table<String, String> newTable =
+        Table.of(CheckedTopic.consumerSettings(cluster), name())) {
+      await(newTable.caughtUp());
+      history.check(newTable.snapshot(), "a new table", violations);
     }
-    await(follower.caughtUp());
-    history.check(follower.snapshot(), "the table that followed", findings);
-    follower.close();
-    CheckedTopic.compareReplicas(cluster, name(), findings);
+    await(liveTable.caughtUp());
+    history.check(liveTable.snapshot(), "the table that followed", violations);
+    liveTable.close();
+    CheckedTopic.compareReplicas(cluster, name(), violations);
   }
 }

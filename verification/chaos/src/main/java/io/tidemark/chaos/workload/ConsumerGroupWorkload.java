@@ -42,14 +42,15 @@ final class ConsumerGroupWorkload implements ChaosWorkload {
   }
 
   @Override
-  public void start(ProcessCluster started, OperationTimeline times) throws Exception {
-    cluster = started;
-    timeline = times;
+  public void start(ProcessCluster startedCluster, OperationTimeline operationTimeline)
+      throws Exception {
+    cluster = startedCluster;
+    timeline = operationTimeline;
     topic = new CheckedTopic(cluster, name());
     producer = Producer.create(CheckedTopic.producerSettings(cluster));
     writer = new RepeatingTask(name(), Duration.ofMillis(100), this::write);
-    members.add(newMember());
-    replacer = new RepeatingTask("members", Duration.ofSeconds(7), this::replaceOldest);
+    members.add(startMember());
+    replacer = new RepeatingTask("members", Duration.ofSeconds(7), this::replaceOldestMember);
   }
 
   private synchronized void write() {
@@ -57,55 +58,58 @@ final class ConsumerGroupWorkload implements ChaosWorkload {
         .forEach(it -> topic.sendNext(producer, it, timeline, sentAt -> {}));
   }
 
-  private void replaceOldest() {
+  private void replaceOldestMember() {
     if (members.size() == MEMBERS) {
       members.remove().drainAndShutdown();
     }
-    members.add(newMember());
+    members.add(startMember());
   }
 
-  private Consumer.DrainingControl<?> newMember() {
+  private Consumer.DrainingControl<?> startMember() {
     return Consumer.restartOnFailures(
             RestartSettings.create(RESTART_PAUSE, RESTART_PAUSE, 0),
             () ->
                 Consumer.committableSource(
                         CheckedTopic.consumerSettings(cluster).withGroupId(name()),
                         Subscriptions.topics(name()))
-                    .mapAsync(COMMITS_IN_FLIGHT, this::handle))
+                    .mapAsync(COMMITS_IN_FLIGHT, this::handleMessage))
         .toMat(Sink.ignore(), Consumer::createDrainingControl)
         .run(cluster.system());
   }
 
-  private CompletionStage<Boolean> handle(CommittableMessage<String, String> message) {
+  private CompletionStage<Boolean> handleMessage(CommittableMessage<String, String> message) {
     if (!message.record().key().equals(skippedKey)) {
-      topic.delivered(message.record());
+      topic.recordDelivery(message.record());
     }
     return message
         .committableOffset()
         .commit()
-        .whenComplete((done, failure) -> timeline.failedIf(failure))
+        .whenComplete((done, failure) -> timeline.recordFailureIfPresent(failure))
         .thenApply(
             done -> {
-              timeline.succeeded(
+              timeline.recordSuccess(
                   message.record().partition(), Long.parseLong(message.record().value()));
               return true;
             });
   }
 
-  /** Sends a record whose offset the consumer commits without recording its delivery, so that the check must report it as missed. */
+  /**
+   * Sends a record whose offset the consumer commits without recording its delivery, so that the
+   * check must report it as missed.
+   */
   @Override
-  public synchronized void plant() throws Exception {
-    int number = topic.history(0).next();
-    skippedKey = String.valueOf(number);
-    await(producer.send(topic.record(0, number)));
+  public synchronized void plantViolations() throws Exception {
+    int sequenceNumber = topic.history(0).nextSequenceNumber();
+    skippedKey = String.valueOf(sequenceNumber);
+    await(producer.send(topic.newRecord(0, sequenceNumber)));
   }
 
   @Override
-  public void stopAndCheck(ViolationLog findings) throws Exception {
+  public void stopAndCheck(ViolationLog violations) throws Exception {
     writer.stop();
     replacer.stop();
     await(producer.close());
-    topic.check(findings);
+    topic.check(violations);
     for (Consumer.DrainingControl<?> member : members) {
       await(member.drainAndShutdown());
     }

@@ -28,19 +28,19 @@ final class EntityWorkload implements ChaosWorkload {
   }
 
   @Override
-  public void start(ProcessCluster started, OperationTimeline times) {
-    cluster = started;
-    timeline = times;
+  public void start(ProcessCluster startedCluster, OperationTimeline operationTimeline) {
+    cluster = startedCluster;
+    timeline = operationTimeline;
     // The deposits travel through Artery from outside the cluster. As in a client that connects by
     // remoting, something must close the connections to a vanished host.
     ArteryConnectionMonitor.start(cluster.system());
     deposits =
         new AccountLoad(
             cluster.system().classicSystem(),
-            cluster.nodes().addresses(),
+            cluster.nodes().remotingAddresses(),
             ACCOUNTS,
             DEPOSITS_PER_SECOND);
-    deposits.onDeposit(timeline::succeeded);
+    deposits.onDeposit(timeline::recordSuccess);
   }
 
   /**
@@ -48,7 +48,7 @@ final class EntityWorkload implements ChaosWorkload {
    * fault could otherwise stop the real entity before it has sent an overlapping reply.
    */
   @Override
-  public void plant() throws Exception {
+  public void plantViolations() throws Exception {
     deposits.plantSecondOwner();
     cluster.awaitCluster("two owners", any -> deposits.concurrentAnswers() >= 3);
     cluster.awaitCluster("a lost deposit", any -> plantLoss());
@@ -60,13 +60,13 @@ final class EntityWorkload implements ChaosWorkload {
   }
 
   @Override
-  public void stopAndCheck(ViolationLog findings) throws InterruptedException {
+  public void stopAndCheck(ViolationLog violations) throws InterruptedException {
     AccountLoad.Audit audit = deposits.stop();
     for (long i = 0; i < deposits.failedPersists(); i++) {
-      timeline.failed("a write or a recovery of an entity");
+      timeline.recordFailure("a write or a recovery of an entity");
     }
-    findings.add(ViolationKind.LOST, audit.lost());
-    findings.add(ViolationKind.DUPLICATES, audit.duplicates());
-    findings.add(ViolationKind.OVERLAP, deposits.concurrentAnswers());
+    violations.add(ViolationKind.LOST, audit.lost());
+    violations.add(ViolationKind.DUPLICATES, audit.duplicates());
+    violations.add(ViolationKind.OVERLAP, deposits.concurrentAnswers());
   }
 }

@@ -23,7 +23,10 @@ import org.slf4j.LoggerFactory;
  * or missed by the consumer. The reported latency is the time until a record is acknowledged.
  */
 final class KafkaClientWorkload implements ChaosWorkload {
-  /** The producer's request timeout, which equals that of Tidemark's own producer. Kafka's default of 30 s would hide how quickly the cluster fails over. */
+  /**
+   * The producer's request timeout, which equals that of Tidemark's own producer. Kafka's default
+   * of 30 s would hide how quickly the cluster fails over.
+   */
   private static final int REQUEST_TIMEOUT_MS = 3_000;
 
   private CheckedTopic topic;
@@ -66,41 +69,44 @@ final class KafkaClientWorkload implements ChaosWorkload {
   }
 
   private void write(int partition, OperationTimeline timeline) {
-    long sentAt = System.nanoTime();
-    int number = topic.history(partition).next();
+    long sentAtNanos = System.nanoTime();
+    int sequenceNumber = topic.history(partition).nextSequenceNumber();
     producer.send(
-        record(partition, number),
-        (written, failure) -> {
-          timeline.failedIf(failure);
+        newRecord(partition, sequenceNumber),
+        (metadata, failure) -> {
+          timeline.recordFailureIfPresent(failure);
           if (failure == null) {
-            topic.history(partition).acknowledged(number, written.offset());
-            timeline.succeeded(partition, sentAt);
+            topic.history(partition).recordAcknowledgement(sequenceNumber, metadata.offset());
+            timeline.recordSuccess(partition, sentAtNanos);
           }
         });
   }
 
-  private ProducerRecord<String, String> record(int partition, int number) {
-    return new ProducerRecord<>(name(), partition, String.valueOf(number), "");
+  private ProducerRecord<String, String> newRecord(int partition, int sequenceNumber) {
+    return new ProducerRecord<>(name(), partition, String.valueOf(sequenceNumber), "");
   }
 
   private void read() {
     consumer
         .poll(Duration.ofMillis(200))
         .forEach(
-            it -> topic.history(it.partition()).delivered(Integer.parseInt(it.key()), it.offset()));
+            it ->
+                topic
+                    .history(it.partition())
+                    .recordDelivery(Integer.parseInt(it.key()), it.offset()));
   }
 
   /** Writes the first record again, so that the check must report a duplicate. */
   @Override
-  public void plant() throws Exception {
-    producer.send(record(0, 0)).get();
+  public void plantViolations() throws Exception {
+    producer.send(newRecord(0, 0)).get();
   }
 
   @Override
-  public void stopAndCheck(ViolationLog findings) throws Exception {
+  public void stopAndCheck(ViolationLog violations) throws Exception {
     writer.stop();
     producer.close();
-    topic.check(findings);
+    topic.check(violations);
     reader.stop();
     consumer.close();
   }

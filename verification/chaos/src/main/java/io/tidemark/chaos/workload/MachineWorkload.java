@@ -11,10 +11,10 @@ import io.tidemark.machine.MachineException;
  * for linearizability.
  */
 final class MachineWorkload implements ChaosWorkload {
-  private static final int CALLERS = 2;
+  private static final int CLIENTS = 2;
   private static final int PARTITIONS = 3;
 
-  private LinearizabilityLoad callers;
+  private LinearizabilityLoad clients;
 
   @Override
   public String name() {
@@ -28,34 +28,35 @@ final class MachineWorkload implements ChaosWorkload {
 
   @Override
   public void start(ProcessCluster cluster, OperationTimeline timeline) {
-    callers =
+    clients =
         new LinearizabilityLoad(
             cluster,
-            CALLERS,
+            CLIENTS,
             PARTITIONS,
             new LinearizabilityLoad.Observer() {
               @Override
               public void succeeded(int lane, long startedAt) {
-                timeline.succeeded(lane, startedAt);
+                timeline.recordSuccess(lane, startedAt);
               }
 
               @Override
               public void failed(MachineException failure) {
-                timeline.failed(failure);
+                timeline.recordFailure(failure);
               }
             });
   }
 
   @Override
-  public void plant() throws Exception {
-    callers.plantStaleRead();
+  public void plantViolations() throws Exception {
+    clients.plantStaleRead();
   }
 
   @Override
-  public void stopAndCheck(ViolationLog findings) throws Exception {
-    callers
+  public void stopAndCheck(ViolationLog violations) throws Exception {
+    clients
         .stopAndCheck()
         .forEach(
-            (key, history) -> findings.add(ViolationKind.NOT_LINEARIZABLE, 1, key + " " + history));
+            (key, history) ->
+                violations.add(ViolationKind.NOT_LINEARIZABLE, 1, key + " " + history));
   }
 }

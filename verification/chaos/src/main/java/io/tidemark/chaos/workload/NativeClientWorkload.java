@@ -33,39 +33,45 @@ final class NativeClientWorkload implements ChaosWorkload {
     topic = new CheckedTopic(cluster, name());
     producer = Producer.create(CheckedTopic.producerSettings(cluster));
     writer = new RepeatingTask(name(), Duration.ofMillis(40), () -> write(timeline));
-    TopicPartition[] all =
+    TopicPartition[] partitions =
         IntStream.range(0, PARTITIONS)
             .mapToObj(it -> new TopicPartition(name(), it))
             .toArray(TopicPartition[]::new);
     reader =
         Consumer.plainSource(
-                CheckedTopic.consumerSettings(cluster), Subscriptions.assignmentFromEarliest(all))
-            .toMat(Sink.foreach(topic::deliveredOnce), Consumer::createDrainingControl)
+                CheckedTopic.consumerSettings(cluster),
+                Subscriptions.assignmentFromEarliest(partitions))
+            .toMat(Sink.foreach(topic::recordOrderedDelivery), Consumer::createDrainingControl)
             .run(cluster.system());
   }
 
   private synchronized void write(OperationTimeline timeline) {
     IntStream.range(0, PARTITIONS)
         .forEach(
-            it -> topic.sendNext(producer, it, timeline, sentAt -> timeline.succeeded(it, sentAt)));
+            it ->
+                topic.sendNext(
+                    producer, it, timeline, sentAt -> timeline.recordSuccess(it, sentAt)));
   }
 
-  /** Fakes the acknowledgement of an unwritten record, writes one record twice and swaps two, so that the check must report a loss, a duplicate and a reordering. */
+  /**
+   * Fakes the acknowledgement of an unwritten record, writes one record twice and swaps two, so
+   * that the check must report a loss, a duplicate and a reordering.
+   */
   @Override
-  public synchronized void plant() throws Exception {
-    topic.history(0).acknowledged(topic.history(0).next(), 0);
-    int first = topic.history(1).next();
-    int second = topic.history(1).next();
-    for (int number : new int[] {second, first, first}) {
-      await(producer.send(topic.record(1, number)));
+  public synchronized void plantViolations() throws Exception {
+    topic.history(0).recordAcknowledgement(topic.history(0).nextSequenceNumber(), 0);
+    int first = topic.history(1).nextSequenceNumber();
+    int second = topic.history(1).nextSequenceNumber();
+    for (int sequenceNumber : new int[] {second, first, first}) {
+      await(producer.send(topic.newRecord(1, sequenceNumber)));
     }
   }
 
   @Override
-  public void stopAndCheck(ViolationLog findings) throws Exception {
+  public void stopAndCheck(ViolationLog violations) throws Exception {
     writer.stop();
     await(producer.close());
-    topic.check(findings);
+    topic.check(violations);
     await(reader.drainAndShutdown());
   }
 }

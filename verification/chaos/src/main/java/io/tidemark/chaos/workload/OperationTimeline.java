@@ -16,11 +16,13 @@ import java.util.function.LongSupplier;
  * operation is waiting and no operation of the same lane succeeds.
  */
 public final class OperationTimeline {
-  /** The number and the latencies of the successful operations that began in one interval of time. */
-  public record Interval(long start, long count, long sumNanos, long maxNanos) {
+  /**
+   * The number and the latencies of the successful operations that began in one interval of time.
+   */
+  public record Interval(long startNanos, long count, long sumNanos, long maxNanos) {
     Interval plus(Interval other) {
       return new Interval(
-          start,
+          startNanos,
           count + other.count,
           sumNanos + other.sumNanos,
           Math.max(maxNanos, other.maxNanos));
@@ -30,8 +32,8 @@ public final class OperationTimeline {
   private final LongSupplier clock;
   private final long intervalNanos;
   private final Map<Long, Interval> intervals = new TreeMap<>();
-  private final Map<Integer, Long> lastSuccess = new HashMap<>();
-  private long longestStall;
+  private final Map<Integer, Long> lastSuccessNanosByLane = new HashMap<>();
+  private long longestStallNanos;
   private long failures;
   private String firstFailure = "";
 
@@ -41,21 +43,28 @@ public final class OperationTimeline {
   }
 
   /**
-   * Records the latency of an operation that has just succeeded, which also ends any stall of its lane.
+   * Records the latency of an operation that has just succeeded, which also ends any stall of its
+   * lane.
    *
-   * @param startedAt when the operation's first attempt began
+   * @param startedAtNanos when the operation's first attempt began
    */
-  public synchronized void succeeded(int lane, long startedAt) {
+  public synchronized void recordSuccess(int lane, long startedAtNanos) {
     long now = clock.getAsLong();
-    long latency = now - startedAt;
-    Long last = lastSuccess.put(lane, now);
-    longestStall = Math.max(longestStall, last == null ? latency : Math.min(latency, now - last));
-    long start = startedAt - Math.floorMod(startedAt, intervalNanos);
-    intervals.merge(start, new Interval(start, 1, latency, latency), Interval::plus);
+    long latencyNanos = now - startedAtNanos;
+    Long lastSuccessNanos = lastSuccessNanosByLane.put(lane, now);
+    longestStallNanos =
+        Math.max(
+            longestStallNanos,
+            lastSuccessNanos == null
+                ? latencyNanos
+                : Math.min(latencyNanos, now - lastSuccessNanos));
+    long startNanos = startedAtNanos - Math.floorMod(startedAtNanos, intervalNanos);
+    intervals.merge(
+        startNanos, new Interval(startNanos, 1, latencyNanos, latencyNanos), Interval::plus);
   }
 
   /** Counts an operation that has failed for the application, after all the client's retries. */
-  public synchronized void failed(Object reason) {
+  public synchronized void recordFailure(Object reason) {
     firstFailure = failures++ == 0 ? String.valueOf(reason) : firstFailure;
   }
 
@@ -64,9 +73,9 @@ public final class OperationTimeline {
    *
    * @param failure null for none
    */
-  void failedIf(Throwable failure) {
+  void recordFailureIfPresent(Throwable failure) {
     if (failure != null) {
-      failed(failure);
+      recordFailure(failure);
     }
   }
 
@@ -78,21 +87,25 @@ public final class OperationTimeline {
     return firstFailure;
   }
 
-  /** Returns whether an operation has succeeded in every known lane since the given time. Before the first success, it returns false. */
-  public synchronized boolean hasWorkedSince(long time) {
-    return !lastSuccess.isEmpty() && lastSuccess.values().stream().allMatch(it -> it - time > 0);
+  /**
+   * Returns whether an operation has succeeded in every known lane since the given time. Before the
+   * first success, it returns false.
+   */
+  public synchronized boolean hasProgressedSince(long sinceNanos) {
+    return !lastSuccessNanosByLane.isEmpty()
+        && lastSuccessNanosByLane.values().stream().allMatch(it -> it - sinceNanos > 0);
   }
 
   /** Returns the longest time that has passed since any lane's last successful operation. */
-  public synchronized long openStall() {
+  public synchronized long currentStallNanos() {
     long now = clock.getAsLong();
-    return lastSuccess.values().stream().mapToLong(it -> now - it).max().orElse(0);
+    return lastSuccessNanosByLane.values().stream().mapToLong(it -> now - it).max().orElse(0);
   }
 
   /** Returns the duration of the longest stall that has ended since the previous call. */
-  public synchronized long takeLongestStall() {
-    long longest = longestStall;
-    longestStall = 0;
+  public synchronized long getAndResetLongestStallNanos() {
+    long longest = longestStallNanos;
+    longestStallNanos = 0;
     return longest;
   }
 

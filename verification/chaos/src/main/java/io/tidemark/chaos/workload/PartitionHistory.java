@@ -16,7 +16,7 @@ final class PartitionHistory {
   private static final long UNKNOWN = -1;
 
   private final String name;
-  private final ViolationLog findings;
+  private final ViolationLog violations;
   private final BitSet acknowledged = new BitSet();
   private final BitSet aborted = new BitSet();
   private final BitSet delivered = new BitSet();
@@ -25,108 +25,116 @@ final class PartitionHistory {
   /** For each sequence number, the offset at which the record was first acknowledged or read. */
   private long[] offsets = new long[0];
 
-  private int sent;
+  private int sentCount;
   private int highestStored = -1;
   private long lastDeliveredOffset = -1;
 
   /** Creates an empty history, which reports each violation as soon as it is detected. */
-  PartitionHistory(String name, ViolationLog findings) {
+  PartitionHistory(String name, ViolationLog violations) {
     this.name = name;
-    this.findings = findings;
+    this.violations = violations;
   }
 
   /** Assigns a sequence number to the record that is about to be sent. */
-  synchronized int next() {
-    if (sent == offsets.length) {
-      offsets = Arrays.copyOf(offsets, 2 * sent + 1);
+  synchronized int nextSequenceNumber() {
+    if (sentCount == offsets.length) {
+      offsets = Arrays.copyOf(offsets, 2 * sentCount + 1);
     }
-    offsets[sent] = UNKNOWN;
-    return sent++;
+    offsets[sentCount] = UNKNOWN;
+    return sentCount++;
   }
 
-  synchronized void acknowledged(int number, long offset) {
-    acknowledged.set(number);
-    place(number, offset);
+  synchronized void recordAcknowledgement(int sequenceNumber, long offset) {
+    acknowledged.set(sequenceNumber);
+    checkOffset(sequenceNumber, offset);
   }
 
   /**
    * Notes that a record was aborted, or that the producer reported it as definitely not written.
    */
-  synchronized void aborted(int number) {
-    aborted.set(number);
+  synchronized void recordAbort(int sequenceNumber) {
+    aborted.set(sequenceNumber);
   }
 
   /** Notes a delivery to a consumer group, for which redeliveries are allowed. */
-  synchronized void delivered(int number, long offset) {
-    if (place(number, offset)) {
-      delivered.set(number);
+  synchronized void recordDelivery(int sequenceNumber, long offset) {
+    if (checkOffset(sequenceNumber, offset)) {
+      delivered.set(sequenceNumber);
     }
   }
 
   /** Notes a delivery to a consumer that must see strictly increasing offsets. */
-  synchronized void deliveredOnce(int number, long offset) {
+  synchronized void recordOrderedDelivery(int sequenceNumber, long offset) {
     if (offset <= lastDeliveredOffset) {
-      report(ViolationKind.REORDERED, number, offset);
+      report(ViolationKind.REORDERED, sequenceNumber, offset);
     }
     lastDeliveredOffset = Math.max(lastDeliveredOffset, offset);
-    delivered(number, offset);
+    recordDelivery(sequenceNumber, offset);
   }
 
-  /** Notes that a record is in the log, and reports it if it is duplicated or out of order. Call it at the end of the test for each record, in offset order. */
-  synchronized void stored(int number, long offset) {
-    if (stored.get(number)) {
-      report(ViolationKind.DUPLICATES, number, offset);
-    } else if (place(number, offset)) {
-      if (number < highestStored) {
-        report(ViolationKind.REORDERED, number, offset);
+  /**
+   * Notes that a record is in the log, and reports it if it is duplicated or out of order. Call it
+   * at the end of the test for each record, in offset order.
+   */
+  synchronized void recordStored(int sequenceNumber, long offset) {
+    if (stored.get(sequenceNumber)) {
+      report(ViolationKind.DUPLICATES, sequenceNumber, offset);
+    } else if (checkOffset(sequenceNumber, offset)) {
+      if (sequenceNumber < highestStored) {
+        report(ViolationKind.REORDERED, sequenceNumber, offset);
       }
-      highestStored = Math.max(highestStored, number);
-      stored.set(number);
+      highestStored = Math.max(highestStored, sequenceNumber);
+      stored.set(sequenceNumber);
     }
   }
 
   /** Checks that a record is always seen at the same offset. Returns false if it was never sent. */
-  private boolean place(int number, long offset) {
-    if (number >= sent) {
-      report(ViolationKind.UNEXPECTED, number, offset);
+  private boolean checkOffset(int sequenceNumber, long offset) {
+    if (sequenceNumber >= sentCount) {
+      report(ViolationKind.UNEXPECTED, sequenceNumber, offset);
       return false;
     }
-    if (offsets[number] == UNKNOWN) {
-      offsets[number] = offset;
-    } else if (offsets[number] != offset) {
-      report(ViolationKind.UNEXPECTED, number, offset);
+    if (offsets[sequenceNumber] == UNKNOWN) {
+      offsets[sequenceNumber] = offset;
+    } else if (offsets[sequenceNumber] != offset) {
+      report(ViolationKind.UNEXPECTED, sequenceNumber, offset);
     }
     return true;
   }
 
   /** Returns whether the consumer has reached the last stored record. */
-  synchronized boolean isDelivered() {
+  synchronized boolean hasConsumerCaughtUp() {
     return highestStored < 0 || delivered.get(highestStored);
   }
 
-  synchronized BitSet storedNumbers() {
+  synchronized BitSet storedSequenceNumbers() {
     return (BitSet) stored.clone();
   }
 
-  /** Reports records that were acknowledged but lost, stored but not delivered, delivered but not stored, or aborted but readable. Call it after {@link #stored}, when the consumer has caught up. */
+  /**
+   * Reports records that were acknowledged but lost, stored but not delivered, delivered but not
+   * stored, or aborted but readable. Call it after {@link #stored}, when the consumer has caught
+   * up.
+   */
   synchronized void check() {
-    report(ViolationKind.LOST, without(acknowledged, stored));
-    report(ViolationKind.MISSED, without(stored, delivered));
-    report(ViolationKind.UNEXPECTED, without(delivered, stored));
-    report(ViolationKind.UNEXPECTED, without(aborted, without(aborted, stored)));
+    report(ViolationKind.LOST, difference(acknowledged, stored));
+    report(ViolationKind.MISSED, difference(stored, delivered));
+    report(ViolationKind.UNEXPECTED, difference(delivered, stored));
+    report(ViolationKind.UNEXPECTED, difference(aborted, difference(aborted, stored)));
   }
 
-  static BitSet without(BitSet all, BitSet some) {
+  static BitSet difference(BitSet all, BitSet excluded) {
     BitSet rest = (BitSet) all.clone();
-    rest.andNot(some);
+    rest.andNot(excluded);
     return rest;
   }
 
-  private void report(ViolationKind check, BitSet numbers) {
-    numbers.stream().forEach(number -> report(check, number, offsets[number]));
+  private void report(ViolationKind kind, BitSet sequenceNumbers) {
+    sequenceNumbers.stream()
+        .forEach(sequenceNumber -> report(kind, sequenceNumber, offsets[sequenceNumber]));
   }
 
-  private void report(ViolationKind check, int number, long offset) {
-    findings.add(check, 1, "record %s at offset %s of %s".formatted(number, offset, name));
+  private void report(ViolationKind kind, int sequenceNumber, long offset) {
+    violations.add(kind, 1, "record %s at offset %s of %s".formatted(sequenceNumber, offset, name));
   }
 }

@@ -11,7 +11,7 @@ import java.util.concurrent.TimeoutException;
  * it is stopped. It pauses after each repetition.
  */
 public final class RepeatingTask {
-  private static final long STOP_SECONDS = 150;
+  private static final long STOP_TIMEOUT_SECONDS = 150;
 
   /** The action to repeat. If it throws, the task ends, and {@link #stop} reports the exception. */
   public interface Step {
@@ -39,6 +39,6 @@ public final class RepeatingTask {
   /** Stops the task, and waits until its current repetition has finished. */
   public void stop() throws InterruptedException, ExecutionException, TimeoutException {
     stopped = true;
-    task.get(STOP_SECONDS, TimeUnit.SECONDS);
+    task.get(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 }

@@ -27,7 +27,7 @@ import java.util.concurrent.CompletableFuture;
  */
 final class TransactionWorkload implements ChaosWorkload {
   private static final int ABORT_EVERY = 5;
-  private static final RuntimeException ON_PURPOSE =
+  private static final RuntimeException DELIBERATE_ABORT =
       new IllegalStateException("aborted on purpose");
 
   private CheckedTopic topic;
@@ -35,7 +35,7 @@ final class TransactionWorkload implements ChaosWorkload {
   private RepeatingTask writer;
   private Consumer.DrainingControl<?> reader;
   private boolean isRetry;
-  private long startedAt;
+  private long startedAtNanos;
 
   @Override
   public String name() {
@@ -46,75 +46,80 @@ final class TransactionWorkload implements ChaosWorkload {
   public void start(ProcessCluster cluster, OperationTimeline timeline) throws Exception {
     topic = new CheckedTopic(cluster, name());
     producer = Producer.create(CheckedTopic.producerSettings(cluster).withTransactionalId(name()));
-    writer = new RepeatingTask(name(), Duration.ofMillis(100), () -> transact(timeline));
+    writer = new RepeatingTask(name(), Duration.ofMillis(100), () -> runTransaction(timeline));
     reader =
         Consumer.plainSource(
                 CheckedTopic.consumerSettings(cluster)
                     .withGroupId(name())
                     .withIsolationLevel(IsolationLevel.READ_COMMITTED),
                 Subscriptions.topics(name()))
-            .toMat(Sink.foreach(topic::delivered), Consumer::createDrainingControl)
+            .toMat(Sink.foreach(topic::recordDelivery), Consumer::createDrainingControl)
             .run(cluster.system());
   }
 
-  private int nextNumber() {
-    int number = 0;
+  private int nextSequenceNumber() {
+    int sequenceNumber = 0;
     for (int partition = 0; partition < PARTITIONS; partition++) {
-      number = topic.history(partition).next();
+      sequenceNumber = topic.history(partition).nextSequenceNumber();
     }
-    return number;
+    return sequenceNumber;
   }
 
-  private synchronized void transact(OperationTimeline timeline) {
-    startedAt = isRetry ? startedAt : System.nanoTime();
-    int number = nextNumber();
+  private synchronized void runTransaction(OperationTimeline timeline) {
+    startedAtNanos = isRetry ? startedAtNanos : System.nanoTime();
+    int sequenceNumber = nextSequenceNumber();
     List<CompletableFuture<RecordMetadata>> sent = new ArrayList<>();
     TransactionResult result =
         producer
             .transactAsync(
                 transaction -> {
                   for (int i = 0; i < PARTITIONS; i++) {
-                    sent.add(transaction.send(topic.record(i, number)).toCompletableFuture());
+                    sent.add(
+                        transaction.send(topic.newRecord(i, sequenceNumber)).toCompletableFuture());
                   }
-                  return number % ABORT_EVERY > 0
+                  return sequenceNumber % ABORT_EVERY > 0
                       ? CompletableFuture.completedFuture(null)
                       : CompletableFuture.allOf(sent.toArray(new CompletableFuture<?>[0]))
-                          .thenCompose(written -> CompletableFuture.failedFuture(ON_PURPOSE));
+                          .thenCompose(written -> CompletableFuture.failedFuture(DELIBERATE_ABORT));
                 })
             .toCompletableFuture()
             .join();
     boolean isCommitted = result instanceof TransactionResult.Committed;
     for (int i = 0; i < PARTITIONS; i++) {
       if (isCommitted) {
-        topic.history(i).acknowledged(number, sent.get(i).join().offset());
+        topic.history(i).recordAcknowledgement(sequenceNumber, sent.get(i).join().offset());
       } else if (result instanceof TransactionResult.Aborted) {
-        topic.history(i).aborted(number);
+        topic.history(i).recordAbort(sequenceNumber);
       }
     }
-    boolean hasFailed = !isCommitted && !result.equals(new TransactionResult.Aborted(ON_PURPOSE));
+    boolean hasFailed =
+        !isCommitted && !result.equals(new TransactionResult.Aborted(DELIBERATE_ABORT));
     if (isCommitted) {
-      timeline.succeeded(0, startedAt);
+      timeline.recordSuccess(0, startedAtNanos);
     } else if (hasFailed) {
-      timeline.failed(result);
+      timeline.recordFailure(result);
     }
     isRetry = hasFailed || !isCommitted && isRetry;
   }
 
-  /** Commits a record to only one partition and records it as aborted, so that the check must report a partial transaction and an unexpected record. */
+  /**
+   * Commits a record to only one partition and records it as aborted, so that the check must report
+   * a partial transaction and an unexpected record.
+   */
   @Override
-  public synchronized void plant() throws Exception {
-    int number = nextNumber();
-    topic.history(0).aborted(number);
-    await(producer.transact(transaction -> transaction.send(topic.record(0, number))));
+  public synchronized void plantViolations() throws Exception {
+    int sequenceNumber = nextSequenceNumber();
+    topic.history(0).recordAbort(sequenceNumber);
+    await(producer.transact(transaction -> transaction.send(topic.newRecord(0, sequenceNumber))));
   }
 
   @Override
-  public void stopAndCheck(ViolationLog findings) throws Exception {
+  public void stopAndCheck(ViolationLog violations) throws Exception {
     writer.stop();
     await(producer.close());
-    topic.check(findings);
-    BitSet partial = topic.storedInOnlySome();
-    findings.add(
+    topic.check(violations);
+    BitSet partial = topic.partiallyStoredSequenceNumbers();
+    violations.add(
         ViolationKind.PARTIAL, partial.cardinality(), "transaction " + partial.nextSetBit(0));
     await(reader.drainAndShutdown());
   }

@@ -11,7 +11,7 @@ import io.tidemark.internal.cli.local.ProcessCluster;
  * once.
  */
 final class TransferWorkload implements ChaosWorkload {
-  private static final int CALLERS = 6;
+  private static final int CLIENTS = 6;
 
   private WalletTransferLoad transfers;
 
@@ -31,21 +31,21 @@ final class TransferWorkload implements ChaosWorkload {
         new WalletTransferLoad(
             cluster,
             WalletTransferLoad.Mode.RECEIPTS,
-            CALLERS,
-            timeline::succeeded,
-            timeline::failed);
+            CLIENTS,
+            timeline::recordSuccess,
+            timeline::recordFailure);
     transfers.start();
   }
 
   @Override
-  public void plant() throws Exception {
+  public void plantViolations() throws Exception {
     transfers.plant();
   }
 
   @Override
-  public void stopAndCheck(ViolationLog findings) throws Exception {
+  public void stopAndCheck(ViolationLog violations) throws Exception {
     WalletTransferLoad.Faults faults = transfers.stopAndCheck();
-    findings.add(ViolationKind.LOST, faults.lost());
-    findings.add(ViolationKind.DUPLICATES, faults.duplicates());
+    violations.add(ViolationKind.LOST, faults.lost());
+    violations.add(ViolationKind.DUPLICATES, faults.duplicates());
   }
 }

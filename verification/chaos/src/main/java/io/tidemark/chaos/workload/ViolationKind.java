@@ -19,17 +19,17 @@ public enum ViolationKind {
   INVARIANTS("invariants", "log lines that report a violated invariant"),
   STUCK("stuck", "not recovered, or not readable");
 
-  private final String field;
+  private final String jsonField;
   private final String label;
 
-  ViolationKind(String field, String label) {
-    this.field = field;
+  ViolationKind(String jsonField, String label) {
+    this.jsonField = jsonField;
     this.label = label;
   }
 
   /** Returns the name of this kind's count in the JSON report. */
-  public String field() {
-    return field;
+  public String jsonField() {
+    return jsonField;
   }
 
   public String label() {

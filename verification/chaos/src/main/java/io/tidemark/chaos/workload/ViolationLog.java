@@ -19,37 +19,40 @@ public final class ViolationLog {
    *
    * @param count may be 0
    */
-  public void add(ViolationKind check, long count) {
-    add(check, count, "");
+  public void add(ViolationKind kind, long count) {
+    add(kind, count, "");
   }
 
   /**
    * Adds violations with an example for the report. Only the first example of each kind is kept.
    */
-  public synchronized void add(ViolationKind check, long count, String example) {
+  public synchronized void add(ViolationKind kind, long count, String example) {
     if (count > 0) {
-      counts.merge(check, count, Long::sum);
-      examples.putIfAbsent(check, example.isEmpty() ? "" : "; first: " + example);
+      counts.merge(kind, count, Long::sum);
+      examples.putIfAbsent(kind, example.isEmpty() ? "" : "; first: " + example);
     }
   }
 
   synchronized void addAll(ViolationLog other) {
-    other.counts.forEach((check, count) -> counts.merge(check, count, Long::sum));
+    other.counts.forEach((kind, count) -> counts.merge(kind, count, Long::sum));
     other.examples.forEach(examples::putIfAbsent);
   }
 
-  public synchronized long count(ViolationKind check) {
-    return counts.getOrDefault(check, 0L);
+  public synchronized long count(ViolationKind kind) {
+    return counts.getOrDefault(kind, 0L);
   }
 
-  /** Returns one line for each kind of violation that has occurred, with its count and first example. */
+  /**
+   * Returns one line for each kind of violation that has occurred, with its count and first
+   * example.
+   */
   public synchronized List<String> describe() {
     List<String> lines = new ArrayList<>();
     counts.forEach(
-        (check, count) ->
+        (kind, count) ->
             lines.add(
                 "%s %s (%s)%s"
-                    .formatted(check.field(), count, check.label(), examples.get(check))));
+                    .formatted(kind.jsonField(), count, kind.label(), examples.get(kind))));
     return lines;
   }
 }

@@ -37,14 +37,16 @@ class FaultScheduleTest {
 
     assertEquals(
         Set.of(true, false),
-        pairs.stream().map(FaultEpisode::hasOneSickNode).collect(toSet()),
+        pairs.stream().map(FaultEpisode::affectsAtMostOneNode).collect(toSet()),
         "seed " + seed);
     for (FaultEpisode pair : pairs) {
       ChaosFault first = pair.faults().get(0);
       ChaosFault second = pair.faults().get(1);
       assertThat(second.startMs()).as(pair + ", seed " + seed).isLessThan(second.endMs());
       assertThat(second.endMs()).as(pair + ", seed " + seed).isLessThanOrEqualTo(first.endMs());
-      assertThat(first.kind().part() != second.kind().part() || first.node() != second.node())
+      assertThat(
+              first.kind().component() != second.kind().component()
+                  || first.node() != second.node())
           .as(pair + ", seed " + seed)
           .isTrue();
     }
@@ -54,16 +56,16 @@ class FaultScheduleTest {
   void a_network_partition_between_two_nodes_justifies_the_shutdown_of_only_one_of_them() {
     FaultEpisode cut = alone(FaultKind.CUT);
 
-    assertEquals(0, cut.healthyAmong(Set.of(1)));
-    assertEquals(0, cut.healthyAmong(Set.of(2)));
-    assertEquals(1, cut.healthyAmong(Set.of(1, 2)));
-    assertEquals(1, cut.healthyAmong(Set.of(3)));
+    assertEquals(0, cut.countUnjustifiedExits(Set.of(1)));
+    assertEquals(0, cut.countUnjustifiedExits(Set.of(2)));
+    assertEquals(1, cut.countUnjustifiedExits(Set.of(1, 2)));
+    assertEquals(1, cut.countUnjustifiedExits(Set.of(3)));
   }
 
   @Test
   void a_process_pause_justifies_the_nodes_shutdown_but_a_blocked_dispatcher_does_not() {
-    assertEquals(1, alone(FaultKind.PAUSE).healthyAmong(Set.of(1, 2)));
-    assertEquals(1, alone(FaultKind.BLOCKED_DISPATCHER).healthyAmong(Set.of(1)));
+    assertEquals(1, alone(FaultKind.PAUSE).countUnjustifiedExits(Set.of(1, 2)));
+    assertEquals(1, alone(FaultKind.BLOCKED_DISPATCHER).countUnjustifiedExits(Set.of(1)));
   }
 
   private static FaultEpisode alone(FaultKind kind) {

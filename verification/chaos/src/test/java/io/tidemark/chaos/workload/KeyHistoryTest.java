@@ -13,11 +13,11 @@ class KeyHistoryTest {
 
   @BeforeEach
   void overwriteOneKeyAndDeleteAnother() {
-    history.sent("a", "old").run();
-    history.sent("a", "acknowledged").run();
-    history.sent("a", "unknown");
-    history.sent("b", "old").run();
-    history.sent("b", null).run();
+    history.recordWrite("a", "old").run();
+    history.recordWrite("a", "acknowledged").run();
+    history.recordWrite("a", "unknown");
+    history.recordWrite("b", "old").run();
+    history.recordWrite("b", null).run();
   }
 
   @Test

@@ -15,7 +15,7 @@ class OperationTimelineTest {
     succeed(0, 0, 2);
     succeed(0, 500, 503);
 
-    assertEquals(3, timeline.takeLongestStall());
+    assertEquals(3, timeline.getAndResetLongestStallNanos());
   }
 
   @Test
@@ -24,25 +24,25 @@ class OperationTimelineTest {
     succeed(1, 300, 301);
     succeed(0, 10, 400);
 
-    assertEquals(390, timeline.takeLongestStall());
-    assertEquals(0, timeline.takeLongestStall());
+    assertEquals(390, timeline.getAndResetLongestStallNanos());
+    assertEquals(0, timeline.getAndResetLongestStallNanos());
   }
 
   @Test
   void a_workload_counts_as_recovered_only_when_each_stream_of_operations_has_succeeded_again() {
-    assertFalse(timeline.hasWorkedSince(0));
+    assertFalse(timeline.hasProgressedSince(0));
     succeed(0, 0, 1);
     succeed(1, 10, 20);
-    assertFalse(timeline.hasWorkedSince(5));
-    assertEquals(19, timeline.openStall());
+    assertFalse(timeline.hasProgressedSince(5));
+    assertEquals(19, timeline.currentStallNanos());
 
     succeed(0, 2, 30);
 
-    assertTrue(timeline.hasWorkedSince(5));
+    assertTrue(timeline.hasProgressedSince(5));
   }
 
   private void succeed(int lane, long startedAt, long endedAt) {
     now = endedAt;
-    timeline.succeeded(lane, startedAt);
+    timeline.recordSuccess(lane, startedAt);
   }
 }

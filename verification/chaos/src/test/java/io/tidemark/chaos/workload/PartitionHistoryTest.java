@@ -15,13 +15,13 @@ class PartitionHistoryTest {
 
   @BeforeEach
   void sendThreeRecords() {
-    IntStream.range(0, 3).forEach(it -> history.next());
+    IntStream.range(0, 3).forEach(it -> history.nextSequenceNumber());
   }
 
   @Test
   void redelivered_records_and_missing_unacknowledged_records_are_not_violations() {
-    history.acknowledged(0, 0);
-    history.delivered(0, 0);
+    history.recordAcknowledgement(0, 0);
+    history.recordDelivery(0, 0);
     storeAndDeliver(0, 2);
 
     assertEquals(Set.of(), failedChecks());
@@ -29,7 +29,7 @@ class PartitionHistoryTest {
 
   @Test
   void an_acknowledged_record_that_is_not_in_the_log_is_reported_as_lost() {
-    history.acknowledged(1, 1);
+    history.recordAcknowledgement(1, 1);
     storeAndDeliver(0, 2);
 
     assertEquals(Set.of(ViolationKind.LOST), failedChecks());
@@ -38,7 +38,7 @@ class PartitionHistoryTest {
   @Test
   void a_record_stored_twice_is_reported_as_a_duplicate() {
     storeAndDeliver(0, 1);
-    history.stored(1, 2);
+    history.recordStored(1, 2);
 
     assertEquals(Set.of(ViolationKind.DUPLICATES), failedChecks());
   }
@@ -53,17 +53,17 @@ class PartitionHistoryTest {
   @Test
   void redelivery_to_a_consumer_that_never_restarts_is_reported_as_reordered() {
     storeAndDeliver(0);
-    history.deliveredOnce(0, 0);
+    history.recordOrderedDelivery(0, 0);
     assertEquals(Set.of(), failedChecks());
 
-    history.deliveredOnce(0, 0);
+    history.recordOrderedDelivery(0, 0);
 
     assertEquals(Set.of(ViolationKind.REORDERED), failedChecks());
   }
 
   @Test
   void a_consumed_record_that_was_truncated_is_reported_as_unexpected() {
-    history.delivered(1, 1);
+    history.recordDelivery(1, 1);
     storeAndDeliver(0, 2);
 
     assertEquals(Set.of(ViolationKind.UNEXPECTED), failedChecks());
@@ -71,7 +71,7 @@ class PartitionHistoryTest {
 
   @Test
   void a_record_stored_at_a_different_offset_than_acknowledged_is_reported_as_unexpected() {
-    history.acknowledged(0, 5);
+    history.recordAcknowledgement(0, 5);
     storeAndDeliver(0);
 
     assertEquals(Set.of(ViolationKind.UNEXPECTED), failedChecks());
@@ -79,7 +79,7 @@ class PartitionHistoryTest {
 
   @Test
   void a_visible_record_of_an_aborted_transaction_is_reported_as_unexpected() {
-    history.aborted(0);
+    history.recordAbort(0);
     storeAndDeliver(0);
 
     assertEquals(Set.of(ViolationKind.UNEXPECTED), failedChecks());
@@ -94,15 +94,15 @@ class PartitionHistoryTest {
 
   @Test
   void a_stored_record_that_was_never_consumed_is_reported_as_missed() {
-    history.stored(0, 0);
+    history.recordStored(0, 0);
 
     assertEquals(Set.of(ViolationKind.MISSED), failedChecks());
   }
 
   private void storeAndDeliver(int... numbers) {
     for (int offset = 0; offset < numbers.length; offset++) {
-      history.delivered(numbers[offset], offset);
-      history.stored(numbers[offset], offset);
+      history.recordDelivery(numbers[offset], offset);
+      history.recordStored(numbers[offset], offset);
     }
   }
 

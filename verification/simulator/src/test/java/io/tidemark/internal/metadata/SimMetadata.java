@@ -31,12 +31,13 @@ public final class SimMetadata {
         && loaded.partitions().equals(image.partitions())
         && loaded.backups().equals(image.backups())
         && loaded.nodes().equals(image.nodes())
-        && loaded.versions().equals(image.versions())
+        && loaded.features().equals(image.features())
         && loaded.nextProducerId() == image.nextProducerId();
   }
 
   /** Returns the metadata that results from applying one batch to the image. */
   public MetadataImage apply(MetadataImage image, RecordBatch batch) {
-    return MetadataBatchCodec.change(image, batch.buffer(), Long.MAX_VALUE, this::decode).after();
+    return MetadataBatchCodec.applyBatches(image, batch.buffer(), Long.MAX_VALUE, this::decode)
+        .after();
   }
 }

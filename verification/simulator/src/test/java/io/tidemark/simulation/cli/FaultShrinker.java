@@ -1,7 +1,7 @@
 package io.tidemark.simulation.cli;
 
-import io.tidemark.simulation.engine.ClusterInvariant;
 import io.tidemark.simulation.Simulation;
+import io.tidemark.simulation.engine.ClusterInvariant;
 import io.tidemark.simulation.plan.PlannedFault;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +32,10 @@ final class FaultShrinker {
     this.seed = seed;
   }
 
-  /** Finds a small set of faults that still causes the violation. Returns null if the seed violates no invariant. */
+  /**
+   * Finds a small set of faults that still causes the violation. Returns null if the seed violates
+   * no invariant.
+   */
   Shrunk shrink() {
     SimulationResult outcome = SimulationResult.of(seed, options, Simulation.FaultFilter.ALL, null);
     if (!outcome.isViolation()) {

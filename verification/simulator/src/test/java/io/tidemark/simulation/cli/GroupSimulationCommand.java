@@ -2,10 +2,7 @@ package io.tidemark.simulation.cli;
 
 import io.tidemark.internal.coordinator.group.GroupSimulation;
 import io.tidemark.simulation.cli.SimulatorOptions.UsageException;
-import io.tidemark.simulation.engine.CoverageCounters;
 import java.io.PrintStream;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -17,8 +14,7 @@ import java.util.stream.Collectors;
  * on a simplified log instead of a whole cluster.
  */
 final class GroupSimulationCommand {
-  static final String USAGE =
-      "usage: tidemark simulate groups [--seeds A-B] [--json]";
+  static final String USAGE = "usage: tidemark simulate groups [--seeds A-B] [--json]";
 
   private GroupSimulationCommand() {}
 
@@ -29,18 +25,15 @@ final class GroupSimulationCommand {
           throw new UsageException("unknown option '" + arg + "'; " + USAGE);
         }
       }
-      return seeds(SimulatorOptions.parse(args), out, err);
+      return runSeeds(SimulatorOptions.parse(args), out, err);
     } catch (UsageException e) {
       err.println("tidemark simulate groups: " + e.getMessage());
       return 2;
     }
   }
 
-  
-
   /** Runs the seeds until the first violation, and returns the exit code. */
-  private static int seeds(
-      SimulatorOptions options,  PrintStream out, PrintStream err) {
+  private static int runSeeds(SimulatorOptions options, PrintStream out, PrintStream err) {
     Map<String, Long> coverage = new TreeMap<>();
     String violation = null;
     long seeds = 0;
@@ -50,7 +43,8 @@ final class GroupSimulationCommand {
       } catch (AssertionError | RuntimeException e) {
         violation = e.toString();
         err.printf("VIOLATION in seed %s: %s%n", Long.toUnsignedString(seed), violation);
-        err.printf("again: bin/tidemark simulate groups --seeds %1$s-%1$s%n", Long.toUnsignedString(seed));
+        err.printf(
+            "again: bin/tidemark simulate groups --seeds %1$s-%1$s%n", Long.toUnsignedString(seed));
       }
       seeds++;
       if (seed == options.last()) {
@@ -63,9 +57,7 @@ final class GroupSimulationCommand {
           coverage.entrySet().stream()
               .map(entry -> "\"" + entry.getKey() + "\":" + entry.getValue())
               .collect(Collectors.joining(","));
-      out.printf(
-          "{\"seeds\":%s,\"violations\":%s,\"coverage\":{%s}}%n",
-          seeds, violations,  counts);
+      out.printf("{\"seeds\":%s,\"violations\":%s,\"coverage\":{%s}}%n", seeds, violations, counts);
     } else {
       coverage.forEach((name, count) -> out.printf("%12s %s%n", count, name));
       out.printf("%s seeds, %s violations%n", seeds, violations);

@@ -30,7 +30,7 @@ final class SimulationReport {
     }
   }
 
-  void violation(SimulationResult outcome, List<Integer> faults) {
+  void printViolation(SimulationResult outcome, List<Integer> faults) {
     InvariantViolation violation = outcome.violation();
     out.printf(
         Locale.ROOT,
@@ -68,12 +68,10 @@ final class SimulationReport {
   private String command(String task, long seed) {
     return "bin/tidemark simulate %s %s --profile %s"
         .formatted(
-            task,
-            Long.toUnsignedString(seed),
-            CoverageCounters.title(options.profile()));
+            task, Long.toUnsignedString(seed), CoverageCounters.displayName(options.profile()));
   }
 
-  void text(Totals totals, CoverageCounters coverage) {
+  void printText(Totals totals, CoverageCounters coverage) {
     coverage.counts().forEach((name, count) -> out.printf("%12s %s%n", count, name));
     out.printf(
         Locale.ROOT,
@@ -87,12 +85,14 @@ final class SimulationReport {
   }
 
   /** Prints one line of JSON. The names contain no characters that need escaping. */
-  void json(Totals totals, CoverageCounters coverage, SimulationResult violated) {
+  void printJson(Totals totals, CoverageCounters coverage, SimulationResult violated) {
     StringBuilder json = new StringBuilder("{");
     json.append("\"seeds\":").append(totals.seeds());
     json.append(",\"steps\":").append(totals.steps());
     json.append(",\"violations\":").append(totals.violations());
-    json.append(",\"profile\":\"").append(CoverageCounters.title(options.profile())).append('"');
+    json.append(",\"profile\":\"")
+        .append(CoverageCounters.displayName(options.profile()))
+        .append('"');
     json.append(",\"hash\":\"").append("%016x".formatted(totals.hash())).append('"');
     json.append(",\"seconds\":").append(String.format(Locale.ROOT, "%.3f", totals.seconds()));
     json.append(",\"seedsPerSecond\":")

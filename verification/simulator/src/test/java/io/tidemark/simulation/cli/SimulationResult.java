@@ -1,6 +1,7 @@
 package io.tidemark.simulation.cli;
 
 import static io.tidemark.simulation.engine.ClusterInvariant.NO_UNEXPECTED_EXCEPTION;
+
 import io.tidemark.internal.invariant.InvariantError;
 import io.tidemark.simulation.Simulation;
 import io.tidemark.simulation.Simulation.FaultFilter;
@@ -42,7 +43,7 @@ record SimulationResult(
       FaultFilter faults,
       Consumer<String> live,
       CoverageCounters coverage) {
-    Setup setup = new Setup(seed, options.profile(),  faults, live);
+    Setup setup = new Setup(seed, options.profile(), faults, live);
     Simulation simulation = new Simulation(setup, coverage);
     InvariantViolation violation = null;
     try {

@@ -2,7 +2,6 @@ package io.tidemark.simulation.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.jvm.JavaCommand;
@@ -17,7 +16,6 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
@@ -25,8 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /**
- * Runs the simulator as part of the build. Correct code must violate no invariant, and a seed
- * must give the same run in another process. {@code ProtocolBugsTest} covers the runs that fail.
+ * Runs the simulator as part of the build. Correct code must violate no invariant, and a seed must
+ * give the same run in another process. {@code ProtocolBugsTest} covers the runs that fail.
  */
 @Tag("long")
 class SimulationTest {
@@ -37,7 +35,7 @@ class SimulationTest {
     CoverageCounters coverage = new CoverageCounters();
     coverage.expect(ExpectedCoverage.of(SimulationProfile.HOSTILE));
     for (long seed = 1; seed <= HOSTILE_SEEDS; seed++) {
-      isWell(run(seed, SimulationProfile.HOSTILE,  coverage));
+      assertNoViolation(run(seed, SimulationProfile.HOSTILE, coverage));
     }
 
     coverage
@@ -51,33 +49,35 @@ class SimulationTest {
   @Tag("share-simulation")
   void
       the_mixed_profile_violates_no_invariant_and_covers_restores_recoveries_and_permanent_faults() {
-    isWellAndCovers(SimulationProfile.MIXED, ExpectedCoverage.of(SimulationProfile.MIXED));
+    assertNoViolationAndCovers(
+        SimulationProfile.MIXED, ExpectedCoverage.of(SimulationProfile.MIXED));
   }
 
   @Test
   void adding_and_removing_nodes_violates_no_invariant() {
-    isWellAndCovers(SimulationProfile.OPERATIONS, NodeLifecycleFaults.COVERAGE);
+    assertNoViolationAndCovers(SimulationProfile.OPERATIONS, NodeLifecycleFaults.COVERAGE);
   }
 
   @Test
   void rolling_upgrades_between_two_feature_levels_violate_no_invariant() {
-    isWellAndCovers(SimulationProfile.UPGRADES, RollingUpgradeWorkload.COVERAGE);
+    assertNoViolationAndCovers(SimulationProfile.UPGRADES, RollingUpgradeWorkload.COVERAGE);
   }
 
   @Test
   @Tag("share-simulation")
   void
       the_transfers_profile_violates_no_invariant_and_covers_poison_messages_deadlines_and_deletions() {
-    isWellAndCovers(SimulationProfile.TRANSFERS, ExpectedCoverage.of(SimulationProfile.TRANSFERS));
+    assertNoViolationAndCovers(
+        SimulationProfile.TRANSFERS, ExpectedCoverage.of(SimulationProfile.TRANSFERS));
   }
 
-  private static void isWellAndCovers(SimulationProfile profile, List<String> counters) {
+  private static void assertNoViolationAndCovers(SimulationProfile profile, List<String> counters) {
     CoverageCounters coverage = new CoverageCounters();
     coverage.expect(counters);
     for (long seed = 1;
         seed <= 15 || seed <= 500 && coverage.counts().values().stream().anyMatch(it -> it == 0);
         seed++) {
-      isWell(run(seed, profile,  coverage));
+      assertNoViolation(run(seed, profile, coverage));
     }
     counters.forEach(
         it -> assertThat(coverage.counts().get(it)).as("never came: " + it).isGreaterThan(0));
@@ -105,15 +105,13 @@ class SimulationTest {
         .map(
             profile ->
                 DynamicTest.dynamicTest(
-                    CoverageCounters.title(profile),
+                    CoverageCounters.displayName(profile),
                     () -> {
                       for (long seed = 1; seed <= 5; seed++) {
-                        isWell(run(seed, profile,  new CoverageCounters()));
+                        assertNoViolation(run(seed, profile, new CoverageCounters()));
                       }
                     }));
   }
-
-  
 
   @Test
   void another_process_gets_the_same_results_for_the_same_seeds()
@@ -150,9 +148,7 @@ class SimulationTest {
             "--seeds 1-2 --replay 3",
             "--seeds",
             "--profile mild",
-            
             "--faults 1",
-            
             "--replay 1 --faults x",
             "--replay -1",
             "--shrink 1 --json",
@@ -164,12 +160,14 @@ class SimulationTest {
                     () -> assertEquals(1, output(2, arguments.split(" ")).lines().count())));
   }
 
-  private static SimulationResult run(long seed, SimulationProfile profile, CoverageCounters coverage) {
-    var options = new SimulatorOptions(Task.RUN, seed, seed, profile, /* faults= */ null, /* json= */ false);
+  private static SimulationResult run(
+      long seed, SimulationProfile profile, CoverageCounters coverage) {
+    var options =
+        new SimulatorOptions(Task.RUN, seed, seed, profile, /* faults= */ null, /* json= */ false);
     return SimulationResult.of(seed, options, FaultFilter.ALL, null, coverage);
   }
 
-  private static void isWell(SimulationResult outcome) {
+  private static void assertNoViolation(SimulationResult outcome) {
     if (outcome.isViolation()) {
       throw new AssertionError(
           "seed %s, step %s, invariant %s: %s%n%s"
@@ -184,12 +182,10 @@ class SimulationTest {
   }
 
   @Test
-  void
-      the_groups_subcommand_passes_correct_code_and_rejects_invalid_options() {
-    String well = output(0, "groups", "--seeds", "1-20", "--json");
-    
+  void the_groups_subcommand_passes_correct_code_and_rejects_invalid_options() {
+    String json = output(0, "groups", "--seeds", "1-20", "--json");
 
-    assertTrue(well.startsWith("{\"seeds\":20,\"violations\":0,"), well);
+    assertTrue(json.startsWith("{\"seeds\":20,\"violations\":0,"), json);
     assertThat(output(2, "groups", "--replay", "1")).contains("--replay");
   }
 
@@ -197,9 +193,9 @@ class SimulationTest {
   private static String output(int exitCode, String... arguments) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     PrintStream stream = new PrintStream(bytes, true, StandardCharsets.UTF_8);
-    int ended = SimulatorMain.run(List.of(arguments), stream, stream);
+    int actualExitCode = SimulatorMain.run(List.of(arguments), stream, stream);
     String text = bytes.toString(StandardCharsets.UTF_8);
-    assertEquals(exitCode, ended, text);
+    assertEquals(exitCode, actualExitCode, text);
     return text;
   }
 }

@@ -36,14 +36,14 @@ public final class SimulatorMain {
       return 2;
     }
     return switch (options.task()) {
-      case RUN -> seeds(options, out, err);
+      case RUN -> runSeeds(options, out, err);
       case REPLAY -> replay(options, out);
       case SHRINK -> shrink(options, out);
     };
   }
 
   /** Runs the seeds until the first violation, and returns the exit code. */
-  private static int seeds(SimulatorOptions options, PrintStream out, PrintStream err) {
+  private static int runSeeds(SimulatorOptions options, PrintStream out, PrintStream err) {
     CoverageCounters coverage = new CoverageCounters();
     coverage.expect(ExpectedCoverage.of(options.profile()));
     long start = System.nanoTime();
@@ -65,13 +65,13 @@ public final class SimulatorMain {
     SimulationReport.Totals totals =
         new SimulationReport.Totals(seeds, steps, violated ? 1 : 0, hash, seconds);
     if (violated) {
-      new SimulationReport(options, options.json() ? err : out).violation(outcome, null);
+      new SimulationReport(options, options.json() ? err : out).printViolation(outcome, null);
     }
     SimulationReport report = new SimulationReport(options, out);
     if (options.json()) {
-      report.json(totals, coverage, violated ? outcome : null);
+      report.printJson(totals, coverage, violated ? outcome : null);
     } else {
-      report.text(totals, coverage);
+      report.printText(totals, coverage);
     }
     return violated ? 1 : 0;
   }
@@ -81,7 +81,7 @@ public final class SimulatorMain {
     SimulationResult outcome = SimulationResult.of(options.first(), options, filter, out::println);
     if (outcome.isViolation()) {
       List<Integer> faults = options.faults() == null ? null : new ArrayList<>(options.faults());
-      new SimulationReport(options, out).violation(outcome, faults);
+      new SimulationReport(options, out).printViolation(outcome, faults);
     }
     out.printf(
         "seed %s, %s steps, %s violations, hash %016x%n",
@@ -98,7 +98,7 @@ public final class SimulatorMain {
       out.println("seed " + Long.toUnsignedString(options.first()) + " violates nothing");
       return 0;
     }
-    new SimulationReport(options, out).violation(shrunk.outcome(), shrunk.faults());
+    new SimulationReport(options, out).printViolation(shrunk.outcome(), shrunk.faults());
     out.printf(
         "%s of %s faults are left after %s runs%n",
         shrunk.faults().size(), shrunk.outcome().plan().size(), shrunk.runs());

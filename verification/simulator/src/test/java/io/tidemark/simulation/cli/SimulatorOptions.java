@@ -21,7 +21,6 @@ record SimulatorOptions(
     long first,
     long last,
     SimulationProfile profile,
-    
     Set<Integer> faults,
     boolean json) {
 
@@ -46,7 +45,13 @@ record SimulatorOptions(
 
   static SimulatorOptions parse(List<String> args) throws UsageException {
     SimulatorOptions options =
-        new SimulatorOptions(Task.RUN, /* first= */ 1, /* last= */ 100, SimulationProfile.MIXED, /* faults= */ null, /* json= */ false);
+        new SimulatorOptions(
+            Task.RUN,
+            /* first= */ 1,
+            /* last= */ 100,
+            SimulationProfile.MIXED,
+            /* faults= */ null,
+            /* json= */ false);
     boolean tasked = false;
     for (int i = 0; i < args.size(); i++) {
       String name = args.get(i);
@@ -54,8 +59,7 @@ record SimulatorOptions(
         options = options.withJson();
         continue;
       }
-      if (!Set.of("--seeds", "--replay", "--shrink", "--profile",  "--faults")
-          .contains(name)) {
+      if (!Set.of("--seeds", "--replay", "--shrink", "--profile", "--faults").contains(name)) {
         throw new UsageException("unknown option '" + name + "'; " + USAGE);
       }
       if (++i == args.size()) {
@@ -85,13 +89,9 @@ record SimulatorOptions(
         "  --seeds A-B     each of these, up to the first violation (default: 1-100)",
         "  --replay SEED   every step of one seed; --faults 0,3 with some of its faults only",
         "  --shrink SEED   which of its faults a violation needs",
-        "  --profile NAME  "
-            + titles(SimulationProfile.values())
-            + " (default: mixed)",
-        
+        "  --profile NAME  " + titles(SimulationProfile.values()) + " (default: mixed)",
         "  --json          ends with one line of JSON",
         GroupSimulationCommand.USAGE,
-        
         "Ends with 0, with 1 on a violation, with 2 on wrong arguments.");
   }
 
@@ -102,23 +102,18 @@ record SimulatorOptions(
       case "--shrink" -> of(Task.SHRINK, seed(name, value), seed(name, value));
       case "--profile" ->
           new SimulatorOptions(
-              task,
-              first,
-              last,
-              named(name, value, SimulationProfile.values()),
-              
-              faults,
-              json);
-      default -> new SimulatorOptions(task, first, last, profile,  indices(value), json);
+              task, first, last, named(name, value, SimulationProfile.values()), faults, json);
+
+      default -> new SimulatorOptions(task, first, last, profile, indices(value), json);
     };
   }
 
   private SimulatorOptions of(Task newTask, long from, long to) {
-    return new SimulatorOptions(newTask, from, to, profile,  faults, json);
+    return new SimulatorOptions(newTask, from, to, profile, faults, json);
   }
 
   private SimulatorOptions withJson() {
-    return new SimulatorOptions(task, first, last, profile,  faults, true);
+    return new SimulatorOptions(task, first, last, profile, faults, true);
   }
 
   private SimulatorOptions range(String value) throws UsageException {
@@ -142,9 +137,10 @@ record SimulatorOptions(
         "%s %s: a seed is a whole number from 0 to 2^63".formatted(name, value));
   }
 
-  private static <E extends Enum<E>> E named(String name, String value, E[] all) throws UsageException {
+  private static <E extends Enum<E>> E named(String name, String value, E[] all)
+      throws UsageException {
     for (E one : all) {
-      if (CoverageCounters.title(one).equals(value)) {
+      if (CoverageCounters.displayName(one).equals(value)) {
         return one;
       }
     }
@@ -152,7 +148,7 @@ record SimulatorOptions(
   }
 
   private static <E extends Enum<E>> String titles(E[] all) {
-    return Arrays.stream(all).map(CoverageCounters::title).collect(Collectors.joining(", "));
+    return Arrays.stream(all).map(CoverageCounters::displayName).collect(Collectors.joining(", "));
   }
 
   private static Set<Integer> indices(String value) throws UsageException {

@@ -17,7 +17,10 @@ public enum ClusterInvariant {
   /** The current leader has all committed and all acknowledged records. */
   LEADER_IS_COMPLETE,
 
-  /** Two logs are equal below their high watermarks, and up to any offset at which they have the same leader epoch. */
+  /**
+   * Two logs are equal below their high watermarks, and up to any offset at which they have the
+   * same leader epoch.
+   */
   LOGS_MATCH,
 
   /** The leader waits for every replica that the controller considers in sync. */
@@ -26,22 +29,31 @@ public enum ClusterInvariant {
   /** A leader's high watermark lies within its log, and never decreases. */
   HIGH_WATERMARK_IS_VALID,
 
-  /** Consumers get the committed records at their offsets, and a latest offset that is not stale. */
+  /**
+   * Consumers get the committed records at their offsets, and a latest offset that is not stale.
+   */
   CONSUMERS_SEE_COMMITTED_LOG,
 
   /** Each leader epoch has at most one leader, and no kind of epoch decreases. */
   ONE_LEADER_PER_EPOCH,
 
-  /** The ISR and the ELR are disjoint subsets of the replicas, and the ISR has the leader and no fenced broker. */
+  /**
+   * The ISR and the ELR are disjoint subsets of the replicas, and the ISR has the leader and no
+   * fenced broker.
+   */
   ISR_IS_WELL_FORMED,
 
-  /** A replica that may have lost records is in neither the ISR nor the ELR until it has caught up. */
+  /**
+   * A replica that may have lost records is in neither the ISR nor the ELR until it has caught up.
+   */
   REPLICA_WITH_DATA_LOSS_IS_NOT_ELECTABLE,
 
   /** A log's list of leader epochs is strictly increasing, and agrees with the log's batches. */
   LEADER_EPOCHS_MATCH_BATCHES,
 
-  /** The controller quorum has at most one leader in each epoch, and never loses a committed record. */
+  /**
+   * The controller quorum has at most one leader in each epoch, and never loses a committed record.
+   */
   QUORUM_IS_SAFE,
 
   /** A log contains each of a producer's sequence numbers at most once, and in order. */
@@ -50,7 +62,10 @@ public enum ClusterInvariant {
   /** Once all faults have ended, the cluster recovers within a bounded time. */
   CLUSTER_RECOVERS,
 
-  /** A node writes one event of a log at a time, runs no disk read twice at once, and reports, serves and repairs the right batches. */
+  /**
+   * A node writes one event of a log at a time, runs no disk read twice at once, and reports,
+   * serves and repairs the right batches.
+   */
   LOG_ACCESS_IS_CORRECT,
 
   // Entity failover
@@ -63,16 +78,26 @@ public enum ClusterInvariant {
 
   // Transactions
 
-  /** A {@code read_committed} consumer sees all records of a committed transaction, and none of any other transaction. */
+  /**
+   * A {@code read_committed} consumer sees all records of a committed transaction, and none of any
+   * other transaction.
+   */
   TRANSACTIONS_ARE_ATOMIC,
 
-  /** The last stable offset follows the high watermark, and replicas agree on the aborts below it. */
+  /**
+   * The last stable offset follows the high watermark, and replicas agree on the aborts below it.
+   */
   LAST_STABLE_OFFSET_IS_VALID,
 
-  /** Every transaction eventually ends, and none stays open after its coordinator has completed it. */
+  /**
+   * Every transaction eventually ends, and none stays open after its coordinator has completed it.
+   */
   TRANSACTIONS_END,
 
-  /** A transactional consume-transform-produce loop writes the output for each input record exactly once. */
+  /**
+   * A transactional consume-transform-produce loop writes the output for each input record exactly
+   * once.
+   */
   PROCESSING_IS_EXACTLY_ONCE,
 
   // Compaction
@@ -80,13 +105,19 @@ public enum ClusterInvariant {
   /** A compacted log has every committed value that no later record replaces. */
   COMPACTION_KEEPS_LATEST_VALUES,
 
-  /** The batches of a compacted log cover every offset, and the remaining records and their leader epochs are unchanged. */
+  /**
+   * The batches of a compacted log cover every offset, and the remaining records and their leader
+   * epochs are unchanged.
+   */
   COMPACTION_ALTERS_NO_RECORD,
 
   /** Every replica knows each producer's last batch and last transaction marker. */
   COMPACTION_KEEPS_PRODUCER_STATE,
 
-  /** Once all faults have ended, every compaction pass finishes, and no obsolete value outlives the maximum compaction lag. */
+  /**
+   * Once all faults have ended, every compaction pass finishes, and no obsolete value outlives the
+   * maximum compaction lag.
+   */
   COMPACTION_FINISHES,
 
   // Backups
@@ -94,10 +125,16 @@ public enum ClusterInvariant {
   /** A backup names the committed end offsets that all partitions had at the same instant. */
   BACKUP_SHOWS_ONE_INSTANT,
 
-  /** The object store has the right records for every tiered log and every backup that has not expired. */
+  /**
+   * The object store has the right records for every tiered log and every backup that has not
+   * expired.
+   */
   ARCHIVE_KEEPS_NEEDED_RECORDS,
 
-  /** A restored cluster has everything that was committed at its backup, and satisfies all other invariants. */
+  /**
+   * A restored cluster has everything that was committed at its backup, and satisfies all other
+   * invariants.
+   */
   RESTORE_IS_CORRECT,
 
   // Degraded disks
@@ -105,7 +142,10 @@ public enum ClusterInvariant {
   /** A running process never returns to an older version of the cluster's metadata. */
   METADATA_NEVER_GOES_BACK,
 
-  /** A degraded disk takes neither the ISR below its minimum size nor the last in-sync replica offline. */
+  /**
+   * A degraded disk takes neither the ISR below its minimum size nor the last in-sync replica
+   * offline.
+   */
   DEGRADED_DISK_KEEPS_MIN_ISR,
 
   /** A degraded disk delays writes only for a bounded time, and gets no node fenced. */
@@ -116,7 +156,10 @@ public enum ClusterInvariant {
 
   // State machines
 
-  /** Each command and timer runs at most once, and a client's commands run in the order in which it sent them. */
+  /**
+   * Each command and timer runs at most once, and a client's commands run in the order in which it
+   * sent them.
+   */
   COMMANDS_RUN_ONCE_IN_ORDER,
 
   /** A command's reply or error agrees with the committed log. */
@@ -128,27 +171,42 @@ public enum ClusterInvariant {
   /** All replicas compute the committed state of each state machine, within their memory limit. */
   STATE_MACHINE_REPLICAS_AGREE,
 
-  /** Once all faults have ended, all requests complete, all timers fire, and all replicas load their state. */
+  /**
+   * Once all faults have ended, all requests complete, all timers fire, and all replicas load their
+   * state.
+   */
   STATE_MACHINES_RECOVER,
 
-  /** The messages from one state machine to another run at most once, and none overtakes another. */
+  /**
+   * The messages from one state machine to another run at most once, and none overtakes another.
+   */
   MESSAGES_RUN_ONCE_IN_ORDER,
 
-  /** Each sent message is pending, is parked for a retry, has run, or was discarded by an operator. */
+  /**
+   * Each sent message is pending, is parked for a retry, has run, or was discarded by an operator.
+   */
   MESSAGES_ARE_NOT_LOST,
 
-  /** An external call starts only after its commit and outside a restore, and ends in exactly one outcome. */
+  /**
+   * An external call starts only after its commit and outside a restore, and ends in exactly one
+   * outcome.
+   */
   EXTERNAL_CALLS_HAVE_ONE_OUTCOME,
 
   /** A completely built list contains exactly the state machines that meet its condition. */
   LISTS_MATCH_STATE,
 
-  /** Once all faults have ended, no message or external call stays pending, and all lists are built. */
+  /**
+   * Once all faults have ended, no message or external call stays pending, and all lists are built.
+   */
   PENDING_WORK_FINISHES,
 
   // Operations
 
-  /** A node never serves from an outdated copy of its data directory, and no current directory is mistaken for such a copy. */
+  /**
+   * A node never serves from an outdated copy of its data directory, and no current directory is
+   * mistaken for such a copy.
+   */
   STALE_DIRECTORY_IS_DETECTED,
 
   /** A node that is draining or has no storage is assigned no replica. */
@@ -193,7 +251,10 @@ public enum ClusterInvariant {
 
   // Any simulation
 
-  /** Neither a node nor a checker throws an exception, as a node does when one of its own checks fails. */
+  /**
+   * Neither a node nor a checker throws an exception, as a node does when one of its own checks
+   * fails.
+   */
   NO_UNEXPECTED_EXCEPTION,
 
   /** A scripted scenario reaches the state for which it waits. */

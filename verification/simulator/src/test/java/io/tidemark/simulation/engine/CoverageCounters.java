@@ -17,8 +17,11 @@ public final class CoverageCounters {
 
   private final Map<String, Counter> counters = new HashMap<>(256);
 
-  /** Returns a constant's name as counters and the command line spell it, such as {@code second-cluster}. */
-  public static String title(Enum<?> value) {
+  /**
+   * Returns a constant's name as counters and the command line spell it, such as {@code
+   * second-cluster}.
+   */
+  public static String displayName(Enum<?> value) {
     return value.name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 

@@ -32,7 +32,7 @@ public final class EventTrace {
   public void add(Event event) {
     events[(int) (steps % KEPT)] = event;
     steps++;
-    mix(event.at());
+    mix(event.timeNanos());
     mix(event.order() << 16 | (long) event.kind().ordinal() << 8 | event.node());
     if (live != null) {
       live.accept(line(steps, event));
@@ -76,10 +76,10 @@ public final class EventTrace {
             Locale.ROOT,
             "%6d %12.3f ms %-8s %s %s",
             step,
-            event.at() / 1e6,
+            event.timeNanos() / 1e6,
             event.kind(),
             event.node() == 0 ? "      " : "node " + event.node(),
-            event.what());
+            event.description());
     return text.length() <= MAX_LINE ? text : text.substring(0, MAX_LINE) + "…";
   }
 }

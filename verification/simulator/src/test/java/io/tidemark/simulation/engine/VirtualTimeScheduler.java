@@ -23,40 +23,47 @@ public final class VirtualTimeScheduler {
   /**
    * An action that is scheduled for a point in virtual time.
    *
-   * @param at the time in nanoseconds
+   * @param timeNanos the time in nanoseconds
    * @param node the node's ID, or 0 for an event outside the nodes
-   * @param what the description for the trace
+   * @param description the description for the trace
    * @param isStillNeeded returns false if the event has been cancelled; may be null
    */
   public record Event(
-      long at,
+      long timeNanos,
       long order,
       Kind kind,
       int node,
-      Object what,
+      Object description,
       Runnable action,
       BooleanSupplier isStillNeeded)
       implements Comparable<Event> {
     @Override
     public int compareTo(Event other) {
-      return at != other.at ? Long.compare(at, other.at) : Long.compare(order, other.order);
+      return timeNanos != other.timeNanos
+          ? Long.compare(timeNanos, other.timeNanos)
+          : Long.compare(order, other.order);
     }
   }
 
   private final PriorityQueue<Event> events = new PriorityQueue<>(256);
   private long order;
 
-  public void add(long at, Kind kind, int node, Object what, Runnable action) {
-    add(at, kind, node, what, action, null);
+  public void add(long timeNanos, Kind kind, int node, Object description, Runnable action) {
+    add(timeNanos, kind, node, description, action, null);
   }
 
   public void add(
-      long at, Kind kind, int node, Object what, Runnable action, BooleanSupplier isStillNeeded) {
-    events.add(new Event(at, order++, kind, node, what, action, isStillNeeded));
+      long timeNanos,
+      Kind kind,
+      int node,
+      Object description,
+      Runnable action,
+      BooleanSupplier isStillNeeded) {
+    events.add(new Event(timeNanos, order++, kind, node, description, action, isStillNeeded));
   }
 
   /** Returns whether an event of this kind is scheduled and has not been cancelled. */
-  public boolean awaits(Kind kind) {
+  public boolean hasPending(Kind kind) {
     return events.stream()
         .anyMatch(
             event ->
@@ -65,13 +72,13 @@ public final class VirtualTimeScheduler {
   }
 
   /** Returns the time of the next event, or {@code Long.MAX_VALUE} if there is none. */
-  public long nextAt() {
+  public long nextEventTime() {
     Event next = poll();
     if (next == null) {
       return Long.MAX_VALUE;
     }
     events.add(next);
-    return next.at();
+    return next.timeNanos();
   }
 
   /** Removes and returns the next event that has not been cancelled, or null if there is none. */

@@ -75,12 +75,14 @@ public record AccountPosting(
    * triggers at the sender.
    */
   public static AccountPosting of(Payload payload) {
-    if (ResultCommand.isOne(payload) && ResultCommand.of(payload).isFailure()) {
-      return ofFailure(ResultCommand.of(payload));
+    if (ResultCommand.isResultCommand(payload) && ResultCommand.decode(payload).isFailure()) {
+      return ofFailure(ResultCommand.decode(payload));
     }
     String[] it =
         CommandRecordingMachine.text(
-                ResultCommand.isOne(payload) ? ResultCommand.of(payload).reply() : payload)
+                ResultCommand.isResultCommand(payload)
+                    ? ResultCommand.decode(payload).reply()
+                    : payload)
             .split(" ");
     Bug bug = new Bug(Verb.valueOf(it[5]), Long.parseLong(it[6]), Integer.parseInt(it[7]));
     return new AccountPosting(Verb.valueOf(it[0]), it[1], it[2], it[3], Long.parseLong(it[4]), bug);
@@ -95,7 +97,10 @@ public record AccountPosting(
         result.failure().message().contains("result") ? Verb.UNCONFIRMED : Verb.BOUNCED);
   }
 
-  /** Returns whether this charge's external call has no key. Such a charge has its own tag in place of the key. */
+  /**
+   * Returns whether this charge's external call has no key. Such a charge has its own tag in place
+   * of the key.
+   */
   public boolean isKeyless() {
     return other.equals(tag);
   }
@@ -115,7 +120,10 @@ public record AccountPosting(
     return new AccountPosting(next, tag, other, account, deadlineMs, bug);
   }
 
-  /** Returns a text that identifies the two accounts, or the account and the key of its external call. */
+  /**
+   * Returns a text that identifies the two accounts, or the account and the key of its external
+   * call.
+   */
   public String pair() {
     return account + " " + other;
   }

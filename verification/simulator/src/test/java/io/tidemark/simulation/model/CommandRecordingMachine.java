@@ -14,13 +14,14 @@ import java.util.List;
  * the history.
  *
  * <p>Other verbs ({@link CommandVerb}) start timers, throw exceptions or are rejected. To test
- * rolling deployments, only version 2 can read the verb {@code new} and the {@code !} that it leaves in the state.
+ * rolling deployments, only version 2 can read the verb {@code new} and the {@code !} that it
+ * leaves in the state.
  */
 public record CommandRecordingMachine(MachineSettings settings, Runnable work)
     implements MachineLogic<String> {
-  public static final String REJECTED = "rejected in ";
+  public static final String REJECTION_PREFIX = "rejected in ";
 
-  public static final String MARK = "!";
+  public static final String VERSION_2_MARK = "!";
 
   public static Payload payload(String text) {
     return new Payload("text", StandardCharsets.UTF_8.encode(text));
@@ -36,17 +37,23 @@ public record CommandRecordingMachine(MachineSettings settings, Runnable work)
   }
 
   /** Returns the state that results from applying the event. */
-public static String after(String state, String event) {
-if (CommandVerb.CLEAR.isVerbOf(event)) { return ""; }
-String mark = CommandVerb.APPEND_IN_VERSION_2.isVerbOf(event) ? MARK : "";
-return state + tagOf(event) + mark + ",";
-}
+  public static String applyEvent(String state, String event) {
+    if (CommandVerb.CLEAR.isVerbOf(event)) {
+      return "";
+    }
+    String mark = CommandVerb.APPEND_IN_VERSION_2.isVerbOf(event) ? VERSION_2_MARK : "";
+    return state + tagOf(event) + mark + ",";
+  }
 
-/** Returns the unique tag in the text of a command or event. */
-public static String tagOf(String text) { return text.split(" ")[1]; }
+  /** Returns the unique tag in the text of a command or event. */
+  public static String tagOf(String text) {
+    return text.split(" ")[1];
+  }
 
-/** Returns the tag with which a timer fires, given the tag of the command that started it. */
-public static String timerTagOf(String startTag) { return "f" + startTag; }
+  /** Returns the tag with which a timer fires, given the tag of the command that started it. */
+  public static String timerTagOf(String startTag) {
+    return "f" + startTag;
+  }
 
   @Override
   public String name() {
@@ -65,7 +72,8 @@ public static String timerTagOf(String startTag) { return "f" + startTag; }
 
   private String read(Payload payload) {
     String text = text(payload);
-    if (settings.version() < 2 && (CommandVerb.APPEND_IN_VERSION_2.isVerbOf(text) || text.contains(MARK))) {
+    if (settings.version() < 2
+        && (CommandVerb.APPEND_IN_VERSION_2.isVerbOf(text) || text.contains(VERSION_2_MARK))) {
       throw new UnreadablePayloadException("only version 2 can read " + text);
     }
     return text;
@@ -75,21 +83,27 @@ public static String timerTagOf(String startTag) { return "f" + startTag; }
   public Decision<String> decide(String state, Payload command, Context context) {
     work.run();
     String text = read(command);
-String[] words = text.split(" ");
-CommandVerb verb = CommandVerb.of(text);
-return switch (verb) {
-      case APPEND_OR_REJECT -> rejects(state) ? reject(state) : persist(List.of(command), List.of());
+    String[] words = text.split(" ");
+    CommandVerb verb = CommandVerb.of(text);
+    return switch (verb) {
+      case APPEND_OR_REJECT ->
+          rejects(state) ? reject(state) : persist(List.of(command), List.of());
       case APPEND_IF_VERSION_2_IS_ACTIVE ->
           context.version() < 2
               ? reject(state)
-              : persist(List.of(payload(CommandVerb.APPEND_IN_VERSION_2.format(tagOf(text)))), List.of());
+              : persist(
+                  List.of(payload(CommandVerb.APPEND_IN_VERSION_2.format(tagOf(text)))), List.of());
       case APPEND ->
           new Decision<>(
               List.of(command),
               List.of(),
               after -> new Payload(Long.toString(context.revision()), payload(after).bytes()));
-      case APPEND_TWO_EVENTS -> persist(List.of(payload(CommandVerb.FIRST_OF_TWO_EVENTS.format("h" + tagOf(text))), command), List.of());
-      case START_TIMER, START_WALL_CLOCK_TIMER, START_FAILING_TIMER -> persist(List.of(command), List.of(timer(verb, words, context)));
+      case APPEND_TWO_EVENTS ->
+          persist(
+              List.of(payload(CommandVerb.FIRST_OF_TWO_EVENTS.format("h" + tagOf(text))), command),
+              List.of());
+      case START_TIMER, START_WALL_CLOCK_TIMER, START_FAILING_TIMER ->
+          persist(List.of(command), List.of(timer(verb, words, context)));
       case FIRE_TIMER -> {
         long now = context.timestampMs();
         if (now >= Long.parseLong(words[3]) && now < Long.parseLong(words[4])) {
@@ -103,21 +117,32 @@ return switch (verb) {
     };
   }
 
-  /** Creates the timer that a command starts. The timer's own command carries the period during which its handler must throw, which is empty for an ordinary timer. */
+  /**
+   * Creates the timer that a command starts. The timer's own command carries the period during
+   * which its handler must throw, which is empty for an ordinary timer.
+   */
   private static Timer timer(CommandVerb verb, String[] words, Context context) {
-String key = words[2];
-long durationMs = Long.parseLong(words[3]);
-long now = context.timestampMs();
-long failForMs = verb == CommandVerb.START_FAILING_TIMER ? durationMs : 0;
-Payload fire = payload(CommandVerb.FIRE_TIMER.format(timerTagOf(words[1]), key, now, now + failForMs));
-if (verb == CommandVerb.START_WALL_CLOCK_TIMER) { return new Timer(key, fire, /* delayMs= */ -1, now + durationMs); }
-return new Timer(key, fire, durationMs - failForMs, /* atMs= */ -1);
-}
+    String key = words[2];
+    long durationMs = Long.parseLong(words[3]);
+    long now = context.timestampMs();
+    long failForMs = verb == CommandVerb.START_FAILING_TIMER ? durationMs : 0;
+    Payload fire =
+        payload(CommandVerb.FIRE_TIMER.format(timerTagOf(words[1]), key, now, now + failForMs));
+    if (verb == CommandVerb.START_WALL_CLOCK_TIMER) {
+      return new Timer(key, fire, /* delayMs= */ -1, now + durationMs);
+    }
+    return new Timer(key, fire, durationMs - failForMs, /* atMs= */ -1);
+  }
 
-/** Returns the action that cancels the timer with this key. */
-public static Timer timerCancellation(String key) { return new Timer(key, /* command= */ null, /* delayMs= */ -1, /* atMs= */ -1); }
+  /** Returns the action that cancels the timer with this key. */
+  public static Timer timerCancellation(String key) {
+    return new Timer(key, /* command= */ null, /* delayMs= */ -1, /* atMs= */ -1);
+  }
 
-  /** Compares the arguments of two commands. It ignores their tags, which stand for the bytes that may differ in an application's retry. */
+  /**
+   * Compares the arguments of two commands. It ignores their tags, which stand for the bytes that
+   * may differ in an application's retry.
+   */
   @Override
   public boolean isSameCommand(Payload first, Payload second) {
     return argumentsOf(text(first)).equals(argumentsOf(text(second)));
@@ -128,7 +153,7 @@ public static Timer timerCancellation(String key) { return new Timer(key, /* com
   }
 
   private static Decision<String> reject(String state) {
-    return new Decision<>(List.of(), List.of(), same -> payload(REJECTED + state));
+    return new Decision<>(List.of(), List.of(), same -> payload(REJECTION_PREFIX + state));
   }
 
   private static Decision<String> persist(List<Payload> events, List<Timer> timers) {
@@ -137,7 +162,7 @@ public static Timer timerCancellation(String key) { return new Timer(key, /* com
 
   @Override
   public String apply(String state, Payload event) {
-    return after(state, read(event));
+    return applyEvent(state, read(event));
   }
 
   @Override
@@ -157,7 +182,7 @@ public static Timer timerCancellation(String key) { return new Timer(key, /* com
   }
 
   @Override
-  public boolean matches(String state, Payload snapshot) {
+  public boolean matchesSnapshot(String state, Payload snapshot) {
     return state.equals(text(snapshot));
   }
 }

@@ -20,7 +20,9 @@ public enum CommandVerb {
   APPEND_ONCE("once"),
   /** Only version 2 of the code can read this command, its event and the resulting state. */
   APPEND_IN_VERSION_2("new"),
-  /** Stores an {@link #APPEND_IN_VERSION_2} if that version is active, and is otherwise rejected. */
+  /**
+   * Stores an {@link #APPEND_IN_VERSION_2} if that version is active, and is otherwise rejected.
+   */
   APPEND_IF_VERSION_2_IS_ACTIVE("guarded"),
   /** Starts a timer that is due after a delay. */
   START_TIMER("start"),

@@ -53,8 +53,11 @@ public final class CompactedTopicModel {
     return record.value() == null ? record.headers().get(0).value() : record.value();
   }
 
-  /** Returns the offsets of the committed values that no committed record replaces or deletes, newest first. */
-  public static List<Long> live(List<RecordBatch> batches, long start) {
+  /**
+   * Returns the offsets of the committed values that no committed record replaces or deletes,
+   * newest first.
+   */
+  public static List<Long> liveOffsets(List<RecordBatch> batches, long start) {
     List<Long> live = new ArrayList<>();
     Map<Long, Boolean> commits = new HashMap<>();
     Map<ByteBuffer, Long> replacedBelow = new HashMap<>();

@@ -23,8 +23,11 @@ public final class UncompactedBatches {
     return copy;
   }
 
-  /** Remembers a batch unless its offsets are already known for its leader epoch. The leader writes first, so the remembered batch is always the original. */
-  public void note(RecordBatch batch) {
+  /**
+   * Remembers a batch unless its offsets are already known for its leader epoch. The leader writes
+   * first, so the remembered batch is always the original.
+   */
+  public void remember(RecordBatch batch) {
     TreeMap<Long, RecordBatch> known =
         epochs.computeIfAbsent(batch.leaderEpoch(), it -> new TreeMap<>());
     if (known.isEmpty() || known.lastEntry().getValue().nextOffset() <= batch.baseOffset()) {
@@ -32,7 +35,9 @@ public final class UncompactedBatches {
     }
   }
 
-  /** Returns the original batches of a log, as selected by the offset ranges of its leader epochs. */
+  /**
+   * Returns the original batches of a log, as selected by the offset ranges of its leader epochs.
+   */
   public List<RecordBatch> of(LogState log) {
     return log.epochs().entries().stream()
         .flatMap(
@@ -46,7 +51,10 @@ public final class UncompactedBatches {
         .toList();
   }
 
-  /** Returns the original batches whose offsets a possibly compacted batch covers, from the given offset on. */
+  /**
+   * Returns the original batches whose offsets a possibly compacted batch covers, from the given
+   * offset on.
+   */
   public List<RecordBatch> of(RecordBatch batch, long from) {
     TreeMap<Long, RecordBatch> known = epochs.get(batch.leaderEpoch());
     Long first = known.floorKey(batch.baseOffset());

@@ -1,11 +1,8 @@
 package io.tidemark.simulation.mutant;
 
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Callable;
-import io.tidemark.internal.invariant.Invariant;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tidemark.internal.invariant.Invariant;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -16,6 +13,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.regex.MatchResult;
 import javax.tools.ToolProvider;
 
@@ -46,7 +46,8 @@ public final class MutatedClasses extends ClassLoader {
   }
 
   /** Enables one mutant while the work runs on this thread, and returns the work's result. */
-  <T> T callWith(SourceMutant mutant, Callable<T> work) throws ExecutionException, InterruptedException {
+  <T> T callWith(SourceMutant mutant, Callable<T> work)
+      throws ExecutionException, InterruptedException {
     FutureTask<T> task = new FutureTask<>(work);
     enabled = mutants.indexOf(mutant);
     if (mutant.violatesClusterInvariant()) {

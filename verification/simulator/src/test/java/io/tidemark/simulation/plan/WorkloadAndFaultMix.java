@@ -32,15 +32,24 @@ public record WorkloadAndFaultMix(
    * @param disks how many of ten ordinary faults hit a process or its disk
    */
   public record Rates(double drop, double duplicate, double late, int disks) {
-    static final Rates NONE = new Rates(/* drop= */ 0, /* duplicate= */ 0, /* late= */ 0, /* disks= */ 0);
-    static final Rates USUAL = new Rates(/* drop= */ 0.005, /* duplicate= */ 0.02, /* late= */ 0.005, /* disks= */ 5);
-    static final Rates HIGH = new Rates(/* drop= */ 0.01, /* duplicate= */ 0.02, /* late= */ 0.01, /* disks= */ 5);
-    static final Rates LOSSY = new Rates(/* drop= */ 0.02, /* duplicate= */ 0.03, /* late= */ 0.01, /* disks= */ 0);
-    static final Rates CRASHY = new Rates(/* drop= */ 0, /* duplicate= */ 0, /* late= */ 0.002, /* disks= */ 8);
-    static final Rates LATE = new Rates(/* drop= */ 0.02, /* duplicate= */ 0.02, /* late= */ 0.04, /* disks= */ 0);
+    static final Rates NONE =
+        new Rates(/* drop= */ 0, /* duplicate= */ 0, /* late= */ 0, /* disks= */ 0);
+    static final Rates USUAL =
+        new Rates(/* drop= */ 0.005, /* duplicate= */ 0.02, /* late= */ 0.005, /* disks= */ 5);
+    static final Rates HIGH =
+        new Rates(/* drop= */ 0.01, /* duplicate= */ 0.02, /* late= */ 0.01, /* disks= */ 5);
+    static final Rates LOSSY =
+        new Rates(/* drop= */ 0.02, /* duplicate= */ 0.03, /* late= */ 0.01, /* disks= */ 0);
+    static final Rates CRASHY =
+        new Rates(/* drop= */ 0, /* duplicate= */ 0, /* late= */ 0.002, /* disks= */ 8);
+    static final Rates LATE =
+        new Rates(/* drop= */ 0.02, /* duplicate= */ 0.02, /* late= */ 0.04, /* disks= */ 0);
   }
 
-  /** Draws a random combination. Most runs get few features, so that a seed stays cheap, but each pair of features is still frequent. */
+  /**
+   * Draws a random combination. Most runs get few features, so that a seed stays cheap, but each
+   * pair of features is still frequent.
+   */
   static WorkloadAndFaultMix draw(SeededRandom random) {
     if (random.happens(0.09)) {
       // These profiles' checks assume conditions that other features would break.
@@ -99,7 +108,10 @@ public record WorkloadAndFaultMix(
     return traits.contains(trait);
   }
 
-  /** Returns whether logs may be compacted or tiered in this run, so that they no longer contain the batches that were written. */
+  /**
+   * Returns whether logs may be compacted or tiered in this run, so that they no longer contain the
+   * batches that were written.
+   */
   public boolean rewritesLogs() {
     return has(SimulationFeature.COMPACTION)
         || has(SimulationFeature.ARCHIVE)
@@ -107,7 +119,10 @@ public record WorkloadAndFaultMix(
         || has(SimulationFeature.JOURNAL);
   }
 
-  /** Returns whether the run uses tiny size limits, with which even short logs reach all code paths. Runs with a permanent fault do not, because they would take hours on a slow disk. */
+  /**
+   * Returns whether the run uses tiny size limits, with which even short logs reach all code paths.
+   * Runs with a permanent fault do not, because they would take hours on a slow disk.
+   */
   public boolean hasTinyLimits() {
     return !has(SimulationFeature.ENDLESS);
   }

@@ -31,6 +31,6 @@ final class ExpectedStates {
     boolean needsVersion2 =
         command.verb() == CommandVerb.APPEND_IN_VERSION_2
             || command.verb() == CommandVerb.APPEND_IF_VERSION_2_IS_ACTIVE;
-    return command.tag() + (needsVersion2 ? CommandRecordingMachine.MARK : "") + ",";
+    return command.tag() + (needsVersion2 ? CommandRecordingMachine.VERSION_2_MARK : "") + ",";
   }
 }

@@ -26,31 +26,36 @@ import org.junit.jupiter.params.provider.ValueSource;
  * timeouts are a minute here, so the tests cannot pass merely through a timeout.
  */
 class FencedClientsTest {
-  private final TransactionScenario s = new TransactionScenario();
+  private final TransactionScenario scenario = new TransactionScenario();
 
   private RegisteredBroker broker(int node) {
-    return s.sim.invariants.image().brokers().get(node);
+    return scenario.sim.invariants.image().brokers().get(node);
   }
 
   private UUID instanceOn(int node) {
-    return NodeTag.of(broker(node).address()).mark(s.sim.random.uuid());
+    return NodeTag.of(broker(node).address()).embedIn(scenario.sim.random.uuid());
   }
 
   private TransactionalProducer producerOn(int node) {
     var unknown = TransactionScenario.uninitializedProducer("on-" + node, /* legacy= */ false);
-    var given = (Accepted) s.ask(new InitProducer(unknown, TIMEOUT_MS, instanceOn(node), "test"));
+    var given =
+        (Accepted)
+            scenario.sendAndAwait(new InitProducer(unknown, TIMEOUT_MS, instanceOn(node), "test"));
     return new TransactionalProducer(
         "on-" + node, given.producerId(), given.producerEpoch(), /* legacy= */ false);
   }
 
   private ErrorCode commit(TransactionalProducer producer, String member, long version) {
-    return s.ask(new CommitInTransaction(s.offset(GROUP, member, version, 7), producer)).error();
+    return scenario
+        .sendAndAwait(
+            new CommitInTransaction(scenario.offsetCommit(GROUP, member, version, 7), producer))
+        .error();
   }
 
   private void fence(int node) {
-    s.sim.node(node).crash();
-    s.until(() -> broker(node).fenced());
-    s.pass(500);
+    scenario.sim.node(node).crash();
+    scenario.runUntil(() -> broker(node).fenced());
+    scenario.runForMillis(500);
   }
 
   @ParameterizedTest
@@ -60,16 +65,16 @@ class FencedClientsTest {
     String member = instanceOn(node).toString();
     TransactionalProducer dead = producerOn(node);
     TransactionalProducer living = producerOn(node % 3 + 1);
-    s.write(dead, 0, "dead");
-    s.write(living, 0, "living");
-    assertEquals(ErrorCode.NONE, commit(dead, member, s.join(member).version()));
+    scenario.write(dead, 0, "dead");
+    scenario.write(living, 0, "living");
+    assertEquals(ErrorCode.NONE, commit(dead, member, scenario.join(member).version()));
 
     fence(node);
 
-    assertEquals(3, s.join("other").partitions().size());
-    s.commit(living);
-    assertEquals(List.of("living"), s.read(0));
-    assertEquals(List.of(), s.committedOffsets());
+    assertEquals(3, scenario.join("other").partitions().size());
+    scenario.commit(living);
+    assertEquals(List.of("living"), scenario.readCommitted(0));
+    assertEquals(List.of(), scenario.committedOffsets());
   }
 
   @ParameterizedTest
@@ -79,21 +84,22 @@ class FencedClientsTest {
           int node) {
     String member = instanceOn(node).toString();
     TransactionalProducer producer = producerOn(node);
-    long before = s.join(member).version();
-    s.write(producer, 0, "old");
+    long before = scenario.join(member).version();
+    scenario.write(producer, 0, "old");
 
     fence(node);
 
     assertEquals(
-        ErrorCode.TRANSACTION_ABORTABLE, s.ask(new EndTransaction(producer, /* commit= */ true)).error());
-    producer = s.abort(producer);
-    long after = s.join(member).version();
+        ErrorCode.TRANSACTION_ABORTABLE,
+        scenario.sendAndAwait(new EndTransaction(producer, /* commit= */ true)).error());
+    producer = scenario.abort(producer);
+    long after = scenario.join(member).version();
     assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, commit(producer, member, before));
-    s.write(producer, 0, "new");
-    s.settle();
+    scenario.write(producer, 0, "new");
+    scenario.settle();
     assertEquals(ErrorCode.NONE, commit(producer, member, after));
-    s.commit(producer);
-    assertEquals(List.of("new"), s.read(0));
+    scenario.commit(producer);
+    assertEquals(List.of("new"), scenario.readCommitted(0));
   }
 
   @Test
@@ -101,25 +107,25 @@ class FencedClientsTest {
     TransactionalProducer dead = producerOn(1);
     fence(1);
 
-    s.ask(s.firstBatch(dead, 0, "late"));
-    s.ask(s.plain("plain"));
+    scenario.sendAndAwait(scenario.firstBatch(dead, 0, "late"));
+    scenario.sendAndAwait(scenario.nonTransactionalBatch("plain"));
 
-    assertEquals(List.of("plain"), s.read(0));
+    assertEquals(List.of("plain"), scenario.readCommitted(0));
   }
 
   @Test
   void fencing_a_node_keeps_its_prepared_commit_and_the_group_members_of_other_nodes() {
-    int node = s.coordinator(TopicName.GROUPS).id;
-    s.join(instanceOn(node % 3 + 1).toString());
+    int node = scenario.coordinator(TopicName.GROUPS).id;
+    scenario.join(instanceOn(node % 3 + 1).toString());
     TransactionalProducer producer = producerOn(node);
-    s.write(producer, 0, "decided");
-    s.holdMarkers();
-    s.commit(producer);
+    scenario.write(producer, 0, "decided");
+    scenario.holdMarkers();
+    scenario.commit(producer);
 
     fence(node);
-    s.release();
+    scenario.releaseHeldMessages();
 
-    assertEquals(List.of("decided"), s.read(0));
-    assertTrue(s.join("other").partitions().isEmpty());
+    assertEquals(List.of("decided"), scenario.readCommitted(0));
+    assertTrue(scenario.join("other").partitions().isEmpty());
   }
 }

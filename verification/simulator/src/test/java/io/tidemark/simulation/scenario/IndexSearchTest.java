@@ -37,17 +37,17 @@ class IndexSearchTest {
     append();
 
     log = log.apply(new LogEvent.LogTruncated(1));
-    assertThat(rowsAcceptedBy(OffsetSearch.in(log, 1))).isEmpty();
+    assertThat(rowsAcceptedBy(OffsetSearch.of(log, 1))).isEmpty();
 
     long replacement = append();
     append();
-    assertThat(rowsAcceptedBy(OffsetSearch.in(log, 1))).containsExactly(replacement);
+    assertThat(rowsAcceptedBy(OffsetSearch.of(log, 1))).containsExactly(replacement);
   }
 
   @Test
   void a_search_ignores_batches_that_were_written_after_it_began() {
     long original = append();
-    OffsetSearch search = OffsetSearch.in(log, 0);
+    OffsetSearch search = OffsetSearch.of(log, 0);
 
     log = log.apply(new LogEvent.LogTruncated(0));
     append();

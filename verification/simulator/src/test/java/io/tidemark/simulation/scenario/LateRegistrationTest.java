@@ -1,14 +1,10 @@
 package io.tidemark.simulation.scenario;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.simulation.LinkFaults.Episode;
 import io.tidemark.simulation.SimulatedNode;
 import io.tidemark.simulation.Simulation;
-import io.tidemark.simulation.engine.CoverageCounters;
-import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.engine.SeededRandom;
 import io.tidemark.simulation.plan.SimulationProfile;
 import org.junit.jupiter.api.Test;
@@ -24,7 +20,7 @@ class LateRegistrationTest {
   private static void registerLate() {
     Simulation sim = Simulation.of(SEED, SimulationProfile.LINKS);
     sim.nodes().forEach(SimulatedNode::start);
-    sim.links.strike(Episode.LATE_REGISTRATION, new SeededRandom(1));
+    sim.links.runEpisode(Episode.LATE_REGISTRATION, new SeededRandom(1));
   }
 
   @Test
@@ -32,6 +28,4 @@ class LateRegistrationTest {
       a_restarted_broker_keeps_its_lease_when_a_registration_of_its_previous_process_arrives_late() {
     assertDoesNotThrow(LateRegistrationTest::registerLate);
   }
-
-  
 }

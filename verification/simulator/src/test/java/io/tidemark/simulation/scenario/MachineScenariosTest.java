@@ -2,14 +2,12 @@ package io.tidemark.simulation.scenario;
 
 import static io.tidemark.simulation.SimulatedClients.ANY_LEADER_EPOCH;
 import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
+import static io.tidemark.simulation.Simulation.MS;
 import static io.tidemark.simulation.scenario.ExpectedStates.firedTimerOf;
 import static io.tidemark.simulation.scenario.ExpectedStates.stateAfter;
-import java.nio.ByteBuffer;
-import static io.tidemark.simulation.Simulation.MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
@@ -43,10 +41,9 @@ import io.tidemark.simulation.SimulatedNode;
 import io.tidemark.simulation.SimulatedStandby;
 import io.tidemark.simulation.SimulatedWallClocks;
 import io.tidemark.simulation.Simulation;
-import io.tidemark.simulation.engine.CoverageCounters;
-import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.model.CommandRecordingMachine;
 import io.tidemark.simulation.plan.SimulationProfile;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -63,34 +60,33 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class MachineScenariosTest {
   private static final String ID = "m0";
-private static final String OTHER_ID = "m1";
-private static final String THIRD_ID = "m2";
-private static final String TIMER_KEY = "t";
-private static final String IDEMPOTENCY_KEY = "k";
-private static final String OTHER_IDEMPOTENCY_KEY = "l";
-private static final int ARGUMENT = 0;
-private static final int OTHER_ARGUMENT = 1;
+  private static final String OTHER_ID = "m1";
+  private static final String THIRD_ID = "m2";
+  private static final String TIMER_KEY = "t";
+  private static final String IDEMPOTENCY_KEY = "k";
+  private static final String OTHER_IDEMPOTENCY_KEY = "l";
+  private static final int ARGUMENT = 0;
+  private static final int OTHER_ARGUMENT = 1;
 
   /** The record key under which a partition's log stores the idempotency keys. */
   private static final ByteBuffer IDEMPOTENCY_RECORD_KEY = ByteBuffer.wrap(new byte[] {0, 'i', 0});
 
   private Simulation sim;
-  private CheckedMachineClient caller;
+  private CheckedMachineClient client;
   private PartitionId partition;
 
-/** The command that the state machine {@link #ID} has already run when a test begins. */
-private Call initial;
+  /** The command that the state machine {@link #ID} has already run when a test begins. */
+  private Call initial;
 
   private void start(Consumer<MachineChecker> settings) {
-    sim =
-        Simulation.of(/* seed= */ 1, SimulationProfile.SCRIPTED_MACHINES);
+    sim = Simulation.of(/* seed= */ 1, SimulationProfile.SCRIPTED_MACHINES);
     settings.accept(sim.machines);
     sim.nodes().forEach(SimulatedNode::start);
     sim.clients.start();
     partition = sim.machines.partition(0);
-    caller = sim.machines.newCaller('a');
-    initial = await(caller.append(ID));
-    pass(2_000);
+    client = sim.machines.newClient('a');
+    initial = await(client.append(ID));
+    runForMillis(2_000);
   }
 
   private void start() {
@@ -98,29 +94,32 @@ private Call initial;
   }
 
   private Call await(Call call) {
-    sim.machines.until(call::hasEnded);
+    sim.machines.runUntil(call::isDone);
     return call;
   }
 
-  private void pass(long millis) {
+  private void runForMillis(long millis) {
     long end = sim.now + millis * MS;
-    sim.machines.until(() -> sim.now >= end);
+    sim.machines.runUntil(() -> sim.now >= end);
   }
 
-  private PartitionState state() {
+  private PartitionState partitionState() {
     return sim.invariants.image().partition(partition);
   }
 
   private SimulatedNode leader() {
-    return sim.node(state().leader());
+    return sim.node(partitionState().leader());
   }
 
   private SimulatedNode follower() {
     return sim.node(
-        state().replicas().stream().filter(it -> it != state().leader()).findFirst().orElseThrow());
+        partitionState().replicas().stream()
+            .filter(it -> it != partitionState().leader())
+            .findFirst()
+            .orElseThrow());
   }
 
-  private String committed() {
+  private String committedState() {
     return sim.machines.history(ID).stateOf(ID);
   }
 
@@ -129,25 +128,37 @@ private Call initial;
   }
 
   /** Runs this many commands one after the other, and returns them. */
-private List<Call> addMany(CheckedMachineClient client, int count) {
-List<Call> commands = new ArrayList<>();
-for (int i = 0; i < count; i++) { commands.add(await(client.append(ID))); }
-return commands;
-}
+  private List<Call> appendMany(CheckedMachineClient client, int count) {
+    List<Call> commands = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      commands.add(await(client.append(ID)));
+    }
+    return commands;
+  }
 
-/** Waits for a command, and checks that its reply shows exactly the earlier commands and then the command itself. */
-private void assertRunsAfter(List<Call> earlier, Call command) { assertEquals(stateAfter(earlier) + stateAfter(command), await(command).reply); }
+  /**
+   * Waits for a command, and checks that its reply shows exactly the earlier commands and then the
+   * command itself.
+   */
+  private void assertRunsAfter(List<Call> earlier, Call command) {
+    assertEquals(stateAfter(earlier) + stateAfter(command), await(command).reply);
+  }
 
-/** Waits for a command, and checks that it has run on an empty state. */
-private void assertRunsFirst(Call command) { assertRunsAfter(List.of(), command); }
+  /** Waits for a command, and checks that it has run on an empty state. */
+  private void assertRunsFirst(Call command) {
+    assertRunsAfter(List.of(), command);
+  }
 
-/** Waits until the committed state consists of exactly these commands. */
-private void awaitCommitted(Call... commands) {
-String expected = stateAfter(commands);
-sim.machines.until(() -> committed().equals(expected));
-}
+  /** Waits until the committed state consists of exactly these commands. */
+  private void awaitCommitted(Call... commands) {
+    String expected = stateAfter(commands);
+    sim.machines.runUntil(() -> committedState().equals(expected));
+  }
 
-  /** Holds back the fetches with which standbys read their logs. Replication continues, and a fetch that is already waiting still gets its response. */
+  /**
+   * Holds back the fetches with which standbys read their logs. Replication continues, and a fetch
+   * that is already waiting still gets its response.
+   */
   private void holdStandbysBack() {
     sim.network.hold(
         it -> it instanceof FetchRequest fetch && fetch.fetcher() instanceof Fetcher.Consumer);
@@ -157,44 +168,49 @@ sim.machines.until(() -> committed().equals(expected));
     sim.network.hold(SessionResponse.class::isInstance);
   }
 
-  /** Drops the held messages and stops holding. It first lets replies in progress be sent, so that they are lost, too. */
+  /**
+   * Drops the held messages and stops holding. It first lets replies in progress be sent, so that
+   * they are lost, too.
+   */
   private void dropHeld() {
-    pass(20);
+    runForMillis(20);
     sim.network.held.clear();
     sim.network.release();
   }
 
-  private void clean(SimulatedNode node) {
-    pass(1_200);
+  private void compact(SimulatedNode node) {
+    runForMillis(1_200);
     List<ReplicaResponse> done = new ArrayList<>();
-    sim.askReplica(CLIENT_ENDPOINT, node.id, new CompactRequest(partition, ANY_LEADER_EPOCH), done::add);
-    sim.machines.until(() -> !done.isEmpty());
+    sim.sendToReplica(
+        CLIENT_ENDPOINT, node.id, new CompactRequest(partition, ANY_LEADER_EPOCH), done::add);
+    sim.machines.runUntil(() -> !done.isEmpty());
     assertEquals(ErrorCode.NONE, done.get(0).error());
   }
 
   private void restart(SimulatedNode node) {
     node.crash();
     node.start();
-    pass(3_000);
+    runForMillis(3_000);
   }
 
-  /** Compacts all logs, and restarts one node after the other without its checkpoint. Each node thus loses any leadership, and reloads its state machines from a compacted log. */
-  private void cleanAndRestartAll() {
-    sim.nodes().forEach(this::clean);
+  /**
+   * Compacts all logs, and restarts one node after the other without its checkpoint. Each node thus
+   * loses any leadership, and reloads its state machines from a compacted log.
+   */
+  private void compactAndRestartAll() {
+    sim.nodes().forEach(this::compact);
     for (SimulatedNode node : sim.nodes()) {
       node.log(partition).checkpoint = null;
       restart(node);
     }
   }
 
-  
-
   @AfterEach
   void allReplicasAgree() {
     dropHeld();
     sim.nodes().stream().filter(it -> !it.isUp()).forEach(SimulatedNode::start);
-    pass(5_000);
-    sim.machines.atRest();
+    runForMillis(5_000);
+    sim.machines.checkAfterRecovery();
     sim.machines.probe();
   }
 
@@ -203,32 +219,39 @@ sim.machines.until(() -> committed().equals(expected));
       a_read_position_beyond_the_log_end_does_not_block_and_a_session_id_beyond_it_is_rejected_as_expired() {
     start();
     long beyondLogEnd = 1_000;
-for (OperationKind kind :
+    for (OperationKind kind :
         List.of(OperationKind.READ, OperationKind.READ_LOCAL, OperationKind.WATCH)) {
-      assertEquals(committed(), await(caller.readAt(kind, ID, beyondLogEnd)).reply, kind.name());
+      assertEquals(
+          committedState(), await(client.readAt(kind, ID, beyondLogEnd)).reply, kind.name());
     }
 
-    List<ReplicaResponse> answers = new ArrayList<>();
+    List<ReplicaResponse> responses = new ArrayList<>();
     SessionRequest lost =
         new RunCommands(
-            partition, /* session= */ beyondLogEnd, /* secret= */ 1, /* firstSequence= */ 0, /* acknowledgedBelow= */ 0, CommandTimeouts.UNLIMITED, LengthPrefixedList.NONE);
-    sim.askReplica(CLIENT_ENDPOINT, leader().id, lost, answers::add);
-    sim.machines.until(() -> !answers.isEmpty());
-    assertEquals(ErrorCode.SESSION_EXPIRED, answers.get(0).error());
+            partition,
+            /* session= */ beyondLogEnd,
+            /* secret= */ 1,
+            /* firstSequence= */ 0,
+            /* acknowledgedBelow= */ 0,
+            CommandTimeouts.UNLIMITED,
+            LengthPrefixedList.EMPTY);
+    sim.sendToReplica(CLIENT_ENDPOINT, leader().id, lost, responses::add);
+    sim.machines.runUntil(() -> !responses.isEmpty());
+    assertEquals(ErrorCode.SESSION_EXPIRED, responses.get(0).error());
   }
 
   @Test
   void m01_a_command_runs_once_when_its_reply_is_lost_and_the_leader_crashes() {
     start();
     loseReplies();
-    Call call = caller.append(ID);
+    Call call = client.append(ID);
     awaitCommitted(initial, call);
 
     leader().crash();
     dropHeld();
 
     assertRunsAfter(List.of(initial), call);
-    assertRunsAfter(List.of(initial, call), caller.append(ID));
+    assertRunsAfter(List.of(initial, call), client.append(ID));
   }
 
   @Test
@@ -236,16 +259,16 @@ for (OperationKind kind :
       m02_retried_commands_get_their_stored_replies_after_a_snapshot_compaction_and_a_rolling_restart() {
     start();
     loseReplies();
-    Call first = caller.append(ID);
-    Call second = caller.append(ID);
+    Call first = client.append(ID);
+    Call second = client.append(ID);
     awaitCommitted(initial, first, second);
-    caller.pausedUntil = Long.MAX_VALUE;
+    client.pausedUntil = Long.MAX_VALUE;
     dropHeld();
-    addMany(sim.machines.newCaller('b'), 10);
+    appendMany(sim.machines.newClient('b'), 10);
     assertThat(statusOn(leader()).snapshots()).isGreaterThan(0);
 
-    cleanAndRestartAll();
-    caller.pausedUntil = 0;
+    compactAndRestartAll();
+    client.pausedUntil = 0;
 
     assertRunsAfter(List.of(initial), first);
     assertRunsAfter(List.of(initial, first), second);
@@ -256,14 +279,14 @@ for (OperationKind kind :
     start(
         machines -> {
           machines.settings = MachineSettings.DEFAULT;
-          sim.network.slow(1, 2, 10 * MS);
-          sim.network.slow(1, 3, 10 * MS);
+          sim.network.setLatency(1, 2, 10 * MS);
+          sim.network.setLatency(1, 3, 10 * MS);
         });
     sim.network.hold(ProduceRequest.class::isInstance);
     List<Call> calls = new ArrayList<>();
     while (calls.size() < 3) {
-      calls.add(caller.append(ID));
-      sim.machines.until(() -> sim.network.held.size() == calls.size());
+      calls.add(client.append(ID));
+      sim.machines.runUntil(() -> sim.network.held.size() == calls.size());
     }
     // The followers miss the first append, so the second one finds too few in sync.
     sim.network.hold(
@@ -271,103 +294,100 @@ for (OperationKind kind :
             it instanceof ProduceRequest
                 || it instanceof FetchRequest fetch && fetch.partition().equals(partition));
     sim.network.held.remove(0).run();
-    sim.machines.until(() -> state().isr().size() == 1);
-    pass(200);
+    sim.machines.runUntil(() -> partitionState().isr().size() == 1);
+    runForMillis(200);
     sim.network.held.remove(0).run();
     sim.network.hold(ProduceRequest.class::isInstance);
-    sim.machines.until(() -> state().isr().size() == 3);
-    pass(200);
+    sim.machines.runUntil(() -> partitionState().isr().size() == 3);
+    runForMillis(200);
     sim.network.release();
 
     assertRunsAfter(List.of(initial, calls.get(0), calls.get(1)), calls.get(2));
   }
 
   @Test
-  void m03_a_leader_deposed_during_a_process_pause_neither_serves_a_stale_read_nor_rejects_a_command_based_on_stale_state() {
+  void
+      m03_a_leader_deposed_during_a_process_pause_neither_serves_a_stale_read_nor_rejects_a_command_based_on_stale_state() {
     start();
     SimulatedNode old = leader();
-    CheckedMachineClient reader = sim.machines.newCaller('r', old.id);
+    CheckedMachineClient reader = sim.machines.newClient('r', old.id);
     await(reader.read(OperationKind.READ, ID));
-    await(caller.throwInHandler(ID));
+    await(client.throwInHandler(ID));
     old.pausedUntil = sim.now + 3_000 * MS;
     sim.network.isolate(old.id, 5_000 * MS);
-    caller.pausedUntil = old.pausedUntil - MS;
-    reader.pausedUntil = caller.pausedUntil;
-    sim.machines.until(() -> leader() != old);
-    Call onNewLeader = await(sim.machines.newCaller('b').append(ID));
-    sim.machines.until(() -> sim.now >= caller.pausedUntil);
+    client.pausedUntil = old.pausedUntil - MS;
+    reader.pausedUntil = client.pausedUntil;
+    sim.machines.runUntil(() -> leader() != old);
+    Call onNewLeader = await(sim.machines.newClient('b').append(ID));
+    sim.machines.runUntil(() -> sim.now >= client.pausedUntil);
 
     // The old leader's state would reject this command, and the true one does not.
-    Call command = caller.appendOrReject(ID);
+    Call command = client.appendOrReject(ID);
     Call read = reader.read(OperationKind.READ, ID);
 
     assertRunsAfter(List.of(initial, onNewLeader), command);
     assertThat(await(read).reply).startsWith(stateAfter(initial, onNewLeader));
-    pass(6_000);
+    runForMillis(6_000);
   }
-
-  
 
   @Test
   void a_linearizable_read_on_a_lagging_follower_waits_until_all_committed_commands_are_applied() {
     start();
-    CheckedMachineClient reader = sim.machines.newCaller('r', follower().id);
+    CheckedMachineClient reader = sim.machines.newClient('r', follower().id);
     await(reader.read(OperationKind.READ, ID));
     holdStandbysBack();
-    List<Call> unapplied = addMany(caller, 3);
+    List<Call> unapplied = appendMany(client, 3);
 
     Call read = reader.read(OperationKind.READ, ID);
-    pass(100);
+    runForMillis(100);
     sim.network.release();
 
     assertEquals(stateAfter(initial) + stateAfter(unapplied), await(read).reply);
   }
-
-  
 
   @Test
   @Tag("long")
   void a_new_leader_runs_commands_only_after_applying_all_records_of_earlier_leader_epochs() {
     start();
     holdStandbysBack();
-    List<Call> unapplied = addMany(caller, 3);
+    List<Call> unapplied = appendMany(client, 3);
     SimulatedNode old = leader();
 
     old.crash();
-    Call call = sim.machines.newCaller('b').append(ID);
-    Call retried = caller.append(ID);
-    pass(3_000);
+    Call call = sim.machines.newClient('b').append(ID);
+    Call retried = client.append(ID);
+    runForMillis(3_000);
     sim.network.release();
     old.start();
 
     await(call);
     await(retried);
-    pass(3_000);
+    runForMillis(3_000);
 
-String beforeFailover = stateAfter(initial) + stateAfter(unapplied);
-assertThat(call.reply).startsWith(beforeFailover);
-assertThat(retried.reply).startsWith(beforeFailover);
+    String beforeFailover = stateAfter(initial) + stateAfter(unapplied);
+    assertThat(call.reply).startsWith(beforeFailover);
+    assertThat(retried.reply).startsWith(beforeFailover);
   }
 
   @Test
   void
       a_query_that_waits_for_a_passivated_state_machine_to_load_never_sees_a_partly_applied_command() {
     start(machines -> machines.settings = machines.settings.withMaxInMemory(1));
-    await(caller.append(OTHER_ID));
-    await(caller.append(ID));
-    CheckedMachineClient reader = sim.machines.newCaller('r');
+    await(client.append(OTHER_ID));
+    await(client.append(ID));
+    CheckedMachineClient reader = sim.machines.newClient('r');
     await(reader.read(OperationKind.READ_LOCAL, ID));
     sim.network.hold(it -> it instanceof ProduceRequest || it instanceof ReadStreamRequest);
     // The first command passivates the state machine while the second command is uncommitted.
-    caller.append(THIRD_ID);
-    pass(20);
-    Call both = caller.appendTwoEvents(ID);
-    pass(20);
+    client.append(THIRD_ID);
+    runForMillis(20);
+    Call both = client.appendTwoEvents(ID);
+    runForMillis(20);
     sim.network.held.remove(0).run();
-    pass(20);
+    runForMillis(20);
 
     Call read = reader.read(OperationKind.READ_LOCAL, ID);
-    pass(20);
+    runForMillis(20);
     sim.network.held.remove(0).run();
 
     assertEquals(await(both).reply, await(read).reply);
@@ -379,14 +399,15 @@ assertThat(retried.reply).startsWith(beforeFailover);
       m04_a_rejected_command_retried_after_a_later_command_and_a_failover_gets_the_original_rejection() {
     start();
     loseReplies();
-    Call rejected = caller.appendOrReject(ID);
-    Call next = caller.append(ID);
+    Call rejected = client.appendOrReject(ID);
+    Call next = client.append(ID);
     awaitCommitted(initial, next);
 
     leader().crash();
     dropHeld();
 
-    assertEquals(CommandRecordingMachine.REJECTED + stateAfter(initial), await(rejected).reply);
+    assertEquals(
+        CommandRecordingMachine.REJECTION_PREFIX + stateAfter(initial), await(rejected).reply);
     assertRunsAfter(List.of(initial), next);
   }
 
@@ -395,27 +416,27 @@ assertThat(retried.reply).startsWith(beforeFailover);
       m05_a_retry_after_session_expiry_fails_with_an_unknown_outcome_and_does_not_run_the_command_again() {
     start(machines -> machines.sessionNanos = 2_000 * MS);
     loseReplies();
-    Call call = caller.append(ID);
+    Call call = client.append(ID);
     awaitCommitted(initial, call);
-    caller.pausedUntil = sim.now + 3_000 * MS;
+    client.pausedUntil = sim.now + 3_000 * MS;
     dropHeld();
 
     assertEquals(ErrorCode.SESSION_EXPIRED, await(call).error);
     assertTrue(call.outcomeUnknown);
-    assertRunsAfter(List.of(initial, call), caller.append(ID));
+    assertRunsAfter(List.of(initial, call), client.append(ID));
   }
 
   @Test
   void a_command_sent_after_the_idle_session_has_expired_runs_in_a_new_session() {
     start(machines -> machines.sessionNanos = 2_000 * MS);
-    caller.pausedUntil = sim.now + 3_000 * MS;
-    pass(3_000);
+    client.pausedUntil = sim.now + 3_000 * MS;
+    runForMillis(3_000);
     assertEquals(0, leader().broker().standby(partition).status.sessions());
 
-    assertRunsAfter(List.of(initial), caller.append(ID));
+    assertRunsAfter(List.of(initial), client.append(ID));
   }
 
-  private static boolean hasChunk(Object message) {
+  private static boolean hasSnapshotChunk(Object message) {
     return message instanceof ProduceRequest it
         && RecordBatch.at(it.batches(), 0).records().stream()
             .flatMap(record -> record.headers().stream())
@@ -426,18 +447,18 @@ assertThat(retried.reply).startsWith(beforeFailover);
   @Tag("long")
   void m06_no_event_is_lost_when_the_leader_crashes_between_two_chunks_of_a_snapshot() {
     start(machines -> machines.settings = machines.settings.withSnapshots(400, 6));
-    sim.network.hold(MachineScenariosTest::hasChunk);
+    sim.network.hold(MachineScenariosTest::hasSnapshotChunk);
     while (sim.network.held.isEmpty()) {
-      caller.append(ID);
-      pass(100);
+      client.append(ID);
+      runForMillis(100);
     }
     SimulatedNode old = leader();
 
     old.crash();
     dropHeld();
     old.start();
-    pass(3_000);
-    cleanAndRestartAll();
+    runForMillis(3_000);
+    compactAndRestartAll();
 
     assertEquals(0, sim.nodes().stream().mapToLong(it -> statusOn(it).snapshots()).sum());
   }
@@ -447,68 +468,74 @@ assertThat(retried.reply).startsWith(beforeFailover);
   void
       m07_a_wiped_replica_never_serves_partly_loaded_state_while_it_catches_up_during_compaction() {
     start(MachineChecker::fetchOneBatchAtATime);
-    addMany(caller, 30);
-    sim.nodes().forEach(this::clean);
+    appendMany(client, 30);
+    sim.nodes().forEach(this::compact);
     SimulatedNode empty = follower();
-    CheckedMachineClient reader = sim.machines.newCaller('r', empty.id);
+    CheckedMachineClient reader = sim.machines.newClient('r', empty.id);
 
     empty.crash();
-    empty.remove(partition);
+    empty.deleteLog(partition);
     empty.start();
     for (int i = 0; i < 100; i++) {
-      caller.appendTwoEvents(ID);
+      client.appendTwoEvents(ID);
       reader.read(OperationKind.READ_LOCAL, ID);
       sim.nodes()
-          .forEach(it -> sim.askReplica(CLIENT_ENDPOINT, it.id, new CompactRequest(partition, ANY_LEADER_EPOCH), any -> {}));
-      pass(30);
+          .forEach(
+              it ->
+                  sim.sendToReplica(
+                      CLIENT_ENDPOINT,
+                      it.id,
+                      new CompactRequest(partition, ANY_LEADER_EPOCH),
+                      any -> {}));
+      runForMillis(30);
     }
 
-    assertThat(empty.log(partition).state().cleaning().highWatermark()).isGreaterThan(0);
+    assertThat(empty.log(partition).state().compaction().highWatermark()).isGreaterThan(0);
   }
 
   @Test
   @Tag("long")
   void an_isolated_replica_reloads_its_state_if_compaction_removed_a_tombstone_that_it_missed() {
     start();
-    SimulatedNode away = follower();
-    sim.network.isolate(away.id, 15_000 * MS);
-    await(caller.clear(ID));
+    SimulatedNode isolated = follower();
+    sim.network.isolate(isolated.id, 15_000 * MS);
+    await(client.clear(ID));
     for (int i = 0; i < 3; i++) {
-      clean(leader());
+      compact(leader());
     }
-    assertThat(leader().log(partition).state().cleaning().range().tombstonesRemovedBelow())
+    assertThat(leader().log(partition).state().compaction().range().tombstonesRemovedBelow())
         .isGreaterThan(0);
 
-    pass(20_000);
+    runForMillis(20_000);
   }
 
   @Test
   void m08_a_timer_that_is_due_during_a_failover_fires_once_and_never_early() {
     start();
     long started = sim.now;
-    Call timer = await(caller.startTimer(ID, TIMER_KEY, /* delayMs= */ 500));
-    pass(450);
+    Call timer = await(client.startTimer(ID, TIMER_KEY, /* delayMs= */ 500));
+    runForMillis(450);
 
     leader().crash();
-    sim.machines.until(() -> committed().endsWith(firedTimerOf(timer)));
+    sim.machines.runUntil(() -> committedState().endsWith(firedTimerOf(timer)));
 
     assertThat(sim.now - started).isGreaterThanOrEqualTo(500 * MS);
     sim.nodes().stream().filter(it -> !it.isUp()).forEach(SimulatedNode::start);
-    cleanAndRestartAll();
-    assertEquals(stateAfter(initial, timer) + firedTimerOf(timer), committed());
+    compactAndRestartAll();
+    assertEquals(stateAfter(initial, timer) + firedTimerOf(timer), committedState());
   }
 
   @Test
   void a_timer_recreates_its_deleted_state_machine_although_the_memory_budget_is_exhausted() {
     start();
-    Call timer = await(caller.startTimer(ID, TIMER_KEY, /* delayMs= */ 500));
-    await(caller.clear(ID));
-    var others = leader().broker().standby(partition).host.memory(MemoryCategory.TIMERS);
+    Call timer = await(client.startTimer(ID, TIMER_KEY, /* delayMs= */ 500));
+    await(client.clear(ID));
+    var others = leader().broker().standby(partition).host.openMemoryAccount(MemoryCategory.TIMERS);
     others.set(1L << 50);
 
-    pass(1_000);
+    runForMillis(1_000);
 
-    assertEquals(firedTimerOf(timer), committed());
+    assertEquals(firedTimerOf(timer), committedState());
     others.close();
   }
 
@@ -517,27 +544,32 @@ assertThat(retried.reply).startsWith(beforeFailover);
   void timers_of_passivated_state_machines_fire_after_compaction_and_a_rolling_restart() {
     start(machines -> machines.settings = machines.settings.withMaxInMemory(1));
     List<Call> timers = new ArrayList<>();
-// Each state machine gets 15 timer keys, so the last ten timers replace earlier ones.
-for (int i = 0; i < 40; i++) {
-String id = i % 2 == 0 ? ID : OTHER_ID;
-timers.add(await(caller.startWallClockTimer(id, TIMER_KEY + (i % 30), /* delayMs= */ 30_000)));
-}
-    cleanAndRestartAll();
-    sim.machines.until(() -> statusOn(leader()).timers() == 30);
+    // Each state machine gets 15 timer keys, so the last ten timers replace earlier ones.
+    for (int i = 0; i < 40; i++) {
+      String id = i % 2 == 0 ? ID : OTHER_ID;
+      timers.add(
+          await(client.startWallClockTimer(id, TIMER_KEY + (i % 30), /* delayMs= */ 30_000)));
+    }
+    compactAndRestartAll();
+    sim.machines.runUntil(() -> statusOn(leader()).timers() == 30);
 
-    pass(30_000);
+    runForMillis(30_000);
 
     assertEquals(0, statusOn(leader()).timers());
     assertThat(timers).filteredOn(timer -> hasFired(timer)).hasSize(15);
   }
 
-  /** Returns whether the timer that this command started has fired in the state machine {@link #ID}. */
-private boolean hasFired(Call timer) { return committed().contains(firedTimerOf(timer)); }
+  /**
+   * Returns whether the timer that this command started has fired in the state machine {@link #ID}.
+   */
+  private boolean hasFired(Call timer) {
+    return committedState().contains(firedTimerOf(timer));
+  }
 
   private void restartAll() {
     sim.nodes().forEach(SimulatedNode::crash);
     sim.nodes().forEach(SimulatedNode::start);
-    pass(4_000);
+    runForMillis(4_000);
   }
 
   @ParameterizedTest
@@ -546,7 +578,7 @@ private boolean hasFired(Call timer) { return committed().contains(firedTimerOf(
       boolean allRestart) {
     start();
     long started = sim.now;
-    Call timer = await(caller.startTimer(ID, TIMER_KEY, /* delayMs= */ 12_000));
+    Call timer = await(client.startTimer(ID, TIMER_KEY, /* delayMs= */ 12_000));
     while (!hasFired(timer)) {
       assertThat(sim.now - started)
           .as("the delay starts again")
@@ -565,103 +597,115 @@ private boolean hasFired(Call timer) { return committed().contains(firedTimerOf(
   void
       a_failing_timer_is_retried_with_backoff_and_still_fires_after_compaction_and_a_rolling_restart() {
     start();
-    Call timer = await(caller.startFailingTimer(ID, TIMER_KEY, /* failForMs= */ 25_000));
-    pass(10_000);
-    sim.machines.until(() -> statusOn(leader()).parked() == 1);
+    Call timer = await(client.startFailingTimer(ID, TIMER_KEY, /* failForMs= */ 25_000));
+    runForMillis(10_000);
+    sim.machines.runUntil(() -> statusOn(leader()).parked() == 1);
     assertEquals(4, statusOn(leader()).oldestParked().attempts());
-    cleanAndRestartAll();
-    sim.machines.until(() -> hasFired(timer));
-    pass(1_000);
+    compactAndRestartAll();
+    sim.machines.runUntil(() -> hasFired(timer));
+    runForMillis(1_000);
     assertEquals(0, statusOn(leader()).parked());
   }
 
   @Test
   void a_failing_timer_is_no_longer_retried_after_its_state_machine_replaces_it() {
     start();
-    Call failing = await(caller.startFailingTimer(ID, TIMER_KEY, /* failForMs= */ 2_000));
-    sim.machines.until(() -> statusOn(leader()).parked() == 1);
-    Call replacement = await(caller.startTimer(ID, TIMER_KEY, /* delayMs= */ 5_000));
-    pass(4_000);
+    Call failing = await(client.startFailingTimer(ID, TIMER_KEY, /* failForMs= */ 2_000));
+    sim.machines.runUntil(() -> statusOn(leader()).parked() == 1);
+    Call replacement = await(client.startTimer(ID, TIMER_KEY, /* delayMs= */ 5_000));
+    runForMillis(4_000);
     assertEquals(0, statusOn(leader()).parked());
-    assertEquals(stateAfter(initial, failing, replacement), committed());
+    assertEquals(stateAfter(initial, failing, replacement), committedState());
   }
 
-  /** Shifts each node's clock in turn, so that both the leader and the controller are affected at some point. Checks that timers and idempotency keys still follow the true time. */
-  private void oneClockIsWrong(long days) {
+  /**
+   * Shifts each node's clock in turn, so that both the leader and the controller are affected at
+   * some point. Checks that timers and idempotency keys still follow the true time.
+   */
+  private void assertOneWrongClockIsTolerated(long days) {
     start();
-    await(caller.startWallClockTimer(ID, /* timerKey= */ "far", /* delayMs= */ 3_600_000));
-    String paid = await(caller.appendOnce(ID, IDEMPOTENCY_KEY, ARGUMENT)).reply;
+    await(client.startWallClockTimer(ID, /* timerKey= */ "far", /* delayMs= */ 3_600_000));
+    String paid = await(client.appendOnce(ID, IDEMPOTENCY_KEY, ARGUMENT)).reply;
     for (SimulatedNode node : sim.nodes()) {
       sim.clocks.set(node, days * SimulatedWallClocks.DAY_MS, 14_000 * MS);
-      pass(6_000);
+      runForMillis(6_000);
       restartAll();
-      String soon = await(caller.startWallClockTimer(OTHER_ID, /* timerKey= */ "soon", /* delayMs= */ 1_000)).reply;
-      pass(1_500);
+      String soon =
+          await(client.startWallClockTimer(OTHER_ID, /* timerKey= */ "soon", /* delayMs= */ 1_000))
+              .reply;
+      runForMillis(1_500);
       assertNotEquals(soon, sim.machines.history(OTHER_ID).stateOf(OTHER_ID));
-      pass(4_000);
+      runForMillis(4_000);
     }
-    assertEquals(paid, await(caller.appendOnce(ID, IDEMPOTENCY_KEY, ARGUMENT)).reply);
-    assertEquals(paid, committed());
+    assertEquals(paid, await(client.appendOnce(ID, IDEMPOTENCY_KEY, ARGUMENT)).reply);
+    assertEquals(paid, committedState());
   }
 
   @Test
   @Tag("long")
   void one_nodes_clock_being_days_ahead_fires_no_timer_early_and_expires_no_idempotency_key() {
-    oneClockIsWrong(2);
+    assertOneWrongClockIsTolerated(2);
   }
 
   @Test
   void one_nodes_clock_being_days_behind_delays_no_timer() {
-    oneClockIsWrong(-2);
+    assertOneWrongClockIsTolerated(-2);
   }
 
   @Test
   void
       reusing_an_idempotency_key_for_a_different_command_is_rejected_before_the_commit_and_after_restarts() {
     start();
-    Call first = caller.appendOnce(ID, IDEMPOTENCY_KEY, ARGUMENT);
+    Call first = client.appendOnce(ID, IDEMPOTENCY_KEY, ARGUMENT);
     assertEquals(
-        ErrorCode.IDEMPOTENCY_KEY_REUSED, await(caller.appendOnce(ID, IDEMPOTENCY_KEY, OTHER_ARGUMENT)).error);
-    cleanAndRestartAll();
+        ErrorCode.IDEMPOTENCY_KEY_REUSED,
+        await(client.appendOnce(ID, IDEMPOTENCY_KEY, OTHER_ARGUMENT)).error);
+    compactAndRestartAll();
     assertEquals(
-        ErrorCode.IDEMPOTENCY_KEY_REUSED, await(caller.appendOnce(ID, IDEMPOTENCY_KEY, OTHER_ARGUMENT)).error);
-    assertEquals(first.reply, await(caller.appendOnce(ID, IDEMPOTENCY_KEY, ARGUMENT)).reply);
+        ErrorCode.IDEMPOTENCY_KEY_REUSED,
+        await(client.appendOnce(ID, IDEMPOTENCY_KEY, OTHER_ARGUMENT)).error);
+    assertEquals(first.reply, await(client.appendOnce(ID, IDEMPOTENCY_KEY, ARGUMENT)).reply);
   }
 
   @Test
   void
       idempotency_keys_with_colliding_hashes_keep_their_own_replies_after_compaction_and_restarts() {
     start(machines -> machines.settings = machines.settings.withKeyHashBits(0));
-    String first = await(caller.appendOnce(ID, IDEMPOTENCY_KEY, ARGUMENT)).reply;
-    String second = await(caller.appendOnce(ID, OTHER_IDEMPOTENCY_KEY, ARGUMENT)).reply;
-    cleanAndRestartAll();
-    assertEquals(first, await(caller.appendOnce(ID, IDEMPOTENCY_KEY, ARGUMENT)).reply);
-    assertEquals(second, await(caller.appendOnce(ID, OTHER_IDEMPOTENCY_KEY, ARGUMENT)).reply);
+    String first = await(client.appendOnce(ID, IDEMPOTENCY_KEY, ARGUMENT)).reply;
+    String second = await(client.appendOnce(ID, OTHER_IDEMPOTENCY_KEY, ARGUMENT)).reply;
+    compactAndRestartAll();
+    assertEquals(first, await(client.appendOnce(ID, IDEMPOTENCY_KEY, ARGUMENT)).reply);
+    assertEquals(second, await(client.appendOnce(ID, OTHER_IDEMPOTENCY_KEY, ARGUMENT)).reply);
   }
 
   @Test
   @Tag("long")
   void idempotency_keys_are_removed_from_the_log_only_after_they_expire() {
     start(MachineChecker::expireKeysSoon);
-    await(caller.appendOnce(ID, IDEMPOTENCY_KEY, ARGUMENT));
-    pass(1_800);
-    String young = await(caller.appendOnce(ID, OTHER_IDEMPOTENCY_KEY, ARGUMENT)).reply;
+    await(client.appendOnce(ID, IDEMPOTENCY_KEY, ARGUMENT));
+    runForMillis(1_800);
+    String young = await(client.appendOnce(ID, OTHER_IDEMPOTENCY_KEY, ARGUMENT)).reply;
     assertEquals(2, keysInLog());
-    pass(700);
-    assertEquals(young, await(caller.appendOnce(ID, OTHER_IDEMPOTENCY_KEY, ARGUMENT)).reply);
-    assertEquals(null, await(caller.appendOnce(ID, IDEMPOTENCY_KEY, OTHER_ARGUMENT)).error);
-    pass(4_000);
-    clean(leader());
+    runForMillis(700);
+    assertEquals(young, await(client.appendOnce(ID, OTHER_IDEMPOTENCY_KEY, ARGUMENT)).reply);
+    assertEquals(null, await(client.appendOnce(ID, IDEMPOTENCY_KEY, OTHER_ARGUMENT)).error);
+    runForMillis(4_000);
+    compact(leader());
     assertEquals(0, keysInLog());
   }
 
   private long keysInLog() {
     long keys = 0;
     for (long next = 0; next < sim.machines.history(ID).end(); ) {
-      List<ReplicaResponse> got = new ArrayList<>();
-      sim.askReplica(CLIENT_ENDPOINT, leader().id, FetchRequest.reader(partition, ANY_LEADER_EPOCH, next, /* maxWaitMs= */ 0, /* maxBytes= */ 1 << 20), got::add);
-      sim.machines.until(() -> !got.isEmpty());
-      for (RecordBatch batch : RecordBatches.list(((FetchResponse) got.get(0)).records())) {
+      List<ReplicaResponse> responses = new ArrayList<>();
+      sim.sendToReplica(
+          CLIENT_ENDPOINT,
+          leader().id,
+          FetchRequest.forConsumer(
+              partition, ANY_LEADER_EPOCH, next, /* maxWaitMs= */ 0, /* maxBytes= */ 1 << 20),
+          responses::add);
+      sim.machines.runUntil(() -> !responses.isEmpty());
+      for (RecordBatch batch : RecordBatches.parse(((FetchResponse) responses.get(0)).records())) {
         keys +=
             batch.records().stream()
                 .filter(it -> it.key().equals(IDEMPOTENCY_RECORD_KEY) && it.value() != null)
@@ -681,37 +725,37 @@ private boolean hasFired(Call timer) { return committed().contains(firedTimerOf(
   void
       m09_a_replica_with_old_code_that_cannot_decode_an_event_still_serves_the_other_state_machines() {
     start(machines -> machines.settings = MachineSettings.DEFAULT);
-    SimulatedNode old = sim.node(state().replicas().get(1));
+    SimulatedNode old = sim.node(partitionState().replicas().get(1));
     List<SimulatedNode> others = sim.nodes().stream().filter(it -> it != old).toList();
     others.forEach(this::upgrade);
-    sim.machines.until(() -> leader() != old);
-    Call inVersion2 = await(caller.appendInVersion2(ID));
-    pass(1_000);
+    sim.machines.runUntil(() -> leader() != old);
+    Call inVersion2 = await(client.appendInVersion2(ID));
+    runForMillis(1_000);
     assertThat(statusOn(old).problems().get(ID)).contains("only version 2");
     assertEquals(
         stateAfter(initial, inVersion2),
-        await(sim.machines.newCaller('r', old.id).read(OperationKind.READ_LOCAL, ID)).reply);
+        await(sim.machines.newClient('r', old.id).read(OperationKind.READ_LOCAL, ID)).reply);
 
     // The controller prefers the upgraded follower, so only a reassignment makes the old node lead.
     SimulatedNode first = leader();
     first.broker().leave();
-    sim.machines.until(() -> leader() != first);
+    sim.machines.runUntil(() -> leader() != first);
     assertNotEquals(old, leader());
-    sim.machines.until(() -> !first.isUp() || state().isr().size() == 2);
-    pass(5_000);
+    sim.machines.runUntil(() -> !first.isUp() || partitionState().isr().size() == 2);
+    runForMillis(5_000);
     reassign(List.of(old.id));
-    sim.machines.until(() -> state().leader() == old.id);
-    pass(1_000);
+    sim.machines.runUntil(() -> partitionState().leader() == old.id);
+    runForMillis(1_000);
 
-    Call failed = await(caller.append(ID));
+    Call failed = await(client.append(ID));
     assertEquals(ErrorCode.MACHINE_UNAVAILABLE, failed.error);
-    assertRunsFirst(caller.append(OTHER_ID));
+    assertRunsFirst(client.append(OTHER_ID));
     upgrade(old);
-    assertRunsAfter(List.of(initial, inVersion2), caller.append(ID));
+    assertRunsAfter(List.of(initial, inVersion2), client.append(ID));
   }
 
   private SimulatedNode replica(int index) {
-    return sim.node(state().replicas().get(index));
+    return sim.node(partitionState().replicas().get(index));
   }
 
   private void rollBack(SimulatedNode node) {
@@ -720,41 +764,41 @@ private boolean hasFired(Call timer) { return committed().contains(firedTimerOf(
   }
 
   private void assertLeaderStays() {
-    int epoch = state().leaderEpoch();
-    pass(15_000);
-    assertEquals(epoch, state().leaderEpoch());
+    int epoch = partitionState().leaderEpoch();
+    runForMillis(15_000);
+    assertEquals(epoch, partitionState().leaderEpoch());
   }
 
   @Test
   void a_command_that_the_leader_cannot_decode_moves_leadership_once_to_the_upgraded_replica() {
     start();
     upgrade(replica(2));
-    int epoch = state().leaderEpoch();
+    int epoch = partitionState().leaderEpoch();
 
-    Call newer = caller.appendInVersion2(ID);
-    caller.clear(ID);
+    Call newer = client.appendInVersion2(ID);
+    client.clear(ID);
 
     assertRunsAfter(List.of(initial), newer);
     assertEquals(replica(2), leader());
-    assertEquals(epoch + 1, state().leaderEpoch());
+    assertEquals(epoch + 1, partitionState().leaderEpoch());
     assertLeaderStays();
   }
 
   @Test
   void commands_that_no_replica_can_decode_fail_fast_except_for_the_first_after_a_follower_crash() {
     start();
-    int epoch = state().leaderEpoch();
+    int epoch = partitionState().leaderEpoch();
     long began = sim.now;
-    assertEquals(ErrorCode.HANDLER_FAILED, await(caller.appendInVersion2(ID)).error);
+    assertEquals(ErrorCode.HANDLER_FAILED, await(client.appendInVersion2(ID)).error);
     assertThat(sim.now - began).isLessThan(200 * MS);
 
     follower().crash();
-    await(caller.appendInVersion2(ID));
+    await(client.appendInVersion2(ID));
     began = sim.now;
 
-    assertEquals(ErrorCode.HANDLER_FAILED, await(caller.appendInVersion2(ID)).error);
+    assertEquals(ErrorCode.HANDLER_FAILED, await(client.appendInVersion2(ID)).error);
     assertThat(sim.now - began).isLessThan(200 * MS);
-    assertEquals(epoch, state().leaderEpoch());
+    assertEquals(epoch, partitionState().leaderEpoch());
   }
 
   @Test
@@ -762,22 +806,23 @@ private boolean hasFired(Call timer) { return committed().contains(firedTimerOf(
   void
       a_leader_with_old_code_that_cannot_load_a_state_machine_hands_over_leadership_without_failing_requests() {
     start(machines -> machines.settings = MachineSettings.DEFAULT.withMaxInMemory(1));
-    await(caller.append(OTHER_ID));
+    await(client.append(OTHER_ID));
     upgrade(replica(1));
     upgrade(replica(2));
-    Call inVersion2 = await(caller.appendInVersion2(ID));
-// Let the old node store its high watermark, or it would treat the event as new after its restart.
-    pass(6_000);
+    Call inVersion2 = await(client.appendInVersion2(ID));
+    // Let the old node store its high watermark, or it would treat the event as new after its
+    // restart.
+    runForMillis(6_000);
     // The state machine is passivated before the new event, so the restart does not decode it.
     restart(replica(0));
-    sim.machines.until(() -> leader() == replica(0));
+    sim.machines.runUntil(() -> leader() == replica(0));
     assertEquals(0, statusOn(replica(0)).unavailable());
 
-    Call read = sim.machines.newCaller('r').read(OperationKind.READ, ID);
+    Call read = sim.machines.newClient('r').read(OperationKind.READ, ID);
 
-    assertRunsAfter(List.of(initial, inVersion2), caller.append(ID));
+    assertRunsAfter(List.of(initial, inVersion2), client.append(ID));
     assertThat(await(read).reply).startsWith(stateAfter(initial, inVersion2));
-    await(caller.append(OTHER_ID));
+    await(client.append(OTHER_ID));
     assertLeaderStays();
     assertEquals(1, statusOn(replica(0)).unavailable());
     sim.nodes().forEach(this::upgrade);
@@ -792,19 +837,20 @@ private boolean hasFired(Call timer) { return committed().contains(firedTimerOf(
     rollBack(replica(0));
     assertNotEquals(replica(0), leader());
     assertLeaderStays();
-    Call inVersion2 = await(caller.appendIfVersion2IsActive(ID));
+    Call inVersion2 = await(client.appendIfVersion2IsActive(ID));
 
     rollBack(replica(1));
     rollBack(replica(2));
-    sim.machines.until(() -> leader() == replica(0));
+    sim.machines.runUntil(() -> leader() == replica(0));
 
-    assertEquals(ErrorCode.MACHINE_UNAVAILABLE, await(caller.clear(ID)).error);
+    assertEquals(ErrorCode.MACHINE_UNAVAILABLE, await(client.clear(ID)).error);
     assertEquals(
-        CommandRecordingMachine.REJECTED, await(caller.appendIfVersion2IsActive(OTHER_ID)).reply);
-    assertRunsFirst(caller.append(OTHER_ID));
+        CommandRecordingMachine.REJECTION_PREFIX,
+        await(client.appendIfVersion2IsActive(OTHER_ID)).reply);
+    assertRunsFirst(client.append(OTHER_ID));
     assertLeaderStays();
     upgrade(replica(2));
-    assertRunsAfter(List.of(initial, inVersion2), caller.append(ID));
+    assertRunsAfter(List.of(initial, inVersion2), client.append(ID));
     sim.nodes().forEach(this::upgrade);
   }
 
@@ -813,40 +859,40 @@ private boolean hasFired(Call timer) { return committed().contains(firedTimerOf(
       the_active_code_version_rises_only_when_all_replicas_are_upgraded_and_survives_compaction_and_crashes() {
     start();
     sim.nodes().subList(0, 2).forEach(this::upgrade);
-    assertThat(await(caller.appendIfVersion2IsActive(ID)).reply)
-        .startsWith(CommandRecordingMachine.REJECTED);
+    assertThat(await(client.appendIfVersion2IsActive(ID)).reply)
+        .startsWith(CommandRecordingMachine.REJECTION_PREFIX);
 
     upgrade(sim.node(3));
-    Call inVersion2 = caller.appendIfVersion2IsActive(ID);
-assertRunsAfter(List.of(initial), inVersion2);
+    Call inVersion2 = client.appendIfVersion2IsActive(ID);
+    assertRunsAfter(List.of(initial), inVersion2);
 
-    sim.nodes().forEach(this::clean);
+    sim.nodes().forEach(this::compact);
     follower().crash();
     leader().crash();
     sim.nodes().stream().filter(it -> !it.isUp()).forEach(SimulatedNode::start);
-    assertRunsAfter(List.of(initial, inVersion2), caller.appendIfVersion2IsActive(ID));
+    assertRunsAfter(List.of(initial, inVersion2), client.appendIfVersion2IsActive(ID));
   }
 
   @Test
   void m11_leadership_returns_to_the_preferred_replica_only_after_it_has_loaded_its_state() {
     start();
-    SimulatedNode preferred = sim.node(state().replicas().get(0));
+    SimulatedNode preferred = sim.node(partitionState().replicas().get(0));
     preferred.crash();
-    sim.machines.until(() -> state().leader() >= 0 && leader() != preferred);
-    await(caller.append(ID));
+    sim.machines.runUntil(() -> partitionState().leader() >= 0 && leader() != preferred);
+    await(client.append(ID));
 
     holdStandbysBack();
     preferred.start();
-    sim.machines.until(() -> state().isr().size() == 3);
-    pass(5_000);
+    sim.machines.runUntil(() -> partitionState().isr().size() == 3);
+    runForMillis(5_000);
     assertNotEquals(preferred, leader());
 
     sim.network.release();
-    sim.machines.until(() -> leader() == preferred);
+    sim.machines.runUntil(() -> leader() == preferred);
   }
 
   private void reassign(List<Integer> replicas) {
-    sim.clients.askController(
+    sim.clients.sendToController(
         new ControllerRequest.AlterPartitionReassignment(MachineChecker.TOPIC, 0, replicas),
         any -> {});
   }
@@ -857,33 +903,42 @@ assertRunsAfter(List.of(initial), inVersion2);
     SimulatedNode old = leader();
     SimulatedNode successor = follower();
     reassign(List.of(old.id));
-    sim.machines.until(() -> successor.log(partition) == null);
-    pass(2_000);
+    sim.machines.runUntil(() -> successor.log(partition) == null);
+    runForMillis(2_000);
 
     holdStandbysBack();
     reassign(List.of(successor.id));
-    sim.machines.until(() -> state().isr().contains(successor.id));
-    pass(5_000);
+    sim.machines.runUntil(() -> partitionState().isr().contains(successor.id));
+    runForMillis(5_000);
 
     assertEquals(old, leader());
-    assertRunsAfter(List.of(initial), caller.append(ID));
+    assertRunsAfter(List.of(initial), client.append(ID));
     sim.network.release();
-    sim.machines.until(() -> state().replicas().equals(List.of(successor.id)));
+    sim.machines.runUntil(() -> partitionState().replicas().equals(List.of(successor.id)));
   }
 
-  /** Sends concurrent fetches to a leader whose disk reads take 20 s, and returns their error codes. Fetches of the same size can share a read, and a fetch is queued for at most 30 s. */
+  /**
+   * Sends concurrent fetches to a leader whose disk reads take 20 s, and returns their error codes.
+   * Fetches of the same size can share a read, and a fetch is queued for at most 30 s.
+   */
   private List<ErrorCode> fetchFromSlowDisk(int fetches, int differentSizes) {
     start();
-    addMany(caller, 10);
-    pass(500);
+    appendMany(client, 10);
+    runForMillis(500);
     SimulatedNode slow = leader();
     slow.readNanos = 20_000 * MS;
     List<ErrorCode> results = new ArrayList<>();
     for (int i = 0; i < fetches; i++) {
-      var fetch = FetchRequest.reader(partition, ANY_LEADER_EPOCH, /* offset= */ 0, /* maxWaitMs= */ 0, /* maxBytes= */ 1 + (i % differentSizes));
-      sim.askReplica(CLIENT_ENDPOINT, slow.id, fetch, response -> results.add(response.error()));
+      var fetch =
+          FetchRequest.forConsumer(
+              partition,
+              ANY_LEADER_EPOCH,
+              /* offset= */ 0,
+              /* maxWaitMs= */ 0,
+              /* maxBytes= */ 1 + (i % differentSizes));
+      sim.sendToReplica(CLIENT_ENDPOINT, slow.id, fetch, response -> results.add(response.error()));
     }
-    sim.machines.until(() -> results.size() == fetches);
+    sim.machines.runUntil(() -> results.size() == fetches);
     slow.readNanos = 0;
     return results;
   }
@@ -891,28 +946,32 @@ assertRunsAfter(List.of(initial), inVersion2);
   @Test
   @Tag("long")
   void fetches_that_time_out_while_queued_for_a_slow_disk_are_not_served() {
-    assertThat(fetchFromSlowDisk(/* fetches= */ 20, /* differentSizes= */ 20)).filteredOn(ErrorCode.NONE::equals).hasSize(16);
+    assertThat(fetchFromSlowDisk(/* fetches= */ 20, /* differentSizes= */ 20))
+        .filteredOn(ErrorCode.NONE::equals)
+        .hasSize(16);
   }
 
   @Test
   void at_most_1000_identical_fetches_share_one_read_from_a_slow_disk() {
-    assertThat(fetchFromSlowDisk(/* fetches= */ 1_010, /* differentSizes= */ 1)).filteredOn(ErrorCode.NONE::equals).hasSize(1_000);
+    assertThat(fetchFromSlowDisk(/* fetches= */ 1_010, /* differentSizes= */ 1))
+        .filteredOn(ErrorCode.NONE::equals)
+        .hasSize(1_000);
   }
 
   @Test
   void idle_standbys_tick_once_a_second_and_a_distant_timer_is_still_on_time() {
     start();
-    Call timer = await(caller.startWallClockTimer(ID, TIMER_KEY, /* delayMs= */ 10_300));
+    Call timer = await(client.startWallClockTimer(ID, TIMER_KEY, /* delayMs= */ 10_300));
     long due = sim.now + 10_300 * MS;
-    pass(2_000);
+    runForMillis(2_000);
     List<SimulatedStandby> all =
         sim.nodes().stream().map(it -> it.broker().standby(partition)).toList();
     all.forEach(it -> it.ticks = 0);
 
-    pass(5_000);
+    runForMillis(5_000);
     all.forEach(it -> assertThat(it.ticks).as(it.ticks + " ticks").isLessThanOrEqualTo(6));
 
-    sim.machines.until(() -> committed().endsWith(firedTimerOf(timer)));
+    sim.machines.runUntil(() -> committedState().endsWith(firedTimerOf(timer)));
     assertThat(sim.now - due).isLessThan(100 * MS);
   }
 
@@ -921,10 +980,10 @@ assertRunsAfter(List.of(initial), inVersion2);
     start(machines -> machines.settings = MachineSettings.DEFAULT);
     int before = leader().log(partition).batches().size();
 
-    await(caller.startTimer(ID, TIMER_KEY, /* delayMs= */ 1));
+    await(client.startTimer(ID, TIMER_KEY, /* delayMs= */ 1));
     assertEquals(before + 1, leader().log(partition).batches().size());
-    pass(1_000);
-    await(caller.read(OperationKind.READ, ID));
+    runForMillis(1_000);
+    await(client.read(OperationKind.READ, ID));
     assertEquals(before + 2, leader().log(partition).batches().size());
   }
 
@@ -934,7 +993,7 @@ assertRunsAfter(List.of(initial), inVersion2);
 
   private StateCheckpoint checkpointOn(SimulatedNode node) {
     node.broker().standby(partition).prepareStop();
-    pass(300);
+    runForMillis(300);
     return node.broker().standby(partition).checkpoints.read().orElseThrow();
   }
 
@@ -943,10 +1002,10 @@ assertRunsAfter(List.of(initial), inVersion2);
   void compaction_renews_the_checkpoints_of_leaders_and_followers() {
     startWithoutPeriodicCheckpoints();
     sim.nodes().forEach(this::checkpointOn);
-    await(caller.clear(ID));
+    await(client.clear(ID));
     for (int i = 0; i < 3; i++) {
-      sim.nodes().forEach(this::clean);
-      pass(4_000);
+      sim.nodes().forEach(this::compact);
+      runForMillis(4_000);
     }
 
     for (SimulatedNode node : sim.nodes()) {
@@ -954,7 +1013,7 @@ assertRunsAfter(List.of(initial), inVersion2);
           node.broker().standby(partition).checkpoints.read().orElseThrow().origin().offset();
       assertThat(offset)
           .as("%s keeps a checkpoint with erased data", node)
-          .isGreaterThanOrEqualTo(node.log(partition).state().cleaning().highWatermark());
+          .isGreaterThanOrEqualTo(node.log(partition).state().compaction().highWatermark());
     }
     for (SimulatedNode node : sim.nodes()) {
       restart(node);
@@ -962,14 +1021,16 @@ assertRunsAfter(List.of(initial), inVersion2);
     }
   }
 
-  /** Restarts a follower with a checkpoint whose content does not match its log. Only the changed origin can tell the follower not to use that checkpoint. */
-  private void restartWithForeignCheckpoint(
-      UnaryOperator<StateCheckpoint.Origin> change) {
+  /**
+   * Restarts a follower with a checkpoint whose content does not match its log. Only the changed
+   * origin can tell the follower not to use that checkpoint.
+   */
+  private void restartWithForeignCheckpoint(UnaryOperator<StateCheckpoint.Origin> change) {
     startWithoutPeriodicCheckpoints();
     SimulatedNode node = follower();
     StateCheckpoint content = checkpointOn(node);
-    addMany(caller, 2);
-    pass(500);
+    appendMany(client, 2);
+    runForMillis(500);
     StateCheckpoint.Origin origin = change.apply(checkpointOn(node).origin());
     node.broker()
         .standby(partition)
@@ -981,9 +1042,7 @@ assertRunsAfter(List.of(initial), inVersion2);
   @Test
   void a_checkpoint_of_another_log_is_not_used() {
     restartWithForeignCheckpoint(
-                it ->
-                    new StateCheckpoint.Origin(
-                        "other", it.schema(), it.offset(), it.leaderEpoch()));
+        it -> new StateCheckpoint.Origin("other", it.schema(), it.offset(), it.leaderEpoch()));
   }
 
   @Test
@@ -991,7 +1050,7 @@ assertRunsAfter(List.of(initial), inVersion2);
     restartWithForeignCheckpoint(
         it -> new StateCheckpoint.Origin(it.log(), it.schema(), it.offset() + 2, it.leaderEpoch()));
 
-    sim.machines.until(() -> follower().broker().standby(partition).hasReadWholeLog);
+    sim.machines.runUntil(() -> follower().broker().standby(partition).hasReadWholeLog);
   }
 
   @Test
@@ -1003,8 +1062,8 @@ assertRunsAfter(List.of(initial), inVersion2);
         });
     SimulatedNode node = follower();
     checkpointOn(node);
-    addMany(caller, 2);
-    pass(6_000);
+    appendMany(client, 2);
+    runForMillis(6_000);
 
     sim.network.hold(ReadStreamRequest.class::isInstance);
     restart(node);
@@ -1014,16 +1073,14 @@ assertRunsAfter(List.of(initial), inVersion2);
     SimulatedStandby standby = node.broker().standby(partition);
     assertThat(standby.status.loaded()).isFalse();
     sim.network.release();
-    sim.machines.until(() -> standby.status.loaded());
+    sim.machines.runUntil(() -> standby.status.loaded());
   }
 
   @Test
   @Tag("long")
   void a_checkpoint_whose_leader_epoch_differs_from_the_log_is_not_used() {
     restartWithForeignCheckpoint(
-                it ->
-                    new StateCheckpoint.Origin(
-                        it.log(), it.schema(), it.offset(), it.leaderEpoch() + 1));
+        it -> new StateCheckpoint.Origin(it.log(), it.schema(), it.offset(), it.leaderEpoch() + 1));
   }
 
   private void startWithVersion2() {
@@ -1039,8 +1096,8 @@ assertRunsAfter(List.of(initial), inVersion2);
   void a_checkpoint_does_not_hide_unreadable_state_machines_after_a_rollback() {
     startWithVersion2();
     SimulatedNode node = follower();
-    await(caller.appendInVersion2(ID));
-    pass(500);
+    await(client.appendInVersion2(ID));
+    runForMillis(500);
     checkpointOn(node);
     sim.machines.versions.put(node.id, 1);
     restartAndRequireUnreadable(node);
@@ -1057,8 +1114,8 @@ assertRunsAfter(List.of(initial), inVersion2);
     sim.machines.checkpointBytes = Long.MAX_VALUE;
     restart(node);
     checkpointOn(node);
-    await(caller.appendInVersion2(ID));
-    pass(500);
+    await(client.appendInVersion2(ID));
+    runForMillis(500);
 
     restartAndRequireUnreadable(node);
     checkpointOn(node);

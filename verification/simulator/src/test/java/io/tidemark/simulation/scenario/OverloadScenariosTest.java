@@ -1,7 +1,7 @@
 package io.tidemark.simulation.scenario;
 
-import static io.tidemark.simulation.scenario.ExpectedStates.stateAfter;
 import static io.tidemark.simulation.Simulation.MS;
+import static io.tidemark.simulation.scenario.ExpectedStates.stateAfter;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -14,7 +14,6 @@ import io.tidemark.simulation.CheckedMachineClient;
 import io.tidemark.simulation.CheckedMachineClient.Call;
 import io.tidemark.simulation.SimulatedNode;
 import io.tidemark.simulation.Simulation;
-import io.tidemark.simulation.engine.CoverageCounters;
 import io.tidemark.simulation.plan.SimulationProfile;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,17 +39,16 @@ class OverloadScenariosTest {
   /** The requests per second that the simulated handlers can process. */
   private static final int CAPACITY = 50;
 
-  private final Simulation sim =
-      Simulation.of(/* seed= */ 1, SimulationProfile.SCRIPTED_MACHINES);
-  private CheckedMachineClient caller;
+  private final Simulation sim = Simulation.of(/* seed= */ 1, SimulationProfile.SCRIPTED_MACHINES);
+  private CheckedMachineClient client;
 
   @BeforeEach
   void start() {
     sim.nodes().forEach(SimulatedNode::start);
     sim.clients.start();
-    caller = sim.machines.newCaller('a');
+    client = sim.machines.newClient('a');
     await(burst(1));
-    pass(2_000);
+    runForMillis(2_000);
     sim.machines.handlerNanos = 1_000 * MS / CAPACITY;
   }
 
@@ -58,18 +56,18 @@ class OverloadScenariosTest {
   void allReplicasAgree() {
     sim.machines.handlerNanos = 0;
     sim.nodes().stream().filter(it -> !it.isUp()).forEach(SimulatedNode::start);
-    pass(5_000);
-    sim.machines.atRest();
+    runForMillis(5_000);
+    sim.machines.checkAfterRecovery();
     sim.machines.probe();
   }
 
-  private void pass(long millis) {
+  private void runForMillis(long millis) {
     long end = sim.now + millis * MS;
-    sim.machines.until(() -> sim.now >= end);
+    sim.machines.runUntil(() -> sim.now >= end);
   }
 
   private Call call(OperationKind kind) {
-    return kind == OperationKind.COMMAND ? caller.clear(ID) : caller.read(kind, ID);
+    return kind == OperationKind.COMMAND ? client.clear(ID) : client.read(kind, ID);
   }
 
   private List<Call> burst(int count) {
@@ -81,24 +79,24 @@ class OverloadScenariosTest {
     for (int i = 0; i < perSecond * seconds; i++) {
       sim.clients.after(i * 1_000 * MS / perSecond, "a call", () -> calls.add(call(kind)));
     }
-    pass(seconds * 1_000L);
+    runForMillis(seconds * 1_000L);
     return calls;
   }
 
   private List<Call> await(List<Call> calls) {
-    calls.forEach(it -> sim.machines.until(it::hasEnded));
+    calls.forEach(it -> sim.machines.runUntil(it::isDone));
     return calls;
   }
 
-  private long count(List<Call> calls, Predicate<Call> which) {
-    return await(calls).stream().filter(which).count();
+  private long count(List<Call> calls, Predicate<Call> condition) {
+    return await(calls).stream().filter(condition).count();
   }
 
-  private void assertAtLeast(long least, List<Call> calls, Predicate<Call> which) {
-    long found = count(calls, which);
+  private void assertAtLeast(long min, List<Call> calls, Predicate<Call> condition) {
+    long found = count(calls, condition);
     assertThat(found)
-        .as("%s of %s; expected %s".formatted(found, calls.size(), least))
-        .isGreaterThanOrEqualTo(least);
+        .as("%s of %s; expected %s".formatted(found, calls.size(), min))
+        .isGreaterThanOrEqualTo(min);
   }
 
   private SimulatedNode leader() {
@@ -115,10 +113,10 @@ class OverloadScenariosTest {
   })
   void under_overload_throughput_stays_near_capacity_and_excess_requests_are_rejected_immediately(
       OperationKind kind, int factor, int timeout) {
-    caller.timeoutNanos = timeout * 1_000 * MS;
+    client.timeoutNanos = timeout * 1_000 * MS;
     List<Call> first = offer(kind, factor * CAPACITY, 6);
     List<Call> later = offer(kind, factor * CAPACITY, 3);
-    pass(1_500);
+    runForMillis(1_500);
 
     assertEquals(1, count(List.of(call(kind)), it -> it.reply != null && it.tookNanos < 100 * MS));
     assertEquals(0, count(first, it -> it.outcomeUnknown));
@@ -132,10 +130,10 @@ class OverloadScenariosTest {
 
   @Test
   void a_burst_that_can_finish_within_its_timeout_is_accepted_and_does_not_delay_other_clients() {
-    caller.timeoutNanos = 10_000 * MS;
+    client.timeoutNanos = 10_000 * MS;
     List<Call> burst = burst(8 * CAPACITY);
-    pass(500);
-    CheckedMachineClient other = sim.machines.newCaller('b');
+    runForMillis(500);
+    CheckedMachineClient other = sim.machines.newClient('b');
     List<Call> others = List.of(other.read(OperationKind.READ, ID), other.append(ID));
 
     assertEquals(2, count(others, it -> it.reply != null && it.tookNanos < 300 * MS));
@@ -145,10 +143,10 @@ class OverloadScenariosTest {
   @Test
   void a_command_that_times_out_in_the_queue_is_skipped_and_the_next_command_runs() {
     burst(CAPACITY);
-    caller.timeoutNanos = 300 * MS;
-    Call late = caller.append(ID);
-    caller.timeoutNanos = 30_000 * MS;
-    Call next = await(List.of(caller.append(ID))).get(0);
+    client.timeoutNanos = 300 * MS;
+    Call late = client.append(ID);
+    client.timeoutNanos = 30_000 * MS;
+    Call next = await(List.of(client.append(ID))).get(0);
 
     assertNotNull(late.error);
     assertEquals(stateAfter(next), next.reply);
@@ -169,7 +167,7 @@ class OverloadScenariosTest {
   void overload_rejections_leave_no_unknown_outcome_when_replies_are_lost_and_the_leader_crashes() {
     List<Call> calls = offer(OperationKind.COMMAND, 4 * CAPACITY, 4);
     sim.network.hold(SessionResponse.class::isInstance);
-    pass(600);
+    runForMillis(600);
     leader().crash();
     sim.network.held.clear();
     sim.network.release();

@@ -34,7 +34,7 @@ class ReplicationSettingsTest {
     List<Long> fetchOffsets = new ArrayList<>();
     scenario.onSend =
         packet -> {
-          if (packet.asks(FetchRequest.class)) {
+          if (packet.isRequest(FetchRequest.class)) {
             fetchOffsets.add(packet.fetch().fetchOffset());
           }
         };
@@ -109,22 +109,22 @@ class ReplicationSettingsTest {
                     .formatted(replicationSettings)));
     scenario = new ReplicaScenario(TidemarkSettings.from(config).replication(), LEADER, FOLLOWER);
     scenario.elect(LEADER, /* leaderEpoch= */ 0, LEADER, FOLLOWER);
-    scenario.pump();
+    scenario.runUntilIdle();
   }
 
   private void produceBytes(int size) {
     scenario.produce(LEADER, Acks.LEADER, "x".repeat(size));
-    scenario.pump();
+    scenario.runUntilIdle();
   }
 
   private void passMillis(int millis) {
     for (int passed = 0; passed < millis; passed += 50) {
-      scenario.pass(50);
-      scenario.pump();
+      scenario.advanceMs(50);
+      scenario.runUntilIdle();
     }
   }
 
   private long replicatedRecords() {
-    return scenario.replica(FOLLOWER).end();
+    return scenario.replica(FOLLOWER).endOffset();
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.simulation.scenario;
 
-import io.tidemark.simulation.model.CommandVerb;
 import static io.tidemark.simulation.Simulation.MS;
 import static io.tidemark.simulation.Simulation.US;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -19,8 +18,8 @@ import io.tidemark.simulation.ClientSessionTimer;
 import io.tidemark.simulation.MachineChecker;
 import io.tidemark.simulation.SimulatedNode;
 import io.tidemark.simulation.Simulation;
-import io.tidemark.simulation.engine.CoverageCounters;
 import io.tidemark.simulation.model.CommandRecordingMachine;
+import io.tidemark.simulation.model.CommandVerb;
 import io.tidemark.simulation.plan.SimulationProfile;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -54,7 +53,7 @@ class RoundTripCountTest {
   private final class Caller implements SessionCore.Port {
     private final int node;
     private final SessionCore core;
-    private final ClientSessionTimer alarm = new ClientSessionTimer();
+    private final ClientSessionTimer timer = new ClientSessionTimer();
     private long busyUntil;
 
     Caller(int node) {
@@ -71,7 +70,7 @@ class RoundTripCountTest {
       SessionOperation.Callback callback =
           new SessionOperation.Callback() {
             @Override
-            public void replied(ByteBuffer reply, long position) {
+            public void onReply(ByteBuffer reply, long position) {
               latencies.add(sim.now - began);
               // The callers return one by one, as from one thread.
               busyUntil = Math.max(busyUntil, sim.now) + 2 * US;
@@ -79,13 +78,18 @@ class RoundTripCountTest {
             }
 
             @Override
-            public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
+            public void onFailure(ErrorCode error, boolean outcomeUnknown, String reason) {
               throw new AssertionError(reason);
             }
           };
       // The state rejects it, so the log stays small. The reply is committed like any other.
       ByteBuffer body =
-          new MachineCall("m0", /* idempotencyKey= */ "", CommandRecordingMachine.payload(CommandVerb.APPEND_IF_VERSION_2_IS_ACTIVE.format(/* tag= */ "x"))).encode();
+          new MachineCall(
+                  "m0",
+                  /* idempotencyKey= */ "",
+                  CommandRecordingMachine.payload(
+                      CommandVerb.APPEND_IF_VERSION_2_IS_ACTIVE.format(/* tag= */ "x")))
+              .encode();
       core.submit(new SessionOperation(kind, count -> 0, body, 0, 30_000 * MS, callback), sim.now);
       flush();
     }
@@ -104,73 +108,79 @@ class RoundTripCountTest {
 
     private void flush() {
       core.flush(sim.now);
-      alarm.set(sim, core, this::flush);
+      timer.set(sim, core, this::flush);
     }
 
     @Override
     public void send(int broker, long requestId, SessionRequest request) {
-      sim.askReplica(
+      sim.sendToReplica(
           node,
           broker,
           request,
           response -> {
-            core.answered(requestId, (SessionResponse) response, sim.now);
+            core.handleResponse(requestId, (SessionResponse) response, sim.now);
             flush();
           });
     }
 
     @Override
-    public void describe() {
+    public void requestMetadata() {
       sim.clients.describe(
           MachineChecker.TOPIC,
           it ->
-              core.described(
-                  new SessionCore.Described(
+              core.handleMetadata(
+                  new SessionCore.MetadataResponse(
                       it.error(), it.topicId(), it.maxBatchBytes(), it.partitions()),
                   sim.now));
     }
 
     @Override
-    public void seen(int index, int partitions, long position) {}
+    public void updateSeenOffset(int index, int partitions, long position) {}
   }
 
-  /** Starts a cluster with this round-trip time on all links. Each message takes another 50 to 60 µs. */
+  /**
+   * Starts a cluster with this round-trip time on all links. Each message takes another 50 to 60
+   * µs.
+   */
   private void start(int roundTripMs) {
     System.out.println("tidemark.rounds.seed=" + seed);
     // Some shapes of a cluster fetch only one batch at a time.
-    for (long shape = 1; sim == null || sim.shape.replication().fetchMaxBytes() == 1; shape++) {
-      sim =
-          Simulation.of(shape, SimulationProfile.SCRIPTED_MACHINES);
+    for (long topologySeed = 1;
+        sim == null || sim.topology.replication().fetchMaxBytes() == 1;
+        topologySeed++) {
+      sim = Simulation.of(topologySeed, SimulationProfile.SCRIPTED_MACHINES);
     }
     sim.network.jitter = 10 * US;
     for (int one = 0; one <= 3; one++) {
       for (int other = 0; other < one; other++) {
-        sim.network.slow(one, other, roundTripMs * MS / 2);
+        sim.network.setLatency(one, other, roundTripMs * MS / 2);
       }
     }
     sim.nodes().forEach(SimulatedNode::start);
     sim.clients.start();
     partition = sim.machines.partition(0);
-    sim.machines.until(sim.machines.newCaller('a').append("m0")::hasEnded);
-    pass(2_000);
+    sim.machines.runUntil(sim.machines.newClient('a').append("m0")::isDone);
+    runForMillis(2_000);
     leader = sim.invariants.image().partition(partition).leader();
   }
 
-  private void pass(long millis) {
+  private void runForMillis(long millis) {
     long end = sim.now + millis * MS;
-    sim.machines.until(() -> sim.now >= end);
+    sim.machines.runUntil(() -> sim.now >= end);
   }
 
   /** Warms up for the given time, and then measures for the same time. */
   private void measure(long millis) {
-    pass(millis);
+    runForMillis(millis);
     latencies.clear();
     sim.network.hold(
         it -> {
-          if (it instanceof ProduceRequest) { appends++; }
+          if (it instanceof ProduceRequest) {
+            appends++;
+          }
           return false;
         });
-    pass(millis);
+    runForMillis(millis);
     Collections.sort(latencies);
     System.out.printf(
         Locale.ROOT,
@@ -282,7 +292,7 @@ class RoundTripCountTest {
     for (int i = 0; i < 100; i++) {
       latencies.clear();
       caller.call(OperationKind.COMMAND, () -> caller.call(kind, () -> {}));
-      sim.machines.until(() -> latencies.size() == 2);
+      sim.machines.runUntil(() -> latencies.size() == 2);
     }
     return sim.now - began;
   }

@@ -19,45 +19,49 @@ import org.junit.jupiter.params.provider.ValueSource;
  * which must not prevent progress.
  */
 class SlowCommitTest {
-  private final TransactionScenario s = new TransactionScenario();
+  private final TransactionScenario scenario = new TransactionScenario();
 
-  private void eachWriteTakes(int ms) {
-    s.sim.network.hold(
+  private void delayCoordinatorWrites(int ms) {
+    scenario.sim.network.hold(
         what -> {
           if (what instanceof ProduceRequest it && it.leaderEpoch() >= 0) {
-            s.leader()
+            scenario
+                .leader()
                 .after(
                     ms * MS,
                     VirtualTimeScheduler.Kind.DISK,
                     "slow",
-                    () -> s.sim.network.held.remove(0).run());
+                    () -> scenario.sim.network.held.remove(0).run());
             return true;
           }
           return false;
         });
-    assertEquals(ErrorCode.NONE, s.ask(s.offset("plain-commits-succeed", 1)).error());
+    assertEquals(
+        ErrorCode.NONE,
+        scenario.sendAndAwait(scenario.offsetCommit("plain-commits-succeed", 1)).error());
   }
 
   /** The leader asks the coordinator before the first batch of a transaction. */
   @ParameterizedTest
   @ValueSource(ints = {300, 1_100, 5_000})
   void the_first_batch_of_a_transaction_is_accepted_although_coordinator_writes_are_slow(int ms) {
-    TransactionalProducer a = s.init("a");
-    eachWriteTakes(ms);
+    TransactionalProducer producer = scenario.init("a");
+    delayCoordinatorWrites(ms);
 
-    assertEquals(ErrorCode.NONE, s.ask(s.firstBatch(a, 0, "first")).error());
+    assertEquals(
+        ErrorCode.NONE, scenario.sendAndAwait(scenario.firstBatch(producer, 0, "first")).error());
   }
 
   @ParameterizedTest
   @ValueSource(ints = {300, 1_100, 5_000})
   void a_transaction_with_consumer_offsets_commits_although_coordinator_writes_are_slow(int ms) {
-    TransactionalProducer a = s.init("a");
-    s.ask(new CommitInTransaction(s.offset(GROUP, 7), a));
-    eachWriteTakes(ms);
+    TransactionalProducer producer = scenario.init("a");
+    scenario.sendAndAwait(new CommitInTransaction(scenario.offsetCommit(GROUP, 7), producer));
+    delayCoordinatorWrites(ms);
 
-    s.commit(a);
-    s.pass(25_000);
+    scenario.commit(producer);
+    scenario.runForMillis(25_000);
 
-    assertEquals(TransactionState.COMPLETE_COMMIT, s.stateOf("a"));
+    assertEquals(TransactionState.COMPLETE_COMMIT, scenario.stateOf("a"));
   }
 }

@@ -2,11 +2,10 @@ package io.tidemark.simulation.scenario;
 
 import static io.tidemark.simulation.SimulatedClients.ANY_LEADER_EPOCH;
 import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
-import static io.tidemark.simulation.engine.ClusterInvariant.SCENARIO_MAKES_PROGRESS;
 import static io.tidemark.simulation.Simulation.MS;
+import static io.tidemark.simulation.engine.ClusterInvariant.SCENARIO_MAKES_PROGRESS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.memory.MemoryBudget;
@@ -26,8 +25,6 @@ import io.tidemark.simulation.RestoredCluster;
 import io.tidemark.simulation.SimulatedNode;
 import io.tidemark.simulation.Simulation;
 import io.tidemark.simulation.TransferClient;
-import io.tidemark.simulation.engine.CoverageCounters;
-import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.model.AccountPosting;
 import io.tidemark.simulation.model.AccountPosting.Verb;
 import io.tidemark.simulation.plan.SimulationProfile;
@@ -35,7 +32,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -60,16 +56,17 @@ class TransferScenariosTest {
     sim.faults.heal();
     client = sim.transfers.client();
     sim.transfers.await(client.post(Verb.PAY, TO, FROM).then(Verb.RECEIPT));
-    sim.transfers.atRest();
+    sim.transfers.checkAfterRecovery();
   }
 
-  private void until(BooleanSupplier condition) {
-    sim.await(SCENARIO_MAKES_PROGRESS, () -> condition.getAsBoolean() ? null : "it does not get there");
+  private void runUntil(BooleanSupplier condition) {
+    sim.await(
+        SCENARIO_MAKES_PROGRESS, () -> condition.getAsBoolean() ? null : "it does not get there");
   }
 
-  private void pass(long millis) {
+  private void runForMillis(long millis) {
     long end = sim.now + millis * MS;
-    until(() -> sim.now >= end);
+    runUntil(() -> sim.now >= end);
   }
 
   private SimulatedNode receiver() {
@@ -84,26 +81,23 @@ class TransferScenariosTest {
     return message instanceof DeliverMessages;
   }
 
-  
-
-  
-
   private void restartReceiver() {
     SimulatedNode old = receiver();
     old.crash();
-    until(() -> receiver() != old);
+    runUntil(() -> receiver() != old);
     old.start();
   }
 
   /** The gift brings its account back to 0, which deletes the receiving state machine. */
   @Test
-  void a_message_is_applied_once_when_it_deletes_its_receiver_and_the_leader_crashes_right_after_the_commit() {
+  void
+      a_message_is_applied_once_when_it_deletes_its_receiver_and_the_leader_crashes_right_after_the_commit() {
     start(/* seed= */ 1, SimulationProfile.SCRIPTED_TRANSFERS);
     sim.transfers.await(client.post(Verb.GIVE, FROM, TO).atOther(Verb.GIFT));
 
     restartReceiver();
 
-    sim.transfers.atRest();
+    sim.transfers.checkAfterRecovery();
   }
 
   @ParameterizedTest
@@ -124,26 +118,24 @@ class TransferScenariosTest {
         .isLessThanOrEqualTo(1_000 * MS);
   }
 
-  
-
   @Test
   void a_reelected_leader_applies_a_redelivered_message_whose_first_append_was_lost() {
     start(/* seed= */ 1, SimulationProfile.SCRIPTED_TRANSFERS);
-          PartitionId partition = sim.transfers.partitionOf(TO);
-          SimulatedNode old = receiver();
-          sim.network.hold(
-              it -> it instanceof ProduceRequest append && append.partition().equals(partition));
-          client.post(Verb.GIVE, FROM, TO);
-          until(() -> !sim.network.held.isEmpty());
+    PartitionId partition = sim.transfers.partitionOf(TO);
+    SimulatedNode old = receiver();
+    sim.network.hold(
+        it -> it instanceof ProduceRequest append && append.partition().equals(partition));
+    client.post(Verb.GIVE, FROM, TO);
+    runUntil(() -> !sim.network.held.isEmpty());
 
-          sim.network.hold(TransferScenariosTest::isDelivery);
-          sim.network.isolate(old.id, 2_000 * MS);
-          until(() -> receiver() != old);
-          until(() -> receiver() == old);
-          sim.network.held.clear();
-          sim.network.release();
+    sim.network.hold(TransferScenariosTest::isDelivery);
+    sim.network.isolate(old.id, 2_000 * MS);
+    runUntil(() -> receiver() != old);
+    runUntil(() -> receiver() == old);
+    sim.network.held.clear();
+    sim.network.release();
 
-    sim.transfers.atRest();
+    sim.transfers.checkAfterRecovery();
   }
 
   @Test
@@ -160,13 +152,13 @@ class TransferScenariosTest {
     for (int i = 0; i < 20; i++) {
       Simulation restored = sim.restoring(nextBackup());
       restored.begin();
-      underWay += restored.transfers.history().open().size();
-      restored.transfers.atRest();
-      assertRefused(restored, deliveries.get(deliveries.size() - 1));
+      underWay += restored.transfers.history().pendingWork().size();
+      restored.transfers.checkAfterRecovery();
+      assertRejected(restored, deliveries.get(deliveries.size() - 1));
     }
 
     assertThat(underWay).as("work under way: " + underWay).isGreaterThanOrEqualTo(20);
-    sim.transfers.atRest();
+    sim.transfers.checkAfterRecovery();
   }
 
   @Test
@@ -175,13 +167,13 @@ class TransferScenariosTest {
     sim.transfers.serviceNanos = 20_000 * MS;
     SimulatedNode preferred = receiver();
     preferred.crash();
-    until(() -> receiver() != preferred);
+    runUntil(() -> receiver() != preferred);
     AccountPosting charge = client.post(Verb.CHARGE, TO, "card");
-    until(() -> sim.transfers.attempts == 1);
+    runUntil(() -> sim.transfers.attempts == 1);
 
     preferred.start();
-    until(() -> receiver() == preferred);
-    assertThat(sim.transfers.history().open()).contains(charge);
+    runUntil(() -> receiver() == preferred);
+    assertThat(sim.transfers.history().pendingWork()).contains(charge);
     sim.transfers.await(charge.then(Verb.CHARGED));
 
     assertEquals(1, sim.transfers.attempts);
@@ -191,11 +183,11 @@ class TransferScenariosTest {
   @Tag("long")
   void external_calls_do_not_start_until_the_restore_is_finished() {
     start(/* seed= */ 1, SimulationProfile.SCRIPTED_TRANSFER_BACKUPS);
-          sim.transfers.serviceAnswers = false;
-          sim.transfers.await(client.post(Verb.CHARGE, FROM, "card"));
-          continueFromBackup();
+    sim.transfers.serviceResponds = false;
+    sim.transfers.await(client.post(Verb.CHARGE, FROM, "card"));
+    continueFromBackup();
 
-    sim.transfers.atRest();
+    sim.transfers.checkAfterRecovery();
   }
 
   @Test
@@ -205,7 +197,7 @@ class TransferScenariosTest {
     for (int restores = 0; restores < 2; restores++) {
       for (int i = 0; i < 3; i++) {
         restartReceiver();
-        sim.transfers.atRest();
+        sim.transfers.checkAfterRecovery();
       }
       sim.transfers.probe();
       continueFromBackup();
@@ -222,11 +214,11 @@ class TransferScenariosTest {
   private RestoredCluster nextBackup() {
     long fromMs = sim.now / MS;
     List<RestoredCluster> found = new ArrayList<>();
-    until(
+    runUntil(
         () -> {
-          sim.transfers.client().act(sim.random);
-          pass(25);
-          sim.backups.kept().stream()
+          sim.transfers.client().sendRandomRequest(sim.random);
+          runForMillis(25);
+          sim.backups.retainedBackups().stream()
               .filter(
                   it -> BackupChecker.trueTimeOf(it) > fromMs && sim.backups.momentOf(it) != null)
               .map(it -> RestoredCluster.of(sim, it))
@@ -237,12 +229,12 @@ class TransferScenariosTest {
     return found.get(0);
   }
 
-  private static void assertRefused(Simulation restored, SessionRequest delivery) {
+  private static void assertRejected(Simulation restored, SessionRequest delivery) {
     List<ErrorCode> errors = new ArrayList<>();
     while (!errors.contains(ErrorCode.INVALID_REQUEST)) {
       int before = errors.size();
       int leader = restored.invariants.image().partition(delivery.partition()).leader();
-      restored.askReplica(CLIENT_ENDPOINT, leader, delivery, it -> errors.add(it.error()));
+      restored.sendToReplica(CLIENT_ENDPOINT, leader, delivery, it -> errors.add(it.error()));
       restored.await(SCENARIO_MAKES_PROGRESS, () -> errors.size() == before ? "no answer" : null);
       assertThat(errors).doesNotContain(ErrorCode.NONE);
       assertThat(errors.size()).as(errors.toString()).isLessThan(1_000);
@@ -257,21 +249,24 @@ class TransferScenariosTest {
     assertEquals(sizesAfter(1), sizesAfter(8));
   }
 
-  /** Runs rounds in which every account pays every account. Returns each standby's heap usage, and the number of messaging records in each compacted log. */
+  /**
+   * Runs rounds in which every account pays every account. Returns each standby's heap usage, and
+   * the number of messaging records in each compacted log.
+   */
   private List<Long> sizesAfter(int rounds) {
     for (int i = 0; i < rounds; i++) {
       AccountMachine.IDS.forEach(
           id -> AccountMachine.IDS.forEach(to -> client.post(Verb.PAY, id, to)));
-      sim.transfers.atRest();
+      sim.transfers.checkAfterRecovery();
     }
-    pass(1_200);
+    runForMillis(1_200);
     List<Long> sizes = new ArrayList<>();
     for (AccountLogChecker log : sim.transfers.history().logs) {
       for (SimulatedNode node : sim.nodes()) {
         MemoryBudget heap = node.broker().standby(log.partition).memory;
         sizes.add(
-            heap.byOwner(MemoryCategory.TIMERS).values().stream()
-                .reduce(heap.used(MemoryCategory.WRITES), Long::sum));
+            heap.usedBytesByOwner(MemoryCategory.TIMERS).values().stream()
+                .reduce(heap.usedBytes(MemoryCategory.WRITES), Long::sum));
       }
       sizes.add(recordsOfMessages(log.partition));
     }
@@ -279,15 +274,16 @@ class TransferScenariosTest {
   }
 
   private long recordsOfMessages(PartitionId partition) {
-    List<ReplicaResponse> cleaned = new ArrayList<>();
-    sim.askReplica(CLIENT_ENDPOINT, 1, new CompactRequest(partition, ANY_LEADER_EPOCH), cleaned::add);
-    until(() -> !cleaned.isEmpty());
+    List<ReplicaResponse> responses = new ArrayList<>();
+    sim.sendToReplica(
+        CLIENT_ENDPOINT, 1, new CompactRequest(partition, ANY_LEADER_EPOCH), responses::add);
+    runUntil(() -> !responses.isEmpty());
     return CompactionChecker.servedBy(sim.node(1).log(partition)).stream()
         .flatMap(it -> it.records().stream())
         .filter(
             it ->
                 SimMachines.isMessage(it)
-                    || SimMachines.isMark(it.key())
+                    || SimMachines.isAcceptedIdKey(it.key())
                     || SimMachines.acknowledgedType(it) != null)
         .count();
   }

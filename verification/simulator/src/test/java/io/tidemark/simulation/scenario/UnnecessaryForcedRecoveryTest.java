@@ -1,14 +1,13 @@
 package io.tidemark.simulation.scenario;
 
-import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTER_RECOVERS;
 import static io.tidemark.simulation.Simulation.MS;
+import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTER_RECOVERS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.internal.protocol.NodeIdentity;
 import io.tidemark.internal.protocol.controller.QuorumMessage.Expectation;
 import io.tidemark.simulation.SimulatedNode;
 import io.tidemark.simulation.Simulation;
-import io.tidemark.simulation.engine.CoverageCounters;
 import io.tidemark.simulation.plan.SimulationProfile;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -20,16 +19,17 @@ import org.junit.jupiter.api.Test;
  * while its own quorum still works, and follow only if it has lost its majority.
  */
 class UnnecessaryForcedRecoveryTest {
-  private final Simulation sim =
-      Simulation.of(/* seed= */ 1, SimulationProfile.SCRIPTED);
+  private final Simulation sim = Simulation.of(/* seed= */ 1, SimulationProfile.SCRIPTED);
   private final SimulatedNode voter = sim.node(2);
 
   @BeforeEach
   void start() {
     sim.begin();
-    sim.await(CLUSTER_RECOVERS, () -> sim.invariants.image().activeBrokers().size() == 3 ? null : "brokers");
+    sim.await(
+        CLUSTER_RECOVERS,
+        () -> sim.invariants.image().activeBrokers().size() == 3 ? null : "brokers");
     sim.node(1).crash();
-    sim.faults.operations.isRecovered = true;
+    sim.faults.operations.hadForcedRecovery = true;
     sim.nodes().forEach(it -> it.hasHeardOfRecovery = true);
   }
 
@@ -37,11 +37,18 @@ class UnnecessaryForcedRecoveryTest {
     SimulatedNode one = sim.node(1);
     var survivor =
         new NodeIdentity(
-            voter.cluster, generation, /* restoredFrom= */ null, one.id, one.directory(), one.address, /* voters= */ List.of(), /* endOffset= */ 0);
+            voter.cluster,
+            generation,
+            /* restoredFrom= */ null,
+            one.id,
+            one.directory(),
+            one.address,
+            /* voters= */ List.of(),
+            /* endOffset= */ 0);
     for (int i = 0; i < seconds; i++) {
       long until = sim.now + 1_000 * MS;
       sim.await(CLUSTER_RECOVERS, () -> sim.now < until ? "a second" : null);
-      voter.quorum().gate().outdated(survivor, new Expectation(generation, null, 0));
+      voter.quorum().messageFilter().handleOutdated(survivor, new Expectation(generation, null, 0));
     }
   }
 

@@ -81,7 +81,7 @@ final class ReplayedController {
     Map<Integer, PartitionView.Peer> peers = new HashMap<>();
     for (RegisteredBroker peer : metadata.image().brokers().values()) {
       if (peer.id() != broker) {
-        peers.put(peer.id(), new PartitionView.Peer(peer.epoch(), peer.eligible(), peer.rack()));
+        peers.put(peer.id(), new PartitionView.Peer(peer.epoch(), peer.isEligible(), peer.rack()));
       }
     }
     ReplicaTopicConfig topic = ReplicaTopicConfig.keepingAll(MIN_ISR, MAX_MESSAGE_BYTES);

@@ -53,7 +53,7 @@ final class ReplayedReplica {
 
   private void start() {
     ReplicationThrottle unthrottled =
-        ReplicationThrottle.at(/* bytesPerSecond= */ 0, /* processors= */ 2);
+        ReplicationThrottle.create(/* bytesPerSecond= */ 0, /* processors= */ 2);
     core = new ReplicaCore(id, ReplayedController.PARTITION, SETTINGS, unthrottled);
     handle(new ReplicaInput.LogRecovered(disk.state()));
   }
@@ -81,7 +81,7 @@ final class ReplayedReplica {
     start();
   }
 
-  void learn(PartitionView view) {
+  void applyView(PartitionView view) {
     handle(new ReplicaInput.ViewChanged(view));
   }
 
@@ -120,10 +120,10 @@ final class ReplayedReplica {
                 sent.fetchOffset(),
                 /* maxWaitMs= */ 0,
                 sent.maxBytes())
-            .after(sent.lastFetchedEpoch());
+            .withLastFetchedEpoch(sent.lastFetchedEpoch());
     ReplicaResponse response =
         replicas.get(lastFetch.to()).handleRequest(withoutWait).orElseThrow();
-    handle(new ReplicaInput.Answered(lastFetch.requestId(), response));
+    handle(new ReplicaInput.ResponseReceived(lastFetch.requestId(), response));
   }
 
   Optional<AlterPartition> lastProposal() {
@@ -138,7 +138,7 @@ final class ReplayedReplica {
     lastRequestToken++;
     lastResponse = null;
     handle(
-        new ReplicaInput.Asked(
+        new ReplicaInput.RequestReceived(
             lastRequestToken, request, /* internal= */ false, ScenarioBatches.TIMESTAMP));
     return Optional.ofNullable(lastResponse);
   }
@@ -154,18 +154,19 @@ final class ReplayedReplica {
   /** Executes the effects that the model has. Other messages, such as pushed records, are lost. */
   private void execute(ReplicaEffect effect) {
     if (effect instanceof ReplicaEffect.Persist persist) {
-      disk.begin(persist.event());
+      disk.beginWrite(persist.event());
     } else if (effect instanceof ReplicaEffect.Send send
         && send.request() instanceof FetchRequest) {
       lastFetch = send;
     } else if (effect instanceof ReplicaEffect.ProposeIsr proposal) {
       lastProposal = proposal.request();
-    } else if (effect instanceof ReplicaEffect.Answer answer
-        && answer.token() == lastRequestToken) {
-      lastResponse = answer.response();
-    } else if (effect instanceof ReplicaEffect.ReadAndAnswer read) {
+    } else if (effect instanceof ReplicaEffect.Respond respond
+        && respond.token() == lastRequestToken) {
+      lastResponse = respond.response();
+    } else if (effect instanceof ReplicaEffect.ReadAndRespond read) {
       lastResponse =
-          read.answerWith(disk.read(read.log(), read.from(), read.limit(), read.maxBytes()));
+          read.responseWith(
+              disk.read(read.log(), read.fromOffset(), read.limitOffset(), read.maxBytes()));
     }
   }
 

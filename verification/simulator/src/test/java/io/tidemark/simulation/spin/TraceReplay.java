@@ -63,7 +63,7 @@ final class TraceReplay {
   private void perform(Step.Action action, int broker) {
     now += STEP_NANOS;
     switch (action) {
-      case LEAD, FOLLOW -> replicas.get(broker).learn(controller.viewFor(broker));
+      case LEAD, FOLLOW -> replicas.get(broker).applyView(controller.viewFor(broker));
       case PRODUCE -> replicas.get(broker).produce();
       case FETCH -> replicas.get(broker).fetch(replicas);
       case SHRINK_ISR -> replicas.get(broker).expireTimeouts();
@@ -72,7 +72,7 @@ final class TraceReplay {
       case FENCE -> controller.fence(List.of(broker));
       case UNFENCE -> controller.unfence(broker);
       case REPORT_LOG -> {
-        replicas.get(broker).learn(controller.viewFor(broker));
+        replicas.get(broker).applyView(controller.viewFor(broker));
         controller.reportLog(replicas.get(broker).logEnd());
       }
       case RESTART -> restart(broker);

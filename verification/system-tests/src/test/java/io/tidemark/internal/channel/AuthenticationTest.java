@@ -155,7 +155,7 @@ class AuthenticationTest {
         settings,
         certificates,
         ProtocolVersions.CURRENT,
-        new ClientClusterCheck().checking(() -> true));
+        new ClientClusterCheck().newConnectionCheck(() -> true));
   }
 
   @AfterAll
@@ -178,17 +178,17 @@ class AuthenticationTest {
             loop,
             ServerHandshake.protocol(to, port),
             new ConnectionLimits.Maximum(9, 9));
-    listener.accept(
+    listener.startAccepting(
         (accepted, who) -> {
           accepted.open(
               loop, (kind, body) -> accepted.send(FrameFormat.of(kind, head -> {}, body)), 1 << 20);
           name.complete(who);
         });
-    InetSocketAddress address = new InetSocketAddress("127.0.0.1", listener.number());
+    InetSocketAddress address = new InetSocketAddress("127.0.0.1", listener.localPort());
     connection =
         new FramedConnection(
             SocketChannel.open(),
-            from.certificates() == null ? null : from.certificates().calling(address),
+            from.certificates() == null ? null : from.certificates().newClientSession(address),
             fault -> {});
     ClientHandshake greeting =
         new ClientHandshake(
@@ -200,13 +200,13 @@ class AuthenticationTest {
               result.complete(name.join());
             });
     connection.closed().thenAccept(reason -> result.complete("closed: " + reason));
-    connection.join(loop);
-    loop.schedule(0, () -> connection.greet(greeting, address));
+    connection.registerWith(loop);
+    loop.schedule(0, () -> connection.startHandshake(greeting, address));
     // On a busy machine, the first handshake of a JVM can take longer than a greeting may.
     return await(result).contains("no greeting within") ? greet(from, port, to) : result.join();
   }
 
-  private void assertRefused(HandshakeCredentials from, PortKind port, HandshakeCredentials to)
+  private void assertRejected(HandshakeCredentials from, PortKind port, HandshakeCredentials to)
       throws IOException {
     String result = greet(from, port, to);
     assertTrue(result.startsWith("closed: "), result);
@@ -219,10 +219,11 @@ class AuthenticationTest {
     assertEquals(
         "alice",
         greet(with("login = \"alice:of-alice-0123456789\""), PortKind.CLIENT, with(SECRET)));
-    assertRefused(with("login = \"bob:of-alice-0123456789\""), PortKind.CLIENT, with(SECRET));
-    assertRefused(with("login = \"alice:of-the-nodes-0123456789\""), PortKind.CLIENT, with(SECRET));
-    assertRefused(with("secret = of-alice-0123456789"), PortKind.DATA, with(SECRET));
-    assertRefused(with(""), PortKind.LIVENESS, with(SECRET));
+    assertRejected(with("login = \"bob:of-alice-0123456789\""), PortKind.CLIENT, with(SECRET));
+    assertRejected(
+        with("login = \"alice:of-the-nodes-0123456789\""), PortKind.CLIENT, with(SECRET));
+    assertRejected(with("secret = of-alice-0123456789"), PortKind.DATA, with(SECRET));
+    assertRejected(with(""), PortKind.LIVENESS, with(SECRET));
   }
 
   @Test
@@ -235,11 +236,11 @@ class AuthenticationTest {
             loop,
             ServerHandshake.protocol(node, PortKind.DATA),
             new ConnectionLimits.Maximum(9, 9));
-    listener.accept((accepted, who) -> accepted.close("nobody authenticates in this test"));
+    listener.startAccepting((accepted, who) -> accepted.close("nobody authenticates in this test"));
     byte[] headerOfA16KiBHandshakeRecord = {22, 3, 3, 64, 0};
     long connectedAt = System.nanoTime();
 
-    try (Socket slowPeer = new Socket("127.0.0.1", listener.number())) {
+    try (Socket slowPeer = new Socket("127.0.0.1", listener.localPort())) {
       OutputStream output = slowPeer.getOutputStream();
       output.write(headerOfA16KiBHandshakeRecord);
       assertThrows(
@@ -270,9 +271,9 @@ class AuthenticationTest {
   void peers_negotiate_the_highest_common_protocol_version() throws IOException {
     for (HandshakeCredentials own : List.of(with(""), with(SECRET), node)) {
       assertEquals(NODE, greet(speaking(1, 3, own), PortKind.DATA, speaking(2, 5, own)));
-      assertEquals(3, connection.version());
+      assertEquals(3, connection.protocolVersion());
       assertEquals(NODE, greet(speaking(2, 7, own), PortKind.DATA, speaking(1, 4, own)));
-      assertEquals(4, connection.version());
+      assertEquals(4, connection.protocolVersion());
     }
   }
 
@@ -291,9 +292,9 @@ class AuthenticationTest {
   @Test
   void the_handshake_fails_if_the_server_lacks_the_secret_or_a_valid_certificate()
       throws IOException {
-    assertRefused(with(SECRET), PortKind.DATA, with(""));
-    assertRefused(client, PortKind.CLIENT, client);
-    assertRefused(client, PortKind.CLIENT, foreign);
+    assertRejected(with(SECRET), PortKind.DATA, with(""));
+    assertRejected(client, PortKind.CLIENT, client);
+    assertRejected(client, PortKind.CLIENT, foreign);
   }
 
   @Test
@@ -305,11 +306,11 @@ class AuthenticationTest {
   void the_data_and_liveness_ports_accept_only_trusted_node_certificates() throws IOException {
     assertEquals(NODE, greet(node, PortKind.LIVENESS, node));
     assertEquals("CN=alice", greet(client, PortKind.CLIENT, node));
-    assertRefused(claiming("127.0.0.2", client), PortKind.DATA, node);
-    assertRefused(client, PortKind.LIVENESS, node);
-    assertRefused(node, PortKind.DATA, client);
-    assertRefused(foreign, PortKind.DATA, node);
-    assertRefused(with(""), PortKind.DATA, node);
+    assertRejected(claiming("127.0.0.2", client), PortKind.DATA, node);
+    assertRejected(client, PortKind.LIVENESS, node);
+    assertRejected(node, PortKind.DATA, client);
+    assertRejected(foreign, PortKind.DATA, node);
+    assertRejected(with(""), PortKind.DATA, node);
   }
 
   @Test
@@ -319,22 +320,22 @@ class AuthenticationTest {
       assertEquals(NODE, greet(frontEnd, port, node));
       assertEquals(NODE, greet(node, port, frontEnd));
     }
-    assertRefused(client, PortKind.CLIENT, frontEnd);
+    assertRejected(client, PortKind.CLIENT, frontEnd);
   }
 
   @Test
   void node_certificates_must_match_their_hosts_if_artery_verifies_host_names() throws IOException {
     assertEquals(NODE, greet(verifyingHosts, PortKind.DATA, verifyingHosts));
-    assertRefused(verifyingHosts, PortKind.DATA, frontEnd);
-    assertRefused(frontEnd, PortKind.DATA, verifyingHosts);
+    assertRejected(verifyingHosts, PortKind.DATA, frontEnd);
+    assertRejected(frontEnd, PortKind.DATA, verifyingHosts);
   }
 
   @Test
   void a_certificate_wildcard_matches_one_dns_label_and_never_an_ip_address() throws IOException {
-    assertTrue(MutualTls.matches(2, "*.shop.test", "A.shop.test"));
-    assertFalse(MutualTls.matches(2, "*.shop.test", "a.b.shop.test"));
-    assertFalse(MutualTls.matches(2, "*.0.0.1", "10.0.0.1"));
-    assertTrue(MutualTls.matches(7, "0:0:0:0:0:0:0:1", "[::1]"));
+    assertTrue(MutualTls.matchesHost(2, "*.shop.test", "A.shop.test"));
+    assertFalse(MutualTls.matchesHost(2, "*.shop.test", "a.b.shop.test"));
+    assertFalse(MutualTls.matchesHost(2, "*.0.0.1", "10.0.0.1"));
+    assertTrue(MutualTls.matchesHost(7, "0:0:0:0:0:0:0:1", "[::1]"));
   }
 
   @Test
@@ -350,7 +351,7 @@ class AuthenticationTest {
       sent.add(ByteBuffer.wrap(bytes));
       connection.send(FrameFormat.of((byte) 'x', bytes));
       if (i % 7 == 0) {
-        connection.tls().begin();
+        connection.tls().beginHandshake();
       }
     }
 

@@ -132,7 +132,7 @@ class BackupCommandsTest {
     fresh.run(0, "restore --finish", "run again");
 
     try (ObjectStore store = ObjectStores.open(url, ConfigFactory.empty())) {
-      String folder = store.folders("").get(0) + orders + "-0/";
+      String folder = store.listFolders("").get(0) + orders + "-0/";
       String object = store.list(folder, "", 1).get(0);
       ByteBuffer bytes = store.get(object, 0, Integer.MAX_VALUE);
       store.put(

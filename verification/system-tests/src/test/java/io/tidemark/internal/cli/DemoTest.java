@@ -75,11 +75,11 @@ class DemoTest {
     assertEquals(0, demo.awaitExit(), () -> demo.output() + demo.error());
     JsonNode steps = demo.json().get("steps");
     assertThat(steps).hasSize(5);
-assertThat(valuesOf(steps.get(0), "endOffset")).containsExactly(1009, 1009, 1009);
-assertThat(valuesOf(steps.get(1), "endOffset")).containsExactly(1011, 1009, 1010);
-assertThat(valuesOf(steps.get(2), "endOffset")).containsExactly(1009, 1009);
-assertThat(valuesOf(steps.get(3), "endOffset")).containsExactly(1012, 1012);
-assertThat(valuesOf(steps.get(4), "endOffset")).containsExactly(1012, 1012, 1012);
+    assertThat(valuesOf(steps.get(0), "endOffset")).containsExactly(1009, 1009, 1009);
+    assertThat(valuesOf(steps.get(1), "endOffset")).containsExactly(1011, 1009, 1010);
+    assertThat(valuesOf(steps.get(2), "endOffset")).containsExactly(1009, 1009);
+    assertThat(valuesOf(steps.get(3), "endOffset")).containsExactly(1012, 1012);
+    assertThat(valuesOf(steps.get(4), "endOffset")).containsExactly(1012, 1012, 1012);
     assertThat(valuesOf(steps.get(1), "highWatermark")).containsExactly(1009, 1009, 1009);
     assertThat(valuesOf(steps.get(4), "truncatedRecords")).containsExactly(2, 0, 1);
     assertThat(steps.get(4).findValues("epochsByStartOffset"))
@@ -91,8 +91,8 @@ assertThat(valuesOf(steps.get(4), "endOffset")).containsExactly(1012, 1012, 1012
   }
 
   /** Returns a field's value for each replica that a step of the demo shows. */
-private static List<Integer> valuesOf(JsonNode step, String field) {
-return step.get("replicas").findValuesAsText(field).stream().map(Integer::valueOf).toList();
+  private static List<Integer> valuesOf(JsonNode step, String field) {
+    return step.get("replicas").findValuesAsText(field).stream().map(Integer::valueOf).toList();
   }
 
   @Test

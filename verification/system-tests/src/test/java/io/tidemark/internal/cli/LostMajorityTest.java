@@ -61,17 +61,17 @@ class LostMajorityTest {
   }
 
   private static List<String> linesOf(NodeProcesses nodes, int id) throws Exception {
-    return Files.readAllLines(nodes.logOf(id));
+    return Files.readAllLines(nodes.logFileOf(id));
   }
 
   private static void awaitLines(int count, NodeProcesses nodes, int id, String text) {
-    Polling.await(count + " lines with '" + text + "' in " + nodes.logOf(id), TIMEOUT)
+    Polling.await(count + " lines with '" + text + "' in " + nodes.logFileOf(id), TIMEOUT)
         .failFast(
             () ->
                 assertEquals(
                     OptionalInt.empty(),
                     nodes.exitedNode(),
-                    "a node exited; see " + nodes.logOf(id)))
+                    "a node exited; see " + nodes.logFileOf(id)))
         .until(
             () -> linesOf(nodes, id),
             lines -> lines.stream().filter(line -> line.contains(text)).count() >= count);

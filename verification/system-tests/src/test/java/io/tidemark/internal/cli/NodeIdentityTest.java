@@ -27,10 +27,11 @@ class NodeIdentityTest {
     String changed = Files.readString(meta).replaceAll("cluster.id=.*", other);
     Files.writeString(meta, changed.replaceAll("checksum=.*\n", ""));
 
-    String refusal = refusal(node);
+    String rejection = rejectionOf(node);
 
-    assertTrue(refusal.startsWith("tidemark node: the directory of broker 1 belongs to"), refusal);
-    assertTrue(refusal.contains(other.substring("cluster.id=".length())), refusal);
+    assertTrue(
+        rejection.startsWith("tidemark node: the directory of broker 1 belongs to"), rejection);
+    assertTrue(rejection.contains(other.substring("cluster.id=".length())), rejection);
   }
 
   @Test
@@ -41,10 +42,10 @@ class NodeIdentityTest {
     Files.move(quorum, dir.resolve("elsewhere"));
 
     for (int start = 0; start < 2; start++) {
-      String refusal = refusal(node);
+      String rejection = rejectionOf(node);
       assertTrue(
-          refusal.startsWith("tidemark node: The log of the controller quorum is missing"),
-          refusal);
+          rejection.startsWith("tidemark node: The log of the controller quorum is missing"),
+          rejection);
     }
   }
 
@@ -63,9 +64,9 @@ class NodeIdentityTest {
     return node;
   }
 
-  private String refusal(List<String> node) throws Exception {
-    CommandLineProcess refused = new CommandLineProcess(dir, node);
-    assertEquals(1, refused.awaitExit(), refused::error);
-    return refused.error().lines().reduce("", (before, line) -> line);
+  private String rejectionOf(List<String> node) throws Exception {
+    CommandLineProcess rejected = new CommandLineProcess(dir, node);
+    assertEquals(1, rejected.awaitExit(), rejected::error);
+    return rejected.error().lines().reduce("", (before, line) -> line);
   }
 }

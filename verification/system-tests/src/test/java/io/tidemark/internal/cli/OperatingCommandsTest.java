@@ -104,7 +104,7 @@ class OperatingCommandsTest {
     run("Repair a damaged quorum epoch", 0, "is sound");
     run("A disk has failed", 0, "/");
 
-    TemporaryDirectories.delete(cluster.nodes().dataOf(3));
+    TemporaryDirectories.delete(cluster.nodes().dataDirectoryOf(3));
     cluster.nodes().start(3);
     cluster.awaitPage(3, "/ready", "OK");
     cluster.awaitPage(1, STATUS, HEALTHY);
@@ -115,8 +115,8 @@ class OperatingCommandsTest {
     for (int node = 1; node <= 3; node++) {
       cluster.nodes().kill(node);
     }
-    TemporaryDirectories.delete(cluster.nodes().dataOf(1));
-    TemporaryDirectories.delete(cluster.nodes().dataOf(2));
+    TemporaryDirectories.delete(cluster.nodes().dataDirectoryOf(1));
+    TemporaryDirectories.delete(cluster.nodes().dataDirectoryOf(2));
     run(
         "Most voters are lost for good",
         0,
@@ -172,13 +172,14 @@ class OperatingCommandsTest {
       String line =
           lines
               .get(i)
-              .replace("node-1:8558", cluster.nodes().httpOf(1))
-              .replace("node-3:8558", cluster.nodes().httpOf(3))
-              .replace("URL", "'" + cluster.nodes().dataOf(1).resolveSibling("store") + "'")
-              .replace("DIR1", "'" + cluster.nodes().dataOf(1) + "'")
-              .replace("DIR2", "'" + cluster.nodes().dataOf(2) + "'")
+              .replace("node-1:8558", cluster.nodes().httpAddressOf(1))
+              .replace("node-3:8558", cluster.nodes().httpAddressOf(3))
+              .replace(
+                  "URL", "'" + cluster.nodes().dataDirectoryOf(1).resolveSibling("store") + "'")
+              .replace("DIR1", "'" + cluster.nodes().dataDirectoryOf(1) + "'")
+              .replace("DIR2", "'" + cluster.nodes().dataDirectoryOf(2) + "'")
               .replace("DIR3", "DIR")
-              .replace("DIR", "'" + cluster.nodes().dataOf(3) + "'")
+              .replace("DIR", "'" + cluster.nodes().dataDirectoryOf(3) + "'")
               .replace(
                   "bin/tidemark",
                   "'" + String.join("' '", ForkedJava.production()) + "' " + Main.class.getName());

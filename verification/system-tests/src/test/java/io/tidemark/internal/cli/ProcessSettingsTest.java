@@ -83,7 +83,7 @@ class ProcessSettingsTest {
                 akka.remote.artery.canonical { hostname = "127.0.0.1", port = 2552 }
                 """));
 
-    Config node = command.settings().withoutPath("tidemark.storage.directory");
+    Config node = command.loadSettings().withoutPath("tidemark.storage.directory");
 
     assertThat(node.entrySet())
         .hasSameElementsAs(application.withoutPath("tidemark.storage.directory").entrySet());

@@ -71,32 +71,35 @@ class TutorialGrowsTest {
       listedVoters = 3;
       nodes.start(2, List.of());
       nodes.start(3, List.of());
-      Polling.untilContains(() -> Files.readString(nodes.logOf(2)), "the cluster cannot grow yet");
+      Polling.untilContains(
+          () -> Files.readString(nodes.logFileOf(2)), "the cluster cannot grow yet");
       nodes.stop(1);
       nodes.start(1, List.of());
       buyForAll(1, 2);
       awaitStatus(1, "\"healthy\":true");
       nodes.kill(1);
-      TemporaryDirectories.delete(nodes.dataOf(1));
+      TemporaryDirectories.delete(nodes.dataDirectoryOf(1));
 
       buyForAll(2, 3);
       for (int i = 0; i < CUSTOMERS; i++) {
         assertEquals("taken", call(3, "PUT", "/eve/s%s/1".formatted(i)));
         assertEquals("[s%1$s/1, s%1$s/2, s%1$s/3]".formatted(i), call(3, "GET", "/c" + i));
       }
-      nodes.discard();
+      nodes.killAllAndClose();
     }
   }
 
   private void buyForAll(int node, int seat) throws IOException {
-    Polling.until("the service listens", () -> servicePort(node), NodeProcesses::accepts);
+    Polling.until(
+        "the service listens", () -> servicePort(node), NodeProcesses::acceptsConnections);
     for (int i = 0; i < CUSTOMERS; i++) {
       assertEquals("yours", call(node, "PUT", "/c%1$s/s%1$s/%2$s".formatted(i, seat)));
     }
   }
 
   private void awaitStatus(int node, String part) {
-    Polling.untilContains(() -> http("GET", nodes.httpOf(node) + "/tidemark/api/status"), part);
+    Polling.untilContains(
+        () -> http("GET", nodes.httpAddressOf(node) + "/tidemark/api/status"), part);
   }
 
   private int servicePort(int node) {
@@ -145,14 +148,14 @@ class TutorialGrowsTest {
                 "-Dconfig.file=" + SOURCES.resolve("resources/application.conf"),
                 "-Dnode=" + id,
                 "-Dtickets.port=" + servicePort(id),
-                "-Dtidemark.storage.directory=" + nodes.dataOf(id),
+                "-Dtidemark.storage.directory=" + nodes.dataDirectoryOf(id),
                 "-Dakka.remote.artery.canonical.port=" + nodes.arteryPortOf(id),
                 "-Dakka.management.http.hostname=127.0.0.1",
-                "-Dakka.management.http.port=" + nodes.httpOf(id).split(":")[1],
+                "-Dakka.management.http.port=" + nodes.httpAddressOf(id).split(":")[1],
                 "-Dakka.extensions.0=" + Service.class.getName(),
                 "-Dakka.actor.serializers.jackson-json=" + Json.class.getName()));
     for (int i = 0; i < listedVoters; i++) {
-      options.add("-Dtidemark.controller.voters." + i + "=" + nodes.addresses().get(i));
+      options.add("-Dtidemark.controller.voters." + i + "=" + nodes.remotingAddresses().get(i));
     }
     return options;
   }

@@ -110,7 +110,7 @@ class CertificateRotationTest {
       await(records.write(30));
       nodes.start(restarted);
       cluster.awaitInSync("orders");
-      records.assertAllThere();
+      records.assertAllStoredInOrder();
       Polling.untilContains(
           () -> metricsOf(nodes, 1),
           "tidemark_certificate_expiry_seconds{certificate=\"authority\",port=\"node\"} 8");
@@ -120,7 +120,7 @@ class CertificateRotationTest {
 
   private static String metricsOf(NodeProcesses nodes, int id) throws IOException {
     try (InputStream in =
-        URI.create("http://" + nodes.httpOf(id) + "/metrics").toURL().openStream()) {
+        URI.create("http://" + nodes.httpAddressOf(id) + "/metrics").toURL().openStream()) {
       return new String(in.readAllBytes(), UTF_8);
     }
   }
@@ -171,8 +171,15 @@ class CertificateRotationTest {
         // In TLS 1.3, the caller finishes before the port has checked the caller's certificate. So
         // we ask for an unknown version of the protocol, which the port answers with its own.
         var unknown = new ProtocolVersions(255, 255);
-        var hello = new FrameFormat.Hello(kind.toString(), /* from= */ "", /* to= */ "", /* nonce= */ "", unknown, /* identity= */ null);
-        Channels.newChannel(socket.getOutputStream()).write(FrameFormat.hello(hello).head());
+        var hello =
+            new FrameFormat.Hello(
+                kind.toString(),
+                /* from= */ "",
+                /* to= */ "",
+                /* nonce= */ "",
+                unknown,
+                /* identity= */ null);
+        Channels.newChannel(socket.getOutputStream()).write(FrameFormat.encodeHello(hello).head());
         new DataInputStream(socket.getInputStream()).readByte();
       }
       var certificate = (X509Certificate) socket.getSession().getPeerCertificates()[0];

@@ -1,8 +1,5 @@
 package io.tidemark.internal.security;
 
-import io.tidemark.common.IsolationLevel;
-import io.tidemark.client.ConsumerRecord;
-import io.tidemark.client.TransactionResult;
 import static io.tidemark.common.Acl.Operation.DESCRIBE;
 import static io.tidemark.common.Acl.Operation.READ;
 import static io.tidemark.common.Acl.Operation.WRITE;
@@ -27,6 +24,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.bench.security.ClusterSecurity;
 import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerRecord;
 import io.tidemark.client.ConsumerSettings;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
@@ -34,10 +32,12 @@ import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicPartition;
+import io.tidemark.client.TransactionResult;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.Acl;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.common.TidemarkException;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
@@ -198,7 +198,8 @@ class ClientPortTest {
   }
 
   @Test
-  void another_principal_can_take_over_a_transactional_id_and_thereby_fences_the_previous_producer() {
+  void
+      another_principal_can_take_over_a_transactional_id_and_thereby_fences_the_previous_producer() {
     createWithRecord("shared");
     allowOnly(
         Acl.allow(GUEST, WRITE, TOPIC, "shared"),
@@ -206,27 +207,41 @@ class ClientPortTest {
 
     Producer<String, String> first = transactionalProducer(guest);
 
-assertInstanceOf(TransactionResult.Committed.class, transact(first, "guest"));
-assertInstanceOf(TransactionResult.Committed.class, transact(transactionalProducer(admin), "admin"));
-assertInstanceOf(TransactionResult.Aborted.class, transact(first, "fenced"));
-assertInstanceOf(TransactionResult.Committed.class, transact(transactionalProducer(node.client()), "node"));
-assertInstanceOf(TransactionResult.Committed.class, transact(transactionalProducer(guest), "guest again"));
+    assertInstanceOf(TransactionResult.Committed.class, transact(first, "guest"));
+    assertInstanceOf(
+        TransactionResult.Committed.class, transact(transactionalProducer(admin), "admin"));
+    assertInstanceOf(TransactionResult.Aborted.class, transact(first, "fenced"));
+    assertInstanceOf(
+        TransactionResult.Committed.class, transact(transactionalProducer(node.client()), "node"));
+    assertInstanceOf(
+        TransactionResult.Committed.class, transact(transactionalProducer(guest), "guest again"));
 
-assertEquals(List.of("value", "guest", "admin", "node", "guest again"), awaitCommittedValues("shared", 5));
-}
+    assertEquals(
+        List.of("value", "guest", "admin", "node", "guest again"),
+        awaitCommittedValues("shared", 5));
+  }
 
-private static Producer<String, String> transactionalProducer(TidemarkClient client) {
-return Producer.create(ProducerSettings.create(client, Serializer.string(), Serializer.string()).withTransactionalId("job"));
-}
+  private static Producer<String, String> transactionalProducer(TidemarkClient client) {
+    return Producer.create(
+        ProducerSettings.create(client, Serializer.string(), Serializer.string())
+            .withTransactionalId("job"));
+  }
 
-private static TransactionResult transact(Producer<String, String> producer, String value) {
-return await(producer.transact(it -> it.send(new ProducerRecord<>("shared", "k", value))));
-}
+  private static TransactionResult transact(Producer<String, String> producer, String value) {
+    return await(producer.transact(it -> it.send(new ProducerRecord<>("shared", "k", value))));
+  }
 
-private static List<String> awaitCommittedValues(String topic, int count) {
-var settings = ConsumerSettings.create(node.client(), Deserializer.string(), Deserializer.string()).withIsolationLevel(IsolationLevel.READ_COMMITTED);
-return await(Consumer.plainSource(settings, Subscriptions.assignmentFromEarliest(new TopicPartition(topic, 0))).take(count).map(ConsumerRecord::value).runWith(Sink.seq(), SYSTEMS.get(0)));
-}
+  private static List<String> awaitCommittedValues(String topic, int count) {
+    var settings =
+        ConsumerSettings.create(node.client(), Deserializer.string(), Deserializer.string())
+            .withIsolationLevel(IsolationLevel.READ_COMMITTED);
+    return await(
+        Consumer.plainSource(
+                settings, Subscriptions.assignmentFromEarliest(new TopicPartition(topic, 0)))
+            .take(count)
+            .map(ConsumerRecord::value)
+            .runWith(Sink.seq(), SYSTEMS.get(0)));
+  }
 
   @Test
   void listing_acls_returns_all_entries_even_if_they_do_not_fit_into_one_response() {
@@ -276,9 +291,9 @@ return await(Consumer.plainSource(settings, Subscriptions.assignmentFromEarliest
   }
 
   private static long produces() {
-    return Node.of(node.system()).requests().stream()
+    return Node.of(node.system()).requestStatistics().stream()
         .filter(it -> it.request().equals("Produce"))
-        .mapToLong(RequestStatistics::answered)
+        .mapToLong(RequestStatistics::responseCount)
         .sum();
   }
 }

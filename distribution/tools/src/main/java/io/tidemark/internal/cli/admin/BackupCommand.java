@@ -43,27 +43,28 @@ public final class BackupCommand implements Callable<Integer> {
       names = "--from",
       paramLabel = "URL",
       description = "The store to list or verify (default: the cluster's own).")
-  private String from = "";
+  private String storeUrl = "";
 
   @Override
   public Integer call() throws IOException, InterruptedException {
     BackupTaskClient tasks = new BackupTaskClient(api);
-    Map<String, String> store = Map.of("from", BackupTaskClient.absolute(from));
+    Map<String, String> store = Map.of("from", BackupTaskClient.toAbsoluteLocation(storeUrl));
     return switch (action) {
-      case "" -> take(tasks);
-      case "list" -> print(tasks.run(from.isEmpty() ? "GET" : "PUT", "backups", store).backups());
-      case "verify" -> print(tasks.run("PUT", "verify", store).requireCheck());
+      case "" -> takeBackup(tasks);
+      case "list" ->
+          print(tasks.runTask(storeUrl.isEmpty() ? "GET" : "PUT", "backups", store).backups());
+      case "verify" -> print(tasks.runTask("PUT", "verify", store).requireCheck());
       default -> throw usageError(action + "; allowed: list, verify, or nothing to take a backup");
     };
   }
 
   /** Takes a backup, waits until it is complete, and returns the exit code. */
-  private int take(BackupTaskClient tasks) throws IOException, InterruptedException {
-    if (!from.isEmpty()) {
+  private int takeBackup(BackupTaskClient tasks) throws IOException, InterruptedException {
+    if (!storeUrl.isEmpty()) {
       throw usageError("--from needs list or verify; a backup goes to the store of node --backup");
     }
-    Backup taken = tasks.run("PUT", "backup", Map.of()).backups().get(0);
-    EscapingPrinter.out().println("The backup of " + taken.time() + " is complete");
+    Backup backup = tasks.runTask("PUT", "backup", Map.of()).backups().get(0);
+    EscapingPrinter.out().println("The backup of " + backup.time() + " is complete");
     return 0;
   }
 
@@ -77,11 +78,14 @@ public final class BackupCommand implements Callable<Integer> {
     return 0;
   }
 
-  /** Prints the result of a verification, and returns exit code 0 if the store has backups and all are intact. */
+  /**
+   * Prints the result of a verification, and returns exit code 0 if the store has backups and all
+   * are intact.
+   */
   private static int print(BackupCheck check) {
     check.problems().forEach(it -> EscapingPrinter.out().println(it));
     // An empty store counts as a failure, so that verifying a mistyped directory does not succeed.
-    boolean isSound = check.problems().isEmpty() && check.backups() > 0;
+    boolean isRestorable = check.problems().isEmpty() && check.backups() > 0;
     String verdict = check.problems().isEmpty() ? "the store has no backup" : "SOME ARE DAMAGED";
     EscapingPrinter.out()
         .printf(
@@ -89,8 +93,8 @@ public final class BackupCommand implements Callable<Integer> {
             check.backups(),
             check.objects(),
             check.bytes() / 1e6,
-            isSound ? "all can be restored" : verdict);
-    return isSound ? 0 : 1;
+            isRestorable ? "all can be restored" : verdict);
+    return isRestorable ? 0 : 1;
   }
 
   private CommandLine.ParameterException usageError(String message) {

@@ -1,6 +1,5 @@
 package io.tidemark.internal.cli.admin;
 
-import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
@@ -23,6 +22,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Starts a long-running backup, verification or restore through a node's HTTP management port, and
@@ -32,16 +32,19 @@ import java.util.stream.Collectors;
  * keeps retrying for up to two minutes while the controller fails over or the node restarts.
  */
 public final class BackupTaskClient {
-  private static final long POLL_MS = 250;
+  private static final long POLL_INTERVAL_MS = 250;
 
-  /** How long a request is retried. It is enough for the election of a controller, and for a restart of the node. */
-  private static final long RETRY_SECONDS = 120;
+  /**
+   * How long a request is retried. It is enough for the election of a controller, and for a restart
+   * of the node.
+   */
+  private static final long RETRY_TIMEOUT_SECONDS = 120;
 
   private final ObjectMapper mapper =
       new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
   private final ProgressBar progress = ProgressBar.onStandardError();
   private final DashboardApiClient api;
-  private boolean hasAnswered;
+  private boolean hasResponded;
 
   /**
    * The result of a finished task.
@@ -49,10 +52,14 @@ public final class BackupTaskClient {
    * @param check the result of a verification, or null for other tasks
    */
   record Result(List<Backup> backups, @Nullable BackupCheck check) {
-/** Returns the result of a task that was a verification. */
-BackupCheck requireCheck() {
-if (check == null) { throw new IllegalStateException("the response has no result of a verification"); }
-return check; } }
+    /** Returns the result of a task that was a verification. */
+    BackupCheck requireCheck() {
+      if (check == null) {
+        throw new IllegalStateException("the response has no result of a verification");
+      }
+      return check;
+    }
+  }
 
   BackupTaskClient(DashboardApiClient api) {
     this.api = api;
@@ -62,41 +69,44 @@ return check; } }
    * Makes a directory path absolute, because the nodes have different working directories. URLs are
    * returned unchanged.
    */
-  public static String absolute(String url) {
+  public static String toAbsoluteLocation(String url) {
     boolean isPath = !url.isEmpty() && !url.matches("[A-Za-z][A-Za-z0-9+.-]+:.*");
     return isPath ? Path.of(url).toAbsolutePath().normalize().toString() : url;
   }
 
-  /** Starts a task at an endpoint of the dashboard's API, and shows its progress until it is done. */
-  Result run(String method, String call, Map<String, String> parameters)
+  /**
+   * Starts a task at an endpoint of the dashboard's API, and shows its progress until it is done.
+   */
+  Result runTask(String method, String endpoint, Map<String, String> parameters)
       throws IOException, InterruptedException {
-    Map<String, String> all = new TreeMap<>(parameters);
+    Map<String, String> requestParameters = new TreeMap<>(parameters);
     // The client chooses the task ID, so that a retry after a lost response cannot start a second
     // task.
-    all.put("task", UUID.randomUUID().toString());
+    requestParameters.put("task", UUID.randomUUID().toString());
     List<Backup> backups = new ArrayList<>();
     try {
       while (true) {
-        JsonNode answer = ask(method, call + "?" + query(all));
-        backups.addAll(List.of(mapper.treeToValue(answer.get("backups"), Backup[].class)));
-        if (answer.get("done").asBoolean()) {
-          String step = answer.get("progress").get("step").asText();
-          if (answer.path("warning").asBoolean()) {
-            progress.end();
+        JsonNode response =
+            sendWithRetries(method, endpoint + "?" + encodeQuery(requestParameters));
+        backups.addAll(List.of(mapper.treeToValue(response.get("backups"), Backup[].class)));
+        if (response.get("done").asBoolean()) {
+          String step = response.get("progress").get("step").asText();
+          if (response.path("warning").asBoolean()) {
+            progress.endLine();
             EscapingPrinter.err().println(step);
           }
-          return new Result(backups, mapper.treeToValue(answer.get("check"), BackupCheck.class));
+          return new Result(backups, mapper.treeToValue(response.get("check"), BackupCheck.class));
         }
-        show(answer.get("progress"));
-        all.put("after", answer.get("after").asText());
-        TimeUnit.MILLISECONDS.sleep(answer.get("backups").isEmpty() ? POLL_MS : 0);
+        showProgress(response.get("progress"));
+        requestParameters.put("after", response.get("after").asText());
+        TimeUnit.MILLISECONDS.sleep(response.get("backups").isEmpty() ? POLL_INTERVAL_MS : 0);
       }
     } finally {
-      progress.end();
+      progress.endLine();
     }
   }
 
-  private void show(JsonNode taskProgress) {
+  private void showProgress(JsonNode taskProgress) {
     long total = Math.max(1, taskProgress.get("total").asLong());
     progress.show(
         taskProgress.get("step").asText(),
@@ -105,7 +115,7 @@ return check; } }
   }
 
   /** Encodes the parameters as a URL's query, and omits those with empty values. */
-  private static String query(Map<String, String> parameters) {
+  private static String encodeQuery(Map<String, String> parameters) {
     return parameters.entrySet().stream()
         .filter(it -> !it.getValue().isEmpty())
         .map(it -> it.getKey() + "=" + URLEncoder.encode(it.getValue(), UTF_8))
@@ -116,31 +126,33 @@ return check; } }
    * Sends a request, and retries while the cluster is unavailable. Connection failures are retried
    * only if the node has responded before, so that a wrong address fails immediately.
    */
-  JsonNode ask(String method, String call) throws IOException, InterruptedException {
-    long start = System.nanoTime();
+  JsonNode sendWithRetries(String method, String pathAndQuery)
+      throws IOException, InterruptedException {
+    long startNanos = System.nanoTime();
     while (true) {
       IOException failure;
       try {
-        JsonNode answer = DashboardApiClient.fetch(method, api.uri(call), mapper, "done");
-        hasAnswered = true;
-        return answer;
+        JsonNode response = DashboardApiClient.fetch(method, api.uri(pathAndQuery), mapper, "done");
+        hasResponded = true;
+        return response;
       } catch (DashboardApiClient.UnavailableException e) {
         failure = e;
       } catch (SocketException | SocketTimeoutException | UnknownHostException e) {
-        if (!hasAnswered) {
-          throw api.noAnswer(e);
+        if (!hasResponded) {
+          throw api.noResponseError(e);
         }
         failure = e;
       }
-      long waited = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start);
-      if (waited >= RETRY_SECONDS) {
+      long waitedSeconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos);
+      if (waitedSeconds >= RETRY_TIMEOUT_SECONDS) {
         throw new IOException(
             "%s has not served the request for %s s: %s. Repeat the command to continue, with any node"
-                .formatted(api.at(), waited, failure.getMessage()),
+                .formatted(api.address(), waitedSeconds, failure.getMessage()),
             failure);
       }
-      progress.show("seconds without an answer from the cluster", waited, RETRY_SECONDS);
-      TimeUnit.MILLISECONDS.sleep(POLL_MS);
+      progress.show(
+          "seconds without an answer from the cluster", waitedSeconds, RETRY_TIMEOUT_SECONDS);
+      TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
     }
   }
 }

@@ -26,13 +26,18 @@ import picocli.CommandLine.Option;
  * to each command. It reads the password from the environment variable {@code TIDEMARK_PASSWORD}.
  */
 final class DashboardApiClient {
-  /** The environment variable with the password. It is not an option, because other users of the host can see command-line arguments. */
-  private static final String PASSWORD = "TIDEMARK_PASSWORD";
+  /**
+   * The environment variable with the password. It is not an option, because other users of the
+   * host can see command-line arguments.
+   */
+  private static final String PASSWORD_VARIABLE = "TIDEMARK_PASSWORD";
 
-  private static final int TIMEOUT_MS = 10_000;
+  private static final int SHORT_TIMEOUT_MS = 10_000;
 
-  /** The timeout for slow operations. Releasing the lock of an unresponsive holder alone takes 10 s. */
-  private static final int CALL_TIMEOUT_MS = 30_000;
+  /**
+   * The timeout for slow operations. Releasing the lock of an unresponsive holder alone takes 10 s.
+   */
+  private static final int LONG_TIMEOUT_MS = 30_000;
 
   @CommandLine.Spec(CommandLine.Spec.Target.MIXEE)
   private CommandLine.Model.CommandSpec spec;
@@ -42,7 +47,7 @@ final class DashboardApiClient {
       required = true,
       paramLabel = "HOST:PORT",
       description = "The management port of any node (node --http), or its URL.")
-  private String at;
+  private String address;
 
   /** The node cannot serve the request now, for example for lack of a controller. */
   static final class UnavailableException extends IOException {
@@ -51,92 +56,98 @@ final class DashboardApiClient {
     }
   }
 
-  String at() {
-    return at;
+  String address() {
+    return address;
   }
 
   /** Wraps a connection failure in an error that names the address and says what to check. */
-  IOException noAnswer(IOException cause) {
+  IOException noResponseError(IOException cause) {
     String reason = cause instanceof UnknownHostException ? "unknown host" : cause.getMessage();
     return new IOException(
         "no answer from %s: %s. Check that this is a node's management port (node --http), and that 'tidemark status' shows an active controller"
-            .formatted(at, reason),
+            .formatted(address, reason),
         cause);
   }
 
   /**
    * Returns the URI of an API endpoint on the node that {@code --at} names.
    *
-   * @param call the path below /api/, with its query
+   * @param pathAndQuery the path below /api/, with its query
    */
-  URI uri(String call) {
+  URI uri(String pathAndQuery) {
     Matcher parts =
         Pattern.compile("(https?://)?([\\w.-]+|\\[[\\p{XDigit}:]+]):(\\d{1,5})(/[\\w.-]+)*/?")
-            .matcher(at);
+            .matcher(address);
     if (!parts.matches() || Integer.parseInt(parts.group(3)) > 65_535) {
       throw new CommandLine.ParameterException(
-          spec.commandLine(), "--at " + at + "; allowed: host:port");
+          spec.commandLine(), "--at " + address + "; allowed: host:port");
     }
     return URI.create(
         (parts.group(1) == null ? "http://" : "")
-            + at.replaceFirst("(/tidemark)?/?$", "/tidemark/api/")
-            + call);
+            + address.replaceFirst("(/tidemark)?/?$", "/tidemark/api/")
+            + pathAndQuery);
   }
 
   /**
    * Sends a GET request, and returns the JSON response.
    *
-   * @param field a JSON field that every successful response contains
+   * @param requiredField a JSON field that every successful response contains
    */
-  static JsonNode fetch(URI uri, ObjectMapper mapper, String field) throws IOException {
-    return fetch("GET", uri, mapper, field);
+  static JsonNode fetch(URI uri, ObjectMapper mapper, String requiredField) throws IOException {
+    return fetch("GET", uri, mapper, requiredField);
   }
 
-  /** Sends a request with the short timeout, and returns the JSON response, which must contain {@code field}. */
-  static JsonNode fetch(String method, URI uri, ObjectMapper mapper, String field)
+  /**
+   * Sends a request with the short timeout, and returns the JSON response, which must contain
+   * {@code requiredField}.
+   */
+  static JsonNode fetch(String method, URI uri, ObjectMapper mapper, String requiredField)
       throws IOException {
-    return fetch(method, uri, mapper, field, TIMEOUT_MS);
+    return fetch(method, uri, mapper, requiredField, SHORT_TIMEOUT_MS);
   }
 
   /**
    * Sends a request with the dashboard's password, if one is set, and returns the JSON response.
    *
    * @throws UnavailableException if the node responds with status 503, so that a retry may succeed
-   * @throws IOException if the connection fails, or the response lacks {@code field}
+   * @throws IOException if the connection fails, or the response lacks {@code requiredField}
    */
   private static JsonNode fetch(
-      String method, URI uri, ObjectMapper mapper, String field, int timeoutMs) throws IOException {
+      String method, URI uri, ObjectMapper mapper, String requiredField, int timeoutMs)
+      throws IOException {
     Map<String, String> headers = new HashMap<>();
     HttpURLConnection connection =
         (HttpURLConnection)
             HeaderParameters.moveToHeaders(uri, headers::put).toURL().openConnection();
     headers.forEach(connection::setRequestProperty);
     connection.setRequestMethod(method);
-    connection.setConnectTimeout(TIMEOUT_MS);
+    connection.setConnectTimeout(SHORT_TIMEOUT_MS);
     connection.setReadTimeout(timeoutMs);
-    String password = System.getenv(PASSWORD);
+    String password = System.getenv(PASSWORD_VARIABLE);
     if (password != null) {
-      byte[] login = (":" + password).getBytes(StandardCharsets.UTF_8);
+      byte[] credentials = (":" + password).getBytes(StandardCharsets.UTF_8);
       connection.setRequestProperty(
-          "Authorization", "Basic " + Base64.getEncoder().encodeToString(login));
+          "Authorization", "Basic " + Base64.getEncoder().encodeToString(credentials));
     }
-    int code = connection.getResponseCode();
+    int statusCode = connection.getResponseCode();
     try (InputStream body =
-        code == HttpURLConnection.HTTP_OK
+        statusCode == HttpURLConnection.HTTP_OK
             ? connection.getInputStream()
             : connection.getErrorStream()) {
-      if (code == HttpURLConnection.HTTP_UNAUTHORIZED) {
-        throw new IOException("it needs the dashboard's password in the variable " + PASSWORD);
+      if (statusCode == HttpURLConnection.HTTP_UNAUTHORIZED) {
+        throw new IOException(
+            "it needs the dashboard's password in the variable " + PASSWORD_VARIABLE);
       }
       boolean isJson = body != null && "application/json".equals(connection.getContentType());
-      JsonNode answer = isJson ? mapper.readTree(body) : mapper.createObjectNode();
-      if (!answer.has(field)) {
-        String error = answer.path("error").asText("an unknown answer with HTTP status " + code);
-        throw code == HttpURLConnection.HTTP_UNAVAILABLE
+      JsonNode response = isJson ? mapper.readTree(body) : mapper.createObjectNode();
+      if (!response.has(requiredField)) {
+        String error =
+            response.path("error").asText("an unknown answer with HTTP status " + statusCode);
+        throw statusCode == HttpURLConnection.HTTP_UNAVAILABLE
             ? new UnavailableException(error)
             : new IOException(error);
       }
-      return answer;
+      return response;
     }
   }
 
@@ -144,20 +155,24 @@ final class DashboardApiClient {
    * Sends a request with the longer timeout that state machine operations need, and returns one
    * field of the response.
    */
-  JsonNode call(String method, String call, String field) throws IOException {
-    return request(method, call, field).get(field);
+  JsonNode requestField(String method, String pathAndQuery, String requiredField)
+      throws IOException {
+    return request(method, pathAndQuery, requiredField).get(requiredField);
   }
 
-  /** Sends a request with the long timeout, and returns the JSON response, which must contain {@code field}. */
-  JsonNode request(String method, String call, String field) throws IOException {
+  /**
+   * Sends a request with the long timeout, and returns the JSON response, which must contain {@code
+   * requiredField}.
+   */
+  JsonNode request(String method, String pathAndQuery, String requiredField) throws IOException {
     try {
-      return fetch(method, uri(call), new ObjectMapper(), field, CALL_TIMEOUT_MS);
+      return fetch(method, uri(pathAndQuery), new ObjectMapper(), requiredField, LONG_TIMEOUT_MS);
     } catch (SocketException | SocketTimeoutException | UnknownHostException e) {
-      throw noAnswer(e);
+      throw noResponseError(e);
     }
   }
 
-  static String encode(String text) {
+  static String urlEncode(String text) {
     return URLEncoder.encode(text, StandardCharsets.UTF_8);
   }
 }

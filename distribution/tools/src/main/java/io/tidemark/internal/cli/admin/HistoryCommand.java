@@ -32,10 +32,10 @@ public final class HistoryCommand implements Callable<Integer> {
   @CommandLine.Parameters(
       paramLabel = "ID",
       description = "The persistence ID, such as 'Account|7'.")
-  private String id;
+  private String persistenceId;
 
   @Option(names = "--from", paramLabel = "N", description = "The first sequence number.")
-  private long from = 1;
+  private long fromSequenceNr = 1;
 
   @Option(names = "--json", description = "Prints one line of JSON for each event.")
   private boolean json;
@@ -43,29 +43,30 @@ public final class HistoryCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     JsonNode page;
-    long next = from;
+    long nextSequenceNr = fromSequenceNr;
     long deletedTo = 0;
     do {
-      String call = "entity?id=%s&from=%s".formatted(URLEncoder.encode(id, UTF_8), next);
-      page = api.request("GET", call, "events");
-      page.get("events").forEach(entry -> print("", entry));
-      next = page.get("next").asLong();
+      String pathAndQuery =
+          "entity?id=%s&from=%s".formatted(URLEncoder.encode(persistenceId, UTF_8), nextSequenceNr);
+      page = api.request("GET", pathAndQuery, "events");
+      page.get("events").forEach(entry -> printEntry("", entry));
+      nextSequenceNr = page.get("next").asLong();
       deletedTo = Math.max(deletedTo, page.get("deletedTo").asLong());
-    } while (next > 0 && !System.out.checkError());
+    } while (nextSequenceNr > 0 && !System.out.checkError());
     if (page.hasNonNull("state")) {
-      print("durable state ", page.get("state"));
+      printEntry("durable state ", page.get("state"));
     }
     EscapingPrinter.err()
         .printf(
             "%s: the highest sequence number is %s%s%n",
-            id,
+            persistenceId,
             page.get("highest").asLong(),
             deletedTo > 0 ? "; events up to %s are deleted".formatted(deletedTo) : "");
     return 0;
   }
 
   /** Prints an event or a durable state as one line of text or JSON. */
-  private void print(String prefix, JsonNode entry) {
+  private void printEntry(String prefix, JsonNode entry) {
     if (json) {
       EscapingPrinter.out().println(entry);
       return;

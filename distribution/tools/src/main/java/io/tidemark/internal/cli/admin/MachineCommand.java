@@ -1,6 +1,6 @@
 package io.tidemark.internal.cli.admin;
 
-import static io.tidemark.internal.cli.admin.DashboardApiClient.encode;
+import static io.tidemark.internal.cli.admin.DashboardApiClient.urlEncode;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -54,21 +54,21 @@ public final class MachineCommand implements Callable<Integer> {
       names = "--retry",
       paramLabel = "KEY",
       description = "Starts the next attempt of this parked work now. Can be repeated.")
-  private String[] retry = {};
+  private String[] keysToRetry = {};
 
   @Option(
       names = "--discard",
       paramLabel = "KEY",
       description =
           "Removes this parked work for good, and runs its onFailure handler. Can be repeated.")
-  private String[] discard = {};
+  private String[] keysToDiscard = {};
 
   @Option(
       names = "--discard-messages-to",
       paramLabel = "RECEIVER",
       description =
           "Removes the pending messages of all state machines to a type that does not exist.")
-  private String receiver = "";
+  private String receiverType = "";
 
   @Option(
       names = "--cause",
@@ -89,7 +89,7 @@ public final class MachineCommand implements Callable<Integer> {
       names = "--list",
       paramLabel = "NAME",
       description = "Prints a page of the IDs in a list that the type has declared.")
-  private String list = "";
+  private String listName = "";
 
   @Option(
       names = "--prefix",
@@ -114,7 +114,7 @@ public final class MachineCommand implements Callable<Integer> {
       names = "--from",
       paramLabel = "CURSOR",
       description = "Shows the next page, from the cursor that the previous page printed.")
-  private String from = "";
+  private String fromCursor = "";
 
   @Option(
       names = "--json",
@@ -123,26 +123,30 @@ public final class MachineCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    boolean changesKeys = retry.length + discard.length > 0;
+    boolean changesKeys = keysToRetry.length + keysToDiscard.length > 0;
     checkOptions(changesKeys);
     if (changesKeys) {
-      int missingKeys = change("PUT", retry, "Retrying") + change("DELETE", discard, "Discarded");
-return missingKeys == 0 ? 0 : 1;
+      int missingKeys =
+          retryOrDiscard("PUT", keysToRetry, "Retrying")
+              + retryOrDiscard("DELETE", keysToDiscard, "Discarded");
+      return missingKeys == 0 ? 0 : 1;
     } else if (retryAll || discardAll) {
-      long changedItems = changeAll();
-return changedItems > 0 ? 0 : 1;
-    } else if (!receiver.isEmpty()) {
-      JsonNode count = api.call("DELETE", path("parked") + "&to=" + encode(receiver), "discarded");
+      long changedItems = retryOrDiscardAll();
+      return changedItems > 0 ? 0 : 1;
+    } else if (!receiverType.isEmpty()) {
+      JsonNode count =
+          api.requestField(
+              "DELETE", pathTo("parked") + "&to=" + urlEncode(receiverType), "discarded");
       EscapingPrinter.out()
-          .printf("Discarded %s messages to type '%s'%n", count.asLong(), receiver);
+          .printf("Discarded %s messages to type '%s'%n", count.asLong(), receiverType);
     } else if (!command.isEmpty()) {
-      String query = "&command=%s&json=%s".formatted(encode(command), encode(body));
-      JsonNode answer = api.request("PUT", path("command") + query, "reply");
+      String query = "&command=%s&json=%s".formatted(urlEncode(command), urlEncode(body));
+      JsonNode response = api.request("PUT", pathTo("command") + query, "reply");
       EscapingPrinter.out()
-          .println(json ? answer.toString() : "Reply: " + answer.get("reply").asText());
+          .println(json ? response.toString() : "Reply: " + response.get("reply").asText());
     } else if (describe) {
       showType();
-    } else if (!list.isEmpty()) {
+    } else if (!listName.isEmpty()) {
       showList();
     } else if (id.isEmpty()) {
       showParked();
@@ -157,20 +161,22 @@ return changedItems > 0 ? 0 : 1;
    * the operator intended.
    */
   private void checkOptions(boolean changesKeys) {
-    long forOne = countTrue(changesKeys, !command.isEmpty());
-    long forType = countTrue(!cause.isEmpty(), !receiver.isEmpty(), !list.isEmpty(), describe);
+    long machineActions = countTrue(changesKeys, !command.isEmpty());
+    long typeActions =
+        countTrue(!cause.isEmpty(), !receiverType.isEmpty(), !listName.isEmpty(), describe);
     require(
-        forOne + forType <= 1 && !(retryAll && discardAll),
+        machineActions + typeActions <= 1 && !(retryAll && discardAll),
         "These options cannot be combined; choose one action");
     require(
-        forOne == 0 || !id.isEmpty(), "--retry, --discard and --send need the state machine's ID");
+        machineActions == 0 || !id.isEmpty(),
+        "--retry, --discard and --send need the state machine's ID");
     require(
-        forType == 0 || id.isEmpty(),
+        typeActions == 0 || id.isEmpty(),
         "--cause, --list, --describe and --discard-messages-to concern the whole type; give no ID");
     require(
         !(retryAll || discardAll) || !cause.isEmpty(),
         "--retry-all and --discard-all need --cause");
-    require(prefix.isEmpty() || !list.isEmpty(), "--prefix needs --list");
+    require(prefix.isEmpty() || !listName.isEmpty(), "--prefix needs --list");
     require(body.isEmpty() || !command.isEmpty(), "--body needs --send");
   }
 
@@ -185,10 +191,13 @@ return changedItems > 0 ? 0 : 1;
     }
   }
 
-  /** Retries or discards all parked work with the selected cause, page by page, and returns the number of affected items. */
-  private long changeAll() throws IOException {
+  /**
+   * Retries or discards all parked work with the selected cause, page by page, and returns the
+   * number of affected items.
+   */
+  private long retryOrDiscardAll() throws IOException {
     long changed = 0;
-    String cursor = from;
+    String cursor = fromCursor;
     try {
       do {
         JsonNode page = api.request(retryAll ? "PUT" : "DELETE", parkedPath(cursor), "changed");
@@ -206,9 +215,9 @@ return changedItems > 0 ? 0 : 1;
   }
 
   private void showType() throws IOException {
-    JsonNode answer = api.request("GET", path("type"), "lists");
+    JsonNode response = api.request("GET", pathTo("type"), "lists");
     print(
-        answer,
+        response,
         MachineTypeDescription.class,
         description -> {
           EscapingPrinter.out()
@@ -228,15 +237,16 @@ return changedItems > 0 ? 0 : 1;
 
   private void showList() throws IOException {
     String query =
-        "&list=%s&prefix=%s&from=%s".formatted(encode(list), encode(prefix), encode(from));
-    JsonNode page = api.request("GET", path("list") + query, "ids");
+        "&list=%s&prefix=%s&from=%s"
+            .formatted(urlEncode(listName), urlEncode(prefix), urlEncode(fromCursor));
+    JsonNode page = api.request("GET", pathTo("list") + query, "ids");
     page.get("ids")
         .forEach(it -> EscapingPrinter.out().println(json ? it.toString() : it.asText()));
     printCursor(page.get("next"));
   }
 
   private void showParked() throws IOException {
-    JsonNode page = api.request("GET", parkedPath(from), "parked");
+    JsonNode page = api.request("GET", parkedPath(fromCursor), "parked");
     for (JsonNode item : page.get("parked")) {
       print(item, ParkedWorkPage.Item.class, MachineViewPrinter::printParked);
     }
@@ -246,21 +256,28 @@ return changedItems > 0 ? 0 : 1;
   }
 
   private void showMachine() throws IOException {
-    JsonNode machine = api.call("GET", path("machine") + "&from=" + encode(from), "machine");
+    JsonNode machine =
+        api.requestField("GET", pathTo("machine") + "&from=" + urlEncode(fromCursor), "machine");
     print(machine, MachineView.class, MachineViewPrinter::printMachine);
     printCursor(machine.at("/timeline/older"));
   }
 
-  /** Prints a value as it is for {@code --json}, and otherwise deserializes it and prints it as text. */
-  private <T> void print(JsonNode value, Class<T> form, Consumer<T> asText) throws IOException {
+  /**
+   * Prints a value as it is for {@code --json}, and otherwise deserializes it and prints it as
+   * text.
+   */
+  private <T> void print(JsonNode value, Class<T> valueClass, Consumer<T> textPrinter)
+      throws IOException {
     if (json) {
       EscapingPrinter.out().println(value);
     } else {
-      asText.accept(Json.MAPPER.treeToValue(value, form));
+      textPrinter.accept(Json.MAPPER.treeToValue(value, valueClass));
     }
   }
 
-  /** Creates the mapper on first use, because every run of the command line constructs this command. */
+  /**
+   * Creates the mapper on first use, because every run of the command line constructs this command.
+   */
   private static final class Json {
     static final ObjectMapper MAPPER =
         new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
@@ -278,22 +295,23 @@ return changedItems > 0 ? 0 : 1;
   }
 
   private String parkedPath(String cursor) {
-    return path("parked") + "&cause=" + encode(cause) + "&from=" + encode(cursor);
+    return pathTo("parked") + "&cause=" + urlEncode(cause) + "&from=" + urlEncode(cursor);
   }
 
   /** Returns the path of an API endpoint, with the state machine's type and ID as its query. */
-  private String path(String name) {
-    return "%s?type=%s&id=%s".formatted(name, encode(type), encode(id));
+  private String pathTo(String endpoint) {
+    return "%s?type=%s&id=%s".formatted(endpoint, urlEncode(type), urlEncode(id));
   }
 
   /**
    * Retries or discards the parked work with these keys, and returns how many keys were not found.
    */
-  private int change(String method, String[] keys, String done) throws IOException {
+  private int retryOrDiscard(String method, String[] keys, String verb) throws IOException {
     int missing = 0;
     for (String key : keys) {
-      if (api.call(method, path("parked") + "&key=" + encode(key), "found").asBoolean()) {
-        EscapingPrinter.out().printf("%s '%s' of state machine '%s'%n", done, key, id);
+      if (api.requestField(method, pathTo("parked") + "&key=" + urlEncode(key), "found")
+          .asBoolean()) {
+        EscapingPrinter.out().printf("%s '%s' of state machine '%s'%n", verb, key, id);
       } else {
         EscapingPrinter.err()
             .printf("State machine '%s' has no parked work with the key '%s'%n", id, key);

@@ -12,11 +12,16 @@ import java.time.Instant;
 final class MachineViewPrinter {
   private MachineViewPrinter() {}
 
-  /** Prints one line for a failed timer, message or external call, with its key and its last failure. */
+  /**
+   * Prints one line for a failed timer, message or external call, with its key and its last
+   * failure.
+   */
   static void printParked(ParkedWorkPage.Item item) {
     MachineView.Work work = item.work();
     String sender =
-        work.otherId().isEmpty() ? "" : " from" + other(work.otherType(), work.otherId());
+        work.otherId().isEmpty()
+            ? ""
+            : " from" + formatOtherMachine(work.otherType(), work.otherId());
     print(
         "%s  %s  %s%s  attempt %s: %s"
             .formatted(
@@ -48,7 +53,7 @@ final class MachineViewPrinter {
                   Instant.ofEpochMilli(entry.timeMs()),
                   entry.kind(),
                   entry.action(),
-                  other(entry.otherType(), entry.otherId()),
+                  formatOtherMachine(entry.otherType(), entry.otherId()),
                   entry.type(),
                   entry.value()));
     }
@@ -63,29 +68,32 @@ final class MachineViewPrinter {
     print(
         "  %s%s: %s %s"
             .formatted(
-                work.name(), other(work.otherType(), work.otherId()), work.type(), work.value()));
-    String where = work.key().isEmpty() ? "" : ", key '%s'".formatted(work.key());
+                work.name(),
+                formatOtherMachine(work.otherType(), work.otherId()),
+                work.type(),
+                work.value()));
+    String keySuffix = work.key().isEmpty() ? "" : ", key '%s'".formatted(work.key());
     String status =
         progress.attempts() == 0
             ? "pending"
-            : "PARKED after attempt " + progress.attempts() + where;
+            : "PARKED after attempt " + progress.attempts() + keySuffix;
     print(
         "    "
             + status
-            + time(", stored ", progress.sinceMs())
-            + time(", runs ", progress.dueMs()));
+            + formatTime(", stored ", progress.sinceMs())
+            + formatTime(", runs ", progress.dueMs()));
     progress.reason().lines().forEach(line -> print("    " + line));
     progress.trace().lines().forEach(line -> print("      " + line));
   }
 
   /** Formats the sender or receiver of a message, or returns an empty string if there is none. */
-  private static String other(String type, String id) {
+  private static String formatOtherMachine(String type, String id) {
     return id.isEmpty() ? "" : " %s '%s'".formatted(type, id);
   }
 
   /** Formats a timestamp after a label, or returns an empty string if the timestamp is negative. */
-  private static String time(String label, long ms) {
-    return ms < 0 ? "" : label + Instant.ofEpochMilli(ms);
+  private static String formatTime(String label, long timestampMs) {
+    return timestampMs < 0 ? "" : label + Instant.ofEpochMilli(timestampMs);
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.tidemark.internal.cli.admin;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
+
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -51,24 +52,24 @@ public final class PartitionCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    JsonNode answer =
+    JsonNode response =
         api.request(
             "GET",
             "partition?topic=%s&partition=%s"
-                .formatted(DashboardApiClient.encode(topic), partition),
+                .formatted(DashboardApiClient.urlEncode(topic), partition),
             "replicas");
     if (json) {
-      EscapingPrinter.out().println(answer);
+      EscapingPrinter.out().println(response);
     } else {
       ObjectMapper mapper =
           new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
-      linesOf(mapper.treeToValue(answer, PartitionReport.class))
+      formatReport(mapper.treeToValue(response, PartitionReport.class))
           .forEach(EscapingPrinter.out()::println);
     }
     return 0;
   }
 
-  static List<String> linesOf(PartitionReport report) {
+  static List<String> formatReport(PartitionReport report) {
     List<String> lines = new ArrayList<>();
     lines.add(
         "Partition %s of topic '%s': %s in leader epoch %s, ISR %s"
@@ -84,15 +85,15 @@ public final class PartitionCommand implements Callable<Integer> {
     lines.add("");
     lines.addAll(
         ReplicaLogDrawing.draw(
-            report.replicas().stream().map(it -> logOf(it, report.leader())).toList()));
+            report.replicas().stream().map(it -> toDrawnLog(it, report.leader())).toList()));
     lines.addAll(
         List.of("", ReplicaLogDrawing.LEGEND, "", "Leader epochs and their start offsets"));
-    report.replicas().forEach(it -> lines.add(epochsOf(it)));
+    report.replicas().forEach(it -> lines.add(formatEpochs(it)));
     List<PartitionReport.Replica> followers =
         report.replicas().stream().filter(it -> it.node() != report.leader()).toList();
     if (!followers.isEmpty()) {
       lines.addAll(List.of("", "Follower lag"));
-      followers.forEach(it -> lines.add(lagOf(it)));
+      followers.forEach(it -> lines.add(formatLag(it)));
     }
     lines.addAll(
         List.of("", report.events().isEmpty() ? "No recent events" : "Events, newest first"));
@@ -106,7 +107,7 @@ public final class PartitionCommand implements Callable<Integer> {
     return lines;
   }
 
-  private static ReplicaLogDrawing.Log logOf(PartitionReport.Replica replica, int leader) {
+  private static ReplicaLogDrawing.Log toDrawnLog(PartitionReport.Replica replica, int leader) {
     if (replica.endOffset() < 0) {
       return ReplicaLogDrawing.Log.offline(replica.node());
     }
@@ -123,7 +124,7 @@ public final class PartitionCommand implements Callable<Integer> {
         epochs);
   }
 
-  private static String epochsOf(PartitionReport.Replica replica) {
+  private static String formatEpochs(PartitionReport.Replica replica) {
     List<String> epochs =
         replica.epochs().stream()
             .map(it -> "e%s from %s".formatted(it.epoch(), it.startOffset()))
@@ -132,7 +133,7 @@ public final class PartitionCommand implements Callable<Integer> {
         .formatted(replica.node(), epochs.isEmpty() ? "-" : String.join(", ", epochs));
   }
 
-  private static String lagOf(PartitionReport.Replica replica) {
+  private static String formatLag(PartitionReport.Replica replica) {
     if (replica.lagMs() < 0) {
       return "  node %s: unknown".formatted(replica.node());
     }

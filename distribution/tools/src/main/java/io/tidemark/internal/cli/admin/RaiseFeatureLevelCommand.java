@@ -32,16 +32,16 @@ public final class RaiseFeatureLevelCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    JsonNode answer;
+    JsonNode response;
     try {
-      answer = DashboardApiClient.fetch("PUT", api.uri("level"), new ObjectMapper(), "level");
+      response = DashboardApiClient.fetch("PUT", api.uri("level"), new ObjectMapper(), "level");
     } catch (SocketException | SocketTimeoutException | UnknownHostException e) {
-      throw api.noAnswer(e);
+      throw api.noResponseError(e);
     }
     EscapingPrinter.out()
         .println(
             "The cluster is at feature level %s, the highest one that all nodes support"
-                .formatted(answer.get("level").asInt()));
+                .formatted(response.get("level").asInt()));
     return 0;
   }
 }

@@ -30,7 +30,7 @@ public final class ReleaseLockCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     JsonNode released =
-        api.call("DELETE", "lock?name=" + DashboardApiClient.encode(name), "released");
+        api.requestField("DELETE", "lock?name=" + DashboardApiClient.urlEncode(name), "released");
     if (released.isEmpty()) {
       EscapingPrinter.err().printf("Lock '%s' has no holder%n", name);
       return 1;

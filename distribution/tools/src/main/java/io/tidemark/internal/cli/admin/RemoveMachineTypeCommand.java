@@ -30,7 +30,7 @@ public final class RemoveMachineTypeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    api.call("DELETE", "type?type=" + DashboardApiClient.encode(name), "done");
+    api.requestField("DELETE", "type?type=" + DashboardApiClient.urlEncode(name), "done");
     EscapingPrinter.out().printf("Removed machine type '%s'%n", name);
     return 0;
   }

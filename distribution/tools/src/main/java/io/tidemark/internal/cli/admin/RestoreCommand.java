@@ -1,6 +1,5 @@
 package io.tidemark.internal.cli.admin;
 
-import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tidemark.common.Backup;
 import io.tidemark.internal.cli.console.VersionProvider;
@@ -13,6 +12,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -44,7 +44,7 @@ public final class RestoreCommand implements Callable<Integer> {
       names = "--from",
       paramLabel = "URL",
       description = "A directory that all nodes can read, or s3://BUCKET/PREFIX.")
-  private String from = "";
+  private String storeUrl = "";
 
   @Option(
       names = "--time",
@@ -58,7 +58,7 @@ public final class RestoreCommand implements Callable<Integer> {
       names = "--cluster",
       paramLabel = "ID",
       description = "Chooses a cluster, if 'backup list' shows several.")
-  private @Nullable UUID cluster;
+  private @Nullable UUID clusterId;
 
   @Option(
       names = "--topic",
@@ -67,7 +67,7 @@ public final class RestoreCommand implements Callable<Integer> {
   private String topic = "";
 
   @Option(names = "--as", paramLabel = "NAME", description = "The new name of that topic.")
-  private String as = "";
+  private String newTopicName = "";
 
   @Option(
       names = "--finish",
@@ -92,15 +92,15 @@ public final class RestoreCommand implements Callable<Integer> {
     Map<String, String> parameters =
         Map.of(
             "from",
-            BackupTaskClient.absolute(from),
+            BackupTaskClient.toAbsoluteLocation(storeUrl),
             "time",
-            time.isEmpty() ? "" : Long.toString(timeMs()),
+            time.isEmpty() ? "" : Long.toString(parseTimeMs()),
             "cluster",
-            cluster == null ? "" : cluster.toString(),
+            clusterId == null ? "" : clusterId.toString(),
             "topic",
             topic,
             "as",
-            as);
+            newTopicName);
     if (acceptLoss) {
       require(
           !finish && !cancel && parameters.values().stream().allMatch(String::isEmpty),
@@ -112,7 +112,7 @@ public final class RestoreCommand implements Callable<Integer> {
       require(
           !finish && parameters.values().stream().allMatch(String::isEmpty),
           "--cancel takes only --at");
-      new BackupTaskClient(api).run("PUT", "cancel-restore", Map.of());
+      new BackupTaskClient(api).runTask("PUT", "cancel-restore", Map.of());
       EscapingPrinter.out().println("No restore runs any more");
       return 0;
     }
@@ -120,14 +120,15 @@ public final class RestoreCommand implements Callable<Integer> {
       require(
           parameters.values().stream().allMatch(String::isEmpty),
           "--finish comes after a restore, and takes only --at");
-      new BackupTaskClient(api).ask("DELETE", "restore");
+      new BackupTaskClient(api).sendWithRetries("DELETE", "restore");
       EscapingPrinter.out()
           .println("The restore is finished. Side effects, retention and compaction run again");
       return 0;
     }
-    require(topic.isEmpty() == as.isEmpty(), "--topic and --as need each other");
-    require(!from.isEmpty() || !topic.isEmpty(), "--from is missing");
-    Backup used = new BackupTaskClient(api).run("PUT", "restore", parameters).backups().get(0);
+    require(topic.isEmpty() == newTopicName.isEmpty(), "--topic and --as need each other");
+    require(!storeUrl.isEmpty() || !topic.isEmpty(), "--from is missing");
+    Backup backup =
+        new BackupTaskClient(api).runTask("PUT", "restore", parameters).backups().get(0);
     EscapingPrinter.out()
         .printf(
             "Restored %s as it was at %s%n"
@@ -135,26 +136,29 @@ public final class RestoreCommand implements Callable<Integer> {
                 + "  tidemark restore --at %s --finish%n",
             topic.isEmpty()
                 ? "the cluster"
-                : "topic '%s' under the name '%s',".formatted(topic, as),
-            used.time(),
+                : "topic '%s' under the name '%s',".formatted(topic, newTopicName),
+            backup.time(),
             topic.isEmpty()
                 ? "Timers, external calls, jobs, outboxes, projections, leader elections, retention and compaction are paused."
                 : "Retention and compaction of this topic are paused.",
             topic.isEmpty()
                 ? "Check the data, make sure that the original cluster is shut down"
                 : "Check the data",
-            api.at());
+            api.address());
     return 0;
   }
 
-  /** Forces unclean elections in all partitions whose committed records no replica is known to have, and prints their names. */
+  /**
+   * Forces unclean elections in all partitions whose committed records no replica is known to have,
+   * and prints their names.
+   */
   private void acceptLoss() throws IOException, InterruptedException {
     Set<String> accepted = new TreeSet<>();
-    JsonNode answer;
+    JsonNode response;
     do {
-      answer = new BackupTaskClient(api).ask("PUT", "loss");
-      answer.get("partitions").forEach(it -> accepted.add(it.asText()));
-    } while (!answer.get("done").asBoolean());
+      response = new BackupTaskClient(api).sendWithRetries("PUT", "loss");
+      response.get("partitions").forEach(it -> accepted.add(it.asText()));
+    } while (!response.get("done").asBoolean());
     EscapingPrinter.out()
         .println("Partitions that continue without their lost records: " + accepted.size());
     accepted.forEach(it -> EscapingPrinter.out().println("  " + it));
@@ -164,7 +168,7 @@ public final class RestoreCommand implements Callable<Integer> {
    * Parses the restore time. It requires a zone offset, because guessing the zone could silently
    * select the wrong backup.
    */
-  private long timeMs() {
+  private long parseTimeMs() {
     try {
       return Math.max(0, OffsetDateTime.parse(time).toInstant().toEpochMilli());
     } catch (DateTimeParseException | ArithmeticException e) {
@@ -176,8 +180,8 @@ public final class RestoreCommand implements Callable<Integer> {
   }
 
   /** Fails the command with a usage error unless the condition holds. */
-  private void require(boolean holds, String message) {
-    if (!holds) {
+  private void require(boolean condition, String message) {
+    if (!condition) {
       throw new CommandLine.ParameterException(spec.commandLine(), message);
     }
   }

@@ -45,14 +45,14 @@ public final class SkipEventCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    String call =
+    String pathAndQuery =
         "skip?topic=%s&reader=%s&id=%s&number=%s"
             .formatted(
-                DashboardApiClient.encode(topic),
-                DashboardApiClient.encode(reader),
-                DashboardApiClient.encode(id),
+                DashboardApiClient.urlEncode(topic),
+                DashboardApiClient.urlEncode(reader),
+                DashboardApiClient.urlEncode(id),
                 sequenceNumber);
-    api.call("PUT", call, "skipped");
+    api.requestField("PUT", pathAndQuery, "skipped");
     EscapingPrinter.out()
         .printf("%s skips event %s of %s at its next retry%n", reader, sequenceNumber, id);
     return 0;

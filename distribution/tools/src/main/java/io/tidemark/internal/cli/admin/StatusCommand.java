@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
       "Exit code 0: healthy. 1: not healthy. 2: wrong arguments. 3: the node gives no status."
     })
 public final class StatusCommand implements Callable<Integer> {
-  private static final int NO_STATUS = 3;
+  private static final int NO_STATUS_EXIT_CODE = 3;
   private static final String CLEAR_SCREEN = "\033[H\033[2J";
 
   @CommandLine.Mixin private DashboardApiClient api;
@@ -51,7 +51,7 @@ public final class StatusCommand implements Callable<Integer> {
         new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
     String clear = watch && !json && ProgressBar.hasTerminal() ? CLEAR_SCREEN : "";
     while (true) {
-      Outcome outcome = ask(uri, mapper);
+      Outcome outcome = fetchStatus(uri, mapper);
       System.out.println(clear + outcome.text());
       if (!watch || System.out.checkError()) {
         return outcome.exitCode();
@@ -60,21 +60,24 @@ public final class StatusCommand implements Callable<Integer> {
     }
   }
 
-  /** Fetches the status, and returns the exit code and the text to print. A failure is returned in the same way, so that {@code --watch} keeps running. */
-  private Outcome ask(URI uri, ObjectMapper mapper) {
+  /**
+   * Fetches the status, and returns the exit code and the text to print. A failure is returned in
+   * the same way, so that {@code --watch} keeps running.
+   */
+  private Outcome fetchStatus(URI uri, ObjectMapper mapper) {
     try {
-      JsonNode answer = DashboardApiClient.fetch(uri, mapper, "problems");
-      ClusterStatusReport status = mapper.treeToValue(answer, ClusterStatusReport.class);
+      JsonNode response = DashboardApiClient.fetch(uri, mapper, "problems");
+      ClusterStatusReport status = mapper.treeToValue(response, ClusterStatusReport.class);
       return new Outcome(
           status.healthy() ? 0 : 1,
-          json ? UntrustedText.escape(answer.toString()) : StatusFormatter.of(status));
+          json ? UntrustedText.escape(response.toString()) : StatusFormatter.format(status));
     } catch (IOException e) {
       String reason = e instanceof UnknownHostException ? "unknown host" : e.getMessage();
       String text =
           "No status from %s: %s. Check that this is a node's management port (node --http), or ask another node"
-              .formatted(api.at(), reason);
+              .formatted(api.address(), reason);
       return new Outcome(
-          NO_STATUS,
+          NO_STATUS_EXIT_CODE,
           UntrustedText.escape(
               json
                   ? mapper.createObjectNode().put("healthy", false).put("summary", text).toString()

@@ -1,6 +1,5 @@
 package io.tidemark.internal.cli.admin;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.text.UntrustedText;
 import io.tidemark.management.internal.status.MachineSummary;
 import io.tidemark.management.internal.status.NodeReport;
@@ -16,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Formats the cluster's health report as the text that {@code tidemark status} prints: a summary,
@@ -23,13 +23,13 @@ import java.util.stream.Collectors;
  * backup and recent events.
  */
 final class StatusFormatter {
-  private static final int EVENTS = 8;
-  private static final DateTimeFormatter TIME =
+  private static final int MAX_EVENTS = 8;
+  private static final DateTimeFormatter TIME_FORMAT =
       DateTimeFormatter.ofPattern("MMM d HH:mm:ss", Locale.ROOT).withZone(ZoneId.systemDefault());
 
   private StatusFormatter() {}
 
-  static String of(ClusterStatusReport status) {
+  static String format(ClusterStatusReport status) {
     List<String> lines = new ArrayList<>(List.of(status.summary(), ""));
     for (Problem problem : status.problems()) {
       lines.add("%-9s %s".formatted(problem.severity(), problem.text()));
@@ -46,25 +46,25 @@ final class StatusFormatter {
         status.nodes().stream()
             .mapToInt(it -> String.valueOf(it.id()).length())
             .reduce(5, Math::max);
-    String row = "%-" + width + "s %-12s %-11s %6s %14s %11s  %-14s  %s";
+    String rowFormat = "%-" + width + "s %-12s %-11s %6s %14s %11s  %-14s  %s";
     lines.add(
-        row.formatted(
+        rowFormat.formatted(
             "node", "state", "quorum", "leads", "in sync", "free disk", "version", "address"));
     for (ClusterStatusReport.Node node : status.nodes()) {
       String vote = node.voter() ? "voter" : "-";
       lines.add(
-          row.formatted(
+          rowFormat.formatted(
               node.id(),
               node.state().name().toLowerCase(Locale.ROOT),
               node.controller() ? "controller" : vote,
               node.leaders(),
               node.inSync() + " of " + node.replicas(),
-              free(node.disk()),
+              formatFreeSpace(node.disk()),
               node.version(),
-              node.address() + modeOf(node)));
+              node.address() + formatMode(node)));
     }
     lines.add("");
-    lines.add(levelOf(status));
+    lines.add(formatFeatureLevel(status));
     lines.add("");
     for (MachineSummary summary : status.machines()) {
       lines.add(
@@ -86,20 +86,20 @@ final class StatusFormatter {
       lines.add("");
     }
     if (!status.projections().isEmpty()) {
-      status.projections().forEach(projection -> lines.add(projectionLine(projection)));
+      status.projections().forEach(projection -> lines.add(formatProjection(projection)));
       lines.add("");
     }
-    lines.add(backupLine(status.backup()));
+    lines.add(formatLastBackup(status.backup()));
     lines.add("");
     lines.add("Last events, as node %s saw them:".formatted(status.reportedBy()));
     status.events().stream()
-        .limit(EVENTS)
+        .limit(MAX_EVENTS)
         .forEach(
             event ->
                 lines.add(
                     "%s %s %s"
                         .formatted(
-                            TIME.format(Instant.ofEpochMilli(event.timeMs())),
+                            TIME_FORMAT.format(Instant.ofEpochMilli(event.timeMs())),
                             event.severity() == Severity.INFO ? " " : "!",
                             event.text())));
     // Escape the lines, because clients could put terminal control sequences into group names.
@@ -108,7 +108,7 @@ final class StatusFormatter {
         .collect(Collectors.joining(System.lineSeparator()));
   }
 
-  private static String projectionLine(ProjectionSummary projection) {
+  private static String formatProjection(ProjectionSummary projection) {
     StringBuilder line = new StringBuilder("Projection '%s': ".formatted(projection.name()));
     if (projection.lag() == ProjectionSummary.UNKNOWN) {
       line.append("lag unknown");
@@ -130,17 +130,20 @@ final class StatusFormatter {
     return line.toString();
   }
 
-  private static String backupLine(ClusterStatusReport.@Nullable LastBackup backup) {
+  private static String formatLastBackup(ClusterStatusReport.@Nullable LastBackup backup) {
     if (backup == null) {
       return "Backups are off; 'node --backup URL' enables them";
     }
     String age = QuantityFormatter.duration(backup.ageMs());
-    if (backup.lastCompleteMs() == 0) { return "No backup has completed yet; backups have been on for " + age; } return "Last complete backup: %s, %s ago"
-            .formatted(TIME.format(Instant.ofEpochMilli(backup.lastCompleteMs())), age);
+    if (backup.lastCompleteMs() == 0) {
+      return "No backup has completed yet; backups have been on for " + age;
+    }
+    return "Last complete backup: %s, %s ago"
+        .formatted(TIME_FORMAT.format(Instant.ofEpochMilli(backup.lastCompleteMs())), age);
   }
 
   /** Formats the cluster's feature level, and says whether it can be raised. */
-  private static String levelOf(ClusterStatusReport status) {
+  private static String formatFeatureLevel(ClusterStatusReport status) {
     String level = "Feature level " + status.featureLevel();
     if (status.commonLevel() > status.featureLevel()) {
       return "%s. All nodes support level %s: run 'tidemark raise-feature-level' when you need no rollback"
@@ -151,7 +154,7 @@ final class StatusFormatter {
         : level;
   }
 
-  private static String modeOf(ClusterStatusReport.Node node) {
+  private static String formatMode(ClusterStatusReport.Node node) {
     return switch (node.mode()) {
       case ACTIVE -> "";
       case DRAINING -> " (draining)";
@@ -159,7 +162,7 @@ final class StatusFormatter {
     };
   }
 
-  private static String free(NodeReport.@Nullable Disk disk) {
+  private static String formatFreeSpace(NodeReport.@Nullable Disk disk) {
     return disk == null || disk.sizeBytes() == 0
         ? "-"
         : String.format(Locale.ROOT, "%.1f GiB", disk.freeBytes() / (double) (1 << 30));

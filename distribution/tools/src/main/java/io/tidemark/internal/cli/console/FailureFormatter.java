@@ -14,7 +14,7 @@ public final class FailureFormatter {
   private FailureFormatter() {}
 
   /** Returns the message to show for an exception, without a stack trace. */
-  public static String of(Throwable failure) {
+  public static String format(Throwable failure) {
     Throwable cause = failure;
     while (cause.getCause() != null
         && cause.getMessage() != null

@@ -2,6 +2,7 @@ package io.tidemark.internal.cli.console;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.internal.text.UntrustedText;
 import java.io.Console;
 import java.io.PrintStream;
@@ -14,46 +15,52 @@ import java.util.function.LongSupplier;
  */
 public final class ProgressBar {
   private static final int WIDTH = 30;
-  private static final long TERMINAL_NANOS = MILLISECONDS.toNanos(100);
-  private static final long LINE_NANOS = SECONDS.toNanos(2);
+  private static final long REDRAW_INTERVAL_NANOS = MILLISECONDS.toNanos(100);
+  private static final long LINE_INTERVAL_NANOS = SECONDS.toNanos(2);
 
   /** The longer interval between lines while there is no progress. */
-  private static final long UNCHANGED_NANOS = SECONDS.toNanos(20);
+  private static final long UNCHANGED_INTERVAL_NANOS = SECONDS.toNanos(20);
 
   private final PrintStream out;
-  private final boolean terminal;
+  private final boolean isTerminal;
   private final LongSupplier nanoTime;
   private String shownStep = "";
   private long shownDone;
-  private long shownAt;
+  private long shownAtNanos;
   private boolean isLineOpen;
 
-  public ProgressBar(PrintStream out, boolean terminal) {
-    this(out, terminal, System::nanoTime);
+  public ProgressBar(PrintStream out, boolean isTerminal) {
+    this(out, isTerminal, System::nanoTime);
   }
 
-  ProgressBar(PrintStream out, boolean terminal, LongSupplier nanoTime) {
+  ProgressBar(PrintStream out, boolean isTerminal, LongSupplier nanoTime) {
     this.out = out;
-    this.terminal = terminal;
+    this.isTerminal = isTerminal;
     this.nanoTime = nanoTime;
   }
 
-  /** Creates a progress bar on standard error, so that scripts can parse the results on standard output. */
+  /**
+   * Creates a progress bar on standard error, so that scripts can parse the results on standard
+   * output.
+   */
   public static ProgressBar onStandardError() {
     return new ProgressBar(System.err, hasTerminal() && System.getenv("TERM") != null);
   }
 
-  /** Shows a step's progress. Updates of the same step are rate-limited, so callers can call this as often as they like. */
-  public synchronized void show(String what, long done, long total) {
-    long now = nanoTime.getAsLong();
-    boolean isNewStep = !what.equals(shownStep);
-    if (!isNewStep && now - shownAt < pauseBefore(done)) {
+  /**
+   * Shows a step's progress. Updates of the same step are rate-limited, so callers can call this as
+   * often as they like.
+   */
+  public synchronized void show(String step, long done, long total) {
+    long nowNanos = nanoTime.getAsLong();
+    boolean isNewStep = !step.equals(shownStep);
+    if (!isNewStep && nowNanos - shownAtNanos < minIntervalNanos(done)) {
       return;
     }
-    shownStep = what;
+    shownStep = step;
     shownDone = done;
-    shownAt = now;
-    if (terminal) {
+    shownAtNanos = nowNanos;
+    if (isTerminal) {
       int filled = total == 0 ? WIDTH : (int) (WIDTH * done / total);
       String bar = "#".repeat(filled) + ".".repeat(WIDTH - filled);
       out.print(
@@ -61,7 +68,7 @@ public final class ProgressBar {
               + "\r"
               + bar
               + " "
-              + UntrustedText.escape(what)
+              + UntrustedText.escape(step)
               + " "
               + done
               + "/"
@@ -69,26 +76,26 @@ public final class ProgressBar {
       out.flush();
       isLineOpen = true;
     } else {
-      out.println(UntrustedText.escape(what) + ": " + done + " of " + total);
+      out.println(UntrustedText.escape(step) + ": " + done + " of " + total);
     }
   }
 
   /** Returns how long after the last update this progress may be shown. */
-  private long pauseBefore(long done) {
-    if (terminal) {
-      return TERMINAL_NANOS;
+  private long minIntervalNanos(long done) {
+    if (isTerminal) {
+      return REDRAW_INTERVAL_NANOS;
     }
-    return done == shownDone ? UNCHANGED_NANOS : LINE_NANOS;
+    return done == shownDone ? UNCHANGED_INTERVAL_NANOS : LINE_INTERVAL_NANOS;
   }
 
   /** Prints a message on a line of its own, below the current bar. */
-  public synchronized void report(String message) {
-    end();
+  public synchronized void printMessage(String message) {
+    endLine();
     out.println(UntrustedText.escape(message));
   }
 
   /** Ends the current bar's line, so that other output can follow. */
-  public synchronized void end() {
+  public synchronized void endLine() {
     if (isLineOpen) {
       out.println();
       isLineOpen = false;

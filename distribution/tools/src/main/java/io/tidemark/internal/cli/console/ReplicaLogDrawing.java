@@ -33,7 +33,13 @@ public final class ReplicaLogDrawing {
       NavigableMap<Long, Integer> epochs) {
     /** Creates the entry for a replica that does not respond. */
     public static Log offline(int node) {
-      return new Log(node, "offline", /* startOffset= */ -1, /* highWatermark= */ -1, /* endOffset= */ -1, Collections.emptyNavigableMap());
+      return new Log(
+          node,
+          "offline",
+          /* startOffset= */ -1,
+          /* highWatermark= */ -1,
+          /* endOffset= */ -1,
+          Collections.emptyNavigableMap());
     }
 
     public static Log of(ReplicaDescription replica, PartitionDescription state) {
@@ -47,8 +53,11 @@ public final class ReplicaLogDrawing {
           replica.epochsByStartOffset());
     }
 
-    /** Draws the record at an offset as {@code [e1]} or {@code (e1)}, or returns an empty string if the log does not have it. */
-    private String recordAt(long offset) {
+    /**
+     * Draws the record at an offset as {@code [e1]} or {@code (e1)}, or returns an empty string if
+     * the log does not have it.
+     */
+    private String drawRecordAt(long offset) {
       if (offset < startOffset || offset >= endOffset) {
         return "";
       }
@@ -69,33 +78,33 @@ public final class ReplicaLogDrawing {
 
   /** Returns a line of headings, followed by a line for each log. */
   public static List<String> draw(List<Log> logs) {
-    long end = logs.stream().mapToLong(Log::endOffset).max().orElse(0);
-    long first = Math.max(0, end - SHOWN_OFFSETS);
+    long maxEndOffset = logs.stream().mapToLong(Log::endOffset).max().orElse(0);
+    long firstShownOffset = Math.max(0, maxEndOffset - SHOWN_OFFSETS);
     List<String> headings = new ArrayList<>(List.of("", "", "log start"));
-    for (long offset = first; offset < end; offset++) {
+    for (long offset = firstShownOffset; offset < maxEndOffset; offset++) {
       headings.add(String.valueOf(offset));
     }
     headings.addAll(List.of("high watermark", "log end"));
     List<List<String>> rows = new ArrayList<>(List.of(headings));
     for (Log log : logs) {
       List<String> row = new ArrayList<>(List.of("node " + log.node(), log.role()));
-      boolean hasEarlierRecords = log.startOffset() < Math.min(first, log.endOffset());
-      row.add(offset(log.startOffset()) + (hasEarlierRecords ? " ..." : ""));
-      for (long offset = first; offset < end; offset++) {
-        row.add(log.recordAt(offset));
+      boolean hasEarlierRecords = log.startOffset() < Math.min(firstShownOffset, log.endOffset());
+      row.add(formatOffset(log.startOffset()) + (hasEarlierRecords ? " ..." : ""));
+      for (long offset = firstShownOffset; offset < maxEndOffset; offset++) {
+        row.add(log.drawRecordAt(offset));
       }
-      row.addAll(List.of(offset(log.highWatermark()), offset(log.endOffset())));
+      row.addAll(List.of(formatOffset(log.highWatermark()), formatOffset(log.endOffset())));
       rows.add(row);
     }
-    return rows.stream().map(row -> aligned(row, rows)).toList();
+    return rows.stream().map(row -> alignRow(row, rows)).toList();
   }
 
-  private static String offset(long offset) {
+  private static String formatOffset(long offset) {
     return offset < 0 ? "-" : String.valueOf(offset);
   }
 
   /** Joins a row's cells, each padded to the width of its column in all rows. */
-  private static String aligned(List<String> row, List<List<String>> rows) {
+  private static String alignRow(List<String> row, List<List<String>> rows) {
     StringBuilder line = new StringBuilder();
     for (int column = 0; column < row.size(); column++) {
       int width = 0;

@@ -1,12 +1,12 @@
 package io.tidemark.internal.cli.demo;
 
-import org.jspecify.annotations.Nullable;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads an input file of {@code tidemark demo} line by line, so that each line can be sent as a
@@ -14,20 +14,20 @@ import java.nio.file.Path;
  * lines are truncated to limit memory use.
  */
 final class ByteLineReader implements AutoCloseable {
-  private static final int BUFFER = 1 << 20;
+  private static final int BUFFER_BYTES = 1 << 20;
 
   private final InputStream in;
   private final int maxBytes;
-  private final byte[] buffer = new byte[BUFFER];
+  private final byte[] buffer = new byte[BUFFER_BYTES];
   private int position;
-  private int end;
-  private long length;
+  private int limit;
+  private long lastLineLength;
 
   /**
    * Opens the file.
    *
-   * @param maxBytes the length above which a line is truncated; {@link #length} still reports its
-   *     full size
+   * @param maxBytes the length above which a line is truncated; {@link #lastLineLength} still
+   *     reports its full size
    */
   ByteLineReader(Path file, int maxBytes) throws IOException {
     this.in = new BufferedInputStream(Files.newInputStream(file), 1);
@@ -37,21 +37,21 @@ final class ByteLineReader implements AutoCloseable {
   /**
    * Returns the next line, truncated to {@code maxBytes + 1} bytes, or null at the end of the file.
    */
-  byte @Nullable [] next() throws IOException {
+  byte @Nullable [] readLine() throws IOException {
     ByteArrayOutputStream line = new ByteArrayOutputStream();
-    length = 0;
+    lastLineLength = 0;
     boolean hasLine = false;
-    while (position < end || fill()) {
+    while (position < limit || fillBuffer()) {
       hasLine = true;
       int from = position;
-      while (position < end && buffer[position] != '\n') {
+      while (position < limit && buffer[position] != '\n') {
         position++;
       }
-      int found = position - from;
-      length += found;
-      int room = maxBytes + 1 - line.size();
-      line.write(buffer, from, Math.min(found, room));
-      if (position < end) {
+      int scannedBytes = position - from;
+      lastLineLength += scannedBytes;
+      int remainingCapacity = maxBytes + 1 - line.size();
+      line.write(buffer, from, Math.min(scannedBytes, remainingCapacity));
+      if (position < limit) {
         position++;
         return line.toByteArray();
       }
@@ -60,15 +60,15 @@ final class ByteLineReader implements AutoCloseable {
   }
 
   /** Returns the length in bytes of the last line read, before truncation. */
-  long length() {
-    return length;
+  long lastLineLength() {
+    return lastLineLength;
   }
 
   /** Reads the next bytes into the buffer, and returns false at the end of the file. */
-  private boolean fill() throws IOException {
+  private boolean fillBuffer() throws IOException {
     position = 0;
-    end = Math.max(0, in.read(buffer));
-    return end > 0;
+    limit = Math.max(0, in.read(buffer));
+    return limit > 0;
   }
 
   @Override

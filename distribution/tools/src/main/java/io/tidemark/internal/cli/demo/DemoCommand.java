@@ -1,15 +1,15 @@
 package io.tidemark.internal.cli.demo;
 
-import org.jspecify.annotations.Nullable;
-import java.util.Collections;
 import io.tidemark.internal.cli.console.VersionProvider;
 import io.tidemark.internal.cli.demo.DemoRun.Fault;
 import io.tidemark.internal.cli.local.AcksOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -97,7 +97,7 @@ public final class DemoCommand implements Callable<Integer> {
   @Override
   public Integer call() throws Exception {
     if (entities) {
-      return showEntities();
+      return runEntitiesDemo();
     }
     check(nodes >= 3 && nodes <= 9, "--nodes " + nodes + "; allowed: 3 to 9");
     check(
@@ -112,30 +112,30 @@ public final class DemoCommand implements Callable<Integer> {
       check(DemoFiles.isEmptyOrNew(dir), "--dir " + dir + ": exists and is not an empty directory");
     }
     if (diverge) {
-      return showDivergence();
+      return runDivergenceDemo();
     }
-    List<Path> input = files.isEmpty() ? DemoFiles.ownSources() : files;
+    List<Path> input = files.isEmpty() ? DemoFiles.findTidemarkSources() : files;
     check(!input.isEmpty(), "the project's own sources were not found; name a FILE");
     DemoEnvironment environment = new DemoEnvironment(dir);
     DemoRun.Plan plan =
-            new DemoRun.Plan(
-                input,
-                nodes,
-                partitions,
-                AcksOption.parse(acks, this::usageError),
-                fault(),
-                watch,
-                spec.root().userObject().getClass());
-DemoResult result = environment.run(() -> DemoRun.startAndRun(plan, environment));
+        new DemoRun.Plan(
+            input,
+            nodes,
+            partitions,
+            AcksOption.parse(acks, this::usageError),
+            selectedFault(),
+            watch,
+            spec.root().userObject().getClass());
+    DemoResult result = environment.run(() -> DemoRun.startAndRun(plan, environment));
     result.print(System.out);
     if (json) {
-      System.out.println(result.json());
+      System.out.println(result.toJson());
     }
     return result.ok() ? 0 : 1;
   }
 
   /** Runs the demo of log truncation, and returns the exit code. */
-  private int showDivergence() throws Exception {
+  private int runDivergenceDemo() throws Exception {
     List<String> allowed = List.of("--diverge", "--dir", "--json", "--watch");
     check(
         files.isEmpty()
@@ -146,13 +146,13 @@ DemoResult result = environment.run(() -> DemoRun.startAndRun(plan, environment)
     DivergenceDemo demo =
         new DivergenceDemo(environment, spec.root().userObject().getClass(), watch, json);
     boolean passed = environment.run(demo::run);
-return passed ? 0 : 1;
+    return passed ? 0 : 1;
   }
 
   /** Runs the benchmark of entity failover, and returns its exit code. */
-  private int showEntities() {
-    int given = spec.commandLine().getParseResult().matchedArgs().size();
-    check(given == (json ? 2 : 1), "--entities allows only --json; see bench entities");
+  private int runEntitiesDemo() {
+    int argumentCount = spec.commandLine().getParseResult().matchedArgs().size();
+    check(argumentCount == (json ? 2 : 1), "--entities allows only --json; see bench entities");
     check(
         spec.root().subcommands().containsKey("bench"),
         "--entities runs a benchmark, and the published command line has no benchmarks;"
@@ -161,7 +161,7 @@ return passed ? 0 : 1;
     return spec.root().commandLine().execute((bench + (json ? " --json" : "")).split(" "));
   }
 
-  private Fault fault() {
+  private Fault selectedFault() {
     if (noFault) {
       return Fault.NONE;
     }
@@ -172,8 +172,8 @@ return passed ? 0 : 1;
   }
 
   /** Fails the command with a usage error unless the condition holds. */
-  private void check(boolean holds, String message) {
-    if (!holds) {
+  private void check(boolean condition, String message) {
+    if (!condition) {
       throw usageError(message);
     }
   }

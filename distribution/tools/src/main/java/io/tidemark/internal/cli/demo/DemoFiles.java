@@ -12,7 +12,7 @@ import java.util.stream.Stream;
  * the default records, and check that the directory chosen for the nodes' data is empty.
  */
 final class DemoFiles {
-  private static final List<String> SOURCES = List.of(".java", ".xml", ".md", ".conf");
+  private static final List<String> SOURCE_EXTENSIONS = List.of(".java", ".xml", ".md", ".conf");
 
   private DemoFiles() {}
 
@@ -20,19 +20,23 @@ final class DemoFiles {
    * Returns the source and documentation files under Tidemark's home directory, or an empty list if
    * that directory is unknown.
    */
-  static List<Path> ownSources() throws IOException {
+  static List<Path> findTidemarkSources() throws IOException {
     String home = System.getProperty("tidemark.home");
     if (home == null) {
       return List.of();
     }
-    return sourcesIn(Path.of(home));
+    return findSourcesIn(Path.of(home));
   }
 
   /** Returns the source and documentation files under a directory, except for build output. */
-  static List<Path> sourcesIn(Path home) throws IOException {
-    try (Stream<Path> all = Files.walk(home)) {
-      return all.filter(Files::isRegularFile)
-          .filter(file -> SOURCES.stream().anyMatch(end -> file.toString().endsWith(end)))
+  static List<Path> findSourcesIn(Path home) throws IOException {
+    try (Stream<Path> paths = Files.walk(home)) {
+      return paths
+          .filter(Files::isRegularFile)
+          .filter(
+              file ->
+                  SOURCE_EXTENSIONS.stream()
+                      .anyMatch(extension -> file.toString().endsWith(extension)))
           .filter(file -> !("/" + home.relativize(file)).contains("/target/"))
           .sorted()
           .toList();

@@ -2,11 +2,12 @@ package io.tidemark.internal.cli.demo;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
+
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Locale;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers a hash of every record that {@code tidemark demo} sends, and whether it was
@@ -21,85 +22,93 @@ final class DemoLedger {
   private final long[] hashes;
   private final int partitions;
   private final BitSet acked;
+
   /** For each partition, the number of records that are neither acknowledged nor failed. */
-  private final long[] waiting;
+  private final long[] outstanding;
+
   /** For each partition, when its current wait for an acknowledgement began. */
-  private final long[] progressAt;
-  private int sent;
+  private final long[] lastProgressNanos;
+
+  private int sentCount;
   private int ackedCount;
-  private long failed;
-  private long firstSendAt;
-  private long lastAckAt;
+  private long failedCount;
+  private long firstSendNanos;
+  private long lastAckNanos;
   private boolean killed;
-  private long killedAt;
+  private long killedAtNanos;
   private long longestStallNanos;
-  private long longestStallAt;
+  private long longestStallStartNanos;
   private int longestStallPartition;
   private @Nullable String firstFailure;
 
-  DemoLedger(int records, int partitions) {
-    this.hashes = new long[records];
-    this.acked = new BitSet(records);
+  DemoLedger(int recordCount, int partitions) {
+    this.hashes = new long[recordCount];
+    this.acked = new BitSet(recordCount);
     this.partitions = partitions;
-    this.waiting = new long[partitions];
-    this.progressAt = new long[partitions];
+    this.outstanding = new long[partitions];
+    this.lastProgressNanos = new long[partitions];
   }
 
-  int partitionOf(int record) {
-    return record % partitions;
+  int partitionOf(int sequenceNr) {
+    return sequenceNr % partitions;
   }
 
   /**
    * Registers a record that is about to be sent, and returns its sequence number, starting at 0.
    */
-  synchronized int sending(byte[] value, long now) {
-    int record = sent++;
-    hashes[record] = hash(value);
-    if (record == 0) {
-      firstSendAt = now;
+  synchronized int recordSend(byte[] value, long nowNanos) {
+    int sequenceNr = sentCount++;
+    hashes[sequenceNr] = hash(value);
+    if (sequenceNr == 0) {
+      firstSendNanos = nowNanos;
     }
-    int partition = partitionOf(record);
-    if (waiting[partition]++ == 0) {
-      progressAt[partition] = now;
+    int partition = partitionOf(sequenceNr);
+    if (outstanding[partition]++ == 0) {
+      lastProgressNanos[partition] = nowNanos;
     }
-    return record;
+    return sequenceNr;
   }
 
-  synchronized void acknowledged(int record, long now) {
-    acked.set(record);
+  synchronized void recordAcknowledgement(int sequenceNr, long nowNanos) {
+    acked.set(sequenceNr);
     ackedCount++;
-    lastAckAt = now;
-    settled(record, now);
+    lastAckNanos = nowNanos;
+    completeSend(sequenceNr, nowNanos);
   }
 
-  synchronized void failed(int record, String reason, long now) {
-    failed++;
-    if (firstFailure == null) { firstFailure = reason; }
-    settled(record, now);
+  synchronized void recordFailure(int sequenceNr, String reason, long nowNanos) {
+    failedCount++;
+    if (firstFailure == null) {
+      firstFailure = reason;
+    }
+    completeSend(sequenceNr, nowNanos);
   }
 
   /**
    * Restarts the stall measurement when a node is killed, so that a slow cold start is not reported
    * as the failover time.
    */
-  synchronized void killing(long now) {
+  synchronized void recordKill(long nowNanos) {
     killed = true;
-    killedAt = now;
+    killedAtNanos = nowNanos;
     longestStallNanos = 0;
-    Arrays.fill(progressAt, now);
+    Arrays.fill(lastProgressNanos, nowNanos);
   }
 
-  /** Ends a partition's current stall because a record was acknowledged or has failed, and remembers the stall if it is the longest so far. */
-  private void settled(int record, long now) {
-    int partition = partitionOf(record);
-    waiting[partition]--;
-    long stall = now - progressAt[partition];
-    if (stall > longestStallNanos) {
-      longestStallNanos = stall;
-      longestStallAt = progressAt[partition];
+  /**
+   * Ends a partition's current stall because a record was acknowledged or has failed, and remembers
+   * the stall if it is the longest so far.
+   */
+  private void completeSend(int sequenceNr, long nowNanos) {
+    int partition = partitionOf(sequenceNr);
+    outstanding[partition]--;
+    long stallNanos = nowNanos - lastProgressNanos[partition];
+    if (stallNanos > longestStallNanos) {
+      longestStallNanos = stallNanos;
+      longestStallStartNanos = lastProgressNanos[partition];
       longestStallPartition = partition;
     }
-    progressAt[partition] = now;
+    lastProgressNanos[partition] = nowNanos;
   }
 
   static long hash(byte[] value) {
@@ -112,34 +121,34 @@ final class DemoLedger {
    * Returns whether the record with this sequence number was sent to this partition with this
    * value.
    */
-  synchronized boolean isRecord(long record, int partition, byte[] value) {
-    return record >= 0
-        && record < sent
-        && partitionOf((int) record) == partition
-        && hashes[(int) record] == hash(value);
+  synchronized boolean wasSent(long sequenceNr, int partition, byte[] value) {
+    return sequenceNr >= 0
+        && sequenceNr < sentCount
+        && partitionOf((int) sequenceNr) == partition
+        && hashes[(int) sequenceNr] == hash(value);
   }
 
   /** Returns the sequence numbers of the records that this partition has acknowledged. */
-  synchronized BitSet acknowledgedOf(int partition) {
-    BitSet own = new BitSet(sent);
+  synchronized BitSet acknowledgedIn(int partition) {
+    BitSet sequenceNrs = new BitSet(sentCount);
     for (int i = acked.nextSetBit(0); i >= 0; i = acked.nextSetBit(i + 1)) {
       if (partitionOf(i) == partition) {
-        own.set(i);
+        sequenceNrs.set(i);
       }
     }
-    return own;
+    return sequenceNrs;
   }
 
-  synchronized int acked() {
+  synchronized int ackedCount() {
     return ackedCount;
   }
 
-  synchronized int sent() {
-    return sent;
+  synchronized int sentCount() {
+    return sentCount;
   }
 
-  synchronized long failures() {
-    return failed;
+  synchronized long failedCount() {
+    return failedCount;
   }
 
   /** Returns the error of the first failed record, or null if none has failed. */
@@ -147,13 +156,15 @@ final class DemoLedger {
     return firstFailure;
   }
 
-  /** Returns the longest time in which a partition had outstanding records and acknowledged none. */
+  /**
+   * Returns the longest time in which a partition had outstanding records and acknowledged none.
+   */
   synchronized long longestStallMillis() {
     return NANOSECONDS.toMillis(longestStallNanos);
   }
 
   /** Describes which partition had the longest stall, and when that stall began. */
-  synchronized String longestStall() {
+  synchronized String describeLongestStall() {
     if (longestStallNanos == 0) {
       return "no record waited";
     }
@@ -161,12 +172,13 @@ final class DemoLedger {
         Locale.ROOT,
         "partition %d, from %,d ms after the %s",
         longestStallPartition,
-        NANOSECONDS.toMillis(Math.max(0, longestStallAt - (killed ? killedAt : firstSendAt))),
+        NANOSECONDS.toMillis(
+            Math.max(0, longestStallStartNanos - (killed ? killedAtNanos : firstSendNanos))),
         killed ? "kill" : "first record");
   }
 
   synchronized long recordsPerSecond() {
-    double seconds = (lastAckAt - firstSendAt) / (double) SECONDS.toNanos(1);
-    return seconds <= 0 ? 0 : Math.round(acked() / seconds);
+    double seconds = (lastAckNanos - firstSendNanos) / (double) SECONDS.toNanos(1);
+    return seconds <= 0 ? 0 : Math.round(ackedCount() / seconds);
   }
 }

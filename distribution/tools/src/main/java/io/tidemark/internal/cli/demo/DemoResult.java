@@ -1,6 +1,5 @@
 package io.tidemark.internal.cli.demo;
 
-import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.core.JsonProcessingException;
@@ -9,6 +8,7 @@ import io.tidemark.common.PartitionDescription;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The outcome of {@code tidemark demo}, printed as a table or as JSON: how leadership moved, how
@@ -76,7 +76,7 @@ record DemoResult(
     return figures.ok();
   }
 
-  String json() {
+  String toJson() {
     try {
       return new ObjectMapper().writeValueAsString(figures);
     } catch (JsonProcessingException e) {
@@ -85,7 +85,7 @@ record DemoResult(
   }
 
   void print(PrintStream out) {
-    
+
     out.println();
     out.printf(
         Locale.ROOT,
@@ -99,8 +99,8 @@ record DemoResult(
           Locale.ROOT,
           "%-10s %-22s %-22s %s%n",
           i,
-          leader(before.get(i)),
-          leader(after.get(i)),
+          formatLeader(before.get(i)),
+          formatLeader(after.get(i)),
           after.get(i).isr());
     }
     out.println();
@@ -145,7 +145,7 @@ record DemoResult(
   }
 
   /** Formats a partition's leader and leader epoch, such as {@code 2@5}. */
-  private static String leader(PartitionDescription state) {
+  private static String formatLeader(PartitionDescription state) {
     return (state.leader() < 0 ? "none" : state.leader()) + "@" + state.leaderEpoch();
   }
 }

@@ -1,7 +1,5 @@
 package io.tidemark.internal.cli.demo;
 
-import org.jspecify.annotations.Nullable;
-import io.tidemark.internal.dispatch.FailureCauses;
 import static io.tidemark.internal.cli.local.BlockingRequests.await;
 import static io.tidemark.internal.cli.local.BlockingRequests.awaitQuietly;
 
@@ -16,6 +14,7 @@ import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.cli.console.ProgressBar;
 import io.tidemark.internal.cli.local.ProcessCluster;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.serialization.Serializer;
 import io.tidemark.testkit.internal.processes.NodeProcesses;
 import java.io.IOException;
@@ -26,10 +25,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the default scenario of {@code tidemark demo}. It starts the node processes, writes each
@@ -41,7 +40,7 @@ final class DemoRun {
   private static final String TOPIC = "demo";
   private static final int REPLICAS = 3;
   private static final int MAX_RECORD_BYTES = 1 << 20;
-  private static final int MAX_WAITING_BYTES = 32 << 20;
+  private static final int MAX_OUTSTANDING_BYTES = 32 << 20;
   private static final long POLL_MILLIS = 50;
 
   /** Selects the nodes that are killed halfway through. */
@@ -58,7 +57,7 @@ final class DemoRun {
   /**
    * The arguments of the demo.
    *
-   * @param main the class that starts a node
+   * @param mainClass the class that starts a node
    */
   record Plan(
       List<Path> files,
@@ -67,217 +66,256 @@ final class DemoRun {
       Acks acks,
       Fault fault,
       boolean watch,
-      Class<?> main) {}
+      Class<?> mainClass) {}
 
   private final Plan plan;
   private final DemoEnvironment environment;
   private final ProgressBar progress;
-  /** Completes after the fault with the killed node's ID, with -1 if none was killed, or with 0 if all were. */
-  private final CompletableFuture<Integer> killed = new CompletableFuture<>();
+
+  /**
+   * Completes after the fault with the killed node's ID, with -1 if none was killed, or with 0 if
+   * all were.
+   */
+  private final CompletableFuture<Integer> killedNode = new CompletableFuture<>();
+
   private final AtomicBoolean faultStarted = new AtomicBoolean();
-private final NodeProcesses nodes;
-private final ProcessCluster cluster;
-private final TidemarkClient client;
-private final DemoLedger ledger;
-private long rejected;
+  private final NodeProcesses nodes;
+  private final ProcessCluster cluster;
+  private final TidemarkClient client;
+  private final DemoLedger ledger;
+  private long rejectedLines;
 
-/** Slows the demo down for {@code --watch}. It is null without that option, and until the topic is ready. */
-private @Nullable DemoWatchMode watchMode;
+  /**
+   * Slows the demo down for {@code --watch}. It is null without that option, and until the topic is
+   * ready.
+   */
+  private @Nullable DemoWatchMode watchMode;
 
-private DemoRun(Plan plan, DemoEnvironment environment, ProcessCluster cluster, DemoLedger ledger) {
-this.plan = plan; this.environment = environment; this.progress = environment.progress();
-this.nodes = cluster.nodes(); this.cluster = cluster; this.client = cluster.client(); this.ledger = ledger;
-}
+  private DemoRun(
+      Plan plan, DemoEnvironment environment, ProcessCluster cluster, DemoLedger ledger) {
+    this.plan = plan;
+    this.environment = environment;
+    this.progress = environment.progress();
+    this.nodes = cluster.nodes();
+    this.cluster = cluster;
+    this.client = cluster.client();
+    this.ledger = ledger;
+  }
 
-/** Starts the nodes and runs the scenario. Call it within {@link DemoEnvironment#run}, which stops the nodes afterwards. */
-static DemoResult startAndRun(Plan plan, DemoEnvironment environment) throws Exception {
-int records = countRecords(plan.files());
-DemoLedger ledger = new DemoLedger(records, plan.partitions());
-NodeProcesses nodes = environment.prepareNodes(plan.nodes(), new NodeProcesses.Launch(plan.main(), DemoRun::jvmOptionsOf));
-if (plan.watch()) { nodes.withHttp(); }
-return new DemoRun(plan, environment, environment.startNodes(), ledger).run(records);
-}
+  /**
+   * Starts the nodes and runs the scenario. Call it within {@link DemoEnvironment#run}, which stops
+   * the nodes afterwards.
+   */
+  static DemoResult startAndRun(Plan plan, DemoEnvironment environment) throws Exception {
+    int recordCount = countRecords(plan.files());
+    DemoLedger ledger = new DemoLedger(recordCount, plan.partitions());
+    NodeProcesses nodes =
+        environment.prepareNodes(
+            plan.nodes(), new NodeProcesses.Launch(plan.mainClass(), DemoRun::jvmOptionsOf));
+    if (plan.watch()) {
+      nodes.withHttp();
+    }
+    return new DemoRun(plan, environment, environment.startNodes(), ledger).run(recordCount);
+  }
 
-private DemoResult run(int records) throws Exception {
+  private DemoResult run(int recordCount) throws Exception {
     await(
         client.createTopic(TOPIC, plan.partitions(), REPLICAS, Map.of("min-insync-replicas", "2")));
     TopicDescription before = cluster.awaitInSync("topic ready", TOPIC);
     if (plan.watch()) {
-      int survivor = victim() == 2 ? 3 : 2;
-watchMode = new DemoWatchMode(nodes.httpOf(survivor), /* fragment= */ "", progress);
+      int survivor = chooseVictim() == 2 ? 3 : 2;
+      watchMode = new DemoWatchMode(nodes.httpAddressOf(survivor), /* fragment= */ "", progress);
     }
-    send(records);
-    int killedBroker = killed.get(1, TimeUnit.MINUTES);
+    sendAll(recordCount);
+    int killedBroker = killedNode.get(1, TimeUnit.MINUTES);
     if (killedBroker > 0) {
       nodes.start(killedBroker);
     }
-    boolean restored = true;
+    boolean isrRestored = true;
     TopicDescription after;
     try {
       after = cluster.awaitInSync("replicas in sync", TOPIC);
     } catch (IllegalStateException e) {
-      progress.report(String.valueOf(e.getMessage()));
-      restored = false;
+      progress.printMessage(String.valueOf(e.getMessage()));
+      isrRestored = false;
       after = await(client.describeTopic(TOPIC));
     }
     DemoVerifier verifier = new DemoVerifier(client, after, ledger);
     verifier.run(progress);
-    progress.end();
-    if (watchMode != null) { watchMode.linger();
+    progress.endLine();
+    if (watchMode != null) {
+      watchMode.pauseBeforeShutdown();
     }
-    return result(before, after, verifier, killedBroker, restored);
+    return buildResult(before, after, verifier, killedBroker, isrRestored);
   }
 
   /**
-   * Returns the options for a node's JVM. Node 1 gets a shorter election timeout, so that it tends to host the controller as well as the
-   * shard coordinator.
+   * Returns the options for a node's JVM. Node 1 gets a shorter election timeout, so that it tends
+   * to host the controller as well as the shard coordinator.
    */
   private static List<String> jvmOptionsOf(int id) {
     return DemoEnvironment.jvmOptions(id == 1);
   }
 
-  /** Decides whether the demo has passed, and collects its figures. If it has failed, the nodes' console output is kept. */
-  private DemoResult result(
+  /**
+   * Decides whether the demo has passed, and collects its figures. If it has failed, the nodes'
+   * console output is kept.
+   */
+  private DemoResult buildResult(
       TopicDescription before,
       TopicDescription after,
       DemoVerifier verifier,
       int killedBroker,
-      boolean restored)
+      boolean isrRestored)
       throws IOException {
     boolean ok =
-        verifier.lost() == 0
-            && verifier.duplicated() == 0
-            && verifier.reordered() == 0
-            && verifier.neverSent() == 0
-            && ledger.failures() == 0
-            && ledger.acked() == ledger.sent()
-            && restored
+        verifier.lostCount() == 0
+            && verifier.duplicatedCount() == 0
+            && verifier.reorderedCount() == 0
+            && verifier.neverSentCount() == 0
+            && ledger.failedCount() == 0
+            && ledger.ackedCount() == ledger.sentCount()
+            && isrRestored
             && verifier.replicasIdentical();
     if (!ok) {
-      environment.keepLogs();
+      environment.keepConsoleOutput();
     }
     return new DemoResult(
         new DemoResult.Figures(
             plan.nodes(),
             plan.partitions(),
-            ledger.sent() + rejected,
-            ledger.acked(),
-            verifier.read(),
-            verifier.lost(),
-            verifier.duplicated(),
-            verifier.reordered(),
-            rejected,
+            ledger.sentCount() + rejectedLines,
+            ledger.ackedCount(),
+            verifier.readCount(),
+            verifier.lostCount(),
+            verifier.duplicatedCount(),
+            verifier.reorderedCount(),
+            rejectedLines,
             killedBroker,
             ledger.longestStallMillis(),
-            restored,
+            isrRestored,
             verifier.replicasIdentical(),
             ledger.recordsPerSecond(),
             ok),
         before.partitions(),
         after.partitions(),
-        verifier.truncated(),
-        verifier.neverSent(),
-        ledger.longestStall(),
+        verifier.truncatedCount(),
+        verifier.neverSentCount(),
+        ledger.describeLongestStall(),
         ledger.firstFailure());
   }
 
   /** Counts the lines that fit into a record. Longer lines are reported later, during sending. */
-  private static int countRecords(List<Path> files) throws IOException { int count = 0; for (Path file : files) {
+  private static int countRecords(List<Path> files) throws IOException {
+    int count = 0;
+    for (Path file : files) {
       try (ByteLineReader lines = new ByteLineReader(file, MAX_RECORD_BYTES)) {
-        while (lines.next() != null) {
-          if (lines.length() <= MAX_RECORD_BYTES) { count++; }
+        while (lines.readLine() != null) {
+          if (lines.lastLineLength() <= MAX_RECORD_BYTES) {
+            count++;
+          }
         }
       }
     }
     return count;
   }
 
-  /** Sends each line of the input files as a record, and waits until all are acknowledged or have failed. */
-  private void send(int records) throws Exception {
-    Semaphore room = new Semaphore(MAX_WAITING_BYTES);
+  /**
+   * Sends each line of the input files as a record, and waits until all are acknowledged or have
+   * failed.
+   */
+  private void sendAll(int recordCount) throws Exception {
+    Semaphore freeBytes = new Semaphore(MAX_OUTSTANDING_BYTES);
     Producer<ByteBuffer, byte[]> producer =
         Producer.create(
             ProducerSettings.create(client, Serializer.byteBuffer(), Serializer.bytes())
                 .withAcks(plan.acks()));
-    if (records < 2) {
-// There is no first half of the records to wait for.
-startFaultOnce(); }
+    if (recordCount < 2) {
+      // There is no first half of the records to wait for.
+      startFaultOnce();
+    }
     for (Path file : plan.files()) {
       try (ByteLineReader lines = new ByteLineReader(file, MAX_RECORD_BYTES)) {
         byte[] value;
-        for (long number = 1; (value = lines.next()) != null; number++) {
-          if (lines.length() > MAX_RECORD_BYTES) {
-            rejected++;
-            progress.report(
+        for (long lineNumber = 1; (value = lines.readLine()) != null; lineNumber++) {
+          if (lines.lastLineLength() > MAX_RECORD_BYTES) {
+            rejectedLines++;
+            progress.printMessage(
                 String.format(
                     Locale.ROOT,
                     "%s:%d: rejected, a record of %,d bytes is above the maximum of %,d",
                     file,
-                    number,
-                    lines.length(),
+                    lineNumber,
+                    lines.lastLineLength(),
                     MAX_RECORD_BYTES));
           } else {
-            send(producer, value, room, records);
+            sendRecord(producer, value, freeBytes, recordCount);
           }
         }
       }
     }
     CompletableFuture<Done> flushed = producer.flush().toCompletableFuture();
     while (!flushed.isDone()) {
-      progress.show("acknowledged", ledger.acked(), records);
+      progress.show("acknowledged", ledger.ackedCount(), recordCount);
       awaitQuietly(flushed, POLL_MILLIS * 4);
     }
     producer.close();
-// If most records have failed, the fault has not started yet.
-startFaultOnce();
-    progress.show("acknowledged", ledger.acked(), records);
+    // If most records have failed, the fault has not started yet.
+    startFaultOnce();
+    progress.show("acknowledged", ledger.ackedCount(), recordCount);
   }
 
-  /** Sends one record, after waiting until the unacknowledged records leave enough memory for it. */
-  private void send(
-      Producer<ByteBuffer, byte[]> producer, byte[] value, Semaphore room, int records)
+  /**
+   * Sends one record, after waiting until the unacknowledged records leave enough memory for it.
+   */
+  private void sendRecord(
+      Producer<ByteBuffer, byte[]> producer, byte[] value, Semaphore freeBytes, int recordCount)
       throws InterruptedException {
-    if (watchMode != null) { watchMode.pace(ledger.sent(), records);
+    if (watchMode != null) {
+      watchMode.sleepUntilDue(ledger.sentCount(), recordCount);
     }
-    int cost = Math.min(value.length + 100, MAX_WAITING_BYTES);
-    while (!room.tryAcquire(cost, POLL_MILLIS, TimeUnit.MILLISECONDS)) {
-      progress.show("acknowledged", ledger.acked(), records);
+    int estimatedBytes = Math.min(value.length + 100, MAX_OUTSTANDING_BYTES);
+    while (!freeBytes.tryAcquire(estimatedBytes, POLL_MILLIS, TimeUnit.MILLISECONDS)) {
+      progress.show("acknowledged", ledger.ackedCount(), recordCount);
     }
-    int record = ledger.sending(value, System.nanoTime());
-    if (record % 1_000 == 0) {
-      progress.show("acknowledged", ledger.acked(), records);
+    int sequenceNr = ledger.recordSend(value, System.nanoTime());
+    if (sequenceNr % 1_000 == 0) {
+      progress.show("acknowledged", ledger.ackedCount(), recordCount);
     }
     producer
         .send(
             new ProducerRecord<>(
-                TOPIC, ledger.partitionOf(record), DemoVerifier.keyOf(record), value))
+                TOPIC, ledger.partitionOf(sequenceNr), DemoVerifier.keyOf(sequenceNr), value))
         .whenComplete(
             (written, failure) -> {
-              room.release(cost);
-              settled(record, failure, records);
+              freeBytes.release(estimatedBytes);
+              handleSendResult(sequenceNr, failure, recordCount);
             });
   }
 
-  /** Records the outcome of a send, and starts the fault once half of all records are acknowledged. */
-  private void settled(int record, @Nullable Throwable failure, int records) {
+  /**
+   * Records the outcome of a send, and starts the fault once half of all records are acknowledged.
+   */
+  private void handleSendResult(int sequenceNr, @Nullable Throwable failure, int recordCount) {
     if (failure == null) {
-      ledger.acknowledged(record, System.nanoTime());
-      if (ledger.acked() >= records / 2) {
+      ledger.recordAcknowledgement(sequenceNr, System.nanoTime());
+      if (ledger.ackedCount() >= recordCount / 2) {
         startFaultOnce();
       }
       return;
     }
-    Throwable cause = FailureCauses.cause(failure);
-String reason = String.valueOf(cause.getMessage());
-ledger.failed(record, reason, System.nanoTime());
-    if (cause instanceof ProducerException refused
-        && refused.error() == ErrorCode.MESSAGE_TOO_LARGE) {
-      progress.report(reason);
+    Throwable cause = FailureCauses.unwrap(failure);
+    String reason = String.valueOf(cause.getMessage());
+    ledger.recordFailure(sequenceNr, reason, System.nanoTime());
+    if (cause instanceof ProducerException rejection
+        && rejection.error() == ErrorCode.MESSAGE_TOO_LARGE) {
+      progress.printMessage(reason);
     }
   }
 
   /** Injects the fault on a background thread, unless that has already begun. */
-  private void startFaultOnce() { if ( !faultStarted.compareAndSet(false, true)) {
+  private void startFaultOnce() {
+    if (!faultStarted.compareAndSet(false, true)) {
       return;
     }
     Thread faultThread = new Thread(this::injectFault, "demo-fault");
@@ -285,41 +323,47 @@ ledger.failed(record, reason, System.nanoTime());
     faultThread.start();
   }
 
-  
-
   /** Kills the nodes that the plan selects. If it kills all nodes, it also restarts them. */
   private void injectFault() {
     try {
       switch (plan.fault()) {
-        case NONE -> killed.complete(-1);
+        case NONE -> killedNode.complete(-1);
         case ALL -> {
-          progress.report("killing all nodes");
-          ledger.killing(System.nanoTime());
+          progress.printMessage("killing all nodes");
+          ledger.recordKill(System.nanoTime());
           nodes.killAll();
           nodes.startAll();
-          killed.complete(0);
+          killedNode.complete(0);
         }
         default -> {
-          int victim = victim();
-          progress.report("killing node " + victim);
-          ledger.killing(System.nanoTime());
+          int victim = chooseVictim();
+          progress.printMessage("killing node " + victim);
+          ledger.recordKill(System.nanoTime());
           nodes.kill(victim);
-          killed.complete(victim);
+          killedNode.complete(victim);
         }
       }
     } catch (Exception e) {
-      killed.completeExceptionally(e);
+      killedNode.completeExceptionally(e);
     }
   }
 
-  /** Returns the ID of the node to kill: the active controller if the plan says so, and otherwise the node that leads the most partitions. */
-  private int victim() throws Exception {
+  /**
+   * Returns the ID of the node to kill: the active controller if the plan says so, and otherwise
+   * the node that leads the most partitions.
+   */
+  private int chooseVictim() throws Exception {
     TopicDescription topic = await(client.describeTopic(TOPIC));
     if (plan.fault() == Fault.CONTROLLER) {
       return topic.controllerId();
     }
-    Map<Integer, Integer> led = new HashMap<>();
-    topic.partitions().forEach(partition -> led.merge(partition.leader(), 1, Integer::sum));
-    return led.entrySet().stream().max(Map.Entry.comparingByValue()).orElseThrow().getKey();
+    Map<Integer, Integer> leaderCounts = new HashMap<>();
+    topic
+        .partitions()
+        .forEach(partition -> leaderCounts.merge(partition.leader(), 1, Integer::sum));
+    return leaderCounts.entrySet().stream()
+        .max(Map.Entry.comparingByValue())
+        .orElseThrow()
+        .getKey();
   }
 }

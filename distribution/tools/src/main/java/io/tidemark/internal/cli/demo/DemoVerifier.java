@@ -42,80 +42,90 @@ final class DemoVerifier {
     for (int partition = 0; partition < topic.partitions().size(); partition++) {
       progress.show("reading back", partition, topic.partitions().size());
       PartitionReader reader = await(client.reader(topic.topic(), partition));
-      long end = await(reader.latest());
-      compare(partition, reader, end);
+      long endOffset = await(reader.latest());
+      compareWithLedger(partition, reader, endOffset);
       reader.stop();
-      compareReplicas(partition, end);
+      compareReplicas(partition, endOffset);
     }
   }
 
-  /** Reads a partition, and counts the records that are lost, duplicated, reordered or were never sent. */
-  private void compare(int partition, PartitionReader reader, long end) throws Exception {
-    BitSet expected = ledger.acknowledgedOf(partition);
+  /**
+   * Reads a partition, and counts the records that are lost, duplicated, reordered or were never
+   * sent.
+   */
+  private void compareWithLedger(int partition, PartitionReader reader, long endOffset)
+      throws Exception {
+    BitSet expected = ledger.acknowledgedIn(partition);
     BitSet seen = new BitSet();
-    long last = -1;
-    for (long next = 0; next < end; ) {
-      PartitionReader.Batches response = await(reader.fetch(next));
-      for (RecordBatch batch : RecordBatches.list(response.records().duplicate())) {
+    long lastSequenceNr = -1;
+    for (long nextOffset = 0; nextOffset < endOffset; ) {
+      PartitionReader.Batches response = await(reader.fetch(nextOffset));
+      for (RecordBatch batch : RecordBatches.parse(response.records().duplicate())) {
         batch.validate();
         for (Record record : batch.records()) {
-          long number = record.key() == null ? -1 : record.key().getLong(record.key().position());
+          long sequenceNr =
+              record.key() == null ? -1 : record.key().getLong(record.key().position());
           byte[] value = new byte[record.requireValue().remaining()];
           record.requireValue().duplicate().get(value);
-          if (!ledger.isRecord(number, partition, value)) {
+          if (!ledger.wasSent(sequenceNr, partition, value)) {
             neverSent++;
-          } else if (seen.get((int) number)) {
+          } else if (seen.get((int) sequenceNr)) {
             duplicated++;
           } else {
             read++;
-            seen.set((int) number);
-            if (number < last) { reordered++; }
-            last = number;
+            seen.set((int) sequenceNr);
+            if (sequenceNr < lastSequenceNr) {
+              reordered++;
+            }
+            lastSequenceNr = sequenceNr;
           }
         }
-        next = batch.nextOffset();
+        nextOffset = batch.nextOffset();
       }
     }
     expected.andNot(seen);
     lost += expected.cardinality();
   }
 
-  /** Checks that a partition's replicas are identical, and adds up the records that they have truncated. */
-  private void compareReplicas(int partition, long end) throws Exception {
+  /**
+   * Checks that a partition's replicas are identical, and adds up the records that they have
+   * truncated.
+   */
+  private void compareReplicas(int partition, long endOffset) throws Exception {
     for (int broker : topic.partitions().get(partition).replicas()) {
       ReplicaDescription replica = await(client.admin().describeReplica(topic, partition, broker));
       truncated += replica.truncatedRecords();
     }
-    identical &= ReplicaContentComparison.isIdentical(client, topic, partition, end);
+    identical &= ReplicaContentComparison.isIdentical(client, topic, partition, endOffset);
   }
 
-  static ByteBuffer keyOf(int record) {
-    return ByteBuffer.allocate(Long.BYTES).putLong(0, record);
+  static ByteBuffer keyOf(int sequenceNr) {
+    return ByteBuffer.allocate(Long.BYTES).putLong(0, sequenceNr);
   }
 
-  long read() {
+  long readCount() {
     return read;
   }
 
   /** Returns the number of acknowledged records that are missing from the topic. */
-  long lost() {
+  long lostCount() {
     return lost;
   }
 
-  long duplicated() {
+  long duplicatedCount() {
     return duplicated;
   }
 
-  long reordered() {
+  long reorderedCount() {
     return reordered;
   }
 
   /** Returns the number of records that were read but match no record that was sent. */
-  long neverSent() {
+  long neverSentCount() {
     return neverSent;
   }
 
-  long truncated() {
+  long truncatedCount() {
     return truncated;
   }
 

@@ -1,7 +1,7 @@
 package io.tidemark.internal.cli.demo;
 
-import java.io.Console;
 import io.tidemark.internal.cli.console.ProgressBar;
+import java.io.Console;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 
@@ -16,10 +16,10 @@ final class DemoWatchMode {
    */
   private static final long WRITING_NANOS = TimeUnit.SECONDS.toNanos(24);
 
-  private static final long LAST_LOOK_SECONDS = 8;
-  private static final long STEP_SECONDS = 6;
+  private static final long FINAL_PAUSE_SECONDS = 8;
+  private static final long STEP_PAUSE_SECONDS = 6;
 
-  private final long start = System.nanoTime();
+  private final long startNanos = System.nanoTime();
 
   /**
    * Prints the dashboard's URL, and tries to open it in a browser.
@@ -30,7 +30,7 @@ final class DemoWatchMode {
   DemoWatchMode(String address, String fragment, ProgressBar progress) {
 
     String url = "http://" + address + "/tidemark/" + fragment;
-    progress.report("watch it at " + url);
+    progress.printMessage("watch it at " + url);
     String opener = System.getProperty("os.name").startsWith("Mac") ? "open" : "xdg-open";
     try {
       new ProcessBuilder(System.getenv().getOrDefault("BROWSER", opener), url)
@@ -38,28 +38,29 @@ final class DemoWatchMode {
           .redirectOutput(ProcessBuilder.Redirect.DISCARD)
           .start();
     } catch (IOException e) {
-      progress.report("no browser was found; open that address yourself");
+      progress.printMessage("no browser was found; open that address yourself");
     }
   }
 
   /** Sleeps until the record is due, so that the writes are spread evenly. */
-  void pace(long record, int records) throws InterruptedException {
-    TimeUnit.NANOSECONDS.sleep(start + WRITING_NANOS / records * record - System.nanoTime());
+  void sleepUntilDue(long sequenceNr, int recordCount) throws InterruptedException {
+    TimeUnit.NANOSECONDS.sleep(
+        startNanos + WRITING_NANOS / recordCount * sequenceNr - System.nanoTime());
   }
 
   /** Leaves time to look at the outcome of a step. */
   void pauseAfterStep() throws InterruptedException {
-    TimeUnit.SECONDS.sleep(STEP_SECONDS);
+    TimeUnit.SECONDS.sleep(STEP_PAUSE_SECONDS);
   }
 
   /**
    * Keeps the cluster running until the user presses Enter or, without a terminal, for a few
    * seconds.
    */
-  void linger() throws InterruptedException {
+  void pauseBeforeShutdown() throws InterruptedException {
     Console terminal = ProgressBar.hasTerminal() ? System.console() : null;
-if (terminal == null) {
-      TimeUnit.SECONDS.sleep(LAST_LOOK_SECONDS);
+    if (terminal == null) {
+      TimeUnit.SECONDS.sleep(FINAL_PAUSE_SECONDS);
     } else {
       terminal.readLine("The cluster still runs. Press Enter to shut it down and see the result. ");
     }

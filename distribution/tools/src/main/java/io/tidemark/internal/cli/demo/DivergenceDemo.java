@@ -1,6 +1,5 @@
 package io.tidemark.internal.cli.demo;
 
-import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -11,6 +10,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@code tidemark demo --diverge}, which shows how replicas truncate uncommitted records
@@ -27,21 +27,26 @@ final class DivergenceDemo {
   private final ObjectMapper mapper = new ObjectMapper();
   private final ArrayNode steps = mapper.createArrayNode();
   private final Map<Integer, ReplicaLogDrawing.Log> logs = new TreeMap<>();
-  /** Slows the demo down for {@code --watch}. It is null without that option, and before the first step. */
+
+  /**
+   * Slows the demo down for {@code --watch}. It is null without that option, and before the first
+   * step.
+   */
   private @Nullable DemoWatchMode watchMode;
 
-  DivergenceDemo(DemoEnvironment environment, Class<?> main, boolean watch, boolean json)
+  DivergenceDemo(DemoEnvironment environment, Class<?> mainClass, boolean watch, boolean json)
       throws IOException {
     this.environment = environment;
-    this.timeline = new DivergenceTimeline(environment, main);
+    this.timeline = new DivergenceTimeline(environment, mainClass);
     this.watch = watch;
     this.json = json;
   }
 
   /** Runs the demo, prints its result, and returns whether all checks have passed. */
   boolean run() throws Exception {
-    DivergenceResult result = timeline.run(this::show);
-    if (watchMode != null) { watchMode.linger();
+    DivergenceResult result = timeline.run(this::showStep);
+    if (watchMode != null) {
+      watchMode.pauseBeforeShutdown();
     }
     System.out.println("Replicas identical: " + (result.replicasIdentical() ? "yes" : "NO"));
     System.out.println("Acknowledged records lost: " + result.lost() + " of " + result.acked());
@@ -53,13 +58,13 @@ final class DivergenceDemo {
       System.out.println(summary);
     }
     if (!result.ok()) {
-      environment.keepLogs();
+      environment.keepConsoleOutput();
     }
     return result.ok();
   }
 
   /** Prints a completed step with a drawing of the logs, and adds it to the JSON summary. */
-  private void show(
+  private void showStep(
       DivergenceTimeline.Step step, PartitionDescription state, List<ReplicaDescription> replicas)
       throws Exception {
     if (steps.isEmpty()) {
@@ -71,19 +76,20 @@ final class DivergenceDemo {
     entry.set("isr", mapper.valueToTree(state.isr()));
     entry.set("replicas", mapper.valueToTree(replicas));
     System.out.println(steps.size() + ". " + step.sentence());
-    draw(state, replicas);
+    drawLogs(state, replicas);
     System.out.println();
     if (watch) {
       if (watchMode == null) {
         String page = "#partition?topic=" + DivergenceTimeline.TOPIC + "&partition=0";
-        watchMode = new DemoWatchMode(timeline.nodes().httpOf(2), page, environment.progress());
+        watchMode =
+            new DemoWatchMode(timeline.nodes().httpAddressOf(2), page, environment.progress());
       }
       watchMode.pauseAfterStep();
     }
   }
 
   /** Draws the replicas' logs. A killed node is drawn with the log that it last reported. */
-  private void draw(PartitionDescription state, List<ReplicaDescription> replicas) {
+  private void drawLogs(PartitionDescription state, List<ReplicaDescription> replicas) {
     logs.replaceAll(
         (node, last) ->
             new ReplicaLogDrawing.Log(

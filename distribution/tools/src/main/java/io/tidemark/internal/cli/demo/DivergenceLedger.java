@@ -12,16 +12,18 @@ import java.util.concurrent.ConcurrentHashMap;
  * same offset.
  */
 final class DivergenceLedger {
-  private final Map<String, Long> acknowledged = new ConcurrentHashMap<>();
+  private final Map<String, Long> acknowledgedOffsets = new ConcurrentHashMap<>();
   private final List<String> consumed = new ArrayList<>();
 
-  /** Remembers the offset at which a record was acknowledged. This may be called from any thread. */
-  void acknowledged(String value, long offset) {
-    acknowledged.put(value, offset);
+  /**
+   * Remembers the offset at which a record was acknowledged. This may be called from any thread.
+   */
+  void recordAcknowledgement(String value, long offset) {
+    acknowledgedOffsets.put(value, offset);
   }
 
   /** Adds the values that the consumer has received, which continue at {@link #consumerOffset}. */
-  void consumed(List<String> values) {
+  void recordConsumed(List<String> values) {
     consumed.addAll(values);
   }
 
@@ -30,18 +32,24 @@ final class DivergenceLedger {
   }
 
   /**
-   * Checks that the final log contains every acknowledged record, and equals what the consumer received.
+   * Checks that the final log contains every acknowledged record, and equals what the consumer
+   * received.
    *
    * @param log the values of the final log, from offset 0
    */
   DivergenceResult compareWith(List<String> log, boolean replicasIdentical) {
     long lost =
-        acknowledged.entrySet().stream()
+        acknowledgedOffsets.entrySet().stream()
             .filter(it -> log.indexOf(it.getKey()) != it.getValue())
             .count();
     long truncatedButConsumed = consumed.stream().filter(it -> !log.contains(it)).count();
     boolean ok = replicasIdentical && lost == 0 && consumed.equals(log);
     return new DivergenceResult(
-        acknowledged.size(), lost, consumed.size(), truncatedButConsumed, replicasIdentical, ok);
+        acknowledgedOffsets.size(),
+        lost,
+        consumed.size(),
+        truncatedButConsumed,
+        replicasIdentical,
+        ok);
   }
 }

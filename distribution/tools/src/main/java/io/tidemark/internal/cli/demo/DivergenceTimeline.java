@@ -1,8 +1,7 @@
 package io.tidemark.internal.cli.demo;
 
-import org.jspecify.annotations.Nullable;
-import static java.util.Objects.requireNonNull;
 import static io.tidemark.internal.cli.local.BlockingRequests.await;
+import static java.util.Objects.requireNonNull;
 
 import akka.actor.typed.ActorSystem;
 import com.typesafe.config.ConfigFactory;
@@ -28,7 +27,6 @@ import io.tidemark.testkit.internal.processes.NodeProcesses;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,6 +34,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Drives {@code tidemark demo --diverge}: it makes the logs of three real nodes diverge, and waits
@@ -100,40 +99,43 @@ public final class DivergenceTimeline {
      * @param state the leader, leader epoch and ISR
      * @param replicas what the running nodes report, in the order of their IDs
      */
-    void reached(Step step, PartitionDescription state, List<ReplicaDescription> replicas)
+    void onStepCompleted(Step step, PartitionDescription state, List<ReplicaDescription> replicas)
         throws Exception;
   }
 
   private final DemoEnvironment environment;
   private final NodeProcesses nodes;
   private final List<NodeFaults> faults = new ArrayList<>();
+
   /** The state that each running node's replica last reported, by node ID. */
   private final Map<Integer, ReplicaDescription> replicas = new TreeMap<>();
+
   private final DivergenceLedger ledger = new DivergenceLedger();
   private @Nullable ProcessCluster cluster;
-  
+
   private @Nullable TopicDescription topic;
-  private int sent;
+  private int sentCount;
 
   /**
    * Prepares three nodes with fault injection, without starting them.
    *
-   * @param main the class that starts a node
+   * @param mainClass the class that starts a node
    */
-  public DivergenceTimeline(DemoEnvironment environment, Class<?> main) throws IOException {
+  public DivergenceTimeline(DemoEnvironment environment, Class<?> mainClass) throws IOException {
     this.environment = environment;
     this.nodes =
-        environment.prepareNodes(NODES.size(), new NodeProcesses.Launch(main, this::jvmOptionsOf));
+        environment.prepareNodes(
+            NODES.size(), new NodeProcesses.Launch(mainClass, this::jvmOptionsOf));
     nodes.withSettings(SETTINGS);
     nodes.withHttp();
-    for (int id : NODES) {
-      faults.add( new NodeFaults(nodes.directoryOf(id).resolve("agent")).withLinks());
+    for (int nodeId : NODES) {
+      faults.add(new NodeFaults(nodes.directoryOf(nodeId).resolve("agent")).withNetworkFaults());
     }
   }
 
-  private List<String> jvmOptionsOf(int id) {
-    List<String> options = DemoEnvironment.jvmOptions(id == 3);
-    options.addAll(faultsOf(id).jvmOptions());
+  private List<String> jvmOptionsOf(int nodeId) {
+    List<String> options = DemoEnvironment.jvmOptions(nodeId == 3);
+    options.addAll(faultsOf(nodeId).jvmOptions());
     return options;
   }
 
@@ -149,7 +151,7 @@ public final class DivergenceTimeline {
    */
   public DivergenceResult run(Observer observer) throws Exception {
     cluster = environment.startNodes();
-    
+
     // The producers get their own actor system, so that they can be stopped before the failover.
     // Otherwise, they would send the uncommitted records again to the new leader.
     ActorSystem<Void> producerSystem =
@@ -159,23 +161,23 @@ public final class DivergenceTimeline {
     try {
       TidemarkClient producerClient =
           TidemarkClient.connect(producerSystem, nodes.clientAddresses());
-      Producer<String, String> first = producerOf(producerClient);
-      Producer<String, String> second = producerOf(producerClient);
-      replicate(first, second);
-      reached(Step.REPLICATED, observer);
+      Producer<String, String> first = createProducer(producerClient);
+      Producer<String, String> second = createProducer(producerClient);
+      writeInitialRecords(first, second);
+      completeStep(Step.REPLICATED, observer);
       letFollowersLag(first, second);
-      reached(Step.LAGGING, observer);
+      completeStep(Step.LAGGING, observer);
     } finally {
       producerSystem.terminate();
     }
     await(producerSystem.getWhenTerminated());
     failOver();
-    reached(Step.FAILED_OVER, observer);
-    await(send(producerOf(client()), 3));
+    completeStep(Step.FAILED_OVER, observer);
+    await(send(createProducer(client()), 3));
     awaitCommitted(List.of(2, 3), 1012);
-    reached(Step.OVERWRITTEN, observer);
+    completeStep(Step.OVERWRITTEN, observer);
     rejoin();
-    reached(Step.REJOINED, observer);
+    completeStep(Step.REJOINED, observer);
     List<String> log = readFrom(0);
     return ledger.compareWith(
         log, ReplicaContentComparison.isIdentical(client(), topic(), 0, log.size()));
@@ -185,15 +187,15 @@ public final class DivergenceTimeline {
    * Writes records under node 2 in epoch 0, and then under node 1 in epoch 1. Reordering the
    * replicas makes node 1 the preferred leader, and node 2 its successor.
    */
-  private void replicate(Producer<String, String> first, Producer<String, String> second)
+  private void writeInitialRecords(Producer<String, String> first, Producer<String, String> second)
       throws Exception {
     await(client().admin().createTopic(NewTopic.assigned(TOPIC, List.of(List.of(2, 1, 3)))));
     topic = cluster().awaitInSync("topic ready", TOPIC);
     await(send(first, 1000));
     await(client().admin().reassignPartition(TOPIC, 0, NODES));
     await(client().admin().electPreferredLeader(TOPIC, 0));
-    for (int id : NODES) {
-      awaitReplica(id, "enter leader epoch 1", it -> it.leaderEpoch() == 1);
+    for (int nodeId : NODES) {
+      awaitReplica(nodeId, "enter leader epoch 1", it -> it.leaderEpoch() == 1);
     }
     // Both producers get their IDs and find the leader before the network faults begin.
     await(send(first, 5));
@@ -238,11 +240,11 @@ public final class DivergenceTimeline {
   /** Holds back what node 1 sends to a follower, and returns when both nodes apply the fault. */
   private void holdTrafficTo(int follower) {
     faultsOf(1)
-        .cutLink(replicationPortsOf(1), faultsOf(follower), replicationPortsOf(follower));
-    for (int id : List.of(1, follower)) {
-      ConditionPoller.until(
-          "node " + id + " to apply the network fault",
-          faultsOf(id).askIfReady(),
+        .blockTrafficTo(replicationPortsOf(1), faultsOf(follower), replicationPortsOf(follower));
+    for (int nodeId : List.of(1, follower)) {
+      ConditionPoller.pollUntil(
+          "node " + nodeId + " to apply the network fault",
+          faultsOf(nodeId).requestReadiness(),
           Optional::isPresent);
     }
   }
@@ -251,40 +253,43 @@ public final class DivergenceTimeline {
    * Returns the ports to block. They include Artery's, because replication falls back to it when
    * there is no data connection.
    */
-  private List<Integer> replicationPortsOf(int id) {
-    return List.of(nodes.portOf(id, PortKind.DATA), nodes.arteryPortOf(id));
+  private List<Integer> replicationPortsOf(int nodeId) {
+    return List.of(nodes.portOf(nodeId, PortKind.DATA), nodes.arteryPortOf(nodeId));
   }
 
   /**
    * Reports a completed step to the observer. It first consumes all available records, so that the
    * final check would notice if a consumer could read uncommitted ones.
    */
-  private void reached(Step step, Observer observer) throws Exception {
-    ledger.consumed(readFrom(ledger.consumerOffset()));
+  private void completeStep(Step step, Observer observer) throws Exception {
+    ledger.recordConsumed(readFrom(ledger.consumerOffset()));
     // Poll, because the node that responds may not have the latest metadata yet.
     TopicDescription current =
-        cluster().awaitTopic(
-            "running nodes in sync",
-            TOPIC,
-            it -> it.partitions().stream().anyMatch(this::isCurrent));
-    environment.progress().end();
-    observer.reached(step, current.partitions().get(0), List.copyOf(replicas.values()));
+        cluster()
+            .awaitTopic(
+                "running nodes in sync",
+                TOPIC,
+                it -> it.partitions().stream().anyMatch(this::isMetadataCurrent));
+    environment.progress().endLine();
+    observer.onStepCompleted(step, current.partitions().get(0), List.copyOf(replicas.values()));
   }
 
   /** Returns whether the metadata has the latest leader epoch, and all running nodes in the ISR. */
-  private boolean isCurrent(PartitionDescription state) {
+  private boolean isMetadataCurrent(PartitionDescription state) {
     ReplicaDescription survivor = requireNonNull(replicas.get(2), "node 2 reports in every step");
-return state.leaderEpoch() == survivor.leaderEpoch()
-        && state.isr().size() == replicas.size();
+    return state.leaderEpoch() == survivor.leaderEpoch() && state.isr().size() == replicas.size();
   }
 
-  /** Waits until both the log end offset and the high watermark on these nodes are {@code end}. */
-  private void awaitCommitted(List<Integer> ids, long end) {
-    for (int id : ids) {
+  /**
+   * Waits until both the log end offset and the high watermark on these nodes are {@code
+   * endOffset}.
+   */
+  private void awaitCommitted(List<Integer> nodeIds, long endOffset) {
+    for (int nodeId : nodeIds) {
       awaitReplica(
-          id,
-          "have log end offset and high watermark " + end,
-          it -> it.endOffset() == end && it.highWatermark() == end);
+          nodeId,
+          "have log end offset and high watermark " + endOffset,
+          it -> it.endOffset() == endOffset && it.highWatermark() == endOffset);
     }
   }
 
@@ -293,40 +298,46 @@ return state.leaderEpoch() == survivor.leaderEpoch()
    *
    * @param goal describes the condition in the error after a timeout
    */
-  private void awaitReplica(int id, String goal, Predicate<ReplicaDescription> condition) {
+  private void awaitReplica(int nodeId, String goal, Predicate<ReplicaDescription> condition) {
     replicas.put(
-        id,
-        ConditionPoller.until(
-            "node " + id + " to " + goal,
-            () -> describe(id),
+        nodeId,
+        ConditionPoller.pollUntil(
+            "node " + nodeId + " to " + goal,
+            () -> describeReplica(nodeId),
             it -> it != null && condition.test(it)));
   }
 
-  /** Requests the state of a node's replica, and returns null if the node does not respond in time. */
-  private @Nullable ReplicaDescription describe(int id) {
+  /**
+   * Requests the state of a node's replica, and returns null if the node does not respond in time.
+   */
+  private @Nullable ReplicaDescription describeReplica(int nodeId) {
     cluster().checkNodes();
-    return client().admin()
-        .describeReplica(topic(), 0, id)
-        .exceptionally(noAnswer -> null)
+    return client()
+        .admin()
+        .describeReplica(topic(), 0, nodeId)
+        .exceptionally(failure -> null)
         .toCompletableFuture()
         .join();
   }
 
-  private static Producer<String, String> producerOf(TidemarkClient client) {
+  private static Producer<String, String> createProducer(TidemarkClient client) {
     return Producer.create(
         ProducerSettings.create(client, Serializer.string(), Serializer.string())
             .withAcks(Acks.ALL));
   }
 
-  /** Sends records with unique values. The result completes when all of the records are acknowledged. */
+  /**
+   * Sends records with unique values. The result completes when all of the records are
+   * acknowledged.
+   */
   private CompletionStage<Void> send(Producer<String, String> producer, int count) {
     CompletableFuture<?>[] acknowledgements = new CompletableFuture<?>[count];
     for (int i = 0; i < count; i++) {
-      String value = "record " + sent++;
+      String value = "record " + sentCount++;
       acknowledgements[i] =
           producer
               .send(new ProducerRecord<>(TOPIC, "key", value))
-              .thenAccept(written -> ledger.acknowledged(value, written.offset()))
+              .thenAccept(written -> ledger.recordAcknowledgement(value, written.offset()))
               .toCompletableFuture();
     }
     return CompletableFuture.allOf(acknowledgements);
@@ -339,7 +350,7 @@ return state.leaderEpoch() == survivor.leaderEpoch()
     try {
       List<RecordBatch> batches;
       do {
-        batches = RecordBatches.list(await(reader.fetch(offset + values.size())).records());
+        batches = RecordBatches.parse(await(reader.fetch(offset + values.size())).records());
         batches.stream()
             .flatMap(batch -> batch.records().stream())
             .forEach(it -> values.add(StandardCharsets.UTF_8.decode(it.requireValue()).toString()));
@@ -350,15 +361,25 @@ return state.leaderEpoch() == survivor.leaderEpoch()
     }
   }
 
-private NodeFaults faultsOf(int id) { return faults.get(NODES.indexOf(id)); }
+  private NodeFaults faultsOf(int nodeId) {
+    return faults.get(NODES.indexOf(nodeId));
+  }
 
-private ProcessCluster cluster() {
-if (cluster == null) { throw new IllegalStateException("the nodes have not been started"); }
-return cluster; }
+  private ProcessCluster cluster() {
+    if (cluster == null) {
+      throw new IllegalStateException("the nodes have not been started");
+    }
+    return cluster;
+  }
 
-private TidemarkClient client() { return cluster().client(); }
+  private TidemarkClient client() {
+    return cluster().client();
+  }
 
-private TopicDescription topic() {
-if (topic == null) { throw new IllegalStateException("the topic has not been created"); }
-return topic; }
+  private TopicDescription topic() {
+    if (topic == null) {
+      throw new IllegalStateException("the topic has not been created");
+    }
+    return topic;
+  }
 }

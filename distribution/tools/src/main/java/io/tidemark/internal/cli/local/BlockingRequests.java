@@ -12,7 +12,7 @@ import java.util.concurrent.TimeoutException;
  * benchmarks can be written as sequential code.
  */
 public final class BlockingRequests {
-  private static final long ANSWER_SECONDS = 60;
+  private static final long TIMEOUT_SECONDS = 60;
 
   private BlockingRequests() {}
 
@@ -22,20 +22,20 @@ public final class BlockingRequests {
    */
   public static <T> T await(CompletionStage<T> stage) throws Exception {
     try {
-      return stage.toCompletableFuture().get(ANSWER_SECONDS, TimeUnit.SECONDS);
+      return stage.toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException e) {
       Throwable cause = e.getCause() instanceof CompletionException c ? c.getCause() : e.getCause();
       throw cause instanceof Exception failure ? failure : e;
     } catch (TimeoutException e) {
-      throw new IllegalStateException("no answer within " + ANSWER_SECONDS + " s", e);
+      throw new IllegalStateException("no answer within " + TIMEOUT_SECONDS + " s", e);
     }
   }
 
   /** Waits up to the given time for the future to complete, ignoring failures and timeouts. */
-  public static void awaitQuietly(CompletableFuture<?> future, long millis)
+  public static void awaitQuietly(CompletableFuture<?> future, long timeoutMs)
       throws InterruptedException {
     try {
-      future.get(millis, TimeUnit.MILLISECONDS);
+      future.get(timeoutMs, TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
       return;
     }

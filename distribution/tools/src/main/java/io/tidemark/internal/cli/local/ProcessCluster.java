@@ -32,7 +32,7 @@ import java.util.function.Supplier;
  */
 public final class ProcessCluster {
   /** The actor system name that all nodes and their clients use. */
-  public static final String SYSTEM = "tidemark";
+  public static final String SYSTEM_NAME = "tidemark";
 
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final long POLL_MILLIS = 50;
@@ -61,7 +61,7 @@ public final class ProcessCluster {
   public static ActorSystem<Void> newClientSystem(Config settings) {
     return ActorSystem.create(
         Behaviors.empty(),
-        SYSTEM,
+        SYSTEM_NAME,
         settings
             .withFallback(ConfigFactory.parseResources("tidemark-client.conf"))
             .withFallback(ConfigFactory.load())
@@ -82,73 +82,84 @@ public final class ProcessCluster {
 
   /** Waits until all nodes are in service, and any management ports accept connections. */
   public void awaitNodes() throws Exception {
-    awaitCluster("nodes up", it -> it.unfenced().size() == nodes.count() && nodes.acceptHttp());
+    awaitCluster(
+        "nodes up", it -> it.unfenced().size() == nodes.count() && nodes.areManagementPortsOpen());
   }
 
   /** Waits until every replica has been started on its own node, and is in sync. */
-  public TopicDescription awaitInSync(String what, String topic) throws Exception {
-    return awaitInSync(what, topic, TIMEOUT);
+  public TopicDescription awaitInSync(String progressLabel, String topic) throws Exception {
+    return awaitInSync(progressLabel, topic, TIMEOUT);
   }
 
   /** Waits until all replicas are in sync, with a custom timeout for large topics. */
-  public TopicDescription awaitInSync(String what, String topic, Duration timeout)
+  public TopicDescription awaitInSync(String progressLabel, String topic, Duration timeout)
       throws Exception {
     Set<List<Integer>> started = new HashSet<>();
-    return awaitTopic(what, topic, timeout, found -> isRunning(found, started));
+    return awaitTopic(
+        progressLabel, topic, timeout, description -> areAllReplicasRunning(description, started));
   }
 
   /**
    * Waits until the topic's description meets the condition. Fails if a node exits unexpectedly.
    */
   public TopicDescription awaitTopic(
-      String what, String topic, Predicate<TopicDescription> condition) throws Exception {
-    return awaitTopic(what, topic, TIMEOUT, condition);
+      String progressLabel, String topic, Predicate<TopicDescription> condition) throws Exception {
+    return awaitTopic(progressLabel, topic, TIMEOUT, condition);
   }
 
   private TopicDescription awaitTopic(
-      String what, String topic, Duration timeout, Predicate<TopicDescription> condition)
+      String progressLabel, String topic, Duration timeout, Predicate<TopicDescription> condition)
       throws Exception {
     return poll(
-        what,
+        progressLabel,
         timeout,
         () -> client.describeTopic(topic),
-        found -> {
-          progress.show(what, fullyReplicatedPartitions(found), found.partitions().size());
-          return condition.test(found);
+        description -> {
+          progress.show(
+              progressLabel,
+              countFullyReplicatedPartitions(description),
+              description.partitions().size());
+          return condition.test(description);
         });
   }
 
   /** Waits until a broker's description of the cluster meets the condition. */
-  public ClusterDescription awaitCluster(String what, Predicate<ClusterDescription> condition)
-      throws Exception {
+  public ClusterDescription awaitCluster(
+      String progressLabel, Predicate<ClusterDescription> condition) throws Exception {
     return poll(
-        what,
+        progressLabel,
         TIMEOUT,
         client::describeCluster,
-        found -> {
-          progress.show(what, found.unfenced().size(), nodes.count());
-          return condition.test(found);
+        description -> {
+          progress.show(progressLabel, description.unfenced().size(), nodes.count());
+          return condition.test(description);
         });
   }
 
-  /** Repeats a request until its result meets the condition, and returns that result. It ignores failed requests, but throws after the timeout or if a node exits. */
+  /**
+   * Repeats a request until its result meets the condition, and returns that result. It ignores
+   * failed requests, but throws after the timeout or if a node exits.
+   */
   private <T> T poll(
-      String what, Duration timeout, Supplier<CompletionStage<T>> describe, Predicate<T> condition)
+      String progressLabel,
+      Duration timeout,
+      Supplier<CompletionStage<T>> request,
+      Predicate<T> condition)
       throws Exception {
-    long until = System.nanoTime() + timeout.toNanos();
-    while (System.nanoTime() < until) {
+    long deadlineNanos = System.nanoTime() + timeout.toNanos();
+    while (System.nanoTime() < deadlineNanos) {
       checkNodes();
-      CompletableFuture<T> asked = describe.get().toCompletableFuture();
-      BlockingRequests.awaitQuietly(asked, POLL_MILLIS * 4);
-      if (asked.isDone() && !asked.isCompletedExceptionally()) {
-        T found = asked.join();
-        if (condition.test(found)) {
-          return found;
+      CompletableFuture<T> response = request.get().toCompletableFuture();
+      BlockingRequests.awaitQuietly(response, POLL_MILLIS * 4);
+      if (response.isDone() && !response.isCompletedExceptionally()) {
+        T description = response.join();
+        if (condition.test(description)) {
+          return description;
         }
       }
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
     }
-    throw new IllegalStateException(what + ": not within " + timeout.toSeconds() + " s");
+    throw new IllegalStateException(progressLabel + ": not within " + timeout.toSeconds() + " s");
   }
 
   /**
@@ -157,28 +168,29 @@ public final class ProcessCluster {
    * @throws IllegalStateException when a node has exited by itself
    */
   public void checkNodes() {
-    OptionalInt ended = nodes.exitedNode();
-    if (ended.isPresent()) {
-      throw new IllegalStateException("node " + ended.getAsInt() + " exited unexpectedly");
+    OptionalInt exitedNode = nodes.exitedNode();
+    if (exitedNode.isPresent()) {
+      throw new IllegalStateException("node " + exitedNode.getAsInt() + " exited unexpectedly");
     }
   }
 
   /**
-   * Returns whether all nodes are in service, and every replica of the topic is in sync and has responded.
+   * Returns whether all nodes are in service, and every replica of the topic is in sync and has
+   * responded.
    *
    * @param started the partition and broker ID of each replica that has responded. The set is kept
    *     between polls, because on a busy host the replicas rarely all respond within one poll
    */
-  private boolean isRunning(TopicDescription topic, Set<List<Integer>> started) {
+  private boolean areAllReplicasRunning(TopicDescription topic, Set<List<Integer>> started) {
     if (topic.unfenced().size() < nodes.count()
         || topic.partitions().isEmpty()
-        || fullyReplicatedPartitions(topic) < topic.partitions().size()) {
+        || countFullyReplicatedPartitions(topic) < topic.partitions().size()) {
       return false;
     }
     for (int partition = 0; partition < topic.partitions().size(); partition++) {
       for (int broker : topic.partitions().get(partition).replicas()) {
         List<Integer> replica = List.of(partition, broker);
-        if (!started.contains(replica) && !answers(topic, partition, broker)) {
+        if (!started.contains(replica) && !isReplicaRunning(topic, partition, broker)) {
           return false;
         }
         started.add(replica);
@@ -188,7 +200,7 @@ public final class ProcessCluster {
   }
 
   /** Returns whether a replica responds within a second, and knows its leader epoch. */
-  private boolean answers(TopicDescription topic, int partition, int broker) {
+  private boolean isReplicaRunning(TopicDescription topic, int partition, int broker) {
     try {
       return client
               .admin()
@@ -205,7 +217,7 @@ public final class ProcessCluster {
     }
   }
 
-  private static long fullyReplicatedPartitions(TopicDescription topic) {
+  private static long countFullyReplicatedPartitions(TopicDescription topic) {
     return topic.partitions().stream()
         .filter(partition -> partition.leader() != PartitionDescription.NO_LEADER)
         .filter(partition -> partition.isr().size() == partition.replicas().size())

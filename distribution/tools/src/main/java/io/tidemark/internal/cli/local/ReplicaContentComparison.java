@@ -1,11 +1,11 @@
 package io.tidemark.internal.cli.local;
 
-import io.tidemark.internal.record.Record;
 import static io.tidemark.internal.cli.local.BlockingRequests.await;
 
 import io.tidemark.client.PartitionReader;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
 import java.nio.ByteBuffer;
@@ -29,18 +29,20 @@ import java.util.function.Consumer;
  * the topic has no aborted transactions.
  */
 public final class ReplicaContentComparison {
-  private static final long CATCH_UP_NANOS = TimeUnit.SECONDS.toNanos(60);
+  private static final long CATCH_UP_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
   private static final String INCOMPLETE = "incomplete";
 
   private ReplicaContentComparison() {}
 
   /**
-   * Returns whether all replicas of a partition have the same content. A replica that does not catch up within a minute counts as different.
+   * Returns whether all replicas of a partition have the same content. A replica that does not
+   * catch up within a minute counts as different.
    *
-   * @param end the exclusive offset up to which the replicas are compared
+   * @param endOffset the exclusive offset up to which the replicas are compared
    */
   public static boolean isIdentical(
-      TidemarkClient client, TopicDescription topic, int partition, long end) throws Exception {
+      TidemarkClient client, TopicDescription topic, int partition, long endOffset)
+      throws Exception {
     Set<Object> contents = new HashSet<>();
     boolean isCompacted =
         await(client.admin().describeTopicConfigs(topic.topic()))
@@ -48,40 +50,53 @@ public final class ReplicaContentComparison {
             .contains("compact");
     for (int broker : topic.partitions().get(partition).replicas()) {
       PartitionReader reader = await(client.replicaReader(topic.topic(), partition, broker));
-      contents.add(isCompacted ? valuesOf(reader, end) : contentOf(reader, end));
+      contents.add(
+          isCompacted ? hashLastValues(reader, endOffset) : hashBatches(reader, endOffset));
       reader.stop();
     }
     return contents.size() == 1 && !contents.contains(INCOMPLETE);
   }
 
-  /** Returns a hash of the replica's batches, or {@link #INCOMPLETE} if the replica does not reach {@code end}. */
-  private static String contentOf(PartitionReader reader, long end) throws Exception {
+  /**
+   * Returns a hash of the replica's batches, or {@link #INCOMPLETE} if the replica does not reach
+   * {@code endOffset}.
+   */
+  private static String hashBatches(PartitionReader reader, long endOffset) throws Exception {
     MessageDigest digest = sha256();
-    long next = read(reader, end, batch -> digest.update(batch.buffer().duplicate()));
-    return next < end ? INCOMPLETE : HexFormat.of().formatHex(digest.digest()) + " up to " + next;
+    long nextOffset =
+        readBatches(reader, endOffset, batch -> digest.update(batch.buffer().duplicate()));
+    return nextOffset < endOffset
+        ? INCOMPLETE
+        : HexFormat.of().formatHex(digest.digest()) + " up to " + nextOffset;
   }
 
-  /** Returns the offset and a hash of each key's last value, or {@link #INCOMPLETE} if the replica does not reach {@code end}. */
-  private static Object valuesOf(PartitionReader reader, long end) throws Exception {
+  /**
+   * Returns the offset and a hash of each key's last value, or {@link #INCOMPLETE} if the replica
+   * does not reach {@code endOffset}.
+   */
+  private static Object hashLastValues(PartitionReader reader, long endOffset) throws Exception {
     Map<String, String> values = new HashMap<>();
-    long next =
-        read(
-            reader,
-            end,
-            batch -> applyBatch(batch, end, values));
-    return next < end ? INCOMPLETE : values;
+    long nextOffset = readBatches(reader, endOffset, batch -> applyBatch(batch, endOffset, values));
+    return nextOffset < endOffset ? INCOMPLETE : values;
   }
 
   /** Updates the hashes of the keys' last values from a batch. A tombstone removes its key. */
-private static void applyBatch(RecordBatch batch, long endOffset, Map<String, String> values) {
-for (Record record : batch.records()) {
-ByteBuffer key = record.key();
-ByteBuffer value = record.value();
-if (batch.isControl() || key == null || record.offset() >= endOffset) { continue; }
-if (value == null) { values.remove(hashOf(key)); } else { values.put(hashOf(key), record.offset() + hashOf(value)); }
-} }
+  private static void applyBatch(RecordBatch batch, long endOffset, Map<String, String> values) {
+    for (Record record : batch.records()) {
+      ByteBuffer key = record.key();
+      ByteBuffer value = record.value();
+      if (batch.isControl() || key == null || record.offset() >= endOffset) {
+        continue;
+      }
+      if (value == null) {
+        values.remove(hashOf(key));
+      } else {
+        values.put(hashOf(key), record.offset() + hashOf(value));
+      }
+    }
+  }
 
-private static String hashOf(ByteBuffer bytes) {
+  private static String hashOf(ByteBuffer bytes) {
     MessageDigest digest = sha256();
     digest.update(bytes);
     return HexFormat.of().formatHex(digest.digest());
@@ -89,20 +104,20 @@ private static String hashOf(ByteBuffer bytes) {
 
   /**
    * Passes the replica's batches to the callback, and returns the offset reached. That is below
-   * {@code end} if the replica has not caught up in time.
+   * {@code endOffset} if the replica has not caught up in time.
    */
-  private static long read(PartitionReader reader, long end, Consumer<RecordBatch> each)
-      throws Exception {
-    long until = System.nanoTime() + CATCH_UP_NANOS;
-    long next = 0;
-    while (next < end && System.nanoTime() <= until) {
-      PartitionReader.Batches response = await(reader.fetch(next));
-      for (RecordBatch batch : RecordBatches.list(response.records().duplicate())) {
-        each.accept(batch);
-        next = batch.nextOffset();
+  private static long readBatches(
+      PartitionReader reader, long endOffset, Consumer<RecordBatch> onBatch) throws Exception {
+    long deadlineNanos = System.nanoTime() + CATCH_UP_TIMEOUT_NANOS;
+    long nextOffset = 0;
+    while (nextOffset < endOffset && System.nanoTime() <= deadlineNanos) {
+      PartitionReader.Batches response = await(reader.fetch(nextOffset));
+      for (RecordBatch batch : RecordBatches.parse(response.records().duplicate())) {
+        onBatch.accept(batch);
+        nextOffset = batch.nextOffset();
       }
     }
-    return next;
+    return nextOffset;
   }
 
   private static MessageDigest sha256() {

@@ -12,8 +12,8 @@ public final class TemporaryDirectories {
 
   public static void delete(Path dir) throws IOException {
     List<Path> deepestFirst;
-    try (Stream<Path> all = Files.walk(dir)) {
-      deepestFirst = all.sorted((a, b) -> b.getNameCount() - a.getNameCount()).toList();
+    try (Stream<Path> paths = Files.walk(dir)) {
+      deepestFirst = paths.sorted((a, b) -> b.getNameCount() - a.getNameCount()).toList();
     }
     for (Path path : deepestFirst) {
       Files.deleteIfExists(path);

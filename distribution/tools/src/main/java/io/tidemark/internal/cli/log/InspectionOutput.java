@@ -13,8 +13,9 @@ import java.util.stream.Stream;
 /**
  * Prints what {@code tidemark log list}, {@code dump} and {@code verify} find in a node's storage
  * directory. There is one implementation for text and one for JSON. {@link LogInspectionRun}, which
- * reads the files, calls {@link #directory} for each storage directory and then {@link #report} for
- * each log in it. For {@code dump}, it passes a log's snapshots and entries before the report.
+ * reads the files, calls {@link #beginDirectory} for each storage directory and then {@link
+ * #printReport} for each log in it. For {@code dump}, it passes a log's snapshots and entries
+ * before the report.
  */
 interface InspectionOutput {
   /** The subcommand of {@code tidemark log} that is running. */
@@ -32,9 +33,16 @@ interface InspectionOutput {
    */
   record Range(
       long from, long to, boolean byOffset, long fromOffset, long toOffset, boolean records) {
-    static final Range ALL = new Range(/* from= */ 1, /* to= */ Long.MAX_VALUE, /* byOffset= */ false, /* fromOffset= */ 0, /* toOffset= */ Long.MAX_VALUE, /* records= */ false);
+    static final Range ALL =
+        new Range(
+            /* from= */ 1,
+            /* to= */ Long.MAX_VALUE,
+            /* byOffset= */ false,
+            /* fromOffset= */ 0,
+            /* toOffset= */ Long.MAX_VALUE,
+            /* records= */ false);
 
-    boolean touches(RecordBatch batch) {
+    boolean overlaps(RecordBatch batch) {
       return batch.lastOffset() >= fromOffset && batch.baseOffset() <= toOffset;
     }
 
@@ -53,22 +61,31 @@ interface InspectionOutput {
    * The totals of a verification.
    *
    * @param bytes the size of the logs' segment files
-   * @param nanos how long the verification took
-   * @param unsupported the number of directories that were not read because of their format or feature level
+   * @param elapsedNanos how long the verification took
+   * @param unsupportedDirectories the number of directories that were not read because of their
+   *     format or feature level
    * @param unsupportedLogs the number of logs that only a later release can read
    */
-  record Total(int logs, long entries, long bytes, long nanos, int damages, int unsupported, int unsupportedLogs) {}
+  record Total(
+      int logs,
+      long entries,
+      long bytes,
+      long elapsedNanos,
+      int damages,
+      int unsupportedDirectories,
+      int unsupportedLogs) {}
 
   /**
-   * Announces a storage directory and the node that owns it. {@code use} says whether the directory
-   * is in use or was closed cleanly.
+   * Announces a storage directory and the node that owns it. {@code usageState} says whether the
+   * directory is in use or was closed cleanly.
    */
-  void directory(String path, Map<String, Object> identity, String use, PartitionNames names);
+  void beginDirectory(
+      String path, Map<String, Object> identity, String usageState, PartitionNames names);
 
   /** Announces the log whose snapshots and entries follow. */
-  void dump(String persistenceId);
+  void beginDump(String persistenceId);
 
-  void snapshot(InspectedSnapshot snapshot);
+  void printSnapshot(InspectedSnapshot snapshot);
 
   /**
    * Prints one journal entry of the current log.
@@ -76,17 +93,20 @@ interface InspectionOutput {
    * @param batches the entry's record batches that overlap the requested offsets
    * @param range says whether to print the batches' records, and for which offsets
    */
-  void entry(InspectedEntry entry, List<RecordBatch> batches, Range range);
+  void printEntry(InspectedEntry entry, List<RecordBatch> batches, Range range);
 
   /** Prints the summary of one log, including any damage that was found. */
-  void report(LogInspectionReport report, Task task);
+  void printReport(LogInspectionReport report, Task task);
 
   /** Reports a storage directory, or a folder or file in it, that cannot be read. */
-  void unreadable(String path, String why);
+  void printUnreadable(String path, String reason);
 
-  /** Reports a directory, or a log in it, that was not read because this build does not support its format or feature level. */
-  void unsupported(String path, String why);
+  /**
+   * Reports a directory, or a log in it, that was not read because this build does not support its
+   * format or feature level.
+   */
+  void printUnsupported(String path, String reason);
 
   /** Prints the totals at the end of a verification. */
-  void total(Total total);
+  void printTotal(Total total);
 }

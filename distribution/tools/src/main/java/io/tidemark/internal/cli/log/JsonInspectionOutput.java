@@ -1,7 +1,7 @@
 package io.tidemark.internal.cli.log;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
-import org.jspecify.annotations.Nullable;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.common.Header;
@@ -21,6 +21,7 @@ import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Prints the {@code --json} output of {@code tidemark log}, which inspects a node's storage
@@ -40,7 +41,7 @@ final class JsonInspectionOutput implements InspectionOutput {
   }
 
   /** Returns the fields of a new output line, which so far has only its {@code type}. */
-  private static Map<String, Object> line(String type) {
+  private static Map<String, Object> newLineFields(String type) {
     Map<String, Object> fields = new LinkedHashMap<>();
     fields.put("type", type);
     return fields;
@@ -55,25 +56,25 @@ final class JsonInspectionOutput implements InspectionOutput {
   }
 
   @Override
-  public void directory(
-      String path, Map<String, Object> identity, String use, PartitionNames names) {
+  public void beginDirectory(
+      String path, Map<String, Object> identity, String usageState, PartitionNames names) {
     this.names = names;
     directory = path;
-    Map<String, Object> fields = line("directory");
+    Map<String, Object> fields = newLineFields("directory");
     fields.put("path", path);
     fields.putAll(identity);
-    fields.put("use", use);
+    fields.put("use", usageState);
     print(fields);
   }
 
   @Override
-  public void dump(String id) {
+  public void beginDump(String id) {
     persistenceId = id;
   }
 
   @Override
-  public void snapshot(InspectedSnapshot snapshot) {
-    Map<String, Object> fields = line("snapshot");
+  public void printSnapshot(InspectedSnapshot snapshot) {
+    Map<String, Object> fields = newLineFields("snapshot");
     fields.put("persistenceId", persistenceId);
     fields.put("sequenceNr", snapshot.sequenceNr());
     fields.put("timestamp", snapshot.timestamp());
@@ -86,8 +87,9 @@ final class JsonInspectionOutput implements InspectionOutput {
   }
 
   @Override
-  public void entry(InspectedEntry entry, List<RecordBatch> batches, InspectionOutput.Range range) {
-    Map<String, Object> fields = line("entry");
+  public void printEntry(
+      InspectedEntry entry, List<RecordBatch> batches, InspectionOutput.Range range) {
+    Map<String, Object> fields = newLineFields("entry");
     fields.put("persistenceId", persistenceId);
     fields.put("sequenceNr", entry.sequenceNr());
     fields.put("timestamp", entry.timestamp());
@@ -99,12 +101,12 @@ final class JsonInspectionOutput implements InspectionOutput {
     if (!entry.event().isEmpty()) {
       fields.put("event", entry.event());
       fields.putAll(entry.fields());
-      fields.put("batches", batches.stream().map(batch -> batch(batch, range)).toList());
+      fields.put("batches", batches.stream().map(batch -> batchFields(batch, range)).toList());
     }
     print(fields);
   }
 
-  private static Map<String, Object> batch(RecordBatch batch, InspectionOutput.Range range) {
+  private static Map<String, Object> batchFields(RecordBatch batch, InspectionOutput.Range range) {
     Map<String, Object> fields = new LinkedHashMap<>();
     fields.put("baseOffset", batch.baseOffset());
     fields.put("lastOffset", batch.lastOffset());
@@ -115,7 +117,7 @@ final class JsonInspectionOutput implements InspectionOutput {
     fields.put("lastSequence", batch.lastSequence());
     fields.put("recordCount", batch.recordCount());
     fields.put("bytes", batch.sizeInBytes());
-    fields.put("codec", TextInspectionOutput.codec(batch));
+    fields.put("codec", TextInspectionOutput.codecName(batch));
     fields.put("crcOk", batch.checksumMatches());
     if (range.records()) {
       try {
@@ -123,7 +125,7 @@ final class JsonInspectionOutput implements InspectionOutput {
         // serialization, where an exception would abort the dump.
         range.recordsOf(batch).forEach(record -> {});
         fields.put(
-            "records", range.recordsOf(batch).map(JsonInspectionOutput::recordOf).iterator());
+            "records", range.recordsOf(batch).map(JsonInspectionOutput::recordFields).iterator());
       } catch (CorruptRecordException e) {
         fields.put("unreadable", e.getMessage());
       }
@@ -131,7 +133,7 @@ final class JsonInspectionOutput implements InspectionOutput {
     return fields;
   }
 
-  private static Map<String, Object> recordOf(Record record) {
+  private static Map<String, Object> recordFields(Record record) {
     Map<String, Object> fields = new LinkedHashMap<>();
     fields.put("offset", record.offset());
     fields.put("timestamp", record.timestamp());
@@ -139,10 +141,10 @@ final class JsonInspectionOutput implements InspectionOutput {
     putBytes(fields, "value", record.value());
     List<Map<String, Object>> headers = new ArrayList<>();
     for (Header header : record.headers()) {
-      Map<String, Object> each = new LinkedHashMap<>();
-      each.put("key", header.key());
-      putBytes(each, "value", header.value());
-      headers.add(each);
+      Map<String, Object> headerFields = new LinkedHashMap<>();
+      headerFields.put("key", header.key());
+      putBytes(headerFields, "value", header.value());
+      headers.add(headerFields);
     }
     fields.put("headers", headers);
     return fields;
@@ -152,7 +154,8 @@ final class JsonInspectionOutput implements InspectionOutput {
    * Adds the bytes as text if they are valid UTF-8, and otherwise in Base64 under {@code
    * <name>Base64}.
    */
-  private static void putBytes(Map<String, Object> fields, String name, @Nullable ByteBuffer bytes) {
+  private static void putBytes(
+      Map<String, Object> fields, String name, @Nullable ByteBuffer bytes) {
     if (bytes == null) {
       fields.put(name, null);
       return;
@@ -167,28 +170,28 @@ final class JsonInspectionOutput implements InspectionOutput {
   }
 
   @Override
-  public void report(LogInspectionReport report, InspectionOutput.Task task) {
-    Map<String, Object> fields = line("log");
+  public void printReport(LogInspectionReport report, InspectionOutput.Task task) {
+    Map<String, Object> fields = newLineFields("log");
     fields.put("directory", directory);
     fields.put("persistenceId", report.persistenceId());
-    names.of(report.persistenceId()).ifPresent(name -> fields.put("partition", name));
-    fields.put("deletedTo", report.deleted());
-    fields.put("highestSequenceNr", report.highest());
+    names.nameOf(report.persistenceId()).ifPresent(name -> fields.put("partition", name));
+    fields.put("deletedTo", report.deletedToSequenceNr());
+    fields.put("highestSequenceNr", report.highestSequenceNr());
     fields.put("entries", report.entries());
     fields.put("segments", report.segments());
     fields.put("bytes", report.bytes());
-    fields.put("unfinishedBytes", report.unfinished());
-    fields.put("recordsWaiting", report.waiting());
+    fields.put("unfinishedBytes", report.unfinishedBytes());
+    fields.put("recordsWaiting", report.writeAheadWrites());
     fields.put("snapshots", report.snapshots());
     report
         .offsets()
         .ifPresent(
             offsets -> {
-              fields.put("logStartOffset", offsets.start());
-              fields.put("logEndOffset", offsets.end());
+              fields.put("logStartOffset", offsets.startOffset());
+              fields.put("logEndOffset", offsets.endOffset());
               fields.put("highWatermark", offsets.highWatermark());
-              if (offsets.cleanedEnd() > 0) {
-                fields.put("cleanedEnd", offsets.cleanedEnd());
+              if (offsets.compactedEndOffset() > 0) {
+                fields.put("cleanedEnd", offsets.compactedEndOffset());
               }
               fields.put("leaderEpochs", offsets.epochs());
             });
@@ -197,31 +200,31 @@ final class JsonInspectionOutput implements InspectionOutput {
   }
 
   @Override
-  public void unreadable(String path, String why) {
-    Map<String, Object> fields = line("unreadable");
+  public void printUnreadable(String path, String reason) {
+    Map<String, Object> fields = newLineFields("unreadable");
     fields.put("path", path);
-    fields.put("why", why);
+    fields.put("why", reason);
     print(fields);
   }
 
   @Override
-  public void unsupported(String path, String why) {
-    Map<String, Object> fields = line("unsupported");
+  public void printUnsupported(String path, String reason) {
+    Map<String, Object> fields = newLineFields("unsupported");
     fields.put("path", path);
-    fields.put("why", why);
+    fields.put("why", reason);
     print(fields);
   }
 
   @Override
-  public void total(InspectionOutput.Total total) {
-    Map<String, Object> fields = line("total");
+  public void printTotal(InspectionOutput.Total total) {
+    Map<String, Object> fields = newLineFields("total");
     fields.put("logs", total.logs());
     fields.put("entries", total.entries());
     fields.put("bytes", total.bytes());
-    fields.put("millis", NANOSECONDS.toMillis(total.nanos()));
-    fields.put("megabytesPerSecond", total.bytes() * 1_000 / Math.max(1, total.nanos()));
+    fields.put("millis", NANOSECONDS.toMillis(total.elapsedNanos()));
+    fields.put("megabytesPerSecond", total.bytes() * 1_000 / Math.max(1, total.elapsedNanos()));
     fields.put("damages", total.damages());
-    fields.put("unsupported", total.unsupported() + total.unsupportedLogs());
+    fields.put("unsupported", total.unsupportedDirectories() + total.unsupportedLogs());
     print(fields);
   }
 }

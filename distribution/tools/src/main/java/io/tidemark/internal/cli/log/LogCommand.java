@@ -1,6 +1,5 @@
 package io.tidemark.internal.cli.log;
 
-import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.internal.cli.console.ProgressBar;
@@ -15,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -66,7 +66,7 @@ public final class LogCommand implements Runnable {
         names = "--id",
         paramLabel = "ID",
         description = "Only this persistence id; repeatable.")
-    private List<String> ids = new ArrayList<>();
+    private List<String> persistenceIds = new ArrayList<>();
 
     @Option(names = "--json", description = "Prints the output as lines of JSON.")
     private boolean json;
@@ -77,7 +77,7 @@ public final class LogCommand implements Runnable {
         check(Files.exists(directory), directory + ": no such directory");
         check(Files.isDirectory(directory), directory + ": not a directory");
         check(
-            StorageInspection.isStorage(directory),
+            StorageInspection.isStorageDirectory(directory),
             directory + ": not a storage directory, because it has no meta.properties");
       }
       // Buffer the output, because flushing every line would slow down a large dump.
@@ -87,22 +87,22 @@ public final class LogCommand implements Runnable {
       InspectionOutput out =
           json ? new JsonInspectionOutput(buffered) : new TextInspectionOutput(buffered);
       LogInspectionRun run =
-          new LogInspectionRun(task, range, ids, out, ProgressBar.onStandardError());
-      boolean sound;
+          new LogInspectionRun(task, range, persistenceIds, out, ProgressBar.onStandardError());
+      boolean passed;
       try {
-        sound = run.over(directories);
+        passed = run.inspect(directories);
       } finally {
         buffered.flush();
       }
-      for (String id : ids) {
-        check(run.found(id), "--id " + id + ": no such persistence id; 'log list' has them");
+      for (String id : persistenceIds) {
+        check(run.hasFound(id), "--id " + id + ": no such persistence id; 'log list' has them");
       }
-      return sound ? 0 : 1;
+      return passed ? 0 : 1;
     }
 
     /** Fails the command with a usage error unless the condition holds. */
-    private void check(boolean holds, String message) {
-      if (!holds) {
+    private void check(boolean condition, String message) {
+      if (!condition) {
         throw new ParameterException(spec.commandLine(), message);
       }
     }

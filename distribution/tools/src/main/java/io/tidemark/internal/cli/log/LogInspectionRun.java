@@ -1,6 +1,5 @@
 package io.tidemark.internal.cli.log;
 
-import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.cli.console.FailureFormatter;
 import io.tidemark.internal.cli.console.ProgressBar;
 import io.tidemark.internal.cli.log.InspectionOutput.Range;
@@ -12,6 +11,7 @@ import io.tidemark.internal.inspect.LogInspectionReport;
 import io.tidemark.internal.inspect.StorageInspection;
 import io.tidemark.internal.journal.check.ReadOnlyStorage.UsageState;
 import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -32,133 +32,166 @@ final class LogInspectionRun {
 
   private final Task task;
   private final Range range;
-  private final List<String> ids;
+  private final List<String> selectedIds;
   private final InspectionOutput out;
   private final ProgressBar progress;
-  private final Set<String> found = new HashSet<>();
+  private final Set<String> foundIds = new HashSet<>();
   private int logs;
   private long entries;
   private long bytes;
   private long bytesRead;
   private long bytesToVerify;
   private int damages;
-  private int unsupported;
-private int unsupportedLogs;
+  private int unsupportedDirectories;
+  private int unsupportedLogs;
 
   /**
    * Prepares a run, without reading any files yet.
    *
-   * @param ids the persistence IDs to inspect, or an empty list for all
+   * @param selectedIds the persistence IDs to inspect, or an empty list for all
    */
   LogInspectionRun(
-      Task task, Range range, List<String> ids, InspectionOutput out, ProgressBar progress) {
+      Task task,
+      Range range,
+      List<String> selectedIds,
+      InspectionOutput out,
+      ProgressBar progress) {
     this.task = task;
     this.range = range;
-    this.ids = ids;
+    this.selectedIds = selectedIds;
     this.out = out;
     this.progress = progress;
   }
 
   /** Returns whether any inspected directory has a log with this persistence ID. */
-  boolean found(String id) {
-    return found.contains(id);
+  boolean hasFound(String persistenceId) {
+    return foundIds.contains(persistenceId);
   }
 
-  /** Inspects the storage directories, and returns whether everything could be read and nothing is damaged. */
-  boolean over(List<Path> directories) throws IOException {
-    long start = System.nanoTime();
+  /**
+   * Inspects the storage directories, and returns whether everything could be read and nothing is
+   * damaged.
+   */
+  boolean inspect(List<Path> directories) throws IOException {
+    long startNanos = System.nanoTime();
     for (Path directory : new LinkedHashSet<>(directories)) {
       try {
-        over(directory);
+        inspect(directory);
       } catch (IOException e) {
         damages++;
-        out.unreadable(directory.toString(), FailureFormatter.of(e));
+        out.printUnreadable(directory.toString(), FailureFormatter.format(e));
       }
     }
-    progress.end();
+    progress.endLine();
     if (task == Task.VERIFY) {
-      out.total(new Total(logs, entries, bytes, System.nanoTime() - start, damages, unsupported, unsupportedLogs));
+      out.printTotal(
+          new Total(
+              logs,
+              entries,
+              bytes,
+              System.nanoTime() - startNanos,
+              damages,
+              unsupportedDirectories,
+              unsupportedLogs));
     }
-    return damages == 0 && unsupported == 0 && unsupportedLogs == 0;
+    return damages == 0 && unsupportedDirectories == 0 && unsupportedLogs == 0;
   }
 
-  private void over(Path directory) throws IOException {
-    Optional<String> refusal = StorageInspection.levelRefusal(directory);
-    if (refusal.isPresent()) {
-      unsupported++;
-      out.unsupported(directory.toString(), refusal.get());
+  private void inspect(Path directory) throws IOException {
+    Optional<String> unsupportedReason = StorageInspection.unsupportedReason(directory);
+    if (unsupportedReason.isPresent()) {
+      unsupportedDirectories++;
+      out.printUnsupported(directory.toString(), unsupportedReason.get());
       return;
     }
     StorageInspection storage = StorageInspection.open(directory);
-    UsageState use = storage.use();
-    if (use == UsageState.IN_USE) { progress.report(directory + ": in use; what is written meanwhile may be missing"); }
-else if (use != UsageState.CLOSED) { progress.report(directory + ": was not closed by its last user; its next start may truncate what is" + " unfinished"); }
-    String useText = use.name().toLowerCase(Locale.ROOT).replace('_', ' ');
-    out.directory(directory.toString(), storage.identity(), useText, PartitionNames.in(storage));
-    for (String folder : storage.namelessFolders()) {
-      damages++;
-      out.unreadable(folder, "the persistence id is not known: the file 'id' is missing or wrong");
+    UsageState usageState = storage.usageState();
+    if (usageState == UsageState.IN_USE) {
+      progress.printMessage(directory + ": in use; what is written meanwhile may be missing");
+    } else if (usageState != UsageState.CLOSED) {
+      progress.printMessage(
+          directory
+              + ": was not closed by its last user; its next start may truncate what is"
+              + " unfinished");
     }
-    for (Map.Entry<Path, Long> file : storage.damagedWriteAhead().entrySet()) {
+    String usageText = usageState.name().toLowerCase(Locale.ROOT).replace('_', ' ');
+    out.beginDirectory(
+        directory.toString(), storage.identity(), usageText, PartitionNames.readFrom(storage));
+    for (String folder : storage.unidentifiedFolders()) {
       damages++;
-      out.unreadable(
+      out.printUnreadable(
+          folder, "the persistence id is not known: the file 'id' is missing or wrong");
+    }
+    for (Map.Entry<Path, Long> file : storage.damagedWriteAheadFiles().entrySet()) {
+      damages++;
+      out.printUnreadable(
           file.getKey().toString(),
           "damaged at position "
               + file.getValue()
               + "; the writes from there on cannot be replayed after a power loss");
     }
     List<String> selected =
-        storage.persistenceIds().stream().filter(id -> ids.isEmpty() || ids.contains(id)).toList();
+        storage.persistenceIds().stream()
+            .filter(persistenceId -> selectedIds.isEmpty() || selectedIds.contains(persistenceId))
+            .toList();
     if (task == Task.VERIFY) {
-      for (String id : selected) {
-        bytesToVerify += storage.bytes(id);
+      for (String persistenceId : selected) {
+        bytesToVerify += storage.segmentBytes(persistenceId);
       }
     }
-    for (String id : selected) {
-      try { inspect(storage, id); } catch (NewerFormatException e) {
-unsupportedLogs++;
-out.unsupported(directory.toString(), "persistence id '%s': %s".formatted(id, e.getMessage())); }
+    for (String persistenceId : selected) {
+      try {
+        inspectLog(storage, persistenceId);
+      } catch (NewerFormatException e) {
+        unsupportedLogs++;
+        out.printUnsupported(
+            directory.toString(),
+            "persistence id '%s': %s".formatted(persistenceId, e.getMessage()));
+      }
     }
   }
 
-  private void inspect(StorageInspection storage, String id) throws IOException {
-    found.add(id);
+  private void inspectLog(StorageInspection storage, String persistenceId) throws IOException {
+    foundIds.add(persistenceId);
     if (task == Task.DUMP) {
-      out.dump(id);
+      out.beginDump(persistenceId);
     }
-    LogInspectionReport report = storage.inspect(id, listener());
+    LogInspectionReport report = storage.inspect(persistenceId, newListener());
     logs++;
     entries += report.entries();
     bytes += report.bytes();
     damages += report.damages().size();
-    out.report(report, task);
+    out.printReport(report, task);
   }
 
-  /** Returns a listener that prints the selected snapshots and entries for {@code dump}, and shows the progress for {@code verify}. */
-  private StorageInspection.Listener listener() {
+  /**
+   * Returns a listener that prints the selected snapshots and entries for {@code dump}, and shows
+   * the progress for {@code verify}.
+   */
+  private StorageInspection.Listener newListener() {
     return new StorageInspection.Listener() {
       @Override
-      public void snapshot(InspectedSnapshot snapshot) {
+      public void onSnapshot(InspectedSnapshot snapshot) {
         if (task == Task.DUMP && !range.byOffset()) {
-          out.snapshot(snapshot);
+          out.printSnapshot(snapshot);
         }
       }
 
       @Override
-      public void entry(InspectedEntry entry) {
+      public void onEntry(InspectedEntry entry) {
         if (task == Task.DUMP
             && entry.sequenceNr() >= range.from()
             && entry.sequenceNr() <= range.to()) {
-          List<RecordBatch> batches = entry.batches().stream().filter(range::touches).toList();
+          List<RecordBatch> batches = entry.batches().stream().filter(range::overlaps).toList();
           if (!range.byOffset() || !batches.isEmpty()) {
-            out.entry(entry, batches, range);
+            out.printEntry(entry, batches, range);
           }
         }
       }
 
       @Override
-      public void read(long more) {
-        bytesRead += more;
+      public void onBytesRead(long additionalBytes) {
+        bytesRead += additionalBytes;
         if (task == Task.VERIFY) {
           // Cap the progress at the total, because a segment may be read twice.
           progress.show(

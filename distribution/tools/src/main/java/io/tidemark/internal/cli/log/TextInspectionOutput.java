@@ -1,8 +1,7 @@
 package io.tidemark.internal.cli.log;
 
-import java.util.StringJoiner;
 import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.common.Header;
 import io.tidemark.internal.inspect.InspectedEntry;
 import io.tidemark.internal.inspect.InspectedSnapshot;
@@ -24,7 +23,9 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.StringJoiner;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Prints the output of {@code tidemark log}, which inspects a node's storage directory, as
@@ -32,8 +33,8 @@ import java.util.stream.Collectors;
  * commands to the terminal.
  */
 final class TextInspectionOutput implements InspectionOutput {
-  private static final int LONGEST_VALUE = 1_000;
-  private static final String ROW = "%-21s %-21s %6s %10s %9s %12s  %s%n";
+  private static final int MAX_VALUE_BYTES = 1_000;
+  private static final String ROW_FORMAT = "%-21s %-21s %6s %10s %9s %12s  %s%n";
 
   private final EscapingPrinter out;
   private boolean hasPrintedHeader;
@@ -44,45 +45,48 @@ final class TextInspectionOutput implements InspectionOutput {
   }
 
   @Override
-  public void directory(
-      String path, Map<String, Object> identity, String use, PartitionNames names) {
+  public void beginDirectory(
+      String path, Map<String, Object> identity, String usageState, PartitionNames names) {
     this.names = names;
-    String known =
+    String identityText =
         identity.entrySet().stream()
             .map(it -> it.getKey() + " " + it.getValue())
             .collect(Collectors.joining(", "));
-    out.println(path + ": " + known + ", " + use);
+    out.println(path + ": " + identityText + ", " + usageState);
     hasPrintedHeader = false;
   }
 
   @Override
-  public void dump(String persistenceId) {
+  public void beginDump(String persistenceId) {
     out.println();
-    out.println("persistence id " + named(persistenceId));
+    out.println("persistence id " + formatLogName(persistenceId));
   }
 
   @Override
-  public void snapshot(InspectedSnapshot snapshot) {
-    String what =
+  public void printSnapshot(InspectedSnapshot snapshot) {
+    String description =
         snapshot.readable()
-            ? "serializer " + snapshot.serializerId() + " manifest " + quoted(snapshot.manifest())
+            ? "serializer " + snapshot.serializerId() + " manifest " + quote(snapshot.manifest())
             : "DAMAGED";
     out.printf(
         "snapshot %s at %s, %s bytes, %s%n",
-        snapshot.sequenceNr(), Instant.ofEpochMilli(snapshot.timestamp()), snapshot.bytes(), what);
+        snapshot.sequenceNr(),
+        Instant.ofEpochMilli(snapshot.timestamp()),
+        snapshot.bytes(),
+        description);
   }
 
   @Override
-  public void entry(InspectedEntry entry, List<RecordBatch> batches, InspectionOutput.Range range) {
-    String what = entry.event();
-if (what.isEmpty()) { what = "event of serializer "
-                + entry.serializerId()
-                + " manifest "
-                + quoted(entry.manifest())
-            ; }
+  public void printEntry(
+      InspectedEntry entry, List<RecordBatch> batches, InspectionOutput.Range range) {
+    String description = entry.event();
+    if (description.isEmpty()) {
+      description =
+          "event of serializer " + entry.serializerId() + " manifest " + quote(entry.manifest());
+    }
     String fields =
         entry.fields().entrySet().stream()
-            .map(field -> " " + field.getKey() + " " + printable(String.valueOf(field.getValue())))
+            .map(field -> " " + field.getKey() + " " + escape(String.valueOf(field.getValue())))
             .collect(Collectors.joining());
     out.printf(
         "%s at %s in %s:%s %s%s, %s bytes%n",
@@ -90,18 +94,18 @@ if (what.isEmpty()) { what = "event of serializer "
         Instant.ofEpochMilli(entry.timestamp()),
         Path.of(entry.file()).getFileName(),
         entry.position(),
-        what,
+        description,
         fields,
         entry.payloadBytes());
     for (RecordBatch batch : batches) {
-      batch(batch);
+      printBatch(batch);
       if (range.records()) {
-        records(batch, range);
+        printRecords(batch, range);
       }
     }
   }
 
-  private void batch(RecordBatch batch) {
+  private void printBatch(RecordBatch batch) {
     out.printf(
         "  batch offsets %s..%s epoch %s producer %s/%s sequence %s..%s records %s bytes %s codec"
             + " %s crc %s%n",
@@ -114,12 +118,12 @@ if (what.isEmpty()) { what = "event of serializer "
         batch.lastSequence(),
         batch.recordCount(),
         batch.sizeInBytes(),
-        codec(batch),
+        codecName(batch),
         batch.checksumMatches() ? "ok" : "WRONG");
   }
 
   /** Returns the name of the batch's compression codec, or "unknown" if its header names none. */
-  static String codec(RecordBatch batch) {
+  static String codecName(RecordBatch batch) {
     try {
       return batch.compression().name().toLowerCase(Locale.ROOT);
     } catch (CorruptRecordException e) {
@@ -127,80 +131,82 @@ if (what.isEmpty()) { what = "event of serializer "
     }
   }
 
-  private void records(RecordBatch batch, InspectionOutput.Range range) {
+  private void printRecords(RecordBatch batch, InspectionOutput.Range range) {
     try {
-      for (Iterator<Record> all = range.recordsOf(batch).iterator(); all.hasNext(); ) {
-        Record record = all.next();
+      for (Iterator<Record> records = range.recordsOf(batch).iterator(); records.hasNext(); ) {
+        Record record = records.next();
         StringBuilder headers = new StringBuilder();
         for (Header header : record.headers()) {
           headers
               .append(' ')
-              .append(quoted(header.key()))
+              .append(quote(header.key()))
               .append('=')
-              .append(value(header.value()));
+              .append(formatBytes(header.value()));
         }
         out.printf(
             "    %s at %s key %s value %s%s%n",
             record.offset(),
             Instant.ofEpochMilli(record.timestamp()),
-            value(record.key()),
-            value(record.value()),
+            formatBytes(record.key()),
+            formatBytes(record.value()),
             headers.isEmpty() ? "" : " headers" + headers);
       }
     } catch (CorruptRecordException e) {
-      out.println("    unreadable: " + printable(String.valueOf(e.getMessage())));
+      out.println("    unreadable: " + escape(String.valueOf(e.getMessage())));
     }
   }
 
   @Override
-  public void report(LogInspectionReport report, InspectionOutput.Task task) {
+  public void printReport(LogInspectionReport report, InspectionOutput.Task task) {
     if (task == InspectionOutput.Task.LIST) {
-      row(report);
+      printRow(report);
     } else if (task == InspectionOutput.Task.DUMP) {
-      report.offsets().ifPresent(this::epochs);
+      report.offsets().ifPresent(this::printOffsetsAndEpochs);
     }
-    if (report.unfinished() > 0) {
+    if (report.unfinishedBytes() > 0) {
       out.printf(
           "%s: %s bytes behind sequence number %s are an unfinished write, which the next start"
               + " truncates%n",
-          named(report.persistenceId()), report.unfinished(), report.highest());
+          formatLogName(report.persistenceId()),
+          report.unfinishedBytes(),
+          report.highestSequenceNr());
     }
-    if (report.waiting() > 0) {
+    if (report.writeAheadWrites() > 0) {
       out.printf(
           "%s: %s records wait in write-ahead files; the next start writes them to the log%n",
-          named(report.persistenceId()), report.waiting());
+          formatLogName(report.persistenceId()), report.writeAheadWrites());
     }
     for (Damaged damaged : report.damages()) {
       out.printf(
           "%s: DAMAGED at sequence number %s, %s at position %s: %s%n",
-          named(report.persistenceId()),
+          formatLogName(report.persistenceId()),
           damaged.sequenceNr(),
           damaged.file(),
           damaged.position(),
-          printable(damaged.what()));
+          escape(damaged.what()));
     }
     if (!report.damages().isEmpty()) {
       out.printf(
           "%s: a broker replaces a replica's log as soon as another replica is in sync; restore any"
               + " other log from a copy of the directory%n",
-          named(report.persistenceId()));
+          formatLogName(report.persistenceId()));
     }
   }
 
   /** Returns the quoted persistence ID, preceded by the partition's name if that is known. */
-  private String named(String persistenceId) {
-    String id = quoted(persistenceId);
-    return names.of(persistenceId).map(name -> printable(name) + " (" + id + ")").orElse(id);
+  private String formatLogName(String persistenceId) {
+    String id = quote(persistenceId);
+    return names.nameOf(persistenceId).map(name -> escape(name) + " (" + id + ")").orElse(id);
   }
 
   /**
    * Prints a log's table row. The persistence ID comes last, so that a long ID cannot misalign the
    * other columns.
    */
-  private void row(LogInspectionReport report) {
+  private void printRow(LogInspectionReport report) {
     if (!hasPrintedHeader) {
       out.printf(
-          ROW,
+          ROW_FORMAT,
           "sequence numbers",
           "offsets",
           "epoch",
@@ -210,9 +216,12 @@ if (what.isEmpty()) { what = "event of serializer "
           "persistence id");
       hasPrintedHeader = true;
     }
-    String numbers =
-        report.entries() == 0 ? "none" : report.deleted() + 1 + ".." + report.highest();
-    String offsets = report.offsets().map(o -> o.start() + ".." + (o.end() - 1)).orElse("-");
+    String sequenceNumbers =
+        report.entries() == 0
+            ? "none"
+            : report.deletedToSequenceNr() + 1 + ".." + report.highestSequenceNr();
+    String offsets =
+        report.offsets().map(o -> o.startOffset() + ".." + (o.endOffset() - 1)).orElse("-");
     String epoch =
         report
             .offsets()
@@ -220,26 +229,31 @@ if (what.isEmpty()) { what = "event of serializer "
             .map(o -> String.valueOf(o.epochs().get(o.epochs().size() - 1).epoch()))
             .orElse("-");
     out.printf(
-        ROW,
-        numbers,
-        report.offsets().filter(o -> o.start() == o.end()).map(o -> "none").orElse(offsets),
+        ROW_FORMAT,
+        sequenceNumbers,
+        report
+            .offsets()
+            .filter(o -> o.startOffset() == o.endOffset())
+            .map(o -> "none")
+            .orElse(offsets),
         epoch,
         report.entries(),
         report.snapshots(),
         report.bytes(),
-        named(report.persistenceId()));
+        formatLogName(report.persistenceId()));
   }
 
   /**
    * Prints the log's offsets, and its leader epochs in the format of Kafka's
    * leader-epoch-checkpoint file.
    */
-  private void epochs(LogInspectionReport.Offsets offsets) {
+  private void printOffsetsAndEpochs(LogInspectionReport.Offsets offsets) {
     out.printf(
         "log start offset %s, log end offset %s, high watermark %s%n",
-        offsets.start(), offsets.end(), offsets.highWatermark());
-    if (offsets.cleanedEnd() > 0) {
-      out.println("compaction may have removed records below offset " + offsets.cleanedEnd());
+        offsets.startOffset(), offsets.endOffset(), offsets.highWatermark());
+    if (offsets.compactedEndOffset() > 0) {
+      out.println(
+          "compaction may have removed records below offset " + offsets.compactedEndOffset());
     }
     out.println("leader-epoch-checkpoint");
     out.println(0);
@@ -248,19 +262,19 @@ if (what.isEmpty()) { what = "event of serializer "
   }
 
   @Override
-  public void unreadable(String path, String why) {
-    out.println(path + ": DAMAGED: " + printable(why));
+  public void printUnreadable(String path, String reason) {
+    out.println(path + ": DAMAGED: " + escape(reason));
   }
 
   @Override
-  public void unsupported(String path, String why) {
-    out.println(path + ": not read: " + printable(why));
+  public void printUnsupported(String path, String reason) {
+    out.println(path + ": not read: " + escape(reason));
   }
 
   @Override
-  public void total(InspectionOutput.Total total) {
+  public void printTotal(InspectionOutput.Total total) {
     double megabytes = total.bytes() / 1e6;
-double seconds = total.nanos() / (double) SECONDS.toNanos(1);
+    double seconds = total.elapsedNanos() / (double) SECONDS.toNanos(1);
     out.printf(
         "%d persistence ids, %d entries, %.1f MB in %.2f s (%.0f MB/s): %s%n",
         total.logs(),
@@ -268,31 +282,43 @@ double seconds = total.nanos() / (double) SECONDS.toNanos(1);
         megabytes,
         seconds,
         megabytes / seconds,
-        verdict(total));
+        formatVerdict(total));
   }
 
   /** Returns "ok", or says how much is damaged or was not read. */
-  private static String verdict(InspectionOutput.Total total) {
+  private static String formatVerdict(InspectionOutput.Total total) {
     StringJoiner findings = new StringJoiner(", ").setEmptyValue("ok");
-if (total.damages() > 0) { findings.add(total.damages() + " DAMAGED"); }
-if (total.unsupported() > 0) { findings.add(total.unsupported() + (total.unsupported() == 1 ? " directory" : " directories") + " not read"); }
-if (total.unsupportedLogs() > 0) { findings.add(total.unsupportedLogs() + (total.unsupportedLogs() == 1 ? " log" : " logs") + " not read"); }
-return findings.toString();
+    if (total.damages() > 0) {
+      findings.add(total.damages() + " DAMAGED");
+    }
+    if (total.unsupportedDirectories() > 0) {
+      findings.add(
+          total.unsupportedDirectories()
+              + (total.unsupportedDirectories() == 1 ? " directory" : " directories")
+              + " not read");
+    }
+    if (total.unsupportedLogs() > 0) {
+      findings.add(
+          total.unsupportedLogs()
+              + (total.unsupportedLogs() == 1 ? " log" : " logs")
+              + " not read");
+    }
+    return findings.toString();
   }
 
   /**
    * Formats the bytes as quoted text if they are valid UTF-8, and otherwise in hexadecimal. Long
    * values are truncated.
    */
-  private static String value(@Nullable ByteBuffer bytes) {
+  private static String formatBytes(@Nullable ByteBuffer bytes) {
     if (bytes == null) {
       return "null";
     }
-    ByteBuffer shown = bytes.slice(bytes.position(), Math.min(bytes.remaining(), LONGEST_VALUE));
-    String more = bytes.remaining() > LONGEST_VALUE ? "... (" + bytes.remaining() + " bytes)" : "";
+    ByteBuffer shown = bytes.slice(bytes.position(), Math.min(bytes.remaining(), MAX_VALUE_BYTES));
+    String more =
+        bytes.remaining() > MAX_VALUE_BYTES ? "... (" + bytes.remaining() + " bytes)" : "";
     try {
-      return quoted(StandardCharsets.UTF_8.newDecoder().decode(shown.duplicate()).toString())
-          + more;
+      return quote(StandardCharsets.UTF_8.newDecoder().decode(shown.duplicate()).toString()) + more;
     } catch (CharacterCodingException e) {
       byte[] copy = new byte[shown.remaining()];
       shown.get(copy);
@@ -300,12 +326,12 @@ return findings.toString();
     }
   }
 
-  private static String quoted(String text) {
-    return '"' + printable(text).replace("\"", "\\\"") + '"';
+  private static String quote(String text) {
+    return '"' + escape(text).replace("\"", "\\\"") + '"';
   }
 
   /** Escapes backslashes and control characters. */
-  private static String printable(String text) {
+  private static String escape(String text) {
     return UntrustedText.escape(text.replace("\\", "\\\\"));
   }
 }

@@ -53,20 +53,26 @@ public final class QuorumCommand implements Runnable {
     @Override
     public Integer call() throws Exception {
       try (StoredQuorumLog log = node.openQuorumLog()) {
-        LogState state = log.state();
-        int before = state.vote().epoch();
+        LogState state = log.awaitState();
+        int storedEpoch = state.vote().epoch();
         if (EpochLimits.isDamaged(state)) {
-          int after = EpochLimits.repaired(state);
-          log.write(new LogEvent.VoteRecorded(new LogEvent.QuorumVote(after, /* leaderId= */ -1, /* votedFor= */ -1, /* votedDirectory= */ null)));
+          int repairedEpoch = EpochLimits.repairedEpoch(state);
+          log.write(
+              new LogEvent.VoteRecorded(
+                  new LogEvent.QuorumVote(
+                      repairedEpoch,
+                      /* leaderId= */ -1,
+                      /* votedFor= */ -1,
+                      /* votedDirectory= */ null)));
           EscapingPrinter.out()
               .println(
                   "%s: replaced the damaged quorum epoch %s by %s; the node can be started"
-                      .formatted(node.directory(), before, after));
+                      .formatted(node.directory(), storedEpoch, repairedEpoch));
         } else {
           EscapingPrinter.out()
               .println(
                   "%s: quorum epoch %s is sound; nothing was changed"
-                      .formatted(node.directory(), before));
+                      .formatted(node.directory(), storedEpoch));
         }
       }
       return 0;

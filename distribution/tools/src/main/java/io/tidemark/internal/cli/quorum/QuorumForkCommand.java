@@ -1,7 +1,7 @@
 package io.tidemark.internal.cli.quorum;
 
-import org.jspecify.annotations.Nullable;
 import static java.util.Objects.requireNonNull;
+
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.cluster.internal.replica.ReplicaSharding;
 import io.tidemark.internal.archive.ArchiveListing;
@@ -34,6 +34,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
 /**
@@ -60,13 +61,13 @@ final class QuorumForkCommand implements Callable<Integer> {
   /**
    * What the command has read from one copy of a storage directory.
    *
-   * @param tiered the logs whose oldest records exist only in the object store
+   * @param tieredLogs the logs whose oldest records exist only in the object store
    */
   private record CopiedDirectory(
       StoppedNodeDirectory node,
-      UUID cluster,
+      UUID clusterId,
       LogState metadata,
-      Map<PartitionId, LogState> tiered) {}
+      Map<PartitionId, LogState> tieredLogs) {}
 
   @CommandLine.Spec private CommandLine.Model.CommandSpec spec;
 
@@ -80,13 +81,13 @@ final class QuorumForkCommand implements Callable<Integer> {
       names = "--into",
       paramLabel = "ID",
       description = "Adds them to the cluster that an earlier run of this command created.")
-  private @Nullable UUID into;
+  private @Nullable UUID targetClusterId;
 
   @CommandLine.Option(
       names = "--backup",
       paramLabel = "URL",
       description = "The store. Old records of tiered topics are copied to the new folder.")
-  private @Nullable String backup;
+  private @Nullable String storeUrl;
 
   @CommandLine.Option(
       names = "--force",
@@ -97,22 +98,22 @@ final class QuorumForkCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     List<CopiedDirectory> copies = new ArrayList<>();
     for (Path directory : directories) {
-      CopiedDirectory copy = read(StoppedNodeDirectory.of(spec, directory));
+      CopiedDirectory copy = readCopy(StoppedNodeDirectory.of(spec, directory));
       copies.add(copy);
       copy.node()
           .check(
-              copy.cluster().equals(copies.get(0).cluster()),
+              copy.clusterId().equals(copies.get(0).clusterId()),
               "belongs to another cluster than " + directories.get(0));
     }
     if (!force) {
       EscapingPrinter.out()
           .printf(
               "Nothing was changed. With --force, %s leave cluster %s for good.%n",
-              directories, copies.get(0).cluster());
+              directories, copies.get(0).clusterId());
       return 0;
     }
-    UUID cluster = into == null ? UUID.randomUUID() : into;
-    copies.forEach(it -> copyObjects(it, cluster));
+    UUID clusterId = targetClusterId == null ? UUID.randomUUID() : targetClusterId;
+    copies.forEach(it -> copyTieredObjects(it, clusterId));
     // The copy with the newest metadata becomes the voter. Change it last, so that an interrupted
     // command can be repeated.
     copies.sort(
@@ -121,47 +122,57 @@ final class QuorumForkCommand implements Callable<Integer> {
     // The generation distinguishes the new quorum from the original. A copy that is added with
     // --into learns it when its node first starts.
     long generation =
-        into == null ? ForcedQuorumRecovery.nextGeneration(0, Instant.now().toEpochMilli()) : 0;
+        targetClusterId == null
+            ? ForcedQuorumRecovery.nextGeneration(0, Instant.now().toEpochMilli())
+            : 0;
     for (int i = 0; i < copies.size(); i++) {
       try (StoredQuorumLog log = copies.get(i).node().openQuorumLog()) {
-        MetadataImage image = log.image();
+        MetadataImage image = log.readImage();
         StorageDirectory directory = log.storage().directory();
         // The other copies get new directory IDs, so they no longer count as voters. The surviving
         // voter keeps its ID, by which the others recognize it.
-        boolean survives = into == null && i == copies.size() - 1;
-        directory.fork(survives ? directory.directoryId() : UUID.randomUUID(), cluster, generation);
-        if (survives) {
-          log.recover(ForcedQuorumRecovery.forked(image, cluster));
+        boolean becomesVoter = targetClusterId == null && i == copies.size() - 1;
+        directory.fork(
+            becomesVoter ? directory.directoryId() : UUID.randomUUID(), clusterId, generation);
+        if (becomesVoter) {
+          log.makeOnlyVoter(ForcedQuorumRecovery.fork(image, clusterId));
         }
       }
     }
     EscapingPrinter.out()
         .printf(
             "%s now belong to cluster %s.%nFor each other copy, run: tidemark quorum fork --force --into %2$s DIR%nThen start all nodes, with their own addresses in tidemark.controller.voters.%nTimers, external calls, jobs and outboxes wait until you run 'tidemark restore --finish' there.%n",
-            directories, cluster);
+            directories, clusterId);
     return 0;
   }
 
-  /** Reads a copied directory's metadata and tiered logs, and checks that it can be forked with the given options. */
-  private CopiedDirectory read(StoppedNodeDirectory node) throws IOException, InterruptedException {
+  /**
+   * Reads a copied directory's metadata and tiered logs, and checks that it can be forked with the
+   * given options.
+   */
+  private CopiedDirectory readCopy(StoppedNodeDirectory node)
+      throws IOException, InterruptedException {
     try (StoredQuorumLog log = node.openQuorumLog()) {
-      MetadataImage image = log.image();
-      int id = log.storage().directory().identity().brokerId().orElseThrow();
-      node.check(image.brokers().containsKey(id), "its node has no metadata of a cluster yet");
-      UUID originalClusterId = requireNonNull(image.clusterId(), "a cluster with a broker has an ID");
-node.check(!originalClusterId.equals(into), "already belongs to that cluster");
+      MetadataImage image = log.readImage();
+      int brokerId = log.storage().directory().identity().brokerId().orElseThrow();
+      node.check(
+          image.brokers().containsKey(brokerId), "its node has no metadata of a cluster yet");
+      UUID originalClusterId =
+          requireNonNull(image.clusterId(), "a cluster with a broker has an ID");
+      node.check(!originalClusterId.equals(targetClusterId), "already belongs to that cluster");
       StorageInspection files = StorageInspection.open(node.directory());
-      Map<PartitionId, LogState> tiered = new HashMap<>();
-      for (PartitionId partition : ReplicaSharding.storedOn(id, files.persistenceIds())) {
+      Map<PartitionId, LogState> tieredLogs = new HashMap<>();
+      for (PartitionId partition :
+          ReplicaSharding.parsePartitions(brokerId, files.persistenceIds())) {
         files
-            .state(PartitionReplica.persistenceId(partition, id))
+            .replayState(PartitionReplica.persistenceId(partition, brokerId))
             .filter(it -> it.hasRemotePart() && image.partition(partition) != null)
-            .ifPresent(it -> tiered.put(partition, it));
+            .ifPresent(it -> tieredLogs.put(partition, it));
       }
       node.check(
-          tiered.isEmpty() || backup != null,
+          tieredLogs.isEmpty() || storeUrl != null,
           "some of its records are only in the store; give its URL with --backup");
-      return new CopiedDirectory(node, originalClusterId, log.state(), tiered);
+      return new CopiedDirectory(node, originalClusterId, log.awaitState(), tieredLogs);
     }
   }
 
@@ -169,33 +180,40 @@ node.check(!originalClusterId.equals(into), "already belongs to that cluster");
    * Copies the objects with the records that the directory no longer has locally. Later objects are
    * left out, because the two clusters will have different records at those offsets.
    */
-  private void copyObjects(CopiedDirectory copy, UUID cluster) {
-    if (copy.tiered().isEmpty()) {
+  private void copyTieredObjects(CopiedDirectory copy, UUID clusterId) {
+    if (copy.tieredLogs().isEmpty()) {
       return;
     }
-    String url = requireNonNull(backup, "a directory with tiered logs is rejected without --backup");
-try (ObjectStore store = ObjectStores.open(BackupTaskClient.absolute(url), ConfigFactory.load())) {
+    String url =
+        requireNonNull(storeUrl, "a directory with tiered logs is rejected without --backup");
+    try (ObjectStore store =
+        ObjectStores.open(BackupTaskClient.toAbsoluteLocation(url), ConfigFactory.load())) {
 
-      copy.tiered()
+      copy.tieredLogs()
           .forEach(
-              (id, log) -> {
-                var from = PartitionFolder.of(store, copy.cluster(), id.topicId(), id.partition());
-                var to = PartitionFolder.of(store, cluster, id.topicId(), id.partition());
-                Set<ObjectName> copied = Set.copyOf(to.list(0, Integer.MAX_VALUE));
-                ArchiveListing listing = ArchiveListing.list(from);
-                CoveringObjects cover = listing.cover(LogRange.of(log, log.localStartOffset()));
+              (partition, log) -> {
+                var source =
+                    PartitionFolder.of(
+                        store, copy.clusterId(), partition.topicId(), partition.partition());
+                var target =
+                    PartitionFolder.of(
+                        store, clusterId, partition.topicId(), partition.partition());
+                Set<ObjectName> copied = Set.copyOf(target.list(0, Integer.MAX_VALUE));
+                ArchiveListing listing = ArchiveListing.list(source);
+                CoveringObjects cover =
+                    listing.selectCovering(LogRange.of(log, log.localStartOffset()));
                 copy.node()
                     .check(
                         cover.isComplete(),
                         "%s lacks some of its records; check the URL, or take a newer copy"
-                            .formatted(store.urlOf(from.path())));
+                            .formatted(store.urlOf(source.path())));
                 // Also copy the empty marker objects, which record that the original's retention
                 // has since deleted the first records.
                 Stream.concat(
-                        listing.names().stream().filter(it -> it.bytes() == 0),
-                        cover.upTo(cover.end()).stream())
+                        listing.names().stream().filter(it -> it.batchBytes() == 0),
+                        cover.upTo(cover.endOffset()).stream())
                     .filter(it -> !copied.contains(it))
-                    .forEach(it -> ObjectRewrite.copy(it, from, to));
+                    .forEach(it -> ObjectRewrite.copy(it, source, target));
               });
     }
   }

@@ -49,26 +49,27 @@ final class QuorumRecoverCommand implements Callable<Integer> {
   @Override
   public Integer call() throws Exception {
     try (StoredQuorumLog log = node.openQuorumLog()) {
-      LogState state = log.state();
-      MetadataImage image = log.image();
+      LogState state = log.awaitState();
+      MetadataImage image = log.readImage();
       StorageDirectory directory = log.storage().directory();
-      int id = directory.identity().brokerId().orElseThrow();
-      RegisteredBroker self = image.brokers().get(id);
+      int brokerId = directory.identity().brokerId().orElseThrow();
+      RegisteredBroker self = image.brokers().get(brokerId);
       node.check(self != null, "its node has no metadata of a cluster yet; choose another node");
 
       EscapingPrinter.out()
           .println(
               "Node %s has the metadata up to epoch %s, offset %s. Its voters are %s."
                   .formatted(
-                      id,
+                      brokerId,
                       state.lastEpoch(),
                       state.endOffset(),
                       state.voters().stream().map(Voter::id).toList()));
-      describeRisks(id, image, log.storage().persistenceIds());
+      printRisks(brokerId, image, log.storage().persistenceIds());
       if (!force) {
         EscapingPrinter.out()
             .println(
-                "Nothing was changed. With --force, node %s becomes the only voter.".formatted(id));
+                "Nothing was changed. With --force, node %s becomes the only voter."
+                    .formatted(brokerId));
         return 0;
       }
       long generation =
@@ -77,17 +78,17 @@ final class QuorumRecoverCommand implements Callable<Integer> {
       // Record the new generation before changing the log. Otherwise, a crash in between would
       // leave the recovered quorum's epochs in a directory that still belongs to the old quorum.
       directory.recordGeneration(generation);
-      log.recover(image);
+      log.makeOnlyVoter(image);
       EscapingPrinter.out()
           .println(
               "Node %s is the only voter of generation %s. Start it, and then all other nodes."
-                  .formatted(id, generation));
+                  .formatted(brokerId, generation));
     }
     return 0;
   }
 
   /** Prints which metadata and partitions may be lost if this node becomes the only voter. */
-  private static void describeRisks(int id, MetadataImage image, List<String> logs) {
+  private static void printRisks(int brokerId, MetadataImage image, List<String> persistenceIds) {
     EscapingPrinter.out()
         .println("Later changes of topics, ACLs and settings are lost, if there were any.");
     EscapingPrinter.out()
@@ -100,23 +101,31 @@ final class QuorumRecoverCommand implements Callable<Integer> {
         .forEach(
             (partition, state) -> {
               String description = image.nameOf(partition) + " on nodes " + state.replicas();
-if (state.isComplete(id)) { inSync.add(description); } else if (state.replicas().contains(id)) { behind.add(description); } else { elsewhere.add(description); }
+              if (state.hasAllCommittedRecords(brokerId)) {
+                inSync.add(description);
+              } else if (state.replicas().contains(brokerId)) {
+                behind.add(description);
+              } else {
+                elsewhere.add(description);
+              }
             });
     EscapingPrinter.out()
         .println("Partitions that were in sync here, as far as this node knows: " + inSync.size());
-    list("Partitions that were not in sync here, and may lose their last records", behind);
-    list(
+    printNames("Partitions that were not in sync here, and may lose their last records", behind);
+    printNames(
         "Partitions without a replica here, which stay offline if their nodes are lost", elsewhere);
-    list(
+    printNames(
         "Logs of unknown topics, which stay on the disk",
-        ReplicaSharding.storedOn(id, logs).stream()
+        ReplicaSharding.parsePartitions(brokerId, persistenceIds).stream()
             .filter(it -> !image.topicsById().containsKey(it.topicId()) && !image.isDeleted(it))
             .map(image::nameOf)
             .toList());
   }
 
-  /** Prints a title with the number of names, followed by the first few names in alphabetical order. */
-  private static void list(String title, List<String> names) {
+  /**
+   * Prints a title with the number of names, followed by the first few names in alphabetical order.
+   */
+  private static void printNames(String title, List<String> names) {
     EscapingPrinter.out().println(title + ": " + names.size());
     names.stream()
         .sorted()

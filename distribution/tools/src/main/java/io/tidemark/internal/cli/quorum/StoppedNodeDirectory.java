@@ -36,21 +36,24 @@ final class StoppedNodeDirectory {
     return directory;
   }
 
-  /** Opens the node's metadata log, which the caller must close. Fails with a usage error if the directory is in use or has no such log. */
+  /**
+   * Opens the node's metadata log, which the caller must close. Fails with a usage error if the
+   * directory is in use or has no such log.
+   */
   StoredQuorumLog openQuorumLog() throws IOException {
-    check(StorageInspection.isStorage(directory), "not a storage directory of a node");
+    check(StorageInspection.isStorageDirectory(directory), "not a storage directory of a node");
     StorageInspection storage = StorageInspection.open(directory);
-    check(storage.use() != UsageState.IN_USE, "in use; stop its node first");
-    int broker = DirectoryIdentity.read(directory).brokerId().orElse(-1);
+    check(storage.usageState() != UsageState.IN_USE, "in use; stop its node first");
+    int brokerId = DirectoryIdentity.read(directory).brokerId().orElse(-1);
     check(
-        storage.persistenceIds().contains(StoredQuorumLog.idOf(broker)),
+        storage.persistenceIds().contains(StoredQuorumLog.persistenceIdOf(brokerId)),
         "its node was never part of a quorum");
-    return new StoredQuorumLog(directory, broker);
+    return new StoredQuorumLog(directory, brokerId);
   }
 
   /** Fails the command with a usage error that names this directory, unless the condition holds. */
-  void check(boolean holds, String message) {
-    if (!holds) {
+  void check(boolean condition, String message) {
+    if (!condition) {
       throw new CommandLine.ParameterException(spec.commandLine(), directory + ": " + message);
     }
   }

@@ -152,8 +152,8 @@ class MachineCommandTest {
                 () -> execute(code -> {}, "status", "--at", at),
                 it -> it.contains("199 timers (Charge) of type 'invoices'"));
     String cause = status.replaceAll("(?s).*invoices --cause (\\w+).*", "$1");
-    run(Main.USAGE, "--discard-all");
-    run(Main.USAGE, "i101", "--cause", cause, "--discard-all");
+    run(Main.USAGE_EXIT_CODE, "--discard-all");
+    run(Main.USAGE_EXIT_CODE, "i101", "--cause", cause, "--discard-all");
     assertThat(run(0, "--cause", cause)).contains("cannot charge");
     assertThat(run(0, "--cause", cause, "--retry-all")).contains("Retried 199 items");
     assertThat(run(0, "--cause", cause, "--discard-all")).contains("Discarded 199 items");
@@ -186,8 +186,8 @@ class MachineCommandTest {
     run(0, "ann", "--retry", "pay");
     run(0, GONE, "--discard", "pay");
     run(1, "later", "--discard", "pay");
-    run(Main.USAGE, "--discard", "pay");
-    run(Main.USAGE, "ann", "--discard-messages-to", "removed");
+    run(Main.USAGE_EXIT_CODE, "--discard", "pay");
+    run(Main.USAGE_EXIT_CODE, "ann", "--discard-messages-to", "removed");
     assertThat(run(0, "--discard-messages-to", "removed")).contains("Discarded 0 messages");
 
     MachineSet<?, Long> fixed = deploy(newer(false));

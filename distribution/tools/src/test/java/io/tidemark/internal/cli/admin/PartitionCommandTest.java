@@ -17,11 +17,29 @@ class PartitionCommandTest {
   private static List<String> linesWithReplicas(int count) {
     List<PartitionReport.Replica> replicas =
         IntStream.rangeClosed(1, count)
-            .mapToObj(
-                PartitionCommandTest::emptyReplicaWithUnknownLag)
+            .mapToObj(PartitionCommandTest::emptyReplicaWithUnknownLag)
             .toList();
-    return PartitionCommand.linesOf(new PartitionReport("orders", /* partition= */ 0, /* leader= */ 1, /* leaderEpoch= */ 0, replicas, List.of()));
+    return PartitionCommand.formatReport(
+        new PartitionReport(
+            "orders",
+            /* partition= */ 0,
+            /* leader= */ 1,
+            /* leaderEpoch= */ 0,
+            replicas,
+            List.of()));
   }
 
-private static PartitionReport.Replica emptyReplicaWithUnknownLag(int node) { return new PartitionReport.Replica(node, /* inSync= */ true, /* failed= */ false, /* joining= */ false, /* startOffset= */ 0, /* highWatermark= */ 0, /* endOffset= */ 0, /* epochs= */ List.of(), /* lag= */ -1, /* lagMs= */ -1); }
+  private static PartitionReport.Replica emptyReplicaWithUnknownLag(int node) {
+    return new PartitionReport.Replica(
+        node,
+        /* inSync= */ true,
+        /* failed= */ false,
+        /* joining= */ false,
+        /* startOffset= */ 0,
+        /* highWatermark= */ 0,
+        /* endOffset= */ 0,
+        /* epochs= */ List.of(),
+        /* lag= */ -1,
+        /* lagMs= */ -1);
+  }
 }

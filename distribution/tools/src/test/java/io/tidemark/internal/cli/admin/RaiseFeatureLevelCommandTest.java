@@ -16,7 +16,7 @@ class RaiseFeatureLevelCommandTest {
     RaiseFeatureLevelCommand command =
         CommandLine.populateCommand(new RaiseFeatureLevelCommand(), "--at", at);
 
-    String printed = FailureFormatter.of(assertThrows(IOException.class, command::call));
+    String printed = FailureFormatter.format(assertThrows(IOException.class, command::call));
 
     assertTrue(printed.startsWith("no answer from " + at + ": "), printed);
     assertTrue(printed.contains("management port"), printed);

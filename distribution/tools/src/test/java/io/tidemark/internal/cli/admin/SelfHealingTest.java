@@ -112,7 +112,8 @@ public class SelfHealingTest {
     cluster.awaitAssert(
         () -> {
           String text =
-              StatusFormatter.of(await(ClusterMonitor.get(cluster.node(id)).snapshot()).status());
+              StatusFormatter.format(
+                  await(ClusterMonitor.get(cluster.node(id)).snapshot()).status());
           assertTrue(Stream.of(parts).allMatch(text::contains), text);
         });
   }
@@ -132,9 +133,11 @@ public class SelfHealingTest {
     var change =
         new ControllerRequest.AlterSettings(
             SettingsOwner.ALL_BROKERS, rate, List.of(RuntimeSettings.FOLLOWER_RATE), false);
-    CompletableFuture<ControllerResponse> answer = new CompletableFuture<>();
-    Node.of(cluster.node(3)).broker().control(Caller.APPLICATION, change, answer::complete);
-    assertEquals(ErrorCode.NONE, await(answer).error());
+    CompletableFuture<ControllerResponse> response = new CompletableFuture<>();
+    Node.of(cluster.node(3))
+        .broker()
+        .sendToController(Caller.APPLICATION, change, response::complete);
+    assertEquals(ErrorCode.NONE, await(response).error());
   }
 
   /**
@@ -181,7 +184,7 @@ public class SelfHealingTest {
     }
     assertEquals(3, await(visits.askLocal(new Count())));
 
-    records.assertAllThere();
+    records.assertAllStoredInOrder();
   }
 
   @Test
@@ -210,8 +213,8 @@ public class SelfHealingTest {
     awaitReady(1, 2, 3);
 
     assertVoters(1, 2, 3);
-    records.assertAllThere();
-    later.assertAllThere();
+    records.assertAllStoredInOrder();
+    later.assertAllStoredInOrder();
   }
 
   @Test
@@ -244,15 +247,15 @@ public class SelfHealingTest {
       int throttled = load.count();
       cluster.awaitAssert(() -> assertThat(load.count()).isGreaterThan(throttled + 100));
       // Bytes count when they arrive. So any of the first 20 moves may end, but not the later four.
-      assertThat(ClusterHealth.moving(imageOn(3)))
+      assertThat(ClusterHealth.countReassigningPartitions(imageOn(3)))
           .as("the throttle holds no move back")
           .isGreaterThan(0);
       throttle(Map.of());
       cluster.awaitAssert(
           () -> {
             for (int id = 1; id <= 5; id++) {
-              assertEquals(12, ClusterHealth.replicasOn(id, imageOn(3)));
-              assertEquals(4, ClusterHealth.ledBy(id, imageOn(3)));
+              assertEquals(12, ClusterHealth.countReplicasOn(id, imageOn(3)));
+              assertEquals(4, ClusterHealth.countPartitionsLedBy(id, imageOn(3)));
             }
           });
       load.report("during the balance");
@@ -276,7 +279,7 @@ public class SelfHealingTest {
     IntStream.of(3, 4, 5).forEach(cluster::start);
     awaitReady(3, 4, 5);
     assertVoters(3, 4, 5);
-    records.assertAllThere();
+    records.assertAllStoredInOrder();
   }
 
   @Test
@@ -292,11 +295,11 @@ public class SelfHealingTest {
         0, Main.execute("quorum", "recover", "--force", cluster.directoryOf(3).toString()));
     IntStream.of(3, 1, 2).forEach(cluster::start);
     awaitReady(1, 2, 3);
-    records.assertAllThere();
+    records.assertAllStoredInOrder();
     await(records.write(100));
     cluster.awaitAssert(() -> assertVoters(1, 2, 3));
 
-    cluster.awaitWhole(TOPIC);
+    cluster.awaitInSync(TOPIC);
     for (int id : List.of(1, 2)) {
       cluster.crash(id);
       Files.move(cluster.directoryOf(id), dir.resolve("new-" + id));

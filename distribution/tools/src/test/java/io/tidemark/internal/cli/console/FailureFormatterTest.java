@@ -15,21 +15,21 @@ class FailureFormatterTest {
   @Test
   void a_file_error_names_the_file_and_the_cause() {
     assertEquals(
-        "d/e: no such file or directory", FailureFormatter.of(new NoSuchFileException("d/e")));
-    assertEquals("d: permission denied", FailureFormatter.of(new AccessDeniedException("d")));
+        "d/e: no such file or directory", FailureFormatter.format(new NoSuchFileException("d/e")));
+    assertEquals("d: permission denied", FailureFormatter.format(new AccessDeniedException("d")));
     assertEquals(
         "d: exists, and is not a directory",
-        FailureFormatter.of(new FileAlreadyExistsException("d")));
+        FailureFormatter.format(new FileAlreadyExistsException("d")));
     assertEquals(
         "d: No space left on device",
-        FailureFormatter.of(new FileSystemException("d", null, "No space left on device")));
+        FailureFormatter.format(new FileSystemException("d", null, "No space left on device")));
   }
 
   @Test
   void wrapper_exceptions_without_their_own_message_are_omitted() {
     assertEquals(
         "disk gone",
-        FailureFormatter.of(
+        FailureFormatter.format(
             new RuntimeException(new UncheckedIOException(new IOException("disk gone")))));
   }
 }

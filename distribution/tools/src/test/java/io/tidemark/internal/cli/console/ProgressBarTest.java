@@ -20,7 +20,7 @@ class ProgressBarTest {
       progress.show("sending", i, 1_000);
     }
     progress.show("reading", 0, 3);
-    progress.end();
+    progress.endLine();
 
     assertThat(lines()[0]).as(written::toString).isEqualTo("sending: 0 of 1000");
     assertEquals("reading: 0 of 3", lines()[lines().length - 1]);
@@ -33,7 +33,7 @@ class ProgressBarTest {
     ProgressBar progress = progress(false);
 
     progress.show("sending", 1, 10);
-    progress.report("killing node 1");
+    progress.printMessage("killing node 1");
     progress.show("sending", 2, 10);
 
     assertEquals("sending: 1 of 10\nkilling node 1\nsending: 2 of 10\n", written.toString(UTF_8));
@@ -44,7 +44,7 @@ class ProgressBarTest {
     ProgressBar progress = progress(true);
 
     progress.show("sending", 5, 10);
-    progress.report("killing node 1");
+    progress.printMessage("killing node 1");
     progress.show("waiting", 0, 0);
 
     assertEquals(

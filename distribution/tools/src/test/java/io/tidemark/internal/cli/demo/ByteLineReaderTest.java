@@ -52,10 +52,10 @@ class ByteLineReaderTest {
     Path file = Files.writeString(dir.resolve("file"), "abcdefgh\nx\n", ISO_8859_1);
 
     try (ByteLineReader lines = new ByteLineReader(file, 3)) {
-      assertEquals("abcd", new String(lines.next(), ISO_8859_1));
-      assertEquals(8, lines.length());
-      assertEquals("x", new String(lines.next(), ISO_8859_1));
-      assertEquals(1, lines.length());
+      assertEquals("abcd", new String(lines.readLine(), ISO_8859_1));
+      assertEquals(8, lines.lastLineLength());
+      assertEquals("x", new String(lines.readLine(), ISO_8859_1));
+      assertEquals(1, lines.lastLineLength());
     }
   }
 
@@ -81,7 +81,7 @@ class ByteLineReaderTest {
     Path file = Files.writeString(dir.resolve("file"), content, ISO_8859_1);
     List<String> found = new ArrayList<>();
     try (ByteLineReader lines = new ByteLineReader(file, maxBytes)) {
-      for (byte[] line = lines.next(); line != null; line = lines.next()) {
+      for (byte[] line = lines.readLine(); line != null; line = lines.readLine()) {
         found.add(new String(line, ISO_8859_1));
       }
     }

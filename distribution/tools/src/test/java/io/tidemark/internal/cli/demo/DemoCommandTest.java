@@ -15,7 +15,7 @@ class DemoCommandTest {
     StringWriter errors = new StringWriter();
     CommandLine command = new CommandLine(Main.class).setErr(new PrintWriter(errors));
 
-    assertEquals(Main.USAGE, command.execute("demo", "--diverge", "--nodes", "5"));
+    assertEquals(Main.USAGE_EXIT_CODE, command.execute("demo", "--diverge", "--nodes", "5"));
     assertTrue(
         errors.toString().contains("allows only --dir, --json and --watch"), errors::toString);
   }
@@ -25,7 +25,7 @@ class DemoCommandTest {
     StringWriter errors = new StringWriter();
     CommandLine withoutBenchmarks = new CommandLine(Main.class).setErr(new PrintWriter(errors));
 
-    assertEquals(Main.USAGE, withoutBenchmarks.execute("demo", "--entities"));
+    assertEquals(Main.USAGE_EXIT_CODE, withoutBenchmarks.execute("demo", "--entities"));
     assertTrue(errors.toString().contains("run bin/tidemark demo --entities"), errors::toString);
   }
 }

@@ -18,6 +18,6 @@ class DemoFilesTest {
     Path page = Files.createFile(home.resolve("README.md"));
     Files.createFile(home.resolve("target/copy.md"));
 
-    assertEquals(List.of(page), DemoFiles.sourcesIn(home));
+    assertEquals(List.of(page), DemoFiles.findSourcesIn(home));
   }
 }

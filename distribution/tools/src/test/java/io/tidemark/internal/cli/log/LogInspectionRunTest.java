@@ -1,7 +1,5 @@
 package io.tidemark.internal.cli.log;
 
-import java.util.zip.CRC32C;
-import java.nio.ByteBuffer;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -13,6 +11,7 @@ import io.tidemark.internal.cli.console.ProgressBar;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,6 +19,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -33,7 +33,7 @@ class LogInspectionRunTest {
   @TempDir Path parent;
   private Path directory;
   private final ByteArrayOutputStream errors = new ByteArrayOutputStream();
-  private boolean sound;
+  private boolean hasPassed;
 
   @BeforeAll
   static void write() {
@@ -53,20 +53,37 @@ class LogInspectionRunTest {
     }
   }
 
-  private static InspectionOutput.Range sequenceNumbers(long from, long to, boolean withRecords) { return new InspectionOutput.Range(from, to, /* byOffset= */ false, /* fromOffset= */ 0, /* toOffset= */ Long.MAX_VALUE, withRecords); }
+  private static InspectionOutput.Range sequenceNumbers(long from, long to, boolean withRecords) {
+    return new InspectionOutput.Range(
+        from,
+        to,
+        /* byOffset= */ false,
+        /* fromOffset= */ 0,
+        /* toOffset= */ Long.MAX_VALUE,
+        withRecords);
+  }
 
-private static InspectionOutput.Range recordAt(long offset) { return new InspectionOutput.Range(/* from= */ 1, /* to= */ Long.MAX_VALUE, /* byOffset= */ true, offset, offset, /* records= */ true); }
+  private static InspectionOutput.Range recordAt(long offset) {
+    return new InspectionOutput.Range(
+        /* from= */ 1,
+        /* to= */ Long.MAX_VALUE,
+        /* byOffset= */ true,
+        offset,
+        offset,
+        /* records= */ true);
+  }
 
-private String run(
+  private String run(
       InspectionOutput.Task task, InspectionOutput.Range range, boolean json, String... ids)
       throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     PrintStream out = new PrintStream(bytes, true, StandardCharsets.UTF_8);
     InspectionOutput output = json ? new JsonInspectionOutput(out) : new TextInspectionOutput(out);
     ProgressBar progress = new ProgressBar(new PrintStream(errors, true), false);
-    sound =
-        new LogInspectionRun(task, range, List.of(ids), output, progress).over(List.of(directory));
-    return StoredLogs.normal(bytes.toString(StandardCharsets.UTF_8), directory);
+    hasPassed =
+        new LogInspectionRun(task, range, List.of(ids), output, progress)
+            .inspect(List.of(directory));
+    return StoredLogs.normalize(bytes.toString(StandardCharsets.UTF_8), directory);
   }
 
   private static String afterIdentity(String output) {
@@ -112,7 +129,7 @@ sequence numbers      offsets                epoch    entries snapshots        b
 1..4                  0..2                       4          4         1        65536  "orders-0@1"
 """,
         afterIdentity(text(InspectionOutput.Task.LIST, InspectionOutput.Range.ALL)));
-    assertTrue(sound);
+    assertTrue(hasPassed);
     assertEquals("", errors.toString());
   }
 
@@ -158,10 +175,8 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
 
   @Test
   void a_dump_respects_a_range_of_sequence_numbers_or_offsets() throws IOException {
-    InspectionOutput.Range second =
-        sequenceNumbers(2, 3, /* withRecords= */ false);
-    InspectionOutput.Range offsetOne =
-        recordAt(1);
+    InspectionOutput.Range second = sequenceNumbers(2, 3, /* withRecords= */ false);
+    InspectionOutput.Range offsetOne = recordAt(1);
 
     assertEquals(
         List.of(2L, 3L),
@@ -218,7 +233,7 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
 
     String printed = text(InspectionOutput.Task.VERIFY, InspectionOutput.Range.ALL);
 
-    assertFalse(sound);
+    assertFalse(hasPassed);
     assertTrue(
         printed.contains(
             "\"orders-0@1\": DAMAGED at sequence number 2,"
@@ -244,7 +259,7 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
 
     String printed = text(InspectionOutput.Task.VERIFY, InspectionOutput.Range.ALL);
 
-    assertFalse(sound);
+    assertFalse(hasPassed);
     assertTrue(printed.contains("0000000000000000002-"), printed);
     assertTrue(
         printed.contains("DIR/journal/=lost: DAMAGED: the persistence id is not known"), printed);
@@ -261,7 +276,7 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
 
     String printed = text(InspectionOutput.Task.VERIFY, InspectionOutput.Range.ALL);
 
-    assertTrue(sound, printed);
+    assertTrue(hasPassed, printed);
     assertTrue(printed.contains("bytes behind sequence number 4 are an unfinished write"), printed);
     assertTrue(errors.toString().contains("was not closed by its last user"), errors::toString);
   }
@@ -275,7 +290,7 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
 
     String printed = text(InspectionOutput.Task.VERIFY, InspectionOutput.Range.ALL);
 
-    assertFalse(sound);
+    assertFalse(hasPassed);
     assertFalse(printed.contains("DAMAGED"), printed);
     assertTrue(printed.contains("is at feature level 99. Run Tidemark 9.0.0"), printed);
     assertTrue(printed.endsWith(": 1 directory not read\n"), printed);
@@ -294,47 +309,50 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
 
     String printed = text(InspectionOutput.Task.VERIFY, InspectionOutput.Range.ALL);
 
-    assertFalse(sound);
+    assertFalse(hasPassed);
     assertTrue(printed.contains("format version 99"), printed);
-assertFalse(printed.contains("DAMAGED"), printed);
-assertTrue(printed.endsWith(": 1 directory not read\n"), printed);
+    assertFalse(printed.contains("DAMAGED"), printed);
+    assertTrue(printed.endsWith(": 1 directory not read\n"), printed);
   }
 
-@Test
-void a_segment_with_a_newer_format_version_is_reported_as_not_read_instead_of_damaged() throws IOException {
-raiseFormatVersion(segment(), /* checksumPosition= */ 60, /* checksummedEnd= */ 64);
+  @Test
+  void a_segment_with_a_newer_format_version_is_reported_as_not_read_instead_of_damaged()
+      throws IOException {
+    raiseFormatVersion(segment(), /* checksumPosition= */ 60, /* checksummedEnd= */ 64);
 
-assertOneLogNeedsLaterRelease();
-}
+    assertOneLogNeedsLaterRelease();
+  }
 
-@Test
-void a_snapshot_with_a_newer_format_version_is_reported_as_not_read_instead_of_damaged() throws IOException {
-try (Stream<Path> files = Files.list(directory.resolve("snapshots/cart%7c%1b%5b2%4a"))) {
-Path snapshot = files.findFirst().orElseThrow();
-raiseFormatVersion(snapshot, /* checksumPosition= */ 36, (int) Files.size(snapshot));
-}
+  @Test
+  void a_snapshot_with_a_newer_format_version_is_reported_as_not_read_instead_of_damaged()
+      throws IOException {
+    try (Stream<Path> files = Files.list(directory.resolve("snapshots/cart%7c%1b%5b2%4a"))) {
+      Path snapshot = files.findFirst().orElseThrow();
+      raiseFormatVersion(snapshot, /* checksumPosition= */ 36, (int) Files.size(snapshot));
+    }
 
-assertOneLogNeedsLaterRelease();
-}
+    assertOneLogNeedsLaterRelease();
+  }
 
-/** Gives a file format version 99 and a matching checksum, as a later release would write it. */
-private static void raiseFormatVersion(Path file, int checksumPosition, int checksummedEnd) throws IOException {
-ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file)).putInt(4, 99);
-int afterChecksum = checksumPosition + Integer.BYTES;
-CRC32C crc = new CRC32C();
-crc.update(bytes.array(), 0, checksumPosition);
-crc.update(bytes.array(), afterChecksum, checksummedEnd - afterChecksum);
-Files.write(file, bytes.putInt(checksumPosition, (int) crc.getValue()).array());
-}
+  /** Gives a file format version 99 and a matching checksum, as a later release would write it. */
+  private static void raiseFormatVersion(Path file, int checksumPosition, int checksummedEnd)
+      throws IOException {
+    ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file)).putInt(4, 99);
+    int afterChecksum = checksumPosition + Integer.BYTES;
+    CRC32C crc = new CRC32C();
+    crc.update(bytes.array(), 0, checksumPosition);
+    crc.update(bytes.array(), afterChecksum, checksummedEnd - afterChecksum);
+    Files.write(file, bytes.putInt(checksumPosition, (int) crc.getValue()).array());
+  }
 
-private void assertOneLogNeedsLaterRelease() throws IOException {
-String printed = text(InspectionOutput.Task.VERIFY, InspectionOutput.Range.ALL);
+  private void assertOneLogNeedsLaterRelease() throws IOException {
+    String printed = text(InspectionOutput.Task.VERIFY, InspectionOutput.Range.ALL);
 
-assertFalse(sound);
-assertFalse(printed.contains("DAMAGED"), printed);
-assertFalse(printed.contains("restore any other log"), printed);
-assertTrue(printed.contains("has version 99"), printed);
-assertTrue(printed.contains("It is not damaged; run that release"), printed);
-assertTrue(printed.endsWith(": 1 log not read\n"), printed);
-}
+    assertFalse(hasPassed);
+    assertFalse(printed.contains("DAMAGED"), printed);
+    assertFalse(printed.contains("restore any other log"), printed);
+    assertTrue(printed.contains("has version 99"), printed);
+    assertTrue(printed.contains("It is not damaged; run that release"), printed);
+    assertTrue(printed.endsWith(": 1 log not read\n"), printed);
+  }
 }

@@ -64,7 +64,7 @@ class PartitionNamesTest {
     ProgressBar progress = new ProgressBar(new PrintStream(OutputStream.nullOutputStream()), false);
     new LogInspectionRun(
             InspectionOutput.Task.LIST, InspectionOutput.Range.ALL, List.of(), out, progress)
-        .over(List.of(dir));
+        .inspect(List.of(dir));
     return bytes.toString(StandardCharsets.UTF_8);
   }
 }

@@ -33,37 +33,46 @@ public final class CustomDispatchers {
 
   CustomDispatchers() {}
 
-  /** Remembers the custom dispatcher of a starting actor, if the actor is a sharded entity or a singleton. */
-  public static void entityStarts(ActorRef actor) {
+  /**
+   * Remembers the custom dispatcher of a starting actor, if the actor is a sharded entity or a
+   * singleton.
+   */
+  public static void registerIfEntity(ActorRef actor) {
     if (actor instanceof ActorRefWithCell entity
         && entity.underlying() instanceof ActorCell cell
         && !cell.props().dispatcher().equals(Dispatchers.DefaultDispatcherId())
         && EntityTree.isEntity(entity)) {
       ActorSystem system = entity.underlying().system();
       if (system.dispatchers().defaultGlobalDispatcher().configurator() instanceof Owner owner) {
-        owner.customDispatchers().add(system, cell.dispatcher().id(), entity);
+        owner.customDispatchers().registerDispatcher(system, cell.dispatcher().id(), entity);
       }
     }
   }
 
-  /** Remembers the prefix of a dispatcher's thread names, and warns once if those threads have small stacks. Dispatchers that Akka or Tidemark also use are ignored. */
-  private void add(ActorSystem system, String dispatcher, ActorRef entity) {
+  /**
+   * Remembers the prefix of a dispatcher's thread names, and warns once if those threads have small
+   * stacks. Dispatchers that Akka or Tidemark also use are ignored.
+   */
+  private void registerDispatcher(ActorSystem system, String dispatcherId, ActorRef entity) {
     // The streams that Akka and Tidemark start must run without a lease, in order to obtain one.
-    boolean shared =
-        dispatcher.equals(Dispatchers.DefaultDispatcherId())
-            || dispatcher.equals("akka.actor.internal-dispatcher")
-            || dispatcher.startsWith("tidemark.");
-    if (!shared
-        && threadPrefixes.add(system.name() + "-" + dispatcher + "-")
-        && !DeepStackExecutor.runs(system.settings().config(), dispatcher)) {
+    boolean isShared =
+        dispatcherId.equals(Dispatchers.DefaultDispatcherId())
+            || dispatcherId.equals("akka.actor.internal-dispatcher")
+            || dispatcherId.startsWith("tidemark.");
+    if (!isShared
+        && threadPrefixes.add(system.name() + "-" + dispatcherId + "-")
+        && !DeepStackExecutor.isUsedBy(system.settings().config(), dispatcherId)) {
       LOG.warn(
           "The entities of {} run on the dispatcher {}, whose threads have small stacks. A few hundred commands behind one slow write can crash the JVM. In the dispatcher's settings, add executor = ${tidemark.entities.dispatcher.executor}",
           entity.path().parent().toStringWithoutAddress(),
-          dispatcher);
+          dispatcherId);
     }
   }
 
-  /** Returns whether the current thread belongs to a custom dispatcher on which an entity has started. */
+  /**
+   * Returns whether the current thread belongs to a custom dispatcher on which an entity has
+   * started.
+   */
   boolean ownsCurrentThread() {
     if (threadPrefixes.isEmpty()) {
       return false;

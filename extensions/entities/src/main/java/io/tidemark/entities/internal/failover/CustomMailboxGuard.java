@@ -28,70 +28,79 @@ final class CustomMailboxGuard {
   private static final Logger LOG = EscapingLogger.of(CustomMailboxGuard.class);
 
   /** The shards and singleton managers whose first entity has not been seen yet. */
-  private final Set<ActorRefWithCell> unchecked = ConcurrentHashMap.newKeySet();
+  private final Set<ActorRefWithCell> uncheckedParents = ConcurrentHashMap.newKeySet();
 
-  private final Set<ActorRefWithCell> running = new HashSet<>();
-  private final Set<ActorRefWithCell> suspended = new HashSet<>();
+  private final Set<ActorRefWithCell> runningActors = new HashSet<>();
+  private final Set<ActorRefWithCell> suspendedActors = new HashSet<>();
 
   /** The actors whose mailbox checks the lease. */
-  private final Set<ActorRef> wrapped = ConcurrentHashMap.newKeySet();
+  private final Set<ActorRef> protectedByMailbox = ConcurrentHashMap.newKeySet();
 
-  /** Whether fast failover has registered a shard or singleton manager. It stays false if the application uses the replicated journal without fast failover. */
-  private volatile boolean active;
+  /**
+   * Whether fast failover has registered a shard or singleton manager. It stays false if the
+   * application uses the replicated journal without fast failover.
+   */
+  private volatile boolean isActive;
 
   /** Records that the actor's own mailbox checks the lease, so that its dispatcher need not. */
-  void mailboxCreated(ActorRef owner) {
-    wrapped.add(owner);
-    checksLease(owner);
+  void registerLeaseCheckingMailbox(ActorRef owner) {
+    protectedByMailbox.add(owner);
+    markProtected(owner);
   }
 
   /** Forgets an actor that has stopped. */
-  void mailboxClosed(ActorRef owner) {
-    wrapped.remove(owner);
-    unchecked.remove(owner);
+  void handleMailboxClosed(ActorRef owner) {
+    protectedByMailbox.remove(owner);
+    uncheckedParents.remove(owner);
   }
 
-  /** Returns whether the dispatcher must check the lease for an entity or its descendant, because the actor's mailbox does not. */
+  /**
+   * Returns whether the dispatcher must check the lease for an entity or its descendant, because
+   * the actor's mailbox does not.
+   */
   boolean needsDispatcherCheck(ActorRef actor) {
-    return active && !wrapped.contains(actor);
+    return isActive && !protectedByMailbox.contains(actor);
   }
 
-  /** Registers a new shard or singleton manager, so that {@link #refuseUnprotected} examines its first entity. */
-  void parentCreated(ActorRefWithCell parent) {
-    active = true;
-    unchecked.add(parent);
+  /**
+   * Registers a new shard or singleton manager, so that {@link #suspendUnprotectedEntities}
+   * examines its first entity.
+   */
+  void registerEntityParent(ActorRefWithCell parent) {
+    isActive = true;
+    uncheckedParents.add(parent);
   }
 
   /** Records that the actor's mailbox or dispatcher checks the lease. */
-  void checksLease(ActorRef actor) {
+  void markProtected(ActorRef actor) {
     if (actor instanceof ActorRefWithCell entity && EntityTree.isEntity(entity)) {
-      unchecked.remove(entity.getParent());
-      CustomDispatchers.entityStarts(entity);
+      uncheckedParents.remove(entity.getParent());
+      CustomDispatchers.registerIfEntity(entity);
     }
   }
 
   /** Adds an actor to those that are suspended whenever the node has no lease. */
-  synchronized void add(ActorRefWithCell actor) {
-    running.add(actor);
+  synchronized void startGuarding(ActorRefWithCell actor) {
+    runningActors.add(actor);
   }
 
-  synchronized void remove(ActorRefWithCell actor) {
-    running.remove(actor);
-    suspended.remove(actor);
+  synchronized void stopGuarding(ActorRefWithCell actor) {
+    runningActors.remove(actor);
+    suspendedActors.remove(actor);
   }
 
   /**
    * Suspends or resumes the guarded actors according to the lease. The lease is read under the
    * lock, so that a thread with an outdated reading cannot undo a newer decision.
    */
-  synchronized void enforce(BooleanSupplier hasLease) {
+  synchronized void enforceLease(BooleanSupplier hasLease) {
     boolean mayRun = hasLease.getAsBoolean();
-    for (ActorRefWithCell actor : List.copyOf(mayRun ? suspended : running)) {
-      if (mayRun && suspended.remove(actor)) {
-        running.add(actor);
+    for (ActorRefWithCell actor : List.copyOf(mayRun ? suspendedActors : runningActors)) {
+      if (mayRun && suspendedActors.remove(actor)) {
+        runningActors.add(actor);
         actor.resume(null);
-      } else if (!mayRun && running.remove(actor)) {
-        suspended.add(actor);
+      } else if (!mayRun && runningActors.remove(actor)) {
+        suspendedActors.add(actor);
         actor.suspend();
       }
     }
@@ -101,15 +110,15 @@ final class CustomMailboxGuard {
    * Suspends a shard or singleton manager if neither its entity's mailbox nor its entity's
    * dispatcher checks the lease, and logs how to correct the settings.
    */
-  void refuseUnprotected() {
-    for (ActorRefWithCell parent : Set.copyOf(unchecked)) {
+  void suspendUnprotectedEntities() {
+    for (ActorRefWithCell parent : Set.copyOf(uncheckedParents)) {
       for (ActorRef child : CollectionConverters.asJava(parent.children())) {
         // A child is listed just before its dispatcher reports it, so ask the dispatcher itself.
         if (EntityTree.isEntity(child)
             && child instanceof ActorRefWithCell entity
             && entity.underlying() instanceof ActorCell cell
             && !(cell.dispatcher() instanceof ChecksLease)
-            && unchecked.remove(parent)) {
+            && uncheckedParents.remove(parent)) {
           parent.suspend();
           entity.suspend();
           LOG.error(

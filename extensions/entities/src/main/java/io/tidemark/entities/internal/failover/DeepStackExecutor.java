@@ -17,7 +17,10 @@ import java.util.concurrent.atomic.AtomicLong;
  * slow write cause a {@code StackOverflowError}, on which Akka exits the JVM.
  */
 public final class DeepStackExecutor extends ExecutorServiceConfigurator {
-  /** The size of each thread's stack. Only the part of a stack that is actually used occupies physical memory. */
+  /**
+   * The size of each thread's stack. Only the part of a stack that is actually used occupies
+   * physical memory.
+   */
   private static final long STACK_BYTES = 16 << 20;
 
   private static final class EntityThread extends Thread {
@@ -26,12 +29,15 @@ public final class DeepStackExecutor extends ExecutorServiceConfigurator {
     }
   }
 
-  private final ThreadPoolExecutorConfigurator pools;
+  private final ThreadPoolExecutorConfigurator poolConfigurator;
 
-  /** Creates the executor from the dispatcher's configuration. Akka calls this constructor through reflection. */
+  /**
+   * Creates the executor from the dispatcher's configuration. Akka calls this constructor through
+   * reflection.
+   */
   public DeepStackExecutor(Config config, DispatcherPrerequisites prerequisites) {
     super(config, prerequisites);
-    pools =
+    poolConfigurator =
         new ThreadPoolExecutorConfigurator(config.getConfig("thread-pool-executor"), prerequisites);
   }
 
@@ -39,34 +45,35 @@ public final class DeepStackExecutor extends ExecutorServiceConfigurator {
    * Returns whether the current thread belongs to this executor, and thus runs an entity or
    * something that an entity has started.
    */
-  static boolean isCurrentThread() {
+  static boolean ownsCurrentThread() {
     return Thread.currentThread() instanceof EntityThread;
   }
 
   /** Returns whether the dispatcher with that ID uses this executor. */
-  static boolean runs(Config config, String dispatcher) {
-    String executor = dispatcher + ".executor";
-    return !dispatcher.isEmpty()
-        && config.hasPath(executor)
-        && config.getString(executor).equals(DeepStackExecutor.class.getName());
+  static boolean isUsedBy(Config config, String dispatcherId) {
+    String executorPath = dispatcherId + ".executor";
+    return !dispatcherId.isEmpty()
+        && config.hasPath(executorPath)
+        && config.getString(executorPath).equals(DeepStackExecutor.class.getName());
   }
 
   @Override
-  public ExecutorServiceFactory createExecutorServiceFactory(String id, ThreadFactory threads) {
-    AtomicLong started = new AtomicLong();
-    return pools.createExecutorServiceFactory(
+  public ExecutorServiceFactory createExecutorServiceFactory(
+      String id, ThreadFactory threadFactory) {
+    AtomicLong threadCount = new AtomicLong();
+    return poolConfigurator.createExecutorServiceFactory(
         id,
         task -> {
           // Copy everything except the stack size from a thread that Akka has configured.
-          Thread usual = threads.newThread(task);
+          Thread template = threadFactory.newThread(task);
           Thread thread =
               new EntityThread(
-                  usual.getThreadGroup(),
+                  template.getThreadGroup(),
                   task,
-                  usual.getName() + "-entities-" + started.incrementAndGet());
-          thread.setDaemon(usual.isDaemon());
-          thread.setContextClassLoader(usual.getContextClassLoader());
-          thread.setUncaughtExceptionHandler(usual.getUncaughtExceptionHandler());
+                  template.getName() + "-entities-" + threadCount.incrementAndGet());
+          thread.setDaemon(template.isDaemon());
+          thread.setContextClassLoader(template.getContextClassLoader());
+          thread.setUncaughtExceptionHandler(template.getUncaughtExceptionHandler());
           return thread;
         });
   }

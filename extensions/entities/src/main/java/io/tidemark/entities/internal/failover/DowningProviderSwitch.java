@@ -25,15 +25,19 @@ import scala.Option;
  */
 final class DowningProviderSwitch {
   private static final Logger LOG = EscapingLogger.of(DowningProviderSwitch.class);
-  private static final String ORIGINAL = "/system/cluster/core/daemon/downingProvider";
+  private static final String ORIGINAL_ACTOR_PATH = "/system/cluster/core/daemon/downingProvider";
 
   private final ActorContext context;
   private final DowningProvider provider;
   private final EntityLeaseGate gate;
-  private final Duration margin;
-  /** The provider's actor that this class has started, or null while the controller quorum decides. */
-  private @Nullable ActorRef running;
-  private boolean stoppedOriginal;
+  private final Duration removalMargin;
+
+  /**
+   * The provider's actor that this class has started, or null while the controller quorum decides.
+   */
+  private @Nullable ActorRef providerActor;
+
+  private boolean hasStoppedOriginal;
 
   DowningProviderSwitch(ActorContext context, Duration stableAfter) {
     this.context = context;
@@ -41,36 +45,42 @@ final class DowningProviderSwitch {
     this.gate = EntityLeaseGate.of(context.system());
     // A margin above the 1 ms of entity-failover.conf is the application's own. Akka always applies
     // that margin, so do not add a second one.
-    long ownMillis = provider.downRemovalMargin().toMillis();
-    this.margin = ownMillis > 1 ? Duration.ZERO : stableAfter;
-    if (ownMillis > 1) {
+    long providerMarginMs = provider.downRemovalMargin().toMillis();
+    this.removalMargin = providerMarginMs > 1 ? Duration.ZERO : stableAfter;
+    if (providerMarginMs > 1) {
       LOG.warn(
           "The downing provider {} has a removal margin of {} ms, which delays every failover of"
               + " entities. Remove your setting akka.cluster.down-removal-margin, and let a custom"
               + " provider return the value of that setting",
           provider.getClass().getName(),
-          ownMillis);
+          providerMarginMs);
     }
   }
 
-  /** Stops the downing provider if the rule leaves downing to the controller quorum, and otherwise starts it. The removal margin applies only while the provider runs. */
-  void follow(DowningRule rule) {
+  /**
+   * Stops the downing provider if the rule leaves downing to the controller quorum, and otherwise
+   * starts it. The removal margin applies only while the provider runs.
+   */
+  void applyRule(DowningRule rule) {
     // Wait until this node has joined, because before that Akka's cluster daemon may not have
     // created the provider's actor, and the stop message would be lost.
-    if (!stoppedOriginal && Cluster.get(context.system()).state().members().nonEmpty()) {
-      stoppedOriginal = true;
+    if (!hasStoppedOriginal && Cluster.get(context.system()).state().members().nonEmpty()) {
+      hasStoppedOriginal = true;
       if (provider.downingActorProps().isDefined()) {
-        context.actorSelection(ORIGINAL).tell(PoisonPill.getInstance(), ActorRef.noSender());
+        context
+            .actorSelection(ORIGINAL_ACTOR_PATH)
+            .tell(PoisonPill.getInstance(), ActorRef.noSender());
       }
     }
-    boolean inCharge = rule != DowningRule.QUORUM;
-    gate.setRemovalMargin(inCharge ? margin : Duration.ZERO);
-    if (inCharge && running == null) {
+    boolean isProviderInCharge = rule != DowningRule.QUORUM;
+    gate.setRemovalMargin(isProviderInCharge ? removalMargin : Duration.ZERO);
+    if (isProviderInCharge && providerActor == null) {
       Option<Props> props = provider.downingActorProps();
-      running = context.actorOf(withDispatcher(props.isDefined() ? props.get() : Props.empty()));
-    } else if (!inCharge && running != null) {
-      context.stop(running);
-      running = null;
+      providerActor =
+          context.actorOf(withDispatcher(props.isDefined() ? props.get() : Props.empty()));
+    } else if (!isProviderInCharge && providerActor != null) {
+      context.stop(providerActor);
+      providerActor = null;
     }
   }
 

@@ -29,10 +29,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * meets another cluster member with fast failover.
  */
 public final class EntityLeaseGate implements Extension {
-  static final String STABLE_AFTER = "akka.cluster.split-brain-resolver.stable-after";
+  static final String STABLE_AFTER_PATH = "akka.cluster.split-brain-resolver.stable-after";
 
   /** Makes the dispatcher poll an actor's mailbox again. The mailbox discards this message. */
-  static final Object LOOK = new WakeUp();
+  static final Object WAKE_UP = new WakeUp();
 
   /** Not logged as a dead letter, because a waiting actor may have stopped in the meantime. */
   private record WakeUp() implements DeadLetterSuppression {}
@@ -42,21 +42,21 @@ public final class EntityLeaseGate implements Extension {
 
     @Override
     public EntityLeaseGate createExtension(ExtendedActorSystem system) {
-      return new EntityLeaseGate(system.settings().config().getDuration(STABLE_AFTER));
+      return new EntityLeaseGate(system.settings().config().getDuration(STABLE_AFTER_PATH));
     }
   }
 
-  private final CustomMailboxGuard customMailboxes = new CustomMailboxGuard();
+  private final CustomMailboxGuard customMailboxGuard = new CustomMailboxGuard();
   private final AtomicBoolean lateStartClaimed = new AtomicBoolean();
-  private final Set<ActorRef> waiting = ConcurrentHashMap.newKeySet();
+  private final Set<ActorRef> waitingActors = ConcurrentHashMap.newKeySet();
 
   /** When the lease expires, as a value of {@link System#nanoTime}. */
-  private volatile long closesAt = System.nanoTime();
+  private volatile long leaseExpiryNanos = System.nanoTime();
 
-  private volatile boolean ended;
+  private volatile boolean isPermanentlyClosed;
 
   /** The {@code host:port} of each other member that can run entities. */
-  private volatile Set<String> readyOthers = Set.of();
+  private volatile Set<String> readyMemberAddresses = Set.of();
 
   private volatile Duration removalMargin;
   private volatile boolean enabled;
@@ -86,11 +86,14 @@ public final class EntityLeaseGate implements Extension {
     return enabled;
   }
 
-  CustomMailboxGuard customMailboxes() {
-    return customMailboxes;
+  CustomMailboxGuard customMailboxGuard() {
+    return customMailboxGuard;
   }
 
-  /** Returns how long the entities of a member that is removed now must wait before they start elsewhere. */
+  /**
+   * Returns how long the entities of a member that is removed now must wait before they start
+   * elsewhere.
+   */
   Duration removalMargin() {
     return removalMargin;
   }
@@ -99,53 +102,63 @@ public final class EntityLeaseGate implements Extension {
     removalMargin = margin;
   }
 
-  /** Returns whether entities may handle messages now, because the lease is valid or is not enforced yet. */
+  /**
+   * Returns whether entities may handle messages now, because the lease is valid or is not enforced
+   * yet.
+   */
   public boolean isOpen() {
-    return !enabled || (closesAt - System.nanoTime() > 0 && !ended);
+    return !enabled || (leaseExpiryNanos - System.nanoTime() > 0 && !isPermanentlyClosed);
   }
 
-  /** Returns whether the actor may handle a message now. If not, the actor is woken when the lease is renewed. */
-  boolean admits(ActorRef actor) {
+  /**
+   * Returns whether the actor may handle a message now. If not, the actor is woken when the lease
+   * is renewed.
+   */
+  boolean admitOrWakeLater(ActorRef actor) {
     if (isOpen()) {
       return true;
     }
-    if (!ended) {
-      waiting.add(actor);
+    if (!isPermanentlyClosed) {
+      waitingActors.add(actor);
     }
     // Check again, or a renewal just before the actor was added would not wake it.
     return isOpen();
   }
 
   /**
-   * Sets the lease's expiry time, and wakes the waiting actors if the lease is valid. A time in the past closes the gate.
+   * Sets the lease's expiry time, and wakes the waiting actors if the lease is valid. A time in the
+   * past closes the gate.
    *
-   * @param nanoTime a value of {@link System#nanoTime}
+   * @param expiryNanos a value of {@link System#nanoTime}
    */
-  void openUntil(long nanoTime) {
-    closesAt = nanoTime;
-    customMailboxes.enforce(this::isOpen);
-    if (!waiting.isEmpty() && isOpen()) {
-      for (Iterator<ActorRef> all = waiting.iterator(); all.hasNext(); ) {
-        ActorRef actor = all.next();
-        all.remove();
-        actor.tell(LOOK, ActorRef.noSender());
+  void openUntil(long expiryNanos) {
+    leaseExpiryNanos = expiryNanos;
+    customMailboxGuard.enforceLease(this::isOpen);
+    if (!waitingActors.isEmpty() && isOpen()) {
+      for (Iterator<ActorRef> iterator = waitingActors.iterator(); iterator.hasNext(); ) {
+        ActorRef actor = iterator.next();
+        iterator.remove();
+        actor.tell(WAKE_UP, ActorRef.noSender());
       }
     }
   }
 
-  /** Returns whether a shard coordinator may allocate shards to the given node, which may be the local node. */
-  boolean isReady(Address node) {
+  /**
+   * Returns whether a shard coordinator may allocate shards to the given node, which may be the
+   * local node.
+   */
+  boolean canHostShards(Address node) {
     if (node.hasLocalScope()) {
       // If no other node is ready either, as at cluster startup, rejecting the local shard region
       // would only make it log warnings.
-      return isOpen() || readyOthers.isEmpty();
+      return isOpen() || readyMemberAddresses.isEmpty();
     }
-    return !enabled || readyOthers.contains(hostPort(node));
+    return !enabled || readyMemberAddresses.contains(hostPort(node));
   }
 
   /** Sets the {@code host:port} addresses of the other members that can run entities. */
-  void othersAreReady(Set<String> addresses) {
-    readyOthers = addresses;
+  void setReadyMembers(Set<String> addresses) {
+    readyMemberAddresses = addresses;
   }
 
   static String hostPort(Address address) {
@@ -153,8 +166,8 @@ public final class EntityLeaseGate implements Extension {
   }
 
   /** Closes the gate permanently, because other nodes take over this node's entities. */
-  void end() {
-    ended = true;
-    waiting.clear();
+  void closePermanently() {
+    isPermanentlyClosed = true;
+    waitingActors.clear();
   }
 }

@@ -25,13 +25,16 @@ import scala.Option;
  * messages, so that an entity can combine the lease with priorities or a capacity.
  */
 public final class EntityMailbox
-    implements MailboxType, ProducesMessageQueue<EntityMailbox.Messages> {
+    implements MailboxType, ProducesMessageQueue<EntityMailbox.LeaseCheckingQueue> {
 
-  private static final String INNER = "inner-mailbox-type";
+  private static final String INNER_MAILBOX_TYPE = "inner-mailbox-type";
 
   private final Config config;
 
-  /** Creates the mailbox type from its configuration. Akka calls this constructor through reflection. */
+  /**
+   * Creates the mailbox type from its configuration. Akka calls this constructor through
+   * reflection.
+   */
   public EntityMailbox(ActorSystem.Settings settings, Config config) {
     this.config = config;
   }
@@ -42,43 +45,44 @@ public final class EntityMailbox
       throw new IllegalArgumentException("tidemark.entities.mailbox is for actors only");
     }
     MessageQueue queue =
-        config.hasPath(INNER)
-            ? inner((ExtendedActorSystem) system.get()).create(owner, system)
+        config.hasPath(INNER_MAILBOX_TYPE)
+            ? createInnerMailboxType((ExtendedActorSystem) system.get()).create(owner, system)
             : new UnboundedDequeBasedMailbox.MessageQueue();
-    return new Messages(owner.get(), EntityLeaseGate.of(system.get()), queue);
+    return new LeaseCheckingQueue(owner.get(), EntityLeaseGate.of(system.get()), queue);
   }
 
-  private MailboxType inner(ExtendedActorSystem system) {
-    String name = config.getString(INNER);
+  private MailboxType createInnerMailboxType(ExtendedActorSystem system) {
+    String className = config.getString(INNER_MAILBOX_TYPE);
     try {
-      return Class.forName(name, true, system.dynamicAccess().classLoader())
+      return Class.forName(className, true, system.dynamicAccess().classLoader())
           .asSubclass(MailboxType.class)
           .getConstructor(ActorSystem.Settings.class, Config.class)
           .newInstance(system.settings(), config);
     } catch (ReflectiveOperationException e) {
       throw new IllegalArgumentException(
-          "Cannot create the mailbox %s = %s. Check its name and settings".formatted(INNER, name),
+          "Cannot create the mailbox %s = %s. Check its name and settings"
+              .formatted(INNER_MAILBOX_TYPE, className),
           e);
     }
   }
 
   /** Wraps another message queue, and makes it appear empty while the node has no lease. */
-  public static final class Messages
+  public static final class LeaseCheckingQueue
       implements UnboundedDequeBasedMessageQueueSemantics, MessageQueue {
     private final ActorRef owner;
     private final EntityLeaseGate gate;
     private final MessageQueue queue;
 
-    Messages(ActorRef owner, EntityLeaseGate gate, MessageQueue queue) {
+    LeaseCheckingQueue(ActorRef owner, EntityLeaseGate gate, MessageQueue queue) {
       this.owner = owner;
       this.gate = gate;
       this.queue = queue;
-      gate.customMailboxes().mailboxCreated(owner);
+      gate.customMailboxGuard().registerLeaseCheckingMailbox(owner);
     }
 
     @Override
     public void enqueue(ActorRef receiver, Envelope envelope) {
-      if (envelope.message() != EntityLeaseGate.LOOK) {
+      if (envelope.message() != EntityLeaseGate.WAKE_UP) {
         queue.enqueue(receiver, envelope);
       }
     }
@@ -88,7 +92,7 @@ public final class EntityMailbox
       if (!(queue instanceof DequeBasedMessageQueueSemantics deque)) {
         throw new IllegalStateException(
             "%s uses a stash, so its %s must be a deque-based mailbox"
-                .formatted(owner.path(), INNER));
+                .formatted(owner.path(), INNER_MAILBOX_TYPE));
       }
       deque.enqueueFirst(receiver, envelope);
     }
@@ -100,7 +104,7 @@ public final class EntityMailbox
 
     @Override
     public boolean hasMessages() {
-      return queue.hasMessages() && gate.admits(owner);
+      return queue.hasMessages() && gate.admitOrWakeLater(owner);
     }
 
     @Override
@@ -110,7 +114,7 @@ public final class EntityMailbox
 
     @Override
     public void cleanUp(ActorRef actor, MessageQueue deadLetters) {
-      gate.customMailboxes().mailboxClosed(owner);
+      gate.customMailboxGuard().handleMailboxClosed(owner);
       queue.cleanUp(actor, deadLetters);
     }
   }

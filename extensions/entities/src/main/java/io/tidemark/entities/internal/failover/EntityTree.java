@@ -18,11 +18,11 @@ final class EntityTree {
   private EntityTree() {}
 
   /** Returns whether the actor is below a shard or a singleton manager, at any depth. */
-  static boolean contains(ActorRef actor) {
+  static boolean isEntityOrDescendant(ActorRef actor) {
     ActorRef child = actor;
     while (child instanceof ActorRefWithCell ref && !(child.path() instanceof RootActorPath)) {
       child = ref.getParent();
-      if (child instanceof ActorRefWithCell parent && hasEntities(parent)) {
+      if (child instanceof ActorRefWithCell parent && isEntityParent(parent)) {
         return true;
       }
     }
@@ -33,10 +33,12 @@ final class EntityTree {
    * Returns whether the actor is a shard or singleton manager whose children need the lease.
    * Tidemark's replicas and the shard coordinators are exempt, because they must always run.
    */
-  static boolean hasEntities(ActorRefWithCell parent) {
-    if (is(parent, Shard.class)) { return !parent.path().parent().name().equals(ReplicaSharding.KEY.name()); }
-return is(parent, ClusterSingletonManager.class)
-            && !is(parent.getParent(), ClusterShardingGuardian.class);
+  static boolean isEntityParent(ActorRefWithCell parent) {
+    if (hasActorClass(parent, Shard.class)) {
+      return !parent.path().parent().name().equals(ReplicaSharding.KEY.name());
+    }
+    return hasActorClass(parent, ClusterSingletonManager.class)
+        && !hasActorClass(parent.getParent(), ClusterShardingGuardian.class);
   }
 
   /**
@@ -47,13 +49,13 @@ return is(parent, ClusterSingletonManager.class)
     String name = actor.path().name();
     return actor instanceof ActorRefWithCell child
         && child.getParent() instanceof ActorRefWithCell parent
-        && hasEntities(parent)
+        && isEntityParent(parent)
         && !name.startsWith("$")
         && !name.startsWith("RememberEntit")
         && !name.equals("HandOffStopper");
   }
 
-  static boolean is(ActorRef actor, Class<?> type) {
+  static boolean hasActorClass(ActorRef actor, Class<?> type) {
     return actor instanceof ActorRefWithCell ref
         && type.isAssignableFrom(ref.underlying().props().actorClass());
   }

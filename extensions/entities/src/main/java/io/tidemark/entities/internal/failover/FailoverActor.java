@@ -1,6 +1,5 @@
 package io.tidemark.entities.internal.failover;
 
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.entities.internal.failover.EntityLeaseGate.hostPort;
 
 import akka.actor.AbstractActorWithTimers;
@@ -43,6 +42,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 import scala.Option;
 
 /**
@@ -56,30 +56,33 @@ import scala.Option;
  * time to the entities' mailboxes through {@link EntityLeaseGate}.
  */
 final class FailoverActor extends AbstractActorWithTimers {
-  private static final Duration TICK = Duration.ofMillis(50);
+  private static final Duration TICK_INTERVAL = Duration.ofMillis(50);
 
-  /** The time by which the stable period of {@link KeepMajorityFallback} exceeds the failure detector's timeout, to allow for heartbeat intervals, gossip and pauses. */
+  /**
+   * The time by which the stable period of {@link KeepMajorityFallback} exceeds the failure
+   * detector's timeout, to allow for heartbeat intervals, gossip and pauses.
+   */
   private static final Duration STABLE_MARGIN = Duration.ofSeconds(7);
 
-  private record Started(Node tidemark) {}
+  private record NodeStarted(Node node) {}
 
   private record MetadataChanged(MetadataImage metadata) {}
 
-  private record Confirmed(long requestId, ControllerResponse response) {}
+  private record RenewalResponded(long requestId, ControllerResponse response) {}
 
   private record Tick() {}
 
   private final LoggingAdapter log = Logging.getLogger(getContext().getSystem(), this);
   private final Cluster cluster = Cluster.get(getContext().getSystem());
   private final EntityLeaseGate gate = EntityLeaseGate.of(getContext().getSystem());
-  private final long origin = System.nanoTime();
+  private final long clockOriginNanos = System.nanoTime();
   private final MembershipReader membership = new MembershipReader(cluster);
-  private final DowningProviderSwitch provider;
+  private final DowningProviderSwitch providerSwitch;
   private final FailoverCore core;
   private final FailoverDurationTracker durations;
 
   /** The Tidemark node, or null until it has started. */
-private @Nullable Node tidemark;
+  private @Nullable Node node;
 
   FailoverActor() {
     Config config = getContext().getSystem().settings().config();
@@ -87,23 +90,34 @@ private @Nullable Node tidemark;
     String address = hostPort(self.address());
     TidemarkSettings settings =
         TidemarkSettings.from(TidemarkSettings.withBoundAddress(config, address), self.longUid());
-    long session = settings.controller().sessionTimeout().toNanos();
-    this.durations = new FailoverDurationTracker(session);
-    Duration pause = config.getDuration("akka.cluster.failure-detector.acceptable-heartbeat-pause");
-    Duration stableAfter = config.getDuration(EntityLeaseGate.STABLE_AFTER);
-    this.provider = new DowningProviderSwitch(getContext(), stableAfter);
+    long sessionTimeoutNanos = settings.controller().sessionTimeout().toNanos();
+    this.durations = new FailoverDurationTracker(sessionTimeoutNanos);
+    Duration acceptableHeartbeatPause =
+        config.getDuration("akka.cluster.failure-detector.acceptable-heartbeat-pause");
+    Duration stableAfter = config.getDuration(EntityLeaseGate.STABLE_AFTER_PATH);
+    this.providerSwitch = new DowningProviderSwitch(getContext(), stableAfter);
     this.core =
         new FailoverCore(
             new FailoverCore.Setup(
-                settings.brokerId(), self.longUid(), address, session, stableAfter.toNanos()),
+                settings.brokerId(),
+                self.longUid(),
+                address,
+                sessionTimeoutNanos,
+                stableAfter.toNanos()),
             new SessionLease(),
-            new EndedSessions(session),
+            new EndedSessions(sessionTimeoutNanos),
             new KeepMajorityFallback(
-                self.longUid(), address, this::voters, pause.plus(STABLE_MARGIN).toNanos()),
-            now());
+                self.longUid(),
+                address,
+                this::voterAddresses,
+                acceptableHeartbeatPause.plus(STABLE_MARGIN).toNanos()),
+            nowNanos());
   }
 
-  /** Starts the periodic tick, and waits for the Tidemark node on another thread, because this actor may have to run the downing provider before the node has started. */
+  /**
+   * Starts the periodic tick, and waits for the Tidemark node on another thread, because this actor
+   * may have to run the downing provider before the node has started.
+   */
   @Override
   public void preStart() {
     FatalFailureMonitor.get(getContext().getSystem()).watch(getSelf());
@@ -111,13 +125,13 @@ private @Nullable Node tidemark;
         .getSystem()
         .eventStream()
         .subscribe(getSelf(), ThisActorSystemQuarantinedEvent.class);
-    getTimers().startTimerWithFixedDelay("tick", new Tick(), TICK);
+    getTimers().startTimerWithFixedDelay("tick", new Tick(), TICK_INTERVAL);
     Executor blocking =
         getContext().getSystem().dispatchers().lookup("tidemark.blocking-dispatcher");
     akka.actor.ActorSystem system = getContext().getSystem();
     Patterns.pipe(
             CompletableFuture.supplyAsync(
-                () -> new Started(Node.of(Tidemark.get(Adapter.toTyped(system)).system())),
+                () -> new NodeStarted(Node.of(Tidemark.get(Adapter.toTyped(system)).system())),
                 blocking),
             getContext().getDispatcher())
         .to(getSelf());
@@ -129,7 +143,7 @@ private @Nullable Node tidemark;
    */
   @Override
   public void postRestart(Throwable cause) {
-    FatalFailureMonitor.get(getContext().getSystem()).failed("failover of entities", cause);
+    FatalFailureMonitor.get(getContext().getSystem()).reportFailure("failover of entities", cause);
     getContext().stop(getSelf());
   }
 
@@ -141,25 +155,28 @@ private @Nullable Node tidemark;
   @Override
   public Receive createReceive() {
     return receiveBuilder()
-        .match(Started.class, this::onStarted)
+        .match(NodeStarted.class, this::onNodeStarted)
         .match(MetadataChanged.class, this::onMetadataChanged)
         .match(MemberEvent.class, this::onMemberChanged)
-        .match(Confirmed.class, this::onConfirmed)
-        .match(Tick.class, tick -> timePassed())
+        .match(RenewalResponded.class, this::onRenewalResponded)
+        .match(Tick.class, tick -> onTick())
         .match(ThisActorSystemQuarantinedEvent.class, this::onQuarantined)
-        .match(akka.actor.Status.Failure.class, this::onNotStarted)
+        .match(akka.actor.Status.Failure.class, this::onNodeStartFailed)
         .build();
   }
 
-  private void onStarted(Started started) {
-    tidemark = started.tidemark();
+  private void onNodeStarted(NodeStarted started) {
+    node = started.node();
     ActorRef self = getSelf();
-    tidemark.observe(metadata -> self.tell(new MetadataChanged(metadata), ActorRef.noSender()));
+    node.addObserver(metadata -> self.tell(new MetadataChanged(metadata), ActorRef.noSender()));
     cluster.subscribe(self, ClusterEvent.initialStateAsEvents(), MemberEvent.class);
   }
 
-  /** Logs that the Tidemark node has failed to start. Nothing else is needed, because without a node there is no lease, so no entity can run. */
-  private void onNotStarted(akka.actor.Status.Failure failure) {
+  /**
+   * Logs that the Tidemark node has failed to start. Nothing else is needed, because without a node
+   * there is no lease, so no entity can run.
+   */
+  private void onNodeStartFailed(akka.actor.Status.Failure failure) {
     log.error(
         "Entities do not run: Tidemark has not started: {}",
         UntrustedText.escape(failure.cause().toString()));
@@ -167,21 +184,25 @@ private @Nullable Node tidemark;
 
   private void onMetadataChanged(MetadataChanged changed) {
     MetadataImage metadata = changed.metadata();
-    perform(core.metadataChanged(metadata.nextOffset(), metadata.brokers().values(), now()));
-    durations.metadataChanged(metadata.brokers().values(), controllerId(), now());
+    executeEffects(
+        core.applyMetadata(metadata.nextOffset(), metadata.brokers().values(), nowNanos()));
+    durations.applyMetadata(metadata.brokers().values(), controllerId(), nowNanos());
     // React to a newly fenced member immediately instead of at the next tick.
-    timePassed();
+    onTick();
   }
 
-  /** Records a member's departure for the measurement of downtime, and quarantines a member that was downed and removed. */
+  /**
+   * Records a member's departure for the measurement of downtime, and quarantines a member that was
+   * downed and removed.
+   */
   private void onMemberChanged(MemberEvent event) {
     long uid = event.member().uniqueAddress().longUid();
     MemberStatus status = event.member().status();
     if (status == MemberStatus.leaving() || status == MemberStatus.exiting()) {
-      durations.left(uid);
+      durations.recordGracefulLeave(uid);
     } else if (status == MemberStatus.removed() && !cluster.isTerminated()) {
       // A node that is shutting down sees all members as removed, which is not a failover.
-      durations.removed(uid, now());
+      durations.recordRemoval(uid, nowNanos());
       if (event instanceof ClusterEvent.MemberRemoved removed
           && removed.previousStatus() == MemberStatus.down()
           && uid != cluster.selfUniqueAddress().longUid()) {
@@ -192,26 +213,34 @@ private @Nullable Node tidemark;
     }
   }
 
-  /** Lets the core decide on the current membership and time, carries out its effects, and publishes the lease's expiry time to the entities' mailboxes. */
-  private void timePassed() {
-    gate.customMailboxes().refuseUnprotected();
+  /**
+   * Lets the core decide on the current membership and time, carries out its effects, and publishes
+   * the lease's expiry time to the entities' mailboxes.
+   */
+  private void onTick() {
+    gate.customMailboxGuard().suspendUnprotectedEntities();
     if (cluster.isTerminated()) {
       // The actor system can outlive its membership, but its entities now belong to other nodes.
-      gate.end();
+      gate.closePermanently();
       return;
     }
     ClusterMembershipView view = membership.read();
-    perform(core.timePassed(view, now()));
-    provider.follow(core.rule());
+    executeEffects(core.handleTimePassed(view, nowNanos()));
+    providerSwitch.applyRule(core.downingRule());
     // Without a lease, the expiry can be Long.MIN_VALUE, which would overflow in the gate.
-gate.openUntil(origin + Math.max(-1, core.leaseEndsAt()));
-    gate.othersAreReady(core.ready(view));
-    durations.takeComplete().forEach(it -> FailoverReporter.report(it, startedNode().failovers()));
+    gate.openUntil(clockOriginNanos + Math.max(-1, core.leaseExpiryNanos()));
+    gate.setReadyMembers(core.readyMemberAddresses(view));
+    durations
+        .drainCompleted()
+        .forEach(it -> FailoverReporter.report(it, startedNode().failovers()));
   }
 
-  /** Returns the addresses of the controller quorum's voters, or an empty list until the node has started. */
-  private List<String> voters() {
-    return tidemark == null ? List.of() : tidemark.voterAddresses();
+  /**
+   * Returns the addresses of the controller quorum's voters, or an empty list until the node has
+   * started.
+   */
+  private List<String> voterAddresses() {
+    return node == null ? List.of() : node.voterAddresses();
   }
 
   /** Returns the broker ID of the active controller, or -1 if it is unknown. */
@@ -223,36 +252,41 @@ gate.openUntil(origin + Math.max(-1, core.leaseEndsAt()));
         .orElse(-1);
   }
 
-  private void onConfirmed(Confirmed answer) {
-    core.confirmed(answer.requestId(), answer.response(), now());
-    if (answer.response() instanceof ControllerResponse.SessionConfirmed) {
-      durations.confirmed(controllerId(), now());
+  private void onRenewalResponded(RenewalResponded renewal) {
+    core.handleRenewalResponse(renewal.requestId(), renewal.response(), nowNanos());
+    if (renewal.response() instanceof ControllerResponse.SessionConfirmed) {
+      durations.recordLeaseRenewal(controllerId(), nowNanos());
     }
-    timePassed();
+    onTick();
   }
 
-  /** Shuts this node down if another cluster member has quarantined it. A quarantine by an actor system outside this cluster is ignored, because that system cannot take over any entities. */
+  /**
+   * Shuts this node down if another cluster member has quarantined it. A quarantine by an actor
+   * system outside this cluster is ignored, because that system cannot take over any entities.
+   */
   private void onQuarantined(ThisActorSystemQuarantinedEvent event) {
     boolean byMember =
         membership.read().others().stream()
             .anyMatch(member -> member.uid() == event.remoteAddress().uid());
     if (byMember) {
-      perform(core.quarantined());
+      executeEffects(core.handleQuarantine());
     }
   }
 
-  private void perform(List<FailoverEffect> effects) {
+  private void executeEffects(List<FailoverEffect> effects) {
     for (FailoverEffect effect : effects) {
-      if (effect instanceof FailoverEffect.Confirm confirm) {
-        confirm(confirm);
+      if (effect instanceof FailoverEffect.RenewLease renewal) {
+        sendLeaseRenewal(renewal);
       } else if (effect instanceof FailoverEffect.Revoke revoke) {
-        startedNode().broker().control(Caller.APPLICATION, revoke.request(), answer -> {});
+        startedNode()
+            .broker()
+            .sendToController(Caller.APPLICATION, revoke.request(), response -> {});
       } else if (effect instanceof FailoverEffect.Down down) {
-        down(down.member());
+        downMember(down.member());
       } else if (effect instanceof FailoverEffect.ShutDownNode) {
         shutDownNode();
       } else if (effect instanceof FailoverEffect.Report report) {
-        report(report);
+        logReport(report);
       } else {
         throw new IllegalArgumentException("unknown effect " + effect);
       }
@@ -261,7 +295,7 @@ gate.openUntil(origin + Math.max(-1, core.leaseEndsAt()));
 
   /** Stops this node's entities, and shuts the node down as Akka does with a downed member. */
   private void shutDownNode() {
-    gate.end();
+    gate.closePermanently();
     if (cluster.selfMember().status() == MemberStatus.removed()) {
       CoordinatedShutdown.get(getContext().getSystem())
           .run(CoordinatedShutdown.clusterDowningReason());
@@ -270,13 +304,16 @@ gate.openUntil(origin + Math.max(-1, core.leaseEndsAt()));
     }
   }
 
-  private void confirm(FailoverEffect.Confirm confirm) {
+  private void sendLeaseRenewal(FailoverEffect.RenewLease renewal) {
     ActorRef self = getSelf();
-    startedNode().broker()
-        .control(
+    startedNode()
+        .broker()
+        .sendToController(
             Caller.APPLICATION,
-            new ConfirmSession(startedNode().brokerId(), confirm.incarnation()),
-            answer -> self.tell(new Confirmed(confirm.requestId(), answer), ActorRef.noSender()));
+            new ConfirmSession(startedNode().brokerId(), renewal.incarnation()),
+            response ->
+                self.tell(
+                    new RenewalResponded(renewal.requestId(), response), ActorRef.noSender()));
   }
 
   /**
@@ -284,11 +321,11 @@ gate.openUntil(origin + Math.max(-1, core.leaseEndsAt()));
    * which the failure detector would notice much later. If the member is still alive, it learns of
    * the quarantine as soon as it sends a message, and shuts down.
    */
-  private void down(OtherMember fenced) {
+  private void downMember(OtherMember failedMember) {
     for (Member member : cluster.state().getMembers()) {
-      UniqueAddress unique = member.uniqueAddress();
-      if (unique.longUid() == fenced.uid()) {
-        quarantine(unique);
+      UniqueAddress uniqueAddress = member.uniqueAddress();
+      if (uniqueAddress.longUid() == failedMember.uid()) {
+        quarantine(uniqueAddress);
         // Publish the event as well, because the transport ignores the quarantine when it has no
         // connection to the member.
         getContext()
@@ -296,8 +333,9 @@ gate.openUntil(origin + Math.max(-1, core.leaseEndsAt()));
             .eventStream()
             .publish(
                 new QuarantinedEvent(
-                    new akka.remote.UniqueAddress(unique.address(), unique.longUid())));
-        cluster.down(unique.address());
+                    new akka.remote.UniqueAddress(
+                        uniqueAddress.address(), uniqueAddress.longUid())));
+        cluster.down(uniqueAddress.address());
       }
     }
   }
@@ -308,25 +346,33 @@ gate.openUntil(origin + Math.max(-1, core.leaseEndsAt()));
         .quarantine(member.address(), Option.apply(member.longUid()), "its entities have moved");
   }
 
-  private void report(FailoverEffect.Report report) {
+  private void logReport(FailoverEffect.Report report) {
     // When all nodes stop at once, the last one loses its lease, which needs no attention.
     boolean isShuttingDown =
         CoordinatedShutdown.get(getContext().getSystem()).getShutdownReason().isPresent();
-    if (report.warning() && !isShuttingDown) {
+    if (report.isWarning() && !isShuttingDown) {
       log.warning(UntrustedText.escape(report.message()));
     } else {
       log.info(UntrustedText.escape(report.message()));
     }
   }
 
-  /** Returns the nanoseconds since this actor was created, because the core needs times that are never negative. */
-  private long now() {
-    return System.nanoTime() - origin;
+  /**
+   * Returns the nanoseconds since this actor was created, because the core needs times that are
+   * never negative.
+   */
+  private long nowNanos() {
+    return System.nanoTime() - clockOriginNanos;
   }
 
-/** Returns the Tidemark node, for work that follows from its metadata and so cannot precede its start. */
-private Node startedNode() {
-if (tidemark == null) { throw new IllegalStateException("metadata arrives only after the node has started"); }
-return tidemark;
-}
+  /**
+   * Returns the Tidemark node, for work that follows from its metadata and so cannot precede its
+   * start.
+   */
+  private Node startedNode() {
+    if (node == null) {
+      throw new IllegalStateException("metadata arrives only after the node has started");
+    }
+    return node;
+  }
 }

@@ -17,21 +17,27 @@ final class FailoverReporter {
 
   private FailoverReporter() {}
 
-  static void report(FailoverDurationTracker.Measured measured, FailoverHistory failovers) {
-    RegisteredBroker node = measured.broker();
-    int controller = measured.controllerId();
-    Duration downtime = Duration.ofNanos(measured.downtimeNanos());
-    failovers.add(
+  static void report(FailoverDurationTracker.CompletedFailover failover, FailoverHistory history) {
+    RegisteredBroker node = failover.broker();
+    int controllerId = failover.controllerId();
+    Duration downtime = Duration.ofNanos(failover.downtimeNanos());
+    history.add(
         new FailoverHistory.Entry(
-            Instant.now(), node.id(), node.address(), measured.silent(), controller, downtime));
-    String silence = node.fenced() ? "its heartbeats stopped" : "another node could not reach it";
+            Instant.now(),
+            node.id(),
+            node.address(),
+            failover.wasUnresponsive(),
+            controllerId,
+            downtime));
+    String unresponsiveCause =
+        node.fenced() ? "its heartbeats stopped" : "another node could not reach it";
     LOG.warn(
         "Node {} ({}) was fenced by {}, because {}. Its entities were unavailable for {} ms, and start on"
             + " other nodes now",
         node.id(),
         node.address(),
-        controller < 0 ? "the controller" : "the controller on node " + controller,
-        measured.silent() ? silence : "its process exited",
+        controllerId < 0 ? "the controller" : "the controller on node " + controllerId,
+        failover.wasUnresponsive() ? unresponsiveCause : "its process exited",
         downtime.toMillis());
   }
 }

@@ -28,23 +28,24 @@ import scala.jdk.javaapi.CollectionConverters;
  */
 final class FailoverSettingsCheck implements SettingsCheck {
   /** The phase of the shutdown after which other nodes may start this node's entities. */
-  static final String END_OF_LEASE = "tidemark-end-lease";
+  static final String END_LEASE_PHASE = "tidemark-end-lease";
 
   /** The cluster role of the members that have fast failover. */
   static final String ROLE = HostSettingsCheck.FAILOVER_ROLE;
 
-  private static final String RETRIES = "akka.cluster.singleton.min-number-of-hand-over-retries";
+  private static final String HAND_OVER_RETRIES_PATH =
+      "akka.cluster.singleton.min-number-of-hand-over-retries";
   private static final String COORDINATOR_MAILBOX = "tidemark.entities.coordinator-mailbox";
 
   /** The default mailbox types that make entities check the lease, by configuration path. */
-  private static final Map<String, Class<?>> REQUIRED =
+  private static final Map<String, Class<?>> REQUIRED_MAILBOX_TYPES =
       Map.of(
           "akka.actor.default-mailbox.mailbox-type", InheritedMailbox.ForClassic.class,
           "akka.actor.mailbox.unbounded-deque-based.mailbox-type", InheritedMailbox.ForStash.class,
           "akka.actor.typed.default-mailbox.mailbox-type", InheritedMailbox.ForTyped.class);
 
   /** The settings that make the streams of entities check the lease. */
-  private static final Map<String, String> FOR_STREAMS =
+  private static final Map<String, String> STREAM_SETTINGS =
       Map.of(
           "akka.actor.default-dispatcher.type", InheritedDispatcher.class.getName(),
           "akka.stream.materializer.dispatcher", "akka.actor.default-dispatcher",
@@ -52,9 +53,10 @@ final class FailoverSettingsCheck implements SettingsCheck {
               InheritedMailbox.ForStreams.class.getName());
 
   @Override
-  public void validate(Config config, ClassLoader classes) {
+  public void validate(Config config, ClassLoader classLoader) {
     new SettingsReader(config)
-        .millis("tidemark.entities.coordinator-timeout", Duration.ofMillis(1), Duration.ofHours(1));
+        .getMillis(
+            "tidemark.entities.coordinator-timeout", Duration.ofMillis(1), Duration.ofHours(1));
     if (config
         .getStringList("akka.library-extensions")
         .contains(HostSettingsCheck.FAILOVER_EXTENSION)) {
@@ -65,7 +67,8 @@ final class FailoverSettingsCheck implements SettingsCheck {
   /**
    * Checks the Akka settings without which an entity or singleton could run on two nodes at once.
    *
-   * @throws IllegalArgumentException if one of these settings has been overridden with an unsafe value
+   * @throws IllegalArgumentException if one of these settings has been overridden with an unsafe
+   *     value
    */
   static void check(Config config) {
     HostSettingsCheck.requireEntry(
@@ -73,7 +76,7 @@ final class FailoverSettingsCheck implements SettingsCheck {
     HostSettingsCheck.requireEntry(
         config,
         "akka.coordinated-shutdown.phases.cluster-exiting-done.depends-on",
-        END_OF_LEASE,
+        END_LEASE_PHASE,
         "a leaving node must stop its entities before other nodes take over");
     String guardian = config.getString("akka.cluster.sharding.guardian-name");
     if (!guardian.equals("sharding")) {
@@ -81,7 +84,7 @@ final class FailoverSettingsCheck implements SettingsCheck {
           "akka.cluster.sharding.guardian-name is %s, but fast failover controls only the shard coordinators under Akka's default name, so entities could run twice. Remove entity-failover.conf, or stop the whole cluster and remove this setting"
               .formatted(guardian));
     }
-    REQUIRED.forEach(
+    REQUIRED_MAILBOX_TYPES.forEach(
         (path, type) -> {
           if (!config.getString(path).equals(type.getName())) {
             throw new IllegalArgumentException(
@@ -90,7 +93,7 @@ final class FailoverSettingsCheck implements SettingsCheck {
           }
         });
     for (String block : List.of("singleton", "sharding.coordinator-singleton")) {
-      checkRetries(config, "akka.cluster." + block + ".hand-over-retry-interval");
+      checkHandOverRetries(config, "akka.cluster." + block + ".hand-over-retry-interval");
     }
   }
 
@@ -99,18 +102,18 @@ final class FailoverSettingsCheck implements SettingsCheck {
    * RemovalMarginQueue}, which Akka does not know about. A manager that runs out of retries starts
    * its singleton, which could then run on two nodes.
    */
-  private static void checkRetries(Config config, String interval) {
-    Duration margin = config.getDuration(EntityLeaseGate.STABLE_AFTER);
-    long needed = margin.dividedBy(config.getDuration(interval)) + 3;
-    if (config.getInt(RETRIES) < needed) {
+  private static void checkHandOverRetries(Config config, String retryIntervalPath) {
+    Duration margin = config.getDuration(EntityLeaseGate.STABLE_AFTER_PATH);
+    long minRetries = margin.dividedBy(config.getDuration(retryIntervalPath)) + 3;
+    if (config.getInt(HAND_OVER_RETRIES_PATH) < minRetries) {
       throw new IllegalArgumentException(
           "With %s = %s ms, a singleton could start on a second node before stable-after (%s ms) has passed. Add: %s = %s"
               .formatted(
-                  interval,
-                  config.getDuration(interval).toMillis(),
+                  retryIntervalPath,
+                  config.getDuration(retryIntervalPath).toMillis(),
                   margin.toMillis(),
-                  RETRIES,
-                  needed));
+                  HAND_OVER_RETRIES_PATH,
+                  minRetries));
     }
   }
 
@@ -122,7 +125,7 @@ final class FailoverSettingsCheck implements SettingsCheck {
    */
   static List<String> warnings(Config config, Deployer deployer) {
     Set<String> warnings = new TreeSet<>();
-    FOR_STREAMS.forEach(
+    STREAM_SETTINGS.forEach(
         (path, value) -> {
           if (!config.getString(path).equals(value)) {
             warnings.add(
@@ -131,26 +134,28 @@ final class FailoverSettingsCheck implements SettingsCheck {
           }
         });
     for (String path : config.getObject("akka.actor.deployment").keySet()) {
-      List<String> names = List.of(path.substring(1).split("/", -1));
-      List<String> entity = entityAt(names);
-      if (!entity.isEmpty()) {
-        List<String> parent = entity.subList(0, entity.size() - 1);
-        if (lookUp(deployer, entity).dispatcher().isEmpty()
-            && !DeepStackExecutor.runs(config, lookUp(deployer, parent).dispatcher())) {
+      List<String> pathElements = List.of(path.substring(1).split("/", -1));
+      List<String> entityPath = affectedEntityPath(pathElements);
+      if (!entityPath.isEmpty()) {
+        List<String> parentPath = entityPath.subList(0, entityPath.size() - 1);
+        if (lookUpDeployment(deployer, entityPath).dispatcher().isEmpty()
+            && !DeepStackExecutor.isUsedBy(
+                config, lookUpDeployment(deployer, parentPath).dispatcher())) {
           warnings.add(
               "The entities below /%s run on threads with small stacks, so a few hundred commands behind one slow write can crash the JVM, and their streams do not wait for the lease. In akka.actor.deployment, give that path dispatcher = tidemark.entities.dispatcher"
-                  .formatted(String.join("/", parent)));
+                  .formatted(String.join("/", parentPath)));
         }
-        if (names.size() >= parent.size()
-            && !checksLease(config, lookUp(deployer, names).mailbox())) {
+        if (pathElements.size() >= parentPath.size()
+            && !checksLease(config, lookUpDeployment(deployer, pathElements).mailbox())) {
           warnings.add(
               "The actors at %s have a mailbox that does not check the lease, so they can run on two nodes at once. See \"Custom dispatchers and mailboxes\" in docs/how-to/failover.md"
                   .formatted(path));
         }
       } else if (path.matches("/sharding/[^/]+Coordinator(/.*)?")
-          && !names.get(1).startsWith(ReplicaSharding.KEY.name())) {
-        List<String> coordinator = List.of("sharding", names.get(1), "singleton", "coordinator");
-        if (!lookUp(deployer, coordinator).mailbox().equals(COORDINATOR_MAILBOX)) {
+          && !pathElements.get(1).startsWith(ReplicaSharding.KEY.name())) {
+        List<String> coordinator =
+            List.of("sharding", pathElements.get(1), "singleton", "coordinator");
+        if (!lookUpDeployment(deployer, coordinator).mailbox().equals(COORDINATOR_MAILBOX)) {
           warnings.add(
               "The shard coordinator at /%s can give shards to nodes without a lease. In akka.actor.deployment, give that path mailbox = %s"
                   .formatted(String.join("/", coordinator), COORDINATOR_MAILBOX));
@@ -164,8 +169,8 @@ final class FailoverSettingsCheck implements SettingsCheck {
    * Returns the path of the entities or singletons that a deployment with these path elements
    * affects, or an empty list if it affects none.
    */
-  private static List<String> entityAt(List<String> names) {
-    List<String> path = new ArrayList<>(names);
+  private static List<String> affectedEntityPath(List<String> pathElements) {
+    List<String> path = new ArrayList<>(pathElements);
     path.addAll(List.of("*", "*", "*"));
     if (path.get(0).startsWith("singletonManager")) {
       return path.subList(0, 2);
@@ -177,15 +182,18 @@ final class FailoverSettingsCheck implements SettingsCheck {
     return path.get(0).equals("sharding") && !alwaysRuns ? path.subList(0, 4) : List.of();
   }
 
-  private static Deploy lookUp(Deployer deployer, List<String> path) {
-    Option<Deploy> found = deployer.lookup(CollectionConverters.asScala(path));
-    return found.isDefined() ? found.get() : Deploy.local();
+  private static Deploy lookUpDeployment(Deployer deployer, List<String> path) {
+    Option<Deploy> deployment = deployer.lookup(CollectionConverters.asScala(path));
+    return deployment.isDefined() ? deployment.get() : Deploy.local();
   }
 
-  /** Returns whether the mailbox with this ID checks the lease. An empty ID stands for the default mailbox, which does. */
-  private static boolean checksLease(Config config, String mailbox) {
-    String type = mailbox + ".mailbox-type";
-    return mailbox.isEmpty()
+  /**
+   * Returns whether the mailbox with this ID checks the lease. An empty ID stands for the default
+   * mailbox, which does.
+   */
+  private static boolean checksLease(Config config, String mailboxId) {
+    String type = mailboxId + ".mailbox-type";
+    return mailboxId.isEmpty()
         || (config.hasPath(type) && config.getString(type).equals(EntityMailbox.class.getName()));
   }
 }

@@ -33,7 +33,7 @@ public final class FastFailover extends AbstractExtensionId<FastFailover.Started
   @Override
   public Started createExtension(ExtendedActorSystem system) {
     NodeStartHooks.of(system).add(() -> start(system));
-    LateNodeStarter.watch(system);
+    LateNodeStarter.spawnIfNeeded(system);
     return new Started();
   }
 
@@ -47,10 +47,10 @@ public final class FastFailover extends AbstractExtensionId<FastFailover.Started
     // before other nodes start them.
     CoordinatedShutdown.get(system)
         .addTask(
-            FailoverSettingsCheck.END_OF_LEASE,
+            FailoverSettingsCheck.END_LEASE_PHASE,
             "stop-entities",
             () -> {
-              gate.end();
+              gate.closePermanently();
               return CompletableFuture.completedFuture(Done.getInstance());
             });
     // Akka caches the materializer's dispatcher on first use. If an entity were first, all users

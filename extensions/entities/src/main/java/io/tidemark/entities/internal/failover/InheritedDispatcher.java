@@ -26,15 +26,19 @@ public final class InheritedDispatcher extends MessageDispatcherConfigurator
     implements CustomDispatchers.Owner {
   static final String ID = "tidemark.entities.children";
 
-  private final CustomDispatchers custom = new CustomDispatchers();
-  private final MessageDispatcher usual;
-  private final MessageDispatcher forEntities;
+  private final CustomDispatchers customDispatchers = new CustomDispatchers();
+  private final MessageDispatcher ordinaryDispatcher;
+  private final MessageDispatcher entityDispatcher;
 
-  /** Creates the ordinary dispatcher and the entities' dispatcher. Akka also calls this constructor for every other dispatcher that configures no type, which then uses its own threads for all actors. */
+  /**
+   * Creates the ordinary dispatcher and the entities' dispatcher. Akka also calls this constructor
+   * for every other dispatcher that configures no type, which then uses its own threads for all
+   * actors.
+   */
   public InheritedDispatcher(Config config, DispatcherPrerequisites prerequisites) {
     super(config, prerequisites);
-    usual = new LeaseCheckingDispatcher(this, this);
-    Config likeEntities =
+    ordinaryDispatcher = new LeaseCheckingDispatcher(this, this);
+    Config entityDispatcherConfig =
         prerequisites
             .settings()
             .config()
@@ -42,17 +46,23 @@ public final class InheritedDispatcher extends MessageDispatcherConfigurator
             .withValue("id", ConfigValueFactory.fromAnyRef(ID))
             .withFallback(config);
     if (config.getString("id").equals(Dispatchers.DefaultDispatcherId())) {
-forEntities = new LeaseCheckingDispatcher(this, new DispatcherConfigurator(likeEntities, prerequisites));
-} else { forEntities = usual; }
+      entityDispatcher =
+          new LeaseCheckingDispatcher(
+              this, new DispatcherConfigurator(entityDispatcherConfig, prerequisites));
+    } else {
+      entityDispatcher = ordinaryDispatcher;
+    }
   }
 
   @Override
   public MessageDispatcher dispatcher() {
-    return DeepStackExecutor.isCurrentThread() || custom.ownsCurrentThread() ? forEntities : usual;
+    return DeepStackExecutor.ownsCurrentThread() || customDispatchers.ownsCurrentThread()
+        ? entityDispatcher
+        : ordinaryDispatcher;
   }
 
   @Override
   public CustomDispatchers customDispatchers() {
-    return custom;
+    return customDispatchers;
   }
 }

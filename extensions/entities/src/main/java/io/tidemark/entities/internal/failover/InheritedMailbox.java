@@ -1,6 +1,6 @@
 package io.tidemark.entities.internal.failover;
 
-import static io.tidemark.entities.internal.failover.EntityTree.is;
+import static io.tidemark.entities.internal.failover.EntityTree.hasActorClass;
 
 import akka.actor.ActorRef;
 import akka.actor.ActorRefWithCell;
@@ -37,7 +37,7 @@ import scala.Option;
  * dispatcher.
  */
 public abstract class InheritedMailbox
-    implements MailboxType, ProducesMessageQueue<EntityMailbox.Messages> {
+    implements MailboxType, ProducesMessageQueue<EntityMailbox.LeaseCheckingQueue> {
 
   /** Replaces {@code akka.actor.default-mailbox}, the default mailbox of classic actors. */
   public static final class ForClassic extends InheritedMailbox {
@@ -63,7 +63,10 @@ public abstract class InheritedMailbox
     }
   }
 
-  /** Replaces the mailbox of the actors that run streams. It also pauses a stream that an entity has started with the system's materializer, although that stream is not the entity's child. */
+  /**
+   * Replaces the mailbox of the actors that run streams. It also pauses a stream that an entity has
+   * started with the system's materializer, although that stream is not the entity's child.
+   */
   public static final class ForStreams extends InheritedMailbox {
     /** Creates the mailbox type. Akka calls this constructor through reflection. */
     public ForStreams(ActorSystem.Settings settings, Config config) {
@@ -78,50 +81,53 @@ public abstract class InheritedMailbox
     }
   }
 
-  private final MailboxType usual;
+  private final MailboxType akkaDefault;
 
-  private InheritedMailbox(MailboxType usual) {
-    this.usual = usual;
+  private InheritedMailbox(MailboxType akkaDefault) {
+    this.akkaDefault = akkaDefault;
   }
 
   @Override
   public final MessageQueue create(Option<ActorRef> owner, Option<ActorSystem> system) {
     if (owner.isEmpty() || system.isEmpty() || !(owner.get() instanceof ActorRefWithCell actor)) {
-      return usual.create(owner, system);
+      return akkaDefault.create(owner, system);
     }
-    if (isReplicatorOfSharding(actor)) {
+    if (isShardingReplicator(actor)) {
       return new ReplicatorMessageQueue(system.get());
     }
-    if (is(actor, ClusterSingletonManager.class)) {
+    if (hasActorClass(actor, ClusterSingletonManager.class)) {
       // FastFailover is not loaded if the application has replaced Akka's library extensions.
-      LateNodeStarter.watch((ExtendedActorSystem) system.get());
+      LateNodeStarter.spawnIfNeeded((ExtendedActorSystem) system.get());
     }
-    if (EntityTree.hasEntities(actor)) {
-      EntityLeaseGate.of(system.get()).customMailboxes().parentCreated(actor);
-      if (is(actor, Shard.class)) {
-        return shardQueue(EntityLeaseGate.of(system.get()));
+    if (EntityTree.isEntityParent(actor)) {
+      EntityLeaseGate.of(system.get()).customMailboxGuard().registerEntityParent(actor);
+      if (hasActorClass(actor, Shard.class)) {
+        return newShardQueue(EntityLeaseGate.of(system.get()));
       }
     }
     if (needsRemovalMargin(actor)) {
       return new RemovalMarginQueue(system.get());
     }
-    MessageQueue queue = usual.create(owner, system);
+    MessageQueue queue = akkaDefault.create(owner, system);
     return needsLease(actor)
-        ? new EntityMailbox.Messages(actor, EntityLeaseGate.of(system.get()), queue)
+        ? new EntityMailbox.LeaseCheckingQueue(actor, EntityLeaseGate.of(system.get()), queue)
         : queue;
   }
 
   /** Returns whether the actor must pause while this node has no lease for running entities. */
   boolean needsLease(ActorRef actor) {
-    return EntityTree.contains(actor);
+    return EntityTree.isEntityOrDescendant(actor);
   }
 
-  /** Creates an ordinary queue for a shard, which tells {@link CustomMailboxGuard} when the shard has stopped. */
-  private static MessageQueue shardQueue(EntityLeaseGate gate) {
+  /**
+   * Creates an ordinary queue for a shard, which tells {@link CustomMailboxGuard} when the shard
+   * has stopped.
+   */
+  private static MessageQueue newShardQueue(EntityLeaseGate gate) {
     return new UnboundedDequeBasedMailbox.MessageQueue() {
       @Override
       public void cleanUp(ActorRef shard, MessageQueue deadLetters) {
-        gate.customMailboxes().mailboxClosed(shard);
+        gate.customMailboxGuard().handleMailboxClosed(shard);
         super.cleanUp(shard, deadLetters);
       }
     };
@@ -134,15 +140,16 @@ public abstract class InheritedMailbox
    * node that has its files.
    */
   private static boolean needsRemovalMargin(ActorRef actor) {
-    return (is(actor, ClusterSingletonManager.class) || is(actor, ShardCoordinator.class))
+    return (hasActorClass(actor, ClusterSingletonManager.class)
+            || hasActorClass(actor, ShardCoordinator.class))
         && !actor.path().elements().toList().contains(ReplicaSharding.KEY.name() + "Coordinator");
   }
 
-  private boolean isReplicatorOfSharding(ActorRef actor) {
+  private boolean isShardingReplicator(ActorRef actor) {
     String name = actor.path().name();
     return this instanceof ForClassic
         && (name.equals("replicator") || name.endsWith("Replicator"))
         && actor instanceof ActorRefWithCell ref
-        && is(ref.getParent(), ClusterShardingGuardian.class);
+        && hasActorClass(ref.getParent(), ClusterShardingGuardian.class);
   }
 }

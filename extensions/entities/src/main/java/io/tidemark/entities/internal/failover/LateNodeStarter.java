@@ -29,8 +29,11 @@ import org.slf4j.Logger;
 final class LateNodeStarter extends AbstractActor {
   private static final Logger LOG = EscapingLogger.of(LateNodeStarter.class);
 
-  /** Spawns this actor if the actor system has the fast failover role but no Tidemark node yet. The method never blocks, and further calls have no effect. */
-  static void watch(ExtendedActorSystem system) {
+  /**
+   * Spawns this actor if the actor system has the fast failover role but no Tidemark node yet. The
+   * method never blocks, and further calls have no effect.
+   */
+  static void spawnIfNeeded(ExtendedActorSystem system) {
     Config config = system.settings().config();
     if (AutoStartPolicy.isClustered(config)
         && config.getStringList("akka.cluster.roles").contains(FAILOVER_ROLE)

@@ -26,29 +26,36 @@ import scala.concurrent.duration.Duration;
  * pause of the process the entities may wake up before the timer does.
  */
 final class LeaseCheckingDispatcher extends Dispatcher implements CustomMailboxGuard.ChecksLease {
-  /** The source of the lease's state. It holds null until the first actor starts for which this dispatcher must check the lease. */
+  /**
+   * The source of the lease's state. It holds null until the first actor starts for which this
+   * dispatcher must check the lease.
+   */
   private final AtomicReference<EntityLeaseGate> gate;
 
-  /** Creates a dispatcher that belongs to {@code owner}, with the settings and the executor of {@code like}. */
-  LeaseCheckingDispatcher(MessageDispatcherConfigurator owner, MessageDispatcherConfigurator like) {
-    this(owner, like, new AtomicReference<>());
+  /**
+   * Creates a dispatcher that belongs to {@code owner}, with the settings and the executor of
+   * {@code template}.
+   */
+  LeaseCheckingDispatcher(
+      MessageDispatcherConfigurator owner, MessageDispatcherConfigurator template) {
+    this(owner, template, new AtomicReference<>());
   }
 
   private LeaseCheckingDispatcher(
       MessageDispatcherConfigurator owner,
-      MessageDispatcherConfigurator like,
+      MessageDispatcherConfigurator template,
       AtomicReference<EntityLeaseGate> gate) {
     super(
         owner,
-        like.config().getString("id"),
-        like.config().getInt("throughput"),
-        Duration.fromNanos(like.config().getDuration("throughput-deadline-time").toNanos()),
+        template.config().getString("id"),
+        template.config().getInt("throughput"),
+        Duration.fromNanos(template.config().getDuration("throughput-deadline-time").toNanos()),
         (id, threads) -> {
-          ExecutorServiceFactory pools =
-              like.configureExecutor().createExecutorServiceFactory(id, threads);
-          return () -> new CheckingExecutor(pools.createExecutorService(), gate);
+          ExecutorServiceFactory poolFactory =
+              template.configureExecutor().createExecutorServiceFactory(id, threads);
+          return () -> new LeaseCheckingExecutor(poolFactory.createExecutorService(), gate);
         },
-        Duration.fromNanos(like.config().getDuration("shutdown-timeout").toNanos()));
+        Duration.fromNanos(template.config().getDuration("shutdown-timeout").toNanos()));
     this.gate = gate;
   }
 
@@ -57,48 +64,51 @@ final class LeaseCheckingDispatcher extends Dispatcher implements CustomMailboxG
     return gate.get() == null ? super.throughput() : 1;
   }
 
-  /** Begins to check the lease for a new actor, if it is an entity or an entity's descendant and has a custom mailbox. Akka calls this method before it runs the actor for the first time. */
+  /**
+   * Begins to check the lease for a new actor, if it is an entity or an entity's descendant and has
+   * a custom mailbox. Akka calls this method before it runs the actor for the first time.
+   */
   @Override
   public void register(ActorCell cell) {
     super.register(cell);
     if (((ActorContext) cell).self() instanceof ActorRefWithCell actor
-        && EntityTree.contains(actor)) {
-      EntityLeaseGate lease = EntityLeaseGate.of(actor.underlying().system());
-      if (lease.customMailboxes().needsDispatcherCheck(actor)) {
-        lease.customMailboxes().checksLease(actor);
-        lease.customMailboxes().add(actor);
-        gate.set(lease);
+        && EntityTree.isEntityOrDescendant(actor)) {
+      EntityLeaseGate leaseGate = EntityLeaseGate.of(actor.underlying().system());
+      if (leaseGate.customMailboxGuard().needsDispatcherCheck(actor)) {
+        leaseGate.customMailboxGuard().markProtected(actor);
+        leaseGate.customMailboxGuard().startGuarding(actor);
+        gate.set(leaseGate);
       }
     }
   }
 
   @Override
   public void unregister(ActorCell cell) {
-    EntityLeaseGate lease = gate.get();
-    if (lease != null && ((ActorContext) cell).self() instanceof ActorRefWithCell actor) {
-      lease.customMailboxes().remove(actor);
+    EntityLeaseGate leaseGate = gate.get();
+    if (leaseGate != null && ((ActorContext) cell).self() instanceof ActorRefWithCell actor) {
+      leaseGate.customMailboxGuard().stopGuarding(actor);
     }
     super.unregister(cell);
   }
 
-  private static final class CheckingExecutor extends AbstractExecutorService {
+  private static final class LeaseCheckingExecutor extends AbstractExecutorService {
     private final ExecutorService pool;
     private final AtomicReference<EntityLeaseGate> gate;
 
-    CheckingExecutor(ExecutorService pool, AtomicReference<EntityLeaseGate> gate) {
+    LeaseCheckingExecutor(ExecutorService pool, AtomicReference<EntityLeaseGate> gate) {
       this.pool = pool;
       this.gate = gate;
     }
 
     @Override
     public void execute(Runnable task) {
-      EntityLeaseGate lease = gate.get();
-      pool.execute(lease == null ? task : () -> checkAndRun(lease, task));
+      EntityLeaseGate leaseGate = gate.get();
+      pool.execute(leaseGate == null ? task : () -> checkLeaseAndRun(leaseGate, task));
     }
 
-    private static void checkAndRun(EntityLeaseGate lease, Runnable task) {
-      if (!lease.isOpen()) {
-        lease.customMailboxes().enforce(lease::isOpen);
+    private static void checkLeaseAndRun(EntityLeaseGate leaseGate, Runnable task) {
+      if (!leaseGate.isOpen()) {
+        leaseGate.customMailboxGuard().enforceLease(leaseGate::isOpen);
       }
       task.run();
     }

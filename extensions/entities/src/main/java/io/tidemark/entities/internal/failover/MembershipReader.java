@@ -8,7 +8,7 @@ import akka.cluster.Member;
 import akka.cluster.MemberStatus;
 import akka.cluster.Reachability;
 import io.tidemark.entities.internal.lease.ClusterMembershipView;
-import io.tidemark.entities.internal.lease.ClusterMembershipView.PlainStatus;
+import io.tidemark.entities.internal.lease.ClusterMembershipView.MembershipPhase;
 import io.tidemark.entities.internal.lease.OtherMember;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -26,26 +26,28 @@ import scala.jdk.javaapi.CollectionConverters;
 record MembershipReader(Cluster cluster) {
   ClusterMembershipView read() {
     CurrentClusterState state = cluster.state();
-    Map<Long, PlainStatus> plain = new HashMap<>();
+    Map<Long, MembershipPhase> withoutFastFailover = new HashMap<>();
     for (Member member : state.getMembers()) {
       if (!member.hasRole(FailoverSettingsCheck.ROLE)) {
-        plain.put(member.uniqueAddress().longUid(), plainStatus(member.status()));
+        withoutFastFailover.put(
+            member.uniqueAddress().longUid(), toMembershipPhase(member.status()));
       }
     }
     boolean up = cluster.selfMember().status() == MemberStatus.up();
-    return new ClusterMembershipView(up, others(state), observations(), plain);
+    return new ClusterMembershipView(
+        up, otherMembers(state), unreachabilityObservations(), withoutFastFailover);
   }
 
-  private static PlainStatus plainStatus(MemberStatus status) {
+  private static MembershipPhase toMembershipPhase(MemberStatus status) {
     if (status == MemberStatus.joining() || status == MemberStatus.weaklyUp()) {
-      return PlainStatus.JOINING;
+      return MembershipPhase.JOINING;
     }
     return status == MemberStatus.exiting() || status == MemberStatus.down()
-        ? PlainStatus.EXITING
-        : PlainStatus.UP;
+        ? MembershipPhase.EXITING
+        : MembershipPhase.UP;
   }
 
-  private List<OtherMember> others(CurrentClusterState state) {
+  private List<OtherMember> otherMembers(CurrentClusterState state) {
     Set<Member> unreachable = state.getUnreachable();
     List<OtherMember> others = new ArrayList<>();
     for (Member member : state.getMembers()) {
@@ -62,8 +64,11 @@ record MembershipReader(Cluster cluster) {
     return others;
   }
 
-  /** Returns which member cannot reach which other member, according to the failure detectors of all members. */
-  private Set<ClusterMembershipView.Observation> observations() {
+  /**
+   * Returns which member cannot reach which other member, according to the failure detectors of all
+   * members.
+   */
+  private Set<ClusterMembershipView.Observation> unreachabilityObservations() {
     Set<ClusterMembershipView.Observation> unreachable = new HashSet<>();
     for (Reachability.Record observation :
         CollectionConverters.asJava(cluster.readView().reachability().records())) {

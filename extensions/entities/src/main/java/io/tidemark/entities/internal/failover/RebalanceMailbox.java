@@ -31,15 +31,15 @@ public final class RebalanceMailbox
 
   @Override
   public MessageQueue create(Option<ActorRef> owner, Option<ActorSystem> system) {
-    Set<Envelope> deaths = ConcurrentHashMap.newKeySet();
+    Set<Envelope> regionTerminations = ConcurrentHashMap.newKeySet();
     return new UnboundedDequeBasedMailbox.MessageQueue() {
       @Override
       public void enqueue(ActorRef receiver, Envelope envelope) {
         if (envelope.message() instanceof ShardCoordinator$RebalanceWorker$ShardRegionTerminated) {
-          deaths.add(envelope);
+          regionTerminations.add(envelope);
         }
         super.enqueue(receiver, envelope);
-        deaths.forEach(it -> super.enqueue(receiver, it));
+        regionTerminations.forEach(it -> super.enqueue(receiver, it));
       }
     };
   }

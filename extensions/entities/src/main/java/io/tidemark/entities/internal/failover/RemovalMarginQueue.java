@@ -42,7 +42,7 @@ class RemovalMarginQueue extends UnboundedDequeBasedMailbox.MessageQueue {
     Duration margin = gate.removalMargin();
     if (envelope.message() instanceof Delayed delayed) {
       super.enqueue(receiver, delayed.envelope());
-    } else if (!margin.isZero() && isRemovalOfOther(envelope.message())) {
+    } else if (!margin.isZero() && isRemovalOfOtherMember(envelope.message())) {
       system
           .scheduler()
           .scheduleOnce(
@@ -54,11 +54,11 @@ class RemovalMarginQueue extends UnboundedDequeBasedMailbox.MessageQueue {
 
   @Override
   public void cleanUp(ActorRef owner, MessageQueue deadLetters) {
-    gate.customMailboxes().mailboxClosed(owner);
+    gate.customMailboxGuard().handleMailboxClosed(owner);
     super.cleanUp(owner, deadLetters);
   }
 
-  private boolean isRemovalOfOther(Object message) {
+  private boolean isRemovalOfOtherMember(Object message) {
     if (message instanceof MemberRemoved removed) {
       return !removed.member().uniqueAddress().equals(Cluster.get(system).selfUniqueAddress());
     }

@@ -35,35 +35,38 @@ public final class ReplicatorMessageQueue extends UnboundedMailbox.MessageQueue 
   @Override
   public void enqueue(ActorRef receiver, Envelope envelope) {
     Object message = envelope.message();
-    if (message instanceof Replicator.Get<?> get && isOfCoordinator(get.key())) {
-      message = shortened(get);
-    } else if (message instanceof Replicator.Update<?> update && isOfCoordinator(update.key())) {
-      message = shortened(update);
+    if (message instanceof Replicator.Get<?> get && isCoordinatorStateKey(get.key())) {
+      message = withCoordinatorTimeout(get);
+    } else if (message instanceof Replicator.Update<?> update
+        && isCoordinatorStateKey(update.key())) {
+      message = withCoordinatorTimeout(update);
     }
     super.enqueue(receiver, Envelope.apply(message, envelope.sender(), system));
   }
 
-  private static boolean isOfCoordinator(Key<?> key) {
+  private static boolean isCoordinatorStateKey(Key<?> key) {
     return key.id().endsWith("CoordinatorState");
   }
 
-  private <A extends ReplicatedData> Object shortened(Replicator.Get<A> get) {
-    Replicator.ReadConsistency from = get.consistency();
-    if (from instanceof Replicator.ReadMajorityPlus it) {
-      from = new Replicator.ReadMajorityPlus(timeout, it.additional(), it.minCap());
-    } else if (from instanceof Replicator.ReadAll) {
-      from = new Replicator.ReadAll(timeout);
+  private <A extends ReplicatedData> Object withCoordinatorTimeout(Replicator.Get<A> get) {
+    Replicator.ReadConsistency consistency = get.consistency();
+    if (consistency instanceof Replicator.ReadMajorityPlus majority) {
+      consistency =
+          new Replicator.ReadMajorityPlus(timeout, majority.additional(), majority.minCap());
+    } else if (consistency instanceof Replicator.ReadAll) {
+      consistency = new Replicator.ReadAll(timeout);
     }
-    return new Replicator.Get<>(get.key(), from, get.request());
+    return new Replicator.Get<>(get.key(), consistency, get.request());
   }
 
-  private <A extends ReplicatedData> Object shortened(Replicator.Update<A> update) {
-    Replicator.WriteConsistency to = update.writeConsistency();
-    if (to instanceof Replicator.WriteMajorityPlus it) {
-      to = new Replicator.WriteMajorityPlus(timeout, it.additional(), it.minCap());
-    } else if (to instanceof Replicator.WriteAll) {
-      to = new Replicator.WriteAll(timeout);
+  private <A extends ReplicatedData> Object withCoordinatorTimeout(Replicator.Update<A> update) {
+    Replicator.WriteConsistency consistency = update.writeConsistency();
+    if (consistency instanceof Replicator.WriteMajorityPlus majority) {
+      consistency =
+          new Replicator.WriteMajorityPlus(timeout, majority.additional(), majority.minCap());
+    } else if (consistency instanceof Replicator.WriteAll) {
+      consistency = new Replicator.WriteAll(timeout);
     }
-    return new Replicator.Update<A>(update.key(), to, update.request(), update.modify());
+    return new Replicator.Update<A>(update.key(), consistency, update.request(), update.modify());
   }
 }

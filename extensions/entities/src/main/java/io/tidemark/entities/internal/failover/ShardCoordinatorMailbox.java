@@ -43,18 +43,18 @@ public final class ShardCoordinatorMailbox
       public void enqueue(ActorRef receiver, Envelope envelope) {
         Object message = envelope.message();
         if (message == INITIALIZED && initialized) {
-// The coordinator has already received this message early, right after its state.
-return;
-}
-if ( message instanceof ShardCoordinator$Internal$Register register
-                && !gate.isReady(register.shardRegion().path().address())) {
-// The region's node has no lease yet. The region will register again.
+          // The coordinator has already received this message early, right after its state.
+          return;
+        }
+        if (message instanceof ShardCoordinator$Internal$Register register
+            && !gate.canHostShards(register.shardRegion().path().address())) {
+          // The region's node has no lease yet. The region will register again.
           return;
         }
         super.enqueue(receiver, envelope);
         if (message instanceof Replicator.GetSuccess<?>) {
           // The coordinator has read its state, so skip its wait for terminated regions.
-initialized = true;
+          initialized = true;
           super.enqueue(receiver, Envelope.apply(INITIALIZED, receiver, system.get()));
         }
       }

@@ -1,6 +1,5 @@
 package io.tidemark.entities.internal.handler;
 
-import io.tidemark.internal.entityjournal.ScannedRecord;
 import akka.Done;
 import akka.NotUsed;
 import akka.persistence.query.typed.EventEnvelope;
@@ -19,6 +18,7 @@ import io.tidemark.internal.entityjournal.IndexKey;
 import io.tidemark.internal.entityjournal.LogPosition;
 import io.tidemark.internal.entityjournal.ScanFilter;
 import io.tidemark.internal.entityjournal.ScanRequest;
+import io.tidemark.internal.entityjournal.ScannedRecord;
 import io.tidemark.internal.entityjournal.StoredEvent;
 import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.entityjournal.store.ReaderEntityTypeCheck;
@@ -45,13 +45,13 @@ import java.util.function.Function;
  */
 public final class EventHandlerRunner<E, R> {
   /** How long an invocation of the handler may run before it is reported as failing. */
-  public static final Duration MAX_CALL = Duration.ofSeconds(30);
+  public static final Duration HANDLER_TIME_LIMIT = Duration.ofSeconds(30);
 
   /**
    * The handler's results for one record, and the position after that record. Without results, it
    * may only report progress past records that do not match.
    */
-  public record Handled<R>(int partition, LogPosition after, List<R> results) {}
+  public record HandledRecord<R>(int partition, LogPosition nextPosition, List<R> results) {}
 
   private final JournalStores stores;
   private final SharedJournalReader reader;
@@ -82,7 +82,7 @@ public final class EventHandlerRunner<E, R> {
     this.filter = ScanFilter.of(IndexKey.type(StreamId.Kind.EVENTS, entityType));
     this.handler = handler;
     this.envelopes = new EventEnvelopeFactory(stores.system(), plugin);
-    this.invoker = new SerialHandlerInvoker(stores.pool(), MAX_CALL);
+    this.invoker = new SerialHandlerInvoker(stores.applicationPool(), HANDLER_TIME_LIMIT);
   }
 
   public SerialHandlerInvoker invoker() {
@@ -92,28 +92,29 @@ public final class EventHandlerRunner<E, R> {
   /** Stores an operator's decision to skip an event at which the handler keeps failing. */
   public CompletionStage<Done> skip(String persistenceId, long sequenceNr) {
     return stores
-        .pool()
+        .applicationPool()
         .deliver(
             stores.call(
                 started ->
-                    new SkippedEventStore(started.streams(), name)
+                    new SkippedEventStore(started.partitions(), name)
                         .skip(persistenceId, sequenceNr)
                         .thenApply(done -> Done.getInstance())));
   }
 
   /** Returns the endless stream of one partition's results. Materialize it only once. */
-  public Source<Handled<R>, NotUsed> partition(int partition, LogPosition from) {
+  public Source<HandledRecord<R>, NotUsed> partitionSource(
+      int partition, LogPosition startPosition) {
     EventRetrier retrier =
         new EventRetrier(stores.system(), invoker, name, stores.journal().topic(), partition);
-    AtomicReference<LogPosition> position = new AtomicReference<>(from);
-    return ReaderRestarter.<Handled<R>>restartWithBackoff(
+    AtomicReference<LogPosition> position = new AtomicReference<>(startPosition);
+    return ReaderRestarter.<HandledRecord<R>>restartWithBackoff(
             retrier.name,
             () ->
                 Source.completionStage(
                         stores.call(
                             started ->
-                                new ReaderEntityTypeCheck(started.streams(), name, partition)
-                                    .require(entityType)
+                                new ReaderEntityTypeCheck(started.partitions(), name, partition)
+                                    .requireEntityType(entityType)
                                     .thenApply(done -> position.get())))
                     .flatMapConcat(
                         start ->
@@ -121,10 +122,10 @@ public final class EventHandlerRunner<E, R> {
                                 filter,
                                 Map.of(partition, new QueryStartPosition(start, 0)),
                                 QueryMode.LIVE_WITH_PROGRESS,
-                                () -> found -> handle(retrier, found))))
+                                () -> scanResult -> handleScanResult(retrier, scanResult))))
         .map(
             handled -> {
-              position.set(handled.after());
+              position.set(handled.nextPosition());
               return handled;
             })
         .watchTermination(
@@ -134,97 +135,120 @@ public final class EventHandlerRunner<E, R> {
             });
   }
 
-  /** Passes the events of a scanned record to the handler. A scan result without a record only advances the position. */
-  private CompletionStage<Handled<R>> handle(EventRetrier retrier, ScanResult found) {
-    ScannedRecord record = found.entry();
-CompletionStage<List<R>> results;
-if (record == null) { results = CompletableFuture.completedFuture(List.of()); } else {
-results = reader.eventsOf(record, skipsMigrated).thenCompose(events -> handleWrite(retrier, found, events));
-}
-    return results.thenApply(values -> new Handled<>(found.partition(), found.after(), values));
+  /**
+   * Passes the events of a scanned record to the handler. A scan result without a record only
+   * advances the position.
+   */
+  private CompletionStage<HandledRecord<R>> handleScanResult(
+      EventRetrier retrier, ScanResult scanResult) {
+    ScannedRecord record = scanResult.record();
+    CompletionStage<List<R>> results;
+    if (record == null) {
+      results = CompletableFuture.completedFuture(List.of());
+    } else {
+      results =
+          reader
+              .loadEvents(record, skipsMigrated)
+              .thenCompose(events -> handleAtomicWrite(retrier, scanResult, events));
+    }
+    return results.thenApply(
+        values -> new HandledRecord<>(scanResult.partition(), scanResult.nextPosition(), values));
   }
 
   /**
    * Handles the events of one atomic write in order. A purge discards the results of all of them.
    */
-  private CompletionStage<List<R>> handleWrite(
-      EventRetrier retrier, ScanResult found, List<StoredEvent> events) {
-    StreamId id = found.requireRecord().id();
-    SharedJournalReader.PurgeCheck purge = reader.purgeCheck(id, found.checkedTo());
+  private CompletionStage<List<R>> handleAtomicWrite(
+      EventRetrier retrier, ScanResult scanResult, List<StoredEvent> events) {
+    StreamId id = scanResult.requireRecord().id();
+    SharedJournalReader.PurgeCheck purgeCheck =
+        reader.newPurgeCheck(id, scanResult.purgeCheckedOffset());
     List<R> results = new ArrayList<>();
     CompletionStage<Boolean> purged = CompletableFuture.completedFuture(false);
-    for (StoredEvent stored : events) {
-      JournalEvent event = new JournalEvent(retrier, found, purge, stored);
+    for (StoredEvent storedEvent : events) {
+      JournalEvent event = new JournalEvent(retrier, scanResult, purgeCheck, storedEvent);
       purged =
           purged.thenCompose(
               isPurged -> {
-if (isPurged) { return CompletableFuture.completedFuture(true); }
-return retrier
-                          .deliver(id.persistenceId(), stored.sequenceNr(), event)
-                          .thenApply(
-                              outcome -> {
-                                results.addAll(outcome.results());
-                                return outcome.isPurged(); }); });
+                if (isPurged) {
+                  return CompletableFuture.completedFuture(true);
+                }
+                return retrier
+                    .deliver(id.persistenceId(), storedEvent.sequenceNr(), event)
+                    .thenApply(
+                        outcome -> {
+                          results.addAll(outcome.results());
+                          return outcome.isPurged();
+                        });
+              });
     }
     return purged.thenApply(isPurged -> isPurged ? List.of() : results);
   }
 
   private final class JournalEvent implements EventRetrier.Event<R> {
     private final EventRetrier retrier;
-    private final ScanResult found;
-    private final SharedJournalReader.PurgeCheck purge;
-    private final StoredEvent stored;
+    private final ScanResult scanResult;
+    private final SharedJournalReader.PurgeCheck purgeCheck;
+    private final StoredEvent storedEvent;
 
     JournalEvent(
         EventRetrier retrier,
-        ScanResult found,
-        SharedJournalReader.PurgeCheck purge,
-        StoredEvent stored) {
+        ScanResult scanResult,
+        SharedJournalReader.PurgeCheck purgeCheck,
+        StoredEvent storedEvent) {
       this.retrier = retrier;
-      this.found = found;
-      this.purge = purge;
-      this.stored = stored;
+      this.scanResult = scanResult;
+      this.purgeCheck = purgeCheck;
+      this.storedEvent = storedEvent;
     }
 
     @Override
     public CompletionStage<Outcome<R>> handle() {
-      return stores.pool().deliver(purge.isPurged()).thenCompose(this::handleUnlessPurged);
+      return stores
+          .applicationPool()
+          .deliver(purgeCheck.isPurged())
+          .thenCompose(this::handleUnlessPurged);
     }
 
     private CompletionStage<Outcome<R>> handleUnlessPurged(boolean isPurged) {
       List<R> results = new ArrayList<>();
-      CompletionStage<?> all = CompletableFuture.completedFuture(null);
+      CompletionStage<?> invocations = CompletableFuture.completedFuture(null);
       if (!isPurged && !retrier.isStopped()) {
         // An event adapter can turn one stored event into several.
-        for (EventEnvelope<E> envelope : envelopes.<E>numbered(found.requireRecord().id(), stored)) {
-          all = all.thenCompose(before -> handler.apply(envelope)).thenAccept(results::add);
+        for (EventEnvelope<E> envelope :
+            envelopes.<E>withSequenceOffset(scanResult.requireRecord().id(), storedEvent)) {
+          invocations =
+              invocations.thenCompose(before -> handler.apply(envelope)).thenAccept(results::add);
         }
       }
-      return all.thenApply(ended -> new Outcome<>(results, isPurged));
+      return invocations.thenApply(ended -> new Outcome<>(results, isPurged));
     }
 
     @Override
     public CompletionStage<?> recordFailure() {
       return stores.call(
           started ->
-              new SkippedEventStore(started.streams(), name)
-                  .noteFailure(found.requireRecord(), stored.sequenceNr()));
+              new SkippedEventStore(started.partitions(), name)
+                  .recordFailure(scanResult.requireRecord(), storedEvent.sequenceNr()));
     }
 
     @Override
-    public CompletionStage<Status> status() {
+    public CompletionStage<Status> readStatus() {
       // Scan the event's record again. If the scan no longer returns it, its entity was purged.
-LogPosition before = new LogPosition(found.after().journal(), found.requireRecord().offset(), -1);
-      ScanRequest record =
-          new ScanRequest(filter.withoutValues(), before, found.after().offset(), 1);
+      LogPosition recordPosition =
+          new LogPosition(
+              scanResult.nextPosition().journal(), scanResult.requireRecord().offset(), -1);
+      ScanRequest request =
+          new ScanRequest(
+              filter.withoutValues(), recordPosition, scanResult.nextPosition().offset(), 1);
       return stores
           .call(
               started ->
-                  new SkippedEventStore(started.streams(), name)
-                      .isSkipped(found.requireRecord(), stored.sequenceNr()))
+                  new SkippedEventStore(started.partitions(), name)
+                      .isSkipped(scanResult.requireRecord(), storedEvent.sequenceNr()))
           .thenApply(isSkipped -> isSkipped ? Status.SKIPPED : Status.PENDING)
           .thenCombine(
-              reader.scan(found.partition(), record),
+              reader.scan(scanResult.partition(), request),
               (status, page) -> page.entries().isEmpty() ? Status.PURGED : status);
     }
   }

@@ -26,7 +26,7 @@ import org.slf4j.Logger;
  */
 public final class EventRetrier {
   private static final Logger LOG = EscapingLogger.of(EventRetrier.class);
-  private static final long FIRST_BACKOFF_MS = 200;
+  private static final long MIN_BACKOFF_MS = 200;
   private static final long MAX_BACKOFF_MS = 5_000;
 
   /** What has happened to a failing event since its last attempt. */
@@ -47,14 +47,16 @@ public final class EventRetrier {
     /** Records in the log that this event fails. Only then can an operator skip it. */
     CompletionStage<?> recordFailure();
 
-    /** Looks up whether the failing event has been skipped or purged, or must be attempted again. */
-    CompletionStage<Status> status();
+    /**
+     * Looks up whether the failing event has been skipped or purged, or must be attempted again.
+     */
+    CompletionStage<Status> readStatus();
   }
 
   final String name;
   private final ActorSystem<?> system;
   private final SerialHandlerInvoker invoker;
-  private final String reader;
+  private final String outboxName;
   private final String topic;
   private final BackgroundFailures failures;
   private volatile boolean isStopped;
@@ -62,24 +64,25 @@ public final class EventRetrier {
   /**
    * Creates a retrier for one partition of the topic from which an outbox reads.
    *
-   * @param reader the name that operators see, such as {@code outbox/orders}
+   * @param outboxName the name that operators see, such as {@code outbox/orders}
    */
   public EventRetrier(
       ActorSystem<?> system,
       SerialHandlerInvoker invoker,
-      String reader,
+      String outboxName,
       String topic,
       int partition) {
-    this.name = "%s in %s-%s".formatted(reader, topic, partition);
+    this.name = "%s in %s-%s".formatted(outboxName, topic, partition);
     this.system = system;
     this.invoker = invoker;
-    this.reader = reader;
+    this.outboxName = outboxName;
     this.topic = topic;
     this.failures = BackgroundFailures.get(system);
   }
 
   /**
-   * Passes an event to the handler until the handler succeeds or the event is skipped or purged, and returns the outcome. After a {@link #stop}, the stage may never complete.
+   * Passes an event to the handler until the handler succeeds or the event is skipped or purged,
+   * and returns the outcome. After a {@link #stop}, the stage may never complete.
    *
    * @param id the entity's persistence ID, or the state machine's ID
    */
@@ -99,21 +102,25 @@ public final class EventRetrier {
     return isStopped || invoker.isStopped();
   }
 
-  private synchronized void report(String advice, Throwable cause) {
+  private synchronized void reportFailure(String advice, Throwable cause) {
     if (!isStopped) {
       failures.report(name, advice + ". The cause: " + cause);
     }
   }
 
-  /** Returns the text for the cluster's status, which names the failing event and the shell command that skips it. */
-  private static String advice(String topic, String reader, String id, long number) {
+  /**
+   * Returns the text for the cluster's status, which names the failing event and the shell command
+   * that skips it.
+   */
+  private static String describeBlockedEvent(
+      String topic, String outboxName, String id, long sequenceNr) {
     return ("event %s of %s holds up this partition. Fix the cause, or run: tidemark skip-event"
             + " --at HOST:PORT%s %s '%s' %1$s")
         .formatted(
-            number,
+            sequenceNr,
             id,
             topic.equals(TopicName.JOURNAL) ? "" : " --topic " + topic,
-            reader,
+            outboxName,
             id.replace("'", "'\\''"));
   }
 
@@ -125,8 +132,9 @@ public final class EventRetrier {
     private final CompletableFuture<Outcome<R>> outcome = new CompletableFuture<>();
     private long backoffMs;
     private boolean isFailureRecorded;
+
     /** The previous attempt's invocation if it has exceeded the time limit, and otherwise null. */
-    private SerialHandlerInvoker.@Nullable Call<Outcome<R>> overdue;
+    private SerialHandlerInvoker.@Nullable Invocation<Outcome<R>> overdueInvocation;
 
     Delivery(String id, long sequenceNr, Event<R> event) {
       this.id = id;
@@ -134,58 +142,70 @@ public final class EventRetrier {
       this.event = event;
     }
 
-    /** Invokes the handler. If the previous invocation has exceeded its time limit, this checks that invocation's result again instead. */
+    /**
+     * Invokes the handler. If the previous invocation has exceeded its time limit, this checks that
+     * invocation's result again instead.
+     */
     void attempt() {
-      SerialHandlerInvoker.Call<Outcome<R>> call = overdueOrNewInvocation();
-// An overdue invocation may have finished in the meantime, and its result then counts.
-CompletableFuture<Outcome<R>> attemptResult = call.result().isDone() ? call.result() : call.inTime();
-attemptResult
-          .whenCompleteAsync(
-              (result, failure) -> {
-                if (isStopped()) {
-                  // The handler may not have run, so the offset must not move past this event.
-                  return;
-                }
-                if (failure == null) {
-                  finish(result);
-                } else {
-                  Throwable cause = FailureCauses.cause(failure);
-                  overdue = cause instanceof SerialHandlerInvoker.Overdue ? call : null;
-                  failed(cause);
-                }
-              },
-              system.executionContext());
+      SerialHandlerInvoker.Invocation<Outcome<R>> invocation = overdueOrNewInvocation();
+      // An overdue invocation may have finished in the meantime, and its result then counts.
+      CompletableFuture<Outcome<R>> attemptResult =
+          invocation.result().isDone() ? invocation.result() : invocation.timeLimitedResult();
+      attemptResult.whenCompleteAsync(
+          (result, failure) -> {
+            if (isStopped()) {
+              // The handler may not have run, so the offset must not move past this event.
+              return;
+            }
+            if (failure == null) {
+              finish(result);
+            } else {
+              Throwable cause = FailureCauses.unwrap(failure);
+              overdueInvocation = cause instanceof SerialHandlerInvoker.Overdue ? invocation : null;
+              handleFailure(cause);
+            }
+          },
+          system.executionContext());
     }
 
-    private SerialHandlerInvoker.Call<Outcome<R>> overdueOrNewInvocation() {
-if (overdue != null) { return overdue; }
-return invoker.run(this::handle);
-}
+    private SerialHandlerInvoker.Invocation<Outcome<R>> overdueOrNewInvocation() {
+      if (overdueInvocation != null) {
+        return overdueInvocation;
+      }
+      return invoker.invoke(this::handleUnlessStopped);
+    }
 
-private CompletionStage<Outcome<R>> handle() {
-if (isStopped()) { return CompletableFuture.failedFuture(new CancellationException()); }
-return event.handle();
-}
+    private CompletionStage<Outcome<R>> handleUnlessStopped() {
+      if (isStopped()) {
+        return CompletableFuture.failedFuture(new CancellationException());
+      }
+      return event.handle();
+    }
 
     private void finish(Outcome<R> result) {
       failures.clear(name);
       outcome.complete(result);
     }
 
-    /** Shows a failed attempt in the cluster's status, and schedules a retry with exponential backoff. */
-    private void failed(Throwable cause) {
-      String advice = advice(topic, reader, id, sequenceNr);
+    /**
+     * Shows a failed attempt in the cluster's status, and schedules a retry with exponential
+     * backoff.
+     */
+    private void handleFailure(Throwable cause) {
+      String advice = describeBlockedEvent(topic, outboxName, id, sequenceNr);
       if (backoffMs == 0) {
         LOG.warn("{} fails, and retries: {}", name, advice, cause);
       }
-      backoffMs = Math.max(FIRST_BACKOFF_MS, Math.min(MAX_BACKOFF_MS, 2 * backoffMs));
+      backoffMs = Math.max(MIN_BACKOFF_MS, Math.min(MAX_BACKOFF_MS, 2 * backoffMs));
       // Record the failure first, or the skip command that the status suggests could be rejected.
       CompletionStage<?> recorded = CompletableFuture.completedFuture(null);
-if (!isFailureRecorded) { recorded = event.recordFailure(); }
+      if (!isFailureRecorded) {
+        recorded = event.recordFailure();
+      }
       recorded.whenComplete(
           (written, failure) -> {
             isFailureRecorded = failure == null;
-            report(advice, cause);
+            reportFailure(advice, cause);
             system
                 .scheduler()
                 .scheduleOnce(
@@ -199,16 +219,16 @@ if (!isFailureRecorded) { recorded = event.recordFailure(); }
         return;
       }
       event
-          .status()
-          .thenAccept(this::continueWith)
+          .readStatus()
+          .thenAccept(this::attemptOrFinish)
           .exceptionally(
-              unanswered -> {
-                failed(cause);
+              lookupFailure -> {
+                handleFailure(cause);
                 return null;
               });
     }
 
-    private void continueWith(Status status) {
+    private void attemptOrFinish(Status status) {
       switch (status) {
         case PENDING -> attempt();
         case PURGED -> finish(new Outcome<>(List.of(), /* isPurged= */ true));

@@ -35,63 +35,72 @@ public final class ReaderRestarter {
    * or until the stream is stopped on this node.
    */
   public static <T> Source<T, NotUsed> restartWithBackoff(
-      String what, Supplier<Source<T, ?>> source) {
+      String streamName, Supplier<Source<T, ?>> source) {
     return Source.<T, NotUsed>fromMaterializer(
             (materializer, attributes) -> {
               BackgroundFailures failures = BackgroundFailures.get(materializer.system());
               return RestartSource.withBackoff(
                       BACKOFF,
                       () ->
-                          attempt(
-                              what,
+                          withFailureReporting(
+                              streamName,
                               source,
                               failures,
                               FatalFailureMonitor.get(materializer.system())))
                   .watchTermination(
                       (started, ended) -> {
                         ForeignStages.detach(ended)
-                            .whenComplete((done, failure) -> failures.clear(what));
+                            .whenComplete((done, failure) -> failures.clear(streamName));
                         return started;
                       });
             })
         .mapMaterializedValue(it -> NotUsed.getInstance());
   }
 
-  /** Returns one run of the source, whose failure is logged and shown in the cluster's status unless the node is shutting down. */
-  private static <T> Source<T, ?> attempt(
-      String what,
+  /**
+   * Returns one run of the source, whose failure is logged and shown in the cluster's status unless
+   * the node is shutting down.
+   */
+  private static <T> Source<T, ?> withFailureReporting(
+      String streamName,
       Supplier<Source<T, ?>> source,
       BackgroundFailures failures,
-      FatalFailureMonitor node) {
+      FatalFailureMonitor failureMonitor) {
     return Source.lazySource(() -> source.get().mapMaterializedValue(it -> NotUsed.getInstance()))
         .watchTermination(
             (started, ended) ->
                 ForeignStages.detach(ended)
                     .whenComplete(
                         (done, failure) -> {
-                          if (failure != null && !node.isEnding() && !isShutdown(failure)) {
-                            LOG.warn("{} has failed, and restarts at its offset", what, failure);
-                            failures.reportBriefly(what, failure);
+                          if (failure != null
+                              && !failureMonitor.isShuttingDown()
+                              && !isCausedByShutdown(failure)) {
+                            LOG.warn(
+                                "{} has failed, and restarts at its offset", streamName, failure);
+                            failures.reportBriefly(streamName, failure);
                           }
                         }));
   }
 
-  private static boolean isShutdown(Throwable failure) {
+  private static boolean isCausedByShutdown(Throwable failure) {
     return failure instanceof akka.stream.AbruptStageTerminationException
         || (failure instanceof TidemarkException it && it.error() == ErrorCode.CLIENT_CLOSED);
   }
 
-  /** Validates an outbox's name, and returns it in a form that is unique across journals: {@code orders} for the default journal, and {@code orders@billing} for the journal {@code billing}. */
+  /**
+   * Validates an outbox's name, and returns it in a form that is unique across journals: {@code
+   * orders} for the default journal, and {@code orders@billing} for the journal {@code billing}.
+   */
   public static String uniqueName(JournalStores stores, String name) {
     String topic = stores.journal().topic();
     if (topic.equals(TopicName.JOURNAL)) {
-      return checkedName(name);
+      return requireValidName(name);
     }
-    return checkedName(name) + "@" + topic.substring(TopicName.JOURNAL.length() + 1);
+    return requireValidName(name) + "@" + topic.substring(TopicName.JOURNAL.length() + 1);
   }
 
   /** Validates the name of an outbox, which is used in a group ID. */
-  public static String checkedName(String name) {
+  public static String requireValidName(String name) {
     if (!name.matches("[\\w.-]{1,100}")) {
       throw new IllegalArgumentException(
           "invalid name '%s'; allowed: 1 to 100 of a-z, A-Z, 0-9, '.', '_', '-'".formatted(name));

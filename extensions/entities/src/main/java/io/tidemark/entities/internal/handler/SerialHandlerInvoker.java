@@ -20,8 +20,8 @@ import java.util.function.Supplier;
 public final class SerialHandlerInvoker {
   /** Signals that an invocation has exceeded the time limit and is still running. */
   public static final class Overdue extends RuntimeException {
-    Overdue(Duration limit) {
-      super("its handler has not completed for %s s".formatted(limit.toSeconds()));
+    Overdue(Duration timeLimit) {
+      super("its handler has not completed for %s s".formatted(timeLimit.toSeconds()));
     }
   }
 
@@ -29,20 +29,22 @@ public final class SerialHandlerInvoker {
    * One invocation of the handler, which may still be queued or running.
    *
    * @param result completes with the handler's result, however long that takes
-   * @param inTime completes like the result, but fails with {@link Overdue} at the time limit
+   * @param timeLimitedResult completes like the result, but fails with {@link Overdue} at the time
+   *     limit
    */
-  public record Call<T>(CompletableFuture<T> result, CompletableFuture<T> inTime) {}
+  public record Invocation<T>(
+      CompletableFuture<T> result, CompletableFuture<T> timeLimitedResult) {}
 
   private final Executor executor;
-  private final Duration limit;
-  private final AtomicReference<CompletableFuture<?>> last =
+  private final Duration timeLimit;
+  private final AtomicReference<CompletableFuture<?>> lastInvocationEnded =
       new AtomicReference<>(CompletableFuture.completedFuture(null));
 
   private volatile boolean isStopped;
 
-  public SerialHandlerInvoker(Executor executor, Duration limit) {
+  public SerialHandlerInvoker(Executor executor, Duration timeLimit) {
     this.executor = executor;
-    this.limit = limit;
+    this.timeLimit = timeLimit;
   }
 
   /**
@@ -51,28 +53,33 @@ public final class SerialHandlerInvoker {
    */
   public CompletionStage<Done> stop() {
     isStopped = true;
-    return run(() -> CompletableFuture.completedFuture(Done.done())).result();
+    return invoke(() -> CompletableFuture.completedFuture(Done.done())).result();
   }
 
   boolean isStopped() {
     return isStopped;
   }
 
-  /** Queues an invocation, which starts when the previous invocation has finished or has exceeded the time limit. */
-  public <T> Call<T> run(Supplier<CompletionStage<T>> handler) {
+  /**
+   * Queues an invocation, which starts when the previous invocation has finished or has exceeded
+   * the time limit.
+   */
+  public <T> Invocation<T> invoke(Supplier<CompletionStage<T>> handler) {
     CompletableFuture<Void> ended = new CompletableFuture<>();
     CompletableFuture<T> result =
-        last.getAndSet(ended)
+        lastInvocationEnded
+            .getAndSet(ended)
             .thenComposeAsync(
-                turn -> {
-                  ended.completeOnTimeout(null, limit.toMillis(), TimeUnit.MILLISECONDS);
+                previousEnded -> {
+                  ended.completeOnTimeout(null, timeLimit.toMillis(), TimeUnit.MILLISECONDS);
                   return handler.get();
                 },
                 executor);
     result.whenComplete((value, failure) -> ended.complete(null));
-    return new Call<>(
+    return new Invocation<>(
         result,
         ended.thenCompose(
-            done -> result.isDone() ? result : CompletableFuture.failedFuture(new Overdue(limit))));
+            done ->
+                result.isDone() ? result : CompletableFuture.failedFuture(new Overdue(timeLimit))));
   }
 }

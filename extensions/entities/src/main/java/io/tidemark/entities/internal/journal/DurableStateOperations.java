@@ -28,31 +28,35 @@ public final class DurableStateOperations {
   }
 
   /** Reads the state for an entity's recovery, after the entity's earlier writes have finished. */
-  public CompletionStage<GetObjectResult<Object>> get(String id) {
+  public CompletionStage<GetObjectResult<Object>> get(String persistenceId) {
     return stores
-        .pool()
+        .applicationPool()
         .deliver(
-            stores.call(
+            stores.callAsyncInOrder(
                 sequencer,
-                id,
+                persistenceId,
                 started ->
                     started
                         .states()
-                        .recover(id)
-                        .thenComposeAsync(state -> read(id, state), stores.serializers())));
+                        .recover(persistenceId)
+                        .thenComposeAsync(
+                            state -> deserialize(persistenceId, state),
+                            stores.serializationExecutor())));
   }
 
   /** Reads the committed state. Unlike {@link #get}, this does not wait for writes in flight. */
-  public CompletionStage<GetObjectResult<Object>> peek(String id) {
+  public CompletionStage<GetObjectResult<Object>> readCommitted(String persistenceId) {
     return stores
-        .call(started -> started.states().get(id))
-        .thenComposeAsync(state -> read(id, state), stores.serializers());
+        .call(started -> started.states().get(persistenceId))
+        .thenComposeAsync(
+            state -> deserialize(persistenceId, state), stores.serializationExecutor());
   }
 
-  private CompletionStage<GetObjectResult<Object>> read(String id, Optional<State> state) {
+  private CompletionStage<GetObjectResult<Object>> deserialize(
+      String persistenceId, Optional<State> state) {
     return state
         .flatMap(State::value)
-        .map(it -> payloads.readAsync(id, it))
+        .map(it -> payloads.deserializeAsync(persistenceId, it))
         .orElseGet(() -> CompletableFuture.completedFuture(null))
         .thenApply(
             value ->
@@ -60,31 +64,35 @@ public final class DurableStateOperations {
                     Optional.ofNullable(value), state.map(State::revision).orElse(0L)));
   }
 
-  public CompletionStage<Done> put(String id, long revision, Object value, String tag) {
-    long now = System.currentTimeMillis();
+  public CompletionStage<Done> put(String persistenceId, long revision, Object value, String tag) {
+    long nowMs = System.currentTimeMillis();
     return stores
-        .pool()
+        .applicationPool()
         .deliver(
             changeInOrder(
-                id,
+                persistenceId,
                 states ->
                     payloads
-                        .writeAsync(id, value)
-                        .thenCompose(bytes -> states.put(id, revision, now, tag, bytes))));
+                        .serializeAsync(persistenceId, value)
+                        .thenCompose(
+                            bytes -> states.put(persistenceId, revision, nowMs, tag, bytes))));
   }
 
-  public CompletionStage<Done> delete(String id, long revision) {
+  public CompletionStage<Done> delete(String persistenceId, long revision) {
     return stores
-        .pool()
-        .deliver(changeInOrder(id, it -> it.delete(id, revision, System.currentTimeMillis())));
+        .applicationPool()
+        .deliver(
+            changeInOrder(
+                persistenceId,
+                it -> it.delete(persistenceId, revision, System.currentTimeMillis())));
   }
 
   /** Runs a write or a deletion after the entity's earlier operations have finished. */
   private CompletionStage<Done> changeInOrder(
-      String id, Function<StateStore, CompletionStage<Void>> change) {
-    return stores.call(
+      String persistenceId, Function<StateStore, CompletionStage<Void>> change) {
+    return stores.callAsyncInOrder(
         sequencer,
-        id,
+        persistenceId,
         started -> change.apply(started.states()).thenApply(done -> Done.getInstance()));
   }
 }

@@ -40,37 +40,45 @@ public final class EventEnvelopeFactory {
     this.adapters = Persistence.get(system).adaptersFor(plugin.writePluginId());
   }
 
-  /** Deserializes a stored event and applies its event adapter. For each resulting event, it returns a function that builds the envelope from the query's offset. */
+  /**
+   * Deserializes a stored event and applies its event adapter. For each resulting event, it returns
+   * a function that builds the envelope from the query's offset.
+   */
   @SuppressWarnings("unchecked")
-  public <E> List<Function<Offset, EventEnvelope<E>>> of(StreamId id, StoredEvent stored) {
-    String entity = id.persistenceId();
-    Object event = payloads.read(entity, stored.payload());
-    Option<Object> metadata = payloads.readMetadata(entity, stored.metadata());
-    var adapted = adapt(entity, event, stored);
+  public <E> List<Function<Offset, EventEnvelope<E>>> forEvent(
+      StreamId streamId, StoredEvent stored) {
+    String persistenceId = streamId.persistenceId();
+    Object event = payloads.deserialize(persistenceId, stored.payload());
+    Option<Object> metadata = payloads.deserializeMetadata(persistenceId, stored.metadata());
+    var adapted = applyEventAdapter(persistenceId, event, stored);
     return CollectionConverters.asJava(adapted.events()).stream()
         .<Function<Offset, EventEnvelope<E>>>map(
-            adaptedEvent -> offset -> envelope(id, stored, (E) adaptedEvent, metadata, offset))
+            adaptedEvent ->
+                offset -> newEnvelope(streamId, stored, (E) adaptedEvent, metadata, offset))
         .toList();
   }
 
-  /** Applies the event adapter to a deserialized event. An {@link Error} from the adapter is wrapped in an exception, because Akka would exit the JVM if a stream threw it. */
-  private EventSeq adapt(String entity, Object event, StoredEvent stored) {
+  /**
+   * Applies the event adapter to a deserialized event. An {@link Error} from the adapter is wrapped
+   * in an exception, because Akka would exit the JVM if a stream threw it.
+   */
+  private EventSeq applyEventAdapter(String persistenceId, Object event, StoredEvent stored) {
     try {
       return adapters.get(event.getClass()).fromJournal(event, stored.adapterManifest());
     } catch (Error e) {
       throw new JournalException(
           ErrorCode.HANDLER_FAILED,
           "Entity %s: the event adapter fails at event %s. The record is intact; fix the adapter (%s)"
-              .formatted(entity, stored.sequenceNr(), e),
+              .formatted(persistenceId, stored.sequenceNr(), e),
           e);
     }
   }
 
   /** Presents a snapshot as one event, which replaces all events up to its sequence number. */
   @SuppressWarnings("unchecked")
-  public <S, E> Function<Offset, EventEnvelope<E>> of(
-      StreamId id, SnapshotStore.Snapshot snapshot, Function<S, E> transform) {
-    E event = transform.apply((S) payloads.read(id.persistenceId(), snapshot.state()));
+  public <S, E> Function<Offset, EventEnvelope<E>> forSnapshot(
+      StreamId streamId, SnapshotStore.Snapshot snapshot, Function<S, E> transform) {
+    E event = transform.apply((S) payloads.deserialize(streamId.persistenceId(), snapshot.state()));
     StoredEvent stored =
         new StoredEvent(
             snapshot.sequenceNr(),
@@ -80,22 +88,22 @@ public final class EventEnvelopeFactory {
             List.of(),
             snapshot.state(),
             Optional.empty());
-    return offset -> envelope(id, stored, event, Option.empty(), offset);
+    return offset -> newEnvelope(streamId, stored, event, Option.empty(), offset);
   }
 
-  private static <E> EventEnvelope<E> envelope(
-      StreamId id, StoredEvent stored, E event, Option<Object> metadata, Offset offset) {
+  private static <E> EventEnvelope<E> newEnvelope(
+      StreamId streamId, StoredEvent stored, E event, Option<Object> metadata, Offset offset) {
     // <!-- akka -->
     if (HAS_TAGS) {
       return new EventEnvelope<>(
           offset,
-          id.persistenceId(),
+          streamId.persistenceId(),
           stored.sequenceNr(),
           Option.apply(event),
           stored.timestamp(),
           metadata,
-          id.entityType(),
-          id.slice(),
+          streamId.entityType(),
+          streamId.slice(),
           false,
           "",
           CollectionConverters.asScala(stored.tags()).<String>toSet());
@@ -103,18 +111,21 @@ public final class EventEnvelopeFactory {
     // <!-- /akka -->
     return new EventEnvelope<>(
         offset,
-        id.persistenceId(),
+        streamId.persistenceId(),
         stored.sequenceNr(),
         Option.apply(event),
         stored.timestamp(),
         metadata,
-        id.entityType(),
-        id.slice());
+        streamId.entityType(),
+        streamId.slice());
   }
 
-  /** Returns the envelopes for a stored event, with the event's sequence number as their offset. An event adapter can make any number of envelopes out of one event. */
-  public <E> List<EventEnvelope<E>> numbered(StreamId id, StoredEvent stored) {
+  /**
+   * Returns the envelopes for a stored event, with the event's sequence number as their offset. An
+   * event adapter can make any number of envelopes out of one event.
+   */
+  public <E> List<EventEnvelope<E>> withSequenceOffset(StreamId streamId, StoredEvent stored) {
     Offset offset = Offset.sequence(stored.sequenceNr());
-    return this.<E>of(id, stored).stream().map(it -> it.apply(offset)).toList();
+    return this.<E>forEvent(streamId, stored).stream().map(it -> it.apply(offset)).toList();
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.entities.internal.journal;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.AbstractActor;
 import akka.actor.ActorRef;
 import akka.actor.ActorRefWithCell;
@@ -29,6 +28,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The Akka Persistence journal plugin that writes, replays and deletes events in Tidemark's
@@ -47,15 +47,18 @@ public final class JournalPlugin extends AbstractActor {
    * The name prefix of a journal migration's actors. They may replay from a journal that the
    * migration has closed to entities.
    */
-  public static final String MIGRATION = "tidemark-migration-";
+  public static final String MIGRATION_ACTOR_PREFIX = "tidemark-migration-";
 
-  /** How many pages of events may wait in a recovering actor's mailbox before the replay pauses. Akka's replay protocol has no backpressure of its own. */
+  /**
+   * How many pages of events may wait in a recovering actor's mailbox before the replay pauses.
+   * Akka's replay protocol has no backpressure of its own.
+   */
   private static final int MAX_QUEUED_PAGES = 4;
 
-  private static final Duration QUEUE_CHECK = Duration.ofMillis(10);
+  private static final Duration MAILBOX_POLL_INTERVAL = Duration.ofMillis(10);
 
   private final ActorSystem<?> system = Adapter.toTyped(context().system());
-  private final boolean publishes =
+  private final boolean publishesCommands =
       system.settings().config().hasPath("akka.persistence.publish-plugin-commands")
           && system.settings().config().getBoolean("akka.persistence.publish-plugin-commands");
   private final PerEntitySequencer sequencer = new PerEntitySequencer();
@@ -81,35 +84,42 @@ public final class JournalPlugin extends AbstractActor {
   @Override
   public Receive createReceive() {
     return receiveBuilder()
-        .match(WriteMessages.class, this::write)
-        .match(ReplayMessages.class, this::replay)
-        .match(DeleteMessagesTo.class, this::delete)
+        .match(WriteMessages.class, this::onWriteMessages)
+        .match(ReplayMessages.class, this::onReplayMessages)
+        .match(DeleteMessagesTo.class, this::onDeleteMessagesTo)
         .match(Terminated.class, it -> stores.incarnations().remove(it.actor()))
         .build();
   }
 
-  /** Begins to track the sequence numbers of a persistent actor that has started or restarted, until the actor terminates. */
+  /**
+   * Begins to track the sequence numbers of a persistent actor that has started or restarted, until
+   * the actor terminates.
+   */
   private EntityIncarnation newIncarnation(ActorRef actor, String persistenceId) {
-    CustomDispatchers.entityStarts(actor);
-    EntityIncarnation fresh = new EntityIncarnation(persistenceId);
-    stores.incarnations().put(getContext().watch(actor), fresh);
-    return fresh;
+    CustomDispatchers.registerIfEntity(actor);
+    EntityIncarnation incarnation = new EntityIncarnation(persistenceId);
+    stores.incarnations().put(getContext().watch(actor), incarnation);
+    return incarnation;
   }
 
   /**
- * Returns the tracked sequence numbers of a writing actor, and begins to track them if the actor has not recovered this entity.
- *
- * @param persistenceId null for a request without events, which does not name its entity
- */
-private EntityIncarnation incarnationOf(ActorRef actor, @Nullable String persistenceId) {
-EntityIncarnation current = stores.incarnations().get(actor);
-if (current != null && (persistenceId == null || persistenceId.equals(current.persistenceId()))) { return current; }
-return newIncarnation(actor, persistenceId == null ? "" : persistenceId);
-}
+   * Returns the tracked sequence numbers of a writing actor, and begins to track them if the actor
+   * has not recovered this entity.
+   *
+   * @param persistenceId null for a request without events, which does not name its entity
+   */
+  private EntityIncarnation incarnationOf(ActorRef actor, @Nullable String persistenceId) {
+    EntityIncarnation current = stores.incarnations().get(actor);
+    if (current != null
+        && (persistenceId == null || persistenceId.equals(current.persistenceId()))) {
+      return current;
+    }
+    return newIncarnation(actor, persistenceId == null ? "" : persistenceId);
+  }
 
-private void write(WriteMessages request) {
-WriteBatch batch = new WriteBatch(request);
-EntityIncarnation writer = incarnationOf(request.persistentActor(), batch.persistenceId());
+  private void onWriteMessages(WriteMessages request) {
+    WriteBatch batch = new WriteBatch(request);
+    EntityIncarnation writer = incarnationOf(request.persistentActor(), batch.persistenceId());
     ActorRef self = self();
     // The actor can send its next batch after the first reply. Replying inside the sequenced task
     // keeps the replies to two batches from interleaving.
@@ -119,76 +129,98 @@ EntityIncarnation writer = incarnationOf(request.persistentActor(), batch.persis
             () ->
                 stores
                     .callAsync(started -> batch.store(started.events(), writer, converter))
-                    .whenComplete((done, failure) -> batch.reply(failure, self)));
-    stores.writes().track(writer.persistenceId(), written);
+                    .whenComplete((done, failure) -> batch.sendReplies(failure, self)));
+    stores.writeTracker().track(writer.persistenceId(), written);
   }
 
-  private void delete(DeleteMessagesTo request) {
-    String id = request.persistenceId();
-    long to = request.toSequenceNr();
-    long since = stores.since(request.persistentActor(), id);
+  private void onDeleteMessagesTo(DeleteMessagesTo request) {
+    String persistenceId = request.persistenceId();
+    long toSequenceNr = request.toSequenceNr();
+    long stateOffset = stores.stateOffsetOf(request.persistentActor(), persistenceId);
     // The deletion waits for earlier writes. Later writes wait only until "delete all" has been
     // resolved to a sequence number, so that they are not deleted too.
     CompletionStage<?> deleted =
         stores
-            .call(
+            .callAsyncInOrder(
                 sequencer,
-                id,
+                persistenceId,
                 started -> {
-if (to == Long.MAX_VALUE) { return started.events().head(id).thenApply(StreamHead::number); }
-return CompletableFuture.completedFuture(to);
-})
-            .thenCompose(last -> stores.call(started -> started.events().delete(id, last, since)));
-    stores.writes().track(id, deleted);
+                  if (toSequenceNr == Long.MAX_VALUE) {
+                    return started
+                        .events()
+                        .readHead(persistenceId)
+                        .thenApply(StreamHead::sequenceNr);
+                  }
+                  return CompletableFuture.completedFuture(toSequenceNr);
+                })
+            .thenCompose(
+                lastSequenceNr ->
+                    stores.call(
+                        started ->
+                            started.events().delete(persistenceId, lastSequenceNr, stateOffset)));
+    stores.writeTracker().track(persistenceId, deleted);
     deleted
         .handle(
             (done, failure) ->
                 failure == null
-                    ? new DeleteMessagesSuccess(to)
-                    : new DeleteMessagesFailure(FailureCauses.cause(failure), to))
+                    ? new DeleteMessagesSuccess(toSequenceNr)
+                    : new DeleteMessagesFailure(FailureCauses.unwrap(failure), toSequenceNr))
         .thenAccept(reply -> request.persistentActor().tell(reply, ActorRef.noSender()))
-        .thenRun(() -> publish(request));
+        .thenRun(() -> publishIfEnabled(request));
   }
 
-  private void replay(ReplayMessages request) {
-    String id = request.persistenceId();
-    long from = request.fromSequenceNr();
+  private void onReplayMessages(ReplayMessages request) {
+    String persistenceId = request.persistenceId();
+    long fromSequenceNr = request.fromSequenceNr();
     RecoveryAttempt recovery = RecoveryPermitsMailbox.recoveryOf(system, request.persistentActor());
-    EntityIncarnation actor = newIncarnation(request.persistentActor(), id);
-    boolean onlyReads = request.persistentActor().path().name().startsWith(MIGRATION);
-    Optional<EntityHeads> known = recovery.validHeads(id, stores.writes());
+    EntityIncarnation incarnation = newIncarnation(request.persistentActor(), persistenceId);
+    boolean isMigrationReader =
+        request.persistentActor().path().name().startsWith(MIGRATION_ACTOR_PREFIX);
+    Optional<EntityHeads> cachedHeads = recovery.validHeads(persistenceId, stores.writeTracker());
     stores
-        .read(
+        .callInOrder(
             sequencer,
-            id,
+            persistenceId,
             started -> {
-if (onlyReads) { return started.events().head(id); }
-return recovery.withoutPermit(actor.recover(started.events(), from - 1, known));
-})
+              if (isMigrationReader) {
+                return started.events().readHead(persistenceId);
+              }
+              return recovery.lendPermitDuring(
+                  incarnation.recover(started.events(), fromSequenceNr - 1, cachedHeads));
+            })
         .thenCompose(
             head ->
                 stores
                     .call(
                         started ->
-                            deliver(
+                            replayPages(
                                 request,
                                 recovery,
-                                started.events().replay(id, head, from, request.toSequenceNr()),
+                                started
+                                    .events()
+                                    .replay(
+                                        persistenceId,
+                                        head,
+                                        fromSequenceNr,
+                                        request.toSequenceNr()),
                                 request.max(),
                                 Integer.MAX_VALUE))
-                    .thenApply(done -> head.number()))
+                    .thenApply(done -> head.sequenceNr()))
         .handle(
-            (highest, failure) ->
+            (highestSequenceNr, failure) ->
                 failure == null
-                    ? new JournalProtocol.RecoverySuccess(highest)
-                    : new JournalProtocol.ReplayMessagesFailure(FailureCauses.cause(failure)))
+                    ? new JournalProtocol.RecoverySuccess(highestSequenceNr)
+                    : new JournalProtocol.ReplayMessagesFailure(FailureCauses.unwrap(failure)))
         .thenAccept(recovery::tell)
-        .thenRun(() -> publish(request));
+        .thenRun(() -> publishIfEnabled(request));
   }
 
-  /** Publishes a handled request on the event stream if {@code akka.persistence.publish-plugin-commands} is enabled, as Akka's plugin tests require. */
-  private void publish(Object request) {
-    if (publishes) {
+  /**
+   * Publishes a handled request on the event stream if {@code
+   * akka.persistence.publish-plugin-commands} is enabled, as Akka's plugin tests require.
+   */
+  private void publishIfEnabled(Object request) {
+    if (publishesCommands) {
       system.classicSystem().eventStream().publish(request);
     }
   }
@@ -196,69 +228,83 @@ return recovery.withoutPermit(actor.recover(started.events(), from - 1, known));
   /**
    * Reads the remaining pages of a replay, and sends their events to the recovering actor.
    *
-   * @param maxQueued the next page is read only when the actor's mailbox has at most this many messages
+   * @param maxQueuedMessages the next page is read only when the actor's mailbox has at most this
+   *     many messages
    */
-  private CompletionStage<Void> deliver(
+  private CompletionStage<Void> replayPages(
       ReplayMessages request,
       RecoveryAttempt recovery,
       EventReplay replay,
-      long max,
-      int maxQueued) {
-    if (max <= 0 || !replay.hasNext() || recovery.hasEnded()) {
+      long maxEvents,
+      int maxQueuedMessages) {
+    if (maxEvents <= 0 || !replay.hasNext() || recovery.hasEnded()) {
       return CompletableFuture.completedFuture(null);
     }
-    CompletableFuture<Void> room = new CompletableFuture<>();
-    awaitRoom(request.persistentActor(), maxQueued, room);
-    return room.thenCompose(done -> replay.next())
+    CompletableFuture<Void> mailboxDrained = new CompletableFuture<>();
+    awaitMailboxDrained(request.persistentActor(), maxQueuedMessages, mailboxDrained);
+    return mailboxDrained
+        .thenCompose(done -> replay.next())
         .thenCompose(
             events ->
                 recovery
                     .requireNoGap(
-                        request.persistenceId(), request.fromSequenceNr(), replay.deletedTo())
+                        request.persistenceId(),
+                        request.fromSequenceNr(),
+                        replay.deletedToSequenceNr())
                     .thenApply(done -> events))
         .thenComposeAsync(
             events ->
-                send(request, recovery, events, max)
+                sendReplayedEvents(request, recovery, events, maxEvents)
                     .thenCompose(
                         done ->
-                            deliver(
+                            replayPages(
                                 request,
                                 recovery,
                                 replay,
-                                max - events.size(),
+                                maxEvents - events.size(),
                                 MAX_QUEUED_PAGES * Math.max(1, events.size()))),
-            stores.serializers());
+            stores.serializationExecutor());
   }
 
-  /** Deserializes up to {@code max} events of one page, and sends them to the recovering actor in order. */
-  private CompletionStage<Void> send(
-      ReplayMessages request, RecoveryAttempt recovery, List<StoredEvent> events, long max) {
+  /**
+   * Deserializes up to {@code maxEvents} events of one page, and sends them to the recovering actor
+   * in order.
+   */
+  private CompletionStage<Void> sendReplayedEvents(
+      ReplayMessages request, RecoveryAttempt recovery, List<StoredEvent> events, long maxEvents) {
     CompletionStage<Void> sent = CompletableFuture.completedFuture(null);
-    for (StoredEvent event : events.subList(0, (int) Math.min(max, events.size()))) {
+    for (StoredEvent event : events.subList(0, (int) Math.min(maxEvents, events.size()))) {
       // Capture a deserialization error in the stage instead of throwing it, so that the actor
       // receives the earlier events before the failure.
-      var read =
+      var deserialized =
           CompletableFuture.completedFuture(event)
-              .thenCompose(it -> converter.replayed(request.persistenceId(), it));
+              .thenCompose(it -> converter.toReplayedEvents(request.persistenceId(), it));
       sent =
           sent.thenAcceptBoth(
-              read,
-              (done, all) ->
-                  all.forEach(it -> recovery.tell(new JournalProtocol.ReplayedMessage(it))));
+              deserialized,
+              (done, adaptedEvents) ->
+                  adaptedEvents.forEach(
+                      it -> recovery.tell(new JournalProtocol.ReplayedMessage(it))));
     }
     return sent;
   }
 
-  /** Polls the actor's mailbox, and completes {@code room} when it has at most {@code maxQueued} messages. */
-  private void awaitRoom(ActorRef actor, int maxQueued, CompletableFuture<Void> room) {
+  /**
+   * Polls the actor's mailbox, and completes {@code mailboxDrained} when it has at most {@code
+   * maxQueuedMessages} messages.
+   */
+  private void awaitMailboxDrained(
+      ActorRef actor, int maxQueuedMessages, CompletableFuture<Void> mailboxDrained) {
     if (actor instanceof ActorRefWithCell local
-        && local.underlying().numberOfMessages() > maxQueued) {
+        && local.underlying().numberOfMessages() > maxQueuedMessages) {
       system
           .scheduler()
           .scheduleOnce(
-              QUEUE_CHECK, () -> awaitRoom(actor, maxQueued, room), system.executionContext());
+              MAILBOX_POLL_INTERVAL,
+              () -> awaitMailboxDrained(actor, maxQueuedMessages, mailboxDrained),
+              system.executionContext());
     } else {
-      room.complete(null);
+      mailboxDrained.complete(null);
     }
   }
 }

@@ -31,7 +31,7 @@ public record JournalPluginSettings(
 
   private static final String DEFAULT_JOURNAL = "default";
   private static final String SKIP_MIGRATED = "skip-migrated-events";
-  private static final List<String> PARTITION_COUNTS =
+  private static final List<String> VALID_PARTITION_COUNTS =
       IntStream.rangeClosed(1, JournalTopic.MAX_PARTITIONS)
           .filter(count -> JournalTopic.MAX_PARTITIONS % count == 0)
           .mapToObj(Integer::toString)
@@ -57,39 +57,45 @@ public record JournalPluginSettings(
                   + " of a plugin such as %s, or of a copy of its settings")
               .formatted(pluginId, JOURNAL_NAME, DEFAULT_PLUGIN));
     }
-    SettingsReader read = new SettingsReader(config);
-    String partitions = pluginId + ".partitions";
-    if (!config.hasPath(partitions)) {
-      partitions = "tidemark.entities.partitions";
+    SettingsReader reader = new SettingsReader(config);
+    String partitionsPath = pluginId + ".partitions";
+    if (!config.hasPath(partitionsPath)) {
+      partitionsPath = "tidemark.entities.partitions";
     }
     JournalTopic journal =
         new JournalTopic(
-            topicOf(read, pluginId + "." + JOURNAL_NAME),
-            Integer.parseInt(read.oneOf(partitions, PARTITION_COUNTS)));
-    String skipMigrated = pluginId + "." + SKIP_MIGRATED;
+            topicOf(reader, pluginId + "." + JOURNAL_NAME),
+            Integer.parseInt(reader.getOneOf(partitionsPath, VALID_PARTITION_COUNTS)));
+    String skipMigratedPath = pluginId + "." + SKIP_MIGRATED;
     return new JournalPluginSettings(
         journal,
         writePluginOf(config, pluginId),
-        !config.hasPath(skipMigrated) || read.isOn(skipMigrated));
+        !config.hasPath(skipMigratedPath) || reader.isOn(skipMigratedPath));
   }
 
-  /** Reads a journal's name from the setting at this path, and returns the topic that stores the journal. */
-  private static String topicOf(SettingsReader read, String path) {
-    String name = read.text(path);
+  /**
+   * Reads a journal's name from the setting at this path, and returns the topic that stores the
+   * journal.
+   */
+  private static String topicOf(SettingsReader reader, String path) {
+    String name = reader.getString(path);
     if (name.equals(DEFAULT_JOURNAL)) {
       return TopicName.JOURNAL;
     }
     if (!name.matches("[\\w.-]{1,100}")) {
-      return read.fail(path, name, "1 to 100 of a-z, A-Z, 0-9, '.', '_', '-'");
+      return reader.fail(path, name, "1 to 100 of a-z, A-Z, 0-9, '.', '_', '-'");
     }
     return TopicName.JOURNAL + "." + name;
   }
 
-  /** Returns the plugin's setting {@code write-plugin}, or the plugin's own ID if it has no such setting. */
+  /**
+   * Returns the plugin's setting {@code write-plugin}, or the plugin's own ID if it has no such
+   * setting.
+   */
   private static String writePluginOf(Config config, String pluginId) {
     String path = pluginId + "." + WRITE_PLUGIN;
     if (config.hasPath(path)) {
-      return new SettingsReader(config).text(path);
+      return new SettingsReader(config).getString(path);
     }
     return pluginId;
   }

@@ -18,7 +18,7 @@ final class JournalSettingsCheck implements SettingsCheck {
   private static final String PLUGIN_PACKAGE = "io.tidemark.entities.";
 
   @Override
-  public void validate(Config config, ClassLoader classes) {
+  public void validate(Config config, ClassLoader classLoader) {
     Map<String, JournalPluginSettings> plugins = new TreeMap<>();
     String suffix = ".class";
     for (var setting : config.entrySet()) {
@@ -26,7 +26,7 @@ final class JournalSettingsCheck implements SettingsCheck {
       String value = String.valueOf(setting.getValue().unwrapped());
       if (path.endsWith(suffix) && value.startsWith(PLUGIN_PACKAGE)) {
         String pluginId = path.substring(0, path.length() - suffix.length());
-        ActorSettingsCheck.validateBlock(config, pluginId, classes);
+        ActorSettingsCheck.validateBlock(config, pluginId, classLoader);
         plugins.put(pluginId, JournalPluginSettings.of(config, pluginId));
       }
     }
@@ -34,10 +34,11 @@ final class JournalSettingsCheck implements SettingsCheck {
     plugins.forEach(
         (pluginId, plugin) -> {
           JournalTopic journal = plugin.journal();
-          requireSamePartitions(journals.computeIfAbsent(journal.topic(), it -> journal), journal);
+          requireSamePartitionCount(
+              journals.computeIfAbsent(journal.topic(), it -> journal), journal);
           // Otherwise, a query would silently apply the event adapters of another journal.
-          JournalPluginSettings writer = plugins.get(plugin.writePluginId());
-          if (writer == null || !writer.journal().topic().equals(journal.topic())) {
+          JournalPluginSettings writePlugin = plugins.get(plugin.writePluginId());
+          if (writePlugin == null || !writePlugin.journal().topic().equals(journal.topic())) {
             new SettingsReader(config)
                 .fail(
                     pluginId + "." + JournalPluginSettings.WRITE_PLUGIN,
@@ -47,13 +48,13 @@ final class JournalSettingsCheck implements SettingsCheck {
         });
   }
 
-  static void requireSamePartitions(JournalTopic known, JournalTopic other) {
-    if (known.partitions() != other.partitions()) {
+  static void requireSamePartitionCount(JournalTopic existing, JournalTopic other) {
+    if (existing.partitions() != other.partitions()) {
       throw new IllegalArgumentException(
           ("The plugins of the journal in the topic %s disagree about its number of partitions: %s"
                   + " and %s. Give all plugins with the same journal-name the same value for"
                   + " partitions, or choose another journal-name for a separate journal")
-              .formatted(known.topic(), known.partitions(), other.partitions()));
+              .formatted(existing.topic(), existing.partitions(), other.partitions()));
     }
   }
 }

@@ -41,35 +41,35 @@ public final class JournalStores {
   /** The stores on a node that has started. */
   public record Started(
       TidemarkClient client,
-      JournalPartitions streams,
+      JournalPartitions partitions,
       EventStore events,
       SnapshotStore snapshots,
       StateStore states) {}
 
-  private record All(Map<String, JournalStores> byTopic) implements Extension {}
+  private record Registry(Map<String, JournalStores> byTopic) implements Extension {}
 
-  private static final class Id extends ExtensionId<All> {
+  private static final class Id extends ExtensionId<Registry> {
     private static final Id INSTANCE = new Id();
 
     @Override
-    public All createExtension(ActorSystem<?> system) {
-      return new All(new ConcurrentHashMap<>());
+    public Registry createExtension(ActorSystem<?> system) {
+      return new Registry(new ConcurrentHashMap<>());
     }
   }
 
   private final ActorSystem<?> system;
-  private final LocalWriteTracker writes = new LocalWriteTracker();
+  private final LocalWriteTracker writeTracker = new LocalWriteTracker();
   private final JournalTopic journal;
-  private final ElasticThreadPool pool;
-  private final Executor serializers;
+  private final ElasticThreadPool applicationPool;
+  private final Executor serializationExecutor;
   private final Map<ActorRef, EntityIncarnation> incarnations = new ConcurrentHashMap<>();
   private final CompletableFuture<Started> started;
 
   private JournalStores(ActorSystem<?> system, JournalTopic journal) {
     this.system = system;
     this.journal = journal;
-    this.pool = ApplicationDispatcher.pool(system);
-    this.serializers = pool.newParallelLane();
+    this.applicationPool = ApplicationDispatcher.pool(system);
+    this.serializationExecutor = applicationPool.newParallelLane();
     this.started =
         CompletableFuture.supplyAsync(
             this::start,
@@ -81,14 +81,14 @@ public final class JournalStores {
   /** Blocks until the Tidemark node has started, and then creates the journal's stores. */
   private Started start() {
     TidemarkClient client = Tidemark.get(system).client();
-    NodeJournal streams = Node.of(system).journals().of(journal);
-    RecoveryPermitsMailbox.exempt(system, streams::stalledRecoveries);
+    NodeJournal partitions = Node.of(system).journals().of(journal);
+    RecoveryPermitsMailbox.exemptStalledRecoveries(system, partitions::stalledRecoveries);
     return new Started(
         client,
-        streams,
-        new EventStore(streams),
-        new SnapshotStore(streams),
-        new StateStore(streams));
+        partitions,
+        new EventStore(partitions),
+        new SnapshotStore(partitions),
+        new StateStore(partitions));
   }
 
   /** Returns the stores of the journal that the default plugins use. */
@@ -108,13 +108,13 @@ public final class JournalStores {
    *     number of partitions
    */
   public static JournalStores of(ActorSystem<?> system, JournalPluginSettings plugin) {
-    JournalTopic wanted = plugin.journal();
+    JournalTopic journal = plugin.journal();
     JournalStores stores =
         Id.INSTANCE
             .apply(system)
             .byTopic()
-            .computeIfAbsent(wanted.topic(), topic -> new JournalStores(system, wanted));
-    JournalSettingsCheck.requireSamePartitions(stores.journal, wanted);
+            .computeIfAbsent(journal.topic(), topic -> new JournalStores(system, journal));
+    JournalSettingsCheck.requireSamePartitionCount(stores.journal, journal);
     return stores;
   }
 
@@ -127,17 +127,20 @@ public final class JournalStores {
   }
 
   /** Returns the executor for the application's serializers and event adapters, which may block. */
-  public Executor serializers() {
-    return serializers;
+  public Executor serializationExecutor() {
+    return serializationExecutor;
   }
 
-  /** Returns the thread pool that runs the application's handlers, and completes the stages that are returned to the application. */
-  public ElasticThreadPool pool() {
-    return pool;
+  /**
+   * Returns the thread pool that runs the application's handlers, and completes the stages that are
+   * returned to the application.
+   */
+  public ElasticThreadPool applicationPool() {
+    return applicationPool;
   }
 
-  LocalWriteTracker writes() {
-    return writes;
+  LocalWriteTracker writeTracker() {
+    return writeTracker;
   }
 
   /**
@@ -147,48 +150,66 @@ public final class JournalStores {
     return incarnations;
   }
 
-  /** Returns the log offset as of which the actor's state is current, so that the leader can reject the actor's writes if its entity has been purged since. For an unknown actor, it returns {@link JournalCommand#ANY}, which disables that check. */
-  long since(ActorRef actor, String persistenceId) {
-    EntityIncarnation known = incarnations.get(actor);
-    return known != null && known.persistenceId().equals(persistenceId)
-        ? known.since()
+  /**
+   * Returns the log offset as of which the actor's state is current, so that the leader can reject
+   * the actor's writes if its entity has been purged since. For an unknown actor, it returns {@link
+   * JournalCommand#ANY}, which disables that check.
+   */
+  long stateOffsetOf(ActorRef actor, String persistenceId) {
+    EntityIncarnation incarnation = incarnations.get(actor);
+    return incarnation != null && incarnation.persistenceId().equals(persistenceId)
+        ? incarnation.asOfOffset()
         : JournalCommand.ANY;
   }
 
-  /** Runs an operation on {@link #serializers}, where it may block, as soon as the node has started. */
-  <T> CompletionStage<T> callAsync(Function<Started, CompletionStage<T>> call) {
-    return unwrapped(started.thenComposeAsync(call, serializers));
+  /**
+   * Runs an operation on {@link #serializationExecutor}, where it may block, as soon as the node
+   * has started.
+   */
+  <T> CompletionStage<T> callAsync(Function<Started, CompletionStage<T>> operation) {
+    return unwrapFailure(started.thenComposeAsync(operation, serializationExecutor));
   }
 
   /**
-   * Runs an operation on {@link #serializers}, after the entity's earlier operations in the given
-   * sequencer.
+   * Runs an operation on {@link #serializationExecutor}, after the entity's earlier operations in
+   * the given sequencer.
    */
-  public <T> CompletionStage<T> call(
-      PerEntitySequencer order, String persistenceId, Function<Started, CompletionStage<T>> call) {
-    return unwrapped(order.run(persistenceId, () -> callAsync(call)));
+  public <T> CompletionStage<T> callAsyncInOrder(
+      PerEntitySequencer sequencer,
+      String persistenceId,
+      Function<Started, CompletionStage<T>> operation) {
+    return unwrapFailure(sequencer.run(persistenceId, () -> callAsync(operation)));
   }
 
-  /** Runs an operation after the entity's earlier operations in the given sequencer, without switching threads. The operation must therefore not call the application's code directly, which could block. */
-  <T> CompletionStage<T> read(
-      PerEntitySequencer order, String persistenceId, Function<Started, CompletionStage<T>> call) {
-    return unwrapped(order.run(persistenceId, () -> started.thenCompose(call)));
+  /**
+   * Runs an operation after the entity's earlier operations in the given sequencer, without
+   * switching threads. The operation must therefore not call the application's code directly, which
+   * could block.
+   */
+  <T> CompletionStage<T> callInOrder(
+      PerEntitySequencer sequencer,
+      String persistenceId,
+      Function<Started, CompletionStage<T>> operation) {
+    return unwrapFailure(sequencer.run(persistenceId, () -> started.thenCompose(operation)));
   }
 
   /** Runs an operation as soon as the node has started, and unwraps the cause of a failure. */
-  public <T> CompletionStage<T> call(Function<Started, CompletionStage<T>> call) {
-    return unwrapped(started.thenCompose(call));
+  public <T> CompletionStage<T> call(Function<Started, CompletionStage<T>> operation) {
+    return unwrapFailure(started.thenCompose(operation));
   }
 
-  /** Returns a stage that fails with the original exception instead of a {@code CompletionException} around it. */
-  private static <T> CompletionStage<T> unwrapped(CompletionStage<T> stage) {
+  /**
+   * Returns a stage that fails with the original exception instead of a {@code CompletionException}
+   * around it.
+   */
+  private static <T> CompletionStage<T> unwrapFailure(CompletionStage<T> stage) {
     CompletableFuture<T> result = new CompletableFuture<>();
     stage.whenComplete(
         (value, failure) -> {
           if (failure == null) {
             result.complete(value);
           } else {
-            result.completeExceptionally(FailureCauses.cause(failure));
+            result.completeExceptionally(FailureCauses.unwrap(failure));
           }
         });
     return result;

@@ -22,27 +22,31 @@ final class LocalWriteTracker {
    */
   record Stamp(LocalWriteTracker tracker, String persistenceId, long finishedWrites) {}
 
-  private final AtomicLongArray started = new AtomicLongArray(COUNTERS);
-  private final AtomicLongArray finished = new AtomicLongArray(COUNTERS);
+  private final AtomicLongArray startedCounts = new AtomicLongArray(COUNTERS);
+  private final AtomicLongArray finishedCounts = new AtomicLongArray(COUNTERS);
 
   /** Counts a write or a deletion as running until the stage completes. */
   void track(String persistenceId, CompletionStage<?> write) {
-    int counter = counterOf(persistenceId);
-    started.incrementAndGet(counter);
-    write.whenComplete((result, failure) -> finished.incrementAndGet(counter));
+    int counter = counterIndexOf(persistenceId);
+    startedCounts.incrementAndGet(counter);
+    write.whenComplete((result, failure) -> finishedCounts.incrementAndGet(counter));
   }
 
-  /** Returns the current count of finished writes, which a recovery later passes to {@link #validate}. */
+  /**
+   * Returns the current count of finished writes, which a recovery later passes to {@link
+   * #validate}.
+   */
   Stamp stamp(String persistenceId) {
-    return new Stamp(this, persistenceId, finished.get(counterOf(persistenceId)));
+    return new Stamp(this, persistenceId, finishedCounts.get(counterIndexOf(persistenceId)));
   }
 
   /** Returns whether all of the entity's writes had finished when this tracker issued the stamp. */
   boolean validate(String persistenceId, Stamp stamp) {
-    return stamp.equals(new Stamp(this, persistenceId, started.get(counterOf(persistenceId))));
+    return stamp.equals(
+        new Stamp(this, persistenceId, startedCounts.get(counterIndexOf(persistenceId))));
   }
 
-  private static int counterOf(String persistenceId) {
+  private static int counterIndexOf(String persistenceId) {
     return Math.floorMod(persistenceId.hashCode(), COUNTERS);
   }
 }

@@ -39,57 +39,66 @@ public final class PayloadSerialization {
     this.serialization = SerializationExtension.get(system);
   }
 
-  public SerializedPayload write(String persistenceId, Object value) {
+  public SerializedPayload serialize(String persistenceId, Object value) {
     try {
       Serializer serializer = serialization.findSerializerFor(value);
       return payloadOf(serializer, value, serialization.serialize(value).get());
     } catch (Throwable e) {
-      throw unwritable(persistenceId, value, e);
+      throw serializationFailure(persistenceId, value, e);
     }
   }
 
   /** Serializes a value without blocking a thread on an {@link AsyncSerializer}. */
-  public CompletionStage<SerializedPayload> writeAsync(String persistenceId, Object value) {
+  public CompletionStage<SerializedPayload> serializeAsync(String persistenceId, Object value) {
     try {
       Serializer serializer = serialization.findSerializerFor(value);
       if (serializer instanceof AsyncSerializer async) {
-        return withTimeout(() -> async.toBinaryAsync(value))
+        return callWithTimeout(() -> async.toBinaryAsync(value))
             .thenApply(bytes -> payloadOf(serializer, value, bytes))
             .exceptionally(
                 e -> {
-                  throw unwritable(persistenceId, value, FailureCauses.cause(e));
+                  throw serializationFailure(persistenceId, value, FailureCauses.unwrap(e));
                 });
       }
       return CompletableFuture.completedFuture(
           payloadOf(serializer, value, serialization.serialize(value).get()));
     } catch (Throwable e) {
-      return CompletableFuture.failedFuture(unwritable(persistenceId, value, e));
+      return CompletableFuture.failedFuture(serializationFailure(persistenceId, value, e));
     }
   }
 
-  public Object read(String persistenceId, SerializedPayload payload) {
+  public Object deserialize(String persistenceId, SerializedPayload payload) {
     try {
       return serialization
           .deserialize(bytesOf(payload), payload.serializerId(), payload.manifest())
           .get();
     } catch (Throwable e) {
-      throw unreadable(persistenceId, payload, e);
+      throw deserializationFailure(persistenceId, payload, e);
     }
   }
 
-  /** Deserializes a value without blocking a thread on an {@link AsyncSerializer}. The failure of any other serializer is thrown directly. */
-  public CompletionStage<Object> readAsync(String persistenceId, SerializedPayload payload) {
-    Option<Serializer> known = serialization.serializerByIdentity().get(payload.serializerId());
-    if (known.isDefined() && known.get() instanceof AsyncSerializer async) { return withTimeout(() -> async.fromBinaryAsync(bytesOf(payload), payload.manifest()))
-            .exceptionally(
-                e -> {
-                  throw unreadable(persistenceId, payload, FailureCauses.cause(e));
-                }); }
-return CompletableFuture.completedFuture(read(persistenceId, payload));
+  /**
+   * Deserializes a value without blocking a thread on an {@link AsyncSerializer}. The failure of
+   * any other serializer is thrown directly.
+   */
+  public CompletionStage<Object> deserializeAsync(String persistenceId, SerializedPayload payload) {
+    Option<Serializer> serializer =
+        serialization.serializerByIdentity().get(payload.serializerId());
+    if (serializer.isDefined() && serializer.get() instanceof AsyncSerializer async) {
+      return callWithTimeout(() -> async.fromBinaryAsync(bytesOf(payload), payload.manifest()))
+          .exceptionally(
+              e -> {
+                throw deserializationFailure(persistenceId, payload, FailureCauses.unwrap(e));
+              });
+    }
+    return CompletableFuture.completedFuture(deserialize(persistenceId, payload));
   }
 
-  /** Calls an asynchronous serializer with a timeout, because a serializer that never completes would block all later operations of the entity, including its next recovery. */
-  private <T> CompletionStage<T> withTimeout(Supplier<Future<T>> call) {
+  /**
+   * Calls an asynchronous serializer with a timeout, because a serializer that never completes
+   * would block all later operations of the entity, including its next recovery.
+   */
+  private <T> CompletionStage<T> callWithTimeout(Supplier<Future<T>> call) {
     Future<T> result =
         Serialization$.MODULE$.withTransportInformation(serialization.system(), call::get);
     return ForeignStages.detach(FutureConverters.asJava(result))
@@ -99,7 +108,7 @@ return CompletableFuture.completedFuture(read(persistenceId, payload));
   }
 
   /** Waits for all stages, and returns their results in the same order. */
-  static <T> CompletionStage<List<T>> all(List<CompletionStage<T>> stages) {
+  static <T> CompletionStage<List<T>> allOf(List<CompletionStage<T>> stages) {
     return CompletableFuture.allOf(
             stages.stream()
                 .map(CompletionStage::toCompletableFuture)
@@ -120,32 +129,34 @@ return CompletableFuture.completedFuture(read(persistenceId, payload));
     return bytes;
   }
 
-  private static JournalException unwritable(String persistenceId, Object value, Throwable e) {
+  private static JournalException serializationFailure(
+      String persistenceId, Object value, Throwable cause) {
     return new JournalException(
         ErrorCode.SERIALIZATION_FAILED,
         ("Entity %s: cannot serialize a %s, and has written nothing. Give the class a serializer"
                 + " in akka.actor.serialization-bindings (%s)")
-            .formatted(persistenceId, value.getClass().getName(), e),
-        e);
+            .formatted(persistenceId, value.getClass().getName(), cause),
+        cause);
   }
 
-  private static JournalException unreadable(
-      String persistenceId, SerializedPayload payload, Throwable e) {
+  private static JournalException deserializationFailure(
+      String persistenceId, SerializedPayload payload, Throwable cause) {
     return new JournalException(
         ErrorCode.SERIALIZATION_FAILED,
         ("Entity %s: cannot deserialize '%s' with the serializer %s. The record is intact; add"
                 + " that serializer, or let it read the stored form of the class (schema"
                 + " evolution) (%s)")
-            .formatted(persistenceId, payload.manifest(), payload.serializerId(), e),
-        e);
+            .formatted(persistenceId, payload.manifest(), payload.serializerId(), cause),
+        cause);
   }
 
-  Optional<SerializedPayload> writeMetadata(String persistenceId, Option<Object> metadata) {
-    return OptionConverters.toJava(metadata).map(it -> write(persistenceId, it));
+  Optional<SerializedPayload> serializeMetadata(String persistenceId, Option<Object> metadata) {
+    return OptionConverters.toJava(metadata).map(it -> serialize(persistenceId, it));
   }
 
-  public Option<Object> readMetadata(String persistenceId, Optional<SerializedPayload> metadata) {
-    return OptionConverters.toScala(metadata.map(it -> read(persistenceId, it)));
+  public Option<Object> deserializeMetadata(
+      String persistenceId, Optional<SerializedPayload> metadata) {
+    return OptionConverters.toScala(metadata.map(it -> deserialize(persistenceId, it)));
   }
 
   /**

@@ -19,39 +19,49 @@ import scala.jdk.javaapi.CollectionConverters;
  * because it does not extend {@code AsyncWriteJournal}.
  */
 record PersistentEventConverter(PayloadSerialization payloads, EventAdapters adapters) {
-  /** Applies the event adapter to an event that is being persisted, extracts its tags, and serializes it. */
-  CompletionStage<StoredEvent> stored(PersistentRepr repr) {
+  /**
+   * Applies the event adapter to an event that is being persisted, extracts its tags, and
+   * serializes it.
+   */
+  CompletionStage<StoredEvent> toStoredEvent(PersistentRepr repr) {
     EventAdapter adapter = adapters.get(repr.payload().getClass());
-    boolean adapts =
+    boolean hasWriteAdapter =
         !(adapter instanceof IdentityEventAdapter$ || adapter instanceof NoopWriteEventAdapter);
-    Object event = adapts ? adapter.toJournal(repr.payload()) : repr.payload();
-    String manifest = adapts ? adapter.manifest(repr.payload()) : repr.manifest();
+    Object event = hasWriteAdapter ? adapter.toJournal(repr.payload()) : repr.payload();
+    String manifest = hasWriteAdapter ? adapter.manifest(repr.payload()) : repr.manifest();
     List<String> tags =
-        event instanceof Tagged it
-            ? List.copyOf(CollectionConverters.asJava(it.tags()))
+        event instanceof Tagged tagged
+            ? List.copyOf(CollectionConverters.asJava(tagged.tags()))
             : List.of();
-    var metadata = payloads.writeMetadata(repr.persistenceId(), repr.metadata());
-    long time = repr.timestamp() == 0 ? System.currentTimeMillis() : repr.timestamp();
+    var metadata = payloads.serializeMetadata(repr.persistenceId(), repr.metadata());
+    long timestamp = repr.timestamp() == 0 ? System.currentTimeMillis() : repr.timestamp();
     return payloads
-        .writeAsync(repr.persistenceId(), event instanceof Tagged it ? it.payload() : event)
+        .serializeAsync(
+            repr.persistenceId(), event instanceof Tagged tagged ? tagged.payload() : event)
         .thenApply(
             payload ->
                 new StoredEvent(
-                    repr.sequenceNr(), time, repr.writerUuid(), manifest, tags, payload, metadata));
+                    repr.sequenceNr(),
+                    timestamp,
+                    repr.writerUuid(),
+                    manifest,
+                    tags,
+                    payload,
+                    metadata));
   }
 
   /** Deserializes a stored event and applies its adapter, which may yield any number of events. */
-  CompletionStage<List<PersistentRepr>> replayed(String id, StoredEvent stored) {
-    var metadata = payloads.readMetadata(id, stored.metadata());
+  CompletionStage<List<PersistentRepr>> toReplayedEvents(String persistenceId, StoredEvent stored) {
+    var metadata = payloads.deserializeMetadata(persistenceId, stored.metadata());
     return payloads
-        .readAsync(id, stored.payload())
+        .deserializeAsync(persistenceId, stored.payload())
         .thenApply(
             event -> {
               PersistentRepr repr =
                   new PersistentImpl(
                       event,
                       stored.sequenceNr(),
-                      id,
+                      persistenceId,
                       stored.adapterManifest(),
                       false,
                       ActorRef.noSender(),

@@ -24,19 +24,26 @@ import org.jspecify.annotations.Nullable;
  * the search has read, which saves a request.
  */
 final class RecoveryAttempt {
-  /** Tells the actor that manages the permits that another recovery may use this recovery's permit. */
-  record Lend(RecoveryAttempt attempt) implements NoSerializationVerificationNeeded {}
+  /**
+   * Tells the actor that manages the permits that another recovery may use this recovery's permit.
+   */
+  record LendPermit(RecoveryAttempt attempt) implements NoSerializationVerificationNeeded {}
 
   /** Requests a lent permit back. The future completes when the recovery may continue. */
-  record Reclaim(RecoveryAttempt attempt, CompletableFuture<Void> granted)
+  record ReclaimPermit(RecoveryAttempt attempt, CompletableFuture<Void> granted)
       implements NoSerializationVerificationNeeded {}
 
   private final ActorRef actor;
-  private final @Nullable ActorRef lendTo;
-  private volatile Supplier<CompletionStage<Long>> newestSnapshot =
+  private final @Nullable ActorRef permitsActor;
+  private volatile Supplier<CompletionStage<Long>> newestSnapshotLookup =
       () -> CompletableFuture.completedFuture(0L);
-  /** The highest deleted sequence number that {@link #requireNoGap} has last checked, which saves a snapshot lookup for each further page. */
-  private volatile long checkedTo;
+
+  /**
+   * The highest deleted sequence number that {@link #requireNoGap} has last checked, which saves a
+   * snapshot lookup for each further page.
+   */
+  private volatile long checkedDeletedTo;
+
   private boolean hasEnded;
   private volatile Optional<StampedHeads> heads = Optional.empty();
 
@@ -45,11 +52,12 @@ final class RecoveryAttempt {
   /**
    * Begins a recovery of the given persistent actor.
    *
-   * @param lendTo the actor that manages the permits, or null if this recovery keeps its permit throughout, because no other recovery was waiting for a permit
+   * @param permitsActor the actor that manages the permits, or null if this recovery keeps its
+   *     permit throughout, because no other recovery was waiting for a permit
    */
-  RecoveryAttempt(ActorRef actor, @Nullable ActorRef lendTo) {
+  RecoveryAttempt(ActorRef actor, @Nullable ActorRef permitsActor) {
     this.actor = actor;
-    this.lendTo = lendTo;
+    this.permitsActor = permitsActor;
   }
 
   ActorRef actor() {
@@ -60,14 +68,14 @@ final class RecoveryAttempt {
    * Lends the permit to other entities during a lookup that reads no records. The returned stage
    * completes when this attempt has a permit again. See {@link RecoveryPermits}.
    */
-  <T> CompletionStage<T> withoutPermit(CompletionStage<T> lookup) {
-    ActorRef permits = lendTo;
+  <T> CompletionStage<T> lendPermitDuring(CompletionStage<T> lookup) {
+    ActorRef permits = permitsActor;
     if (permits == null || lookup.toCompletableFuture().isDone()) {
       return lookup;
     }
     CompletableFuture<Void> granted = new CompletableFuture<>();
-    permits.tell(new Lend(this), actor);
-    lookup.whenComplete((result, failure) -> permits.tell(new Reclaim(this, granted), actor));
+    permits.tell(new LendPermit(this), actor);
+    lookup.whenComplete((result, failure) -> permits.tell(new ReclaimPermit(this, granted), actor));
     return granted.thenCompose(done -> lookup);
   }
 
@@ -90,46 +98,54 @@ final class RecoveryAttempt {
   }
 
   /**
-   * Records that the actor recovers from snapshots, and how {@link #requireNoGap} can find a snapshot that the actor has missed.
+   * Records that the actor recovers from snapshots, and how {@link #requireNoGap} can find a
+   * snapshot that the actor has missed.
    *
-   * @param newest looks up the sequence number of the snapshot that the actor would load now, or 0
+   * @param lookup looks up the sequence number of the snapshot that the actor would load now, or 0
    *     if there is none
    */
-  void loadsSnapshot(Supplier<CompletionStage<Long>> newest) {
-    newestSnapshot = newest;
+  void setSnapshotLookup(Supplier<CompletionStage<Long>> lookup) {
+    newestSnapshotLookup = lookup;
   }
 
   /**
    * Keeps the sequence numbers and offsets that the snapshot lookup has read, for the replay to
    * reuse. The stamp must have been taken before that lookup.
    */
-  void rememberHeads(EntityHeads read, LocalWriteTracker.Stamp stamp) {
-    heads = Optional.of(new StampedHeads(read, stamp));
+  void rememberHeads(EntityHeads entityHeads, LocalWriteTracker.Stamp stamp) {
+    heads = Optional.of(new StampedHeads(entityHeads, stamp));
   }
 
-  /** Returns the entity's last sequence numbers and offsets as the snapshot lookup has read them. The result is empty if none were kept, or if this node may have written events of the entity since. */
-  Optional<EntityHeads> validHeads(String persistenceId, LocalWriteTracker writes) {
-    return heads.filter(it -> writes.validate(persistenceId, it.stamp())).map(StampedHeads::heads);
+  /**
+   * Returns the entity's last sequence numbers and offsets as the snapshot lookup has read them.
+   * The result is empty if none were kept, or if this node may have written events of the entity
+   * since.
+   */
+  Optional<EntityHeads> validHeads(String persistenceId, LocalWriteTracker writeTracker) {
+    return heads
+        .filter(it -> writeTracker.validate(persistenceId, it.stamp()))
+        .map(StampedHeads::heads);
   }
 
   /**
    * Fails if events of this replay were deleted and the actor has missed a newer snapshot, because
    * the actor would then recover a wrong state.
    */
-  CompletionStage<Void> requireNoGap(String id, long from, long deletedTo) {
-    if (deletedTo < from || deletedTo == checkedTo) {
+  CompletionStage<Void> requireNoGap(
+      String persistenceId, long fromSequenceNr, long deletedToSequenceNr) {
+    if (deletedToSequenceNr < fromSequenceNr || deletedToSequenceNr == checkedDeletedTo) {
       return CompletableFuture.completedFuture(null);
     }
-    checkedTo = deletedTo;
-    return newestSnapshot
+    checkedDeletedTo = deletedToSequenceNr;
+    return newestSnapshotLookup
         .get()
         .thenAccept(
-            number -> {
-              if (number >= Math.max(1, from)) {
+            snapshotSequenceNr -> {
+              if (snapshotSequenceNr >= Math.max(1, fromSequenceNr)) {
                 throw new JournalException(
                     ErrorCode.SNAPSHOT_NOT_FOUND,
                     "Entity %s: its events up to %s are deleted, and the recovery lacks snapshot %s. Its load has failed, or another instance has just saved it; the entity must recover again"
-                        .formatted(id, deletedTo, number));
+                        .formatted(persistenceId, deletedToSequenceNr, snapshotSequenceNr));
               }
             });
   }

@@ -1,6 +1,7 @@
 package io.tidemark.entities.internal.journal;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -33,9 +34,10 @@ import java.util.function.IntSupplier;
  * towards these limits.
  */
 final class RecoveryPermits<A> {
-  private static final int MAX_EXTRA_PER_PERMIT = 9;
+  private static final int MAX_EXTRA_RECOVERIES_PER_PERMIT = 9;
+
   /** For how long a finished recovery allows one additional recovery to start. */
-  private static final long RECENT_NANOS = SECONDS.toNanos(1);
+  private static final long RECENT_FINISH_WINDOW_NANOS = SECONDS.toNanos(1);
 
   /**
    * How long a recovery waits to get its permit back before it may exceed the limit. This is below
@@ -43,22 +45,22 @@ final class RecoveryPermits<A> {
    */
   private static final long MAX_RECLAIM_NANOS = SECONDS.toNanos(20);
 
-  private final int max;
-  private final IntSupplier stalled;
+  private final int maxPermits;
+  private final IntSupplier stalledRecoveries;
   private final Set<A> waiting = new LinkedHashSet<>();
   private final Set<A> holding = new HashSet<>();
   private final Set<A> lending = new HashSet<>();
-  private final Map<A, Long> reclaimingSince = new LinkedHashMap<>();
-  private final Deque<Long> finishedAt = new ArrayDeque<>();
+  private final Map<A, Long> reclaimingSinceNanos = new LinkedHashMap<>();
+  private final Deque<Long> recentFinishTimesNanos = new ArrayDeque<>();
 
   /**
    * Creates the given number of permits.
    *
-   * @param stalled returns how many recoveries wait for an unavailable partition
+   * @param stalledRecoveries returns how many recoveries wait for an unavailable partition
    */
-  RecoveryPermits(int max, IntSupplier stalled) {
-    this.max = max;
-    this.stalled = stalled;
+  RecoveryPermits(int maxPermits, IntSupplier stalledRecoveries) {
+    this.maxPermits = maxPermits;
+    this.stalledRecoveries = stalledRecoveries;
   }
 
   /** Queues an entity for a permit, which it gets from a later call of {@link #grant}. */
@@ -73,57 +75,65 @@ final class RecoveryPermits<A> {
     }
   }
 
-  /** Queues an entity to get its lent permit back, and returns whether it must now wait for {@link #grant}. An entity that has not lent its permit need not wait. */
-  boolean reclaim(A entity, long now) {
+  /**
+   * Queues an entity to get its lent permit back, and returns whether it must now wait for {@link
+   * #grant}. An entity that has not lent its permit need not wait.
+   */
+  boolean reclaim(A entity, long nowNanos) {
     boolean hadLent = lending.remove(entity);
     if (hadLent) {
-      reclaimingSince.put(entity, now);
+      reclaimingSinceNanos.put(entity, nowNanos);
     }
     return hadLent;
   }
 
   /** Frees the permit or queue position of an entity that has recovered, failed or stopped. */
-  void release(A entity, long now) {
+  void release(A entity, long nowNanos) {
     waiting.remove(entity);
     lending.remove(entity);
-    reclaimingSince.remove(entity);
+    reclaimingSinceNanos.remove(entity);
     if (holding.remove(entity)) {
-      finishedAt.add(now);
+      recentFinishTimesNanos.add(nowNanos);
     }
   }
 
   /** Returns whether any entity is waiting for a permit. */
   boolean isContended() {
-    return !waiting.isEmpty() || !reclaimingSince.isEmpty();
+    return !waiting.isEmpty() || !reclaimingSinceNanos.isEmpty();
   }
 
-  /** Assigns the free permits, and returns the entities that have received one. Entities that want a lent permit back come before new recoveries. */
-  List<A> grant(long now) {
-    while (finishedAt.size() > (long) MAX_EXTRA_PER_PERMIT * max
-        || (!finishedAt.isEmpty() && now - finishedAt.element() > RECENT_NANOS)) {
-      finishedAt.remove();
+  /**
+   * Assigns the free permits, and returns the entities that have received one. Entities that want a
+   * lent permit back come before new recoveries.
+   */
+  List<A> grant(long nowNanos) {
+    while (recentFinishTimesNanos.size() > (long) MAX_EXTRA_RECOVERIES_PER_PERMIT * maxPermits
+        || (!recentFinishTimesNanos.isEmpty()
+            && nowNanos - recentFinishTimesNanos.element() > RECENT_FINISH_WINDOW_NANOS)) {
+      recentFinishTimesNanos.remove();
     }
     List<A> granted = new ArrayList<>();
-    int exempt = isContended() ? stalled.getAsInt() : 0;
+    int exemptCount = isContended() ? stalledRecoveries.getAsInt() : 0;
     // Add a permit for each stalled recovery that has not lent its own, such as a durable state's,
     // so that an unavailable partition cannot use up all permits.
-    long permits = (long) max + Math.max(0, exempt - lending.size());
-    while (!reclaimingSince.isEmpty()) {
-      Map.Entry<A, Long> first = reclaimingSince.entrySet().iterator().next();
-      if (holding.size() >= permits && now - first.getValue() < MAX_RECLAIM_NANOS) {
+    long permits = (long) maxPermits + Math.max(0, exemptCount - lending.size());
+    while (!reclaimingSinceNanos.isEmpty()) {
+      Map.Entry<A, Long> first = reclaimingSinceNanos.entrySet().iterator().next();
+      if (holding.size() >= permits && nowNanos - first.getValue() < MAX_RECLAIM_NANOS) {
         return granted;
       }
-      granted.add(grantFirst(reclaimingSince.keySet()));
+      granted.add(grantToFirstIn(reclaimingSinceNanos.keySet()));
     }
     while (!waiting.isEmpty()
         && holding.size() < permits
-        && holding.size() + lending.size() - exempt - finishedAt.size() < max) {
-      granted.add(grantFirst(waiting));
+        && holding.size() + lending.size() - exemptCount - recentFinishTimesNanos.size()
+            < maxPermits) {
+      granted.add(grantToFirstIn(waiting));
     }
     return granted;
   }
 
-  private A grantFirst(Set<A> queue) {
+  private A grantToFirstIn(Set<A> queue) {
     A first = queue.iterator().next();
     queue.remove(first);
     holding.add(first);

@@ -47,27 +47,31 @@ public final class RecoveryPermitsMailbox
    */
   private static final int MAX_EXEMPT = 5_000;
 
-  private static final Duration CHECK = Duration.ofMillis(50);
+  private static final Duration RECHECK_INTERVAL = Duration.ofMillis(50);
 
-  private record Exempt(IntSupplier recoveries) implements NoSerializationVerificationNeeded {}
+  private record ExemptStalledRecoveries(IntSupplier stalledCount)
+      implements NoSerializationVerificationNeeded {}
 
-  private record Check() {}
+  private record RecheckPermits() {}
 
-  private record Running(ActorRef permits, Map<ActorRef, RecoveryAttempt> granted)
+  private record PermitsExtension(
+      ActorRef permitsActor, Map<ActorRef, RecoveryAttempt> activeRecoveries)
       implements Extension {}
 
-  private static final class Id extends AbstractExtensionId<Running> {
+  private static final class Id extends AbstractExtensionId<PermitsExtension> {
     private static final Id INSTANCE = new Id();
 
     @Override
-    public Running createExtension(ExtendedActorSystem system) {
-      int max = system.settings().config().getInt("akka.persistence.max-concurrent-recoveries");
-      Map<ActorRef, RecoveryAttempt> granted = new ConcurrentHashMap<>();
-      return new Running(
+    public PermitsExtension createExtension(ExtendedActorSystem system) {
+      int maxPermits =
+          system.settings().config().getInt("akka.persistence.max-concurrent-recoveries");
+      Map<ActorRef, RecoveryAttempt> activeRecoveries = new ConcurrentHashMap<>();
+      return new PermitsExtension(
           system.systemActorOf(
-              Props.create(Permits.class, () -> new Permits(max, granted)),
+              Props.create(
+                  PermitsActor.class, () -> new PermitsActor(maxPermits, activeRecoveries)),
               "tidemark-entity-permits"),
-          granted);
+          activeRecoveries);
     }
   }
 
@@ -77,10 +81,13 @@ public final class RecoveryPermitsMailbox
   /**
    * Exempts a journal's stalled recoveries from the concurrency limit.
    *
-   * @param recoveries returns how many recoveries are waiting for unavailable partitions
+   * @param stalledCount returns how many recoveries are waiting for unavailable partitions
    */
-  static void exempt(ClassicActorSystemProvider system, IntSupplier recoveries) {
-    Id.INSTANCE.get(system).permits().tell(new Exempt(recoveries), ActorRef.noSender());
+  static void exemptStalledRecoveries(ClassicActorSystemProvider system, IntSupplier stalledCount) {
+    Id.INSTANCE
+        .get(system)
+        .permitsActor()
+        .tell(new ExemptStalledRecoveries(stalledCount), ActorRef.noSender());
   }
 
   /**
@@ -88,7 +95,10 @@ public final class RecoveryPermitsMailbox
    * reader, gets an attempt that never ends.
    */
   static RecoveryAttempt recoveryOf(ClassicActorSystemProvider system, ActorRef actor) {
-    return Id.INSTANCE.get(system).granted().getOrDefault(actor, new RecoveryAttempt(actor, null));
+    return Id.INSTANCE
+        .get(system)
+        .activeRecoveries()
+        .getOrDefault(actor, new RecoveryAttempt(actor, null));
   }
 
   @Override
@@ -97,7 +107,7 @@ public final class RecoveryPermitsMailbox
       @Override
       public void enqueue(ActorRef receiver, Envelope envelope) {
         if (envelope.message() instanceof RecoveryPermitter.Request) {
-          Id.INSTANCE.get(system.get()).permits().tell(envelope.message(), envelope.sender());
+          Id.INSTANCE.get(system.get()).permitsActor().tell(envelope.message(), envelope.sender());
         } else {
           super.enqueue(receiver, envelope);
         }
@@ -105,15 +115,15 @@ public final class RecoveryPermitsMailbox
     };
   }
 
-  private static final class Permits extends AbstractActorWithTimers {
+  private static final class PermitsActor extends AbstractActorWithTimers {
     private final RecoveryPermits<ActorRef> permits;
-    private final List<IntSupplier> exempt = new ArrayList<>();
+    private final List<IntSupplier> stalledCounts = new ArrayList<>();
     private final Map<ActorRef, CompletableFuture<Void>> reclaiming = new HashMap<>();
-    private final Map<ActorRef, RecoveryAttempt> granted;
+    private final Map<ActorRef, RecoveryAttempt> activeRecoveries;
 
-    Permits(int max, Map<ActorRef, RecoveryAttempt> granted) {
-      this.granted = granted;
-      this.permits = new RecoveryPermits<>(max, this::exempted);
+    PermitsActor(int maxPermits, Map<ActorRef, RecoveryAttempt> activeRecoveries) {
+      this.activeRecoveries = activeRecoveries;
+      this.permits = new RecoveryPermits<>(maxPermits, this::countExemptRecoveries);
     }
 
     @Override
@@ -124,47 +134,47 @@ public final class RecoveryPermitsMailbox
     @Override
     public Receive createReceive() {
       return receiveBuilder()
-          .match(RecoveryPermitter.RequestRecoveryPermit$.class, it -> request(sender()))
-          .match(RecoveryPermitter.ReturnRecoveryPermit$.class, it -> release(sender()))
-          .match(Terminated.class, it -> release(it.actor()))
-          .match(RecoveryAttempt.Lend.class, this::lend)
-          .match(RecoveryAttempt.Reclaim.class, this::reclaim)
-          .match(Exempt.class, it -> exempt.add(it.recoveries()))
-          .match(Check.class, it -> grant())
+          .match(RecoveryPermitter.RequestRecoveryPermit$.class, it -> onRequestPermit(sender()))
+          .match(RecoveryPermitter.ReturnRecoveryPermit$.class, it -> releasePermit(sender()))
+          .match(Terminated.class, it -> releasePermit(it.actor()))
+          .match(RecoveryAttempt.LendPermit.class, this::onLendPermit)
+          .match(RecoveryAttempt.ReclaimPermit.class, this::onReclaimPermit)
+          .match(ExemptStalledRecoveries.class, it -> stalledCounts.add(it.stalledCount()))
+          .match(RecheckPermits.class, it -> grantPermits())
           .build();
     }
 
-    private void request(ActorRef actor) {
-      revoke(actor);
+    private void onRequestPermit(ActorRef actor) {
+      endRecovery(actor);
       permits.request(getContext().watch(actor));
-      grant();
+      grantPermits();
     }
 
-    private void release(ActorRef actor) {
-      revoke(getContext().unwatch(actor));
-      grant();
+    private void releasePermit(ActorRef actor) {
+      endRecovery(getContext().unwatch(actor));
+      grantPermits();
     }
 
-    private void lend(RecoveryAttempt.Lend request) {
+    private void onLendPermit(RecoveryAttempt.LendPermit request) {
       if (!request.attempt().hasEnded()) {
         permits.lend(request.attempt().actor());
-        grant();
+        grantPermits();
       }
     }
 
-    private void reclaim(RecoveryAttempt.Reclaim request) {
+    private void onReclaimPermit(RecoveryAttempt.ReclaimPermit request) {
       ActorRef actor = request.attempt().actor();
       if (!request.attempt().hasEnded() && permits.reclaim(actor, System.nanoTime())) {
         reclaiming.put(actor, request.granted());
-        grant();
+        grantPermits();
       } else {
         request.granted().complete(null);
       }
     }
 
     /** Ends the actor's recovery, so that no replayed event can arrive after its next permit. */
-    private void revoke(ActorRef actor) {
-      Optional.ofNullable(granted.remove(actor)).ifPresent(RecoveryAttempt::end);
+    private void endRecovery(ActorRef actor) {
+      Optional.ofNullable(activeRecoveries.remove(actor)).ifPresent(RecoveryAttempt::end);
       permits.release(actor, System.nanoTime());
       // Unblock an operation that is waiting to get its permit back, or the entity's later
       // operations would stay queued behind it forever.
@@ -172,24 +182,25 @@ public final class RecoveryPermitsMailbox
     }
 
     /** Assigns the free permits, and starts or resumes the recoveries that have received one. */
-    private void grant() {
+    private void grantPermits() {
       for (ActorRef next : permits.grant(System.nanoTime())) {
         CompletableFuture<Void> reclaimed = reclaiming.remove(next);
         if (reclaimed != null) {
           reclaimed.complete(null);
         } else {
-          granted.put(next, new RecoveryAttempt(next, permits.isContended() ? self() : null));
+          activeRecoveries.put(
+              next, new RecoveryAttempt(next, permits.isContended() ? self() : null));
           next.tell(RecoveryPermitter.RecoveryPermitGranted$.MODULE$, self());
         }
       }
       // A permit can become available without any message, for example when a recovery stalls.
-if (permits.isContended() && !timers().isTimerActive(CHECK)) {
-        timers().startSingleTimer(CHECK, new Check(), CHECK);
+      if (permits.isContended() && !timers().isTimerActive(RECHECK_INTERVAL)) {
+        timers().startSingleTimer(RECHECK_INTERVAL, new RecheckPermits(), RECHECK_INTERVAL);
       }
     }
 
-    private int exempted() {
-      return Math.min(MAX_EXEMPT, exempt.stream().mapToInt(IntSupplier::getAsInt).sum());
+    private int countExemptRecoveries() {
+      return Math.min(MAX_EXEMPT, stalledCounts.stream().mapToInt(IntSupplier::getAsInt).sum());
     }
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.entities.internal.journal;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.ActorRefWithCell;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
@@ -20,6 +19,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import scala.concurrent.Future;
 import scala.jdk.javaapi.FutureConverters;
 
@@ -48,16 +48,30 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
     connectUnlessUnitTest();
   }
 
-  /** Returns the journal's stores, and starts the Tidemark node if necessary. It returns null if a unit test has replaced only the default journal, as {@code EventSourcedBehaviorTestKit} does. The plugin then acts like Akka without a snapshot store, instead of starting a node. */
-  private @Nullable JournalStores connectUnlessUnitTest() { if (connectedStores == null) {
+  /**
+   * Returns the journal's stores, and starts the Tidemark node if necessary. It returns null if a
+   * unit test has replaced only the default journal, as {@code EventSourcedBehaviorTestKit} does.
+   * The plugin then acts like Akka without a snapshot store, instead of starting a node.
+   */
+  private @Nullable JournalStores connectUnlessUnitTest() {
+    if (connectedStores == null) {
       Config config = system.settings().config();
       if (AutoStartPolicy.hasTestJournal(config)
           && config.getString("akka.persistence.snapshot-store.plugin").equals(pluginId)
           && !isDurableJournalRunning()) {
-        return null; } connectedStores = JournalStores.of(system, settings); } return connectedStores;
+        return null;
+      }
+      connectedStores = JournalStores.of(system, settings);
+    }
+    return connectedStores;
   }
 
-  /** Returns whether a journal plugin other than a test journal is running. An entity can choose such a journal even if the default is in memory, and hiding its snapshot would then lose the events that it has deleted. Akka starts an entity's journal, as a sibling of this actor, before it requests the snapshot. */
+  /**
+   * Returns whether a journal plugin other than a test journal is running. An entity can choose
+   * such a journal even if the default is in memory, and hiding its snapshot would then lose the
+   * events that it has deleted. Akka starts an entity's journal, as a sibling of this actor, before
+   * it requests the snapshot.
+   */
   private boolean isDurableJournalRunning() {
     return ((ActorRefWithCell) context().parent())
         .children()
@@ -69,7 +83,7 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
                     && !AutoStartPolicy.isTestPlugin(actor.path().name()));
   }
 
-  private static Future<Void> refuseInUnitTest() {
+  private static Future<Void> rejectInUnitTest() {
     return Futures.failed(
         new IllegalStateException(
             "Tidemark stores no snapshots while the default journal is in memory. Set"
@@ -80,67 +94,74 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
   public Future<Optional<SelectedSnapshot>> doLoadAsync(
       String persistenceId, SnapshotSelectionCriteria criteria) {
     JournalStores stores = connectUnlessUnitTest();
-if (stores == null) {
+    if (stores == null) {
       return Futures.successful(Optional.empty());
     }
     RecoveryAttempt recovery = RecoveryPermitsMailbox.recoveryOf(system, sender());
-    recovery.loadsSnapshot(
+    recovery.setSnapshotLookup(
         () ->
             stores
                 .call(started -> started.snapshots().load(persistenceId, rangeOf(criteria)))
-                .thenApply(found -> found.map(Snapshot::sequenceNr).orElse(0L)));
-    LocalWriteTracker.Stamp stamp = stores.writes().stamp(persistenceId);
-    Consumer<EntityHeads> remember = heads -> recovery.rememberHeads(heads, stamp);
+                .thenApply(snapshot -> snapshot.map(Snapshot::sequenceNr).orElse(0L)));
+    LocalWriteTracker.Stamp stamp = stores.writeTracker().stamp(persistenceId);
+    Consumer<EntityHeads> rememberHeads = heads -> recovery.rememberHeads(heads, stamp);
     return FutureConverters.asScala(
-        stores.read(
+        stores.callInOrder(
             sequencer,
             persistenceId,
             started ->
                 started
                     .snapshots()
                     .loadForRecovery(
-                        persistenceId, rangeOf(criteria), remember, recovery::withoutPermit)
-                    .thenCompose(found -> selected(stores, persistenceId, found))));
+                        persistenceId, rangeOf(criteria), rememberHeads, recovery::lendPermitDuring)
+                    .thenCompose(
+                        snapshot -> deserializeIfPresent(stores, persistenceId, snapshot))));
   }
 
-  private CompletionStage<Optional<SelectedSnapshot>> selected(JournalStores stores, String id, Optional<Snapshot> found) {
-if (found.isEmpty()) { return CompletableFuture.completedFuture(Optional.empty()); }
-return stores.callAsync(it -> deserialize(id, found.get()));
+  private CompletionStage<Optional<SelectedSnapshot>> deserializeIfPresent(
+      JournalStores stores, String persistenceId, Optional<Snapshot> snapshot) {
+    if (snapshot.isEmpty()) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+    return stores.callAsync(it -> deserialize(persistenceId, snapshot.get()));
   }
 
-  private CompletionStage<Optional<SelectedSnapshot>> deserialize(String id, Snapshot snapshot) {
+  private CompletionStage<Optional<SelectedSnapshot>> deserialize(
+      String persistenceId, Snapshot snapshot) {
     var metadata =
         new SnapshotMetadata(
-            id,
+            persistenceId,
             snapshot.sequenceNr(),
             snapshot.timestamp(),
-            payloads.readMetadata(id, snapshot.metadata()));
+            payloads.deserializeMetadata(persistenceId, snapshot.metadata()));
     return payloads
-        .readAsync(id, snapshot.state())
+        .deserializeAsync(persistenceId, snapshot.state())
         .thenApply(state -> Optional.of(new SelectedSnapshot(metadata, state)));
   }
 
   @Override
   public Future<Void> doSaveAsync(SnapshotMetadata metadata, Object state) {
     JournalStores stores = connectUnlessUnitTest();
-if (stores == null) {
-      return refuseInUnitTest();
+    if (stores == null) {
+      return rejectInUnitTest();
     }
-    String id = metadata.persistenceId();
-    long since = stores.since(sender(), id);
+    String persistenceId = metadata.persistenceId();
+    long stateOffset = stores.stateOffsetOf(sender(), persistenceId);
     return FutureConverters.asScala(
-        stores.call(
+        stores.callAsyncInOrder(
             sequencer,
-            id,
+            persistenceId,
             started ->
-                stored(metadata, state)
-                    .thenCompose(snapshot -> started.snapshots().save(id, snapshot, since))));
+                serialize(metadata, state)
+                    .thenCompose(
+                        snapshot ->
+                            started.snapshots().save(persistenceId, snapshot, stateOffset))));
   }
 
-  private CompletionStage<Snapshot> stored(SnapshotMetadata descriptor, Object state) {
-    var metadata = payloads.writeMetadata(descriptor.persistenceId(), descriptor.metadata());
+  private CompletionStage<Snapshot> serialize(SnapshotMetadata descriptor, Object state) {
+    var metadata = payloads.serializeMetadata(descriptor.persistenceId(), descriptor.metadata());
     return payloads
-        .writeAsync(descriptor.persistenceId(), state)
+        .serializeAsync(descriptor.persistenceId(), state)
         .thenApply(
             bytes ->
                 new Snapshot(descriptor.sequenceNr(), descriptor.timestamp(), bytes, metadata));
@@ -149,11 +170,12 @@ if (stores == null) {
   /** Deletes a snapshot. If the timestamp is 0, only the sequence number has to match. */
   @Override
   public Future<Void> doDeleteAsync(SnapshotMetadata metadata) {
-    long number = metadata.sequenceNr();
-    long time = metadata.timestamp();
+    long sequenceNr = metadata.sequenceNr();
+    long timestamp = metadata.timestamp();
     return delete(
         metadata.persistenceId(),
-        new SnapshotRange(number, number, time, time == 0 ? Long.MAX_VALUE : time));
+        new SnapshotRange(
+            sequenceNr, sequenceNr, timestamp, timestamp == 0 ? Long.MAX_VALUE : timestamp));
   }
 
   @Override
@@ -163,15 +185,15 @@ if (stores == null) {
 
   private Future<Void> delete(String persistenceId, SnapshotRange range) {
     JournalStores stores = connectUnlessUnitTest();
-if (stores == null) {
-      return refuseInUnitTest();
+    if (stores == null) {
+      return rejectInUnitTest();
     }
-    long since = stores.since(sender(), persistenceId);
+    long stateOffset = stores.stateOffsetOf(sender(), persistenceId);
     return FutureConverters.asScala(
-        stores.call(
+        stores.callAsyncInOrder(
             sequencer,
             persistenceId,
-            started -> started.snapshots().delete(persistenceId, range, since)));
+            started -> started.snapshots().delete(persistenceId, range, stateOffset)));
   }
 
   private static SnapshotRange rangeOf(SnapshotSelectionCriteria criteria) {

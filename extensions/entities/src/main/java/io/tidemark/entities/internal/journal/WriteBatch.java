@@ -1,6 +1,5 @@
 package io.tidemark.entities.internal.journal;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.ActorRef;
 import akka.persistence.AtomicWrite;
 import akka.persistence.JournalProtocol;
@@ -17,6 +16,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
@@ -44,48 +44,63 @@ final class WriteBatch {
             .toList();
   }
 
-  /** Returns the persistence ID of the request's events, or null if the request has only {@code defer} calls. */
+  /**
+   * Returns the persistence ID of the request's events, or null if the request has only {@code
+   * defer} calls.
+   */
   @Nullable String persistenceId() {
     return writes.isEmpty() ? null : writes.get(0).persistenceId();
   }
 
-  /** Serializes the request's atomic writes, and appends those that were not rejected to the journal. */
+  /**
+   * Serializes the request's atomic writes, and appends those that were not rejected to the
+   * journal.
+   */
   CompletionStage<Void> store(
       EventStore store, EntityIncarnation writer, PersistentEventConverter converter) {
     if (writes.isEmpty()) {
       return CompletableFuture.completedFuture(null);
     }
-    long from = writes.get(0).lowestSequenceNr();
-    long to = writes.get(writes.size() - 1).highestSequenceNr();
-    return PayloadSerialization.all(
-            writes.stream().map(it -> entryOf(it, store, converter)).toList())
+    long fromSequenceNr = writes.get(0).lowestSequenceNr();
+    long toSequenceNr = writes.get(writes.size() - 1).highestSequenceNr();
+    return PayloadSerialization.allOf(
+            writes.stream().map(it -> serializeOrReject(it, store, converter)).toList())
         .thenCompose(
             entries ->
-                writer.write(store, from, to, entries.stream().filter(Objects::nonNull).toList()));
+                writer.write(
+                    store,
+                    fromSequenceNr,
+                    toSequenceNr,
+                    entries.stream().filter(Objects::nonNull).toList()));
   }
 
-  /** Serializes one atomic write. If that fails, the write is recorded as rejected, and the stage completes with null. */
-  private CompletionStage<Entry> entryOf(
+  /**
+   * Serializes one atomic write. If that fails, the write is recorded as rejected, and the stage
+   * completes with null.
+   */
+  private CompletionStage<Entry> serializeOrReject(
       AtomicWrite write, EventStore store, PersistentEventConverter converter) {
     return CompletableFuture.completedFuture(CollectionConverters.asJava(write.payload()))
         .thenCompose(
-            events -> PayloadSerialization.all(events.stream().map(converter::stored).toList()))
-        .thenApply(events -> store.entryOf(write.persistenceId(), events))
+            events ->
+                PayloadSerialization.allOf(events.stream().map(converter::toStoredEvent).toList()))
+        .thenApply(events -> store.encodeWrite(write.persistenceId(), events))
         .exceptionally(
             failure -> {
               rejections.put(
                   write.lowestSequenceNr(),
-                  PayloadSerialization.asRejection(FailureCauses.cause(failure)));
+                  PayloadSerialization.asRejection(FailureCauses.unwrap(failure)));
               return null;
             });
   }
 
   /**
-   * Sends the persistent actor the result of the whole request, and then a reply for each event and each {@code defer}.
+   * Sends the persistent actor the result of the whole request, and then a reply for each event and
+   * each {@code defer}.
    *
    * @param failure why the request has failed, or null after a success
    */
-  void reply(@Nullable Throwable failure, ActorRef journal) {
+  void sendReplies(@Nullable Throwable failure, ActorRef journal) {
     ActorRef actor = request.persistentActor();
     actor.tell(
         failure == null
@@ -96,7 +111,7 @@ final class WriteBatch {
       if (message instanceof AtomicWrite write) {
         Throwable rejection = rejections.get(write.lowestSequenceNr());
         CollectionConverters.asJava(write.payload())
-            .forEach(it -> actor.tell(replyTo(it, failure, rejection), it.sender()));
+            .forEach(it -> actor.tell(replyFor(it, failure, rejection), it.sender()));
       } else {
         actor.tell(
             new JournalProtocol.LoopMessageSuccess(message.payload(), request.actorInstanceId()),
@@ -105,13 +120,14 @@ final class WriteBatch {
     }
   }
 
-  private Object replyTo(PersistentRepr event, @Nullable Throwable failure, @Nullable Throwable rejection) {
-    int instance = request.actorInstanceId();
+  private Object replyFor(
+      PersistentRepr event, @Nullable Throwable failure, @Nullable Throwable rejection) {
+    int actorInstanceId = request.actorInstanceId();
     if (failure != null) {
-      return new JournalProtocol.WriteMessageFailure(event, failure, instance);
+      return new JournalProtocol.WriteMessageFailure(event, failure, actorInstanceId);
     }
     return rejection == null
-        ? new JournalProtocol.WriteMessageSuccess(event, instance)
-        : new JournalProtocol.WriteMessageRejected(event, rejection, instance);
+        ? new JournalProtocol.WriteMessageSuccess(event, actorInstanceId)
+        : new JournalProtocol.WriteMessageRejected(event, rejection, actorInstanceId);
   }
 }

@@ -11,19 +11,20 @@ import java.util.stream.Collectors;
  * input for failover decisions, and contains no Akka types so that those decisions can be tested
  * without a cluster. Members are identified by the UID of their actor system.
  *
- * @param up whether this node's member status is {@code Up}
+ * @param isSelfUp whether this node's member status is {@code Up}
  * @param unreachable which member cannot reach which other member, according to the failure
  *     detectors of all members, including this node
- * @param plain the membership status, by UID, of each member that runs without fast failover
+ * @param withoutFastFailover the membership status, by UID, of each member that runs without fast
+ *     failover
  */
 public record ClusterMembershipView(
-    boolean up,
+    boolean isSelfUp,
     List<OtherMember> others,
     Set<Observation> unreachable,
-    Map<Long, PlainStatus> plain) {
+    Map<Long, MembershipPhase> withoutFastFailover) {
 
   /** The status of a member without fast failover. Each step needs Akka's gossip to converge. */
-  public enum PlainStatus {
+  public enum MembershipPhase {
     /** Joining or weakly up. Some members may not know it yet. */
     JOINING,
     /** Up or leaving. All members know it. */
@@ -36,12 +37,12 @@ public record ClusterMembershipView(
   public record Observation(long observer, long subject) {}
 
   /** Returns the UIDs of the other members that meet the condition. */
-  Set<Long> uids(Predicate<OtherMember> which) {
-    return others.stream().filter(which).map(OtherMember::uid).collect(Collectors.toSet());
+  Set<Long> uidsWhere(Predicate<OtherMember> condition) {
+    return others.stream().filter(condition).map(OtherMember::uid).collect(Collectors.toSet());
   }
 
   /** Returns whether some member cannot reach this node, or may not know it yet. */
-  boolean suspects(long self) {
-    return !up || unreachable.stream().anyMatch(it -> it.subject() == self);
+  boolean isSuspected(long selfUid) {
+    return !isSelfUp || unreachable.stream().anyMatch(it -> it.subject() == selfUid);
   }
 }

@@ -1,6 +1,6 @@
 package io.tidemark.entities.internal.lease;
 
-import io.tidemark.entities.internal.lease.ClusterMembershipView.PlainStatus;
+import io.tidemark.entities.internal.lease.ClusterMembershipView.MembershipPhase;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -22,12 +22,16 @@ import java.util.function.Predicate;
  */
 final class DowningRuleSelector {
   private final long stableAfterNanos;
-  private final MemberConditionTimer unreachable = new MemberConditionTimer();
+  private final MemberConditionTimer unreachableTimer = new MemberConditionTimer();
   private final Set<Long> removedByProvider = new HashSet<>();
   private Set<Long> lastUnreachable = Set.of();
   private DowningRule rule = DowningRule.QUORUM;
-  /** When a member last lacked fast failover or was unreachable. It is not updated while the quorum decides. */
-  private long unsettledAt;
+
+  /**
+   * When a member last lacked fast failover or was unreachable. It is not updated while the quorum
+   * decides.
+   */
+  private long lastUnstableNanos;
 
   /**
    * Creates a selector that begins with the rule {@code QUORUM}.
@@ -42,37 +46,46 @@ final class DowningRuleSelector {
     return rule;
   }
 
-  /** Chooses the rule for the current membership, and records which members the downing provider has removed. */
-  void timePassed(ClusterMembershipView cluster, long now) {
-    if (rule == DowningRule.QUORUM && cluster.plain().isEmpty()) {
+  /**
+   * Chooses the rule for the current membership, and records which members the downing provider has
+   * removed.
+   */
+  void update(ClusterMembershipView cluster, long nowNanos) {
+    if (rule == DowningRule.QUORUM && cluster.withoutFastFailover().isEmpty()) {
       return;
     }
-    Set<Long> missing = cluster.uids(it -> !it.reachable());
+    Set<Long> unreachableUids = cluster.uidsWhere(it -> !it.reachable());
     // Leave the provider in charge until it has dealt with all unreachable members and the removal
     // margin has passed.
-    if (!cluster.plain().isEmpty() || !missing.isEmpty()) {
-      unsettledAt = now;
+    if (!cluster.withoutFastFailover().isEmpty() || !unreachableUids.isEmpty()) {
+      lastUnstableNanos = nowNanos;
     }
-    if (cluster.plain().containsValue(PlainStatus.UP)) {
+    if (cluster.withoutFastFailover().containsValue(MembershipPhase.UP)) {
       rule = DowningRule.PROVIDER;
-    } else if (now - unsettledAt <= stableAfterNanos) { rule = DowningRule.TRANSITION; } else { rule = DowningRule.QUORUM; }
-    unreachable.holdsFor(rule == DowningRule.TRANSITION ? missing : Set.of(), now);
+    } else if (nowNanos - lastUnstableNanos <= stableAfterNanos) {
+      rule = DowningRule.TRANSITION;
+    } else {
+      rule = DowningRule.QUORUM;
+    }
+    unreachableTimer.update(rule == DowningRule.TRANSITION ? unreachableUids : Set.of(), nowNanos);
     // A node that was downed sees all members disappear, and must not count them as removed and
     // revoke their leases.
-    if (cluster.up()) {
+    if (cluster.isSelfUp()) {
       removedByProvider.addAll(lastUnreachable);
-      removedByProvider.removeAll(cluster.uids(it -> true));
+      removedByProvider.removeAll(cluster.uidsWhere(it -> true));
     }
-    lastUnreachable = cluster.uids(it -> !it.reachable() && !cluster.plain().containsKey(it.uid()));
+    lastUnreachable =
+        cluster.uidsWhere(
+            it -> !it.reachable() && !cluster.withoutFastFailover().containsKey(it.uid()));
   }
 
   /**
    * Returns whether the provider will soon resolve a network partition during a transition. A node
    * without a lease must not wait for that, because the other side may follow the quorum.
    */
-  boolean isDecisionNear(ClusterMembershipView cluster) {
+  boolean isProviderAboutToDecide(ClusterMembershipView cluster) {
     return cluster.others().stream()
-        .anyMatch(it -> unreachable.hasLasted(it, stableAfterNanos / 2));
+        .anyMatch(it -> unreachableTimer.hasLasted(it, stableAfterNanos / 2));
   }
 
   /**

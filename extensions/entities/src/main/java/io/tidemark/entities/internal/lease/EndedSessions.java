@@ -24,27 +24,27 @@ import java.util.UUID;
  */
 public final class EndedSessions {
   /** Maximum number of remembered incarnations; older ones are no longer needed. */
-  private static final int MAX_KNOWN = 1_000;
+  private static final int MAX_INCARNATIONS = 1_000;
 
-  private final long sessionNanos;
-  private final Map<UUID, Long> overAt = new Latest();
-  private final Map<Integer, UUID> incarnations = new HashMap<>();
-  private long seenOffset;
+  private final long sessionTimeoutNanos;
+  private final Map<UUID, Long> leaseExpiryNanos = new BoundedExpiryMap();
+  private final Map<Integer, UUID> incarnationsByBrokerId = new HashMap<>();
+  private long metadataOffset;
 
-  private static final class Latest extends LinkedHashMap<UUID, Long> {
+  private static final class BoundedExpiryMap extends LinkedHashMap<UUID, Long> {
     @Override
     protected boolean removeEldestEntry(Map.Entry<UUID, Long> eldest) {
-      return size() > MAX_KNOWN;
+      return size() > MAX_INCARNATIONS;
     }
   }
 
   /**
    * Creates an instance that knows no brokers yet.
    *
-   * @param sessionNanos the session timeout, which must be the same on all nodes
+   * @param sessionTimeoutNanos the session timeout, which must be the same on all nodes
    */
-  public EndedSessions(long sessionNanos) {
-    this.sessionNanos = sessionNanos;
+  public EndedSessions(long sessionTimeoutNanos) {
+    this.sessionTimeoutNanos = sessionTimeoutNanos;
   }
 
   /**
@@ -52,37 +52,38 @@ public final class EndedSessions {
    * ignored.
    *
    * @param offset the offset of this metadata
-   * @param now monotonic time in nanoseconds
+   * @param nowNanos monotonic time in nanoseconds
    */
-  public void metadataChanged(long offset, Collection<RegisteredBroker> brokers, long now) {
-    if (offset < seenOffset) {
+  public void applyMetadata(long offset, Collection<RegisteredBroker> brokers, long nowNanos) {
+    if (offset < metadataOffset) {
       return;
     }
-    seenOffset = offset;
+    metadataOffset = offset;
     for (RegisteredBroker broker : brokers) {
-      UUID before = incarnations.put(broker.id(), broker.incarnation());
-      if (before != null && !before.equals(broker.incarnation())) {
-        ended(before, now + sessionNanos);
+      UUID previousIncarnation = incarnationsByBrokerId.put(broker.id(), broker.incarnation());
+      if (previousIncarnation != null && !previousIncarnation.equals(broker.incarnation())) {
+        recordSessionEnd(previousIncarnation, nowNanos + sessionTimeoutNanos);
       }
       if (broker.revoked()) {
         // A node whose session has not timed out, as after a broken link, may still be alive, with
         // a lease that lasts up to a session timeout.
-        ended(
-            broker.incarnation(), broker.isSilent() ? now : now + sessionNanos);
+        recordSessionEnd(
+            broker.incarnation(),
+            broker.hasSessionExpired() ? nowNanos : nowNanos + sessionTimeoutNanos);
       }
     }
   }
 
-  
-
-  /** Records by when an incarnation's last lease expires, unless an earlier time is already known. */
-  private void ended(UUID incarnation, long at) {
-    overAt.merge(incarnation, at, Math::min);
+  /**
+   * Records by when an incarnation's last lease expires, unless an earlier time is already known.
+   */
+  private void recordSessionEnd(UUID incarnation, long expiryNanos) {
+    leaseExpiryNanos.merge(incarnation, expiryNanos, Math::min);
   }
 
   /** Returns whether the incarnation's lease has expired and can never be renewed. */
-  public boolean isOver(UUID incarnation, long now) {
-    Long at = overAt.get(incarnation);
-    return at != null && now >= at;
+  public boolean hasEnded(UUID incarnation, long nowNanos) {
+    Long expiryNanos = leaseExpiryNanos.get(incarnation);
+    return expiryNanos != null && nowNanos >= expiryNanos;
   }
 }

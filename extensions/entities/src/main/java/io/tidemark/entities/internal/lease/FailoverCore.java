@@ -2,11 +2,11 @@ package io.tidemark.entities.internal.lease;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
-import org.jspecify.annotations.Nullable;
+
+import io.tidemark.entities.internal.lease.ClusterMembershipView.MembershipPhase;
 import io.tidemark.entities.internal.lease.ClusterMembershipView.Observation;
-import io.tidemark.entities.internal.lease.ClusterMembershipView.PlainStatus;
-import io.tidemark.entities.internal.lease.FailoverEffect.Confirm;
 import io.tidemark.entities.internal.lease.FailoverEffect.Down;
+import io.tidemark.entities.internal.lease.FailoverEffect.RenewLease;
 import io.tidemark.entities.internal.lease.FailoverEffect.Report;
 import io.tidemark.entities.internal.lease.FailoverEffect.Revoke;
 import io.tidemark.entities.internal.lease.FailoverEffect.ShutDownNode;
@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides, on each node, whether the local sharded entities and singletons may run, and which
@@ -41,31 +42,31 @@ import java.util.function.Predicate;
  * lack fast failover (see {@link DowningRuleSelector}).
  */
 public final class FailoverCore {
-  private static final long REVOKE_AGAIN_NANOS = MILLISECONDS.toNanos(200);
+  private static final long REVOKE_BACKOFF_NANOS = MILLISECONDS.toNanos(200);
 
   /** For how many session timeouts a member counts as starting after it has joined. */
-  private static final int STARTING_SESSIONS = 8;
+  private static final int STARTUP_SESSION_TIMEOUTS = 8;
 
   /** How many further session timeouts a starting member gets to return after it was fenced. */
-  private static final int STARTING_GRACE_SESSIONS = 2;
+  private static final int STARTUP_GRACE_SESSION_TIMEOUTS = 2;
 
   /**
    * This node's identity and the timeouts of fast failover.
    *
    * @param uid the UID of this node's actor system
    * @param address the actor system's {@code host:port}
-   * @param sessionNanos the session timeout, which is the same on all nodes
+   * @param sessionTimeoutNanos the session timeout, which is the same on all nodes
    * @param stableAfterNanos the split-brain resolver's {@code stable-after}
    */
   public record Setup(
-      int brokerId, long uid, String address, long sessionNanos, long stableAfterNanos) {}
+      int brokerId, long uid, String address, long sessionTimeoutNanos, long stableAfterNanos) {}
 
   private final Setup node;
   private final SessionLease lease;
-  private final EndedSessions sessions;
+  private final EndedSessions endedSessions;
   private final KeepMajorityFallback fallback;
-  private final LeaseStatusReporter reports;
-  private final DowningRuleSelector selector;
+  private final LeaseStatusReporter statusReporter;
+  private final DowningRuleSelector ruleSelector;
 
   /**
    * How long Akka may report a member as unreachable before this node acts without the quorum
@@ -76,45 +77,53 @@ public final class FailoverCore {
   /** The last registered broker incarnation of each actor system, by UID. */
   private final Map<Long, UUID> incarnations = new HashMap<>();
 
-  private final Set<Long> downed = new HashSet<>();
-  /** The UIDs of the members for which this node has already logged that its network link to them is broken. */
-  private final Set<Long> reportedLinks = new HashSet<>();
+  private final Set<Long> downedUids = new HashSet<>();
+
+  /**
+   * The UIDs of the members for which this node has already logged that its network link to them is
+   * broken.
+   */
+  private final Set<Long> reportedBrokenLinks = new HashSet<>();
+
   /** Measures for how long this node has known each member that registered after it. */
-  private final MemberConditionTimer joinedLater = new MemberConditionTimer();
+  private final MemberConditionTimer joinedLaterTimer = new MemberConditionTimer();
+
   /** Measures for how long each member has been fenced with an expired session. */
-  private final MemberConditionTimer silent = new MemberConditionTimer();
-  private final MemberConditionTimer unreachable = new MemberConditionTimer();
-  private final MemberConditionTimer unreachableFromHere = new MemberConditionTimer();
+  private final MemberConditionTimer sessionExpiredTimer = new MemberConditionTimer();
+
+  private final MemberConditionTimer unreachableTimer = new MemberConditionTimer();
+  private final MemberConditionTimer unreachableFromHereTimer = new MemberConditionTimer();
 
   /** The registered brokers, by the UID of their actor system. */
   private Map<Long, RegisteredBroker> brokers = Map.of();
 
-  private long seenAt;
-  private long seenOffset;
+  private long lastTickNanos;
+  private long metadataOffset;
+
   /** When this node last requested a revocation, or -1 if it never has. */
-  private long revokedAt = -1;
+  private long lastRevokeRequestNanos = -1;
 
   /** This node's incarnation ID, or null until the quorum has accepted its registration. */
-  private @Nullable UUID registered;
+  private @Nullable UUID ownIncarnation;
 
   /**
    * Creates the core of a node that has not registered with the controller yet.
    *
-   * @param now a monotonic time in nanoseconds, not negative, as in all methods
+   * @param nowNanos a monotonic time in nanoseconds, not negative, as in all methods
    */
   public FailoverCore(
       Setup node,
       SessionLease lease,
-      EndedSessions sessions,
+      EndedSessions endedSessions,
       KeepMajorityFallback fallback,
-      long now) {
+      long nowNanos) {
     this.node = node;
     this.lease = lease;
-    this.sessions = sessions;
+    this.endedSessions = endedSessions;
     this.fallback = fallback;
-    this.unreachableTimeoutNanos = 2 * fallback.stableNanos();
-    this.selector = new DowningRuleSelector(node.stableAfterNanos());
-    this.reports = new LeaseStatusReporter(node.brokerId(), now);
+    this.unreachableTimeoutNanos = 2 * fallback.stablePeriodNanos();
+    this.ruleSelector = new DowningRuleSelector(node.stableAfterNanos());
+    this.statusReporter = new LeaseStatusReporter(node.brokerId(), nowNanos);
   }
 
   /**
@@ -123,137 +132,168 @@ public final class FailoverCore {
    *
    * @param offset the offset of this metadata in the metadata log
    */
-  public List<FailoverEffect> metadataChanged(
-      long offset, Collection<RegisteredBroker> newer, long now) {
-    if (offset < seenOffset) {
+  public List<FailoverEffect> applyMetadata(
+      long offset, Collection<RegisteredBroker> currentBrokers, long nowNanos) {
+    if (offset < metadataOffset) {
       return List.of();
     }
-    seenOffset = offset;
-    sessions.metadataChanged(offset, newer, now);
+    metadataOffset = offset;
+    endedSessions.applyMetadata(offset, currentBrokers, nowNanos);
     Map<Long, RegisteredBroker> byUid = new HashMap<>();
-    newer.forEach(broker -> byUid.put(uidOf(broker.incarnation()), broker));
+    currentBrokers.forEach(broker -> byUid.put(uidOf(broker.incarnation()), broker));
     brokers = byUid;
-    byUid.forEach((process, broker) -> incarnations.put(process, broker.incarnation()));
+    byUid.forEach((uid, broker) -> incarnations.put(uid, broker.incarnation()));
     RegisteredBroker self = brokers.get(node.uid());
-    if (registered != null && (self == null || !self.incarnation().equals(registered))) {
+    if (ownIncarnation != null && (self == null || !self.incarnation().equals(ownIncarnation))) {
       return shutDown("it was unregistered, or another process has registered with its id");
     }
-    registered = self == null ? null : self.incarnation();
-    if (self != null && self.revoked()) { return shutDown(
-            "its lease was revoked, because its heartbeats stopped or another node cannot reach it"); }
-return List.of();
+    ownIncarnation = self == null ? null : self.incarnation();
+    if (self != null && self.revoked()) {
+      return shutDown(
+          "its lease was revoked, because its heartbeats stopped or another node cannot reach it");
+    }
+    return List.of();
   }
 
-  /** Handles the controller's response to a lease renewal ({@link Confirm}). */
-  public void confirmed(long requestId, ControllerResponse response, long now) {
-    lease.answered(requestId, response, now);
+  /** Handles the controller's response to a lease renewal ({@link RenewLease}). */
+  public void handleRenewalResponse(long requestId, ControllerResponse response, long nowNanos) {
+    lease.handleRenewalResponse(requestId, response, nowNanos);
   }
 
   /** Shuts this node down, because another member has quarantined it permanently. */
-  public List<FailoverEffect> quarantined() {
+  public List<FailoverEffect> handleQuarantine() {
     return shutDown("another node has removed this one from the Akka cluster");
   }
 
-  /** Ends this node's lease permanently, and returns the effects that shut the node down. Further calls return no effects. */
+  /**
+   * Ends this node's lease permanently, and returns the effects that shut the node down. Further
+   * calls return no effects.
+   */
   private List<FailoverEffect> shutDown(String reason) {
-    if (lease.isOver()) {
+    if (lease.hasEndedPermanently()) {
       return List.of();
     }
     lease.end();
     String message =
         "Node %s (%s) terminates its actor system: %s. Other nodes run its entities. Start it again";
     return List.of(
-        Report.warning( message.formatted(node.brokerId(), node.address(), reason)),
+        Report.warning(message.formatted(node.brokerId(), node.address(), reason)),
         new ShutDownNode());
   }
 
-  /** Returns whether the controller quorum or the application's downing provider currently downs failed members. */
-  public DowningRule rule() {
-    return selector.rule();
+  /**
+   * Returns whether the controller quorum or the application's downing provider currently downs
+   * failed members.
+   */
+  public DowningRule downingRule() {
+    return ruleSelector.rule();
   }
 
-  /** Returns the addresses of the other members that may get shards, because entities can run there. */
-  public Set<String> ready(ClusterMembershipView cluster) {
+  /**
+   * Returns the addresses of the other members that may get shards, because entities can run there.
+   */
+  public Set<String> readyMemberAddresses(ClusterMembershipView cluster) {
     Set<String> ready = new HashSet<>();
     for (OtherMember member : cluster.others()) {
-      if (canHostShards(member, cluster)) { ready.add(member.address()); } }
-return ready; }
+      if (canHostShards(member, cluster)) {
+        ready.add(member.address());
+      }
+    }
+    return ready;
+  }
 
-private boolean canHostShards(OtherMember member, ClusterMembershipView cluster) {
-PlainStatus statusWithoutFailover = cluster.plain().get(member.uid());
-if (statusWithoutFailover != null) {
-// A joining member without fast failover gets no shards. Members that do not know it yet
-// would take its entities over without the removal margin.
-return statusWithoutFailover != PlainStatus.JOINING;
-}
-return rule() == DowningRule.PROVIDER || is(member, RegisteredBroker::mayHoldLease);
-}
+  private boolean canHostShards(OtherMember member, ClusterMembershipView cluster) {
+    MembershipPhase statusWithoutFailover = cluster.withoutFastFailover().get(member.uid());
+    if (statusWithoutFailover != null) {
+      // A joining member without fast failover gets no shards. Members that do not know it yet
+      // would take its entities over without the removal margin.
+      return statusWithoutFailover != MembershipPhase.JOINING;
+    }
+    return downingRule() == DowningRule.PROVIDER
+        || brokerMatches(member, RegisteredBroker::mayHoldLease);
+  }
 
   /**
    * Returns the time at which this node's entities must pause unless it is extended, or a negative
    * value if they may not run. See {@link SessionLease}.
    */
-  public long leaseEndsAt() {
-    if (lease.isOver()) {
+  public long leaseExpiryNanos() {
+    if (lease.hasEndedPermanently()) {
       return -1;
     }
-    return switch (rule()) {
-      case PROVIDER -> seenAt + node.sessionNanos();
-      case TRANSITION -> fallback.blocks() ? -1 : lease.endsAt();
-      case QUORUM -> fallback.blocks() ? -1 : Math.max(lease.endsAt(), fallback.runsUntil());
+    return switch (downingRule()) {
+      case PROVIDER -> lastTickNanos + node.sessionTimeoutNanos();
+      case TRANSITION -> fallback.mustPauseEntities() ? -1 : lease.expiryNanos();
+      case QUORUM ->
+          fallback.mustPauseEntities()
+              ? -1
+              : Math.max(lease.expiryNanos(), fallback.runsWithoutLeaseUntilNanos());
     };
   }
 
-  /** Renews this node's lease when that is due, and decides whether to revoke other members' leases, to down them, or to shut this node down. Call it about every 50 ms and after each metadata change. */
-  public List<FailoverEffect> timePassed(ClusterMembershipView cluster, long now) {
+  /**
+   * Renews this node's lease when that is due, and decides whether to revoke other members' leases,
+   * to down them, or to shut this node down. Call it about every 50 ms and after each metadata
+   * change.
+   */
+  public List<FailoverEffect> handleTimePassed(ClusterMembershipView cluster, long nowNanos) {
     List<FailoverEffect> effects = new ArrayList<>();
-    if (lease.isOver()) {
+    if (lease.hasEndedPermanently()) {
       return effects;
     }
-    UUID incarnation = registered;
-if (incarnation != null) { lease.due(now).ifPresent(id -> effects.add(new Confirm(id, incarnation)));
+    UUID incarnation = ownIncarnation;
+    if (incarnation != null) {
+      lease
+          .startRenewalIfDue(nowNanos)
+          .ifPresent(id -> effects.add(new RenewLease(id, incarnation)));
     }
-    boolean leased = lease.isValid(now);
-    cluster.uids(this::hasSuccessor).forEach(fallback::replaced);
-    fallback.timePassed(cluster, it -> isLost(it, leased, now), leased, now);
-    selector.timePassed(cluster, now);
-    seenAt = now;
-    reports.rule(rule(), cluster, effects);
-    if (rule() != DowningRule.PROVIDER) {
+    boolean hasLease = lease.isValid(nowNanos);
+    cluster.uidsWhere(this::isReplacedByNewProcess).forEach(fallback::markExited);
+    fallback.update(cluster, it -> isConsideredDead(it, hasLease, nowNanos), hasLease, nowNanos);
+    ruleSelector.update(cluster, nowNanos);
+    lastTickNanos = nowNanos;
+    statusReporter.reportDowningRule(downingRule(), cluster, effects);
+    if (downingRule() != DowningRule.PROVIDER) {
       if (fallback.mustRestart()) {
         return shutDown("a network partition separated it from most members for too long");
       }
-      if (now >= leaseEndsAt() && selector.isDecisionNear(cluster)) {
-        return concede(cluster);
+      if (nowNanos >= leaseExpiryNanos() && ruleSelector.isProviderAboutToDecide(cluster)) {
+        return shutDownLosingSide(cluster);
       }
-      reports.lease(leased, now, effects);
+      statusReporter.reportLease(hasLease, nowNanos, effects);
     }
-    observe(cluster, leased, now);
+    updateFailureTimers(cluster, hasLease, nowNanos);
     RegisteredBroker self = brokers.get(node.uid());
-    joinedLater.holdsFor(
-        cluster.uids(it -> self != null && is(it, other -> other.epoch() > self.epoch())), now);
-    if (rule() == DowningRule.QUORUM) {
-      reports.fallback(fallback, now, effects);
-      takeOver(cluster, now, effects);
+    joinedLaterTimer.update(
+        cluster.uidsWhere(
+            it -> self != null && brokerMatches(it, other -> other.epoch() > self.epoch())),
+        nowNanos);
+    if (downingRule() == DowningRule.QUORUM) {
+      statusReporter.reportFallback(fallback, nowNanos, effects);
+      removeFailedMembers(cluster, nowNanos, effects);
     }
-    revokeRemoved(leased, now, effects);
-    Set<Long> present = cluster.uids(it -> true);
-    downed.retainAll(present);
-    reportedLinks.retainAll(present);
-    incarnations.keySet().removeIf(it -> !present.contains(it) && !brokers.containsKey(it));
+    revokeLeasesOfRemovedMembers(hasLease, nowNanos, effects);
+    Set<Long> memberUids = cluster.uidsWhere(it -> true);
+    downedUids.retainAll(memberUids);
+    reportedBrokenLinks.retainAll(memberUids);
+    incarnations.keySet().removeIf(it -> !memberUids.contains(it) && !brokers.containsKey(it));
     return effects;
   }
 
-  /** Takes the next step towards removing each failed member from the Akka cluster, unless the keep-majority fallback considers that unsafe yet. */
-  private void takeOver(ClusterMembershipView cluster, long now, List<FailoverEffect> effects) {
+  /**
+   * Takes the next step towards removing each failed member from the Akka cluster, unless the
+   * keep-majority fallback considers that unsafe yet.
+   */
+  private void removeFailedMembers(
+      ClusterMembershipView cluster, long nowNanos, List<FailoverEffect> effects) {
     for (OtherMember member : cluster.others()) {
-      if (fallback.removes(member)) {
-        down(
+      if (fallback.shouldDown(member)) {
+        downMember(
             member,
             "it is unreachable, and without a controller quorum the majority of the members decides",
             effects);
-      } else if (!fallback.protects(member)) {
-        downOrRevoke(member, cluster, now, effects);
+      } else if (!fallback.mustDelayTakeover(member)) {
+        downOrRevoke(member, cluster, nowNanos, effects);
       }
     }
   }
@@ -262,10 +302,10 @@ if (incarnation != null) { lease.due(now).ifPresent(id -> effects.add(new Confir
    * Shuts down this node, which has lost its lease in a network partition. It also downs the
    * reachable members without fast failover, which cannot tell that they are on the losing side.
    */
-  private List<FailoverEffect> concede(ClusterMembershipView cluster) {
+  private List<FailoverEffect> shutDownLosingSide(ClusterMembershipView cluster) {
     List<FailoverEffect> effects = new ArrayList<>();
     cluster.others().stream()
-        .filter(it -> it.reachable() && cluster.plain().containsKey(it.uid()))
+        .filter(it -> it.reachable() && cluster.withoutFastFailover().containsKey(it.uid()))
         .forEach(it -> effects.add(new Down(it)));
     effects.addAll(
         shutDown(
@@ -277,37 +317,50 @@ if (incarnation != null) { lease.due(now).ifPresent(id -> effects.add(new Confir
    * Revokes the leases of the members that the downing provider has removed. Such a member could
    * otherwise renew its lease when the network partition heals, and run entities that have moved.
    */
-  private void revokeRemoved(boolean leased, long now, List<FailoverEffect> effects) {
-    for (long uid : selector.removedByProvider(this::canRenewLease)) {
-      if (leased) {
-        revoke(registeredBroker(uid), registeredBroker(node.uid()), now, effects);
+  private void revokeLeasesOfRemovedMembers(
+      boolean hasLease, long nowNanos, List<FailoverEffect> effects) {
+    for (long uid : ruleSelector.removedByProvider(this::canRenewLease)) {
+      if (hasLease) {
+        requestRevocation(registeredBroker(uid), registeredBroker(node.uid()), nowNanos, effects);
       }
     }
   }
 
-  /** Returns the registration of an actor system that is known to have one. This node has one while its lease is valid, because losing the registration ends the lease. */
-private RegisteredBroker registeredBroker(long uid) {
-RegisteredBroker broker = brokers.get(uid);
-if (broker == null) { throw new IllegalStateException("actor system %s can hold a lease, so it must be registered".formatted(uid)); }
-return broker;
-}
+  /**
+   * Returns the registration of an actor system that is known to have one. This node has one while
+   * its lease is valid, because losing the registration ends the lease.
+   */
+  private RegisteredBroker registeredBroker(long uid) {
+    RegisteredBroker broker = brokers.get(uid);
+    if (broker == null) {
+      throw new IllegalStateException(
+          "actor system %s can hold a lease, so it must be registered".formatted(uid));
+    }
+    return broker;
+  }
 
-private boolean canRenewLease(long uid) {
+  private boolean canRenewLease(long uid) {
     RegisteredBroker broker = brokers.get(uid);
     return broker != null && !broker.revoked();
   }
 
-  /** Updates the timers that measure how long other members have been fenced or unreachable. They run only while this node has a lease, because otherwise the fault may be this node's own. */
-  private void observe(ClusterMembershipView cluster, boolean leased, long now) {
-    silent.holdsFor(cluster.uids(it -> leased && is(it, RegisteredBroker::isSilent)), now);
-    unreachable.holdsFor(cluster.uids(it -> leased && !it.reachable()), now);
-    Set<Observation> observed = leased ? cluster.unreachable() : Set.of();
-    unreachableFromHere.holdsFor(
-        cluster.uids(it -> observed.contains(new Observation(node.uid(), it.uid()))), now);
+  /**
+   * Updates the timers that measure how long other members have been fenced or unreachable. They
+   * run only while this node has a lease, because otherwise the fault may be this node's own.
+   */
+  private void updateFailureTimers(ClusterMembershipView cluster, boolean hasLease, long nowNanos) {
+    sessionExpiredTimer.update(
+        cluster.uidsWhere(it -> hasLease && brokerMatches(it, RegisteredBroker::hasSessionExpired)),
+        nowNanos);
+    unreachableTimer.update(cluster.uidsWhere(it -> hasLease && !it.reachable()), nowNanos);
+    Set<Observation> observed = hasLease ? cluster.unreachable() : Set.of();
+    unreachableFromHereTimer.update(
+        cluster.uidsWhere(it -> observed.contains(new Observation(node.uid(), it.uid()))),
+        nowNanos);
   }
 
   /** Returns whether the member is a registered broker that meets the condition. */
-  private boolean is(OtherMember member, Predicate<RegisteredBroker> condition) {
+  private boolean brokerMatches(OtherMember member, Predicate<RegisteredBroker> condition) {
     RegisteredBroker broker = brokers.get(member.uid());
     return broker != null && condition.test(broker);
   }
@@ -316,63 +369,79 @@ private boolean canRenewLease(long uid) {
    * Returns whether a new process uses the member's address, which proves that the member has
    * exited.
    */
-  private boolean hasSuccessor(OtherMember member) {
+  private boolean isReplacedByNewProcess(OtherMember member) {
     return !brokers.containsKey(member.uid())
         && incarnations.containsKey(member.uid())
         && brokers.values().stream().anyMatch(it -> it.address().equals(member.address()));
   }
 
   /** Returns whether the member's lease has expired and can never be renewed. */
-  private boolean isOver(OtherMember member, long now) {
+  private boolean hasSessionEnded(OtherMember member, long nowNanos) {
     UUID incarnation = incarnations.get(member.uid());
-    return incarnation != null && sessions.isOver(incarnation, now);
+    return incarnation != null && endedSessions.hasEnded(incarnation, nowNanos);
   }
 
   /**
    * Returns whether the quorum considers a member dead. A fenced broker can return, so fencing
    * counts only while this node's own lease shows that its metadata is recent.
    */
-  private boolean isLost(OtherMember member, boolean leased, long now) {
-    return isOver(member, now) || (leased && is(member, RegisteredBroker::isSilent));
+  private boolean isConsideredDead(OtherMember member, boolean hasLease, long nowNanos) {
+    return hasSessionEnded(member, nowNanos)
+        || (hasLease && brokerMatches(member, RegisteredBroker::hasSessionExpired));
   }
 
-  /** Downs a member that certainly runs no entities any more. If a failed member could still renew its lease, this requests the lease's revocation instead. */
+  /**
+   * Downs a member that certainly runs no entities any more. If a failed member could still renew
+   * its lease, this requests the lease's revocation instead.
+   */
   private void downOrRevoke(
-      OtherMember member, ClusterMembershipView cluster, long now, List<FailoverEffect> effects) {
+      OtherMember member,
+      ClusterMembershipView cluster,
+      long nowNanos,
+      List<FailoverEffect> effects) {
     RegisteredBroker broker = brokers.get(member.uid());
-    if (isOver(member, now)) {
-      down(member, "its lease is no longer valid", effects);
+    if (hasSessionEnded(member, nowNanos)) {
+      downMember(member, "its lease is no longer valid", effects);
     } else if (broker == null) {
-      if (unreachable.hasLasted(member, unreachableTimeoutNanos)) {
-        down(member, "it is unreachable, and the controller quorum does not know it", effects);
+      if (unreachableTimer.hasLasted(member, unreachableTimeoutNanos)) {
+        downMember(
+            member, "it is unreachable, and the controller quorum does not know it", effects);
       }
-    } else if (!broker.revoked() && lease.isValid(now)) {
-      revokeIfFailed(member, broker, cluster, now, effects);
+    } else if (!broker.revoked() && lease.isValid(nowNanos)) {
+      revokeIfFailed(member, broker, cluster, nowNanos, effects);
     }
   }
 
-  /** Requests the revocation of a member's lease if the member has failed. If only the network link between the member and this node is broken, one of the two loses its lease, possibly this node. */
-  private void revokeIfFailed(OtherMember member, RegisteredBroker broker, ClusterMembershipView cluster, long now, List<FailoverEffect> effects) {
-RegisteredBroker self = registeredBroker(node.uid());
+  /**
+   * Requests the revocation of a member's lease if the member has failed. If only the network link
+   * between the member and this node is broken, one of the two loses its lease, possibly this node.
+   */
+  private void revokeIfFailed(
+      OtherMember member,
+      RegisteredBroker broker,
+      ClusterMembershipView cluster,
+      long nowNanos,
+      List<FailoverEffect> effects) {
+    RegisteredBroker self = registeredBroker(node.uid());
     if (broker.fenced()) {
       // Being fenced does not justify a revocation by itself. A broker that was wrongly reported
       // dead keeps its session, and a new broker stays fenced until it has read the metadata,
       // however long that takes.
-      boolean hasFailed = broker.isSilent() && !mayBeBusyStarting(member, broker);
-      if (hasFailed || unreachable.hasLasted(member, unreachableTimeoutNanos)) {
-        revoke(broker, self, now, effects);
+      boolean hasFailed = broker.hasSessionExpired() && !mayBeBusyStarting(member, broker);
+      if (hasFailed || unreachableTimer.hasLasted(member, unreachableTimeoutNanos)) {
+        requestRevocation(broker, self, nowNanos, effects);
       }
-    } else if (unreachableFromHere.hasLasted(member, unreachableTimeoutNanos)) {
-      RegisteredBroker loser = PartialPartitionResolver.loser(self, broker, member, cluster, brokers);
-      if (reportedLinks.add(member.uid())) {
+    } else if (unreachableFromHereTimer.hasLasted(member, unreachableTimeoutNanos)) {
+      RegisteredBroker loser =
+          PartialPartitionResolver.chooseNodeToDown(self, broker, member, cluster, brokers);
+      if (reportedBrokenLinks.add(member.uid())) {
         String message =
             "Node %s has not reached node %s for %s s, although both reach the controller."
                 + " Node %s will be downed. Check the network between them";
         long seconds = NANOSECONDS.toSeconds(unreachableTimeoutNanos);
-        effects.add(
-            Report.warning( message.formatted(self.id(), broker.id(), seconds, loser.id())));
+        effects.add(Report.warning(message.formatted(self.id(), broker.id(), seconds, loser.id())));
       }
-      revoke(loser, loser.equals(self) ? broker : self, now, effects);
+      requestRevocation(loser, loser.equals(self) ? broker : self, nowNanos, effects);
     }
   }
 
@@ -384,32 +453,40 @@ RegisteredBroker self = registeredBroker(node.uid());
    */
   private boolean mayBeBusyStarting(OtherMember member, RegisteredBroker broker) {
     boolean isStarting =
-        joinedLater.hasLasted(member, 0)
-            && !joinedLater.hasLasted(member, STARTING_SESSIONS * node.sessionNanos());
+        joinedLaterTimer.hasLasted(member, 0)
+            && !joinedLaterTimer.hasLasted(
+                member, STARTUP_SESSION_TIMEOUTS * node.sessionTimeoutNanos());
     return isStarting
         && broker.expired()
-        && !silent.hasLasted(member, STARTING_GRACE_SESSIONS * node.sessionNanos());
+        && !sessionExpiredTimer.hasLasted(
+            member, STARTUP_GRACE_SESSION_TIMEOUTS * node.sessionTimeoutNanos());
   }
 
   /**
-   * Requests that the controller revoke a broker's lease. All requests of one tick are sent, followed by a pause that protects the controller from repetitions.
+   * Requests that the controller revoke a broker's lease. All requests of one tick are sent,
+   * followed by a pause that protects the controller from repetitions.
    *
    * @param successor a broker that stays in the cluster and can take the entities over
    */
-  private void revoke(
-      RegisteredBroker broker, RegisteredBroker successor, long now, List<FailoverEffect> effects) {
-    if (revokedAt < 0 || now == revokedAt || now - revokedAt >= REVOKE_AGAIN_NANOS) {
-      revokedAt = now;
-      effects.add(new Revoke(new RevokeLease(broker.id(), successor.id(), seenOffset)));
+  private void requestRevocation(
+      RegisteredBroker broker,
+      RegisteredBroker successor,
+      long nowNanos,
+      List<FailoverEffect> effects) {
+    if (lastRevokeRequestNanos < 0
+        || nowNanos == lastRevokeRequestNanos
+        || nowNanos - lastRevokeRequestNanos >= REVOKE_BACKOFF_NANOS) {
+      lastRevokeRequestNanos = nowNanos;
+      effects.add(new Revoke(new RevokeLease(broker.id(), successor.id(), metadataOffset)));
     }
   }
 
-  private void down(OtherMember member, String reason, List<FailoverEffect> effects) {
-    if (downed.add(member.uid())) {
-      if (!is(member, RegisteredBroker::shuttingDown)) {
+  private void downMember(OtherMember member, String reason, List<FailoverEffect> effects) {
+    if (downedUids.add(member.uid())) {
+      if (!brokerMatches(member, RegisteredBroker::shuttingDown)) {
         String message =
             "Node %s removes %s from the cluster: %s. Its entities move to other nodes";
-        effects.add(Report.warning( message.formatted(node.brokerId(), member.address(), reason)));
+        effects.add(Report.warning(message.formatted(node.brokerId(), member.address(), reason)));
       }
       effects.add(new Down(member));
     }

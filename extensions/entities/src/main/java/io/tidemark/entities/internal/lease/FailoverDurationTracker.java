@@ -19,78 +19,90 @@ import org.jspecify.annotations.Nullable;
  * not reported. Times are monotonic nanoseconds.
  */
 public final class FailoverDurationTracker {
-  private static final int MAX_OPEN = 1_000;
+  private static final int MAX_UNREPORTED_FAILURES = 1_000;
   private static final long NOT_YET = Long.MAX_VALUE;
 
   /** A failover that is complete. */
-  public record Measured(RegisteredBroker broker, int controllerId, long downtimeNanos) {
-    /** Returns whether the node was removed because the controller or another node stopped hearing from it, rather than because its process exited. */
-    public boolean silent() {
+  public record CompletedFailover(RegisteredBroker broker, int controllerId, long downtimeNanos) {
+    /**
+     * Returns whether the node was removed because the controller or another node stopped hearing
+     * from it, rather than because its process exited.
+     */
+    public boolean wasUnresponsive() {
       return broker.fenced() ? broker.expired() : broker.revoked();
     }
   }
 
   private static final class Failure {
-    private long failedAt = NOT_YET;
-    private long removedAt = NOT_YET;
-    private boolean left;
-    private @Nullable RegisteredBroker fenced;
+    private long failedAtNanos = NOT_YET;
+    private long removedAtNanos = NOT_YET;
+    private boolean hasLeftGracefully;
+    private @Nullable RegisteredBroker broker;
     private int controllerId;
   }
 
-  private final long sessionNanos;
+  private final long sessionTimeoutNanos;
   private final Map<Integer, RegisteredBroker> brokers = new HashMap<>();
 
   /** The failures that have not been reported yet, by actor system UID, oldest first. */
-  private final Map<Long, Failure> open = new LinkedHashMap<>();
+  private final Map<Long, Failure> unreportedFailures = new LinkedHashMap<>();
 
   private int controllerId = -1;
-  private long confirmedAt;
+  private long lastRenewalNanos;
 
   /**
    * The last change of the active controller, as this node saw it.
    *
-   * @param replaced the broker ID of the previous controller
-   * @param from when the previous controller last renewed this node's lease
-   * @param to when the new controller first renewed it
+   * @param previousControllerId the broker ID of the previous controller
+   * @param startNanos when the previous controller last renewed this node's lease
+   * @param endNanos when the new controller first renewed it
    */
-  private record Election(int replaced, long from, long to) {
-static final Election NONE = new Election(/* previousControllerId= */ -1, /* startNanos= */ 0, /* endNanos= */ 0);
-}
+  private record Election(int previousControllerId, long startNanos, long endNanos) {
+    static final Election NONE =
+        new Election(/* previousControllerId= */ -1, /* startNanos= */ 0, /* endNanos= */ 0);
+  }
 
-  private Election election = Election.NONE;
+  private Election lastElection = Election.NONE;
 
-  public FailoverDurationTracker(long sessionNanos) {
-    this.sessionNanos = sessionNanos;
+  public FailoverDurationTracker(long sessionTimeoutNanos) {
+    this.sessionTimeoutNanos = sessionTimeoutNanos;
   }
 
   /** Records that the controller with this broker ID has renewed this node's lease. */
-  public void confirmed(int controller, long now) {
-    if (controller != controllerId) {
-      election = new Election(controllerId, confirmedAt, now);
+  public void recordLeaseRenewal(int activeControllerId, long nowNanos) {
+    if (activeControllerId != controllerId) {
+      lastElection = new Election(controllerId, lastRenewalNanos, nowNanos);
     }
-    controllerId = controller;
-    confirmedAt = now;
+    controllerId = activeControllerId;
+    lastRenewalNanos = nowNanos;
   }
 
-  /** Compares the brokers with the previous metadata, and records which of them have failed or returned. */
-  public void metadataChanged(Collection<RegisteredBroker> newer, int controller, long now) {
-    for (RegisteredBroker broker : newer) {
-      RegisteredBroker before = brokers.put(broker.id(), broker);
-      if (before == null || before.revoked()) {
+  /**
+   * Compares the brokers with the previous metadata, and records which of them have failed or
+   * returned.
+   */
+  public void applyMetadata(
+      Collection<RegisteredBroker> currentBrokers, int activeControllerId, long nowNanos) {
+    for (RegisteredBroker broker : currentBrokers) {
+      RegisteredBroker previous = brokers.put(broker.id(), broker);
+      if (previous == null || previous.revoked()) {
         continue;
       }
-      if (!before.incarnation().equals(broker.incarnation())) {
-        fenced(before, controller, now);
+      if (!previous.incarnation().equals(broker.incarnation())) {
+        recordLeaseEnd(previous, activeControllerId, nowNanos);
       } else if (broker.revoked()) {
         boolean timedOut = broker.fenced() && broker.expired();
-        fenced(broker, controller, timedOut ? silentSince(broker, now) : now);
-      } else if (broker.isSuspected() && !before.fenced()) {
-        failureOf(FailoverCore.uidOf(broker.incarnation())).failedAt = now;
-      } else if (before.fenced() && !broker.fenced()) {
+        recordLeaseEnd(
+            broker,
+            activeControllerId,
+            timedOut ? estimateFailureTimeNanos(broker, nowNanos) : nowNanos);
+      } else if (broker.isSuspected() && !previous.fenced()) {
+        failureOf(FailoverCore.uidOf(broker.incarnation())).failedAtNanos = nowNanos;
+      } else if (previous.fenced() && !broker.fenced()) {
         // The broker has returned, so a later failure does not count from this one.
-        open.computeIfPresent(
-            FailoverCore.uidOf(broker.incarnation()), (uid, it) -> it.left ? it : null);
+        unreportedFailures.computeIfPresent(
+            FailoverCore.uidOf(broker.incarnation()),
+            (uid, it) -> it.hasLeftGracefully ? it : null);
       }
     }
   }
@@ -100,51 +112,61 @@ static final Election NONE = new Election(/* previousControllerId= */ -1, /* sta
    * broker was the controller, its timeout began only after the election, so the time of its last
    * response is used instead.
    */
-  private long silentSince(RegisteredBroker broker, long now) {
+  private long estimateFailureTimeNanos(RegisteredBroker broker, long nowNanos) {
     boolean wasReplaced =
-        election.replaced() == broker.id() && now - election.to() < sessionNanos * 3 / 2;
-    return wasReplaced ? election.from() : now - sessionNanos;
+        lastElection.previousControllerId() == broker.id()
+            && nowNanos - lastElection.endNanos() < sessionTimeoutNanos * 3 / 2;
+    return wasReplaced ? lastElection.startNanos() : nowNanos - sessionTimeoutNanos;
   }
 
-  /** Records that a broker has lost its lease permanently, and keeps the earliest estimate of when it failed. */
-  private void fenced(RegisteredBroker broker, int controller, long failedAt) {
+  /**
+   * Records that a broker has lost its lease permanently, and keeps the earliest estimate of when
+   * it failed.
+   */
+  private void recordLeaseEnd(RegisteredBroker broker, int activeControllerId, long failedAtNanos) {
     Failure failure = failureOf(FailoverCore.uidOf(broker.incarnation()));
-    failure.fenced = broker;
-    failure.controllerId = controller;
-    failure.failedAt = Math.min(failure.failedAt, failedAt);
+    failure.broker = broker;
+    failure.controllerId = activeControllerId;
+    failure.failedAtNanos = Math.min(failure.failedAtNanos, failedAtNanos);
   }
 
   /** Records that a member leaves gracefully, so that its exit does not count as a failure. */
-  public void left(long uid) {
-    failureOf(uid).left = true;
+  public void recordGracefulLeave(long uid) {
+    failureOf(uid).hasLeftGracefully = true;
   }
 
-  /** Records that Akka has removed a member from the cluster, which ends the downtime of its entities. */
-  public void removed(long uid, long now) {
-    failureOf(uid).removedAt = now;
+  /**
+   * Records that Akka has removed a member from the cluster, which ends the downtime of its
+   * entities.
+   */
+  public void recordRemoval(long uid, long nowNanos) {
+    failureOf(uid).removedAtNanos = nowNanos;
   }
 
   /** Removes and returns the failovers whose measurement is complete. */
-  public List<Measured> takeComplete() {
-    List<Measured> complete = new ArrayList<>();
-    for (var all = open.values().iterator(); all.hasNext(); ) {
-      Failure failure = all.next();
-      if (failure.fenced != null && failure.removedAt != NOT_YET) {
-        all.remove();
-        long downtime = Math.max(0, failure.removedAt - failure.failedAt);
-        if (!failure.left) {
-          complete.add(new Measured(failure.fenced, failure.controllerId, downtime));
+  public List<CompletedFailover> drainCompleted() {
+    List<CompletedFailover> complete = new ArrayList<>();
+    for (var iterator = unreportedFailures.values().iterator(); iterator.hasNext(); ) {
+      Failure failure = iterator.next();
+      if (failure.broker != null && failure.removedAtNanos != NOT_YET) {
+        iterator.remove();
+        long downtimeNanos = Math.max(0, failure.removedAtNanos - failure.failedAtNanos);
+        if (!failure.hasLeftGracefully) {
+          complete.add(new CompletedFailover(failure.broker, failure.controllerId, downtimeNanos));
         }
       }
     }
     return complete;
   }
 
-  /** Returns what is known about a member's failure, and creates the entry if necessary. If too many failures are unreported, the oldest is forgotten. */
+  /**
+   * Returns what is known about a member's failure, and creates the entry if necessary. If too many
+   * failures are unreported, the oldest is forgotten.
+   */
   private Failure failureOf(long uid) {
-    if (open.size() > MAX_OPEN) {
-      open.remove(open.keySet().iterator().next());
+    if (unreportedFailures.size() > MAX_UNREPORTED_FAILURES) {
+      unreportedFailures.remove(unreportedFailures.keySet().iterator().next());
     }
-    return open.computeIfAbsent(uid, it -> new Failure());
+    return unreportedFailures.computeIfAbsent(uid, it -> new Failure());
   }
 }

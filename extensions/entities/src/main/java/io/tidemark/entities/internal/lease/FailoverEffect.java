@@ -11,7 +11,7 @@ import java.util.UUID;
 public sealed interface FailoverEffect {
 
   /** Renews this node's lease by asking the controller quorum to confirm its session. */
-  record Confirm(long requestId, UUID incarnation) implements FailoverEffect {}
+  record RenewLease(long requestId, UUID incarnation) implements FailoverEffect {}
 
   /** Asks the controller to revoke a lease. The result arrives through the metadata. */
   record Revoke(RevokeLease request) implements FailoverEffect {}
@@ -23,9 +23,13 @@ public sealed interface FailoverEffect {
   record ShutDownNode() implements FailoverEffect {}
 
   /** Logs a message. */
-  record Report(boolean warning, String message) implements FailoverEffect {
-static Report info(String message) { return new Report(false, message); }
+  record Report(boolean isWarning, String message) implements FailoverEffect {
+    static Report info(String message) {
+      return new Report(false, message);
+    }
 
-static Report warning(String message) { return new Report(true, message); }
-}
+    static Report warning(String message) {
+      return new Report(true, message);
+    }
+  }
 }

@@ -2,6 +2,7 @@ package io.tidemark.entities.internal.lease;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
+
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -29,55 +30,74 @@ import java.util.function.Supplier;
  */
 public final class KeepMajorityFallback {
   /** The longest process pause after which this node still trusts its view of the other members. */
-  private static final long PAUSE_NANOS = SECONDS.toNanos(2);
+  private static final long MAX_PROCESS_PAUSE_NANOS = SECONDS.toNanos(2);
 
-  /** The time within which the controller fences all the nodes that one network partition has isolated. */
+  /**
+   * The time within which the controller fences all the nodes that one network partition has
+   * isolated.
+   */
   private static final long FENCING_SPREAD_NANOS = MILLISECONDS.toNanos(600);
 
   private final long uid;
   private final String address;
   private final Supplier<List<String>> voters;
-  private final long stableNanos;
-  /** The UIDs of the members that have certainly exited, because a new process has their address. */
-  private final Set<Long> dead = new HashSet<>();
-  /** The UIDs of the members that the quorum considers dead or, while this node has no lease, that are unreachable. */
-  private Set<Long> missing = Set.of();
+  private final long stablePeriodNanos;
+
+  /**
+   * The UIDs of the members that have certainly exited, because a new process has their address.
+   */
+  private final Set<Long> exitedMembers = new HashSet<>();
+
+  /**
+   * The UIDs of the members that the quorum considers dead or, while this node has no lease, that
+   * are unreachable.
+   */
+  private Set<Long> missingMembers = Set.of();
+
   /** Whether some member is not a voter. Only then can the larger side lack the quorum. */
-  private boolean enabled;
+  private boolean hasNonVoters;
+
   private boolean runsWithoutLease;
-  private boolean outnumbered;
-  private boolean hasOlder;
-  private long seenAt;
+  private boolean isOutnumbered;
+  private boolean hasOlderMemberOnOwnSide;
+  private long lastUpdateNanos;
+
   /** When a further member last went missing. */
-  private long missingSince;
-  /** Since when the conditions for running without a lease have held, with the same members missing. */
-  private long stableSince;
-  private long outnumberedSince;
+  private long lastMemberLossNanos;
+
+  /**
+   * Since when the conditions for running without a lease have held, with the same members missing.
+   */
+  private long stableSinceNanos;
+
+  private long outnumberedSinceNanos;
+
   /** When this node last had a valid lease, or -1 if it has never had one. */
-  private long leasedAt = -1;
-  private long firstLeasedAt = Long.MAX_VALUE;
+  private long lastLeaseNanos = -1;
+
+  private long firstLeaseNanos = Long.MAX_VALUE;
 
   /**
    * Until this time, this node does not take over from an unresponsive member, which may still be
    * running without a lease or be reconnecting.
    */
-  private long cautiousUntil;
+  private long noTakeoverUntilNanos;
 
   /** The other members when this node was overruled; empty while it is not. */
   private Set<Long> overruledBy = Set.of();
 
-  private Outlook outlook = Outlook.CUT_OFF;
-  private long outlookSince;
+  private RemovalStatus removalStatus = RemovalStatus.PARTITIONED;
+  private long removalStatusSinceNanos;
 
   /** What an overruled node can tell about whether the other side has removed it. */
-  private enum Outlook {
+  private enum RemovalStatus {
     /** The network has not healed yet, or this node is not overruled. */
-    CUT_OFF,
+    PARTITIONED,
     /**
      * Most former members are reachable, so they have not removed this node: a removal would have
      * quarantined it.
      */
-    KEPT,
+    NOT_REMOVED,
     /**
      * The network has healed, but too few former members remain to tell whether they removed this
      * node.
@@ -89,102 +109,127 @@ public final class KeepMajorityFallback {
    * Creates the fallback for the node with the given actor system UID and address.
    *
    * @param voters returns the voters' addresses
-   * @param stableNanos the stable period, which must exceed the time that Akka's failure detector
-   *     needs
+   * @param stablePeriodNanos the stable period, which must exceed the time that Akka's failure
+   *     detector needs
    */
   public KeepMajorityFallback(
-      long uid, String address, Supplier<List<String>> voters, long stableNanos) {
+      long uid, String address, Supplier<List<String>> voters, long stablePeriodNanos) {
     this.uid = uid;
     this.address = address;
     this.voters = voters;
-    this.stableNanos = stableNanos;
+    this.stablePeriodNanos = stablePeriodNanos;
   }
 
-  long stableNanos() {
-    return stableNanos;
+  long stablePeriodNanos() {
+    return stablePeriodNanos;
   }
 
   /** Records that a member has exited, because a new process has registered with its address. */
-  void replaced(long member) {
-    dead.add(member);
+  void markExited(long memberUid) {
+    exitedMembers.add(memberUid);
   }
 
   /**
-   * Determines which side of a network partition this node is on, and from that whether its entities may run without a lease or must pause.
+   * Determines which side of a network partition this node is on, and from that whether its
+   * entities may run without a lease or must pause.
    *
-   * @param lost selects the members that the controller quorum considers dead
+   * @param isConsideredDead selects the members that the controller quorum considers dead
    */
-  void timePassed(
-      ClusterMembershipView cluster, Predicate<OtherMember> lost, boolean leased, long now) {
-    Set<Long> before = missing;
+  void update(
+      ClusterMembershipView cluster,
+      Predicate<OtherMember> isConsideredDead,
+      boolean hasLease,
+      long nowNanos) {
+    Set<Long> previouslyMissing = missingMembers;
     // With a lease, rely only on the quorum, because a single node with broken links can mark many
     // healthy members as unreachable.
-    missing = cluster.uids(lost.or(it -> !leased && !it.reachable()));
-    if (!before.containsAll(missing)) { missingSince = now; }
-    dead.retainAll(cluster.uids(it -> true));
-    List<String> voting = voters.get();
-    enabled =
-        !voting.contains(address) || !cluster.uids(it -> !voting.contains(it.address())).isEmpty();
-    hasOlder = !cluster.uids(it -> it.older() && !missing.contains(it.uid())).isEmpty();
+    missingMembers = cluster.uidsWhere(isConsideredDead.or(it -> !hasLease && !it.reachable()));
+    if (!previouslyMissing.containsAll(missingMembers)) {
+      lastMemberLossNanos = nowNanos;
+    }
+    exitedMembers.retainAll(cluster.uidsWhere(it -> true));
+    List<String> voterAddresses = voters.get();
+    hasNonVoters =
+        !voterAddresses.contains(address)
+            || !cluster.uidsWhere(it -> !voterAddresses.contains(it.address())).isEmpty();
+    hasOlderMemberOnOwnSide =
+        !cluster.uidsWhere(it -> it.older() && !missingMembers.contains(it.uid())).isEmpty();
     // Do not count joining members. The other side may not know them, so both sides could claim the
     // majority.
-    int ownSideSize = 1 + cluster.uids(it -> it.up() && !missing.contains(it.uid())).size();
-    long silent = missing.stream().filter(it -> !dead.contains(it)).count();
+    int ownSideSize =
+        1 + cluster.uidsWhere(it -> it.up() && !missingMembers.contains(it.uid())).size();
+    long otherSideSize = missingMembers.stream().filter(it -> !exitedMembers.contains(it)).count();
 
-    boolean isMajority = ownSideSize > missing.size();
+    boolean isMajority = ownSideSize > missingMembers.size();
     boolean mayRun =
-        enabled
-            && !leased
-            && leasedAt >= 0
-            && !cluster.suspects(uid)
+        hasNonVoters
+            && !hasLease
+            && lastLeaseNanos >= 0
+            && !cluster.isSuspected(uid)
             && isMajority
-            && now - seenAt <= PAUSE_NANOS;
-    if (!mayRun || !missing.equals(before)) { stableSince = now; }
-    runsWithoutLease = mayRun && (runsWithoutLease || now - stableSince >= stableNanos);
+            && nowNanos - lastUpdateNanos <= MAX_PROCESS_PAUSE_NANOS;
+    if (!mayRun || !missingMembers.equals(previouslyMissing)) {
+      stableSinceNanos = nowNanos;
+    }
+    runsWithoutLease =
+        mayRun && (runsWithoutLease || nowNanos - stableSinceNanos >= stablePeriodNanos);
 
-    if (!outnumbered) { outnumberedSince = now; }
-    outnumbered = (enabled || leased) && 2 * silent > ownSideSize + missing.size();
-    if (overruledBy.isEmpty() && isOverruledAfter(now - outnumberedSince)) {
-      overruledBy = cluster.uids(it -> true);
+    if (!isOutnumbered) {
+      outnumberedSinceNanos = nowNanos;
     }
-    boolean hasNetworkHealed = isMajority || (leased && !outnumbered);
-updateOutlook(cluster, hasNetworkHealed, now);
+    isOutnumbered =
+        (hasNonVoters || hasLease) && 2 * otherSideSize > ownSideSize + missingMembers.size();
+    if (overruledBy.isEmpty() && isOverruledAfter(nowNanos - outnumberedSinceNanos)) {
+      overruledBy = cluster.uidsWhere(it -> true);
+    }
+    boolean hasNetworkHealed = isMajority || (hasLease && !isOutnumbered);
+    updateRemovalStatus(cluster, hasNetworkHealed, nowNanos);
 
-    long unleased = leasedAt < 0 ? 0 : now - leasedAt;
-    if (outnumbered || !leased || unleased >= stableNanos / 2) {
-      long delayNanos = outnumbered ? stableNanos : caution(unleased);
-cautiousUntil = Math.max(cautiousUntil, now + delayNanos);
+    long nanosWithoutLease = lastLeaseNanos < 0 ? 0 : nowNanos - lastLeaseNanos;
+    if (isOutnumbered || !hasLease || nanosWithoutLease >= stablePeriodNanos / 2) {
+      long delayNanos = isOutnumbered ? stablePeriodNanos : takeoverDelayNanos(nanosWithoutLease);
+      noTakeoverUntilNanos = Math.max(noTakeoverUntilNanos, nowNanos + delayNanos);
     }
-    if (leased) {
-      leasedAt = now;
-      firstLeasedAt = Math.min(firstLeasedAt, now);
+    if (hasLease) {
+      lastLeaseNanos = nowNanos;
+      firstLeaseNanos = Math.min(firstLeaseNanos, nowNanos);
     }
-    seenAt = now;
+    lastUpdateNanos = nowNanos;
   }
 
   /**
    * Returns how long to delay takeovers after this node was without a lease for the given time.
    * After a longer outage, the other members need longer to reconnect.
    */
-  private long caution(long unleasedNanos) {
-    return Math.min(stableNanos, 2 * unleasedNanos);
+  private long takeoverDelayNanos(long nanosWithoutLease) {
+    return Math.min(stablePeriodNanos, 2 * nanosWithoutLease);
   }
 
-  /** Determines whether the larger side may have removed this overruled node, and lets the node resume once it is clear that it was not removed. */
-  private void updateOutlook(ClusterMembershipView cluster, boolean hasNetworkHealed, long now) {
-    Set<Long> answering = cluster.uids(it -> it.up() && it.reachable());
-    answering.retainAll(overruledBy);
-    answering.removeAll(missing);
-    Outlook seen = Outlook.CUT_OFF;
+  /**
+   * Determines whether the larger side may have removed this overruled node, and lets the node
+   * resume once it is clear that it was not removed.
+   */
+  private void updateRemovalStatus(
+      ClusterMembershipView cluster, boolean hasNetworkHealed, long nowNanos) {
+    Set<Long> reachableFormerMembers = cluster.uidsWhere(it -> it.up() && it.reachable());
+    reachableFormerMembers.retainAll(overruledBy);
+    reachableFormerMembers.removeAll(missingMembers);
+    RemovalStatus newStatus = RemovalStatus.PARTITIONED;
     if (!overruledBy.isEmpty() && hasNetworkHealed) {
-      seen = areMost(answering.size(), overruledBy.size()) ? Outlook.KEPT : Outlook.UNKNOWN;
+      newStatus =
+          isMajorityWithSelf(reachableFormerMembers.size(), overruledBy.size())
+              ? RemovalStatus.NOT_REMOVED
+              : RemovalStatus.UNKNOWN;
     }
     // A long process pause restarts the wait, because this node has observed nothing meanwhile.
-if (seen != outlook || now - seenAt > PAUSE_NANOS) { outlookSince = now; }
-    outlook = seen;
+    if (newStatus != removalStatus || nowNanos - lastUpdateNanos > MAX_PROCESS_PAUSE_NANOS) {
+      removalStatusSinceNanos = nowNanos;
+    }
+    removalStatus = newStatus;
     // Wait a stable period before resuming, because a member can appear reachable before the news
     // arrives that it has removed this node.
-    if (outlook == Outlook.KEPT && now - outlookSince >= stableNanos) {
+    if (removalStatus == RemovalStatus.NOT_REMOVED
+        && nowNanos - removalStatusSinceNanos >= stablePeriodNanos) {
       overruledBy = Set.of();
     }
   }
@@ -194,22 +239,25 @@ if (seen != outlook || now - seenAt > PAUSE_NANOS) { outlookSince = now; }
    * before the larger side may remove it.
    */
   private boolean isOverruledAfter(long outnumberedNanos) {
-    return outnumberedNanos >= 2 * stableNanos;
+    return outnumberedNanos >= 2 * stablePeriodNanos;
   }
 
-  /** Returns whether this node and the reachable members together are a majority. Neither argument counts this node. */
-  private static boolean areMost(int some, int all) {
-    return 2 * (1 + some) > 1 + all;
+  /**
+   * Returns whether this node and the reachable members together are a majority. Neither argument
+   * counts this node.
+   */
+  private static boolean isMajorityWithSelf(int reachableCount, int totalCount) {
+    return 2 * (1 + reachableCount) > 1 + totalCount;
   }
 
   /** Returns until when entities may run without a lease, or a negative value if they may not. */
-  long runsUntil() {
-    return runsWithoutLease ? seenAt + PAUSE_NANOS : -1;
+  long runsWithoutLeaseUntilNanos() {
+    return runsWithoutLease ? lastUpdateNanos + MAX_PROCESS_PAUSE_NANOS : -1;
   }
 
   /** Returns whether entities must wait even with a lease, because the other side may take them. */
-  boolean blocks() {
-    return outnumbered || !overruledBy.isEmpty();
+  boolean mustPauseEntities() {
+    return isOutnumbered || !overruledBy.isEmpty();
   }
 
   /**
@@ -217,33 +265,40 @@ if (seen != outlook || now - seenAt > PAUSE_NANOS) { outlookSince = now; }
    * second cluster.
    */
   boolean mustRestart() {
-    return outlook == Outlook.UNKNOWN && seenAt - outlookSince >= stableNanos;
+    return removalStatus == RemovalStatus.UNKNOWN
+        && lastUpdateNanos - removalStatusSinceNanos >= stablePeriodNanos;
   }
 
-  /** Returns whether to down a member without the quorum, because this node has been on the larger side, and the member missing, for three stable periods. */
-  boolean removes(OtherMember member) {
+  /**
+   * Returns whether to down a member without the quorum, because this node has been on the larger
+   * side, and the member missing, for three stable periods.
+   */
+  boolean shouldDown(OtherMember member) {
     return runsWithoutLease
-        && !blocks()
-        && missing.contains(member.uid())
-        && seenAt - stableSince >= 3 * stableNanos;
+        && !mustPauseEntities()
+        && missingMembers.contains(member.uid())
+        && lastUpdateNanos - stableSinceNanos >= 3 * stablePeriodNanos;
   }
 
   /**
    * Returns whether it is too early to take over from a fenced member. It may still run without a
    * lease, or belong to a larger side. A new node cannot know, so it leaves this to older ones.
    */
-  boolean protects(OtherMember member) {
-    boolean isNew = seenAt - firstLeasedAt < stableNanos;
-    boolean isUnsure = enabled && ((isNew && hasOlder) || mayLoseMore(seenAt - missingSince));
-    boolean mayBeAlive = !dead.contains(member.uid());
-boolean isTooEarly = seenAt < cautiousUntil || isUnsure;
-return blocks() || (mayBeAlive && isTooEarly);
+  boolean mustDelayTakeover(OtherMember member) {
+    boolean isNew = lastUpdateNanos - firstLeaseNanos < stablePeriodNanos;
+    boolean isUnsure =
+        hasNonVoters
+            && ((isNew && hasOlderMemberOnOwnSide)
+                || mayLoseMoreMembers(lastUpdateNanos - lastMemberLossNanos));
+    boolean mayBeAlive = !exitedMembers.contains(member.uid());
+    boolean isTooEarly = lastUpdateNanos < noTakeoverUntilNanos || isUnsure;
+    return mustPauseEntities() || (mayBeAlive && isTooEarly);
   }
 
   /**
    * Returns whether this node may yet turn out to be on the smaller side of a network partition.
    */
-  private static boolean mayLoseMore(long sinceLastLossNanos) {
+  private static boolean mayLoseMoreMembers(long sinceLastLossNanos) {
     return sinceLastLossNanos < FENCING_SPREAD_NANOS;
   }
 }

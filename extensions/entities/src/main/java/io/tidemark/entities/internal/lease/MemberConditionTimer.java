@@ -9,19 +9,22 @@ import java.util.Set;
  * cluster member. Failover uses it to avoid removing a member because of a brief disturbance.
  */
 final class MemberConditionTimer {
-  private final Map<Long, Long> since = new HashMap<>();
-  private long now;
+  private final Map<Long, Long> startNanosByUid = new HashMap<>();
+  private long lastUpdateNanos;
 
   /** Records the UIDs of the members for which the condition holds now, and resets all others. */
-  void holdsFor(Set<Long> members, long nowNanos) {
-    now = nowNanos;
-    since.keySet().retainAll(members);
-    members.forEach(uid -> since.putIfAbsent(uid, nowNanos));
+  void update(Set<Long> matchingUids, long nowNanos) {
+    lastUpdateNanos = nowNanos;
+    startNanosByUid.keySet().retainAll(matchingUids);
+    matchingUids.forEach(uid -> startNanosByUid.putIfAbsent(uid, nowNanos));
   }
 
-  /** Returns whether, at the last update, the condition had held for the member for at least the given time. */
-  boolean hasLasted(OtherMember member, long nanos) {
-    Long start = since.get(member.uid());
-    return start != null && now - start >= nanos;
+  /**
+   * Returns whether, at the last update, the condition had held for the member for at least the
+   * given time.
+   */
+  boolean hasLasted(OtherMember member, long durationNanos) {
+    Long startNanos = startNanosByUid.get(member.uid());
+    return startNanos != null && lastUpdateNanos - startNanos >= durationNanos;
   }
 }

@@ -27,15 +27,16 @@ final class PartialPartitionResolver {
    * @param member that other node as a member of the Akka cluster
    * @param brokers all registered brokers, by the UID of their actor system
    */
-  static RegisteredBroker loser(
-      RegisteredBroker self, RegisteredBroker other,
+  static RegisteredBroker chooseNodeToDown(
+      RegisteredBroker self,
+      RegisteredBroker other,
       OtherMember member,
       ClusterMembershipView cluster,
       Map<Long, RegisteredBroker> brokers) {
-    int ownLinks = brokenLinks(self, cluster, brokers);
-    int otherLinks = brokenLinks(other, cluster, brokers);
-    if (ownLinks != otherLinks) {
-      return ownLinks > otherLinks ? self : other;
+    int ownBrokenLinks = countBrokenLinks(self, cluster, brokers);
+    int otherBrokenLinks = countBrokenLinks(other, cluster, brokers);
+    if (ownBrokenLinks != otherBrokenLinks) {
+      return ownBrokenLinks > otherBrokenLinks ? self : other;
     }
     return member.older() ? self : other;
   }
@@ -44,7 +45,7 @@ final class PartialPartitionResolver {
    * Counts the peers that a broker cannot reach or that cannot reach it. Peers that are out of
    * service are ignored, because their failure is not this broker's fault.
    */
-  private static int brokenLinks(
+  private static int countBrokenLinks(
       RegisteredBroker broker, ClusterMembershipView cluster, Map<Long, RegisteredBroker> brokers) {
     long uid = broker.incarnation().getLeastSignificantBits();
     Set<Long> peers = new HashSet<>();

@@ -1,6 +1,7 @@
 package io.tidemark.entities.internal.lease;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.SessionConfirmed;
 import java.util.ArrayDeque;
@@ -23,12 +24,12 @@ import java.util.OptionalLong;
  */
 public final class SessionLease {
   /** The renewal interval, short enough to allow a second attempt before the lease expires. */
-  private static final long RENEW_NANOS = MILLISECONDS.toNanos(400);
+  private static final long RENEWAL_INTERVAL_NANOS = MILLISECONDS.toNanos(400);
 
-  private static final long RETRY_NANOS = MILLISECONDS.toNanos(100);
+  private static final long RETRY_BACKOFF_NANOS = MILLISECONDS.toNanos(100);
 
   /** The safety margin as a divisor: the lease is a tenth shorter than the session timeout. */
-  private static final int MARGIN = 10;
+  private static final int SAFETY_MARGIN_DIVISOR = 10;
 
   /**
    * The number of renewals sent during the longest allowed session timeout of 5 minutes. A response
@@ -36,66 +37,74 @@ public final class SessionLease {
    */
   private static final int MAX_PENDING_RENEWALS = 750;
 
-  private record RenewalRequest(long id, long at) {}
+  private record RenewalRequest(long id, long sentAtNanos) {}
 
   private final Deque<RenewalRequest> pendingRenewals = new ArrayDeque<>();
-  private long lastId;
-  private long dueAt;
-  private long endsAt = Long.MIN_VALUE;
-  private boolean over;
+  private long lastRequestId;
+  private long nextRenewalNanos;
+  private long expiryNanos = Long.MIN_VALUE;
+  private boolean hasEndedPermanently;
 
   /**
-   * Starts a renewal if one is due, and returns its request ID. The caller must then send a {@code ConfirmSession}.
+   * Starts a renewal if one is due, and returns its request ID. The caller must then send a {@code
+   * ConfirmSession}.
    *
-   * @param now monotonic time in nanoseconds, not negative
+   * @param nowNanos monotonic time in nanoseconds, not negative
    */
-  public OptionalLong due(long now) {
-    if (over || now < dueAt) {
+  public OptionalLong startRenewalIfDue(long nowNanos) {
+    if (hasEndedPermanently || nowNanos < nextRenewalNanos) {
       return OptionalLong.empty();
     }
     if (pendingRenewals.size() == MAX_PENDING_RENEWALS) {
       pendingRenewals.removeFirst();
     }
-    dueAt = now + RENEW_NANOS;
-    pendingRenewals.add(new RenewalRequest(++lastId, now));
-    return OptionalLong.of(lastId);
+    nextRenewalNanos = nowNanos + RENEWAL_INTERVAL_NANOS;
+    pendingRenewals.add(new RenewalRequest(++lastRequestId, nowNanos));
+    return OptionalLong.of(lastRequestId);
   }
 
   /** Extends the lease if the controller has confirmed the renewal, and otherwise retries soon. */
-  public void answered(long id, ControllerResponse response, long now) {
+  public void handleRenewalResponse(long requestId, ControllerResponse response, long nowNanos) {
     for (RenewalRequest renewal : pendingRenewals) {
-      if (renewal.id() == id) {
+      if (renewal.id() == requestId) {
         pendingRenewals.remove(renewal);
         if (response instanceof SessionConfirmed confirmed) {
-          renew(renewal.at(), MILLISECONDS.toNanos(confirmed.timeoutMs()));
+          renew(renewal.sentAtNanos(), MILLISECONDS.toNanos(confirmed.timeoutMs()));
         } else {
-          dueAt = Math.min(dueAt, now + RETRY_NANOS);
+          nextRenewalNanos = Math.min(nextRenewalNanos, nowNanos + RETRY_BACKOFF_NANOS);
         }
         return;
       }
     }
   }
 
-  /** Extends the lease, counting from when the request was sent, because the controller may have received it immediately and responded late. */
-  private void renew(long askedAt, long timeoutNanos) {
-    endsAt = Math.max(endsAt, askedAt + timeoutNanos - timeoutNanos / MARGIN);
+  /**
+   * Extends the lease, counting from when the request was sent, because the controller may have
+   * received it immediately and responded late.
+   */
+  private void renew(long sentAtNanos, long timeoutNanos) {
+    expiryNanos =
+        Math.max(expiryNanos, sentAtNanos + timeoutNanos - timeoutNanos / SAFETY_MARGIN_DIVISOR);
   }
 
   /** Ends the lease permanently, because other nodes take over. */
   public void end() {
-    over = true;
+    hasEndedPermanently = true;
   }
 
-  public boolean isOver() {
-    return over;
+  public boolean hasEndedPermanently() {
+    return hasEndedPermanently;
   }
 
-  /** Returns when the lease expires unless it is renewed, or a time in the past if there is no lease. */
-  public long endsAt() {
-    return over ? Long.MIN_VALUE : endsAt;
+  /**
+   * Returns when the lease expires unless it is renewed, or a time in the past if there is no
+   * lease.
+   */
+  public long expiryNanos() {
+    return hasEndedPermanently ? Long.MIN_VALUE : expiryNanos;
   }
 
-  public boolean isValid(long now) {
-    return now < endsAt();
+  public boolean isValid(long nowNanos) {
+    return nowNanos < expiryNanos();
   }
 }

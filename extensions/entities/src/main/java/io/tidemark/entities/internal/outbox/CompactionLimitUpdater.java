@@ -21,56 +21,71 @@ import java.util.stream.IntStream;
  * advances them, at most once per second, as the outbox commits its progress.
  */
 public record CompactionLimitUpdater(OutboxLog log) {
-  /** How many internal records may accumulate above a compaction limit before the limit advances past them. */
-  private static final int MAX_HELD_OTHER_RECORDS = 1_000;
-  private static final Duration INTERVAL = Duration.ofSeconds(1);
+  /**
+   * How many internal records may accumulate above a compaction limit before the limit advances
+   * past them.
+   */
+  private static final int MAX_INTERNAL_RECORDS_ABOVE_LIMIT = 1_000;
+
+  private static final Duration UPDATE_INTERVAL = Duration.ofSeconds(1);
 
   /**
    * Sets the limit in all partitions. All commands are sent before this method returns, so later
    * commands from this node cannot overtake them.
    */
   public CompletionStage<Done> setForAllPartitions(long offset) {
-    return inAllPartitions(partition -> log.setCompactionLimit(partition, offset));
+    return runInAllPartitions(partition -> log.setCompactionLimit(partition, offset));
   }
 
   public CompletionStage<Done> removeFromAllPartitions() {
-    return inAllPartitions(log::removeCompactionLimit);
+    return runInAllPartitions(log::removeCompactionLimit);
   }
 
-  private CompletionStage<Done> inAllPartitions(IntFunction<CompletionStage<?>> command) {
+  private CompletionStage<Done> runInAllPartitions(IntFunction<CompletionStage<?>> command) {
     return CompletableFuture.allOf(
-            IntStream.range(0, log.partitions())
+            IntStream.range(0, log.partitionCount())
                 .mapToObj(it -> command.apply(it).toCompletableFuture())
                 .toArray(CompletableFuture<?>[]::new))
-        .thenApply(held -> Done.getInstance());
+        .thenApply(done -> Done.getInstance());
   }
 
   /**
    * Returns a stream that advances the limits to the committed offsets. Materialize it only once.
    */
-  public Source<Long, NotUsed> follow(Source<PartitionOffset, NotUsed> commits) {
-    Map<Integer, Long> committed = new ConcurrentHashMap<>();
-    Map<Integer, Long> held = new ConcurrentHashMap<>();
+  public Source<Long, NotUsed> followCommits(Source<PartitionOffset, NotUsed> commits) {
+    Map<Integer, Long> committedOffsets = new ConcurrentHashMap<>();
+    Map<Integer, Long> limits = new ConcurrentHashMap<>();
     return commits
-        .map(it -> committed.merge(it.partition().partition(), it.offset() + 1, Math::max))
+        .map(it -> committedOffsets.merge(it.partition().partition(), it.offset() + 1, Math::max))
         .conflate((older, newer) -> newer)
-        .throttle(1, INTERVAL)
-        .mapConcat(tick -> List.copyOf(committed.keySet()))
-        .map(it -> Map.entry(it, committed.remove(it)))
+        .throttle(1, UPDATE_INTERVAL)
+        .mapConcat(tick -> List.copyOf(committedOffsets.keySet()))
+        .map(it -> Map.entry(it, committedOffsets.remove(it)))
         .mapAsync(
-            log.partitions(),
+            log.partitionCount(),
             commit ->
-                move(commit.getKey(), held.getOrDefault(commit.getKey(), 0L), commit.getValue())
-                    .thenApply(now -> held.merge(commit.getKey(), now, Math::max)));
+                advanceLimit(
+                        commit.getKey(),
+                        limits.getOrDefault(commit.getKey(), 0L),
+                        commit.getValue())
+                    .thenApply(newLimit -> limits.merge(commit.getKey(), newLimit, Math::max)));
   }
 
-  /** Advances a partition's compaction limit to the committed offset, and returns the resulting limit. The limit stays if only a few internal records lie above it: setting a limit appends such a record itself, so advancing past every record would keep an idle topic growing forever. */
-  private CompletionStage<Long> move(int partition, long held, long committed) {
-    return log.lastEntry(partition)
+  /**
+   * Advances a partition's compaction limit to the committed offset, and returns the resulting
+   * limit. The limit stays if only a few internal records lie above it: setting a limit appends
+   * such a record itself, so advancing past every record would keep an idle topic growing forever.
+   */
+  private CompletionStage<Long> advanceLimit(
+      int partition, long currentLimit, long committedOffset) {
+    return log.lastApplicationOffset(partition)
         .thenCompose(
-            last -> {
-if (last >= held || committed - held > MAX_HELD_OTHER_RECORDS) { return log.setCompactionLimit(partition, committed); }
-return CompletableFuture.completedFuture(held);
-});
+            lastApplicationOffset -> {
+              if (lastApplicationOffset >= currentLimit
+                  || committedOffset - currentLimit > MAX_INTERNAL_RECORDS_ABOVE_LIMIT) {
+                return log.setCompactionLimit(partition, committedOffset);
+              }
+              return CompletableFuture.completedFuture(currentLimit);
+            });
   }
 }

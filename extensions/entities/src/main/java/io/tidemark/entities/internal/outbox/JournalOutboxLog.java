@@ -38,7 +38,7 @@ public record JournalOutboxLog(JournalStores stores, String name) implements Out
   }
 
   @Override
-  public int partitions() {
+  public int partitionCount() {
     return stores.journal().partitions();
   }
 
@@ -53,8 +53,9 @@ public record JournalOutboxLog(JournalStores stores, String name) implements Out
         .call(
             started ->
                 started
-                    .streams()
-                    .run(partition, new JournalCommand.SetCompactionLimit(group(), offset)))
+                    .partitions()
+                    .runCommand(
+                        partition, new JournalCommand.SetCompactionLimit(groupId(), offset)))
         .thenApplyAsync(JournalCommand.Result::compactionLimit, system().executionContext());
   }
 
@@ -63,46 +64,53 @@ public record JournalOutboxLog(JournalStores stores, String name) implements Out
     return stores
         .call(
             started ->
-                started.streams().run(partition, new JournalCommand.RemoveCompactionLimit(group())))
+                started
+                    .partitions()
+                    .runCommand(partition, new JournalCommand.RemoveCompactionLimit(groupId())))
         .thenApplyAsync(result -> Done.getInstance(), system().executionContext());
   }
 
   @Override
-  public CompletionStage<Long> lastEntry(int partition) {
+  public CompletionStage<Long> lastApplicationOffset(int partition) {
     return SharedJournalReader.of(stores)
-        .scan(partition, ScanRequest.check(LogPosition.START))
+        .scan(partition, ScanRequest.positionCheck(LogPosition.START))
         .thenApply(ScanPage::lastEntry);
   }
 
   /**
-   * Deletes the entity type that each partition has stored for an outbox, so that the outbox's name can be reused for another type.
+   * Deletes the entity type that each partition has stored for an outbox, so that the outbox's name
+   * can be reused for another type.
    *
-   * @param reader the name that operators see, such as {@code outbox/orders}
+   * @param outboxName the name that operators see, such as {@code outbox/orders}
    */
-  public CompletionStage<Done> forgetType(String reader) {
+  public CompletionStage<Done> forgetEntityType(String outboxName) {
     return ForeignStages.detach(
-        Source.range(0, partitions() - 1)
+        Source.range(0, partitionCount() - 1)
             .mapAsync(
-                partitions(),
+                partitionCount(),
                 partition ->
                     stores.call(
                         started ->
-                            new ReaderEntityTypeCheck(started.streams(), reader, partition)
-                                .forget()))
+                            new ReaderEntityTypeCheck(started.partitions(), outboxName, partition)
+                                .removeEntityType()))
             .run(system()));
   }
 
-  /** Returns the endless stream of one partition's messages, beginning after those already published. Materialize it only once. */
-  public Source<Read, NotUsed> read(
-      OwnedPartition owned,
+  /**
+   * Returns the endless stream of one partition's messages, beginning after those already
+   * published. Materialize it only once.
+   */
+  public Source<MessageBatch, NotUsed> read(
+      OwnedPartition ownedPartition,
       EventHandlerRunner<?, List<ProducerRecord<ByteBuffer, ByteBuffer>>> runner) {
-    return Source.completionStage(startOf(owned))
-        .flatMapConcat(start -> runner.partition(owned.partition().partition(), start))
+    return Source.completionStage(findStartPosition(ownedPartition))
+        .flatMapConcat(
+            start -> runner.partitionSource(ownedPartition.partition().partition(), start))
         .map(
             handled ->
-                new Read(
-                    handled.after().offset(),
-                    handled.after().epoch(),
+                new MessageBatch(
+                    handled.nextPosition().offset(),
+                    handled.nextPosition().epoch(),
                     handled.results().stream().flatMap(List::stream).toList()));
   }
 
@@ -111,16 +119,19 @@ public record JournalOutboxLog(JournalStores stores, String name) implements Out
    * this is where the old and new logs diverge. If the consumer group has lost its offsets, it is
    * the compaction limit, below which everything has been published.
    */
-  private CompletionStage<LogPosition> startOf(OwnedPartition owned) {
-    int partition = owned.partition().partition();
+  private CompletionStage<LogPosition> findStartPosition(OwnedPartition ownedPartition) {
+    int partition = ownedPartition.partition().partition();
     return SharedJournalReader.of(stores)
         .scan(
             partition,
-            ScanRequest.check(new LogPosition(0, owned.startOffset(), owned.startEpoch())))
+            ScanRequest.positionCheck(
+                new LogPosition(0, ownedPartition.startOffset(), ownedPartition.startEpoch())))
         .thenCombine(
             // A limit never decreases, so setting it to 0 returns the current limit.
-setCompactionLimit(partition, 0),
-            (page, held) ->
-                held > page.next().offset() ? new LogPosition(0, held, -1) : page.next());
+            setCompactionLimit(partition, 0),
+            (page, compactionLimit) ->
+                compactionLimit > page.next().offset()
+                    ? new LogPosition(0, compactionLimit, -1)
+                    : page.next());
   }
 }

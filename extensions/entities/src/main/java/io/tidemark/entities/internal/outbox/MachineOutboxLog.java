@@ -1,6 +1,5 @@
 package io.tidemark.entities.internal.outbox;
 
-import io.tidemark.cluster.internal.hosting.TopicDeclaration;
 import akka.Done;
 import akka.NotUsed;
 import akka.actor.typed.ActorSystem;
@@ -10,6 +9,7 @@ import io.tidemark.client.OwnedPartition;
 import io.tidemark.client.PartitionReader;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.TidemarkClient;
+import io.tidemark.cluster.internal.hosting.TopicDeclaration;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.entities.internal.handler.EventHandlerRunner;
 import io.tidemark.entities.internal.handler.EventRetrier;
@@ -46,24 +46,24 @@ import java.util.function.Supplier;
  */
 public final class MachineOutboxLog implements OutboxLog {
   private final StartedMachineType type;
-private final TopicDeclaration topicDeclaration;
+  private final TopicDeclaration topicDeclaration;
   private final OutboxClient outbox;
   private final SerialHandlerInvoker invoker;
-  private final Map<Integer, Long> lastEntries = new ConcurrentHashMap<>();
+  private final Map<Integer, Long> lastApplicationOffsets = new ConcurrentHashMap<>();
 
   public MachineOutboxLog(StartedMachineType type, String name) {
-    TopicDeclaration declaration = type.declared();
-if (declaration == null) {
+    TopicDeclaration declaration = type.declaredTopic();
+    if (declaration == null) {
       throw new IllegalArgumentException(
           "outbox '%s' must run on the nodes; use Machines.get, not Machines.connect"
               .formatted(name));
     }
     this.type = type;
-this.topicDeclaration = declaration;
-    this.outbox = new OutboxClient(type.calls(), ReaderRestarter.checkedName(name));
+    this.topicDeclaration = declaration;
+    this.outbox = new OutboxClient(type.sender(), ReaderRestarter.requireValidName(name));
     this.invoker =
         new SerialHandlerInvoker(
-            ApplicationDispatcher.pool(type.system()), EventHandlerRunner.MAX_CALL);
+            ApplicationDispatcher.pool(type.system()), EventHandlerRunner.HANDLER_TIME_LIMIT);
   }
 
   @Override
@@ -73,7 +73,7 @@ this.topicDeclaration = declaration;
 
   @Override
   public String name() {
-    return GroupRequestRules.machineOutboxName(outbox.name(), topic());
+    return GroupRequestRules.machineOutboxName(outbox.outboxName(), topic());
   }
 
   @Override
@@ -82,7 +82,7 @@ this.topicDeclaration = declaration;
   }
 
   @Override
-  public int partitions() {
+  public int partitionCount() {
     return topicDeclaration.partitions();
   }
 
@@ -102,8 +102,8 @@ this.topicDeclaration = declaration;
   }
 
   @Override
-  public CompletionStage<Long> lastEntry(int partition) {
-    return CompletableFuture.completedFuture(lastEntries.getOrDefault(partition, 0L));
+  public CompletionStage<Long> lastApplicationOffset(int partition) {
+    return CompletableFuture.completedFuture(lastApplicationOffsets.getOrDefault(partition, 0L));
   }
 
   public SerialHandlerInvoker invoker() {
@@ -111,26 +111,27 @@ this.topicDeclaration = declaration;
   }
 
   /** Stores an operator's decision to skip an event that the outbox keeps failing to publish. */
-  public CompletionStage<Done> skip(String id, long number) {
-    return outbox.skip(id, number);
+  public CompletionStage<Done> skip(String machineId, long sequenceNr) {
+    return outbox.skipEvent(machineId, sequenceNr);
   }
 
   /** Returns the endless stream of one partition's messages. Materialize it only once. */
-  public Source<Read, NotUsed> read(
-      OwnedPartition owned,
-      BiFunction<String, Object, List<ProducerRecord<ByteBuffer, ByteBuffer>>> messages) {
-    int partition = owned.partition().partition();
+  public Source<MessageBatch, NotUsed> read(
+      OwnedPartition ownedPartition,
+      BiFunction<String, Object, List<ProducerRecord<ByteBuffer, ByteBuffer>>> toMessages) {
+    int partition = ownedPartition.partition().partition();
     // The previous owner may have crashed after its commit, before advancing the compaction limit.
-    lastEntries.put(partition, owned.startOffset());
+    lastApplicationOffsets.put(partition, ownedPartition.startOffset());
     EventRetrier retrier =
-        new EventRetrier(system(), invoker, "outbox/" + outbox.name(), topic(), partition);
+        new EventRetrier(system(), invoker, "outbox/" + outbox.outboxName(), topic(), partition);
     CompletionStage<PartitionReader> reader = Node.of(system()).client().reader(topic(), partition);
     return Source.completionStage(
             reader.thenCombine(
-                outbox.resume(partition, owned.startOffset(), owned.startEpoch()),
+                outbox.findResumeOffset(
+                    partition, ownedPartition.startOffset(), ownedPartition.startEpoch()),
                 PartitionReader::source))
         .flatMapConcat(records -> records)
-        .mapAsync(1, record -> handle(retrier, record, messages))
+        .mapAsync(1, record -> convertRecord(retrier, record, toMessages))
         .watchTermination(
             (started, ended) -> {
               ForeignStages.detach(ended)
@@ -143,54 +144,64 @@ this.topicDeclaration = declaration;
             });
   }
 
-  /** Returns the messages to publish for one record, and retries until the application's function succeeds or the event is skipped. A record that is not an event has no messages. */
-  private CompletionStage<Read> handle(
+  /**
+   * Returns the messages to publish for one record, and retries until the application's function
+   * succeeds or the event is skipped. A record that is not an event has no messages.
+   */
+  private CompletionStage<MessageBatch> convertRecord(
       EventRetrier retrier,
       ConsumerRecord<ByteBuffer, ByteBuffer> record,
-      BiFunction<String, Object, List<ProducerRecord<ByteBuffer, ByteBuffer>>> messages) {
-    ByteBuffer key = Objects.requireNonNull(record.key(), "every record in a state machine topic has a key");
-if (MachineRecords.isOfMachine(key)) {
-      lastEntries.put(record.partition(), record.offset());
+      BiFunction<String, Object, List<ProducerRecord<ByteBuffer, ByteBuffer>>> toMessages) {
+    ByteBuffer key =
+        Objects.requireNonNull(record.key(), "every record in a state machine topic has a key");
+    if (MachineRecords.isMachineKey(key)) {
+      lastApplicationOffsets.put(record.partition(), record.offset());
     }
-    long next = record.offset() + 1;
+    long nextOffset = record.offset() + 1;
     Payload payload = MachineRecords.eventOf(record.value(), record.headers());
     if (payload == null) {
-      return CompletableFuture.completedFuture(new Read(next, record.leaderEpoch(), List.of()));
+      return CompletableFuture.completedFuture(
+          new MessageBatch(nextOffset, record.leaderEpoch(), List.of()));
     }
-    String id =
-        StandardCharsets.UTF_8.decode(key.duplicate()).toString();
-    long sequenceNr = StreamLinkHeader.requireIn(record.headers()).number();
+    String machineId = StandardCharsets.UTF_8.decode(key.duplicate()).toString();
+    long sequenceNr = StreamLinkHeader.requireIn(record.headers()).sequenceNr();
     var event =
         new MachineEvent<>(
-            () -> messages.apply(id, type.logic().decodeEvent(payload)),
-            () -> outbox.noteFailure(id, sequenceNr, record.offset()));
+            () -> toMessages.apply(machineId, type.logic().decodeEvent(payload)),
+            () -> outbox.reportFailure(machineId, sequenceNr, record.offset()));
     return retrier
-        .deliver(id, sequenceNr, event)
-        .thenApply(outcome -> new Read(next, record.leaderEpoch(), outcome.results()));
+        .deliver(machineId, sequenceNr, event)
+        .thenApply(
+            outcome -> new MessageBatch(nextOffset, record.leaderEpoch(), outcome.results()));
   }
 
   /**
    * A state machine's event, as {@link EventRetrier} attempts it.
    *
-   * @param noteFailure sends an idempotent request that both records the failure and returns whether an operator has skipped the event
+   * @param sendFailure sends an idempotent request that both records the failure and returns
+   *     whether an operator has skipped the event
    */
   private record MachineEvent<R>(
-      Supplier<List<R>> messages, Supplier<CompletionStage<Boolean>> noteFailure)
+      Supplier<List<R>> messages, Supplier<CompletionStage<Boolean>> sendFailure)
       implements EventRetrier.Event<R> {
     @Override
     public CompletionStage<Outcome<R>> handle() {
-      return CompletableFuture.completedFuture(new Outcome<>(messages.get(), /* isPurged= */ false));
+      return CompletableFuture.completedFuture(
+          new Outcome<>(messages.get(), /* isPurged= */ false));
     }
 
     @Override
     public CompletionStage<?> recordFailure() {
-      return noteFailure.get();
+      return sendFailure.get();
     }
 
-    /** Looks up whether an operator has skipped the event. If the request fails, the event counts as pending, which is safe because state machines are never purged. */
+    /**
+     * Looks up whether an operator has skipped the event. If the request fails, the event counts as
+     * pending, which is safe because state machines are never purged.
+     */
     @Override
-    public CompletionStage<Status> status() {
-      return noteFailure
+    public CompletionStage<Status> readStatus() {
+      return sendFailure
           .get()
           .handle(
               (isSkipped, failure) ->

@@ -51,7 +51,10 @@ public record OutboxBacklog(JournalStores stores, StreamId entity) {
     return stores.journal().partitionOf(entity);
   }
 
-  /** Returns each outbox's compaction limit, below which it has published everything, sorted by the outbox's name. */
+  /**
+   * Returns each outbox's compaction limit, below which it has published everything, sorted by the
+   * outbox's name.
+   */
   private Map<String, Long> limitsByName(CompactionLimits limits) {
     Map<String, Long> byName = new TreeMap<>();
     // An outbox that has just been started for the first time has not stored its limit yet.
@@ -70,7 +73,8 @@ public record OutboxBacklog(JournalStores stores, StreamId entity) {
   }
 
   /**
-   * Returns the outbox's name if it may read this entity's type and has not published the record at the offset, and otherwise an empty stream.
+   * Returns the outbox's name if it may read this entity's type and has not published the record at
+   * the offset, and otherwise an empty stream.
    *
    * @param uniqueName the outbox's name, followed by {@code @} and the name of an additional
    *     journal
@@ -80,21 +84,27 @@ public record OutboxBacklog(JournalStores stores, StreamId entity) {
     return stores
         .call(
             started ->
-                new ReaderEntityTypeCheck(started.streams(), "outbox/" + name, partition())
+                new ReaderEntityTypeCheck(started.partitions(), "outbox/" + name, partition())
                     .mayRead(entity.entityType()))
         .thenCompose(
             mayRead -> {
-if (!mayRead) { return CompletableFuture.completedFuture(false); }
-return committedOffset(uniqueName).thenApply(committed -> committed <= offset);
-})
+              if (!mayRead) {
+                return CompletableFuture.completedFuture(false);
+              }
+              return fetchCommittedOffset(uniqueName).thenApply(committed -> committed <= offset);
+            })
         .thenApply(isBehind -> isBehind ? Stream.of(name) : Stream.empty());
   }
 
-  /** Returns the offset that the outbox's consumer group has committed in the entity's partition, or 0 if it cannot be read. The compaction limit is no substitute, because it follows the commits with a delay, and stays behind if the outbox stops meanwhile. */
-  private CompletionStage<Long> committedOffset(String uniqueName) {
+  /**
+   * Returns the offset that the outbox's consumer group has committed in the entity's partition, or
+   * 0 if it cannot be read. The compaction limit is no substitute, because it follows the commits
+   * with a delay, and stays behind if the outbox stops meanwhile.
+   */
+  private CompletionStage<Long> fetchCommittedOffset(String uniqueName) {
     JournalOutboxLog log = new JournalOutboxLog(stores, uniqueName);
     return log.client()
-        .thenCompose(client -> client.admin().describeGroup(log.group()))
+        .thenCompose(client -> client.admin().describeGroup(log.groupId()))
         .thenApply(
             group -> {
               GroupDescription.Progress progress =

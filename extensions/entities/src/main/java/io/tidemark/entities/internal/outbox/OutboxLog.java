@@ -19,21 +19,25 @@ public interface OutboxLog {
    * The messages to publish for the records just read, with the offset at which to resume and the
    * leader epoch of the last record.
    */
-  record Read(long offset, int epoch, List<ProducerRecord<ByteBuffer, ByteBuffer>> messages) {}
+  record MessageBatch(
+      long nextOffset, int leaderEpoch, List<ProducerRecord<ByteBuffer, ByteBuffer>> messages) {}
 
   ActorSystem<?> system();
 
   /** Returns the outbox's name, which is unique in the cluster. */
   String name();
 
-  /** Returns the ID of the consumer group that divides the partitions among the nodes and stores the outbox's offsets. */
-  default String group() {
+  /**
+   * Returns the ID of the consumer group that divides the partitions among the nodes and stores the
+   * outbox's offsets.
+   */
+  default String groupId() {
     return GroupRequestRules.OUTBOX_PREFIX + name();
   }
 
   String topic();
 
-  int partitions();
+  int partitionCount();
 
   /** Returns the node's client, once the node has started. */
   CompletionStage<TidemarkClient> client();
@@ -51,5 +55,5 @@ public interface OutboxLog {
    * Returns the offset of the last record of an entity or state machine, ignoring internal records
    * such as compaction limits.
    */
-  CompletionStage<Long> lastEntry(int partition);
+  CompletionStage<Long> lastApplicationOffset(int partition);
 }

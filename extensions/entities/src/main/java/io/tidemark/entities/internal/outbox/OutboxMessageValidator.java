@@ -1,12 +1,12 @@
 package io.tidemark.entities.internal.outbox;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.record.RecordReader;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks that the destination topic will accept a message before an outbox sends it, for example
@@ -24,9 +24,9 @@ public final class OutboxMessageValidator {
    *
    * @throws IllegalArgumentException if the topic would reject the message
    */
-  public static void require(
+  public static void validate(
       ProducerRecord<ByteBuffer, ByteBuffer> message, MetadataImage image, long nowMs) {
-    String problem = problemOf(message, image, nowMs);
+    String problem = findRejectionReason(message, image, nowMs);
     if (problem != null) {
       throw new IllegalArgumentException(
           "topic '%s' cannot take the message: %s".formatted(message.topic(), problem));
@@ -34,7 +34,7 @@ public final class OutboxMessageValidator {
   }
 
   /** Returns why the destination topic would reject the message, or null if it would accept it. */
-  private static @Nullable String problemOf(
+  private static @Nullable String findRejectionReason(
       ProducerRecord<ByteBuffer, ByteBuffer> message, MetadataImage image, long nowMs) {
     var topic = image.topicsByName().get(message.topic());
     if (topic == null) {
@@ -48,10 +48,13 @@ public final class OutboxMessageValidator {
     } else if (message.headers().size() > RecordReader.MAX_HEADERS) {
       return "allowed are %s headers".formatted(RecordReader.MAX_HEADERS);
     }
-    int bytes = RecordBatchBuilder.bytesOfOne(message.key(), message.value(), message.headers());
-    int limit = Math.min(topic.config().maxMessageBytes(), image.maxBatchBytes());
+    int bytes =
+        RecordBatchBuilder.maxBytesForRecord(message.key(), message.value(), message.headers());
+    int maxBytes = Math.min(topic.config().maxMessageBytes(), image.maxBatchBytes());
     long timestamp = message.timestamp() == ProducerRecord.SEND_TIME ? nowMs : message.timestamp();
-    if (bytes > limit) { return "it needs %s bytes, but the limit is %s".formatted(bytes, limit); }
-return topic.config().timestamps().problemOf(timestamp, nowMs);
+    if (bytes > maxBytes) {
+      return "it needs %s bytes, but the limit is %s".formatted(bytes, maxBytes);
+    }
+    return topic.config().timestamps().problemOf(timestamp, nowMs);
   }
 }

@@ -36,8 +36,8 @@ public final class RunningOutboxes implements Extension {
    *
    * @throws IllegalStateException if an outbox with the same name already runs on this node
    */
-  public void add(OutboxLog log, SharedKillSwitch running) {
-    if (byName.putIfAbsent(log.name(), new Running(log.topic(), running)) != null) {
+  public void register(OutboxLog log, SharedKillSwitch killSwitch) {
+    if (byName.putIfAbsent(log.name(), new Running(log.topic(), killSwitch)) != null) {
       throw new IllegalStateException(
           "outbox '%s' already runs on this node; stop it first, or choose another name"
               .formatted(log.name()));
@@ -45,8 +45,8 @@ public final class RunningOutboxes implements Extension {
   }
 
   /** Unregisters an outbox, unless a newer one has taken its name in the meantime. */
-  public void remove(OutboxLog log, SharedKillSwitch running) {
-    byName.remove(log.name(), new Running(log.topic(), running));
+  public void unregister(OutboxLog log, SharedKillSwitch killSwitch) {
+    byName.remove(log.name(), new Running(log.topic(), killSwitch));
   }
 
   /** Returns the names of the outboxes on this node that read from the given topic. */

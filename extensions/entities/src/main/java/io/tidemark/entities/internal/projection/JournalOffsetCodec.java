@@ -39,22 +39,27 @@ public final class JournalOffsetCodec {
   public List<Position> positionsOf(Object journalOffset, Query query) {
     return QueryPosition.fromBytes(ByteBuffer.wrap(serializer.toBinary(journalOffset)))
         .narrowedTo(query.journal(), query.minSlice(), query.maxSlice())
-        .starts()
+        .startPositions()
         .entrySet()
         .stream()
-        .map(it -> new Position(it.getKey(), it.getValue().position(), it.getValue().emitted()))
+        .map(
+            it ->
+                new Position(
+                    it.getKey(), it.getValue().position(), it.getValue().emittedElements()))
         .toList();
   }
 
   /** Returns a query's offset, which is at the beginning of each partition without a position. */
   public Offset offsetOf(List<Position> positions, Query query) {
-    QueryPosition all =
+    QueryPosition queryPosition =
         QueryPosition.beginning(query.journal(), query.minSlice(), query.maxSlice());
     for (Position position : positions) {
-      all = all.with(position.partition(), position.next(), position.emitted());
+      queryPosition =
+          queryPosition.withPosition(position.partition(), position.next(), position.emitted());
     }
     try {
-      return (Offset) serializer.fromBinary(all.toBytes(), serializer.manifest(all));
+      return (Offset)
+          serializer.fromBinary(queryPosition.toBytes(), serializer.manifest(queryPosition));
     } catch (NotSerializableException e) {
       throw new UncheckedIOException(e);
     }

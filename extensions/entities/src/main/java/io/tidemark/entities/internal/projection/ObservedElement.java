@@ -1,10 +1,10 @@
 package io.tidemark.entities.internal.projection;
 
-import org.jspecify.annotations.Nullable;
 import akka.persistence.query.Offset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An element of a query that a {@link QueryObserver} follows, or a placeholder that carries the
@@ -13,29 +13,35 @@ import java.util.function.Function;
  * @param element null in a placeholder
  */
 public record ObservedElement<T>(Offset offset, @Nullable T element) {
-  /** Wraps the functions that build one record's elements. A null entry stands for an element that is not emitted. If the list is empty or ends with null, the result ends with a placeholder, so that the observer learns the offset after the record. */
-  public static <T> List<Function<Offset, ObservedElement<T>>> of(
-      List<Function<Offset, T>> elements) {
-    List<Function<Offset, ObservedElement<T>>> all = new ArrayList<>();
-    for (Function<Offset, T> element : elements) {
-      all.add(element == null ? null : at -> new ObservedElement<>(at, element.apply(at)));
+  /**
+   * Wraps the functions that build one record's elements. A null entry stands for an element that
+   * is not emitted. If the list is empty or ends with null, the result ends with a placeholder, so
+   * that the observer learns the offset after the record.
+   */
+  public static <T> List<Function<Offset, ObservedElement<T>>> wrapFactories(
+      List<Function<Offset, T>> elementFactories) {
+    List<Function<Offset, ObservedElement<T>>> wrapped = new ArrayList<>();
+    for (Function<Offset, T> factory : elementFactories) {
+      wrapped.add(
+          factory == null ? null : offset -> new ObservedElement<>(offset, factory.apply(offset)));
     }
-    Function<Offset, ObservedElement<T>> placeholder = at -> new ObservedElement<>(at, null);
-    if (all.isEmpty()) {
-      all.add(placeholder);
-    } else if (all.get(all.size() - 1) == null) {
-      all.set(all.size() - 1, placeholder);
+    Function<Offset, ObservedElement<T>> placeholder =
+        offset -> new ObservedElement<>(offset, null);
+    if (wrapped.isEmpty()) {
+      wrapped.add(placeholder);
+    } else if (wrapped.get(wrapped.size() - 1) == null) {
+      wrapped.set(wrapped.size() - 1, placeholder);
     }
-    return all;
+    return wrapped;
   }
 
   /** Tells the observer about the offset, and returns what the query emits. */
   public List<T> reportTo(QueryObserver observer) {
     if (element == null) {
-      observer.passed(offset);
+      observer.handleAdvanced(offset);
       return List.of();
     }
-    observer.emitted(offset);
+    observer.handleEmitted(offset);
     return List.of(element);
   }
 }

@@ -30,15 +30,16 @@ public final class ProjectionOffsets implements Extension {
     }
   }
 
-  private final JournalStores home;
+  private final JournalStores defaultJournal;
   private final CompletionStage<ProjectionStore> store;
   private final Map<Object, CompletableFuture<?>> registrations = new ConcurrentHashMap<>();
 
-  private ProjectionOffsets(JournalStores home) {
-    this.home = home;
+  private ProjectionOffsets(JournalStores defaultJournal) {
+    this.defaultJournal = defaultJournal;
     this.store =
-        home.call(
-            started -> CompletableFuture.completedFuture(new ProjectionStore(started.streams())));
+        defaultJournal.call(
+            started ->
+                CompletableFuture.completedFuture(new ProjectionStore(started.partitions())));
   }
 
   public static ProjectionOffsets get(ActorSystem<?> system) {
@@ -47,19 +48,22 @@ public final class ProjectionOffsets implements Extension {
 
   /** Runs an operation as soon as the node has started. */
   public <T> CompletionStage<T> call(Function<ProjectionStore, CompletionStage<T>> operation) {
-    return home.call(started -> store.thenCompose(operation));
+    return defaultJournal.call(started -> store.thenCompose(operation));
   }
 
   /** Makes {@link #projectionsBehind} wait until a starting projection has stored its query. */
-  public void includeWhenRegistered(CompletionStage<?> registration) {
+  public void trackRegistration(CompletionStage<?> registration) {
     CompletableFuture<?> ended = registration.handle((done, failure) -> done).toCompletableFuture();
     Object key = new Object();
     registrations.put(key, ended);
     ended.thenRun(() -> registrations.remove(key));
   }
 
-  /** Waits until the projections that are starting on this node have stored their queries, or have failed to. */
-  private CompletionStage<Void> whenRegistered() {
+  /**
+   * Waits until the projections that are starting on this node have stored their queries, or have
+   * failed to.
+   */
+  private CompletionStage<Void> awaitRegistrations() {
     return CompletableFuture.allOf(registrations.values().toArray(CompletableFuture<?>[]::new));
   }
 
@@ -76,14 +80,14 @@ public final class ProjectionOffsets implements Extension {
     return journal.call(
         started ->
             started
-                .streams()
+                .partitions()
                 // This read waits until the node has the cluster's metadata, which list() needs.
-                .head(journal.journal().partitionOf(entity), entity.key())
-                .thenCompose(head -> whenRegistered())
+                .readHead(journal.journal().partitionOf(entity), entity.key())
+                .thenCompose(head -> awaitRegistrations())
                 .thenCompose(registered -> list())
                 .thenCompose(
                     projections ->
-                        new ProjectionBacklog(started.streams())
+                        new ProjectionBacklog(started.partitions())
                             .projectionsBehind(persistenceId, projections)));
   }
 
@@ -94,7 +98,10 @@ public final class ProjectionOffsets implements Extension {
   public CompletionStage<List<StoredProjection>> list() {
     return call(
         offsets -> {
-          if (Node.of(home.system()).journals().find(home.journal().topic()).isEmpty()) {
+          if (Node.of(defaultJournal.system())
+              .journals()
+              .find(defaultJournal.journal().topic())
+              .isEmpty()) {
             return CompletableFuture.completedFuture(List.of());
           }
           return offsets.list();

@@ -16,7 +16,10 @@ import java.util.function.Function;
  * materialized. All offsets that the query passes to this interface are {@code JournalOffset}s.
  */
 public interface QueryObserver extends Attributes.Attribute {
-  /** Offers a query to the observer, and returns whether the observer follows it. If not, the query calls no other method. */
+  /**
+   * Offers a query to the observer, and returns whether the observer follows it. If not, the query
+   * calls no other method.
+   */
   boolean attach(Query query);
 
   /**
@@ -25,18 +28,18 @@ public interface QueryObserver extends Attributes.Attribute {
    * @param requested the offset that the source provider has passed to the query
    * @param resolve translates any offset that the query accepts into a {@code JournalOffset}
    */
-  CompletionStage<Offset> start(
+  CompletionStage<Offset> determineStartOffset(
       JournalStores journal,
       Query query,
       Offset requested,
       Function<Offset, CompletionStage<Offset>> resolve);
 
   /** Reports that the query is emitting an element with this offset. */
-  void emitted(Offset offset);
+  void handleEmitted(Offset offset);
 
   /**
    * Reports that the query has advanced to this offset without emitting another element, for
    * example because an event adapter has dropped an event.
    */
-  void passed(Offset offset);
+  void handleAdvanced(Offset offset);
 }

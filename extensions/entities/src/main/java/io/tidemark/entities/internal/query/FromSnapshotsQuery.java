@@ -40,8 +40,8 @@ import java.util.function.Function;
  * nothing. It may repeat a snapshot, but never after a later event.
  */
 public final class FromSnapshotsQuery<S, E> {
-  private static final long PENDING = 0;
-  private static final long DONE = 1;
+  private static final long SNAPSHOT_DEFERRED = 0;
+  private static final long SNAPSHOT_HANDLED = 1;
 
   private final JournalStores stores;
   private final EventEnvelopeFactory envelopes;
@@ -49,9 +49,9 @@ public final class FromSnapshotsQuery<S, E> {
 
   /**
    * A compact map of the entities seen so far. An entry's number is the snapshot's sequence number,
-   * and its offset field holds {@link #PENDING} or {@link #DONE}.
+   * and its offset field holds {@link #SNAPSHOT_DEFERRED} or {@link #SNAPSHOT_HANDLED}.
    */
-  private final StreamIndex seen = new StreamIndex(UUID.randomUUID());
+  private final StreamIndex seenEntities = new StreamIndex(UUID.randomUUID());
 
   public FromSnapshotsQuery(
       JournalStores stores, EventEnvelopeFactory envelopes, Function<S, E> transform) {
@@ -64,55 +64,81 @@ public final class FromSnapshotsQuery<S, E> {
    * Returns a record's elements. Events covered by the snapshot are null, so that the indexes in
    * stored offsets stay valid. Wait for the result before calling this method again.
    */
-  public CompletionStage<List<Function<Offset, EventEnvelope<E>>>> of(ScanResult found) {
-    ScannedRecord entry = found.requireRecord();
-    StreamId id = StreamId.Kind.EVENTS.of(entry.id().persistenceId());
-    ByteBuffer key = UTF_8.encode(id.key());
-    if (entry.isPurge()) {
-      seen.remove(key);
+  public CompletionStage<List<Function<Offset, EventEnvelope<E>>>> convert(ScanResult scanResult) {
+    ScannedRecord record = scanResult.requireRecord();
+    StreamId eventStreamId = StreamId.Kind.EVENTS.of(record.id().persistenceId());
+    ByteBuffer key = UTF_8.encode(eventStreamId.key());
+    if (record.isPurge()) {
+      seenEntities.remove(key);
       return CompletableFuture.completedFuture(List.of());
     }
-    StreamHead known = seen.get(key);
-    CompletionStage<Optional<Snapshot>> due;
-if (needsSnapshotLookup(found, id, known)) { due = stores.call(it -> snapshotToEmit(it, found, id, key)); } else { due = CompletableFuture.completedFuture(Optional.empty()); }
-    return due.thenCombine(
-        SharedJournalReader.of(stores).eventsOf(entry),
-        (snapshot, events) -> elements(id, snapshot, events, seen.get(key).number()));
+    StreamHead seenEntry = seenEntities.get(key);
+    CompletionStage<Optional<Snapshot>> snapshotLookup;
+    if (needsSnapshotLookup(scanResult, eventStreamId, seenEntry)) {
+      snapshotLookup = stores.call(it -> loadSnapshotToEmit(it, scanResult, eventStreamId, key));
+    } else {
+      snapshotLookup = CompletableFuture.completedFuture(Optional.empty());
+    }
+    return snapshotLookup.thenCombine(
+        SharedJournalReader.of(stores).loadEvents(record),
+        (snapshot, events) ->
+            toEnvelopeFactories(
+                eventStreamId, snapshot, events, seenEntities.get(key).sequenceNr()));
   }
 
-  /** Returns whether to load the entity's snapshot at this record. That happens when the scan first meets the entity in a record older than the query, and again when an event reaches the sequence number of a deferred snapshot. */
-private static boolean needsSnapshotLookup(ScanResult found, StreamId id, StreamHead known) {
-ScannedRecord record = found.requireRecord();
-if (known == StreamHead.NONE) { return record.offset() < found.end(); }
-return known.offset() == PENDING && record.id().equals(id) && record.link().number() >= known.number();
-}
+  /**
+   * Returns whether to load the entity's snapshot at this record. That happens when the scan first
+   * meets the entity in a record older than the query, and again when an event reaches the sequence
+   * number of a deferred snapshot.
+   */
+  private static boolean needsSnapshotLookup(
+      ScanResult scanResult, StreamId eventStreamId, StreamHead seenEntry) {
+    ScannedRecord record = scanResult.requireRecord();
+    if (seenEntry == StreamHead.NONE) {
+      return record.offset() < scanResult.endOffset();
+    }
+    return seenEntry.offset() == SNAPSHOT_DEFERRED
+        && record.id().equals(eventStreamId)
+        && record.link().sequenceNr() >= seenEntry.sequenceNr();
+  }
 
-/** Loads the entity's latest snapshot, and returns it if it must be emitted at this record. */
-private CompletionStage<Optional<Snapshot>> snapshotToEmit(
-      JournalStores.Started started, ScanResult found, StreamId id, ByteBuffer key) {
-    StreamHead known = seen.get(key);
+  /** Loads the entity's latest snapshot, and returns it if it must be emitted at this record. */
+  private CompletionStage<Optional<Snapshot>> loadSnapshotToEmit(
+      JournalStores.Started started,
+      ScanResult scanResult,
+      StreamId eventStreamId,
+      ByteBuffer key) {
+    StreamHead seenEntry = seenEntities.get(key);
     return started
         .snapshots()
-        .load(id.persistenceId(), JournalRecord.SnapshotRange.ALL)
+        .load(eventStreamId.persistenceId(), JournalRecord.SnapshotRange.ALL)
         .thenCompose(
             snapshot -> {
-              long number = snapshot.map(Snapshot::sequenceNr).orElse(0L);
-              if (number < known.number()) {
+              long snapshotSequenceNr = snapshot.map(Snapshot::sequenceNr).orElse(0L);
+              if (snapshotSequenceNr < seenEntry.sequenceNr()) {
                 throw new JournalException(
                     ErrorCode.SNAPSHOT_NOT_FOUND,
                     "Entity %s: its snapshot %s was deleted during a query that starts from it; start again with NoOffset"
-                        .formatted(id.persistenceId(), known.number()));
+                        .formatted(eventStreamId.persistenceId(), seenEntry.sequenceNr()));
               }
-              seen.put(key, new StreamHead(number, DONE));
-              if (snapshot.isEmpty() || known != StreamHead.NONE) {
+              seenEntities.put(key, new StreamHead(snapshotSequenceNr, SNAPSHOT_HANDLED));
+              if (snapshot.isEmpty() || seenEntry != StreamHead.NONE) {
                 return CompletableFuture.completedFuture(snapshot);
               }
-              ScannedRecord record = found.requireRecord();
-CompletionStage<Boolean> isDue;
-if (record.id().equals(id) && record.link().number() >= number) { isDue = isFirstToReach(started, found, number); } else {
-isDue = started.streams().head(found.partition(), id.key()).thenApply(head -> cannotWait(found, key, number, head));
-}
-              return isDue.thenApply(now -> now ? snapshot : Optional.empty());
+              ScannedRecord record = scanResult.requireRecord();
+              CompletionStage<Boolean> emitDecision;
+              if (record.id().equals(eventStreamId)
+                  && record.link().sequenceNr() >= snapshotSequenceNr) {
+                emitDecision = isFirstRecordToReach(started, scanResult, snapshotSequenceNr);
+              } else {
+                emitDecision =
+                    started
+                        .partitions()
+                        .readHead(scanResult.partition(), eventStreamId.key())
+                        .thenApply(
+                            head -> emitNowOrDefer(scanResult, key, snapshotSequenceNr, head));
+              }
+              return emitDecision.thenApply(mustEmit -> mustEmit ? snapshot : Optional.empty());
             });
   }
 
@@ -120,29 +146,41 @@ isDue = started.streams().head(found.partition(), id.key()).thenApply(head -> ca
    * Returns whether the snapshot must be emitted now, because the scan may never meet an event that
    * reaches its sequence number. Otherwise, defers the snapshot to a later record.
    */
-  private boolean cannotWait(ScanResult found, ByteBuffer key, long number, StreamHead events) {
-    boolean isEvent = found.requireRecord().id().kind() == StreamId.Kind.EVENTS;
-    if (events.number() < number || (isEvent && events.offset() >= found.end())) {
+  private boolean emitNowOrDefer(
+      ScanResult scanResult, ByteBuffer key, long snapshotSequenceNr, StreamHead eventsHead) {
+    boolean isEvent = scanResult.requireRecord().id().kind() == StreamId.Kind.EVENTS;
+    if (eventsHead.sequenceNr() < snapshotSequenceNr
+        || (isEvent && eventsHead.offset() >= scanResult.endOffset())) {
       return true;
     }
     if (isEvent) {
-      seen.put(key, new StreamHead(number, PENDING));
+      seenEntities.put(key, new StreamHead(snapshotSequenceNr, SNAPSHOT_DEFERRED));
     } else {
-      seen.remove(key);
+      seenEntities.remove(key);
     }
     return false;
   }
 
-  /** Returns whether this is the entity's first record with at least the snapshot's sequence number. If it is not, the query has resumed beyond the point at which the snapshot belongs. */
-  private static CompletionStage<Boolean> isFirstToReach(
-      JournalStores.Started started, ScanResult found, long number) {
-    long previous = found.requireRecord().link().previous();
-    if (previous < 0) {
+  /**
+   * Returns whether this is the entity's first record with at least the snapshot's sequence number.
+   * If it is not, the query has resumed beyond the point at which the snapshot belongs.
+   */
+  private static CompletionStage<Boolean> isFirstRecordToReach(
+      JournalStores.Started started, ScanResult scanResult, long snapshotSequenceNr) {
+    long previousOffset = scanResult.requireRecord().link().previousOffset();
+    if (previousOffset < 0) {
       return CompletableFuture.completedFuture(true);
     }
     return started
-        .streams()
-        .read(found.partition(), new StreamWalk(previous, previous, number, /* maxBytes= */ 0, /* maxValueBytes= */ 0))
+        .partitions()
+        .readStream(
+            scanResult.partition(),
+            new StreamWalk(
+                previousOffset,
+                previousOffset,
+                snapshotSequenceNr,
+                /* maxBytes= */ 0,
+                /* maxValueBytes= */ 0))
         .thenApply(
             result -> {
               if (result.error() != ErrorCode.NONE
@@ -150,27 +188,39 @@ isDue = started.streams().head(found.partition(), id.key()).thenApply(head -> ca
                 throw new JournalException(
                     result.error(),
                     "Entity %s: its record at offset %s cannot be read. Check the cluster with bin/tidemark status"
-                        .formatted(found.requireRecord().id().persistenceId(), previous));
+                        .formatted(
+                            scanResult.requireRecord().id().persistenceId(), previousOffset));
               }
               return result.page().records().isEmpty();
             });
   }
 
-  /** Returns a function that builds the envelope for each of a record's events, or null for an event that the snapshot covers. A snapshot to emit is placed just before the first event that it does not cover. */
-  private List<Function<Offset, EventEnvelope<E>>> elements(
-      StreamId id, Optional<Snapshot> snapshot, List<StoredEvent> events, long replacedTo) {
-    if (snapshot.isEmpty() && events.stream().allMatch(it -> it.sequenceNr() <= replacedTo)) {
+  /**
+   * Returns a function that builds the envelope for each of a record's events, or null for an event
+   * that the snapshot covers. A snapshot to emit is placed just before the first event that it does
+   * not cover.
+   */
+  private List<Function<Offset, EventEnvelope<E>>> toEnvelopeFactories(
+      StreamId eventStreamId,
+      Optional<Snapshot> snapshot,
+      List<StoredEvent> events,
+      long snapshotSequenceNr) {
+    if (snapshot.isEmpty()
+        && events.stream().allMatch(it -> it.sequenceNr() <= snapshotSequenceNr)) {
       return List.of();
     }
-    List<Function<Offset, EventEnvelope<E>>> all = new ArrayList<>();
+    List<Function<Offset, EventEnvelope<E>>> factories = new ArrayList<>();
     // Always reserve an index for a snapshot, so that the events' indexes do not depend on it.
-all.add(null);
+    factories.add(null);
     for (StoredEvent event : events) {
       envelopes
-          .<E>of(id, event)
-          .forEach(it -> all.add(event.sequenceNr() > replacedTo ? it : null));
+          .<E>forEvent(eventStreamId, event)
+          .forEach(it -> factories.add(event.sequenceNr() > snapshotSequenceNr ? it : null));
     }
-    snapshot.ifPresent(it -> all.set(all.lastIndexOf(null), envelopes.of(id, it, transform)));
-    return all;
+    snapshot.ifPresent(
+        it ->
+            factories.set(
+                factories.lastIndexOf(null), envelopes.forSnapshot(eventStreamId, it, transform)));
+    return factories;
   }
 }

@@ -39,11 +39,14 @@ import java.util.function.LongFunction;
  * because erased data must not be emitted and the entity's sequence numbers restart at 1.
  */
 public final class JournalSources {
-  /** The size of a replay's pages. It is smaller than for a recovery, because thousands of slow queries may each keep a page. */
+  /**
+   * The size of a replay's pages. It is smaller than for a recovery, because thousands of slow
+   * queries may each keep a page.
+   */
   private static final int PAGE_BYTES = 16 << 10;
 
   /** When a replay starts watching for a purge. Most replays finish earlier and avoid that cost. */
-  private static final Duration WATCH_AFTER = Duration.ofMillis(500);
+  private static final Duration PURGE_WATCH_DELAY = Duration.ofMillis(500);
 
   private final JournalStores stores;
 
@@ -52,7 +55,7 @@ public final class JournalSources {
   }
 
   /** Builds the source anew for each materialization, once the node has started. */
-  public <T> Source<T, NotUsed> later(
+  public <T> Source<T, NotUsed> lazySource(
       Function<JournalStores.Started, CompletionStage<Source<T, NotUsed>>> source) {
     return Source.lazyCompletionStageSource(() -> stores.call(source))
         .mapMaterializedValue(started -> NotUsed.getInstance());
@@ -63,19 +66,21 @@ public final class JournalSources {
    *
    * @param query builds the query from the log's end position, once for each materialization
    */
-  public <T> Source<T, NotUsed> untilPurge(
+  public <T> Source<T, NotUsed> failOnPurge(
       StreamId id, Function<LogPosition, Source<T, NotUsed>> query) {
     SharedJournalReader reader = SharedJournalReader.of(stores);
-    return later(
+    return lazySource(
         it ->
             reader
-                .scan(stores.journal().partitionOf(id), ScanRequest.check(LogPosition.START))
-                .thenApply(page -> query.apply(page.end()).via(failAtPurge(id, page.end()))));
+                .scan(
+                    stores.journal().partitionOf(id), ScanRequest.positionCheck(LogPosition.START))
+                .thenApply(
+                    page -> query.apply(page.end()).via(newPurgeFailureStage(id, page.end()))));
   }
 
-  private <T> PurgeFilterStage<T> failAtPurge(StreamId id, LogPosition end) {
+  private <T> PurgeFilterStage<T> newPurgeFailureStage(StreamId id, LogPosition logEnd) {
     SharedJournalReader.PurgeCheck check =
-        SharedJournalReader.of(stores).purgeCheck(id, end.offset());
+        SharedJournalReader.of(stores).newPurgeCheck(id, logEnd.offset());
     return new PurgeFilterStage<>(
         element ->
             check
@@ -83,13 +88,13 @@ public final class JournalSources {
                 .thenApply(
                     isPurged -> {
                       if (isPurged) {
-                        throw purged(id);
+                        throw purgedException(id);
                       }
                       return false;
                     }));
   }
 
-  private static JournalException purged(StreamId id) {
+  private static JournalException purgedException(StreamId id) {
     return new JournalException(
         ErrorCode.EVENTS_DELETED,
         "Entity %s: it was purged, and its sequence numbers begin again. Start a new query at 1"
@@ -99,85 +104,98 @@ public final class JournalSources {
   /**
    * Returns an entity's undeleted events between two inclusive sequence numbers.
    *
-   * @param end the log's end before this call, from which new records are followed so that none is
-   *     missed
+   * @param logEnd the log's end before this call, from which new records are followed so that none
+   *     is missed
    * @param live whether to wait for events that have not been written yet
    */
   public Source<StoredEvent, NotUsed> events(
-      StreamId id, LogPosition end, long from, long to, boolean live) {
-    return events(id, end, from, to, live, JournalSources::ignoreDeletion);
+      StreamId id, LogPosition logEnd, long fromSequenceNr, long toSequenceNr, boolean live) {
+    return events(id, logEnd, fromSequenceNr, toSequenceNr, live, JournalSources::ignoreDeletion);
   }
 
-  /** Returns an entity's events between two inclusive sequence numbers, for a query that has already looked for a snapshot. The source fails if some of these events were deleted in favour of a newer snapshot, which the query has missed. */
+  /**
+   * Returns an entity's events between two inclusive sequence numbers, for a query that has already
+   * looked for a snapshot. The source fails if some of these events were deleted in favour of a
+   * newer snapshot, which the query has missed.
+   */
   public Source<StoredEvent, NotUsed> eventsAfterSnapshot(
-      StreamId id, LogPosition end, long from, long to, boolean live) {
-    var range = new SnapshotRange(from, to, 0, Long.MAX_VALUE);
+      StreamId id, LogPosition logEnd, long fromSequenceNr, long toSequenceNr, boolean live) {
+    var range = new SnapshotRange(fromSequenceNr, toSequenceNr, 0, Long.MAX_VALUE);
     return events(
         id,
-        end,
-        from,
-        to,
+        logEnd,
+        fromSequenceNr,
+        toSequenceNr,
         live,
-        deletedTo ->
+        deletedToSequenceNr ->
             stores
                 .call(started -> started.snapshots().load(id.persistenceId(), range))
                 .thenAccept(
-                    missed -> {
-                      if (missed.isPresent()) {
-                        throw deletedWhileReading(id, deletedTo);
+                    missedSnapshot -> {
+                      if (missedSnapshot.isPresent()) {
+                        throw deletedWhileReadingException(id, deletedToSequenceNr);
                       }
                     }));
   }
 
-  private static CompletionStage<Void> ignoreDeletion(long deletedTo) {
+  private static CompletionStage<Void> ignoreDeletion(long deletedToSequenceNr) {
     return CompletableFuture.completedFuture(null);
   }
 
-  private static JournalException deletedWhileReading(StreamId id, long deletedTo) {
+  private static JournalException deletedWhileReadingException(
+      StreamId id, long deletedToSequenceNr) {
     return new JournalException(
         ErrorCode.EVENTS_DELETED,
         "Entity %s: its events up to %s were deleted while they were read; read again"
-            .formatted(id.persistenceId(), deletedTo));
+            .formatted(id.persistenceId(), deletedToSequenceNr));
   }
 
   /**
    * Replays an entity's stored events and, for a live query, then follows its new events.
    *
-   * @param onDeleted is called with the highest deleted sequence number if some requested events were deleted, and can fail the source
+   * @param onDeleted is called with the highest deleted sequence number if some requested events
+   *     were deleted, and can fail the source
    */
   private Source<StoredEvent, NotUsed> events(
       StreamId id,
-      LogPosition end,
-      long from,
-      long to,
+      LogPosition logEnd,
+      long fromSequenceNr,
+      long toSequenceNr,
       boolean live,
       LongFunction<CompletionStage<Void>> onDeleted) {
-    return later(
+    return lazySource(
         started ->
             started
                 .events()
-                .head(id.persistenceId())
+                .readHead(id.persistenceId())
                 .thenApply(
                     head -> {
-                      Source<ScannedRecord, NotUsed> newer = after(end, id, head);
+                      Source<ScannedRecord, NotUsed> newRecords =
+                          followNewRecords(logEnd, id, head);
                       // This source emits nothing. It only fails the query on a purge, even while
                       // the consumer signals no demand.
-                      Source<StoredEvent, NotUsed> purge =
-                          Source.single(newer)
-                              .initialDelay(WATCH_AFTER)
+                      Source<StoredEvent, NotUsed> purgeWatcher =
+                          Source.single(newRecords)
+                              .initialDelay(PURGE_WATCH_DELAY)
                               .flatMapConcat(records -> records)
-                              .mapConcat(entry -> List.of());
+                              .mapConcat(record -> List.of());
                       Source<StoredEvent, NotUsed> stored =
-                          of(
+                          fromReplay(
                                   started
                                       .events()
-                                      .replay(id.persistenceId(), head, from, to)
+                                      .replay(
+                                          id.persistenceId(), head, fromSequenceNr, toSequenceNr)
                                       .withPageBytes(PAGE_BYTES),
-                                  from,
+                                  fromSequenceNr,
                                   onDeleted)
-                              .merge(purge, true);
-                      boolean awaitsNewEvents = live && head.number() < to && from <= to;
-return awaitsNewEvents ? stored.concatLazy(eventsOf(newer, from, to)) : stored;
+                              .merge(purgeWatcher, true);
+                      boolean awaitsNewEvents =
+                          live
+                              && head.sequenceNr() < toSequenceNr
+                              && fromSequenceNr <= toSequenceNr;
+                      return awaitsNewEvents
+                          ? stored.concatLazy(eventsOf(newRecords, fromSequenceNr, toSequenceNr))
+                          : stored;
                     }));
   }
 
@@ -185,44 +203,46 @@ return awaitsNewEvents ? stored.concatLazy(eventsOf(newer, from, to)) : stored;
    * Follows the entity's records that are newer than {@code head}, and fails if the entity is
    * purged.
    */
-  private Source<ScannedRecord, NotUsed> after(LogPosition end, StreamId id, StreamHead head) {
+  private Source<ScannedRecord, NotUsed> followNewRecords(
+      LogPosition logEnd, StreamId id, StreamHead head) {
     Function<ScanResult, CompletionStage<ScannedRecord>> unlessPurged =
-        found -> {
-          if (found.requireRecord().isPurge()) {
-            throw purged(id);
+        scanResult -> {
+          if (scanResult.requireRecord().isPurge()) {
+            throw purgedException(id);
           }
-          return CompletableFuture.completedFuture(found.requireRecord());
+          return CompletableFuture.completedFuture(scanResult.requireRecord());
         };
     return SharedJournalReader.of(stores)
         .read(
             ScanFilter.of(IndexKey.entity(id)),
-            Map.of(stores.journal().partitionOf(id), new QueryStartPosition(end, 0)),
+            Map.of(stores.journal().partitionOf(id), new QueryStartPosition(logEnd, 0)),
             QueryMode.LIVE,
             () -> unlessPurged)
         .filter(it -> it.offset() > head.offset());
   }
 
   private Source<StoredEvent, NotUsed> eventsOf(
-      Source<ScannedRecord, NotUsed> records, long from, long to) {
+      Source<ScannedRecord, NotUsed> records, long fromSequenceNr, long toSequenceNr) {
     return records
-        .mapAsync(1, SharedJournalReader.of(stores)::eventsOf)
+        .mapAsync(1, SharedJournalReader.of(stores)::loadEvents)
         .mapConcat(all -> all)
-        .takeWhile(it -> it.sequenceNr() < to, true)
-        .filter(it -> from <= it.sequenceNr() && it.sequenceNr() <= to);
+        .takeWhile(it -> it.sequenceNr() < toSequenceNr, true)
+        .filter(it -> fromSequenceNr <= it.sequenceNr() && it.sequenceNr() <= toSequenceNr);
   }
 
   /** Returns the events of a replay. Materialize the source only once. */
-  public static Source<StoredEvent, NotUsed> of(EventReplay replay) {
-    return of(replay, 1, JournalSources::ignoreDeletion);
+  public static Source<StoredEvent, NotUsed> fromReplay(EventReplay replay) {
+    return fromReplay(replay, 1, JournalSources::ignoreDeletion);
   }
 
   /** Returns the events of a replay, and fails if any from this sequence number on were deleted. */
-  public static Source<StoredEvent, NotUsed> withoutGap(
-      StreamId id, EventReplay replay, long from) {
-    return of(
+  public static Source<StoredEvent, NotUsed> fromReplayWithoutGap(
+      StreamId id, EventReplay replay, long fromSequenceNr) {
+    return fromReplay(
         replay,
-        from,
-        deletedTo -> CompletableFuture.failedFuture(deletedWhileReading(id, deletedTo)));
+        fromSequenceNr,
+        deletedToSequenceNr ->
+            CompletableFuture.failedFuture(deletedWhileReadingException(id, deletedToSequenceNr)));
   }
 
   /**
@@ -231,22 +251,34 @@ return awaitsNewEvents ? stored.concatLazy(eventsOf(newer, from, to)) : stored;
    * @param onDeleted if the first requested events were deleted, this is called with the highest
    *     deleted sequence number before each page is emitted, and can fail the source
    */
-  private static Source<StoredEvent, NotUsed> of(
-      EventReplay replay, long from, LongFunction<CompletionStage<Void>> onDeleted) {
+  private static Source<StoredEvent, NotUsed> fromReplay(
+      EventReplay replay, long fromSequenceNr, LongFunction<CompletionStage<Void>> onDeleted) {
     return Source.<EventReplay, List<StoredEvent>>unfoldAsync(
             replay,
             pages -> {
-if (!pages.hasNext()) { return CompletableFuture.completedFuture(Optional.empty()); }
-return readNextPage(pages, from, onDeleted).thenApply(events -> Optional.of(Pair.create(pages, events)));
-})
+              if (!pages.hasNext()) {
+                return CompletableFuture.completedFuture(Optional.empty());
+              }
+              return readNextPage(pages, fromSequenceNr, onDeleted)
+                  .thenApply(events -> Optional.of(Pair.create(pages, events)));
+            })
         .mapConcat(events -> events);
   }
 
-/** Reads the next page of a replay, and lets {@code onDeleted} fail it if some requested events were deleted. */
-private static CompletionStage<List<StoredEvent>> readNextPage(EventReplay replay, long fromSequenceNr, LongFunction<CompletionStage<Void>> onDeleted) {
-return replay.next().thenCompose(events -> {
-if (replay.deletedTo() < Math.max(1, fromSequenceNr)) { return CompletableFuture.completedFuture(events); }
-return onDeleted.apply(replay.deletedTo()).thenApply(done -> events);
-});
-}
+  /**
+   * Reads the next page of a replay, and lets {@code onDeleted} fail it if some requested events
+   * were deleted.
+   */
+  private static CompletionStage<List<StoredEvent>> readNextPage(
+      EventReplay replay, long fromSequenceNr, LongFunction<CompletionStage<Void>> onDeleted) {
+    return replay
+        .next()
+        .thenCompose(
+            events -> {
+              if (replay.deletedToSequenceNr() < Math.max(1, fromSequenceNr)) {
+                return CompletableFuture.completedFuture(events);
+              }
+              return onDeleted.apply(replay.deletedToSequenceNr()).thenApply(done -> events);
+            });
+  }
 }

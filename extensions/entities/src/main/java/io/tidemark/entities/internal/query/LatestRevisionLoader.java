@@ -22,11 +22,11 @@ import java.util.concurrent.CompletionStage;
  */
 public final class LatestRevisionLoader {
   /** A revision that was loaded ahead of the scan, and an upper bound for its log offset. */
-  private record Loaded(long revision, long offset) {}
+  private record LoadedRevision(long revision, long maxOffset) {}
 
   private final JournalStores stores;
   private final SharedJournalReader reader;
-  private final Map<StreamId, Loaded> ahead = new HashMap<>();
+  private final Map<StreamId, LoadedRevision> loadedAhead = new HashMap<>();
 
   public LatestRevisionLoader(JournalStores stores) {
     this.stores = stores;
@@ -34,46 +34,53 @@ public final class LatestRevisionLoader {
   }
 
   /** Returns the state to emit for a record, if any. Wait for the result before the next call. */
-  public CompletionStage<Optional<JournalRecord.State>> of(ScanResult found) {
-    ScannedRecord entry = found.requireRecord();
-    long revision = entry.link().number();
-    Loaded loaded = ahead.remove(entry.id());
+  public CompletionStage<Optional<JournalRecord.State>> stateToEmit(ScanResult scanResult) {
+    ScannedRecord record = scanResult.requireRecord();
+    long revision = record.link().sequenceNr();
+    LoadedRevision loaded = loadedAhead.remove(record.id());
     if (loaded != null
-        && !entry.isPurge()
+        && !record.isPurge()
         && revision <= loaded.revision()
-        && entry.offset() <= loaded.offset()) {
+        && record.offset() <= loaded.maxOffset()) {
       if (revision < loaded.revision()) {
-        ahead.put(entry.id(), loaded);
+        loadedAhead.put(record.id(), loaded);
       }
       return CompletableFuture.completedFuture(Optional.empty());
     }
-    if (entry.status() == ScannedRecord.Status.REPLACED) {
-      return load(found);
+    if (record.status() == ScannedRecord.Status.REPLACED) {
+      return loadLatestRevision(scanResult);
     }
     return reader
-        .contentOf(entry)
+        .loadContent(record)
         .thenCompose(
             content -> {
-if (content instanceof JournalRecord.State state) { return CompletableFuture.completedFuture(Optional.of(state)); }
-// Compaction may have removed the parts of a large state that was superseded.
-return load(found);
-});
+              if (content instanceof JournalRecord.State state) {
+                return CompletableFuture.completedFuture(Optional.of(state));
+              }
+              // Compaction may have removed the parts of a large state that was superseded.
+              return loadLatestRevision(scanResult);
+            });
   }
 
-  /** Loads the entity's latest revision, and remembers it so that the scan skips the records up to that revision. */
-  private CompletionStage<Optional<JournalRecord.State>> load(ScanResult found) {
-    StreamId id = found.requireRecord().id();
+  /**
+   * Loads the entity's latest revision, and remembers it so that the scan skips the records up to
+   * that revision.
+   */
+  private CompletionStage<Optional<JournalRecord.State>> loadLatestRevision(ScanResult scanResult) {
+    StreamId id = scanResult.requireRecord().id();
     return stores
         .call(started -> started.states().get(id.persistenceId()))
         .thenCompose(
             state ->
                 stores
-                    .call(started -> started.streams().head(found.partition(), id.key()))
+                    .call(
+                        started -> started.partitions().readHead(scanResult.partition(), id.key()))
                     .thenApply(
                         head -> {
                           state.ifPresent(
                               latest ->
-                                  ahead.put(id, new Loaded(latest.revision(), head.offset())));
+                                  loadedAhead.put(
+                                      id, new LoadedRevision(latest.revision(), head.offset())));
                           return state;
                         }));
   }

@@ -35,8 +35,8 @@ public record PersistenceIdSources(JournalStores stores, StreamId.Kind kind) {
    * Emits each ID once, by remembering its hash. Looking only for sequence number 1 would miss
    * entities whose first record has been removed by compaction.
    */
-  public Source<String, NotUsed> all(QueryMode mode) {
-    return entries(mode)
+  public Source<String, NotUsed> allIds(QueryMode mode) {
+    return scanWithoutPayloads(mode)
         .statefulMapConcat(
             () -> {
               StreamIndex seen = new StreamIndex(UUID.randomUUID());
@@ -44,7 +44,7 @@ public record PersistenceIdSources(JournalStores stores, StreamId.Kind kind) {
                 ByteBuffer key = UTF_8.encode(record.id().persistenceId());
                 if (record.isPurge()) {
                   seen.remove(key);
-                } else if (record.link().number() > 0 && seen.get(key).offset() < 0) {
+                } else if (record.link().sequenceNr() > 0 && seen.get(key).offset() < 0) {
                   seen.put(key, new StreamHead(0, 0));
                   return List.of(record.id().persistenceId());
                 }
@@ -56,35 +56,37 @@ public record PersistenceIdSources(JournalStores stores, StreamId.Kind kind) {
   /**
    * Emits up to {@code limit} IDs after the given one, in the order of {@link String#compareTo}.
    */
-  public Source<String, NotUsed> page(
-      Optional<String> after, long limit, Predicate<StreamId> isListed) {
+  public Source<String, NotUsed> pageOfIds(
+      Optional<String> afterId, long limit, Predicate<StreamId> isListed) {
     return Source.lazySingle(TreeSet<String>::new)
         .flatMapConcat(
             empty ->
-                entries(QueryMode.CURRENT)
-                    .filter(it -> it.link().number() > 0 && isListed.test(it.id()))
+                scanWithoutPayloads(QueryMode.CURRENT)
+                    .filter(it -> it.link().sequenceNr() > 0 && isListed.test(it.id()))
                     .map(it -> it.id().persistenceId())
-                    .filter(id -> after.isEmpty() || id.compareTo(after.get()) > 0)
+                    .filter(id -> afterId.isEmpty() || id.compareTo(afterId.get()) > 0)
                     .fold(
                         empty,
-                        (first, id) -> {
-                          if (first.add(id) && first.size() > limit) {
-                            first.pollLast();
+                        (smallestIds, id) -> {
+                          if (smallestIds.add(id) && smallestIds.size() > limit) {
+                            smallestIds.pollLast();
                           }
-                          return first;
+                          return smallestIds;
                         }))
-        .mapConcat(first -> first);
+        .mapConcat(smallestIds -> smallestIds);
   }
 
-  private Source<ScannedRecord, NotUsed> entries(QueryMode mode) {
-    Map<Integer, QueryStartPosition> from = new HashMap<>();
+  private Source<ScannedRecord, NotUsed> scanWithoutPayloads(QueryMode mode) {
+    Map<Integer, QueryStartPosition> startPositions = new HashMap<>();
     IntStream.range(0, stores.journal().partitions())
-        .forEach(it -> from.put(it, QueryStartPosition.FIRST));
+        .forEach(it -> startPositions.put(it, QueryStartPosition.BEGINNING));
     return SharedJournalReader.of(stores)
-        .elements(
+        .readElements(
             ScanFilter.of(IndexKey.all(kind)).withoutValues(),
-            from,
+            startPositions,
             mode,
-            () -> found -> CompletableFuture.completedFuture(List.of(found.requireRecord())));
+            () ->
+                scanResult ->
+                    CompletableFuture.completedFuture(List.of(scanResult.requireRecord())));
   }
 }

@@ -30,20 +30,21 @@ public final class QueryPosition {
   private final Slices slices;
   private final int firstPartition;
 
-  private final QueryStartPosition[] starts;
+  private final QueryStartPosition[] startPositions;
 
-  private QueryPosition(Slices slices, int firstPartition, QueryStartPosition[] starts) {
+  private QueryPosition(Slices slices, int firstPartition, QueryStartPosition[] startPositions) {
     this.slices = slices;
     this.firstPartition = firstPartition;
-    this.starts = starts;
+    this.startPositions = startPositions;
   }
 
   /** Returns the position before the first event of an inclusive range of slices. */
   public static QueryPosition beginning(JournalTopic journal, int minSlice, int maxSlice) {
     int first = journal.partitionOf(minSlice);
-    QueryStartPosition[] starts = new QueryStartPosition[journal.partitionOf(maxSlice) - first + 1];
-    Arrays.fill(starts, QueryStartPosition.FIRST);
-    return new QueryPosition(new Slices(minSlice, maxSlice), first, starts);
+    QueryStartPosition[] startPositions =
+        new QueryStartPosition[journal.partitionOf(maxSlice) - first + 1];
+    Arrays.fill(startPositions, QueryStartPosition.BEGINNING);
+    return new QueryPosition(new Slices(minSlice, maxSlice), first, startPositions);
   }
 
   /**
@@ -54,72 +55,82 @@ public final class QueryPosition {
   public QueryPosition narrowedTo(JournalTopic journal, int minSlice, int maxSlice) {
     int first = journal.partitionOf(minSlice);
     int last = journal.partitionOf(maxSlice);
-    if (minSlice < slices.min() || maxSlice > slices.max() || !has(first) || !has(last)) {
+    if (minSlice < slices.min()
+        || maxSlice > slices.max()
+        || !coversPartition(first)
+        || !coversPartition(last)) {
       throw new IllegalArgumentException(
           ("%s lacks some of the slices %s to %s. A projection cannot"
                   + " widen its range; give it a new name")
               .formatted(this, minSlice, maxSlice));
     }
-    QueryStartPosition[] all = starts().values().toArray(QueryStartPosition[]::new);
+    QueryStartPosition[] all = startPositions().values().toArray(QueryStartPosition[]::new);
     int begin = first - firstPartition;
     int end = last - firstPartition + 1;
     return new QueryPosition(
         new Slices(minSlice, maxSlice), first, Arrays.copyOfRange(all, begin, end));
   }
 
-  private boolean has(int partition) {
-    return firstPartition <= partition && partition < firstPartition + starts.length;
+  private boolean coversPartition(int partition) {
+    return firstPartition <= partition && partition < firstPartition + startPositions.length;
   }
 
   /**
    * Returns where to resume in each partition. All positions carry the journal's ID, even for
    * partitions from which no event was emitted.
    */
-  public Map<Integer, QueryStartPosition> starts() {
-    Map<Integer, QueryStartPosition> all = new TreeMap<>();
-    for (int i = 0; i < starts.length; i++) {
-      LogPosition at = starts[i].position();
-      all.put(
+  public Map<Integer, QueryStartPosition> startPositions() {
+    Map<Integer, QueryStartPosition> byPartition = new TreeMap<>();
+    for (int i = 0; i < startPositions.length; i++) {
+      LogPosition position = startPositions[i].position();
+      byPartition.put(
           firstPartition + i,
           new QueryStartPosition(
-              new LogPosition(journal(), at.offset(), at.epoch()), starts[i].emitted()));
+              new LogPosition(journalId(), position.offset(), position.epoch()),
+              startPositions[i].emittedElements()));
     }
-    return all;
+    return byPartition;
   }
 
-  /** Returns the hash that identifies the journal's topic, or 0 if no partition has been read yet. */
-  private int journal() {
-    return Arrays.stream(starts)
+  /**
+   * Returns the hash that identifies the journal's topic, or 0 if no partition has been read yet.
+   */
+  private int journalId() {
+    return Arrays.stream(startPositions)
         .mapToInt(it -> it.position().journal())
         .filter(it -> it != 0)
         .findAny()
         .orElse(0);
   }
 
-  /** Returns how many elements a resumed query must skip in the record just before {@code after}. This is 0 unless the query stopped in the middle of that record. */
-  public int emitted(int partition, LogPosition after) {
-    QueryStartPosition start = starts[partition - firstPartition];
-    return start.position().offset() == after.offset() ? start.emitted() : 0;
+  /**
+   * Returns how many elements a resumed query must skip in the record just before {@code
+   * nextPosition}. This is 0 unless the query stopped in the middle of that record.
+   */
+  public int emittedElements(int partition, LogPosition nextPosition) {
+    QueryStartPosition start = startPositions[partition - firstPartition];
+    return start.position().offset() == nextPosition.offset() ? start.emittedElements() : 0;
   }
 
   /**
    * Returns a copy with a new position in one partition.
    *
-   * @param emitted how many elements of the record just before {@code after} have been emitted, or 0 if that record is complete
+   * @param emittedElements how many elements of the record just before {@code nextPosition} have
+   *     been emitted, or 0 if that record is complete
    */
-  public QueryPosition with(int partition, LogPosition after, int emitted) {
-    QueryStartPosition[] moved = starts.clone();
-    moved[partition - firstPartition] = new QueryStartPosition(after, emitted);
+  public QueryPosition withPosition(int partition, LogPosition nextPosition, int emittedElements) {
+    QueryStartPosition[] moved = startPositions.clone();
+    moved[partition - firstPartition] = new QueryStartPosition(nextPosition, emittedElements);
     return new QueryPosition(slices, firstPartition, moved);
   }
 
   /** Returns whether the query has passed the whole record at an offset of a partition. */
   public boolean isAfter(int partition, long offset) {
-    if (!has(partition)) {
+    if (!coversPartition(partition)) {
       return false;
     }
-    QueryStartPosition start = starts[partition - firstPartition];
-    return start.position().offset() > offset + (start.emitted() > 0 ? 1 : 0);
+    QueryStartPosition start = startPositions[partition - firstPartition];
+    return start.position().offset() > offset + (start.emittedElements() > 0 ? 1 : 0);
   }
 
   /**
@@ -127,40 +138,49 @@ public final class QueryPosition {
    * epochs jump at a restore, so they get a fixed size of 4 bytes.
    */
   public byte[] toBytes() {
-    ByteBuffer fixed = ByteBuffer.allocate(Integer.BYTES * (1 + starts.length)).putInt(journal());
-    FieldWriter out = new FieldWriter().number(firstPartition).number(starts.length);
-    for (QueryStartPosition start : starts) {
-      out.number(start.position().offset()).number(start.emitted());
-      fixed.putInt(start.position().epoch());
+    ByteBuffer fixedSizeFields =
+        ByteBuffer.allocate(Integer.BYTES * (1 + startPositions.length)).putInt(journalId());
+    FieldWriter out =
+        new FieldWriter().writeVarlong(firstPartition).writeVarlong(startPositions.length);
+    for (QueryStartPosition start : startPositions) {
+      out.writeVarlong(start.position().offset()).writeVarlong(start.emittedElements());
+      fixedSizeFields.putInt(start.position().epoch());
     }
-    out.rest(fixed.flip());
+    out.writeRaw(fixedSizeFields.flip());
     boolean hasAllSlices = slices.min() == 0 && slices.max() == StreamId.SLICES - 1;
-    if (!hasAllSlices) { out.number(slices.min()).number(slices.max()); }
-return out.toArray();
+    if (!hasAllSlices) {
+      out.writeVarlong(slices.min()).writeVarlong(slices.max());
+    }
+    return out.toArray();
   }
 
   public static QueryPosition fromBytes(ByteBuffer bytes) {
     FieldReader in = new FieldReader(bytes);
-    int first = (int) in.number();
-    List<long[]> all = in.list(it -> new long[] {it.number(), it.number()});
-    ByteBuffer fixed = in.rest();
-    int journal = fixed.getInt();
-    QueryStartPosition[] starts = new QueryStartPosition[all.size()];
-    for (int i = 0; i < starts.length; i++) {
-      starts[i] =
+    int first = (int) in.readVarlong();
+    List<long[]> offsetsAndCounts =
+        in.readList(it -> new long[] {it.readVarlong(), it.readVarlong()});
+    ByteBuffer fixedSizeFields = in.remainingBytes();
+    int journalId = fixedSizeFields.getInt();
+    QueryStartPosition[] startPositions = new QueryStartPosition[offsetsAndCounts.size()];
+    for (int i = 0; i < startPositions.length; i++) {
+      startPositions[i] =
           new QueryStartPosition(
-              new LogPosition(journal, all.get(i)[0], fixed.getInt()), (int) all.get(i)[1]);
+              new LogPosition(journalId, offsetsAndCounts.get(i)[0], fixedSizeFields.getInt()),
+              (int) offsetsAndCounts.get(i)[1]);
     }
-    FieldReader range = new FieldReader(fixed.slice());
+    FieldReader range = new FieldReader(fixedSizeFields.slice());
     Slices slices = new Slices(0, StreamId.SLICES - 1);
-if (fixed.hasRemaining()) { slices = new Slices((int) range.number(), (int) range.number()); }
-    return new QueryPosition(slices, first, starts);
+    if (fixedSizeFields.hasRemaining()) {
+      slices = new Slices((int) range.readVarlong(), (int) range.readVarlong());
+    }
+    return new QueryPosition(slices, first, startPositions);
   }
 
   @Override
   public String toString() {
     return "JournalOffset(from partition %s: %s)"
         .formatted(
-            firstPartition, Arrays.stream(starts).map(it -> it.position().offset()).toList());
+            firstPartition,
+            Arrays.stream(startPositions).map(it -> it.position().offset()).toList());
   }
 }

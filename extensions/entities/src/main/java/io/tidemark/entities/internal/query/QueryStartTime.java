@@ -49,9 +49,12 @@ public final class QueryStartTime {
     return reader
         .<Pair<ScanResult, Boolean>>read(
             filter,
-            Map.of(partition, QueryStartPosition.FIRST),
+            Map.of(partition, QueryStartPosition.BEGINNING),
             QueryMode.CURRENT,
-            () -> found -> isOlder(found.requireRecord()).thenApply(older -> Pair.create(found, older)))
+            () ->
+                scanResult ->
+                    isBeforeStart(scanResult.requireRecord())
+                        .thenApply(older -> Pair.create(scanResult, older)))
         .takeWhile(Pair::second)
         .map(Pair::first);
   }
@@ -61,41 +64,44 @@ public final class QueryStartTime {
    * the time lies in the future. Pass each record in order, and wait for the result.
    */
   public Function<ScanResult, CompletionStage<Boolean>> newStartDetector() {
-    Set<Integer> started = ConcurrentHashMap.newKeySet();
-    return found -> {
+    Set<Integer> startedPartitions = ConcurrentHashMap.newKeySet();
+    return scanResult -> {
       // A superseded durable state stands for a revision that was written during the query.
-      if (started.contains(found.partition())
-          || found.requireRecord().status() == ScannedRecord.Status.REPLACED) {
+      if (startedPartitions.contains(scanResult.partition())
+          || scanResult.requireRecord().status() == ScannedRecord.Status.REPLACED) {
         return CompletableFuture.completedFuture(true);
       }
-      return isOlder(found.requireRecord())
+      return isBeforeStart(scanResult.requireRecord())
           .thenApply(
               older -> {
                 if (!older) {
-                  started.add(found.partition());
+                  startedPartitions.add(scanResult.partition());
                 }
                 return !older;
               });
     };
   }
 
-  /** Returns whether all of a record's timestamps precede the start time. A record for which a scan returns no timestamp, such as a snapshot, counts as older. */
-  private CompletionStage<Boolean> isOlder(ScannedRecord entry) {
+  /**
+   * Returns whether all of a record's timestamps precede the start time. A record for which a scan
+   * returns no timestamp, such as a snapshot, counts as older.
+   */
+  private CompletionStage<Boolean> isBeforeStart(ScannedRecord record) {
     return reader
-        .contentOf(entry)
+        .loadContent(record)
         .thenApply(
             content -> {
               if (content instanceof JournalRecord.Events write) {
-                return write.events().stream().allMatch(event -> isOlder(event.timestamp()));
+                return write.events().stream().allMatch(event -> isBeforeStart(event.timestamp()));
               }
               if (content instanceof JournalRecord.State state) {
-                return isOlder(state.timestamp());
+                return isBeforeStart(state.timestamp());
               }
               return true;
             });
   }
 
-  private boolean isOlder(long timestamp) {
-    return Instant.ofEpochMilli(timestamp).isBefore(time);
+  private boolean isBeforeStart(long timestampMs) {
+    return Instant.ofEpochMilli(timestampMs).isBefore(time);
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.entities.internal.reader;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.entityjournal.IndexKey;
 import io.tidemark.internal.entityjournal.LogPosition;
 import io.tidemark.internal.entityjournal.ScanFilter;
@@ -17,6 +16,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the new records of one journal partition once, and distributes them to all live persistence
@@ -35,16 +35,16 @@ final class PartitionTailReader {
    * The pause between reads, which batches records under load. An idle reader gets the next record
    * at once.
    */
-  private static final Duration PAUSE = Duration.ofMillis(20);
+  private static final Duration READ_INTERVAL = Duration.ofMillis(20);
 
-  private static final ScanFilter ALL =
+  private static final ScanFilter ALL_EVENTS_AND_STATES =
       ScanFilter.of(IndexKey.all(StreamId.Kind.EVENTS), IndexKey.all(StreamId.Kind.STATE));
 
   private final int partition;
   private final ScanPort port;
   private final QueryBufferBudget buffers;
   private final Set<QueryCursor> attached = new LinkedHashSet<>();
-  private final Set<QueryCursor> withProgress = new LinkedHashSet<>();
+  private final Set<QueryCursor> cursorsWantingProgress = new LinkedHashSet<>();
   private final Map<IndexKey, Set<QueryCursor>> byIndexKey = new HashMap<>();
 
   /** The next position to read, or null while the reader is not running. */
@@ -56,15 +56,19 @@ final class PartitionTailReader {
     this.buffers = buffers;
   }
 
-  boolean has(QueryCursor cursor) {
+  boolean isAttached(QueryCursor cursor) {
     return attached.contains(cursor);
   }
 
-  /** Begins to supply a live query's cursor if it has reached this reader's position. If this reader is not running, the cursor must have reached {@code logEnd}, and the reader starts there. */
+  /**
+   * Begins to supply a live query's cursor if it has reached this reader's position. If this reader
+   * is not running, the cursor must have reached {@code logEnd}, and the reader starts there.
+   */
   void attachIfCaughtUp(QueryCursor cursor, LogPosition logEnd) {
-    long needed = Math.max(cursor.endOffset(), (position == null ? logEnd : position).offset());
+    long caughtUpOffset =
+        Math.max(cursor.endOffset(), (position == null ? logEnd : position).offset());
     if (cursor.mode == QueryMode.CURRENT
-        || cursor.readPosition().offset() < needed
+        || cursor.readPosition().offset() < caughtUpOffset
         || !attached.add(cursor)) {
       return;
     }
@@ -74,69 +78,100 @@ final class PartitionTailReader {
         .forEach(
             it -> byIndexKey.computeIfAbsent(it, indexKey -> new LinkedHashSet<>()).add(cursor));
     if (cursor.mode == QueryMode.LIVE_WITH_PROGRESS) {
-      withProgress.add(cursor);
+      cursorsWantingProgress.add(cursor);
     }
     if (position == null) {
       position = cursor.readPosition();
-      read();
+      readNextPage();
     }
   }
 
-  /** Stops supplying a cursor, which then continues from this reader's position with its own requests. */
+  /**
+   * Stops supplying a cursor, which then continues from this reader's position with its own
+   * requests.
+   */
   void detach(QueryCursor cursor) {
     if (attached.remove(cursor)) {
       cursor.advanceTo(runningPosition());
-      withProgress.remove(cursor);
+      cursorsWantingProgress.remove(cursor);
       for (IndexKey indexKey : cursor.filter.terms()) {
         byIndexKey.computeIfPresent(
-            indexKey, (key, all) -> { all.remove(cursor); return all.isEmpty() ? null : all; });
+            indexKey,
+            (key, cursors) -> {
+              cursors.remove(cursor);
+              return cursors.isEmpty() ? null : cursors;
+            });
       }
     }
   }
 
   /** Requests the partition's next records, or stops this reader if no cursor is attached. */
-  private void read() {
+  private void readNextPage() {
     if (attached.isEmpty()) {
       position = null;
     } else {
-      ScanRequest scan =
-          new ScanRequest(ALL, runningPosition(), Long.MAX_VALUE, QueryBufferBudget.MAX_PAGE_BYTES);
-      port.ask(OperationKind.WATCH, partition, scan, (page, failure) -> {
-if (failure != null || page.diverges()) { detachAllAndStop(); } else { distributePage(page); }
-});
+      ScanRequest request =
+          new ScanRequest(
+              ALL_EVENTS_AND_STATES,
+              runningPosition(),
+              Long.MAX_VALUE,
+              QueryBufferBudget.MAX_PAGE_BYTES);
+      port.sendScan(
+          OperationKind.WATCH,
+          partition,
+          request,
+          (page, failure) -> {
+            if (failure != null || page.diverges()) {
+              detachAllAndStop();
+            } else {
+              distributePage(page);
+            }
+          });
     }
   }
 
-  /** Stops reading and detaches all cursors, so that each verifies its own position and then resumes or fails. */
-private void detachAllAndStop() {
-for (QueryCursor cursor : List.copyOf(attached)) { detach(cursor); cursor.markUnverified(); cursor.wake.run(); }
-position = null;
-}
+  /**
+   * Stops reading and detaches all cursors, so that each verifies its own position and then resumes
+   * or fails.
+   */
+  private void detachAllAndStop() {
+    for (QueryCursor cursor : List.copyOf(attached)) {
+      detach(cursor);
+      cursor.markUnverified();
+      cursor.wake.run();
+    }
+    position = null;
+  }
 
-/** Passes a page's records to the cursors that they match, and continues reading. */
-private void distributePage(ScanPage page) {
-    receiversOf(page).forEach((cursor, entries) -> deliver(cursor, entries, page));
+  /** Passes a page's records to the cursors that they match, and continues reading. */
+  private void distributePage(ScanPage page) {
+    groupByCursor(page).forEach((cursor, records) -> deliver(cursor, records, page));
     position = page.next();
-    buffers.trim();
+    buffers.evictToLimit();
     if (page.isCut()) {
-      read();
+      readNextPage();
     } else {
-      port.later(PAUSE, this::read);
+      port.schedule(READ_INTERVAL, this::readNextPage);
     }
   }
 
-  /** Returns the page's matching records for each attached cursor. A cursor without any is included only if it wants progress notices. */
-  private Map<QueryCursor, List<ScannedRecord>> receiversOf(ScanPage page) {
+  /**
+   * Returns the page's matching records for each attached cursor. A cursor without any is included
+   * only if it wants progress notices.
+   */
+  private Map<QueryCursor, List<ScannedRecord>> groupByCursor(ScanPage page) {
     Map<QueryCursor, List<ScannedRecord>> receivers = new LinkedHashMap<>();
-    withProgress.forEach(it -> receivers.put(it, new ArrayList<>()));
-    for (ScannedRecord entry : page.entries()) {
-      for (IndexKey indexKey : entry.terms()) {
+    cursorsWantingProgress.forEach(it -> receivers.put(it, new ArrayList<>()));
+    for (ScannedRecord record : page.entries()) {
+      for (IndexKey indexKey : record.indexKeys()) {
         for (QueryCursor cursor : byIndexKey.getOrDefault(indexKey, Set.of())) {
-          if (cursor.filter.hasSliceOf(entry.id())) {
-            List<ScannedRecord> own = receivers.computeIfAbsent(cursor, it -> new ArrayList<>());
+          if (cursor.filter.includesSliceOf(record.id())) {
+            List<ScannedRecord> cursorRecords =
+                receivers.computeIfAbsent(cursor, it -> new ArrayList<>());
             // A record can match several times, for example if two of its events have the tag.
-if (own.isEmpty() || own.get(own.size() - 1).offset() < entry.offset()) {
-              own.add(entry);
+            if (cursorRecords.isEmpty()
+                || cursorRecords.get(cursorRecords.size() - 1).offset() < record.offset()) {
+              cursorRecords.add(record);
             }
           }
         }
@@ -145,20 +180,24 @@ if (own.isEmpty() || own.get(own.size() - 1).offset() < entry.offset()) {
     return receivers;
   }
 
-  /** Buffers records for a cursor and wakes its query, or detaches the cursor if its buffer is full. */
-  private void deliver(QueryCursor cursor, List<ScannedRecord> entries, ScanPage page) {
+  /**
+   * Buffers records for a cursor and wakes its query, or detaches the cursor if its buffer is full.
+   */
+  private void deliver(QueryCursor cursor, List<ScannedRecord> records, ScanPage page) {
     if (cursor.bufferedBytes() > QueryBufferBudget.MAX_PAGE_BYTES) {
       detach(cursor);
     } else {
       cursor.advanceTo(runningPosition());
-      buffers.add(cursor, entries, page, port.now());
+      buffers.add(cursor, records, page, port.nowNanos());
       cursor.wake.run();
     }
   }
 
-/** Returns the next position to read, which exists whenever a cursor is attached. */
-private LogPosition runningPosition() {
-if (position == null) { throw new IllegalStateException("the tail reader runs while any cursor is attached"); }
-return position;
-}
+  /** Returns the next position to read, which exists whenever a cursor is attached. */
+  private LogPosition runningPosition() {
+    if (position == null) {
+      throw new IllegalStateException("the tail reader runs while any cursor is attached");
+    }
+    return position;
+  }
 }

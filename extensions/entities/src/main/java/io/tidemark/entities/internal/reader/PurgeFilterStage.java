@@ -1,6 +1,5 @@
 package io.tidemark.entities.internal.reader;
 
-import org.jspecify.annotations.Nullable;
 import akka.stream.Attributes;
 import akka.stream.FlowShape;
 import akka.stream.Inlet;
@@ -16,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The stream stage that keeps a persistence query from emitting data of an entity that was purged
@@ -47,8 +47,8 @@ public final class PurgeFilterStage<T> extends GraphStage<FlowShape<T, T>> {
   }
 
   private final class Logic extends TimerGraphStageLogic {
-    private final AsyncCallback<CompletableFuture<Boolean>> answered =
-        createAsyncCallback(this::decide);
+    private final AsyncCallback<CompletableFuture<Boolean>> checkCompleted =
+        createAsyncCallback(this::handleCheckResult);
 
     /** The element that is being checked, or null. */
     private @Nullable T element;
@@ -67,7 +67,7 @@ public final class PurgeFilterStage<T> extends GraphStage<FlowShape<T, T>> {
             @Override
             public void onPush() {
               element = grab(in);
-              check();
+              checkForPurge();
             }
 
             @Override
@@ -81,27 +81,33 @@ public final class PurgeFilterStage<T> extends GraphStage<FlowShape<T, T>> {
 
     @Override
     public void onTimer(Object key) {
-      check();
+      checkForPurge();
     }
 
     private T pendingElement() {
-if (element == null) { throw new IllegalStateException("an element is kept until its purge check has finished"); }
-return element;
-}
+      if (element == null) {
+        throw new IllegalStateException("an element is kept until its purge check has finished");
+      }
+      return element;
+    }
 
-private void check() {
-      CompletableFuture<Boolean> answer = isPurged.apply(pendingElement()).toCompletableFuture();
-      if (answer.isDone()) {
-        decide(answer);
+    private void checkForPurge() {
+      CompletableFuture<Boolean> checkResult =
+          isPurged.apply(pendingElement()).toCompletableFuture();
+      if (checkResult.isDone()) {
+        handleCheckResult(checkResult);
       } else {
-        answer.whenComplete((value, failure) -> answered.invoke(answer));
+        checkResult.whenComplete((value, failure) -> checkCompleted.invoke(checkResult));
       }
     }
 
-    /** Emits the pending element, or drops it if its entity was purged. A check that has failed with a retriable error is repeated later. */
-    private void decide(CompletableFuture<Boolean> answer) {
+    /**
+     * Emits the pending element, or drops it if its entity was purged. A check that has failed with
+     * a retriable error is repeated later.
+     */
+    private void handleCheckResult(CompletableFuture<Boolean> checkResult) {
       try {
-        if (answer.join()) {
+        if (checkResult.join()) {
           tryPull(in);
         } else {
           push(out, pendingElement());
@@ -111,10 +117,10 @@ private void check() {
           completeStage();
         }
       } catch (CompletionException e) {
-        if (FailureCauses.cause(e) instanceof JournalException it && it.error().isRetriable()) {
-          scheduleOnce("retry", PartitionCursors.RETRY);
+        if (FailureCauses.unwrap(e) instanceof JournalException it && it.error().isRetriable()) {
+          scheduleOnce("retry", PartitionCursors.RETRY_BACKOFF);
         } else {
-          failStage(FailureCauses.cause(e));
+          failStage(FailureCauses.unwrap(e));
         }
       }
     }

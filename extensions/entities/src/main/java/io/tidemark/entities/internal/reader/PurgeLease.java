@@ -1,6 +1,7 @@
 package io.tidemark.entities.internal.reader;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import io.tidemark.internal.entityjournal.ScanPage;
 import java.time.Duration;
 
@@ -21,18 +22,21 @@ final class PurgeLease {
 
   private static final long LEASE_NANOS = MILLISECONDS.toNanos(900);
 
-  private boolean isKnown;
-  private long askedAt;
-  private long answeredAt;
-  private long lastPurge;
+  private boolean hasBeenGranted;
+  private long leaseStartNanos;
+  private long lastResponseNanos;
+  private long lastPurgeOffset;
 
-  /** Renews the lease from the response to a linearizable read. The lease counts from when the request was sent, and a late response to an older request does not replace it. */
-  void renew(long asked, long now, ScanPage page) {
-    answeredAt = now;
-    if (!page.diverges() && (!isKnown || asked - askedAt >= 0)) {
-      isKnown = true;
-      askedAt = asked;
-      lastPurge = page.lastPurge();
+  /**
+   * Renews the lease from the response to a linearizable read. The lease counts from when the
+   * request was sent, and a late response to an older request does not replace it.
+   */
+  void renew(long sentAtNanos, long nowNanos, ScanPage page) {
+    lastResponseNanos = nowNanos;
+    if (!page.diverges() && (!hasBeenGranted || sentAtNanos - leaseStartNanos >= 0)) {
+      hasBeenGranted = true;
+      leaseStartNanos = sentAtNanos;
+      lastPurgeOffset = page.lastPurge();
     }
   }
 
@@ -40,12 +44,15 @@ final class PurgeLease {
    * Returns whether half of the lease period has passed. It measures from the last response rather
    * than the request, so that slow responses cannot keep queries renewing forever.
    */
-  boolean needsRenewal(long now) {
-    return now - answeredAt > LEASE_NANOS / 2;
+  boolean needsRenewal(long nowNanos) {
+    return nowNanos - lastResponseNanos > LEASE_NANOS / 2;
   }
 
-  /** Returns whether the lease is valid and proves that no purge at or above the offset has completed. */
-  boolean excludesPurgeFrom(long offset, long now) {
-    return isKnown && now - askedAt < LEASE_NANOS && lastPurge < offset;
+  /**
+   * Returns whether the lease is valid and proves that no purge at or above the offset has
+   * completed.
+   */
+  boolean excludesPurgeFrom(long offset, long nowNanos) {
+    return hasBeenGranted && nowNanos - leaseStartNanos < LEASE_NANOS && lastPurgeOffset < offset;
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.entities.internal.reader;
 
-import io.tidemark.internal.entityjournal.LogPosition;
 import io.tidemark.internal.entityjournal.ScanPage;
 import io.tidemark.internal.entityjournal.ScannedRecord;
 import io.tidemark.internal.memory.MemoryAccount;
@@ -18,48 +17,63 @@ import java.util.function.Consumer;
  * other queries need.
  */
 final class QueryBufferBudget {
-  private static final int LEAST_PAGE_BYTES = 16 << 10;
+  private static final int MIN_PAGE_BYTES = 16 << 10;
   static final int MAX_PAGE_BYTES = 256 << 10;
 
   private final MemoryAccount memory;
-  private final Consumer<QueryCursor> beforeDrop;
+  private final Consumer<QueryCursor> beforeDiscard;
   private final Set<QueryCursor> leastRecentlyUsed = new LinkedHashSet<>();
 
-  private int cursors;
+  private int cursorCount;
 
-  QueryBufferBudget(MemoryAccount memory, Consumer<QueryCursor> beforeDrop) {
+  QueryBufferBudget(MemoryAccount memory, Consumer<QueryCursor> beforeDiscard) {
     this.memory = memory;
-    this.beforeDrop = beforeDrop;
+    this.beforeDiscard = beforeDiscard;
   }
 
-  /** Counts the cursors of a starting query, because the page size depends on how many cursors share the memory. */
-void registerCursors(int count) { cursors += count; }
+  /**
+   * Counts the cursors of a starting query, because the page size depends on how many cursors share
+   * the memory.
+   */
+  void registerCursors(int count) {
+    cursorCount += count;
+  }
 
-void unregisterCursors(int count) { cursors -= count; }
+  void unregisterCursors(int count) {
+    cursorCount -= count;
+  }
 
-/** Returns how much memory all query buffers together may use, which is half of the node's memory for reads. The rest is for recoveries and large values. */
-  private long limit() {
+  /**
+   * Returns how much memory all query buffers together may use, which is half of the node's memory
+   * for reads. The rest is for recoveries and large values.
+   */
+  private long maxBytes() {
     return memory.limit() / 2;
   }
 
   /** Returns a page size that is small enough for every cursor to buffer one page. */
   int pageBytes() {
     return (int)
-        Math.max(LEAST_PAGE_BYTES, Math.min(MAX_PAGE_BYTES, limit() / 2 / Math.max(1, cursors)));
+        Math.max(
+            MIN_PAGE_BYTES, Math.min(MAX_PAGE_BYTES, maxBytes() / 2 / Math.max(1, cursorCount)));
   }
 
   boolean isHalfFull() {
-    return memory.bytes() > limit() / 2;
+    return memory.bytes() > maxBytes() / 2;
   }
 
-  /** Buffers a page's matching records, and advances the cursor. Call {@link #trim} afterwards. */
-  void add(QueryCursor cursor, List<ScannedRecord> entries, ScanPage page, long now) {
+  /**
+   * Buffers a page's matching records, and advances the cursor. Call {@link #evictToLimit}
+   * afterwards.
+   */
+  void add(QueryCursor cursor, List<ScannedRecord> records, ScanPage page, long nowNanos) {
     if (cursor.isBufferEmpty()) {
-      cursor.startBuffering(page.end().offset(), now);
+      cursor.startBuffering(page.end().offset(), nowNanos);
     }
-    for (ScannedRecord entry : entries) {
-      if (entry.offset() >= cursor.readPosition().offset()) {
-        cursor.addToBuffer(entry); memory.add(entry.bytes());
+    for (ScannedRecord record : records) {
+      if (record.offset() >= cursor.readPosition().offset()) {
+        cursor.addToBuffer(record);
+        memory.add(record.estimatedHeapBytes());
       }
     }
     cursor.advanceTo(page.next());
@@ -68,26 +82,37 @@ void unregisterCursors(int count) { cursors -= count; }
     }
   }
 
-  /** Discards the least recently used buffers until the rest fit into the limit. One buffer always stays, so that some query can make progress. */
-  void trim() {
-    while (memory.bytes() > limit() && leastRecentlyUsed.size() > 1) {
-      drop(leastRecentlyUsed.iterator().next());
+  /**
+   * Discards the least recently used buffers until the rest fit into the limit. One buffer always
+   * stays, so that some query can make progress.
+   */
+  void evictToLimit() {
+    while (memory.bytes() > maxBytes() && leastRecentlyUsed.size() > 1) {
+      discardBuffer(leastRecentlyUsed.iterator().next());
     }
   }
 
   /** Removes and returns the cursor's oldest buffered record, and releases its memory. */
-  ScannedRecord take(QueryCursor cursor) {
-    ScannedRecord entry = cursor.removeFromBuffer(); memory.add(-entry.bytes());
+  ScannedRecord removeFirst(QueryCursor cursor) {
+    ScannedRecord record = cursor.removeFromBuffer();
+    memory.add(-record.estimatedHeapBytes());
     leastRecentlyUsed.remove(cursor);
     if (!cursor.isBufferEmpty()) {
       leastRecentlyUsed.add(cursor);
     }
-    return entry;
+    return record;
   }
 
-  /** Discards the cursor's buffered records and releases their memory. The cursor reads them again when they are needed. */
-  void drop(QueryCursor cursor) {
+  /**
+   * Discards the cursor's buffered records and releases their memory. The cursor reads them again
+   * when they are needed.
+   */
+  void discardBuffer(QueryCursor cursor) {
     if (leastRecentlyUsed.remove(cursor)) {
-      beforeDrop.accept(cursor);
-      long releasedBytes = cursor.bufferedBytes(); cursor.discardBuffer(); memory.add(-releasedBytes); } }
+      beforeDiscard.accept(cursor);
+      long releasedBytes = cursor.bufferedBytes();
+      cursor.discardBuffer();
+      memory.add(-releasedBytes);
+    }
+  }
 }

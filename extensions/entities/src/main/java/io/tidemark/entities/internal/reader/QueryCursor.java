@@ -1,19 +1,19 @@
 package io.tidemark.entities.internal.reader;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.entityjournal.LogPosition;
 import io.tidemark.internal.entityjournal.ScanFilter;
 import io.tidemark.internal.entityjournal.ScannedRecord;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The position of one running persistence query in one journal partition, together with the records
  * that have been read ahead but not yet consumed.
  *
- * <p>Invariant: the buffer holds exactly the matching records between {@link #taken}, up to which
- * the query has consumed, and {@link #read}, up to which the log has been read. The buffer can
- * therefore be dropped at any time to free memory, and be read again.
+ * <p>Invariant: the buffer holds exactly the matching records between {@link #consumedPosition}, up
+ * to which the query has consumed, and {@link #readPosition}, up to which the log has been read.
+ * The buffer can therefore be dropped at any time to free memory, and be read again.
  */
 final class QueryCursor {
   final int partition;
@@ -24,30 +24,33 @@ final class QueryCursor {
   final Runnable wake;
 
   private final Deque<ScannedRecord> buffer = new ArrayDeque<>();
-  private long bytes;
-  private LogPosition taken;
-  private LogPosition read;
+  private long bufferedBytes;
+  private LogPosition consumedPosition;
+  private LogPosition readPosition;
 
   /** The offset after the last record or progress notice that the query has taken. */
-  private long reported;
+  private long reportedOffset;
 
   /** The partition's end offset when the query started, or -1 until it is known. */
-  private long end = -1;
+  private long endOffset = -1;
 
-  /** Whether {@link #read} is known to be in the log's history. */
+  /** Whether {@link #readPosition} is known to be in the log's history. */
   private boolean isVerified;
 
   /** Whether to read the previous record again, because only some of its events were emitted. */
-  private boolean repeatsLast;
+  private boolean mustRereadLastRecord;
 
   /** When it was last confirmed that no purge affects the buffered records. */
-  private long checkedAt;
+  private long purgeCheckedAtNanos;
 
-  /** The partition's end offset when the oldest buffered record was read. A purge at or above it may affect the buffer. */
-private long checkedTo;
+  /**
+   * The partition's end offset when the oldest buffered record was read. A purge at or above it may
+   * affect the buffer.
+   */
+  private long purgeCheckedOffset;
 
   /** Whether a request or retry is pending for this cursor, so that no second one may start. */
-  private boolean isBusy;
+  private boolean isRequestPending;
 
   private boolean isClosed;
 
@@ -55,120 +58,187 @@ private long checkedTo;
   private @Nullable Throwable failure;
 
   QueryCursor(
-      int partition, QueryStartPosition from, ScanFilter filter, QueryMode mode, Runnable wake) {
+      int partition, QueryStartPosition start, ScanFilter filter, QueryMode mode, Runnable wake) {
     this.partition = partition;
-    this.taken = from.position();
-    this.read = from.position();
-    this.reported = from.position().offset();
-    this.repeatsLast = from.emitted() > 0;
+    this.consumedPosition = start.position();
+    this.readPosition = start.position();
+    this.reportedOffset = start.position().offset();
+    this.mustRereadLastRecord = start.emittedElements() > 0;
     this.filter = filter;
     this.mode = mode;
     this.wake = wake;
   }
 
-  LogPosition readPosition() { return read; }
+  LogPosition readPosition() {
+    return readPosition;
+  }
 
-/** Returns the partition's end offset when the query started, or -1 until it is known. */
-long endOffset() { return end; }
+  /** Returns the partition's end offset when the query started, or -1 until it is known. */
+  long endOffset() {
+    return endOffset;
+  }
 
-/** Moves the read position forward. An earlier position is ignored. */
-void advanceTo(LogPosition position) {
-if (position.offset() >= read.offset()) { read = position; }
-}
+  /** Moves the read position forward. An earlier position is ignored. */
+  void advanceTo(LogPosition position) {
+    if (position.offset() >= readPosition.offset()) {
+      readPosition = position;
+    }
+  }
 
-/** Raises the offset up to which the query must read before it has caught up or is complete. */
-void extendEndTo(long offset) { end = Math.max(end, offset); }
+  /** Raises the offset up to which the query must read before it has caught up or is complete. */
+  void extendEndTo(long offset) {
+    endOffset = Math.max(endOffset, offset);
+  }
 
   /** Returns whether a current query has read to its end, even if records are still buffered. */
   boolean hasReadAll() {
-    return mode == QueryMode.CURRENT && isVerified && read.offset() >= end;
+    return mode == QueryMode.CURRENT && isVerified && readPosition.offset() >= endOffset;
   }
 
-boolean isBufferEmpty() { return buffer.isEmpty(); }
+  boolean isBufferEmpty() {
+    return buffer.isEmpty();
+  }
 
-long bufferedBytes() { return bytes; }
+  long bufferedBytes() {
+    return bufferedBytes;
+  }
 
-/** Prepares the empty buffer for records that were read when the partition ended at the given offset. */
-void startBuffering(long logEndOffset, long nowNanos) {
-taken = read;
-checkedAt = nowNanos;
-checkedTo = logEndOffset;
-}
+  /**
+   * Prepares the empty buffer for records that were read when the partition ended at the given
+   * offset.
+   */
+  void startBuffering(long logEndOffset, long nowNanos) {
+    consumedPosition = readPosition;
+    purgeCheckedAtNanos = nowNanos;
+    purgeCheckedOffset = logEndOffset;
+  }
 
-void addToBuffer(ScannedRecord record) {
-buffer.add(record);
-bytes += record.bytes();
-}
+  void addToBuffer(ScannedRecord record) {
+    buffer.add(record);
+    bufferedBytes += record.estimatedHeapBytes();
+  }
 
-/** Removes and returns the oldest buffered record, which then counts as consumed. */
-ScannedRecord removeFromBuffer() {
-ScannedRecord record = buffer.remove();
-bytes -= record.bytes();
-taken = new LogPosition(read.journal(), record.offset() + 1, record.epoch());
-return record;
-}
+  /** Removes and returns the oldest buffered record, which then counts as consumed. */
+  ScannedRecord removeFromBuffer() {
+    ScannedRecord record = buffer.remove();
+    bufferedBytes -= record.estimatedHeapBytes();
+    consumedPosition = new LogPosition(readPosition.journal(), record.offset() + 1, record.epoch());
+    return record;
+  }
 
-/** Discards the buffered records, and rewinds the read position so that they are read again. */
-void discardBuffer() {
-buffer.clear();
-bytes = 0;
-read = taken;
-}
+  /** Discards the buffered records, and rewinds the read position so that they are read again. */
+  void discardBuffer() {
+    buffer.clear();
+    bufferedBytes = 0;
+    readPosition = consumedPosition;
+  }
 
-/** Returns when it was last confirmed that no purge affects the buffered records. */
-long purgeCheckedAtNanos() { return checkedAt; }
+  /** Returns when it was last confirmed that no purge affects the buffered records. */
+  long purgeCheckedAtNanos() {
+    return purgeCheckedAtNanos;
+  }
 
-/** Returns whether a purge at this offset may have erased an entity after its records were buffered. */
-boolean mayBeAffectedByPurgeAt(long purgeOffset) { return purgeOffset >= checkedTo; }
+  /**
+   * Returns whether a purge at this offset may have erased an entity after its records were
+   * buffered.
+   */
+  boolean mayBeAffectedByPurgeAt(long purgeOffset) {
+    return purgeOffset >= purgeCheckedOffset;
+  }
 
-/** Returns whether the query wants progress notices, and the cursor has advanced since the query's last result. */
-boolean hasUnreportedProgress() { return mode == QueryMode.LIVE_WITH_PROGRESS && read.offset() > reported; }
+  /**
+   * Returns whether the query wants progress notices, and the cursor has advanced since the query's
+   * last result.
+   */
+  boolean hasUnreportedProgress() {
+    return mode == QueryMode.LIVE_WITH_PROGRESS && readPosition.offset() > reportedOffset;
+  }
 
-/** Returns a notice that the query has reached the read position without another matching record. */
-ScanResult reportProgress() { return report(null, read); }
+  /**
+   * Returns a notice that the query has reached the read position without another matching record.
+   */
+  ScanResult reportProgress() {
+    return report(null, readPosition);
+  }
 
-/** Returns the query's result for the record that has just been removed from the buffer. */
-ScanResult reportRecord(ScannedRecord record) { return report(record, taken); }
+  /** Returns the query's result for the record that has just been removed from the buffer. */
+  ScanResult reportRecord(ScannedRecord record) {
+    return report(record, consumedPosition);
+  }
 
-private ScanResult report(@Nullable ScannedRecord record, LogPosition nextPosition) {
-reported = nextPosition.offset();
-return new ScanResult(partition, record, nextPosition, end, Math.max(checkedTo, nextPosition.offset()));
-}
+  private ScanResult report(@Nullable ScannedRecord record, LogPosition nextPosition) {
+    reportedOffset = nextPosition.offset();
+    return new ScanResult(
+        partition,
+        record,
+        nextPosition,
+        endOffset,
+        Math.max(purgeCheckedOffset, nextPosition.offset()));
+  }
 
-/** Returns whether the read position is known to exist in the log, which it may not after a restore. */
-boolean isVerified() { return isVerified; }
+  /**
+   * Returns whether the read position is known to exist in the log, which it may not after a
+   * restore.
+   */
+  boolean isVerified() {
+    return isVerified;
+  }
 
-/** Records that a linearizable read has found the read position in the log, and that no purge affects the buffer. A query that resumes in the middle of a record then steps back to read that record again. */
-void markVerified(long logEndOffset, long nowNanos) {
-checkedAt = nowNanos;
-if (end < 0 || logEndOffset < end) { end = logEndOffset; }
-isVerified = true;
-if (repeatsLast) {
-repeatsLast = false;
-read = new LogPosition(read.journal(), read.offset() - 1, /* epoch= */ -1);
-}
-}
+  /**
+   * Records that a linearizable read has found the read position in the log, and that no purge
+   * affects the buffer. A query that resumes in the middle of a record then steps back to read that
+   * record again.
+   */
+  void markVerified(long logEndOffset, long nowNanos) {
+    purgeCheckedAtNanos = nowNanos;
+    if (endOffset < 0 || logEndOffset < endOffset) {
+      endOffset = logEndOffset;
+    }
+    isVerified = true;
+    if (mustRereadLastRecord) {
+      mustRereadLastRecord = false;
+      readPosition =
+          new LogPosition(readPosition.journal(), readPosition.offset() - 1, /* epoch= */ -1);
+    }
+  }
 
-/** Requires that the read position be found in the log again before any more records are read. */
-void markUnverified() { isVerified = false; }
+  /** Requires that the read position be found in the log again before any more records are read. */
+  void markUnverified() {
+    isVerified = false;
+  }
 
-boolean isRequestPending() { return isBusy; }
+  boolean isRequestPending() {
+    return isRequestPending;
+  }
 
-/** Records that a request for this cursor is queued or in flight, so that no second request starts. */
-void beginRequest() { isBusy = true; }
+  /**
+   * Records that a request for this cursor is queued or in flight, so that no second request
+   * starts.
+   */
+  void beginRequest() {
+    isRequestPending = true;
+  }
 
-/** Allows the next request, and signals the query to poll again. */
-void completeRequest() {
-isBusy = false;
-wake.run();
-}
+  /** Allows the next request, and signals the query to poll again. */
+  void completeRequest() {
+    isRequestPending = false;
+    wake.run();
+  }
 
-/** Returns the error that has ended this cursor permanently, or null if there is none. */
-@Nullable Throwable failure() { return failure; }
+  /** Returns the error that has ended this cursor permanently, or null if there is none. */
+  @Nullable Throwable failure() {
+    return failure;
+  }
 
-void fail(Throwable cause) { failure = cause; }
+  void fail(Throwable cause) {
+    failure = cause;
+  }
 
-boolean isClosed() { return isClosed; }
+  boolean isClosed() {
+    return isClosed;
+  }
 
-void close() { isClosed = true; }
+  void close() {
+    isClosed = true;
+  }
 }

@@ -1,12 +1,12 @@
 package io.tidemark.entities.internal.reader;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.entityjournal.ScanFilter;
 import io.tidemark.internal.memory.MemoryAccount;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Supplies records to all persistence queries that run on one node against one replicated journal.
@@ -36,48 +36,52 @@ final class QueryFeedCore {
   QueryFeedCore(int partitionCount, MemoryAccount memory, ScanPort port) {
     this.port = port;
     this.buffers =
-        new QueryBufferBudget(memory, it -> partitions.get(it.partition).tail.detach(it));
+        new QueryBufferBudget(memory, it -> partitions.get(it.partition).tailReader.detach(it));
     for (int i = 0; i < partitionCount; i++) {
       partitions.add(new PartitionCursors(i, port, buffers));
     }
   }
 
   /**
-   * Registers a query with its start position in each partition that it reads, and returns the feed from which it takes its records.
+   * Registers a query with its start position in each partition that it reads, and returns the feed
+   * from which it takes its records.
    *
    * @param wake called once after an empty poll, when the query should poll again. It must not call
    *     back into this class
    */
   Feed open(
-      ScanFilter filter, Map<Integer, QueryStartPosition> from, QueryMode mode, Runnable wake) {
+      ScanFilter filter,
+      Map<Integer, QueryStartPosition> startPositions,
+      QueryMode mode,
+      Runnable wake) {
     Feed feed = new Feed(wake);
-    from.forEach(
-        (partition, at) ->
-            feed.cursors.add(new QueryCursor(partition, at, filter, mode, feed::wake)));
-    buffers.registerCursors(from.size());
+    startPositions.forEach(
+        (partition, start) ->
+            feed.cursors.add(new QueryCursor(partition, start, filter, mode, feed::wakeIfWaiting)));
+    buffers.registerCursors(startPositions.size());
     return feed;
   }
 
-  PurgeLease lease(int partition) {
-    return partitions.get(partition).lease;
+  PurgeLease purgeLease(int partition) {
+    return partitions.get(partition).purgeLease;
   }
 
   /** The records of one query. Its partitions take turns. */
   final class Feed {
     private final List<QueryCursor> cursors = new ArrayList<>();
     private final Runnable wake;
-    private boolean waits;
-    private int turn;
-    private boolean hasBegun;
+    private boolean isWaiting;
+    private int cursorIndex;
+    private boolean isReadyToEmit;
     private boolean isVerifying;
 
     private Feed(Runnable wake) {
       this.wake = wake;
     }
 
-    private void wake() {
-      if (waits) {
-        waits = false;
+    private void wakeIfWaiting() {
+      if (isWaiting) {
+        isWaiting = false;
         wake.run();
       }
     }
@@ -87,38 +91,42 @@ final class QueryFeedCore {
      * {@link #hasEnded}.
      */
     @Nullable ScanResult poll() {
-      boolean mayEmit = failure() == null && (hasBegun || begin());
+      boolean mayEmit = failure() == null && (isReadyToEmit || verifyStartPositions());
       for (int i = 0; mayEmit && i < cursors.size(); i++) {
-        turn = (turn + 1) % cursors.size();
-        QueryCursor cursor = cursors.get(turn);
+        cursorIndex = (cursorIndex + 1) % cursors.size();
+        QueryCursor cursor = cursors.get(cursorIndex);
         PartitionCursors partition = partitions.get(cursor.partition);
-        ScanResult found = partition.take(cursor);
-        if (found != null) {
-          return found;
+        ScanResult scanResult = partition.poll(cursor);
+        if (scanResult != null) {
+          return scanResult;
         }
         // When memory is scarce, read more only after the query has used up all its buffers.
-if (!buffers.isHalfFull() || cursors.stream().allMatch(QueryCursor::isBufferEmpty)) {
-          partition.fill(cursor);
+        if (!buffers.isHalfFull() || cursors.stream().allMatch(QueryCursor::isBufferEmpty)) {
+          partition.fillBuffer(cursor);
         }
       }
-      waits = true;
+      isWaiting = true;
       return null;
     }
 
-    /** Starts verifying the query's start positions if necessary, and returns whether the query may emit records. */
-    private boolean begin() {
-      hasBegun = cursors.stream().allMatch(it -> it.isVerified() || it.readPosition().offset() == 0);
-      if (!hasBegun && !isVerifying) {
+    /**
+     * Starts verifying the query's start positions if necessary, and returns whether the query may
+     * emit records.
+     */
+    private boolean verifyStartPositions() {
+      isReadyToEmit =
+          cursors.stream().allMatch(it -> it.isVerified() || it.readPosition().offset() == 0);
+      if (!isReadyToEmit && !isVerifying) {
         isVerifying = true;
-        cursors.forEach(it -> partitions.get(it.partition).fill(it));
-        port.later(
+        cursors.forEach(it -> partitions.get(it.partition).fillBuffer(it));
+        port.schedule(
             VERIFICATION_TIMEOUT,
             () -> {
-              hasBegun = true;
-              wake();
+              isReadyToEmit = true;
+              wakeIfWaiting();
             });
       }
-      return hasBegun;
+      return isReadyToEmit;
     }
 
     /** Returns the error of a partition whose cursor has failed, or null if none has. */
@@ -137,7 +145,7 @@ if (!buffers.isHalfFull() || cursors.stream().allMatch(QueryCursor::isBufferEmpt
     }
 
     void close() {
-      waits = false;
+      isWaiting = false;
       cursors.forEach(it -> partitions.get(it.partition).close(it));
       buffers.unregisterCursors(cursors.size());
     }

@@ -1,6 +1,5 @@
 package io.tidemark.entities.internal.reader;
 
-import org.jspecify.annotations.Nullable;
 import akka.stream.Attributes;
 import akka.stream.Outlet;
 import akka.stream.SourceShape;
@@ -14,6 +13,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The Akka Streams source of one persistence query. It takes journal records from the buffers that
@@ -28,22 +28,22 @@ final class QueryFeedSource<T> extends GraphStage<SourceShape<T>> {
   private final Outlet<T> out = Outlet.create("journal");
   private final SourceShape<T> shape = SourceShape.of(out);
   private final Object lock;
-  private final Function<Runnable, QueryFeedCore.Feed> open;
-  private final Supplier<Function<ScanResult, CompletionStage<T>>> converters;
+  private final Function<Runnable, QueryFeedCore.Feed> openFeed;
+  private final Supplier<Function<ScanResult, CompletionStage<T>>> converterFactory;
 
   /**
    * Creates a source that opens a new feed for each materialization.
    *
-   * @param converters creates a converter for each materialization. A separate {@code mapAsync}
-   *     would buffer a record where a purge could not discard it
+   * @param converterFactory creates a converter for each materialization. A separate {@code
+   *     mapAsync} would buffer a record where a purge could not discard it
    */
   QueryFeedSource(
       Object lock,
-      Function<Runnable, QueryFeedCore.Feed> open,
-      Supplier<Function<ScanResult, CompletionStage<T>>> converters) {
+      Function<Runnable, QueryFeedCore.Feed> openFeed,
+      Supplier<Function<ScanResult, CompletionStage<T>>> converterFactory) {
     this.lock = lock;
-    this.open = open;
-    this.converters = converters;
+    this.openFeed = openFeed;
+    this.converterFactory = converterFactory;
   }
 
   @Override
@@ -57,8 +57,9 @@ final class QueryFeedSource<T> extends GraphStage<SourceShape<T>> {
   }
 
   private final class Logic extends GraphStageLogic {
-    private final Function<ScanResult, CompletionStage<T>> convert = converters.get();
-    private final AsyncCallback<Runnable> inStage = createAsyncCallback(Runnable::run);
+    private final Function<ScanResult, CompletionStage<T>> convert = converterFactory.get();
+    private final AsyncCallback<Runnable> runInStage = createAsyncCallback(Runnable::run);
+
     /** The query's feed, or null until the stage has started. */
     private QueryFeedCore.@Nullable Feed feed;
 
@@ -77,30 +78,36 @@ final class QueryFeedSource<T> extends GraphStage<SourceShape<T>> {
     @Override
     public void preStart() {
       synchronized (lock) {
-        feed = open.apply(() -> inStage.invoke(this::poll));
+        feed = openFeed.apply(() -> runInStage.invoke(this::poll));
       }
     }
 
-    /** Takes the next record and emits its conversion, or ends the stream if the feed has failed or ended. If no record is available yet, the feed calls this method again later. */
+    /**
+     * Takes the next record and emits its conversion, or ends the stream if the feed has failed or
+     * ended. If no record is available yet, the feed calls this method again later.
+     */
     private void poll() {
-      ScanResult found;
+      ScanResult scanResult;
       synchronized (lock) {
-        if (feed == null) { throw new IllegalStateException("the feed is opened before the first pull"); }
-found = feed.poll();
-        if (found == null) {
+        if (feed == null) {
+          throw new IllegalStateException("the feed is opened before the first pull");
+        }
+        scanResult = feed.poll();
+        if (scanResult == null) {
           Throwable feedFailure = feed.failure();
-if (feedFailure != null) { failStage(feedFailure);
+          if (feedFailure != null) {
+            failStage(feedFailure);
           } else if (feed.hasEnded()) {
             completeStage();
           }
           return;
         }
       }
-      CompletableFuture<T> result = convert.apply(found).toCompletableFuture();
+      CompletableFuture<T> result = convert.apply(scanResult).toCompletableFuture();
       if (result.isDone()) {
         emit(result);
       } else {
-        result.whenComplete((value, failure) -> inStage.invoke(() -> emit(result)));
+        result.whenComplete((value, failure) -> runInStage.invoke(() -> emit(result)));
       }
     }
 
@@ -108,7 +115,7 @@ if (feedFailure != null) { failStage(feedFailure);
       try {
         push(out, result.join());
       } catch (CompletionException e) {
-        failStage(FailureCauses.cause(e));
+        failStage(FailureCauses.unwrap(e));
       }
     }
 

@@ -6,9 +6,9 @@ import io.tidemark.internal.entityjournal.LogPosition;
  * The point at which a persistence query starts or resumes in one journal partition. One record can
  * hold several events, so this point can lie in the middle of a record.
  *
- * @param emitted 0 at a record boundary; otherwise the number of elements already emitted from the
- *     record just before {@code position}, which is then read again
+ * @param emittedElements 0 at a record boundary; otherwise the number of elements already emitted
+ *     from the record just before {@code position}, which is then read again
  */
-public record QueryStartPosition(LogPosition position, int emitted) {
-  public static final QueryStartPosition FIRST = new QueryStartPosition(LogPosition.START, 0);
+public record QueryStartPosition(LogPosition position, int emittedElements) {
+  public static final QueryStartPosition BEGINNING = new QueryStartPosition(LogPosition.START, 0);
 }

@@ -16,12 +16,18 @@ import java.util.function.BiConsumer;
 interface ScanPort {
   String topic();
 
-  /** Sends a scan request to a partition. The callback receives either a page or a failure, and null for the other argument. */
-  void ask(
-      OperationKind kind, int partition, ScanRequest scan, BiConsumer<ScanPage, Throwable> then);
+  /**
+   * Sends a scan request to a partition. The callback receives either a page or a failure, and null
+   * for the other argument.
+   */
+  void sendScan(
+      OperationKind kind,
+      int partition,
+      ScanRequest request,
+      BiConsumer<ScanPage, Throwable> callback);
 
-  void later(Duration delay, Runnable task);
+  void schedule(Duration delay, Runnable task);
 
   /** Returns the time of a monotonic clock. */
-  long now();
+  long nowNanos();
 }

@@ -40,21 +40,23 @@ public final class SharedJournalReader {
 
   private record Element<T>(T value, PurgeCheck check) {}
 
-  private record All(Map<JournalStores, SharedJournalReader> readers)
+  private record Registry(Map<JournalStores, SharedJournalReader> readers)
       implements akka.actor.typed.Extension {}
 
-  private static final class Id extends akka.actor.typed.ExtensionId<All> {
+  private static final class Id extends akka.actor.typed.ExtensionId<Registry> {
     private static final Id INSTANCE = new Id();
 
     @Override
-    public All createExtension(ActorSystem<?> system) {
-      return new All(new ConcurrentHashMap<>());
+    public Registry createExtension(ActorSystem<?> system) {
+      return new Registry(new ConcurrentHashMap<>());
     }
   }
 
   private final JournalStores stores;
 
-  /** The positions and buffers of all running queries. Every access must synchronize on this object. */
+  /**
+   * The positions and buffers of all running queries. Every access must synchronize on this object.
+   */
   private final QueryFeedCore feeds;
 
   private SharedJournalReader(JournalStores stores) {
@@ -76,54 +78,63 @@ public final class SharedJournalReader {
   /**
    * Reads the partitions in parallel, each in log order.
    *
-   * @param converters creates a converter for each materialization. The next record is taken only
-   *     when the previous conversion has completed
+   * @param converterFactory creates a converter for each materialization. The next record is taken
+   *     only when the previous conversion has completed
    */
   public <T> Source<T, NotUsed> read(
       ScanFilter filter,
-      Map<Integer, QueryStartPosition> from,
+      Map<Integer, QueryStartPosition> startPositions,
       QueryMode mode,
-      Supplier<Function<ScanResult, CompletionStage<T>>> converters) {
+      Supplier<Function<ScanResult, CompletionStage<T>>> converterFactory) {
     return Source.fromGraph(
-        new QueryFeedSource<>(feeds, wake -> feeds.open(filter, from, mode, wake), converters));
+        new QueryFeedSource<>(
+            feeds, wake -> feeds.open(filter, startPositions, mode, wake), converterFactory));
   }
 
-  /** Reads the partitions in parallel, and converts each record into any number of elements. No element is emitted after its entity has been purged. */
-  public <T> Source<T, NotUsed> elements(
+  /**
+   * Reads the partitions in parallel, and converts each record into any number of elements. No
+   * element is emitted after its entity has been purged.
+   */
+  public <T> Source<T, NotUsed> readElements(
       ScanFilter filter,
-      Map<Integer, QueryStartPosition> from,
+      Map<Integer, QueryStartPosition> startPositions,
       QueryMode mode,
-      Supplier<Function<ScanResult, CompletionStage<List<T>>>> converters) {
+      Supplier<Function<ScanResult, CompletionStage<List<T>>>> converterFactory) {
     return this.<List<Element<T>>>read(
             filter,
-            from,
+            startPositions,
             mode,
             () -> {
-              Function<ScanResult, CompletionStage<List<T>>> convert = converters.get();
-              return found -> {
-                PurgeCheck check = purgeCheck(found.requireRecord().id(), found.checkedTo());
+              Function<ScanResult, CompletionStage<List<T>>> convert = converterFactory.get();
+              return scanResult -> {
+                PurgeCheck check =
+                    newPurgeCheck(scanResult.requireRecord().id(), scanResult.purgeCheckedOffset());
                 return convert
-                    .apply(found)
-                    .thenApply(all -> all.stream().map(it -> new Element<>(it, check)).toList());
+                    .apply(scanResult)
+                    .thenApply(
+                        elements -> elements.stream().map(it -> new Element<>(it, check)).toList());
               };
             })
-        .mapConcat(all -> all)
+        .mapConcat(elements -> elements)
         .via(new PurgeFilterStage<Element<T>>(it -> it.check().isPurged()))
         .map(Element::value);
   }
 
-  /** Reads one page of a partition with a linearizable read, which also renews the partition's {@link PurgeLease}. */
-  public CompletionStage<ScanPage> scan(int partition, ScanRequest scan) {
-    long askedAt = System.nanoTime();
+  /**
+   * Reads one page of a partition with a linearizable read, which also renews the partition's
+   * {@link PurgeLease}.
+   */
+  public CompletionStage<ScanPage> scan(int partition, ScanRequest request) {
+    long sentAtNanos = System.nanoTime();
     return stores.call(
         started ->
             started
-                .streams()
-                .scan(OperationKind.READ, partition, scan)
+                .partitions()
+                .scan(OperationKind.READ, partition, request)
                 .thenApply(
                     page -> {
                       synchronized (feeds) {
-                        feeds.lease(partition).renew(askedAt, System.nanoTime(), page);
+                        feeds.purgeLease(partition).renew(sentAtNanos, System.nanoTime(), page);
                       }
                       return page;
                     }));
@@ -133,28 +144,42 @@ public final class SharedJournalReader {
    * Decodes a record's content, loading its parts if it is a large value. The result is null if the
    * record has no value or compaction has removed the parts.
    */
-  public CompletionStage<JournalRecord> contentOf(ScannedRecord entry) {
-    JournalRecord content = entry.content();
-    if (content instanceof JournalRecord.LargeValueCommit large) { return stores
-            .call(started -> LargeValueStore.load(started.streams(), entry.id(), large))
-            .thenApply(value -> value.map(JournalRecord::decode).orElse(null)); }
-return CompletableFuture.completedFuture(content);
+  public CompletionStage<JournalRecord> loadContent(ScannedRecord record) {
+    JournalRecord content = record.decodeValue();
+    if (content instanceof JournalRecord.LargeValueCommit large) {
+      return stores
+          .call(started -> LargeValueStore.load(started.partitions(), record.id(), large))
+          .thenApply(value -> value.map(JournalRecord::decode).orElse(null));
+    }
+    return CompletableFuture.completedFuture(content);
   }
 
-  /** Returns the events of the atomic write in a record, or an empty list for any other kind of record. */
-  public CompletionStage<List<StoredEvent>> eventsOf(ScannedRecord entry) {
-    return contentOf(entry)
+  /**
+   * Returns the events of the atomic write in a record, or an empty list for any other kind of
+   * record.
+   */
+  public CompletionStage<List<StoredEvent>> loadEvents(ScannedRecord record) {
+    return loadContent(record)
         .thenApply(it -> it instanceof JournalRecord.Events write ? write.events() : List.of());
   }
 
-  /** Returns the events in a record. With {@code skipsMigrated}, a record that a journal migration has copied yields none. */
-  public CompletionStage<List<StoredEvent>> eventsOf(ScannedRecord entry, boolean skipsMigrated) {
-    if (skipsMigrated && entry.isMigrated()) { return CompletableFuture.completedFuture(List.of()); }
-return eventsOf(entry);
+  /**
+   * Returns the events in a record. With {@code skipsMigrated}, a record that a journal migration
+   * has copied yields none.
+   */
+  public CompletionStage<List<StoredEvent>> loadEvents(
+      ScannedRecord record, boolean skipsMigrated) {
+    if (skipsMigrated && record.isMigrated()) {
+      return CompletableFuture.completedFuture(List.of());
+    }
+    return loadEvents(record);
   }
 
-  /** Waits until every node's current {@link PurgeLease} has expired. After that, no query emits data that was purged before this call. */
-  public CompletionStage<Done> outwaitLeases() {
+  /**
+   * Waits until every node's current {@link PurgeLease} has expired. After that, no query emits
+   * data that was purged before this call.
+   */
+  public CompletionStage<Done> awaitPurgeLeaseExpiry() {
     // Akka's scheduler runs pending tasks early at shutdown, which would cut this wait short.
     return new CompletableFuture<Done>()
         .completeOnTimeout(
@@ -162,8 +187,8 @@ return eventsOf(entry);
   }
 
   /** Creates a repeatable check of whether the entity has been purged at or above a log offset. */
-  public PurgeCheck purgeCheck(StreamId id, long from) {
-    return new PurgeCheck(id, from);
+  public PurgeCheck newPurgeCheck(StreamId id, long fromOffset) {
+    return new PurgeCheck(id, fromOffset);
   }
 
   /**
@@ -172,27 +197,31 @@ return eventsOf(entry);
    */
   public final class PurgeCheck {
     private final StreamId id;
-    private volatile long from;
+    private volatile long fromOffset;
     private volatile boolean isPurged;
 
-    private PurgeCheck(StreamId id, long from) {
+    private PurgeCheck(StreamId id, long fromOffset) {
       this.id = id;
-      this.from = from;
+      this.fromOffset = fromOffset;
     }
 
-    /** Returns whether the entity has been purged. The result reflects every purge that has completed before this call. */
+    /**
+     * Returns whether the entity has been purged. The result reflects every purge that has
+     * completed before this call.
+     */
     public CompletionStage<Boolean> isPurged() {
       int partition = stores.journal().partitionOf(id);
       synchronized (feeds) {
-        if (isPurged || feeds.lease(partition).excludesPurgeFrom(from, System.nanoTime())) {
+        if (isPurged
+            || feeds.purgeLease(partition).excludesPurgeFrom(fromOffset, System.nanoTime())) {
           return CompletableFuture.completedFuture(isPurged);
         }
       }
       return scan(partition, ScanRequest.lastPurgeOf(id))
           .thenApply(
               page -> {
-                isPurged = page.entries().stream().anyMatch(it -> it.offset() >= from);
-                from = page.end().offset();
+                isPurged = page.entries().stream().anyMatch(it -> it.offset() >= fromOffset);
+                fromOffset = page.end().offset();
                 return isPurged;
               });
     }
@@ -205,31 +234,34 @@ return eventsOf(entry);
     }
 
     @Override
-    public void ask(
-        OperationKind kind, int partition, ScanRequest scan, BiConsumer<ScanPage, Throwable> then) {
+    public void sendScan(
+        OperationKind kind,
+        int partition,
+        ScanRequest request,
+        BiConsumer<ScanPage, Throwable> callback) {
       stores
-          .call(started -> started.streams().scan(kind, partition, scan))
+          .call(started -> started.partitions().scan(kind, partition, request))
           .whenCompleteAsync(
-              (page, failure) -> locked(() -> then.accept(page, failure)),
+              (page, failure) -> runLocked(() -> callback.accept(page, failure)),
               stores.system().executionContext());
     }
 
     @Override
-    public void later(Duration delay, Runnable task) {
+    public void schedule(Duration delay, Runnable task) {
       stores
           .system()
           .scheduler()
-          .scheduleOnce(delay, () -> locked(task), stores.system().executionContext());
+          .scheduleOnce(delay, () -> runLocked(task), stores.system().executionContext());
     }
 
-    private void locked(Runnable task) {
+    private void runLocked(Runnable task) {
       synchronized (feeds) {
         task.run();
       }
     }
 
     @Override
-    public long now() {
+    public long nowNanos() {
       return System.nanoTime();
     }
   }

@@ -65,7 +65,7 @@ class DeepStackExecutorTest {
                     entity.tell("read");
                   }
                   // The entity gets this answer behind all commands, which it stashes until then.
-                  SlowJournal.MAY_ANSWER.countDown();
+                  SlowJournal.MAY_RESPOND.countDown();
                   return Behaviors.empty();
                 }),
             "stacks",

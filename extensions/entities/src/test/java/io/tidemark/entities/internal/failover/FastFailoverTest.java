@@ -4,13 +4,13 @@ import static io.tidemark.entities.Counters.LONG_TIMEOUTS;
 import static io.tidemark.entities.Counters.SETTINGS;
 import static io.tidemark.entities.Counters.ask;
 import static io.tidemark.entities.Counters.askAll;
-import static io.tidemark.entities.Counters.askStubbornly;
 import static io.tidemark.entities.Counters.assertReplaced;
 import static io.tidemark.entities.Counters.await;
 import static io.tidemark.entities.Counters.awaitRegions;
 import static io.tidemark.entities.Counters.awaitUp;
 import static io.tidemark.entities.Counters.failoversOf;
-import static io.tidemark.entities.Counters.host;
+import static io.tidemark.entities.Counters.sendContinuously;
+import static io.tidemark.entities.Counters.startOn;
 import static io.tidemark.entities.Counters.uidOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -44,10 +44,10 @@ class FastFailoverTest {
   void entities_of_a_dead_or_isolated_node_move_to_exactly_one_other_node() {
     try (TidemarkTestKit kit =
         TidemarkTestKit.threeNodes().withNetworkFaults().withSettings(SETTINGS).start()) {
-      IntStream.rangeClosed(1, 3).forEach(id -> host(kit.node(id)));
+      IntStream.rangeClosed(1, 3).forEach(id -> startOn(kit.node(id)));
       awaitRegions(kit.node(1));
       Set<Long> hosts = new HashSet<>();
-      askAll(kit.node(1)).values().forEach(answer -> hosts.add(answer.node()));
+      askAll(kit.node(1)).values().forEach(reply -> hosts.add(reply.node()));
       assertEquals(3, hosts.size());
       askAll(kit.node(1))
           .values()
@@ -56,18 +56,18 @@ class FastFailoverTest {
       long dead = uidOf(kit.node(1));
       long killedAt = System.nanoTime();
       kit.kill(1);
-      askAll(kit.node(2)).values().forEach(answer -> assertNotEquals(dead, answer.node()));
+      askAll(kit.node(2)).values().forEach(reply -> assertNotEquals(dead, reply.node()));
       tell("killed", killedAt);
 
       ActorSystem<Void> cut = kit.node(2);
       long cutOff = uidOf(cut);
       kit.restart(1);
-      host(kit.node(1));
+      startOn(kit.node(1));
       awaitRegions(kit.node(1));
-      askStubbornly(cut);
+      sendContinuously(cut);
       long cutAt = System.nanoTime();
       kit.isolate(2);
-      askAll(kit.node(3)).values().forEach(answer -> assertNotEquals(cutOff, answer.node()));
+      askAll(kit.node(3)).values().forEach(reply -> assertNotEquals(cutOff, reply.node()));
       tell("cut off", cutAt);
 
       await(() -> failoversOf(kit.node(3)).size() == 2);
@@ -89,13 +89,13 @@ class FastFailoverTest {
         TidemarkTestKit.threeNodes()
             .withNetworkFaults()
             .withSettings(SETTINGS)
-            .onStart((id, system) -> host(system))
+            .onStart((id, system) -> startOn(system))
             .start()) {
       awaitRegions(kit.node(1));
       askAll(kit.node(1));
       ActorSystem<Void> third = kit.node(3);
       long cutOff = uidOf(third);
-      askStubbornly(third);
+      sendContinuously(third);
 
       kit.isolate(3);
       kit.kill(1);
@@ -117,13 +117,13 @@ class FastFailoverTest {
     try (TidemarkTestKit kit =
         TidemarkTestKit.singleNode().withSettings(SETTINGS + LONG_TIMEOUTS).start()) {
       ActorSystem<Void> ready = kit.node(1);
-      host(ready);
+      startOn(ready);
       ask(ready, "first");
       // The quorum rejects this node, because its broker ID is already in use.
       ActorSystem<Void> unready =
           beside(ready, 1, Map.of("tidemark.storage.directory", dir.toString()));
       try {
-        host(unready);
+        startOn(unready);
         Cluster.get(unready).manager().tell(Join.create(ready.address()));
         awaitUp(unready);
 
@@ -145,7 +145,7 @@ class FastFailoverTest {
     try (TidemarkTestKit kit =
         TidemarkTestKit.singleNode().withSettings(SETTINGS + quick).start()) {
       ActorSystem<Void> voter = kit.node(1);
-      host(voter);
+      startOn(voter);
       for (int id : List.of(2, 3)) {
         ActorSystem<Void> other =
             beside(
@@ -153,7 +153,7 @@ class FastFailoverTest {
                 id,
                 Map.of("tidemark.broker.storage", false, "tidemark.storage.directory", ""));
         others.add(other);
-        host(other);
+        startOn(other);
         Tidemark.get(other).joinCluster(other::terminate);
       }
       awaitRegions(voter);
@@ -161,7 +161,7 @@ class FastFailoverTest {
       askAll(voter);
       long dead = uidOf(voter);
       kit.kill(1);
-      askAll(others.get(0)).values().forEach(answer -> assertNotEquals(dead, answer.node()));
+      askAll(others.get(0)).values().forEach(reply -> assertNotEquals(dead, reply.node()));
     } finally {
       others.forEach(ActorSystem::terminate);
       others.forEach(it -> it.getWhenTerminated().toCompletableFuture().join());

@@ -79,7 +79,7 @@ class HostChoicesTest {
     Started started =
         start(MailboxSelector.fromConfig(mailbox).withDispatcherFromConfig(dispatcher));
     assertThat(started.thread()).contains(thread);
-    gate.customMailboxes().refuseUnprotected();
+    gate.customMailboxGuard().suspendUnprotectedEntities();
 
     runIn(
         started,
@@ -117,7 +117,7 @@ class HostChoicesTest {
     Started started =
         start(MailboxSelector.fromConfig("own-mailbox").withDispatcherFromConfig("own-pool"));
 
-    gate.customMailboxes().refuseUnprotected();
+    gate.customMailboxGuard().suspendUnprotectedEntities();
     grantLease();
 
     Counters.await(() -> cell(Adapter.toClassic(started.entity())).mailbox().isSuspended());

@@ -1,6 +1,5 @@
 package io.tidemark.entities.internal.failover;
 
-import org.junit.jupiter.params.provider.MethodSource;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import akka.actor.ActorRef;
@@ -18,7 +17,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import scala.concurrent.duration.FiniteDuration;
 import scala.jdk.javaapi.CollectionConverters;
 
@@ -55,16 +54,22 @@ class RebalanceMailboxTest {
   }
 
   /** What the worker hears from the region that owns the shard, and from the other region. */
-enum Event { OWNER_ACKNOWLEDGES, OTHER_ACKNOWLEDGES, OWNER_TERMINATES }
+  enum Event {
+    OWNER_ACKNOWLEDGES,
+    OTHER_ACKNOWLEDGES,
+    OWNER_TERMINATES
+  }
 
-static List<List<Event>> eventOrders() { return List.of(
-List.of(Event.OTHER_ACKNOWLEDGES, Event.OWNER_TERMINATES),
-List.of(Event.OWNER_TERMINATES, Event.OTHER_ACKNOWLEDGES),
-List.of(Event.OWNER_ACKNOWLEDGES, Event.OWNER_TERMINATES, Event.OTHER_ACKNOWLEDGES),
-List.of(Event.OWNER_ACKNOWLEDGES, Event.OTHER_ACKNOWLEDGES, Event.OWNER_TERMINATES)); }
+  static List<List<Event>> eventOrders() {
+    return List.of(
+        List.of(Event.OTHER_ACKNOWLEDGES, Event.OWNER_TERMINATES),
+        List.of(Event.OWNER_TERMINATES, Event.OTHER_ACKNOWLEDGES),
+        List.of(Event.OWNER_ACKNOWLEDGES, Event.OWNER_TERMINATES, Event.OTHER_ACKNOWLEDGES),
+        List.of(Event.OWNER_ACKNOWLEDGES, Event.OTHER_ACKNOWLEDGES, Event.OWNER_TERMINATES));
+  }
 
-@ParameterizedTest
-@MethodSource("eventOrders")
+  @ParameterizedTest
+  @MethodSource("eventOrders")
   void
       a_rebalance_completes_when_the_owning_region_terminates_regardless_of_the_order_of_acknowledgements(
           List<Event> events) {

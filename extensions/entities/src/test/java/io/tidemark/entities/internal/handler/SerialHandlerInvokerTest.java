@@ -16,24 +16,24 @@ class SerialHandlerInvokerTest {
   @Test
   void a_handler_invocation_waits_for_the_previous_invocation_and_runs_even_if_that_fails() {
     SerialHandlerInvoker calls = new SerialHandlerInvoker(Runnable::run, Duration.ofDays(1));
-    calls.run(() -> first);
-    var second = calls.run(() -> CompletableFuture.completedFuture("b"));
+    calls.invoke(() -> first);
+    var second = calls.invoke(() -> CompletableFuture.completedFuture("b"));
     assertFalse(second.result().isDone());
 
     first.completeExceptionally(new IllegalStateException("planted"));
 
-    assertEquals("b", second.inTime().join());
+    assertEquals("b", second.timeLimitedResult().join());
   }
 
   @Test
   void a_timed_out_handler_invocation_unblocks_the_next_invocation_and_can_still_complete() {
     SerialHandlerInvoker calls = new SerialHandlerInvoker(Runnable::run, Duration.ofMillis(1));
-    var hanging = calls.run(() -> first);
+    var hanging = calls.invoke(() -> first);
 
-    assertEquals("b", calls.run(() -> CompletableFuture.completedFuture("b")).result().join());
+    assertEquals("b", calls.invoke(() -> CompletableFuture.completedFuture("b")).result().join());
     assertInstanceOf(
         SerialHandlerInvoker.Overdue.class,
-        assertThrows(CompletionException.class, hanging.inTime()::join).getCause());
+        assertThrows(CompletionException.class, hanging.timeLimitedResult()::join).getCause());
     first.complete("a");
     assertEquals("a", hanging.result().join());
   }

@@ -1,12 +1,11 @@
 package io.tidemark.entities.internal.lease;
 
-import static io.tidemark.entities.internal.lease.LeaseFixtures.reportedDead;
 import static io.tidemark.entities.internal.lease.LeaseFixtures.expired;
 import static io.tidemark.entities.internal.lease.LeaseFixtures.registeredBroker;
+import static io.tidemark.entities.internal.lease.LeaseFixtures.reportedDead;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import java.util.List;
 import java.util.UUID;
@@ -20,34 +19,35 @@ class EndedSessionsTest {
   private final EndedSessions sessions = new EndedSessions(SESSION);
 
   private long offset;
-  
 
-  private static RegisteredBroker broker(UUID incarnation) { return registeredBroker(1, /* epoch= */ 9, incarnation, new UUID(1, 0)); }
+  private static RegisteredBroker broker(UUID incarnation) {
+    return registeredBroker(1, /* epoch= */ 9, incarnation, new UUID(1, 0));
+  }
 
-private void changeAt(long now, RegisteredBroker broker) {
-    sessions.metadataChanged(offset++, List.of(broker), now);
+  private void changeAt(long now, RegisteredBroker broker) {
+    sessions.applyMetadata(offset++, List.of(broker), now);
   }
 
   @Test
   void an_expired_broker_session_is_over_as_soon_as_the_lease_is_revoked() {
     changeAt(0, broker(FIRST));
-    assertFalse(sessions.isOver(FIRST, 0));
+    assertFalse(sessions.hasEnded(FIRST, 0));
     changeAt(10, expired(broker(FIRST)).asRevoked());
-    assertTrue(sessions.isOver(FIRST, 10));
+    assertTrue(sessions.hasEnded(FIRST, 10));
   }
 
   @Test
   void a_revoked_but_unexpired_broker_session_is_over_only_after_the_session_timeout() {
     changeAt(10, reportedDead(broker(FIRST)).asRevoked());
     changeAt(1_000, reportedDead(broker(FIRST)).asRevoked());
-    assertFalse(sessions.isOver(FIRST, 10 + SESSION - 1));
-    assertTrue(sessions.isOver(FIRST, 10 + SESSION));
+    assertFalse(sessions.hasEnded(FIRST, 10 + SESSION - 1));
+    assertTrue(sessions.hasEnded(FIRST, 10 + SESSION));
   }
 
   @Test
   void fencing_a_broker_without_revoking_its_lease_does_not_end_its_session() {
     changeAt(10, expired(broker(FIRST)));
-    assertFalse(sessions.isOver(FIRST, 10 * SESSION));
+    assertFalse(sessions.hasEnded(FIRST, 10 * SESSION));
   }
 
   @Test
@@ -56,15 +56,15 @@ private void changeAt(long now, RegisteredBroker broker) {
     changeAt(0, broker(SECOND));
     offset = 0;
     changeAt(0, broker(FIRST));
-    assertFalse(sessions.isOver(SECOND, SESSION));
+    assertFalse(sessions.hasEnded(SECOND, SESSION));
   }
 
   @Test
   void the_session_of_a_replaced_broker_incarnation_is_over_only_after_the_session_timeout() {
     changeAt(0, broker(FIRST));
     changeAt(10, broker(SECOND));
-    assertFalse(sessions.isOver(FIRST, 10 + SESSION - 1));
-    assertTrue(sessions.isOver(FIRST, 10 + SESSION));
-    assertFalse(sessions.isOver(SECOND, 10 + SESSION));
+    assertFalse(sessions.hasEnded(FIRST, 10 + SESSION - 1));
+    assertTrue(sessions.hasEnded(FIRST, 10 + SESSION));
+    assertFalse(sessions.hasEnded(SECOND, 10 + SESSION));
   }
 }

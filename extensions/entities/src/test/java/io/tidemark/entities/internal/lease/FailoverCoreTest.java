@@ -1,13 +1,13 @@
 package io.tidemark.entities.internal.lease;
 
-import static io.tidemark.entities.internal.lease.LeaseFixtures.older;
-import static io.tidemark.entities.internal.lease.LeaseFixtures.joiningMember;
-import static io.tidemark.entities.internal.lease.LeaseFixtures.unreachableMember;
-import static io.tidemark.entities.internal.lease.LeaseFixtures.memberWithUid;
-import static io.tidemark.entities.internal.lease.LeaseFixtures.member;
-import static io.tidemark.entities.internal.lease.LeaseFixtures.reportedDead;
 import static io.tidemark.entities.internal.lease.LeaseFixtures.expired;
+import static io.tidemark.entities.internal.lease.LeaseFixtures.joiningMember;
+import static io.tidemark.entities.internal.lease.LeaseFixtures.member;
+import static io.tidemark.entities.internal.lease.LeaseFixtures.memberWithUid;
+import static io.tidemark.entities.internal.lease.LeaseFixtures.older;
 import static io.tidemark.entities.internal.lease.LeaseFixtures.registeredBroker;
+import static io.tidemark.entities.internal.lease.LeaseFixtures.reportedDead;
+import static io.tidemark.entities.internal.lease.LeaseFixtures.unreachableMember;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -15,8 +15,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.entities.internal.lease.ClusterMembershipView.Observation;
-import io.tidemark.entities.internal.lease.FailoverEffect.Confirm;
 import io.tidemark.entities.internal.lease.FailoverEffect.Down;
+import io.tidemark.entities.internal.lease.FailoverEffect.RenewLease;
 import io.tidemark.entities.internal.lease.FailoverEffect.Report;
 import io.tidemark.entities.internal.lease.FailoverEffect.Revoke;
 import io.tidemark.entities.internal.lease.FailoverEffect.ShutDownNode;
@@ -37,14 +37,14 @@ class FailoverCoreTest {
   private static final long SESSION = 2_000 * MS;
   private static final OtherMember OTHER = member(2);
 
-  private static final OtherMember CUT = unreachableMember(3);
+  private static final OtherMember UNREACHABLE = unreachableMember(3);
 
-  private static final long PATIENCE = 20_000 * MS;
+  private static final long STABLE_AFTER = 20_000 * MS;
 
   /** Node 3 is no voter. */
   private final FailoverCore core =
       new FailoverCore(
-          new FailoverCore.Setup(1, 1, "h:1", SESSION, PATIENCE),
+          new FailoverCore.Setup(1, 1, "h:1", SESSION, STABLE_AFTER),
           new SessionLease(),
           new EndedSessions(SESSION),
           new KeepMajorityFallback(1, "h:1", () -> List.of("h:1", "h:2"), 10_000 * MS),
@@ -52,7 +52,7 @@ class FailoverCoreTest {
 
   private final Set<Observation> observed = new HashSet<>();
   private final Map<Integer, RegisteredBroker> brokers = new TreeMap<>();
-  private final List<FailoverEffect> done = new ArrayList<>();
+  private final List<FailoverEffect> effects = new ArrayList<>();
   private long offset;
 
   private ClusterMembershipView cluster(OtherMember... others) {
@@ -60,16 +60,16 @@ class FailoverCoreTest {
   }
 
   private List<String> revocations() {
-    return done.stream()
+    return effects.stream()
         .flatMap(it -> it instanceof Revoke revoke ? Stream.of(revoke.request()) : Stream.empty())
         .map(it -> it.heirId() + " takes over from " + it.brokerId())
         .distinct()
         .toList();
   }
 
-  private void passUntil(long from, long to, OtherMember... others) {
+  private void advanceThrough(long from, long to, OtherMember... others) {
     for (long now = from; now <= to; now += 100 * MS) {
-      pass(now, others);
+      advanceTo(now, others);
     }
   }
 
@@ -78,48 +78,55 @@ class FailoverCoreTest {
   }
 
   /** Returns an unfenced broker whose UID equals its ID. */
-private static RegisteredBroker broker(int id) { return brokerWithUid(id, id); }
+  private static RegisteredBroker broker(int id) {
+    return brokerWithUid(id, id);
+  }
 
-private static RegisteredBroker brokerWithUid(int id, long uid) { return registeredBroker(id, /* epoch= */ 1, incarnation(uid), new UUID(id, 0)); }
+  private static RegisteredBroker brokerWithUid(int id, long uid) {
+    return registeredBroker(id, /* epoch= */ 1, incarnation(uid), new UUID(id, 0));
+  }
 
   private void change(long now, RegisteredBroker... changed) {
     for (RegisteredBroker broker : changed) {
       brokers.put(broker.id(), broker);
     }
-    done.addAll(core.metadataChanged(offset++, brokers.values(), now));
+    effects.addAll(core.applyMetadata(offset++, brokers.values(), now));
   }
 
   /** Advances the time, and lets the quorum confirm every lease request. */
-  private void pass(long now, OtherMember... others) {
-    for (FailoverEffect effect : core.timePassed(cluster(others), now)) {
-      if (effect instanceof Confirm confirm) {
-        core.confirmed(confirm.requestId(), new SessionConfirmed(ErrorCode.NONE, 2_000), now);
+  private void advanceTo(long now, OtherMember... others) {
+    for (FailoverEffect effect : core.handleTimePassed(cluster(others), now)) {
+      if (effect instanceof RenewLease confirm) {
+        core.handleRenewalResponse(
+            confirm.requestId(), new SessionConfirmed(ErrorCode.NONE, 2_000), now);
       }
-      done.add(effect);
+      effects.add(effect);
     }
   }
 
   private boolean isDowned(OtherMember member) {
-    return done.stream().anyMatch(it -> it instanceof Down down && down.member().equals(member));
+    return effects.stream().anyMatch(it -> it instanceof Down down && down.member().equals(member));
   }
 
-  private boolean hasEnded() {
-    return done.contains(new ShutDownNode());
+  private boolean hasShutDown() {
+    return effects.contains(new ShutDownNode());
   }
 
-  private long reports(String text) {
-    return done.stream().filter(it -> it instanceof Report r && r.message().contains(text)).count();
+  private long countReports(String text) {
+    return effects.stream()
+        .filter(it -> it instanceof Report r && r.message().contains(text))
+        .count();
   }
 
   @Test
   void a_node_gets_its_lease_when_the_quorum_confirms_its_broker_session() {
-    pass(0, OTHER);
-    assertThat(core.leaseEndsAt()).as("not registered yet").isLessThan(0);
+    advanceTo(0, OTHER);
+    assertThat(core.leaseExpiryNanos()).as("not registered yet").isLessThan(0);
 
     change(10 * MS, broker(1));
-    pass(20 * MS, OTHER);
+    advanceTo(20 * MS, OTHER);
 
-    assertEquals(20 * MS + SESSION * 9 / 10, core.leaseEndsAt());
+    assertEquals(20 * MS + SESSION * 9 / 10, core.leaseExpiryNanos());
   }
 
   @Test
@@ -128,31 +135,31 @@ private static RegisteredBroker brokerWithUid(int id, long uid) { return registe
     OtherMember fenced = member(3);
     OtherMember restarted = memberWithUid(4, /* uid= */ 44);
 
-    assertEquals(Set.of("h:2"), core.ready(cluster(OTHER, fenced, restarted)));
+    assertEquals(Set.of("h:2"), core.readyMemberAddresses(cluster(OTHER, fenced, restarted)));
   }
 
   @Test
   void a_member_whose_session_has_expired_is_downed_when_its_lease_is_revoked() {
     change(0, broker(1), broker(2));
-    pass(0, OTHER);
+    advanceTo(0, OTHER);
     assertFalse(isDowned(OTHER));
 
     change(10 * MS, expired(broker(2)).asRevoked());
-    pass(20 * MS, OTHER);
-    pass(70 * MS, OTHER);
+    advanceTo(20 * MS, OTHER);
+    advanceTo(70 * MS, OTHER);
 
     assertTrue(isDowned(OTHER));
-    assertEquals(1, reports("removes h:2"));
+    assertEquals(1, countReports("removes h:2"));
   }
 
   @Test
   void a_member_that_is_reported_dead_is_downed_only_after_its_lease_has_expired() {
     change(0, broker(1), broker(2));
     change(10 * MS, reportedDead(broker(2)).asRevoked());
-    pass(1_900 * MS, OTHER);
+    advanceTo(1_900 * MS, OTHER);
     assertFalse(isDowned(OTHER));
 
-    pass(10 * MS + SESSION, OTHER);
+    advanceTo(10 * MS + SESSION, OTHER);
     assertTrue(isDowned(OTHER));
   }
 
@@ -161,10 +168,10 @@ private static RegisteredBroker brokerWithUid(int id, long uid) { return registe
     change(0, broker(1), broker(2));
     OtherMember again = memberWithUid(2, /* uid= */ 3);
     change(10 * MS, brokerWithUid(2, /* uid= */ 3));
-    passUntil(10 * MS, SESSION, OTHER, again);
+    advanceThrough(10 * MS, SESSION, OTHER, again);
     assertFalse(isDowned(OTHER));
 
-    pass(10 * MS + SESSION, OTHER, again);
+    advanceTo(10 * MS + SESSION, OTHER, again);
     assertTrue(isDowned(OTHER));
     assertFalse(isDowned(again));
   }
@@ -172,15 +179,15 @@ private static RegisteredBroker brokerWithUid(int id, long uid) { return registe
   @Test
   void a_node_whose_lease_is_revoked_shuts_down_and_never_gets_a_lease_again() {
     change(0, broker(1));
-    pass(0);
+    advanceTo(0);
     change(10 * MS, reportedDead(broker(1)).asRevoked());
-    assertTrue(hasEnded());
+    assertTrue(hasShutDown());
 
     change(20 * MS, broker(1));
-    pass(30 * MS);
+    advanceTo(30 * MS);
 
-    assertThat(core.leaseEndsAt()).isLessThan(0);
-    assertEquals(1, reports("terminates its actor system"));
+    assertThat(core.leaseExpiryNanos()).isLessThan(0);
+    assertEquals(1, countReports("terminates its actor system"));
   }
 
   @Test
@@ -188,7 +195,7 @@ private static RegisteredBroker brokerWithUid(int id, long uid) { return registe
     change(0, broker(1));
     change(10 * MS, brokerWithUid(1, /* uid= */ 5));
 
-    assertTrue(hasEnded());
+    assertTrue(hasShutDown());
   }
 
   @Test
@@ -196,19 +203,19 @@ private static RegisteredBroker brokerWithUid(int id, long uid) { return registe
       a_node_that_is_fenced_and_unfenced_without_a_revocation_keeps_running_and_renews_its_lease() {
     RegisteredBroker self = broker(1);
     change(0, self);
-    pass(0);
+    advanceTo(0);
     change(3_000 * MS, expired(self));
     change(3_100 * MS, self);
-    pass(3_100 * MS);
+    advanceTo(3_100 * MS);
 
-    assertFalse(hasEnded());
-    assertThat(core.leaseEndsAt()).isGreaterThan(3_100 * MS);
+    assertFalse(hasShutDown());
+    assertThat(core.leaseExpiryNanos()).isGreaterThan(3_100 * MS);
   }
 
   @Test
   void a_fenced_member_is_not_downed_before_its_lease_is_revoked() {
     change(0, broker(1), expired(broker(2)));
-    passUntil(0, 100 * MS, OTHER);
+    advanceThrough(0, 100 * MS, OTHER);
 
     assertEquals(List.of("1 takes over from 2"), revocations());
     assertFalse(isDowned(OTHER));
@@ -218,15 +225,15 @@ private static RegisteredBroker brokerWithUid(int id, long uid) { return registe
   void a_member_that_is_reported_dead_keeps_its_lease_until_its_session_expires() {
     RegisteredBroker suspected = reportedDead(broker(2));
     change(0, broker(1), suspected);
-    passUntil(0, 3 * SESSION, OTHER);
+    advanceThrough(0, 3 * SESSION, OTHER);
     assertEquals(List.of(), revocations());
 
     change(3 * SESSION, suspected.asExpiredWhileFenced());
-    pass(3 * SESSION, OTHER);
+    advanceTo(3 * SESSION, OTHER);
     assertEquals(List.of("1 takes over from 2"), revocations());
 
     change(3 * SESSION, suspected.asExpiredWhileFenced().asRevoked());
-    passUntil(3 * SESSION, 3 * SESSION + 600 * MS, OTHER);
+    advanceThrough(3 * SESSION, 3 * SESSION + 600 * MS, OTHER);
     assertTrue(isDowned(OTHER), "the expired lease is not waited out a second time");
   }
 
@@ -234,24 +241,24 @@ private static RegisteredBroker brokerWithUid(int id, long uid) { return registe
   private RegisteredBroker joinLater(long until) {
     RegisteredBroker later = registeredBroker(2, /* epoch= */ 7, incarnation(2), new UUID(2, 0));
     change(0, broker(1), later);
-    passUntil(0, until, OTHER);
+    advanceThrough(0, until, OTHER);
     return later;
   }
 
   @Test
   void a_starting_member_that_misses_heartbeats_gets_a_grace_period_of_two_session_timeouts() {
     change(SESSION, expired(joinLater(SESSION)));
-    passUntil(SESSION, 3 * SESSION - 100 * MS, OTHER);
+    advanceThrough(SESSION, 3 * SESSION - 100 * MS, OTHER);
     assertEquals(List.of(), revocations());
 
-    pass(3 * SESSION, OTHER);
+    advanceTo(3 * SESSION, OTHER);
     assertEquals(List.of("1 takes over from 2"), revocations());
   }
 
   @Test
   void a_starting_member_that_has_crashed_loses_its_lease_without_a_grace_period() {
     change(SESSION, reportedDead(joinLater(SESSION)).asExpiredWhileFenced());
-    passUntil(SESSION, SESSION + 600 * MS, OTHER);
+    advanceThrough(SESSION, SESSION + 600 * MS, OTHER);
 
     assertEquals(List.of("1 takes over from 2"), revocations());
   }
@@ -259,7 +266,7 @@ private static RegisteredBroker brokerWithUid(int id, long uid) { return registe
   @Test
   void a_fully_started_member_that_misses_heartbeats_loses_its_lease_without_a_grace_period() {
     change(8 * SESSION, expired(joinLater(8 * SESSION)));
-    passUntil(8 * SESSION, 8 * SESSION + 600 * MS, OTHER);
+    advanceThrough(8 * SESSION, 8 * SESSION + 600 * MS, OTHER);
 
     assertEquals(List.of("1 takes over from 2"), revocations());
   }
@@ -268,19 +275,19 @@ private static RegisteredBroker brokerWithUid(int id, long uid) { return registe
   void a_node_revokes_the_lease_of_a_younger_member_when_their_link_stays_broken() {
     startThree();
     observed.add(new Observation(1, 3));
-    passUntil(100 * MS, PATIENCE, OTHER, CUT);
+    advanceThrough(100 * MS, STABLE_AFTER, OTHER, UNREACHABLE);
     assertEquals(List.of(), revocations());
 
-    pass(PATIENCE + 100 * MS, OTHER, CUT);
+    advanceTo(STABLE_AFTER + 100 * MS, OTHER, UNREACHABLE);
     assertEquals(List.of("1 takes over from 3"), revocations());
-    assertFalse(hasEnded() || isDowned(CUT), "both have a lease");
+    assertFalse(hasShutDown() || isDowned(UNREACHABLE), "both have a lease");
   }
 
   @Test
   void a_node_whose_link_to_an_older_member_is_broken_gives_up_its_own_lease() {
     startThree();
     observed.add(new Observation(1, 3));
-    passUntil(100 * MS, 2 * PATIENCE, OTHER, older(unreachableMember(3)));
+    advanceThrough(100 * MS, 2 * STABLE_AFTER, OTHER, older(unreachableMember(3)));
 
     assertEquals(List.of("3 takes over from 1"), revocations());
   }
@@ -289,7 +296,7 @@ private static RegisteredBroker brokerWithUid(int id, long uid) { return registe
   void a_node_with_two_broken_links_gives_up_its_own_lease() {
     startThree();
     observed.addAll(List.of(new Observation(1, 3), new Observation(2, 1)));
-    passUntil(100 * MS, 2 * PATIENCE, OTHER, CUT);
+    advanceThrough(100 * MS, 2 * STABLE_AFTER, OTHER, UNREACHABLE);
 
     assertEquals(List.of("3 takes over from 1"), revocations());
   }
@@ -298,10 +305,10 @@ private static RegisteredBroker brokerWithUid(int id, long uid) { return registe
   void a_node_takes_no_action_on_a_broken_link_between_two_other_members() {
     startThree();
     observed.add(new Observation(2, 3));
-    passUntil(100 * MS, 2 * PATIENCE, OTHER, CUT);
+    advanceThrough(100 * MS, 2 * STABLE_AFTER, OTHER, UNREACHABLE);
 
     assertEquals(List.of(), revocations());
-    assertFalse(hasEnded() || isDowned(CUT));
+    assertFalse(hasShutDown() || isDowned(UNREACHABLE));
   }
 
   @Test
@@ -309,84 +316,84 @@ private static RegisteredBroker brokerWithUid(int id, long uid) { return registe
     startThree();
     OtherMember voter = unreachableMember(2);
     observed.add(new Observation(1, 2));
-    passAlone(1, 40, voter);
-    passUntil(41_000 * MS, 55_000 * MS, voter);
+    advanceWithoutQuorum(1, 40, voter);
+    advanceThrough(41_000 * MS, 55_000 * MS, voter);
 
     assertEquals(List.of(), revocations());
-    assertFalse(hasEnded());
+    assertFalse(hasShutDown());
   }
 
   @Test
   void an_unreachable_member_that_never_registered_as_a_broker_is_downed_after_a_timeout() {
     change(0, broker(1));
     OtherMember stranger = unreachableMember(7);
-    for (long now = 0; now < PATIENCE; now += 100 * MS) {
-      pass(now, stranger);
+    for (long now = 0; now < STABLE_AFTER; now += 100 * MS) {
+      advanceTo(now, stranger);
     }
     assertFalse(isDowned(stranger));
 
-    passUntil(PATIENCE, PATIENCE + 100 * MS, stranger);
+    advanceThrough(STABLE_AFTER, STABLE_AFTER + 100 * MS, stranger);
     assertTrue(isDowned(stranger));
   }
 
   @Test
   void a_node_reports_when_entities_pause_without_a_quorum_and_when_they_resume() {
     change(0, broker(1));
-    pass(0);
+    advanceTo(0);
     for (long now = 100 * MS; now < 3_000 * MS; now += 100 * MS) {
-      done.addAll(core.timePassed(cluster(), now));
+      effects.addAll(core.handleTimePassed(cluster(), now));
     }
-    assertEquals(1, reports("Entities wait on node 1"));
+    assertEquals(1, countReports("Entities wait on node 1"));
 
-    pass(3_000 * MS);
-    pass(3_100 * MS);
-    pass(3_500 * MS);
-    pass(3_600 * MS);
-    assertEquals(2, reports("Entities run on node 1"));
+    advanceTo(3_000 * MS);
+    advanceTo(3_100 * MS);
+    advanceTo(3_500 * MS);
+    advanceTo(3_600 * MS);
+    assertEquals(2, countReports("Entities run on node 1"));
   }
 
   /** Advances the time over the given range of seconds, without responses from the quorum. */
-  private void passAlone(int from, int to, OtherMember... others) {
+  private void advanceWithoutQuorum(int from, int to, OtherMember... others) {
     for (int second = from; second <= to; second++) {
-      done.addAll(core.timePassed(cluster(others), second * 1_000 * MS));
+      effects.addAll(core.handleTimePassed(cluster(others), second * 1_000 * MS));
     }
   }
 
   private void startThree() {
     change(0, broker(1), broker(2), broker(3));
-    pass(0);
-    pass(MS);
+    advanceTo(0);
+    advanceTo(MS);
   }
 
   @Test
   void
       without_a_quorum_the_majority_side_resumes_its_entities_and_later_downs_the_unreachable_member() {
     startThree();
-    passAlone(1, 10, OTHER, CUT);
-    assertThat(core.leaseEndsAt()).isLessThan(SESSION);
-    passAlone(11, 30, OTHER, CUT);
-    assertThat(core.leaseEndsAt()).isGreaterThan(30_000 * MS);
-    assertEquals(1, reports("as slow and as safe as Akka's own"));
-    assertFalse(isDowned(CUT));
-    passAlone(31, 32, OTHER, CUT);
-    assertTrue(isDowned(CUT));
+    advanceWithoutQuorum(1, 10, OTHER, UNREACHABLE);
+    assertThat(core.leaseExpiryNanos()).isLessThan(SESSION);
+    advanceWithoutQuorum(11, 30, OTHER, UNREACHABLE);
+    assertThat(core.leaseExpiryNanos()).isGreaterThan(30_000 * MS);
+    assertEquals(1, countReports("as slow and as safe as Akka's own"));
+    assertFalse(isDowned(UNREACHABLE));
+    advanceWithoutQuorum(31, 32, OTHER, UNREACHABLE);
+    assertTrue(isDowned(UNREACHABLE));
     assertFalse(isDowned(OTHER));
   }
 
   @Test
   void without_a_quorum_exactly_half_of_the_members_neither_run_entities_nor_down_the_other_half() {
     startThree();
-    passAlone(1, 60, CUT);
-    assertThat(core.leaseEndsAt()).isLessThan(SESSION);
-    assertFalse(isDowned(CUT));
+    advanceWithoutQuorum(1, 60, UNREACHABLE);
+    assertThat(core.leaseExpiryNanos()).isLessThan(SESSION);
+    assertFalse(isDowned(UNREACHABLE));
   }
 
   @Test
   void without_a_quorum_a_process_pause_restarts_the_wait_for_the_keep_majority_fallback() {
     startThree();
-    passAlone(1, 20, OTHER, CUT);
-    passAlone(60, 61, OTHER, CUT);
-    assertThat(core.leaseEndsAt()).isLessThan(SESSION);
+    advanceWithoutQuorum(1, 20, OTHER, UNREACHABLE);
+    advanceWithoutQuorum(60, 61, OTHER, UNREACHABLE);
+    assertThat(core.leaseExpiryNanos()).isLessThan(SESSION);
   }
 
   @Test
@@ -394,76 +401,76 @@ private static RegisteredBroker brokerWithUid(int id, long uid) { return registe
       a_minority_node_with_the_quorum_runs_no_entities_and_shuts_down_when_a_restarted_member_appears() {
     startThree();
     change(10 * MS, expired(broker(2)).asRevoked(), expired(broker(3)).asRevoked());
-    pass(20 * MS, OTHER, CUT);
-    assertThat(core.leaseEndsAt()).isLessThan(0);
-    pass(60_000 * MS, OTHER, CUT);
-    assertThat(core.leaseEndsAt()).isLessThan(0);
-    assertFalse(isDowned(CUT) || hasEnded());
-    passUntil(61_000 * MS, 72_000 * MS, memberWithUid(2, /* uid= */ 22), CUT);
-    assertTrue(hasEnded());
+    advanceTo(20 * MS, OTHER, UNREACHABLE);
+    assertThat(core.leaseExpiryNanos()).isLessThan(0);
+    advanceTo(60_000 * MS, OTHER, UNREACHABLE);
+    assertThat(core.leaseExpiryNanos()).isLessThan(0);
+    assertFalse(isDowned(UNREACHABLE) || hasShutDown());
+    advanceThrough(61_000 * MS, 72_000 * MS, memberWithUid(2, /* uid= */ 22), UNREACHABLE);
+    assertTrue(hasShutDown());
   }
 
   @Test
   void
       a_node_that_was_in_the_minority_regains_its_lease_after_a_delay_if_the_majority_did_not_down_it() {
     startThree();
-    passAlone(1, 60, unreachableMember(2), CUT);
-    passUntil(61_000 * MS, 70_000 * MS, OTHER, CUT);
-    assertThat(core.leaseEndsAt()).isLessThan(0);
+    advanceWithoutQuorum(1, 60, unreachableMember(2), UNREACHABLE);
+    advanceThrough(61_000 * MS, 70_000 * MS, OTHER, UNREACHABLE);
+    assertThat(core.leaseExpiryNanos()).isLessThan(0);
 
-    passUntil(70_100 * MS, 72_000 * MS, OTHER, CUT);
-    assertThat(core.leaseEndsAt()).isGreaterThan(72_000 * MS);
+    advanceThrough(70_100 * MS, 72_000 * MS, OTHER, UNREACHABLE);
+    assertThat(core.leaseExpiryNanos()).isGreaterThan(72_000 * MS);
   }
 
   @Test
   void a_joining_member_does_not_count_towards_the_keep_majority_fallback() {
     startThree();
-    passAlone(1, 60, CUT, joiningMember(4));
-    assertThat(core.leaseEndsAt()).isLessThan(SESSION);
+    advanceWithoutQuorum(1, 60, UNREACHABLE, joiningMember(4));
+    assertThat(core.leaseExpiryNanos()).isLessThan(SESSION);
   }
 
   @Test
   void a_node_that_another_member_cannot_reach_does_not_use_the_keep_majority_fallback() {
     startThree();
     observed.add(new Observation(2, 1));
-    passAlone(1, 60, OTHER, CUT);
-    assertThat(core.leaseEndsAt()).isLessThan(SESSION);
+    advanceWithoutQuorum(1, 60, OTHER, UNREACHABLE);
+    assertThat(core.leaseExpiryNanos()).isLessThan(SESSION);
   }
 
   @Test
   void the_keep_majority_fallback_is_not_used_if_all_members_are_voters() {
     startThree();
-    passAlone(1, 60, OTHER);
-    assertThat(core.leaseEndsAt()).isLessThan(SESSION);
+    advanceWithoutQuorum(1, 60, OTHER);
+    assertThat(core.leaseExpiryNanos()).isLessThan(SESSION);
   }
 
   @Test
   void
       after_a_quorum_outage_an_unreachable_member_gets_time_to_detect_its_isolation_before_it_is_downed() {
     startThree();
-    passAlone(1, 20, OTHER);
+    advanceWithoutQuorum(1, 20, OTHER);
     change(20_000 * MS, expired(broker(3)).asRevoked());
     for (long second = 21; second <= 33; second++) {
-      pass(second * 1_000 * MS, OTHER, CUT);
-      if (isDowned(CUT)) {
+      advanceTo(second * 1_000 * MS, OTHER, UNREACHABLE);
+      if (isDowned(UNREACHABLE)) {
         assertThat(second).isGreaterThan(30);
       }
     }
-    assertTrue(isDowned(CUT));
+    assertTrue(isDowned(UNREACHABLE));
   }
 
   @Test
   void a_newly_started_node_leaves_the_downing_of_an_unreachable_member_to_an_older_node() {
     startThree();
     change(10 * MS, expired(broker(3)).asRevoked());
-    passUntil(20 * MS, 5_000 * MS, older(member(2)), CUT);
-    assertFalse(isDowned(CUT));
+    advanceThrough(20 * MS, 5_000 * MS, older(member(2)), UNREACHABLE);
+    assertFalse(isDowned(UNREACHABLE));
   }
 
   @Test
   void a_node_keeps_its_lease_if_the_unreachable_majority_still_has_sessions_with_the_quorum() {
     startThree();
-    pass(20 * MS, unreachableMember(2), CUT);
-    assertThat(core.leaseEndsAt()).isGreaterThan(0);
+    advanceTo(20 * MS, unreachableMember(2), UNREACHABLE);
+    assertThat(core.leaseExpiryNanos()).isGreaterThan(0);
   }
 }

@@ -1,11 +1,11 @@
 package io.tidemark.entities.internal.lease;
 
-import static io.tidemark.entities.internal.lease.LeaseFixtures.reportedDead;
 import static io.tidemark.entities.internal.lease.LeaseFixtures.expired;
 import static io.tidemark.entities.internal.lease.LeaseFixtures.registeredBroker;
+import static io.tidemark.entities.internal.lease.LeaseFixtures.reportedDead;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.entities.internal.lease.FailoverDurationTracker.Measured;
+import io.tidemark.entities.internal.lease.FailoverDurationTracker.CompletedFailover;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import java.util.List;
 import java.util.UUID;
@@ -20,7 +20,7 @@ class FailoverDurationTrackerTest {
   private final FailoverDurationTracker times = new FailoverDurationTracker(2_000);
 
   FailoverDurationTrackerTest() {
-    times.metadataChanged(List.of(ALIVE), 1, 0);
+    times.applyMetadata(List.of(ALIVE), 1, 0);
   }
 
   private static RegisteredBroker broker(long uid) {
@@ -30,50 +30,50 @@ class FailoverDurationTrackerTest {
 
   @Test
   void entity_downtime_lasts_from_the_report_of_a_crash_to_member_removal() {
-    times.metadataChanged(List.of(reportedDead(ALIVE)), 3, 100);
-    times.metadataChanged(List.of(DEAD), 3, 1_900);
-    assertEquals(List.of(), times.takeComplete());
+    times.applyMetadata(List.of(reportedDead(ALIVE)), 3, 100);
+    times.applyMetadata(List.of(DEAD), 3, 1_900);
+    assertEquals(List.of(), times.drainCompleted());
 
-    times.removed(22, 2_400);
+    times.recordRemoval(22, 2_400);
 
-    assertEquals(List.of(new Measured(DEAD, 3, 2_300)), times.takeComplete());
-    assertEquals(List.of(), times.takeComplete());
+    assertEquals(List.of(new CompletedFailover(DEAD, 3, 2_300)), times.drainCompleted());
+    assertEquals(List.of(), times.drainCompleted());
   }
 
   @Test
   void
       downtime_includes_the_session_timeout_of_a_silent_node_even_if_the_metadata_arrives_after_its_removal() {
-    times.removed(22, 5_000);
-    times.metadataChanged(List.of(SILENT), 1, 5_010);
+    times.recordRemoval(22, 5_000);
+    times.applyMetadata(List.of(SILENT), 1, 5_010);
 
-    assertEquals(List.of(new Measured(SILENT, 1, 1_990)), times.takeComplete());
+    assertEquals(List.of(new CompletedFailover(SILENT, 1, 1_990)), times.drainCompleted());
   }
 
   @Test
   void downtime_includes_the_controller_election_if_the_failed_node_was_the_active_controller() {
-    times.confirmed(2, 1_000);
-    times.confirmed(3, 2_200);
-    times.metadataChanged(List.of(SILENT), 3, 4_200);
-    times.removed(22, 4_400);
+    times.recordLeaseRenewal(2, 1_000);
+    times.recordLeaseRenewal(3, 2_200);
+    times.applyMetadata(List.of(SILENT), 3, 4_200);
+    times.recordRemoval(22, 4_400);
 
-    assertEquals(List.of(new Measured(SILENT, 3, 3_400)), times.takeComplete());
+    assertEquals(List.of(new CompletedFailover(SILENT, 3, 3_400)), times.drainCompleted());
   }
 
   @Test
   void downtime_is_measured_for_a_node_that_restarts_before_it_is_fenced() {
-    times.metadataChanged(List.of(broker(23)), 1, 100);
-    times.removed(22, 300);
+    times.applyMetadata(List.of(broker(23)), 1, 100);
+    times.recordRemoval(22, 300);
 
-    assertEquals(List.of(new Measured(ALIVE, 1, 200)), times.takeComplete());
+    assertEquals(List.of(new CompletedFailover(ALIVE, 1, 200)), times.drainCompleted());
   }
 
   @Test
   void a_false_report_of_a_crash_does_not_count_towards_a_later_failure() {
-    times.metadataChanged(List.of(reportedDead(ALIVE)), 1, 100);
-    times.metadataChanged(List.of(ALIVE), 1, 300);
-    times.metadataChanged(List.of(SILENT), 1, 60_000);
-    times.removed(22, 60_100);
+    times.applyMetadata(List.of(reportedDead(ALIVE)), 1, 100);
+    times.applyMetadata(List.of(ALIVE), 1, 300);
+    times.applyMetadata(List.of(SILENT), 1, 60_000);
+    times.recordRemoval(22, 60_100);
 
-    assertEquals(List.of(new Measured(SILENT, 1, 2_100)), times.takeComplete());
+    assertEquals(List.of(new CompletedFailover(SILENT, 1, 2_100)), times.drainCompleted());
   }
 }

@@ -13,7 +13,23 @@ final class LeaseFixtures {
 
   /** Returns a broker that has never been fenced. */
   static RegisteredBroker registeredBroker(int id, long epoch, UUID incarnation, UUID directoryId) {
-    return new RegisteredBroker(id, epoch, incarnation, directoryId, addressOf(id), /* livenessPort= */ 0, /* rack= */ "", /* maxMessageBytes= */ 1 << 20, /* fenced= */ false, /* shuttingDown= */ false, /* interrupted= */ false, /* expired= */ false, /* kafkaAddress= */ "", /* clientPort= */ 0, /* revoked= */ false, /* expiredWhileFenced= */ false);
+    return new RegisteredBroker(
+        id,
+        epoch,
+        incarnation,
+        directoryId,
+        addressOf(id),
+        /* livenessPort= */ 0,
+        /* rack= */ "",
+        /* maxMessageBytes= */ 1 << 20,
+        /* fenced= */ false,
+        /* shuttingDown= */ false,
+        /* interrupted= */ false,
+        /* expired= */ false,
+        /* kafkaAddress= */ "",
+        /* clientPort= */ 0,
+        /* revoked= */ false,
+        /* expiredWhileFenced= */ false);
   }
 
   /** Returns the broker after the controller has fenced it because its session timed out. */
@@ -21,7 +37,9 @@ final class LeaseFixtures {
     return broker.asFenced(true);
   }
 
-  /** Returns the broker after it was fenced on a report of its death, before its session timeout. */
+  /**
+   * Returns the broker after it was fenced on a report of its death, before its session timeout.
+   */
   static RegisteredBroker reportedDead(RegisteredBroker broker) {
     return broker.asFenced(false);
   }
@@ -31,19 +49,23 @@ final class LeaseFixtures {
   }
 
   static OtherMember memberWithUid(int node, long uid) {
-    return new OtherMember(addressOf(node), uid, /* reachable= */ true, /* up= */ true, /* older= */ false);
+    return new OtherMember(
+        addressOf(node), uid, /* reachable= */ true, /* up= */ true, /* older= */ false);
   }
 
   static OtherMember unreachableMember(int node) {
-    return new OtherMember(addressOf(node), node, /* reachable= */ false, /* up= */ true, /* older= */ false);
+    return new OtherMember(
+        addressOf(node), node, /* reachable= */ false, /* up= */ true, /* older= */ false);
   }
 
   static OtherMember joiningMember(int node) {
-    return new OtherMember(addressOf(node), node, /* reachable= */ true, /* up= */ false, /* older= */ false);
+    return new OtherMember(
+        addressOf(node), node, /* reachable= */ true, /* up= */ false, /* older= */ false);
   }
 
   static OtherMember older(OtherMember member) {
-    return new OtherMember(member.address(), member.uid(), member.reachable(), member.up(), /* older= */ true);
+    return new OtherMember(
+        member.address(), member.uid(), member.reachable(), member.up(), /* older= */ true);
   }
 
   private static String addressOf(int node) {

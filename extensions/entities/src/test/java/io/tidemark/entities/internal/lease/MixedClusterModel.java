@@ -2,8 +2,9 @@ package io.tidemark.entities.internal.lease;
 
 import static io.tidemark.entities.internal.lease.LeaseFixtures.expired;
 import static io.tidemark.entities.internal.lease.LeaseFixtures.registeredBroker;
+
 import io.tidemark.common.ErrorCode;
-import io.tidemark.entities.internal.lease.ClusterMembershipView.PlainStatus;
+import io.tidemark.entities.internal.lease.ClusterMembershipView.MembershipPhase;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.controller.ControllerResponse.SessionConfirmed;
 import java.util.ArrayList;
@@ -13,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
-import java.util.function.Function;
 import java.util.stream.LongStream;
 
 /**
@@ -27,9 +27,9 @@ final class MixedClusterModel {
   static final long STABLE_AFTER = 6 * SECOND;
 
   private static final long PLAIN = 99;
-  private static final long CUT_AT = 4 * SECOND;
-  private static final long DETECTED_AT = CUT_AT + 3 * SECOND;
-  private static final long HEALED_AT = CUT_AT + 4 * STABLE_AFTER;
+  private static final long PARTITIONED_AT = 4 * SECOND;
+  private static final long DETECTED_AT = PARTITIONED_AT + 3 * SECOND;
+  private static final long HEALED_AT = PARTITIONED_AT + 4 * STABLE_AFTER;
 
   /** What one side knows about the plain member. The sides are at most one step apart. */
   enum Phase {
@@ -66,8 +66,13 @@ final class MixedClusterModel {
     this.scenario = scenario;
     for (int id = 1; id <= scenario.nodes(); id++) {
       var node = new FailoverCore.Setup(id, id, "h:" + id, SESSION, STABLE_AFTER);
-      var fallback = new KeepMajorityFallback(node.uid(), node.address(), () -> List.of("h:1", "h:2", "h:3"), 4 * SECOND);
-      cores.put(node.uid(), new FailoverCore(node, new SessionLease(), new EndedSessions(SESSION), fallback, /* now= */ 0));
+      var fallback =
+          new KeepMajorityFallback(
+              node.uid(), node.address(), () -> List.of("h:1", "h:2", "h:3"), 4 * SECOND);
+      cores.put(
+          node.uid(),
+          new FailoverCore(
+              node, new SessionLease(), new EndedSessions(SESSION), fallback, /* nowNanos= */ 0));
     }
   }
 
@@ -78,7 +83,7 @@ final class MixedClusterModel {
       for (long member : takenOverAt.keySet()) {
         if (now >= takenOverAt.get(member)
             && runs(member)
-            && members().stream().anyMatch(it -> !together(it, member) && runs(it))) {
+            && members().stream().anyMatch(it -> !areOnSameSide(it, member) && runs(it))) {
           return true;
         }
       }
@@ -95,23 +100,24 @@ final class MixedClusterModel {
     return !stopped.contains(member)
         && (member == PLAIN
             ? scenario.quorumSees() == Phase.UP || scenario.othersSee() == Phase.UP
-            : now < cores.get(member).leaseEndsAt());
+            : now < cores.get(member).leaseExpiryNanos());
   }
 
   private void step(long node) {
     FailoverCore core = cores.get(node);
-    boolean connected = hasQuorum(node) || now < CUT_AT || now >= HEALED_AT;
+    boolean connected = hasQuorum(node) || now < PARTITIONED_AT || now >= HEALED_AT;
     List<FailoverEffect> effects = new ArrayList<>();
     if (connected) {
       effects.addAll(
-          core.metadataChanged(now, cores.keySet().stream().map(this::broker).toList(), now));
+          core.applyMetadata(now, cores.keySet().stream().map(this::broker).toList(), now));
     }
-    effects.addAll(core.timePassed(view(node), now));
+    effects.addAll(core.handleTimePassed(view(node), now));
     for (FailoverEffect effect : effects) {
-      if (effect instanceof FailoverEffect.Confirm confirm
+      if (effect instanceof FailoverEffect.RenewLease confirm
           && connected
           && !revoked.contains(node)) {
-        core.confirmed(confirm.requestId(), new SessionConfirmed(ErrorCode.NONE, 2_000), now);
+        core.handleRenewalResponse(
+            confirm.requestId(), new SessionConfirmed(ErrorCode.NONE, 2_000), now);
       } else if (effect instanceof FailoverEffect.Revoke revoke && connected) {
         revoked.add((long) revoke.request().brokerId());
       } else if (effect instanceof FailoverEffect.Down down) {
@@ -120,7 +126,7 @@ final class MixedClusterModel {
         stopped.add(node);
       }
     }
-    if (now == DETECTED_AT + STABLE_AFTER && core.rule() != DowningRule.QUORUM) {
+    if (now == DETECTED_AT + STABLE_AFTER && core.downingRule() != DowningRule.QUORUM) {
       members().stream()
           .filter(it -> hasQuorum(it) != scenario.providerAgrees())
           .forEach(it -> down(node, it));
@@ -128,11 +134,11 @@ final class MixedClusterModel {
   }
 
   private void down(long by, long member) {
-    if (together(by, member)) {
+    if (areOnSameSide(by, member)) {
       stopped.add(member);
     } else {
       takenOverAt.putIfAbsent(
-          member, now + (cores.get(by).rule() == DowningRule.QUORUM ? 0 : STABLE_AFTER));
+          member, now + (cores.get(by).downingRule() == DowningRule.QUORUM ? 0 : STABLE_AFTER));
     }
   }
 
@@ -142,14 +148,14 @@ final class MixedClusterModel {
       phase = Phase.EXITING;
     }
     List<OtherMember> others = new ArrayList<>();
-    Map<Long, PlainStatus> plain = new HashMap<>();
+    Map<Long, MembershipPhase> plain = new HashMap<>();
     for (long member : members()) {
       if (member == node
-          || (!together(node, member) && takenOverAt.containsKey(member))
+          || (!areOnSameSide(node, member) && takenOverAt.containsKey(member))
           || (member == PLAIN && (phase == Phase.UNKNOWN || phase == Phase.REMOVED))) {
         continue;
       }
-      boolean reachable = together(node, member) || now < DETECTED_AT;
+      boolean reachable = areOnSameSide(node, member) || now < DETECTED_AT;
       others.add(
           new OtherMember(
               "h:" + member,
@@ -158,7 +164,7 @@ final class MixedClusterModel {
               member != PLAIN || phase == Phase.UP,
               member < node));
       if (member == PLAIN) {
-        plain.put(member, PlainStatus.valueOf(phase.name()));
+        plain.put(member, MembershipPhase.valueOf(phase.name()));
       }
     }
     return new ClusterMembershipView(true, others, Set.of(), plain);
@@ -166,10 +172,12 @@ final class MixedClusterModel {
 
   private RegisteredBroker broker(long node) {
     UUID id = new UUID(9, node);
-RegisteredBroker broker = registeredBroker((int) node, /* epoch= */ 1, id, id);
-if (revoked.contains(node)) { return expired(broker).asRevoked(); }
-boolean hasExpired = !hasQuorum(node) && now >= CUT_AT + SESSION && now < HEALED_AT;
-return hasExpired ? expired(broker) : broker;
+    RegisteredBroker broker = registeredBroker((int) node, /* epoch= */ 1, id, id);
+    if (revoked.contains(node)) {
+      return expired(broker).asRevoked();
+    }
+    boolean hasExpired = !hasQuorum(node) && now >= PARTITIONED_AT + SESSION && now < HEALED_AT;
+    return hasExpired ? expired(broker) : broker;
   }
 
   private List<Long> members() {
@@ -182,7 +190,7 @@ return hasExpired ? expired(broker) : broker;
     return member == PLAIN ? scenario.plainWithQuorum() : member <= scenario.withQuorum();
   }
 
-  private boolean together(long one, long other) {
+  private boolean areOnSameSide(long one, long other) {
     return hasQuorum(one) == hasQuorum(other);
   }
 }

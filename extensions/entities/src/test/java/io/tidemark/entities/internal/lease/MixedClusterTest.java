@@ -1,24 +1,18 @@
 package io.tidemark.entities.internal.lease;
 
 import static io.tidemark.entities.internal.lease.MixedClusterModel.SECOND;
-import static io.tidemark.entities.internal.lease.MixedClusterModel.SESSION;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidemark.entities.internal.lease.ClusterMembershipView.PlainStatus;
+import io.tidemark.entities.internal.lease.ClusterMembershipView.MembershipPhase;
 import io.tidemark.entities.internal.lease.MixedClusterModel.Phase;
 import io.tidemark.entities.internal.lease.MixedClusterModel.Scenario;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 class MixedClusterTest {
-  
 
   @Test
   void
@@ -39,21 +33,19 @@ class MixedClusterTest {
     }
   }
 
-  
-
   @Test
   void
       the_quorum_takes_over_downing_only_after_the_removal_margin_of_the_last_member_without_fast_failover() {
     DowningRuleSelector selector = new DowningRuleSelector(20 * SECOND);
     var plain = List.of(LeaseFixtures.member(2));
     var alone = new ClusterMembershipView(true, List.of(), Set.of(), Map.of());
-    selector.timePassed(
-        new ClusterMembershipView(true, plain, Set.of(), Map.of(2L, PlainStatus.UP)), 0);
+    selector.update(
+        new ClusterMembershipView(true, plain, Set.of(), Map.of(2L, MembershipPhase.UP)), 0);
     assertThat(selector.rule()).isEqualTo(DowningRule.PROVIDER);
 
-    selector.timePassed(alone, 20 * SECOND);
+    selector.update(alone, 20 * SECOND);
     assertThat(selector.rule()).isEqualTo(DowningRule.TRANSITION);
-    selector.timePassed(alone, 21 * SECOND);
+    selector.update(alone, 21 * SECOND);
     assertThat(selector.rule()).isEqualTo(DowningRule.QUORUM);
   }
 
@@ -71,6 +63,4 @@ class MixedClusterTest {
     }
     return all;
   }
-
-  
 }

@@ -19,14 +19,14 @@ class SessionLeaseTest {
   @Test
   void the_lease_is_invalid_before_the_first_response() {
     assertFalse(lease.isValid(0));
-    assertEquals(OptionalLong.of(1), lease.due(0));
+    assertEquals(OptionalLong.of(1), lease.startRenewalIfDue(0));
     assertFalse(lease.isValid(1));
   }
 
   @Test
   void the_lease_counts_from_the_time_of_the_request_and_expires_before_the_broker_session() {
-    lease.due(100 * MS);
-    lease.answered(1, CONFIRMED, 900 * MS);
+    lease.startRenewalIfDue(100 * MS);
+    lease.handleRenewalResponse(1, CONFIRMED, 900 * MS);
 
     assertTrue(lease.isValid(1_900 * MS - 1));
     assertFalse(lease.isValid(1_900 * MS));
@@ -34,21 +34,21 @@ class SessionLeaseTest {
 
   @Test
   void the_lease_is_renewed_before_it_expires() {
-    lease.due(0);
-    lease.answered(1, CONFIRMED, 5 * MS);
+    lease.startRenewalIfDue(0);
+    lease.handleRenewalResponse(1, CONFIRMED, 5 * MS);
 
-    assertEquals(OptionalLong.empty(), lease.due(399 * MS));
-    assertEquals(OptionalLong.of(2), lease.due(400 * MS));
-    lease.answered(2, CONFIRMED, 405 * MS);
+    assertEquals(OptionalLong.empty(), lease.startRenewalIfDue(399 * MS));
+    assertEquals(OptionalLong.of(2), lease.startRenewalIfDue(400 * MS));
+    lease.handleRenewalResponse(2, CONFIRMED, 405 * MS);
     assertTrue(lease.isValid(2_100 * MS));
   }
 
   @Test
   void a_late_response_to_an_older_request_does_not_shorten_the_lease() {
-    lease.due(0);
-    lease.due(400 * MS);
-    lease.answered(2, CONFIRMED, 405 * MS);
-    lease.answered(1, CONFIRMED, 500 * MS);
+    lease.startRenewalIfDue(0);
+    lease.startRenewalIfDue(400 * MS);
+    lease.handleRenewalResponse(2, CONFIRMED, 405 * MS);
+    lease.handleRenewalResponse(1, CONFIRMED, 500 * MS);
 
     assertTrue(lease.isValid(2_100 * MS));
   }
@@ -56,28 +56,28 @@ class SessionLeaseTest {
   @Test
   void a_slow_response_still_grants_a_lease_if_the_session_timeout_is_long() {
     for (long now = 0; now <= 5_000 * MS; now += 400 * MS) {
-      lease.due(now);
+      lease.startRenewalIfDue(now);
     }
-    lease.answered(1, new SessionConfirmed(ErrorCode.NONE, 20_000), 5_000 * MS);
+    lease.handleRenewalResponse(1, new SessionConfirmed(ErrorCode.NONE, 20_000), 5_000 * MS);
 
     assertTrue(lease.isValid(17_000 * MS));
   }
 
   @Test
   void a_rejected_lease_request_is_retried_soon() {
-    lease.due(0);
-    lease.answered(1, new Failed(ErrorCode.STALE_BROKER_EPOCH, "fenced"), 5 * MS);
+    lease.startRenewalIfDue(0);
+    lease.handleRenewalResponse(1, new Failed(ErrorCode.STALE_BROKER_EPOCH, "fenced"), 5 * MS);
 
-    assertEquals(OptionalLong.of(2), lease.due(105 * MS));
+    assertEquals(OptionalLong.of(2), lease.startRenewalIfDue(105 * MS));
   }
 
   @Test
   void a_revoked_lease_is_never_renewed() {
-    lease.due(0);
+    lease.startRenewalIfDue(0);
     lease.end();
-    lease.answered(1, CONFIRMED, 5 * MS);
+    lease.handleRenewalResponse(1, CONFIRMED, 5 * MS);
 
     assertFalse(lease.isValid(6 * MS));
-    assertEquals(OptionalLong.empty(), lease.due(1_000 * MS));
+    assertEquals(OptionalLong.empty(), lease.startRenewalIfDue(1_000 * MS));
   }
 }

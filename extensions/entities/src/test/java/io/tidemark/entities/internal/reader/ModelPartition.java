@@ -97,7 +97,7 @@ final class ModelPartition implements ScanPort {
     for (int at = (int) request.fetchOffset();
         at < log.size() && out.toBuffer().remaining() < request.maxBytes();
         at++) {
-      out.rest(log.get(at));
+      out.writeRaw(log.get(at));
       readRecords++;
     }
     return FetchResponse.of(log.size(), 0, 1, epoch).withRecords(out.toBuffer());
@@ -106,7 +106,11 @@ final class ModelPartition implements ScanPort {
   /** Returns the offset. */
   long write(String entity, String tag) {
     var event =
-        new StoredEvent(/* sequenceNr= */ 0, /* timestamp= */ 0, /* writer= */ "", /* adapterManifest= */ "",
+        new StoredEvent(
+            /* sequenceNr= */ 0,
+            /* timestamp= */ 0,
+            /* writer= */ "",
+            /* adapterManifest= */ "",
             List.of(tag),
             new SerializedPayload(1, "", ByteBuffer.allocate(200)),
             Optional.empty());
@@ -126,7 +130,7 @@ final class ModelPartition implements ScanPort {
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 512);
     batch.append(0, UTF_8.encode(stream.key()), value, link);
     log.add(batch.build(offset, epoch));
-    state.epochAt(epoch, offset);
+    state.recordLeaderEpoch(epoch, offset);
     state.apply(RecordBatch.at(log.get((int) offset), 0).records().get(0), null);
     state.afterApply();
     return offset;
@@ -142,12 +146,12 @@ final class ModelPartition implements ScanPort {
   }
 
   @Override
-  public void ask(
+  public void sendScan(
       OperationKind kind, int partition, ScanRequest scan, BiConsumer<ScanPage, Throwable> then) {
     requests++;
     Runnable query =
         () ->
-            state.query(
+            state.handleQuery(
                 scan.encode(), page -> steps.add(() -> then.accept(ScanPage.decode(page), null)));
     if (random.nextDouble() < failureRate) {
       steps.add(
@@ -160,7 +164,7 @@ final class ModelPartition implements ScanPort {
   }
 
   @Override
-  public void later(Duration delay, Runnable task) {
+  public void schedule(Duration delay, Runnable task) {
     steps.add(task);
   }
 
@@ -170,7 +174,7 @@ final class ModelPartition implements ScanPort {
   }
 
   @Override
-  public long now() {
+  public long nowNanos() {
     return now;
   }
 }

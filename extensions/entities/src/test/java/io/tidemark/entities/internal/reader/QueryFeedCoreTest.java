@@ -48,7 +48,7 @@ class QueryFeedCoreTest {
               ScanFilter.of(term),
               Map.of(0, new QueryStartPosition(from, 0)),
               reach,
-              () -> log.later(Duration.ZERO, this::wake));
+              () -> log.schedule(Duration.ZERO, this::wake));
     }
 
     private void wake() {
@@ -60,9 +60,9 @@ class QueryFeedCoreTest {
       for (demand += more; demand > 0 && !waits; ) {
         ScanResult found = feed.poll();
         waits = found == null;
-        position = waits ? position : found.after();
-        if (!waits && found.entry() != null) {
-          offsets.add(found.entry().offset());
+        position = waits ? position : found.nextPosition();
+        if (!waits && found.record() != null) {
+          offsets.add(found.record().offset());
           demand--;
         }
       }
@@ -114,7 +114,7 @@ class QueryFeedCoreTest {
     List<Boolean> served = new ArrayList<>();
 
     for (int i = 0; i < 30; i++) {
-      log.state.query(scan.encode(), page -> served.add(page != null));
+      log.state.handleQuery(scan.encode(), page -> served.add(page != null));
     }
     settle();
 
@@ -269,7 +269,7 @@ class QueryFeedCoreTest {
     log.now += PurgeLease.PURGE_WAIT.toNanos();
 
     assertEquals(List.of(0L, 1L), query.drain().offsets);
-    assertFalse(feeds.lease(0).excludesPurgeFrom(2, log.now));
+    assertFalse(feeds.purgeLease(0).excludesPurgeFrom(2, log.now));
   }
 
   @Test
@@ -278,10 +278,12 @@ class QueryFeedCoreTest {
     long purge = log.purge("A|1");
     byTag("t", QueryMode.CURRENT).drain();
 
-    assertFalse(feeds.lease(0).excludesPurgeFrom(purge, log.now));
-    assertTrue(feeds.lease(0).excludesPurgeFrom(purge + 1, log.now));
+    assertFalse(feeds.purgeLease(0).excludesPurgeFrom(purge, log.now));
+    assertTrue(feeds.purgeLease(0).excludesPurgeFrom(purge + 1, log.now));
     assertFalse(
-        feeds.lease(0).excludesPurgeFrom(purge + 1, log.now + PurgeLease.PURGE_WAIT.toNanos()));
+        feeds
+            .purgeLease(0)
+            .excludesPurgeFrom(purge + 1, log.now + PurgeLease.PURGE_WAIT.toNanos()));
   }
 
   private void assertFails(LogPosition from, String reason) {

@@ -55,95 +55,117 @@ public final class AclRequests {
     this.broker = broker;
   }
 
-  public void describe(
-      DescribeAclsRequest request, Caller caller, Consumer<AbstractResponse> answer) {
-    reply(
+  public void handleDescribeAcls(
+      DescribeAclsRequest request, Caller caller, Consumer<AbstractResponse> respond) {
+    respondWhenComplete(
         request,
-        answer,
-        list(caller, new ArrayList<>())
+        respond,
+        listAcls(caller, new ArrayList<>())
             .thenApply(
-                all -> {
-                  List<AclBinding> found = matching(request.filter(), all);
+                allAcls -> {
+                  List<AclBinding> bindings = matchingBindings(request.filter(), allAcls);
                   return new DescribeAclsResponse(
                       new DescribeAclsResponseData()
-                          .setResources(DescribeAclsResponse.aclsResources(found)),
+                          .setResources(DescribeAclsResponse.aclsResources(bindings)),
                       request.version());
                 }));
   }
 
-  public void create(CreateAclsRequest request, Caller caller, Consumer<AbstractResponse> answer) {
-    CreateAclsResponseData created = new CreateAclsResponseData();
-    request.aclCreations().forEach(it -> created.results().add(new AclCreationResult()));
-    reply(
+  public void handleCreateAcls(
+      CreateAclsRequest request, Caller caller, Consumer<AbstractResponse> respond) {
+    CreateAclsResponseData response = new CreateAclsResponseData();
+    request.aclCreations().forEach(it -> response.results().add(new AclCreationResult()));
+    respondWhenComplete(
         request,
-        answer,
+        respond,
         CompletableFuture.completedFuture(request.aclCreations())
             .thenApply(
-                all ->
-                    all.stream()
+                creations ->
+                    creations.stream()
                         .map(CreateAclsRequest::aclBinding)
                         .map(AclRequests::aclOf)
                         .toList())
-            .thenCompose(acls -> alter(caller, acls, part -> new AlterAcls(part, List.of())))
-            .thenApply(done -> new CreateAclsResponse(created)));
+            .thenCompose(
+                acls -> alterInBatches(caller, acls, batch -> new AlterAcls(batch, List.of())))
+            .thenApply(done -> new CreateAclsResponse(response)));
   }
 
-  public void delete(DeleteAclsRequest request, Caller caller, Consumer<AbstractResponse> answer) {
-    reply(
+  public void handleDeleteAcls(
+      DeleteAclsRequest request, Caller caller, Consumer<AbstractResponse> respond) {
+    respondWhenComplete(
         request,
-        answer,
-        list(caller, new ArrayList<>()).thenCompose(all -> deleteMatchingAcls(request, caller, all)));
+        respond,
+        listAcls(caller, new ArrayList<>())
+            .thenCompose(allAcls -> deleteMatchingAcls(request, caller, allAcls)));
   }
 
   private CompletionStage<AbstractResponse> deleteMatchingAcls(
-      DeleteAclsRequest request, Caller caller, List<Acl> all) {
-    if ((long) request.filters().size() * all.size() > MAX_COMPARISONS) {
+      DeleteAclsRequest request, Caller caller, List<Acl> allAcls) {
+    if ((long) request.filters().size() * allAcls.size() > MAX_COMPARISONS) {
       throw Errors.INVALID_REQUEST.exception(
           "too many filters for %s ACLs; send at most %s in one request"
-              .formatted(all.size(), MAX_COMPARISONS / all.size()));
+              .formatted(allAcls.size(), MAX_COMPARISONS / allAcls.size()));
     }
     DeleteAclsResponseData response = new DeleteAclsResponseData();
-    Set<Acl> remaining = new LinkedHashSet<>(all);
+    Set<Acl> remaining = new LinkedHashSet<>(allAcls);
     for (AclBindingFilter filter : request.filters()) {
       DeleteAclsFilterResult result = new DeleteAclsFilterResult();
-      for (AclBinding binding : matching(filter, remaining)) {
+      for (AclBinding binding : matchingBindings(filter, remaining)) {
         remaining.remove(aclOf(binding));
         result.matchingAcls().add(DeleteAclsResponse.matchingAcl(binding, ApiError.NONE));
       }
       response.filterResults().add(result);
     }
-    List<Acl> deleted = all.stream().filter(it -> !remaining.contains(it)).toList();
-    return alter(caller, deleted, part -> new AlterAcls(List.of(), part))
+    List<Acl> deleted = allAcls.stream().filter(it -> !remaining.contains(it)).toList();
+    return alterInBatches(caller, deleted, batch -> new AlterAcls(List.of(), batch))
         .thenApply(done -> new DeleteAclsResponse(response, request.version()));
   }
 
-  private static List<AclBinding> matching(AclBindingFilter filter, Collection<Acl> acls) {
+  private static List<AclBinding> matchingBindings(AclBindingFilter filter, Collection<Acl> acls) {
     return acls.stream().map(AclRequests::bindingOf).filter(filter::matches).toList();
   }
 
-  /** Fetches the remaining pages of ACLs from the controller, and appends them to {@code known}. */
-  private CompletionStage<List<Acl>> list(Caller caller, List<Acl> known) {
-    Acl last = known.isEmpty() ? null : known.get(known.size() - 1);
-    return control(caller, new ControllerRequest.ListAcls(last))
+  /**
+   * Fetches the remaining pages of ACLs from the controller, and appends them to {@code collected}.
+   */
+  private CompletionStage<List<Acl>> listAcls(Caller caller, List<Acl> collected) {
+    Acl last = collected.isEmpty() ? null : collected.get(collected.size() - 1);
+    return sendToController(caller, new ControllerRequest.ListAcls(last))
         .thenApply(response -> ((ControllerResponse.AclsListed) response).acls())
         .thenCompose(
-            page -> { if (page.isEmpty()) { return CompletableFuture.completedFuture(known); }
-known.addAll(page); return list(caller, known); });
+            page -> {
+              if (page.isEmpty()) {
+                return CompletableFuture.completedFuture(collected);
+              }
+              collected.addAll(page);
+              return listAcls(caller, collected);
+            });
   }
 
-  /** Sends ACL changes to the controller in batches that fit into one message, and stops at the first failure. */
-  private CompletionStage<ControllerResponse> alter(
-      Caller caller, List<Acl> acls, Function<List<Acl>, AlterAcls> change) {
+  /**
+   * Sends ACL changes to the controller in batches that fit into one message, and stops at the
+   * first failure.
+   */
+  private CompletionStage<ControllerResponse> alterInBatches(
+      Caller caller, List<Acl> acls, Function<List<Acl>, AlterAcls> toRequest) {
     int count = Math.min(acls.size(), Acl.MAX_PER_MESSAGE);
-    CompletionStage<ControllerResponse> first =
-        control(caller, change.apply(acls.subList(0, count)));
-    if (count == acls.size()) { return first; } return first.thenCompose(done -> alter(caller, acls.subList(count, acls.size()), change));
+    CompletionStage<ControllerResponse> firstBatch =
+        sendToController(caller, toRequest.apply(acls.subList(0, count)));
+    if (count == acls.size()) {
+      return firstBatch;
+    }
+    return firstBatch.thenCompose(
+        done -> alterInBatches(caller, acls.subList(count, acls.size()), toRequest));
   }
 
-  /** Sends a request to the active controller. An error response fails the stage with the corresponding Kafka exception. */
-  private CompletionStage<ControllerResponse> control(Caller caller, ControllerRequest request) {
+  /**
+   * Sends a request to the active controller. An error response fails the stage with the
+   * corresponding Kafka exception.
+   */
+  private CompletionStage<ControllerResponse> sendToController(
+      Caller caller, ControllerRequest request) {
     CompletableFuture<ControllerResponse> result = new CompletableFuture<>();
-    broker.control(
+    broker.sendToController(
         caller,
         request,
         response -> {
@@ -157,11 +179,11 @@ known.addAll(page); return list(caller, known); });
     return result;
   }
 
-  private static void reply(
+  private static void respondWhenComplete(
       AbstractRequest request,
-      Consumer<AbstractResponse> answer,
+      Consumer<AbstractResponse> respond,
       CompletionStage<AbstractResponse> response) {
-    response.exceptionally(request::getErrorResponse).thenAccept(answer);
+    response.exceptionally(request::getErrorResponse).thenAccept(respond);
   }
 
   private static AclBinding bindingOf(Acl acl) {
@@ -177,7 +199,10 @@ known.addAll(page); return list(caller, known); });
             constantWithSameName(AclPermissionType.class, acl.permission())));
   }
 
-  /** Converts a Kafka ACL binding to Tidemark's ACL, or throws Kafka's INVALID_REQUEST exception if it is invalid or unsupported. */
+  /**
+   * Converts a Kafka ACL binding to Tidemark's ACL, or throws Kafka's INVALID_REQUEST exception if
+   * it is invalid or unsupported.
+   */
   private static Acl aclOf(AclBinding binding) {
     AccessControlEntry entry = binding.entry();
     ResourcePattern pattern = binding.pattern();
@@ -190,7 +215,10 @@ known.addAll(page); return list(caller, known); });
             constantWithSameName(Acl.Resource.class, pattern.resourceType()),
             constantWithSameName(Acl.PatternType.class, pattern.patternType()),
             pattern.name());
-    String problem = AclRules.problemOf(acl); if (problem != null) { throw Errors.INVALID_REQUEST.exception(problem); }
+    String problem = AclRules.validationErrorOf(acl);
+    if (problem != null) {
+      throw Errors.INVALID_REQUEST.exception(problem);
+    }
     return acl;
   }
 

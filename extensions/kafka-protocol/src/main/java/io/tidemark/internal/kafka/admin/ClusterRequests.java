@@ -1,6 +1,5 @@
 package io.tidemark.internal.kafka.admin;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.AuthorizedOperations;
 import io.tidemark.internal.kafka.common.ControllerGateway;
@@ -46,6 +45,7 @@ import org.apache.kafka.common.requests.RemoveRaftVoterRequest;
 import org.apache.kafka.common.requests.RemoveRaftVoterResponse;
 import org.apache.kafka.common.requests.UnregisterBrokerRequest;
 import org.apache.kafka.common.requests.UnregisterBrokerResponse;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles the Kafka admin requests about cluster membership: DescribeCluster, DescribeQuorum,
@@ -65,8 +65,8 @@ public final class ClusterRequests {
     this.controller = new ControllerGateway(broker);
   }
 
-  public void describe(
-      DescribeClusterRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+  public void handleDescribeCluster(
+      DescribeClusterRequest request, Caller caller, Consumer<AbstractResponse> respond) {
     MetadataImage image = broker.image();
     // This node names itself as the controller, because every node forwards admin requests.
     var response =
@@ -95,18 +95,26 @@ public final class ClusterRequests {
                     .setIsFenced(registered.fenced()));
       }
     }
-    answer.accept(new DescribeClusterResponse(response));
+    respond.accept(new DescribeClusterResponse(response));
   }
 
-  public void describeQuorum(
-      DescribeQuorumRequest request, Caller caller, Consumer<AbstractResponse> answer) {
-    broker.control(
+  public void handleDescribeQuorum(
+      DescribeQuorumRequest request, Caller caller, Consumer<AbstractResponse> respond) {
+    broker.sendToController(
         caller,
         new DescribeQuorum(),
-        found -> { DescribeQuorumResponseData response;
-if (found instanceof QuorumDescribed described) { response = describe(described.quorum(), request.version() >= 2); }
-else { response = new DescribeQuorumResponseData().setErrorCode(KafkaErrors.codeOf(found.error())).setErrorMessage(null); }
-answer.accept(new DescribeQuorumResponse(response)); });
+        result -> {
+          DescribeQuorumResponseData response;
+          if (result instanceof QuorumDescribed described) {
+            response = toQuorumResponse(described.quorum(), request.version() >= 2);
+          } else {
+            response =
+                new DescribeQuorumResponseData()
+                    .setErrorCode(KafkaErrors.codeOf(result.error()))
+                    .setErrorMessage(null);
+          }
+          respond.accept(new DescribeQuorumResponse(response));
+        });
   }
 
   /**
@@ -115,30 +123,34 @@ answer.accept(new DescribeQuorumResponse(response)); });
    * @param isDetailed whether the response version includes directory IDs and the voters' addresses
    *     (KIP-853)
    */
-  private DescribeQuorumResponseData describe(QuorumDescription quorum, boolean isDetailed) {
-    long now = System.currentTimeMillis();
-    Function<QuorumDescription.Replica, ReplicaState> state =
+  private DescribeQuorumResponseData toQuorumResponse(
+      QuorumDescription quorum, boolean isDetailed) {
+    long nowMs = System.currentTimeMillis();
+    Function<QuorumDescription.Replica, ReplicaState> toReplicaState =
         replica ->
             new ReplicaState()
                 .setReplicaId(replica.brokerId())
                 .setReplicaDirectoryId(
-                    isDetailed ? TopicResolver.idOf(replica.directoryId()) : Uuid.ZERO_UUID)
+                    isDetailed ? TopicResolver.kafkaUuidOf(replica.directoryId()) : Uuid.ZERO_UUID)
                 .setLogEndOffset(replica.endOffset())
                 .setLastFetchTimestamp(
-                    replica.sinceFetchMs() < 0 ? -1 : now - replica.sinceFetchMs())
+                    replica.sinceFetchMs() < 0 ? -1 : nowMs - replica.sinceFetchMs())
                 .setLastCaughtUpTimestamp(
-                    replica.sinceCaughtUpMs() < 0 ? -1 : now - replica.sinceCaughtUpMs());
-    var log =
+                    replica.sinceCaughtUpMs() < 0 ? -1 : nowMs - replica.sinceCaughtUpMs());
+    var metadataLog =
         new PartitionData()
             .setLeaderId(quorum.leaderId())
             .setLeaderEpoch(quorum.leaderEpoch())
             .setHighWatermark(quorum.highWatermark())
-            .setCurrentVoters(quorum.voters().stream().map(state).toList())
-            .setObservers(quorum.observers().stream().map(state).toList());
+            .setCurrentVoters(quorum.voters().stream().map(toReplicaState).toList())
+            .setObservers(quorum.observers().stream().map(toReplicaState).toList());
     var response =
         new DescribeQuorumResponseData()
             .setTopics(
-                List.of(new TopicData().setTopicName(METADATA_TOPIC).setPartitions(List.of(log))));
+                List.of(
+                    new TopicData()
+                        .setTopicName(METADATA_TOPIC)
+                        .setPartitions(List.of(metadataLog))));
     if (isDetailed) {
       quorum.voters().stream()
           .map(it -> broker.image().brokers().get(it.brokerId()))
@@ -159,7 +171,8 @@ answer.accept(new DescribeQuorumResponse(response)); });
    * Adds a voter by its ID. The directory ID and listeners in the request are ignored, because the
    * controller takes them from the node's broker registration.
    */
-  public CompletableFuture<AbstractResponse> addVoter(AddRaftVoterRequest request, Caller caller) {
+  public CompletableFuture<AbstractResponse> handleAddRaftVoter(
+      AddRaftVoterRequest request, Caller caller) {
     return changeVoters(request.data().clusterId(), new AddVoter(request.data().voterId()), caller)
         .thenApply(
             error ->
@@ -169,7 +182,7 @@ answer.accept(new DescribeQuorumResponse(response)); });
                         .setErrorMessage(error.message())));
   }
 
-  public CompletableFuture<AbstractResponse> removeVoter(
+  public CompletableFuture<AbstractResponse> handleRemoveRaftVoter(
       RemoveRaftVoterRequest request, Caller caller) {
     return changeVoters(
             request.data().clusterId(), new RemoveVoter(request.data().voterId()), caller)
@@ -188,16 +201,19 @@ answer.accept(new DescribeQuorumResponse(response)); });
    */
   private CompletableFuture<ApiError> changeVoters(
       @Nullable String clusterId, ControllerRequest change, Caller caller) {
-    String own = String.valueOf(broker.image().clusterId());
-    if (clusterId != null && !clusterId.equals(own)) { return ControllerGateway.refused(Errors.INCONSISTENT_CLUSTER_ID, "this is cluster " + own); }
-return controller.ask(caller, change);
+    String localClusterId = String.valueOf(broker.image().clusterId());
+    if (clusterId != null && !clusterId.equals(localClusterId)) {
+      return ControllerGateway.rejection(
+          Errors.INCONSISTENT_CLUSTER_ID, "this is cluster " + localClusterId);
+    }
+    return controller.forward(caller, change);
   }
 
-  public CompletableFuture<AbstractResponse> unregister(
+  public CompletableFuture<AbstractResponse> handleUnregisterBroker(
       UnregisterBrokerRequest request, Caller caller) {
     int id = request.data().brokerId();
     return controller
-        .ask(caller, new UnregisterBroker(id), image -> !image.brokers().containsKey(id))
+        .forward(caller, new UnregisterBroker(id), image -> !image.brokers().containsKey(id))
         .thenApply(
             error ->
                 new UnregisterBrokerResponse(

@@ -1,6 +1,5 @@
 package io.tidemark.internal.kafka.admin;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.ControllerGateway;
@@ -41,6 +40,7 @@ import org.apache.kafka.common.requests.DescribeConfigsRequest;
 import org.apache.kafka.common.requests.DescribeConfigsResponse;
 import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
 import org.apache.kafka.common.requests.IncrementalAlterConfigsResponse;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles Kafka's DescribeConfigs, AlterConfigs and IncrementalAlterConfigs requests for topics and
@@ -66,11 +66,11 @@ public final class ConfigRequests {
     this.controller = new ControllerGateway(broker);
   }
 
-  public void describe(
-      DescribeConfigsRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+  public void handleDescribeConfigs(
+      DescribeConfigsRequest request, Caller caller, Consumer<AbstractResponse> respond) {
     var response = new DescribeConfigsResponseData();
     for (DescribeConfigsResource resource : request.data().resources()) {
-      DescribeConfigsResult result = describe(resource, caller);
+      DescribeConfigsResult result = describeResource(resource, caller);
       if (resource.configurationKeys() != null && !resource.configurationKeys().isEmpty()) {
         result.configs().removeIf(it -> !resource.configurationKeys().contains(it.name()));
       }
@@ -82,46 +82,52 @@ public final class ConfigRequests {
       }
       response.results().add(result);
     }
-    answer.accept(new DescribeConfigsResponse(response));
+    respond.accept(new DescribeConfigsResponse(response));
   }
 
-  private DescribeConfigsResult describe(DescribeConfigsResource resource, Caller caller) {
+  private DescribeConfigsResult describeResource(DescribeConfigsResource resource, Caller caller) {
     String name = resource.resourceName();
     var result =
         new DescribeConfigsResult()
             .setResourceType(resource.resourceType())
             .setResourceName(name)
             .setErrorMessage(null);
-    RequiredPermission access =
+    RequiredPermission permission =
         resource.resourceType() == TOPIC
             ? RequiredPermission.topic(Operation.DESCRIBE_CONFIGS, name)
             : RequiredPermission.cluster(Operation.DESCRIBE_CONFIGS);
-    if (!broker.allows(caller, access)) {
-      return result.setErrorCode(access.denied().code());
+    if (!broker.allows(caller, permission)) {
+      return result.setErrorCode(permission.authorizationError().code());
     }
     if (resource.resourceType() == TOPIC) {
       TopicImage topic = broker.image().topicsByName().get(name);
-      if (topic == null) { return result.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code()); }
-return result.setConfigs(KafkaTopicConfigs.describe(topic));
+      if (topic == null) {
+        return result.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
+      }
+      return result.setConfigs(KafkaTopicConfigs.describe(topic));
     }
     if (resource.resourceType() == BROKER) {
       // An empty name selects the defaults of all brokers, which have no static settings.
-if (!name.isEmpty()) {
-        result.configs().addAll(KafkaBrokerConfigs.describe(brokerId, settings, broker.image()));
+      if (!name.isEmpty()) {
+        result
+            .configs()
+            .addAll(KafkaBrokerConfigs.describeStaticConfigs(brokerId, settings, broker.image()));
       }
-      result.configs().addAll(KafkaBrokerConfigs.describeChanged(name, broker.image().settings()));
+      result
+          .configs()
+          .addAll(KafkaBrokerConfigs.describeDynamicConfigs(name, broker.image().settings()));
     }
     return result;
   }
 
   /** Handles IncrementalAlterConfigs, which changes only the settings that it names (KIP-339). */
-  public CompletableFuture<AbstractResponse> alter(
+  public CompletableFuture<AbstractResponse> handleIncrementalAlterConfigs(
       IncrementalAlterConfigsRequest request, Caller caller) {
     var response = new IncrementalAlterConfigsResponseData();
     SequentialRequests steps = new SequentialRequests();
     for (AlterConfigsResource resource : request.data().resources()) {
       steps.add(
-          () -> alter(resource, request.data().validateOnly(), caller),
+          () -> alterResourceConfigs(resource, request.data().validateOnly(), caller),
           error ->
               response
                   .responses()
@@ -132,54 +138,58 @@ if (!name.isEmpty()) {
                           .setErrorCode(error.error().code())
                           .setErrorMessage(error.message())));
     }
-    return steps.then(() -> new IncrementalAlterConfigsResponse(response));
+    return steps.runAll(() -> new IncrementalAlterConfigsResponse(response));
   }
 
-  private CompletableFuture<ApiError> alter(
+  private CompletableFuture<ApiError> alterResourceConfigs(
       AlterConfigsResource resource, boolean validateOnly, Caller caller) {
-    Map<String, String> set = new HashMap<>();
-    List<String> reset = new ArrayList<>();
+    Map<String, String> newValues = new HashMap<>();
+    List<String> keysToReset = new ArrayList<>();
     if (resource.resourceType() == BROKER) {
       for (AlterableConfig change : resource.configs()) {
-        reset.add(change.name());
+        keysToReset.add(change.name());
         if (change.configOperation() == OpType.SET.id() && change.value() != null) {
-          set.put(change.name(), change.value());
+          newValues.put(change.name(), change.value());
         } else if (change.configOperation() != OpType.DELETE.id()) {
-          return ControllerGateway.refused(
+          return ControllerGateway.rejection(
               Errors.INVALID_REQUEST, "a broker's setting can only be set to a value, or deleted");
         }
       }
-      return controller.alter(
-          caller, new AlterSettings(ownerOf(resource.resourceName()), set, reset, validateOnly));
+      return controller.alterSettings(
+          caller,
+          new AlterSettings(
+              brokerSettingsOwner(resource.resourceName()), newValues, keysToReset, validateOnly));
     }
     try {
       for (AlterableConfig change : resource.configs()) {
-        reset.add(KafkaTopicConfigs.nameOf(change.name()));
-        KafkaTopicConfigs.put(change.name(), valueAfter(change, resource.resourceName()), set);
+        keysToReset.add(KafkaTopicConfigs.toTidemarkName(change.name()));
+        KafkaTopicConfigs.putTranslated(
+            change.name(), valueAfter(change, resource.resourceName()), newValues);
       }
     } catch (ConfigException e) {
-      return ControllerGateway.refused(Errors.INVALID_CONFIG, e.getMessage());
+      return ControllerGateway.rejection(Errors.INVALID_CONFIG, e.getMessage());
     }
-    return ask(
+    return alterTopicConfigs(
         resource.resourceType(),
-        new AlterTopicConfigs(resource.resourceName(), set, reset, validateOnly),
+        new AlterTopicConfigs(resource.resourceName(), newValues, keysToReset, validateOnly),
         caller);
   }
 
   /** Returns the setting's value after the change, or null if it reverts to its default. */
-  private @Nullable String valueAfter(AlterableConfig change, String name) {
+  private @Nullable String valueAfter(AlterableConfig change, String topicName) {
     OpType operation = OpType.forId(change.configOperation());
     if (operation == OpType.DELETE || change.value() == null) {
       return null;
     }
-    TopicImage topic = broker.image().topicsByName().get(name);
+    TopicImage topic = broker.image().topicsByName().get(topicName);
     if (operation == OpType.SET || topic == null) {
       return change.value();
     }
     KafkaTopicConfigs.requireList(change.name());
     Set<String> items =
         new LinkedHashSet<>(
-            List.of(KafkaTopicConfigs.valuesOf(topic).getOrDefault(change.name(), "").split(",")));
+            List.of(
+                KafkaTopicConfigs.kafkaValuesOf(topic).getOrDefault(change.name(), "").split(",")));
     List.of(change.value().split(","))
         .forEach(operation == OpType.APPEND ? items::add : items::remove);
     items.remove("");
@@ -190,12 +200,13 @@ if (!name.isEmpty()) {
    * Handles AlterConfigs, which clients before Kafka 2.3 use. It also resets all settings of the
    * resource that the request does not name.
    */
-  public CompletableFuture<AbstractResponse> replace(AlterConfigsRequest request, Caller caller) {
+  public CompletableFuture<AbstractResponse> handleAlterConfigs(
+      AlterConfigsRequest request, Caller caller) {
     var response = new AlterConfigsResponseData();
     SequentialRequests steps = new SequentialRequests();
     for (var resource : request.data().resources()) {
       steps.add(
-          () -> replace(resource, request.validateOnly(), caller),
+          () -> replaceResourceConfigs(resource, request.validateOnly(), caller),
           error ->
               response
                   .responses()
@@ -206,52 +217,66 @@ if (!name.isEmpty()) {
                           .setErrorCode(error.error().code())
                           .setErrorMessage(error.message())));
     }
-    return steps.then(() -> new AlterConfigsResponse(response));
+    return steps.runAll(() -> new AlterConfigsResponse(response));
   }
 
-  private CompletableFuture<ApiError> replace(
+  private CompletableFuture<ApiError> replaceResourceConfigs(
       AlterConfigsRequestData.AlterConfigsResource resource, boolean validateOnly, Caller caller) {
-    Map<String, String> set = new HashMap<>();
+    Map<String, String> newValues = new HashMap<>();
     if (resource.resourceType() == BROKER) {
-      SettingsOwner owner = ownerOf(resource.resourceName());
+      SettingsOwner owner = brokerSettingsOwner(resource.resourceName());
       resource.configs().stream()
           .filter(it -> it.value() != null)
-          .forEach(it -> set.put(it.name(), it.value()));
-      List<String> all = List.copyOf(broker.image().settings().of(owner).keySet());
-      return controller.alter(caller, new AlterSettings(owner, set, all, validateOnly));
+          .forEach(it -> newValues.put(it.name(), it.value()));
+      List<String> existingKeys = List.copyOf(broker.image().settings().of(owner).keySet());
+      return controller.alterSettings(
+          caller, new AlterSettings(owner, newValues, existingKeys, validateOnly));
     }
     try {
-      resource.configs().forEach(it -> KafkaTopicConfigs.put(it.name(), it.value(), set));
+      resource
+          .configs()
+          .forEach(it -> KafkaTopicConfigs.putTranslated(it.name(), it.value(), newValues));
     } catch (ConfigException e) {
-      return ControllerGateway.refused(Errors.INVALID_CONFIG, e.getMessage());
+      return ControllerGateway.rejection(Errors.INVALID_CONFIG, e.getMessage());
     }
-    List<String> reset = List.copyOf(overridesOf(resource.resourceName(), broker.image()).keySet());
-    return ask(
+    List<String> keysToReset =
+        List.copyOf(overridesOf(resource.resourceName(), broker.image()).keySet());
+    return alterTopicConfigs(
         resource.resourceType(),
-        new AlterTopicConfigs(resource.resourceName(), set, reset, validateOnly),
+        new AlterTopicConfigs(resource.resourceName(), newValues, keysToReset, validateOnly),
         caller);
   }
 
-  /** Forwards a change of a topic's settings to the controller. If the resource is not a topic, the change is rejected unless it sets nothing. */
-  private CompletableFuture<ApiError> ask(byte type, AlterTopicConfigs change, Caller caller) {
-    if (type != TOPIC) {
-      if (change.set().isEmpty()) { return CompletableFuture.completedFuture(ApiError.NONE); } return ControllerGateway.refused(Errors.INVALID_REQUEST, NOT_CHANGEABLE);
+  /**
+   * Forwards a change of a topic's settings to the controller. If the resource is not a topic, the
+   * change is rejected unless it sets nothing.
+   */
+  private CompletableFuture<ApiError> alterTopicConfigs(
+      byte resourceType, AlterTopicConfigs change, Caller caller) {
+    if (resourceType != TOPIC) {
+      if (change.set().isEmpty()) {
+        return CompletableFuture.completedFuture(ApiError.NONE);
+      }
+      return ControllerGateway.rejection(Errors.INVALID_REQUEST, NOT_CHANGEABLE);
     }
-    return controller.ask(
+    return controller.forward(
         caller,
         change,
         image ->
-            ControllerGateway.shows(
+            ControllerGateway.reflectsChange(
                 overridesOf(change.topic(), image), change.set(), change.reset()));
   }
 
-  private static SettingsOwner ownerOf(String broker) {
-    return new SettingsOwner(SettingsOwner.Kind.BROKER, broker);
+  private static SettingsOwner brokerSettingsOwner(String resourceName) {
+    return new SettingsOwner(SettingsOwner.Kind.BROKER, resourceName);
   }
 
-  /** Returns the settings that were set explicitly for a topic, or an empty map if the topic does not exist. */
-  private static Map<String, String> overridesOf(String name, MetadataImage image) {
-    TopicImage topic = image.topicsByName().get(name);
+  /**
+   * Returns the settings that were set explicitly for a topic, or an empty map if the topic does
+   * not exist.
+   */
+  private static Map<String, String> overridesOf(String topicName, MetadataImage image) {
+    TopicImage topic = image.topicsByName().get(topicName);
     return topic == null ? Map.of() : topic.configs();
   }
 }

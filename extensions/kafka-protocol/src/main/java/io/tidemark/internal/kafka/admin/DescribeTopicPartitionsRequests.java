@@ -40,8 +40,8 @@ public final class DescribeTopicPartitionsRequests {
     this.broker = broker;
   }
 
-  public void answer(
-      DescribeTopicPartitionsRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+  public void handleDescribeTopicPartitions(
+      DescribeTopicPartitionsRequest request, Caller caller, Consumer<AbstractResponse> respond) {
     MetadataImage image = broker.image();
     Predicate<String> isVisible =
         name -> broker.allows(caller, RequiredPermission.topic(Operation.DESCRIBE, name));
@@ -54,35 +54,47 @@ public final class DescribeTopicPartitionsRequests {
         Objects.requireNonNullElseGet(
             request.data().cursor(), DescribeTopicPartitionsRequestData.Cursor::new);
     var response = new DescribeTopicPartitionsResponseData();
-    int left = Math.max(1, Math.min(MAX_PARTITIONS, request.data().responsePartitionLimit()));
+    int remainingPartitions =
+        Math.max(1, Math.min(MAX_PARTITIONS, request.data().responsePartitionLimit()));
     for (String name : names.tailSet(cursor.topicName())) {
-      var described = new DescribeTopicPartitionsResponseTopic().setName(name);
-      response.topics().add(described);
+      var topicResponse = new DescribeTopicPartitionsResponseTopic().setName(name);
+      response.topics().add(topicResponse);
       TopicImage topic = image.topicsByName().get(name);
       if (topic == null || !isVisible.test(name)) {
         // An unauthorized client must not learn whether the topic exists.
-Errors error = isVisible.test(name) ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.TOPIC_AUTHORIZATION_FAILED;
-described.setErrorCode(error.code());
+        Errors error =
+            isVisible.test(name)
+                ? Errors.UNKNOWN_TOPIC_OR_PARTITION
+                : Errors.TOPIC_AUTHORIZATION_FAILED;
+        topicResponse.setErrorCode(error.code());
         continue;
       }
-      described.setTopicId(TopicResolver.idOf(topic)).setIsInternal(TopicName.isInternal(name));
-      described.setTopicAuthorizedOperations(AuthorizedOperations.ofTopic(broker, caller, name));
-      int next = name.equals(cursor.topicName()) ? Math.max(0, cursor.partitionIndex()) : 0;
-      for (; next < topic.partitions() && left > 0; next++, left--) {
-        described.partitions().add(describe(new PartitionId(topic.id(), next), image));
+      topicResponse
+          .setTopicId(TopicResolver.kafkaUuidOf(topic))
+          .setIsInternal(TopicName.isInternal(name));
+      topicResponse.setTopicAuthorizedOperations(
+          AuthorizedOperations.ofTopic(broker, caller, name));
+      int partitionIndex =
+          name.equals(cursor.topicName()) ? Math.max(0, cursor.partitionIndex()) : 0;
+      for (;
+          partitionIndex < topic.partitions() && remainingPartitions > 0;
+          partitionIndex++, remainingPartitions--) {
+        topicResponse
+            .partitions()
+            .add(describePartition(new PartitionId(topic.id(), partitionIndex), image));
       }
-      if (next < topic.partitions()) {
+      if (partitionIndex < topic.partitions()) {
         response.setNextCursor(
             new DescribeTopicPartitionsResponseData.Cursor()
                 .setTopicName(name)
-                .setPartitionIndex(next));
+                .setPartitionIndex(partitionIndex));
         break;
       }
     }
-    answer.accept(new DescribeTopicPartitionsResponse(response));
+    respond.accept(new DescribeTopicPartitionsResponse(response));
   }
 
-  private static DescribeTopicPartitionsResponsePartition describe(
+  private static DescribeTopicPartitionsResponsePartition describePartition(
       PartitionId id, MetadataImage image) {
     PartitionState state = image.requirePartition(id);
     return new DescribeTopicPartitionsResponsePartition()
@@ -93,6 +105,6 @@ described.setErrorCode(error.code());
         .setIsrNodes(state.isr())
         .setEligibleLeaderReplicas(state.elr())
         .setLastKnownElr(List.of())
-        .setOfflineReplicas(MetadataRequests.offline(state, image));
+        .setOfflineReplicas(MetadataRequests.offlineReplicas(state, image));
   }
 }

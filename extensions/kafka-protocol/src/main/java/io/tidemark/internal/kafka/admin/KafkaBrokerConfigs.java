@@ -26,22 +26,23 @@ final class KafkaBrokerConfigs {
   private KafkaBrokerConfigs() {}
 
   /** Describes the read-only broker settings that are derived from this node's configuration. */
-  static List<DescribeConfigsResourceResult> describe(
+  static List<DescribeConfigsResourceResult> describeStaticConfigs(
       int brokerId, KafkaSettings settings, MetadataImage image) {
     NewTopicDefaults topics = settings.newTopics();
     TopicConfig topicDefaults = TopicConfig.parse(topics.configs());
     long retentionMs = topicDefaults.retentionMs();
-    Duration offsets = settings.node().getDuration("tidemark.groups.offsets-retention");
+    Duration offsetsRetention =
+        settings.nodeConfig().getDuration("tidemark.groups.offsets-retention");
     Map<String, Object> values = new TreeMap<>();
     values.put("node.id", brokerId);
     values.put("broker.id", brokerId);
     values.put(
         "advertised.listeners",
         settings.security().protocol() + "://" + settings.advertisedAddress());
-    values.put("auto.create.topics.enable", topics.automatic());
+    values.put("auto.create.topics.enable", topics.autoCreate());
     values.put("delete.topic.enable", true);
     values.put("num.partitions", topics.partitions());
-    values.put("default.replication.factor", topics.replicas(image));
+    values.put("default.replication.factor", topics.effectiveReplicationFactor(image));
     values.put("log.dirs", settings.directory());
     values.put(
         "log.cleanup.policy", topics.configs().getOrDefault(TopicConfig.CLEANUP_POLICY, "delete"));
@@ -59,16 +60,16 @@ final class KafkaBrokerConfigs {
         "message.max.bytes", Math.min(topicDefaults.maxMessageBytes(), image.maxBatchBytes()));
     values.put("min.insync.replicas", topicDefaults.minInsyncReplicas());
     values.put("unclean.leader.election.enable", topicDefaults.uncleanLeaderElection());
-    values.put("offsets.retention.minutes", (int) offsets.toMinutes());
+    values.put("offsets.retention.minutes", (int) offsetsRetention.toMinutes());
     values.put("transaction.max.timeout.ms", TransactionRequest.InitProducer.MAX_TIMEOUT_MS);
-    List<DescribeConfigsResourceResult> all = new ArrayList<>();
+    List<DescribeConfigsResourceResult> entries = new ArrayList<>();
     values.forEach(
         (name, value) ->
-            all.add(
-                KafkaTopicConfigs.entry(
+            entries.add(
+                KafkaTopicConfigs.configEntry(
                         name, value.toString(), typeOf(value), ConfigSource.STATIC_BROKER_CONFIG)
                     .setReadOnly(true)));
-    return all;
+    return entries;
   }
 
   /**
@@ -76,19 +77,21 @@ final class KafkaBrokerConfigs {
    *
    * @param broker the broker's ID, or empty for the defaults of all brokers
    */
-  static List<DescribeConfigsResourceResult> describeChanged(String broker, RuntimeSettings all) {
+  static List<DescribeConfigsResourceResult> describeDynamicConfigs(
+      String broker, RuntimeSettings settings) {
     Map<String, DescribeConfigsResourceResult> entries = new TreeMap<>();
     for (String owner : List.of("", broker)) {
       ConfigSource source =
           owner.isEmpty()
               ? ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG
               : ConfigSource.DYNAMIC_BROKER_CONFIG;
-      all.of(new SettingsOwner(SettingsOwner.Kind.BROKER, owner))
+      settings
+          .of(new SettingsOwner(SettingsOwner.Kind.BROKER, owner))
           .forEach(
               (name, value) -> {
                 ConfigDef.Type type =
                     name.endsWith(".rate") ? ConfigDef.Type.LONG : ConfigDef.Type.BOOLEAN;
-                entries.put(name, KafkaTopicConfigs.entry(name, value, type, source));
+                entries.put(name, KafkaTopicConfigs.configEntry(name, value, type, source));
               });
     }
     return List.copyOf(entries.values());

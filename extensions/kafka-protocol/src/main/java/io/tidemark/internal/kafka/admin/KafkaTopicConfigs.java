@@ -1,9 +1,8 @@
 package io.tidemark.internal.kafka.admin;
 
 import static java.util.concurrent.TimeUnit.DAYS;
-import static java.util.concurrent.TimeUnit.MINUTES;
 import static java.util.concurrent.TimeUnit.HOURS;
-import org.jspecify.annotations.Nullable;
+import static java.util.concurrent.TimeUnit.MINUTES;
 import static org.apache.kafka.common.config.ConfigDef.Range.atLeast;
 import static org.apache.kafka.common.config.ConfigDef.Range.between;
 import static org.apache.kafka.common.config.ConfigDef.ValidString.in;
@@ -24,6 +23,7 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfi
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsSynonym;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigType;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Translates topic settings between Kafka's names and units, such as {@code retention.ms}, and
@@ -39,10 +39,10 @@ final class KafkaTopicConfigs {
   private static final String WITHOUT_EFFECT = "tidemark.without.effect";
 
   private static final String UNLIMITED = "unlimited";
-  private static final Pattern REPLICA = Pattern.compile("\\*|\\d+:\\d+|");
+  private static final Pattern THROTTLED_REPLICA = Pattern.compile("\\*|\\d+:\\d+|");
 
   /** Maps Kafka's setting names to Tidemark's. Settings that are not listed have the same name. */
-  private static final Map<String, String> NAMES =
+  private static final Map<String, String> TIDEMARK_NAMES =
       Map.of(
           "cleanup.policy", TopicConfig.CLEANUP_POLICY,
           "max.message.bytes", TopicConfig.MAX_MESSAGE_BYTES,
@@ -57,9 +57,10 @@ final class KafkaTopicConfigs {
   /**
    * The type, default and allowed values of one of Kafka's topic settings.
    *
-   * @param range validates a value, or is null if every value of the type is allowed
+   * @param validator validates a value, or is null if every value of the type is allowed
    */
-  private record Definition(ConfigDef.Type type, Object usual, @Nullable Validator range) {}
+  private record Definition(
+      ConfigDef.Type type, Object defaultValue, @Nullable Validator validator) {}
 
   private static final Map<String, Definition> DEFINITIONS = new TreeMap<>();
 
@@ -82,13 +83,13 @@ final class KafkaTopicConfigs {
         "follower.replication.throttled.replicas",
         ConfigDef.Type.LIST,
         "",
-        KafkaTopicConfigs::checkReplicas);
+        KafkaTopicConfigs::validateThrottledReplicas);
     define("index.interval.bytes", ConfigDef.Type.INT, 4_096, atLeast(0));
     define(
         "leader.replication.throttled.replicas",
         ConfigDef.Type.LIST,
         "",
-        KafkaTopicConfigs::checkReplicas);
+        KafkaTopicConfigs::validateThrottledReplicas);
     define("local.retention.bytes", ConfigDef.Type.LONG, -2L, atLeast(-2));
     define("local.retention.ms", ConfigDef.Type.LONG, -2L, atLeast(-2));
     define("max.compaction.lag.ms", ConfigDef.Type.LONG, Long.MAX_VALUE, atLeast(1));
@@ -126,14 +127,18 @@ final class KafkaTopicConfigs {
   private KafkaTopicConfigs() {}
 
   /** Defines a setting that allows every value of its type. */
-private static void define(String name, ConfigDef.Type type, Object defaultValue) { DEFINITIONS.put(name, new Definition(type, defaultValue, null)); }
-
-private static void define(String name, ConfigDef.Type type, Object usual, Validator range) {
-    DEFINITIONS.put(name, new Definition(type, usual, range));
+  private static void define(String name, ConfigDef.Type type, Object defaultValue) {
+    DEFINITIONS.put(name, new Definition(type, defaultValue, null));
   }
 
-  private static void checkReplicas(String name, Object replicas) {
-    if (!((List<?>) replicas).stream().allMatch(it -> REPLICA.matcher((String) it).matches())) {
+  private static void define(
+      String name, ConfigDef.Type type, Object defaultValue, Validator validator) {
+    DEFINITIONS.put(name, new Definition(type, defaultValue, validator));
+  }
+
+  private static void validateThrottledReplicas(String name, Object replicas) {
+    if (!((List<?>) replicas)
+        .stream().allMatch(it -> THROTTLED_REPLICA.matcher((String) it).matches())) {
       throw new ConfigException(name, replicas, "allowed: *, or a list of partition:broker");
     }
   }
@@ -142,8 +147,8 @@ private static void define(String name, ConfigDef.Type type, Object usual, Valid
    * Returns Tidemark's name for a Kafka setting. An unknown name is returned unchanged, so that the
    * controller rejects it.
    */
-  static String nameOf(String kafkaName) {
-    return NAMES.getOrDefault(kafkaName, kafkaName);
+  static String toTidemarkName(String kafkaName) {
+    return TIDEMARK_NAMES.getOrDefault(kafkaName, kafkaName);
   }
 
   /**
@@ -163,7 +168,7 @@ private static void define(String name, ConfigDef.Type type, Object usual, Valid
    *
    * @throws ConfigException if Kafka would reject the value
    */
-  static void put(String name, @Nullable String value, Map<String, String> configs) {
+  static void putTranslated(String name, @Nullable String value, Map<String, String> configs) {
     if (value == null || name.equals(WITHOUT_EFFECT)) {
       return;
     }
@@ -176,13 +181,15 @@ private static void define(String name, ConfigDef.Type type, Object usual, Valid
     if (parsed instanceof List<?> items) {
       parsed = List.copyOf(new LinkedHashSet<>(items));
     }
-    if (definition.range() != null) {
-      definition.range().ensureValid(name, parsed);
+    if (definition.validator() != null) {
+      definition.validator().ensureValid(name, parsed);
     }
-    configs.put(nameOf(name), valueOf(name, ConfigDef.convertToString(parsed, definition.type())));
+    configs.put(
+        toTidemarkName(name),
+        toTidemarkValue(name, ConfigDef.convertToString(parsed, definition.type())));
   }
 
-  private static String valueOf(String name, String value) {
+  private static String toTidemarkValue(String name, String value) {
     return switch (name) {
       case "retention.bytes" -> value.startsWith("-") ? UNLIMITED : value;
       case "retention.ms" -> value.equals("-1") ? UNLIMITED : value + " ms";
@@ -196,31 +203,38 @@ private static void define(String name, ConfigDef.Type type, Object usual, Valid
     };
   }
 
-  /** Returns all settings of the topic, including defaults, under Kafka's names and in Kafka's units. */
-  static Map<String, String> valuesOf(TopicImage topic) {
+  /**
+   * Returns all settings of the topic, including defaults, under Kafka's names and in Kafka's
+   * units.
+   */
+  static Map<String, String> kafkaValuesOf(TopicImage topic) {
     TopicConfig config = topic.config();
-    Map<String, String> given = topic.allConfigs();
+    Map<String, String> configured = topic.allConfigs();
     Map<String, String> values = new TreeMap<>();
     DEFINITIONS.forEach(
-        (name, it) -> values.put(name, given.getOrDefault(nameOf(name), it.usual().toString())));
+        (name, it) ->
+            values.put(
+                name, configured.getOrDefault(toTidemarkName(name), it.defaultValue().toString())));
     values.put("max.message.bytes", String.valueOf(config.maxMessageBytes()));
-    values.put("message.timestamp.after.max.ms", limit(config.timestamps().afterMaxMs()));
-    values.put("message.timestamp.before.max.ms", limit(config.timestamps().beforeMaxMs()));
+    values.put("message.timestamp.after.max.ms", formatLimit(config.timestamps().afterMaxMs()));
+    values.put("message.timestamp.before.max.ms", formatLimit(config.timestamps().beforeMaxMs()));
     values.put("min.insync.replicas", String.valueOf(config.minInsyncReplicas()));
     values.put("retention.bytes", String.valueOf(config.retentionBytes()));
     values.put("retention.ms", String.valueOf(config.retentionMs()));
     return values;
   }
 
-  /** Formats a limit in milliseconds as Kafka does, where {@link Long#MAX_VALUE} means unlimited. */
-  private static String limit(long ms) {
-    return String.valueOf(ms == TopicConfig.UNLIMITED ? Long.MAX_VALUE : ms);
+  /**
+   * Formats a limit in milliseconds as Kafka does, where {@link Long#MAX_VALUE} means unlimited.
+   */
+  private static String formatLimit(long limitMs) {
+    return String.valueOf(limitMs == TopicConfig.UNLIMITED ? Long.MAX_VALUE : limitMs);
   }
 
   /** Returns the entries of a DescribeConfigs response for all settings of the topic. */
   static List<DescribeConfigsResourceResult> describe(TopicImage topic) {
-    List<DescribeConfigsResourceResult> all = new ArrayList<>();
-    valuesOf(topic).forEach((name, value) -> all.add(describe(topic, name, value)));
+    List<DescribeConfigsResourceResult> entries = new ArrayList<>();
+    kafkaValuesOf(topic).forEach((name, value) -> entries.add(describeSetting(topic, name, value)));
     List<String> ignored =
         topic.configs().keySet().stream()
             .filter(TopicConfig.WITHOUT_EFFECT::contains)
@@ -228,31 +242,34 @@ private static void define(String name, ConfigDef.Type type, Object usual, Valid
             .toList();
     if (!ignored.isEmpty()) {
       // The entry is marked as a default, so that tools do not copy it or try to remove it.
-      all.add(
-          entry(
+      entries.add(
+          configEntry(
                   WITHOUT_EFFECT,
                   String.join(",", ignored),
                   ConfigDef.Type.LIST,
                   ConfigSource.DEFAULT_CONFIG)
               .setReadOnly(true));
     }
-    return all;
+    return entries;
   }
 
-  private static DescribeConfigsResourceResult describe(
+  private static DescribeConfigsResourceResult describeSetting(
       TopicImage topic, String name, String value) {
     Definition definition = DEFINITIONS.get(name);
-if (definition == null) { throw new IllegalStateException("the topic setting " + name + " has no definition"); }
-boolean own = topic.configs().containsKey(nameOf(name));
-    return entry(
+    if (definition == null) {
+      throw new IllegalStateException("the topic setting " + name + " has no definition");
+    }
+    boolean isOverridden = topic.configs().containsKey(toTidemarkName(name));
+    return configEntry(
             name,
-            value, definition.type(),
-            own ? ConfigSource.TOPIC_CONFIG : ConfigSource.DEFAULT_CONFIG)
+            value,
+            definition.type(),
+            isOverridden ? ConfigSource.TOPIC_CONFIG : ConfigSource.DEFAULT_CONFIG)
         .setDocumentation(
             TopicConfig.WITHOUT_EFFECT.contains(name) ? "Has no effect in Tidemark." : null);
   }
 
-  static DescribeConfigsResourceResult entry(
+  static DescribeConfigsResourceResult configEntry(
       String name, String value, ConfigDef.Type type, ConfigSource source) {
     return new DescribeConfigsResourceResult()
         .setName(name)

@@ -29,8 +29,8 @@ import org.apache.kafka.common.requests.DescribeLogDirsResponse;
  */
 public final class LogDirRequests {
   /** The disk's total and usable space in bytes. */
-  private record Space(long total, long usable) {
-    static final Space UNKNOWN = new Space(-1, -1);
+  private record DiskSpace(long totalBytes, long usableBytes) {
+    static final DiskSpace UNKNOWN = new DiskSpace(-1, -1);
   }
 
   private static final long MAX_WAIT_SECONDS = 5;
@@ -38,7 +38,8 @@ public final class LogDirRequests {
   private final int brokerId;
   private final BrokerApi broker;
   private final String directory;
-  private CompletableFuture<Space> measuring = CompletableFuture.completedFuture(Space.UNKNOWN);
+  private CompletableFuture<DiskSpace> measurement =
+      CompletableFuture.completedFuture(DiskSpace.UNKNOWN);
 
   public LogDirRequests(int brokerId, BrokerApi broker, String directory) {
     this.brokerId = brokerId;
@@ -46,23 +47,26 @@ public final class LogDirRequests {
     this.directory = directory;
   }
 
-  public CompletableFuture<AbstractResponse> answer(DescribeLogDirsRequest request, Caller caller) {
+  public CompletableFuture<AbstractResponse> handleDescribeLogDirs(
+      DescribeLogDirsRequest request, Caller caller) {
     MetadataImage image = broker.image();
     Map<String, DescribeLogDirsTopic> topics = new TreeMap<>();
-    Map<String, Set<Integer>> asked = new HashMap<>();
+    Map<String, Set<Integer>> requestedPartitions = new HashMap<>();
     if (!request.isAllTopicPartitions()) {
       for (var topic : request.data().topics()) {
-        asked.computeIfAbsent(topic.topic(), it -> new HashSet<>()).addAll(topic.partitions());
+        requestedPartitions
+            .computeIfAbsent(topic.topic(), it -> new HashSet<>())
+            .addAll(topic.partitions());
       }
     }
     SequentialRequests steps = new SequentialRequests();
     for (PartitionId id : image.partitionsOn(brokerId)) {
       String name = image.requireTopic(id.topicId()).name();
       if (request.isAllTopicPartitions()
-          || asked.getOrDefault(name, Set.of()).contains(id.partition())) {
+          || requestedPartitions.getOrDefault(name, Set.of()).contains(id.partition())) {
         var topic = topics.computeIfAbsent(name, it -> new DescribeLogDirsTopic().setName(it));
         steps.add(
-            () -> sizeOf(id, caller),
+            () -> fetchReplicaSize(id, caller),
             size ->
                 topic
                     .partitions()
@@ -74,8 +78,10 @@ public final class LogDirRequests {
     }
     var result =
         new DescribeLogDirsResult().setLogDir(directory).setTopics(List.copyOf(topics.values()));
-    steps.add(this::space, it -> result.setTotalBytes(it.total()).setUsableBytes(it.usable()));
-    return steps.then(
+    steps.add(
+        this::measureDiskSpace,
+        it -> result.setTotalBytes(it.totalBytes()).setUsableBytes(it.usableBytes()));
+    return steps.runAll(
         () ->
             new DescribeLogDirsResponse(
                 new DescribeLogDirsResponseData().setResults(List.of(result))));
@@ -85,12 +91,12 @@ public final class LogDirRequests {
    * Measures the disk on a separate thread, so that a hanging disk cannot block the network thread.
    * Concurrent requests share one measurement.
    */
-  private synchronized CompletableFuture<Space> space() {
-    if (measuring.isDone()) {
-      measuring =
+  private synchronized CompletableFuture<DiskSpace> measureDiskSpace() {
+    if (measurement.isDone()) {
+      measurement =
           CompletableFuture.supplyAsync(
               () ->
-                  new Space(
+                  new DiskSpace(
                       new File(directory).getTotalSpace(), new File(directory).getUsableSpace()),
               task -> {
                 Thread thread = new Thread(task, "tidemark-kafka-disk-space");
@@ -98,10 +104,12 @@ public final class LogDirRequests {
                 thread.start();
               });
     }
-    return measuring.copy().completeOnTimeout(Space.UNKNOWN, MAX_WAIT_SECONDS, TimeUnit.SECONDS);
+    return measurement
+        .copy()
+        .completeOnTimeout(DiskSpace.UNKNOWN, MAX_WAIT_SECONDS, TimeUnit.SECONDS);
   }
 
-  private CompletableFuture<Long> sizeOf(PartitionId id, Caller caller) {
+  private CompletableFuture<Long> fetchReplicaSize(PartitionId id, Caller caller) {
     CompletableFuture<Long> size = new CompletableFuture<>();
     broker.replicaBytes(caller, id, size::complete);
     return size;

@@ -53,84 +53,98 @@ public final class PartitionAdminRequests {
     this.controller = new ControllerGateway(broker);
   }
 
-  public CompletableFuture<AbstractResponse> reassign(
+  public CompletableFuture<AbstractResponse> handleAlterPartitionReassignments(
       AlterPartitionReassignmentsRequest request, Caller caller) {
-    boolean mayResize = request.data().allowReplicationFactorChange();
+    boolean allowsReplicationFactorChange = request.data().allowReplicationFactorChange();
     var response =
         new AlterPartitionReassignmentsResponseData()
-            .setAllowReplicationFactorChange(mayResize)
+            .setAllowReplicationFactorChange(allowsReplicationFactorChange)
             .setErrorMessage(null);
     SequentialRequests steps = new SequentialRequests();
     for (ReassignableTopic topic : request.data().topics()) {
       var topicResponse = new ReassignableTopicResponse().setName(topic.name());
       response.responses().add(topicResponse);
-      for (ReassignablePartition each : topic.partitions()) {
-        var move =
-            new AlterPartitionReassignment(topic.name(), each.partitionIndex(), each.replicas());
+      for (ReassignablePartition partitionRequest : topic.partitions()) {
+        var reassignment =
+            new AlterPartitionReassignment(
+                topic.name(), partitionRequest.partitionIndex(), partitionRequest.replicas());
         steps.add(
-            () -> reassign(move, mayResize, caller),
+            () -> reassignPartition(reassignment, allowsReplicationFactorChange, caller),
             error ->
                 topicResponse
                     .partitions()
                     .add(
                         new ReassignablePartitionResponse()
-                            .setPartitionIndex(each.partitionIndex())
+                            .setPartitionIndex(partitionRequest.partitionIndex())
                             .setErrorCode(error.error().code())
                             .setErrorMessage(error.message())));
       }
     }
-    return steps.then(() -> new AlterPartitionReassignmentsResponse(response));
+    return steps.runAll(() -> new AlterPartitionReassignmentsResponse(response));
   }
 
-  private CompletableFuture<ApiError> reassign(
-      AlterPartitionReassignment move, boolean mayResize, Caller caller) {
+  private CompletableFuture<ApiError> reassignPartition(
+      AlterPartitionReassignment reassignment,
+      boolean allowsReplicationFactorChange,
+      Caller caller) {
     // A reassignment without replicas cancels the one in progress.
-List<Integer> targetReplicas = move.replicas();
-boolean resizes = targetReplicas != null
-            && stateOf(move.topic(), move.partition(), broker.image())
+    List<Integer> targetReplicas = reassignment.replicas();
+    boolean changesReplicationFactor =
+        targetReplicas != null
+            && stateOf(reassignment.topic(), reassignment.partition(), broker.image())
                 .filter(
                     state ->
                         state.replicas().size() - state.removing().size() != targetReplicas.size())
                 .isPresent();
-    if (resizes && !mayResize) { return ControllerGateway.refused(
-            Errors.INVALID_REPLICATION_FACTOR,
-            "the request does not allow another number of replicas")
-        ; } return controller.ask(caller, move);
+    if (changesReplicationFactor && !allowsReplicationFactorChange) {
+      return ControllerGateway.rejection(
+          Errors.INVALID_REPLICATION_FACTOR,
+          "the request does not allow another number of replicas");
+    }
+    return controller.forward(caller, reassignment);
   }
 
   private static Optional<PartitionState> stateOf(
       String topic, int partition, MetadataImage image) {
-    return Optional.ofNullable(new TopicResolver(image).partition(topic, Uuid.ZERO_UUID, partition))
+    return Optional.ofNullable(
+            new TopicResolver(image).findPartition(topic, Uuid.ZERO_UUID, partition))
         .map(image::partition);
   }
 
   private Map<String, List<Integer>> allPartitions() {
-    Map<String, List<Integer>> all = new TreeMap<>();
+    Map<String, List<Integer>> partitionsByTopic = new TreeMap<>();
     broker
         .image()
         .topicsByName()
         .forEach(
             (name, topic) ->
-                all.put(name, IntStream.range(0, topic.partitions()).boxed().toList()));
-    return all;
+                partitionsByTopic.put(
+                    name, IntStream.range(0, topic.partitions()).boxed().toList()));
+    return partitionsByTopic;
   }
 
-  public void listReassignments(
-      ListPartitionReassignmentsRequest request, Caller caller, Consumer<AbstractResponse> answer) {
-    Map<String, List<Integer>> asked = new TreeMap<>();
+  public void handleListPartitionReassignments(
+      ListPartitionReassignmentsRequest request,
+      Caller caller,
+      Consumer<AbstractResponse> respond) {
+    Map<String, List<Integer>> requestedPartitions = new TreeMap<>();
     if (request.data().topics() == null) {
-      asked.putAll(allPartitions());
+      requestedPartitions.putAll(allPartitions());
     } else {
-      request.data().topics().forEach(it -> asked.put(it.name(), it.partitionIndexes()));
+      request
+          .data()
+          .topics()
+          .forEach(it -> requestedPartitions.put(it.name(), it.partitionIndexes()));
     }
     var response = new ListPartitionReassignmentsResponseData().setErrorMessage(null);
-    asked.forEach((topic, partitions) -> response.topics().add(movesOf(topic, partitions)));
+    requestedPartitions.forEach(
+        (topic, partitions) -> response.topics().add(ongoingReassignmentsOf(topic, partitions)));
     response.topics().removeIf(it -> it.partitions().isEmpty());
-    answer.accept(new ListPartitionReassignmentsResponse(response));
+    respond.accept(new ListPartitionReassignmentsResponse(response));
   }
 
-  private OngoingTopicReassignment movesOf(String topic, List<Integer> partitions) {
-    var moves = new OngoingTopicReassignment().setName(topic);
+  private OngoingTopicReassignment ongoingReassignmentsOf(String topic, List<Integer> partitions) {
+    var reassignments = new OngoingTopicReassignment().setName(topic);
     for (int partition : partitions) {
       stateOf(topic, partition, broker.image())
           .filter(state -> !state.adding().isEmpty() || !state.removing().isEmpty())
@@ -141,26 +155,31 @@ boolean resizes = targetReplicas != null
                       .setReplicas(state.replicas())
                       .setAddingReplicas(state.adding())
                       .setRemovingReplicas(state.removing()))
-          .ifPresent(moves.partitions()::add);
+          .ifPresent(reassignments.partitions()::add);
     }
-    return moves;
+    return reassignments;
   }
 
-  public CompletableFuture<AbstractResponse> elect(ElectLeadersRequest request, Caller caller) {
-    boolean isAll = request.data().topicPartitions() == null;
+  public CompletableFuture<AbstractResponse> handleElectLeaders(
+      ElectLeadersRequest request, Caller caller) {
+    boolean isForAllPartitions = request.data().topicPartitions() == null;
     boolean unclean = request.data().electionType() == ElectionType.UNCLEAN.value;
-    Map<String, List<Integer>> asked = isAll ? allPartitions() : new TreeMap<>();
-    if (!isAll) {
-      request.data().topicPartitions().forEach(it -> asked.put(it.topic(), it.partitions()));
+    Map<String, List<Integer>> requestedPartitions =
+        isForAllPartitions ? allPartitions() : new TreeMap<>();
+    if (!isForAllPartitions) {
+      request
+          .data()
+          .topicPartitions()
+          .forEach(it -> requestedPartitions.put(it.topic(), it.partitions()));
     }
     var response = new ElectLeadersResponseData();
     SequentialRequests steps = new SequentialRequests();
-    for (String topic : asked.keySet()) {
+    for (String topic : requestedPartitions.keySet()) {
       var topicResponse = new ReplicaElectionResult().setTopic(topic);
       response.replicaElectionResults().add(topicResponse);
-      for (int partition : asked.get(topic)) {
+      for (int partition : requestedPartitions.get(topic)) {
         ElectLeader election = new ElectLeader(topic, partition, unclean);
-        if (!isAll || !isDone(election, broker.image())) {
+        if (!isForAllPartitions || !hasDesiredLeader(election, broker.image())) {
           steps.add(
               () -> electLeader(election, caller),
               error ->
@@ -174,15 +193,21 @@ boolean resizes = targetReplicas != null
         }
       }
     }
-    return steps.then(() -> new ElectLeadersResponse(response));
+    return steps.runAll(() -> new ElectLeadersResponse(response));
   }
 
   private CompletableFuture<ApiError> electLeader(ElectLeader election, Caller caller) {
-    if (isDone(election, broker.image())) { return ControllerGateway.refused(Errors.ELECTION_NOT_NEEDED, null); } return controller.ask(caller, election, image -> isDone(election, image));
+    if (hasDesiredLeader(election, broker.image())) {
+      return ControllerGateway.rejection(Errors.ELECTION_NOT_NEEDED, null);
+    }
+    return controller.forward(caller, election, image -> hasDesiredLeader(election, image));
   }
 
-  /** Returns whether the partition already has the leader that the election is meant to give it: any leader for an unclean election, and otherwise the preferred replica. */
-  private static boolean isDone(ElectLeader election, MetadataImage image) {
+  /**
+   * Returns whether the partition already has the leader that the election is meant to give it: any
+   * leader for an unclean election, and otherwise the preferred replica.
+   */
+  private static boolean hasDesiredLeader(ElectLeader election, MetadataImage image) {
     return stateOf(election.topic(), election.partition(), image)
         .filter(
             state ->

@@ -41,21 +41,21 @@ import org.apache.kafka.common.requests.DescribeClientQuotasResponse;
  * override {@code tidemark.security.quotas}. Quotas by client ID or IP address are not supported.
  */
 public record QuotaRequests(BrokerApi broker, KafkaSettings settings) {
-  private static final String QUOTAS = "tidemark.security.quotas";
+  private static final String QUOTAS_PATH = "tidemark.security.quotas";
 
   /**
    * Maps Tidemark's quota settings to Kafka's names. The limit on requests per second is omitted,
    * because Kafka has no equivalent.
    */
-  private static final Map<String, String> RATES =
+  private static final Map<String, String> KAFKA_RATE_NAMES =
       Map.of("bytes-in", ClientQuotas.BYTES_IN, "bytes-out", ClientQuotas.BYTES_OUT);
 
-  public void describe(
-      DescribeClientQuotasRequest request, Caller caller, Consumer<AbstractResponse> answer) {
-    Config defaults = settings.node().getConfig(QUOTAS);
-    Map<String, Map<String, Double>> users = new TreeMap<>(Map.of("", ratesIn(defaults)));
+  public void handleDescribeClientQuotas(
+      DescribeClientQuotasRequest request, Caller caller, Consumer<AbstractResponse> respond) {
+    Config defaults = settings.nodeConfig().getConfig(QUOTAS_PATH);
+    Map<String, Map<String, Double>> ratesByUser = new TreeMap<>(Map.of("", ratesIn(defaults)));
     for (Config setting : defaults.getConfigList("overrides")) {
-      users.put(
+      ratesByUser.put(
           setting.getString("principal").substring(Acl.USER.length()),
           ratesIn(setting.withFallback(defaults)));
     }
@@ -67,13 +67,13 @@ public record QuotaRequests(BrokerApi broker, KafkaSettings settings) {
             (user, changed) ->
                 changed.forEach(
                     (name, rate) ->
-                        users
+                        ratesByUser
                             .computeIfAbsent(user, it -> new TreeMap<>())
                             .put(name, Double.valueOf(rate))));
     List<EntryData> entries = new ArrayList<>();
-    users.forEach((user, rates) -> entries.add(entry(user, rates)));
+    ratesByUser.forEach((user, rates) -> entries.add(quotaEntry(user, rates)));
     entries.removeIf(it -> it.values().isEmpty() || !matches(request.data(), it.entity().get(0)));
-    answer.accept(
+    respond.accept(
         new DescribeClientQuotasResponse(
             new DescribeClientQuotasResponseData().setErrorMessage(null).setEntries(entries)));
   }
@@ -81,7 +81,8 @@ public record QuotaRequests(BrokerApi broker, KafkaSettings settings) {
   /** Returns the configured byte rates under Kafka's names, omitting those that are unlimited. */
   private static Map<String, Double> ratesIn(Config config) {
     Map<String, Double> rates = new TreeMap<>();
-    RATES.forEach((setting, kafka) -> rates.put(kafka, config.getBytes(setting).doubleValue()));
+    KAFKA_RATE_NAMES.forEach(
+        (setting, kafkaName) -> rates.put(kafkaName, config.getBytes(setting).doubleValue()));
     rates.values().removeIf(rate -> rate == 0);
     return rates;
   }
@@ -91,7 +92,7 @@ public record QuotaRequests(BrokerApi broker, KafkaSettings settings) {
    *
    * @param user the user's name, or empty for the default quota
    */
-  private static EntryData entry(String user, Map<String, Double> rates) {
+  private static EntryData quotaEntry(String user, Map<String, Double> rates) {
     var entry = new EntryData();
     entry
         .entity()
@@ -104,7 +105,10 @@ public record QuotaRequests(BrokerApi broker, KafkaSettings settings) {
   }
 
   private static boolean matches(DescribeClientQuotasRequestData filter, EntityData user) {
-    if (filter.components().isEmpty()) { return !filter.strict(); } return filter.components().stream().allMatch(it -> matches(it, user));
+    if (filter.components().isEmpty()) {
+      return !filter.strict();
+    }
+    return filter.components().stream().allMatch(it -> matches(it, user));
   }
 
   private static boolean matches(ComponentData filter, EntityData user) {
@@ -117,13 +121,13 @@ public record QuotaRequests(BrokerApi broker, KafkaSettings settings) {
         };
   }
 
-  public CompletableFuture<AbstractResponse> alter(
+  public CompletableFuture<AbstractResponse> handleAlterClientQuotas(
       AlterClientQuotasRequest request, Caller caller) {
     var response = new AlterClientQuotasResponseData();
     SequentialRequests steps = new SequentialRequests();
-    for (var asked : request.data().entries()) {
+    for (var alteration : request.data().entries()) {
       var result = new AlterClientQuotasResponseData.EntryData();
-      asked
+      alteration
           .entity()
           .forEach(
               it ->
@@ -134,36 +138,36 @@ public record QuotaRequests(BrokerApi broker, KafkaSettings settings) {
                               .setEntityType(it.entityType())
                               .setEntityName(it.entityName())));
       steps.add(
-          () -> alter(asked, request.data().validateOnly(), caller),
+          () -> alterQuota(alteration, request.data().validateOnly(), caller),
           error ->
               response
                   .entries()
                   .add(result.setErrorCode(error.error().code()).setErrorMessage(error.message())));
     }
-    return steps.then(() -> new AlterClientQuotasResponse(response));
+    return steps.runAll(() -> new AlterClientQuotasResponse(response));
   }
 
-  private CompletableFuture<ApiError> alter(
-      AlterClientQuotasRequestData.EntryData asked, boolean validateOnly, Caller caller) {
-    var entity = asked.entity().size() == 1 ? asked.entity().get(0) : null;
+  private CompletableFuture<ApiError> alterQuota(
+      AlterClientQuotasRequestData.EntryData alteration, boolean validateOnly, Caller caller) {
+    var entity = alteration.entity().size() == 1 ? alteration.entity().get(0) : null;
     if (entity == null
         || !entity.entityType().equals(ClientQuotaEntity.USER)
         || "".equals(entity.entityName())) {
-      return ControllerGateway.refused(
+      return ControllerGateway.rejection(
           Errors.INVALID_REQUEST,
           "a quota applies to one user or to the default user, not to client ids or addresses");
     }
-    Map<String, String> set = new HashMap<>();
-    List<String> reset = new ArrayList<>();
-    for (var change : asked.ops()) {
-      long whole = (long) change.value();
+    Map<String, String> newValues = new HashMap<>();
+    List<String> keysToReset = new ArrayList<>();
+    for (var change : alteration.ops()) {
+      long integerValue = (long) change.value();
       if (change.remove()) {
-        reset.add(change.key());
+        keysToReset.add(change.key());
       } else {
-        set.put(
+        newValues.put(
             change.key(),
-            (double) whole == change.value()
-                ? String.valueOf(whole)
+            (double) integerValue == change.value()
+                ? String.valueOf(integerValue)
                 : String.valueOf(change.value()));
       }
     }
@@ -171,6 +175,8 @@ public record QuotaRequests(BrokerApi broker, KafkaSettings settings) {
         new SettingsOwner(
             SettingsOwner.Kind.QUOTA, Objects.requireNonNullElse(entity.entityName(), ""));
     return new ControllerGateway(broker)
-        .alter(caller, new ControllerRequest.AlterSettings(owner, set, reset, validateOnly));
+        .alterSettings(
+            caller,
+            new ControllerRequest.AlterSettings(owner, newValues, keysToReset, validateOnly));
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.kafka.admin;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.ControllerGateway;
 import io.tidemark.internal.kafka.common.KafkaSettings;
@@ -35,6 +34,7 @@ import org.apache.kafka.common.security.scram.ScramCredential;
 import org.apache.kafka.common.security.scram.internals.ScramCredentialUtils;
 import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles the Kafka admin requests that list, set and delete users' SASL/SCRAM credentials
@@ -44,10 +44,10 @@ import org.apache.kafka.common.security.scram.internals.ScramMechanism;
  */
 public record ScramCredentialRequests(BrokerApi broker, KafkaSettings settings) {
 
-  public void describe(
+  public void handleDescribeUserScramCredentials(
       DescribeUserScramCredentialsRequest request,
       Caller caller,
-      Consumer<AbstractResponse> answer) {
+      Consumer<AbstractResponse> respond) {
     Set<String> users = new TreeSet<>();
     if (request.data().users() != null) {
       request.data().users().forEach(it -> users.add(it.name()));
@@ -57,14 +57,14 @@ public record ScramCredentialRequests(BrokerApi broker, KafkaSettings settings) 
       users.addAll(broker.image().settings().of(SettingsOwner.Kind.SCRAM).keySet());
     }
     var response = new DescribeUserScramCredentialsResponseData().setErrorMessage(null);
-    users.forEach(user -> response.results().add(describe(user)));
-    answer.accept(new DescribeUserScramCredentialsResponse(response));
+    users.forEach(user -> response.results().add(describeUser(user)));
+    respond.accept(new DescribeUserScramCredentialsResponse(response));
   }
 
-  private DescribeUserScramCredentialsResult describe(String user) {
+  private DescribeUserScramCredentialsResult describeUser(String user) {
     var result = new DescribeUserScramCredentialsResult().setUser(user).setErrorMessage(null);
     for (ScramMechanism mechanism : ScramMechanism.values()) {
-      String stored = storedOf(user).get(mechanism.mechanismName());
+      String stored = storedCredentialsOf(user).get(mechanism.mechanismName());
       if (isConfigured(user) || stored != null) {
         int iterations =
             isConfigured(user)
@@ -75,7 +75,10 @@ public record ScramCredentialRequests(BrokerApi broker, KafkaSettings settings) 
             .add(new CredentialInfo().setMechanism(mechanism.type()).setIterations(iterations));
       }
     }
-    if (result.credentialInfos().isEmpty()) { result.setErrorCode(Errors.RESOURCE_NOT_FOUND.code()); } return result;
+    if (result.credentialInfos().isEmpty()) {
+      result.setErrorCode(Errors.RESOURCE_NOT_FOUND.code());
+    }
+    return result;
   }
 
   /** Returns whether the user is defined in the node's setting {@code tidemark.kafka.users}. */
@@ -84,25 +87,25 @@ public record ScramCredentialRequests(BrokerApi broker, KafkaSettings settings) 
   }
 
   /** Returns the user's credentials from the cluster metadata, by SCRAM mechanism. */
-  private Map<String, String> storedOf(String user) {
+  private Map<String, String> storedCredentialsOf(String user) {
     return broker.image().settings().of(new SettingsOwner(SettingsOwner.Kind.SCRAM, user));
   }
 
   /** Collects the changes of one user's credentials, which are applied together or not at all. */
-  private static final class Change {
-    private final Map<String, String> set = new HashMap<>();
-    private final List<String> reset = new ArrayList<>();
+  private static final class CredentialChanges {
+    private final Map<String, String> upserts = new HashMap<>();
+    private final List<String> deletions = new ArrayList<>();
     private ApiError error = ApiError.NONE;
 
     /**
      * Returns the SCRAM mechanism with this type code. If it is unknown, or the request already
      * changes it for this user, records an error and returns null.
      */
-    @Nullable ScramMechanism mechanismOf(byte type) {
+    @Nullable ScramMechanism validateMechanism(byte type) {
       for (ScramMechanism mechanism : ScramMechanism.values()) {
         if (mechanism.type() == type
-            && (set.containsKey(mechanism.mechanismName())
-                || reset.contains(mechanism.mechanismName()))) {
+            && (upserts.containsKey(mechanism.mechanismName())
+                || deletions.contains(mechanism.mechanismName()))) {
           error =
               new ApiError(
                   Errors.DUPLICATE_RESOURCE, "a request may change a credential only once");
@@ -115,32 +118,34 @@ public record ScramCredentialRequests(BrokerApi broker, KafkaSettings settings) 
       return null;
     }
 
-    void delete(ScramCredentialDeletion asked) {
-      ScramMechanism mechanism = mechanismOf(asked.mechanism());
+    void delete(ScramCredentialDeletion deletion) {
+      ScramMechanism mechanism = validateMechanism(deletion.mechanism());
       if (mechanism != null) {
-        reset.add(mechanism.mechanismName());
+        deletions.add(mechanism.mechanismName());
       }
     }
 
-    void upsert(ScramCredentialUpsertion asked) {
-      ScramMechanism mechanism = mechanismOf(asked.mechanism());
+    void upsert(ScramCredentialUpsertion upsertion) {
+      ScramMechanism mechanism = validateMechanism(upsertion.mechanism());
       if (mechanism == null) {
         return;
       }
-      if (asked.iterations() < mechanism.minIterations()
-          || asked.iterations() > mechanism.maxIterations()) {
+      if (upsertion.iterations() < mechanism.minIterations()
+          || upsertion.iterations() > mechanism.maxIterations()) {
         error =
             new ApiError(
                 Errors.UNACCEPTABLE_CREDENTIAL,
                 "%s iterations; allowed: %s to %s"
                     .formatted(
-                        asked.iterations(), mechanism.minIterations(), mechanism.maxIterations()));
-      } else if (asked.salt().length == 0 || asked.saltedPassword().length == 0) {
+                        upsertion.iterations(),
+                        mechanism.minIterations(),
+                        mechanism.maxIterations()));
+      } else if (upsertion.salt().length == 0 || upsertion.saltedPassword().length == 0) {
         error = new ApiError(Errors.UNACCEPTABLE_CREDENTIAL, "the salt or the password is empty");
       } else {
-        set.put(
+        upserts.put(
             mechanism.mechanismName(),
-            ScramCredentialUtils.credentialToString(credentialOf(mechanism, asked)));
+            ScramCredentialUtils.credentialToString(deriveCredential(mechanism, upsertion)));
       }
     }
   }
@@ -149,33 +154,35 @@ public record ScramCredentialRequests(BrokerApi broker, KafkaSettings settings) 
    * Derives the keys with which the server verifies a login. The salted password is not stored,
    * because anyone who read it could log in.
    */
-  private static ScramCredential credentialOf(
-      ScramMechanism mechanism, ScramCredentialUpsertion asked) {
+  private static ScramCredential deriveCredential(
+      ScramMechanism mechanism, ScramCredentialUpsertion upsertion) {
     try {
       return new ScramFormatter(mechanism)
-          .generateCredential(asked.salt(), asked.saltedPassword(), asked.iterations());
+          .generateCredential(upsertion.salt(), upsertion.saltedPassword(), upsertion.iterations());
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("every Java has it", e);
     }
   }
 
-  public CompletableFuture<AbstractResponse> alter(
+  public CompletableFuture<AbstractResponse> handleAlterUserScramCredentials(
       AlterUserScramCredentialsRequest request, Caller caller) {
-    Map<String, Change> changes = new TreeMap<>();
+    Map<String, CredentialChanges> changes = new TreeMap<>();
     request
         .data()
         .deletions()
-        .forEach(it -> changes.computeIfAbsent(it.name(), user -> new Change()).delete(it));
+        .forEach(
+            it -> changes.computeIfAbsent(it.name(), user -> new CredentialChanges()).delete(it));
     request
         .data()
         .upsertions()
-        .forEach(it -> changes.computeIfAbsent(it.name(), user -> new Change()).upsert(it));
+        .forEach(
+            it -> changes.computeIfAbsent(it.name(), user -> new CredentialChanges()).upsert(it));
     var response = new AlterUserScramCredentialsResponseData();
     SequentialRequests steps = new SequentialRequests();
     changes.forEach(
         (user, change) ->
             steps.add(
-                () -> alter(user, change, caller),
+                () -> alterCredentials(user, change, caller),
                 error ->
                     response
                         .results()
@@ -185,25 +192,28 @@ public record ScramCredentialRequests(BrokerApi broker, KafkaSettings settings) 
                                 .setUser(user)
                                 .setErrorCode(error.error().code())
                                 .setErrorMessage(error.message()))));
-    return steps.then(() -> new AlterUserScramCredentialsResponse(response));
+    return steps.runAll(() -> new AlterUserScramCredentialsResponse(response));
   }
 
-  private CompletableFuture<ApiError> alter(String user, Change change, Caller caller) {
+  private CompletableFuture<ApiError> alterCredentials(
+      String user, CredentialChanges change, Caller caller) {
     if (change.error.isFailure()) {
       return CompletableFuture.completedFuture(change.error);
     } else if (user.isEmpty()) {
-      return ControllerGateway.refused(
+      return ControllerGateway.rejection(
           Errors.UNACCEPTABLE_CREDENTIAL, "a user's name must not be empty");
     } else if (isConfigured(user)) {
-      return ControllerGateway.refused(
+      return ControllerGateway.rejection(
           Errors.UNACCEPTABLE_CREDENTIAL,
           "this user is in tidemark.kafka.users; change it there, or remove it there first");
-    } else if (!storedOf(user).keySet().containsAll(change.reset)) {
-      return ControllerGateway.refused(
+    } else if (!storedCredentialsOf(user).keySet().containsAll(change.deletions)) {
+      return ControllerGateway.rejection(
           Errors.RESOURCE_NOT_FOUND, "this user has no such credential");
     }
     var owner = new SettingsOwner(SettingsOwner.Kind.SCRAM, user);
     return new ControllerGateway(broker)
-        .alter(caller, new ControllerRequest.AlterSettings(owner, change.set, change.reset, false));
+        .alterSettings(
+            caller,
+            new ControllerRequest.AlterSettings(owner, change.upserts, change.deletions, false));
   }
 }

@@ -60,8 +60,10 @@ import org.apache.kafka.common.requests.DeleteTopicsResponse;
  * the partition's leader on this node.
  */
 public final class TopicRequests {
-  /** The partition count or replication factor with which a client leaves the choice to the broker. */
-  private static final int DEFAULT = -1;
+  /**
+   * The partition count or replication factor with which a client leaves the choice to the broker.
+   */
+  private static final int UNSPECIFIED = -1;
 
   private final BrokerApi broker;
   private final NewTopicDefaults defaults;
@@ -73,24 +75,27 @@ public final class TopicRequests {
     this.controller = new ControllerGateway(broker);
   }
 
-  public CompletableFuture<AbstractResponse> create(CreateTopicsRequest request, Caller caller) {
+  public CompletableFuture<AbstractResponse> handleCreateTopics(
+      CreateTopicsRequest request, Caller caller) {
     var response = new CreateTopicsResponseData();
     SequentialRequests steps = new SequentialRequests();
     for (CreatableTopic topic : request.data().topics()) {
       steps.add(
-          () -> create(topic, request.data().validateOnly(), caller),
+          () -> createTopic(topic, request.data().validateOnly(), caller),
           error ->
-              response.topics().add(created(topic, request.data().validateOnly(), error, caller)));
+              response
+                  .topics()
+                  .add(toCreationResult(topic, request.data().validateOnly(), error, caller)));
     }
-    return steps.then(() -> new CreateTopicsResponse(response));
+    return steps.runAll(() -> new CreateTopicsResponse(response));
   }
 
-  private CompletableFuture<ApiError> create(
+  private CompletableFuture<ApiError> createTopic(
       CreatableTopic topic, boolean validateOnly, Caller caller) {
     List<List<Integer>> assignment = new ArrayList<>();
     for (int i = 0; i < topic.assignments().size(); i++) {
       if (topic.assignments().find(i) == null) {
-        return ControllerGateway.refused(
+        return ControllerGateway.rejection(
             Errors.INVALID_REPLICA_ASSIGNMENT, "the assignment lacks partition " + i);
       }
       assignment.add(topic.assignments().find(i).brokerIds());
@@ -99,20 +104,20 @@ public final class TopicRequests {
     try {
       configs = configsOf(topic);
     } catch (ConfigException e) {
-      return ControllerGateway.refused(Errors.INVALID_CONFIG, e.getMessage());
+      return ControllerGateway.rejection(Errors.INVALID_CONFIG, e.getMessage());
     }
     UUID id = UUID.randomUUID();
-    return controller.ask(
+    return controller.forward(
         caller,
         new CreateTopic(
             id,
             topic.name(),
-            partitionsOf(topic),
-            replicasOf(topic),
+            partitionCountOf(topic),
+            replicationFactorOf(topic),
             configs,
             assignment,
             validateOnly,
-            topic.replicationFactor() == DEFAULT && assignment.isEmpty()
+            topic.replicationFactor() == UNSPECIFIED && assignment.isEmpty()
                 ? defaults.replicationFactor()
                 : 0),
         image -> image.topicsById().containsKey(id));
@@ -120,44 +125,50 @@ public final class TopicRequests {
 
   private static Map<String, String> configsOf(CreatableTopic topic) {
     Map<String, String> configs = new HashMap<>();
-    topic.configs().forEach(it -> KafkaTopicConfigs.put(it.name(), it.value(), configs));
+    topic.configs().forEach(it -> KafkaTopicConfigs.putTranslated(it.name(), it.value(), configs));
     return configs;
   }
 
-  private int partitionsOf(CreatableTopic topic) {
-    if (topic.numPartitions() != DEFAULT) {
+  private int partitionCountOf(CreatableTopic topic) {
+    if (topic.numPartitions() != UNSPECIFIED) {
       return topic.numPartitions();
     }
     return topic.assignments().isEmpty() ? defaults.partitions() : topic.assignments().size();
   }
 
-  private int replicasOf(CreatableTopic topic) {
-    if (topic.replicationFactor() != DEFAULT) {
+  private int replicationFactorOf(CreatableTopic topic) {
+    if (topic.replicationFactor() != UNSPECIFIED) {
       return topic.replicationFactor();
     }
-    if (topic.assignments().isEmpty()) { return defaults.replicas(broker.image()); } return topic.assignments().find(0).brokerIds().size();
+    if (topic.assignments().isEmpty()) {
+      return defaults.effectiveReplicationFactor(broker.image());
+    }
+    return topic.assignments().find(0).brokerIds().size();
   }
 
   /**
    * Predicts the requested topic's metadata from this node's defaults, for a topic that is not in
    * the local metadata.
    */
-  private TopicImage validated(CreatableTopic asked) {
+  private TopicImage predictTopicImage(CreatableTopic topicRequest) {
     return new TopicImage(
-            asked.name(),
+            topicRequest.name(),
             new UUID(0, 0),
-            partitionsOf(asked),
+            partitionCountOf(topicRequest),
             ReplicaCount.FIXED,
             Map.of(),
             defaults.configs(),
             TopicConfig.DEFAULT)
-        .withConfigs(configsOf(asked));
+        .withConfigs(configsOf(topicRequest));
   }
 
-  /** Builds one topic's entry in the CreateTopics response. The entry includes the new topic's settings if the client may describe them. */
-  private CreatableTopicResult created(
-      CreatableTopic asked, boolean validateOnly, ApiError error, Caller caller) {
-    String name = asked.name();
+  /**
+   * Builds one topic's entry in the CreateTopics response. The entry includes the new topic's
+   * settings if the client may describe them.
+   */
+  private CreatableTopicResult toCreationResult(
+      CreatableTopic topicRequest, boolean validateOnly, ApiError error, Caller caller) {
+    String name = topicRequest.name();
     var result =
         new CreatableTopicResult()
             .setName(name)
@@ -171,9 +182,9 @@ public final class TopicRequests {
       return result;
     }
     // This node may not have the new metadata yet.
-    TopicImage known = validateOnly ? null : broker.image().topicsByName().get(name);
-    TopicImage topic = known == null ? validated(asked) : known;
-    result.setTopicId(TopicResolver.idOf(topic));
+    TopicImage existingTopic = validateOnly ? null : broker.image().topicsByName().get(name);
+    TopicImage topic = existingTopic == null ? predictTopicImage(topicRequest) : existingTopic;
+    result.setTopicId(TopicResolver.kafkaUuidOf(topic));
     if (!broker.allows(caller, RequiredPermission.topic(Operation.DESCRIBE_CONFIGS, name))) {
       return result.setTopicConfigErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code());
     }
@@ -189,10 +200,11 @@ public final class TopicRequests {
     }
     return result
         .setNumPartitions(topic.partitions())
-        .setReplicationFactor((short) replicasOf(asked));
+        .setReplicationFactor((short) replicationFactorOf(topicRequest));
   }
 
-  public CompletableFuture<AbstractResponse> delete(DeleteTopicsRequest request, Caller caller) {
+  public CompletableFuture<AbstractResponse> handleDeleteTopics(
+      DeleteTopicsRequest request, Caller caller) {
     var response = new DeleteTopicsResponseData();
     SequentialRequests steps = new SequentialRequests();
     for (DeleteTopicState topic : request.topics()) {
@@ -208,29 +220,33 @@ public final class TopicRequests {
                           .setErrorCode(error.error().code())
                           .setErrorMessage(error.message())));
     }
-    return steps.then(() -> new DeleteTopicsResponse(response));
+    return steps.runAll(() -> new DeleteTopicsResponse(response));
   }
 
-  private CompletableFuture<ApiError> deleteTopic(DeleteTopicState asked, Caller caller) {
-    TopicImage topic = new TopicResolver(broker.image()).find(asked.name(), asked.topicId());
-    String name = topic == null ? asked.name() : topic.name();
+  private CompletableFuture<ApiError> deleteTopic(DeleteTopicState topicRequest, Caller caller) {
+    TopicImage topic =
+        new TopicResolver(broker.image()).findTopic(topicRequest.name(), topicRequest.topicId());
+    String name = topic == null ? topicRequest.name() : topic.name();
     if (name != null
         && !broker.allows(caller, RequiredPermission.topic(Operation.DESCRIBE, name))) {
-      return ControllerGateway.refused(Errors.TOPIC_AUTHORIZATION_FAILED, null);
+      return ControllerGateway.rejection(Errors.TOPIC_AUTHORIZATION_FAILED, null);
     }
-    if (topic == null) { return ControllerGateway.refused(TopicResolver.unknown(name), null); } return controller.ask(
-            caller,
-            new DeleteTopic(topic.name(), topic.id()),
-            image -> !image.topicsById().containsKey(topic.id()));
+    if (topic == null) {
+      return ControllerGateway.rejection(TopicResolver.unknownPartitionError(name), null);
+    }
+    return controller.forward(
+        caller,
+        new DeleteTopic(topic.name(), topic.id()),
+        image -> !image.topicsById().containsKey(topic.id()));
   }
 
-  public CompletableFuture<AbstractResponse> extend(
+  public CompletableFuture<AbstractResponse> handleCreatePartitions(
       CreatePartitionsRequest request, Caller caller) {
     var response = new CreatePartitionsResponseData();
     SequentialRequests steps = new SequentialRequests();
     for (CreatePartitionsTopic topic : request.data().topics()) {
       steps.add(
-          () -> extend(topic, request.data().validateOnly(), caller),
+          () -> createPartitions(topic, request.data().validateOnly(), caller),
           error ->
               response
                   .results()
@@ -240,77 +256,81 @@ public final class TopicRequests {
                           .setErrorCode(error.error().code())
                           .setErrorMessage(error.message())));
     }
-    return steps.then(() -> new CreatePartitionsResponse(response));
+    return steps.runAll(() -> new CreatePartitionsResponse(response));
   }
 
-  private CompletableFuture<ApiError> extend(
+  private CompletableFuture<ApiError> createPartitions(
       CreatePartitionsTopic topic, boolean validateOnly, Caller caller) {
     List<List<Integer>> assignment =
         topic.assignments() == null
             ? List.of()
             : topic.assignments().stream().map(CreatePartitionsAssignment::brokerIds).toList();
-    Predicate<MetadataImage> isExtended =
+    Predicate<MetadataImage> hasRequestedCount =
         image -> image.partitionsOf(topic.name()).size() >= topic.count();
     // The controller treats a request for the current partition count as a successful retry, but
     // Kafka's clients expect an error.
-    boolean wasExtended = isExtended.test(broker.image());
+    boolean hadRequestedCount = hasRequestedCount.test(broker.image());
     return controller
-        .ask(
+        .forward(
             caller,
             new CreatePartitions(topic.name(), topic.count(), assignment, validateOnly),
-            isExtended)
+            hasRequestedCount)
         .thenApply(
-            error ->
-                { if (error.isSuccess() && wasExtended) { return new ApiError(
-                        Errors.INVALID_PARTITIONS,
-                        "topic '%s' already has %s partitions"
-                            .formatted(topic.name(), topic.count()))
-                    ; } return error; });
+            error -> {
+              if (error.isSuccess() && hadRequestedCount) {
+                return new ApiError(
+                    Errors.INVALID_PARTITIONS,
+                    "topic '%s' already has %s partitions".formatted(topic.name(), topic.count()));
+              }
+              return error;
+            });
   }
 
-  public CompletableFuture<AbstractResponse> deleteRecords(
+  public CompletableFuture<AbstractResponse> handleDeleteRecords(
       DeleteRecordsRequest request, Caller caller) {
     var response = new DeleteRecordsResponseData();
     SequentialRequests steps = new SequentialRequests();
     for (DeleteRecordsTopic topic : request.data().topics()) {
-      var answered = new DeleteRecordsTopicResult().setName(topic.name());
-      response.topics().add(answered);
+      var topicResponse = new DeleteRecordsTopicResult().setName(topic.name());
+      response.topics().add(topicResponse);
       topic
           .partitions()
           .forEach(
               partition ->
                   steps.add(
                       () -> deleteRecords(topic.name(), partition, caller),
-                      answered.partitions()::add));
+                      topicResponse.partitions()::add));
     }
-    return steps.then(() -> new DeleteRecordsResponse(response));
+    return steps.runAll(() -> new DeleteRecordsResponse(response));
   }
 
   private CompletableFuture<DeleteRecordsPartitionResult> deleteRecords(
-      String topic, DeleteRecordsPartition asked, Caller caller) {
+      String topic, DeleteRecordsPartition partitionRequest, Caller caller) {
     var result =
         new DeleteRecordsPartitionResult()
-            .setPartitionIndex(asked.partitionIndex())
+            .setPartitionIndex(partitionRequest.partitionIndex())
             .setLowWatermark(-1);
     PartitionId id =
-        new TopicResolver(broker.image()).partition(topic, Uuid.ZERO_UUID, asked.partitionIndex());
+        new TopicResolver(broker.image())
+            .findPartition(topic, Uuid.ZERO_UUID, partitionRequest.partitionIndex());
     if (id == null) {
       return CompletableFuture.completedFuture(
           result.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code()));
     }
-    TopicImage known = broker.image().topicsById().get(id.topicId());
-    if (known != null && TopicConfig.isOnlyCompacted(known.allConfigs())) {
+    TopicImage existingTopic = broker.image().topicsById().get(id.topicId());
+    if (existingTopic != null && TopicConfig.isOnlyCompacted(existingTopic.allConfigs())) {
       return CompletableFuture.completedFuture(result.setErrorCode(Errors.POLICY_VIOLATION.code()));
     }
-    var done = new CompletableFuture<DeleteRecordsPartitionResult>();
-    broker.ask(
+    var completion = new CompletableFuture<DeleteRecordsPartitionResult>();
+    broker.sendToReplica(
         caller,
-        new io.tidemark.internal.protocol.replica.DeleteRecordsRequest(id, -1, asked.offset()),
+        new io.tidemark.internal.protocol.replica.DeleteRecordsRequest(
+            id, -1, partitionRequest.offset()),
         deleted ->
-            done.complete(
+            completion.complete(
                 result
                     .setErrorCode(KafkaErrors.codeOf(deleted.error()))
                     .setLowWatermark(deleted.logStartOffset())));
-    return done;
+    return completion;
   }
 }

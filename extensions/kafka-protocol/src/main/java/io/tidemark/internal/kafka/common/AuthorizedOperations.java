@@ -26,7 +26,7 @@ public final class AuthorizedOperations {
   private AuthorizedOperations() {}
 
   public static int ofTopic(BrokerApi broker, Caller caller, String topic) {
-    return bits(
+    return allowedOperationBits(
         broker,
         caller,
         it -> RequiredPermission.topic(it, topic),
@@ -41,7 +41,7 @@ public final class AuthorizedOperations {
   }
 
   public static int ofGroup(BrokerApi broker, Caller caller, String group) {
-    return bits(
+    return allowedOperationBits(
         broker,
         caller,
         it -> RequiredPermission.group(it, group),
@@ -54,31 +54,36 @@ public final class AuthorizedOperations {
 
   /** Returns the allowed cluster operations, or 0 if the caller may not describe the cluster. */
   public static int ofCluster(BrokerApi broker, Caller caller) {
-    if (!broker.allows(caller, RequiredPermission.cluster(DESCRIBE))) { return 0; } return bits(
-            broker,
-            caller,
-            RequiredPermission::cluster,
-            CREATE,
-            ALTER,
-            DESCRIBE,
-            CLUSTER_ACTION,
-            DESCRIBE_CONFIGS,
-            ALTER_CONFIGS,
-            IDEMPOTENT_WRITE)
-        ;
+    if (!broker.allows(caller, RequiredPermission.cluster(DESCRIBE))) {
+      return 0;
+    }
+    return allowedOperationBits(
+        broker,
+        caller,
+        RequiredPermission::cluster,
+        CREATE,
+        ALTER,
+        DESCRIBE,
+        CLUSTER_ACTION,
+        DESCRIBE_CONFIGS,
+        ALTER_CONFIGS,
+        IDEMPOTENT_WRITE);
   }
 
-  /** Returns a bit field with one bit for each of the given operations that the caller may perform. */
-  private static int bits(
+  /**
+   * Returns a bit field with one bit for each of the given operations that the caller may perform.
+   */
+  private static int allowedOperationBits(
       BrokerApi broker,
       Caller caller,
-      Function<Operation, RequiredPermission> access,
-      Operation... possible) {
+      Function<Operation, RequiredPermission> permissionFor,
+      Operation... operations) {
     int bits = 0;
-    for (Operation operation : possible) {
+    for (Operation operation : operations) {
       // A client could use CLUSTER_ACTION only to abort transactions, for which Tidemark requires
       // ALTER instead.
-      if (broker.allows(caller, access.apply(operation == CLUSTER_ACTION ? ALTER : operation))) {
+      if (broker.allows(
+          caller, permissionFor.apply(operation == CLUSTER_ACTION ? ALTER : operation))) {
         bits |= 1 << AclOperation.valueOf(operation.name()).code();
       }
     }

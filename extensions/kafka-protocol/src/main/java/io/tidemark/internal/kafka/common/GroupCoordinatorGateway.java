@@ -19,7 +19,10 @@ import java.util.function.Consumer;
  * NOT_COORDINATOR}, which makes the client look up the coordinator again and retry.
  */
 public final class GroupCoordinatorGateway {
-  /** How long to wait for a response. This is longer than a healthy coordinator takes to write to its log. */
+  /**
+   * How long to wait for a response. This is longer than a healthy coordinator takes to write to
+   * its log.
+   */
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
 
   private final BrokerApi broker;
@@ -28,38 +31,40 @@ public final class GroupCoordinatorGateway {
     this.broker = broker;
   }
 
-  public void ask(Caller caller, GroupRequest request, Consumer<GroupResponse> answer) {
-    ask(caller, request, DEFAULT_TIMEOUT, answer);
+  public void send(Caller caller, GroupRequest request, Consumer<GroupResponse> onResponse) {
+    send(caller, request, DEFAULT_TIMEOUT, onResponse);
   }
 
-  public void ask(
-      Caller caller, GroupRequest request, Duration timeout, Consumer<GroupResponse> answer) {
+  public void send(
+      Caller caller, GroupRequest request, Duration timeout, Consumer<GroupResponse> onResponse) {
     // Completing this future cancels its timeout, which would otherwise keep the request in memory.
     CompletableFuture<GroupResponse> firstResponse = new CompletableFuture<>();
     firstResponse
-        .thenAccept(answer)
+        .thenAccept(onResponse)
         .exceptionally(
-            fault -> {
+            failure -> {
               EscapingLogger.of(GroupCoordinatorGateway.class)
-                  .error("Cannot pass a coordinator's answer to a Kafka client", fault);
+                  .error("Cannot pass a coordinator's answer to a Kafka client", failure);
               return null;
             });
-    broker.group(caller, request, firstResponse::complete);
+    broker.sendToGroupCoordinator(caller, request, firstResponse::complete);
     firstResponse.completeOnTimeout(
-        request.refused(ErrorCode.NOT_COORDINATOR, "the coordinator does not answer"),
+        request.errorResponse(ErrorCode.NOT_COORDINATOR, "the coordinator does not answer"),
         timeout.toMillis(),
         TimeUnit.MILLISECONDS);
   }
 
-  public CompletableFuture<GroupResponse> ask(Caller caller, GroupRequest request) {
-    CompletableFuture<GroupResponse> response = new CompletableFuture<>(); ask(caller, request, response::complete); return response;
+  public CompletableFuture<GroupResponse> send(Caller caller, GroupRequest request) {
+    CompletableFuture<GroupResponse> response = new CompletableFuture<>();
+    send(caller, request, response::complete);
+    return response;
   }
 
   /**
    * Returns the response's Kafka error code. A timeout is reported as a coordinator that is still
    * loading, because all Kafka clients retry after that error.
    */
-  public static short codeOf(GroupResponse response) {
+  public static short errorCodeOf(GroupResponse response) {
     return KafkaErrors.codeOf(
         response.error() == ErrorCode.REQUEST_TIMED_OUT
             ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS

@@ -43,15 +43,18 @@ public record KafkaKeystore(Path path, String password) {
       return settings;
     }
     settings.put(SslConfigs.SSL_KEYSTORE_LOCATION_CONFIG, path.toString());
-    settings.put(SslConfigs.SSL_KEYSTORE_TYPE_CONFIG, typeOf(path.toString()));
+    settings.put(SslConfigs.SSL_KEYSTORE_TYPE_CONFIG, storeTypeOf(path.toString()));
     if (!password.isEmpty()) {
       settings.put(SslConfigs.SSL_KEYSTORE_PASSWORD_CONFIG, new Password(password));
     }
     return settings;
   }
 
-  /** Returns Kafka's name for the format of a keystore or truststore, judging by the file's extension. */
-  static String typeOf(String file) {
+  /**
+   * Returns Kafka's name for the format of a keystore or truststore, judging by the file's
+   * extension.
+   */
+  static String storeTypeOf(String file) {
     return file.endsWith(".pem") || file.endsWith(".crt") ? "PEM" : "PKCS12";
   }
 
@@ -62,16 +65,17 @@ public record KafkaKeystore(Path path, String password) {
    */
   public CertificateExpiry readExpiry() {
     if (Files.isDirectory(path)) {
-      Path bundle = path.resolve("ca.crt");
+      Path caBundle = path.resolve("ca.crt");
       return CertificateExpiry.of(
           Pem.read(path.resolve("tls.crt")).certificates(),
-          Files.exists(bundle) ? Pem.read(bundle).certificates() : List.of());
+          Files.exists(caBundle) ? Pem.read(caBundle).certificates() : List.of());
     }
-    boolean isPem = typeOf(path.toString()).equals("PEM");
-    return CertificateExpiry.of(isPem ? Pem.read(path).certificates() : readPkcs12(), List.of());
+    boolean isPem = storeTypeOf(path.toString()).equals("PEM");
+    return CertificateExpiry.of(
+        isPem ? Pem.read(path).certificates() : readPkcs12Chain(), List.of());
   }
 
-  private List<X509Certificate> readPkcs12() {
+  private List<X509Certificate> readPkcs12Chain() {
     try {
       KeyStore store = KeyStore.getInstance(path.toFile(), password.toCharArray());
       for (String alias : Collections.list(store.aliases())) {

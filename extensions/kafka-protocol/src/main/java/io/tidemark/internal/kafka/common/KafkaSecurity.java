@@ -47,8 +47,8 @@ public record KafkaSecurity(
   private static final String PLAIN = "PLAIN";
 
   /** Returns whether clients have to authenticate, with SASL or with a certificate. */
-  boolean authenticates() {
-    return hasLogin() || !truststore.isEmpty();
+  boolean requiresAuthentication() {
+    return usesSasl() || !truststore.isEmpty();
   }
 
   /** Returns the listener's keys, or nothing without TLS. */
@@ -59,12 +59,12 @@ public record KafkaSecurity(
     return Optional.of(new KafkaKeystore(Path.of(keystore), keystorePassword));
   }
 
-  public boolean hasLogin() {
-    return !users.isEmpty() || oauth.isOn();
+  public boolean usesSasl() {
+    return !users.isEmpty() || oauth.isEnabled();
   }
 
   public SecurityProtocol protocol() {
-    if (!hasLogin()) {
+    if (!usesSasl()) {
       return keystore.isEmpty() ? SecurityProtocol.PLAINTEXT : SecurityProtocol.SSL;
     }
     return keystore.isEmpty() ? SecurityProtocol.SASL_PLAINTEXT : SecurityProtocol.SASL_SSL;
@@ -74,34 +74,41 @@ public record KafkaSecurity(
    * Returns the SASL mechanisms for password logins. PLAIN is offered only with TLS, because it
    * sends the password in clear text.
    */
-  private List<String> mechanisms() {
-    if (keystore.isEmpty()) { return List.copyOf(ScramMechanism.mechanismNames()); } return List.of(
-            PLAIN,
-            ScramMechanism.SCRAM_SHA_256.mechanismName(),
-            ScramMechanism.SCRAM_SHA_512.mechanismName());
+  private List<String> passwordMechanisms() {
+    if (keystore.isEmpty()) {
+      return List.copyOf(ScramMechanism.mechanismNames());
+    }
+    return List.of(
+        PLAIN,
+        ScramMechanism.SCRAM_SHA_256.mechanismName(),
+        ScramMechanism.SCRAM_SHA_512.mechanismName());
   }
 
   /**
    * Creates the Kafka channel builder that adds TLS and SASL to each new connection.
    *
-   * @param versions responds to ApiVersions requests, which clients may send before they authenticate
+   * @param apiVersions responds to ApiVersions requests, which clients may send before they
+   *     authenticate
    * @param metadata supplies the credentials of users who were added at run time
    * @throws org.apache.kafka.common.KafkaException if a file cannot be read
    */
-  public ChannelBuilder channels(
-      Function<Short, ApiVersionsResponse> versions, Supplier<MetadataImage> metadata) {
+  public ChannelBuilder createChannelBuilder(
+      Function<Short, ApiVersionsResponse> apiVersions, Supplier<MetadataImage> metadata) {
     ListenerName listener = ListenerName.forSecurityProtocol(protocol());
     return ChannelBuilders.serverChannelBuilder(
-        listener, /* isInterBrokerListener= */ false,
+        listener,
+        /* isInterBrokerListener= */ false,
         protocol(),
-        new AbstractConfig(BrokerSecurityConfigs.CONFIG_DEF, config(listener), /* doLog= */ false),
-        new ScramUsers(users, metadata), /* tokenCache= */ null,
+        new AbstractConfig(
+            BrokerSecurityConfigs.CONFIG_DEF, toBrokerConfig(listener), /* doLog= */ false),
+        new ScramUsers(users, metadata),
+        /* tokenCache= */ null,
         Time.SYSTEM,
         new SilentLogContext(),
-        versions);
+        apiVersions);
   }
 
-  private Map<String, Object> config(ListenerName listener) {
+  private Map<String, Object> toBrokerConfig(ListenerName listener) {
     Map<String, Object> config = new HashMap<>();
     if (!keystore.isEmpty()) {
       config.putAll(keys().orElseThrow().settings());
@@ -112,7 +119,7 @@ public record KafkaSecurity(
     }
     if (!truststore.isEmpty()) {
       config.put(SslConfigs.SSL_TRUSTSTORE_LOCATION_CONFIG, truststore);
-      config.put(SslConfigs.SSL_TRUSTSTORE_TYPE_CONFIG, KafkaKeystore.typeOf(truststore));
+      config.put(SslConfigs.SSL_TRUSTSTORE_TYPE_CONFIG, KafkaKeystore.storeTypeOf(truststore));
       putPassword(config, SslConfigs.SSL_TRUSTSTORE_PASSWORD_CONFIG, truststorePassword);
       config.put(
           listener.configPrefix() + BrokerSecurityConfigs.SSL_CLIENT_AUTH_CONFIG, "required");
@@ -120,18 +127,19 @@ public record KafkaSecurity(
     if (!users.isEmpty()) {
       config.put(
           BrokerSecurityConfigs.SASL_SERVER_MAX_RECEIVE_SIZE_CONFIG,
-          ConnectionLimits.GREETING_BYTES);
-      config.put(BrokerSecurityConfigs.SASL_ENABLED_MECHANISMS_CONFIG, mechanisms());
-      for (String mechanism : mechanisms()) {
+          ConnectionLimits.MAX_HANDSHAKE_BYTES);
+      config.put(BrokerSecurityConfigs.SASL_ENABLED_MECHANISMS_CONFIG, passwordMechanisms());
+      for (String mechanism : passwordMechanisms()) {
         String prefix =
             listener.configPrefix() + mechanism.toLowerCase(Locale.ROOT) + ".sasl.jaas.config";
-        config.put(prefix, mechanism.equals(PLAIN) ? plainLogin() : scramLogin());
+        config.put(prefix, mechanism.equals(PLAIN) ? plainJaasConfig() : scramJaasConfig());
       }
     }
-    if (oauth.isOn()) {
-      List<String> all = new ArrayList<>(users.isEmpty() ? List.of() : mechanisms());
-      all.add(OAuthSettings.MECHANISM);
-      config.put(BrokerSecurityConfigs.SASL_ENABLED_MECHANISMS_CONFIG, all);
+    if (oauth.isEnabled()) {
+      List<String> enabledMechanisms =
+          new ArrayList<>(users.isEmpty() ? List.of() : passwordMechanisms());
+      enabledMechanisms.add(OAuthSettings.MECHANISM);
+      config.put(BrokerSecurityConfigs.SASL_ENABLED_MECHANISMS_CONFIG, enabledMechanisms);
       oauth.configure(listener.saslMechanismConfigPrefix(OAuthSettings.MECHANISM), config);
     }
     return config;
@@ -143,21 +151,22 @@ public record KafkaSecurity(
     }
   }
 
-  private static String scramLogin() {
+  private static String scramJaasConfig() {
     return ScramLoginModule.class.getName() + " required;";
   }
 
-  private String plainLogin() {
-    StringBuilder login = new StringBuilder(PlainLoginModule.class.getName()).append(" required");
+  private String plainJaasConfig() {
+    StringBuilder jaasConfig =
+        new StringBuilder(PlainLoginModule.class.getName()).append(" required");
     users.forEach(
         (name, password) ->
-            login
+            jaasConfig
                 .append(" user_")
                 .append(name)
                 .append("=\"")
                 .append(password.replace("\\", "\\\\").replace("\"", "\\\""))
                 .append('"'));
-    return login.append(';').toString();
+    return jaasConfig.append(';').toString();
   }
 
   /** Returns only the protocol and the user names, so that the passwords cannot end up in a log. */

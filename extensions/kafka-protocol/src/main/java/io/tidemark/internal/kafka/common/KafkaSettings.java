@@ -30,8 +30,8 @@ import java.util.regex.Pattern;
  * @param security the TLS and SASL settings
  * @param directory the node's storage directory, which is reported to Kafka's admin tools as the
  *     log directory
- * @param node the node's whole configuration, from which the broker settings shown by Kafka's admin
- *     tools are derived
+ * @param nodeConfig the node's whole configuration, from which the broker settings shown by Kafka's
+ *     admin tools are derived
  */
 public record KafkaSettings(
     int port,
@@ -41,10 +41,10 @@ public record KafkaSettings(
     ConnectionLimits.Maximum maxConnections,
     KafkaSecurity security,
     String directory,
-    Config node) {
+    Config nodeConfig) {
   private static final String PATH = "tidemark.kafka.";
-  private static final String DIRECTORY = "tidemark.storage.directory";
-  private static final Pattern USER = Pattern.compile("([\\w-]+):(.+)");
+  private static final String DIRECTORY_PATH = "tidemark.storage.directory";
+  private static final Pattern USER_AND_PASSWORD = Pattern.compile("([\\w-]+):(.+)");
 
   /**
    * Reads and validates the settings under {@code tidemark.kafka}.
@@ -52,45 +52,45 @@ public record KafkaSettings(
    * @throws IllegalArgumentException if a setting is invalid
    */
   public static KafkaSettings from(Config config) {
-    SettingsReader read = new SettingsReader(config);
-    String host = read.text(PATH + "host");
-    String advertised = read.text(PATH + "advertised-host");
+    SettingsReader reader = new SettingsReader(config);
+    String host = reader.getString(PATH + "host");
+    String advertised = reader.getString(PATH + "advertised-host");
     KafkaSettings settings =
         new KafkaSettings(
-            read.number(PATH + "port", 0, 65_535),
+            reader.getInt(PATH + "port", 0, 65_535),
             host,
             advertised.isEmpty() ? host : advertised,
             new NewTopicDefaults(
-                isOn(read, "auto-create-topics"),
-                read.number(PATH + "num-partitions", 1, NewPartitions.MAX_PARTITIONS),
-                read.number(PATH + "default-replication-factor", 1, 32_767),
-                read.all("tidemark.topic-defaults")),
+                isEnabled(reader, "auto-create-topics"),
+                reader.getInt(PATH + "num-partitions", 1, NewPartitions.MAX_PARTITIONS),
+                reader.getInt(PATH + "default-replication-factor", 1, 32_767),
+                reader.getStringMap("tidemark.topic-defaults")),
             ConnectionLimits.Maximum.from(config, "tidemark.kafka"),
-            security(read, read.credentials(PATH + "users")),
-            config.hasPath(DIRECTORY)
-                ? Path.of(config.getString(DIRECTORY)).toAbsolutePath().toString()
+            readSecurity(reader, reader.getCredentials(PATH + "users")),
+            config.hasPath(DIRECTORY_PATH)
+                ? Path.of(config.getString(DIRECTORY_PATH)).toAbsolutePath().toString()
                 : "",
             config);
     if (!settings.security.truststore().isEmpty() && settings.security.keystore().isEmpty()) {
-      read.fail(PATH + "tls.keystore", "empty", "the node's own key, when there is a truststore");
+      reader.fail(PATH + "tls.keystore", "empty", "the node's own key, when there is a truststore");
     }
-    boolean allowInsecure = isOn(read, "allow-insecure");
+    boolean allowInsecure = isEnabled(reader, "allow-insecure");
     if (settings.port > 0) {
-      settings.check(read, allowInsecure);
+      settings.validateAddresses(reader, allowInsecure);
       if (!allowInsecure) {
-        settings.checkAgainst(SecuritySettings.from(config), read);
+        settings.validateAgainstNodeSecurity(SecuritySettings.from(config), reader);
       }
     }
     return settings;
   }
 
-  private static KafkaSecurity security(SettingsReader read, List<String> users) {
+  private static KafkaSecurity readSecurity(SettingsReader reader, List<String> users) {
     Map<String, String> passwords = new TreeMap<>();
     for (String user : users) {
-      Matcher parts = USER.matcher(user);
+      Matcher parts = USER_AND_PASSWORD.matcher(user);
       if (!parts.matches()) {
         // The message omits the value, because it may contain a password.
-        read.fail(
+        reader.fail(
             PATH + "users",
             "a list of which one element is wrong",
             "\"name:password\" each; names have letters, digits, '-' and '_'");
@@ -101,15 +101,19 @@ public record KafkaSettings(
       requireAsciiDigits();
     }
     return new KafkaSecurity(
-        read.text(PATH + "tls.keystore"),
-        read.text(PATH + "tls.keystore-password"),
-        read.text(PATH + "tls.truststore"),
-        read.text(PATH + "tls.truststore-password"),
+        reader.getString(PATH + "tls.keystore"),
+        reader.getString(PATH + "tls.keystore-password"),
+        reader.getString(PATH + "tls.truststore"),
+        reader.getString(PATH + "tls.truststore-password"),
         passwords,
-        OAuthSettings.from(read));
+        OAuthSettings.from(reader));
   }
 
-  /** Rejects a JVM whose locale does not use the digits 0 to 9. Kafka's SCRAM code writes its iteration count with the locale's digits, so every client would reject the node's message, and no login would succeed. */
+  /**
+   * Rejects a JVM whose locale does not use the digits 0 to 9. Kafka's SCRAM code writes its
+   * iteration count with the locale's digits, so every client would reject the node's message, and
+   * no login would succeed.
+   */
   private static void requireAsciiDigits() {
     Locale locale = Locale.getDefault(Locale.Category.FORMAT);
     if (DecimalFormatSymbols.getInstance(locale).getZeroDigit() != '0') {
@@ -120,26 +124,31 @@ public record KafkaSettings(
     }
   }
 
-  private static boolean isOn(SettingsReader read, String name) {
+  private static boolean isEnabled(SettingsReader reader, String name) {
     return List.of("on", "true")
-        .contains(read.oneOf(PATH + name, List.of("on", "off", "true", "false")));
+        .contains(reader.getOneOf(PATH + name, List.of("on", "off", "true", "false")));
   }
 
-  /** Rejects a wildcard as the advertised host, and a bind address that cannot be resolved or that would let other hosts connect without authentication. */
-  private void check(SettingsReader read, boolean allowInsecure) {
+  /**
+   * Rejects a wildcard as the advertised host, and a bind address that cannot be resolved or that
+   * would let other hosts connect without authentication.
+   */
+  private void validateAddresses(SettingsReader reader, boolean allowInsecure) {
     // An unresolvable advertised host is accepted, because only clients need to resolve it.
     InetAddress advertised = new InetSocketAddress(advertisedHost, port).getAddress();
     if (advertised != null && advertised.isAnyLocalAddress()) {
-      read.fail(
+      reader.fail(
           PATH + "advertised-host",
           advertisedHost,
           "the name or address by which clients reach this node; nobody can connect to a wildcard");
     }
     InetAddress address = bindAddress().getAddress();
     if (address == null) {
-      read.fail(PATH + "host", host, "a name that this host can resolve, or an address");
-    } else if (!allowInsecure && !security.authenticates() && !address.isLoopbackAddress()) {
-      read.fail(
+      reader.fail(PATH + "host", host, "a name that this host can resolve, or an address");
+    } else if (!allowInsecure
+        && !security.requiresAuthentication()
+        && !address.isLoopbackAddress()) {
+      reader.fail(
           PATH + "host",
           host,
           "a loopback address, since everyone who reaches the port can read and write everything;"
@@ -151,17 +160,18 @@ public record KafkaSettings(
    * Rejects a listener through which clients could bypass the authentication or TLS of the node's
    * other ports.
    */
-  private void checkAgainst(SecuritySettings node, SettingsReader read) {
-    if ((node.tls() || !node.secret().isEmpty()) && !security.authenticates()) {
-      read.fail(
+  private void validateAgainstNodeSecurity(SecuritySettings nodeSecurity, SettingsReader reader) {
+    if ((nodeSecurity.tls() || !nodeSecurity.secret().isEmpty())
+        && !security.requiresAuthentication()) {
+      reader.fail(
           PATH + "users",
           "empty",
           "users or a truststore, because the node's other ports authenticate; or set allow-insecure = on");
     }
-    if (node.tls()
+    if (nodeSecurity.tls()
         && security.keystore().isEmpty()
         && !bindAddress().getAddress().isLoopbackAddress()) {
-      read.fail(
+      reader.fail(
           PATH + "tls.keystore",
           "empty",
           "a key, because the node's other ports use TLS; or set allow-insecure = on");
@@ -176,7 +186,9 @@ public record KafkaSettings(
     return advertisedHost + ":" + port;
   }
 
-  /** Returns only the advertised address, because the node's configuration may contain passwords. */
+  /**
+   * Returns only the advertised address, because the node's configuration may contain passwords.
+   */
   @Override
   public String toString() {
     return "Kafka's port " + advertisedAddress();

@@ -24,26 +24,28 @@ record OAuthSettings(String jwksUrl, String issuer, String audience) {
 
   private static final String PATH = "tidemark.kafka.oauth.";
 
-  static OAuthSettings from(SettingsReader read) {
+  static OAuthSettings from(SettingsReader reader) {
     OAuthSettings oauth =
         new OAuthSettings(
-            read.text(PATH + "jwks-url"), read.text(PATH + "issuer"), read.text(PATH + "audience"));
-    if (!oauth.isOn()) {
+            reader.getString(PATH + "jwks-url"),
+            reader.getString(PATH + "issuer"),
+            reader.getString(PATH + "audience"));
+    if (!oauth.isEnabled()) {
       return oauth;
     }
     if (!oauth.jwksUrl.matches("(https|file):.+")) {
-      read.fail(PATH + "jwks-url", oauth.jwksUrl, "a URL that begins with https: or file:");
+      reader.fail(PATH + "jwks-url", oauth.jwksUrl, "a URL that begins with https: or file:");
     }
-    for (String needed :
+    for (String requiredPath :
         List.of(PATH + "issuer", PATH + "audience", "tidemark.kafka.tls.keystore")) {
-      if (read.text(needed).isEmpty()) {
-        read.fail(needed, "empty", "a value, when there is a " + PATH + "jwks-url");
+      if (reader.getString(requiredPath).isEmpty()) {
+        reader.fail(requiredPath, "empty", "a value, when there is a " + PATH + "jwks-url");
       }
     }
     return oauth;
   }
 
-  boolean isOn() {
+  boolean isEnabled() {
     return !jwksUrl.isEmpty();
   }
 
@@ -59,7 +61,7 @@ record OAuthSettings(String jwksUrl, String issuer, String audience) {
         .merge(
             BrokerSecurityConfigs.ALLOWED_SASL_OAUTHBEARER_URLS_CONFIG,
             jwksUrl,
-            (others, own) -> others + "," + own);
+            (allowedUrls, url) -> allowedUrls + "," + url);
     config.put(
         prefix + SaslConfigs.SASL_JAAS_CONFIG,
         OAuthBearerLoginModule.class.getName() + " required;");

@@ -1,7 +1,7 @@
 package io.tidemark.internal.kafka.common;
 
-import org.jspecify.annotations.Nullable;
 import org.apache.kafka.common.network.Send;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Carries the outcome of one Kafka request from its handler to the thread that serves the clients'
@@ -13,85 +13,93 @@ import org.apache.kafka.common.network.Send;
  */
 public final class RequestExchange {
   private enum Outcome {
-    OPEN,
-    ANSWER,
-    SILENCE,
-    CLOSE
+    PENDING,
+    RESPONSE,
+    NO_RESPONSE,
+    CLOSE_CONNECTION
   }
 
   private final Runnable onCompleted;
-  private final Runnable release;
-  private @Nullable Send answer;
+  private final Runnable releaseBuffer;
+  private @Nullable Send response;
   private boolean mustNotBeOvertaken;
-  private volatile Outcome outcome = Outcome.OPEN;
+  private volatile Outcome outcome = Outcome.PENDING;
 
   /**
    * Creates the exchange for a request that is about to be handled.
    *
    * @param onCompleted runs on the thread that completes the exchange
-   * @param release returns the request's receive buffer to the pool
+   * @param releaseBuffer returns the request's receive buffer to the pool
    */
-  public RequestExchange(Runnable onCompleted, Runnable release) {
+  public RequestExchange(Runnable onCompleted, Runnable releaseBuffer) {
     this.onCompleted = onCompleted;
-    this.release = release;
+    this.releaseBuffer = releaseBuffer;
   }
 
-  public void answer(Send send) {
-    answer = send;
-    end(Outcome.ANSWER);
+  public void completeWithResponse(Send send) {
+    response = send;
+    complete(Outcome.RESPONSE);
   }
 
   /** Completes a request for which the client expects no response. */
   public void completeWithoutResponse() {
-    end(Outcome.SILENCE);
+    complete(Outcome.NO_RESPONSE);
   }
 
   /** Closes the connection, which is the only way to report an error to a producer with acks=0. */
   public void closeConnection() {
-    end(Outcome.CLOSE);
+    complete(Outcome.CLOSE_CONNECTION);
   }
 
-  private void end(Outcome how) {
-    outcome = how;
+  private void complete(Outcome result) {
+    outcome = result;
     onCompleted.run();
   }
 
-  public boolean isAnswered() {
-    return outcome != Outcome.OPEN;
+  public boolean isCompleted() {
+    return outcome != Outcome.PENDING;
   }
 
   /**
    * Stops reading from the connection until this request completes. Only the network thread may
    * call it.
    */
-  public void holdBackLater() {
+  public void blockLaterRequests() {
     mustNotBeOvertaken = true;
   }
 
-  /** Returns whether the connection's later requests must still wait for this request to complete. */
-  public boolean holdsBackLater() {
-    return mustNotBeOvertaken && !isAnswered();
+  /**
+   * Returns whether the connection's later requests must still wait for this request to complete.
+   */
+  public boolean blocksLaterRequests() {
+    return mustNotBeOvertaken && !isCompleted();
   }
 
-  public boolean isSilent() {
-    return outcome == Outcome.SILENCE;
+  public boolean isCompletedWithoutResponse() {
+    return outcome == Outcome.NO_RESPONSE;
   }
 
-  public boolean closes() {
-    return outcome == Outcome.CLOSE;
+  public boolean closesConnection() {
+    return outcome == Outcome.CLOSE_CONNECTION;
   }
 
   /** Returns the encoded response. The exchange must have been completed with a response. */
-public Send answer() {
-if (answer == null) { throw new IllegalStateException("the request has not been completed with a response"); }
-return answer; }
+  public Send response() {
+    if (response == null) {
+      throw new IllegalStateException("the request has not been completed with a response");
+    }
+    return response;
+  }
 
-/** Returns the size of the encoded response, or 0 if the exchange is pending or has no response. */
-public long responseBytes() {
-// Reading the volatile outcome first makes the response visible to this thread.
-return isAnswered() && answer != null ? answer.size() : 0; }
+  /**
+   * Returns the size of the encoded response, or 0 if the exchange is pending or has no response.
+   */
+  public long responseBytes() {
+    // Reading the volatile outcome first makes the response visible to this thread.
+    return isCompleted() && response != null ? response.size() : 0;
+  }
 
-  public void release() {
-    release.run();
+  public void releaseReceiveBuffer() {
+    releaseBuffer.run();
   }
 }

@@ -9,24 +9,25 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 public final class ResponseCountdown {
   private final AtomicInteger remaining;
-  private final Runnable onAllAnswered;
+  private final Runnable onComplete;
 
   /**
    * Starts the countdown.
    *
-   * @param answers the number of responses to wait for. If it is 0, the callback runs immediately
+   * @param expectedResponses the number of responses to wait for. If it is 0, the callback runs
+   *     immediately
    */
-  public ResponseCountdown(int answers, Runnable onAllAnswered) {
+  public ResponseCountdown(int expectedResponses, Runnable onComplete) {
     // The constructor counts down once itself, so that zero responses need no special case.
-    this.remaining = new AtomicInteger(answers + 1);
-    this.onAllAnswered = onAllAnswered;
-    answered();
+    this.remaining = new AtomicInteger(expectedResponses + 1);
+    this.onComplete = onComplete;
+    countDown();
   }
 
   /** Counts one response, and runs the callback if it was the last. */
-  public void answered() {
+  public void countDown() {
     if (remaining.decrementAndGet() == 0) {
-      onAllAnswered.run();
+      onComplete.run();
     }
   }
 }

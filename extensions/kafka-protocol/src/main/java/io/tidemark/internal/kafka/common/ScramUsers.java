@@ -1,6 +1,5 @@
 package io.tidemark.internal.kafka.common;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.metadata.SettingsOwner;
 import java.security.NoSuchAlgorithmException;
@@ -12,6 +11,7 @@ import org.apache.kafka.common.security.scram.ScramCredential;
 import org.apache.kafka.common.security.scram.internals.ScramCredentialUtils;
 import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Supplies Kafka's SASL/SCRAM server code with the credentials of a user who logs in. Users that
@@ -41,7 +41,7 @@ final class ScramUsers extends CredentialCache {
               return stored == null ? null : ScramCredentialUtils.credentialFromString(stored);
             }
           };
-      passwords.forEach((user, password) -> users.put(user, credential(mechanism, password)));
+      passwords.forEach((user, password) -> users.put(user, deriveCredential(mechanism, password)));
       byMechanism.put(name, users);
     }
   }
@@ -52,7 +52,7 @@ final class ScramUsers extends CredentialCache {
     return (Cache<C>) byMechanism.get(mechanism);
   }
 
-  private static ScramCredential credential(ScramMechanism mechanism, String password) {
+  private static ScramCredential deriveCredential(ScramMechanism mechanism, String password) {
     try {
       return new ScramFormatter(mechanism).generateCredential(password, mechanism.minIterations());
     } catch (NoSuchAlgorithmException e) {

@@ -15,17 +15,23 @@ import org.apache.kafka.common.requests.AbstractResponse;
  */
 public final class SequentialRequests {
   private final Queue<Supplier<CompletableFuture<?>>> steps = new ArrayDeque<>();
-  private final CompletableFuture<Void> all = new CompletableFuture<>();
+  private final CompletableFuture<Void> completion = new CompletableFuture<>();
 
-  /** Queues a step, and the callback that receives its result. Nothing is sent before {@link #then} is called. */
-  public <T> void add(Supplier<CompletableFuture<T>> step, Consumer<T> result) {
-    steps.add(() -> step.get().thenAccept(result));
+  /**
+   * Queues a step, and the callback that receives its result. Nothing is sent before {@link
+   * #runAll} is called.
+   */
+  public <T> void add(Supplier<CompletableFuture<T>> step, Consumer<T> onResult) {
+    steps.add(() -> step.get().thenAccept(onResult));
   }
 
-  /** Runs all steps in order, and then builds the response. If a step fails, the rest are skipped and the future fails. */
-  public CompletableFuture<AbstractResponse> then(Supplier<AbstractResponse> response) {
+  /**
+   * Runs all steps in order, and then builds the response. If a step fails, the rest are skipped
+   * and the future fails.
+   */
+  public CompletableFuture<AbstractResponse> runAll(Supplier<AbstractResponse> buildResponse) {
     advance();
-    return all.thenApply(done -> response.get());
+    return completion.thenApply(done -> buildResponse.get());
   }
 
   /**
@@ -43,16 +49,16 @@ public final class SequentialRequests {
                 if (failure == null) {
                   advance();
                 } else {
-                  all.completeExceptionally(failure);
+                  completion.completeExceptionally(failure);
                 }
               });
           return;
         }
         step.join();
       }
-      all.complete(null);
+      completion.complete(null);
     } catch (RuntimeException e) {
-      all.completeExceptionally(e);
+      completion.completeExceptionally(e);
     }
   }
 }

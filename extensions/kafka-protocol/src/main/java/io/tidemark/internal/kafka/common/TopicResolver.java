@@ -1,6 +1,5 @@
 package io.tidemark.internal.kafka.common;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.metadata.TopicImage;
@@ -15,6 +14,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Looks up the topics and partitions of a Kafka request in a snapshot of the cluster metadata.
@@ -32,45 +32,63 @@ public final class TopicResolver {
   /**
    * Looks up a topic by its name or, if the request has no name for it, by its ID.
    *
-   * @param name the topic's name, which is null or empty if the request uses topic IDs
-   * @param id the topic's ID, or null if the request has no topic IDs
+   * @param topicName the topic's name, which is null or empty if the request uses topic IDs
+   * @param topicId the topic's ID, or null if the request has no topic IDs
    * @return the topic, or null if it does not exist
    */
-  public @Nullable TopicImage find(@Nullable String name, @Nullable Uuid id) {
-    if (id != null && (name == null || name.isEmpty())) { return image.topicsById().get(new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits())); } return image.topicsByName().get(name);
+  public @Nullable TopicImage findTopic(@Nullable String topicName, @Nullable Uuid topicId) {
+    if (topicId != null && (topicName == null || topicName.isEmpty())) {
+      return image
+          .topicsById()
+          .get(new UUID(topicId.getMostSignificantBits(), topicId.getLeastSignificantBits()));
+    }
+    return image.topicsByName().get(topicName);
   }
 
-  /** Returns Tidemark's ID for a partition in a request, or null if the partition does not exist. The topic is looked up as in {@link #find}. */
-  public @Nullable PartitionId partition(@Nullable String name, @Nullable Uuid id, int partition) {
-    TopicImage topic = find(name, id);
-    if (topic == null || partition < 0 || partition >= topic.partitions()) { return null; } return new PartitionId(topic.id(), partition);
+  /**
+   * Returns Tidemark's ID for a partition in a request, or null if the partition does not exist.
+   * The topic is looked up as in {@link #findTopic}.
+   */
+  public @Nullable PartitionId findPartition(
+      @Nullable String topicName, @Nullable Uuid topicId, int partition) {
+    TopicImage topic = findTopic(topicName, topicId);
+    if (topic == null || partition < 0 || partition >= topic.partitions()) {
+      return null;
+    }
+    return new PartitionId(topic.id(), partition);
   }
 
   /**
    * Returns the error for an unknown partition, which depends on whether the request identified the
    * topic by name or by ID.
    */
-  public static Errors unknown(@Nullable String name) {
-    return name == null || name.isEmpty()
+  public static Errors unknownPartitionError(@Nullable String topicName) {
+    return topicName == null || topicName.isEmpty()
         ? Errors.UNKNOWN_TOPIC_ID
         : Errors.UNKNOWN_TOPIC_OR_PARTITION;
   }
 
-  /** Groups the partitions by topic ID, and returns each topic's partition indexes in ascending order. */
-  public static Map<UUID, List<Integer>> numbersByTopic(List<PartitionId> partitions) {
-    Map<UUID, List<Integer>> all = new TreeMap<>();
+  /**
+   * Groups the partitions by topic ID, and returns each topic's partition indexes in ascending
+   * order.
+   */
+  public static Map<UUID, List<Integer>> partitionIndexesByTopic(List<PartitionId> partitions) {
+    Map<UUID, List<Integer>> indexesByTopic = new TreeMap<>();
     partitions.stream()
         .sorted(Comparator.comparingInt(PartitionId::partition))
         .forEach(
-            it -> all.computeIfAbsent(it.topicId(), id -> new ArrayList<>()).add(it.partition()));
-    return all;
+            it ->
+                indexesByTopic
+                    .computeIfAbsent(it.topicId(), id -> new ArrayList<>())
+                    .add(it.partition()));
+    return indexesByTopic;
   }
 
-  public static Uuid idOf(TopicImage topic) {
-    return idOf(topic.id());
+  public static Uuid kafkaUuidOf(TopicImage topic) {
+    return kafkaUuidOf(topic.id());
   }
 
-  public static Uuid idOf(UUID id) {
+  public static Uuid kafkaUuidOf(UUID id) {
     return new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
   }
 
@@ -78,8 +96,10 @@ public final class TopicResolver {
    * Returns the given brokers that are registered, are not fenced and have a Kafka listener,
    * without duplicates.
    */
-  public static List<RegisteredBroker> reachable(MetadataImage image, Stream<Integer> ids) {
-    return ids.distinct()
+  public static List<RegisteredBroker> reachableBrokers(
+      MetadataImage image, Stream<Integer> brokerIds) {
+    return brokerIds
+        .distinct()
         .map(image.brokers()::get)
         .filter(it -> it != null && !it.fenced() && !it.kafkaAddress().isEmpty())
         .toList();

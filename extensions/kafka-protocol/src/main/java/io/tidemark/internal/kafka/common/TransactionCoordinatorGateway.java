@@ -24,30 +24,37 @@ public final class TransactionCoordinatorGateway {
     this.broker = broker;
   }
 
-  public static boolean isValid(String transactionalId) {
+  public static boolean isValidTransactionalId(String transactionalId) {
     return !transactionalId.isEmpty()
         && transactionalId.length() <= TransactionalProducer.MAX_ID_LENGTH;
   }
 
-  /** Sends a request to this node's replica of the responsible partition of the transaction topic. If that topic does not exist yet, the response is NOT_COORDINATOR. */
-  public void ask(Caller caller, TransactionRequest request, Consumer<TransactionResponse> answer) {
+  /**
+   * Sends a request to this node's replica of the responsible partition of the transaction topic.
+   * If that topic does not exist yet, the response is NOT_COORDINATOR.
+   */
+  public void send(
+      Caller caller, TransactionRequest request, Consumer<TransactionResponse> onResponse) {
     TopicImage topic = broker.image().topicsByName().get(TopicName.TRANSACTIONS);
     if (topic == null) {
-      answer.accept(request.refused(ErrorCode.NOT_COORDINATOR, "there is no coordinator yet"));
+      onResponse.accept(
+          request.errorResponse(ErrorCode.NOT_COORDINATOR, "there is no coordinator yet"));
     } else {
-      PartitionId partition = new PartitionId(topic.id(), request.partitionOf(topic.partitions()));
-      broker.ask(caller, new CoordinatorRequest(partition, request), answer);
+      PartitionId partition =
+          new PartitionId(topic.id(), request.coordinatorPartition(topic.partitions()));
+      broker.sendToReplica(caller, new CoordinatorRequest(partition, request), onResponse);
     }
   }
 
   /**
-   * Returns the Kafka error code, with INVALID_PRODUCER_EPOCH in place of PRODUCER_FENCED for older clients.
+   * Returns the Kafka error code, with INVALID_PRODUCER_EPOCH in place of PRODUCER_FENCED for older
+   * clients.
    *
-   * @param knowsFenced whether the request's version has PRODUCER_FENCED (KIP-588)
+   * @param supportsFencedError whether the request's version has PRODUCER_FENCED (KIP-588)
    */
-  public static short codeOf(ErrorCode error, boolean knowsFenced) {
+  public static short errorCodeOf(ErrorCode error, boolean supportsFencedError) {
     return KafkaErrors.codeOf(
-        error == ErrorCode.PRODUCER_FENCED && !knowsFenced
+        error == ErrorCode.PRODUCER_FENCED && !supportsFencedError
             ? ErrorCode.INVALID_PRODUCER_EPOCH
             : error);
   }
@@ -56,13 +63,15 @@ public final class TransactionCoordinatorGateway {
    * Returns the Kafka error code for a write of records or offsets, replacing transaction errors
    * that the client would not understand.
    *
-   * @param knowsAbortable whether the request's version has TRANSACTION_ABORTABLE (KIP-890)
+   * @param supportsAbortableError whether the request's version has TRANSACTION_ABORTABLE (KIP-890)
    */
-  public static short codeOfWrite(ErrorCode error, boolean knowsAbortable) {
+  public static short writeErrorCodeOf(ErrorCode error, boolean supportsAbortableError) {
     if (error == ErrorCode.INVALID_TXN_STATE || error == ErrorCode.TRANSACTION_ABORTABLE) {
-      return (knowsAbortable ? ErrorCode.TRANSACTION_ABORTABLE : ErrorCode.INVALID_TXN_STATE)
+      return (supportsAbortableError
+              ? ErrorCode.TRANSACTION_ABORTABLE
+              : ErrorCode.INVALID_TXN_STATE)
           .code();
     }
-    return codeOf(error, false);
+    return errorCodeOf(error, false);
   }
 }

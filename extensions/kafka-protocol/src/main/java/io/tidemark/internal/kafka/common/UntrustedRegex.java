@@ -24,7 +24,7 @@ public final class UntrustedRegex {
    * Finds syntax that can denote non-ASCII characters. In a case-insensitive expression, RE2 looks
    * up the other case of each character in a range, and loops forever on some of these.
    */
-  private static final Pattern BEYOND_ASCII = Pattern.compile("[^\\x00-\\x7f]|\\\\[pPx]");
+  private static final Pattern NON_ASCII = Pattern.compile("[^\\x00-\\x7f]|\\\\[pPx]");
 
   private UntrustedRegex() {}
 
@@ -39,7 +39,7 @@ public final class UntrustedRegex {
           "the regular expression is too large; allowed: %s characters, and %s with all {n} written out"
               .formatted(MAX_LENGTH, MAX_EXPANDED_LENGTH));
     }
-    if (IGNORES_CASE.matcher(expression).find() && BEYOND_ASCII.matcher(expression).find()) {
+    if (IGNORES_CASE.matcher(expression).find() && NON_ASCII.matcher(expression).find()) {
       throw new InvalidRegularExpression(
           "a regular expression that ignores case may have only ASCII, and no \\p or \\x");
     }
@@ -57,14 +57,17 @@ public final class UntrustedRegex {
   private static double expandedLength(String expression) {
     double length = 0;
     int end = 0;
-    for (Matcher counts = REPETITION.matcher(expression); counts.find(); end = counts.end()) {
-      String most = counts.group(2);
-      int times = Integer.parseInt(most == null || most.isEmpty() ? counts.group(1) : most);
-      length += counts.start() - end;
+    for (Matcher repetition = REPETITION.matcher(expression);
+        repetition.find();
+        end = repetition.end()) {
+      String maxCount = repetition.group(2);
+      int times =
+          Integer.parseInt(maxCount == null || maxCount.isEmpty() ? repetition.group(1) : maxCount);
+      length += repetition.start() - end;
       // A repetition after an empty quotation, \Q\E, applies to whatever precedes the quotation,
       // which may be a group.
       boolean repeatsGroup =
-          counts.start() > 0 && ")E".indexOf(expression.charAt(counts.start() - 1)) >= 0;
+          repetition.start() > 0 && ")E".indexOf(expression.charAt(repetition.start() - 1)) >= 0;
       length = repeatsGroup ? length * Math.max(1, times) : length + times;
     }
     return length + expression.length() - end;

@@ -57,35 +57,42 @@ public final class ClassicMembershipRequests {
    */
   private static final Duration REBALANCE_TIMEOUT = Duration.ofMinutes(30);
 
-  private final GroupCoordinatorGateway groups;
+  private final GroupCoordinatorGateway coordinator;
 
   public ClassicMembershipRequests(BrokerApi broker) {
-    this.groups = new GroupCoordinatorGateway(broker);
+    this.coordinator = new GroupCoordinatorGateway(broker);
   }
 
-  public void join(
-      JoinGroupRequest request, KafkaClientIdentity client, Consumer<AbstractResponse> answer) {
+  public void handleJoinGroup(
+      JoinGroupRequest request, KafkaClientIdentity client, Consumer<AbstractResponse> respond) {
     JoinGroupRequestData data = request.data();
     boolean isNew = data.memberId().isEmpty();
-    String id =
+    String memberId =
         isNew
-            ? ClassicMemberIds.classic(client.id(), UUID.randomUUID(), data.groupInstanceId())
+            ? ClassicMemberIds.newMemberId(client.id(), UUID.randomUUID(), data.groupInstanceId())
             : data.memberId();
-    Consumer<GroupResponse> reply =
+    Consumer<GroupResponse> onResult =
         result -> {
           JoinGroupResponseData response;
-if (result.error() == ErrorCode.NONE) { response = encode(result, request).setMemberId(id); }
-else { response = new JoinGroupResponseData().setErrorCode(GroupCoordinatorGateway.codeOf(result)).setMemberId(data.memberId()); }
-          answer.accept(new JoinGroupResponse(response, request.version()));
+          if (result.error() == ErrorCode.NONE) {
+            response = toJoinResponse(result, request).setMemberId(memberId);
+          } else {
+            response =
+                new JoinGroupResponseData()
+                    .setErrorCode(GroupCoordinatorGateway.errorCodeOf(result))
+                    .setMemberId(data.memberId());
+          }
+          respond.accept(new JoinGroupResponse(response, request.version()));
         };
-    // A new member first gets its ID and then joins again, so that a retry does not add a second member (KIP-394).
-if (isNew && JoinGroupRequest.requiresKnownMemberId(data, request.version())) {
-      groups.ask(client.caller(), new ReserveMemberId(data.groupId(), id), reply);
+    // A new member first gets its ID and then joins again, so that a retry does not add a second
+    // member (KIP-394).
+    if (isNew && JoinGroupRequest.requiresKnownMemberId(data, request.version())) {
+      coordinator.send(client.caller(), new ReserveMemberId(data.groupId(), memberId), onResult);
       return;
     }
     var member =
         new ClassicMembership(
-            id,
+            memberId,
             client.id(),
             client.caller().host(),
             data.sessionTimeoutMs(),
@@ -95,16 +102,20 @@ if (isNew && JoinGroupRequest.requiresKnownMemberId(data, request.version())) {
                 .map(
                     it -> new ClassicMembership.Protocol(it.name(), ByteBuffer.wrap(it.metadata())))
                 .toList());
-    groups.ask(
+    coordinator.send(
         client.caller(),
         new JoinGroup(data.groupId(), isNew, data.protocolType(), member),
         REBALANCE_TIMEOUT,
-        reply);
+        onResult);
   }
 
-  /** Converts a successful response of the coordinator to a JoinGroup response. If the coordinator has only reserved a member ID, MEMBER_ID_REQUIRED tells the client to join again with that ID. */
+  /**
+   * Converts a successful response of the coordinator to a JoinGroup response. If the coordinator
+   * has only reserved a member ID, MEMBER_ID_REQUIRED tells the client to join again with that ID.
+   */
   @SuppressWarnings("ByteBufferBackingArray") // The buffer wraps a whole array.
-  private static JoinGroupResponseData encode(GroupResponse result, JoinGroupRequest request) {
+  private static JoinGroupResponseData toJoinResponse(
+      GroupResponse result, JoinGroupRequest request) {
     if (!(result instanceof Joined joined)) {
       return new JoinGroupResponseData().setErrorCode(Errors.MEMBER_ID_REQUIRED.code());
     }
@@ -116,7 +127,7 @@ if (isNew && JoinGroupRequest.requiresKnownMemberId(data, request.version())) {
     if (joined.skipAssignment()
         && !JoinGroupRequest.supportsSkippingAssignment(request.version())) {
       // An older client would compute a new assignment if it learned that it leads the group.
-return response.setLeader(Joined.NO_LEADER);
+      return response.setLeader(Joined.NO_LEADER);
     }
     for (var member : joined.members().entrySet()) {
       response
@@ -124,77 +135,82 @@ return response.setLeader(Joined.NO_LEADER);
           .add(
               new JoinGroupResponseMember()
                   .setMemberId(member.getKey())
-                  .setGroupInstanceId(ClassicMemberIds.instanceOf(member.getKey()))
+                  .setGroupInstanceId(ClassicMemberIds.instanceIdOf(member.getKey()))
                   .setMetadata(member.getValue().array()));
     }
     return response.setLeader(joined.leaderId()).setSkipAssignment(joined.skipAssignment());
   }
 
-  public void sync(SyncGroupRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+  public void handleSyncGroup(
+      SyncGroupRequest request, Caller caller, Consumer<AbstractResponse> respond) {
     SyncGroupRequestData data = request.data();
     Map<String, ByteBuffer> assignments = new HashMap<>();
     data.assignments()
         .forEach(it -> assignments.put(it.memberId(), ByteBuffer.wrap(it.assignment())));
-    groups.ask(
+    coordinator.send(
         caller,
         new SyncGroup(data.groupId(), data.memberId(), data.generationId(), assignments),
         REBALANCE_TIMEOUT,
         result -> {
           var response =
               new SyncGroupResponseData()
-                  .setErrorCode(whileLoading(result, Errors.REBALANCE_IN_PROGRESS));
+                  .setErrorCode(replaceLoadingError(result, Errors.REBALANCE_IN_PROGRESS));
           if (result instanceof Synced synced) {
             response
                 .setProtocolType(data.protocolType())
                 .setProtocolName(data.protocolName())
                 .setAssignment(synced.assignment().array());
           }
-          answer.accept(new SyncGroupResponse(response));
+          respond.accept(new SyncGroupResponse(response));
         });
   }
 
   /**
-   * Returns the error code, with {@code instead} in place of COORDINATOR_LOAD_IN_PROGRESS. Kafka
-   * does the same, because clients do not expect that error from SyncGroup or Heartbeat.
+   * Returns the error code, with {@code replacement} in place of COORDINATOR_LOAD_IN_PROGRESS.
+   * Kafka does the same, because clients do not expect that error from SyncGroup or Heartbeat.
    */
-  private static short whileLoading(GroupResponse result, Errors instead) {
-    short code = GroupCoordinatorGateway.codeOf(result);
-    return code == Errors.COORDINATOR_LOAD_IN_PROGRESS.code() ? instead.code() : code;
+  private static short replaceLoadingError(GroupResponse result, Errors replacement) {
+    short code = GroupCoordinatorGateway.errorCodeOf(result);
+    return code == Errors.COORDINATOR_LOAD_IN_PROGRESS.code() ? replacement.code() : code;
   }
 
-  public void heartbeat(
-      HeartbeatRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+  public void handleHeartbeat(
+      HeartbeatRequest request, Caller caller, Consumer<AbstractResponse> respond) {
     HeartbeatRequestData data = request.data();
-    groups.ask(
+    coordinator.send(
         caller,
         new ClassicHeartbeat(data.groupId(), data.memberId(), data.generationId()),
         result ->
-            answer.accept(
+            respond.accept(
                 new HeartbeatResponse(
-                    new HeartbeatResponseData().setErrorCode(whileLoading(result, Errors.NONE)))));
+                    new HeartbeatResponseData()
+                        .setErrorCode(replaceLoadingError(result, Errors.NONE)))));
   }
 
-  public CompletableFuture<AbstractResponse> leave(LeaveGroupRequest request, Caller caller) {
+  public CompletableFuture<AbstractResponse> handleLeaveGroup(
+      LeaveGroupRequest request, Caller caller) {
     List<MemberResponse> memberResponses = new ArrayList<>();
     List<Errors> groupError = new ArrayList<>(List.of(Errors.NONE));
     SequentialRequests steps = new SequentialRequests();
     for (MemberIdentity member : request.members()) {
-      String id = ClassicMemberIds.orInstance(member.memberId(), member.groupInstanceId());
+      String memberId =
+          ClassicMemberIds.memberOrInstanceId(member.memberId(), member.groupInstanceId());
       steps.add(
-          () -> groups.ask(caller, new RemoveMember(request.data().groupId(), id)),
-          done -> {
-            switch (done.error()) {
+          () -> coordinator.send(caller, new RemoveMember(request.data().groupId(), memberId)),
+          result -> {
+            switch (result.error()) {
               case NONE, UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID ->
                   memberResponses.add(
                       new MemberResponse()
                           .setMemberId(member.memberId())
                           .setGroupInstanceId(member.groupInstanceId())
-                          .setErrorCode(GroupCoordinatorGateway.codeOf(done)));
-              default -> groupError.set(0, Errors.forCode(GroupCoordinatorGateway.codeOf(done)));
+                          .setErrorCode(GroupCoordinatorGateway.errorCodeOf(result)));
+              default ->
+                  groupError.set(0, Errors.forCode(GroupCoordinatorGateway.errorCodeOf(result)));
             }
           });
     }
-    return steps.then(
+    return steps.runAll(
         () -> new LeaveGroupResponse(memberResponses, groupError.get(0), 0, request.version()));
   }
 }

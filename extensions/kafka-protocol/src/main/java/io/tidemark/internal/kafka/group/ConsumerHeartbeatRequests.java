@@ -1,6 +1,5 @@
 package io.tidemark.internal.kafka.group;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.broker.access.BrokerApi;
@@ -30,6 +29,7 @@ import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData.TopicP
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest;
 import org.apache.kafka.common.requests.ConsumerGroupHeartbeatResponse;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles ConsumerGroupHeartbeat, with which Kafka consumers that use {@code
@@ -40,30 +40,33 @@ import org.apache.kafka.common.requests.ConsumerGroupHeartbeatResponse;
  * DESCRIBE permission, except internal topics, and passes the result to the coordinator.
  */
 public final class ConsumerHeartbeatRequests {
-  /** The members' session timeout, which the broker chooses in this protocol. The value is Kafka's default. */
+  /**
+   * The members' session timeout, which the broker chooses in this protocol. The value is Kafka's
+   * default.
+   */
   private static final int SESSION_TIMEOUT_MS = 45_000;
 
   /**
-   * The members' heartbeat interval, which is the same as for Tidemark's own consumers. It is short because a member learns of a new
-   * assignment only from a heartbeat response.
+   * The members' heartbeat interval, which is the same as for Tidemark's own consumers. It is short
+   * because a member learns of a new assignment only from a heartbeat response.
    */
   private static final int HEARTBEAT_INTERVAL_MS = 1_000;
 
   /** A shorter heartbeat interval, used while partitions move between members. */
-  private static final int SETTLING_INTERVAL_MS = 200;
+  private static final int RECONCILING_INTERVAL_MS = 200;
 
   private final BrokerApi broker;
-  private final GroupCoordinatorGateway groups;
+  private final GroupCoordinatorGateway coordinator;
 
   public ConsumerHeartbeatRequests(BrokerApi broker) {
     this.broker = broker;
-    this.groups = new GroupCoordinatorGateway(broker);
+    this.coordinator = new GroupCoordinatorGateway(broker);
   }
 
-  public void answer(
+  public void handleConsumerGroupHeartbeat(
       ConsumerGroupHeartbeatRequest request,
       KafkaClientIdentity client,
-      Consumer<AbstractResponse> answer) {
+      Consumer<AbstractResponse> respond) {
     Caller caller = client.caller();
     ConsumerGroupHeartbeatRequestData data = request.data();
     if (data.subscribedTopicRegex() != null
@@ -83,20 +86,21 @@ public final class ConsumerHeartbeatRequests {
             data.subscribedTopicRegex());
     var heartbeat =
         new ConsumerHeartbeat(
-            data.groupId(), member, data.memberEpoch(), owned(data), SESSION_TIMEOUT_MS);
-    groups.ask(caller, heartbeat, result -> answered(heartbeat, result, caller, answer));
+            data.groupId(), member, data.memberEpoch(), ownedPartitions(data), SESSION_TIMEOUT_MS);
+    coordinator.send(
+        caller, heartbeat, result -> handleCoordinatorResponse(heartbeat, result, caller, respond));
   }
 
   /** Returns the partitions that the member owns, or null if they are unchanged. */
-  private @Nullable List<PartitionId> owned(ConsumerGroupHeartbeatRequestData data) {
+  private @Nullable List<PartitionId> ownedPartitions(ConsumerGroupHeartbeatRequestData data) {
     if (data.topicPartitions() == null) {
       return null;
     }
-    TopicResolver known = new TopicResolver(broker.image());
+    TopicResolver resolver = new TopicResolver(broker.image());
     List<PartitionId> owned = new ArrayList<>();
     for (var topic : data.topicPartitions()) {
       topic.partitions().stream()
-          .map(it -> known.partition(null, topic.topicId(), it))
+          .map(it -> resolver.findPartition(null, topic.topicId(), it))
           .filter(Objects::nonNull)
           .forEach(owned::add);
     }
@@ -107,16 +111,16 @@ public final class ConsumerHeartbeatRequests {
    * Sends the heartbeat response. If the metadata has changed since the member's subscription
    * pattern was last matched, it first sends the matching topics to the coordinator.
    */
-  private void answered(
+  private void handleCoordinatorResponse(
       ConsumerHeartbeat heartbeat,
       GroupResponse result,
       Caller caller,
-      Consumer<AbstractResponse> answer) {
+      Consumer<AbstractResponse> respond) {
     MetadataImage image = broker.image();
     if (!(result instanceof ConsumerAssigned assigned)
         || assigned.pattern().isEmpty()
         || assigned.matchedAt() == image.nextOffset()) {
-      answer.accept(encode(heartbeat, result, false));
+      respond.accept(toHeartbeatResponse(heartbeat, result, false));
       return;
     }
     List<String> topics =
@@ -126,7 +130,7 @@ public final class ConsumerHeartbeatRequests {
             .filter(UntrustedRegex.compile(assigned.pattern()))
             .sorted()
             .toList();
-    groups.ask(
+    coordinator.send(
         caller,
         new PatternMatched(
             heartbeat.groupId(),
@@ -134,21 +138,25 @@ public final class ConsumerHeartbeatRequests {
             assigned.pattern(),
             topics,
             image.nextOffset()),
-        done ->
-            answer.accept(
-                encode(heartbeat, done.error() == ErrorCode.NONE ? assigned : done, true)));
+        matchResult ->
+            respond.accept(
+                toHeartbeatResponse(
+                    heartbeat,
+                    matchResult.error() == ErrorCode.NONE ? assigned : matchResult,
+                    true)));
   }
 
   /**
    * Converts the coordinator's response to a ConsumerGroupHeartbeat response.
    *
-   * @param isNewlyMatched whether the member's subscription pattern was just matched against the topics, so that its assignment may be about to change
+   * @param isNewlyMatched whether the member's subscription pattern was just matched against the
+   *     topics, so that its assignment may be about to change
    */
-  private static AbstractResponse encode(
+  private static AbstractResponse toHeartbeatResponse(
       ConsumerHeartbeat heartbeat, GroupResponse result, boolean isNewlyMatched) {
     var response =
         new ConsumerGroupHeartbeatResponseData()
-            .setErrorCode(GroupCoordinatorGateway.codeOf(result));
+            .setErrorCode(GroupCoordinatorGateway.errorCodeOf(result));
     if (result instanceof GroupResponse.Failed failure) {
       response.setErrorMessage(failure.message());
     } else {
@@ -158,21 +166,24 @@ public final class ConsumerHeartbeatRequests {
       response
           .setMemberEpoch(assigned.epoch())
           .setHeartbeatIntervalMs(
-              assigned.settled() && !isNewlyMatched ? HEARTBEAT_INTERVAL_MS : SETTLING_INTERVAL_MS)
-          .setAssignment(assigned.partitions() == null ? null : encode(assigned.partitions()));
+              assigned.settled() && !isNewlyMatched
+                  ? HEARTBEAT_INTERVAL_MS
+                  : RECONCILING_INTERVAL_MS)
+          .setAssignment(
+              assigned.partitions() == null ? null : toAssignment(assigned.partitions()));
     }
     return new ConsumerGroupHeartbeatResponse(response);
   }
 
-  private static Assignment encode(List<PartitionId> partitions) {
+  private static Assignment toAssignment(List<PartitionId> partitions) {
     List<TopicPartitions> topics = new ArrayList<>();
-    TopicResolver.numbersByTopic(partitions)
+    TopicResolver.partitionIndexesByTopic(partitions)
         .forEach(
-            (id, numbers) ->
+            (id, indexes) ->
                 topics.add(
                     new TopicPartitions()
-                        .setTopicId(TopicResolver.idOf(id))
-                        .setPartitions(numbers)));
+                        .setTopicId(TopicResolver.kafkaUuidOf(id))
+                        .setPartitions(indexes)));
     return new Assignment().setTopicPartitions(topics);
   }
 }

@@ -54,7 +54,7 @@ import org.apache.kafka.common.requests.DescribeGroupsResponse;
  */
 public final class DescribeGroupsRequests {
   /** The first DescribeGroups version that reports an unknown group as an error (KIP-1043). */
-  private static final int NOT_FOUND_VERSION = 6;
+  private static final int FIRST_VERSION_WITH_NOT_FOUND_ERROR = 6;
 
   /** This and the next two constants are Kafka's member type codes (KIP-1099). */
   private static final byte NATIVE = -1;
@@ -63,11 +63,11 @@ public final class DescribeGroupsRequests {
   private static final byte CONSUMER = 1;
 
   private final BrokerApi broker;
-  private final GroupCoordinatorGateway groups;
+  private final GroupCoordinatorGateway coordinator;
 
   public DescribeGroupsRequests(BrokerApi broker) {
     this.broker = broker;
-    this.groups = new GroupCoordinatorGateway(broker);
+    this.coordinator = new GroupCoordinatorGateway(broker);
   }
 
   /**
@@ -76,57 +76,72 @@ public final class DescribeGroupsRequests {
    * @param consumerEpoch positive for the names of the consumer protocol (KIP-848), or 0 for the
    *     classic names
    */
-  static String nameOf(GroupState state, int consumerEpoch) {
+  static String kafkaStateNameOf(GroupState state, int consumerEpoch) {
     boolean isRebalancing = state != GroupState.STABLE && state != GroupState.EMPTY;
-    if (consumerEpoch > 0 && isRebalancing) { return org.apache.kafka.common.GroupState.RECONCILING.toString(); } return org.apache.kafka.common.GroupState.valueOf(state.name()).toString();
+    if (consumerEpoch > 0 && isRebalancing) {
+      return org.apache.kafka.common.GroupState.RECONCILING.toString();
+    }
+    return org.apache.kafka.common.GroupState.valueOf(state.name()).toString();
   }
 
-  public CompletableFuture<AbstractResponse> classic(DescribeGroupsRequest request, Caller caller) {
+  public CompletableFuture<AbstractResponse> handleDescribeGroups(
+      DescribeGroupsRequest request, Caller caller) {
     var response = new DescribeGroupsResponseData();
     SequentialRequests steps = new SequentialRequests();
-    for (String id : new LinkedHashSet<>(request.data().groups())) {
+    for (String groupId : new LinkedHashSet<>(request.data().groups())) {
       steps.add(
-          () -> groups.ask(caller, new DescribeGroup(id)),
-          found -> {
-            DescribedGroup group = toClassicDescription(found, request.version()).setGroupId(id);
+          () -> coordinator.send(caller, new DescribeGroup(groupId)),
+          result -> {
+            DescribedGroup group =
+                toClassicDescription(result, request.version()).setGroupId(groupId);
             if (group.errorCode() == 0 && request.data().includeAuthorizedOperations()) {
-              group.setAuthorizedOperations(AuthorizedOperations.ofGroup(broker, caller, id));
+              group.setAuthorizedOperations(AuthorizedOperations.ofGroup(broker, caller, groupId));
             }
             response.groups().add(group);
           });
     }
-    return steps.then(() -> new DescribeGroupsResponse(response));
+    return steps.runAll(() -> new DescribeGroupsResponse(response));
   }
 
   private DescribedGroup toClassicDescription(GroupResponse response, short version) {
     DescribedGroup described = new DescribedGroup().setGroupState("Dead");
     if (!(response instanceof GroupDescribed group)) {
       boolean isError =
-          version >= NOT_FOUND_VERSION || response.error() != ErrorCode.GROUP_ID_NOT_FOUND;
-      if (isError) { described.setErrorCode(GroupCoordinatorGateway.codeOf(response)); } return described;
+          version >= FIRST_VERSION_WITH_NOT_FOUND_ERROR
+              || response.error() != ErrorCode.GROUP_ID_NOT_FOUND;
+      if (isError) {
+        described.setErrorCode(GroupCoordinatorGateway.errorCodeOf(response));
+      }
+      return described;
     }
-    Map<String, ClassicMembership.Assigned> classic = new HashMap<>();
-    group.classicMembers().forEach(it -> classic.put(it.member().id(), it));
+    Map<String, ClassicMembership.Assigned> classicMembersById = new HashMap<>();
+    group.classicMembers().forEach(it -> classicMembersById.put(it.member().id(), it));
     for (Member member : membersOf(group)) {
-      var each =
+      var describedMember =
           new DescribedGroupMember()
               .setMemberId(member.memberId())
               .setGroupInstanceId(member.instanceId())
               .setClientId(member.clientId())
               .setClientHost(member.clientHost());
-      ClassicMembership.Assigned classicMember = classic.get(member.memberId());
+      ClassicMembership.Assigned classicMember = classicMembersById.get(member.memberId());
       described
           .members()
-          .add(classicMember == null ? encode(each, member) : copy(each, classicMember, group));
+          .add(
+              classicMember == null
+                  ? encodeAsClassicAssignment(describedMember, member)
+                  : copyClassicAssignment(describedMember, classicMember, group));
     }
     return described
-        .setGroupState(nameOf(group.state(), 0))
+        .setGroupState(kafkaStateNameOf(group.state(), 0))
         .setProtocolType(group.protocolType())
         .setProtocolData(group.protocol());
   }
 
-  /** Fills in a classic member's subscription and assignment, which the coordinator keeps in the clients' own encoding. */
-  private static DescribedGroupMember copy(
+  /**
+   * Fills in a classic member's subscription and assignment, which the coordinator keeps in the
+   * clients' own encoding.
+   */
+  private static DescribedGroupMember copyClassicAssignment(
       DescribedGroupMember described,
       ClassicMembership.Assigned classicMember,
       GroupDescribed group) {
@@ -140,38 +155,46 @@ public final class DescribeGroupsRequests {
         .setMemberAssignment(classicMember.assignment().array());
   }
 
-  /** Fills in the subscription and assignment of a member that does not use the classic protocol, by encoding its assigned partitions as a classic consumer would. */
-  private static DescribedGroupMember encode(DescribedGroupMember described, Member member) {
-    Map<String, List<Integer>> held = new TreeMap<>();
-    member.assignment().topicPartitions().forEach(it -> held.put(it.topicName(), it.partitions()));
-    var subscription = new ConsumerProtocolSubscription().setTopics(List.copyOf(held.keySet()));
+  /**
+   * Fills in the subscription and assignment of a member that does not use the classic protocol, by
+   * encoding its assigned partitions as a classic consumer would.
+   */
+  private static DescribedGroupMember encodeAsClassicAssignment(
+      DescribedGroupMember described, Member member) {
+    Map<String, List<Integer>> assigned = new TreeMap<>();
+    member
+        .assignment()
+        .topicPartitions()
+        .forEach(it -> assigned.put(it.topicName(), it.partitions()));
+    var subscription = new ConsumerProtocolSubscription().setTopics(List.copyOf(assigned.keySet()));
     return described
         .setMemberMetadata(MessageUtil.toVersionPrefixedBytes((short) 0, subscription))
-        .setMemberAssignment(ConsumerProtocol.encodeAssignment(held).array());
+        .setMemberAssignment(ConsumerProtocol.encodeAssignment(assigned).array());
   }
 
-  public CompletableFuture<AbstractResponse> consumer(
+  public CompletableFuture<AbstractResponse> handleConsumerGroupDescribe(
       ConsumerGroupDescribeRequest request, Caller caller) {
     var response = new ConsumerGroupDescribeResponseData();
     SequentialRequests steps = new SequentialRequests();
-    for (String id : new LinkedHashSet<>(request.data().groupIds())) {
+    for (String groupId : new LinkedHashSet<>(request.data().groupIds())) {
       steps.add(
-          () -> groups.ask(caller, new DescribeGroup(id)),
-          found -> {
-            var group = toConsumerDescription(found, caller).setGroupId(id);
+          () -> coordinator.send(caller, new DescribeGroup(groupId)),
+          result -> {
+            var group = toConsumerDescription(result, caller).setGroupId(groupId);
             if (group.errorCode() == 0 && request.data().includeAuthorizedOperations()) {
-              group.setAuthorizedOperations(AuthorizedOperations.ofGroup(broker, caller, id));
+              group.setAuthorizedOperations(AuthorizedOperations.ofGroup(broker, caller, groupId));
             }
             response.groups().add(group);
           });
     }
-    return steps.then(() -> new ConsumerGroupDescribeResponse(response));
+    return steps.runAll(() -> new ConsumerGroupDescribeResponse(response));
   }
 
-  private ConsumerGroupDescribeResponseData.DescribedGroup toConsumerDescription(GroupResponse response, Caller caller) {
+  private ConsumerGroupDescribeResponseData.DescribedGroup toConsumerDescription(
+      GroupResponse response, Caller caller) {
     var described = new ConsumerGroupDescribeResponseData.DescribedGroup();
     if (!(response instanceof GroupDescribed group)) {
-      return described.setErrorCode(GroupCoordinatorGateway.codeOf(response));
+      return described.setErrorCode(GroupCoordinatorGateway.errorCodeOf(response));
     }
     if (group.consumerEpoch() == 0) {
       // This error makes the client fall back to DescribeGroups.
@@ -192,7 +215,7 @@ public final class DescribeGroupsRequests {
           .setErrorMessage("the group reads topics that this client may not describe");
     }
     return described
-        .setGroupState(nameOf(group.state(), group.consumerEpoch()))
+        .setGroupState(kafkaStateNameOf(group.state(), group.consumerEpoch()))
         .setGroupEpoch(group.consumerEpoch())
         .setAssignmentEpoch(group.consumerEpoch())
         .setAssignorName(group.protocol())
@@ -201,56 +224,63 @@ public final class DescribeGroupsRequests {
 
   /** Describes all members of a group, whichever protocol they use, sorted by member ID. */
   private List<Member> membersOf(GroupDescribed group) {
-    Map<String, Member> all = new TreeMap<>();
-    for (ListedMember each : group.members()) {
-      Assignment held = assignment(each.partitions());
-      all.put(
-          each.id(),
+    Map<String, Member> membersById = new TreeMap<>();
+    for (ListedMember describedMember : group.members()) {
+      Assignment assigned = toAssignment(describedMember.partitions());
+      membersById.put(
+          describedMember.id(),
           new Member()
-              .setMemberId(each.id())
+              .setMemberId(describedMember.id())
               .setMemberType(NATIVE)
               .setClientId("tidemark")
               .setClientHost("-")
-              .setAssignment(held)
-              .setTargetAssignment(held));
+              .setAssignment(assigned)
+              .setTargetAssignment(assigned));
     }
-    for (ClassicMembership.Assigned each : group.classicMembers()) {
-      requireMember(all, each.member().id())
+    for (ClassicMembership.Assigned describedMember : group.classicMembers()) {
+      requireMember(membersById, describedMember.member().id())
           .setMemberType(CLASSIC)
-          .setInstanceId(ClassicMemberIds.instanceOf(each.member().id()))
-          .setClientId(each.member().clientId())
-          .setClientHost("/" + each.member().host());
+          .setInstanceId(ClassicMemberIds.instanceIdOf(describedMember.member().id()))
+          .setClientId(describedMember.member().clientId())
+          .setClientHost("/" + describedMember.member().host());
     }
-    for (DescribedConsumer each : group.consumers()) {
-      requireMember(all, each.member().id())
+    for (DescribedConsumer describedMember : group.consumers()) {
+      requireMember(membersById, describedMember.member().id())
           .setMemberType(CONSUMER)
-          .setInstanceId(each.member().instanceId().isEmpty() ? null : each.member().instanceId())
-          .setClientId(each.member().clientId())
-          .setClientHost("/" + each.member().host())
-          .setMemberEpoch(each.epoch())
-          .setSubscribedTopicNames(each.member().topics())
-          .setSubscribedTopicRegex(each.member().pattern())
-          .setTargetAssignment(assignment(each.target()));
+          .setInstanceId(
+              describedMember.member().instanceId().isEmpty()
+                  ? null
+                  : describedMember.member().instanceId())
+          .setClientId(describedMember.member().clientId())
+          .setClientHost("/" + describedMember.member().host())
+          .setMemberEpoch(describedMember.epoch())
+          .setSubscribedTopicNames(describedMember.member().topics())
+          .setSubscribedTopicRegex(describedMember.member().pattern())
+          .setTargetAssignment(toAssignment(describedMember.target()));
     }
-    return List.copyOf(all.values());
+    return List.copyOf(membersById.values());
   }
 
   private static Member requireMember(Map<String, Member> membersById, String memberId) {
-Member member = membersById.get(memberId);
-if (member == null) { throw new IllegalStateException("the coordinator has described member '%s' without listing it".formatted(memberId)); }
-return member; }
+    Member member = membersById.get(memberId);
+    if (member == null) {
+      throw new IllegalStateException(
+          "the coordinator has described member '%s' without listing it".formatted(memberId));
+    }
+    return member;
+  }
 
-/** Converts partitions to Kafka's assignment, omitting those of deleted topics. */
-private Assignment assignment(List<PartitionId> partitions) {
+  /** Converts partitions to Kafka's assignment, omitting those of deleted topics. */
+  private Assignment toAssignment(List<PartitionId> partitions) {
     List<TopicPartitions> topics = new ArrayList<>();
-    for (var each : TopicResolver.numbersByTopic(partitions).entrySet()) {
-      TopicImage topic = broker.image().topicsById().get(each.getKey());
+    for (var entry : TopicResolver.partitionIndexesByTopic(partitions).entrySet()) {
+      TopicImage topic = broker.image().topicsById().get(entry.getKey());
       if (topic != null) {
         topics.add(
             new TopicPartitions()
-                .setTopicId(TopicResolver.idOf(topic))
+                .setTopicId(TopicResolver.kafkaUuidOf(topic))
                 .setTopicName(topic.name())
-                .setPartitions(each.getValue()));
+                .setPartitions(entry.getValue()));
       }
     }
     return new Assignment().setTopicPartitions(topics);

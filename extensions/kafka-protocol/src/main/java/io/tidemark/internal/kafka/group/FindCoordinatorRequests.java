@@ -38,81 +38,90 @@ public final class FindCoordinatorRequests {
     this.broker = broker;
   }
 
-  public void answer(
-      FindCoordinatorRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+  public void handleFindCoordinator(
+      FindCoordinatorRequest request, Caller caller, Consumer<AbstractResponse> respond) {
 
     boolean isBatch = request.version() >= FindCoordinatorRequest.MIN_BATCHED_VERSION;
     FindCoordinatorResponseData response = new FindCoordinatorResponseData();
     List<String> keys = isBatch ? request.data().coordinatorKeys() : List.of(request.data().key());
     for (String key : keys) {
-      Coordinator found = find(request.data().keyType(), key, caller);
+      Coordinator coordinator = findCoordinator(request.data().keyType(), key, caller);
       if (isBatch) {
-        response.coordinators().add(found.setKey(key));
+        response.coordinators().add(coordinator.setKey(key));
       } else {
         response
-            .setErrorCode(found.errorCode())
-            .setErrorMessage(found.errorMessage())
-            .setNodeId(found.nodeId())
-            .setHost(found.host())
-            .setPort(found.port());
+            .setErrorCode(coordinator.errorCode())
+            .setErrorMessage(coordinator.errorMessage())
+            .setNodeId(coordinator.nodeId())
+            .setHost(coordinator.host())
+            .setPort(coordinator.port());
       }
     }
-    answer.accept(new FindCoordinatorResponse(response));
+    respond.accept(new FindCoordinatorResponse(response));
   }
 
-  private Coordinator find(byte type, String key, Caller caller) {
-    if (type == CoordinatorType.GROUP.id()) {
-      return find(
+  private Coordinator findCoordinator(byte keyType, String key, Caller caller) {
+    if (keyType == CoordinatorType.GROUP.id()) {
+      return findPartitionLeader(
           caller,
           RequiredPermission.group(Operation.DESCRIBE, key),
           TopicName.GROUPS,
           partitionCount -> GroupRequestRules.partitionOf(key, partitionCount));
     }
-    if (type != CoordinatorType.TRANSACTION.id()) {
-      return failed(
+    if (keyType != CoordinatorType.TRANSACTION.id()) {
+      return errorResult(
           Errors.INVALID_REQUEST, "only consumer groups and transactions have coordinators");
     }
-    if (!TransactionCoordinatorGateway.isValid(key)) {
-      return failed(
+    if (!TransactionCoordinatorGateway.isValidTransactionalId(key)) {
+      return errorResult(
           Errors.INVALID_REQUEST,
           "transactional.id must have 1 to %s characters"
               .formatted(TransactionalProducer.MAX_ID_LENGTH));
     }
-    TransactionRequest any = new TransactionRequest.DescribeTransaction(key);
-    return find(caller, any.access(), TopicName.TRANSACTIONS, any::partitionOf);
+    TransactionRequest sampleRequest = new TransactionRequest.DescribeTransaction(key);
+    return findPartitionLeader(
+        caller,
+        sampleRequest.requiredPermission(),
+        TopicName.TRANSACTIONS,
+        sampleRequest::coordinatorPartition);
   }
 
   /**
-   * Checks the client's permission, and returns the address of the node that leads the key's partition of an internal topic.
+   * Checks the client's permission, and returns the address of the node that leads the key's
+   * partition of an internal topic.
    *
    * @param partitionOf returns the key's partition, given the topic's partition count
    */
-  private Coordinator find(
+  private Coordinator findPartitionLeader(
       Caller caller,
-      RequiredPermission access,
+      RequiredPermission permission,
       String internalTopic,
       IntUnaryOperator partitionOf) {
-    if (!broker.allows(caller, access)) {
-      return failed(
-          Errors.forCode(access.denied().code()), "this client is not authorized to " + access);
+    if (!broker.allows(caller, permission)) {
+      return errorResult(
+          Errors.forCode(permission.authorizationError().code()),
+          "this client is not authorized to " + permission);
     }
     MetadataImage image = broker.image();
     TopicImage topic = image.topicsByName().get(internalTopic);
     if (topic == null) {
       // Describing an internal topic creates it; the client tries again.
       broker.describeTopic(caller, internalTopic, ignored -> {});
-      return failed(Errors.COORDINATOR_NOT_AVAILABLE, internalTopic + " is being created");
+      return errorResult(Errors.COORDINATOR_NOT_AVAILABLE, internalTopic + " is being created");
     }
     int partition = partitionOf.applyAsInt(topic.partitions());
     PartitionState state = image.requirePartition(new PartitionId(topic.id(), partition));
     RegisteredBroker leader = image.brokers().get(state.leader());
-    if (leader == null || leader.kafkaAddress().isEmpty()) { return failed(Errors.COORDINATOR_NOT_AVAILABLE, "there is no coordinator at the moment"); } return new Coordinator()
-            .setNodeId(leader.id())
-            .setHost(TopicResolver.hostOf(leader))
-            .setPort(TopicResolver.portOf(leader));
+    if (leader == null || leader.kafkaAddress().isEmpty()) {
+      return errorResult(Errors.COORDINATOR_NOT_AVAILABLE, "there is no coordinator at the moment");
+    }
+    return new Coordinator()
+        .setNodeId(leader.id())
+        .setHost(TopicResolver.hostOf(leader))
+        .setPort(TopicResolver.portOf(leader));
   }
 
-  private static Coordinator failed(Errors error, String message) {
+  private static Coordinator errorResult(Errors error, String message) {
     return new Coordinator()
         .setErrorCode(error.code())
         .setErrorMessage(message)

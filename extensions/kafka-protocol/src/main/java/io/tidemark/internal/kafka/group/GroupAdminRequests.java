@@ -49,27 +49,30 @@ import org.apache.kafka.common.requests.OffsetDeleteResponse;
 public final class GroupAdminRequests {
   private final int brokerId;
   private final BrokerApi broker;
-  private final GroupCoordinatorGateway groups;
+  private final GroupCoordinatorGateway coordinator;
 
   public GroupAdminRequests(int brokerId, BrokerApi broker) {
     this.brokerId = brokerId;
     this.broker = broker;
-    this.groups = new GroupCoordinatorGateway(broker);
+    this.coordinator = new GroupCoordinatorGateway(broker);
   }
 
   /** Lists only the groups that this broker coordinates, because clients ask every broker. */
-  public CompletableFuture<AbstractResponse> list(ListGroupsRequest request, Caller caller) {
+  public CompletableFuture<AbstractResponse> handleListGroups(
+      ListGroupsRequest request, Caller caller) {
     var response = new ListGroupsResponseData();
-    boolean seesAll = broker.allows(caller, RequiredPermission.cluster(Operation.DESCRIBE));
-    Set<String> states = ignoringCase(request.data().statesFilter());
-    Set<String> types = ignoringCase(request.data().typesFilter());
-    Consumer<ListedGroup> found =
+    boolean mayDescribeCluster =
+        broker.allows(caller, RequiredPermission.cluster(Operation.DESCRIBE));
+    Set<String> states = caseInsensitiveSetOf(request.data().statesFilter());
+    Set<String> types = caseInsensitiveSetOf(request.data().typesFilter());
+    Consumer<ListedGroup> onGroup =
         group -> {
-          String state = DescribeGroupsRequests.nameOf(group.state(), group.consumerEpoch());
+          String state =
+              DescribeGroupsRequests.kafkaStateNameOf(group.state(), group.consumerEpoch());
           String type = group.consumerEpoch() > 0 ? "consumer" : "classic";
           if (matches(states, state)
               && matches(types, type)
-              && (seesAll
+              && (mayDescribeCluster
                   || broker.allows(
                       caller, RequiredPermission.group(Operation.DESCRIBE, group.id())))) {
             response
@@ -87,7 +90,7 @@ public final class GroupAdminRequests {
     for (PartitionId partition : image.partitionsOf(TopicName.GROUPS)) {
       if (image.requirePartition(partition).leader() == brokerId) {
         steps.add(
-            () -> list(partition.partition(), "", found),
+            () -> listGroupsInPartition(partition.partition(), "", onGroup),
             isComplete -> {
               if (!isComplete) {
                 response.setErrorCode(Errors.COORDINATOR_LOAD_IN_PROGRESS.code());
@@ -95,53 +98,60 @@ public final class GroupAdminRequests {
             });
       }
     }
-    return steps.then(() -> new ListGroupsResponse(response));
+    return steps.runAll(() -> new ListGroupsResponse(response));
   }
 
-  /** Lists the groups in one partition of the groups' internal topic, page by page. The result is false if the coordinator has returned an error, so that the list is incomplete. */
-  private CompletableFuture<Boolean> list(
-      int partition, String after, Consumer<ListedGroup> found) {
-    return groups
-        .ask(Caller.APPLICATION, new ListGroups(partition, after))
+  /**
+   * Lists the groups in one partition of the groups' internal topic, page by page. The result is
+   * false if the coordinator has returned an error, so that the list is incomplete.
+   */
+  private CompletableFuture<Boolean> listGroupsInPartition(
+      int partition, String afterGroupId, Consumer<ListedGroup> onGroup) {
+    return coordinator
+        .send(Caller.APPLICATION, new ListGroups(partition, afterGroupId))
         .thenCompose(
             response -> {
               if (!(response instanceof GroupsListed page)) {
                 return CompletableFuture.completedFuture(false);
               }
-              page.groups().forEach(found);
-              if (!page.more()) { return CompletableFuture.completedFuture(true); }
-return list(partition, page.groups().get(page.groups().size() - 1).id(), found);
+              page.groups().forEach(onGroup);
+              if (!page.more()) {
+                return CompletableFuture.completedFuture(true);
+              }
+              return listGroupsInPartition(
+                  partition, page.groups().get(page.groups().size() - 1).id(), onGroup);
             });
   }
 
-  private static Set<String> ignoringCase(List<String> filter) {
-    Set<String> all = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
-    all.addAll(filter);
-    return all;
+  private static Set<String> caseInsensitiveSetOf(List<String> filter) {
+    Set<String> values = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+    values.addAll(filter);
+    return values;
   }
 
   private static boolean matches(Set<String> filter, String value) {
     return filter.isEmpty() || filter.contains(value);
   }
 
-  public CompletableFuture<AbstractResponse> delete(DeleteGroupsRequest request, Caller caller) {
+  public CompletableFuture<AbstractResponse> handleDeleteGroups(
+      DeleteGroupsRequest request, Caller caller) {
     var response = new DeleteGroupsResponseData();
     SequentialRequests steps = new SequentialRequests();
     for (String id : new LinkedHashSet<>(request.data().groupsNames())) {
       steps.add(
-          () -> groups.ask(caller, new DeleteGroup(id)),
-          done ->
+          () -> coordinator.send(caller, new DeleteGroup(id)),
+          result ->
               response
                   .results()
                   .add(
                       new DeletableGroupResult()
                           .setGroupId(id)
-                          .setErrorCode(GroupCoordinatorGateway.codeOf(done))));
+                          .setErrorCode(GroupCoordinatorGateway.errorCodeOf(result))));
     }
-    return steps.then(() -> new DeleteGroupsResponse(response));
+    return steps.runAll(() -> new DeleteGroupsResponse(response));
   }
 
-  public CompletableFuture<AbstractResponse> deleteOffsets(
+  public CompletableFuture<AbstractResponse> handleOffsetDelete(
       OffsetDeleteRequest request, Caller caller) {
     var response = new OffsetDeleteResponseData();
     SequentialRequests steps = new SequentialRequests();
@@ -149,34 +159,38 @@ return list(partition, page.groups().get(page.groups().size() - 1).id(), found);
     for (OffsetDeleteRequestTopic topic : request.data().topics()) {
       var topicResponse = new OffsetDeleteResponseTopic().setName(topic.name());
       response.topics().add(topicResponse);
-      Map<PartitionId, OffsetDeleteResponsePartition> known = new HashMap<>();
-      for (OffsetDeleteRequestPartition each : topic.partitions()) {
+      Map<PartitionId, OffsetDeleteResponsePartition> existingPartitions = new HashMap<>();
+      for (OffsetDeleteRequestPartition partitionRequest : topic.partitions()) {
         var partition =
             new OffsetDeleteResponsePartition()
-                .setPartitionIndex(each.partitionIndex())
+                .setPartitionIndex(partitionRequest.partitionIndex())
                 .setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
         topicResponse.partitions().add(partition);
-        Optional.ofNullable(topics.partition(topic.name(), Uuid.ZERO_UUID, each.partitionIndex()))
-            .ifPresent(id -> known.put(id, partition));
+        Optional.ofNullable(
+                topics.findPartition(
+                    topic.name(), Uuid.ZERO_UUID, partitionRequest.partitionIndex()))
+            .ifPresent(id -> existingPartitions.put(id, partition));
       }
       // Skip topics without known partitions, because each request makes the coordinator read all
       // subscriptions. The first topic is always sent, so that errors of the whole group are
       // reported.
-      if (known.isEmpty() && response.topics().size() > 1) {
+      if (existingPartitions.isEmpty() && response.topics().size() > 1) {
         continue;
       }
       steps.add(
           () ->
-              groups.ask(
-                  caller, new DeleteOffsets(request.data().groupId(), List.copyOf(known.keySet()))),
-          done -> {
-            switch (done.error()) {
+              coordinator.send(
+                  caller,
+                  new DeleteOffsets(
+                      request.data().groupId(), List.copyOf(existingPartitions.keySet()))),
+          result -> {
+            switch (result.error()) {
               case NONE, GROUP_SUBSCRIBED_TO_TOPIC, TOPIC_AUTHORIZATION_FAILED ->
-                  known.values().forEach(it -> it.setErrorCode(done.error().code()));
-              default -> response.setErrorCode(GroupCoordinatorGateway.codeOf(done));
+                  existingPartitions.values().forEach(it -> it.setErrorCode(result.error().code()));
+              default -> response.setErrorCode(GroupCoordinatorGateway.errorCodeOf(result));
             }
           });
     }
-    return steps.then(() -> new OffsetDeleteResponse(response));
+    return steps.runAll(() -> new OffsetDeleteResponse(response));
   }
 }

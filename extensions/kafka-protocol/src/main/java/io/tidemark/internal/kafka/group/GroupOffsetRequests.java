@@ -1,6 +1,5 @@
 package io.tidemark.internal.kafka.group;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.GroupCoordinatorGateway;
 import io.tidemark.internal.kafka.common.ResponseCountdown;
@@ -38,6 +37,7 @@ import org.apache.kafka.common.requests.OffsetCommitRequest;
 import org.apache.kafka.common.requests.OffsetCommitResponse;
 import org.apache.kafka.common.requests.OffsetFetchRequest;
 import org.apache.kafka.common.requests.OffsetFetchResponse;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles Kafka's OffsetCommit and OffsetFetch requests, with which consumers save and load their
@@ -45,96 +45,117 @@ import org.apache.kafka.common.requests.OffsetFetchResponse;
  * this node.
  */
 public final class GroupOffsetRequests {
-  /** The maximum length of the metadata that is committed with an offset, as in Kafka's {@code offset.metadata.max.bytes}. */
+  /**
+   * The maximum length of the metadata that is committed with an offset, as in Kafka's {@code
+   * offset.metadata.max.bytes}.
+   */
   static final int MAX_METADATA_LENGTH = 4_096;
 
   /** The first OffsetCommit version that supports the member epoch errors of KIP-848. */
-  private static final int MEMBER_EPOCH_VERSION = 9;
+  private static final int FIRST_VERSION_WITH_MEMBER_EPOCH = 9;
 
   private final BrokerApi broker;
-  private final GroupCoordinatorGateway groups;
+  private final GroupCoordinatorGateway coordinator;
 
   public GroupOffsetRequests(BrokerApi broker) {
     this.broker = broker;
-    this.groups = new GroupCoordinatorGateway(broker);
+    this.coordinator = new GroupCoordinatorGateway(broker);
   }
 
-  public void commit(
-      OffsetCommitRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+  public void handleOffsetCommit(
+      OffsetCommitRequest request, Caller caller, Consumer<AbstractResponse> respond) {
     OffsetCommitRequestData data = request.data();
     OffsetCommitResponseData response = new OffsetCommitResponseData();
     List<CommittedOffset> offsets = new ArrayList<>();
-    List<OffsetCommitResponsePartition> known = new ArrayList<>();
+    List<OffsetCommitResponsePartition> validPartitions = new ArrayList<>();
     TopicResolver topics = new TopicResolver(broker.image());
     for (OffsetCommitRequestTopic topic : data.topics()) {
       OffsetCommitResponseTopic topicResponse =
           new OffsetCommitResponseTopic().setName(topic.name()).setTopicId(topic.topicId());
       response.topics().add(topicResponse);
-      for (OffsetCommitRequestPartition each : topic.partitions()) {
+      for (OffsetCommitRequestPartition partitionRequest : topic.partitions()) {
         OffsetCommitResponsePartition partition =
-            new OffsetCommitResponsePartition().setPartitionIndex(each.partitionIndex());
+            new OffsetCommitResponsePartition()
+                .setPartitionIndex(partitionRequest.partitionIndex());
         topicResponse.partitions().add(partition);
-        PartitionId id = topics.partition(topic.name(), topic.topicId(), each.partitionIndex());
-        String metadata = each.committedMetadata() == null ? "" : each.committedMetadata();
+        PartitionId id =
+            topics.findPartition(topic.name(), topic.topicId(), partitionRequest.partitionIndex());
+        String metadata =
+            partitionRequest.committedMetadata() == null
+                ? ""
+                : partitionRequest.committedMetadata();
         if (id == null) {
-          partition.setErrorCode(TopicResolver.unknown(topic.name()).code());
+          partition.setErrorCode(TopicResolver.unknownPartitionError(topic.name()).code());
         } else if (metadata.length() > MAX_METADATA_LENGTH) {
           partition.setErrorCode(Errors.OFFSET_METADATA_TOO_LARGE.code());
         } else {
           offsets.add(
               new CommittedOffset(
-                  id, each.committedOffset(), each.committedLeaderEpoch(), metadata));
-          known.add(partition);
+                  id,
+                  partitionRequest.committedOffset(),
+                  partitionRequest.committedLeaderEpoch(),
+                  metadata));
+          validPartitions.add(partition);
         }
       }
     }
     if (offsets.isEmpty()) {
-      answer.accept(new OffsetCommitResponse(response));
+      respond.accept(new OffsetCommitResponse(response));
       return;
     }
     // Send all offsets in a single request, so that a later commit on the same connection cannot
     // overtake some of them.
-    groups.ask(
+    coordinator.send(
         caller,
         CommitOffsets.ofKafka(
                 data.groupId(), data.memberId(), data.generationIdOrMemberEpoch(), offsets)
-            .sentBy(data.groupInstanceId(), request.version() < MEMBER_EPOCH_VERSION),
-        done -> {
-          known.forEach(partition -> partition.setErrorCode(GroupCoordinatorGateway.codeOf(done)));
-          answer.accept(new OffsetCommitResponse(response));
+            .withKafkaSender(
+                data.groupInstanceId(), request.version() < FIRST_VERSION_WITH_MEMBER_EPOCH),
+        result -> {
+          validPartitions.forEach(
+              partition -> partition.setErrorCode(GroupCoordinatorGateway.errorCodeOf(result)));
+          respond.accept(new OffsetCommitResponse(response));
         });
   }
 
-  public void fetch(OffsetFetchRequest request, Caller caller, Consumer<AbstractResponse> answer) {
-    List<OffsetFetchRequestGroup> asked = request.groups();
-    List<OffsetFetchResponseGroup> found =
-        asked.stream().map(it -> new OffsetFetchResponseGroup().setGroupId(it.groupId())).toList();
-    ResponseCountdown answers =
+  public void handleOffsetFetch(
+      OffsetFetchRequest request, Caller caller, Consumer<AbstractResponse> respond) {
+    List<OffsetFetchRequestGroup> groupRequests = request.groups();
+    List<OffsetFetchResponseGroup> groupResponses =
+        groupRequests.stream()
+            .map(it -> new OffsetFetchResponseGroup().setGroupId(it.groupId()))
+            .toList();
+    ResponseCountdown countdown =
         new ResponseCountdown(
-            asked.size(),
-            () -> answer.accept(new OffsetFetchResponse.Builder(found).build(request.version())));
-    for (int i = 0; i < asked.size(); i++) {
-      OffsetFetchRequestGroup group = asked.get(i);
-      OffsetFetchResponseGroup response = found.get(i);
-      groups.ask(
+            groupRequests.size(),
+            () ->
+                respond.accept(
+                    new OffsetFetchResponse.Builder(groupResponses).build(request.version())));
+    for (int i = 0; i < groupRequests.size(); i++) {
+      OffsetFetchRequestGroup group = groupRequests.get(i);
+      OffsetFetchResponseGroup response = groupResponses.get(i);
+      coordinator.send(
           caller,
           new FetchOffsets(group.groupId()),
           offsets -> {
             if (offsets instanceof OffsetsFetched fetched) {
-              put(group, fetched.offsets(), response);
+              addOffsets(group, fetched.offsets(), response);
               if (request.requireStable()) {
                 markUnstable(new HashSet<>(fetched.unstable()), response);
               }
             } else {
-              response.setErrorCode(GroupCoordinatorGateway.codeOf(offsets));
+              response.setErrorCode(GroupCoordinatorGateway.errorCodeOf(offsets));
             }
-            answers.answered();
+            countdown.countDown();
           });
     }
   }
 
-  /** Adds the committed offsets of the requested partitions to the response, or all the group's offsets if the client has requested them all. */
-  private void put(
+  /**
+   * Adds the committed offsets of the requested partitions to the response, or all the group's
+   * offsets if the client has requested them all.
+   */
+  private void addOffsets(
       OffsetFetchRequestGroup group,
       List<CommittedOffset> offsets,
       OffsetFetchResponseGroup response) {
@@ -152,22 +173,22 @@ public final class GroupOffsetRequests {
                   name ->
                       new OffsetFetchResponseTopics()
                           .setName(name)
-                          .setTopicId(TopicResolver.idOf(topic)))
+                          .setTopicId(TopicResolver.kafkaUuidOf(topic)))
               .partitions()
-              .add(partition(offset.partition().partition(), offset));
+              .add(toPartitionResponse(offset.partition().partition(), offset));
         }
       }
       response.topics().addAll(topics.values());
       return;
     }
-    TopicResolver known = new TopicResolver(image);
+    TopicResolver resolver = new TopicResolver(image);
     for (OffsetFetchRequestTopics topic : group.topics()) {
       OffsetFetchResponseTopics topicResponse =
           new OffsetFetchResponseTopics().setName(topic.name()).setTopicId(topic.topicId());
       response.topics().add(topicResponse);
       for (int index : topic.partitionIndexes()) {
-        PartitionId id = known.partition(topic.name(), topic.topicId(), index);
-        topicResponse.partitions().add(partition(index, byPartition.get(id)));
+        PartitionId id = resolver.findPartition(topic.name(), topic.topicId(), index);
+        topicResponse.partitions().add(toPartitionResponse(index, byPartition.get(id)));
       }
     }
   }
@@ -177,24 +198,32 @@ public final class GroupOffsetRequests {
    * client retry (KIP-447).
    */
   private void markUnstable(Set<PartitionId> unstable, OffsetFetchResponseGroup response) {
-    TopicResolver known = new TopicResolver(broker.image());
+    TopicResolver resolver = new TopicResolver(broker.image());
     for (OffsetFetchResponseTopics topic : response.topics()) {
-      for (OffsetFetchResponsePartitions each : topic.partitions()) {
-        PartitionId id = known.partition(topic.name(), topic.topicId(), each.partitionIndex());
+      for (OffsetFetchResponsePartitions partition : topic.partitions()) {
+        PartitionId id =
+            resolver.findPartition(topic.name(), topic.topicId(), partition.partitionIndex());
         if (id != null && unstable.contains(id)) {
-          each.setCommittedOffset(-1).setErrorCode(Errors.UNSTABLE_OFFSET_COMMIT.code());
+          partition.setCommittedOffset(-1).setErrorCode(Errors.UNSTABLE_OFFSET_COMMIT.code());
         }
       }
     }
   }
 
-  /** Builds one partition's entry in an OffsetFetch response. A missing offset is reported as -1, because an error would make Kafka Streams shut down. */
-  private static OffsetFetchResponsePartitions partition(int index, @Nullable CommittedOffset offset) {
+  /**
+   * Builds one partition's entry in an OffsetFetch response. A missing offset is reported as -1,
+   * because an error would make Kafka Streams shut down.
+   */
+  private static OffsetFetchResponsePartitions toPartitionResponse(
+      int index, @Nullable CommittedOffset offset) {
     OffsetFetchResponsePartitions partition =
         new OffsetFetchResponsePartitions().setPartitionIndex(index).setMetadata("");
-    if (offset == null) { return partition.setCommittedOffset(-1); } return partition
-            .setCommittedOffset(offset.offset())
-            .setCommittedLeaderEpoch(offset.leaderEpoch())
-            .setMetadata(offset.metadata());
+    if (offset == null) {
+      return partition.setCommittedOffset(-1);
+    }
+    return partition
+        .setCommittedOffset(offset.offset())
+        .setCommittedLeaderEpoch(offset.leaderEpoch())
+        .setMetadata(offset.metadata());
   }
 }

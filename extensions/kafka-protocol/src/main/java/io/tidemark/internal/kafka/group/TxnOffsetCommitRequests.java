@@ -31,89 +31,98 @@ import org.apache.kafka.common.requests.TxnOffsetCommitResponse;
  */
 public final class TxnOffsetCommitRequests {
   /** The first TxnOffsetCommit version that supports the error TRANSACTION_ABORTABLE (KIP-890). */
-  private static final int ABORTABLE_VERSION = 4;
+  private static final int FIRST_VERSION_WITH_ABORTABLE_ERROR = 4;
 
   /** From this version on, the broker adds the group's partition to the transaction (KIP-890). */
-  private static final int BROKER_ADDS_VERSION = 5;
+  private static final int FIRST_VERSION_WITH_TRANSACTIONS_V2 = 5;
 
   /** The first TxnOffsetCommit version that supports the member epoch errors of KIP-848. */
-  private static final int MEMBER_EPOCH_VERSION = 6;
+  private static final int FIRST_VERSION_WITH_MEMBER_EPOCH = 6;
 
   private final BrokerApi broker;
-  private final GroupCoordinatorGateway groups;
+  private final GroupCoordinatorGateway coordinator;
 
   public TxnOffsetCommitRequests(BrokerApi broker) {
     this.broker = broker;
-    this.groups = new GroupCoordinatorGateway(broker);
+    this.coordinator = new GroupCoordinatorGateway(broker);
   }
 
-  public void answer(
-      TxnOffsetCommitRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+  public void handleTxnOffsetCommit(
+      TxnOffsetCommitRequest request, Caller caller, Consumer<AbstractResponse> respond) {
     var response = new TxnOffsetCommitResponseData();
-    Map<CommittedOffset, TxnOffsetCommitResponsePartition> valid = new LinkedHashMap<>();
+    Map<CommittedOffset, TxnOffsetCommitResponsePartition> validOffsets = new LinkedHashMap<>();
     TopicResolver topics = new TopicResolver(broker.image());
     for (var topic : request.data().topics()) {
       var topicResponse =
           new TxnOffsetCommitResponseTopic().setName(topic.name()).setTopicId(topic.topicId());
       response.topics().add(topicResponse);
-      for (var each : topic.partitions()) {
+      for (var partitionRequest : topic.partitions()) {
         var result =
-            new TxnOffsetCommitResponsePartition().setPartitionIndex(each.partitionIndex());
-        PartitionId id = topics.partition(topic.name(), topic.topicId(), each.partitionIndex());
-        String metadata = Objects.requireNonNullElse(each.committedMetadata(), "");
+            new TxnOffsetCommitResponsePartition()
+                .setPartitionIndex(partitionRequest.partitionIndex());
+        PartitionId id =
+            topics.findPartition(topic.name(), topic.topicId(), partitionRequest.partitionIndex());
+        String metadata = Objects.requireNonNullElse(partitionRequest.committedMetadata(), "");
         if (id == null) {
-          result.setErrorCode(TopicResolver.unknown(topic.name()).code());
+          result.setErrorCode(TopicResolver.unknownPartitionError(topic.name()).code());
         } else if (metadata.length() > GroupOffsetRequests.MAX_METADATA_LENGTH) {
           result.setErrorCode(Errors.OFFSET_METADATA_TOO_LARGE.code());
-        } else if (valid.putIfAbsent(
+        } else if (validOffsets.putIfAbsent(
                 new CommittedOffset(
-                    id, each.committedOffset(), each.committedLeaderEpoch(), metadata),
+                    id,
+                    partitionRequest.committedOffset(),
+                    partitionRequest.committedLeaderEpoch(),
+                    metadata),
                 result)
             != null) {
           // The request repeats this entry, and the response already has it.
-continue;
+          continue;
         }
         topicResponse.partitions().add(result);
       }
     }
     commit(
         request,
-        List.copyOf(valid.keySet()),
+        List.copyOf(validOffsets.keySet()),
         caller,
         code -> {
-          valid.values().forEach(it -> it.setErrorCode(code));
-          answer.accept(new TxnOffsetCommitResponse(response));
+          validOffsets.values().forEach(it -> it.setErrorCode(code));
+          respond.accept(new TxnOffsetCommitResponse(response));
         });
   }
 
-  /** Sends the offsets to the group coordinator, and passes the resulting Kafka error code to the callback. */
+  /**
+   * Sends the offsets to the group coordinator, and passes the resulting Kafka error code to the
+   * callback.
+   */
   private void commit(
       TxnOffsetCommitRequest request,
       List<CommittedOffset> offsets,
       Caller caller,
-      Consumer<Short> reply) {
+      Consumer<Short> onErrorCode) {
     TxnOffsetCommitRequestData data = request.data();
     int generation = data.generationIdOrMemberEpoch();
     if (offsets.isEmpty()) {
-      reply.accept(Errors.NONE.code());
+      onErrorCode.accept(Errors.NONE.code());
       return;
     }
 
     var commit =
         CommitOffsets.ofKafka(data.groupId(), data.memberId(), generation, offsets)
-            .sentBy(data.groupInstanceId(), request.version() < MEMBER_EPOCH_VERSION);
+            .withKafkaSender(
+                data.groupInstanceId(), request.version() < FIRST_VERSION_WITH_MEMBER_EPOCH);
     var producer =
         new TransactionalProducer(
             data.transactionalId(),
             data.producerId(),
             data.producerEpoch(),
-            request.version() < BROKER_ADDS_VERSION);
-    groups.ask(
+            request.version() < FIRST_VERSION_WITH_TRANSACTIONS_V2);
+    coordinator.send(
         caller,
         new CommitInTransaction(commit, producer),
-        done ->
-            reply.accept(
-                TransactionCoordinatorGateway.codeOfWrite(
-                    done.error(), request.version() >= ABORTABLE_VERSION)));
+        result ->
+            onErrorCode.accept(
+                TransactionCoordinatorGateway.writeErrorCodeOf(
+                    result.error(), request.version() >= FIRST_VERSION_WITH_ABORTABLE_ERROR)));
   }
 }

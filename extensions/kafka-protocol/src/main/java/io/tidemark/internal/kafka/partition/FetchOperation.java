@@ -35,13 +35,16 @@ import org.apache.kafka.common.protocol.Errors;
  */
 final class FetchOperation {
   /**
-   * The node's size limit for a response. It overrides a higher limit of the client, because a response may stay on the heap until it is
-   * sent.
+   * The node's size limit for a response. It overrides a higher limit of the client, because a
+   * response may stay on the heap until it is sent.
    */
   private static final int MAX_RESPONSE_BYTES =
       (int) Math.min(16 << 20, Runtime.getRuntime().maxMemory() / 64);
 
-  /** The response size that is allowed even when memory is scarce, because a socket accepts it in one write. */
+  /**
+   * The response size that is allowed even when memory is scarce, because a socket accepts it in
+   * one write.
+   */
   private static final int MIN_RESPONSE_BYTES = 64 << 10;
 
   private static final int MAX_WAIT_MS = 30_000;
@@ -50,7 +53,7 @@ final class FetchOperation {
    * Clients up to this Fetch version must not receive only empty batches, because kafka-python 2.0,
    * which uses this version, crashes on them.
    */
-  private static final int NEEDS_RECORDS_VERSION = 4;
+  private static final int LAST_VERSION_WITHOUT_EMPTY_BATCHES = 4;
 
   private final BrokerApi broker;
   private final Caller caller;
@@ -59,7 +62,8 @@ final class FetchOperation {
   private final IsolationLevel isolation;
   private final List<PartitionFetch> fetches;
   private final ClientMemoryLimiter memory;
-  private final Runnable sendResponse; private final long deadline;
+  private final Runnable sendResponse;
+  private final long deadlineNanos;
 
   /**
    * The number of pending steps. A callback can add a step while the previous one is still running.
@@ -67,7 +71,7 @@ final class FetchOperation {
   private final AtomicInteger pendingSteps = new AtomicInteger();
 
   private Runnable nextStep = () -> {};
-  private int next;
+  private int nextFetchIndex;
   private int fetchedBytes;
   private int maxBytes;
   private int reservedBytes;
@@ -78,34 +82,39 @@ final class FetchOperation {
       Caller caller,
       org.apache.kafka.common.requests.FetchRequest request,
       List<PartitionFetch> fetches,
-      ClientMemoryLimiter memory, Runnable sendResponse) {
+      ClientMemoryLimiter memory,
+      Runnable sendResponse) {
     this.broker = broker;
     this.caller = caller;
     this.request = request.data();
     this.version = request.version();
     this.isolation = isolationOf(this.request.isolationLevel());
     this.fetches = fetches;
-    this.memory = memory; this.sendResponse = sendResponse;
+    this.memory = memory;
+    this.sendResponse = sendResponse;
     this.maxBytes = Math.max(1, Math.min(request.maxBytes(), MAX_RESPONSE_BYTES));
     int waitMs = request.minBytes() <= 0 ? 0 : Math.min(request.maxWait(), MAX_WAIT_MS);
-    this.deadline = System.nanoTime() + Duration.ofMillis(waitMs).toNanos();
+    this.deadlineNanos = System.nanoTime() + Duration.ofMillis(waitMs).toNanos();
   }
 
   /**
-   * Starts reading the partitions. The response is sent once enough records are collected or the wait is over.
+   * Starts reading the partitions. The response is sent once enough records are collected or the
+   * wait is over.
    *
-   * @param failed whether a partition already has an error, in which case the fetch does not wait
+   * @param hasError whether a partition already has an error, in which case the fetch does not wait
    *     for more records
    */
-  void run(boolean failed) {
-    fitIntoMemory();
-    mustRespondNow = failed;
-    if (fetches.size() == 1 && !failed) {
+  void start(boolean hasError) {
+    limitToAvailableMemory();
+    mustRespondNow = hasError;
+    if (fetches.size() == 1 && !hasError) {
       // With a single partition, the replica can wait for the minimum number of bytes itself.
-      next = 1;
-      then(() -> read(fetches.get(0), leftMs(), request.minBytes(), this::complete));
+      nextFetchIndex = 1;
+      runStep(
+          () ->
+              readPartition(fetches.get(0), remainingWaitMs(), request.minBytes(), this::complete));
     } else {
-      then(this::readNext);
+      runStep(this::readNextPartition);
     }
   }
 
@@ -113,7 +122,7 @@ final class FetchOperation {
    * Runs the step now, or after the running step has returned. This prevents a stack overflow when
    * many reads complete synchronously.
    */
-  private void then(Runnable step) {
+  private void runStep(Runnable step) {
     nextStep = step;
     if (pendingSteps.getAndIncrement() == 0) {
       do {
@@ -123,111 +132,141 @@ final class FetchOperation {
   }
 
   /** Releases the reserved memory, and sends the response. */
-private void complete() { setReservedBytes(0); sendResponse.run(); }
+  private void complete() {
+    setReservedBytes(0);
+    sendResponse.run();
+  }
 
-private int leftMs() {
-    return (int) Math.max(0, Duration.ofNanos(deadline - System.nanoTime()).toMillis());
+  private int remainingWaitMs() {
+    return (int) Math.max(0, Duration.ofNanos(deadlineNanos - System.nanoTime()).toMillis());
   }
 
   private void setReservedBytes(int bytes) {
-    memory.addGathered(bytes - reservedBytes);
+    memory.addPendingResponseBytes(bytes - reservedBytes);
     reservedBytes = bytes;
   }
 
-  /** Lowers the response's size limit to the available memory. If none is left, a fetch that already has records does not wait for more. */
-  private void fitIntoMemory() {
-    long room = memory.roomForAnswers();
-    maxBytes = (int) Math.min(maxBytes, Math.max(MIN_RESPONSE_BYTES, room));
-    mustRespondNow |= fetchedBytes > 0 && room <= 0;
+  /**
+   * Lowers the response's size limit to the available memory. If none is left, a fetch that already
+   * has records does not wait for more.
+   */
+  private void limitToAvailableMemory() {
+    long availableBytes = memory.availableResponseBytes();
+    maxBytes = (int) Math.min(maxBytes, Math.max(MIN_RESPONSE_BYTES, availableBytes));
+    mustRespondNow |= fetchedBytes > 0 && availableBytes <= 0;
   }
 
-  /** Reads the next partition. When all have been read or the response is full, responds or waits for more records. */
-  private void readNext() {
-    fitIntoMemory();
-    if (next < fetches.size() && fetchedBytes < maxBytes) {
-      PartitionFetch fetch = fetches.get(next++);
-      read(fetch, /* maxWaitMs= */ 0, /* minBytes= */ 0, () -> then(this::readNext));
+  /**
+   * Reads the next partition. When all have been read or the response is full, responds or waits
+   * for more records.
+   */
+  private void readNextPartition() {
+    limitToAvailableMemory();
+    if (nextFetchIndex < fetches.size() && fetchedBytes < maxBytes) {
+      PartitionFetch fetch = fetches.get(nextFetchIndex++);
+      readPartition(
+          fetch, /* maxWaitMs= */ 0, /* minBytes= */ 0, () -> runStep(this::readNextPartition));
     } else if (mustRespondNow
         || fetchedBytes >= request.minBytes()
         || fetchedBytes >= maxBytes
-        || leftMs() == 0) {
+        || remainingWaitMs() == 0) {
       complete();
     } else {
-      awaitMore();
+      awaitNewRecords();
     }
   }
 
   /** Waits until a partition has new records and reads it again, or responds at the deadline. */
-  private void awaitMore() {
-    Map<PartitionId, Long> beyond = new HashMap<>();
+  private void awaitNewRecords() {
+    Map<PartitionId, Long> awaitedOffsets = new HashMap<>();
     for (PartitionFetch fetch : fetches) {
-      long known =
+      long readableEndOffset =
           isolation == IsolationLevel.READ_COMMITTED
               ? fetch.response().lastStableOffset()
               : fetch.response().highWatermark();
-      beyond.put(fetch.id(), Math.max(fetch.asked().fetchOffset(), known));
+      awaitedOffsets.put(fetch.id(), Math.max(fetch.request().fetchOffset(), readableEndOffset));
     }
-    broker.await(
-        beyond,
+    broker.awaitRecords(
+        awaitedOffsets,
         isolation,
-        Duration.ofMillis(leftMs()),
-        ready ->
-            then(
+        Duration.ofMillis(remainingWaitMs()),
+        readyPartition ->
+            runStep(
                 () -> {
-                  if (ready.isEmpty()) {
+                  if (readyPartition.isEmpty()) {
                     complete();
                   } else {
-                    readAgain(ready.get());
+                    readAgain(readyPartition.get());
                   }
                 }));
   }
 
-  /** Reads a partition again from the requested offset, replacing the records of the earlier read. */
-  private void readAgain(PartitionId ready) {
+  /**
+   * Reads a partition again from the requested offset, replacing the records of the earlier read.
+   */
+  private void readAgain(PartitionId readyPartition) {
     for (PartitionFetch fetch : fetches) {
-      if (fetch.id().equals(ready)) {
+      if (fetch.id().equals(readyPartition)) {
         fetchedBytes -= fetch.response().records().sizeInBytes();
-        read(fetch, /* maxWaitMs= */ 0, /* minBytes= */ 0, () -> then(this::readNext));
+        readPartition(
+            fetch, /* maxWaitMs= */ 0, /* minBytes= */ 0, () -> runStep(this::readNextPartition));
         return;
       }
     }
   }
 
-  private void read(PartitionFetch fetch, int maxWaitMs, int minBytes, Runnable then) {
-    read(fetch, fetch.asked().fetchOffset(), maxWaitMs, minBytes, then);
+  private void readPartition(
+      PartitionFetch fetch, int maxWaitMs, int minBytes, Runnable onComplete) {
+    readPartition(fetch, fetch.request().fetchOffset(), maxWaitMs, minBytes, onComplete);
   }
 
-  /** Reads one partition from its local replica, adds the records to the response if they fit, and then runs the callback. */
-  private void read(PartitionFetch fetch, long from, int maxWaitMs, int minBytes, Runnable then) {
-    int largest = Math.min(maxBytes - fetchedBytes, fetch.asked().partitionMaxBytes());
+  /**
+   * Reads one partition from its local replica, adds the records to the response if they fit, and
+   * then runs the callback.
+   */
+  private void readPartition(
+      PartitionFetch fetch, long fetchOffset, int maxWaitMs, int minBytes, Runnable onComplete) {
+    int partitionLimitBytes =
+        Math.min(maxBytes - fetchedBytes, fetch.request().partitionMaxBytes());
     // A read that may wait reserves no memory, so that idle consumers cannot starve busy ones.
-    setReservedBytes(fetchedBytes + (maxWaitMs == 0 ? Math.max(0, largest) : 0));
-    broker.ask(
+    setReservedBytes(fetchedBytes + (maxWaitMs == 0 ? Math.max(0, partitionLimitBytes) : 0));
+    broker.sendToReplica(
         caller,
         new FetchRequest(
             new Fetcher.Consumer(
                 request.rackId(),
                 isolation,
-                /* zeroCopy= */ !mustSeeBatches() && version > NEEDS_RECORDS_VERSION,
+                /* zeroCopy= */ !mustInspectBatches()
+                    && version > LAST_VERSION_WITHOUT_EMPTY_BATCHES,
                 /* untilRecord= */ true),
             fetch.id(),
-            fetch.asked().currentLeaderEpoch(),
-            from,
-            fetch.asked().lastFetchedEpoch(),
+            fetch.request().currentLeaderEpoch(),
+            fetchOffset,
+            fetch.request().lastFetchedEpoch(),
             maxWaitMs,
             minBytes,
-            Math.max(1, largest)),
+            Math.max(1, partitionLimitBytes)),
         fetched -> {
-          long next = version > NEEDS_RECORDS_VERSION ? from : afterEmptyBatches(fetched, from);
-          if (next > from) {
-            then(() -> read(fetch, next, Math.min(maxWaitMs, leftMs()), minBytes, then));
+          long nextOffset =
+              version > LAST_VERSION_WITHOUT_EMPTY_BATCHES
+                  ? fetchOffset
+                  : offsetAfterEmptyBatches(fetched, fetchOffset);
+          if (nextOffset > fetchOffset) {
+            runStep(
+                () ->
+                    readPartition(
+                        fetch,
+                        nextOffset,
+                        Math.min(maxWaitMs, remainingWaitMs()),
+                        minBytes,
+                        onComplete));
             return;
           }
           // Only the first batch of a response may exceed the limits.
-          boolean fits = fetchedBytes == 0 || fetched.sizeInBytes() <= largest;
-          FetchResponse taken =
+          boolean fits = fetchedBytes == 0 || fetched.sizeInBytes() <= partitionLimitBytes;
+          FetchResponse accepted =
               fits ? fetched : fetched.withRecords(ByteBuffer.allocate(0), List.of());
-          fetch.put(taken, version);
+          fetch.fillResponse(accepted, version);
           if (fetchedBytes > 0
               && fetchedBytes + fetched.sizeInBytes() > maxBytes
               && maxBytes < request.maxBytes()) {
@@ -235,27 +274,30 @@ private int leftMs() {
             // partitions only to discard their records.
             maxBytes = fetchedBytes;
           }
-          fetchedBytes += taken.sizeInBytes();
+          fetchedBytes += accepted.sizeInBytes();
           setReservedBytes(fetchedBytes);
-          mustRespondNow |= isUrgent(fetch.response()) || !fits || hasMore(fetched);
-          then.run();
+          mustRespondNow |= isUrgent(fetch.response()) || !fits || hasUnreadRecords(fetched);
+          onComplete.run();
         });
   }
 
   /**
    * Returns the offset after the fetched batches if compaction has emptied them all, and otherwise
-   * {@code from}.
+   * {@code fetchOffset}.
    */
-  private static long afterEmptyBatches(FetchResponse fetched, long from) {
-    List<RecordBatch> batches = RecordBatches.list(fetched.records());
-    if (batches.isEmpty() || batches.stream().anyMatch(it -> it.recordCount() > 0)) { return from; } return batches.get(batches.size() - 1).nextOffset();
+  private static long offsetAfterEmptyBatches(FetchResponse fetched, long fetchOffset) {
+    List<RecordBatch> batches = RecordBatches.parse(fetched.records());
+    if (batches.isEmpty() || batches.stream().anyMatch(it -> it.recordCount() > 0)) {
+      return fetchOffset;
+    }
+    return batches.get(batches.size() - 1).nextOffset();
   }
 
   /**
-   * Returns whether the batches must be read into memory. {@link #hasMore} needs their last offset,
-   * which a zero-copy transfer does not reveal.
+   * Returns whether the batches must be read into memory. {@link #hasUnreadRecords} needs their
+   * last offset, which a zero-copy transfer does not reveal.
    */
-  private boolean mustSeeBatches() {
+  private boolean mustInspectBatches() {
     return request.minBytes() > 1 && fetches.size() > 1;
   }
 
@@ -263,16 +305,16 @@ private int leftMs() {
    * Returns whether a size limit has cut the partition's records short, so that waiting for new
    * records would add nothing.
    */
-  private boolean hasMore(FetchResponse fetched) {
-    if (!mustSeeBatches() || !fetched.records().hasRemaining()) {
+  private boolean hasUnreadRecords(FetchResponse fetched) {
+    if (!mustInspectBatches() || !fetched.records().hasRemaining()) {
       return false;
     }
-    List<RecordBatch> batches = RecordBatches.list(fetched.records());
-    long end =
+    List<RecordBatch> batches = RecordBatches.parse(fetched.records());
+    long readableEndOffset =
         isolation == IsolationLevel.READ_COMMITTED
             ? fetched.lastStableOffset()
             : fetched.highWatermark();
-    return batches.get(batches.size() - 1).nextOffset() < end;
+    return batches.get(batches.size() - 1).nextOffset() < readableEndOffset;
   }
 
   /** Returns whether the client needs this response immediately, even without records. */

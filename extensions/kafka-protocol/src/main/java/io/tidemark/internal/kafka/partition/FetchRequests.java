@@ -29,7 +29,7 @@ import org.apache.kafka.common.requests.FetchRequest;
 public final class FetchRequests {
 
   /** The first Fetch version whose response can include the addresses of new leaders (KIP-951). */
-  private static final int ADDRESSES_VERSION = 16;
+  private static final int FIRST_VERSION_WITH_NODE_ENDPOINTS = 16;
 
   private final BrokerApi broker;
   private final ClientMemoryLimiter memory;
@@ -39,53 +39,54 @@ public final class FetchRequests {
     this.broker = broker;
   }
 
-  public void answer(FetchRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+  public void handleFetch(FetchRequest request, Caller caller, Consumer<AbstractResponse> respond) {
     FetchRequestData data = request.data();
     FetchResponseData response = new FetchResponseData();
-    Runnable done =
+    Runnable sendResponse =
         () -> {
-          if (request.version() >= ADDRESSES_VERSION) {
-            addLeaders(response);
+          if (request.version() >= FIRST_VERSION_WITH_NODE_ENDPOINTS) {
+            addLeaderEndpoints(response);
           }
-          answer.accept(org.apache.kafka.common.requests.FetchResponse.of(response));
+          respond.accept(org.apache.kafka.common.requests.FetchResponse.of(response));
         };
     if (data.sessionId() != 0) {
       response.setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code());
-      done.run();
+      sendResponse.run();
       return;
     }
     List<PartitionFetch> fetches = new ArrayList<>();
-    boolean failed = false;
+    boolean hasError = false;
     TopicResolver topics = new TopicResolver(broker.image());
     for (FetchTopic topic : data.topics()) {
       FetchableTopicResponse topicResponse =
           new FetchableTopicResponse().setTopic(topic.topic()).setTopicId(topic.topicId());
       response.responses().add(topicResponse);
-      for (FetchPartition each : topic.partitions()) {
-        PartitionData partition = empty(each.partition());
+      for (FetchPartition partitionRequest : topic.partitions()) {
+        PartitionData partition = emptyPartitionResponse(partitionRequest.partition());
         topicResponse.partitions().add(partition);
-        PartitionId id = topics.partition(topic.topic(), topic.topicId(), each.partition());
+        PartitionId id =
+            topics.findPartition(topic.topic(), topic.topicId(), partitionRequest.partition());
         if (id == null) {
-          partition.setErrorCode(TopicResolver.unknown(topic.topic()).code());
-          failed = true;
+          partition.setErrorCode(TopicResolver.unknownPartitionError(topic.topic()).code());
+          hasError = true;
         } else {
-          fetches.add(new PartitionFetch(id, each, partition));
+          fetches.add(new PartitionFetch(id, partitionRequest, partition));
         }
       }
     }
-    new FetchOperation(broker, caller, request, fetches, memory, done).run(failed);
+    new FetchOperation(broker, caller, request, fetches, memory, sendResponse).start(hasError);
   }
 
   /**
    * Adds the addresses of the current leaders that the partition errors name, so that the client
    * can switch to them without a Metadata request (KIP-951).
    */
-  private void addLeaders(FetchResponseData response) {
-    var ids =
+  private void addLeaderEndpoints(FetchResponseData response) {
+    var leaderIds =
         response.responses().stream()
             .flatMap(topic -> topic.partitions().stream())
             .map(it -> it.currentLeader().leaderId());
-    for (RegisteredBroker leader : TopicResolver.reachable(broker.image(), ids)) {
+    for (RegisteredBroker leader : TopicResolver.reachableBrokers(broker.image(), leaderIds)) {
       var address =
           new FetchResponseData.NodeEndpoint()
               .setNodeId(leader.id())
@@ -96,7 +97,7 @@ public final class FetchRequests {
     }
   }
 
-  private static PartitionData empty(int partition) {
+  private static PartitionData emptyPartitionResponse(int partition) {
     return new PartitionData()
         .setPartitionIndex(partition)
         .setHighWatermark(-1)

@@ -14,7 +14,7 @@ import org.apache.kafka.common.record.internal.TransferableRecords;
 record FileRegionRecords(List<FileRegion> regions) implements TransferableRecords {
   @Override
   public int sizeInBytes() {
-    return FileRegion.bytesOf(regions);
+    return FileRegion.totalBytes(regions);
   }
 
   @Override
@@ -23,7 +23,8 @@ record FileRegionRecords(List<FileRegion> regions) implements TransferableRecord
   }
 
   @Override
-  public int writeTo(TransferableChannel channel, int written, int left) throws IOException {
-    return FileRegion.transfer(regions, written, channel::transferFrom);
+  public int writeTo(TransferableChannel channel, int writtenBytes, int remainingBytes)
+      throws IOException {
+    return FileRegion.transfer(regions, writtenBytes, channel::transferFrom);
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.kafka.partition;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.KafkaErrors;
 import io.tidemark.internal.kafka.common.ResponseCountdown;
@@ -20,6 +19,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.apache.kafka.common.requests.ListOffsetsResponse;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles Kafka's ListOffsets request, which asks for a partition's earliest or latest offset, or
@@ -28,7 +28,7 @@ import org.apache.kafka.common.requests.ListOffsetsResponse;
  */
 public final class ListOffsetsRequests {
   /** The first ListOffsets version whose response includes the offset's leader epoch (KIP-320). */
-  private static final int EPOCH_VERSION = 4;
+  private static final int FIRST_VERSION_WITH_LEADER_EPOCH = 4;
 
   private final BrokerApi broker;
 
@@ -36,67 +36,83 @@ public final class ListOffsetsRequests {
     this.broker = broker;
   }
 
-  public void answer(ListOffsetsRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+  public void handleListOffsets(
+      ListOffsetsRequest request, Caller caller, Consumer<AbstractResponse> respond) {
     ListOffsetsResponseData response = new ListOffsetsResponseData();
-    int partitions = request.topics().stream().mapToInt(topic -> topic.partitions().size()).sum();
-    ResponseCountdown answers =
-        new ResponseCountdown(partitions, () -> answer.accept(new ListOffsetsResponse(response)));
+    int partitionCount =
+        request.topics().stream().mapToInt(topic -> topic.partitions().size()).sum();
+    ResponseCountdown countdown =
+        new ResponseCountdown(
+            partitionCount, () -> respond.accept(new ListOffsetsResponse(response)));
     TopicResolver topics = new TopicResolver(broker.image());
     for (ListOffsetsTopic topic : request.topics()) {
       ListOffsetsTopicResponse topicResponse = new ListOffsetsTopicResponse().setName(topic.name());
       response.topics().add(topicResponse);
-      for (ListOffsetsPartition each : topic.partitions()) {
+      for (ListOffsetsPartition partitionRequest : topic.partitions()) {
         ListOffsetsPartitionResponse partition =
-            new ListOffsetsPartitionResponse().setPartitionIndex(each.partitionIndex());
+            new ListOffsetsPartitionResponse().setPartitionIndex(partitionRequest.partitionIndex());
         topicResponse.partitions().add(partition);
-        PartitionId id = topics.partition(topic.name(), null, each.partitionIndex());
-        Position position = positionOf(each.timestamp());
+        PartitionId id =
+            topics.findPartition(topic.name(), null, partitionRequest.partitionIndex());
+        Position position = positionOf(partitionRequest.timestamp());
         if (request
             .duplicatePartitions()
-            .contains(new TopicPartition(topic.name(), each.partitionIndex()))) {
+            .contains(new TopicPartition(topic.name(), partitionRequest.partitionIndex()))) {
           // Kafka rejects duplicate partitions, too. Each duplicate could cause a search on disk.
           partition.setErrorCode(Errors.INVALID_REQUEST.code());
-          answers.answered();
+          countdown.countDown();
         } else if (id == null || position == null) {
           Errors error =
-              id == null ? TopicResolver.unknown(topic.name()) : Errors.UNSUPPORTED_VERSION;
+              id == null
+                  ? TopicResolver.unknownPartitionError(topic.name())
+                  : Errors.UNSUPPORTED_VERSION;
           partition.setErrorCode(error.code());
-          answers.answered();
+          countdown.countDown();
         } else {
           var isolation = FetchOperation.isolationOf(request.data().isolationLevel());
-          ask(
+          lookUpOffset(
               caller,
               time ->
                   new io.tidemark.internal.protocol.replica.ListOffsetsRequest(
-                      id, each.currentLeaderEpoch(), position, time, isolation),
-              each.timestamp(),
-              found -> {
+                      id, partitionRequest.currentLeaderEpoch(), position, time, isolation),
+              partitionRequest.timestamp(),
+              result -> {
                 partition
-                    .setErrorCode(KafkaErrors.codeOf(found.error()))
-                    .setOffset(found.offset())
-                    .setTimestamp(found.timestamp())
-                    .setLeaderEpoch(request.version() >= EPOCH_VERSION ? found.leaderEpoch() : -1);
-                answers.answered();
+                    .setErrorCode(KafkaErrors.codeOf(result.error()))
+                    .setOffset(result.offset())
+                    .setTimestamp(result.timestamp())
+                    .setLeaderEpoch(
+                        request.version() >= FIRST_VERSION_WITH_LEADER_EPOCH
+                            ? result.leaderEpoch()
+                            : -1);
+                countdown.countDown();
               });
         }
       }
     }
   }
 
-  /** Looks up one offset in the local replica. Kafka's MAX_TIMESTAMP needs a search, and every other query needs a single request. */
-  private void ask(
+  /**
+   * Looks up one offset in the local replica. Kafka's MAX_TIMESTAMP needs a search, and every other
+   * query needs a single request.
+   */
+  private void lookUpOffset(
       Caller caller,
-      Function<Long, io.tidemark.internal.protocol.replica.ListOffsetsRequest> at,
+      Function<Long, io.tidemark.internal.protocol.replica.ListOffsetsRequest> requestForTimestamp,
       long timestamp,
-      Consumer<io.tidemark.internal.protocol.replica.ListOffsetsResponse> answer) {
+      Consumer<io.tidemark.internal.protocol.replica.ListOffsetsResponse> onResponse) {
     if (timestamp == ListOffsetsRequest.MAX_TIMESTAMP) {
-      new MaxTimestampSearch(broker, caller, at, answer).find();
+      new MaxTimestampSearch(broker, caller, requestForTimestamp, onResponse).start();
     } else {
-      broker.ask(caller, at.apply(Math.max(0, timestamp)), answer);
+      broker.sendToReplica(caller, requestForTimestamp.apply(Math.max(0, timestamp)), onResponse);
     }
   }
 
-  /** Translates a request's timestamp, whose negative values select special offsets, to the position to look up. Returns null for unsupported queries, such as those for the upload progress of tiered storage. */
+  /**
+   * Translates a request's timestamp, whose negative values select special offsets, to the position
+   * to look up. Returns null for unsupported queries, such as those for the upload progress of
+   * tiered storage.
+   */
   private static @Nullable Position positionOf(long timestamp) {
     if (timestamp >= 0 || timestamp == ListOffsetsRequest.MAX_TIMESTAMP) {
       return Position.AT_TIME;

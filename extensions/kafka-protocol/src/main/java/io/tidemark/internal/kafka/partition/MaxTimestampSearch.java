@@ -17,32 +17,34 @@ import java.util.function.Function;
 record MaxTimestampSearch(
     BrokerApi broker,
     Caller caller,
-    Function<Long, ListOffsetsRequest> firstSince,
-    Consumer<ListOffsetsResponse> answer) {
-  void find() {
-    broker.ask(caller, firstSince.apply(0L), first -> search(first, Long.MAX_VALUE));
+    Function<Long, ListOffsetsRequest> requestForTimestamp,
+    Consumer<ListOffsetsResponse> onResult) {
+  void start() {
+    broker.sendToReplica(
+        caller, requestForTimestamp.apply(0L), first -> search(first, Long.MAX_VALUE));
   }
 
   /**
-   * Halves the range in which the highest timestamp can lie, until the record is found or a lookup fails.
+   * Halves the range in which the highest timestamp can lie, until the record is found or a lookup
+   * fails.
    *
    * @param best the result with the highest timestamp so far
-   * @param limit an upper bound on the timestamps in the partition
+   * @param upperBound an upper bound on the timestamps in the partition
    */
-  private void search(ListOffsetsResponse best, long limit) {
-    if (best.offset() < 0 || best.timestamp() >= limit) {
-      answer.accept(best);
+  private void search(ListOffsetsResponse best, long upperBound) {
+    if (best.offset() < 0 || best.timestamp() >= upperBound) {
+      onResult.accept(best);
       return;
     }
-    long middle = limit - (limit - best.timestamp()) / 2;
-    broker.ask(
+    long middle = upperBound - (upperBound - best.timestamp()) / 2;
+    broker.sendToReplica(
         caller,
-        firstSince.apply(middle),
-        found -> {
-          if (found.error() == ErrorCode.NONE && found.offset() < 0) {
+        requestForTimestamp.apply(middle),
+        result -> {
+          if (result.error() == ErrorCode.NONE && result.offset() < 0) {
             search(best, middle - 1);
           } else {
-            search(found, limit);
+            search(result, upperBound);
           }
         });
   }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.kafka.partition;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.broker.access.BrokerApi;
@@ -35,16 +34,17 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.MetadataRequest;
 import org.apache.kafka.common.requests.MetadataResponse;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles Kafka's Metadata request, with which clients discover the brokers, topics and partition
- * leaders. It responds from this node's copy of the cluster metadata. If automatic topic creation is
- * enabled, it asks the controller to create a missing topic, and returns an error that makes the
+ * leaders. It responds from this node's copy of the cluster metadata. If automatic topic creation
+ * is enabled, it asks the controller to create a missing topic, and returns an error that makes the
  * client retry.
  */
 public final class MetadataRequests {
 
-  private final RateLimitedLogger faults =
+  private final RateLimitedLogger warnings =
       new RateLimitedLogger(EscapingLogger.of(MetadataRequests.class));
   private final int brokerId;
   private final BrokerApi broker;
@@ -56,35 +56,40 @@ public final class MetadataRequests {
     this.newTopics = newTopics;
   }
 
-  public void answer(MetadataRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+  public void handleMetadata(
+      MetadataRequest request, Caller caller, Consumer<AbstractResponse> respond) {
     MetadataImage image = broker.image();
     MetadataResponseData response = new MetadataResponseData();
     response.setClusterId(String.valueOf(image.clusterId()));
-    TopicResolver.reachable(image, image.brokers().keySet().stream())
-        .forEach(it -> response.brokers().add(describe(it)));
+    TopicResolver.reachableBrokers(image, image.brokers().keySet().stream())
+        .forEach(it -> response.brokers().add(describeBroker(it)));
     // This node names itself as the controller, because every node forwards admin requests.
     response.setControllerId(brokerId);
     if (request.isAllTopics()) {
       image.topicsByName().values().stream()
-          .filter(it -> may(caller, Operation.DESCRIBE, it.name()))
-          .forEach(it -> response.topics().add(describe(it, image)));
+          .filter(it -> isAuthorized(caller, Operation.DESCRIBE, it.name()))
+          .forEach(it -> response.topics().add(describeTopic(it, image)));
     } else {
-      boolean mayCreate = newTopics.automatic() && request.allowAutoTopicCreation();
-      Set<String> named = new HashSet<>();
-      for (MetadataRequestTopic asked : request.data().topics()) {
-        TopicImage topic = new TopicResolver(image).find(asked.name(), asked.topicId());
-        String name = topic == null ? asked.name() : topic.name();
-        if (topic != null && !named.add(name)) {
+      boolean mayCreate = newTopics.autoCreate() && request.allowAutoTopicCreation();
+      Set<String> seenTopics = new HashSet<>();
+      for (MetadataRequestTopic topicRequest : request.data().topics()) {
+        TopicImage topic =
+            new TopicResolver(image).findTopic(topicRequest.name(), topicRequest.topicId());
+        String name = topic == null ? topicRequest.name() : topic.name();
+        if (topic != null && !seenTopics.add(name)) {
           continue;
         }
-        if (name != null && !name.isEmpty() && !may(caller, Operation.DESCRIBE, name)) {
-          response.topics().add(denied(asked));
-        } else if (topic == null) { response.topics().add(missing(asked, mayCreate, caller, image)); } else { response.topics().add(describe(topic, image));
+        if (name != null && !name.isEmpty() && !isAuthorized(caller, Operation.DESCRIBE, name)) {
+          response.topics().add(unauthorizedTopicResponse(topicRequest));
+        } else if (topic == null) {
+          response.topics().add(handleMissingTopic(topicRequest, mayCreate, caller, image));
+        } else {
+          response.topics().add(describeTopic(topic, image));
         }
       }
     }
     addAuthorizedOperations(request, caller, response);
-    answer.accept(new MetadataResponse(response, request.version()));
+    respond.accept(new MetadataResponse(response, request.version()));
   }
 
   private void addAuthorizedOperations(
@@ -102,18 +107,19 @@ public final class MetadataRequests {
     }
   }
 
-  private boolean may(Caller caller, Operation operation, String topic) {
+  private boolean isAuthorized(Caller caller, Operation operation, String topic) {
     return broker.allows(caller, RequiredPermission.topic(operation, topic));
   }
 
-  private static MetadataResponseTopic denied(MetadataRequestTopic asked) {
+  private static MetadataResponseTopic unauthorizedTopicResponse(
+      MetadataRequestTopic topicRequest) {
     return new MetadataResponseTopic()
-        .setName(asked.name())
-        .setTopicId(asked.topicId())
+        .setName(topicRequest.name())
+        .setTopicId(topicRequest.topicId())
         .setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code());
   }
 
-  private static MetadataResponseBroker describe(RegisteredBroker broker) {
+  private static MetadataResponseBroker describeBroker(RegisteredBroker broker) {
     return new MetadataResponseBroker()
         .setNodeId(broker.id())
         .setHost(TopicResolver.hostOf(broker))
@@ -121,11 +127,11 @@ public final class MetadataRequests {
         .setRack(TopicResolver.rackOf(broker));
   }
 
-  private static MetadataResponseTopic describe(TopicImage topic, MetadataImage image) {
+  private static MetadataResponseTopic describeTopic(TopicImage topic, MetadataImage image) {
     MetadataResponseTopic described =
         new MetadataResponseTopic()
             .setName(topic.name())
-            .setTopicId(TopicResolver.idOf(topic))
+            .setTopicId(TopicResolver.kafkaUuidOf(topic))
             .setIsInternal(TopicName.isInternal(topic.name()));
     for (int i = 0; i < topic.partitions(); i++) {
       PartitionState state = image.requirePartition(new PartitionId(topic.id(), i));
@@ -133,19 +139,22 @@ public final class MetadataRequests {
           .partitions()
           .add(
               new MetadataResponsePartition()
-                  .setErrorCode(errorOf(image.brokers().get(state.leader())).code())
+                  .setErrorCode(leaderErrorOf(image.brokers().get(state.leader())).code())
                   .setPartitionIndex(i)
                   .setLeaderId(state.leader())
                   .setLeaderEpoch(state.leaderEpoch())
                   .setReplicaNodes(state.replicas())
                   .setIsrNodes(state.isr())
-                  .setOfflineReplicas(offline(state, image)));
+                  .setOfflineReplicas(offlineReplicas(state, image)));
     }
     return described;
   }
 
-  /** Returns the IDs of the replicas that are marked offline, or whose brokers are fenced or unregistered. */
-  public static List<Integer> offline(PartitionState state, MetadataImage image) {
+  /**
+   * Returns the IDs of the replicas that are marked offline, or whose brokers are fenced or
+   * unregistered.
+   */
+  public static List<Integer> offlineReplicas(PartitionState state, MetadataImage image) {
     return state.replicas().stream()
         .filter(id -> state.offline().contains(id) || isFenced(id, image))
         .toList();
@@ -156,57 +165,62 @@ public final class MetadataRequests {
     return broker == null || broker.fenced();
   }
 
-  /** Returns the partition's error if it has no leader, or if its leader has no listener for Kafka clients. */
-  private static Errors errorOf(@Nullable RegisteredBroker leader) {
+  /**
+   * Returns the partition's error if it has no leader, or if its leader has no listener for Kafka
+   * clients.
+   */
+  private static Errors leaderErrorOf(@Nullable RegisteredBroker leader) {
     if (leader == null) {
       return Errors.LEADER_NOT_AVAILABLE;
     }
     return leader.kafkaAddress().isEmpty() ? Errors.LISTENER_NOT_FOUND : Errors.NONE;
   }
 
-  /** Builds the error entry for a topic that does not exist, and starts creating the topic if that is allowed. */
-  private MetadataResponseTopic missing(
-      MetadataRequestTopic asked, boolean mayCreate, Caller caller, MetadataImage image) {
+  /**
+   * Builds the error entry for a topic that does not exist, and starts creating the topic if that
+   * is allowed.
+   */
+  private MetadataResponseTopic handleMissingTopic(
+      MetadataRequestTopic topicRequest, boolean mayCreate, Caller caller, MetadataImage image) {
     MetadataResponseTopic topic =
-        new MetadataResponseTopic().setName(asked.name()).setTopicId(asked.topicId());
-    if (asked.name() == null
-        || (asked.name().isEmpty() && !Uuid.ZERO_UUID.equals(asked.topicId()))) {
+        new MetadataResponseTopic().setName(topicRequest.name()).setTopicId(topicRequest.topicId());
+    if (topicRequest.name() == null
+        || (topicRequest.name().isEmpty() && !Uuid.ZERO_UUID.equals(topicRequest.topicId()))) {
       return topic.setErrorCode(Errors.UNKNOWN_TOPIC_ID.code());
     }
-    if (TopicName.problemOf(asked.name()) != null) {
+    if (TopicName.validationErrorOf(topicRequest.name()) != null) {
       return topic.setErrorCode(Errors.INVALID_TOPIC_EXCEPTION.code());
     }
     // The topic may still be restored from a backup, so let the client retry instead of creating
     // it.
-    if (image.backups().isClosed()) {
+    if (image.backups().isClosedForRestore()) {
       return topic.setErrorCode(Errors.LEADER_NOT_AVAILABLE.code());
     }
-    if (!mayCreate || TopicName.isInternal(asked.name())) {
+    if (!mayCreate || TopicName.isInternal(topicRequest.name())) {
       return topic.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
     }
-    if (!may(caller, Operation.CREATE, asked.name())) {
-      return denied(asked);
+    if (!isAuthorized(caller, Operation.CREATE, topicRequest.name())) {
+      return unauthorizedTopicResponse(topicRequest);
     }
-    create(asked.name(), caller, image);
+    autoCreateTopic(topicRequest.name(), caller, image);
     return topic.setErrorCode(Errors.LEADER_NOT_AVAILABLE.code());
   }
 
   /** Requests the topic's creation without waiting, because the client retries until it exists. */
-  private void create(String topic, Caller caller, MetadataImage image) {
+  private void autoCreateTopic(String topic, Caller caller, MetadataImage image) {
 
-    broker.control(
+    broker.sendToController(
         caller,
         new CreateTopic(
                 UUID.randomUUID(),
                 topic,
                 newTopics.partitions(),
-                newTopics.replicas(image),
+                newTopics.effectiveReplicationFactor(image),
                 Map.of())
-            .growingTo(newTopics.replicationFactor()),
-        created -> {
-          if (created instanceof Failed failed
-              && failed.error() != ErrorCode.TOPIC_ALREADY_EXISTS) {
-            faults.warn(
+            .withWantedReplicas(newTopics.replicationFactor()),
+        result -> {
+          if (result instanceof Failed failed && failed.error() != ErrorCode.TOPIC_ALREADY_EXISTS) {
+            warnings.warn(
                 () -> "Cannot create the topic that a Kafka client asks for: " + failed.message());
           }
         });

@@ -30,57 +30,63 @@ public final class OffsetsForLeaderEpochRequests {
     this.broker = broker;
   }
 
-  public void answer(
+  public void handleOffsetForLeaderEpoch(
       org.apache.kafka.common.requests.OffsetsForLeaderEpochRequest request,
       Caller caller,
-      Consumer<AbstractResponse> answer) {
+      Consumer<AbstractResponse> respond) {
     OffsetForLeaderEpochResponseData response = new OffsetForLeaderEpochResponseData();
-    int partitions =
+    int partitionCount =
         request.data().topics().stream().mapToInt(topic -> topic.partitions().size()).sum();
-    ResponseCountdown answers =
+    ResponseCountdown countdown =
         new ResponseCountdown(
-            partitions, () -> answer.accept(new OffsetsForLeaderEpochResponse(response)));
+            partitionCount, () -> respond.accept(new OffsetsForLeaderEpochResponse(response)));
     TopicResolver topics = new TopicResolver(broker.image());
     for (OffsetForLeaderTopic topic : request.data().topics()) {
-      OffsetForLeaderTopicResult answered =
+      OffsetForLeaderTopicResult topicResponse =
           new OffsetForLeaderTopicResult().setTopic(topic.topic());
-      response.topics().add(answered);
-      for (OffsetForLeaderPartition each : topic.partitions()) {
-        EpochEndOffset end = new EpochEndOffset().setPartition(each.partition());
-        answered.partitions().add(end);
-        PartitionId id = topics.partition(topic.topic(), null, each.partition());
+      response.topics().add(topicResponse);
+      for (OffsetForLeaderPartition partitionRequest : topic.partitions()) {
+        EpochEndOffset epochEnd = new EpochEndOffset().setPartition(partitionRequest.partition());
+        topicResponse.partitions().add(epochEnd);
+        PartitionId id = topics.findPartition(topic.topic(), null, partitionRequest.partition());
         if (id == null) {
-          end.setErrorCode(TopicResolver.unknown(topic.topic()).code());
-          answers.answered();
+          epochEnd.setErrorCode(TopicResolver.unknownPartitionError(topic.topic()).code());
+          countdown.countDown();
           continue;
         }
-        askConfirmedLeader(
+        sendToConfirmedLeader(
             caller,
-            new OffsetsForLeaderEpochRequest(id, each.currentLeaderEpoch(), each.leaderEpoch()),
-            found -> {
-              end.setErrorCode(KafkaErrors.codeOf(found.error()))
-                  .setLeaderEpoch(found.epoch())
-                  .setEndOffset(found.endOffset());
-              answers.answered();
+            new OffsetsForLeaderEpochRequest(
+                id, partitionRequest.currentLeaderEpoch(), partitionRequest.leaderEpoch()),
+            result -> {
+              epochEnd
+                  .setErrorCode(KafkaErrors.codeOf(result.error()))
+                  .setLeaderEpoch(result.epoch())
+                  .setEndOffset(result.endOffset());
+              countdown.countDown();
             });
       }
     }
   }
 
-  /** Sends the request to the local replica after confirming its leadership, because a deposed leader could report a truncation that never happened. A request for the latest offset serves as the check, since it succeeds only on a current leader. */
-  private void askConfirmedLeader(
+  /**
+   * Sends the request to the local replica after confirming its leadership, because a deposed
+   * leader could report a truncation that never happened. A request for the latest offset serves as
+   * the check, since it succeeds only on a current leader.
+   */
+  private void sendToConfirmedLeader(
       Caller caller,
       OffsetsForLeaderEpochRequest request,
-      Consumer<io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse> answer) {
-    broker.ask(
+      Consumer<io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse> onResponse) {
+    broker.sendToReplica(
         caller,
         new ListOffsetsRequest(
             request.partition(), request.leaderEpoch(), ListOffsetsRequest.Position.LATEST, -1),
         latest -> {
           if (latest.error() == ErrorCode.NONE) {
-            broker.ask(caller, request, answer);
+            broker.sendToReplica(caller, request, onResponse);
           } else {
-            answer.accept(request.refused(latest.error(), latest.currentLeader(), ""));
+            onResponse.accept(request.errorResponse(latest.error(), latest.currentLeader(), ""));
           }
         });
   }

@@ -18,13 +18,16 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
  *
  * @param response the mutable entry of the response
  */
-record PartitionFetch(PartitionId id, FetchPartition asked, PartitionData response) {
+record PartitionFetch(PartitionId id, FetchPartition request, PartitionData response) {
 
   /** The first Fetch version that reports the current leader and diverging epochs (KIP-595). */
-  private static final int LEADER_VERSION = 12;
+  private static final int FIRST_VERSION_WITH_CURRENT_LEADER = 12;
 
-  /** Fills in this partition's response entry from the replica's response, with the fields that the client's Fetch version supports. */
-  void put(FetchResponse fetched, short version) {
+  /**
+   * Fills in this partition's response entry from the replica's response, with the fields that the
+   * client's Fetch version supports.
+   */
+  void fillResponse(FetchResponse fetched, short version) {
     response
         .setErrorCode(KafkaErrors.codeOf(fetched.error()))
         .setHighWatermark(fetched.highWatermark())
@@ -43,7 +46,7 @@ record PartitionFetch(PartitionId id, FetchPartition asked, PartitionData respon
             fetched.regions().isEmpty()
                 ? MemoryRecords.readableRecords(fetched.records())
                 : new FileRegionRecords(fetched.regions()));
-    if (version < LEADER_VERSION) {
+    if (version < FIRST_VERSION_WITH_CURRENT_LEADER) {
       return;
     }
     if (fetched.diverging() != null) {

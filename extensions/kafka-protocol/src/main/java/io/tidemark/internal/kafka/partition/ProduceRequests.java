@@ -1,6 +1,5 @@
 package io.tidemark.internal.kafka.partition;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
@@ -35,6 +34,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.ProduceRequest;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -50,38 +50,38 @@ public final class ProduceRequests {
   private static final Logger LOG = EscapingLogger.of(ProduceRequests.class);
 
   /** The first Produce version whose errors name the current leader (KIP-951). */
-  private static final int LEADER_VERSION = 10;
+  private static final int FIRST_VERSION_WITH_CURRENT_LEADER = 10;
 
   /** The first Produce version that supports the error TRANSACTION_ABORTABLE (KIP-890). */
-  private static final int ABORTABLE_VERSION = 11;
+  private static final int FIRST_VERSION_WITH_ABORTABLE_ERROR = 11;
 
   /**
    * The first Produce version in which the leader adds its partition to the transaction (KIP-890).
    */
-  private static final int BROKER_ADDS_VERSION = 12;
+  private static final int FIRST_VERSION_WITH_TRANSACTIONS_V2 = 12;
 
   /**
-   * Protects against decompression bombs: a request may expand to this size plus {@link #MAX_RATIO}
-   * times the size of its batches.
+   * Protects against decompression bombs: a request may expand to this size plus {@link
+   * #MAX_COMPRESSION_RATIO} times the size of its batches.
    */
-  private static final long DECOMPRESSED_BYTES = 4 << 20;
+  private static final long BASE_DECOMPRESSION_BYTES = 4 << 20;
 
-  private static final long MAX_RATIO = 64;
+  private static final long MAX_COMPRESSION_RATIO = 64;
 
   /**
    * With acks=0, a batch of at least this size stays in flight until it is written, so that one
    * producer cannot fill the leader's queue.
    */
-  private static final int PACED_BYTES = 256 << 10;
+  private static final int BACKPRESSURE_BATCH_BYTES = 256 << 10;
 
-  private static final long FIRST_PAUSE_MS = 10;
-  private static final long LONGEST_PAUSE_MS = 500;
+  private static final long INITIAL_BACKOFF_MS = 10;
+  private static final long MAX_BACKOFF_MS = 500;
 
-  private static final int HEADER_BYTES = 61;
+  private static final int BATCH_HEADER_BYTES = 61;
   private static final int ATTRIBUTES_POSITION = 21;
   private static final int PRODUCER_ID_POSITION = 43;
   private static final int PRODUCER_EPOCH_POSITION = 51;
-  private static final int TRANSACTIONAL = 0x10;
+  private static final int TRANSACTIONAL_FLAG = 0x10;
 
   private final BrokerApi broker;
 
@@ -89,15 +89,16 @@ public final class ProduceRequests {
     this.broker = broker;
   }
 
-  public void answer(ProduceRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+  public void handleProduce(
+      ProduceRequest request, Caller caller, Consumer<AbstractResponse> respond) {
     ProduceResponseData response = new ProduceResponseData();
     produce(
         request,
         caller,
         response,
         () -> {
-          addLeaders(response);
-          answer.accept(new org.apache.kafka.common.requests.ProduceResponse(response));
+          addLeaderEndpoints(response);
+          respond.accept(new org.apache.kafka.common.requests.ProduceResponse(response));
         });
   }
 
@@ -105,12 +106,12 @@ public final class ProduceRequests {
    * Adds the addresses of the current leaders that the partition errors name, so that the client
    * can switch to them without a Metadata request (KIP-951).
    */
-  private void addLeaders(ProduceResponseData response) {
-    var ids =
+  private void addLeaderEndpoints(ProduceResponseData response) {
+    var leaderIds =
         response.responses().stream()
             .flatMap(topic -> topic.partitionResponses().stream())
             .map(it -> it.currentLeader().leaderId());
-    for (RegisteredBroker leader : TopicResolver.reachable(broker.image(), ids)) {
+    for (RegisteredBroker leader : TopicResolver.reachableBrokers(broker.image(), leaderIds)) {
       var address =
           new ProduceResponseData.NodeEndpoint()
               .setNodeId(leader.id())
@@ -125,7 +126,8 @@ public final class ProduceRequests {
    * Handles a request with acks=0, which gets no response. An error closes the connection, so that
    * the client refreshes its metadata.
    */
-  public void write(ProduceRequest request, Caller caller, RequestExchange exchange) {
+  public void handleProduceWithoutAcks(
+      ProduceRequest request, Caller caller, RequestExchange exchange) {
     ProduceResponseData response = new ProduceResponseData();
     produce(
         request,
@@ -139,7 +141,7 @@ public final class ProduceRequests {
                   topic ->
                       topic
                           .partitionResponses()
-                          .forEach(each -> errors.add(Errors.forCode(each.errorCode()))));
+                          .forEach(partition -> errors.add(Errors.forCode(partition.errorCode()))));
           errors.remove(Errors.NONE);
           if (errors.isEmpty()) {
             exchange.completeWithoutResponse();
@@ -156,66 +158,74 @@ public final class ProduceRequests {
    * @param partition the partition, or null if it does not exist
    * @param error the reason to reject the batch without sending it to the leader, or NONE
    */
-  private record Write(
-      @Nullable PartitionId partition, ByteBuffer batch, Errors error, PartitionProduceResponse response) {}
+  private record PartitionWrite(
+      @Nullable PartitionId partition,
+      ByteBuffer batch,
+      Errors error,
+      PartitionProduceResponse response) {}
 
-  /** Sends each valid batch to its partition's leader, fills in the response, and runs the callback when all results have arrived. */
+  /**
+   * Sends each valid batch to its partition's leader, fills in the response, and runs the callback
+   * when all results have arrived.
+   */
   private void produce(
-      ProduceRequest request, Caller caller, ProduceResponseData response, Runnable done) {
+      ProduceRequest request, Caller caller, ProduceResponseData response, Runnable onComplete) {
     MetadataImage image = broker.image();
     TopicResolver topics = new TopicResolver(image);
-    List<Write> writes = new ArrayList<>();
+    List<PartitionWrite> writes = new ArrayList<>();
     for (TopicProduceData topic : request.data().topicData()) {
       TopicProduceResponse topicResponse =
           new TopicProduceResponse().setName(topic.name()).setTopicId(topic.topicId());
       response.responses().add(topicResponse);
-      for (PartitionProduceData each : topic.partitionData()) {
-        PartitionProduceResponse partition = new PartitionProduceResponse().setIndex(each.index());
+      for (PartitionProduceData partitionRequest : topic.partitionData()) {
+        PartitionProduceResponse partition =
+            new PartitionProduceResponse().setIndex(partitionRequest.index());
         topicResponse.partitionResponses().add(partition);
-        PartitionId id = topics.partition(topic.name(), topic.topicId(), each.index());
-        ByteBuffer batch = ((MemoryRecords) each.records()).buffer();
-        Errors error = id == null ? TopicResolver.unknown(topic.name()) : refusal(request);
-        writes.add(new Write(id, batch, error, partition));
+        PartitionId id =
+            topics.findPartition(topic.name(), topic.topicId(), partitionRequest.index());
+        ByteBuffer batch = ((MemoryRecords) partitionRequest.records()).buffer();
+        Errors error =
+            id == null ? TopicResolver.unknownPartitionError(topic.name()) : validate(request);
+        writes.add(new PartitionWrite(id, batch, error, partition));
       }
     }
 
-    ResponseCountdown answers = new ResponseCountdown(writes.size(), done);
-    long allowance =
-        DECOMPRESSED_BYTES
-            + writes.stream().mapToLong(it -> MAX_RATIO * it.batch().remaining()).sum();
-    for (Write write : writes) {
+    ResponseCountdown countdown = new ResponseCountdown(writes.size(), onComplete);
+    long allowanceBytes =
+        BASE_DECOMPRESSION_BYTES
+            + writes.stream().mapToLong(it -> MAX_COMPRESSION_RATIO * it.batch().remaining()).sum();
+    for (PartitionWrite write : writes) {
       PartitionId partitionId = write.partition();
-if (partitionId == null || write.error() != Errors.NONE || allowance <= 0) {
+      if (partitionId == null || write.error() != Errors.NONE || allowanceBytes <= 0) {
         // Batches beyond the decompression allowance get a timeout, so that the client retries them
         // in a request with fewer batches.
         Errors error = write.error() == Errors.NONE ? Errors.REQUEST_TIMED_OUT : write.error();
         write.response().setErrorCode(error.code()).setBaseOffset(-1);
-        answers.answered();
+        countdown.countDown();
         continue;
       }
-      allowance -=
-          send(
+      allowanceBytes -=
+          sendToLeader(
               caller,
-              request.acks() == 0 ? FIRST_PAUSE_MS : 0,
+              request.acks() == 0 ? INITIAL_BACKOFF_MS : 0,
               new io.tidemark.internal.protocol.replica.ProduceRequest(
                   partitionId,
                   -1,
                   acksOf(request, write.batch()),
                   write.batch(),
                   transactionOf(request, write.batch())),
-              written -> {
-                put(written, request.version(), write.response());
-                if (written.error() == ErrorCode.INVALID_RECORD) {
+              result -> {
+                fillPartitionResponse(result, request.version(), write.response());
+                if (result.error() == ErrorCode.INVALID_RECORD) {
                   // Name the partition, because Kafka's producers show only this message.
                   write
                       .response()
-                      .setErrorMessage(image.nameOf(partitionId) + ": " + written.message())
+                      .setErrorMessage(image.nameOf(partitionId) + ": " + result.message())
                       .setRecordErrors(
                           RecordErrors.of(
-                              write.batch(),
-                              image.requireTopic(partitionId.topicId()).config()));
+                              write.batch(), image.requireTopic(partitionId.topicId()).config()));
                 }
-                answers.answered();
+                countdown.countDown();
               });
     }
   }
@@ -224,85 +234,94 @@ if (partitionId == null || write.error() != Errors.NONE || allowance <= 0) {
    * Sends a batch to its leader. With acks=0, it retries with backoff while the leader is
    * overloaded, at most until this node loses the leadership.
    *
-   * @param pauseMs the backoff before the next attempt, or 0 to disable retries
+   * @param backoffMs the backoff before the next attempt, or 0 to disable retries
    * @return the number of bytes that were decompressed
    */
-  private int send(
+  private int sendToLeader(
       Caller caller,
-      long pauseMs,
+      long backoffMs,
       io.tidemark.internal.protocol.replica.ProduceRequest write,
-      Consumer<ProduceResponse> answer) {
+      Consumer<ProduceResponse> onResponse) {
     return broker.produce(
         caller,
         write,
-        written -> {
-          if (pauseMs > 0
-              && written.error() == ErrorCode.REQUEST_TIMED_OUT
+        result -> {
+          if (backoffMs > 0
+              && result.error() == ErrorCode.REQUEST_TIMED_OUT
               && write.transaction() == null) {
             // A wait for no partitions serves as a timer.
-broker.await(
+            broker.awaitRecords(
                 Map.of(),
                 IsolationLevel.READ_UNCOMMITTED,
-                Duration.ofMillis(pauseMs),
-                over -> send(caller, Math.min(2 * pauseMs, LONGEST_PAUSE_MS), write, answer));
+                Duration.ofMillis(backoffMs),
+                ignored ->
+                    sendToLeader(
+                        caller, Math.min(2 * backoffMs, MAX_BACKOFF_MS), write, onResponse));
           } else {
-            answer.accept(written);
+            onResponse.accept(result);
           }
         });
   }
 
-  /** Checks the request's acks and transactional ID, and returns the error for all its partitions, or NONE. */
-  private static Errors refusal(ProduceRequest request) {
+  /**
+   * Checks the request's acks and transactional ID, and returns the error for all its partitions,
+   * or NONE.
+   */
+  private static Errors validate(ProduceRequest request) {
     if (request.acks() < -1 || request.acks() > 1) {
       return Errors.INVALID_REQUIRED_ACKS;
     }
-    String id = request.transactionalId();
-    boolean isValidId = id == null || id.isEmpty() || TransactionCoordinatorGateway.isValid(id);
-return isValidId ? Errors.NONE : Errors.INVALID_REQUEST;
+    String transactionalId = request.transactionalId();
+    boolean isValidId =
+        transactionalId == null
+            || transactionalId.isEmpty()
+            || TransactionCoordinatorGateway.isValidTransactionalId(transactionalId);
+    return isValidId ? Errors.NONE : Errors.INVALID_REQUEST;
   }
 
   /**
    * Returns the batch's transactional producer, or null if the batch is not part of a transaction.
    * This method only reads the header, and leaves validation to the leader.
    */
-  private static @Nullable TransactionalProducer transactionOf(ProduceRequest request, ByteBuffer batch) {
-    String id = request.transactionalId();
-    int at = batch.position();
-    if (id == null
-        || id.isEmpty()
-        || batch.remaining() < HEADER_BYTES
-        || (batch.getShort(at + ATTRIBUTES_POSITION) & TRANSACTIONAL) == 0) {
+  private static @Nullable TransactionalProducer transactionOf(
+      ProduceRequest request, ByteBuffer batch) {
+    String transactionalId = request.transactionalId();
+    int batchStart = batch.position();
+    if (transactionalId == null
+        || transactionalId.isEmpty()
+        || batch.remaining() < BATCH_HEADER_BYTES
+        || (batch.getShort(batchStart + ATTRIBUTES_POSITION) & TRANSACTIONAL_FLAG) == 0) {
       return null;
     }
     return new TransactionalProducer(
-        id,
-        batch.getLong(at + PRODUCER_ID_POSITION),
-        batch.getShort(at + PRODUCER_EPOCH_POSITION),
-        request.version() < BROKER_ADDS_VERSION);
+        transactionalId,
+        batch.getLong(batchStart + PRODUCER_ID_POSITION),
+        batch.getShort(batchStart + PRODUCER_EPOCH_POSITION),
+        request.version() < FIRST_VERSION_WITH_TRANSACTIONS_V2);
   }
 
   private static Acks acksOf(ProduceRequest request, ByteBuffer batch) {
     return switch (request.acks()) {
-      case 0 -> batch.remaining() < PACED_BYTES ? Acks.NONE : Acks.LEADER;
+      case 0 -> batch.remaining() < BACKPRESSURE_BATCH_BYTES ? Acks.NONE : Acks.LEADER;
       case 1 -> Acks.LEADER;
       default -> Acks.ALL;
     };
   }
 
-  private static void put(
-      ProduceResponse written, short version, PartitionProduceResponse response) {
+  private static void fillPartitionResponse(
+      ProduceResponse result, short version, PartitionProduceResponse response) {
     response
         .setErrorCode(
-            TransactionCoordinatorGateway.codeOfWrite(
-                written.error(), version >= ABORTABLE_VERSION))
-        .setBaseOffset(written.baseOffset())
-        .setLogAppendTimeMs(written.logAppendTimeMs())
-        .setLogStartOffset(written.logStartOffset());
-    if (written.error() != ErrorCode.NONE) {
-      response.setErrorMessage(written.message());
+            TransactionCoordinatorGateway.writeErrorCodeOf(
+                result.error(), version >= FIRST_VERSION_WITH_ABORTABLE_ERROR))
+        .setBaseOffset(result.baseOffset())
+        .setLogAppendTimeMs(result.logAppendTimeMs())
+        .setLogStartOffset(result.logStartOffset());
+    if (result.error() != ErrorCode.NONE) {
+      response.setErrorMessage(result.message());
     }
-    if (written.error() != ErrorCode.NONE && version >= LEADER_VERSION) {
-      CurrentLeader leader = written.currentLeader();
+    if (result.error() != ErrorCode.NONE && version >= FIRST_VERSION_WITH_CURRENT_LEADER) {
+      CurrentLeader leader = result.currentLeader();
       response.setCurrentLeader(
           new LeaderIdAndEpoch()
               .setLeaderId(leader.leaderId())

@@ -41,7 +41,7 @@ final class RecordErrors {
         }
       }
       return errors;
-    } catch (CorruptRecordException | RecordTooLargeException otherFault) {
+    } catch (CorruptRecordException | RecordTooLargeException unreadableBatch) {
       return List.of();
     }
   }

@@ -1,6 +1,7 @@
 package io.tidemark.internal.kafka.transaction;
 
 import static java.util.Objects.requireNonNull;
+
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.broker.access.BrokerApi;
@@ -50,13 +51,13 @@ public final class HangingTransactionRequests {
     this.broker = broker;
   }
 
-  public void describeProducers(
-      DescribeProducersRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+  public void handleDescribeProducers(
+      DescribeProducersRequest request, Caller caller, Consumer<AbstractResponse> respond) {
     var response = new DescribeProducersResponseData();
-    ResponseCountdown answers =
+    ResponseCountdown countdown =
         new ResponseCountdown(
             request.data().topics().stream().mapToInt(it -> it.partitionIndexes().size()).sum(),
-            () -> answer.accept(new DescribeProducersResponse(response)));
+            () -> respond.accept(new DescribeProducersResponse(response)));
     TopicResolver topics = new TopicResolver(broker.image());
     for (var topic : request.data().topics()) {
       TopicResponse topicResponse = new TopicResponse().setName(topic.name());
@@ -64,25 +65,25 @@ public final class HangingTransactionRequests {
       for (int index : topic.partitionIndexes()) {
         PartitionResponse result = new PartitionResponse().setPartitionIndex(index);
         topicResponse.partitions().add(result);
-        PartitionId id = topics.partition(topic.name(), Uuid.ZERO_UUID, index);
+        PartitionId id = topics.findPartition(topic.name(), Uuid.ZERO_UUID, index);
         if (id == null) {
           result.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
-          answers.answered();
+          countdown.countDown();
           continue;
         }
-        BiConsumer<ErrorCode, List<ActiveProducer>> described =
+        BiConsumer<ErrorCode, List<ActiveProducer>> onResult =
             (error, producers) -> {
               result.setErrorCode(KafkaErrors.codeOf(error));
-              producers.forEach(it -> result.activeProducers().add(stateOf(it)));
-              answers.answered();
+              producers.forEach(it -> result.activeProducers().add(toProducerState(it)));
+              countdown.countDown();
             };
         if (topic.name().equals(TopicName.GROUPS)) {
-          describeOffsets(caller, index, described);
+          describeGroupPartitionProducers(caller, index, onResult);
         } else {
-          broker.ask(
+          broker.sendToReplica(
               caller,
               new io.tidemark.internal.protocol.replica.DescribeProducersRequest(id),
-              found -> described.accept(found.error(), found.producers()));
+              description -> onResult.accept(description.error(), description.producers()));
         }
       }
     }
@@ -92,28 +93,29 @@ public final class HangingTransactionRequests {
    * Describes the producers of a partition of the consumer groups' internal topic. It asks the
    * group coordinator, because only the coordinator tracks the transactions in that log.
    */
-  private void describeOffsets(
-      Caller caller, int partition, BiConsumer<ErrorCode, List<ActiveProducer>> described) {
+  private void describeGroupPartitionProducers(
+      Caller caller, int partition, BiConsumer<ErrorCode, List<ActiveProducer>> onResult) {
     new GroupCoordinatorGateway(broker)
-        .ask(
+        .send(
             caller,
             new GroupRequest.DescribeProducers(partition),
             response -> {
-              if (response instanceof GroupResponse.ProducersDescribed found) {
-                described.accept(found.error(), found.producers());
+              if (response instanceof GroupResponse.ProducersDescribed description) {
+                onResult.accept(description.error(), description.producers());
               } else {
                 ErrorCode error = response.error();
-                described.accept(
+                onResult.accept(
                     error.isRetriable() ? ErrorCode.NOT_LEADER_OR_FOLLOWER : error, List.of());
               }
             });
   }
 
   /**
-   * Converts a producer's state for a DescribeProducers response. The last timestamp is reported as -1, because the log keeps none per producer. Kafka's tool then
-   * checks every open transaction with its coordinator, however recent it is.
+   * Converts a producer's state for a DescribeProducers response. The last timestamp is reported as
+   * -1, because the log keeps none per producer. Kafka's tool then checks every open transaction
+   * with its coordinator, however recent it is.
    */
-  private static ProducerState stateOf(ActiveProducer producer) {
+  private static ProducerState toProducerState(ActiveProducer producer) {
     return new ProducerState()
         .setProducerId(producer.id())
         .setProducerEpoch(producer.epoch())
@@ -127,58 +129,64 @@ public final class HangingTransactionRequests {
    * Writes the requested abort markers. A request with a commit marker is rejected, because only a
    * transaction coordinator may commit.
    */
-  public void abort(
-      WriteTxnMarkersRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+  public void handleWriteTxnMarkers(
+      WriteTxnMarkersRequest request, Caller caller, Consumer<AbstractResponse> respond) {
     if (!broker.allows(caller, RequiredPermission.cluster(Operation.ALTER))
         || request.data().markers().stream().anyMatch(it -> it.transactionResult())) {
-      answer.accept(request.getErrorResponse(Errors.CLUSTER_AUTHORIZATION_FAILED.exception()));
+      respond.accept(request.getErrorResponse(Errors.CLUSTER_AUTHORIZATION_FAILED.exception()));
       return;
     }
     Map<Long, Map<TopicPartition, Errors>> errors = new HashMap<>();
     List<TxnMarkerEntry> markers = request.markers();
-    
-markers.forEach(it -> errors.put(it.producerId(), new ConcurrentHashMap<>()));
-    ResponseCountdown answers =
+
+    markers.forEach(it -> errors.put(it.producerId(), new ConcurrentHashMap<>()));
+    ResponseCountdown countdown =
         new ResponseCountdown(
             markers.stream().mapToInt(it -> it.partitions().size()).sum(),
-            () -> answer.accept(new WriteTxnMarkersResponse(errors)));
-    for (TxnMarkerEntry marker : markers) { Map<TopicPartition, Errors> producerErrors = requireNonNull(errors.get(marker.producerId()), "every marker's producer has an entry");
+            () -> respond.accept(new WriteTxnMarkersResponse(errors)));
+    for (TxnMarkerEntry marker : markers) {
+      Map<TopicPartition, Errors> producerErrors =
+          requireNonNull(errors.get(marker.producerId()), "every marker's producer has an entry");
       for (TopicPartition partition : marker.partitions()) {
-        abort(
+        writeAbortMarker(
             caller,
             marker,
             partition,
             error -> {
               producerErrors.put(partition, Errors.forCode(KafkaErrors.codeOf(error)));
-              answers.answered();
+              countdown.countDown();
             });
       }
     }
   }
 
-  private void abort(
-      Caller caller, TxnMarkerEntry entry, TopicPartition partition, Consumer<ErrorCode> reply) {
+  private void writeAbortMarker(
+      Caller caller, TxnMarkerEntry entry, TopicPartition partition, Consumer<ErrorCode> onResult) {
     PartitionId id =
         new TopicResolver(broker.image())
-            .partition(partition.topic(), Uuid.ZERO_UUID, partition.partition());
+            .findPartition(partition.topic(), Uuid.ZERO_UUID, partition.partition());
     // Reject the other internal topics, whose leaders would wrongly pass the marker to a group
     // coordinator.
     if (id == null
         || (TopicName.isInternal(partition.topic())
             && !partition.topic().equals(TopicName.GROUPS))) {
-      reply.accept(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+      onResult.accept(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
       return;
     }
     var write =
         new WriteMarkerRequest(
             id,
             new TransactionMarker(
-                entry.producerId(), entry.producerEpoch(), /* commit= */ false, entry.coordinatorEpoch()), /* legacy= */ true);
+                entry.producerId(),
+                entry.producerEpoch(),
+                /* commit= */ false,
+                entry.coordinatorEpoch()),
+            /* legacy= */ true);
     // The client is already authorized, so write with the application's permissions, but keep the
     // client's name for the audit log.
-    broker.ask(
+    broker.sendToReplica(
         new Caller(Caller.Kind.APPLICATION, caller.principal(), caller.host()),
         write,
-        written -> reply.accept(written.error()));
+        written -> onResult.accept(written.error()));
   }
 }

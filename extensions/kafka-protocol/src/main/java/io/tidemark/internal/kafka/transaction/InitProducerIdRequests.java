@@ -26,7 +26,7 @@ import org.apache.kafka.common.requests.InitProducerIdResponse;
  */
 public final class InitProducerIdRequests {
   /** The first InitProducerId version that supports the error PRODUCER_FENCED (KIP-588). */
-  private static final int FENCED_VERSION = 4;
+  private static final int FIRST_VERSION_WITH_FENCED_ERROR = 4;
 
   private final BrokerApi broker;
 
@@ -34,33 +34,33 @@ public final class InitProducerIdRequests {
     this.broker = broker;
   }
 
-  public void answer(
-      InitProducerIdRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+  public void handleInitProducerId(
+      InitProducerIdRequest request, Caller caller, Consumer<AbstractResponse> respond) {
     if (request.data().transactionalId() != null) {
-      initTransactions(request, caller, answer);
+      initTransactionalProducer(request, caller, respond);
       return;
     }
     InitProducerIdResponseData response = new InitProducerIdResponseData();
-    broker.control(
+    broker.sendToController(
         caller,
         new ControllerRequest.InitProducerId(),
-        given -> {
-          if (given instanceof ProducerIdGiven id) {
+        result -> {
+          if (result instanceof ProducerIdGiven id) {
             response.setProducerId(id.producerId()).setProducerEpoch((short) 0);
           } else {
-            response.setErrorCode(KafkaErrors.codeOf(given.error()));
+            response.setErrorCode(KafkaErrors.codeOf(result.error()));
           }
-          answer.accept(new InitProducerIdResponse(response));
+          respond.accept(new InitProducerIdResponse(response));
         });
   }
 
-  private void initTransactions(
-      InitProducerIdRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+  private void initTransactionalProducer(
+      InitProducerIdRequest request, Caller caller, Consumer<AbstractResponse> respond) {
     InitProducerIdRequestData data = request.data();
-    if (!TransactionCoordinatorGateway.isValid(data.transactionalId())
+    if (!TransactionCoordinatorGateway.isValidTransactionalId(data.transactionalId())
         || data.enable2Pc()
         || data.keepPreparedTxn()) {
-      answer.accept(request.getErrorResponse(Errors.INVALID_REQUEST.exception()));
+      respond.accept(request.getErrorResponse(Errors.INVALID_REQUEST.exception()));
       return;
     }
     var producer =
@@ -75,19 +75,20 @@ public final class InitProducerIdRequests {
             UUID.randomUUID(),
             "a Kafka client at " + caller.host());
     new TransactionCoordinatorGateway(broker)
-        .ask(
+        .send(
             caller,
             init,
-            given -> {
+            result -> {
               var response =
                   new InitProducerIdResponseData()
                       .setErrorCode(
-                          TransactionCoordinatorGateway.codeOf(
-                              given.error(), request.version() >= FENCED_VERSION));
-              if (given instanceof Accepted id) {
+                          TransactionCoordinatorGateway.errorCodeOf(
+                              result.error(),
+                              request.version() >= FIRST_VERSION_WITH_FENCED_ERROR));
+              if (result instanceof Accepted id) {
                 response.setProducerId(id.producerId()).setProducerEpoch(id.producerEpoch());
               }
-              answer.accept(new InitProducerIdResponse(response));
+              respond.accept(new InitProducerIdResponse(response));
             });
   }
 }

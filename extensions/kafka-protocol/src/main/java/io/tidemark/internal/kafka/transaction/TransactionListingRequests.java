@@ -47,8 +47,11 @@ public final class TransactionListingRequests {
   private final BrokerApi broker;
   private final TransactionCoordinatorGateway coordinators;
 
-  /** Filters the listed transactions outside the network thread. It has one daemon thread, which exits when it is idle, so the pool needs no shutdown. */
-  private final ForkJoinPool filtering = new ForkJoinPool(1);
+  /**
+   * Filters the listed transactions outside the network thread. It has one daemon thread, which
+   * exits when it is idle, so the pool needs no shutdown.
+   */
+  private final ForkJoinPool filterExecutor = new ForkJoinPool(1);
 
   public TransactionListingRequests(int brokerId, BrokerApi broker) {
     this.brokerId = brokerId;
@@ -56,41 +59,46 @@ public final class TransactionListingRequests {
     this.coordinators = new TransactionCoordinatorGateway(broker);
   }
 
-  public void describe(
-      DescribeTransactionsRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+  public void handleDescribeTransactions(
+      DescribeTransactionsRequest request, Caller caller, Consumer<AbstractResponse> respond) {
     var response = new DescribeTransactionsResponseData();
     List<String> ids = request.data().transactionalIds();
-    ResponseCountdown answers =
+    ResponseCountdown countdown =
         new ResponseCountdown(
-            ids.size(), () -> answer.accept(new DescribeTransactionsResponse(response)));
+            ids.size(), () -> respond.accept(new DescribeTransactionsResponse(response)));
     for (String id : ids) {
       var result = new DescribeTransactionsResponseData.TransactionState().setTransactionalId(id);
       response.transactionStates().add(result);
-      coordinators.ask(
+      coordinators.send(
           caller,
           new DescribeTransaction(id),
-          found -> {
-            result.setErrorCode(KafkaErrors.codeOf(found.error()));
-            if (found instanceof Described described) {
+          coordinatorResponse -> {
+            result.setErrorCode(KafkaErrors.codeOf(coordinatorResponse.error()));
+            if (coordinatorResponse instanceof Described described) {
               result.setErrorCode(Errors.TRANSACTIONAL_ID_NOT_FOUND.code());
-              described.transactions().forEach(it -> put(it, caller, result));
+              described.transactions().forEach(it -> addToResponse(it, caller, result));
             }
-            answers.answered();
+            countdown.countDown();
           });
     }
   }
 
-  /** Fills in a transaction's entry in the response, omitting the topics that the client may not describe. */
-  private void put(
-      Description found, Caller caller, DescribeTransactionsResponseData.TransactionState result) {
+  /**
+   * Fills in a transaction's entry in the response, omitting the topics that the client may not
+   * describe.
+   */
+  private void addToResponse(
+      Description description,
+      Caller caller,
+      DescribeTransactionsResponseData.TransactionState result) {
     result
         .setErrorCode(Errors.NONE.code())
-        .setTransactionState(stateOf(found))
-        .setProducerId(found.producerId())
-        .setProducerEpoch(found.producerEpoch())
-        .setTransactionTimeoutMs(found.timeoutMs())
-        .setTransactionStartTimeMs(found.startedMs());
-    for (PartitionId partition : found.partitions()) {
+        .setTransactionState(kafkaStateNameOf(description))
+        .setProducerId(description.producerId())
+        .setProducerEpoch(description.producerEpoch())
+        .setTransactionTimeoutMs(description.timeoutMs())
+        .setTransactionStartTimeMs(description.startedMs());
+    for (PartitionId partition : description.partitions()) {
       TopicImage topic = broker.image().topicsById().get(partition.topicId());
       if (topic != null
           && broker.allows(caller, RequiredPermission.topic(Operation.DESCRIBE, topic.name()))) {
@@ -102,8 +110,8 @@ public final class TransactionListingRequests {
     }
   }
 
-  public void list(
-      ListTransactionsRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+  public void handleListTransactions(
+      ListTransactionsRequest request, Caller caller, Consumer<AbstractResponse> respond) {
     Predicate<Description> predicate;
     try {
       Predicate<Description> visible =
@@ -114,7 +122,7 @@ public final class TransactionListingRequests {
                       Operation.DESCRIBE, transaction.transactionalId()));
       predicate = visible.and(filterOf(request.data()));
     } catch (InvalidRegularExpression e) {
-      answer.accept(request.getErrorResponse(e));
+      respond.accept(request.getErrorResponse(e));
       return;
     }
     var response =
@@ -123,32 +131,35 @@ public final class TransactionListingRequests {
                 request.data().stateFilters().stream()
                     .filter(it -> TransactionState.parse(it) == TransactionState.UNKNOWN)
                     .toList());
-    int[] led = ledPartitions();
-    ResponseCountdown answers =
+    int[] ledPartitions = ledPartitions();
+    ResponseCountdown countdown =
         new ResponseCountdown(
-            led.length, () -> answer.accept(new ListTransactionsResponse(response)));
-    for (int partition : led) {
-      coordinators.ask(
+            ledPartitions.length, () -> respond.accept(new ListTransactionsResponse(response)));
+    for (int partition : ledPartitions) {
+      coordinators.send(
           Caller.APPLICATION,
           new ListTransactions(partition),
           // Matching a pattern against many IDs can be slow, and must not block the network thread.
-          found ->
-              filtering.execute(
+          coordinatorResponse ->
+              filterExecutor.execute(
                   () -> {
                     synchronized (response) {
-                      put(found, predicate, response);
+                      addToResponse(coordinatorResponse, predicate, response);
                     }
-                    answers.answered();
+                    countdown.countDown();
                   }));
     }
   }
 
-  /** Adds one coordinator's matching transactions to the response. If that coordinator has returned an error, tells the client to retry. */
-  private static void put(
-      TransactionResponse found,
+  /**
+   * Adds one coordinator's matching transactions to the response. If that coordinator has returned
+   * an error, tells the client to retry.
+   */
+  private static void addToResponse(
+      TransactionResponse description,
       Predicate<Description> predicate,
       ListTransactionsResponseData response) {
-    if (found instanceof Described described) {
+    if (description instanceof Described described) {
       described.transactions().stream()
           .filter(predicate)
           .map(
@@ -156,7 +167,7 @@ public final class TransactionListingRequests {
                   new ListTransactionsResponseData.TransactionState()
                       .setTransactionalId(transaction.transactionalId())
                       .setProducerId(transaction.producerId())
-                      .setTransactionState(stateOf(transaction)))
+                      .setTransactionState(kafkaStateNameOf(transaction)))
           .forEach(response.transactionStates()::add);
     } else {
       response.setErrorCode(Errors.COORDINATOR_LOAD_IN_PROGRESS.code());
@@ -167,29 +178,32 @@ public final class TransactionListingRequests {
   private int[] ledPartitions() {
     MetadataImage image = broker.image();
     TopicImage topic = image.topicsByName().get(TopicName.TRANSACTIONS);
-    if (topic == null) { return new int[0]; } return IntStream.range(0, topic.partitions())
+    if (topic == null) {
+      return new int[0];
+    }
+    return IntStream.range(0, topic.partitions())
         .filter(it -> image.requirePartition(new PartitionId(topic.id(), it)).leader() == brokerId)
         .toArray();
   }
 
-  private static Predicate<Description> filterOf(ListTransactionsRequestData asked) {
-    Set<String> states = new HashSet<>(asked.stateFilters());
-    Set<Long> producers = new HashSet<>(asked.producerIdFilters());
-    long before =
-        asked.durationFilter() < 0
+  private static Predicate<Description> filterOf(ListTransactionsRequestData request) {
+    Set<String> states = new HashSet<>(request.stateFilters());
+    Set<Long> producers = new HashSet<>(request.producerIdFilters());
+    long startedBeforeMs =
+        request.durationFilter() < 0
             ? Long.MAX_VALUE
-            : System.currentTimeMillis() - asked.durationFilter();
-    String pattern = asked.transactionalIdPattern();
-    Predicate<String> ids =
+            : System.currentTimeMillis() - request.durationFilter();
+    String pattern = request.transactionalIdPattern();
+    Predicate<String> idFilter =
         pattern == null || pattern.isEmpty() ? id -> true : UntrustedRegex.compile(pattern);
     return transaction ->
-        (states.isEmpty() || states.contains(stateOf(transaction)))
+        (states.isEmpty() || states.contains(kafkaStateNameOf(transaction)))
             && (producers.isEmpty() || producers.contains(transaction.producerId()))
-            && transaction.startedMs() < before
-            && ids.test(transaction.transactionalId());
+            && transaction.startedMs() < startedBeforeMs
+            && idFilter.test(transaction.transactionalId());
   }
 
-  private static String stateOf(Description found) {
-    return TransactionState.valueOf(found.state().name()).toString();
+  private static String kafkaStateNameOf(Description description) {
+    return TransactionState.valueOf(description.state().name()).toString();
   }
 }

@@ -48,10 +48,10 @@ public final class TransactionRequests {
   public static final short LAST_CLIENT_VERSION = 3;
 
   /** The first version of all three requests that supports the error PRODUCER_FENCED (KIP-588). */
-  private static final int FENCED_VERSION = 2;
+  private static final int FIRST_VERSION_WITH_FENCED_ERROR = 2;
 
   /** The first EndTxn version that increments the producer epoch after each transaction. */
-  private static final int NEW_EPOCH_VERSION = 5;
+  private static final int FIRST_VERSION_WITH_EPOCH_BUMP = 5;
 
   private final BrokerApi broker;
   private final TransactionCoordinatorGateway coordinators;
@@ -61,14 +61,17 @@ public final class TransactionRequests {
     this.coordinators = new TransactionCoordinatorGateway(broker);
   }
 
-  /** Adds the requested partitions to the producer's transaction. If any partition is unknown or the client may not write to it, none is added. */
-  public void addPartitions(
-      AddPartitionsToTxnRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+  /**
+   * Adds the requested partitions to the producer's transaction. If any partition is unknown or the
+   * client may not write to it, none is added.
+   */
+  public void handleAddPartitionsToTxn(
+      AddPartitionsToTxnRequest request, Caller caller, Consumer<AbstractResponse> respond) {
     AddPartitionsToTxnRequestData data = request.data();
     var response = new AddPartitionsToTxnResponseData();
     TopicResolver topics = new TopicResolver(broker.image());
     List<PartitionId> partitions = new ArrayList<>();
-    List<AddPartitionsToTxnPartitionResult> valid = new ArrayList<>();
+    List<AddPartitionsToTxnPartitionResult> validPartitions = new ArrayList<>();
     int requestedCount = 0;
     for (var topic : data.v3AndBelowTopics()) {
       var topicResponse = new AddPartitionsToTxnTopicResult().setName(topic.name());
@@ -80,10 +83,10 @@ public final class TransactionRequests {
         requestedCount++;
         var result = new AddPartitionsToTxnPartitionResult().setPartitionIndex(index);
         topicResponse.resultsByPartition().add(result);
-        PartitionId id = topics.partition(topic.name(), Uuid.ZERO_UUID, index);
+        PartitionId id = topics.findPartition(topic.name(), Uuid.ZERO_UUID, index);
         if (mayWrite && id != null) {
           partitions.add(id);
-          valid.add(result);
+          validPartitions.add(result);
         } else {
           result.setPartitionErrorCode(
               (mayWrite ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.TOPIC_AUTHORIZATION_FAILED)
@@ -91,48 +94,51 @@ public final class TransactionRequests {
         }
       }
     }
-    Consumer<Short> reply =
+    Consumer<Short> onResult =
         code -> {
-          valid.forEach(it -> it.setPartitionErrorCode(code));
-          answer.accept(new AddPartitionsToTxnResponse(response));
+          validPartitions.forEach(it -> it.setPartitionErrorCode(code));
+          respond.accept(new AddPartitionsToTxnResponse(response));
         };
-    if (valid.size() < requestedCount) {
-      reply.accept(Errors.OPERATION_NOT_ATTEMPTED.code());
+    if (validPartitions.size() < requestedCount) {
+      onResult.accept(Errors.OPERATION_NOT_ATTEMPTED.code());
       return;
     }
     var producer =
         new TransactionalProducer(
             data.v3AndBelowTransactionalId(),
             data.v3AndBelowProducerId(),
-            data.v3AndBelowProducerEpoch(), /* legacy= */ true);
-    add(caller, producer, partitions, error -> reply.accept(codeOf(error, request)));
+            data.v3AndBelowProducerEpoch(),
+            /* legacy= */ true);
+    addToTransaction(
+        caller, producer, partitions, error -> onResult.accept(errorCodeOf(error, request)));
   }
 
   /** Adds the partition that stores a consumer group's offsets to the producer's transaction. */
-  public void addOffsets(
-      AddOffsetsToTxnRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+  public void handleAddOffsetsToTxn(
+      AddOffsetsToTxnRequest request, Caller caller, Consumer<AbstractResponse> respond) {
     AddOffsetsToTxnRequestData data = request.data();
-    Consumer<ErrorCode> reply =
+    Consumer<ErrorCode> onResult =
         error ->
-            answer.accept(
+            respond.accept(
                 new AddOffsetsToTxnResponse(
-                    new AddOffsetsToTxnResponseData().setErrorCode(codeOf(error, request))));
-    TopicImage groups = broker.image().topicsByName().get(TopicName.GROUPS);
+                    new AddOffsetsToTxnResponseData().setErrorCode(errorCodeOf(error, request))));
+    TopicImage groupsTopic = broker.image().topicsByName().get(TopicName.GROUPS);
     if (!broker.allows(caller, RequiredPermission.group(Operation.READ, data.groupId()))) {
-      reply.accept(ErrorCode.GROUP_AUTHORIZATION_FAILED);
-    } else if (groups == null) {
+      onResult.accept(ErrorCode.GROUP_AUTHORIZATION_FAILED);
+    } else if (groupsTopic == null) {
       // Describing an internal topic creates it.
       broker.describeTopic(
-          caller, TopicName.GROUPS, created -> reply.accept(ErrorCode.CONCURRENT_TRANSACTIONS));
+          caller, TopicName.GROUPS, created -> onResult.accept(ErrorCode.CONCURRENT_TRANSACTIONS));
     } else {
-      add(
+      addToTransaction(
           caller,
           new TransactionalProducer(
               data.transactionalId(), data.producerId(), data.producerEpoch(), /* legacy= */ true),
           List.of(
               new PartitionId(
-                  groups.id(), GroupRequestRules.partitionOf(data.groupId(), groups.partitions()))),
-          reply);
+                  groupsTopic.id(),
+                  GroupRequestRules.partitionOf(data.groupId(), groupsTopic.partitions()))),
+          onResult);
     }
   }
 
@@ -140,42 +146,47 @@ public final class TransactionRequests {
    * Checks the client's permission for the transactional ID, and then adds the partitions on its
    * behalf, because the coordinator accepts this request only from brokers.
    */
-  private void add(
+  private void addToTransaction(
       Caller caller,
       TransactionalProducer producer,
       List<PartitionId> partitions,
-      Consumer<ErrorCode> reply) {
-    if (broker.allows(caller, producer.access())) {
-      coordinators.ask(
+      Consumer<ErrorCode> onResult) {
+    if (broker.allows(caller, producer.requiredPermission())) {
+      coordinators.send(
           Caller.APPLICATION,
           new AddPartitions(producer, partitions, /* verifyOnly= */ false),
-          added -> reply.accept(added.error()));
+          added -> onResult.accept(added.error()));
     } else {
-      reply.accept(producer.access().denied());
+      onResult.accept(producer.requiredPermission().authorizationError());
     }
   }
 
-  public void end(EndTxnRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+  public void handleEndTxn(
+      EndTxnRequest request, Caller caller, Consumer<AbstractResponse> respond) {
     EndTxnRequestData data = request.data();
     var producer =
         new TransactionalProducer(
             data.transactionalId(),
             data.producerId(),
             data.producerEpoch(),
-            request.version() < NEW_EPOCH_VERSION);
-    coordinators.ask(
+            request.version() < FIRST_VERSION_WITH_EPOCH_BUMP);
+    coordinators.send(
         caller,
         new EndTransaction(producer, data.committed()),
-        ended -> {
-          var response = new EndTxnResponseData().setErrorCode(codeOf(ended.error(), request));
-          if (ended instanceof Accepted next) {
-            response.setProducerId(next.producerId()).setProducerEpoch(next.producerEpoch());
+        result -> {
+          var response =
+              new EndTxnResponseData().setErrorCode(errorCodeOf(result.error(), request));
+          if (result instanceof Accepted accepted) {
+            response
+                .setProducerId(accepted.producerId())
+                .setProducerEpoch(accepted.producerEpoch());
           }
-          answer.accept(new EndTxnResponse(response));
+          respond.accept(new EndTxnResponse(response));
         });
   }
 
-  private static short codeOf(ErrorCode error, AbstractRequest request) {
-    return TransactionCoordinatorGateway.codeOf(error, request.version() >= FENCED_VERSION);
+  private static short errorCodeOf(ErrorCode error, AbstractRequest request) {
+    return TransactionCoordinatorGateway.errorCodeOf(
+        error, request.version() >= FIRST_VERSION_WITH_FENCED_ERROR);
   }
 }

@@ -154,12 +154,12 @@ class KafkaSecurityTest {
   void a_wrong_password_is_rejected_with_a_sasl_authentication_exception() {
     try (KafkaProducer<String, String> producer =
         producer("PLAIN", "plain.PlainLoginModule", "wrong")) {
-      var refused =
+      var rejection =
           assertThrows(
               ExecutionException.class,
               () -> producer.send(new ProducerRecord<>("refused", "value")).get());
 
-      assertInstanceOf(SaslAuthenticationException.class, refused.getCause());
+      assertInstanceOf(SaslAuthenticationException.class, rejection.getCause());
     }
   }
 
@@ -178,7 +178,7 @@ class KafkaSecurityTest {
     };
   }
 
-  private static void assertRefused(String... login) {
+  private static void assertRejected(String... login) {
     assertInstanceOf(
         SaslAuthenticationException.class,
         assertThrows(ExecutionException.class, () -> writeWith(login)).getCause());
@@ -189,10 +189,10 @@ class KafkaSecurityTest {
   void an_oauth_token_is_accepted_only_with_the_right_signature_issuer_and_audience()
       throws Exception {
     writeWith(token(TOKENS.issue("login", "tidemark")));
-    assertRefused(token(TOKENS.issue("other", "tidemark")));
-    assertRefused(token(TOKENS.issue("login", "other")));
-    assertRefused(token(new Tokens().issue("login", "tidemark")));
-    assertRefused(
+    assertRejected(token(TOKENS.issue("other", "tidemark")));
+    assertRejected(token(TOKENS.issue("login", "other")));
+    assertRejected(token(new Tokens().issue("login", "tidemark")));
+    assertRejected(
         "sasl.jaas.config",
         OAuthBearerLoginModule.class.getName()
             + " required unsecuredLoginStringClaim_sub=alice unsecuredLoginStringClaim_iss=login"

@@ -62,10 +62,10 @@ class KafkaSettingsTest {
   void an_invalid_setting_is_rejected_with_its_name_and_value(String setting, String message) {
     String all = "tidemark.kafka { port = 9092, " + quoted(setting) + " }";
 
-    var refused =
+    var rejection =
         assertThrows(IllegalArgumentException.class, () -> KafkaSettings.from(config(all)));
 
-    assertTrue(refused.getMessage().startsWith(message), refused.getMessage());
+    assertTrue(rejection.getMessage().startsWith(message), rejection.getMessage());
   }
 
   @Test
@@ -74,13 +74,13 @@ class KafkaSettingsTest {
     Locale before = Locale.getDefault(Locale.Category.FORMAT);
     try {
       Locale.setDefault(Locale.Category.FORMAT, Locale.forLanguageTag("ar-EG"));
-      var refused =
+      var rejection =
           assertThrows(IllegalArgumentException.class, () -> KafkaSettings.from(withUser));
       assertTrue(
-          refused.getMessage().contains("-Duser.extensions=u-nu-latn"), refused.getMessage());
+          rejection.getMessage().contains("-Duser.extensions=u-nu-latn"), rejection.getMessage());
 
       Locale.setDefault(Locale.Category.FORMAT, Locale.forLanguageTag("ar-EG-u-nu-latn"));
-      assertTrue(KafkaSettings.from(withUser).security().hasLogin());
+      assertTrue(KafkaSettings.from(withUser).security().usesSasl());
     } finally {
       Locale.setDefault(Locale.Category.FORMAT, before);
     }
@@ -94,11 +94,11 @@ class KafkaSettingsTest {
   void a_kafka_port_without_tls_is_rejected_when_remoting_uses_tls() {
     String node = "akka.remote.artery.transport = tls-tcp, tidemark.kafka { port = 9092, %s }";
     for (String weak : List.of("", "host = \"10.0.0.1\", users = [\"a:b\"]")) {
-      var refused =
+      var rejection =
           assertThrows(
               IllegalArgumentException.class,
               () -> KafkaSettings.from(config(node.formatted(weak))));
-      assertTrue(refused.getMessage().contains("the node's other ports"), refused.getMessage());
+      assertTrue(rejection.getMessage().contains("the node's other ports"), rejection.getMessage());
     }
   }
 }

@@ -47,8 +47,8 @@ final class TlsWire implements AutoCloseable {
   /** Fails when it is not the answer to the oldest request. */
   AbstractResponse receive() throws IOException {
     DataInputStream in = new DataInputStream(socket.getInputStream());
-    ByteBuffer answer = ByteBuffer.wrap(in.readNBytes(in.readInt()));
-    return AbstractResponse.parseResponse(answer, unanswered.remove());
+    ByteBuffer responseBytes = ByteBuffer.wrap(in.readNBytes(in.readInt()));
+    return AbstractResponse.parseResponse(responseBytes, unanswered.remove());
   }
 
   @Override

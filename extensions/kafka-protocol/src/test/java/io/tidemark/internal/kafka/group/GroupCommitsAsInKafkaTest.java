@@ -1,7 +1,7 @@
 package io.tidemark.internal.kafka.group;
 
-import static io.tidemark.internal.kafka.ThreeBrokers.name;
-import static io.tidemark.internal.kafka.ThreeBrokers.take;
+import static io.tidemark.internal.kafka.ThreeBrokers.pollValues;
+import static io.tidemark.internal.kafka.ThreeBrokers.uniqueName;
 import static io.tidemark.internal.kafka.ThreeBrokers.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -40,7 +40,7 @@ class GroupCommitsAsInKafkaTest {
 
   private static final Duration POLL = Duration.ofMillis(20);
 
-  private final String group = name();
+  private final String group = uniqueName();
 
   private int moveCoordinator() throws Exception {
     int before = BROKERS.coordinator(group).id();
@@ -55,7 +55,7 @@ class GroupCommitsAsInKafkaTest {
     String topic = BROKERS.topicWithRecords(1, 10);
     try (var consumer = BROKERS.consumer(group, protocol)) {
       consumer.subscribe(List.of(topic));
-      take(consumer, 10);
+      pollValues(consumer, 10);
       ConsumerGroupMetadata before = consumer.groupMetadata();
 
       moveCoordinator();
@@ -75,13 +75,13 @@ class GroupCommitsAsInKafkaTest {
     int home;
     try (var before = BROKERS.consumer(group, protocol, "group.instance.id", "pod-0")) {
       before.subscribe(List.of(topic));
-      take(before, 10);
+      pollValues(before, 10);
       home = moveCoordinator();
       before.commitSync(Map.of(new TopicPartition(topic, 0), new OffsetAndMetadata(0)));
     }
     try (var after = BROKERS.consumer(group, protocol, "group.instance.id", "pod-0")) {
       after.subscribe(List.of(topic));
-      take(after, 10);
+      pollValues(after, 10);
 
       BROKERS.moveCoordinator(group, home);
       after.commitSync();
@@ -128,16 +128,16 @@ class GroupCommitsAsInKafkaTest {
           String protocol) throws Exception {
     List<String> topics = List.of(BROKERS.topicWithRecords(1, 3), BROKERS.topic(1));
     try (var slow = BROKERS.consumer(group, protocol, "max.poll.interval.ms", "1500");
-        var slowProducer = BROKERS.transactional(name());
-        var otherProducer = BROKERS.transactional(name())) {
+        var slowProducer = BROKERS.transactional(uniqueName());
+        var otherProducer = BROKERS.transactional(uniqueName())) {
       slow.subscribe(topics.subList(0, 1));
-      List<String> late = take(slow, 3);
+      List<String> late = pollValues(slow, 3);
       ConsumerGroupMetadata readAs = slow.groupMetadata();
 
       awaitNoMembers();
       try (var other = BROKERS.consumer(group, protocol)) {
         other.subscribe(topics.subList(0, 1));
-        copy(otherProducer, take(other, 3), topics, other.groupMetadata());
+        copy(otherProducer, pollValues(other, 3), topics, other.groupMetadata());
       }
       until(
           () -> {
@@ -175,10 +175,10 @@ class GroupCommitsAsInKafkaTest {
       "3"
     };
     try (var frozen = BROKERS.consumer(group, "classic", settings);
-        var frozenProducer = BROKERS.transactional(name());
-        var otherProducer = BROKERS.transactional(name())) {
+        var frozenProducer = BROKERS.transactional(uniqueName());
+        var otherProducer = BROKERS.transactional(uniqueName())) {
       frozen.subscribe(topics.subList(0, 1));
-      copy(frozenProducer, take(frozen, 3), topics, frozen.groupMetadata());
+      copy(frozenProducer, pollValues(frozen, 3), topics, frozen.groupMetadata());
       int generation = frozen.groupMetadata().generationId();
       frozen.pause(frozen.assignment());
 
@@ -186,7 +186,7 @@ class GroupCommitsAsInKafkaTest {
         awaitNoMembers();
         try (var other = BROKERS.consumer(group, "classic", settings)) {
           other.subscribe(topics.subList(0, 1));
-          copy(otherProducer, take(other, 3), topics, other.groupMetadata());
+          copy(otherProducer, pollValues(other, 3), topics, other.groupMetadata());
         }
       }
       until(
@@ -206,7 +206,7 @@ class GroupCommitsAsInKafkaTest {
     try (var first = BROKERS.consumer(group, protocol);
         var second = BROKERS.consumer(group, protocol)) {
       first.subscribe(List.of(topic));
-      take(first, 6);
+      pollValues(first, 6);
       Map<TopicPartition, OffsetAndMetadata> handled = new HashMap<>();
       first.assignment().forEach(it -> handled.put(it, new OffsetAndMetadata(2)));
       second.subscribe(List.of(topic));
@@ -228,7 +228,8 @@ class GroupCommitsAsInKafkaTest {
 
   /** A member of KIP-848 that wants another topic joins and leaves. */
   private void visit(Node coordinator, String topic) throws Exception {
-    var request = new ConsumerGroupHeartbeatRequestData().setGroupId(group).setMemberId(name());
+    var request =
+        new ConsumerGroupHeartbeatRequestData().setGroupId(group).setMemberId(uniqueName());
     var join =
         request
             .duplicate()
@@ -236,7 +237,7 @@ class GroupCommitsAsInKafkaTest {
             .setSubscribedTopicNames(List.of(topic))
             .setTopicPartitions(List.of());
     for (var each : List.of(join, request.setMemberEpoch(-1))) {
-      ConsumerGroupHeartbeatResponseData response = ThreeBrokers.ask(coordinator, each, 1);
+      ConsumerGroupHeartbeatResponseData response = ThreeBrokers.sendRequest(coordinator, each, 1);
       assertEquals(0, response.errorCode(), response.errorMessage());
     }
   }
@@ -247,7 +248,7 @@ class GroupCommitsAsInKafkaTest {
     String other = BROKERS.topic(1);
     try (var consumer = BROKERS.consumer(group, "consumer")) {
       consumer.subscribe(List.of(own.topic()));
-      take(consumer, 1);
+      pollValues(consumer, 1);
       Node coordinator = BROKERS.coordinator(group);
 
       for (int offset = 1; offset <= 20; offset++) {
@@ -268,9 +269,9 @@ class GroupCommitsAsInKafkaTest {
     List<Integer> acknowledged = new ArrayList<>(List.of(-1));
     try (var consumer = BROKERS.consumer(group, "classic")) {
       consumer.subscribe(List.of(own.topic()));
-      take(consumer, 1);
+      pollValues(consumer, 1);
       Node coordinator = BROKERS.coordinator(group);
-      AtomicInteger answers = new AtomicInteger();
+      AtomicInteger responseCount = new AtomicInteger();
       for (int next = 0; next < 200; ) {
         visit(coordinator, other);
         for (int i = 0; i < 10; i++) {
@@ -279,11 +280,11 @@ class GroupCommitsAsInKafkaTest {
               Map.of(own, new OffsetAndMetadata(offset)),
               (offsets, failure) -> {
                 acknowledged.add(failure == null ? offset : -1);
-                answers.incrementAndGet();
+                responseCount.incrementAndGet();
               });
         }
         int sent = next;
-        until(() -> consumer.poll(POLL).count() >= 0 && answers.get() == sent);
+        until(() -> consumer.poll(POLL).count() >= 0 && responseCount.get() == sent);
 
         int highest = acknowledged.stream().max(Integer::compare).orElseThrow();
         assertEquals(highest, BROKERS.committed(group, own));

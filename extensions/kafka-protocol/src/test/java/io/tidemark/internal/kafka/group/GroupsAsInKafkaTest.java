@@ -1,7 +1,7 @@
 package io.tidemark.internal.kafka.group;
 
-import static io.tidemark.internal.kafka.ThreeBrokers.ask;
-import static io.tidemark.internal.kafka.ThreeBrokers.name;
+import static io.tidemark.internal.kafka.ThreeBrokers.sendRequest;
+import static io.tidemark.internal.kafka.ThreeBrokers.uniqueName;
 import static io.tidemark.internal.kafka.ThreeBrokers.until;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -67,7 +67,7 @@ class GroupsAsInKafkaTest {
 
   private static final Duration POLL = Duration.ofMillis(20);
 
-  private final String group = name();
+  private final String group = uniqueName();
 
   private static void join(KafkaConsumer<?, ?> consumer, String... topics) {
     consumer.subscribe(List.of(topics));
@@ -153,7 +153,7 @@ class GroupsAsInKafkaTest {
     request
         .protocols()
         .add(new JoinGroupRequestProtocol().setName("range").setMetadata(Utils.toArray(metadata)));
-    return ask(BROKERS.coordinator(group), request, 3);
+    return sendRequest(BROKERS.coordinator(group), request, 3);
   }
 
   private Errors heartbeat(Node coordinator, String memberId, int generation) throws Exception {
@@ -162,7 +162,7 @@ class GroupsAsInKafkaTest {
             .setGroupId(group)
             .setMemberId(memberId)
             .setGenerationId(generation);
-    HeartbeatResponseData response = ask(coordinator, request, 2);
+    HeartbeatResponseData response = sendRequest(coordinator, request, 2);
     return Errors.forCode(response.errorCode());
   }
 
@@ -171,7 +171,7 @@ class GroupsAsInKafkaTest {
     String topic = BROKERS.topic(2);
     Node coordinator = BROKERS.coordinator(group);
     JoinGroupResponseData stuck = joinRaw(List.of(topic));
-    ask(
+    sendRequest(
         coordinator,
         new SyncGroupRequestData()
             .setGroupId(group)
@@ -303,7 +303,7 @@ class GroupsAsInKafkaTest {
     Errors[] error = {null};
     until(
         () -> {
-          OffsetCommitResponseData response = ask(BROKERS.coordinator(groupId), request, 7);
+          OffsetCommitResponseData response = sendRequest(BROKERS.coordinator(groupId), request, 7);
           error[0] = Errors.forCode(response.topics().get(0).partitions().get(0).errorCode());
           return error[0] != Errors.COORDINATOR_LOAD_IN_PROGRESS
               && error[0] != Errors.NOT_COORDINATOR;
@@ -314,7 +314,7 @@ class GroupsAsInKafkaTest {
   private static List<Long> fetch(String groupId, String topic) throws Exception {
     var both = new OffsetFetchRequestTopic().setName(topic).setPartitionIndexes(List.of(0, 1));
     var request = new OffsetFetchRequestData().setGroupId(groupId).setTopics(List.of(both));
-    OffsetFetchResponseData response = ask(BROKERS.coordinator(groupId), request, 1);
+    OffsetFetchResponseData response = sendRequest(BROKERS.coordinator(groupId), request, 1);
     return response.topics().get(0).partitions().stream().map(it -> it.committedOffset()).toList();
   }
 

@@ -1,6 +1,6 @@
 package io.tidemark.internal.kafka.group;
 
-import static io.tidemark.internal.kafka.ThreeBrokers.name;
+import static io.tidemark.internal.kafka.ThreeBrokers.uniqueName;
 import static io.tidemark.internal.kafka.ThreeBrokers.until;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -111,7 +111,7 @@ class RollingRestartTest {
     var kit = BROKERS.kit();
     String topic = BROKERS.topic(PARTITIONS);
     for (List<String> kinds : GROUPS) {
-      String group = name();
+      String group = uniqueName();
       committed.put(group, ConcurrentHashMap.newKeySet());
       kinds.forEach(kind -> members.add(new Member(group, kind, topic)));
     }

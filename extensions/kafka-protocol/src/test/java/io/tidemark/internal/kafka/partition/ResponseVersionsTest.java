@@ -74,10 +74,10 @@ class ResponseVersionsTest {
 
   /** A broker that does not lead the partition any more. */
   private static final class Deposed implements BrokerApi {
-    private ReplicaRequest<?> asked;
+    private ReplicaRequest<?> lastRequest;
 
     @Override
-    public void status(Consumer<BrokerStatus> answer) {
+    public void status(Consumer<BrokerStatus> respond) {
       throw new UnsupportedOperationException();
     }
 
@@ -88,31 +88,49 @@ class ResponseVersionsTest {
           .apply(
               0,
               new BrokerRegistered(
-                  /* brokerId= */ 1, /* incarnation= */ TOPIC, /* directoryId= */ TOPIC, "a:1", /* livenessPort= */ 0, "rack", /* maxMessageBytes= */ 1 << 20, /* kafkaAddress= */ "a:9092", /* clientPort= */ 0, /* version= */ "", /* minLevel= */ 0, /* maxLevel= */ 0))
+                  /* brokerId= */ 1,
+                  /* incarnation= */ TOPIC,
+                  /* directoryId= */ TOPIC,
+                  "a:1",
+                  /* livenessPort= */ 0,
+                  "rack",
+                  /* maxMessageBytes= */ 1 << 20,
+                  /* kafkaAddress= */ "a:9092",
+                  /* clientPort= */ 0,
+                  /* version= */ "",
+                  /* minLevel= */ 0,
+                  /* maxLevel= */ 0))
           .apply(1, new TopicCreated("orders", TOPIC, Map.of()))
           .apply(
               2,
               new PartitionChanged(
                   new PartitionId(TOPIC, 0),
-                  new PartitionState(both, both, /* elr= */ List.of(), /* leader= */ 2, /* leaderEpoch= */ 7, /* partitionEpoch= */ 7, /* recovering= */ false)));
+                  new PartitionState(
+                      both,
+                      both,
+                      /* elr= */ List.of(),
+                      /* leader= */ 2,
+                      /* leaderEpoch= */ 7,
+                      /* partitionEpoch= */ 7,
+                      /* recovering= */ false)));
     }
 
     @Override
-    public int ledEpoch(PartitionId partition) {
+    public int lastLedEpoch(PartitionId partition) {
       return -1;
     }
 
     @Override
-    public <A extends ReplicaResponse> void ask(
-        Caller caller, ReplicaRequest<A> request, Consumer<A> answer) {
-      asked = request;
-      answer.accept(
-          request.refused(
+    public <A extends ReplicaResponse> void sendToReplica(
+        Caller caller, ReplicaRequest<A> request, Consumer<A> respond) {
+      lastRequest = request;
+      respond.accept(
+          request.errorResponse(
               ErrorCode.NOT_LEADER_OR_FOLLOWER, new CurrentLeader(2, 7), "another one leads"));
     }
 
     @Override
-    public void await(
+    public void awaitRecords(
         Map<PartitionId, Long> beyond,
         IsolationLevel isolation,
         Duration limit,
@@ -121,14 +139,15 @@ class ResponseVersionsTest {
     }
 
     @Override
-    public void group(Caller caller, GroupRequest request, Consumer<GroupResponse> answer) {
-      answer.accept(new GroupResponse.Failed(ErrorCode.NOT_COORDINATOR, "another one does"));
+    public void sendToGroupCoordinator(
+        Caller caller, GroupRequest request, Consumer<GroupResponse> respond) {
+      respond.accept(new GroupResponse.Failed(ErrorCode.NOT_COORDINATOR, "another one does"));
     }
 
     @Override
-    public void control(
-        Caller caller, ControllerRequest request, Consumer<ControllerResponse> answer) {
-      answer.accept(new ControllerResponse.Failed(ErrorCode.NOT_CONTROLLER, "another one is"));
+    public void sendToController(
+        Caller caller, ControllerRequest request, Consumer<ControllerResponse> respond) {
+      respond.accept(new ControllerResponse.Failed(ErrorCode.NOT_CONTROLLER, "another one is"));
     }
 
     @Override
@@ -137,19 +156,21 @@ class ResponseVersionsTest {
     }
 
     @Override
-    public void describeTopic(Caller caller, String topic, Consumer<TopicDescribed> answer) {
-      answer.accept(TopicDescribed.notReady(topic));
+    public void describeTopic(Caller caller, String topic, Consumer<TopicDescribed> respond) {
+      respond.accept(TopicDescribed.notReady(topic));
     }
 
     @Override
     public void describeReplica(
-        Caller caller, PartitionId partition, Consumer<Optional<ReplicaMessage.Described>> answer) {
-      answer.accept(Optional.empty());
+        Caller caller,
+        PartitionId partition,
+        Consumer<Optional<ReplicaMessage.Described>> respond) {
+      respond.accept(Optional.empty());
     }
   }
 
   private final Deposed broker = new Deposed();
-  private final AtomicReference<AbstractResponse> answer = new AtomicReference<>();
+  private final AtomicReference<AbstractResponse> response = new AtomicReference<>();
 
   private static List<Short> versionsOf(ApiKeys api) {
     return api.allVersions();
@@ -177,7 +198,7 @@ class ResponseVersionsTest {
 
   private void assertCanBeWritten(ApiKeys api, short version) {
     ResponseHeader header = new ResponseHeader(1, api.responseHeaderVersion(version));
-    assertThat(answer.get().toSend(header, version).size()).isGreaterThan(0);
+    assertThat(response.get().toSend(header, version).size()).isGreaterThan(0);
   }
 
   @ParameterizedTest
@@ -195,7 +216,8 @@ class ResponseVersionsTest {
     produce(version, 0, 256 << 10);
 
     assertEquals(
-        Acks.LEADER, ((io.tidemark.internal.protocol.replica.ProduceRequest) broker.asked).acks());
+        Acks.LEADER,
+        ((io.tidemark.internal.protocol.replica.ProduceRequest) broker.lastRequest).acks());
   }
 
   private void produce(short version, int acks, int bytes) {
@@ -209,7 +231,8 @@ class ResponseVersionsTest {
                 .setTopicId(version < 13 ? Uuid.ZERO_UUID : TOPIC_ID)
                 .setPartitionData(List.of(new PartitionProduceData().setRecords(records))));
 
-    new ProduceRequests(broker).answer(new ProduceRequest(data, version), CALLER, answer::set);
+    new ProduceRequests(broker)
+        .handleProduce(new ProduceRequest(data, version), CALLER, response::set);
   }
 
   @ParameterizedTest
@@ -227,7 +250,7 @@ class ResponseVersionsTest {
             broker,
             new ClientMemoryLimiter(
                 MemoryBudget.unlimited().open(MemoryCategory.REQUESTS, "port"), 0))
-        .answer(new FetchRequest(data, version), CALLER, answer::set);
+        .handleFetch(new FetchRequest(data, version), CALLER, response::set);
 
     assertCanBeWritten(ApiKeys.FETCH, version);
   }
@@ -243,7 +266,8 @@ class ResponseVersionsTest {
                 .setPartitions(List.of(new ListOffsetsPartition().setTimestamp(-1))));
 
     new ListOffsetsRequests(broker)
-        .answer(ListOffsetsRequest.parse(readable(data, version), version), CALLER, answer::set);
+        .handleListOffsets(
+            ListOffsetsRequest.parse(readable(data, version), version), CALLER, response::set);
 
     assertCanBeWritten(ApiKeys.LIST_OFFSETS, version);
   }
@@ -253,8 +277,12 @@ class ResponseVersionsTest {
   void a_metadata_response_is_serializable_in_every_version(short version) {
     MetadataRequestData data = new MetadataRequestData().setTopics(version == 0 ? List.of() : null);
 
-    new MetadataRequests(1, broker, new NewTopicDefaults(/* automatic= */ true, /* partitions= */ 1, /* replicationFactor= */ 1, Map.of()))
-        .answer(new MetadataRequest(data, version), CALLER, answer::set);
+    new MetadataRequests(
+            1,
+            broker,
+            new NewTopicDefaults(
+                /* autoCreate= */ true, /* partitions= */ 1, /* replicationFactor= */ 1, Map.of()))
+        .handleMetadata(new MetadataRequest(data, version), CALLER, response::set);
 
     assertCanBeWritten(ApiKeys.METADATA, version);
   }
@@ -272,7 +300,8 @@ class ResponseVersionsTest {
     }
 
     new GroupOffsetRequests(broker)
-        .fetch(OffsetFetchRequest.parse(readable(data, version), version), CALLER, answer::set);
+        .handleOffsetFetch(
+            OffsetFetchRequest.parse(readable(data, version), version), CALLER, response::set);
 
     assertCanBeWritten(ApiKeys.OFFSET_FETCH, version);
   }

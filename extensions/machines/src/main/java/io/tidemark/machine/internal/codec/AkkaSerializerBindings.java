@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.codec;
 
-import org.jspecify.annotations.Nullable;
 import akka.serialization.DisabledJavaSerializer;
 import akka.serialization.JavaSerializer;
 import akka.serialization.Serialization;
@@ -29,6 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
@@ -44,15 +44,15 @@ import scala.jdk.javaapi.CollectionConverters;
  */
 public final class AkkaSerializerBindings {
   private static final int MAX_MANIFEST_LENGTH = 500;
-  private static final int MAX_ACCEPTED = 1_000;
+  private static final int MAX_VALIDATED_MANIFESTS = 1_000;
 
   /** The hash of each class's field names and field types, as it appears in the label. */
-  private static final ClassValue<String> FIELDS =
+  private static final ClassValue<String> FIELD_HASHES =
       new ClassValue<>() {
         @Override
         protected String computeValue(Class<?> type) {
           return Integer.toUnsignedString(
-              describe(TypeIntrospection.of(type), new HashSet<>()).hashCode(),
+              describeFields(TypeIntrospection.javaTypeOf(type), new HashSet<>()).hashCode(),
               Character.MAX_RADIX);
         }
       };
@@ -60,15 +60,16 @@ public final class AkkaSerializerBindings {
   private record Manifest(Class<?> type, String text) {}
 
   /** Akka's serialization extension, or null if there is no actor system and thus no binding. */
-  private final @Nullable Serialization akka;
+  private final @Nullable Serialization serialization;
 
   private final ClassLoader loader;
   private final Map<Class<?>, Optional<Serializer>> bindings = new ConcurrentHashMap<>();
-  /** The manifests that have passed validation, which is too slow to repeat for each request. */
-  private final Set<Manifest> accepted = ConcurrentHashMap.newKeySet();
 
-  public AkkaSerializerBindings(@Nullable Serialization akka, ClassLoader loader) {
-    this.akka = akka;
+  /** The manifests that have passed validation, which is too slow to repeat for each request. */
+  private final Set<Manifest> validatedManifests = ConcurrentHashMap.newKeySet();
+
+  public AkkaSerializerBindings(@Nullable Serialization serialization, ClassLoader loader) {
+    this.serialization = serialization;
     this.loader = loader;
   }
 
@@ -76,37 +77,46 @@ public final class AkkaSerializerBindings {
     return loader;
   }
 
-private Serialization requireSerialization() {
-if (akka == null) { throw new IllegalStateException("a class can only have a serializer if there is an actor system"); }
-return akka;
-}
-
-  /** Returns the bound serializer, or null if the class is stored as JSON. */
-  @Nullable Serializer of(Class<?> type) {
-    if (akka == null) {
-      return null;
+  private Serialization requireSerialization() {
+    if (serialization == null) {
+      throw new IllegalStateException(
+          "a class can only have a serializer if there is an actor system");
     }
-    Optional<Serializer> known = bindings.get(type);
-    return (known != null ? known : bindings.computeIfAbsent(type, this::find)).orElse(null);
+    return serialization;
   }
 
-  /** Looks up the serializer to which the application has bound a class. Standard classes stay JSON even if Akka binds them. The bindings are checked first, because a lookup that finds only Java serialization logs a warning. */
-  private Optional<Serializer> find(Class<?> type) {
+  /** Returns the bound serializer, or null if the class is stored as JSON. */
+  @Nullable Serializer serializerFor(Class<?> type) {
+    if (serialization == null) {
+      return null;
+    }
+    Optional<Serializer> cached = bindings.get(type);
+    return (cached != null ? cached : bindings.computeIfAbsent(type, this::findSerializer))
+        .orElse(null);
+  }
+
+  /**
+   * Looks up the serializer to which the application has bound a class. Standard classes stay JSON
+   * even if Akka binds them. The bindings are checked first, because a lookup that finds only Java
+   * serialization logs a warning.
+   */
+  private Optional<Serializer> findSerializer(Class<?> type) {
     boolean isBound =
         !ScalarFormat.ALL.containsKey(type)
-            && ContainerTypes.within(type).isEmpty()
+            && ContainerTypes.assignableTo(type).isEmpty()
             && CollectionConverters.asJava(requireSerialization().bindings()).stream()
-                .anyMatch(it -> it._1().isAssignableFrom(type) && !isJavas(it._2()));
+                .anyMatch(it -> it._1().isAssignableFrom(type) && !isJavaSerializer(it._2()));
     try {
       return isBound
-          ? Optional.of(requireSerialization().serializerFor(type)).filter(it -> !isJavas(it))
+          ? Optional.of(requireSerialization().serializerFor(type))
+              .filter(it -> !isJavaSerializer(it))
           : Optional.empty();
     } catch (NotSerializableException e) {
       return Optional.empty();
     }
   }
 
-  private static boolean isJavas(Serializer serializer) {
+  private static boolean isJavaSerializer(Serializer serializer) {
     return serializer instanceof JavaSerializer || serializer instanceof DisabledJavaSerializer;
   }
 
@@ -114,12 +124,12 @@ return akka;
   Payload write(Serializer serializer, String prefix, Object value, Class<?> type) {
     String manifest = manifestOf(serializer, value);
     byte[] bytes = serialize(serializer, value);
-    StructuralEquality.requireCopy(
+    StructuralEquality.requireExactCopy(
         value,
         deserialize(serializer, bytes, manifest, type),
         "let it keep each field that is not transient, or remove the binding");
     return new Payload(
-        prefix + serializer.identifier() + ':' + FIELDS.get(type) + ':' + manifest,
+        prefix + serializer.identifier() + ':' + FIELD_HASHES.get(type) + ':' + manifest,
         ByteBuffer.wrap(bytes));
   }
 
@@ -127,26 +137,26 @@ return akka;
    * Validates a label from a client, which could otherwise select any serializer, or name any class
    * in the manifest, and have the node instantiate it.
    */
-  void checkCaller(String label, Class<?> type, SchemaHistory changes) {
+  void validateUntrustedLabel(String label, Class<?> type, SchemaHistory changes) {
     String[] parts = label.split(":", 3);
-    Serializer bound = of(type);
-    if (bound == null || bound.identifier() != Integer.parseInt(parts[0])) {
+    Serializer boundSerializer = serializerFor(type);
+    if (boundSerializer == null || boundSerializer.identifier() != Integer.parseInt(parts[0])) {
       throw unknownSerializer(parts[0]);
     }
     Manifest manifest = new Manifest(type, parts[2]);
-    if (accepted.contains(manifest)) {
+    if (validatedManifests.contains(manifest)) {
       return;
     }
     // "[L" begins the name of an array class, which would hide the name of its element class.
-if (parts[2].length() > MAX_MANIFEST_LENGTH
+    if (parts[2].length() > MAX_MANIFEST_LENGTH
         || parts[2].contains("[L")
-        || classesIn(manifest).anyMatch(it -> !isNameOf(type, it, changes))) {
+        || classesNamedBy(manifest).anyMatch(it -> !isNameOf(type, it, changes))) {
       throw new CodecException(
           "the manifest '%.200s' names another class; declare a former name with SchemaChange.renameClass",
           parts[2]);
     }
-    if (accepted.size() < MAX_ACCEPTED) {
-      accepted.add(manifest);
+    if (validatedManifests.size() < MAX_VALIDATED_MANIFESTS) {
+      validatedManifests.add(manifest);
     }
   }
 
@@ -154,16 +164,16 @@ if (parts[2].length() > MAX_MANIFEST_LENGTH
    * Returns the existing classes that the manifest could name, either in full or relative to the
    * declared class. No class is loaded.
    */
-  private Stream<String> classesIn(Manifest manifest) {
-    String outer = manifest.type().getName().replaceFirst("[^.$]*\\$?$", "");
-    String inPackage = manifest.type().getName().replaceFirst("[^.]*$", "");
+  private Stream<String> classesNamedBy(Manifest manifest) {
+    String outerClassPrefix = manifest.type().getName().replaceFirst("[^.$]*\\$?$", "");
+    String packagePrefix = manifest.type().getName().replaceFirst("[^.]*$", "");
     return Stream.of(manifest.text().split("[^\\p{javaJavaIdentifierPart}.]+"))
         .filter(it -> !it.isEmpty())
         .flatMap(
             it ->
-                outer.equals(inPackage + it + '$') && !it.equals(manifest.text())
+                outerClassPrefix.equals(packagePrefix + it + '$') && !it.equals(manifest.text())
                     ? Stream.empty()
-                    : Stream.of(it, outer + it, inPackage + it))
+                    : Stream.of(it, outerClassPrefix + it, packagePrefix + it))
         .filter(it -> loader.getResource(it.replace('.', '/') + ".class") != null);
   }
 
@@ -171,7 +181,7 @@ if (parts[2].length() > MAX_MANIFEST_LENGTH
   private static boolean isNameOf(Class<?> type, String name, SchemaHistory changes) {
     return type.getName().equals(name)
         || type.getName().equals(name + '$')
-        || changes.namesOf(type).anyMatch(name::equals);
+        || changes.formerNamesOf(type).anyMatch(name::equals);
   }
 
   /**
@@ -182,30 +192,34 @@ if (parts[2].length() > MAX_MANIFEST_LENGTH
   Object read(String label, byte[] bytes, Class<?> type) {
     String[] parts = label.split(":", 3);
     Integer id = Integer.valueOf(parts[0]);
-    if (akka == null || !akka.serializerByIdentity().contains(id)) {
+    if (serialization == null || !serialization.serializerByIdentity().contains(id)) {
       throw unknownSerializer(parts[0]);
     }
-    Serializer serializer = akka.serializerByIdentity().apply(id);
+    Serializer serializer = serialization.serializerByIdentity().apply(id);
     Object value = deserialize(serializer, bytes, parts[2], type);
-    String own = manifestOf(serializer, value);
+    String currentManifest = manifestOf(serializer, value);
     // For a class without a migration, Akka's Jackson ignores the stored version.
-    if (parts[2].startsWith(own) && parts[2].startsWith("#", own.length()) && !hasMigration(own)) {
+    if (parts[2].startsWith(currentManifest)
+        && parts[2].startsWith("#", currentManifest.length())
+        && !hasJacksonMigration(currentManifest)) {
       throw new CodecException(
           "%s has no JacksonMigration for the stored version %.10s; run the release that wrote it",
-          type.getSimpleName(), parts[2].substring(own.length() + 1));
+          type.getSimpleName(), parts[2].substring(currentManifest.length() + 1));
     }
-    if (!parts[1].equals(FIELDS.get(type))
-        && parts[2].equals(own)
+    if (!parts[1].equals(FIELD_HASHES.get(type))
+        && parts[2].equals(currentManifest)
         && !Arrays.equals(bytes, serialize(serializer, value))) {
       throw new CodecException(
           "%s had other fields than %.300s, and its serializer has not noticed that; run the release that wrote it, or give the new form another manifest, as a JacksonMigration does",
-          type.getSimpleName(), describe(TypeIntrospection.of(type), new HashSet<>()));
+          type.getSimpleName(),
+          describeFields(TypeIntrospection.javaTypeOf(type), new HashSet<>()));
     }
     return value;
   }
 
-  private boolean hasMigration(String className) {
-    return requireSerialization().system()
+  private boolean hasJacksonMigration(String className) {
+    return requireSerialization()
+        .system()
         .settings()
         .config()
         .hasPath("akka.serialization.jackson.migrations." + ConfigUtil.quoteString(className));
@@ -226,38 +240,47 @@ if (parts[2].length() > MAX_MANIFEST_LENGTH
   }
 
   private Object deserialize(Serializer serializer, byte[] bytes, String manifest, Class<?> type) {
-    String chosen = "";
-if (serializer instanceof SerializerWithStringManifest) { chosen = manifest; }
-else if (serializer.includeManifest()) { chosen = type.getName(); }
-    scala.util.Try<Object> read = requireSerialization().deserialize(bytes, serializer.identifier(), chosen);
-    if (read.isFailure() || !type.isInstance(read.get())) {
+    String effectiveManifest = "";
+    if (serializer instanceof SerializerWithStringManifest) {
+      effectiveManifest = manifest;
+    } else if (serializer.includeManifest()) {
+      effectiveManifest = type.getName();
+    }
+    scala.util.Try<Object> result =
+        requireSerialization().deserialize(bytes, serializer.identifier(), effectiveManifest);
+    if (result.isFailure() || !type.isInstance(result.get())) {
       throw new CodecException(
           "%s returns no %s, but %.300s",
-          serializer.getClass().getName(), type.getSimpleName(), read);
+          serializer.getClass().getName(), type.getSimpleName(), result);
     }
-    return read.get();
+    return result.get();
   }
 
-  /** Describes the names and types of all fields, recursively. It omits the names of the application's classes, so that renaming a class does not look like a change to its fields. */
-  private static String describe(JavaType type, Set<Class<?>> seen) {
+  /**
+   * Describes the names and types of all fields, recursively. It omits the names of the
+   * application's classes, so that renaming a class does not look like a change to its fields.
+   */
+  private static String describeFields(JavaType type, Set<Class<?>> visited) {
     Class<?> raw = type.getRawClass();
     List<String> parts = new ArrayList<>();
     (raw.isArray() ? List.of(type.getContentType()) : type.getBindings().getTypeParameters())
-        .forEach(it -> parts.add(describe(it, seen)));
-    if (TypeIntrospection.isOfLibrary(raw) || type.isContainerType()) {
+        .forEach(it -> parts.add(describeFields(it, visited)));
+    if (TypeIntrospection.isPlatformClass(raw) || type.isContainerType()) {
       return raw.getSimpleName() + (parts.isEmpty() ? "" : parts.toString());
     }
     parts.addAll(EnumConstants.constantsOf(raw).keySet());
-    if (!raw.isEnum() && seen.add(raw)) {
+    if (!raw.isEnum() && visited.add(raw)) {
       TypeIntrospection.fieldsOf(raw)
           .forEach(
               it ->
                   parts.add(
-                      it.getName() + ' ' + describe(TypeIntrospection.typeOf(it, type), seen)));
-      TypeIntrospection.casesOf(raw).stream()
+                      it.getName()
+                          + ' '
+                          + describeFields(TypeIntrospection.fieldTypeOf(it, type), visited)));
+      TypeIntrospection.concreteClassesOf(raw).stream()
           .filter(it -> it != raw)
           .sorted(Comparator.comparing(Class::getSimpleName))
-          .forEach(it -> parts.add(describe(TypeIntrospection.of(it), seen)));
+          .forEach(it -> parts.add(describeFields(TypeIntrospection.javaTypeOf(it), visited)));
     }
     return parts.toString();
   }

@@ -27,38 +27,44 @@ import java.util.stream.Stream;
  * generated JSON with and without the change and compares the results.
  */
 final class AmbiguousSchemaChangeCheck {
-  private static final int SAMPLES = 8;
+  private static final int SAMPLE_COUNT = 8;
 
   private AmbiguousSchemaChangeCheck() {}
 
-  /** Throws if JSON that a class had before one of the schema changes could be silently misread by code that has a later form of the class, but lacks those changes. */
-  static void refuse(SchemaHistory changes, ClassLoader loader) {
-    List<SchemaChangeStep> all = changes.all();
-    List<JsonFormatResolver> before =
-        IntStream.rangeClosed(0, all.size())
+  /**
+   * Throws if JSON that a class had before one of the schema changes could be silently misread by
+   * code that has a later form of the class, but lacks those changes.
+   */
+  static void validate(SchemaHistory changes, ClassLoader loader) {
+    List<SchemaChangeStep> steps = changes.steps();
+    List<JsonFormatResolver> resolversBeforeStep =
+        IntStream.rangeClosed(0, steps.size())
             .mapToObj(
                 i ->
                     new JsonFormatResolver(
-                        new SchemaHistory(all.subList(i, all.size()), changes.converters()),
-                        PolymorphicFormat.Others.ALL,
+                        new SchemaHistory(steps.subList(i, steps.size()), changes.converters()),
+                        PolymorphicFormat.UndeclaredClasses.ALL,
                         loader))
             .toList();
-    for (int last = 0; last < all.size(); last++) {
-      Class<?> type = all.get(last).type();
-      if (!changes.ofContent(type).contains(all.get(last))) {
+    for (int last = 0; last < steps.size(); last++) {
+      Class<?> type = steps.get(last).type();
+      if (!changes.contentChangesOf(type).contains(steps.get(last))) {
         continue;
       }
-      Set<Class<?>> line = new HashSet<>(Set.of(type));
+      Set<Class<?>> lineage = new HashSet<>(Set.of(type));
       for (int first = last; first >= 0; first--) {
-        SchemaChangeStep step = all.get(first);
-        if (!line.contains(step.type())) {
+        SchemaChangeStep step = steps.get(first);
+        if (!lineage.contains(step.type())) {
           continue;
         }
         if (step instanceof SchemaChangeStep.Converted conversion) {
-          line.add(conversion.from());
+          lineage.add(conversion.from());
         }
         if (isSilentlyMisread(
-            type, before.get(first), before.get(last + 1), all.subList(first, all.size()))) {
+            type,
+            resolversBeforeStep.get(first),
+            resolversBeforeStep.get(last + 1),
+            steps.subList(first, steps.size()))) {
           throw new CodecException(
               "code without the steps for %s from version %s would read older data as other values; give a field or constant with a new meaning or unit a new name",
               type.getSimpleName(), step.version());
@@ -67,36 +73,40 @@ final class AmbiguousSchemaChangeCheck {
     }
   }
 
-  /** Returns whether code without the schema changes would accept a class's old JSON, but read another value from it than code with the changes. */
+  /**
+   * Returns whether code without the schema changes would accept a class's old JSON, but read
+   * another value from it than code with the changes.
+   */
   private static boolean isSilentlyMisread(
       Class<?> type,
-      JsonFormatResolver with,
-      JsonFormatResolver without,
+      JsonFormatResolver withChanges,
+      JsonFormatResolver withoutChanges,
       List<SchemaChangeStep> steps) {
-    JsonFormat former = with.ofClass(type);
-    JsonFormat present = without.ofClass(type);
-    if (ConvertedFormat.haveOtherNames(former, present)) {
+    JsonFormat oldFormat = withChanges.forClass(type);
+    JsonFormat newFormat = withoutChanges.forClass(type);
+    if (ConvertedFormat.haveDifferentFieldNames(oldFormat, newFormat)) {
       return false;
     }
-    if (former instanceof ObjectFormat one && present instanceof ObjectFormat other) {
-      return one.isMistakenFor(other);
+    if (oldFormat instanceof ObjectFormat oldObject
+        && newFormat instanceof ObjectFormat newObject) {
+      return oldObject.isMisreadBy(newObject);
     }
     List<String> constants =
         steps.stream().flatMap(AmbiguousSchemaChangeCheck::constantsOf).distinct().toList();
-    boolean isTried = false;
-    for (int i = 0; i < SAMPLES + constants.size(); i++) {
-      String json = new JsonSampleGenerator(i, constants, with).of(former);
-      Object value = JsonFormatRunner.tryRead(former, json);
-      if (value != null && JsonFormatRunner.misreads(present, json, value)) {
+    boolean hasValidSample = false;
+    for (int i = 0; i < SAMPLE_COUNT + constants.size(); i++) {
+      String json = new JsonSampleGenerator(i, constants, withChanges).sampleOf(oldFormat);
+      Object value = JsonFormatRunner.tryRead(oldFormat, json);
+      if (value != null && JsonFormatRunner.misreads(newFormat, json, value)) {
         return true;
       }
-      isTried |= value != null;
+      hasValidSample |= value != null;
     }
     // If the application's code has rejected every sample, assume that objects with the same field
     // names would be misread.
-    return !isTried
-        && ConvertedFormat.fieldsOf(former) != null
-        && ConvertedFormat.fieldsOf(present) != null;
+    return !hasValidSample
+        && ConvertedFormat.objectFormatOf(oldFormat) != null
+        && ConvertedFormat.objectFormatOf(newFormat) != null;
   }
 
   /** Returns the names of the enum constants that JSON from before a schema change may contain. */
@@ -104,10 +114,10 @@ final class AmbiguousSchemaChangeCheck {
     if (step instanceof SchemaChangeStep.RenamedField rename
         && EnumConstants.isEnum(rename.type())) {
       return Stream.concat(
-          Stream.of(rename.from()), JsonSampleGenerator.constantsOf(rename.type()));
+          Stream.of(rename.from()), JsonSampleGenerator.enumConstantNames(rename.type()));
     }
     return step instanceof SchemaChangeStep.Converted conversion
-        ? JsonSampleGenerator.constantsOf(conversion.from())
+        ? JsonSampleGenerator.enumConstantNames(conversion.from())
         : Stream.empty();
   }
 }

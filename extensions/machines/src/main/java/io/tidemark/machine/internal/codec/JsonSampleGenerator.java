@@ -29,7 +29,7 @@ final class JsonSampleGenerator implements JsonFormat.Sampler {
   private static final int MAX_VALUES = 500;
 
   /** The candidates for scalar values. Each scalar type uses those that it can parse. */
-  private static final List<String> TEXTS =
+  private static final List<String> CANDIDATE_TEXTS =
       List.of(
           "7",
           "1200",
@@ -51,10 +51,10 @@ final class JsonSampleGenerator implements JsonFormat.Sampler {
           "2001-02-03T10:15:30Z",
           "00000000-0000-0000-0000-000000000007");
 
-  private final List<String> texts = new ArrayList<>(TEXTS);
+  private final List<String> texts = new ArrayList<>(CANDIDATE_TEXTS);
   private final JsonFormatResolver formats;
-  private final int number;
-  private int values;
+  private final int sampleNumber;
+  private int valueCount;
   private int depth;
 
   /**
@@ -62,9 +62,9 @@ final class JsonSampleGenerator implements JsonFormat.Sampler {
    *
    * @param constants the current and former names of the constants of enums that have changed
    */
-  JsonSampleGenerator(int number, List<String> constants, JsonFormatResolver formats) {
+  JsonSampleGenerator(int sampleNumber, List<String> constants, JsonFormatResolver formats) {
     this.formats = formats;
-    this.number = number;
+    this.sampleNumber = sampleNumber;
     texts.addAll(constants);
   }
 
@@ -72,18 +72,18 @@ final class JsonSampleGenerator implements JsonFormat.Sampler {
   static String templateOf(JsonFormat format, JsonFormatResolver formats) {
     JsonSampleGenerator generator = new JsonSampleGenerator(TEMPLATE, List.of(), formats);
     generator.texts.addAll(0, List.of("", "false", "0"));
-    return generator.of(format);
+    return generator.sampleOf(format);
   }
 
-  static Stream<String> constantsOf(Class<?> type) {
+  static Stream<String> enumConstantNames(Class<?> type) {
     return EnumConstants.constantsOf(type).keySet().stream();
   }
 
   @Override
-  public String of(JsonFormat format) {
-    values++;
+  public String sampleOf(JsonFormat format) {
+    valueCount++;
     depth++;
-    boolean isTooLarge = depth > MAX_DEPTH || values > MAX_VALUES;
+    boolean isTooLarge = depth > MAX_DEPTH || valueCount > MAX_VALUES;
     String json = isTooLarge && !(format instanceof ScalarFormat) ? "null" : format.sample(this);
     depth--;
     return json;
@@ -94,37 +94,44 @@ final class JsonSampleGenerator implements JsonFormat.Sampler {
    * object with all fields, or just the value of the class's only field.
    */
   @Override
-  public String guess(JavaType type) {
+  public String guessSample(JavaType type) {
     List<Field> fields = TypeIntrospection.fieldsOf(type.getRawClass());
     try {
-      if (fields.size() == 1 && number % 2 == 0) {
-return of(formats.of(TypeIntrospection.typeOf(fields.get(0), type)));
-}
-return fields.stream()
-              .map(
-                  it ->
-                      "\"%s\":%s"
-                          .formatted(
-                              ObjectInstantiator.nameOf(it, it.getName()),
-                              of(formats.of(TypeIntrospection.typeOf(it, type)))))
-              .collect(Collectors.joining(",", "{", "}"));
+      if (fields.size() == 1 && sampleNumber % 2 == 0) {
+        return sampleOf(
+            formats.forDeclaredType(TypeIntrospection.fieldTypeOf(fields.get(0), type)));
+      }
+      return fields.stream()
+          .map(
+              it ->
+                  "\"%s\":%s"
+                      .formatted(
+                          ObjectInstantiator.jsonNameOf(it, it.getName()),
+                          sampleOf(
+                              formats.forDeclaredType(TypeIntrospection.fieldTypeOf(it, type)))))
+          .collect(Collectors.joining(",", "{", "}"));
     } catch (CodecException e) {
-// A field has a type that only the custom serializer can write.
+      // A field has a type that only the custom serializer can write.
       return "null";
     }
   }
 
-  /** Picks one of the choices. The pick varies from field to field, so that a sample reveals swapped fields. */
+  /**
+   * Picks one of the choices. The pick varies from field to field, so that a sample reveals swapped
+   * fields.
+   */
   @Override
-  public Optional<String> oneOf(Stream<String> choices) {
-    List<String> all = choices.toList();
-    if (all.isEmpty()) { return Optional.empty(); }
-int index = number == TEMPLATE ? 0 : (number + values) % all.size();
-return Optional.of(all.get(index));
+  public Optional<String> pickOne(Stream<String> choices) {
+    List<String> candidates = choices.toList();
+    if (candidates.isEmpty()) {
+      return Optional.empty();
+    }
+    int index = sampleNumber == TEMPLATE ? 0 : (sampleNumber + valueCount) % candidates.size();
+    return Optional.of(candidates.get(index));
   }
 
   @Override
-  public Stream<String> textsFor(Class<?> type) {
-    return Stream.concat(texts.stream(), constantsOf(type)).distinct();
+  public Stream<String> candidateTextsFor(Class<?> type) {
+    return Stream.concat(texts.stream(), enumConstantNames(type)).distinct();
   }
 }

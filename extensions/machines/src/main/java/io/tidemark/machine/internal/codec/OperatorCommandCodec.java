@@ -23,13 +23,16 @@ import java.util.TreeMap;
  * from a client. It never reaches one of Akka's serializers, even if the class is stored with one.
  */
 public final class OperatorCommandCodec {
-  /** The maximum size of a command's JSON, whose Base64 form must fit into an HTTP header of the default size. */
+  /**
+   * The maximum size of a command's JSON, whose Base64 form must fit into an HTTP header of the
+   * default size.
+   */
   public static final int MAX_JSON_BYTES = 4_000;
 
   private final String owner;
-  private final ValueCodec commands;
+  private final ValueCodec commandCodec;
   private final JsonFormatResolver resolver;
-  private final Map<String, JsonFormat> formats = new TreeMap<>();
+  private final Map<String, JsonFormat> formatsByName = new TreeMap<>();
 
   /**
    * Creates a codec for the command classes that operators may send.
@@ -37,16 +40,16 @@ public final class OperatorCommandCodec {
    * @throws IllegalArgumentException if one of the classes cannot be read from JSON
    */
   public OperatorCommandCodec(
-      ValueCodec.Factory codecs, ValueCodec commands, Collection<Class<?>> declared) {
+      ValueCodec.Factory codecs, ValueCodec commandCodec, Collection<Class<?>> commandClasses) {
     this.owner = codecs.owner;
-    this.commands = commands;
-    this.resolver = codecs.newestForCallers();
-    for (Class<?> type : declared) {
+    this.commandCodec = commandCodec;
+    this.resolver = codecs.newestUntrustedFormats();
+    for (Class<?> type : commandClasses) {
       try {
         // The class of a Scala object ends with a dollar sign.
-        formats.put(
+        formatsByName.put(
             type.getSimpleName().replaceFirst("\\$$", ""),
-            resolver.ofCase(TypeIntrospection.of(type)));
+            resolver.forExactType(TypeIntrospection.javaTypeOf(type)));
       } catch (CodecException e) {
         throw new CodecException(
             "%s cannot read the operator command %s from JSON: %s",
@@ -58,7 +61,7 @@ public final class OperatorCommandCodec {
   /** Returns a JSON template for each command, by the command's name. */
   public Map<String, String> templates() {
     Map<String, String> templates = new TreeMap<>();
-    formats.forEach(
+    formatsByName.forEach(
         (name, format) -> templates.put(name, JsonSampleGenerator.templateOf(format, resolver)));
     return templates;
   }
@@ -70,7 +73,7 @@ public final class OperatorCommandCodec {
    * @throws MachineFailure if the command is not declared, or the JSON does not match its class
    */
   public Payload read(Payload json) {
-    JsonFormat format = formats.get(json.type());
+    JsonFormat format = formatsByName.get(json.type());
     if (format == null) {
       throw new MachineFailure(
           ErrorCode.INVALID_REQUEST,
@@ -78,12 +81,12 @@ public final class OperatorCommandCodec {
               .formatted(
                   json.type(),
                   owner,
-                  formats.isEmpty() ? "none" : String.join(", ", formats.keySet())));
+                  formatsByName.isEmpty() ? "none" : String.join(", ", formatsByName.keySet())));
     }
     MachineFailure.requireFits(json.bytes().remaining(), MAX_JSON_BYTES, "the JSON is too long");
     try {
       CallerValueLimits.checkDepth(json.bytes());
-      return commands.encode(JsonFormatRunner.read(format, json.bytes()));
+      return commandCodec.encode(JsonFormatRunner.read(format, json.bytes()));
     } catch (IOException | RuntimeException e) {
       // The advice after the semicolon is about schema changes, which would mislead an operator.
       throw new MachineFailure(

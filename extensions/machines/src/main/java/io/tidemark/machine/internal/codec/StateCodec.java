@@ -22,21 +22,25 @@ import java.util.stream.Stream;
  * which turns the check off.
  */
 public final class StateCodec {
-  private static final String MARK = "~";
+  private static final String OTHER_KIND_PREFIX = "~";
 
   private final String owner;
-  private final ValueCodec values;
-  private final Class<?> kind;
+  private final ValueCodec valueCodec;
+  private final Class<?> emptyStateKind;
 
-  public StateCodec(ValueCodec.Factory codecs, Object empty) {
+  public StateCodec(ValueCodec.Factory codecs, Object emptyState) {
     this.owner = codecs.owner;
-    this.values = codecs.states(empty);
-    this.kind = kindOf(empty);
+    this.valueCodec = codecs.forStates(emptyState);
+    this.emptyStateKind = kindOf(emptyState);
   }
 
-  /** Returns the kind of a state, which is a collection interface or a standard class. All of the application's classes have the kind {@code Object}, because their stored names tell them apart. */
+  /**
+   * Returns the kind of a state, which is a collection interface or a standard class. All of the
+   * application's classes have the kind {@code Object}, because their stored names tell them apart.
+   */
   private static Class<?> kindOf(Object state) {
-    if (ContainerTypes.of(state) == null && !ScalarFormat.ALL.containsKey(TypeIntrospection.classOf(state))) {
+    if (ContainerTypes.of(state) == null
+        && !ScalarFormat.ALL.containsKey(TypeIntrospection.storedClassOf(state))) {
       return Object.class;
     }
     return Stream.<Class<?>>of(
@@ -48,22 +52,27 @@ public final class StateCodec {
             scala.collection.Iterable.class)
         .filter(it -> it.isInstance(state))
         .findFirst()
-        .orElse(TypeIntrospection.classOf(state));
+        .orElse(TypeIntrospection.storedClassOf(state));
   }
 
   /** Serializes a state, and marks it if it is of another kind than the initial state. */
   public Payload encode(Object state) {
-    Payload plain = values.encode(state);
-    return kindOf(state) == kind ? plain : new Payload(MARK + plain.type(), plain.bytes());
+    Payload unmarked = valueCodec.encode(state);
+    return kindOf(state) == emptyStateKind
+        ? unmarked
+        : new Payload(OTHER_KIND_PREFIX + unmarked.type(), unmarked.bytes());
   }
 
-  /** Deserializes a state, and throws if it is unmarked but of another kind than the initial state. */
+  /**
+   * Deserializes a state, and throws if it is unmarked but of another kind than the initial state.
+   */
   public Object decode(Payload stored) {
-    if (stored.type().startsWith(MARK)) {
-      return values.decodeNonNull(new Payload(stored.type().substring(MARK.length()), stored.bytes()));
+    if (stored.type().startsWith(OTHER_KIND_PREFIX)) {
+      return valueCodec.decodeNonNull(
+          new Payload(stored.type().substring(OTHER_KIND_PREFIX.length()), stored.bytes()));
     }
-    Object state = values.decodeNonNull(stored);
-    if (kindOf(state) != kind) {
+    Object state = valueCodec.decodeNonNull(stored);
+    if (kindOf(state) != emptyStateKind) {
       throw new UnreadablePayloadException(
           "%1$s cannot read a state of the former class %2$.100s; run the release that wrote it, or make the state a record, and declare SchemaChange.renameClass(\"%2$.100s\", ...) and convert for it"
               .formatted(owner, stored.type().replaceFirst("[@#].*", "")));

@@ -1,11 +1,9 @@
 package io.tidemark.machine.internal.codec;
 
-import org.jspecify.annotations.Nullable;
-import akka.serialization.Serializer;
-import java.util.NavigableMap;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import akka.Done;
+import akka.serialization.Serializer;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JavaType;
@@ -31,10 +29,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.List;
-import java.util.Map;
+import java.util.NavigableMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serializes one category of a state machine type's values, such as its events or its commands.
@@ -50,25 +48,32 @@ import java.util.TreeMap;
  * a description of that serializer follow.
  */
 public final class ValueCodec {
-  private static final Payload NULL = new Payload("-", LengthPrefixedList.NONE);
+  private static final Payload NULL = new Payload("-", LengthPrefixedList.EMPTY);
 
   /** The short encoding of {@code Done}, the usual reply. Its label cannot be a class name. */
-  private static final Payload DONE = new Payload("+", LengthPrefixedList.NONE);
+  private static final Payload DONE = new Payload("+", LengthPrefixedList.EMPTY);
 
   /**
    * The formats of one schema version.
    *
-   * @param implied the format of values whose label omits the class, or null if it is never omitted
+   * @param impliedFormat the format of values whose label omits the class, or null if it is never
+   *     omitted
    */
-  private record Version(String suffix, PolymorphicFormat cases, @Nullable JsonFormat implied) {}
+  private record SchemaVersion(
+      String suffix, PolymorphicFormat cases, @Nullable JsonFormat impliedFormat) {}
 
-  /** Creates the codecs of one state machine type. Each method rejects classes that cannot be stored. */
+  /**
+   * Creates the codecs of one state machine type. Each method rejects classes that cannot be
+   * stored.
+   */
   public static final class Factory {
     final String owner;
     private final SchemaHistory changes;
     private final AkkaSerializerBindings bindings;
+
     /** The formats for JSON from clients, by schema version. Version 1 is always present. */
     private final NavigableMap<Integer, JsonFormatResolver> untrustedFormats = new TreeMap<>();
+
     /** The formats for JSON that nodes have written, with the same schema versions. */
     private final NavigableMap<Integer, JsonFormatResolver> trustedFormats = new TreeMap<>();
 
@@ -81,29 +86,31 @@ public final class ValueCodec {
       this.owner = owner;
       this.changes = changes;
       this.bindings = bindings;
-      add(1);
-      changes.all().forEach(it -> add(it.version()));
+      addVersion(1);
+      changes.steps().forEach(it -> addVersion(it.version()));
       try {
-        changes.all().forEach(this::check);
-        AmbiguousSchemaChangeCheck.refuse(changes, bindings.loader());
+        changes.steps().forEach(this::validateChange);
+        AmbiguousSchemaChangeCheck.validate(changes, bindings.loader());
       } catch (CodecException e) {
         throw new CodecException("%s has an invalid schema change: %s", owner, e.getMessage());
       }
     }
 
-    private void add(int version) {
+    private void addVersion(int version) {
       untrustedFormats.put(
           version,
           new JsonFormatResolver(
-              changes.after(version), PolymorphicFormat.Others.STANDARD, bindings.loader()));
+              changes.after(version),
+              PolymorphicFormat.UndeclaredClasses.STANDARD,
+              bindings.loader()));
       trustedFormats.put(
           version,
           new JsonFormatResolver(
-              changes.after(version), PolymorphicFormat.Others.ALL, bindings.loader()));
+              changes.after(version), PolymorphicFormat.UndeclaredClasses.ALL, bindings.loader()));
     }
 
     /** Returns the formats for untrusted JSON that has the fields of the current classes. */
-    JsonFormatResolver newestForCallers() {
+    JsonFormatResolver newestUntrustedFormats() {
       return untrustedFormats.lastEntry().getValue();
     }
 
@@ -111,166 +118,200 @@ public final class ValueCodec {
      * Rejects a schema change that would have no effect, for example on a class with its own
      * serializer.
      */
-    private void check(SchemaChangeStep change) {
+    private void validateChange(SchemaChangeStep change) {
       Class<?> type = change.type();
-      if (!changes.ofContent(type).contains(change)) {
+      if (!changes.contentChangesOf(type).contains(change)) {
         return;
       }
-      if (bindings.of(type) != null || TypeIntrospection.isOfLibrary(type)) {
+      if (bindings.serializerFor(type) != null || TypeIntrospection.isPlatformClass(type)) {
         throw new CodecException(
             "%s has a serializer of its own; handle its schema evolution there, or convert"
                 + " the class around it",
             type.getName());
       }
-      if (changes.ofFields(type).contains(change)
+      if (changes.fieldChangesOf(type).contains(change)
           && !EnumConstants.isEnum(type)
-          && !(trustedFormats.lastEntry().getValue().ofCase(TypeIntrospection.of(type))
+          && !(trustedFormats
+                  .lastEntry()
+                  .getValue()
+                  .forExactType(TypeIntrospection.javaTypeOf(type))
               instanceof ObjectFormat)) {
         throw new CodecException("%s is not stored by its fields; use convert", type.getName());
       }
-      trustedFormats.values().forEach(it -> it.of(TypeIntrospection.of(type)));
+      trustedFormats.values().forEach(it -> it.forDeclaredType(TypeIntrospection.javaTypeOf(type)));
     }
 
     /**
      * Returns a codec for commands and queries. Clients supply their bytes, so it instantiates only
      * declared and standard classes.
      */
-    public ValueCodec calls(Collection<Class<?>> classes) {
+    public ValueCodec forCommandsAndQueries(Collection<Class<?>> classes) {
       return create(
           "a command or query",
           true,
-          TypeIntrospection.of(Object.class),
+          TypeIntrospection.javaTypeOf(Object.class),
           classes,
-          PolymorphicFormat.Others.NONE);
+          PolymorphicFormat.UndeclaredClasses.NONE);
     }
 
-    public ValueCodec events(Collection<Class<?>> classes) {
+    public ValueCodec forEvents(Collection<Class<?>> classes) {
       return create(
           "an event",
           false,
-          TypeIntrospection.of(Object.class),
+          TypeIntrospection.javaTypeOf(Object.class),
           classes,
-          PolymorphicFormat.Others.NONE);
+          PolymorphicFormat.UndeclaredClasses.NONE);
     }
 
-    public ValueCodec outsideCalls(Collection<Class<?>> classes) {
+    public ValueCodec forExternalCalls(Collection<Class<?>> classes) {
       return create(
           "a call",
           false,
-          TypeIntrospection.of(Object.class),
+          TypeIntrospection.javaTypeOf(Object.class),
           classes,
-          PolymorphicFormat.Others.NONE);
+          PolymorphicFormat.UndeclaredClasses.NONE);
     }
 
-    /** Returns a codec for states, which declares the empty state's class and the other implementations of its sealed supertypes. */
-    ValueCodec states(Object empty) {
-      ValueConverters.Converter converter = changes.converters().find(empty.getClass());
+    /**
+     * Returns a codec for states, which declares the empty state's class and the other
+     * implementations of its sealed supertypes.
+     */
+    ValueCodec forStates(Object emptyState) {
+      ValueConverters.Converter converter = changes.converters().find(emptyState.getClass());
       return create(
           "a state",
           false,
-          TypeIntrospection.of(Object.class),
+          TypeIntrospection.javaTypeOf(Object.class),
           TypeIntrospection.familyOf(
-                  converter == null ? TypeIntrospection.classOf(empty) : converter.type())
+                  converter == null
+                      ? TypeIntrospection.storedClassOf(emptyState)
+                      : converter.type())
               // The superclasses of a converted class need not be storable.
               .filter(
                   it ->
                       converter == null
                           || it == converter.type()
                           || !it.isAssignableFrom(converter.type()))
-              .filter(it -> ContainerTypes.within(it).isEmpty())
+              .filter(it -> ContainerTypes.assignableTo(it).isEmpty())
               .toList(),
-          PolymorphicFormat.Others.ALL);
+          PolymorphicFormat.UndeclaredClasses.ALL);
     }
 
     /** Returns a codec for the replies to one class of command, query or external call. */
-    public ValueCodec replies(Class<?> call, JavaType declared) {
-      return declared(
-          "the reply to " + call.getSimpleName(), false, declared, PolymorphicFormat.Others.ALL);
+    public ValueCodec forReplies(Class<?> requestClass, JavaType declared) {
+      return forDeclaredType(
+          "the reply to " + requestClass.getSimpleName(),
+          false,
+          declared,
+          PolymorphicFormat.UndeclaredClasses.ALL);
     }
 
     /**
      * Returns a codec for untrusted values that clients store, such as those of a replicated map.
      */
-    public ValueCodec values(Class<?> type) {
+    public ValueCodec forUntrustedValues(Class<?> type) {
       if (TypeIntrospection.isAbstract(type)) {
         // Resolving the format rejects an abstract type whose implementations are unknown.
-untrustedFormats.firstEntry().getValue().of(TypeIntrospection.of(type));
+        untrustedFormats
+            .firstEntry()
+            .getValue()
+            .forDeclaredType(TypeIntrospection.javaTypeOf(type));
       }
-      return declared(
+      return forDeclaredType(
           "a value",
           true,
-          TypeIntrospection.of(TypeIntrospection.boxed(type)),
-          PolymorphicFormat.Others.STANDARD);
-    }
-
-    /** Returns a codec for the values of a declared type, including all implementations if it is sealed. */
-    private ValueCodec declared(
-        String what, boolean isOfCallers, JavaType type, PolymorphicFormat.Others others) {
-      if (isImplied(type.getRawClass())) { return create(what, isOfCallers, type, List.of(), others); }
-List<Class<?>> cases = TypeIntrospection.casesOf(type.getRawClass()).stream()
-                  .filter(it -> !TypeIntrospection.isAbstract(it) && !TypeIntrospection.isVague(it))
-                  .toList();
-      return create(what, isOfCallers, type, cases, others);
-    }
-
-    /** Returns whether the label omits the class for values of this declared type. The application's classes are always named, so that one is never read as another. */
-    private static boolean isImplied(Class<?> type) {
-      return ScalarFormat.ALL.containsKey(type)
-          || (!TypeIntrospection.isVague(type) && !ContainerTypes.within(type).isEmpty());
+          TypeIntrospection.javaTypeOf(TypeIntrospection.boxed(type)),
+          PolymorphicFormat.UndeclaredClasses.STANDARD);
     }
 
     /**
-     * Creates a codec, and resolves the formats of its classes in every schema version, so that a class that cannot be stored is rejected at startup.
+     * Returns a codec for the values of a declared type, including all implementations if it is
+     * sealed.
+     */
+    private ValueCodec forDeclaredType(
+        String description,
+        boolean isUntrusted,
+        JavaType type,
+        PolymorphicFormat.UndeclaredClasses undeclaredClasses) {
+      if (isClassImplied(type.getRawClass())) {
+        return create(description, isUntrusted, type, List.of(), undeclaredClasses);
+      }
+      List<Class<?>> cases =
+          TypeIntrospection.concreteClassesOf(type.getRawClass()).stream()
+              .filter(
+                  it -> !TypeIntrospection.isAbstract(it) && !TypeIntrospection.isTooGeneral(it))
+              .toList();
+      return create(description, isUntrusted, type, cases, undeclaredClasses);
+    }
+
+    /**
+     * Returns whether the label omits the class for values of this declared type. The application's
+     * classes are always named, so that one is never read as another.
+     */
+    private static boolean isClassImplied(Class<?> type) {
+      return ScalarFormat.ALL.containsKey(type)
+          || (!TypeIntrospection.isTooGeneral(type)
+              && !ContainerTypes.assignableTo(type).isEmpty());
+    }
+
+    /**
+     * Creates a codec, and resolves the formats of its classes in every schema version, so that a
+     * class that cannot be stored is rejected at startup.
      *
-     * @param what names the values in error messages, such as "an event"
-     * @param isOfCallers whether clients supply the bytes, so that the limits for untrusted input apply
-     * @param others which classes are accepted in addition to {@code classes}
+     * @param description names the values in error messages, such as "an event"
+     * @param isUntrusted whether clients supply the bytes, so that the limits for untrusted input
+     *     apply
+     * @param undeclaredClasses which classes are accepted in addition to {@code classes}
      */
     private ValueCodec create(
-        String what,
-        boolean isOfCallers,
+        String description,
+        boolean isUntrusted,
         JavaType declared,
         Collection<Class<?>> classes,
-        PolymorphicFormat.Others others) {
-      List<Version> versions = new ArrayList<>();
+        PolymorphicFormat.UndeclaredClasses undeclaredClasses) {
+      List<SchemaVersion> versions = new ArrayList<>();
       try {
-        (isOfCallers ? untrustedFormats : trustedFormats)
+        (isUntrusted ? untrustedFormats : trustedFormats)
             .forEach(
-                (number, formats) -> {
-                  PolymorphicFormat cases = formats.cases(declared, others);
+                (version, formats) -> {
+                  PolymorphicFormat cases =
+                      formats.createPolymorphicFormat(declared, undeclaredClasses);
                   for (Class<?> each : classes) {
                     JavaType type = cases.declare(each).type();
-                    changes.requireNoConversionAbove(each);
-                    if (bindings.of(each) == null) {
-                      formats.ofCase(type);
+                    changes.requireNoSupertypeConversion(each);
+                    if (bindings.serializerFor(each) == null) {
+                      formats.forExactType(type);
                     } else {
-                      changes.requireNoConversionIn(type);
+                      changes.requireNoNestedConversion(type);
                     }
                   }
                   versions.add(
-                      new Version(
-                          number == 1 ? "" : "@" + number,
+                      new SchemaVersion(
+                          version == 1 ? "" : "@" + version,
                           cases,
-                          isImplied(declared.getRawClass()) ? formats.of(declared) : null));
+                          isClassImplied(declared.getRawClass())
+                              ? formats.forDeclaredType(declared)
+                              : null));
                 });
       } catch (CodecException e) {
-        throw new CodecException("%s cannot store %s: %s", owner, what, e.getMessage());
+        throw new CodecException("%s cannot store %s: %s", owner, description, e.getMessage());
       }
-      return new ValueCodec(this, what, isOfCallers, versions);
+      return new ValueCodec(this, description, isUntrusted, versions);
     }
   }
 
-  private final Factory type;
-  private final String what;
-  private final boolean isOfCallers;
+  private final Factory factory;
+  private final String description;
+  private final boolean isUntrusted;
 
   /** The schema versions, oldest first. */
-  private final List<Version> versions;
+  private final List<SchemaVersion> versions;
 
-  private ValueCodec(Factory type, String what, boolean isOfCallers, List<Version> versions) {
-    this.type = type;
-    this.what = what;
-    this.isOfCallers = isOfCallers;
+  private ValueCodec(
+      Factory factory, String description, boolean isUntrusted, List<SchemaVersion> versions) {
+    this.factory = factory;
+    this.description = description;
+    this.isUntrusted = isUntrusted;
     this.versions = versions;
   }
 
@@ -280,47 +321,55 @@ List<Class<?>> cases = TypeIntrospection.casesOf(type.getRawClass()).stream()
    * @throws IllegalArgumentException if the value could not be read back unchanged
    */
   public Payload encode(@Nullable Object value) {
-if (value == null) { return NULL; }
-if (value instanceof Done) { return DONE; }
-    for (Version version : versions) {
+    if (value == null) {
+      return NULL;
+    }
+    if (value instanceof Done) {
+      return DONE;
+    }
+    for (SchemaVersion version : versions) {
       try {
         return encode(value, version);
       } catch (NeedsNewerVersionException e) {
         // Try the next version. The newest has no later changes, so it never throws this.
       } catch (IOException | RuntimeException e) {
         throw new IllegalArgumentException(
-            "%s cannot store %s: %s".formatted(type.owner, what, CodecException.reasonOf(e)), e);
+            "%s cannot store %s: %s"
+                .formatted(factory.owner, description, CodecException.reasonOf(e)),
+            e);
       }
     }
     throw new IllegalStateException("no schema version can represent " + value.getClass());
   }
 
-  private Payload encode(Object value, Version version) throws IOException {
-    if (version.implied() != null) {
-      return json(version.suffix(), value, version.implied());
+  private Payload encode(Object value, SchemaVersion version) throws IOException {
+    if (version.impliedFormat() != null) {
+      return encodeJson(version.suffix(), value, version.impliedFormat());
     }
-    Class<?> own = TypeIntrospection.classOf(value);
-    PolymorphicFormat.Case found = version.cases().of(value, own);
-    String name = found.name().concat(version.suffix());
-    Serializer serializer = type.bindings.of(own);
-if (serializer == null) {
-      return json(name, value, found.format());
+    Class<?> storedClass = TypeIntrospection.storedClassOf(value);
+    PolymorphicFormat.Case storedCase = version.cases().caseFor(value, storedClass);
+    String name = storedCase.name().concat(version.suffix());
+    Serializer serializer = factory.bindings.serializerFor(storedClass);
+    if (serializer == null) {
+      return encodeJson(name, value, storedCase.format());
     }
-    Payload bound = type.bindings.write(serializer,name + '#', value, own);
-    if (isOfCallers) {
+    Payload payload = factory.bindings.write(serializer, name + '#', value, storedClass);
+    if (isUntrusted) {
       // Check on writing too, or a timer could store a command that is rejected when it fires.
-      type.bindings.checkCaller(bound.type().substring(name.length() + 1), own, type.changes);
+      factory.bindings.validateUntrustedLabel(
+          payload.type().substring(name.length() + 1), storedClass, factory.changes);
     }
-    return bound;
+    return payload;
   }
 
-  private Payload json(String name, Object value, JsonFormat format) throws IOException {
-    return new Payload(name, checked(ByteBuffer.wrap(JsonFormatRunner.write(format, value))));
+  private Payload encodeJson(String name, Object value, JsonFormat format) throws IOException {
+    return new Payload(
+        name, checkDepthIfUntrusted(ByteBuffer.wrap(JsonFormatRunner.write(format, value))));
   }
 
   /** Returns the JSON, after checking its nesting depth if this codec handles untrusted input. */
-  private ByteBuffer checked(ByteBuffer json) {
-    if (isOfCallers) {
+  private ByteBuffer checkDepthIfUntrusted(ByteBuffer json) {
+    if (isUntrusted) {
       CallerValueLimits.checkDepth(json);
     }
     return json;
@@ -341,55 +390,65 @@ if (serializer == null) {
       throw new UnreadablePayloadException(
           "%s cannot read %s%s: %s"
               .formatted(
-                  type.owner,
-                  what,
+                  factory.owner,
+                  description,
                   payload.type().isEmpty() ? "" : " (%.100s)".formatted(payload.type()),
                   CodecException.reasonOf(e)));
     }
   }
 
   /** Deserializes a command, query, external call, event or state, none of which may be null. */
-public Object decodeNonNull(Payload payload) {
-Object value = decode(payload);
-if (value == null) { throw new CodecException("%s cannot read %s: it is null", type.owner, what); }
-return value;
-}
-
-/** Deserializes the bytes with the class, schema version and serializer that the label names. */
-private Object decode(String all, ByteBuffer bytes) throws IOException {
-    int mark = all.indexOf('#');
-    String versioned = mark < 0 ? all : all.substring(0, mark);
-    int at = versioned.indexOf('@');
-    String name = at < 0 ? versioned : versioned.substring(0, at);
-    Version version = at < 0 ? versions.get(0) : versionOf(versioned.substring(at), bytes);
-    if (mark >= 0) {
-      Class<?> bound = version.cases().named(name).type().getRawClass();
-      if (isOfCallers) {
-        type.bindings.checkCaller(all.substring(mark + 1), bound, type.changes);
-      }
-      return type.bindings.read(all.substring(mark + 1), ScalarFormat.bytesOf(bytes), bound);
+  public Object decodeNonNull(Payload payload) {
+    Object value = decode(payload);
+    if (value == null) {
+      throw new CodecException("%s cannot read %s: it is null", factory.owner, description);
     }
-    JsonFormat format =
-        name.isEmpty() && version.implied() != null
-            ? version.implied()
-            : version.cases().named(name).format();
-    return JsonFormatRunner.read(format, checked(bytes));
+    return value;
   }
 
-  /** Returns the schema version for a label's suffix, such as "@2". If this release does not know it, the error lists the fields in {@code bytes}. */
-  private Version versionOf(String suffix, ByteBuffer bytes) throws IOException {
-    for (Version version : versions) {
+  /** Deserializes the bytes with the class, schema version and serializer that the label names. */
+  private Object decode(String label, ByteBuffer bytes) throws IOException {
+    int serializerStart = label.indexOf('#');
+    String nameAndVersion = serializerStart < 0 ? label : label.substring(0, serializerStart);
+    int versionStart = nameAndVersion.indexOf('@');
+    String name = versionStart < 0 ? nameAndVersion : nameAndVersion.substring(0, versionStart);
+    SchemaVersion version =
+        versionStart < 0
+            ? versions.get(0)
+            : versionOf(nameAndVersion.substring(versionStart), bytes);
+    if (serializerStart >= 0) {
+      Class<?> boundClass = version.cases().caseNamed(name).type().getRawClass();
+      if (isUntrusted) {
+        factory.bindings.validateUntrustedLabel(
+            label.substring(serializerStart + 1), boundClass, factory.changes);
+      }
+      return factory.bindings.read(
+          label.substring(serializerStart + 1), ScalarFormat.bytesOf(bytes), boundClass);
+    }
+    JsonFormat format =
+        name.isEmpty() && version.impliedFormat() != null
+            ? version.impliedFormat()
+            : version.cases().caseNamed(name).format();
+    return JsonFormatRunner.read(format, checkDepthIfUntrusted(bytes));
+  }
+
+  /**
+   * Returns the schema version for a label's suffix, such as "@2". If this release does not know
+   * it, the error lists the fields in {@code bytes}.
+   */
+  private SchemaVersion versionOf(String suffix, ByteBuffer bytes) throws IOException {
+    for (SchemaVersion version : versions) {
       if (version.suffix().equals(suffix)) {
         return version;
       }
     }
     throw new CodecException(
         "this code has no schema change to version %.10s, which has the fields %.300s; run the release that wrote it",
-        suffix.substring(1), fieldsOf(ScalarFormat.bytesOf(checked(bytes))));
+        suffix.substring(1), fieldNamesOf(ScalarFormat.bytesOf(checkDepthIfUntrusted(bytes))));
   }
 
   /** Returns the top-level field names of a JSON object. */
-  private static List<String> fieldsOf(byte[] json) throws IOException {
+  private static List<String> fieldNamesOf(byte[] json) throws IOException {
     List<String> names = new ArrayList<>();
     try (JsonParser in = JsonFormatRunner.FACTORY.createParser(new String(json, UTF_8))) {
       in.nextToken();

@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.core;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
@@ -26,6 +25,7 @@ import io.tidemark.machine.internal.core.timers.TimerScheduler;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs state machine commands on a partition's leader. It calls the application's handlers, checks
@@ -41,13 +41,13 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
    * Space reserved after a command's events for a tombstone, the ID of the last accepted message,
    * or the first record of a snapshot.
    */
-  public static final int RESERVE_BYTES = 4 << 10;
+  public static final int RESERVED_BYTES = 4 << 10;
 
   /**
    * The number of pending or parked messages and external calls at which a partition rejects client
    * commands that would add more.
    */
-  private static final int MAX_PENDING = 100_000;
+  private static final int MAX_PENDING_WORK = 100_000;
 
   /**
    * If an oversized command has at least this many timers, messages and external calls, the error
@@ -62,10 +62,10 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
   final TimerScheduler scheduler;
   final MessageSender sender;
   final MessageReceiver receiver;
-  final MachineInspector<S> inspections;
+  final MachineInspector<S> inspector;
   private final MachineHostComponents<S> parts;
   private final MachineLogic<S> logic;
-  private final ReplicatedStateContext host;
+  private final ReplicatedStateContext context;
   private final MachineStore<S> store;
   private final ReplicatedStateLog log;
   private final TimerAndMessageRunner<S> runner;
@@ -75,101 +75,111 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
   CommandExecutor(MachineHostComponents<S> parts, ReplicatedStateLog log) {
     this.parts = parts;
     this.logic = parts.logic;
-    this.host = parts.host;
+    this.context = parts.context;
     this.store = parts.store;
     this.log = log;
-    this.firstRevision = host.hosting().firstRevision();
-    this.writer = new MachineWriter<>(logic, host, log, parts.problems);
+    this.firstRevision = context.hosting().firstRevision();
+    this.writer = new MachineWriter<>(logic, context, log, parts.problems);
     this.eraser = new DeletedMachineEraser<>(parts, writer, log);
     this.runner = new TimerAndMessageRunner<>(parts, this, eraser, log);
-    this.scheduler = new TimerScheduler(host, log, parts.clusterTime, parts.timers, runner);
-    this.sender = new MessageSender(parts.sender, log);
+    this.scheduler = new TimerScheduler(context, log, parts.clusterTime, parts.timers, runner);
+    this.sender = new MessageSender(parts.senderContext, log);
     PendingWorkSearch search =
-        new PendingWorkSearch(parts.timers, scheduler, parts.outgoing, sender, log);
-    this.inspections = new MachineInspector<>(host, logic, store, search);
-    this.receiver = new MessageReceiver(host, log, parts.acceptedIds, sender, runner);
+        new PendingWorkSearch(parts.timers, scheduler, parts.outgoingMessages, sender, log);
+    this.inspector = new MachineInspector<>(context, logic, store, search);
+    this.receiver = new MessageReceiver(context, log, parts.acceptedIds, sender, runner);
   }
 
   @Override
-  public @Nullable MachineState<S> newest(String id) {
-    MachineState<S> tip = writer.find(id);
-    if (tip != null && store.isSpoiled(tip)) {
+  public @Nullable MachineState<S> findLatestOrLoad(String machineId) {
+    MachineState<S> machine = writer.findUncommitted(machineId);
+    if (machine != null && store.isMutated(machine)) {
       // A handler has mutated this state. It can be reloaded once its records are committed.
       return null;
     }
-    if (tip == null) { tip = parts.findCommitted(id); }
-    if (tip == null) {
-      store.load(id, null);
+    if (machine == null) {
+      machine = parts.findCommitted(machineId);
     }
-    return tip;
+    if (machine == null) {
+      store.load(machineId, null);
+    }
+    return machine;
   }
 
   @Override
-  public ByteBuffer run(
-      MachineState<S> tip,
+  public ByteBuffer runCommand(
+      MachineState<S> machine,
       Payload command,
-      @Nullable TimerRecord fired,
+      @Nullable TimerRecord firedTombstone,
       @Nullable ReceivedMessage received,
-      @Nullable ByteBuffer key) {
-    Outcome<S> outcome = store.handle(tip, command, it -> decide(it, command));
-    List<TimerRecord> changes = outcome.timers();
-    if (fired != null) {
-      changes.add(0, fired);
+      @Nullable ByteBuffer idempotencyKey) {
+    CommandEffects<S> effects = store.runHandlers(machine, command, it -> runHandlers(it, command));
+    List<TimerRecord> timerChanges = effects.timers();
+    if (firedTombstone != null) {
+      timerChanges.add(0, firedTombstone);
     }
-    List<MachineLogic.Message> messages = messagesOf(outcome, received);
-    long bytes = bytesOf(tip.id(), outcome, key) + sender.checkedBytesOf(tip.id(), messages);
-    requireStepFits(bytes, changes.size() + messages.size());
+    List<MachineLogic.Message> messages = messagesOf(effects, received);
+    long bytes =
+        estimateBytes(machine.id(), effects, idempotencyKey)
+            + sender.validateAndEstimateBytes(machine.id(), messages);
+    requireEffectsFit(bytes, timerChanges.size() + messages.size());
     // Limits apply to clients first. Timers and messages must keep running when memory is full,
     // because that is how their memory is freed.
-    boolean isOfClient = fired == null && received == null;
-    if (isOfClient && !messages.isEmpty()) {
-      requireRoom();
-      sender.requireRoom(messages.size());
+    boolean isFromClient = firedTombstone == null && received == null;
+    if (isFromClient && !messages.isEmpty()) {
+      requirePendingWorkBelowLimit();
+      sender.requireMemory(messages.size());
     } else if (messages.size() > 1) {
-// A handler that sends several messages can make the backlog grow without bound.
-      parts.outgoing.requireOverdraft(sender.size(), "pending");
+      // A handler that sends several messages can make the backlog grow without bound.
+      parts.outgoingMessages.requireBelowHardMemoryLimit(sender.size(), "pending");
     }
-    if (isOfClient && !changes.isEmpty() && changes.stream().anyMatch(scheduler::addsCall)) {
-      requireRoom();
+    if (isFromClient
+        && !timerChanges.isEmpty()
+        && timerChanges.stream().anyMatch(scheduler::addsCall)) {
+      requirePendingWorkBelowLimit();
     }
-    requireIndexRoom(tip, outcome, isOfClient);
+    requireIndexMemory(machine, effects, isFromClient);
     // Allow a deletion even if memory is full, since it frees more than its idempotency key takes.
-    if (key != null && !(outcome.isEmpty() && tip.offset() >= 0)) {
-      parts.keys.requireRoom();
+    if (idempotencyKey != null && !(effects.deletesMachine() && machine.offset() >= 0)) {
+      parts.keys.requireMemory();
     }
-    if (!changes.isEmpty()) {
-      scheduler.requireUnusedCallKeys(changes);
-      scheduler.requireRoom(changes);
+    if (!timerChanges.isEmpty()) {
+      scheduler.requireUnusedCallKeys(timerChanges);
+      scheduler.requireMemory(timerChanges);
     }
-    MachineState<S> after = append(tip, outcome);
-    sender.append(tip.id(), messages);
-    parts.fullest.ran(tip.id(), after.requireState());
-    long room = host.maxBytes() - RESERVE_BYTES - bytes;
-    if (key != null) {
-      room = parts.keys.append(key, command, outcome.reply(), room, log);
+    MachineState<S> after = appendEffects(machine, effects);
+    sender.append(machine.id(), messages);
+    parts.fullestMachine.updateUsage(machine.id(), after.requireState());
+    long remainingBytes = context.maxBytes() - RESERVED_BYTES - bytes;
+    if (idempotencyKey != null) {
+      remainingBytes =
+          parts.keys.append(idempotencyKey, command, effects.reply(), remainingBytes, log);
     }
-    if (outcome.isEmpty()) {
-      eraser.appendTombstone(tip.id());
-    } else if (outcome.deletion() == Deletion.LATER) {
-      writer.abandonSnapshot(tip.id());
-    } else if (!outcome.events().isEmpty()) {
-      writer.snapshotIfDue(after, room);
+    if (effects.deletesMachine()) {
+      eraser.appendTombstone(machine.id());
+    } else if (effects.deletion() == Deletion.LATER) {
+      writer.abandonSnapshot(machine.id());
+    } else if (!effects.events().isEmpty()) {
+      writer.snapshotIfDue(after, remainingBytes);
     }
     parts.countCommand();
-    return outcome.reply();
+    return effects.reply();
   }
 
   /**
    * Fails the command if its records and its reply are too large to commit atomically.
    *
-   * @param actions the number of the command's timers, messages and external calls
+   * @param actionCount the number of the command's timers, messages and external calls
    */
-  private void requireStepFits(long bytes, int actions) {
-    int maxBytes = host.maxBytes() - RESERVE_BYTES;
+  private void requireEffectsFit(long bytes, int actionCount) {
+    int maxBytes = context.maxBytes() - RESERVED_BYTES;
     if (bytes > maxBytes) {
       String advice = "";
-if (actions >= FAN_OUT_ACTIONS) { advice = ". One step cannot hold its %s external calls, messages and timers. Use a fan-out with a window: start some of them, and one more with each result (see the guide 'Sagas and external calls')"
-                  .formatted(actions); }
+      if (actionCount >= FAN_OUT_ACTIONS) {
+        advice =
+            ". One step cannot hold its %s external calls, messages and timers. Use a fan-out with a window: start some of them, and one more with each result (see the guide 'Sagas and external calls')"
+                .formatted(actionCount);
+      }
       throw new MachineFailure(
           ErrorCode.MESSAGE_TOO_LARGE,
           "its effects and its reply: %s bytes; allowed: %s%s".formatted(bytes, maxBytes, advice));
@@ -177,35 +187,44 @@ if (actions >= FAN_OUT_ACTIONS) { advice = ". One step cannot hold its %s extern
   }
 
   /** Returns the handler's messages, followed by the reply if the sender awaits one (E5). */
-  private List<MachineLogic.Message> messagesOf(Outcome<S> outcome, @Nullable ReceivedMessage received) {
+  private List<MachineLogic.Message> messagesOf(
+      CommandEffects<S> effects, @Nullable ReceivedMessage received) {
     if (received == null || received.envelope().role() != MessageEnvelope.Role.REQUEST) {
-      return outcome.messages();
+      return effects.messages();
     }
-    Payload reply = MachineReply.decode(outcome.reply()).requireValue();
-    List<MachineLogic.Message> all = new ArrayList<>(outcome.messages());
-    all.add(received.answer(logic.name(), reply));
-    return all;
+    Payload reply = MachineReply.decode(effects.reply()).requireValue();
+    List<MachineLogic.Message> messages = new ArrayList<>(effects.messages());
+    messages.add(received.newResponse(logic.name(), reply));
+    return messages;
   }
 
-  /** Fails the command if there is no memory to index a state machine that it creates or, for a client's command, for the list entries that it adds. */
-  private void requireIndexRoom(MachineState<S> tip, Outcome<S> outcome, boolean isOfClient) {
-    boolean isNew = tip.offset() < 0 && !outcome.events().isEmpty() && !outcome.isEmpty();
+  /**
+   * Fails the command if there is no memory to index a state machine that it creates or, for a
+   * client's command, for the list entries that it adds.
+   */
+  private void requireIndexMemory(
+      MachineState<S> machine, CommandEffects<S> effects, boolean isFromClient) {
+    boolean isNew =
+        machine.offset() < 0 && !effects.events().isEmpty() && !effects.deletesMachine();
     if (isNew) {
-      store.requireRoom(isOfClient);
+      store.requireIndexMemory(isFromClient);
     }
-    if (isOfClient) {
-      parts.lists.requireRoom(outcome.entries());
+    if (isFromClient) {
+      parts.lists.requireMemory(effects.listChanges());
     }
   }
 
-  /** Fails the command with {@code OVERLOADED} if the partition has too many unfinished messages and external calls. */
-  private void requireRoom() {
-    long pending = sender.size() + parts.parkedMessages.size() + parts.timers.callsAndResults();
-    if (pending >= MAX_PENDING) {
+  /**
+   * Fails the command with {@code OVERLOADED} if the partition has too many unfinished messages and
+   * external calls.
+   */
+  private void requirePendingWorkBelowLimit() {
+    long pending = sender.size() + parts.parkedMessages.size() + parts.timers.callAndResultCount();
+    if (pending >= MAX_PENDING_WORK) {
       throw new MachineFailure(
           ErrorCode.OVERLOADED,
           "its partition has %s pending or parked messages and external calls; allowed: %s. Retry later; 'tidemark status' shows what they wait for"
-              .formatted(pending, MAX_PENDING));
+              .formatted(pending, MAX_PENDING_WORK));
     }
   }
 
@@ -214,16 +233,16 @@ if (actions >= FAN_OUT_ACTIONS) { advice = ". One step cannot hold its %s extern
    *
    * @param states the state after each event
    */
-  private record Outcome<S>(
+  private record CommandEffects<S>(
       List<Payload> events,
       List<MachineState<S>> states,
       Deletion deletion,
-      List<ListRecord> entries,
+      List<ListRecord> listChanges,
       List<TimerRecord> timers,
       List<MachineLogic.Message> messages,
       ByteBuffer reply) {
     /** Returns whether a tombstone for the state machine must follow the command's events. */
-    boolean isEmpty() {
+    boolean deletesMachine() {
       return deletion == Deletion.NOW;
     }
   }
@@ -232,81 +251,89 @@ if (actions >= FAN_OUT_ACTIONS) { advice = ". One step cannot hold its %s extern
    * Runs the handlers without appending anything. The new state is computed from the serialized
    * events, exactly as the followers will compute it.
    */
-  private Outcome<S> decide(MachineState<S> tip, Payload command) {
-    MachineLogic.Context context =
+  private CommandEffects<S> runHandlers(MachineState<S> machine, Payload command) {
+    MachineLogic.Context commandContext =
         new MachineLogic.Context(
-            tip.id(),
+            machine.id(),
             firstRevision + log.nextRevision(),
             log.timestamp(),
-            Math.min(log.version(), logic.settings().version()));
-    MachineLogic.Decision<S> decision = logic.decide(tip.requireState(), command, context);
+            Math.min(log.committedVersion(), logic.settings().version()));
+    MachineLogic.Decision<S> decision =
+        logic.decide(machine.requireState(), command, commandContext);
     List<MachineState<S>> states = new ArrayList<>(decision.events().size());
-    MachineState<S> after = tip;
+    MachineState<S> after = machine;
     for (Payload event : decision.events()) {
       after =
           after.afterEvent(
               log.nextOffset() + states.size(), event, logic.apply(after.requireState(), event));
       states.add(after);
     }
-    List<TimerRecord> changes = new ArrayList<>();
+    List<TimerRecord> timerChanges = new ArrayList<>();
     for (MachineLogic.Timer timer : decision.timers()) {
-      if (MachineCall.checked("key of a timer", timer.key()).startsWith(RESERVED_KEY_PREFIX)) {
+      if (MachineCall.validateKeyPart("key of a timer", timer.key())
+          .startsWith(RESERVED_KEY_PREFIX)) {
         throw new IllegalArgumentException(
             "the key '%.50s' of a timer must not begin with '%s'"
                 .formatted(timer.key(), RESERVED_KEY_PREFIX));
       }
-      TimerRecord change = new TimerRecord(tip.id(), timer, parts.clusterTime.read());
-      changes.add(timer.command() == null ? change.endedAs(ExternalCallEnding.CANCELLED) : change);
+      TimerRecord change = new TimerRecord(machine.id(), timer, parts.clusterTime.nowMs());
+      timerChanges.add(
+          timer.command() == null ? change.tombstone(ExternalCallEnding.CANCELLED) : change);
     }
     if (!decision.calls().isEmpty()) {
       String origin =
-          host.image().clusterId()
+          context.image().clusterId()
               + "/"
-              + host.partition().topicId()
+              + context.partition().topicId()
               + "/"
-              + host.partition().partition();
-      changes.addAll(
-          ExternalCallRecords.of(decision.calls(), context, origin, parts.clusterTime.read()));
+              + context.partition().partition();
+      timerChanges.addAll(
+          ExternalCallRecords.of(
+              decision.calls(), commandContext, origin, parts.clusterTime.nowMs()));
     }
-    Deletion deletion = states.isEmpty() ? Deletion.NONE : eraser.plan(after, changes);
-    ByteBuffer reply = MachineReply.of(decision.reply().apply(after.requireState()));
-    List<ListRecord> entries = List.of();
+    Deletion deletion = states.isEmpty() ? Deletion.NONE : eraser.planDeletion(after, timerChanges);
+    ByteBuffer reply = MachineReply.encodeSuccess(decision.reply().apply(after.requireState()));
+    List<ListRecord> listChanges = List.of();
     if (!states.isEmpty()) {
-      entries = parts.lists.changes(tip, after);
-      store.requireIntact(after);
+      listChanges = parts.lists.computeChanges(machine, after);
+      store.requireUnmodified(after);
     }
-    return new Outcome<>(
-        decision.events(), states, deletion, entries, changes, decision.messages(), reply);
+    return new CommandEffects<>(
+        decision.events(), states, deletion, listChanges, timerChanges, decision.messages(), reply);
   }
 
   /** Returns an upper bound for the records' size, assuming 3 bytes of UTF-8 per character. */
-  private long bytesOf(String id, Outcome<S> outcome, @Nullable ByteBuffer key) {
-    long perRecord = MachineRecords.RECORD_BYTES + 3L * id.length();
-    long bytes = outcome.reply().remaining();
-    if (key != null) {
-// The idempotency key's record holds a second copy of the reply.
-bytes += perRecord + key.remaining() + outcome.reply().remaining(); }
-    for (Payload event : outcome.events()) {
-      bytes += perRecord + 3L * event.type().length() + event.bytes().remaining();
+  private long estimateBytes(
+      String machineId, CommandEffects<S> effects, @Nullable ByteBuffer idempotencyKey) {
+    long overheadPerRecord = MachineRecords.RECORD_OVERHEAD_BYTES + 3L * machineId.length();
+    long bytes = effects.reply().remaining();
+    if (idempotencyKey != null) {
+      // The idempotency key's record holds a second copy of the reply.
+      bytes += overheadPerRecord + idempotencyKey.remaining() + effects.reply().remaining();
     }
-    for (TimerRecord timer : outcome.timers()) {
+    for (Payload event : effects.events()) {
+      bytes += overheadPerRecord + 3L * event.type().length() + event.bytes().remaining();
+    }
+    for (TimerRecord timer : effects.timers()) {
       bytes += timer.sizeInBytes();
     }
-    for (int i = 0; i < outcome.entries().size(); i++) {
-      bytes += perRecord + 3L * outcome.entries().get(i).list().length();
+    for (int i = 0; i < effects.listChanges().size(); i++) {
+      bytes += overheadPerRecord + 3L * effects.listChanges().get(i).listName().length();
     }
     return bytes;
   }
 
-  /** Appends a command's events, timer changes and list changes, and returns the resulting state. */
-  private MachineState<S> append(MachineState<S> before, Outcome<S> outcome) {
-    MachineState<S> tip = before;
-    for (int i = 0; i < outcome.events().size(); i++) {
-      tip = writer.appendEvent(tip, outcome.events().get(i), outcome.states().get(i));
+  /**
+   * Appends a command's events, timer changes and list changes, and returns the resulting state.
+   */
+  private MachineState<S> appendEffects(MachineState<S> before, CommandEffects<S> effects) {
+    MachineState<S> machine = before;
+    for (int i = 0; i < effects.events().size(); i++) {
+      machine = writer.appendEvent(machine, effects.events().get(i), effects.states().get(i));
     }
-    outcome.timers().forEach(scheduler::append);
-    parts.lists.append(outcome.entries());
-    return tip;
+    effects.timers().forEach(scheduler::append);
+    parts.lists.append(effects.listChanges());
+    return machine;
   }
 
   @Override
@@ -315,20 +342,27 @@ bytes += perRecord + key.remaining() + outcome.reply().remaining(); }
   }
 
   @Override
-  public void appendMessage(String from, MachineLogic.Message message) {
-    sender.append(from, List.of(message));
+  public void appendMessage(String senderId, MachineLogic.Message message) {
+    sender.append(senderId, List.of(message));
   }
 
-  /** Handles an operator's request to discard the pending messages to a state machine type that does not exist. Returns the reply, or null if the request must wait for a log read or a commit. */
-  @Nullable ByteBuffer discardMessagesTo(String type) {
+  /**
+   * Handles an operator's request to discard the pending messages to a state machine type that does
+   * not exist. Returns the reply, or null if the request must wait for a log read or a commit.
+   */
+  @Nullable ByteBuffer discardMessagesTo(String receiverType) {
     return sender.discard(
-        type,
-        (id, failure) ->
+        receiverType,
+        (machineId, failure) ->
             scheduler.append(
-                TimerRecord.ofFailure(id, failure, log.nextOffset(), parts.clusterTime.read())));
+                TimerRecord.ofFailure(
+                    machineId, failure, log.nextOffset(), parts.clusterTime.nowMs())));
   }
 
-  /** Continues the messages, timers and external calls that were waiting for the records that have just been committed. */
+  /**
+   * Continues the messages, timers and external calls that were waiting for the records that have
+   * just been committed.
+   */
   void afterApply() {
     sender.afterApply();
     scheduler.afterApply();
@@ -340,18 +374,21 @@ bytes += perRecord + key.remaining() + outcome.reply().remaining(); }
     receiver.resume();
   }
 
-  /** Runs the leader's periodic work: it retries message deliveries, expires idempotency keys and fires due timers. All but the retries pause while too much of the log is uncommitted. */
-  void timePassed() {
-    sender.timePassed();
-    if (log.isBusy()) {
+  /**
+   * Runs the leader's periodic work: it retries message deliveries, expires idempotency keys and
+   * fires due timers. All but the retries pause while too much of the log is uncommitted.
+   */
+  void handleTimePassed() {
+    sender.handleTimePassed();
+    if (log.isBacklogged()) {
       return;
     }
     parts.keys.removeExpired(log);
-    receiver.timePassed();
+    receiver.handleTimePassed();
     if (runner.mayFire()) {
-      scheduler.timePassed();
-      long dueMs = Math.min(scheduler.nextDelayEnd(), parts.keys.nextExpiry());
-      parts.clusterTime.checkpointIfDue(dueMs, log);
+      scheduler.handleTimePassed();
+      long dueMs = Math.min(scheduler.nextDelayEndMs(), parts.keys.nextExpiryMs());
+      parts.clusterTime.logReadingIfDue(dueMs, log);
     }
   }
 

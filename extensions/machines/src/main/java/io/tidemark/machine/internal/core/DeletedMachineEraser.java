@@ -1,7 +1,8 @@
 package io.tidemark.machine.internal.core;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
 import static java.util.concurrent.TimeUnit.DAYS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.standby.ReplicatedStateLog;
@@ -22,8 +23,8 @@ import java.util.function.Consumer;
  *
  * <p>Erasing cannot be undone, so the tombstone is postponed if another version of the state
  * machine type, as declared with {@code MachineType.withVersion}, might disagree that the state is
- * empty. The leader starts an internal timer instead, which calls {@link #finish}. This happens
- * mainly in two situations.
+ * empty. The leader starts an internal timer instead, which calls {@link #handleEraseTimer}. This
+ * happens mainly in two situations.
  *
  * <p>After a rollback, some of the events may have been written by the newer version, which might
  * compute a non-empty state from them (M17). The events are kept, and the timer fails and is
@@ -40,13 +41,13 @@ import java.util.function.Consumer;
 record DeletedMachineEraser<S>(
     MachineHostComponents<S> parts, MachineWriter<S> writer, ReplicatedStateLog log) {
   /** The timer's command while the deleted state machine's events are still in the log. */
-  private static final String EVENTS = "deletion";
+  private static final String ERASE_EVENTS_COMMAND = "deletion";
 
   /**
    * The timer's command once a snapshot has replaced the events, while the tombstone waits for the
    * next version.
    */
-  private static final String ID = "deletion of its ID";
+  private static final String ERASE_ID_COMMAND = "deletion of its ID";
 
   private static final long RETRY_EVENTS_MS = SECONDS.toMillis(5);
   private static final long RETRY_ID_MS = DAYS.toMillis(1);
@@ -62,42 +63,48 @@ record DeletedMachineEraser<S>(
    * Decides whether a command has deleted its state machine, and adds a timer if the tombstone must
    * wait.
    */
-  Deletion plan(MachineState<S> after, List<TimerRecord> timers) {
-    if (!isEmpty(after)) {
+  Deletion planDeletion(MachineState<S> after, List<TimerRecord> timers) {
+    if (!hasEmptyState(after)) {
       return Deletion.NONE;
     }
-    if (mayDelete(after)) {
+    if (mayAppendTombstone(after)) {
       return Deletion.NOW;
     }
-    timers.add(timer(after.id(), EVENTS, 0));
+    timers.add(newEraseTimer(after.id(), ERASE_EVENTS_COMMAND, 0));
     return Deletion.LATER;
   }
 
-  private TimerRecord timer(String id, String command, long delayMs) {
+  private TimerRecord newEraseTimer(String machineId, String command, long delayMs) {
     var timer =
         new MachineLogic.Timer(
-            MachineHostComponents.ERASE_TIMER,
-            new Payload(command, LengthPrefixedList.NONE),
+            MachineHostComponents.ERASE_TIMER_KEY,
+            new Payload(command, LengthPrefixedList.EMPTY),
             delayMs,
             -1);
-    return new TimerRecord(id, timer, parts.clusterTime.read());
+    return new TimerRecord(machineId, timer, parts.clusterTime.nowMs());
   }
 
-  private boolean isEmpty(MachineState<S> tip) {
-    return parts.store.empty.isEmpty(tip.requireState());
+  private boolean hasEmptyState(MachineState<S> machine) {
+    return parts.store.empty.isEmpty(machine.requireState());
   }
 
-  /** Returns whether the state is empty and no other version of the state machine type could disagree, so that its records may be erased. */
-  private boolean mayDelete(MachineState<S> tip) {
-    return writer.mayReplaceEvents(tip)
+  /**
+   * Returns whether the state is empty and no other version of the state machine type could
+   * disagree, so that its records may be erased.
+   */
+  private boolean mayAppendTombstone(MachineState<S> machine) {
+    return writer.mayReplaceEvents(machine)
         && parts.store.empty.mayDelete(
-            tip.requireState(), Math.min(log.version(), parts.logic.settings().version()));
+            machine.requireState(),
+            Math.min(log.committedVersion(), parts.logic.settings().version()));
   }
 
-  /** Appends the tombstone that lets compaction erase all of a state machine's events and snapshots. */
-  void appendTombstone(String id) {
-    parts.store.empty.noteDeletion(log);
-    writer.appendDeletion(parts.store.empty.of(id));
+  /**
+   * Appends the tombstone that lets compaction erase all of a state machine's events and snapshots.
+   */
+  void appendTombstone(String machineId) {
+    parts.store.empty.recordDeletion(log);
+    writer.appendTombstone(parts.store.empty.stateOf(machineId));
   }
 
   /**
@@ -106,9 +113,9 @@ record DeletedMachineEraser<S>(
    */
   private void eraseIfDeletedByFormerRelease(MachineState<S> empty) {
     long lastOffset = parts.store.lastOffset(empty.id());
-    if (lastOffset >= 0 && writer.find(empty.id()) == null) {
-      parts.store.empty.noteFormerDeletion(log, lastOffset);
-      writer.appendDeletion(empty);
+    if (lastOffset >= 0 && writer.findUncommitted(empty.id()) == null) {
+      parts.store.empty.recordFormerDeletion(log, lastOffset);
+      writer.appendTombstone(empty);
     }
   }
 
@@ -117,34 +124,42 @@ record DeletedMachineEraser<S>(
    * The state may not be empty any more, because the ID is in use again or this version computes a
    * different state from the events. In that case, a snapshot replaces the deleted events.
    */
-  void finish(MachineState<S> tip, TimerRecord fired, Consumer<TimerRecord> timers) {
-    boolean hasEvents = fired.requireCommand().type().equals(EVENTS);
-    if (hasEvents && !writer.mayReplaceEvents(tip)) {
+  void handleEraseTimer(
+      MachineState<S> machine, TimerRecord firedTimer, Consumer<TimerRecord> appendTimer) {
+    boolean hasEvents = firedTimer.requireCommand().type().equals(ERASE_EVENTS_COMMAND);
+    if (hasEvents && !writer.mayReplaceEvents(machine)) {
       throw new MachineFailure(
           ErrorCode.MACHINE_UNAVAILABLE,
           "it was deleted, but stays on the disks: version %s has written some of its events. Deploy that version again, or give this code a higher one"
-              .formatted(tip.otherVersion()));
+              .formatted(machine.otherVersion()));
     }
-    String id = tip.id();
-    if (tip.offset() < 0) {
-      eraseIfDeletedByFormerRelease(tip);
-      timers.accept(fired.cancellation());
-    } else if (parts.store.examine(tip, this::mayDelete)) {
-      parts.lists.append(parts.lists.changes(tip, parts.store.empty.of(id)));
-      appendTombstone(id);
-      timers.accept(fired.cancellation());
+    String machineId = machine.id();
+    if (machine.offset() < 0) {
+      eraseIfDeletedByFormerRelease(machine);
+      appendTimer.accept(firedTimer.tombstoneAfterFiring());
+    } else if (parts.store.testState(machine, this::mayAppendTombstone)) {
+      parts.lists.append(parts.lists.computeChanges(machine, parts.store.empty.stateOf(machineId)));
+      appendTombstone(machineId);
+      appendTimer.accept(firedTimer.tombstoneAfterFiring());
     } else {
-      boolean isEmpty = parts.store.examine(tip, this::isEmpty);
-      Runnable erased =
-          () -> timers.accept(isEmpty ? timer(id, ID, RETRY_ID_MS) : fired.cancellation());
+      boolean isEmpty = parts.store.testState(machine, this::hasEmptyState);
+      Runnable onEventsErased =
+          () ->
+              appendTimer.accept(
+                  isEmpty
+                      ? newEraseTimer(machineId, ERASE_ID_COMMAND, RETRY_ID_MS)
+                      : firedTimer.tombstoneAfterFiring());
       if (hasEvents) {
         // Keep a timer, because a large snapshot may be postponed, or interrupted by a failover.
-        timers.accept(timer(id, EVENTS, RETRY_EVENTS_MS));
+        appendTimer.accept(newEraseTimer(machineId, ERASE_EVENTS_COMMAND, RETRY_EVENTS_MS));
         // Reset the sizes, or a long history would make the empty state look like a large
         // snapshot.
-        writer.snapshot(isEmpty ? tip.withSizes(0, 0) : tip, parts.host.maxBytes() / 2, erased);
+        writer.takeSnapshot(
+            isEmpty ? machine.withSizes(0, 0) : machine,
+            parts.context.maxBytes() / 2,
+            onEventsErased);
       } else {
-        erased.run();
+        onEventsErased.run();
       }
     }
   }

@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.core;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.internal.protocol.TopicName;
@@ -41,6 +40,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Hosts all state machines of one type on one replica of a partition. This is the entry point
@@ -58,34 +58,39 @@ public final class MachineHost<S> implements ReplicatedState {
 
   public final MachineHostComponents<S> parts;
   private final MachineLogic<S> logic;
-  private final ReplicatedStateContext host;
+  private final ReplicatedStateContext context;
   private final MachineStore<S> store;
   private final MachineOutboxCompactionLimits outboxLimits;
 
   /** The executor of the current leader epoch, or null unless this replica is the leader. */
   private @Nullable CommandExecutor<S> executor;
 
-  private long earlierSnapshots;
+  private long snapshotsInEarlierEpochs;
 
   /**
    * Creates a host that runs external calls without a thread pool, for tests and simulations.
    *
-   * @param salt a secret input to the indexes' hash function, so that nobody can choose IDs that collide
+   * @param salt a secret input to the indexes' hash function, so that nobody can choose IDs that
+   *     collide
    */
-  public MachineHost(MachineLogic<S> logic, ReplicatedStateContext host, UUID salt) {
-    this(logic, host, salt, new ExternalCallAttempts(logic, TimerCrashGuard.NONE, host::now));
+  public MachineHost(MachineLogic<S> logic, ReplicatedStateContext context, UUID salt) {
+    this(
+        logic,
+        context,
+        salt,
+        new ExternalCallAttempts(logic, TimerCrashGuard.NONE, context::nowNanos));
   }
 
   public MachineHost(
       MachineLogic<S> logic,
-      ReplicatedStateContext host,
+      ReplicatedStateContext context,
       UUID salt,
       ExternalCallAttempts attempts) {
-    this.parts = new MachineHostComponents<>(logic, host, salt, attempts);
+    this.parts = new MachineHostComponents<>(logic, context, salt, attempts);
     this.logic = logic;
-    this.host = host;
+    this.context = context;
     this.store = parts.store;
-    this.outboxLimits = new MachineOutboxCompactionLimits(host);
+    this.outboxLimits = new MachineOutboxCompactionLimits(context);
   }
 
   @Override
@@ -96,22 +101,22 @@ public final class MachineHost<S> implements ReplicatedState {
     }
     char kind = MachineRecords.kindOf(record.requireKey());
     if (attachment != null) {
-// This leader computed the state when it appended the record, so no handler runs again.
-      store.set((MachineState<S>) attachment);
-      requireExecutor().writer.committed((MachineState<S>) attachment);
+      // This leader computed the state when it appended the record, so no handler runs again.
+      store.setCommitted((MachineState<S>) attachment);
+      requireExecutor().writer.handleCommitted((MachineState<S>) attachment);
     } else if (kind == EmptyStateHistory.KIND) {
       store.empty.apply(record);
     } else if (kind == 0) {
       store.apply(record);
     } else if (kind == TimerRecord.KIND) {
-      TimerIndexEntry ended = parts.timers.apply(record);
+      TimerIndexEntry replaced = parts.timers.apply(record);
       if (executor != null) {
-        executor.scheduler.committed(record, ended);
+        executor.scheduler.handleCommitted(record, replaced);
       }
     } else if (kind == PendingMessages.KIND && executor != null) {
-      executor.sender.committed(record);
+      executor.sender.handleCommitted(record);
     } else if (kind == PendingMessages.KIND) {
-      parts.outgoing.apply(record);
+      parts.outgoingMessages.apply(record);
     } else if (kind == AcceptedMessageIds.KIND) {
       parts.acceptedIds.apply(record);
     } else if (kind == ParkedMessages.KIND) {
@@ -125,7 +130,7 @@ public final class MachineHost<S> implements ReplicatedState {
     } else if (kind == MonotonicClusterTime.KIND) {
       parts.clusterTime.apply(record);
     } else {
-      throw NewerFormatException.ofKind("record of a state machine", kind);
+      throw NewerFormatException.unknownKind("record of a state machine", kind);
     }
   }
 
@@ -138,23 +143,26 @@ public final class MachineHost<S> implements ReplicatedState {
   }
 
   @Override
-  public void lead(ReplicatedStateLog log) {
+  public void becomeLeader(ReplicatedStateLog log) {
     store.setLeading(true);
-    store.empty.lead(log, host.maxBytes() - CommandExecutor.RESERVE_BYTES);
+    store.empty.becomeLeader(log, context.maxBytes() - CommandExecutor.RESERVED_BYTES);
     parts.clusterTime.setLeading(true);
     CommandExecutor<S> newExecutor = new CommandExecutor<>(parts, log);
-executor = newExecutor;
-parts.handoff.lead(id -> Optional.ofNullable(newExecutor.newest(id)).ifPresent(newExecutor.writer::repair));
-parts.lists.lead(log, newExecutor::newest);
-    outboxLimits.lead(log);
+    executor = newExecutor;
+    parts.handoff.becomeLeader(
+        machineId ->
+            Optional.ofNullable(newExecutor.findLatestOrLoad(machineId))
+                .ifPresent(newExecutor.writer::snapshotForRepair));
+    parts.lists.becomeLeader(log, newExecutor::findLatestOrLoad);
+    outboxLimits.becomeLeader(log);
   }
 
   @Override
   public void stepDown() {
-    parts.fullest.stepDown();
+    parts.fullestMachine.stepDown();
     CommandExecutor<S> leader = requireExecutor();
-earlierSnapshots += leader.writer.snapshots();
-leader.close();
+    snapshotsInEarlierEpochs += leader.writer.snapshotCount();
+    leader.close();
     executor = null;
     parts.parkedMessages.stepDown();
     store.setLeading(false);
@@ -165,13 +173,17 @@ leader.close();
     outboxLimits.stepDown();
   }
 
-  /** Returns the command executor, for inputs that the replication layer passes only to a leader. */
-private CommandExecutor<S> requireExecutor() {
-if (executor == null) { throw new IllegalStateException("only the partition's leader has a command executor"); }
-return executor;
-}
+  /**
+   * Returns the command executor, for inputs that the replication layer passes only to a leader.
+   */
+  private CommandExecutor<S> requireExecutor() {
+    if (executor == null) {
+      throw new IllegalStateException("only the partition's leader has a command executor");
+    }
+    return executor;
+  }
 
-private MachineCall decode(ByteBuffer bytes) {
+  private MachineCall decodeRequest(ByteBuffer bytes) {
     try {
       return MachineCall.decode(bytes);
     } catch (IllegalArgumentException e) {
@@ -180,62 +192,65 @@ private MachineCall decode(ByteBuffer bytes) {
   }
 
   @Override
-  public @Nullable ByteBuffer command(ByteBuffer bytes) {
+  public @Nullable ByteBuffer handleCommand(ByteBuffer bytes) {
     try {
-      MachineCall call = decode(bytes);
-      if (call.operation() == MachineOperation.OUTBOX) {
-        return outboxLimits.run(call);
-      } else if (call.operation() == MachineOperation.DISCARD_MESSAGES) {
-        return requireExecutor().discardMessagesTo(call.key());
-      } else if (call.operation() == MachineOperation.OPERATOR_COMMAND) {
-        Payload json = call.message();
-        call =
+      MachineCall request = decodeRequest(bytes);
+      if (request.operation() == MachineOperation.OUTBOX) {
+        return outboxLimits.handleRequest(request);
+      } else if (request.operation() == MachineOperation.DISCARD_MESSAGES) {
+        return requireExecutor().discardMessagesTo(request.key());
+      } else if (request.operation() == MachineOperation.OPERATOR_COMMAND) {
+        Payload json = request.message();
+        request =
             new MachineCall(
-                call.id(),
-                call.key(),
-                MachineFailure.guarded(() -> logic.readOperatorCommand(json)));
-      } else if (call.operation() != MachineOperation.HANDLE) {
-        return requireExecutor().scheduler.change(call);
+                request.id(),
+                request.key(),
+                MachineFailure.runGuarded(() -> logic.readOperatorCommand(json)));
+      } else if (request.operation() != MachineOperation.HANDLE) {
+        return requireExecutor().scheduler.retryOrDiscard(request);
       }
-      ByteBuffer key = IdempotencyKeyRecord.nameOf(call);
-      if (key != null && parts.keys.mayBeUsed(key)) {
-        return parts.keys.replyTo(call, key);
+      ByteBuffer idempotencyKey = IdempotencyKeyRecord.qualifiedKeyOf(request);
+      if (idempotencyKey != null && parts.keys.mayBeDuplicate(idempotencyKey)) {
+        return parts.keys.findOriginalReply(request, idempotencyKey);
       }
-      if (host.pausesSideEffects() && logic.name().equals(TopicName.JOBS_TYPE)) {
+      if (context.pausesSideEffects() && logic.name().equals(TopicName.JOBS_TYPE)) {
         throw new MachineFailure(ErrorCode.RESTORING, "jobs wait until the restore is finished");
       }
-      String full = host.diskFull();
-      if (full != null) {
-        throw new MachineFailure(ErrorCode.DISK_FULL, full);
+      String diskFullReason = context.diskFullReason();
+      if (diskFullReason != null) {
+        throw new MachineFailure(ErrorCode.DISK_FULL, diskFullReason);
       }
-      if (parts.handoff.holds(call)) { return null; }
-CommandExecutor<S> leader = requireExecutor();
-MachineState<S> tip = leader.newest(call.id());
-if (tip == null) {
-// The replication layer submits the command again once the state machine is loaded.
-return null; }
-return leader.run(tip, call.message(), null, null, key);
+      if (parts.handoff.mustWait(request)) {
+        return null;
+      }
+      CommandExecutor<S> leader = requireExecutor();
+      MachineState<S> machine = leader.findLatestOrLoad(request.id());
+      if (machine == null) {
+        // The replication layer submits the command again once the state machine is loaded.
+        return null;
+      }
+      return leader.runCommand(machine, request.message(), null, null, idempotencyKey);
     } catch (MachineFailure e) {
-      if (parts.handoff.seek(e)) {
+      if (parts.handoff.seekCapableReplica(e)) {
         return null;
       }
       parts.countFailedCommand();
-      return e.reply();
+      return e.encodeReply();
     }
   }
 
   @Override
-  public ByteBuffer refusal(ErrorCode error, String reason) {
-    return new MachineFailure(error, reason).reply();
+  public ByteBuffer encodeRejection(ErrorCode error, String reason) {
+    return new MachineFailure(error, reason).encodeReply();
   }
 
   @Override
   public void prefetch(ByteBuffer command) {
     try {
-      MachineCall call = decode(command);
-      ByteBuffer key = IdempotencyKeyRecord.nameOf(call);
-      if (key == null || !parts.keys.mayBeUsed(key)) {
-        requireExecutor().newest(call.id());
+      MachineCall request = decodeRequest(command);
+      ByteBuffer idempotencyKey = IdempotencyKeyRecord.qualifiedKeyOf(request);
+      if (idempotencyKey == null || !parts.keys.mayBeDuplicate(idempotencyKey)) {
+        requireExecutor().findLatestOrLoad(request.id());
       }
     } catch (MachineFailure e) {
       // Prefetching is only an optimization. The failure is reported when the command runs.
@@ -243,119 +258,135 @@ return leader.run(tip, call.message(), null, null, key);
   }
 
   @Override
-  public void query(ByteBuffer bytes, Consumer<@Nullable ByteBuffer> answer) {
+  public void handleQuery(ByteBuffer bytes, Consumer<@Nullable ByteBuffer> respond) {
     ByteBuffer reply;
     try {
-      MachineCall call = decode(bytes);
-      boolean isInspection = call.operation() == MachineOperation.INSPECT && executor != null;
-      if (call.operation() == MachineOperation.LIST) {
-        answer.accept(parts.lists.page(call));
+      MachineCall request = decodeRequest(bytes);
+      boolean isInspection = request.operation() == MachineOperation.INSPECT && executor != null;
+      if (request.operation() == MachineOperation.LIST) {
+        respond.accept(parts.lists.readPage(request));
         return;
-      } else if (call.operation() == MachineOperation.FIND_PARKED && executor != null) {
-        executor.inspections.findParked(call, answer);
+      } else if (request.operation() == MachineOperation.FIND_PARKED && executor != null) {
+        executor.inspector.listParkedWork(request, respond);
         return;
-      } else if (call.operation() == MachineOperation.DESCRIBE && executor != null) {
-        answer.accept(
-            MachineReply.of(MachineFailure.guarded(() -> MachineTypeDescription.encode(logic))));
+      } else if (request.operation() == MachineOperation.DESCRIBE && executor != null) {
+        respond.accept(
+            MachineReply.encodeSuccess(
+                MachineFailure.runGuarded(() -> MachineTypeDescription.encode(logic))));
         return;
-      } else if (call.operation() != MachineOperation.HANDLE && !isInspection) {
-        answer.accept(executor == null ? null : executor.scheduler.list(call));
+      } else if (request.operation() != MachineOperation.HANDLE && !isInspection) {
+        respond.accept(executor == null ? null : executor.scheduler.listParkedWork(request));
         return;
       }
-      MachineState<S> tip = parts.findCommitted(call.id());
-      if (tip == null) {
-        if (!store.load(call.id(), () -> host.runQuery(answer, it -> query(bytes, it)))) {
-          answer.accept(null);
+      MachineState<S> machine = parts.findCommitted(request.id());
+      if (machine == null) {
+        if (!store.load(
+            request.id(), () -> context.runQueryStep(respond, it -> handleQuery(bytes, it)))) {
+          respond.accept(null);
         }
         return;
-      } else if (isInspection) { requireExecutor().inspections.start(tip, call, answer);
+      } else if (isInspection) {
+        requireExecutor().inspector.inspect(machine, request, respond);
         return;
       }
-      reply = answer(tip, call.message());
+      reply = runQueryHandler(machine, request.message());
     } catch (MachineFailure e) {
       // A follower does not report the failure, because it may only run an older release than the
       // leader, or lack the state machine's state.
-      boolean mustRetry = executor == null || parts.handoff.seek(e);
-reply = mustRetry ? null : e.reply();
+      boolean mustRetry = executor == null || parts.handoff.seekCapableReplica(e);
+      reply = mustRetry ? null : e.encodeReply();
     }
-    answer.accept(reply);
+    respond.accept(reply);
   }
 
-  /** Runs the application's query handler, and returns the encoded reply. Fails if the reply is too large to send. */
-  private ByteBuffer answer(MachineState<S> tip, Payload query) {
+  /**
+   * Runs the application's query handler, and returns the encoded reply. Fails if the reply is too
+   * large to send.
+   */
+  private ByteBuffer runQueryHandler(MachineState<S> machine, Payload query) {
     ByteBuffer reply =
-        MachineReply.of(store.handle(tip, query, it -> logic.query(it.requireState(), query)));
-    MachineFailure.requireFits(reply.remaining(), host.maxBytes(), "its answer");
+        MachineReply.encodeSuccess(
+            store.runHandlers(machine, query, it -> logic.query(it.requireState(), query)));
+    MachineFailure.requireFits(reply.remaining(), context.maxBytes(), "its answer");
     return reply;
   }
 
   @Override
-  public void delivered(ByteBuffer delivery, Consumer<SessionResponse> answer) {
-    requireExecutor().receiver.delivered(delivery, answer);
+  public void handleDelivery(ByteBuffer delivery, Consumer<SessionResponse> respond) {
+    requireExecutor().receiver.handleDelivery(delivery, respond);
   }
 
   @Override
-  public void askedByPeer(ByteBuffer question, Consumer<@Nullable ByteBuffer> answer) {
-    if (FormerLeaderAttempts.isQuestion(question)) {
+  public void handlePeerQuery(ByteBuffer request, Consumer<@Nullable ByteBuffer> respond) {
+    if (FormerLeaderAttempts.isAttemptsRequest(request)) {
       // Do not respond while this replica still acts as the leader. It could start further attempts
       // after responding, and the new leader would repeat them.
-      answer.accept(
-          executor == null ? parts.timers.formerAttempts.answer(question, host.maxBytes()) : null);
+      respond.accept(
+          executor == null
+              ? parts.timers.formerAttempts.handleRequest(request, context.maxBytes())
+              : null);
     } else {
-      parts.handoff.asked(question, answer);
+      parts.handoff.handlePeerRequest(request, respond);
     }
   }
 
   @Override
-  public Runnable watch(ByteBuffer query, long offset, Runnable changed) {
+  public Runnable watch(ByteBuffer query, long offset, Runnable onChange) {
     try {
-      return store.watch(decode(query).id(), offset, changed);
+      return store.watch(decodeRequest(query).id(), offset, onChange);
     } catch (MachineFailure e) {
-      return ReplicatedState.super.watch(query, offset, changed);
+      return ReplicatedState.super.watch(query, offset, onChange);
     }
   }
 
   @Override
-  public void timePassed() {
-    store.timePassed();
-    parts.attempts.timePassed();
-    parts.keys.timePassed();
-    parts.problems.timePassed();
-    parts.handoff.timePassed();
-    parts.lists.timePassed();
+  public void handleTimePassed() {
+    store.handleTimePassed();
+    parts.attempts.handleTimePassed();
+    parts.keys.handleTimePassed();
+    parts.problems.handleTimePassed();
+    parts.handoff.handleTimePassed();
+    parts.lists.handleTimePassed();
     if (executor != null) {
-      executor.timePassed();
+      executor.handleTimePassed();
     }
   }
 
   @Override
-  public boolean isDueSoon() {
-    return executor != null && (executor.scheduler.isDueSoon() || executor.sender.isDueSoon());
+  public boolean hasWorkDueSoon() {
+    return executor != null
+        && (executor.scheduler.hasWorkDueSoon() || executor.sender.hasWorkDueSoon());
   }
 
   @Override
-  public void epochAt(int leaderEpoch, long offset) {
-    outboxLimits.epochAt(leaderEpoch, offset);
+  public void recordLeaderEpoch(int leaderEpoch, long offset) {
+    outboxLimits.recordLeaderEpoch(leaderEpoch, offset);
   }
 
   @Override
-  public long compactionLimit(long applied) {
-    return outboxLimits.compactionLimit(applied);
+  public long compactionLimit(long appliedOffset) {
+    return outboxLimits.compactionLimit(appliedOffset);
   }
 
-  /** Returns the committed state machine IDs in a list (a secondary index), or null if the list is not completely built. Simulations use this method. */
-  public @Nullable List<String> listed(String list) {
-    return parts.lists.all(list);
+  /**
+   * Returns the committed state machine IDs in a list (a secondary index), or null if the list is
+   * not completely built. Simulations use this method.
+   */
+  public @Nullable List<String> listedIds(String listName) {
+    return parts.lists.allIds(listName);
   }
 
-  /** Returns the failed timers, messages and external calls that the leader lists for operators, or an empty list on a follower. Simulations use this method. */
+  /**
+   * Returns the failed timers, messages and external calls that the leader lists for operators, or
+   * an empty list on a follower. Simulations use this method.
+   */
   public List<ParkedWorkEntry> parkedWork() {
     return executor == null ? List.of() : executor.scheduler.parked.entries();
   }
 
   /** Returns how far a simulated clock can advance before a timer is due, or −1 on a follower. */
   public long msToNextTimer() {
-    return executor == null ? -1 : executor.scheduler.msToNext();
+    return executor == null ? -1 : executor.scheduler.msToNextTimer();
   }
 
   @Override
@@ -370,7 +401,7 @@ reply = mustRetry ? null : e.reply();
   }
 
   @Override
-  public int version() {
+  public int codeVersion() {
     return logic.settings().version();
   }
 
@@ -379,20 +410,22 @@ reply = mustRetry ? null : e.reply();
     return new MachinesStatus(
         logic.name(),
         store.size(),
-        store.inMemory(),
+        store.inMemoryCount(),
         parts.timers.size() - parts.timers.calls.size() - (int) parts.parkedMessages.size(),
-        parts.timers.parked(),
+        parts.timers.parkedCount(),
         executor == null ? null : executor.scheduler.parked.oldest(),
         executor == null ? List.of() : executor.scheduler.parked.causes(),
-        parts.commandCount(), parts.failedCommandCount(),
-        earlierSnapshots + (executor == null ? 0 : executor.writer.snapshots()),
+        parts.commandCount(),
+        parts.failedCommandCount(),
+        snapshotsInEarlierEpochs + (executor == null ? 0 : executor.writer.snapshotCount()),
         store.divergences(),
-        host.isCaughtUp() ? parts.problems.unavailable() : 0,
-        parts.problems.shown(),
+        context.isCaughtUp() ? parts.problems.unavailableCount() : 0,
+        parts.problems.describeForStatus(),
         executor == null
-            ? new MessagesStatus(parts.outgoing.size(), parts.parkedMessages.size(), 0, Map.of())
+            ? new MessagesStatus(
+                parts.outgoingMessages.size(), parts.parkedMessages.size(), 0, Map.of())
             : executor.sender.status(parts.parkedMessages.size()),
-        parts.timers.calls.status(parts.clusterTime.read()));
+        parts.timers.calls.status(parts.clusterTime.nowMs()));
   }
 
   @Override
@@ -401,7 +434,7 @@ reply = mustRetry ? null : e.reply();
     parts.clusterTime.writeCheckpoint(out);
     parts.timers.writeCheckpoint(out);
     parts.parkedMessages.writeCheckpoint(out);
-    parts.outgoing.writeCheckpoint(out);
+    parts.outgoingMessages.writeCheckpoint(out);
     parts.acceptedIds.writeCheckpoint(out);
     parts.keys.writeCheckpoint(out);
     parts.lists.writeCheckpoint(out);
@@ -414,7 +447,7 @@ reply = mustRetry ? null : e.reply();
     parts.clusterTime.readCheckpoint(in);
     parts.timers.readCheckpoint(in);
     parts.parkedMessages.readCheckpoint(in);
-    parts.outgoing.readCheckpoint(in);
+    parts.outgoingMessages.readCheckpoint(in);
     parts.acceptedIds.readCheckpoint(in);
     parts.keys.readCheckpoint(in);
     parts.lists.readCheckpoint(in);
@@ -424,14 +457,22 @@ reply = mustRetry ? null : e.reply();
   @Override
   public long checkpointBytes() {
     long entries =
-        store.size() + parts.timers.size() + parts.parkedMessages.size() + parts.outgoing.size();
+        store.size()
+            + parts.timers.size()
+            + parts.parkedMessages.size()
+            + parts.outgoingMessages.size();
     // A growing buffer can be twice as large as its content.
-    return CHECKPOINT_ENTRY_BYTES * entries + 2 * (parts.keys.bytes() + parts.lists.bytes());
+    return CHECKPOINT_ENTRY_BYTES * entries
+        + 2 * (parts.keys.heapBytes() + parts.lists.heapBytes());
   }
 
-  /** Returns a value that changes with the type's version or schema, which invalidates the replica's checkpoint. Such a release must replay the log to find the state machines that it cannot read (M15). */
+  /**
+   * Returns a value that changes with the type's version or schema, which invalidates the replica's
+   * checkpoint. Such a release must replay the log to find the state machines that it cannot read
+   * (M15).
+   */
   @Override
   public String checkpointSchema() {
-    return version() + "/" + logic.settings().keyHashBits() + "/" + logic.schemaFingerprint();
+    return codeVersion() + "/" + logic.settings().keyHashBits() + "/" + logic.schemaFingerprint();
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.core;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.machine.internal.core.idempotency.IdempotencyKeys;
@@ -20,6 +19,7 @@ import io.tidemark.machine.internal.core.timers.ExternalCallAttempts;
 import io.tidemark.machine.internal.core.timers.MachineTimers;
 import io.tidemark.machine.internal.core.timers.TimerCrashGuard;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Creates and holds the components that every replica of a state machine partition needs, whether
@@ -30,77 +30,97 @@ import java.util.UUID;
  */
 public final class MachineHostComponents<S> {
   /** The key of the timer that erases a state machine whose deletion had to wait. */
-  static final String ERASE_TIMER = "tidemark.erase";
+  static final String ERASE_TIMER_KEY = "tidemark.erase";
 
   public final MachineLogic<S> logic;
-  public final ReplicatedStateContext host;
+  public final ReplicatedStateContext context;
   final MachineProblems problems;
   public final MachineStore<S> store;
   final LeadershipHandoff handoff;
   final MonotonicClusterTime clusterTime;
-  final FullestMachineTracker fullest;
+  final FullestMachineTracker fullestMachine;
   final MachineTimers timers;
-  final TimerCrashGuard guard;
+  final TimerCrashGuard crashGuard;
   final ExternalCallAttempts attempts;
   final IdempotencyKeys keys;
   final MachineLists<S> lists;
-  final PendingMessages outgoing;
+  final PendingMessages outgoingMessages;
   final AcceptedMessageIds acceptedIds = new AcceptedMessageIds();
   final ParkedMessages parkedMessages;
-  public final MessageChannel.Sender sender;
+  public final MessageChannel.SenderContext senderContext;
 
   private long commandCount;
-private long failedCommandCount;
+  private long failedCommandCount;
 
   MachineHostComponents(
       MachineLogic<S> logic,
-      ReplicatedStateContext host,
+      ReplicatedStateContext context,
       UUID salt,
       ExternalCallAttempts attempts) {
     this.attempts = attempts;
-    this.guard = attempts.guard;
+    this.crashGuard = attempts.crashGuard;
     this.logic = logic;
-    this.host = host;
-    this.problems = new MachineProblems(host);
-    this.store = new MachineStore<>(logic, host, problems, salt);
-    this.handoff = new LeadershipHandoff(logic, host, store, problems);
-    this.lists = new MachineLists<>(logic, host, store, problems);
-    this.clusterTime = new MonotonicClusterTime(host);
-    this.fullest = new FullestMachineTracker(host.memory(MemoryCategory.INDEXES));
-    this.timers = new MachineTimers(clusterTime, host.memory(MemoryCategory.TIMERS), salt);
-    this.keys = new IdempotencyKeys(logic, host, clusterTime, salt);
-    this.outgoing = new PendingMessages(host.memory(MemoryCategory.TIMERS));
+    this.context = context;
+    this.problems = new MachineProblems(context);
+    this.store = new MachineStore<>(logic, context, problems, salt);
+    this.handoff = new LeadershipHandoff(logic, context, store, problems);
+    this.lists = new MachineLists<>(logic, context, store, problems);
+    this.clusterTime = new MonotonicClusterTime(context);
+    this.fullestMachine =
+        new FullestMachineTracker(context.openMemoryAccount(MemoryCategory.INDEXES));
+    this.timers =
+        new MachineTimers(clusterTime, context.openMemoryAccount(MemoryCategory.TIMERS), salt);
+    this.keys = new IdempotencyKeys(logic, context, clusterTime, salt);
+    this.outgoingMessages = new PendingMessages(context.openMemoryAccount(MemoryCategory.TIMERS));
     this.parkedMessages =
-        new ParkedMessages(timers, clusterTime, host.memory(MemoryCategory.TIMERS), salt);
-    this.sender =
-        new MessageChannel.Sender(
-            logic.name(), host, outgoing, host.memory(MemoryCategory.WRITES), acceptedIds);
+        new ParkedMessages(
+            timers, clusterTime, context.openMemoryAccount(MemoryCategory.TIMERS), salt);
+    this.senderContext =
+        new MessageChannel.SenderContext(
+            logic.name(),
+            context,
+            outgoingMessages,
+            context.openMemoryAccount(MemoryCategory.WRITES),
+            acceptedIds);
   }
 
   /**
-   * Returns the committed state that handlers see, or null if the state machine must be loaded first.
+   * Returns the committed state that handlers see, or null if the state machine must be loaded
+   * first.
    *
-   * <p>A state machine that was deleted while the application was rolled back keeps its records until a timer removes them. Those records yield the older release's empty (initial) state, but the state machine must already count as new, because a request can arrive before that timer fires.
+   * <p>A state machine that was deleted while the application was rolled back keeps its records
+   * until a timer removes them. Those records yield the older release's empty (initial) state, but
+   * the state machine must already count as new, because a request can arrive before that timer
+   * fires.
    */
-  @Nullable MachineState<S> findCommitted(String id) {
-    MachineState<S> tip = store.find(id);
+  @Nullable MachineState<S> findCommitted(String machineId) {
+    MachineState<S> machine = store.find(machineId);
     boolean isDeleted =
-        tip != null
-            && tip.state() != null
+        machine != null
+            && machine.state() != null
             && timers.size() > 0
-            && tip.otherVersion() < logic.settings().version()
-            && store.empty.isFromFormerRelease(tip)
-            && timers.has(id, ERASE_TIMER)
-            && store.empty.wasEmptyForWriter(tip);
-    return isDeleted ? store.empty.of(id) : tip;
+            && machine.otherVersion() < logic.settings().version()
+            && store.empty.isFromFormerRelease(machine)
+            && timers.contains(machineId, ERASE_TIMER_KEY)
+            && store.empty.wasEmptyForWriter(machine);
+    return isDeleted ? store.empty.stateOf(machineId) : machine;
   }
 
-void countCommand() { commandCount++; }
+  void countCommand() {
+    commandCount++;
+  }
 
-void countFailedCommand() { commandCount++; failedCommandCount++; }
+  void countFailedCommand() {
+    commandCount++;
+    failedCommandCount++;
+  }
 
-/** Returns how many commands this replica has run as the leader, including those that failed. */
-long commandCount() { return commandCount; }
+  /** Returns how many commands this replica has run as the leader, including those that failed. */
+  long commandCount() {
+    return commandCount;
+  }
 
-long failedCommandCount() { return failedCommandCount; }
+  long failedCommandCount() {
+    return failedCommandCount;
+  }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.core;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.machine.internal.core.model.MachineCall;
@@ -18,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves the dashboard's and the command line's requests to inspect a state machine ({@link
@@ -29,8 +29,8 @@ import java.util.function.Consumer;
  * the same committed offset (E15).
  */
 final class MachineInspector<S> {
-  private static final int MAX_RUNNING = 2;
-  private static final int MAX_WORK = 100;
+  private static final int MAX_RUNNING_REQUESTS = 2;
+  private static final int MAX_WORK_ITEMS = 100;
 
   private static final int SHOWN_STATE_BYTES = 64 << 10;
 
@@ -40,20 +40,20 @@ final class MachineInspector<S> {
    */
   private static final int MAX_STATE_BYTES = 4 << 20;
 
-  private record State(Payload stored, String problem) {}
+  private record SerializedState(Payload stored, String problem) {}
 
-  private final ReplicatedStateContext host;
+  private final ReplicatedStateContext context;
   private final MachineLogic<S> logic;
   private final MachineStore<S> store;
   private final PendingWorkSearch search;
-  private int running;
+  private int runningRequests;
 
   MachineInspector(
-      ReplicatedStateContext host,
+      ReplicatedStateContext context,
       MachineLogic<S> logic,
       MachineStore<S> store,
       PendingWorkSearch search) {
-    this.host = host;
+    this.context = context;
     this.logic = logic;
     this.store = store;
     this.search = search;
@@ -62,105 +62,127 @@ final class MachineInspector<S> {
   /**
    * Starts to collect a state machine's state, pending work and history.
    *
-   * @param answer receives the encoded {@link MachineView}, or null if too many requests are running and the client must retry
+   * @param respond receives the encoded {@link MachineView}, or null if too many requests are
+   *     running and the client must retry
    */
-  void start(MachineState<S> tip, MachineCall call, Consumer<@Nullable ByteBuffer> answer) {
-    FieldReader in = new FieldReader(call.message().bytes());
-    MachineView.Cursor from =
-        MachineFailure.parsed(
+  void inspect(
+      MachineState<S> machine, MachineCall request, Consumer<@Nullable ByteBuffer> respond) {
+    FieldReader in = new FieldReader(request.message().bytes());
+    MachineView.Cursor cursor =
+        MachineFailure.parseRequest(
             () ->
                 new MachineView.Cursor(
-                    Math.min(in.number(), tip.offset()), Math.min(in.number(), host.applied())));
-    admit(answer, log -> new Inspection(tip, from, log).readWork());
+                    Math.min(in.readVarlong(), machine.offset()),
+                    Math.min(in.readVarlong(), context.appliedOffset())));
+    startIfBelowLimit(
+        respond, reader -> new Inspection(machine, cursor, reader).readNextWorkItem());
   }
 
   /** Starts to read one page of the partition's failed timers, messages and external calls. */
-  void findParked(MachineCall call, Consumer<@Nullable ByteBuffer> answer) {
-    ParkedWorkPage.Request request = MachineFailure.parsed(() -> ParkedWorkPage.Request.of(call));
-    admit(answer, log -> new ParkedWorkPageReader(log, search, request).readNext());
+  void listParkedWork(MachineCall request, Consumer<@Nullable ByteBuffer> respond) {
+    ParkedWorkPage.Request pageRequest =
+        MachineFailure.parseRequest(() -> ParkedWorkPage.Request.decode(request));
+    startIfBelowLimit(
+        respond, reader -> new ParkedWorkPageReader(reader, search, pageRequest).readNext());
   }
 
-  /** Starts a request, or responds with null, which makes the client retry, if too many requests are running. */
-  private void admit(Consumer<@Nullable ByteBuffer> answer, Consumer<InspectionReader> firstStep) {
-    if (running >= MAX_RUNNING) {
-      answer.accept(null);
+  /**
+   * Starts a request, or responds with null, which makes the client retry, if too many requests are
+   * running.
+   */
+  private void startIfBelowLimit(
+      Consumer<@Nullable ByteBuffer> respond, Consumer<InspectionReader> firstStep) {
+    if (runningRequests >= MAX_RUNNING_REQUESTS) {
+      respond.accept(null);
       return;
     }
-    running++;
-    InspectionReader log =
+    runningRequests++;
+    InspectionReader reader =
         new InspectionReader(
-            host,
+            context,
             reply -> {
-              running--;
-              answer.accept(reply);
+              runningRequests--;
+              respond.accept(reply);
             });
-    log.step(() -> firstStep.accept(log));
+    reader.runGuarded(() -> firstStep.accept(reader));
   }
 
   /** One running request to inspect a state machine. */
   private final class Inspection {
-    private final MachineState<S> tip;
+    private final MachineState<S> machine;
+
     /** Why this replica cannot compute the state, or null if it can. */
     private final @Nullable String fault;
-    private final MachineView.Cursor from;
-    private final InspectionReader log;
+
+    private final MachineView.Cursor cursor;
+    private final InspectionReader reader;
     private final Queue<PendingWorkSearch.Candidate> unread;
     private final List<Work> work = new ArrayList<>();
     private final List<Long> workOffsets = new ArrayList<>();
-    private int bytes;
+    private int workBytes;
 
-    Inspection(MachineState<S> tip, MachineView.Cursor from, InspectionReader log) {
-      this.tip = tip;
-      this.fault = tip.state() == null ? store.unavailable(tip.id()).getMessage() : null;
-      this.from = from;
-      this.log = log;
-      this.unread = search.find(tip.id(), MAX_WORK + 1);
+    Inspection(MachineState<S> machine, MachineView.Cursor cursor, InspectionReader reader) {
+      this.machine = machine;
+      this.fault =
+          machine.state() == null ? store.unavailableFailure(machine.id()).getMessage() : null;
+      this.cursor = cursor;
+      this.reader = reader;
+      this.unread = search.find(machine.id(), MAX_WORK_ITEMS + 1);
     }
 
-    /** Reads the record of the next pending timer, message or external call. When all are read or the response is full, it continues with the state machine's history. */
-    private void readWork() {
-      if (unread.isEmpty() || work.size() == MAX_WORK || bytes > host.maxBytes() / 4) {
-        new TimelineReader(log, tip.id(), from, this::addState).read(workOffsets);
+    /**
+     * Reads the record of the next pending timer, message or external call. When all are read or
+     * the response is full, it continues with the state machine's history.
+     */
+    private void readNextWorkItem() {
+      if (unread.isEmpty() || work.size() == MAX_WORK_ITEMS || workBytes > context.maxBytes() / 4) {
+        new TimelineReader(reader, machine.id(), cursor, this::serializeStateAndRespond)
+            .readPage(workOffsets);
         return;
       }
-      PendingWorkSearch.Candidate found = unread.remove();
-      log.read(
-          found.offset(),
+      PendingWorkSearch.Candidate candidate = unread.remove();
+      reader.readRecord(
+          candidate.offset(),
           (record, error) -> {
-            found.describe(tip.id(), record).ifPresent(it -> add(found.offset(), it));
-            readWork();
+            candidate
+                .describe(machine.id(), record)
+                .ifPresent(it -> addWorkItem(candidate.offset(), it));
+            readNextWorkItem();
           });
     }
 
-    private void add(long offset, Work item) {
+    private void addWorkItem(long offset, Work item) {
       work.add(item);
       workOffsets.add(offset);
-      bytes += item.encode().remaining();
+      workBytes += item.encode().remaining();
     }
 
-    private void addState(MachineView.Timeline timeline) {
-      host.offload(this::serialize, state -> log.step(() -> finish(state, timeline)));
+    private void serializeStateAndRespond(MachineView.Timeline timeline) {
+      context.offload(this::serialize, state -> reader.runGuarded(() -> sendView(state, timeline)));
     }
 
     /** Serializes the state for display. This runs on a background thread. */
-    private State serialize() {
+    private SerializedState serialize() {
       if (fault != null) {
-        return new State(Payload.NONE, fault);
+        return new SerializedState(Payload.NONE, fault);
       }
       try {
-        MachineFailure.requireFits(tip.storedBytes(), MAX_STATE_BYTES, "its records are too large");
-        return new State(MachineFailure.guarded(() -> logic.snapshot(tip.requireState())), "");
+        MachineFailure.requireFits(
+            machine.storedBytes(), MAX_STATE_BYTES, "its records are too large");
+        return new SerializedState(
+            MachineFailure.runGuarded(() -> logic.snapshot(machine.requireState())), "");
       } catch (MachineFailure e) {
-        return new State(Payload.NONE, e.getMessage());
+        return new SerializedState(Payload.NONE, e.getMessage());
       }
     }
 
-    private void finish(State it, MachineView.Timeline timeline) {
-      String state = StoredValueFormatter.of(it.stored().bytes(), SHOWN_STATE_BYTES);
-      String problem = "%.4000s".formatted(it.problem());
+    private void sendView(SerializedState serialized, MachineView.Timeline timeline) {
+      String state = StoredValueFormatter.format(serialized.stored().bytes(), SHOWN_STATE_BYTES);
+      String problem = "%.4000s".formatted(serialized.problem());
       MachineView view =
-          new MachineView(it.stored().type(), state, problem, work, !unread.isEmpty(), timeline);
-      log.answer().accept(MachineReply.of(view.encode()));
+          new MachineView(
+              serialized.stored().type(), state, problem, work, !unread.isEmpty(), timeline);
+      reader.respond().accept(MachineReply.encodeSuccess(view.encode()));
     }
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.core;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
@@ -31,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps log compaction from deleting events that an outbox has not yet published to the
@@ -48,22 +48,23 @@ final class MachineOutboxCompactionLimits {
   /**
    * The offset up to which one outbox has published, and the last event that it failed to publish.
    *
-   * @param failsAt the offset of the last event that has failed; −1 for none
-   * @param event a hash of that event's description. The description itself contains a state
+   * @param failedOffset the offset of the last event that has failed; −1 for none
+   * @param eventHash a hash of that event's description. The description itself contains a state
    *     machine's ID, which must not stay on disk after the state machine is deleted
    */
-  private record OutboxLimit(long offset, long failsAt, String event, boolean isSkipped) {
+  private record OutboxLimit(long offset, long failedOffset, String eventHash, boolean isSkipped) {
     private static final long NO_FAILURE = -1;
-private static final String NO_EVENT = "";
+    private static final String NO_EVENT = "";
 
-static final OutboxLimit NEW = new OutboxLimit(/* offset= */ 0, NO_FAILURE, NO_EVENT, /* isSkipped= */ false);
+    static final OutboxLimit NEW =
+        new OutboxLimit(/* offset= */ 0, NO_FAILURE, NO_EVENT, /* isSkipped= */ false);
 
-    ByteBuffer value() {
+    ByteBuffer encode() {
       return new FieldWriter()
-          .number(offset)
-          .number(failsAt)
-          .text(event)
-          .number(isSkipped ? 1 : 0)
+          .writeVarlong(offset)
+          .writeVarlong(failedOffset)
+          .writeString(eventHash)
+          .writeVarlong(isSkipped ? 1 : 0)
           .toBuffer();
     }
   }
@@ -76,79 +77,98 @@ static final OutboxLimit NEW = new OutboxLimit(/* offset= */ 0, NO_FAILURE, NO_E
 
   /** The log to append to, or null unless this replica is the leader. */
   private @Nullable ReplicatedStateLog log;
+
   private LeaderEpochs epochs = LeaderEpochs.EMPTY;
 
-  MachineOutboxCompactionLimits(ReplicatedStateContext host) {
-    this.memory = host.memory(MemoryCategory.INDEXES);
+  MachineOutboxCompactionLimits(ReplicatedStateContext context) {
+    this.memory = context.openMemoryAccount(MemoryCategory.INDEXES);
   }
 
-  /** Remembers the offset at which a leader epoch begins, in order to detect an outbox that has read records which the log has since lost. */
-  void epochAt(int epoch, long offset) {
-    if (epoch > epochs.latest()) { epochs = epochs.assign(epoch, offset); }
+  /**
+   * Remembers the offset at which a leader epoch begins, in order to detect an outbox that has read
+   * records which the log has since lost.
+   */
+  void recordLeaderEpoch(int epoch, long offset) {
+    if (epoch > epochs.latest()) {
+      epochs = epochs.assign(epoch, offset);
+    }
   }
 
   void apply(Record record) {
-    set(record.requireKey(), record.value());
+    setCommitted(record.requireKey(), record.value());
   }
 
   /** Stores an outbox's committed limit, or removes it if the value is null. */
-  private void set(ByteBuffer key, @Nullable ByteBuffer value) {
+  private void setCommitted(ByteBuffer key, @Nullable ByteBuffer value) {
     if (value == null) {
       committed.remove(key);
     } else {
       FieldReader in = new FieldReader(value);
       committed.put(
           LengthPrefixedList.copyOf(key),
-          new OutboxLimit(in.number(), in.number(), in.text(), in.number() != 0));
+          new OutboxLimit(
+              in.readVarlong(), in.readVarlong(), in.readString(), in.readVarlong() != 0));
     }
     memory.report(CapacityLimit.OUTBOXES, (double) committed.size() / MAX_OUTBOXES);
   }
 
-  /** Returns the offset from which compaction must keep all records: the lowest offset of any outbox, but at most the applied offset. */
-  long compactionLimit(long applied) {
+  /**
+   * Returns the offset from which compaction must keep all records: the lowest offset of any
+   * outbox, but at most the applied offset.
+   */
+  long compactionLimit(long appliedOffset) {
     return committed.isEmpty()
-        ? applied
-        : committed.values().stream().mapToLong(OutboxLimit::offset).reduce(applied, Math::min);
+        ? appliedOffset
+        : committed.values().stream()
+            .mapToLong(OutboxLimit::offset)
+            .reduce(appliedOffset, Math::min);
   }
 
-  void lead(ReplicatedStateLog leadersLog) {
-    log = leadersLog;
+  void becomeLeader(ReplicatedStateLog log) {
+    this.log = log;
     latest.clear();
-latest.putAll(committed);
+    latest.putAll(committed);
   }
 
   void stepDown() {
     log = null;
-    latest.clear(); }
+    latest.clear();
+  }
 
-private ReplicatedStateLog requireLog() {
-if (log == null) { throw new IllegalStateException("only the leader handles the requests of outboxes"); }
-return log;
-}
+  private ReplicatedStateLog requireLog() {
+    if (log == null) {
+      throw new IllegalStateException("only the leader handles the requests of outboxes");
+    }
+    return log;
+  }
 
   /** Executes an {@link OutboxRequest} on the leader, and returns the encoded reply. */
-  ByteBuffer run(MachineCall call) {
-    OutboxRequest request = MachineFailure.parsed(() -> OutboxRequest.of(call));
+  ByteBuffer handleRequest(MachineCall call) {
+    OutboxRequest request = MachineFailure.parseRequest(() -> OutboxRequest.decode(call));
     ByteBuffer key = MachineRecords.key(KIND, "", call.id());
-    OutboxLimit old = latest.getOrDefault(key, OutboxLimit.NEW);
+    OutboxLimit current = latest.getOrDefault(key, OutboxLimit.NEW);
     FieldWriter reply = new FieldWriter();
     if (request instanceof SetLimit limit) {
-      long raised = Math.max(old.offset(), Math.min(limit.offset(), requireLog().nextOffset()));
-      write(key, new OutboxLimit(raised, old.failsAt(), old.event(), old.isSkipped()));
-      reply.number(raised);
+      long newOffset =
+          Math.max(current.offset(), Math.min(limit.offset(), requireLog().nextOffset()));
+      appendLimit(
+          key,
+          new OutboxLimit(
+              newOffset, current.failedOffset(), current.eventHash(), current.isSkipped()));
+      reply.writeVarlong(newOffset);
     } else if (request instanceof RemoveLimit) {
-      write(key, null);
+      appendLimit(key, null);
     } else if (request instanceof FindResumeOffset resume) {
-      write(key, old);
-      reply.number(resumeOffset(resume, old));
+      appendLimit(key, current);
+      reply.writeVarlong(resumeOffset(resume, current));
     } else if (request instanceof ReportFailure failure) {
-      reply.number(recordFailure(failure, key, old) ? 1 : 0);
+      reply.writeVarlong(recordFailure(failure, key, current) ? 1 : 0);
     } else if (request instanceof SkipEvent skip) {
-      reply.number(skipEvent(skip, key, old) ? 1 : 0);
+      reply.writeVarlong(skipEvent(skip, key, current) ? 1 : 0);
     } else {
       throw new IllegalArgumentException("unknown outbox request " + request);
     }
-    return MachineReply.of(new Payload("", reply.toBuffer()));
+    return MachineReply.encodeSuccess(new Payload("", reply.toBuffer()));
   }
 
   /** Returns the offset at which a restarted outbox must continue publishing. */
@@ -156,27 +176,33 @@ return log;
     // If the log has lost records, resume where the histories diverge. If the consumer group has
     // lost its offsets, skip the events below the limit, which are already published.
     long offset = Math.min(request.committedOffset(), requireLog().nextOffset());
-    var end = epochs.endOffsetFor(request.leaderEpoch(), offset);
-    return Math.max(limit.offset(), end.isDefined() ? Math.min(offset, end.endOffset()) : offset);
+    var epochEnd = epochs.endOffsetFor(request.leaderEpoch(), offset);
+    return Math.max(
+        limit.offset(), epochEnd.isDefined() ? Math.min(offset, epochEnd.endOffset()) : offset);
   }
 
   /**
    * Stores the event at which an outbox is stuck, and returns whether an operator has skipped it.
    */
-  private boolean recordFailure(ReportFailure request, ByteBuffer key, OutboxLimit old) {
+  private boolean recordFailure(ReportFailure request, ByteBuffer key, OutboxLimit current) {
     long offset = Math.min(request.eventOffset(), requireLog().nextOffset());
-    boolean isSkipped = old.isSkipped() && old.failsAt() == offset;
+    boolean isSkipped = current.isSkipped() && current.failedOffset() == offset;
     if (latest.containsKey(key)) {
-      write(key, new OutboxLimit(old.offset(), offset, hashOf(request.event()), isSkipped));
+      appendLimit(
+          key, new OutboxLimit(current.offset(), offset, hashOf(request.event()), isSkipped));
     }
     return isSkipped;
   }
 
   /** Marks an event as skipped. Returns false if the outbox is not stuck at that event. */
-  private boolean skipEvent(SkipEvent request, ByteBuffer key, OutboxLimit old) {
-    boolean isStuck = old.event().equals(hashOf(request.event())) && old.failsAt() >= old.offset();
+  private boolean skipEvent(SkipEvent request, ByteBuffer key, OutboxLimit current) {
+    boolean isStuck =
+        current.eventHash().equals(hashOf(request.event()))
+            && current.failedOffset() >= current.offset();
     if (isStuck) {
-      write(key, new OutboxLimit(old.offset(), old.failsAt(), old.event(), true));
+      appendLimit(
+          key,
+          new OutboxLimit(current.offset(), current.failedOffset(), current.eventHash(), true));
     }
     return isStuck;
   }
@@ -186,7 +212,7 @@ return log;
   }
 
   /** Appends an outbox's new compaction limit, or a tombstone if the limit is null. */
-  private void write(ByteBuffer key, @Nullable OutboxLimit limit) {
+  private void appendLimit(ByteBuffer key, @Nullable OutboxLimit limit) {
     if (Objects.equals(limit, latest.get(key))) {
       return;
     }
@@ -195,20 +221,21 @@ return log;
           ErrorCode.INVALID_REQUEST,
           "a machine type can have at most %s outboxes; remove one".formatted(MAX_OUTBOXES));
     }
-    latest.compute(key, (it, old) -> limit);
-    requireLog().append(key.duplicate(), limit == null ? null : limit.value(), List.of(), null);
+    latest.compute(key, (it, previous) -> limit);
+    requireLog().append(key.duplicate(), limit == null ? null : limit.encode(), List.of(), null);
   }
 
   void writeCheckpoint(CheckpointWriter out) {
     out.addEpochs(epochs);
-    out.fields.list(
-        committed.entrySet(), (to, it) -> to.bytes(it.getKey()).bytes(it.getValue().value()));
+    out.fields.writeList(
+        committed.entrySet(),
+        (to, it) -> to.writeBytes(it.getKey()).writeBytes(it.getValue().encode()));
   }
 
   void readCheckpoint(CheckpointReader in) {
     epochs = in.readEpochs();
-    for (long left = in.fields.number(); left > 0; left--) {
-      set(in.fields.bytes(), in.fields.bytes());
+    for (long remaining = in.fields.readVarlong(); remaining > 0; remaining--) {
+      setCommitted(in.fields.readBytes(), in.fields.readBytes());
     }
   }
 }

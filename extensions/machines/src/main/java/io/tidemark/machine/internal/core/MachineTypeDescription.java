@@ -25,18 +25,18 @@ public record MachineTypeDescription(List<String> lists, Map<String, String> com
 
   static Payload encode(MachineLogic<?> logic) {
     FieldWriter out = new FieldWriter();
-    out.list(logic.lists().keySet().stream().sorted().toList(), FieldWriter::text);
-    out.list(
+    out.writeList(logic.lists().keySet().stream().sorted().toList(), FieldWriter::writeString);
+    out.writeList(
         List.copyOf(logic.operatorCommands().entrySet()),
-        (to, it) -> to.text(it.getKey()).text(it.getValue()));
+        (to, it) -> to.writeString(it.getKey()).writeString(it.getValue()));
     return new Payload("", out.toBuffer());
   }
 
   public static MachineTypeDescription decode(Payload reply) {
     FieldReader in = new FieldReader(reply.bytes());
-    List<String> lists = in.list(FieldReader::text);
+    List<String> lists = in.readList(FieldReader::readString);
     Map<String, String> commands = new TreeMap<>();
-    in.list(it -> Map.entry(it.text(), it.text()))
+    in.readList(it -> Map.entry(it.readString(), it.readString()))
         .forEach(it -> commands.put(it.getKey(), it.getValue()));
     return new MachineTypeDescription(lists, commands);
   }

@@ -1,12 +1,12 @@
 package io.tidemark.machine.internal.core;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.machine.internal.core.messaging.MessagesStatus;
 import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
 import io.tidemark.machine.internal.core.timers.ExternalCallsStatus;
 import io.tidemark.machine.internal.core.timers.ParkedWorkCause;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The counters and current problems that one partition replica reports about its state machines,
@@ -49,7 +49,10 @@ public record MachinesStatus(
     return messages.pending() + calls.pending();
   }
 
-  /** Returns the age of the oldest unacknowledged message or unfinished external call, or 0 if there is none. */
+  /**
+   * Returns the age of the oldest unacknowledged message or unfinished external call, or 0 if there
+   * is none.
+   */
   public long oldestPendingMs() {
     return Math.max(messages.oldestPendingMs(), calls.oldestPendingMs());
   }

@@ -38,42 +38,43 @@ public sealed interface OutboxRequest {
   record SkipEvent(String event) implements OutboxRequest {}
 
   /** Describes an event for operators. */
-  static String eventName(String id, long number) {
-    return "event %s of state machine '%s'".formatted(number, id);
+  static String eventName(String machineId, long sequenceNumber) {
+    return "event %s of state machine '%s'".formatted(sequenceNumber, machineId);
   }
 
   /** Encodes this request for the outbox with the given name. */
-  default MachineCall call(String outbox) {
+  default MachineCall toMachineCall(String outboxName) {
     FieldWriter out = new FieldWriter();
     String type;
     if (this instanceof SetLimit limit) {
       type = "SET_LIMIT";
-      out.number(limit.offset());
+      out.writeVarlong(limit.offset());
     } else if (this instanceof RemoveLimit) {
       type = "REMOVE_LIMIT";
     } else if (this instanceof FindResumeOffset resume) {
       type = "RESUME";
-      out.number(resume.committedOffset()).number(resume.leaderEpoch());
+      out.writeVarlong(resume.committedOffset()).writeVarlong(resume.leaderEpoch());
     } else if (this instanceof ReportFailure failure) {
       type = "FAIL";
-      out.number(failure.eventOffset()).text(failure.event());
+      out.writeVarlong(failure.eventOffset()).writeString(failure.event());
     } else if (this instanceof SkipEvent skip) {
       type = "SKIP";
-      out.text(skip.event());
+      out.writeString(skip.event());
     } else {
       throw new IllegalArgumentException("unknown outbox request " + this);
     }
-    return new MachineCall(MachineOperation.OUTBOX, outbox, "", new Payload(type, out.toBuffer()));
+    return new MachineCall(
+        MachineOperation.OUTBOX, outboxName, "", new Payload(type, out.toBuffer()));
   }
 
-  static OutboxRequest of(MachineCall call) {
+  static OutboxRequest decode(MachineCall call) {
     FieldReader in = new FieldReader(call.message().bytes());
     return switch (call.message().type()) {
-      case "SET_LIMIT" -> new SetLimit(in.number());
+      case "SET_LIMIT" -> new SetLimit(in.readVarlong());
       case "REMOVE_LIMIT" -> new RemoveLimit();
-      case "RESUME" -> new FindResumeOffset(in.number(), (int) in.number());
-      case "FAIL" -> new ReportFailure(in.number(), in.text());
-      case "SKIP" -> new SkipEvent(in.text());
+      case "RESUME" -> new FindResumeOffset(in.readVarlong(), (int) in.readVarlong());
+      case "FAIL" -> new ReportFailure(in.readVarlong(), in.readString());
+      case "SKIP" -> new SkipEvent(in.readString());
       default ->
           throw new IllegalArgumentException("unknown outbox request " + call.message().type());
     };

@@ -27,37 +27,47 @@ public record ParkedWorkPage(List<Item> items, long next, long until) {
   /**
    * Selects a page.
    *
-   * @param cause selects the work that has failed for the reason with this ID; empty for any reason
-   * @param sender selects the messages from state machines with this ID; empty for any work
-   * @param until excludes work from this offset on, so that paging ends even while new work keeps
-   *     failing
+   * @param causeId selects the work that has failed for the reason with this ID; empty for any
+   *     reason
+   * @param senderId selects the messages from state machines with this ID; empty for any work
+   * @param untilOffset excludes work from this offset on, so that paging ends even while new work
+   *     keeps failing
    */
-  public record Request(String cause, String sender, long after, long until) {
-    public static Request first(String cause, String sender) {
-      return new Request(cause, sender, -1, Long.MAX_VALUE);
+  public record Request(String causeId, String senderId, long afterOffset, long untilOffset) {
+    public static Request firstPage(String causeId, String senderId) {
+      return new Request(causeId, senderId, -1, Long.MAX_VALUE);
     }
 
-    public MachineCall call() {
+    public MachineCall toMachineCall() {
       ByteBuffer bytes =
-          new FieldWriter().text(cause).text(sender).number(after).number(until).toBuffer();
+          new FieldWriter()
+              .writeString(causeId)
+              .writeString(senderId)
+              .writeVarlong(afterOffset)
+              .writeVarlong(untilOffset)
+              .toBuffer();
       return new MachineCall(MachineOperation.FIND_PARKED, "*", "", new Payload("", bytes));
     }
 
-    static Request of(MachineCall call) {
+    static Request decode(MachineCall call) {
       FieldReader in = new FieldReader(call.message().bytes());
-      return new Request(in.text(), in.text(), in.number(), in.number());
+      return new Request(in.readString(), in.readString(), in.readVarlong(), in.readVarlong());
     }
   }
 
   Payload encode() {
     FieldWriter out =
-        new FieldWriter().list(items, (to, it) -> to.text(it.machineId).bytes(it.work.encode()));
-    return new Payload("", out.number(next).number(until).toBuffer());
+        new FieldWriter()
+            .writeList(
+                items, (to, it) -> to.writeString(it.machineId).writeBytes(it.work.encode()));
+    return new Payload("", out.writeVarlong(next).writeVarlong(until).toBuffer());
   }
 
   public static ParkedWorkPage decode(Payload reply) {
     FieldReader in = new FieldReader(reply.bytes());
     return new ParkedWorkPage(
-        in.list(it -> new Item(it.text(), MachineView.Work.read(it))), in.number(), in.number());
+        in.readList(it -> new Item(it.readString(), MachineView.Work.read(it))),
+        in.readVarlong(),
+        in.readVarlong());
   }
 }

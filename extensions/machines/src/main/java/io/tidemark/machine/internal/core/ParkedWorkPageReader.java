@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.core;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.record.Record;
 import io.tidemark.machine.internal.core.model.MachineReply;
 import io.tidemark.machine.internal.core.model.MachineView;
@@ -10,6 +9,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Builds one page of an operator's listing of parked (failed) timers, messages and external calls.
@@ -17,56 +17,62 @@ import java.util.Queue;
  * reads their records one after another until the {@link ParkedWorkPage} is full.
  */
 final class ParkedWorkPageReader {
-  private final InspectionReader log;
+  private final InspectionReader reader;
   private final PendingWorkSearch search;
   private final ParkedWorkPage.Request request;
-  private final long until;
+  private final long untilOffset;
+
   /** The items that remain to be read, each identified by the offset of its first record. */
-  private final Queue<Long> unread;
+  private final Queue<Long> unreadOffsets;
+
   private final List<ParkedWorkPage.Item> items = new ArrayList<>();
-  private long lastRead;
-  private int reads;
-  private int bytes;
+  private long lastReadOffset;
+  private int readCount;
+  private int pageBytes;
 
   ParkedWorkPageReader(
-      InspectionReader log, PendingWorkSearch search, ParkedWorkPage.Request request) {
-    this.log = log;
+      InspectionReader reader, PendingWorkSearch search, ParkedWorkPage.Request request) {
+    this.reader = reader;
     this.search = search;
     this.request = request;
-    this.until = Math.min(request.until(), log.host().applied());
-    this.unread =
+    this.untilOffset = Math.min(request.untilOffset(), reader.context().appliedOffset());
+    this.unreadOffsets =
         new ArrayDeque<>(
             search
-                .due()
+                .scheduler()
                 .parked
                 .index
                 .find(
-                    request.cause(),
-                    request.sender(),
-                    request.after(),
+                    request.causeId(),
+                    request.senderId(),
+                    request.afterOffset(),
                     ParkedWorkPage.MAX_ITEMS + 1));
   }
 
   /** Reads the next item's record, or sends the page if it is full or no items remain. */
   void readNext() {
-    boolean hasMore = !unread.isEmpty() && unread.element() < until;
-    if (!hasMore || reads == ParkedWorkPage.MAX_ITEMS || bytes > log.host().maxBytes() / 2) {
-      log.answer()
+    boolean hasMore = !unreadOffsets.isEmpty() && unreadOffsets.element() < untilOffset;
+    if (!hasMore
+        || readCount == ParkedWorkPage.MAX_ITEMS
+        || pageBytes > reader.context().maxBytes() / 2) {
+      reader
+          .respond()
           .accept(
-              MachineReply.of(new ParkedWorkPage(items, hasMore ? lastRead : -1, until).encode()));
+              MachineReply.encodeSuccess(
+                  new ParkedWorkPage(items, hasMore ? lastReadOffset : -1, untilOffset).encode()));
       return;
     }
-    reads++;
-    lastRead = unread.remove();
-    long offset = search.due().parked.index.currentOffsetOf(lastRead);
+    readCount++;
+    lastReadOffset = unreadOffsets.remove();
+    long offset = search.scheduler().parked.index.currentOffsetOf(lastReadOffset);
     if (offset < 0) {
       readNext();
       return;
     }
-    log.read(
+    reader.readRecord(
         offset,
         (record, error) -> {
-          add(offset, record);
+          addIfStillParked(offset, record);
           readNext();
         });
   }
@@ -76,18 +82,18 @@ final class ParkedWorkPageReader {
    *
    * @param record the item's log record, or null if the record is unreadable
    */
-  private void add(long offset, @Nullable Record record) {
-    String id = record == null ? "" : TimerRecord.read(record.requireValue()).id();
+  private void addIfStillParked(long offset, @Nullable Record record) {
+    String machineId = record == null ? "" : TimerRecord.read(record.requireValue()).machineId();
     TimerIndexEntry entry =
         record == null ? new TimerIndexEntry(0, offset) : search.timers().find(record.requireKey());
     // The work may have ended while its record was read.
-    if (entry == null || search.timers().calls.firstOffsetOf(entry.offset()) != lastRead) {
+    if (entry == null || search.timers().calls.firstOffsetOf(entry.offset()) != lastReadOffset) {
       return;
     }
-    MachineView.Work work = search.candidateOf(entry).describe(id, record).orElseThrow();
-    if (request.sender().isEmpty() || request.sender().equals(work.otherId())) {
-      items.add(new ParkedWorkPage.Item(id, work));
-      bytes += 3 * id.length() + work.encode().remaining();
+    MachineView.Work work = search.candidateOf(entry).describe(machineId, record).orElseThrow();
+    if (request.senderId().isEmpty() || request.senderId().equals(work.otherId())) {
+      items.add(new ParkedWorkPage.Item(machineId, work));
+      pageBytes += 3 * machineId.length() + work.encode().remaining();
     }
   }
 }

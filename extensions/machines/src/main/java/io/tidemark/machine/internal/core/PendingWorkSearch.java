@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.core;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedStateLog;
 import io.tidemark.machine.internal.core.call.StoredFailure;
@@ -26,6 +25,7 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the unfinished timers, external calls and messages of one state machine, so that an
@@ -34,88 +34,107 @@ import java.util.TreeSet;
  */
 record PendingWorkSearch(
     MachineTimers timers,
-    TimerScheduler due,
+    TimerScheduler scheduler,
     PendingMessages outgoing,
     MessageSender sender,
     ReplicatedStateLog log) {
-  /** Returns up to {@code max} items that may belong to the state machine, with failed work first and otherwise in log order. */
-  Queue<Candidate> find(String id, int max) {
-    NavigableSet<Candidate> first =
+  /**
+   * Returns up to {@code maxCandidates} items that may belong to the state machine, with failed
+   * work first and otherwise in log order.
+   */
+  Queue<Candidate> find(String machineId, int maxCandidates) {
+    NavigableSet<Candidate> candidates =
         new TreeSet<>(
             Comparator.comparing((Candidate it) -> it.progress().attempts() == 0)
                 .thenComparingLong(Candidate::offset));
-    Map<String, String> waiting = sender.status(0).waiting();
+    Map<String, String> stallReasons = sender.status(0).waiting();
     outgoing
-        .sentBy(id, max)
+        .findSentBy(machineId, maxCandidates)
         .forEach(
             (offset, type) ->
-                first.add(
+                candidates.add(
                     new Candidate(
                         offset,
                         type,
-                        Progress.waiting(waiting.getOrDefault(type, "")),
+                        Progress.waiting(stallReasons.getOrDefault(type, "")),
                         false,
                         false)));
-    due.parked.prefer(id);
+    scheduler.parked.prefer(machineId);
     timers.forEachOf(
-        id,
+        machineId,
         it -> {
-          first.add(candidateOf(it));
-          if (first.size() > max) {
-            first.pollLast();
+          candidates.add(candidateOf(it));
+          if (candidates.size() > maxCandidates) {
+            candidates.pollLast();
           }
         });
-    return new ArrayDeque<>(first);
+    return new ArrayDeque<>(candidates);
   }
 
-  /** Returns what the leader knows about an entry of the timer index, with the due time converted to wall-clock time. */
+  /**
+   * Returns what the leader knows about an entry of the timer index, with the due time converted to
+   * wall-clock time.
+   */
   Candidate candidateOf(TimerIndexEntry entry) {
-    long waitMs = entry.atMs() - due.nowMs(entry.kind());
-    long dueMs = waitMs > 0 && !entry.isEndless() ? log.timestamp() + waitMs : -1;
+    long waitMs = entry.dueMs() - scheduler.nowMs(entry.kind());
+    long dueMs = waitMs > 0 && !entry.isNeverDue() ? log.timestamp() + waitMs : -1;
     return new Candidate(
         entry.offset(),
         null,
-        due.parked.progressOf(entry, dueMs),
-        entry.isEndless(),
-        due.parked.isListed(entry));
+        scheduler.parked.progressOf(entry, dueMs),
+        entry.isNeverDue(),
+        scheduler.parked.isListed(entry));
   }
 
   /**
    * What is known about a pending item before its record is read.
    *
-   * @param target the receiving type of an outgoing message, or null for work that is stored as a
-   *     timer
+   * @param receiverType the receiving type of an outgoing message, or null for work that is stored
+   *     as a timer
    * @param isListed whether the item is in the leader's list of parked work, so that {@code
    *     progress} contains the reason for its latest failure
    */
   record Candidate(
-      long offset, @Nullable String target, Progress progress, boolean isEndless, boolean isListed) {
+      long offset,
+      @Nullable String receiverType,
+      Progress progress,
+      boolean isNeverDue,
+      boolean isListed) {
     /**
      * Describes the item, unless it belongs to another state machine whose ID has the same hash.
      *
      * @param record the item's log record, or null if the record is unreadable
      */
-    Optional<Work> describe(String id, @Nullable Record record) {
+    Optional<Work> describe(String machineId, @Nullable Record record) {
       if (record == null) {
         return Optional.of(
-            new Work("unreadable record at offset " + offset, /* key= */ "", /* otherType= */ "", /* otherId= */ "", /* type= */ "", /* value= */ "", progress));
+            new Work(
+                "unreadable record at offset " + offset,
+                /* key= */ "",
+                /* otherType= */ "",
+                /* otherId= */ "",
+                /* type= */ "",
+                /* value= */ "",
+                progress));
       }
-      if (target != null) {
-        MessageEnvelope sent = MessageEnvelope.read(record.requireValue());
-        Payload payload = sent.payload();
+      if (receiverType != null) {
+        MessageEnvelope envelope = MessageEnvelope.read(record.requireValue());
+        Payload payload = envelope.payload();
         return Optional.of(
                 new Work(
                     "message to",
                     "",
-                    target,
-                    sent.to(),
+                    receiverType,
+                    envelope.receiverId(),
                     payload.type(),
-                    StoredValueFormatter.ofCommand(payload),
-                    since(record, progress.reason())))
-            .filter(work -> sent.from().equals(id));
+                    StoredValueFormatter.formatCommand(payload),
+                    progressSince(record, progress.reason())))
+            .filter(work -> envelope.senderId().equals(machineId));
       }
       TimerRecord timer = TimerRecord.read(record.requireValue());
-      return timer.id().equals(id) ? Optional.of(describe(timer, record)) : Optional.empty();
+      return timer.machineId().equals(machineId)
+          ? Optional.of(describe(timer, record))
+          : Optional.empty();
     }
 
     /** Describes a timer, or an external call or failed message that is stored as a timer. */
@@ -123,28 +142,33 @@ record PendingWorkSearch(
       String key = timer.timer().key();
       StoredWork work = StoredWork.of(timer);
       String name = (StoredWork.kindOf(key) + " " + StoredWork.labelOf(key)).strip();
-      Progress shown = since(record, progress.reason());
-      if (ParkedMessages.isKey(key)) {
+      Progress shownProgress = progressSince(record, progress.reason());
+      if (ParkedMessages.isMessageKey(key)) {
         name = "message from";
-        if (isEndless) { shown = since(record, "it waits behind a parked message"); }
+        if (isNeverDue) {
+          shownProgress = progressSince(record, "it waits behind a parked message");
+        }
       } else if (ExternalCallRecords.isFailedCall(timer) && !isListed) {
         StoredFailure failure = timer.requireProgress().requireLastFailure();
-        shown =
+        shownProgress =
             new Progress(
                 record.timestamp(), progress.dueMs(), failure.attempts(), failure.message(), "");
       }
       return new Work(
           name,
-          ParkedWorkEntry.shownKey(timer, record.offset()),
+          ParkedWorkEntry.displayKey(timer, record.offset()),
           work.senderType(),
           work.senderId(),
           work.command().type(),
-          StoredValueFormatter.ofCommand(work.command()),
-          shown);
+          StoredValueFormatter.formatCommand(work.command()),
+          shownProgress);
     }
 
-    /** Returns the item's progress with the given reason, and with the record's timestamp as its start time. */
-    private Progress since(Record record, String reason) {
+    /**
+     * Returns the item's progress with the given reason, and with the record's timestamp as its
+     * start time.
+     */
+    private Progress progressSince(Record record, String reason) {
       return new Progress(
           record.timestamp(), progress.dueMs(), progress.attempts(), reason, progress.trace());
     }

@@ -27,73 +27,89 @@ import java.util.Optional;
  * machines, so this class also filters out the work of the others.
  */
 final class TimelineEntryDecoder {
-  private static final int MAX_REMEMBERED = 1_000;
+  private static final int MAX_START_ENTRIES = 1_000;
 
-  private final String id;
+  private final String machineId;
   private final ByteBuffer timerKeyPrefix;
 
   /** The entries that started work, by key, because the tombstone that ends the work is empty. */
-  private final Map<String, Entry> started = new HashMap<>();
+  private final Map<String, Entry> startEntries = new HashMap<>();
 
-  TimelineEntryDecoder(String id) {
-    this.id = id;
-    this.timerKeyPrefix = TimerRecord.keyOf(id, "");
+  TimelineEntryDecoder(String machineId) {
+    this.machineId = machineId;
+    this.timerKeyPrefix = TimerRecord.recordKeyOf(machineId, "");
   }
 
   /** Returns the entry for an event, or nothing if the record is part of a snapshot. */
-  Optional<Entry> eventIn(Record record) {
-    String number = String.valueOf(StreamLinkHeader.requireIn(record.headers()).number());
+  Optional<Entry> decodeEvent(Record record) {
+    String sequenceNumber =
+        String.valueOf(StreamLinkHeader.requireIn(record.headers()).sequenceNr());
     return Optional.ofNullable(MachineRecords.eventOf(record.value(), record.headers()))
-        .map(it -> entry(record, "event", number, it));
+        .map(it -> newEntry(record, "event", sequenceNumber, it));
   }
 
-  /** Returns the entry for a record of one of this state machine's timers, external calls or messages, or nothing for any other record. Records must be passed in log order. */
-  Optional<Entry> workIn(Record record) {
+  /**
+   * Returns the entry for a record of one of this state machine's timers, external calls or
+   * messages, or nothing for any other record. Records must be passed in log order.
+   */
+  Optional<Entry> decodeWork(Record record) {
     ByteBuffer key = record.key();
     if (key == null) {
       return Optional.empty();
     } else if (key.mismatch(timerKeyPrefix) == timerKeyPrefix.remaining()) {
-      return Optional.of(record.value() == null ? endOf(record) : startOf(record));
+      return Optional.of(record.value() == null ? decodeTombstone(record) : decodeStart(record));
     } else if (MachineRecords.kindOf(key) == PendingMessages.KIND
         && PendingMessages.isMessage(record)) {
       return Optional.of(MessageEnvelope.read(record.requireValue()))
-          .filter(it -> it.from().equals(id))
+          .filter(it -> it.senderId().equals(machineId))
           .map(
               it ->
-                  entry(record, "message", "sent to", it.payload())
-                      .with(MachineRecords.nameOf(key), it.to()));
+                  newEntry(record, "message", "sent to", it.payload())
+                      .withPeer(MachineRecords.nameOf(key), it.receiverId()));
     }
     return Optional.empty();
   }
 
-  /** Describes a record that starts or updates a timer, an external call or a failed message, and remembers it for the tombstone that ends the work. */
-  private Entry startOf(Record record) {
+  /**
+   * Describes a record that starts or updates a timer, an external call or a failed message, and
+   * remembers it for the tombstone that ends the work.
+   */
+  private Entry decodeStart(Record record) {
     TimerRecord timer = TimerRecord.read(record.requireValue());
     String key = timer.timer().key();
     StoredWork work = StoredWork.of(timer);
     Entry entry =
-        entry(record, StoredWork.kindOf(key), labelled(key, actionOf(timer, work)), work.command())
-            .with(work.senderType(), work.senderId());
-    if (started.size() < MAX_REMEMBERED || started.containsKey(key)) {
+        newEntry(
+                record,
+                StoredWork.kindOf(key),
+                prefixWithLabel(key, actionOf(timer, work)),
+                work.command())
+            .withPeer(work.senderType(), work.senderId());
+    if (startEntries.size() < MAX_START_ENTRIES || startEntries.containsKey(key)) {
       // The end of a call shows its request rather than its stored result.
-      started.merge(
-          key, entry, (first, next) -> ResultCommand.isOne(work.command()) ? first : next);
+      startEntries.merge(
+          key,
+          entry,
+          (first, next) -> ResultCommand.isResultCommand(work.command()) ? first : next);
     }
     if (isDiscardedCall(timer, work)) {
-      return entry(
-          record, entry.kind(), entry.action(), ResultCommand.of(work.command()).request());
+      return newEntry(
+          record, entry.kind(), entry.action(), ResultCommand.decode(work.command()).request());
     }
     if (ExternalCallRecords.isFailedCall(timer)) {
-StoredFailure failure = timer.requireProgress().requireLastFailure();
-return entry.withValue(FailureSignature.summaryOf(failure.message()));
-}
-return entry;
+      StoredFailure failure = timer.requireProgress().requireLastFailure();
+      return entry.withValue(FailureSignature.summaryOf(failure.message()));
+    }
+    return entry;
   }
 
-  /** Returns whether the record holds the failure that replaces an external call which an operator has discarded. */
+  /**
+   * Returns whether the record holds the failure that replaces an external call which an operator
+   * has discarded.
+   */
   private static boolean isDiscardedCall(TimerRecord timer, StoredWork work) {
-    boolean isOutcome = timer.progress() != null && ResultCommand.isOne(work.command());
-    StoredFailure failure = isOutcome ? ResultCommand.of(work.command()).failure() : null;
+    boolean isOutcome = timer.progress() != null && ResultCommand.isResultCommand(work.command());
+    StoredFailure failure = isOutcome ? ResultCommand.decode(work.command()).failure() : null;
     return failure != null && failure.kind() == StoredFailure.Kind.DISCARDED;
   }
 
@@ -109,13 +125,19 @@ return entry;
     return kind == ExternalCallEnding.Kind.RESULT || kind == ExternalCallEnding.Kind.FAILURE;
   }
 
-  /** Returns how the work has ended. A tombstone without that information belongs to work that has run normally. */
+  /**
+   * Returns how the work has ended. A tombstone without that information belongs to work that has
+   * run normally.
+   */
   private static ExternalCallEnding endingOf(Record tombstone) {
     return Objects.requireNonNullElse(
-        ExternalCallEnding.in(tombstone.headers()), ExternalCallEnding.RESULT);
+        ExternalCallEnding.fromHeaders(tombstone.headers()), ExternalCallEnding.RESULT);
   }
 
-  /** Returns the words that tell an operator what the record means, such as "started" or "attempt 2 failed". */
+  /**
+   * Returns the words that tell an operator what the record means, such as "started" or "attempt 2
+   * failed".
+   */
   private static String actionOf(TimerRecord timer, StoredWork work) {
     if (!work.senderId().isEmpty()) {
       return "parked, from";
@@ -124,11 +146,14 @@ return entry;
     } else if (ExternalCallRecords.isFailedCall(timer)) {
       return "attempt " + timer.requireProgress().failedAttempts() + " failed";
     }
-    return ResultCommand.isOne(work.command()) ? "outcome stored" : "started";
+    return ResultCommand.isResultCommand(work.command()) ? "outcome stored" : "started";
   }
 
-  /** Describes the tombstone that ends a timer, an external call or a failed message, with the details from its start if that has been read. */
-  private Entry endOf(Record record) {
+  /**
+   * Describes the tombstone that ends a timer, an external call or a failed message, with the
+   * details from its start if that has been read.
+   */
+  private Entry decodeTombstone(Record record) {
     String key = MachineRecords.nameOf(record.requireKey());
     String kind = StoredWork.kindOf(key);
     ExternalCallEnding ending = endingOf(record);
@@ -140,26 +165,30 @@ return entry;
           case DISCARDED -> "discarded by an operator";
         };
     Entry start =
-        Objects.requireNonNullElse(started.remove(key), entry(record, kind, "", Payload.NONE));
-    String from = start.otherId().isEmpty() ? "" : ", from";
+        Objects.requireNonNullElse(
+            startEntries.remove(key), newEntry(record, kind, "", Payload.NONE));
+    String senderSuffix = start.otherId().isEmpty() ? "" : ", from";
     String value =
         ending.detail().isEmpty() ? start.value() : FailureSignature.summaryOf(ending.detail());
     return new Entry(
         record.timestamp(),
         kind,
-        labelled(key, action) + from,
+        prefixWithLabel(key, action) + senderSuffix,
         start.otherType(),
         start.otherId(),
         start.type(),
         value);
   }
 
-  /** Puts the name of a timer or external call, if it has one, before the action, as in "'deadline' fired". */
-  private static String labelled(String key, String action) {
+  /**
+   * Puts the name of a timer or external call, if it has one, before the action, as in "'deadline'
+   * fired".
+   */
+  private static String prefixWithLabel(String key, String action) {
     return (StoredWork.labelOf(key) + " " + action).strip();
   }
 
-  private static Entry entry(Record record, String kind, String action, Payload value) {
+  private static Entry newEntry(Record record, String kind, String action, Payload value) {
     return new Entry(
         record.timestamp(),
         kind,
@@ -167,6 +196,6 @@ return entry;
         "",
         "",
         value.type(),
-        StoredValueFormatter.ofCommand(value));
+        StoredValueFormatter.formatCommand(value));
   }
 }

@@ -51,38 +51,45 @@ final class TimelineReader {
   /** How many offsets are scanned before the first anchor, for work that preceded every event. */
   private static final int LEAD_IN_OFFSETS = 1_000;
 
-  private final InspectionReader log;
-  private final String id;
+  private final InspectionReader reader;
+  private final String machineId;
   private final TimelineEntryDecoder decoder;
-  private final Consumer<Timeline> then;
-  private final NavigableSet<Long> links = new TreeSet<>();
+  private final Consumer<Timeline> callback;
+  private final NavigableSet<Long> linkedOffsets = new TreeSet<>();
   private final NavigableSet<Long> anchors = new TreeSet<>();
   private final NavigableMap<Long, Entry> entries = new TreeMap<>();
-  /** The offsets of the tombstones of timers and external calls that directly follow their handler's events. */
-  private final Set<Long> triggers = new HashSet<>();
-  private final long end;
-  private long start;
-  private long nextLink;
-  private int bytes;
+
+  /**
+   * The offsets of the tombstones of timers and external calls that directly follow their handler's
+   * events.
+   */
+  private final Set<Long> triggerOffsets = new HashSet<>();
+
+  private final long endOffset;
+  private long startOffset;
+  private long nextLinkedOffset;
+  private int pageBytes;
   private boolean isFull;
   private boolean hasGaps;
 
-  TimelineReader(InspectionReader log, String id, Cursor from, Consumer<Timeline> then) {
-    this.log = log;
-    this.id = id;
-    this.decoder = new TimelineEntryDecoder(id);
-    this.then = then;
-    this.nextLink = from.link() < from.before() ? from.link() : -1;
-    this.end = Math.max(0, from.before());
+  TimelineReader(
+      InspectionReader reader, String machineId, Cursor cursor, Consumer<Timeline> callback) {
+    this.reader = reader;
+    this.machineId = machineId;
+    this.decoder = new TimelineEntryDecoder(machineId);
+    this.callback = callback;
+    this.nextLinkedOffset = cursor.linkedOffset() < cursor.endOffset() ? cursor.linkedOffset() : -1;
+    this.endOffset = Math.max(0, cursor.endOffset());
   }
 
   /**
    * Starts to read the page, which is passed to the callback when it is complete.
    *
-   * @param pendingOffsets the offsets of the state machine's unfinished timers, messages and external calls
+   * @param pendingOffsets the offsets of the state machine's unfinished timers, messages and
+   *     external calls
    */
-  void read(List<Long> pendingOffsets) {
-    pendingOffsets.stream().filter(it -> it < end).forEach(anchors::add);
+  void readPage(List<Long> pendingOffsets) {
+    pendingOffsets.stream().filter(it -> it < endOffset).forEach(anchors::add);
     followLink();
   }
 
@@ -90,12 +97,12 @@ final class TimelineReader {
    * Reads the state machine's next older record. Unlike recovery, it does not stop at a snapshot.
    */
   private void followLink() {
-    if (nextLink < 0 || links.size() == MAX_LINKS) {
+    if (nextLinkedOffset < 0 || linkedOffsets.size() == MAX_LINKS) {
       startScan();
       return;
     }
-    log.read(
-        nextLink,
+    reader.readRecord(
+        nextLinkedOffset,
         (record, error) -> {
           if (record == null && error != ErrorCode.OFFSET_OUT_OF_RANGE) {
             // Only compaction ends the history. After another error, the next page tries again.
@@ -103,73 +110,97 @@ final class TimelineReader {
             return;
           }
           // A cursor comes from the caller, and may point to the record of another state machine.
-          if (record != null && MachineRecords.key(id).equals(record.key())) { nextLink = addLinked(record); } else { nextLink = -1; }
+          if (record != null && MachineRecords.key(machineId).equals(record.key())) {
+            nextLinkedOffset = addLinkedRecord(record);
+          } else {
+            nextLinkedOffset = -1;
+          }
           followLink();
         });
   }
 
-  /** Registers an event or snapshot record, and returns the offset of the state machine's previous record, or −1 if there is none. */
-  private long addLinked(Record record) {
-    links.add(record.offset());
-    decoder.eventIn(record).ifPresent(it -> add(record.offset(), it));
-    return StreamLinkHeader.requireIn(record.headers()).previous();
+  /**
+   * Registers an event or snapshot record, and returns the offset of the state machine's previous
+   * record, or −1 if there is none.
+   */
+  private long addLinkedRecord(Record record) {
+    linkedOffsets.add(record.offset());
+    decoder.decodeEvent(record).ifPresent(it -> addEntry(record.offset(), it));
+    return StreamLinkHeader.requireIn(record.headers()).previousOffset();
   }
 
-  /** Determines the page's first offset once the links have been followed, and starts to scan the log from there. */
+  /**
+   * Determines the page's first offset once the links have been followed, and starts to scan the
+   * log from there.
+   */
   private void startScan() {
-    anchors.addAll(links);
-    long first = nextLink >= 0 ? firstOf(links) : firstOf(anchors) - LEAD_IN_OFFSETS;
-    start = Math.max(start, first);
-    anchors.headSet(start).clear();
-    anchors.add(start);
-    scan(start, bytesPerAnchor());
+    anchors.addAll(linkedOffsets);
+    long firstOffset =
+        nextLinkedOffset >= 0
+            ? firstOffsetOrEnd(linkedOffsets)
+            : firstOffsetOrEnd(anchors) - LEAD_IN_OFFSETS;
+    startOffset = Math.max(startOffset, firstOffset);
+    anchors.headSet(startOffset).clear();
+    anchors.add(startOffset);
+    scan(startOffset, bytesPerAnchor());
   }
 
-  private long firstOf(NavigableSet<Long> offsets) {
-    return offsets.isEmpty() ? end : offsets.first();
+  private long firstOffsetOrEnd(NavigableSet<Long> offsets) {
+    return offsets.isEmpty() ? endOffset : offsets.first();
   }
 
   private long bytesPerAnchor() {
     return SCAN_BYTES / anchors.size();
   }
 
-  /** Fetches the log at the offset, or skips to the next anchor if no bytes of the scan budget are left. */
+  /**
+   * Fetches the log at the offset, or skips to the next anchor if no bytes of the scan budget are
+   * left.
+   */
   private void scan(long offset, long bytesLeft) {
-    if (offset >= end) {
-      finish();
+    if (offset >= endOffset) {
+      completePage();
     } else if (bytesLeft > 0) {
-      log.fetch(offset, batches -> scanned(offset, bytesLeft, batches));
+      reader.fetchBatches(offset, batches -> handleFetchedBatches(offset, bytesLeft, batches));
     } else {
       hasGaps = true;
-      scan(Objects.requireNonNullElse(anchors.higher(offset), end), bytesPerAnchor());
+      scan(Objects.requireNonNullElse(anchors.higher(offset), endOffset), bytesPerAnchor());
     }
   }
 
-  /** Adds the state machine's timers, messages and external calls in the batches to the page, and continues the scan. Each anchor that was passed adds its share to the scan budget. */
-  private void scanned(long offset, long bytesLeft, List<RecordBatch> batches) {
-    long next = offset;
-    long read = 0;
+  /**
+   * Adds the state machine's timers, messages and external calls in the batches to the page, and
+   * continues the scan. Each anchor that was passed adds its share to the scan budget.
+   */
+  private void handleFetchedBatches(long offset, long bytesLeft, List<RecordBatch> batches) {
+    long nextOffset = offset;
+    long bytesRead = 0;
     for (RecordBatch batch : batches) {
       for (Record record : batch.records()) {
-        if (record.offset() >= next && record.offset() < end) {
-          decoder.workIn(record).ifPresent(it -> addWork(record, it));
+        if (record.offset() >= nextOffset && record.offset() < endOffset) {
+          decoder.decodeWork(record).ifPresent(it -> addWork(record, it));
         }
       }
-      next = Math.max(next, batch.nextOffset());
-      read += batch.sizeInBytes();
+      nextOffset = Math.max(nextOffset, batch.nextOffset());
+      bytesRead += batch.sizeInBytes();
     }
-    long gained = bytesPerAnchor() * anchors.subSet(offset, false, next, true).size();
-    long remainingBudget = gained + Math.max(0, bytesLeft - Math.max(MIN_FETCH_BYTES, read));
-// If nothing was readable, skip to the next anchor instead of fetching the same offset forever.
-scan(next, next == offset ? 0 : remainingBudget);
+    long addedBudget = bytesPerAnchor() * anchors.subSet(offset, false, nextOffset, true).size();
+    long remainingBudget =
+        addedBudget + Math.max(0, bytesLeft - Math.max(MIN_FETCH_BYTES, bytesRead));
+    // If nothing was readable, skip to the next anchor instead of fetching the same offset forever.
+    scan(nextOffset, nextOffset == offset ? 0 : remainingBudget);
   }
 
-  /** Adds the entry of a timer, message or external call, and remembers whether it has triggered the events directly before it. */
+  /**
+   * Adds the entry of a timer, message or external call, and remembers whether it has triggered the
+   * events directly before it.
+   */
   private void addWork(Record record, Entry entry) {
-    if (TimelineEntryDecoder.endsWithHandler(record) && links.contains(record.offset() - 1)) {
-      triggers.add(record.offset());
+    if (TimelineEntryDecoder.endsWithHandler(record)
+        && linkedOffsets.contains(record.offset() - 1)) {
+      triggerOffsets.add(record.offset());
     }
-    add(record.offset(), entry);
+    addEntry(record.offset(), entry);
   }
 
   /**
@@ -182,7 +213,8 @@ scan(next, next == offset ? 0 : remainingBudget);
     entries.forEach(
         (offset, entry) -> {
           int events = 0;
-          while (triggers.contains(offset) && isEventAt(offset - events - 1, entry.timeMs())) {
+          while (triggerOffsets.contains(offset)
+              && isEventAt(offset - events - 1, entry.timeMs())) {
             events++;
           }
           ordered.add(events, entry);
@@ -191,35 +223,43 @@ scan(next, next == offset ? 0 : remainingBudget);
   }
 
   private boolean isEventAt(long offset, long timeMs) {
-    return links.contains(offset)
+    return linkedOffsets.contains(offset)
         && entries.containsKey(offset)
         && entries.get(offset).timeMs() == timeMs;
   }
 
-  /** Adds an entry to the page. If the page becomes too large, its oldest entries are left to the next page. */
-  private void add(long offset, Entry entry) {
-    if (offset < start) {
+  /**
+   * Adds an entry to the page. If the page becomes too large, its oldest entries are left to the
+   * next page.
+   */
+  private void addEntry(long offset, Entry entry) {
+    if (offset < startOffset) {
       return;
     }
     entries.put(offset, entry);
-    bytes += entry.encode().remaining();
+    pageBytes += entry.encode().remaining();
     while (entries.size() > MAX_ENTRIES
-        || (entries.size() > 1 && bytes > log.host().maxBytes() / 4)) {
+        || (entries.size() > 1 && pageBytes > reader.context().maxBytes() / 4)) {
       Map.Entry<Long, Entry> oldest = entries.pollFirstEntry();
-      bytes -= oldest.getValue().encode().remaining();
-      start = oldest.getKey() + 1;
+      pageBytes -= oldest.getValue().encode().remaining();
+      startOffset = oldest.getKey() + 1;
       isFull = true;
     }
   }
 
-  /** Passes the page to the callback, with a cursor for the next page if older entries may exist. */
-  private void finish() {
-    long link = Objects.requireNonNullElse(links.lower(start), nextLink);
+  /**
+   * Passes the page to the callback, with a cursor for the next page if older entries may exist.
+   */
+  private void completePage() {
+    long linkedOffset =
+        Objects.requireNonNullElse(linkedOffsets.lower(startOffset), nextLinkedOffset);
     // Without linked events, the start of the history is unknown, so offer older pages until one of
     // them is empty.
     boolean mayHaveOlder =
-        link >= 0 || isFull || (links.isEmpty() && !entries.isEmpty() && start > 0);
-    String older = mayHaveOlder ? new Cursor(link, start).toString() : "";
-    then.accept(new Timeline(newestFirst(), hasGaps, older));
+        linkedOffset >= 0
+            || isFull
+            || (linkedOffsets.isEmpty() && !entries.isEmpty() && startOffset > 0);
+    String olderPageCursor = mayHaveOlder ? new Cursor(linkedOffset, startOffset).toString() : "";
+    callback.accept(new Timeline(newestFirst(), hasGaps, olderPageCursor));
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.core;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
@@ -19,6 +18,7 @@ import io.tidemark.machine.internal.core.timers.ExternalCallAttempts;
 import io.tidemark.machine.internal.core.timers.TimerCrashGuard;
 import io.tidemark.machine.internal.core.timers.TimerScheduler;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs, on a partition's leader, the commands that come from due timers or from other state
@@ -31,33 +31,37 @@ import java.nio.ByteBuffer;
 final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageReceiver.Runner {
   /** The operations of {@code CommandExecutor} that this class needs. */
   interface Leader<S> {
-    /** Returns the state including uncommitted events, or null if the caller must retry later. If the state machine is passivated, this method starts to load it. */
-    @Nullable MachineState<S> newest(String id);
+    /**
+     * Returns the state including uncommitted events, or null if the caller must retry later. If
+     * the state machine is passivated, this method starts to load it.
+     */
+    @Nullable MachineState<S> findLatestOrLoad(String machineId);
 
     /**
      * Runs a command, appends its effects and returns the serialized reply.
      *
-     * @param fired the tombstone of the timer that triggered the command, or null
+     * @param firedTombstone the tombstone of the timer that triggered the command, or null
      * @param received the message that carried the command, or null
-     * @param key the state machine's ID combined with the command's idempotency key, or null
+     * @param idempotencyKey the state machine's ID combined with the command's idempotency key, or
+     *     null
      */
-    ByteBuffer run(
-        MachineState<S> tip,
+    ByteBuffer runCommand(
+        MachineState<S> machine,
         Payload command,
-        @Nullable TimerRecord fired, @Nullable
-        ReceivedMessage received,
-        @Nullable ByteBuffer key);
+        @Nullable TimerRecord firedTombstone,
+        @Nullable ReceivedMessage received,
+        @Nullable ByteBuffer idempotencyKey);
 
     void appendTimer(TimerRecord change);
 
-    void appendMessage(String from, MachineLogic.Message message);
+    void appendMessage(String senderId, MachineLogic.Message message);
   }
 
   private final MachineHostComponents<S> parts;
   private final Leader<S> leader;
   private final DeletedMachineEraser<S> eraser;
   private final ReplicatedStateLog log;
-  private final ParkedMessages parked;
+  private final ParkedMessages parkedMessages;
 
   TimerAndMessageRunner(
       MachineHostComponents<S> parts,
@@ -68,7 +72,7 @@ final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageRe
     this.parts = parts;
     this.leader = leader;
     this.log = log;
-    this.parked = parts.parkedMessages;
+    this.parkedMessages = parts.parkedMessages;
   }
 
   @Override
@@ -78,101 +82,119 @@ final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageRe
 
   @Override
   public boolean mayFire() {
-    ReplicatedStateContext host = parts.host;
+    ReplicatedStateContext context = parts.context;
     // A restore pauses timers, except those of locks: locks whose holders ran in the original
     // cluster must expire even before the restore is finished.
     boolean isPaused =
-        host.pausesSideEffects()
+        context.pausesSideEffects()
             && !TopicName.LOCKS.equals(TopicName.MACHINES + parts.logic.name());
-    return host.diskFull() == null && !isPaused && !log.isBusy();
+    return context.diskFullReason() == null && !isPaused && !log.isBacklogged();
   }
 
   @Override
-  public boolean prepare(TimerRecord timer) {
-    return prepare(timer.id(), timer.timer().key());
+  public boolean ensureLoaded(TimerRecord timer) {
+    return ensureLoaded(timer.machineId(), timer.timer().key());
   }
 
   @Override
-  public boolean prepare(String id) {
-    return prepare(id, ParkedMessages.NAME);
+  public boolean ensureLoaded(String machineId) {
+    return ensureLoaded(machineId, ParkedMessages.TIMER_KEY_PREFIX);
   }
 
-  /** Returns whether the state machine is in memory, and otherwise starts to load it. Work that an operator has paused counts as ready, because it fails without needing the state. */
-  private boolean prepare(String id, String key) {
-    return parts.guard.isPaused(nameOf(id, key)) || leader.newest(id) != null;
+  /**
+   * Returns whether the state machine is in memory, and otherwise starts to load it. Work that an
+   * operator has paused counts as ready, because it fails without needing the state.
+   */
+  private boolean ensureLoaded(String machineId, String timerKey) {
+    return parts.crashGuard.isPaused(crashGuardNameOf(machineId, timerKey))
+        || leader.findLatestOrLoad(machineId) != null;
   }
 
   @Override
-  public boolean afterLoad(TimerRecord timer, Runnable then) {
-    return afterLoad(timer.id(), then);
+  public boolean runAfterLoad(TimerRecord timer, Runnable callback) {
+    return runAfterLoad(timer.machineId(), callback);
   }
 
   @Override
-  public boolean afterLoad(String id, Runnable then) {
-    return parts.store.load(id, then);
+  public boolean runAfterLoad(String machineId, Runnable callback) {
+    return parts.store.load(machineId, callback);
   }
 
-  /** Runs a due timer's command. The timer's tombstone commits atomically with the command's events, so the timer takes effect once. */
+  /**
+   * Runs a due timer's command. The timer's tombstone commits atomically with the command's events,
+   * so the timer takes effect once.
+   */
   @Override
   public void fire(TimerRecord timer) {
-    String key = timer.timer().key();
-    if (ParkedMessages.isKey(key)) {
+    String timerKey = timer.timer().key();
+    if (ParkedMessages.isMessageKey(timerKey)) {
       ReceivedMessage message = ParkedMessages.read(timer);
-      run(timer.id(), key, message.envelope().payload(), timer.cancellation(), message);
-      parked.removeFirst(timer.id(), key, log);
-    } else if (key.equals(MachineHostComponents.ERASE_TIMER)) {
-      parts.guard.requireAllowed(nameOf(timer.id(), key));
-      eraser.finish(requireLoaded(timer.id()), timer, leader::appendTimer);
+      run(
+          timer.machineId(),
+          timerKey,
+          message.envelope().payload(),
+          timer.tombstoneAfterFiring(),
+          message);
+      parkedMessages.removeFirst(timer.machineId(), timerKey, log);
+    } else if (timerKey.equals(MachineHostComponents.ERASE_TIMER_KEY)) {
+      parts.crashGuard.requireNotPaused(crashGuardNameOf(timer.machineId(), timerKey));
+      eraser.handleEraseTimer(requireLoaded(timer.machineId()), timer, leader::appendTimer);
     } else {
-      run(timer.id(), key, timer.requireCommand(), timer.cancellation(), null);
+      run(timer.machineId(), timerKey, timer.requireCommand(), timer.tombstoneAfterFiring(), null);
     }
   }
 
   @Override
-  public void cannotAttempt(MachineFailure failure) {
-    parts.handoff.seek(failure);
+  public void reportUnableToRun(MachineFailure failure) {
+    parts.handoff.seekCapableReplica(failure);
   }
 
   @Override
-  public boolean isBehind(String id, String key) {
-    return parked.isBehind(id, key);
+  public boolean isBehindEarlierMessage(String machineId, String timerKey) {
+    return parkedMessages.isBehindEarlierMessage(machineId, timerKey);
   }
 
   @Override
-  public void messageDiscarded(TimerRecord timer) {
-    parked.removeFirst(timer.id(), timer.timer().key(), log);
+  public void handleMessageDiscarded(TimerRecord timer) {
+    parkedMessages.removeFirst(timer.machineId(), timer.timer().key(), log);
     ReceivedMessage message = ParkedMessages.read(timer);
     if (message.envelope().role() == MessageEnvelope.Role.REQUEST) {
-      leader.appendMessage(timer.id(), message.answer(parts.logic.name(), discarded("message")));
+      leader.appendMessage(
+          timer.machineId(),
+          message.newResponse(parts.logic.name(), encodeDiscardFailure("message")));
     } else if (message.envelope().role() == MessageEnvelope.Role.RESULT) {
-      ResultCommand result = ResultCommand.of(message.envelope().payload());
+      ResultCommand result = ResultCommand.decode(message.envelope().payload());
       if (!result.isFailure()) {
         var failure =
             new ResultCommand(
-                result.asker(),
-                result.source(),
+                result.requesterTopicHash(),
+                result.responderType(),
                 result.request(),
-                discarded("result of the message"));
+                encodeDiscardFailure("result of the message"));
         leader.appendTimer(
-            TimerRecord.ofFailure(timer.id(), failure, log.nextOffset(), parts.clusterTime.read()));
+            TimerRecord.ofFailure(
+                timer.machineId(), failure, log.nextOffset(), parts.clusterTime.nowMs()));
       }
     }
   }
 
-  /** Returns the failure reply that tells a state machine that an operator has discarded its message, or that message's result. */
-  private static Payload discarded(String what) {
-    return ResultCommand.replyOf(
-        StoredFailure.ofDiscardedMessage("an operator discarded the " + what));
+  /**
+   * Returns the failure reply that tells a state machine that an operator has discarded its
+   * message, or that message's result.
+   */
+  private static Payload encodeDiscardFailure(String description) {
+    return ResultCommand.encodeFailure(
+        StoredFailure.ofDiscardedMessage("an operator discarded the " + description));
   }
 
   @Override
   public void accept(ReceivedMessage message) {
-    if (message.isStray(parts.host.partition().topicId())) {
+    if (message.isReplyToRemovedType(parts.context.partition().topicId())) {
       return;
     }
-    if (parked.holdsUp(message) || !tryToRun(message)) {
-      parts.outgoing.requireOverdraft(parked.size(), "parked");
-      parked.park(message, leader::appendTimer, log);
+    if (parkedMessages.hasParkedPredecessor(message) || !tryToRun(message)) {
+      parts.outgoingMessages.requireBelowHardMemoryLimit(parkedMessages.size(), "parked");
+      parkedMessages.park(message, leader::appendTimer, log);
     }
   }
 
@@ -180,7 +202,12 @@ final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageRe
   private boolean tryToRun(ReceivedMessage message) {
     MessageEnvelope envelope = message.envelope();
     try {
-      run(envelope.to(), ParkedMessages.NAME, envelope.payload(), null, message);
+      run(
+          envelope.receiverId(),
+          ParkedMessages.TIMER_KEY_PREFIX,
+          envelope.payload(),
+          null,
+          message);
       return true;
     } catch (MachineFailure e) {
       // The caller parks the message as a timer, whose immediate retry reports the failure.
@@ -188,30 +215,47 @@ final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageRe
     }
   }
 
-  /** Runs a command under the crash guard. If the command fails because this release cannot read it or the state, the leader also looks for a replica that can. */
+  /**
+   * Runs a command under the crash guard. If the command fails because this release cannot read it
+   * or the state, the leader also looks for a replica that can.
+   */
   private void run(
-      String id, String key, Payload command, @Nullable TimerRecord fired, @Nullable ReceivedMessage message) {
-    String name = nameOf(id, key);
-    parts.guard.requireAllowed(name);
+      String machineId,
+      String timerKey,
+      Payload command,
+      @Nullable TimerRecord firedTombstone,
+      @Nullable ReceivedMessage message) {
+    String name = crashGuardNameOf(machineId, timerKey);
+    parts.crashGuard.requireNotPaused(name);
     try {
-      parts.guard.run(name, () -> leader.run(requireLoaded(id), command, fired, message, null));
+      parts.crashGuard.run(
+          name,
+          () ->
+              leader.runCommand(requireLoaded(machineId), command, firedTombstone, message, null));
     } catch (MachineFailure e) {
       parts.countFailedCommand();
-      parts.handoff.seek(e);
+      parts.handoff.seekCapableReplica(e);
       throw e;
     }
   }
 
-  /** Returns the name under which an operator can pause the work. All messages to one state machine share a name. */
-  private String nameOf(String id, String key) {
-    String shown = ParkedMessages.isKey(key) ? ParkedMessages.NAME : key;
-    return TimerCrashGuard.nameOf(parts.logic.name(), id, shown);
+  /**
+   * Returns the name under which an operator can pause the work. All messages to one state machine
+   * share a name.
+   */
+  private String crashGuardNameOf(String machineId, String timerKey) {
+    String displayKey =
+        ParkedMessages.isMessageKey(timerKey) ? ParkedMessages.TIMER_KEY_PREFIX : timerKey;
+    return TimerCrashGuard.nameOf(parts.logic.name(), machineId, displayKey);
   }
 
-/** Returns the latest state of a state machine that the caller has just found to be in memory. */
-private MachineState<S> requireLoaded(String machineId) {
-MachineState<S> machine = leader.newest(machineId);
-if (machine == null) { throw new IllegalStateException("a state machine must be loaded before its timer or message runs"); }
-return machine;
-}
+  /** Returns the latest state of a state machine that the caller has just found to be in memory. */
+  private MachineState<S> requireLoaded(String machineId) {
+    MachineState<S> machine = leader.findLatestOrLoad(machineId);
+    if (machine == null) {
+      throw new IllegalStateException(
+          "a state machine must be loaded before its timer or message runs");
+    }
+    return machine;
+  }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.reflect;
 
-import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import io.tidemark.serialization.internal.ScalaSupport;
 import java.lang.reflect.Field;
@@ -18,6 +17,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Caches how to traverse the objects of a class by reflection: as a number, as a collection, field
@@ -25,10 +25,10 @@ import java.util.stream.Stream;
  * to estimate their heap size, so each class is analyzed only once.
  *
  * @param kind how objects of the class are traversed
- * @param parts the fields to visit, sorted by name, if the class is an ordinary class, a record or
+ * @param fields the fields to visit, sorted by name, if the class is an ordinary class, a record or
  *     a Scala case class; otherwise empty
  */
-record ClassLayout(Kind kind, List<Part> parts) {
+record ClassLayout(Kind kind, List<FieldLayout> fields) {
   /**
    * How objects are traversed. The order matters, because a class gets the first kind that matches.
    */
@@ -62,15 +62,16 @@ record ClassLayout(Kind kind, List<Part> parts) {
   /**
    * One field that a traversal visits.
    *
-   * @param holdsCases whether the field's declared type mentions a sealed type of the application
+   * @param holdsSealedType whether the field's declared type mentions a sealed type of the
+   *     application
    */
-  record Part(Field field, int nameHash, boolean holdsCases) {
-    boolean isWhole() {
+  record FieldLayout(Field field, int nameHash, boolean holdsSealedType) {
+    boolean isIntOrLong() {
       return field.getType() == long.class || field.getType() == int.class;
     }
 
     /** Reads this int or long field of an object without boxing. */
-    long wholeIn(Object owner) {
+    long readLong(Object owner) {
       try {
         return field.getLong(owner);
       } catch (IllegalAccessException e) {
@@ -78,7 +79,7 @@ record ClassLayout(Kind kind, List<Part> parts) {
       }
     }
 
-    @Nullable Object in(Object owner) {
+    @Nullable Object read(Object owner) {
       try {
         return field.get(owner);
       } catch (IllegalAccessException e) {
@@ -88,7 +89,7 @@ record ClassLayout(Kind kind, List<Part> parts) {
   }
 
   /** The JDK classes whose {@code toString} describes their contents identically in every JVM. */
-  private static final Pattern HAS_STABLE_TEXT =
+  private static final Pattern STABLE_TEXT_CLASSES =
       Pattern.compile(
           "java\\.time\\.\\w+|java\\..*\\.(Character|UUID|URI|Currency|Locale|BitSet|AtomicBoolean|Optional\\w+)");
 
@@ -96,7 +97,7 @@ record ClassLayout(Kind kind, List<Part> parts) {
    * Library classes whose fields are not traversed, because they are inaccessible, are caches, or
    * lead to a whole actor system.
    */
-  private static final Pattern IS_OF_LIBRARY =
+  private static final Pattern LIBRARY_CLASSES =
       Pattern.compile(
           "(java|javax|jdk|sun|scala|akka|org.apache|org.joda|io.vavr|com.google|.*protobuf\\w*)[.].*");
 
@@ -106,7 +107,7 @@ record ClassLayout(Kind kind, List<Part> parts) {
         protected ClassLayout computeValue(Class<?> type) {
           Kind kind = kindOf(type);
           return new ClassLayout(
-              kind, kind == Kind.FIELDS || kind == Kind.PRODUCT ? partsOf(type) : List.of());
+              kind, kind == Kind.FIELDS || kind == Kind.PRODUCT ? fieldsOf(type) : List.of());
         }
       };
 
@@ -114,10 +115,12 @@ record ClassLayout(Kind kind, List<Part> parts) {
     return LAYOUTS.get(type);
   }
 
-  /** Returns whether the declared type of the named field mentions a sealed type of the application. */
-  boolean hasCasesIn(String field) {
-    for (Part part : parts) {
-      if (part.holdsCases() && part.field().getName().equals(field)) {
+  /**
+   * Returns whether the declared type of the named field mentions a sealed type of the application.
+   */
+  boolean fieldHoldsSealedType(String fieldName) {
+    for (FieldLayout fieldLayout : fields) {
+      if (fieldLayout.holdsSealedType() && fieldLayout.field().getName().equals(fieldName)) {
         return true;
       }
     }
@@ -125,18 +128,21 @@ record ClassLayout(Kind kind, List<Part> parts) {
   }
 
   private static Kind kindOf(Class<?> type) {
-    if (type.isArray()) { return Kind.ARRAY; }
-Kind kind = Stream.of(Kind.values())
-                .filter(it -> it.type.isAssignableFrom(type))
-                .findFirst()
-                .orElseThrow();
+    if (type.isArray()) {
+      return Kind.ARRAY;
+    }
+    Kind kind =
+        Stream.of(Kind.values())
+            .filter(it -> it.type.isAssignableFrom(type))
+            .findFirst()
+            .orElseThrow();
     if (kind != Kind.FIELDS || type.isRecord()) {
       return kind;
     }
-    if (HAS_STABLE_TEXT.matcher(type.getName()).matches()) {
+    if (STABLE_TEXT_CLASSES.matcher(type.getName()).matches()) {
       return Kind.TEXT;
     }
-    return hierarchyOf(type).anyMatch(it -> IS_OF_LIBRARY.matcher(it.getName()).matches())
+    return hierarchyOf(type).anyMatch(it -> LIBRARY_CLASSES.matcher(it.getName()).matches())
         ? Kind.HIDDEN
         : kind;
   }
@@ -145,26 +151,38 @@ Kind kind = Stream.of(Kind.values())
     return Stream.<Class<?>>iterate(type, it -> it != Object.class, Class::getSuperclass);
   }
 
-  private static List<Part> partsOf(Class<?> type) {
+  private static List<FieldLayout> fieldsOf(Class<?> type) {
     return hierarchyOf(type)
         .flatMap(it -> Stream.of(it.getDeclaredFields()))
         .filter(DataFields::holdsData)
         .filter(it -> !it.isSynthetic() && !it.isAnnotationPresent(JsonIgnore.class))
         .filter(Field::trySetAccessible)
         .sorted(Comparator.comparing(Field::getName))
-        .map(it -> new Part(it, it.getName().hashCode(), holdsCases(it.getGenericType())))
+        .map(
+            it ->
+                new FieldLayout(
+                    it, it.getName().hashCode(), mentionsSealedType(it.getGenericType())))
         .toList();
   }
 
-  /** Returns whether a type, its element type or a type argument is a sealed type of the application. */
-  private static boolean holdsCases(Type type) {
+  /**
+   * Returns whether a type, its element type or a type argument is a sealed type of the
+   * application.
+   */
+  private static boolean mentionsSealedType(Type type) {
     if (type instanceof ParameterizedType generic) {
-      return holdsCases(generic.getRawType())
-          || Stream.of(generic.getActualTypeArguments()).anyMatch(ClassLayout::holdsCases);
+      return mentionsSealedType(generic.getRawType())
+          || Stream.of(generic.getActualTypeArguments()).anyMatch(ClassLayout::mentionsSealedType);
     }
-    if (!(type instanceof Class<?> rawClass)) { return false; }
-if (rawClass.isArray()) { return holdsCases(rawClass.componentType()); }
-return !rawClass.isEnum() && !IS_OF_LIBRARY.matcher(rawClass.getName()).matches() && isSealed(rawClass);
+    if (!(type instanceof Class<?> rawClass)) {
+      return false;
+    }
+    if (rawClass.isArray()) {
+      return mentionsSealedType(rawClass.componentType());
+    }
+    return !rawClass.isEnum()
+        && !LIBRARY_CLASSES.matcher(rawClass.getName()).matches()
+        && isSealed(rawClass);
   }
 
   private static boolean isSealed(Class<?> type) {

@@ -12,7 +12,10 @@ import java.util.stream.Stream;
 public final class DataFields {
   private DataFields() {}
 
-  /** Returns whether a field is part of an object's data, which excludes static and transient fields and the lazy values of Scala and Kotlin. */
+  /**
+   * Returns whether a field is part of an object's data, which excludes static and transient fields
+   * and the lazy values of Scala and Kotlin.
+   */
   public static boolean holdsData(Field field) {
     return (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0 && !isLazy(field);
   }

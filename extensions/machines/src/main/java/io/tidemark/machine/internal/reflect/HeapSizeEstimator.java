@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.reflect;
 
-import org.jspecify.annotations.Nullable;
 import akka.util.ByteString;
 import java.lang.reflect.Array;
 import java.nio.ByteBuffer;
@@ -11,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
@@ -21,17 +21,19 @@ import scala.jdk.javaapi.CollectionConverters;
 public final class HeapSizeEstimator {
   private static final int OBJECT_BYTES = 16;
   private static final int FIELD_BYTES = 8;
+
   /** The assumed overhead of a string or of one entry in a collection. */
   private static final int NODE_BYTES = 40;
-  private static final int SAMPLES = 8;
+
+  private static final int SAMPLE_SIZE = 8;
   private static final int MAX_VALUES = 512;
   private static final int MAX_DEPTH = 32;
   private static final long MAX_BYTES = 1L << 36;
 
   /** The assumed ratio of heap size to serialized size. */
-  private static final int USUAL_RATIO = 4;
+  private static final int HEAP_TO_SERIALIZED_RATIO = 4;
 
-  private int left = MAX_VALUES;
+  private int remainingValues = MAX_VALUES;
   private int depth;
   private boolean hasSkipped;
 
@@ -43,68 +45,77 @@ public final class HeapSizeEstimator {
    * @param serializedBytes the state's stored size, from which the heap size is estimated if parts
    *     of the state cannot be visited
    */
-  public static long of(Object state, long serializedBytes) {
-    HeapSizeEstimator size = new HeapSizeEstimator();
+  public static long estimateBytes(Object state, long serializedBytes) {
+    HeapSizeEstimator estimator = new HeapSizeEstimator();
     try {
-      long seen = size.visit(state);
-      return size.hasSkipped ? Math.max(seen, USUAL_RATIO * serializedBytes) : seen;
+      long visitedBytes = estimator.visit(state);
+      return estimator.hasSkipped
+          ? Math.max(visitedBytes, HEAP_TO_SERIALIZED_RATIO * serializedBytes)
+          : visitedBytes;
     } catch (Throwable e) {
-// Iterating over a custom collection runs application code, which may throw anything.
-      return USUAL_RATIO * serializedBytes;
+      // Iterating over a custom collection runs application code, which may throw anything.
+      return HEAP_TO_SERIALIZED_RATIO * serializedBytes;
     }
   }
 
-  /** Estimates the bytes of an object and of everything that it references, within the visit limits. */
+  /**
+   * Estimates the bytes of an object and of everything that it references, within the visit limits.
+   */
   private long visit(@Nullable Object value) {
     if (value == null) {
       return 0;
     }
-    if (--left < 0 || depth == MAX_DEPTH) {
-      return skipped();
+    if (--remainingValues < 0 || depth == MAX_DEPTH) {
+      return skipValue();
     }
     depth++;
-    long bytes = OBJECT_BYTES + (value instanceof ByteString it ? it.size() : contentOf(value));
+    long bytes =
+        OBJECT_BYTES + (value instanceof ByteString it ? it.size() : sizeOfContents(value));
     depth--;
     return bytes;
   }
 
   /** Records that an object was not visited, and returns a nominal size for it. */
-  private long skipped() {
+  private long skipValue() {
     hasSkipped = true;
     return NODE_BYTES;
   }
 
   /** Estimates the bytes of an object's contents, without its header. */
-  private long contentOf(Object value) {
+  private long sizeOfContents(Object value) {
     // The most frequent values need no lookup of their layout.
     if (value instanceof String string) {
-      return NODE_BYTES + text(string);
+      return NODE_BYTES + sizeOfText(string);
     } else if (value instanceof Number) {
       return FIELD_BYTES;
     }
     ClassLayout layout = ClassLayout.of(value.getClass());
     return switch (layout.kind()) {
-      case HIDDEN -> skipped();
+      case HIDDEN -> skipValue();
       case BOOLEAN, ENUM -> 0;
       case NUMBER, INSTANT, DATE -> FIELD_BYTES;
-      case TEXT, ZONED -> NODE_BYTES + (value instanceof CharSequence it ? text(it) : 0);
+      case TEXT, ZONED -> NODE_BYTES + (value instanceof CharSequence it ? sizeOfText(it) : 0);
       case OPTIONAL -> visit(((Optional<?>) value).orElse(null));
       case REFERENCE -> visit(((AtomicReference<?>) value).get());
       case BUFFER -> ((ByteBuffer) value).capacity();
-      case ARRAY -> array(value);
-      case COLLECTION -> collection((Collection<?>) value);
-      case MAP -> collection(((Map<?, ?>) value).entrySet());
+      case ARRAY -> sizeOfArray(value);
+      case COLLECTION -> sizeOfCollection((Collection<?>) value);
+      case MAP -> sizeOfCollection(((Map<?, ?>) value).entrySet());
       case ENTRY ->
           visit(((Map.Entry<?, ?>) value).getKey()) + visit(((Map.Entry<?, ?>) value).getValue());
       case SCALA_COLLECTION ->
-          collection(CollectionConverters.asJavaCollection((scala.collection.Iterable<?>) value));
-      case PRODUCT, FIELDS -> fields(value, layout.parts());
+          sizeOfCollection(
+              CollectionConverters.asJavaCollection((scala.collection.Iterable<?>) value));
+      case PRODUCT, FIELDS -> sizeOfFields(value, layout.fields());
     };
   }
 
-  /** Estimates the bytes of a string's characters from a sample. The JVM uses one byte per character if all of them are in Latin-1, and otherwise two. */
-  private static long text(CharSequence text) {
-    for (int i = 0; i < text.length(); i += 1 + text.length() / SAMPLES) {
+  /**
+   * Estimates the bytes of a string's characters from a sample. The JVM uses one byte per character
+   * if all of them are in Latin-1, and otherwise two.
+   */
+  private static long sizeOfText(CharSequence text) {
+    for (int i = 0; i < text.length(); i += 1 + text.length() / SAMPLE_SIZE) {
       if (text.charAt(i) > 0xff) {
         return 2L * text.length();
       }
@@ -112,30 +123,34 @@ public final class HeapSizeEstimator {
     return text.length();
   }
 
-  private long array(Object array) {
-    if (array instanceof Object[] all) {
-      return collection(Arrays.asList(all));
+  private long sizeOfArray(Object array) {
+    if (array instanceof Object[] elements) {
+      return sizeOfCollection(Arrays.asList(elements));
     }
     return Array.getLength(array) * (array instanceof byte[] ? 1L : Long.BYTES);
   }
 
   /** Estimates the bytes of a collection by extrapolating from its first elements. */
-  private long collection(Collection<?> all) {
+  private long sizeOfCollection(Collection<?> elements) {
     long bytes = 0;
-    int seen = 0;
-    for (Iterator<?> each = all.iterator();
-        each.hasNext() && seen < (left > 0 ? SAMPLES : 1);
-        seen++) {
-      bytes += NODE_BYTES + visit(each.next());
+    int sampled = 0;
+    for (Iterator<?> iterator = elements.iterator();
+        iterator.hasNext() && sampled < (remainingValues > 0 ? SAMPLE_SIZE : 1);
+        sampled++) {
+      bytes += NODE_BYTES + visit(iterator.next());
     }
-    return seen == 0 ? 0 : (long) Math.min((double) MAX_BYTES, (double) bytes / seen * all.size());
+    return sampled == 0
+        ? 0
+        : (long) Math.min((double) MAX_BYTES, (double) bytes / sampled * elements.size());
   }
 
-  private long fields(Object value, List<ClassLayout.Part> parts) {
+  private long sizeOfFields(Object value, List<ClassLayout.FieldLayout> fields) {
     long bytes = 0;
-    for (ClassLayout.Part part : parts) {
+    for (ClassLayout.FieldLayout fieldLayout : fields) {
       bytes += FIELD_BYTES;
-if (!part.field().getType().isPrimitive()) { bytes += visit(part.in(value)); }
+      if (!fieldLayout.field().getType().isPrimitive()) {
+        bytes += visit(fieldLayout.read(value));
+      }
     }
     return bytes;
   }

@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.reflect;
 
-import org.jspecify.annotations.Nullable;
 import java.lang.reflect.Array;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -14,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
@@ -32,10 +32,10 @@ public final class StateFingerprint {
    * The larger budget applies below this number of events, and at each multiple of it. Longer
    * histories get snapshots, which replicas compare in full.
    */
-  private static final int THOROUGH_EVENTS = 64;
+  private static final int LARGE_BUDGET_INTERVAL = 64;
 
-  private static final int THOROUGH_VALUES = 4_096;
-  private static final int USUAL_VALUES = 64;
+  private static final int LARGE_BUDGET = 4_096;
+  private static final int DEFAULT_BUDGET = 64;
   private static final int BYTES_PER_VALUE = 16;
   private static final int MAX_DEPTH = 32;
 
@@ -48,48 +48,51 @@ public final class StateFingerprint {
    * Whether the current value is stored with its class name, so that the name can be hashed. Other
    * classes can be renamed without raising the version, which must not change the hash.
    */
-  private boolean isNamed = true;
+  private boolean hashesClassName = true;
 
   private boolean hasSkipped;
 
   private final ValueConverters converters;
 
-  private StateFingerprint(int values, ValueConverters converters) {
-    budget = values;
+  private StateFingerprint(int maxValues, ValueConverters converters) {
+    budget = maxValues;
     this.converters = converters;
   }
 
   /** Returns the fingerprint of a state whose type has no converters. */
-  public static int of(Object state, long events) {
-    return of(state, events, ValueConverters.NONE);
+  public static int of(Object state, long eventCount) {
+    return of(state, eventCount, ValueConverters.NONE);
   }
 
   /**
    * Returns the fingerprint of a state.
    *
-   * @param events the number of events applied to the state machine, which selects the budget
+   * @param eventCount the number of events applied to the state machine, which selects the budget
    */
-  public static int of(Object state, long events, ValueConverters converters) {
-    boolean isThorough = events < THOROUGH_EVENTS || events % THOROUGH_EVENTS == 0;
-    return new StateFingerprint(isThorough ? THOROUGH_VALUES : USUAL_VALUES, converters)
+  public static int of(Object state, long eventCount, ValueConverters converters) {
+    boolean usesLargeBudget =
+        eventCount < LARGE_BUDGET_INTERVAL || eventCount % LARGE_BUDGET_INTERVAL == 0;
+    return new StateFingerprint(usesLargeBudget ? LARGE_BUDGET : DEFAULT_BUDGET, converters)
         .visit(state);
   }
 
   /** Returns whether the fingerprint leaves out a part of the state even with the larger budget. */
   public static boolean isPartial(Object state, ValueConverters converters) {
-    StateFingerprint thorough = new StateFingerprint(THOROUGH_VALUES, converters);
-    thorough.visit(state);
-    return thorough.hasSkipped;
+    StateFingerprint fingerprint = new StateFingerprint(LARGE_BUDGET, converters);
+    fingerprint.visit(state);
+    return fingerprint.hasSkipped;
   }
 
   /** Records that a part of the state is left out, and returns its size as its hash. */
-  private int skipped(int size) {
+  private int skipValue(int size) {
     hasSkipped = true;
     return size;
   }
 
-  /** Charges one value to the budget, or returns false if the budget or the depth limit is reached. */
-  private boolean takeValue() {
+  /**
+   * Charges one value to the budget, or returns false if the budget or the depth limit is reached.
+   */
+  private boolean tryConsumeBudget() {
     if (budget <= 0 || depth == MAX_DEPTH) {
       hasSkipped = true;
       return false;
@@ -100,7 +103,7 @@ public final class StateFingerprint {
 
   /** Hashes a value and charges it to the budget. Returns 0 if it is null or must be left out. */
   private int visit(@Nullable Object value) {
-    if (!takeValue()) {
+    if (!tryConsumeBudget()) {
       return 0;
     }
     depth++;
@@ -109,7 +112,7 @@ public final class StateFingerprint {
     return hash;
   }
 
-  private static int instant(Instant time) {
+  private static int hashInstant(Instant time) {
     return mix(time.getEpochSecond()) + time.getNano();
   }
 
@@ -117,167 +120,184 @@ public final class StateFingerprint {
    * Hashes only the instant and the zone ID, because the offset and local time can change when a
    * JDK update brings new time zone rules.
    */
-  private static int zoned(ZonedDateTime time) {
-    return instant(time.toInstant()) + time.getZone().getId().hashCode();
+  private static int hashZonedDateTime(ZonedDateTime time) {
+    return hashInstant(time.toInstant()) + time.getZone().getId().hashCode();
   }
 
-  /** Hashes a value's contents. Strings and integers come first, because looking up their class layout costs more than hashing them. */
+  /**
+   * Hashes a value's contents. Strings and integers come first, because looking up their class
+   * layout costs more than hashing them.
+   */
   private int hashOf(Object value) {
     if (value instanceof String text) {
       return text.hashCode();
     } else if (value instanceof Long number) {
-      return whole(number);
+      return hashLong(number);
     } else if (value instanceof Integer number) {
-      return whole(number);
+      return hashLong(number);
     }
     return hashByLayout(value);
   }
 
   private int hashByLayout(Object value) {
-    if (converters.hides(value)) {
+    if (converters.isOpaque(value)) {
       // Skip a value with a converter: its fields may be caches, and converting it may be slow.
-      return skipped(0);
+      return skipValue(0);
     }
     ClassLayout layout = ClassLayout.of(value.getClass());
     return switch (layout.kind()) {
       case HIDDEN -> 0;
       case TEXT -> value.toString().hashCode();
-      case NUMBER -> number((Number) value);
+      case NUMBER -> hashNumber((Number) value);
       case BOOLEAN -> (Boolean) value ? 1 : 0;
       case ENUM -> ((Enum<?>) value).name().hashCode();
-      case INSTANT -> instant((Instant) value);
-      case ZONED -> zoned((ZonedDateTime) value);
-      case DATE -> date(value);
+      case INSTANT -> hashInstant((Instant) value);
+      case ZONED -> hashZonedDateTime((ZonedDateTime) value);
+      case DATE -> hashDate(value);
       case OPTIONAL -> visit(((Optional<?>) value).orElse(null));
       case REFERENCE -> visit(((AtomicReference<?>) value).get());
       case BUFFER -> ((ByteBuffer) value).remaining();
-      case ARRAY -> array(value);
-      case COLLECTION -> collection((Collection<?>) value);
-      case MAP -> map((Map<?, ?>) value);
-      case ENTRY -> entry((Map.Entry<?, ?>) value);
-      case SCALA_COLLECTION -> scalaCollection((scala.collection.Iterable<?>) value);
-      case PRODUCT -> product((scala.Product) value, layout);
-      case FIELDS -> fields(value, layout.parts());
+      case ARRAY -> hashArray(value);
+      case COLLECTION -> hashCollection((Collection<?>) value);
+      case MAP -> hashMap((Map<?, ?>) value);
+      case ENTRY -> hashEntry((Map.Entry<?, ?>) value);
+      case SCALA_COLLECTION -> hashScalaCollection((scala.collection.Iterable<?>) value);
+      case PRODUCT -> hashProduct((scala.Product) value, layout);
+      case FIELDS -> hashFields(value, layout.fields());
     };
   }
 
-  /** Hashes an int or long without boxing, with the same result as {@link #number}. */
-  private static int whole(long value) {
+  /** Hashes an int or long without boxing, with the same result as {@link #hashNumber}. */
+  private static int hashLong(long value) {
     return mix(value + Double.doubleToRawLongBits((double) value));
   }
 
-  private static int number(Number value) {
+  private static int hashNumber(Number value) {
     return mix(value.longValue() + Double.doubleToLongBits(value.doubleValue()));
   }
 
   @SuppressWarnings("JavaUtilDate") // The application's state may contain a java.util.Date.
-  private static int date(Object value) {
+  private static int hashDate(Object value) {
     return mix(((java.util.Date) value).getTime());
   }
 
-  private int array(Object array) {
+  private int hashArray(Object array) {
     int length = Array.getLength(array);
     if (array instanceof byte[] bytes && length / BYTES_PER_VALUE <= budget) {
       budget -= length / BYTES_PER_VALUE;
       return Arrays.hashCode(bytes) - 1;
     }
-    if (length > budget) { return skipped(length); }
-return elements(
-            IntStream.range(0, length).mapToObj(i -> Array.get(array, i)).iterator(), length, true);
+    if (length > budget) {
+      return skipValue(length);
+    }
+    return hashElements(
+        IntStream.range(0, length).mapToObj(i -> Array.get(array, i)).iterator(), length, true);
   }
 
-  private int collection(Collection<?> all) {
-    int size = all.size();
+  private int hashCollection(Collection<?> elements) {
+    int size = elements.size();
     return size > budget
-        ? skipped(size)
-        : elements(all.iterator(), size, all instanceof List || all instanceof Deque);
+        ? skipValue(size)
+        : hashElements(
+            elements.iterator(), size, elements instanceof List || elements instanceof Deque);
   }
 
-  private int map(Map<?, ?> map) {
+  private int hashMap(Map<?, ?> map) {
     return map.size() > budget
-        ? skipped(map.size())
-        : elements(map.entrySet().iterator(), map.size(), false);
+        ? skipValue(map.size())
+        : hashElements(map.entrySet().iterator(), map.size(), false);
   }
 
-  private int entry(Map.Entry<?, ?> entry) {
+  private int hashEntry(Map.Entry<?, ?> entry) {
     return mix(visit(entry.getKey())) + visit(entry.getValue());
   }
 
-  private int scalaCollection(scala.collection.Iterable<?> all) {
-    if (all.sizeCompare(budget) > 0) {
+  private int hashScalaCollection(scala.collection.Iterable<?> elements) {
+    if (elements.sizeCompare(budget) > 0) {
       // Do not use a sequence's size, which takes linear time to compute for a linked list.
-      return skipped(all instanceof scala.collection.immutable.Seq ? 1 : all.size());
+      return skipValue(elements instanceof scala.collection.immutable.Seq ? 1 : elements.size());
     }
-    return elements(
-        CollectionConverters.asJava(all.iterator()),
-        all.size(),
-        all instanceof scala.collection.Seq);
+    return hashElements(
+        CollectionConverters.asJava(elements.iterator()),
+        elements.size(),
+        elements instanceof scala.collection.Seq);
   }
 
-  /** Hashes the elements of a collection. Each gets an equal share of the budget, so that iteration order cannot affect which values are hashed. */
-  private int elements(Iterator<?> all, int size, boolean isOrdered) {
-    int rest = budget;
-    int share = budget / Math.max(1, size);
+  /**
+   * Hashes the elements of a collection. Each gets an equal share of the budget, so that iteration
+   * order cannot affect which values are hashed.
+   */
+  private int hashElements(Iterator<?> elements, int size, boolean isOrdered) {
+    int remainingBudget = budget;
+    int budgetPerElement = budget / Math.max(1, size);
     int hash = size;
-    while (all.hasNext()) {
-      budget = share;
-      if (isOrdered) { hash *= 31; }
-hash += mix(visit(all.next()));
-      rest -= share - budget;
+    while (elements.hasNext()) {
+      budget = budgetPerElement;
+      if (isOrdered) {
+        hash *= 31;
+      }
+      hash += mix(visit(elements.next()));
+      remainingBudget -= budgetPerElement - budget;
     }
-    budget = rest;
+    budget = remainingBudget;
     return hash;
   }
 
   /** Hashes a Scala case class by its constructor parameters, which excludes its lazy values. */
-  private int product(scala.Product value, ClassLayout layout) {
+  private int hashProduct(scala.Product value, ClassLayout layout) {
     // For the elements of an option or tuple, the enclosing field's declaration decides whether
     // class names are stored.
-    boolean wrapsCases = isNamed && value.getClass().getName().startsWith("scala.");
+    boolean wrapsSealedType = hashesClassName && value.getClass().getName().startsWith("scala.");
     int hash =
-        isNamed || value instanceof scala.util.Either || value.productArity() == 0
+        hashesClassName || value instanceof scala.util.Either || value.productArity() == 0
             ? value.productPrefix().hashCode()
             : 0;
     for (int i = 0; i < value.productArity(); i++) {
       String name = value.productElementName(i);
       hash +=
-          field(
+          combineNameAndValue(
               name.hashCode(),
-              visitField(value.productElement(i), wrapsCases || layout.hasCasesIn(name)));
+              visitField(
+                  value.productElement(i), wrapsSealedType || layout.fieldHoldsSealedType(name)));
     }
     return hash;
   }
 
-  private int fields(Object value, List<ClassLayout.Part> parts) {
+  private int hashFields(Object value, List<ClassLayout.FieldLayout> fields) {
     int hash =
-        (isNamed || parts.isEmpty()) && value instanceof Record
+        (hashesClassName || fields.isEmpty()) && value instanceof Record
             ? value.getClass().getSimpleName().hashCode()
             : 0;
-    for (int i = 0; i < parts.size(); i++) {
-      ClassLayout.Part part = parts.get(i);
-      if (!part.isWhole()) {
-        hash += field(part.nameHash(), visitField(part.in(value), part.holdsCases()));
-      } else if (takeValue()) {
-        hash += field(part.nameHash(), whole(part.wholeIn(value)));
+    for (int i = 0; i < fields.size(); i++) {
+      ClassLayout.FieldLayout field = fields.get(i);
+      if (!field.isIntOrLong()) {
+        hash +=
+            combineNameAndValue(
+                field.nameHash(), visitField(field.read(value), field.holdsSealedType()));
+      } else if (tryConsumeBudget()) {
+        hash += combineNameAndValue(field.nameHash(), hashLong(field.readLong(value)));
       }
     }
     return hash;
   }
 
   /** Hashes a field's value, including class names if the field's type mentions a sealed type. */
-  private int visitField(@Nullable Object value, boolean holdsCases) {
-    boolean outer = isNamed;
-    isNamed = holdsCases;
+  private int visitField(@Nullable Object value, boolean holdsSealedType) {
+    boolean previous = hashesClassName;
+    hashesClassName = holdsSealedType;
     int hash = visit(value);
-    isNamed = outer;
+    hashesClassName = previous;
     return hash;
   }
 
-  private static int field(int nameHash, int valueHash) {
+  private static int combineNameAndValue(int nameHash, int valueHash) {
     return mix(valueHash * (2L * nameHash + 1));
   }
 
-  /** Scrambles 64 bits into a 32-bit hash. Zero maps to zero, so that fields with default values do not affect the fingerprint. */
+  /**
+   * Scrambles 64 bits into a 32-bit hash. Zero maps to zero, so that fields with default values do
+   * not affect the fingerprint.
+   */
   private static int mix(long value) {
     long spread = (value ^ (value >>> 32)) * 0x9E3779B97F4A7C15L;
     return (int) (((spread ^ (spread >>> 29)) * 0x9E3779B97F4A7C15L) >>> 32);

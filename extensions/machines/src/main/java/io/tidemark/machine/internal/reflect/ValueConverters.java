@@ -1,12 +1,12 @@
 package io.tidemark.machine.internal.reflect;
 
-import org.jspecify.annotations.Nullable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The immutable set of converters that an application has registered for one state machine type. A
@@ -29,26 +29,29 @@ public final class ValueConverters {
   /**
    * The converters, with subclasses before their supertypes so that the first match is the best.
    */
-  private final Converter[] all;
+  private final Converter[] converters;
 
-  private ValueConverters(List<Converter> all) {
-    this.all = all.toArray(Converter[]::new);
+  private ValueConverters(List<Converter> converters) {
+    this.converters = converters.toArray(Converter[]::new);
   }
 
-  /** Returns a set with one more converter. Throws if the class already has a converter, or if one converter's result would need another converter. */
+  /**
+   * Returns a set with one more converter. Throws if the class already has a converter, or if one
+   * converter's result would need another converter.
+   */
   public ValueConverters plus(Converter added) {
-    List<Converter> next = new ArrayList<>(List.of(all));
+    List<Converter> combined = new ArrayList<>(List.of(converters));
     Converter inherited = find(added.type());
     if (inherited != null && inherited.type() == added.type()) {
       throw new IllegalArgumentException(added.type().getName() + " has two converters; keep one");
     }
-    next.add(inherited == null ? next.size() : next.indexOf(inherited), added);
-    ValueConverters result = new ValueConverters(next);
-    for (Converter each : next) {
-      if (result.find(each.storedType()) != null) {
+    combined.add(inherited == null ? combined.size() : combined.indexOf(inherited), added);
+    ValueConverters result = new ValueConverters(combined);
+    for (Converter candidate : combined) {
+      if (result.find(candidate.storedType()) != null) {
         throw new IllegalArgumentException(
             "%s is converted to %s, which has a converter itself; convert it directly to the class that is stored"
-                .formatted(each.type().getName(), each.storedType().getName()));
+                .formatted(candidate.type().getName(), candidate.storedType().getName()));
       }
     }
     return result;
@@ -56,9 +59,9 @@ public final class ValueConverters {
 
   /** Returns the most specific converter for a class, or null. */
   public @Nullable Converter find(Class<?> type) {
-    for (Converter each : all) {
-      if (each.type().isAssignableFrom(type)) {
-        return each;
+    for (Converter candidate : converters) {
+      if (candidate.type().isAssignableFrom(type)) {
+        return candidate;
       }
     }
     return null;
@@ -66,7 +69,7 @@ public final class ValueConverters {
 
   /** Returns the converted class with this full name, or null. */
   public @Nullable Class<?> classNamed(String name) {
-    return Stream.of(all)
+    return Stream.of(converters)
         .map(Converter::type)
         .filter(it -> it.getName().equals(name))
         .findFirst()
@@ -77,15 +80,18 @@ public final class ValueConverters {
    * Returns whether only a converter knows the value's contents. Lists, sets and maps are always
    * examined through their interfaces, because a field of such an interface bypasses the converter.
    */
-  public boolean hides(@Nullable Object value) {
+  public boolean isOpaque(@Nullable Object value) {
     return value != null
         && find(value.getClass()) != null
         && !(value instanceof List || value instanceof Set || value instanceof Map);
   }
 
-  /** Returns the stored form of a value if {@linkplain #hides only its converter knows its contents}, and otherwise the value itself. */
+  /**
+   * Returns the stored form of a value if {@linkplain #isOpaque only its converter knows its
+   * contents}, and otherwise the value itself.
+   */
   public Object contentsOf(Object value) {
-    Converter converter = hides(value) ? find(value.getClass()) : null;
-return converter == null ? value : converter.toStored().apply(value);
+    Converter converter = isOpaque(value) ? find(value.getClass()) : null;
+    return converter == null ? value : converter.toStored().apply(value);
   }
 }

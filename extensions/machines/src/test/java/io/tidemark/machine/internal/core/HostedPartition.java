@@ -50,7 +50,7 @@ public final class HostedPartition<S> {
   public final Queue<Runnable> reads = new ArrayDeque<>();
   public MemoryBudget memory = MemoryBudget.unlimited();
   public MachineHost<S> host;
-  int versionOfAll = 1;
+  int committedVersion = 1;
   long applied;
 
   /** Changes each batch that a fetch returns, as a damaged log would. Null leaves the batch out. */
@@ -72,20 +72,20 @@ public final class HostedPartition<S> {
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
             new Class<?>[] {ReplicatedStateContext.class, ReplicatedStateLog.class},
-            (proxy, method, it) -> called(method.getName(), it));
+            (proxy, method, it) -> handlePortCall(method.getName(), it));
     host = new MachineHost<>(logic, (ReplicatedStateContext) ports, new UUID(1, 2));
     log.values().forEach(it -> host.apply(it, null));
-    host.lead((ReplicatedStateLog) ports);
+    host.becomeLeader((ReplicatedStateLog) ports);
   }
 
   @SuppressWarnings("unchecked")
-  private Object called(String method, Object[] it) {
+  private Object handlePortCall(String method, Object[] it) {
     return switch (method) {
       case "now", "timestamp" -> now;
       case "applied" -> applied;
       case "nextOffset", "nextRevision" -> end;
       case "uncommittedBytes" -> (end - applied) << 16;
-      case "version" -> versionOfAll;
+      case "version" -> committedVersion;
       case "maxBytes" -> 1 << 20;
       case "isCaughtUp" -> true;
       case "isBusy", "pausesSideEffects" -> false;
@@ -122,7 +122,7 @@ public final class HostedPartition<S> {
                       .toList()));
     }
     try {
-      return ReadStreamResponse.of(((ReadStreamRequest) request).walk().read(this::batchAt));
+      return ReadStreamResponse.of(((ReadStreamRequest) request).walk().readPage(this::batchAt));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -130,7 +130,15 @@ public final class HostedPartition<S> {
 
   /** A record of the runtime stands for a removed one. */
   private RecordBatch batchAt(long offset) {
-    Record it = log.getOrDefault(offset, new Record(/* offset= */ 0, /* timestamp= */ 0, /* key= */ ByteBuffer.allocate(3), /* value= */ null, List.of()));
+    Record it =
+        log.getOrDefault(
+            offset,
+            new Record(
+                /* offset= */ 0,
+                /* timestamp= */ 0,
+                /* key= */ ByteBuffer.allocate(3),
+                /* value= */ null,
+                List.of()));
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 256);
     batch.append(0, it.key(), it.value(), it.headers());
     return RecordBatch.at(batch.build(offset, 0), 0);
@@ -142,7 +150,7 @@ public final class HostedPartition<S> {
 
   MachineReply run(MachineCall call) {
     ByteBuffer reply;
-    while ((reply = host.command(call.encode())) == null) {
+    while ((reply = host.handleCommand(call.encode())) == null) {
       reads.remove().run();
     }
     return MachineReply.decode(reply);
@@ -150,7 +158,7 @@ public final class HostedPartition<S> {
 
   Object query(String id, Object query) {
     Queue<ByteBuffer> replies = new ArrayDeque<>();
-    host.query(new MachineCall(id, "", logic.encodeCall(query)).encode(), replies::add);
+    host.handleQuery(new MachineCall(id, "", logic.encodeCall(query)).encode(), replies::add);
     while (replies.isEmpty()) {
       reads.remove().run();
     }
@@ -167,7 +175,7 @@ public final class HostedPartition<S> {
 
   void tick() {
     now += 1_000_000_000;
-    host.timePassed();
+    host.handleTimePassed();
   }
 
   void settleAfter(Duration time) {
@@ -189,7 +197,8 @@ public final class HostedPartition<S> {
   Collection<Record> compact() {
     Collection<Record> old = log.headMap(host.compactionLimit(applied)).values();
     Map<ByteBuffer, Long> kept =
-        old.stream().collect(Collectors.toMap(Record::key, KeepFromHeader::of, Math::max));
+        old.stream()
+            .collect(Collectors.toMap(Record::key, KeepFromHeader::keepFromOffset, Math::max));
     old.removeIf(it -> it.value() == null || it.offset() < kept.get(it.key()));
     return log.values();
   }

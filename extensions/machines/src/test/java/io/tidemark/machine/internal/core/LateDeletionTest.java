@@ -108,7 +108,7 @@ class LateDeletionTest {
     partition.settleAfter(Duration.ofDays(1));
     assertEquals(0, partition.host.status().parked());
 
-    partition.versionOfAll = 3;
+    partition.committedVersion = 3;
     deploy(changed.withVersion(3));
     partition.settleAfter(Duration.ofDays(1));
 
@@ -170,7 +170,7 @@ class LateDeletionTest {
 
   private boolean hasSecret() {
     return texts.compact().stream()
-        .anyMatch(it -> MachineRecords.text(it.value()).contains("secret"));
+        .anyMatch(it -> MachineRecords.decodeUtf8(it.value()).contains("secret"));
   }
 
   @Test

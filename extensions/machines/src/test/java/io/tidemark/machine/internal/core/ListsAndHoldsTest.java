@@ -47,16 +47,20 @@ class ListsAndHoldsTest {
   private final HostedPartition<Integer> partition = new HostedPartition<>();
 
   /** Starts a leader, and creates a state machine for each value: "m2" gets the state 2. */
-  private void start(MachineType<Put, Integer> type, int... values) {
+  private void startWithMachines(MachineType<Put, Integer> type, int... values) {
     partition.lead(type);
     IntStream.of(values).forEach(it -> partition.run("m" + it, new Put(it)));
     partition.settle();
   }
 
   private MachineReply page() {
-    List<ByteBuffer> answers = new ArrayList<>();
-    partition.host.query(new ListPage.Request("l", /* prefix= */ "", /* after= */ "", /* limit= */ 100).call().encode(), answers::add);
-    return MachineReply.decode(answers.get(0));
+    List<ByteBuffer> replies = new ArrayList<>();
+    partition.host.handleQuery(
+        new ListPage.Request("l", /* prefix= */ "", /* afterId= */ "", /* limit= */ 100)
+            .toMachineCall()
+            .encode(),
+        replies::add);
+    return MachineReply.decode(replies.get(0));
   }
 
   private void assertListed(String... ids) {
@@ -76,7 +80,7 @@ class ListsAndHoldsTest {
             PLAIN.withList("l", EVEN),
             PLAIN.withVersion(2).withList("l", LARGE),
             PLAIN.withVersion(3));
-    partition.versionOfAll = 3;
+    partition.committedVersion = 3;
     Map<String, Integer> committed = new TreeMap<>();
 
     for (int epoch = 0; epoch < 60; epoch++) {
@@ -93,7 +97,7 @@ class ListsAndHoldsTest {
             committed.putAll(appended);
             if (random.nextInt(8) == 0) {
               partition.settle();
-              assertEquals(release == 1 || release == 2, partition.host.listed("l") != null);
+              assertEquals(release == 1 || release == 2, partition.host.listedIds("l") != null);
             }
           }
           default -> {
@@ -102,7 +106,7 @@ class ListsAndHoldsTest {
           }
         }
         Predicate<Integer> condition = (release == 1 ? EVEN : LARGE).and(it -> it != 0);
-        if (partition.host.listed("l") != null) {
+        if (partition.host.listedIds("l") != null) {
           assertListed(
               committed.keySet().stream()
                   .filter(it -> condition.test(committed.get(it)))
@@ -115,23 +119,23 @@ class ListsAndHoldsTest {
   @Test
   void
       a_new_list_is_unavailable_until_all_replicas_are_upgraded_and_a_rollback_removes_its_records() {
-    start(PLAIN, 1, 2);
-    start(PLAIN.withVersion(2).withList("l", EVEN), 3, 4);
+    startWithMachines(PLAIN, 1, 2);
+    startWithMachines(PLAIN.withVersion(2).withList("l", EVEN), 3, 4);
     assertThat(page().reason()).contains("when all replicas run version 2");
     assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, page().error());
 
-    partition.versionOfAll = 2;
+    partition.committedVersion = 2;
     partition.settle();
     assertListed("m2", "m4");
 
-    start(PLAIN);
+    startWithMachines(PLAIN);
     assertThat(page().reason()).contains("no such list");
     assertThat(partition.compact()).allMatch(it -> ListRecord.of(it) == null);
   }
 
   @Test
   void a_new_leader_of_the_same_release_serves_a_list_without_another_backfill() {
-    start(PLAIN.withList("l", EVEN), 1, 2, 4);
+    startWithMachines(PLAIN.withList("l", EVEN), 1, 2, 4);
 
     partition.lead(PLAIN.withList("l", EVEN));
 
@@ -142,8 +146,8 @@ class ListsAndHoldsTest {
   @Test
   void
       a_throwing_list_predicate_fails_the_command_and_blocks_the_backfill_until_the_state_changes() {
-    start(PLAIN, 1, 2);
-    start(PLAIN.withList("l", it -> 1 / (it - 1) >= 0));
+    startWithMachines(PLAIN, 1, 2);
+    startWithMachines(PLAIN.withList("l", it -> 1 / (it - 1) >= 0));
     assertThat(page().reason()).contains("fails at state machine 'm1'");
     assertEquals(ErrorCode.HANDLER_FAILED, partition.run("m2", new Put(1)).error());
 
@@ -155,9 +159,9 @@ class ListsAndHoldsTest {
 
   @Test
   void a_list_whose_predicate_changed_without_a_new_version_is_rebuilt_and_reported() {
-    start(PLAIN.withList("l", EVEN), 2, 3, 5);
+    startWithMachines(PLAIN.withList("l", EVEN), 2, 3, 5);
 
-    start(PLAIN.withList("l", LARGE), 3);
+    startWithMachines(PLAIN.withList("l", LARGE), 3);
 
     assertListed("m3", "m5");
     assertThat(partition.host.status().toString()).contains("withVersion");
@@ -165,7 +169,7 @@ class ListsAndHoldsTest {
 
   @Test
   void a_new_leader_detects_a_changed_list_predicate_without_waiting_for_a_command() {
-    start(PLAIN.withList("l", EVEN), 2, 3, 5);
+    startWithMachines(PLAIN.withList("l", EVEN), 2, 3, 5);
     partition.lead(PLAIN.withList("l", LARGE));
     assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, page().error());
     partition.settle();
@@ -175,7 +179,7 @@ class ListsAndHoldsTest {
   @Test
   void with_full_memory_a_state_machine_can_leave_a_list_but_cannot_enter_a_list() {
     partition.memory = new MemoryBudget(1 << 20);
-    start(PLAIN.withList("l", EVEN), 1, 2);
+    startWithMachines(PLAIN.withList("l", EVEN), 1, 2);
     partition.memory.open(MemoryCategory.INDEXES, "test").add(1 << 20);
 
     assertEquals(ErrorCode.MEMORY_FULL, partition.run("m1", new Put(2)).error());
@@ -185,10 +189,10 @@ class ListsAndHoldsTest {
   @Test
   void a_list_backfill_pauses_while_memory_is_full_and_resumes_when_memory_is_freed() {
     partition.memory = new MemoryBudget(1 << 20);
-    start(PLAIN, 1, 2);
+    startWithMachines(PLAIN, 1, 2);
     partition.lead(PLAIN.withList("l", EVEN));
     MemoryAccount filler = partition.memory.open(MemoryCategory.INDEXES, "test");
-    MemoryEdge.leaveRoomFor(0, filler);
+    MemoryFiller.leaveRoomFor(0, filler);
 
     filler.add(1);
     partition.settle();
@@ -215,11 +219,11 @@ class ListsAndHoldsTest {
 
   /** Damages the batch that holds the only event of the machine "m4". */
   private void assertFillWaitsUntilRepaired(UnaryOperator<RecordBatch> damage) {
-    start(PLAIN, 2, 4, 6);
+    startWithMachines(PLAIN, 2, 4, 6);
     long offset = partition.host.parts.store.lastOffset("m4");
     partition.damage = batch -> batch.baseOffset() == offset ? damage.apply(batch) : batch;
 
-    start(PLAIN.withList("l", EVEN));
+    startWithMachines(PLAIN.withList("l", EVEN));
     assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, page().error());
 
     partition.damage = UnaryOperator.identity();
@@ -228,26 +232,26 @@ class ListsAndHoldsTest {
   }
 
   private long outbox(OutboxRequest request) {
-    MachineReply reply = partition.run(request.call("o"));
+    MachineReply reply = partition.run(request.toMachineCall("o"));
     partition.commit();
-    return new FieldReader(reply.value().bytes()).number();
+    return new FieldReader(reply.value().bytes()).readVarlong();
   }
 
   @Test
   void the_compaction_limit_and_the_skipped_event_of_an_outbox_survive_a_leader_change() {
-    start(PLAIN, 1, 2, 3);
+    startWithMachines(PLAIN, 1, 2, 3);
     outbox(new SetLimit(2));
     assertEquals(0, outbox(new SkipEvent("e")));
     assertEquals(0, outbox(new ReportFailure(2, "e")));
     assertEquals(1, outbox(new SkipEvent("e")));
 
-    start(PLAIN);
+    startWithMachines(PLAIN);
 
     assertEquals(2, outbox(new SetLimit(0)));
     assertEquals(2, partition.host.compactionLimit(9));
     assertEquals(1, outbox(new ReportFailure(2, "e")));
     assertEquals(0, outbox(new ReportFailure(3, "e")));
-    partition.run(new RemoveLimit().call("o"));
+    partition.run(new RemoveLimit().toMachineCall("o"));
     partition.commit();
     assertEquals(9, partition.host.compactionLimit(9));
   }
@@ -255,9 +259,9 @@ class ListsAndHoldsTest {
   @Test
   void
       an_outbox_resumes_at_the_offset_where_the_log_diverged_but_never_below_its_compaction_limit() {
-    start(PLAIN, 1, 2, 3, 4, 5, 6);
-    partition.host.epochAt(1, 0);
-    partition.host.epochAt(3, 4);
+    startWithMachines(PLAIN, 1, 2, 3, 4, 5, 6);
+    partition.host.recordLeaderEpoch(1, 0);
+    partition.host.recordLeaderEpoch(3, 4);
     outbox(new SetLimit(2));
 
     assertEquals(3, outbox(new FindResumeOffset(3, 1)));

@@ -68,7 +68,7 @@ class MachineInspectorTest {
   }
 
   private MachineView view(String id, String from) {
-    leaders.pass(200);
+    leaders.advanceMillis(200);
     return MachineView.decode(
         leader
             .read(
@@ -115,12 +115,12 @@ class MachineInspectorTest {
       the_timeline_interleaves_timers_and_messages_with_events_and_excludes_other_state_machines() {
     leader.command("a", new Later("soon", 5, 1));
     leader.command("ab", new Later("other", 1, 1));
-    leaders.pass(2_000);
+    leaders.advanceMillis(2_000);
     leader.command("a", new Send("counter", "b", 7));
     leader.command("a", new Later("bad", -1, 0));
-    leaders.pass(200);
+    leaders.advanceMillis(200);
     leader.call(new MachineCall(MachineOperation.DISCARD_TIMER, "a", "bad", Payload.NONE));
-    leaders.pass(200);
+    leaders.advanceMillis(200);
     leader.restart();
 
     assertThat(timelineOf("a"))
@@ -149,7 +149,7 @@ class MachineInspectorTest {
     leader.command("a", new Add(1));
     for (int i = 0; i < 2_500; i++) {
       leader.command("b", new Later("k".repeat(1_000), 1, 3_600));
-      leaders.pass(0);
+      leaders.advanceMillis(0);
     }
     leader.command("a", new Later("late", 1, 3_600));
 
@@ -167,7 +167,7 @@ class MachineInspectorTest {
       leader.command(id, new Later(id, 1, 60));
       leader.command(id, new Send("absent", id, 1));
     }
-    leaders.pass(6_000);
+    leaders.advanceMillis(6_000);
 
     for (String id : List.of("liquid", "BB")) {
       List<Work> work = workOf(id);
@@ -185,7 +185,7 @@ class MachineInspectorTest {
 
     Work parked = workOf("b").get(0);
     assertEquals("a", parked.otherId());
-assertEquals("{\"n\":-1}", parked.value());
+    assertEquals("{\"n\":-1}", parked.value());
     assertThat(parked.progress().trace()).contains("MachineInspectorTest.checked");
     assertThat(parked.progress().trace()).contains("Caused by: java.lang.ArithmeticException");
     assertEquals("it waits behind a parked message", workOf("b").get(1).progress().reason());
@@ -209,7 +209,7 @@ assertEquals("{\"n\":-1}", parked.value());
   @Test
   void inspection_shows_the_events_of_a_state_machine_that_the_running_release_cannot_load() {
     leader.command("a", new Add(1));
-    leaders.pass(0);
+    leaders.advanceMillis(0);
     leader.update(MachineType.<Added, Integer>of("counter", 0));
 
     assertThat(view("a", "").problem()).contains("cannot serve");
@@ -219,7 +219,7 @@ assertEquals("{\"n\":-1}", parked.value());
   @Test
   void a_third_concurrent_inspection_is_told_to_retry() {
     leader.command("a", new Add(1));
-    leaders.pass(200);
+    leaders.advanceMillis(200);
     List<ByteBuffer> firstTwo = new ArrayList<>();
     List<ByteBuffer> third = new ArrayList<>();
 
@@ -229,7 +229,7 @@ assertEquals("{\"n\":-1}", parked.value());
 
     assertEquals(List.of(), firstTwo);
     assertEquals(Collections.singletonList(null), third, "null makes the client ask again");
-    leaders.pass(50);
+    leaders.advanceMillis(50);
     assertEquals(
         List.of("1", "1"),
         firstTwo.stream()

@@ -60,7 +60,7 @@ class OperatorRepairTest {
   }
 
   private List<ParkedWorkCause> causes() {
-    leaders.pass(500);
+    leaders.advanceMillis(500);
     return leader.status().parkedCauses();
   }
 
@@ -88,12 +88,12 @@ class OperatorRepairTest {
     assertThat(causes()).map(ParkedWorkCause::count).containsExactly(1_100L, 1L);
     String outage = causes().get(0).id();
 
-    ParkedWorkPage.Request request = ParkedWorkPage.Request.first(outage, "");
+    ParkedWorkPage.Request request = ParkedWorkPage.Request.firstPage(outage, "");
     do {
-      ParkedWorkPage page = ParkedWorkPage.decode(leader.read(request.call()).value());
+      ParkedWorkPage page = ParkedWorkPage.decode(leader.read(request.toMachineCall()).value());
       page.items().forEach(it -> discard(it.machineId(), outage));
       request = new ParkedWorkPage.Request(outage, "", page.next(), page.until());
-    } while (request.after() >= 0);
+    } while (request.afterOffset() >= 0);
 
     assertThat(causes())
         .map(ParkedWorkCause::example)
@@ -119,17 +119,17 @@ class OperatorRepairTest {
     IntStream.range(0, 120).forEach(it -> payments.command("p-" + it, new Start()));
 
     List<String> found = new ArrayList<>();
-    ParkedWorkPage.Request request = ParkedWorkPage.Request.first("", "");
+    ParkedWorkPage.Request request = ParkedWorkPage.Request.firstPage("", "");
     do {
-      leaders.pass(5_000);
-      ParkedWorkPage page = ParkedWorkPage.decode(payments.read(request.call()).value());
+      leaders.advanceMillis(5_000);
+      ParkedWorkPage page = ParkedWorkPage.decode(payments.read(request.toMachineCall()).value());
       page.items().forEach(it -> found.add(it.machineId()));
       request = new ParkedWorkPage.Request("", "", page.next(), page.until());
-    } while (request.after() >= 0);
+    } while (request.afterOffset() >= 0);
 
     assertThat(found).hasSize(120).doesNotHaveDuplicates();
     payments.restart();
-    leaders.pass(1_000);
+    leaders.advanceMillis(1_000);
     assertThat(payments.status().parkedCauses()).map(ParkedWorkCause::count).containsExactly(120L);
   }
 
@@ -138,7 +138,7 @@ class OperatorRepairTest {
     failWith("o-1", "bad address");
     String badAddress = causes().get(0).id();
     leader.command("o-1", new SetReason("outage"));
-    leaders.pass(2_000);
+    leaders.advanceMillis(2_000);
 
     discard("o-1", badAddress);
 
@@ -151,7 +151,7 @@ class OperatorRepairTest {
     failWith("o-2", "outage");
 
     discard("o-1", causes().get(0).id());
-    leaders.pass(100);
+    leaders.advanceMillis(100);
 
     assertThat(leader.status().parkedCauses().get(0).example()).endsWith("o-2");
   }
@@ -185,7 +185,7 @@ class OperatorRepairTest {
           .doesNotContain("stored");
     }
     assertThat(send("SetReason", " ".repeat(5_000)).error()).isEqualTo(ErrorCode.MESSAGE_TOO_LARGE);
-    leaders.pass(100);
+    leaders.advanceMillis(100);
     assertThat(leader.state("a")).isEqualTo("fine");
   }
 

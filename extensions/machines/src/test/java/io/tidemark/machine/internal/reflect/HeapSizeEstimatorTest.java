@@ -17,7 +17,7 @@ class HeapSizeEstimatorTest {
     Seats seats =
         new Seats(Map.of("a", LongStream.range(0, 100_000).boxed().toList()), new byte[5_000_000]);
 
-    assertEquals(10e6, (double) HeapSizeEstimator.of(seats, 10), 3e6);
+    assertEquals(10e6, (double) HeapSizeEstimator.estimateBytes(seats, 10), 3e6);
   }
 
   @Test
@@ -25,8 +25,9 @@ class HeapSizeEstimatorTest {
     List<Object> cycle = new ArrayList<>();
     cycle.add(cycle);
 
-    assertEquals(400_000, HeapSizeEstimator.of(cycle, 100_000));
-    assertEquals(400_000, HeapSizeEstimator.of(new java.io.ByteArrayOutputStream(), 100_000));
+    assertEquals(400_000, HeapSizeEstimator.estimateBytes(cycle, 100_000));
+    assertEquals(
+        400_000, HeapSizeEstimator.estimateBytes(new java.io.ByteArrayOutputStream(), 100_000));
   }
 
   @Test
@@ -44,6 +45,6 @@ class HeapSizeEstimatorTest {
           }
         };
 
-    assertEquals(400, HeapSizeEstimator.of(lazy, 100));
+    assertEquals(400, HeapSizeEstimator.estimateBytes(lazy, 100));
   }
 }

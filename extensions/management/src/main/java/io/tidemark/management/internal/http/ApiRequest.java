@@ -18,64 +18,70 @@ import java.util.Map;
  */
 record ApiRequest(Node node, Caller caller, Map<String, String> parameters) {
   /** Returns whether the cluster's ACLs grant the permission to the caller. */
-  boolean may(RequiredPermission access) {
-    return node.broker().allows(caller, access);
+  boolean isAuthorized(RequiredPermission permission) {
+    return node.broker().allows(caller, permission);
   }
 
   /** Fails the request with status 403 unless the caller has the permission. */
-  void require(RequiredPermission access) {
-    if (!may(access)) {
+  void requirePermission(RequiredPermission permission) {
+    if (!isAuthorized(permission)) {
       throw new HttpException(
           StatusCodes.FORBIDDEN,
           "'%s' is not authorized for: %s; %s"
-              .formatted(caller.user(), access, ReservedResources.adviceFor(access)));
+              .formatted(caller.user(), permission, ReservedResources.adviceFor(permission)));
     }
   }
 
   /** Returns whether the query parameter is present and not empty. */
-  boolean has(String name) {
-    return !text(name).isEmpty();
+  boolean hasParameter(String name) {
+    return !parameter(name).isEmpty();
   }
 
   /** Returns the value of a query parameter, or an empty string if it is missing. */
-  String text(String name) {
+  String parameter(String name) {
     return parameters.getOrDefault(name, "");
   }
 
   /** Returns a required parameter, validated by the rules for state machine IDs, keys and names. */
-  String name(String parameter) {
+  String nameParameter(String parameter) {
     try {
-      return MachineCall.checked(parameter, text(parameter));
+      return MachineCall.validateKeyPart(parameter, parameter(parameter));
     } catch (IllegalArgumentException e) {
       throw new HttpException(StatusCodes.BAD_REQUEST, e.getMessage());
     }
   }
 
-  /** Returns a required query parameter, which must be an integer from 0 to {@code most}. */
-  long number(String name, long most) {
-    if (!text(name).matches("\\d{1,18}") || Long.parseLong(text(name)) > most) {
-      throw wrong(name, "a number from 0" + (most < Integer.MAX_VALUE ? " to " + most : ""));
+  /** Returns a required query parameter, which must be an integer from 0 to {@code max}. */
+  long longParameter(String name, long max) {
+    if (!parameter(name).matches("\\d{1,18}") || Long.parseLong(parameter(name)) > max) {
+      throw invalidParameter(
+          name, "a number from 0" + (max < Integer.MAX_VALUE ? " to " + max : ""));
     }
-    return Long.parseLong(text(name));
+    return Long.parseLong(parameter(name));
   }
 
   /**
    * Returns the partition that the parameters name. The ACLs are checked first, so that
    * unauthorized callers cannot find out whether the topic exists.
    */
-  TopicPartition partition(Operation operation) {
-    require(RequiredPermission.topic(operation, text("topic")));
-    TopicImage topic = node.broker().image().topicsByName().get(text("topic"));
+  TopicPartition authorizePartition(Operation operation) {
+    requirePermission(RequiredPermission.topic(operation, parameter("topic")));
+    TopicImage topic = node.broker().image().topicsByName().get(parameter("topic"));
     if (topic == null) {
       throw new HttpException(
-          StatusCodes.NOT_FOUND, "Topic '%s' does not exist".formatted(text("topic")));
+          StatusCodes.NOT_FOUND, "Topic '%s' does not exist".formatted(parameter("topic")));
     }
-    return new TopicPartition(topic.name(), (int) number("partition", topic.partitions() - 1));
+    return new TopicPartition(
+        topic.name(), (int) longParameter("partition", topic.partitions() - 1));
   }
 
-  /** Creates an error with status 400 that quotes a parameter's value and says which values are allowed. */
-  HttpException wrong(String name, String allowed) {
+  /**
+   * Creates an error with status 400 that quotes a parameter's value and says which values are
+   * allowed.
+   */
+  HttpException invalidParameter(String name, String allowed) {
     return new HttpException(
-        StatusCodes.BAD_REQUEST, "%s = '%s'; allowed: %s".formatted(name, text(name), allowed));
+        StatusCodes.BAD_REQUEST,
+        "%s = '%s'; allowed: %s".formatted(name, parameter(name), allowed));
   }
 }

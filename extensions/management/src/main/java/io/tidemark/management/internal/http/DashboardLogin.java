@@ -15,7 +15,7 @@ import java.security.MessageDigest;
  * the user name is ignored.
  */
 public final class DashboardLogin {
-  public static final String PASSWORD = "tidemark.management.password";
+  public static final String PASSWORD_SETTING = "tidemark.management.password";
 
   /**
    * Login attempts are not rate-limited, so the password must be too long for a brute-force attack.
@@ -29,11 +29,11 @@ public final class DashboardLogin {
    *
    * @throws IllegalArgumentException when the password is too short
    */
-  public DashboardLogin(SettingsReader read) {
-    String text = read.text(PASSWORD);
+  public DashboardLogin(SettingsReader settings) {
+    String text = settings.getString(PASSWORD_SETTING);
     if (!text.isEmpty() && text.length() < MIN_LENGTH) {
-      read.fail(
-          PASSWORD,
+      settings.fail(
+          PASSWORD_SETTING,
           text.length() + " characters",
           "empty, or at least " + MIN_LENGTH + " characters, such as from 'openssl rand -hex 16'");
     }
@@ -41,20 +41,20 @@ public final class DashboardLogin {
   }
 
   /** Returns whether a password is configured. */
-  public boolean isOn() {
+  public boolean isEnabled() {
     return password.length > 0;
   }
 
-  boolean admits(HttpRequest request) {
+  boolean hasCorrectPassword(HttpRequest request) {
     return request
         .getHeader(Authorization.class)
-        .map(it -> secretOf(it.credentials()).getBytes(UTF_8))
+        .map(it -> passwordOf(it.credentials()).getBytes(UTF_8))
         // Prevents timing attacks: the duration depends only on the length of the caller's guess.
         .filter(it -> MessageDigest.isEqual(it, password))
         .isPresent();
   }
 
-  private static String secretOf(HttpCredentials credentials) {
+  private static String passwordOf(HttpCredentials credentials) {
     return credentials instanceof BasicHttpCredentials basic
         ? basic.password()
         : credentials.token();

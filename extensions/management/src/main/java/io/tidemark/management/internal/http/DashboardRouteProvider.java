@@ -25,7 +25,7 @@ import java.util.regex.Pattern;
  * a loopback address, and only if the node uses neither TLS nor {@code tidemark.security.secret}.
  */
 public final class DashboardRouteProvider implements ManagementRouteProvider {
-  private static final String PRINCIPAL = "tidemark.management.principal";
+  private static final String PRINCIPAL_SETTING = "tidemark.management.principal";
   private static final Pattern LOOPBACK = Pattern.compile("localhost|127(\\.\\d+){3}|\\[?::1]?");
 
   private final ActorSystem<?> system;
@@ -48,12 +48,12 @@ public final class DashboardRouteProvider implements ManagementRouteProvider {
    * @param readOnly whether to reject all changes, even those that the ACLs allow
    */
   public Route routes(String principal, boolean readOnly) {
-    return routes(principal, readOnly ? Permissions.READ : Permissions.CHANGE).all();
+    return routes(principal, readOnly ? Permissions.READ : Permissions.CHANGE).withoutLogin();
   }
 
-  private DashboardRoutes routes(String principal, Permissions rights) {
+  private DashboardRoutes routes(String principal, Permissions permissions) {
     return new DashboardRoutes(
-        system, new Caller(Caller.Kind.CLIENT, principal, "the dashboard"), rights);
+        system, new Caller(Caller.Kind.CLIENT, principal, "the dashboard"), permissions);
   }
 
   /**
@@ -67,33 +67,41 @@ public final class DashboardRouteProvider implements ManagementRouteProvider {
     return routes(system.settings().config(), settings.readOnly());
   }
 
-  /** Returns the routes for the management port, protected according to the configuration as the class comment describes. */
+  /**
+   * Returns the routes for the management port, protected according to the configuration as the
+   * class comment describes.
+   */
   public Route routes(Config config, boolean readOnly) {
-    String named = config.getString(PRINCIPAL);
-    String principal = named.isEmpty() ? "ANONYMOUS" : named;
-    Permissions rights = readOnly ? Permissions.READ : Permissions.CHANGE;
+    String configuredPrincipal = config.getString(PRINCIPAL_SETTING);
+    String principal = configuredPrincipal.isEmpty() ? "ANONYMOUS" : configuredPrincipal;
+    Permissions permissions = readOnly ? Permissions.READ : Permissions.CHANGE;
     DashboardLogin login = new DashboardLogin(new SettingsReader(config));
-    if (login.isOn()) {
-      return routes(principal, rights).behind(login);
+    if (login.isEnabled()) {
+      return routes(principal, permissions).withLogin(login);
     }
-    String bound = config.getString("akka.management.http.bind-hostname");
+    String bindHostname = config.getString("akka.management.http.bind-hostname");
     boolean isLocal =
-        isLoopback(bound.isEmpty() ? config.getString("akka.management.http.hostname") : bound);
+        isLoopback(
+            bindHostname.isEmpty()
+                ? config.getString("akka.management.http.hostname")
+                : bindHostname);
     boolean isSecured =
         !config.getString("tidemark.security.secret").isEmpty()
             || config.getString("akka.remote.artery.transport").equals("tls-tcp");
-    Route refusal =
-        DashboardRoutes.refuseAll(
+    Route rejection =
+        DashboardRoutes.rejectAll(
             "Without a login, the dashboard is only served on a loopback address, and without TLS"
                 + " or a secret. To serve it here, set "
-                + DashboardLogin.PASSWORD);
-    if (named.isEmpty() && (!isLocal || isSecured)) {
-      return refusal;
+                + DashboardLogin.PASSWORD_SETTING);
+    if (configuredPrincipal.isEmpty() && (!isLocal || isSecured)) {
+      return rejection;
     }
-    Route routes = routes(principal, named.isEmpty() ? rights : Permissions.OVERVIEW).all();
+    Route routes =
+        routes(principal, configuredPrincipal.isEmpty() ? permissions : Permissions.OVERVIEW)
+            .withoutLogin();
     // Check the Host header to prevent DNS rebinding, in which a malicious website resolves its own
     // name to the loopback address.
-    return Directives.extractHost(host -> !isLocal || isLoopback(host) ? routes : refusal);
+    return Directives.extractHost(host -> !isLocal || isLoopback(host) ? routes : rejection);
   }
 
   private static boolean isLoopback(String host) {

@@ -1,6 +1,5 @@
 package io.tidemark.management.internal.http;
 
-import io.tidemark.internal.dispatch.FailureCauses;
 import akka.actor.typed.ActorSystem;
 import akka.http.javadsl.model.ContentTypes;
 import akka.http.javadsl.model.HttpRequest;
@@ -19,6 +18,7 @@ import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.Acl.Operation;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.logging.NodeLoggerNames;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.RequiredPermission;
@@ -36,7 +36,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import org.slf4j.Logger;
 
@@ -77,62 +76,75 @@ public final class DashboardRoutes {
   }
 
   /** Returns the routes for the page and the API. They check the ACLs, but no password. */
-  public Route all() {
+  public Route withoutLogin() {
     return Directives.pathPrefix(
         ROOT,
         () ->
             Directives.concat(
                 Directives.pathEndOrSingleSlash(
-                    () -> Directives.get(() -> Directives.complete(DashboardPage.RESPONSE))),
-Directives.path(PathMatchers.segment("scripts").slash(PathMatchers.segment()), fileName -> Directives.get(() -> Directives.complete(DashboardPage.script(fileName)))),
+                    () -> Directives.get(() -> Directives.complete(DashboardPage.PAGE))),
+                Directives.path(
+                    PathMatchers.segment("scripts").slash(PathMatchers.segment()),
+                    fileName ->
+                        Directives.get(() -> Directives.complete(DashboardPage.script(fileName)))),
                 Directives.path(
                     PathMatchers.segment("api").slash(PathMatchers.segment()),
-                    name ->
+                    endpoint ->
                         Directives.extractRequest(
-                            request -> Directives.completeWithFuture(answer(name, request))))));
+                            request ->
+                                Directives.completeWithFuture(
+                                    handleApiRequest(endpoint, request))))));
   }
 
-  /** Returns a route that responds to every request for the dashboard with status 403 and the reason. */
-  public static Route refuseAll(String reason) {
+  /**
+   * Returns a route that responds to every request for the dashboard with status 403 and the
+   * reason.
+   */
+  public static Route rejectAll(String reason) {
     return Directives.pathPrefix(
-        ROOT, () -> Directives.complete(failure(new HttpException(StatusCodes.FORBIDDEN, reason))));
+        ROOT,
+        () -> Directives.complete(errorResponse(new HttpException(StatusCodes.FORBIDDEN, reason))));
   }
 
   /**
    * Returns the routes with password protection. A request without the correct password gets a
    * basic authentication challenge, which opens the browser's login dialog.
    */
-  public Route behind(DashboardLogin login) {
+  public Route withLogin(DashboardLogin login) {
     HttpResponse challenge =
-        failure(
+        errorResponse(
                 new HttpException(
                     StatusCodes.UNAUTHORIZED,
                     "The password is missing or wrong; it is the node's "
-                        + DashboardLogin.PASSWORD))
+                        + DashboardLogin.PASSWORD_SETTING))
             .addHeader(WWWAuthenticate.create(HttpChallenge.createBasic("Tidemark")));
-    Route refusal = Directives.pathPrefix(ROOT, () -> Directives.complete(challenge));
-    Route routes = all();
-    return Directives.extractRequest(request -> login.admits(request) ? routes : refusal);
+    Route rejection = Directives.pathPrefix(ROOT, () -> Directives.complete(challenge));
+    Route routes = withoutLogin();
+    return Directives.extractRequest(
+        request -> login.hasCorrectPassword(request) ? routes : rejection);
   }
 
-  /** Runs a request to an endpoint under {@code /tidemark/api/}, and responds with its result or error as JSON. */
-  private CompletionStage<HttpResponse> answer(String name, HttpRequest request) {
+  /**
+   * Runs a request to an endpoint under {@code /tidemark/api/}, and responds with its result or
+   * error as JSON.
+   */
+  private CompletionStage<HttpResponse> handleApiRequest(String endpoint, HttpRequest request) {
     String method = request.method().value();
     Node node = Node.of(Tidemark.get(system).system());
     return CompletableFuture.completedFuture(request)
         .thenApply(it -> new ApiRequest(node, caller, HeaderParameters.queryOf(it).toMap()))
         .thenCompose(
             apiRequest -> {
-              apiRequest.require(RequiredPermission.cluster(Operation.DESCRIBE));
-              return dispatch(method, name, apiRequest)
+              apiRequest.requirePermission(RequiredPermission.cluster(Operation.DESCRIBE));
+              return dispatch(method, endpoint, apiRequest)
                   .thenApplyAsync(
-                      result -> json(StatusCodes.OK, result), system.executionContext());
+                      result -> jsonResponse(StatusCodes.OK, result), system.executionContext());
             })
-        .exceptionally(DashboardRoutes::failure)
+        .exceptionally(DashboardRoutes::errorResponse)
         .thenApply(
             response -> {
               if (!method.equals("GET")) {
-                audit(name, request, response.status());
+                audit(endpoint, request, response.status());
               }
               return response;
             });
@@ -142,7 +154,7 @@ Directives.path(PathMatchers.segment("scripts").slash(PathMatchers.segment()), f
    * Writes the audit log. Every API request other than a GET passes through here, so that a new
    * endpoint is audited automatically.
    */
-  private void audit(String name, HttpRequest request, StatusCode status) {
+  private void audit(String endpoint, HttpRequest request, StatusCode status) {
     String method = request.method().value();
     String subject = caller.user() + " at the dashboard: " + method;
     // After a timeout or a conflict, the change may still have been made, at least in part.
@@ -151,8 +163,8 @@ Directives.path(PathMatchers.segment("scripts").slash(PathMatchers.segment()), f
             || status.equals(StatusCodes.CONFLICT)
             || status.equals(StatusCodes.SERVICE_UNAVAILABLE);
     if (status.equals(StatusCodes.FORBIDDEN)) {
-      DENIALS.warn(() -> subject + " " + name + ": denied");
-    } else if (isPossiblyDone && !BackupRoutes.isPolled(method, name)) {
+      DENIALS.warn(() -> subject + " " + endpoint + ": denied");
+    } else if (isPossiblyDone && !BackupRoutes.isPolled(method, endpoint)) {
       AUDIT.info(
           "{} {}: {}",
           subject,
@@ -164,32 +176,43 @@ Directives.path(PathMatchers.segment("scripts").slash(PathMatchers.segment()), f
   }
 
   private CompletionStage<?> dispatch(String method, String endpoint, ApiRequest apiRequest) {
-if (method.equals("GET")) { return read(endpoint, apiRequest); }
-return change(method + " " + endpoint, apiRequest);
-}
+    if (method.equals("GET")) {
+      return handleRead(endpoint, apiRequest);
+    }
+    return handleChange(method + " " + endpoint, apiRequest);
+  }
 
-/** Passes a GET request to its endpoint's handler, and returns the value to send as JSON. */
-private CompletionStage<?> read(String name, ApiRequest apiRequest) {
-    return switch (name) {
+  /** Passes a GET request to its endpoint's handler, and returns the value to send as JSON. */
+  private CompletionStage<?> handleRead(String endpoint, ApiRequest apiRequest) {
+    return switch (endpoint) {
       case "status" ->
           clusterSnapshot()
-              .thenApply(it -> maySeeData(apiRequest) ? it.status() : it.status().withoutData());
-      case "topics" -> clusterSnapshot().thenApply(it -> DashboardTables.topics(apiRequest, it));
-      case "topic" -> clusterSnapshot().thenApply(it -> DashboardTables.topic(apiRequest, it));
+              .thenApply(
+                  it ->
+                      mayReadApplicationData(apiRequest)
+                          ? it.status()
+                          : it.status().withoutApplicationData());
+      case "topics" ->
+          clusterSnapshot().thenApply(it -> DashboardTables.listTopics(apiRequest, it));
+      case "topic" ->
+          clusterSnapshot().thenApply(it -> DashboardTables.describeTopic(apiRequest, it));
       case "rights" -> CompletableFuture.completedFuture(allowedChanges(apiRequest));
       case "partitions" ->
-          clusterSnapshot().thenApply(it -> DashboardTables.partitions(apiRequest, it));
-      case "partition" -> clusterSnapshot().thenCompose(it -> partition(apiRequest, it.view()));
-      case "groups" -> clusterSnapshot().thenApply(it -> DashboardTables.groups(apiRequest, it));
-      case "group" -> clusterSnapshot().thenApply(it -> DashboardTables.group(apiRequest, it));
-      case "backups" -> BackupRoutes.run(apiRequest, BackupTask.Kind.LIST);
+          clusterSnapshot().thenApply(it -> DashboardTables.listPartitions(apiRequest, it));
+      case "partition" ->
+          clusterSnapshot().thenCompose(it -> describePartition(apiRequest, it.view()));
+      case "groups" ->
+          clusterSnapshot().thenApply(it -> DashboardTables.listGroups(apiRequest, it));
+      case "group" ->
+          clusterSnapshot().thenApply(it -> DashboardTables.describeGroup(apiRequest, it));
+      case "backups" -> BackupRoutes.runTask(apiRequest, BackupTask.Kind.LIST);
       case "records" -> {
         requireLogin();
         yield RecordSearch.run(apiRequest, system);
       }
       case "entity" -> {
         requireLogin();
-        yield EntityHistory.read(apiRequest);
+        yield EntityHistory.readPage(apiRequest);
       }
       case "machine" -> {
         requireLogin();
@@ -210,65 +233,72 @@ private CompletionStage<?> read(String name, ApiRequest apiRequest) {
       case "log-levels" ->
           CompletableFuture.completedFuture(
               Map.of(
-                  "readOnly", permissions != Permissions.CHANGE, "levels", LogLevelRoutes.all()));
-      default -> throw unknown("GET " + name);
+                  "readOnly",
+                  permissions != Permissions.CHANGE,
+                  "levels",
+                  LogLevelRoutes.listLevels()));
+      default -> throw unknownEndpoint("GET " + endpoint);
     };
   }
 
-  private CompletionStage<PartitionReport> partition(ApiRequest apiRequest, ClusterView view) {
-    TopicPartition asked = apiRequest.partition(Operation.DESCRIBE);
-    List<PartitionId> known = view.image().partitionsOf(asked.topic());
+  private CompletionStage<PartitionReport> describePartition(
+      ApiRequest apiRequest, ClusterView view) {
+    TopicPartition requested = apiRequest.authorizePartition(Operation.DESCRIBE);
+    List<PartitionId> partitionsInView = view.image().partitionsOf(requested.topic());
     // The view can be slightly older than the metadata against which the request was validated.
-if (asked.partition() >= known.size()) {
+    if (requested.partition() >= partitionsInView.size()) {
       throw new HttpException(
           StatusCodes.SERVICE_UNAVAILABLE,
-          "Partition %s has only just been created. Try again in a second".formatted(asked));
+          "Partition %s has only just been created. Try again in a second".formatted(requested));
     }
-    return ClusterMonitor.get(system).describe(view, known.get(asked.partition()));
+    return ClusterMonitor.get(system)
+        .describePartition(view, partitionsInView.get(requested.partition()));
   }
 
   /**
    * Passes a PUT or DELETE request to its handler, unless the dashboard is read-only.
    *
-   * @param call the HTTP method and the endpoint, such as {@code PUT drain}
+   * @param methodAndEndpoint the HTTP method and the endpoint, such as {@code PUT drain}
    */
-  private CompletionStage<?> change(String call, ApiRequest apiRequest) {
+  private CompletionStage<?> handleChange(String methodAndEndpoint, ApiRequest apiRequest) {
     requireLogin();
     if (permissions != Permissions.CHANGE) {
       throw new HttpException(
           StatusCodes.FORBIDDEN,
           "The dashboard is read-only. To allow changes, set akka.management.http.route-providers-read-only = false");
     }
-    return switch (call) {
-      case "PUT log-levels" -> CompletableFuture.completedFuture(LogLevelRoutes.set(apiRequest));
+    return switch (methodAndEndpoint) {
+      case "PUT log-levels" ->
+          CompletableFuture.completedFuture(LogLevelRoutes.setLevel(apiRequest));
       case "PUT offsets" -> GroupOffsetReset.run(apiRequest);
-      case "PUT voters" -> RepairRoutes.control(apiRequest, ControllerRequest.AddVoter::new);
-      case "DELETE voters" -> RepairRoutes.control(apiRequest, ControllerRequest.RemoveVoter::new);
+      case "PUT voters" -> RepairRoutes.sendForNode(apiRequest, ControllerRequest.AddVoter::new);
+      case "DELETE voters" ->
+          RepairRoutes.sendForNode(apiRequest, ControllerRequest.RemoveVoter::new);
       case "DELETE nodes" ->
-          RepairRoutes.control(apiRequest, ControllerRequest.UnregisterBroker::new);
-      case "PUT drain" -> RepairRoutes.control(apiRequest, ControllerRequest.DrainBroker::new);
+          RepairRoutes.sendForNode(apiRequest, ControllerRequest.UnregisterBroker::new);
+      case "PUT drain" -> RepairRoutes.sendForNode(apiRequest, ControllerRequest.DrainBroker::new);
       case "DELETE drain" ->
-          RepairRoutes.control(apiRequest, ControllerRequest.ActivateBroker::new);
+          RepairRoutes.sendForNode(apiRequest, ControllerRequest.ActivateBroker::new);
       case "PUT parked" -> ParkedWorkRoutes.retry(apiRequest, system);
       case "DELETE parked" -> ParkedWorkRoutes.discard(apiRequest, system);
       case "PUT command" -> MachineRoutes.sendCommand(apiRequest);
       case "DELETE type" -> MachineRoutes.removeType(apiRequest);
       case "DELETE lock" -> MachineRoutes.releaseLock(apiRequest, system);
-      case "PUT skip" -> EntityHistory.skip(apiRequest);
-      case "PUT level" -> RepairRoutes.raiseLevel(apiRequest);
+      case "PUT skip" -> EntityHistory.skipOutboxEvent(apiRequest);
+      case "PUT level" -> RepairRoutes.raiseFeatureLevel(apiRequest);
       case "PUT pause" ->
           RepairRoutes.send(apiRequest, ControllerRequest.AlterSettings.pauseMoves(true));
       case "DELETE pause" ->
           RepairRoutes.send(apiRequest, ControllerRequest.AlterSettings.pauseMoves(false));
-      case "PUT backup" -> BackupRoutes.run(apiRequest, BackupTask.Kind.TAKE);
-      case "PUT backups" -> BackupRoutes.runFrom(apiRequest, BackupTask.Kind.LIST);
-      case "PUT verify" -> BackupRoutes.runFrom(apiRequest, BackupTask.Kind.VERIFY);
+      case "PUT backup" -> BackupRoutes.runTask(apiRequest, BackupTask.Kind.TAKE);
+      case "PUT backups" -> BackupRoutes.runTaskOnRequestedStore(apiRequest, BackupTask.Kind.LIST);
+      case "PUT verify" -> BackupRoutes.runTaskOnRequestedStore(apiRequest, BackupTask.Kind.VERIFY);
       case "PUT restore" -> BackupRoutes.restore(apiRequest);
-      case "PUT cancel-restore" -> BackupRoutes.run(apiRequest, BackupTask.Kind.CANCEL_RESTORE);
+      case "PUT cancel-restore" -> BackupRoutes.runTask(apiRequest, BackupTask.Kind.CANCEL_RESTORE);
       case "DELETE restore" -> RepairRoutes.send(apiRequest, new ControllerRequest.FinishRestore());
       case "PUT loss" -> RepairRoutes.acceptLoss(apiRequest);
       case "DELETE records" -> RepairRoutes.deleteRecords(apiRequest);
-      default -> throw unknown(call);
+      default -> throw unknownEndpoint(methodAndEndpoint);
     };
   }
 
@@ -280,24 +310,28 @@ if (asked.partition() >= known.size()) {
     boolean mayChange = permissions == Permissions.CHANGE;
     return Map.of(
         "cluster",
-        mayChange && apiRequest.may(RequiredPermission.cluster(Operation.ALTER)),
+        mayChange && apiRequest.isAuthorized(RequiredPermission.cluster(Operation.ALTER)),
         "machine",
         mayChange
-            && apiRequest.may(
+            && apiRequest.isAuthorized(
                 RequiredPermission.topic(
-                    Operation.WRITE, TopicName.MACHINES + apiRequest.text("type"))),
+                    Operation.WRITE, TopicName.MACHINES + apiRequest.parameter("type"))),
         "group",
         mayChange
-            && apiRequest.has("group")
-            && apiRequest.may(RequiredPermission.group(Operation.READ, apiRequest.text("group"))));
+            && apiRequest.hasParameter("group")
+            && apiRequest.isAuthorized(
+                RequiredPermission.group(Operation.READ, apiRequest.parameter("group"))));
   }
 
-  /** Returns whether the caller may read all state machines and entities. Only then may the status include details, such as exception messages, that can quote their data. */
-  private boolean maySeeData(ApiRequest apiRequest) {
+  /**
+   * Returns whether the caller may read all state machines and entities. Only then may the status
+   * include details, such as exception messages, that can quote their data.
+   */
+  private boolean mayReadApplicationData(ApiRequest apiRequest) {
     return permissions != Permissions.OVERVIEW
         && apiRequest.node().broker().image().topicsByName().keySet().stream()
             .filter(it -> it.startsWith(TopicName.MACHINES) || it.startsWith(TopicName.JOURNAL))
-            .allMatch(it -> apiRequest.may(RequiredPermission.topic(Operation.READ, it)));
+            .allMatch(it -> apiRequest.isAuthorized(RequiredPermission.topic(Operation.READ, it)));
   }
 
   /** Fails the request with status 403 if the visitor may see only the cluster's status. */
@@ -305,7 +339,7 @@ if (asked.partition() >= known.size()) {
     if (permissions == Permissions.OVERVIEW) {
       throw new HttpException(
           StatusCodes.FORBIDDEN,
-          "Records and changes need a login; set " + DashboardLogin.PASSWORD);
+          "Records and changes need a login; set " + DashboardLogin.PASSWORD_SETTING);
     }
   }
 
@@ -313,21 +347,26 @@ if (asked.partition() >= known.size()) {
     return ClusterMonitor.get(system).snapshot();
   }
 
-  private static HttpException unknown(String call) {
+  private static HttpException unknownEndpoint(String methodAndEndpoint) {
     return new HttpException(
-        StatusCodes.NOT_FOUND, call + " is not part of the API; see docs/how-to/dashboard.md");
+        StatusCodes.NOT_FOUND,
+        methodAndEndpoint + " is not part of the API; see docs/how-to/dashboard.md");
   }
 
-  /** Converts an exception to a JSON error, with status 503 unless it is an {@link HttpException}. */
-  private static HttpResponse failure(Throwable failure) {
-    Throwable cause = FailureCauses.cause(failure);
+  /**
+   * Converts an exception to a JSON error, with status 503 unless it is an {@link HttpException}.
+   */
+  private static HttpResponse errorResponse(Throwable failure) {
+    Throwable cause = FailureCauses.unwrap(failure);
     StatusCode status =
-        cause instanceof HttpException refusal ? refusal.status() : StatusCodes.SERVICE_UNAVAILABLE;
-    return json(
+        cause instanceof HttpException rejection
+            ? rejection.status()
+            : StatusCodes.SERVICE_UNAVAILABLE;
+    return jsonResponse(
         status, Map.of("error", Objects.requireNonNullElse(cause.getMessage(), cause.toString())));
   }
 
-  private static HttpResponse json(StatusCode status, Object content) {
+  private static HttpResponse jsonResponse(StatusCode status, Object content) {
     try {
       return HttpResponse.create()
           .withStatus(status)

@@ -37,56 +37,57 @@ final class DashboardTables {
   private DashboardTables() {}
 
   /** Returns a page of topics, sorted by name but with the internal topics last. */
-  static Page<TopicRow> topics(ApiRequest apiRequest, Snapshot snapshot) {
-    return page(
+  static Page<TopicRow> listTopics(ApiRequest apiRequest, Snapshot snapshot) {
+    return paginate(
         apiRequest,
         snapshot.view().image().topicsByName().keySet().stream()
-            .filter(it -> showsTopic(apiRequest, it))
+            .filter(it -> isTopicVisible(apiRequest, it))
             .sorted(Comparator.comparing(TopicName::isInternal))
             .toList(),
         TopicName::isInternal,
-        topic -> rowOf(apiRequest, snapshot, topic));
+        topic -> topicRow(apiRequest, snapshot, topic));
   }
 
   /** Returns the row of the topic that the parameter {@code id} names. */
-  static TopicRow topic(ApiRequest apiRequest, Snapshot snapshot) {
-    String name = apiRequest.text("id");
-    apiRequest.require(RequiredPermission.topic(Operation.DESCRIBE, name));
+  static TopicRow describeTopic(ApiRequest apiRequest, Snapshot snapshot) {
+    String name = apiRequest.parameter("id");
+    apiRequest.requirePermission(RequiredPermission.topic(Operation.DESCRIBE, name));
     if (!snapshot.view().image().topicsByName().containsKey(name)) {
       throw new HttpException(StatusCodes.NOT_FOUND, "Topic '%s' does not exist".formatted(name));
     }
-    return rowOf(apiRequest, snapshot, name);
+    return topicRow(apiRequest, snapshot, name);
   }
 
-  private static TopicRow rowOf(ApiRequest apiRequest, Snapshot snapshot, String topic) {
+  private static TopicRow topicRow(ApiRequest apiRequest, Snapshot snapshot, String topic) {
     return TopicRow.of(
         snapshot.view(),
         topic,
-        apiRequest.may(RequiredPermission.topic(Operation.DESCRIBE_CONFIGS, topic)));
+        apiRequest.isAuthorized(RequiredPermission.topic(Operation.DESCRIBE_CONFIGS, topic)));
   }
 
   /** Returns a page of partitions, starting with those that are offline or under-replicated. */
-  static Page<PartitionRow> partitions(ApiRequest apiRequest, Snapshot snapshot) {
-    return page(
+  static Page<PartitionRow> listPartitions(ApiRequest apiRequest, Snapshot snapshot) {
+    return paginate(
         apiRequest,
-        PartitionRow.worstFirst(snapshot.view().image(), it -> showsTopic(apiRequest, it)),
+        PartitionRow.listWorstFirst(snapshot.view().image(), it -> isTopicVisible(apiRequest, it)),
         partition -> PartitionRow.isInternalAndInSync(snapshot.view(), partition),
         partition -> PartitionRow.of(snapshot.view(), partition));
   }
 
   /** Returns a page of consumer groups, starting with those that have been stalled the longest. */
-  static Page<GroupRow> groups(ApiRequest apiRequest, Snapshot snapshot) {
-    List<GroupLag> shown =
+  static Page<GroupRow> listGroups(ApiRequest apiRequest, Snapshot snapshot) {
+    List<GroupLag> visible =
         snapshot.groups().stream()
             .filter(
                 group ->
-                    group.id().contains(apiRequest.text("filter"))
-                        && apiRequest.may(RequiredPermission.group(Operation.DESCRIBE, group.id())))
+                    group.id().contains(apiRequest.parameter("filter"))
+                        && apiRequest.isAuthorized(
+                            RequiredPermission.group(Operation.DESCRIBE, group.id())))
             .sorted(Comparator.comparingLong(it -> -it.stalledMs()))
             .toList();
-    return page(
+    return paginate(
         apiRequest,
-        shown,
+        visible,
         group ->
             new GroupRow(
                 group.id(),
@@ -96,10 +97,13 @@ final class DashboardTables {
                 group.stalledMs()));
   }
 
-  /** Returns a page of the offsets and lag in each partition, for the consumer group that the parameter {@code id} names. */
-  static Page<GroupLag.Position> group(ApiRequest apiRequest, Snapshot snapshot) {
-    String id = apiRequest.text("id");
-    apiRequest.require(RequiredPermission.group(Operation.DESCRIBE, id));
+  /**
+   * Returns a page of the offsets and lag in each partition, for the consumer group that the
+   * parameter {@code id} names.
+   */
+  static Page<GroupLag.Position> describeGroup(ApiRequest apiRequest, Snapshot snapshot) {
+    String id = apiRequest.parameter("id");
+    apiRequest.requirePermission(RequiredPermission.group(Operation.DESCRIBE, id));
     GroupLag group =
         snapshot.groups().stream()
             .filter(it -> it.id().equals(id))
@@ -110,20 +114,21 @@ final class DashboardTables {
                         StatusCodes.NOT_FOUND,
                         "Group '%s' does not exist, or its coordinator does not answer"
                             .formatted(id)));
-    return page(
+    return paginate(
         apiRequest,
-        group.partitions().stream().filter(it -> showsTopic(apiRequest, it.topic())).toList(),
+        group.partitions().stream().filter(it -> isTopicVisible(apiRequest, it.topic())).toList(),
         it -> it);
   }
 
   /** Returns whether the topic matches the request's filter, and the caller may describe it. */
-  private static boolean showsTopic(ApiRequest apiRequest, String topic) {
-    return topic.contains(apiRequest.text("filter"))
-        && apiRequest.may(RequiredPermission.topic(Operation.DESCRIBE, topic));
+  private static boolean isTopicVisible(ApiRequest apiRequest, String topic) {
+    return topic.contains(apiRequest.parameter("filter"))
+        && apiRequest.isAuthorized(RequiredPermission.topic(Operation.DESCRIBE, topic));
   }
 
-  private static <A, T> Page<T> page(ApiRequest apiRequest, List<A> all, Function<A, T> row) {
-    return page(apiRequest, all, it -> false, row);
+  private static <A, T> Page<T> paginate(
+      ApiRequest apiRequest, List<A> items, Function<A, T> toRow) {
+    return paginate(apiRequest, items, it -> false, toRow);
   }
 
   /**
@@ -131,16 +136,19 @@ final class DashboardTables {
    *
    * @param isFoldable selects the items to hide if the parameter {@code fold} is true
    */
-  private static <A, T> Page<T> page(
-      ApiRequest apiRequest, List<A> all, Predicate<A> isFoldable, Function<A, T> row) {
-    int from = apiRequest.has("from") ? (int) apiRequest.number("from", Integer.MAX_VALUE) : 0;
-    List<A> unfolded = all.stream().filter(isFoldable.negate()).toList();
-    List<A> shown = apiRequest.text("fold").equals("true") ? unfolded : all;
+  private static <A, T> Page<T> paginate(
+      ApiRequest apiRequest, List<A> items, Predicate<A> isFoldable, Function<A, T> toRow) {
+    int from =
+        apiRequest.hasParameter("from")
+            ? (int) apiRequest.longParameter("from", Integer.MAX_VALUE)
+            : 0;
+    List<A> unfolded = items.stream().filter(isFoldable.negate()).toList();
+    List<A> visible = apiRequest.parameter("fold").equals("true") ? unfolded : items;
     return new Page<>(
-        shown.size(),
+        visible.size(),
         from,
         PAGE_ROWS,
-        all.size() - unfolded.size(),
-        shown.stream().skip(from).limit(PAGE_ROWS).map(row).toList());
+        items.size() - unfolded.size(),
+        visible.stream().skip(from).limit(PAGE_ROWS).map(toRow).toList());
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.management.internal.http;
 
-import org.jspecify.annotations.Nullable;
 import akka.http.javadsl.model.StatusCodes;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
@@ -25,6 +24,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The HTTP endpoints with which an operator inspects an Akka Persistence entity in the replicated
@@ -34,7 +34,7 @@ import java.util.concurrent.CompletionStage;
  */
 final class EntityHistory {
   private static final int MAX_EVENTS = 100;
-  private static final String OUTBOX = "outbox/";
+  private static final String OUTBOX_PREFIX = "outbox/";
 
   /**
    * An event or a durable state, formatted for display.
@@ -56,94 +56,117 @@ final class EntityHistory {
    *     it has none
    */
   record HistoryPage(
-      long highest, long deletedTo, List<DisplayedEntry> events, long next, @Nullable DisplayedEntry state) {}
+      long highest,
+      long deletedTo,
+      List<DisplayedEntry> events,
+      long next,
+      @Nullable DisplayedEntry state) {}
 
   private EntityHistory() {}
 
   /** Makes an outbox skip the event on which it is failing. */
-  static CompletionStage<?> skip(ApiRequest request) {
-    request.require(ReservedResources.OPERATOR);
-    if (request.has("topic") && request.text("topic").startsWith(TopicName.MACHINES)) {
-      return skipOfMachine(request, request.text("topic"));
+  static CompletionStage<?> skipOutboxEvent(ApiRequest request) {
+    request.requirePermission(ReservedResources.OPERATOR);
+    if (request.hasParameter("topic")
+        && request.parameter("topic").startsWith(TopicName.MACHINES)) {
+      return skipMachineOutboxEvent(request, request.parameter("topic"));
     }
-    JournalPartitions streams = journalOf(request, Operation.WRITE);
-    if (!request.has("reader")) {
-      throw request.wrong("reader", "outbox/NAME");
+    JournalPartitions journal = authorizeJournal(request, Operation.WRITE);
+    if (!request.hasParameter("reader")) {
+      throw request.invalidParameter("reader", "outbox/NAME");
     }
-    return new SkippedEventStore(streams, request.text("reader"))
-        .skip(request.text("id"), request.number("number", Long.MAX_VALUE))
+    return new SkippedEventStore(journal, request.parameter("reader"))
+        .skip(request.parameter("id"), request.longParameter("number", Long.MAX_VALUE))
         .handle(
             (done, failure) -> {
               if (failure == null) {
                 return Map.of("skipped", true);
               }
-              Throwable cause = FailureCauses.cause(failure);
-if (cause instanceof JournalException rejection && rejection.error() == ErrorCode.INVALID_REQUEST) {
-throw new HttpException(StatusCodes.NOT_FOUND, rejection.getMessage()); }
-throw new CompletionException(cause);
+              Throwable cause = FailureCauses.unwrap(failure);
+              if (cause instanceof JournalException rejection
+                  && rejection.error() == ErrorCode.INVALID_REQUEST) {
+                throw new HttpException(StatusCodes.NOT_FOUND, rejection.getMessage());
+              }
+              throw new CompletionException(cause);
             });
   }
 
   /** Makes the outbox of a state machine type skip the event on which it is failing. */
-  private static CompletionStage<?> skipOfMachine(ApiRequest request, String topic) {
+  private static CompletionStage<?> skipMachineOutboxEvent(ApiRequest request, String topic) {
     MachineTypeClient.authorize(
         request, Operation.WRITE, topic.substring(TopicName.MACHINES.length()));
-    if (!request.text("reader").startsWith(OUTBOX)) {
-      throw request.wrong("reader", "outbox/NAME");
+    if (!request.parameter("reader").startsWith(OUTBOX_PREFIX)) {
+      throw request.invalidParameter("reader", "outbox/NAME");
     }
-    RuntimeRequestSender calls =
+    RuntimeRequestSender sender =
         new RuntimeRequestSender(
-            request.node().standbys().client(topic)::call,
+            request.node().standbys().client(topic)::submit,
             request.node().system().settings().config().getDuration("tidemark.client.api-timeout"),
-            (error, isUnknown, message) ->
+            (error, isOutcomeUnknown, message) ->
                 new HttpException(
                     error == ErrorCode.INVALID_REQUEST
                         ? StatusCodes.NOT_FOUND
                         : StatusCodes.SERVICE_UNAVAILABLE,
                     message));
-    return new OutboxClient(calls, request.text("reader").substring(OUTBOX.length()))
-        .skip(request.text("id"), request.number("number", Long.MAX_VALUE))
+    return new OutboxClient(sender, request.parameter("reader").substring(OUTBOX_PREFIX.length()))
+        .skipEvent(request.parameter("id"), request.longParameter("number", Long.MAX_VALUE))
         .thenApply(done -> Map.of("skipped", true));
   }
 
-  /** Checks the caller's ACLs, and returns the journal that the parameter {@code topic} names, or else the default journal. The request must also name an entity. */
-  private static JournalPartitions journalOf(ApiRequest request, Operation operation) {
-    String topic = request.has("topic") ? request.text("topic") : TopicName.JOURNAL;
-    request.require(RequiredPermission.topic(operation, topic));
-    if (!request.has("id")) {
-      throw request.wrong("id", "a persistence ID, such as Account|7");
+  /**
+   * Checks the caller's ACLs, and returns the journal that the parameter {@code topic} names, or
+   * else the default journal. The request must also name an entity.
+   */
+  private static JournalPartitions authorizeJournal(ApiRequest request, Operation operation) {
+    String topic = request.hasParameter("topic") ? request.parameter("topic") : TopicName.JOURNAL;
+    request.requirePermission(RequiredPermission.topic(operation, topic));
+    if (!request.hasParameter("id")) {
+      throw request.invalidParameter("id", "a persistence ID, such as Account|7");
     }
-    JournalPartitions streams = request.node().journals().find(topic).orElse(null);
-    if (streams == null) {
+    JournalPartitions journal = request.node().journals().find(topic).orElse(null);
+    if (journal == null) {
       throw new HttpException(
           StatusCodes.NOT_FOUND,
           "No entity has used the replicated journal; see docs/how-to/entities.md");
     }
-    return streams;
+    return journal;
   }
 
-  /** Returns a page of the events of the entity {@code id}, starting at the sequence number in the parameter {@code from}. */
-  static CompletionStage<HistoryPage> read(ApiRequest request) {
-    JournalPartitions streams = journalOf(request, Operation.READ);
-    String id = request.text("id");
-    long from = request.has("from") ? request.number("from", Long.MAX_VALUE) : 1;
+  /**
+   * Returns a page of the events of the entity {@code id}, starting at the sequence number in the
+   * parameter {@code from}.
+   */
+  static CompletionStage<HistoryPage> readPage(ApiRequest request) {
+    JournalPartitions journal = authorizeJournal(request, Operation.READ);
+    String persistenceId = request.parameter("id");
+    long fromSequenceNr =
+        request.hasParameter("from") ? request.longParameter("from", Long.MAX_VALUE) : 1;
 
-    EventStore store = new EventStore(streams);
+    EventStore store = new EventStore(journal);
     CompletionStage<DisplayedEntry> state =
-        new StateStore(streams).get(id).thenApply(it -> it.map(EntityHistory::show).orElse(null));
+        new StateStore(journal)
+            .get(persistenceId)
+            .thenApply(it -> it.map(EntityHistory::toDisplayedEntry).orElse(null));
     return store
-        .head(id)
+        .readHead(persistenceId)
         .thenCompose(
             head -> {
-              EventReplay replay = store.replay(id, head, from, Long.MAX_VALUE);
-              return fill(replay, new ArrayList<>())
+              EventReplay replay =
+                  store.replay(persistenceId, head, fromSequenceNr, Long.MAX_VALUE);
+              return readEvents(replay, new ArrayList<>())
                   .thenCombine(
                       state,
-                      (events, shown) -> {
+                      (events, displayedState) -> {
                         long next = 0;
-if (events.size() > MAX_EVENTS) { next = events.remove(MAX_EVENTS).sequenceNr(); }
+                        if (events.size() > MAX_EVENTS) {
+                          next = events.remove(MAX_EVENTS).sequenceNr();
+                        }
                         return new HistoryPage(
-                            head.number(), replay.deletedTo(), events, next, shown);
+                            head.sequenceNr(),
+                            replay.deletedToSequenceNr(),
+                            events,
+                            next,
+                            displayedState);
                       });
             });
   }
@@ -151,40 +174,40 @@ if (events.size() > MAX_EVENTS) { next = events.remove(MAX_EVENTS).sequenceNr();
   /**
    * Reads a page of events plus one more, whose sequence number says where the next page begins.
    */
-  private static CompletionStage<List<DisplayedEntry>> fill(
-      EventReplay replay, List<DisplayedEntry> shown) {
-    if (!replay.hasNext() || shown.size() > MAX_EVENTS) {
-      return CompletableFuture.completedFuture(shown);
+  private static CompletionStage<List<DisplayedEntry>> readEvents(
+      EventReplay replay, List<DisplayedEntry> entries) {
+    if (!replay.hasNext() || entries.size() > MAX_EVENTS) {
+      return CompletableFuture.completedFuture(entries);
     }
     return replay
         .next()
         .thenCompose(
             events -> {
               events.stream()
-                  .limit(MAX_EVENTS + 1L - shown.size())
+                  .limit(MAX_EVENTS + 1L - entries.size())
                   .forEach(
                       event ->
-                          shown.add(
-                              show(
+                          entries.add(
+                              toDisplayedEntry(
                                   event.sequenceNr(),
                                   event.timestamp(),
                                   event.tags(),
                                   event.payload())));
-              return fill(replay, shown);
+              return readEvents(replay, entries);
             });
   }
 
-  private static DisplayedEntry show(JournalRecord.State state) {
+  private static DisplayedEntry toDisplayedEntry(JournalRecord.State state) {
     List<String> tags = state.tag().isEmpty() ? List.of() : List.of(state.tag());
     return state
         .value()
-        .map(value -> show(state.revision(), state.timestamp(), tags, value))
+        .map(value -> toDisplayedEntry(state.revision(), state.timestamp(), tags, value))
         .orElse(new DisplayedEntry(state.revision(), state.timestamp(), "", tags, "(deleted)"));
   }
 
-  private static DisplayedEntry show(
-      long number, long timeMs, List<String> tags, SerializedPayload payload) {
+  private static DisplayedEntry toDisplayedEntry(
+      long sequenceNr, long timeMs, List<String> tags, SerializedPayload payload) {
     return new DisplayedEntry(
-        number, timeMs, payload.manifest(), tags, StoredValueFormatter.of(payload.bytes()));
+        sequenceNr, timeMs, payload.manifest(), tags, StoredValueFormatter.format(payload.bytes()));
   }
 }

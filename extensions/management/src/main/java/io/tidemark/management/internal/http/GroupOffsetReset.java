@@ -31,41 +31,44 @@ final class GroupOffsetReset {
   private static final int PARALLELISM = 16;
 
   /** Looks up the offset to which the group is reset in one partition. */
-  private interface Target extends Function<PartitionReader, CompletionStage<Long>> {}
+  private interface OffsetLookup extends Function<PartitionReader, CompletionStage<Long>> {}
 
   private GroupOffsetReset() {}
 
-  /** Resets the offsets of the group that the request names, and returns the number of affected partitions. */
+  /**
+   * Resets the offsets of the group that the request names, and returns the number of affected
+   * partitions.
+   */
   static CompletionStage<Map<String, Integer>> run(ApiRequest request) {
-    String id = request.text("id");
-    if (id.isEmpty()) {
-      throw request.wrong("id", "the ID of a group");
+    String groupId = request.parameter("id");
+    if (groupId.isEmpty()) {
+      throw request.invalidParameter("id", "the ID of a group");
     }
-    request.require(RequiredPermission.group(Operation.READ, id));
-    Target target = targetOf(request);
+    request.requirePermission(RequiredPermission.group(Operation.READ, groupId));
+    OffsetLookup target = parseTarget(request);
     TidemarkClient client = request.node().client();
     return client
         .admin()
-        .describeGroup(id)
+        .describeGroup(groupId)
         .thenCompose(
             group ->
-                Source.from(partitionsOf(request, group))
-                    .mapAsync(PARALLELISM, it -> offsetOf(client, it, target))
+                Source.from(selectPartitions(request, group))
+                    .mapAsync(PARALLELISM, it -> lookUpOffset(client, it, target))
                     .runWith(ForeignStages.detachSink(Sink.seq()), request.node().system()))
         .thenCompose(
-            found ->
+            offsets ->
                 client
                     .admin()
                     .setGroupOffsets(
-                        id,
-                        found.stream()
+                        groupId,
+                        offsets.stream()
                             .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)))
-                    .thenApply(done -> Map.of("partitions", found.size())));
+                    .thenApply(done -> Map.of("partitions", offsets.size())));
   }
 
   /** Parses the parameter {@code to}, which is {@code earliest}, {@code latest} or a time. */
-  private static Target targetOf(ApiRequest request) {
-    String to = request.text("to");
+  private static OffsetLookup parseTarget(ApiRequest request) {
+    String to = request.parameter("to");
     if (to.equals("earliest")) {
       return PartitionReader::earliest;
     }
@@ -81,21 +84,29 @@ final class GroupOffsetReset {
               .latest()
               .thenCompose(end -> reader.firstSince(time).thenApply(it -> it.orElse(end)));
     } catch (DateTimeParseException | ArithmeticException e) {
-      throw request.wrong("to", "earliest, latest, or a time such as 2030-01-31T12:00:00Z");
+      throw request.invalidParameter(
+          "to", "earliest, latest, or a time such as 2030-01-31T12:00:00Z");
     }
   }
 
-  /** Returns the group's partitions, or only those of the requested topic. Fails the request if there are none, if the caller may not read them, or if the group has members. */
-  private static List<TopicPartition> partitionsOf(ApiRequest request, GroupDescription group) {
-    if (request.has("topic")) {
-      request.require(RequiredPermission.topic(Operation.READ, request.text("topic")));
+  /**
+   * Returns the group's partitions, or only those of the requested topic. Fails the request if
+   * there are none, if the caller may not read them, or if the group has members.
+   */
+  private static List<TopicPartition> selectPartitions(ApiRequest request, GroupDescription group) {
+    if (request.hasParameter("topic")) {
+      request.requirePermission(
+          RequiredPermission.topic(Operation.READ, request.parameter("topic")));
     }
-    List<TopicPartition> chosen =
+    List<TopicPartition> selected =
         group.partitions().keySet().stream()
-            .filter(it -> !request.has("topic") || it.topic().equals(request.text("topic")))
+            .filter(
+                it ->
+                    !request.hasParameter("topic") || it.topic().equals(request.parameter("topic")))
             .toList();
-    if (!chosen.stream()
-        .allMatch(it -> request.may(RequiredPermission.topic(Operation.READ, it.topic())))) {
+    if (!selected.stream()
+        .allMatch(
+            it -> request.isAuthorized(RequiredPermission.topic(Operation.READ, it.topic())))) {
       // The message names no topic, because the caller may not be allowed to know that it exists.
       throw new HttpException(
           StatusCodes.FORBIDDEN,
@@ -107,22 +118,25 @@ final class GroupOffsetReset {
           StatusCodes.CONFLICT,
           "Group '%s' has members; stop its consumers first".formatted(group.groupId()));
     }
-    if (chosen.isEmpty()) {
+    if (selected.isEmpty()) {
       throw new HttpException(
           StatusCodes.NOT_FOUND,
           "Group '%s' has no offsets%s"
               .formatted(
                   group.groupId(),
-                  request.has("topic") ? " in topic '" + request.text("topic") + "'" : ""));
+                  request.hasParameter("topic")
+                      ? " in topic '" + request.parameter("topic") + "'"
+                      : ""));
     }
-    return chosen;
+    return selected;
   }
 
-  private static CompletionStage<Map.Entry<TopicPartition, Long>> offsetOf(
-      TidemarkClient client, TopicPartition partition, Target target) {
+  private static CompletionStage<Map.Entry<TopicPartition, Long>> lookUpOffset(
+      TidemarkClient client, TopicPartition partition, OffsetLookup target) {
     return client
         .reader(partition.topic(), partition.partition())
-        .thenCompose(reader -> target.apply(reader).whenComplete((found, failure) -> reader.stop()))
+        .thenCompose(
+            reader -> target.apply(reader).whenComplete((offset, failure) -> reader.stop()))
         .thenApply(offset -> Map.entry(partition, offset));
   }
 }

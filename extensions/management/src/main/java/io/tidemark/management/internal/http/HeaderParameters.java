@@ -25,43 +25,44 @@ public final class HeaderParameters {
   /**
    * The headers' name prefix, followed by a counter. Each value is {@code name=value} in Base64.
    */
-  private static final String HEADER = "tidemark-parameter-";
+  private static final String HEADER_PREFIX = "tidemark-parameter-";
 
-  private static final int MAX_IN_URI = 500;
+  private static final int MAX_LENGTH_IN_URI = 500;
 
   private HeaderParameters() {}
 
   /**
-   * Encodes each long query parameter as a header, passes it to {@code headers}, and returns the
+   * Encodes each long query parameter as a header, passes it to {@code addHeader}, and returns the
    * URI without those parameters.
    */
-  public static URI moveToHeaders(URI uri, BiConsumer<String, String> headers) {
+  public static URI moveToHeaders(URI uri, BiConsumer<String, String> addHeader) {
     if (uri.getRawQuery() == null) {
       return uri;
     }
-    StringJoiner rest = new StringJoiner("&", uri.toString().split("\\?", 2)[0] + "?", "");
-    int moved = 0;
+    StringJoiner shortenedUri = new StringJoiner("&", uri.toString().split("\\?", 2)[0] + "?", "");
+    int headerCount = 0;
     for (String parameter : uri.getRawQuery().split("&", -1)) {
-      if (parameter.length() > MAX_IN_URI) {
-        byte[] plain = URLDecoder.decode(parameter, UTF_8).getBytes(UTF_8);
-        headers.accept(HEADER + moved++, Base64.getEncoder().encodeToString(plain));
+      if (parameter.length() > MAX_LENGTH_IN_URI) {
+        byte[] decoded = URLDecoder.decode(parameter, UTF_8).getBytes(UTF_8);
+        addHeader.accept(
+            HEADER_PREFIX + headerCount++, Base64.getEncoder().encodeToString(decoded));
       } else {
-        rest.add(parameter);
+        shortenedUri.add(parameter);
       }
     }
-    return URI.create(rest.toString());
+    return URI.create(shortenedUri.toString());
   }
 
   /** Returns the request's query parameters, including those that the client moved into headers. */
   static Query queryOf(HttpRequest request) {
-    Query all = request.getUri().query();
+    Query query = request.getUri().query();
     for (HttpHeader header : request.getHeaders()) {
-      if (header.lowercaseName().startsWith(HEADER)) {
+      if (header.lowercaseName().startsWith(HEADER_PREFIX)) {
         String[] parts = decode(header).split("=", 2);
-        all = all.withParam(parts[0], parts.length == 2 ? parts[1] : "");
+        query = query.withParam(parts[0], parts.length == 2 ? parts[1] : "");
       }
     }
-    return all;
+    return query;
   }
 
   private static String decode(HttpHeader header) {

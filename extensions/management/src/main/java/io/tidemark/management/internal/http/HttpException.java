@@ -1,7 +1,7 @@
 package io.tidemark.management.internal.http;
 
-import org.jspecify.annotations.Nullable;
 import akka.http.javadsl.model.StatusCode;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Fails a request to the dashboard's API with a specific HTTP status. The message is returned to

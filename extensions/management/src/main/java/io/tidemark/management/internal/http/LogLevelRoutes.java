@@ -23,20 +23,20 @@ final class LogLevelRoutes {
   private LogLevelRoutes() {}
 
   /** Returns the levels by logger name, without the loggers that inherit their level. */
-  static Map<String, String> all() {
+  static Map<String, String> listLevels() {
     requireLogback();
-    return Logback.all();
+    return Logback.listLevels();
   }
 
   /** Sets the level of the logger that the request names, and returns the resulting levels. */
-  static Map<String, String> set(ApiRequest apiRequest) {
-    apiRequest.require(RequiredPermission.cluster(Operation.ALTER));
+  static Map<String, String> setLevel(ApiRequest apiRequest) {
+    apiRequest.requirePermission(RequiredPermission.cluster(Operation.ALTER));
     requireLogback();
-    if (!LEVELS.contains(apiRequest.text("level"))) {
-      throw apiRequest.wrong("level", String.join(", ", LEVELS));
+    if (!LEVELS.contains(apiRequest.parameter("level"))) {
+      throw apiRequest.invalidParameter("level", String.join(", ", LEVELS));
     }
-    Logback.set(apiRequest);
-    return all();
+    Logback.setLevel(apiRequest);
+    return listLevels();
   }
 
   private static void requireLogback() {
@@ -52,7 +52,7 @@ final class LogLevelRoutes {
   private static final class Logback {
     private static final LoggerContext CONTEXT = (LoggerContext) LoggerFactory.getILoggerFactory();
 
-    static Map<String, String> all() {
+    static Map<String, String> listLevels() {
       Map<String, String> levels = new TreeMap<>();
       CONTEXT.getLoggerList().stream()
           .filter(it -> it.getLevel() != null)
@@ -64,19 +64,20 @@ final class LogLevelRoutes {
      * Sets the level of an existing logger. Unknown names are rejected because Logback never frees
      * a logger, so creating them would leak memory.
      */
-    static synchronized void set(ApiRequest apiRequest) {
-      var logger = CONTEXT.exists(apiRequest.text("logger"));
-      Level level = Level.toLevel(apiRequest.text("level"), null);
+    static synchronized void setLevel(ApiRequest apiRequest) {
+      var logger = CONTEXT.exists(apiRequest.parameter("logger"));
+      Level level = Level.toLevel(apiRequest.parameter("level"), null);
       if (logger == null) {
-        throw apiRequest.wrong("logger", "an existing logger, such as io.tidemark or ROOT");
+        throw apiRequest.invalidParameter(
+            "logger", "an existing logger, such as io.tidemark or ROOT");
       } else if (level == null && logger.getName().equals("ROOT")) {
-        throw apiRequest.wrong("level", "any other, because ROOT has no parent");
+        throw apiRequest.invalidParameter("level", "any other, because ROOT has no parent");
       }
       var audit = CONTEXT.getLogger(NodeLoggerNames.AUDIT);
       if (level == null || level.isGreaterOrEqual(Level.WARN)) {
         String name = logger.getName();
         if (name.equals(NodeLoggerNames.AUDIT)) {
-          throw apiRequest.wrong(
+          throw apiRequest.invalidParameter(
               "level",
               "INFO, DEBUG or TRACE, because the audit log cannot be disabled at run time");
         }

@@ -26,25 +26,29 @@ import java.util.stream.IntStream;
  * distributed lock.
  */
 final class MachineRoutes {
-  private static final int PAGE_IDS = 50;
+  private static final int IDS_PER_PAGE = 50;
 
   private MachineRoutes() {}
 
-  /** Returns a state machine's state, its pending timers, messages and external calls, and a page of its history. */
+  /**
+   * Returns a state machine's state, its pending timers, messages and external calls, and a page of
+   * its history.
+   */
   static CompletionStage<?> inspect(ApiRequest request, ClusterView cluster) {
-    MachineTypeClient type = MachineTypeClient.authorize(request, Operation.READ);
-    String id = request.name("id");
-    MachineView.Cursor from =
-        request.has("from")
-            ? MachineView.Cursor.parse(request.text("from"))
+    MachineTypeClient client = MachineTypeClient.authorize(request, Operation.READ);
+    String id = request.nameParameter("id");
+    MachineView.Cursor cursor =
+        request.hasParameter("from")
+            ? MachineView.Cursor.parse(request.parameter("from"))
             : MachineView.Cursor.NEWEST;
-    if (from == null) {
-      throw request.wrong("from", "the cursor that the previous page returned");
+    if (cursor == null) {
+      throw request.invalidParameter("from", "the cursor that the previous page returned");
     }
-    return type.read(
+    return client
+        .read(
             "Reading state machine '%s'".formatted(id),
-            type.partitionOf(id),
-            MachineView.request(id, from))
+            client.partitionOf(id),
+            MachineView.request(id, cursor))
         .thenCompose(it -> ParkedAtReceiverSearch.addTo(MachineView.decode(it), request, cluster))
         .thenApply(it -> Map.of("machine", it));
   }
@@ -54,42 +58,54 @@ final class MachineRoutes {
    * that would run that state machine's commands.
    */
   static CompletionStage<?> describeType(ApiRequest request) {
-    MachineTypeClient type = MachineTypeClient.authorize(request, Operation.READ);
-    return type.read(
+    MachineTypeClient client = MachineTypeClient.authorize(request, Operation.READ);
+    return client
+        .read(
             "Describing the type",
-            type.partitionOf(request.text("id")),
+            client.partitionOf(request.parameter("id")),
             MachineTypeDescription.request())
         .thenApply(MachineTypeDescription::decode);
   }
 
-  /** Returns a page of the state machine IDs in one of a type's lists, merged from all partitions. */
+  /**
+   * Returns a page of the state machine IDs in one of a type's lists, merged from all partitions.
+   */
   static CompletionStage<?> readList(ApiRequest request) {
-    MachineTypeClient type = MachineTypeClient.authorize(request, Operation.READ);
+    MachineTypeClient client = MachineTypeClient.authorize(request, Operation.READ);
     MachineCall call =
         new ListPage.Request(
-                request.name("list"), request.text("prefix"), request.text("from"), PAGE_IDS)
-            .call();
-    String what = "Reading the list '%s'".formatted(request.text("list"));
-    return MachineTypeClient.all(
-            IntStream.range(0, type.topic().partitions())
+                request.nameParameter("list"),
+                request.parameter("prefix"),
+                request.parameter("from"),
+                IDS_PER_PAGE)
+            .toMachineCall();
+    String description = "Reading the list '%s'".formatted(request.parameter("list"));
+    return MachineTypeClient.allOf(
+            IntStream.range(0, client.topic().partitions())
                 .mapToObj(
-                    partition -> type.read(what, partition, call).thenApply(ListPage::decode)))
-        .thenApply(pages -> ListPage.merge(pages, PAGE_IDS))
+                    partition ->
+                        client.read(description, partition, call).thenApply(ListPage::decode)))
+        .thenApply(pages -> ListPage.merge(pages, IDS_PER_PAGE))
         .thenApply(page -> Map.of("ids", page.ids(), "next", page.hasMore() ? page.lastId() : ""));
   }
 
-  /** Sends an operator's command, given as a name and JSON, to a state machine, and returns the reply as text. */
+  /**
+   * Sends an operator's command, given as a name and JSON, to a state machine, and returns the
+   * reply as text.
+   */
   static CompletionStage<?> sendCommand(ApiRequest request) {
-    MachineTypeClient type = MachineTypeClient.authorize(request, Operation.WRITE);
-    String id = request.name("id");
+    MachineTypeClient client = MachineTypeClient.authorize(request, Operation.WRITE);
+    String id = request.nameParameter("id");
     Payload json =
         new Payload(
-            request.name("command"),
-            StandardCharsets.UTF_8.encode(request.has("json") ? request.text("json") : "{}"));
-    return type.change(
+            request.nameParameter("command"),
+            StandardCharsets.UTF_8.encode(
+                request.hasParameter("json") ? request.parameter("json") : "{}"));
+    return client
+        .sendCommand(
             "Sending %s to state machine '%s'".formatted(json.type(), id),
             new MachineCall(MachineOperation.OPERATOR_COMMAND, id, "", json))
-        .thenApply(reply -> Map.of("reply", StoredValueFormatter.ofReply(reply)));
+        .thenApply(reply -> Map.of("reply", StoredValueFormatter.formatReply(reply)));
   }
 
   /** Removes a state machine type that is no longer used, together with its data. */
@@ -99,25 +115,27 @@ final class MachineRoutes {
         .node()
         .client()
         .admin()
-        .removeMachineType(request.text("type"))
+        .removeMachineType(request.parameter("type"))
         .handle(
             (done, failure) -> {
               if (failure != null) {
                 throw new HttpException(
-                    StatusCodes.CONFLICT, FailureCauses.cause(failure).getMessage());
+                    StatusCodes.CONFLICT, FailureCauses.unwrap(failure).getMessage());
               }
               return Map.of("done", true);
             });
   }
 
-  /** Releases a distributed lock regardless of who holds it, and returns the former holder, if any. */
+  /**
+   * Releases a distributed lock regardless of who holds it, and returns the former holder, if any.
+   */
   static CompletionStage<?> releaseLock(ApiRequest request, ActorSystem<?> system) {
     MachineTypeClient.authorize(request, Operation.WRITE, "locks");
-    if (!request.has("name")) {
-      throw request.wrong("name", "that of a lock");
+    if (!request.hasParameter("name")) {
+      throw request.invalidParameter("name", "that of a lock");
     }
     return Locks.get(system)
-        .forceRelease(request.text("name"))
-        .thenApply(former -> Map.of("released", former.stream().toList()));
+        .forceRelease(request.parameter("name"))
+        .thenApply(formerHolder -> Map.of("released", formerHolder.stream().toList()));
   }
 }

@@ -25,7 +25,10 @@ import java.util.stream.Stream;
  * the operator's ACLs, the only way to obtain an instance is {@code authorize}, which checks them.
  */
 final class MachineTypeClient {
-  /** How long to wait for a leader. It is shorter than the dashboard's timeout in the browser, so that the user sees why a request failed. */
+  /**
+   * How long to wait for a leader. It is shorter than the dashboard's timeout in the browser, so
+   * that the user sees why a request failed.
+   */
   private static final Duration TIMEOUT = Duration.ofSeconds(12);
 
   /** With these errors, the leader has rejected the request, and repeating it will not help. */
@@ -45,7 +48,7 @@ final class MachineTypeClient {
    * unauthorized callers cannot find out whether the type exists.
    */
   static MachineTypeClient authorize(ApiRequest request, Operation operation, String type) {
-    request.require(RequiredPermission.topic(operation, TopicName.MACHINES + type));
+    request.requirePermission(RequiredPermission.topic(operation, TopicName.MACHINES + type));
     TopicImage topic =
         request.node().broker().image().topicsByName().get(TopicName.MACHINES + type);
     if (topic == null) {
@@ -58,42 +61,50 @@ final class MachineTypeClient {
 
   /** Checks the caller's ACLs and returns a client for the type in the parameter {@code type}. */
   static MachineTypeClient authorize(ApiRequest request, Operation operation) {
-    return authorize(request, operation, request.text("type"));
+    return authorize(request, operation, request.parameter("type"));
   }
 
   /** Returns the topic that stores the type's state machines. */
-TopicImage topic() { return topic; }
+  TopicImage topic() {
+    return topic;
+  }
 
-int partitionOf(String id) {
-    return MachineCall.partitionOf(id, topic.partitions());
+  int partitionOf(String machineId) {
+    return MachineCall.partitionOf(machineId, topic.partitions());
   }
 
   /**
    * Sends a read-only request to a partition, and returns the reply.
    *
-   * @param what describes the operation at the start of an error message
+   * @param description describes the operation at the start of an error message
    */
-  CompletionStage<Payload> read(String what, int partition, MachineCall call) {
-    return sender().call(what, OperationKind.READ, call, count -> partition);
+  CompletionStage<Payload> read(String description, int partition, MachineCall call) {
+    return newSender().send(description, OperationKind.READ, call, partitionCount -> partition);
   }
 
   /**
    * Sends a command to the partition of the state machine that it addresses, and returns the reply.
    *
-   * @param what describes the operation at the start of an error message
+   * @param description describes the operation at the start of an error message
    */
-  CompletionStage<Payload> change(String what, MachineCall call) {
-    return sender()
-        .call(
-            what, OperationKind.COMMAND, call, count -> MachineCall.partitionOf(call.id(), count));
+  CompletionStage<Payload> sendCommand(String description, MachineCall call) {
+    return newSender()
+        .send(
+            description,
+            OperationKind.COMMAND,
+            call,
+            partitionCount -> MachineCall.partitionOf(call.id(), partitionCount));
   }
 
-  private RuntimeRequestSender sender() {
+  private RuntimeRequestSender newSender() {
     return new RuntimeRequestSender(
-        request.node().standbys().client(topic.name())::call, TIMEOUT, MachineTypeClient::failure);
+        request.node().standbys().client(topic.name())::submit,
+        TIMEOUT,
+        MachineTypeClient::toHttpException);
   }
 
-  private static HttpException failure(ErrorCode error, boolean isOutcomeUnknown, String message) {
+  private static HttpException toHttpException(
+      ErrorCode error, boolean isOutcomeUnknown, String message) {
     if (isOutcomeUnknown) {
       return new HttpException(
           StatusCodes.SERVICE_UNAVAILABLE,
@@ -105,7 +116,7 @@ int partitionOf(String id) {
   }
 
   /** Collects the results of requests that run in parallel. */
-  static <T> CompletionStage<List<T>> all(Stream<CompletionStage<T>> requests) {
+  static <T> CompletionStage<List<T>> allOf(Stream<CompletionStage<T>> requests) {
     List<CompletableFuture<T>> started =
         requests.map(CompletionStage::toCompletableFuture).toList();
     return CompletableFuture.allOf(started.toArray(CompletableFuture<?>[]::new))

@@ -12,13 +12,13 @@ import java.time.Duration;
 final class ManagementSettingsCheck implements SettingsCheck {
   @Override
   public void validate(Config config, ClassLoader classes) {
-    SettingsReader read = new SettingsReader(config);
-    new DashboardLogin(read);
-    read.text("tidemark.management.principal");
-    read.millis(
+    SettingsReader settings = new SettingsReader(config);
+    new DashboardLogin(settings);
+    settings.getString("tidemark.management.principal");
+    settings.getMillis(
         "tidemark.management.group-stalled-after", Duration.ofMillis(1), Duration.ofDays(365));
     for (String name : config.getObject("tidemark.management.classes").keySet()) {
-      read.checkClass("tidemark.management.classes." + name, classes, "");
+      settings.checkClass("tidemark.management.classes." + name, classes, "");
     }
   }
 }

@@ -30,11 +30,14 @@ final class ParkedAtReceiverSearch {
   /** A short timeout, so that the sender's page still loads while a receiver is unavailable. */
   private static final long TIMEOUT_SECONDS = 3;
 
-  private record Found(List<Work> messages, boolean mayHaveMore) {}
+  private record SearchResult(List<Work> messages, boolean mayHaveMore) {}
 
   private ParkedAtReceiverSearch() {}
 
-  /** Returns a copy of the sender's view whose pending work includes its messages that are parked at their receivers. */
+  /**
+   * Returns a copy of the sender's view whose pending work includes its messages that are parked at
+   * their receivers.
+   */
   static CompletionStage<MachineView> addTo(
       MachineView view, ApiRequest request, ClusterView cluster) {
     List<MachineReplicaReport> receivers =
@@ -42,20 +45,20 @@ final class ParkedAtReceiverSearch {
             .filter(it -> it.state().messages().parked() > 0)
             .filter(
                 leader ->
-                    request.may(
+                    request.isAuthorized(
                         RequiredPermission.topic(
                             Operation.READ, TopicName.MACHINES + leader.state().type())))
             .toList();
-    return MachineTypeClient.all(
-            receivers.stream().limit(MAX_PARTITIONS).map(it -> search(request, it)))
+    return MachineTypeClient.allOf(
+            receivers.stream().limit(MAX_PARTITIONS).map(it -> searchPartition(request, it)))
         .thenApply(
-            found -> {
-              List<Work> sent = found.stream().flatMap(it -> it.messages().stream()).toList();
+            results -> {
+              List<Work> sent = results.stream().flatMap(it -> it.messages().stream()).toList();
               boolean mayHaveMore =
                   view.hasMoreWork()
                       || receivers.size() > MAX_PARTITIONS
                       || sent.size() > MAX_MESSAGES
-                      || found.stream().anyMatch(Found::mayHaveMore);
+                      || results.stream().anyMatch(SearchResult::mayHaveMore);
               List<Work> work =
                   Stream.concat(sent.stream().limit(MAX_MESSAGES), view.work().stream()).toList();
               return new MachineView(
@@ -68,36 +71,41 @@ final class ParkedAtReceiverSearch {
             });
   }
 
-  /** Reads the sender's parked messages from one receiving partition. After a failure or a timeout, the result is empty and marked as incomplete. */
-  private static CompletionStage<Found> search(ApiRequest request, MachineReplicaReport receiver) {
+  /**
+   * Reads the sender's parked messages from one receiving partition. After a failure or a timeout,
+   * the result is empty and marked as incomplete.
+   */
+  private static CompletionStage<SearchResult> searchPartition(
+      ApiRequest request, MachineReplicaReport receiver) {
     String type = receiver.state().type();
     return MachineTypeClient.authorize(request, Operation.READ, type)
         .read(
             "Searching for parked messages",
             receiver.partition().partition(),
-            ParkedWorkPage.Request.first("", request.text("id")).call())
+            ParkedWorkPage.Request.firstPage("", request.parameter("id")).toMachineCall())
         .thenApply(ParkedWorkPage::decode)
         .thenApply(
             page ->
-                new Found(
+                new SearchResult(
                     page.items().stream()
-                        .filter(it -> it.work().otherType().equals(request.text("type")))
-                        .map(it -> asSent(type, it))
+                        .filter(it -> it.work().otherType().equals(request.parameter("type")))
+                        .map(it -> toSentMessage(type, it))
                         .toList(),
                     page.next() >= 0))
         .toCompletableFuture()
         .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-        .exceptionally(failure -> new Found(List.of(), /* mayHaveMore= */ true));
+        .exceptionally(failure -> new SearchResult(List.of(), /* mayHaveMore= */ true));
   }
 
   /**
    * Presents a parked message from the sender's point of view. The result has no key, because the
    * message can be retried or discarded only at its receiver.
    */
-  private static Work asSent(String receiverType, ParkedWorkPage.Item item) {
+  private static Work toSentMessage(String receiverType, ParkedWorkPage.Item item) {
     Work parked = item.work();
     return new Work(
-        "message to", /* key= */ "",
+        "message to",
+        /* key= */ "",
         receiverType,
         item.machineId(),
         parked.type(),

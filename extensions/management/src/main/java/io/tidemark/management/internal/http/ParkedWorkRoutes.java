@@ -32,7 +32,10 @@ final class ParkedWorkRoutes {
   /** A page continues in the next partition until it has this many items. */
   private static final int MIN_PAGE_ITEMS = 25;
 
-  /** The format of a cursor: a partition, optionally followed by the start and the end of the range that remains to be read in it. */
+  /**
+   * The format of a cursor: a partition, optionally followed by the start and the end of the range
+   * that remains to be read in it.
+   */
   private static final Pattern CURSOR = Pattern.compile("(\\d{1,4})(?:_(\\d{1,18})_(\\d{1,18}))?");
 
   /**
@@ -43,16 +46,17 @@ final class ParkedWorkRoutes {
   record Page(List<ParkedWorkPage.Item> parked, String next) {}
 
   private final ApiRequest request;
-  private final MachineTypeClient type;
+  private final MachineTypeClient client;
+
   /** The ID of the failure cause that selects the items, or an empty string for any cause. */
-  private final String cause;
+  private final String causeId;
 
   private ParkedWorkRoutes(ApiRequest request, Operation operation) {
     this.request = request;
-    this.type = MachineTypeClient.authorize(request, operation);
-    this.cause = request.text("cause");
-    if (!cause.matches("([0-9a-f]{12})?")) {
-      throw request.wrong("cause", "the ID of a cause, as 'tidemark status' prints it");
+    this.client = MachineTypeClient.authorize(request, operation);
+    this.causeId = request.parameter("cause");
+    if (!causeId.matches("([0-9a-f]{12})?")) {
+      throw request.invalidParameter("cause", "the ID of a cause, as 'tidemark status' prints it");
     }
   }
 
@@ -64,37 +68,54 @@ final class ParkedWorkRoutes {
   /** Retries one parked item, or a page of the items with a given cause. */
   static CompletionStage<?> retry(ApiRequest request, ActorSystem<?> system) {
     return new ParkedWorkRoutes(request, Operation.WRITE)
-        .change(MachineOperation.RETRY_TIMER, system);
+        .retryOrDiscard(MachineOperation.RETRY_TIMER, system);
   }
 
-  /** Discards one parked item, or a page of the items with a given cause. With the parameter {@code to}, it discards the messages to that state machine type instead. */
+  /**
+   * Discards one parked item, or a page of the items with a given cause. With the parameter {@code
+   * to}, it discards the messages to that state machine type instead.
+   */
   static CompletionStage<?> discard(ApiRequest request, ActorSystem<?> system) {
     ParkedWorkRoutes authorized = new ParkedWorkRoutes(request, Operation.WRITE);
-    if (request.has("to")) {
+    if (request.hasParameter("to")) {
       return Machines.get(system)
-          .parkedWork(request.text("type"))
-          .discardMessagesTo(request.name("to"))
+          .parkedWork(request.parameter("type"))
+          .discardMessagesTo(request.nameParameter("to"))
           .thenApply(it -> Map.of("discarded", it));
     }
-    return authorized.change(MachineOperation.DISCARD_TIMER, system);
+    return authorized.retryOrDiscard(MachineOperation.DISCARD_TIMER, system);
   }
 
-  /** Reads the page that starts at the cursor in the parameter {@code from}, or else the first page. */
+  /**
+   * Reads the page that starts at the cursor in the parameter {@code from}, or else the first page.
+   */
   private CompletionStage<Page> readPage() {
-    Matcher from = CURSOR.matcher(request.has("from") ? request.text("from") : "0");
-    if (!from.matches() || Integer.parseInt(from.group(1)) >= type.topic().partitions()) {
-      throw request.wrong("from", "the cursor that the previous page returned");
+    Matcher cursor = CURSOR.matcher(request.hasParameter("from") ? request.parameter("from") : "0");
+    if (!cursor.matches() || Integer.parseInt(cursor.group(1)) >= client.topic().partitions()) {
+      throw request.invalidParameter("from", "the cursor that the previous page returned");
     }
-    ParkedWorkPage.Request first;
-if (from.group(2) == null) { first = ParkedWorkPage.Request.first(cause, ""); } else {
-first = new ParkedWorkPage.Request(cause, "", Long.parseLong(from.group(2)), Long.parseLong(from.group(3))); }
-    return fill(new ArrayList<>(), Integer.parseInt(from.group(1)), first);
+    ParkedWorkPage.Request firstRequest;
+    if (cursor.group(2) == null) {
+      firstRequest = ParkedWorkPage.Request.firstPage(causeId, "");
+    } else {
+      firstRequest =
+          new ParkedWorkPage.Request(
+              causeId, "", Long.parseLong(cursor.group(2)), Long.parseLong(cursor.group(3)));
+    }
+    return fillPage(new ArrayList<>(), Integer.parseInt(cursor.group(1)), firstRequest);
   }
 
-  /** Adds a partition's parked work to {@code items}, and continues with the next partition if this one is exhausted and the page is still short. */
-  private CompletionStage<Page> fill(
-      List<ParkedWorkPage.Item> items, int partition, ParkedWorkPage.Request asked) {
-    return type.read("Reading the parked work of partition " + partition, partition, asked.call())
+  /**
+   * Adds a partition's parked work to {@code items}, and continues with the next partition if this
+   * one is exhausted and the page is still short.
+   */
+  private CompletionStage<Page> fillPage(
+      List<ParkedWorkPage.Item> items, int partition, ParkedWorkPage.Request pageRequest) {
+    return client
+        .read(
+            "Reading the parked work of partition " + partition,
+            partition,
+            pageRequest.toMachineCall())
         .thenApply(ParkedWorkPage::decode)
         .thenCompose(
             page -> {
@@ -102,32 +123,37 @@ first = new ParkedWorkPage.Request(cause, "", Long.parseLong(from.group(2)), Lon
               String next;
               if (page.next() >= 0) {
                 next = partition + "_" + page.next() + "_" + page.until();
-              } else if (partition + 1 == type.topic().partitions()) {
+              } else if (partition + 1 == client.topic().partitions()) {
                 next = "";
               } else if (items.size() >= MIN_PAGE_ITEMS) {
                 next = String.valueOf(partition + 1);
               } else {
-                return fill(items, partition + 1, ParkedWorkPage.Request.first(cause, ""));
+                return fillPage(
+                    items, partition + 1, ParkedWorkPage.Request.firstPage(causeId, ""));
               }
               return CompletableFuture.completedFuture(new Page(items, next));
             });
   }
 
-  /** Retries or discards the item that the request names or, if it names only a cause, a page of the items with that cause. */
-  private CompletionStage<?> change(MachineOperation operation, ActorSystem<?> system) {
-    if (cause.isEmpty() || request.has("id") || request.has("key")) {
-      return changeItem(operation, request.name("id"), request.name("key"), system)
+  /**
+   * Retries or discards the item that the request names or, if it names only a cause, a page of the
+   * items with that cause.
+   */
+  private CompletionStage<?> retryOrDiscard(MachineOperation operation, ActorSystem<?> system) {
+    if (causeId.isEmpty() || request.hasParameter("id") || request.hasParameter("key")) {
+      return retryOrDiscardItem(
+              operation, request.nameParameter("id"), request.nameParameter("key"), system)
           .thenApply(it -> Map.of("found", it));
     }
     return readPage()
         .thenCompose(
             page ->
-                MachineTypeClient.all(
+                MachineTypeClient.allOf(
                         page.parked().stream()
                             .filter(it -> !it.machineId().isEmpty())
                             .map(
                                 item ->
-                                    changeItem(
+                                    retryOrDiscardItem(
                                         operation, item.machineId(), item.work().key(), system)))
                     .thenApply(
                         found ->
@@ -139,21 +165,27 @@ first = new ParkedWorkPage.Request(cause, "", Long.parseLong(from.group(2)), Lon
   }
 
   /** Retries or discards one parked item, and returns whether the leader found it. */
-  private CompletionStage<Boolean> changeItem(
-      MachineOperation operation, String id, String key, ActorSystem<?> system) {
+  private CompletionStage<Boolean> retryOrDiscardItem(
+      MachineOperation operation, String machineId, String key, ActorSystem<?> system) {
     MachineCall call =
-        new MachineCall(operation, id, key, new Payload(cause, Payload.NONE.bytes()));
+        new MachineCall(operation, machineId, key, new Payload(causeId, Payload.NONE.bytes()));
     boolean restartsJob =
         operation == MachineOperation.RETRY_TIMER
-            && type.topic().name().equals(TopicName.JOBS)
+            && client.topic().name().equals(TopicName.JOBS)
             && key.equals("overdue");
-    return type.change("Changing the parked work", call)
+    return client
+        .sendCommand("Changing the parked work", call)
         .thenApply(reply -> Boolean.valueOf(reply.type()))
         // A scheduled job that is overdue has not failed and still holds its lock. It runs again
         // only if that lock is released.
         .thenCompose(
             isFound -> {
-if (isFound && restartsJob) { return Locks.get(system).forceRelease(TopicName.JOBS_TYPE + "." + id).thenApply(holder -> true); }
-return CompletableFuture.completedFuture(isFound); });
+              if (isFound && restartsJob) {
+                return Locks.get(system)
+                    .forceRelease(TopicName.JOBS_TYPE + "." + machineId)
+                    .thenApply(holder -> true);
+              }
+              return CompletableFuture.completedFuture(isFound);
+            });
   }
 }

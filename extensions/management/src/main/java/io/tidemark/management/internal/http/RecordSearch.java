@@ -1,6 +1,5 @@
 package io.tidemark.management.internal.http;
 
-import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import akka.actor.typed.ActorSystem;
@@ -27,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The HTTP endpoint behind the dashboard's record browser. It returns up to 50 committed records of
@@ -39,10 +39,10 @@ import java.util.concurrent.atomic.AtomicLong;
 final class RecordSearch {
   private static final int MAX_RECORDS = 50;
   private static final int MAX_HEADERS = 20;
-  private static final Duration SCAN = Duration.ofSeconds(1);
+  private static final Duration MAX_SCAN_TIME = Duration.ofSeconds(1);
 
   /** Limits concurrent searches, because each one holds a fetch response in memory. */
-  private static final Semaphore SEARCHES = new Semaphore(8);
+  private static final Semaphore SEARCH_PERMITS = new Semaphore(8);
 
   /**
    * The records that one request has found.
@@ -54,79 +54,105 @@ final class RecordSearch {
   record SearchResult(List<DisplayedRecord> records, long next, long end, int partitions) {}
 
   record DisplayedRecord(
-      int partition, long offset, long timeMs, @Nullable String key, @Nullable String value, List<String> headers) {}
+      int partition,
+      long offset,
+      long timeMs,
+      @Nullable String key,
+      @Nullable String value,
+      List<String> headers) {}
 
   private RecordSearch() {}
 
-  /** Searches the partition that the request names. Fails with status 429 if too many searches are already running. */
+  /**
+   * Searches the partition that the request names. Fails with status 429 if too many searches are
+   * already running.
+   */
   static CompletionStage<SearchResult> run(ApiRequest apiRequest, ActorSystem<?> system) {
-    TopicPartition at = apiRequest.partition(Operation.READ);
-    if (!SEARCHES.tryAcquire()) {
+    TopicPartition topicPartition = apiRequest.authorizePartition(Operation.READ);
+    if (!SEARCH_PERMITS.tryAcquire()) {
       throw new HttpException(
           StatusCodes.TOO_MANY_REQUESTS, "Too many searches run on this node; try again");
     }
     return apiRequest
         .node()
         .client()
-        .reader(at.topic(), at.partition(), IsolationLevel.READ_COMMITTED)
+        .reader(topicPartition.topic(), topicPartition.partition(), IsolationLevel.READ_COMMITTED)
         .thenCompose(
             reader ->
                 reader
                     .latest()
                     .thenCompose(
                         end ->
-                            start(apiRequest, reader, end)
-                                .thenCompose(from -> scan(apiRequest, reader, from, end, system)))
+                            findStartOffset(apiRequest, reader, end)
+                                .thenCompose(
+                                    fromOffset ->
+                                        scan(apiRequest, reader, fromOffset, end, system)))
                     .whenComplete((found, failure) -> reader.stop()))
-        .whenComplete((found, failure) -> SEARCHES.release());
+        .whenComplete((found, failure) -> SEARCH_PERMITS.release());
   }
 
-  /** Returns the offset at which to start scanning. Unless the request has an offset or a time, a search by key starts at the log start offset, and any other search one page before the end. */
-  private static CompletionStage<Long> start(
-      ApiRequest apiRequest, PartitionReader reader, long end) {
-    if (apiRequest.has("offset")) {
-      long offset = apiRequest.number("offset", Long.MAX_VALUE);
-      return reader.earliest().thenApply(first -> Math.max(first, offset));
-    } else if (apiRequest.has("time")) {
-      return reader.firstSince(timeOf(apiRequest)).thenApply(it -> it.orElse(end));
+  /**
+   * Returns the offset at which to start scanning. Unless the request has an offset or a time, a
+   * search by key starts at the log start offset, and any other search one page before the end.
+   */
+  private static CompletionStage<Long> findStartOffset(
+      ApiRequest apiRequest, PartitionReader reader, long endOffset) {
+    if (apiRequest.hasParameter("offset")) {
+      long offset = apiRequest.longParameter("offset", Long.MAX_VALUE);
+      return reader.earliest().thenApply(logStartOffset -> Math.max(logStartOffset, offset));
+    } else if (apiRequest.hasParameter("time")) {
+      return reader.firstSince(parseTime(apiRequest)).thenApply(it -> it.orElse(endOffset));
     }
     return reader
         .earliest()
-        .thenApply(first -> apiRequest.has("key") ? first : Math.max(first, end - MAX_RECORDS));
+        .thenApply(
+            logStartOffset ->
+                apiRequest.hasParameter("key")
+                    ? logStartOffset
+                    : Math.max(logStartOffset, endOffset - MAX_RECORDS));
   }
 
-  private static Instant timeOf(ApiRequest apiRequest) {
+  private static Instant parseTime(ApiRequest apiRequest) {
     try {
-      return Instant.parse(apiRequest.text("time"));
+      return Instant.parse(apiRequest.parameter("time"));
     } catch (DateTimeException e) {
-      throw apiRequest.wrong("time", "a time such as 2025-01-31T12:00:00Z");
+      throw apiRequest.invalidParameter("time", "a time such as 2025-01-31T12:00:00Z");
     }
   }
 
-  /** Collects the matching records in a range of offsets, until the page is full or the time limit is reached. */
+  /**
+   * Collects the matching records in a range of offsets, until the page is full or the time limit
+   * is reached.
+   */
   private static CompletionStage<SearchResult> scan(
-      ApiRequest apiRequest, PartitionReader reader, long from, long end, ActorSystem<?> system) {
+      ApiRequest apiRequest,
+      PartitionReader reader,
+      long fromOffset,
+      long endOffset,
+      ActorSystem<?> system) {
     int partitions =
-        apiRequest.node().broker().image().partitionsOf(apiRequest.text("topic")).size();
-    if (from >= end) {
-      return CompletableFuture.completedFuture(new SearchResult(List.of(), end, end, partitions));
+        apiRequest.node().broker().image().partitionsOf(apiRequest.parameter("topic")).size();
+    if (fromOffset >= endOffset) {
+      return CompletableFuture.completedFuture(
+          new SearchResult(List.of(), endOffset, endOffset, partitions));
     }
-    ByteBuffer key = apiRequest.has("key") ? UTF_8.encode(apiRequest.text("key")) : null;
-    AtomicLong next = new AtomicLong(from);
+    ByteBuffer key =
+        apiRequest.hasParameter("key") ? UTF_8.encode(apiRequest.parameter("key")) : null;
+    AtomicLong nextOffset = new AtomicLong(fromOffset);
     return reader
-        .source(from, end)
+        .source(fromOffset, endOffset)
         .map(Optional::of)
         // An empty element marks the end of the range. Without it, the search would never advance
         // past transaction markers at the end of the log.
         .concat(Source.single(Optional.<ConsumerRecord<ByteBuffer, ByteBuffer>>empty()))
-        .takeWithin(SCAN)
+        .takeWithin(MAX_SCAN_TIME)
         .filter(
             element -> {
-              next.set(element.map(record -> record.offset() + 1).orElse(end));
+              nextOffset.set(element.map(record -> record.offset() + 1).orElse(endOffset));
               return element.isPresent() && (key == null || key.equals(element.get().key()));
             })
         .take(MAX_RECORDS)
-        .map(it -> show(it.orElseThrow()))
+        .map(it -> toDisplayedRecord(it.orElseThrow()))
         .toMat(ForeignStages.detachSink(Sink.seq()), Keep.right())
         .addAttributes(ActorAttributes.dispatcher(LogAccess.CLIENT_DISPATCHER))
         .run(system)
@@ -138,27 +164,27 @@ final class RecordSearch {
                     found,
                     found.size() == MAX_RECORDS
                         ? found.get(MAX_RECORDS - 1).offset() + 1
-                        : next.get(),
-                    end,
+                        : nextOffset.get(),
+                    endOffset,
                     partitions));
   }
 
-  private static DisplayedRecord show(ConsumerRecord<ByteBuffer, ByteBuffer> record) {
+  private static DisplayedRecord toDisplayedRecord(ConsumerRecord<ByteBuffer, ByteBuffer> record) {
     List<String> headers =
         record.headers().stream()
             .limit(MAX_HEADERS)
             .map(
                 header ->
-                    StoredValueFormatter.of(UTF_8.encode(header.key()))
+                    StoredValueFormatter.format(UTF_8.encode(header.key()))
                         + ": "
-                        + StoredValueFormatter.of(header.value()))
+                        + StoredValueFormatter.format(header.value()))
             .toList();
     return new DisplayedRecord(
         record.partition(),
         record.offset(),
         record.timestamp(),
-        StoredValueFormatter.of(record.key()),
-        StoredValueFormatter.of(record.value()),
+        StoredValueFormatter.format(record.key()),
+        StoredValueFormatter.format(record.value()),
         headers);
   }
 }

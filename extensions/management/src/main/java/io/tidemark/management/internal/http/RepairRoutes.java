@@ -26,20 +26,25 @@ final class RepairRoutes {
   private RepairRoutes() {}
 
   /** Sends the active controller a request about the node that the parameter {@code node} names. */
-  static CompletionStage<Map<String, Boolean>> control(
-      ApiRequest apiRequest, IntFunction<ControllerRequest> about) {
-    return send(apiRequest, about.apply((int) apiRequest.number("node", Integer.MAX_VALUE)));
+  static CompletionStage<Map<String, Boolean>> sendForNode(
+      ApiRequest apiRequest, IntFunction<ControllerRequest> requestForNode) {
+    return send(
+        apiRequest,
+        requestForNode.apply((int) apiRequest.longParameter("node", Integer.MAX_VALUE)));
   }
 
   /** Sends a request to the active controller, and reports only that it has succeeded. */
   static CompletionStage<Map<String, Boolean>> send(
       ApiRequest apiRequest, ControllerRequest request) {
-    return ask(apiRequest, request).thenApply(response -> Map.of("done", true));
+    return sendToController(apiRequest, request).thenApply(response -> Map.of("done", true));
   }
 
-  /** Raises the cluster's feature level to the highest that all nodes support, and returns that level. */
-  static CompletionStage<Map<String, Integer>> raiseLevel(ApiRequest apiRequest) {
-    return ask(apiRequest, new ControllerRequest.RaiseLevel())
+  /**
+   * Raises the cluster's feature level to the highest that all nodes support, and returns that
+   * level.
+   */
+  static CompletionStage<Map<String, Integer>> raiseFeatureLevel(ApiRequest apiRequest) {
+    return sendToController(apiRequest, new ControllerRequest.RaiseLevel())
         .thenApply(it -> Map.of("level", ((ControllerResponse.LevelRaised) it).level()));
   }
 
@@ -56,8 +61,10 @@ final class RepairRoutes {
                 .map(
                     partition ->
                         new ControllerRequest.ElectLeader(
-                            image.requireTopic(partition.topicId()).name(), partition.partition(), /* unclean= */ true))
-                .map(it -> ask(apiRequest, it).toCompletableFuture())
+                            image.requireTopic(partition.topicId()).name(),
+                            partition.partition(),
+                            /* unclean= */ true))
+                .map(it -> sendToController(apiRequest, it).toCompletableFuture())
                 .toArray(CompletableFuture<?>[]::new))
         .thenApply(
             all ->
@@ -68,13 +75,19 @@ final class RepairRoutes {
                     lost.stream().map(image::nameOf).sorted().toList()));
   }
 
-  /** Checks the caller's ACLs and sends a request to the active controller. An error response fails the stage with status 409. */
-  private static CompletionStage<ControllerResponse> ask(
+  /**
+   * Checks the caller's ACLs and sends a request to the active controller. An error response fails
+   * the stage with status 409.
+   */
+  private static CompletionStage<ControllerResponse> sendToController(
       ApiRequest apiRequest, ControllerRequest request) {
-    apiRequest.require(request.access());
-    CompletableFuture<ControllerResponse> answer = new CompletableFuture<>();
-    apiRequest.node().broker().control(apiRequest.caller(), request, answer::complete);
-    return answer.thenApply(
+    apiRequest.requirePermission(request.requiredPermission());
+    CompletableFuture<ControllerResponse> pendingResponse = new CompletableFuture<>();
+    apiRequest
+        .node()
+        .broker()
+        .sendToController(apiRequest.caller(), request, pendingResponse::complete);
+    return pendingResponse.thenApply(
         response -> {
           if (response instanceof ControllerResponse.Failed failed) {
             throw new HttpException(StatusCodes.CONFLICT, failed.message());
@@ -83,14 +96,20 @@ final class RepairRoutes {
         });
   }
 
-  /** Deletes a partition's records below the offset in the parameter {@code before}, and returns the new log start offset. */
+  /**
+   * Deletes a partition's records below the offset in the parameter {@code before}, and returns the
+   * new log start offset.
+   */
   static CompletionStage<Map<String, Long>> deleteRecords(ApiRequest apiRequest) {
-    TopicPartition at = apiRequest.partition(Operation.DELETE);
+    TopicPartition topicPartition = apiRequest.authorizePartition(Operation.DELETE);
     return apiRequest
         .node()
         .client()
         .admin()
-        .deleteRecords(at.topic(), at.partition(), apiRequest.number("before", Long.MAX_VALUE))
-        .thenApply(start -> Map.of("startOffset", start));
+        .deleteRecords(
+            topicPartition.topic(),
+            topicPartition.partition(),
+            apiRequest.longParameter("before", Long.MAX_VALUE))
+        .thenApply(startOffset -> Map.of("startOffset", startOffset));
   }
 }

@@ -18,29 +18,36 @@ import java.util.function.Supplier;
 public final class CertificateMeters {
   private CertificateMeters() {}
 
-  /** Registers the gauges for the certificates that the node uses towards other nodes and on its Kafka port. */
+  /**
+   * Registers the gauges for the certificates that the node uses towards other nodes and on its
+   * Kafka port.
+   */
   public static void bind(MeterRegistry registry, Node node) {
-    bind(registry, "node", () -> TlsFileWatcher.expiryIn(node.system().classicSystem()));
-    bind(registry, "kafka", node::kafkaCertificateExpiry);
+    bindPort(registry, "node", () -> TlsFileWatcher.expiryIn(node.system().classicSystem()));
+    bindPort(registry, "kafka", node::kafkaCertificateExpiry);
   }
 
-  private static void bind(
+  private static void bindPort(
       MeterRegistry registry, String port, Supplier<Optional<CertificateExpiry>> expiry) {
-    gauge(registry, port, "own", () -> expiry.get().map(CertificateExpiry::own));
-    gauge(registry, port, "authority", () -> expiry.get().flatMap(CertificateExpiry::authority));
+    registerGauge(registry, port, "own", () -> expiry.get().map(CertificateExpiry::own));
+    registerGauge(
+        registry, port, "authority", () -> expiry.get().flatMap(CertificateExpiry::authority));
   }
 
-  private static void gauge(
-      MeterRegistry registry, String port, String certificate, Supplier<Optional<Instant>> end) {
+  private static void registerGauge(
+      MeterRegistry registry,
+      String port,
+      String certificate,
+      Supplier<Optional<Instant>> expiresAt) {
     Gauge.builder(
             "tidemark.certificate.expiry.seconds",
-            () -> end.get().map(CertificateMeters::secondsUntil).orElse(Double.NaN))
+            () -> expiresAt.get().map(CertificateMeters::secondsUntil).orElse(Double.NaN))
         .description("Time until a TLS certificate expires; NaN without TLS")
         .tags("port", port, "certificate", certificate)
         .register(registry);
   }
 
-  private static double secondsUntil(Instant end) {
-    return (double) Duration.between(Instant.now(), end).toSeconds();
+  private static double secondsUntil(Instant expiresAt) {
+    return (double) Duration.between(Instant.now(), expiresAt).toSeconds();
   }
 }

@@ -14,11 +14,11 @@ import java.util.List;
  * deleted values stay on disk until compaction succeeds.
  */
 public final class CompactionMeters {
-  private volatile long failed;
+  private volatile long failedReplicas;
   private volatile double overdueSeconds;
 
   public CompactionMeters(MeterRegistry registry) {
-    Gauge.builder("tidemark.compaction.failed", () -> failed)
+    Gauge.builder("tidemark.compaction.failed", () -> failedReplicas)
         .description("Replicas on this node whose last pass of compaction has failed")
         .register(registry);
     Gauge.builder("tidemark.compaction.overdue", () -> overdueSeconds)
@@ -28,12 +28,13 @@ public final class CompactionMeters {
   }
 
   public void update(ClusterMonitor.Snapshot snapshot) {
-    NodeReport own = snapshot.view().peer(snapshot.view().self()).report();
-    if (own != null) {
-      List<CompactionStatus> all =
-          own.broker().replicas().stream().map(ReplicaStatus::compaction).toList();
-      failed = all.stream().filter(it -> it.failure() != null).count();
-      overdueSeconds = all.stream().mapToLong(CompactionStatus::overdueMs).max().orElse(0) / 1e3;
+    NodeReport ownReport = snapshot.view().peer(snapshot.view().self()).report();
+    if (ownReport != null) {
+      List<CompactionStatus> statuses =
+          ownReport.broker().replicas().stream().map(ReplicaStatus::compaction).toList();
+      failedReplicas = statuses.stream().filter(it -> it.failure() != null).count();
+      overdueSeconds =
+          statuses.stream().mapToLong(CompactionStatus::overdueMs).max().orElse(0) / 1e3;
     }
   }
 }

@@ -26,56 +26,58 @@ public final class JournalMeters {
 
   public JournalMeters(MeterRegistry registry, Node node) {
     this.node = node;
-    gauge(registry, "live", "bytes", "Records that the cleaner must keep", () -> liveBytes);
-    gauge(
+    registerGauge(registry, "live", "bytes", "Records that the cleaner must keep", () -> liveBytes);
+    registerGauge(
         registry, "dead", "bytes", "Deleted records that the last pass has left", () -> deadBytes);
-    gauge(
+    registerGauge(
         registry,
-        "streams", /* unit= */ null,
+        "streams",
+        /* unit= */ null,
         "Histories in the index",
-        () -> sum(JournalReplicaStatus::streams));
-    gauge(
+        () -> sumOverReplicas(JournalReplicaStatus::streams));
+    registerGauge(
         registry,
         "index",
         "bytes",
         "Heap of the index",
-        () -> sum(JournalReplicaStatus::indexBytes));
+        () -> sumOverReplicas(JournalReplicaStatus::indexBytes));
   }
 
-  private static void gauge(
+  private static void registerGauge(
       MeterRegistry registry,
       String name,
       @Nullable String unit,
-      String text,
+      String description,
       Supplier<Number> value) {
     Gauge.builder("tidemark.journal." + name, value)
         .baseUnit(unit)
-        .description(text)
+        .description(description)
         .register(registry);
   }
 
   /** Sums a value over this node's replicas of the journal's partitions. */
-  private long sum(ToLongFunction<JournalReplicaStatus> part) {
+  private long sumOverReplicas(ToLongFunction<JournalReplicaStatus> value) {
     return node.standbys().status().stream()
         .mapToLong(
             replica ->
                 replica.state() instanceof JournalReplicaStatus status
-                    ? part.applyAsLong(status)
+                    ? value.applyAsLong(status)
                     : 0)
         .sum();
   }
 
   public void update(ClusterMonitor.Snapshot snapshot) {
-    NodeReport own = snapshot.view().peer(snapshot.view().self()).report();
-    if (own != null) {
-      List<PartitionId> journal = node.journals().partitions();
-      List<CompactionStatus> all =
-          own.broker().replicas().stream()
-              .filter(it -> journal.contains(it.partition()))
+    NodeReport ownReport = snapshot.view().peer(snapshot.view().self()).report();
+    if (ownReport != null) {
+      List<PartitionId> journalPartitions = node.journals().partitions();
+      List<CompactionStatus> statuses =
+          ownReport.broker().replicas().stream()
+              .filter(it -> journalPartitions.contains(it.partition()))
               .map(ReplicaStatus::compaction)
               .toList();
-      deadBytes = all.stream().mapToLong(CompactionStatus::deadBytes).sum();
-      liveBytes = Math.max(0, all.stream().mapToLong(CompactionStatus::logBytes).sum() - deadBytes);
+      deadBytes = statuses.stream().mapToLong(CompactionStatus::deadBytes).sum();
+      liveBytes =
+          Math.max(0, statuses.stream().mapToLong(CompactionStatus::logBytes).sum() - deadBytes);
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.management.internal.metrics;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -30,55 +31,57 @@ public final class LagMeters {
    */
   private static final int MAX_GROUPS = 500;
 
-  private final MultiGauge lag;
-  private final MultiGauge stalled;
+  private final MultiGauge groupLag;
+  private final MultiGauge groupStalledTime;
   private volatile Map<String, GroupLag> groups = Map.of();
-  private volatile long followerLag;
-  private volatile long followerLagMs;
+  private volatile long maxFollowerLag;
+  private volatile long maxFollowerLagMs;
   private volatile long truncatedRecords;
 
   public LagMeters(MeterRegistry registry) {
-    lag =
+    groupLag =
         MultiGauge.builder("tidemark.group.lag")
             .description("Records that the group has not committed")
             .register(registry);
-    stalled =
+    groupStalledTime =
         MultiGauge.builder("tidemark.group.stalled")
             .baseUnit("seconds")
             .description("Time without a commit in a partition with lag; 0 without members")
             .register(registry);
-    Gauge.builder("tidemark.follower.lag.time.max", () -> followerLagMs / 1e3)
+    Gauge.builder("tidemark.follower.lag.time.max", () -> maxFollowerLagMs / 1e3)
         .baseUnit("seconds")
         .description("Longest time since a follower of this node last had all records")
         .register(registry);
     FunctionCounter.builder("tidemark.truncated.records", this, it -> it.truncatedRecords)
         .description("Records that this node's replicas have discarded to follow their leaders")
         .register(registry);
-    Gauge.builder("tidemark.follower.lag.max", () -> followerLag)
+    Gauge.builder("tidemark.follower.lag.max", () -> maxFollowerLag)
         .description("Largest lag of a follower of this node, in records")
         .register(registry);
   }
 
   public void update(ClusterMonitor.Snapshot snapshot) {
     BrokerStatus broker = snapshot.view().ownReport().broker();
-    followerLagMs = broker.maxFollowerLagMs();
+    maxFollowerLagMs = broker.maxFollowerLagMs();
     truncatedRecords = broker.truncatedRecords();
-    followerLag = snapshot.view().maxFollowerLag();
+    maxFollowerLag = snapshot.view().maxFollowerLag();
     groups =
         snapshot.groups().stream()
             .filter(it -> it.coordinator() == snapshot.view().self())
             .sorted(Comparator.comparingLong(GroupLag::lag).reversed())
             .limit(MAX_GROUPS)
             .collect(Collectors.toMap(GroupLag::id, it -> it));
-    register(lag, GroupLag::lag);
-    register(stalled, it -> it.members().isEmpty() ? 0 : MILLISECONDS.toSeconds(it.stalledMs()));
+    registerRows(groupLag, GroupLag::lag);
+    registerRows(
+        groupStalledTime,
+        it -> it.members().isEmpty() ? 0 : MILLISECONDS.toSeconds(it.stalledMs()));
   }
 
   /**
    * Registers one row per group. Each row looks up its current value, because replacing the rows at
    * every update could make them disappear from a concurrent scrape.
    */
-  private void register(MultiGauge gauge, Function<GroupLag, Long> value) {
+  private void registerRows(MultiGauge gauge, Function<GroupLag, Long> value) {
     List<MultiGauge.Row<?>> rows = new ArrayList<>();
     for (String id : groups.keySet()) {
       rows.add(

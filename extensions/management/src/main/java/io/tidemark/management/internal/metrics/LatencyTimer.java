@@ -15,26 +15,29 @@ import java.util.stream.IntStream;
  */
 final class LatencyTimer {
   /** The buckets' upper bounds are powers of 2 in nanoseconds, from 0.26 ms to 34 s. */
-  private static final Duration[] BOUNDS =
+  private static final Duration[] BUCKET_BOUNDS =
       IntStream.of(18, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 32, 35)
           .mapToObj(power -> Duration.ofNanos(1L << power))
           .toArray(Duration[]::new);
 
   private final Timer timer;
   private final Supplier<LatencyHistogram> source;
-  private LatencyHistogram copied;
+  private LatencyHistogram lastCopied;
 
-  /** Registers the timer. It counts only the durations from now on, so that no update has to copy everything that the node has measured since it started. */
+  /**
+   * Registers the timer. It counts only the durations from now on, so that no update has to copy
+   * everything that the node has measured since it started.
+   */
   LatencyTimer(MeterRegistry registry, Timer.Builder timer, Supplier<LatencyHistogram> source) {
-    this.timer = timer.serviceLevelObjectives(BOUNDS).register(registry);
+    this.timer = timer.serviceLevelObjectives(BUCKET_BOUNDS).register(registry);
     this.source = source;
-    this.copied = source.get();
+    this.lastCopied = source.get();
   }
 
   /** Copies the durations that the histogram has gained since the last update into the timer. */
   void update() {
     LatencyHistogram current = source.get();
-    current.forEachSince(copied, nanos -> timer.record(nanos, TimeUnit.NANOSECONDS));
-    copied = current;
+    current.forEachSince(lastCopied, nanos -> timer.record(nanos, TimeUnit.NANOSECONDS));
+    lastCopied = current;
   }
 }

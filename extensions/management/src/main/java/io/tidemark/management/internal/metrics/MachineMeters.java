@@ -26,20 +26,21 @@ public final class MachineMeters {
 
   public MachineMeters(MeterRegistry registry) {
     this.registry = registry;
-    gauge(
+    registerGauge(
         "machines",
         "State machines that this node leads",
         replica -> replica.leads() ? replica.state().machines() : 0);
-    gauge("machines.in.memory", "State machines in this node's heap", it -> it.state().inMemory());
-    gauge(
+    registerGauge(
+        "machines.in.memory", "State machines in this node's heap", it -> it.state().inMemory());
+    registerGauge(
         "machines.timers",
         "Timers that this node leads",
         replica -> replica.leads() ? replica.state().timers() : 0);
-    gauge(
+    registerGauge(
         "machines.parked",
         "Timers, external calls and messages that fail on this leader",
         replica -> replica.state().parked());
-    gauge(
+    registerGauge(
         "machines.pending",
         "Messages and external calls that this node has to complete",
         replica -> replica.leads() ? replica.state().pending() : 0);
@@ -47,18 +48,19 @@ public final class MachineMeters {
         .description("The age of the oldest pending message or external call")
         .baseUnit("seconds")
         .register(registry);
-    gauge(
+    registerGauge(
         "machines.unavailable",
         "State machines that this node cannot serve",
         replica -> replica.state().unavailable());
-    gauge(
+    registerGauge(
         "machines.replicas.not.loaded",
         "Replicas that could not lead at once",
         replica -> replica.loaded() ? 0 : 1);
-    counter("machines.commands", "Commands that this node has run", MachinesStatus::commands);
-    counter(
+    registerCounter(
+        "machines.commands", "Commands that this node has run", MachinesStatus::commands);
+    registerCounter(
         "machines.commands.failed", "Commands that have failed", MachinesStatus::failedCommands);
-    counter(
+    registerCounter(
         "machines.divergences",
         "Snapshots that differed from this node's state",
         MachinesStatus::divergences);
@@ -74,33 +76,40 @@ public final class MachineMeters {
   }
 
   /** Registers a gauge that sums a value over this node's replicas. */
-  private void gauge(String name, String description, ToLongFunction<MachineReplicaReport> value) {
+  private void registerGauge(
+      String name, String description, ToLongFunction<MachineReplicaReport> value) {
     Gauge.builder("tidemark." + name, () -> replicas.stream().mapToLong(value).sum())
         .description(description)
         .register(registry);
   }
 
-  private void counter(String name, String description, ToLongFunction<MachinesStatus> value) {
+  private void registerCounter(
+      String name, String description, ToLongFunction<MachinesStatus> value) {
     counters.put(
         Counter.builder("tidemark." + name).description(description).register(registry), value);
   }
 
-  /** Updates the meters from this node's latest report. The counters grow by each replica's increase since the previous report, because a replica's counts restart at 0 when it reloads. */
+  /**
+   * Updates the meters from this node's latest report. The counters grow by each replica's increase
+   * since the previous report, because a replica's counts restart at 0 when it reloads.
+   */
   public synchronized void update(ClusterMonitor.Snapshot snapshot) {
-    NodeReport own = snapshot.view().peer(snapshot.view().self()).report();
-    if (own == null) {
+    NodeReport ownReport = snapshot.view().peer(snapshot.view().self()).report();
+    if (ownReport == null) {
       return;
     }
-    Map<PartitionId, MachinesStatus> earlier = new HashMap<>();
-    replicas.forEach(it -> earlier.put(it.partition(), it.state()));
-    replicas = own.machines();
-    for (MachineReplicaReport replica : own.machines()) {
-      MachinesStatus last = earlier.get(replica.partition());
+    Map<PartitionId, MachinesStatus> previousStatuses = new HashMap<>();
+    replicas.forEach(it -> previousStatuses.put(it.partition(), it.state()));
+    replicas = ownReport.machines();
+    for (MachineReplicaReport replica : ownReport.machines()) {
+      MachinesStatus previous = previousStatuses.get(replica.partition());
       counters.forEach(
           (counter, value) -> {
-            long now = value.applyAsLong(replica.state());
-            long before = last == null ? 0 : value.applyAsLong(last);
-            counter.increment((double) (now >= before ? now - before : now));
+            long currentCount = value.applyAsLong(replica.state());
+            long previousCount = previous == null ? 0 : value.applyAsLong(previous);
+            counter.increment(
+                (double)
+                    (currentCount >= previousCount ? currentCount - previousCount : currentCount));
           });
     }
   }

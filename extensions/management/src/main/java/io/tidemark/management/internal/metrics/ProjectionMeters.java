@@ -47,13 +47,16 @@ public final class ProjectionMeters {
             .sorted(Comparator.comparingLong(ProjectionSummary::lag).reversed())
             .limit(MAX_PROJECTIONS)
             .collect(Collectors.toMap(ProjectionSummary::name, it -> it));
-    register(lag, it -> (double) it.lag());
-    register(lagTime, it -> it.lagMs() / 1e3);
-    register(failing, it -> (double) it.failing());
+    registerRows(lag, it -> (double) it.lag());
+    registerRows(lagTime, it -> it.lagMs() / 1e3);
+    registerRows(failing, it -> (double) it.failing());
   }
 
-  /** Registers one row per projection. Each row reads its current value at every scrape, and shows an unknown value as NaN. */
-  private void register(MultiGauge gauge, Function<ProjectionSummary, Double> value) {
+  /**
+   * Registers one row per projection. Each row reads its current value at every scrape, and shows
+   * an unknown value as NaN.
+   */
+  private void registerRows(MultiGauge gauge, Function<ProjectionSummary, Double> value) {
     List<MultiGauge.Row<?>> rows = new ArrayList<>();
     for (String name : projections.keySet()) {
       rows.add(
@@ -62,7 +65,7 @@ public final class ProjectionMeters {
               () ->
                   Optional.ofNullable(projections.get(name))
                       .map(value)
-                      .filter(known -> known >= 0)
+                      .filter(measured -> measured >= 0)
                       .orElse(Double.NaN)));
     }
     gauge.register(rows);

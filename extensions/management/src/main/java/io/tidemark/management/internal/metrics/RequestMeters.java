@@ -18,7 +18,7 @@ import java.util.function.ToLongFunction;
  * number of time series low.
  */
 public final class RequestMeters {
-  private static final List<String> KINDS =
+  private static final List<String> REQUEST_TYPES =
       List.of(
           "Produce",
           "Fetch",
@@ -32,7 +32,7 @@ public final class RequestMeters {
 
   public RequestMeters(MeterRegistry registry, Node node) {
     this.node = node;
-    KINDS.forEach(kind -> bind(registry, kind));
+    REQUEST_TYPES.forEach(requestType -> registerMeters(registry, requestType));
   }
 
   /** Copies the requests' new durations into the timers. */
@@ -40,43 +40,50 @@ public final class RequestMeters {
     durations.forEach(LatencyTimer::update);
   }
 
-  private void bind(MeterRegistry registry, String kind) {
+  private void registerMeters(MeterRegistry registry, String requestType) {
     FunctionTimer.builder(
             "tidemark.requests",
             node,
-            it -> count(kind, RequestStatistics::answered),
-            it -> count(kind, request -> request.times().sumNanos()),
+            it -> sumStatistic(requestType, RequestStatistics::responseCount),
+            it -> sumStatistic(requestType, request -> request.times().sumNanos()),
             TimeUnit.NANOSECONDS)
-        .tag("request", kind)
+        .tag("request", requestType)
         .description("Answered requests, and their time with waits for records and replicas")
         .register(registry);
     FunctionCounter.builder(
-            "tidemark.request.errors", node, it -> count(kind, RequestStatistics::errors))
-        .tag("request", kind)
+            "tidemark.request.errors",
+            node,
+            it -> sumStatistic(requestType, RequestStatistics::errors))
+        .tag("request", requestType)
         .description("Requests that were answered with an error")
         .register(registry);
-    if (kind.equals("Produce") || kind.startsWith("Fetch")) {
+    if (requestType.equals("Produce") || requestType.startsWith("Fetch")) {
       FunctionCounter.builder(
-              "tidemark.request.records", node, it -> count(kind, RequestStatistics::bytes))
-          .tag("request", kind)
+              "tidemark.request.records",
+              node,
+              it -> sumStatistic(requestType, RequestStatistics::bytes))
+          .tag("request", requestType)
           .baseUnit("bytes")
           .description("Size of the records that were written or read")
           .register(registry);
     }
     Timer.Builder timer =
         Timer.builder("tidemark.request.duration")
-            .tag("request", kind)
+            .tag("request", requestType)
             .description("Durations of requests");
-    durations.add(new LatencyTimer(registry, timer, () -> timesOf(kind)));
+    durations.add(new LatencyTimer(registry, timer, () -> latenciesOf(requestType)));
   }
 
-  private long count(String kind, ToLongFunction<RequestStatistics> value) {
-    return node.requests().stream().filter(it -> it.request().equals(kind)).mapToLong(value).sum();
+  private long sumStatistic(String requestType, ToLongFunction<RequestStatistics> value) {
+    return node.requestStatistics().stream()
+        .filter(it -> it.request().equals(requestType))
+        .mapToLong(value)
+        .sum();
   }
 
-  private LatencyHistogram timesOf(String kind) {
-    return node.requests().stream()
-        .filter(it -> it.request().equals(kind))
+  private LatencyHistogram latenciesOf(String requestType) {
+    return node.requestStatistics().stream()
+        .filter(it -> it.request().equals(requestType))
         .map(RequestStatistics::times)
         .findAny()
         .orElse(LatencyHistogram.EMPTY);

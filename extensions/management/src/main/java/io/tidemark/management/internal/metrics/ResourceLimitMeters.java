@@ -28,58 +28,66 @@ public final class ResourceLimitMeters {
   private static final int MAX_OWNERS = 10;
 
   private final MemoryBudget memory;
-  private final MultiGauge used;
-  private volatile Map<Tags, Long> bytes = Map.of();
+  private final MultiGauge usedMemory;
+  private volatile Map<Tags, Long> usedBytesByTags = Map.of();
 
   public ResourceLimitMeters(MeterRegistry registry, Node node, MemoryBudget memory) {
 
     this.memory = memory;
-    this.used =
+    this.usedMemory =
         MultiGauge.builder("tidemark.memory.used")
             .baseUnit("bytes")
             .description("Heap that Tidemark holds")
             .register(registry);
-    for (MemoryCategory use : MemoryCategory.values()) {
-      if (!use.isResident() || use == MemoryCategory.INDEXES) {
-        Gauge.builder("tidemark.memory.limit", () -> memory.limit(use))
+    for (MemoryCategory category : MemoryCategory.values()) {
+      if (!category.isResident() || category == MemoryCategory.INDEXES) {
+        Gauge.builder("tidemark.memory.limit", () -> memory.limit(category))
             .baseUnit("bytes")
-            .tag("pool", use.pool())
+            .tag("pool", category.poolName())
             .description("The part of tidemark.memory that a pool may hold now")
             .register(registry);
       }
     }
-    ratio(registry, "memory", memory::residentRatio);
+    registerUsedRatio(registry, "memory", memory::residentRatio);
     for (CapacityLimit limit : CapacityLimit.values()) {
-      ratio(registry, limit.label(), () -> memory.usedRatio(limit));
+      registerUsedRatio(registry, limit.label(), () -> memory.usedRatio(limit));
     }
-    ClusterLimits.RATIOS.forEach(
-        (name, of) -> ratio(registry, name, () -> of.applyAsDouble(node.broker().image())));
+    ClusterLimits.USAGE_RATIOS.forEach(
+        (name, usedRatio) ->
+            registerUsedRatio(
+                registry, name, () -> usedRatio.applyAsDouble(node.broker().image())));
   }
 
-  private static void ratio(MeterRegistry registry, String limit, Supplier<Number> value) {
+  private static void registerUsedRatio(
+      MeterRegistry registry, String limit, Supplier<Number> value) {
     Gauge.builder("tidemark.limit.used.ratio", value)
         .tag("limit", limit)
         .description("How much of a limit is used, from 0 to 1")
         .register(registry);
   }
 
-  /** Updates the heap usage of each owner, and adds or removes time series if the largest owners have changed. */
+  /**
+   * Updates the heap usage of each owner, and adds or removes time series if the largest owners
+   * have changed.
+   */
   public void update() {
-    Map<Tags, Long> all = new HashMap<>();
-    for (MemoryCategory use : MemoryCategory.values()) {
-      var owners = new ArrayList<>(memory.byOwner(use).entrySet());
+    Map<Tags, Long> usage = new HashMap<>();
+    for (MemoryCategory category : MemoryCategory.values()) {
+      var owners = new ArrayList<>(memory.usedBytesByOwner(category).entrySet());
       owners.sort(Map.Entry.<String, Long>comparingByValue().reversed());
       for (int i = 0; i < owners.size(); i++) {
         String owner = i < MAX_OWNERS ? owners.get(i).getKey() : "(others)";
-        all.merge(
-            Tags.of("pool", use.pool(), "use", use.label(), "owner", owner),
+        usage.merge(
+            Tags.of("pool", category.poolName(), "use", category.label(), "owner", owner),
             owners.get(i).getValue(),
             Long::sum);
       }
     }
-    bytes = all;
+    usedBytesByTags = usage;
     List<MultiGauge.Row<?>> rows = new ArrayList<>();
-    all.keySet().forEach(it -> rows.add(MultiGauge.Row.of(it, () -> bytes.getOrDefault(it, 0L))));
-    used.register(rows);
+    usage
+        .keySet()
+        .forEach(it -> rows.add(MultiGauge.Row.of(it, () -> usedBytesByTags.getOrDefault(it, 0L))));
+    usedMemory.register(rows);
   }
 }

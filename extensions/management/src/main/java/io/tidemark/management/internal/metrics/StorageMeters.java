@@ -14,42 +14,47 @@ import java.nio.file.Files;
  * the bytes written, and the latency of flushes.
  */
 public final class StorageMeters {
-  private interface Space {
-    long of(FileStore store) throws IOException;
+  private interface SpaceReader {
+    long readBytes(FileStore store) throws IOException;
   }
 
   private final LocalStorage storage;
-  private final LatencyTimer flushes;
+  private final LatencyTimer flushDurations;
 
   public StorageMeters(MeterRegistry registry, LocalStorage storage) {
     this.storage = storage;
-    space(registry, "free", "Free space on the disk of the logs", FileStore::getUsableSpace);
-    space(registry, "size", "Size of the disk of the logs", FileStore::getTotalSpace);
+    registerSpaceGauge(
+        registry, "free", "Free space on the disk of the logs", FileStore::getUsableSpace);
+    registerSpaceGauge(registry, "size", "Size of the disk of the logs", FileStore::getTotalSpace);
     FunctionCounter.builder("tidemark.storage.written", storage, it -> it.metrics().bytes())
         .baseUnit("bytes")
         .description("Written to logs and journals")
         .register(registry);
     Timer.Builder timer =
         Timer.builder("tidemark.flush.duration").description("Durations of disk flushes");
-    this.flushes = new LatencyTimer(registry, timer, () -> storage.metrics().flush());
+    this.flushDurations = new LatencyTimer(registry, timer, () -> storage.metrics().flush());
   }
 
   /** Copies the new flush durations into the timer. */
   public void update() {
-    flushes.update();
+    flushDurations.update();
   }
 
-  private void space(MeterRegistry registry, String name, String description, Space space) {
-    Gauge.builder("tidemark.disk." + name, storage, it -> read(it, space))
+  private void registerSpaceGauge(
+      MeterRegistry registry, String name, String description, SpaceReader reader) {
+    Gauge.builder("tidemark.disk." + name, storage, it -> readSpace(it, reader))
         .baseUnit("bytes")
         .description(description)
         .register(registry);
   }
 
-  /** Returns the disk's free or total space in bytes. If the disk cannot be read, it returns NaN, because 0 would look like a full disk. */
-  private static double read(LocalStorage storage, Space space) {
+  /**
+   * Returns the disk's free or total space in bytes. If the disk cannot be read, it returns NaN,
+   * because 0 would look like a full disk.
+   */
+  private static double readSpace(LocalStorage storage, SpaceReader reader) {
     try {
-      return space.of(Files.getFileStore(storage.directory().path()));
+      return reader.readBytes(Files.getFileStore(storage.directory().path()));
     } catch (IOException e) {
       return Double.NaN;
     }

@@ -41,15 +41,15 @@ import java.util.function.Consumer;
  * request for the status also causes a poll, unless one is running or began within the last 300 ms.
  */
 public final class ClusterMonitor implements Extension {
-  private static final Duration INTERVAL = Duration.ofSeconds(5);
+  private static final Duration TICK_INTERVAL = Duration.ofSeconds(5);
 
   /**
    * The polling period grows by one interval for each multiple of this many partitions. Reports
    * list every replica, so this keeps the cost of monitoring roughly constant.
    */
-  private static final int PARTITIONS_FOR_AN_INTERVAL = 1_000;
+  private static final int PARTITIONS_PER_TICK = 1_000;
 
-  private static final Duration FRESH = Duration.ofMillis(300);
+  private static final Duration MIN_POLL_INTERVAL = Duration.ofMillis(300);
 
   private static final ExtensionId<ClusterMonitor> ID =
       new ExtensionId<>() {
@@ -66,46 +66,49 @@ public final class ClusterMonitor implements Extension {
   public record Snapshot(ClusterView view, List<GroupLag> groups, ClusterStatusReport status) {}
 
   private final Node node;
-  private final ReplicaProbe replicas;
+  private final ReplicaProbe replicaProbe;
   private final Executor executor;
-  private final UnreadRecordsProbe unread;
-  private final ProjectionLagProbe projections;
+  private final UnreadRecordsProbe unreadRecordsProbe;
+  private final ProjectionLagProbe projectionLagProbe;
   private final SingleFlight<Snapshot> snapshot;
   private final GroupLagTracker lagTracker;
   private final List<Consumer<Snapshot>> listeners = new CopyOnWriteArrayList<>();
   private final ClusterHistory history = new ClusterHistory();
-  private final Map<ClusterHistory.Kind, Long> counts = new ConcurrentHashMap<>();
+  private final Map<ClusterHistory.Kind, Long> changeCounts = new ConcurrentHashMap<>();
+
   /** The ID of the last known active controller, or -1 if none has been seen. */
-  private int controller = -1;
+  private int controllerId = -1;
+
   /** The offset in the metadata log after the last change that was added to the history. */
-  private long seenOffset;
+  private long nextMetadataOffset;
 
   /** The timer's ticks since the last periodic poll. Ticks never overlap, so no lock is needed. */
-  private int intervals;
+  private int ticksSincePoll;
 
   private ClusterMonitor(ActorSystem<?> system) {
     this.node = Node.of(Tidemark.get(system).system());
-    long stalledMs =
+    long stalledAfterMs =
         system
             .settings()
             .config()
             .getDuration("tidemark.management.group-stalled-after")
             .toMillis();
-    this.replicas = new ReplicaProbe(system, node);
+    this.replicaProbe = new ReplicaProbe(system, node);
     this.executor = NodeReportServer.executorOf(system);
-    this.unread = new UnreadRecordsProbe(node);
-    this.projections = new ProjectionLagProbe(node);
-    this.lagTracker = new GroupLagTracker(stalledMs, unread::of);
+    this.unreadRecordsProbe = new UnreadRecordsProbe(node);
+    this.projectionLagProbe = new ProjectionLagProbe(node);
+    this.lagTracker = new GroupLagTracker(stalledAfterMs, unreadRecordsProbe::lookUp);
     NodeReportCollector collector = new NodeReportCollector(system);
-    node.observe(collector);
-    this.snapshot = new SingleFlight<>(FRESH, () -> collector.refresh().thenApply(this::diagnose));
-    long process = akka.cluster.typed.Cluster.get(system).selfMember().uniqueAddress().longUid();
-    var changes =
+    node.addObserver(collector);
+    this.snapshot =
+        new SingleFlight<>(MIN_POLL_INTERVAL, () -> collector.collect().thenApply(this::diagnose));
+    long processUid = akka.cluster.typed.Cluster.get(system).selfMember().uniqueAddress().longUid();
+    var changeSubscriber =
         system.systemActorOf(
             ActorFailurePolicy.KEEP_RESTARTING.supervise(
                 Behaviors.<MetadataChange>receiveMessage(
                     change -> {
-                      changed(change, process);
+                      handleMetadataChange(change, processUid);
                       return Behaviors.same();
                     })),
             "tidemark-history",
@@ -113,21 +116,24 @@ public final class ClusterMonitor implements Extension {
     system
         .classicSystem()
         .getEventStream()
-        .subscribe(Adapter.toClassic(changes), MetadataChange.class);
+        .subscribe(Adapter.toClassic(changeSubscriber), MetadataChange.class);
     system
         .scheduler()
         .scheduleWithFixedDelay(
             Duration.ZERO,
-            INTERVAL,
-            FatalFailureMonitor.get(system).vital(this::refresh),
+            TICK_INTERVAL,
+            FatalFailureMonitor.get(system).failNodeOnError(this::pollIfDue),
             system.executionContext());
   }
 
-  /** Polls the nodes if enough ticks of the timer have passed for the cluster's number of partitions. */
-  private void refresh() {
-    intervals++;
-if (intervals * PARTITIONS_FOR_AN_INTERVAL >= node.broker().image().partitions().size()) {
-      intervals = 0;
+  /**
+   * Polls the nodes if enough ticks of the timer have passed for the cluster's number of
+   * partitions.
+   */
+  private void pollIfDue() {
+    ticksSincePoll++;
+    if (ticksSincePoll * PARTITIONS_PER_TICK >= node.broker().image().partitions().size()) {
+      ticksSincePoll = 0;
       snapshot.get();
     }
   }
@@ -143,13 +149,14 @@ if (intervals * PARTITIONS_FOR_AN_INTERVAL >= node.broker().image().partitions()
   }
 
   /** Asks the replicas of one partition for their state, and adds the partition's events. */
-  public CompletionStage<PartitionReport> describe(ClusterView view, PartitionId partition) {
-    return replicas
+  public CompletionStage<PartitionReport> describePartition(
+      ClusterView view, PartitionId partition) {
+    return replicaProbe
         .describe(view, partition)
         .thenApplyAsync(
-            described ->
+            responses ->
                 PartitionReport.of(
-                    view, partition, described, eventsOf(partition), System.currentTimeMillis()),
+                    view, partition, responses, eventsOf(partition), System.currentTimeMillis()),
             executor);
   }
 
@@ -158,7 +165,7 @@ if (intervals * PARTITIONS_FOR_AN_INTERVAL >= node.broker().image().partitions()
   }
 
   /** Registers a listener for all future snapshots, which are delivered one at a time. */
-  public void onSnapshot(Consumer<Snapshot> listener) {
+  public void addListener(Consumer<Snapshot> listener) {
     listeners.add(listener);
   }
 
@@ -168,53 +175,56 @@ if (intervals * PARTITIONS_FOR_AN_INTERVAL >= node.broker().image().partitions()
   }
 
   /** Returns how many changes of this kind occurred while this node was the active controller. */
-  public long count(ClusterHistory.Kind kind) {
-    return counts.getOrDefault(kind, 0L);
+  public long changeCount(ClusterHistory.Kind kind) {
+    return changeCounts.getOrDefault(kind, 0L);
   }
 
   /**
    * Adds a metadata change to the history. Changes from before this process registered, or that it
    * has already seen, are skipped so that replaying the log does not present them as new.
    */
-  private synchronized void changed(MetadataChange change, long process) {
+  private synchronized void handleMetadataChange(MetadataChange change, long processUid) {
     RegisteredBroker self = change.before().brokers().get(node.brokerId());
     if (self == null
-        || self.incarnation().getLeastSignificantBits() != process
-        || change.before().nextOffset() < seenOffset) {
+        || self.incarnation().getLeastSignificantBits() != processUid
+        || change.before().nextOffset() < nextMetadataOffset) {
       return;
     }
-    seenOffset = change.after().nextOffset();
-    for (ClusterHistory.Change each : ClusterHistory.changesIn(change)) {
-      history.add(each, System.currentTimeMillis());
+    nextMetadataOffset = change.after().nextOffset();
+    for (ClusterHistory.Change event : ClusterHistory.changesIn(change)) {
+      history.add(event, System.currentTimeMillis());
       if (node.isController()) {
-        counts.merge(each.kind(), 1L, Long::sum);
+        changeCounts.merge(event.kind(), 1L, Long::sum);
       }
     }
   }
 
-  /** Derives the consumer lag and the cluster's status from the nodes' reports, and passes the result to the listeners. */
+  /**
+   * Derives the consumer lag and the cluster's status from the nodes' reports, and passes the
+   * result to the listeners.
+   */
   private synchronized Snapshot diagnose(ClusterView view) {
-    if (view.controller() >= 0 && view.controller() != controller) {
-      controller = view.controller();
+    if (view.controller() >= 0 && view.controller() != controllerId) {
+      controllerId = view.controller();
       history.add(
-          new ClusterHistory.Change(ClusterHistory.Kind.CONTROLLER, controller),
+          new ClusterHistory.Change(ClusterHistory.Kind.CONTROLLER, controllerId),
           System.currentTimeMillis());
     }
     List<GroupLag> groups =
         lagTracker.update(view, TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
-    unread.forgetOthers();
+    unreadRecordsProbe.evictUnused();
     List<GroupLag> stalled = groups.stream().filter(it -> it.stalledMs() > 0).toList();
-    Snapshot made =
+    Snapshot result =
         new Snapshot(
             view,
             groups,
             ClusterStatusReport.of(
-                view, stalled, history, failovers(), projections.summaries(view)));
-    listeners.forEach(it -> it.accept(made));
-    return made;
+                view, stalled, history, recentFailovers(), projectionLagProbe.summaries(view)));
+    listeners.forEach(it -> it.accept(result));
+    return result;
   }
 
-  private List<EntityFailoverEvent> failovers() {
+  private List<EntityFailoverEvent> recentFailovers() {
     return node.failovers().recent().stream()
         .map(
             failover ->

@@ -1,6 +1,5 @@
 package io.tidemark.management.internal.monitor;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.journal.LocalStorage;
 import io.tidemark.internal.metrics.LatencyHistogram;
 import io.tidemark.management.internal.status.NodeReport.Disk;
@@ -12,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Measures the free space and flush latency of this node's data disk for the cluster's status.
@@ -21,8 +21,8 @@ import java.util.concurrent.TimeUnit;
  * callers get the previous result, and after ten seconds the disk is reported as unresponsive.
  */
 final class DiskProbe {
-  private static final long HANGS_NANOS = TimeUnit.SECONDS.toNanos(10);
-  private static final long WAIT_MS = 100;
+  private static final long UNRESPONSIVE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long MAX_WAIT_MS = 100;
 
   /**
    * Flush latency is averaged over this window, so that one slow flush does not raise a warning.
@@ -32,39 +32,41 @@ final class DiskProbe {
   private final LocalStorage storage;
   private final String directory;
   private final SingleFlight<Disk> measurement;
-  private volatile Disk last;
-  private volatile long measuringSince;
-  private LatencyHistogram windowStart;
-  private long windowStartedAt = System.nanoTime();
-  private long flushMs;
+  private volatile Disk lastResult;
+  private volatile long measuringSinceNanos;
+  private LatencyHistogram flushesAtWindowStart;
+  private long windowStartNanos = System.nanoTime();
+  private long meanFlushMs;
 
-  DiskProbe(LocalStorage storage, Executor blocking) {
+  DiskProbe(LocalStorage storage, Executor blockingExecutor) {
     this.storage = storage;
     this.directory = storage.directory().path().toString();
-    this.windowStart = storage.metrics().flush();
-    this.last = unknown(/* failure= */ null);
+    this.flushesAtWindowStart = storage.metrics().flush();
+    this.lastResult = unmeasured(/* failure= */ null);
     this.measurement =
         new SingleFlight<>(
             Duration.ofSeconds(1),
             () -> {
-              measuringSince = System.nanoTime();
-              return CompletableFuture.supplyAsync(() -> last = read(), blocking);
+              measuringSinceNanos = System.nanoTime();
+              return CompletableFuture.supplyAsync(() -> lastResult = measure(), blockingExecutor);
             });
   }
 
-  /** Returns a recent measurement of the disk. The stage completes promptly even if the disk hangs. */
+  /**
+   * Returns a recent measurement of the disk. The stage completes promptly even if the disk hangs.
+   */
   CompletionStage<Disk> get() {
-    CompletableFuture<Disk> answer = measurement.get();
-    if (!answer.isDone() && System.nanoTime() - measuringSince > HANGS_NANOS) {
-      return CompletableFuture.completedFuture(unknown("does not answer"));
+    CompletableFuture<Disk> result = measurement.get();
+    if (!result.isDone() && System.nanoTime() - measuringSinceNanos > UNRESPONSIVE_AFTER_NANOS) {
+      return CompletableFuture.completedFuture(unmeasured("does not answer"));
     }
-    return answer.copy().completeOnTimeout(last, WAIT_MS, TimeUnit.MILLISECONDS);
+    return result.copy().completeOnTimeout(lastResult, MAX_WAIT_MS, TimeUnit.MILLISECONDS);
   }
 
   /** Measures the disk. This can block indefinitely if the disk is failing. */
-  private Disk read() {
-    if (storage.directory().isGone()) {
-      return unknown("is gone or unreadable");
+  private Disk measure() {
+    if (storage.directory().isRemovedOrReplaced()) {
+      return unmeasured("is gone or unreadable");
     }
     try {
       FileStore store = Files.getFileStore(storage.directory().path());
@@ -72,27 +74,41 @@ final class DiskProbe {
           directory,
           store.getUsableSpace(),
           store.getTotalSpace(),
-          storage.diskFull() != null,
-          flushMs(), /* failure= */ null);
+          storage.diskFullMessage() != null,
+          updateMeanFlushMs(),
+          /* failure= */ null);
     } catch (IOException e) {
-      return unknown("cannot be read (" + e + ")");
+      return unmeasured("cannot be read (" + e + ")");
     }
   }
 
-  /** Returns the mean flush latency in the last complete window, and starts a new window if the current one has ended. */
-  private long flushMs() {
-    if (System.nanoTime() - windowStartedAt >= WINDOW_NANOS) {
-      LatencyHistogram now = storage.metrics().flush();
-      long flushes = Math.max(1, now.count() - windowStart.count());
-      flushMs = TimeUnit.NANOSECONDS.toMillis((now.sumNanos() - windowStart.sumNanos()) / flushes);
-      windowStart = now;
-      windowStartedAt = System.nanoTime();
+  /**
+   * Returns the mean flush latency in the last complete window, and starts a new window if the
+   * current one has ended.
+   */
+  private long updateMeanFlushMs() {
+    if (System.nanoTime() - windowStartNanos >= WINDOW_NANOS) {
+      LatencyHistogram current = storage.metrics().flush();
+      long flushes = Math.max(1, current.count() - flushesAtWindowStart.count());
+      meanFlushMs =
+          TimeUnit.NANOSECONDS.toMillis(
+              (current.sumNanos() - flushesAtWindowStart.sumNanos()) / flushes);
+      flushesAtWindowStart = current;
+      windowStartNanos = System.nanoTime();
     }
-    return flushMs;
+    return meanFlushMs;
   }
 
-  /** Returns a result without any figures, for a disk that has failed or has not been measured yet. */
-  private Disk unknown(@Nullable String failure) {
-    return new Disk(directory, /* freeBytes= */ 0, /* sizeBytes= */ 0, /* full= */ false, /* flushMs= */ 0, failure);
+  /**
+   * Returns a result without any figures, for a disk that has failed or has not been measured yet.
+   */
+  private Disk unmeasured(@Nullable String failure) {
+    return new Disk(
+        directory,
+        /* freeBytes= */ 0,
+        /* sizeBytes= */ 0,
+        /* full= */ false,
+        /* flushMs= */ 0,
+        failure);
   }
 }

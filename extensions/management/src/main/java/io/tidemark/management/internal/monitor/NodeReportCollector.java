@@ -34,23 +34,24 @@ import java.util.concurrent.TimeUnit;
  */
 final class NodeReportCollector implements NodeObserver {
   /** How long to wait for other nodes' reports before falling back to their previous results. */
-  private static final long WAIT_MS = 300;
+  private static final long MAX_WAIT_MS = 300;
 
   private final ActorSystem<?> system;
   private final Node node;
-  private final NodeReporter own;
-  private final Map<UUID, Link> links = new ConcurrentHashMap<>();
-  private final Set<UUID> ended = ConcurrentHashMap.newKeySet();
+  private final NodeReporter localReporter;
+  private final Map<UUID, ReportFetcher> fetchersByIncarnation = new ConcurrentHashMap<>();
+  private final Set<UUID> exitedIncarnations = ConcurrentHashMap.newKeySet();
 
   /**
    * Requests reports from one node, and keeps the last result. A restarted node gets a new
    * instance.
    */
-  private final class Link {
+  private final class ReportFetcher {
     private final SingleFlight<NodeObservation> request;
-    private volatile NodeObservation last = NodeObservation.without(Contact.AWAITED);
+    private volatile NodeObservation lastObservation =
+        NodeObservation.withoutReport(Contact.PENDING);
 
-    Link(String address) {
+    ReportFetcher(String address) {
       request =
           new SingleFlight<>(
               Duration.ZERO,
@@ -58,78 +59,90 @@ final class NodeReportCollector implements NodeObserver {
                   NodeReportServer.fetch(system, address)
                       .handle(
                           (peer, failure) ->
-                              last =
+                              lastObservation =
                                   failure == null
                                       ? peer
-                                      : NodeObservation.without(Contact.SILENT)));
+                                      : NodeObservation.withoutReport(Contact.UNRESPONSIVE)));
     }
   }
 
   NodeReportCollector(ActorSystem<?> system) {
     this.system = system;
     this.node = Node.of(Tidemark.get(system).system());
-    this.own = NodeReporter.get(system);
+    this.localReporter = NodeReporter.get(system);
   }
 
   @Override
-  public void metadataChanged(MetadataImage metadata) {}
+  public void onMetadataChanged(MetadataImage metadata) {}
 
   @Override
-  public void processEnded(UUID incarnation) {
-    ended.add(incarnation);
+  public void onProcessExited(UUID incarnation) {
+    exitedIncarnations.add(incarnation);
   }
 
   /**
    * Requests a report from every node, and builds a view from the results available after a short
    * wait.
    */
-  CompletionStage<ClusterView> refresh() {
+  CompletionStage<ClusterView> collect() {
     List<CompletableFuture<NodeObservation>> awaited = new ArrayList<>();
     Set<UUID> registered = new HashSet<>();
     for (RegisteredBroker broker : node.broker().image().brokers().values()) {
       registered.add(broker.incarnation());
-      if (broker.id() != node.brokerId() && !hasEnded(broker)) {
-        Link link = linkTo(broker);
-        CompletableFuture<NodeObservation> answer = link.request.get();
+      if (broker.id() != node.brokerId() && !hasExited(broker)) {
+        ReportFetcher fetcher = fetcherFor(broker);
+        CompletableFuture<NodeObservation> response = fetcher.request.get();
         // Do not wait for a node that failed to respond last time, or it would delay every poll.
-if (link.last.contact() != Contact.SILENT) {
-          awaited.add(answer);
+        if (fetcher.lastObservation.contact() != Contact.UNRESPONSIVE) {
+          awaited.add(response);
         }
       }
     }
-    links.keySet().retainAll(registered);
-    ended.retainAll(registered);
+    fetchersByIncarnation.keySet().retainAll(registered);
+    exitedIncarnations.retainAll(registered);
     return CompletableFuture.allOf(awaited.toArray(CompletableFuture<?>[]::new))
-        .completeOnTimeout(null, WAIT_MS, TimeUnit.MILLISECONDS)
+        .completeOnTimeout(null, MAX_WAIT_MS, TimeUnit.MILLISECONDS)
         .thenCombineAsync(
-            own.report(), (done, report) -> view(report), NodeReportServer.executorOf(system));
+            localReporter.report(),
+            (done, report) -> buildView(report),
+            NodeReportServer.executorOf(system));
   }
 
   /**
    * Returns whether the process has exited. If the broker was fenced and has returned to service,
    * the report of its exit was wrong.
    */
-  private boolean hasEnded(RegisteredBroker broker) {
+  private boolean hasExited(RegisteredBroker broker) {
     boolean hasReturned = broker.interrupted() && !broker.fenced();
-    return broker.hasShutDown() || (ended.contains(broker.incarnation()) && !hasReturned);
+    return broker.hasShutDown()
+        || (exitedIncarnations.contains(broker.incarnation()) && !hasReturned);
   }
 
-  private Link linkTo(RegisteredBroker broker) {
-    return links.computeIfAbsent(broker.incarnation(), it -> new Link(broker.address()));
+  private ReportFetcher fetcherFor(RegisteredBroker broker) {
+    return fetchersByIncarnation.computeIfAbsent(
+        broker.incarnation(), it -> new ReportFetcher(broker.address()));
   }
 
-  /** Combines this node's report with the current metadata and the latest result from each other node. It also records the unresponsive nodes for this node's next report. */
-  private ClusterView view(NodeReport report) {
+  /**
+   * Combines this node's report with the current metadata and the latest result from each other
+   * node. It also records the unresponsive nodes for this node's next report.
+   */
+  private ClusterView buildView(NodeReport report) {
     MetadataImage image = node.broker().image();
     Map<Integer, NodeObservation> peers = new TreeMap<>();
     for (RegisteredBroker broker : image.brokers().values()) {
       peers.put(
           broker.id(),
-          hasEnded(broker) ? NodeObservation.without(Contact.ENDED) : linkTo(broker).last);
+          hasExited(broker)
+              ? NodeObservation.withoutReport(Contact.EXITED)
+              : fetcherFor(broker).lastObservation);
     }
     peers.put(node.brokerId(), NodeObservation.of(report, /* clockAheadMs= */ 0));
-    own.silent(
-        peers.entrySet().stream().filter(it -> it.getValue().contact() == Contact.SILENT).map(Map.Entry::getKey).toList());
+    localReporter.setUnresponsiveNodes(
+        peers.entrySet().stream()
+            .filter(it -> it.getValue().contact() == Contact.UNRESPONSIVE)
+            .map(Map.Entry::getKey)
+            .toList());
     return new ClusterView(
         node.brokerId(),
         image,

@@ -40,7 +40,7 @@ import java.util.function.Supplier;
 final class NodeReportServer extends AbstractActor {
   private static final String NAME = "tidemark-reports";
   private static final int PART_BYTES = 30_000;
-  private static final int KEPT_REPORTS = 16;
+  private static final int MAX_RECENT_REPORTS = 16;
   private static final Duration ASK_TIMEOUT = Duration.ofSeconds(3);
 
   /** Clock differences below this value are ignored, because they could be just network delay. */
@@ -64,21 +64,21 @@ final class NodeReportServer extends AbstractActor {
         CBORMapper.builder().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES).build();
   }
 
-  private final Supplier<CompletionStage<byte[]>> source;
-  private final Map<Long, byte[]> kept = new HashMap<>();
+  private final Supplier<CompletionStage<byte[]>> encodedReports;
+  private final Map<Long, byte[]> recentReports = new HashMap<>();
   private long lastReportId = ThreadLocalRandom.current().nextLong();
 
-  private NodeReportServer(Supplier<CompletionStage<byte[]>> source) {
-    this.source = source;
+  private NodeReportServer(Supplier<CompletionStage<byte[]>> encodedReports) {
+    this.encodedReports = encodedReports;
   }
 
   static void start(ActorSystem<?> system, Supplier<CompletionStage<NodeReport>> reports) {
     Executor executor = executorOf(system);
-    Supplier<CompletionStage<byte[]>> source =
+    Supplier<CompletionStage<byte[]>> encodedReports =
         () -> reports.get().thenApplyAsync(NodeReportServer::encode, executor);
     ((ExtendedActorSystem) system.classicSystem())
         .systemActorOf(
-            Props.create(NodeReportServer.class, () -> new NodeReportServer(source)), NAME);
+            Props.create(NodeReportServer.class, () -> new NodeReportServer(encodedReports)), NAME);
   }
 
   @Override
@@ -98,29 +98,35 @@ final class NodeReportServer extends AbstractActor {
     if (read.from() == 0) {
       var self = getSelf();
       var requester = getSender();
-      source.get().thenAccept(bytes -> self.tell(new ReportEncoded(bytes), requester));
+      encodedReports.get().thenAccept(bytes -> self.tell(new ReportEncoded(bytes), requester));
     } else {
-      send(read.report(), read.from());
+      sendPart(read.report(), read.from());
     }
   }
 
-  private void onEncoded(ReportEncoded made) {
-    kept.put(++lastReportId, made.bytes());
-    kept.remove(lastReportId - KEPT_REPORTS);
-    send(lastReportId, 0);
+  private void onEncoded(ReportEncoded encoded) {
+    recentReports.put(++lastReportId, encoded.bytes());
+    recentReports.remove(lastReportId - MAX_RECENT_REPORTS);
+    sendPart(lastReportId, 0);
   }
 
-  /** Sends the requester the part of a report that starts at a byte offset. If that report is no longer kept, it sends nothing, and the request times out. */
-  private void send(long report, int from) {
-    byte[] bytes = kept.get(report);
-    if (bytes != null && from >= 0 && from < bytes.length) {
-      byte[] part = Arrays.copyOfRange(bytes, from, Math.min(bytes.length, from + PART_BYTES));
-      getSender().tell(new Part(report, bytes.length, part, System.currentTimeMillis()), getSelf());
+  /**
+   * Sends the requester the part of a report that starts at a byte offset. If that report is no
+   * longer kept, it sends nothing, and the request times out.
+   */
+  private void sendPart(long reportId, int byteOffset) {
+    byte[] bytes = recentReports.get(reportId);
+    if (bytes != null && byteOffset >= 0 && byteOffset < bytes.length) {
+      byte[] part =
+          Arrays.copyOfRange(bytes, byteOffset, Math.min(bytes.length, byteOffset + PART_BYTES));
+      getSender()
+          .tell(new Part(reportId, bytes.length, part, System.currentTimeMillis()), getSelf());
     }
   }
 
   /**
-   * Fetches the report of the node at {@code host:port}. The stage fails if the node does not respond.
+   * Fetches the report of the node at {@code host:port}. The stage fails if the node does not
+   * respond.
    */
   static CompletionStage<NodeObservation> fetch(ActorSystem<?> system, String address) {
     ActorSelection server =
@@ -130,26 +136,30 @@ final class NodeReportServer extends AbstractActor {
                 "%s://%s@%s/system/%s"
                     .formatted(system.address().protocol(), system.name(), address, NAME));
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    return fetch(server, 0, bytes)
+    return fetchRemainingParts(server, 0, bytes)
         .thenApplyAsync(
-            ahead -> NodeObservation.of(decode(bytes.toByteArray()), ahead), executorOf(system));
+            clockAheadMs -> NodeObservation.of(decode(bytes.toByteArray()), clockAheadMs),
+            executorOf(system));
   }
 
   /**
    * Appends the report's remaining parts to {@code bytes}, and returns by how many milliseconds the
    * server's clock is ahead of the local clock.
    */
-  private static CompletionStage<Long> fetch(
-      ActorSelection server, long report, ByteArrayOutputStream bytes) {
+  private static CompletionStage<Long> fetchRemainingParts(
+      ActorSelection server, long reportId, ByteArrayOutputStream bytes) {
     return ForeignStages.detachInline(
-            Patterns.ask(server, new Read(report, bytes.size()), ASK_TIMEOUT))
+            Patterns.ask(server, new Read(reportId, bytes.size()), ASK_TIMEOUT))
         .thenCompose(
-            answer -> {
-              Part part = (Part) answer;
+            response -> {
+              Part part = (Part) response;
               bytes.writeBytes(part.bytes());
-              if (bytes.size() < part.totalBytes()) { return fetch(server, part.report(), bytes); }
-long ahead = part.clockMs() - System.currentTimeMillis();
-return CompletableFuture.completedFuture(Math.abs(ahead) < CLOCK_ERROR_MS ? 0L : ahead);
+              if (bytes.size() < part.totalBytes()) {
+                return fetchRemainingParts(server, part.report(), bytes);
+              }
+              long clockAheadMs = part.clockMs() - System.currentTimeMillis();
+              return CompletableFuture.completedFuture(
+                  Math.abs(clockAheadMs) < CLOCK_ERROR_MS ? 0L : clockAheadMs);
             });
   }
 

@@ -1,6 +1,7 @@
 package io.tidemark.management.internal.monitor;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
+
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
@@ -37,9 +38,9 @@ import java.util.concurrent.TimeUnit;
  * only on request, and requests that arrive within 100 ms share one report.
  */
 public final class NodeReporter implements Extension {
-  private static final Duration FRESH = Duration.ofMillis(100);
-  private static final long COORDINATOR_MS = 500;
-  private static final long BROKER_MS = 5_000;
+  private static final Duration MIN_REPORT_INTERVAL = Duration.ofMillis(100);
+  private static final long COORDINATOR_TIMEOUT_MS = 500;
+  private static final long BROKER_TIMEOUT_MS = 5_000;
 
   private static final ExtensionId<NodeReporter> ID =
       new ExtensionId<>() {
@@ -51,15 +52,16 @@ public final class NodeReporter implements Extension {
 
   private final ActorSystem<?> system;
   private final Node node;
-  private final DiskProbe disk;
-  private final SingleFlight<NodeReport> report = new SingleFlight<>(FRESH, this::make);
-  private final Map<Integer, List<ListedGroup>> lastGroups = new ConcurrentHashMap<>();
-  private volatile List<Integer> silent = List.of();
+  private final DiskProbe diskProbe;
+  private final SingleFlight<NodeReport> report =
+      new SingleFlight<>(MIN_REPORT_INTERVAL, this::buildReport);
+  private final Map<Integer, List<ListedGroup>> groupsByPartition = new ConcurrentHashMap<>();
+  private volatile List<Integer> unresponsiveNodes = List.of();
 
   private NodeReporter(ActorSystem<?> system) {
     this.system = system;
     this.node = Node.of(Tidemark.get(system).system());
-    this.disk = new DiskProbe(node.storage(), NodeReportServer.executorOf(system));
+    this.diskProbe = new DiskProbe(node.storage(), NodeReportServer.executorOf(system));
     NodeReportServer.start(system, report::get);
   }
 
@@ -73,84 +75,94 @@ public final class NodeReporter implements Extension {
   }
 
   /** Sets the nodes that later reports list as not responding to this node. */
-  void silent(List<Integer> nodes) {
-    silent = nodes;
+  void setUnresponsiveNodes(List<Integer> nodes) {
+    unresponsiveNodes = nodes;
   }
 
-  private CompletionStage<NodeReport> make() {
+  private CompletionStage<NodeReport> buildReport() {
     CompletableFuture<BrokerStatus> broker = new CompletableFuture<>();
     node.broker().status(broker::complete);
-    CompletionStage<List<ListedGroup>> groups = groups();
+    CompletionStage<List<ListedGroup>> groups = listGroups();
     return broker
-        .orTimeout(BROKER_MS, TimeUnit.MILLISECONDS)
+        .orTimeout(BROKER_TIMEOUT_MS, TimeUnit.MILLISECONDS)
         .thenComposeAsync(
             status ->
-                disk.get()
+                diskProbe
+                    .get()
                     .thenCombine(
                         groups,
-                        (space, listed) ->
+                        (diskStatus, listed) ->
                             new NodeReport(
                                 SECONDS.toMillis(system.uptime()),
                                 status,
-                                space,
+                                diskStatus,
                                 listed,
-                                silent,
-                                machines(),
+                                unresponsiveNodes,
+                                machineReplicaReports(),
                                 ClusterClock.get(system).skew(),
                                 BackgroundFailures.get(system).current(),
-                                Set.copyOf(node.standbys().loaded()),
+                                Set.copyOf(node.standbys().loadedPartitions()),
                                 node.hasOutdatedVoters())),
             NodeReportServer.executorOf(system));
   }
 
-  private List<MachineReplicaReport> machines() {
-    List<MachineReplicaReport> found = new ArrayList<>();
-    long now = ClusterClock.get(system).now().earliestMs();
+  private List<MachineReplicaReport> machineReplicaReports() {
+    List<MachineReplicaReport> reports = new ArrayList<>();
+    long nowMs = ClusterClock.get(system).now().earliestMs();
     for (StandbyStatus replica : node.standbys().status()) {
       if (replica.state() instanceof MachinesStatus state) {
-        found.add(
+        reports.add(
             new MachineReplicaReport(
                 replica.partition(),
                 replica.leads(),
                 replica.loaded(),
-                now - replica.atMs(),
+                nowMs - replica.timestampMs(),
                 state));
       }
     }
-    return found;
+    return reports;
   }
 
-  /** Lists the consumer groups that this node coordinates. A coordinator responds only once its log is committed, so its previous response is used while replication is stalled. */
-  private CompletionStage<List<ListedGroup>> groups() {
+  /**
+   * Lists the consumer groups that this node coordinates. A coordinator responds only once its log
+   * is committed, so its previous response is used while replication is stalled.
+   */
+  private CompletionStage<List<ListedGroup>> listGroups() {
     MetadataImage image = node.broker().image();
-    List<Integer> led =
+    List<Integer> ledPartitions =
         image.partitionsOf(TopicName.GROUPS).stream()
             .filter(it -> image.partition(it).leader() == node.brokerId())
             .map(PartitionId::partition)
             .toList();
-    lastGroups.keySet().retainAll(led);
+    groupsByPartition.keySet().retainAll(ledPartitions);
     return CompletableFuture.allOf(
-            led.stream()
-                .map(it -> list(it, new ArrayList<>()))
+            ledPartitions.stream()
+                .map(it -> listRemainingGroups(it, new ArrayList<>()))
                 .toArray(CompletableFuture<?>[]::new))
-        .completeOnTimeout(null, COORDINATOR_MS, TimeUnit.MILLISECONDS)
-        .thenApply(done -> lastGroups.values().stream().flatMap(List::stream).toList());
+        .completeOnTimeout(null, COORDINATOR_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+        .thenApply(done -> groupsByPartition.values().stream().flatMap(List::stream).toList());
   }
 
-  /** Reads the remaining pages of one coordinator partition's groups into {@code known}, and caches the list once it is complete. */
-  private CompletableFuture<Void> list(int partition, List<ListedGroup> known) {
-    String after = known.isEmpty() ? "" : known.get(known.size() - 1).id();
-    CompletableFuture<GroupResponse> answer = new CompletableFuture<>();
+  /**
+   * Reads the remaining pages of one coordinator partition's groups into {@code groups}, and caches
+   * the list once it is complete.
+   */
+  private CompletableFuture<Void> listRemainingGroups(int partition, List<ListedGroup> groups) {
+    String lastGroupId = groups.isEmpty() ? "" : groups.get(groups.size() - 1).id();
+    CompletableFuture<GroupResponse> pendingResponse = new CompletableFuture<>();
     node.broker()
-        .group(Caller.APPLICATION, new GroupRequest.ListGroups(partition, after), answer::complete);
-    return answer.thenCompose(
+        .sendToGroupCoordinator(
+            Caller.APPLICATION,
+            new GroupRequest.ListGroups(partition, lastGroupId),
+            pendingResponse::complete);
+    return pendingResponse.thenCompose(
         response -> {
           if (response instanceof GroupsListed page) {
-            known.addAll(page.groups());
+            groups.addAll(page.groups());
             if (page.more()) {
-              return list(partition, known);
+              return listRemainingGroups(partition, groups);
             }
-            lastGroups.put(partition, known);
+            groupsByPartition.put(partition, groups);
           }
           return CompletableFuture.completedFuture(null);
         });

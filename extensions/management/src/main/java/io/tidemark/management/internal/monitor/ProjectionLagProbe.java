@@ -1,8 +1,7 @@
 package io.tidemark.management.internal.monitor;
 
-import org.jspecify.annotations.Nullable;
-import static java.util.Objects.requireNonNull;
 import static io.tidemark.management.internal.status.ProjectionSummary.UNKNOWN;
+import static java.util.Objects.requireNonNull;
 
 import io.tidemark.cluster.internal.hosting.NodeJournal;
 import io.tidemark.cluster.internal.node.Node;
@@ -26,6 +25,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Measures the lag of the projections whose offsets Tidemark stores. This class is thread-safe.
@@ -40,30 +40,38 @@ final class ProjectionLagProbe {
 
   private final Node node;
   private final SingleFlight<Void> measurement = new SingleFlight<>(MIN_INTERVAL, this::measure);
+
   /** The view for the next measurement, or null before the first call of {@link #summaries}. */
-  private volatile @Nullable ClusterView view;
-  private volatile List<ProjectionSummary> last = List.of();
+  private volatile @Nullable ClusterView latestView;
+
+  private volatile List<ProjectionSummary> lastSummaries = List.of();
 
   ProjectionLagProbe(Node node) {
     this.node = node;
   }
 
-  /** Returns the last measured lag and the current failures of each projection, sorted by name. It also starts a new measurement if one is due. */
+  /**
+   * Returns the last measured lag and the current failures of each projection, sorted by name. It
+   * also starts a new measurement if one is due.
+   */
   List<ProjectionSummary> summaries(ClusterView current) {
-    view = current;
+    latestView = current;
     measurement.get();
-    return last.stream().map(it -> it.withFailuresIn(current)).toList();
+    return lastSummaries.stream().map(it -> it.withFailuresIn(current)).toList();
   }
 
-  /** Measures the lag of all projections, and stores the result. If the projections cannot be listed, the known ones are kept with an unknown lag. */
+  /**
+   * Measures the lag of all projections, and stores the result. If the projections cannot be
+   * listed, the known ones are kept with an unknown lag.
+   */
   private CompletionStage<Void> measure() {
-    ClusterView seen = requireNonNull(view, "the view is set before a measurement starts");
+    ClusterView cluster = requireNonNull(latestView, "the view is set before a measurement starts");
     // This node may lack the application's settings, which say which journal holds the offsets.
     List<NodeJournal> journals =
-        seen.image().topicsByName().keySet().stream()
+        cluster.image().topicsByName().keySet().stream()
             .flatMap(topic -> node.journals().find(topic).stream())
             .toList();
-    return Stages.all(journals, journal -> new ProjectionStore(journal).list())
+    return Stages.mapAsync(journals, journal -> new ProjectionStore(journal).list())
         .thenCompose(
             lists -> {
               Map<String, List<StoredProjection>> byName =
@@ -72,19 +80,22 @@ final class ProjectionLagProbe {
                       .collect(
                           Collectors.groupingBy(
                               it -> it.id().name(), TreeMap::new, Collectors.toList()));
-              return Stages.all(List.copyOf(byName.values()), it -> summaryOf(it, seen));
+              return Stages.mapAsync(List.copyOf(byName.values()), it -> summarize(it, cluster));
             })
-        .exceptionally(unavailable -> last.stream().map(ProjectionSummary::withUnknownLag).toList())
-        .thenAccept(summaries -> last = summaries);
+        .exceptionally(
+            unavailable -> lastSummaries.stream().map(ProjectionSummary::withUnknownLag).toList())
+        .thenAccept(summaries -> lastSummaries = summaries);
   }
 
   /** Adds up the lag of one projection over all its stored offsets. */
-  private CompletionStage<ProjectionSummary> summaryOf(
-      List<StoredProjection> records, ClusterView seen) {
+  private CompletionStage<ProjectionSummary> summarize(
+      List<StoredProjection> records, ClusterView cluster) {
     String name = records.get(0).id().name();
     int paused = (int) records.stream().filter(it -> it.record().isPaused()).count();
-    var unknown = new ProjectionSummary(name, UNKNOWN, UNKNOWN, paused, /* failing= */ 0, /* failure= */ null);
-    return Stages.all(records, record -> lagOf(record, seen))
+    var unknown =
+        new ProjectionSummary(
+            name, UNKNOWN, UNKNOWN, paused, /* failing= */ 0, /* failure= */ null);
+    return Stages.mapAsync(records, record -> lagOf(record, cluster))
         .thenApply(
             lags ->
                 lags.stream()
@@ -92,13 +103,22 @@ final class ProjectionLagProbe {
                     .reduce(Lag::plus)
                     .map(
                         lag ->
-                            new ProjectionSummary(name, lag.events(), ageOf(lag), paused, /* failing= */ 0, /* failure= */ null))
+                            new ProjectionSummary(
+                                name,
+                                lag.events(),
+                                oldestEventAgeMs(lag),
+                                paused,
+                                /* failing= */ 0,
+                                /* failure= */ null))
                     .orElse(unknown))
         .exceptionally(unavailable -> unknown);
   }
 
-  /** Returns the age of the oldest unprocessed event in milliseconds, 0 if there is none, or {@code UNKNOWN} if its timestamp is not known. */
-  private static long ageOf(Lag lag) {
+  /**
+   * Returns the age of the oldest unprocessed event in milliseconds, 0 if there is none, or {@code
+   * UNKNOWN} if its timestamp is not known.
+   */
+  private static long oldestEventAgeMs(Lag lag) {
     if (lag.events() == 0) {
       return 0;
     }
@@ -108,10 +128,13 @@ final class ProjectionLagProbe {
     return Math.max(0, System.currentTimeMillis() - lag.oldestTimestamp());
   }
 
-  /** Returns how far a projection's stored offset is behind its source. The result is empty if the source is not a topic or journal of this cluster. */
-  private CompletionStage<Optional<Lag>> lagOf(StoredProjection stored, ClusterView seen) {
+  /**
+   * Returns how far a projection's stored offset is behind its source. The result is empty if the
+   * source is not a topic or journal of this cluster.
+   */
+  private CompletionStage<Optional<Lag>> lagOf(StoredProjection stored, ClusterView cluster) {
     if (stored.record().source() instanceof ProjectionSource.Topic source) {
-      return CompletableFuture.completedFuture(lagInTopic(source, stored.record(), seen));
+      return CompletableFuture.completedFuture(lagInTopic(source, stored.record(), cluster));
     }
     return stored
         .trackedQuery()
@@ -120,18 +143,22 @@ final class ProjectionLagProbe {
         .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()));
   }
 
-  /** Returns the distance from a projection's stored offset to the high watermark, or nothing if the partition does not exist or no replica has reported it. */
+  /**
+   * Returns the distance from a projection's stored offset to the high watermark, or nothing if the
+   * partition does not exist or no replica has reported it.
+   */
   private static Optional<Lag> lagInTopic(
-      ProjectionSource.Topic source, ProjectionRecord record, ClusterView seen) {
-    TopicImage topic = seen.image().topicsByName().get(source.topic());
+      ProjectionSource.Topic source, ProjectionRecord record, ClusterView cluster) {
+    TopicImage topic = cluster.image().topicsByName().get(source.topic());
     if (topic == null || source.partition() >= topic.partitions()) {
       return Optional.empty();
     }
-    ReplicaStatus log = seen.furthest(new PartitionId(topic.id(), source.partition()));
+    ReplicaStatus log =
+        cluster.mostAdvancedReplica(new PartitionId(topic.id(), source.partition()));
     if (log.highWatermark() < 0) {
       return Optional.empty();
     }
-    long next = Math.max(log.startOffset(), record.nextOffsetIn(source));
-    return Optional.of(new Lag(Math.max(0, log.highWatermark() - next), Long.MAX_VALUE));
+    long nextOffset = Math.max(log.startOffset(), record.nextOffsetIn(source));
+    return Optional.of(new Lag(Math.max(0, log.highWatermark() - nextOffset), Long.MAX_VALUE));
   }
 }

@@ -34,28 +34,31 @@ final class ReplicaProbe {
     this.node = node;
   }
 
-  /** Requests the state of each of a partition's replicas, and returns the responses that arrive in time, by node ID. It does not wait for nodes that are down. */
+  /**
+   * Requests the state of each of a partition's replicas, and returns the responses that arrive in
+   * time, by node ID. It does not wait for nodes that are down.
+   */
   CompletionStage<Map<Integer, Described>> describe(ClusterView view, PartitionId partition) {
     // Use the current metadata instead of the view, which can be slightly older. A request to a
     // replica that was just removed would start it again.
     PartitionDescription current = node.broker().image().partition(partition);
     List<Integer> replicas = current == null ? List.of() : current.replicas();
-    Map<Integer, Described> answers = new ConcurrentHashMap<>();
+    Map<Integer, Described> responses = new ConcurrentHashMap<>();
     return CompletableFuture.allOf(
             replicas.stream()
                 .filter(id -> view.replica(partition, id).endOffset() >= 0)
                 .map(
                     id ->
-                        ask(view.image().requireBroker(id).address(), partition)
-                            .thenAccept(it -> answers.put(id, it)))
+                        describeReplica(view.image().requireBroker(id).address(), partition)
+                            .thenAccept(it -> responses.put(id, it)))
                 .toArray(CompletableFuture<?>[]::new))
-        .handle((done, timeout) -> answers);
+        .handle((done, timeout) -> responses);
   }
 
-  private CompletableFuture<Described> ask(String address, PartitionId partition) {
+  private CompletableFuture<Described> describeReplica(String address, PartitionId partition) {
     return ForeignStages.detachInline(
             Patterns.askWithReplyTo(
-                brokers.at(address),
+                brokers.selectBroker(address),
                 replyTo -> new BrokerMessage.DescribeReplica(partition, Adapter.toTyped(replyTo)),
                 TIMEOUT))
         .thenApply(Described.class::cast)

@@ -1,10 +1,10 @@
 package io.tidemark.management.internal.monitor;
 
-import org.jspecify.annotations.Nullable;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lets concurrent callers share one execution of an asynchronous operation, so that many dashboard
@@ -12,23 +12,27 @@ import java.util.function.Supplier;
  * one has completed and a minimum interval has passed since it started. This class is thread-safe.
  */
 final class SingleFlight<T> {
-  private final long freshNanos;
-  private final Supplier<CompletionStage<T>> work;
-  private @Nullable CompletableFuture<T> last;
-  private long startedAt;
+  private final long minIntervalNanos;
+  private final Supplier<CompletionStage<T>> operation;
+  private @Nullable CompletableFuture<T> lastExecution;
+  private long startedAtNanos;
 
-  SingleFlight(Duration fresh, Supplier<CompletionStage<T>> work) {
-    this.freshNanos = fresh.toNanos();
-    this.work = work;
+  SingleFlight(Duration minInterval, Supplier<CompletionStage<T>> operation) {
+    this.minIntervalNanos = minInterval.toNanos();
+    this.operation = operation;
   }
 
-  /** Returns the result of the running or recent execution, or starts a new one. Callers share the future, so they must not complete it. */
+  /**
+   * Returns the result of the running or recent execution, or starts a new one. Callers share the
+   * future, so they must not complete it.
+   */
   synchronized CompletableFuture<T> get() {
-    if (last == null || (last.isDone() && System.nanoTime() - startedAt >= freshNanos)) {
-      startedAt = System.nanoTime();
+    if (lastExecution == null
+        || (lastExecution.isDone() && System.nanoTime() - startedAtNanos >= minIntervalNanos)) {
+      startedAtNanos = System.nanoTime();
       // Call the supplier within a stage, so that an exception becomes a failed future.
-      last = CompletableFuture.completedFuture(work).thenCompose(Supplier::get);
+      lastExecution = CompletableFuture.completedFuture(operation).thenCompose(Supplier::get);
     }
-    return last;
+    return lastExecution;
   }
 }

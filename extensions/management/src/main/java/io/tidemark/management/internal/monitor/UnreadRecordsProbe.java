@@ -25,19 +25,19 @@ import java.util.concurrent.ConcurrentHashMap;
  * background and caches the result.
  */
 final class UnreadRecordsProbe {
-  private static final int MAX_WAITING = 1_000;
+  private static final int MAX_QUEUED_SCANS = 1_000;
   private static final int PARALLELISM = 2;
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private final Node node;
-  private final Map<Range, Content> known = new ConcurrentHashMap<>();
-  private final Set<Range> asked = new HashSet<>();
-  private final BoundedSourceQueue<Range> waiting;
+  private final Map<Range, Content> cache = new ConcurrentHashMap<>();
+  private final Set<Range> recentlyUsed = new HashSet<>();
+  private final BoundedSourceQueue<Range> scanQueue;
 
   UnreadRecordsProbe(Node node) {
     this.node = node;
-    this.waiting =
-        Source.<Range>queue(MAX_WAITING)
+    this.scanQueue =
+        Source.<Range>queue(MAX_QUEUED_SCANS)
             .mapAsyncUnordered(PARALLELISM, this::scanRange)
             .to(ForeignStages.detachSink(Sink.ignore()))
             .run(node.system());
@@ -45,52 +45,63 @@ final class UnreadRecordsProbe {
 
   /**
    * Returns the cached content of the range, or UNKNOWN until a background scan has found it. Only
-   * one thread at a time may call this method and {@link #forgetOthers}.
+   * one thread at a time may call this method and {@link #evictUnused}.
    */
-  Content of(Range range) {
-    asked.add(range);
-    if (known.putIfAbsent(range, Content.UNKNOWN) == null && !waiting.offer(range).isEnqueued()) {
-      known.remove(range);
+  Content lookUp(Range range) {
+    recentlyUsed.add(range);
+    if (cache.putIfAbsent(range, Content.UNKNOWN) == null && !scanQueue.offer(range).isEnqueued()) {
+      cache.remove(range);
     }
     // An open transaction will end, so drop that result from the cache to force a new scan.
-    if (known.remove(range, Content.OPEN_TRANSACTION)) { return Content.OPEN_TRANSACTION; }
-return known.getOrDefault(range, Content.UNKNOWN);
+    if (cache.remove(range, Content.OPEN_TRANSACTION)) {
+      return Content.OPEN_TRANSACTION;
+    }
+    return cache.getOrDefault(range, Content.UNKNOWN);
   }
 
   /** Removes the ranges from the cache that nobody has looked up since the last call. */
-  void forgetOthers() {
-    known.keySet().retainAll(asked);
-    asked.clear();
+  void evictUnused() {
+    cache.keySet().retainAll(recentlyUsed);
+    recentlyUsed.clear();
   }
 
-  /** Reads a range, and caches what it contains. An unreadable range counts as containing records, because it blocks the consumers too. */
+  /**
+   * Reads a range, and caches what it contains. An unreadable range counts as containing records,
+   * because it blocks the consumers too.
+   */
   private CompletionStage<Range> scanRange(Range range) {
     return node.client()
         .reader(range.topic(), range.partition(), IsolationLevel.READ_COMMITTED)
         .thenCompose(
-            reader -> contentOf(reader, range).whenComplete((found, failure) -> reader.stop()))
+            reader -> readContent(reader, range).whenComplete((content, failure) -> reader.stop()))
         .handle(
-            (found, failure) -> {
-              known.replace(range, failure == null ? found : Content.RECORDS);
+            (content, failure) -> {
+              cache.replace(range, failure == null ? content : Content.RECORDS);
               return range;
             });
   }
 
-  private CompletionStage<Content> contentOf(PartitionReader reader, Range range) {
+  private CompletionStage<Content> readContent(PartitionReader reader, Range range) {
     return reader
         .earliest()
         .thenCompose(
-            first -> reader.latest().thenCompose(end -> contentOf(reader, range, first, end)));
+            logStartOffset ->
+                reader
+                    .latest()
+                    .thenCompose(end -> readContent(reader, range, logStartOffset, end)));
   }
 
-  /** Looks for one record in the part of the range that a {@code read_committed} consumer can read. */
-  private CompletionStage<Content> contentOf(
-      PartitionReader reader, Range range, long first, long stable) {
-    Content otherwise = stable < range.until() ? Content.OPEN_TRANSACTION : Content.NOTHING;
+  /**
+   * Looks for one record in the part of the range that a {@code read_committed} consumer can read.
+   */
+  private CompletionStage<Content> readContent(
+      PartitionReader reader, Range range, long logStartOffset, long lastStableOffset) {
+    Content contentWithoutRecords =
+        lastStableOffset < range.until() ? Content.OPEN_TRANSACTION : Content.NOTHING;
     return reader
-        .source(Math.max(first, range.from()), Math.min(stable, range.until()))
+        .source(Math.max(logStartOffset, range.from()), Math.min(lastStableOffset, range.until()))
         .completionTimeout(TIMEOUT)
         .runWith(ForeignStages.detachSink(Sink.headOption()), node.system())
-        .thenApply(record -> record.isPresent() ? Content.RECORDS : otherwise);
+        .thenApply(record -> record.isPresent() ? Content.RECORDS : contentWithoutRecords);
   }
 }

@@ -34,29 +34,35 @@ public record ClusterHealth(
   }
 
   /** Computes the figures, counting only the partitions whose leader ID matches the predicate. */
-  public static ClusterHealth of(MetadataImage image, IntPredicate leaders) {
+  public static ClusterHealth of(MetadataImage image, IntPredicate leaderFilter) {
     long partitions = 0;
     long offline = 0;
     long underReplicated = 0;
     long underMinIsr = 0;
     for (var partition : image.partitions().entrySet()) {
       PartitionState state = partition.getValue();
-      if (!leaders.test(state.leader())) {
+      if (!leaderFilter.test(state.leader())) {
         continue;
       }
       partitions++;
       TopicImage topic = image.requireTopic(partition.getKey().topicId());
-      if (state.leader() == PartitionState.NO_LEADER) { offline++; }
-if (state.isr().size() < state.replicationFactor()) { underReplicated++; }
-if (state.isr().size() < topic.config().minIsr(state.replicationFactor())) { underMinIsr++; }
+      if (state.leader() == PartitionState.NO_LEADER) {
+        offline++;
+      }
+      if (state.isr().size() < state.replicationFactor()) {
+        underReplicated++;
+      }
+      if (state.isr().size() < topic.config().minIsr(state.replicationFactor())) {
+        underMinIsr++;
+      }
     }
-    List<RegisteredBroker> needed =
+    List<RegisteredBroker> neededBrokers =
         image.brokers().values().stream()
             .filter(it -> !it.fenced() || !isSpare(it.id(), image))
             .toList();
     return new ClusterHealth(
-        needed.size(),
-        needed.stream().filter(RegisteredBroker::fenced).count(),
+        neededBrokers.size(),
+        neededBrokers.stream().filter(RegisteredBroker::fenced).count(),
         partitions,
         offline,
         underReplicated,
@@ -67,23 +73,23 @@ if (state.isr().size() < topic.config().minIsr(state.replicationFactor())) { und
    * Returns whether a broker holds no replicas and gets none, because it is drained or has no
    * storage.
    */
-  static boolean isSpare(int broker, MetadataImage image) {
-    return image.nodes().of(broker).mode() != NodeState.Mode.ACTIVE
-        && replicasOn(broker, image) == 0;
+  static boolean isSpare(int brokerId, MetadataImage image) {
+    return image.nodes().stateOf(brokerId).mode() != NodeState.Mode.ACTIVE
+        && countReplicasOn(brokerId, image) == 0;
   }
 
-  public static long moving(MetadataImage image) {
+  public static long countReassigningPartitions(MetadataImage image) {
     return image.partitions().values().stream()
         .filter(it -> !it.adding().isEmpty() || !it.removing().isEmpty())
         .count();
   }
 
-  public static long ledBy(int broker, MetadataImage image) {
-    return image.partitions().values().stream().filter(it -> it.leader() == broker).count();
+  public static long countPartitionsLedBy(int brokerId, MetadataImage image) {
+    return image.partitions().values().stream().filter(it -> it.leader() == brokerId).count();
   }
 
-  public static long replicasOn(int broker, MetadataImage image) {
-    var assigned = image.assignments().get(broker);
+  public static long countReplicasOn(int brokerId, MetadataImage image) {
+    var assigned = image.assignments().get(brokerId);
     return assigned == null ? 0 : assigned.size();
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.management.internal.status;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.metadata.MetadataChange;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.PartitionId;
@@ -14,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the list of recent cluster events that the dashboard shows, such as leader elections, ISR
@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 public final class ClusterHistory {
   private static final int MAX_EVENTS = 100;
   private static final int MAX_PARTITION_CHANGES = 10_000;
-  private static final long MERGE_MS = 3_000;
+  private static final long MERGE_WINDOW_MS = 3_000;
 
   /**
    * The kinds of changes. Each has a message format, whose arguments are the node ID and the
@@ -52,11 +52,11 @@ public final class ClusterHistory {
     CONTROLLER(Severity.INFO, "Node %s is the active controller");
 
     private final Severity severity;
-    private final String text;
+    private final String format;
 
-    Kind(Severity severity, String text) {
+    Kind(Severity severity, String format) {
       this.severity = severity;
-      this.text = text;
+      this.format = format;
     }
   }
 
@@ -88,17 +88,17 @@ public final class ClusterHistory {
    * before and after it.
    */
   public static List<Change> changesIn(MetadataChange change) {
-    List<Change> found = new ArrayList<>();
+    List<Change> changes = new ArrayList<>();
     for (RegisteredBroker before : change.before().brokers().values()) {
-      compare(before, change.after().brokers().get(before.id()))
-          .ifPresent(kind -> found.add(new Change(kind, before.id())));
+      findBrokerChange(before, change.after().brokers().get(before.id()))
+          .ifPresent(kind -> changes.add(new Change(kind, before.id())));
     }
     for (PartitionId id : change.partitions()) {
-      compare(
+      findPartitionChanges(
           change.before().partition(id),
           change.after().partition(id),
           (kind, node) ->
-              found.add(
+              changes.add(
                   new Change(
                       kind,
                       node,
@@ -106,16 +106,20 @@ public final class ClusterHistory {
                       change.after().nameOf(id),
                       change.after().requirePartition(id).leaderEpoch())));
     }
-    return found;
+    return changes;
   }
 
-  /** Returns the event, if any, that explains the difference between two states of a broker. {@code after} is null if the broker was unregistered. */
-  private static Optional<Kind> compare(RegisteredBroker before, @Nullable RegisteredBroker after) {
+  /**
+   * Returns the event, if any, that explains the difference between two states of a broker. {@code
+   * after} is null if the broker was unregistered.
+   */
+  private static Optional<Kind> findBrokerChange(
+      RegisteredBroker before, @Nullable RegisteredBroker after) {
     if (after == null) {
       return Optional.of(Kind.UNREGISTERED);
     } else if (!before.directoryId().equals(after.directoryId())) {
       return Optional.of(Kind.NEW_DIRECTORY);
-    } else if (before.eligible() == after.eligible()) {
+    } else if (before.isEligible() == after.isEligible()) {
       return Optional.empty();
     } else if (after.fenced()) {
       return Optional.of(after.expired() ? Kind.EXPIRED : Kind.DIED);
@@ -123,30 +127,35 @@ public final class ClusterHistory {
     return Optional.of(after.shuttingDown() ? Kind.STOPPING : Kind.UNFENCED);
   }
 
-  /** Reports each election and ISR change between two states of a partition to {@code found}, with the ID of the affected node. A null state means that the partition does not exist. */
-  private static void compare(
-      @Nullable PartitionState before, @Nullable PartitionState after, BiConsumer<Kind, Integer> found) {
+  /**
+   * Reports each election and ISR change between two states of a partition to {@code onChange},
+   * with the ID of the affected node. A null state means that the partition does not exist.
+   */
+  private static void findPartitionChanges(
+      @Nullable PartitionState before,
+      @Nullable PartitionState after,
+      BiConsumer<Kind, Integer> onChange) {
     if (after == null) {
       return;
     }
-    boolean isLed = after.leader() != PartitionState.NO_LEADER;
+    boolean hasLeader = after.leader() != PartitionState.NO_LEADER;
     if (before == null) {
-      if (isLed) {
-        found.accept(Kind.CREATED, after.leader());
+      if (hasLeader) {
+        onChange.accept(Kind.CREATED, after.leader());
       }
       return;
     }
     before.isr().stream()
         .filter(it -> !after.isr().contains(it))
-        .forEach(it -> found.accept(Kind.ISR_SHRANK, it));
+        .forEach(it -> onChange.accept(Kind.ISR_SHRANK, it));
     after.isr().stream()
         .filter(it -> !before.isr().contains(it))
-        .forEach(it -> found.accept(Kind.ISR_EXPANDED, it));
+        .forEach(it -> onChange.accept(Kind.ISR_EXPANDED, it));
     boolean isUncleanElection = after.recovering() && !before.recovering();
-if (isLed && (after.leader() != before.leader() || isUncleanElection)) {
-      found.accept(after.recovering() ? Kind.ELECTED_UNCLEANLY : Kind.ELECTED, after.leader());
-    } else if (!isLed && before.leader() != after.leader()) {
-      found.accept(Kind.LEADERLESS, before.leader());
+    if (hasLeader && (after.leader() != before.leader() || isUncleanElection)) {
+      onChange.accept(after.recovering() ? Kind.ELECTED_UNCLEANLY : Kind.ELECTED, after.leader());
+    } else if (!hasLeader && before.leader() != after.leader()) {
+      onChange.accept(Kind.LEADERLESS, before.leader());
     }
   }
 
@@ -155,21 +164,24 @@ if (isLed && (after.leader() != before.leader() || isUncleanElection)) {
     return partitionChanges.stream()
         .filter(it -> partition.equals(it.first().partition()))
         .limit(MAX_EVENTS)
-        .map(ClusterHistory::withLeaderEpoch)
+        .map(ClusterHistory::toEventWithLeaderEpoch)
         .toList();
   }
 
-  private static ClusterHistoryEvent withLeaderEpoch(Entry entry) {
+  private static ClusterHistoryEvent toEventWithLeaderEpoch(Entry entry) {
     Change change = entry.first();
     String partition =
         "%s (leader epoch %s)".formatted(change.partitionName(), change.leaderEpoch());
     return new ClusterHistoryEvent(
         entry.timeMs(),
         change.kind().severity,
-        change.kind().text.formatted(change.node(), partition));
+        change.kind().format.formatted(change.node(), partition));
   }
 
-  /** Adds a change to the history. A change of a partition is merged into a recent line about the same node and kind of change, if there is one. */
+  /**
+   * Adds a change to the history. A change of a partition is merged into a recent line about the
+   * same node and kind of change, if there is one.
+   */
   public void add(Change change, long timeMs) {
     if (change.partition() != null) {
       if (partitionChanges.size() == MAX_PARTITION_CHANGES) {
@@ -177,7 +189,9 @@ if (isLed && (after.leader() != before.leader() || isUncleanElection)) {
       }
       partitionChanges.addFirst(new Entry(timeMs, change, 1));
     }
-    for (int i = entries.size() - 1; i >= 0 && timeMs - entries.get(i).timeMs() < MERGE_MS; i--) {
+    for (int i = entries.size() - 1;
+        i >= 0 && timeMs - entries.get(i).timeMs() < MERGE_WINDOW_MS;
+        i--) {
       Entry entry = entries.get(i);
       if (change.partition() != null
           && entry.first().kind() == change.kind()
@@ -197,45 +211,48 @@ if (isLed && (after.leader() != before.leader() || isUncleanElection)) {
    * is sorted newest first, with times converted to this node's clock.
    */
   public List<ClusterHistoryEvent> events(ClusterView view, List<EntityFailoverEvent> failovers) {
-    List<ClusterHistoryEvent> all = new ArrayList<>();
+    List<ClusterHistoryEvent> events = new ArrayList<>();
     for (Entry entry : entries) {
       Change first = entry.first();
       String text =
           first
               .kind()
-              .text
+              .format
               .formatted(
                   first.node(), QuantityFormatter.partitions(entry.count(), first.partitionName()));
-      all.add(new ClusterHistoryEvent(entry.timeMs(), first.kind().severity, text));
+      events.add(new ClusterHistoryEvent(entry.timeMs(), first.kind().severity, text));
     }
-    view.peers().values().stream()
-        
-        .flatMap(ClusterHistory::noticesOf)
-        .forEach(all::add);
-    failovers.forEach(it -> all.add(it.event()));
-    all.sort(Comparator.comparingLong(ClusterHistoryEvent::timeMs));
-    Collections.reverse(all);
-    return all.stream().limit(MAX_EVENTS).toList();
+    view.peers().values().stream().flatMap(ClusterHistory::noticesOf).forEach(events::add);
+
+    failovers.forEach(it -> events.add(it.toHistoryEvent()));
+    events.sort(Comparator.comparingLong(ClusterHistoryEvent::timeMs));
+    Collections.reverse(events);
+    return events.stream().limit(MAX_EVENTS).toList();
   }
 
   /**
    * Shortens a log message to its first sentence, which says what happened. The rest says what will
    * happen next, and may be outdated when the history is shown.
    */
-  private static String factOf(String line) {
+  private static String firstSentenceOf(String line) {
     return line.split("\\. ", 2)[0].replaceAll("broker(?= \\d)", "node");
   }
 
-  /** Returns the notable log messages in a node's report as events, with times converted to this node's clock. */
+  /**
+   * Returns the notable log messages in a node's report as events, with times converted to this
+   * node's clock.
+   */
   private static Stream<ClusterHistoryEvent> noticesOf(NodeObservation peer) {
     NodeReport report = peer.report();
-if (report == null) { return Stream.empty(); }
-return report.broker().notices().stream()
+    if (report == null) {
+      return Stream.empty();
+    }
+    return report.broker().notices().stream()
         .map(
             notice ->
                 new ClusterHistoryEvent(
                     notice.timeMs() - peer.clockAheadMs(),
                     notice.error() ? Severity.WARNING : Severity.INFO,
-                    factOf(notice.message())));
+                    firstSentenceOf(notice.message())));
   }
 }

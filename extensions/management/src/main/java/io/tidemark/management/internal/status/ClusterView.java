@@ -1,6 +1,5 @@
 package io.tidemark.management.internal.status;
 
-import java.util.stream.Stream;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
@@ -10,6 +9,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * Everything that one node knows about the cluster at one moment: its copy of the controller's
@@ -38,32 +38,39 @@ public record ClusterView(
   }
 
   /** Returns a node's latest report, or the reason why there is none. */
-  public NodeObservation peer(int id) {
-    return peers.getOrDefault(id, NodeObservation.without(NodeObservation.Contact.AWAITED));
+  public NodeObservation peer(int nodeId) {
+    return peers.getOrDefault(
+        nodeId, NodeObservation.withoutReport(NodeObservation.Contact.PENDING));
   }
 
   /** Returns the report of the observing node, without which no view is built. */
-public NodeReport ownReport() {
-NodeReport report = peer(self).report();
-if (report == null) { throw new IllegalStateException("the view lacks the report of its own node " + self); }
-return report;
-}
+  public NodeReport ownReport() {
+    NodeReport report = peer(self).report();
+    if (report == null) {
+      throw new IllegalStateException("the view lacks the report of its own node " + self);
+    }
+    return report;
+  }
 
-/** Returns the reports of all nodes that have responded. */
-Stream<NodeReport> reports() { return peers.values().stream().flatMap(peer -> Stream.ofNullable(peer.report())); }
+  /** Returns the reports of all nodes that have responded. */
+  Stream<NodeReport> reports() {
+    return peers.values().stream().flatMap(peer -> Stream.ofNullable(peer.report()));
+  }
 
-/** Derives a node's condition from its registration and from whether it responds to this node. */
-public State stateOf(RegisteredBroker broker) {
+  /** Derives a node's condition from its registration and from whether it responds to this node. */
+  public State stateOf(RegisteredBroker broker) {
     return switch (peer(broker.id()).contact()) {
-      case ENDED -> State.DOWN;
-      case ANSWERED -> broker.eligible() ? State.UP : State.FENCED;
-      case AWAITED -> {
-        if (broker.eligible()) {
+      case EXITED -> State.DOWN;
+      case RESPONDED -> broker.isEligible() ? State.UP : State.FENCED;
+      case PENDING -> {
+        if (broker.isEligible()) {
           yield State.UP;
         }
-        yield broker.interrupted() || broker.shuttingDown() ? absence(broker) : State.FENCED;
+        yield broker.interrupted() || broker.shuttingDown()
+            ? stateWithoutReport(broker)
+            : State.FENCED;
       }
-      case SILENT -> absence(broker);
+      case UNRESPONSIVE -> stateWithoutReport(broker);
     };
   }
 
@@ -72,16 +79,19 @@ public State stateOf(RegisteredBroker broker) {
    * announced its shutdown, or was fenced before its session expired, which means that its process
    * exited.
    */
-  private static State absence(RegisteredBroker broker) {
+  private static State stateWithoutReport(RegisteredBroker broker) {
     boolean hasExited = broker.fenced() && broker.interrupted() && !broker.expired();
-if (broker.shuttingDown() || hasExited) {
+    if (broker.shuttingDown() || hasExited) {
       return State.DOWN;
     }
     return State.UNREACHABLE;
   }
 
-  /** Returns the IDs of the nodes in this state, except for those that the cluster {@linkplain #mayStop does not need}. */
-  public List<Integer> nodesThatAre(State state) {
+  /**
+   * Returns the IDs of the nodes in this state, except for those that the cluster {@linkplain
+   * #mayStop does not need}.
+   */
+  public List<Integer> nodesInState(State state) {
     return image.brokers().values().stream()
         .filter(it -> stateOf(it) == state && !mayStop(it.id()))
         .map(RegisteredBroker::id)
@@ -92,28 +102,40 @@ if (broker.shuttingDown() || hasExited) {
    * Returns whether the node can be stopped without effect, because it is not a voter, holds no
    * replicas and will not be assigned any.
    */
-  public boolean mayStop(int id) {
-    return ClusterHealth.isSpare(id, image) && voters.stream().noneMatch(it -> it.id() == id);
+  public boolean mayStop(int nodeId) {
+    return ClusterHealth.isSpare(nodeId, image)
+        && voters.stream().noneMatch(it -> it.id() == nodeId);
   }
 
-  /** Returns whether a registered node is a voter of the controller quorum. A vote belongs to a data directory, so a node that has lost its directory does not count. */
-  public boolean isVoter(int id) {
-    UUID directory = image.requireBroker(id).directoryId();
-    return voters.stream().anyMatch(it -> it.id() == id && it.directoryId().equals(directory));
+  /**
+   * Returns whether a registered node is a voter of the controller quorum. A vote belongs to a data
+   * directory, so a node that has lost its directory does not count.
+   */
+  public boolean isVoter(int nodeId) {
+    UUID directory = image.requireBroker(nodeId).directoryId();
+    return voters.stream().anyMatch(it -> it.id() == nodeId && it.directoryId().equals(directory));
   }
 
   /** Returns a replica's reported status, with offsets of −1 if the node has not reported it. */
   public ReplicaStatus replica(PartitionId partition, int node) {
-    ReplicaStatus known = peer(node).replicas().get(partition);
-    if (known != null) { return known; }
-return new ReplicaStatus(partition, /* startOffset= */ -1, /* endOffset= */ -1, /* highWatermark= */ -1, /* failure= */ null, /* damaged= */ false);
+    ReplicaStatus reported = peer(node).replicas().get(partition);
+    if (reported != null) {
+      return reported;
+    }
+    return new ReplicaStatus(
+        partition,
+        /* startOffset= */ -1,
+        /* endOffset= */ -1,
+        /* highWatermark= */ -1,
+        /* failure= */ null,
+        /* damaged= */ false);
   }
 
   /**
    * Returns the replica with the highest high watermark, so that a partition's offsets can be shown
    * even without a report from its leader.
    */
-  public ReplicaStatus furthest(PartitionId partition) {
+  public ReplicaStatus mostAdvancedReplica(PartitionId partition) {
     return image.requirePartition(partition).replicas().stream()
         .map(node -> replica(partition, node))
         .max(Comparator.comparingLong(ReplicaStatus::highWatermark))
@@ -125,9 +147,12 @@ return new ReplicaStatus(partition, /* startOffset= */ -1, /* endOffset= */ -1, 
    * unknown.
    */
   public long lag(PartitionId partition, int node) {
-    long leader = replica(partition, image.requirePartition(partition).leader()).endOffset();
-    long own = replica(partition, node).endOffset();
-    return leader < 0 || own < 0 ? -1 : Math.max(0, leader - own);
+    long leaderEndOffset =
+        replica(partition, image.requirePartition(partition).leader()).endOffset();
+    long replicaEndOffset = replica(partition, node).endOffset();
+    return leaderEndOffset < 0 || replicaEndOffset < 0
+        ? -1
+        : Math.max(0, leaderEndOffset - replicaEndOffset);
   }
 
   /** Returns the largest lag, in offsets, of a follower in the partitions that this node leads. */

@@ -11,7 +11,7 @@ package io.tidemark.management.internal.status;
  */
 public record EntityFailoverEvent(
     long timeMs, int node, boolean silent, int controller, long downtimeMs) {
-  ClusterHistoryEvent event() {
+  ClusterHistoryEvent toHistoryEvent() {
     return new ClusterHistoryEvent(
         timeMs,
         Severity.WARNING,

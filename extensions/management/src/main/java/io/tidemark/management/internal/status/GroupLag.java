@@ -1,7 +1,7 @@
 package io.tidemark.management.internal.status;
 
-import org.jspecify.annotations.Nullable;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * How far a consumer group is behind, in total and in each partition, as the dashboard and the

@@ -1,6 +1,5 @@
 package io.tidemark.management.internal.status;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.group.GroupResponse.ListedGroup;
 import io.tidemark.internal.protocol.group.GroupResponse.ListedMember;
@@ -13,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Computes the lag of each consumer group, and detects groups that have stopped making progress.
@@ -24,7 +24,7 @@ import java.util.function.Function;
  * compaction.
  */
 public final class GroupLagTracker {
-  private record Key(String group, PartitionId partition) {}
+  private record GroupPartition(String group, PartitionId partition) {}
 
   /** Offsets of a partition that a group has not committed; {@code until} is exclusive. */
   public record Range(String topic, int partition, long from, long until) {}
@@ -45,12 +45,17 @@ public final class GroupLagTracker {
    * A group's position in one partition when it was last seen not to be stuck.
    *
    * @param offset the committed offset, or the assumed start if the group has not committed
-   * @param unread the first offset that may hold an unread record
-   * @param lags whether the group was behind at that time
-   * @param sinceMs the monotonic time of the observation
-   * @param until the high watermark at that time
+   * @param firstUnreadOffset the first offset that may hold an unread record
+   * @param wasLagging whether the group was behind at that time
+   * @param observedAtMs the monotonic time of the observation
+   * @param highWatermark the high watermark at that time
    */
-  private record LastProgress(long offset, long unread, boolean lags, long sinceMs, long until) {}
+  private record LastProgress(
+      long offset,
+      long firstUnreadOffset,
+      boolean wasLagging,
+      long observedAtMs,
+      long highWatermark) {}
 
   /**
    * How soon an unchanged offset in a compacted topic is checked for remaining records. Such a log
@@ -59,19 +64,20 @@ public final class GroupLagTracker {
   private static final long COMPACTED_CHECK_MS = 1_000;
 
   private final long stalledAfterMs;
-  private final Function<Range, Content> contents;
+  private final Function<Range, Content> contentLookup;
 
-  private Map<Key, LastProgress> lastProgress = new HashMap<>();
+  private Map<GroupPartition, LastProgress> lastProgress = new HashMap<>();
 
   /**
-   * Creates a tracker that reports a group as stalled after {@code stalledAfterMs} without a commit.
+   * Creates a tracker that reports a group as stalled after {@code stalledAfterMs} without a
+   * commit.
    *
-   * @param contents finds out what a range holds. It is called only for groups that appear to be
-   *     stuck
+   * @param contentLookup finds out what a range holds. It is called only for groups that appear to
+   *     be stuck
    */
-  public GroupLagTracker(long stalledAfterMs, Function<Range, Content> contents) {
+  public GroupLagTracker(long stalledAfterMs, Function<Range, Content> contentLookup) {
     this.stalledAfterMs = stalledAfterMs;
-    this.contents = contents;
+    this.contentLookup = contentLookup;
   }
 
   /**
@@ -80,7 +86,7 @@ public final class GroupLagTracker {
    * @param nowMs the current monotonic time
    */
   public List<GroupLag> update(ClusterView view, long nowMs) {
-    Map<Key, LastProgress> before = lastProgress;
+    Map<GroupPartition, LastProgress> previousProgress = lastProgress;
     lastProgress = new HashMap<>();
     Map<String, GroupLag> groups = new TreeMap<>();
     view.peers()
@@ -88,7 +94,10 @@ public final class GroupLagTracker {
             (node, peer) -> {
               if (peer.report() != null) {
                 for (ListedGroup group : peer.report().groups()) {
-                  groups.put(group.id(), sum(group, node, positions(group, view, before, nowMs)));
+                  groups.put(
+                      group.id(),
+                      summarize(
+                          group, node, updatePositions(group, view, previousProgress, nowMs)));
                 }
               }
             });
@@ -96,7 +105,7 @@ public final class GroupLagTracker {
   }
 
   /** Combines a group's positions in its partitions into its total lag and its longest stall. */
-  private static GroupLag sum(ListedGroup group, int coordinator, List<Position> positions) {
+  private static GroupLag summarize(ListedGroup group, int coordinator, List<Position> positions) {
     return new GroupLag(
         group.id(),
         coordinator,
@@ -106,52 +115,73 @@ public final class GroupLagTracker {
         positions);
   }
 
-  /** Records a group's progress in each partition that it reads or has an offset for, and returns its positions, sorted by topic and partition. */
-  private List<Position> positions(
-      ListedGroup group, ClusterView view, Map<Key, LastProgress> before, long nowMs) {
-    Map<PartitionId, String> readers = new HashMap<>();
+  /**
+   * Records a group's progress in each partition that it reads or has an offset for, and returns
+   * its positions, sorted by topic and partition.
+   */
+  private List<Position> updatePositions(
+      ListedGroup group,
+      ClusterView view,
+      Map<GroupPartition, LastProgress> previousProgress,
+      long nowMs) {
+    Map<PartitionId, String> assignedMembers = new HashMap<>();
     group
         .members()
-        .forEach(member -> member.partitions().forEach(it -> readers.put(it, member.id())));
+        .forEach(member -> member.partitions().forEach(it -> assignedMembers.put(it, member.id())));
     Map<PartitionId, Long> offsets = new HashMap<>();
-    readers.keySet().forEach(it -> offsets.put(it, -1L));
+    assignedMembers.keySet().forEach(it -> offsets.put(it, -1L));
     group.offsets().forEach(it -> offsets.put(it.partition(), it.offset()));
     offsets.keySet().removeIf(it -> view.image().partition(it) == null);
 
     List<Position> positions = new ArrayList<>();
     offsets.forEach(
         (partition, committed) -> {
-          Key key = new Key(group.id(), partition);
-          ReplicaStatus log = view.furthest(partition);
-          LastProgress last = before.get(key);
-          long offset = committed >= 0 ? committed : assumedStart(last, log);
+          GroupPartition key = new GroupPartition(group.id(), partition);
+          ReplicaStatus log = view.mostAdvancedReplica(partition);
+          LastProgress last = previousProgress.get(key);
+          long offset = committed >= 0 ? committed : assumedStartOffset(last, log);
           // The earlier observation counts only while the group's offset has not moved.
-LastProgress unmoved = last != null && last.offset() == offset ? last : null;
-long unread = unmoved == null ? offset : unmoved.unread();
+          LastProgress unmoved = last != null && last.offset() == offset ? last : null;
+          long firstUnreadOffset = unmoved == null ? offset : unmoved.firstUnreadOffset();
           // A group keeps the offsets of topics that its members no longer read. Those offsets
           // never advance, and must not make the group look stalled.
-          boolean isRead = readers.isEmpty() || readers.containsKey(partition);
+          boolean isConsumed = assignedMembers.isEmpty() || assignedMembers.containsKey(partition);
           long stuckMs = 0;
-Content content = Content.UNKNOWN;
-LastProgress progress = null;
-if (unmoved != null && unmoved.lags() && isRead && lagOf(unread, log) > 0) {
-stuckMs = nowMs - unmoved.sinceMs();
-if (stuckMs > checkAfterMs(view, partition)) {
-content = contents.apply(new Range(view.topicOf(partition), partition.partition(), unread, unmoved.until()));
-}
-if (content == Content.NOTHING) { unread = Math.max(unread, unmoved.until()); }
-else if (content != Content.OPEN_TRANSACTION) {
-// The group may have records to read, so its time without progress keeps growing.
-progress = unmoved; }
-}
-long lag = lagOf(unread, log);
-if (progress == null) { progress = new LastProgress(offset, unread, isRead && lag > 0, nowMs, log.highWatermark()); }
-lastProgress.put(key, progress);
+          Content content = Content.UNKNOWN;
+          LastProgress progress = null;
+          if (unmoved != null
+              && unmoved.wasLagging()
+              && isConsumed
+              && lagOf(firstUnreadOffset, log) > 0) {
+            stuckMs = nowMs - unmoved.observedAtMs();
+            if (stuckMs > checkAfterMs(view, partition)) {
+              content =
+                  contentLookup.apply(
+                      new Range(
+                          view.topicOf(partition),
+                          partition.partition(),
+                          firstUnreadOffset,
+                          unmoved.highWatermark()));
+            }
+            if (content == Content.NOTHING) {
+              firstUnreadOffset = Math.max(firstUnreadOffset, unmoved.highWatermark());
+            } else if (content != Content.OPEN_TRANSACTION) {
+              // The group may have records to read, so its time without progress keeps growing.
+              progress = unmoved;
+            }
+          }
+          long lag = lagOf(firstUnreadOffset, log);
+          if (progress == null) {
+            progress =
+                new LastProgress(
+                    offset, firstUnreadOffset, isConsumed && lag > 0, nowMs, log.highWatermark());
+          }
+          lastProgress.put(key, progress);
           positions.add(
               new Position(
                   view.topicOf(partition),
                   partition.partition(),
-                  readers.get(partition),
+                  assignedMembers.get(partition),
                   committed,
                   log.highWatermark(),
                   lag,
@@ -161,12 +191,18 @@ lastProgress.put(key, progress);
     return positions;
   }
 
-  /** Returns the distance from an offset to the high watermark, without the offsets that have been deleted. */
+  /**
+   * Returns the distance from an offset to the high watermark, without the offsets that have been
+   * deleted.
+   */
   private static long lagOf(long offset, ReplicaStatus log) {
     return Math.max(0, log.highWatermark() - Math.max(offset, log.startOffset()));
   }
 
-  /** Returns how long a group's offset in this partition must stay unchanged before the log is checked for unread records. */
+  /**
+   * Returns how long a group's offset in this partition must stay unchanged before the log is
+   * checked for unread records.
+   */
   private long checkAfterMs(ClusterView view, PartitionId partition) {
     return view.image().requireTopic(partition.topicId()).config().compaction() == null
         ? stalledAfterMs
@@ -177,7 +213,7 @@ lastProgress.put(key, progress);
    * Returns the position to assume for a group without a commit: the high watermark when it was
    * first seen. The group may have started at the log's end, so older records do not count as lag.
    */
-  private static long assumedStart(@Nullable LastProgress last, ReplicaStatus log) {
+  private static long assumedStartOffset(@Nullable LastProgress last, ReplicaStatus log) {
     return last == null || last.offset() < 0 ? log.highWatermark() : last.offset();
   }
 }

@@ -36,14 +36,13 @@ public record MachineSummary(
   /** Returns the totals of every state machine type, sorted by the type's name. */
   public static List<MachineSummary> of(ClusterView view) {
     List<MachineReplicaReport> reported =
-        view.reports().flatMap(it -> it.machines().stream())
-            .toList();
+        view.reports().flatMap(it -> it.machines().stream()).toList();
     List<MachineReplicaReport> leaders = leadersOf(view);
     return view.image().topicsById().values().stream()
         .map(it -> it.name())
         .filter(it -> it.startsWith(TopicName.MACHINES))
         .sorted()
-        .map(topic -> of(view, topic, reported, leaders))
+        .map(topic -> summarizeType(view, topic, reported, leaders))
         .toList();
   }
 
@@ -72,7 +71,7 @@ public record MachineSummary(
     return List.copyOf(leaders.values());
   }
 
-  private static MachineSummary of(
+  private static MachineSummary summarizeType(
       ClusterView view,
       String topic,
       List<MachineReplicaReport> reported,
@@ -95,10 +94,12 @@ public record MachineSummary(
         leaders.size(),
         partitions.size(),
         (int) replicas.stream().filter(MachineReplicaReport::loaded).count(),
-        partitions.stream().mapToInt(it -> view.image().requirePartition(it).replicas().size()).sum());
+        partitions.stream()
+            .mapToInt(it -> view.image().requirePartition(it).replicas().size())
+            .sum());
   }
 
-  private static long sum(List<MachinesStatus> all, ToLongFunction<MachinesStatus> figure) {
-    return all.stream().mapToLong(figure).sum();
+  private static long sum(List<MachinesStatus> statuses, ToLongFunction<MachinesStatus> value) {
+    return statuses.stream().mapToLong(value).sum();
   }
 }

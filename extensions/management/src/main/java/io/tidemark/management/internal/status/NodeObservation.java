@@ -1,10 +1,10 @@
 package io.tidemark.management.internal.status;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replica.ReplicaStatus;
 import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The outcome of asking one node for its status report: either the report, or the reason why there
@@ -17,27 +17,28 @@ import java.util.Map;
  *     less than three seconds
  */
 public record NodeObservation(
-    Contact contact, @Nullable NodeReport report,
+    Contact contact,
+    @Nullable NodeReport report,
     Map<PartitionId, ReplicaStatus> replicas,
     long clockAheadMs) {
   /** The result of the last requests for a report. */
   public enum Contact {
-    ANSWERED,
+    RESPONDED,
     /** The first request to the node's current process has not completed yet. */
-AWAITED,
-/** The last request failed or timed out. */
-SILENT,
+    PENDING,
+    /** The last request failed or timed out. */
+    UNRESPONSIVE,
     /** The node's process is known to have exited. */
-    ENDED
+    EXITED
   }
 
-  public static NodeObservation without(Contact contact) {
+  public static NodeObservation withoutReport(Contact contact) {
     return new NodeObservation(contact, /* report= */ null, Map.of(), /* clockAheadMs= */ 0);
   }
 
   public static NodeObservation of(NodeReport report, long clockAheadMs) {
     Map<PartitionId, ReplicaStatus> replicas = new HashMap<>();
     report.broker().replicas().forEach(it -> replicas.put(it.partition(), it));
-    return new NodeObservation(Contact.ANSWERED, report, replicas, clockAheadMs);
+    return new NodeObservation(Contact.RESPONDED, report, replicas, clockAheadMs);
   }
 }

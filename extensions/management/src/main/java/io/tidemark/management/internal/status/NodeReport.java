@@ -1,6 +1,5 @@
 package io.tidemark.management.internal.status;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.broker.access.BrokerStatus;
 import io.tidemark.internal.clock.ClockSkew;
 import io.tidemark.internal.protocol.PartitionId;
@@ -8,6 +7,7 @@ import io.tidemark.internal.protocol.group.GroupResponse.ListedGroup;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The status that a node reports about itself for the dashboard and the metrics. It contains what

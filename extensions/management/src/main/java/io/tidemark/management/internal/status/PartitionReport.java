@@ -54,26 +54,28 @@ public record PartitionReport(
   /**
    * Combines the metadata with the replicas' responses.
    *
-   * @param answers the responses by node ID, without the replicas that did not respond
+   * @param responses the responses by node ID, without the replicas that did not respond
    * @param changes the partition's elections and ISR changes, newest first
    */
   public static PartitionReport of(
       ClusterView view,
       PartitionId id,
-      Map<Integer, Described> answers,
+      Map<Integer, Described> responses,
       List<ClusterHistoryEvent> changes,
       long nowMs) {
     PartitionRow row = PartitionRow.of(view, id);
     Described leader =
-        answers.getOrDefault(row.leader(), Described.offline(id, row.leader(), /* failure= */ null));
+        responses.getOrDefault(
+            row.leader(), Described.offline(id, row.leader(), /* failure= */ null));
     List<Replica> replicas = new ArrayList<>();
     List<ClusterHistoryEvent> events =
         new ArrayList<>(changes.stream().limit(MAX_CHANGES).toList());
     for (PartitionRow.Replica replica : row.replicas()) {
-      Described log =
-          answers.getOrDefault(replica.node(), Described.offline(id, replica.node(), /* failure= */ null));
-      replicas.add(replicaOf(replica, log, leader));
-      for (ReplicationDetails.Truncation truncation : log.details().truncations()) {
+      Described response =
+          responses.getOrDefault(
+              replica.node(), Described.offline(id, replica.node(), /* failure= */ null));
+      replicas.add(replicaOf(replica, response, leader));
+      for (ReplicationDetails.Truncation truncation : response.details().truncations()) {
         events.add(
             new ClusterHistoryEvent(
                 nowMs - truncation.ageMs(), Severity.WARNING, truncation.description()));
@@ -84,8 +86,12 @@ public record PartitionReport(
         row.topic(), row.partition(), row.leader(), row.epoch(), replicas, List.copyOf(events));
   }
 
-  /** Combines a replica's metadata with its own response and the leader's. The lag comes from the leader, because a follower's own log may end with diverged records. */
-  private static Replica replicaOf(PartitionRow.Replica replica, Described log, Described leader) {
+  /**
+   * Combines a replica's metadata with its own response and the leader's. The lag comes from the
+   * leader, because a follower's own log may end with diverged records.
+   */
+  private static Replica replicaOf(
+      PartitionRow.Replica replica, Described response, Described leader) {
     Optional<ReplicationDetails.Follower> progress =
         leader.details().followers().stream()
             .filter(it -> it.brokerId() == replica.node())
@@ -95,10 +101,10 @@ public record PartitionReport(
         replica.inSync(),
         replica.failed(),
         replica.joining(),
-        log.startOffset(),
-        log.highWatermark(),
-        log.endOffset(),
-        log.details().epochs(),
+        response.startOffset(),
+        response.highWatermark(),
+        response.endOffset(),
+        response.details().epochs(),
         progress
             .filter(it -> it.endOffset() >= 0)
             .map(it -> Math.max(0, leader.endOffset() - it.endOffset()))

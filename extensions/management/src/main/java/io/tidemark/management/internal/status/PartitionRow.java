@@ -21,8 +21,8 @@ import java.util.function.Predicate;
 public record PartitionRow(
     String topic, int partition, int leader, int epoch, List<Replica> replicas) {
   private static final int OFFLINE = 0;
-private static final int UNDER_REPLICATED = 1;
-private static final int IN_SYNC = 2;
+  private static final int UNDER_REPLICATED = 1;
+  private static final int IN_SYNC = 2;
 
   /**
    * One replica of the partition.
@@ -44,22 +44,27 @@ private static final int IN_SYNC = 2;
    * Returns the partitions of the matching topics, starting with those that have no leader,
    * followed by the under-replicated ones.
    */
-  public static List<PartitionId> worstFirst(MetadataImage image, Predicate<String> topics) {
-    List<List<PartitionId>> ranks =
+  public static List<PartitionId> listWorstFirst(
+      MetadataImage image, Predicate<String> topicFilter) {
+    List<List<PartitionId>> partitionsByRank =
         List.of(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
     image.topicsByName().keySet().stream()
-        .filter(topics)
+        .filter(topicFilter)
         .sorted(Comparator.comparing(TopicName::isInternal))
         .flatMap(it -> image.partitionsOf(it).stream())
-        .forEach(it -> ranks.get(rankOf(image.requirePartition(it))).add(it));
-    return ranks.stream().flatMap(List::stream).toList();
+        .forEach(it -> partitionsByRank.get(rankOf(image.requirePartition(it))).add(it));
+    return partitionsByRank.stream().flatMap(List::stream).toList();
   }
 
   public static boolean isInternalAndInSync(ClusterView view, PartitionId id) {
-    return TopicName.isInternal(view.topicOf(id)) && rankOf(view.image().requirePartition(id)) == IN_SYNC;
+    return TopicName.isInternal(view.topicOf(id))
+        && rankOf(view.image().requirePartition(id)) == IN_SYNC;
   }
 
-  /** Returns a partition's sort key, which is lowest if it is offline and highest if all replicas are in sync. */
+  /**
+   * Returns a partition's sort key, which is lowest if it is offline and highest if all replicas
+   * are in sync.
+   */
   private static int rankOf(PartitionState state) {
     if (state.leader() == PartitionState.NO_LEADER) {
       return OFFLINE;

@@ -1,9 +1,9 @@
 package io.tidemark.management.internal.status;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The progress of all instances of a projection whose offsets Tidemark stores, as the cluster's
@@ -24,15 +24,16 @@ public record ProjectionSummary(
   public ProjectionSummary withFailuresIn(ClusterView view) {
     String prefix = ProjectionRecordId.Instance.descriptionPrefix(name);
     List<BackgroundFailures.Failure> failures =
-        view.reports().flatMap(report -> report.failures().stream())
+        view.reports()
+            .flatMap(report -> report.failures().stream())
             .filter(it -> it.work().startsWith(prefix))
             .toList();
-    String first = failures.isEmpty() ? null : failures.get(0).reason();
-    return new ProjectionSummary(name, lag, lagMs, paused, failures.size(), first);
+    String firstFailure = failures.isEmpty() ? null : failures.get(0).reason();
+    return new ProjectionSummary(name, lag, lagMs, paused, failures.size(), firstFailure);
   }
 
   /** Returns a copy without the failure's description, which may quote the application's data. */
-  public ProjectionSummary withoutData() {
+  public ProjectionSummary withoutApplicationData() {
     return new ProjectionSummary(name, lag, lagMs, paused, failing, null);
   }
 

@@ -1,8 +1,9 @@
 package io.tidemark.management.internal.status;
 
+import static java.util.concurrent.TimeUnit.HOURS;
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static java.util.concurrent.TimeUnit.SECONDS;
-import static java.util.concurrent.TimeUnit.HOURS;
+
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
@@ -21,29 +22,33 @@ public final class QuantityFormatter {
 
   /** Formats node IDs, such as "node 1" or "nodes 1, 2 and 3". */
   public static String nodes(List<Integer> ids) {
-    String all = ids.stream().sorted().map(String::valueOf).collect(Collectors.joining(", "));
-    return (ids.size() == 1 ? "node " : "nodes ") + all.replaceFirst(", (\\d+)$", " and $1");
+    String joined = ids.stream().sorted().map(String::valueOf).collect(Collectors.joining(", "));
+    return (ids.size() == 1 ? "node " : "nodes ") + joined.replaceFirst(", (\\d+)$", " and $1");
   }
 
   /**
-   * Returns the name {@code first} for a single partition, and otherwise a count such as "3
+   * Returns the name {@code firstName} for a single partition, and otherwise a count such as "3
    * partitions".
    */
-  public static String partitions(long number, String first) {
-    return number == 1 ? first : count(number, "partition");
+  public static String partitions(long number, String firstName) {
+    return number == 1 ? firstName : count(number, "partition");
   }
 
-  public static String capital(String text) {
+  public static String capitalize(String text) {
     return Character.toUpperCase(text.charAt(0)) + text.substring(1);
   }
 
-  /** Formats a duration as "90 s", "5 min" or "3 h", in the largest unit that fits at least twice. */
+  /**
+   * Formats a duration as "90 s", "5 min" or "3 h", in the largest unit that fits at least twice.
+   */
   public static String duration(long ms) {
     long seconds = Math.round(ms / 1e3);
     if (seconds < MINUTES.toSeconds(2)) {
       return seconds + " s";
     }
-    if (seconds < HOURS.toSeconds(2)) { return SECONDS.toMinutes(seconds) + " min"; }
-return SECONDS.toHours(seconds) + " h";
+    if (seconds < HOURS.toSeconds(2)) {
+      return SECONDS.toMinutes(seconds) + " min";
+    }
+    return SECONDS.toHours(seconds) + " h";
   }
 }

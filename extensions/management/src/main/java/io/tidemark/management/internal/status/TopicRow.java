@@ -1,6 +1,5 @@
 package io.tidemark.management.internal.status;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
@@ -9,6 +8,7 @@ import io.tidemark.internal.replica.ReplicaStatus;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One row of the dashboard's topic table, with the topic's size and configuration.
@@ -45,11 +45,11 @@ public record TopicRow(
       Map<String, String> all) {
     static Settings of(TopicImage topic) {
       TopicConfig config = topic.config();
-      boolean keepsAll = TopicConfig.isOnlyCompacted(topic.allConfigs());
+      boolean ignoresRetention = TopicConfig.isOnlyCompacted(topic.allConfigs());
       return new Settings(
           config.compaction() != null,
-          keepsAll ? TopicConfig.UNLIMITED : config.retentionBytes(),
-          keepsAll ? TopicConfig.UNLIMITED : config.retentionMs(),
+          ignoresRetention ? TopicConfig.UNLIMITED : config.retentionBytes(),
+          ignoresRetention ? TopicConfig.UNLIMITED : config.retentionMs(),
           new TreeMap<>(topic.configs()),
           topic.allConfigs());
     }
@@ -57,8 +57,8 @@ public record TopicRow(
 
   public static TopicRow of(ClusterView view, String name, boolean withSettings) {
     List<PartitionId> partitions = view.image().partitionsOf(name);
-    List<ReplicaStatus> logs = partitions.stream().map(view::furthest).toList();
-    boolean isKnown = logs.stream().allMatch(it -> it.highWatermark() >= 0);
+    List<ReplicaStatus> logs = partitions.stream().map(view::mostAdvancedReplica).toList();
+    boolean areAllReported = logs.stream().allMatch(it -> it.highWatermark() >= 0);
     return new TopicRow(
         name,
         TopicName.isInternal(name),
@@ -68,14 +68,12 @@ public record TopicRow(
             .mapToInt(it -> it.replicas().size() - it.adding().size())
             .max()
             .orElse(0),
-        isKnown ? logs.stream().mapToLong(ReplicaStatus::bytes).sum() : -1,
-        isKnown
-            ? logs.stream()
-                .mapToLong(TopicRow::countCommittedOffsets)
-                .sum()
-            : -1,
+        areAllReported ? logs.stream().mapToLong(ReplicaStatus::bytes).sum() : -1,
+        areAllReported ? logs.stream().mapToLong(TopicRow::countCommittedOffsets).sum() : -1,
         withSettings ? Settings.of(view.image().requireTopic(name)) : null);
   }
 
-private static long countCommittedOffsets(ReplicaStatus log) { return Math.max(0, log.highWatermark() - log.startOffset()); }
+  private static long countCommittedOffsets(ReplicaStatus log) {
+    return Math.max(0, log.highWatermark() - log.startOffset());
+  }
 }

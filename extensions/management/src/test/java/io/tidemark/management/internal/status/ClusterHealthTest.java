@@ -19,15 +19,30 @@ class ClusterHealthTest {
   private static final PartitionId PARTITION = new PartitionId(new UUID(1, 1), 0);
 
   private static final MetadataImage ALL_IN_SYNC = image(/* leader= */ 1, List.of(1, 2, 3));
-private static final MetadataImage NODE_3_OUT_OF_SYNC = image(/* leader= */ 1, List.of(1, 2));
-private static final MetadataImage ONLY_LEADER_IN_SYNC = image(/* leader= */ 1, List.of(1));
-private static final MetadataImage LEADERLESS = image(/* leader= */ -1, List.of());
+  private static final MetadataImage NODE_3_OUT_OF_SYNC = image(/* leader= */ 1, List.of(1, 2));
+  private static final MetadataImage ONLY_LEADER_IN_SYNC = image(/* leader= */ 1, List.of(1));
+  private static final MetadataImage LEADERLESS = image(/* leader= */ -1, List.of());
 
-private static ClusterHealth onePartition(int offline, int underReplicated, int underMinIsr) { return new ClusterHealth(/* brokers= */ 0, /* fenced= */ 0, /* partitions= */ 1, offline, underReplicated, underMinIsr); }
+  private static ClusterHealth onePartition(int offline, int underReplicated, int underMinIsr) {
+    return new ClusterHealth(
+        /* brokers= */ 0,
+        /* fenced= */ 0,
+        /* partitions= */ 1,
+        offline,
+        underReplicated,
+        underMinIsr);
+  }
 
-private static MetadataImage image(int leader, List<Integer> isr) {
+  private static MetadataImage image(int leader, List<Integer> isr) {
     PartitionState state =
-        new PartitionState(List.of(1, 2, 3), isr, /* elr= */ List.of(), leader, /* leaderEpoch= */ 0, /* partitionEpoch= */ 0, /* recovering= */ false);
+        new PartitionState(
+            List.of(1, 2, 3),
+            isr,
+            /* elr= */ List.of(),
+            leader,
+            /* leaderEpoch= */ 0,
+            /* partitionEpoch= */ 0,
+            /* recovering= */ false);
     return MetadataImage.EMPTY
         .apply(
             0, new TopicCreated("orders", PARTITION.topicId(), Map.of("min-insync-replicas", "2")))
@@ -36,10 +51,18 @@ private static MetadataImage image(int leader, List<Integer> isr) {
 
   @Test
   void partitions_are_counted_by_kind_of_problem() {
-    assertEquals(onePartition(/* offline= */ 0, /* underReplicated= */ 0, /* underMinIsr= */ 0), ClusterHealth.of(ALL_IN_SYNC));
-    assertEquals(onePartition(/* offline= */ 0, /* underReplicated= */ 1, /* underMinIsr= */ 0), ClusterHealth.of(NODE_3_OUT_OF_SYNC));
-    assertEquals(onePartition(/* offline= */ 0, /* underReplicated= */ 1, /* underMinIsr= */ 1), ClusterHealth.of(ONLY_LEADER_IN_SYNC));
-    assertEquals(onePartition(/* offline= */ 1, /* underReplicated= */ 1, /* underMinIsr= */ 1), ClusterHealth.of(LEADERLESS));
+    assertEquals(
+        onePartition(/* offline= */ 0, /* underReplicated= */ 0, /* underMinIsr= */ 0),
+        ClusterHealth.of(ALL_IN_SYNC));
+    assertEquals(
+        onePartition(/* offline= */ 0, /* underReplicated= */ 1, /* underMinIsr= */ 0),
+        ClusterHealth.of(NODE_3_OUT_OF_SYNC));
+    assertEquals(
+        onePartition(/* offline= */ 0, /* underReplicated= */ 1, /* underMinIsr= */ 1),
+        ClusterHealth.of(ONLY_LEADER_IN_SYNC));
+    assertEquals(
+        onePartition(/* offline= */ 1, /* underReplicated= */ 1, /* underMinIsr= */ 1),
+        ClusterHealth.of(LEADERLESS));
   }
 
   @Test
@@ -53,7 +76,13 @@ private static MetadataImage image(int leader, List<Integer> isr) {
   void health_filtered_by_leader_counts_only_the_partitions_of_that_leader() {
     assertEquals(1, ClusterHealth.of(NODE_3_OUT_OF_SYNC, leader -> leader == 1).underReplicated());
     assertEquals(
-        new ClusterHealth(/* brokers= */ 0, /* fenced= */ 0, /* partitions= */ 0, /* offline= */ 0, /* underReplicated= */ 0, /* underMinIsr= */ 0),
+        new ClusterHealth(
+            /* brokers= */ 0,
+            /* fenced= */ 0,
+            /* partitions= */ 0,
+            /* offline= */ 0,
+            /* underReplicated= */ 0,
+            /* underMinIsr= */ 0),
         ClusterHealth.of(NODE_3_OUT_OF_SYNC, leader -> leader == 2));
   }
 }

@@ -7,14 +7,14 @@ import java.util.List;
  * A serialized event together with its entity's persistence ID, as a journal migration reads it
  * from the source and writes it to the target.
  */
-public record EntityEvent(String id, StoredEvent event) {
-  public long number() {
+public record EntityEvent(String persistenceId, StoredEvent event) {
+  public long sequenceNr() {
     return event.sequenceNr();
   }
 
   public EntityEvent withTags(List<String> tags) {
     return new EntityEvent(
-        id,
+        persistenceId,
         new StoredEvent(
             event.sequenceNr(),
             event.timestamp(),

@@ -9,8 +9,8 @@ import java.util.Optional;
  * migration compares it with an earlier fingerprint to find the entities that must be copied again,
  * without reading their events.
  *
- * @param highest the highest sequence number
- * @param events the number of undeleted events, or {@link #UNKNOWN}
+ * @param highestSequenceNr the highest sequence number
+ * @param eventCount the number of undeleted events, or {@link #UNKNOWN}
  * @param hash a hash of other signs of change, such as the database's row versions
  * @param snapshotAndStateHash a hash of the sequence numbers and timestamps of the latest snapshot
  *     and the durable state. A snapshot could be saved after the fingerprint was taken, be copied,
@@ -18,37 +18,49 @@ import java.util.Optional;
  *     migration detects this by comparing what it has read with this hash. It is {@link #UNKNOWN}
  *     for journals in which every deletion yields a new fingerprint
  */
-public record EntityFingerprint(long highest, long events, long hash, long snapshotAndStateHash) {
+public record EntityFingerprint(
+    long highestSequenceNr, long eventCount, long hash, long snapshotAndStateHash) {
   public static final long UNKNOWN = -1;
+
   /** The fingerprint of an entity that has no stored data. */
-  public static final EntityFingerprint NONE = new EntityFingerprint(/* highestSequenceNr= */ 0, /* eventCount= */ 0, /* hash= */ 0, /* snapshotAndStateHash= */ 0);
+  public static final EntityFingerprint NONE =
+      new EntityFingerprint(
+          /* highestSequenceNr= */ 0,
+          /* eventCount= */ 0,
+          /* hash= */ 0,
+          /* snapshotAndStateHash= */ 0);
 
   /**
    * Returns a copy that includes a snapshot's sequence number or a state's revision, and its
    * timestamp.
    */
-  public EntityFingerprint with(long number, long timestamp) {
+  public EntityFingerprint withSnapshotOrState(long sequenceNrOrRevision, long timestamp) {
     return new EntityFingerprint(
-        highest, events, hash, snapshotAndStateHash + mix(mix(number) + timestamp));
+        highestSequenceNr,
+        eventCount,
+        hash,
+        snapshotAndStateHash + mix(mix(sequenceNrOrRevision) + timestamp));
   }
 
   /** Returns a copy that includes a hash of the database's row versions. */
-  public EntityFingerprint stamped(long stamp) {
-    return new EntityFingerprint(highest, events, mix(hash) + stamp, snapshotAndStateHash);
+  public EntityFingerprint withRowVersions(long rowVersionHash) {
+    return new EntityFingerprint(
+        highestSequenceNr, eventCount, mix(hash) + rowVersionHash, snapshotAndStateHash);
   }
 
   /**
-   * Returns whether the fingerprint describes this snapshot and state. A snapshot or state that was written after the fingerprint was taken
-   * could be deleted again without the next fingerprint showing any change.
+   * Returns whether the fingerprint describes this snapshot and state. A snapshot or state that was
+   * written after the fingerprint was taken could be deleted again without the next fingerprint
+   * showing any change.
    */
-  public boolean has(Optional<Snapshot> snapshot, Optional<State> state) {
-    EntityFingerprint found =
-        snapshot.map(it -> NONE.with(it.sequenceNr(), it.timestamp())).orElse(NONE);
+  public boolean matches(Optional<Snapshot> snapshot, Optional<State> state) {
+    EntityFingerprint withSnapshot =
+        snapshot.map(it -> NONE.withSnapshotOrState(it.sequenceNr(), it.timestamp())).orElse(NONE);
     return snapshotAndStateHash == UNKNOWN
         || snapshotAndStateHash
             == state
-                .map(it -> found.with(it.revision(), it.timestamp()))
-                .orElse(found)
+                .map(it -> withSnapshot.withSnapshotOrState(it.revision(), it.timestamp()))
+                .orElse(withSnapshot)
                 .snapshotAndStateHash;
   }
 

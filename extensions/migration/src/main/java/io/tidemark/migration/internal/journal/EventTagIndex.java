@@ -24,48 +24,49 @@ import java.util.stream.Collectors;
  */
 public final class EventTagIndex {
   /** The sequence numbers, by entity and tag. */
-  private final Map<String, Map<String, BitSet>> numbers = new HashMap<>();
+  private final Map<String, Map<String, BitSet>> sequenceNrs = new HashMap<>();
 
   private EventTagIndex() {}
 
   /**
    * Builds the index by querying the events of each tag.
    *
-   * @param query the ID of the journal's query plugin
+   * @param queryPluginId the ID of the journal's query plugin
    */
   public static CompletionStage<EventTagIndex> read(
-      ActorSystem<?> system, String query, Set<String> tags) {
-    EventTagIndex found = new EventTagIndex();
+      ActorSystem<?> system, String queryPluginId, Set<String> tags) {
+    EventTagIndex index = new EventTagIndex();
     return ForeignStages.detach(
             Source.from(tags)
                 .flatMapConcat(
                     tag ->
-                        byTag(system, query)
+                        eventsByTagQuery(system, queryPluginId)
                             .currentEventsByTag(tag, Offset.noOffset())
-                            .map(it -> found.add(it.persistenceId(), it.sequenceNr(), tag)))
+                            .map(it -> index.add(it.persistenceId(), it.sequenceNr(), tag)))
                 .run(system))
-        .thenApply(done -> found);
+        .thenApply(done -> index);
   }
 
-  private static CurrentEventsByTagQuery byTag(ActorSystem<?> system, String query) {
-    if (PersistenceQuery.get(system).getReadJournalFor(ReadJournal.class, query)
+  private static CurrentEventsByTagQuery eventsByTagQuery(
+      ActorSystem<?> system, String queryPluginId) {
+    if (PersistenceQuery.get(system).getReadJournalFor(ReadJournal.class, queryPluginId)
         instanceof CurrentEventsByTagQuery it) {
       return it;
     }
-    throw MigrationErrors.ofSettings(
-        "%s has no query by tag, so the migration cannot read tags", query);
+    throw MigrationErrors.invalidSettings(
+        "%s has no query by tag, so the migration cannot read tags", queryPluginId);
   }
 
-  private Done add(String id, long sequenceNr, String tag) {
-    numbers
-        .computeIfAbsent(id, it -> new HashMap<>())
+  private Done add(String persistenceId, long sequenceNr, String tag) {
+    sequenceNrs
+        .computeIfAbsent(persistenceId, it -> new HashMap<>())
         .computeIfAbsent(tag, it -> new BitSet())
         .set(Math.toIntExact(sequenceNr));
     return Done.getInstance();
   }
 
-  Set<String> of(String id, long sequenceNr) {
-    return numbers.getOrDefault(id, Map.of()).entrySet().stream()
+  Set<String> tagsOf(String persistenceId, long sequenceNr) {
+    return sequenceNrs.getOrDefault(persistenceId, Map.of()).entrySet().stream()
         .filter(it -> it.getValue().get(Math.toIntExact(sequenceNr)))
         .map(Map.Entry::getKey)
         .collect(Collectors.toSet());

@@ -37,17 +37,17 @@ public final class GenericPluginJournal implements StoredJournal {
   private final PersistencePluginClient plugins;
   private final PayloadSerialization payloads;
   private final Set<String> ids;
-  private final Supplier<EventTagIndex> tagQueries;
-  private volatile EventTagIndex tags;
+  private final Supplier<EventTagIndex> tagIndexLoader;
+  private volatile EventTagIndex tagIndex;
 
   public GenericPluginJournal(
       String name,
       PersistencePluginClient plugins,
       PayloadSerialization payloads,
       Set<String> ids,
-      Supplier<EventTagIndex> tagQueries) {
-    if (plugins.hasAdapters()) {
-      throw MigrationErrors.ofSettings(
+      Supplier<EventTagIndex> tagIndexLoader) {
+    if (plugins.hasEventAdapters()) {
+      throw MigrationErrors.invalidSettings(
           "The event adapters of %s would change the copied events. Remove them from the settings for the migration",
           name);
     }
@@ -55,17 +55,20 @@ public final class GenericPluginJournal implements StoredJournal {
     this.plugins = plugins;
     this.payloads = payloads;
     this.ids = ids;
-    this.tagQueries = tagQueries;
-    readTags();
+    this.tagIndexLoader = tagIndexLoader;
+    reloadTags();
   }
 
-  /** Rebuilds the tag index, so that it includes the events that were written since it was last built. */
-  public void readTags() {
-    tags = tagQueries.get();
+  /**
+   * Rebuilds the tag index, so that it includes the events that were written since it was last
+   * built.
+   */
+  public void reloadTags() {
+    tagIndex = tagIndexLoader.get();
   }
 
   @Override
-  public Set<Characteristic> traits() {
+  public Set<Characteristic> characteristics() {
     return Set.of();
   }
 
@@ -80,31 +83,35 @@ public final class GenericPluginJournal implements StoredJournal {
   }
 
   @Override
-  public Map<String, EntityFingerprint> versions() {
-    Map<String, EntityFingerprint> all = new HashMap<>();
-    for (String id : ids) {
-      long highest = highest(id);
+  public Map<String, EntityFingerprint> readFingerprints() {
+    Map<String, EntityFingerprint> fingerprints = new HashMap<>();
+    for (String persistenceId : ids) {
+      long highestSequenceNr = readHighestSequenceNr(persistenceId);
       EntityFingerprint events =
-          new EntityFingerprint(highest, EntityFingerprint.UNKNOWN, deletedTo(id, highest), 0);
-      all.put(
-          id,
+          new EntityFingerprint(
+              highestSequenceNr,
+              EntityFingerprint.UNKNOWN,
+              readDeletedTo(persistenceId, highestSequenceNr),
+              0);
+      fingerprints.put(
+          persistenceId,
           plugins
-              .latestSnapshot(id)
+              .loadLatestSnapshot(persistenceId)
               .map(SelectedSnapshot::metadata)
-              .map(it -> events.with(it.sequenceNr(), it.timestamp()))
+              .map(it -> events.withSnapshotOrState(it.sequenceNr(), it.timestamp()))
               .orElse(events));
     }
-    return all;
+    return fingerprints;
   }
 
   @Override
-  public boolean hasOnlyCopies(Set<String> all) {
+  public boolean hasOnlyCopies(Set<String> persistenceIds) {
     return false;
   }
 
   @Override
-  public long highest(String id) {
-    return plugins.highest(id);
+  public long readHighestSequenceNr(String persistenceId) {
+    return plugins.readHighestSequenceNr(persistenceId);
   }
 
   /**
@@ -112,127 +119,144 @@ public final class GenericPluginJournal implements StoredJournal {
    * unreliable, because plugins disagree on what it counts.
    */
   @Override
-  public ResultCursor<EntityEvent> events(String id, long from, long to) {
-    long[] next = {from};
+  public ResultCursor<EntityEvent> readEvents(
+      String persistenceId, long fromSequenceNr, long toSequenceNr) {
+    long[] nextSequenceNr = {fromSequenceNr};
     return ResultCursor.flatten(
         () -> {
-          if (next[0] > to) {
+          if (nextSequenceNr[0] > toSequenceNr) {
             return null;
           }
           List<EntityEvent> page = new ArrayList<>();
-          long last = Math.min(to, next[0] + PAGE_EVENTS - 1);
-          plugins.replay(id, next[0], last, PAGE_EVENTS, it -> page.add(stored(id, it)));
-          next[0] = last + 1;
+          long lastSequenceNr = Math.min(toSequenceNr, nextSequenceNr[0] + PAGE_EVENTS - 1);
+          plugins.replay(
+              persistenceId,
+              nextSequenceNr[0],
+              lastSequenceNr,
+              PAGE_EVENTS,
+              it -> page.add(serializeEvent(persistenceId, it)));
+          nextSequenceNr[0] = lastSequenceNr + 1;
           return page;
         });
   }
 
-  private EntityEvent stored(String id, PersistentRepr replayed) {
-    Set<String> all = new TreeSet<>(tags.of(id, replayed.sequenceNr()));
+  private EntityEvent serializeEvent(String persistenceId, PersistentRepr replayed) {
+    Set<String> eventTags = new TreeSet<>(tagIndex.tagsOf(persistenceId, replayed.sequenceNr()));
     Object event = replayed.payload();
     if (event instanceof Tagged tagged) {
       event = tagged.payload();
-      all.addAll(CollectionConverters.asJava(tagged.tags()));
+      eventTags.addAll(CollectionConverters.asJava(tagged.tags()));
     }
     return new EntityEvent(
-        id,
+        persistenceId,
         new StoredEvent(
             replayed.sequenceNr(),
             replayed.timestamp(),
             replayed.writerUuid(),
             replayed.manifest(),
-            List.copyOf(all),
-            payloads.write(id, event),
-            metadata(id, replayed.metadata())));
+            List.copyOf(eventTags),
+            payloads.serialize(persistenceId, event),
+            serializeMetadata(persistenceId, replayed.metadata())));
   }
 
-  private Optional<SerializedPayload> metadata(String id, Option<Object> value) {
-    return OptionConverters.toJava(value).map(it -> payloads.write(id, it));
+  private Optional<SerializedPayload> serializeMetadata(
+      String persistenceId, Option<Object> value) {
+    return OptionConverters.toJava(value).map(it -> payloads.serialize(persistenceId, it));
   }
 
   @Override
-  public ResultCursor<EntityEvent> inOrder(Map<String, Long> after) {
+  public ResultCursor<EntityEvent> readEventsInGlobalOrder(Map<String, Long> afterSequenceNrs) {
     return ResultCursor.empty();
   }
 
   @Override
-  public Optional<Snapshot> latestSnapshot(String id) {
+  public Optional<Snapshot> readLatestSnapshot(String persistenceId) {
     return plugins
-        .latestSnapshot(id)
+        .loadLatestSnapshot(persistenceId)
         .map(
             selected ->
                 new Snapshot(
                     selected.metadata().sequenceNr(),
                     selected.metadata().timestamp(),
-                    payloads.write(id, selected.snapshot()),
-                    metadata(id, selected.metadata().metadata())));
+                    payloads.serialize(persistenceId, selected.snapshot()),
+                    serializeMetadata(persistenceId, selected.metadata().metadata())));
   }
 
   @Override
-  public boolean storesStateOf(String id) {
+  public boolean canStoreStateOf(String persistenceId) {
     return false;
   }
 
   @Override
-  public Optional<State> state(String id) {
+  public Optional<State> readState(String persistenceId) {
     return Optional.empty();
   }
 
   @Override
-  public void append(List<EntityEvent> events, Map<String, Long> highest) {
-    for (EntityEvent one : events) {
-      StoredEvent stored = one.event();
-      Object event = payloads.read(one.id(), stored.payload());
+  public void append(List<EntityEvent> events, Map<String, Long> previousSequenceNrs) {
+    for (EntityEvent entityEvent : events) {
+      StoredEvent stored = entityEvent.event();
+      Object event = payloads.deserialize(entityEvent.persistenceId(), stored.payload());
       plugins.write(
           new PersistentImpl(
               stored.tags().isEmpty() ? event : new Tagged(event, Set.copyOf(stored.tags())),
               stored.sequenceNr(),
-              one.id(),
-              stored.adapterManifest(), /* deleted= */ false,
+              entityEvent.persistenceId(),
+              stored.adapterManifest(),
+              /* deleted= */ false,
               ActorRef.noSender(),
               stored.writer(),
               stored.timestamp(),
-              payloads.readMetadata(one.id(), stored.metadata())));
+              payloads.deserializeMetadata(entityEvent.persistenceId(), stored.metadata())));
     }
   }
 
   /**
-   * Deletes the events up to a sequence number. Akka's API can raise the highest sequence number only by writing an event, so this method may
-   * write an untagged placeholder first. The verification later confirms that it was deleted.
+   * Deletes the events up to a sequence number. Akka's API can raise the highest sequence number
+   * only by writing an event, so this method may write an untagged placeholder first. The
+   * verification later confirms that it was deleted.
    */
   @Override
-  public void deleteTo(String id, long number) {
-    if (highest(id) < number) {
-      plugins.write(PersistentRepr.apply(/* payload= */ "", number, id, /* manifest= */ "", /* deleted= */ false, ActorRef.noSender(), /* writerUuid= */ ""));
+  public void deleteEventsTo(String persistenceId, long toSequenceNr) {
+    if (readHighestSequenceNr(persistenceId) < toSequenceNr) {
+      plugins.write(
+          PersistentRepr.apply(
+              /* payload= */ "",
+              toSequenceNr,
+              persistenceId,
+              /* manifest= */ "",
+              /* deleted= */ false,
+              ActorRef.noSender(),
+              /* writerUuid= */ ""));
     }
-    plugins.delete(id, number);
+    plugins.deleteEventsTo(persistenceId, toSequenceNr);
   }
 
   @Override
-  public void save(String id, Snapshot snapshot) {
-    plugins.save(
+  public void saveSnapshot(String persistenceId, Snapshot snapshot) {
+    plugins.saveSnapshot(
         new SnapshotMetadata(
-            id,
+            persistenceId,
             snapshot.sequenceNr(),
             snapshot.timestamp(),
-            payloads.readMetadata(id, snapshot.metadata())),
-        payloads.read(id, snapshot.state()));
+            payloads.deserializeMetadata(persistenceId, snapshot.metadata())),
+        payloads.deserialize(persistenceId, snapshot.state()));
   }
 
   @Override
-  public void put(String id, State state) {
-    throw MigrationErrors.ofSettings(
+  public void saveState(String persistenceId, State state) {
+    throw MigrationErrors.invalidSettings(
         "Entity %s has a durable state, which the migration cannot write to %s. Name only the other entities",
-        id, name);
+        persistenceId, name);
   }
 
   @Override
-  public void removeSnapshots(String id) {
-    remove(id);
+  public void removeSnapshots(String persistenceId) {
+    removeEntity(persistenceId);
   }
 
   @Override
-  public void remove(String id) {
+  public void removeEntity(String persistenceId) {
     throw new IllegalStateException("the migration removes nothing from " + name);
   }
 }

@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  * entities back.
  */
 record MigrationCompletionMarkers(
-    ActorSystem<?> system, MigrationJournalPartitions streams, int origin) {
+    ActorSystem<?> system, MigrationJournalPartitions streams, int sourceHash) {
   // A marker's sequence number says whether the migration covered some entities or all.
   private static final long SOME_ENTITIES = 1;
   private static final long ALL_ENTITIES = 2;
@@ -38,27 +38,28 @@ record MigrationCompletionMarkers(
    *
    * @param hasAllEntities whether the migration covered all entities, rather than only named ones
    */
-  void add(boolean hasAllEntities) {
-    long number = hasAllEntities ? ALL_ENTITIES : SOME_ENTITIES;
-    var marker = List.of(new Entry(number, Entry.KEEP_NONE, ByteBuffer.allocate(0)));
+  void write(boolean hasAllEntities) {
+    long sequenceNr = hasAllEntities ? ALL_ENTITIES : SOME_ENTITIES;
+    var marker = List.of(new Entry(sequenceNr, Entry.KEEP_NONE, ByteBuffer.allocate(0)));
     // Do not repeat a marker, because only purges after the latest marker are detected.
     partitions()
-        .filter(it -> markerIn(it).number() < number)
+        .filter(it -> readMarker(it).sequenceNr() < sequenceNr)
         .forEach(
             partition ->
                 BlockingAwait.await(
-                    system, streams.run(partition, new Append(key(), ANY, ANY, ANY, marker))));
+                    system,
+                    streams.runCommand(partition, new Append(markerKey(), ANY, ANY, ANY, marker))));
   }
 
   /** Returns whether a migration of all entities finished before this offset of the partition. */
-  boolean movedAllBefore(int partition, long offset) {
-    StreamHead marker = markerIn(partition);
-    return marker.number() == ALL_ENTITIES && marker.offset() < offset;
+  boolean finishedAllBefore(int partition, long offset) {
+    StreamHead marker = readMarker(partition);
+    return marker.sequenceNr() == ALL_ENTITIES && marker.offset() < offset;
   }
 
   /** Returns whether no partition has a marker for this source journal. */
   boolean isEmpty() {
-    return partitions().allMatch(it -> markerIn(it).offset() < 0);
+    return partitions().allMatch(it -> readMarker(it).offset() < 0);
   }
 
   /**
@@ -70,11 +71,12 @@ record MigrationCompletionMarkers(
   }
 
   private boolean forbidCopyOf(List<String> ids, int partition) {
-    StreamHead marker = markerIn(partition);
-    if (marker.number() != SOME_ENTITIES) {
-      return marker.number() == ALL_ENTITIES;
+    StreamHead marker = readMarker(partition);
+    if (marker.sequenceNr() != SOME_ENTITIES) {
+      return marker.sequenceNr() == ALL_ENTITIES;
     }
-    return scan(partition, ScanRequest.check(LogPosition.START)).lastPurge() > marker.offset()
+    return scan(partition, ScanRequest.positionCheck(LogPosition.START)).lastPurge()
+            > marker.offset()
         && ids.stream()
             .flatMap(id -> Stream.of(StreamId.Kind.values()).map(it -> it.of(id)))
             .filter(it -> streams.journal().partitionOf(it) == partition)
@@ -86,15 +88,15 @@ record MigrationCompletionMarkers(
     return BlockingAwait.await(system, streams.scan(OperationKind.READ, partition, scan));
   }
 
-  private StreamHead markerIn(int partition) {
-    return BlockingAwait.await(system, streams.head(partition, key()));
+  private StreamHead readMarker(int partition) {
+    return BlockingAwait.await(system, streams.readHead(partition, markerKey()));
   }
 
   private IntStream partitions() {
     return IntStream.range(0, streams.journal().partitions());
   }
 
-  private String key() {
-    return "migrations/" + origin;
+  private String markerKey() {
+    return "migrations/" + sourceHash;
   }
 }

@@ -12,18 +12,18 @@ import io.tidemark.internal.dispatch.FailureCauses;
 public final class MigrationErrors {
   private MigrationErrors() {}
 
-  public static JournalException ofSettings(String format, Object... arguments) {
+  public static JournalException invalidSettings(String format, Object... arguments) {
     return new JournalException(ErrorCode.INVALID_CONFIG, format.formatted(arguments));
   }
 
-  public static JournalException ofEntity(String id, String difference) {
+  public static JournalException entityMismatch(String persistenceId, String difference) {
     return new JournalException(
-        ErrorCode.MIGRATION_MISMATCH, "Entity %s: %s".formatted(id, difference));
+        ErrorCode.MIGRATION_MISMATCH, "Entity %s: %s".formatted(persistenceId, difference));
   }
 
   /** Returns whether the failure could result from an entity changing while it was being read. */
-  public static boolean mayBeRace(Throwable failure) {
-    return FailureCauses.cause(failure) instanceof JournalException it
+  public static boolean mayBeConcurrentChange(Throwable failure) {
+    return FailureCauses.unwrap(failure) instanceof JournalException it
         && (it.error() == ErrorCode.MIGRATION_MISMATCH
             || it.error() == ErrorCode.EVENTS_DELETED
             || it.error() == ErrorCode.INVALID_REQUEST);

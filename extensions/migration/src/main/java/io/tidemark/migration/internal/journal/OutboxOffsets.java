@@ -29,28 +29,32 @@ public final class OutboxOffsets {
   /** Distinguishes the names of outboxes from those of projections. */
   public static final String NAME_PREFIX = "outbox/";
 
-  private static final String OUTBOX = JournalState.HOLDS + GroupRequestRules.OUTBOX_PREFIX;
+  private static final String OUTBOX_KEY_PREFIX =
+      JournalState.COMPACTION_LIMIT_PREFIX + GroupRequestRules.OUTBOX_PREFIX;
 
   private record PartitionOffset(int partition, long offset) {}
 
   private final Map<StreamId, PartitionOffset> lastEvents = new HashMap<>();
-  private final Set<String> outboxes = new HashSet<>();
+  private final Set<String> outboxKeys = new HashSet<>();
 
-  /** Updates the known outboxes and the entities' last event positions from one record of the journal's topic. */
-  void note(ConsumerRecord<ByteBuffer, ByteBuffer> record) {
+  /**
+   * Updates the known outboxes and the entities' last event positions from one record of the
+   * journal's topic.
+   */
+  void applyRecord(ConsumerRecord<ByteBuffer, ByteBuffer> record) {
     StreamId stream = StreamId.parse(record.key());
     ByteBuffer bytes = record.value();
     if (stream == null) {
       String key = record.key() == null ? "" : UTF_8.decode(record.key().duplicate()).toString();
       if (bytes == null) {
-        outboxes.remove(key);
-      } else if (key.startsWith(OUTBOX)) {
-        outboxes.add(key);
+        outboxKeys.remove(key);
+      } else if (key.startsWith(OUTBOX_KEY_PREFIX)) {
+        outboxKeys.add(key);
       }
     } else if (bytes == null) {
       lastEvents.remove(stream);
     } else if (stream.kind() == StreamId.Kind.EVENTS) {
-      JournalRecord value = JournalRecord.fieldsOf(bytes);
+      JournalRecord value = JournalRecord.decodeLeadingFields(bytes);
       if (value instanceof JournalRecord.Events
           || value instanceof JournalRecord.LargeValueCommit) {
         lastEvents.put(stream, new PartitionOffset(record.partition(), record.offset()));
@@ -59,22 +63,22 @@ public final class OutboxOffsets {
   }
 
   /** Returns, by name, whether each outbox has published all its events. */
-  Map<String, Boolean> areAtEnd(
-      Predicate<String> isCopied, Function<String, GroupDescription> groups) {
+  Map<String, Boolean> checkCaughtUp(
+      Predicate<String> isCopied, Function<String, GroupDescription> describeGroup) {
     lastEvents.keySet().removeIf(it -> !isCopied.test(it.persistenceId()));
-    Map<String, Boolean> all = new TreeMap<>();
-    for (String key : outboxes) {
+    Map<String, Boolean> caughtUpByName = new TreeMap<>();
+    for (String key : outboxKeys) {
       // An outbox's offset also advances past other entity types, so no filter by type is needed.
-      Map<Integer, Long> next = new HashMap<>();
-      groups
-          .apply(key.substring(JournalState.HOLDS.length()))
+      Map<Integer, Long> committedOffsets = new HashMap<>();
+      describeGroup
+          .apply(key.substring(JournalState.COMPACTION_LIMIT_PREFIX.length()))
           .partitions()
-          .forEach((partition, it) -> next.put(partition.partition(), it.committed()));
-      all.put(
-          NAME_PREFIX + key.substring(OUTBOX.length()),
+          .forEach((partition, it) -> committedOffsets.put(partition.partition(), it.committed()));
+      caughtUpByName.put(
+          NAME_PREFIX + key.substring(OUTBOX_KEY_PREFIX.length()),
           lastEvents.values().stream()
-              .allMatch(it -> it.offset() < next.getOrDefault(it.partition(), 0L)));
+              .allMatch(it -> it.offset() < committedOffsets.getOrDefault(it.partition(), 0L)));
     }
-    return all;
+    return caughtUpByName;
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.migration.internal.journal;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.AbstractActor;
 import akka.actor.ActorRef;
 import akka.actor.ExtendedActorSystem;
@@ -39,6 +38,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import scala.jdk.javaapi.CollectionConverters;
 import scala.jdk.javaapi.OptionConverters;
 
@@ -58,32 +58,53 @@ public final class PersistencePluginClient {
   private final @Nullable String snapshotStoreId;
   private final @Nullable String stateStoreId;
 
-  /** Creates a client for the plugins with these IDs. The ID is null for a store that the journal does not have. */
+  /**
+   * Creates a client for the plugins with these IDs. The ID is null for a store that the journal
+   * does not have.
+   */
   public PersistencePluginClient(
-      ActorSystem<?> system, String journalId, @Nullable String snapshotStoreId, @Nullable String stateStoreId) {
+      ActorSystem<?> system,
+      String journalId,
+      @Nullable String snapshotStoreId,
+      @Nullable String stateStoreId) {
     this.system = system;
     this.journalId = journalId;
     this.snapshotStoreId = snapshotStoreId;
     this.stateStoreId = stateStoreId;
   }
 
-  public boolean hasAdapters() {
+  public boolean hasEventAdapters() {
     Config config = system.settings().config();
     String path = journalId + ".event-adapter-bindings";
     return config.hasPath(path) && !config.getObject(path).isEmpty();
   }
 
   /** Reads the entity's highest sequence number, by requesting a replay of no events. */
-  public long highest(String id) {
-    return replay(id, /* fromSequenceNr= */ 1, /* toSequenceNr= */ 0, /* maxEvents= */ 0, event -> {});
+  public long readHighestSequenceNr(String persistenceId) {
+    return replay(
+        persistenceId,
+        /* fromSequenceNr= */ 1,
+        /* toSequenceNr= */ 0,
+        /* maxEvents= */ 0,
+        event -> {});
   }
 
-  /** Replays the entity's events to the receiver, and returns its highest sequence number. Some plugins return 0 if that is below {@code from}. */
-  public long replay(String id, long from, long to, long max, Consumer<PersistentRepr> receiver) {
-    return call(
-            id,
+  /**
+   * Replays the entity's events to the receiver, and returns its highest sequence number. Some
+   * plugins return 0 if that is below {@code fromSequenceNr}.
+   */
+  public long replay(
+      String persistenceId,
+      long fromSequenceNr,
+      long toSequenceNr,
+      long maxEvents,
+      Consumer<PersistentRepr> receiver) {
+    return sendAndAwait(
+            persistenceId,
             journal(),
-            self -> new JournalProtocol.ReplayMessages(from, to, max, id, self),
+            replyTo ->
+                new JournalProtocol.ReplayMessages(
+                    fromSequenceNr, toSequenceNr, maxEvents, persistenceId, replyTo),
             JournalProtocol.RecoverySuccess.class,
             receiver)
         .highestSequenceNr();
@@ -94,45 +115,54 @@ public final class PersistencePluginClient {
     var writes =
         CollectionConverters.asScala(List.<PersistentEnvelope>of(AtomicWrite.apply(event)))
             .toList();
-    call(
+    sendAndAwait(
         event.persistenceId(),
         journal(),
-        self -> new JournalProtocol.WriteMessages(writes, self, 0),
+        replyTo -> new JournalProtocol.WriteMessages(writes, replyTo, 0),
         JournalProtocol.WriteMessageSuccess.class,
-        none -> {});
+        ignored -> {});
   }
 
-  void delete(String id, long to) {
-    call(
-        id,
+  void deleteEventsTo(String persistenceId, long toSequenceNr) {
+    sendAndAwait(
+        persistenceId,
         journal(),
-        self -> new JournalProtocol.DeleteMessagesTo(id, to, self),
+        replyTo -> new JournalProtocol.DeleteMessagesTo(persistenceId, toSequenceNr, replyTo),
         DeleteMessagesSuccess.class,
-        none -> {});
+        ignored -> {});
   }
 
-  public Optional<SelectedSnapshot> latestSnapshot(String id) {
+  public Optional<SelectedSnapshot> loadLatestSnapshot(String persistenceId) {
     if (snapshotStoreId == null) {
       return Optional.empty();
     }
     var load =
-        new SnapshotProtocol.LoadSnapshot(id, SnapshotSelectionCriteria.latest(), Long.MAX_VALUE);
+        new SnapshotProtocol.LoadSnapshot(
+            persistenceId, SnapshotSelectionCriteria.latest(), Long.MAX_VALUE);
     return OptionConverters.toJava(
-        call(id, snapshots(), self -> load, SnapshotProtocol.LoadSnapshotResult.class, none -> {})
+        sendAndAwait(
+                persistenceId,
+                snapshotStore(),
+                replyTo -> load,
+                SnapshotProtocol.LoadSnapshotResult.class,
+                ignored -> {})
             .snapshot());
   }
 
-  public void save(SnapshotMetadata metadata, Object snapshot) {
-    call(
+  public void saveSnapshot(SnapshotMetadata metadata, Object snapshot) {
+    sendAndAwait(
         metadata.persistenceId(),
-        snapshots(),
-        self -> new SnapshotProtocol.SaveSnapshot(metadata, snapshot),
+        snapshotStore(),
+        replyTo -> new SnapshotProtocol.SaveSnapshot(metadata, snapshot),
         SaveSnapshotSuccess.class,
-        none -> {});
+        ignored -> {});
   }
 
   /** Loads the entity's durable state. The journal must have a durable state store. */
-  public GetObjectResult<?> state(String id) { if (stateStoreId == null) { throw new IllegalStateException("the journal " + journalId + " has no durable state store"); }
+  public GetObjectResult<?> loadState(String persistenceId) {
+    if (stateStoreId == null) {
+      throw new IllegalStateException("the journal " + journalId + " has no durable state store");
+    }
     // The plugin's getObject counts as a recovery, which Tidemark's journal rejects while a
     // migration has closed it. Read the state directly instead.
     if (system
@@ -141,27 +171,28 @@ public final class PersistencePluginClient {
         .getString(journalId + ".class")
         .equals(JournalPlugin.class.getName())) {
       return await(
-          id,
+          persistenceId,
           stateStoreId,
           new DurableStateOperations(JournalStores.of(system, stateStoreId))
-              .peek(id)
+              .readCommitted(persistenceId)
               .toCompletableFuture());
     }
     DurableStateStore<?> store =
         DurableStateStoreRegistry.get(system)
             .getDurableStateStoreFor(DurableStateStore.class, stateStoreId);
     CompletableFuture<GetObjectResult<?>> result = new CompletableFuture<>();
-    ForeignStages.detach(store.getObject(id))
+    ForeignStages.detach(store.getObject(persistenceId))
         .thenApply(result::complete)
         .exceptionally(result::completeExceptionally);
-    return await(id, stateStoreId, result.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
+    return await(
+        persistenceId, stateStoreId, result.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
   }
 
   private ActorRef journal() {
     return Persistence.get(system).journalFor(journalId, ConfigFactory.empty());
   }
 
-  private ActorRef snapshots() {
+  private ActorRef snapshotStore() {
     return Persistence.get(system).snapshotStoreFor(snapshotStoreId, ConfigFactory.empty());
   }
 
@@ -171,8 +202,8 @@ public final class PersistencePluginClient {
    * @param request builds the request, given the actor that receives the replies
    * @param receiver receives the events that are replayed before the final reply
    */
-  private <T> T call(
-      String id,
+  private <T> T sendAndAwait(
+      String persistenceId,
       ActorRef plugin,
       Function<ActorRef, Object> request,
       Class<T> finalReplyType,
@@ -181,31 +212,35 @@ public final class PersistencePluginClient {
     ActorRef replies =
         ((ExtendedActorSystem) system.classicSystem())
             .systemActorOf(
-                Props.create(Replies.class, () -> new Replies(result, finalReplyType, receiver)),
-                JournalPlugin.MIGRATION + UUID.randomUUID());
+                Props.create(
+                    ReplyReceiver.class, () -> new ReplyReceiver(result, finalReplyType, receiver)),
+                JournalPlugin.MIGRATION_ACTOR_PREFIX + UUID.randomUUID());
     plugin.tell(request.apply(replies), replies);
-    return finalReplyType.cast(await(id, plugin.path().name(), result));
+    return finalReplyType.cast(await(persistenceId, plugin.path().name(), result));
   }
 
-  /** Waits for a plugin's result, and wraps a failure in an exception that names the entity and the plugin. */
-  private <T> T await(String id, String plugin, CompletableFuture<T> result) {
+  /**
+   * Waits for a plugin's result, and wraps a failure in an exception that names the entity and the
+   * plugin.
+   */
+  private <T> T await(String persistenceId, String plugin, CompletableFuture<T> result) {
     try {
       return BlockingAwait.await(system, result);
     } catch (CompletionException e) {
-      Throwable cause = FailureCauses.cause(e);
+      Throwable cause = FailureCauses.unwrap(e);
       throw new JournalException(
           cause instanceof JournalException it ? it.error() : ErrorCode.EXTERNAL_JOURNAL_FAILED,
-          "Entity %s: the plugin %s has failed: %s".formatted(id, plugin, cause),
+          "Entity %s: the plugin %s has failed: %s".formatted(persistenceId, plugin, cause),
           cause);
     }
   }
 
-  private static final class Replies extends AbstractActor {
+  private static final class ReplyReceiver extends AbstractActor {
     private final CompletableFuture<Object> result;
     private final Class<?> finalReplyType;
     private final Consumer<PersistentRepr> receiver;
 
-    Replies(
+    ReplyReceiver(
         CompletableFuture<Object> result,
         Class<?> finalReplyType,
         Consumer<PersistentRepr> receiver) {
@@ -217,10 +252,10 @@ public final class PersistencePluginClient {
 
     @Override
     public Receive createReceive() {
-      return receiveBuilder().matchAny(this::take).build();
+      return receiveBuilder().matchAny(this::onReply).build();
     }
 
-    private void take(Object reply) {
+    private void onReply(Object reply) {
       if (reply instanceof JournalProtocol.ReplayedMessage it) {
         receiver.accept(it.persistent());
       } else if (finalReplyType.isInstance(reply)) {

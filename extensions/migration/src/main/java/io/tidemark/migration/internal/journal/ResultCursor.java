@@ -1,6 +1,5 @@
 package io.tidemark.migration.internal.journal;
 
-import org.jspecify.annotations.Nullable;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -8,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A blocking iterator over a query result that may be too large for the heap, such as all events of
@@ -33,9 +33,9 @@ public interface ResultCursor<T> extends AutoCloseable {
 
   /** Reads the remaining elements into a list, and closes the cursor. */
   default List<T> toList() {
-    List<T> all = new ArrayList<>();
-    forEach(all::add);
-    return all;
+    List<T> elements = new ArrayList<>();
+    forEach(elements::add);
+    return elements;
   }
 
   /** Returns the next element, if any, and closes the cursor. */
@@ -47,10 +47,14 @@ public interface ResultCursor<T> extends AutoCloseable {
     }
   }
 
-  static <T> ResultCursor<T> empty() { return () -> null; }
+  static <T> ResultCursor<T> empty() {
+    return () -> null;
+  }
 
-/** Returns a cursor over the supplied elements. The supplier ends the result by returning null. */
-static <T> ResultCursor<T> of(Supplier<@Nullable T> elements, Runnable onClose) {
+  /**
+   * Returns a cursor over the supplied elements. The supplier ends the result by returning null.
+   */
+  static <T> ResultCursor<T> of(Supplier<@Nullable T> elements, Runnable onClose) {
     return new ResultCursor<>() {
       @Override
       public @Nullable T next() {
@@ -66,13 +70,17 @@ static <T> ResultCursor<T> of(Supplier<@Nullable T> elements, Runnable onClose) 
 
   /** Concatenates pages. Only null ends the result; an empty page does not. */
   static <T> ResultCursor<T> flatten(ResultCursor<List<T>> pages) {
-    Deque<T> rest = new ArrayDeque<>();
+    Deque<T> buffered = new ArrayDeque<>();
     return of(
         () -> {
-          while (rest.isEmpty()) { List<T> page = pages.next(); if (page == null) { return null; }
-            rest.addAll(page);
+          while (buffered.isEmpty()) {
+            List<T> page = pages.next();
+            if (page == null) {
+              return null;
+            }
+            buffered.addAll(page);
           }
-          return rest.poll();
+          return buffered.poll();
         },
         pages::close);
   }

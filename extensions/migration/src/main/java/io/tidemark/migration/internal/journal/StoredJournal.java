@@ -21,19 +21,19 @@ public interface StoredJournal {
    */
   enum Characteristic {
     /** The journal's queries order events across entities. */
-    ORDERED,
+    GLOBAL_ORDER,
     /** The journal keeps the timestamps of copied data instead of assigning its own. */
-    TIMESTAMPS,
+    KEEPS_TIMESTAMPS,
     /**
      * The journal raises an event's timestamp if necessary to exceed that of the entity's previous
      * event.
      */
-    RISING_TIMESTAMPS,
+    INCREASING_TIMESTAMPS,
     /** A deleted durable state keeps its revision. */
-    DELETED_STATES
+    KEEPS_DELETED_STATES
   }
 
-  Set<Characteristic> traits();
+  Set<Characteristic> characteristics();
 
   /** Returns a name that distinguishes this journal from other possible sources. */
   String name();
@@ -44,10 +44,13 @@ public interface StoredJournal {
   /**
    * Returns a fingerprint of each entity that has a sequence number, a snapshot or a durable state.
    */
-  Map<String, EntityFingerprint> versions();
+  Map<String, EntityFingerprint> readFingerprints();
 
-  /** Returns whether an edit of stored data changes {@link #versions} and {@link #stamp}. */
-  default boolean showsEdits() {
+  /**
+   * Returns whether an edit of stored data changes {@link #readFingerprints} and {@link
+   * #readEditHash}.
+   */
+  default boolean detectsEdits() {
     return false;
   }
 
@@ -55,12 +58,12 @@ public interface StoredJournal {
    * Returns a hash that changes when an event up to this sequence number is edited in place, or a
    * constant if the journal has no such hash.
    */
-  default long stamp(String id, long to) {
+  default long readEditHash(String persistenceId, long toSequenceNr) {
     return 0;
   }
 
   /** Returns whether anybody but this migration is known to have written the entity. */
-  default boolean isForeign(String id) {
+  default boolean isWrittenByOthers(String persistenceId) {
     return false;
   }
 
@@ -68,80 +71,100 @@ public interface StoredJournal {
    * Returns whether all entities in this journal, given by their IDs, are known to be copies that
    * can be overwritten without loss.
    */
-  default boolean hasOnlyCopies(Set<String> ids) {
-    return ids.isEmpty();
+  default boolean hasOnlyCopies(Set<String> persistenceIds) {
+    return persistenceIds.isEmpty();
   }
 
-  /** Returns whether copying these entities into this journal could undo the application's writes or deletions. */
-  default boolean isInUse(List<String> ids) {
+  /**
+   * Returns whether copying these entities into this journal could undo the application's writes or
+   * deletions.
+   */
+  default boolean isInUse(List<String> persistenceIds) {
     return false;
   }
 
   /** Records that the migration has finished, if this journal supports such a marker. */
-  default void noteFinish(boolean hasAllEntities) {}
+  default void markMigrationFinished(boolean hasAllEntities) {}
 
-  /** Returns whether the journal contains a marker written by {@link #noteFinish}. */
-  default boolean hasFinished() {
+  /** Returns whether the journal contains a marker written by {@link #markMigrationFinished}. */
+  default boolean isMigrationFinished() {
     return false;
   }
 
   /** Makes the journal reject or accept the application's writes, if it supports that. */
-  default void setClosed(boolean isClosed) {}
+  default void setClosedToWrites(boolean isClosed) {}
 
-  /** Returns the entity's highest sequence number, including deleted events, or 0 if it never had an event. */
-  long highest(String id);
+  /**
+   * Returns the entity's highest sequence number, including deleted events, or 0 if it never had an
+   * event.
+   */
+  long readHighestSequenceNr(String persistenceId);
 
   /** Returns an entity's undeleted events between two inclusive sequence numbers. */
-  ResultCursor<EntityEvent> events(String id, long from, long to);
+  ResultCursor<EntityEvent> readEvents(
+      String persistenceId, long fromSequenceNr, long toSequenceNr);
 
-  /** Returns the sequence number up to which events are deleted, capped at {@code highest}. */
-  default long deletedTo(String id, long highest) {
-    return events(id, 1, highest).first().map(it -> it.number() - 1).orElse(highest);
+  /**
+   * Returns the sequence number up to which events are deleted, capped at {@code
+   * highestSequenceNr}.
+   */
+  default long readDeletedTo(String persistenceId, long highestSequenceNr) {
+    return readEvents(persistenceId, 1, highestSequenceNr)
+        .first()
+        .map(it -> it.sequenceNr() - 1)
+        .orElse(highestSequenceNr);
   }
 
   /**
    * Returns events in the order of the journal's queries. The result need not be exact: the copier
    * ignores surplus events, and reads missing ones separately.
    *
-   * @param after for each entity of interest, the sequence number after which its events are needed
+   * @param afterSequenceNrs for each entity of interest, the sequence number after which its events
+   *     are needed
    */
-  ResultCursor<EntityEvent> inOrder(Map<String, Long> after);
+  ResultCursor<EntityEvent> readEventsInGlobalOrder(Map<String, Long> afterSequenceNrs);
 
-  Optional<Snapshot> latestSnapshot(String id);
+  Optional<Snapshot> readLatestSnapshot(String persistenceId);
 
   /** Returns whether the journal can store a durable state for this entity. */
-  boolean storesStateOf(String id);
+  boolean canStoreStateOf(String persistenceId);
 
-  /** Reads the entity's durable state. A deleted state has no value, and some journals do not return it at all. */
-  Optional<State> state(String id);
+  /**
+   * Reads the entity's durable state. A deleted state has no value, and some journals do not return
+   * it at all.
+   */
+  Optional<State> readState(String persistenceId);
 
   /**
    * Stores events in the given order. A failure leaves each entity with a prefix of its events.
    *
-   * @param highest each entity's highest sequence number before this call
+   * @param previousSequenceNrs each entity's highest sequence number before this call
    */
-  void append(List<EntityEvent> events, Map<String, Long> highest);
+  void append(List<EntityEvent> events, Map<String, Long> previousSequenceNrs);
 
   /**
    * Deletes the events up to a sequence number, and raises the entity's highest sequence number to
    * that value if it is lower.
    */
-  void deleteTo(String id, long number);
+  void deleteEventsTo(String persistenceId, long toSequenceNr);
 
-  void save(String id, Snapshot snapshot);
+  void saveSnapshot(String persistenceId, Snapshot snapshot);
 
   /** Replaces the entity's durable state, keeping the given revision and timestamp. */
-  void put(String id, State state);
+  void saveState(String persistenceId, State state);
 
   /** Removes all snapshots of an entity. Allowed only if {@link #hasOnlyCopies}. */
-  void removeSnapshots(String id);
+  void removeSnapshots(String persistenceId);
 
   /**
    * Removes an entity, including its highest sequence number. Allowed only if {@link
    * #hasOnlyCopies}.
    */
-  void remove(String id);
+  void removeEntity(String persistenceId);
 
-  /** Closes the journal's database connections, if it has any. A later operation opens new connections. */
+  /**
+   * Closes the journal's database connections, if it has any. A later operation opens new
+   * connections.
+   */
   default void disconnect() {}
 }

@@ -1,6 +1,7 @@
 package io.tidemark.migration.internal.journal;
 
 import static java.util.Objects.requireNonNull;
+
 import akka.actor.typed.ActorSystem;
 import akka.stream.javadsl.Sink;
 import io.tidemark.client.ConsumerRecord;
@@ -49,64 +50,75 @@ import java.util.stream.IntStream;
  * identifies the source journal, for example by its database and table. A repeated migration can
  * thus distinguish its own copies from the application's writes, which it must never overwrite.
  *
- * <p>Only one thread may call the methods that scan the topic, {@link #versions} and {@link
- * #inOrder}.
+ * <p>Only one thread may call the methods that scan the topic, {@link #readFingerprints} and {@link
+ * #readEventsInGlobalOrder}.
  */
 public final class TidemarkJournal implements StoredJournal {
-  /** The key of the record with which a migration closes a partition to the application's writes. */
-  private static final ByteBuffer CLOSED =
-      StandardCharsets.UTF_8.encode(JournalState.HOLDS + MigrationJournalPartitions.HOLD);
+  /**
+   * The key of the record with which a migration closes a partition to the application's writes.
+   */
+  private static final ByteBuffer CLOSED_MARKER_KEY =
+      StandardCharsets.UTF_8.encode(
+          JournalState.COMPACTION_LIMIT_PREFIX + MigrationJournalPartitions.CLOSED_LIMIT_NAME);
+
   private static final int PAGE_BYTES = 32 << 10;
-  private static final int MAX_COMMANDS = 250;
+  private static final int MAX_IN_FLIGHT_APPENDS = 250;
 
   private final JournalStores stores;
-  private final JournalStores.Started started;
+  private final JournalStores.Started migrationStores;
   private final MigrationJournalPartitions streams;
   private final PersistencePluginClient plugins;
   private final MigrationCompletionMarkers completionMarkers;
 
   /**
-   * A hash of the source journal's name, which is stored in copied records in place of the writing node's ID. It is negative, unlike any node ID.
+   * A hash of the source journal's name, which is stored in copied records in place of the writing
+   * node's ID. It is negative, unlike any node ID.
    */
-  private final int origin;
+  private final int sourceHash;
 
   // The following fields hold the results of the last scan of the topic.
-  private final long[] ends;
-  private final Map<String, Long> purgedAt = new ConcurrentHashMap<>();
+  private final long[] endOffsets;
+  private final Map<String, Long> purgeOffsets = new ConcurrentHashMap<>();
   private final Set<String> writtenByOthers = ConcurrentHashMap.newKeySet();
-  private final Map<Integer, Long> closedAt = new HashMap<>();
+  private final Map<Integer, Long> closedMarkerOffsets = new HashMap<>();
   private OutboxOffsets outboxes = new OutboxOffsets();
   private boolean hasCopies;
 
   /**
    * Opens the journal, and blocks until its client has started.
    *
-   * @param sourceName the name of the migration's source if this journal is the target, and otherwise empty
+   * @param sourceName the name of the migration's source if this journal is the target, and
+   *     otherwise empty
    */
   public TidemarkJournal(
       ActorSystem<?> system, String journalId, String snapshotStoreId, String sourceName) {
     this.stores = JournalStores.of(system, journalId);
-    JournalStores.Started plain =
+    JournalStores.Started applicationStores =
         stores.call(CompletableFuture::completedFuture).toCompletableFuture().join();
-    this.streams = new MigrationJournalPartitions(plain.streams());
-    this.started =
+    this.streams = new MigrationJournalPartitions(applicationStores.partitions());
+    this.migrationStores =
         new JournalStores.Started(
-            plain.client(),
+            applicationStores.client(),
             streams,
             new EventStore(streams),
             new SnapshotStore(streams),
             new StateStore(streams));
     // Durable states are read directly from the journal that the journal plugin names.
     this.plugins = new PersistencePluginClient(system, journalId, snapshotStoreId, journalId);
-    this.origin = sourceName.hashCode() | Integer.MIN_VALUE;
-    this.completionMarkers = new MigrationCompletionMarkers(stores.system(), streams, origin);
-    this.ends = new long[stores.journal().partitions()];
+    this.sourceHash = sourceName.hashCode() | Integer.MIN_VALUE;
+    this.completionMarkers = new MigrationCompletionMarkers(stores.system(), streams, sourceHash);
+    this.endOffsets = new long[stores.journal().partitions()];
   }
 
   @Override
-  public Set<Characteristic> traits() {
-    if (ends.length == 1) { return Set.of(Characteristic.TIMESTAMPS, Characteristic.DELETED_STATES, Characteristic.ORDERED)
-        ; } return Set.of(Characteristic.TIMESTAMPS, Characteristic.DELETED_STATES);
+  public Set<Characteristic> characteristics() {
+    if (endOffsets.length == 1) {
+      return Set.of(
+          Characteristic.KEEPS_TIMESTAMPS,
+          Characteristic.KEEPS_DELETED_STATES,
+          Characteristic.GLOBAL_ORDER);
+    }
+    return Set.of(Characteristic.KEEPS_TIMESTAMPS, Characteristic.KEEPS_DELETED_STATES);
   }
 
   @Override
@@ -119,234 +131,269 @@ public final class TidemarkJournal implements StoredJournal {
     return plugins;
   }
 
-  /** Computes the entities' fingerprints by scanning the whole topic, because no query lists the entities that have only a snapshot. */
+  /**
+   * Computes the entities' fingerprints by scanning the whole topic, because no query lists the
+   * entities that have only a snapshot.
+   */
   @Override
-  public Map<String, EntityFingerprint> versions() {
-    Map<String, EntityFingerprint> all = new HashMap<>();
+  public Map<String, EntityFingerprint> readFingerprints() {
+    Map<String, EntityFingerprint> fingerprints = new HashMap<>();
     writtenByOthers.clear();
     outboxes = new OutboxOffsets();
-    for (int partition = 0; partition < ends.length; partition++) {
-      PartitionReader reader = readerOf(partition);
-      ends[partition] = await(it -> reader.latest());
-      records(reader, ends[partition]).forEach(it -> note(it, all));
+    for (int partition = 0; partition < endOffsets.length; partition++) {
+      PartitionReader reader = openReader(partition);
+      endOffsets[partition] = await(it -> reader.latest());
+      readRecords(reader, endOffsets[partition])
+          .forEach(it -> applyScannedRecord(it, fingerprints));
     }
-    return all;
+    return fingerprints;
   }
 
   /**
    * Returns, by name, whether each outbox and projection has processed all the events that the last
-   * call of {@link #versions} found.
+   * call of {@link #readFingerprints} found.
    */
-  public Map<String, Boolean> projections(Predicate<String> isCopied) {
-    Map<String, Boolean> all =
-        outboxes.areAtEnd(
+  public Map<String, Boolean> checkProjectionsCaughtUp(Predicate<String> isCopied) {
+    Map<String, Boolean> caughtUpByName =
+        outboxes.checkCaughtUp(
             isCopied,
             group -> await(journalStores -> journalStores.client().admin().describeGroup(group)));
-    all.putAll(projectionOffsets().areAtEnd(isCopied));
-    return all;
+    caughtUpByName.putAll(projectionOffsets().checkCaughtUp(isCopied));
+    return caughtUpByName;
   }
 
   public TidemarkProjections projectionOffsets() {
     return new TidemarkProjections(stores.system(), streams);
   }
 
-  /** Updates the fingerprints and the other results of a scan from one record of the journal's topic. */
-  private void note(
-      ConsumerRecord<ByteBuffer, ByteBuffer> record, Map<String, EntityFingerprint> all) {
-    outboxes.note(record);
-    if (CLOSED.equals(record.key())) {
-      closedAt.put(record.partition(), record.value() == null ? -1 : record.offset());
+  /**
+   * Updates the fingerprints and the other results of a scan from one record of the journal's
+   * topic.
+   */
+  private void applyScannedRecord(
+      ConsumerRecord<ByteBuffer, ByteBuffer> record, Map<String, EntityFingerprint> fingerprints) {
+    outboxes.applyRecord(record);
+    if (CLOSED_MARKER_KEY.equals(record.key())) {
+      closedMarkerOffsets.put(record.partition(), record.value() == null ? -1 : record.offset());
     }
     StreamId stream = StreamId.parse(record.key());
     // The offsets of projections are not entities, and TidemarkProjections carries them over.
-    if (stream == null || stream.persistenceId().startsWith(ProjectionStore.PREFIX)) {
+    if (stream == null
+        || stream.persistenceId().startsWith(ProjectionStore.PERSISTENCE_ID_PREFIX)) {
       return;
     }
-    String id = stream.persistenceId();
+    String persistenceId = stream.persistenceId();
     if (record.value() == null) {
-      all.remove(id);
-      writtenByOthers.remove(id);
-      purgedAt.put(id, record.offset());
+      fingerprints.remove(persistenceId);
+      writtenByOthers.remove(persistenceId);
+      purgeOffsets.put(persistenceId, record.offset());
       return;
     }
-    long highest =
+    long highestSequenceNr =
         stream.kind() == StreamId.Kind.EVENTS
-            ? StreamLinkHeader.requireIn(record.headers()).number()
-            : all.getOrDefault(id, EntityFingerprint.NONE).highest();
-    all.put(
-        id,
+            ? StreamLinkHeader.requireIn(record.headers()).sequenceNr()
+            : fingerprints.getOrDefault(persistenceId, EntityFingerprint.NONE).highestSequenceNr();
+    fingerprints.put(
+        persistenceId,
         new EntityFingerprint(
-            highest, EntityFingerprint.UNKNOWN, record.offset(), EntityFingerprint.UNKNOWN));
-    JournalRecord value = JournalRecord.fieldsOf(record.value());
+            highestSequenceNr,
+            EntityFingerprint.UNKNOWN,
+            record.offset(),
+            EntityFingerprint.UNKNOWN));
+    JournalRecord value = JournalRecord.decodeLeadingFields(record.value());
     if (value instanceof JournalRecord.Events it) {
-      noteWriter(id, it.node());
+      recordWriter(persistenceId, it.node());
     } else if (value instanceof State it) {
-      noteWriter(id, it.node());
+      recordWriter(persistenceId, it.node());
     } else if (value instanceof JournalRecord.LargeValueCommit it && !it.migrated()) {
-      writtenByOthers.add(id);
+      writtenByOthers.add(persistenceId);
     }
   }
 
-  private void noteWriter(String id, int node) {
-    if (node == origin) {
+  private void recordWriter(String persistenceId, int nodeId) {
+    if (nodeId == sourceHash) {
       hasCopies = true;
     } else {
-      writtenByOthers.add(id);
+      writtenByOthers.add(persistenceId);
     }
   }
 
   /** Returns true, because records in the log cannot be changed in place. */
   @Override
-  public boolean showsEdits() {
+  public boolean detectsEdits() {
     return true;
   }
 
   @Override
-  public boolean isForeign(String id) {
-    return writtenByOthers.contains(id);
+  public boolean isWrittenByOthers(String persistenceId) {
+    return writtenByOthers.contains(persistenceId);
   }
 
-  /** Returns whether the journal is empty, or the last scan found only this migration's copies. At least one record must be marked as a copy, because snapshots do not record who wrote them. */
+  /**
+   * Returns whether the journal is empty, or the last scan found only this migration's copies. At
+   * least one record must be marked as a copy, because snapshots do not record who wrote them.
+   */
   @Override
   public boolean hasOnlyCopies(Set<String> ids) {
     return ids.isEmpty() || (hasCopies && writtenByOthers.isEmpty());
   }
 
   @Override
-  public boolean hasFinished() {
+  public boolean isMigrationFinished() {
     return !completionMarkers.isEmpty();
   }
 
   /**
    * Returns whether a migration had closed this journal to writes at the last call of {@link
-   * #versions}.
+   * #readFingerprints}.
    */
   public boolean wasClosed() {
-    return closedAt.values().stream().anyMatch(it -> it >= 0);
+    return closedMarkerOffsets.values().stream().anyMatch(it -> it >= 0);
   }
 
   /**
    * Returns whether this migration had finished, and a later one had then closed this journal to
-   * writes, as of the last call of {@link #versions}.
+   * writes, as of the last call of {@link #readFingerprints}.
    */
-  public boolean wasLeftAfterFinish() {
-    return closedAt.entrySet().stream()
-        .anyMatch(it -> completionMarkers.movedAllBefore(it.getKey(), it.getValue()));
+  public boolean wasClosedAfterFinish() {
+    return closedMarkerOffsets.entrySet().stream()
+        .anyMatch(it -> completionMarkers.finishedAllBefore(it.getKey(), it.getValue()));
   }
 
   @Override
   public boolean isInUse(List<String> ids) {
-    return ids.stream().anyMatch(this::isForeign) || completionMarkers.forbidCopyOf(ids);
+    return ids.stream().anyMatch(this::isWrittenByOthers) || completionMarkers.forbidCopyOf(ids);
   }
 
   @Override
-  public void noteFinish(boolean hasAllEntities) {
-    completionMarkers.add(hasAllEntities);
+  public void markMigrationFinished(boolean hasAllEntities) {
+    completionMarkers.write(hasAllEntities);
   }
 
   @Override
-  public void setClosed(boolean isClosed) {
-    IntStream.range(0, ends.length)
+  public void setClosedToWrites(boolean isClosed) {
+    IntStream.range(0, endOffsets.length)
         .forEach(partition -> await(it -> streams.setClosed(partition, isClosed)));
   }
 
   @Override
-  public long highest(String id) {
-    return await(journalStores -> journalStores.events().head(id)).number();
+  public long readHighestSequenceNr(String persistenceId) {
+    return await(journalStores -> journalStores.events().readHead(persistenceId)).sequenceNr();
   }
 
   @Override
-  public ResultCursor<EntityEvent> events(String id, long from, long to) {
+  public ResultCursor<EntityEvent> readEvents(
+      String persistenceId, long fromSequenceNr, long toSequenceNr) {
     EventReplay replay =
         await(
             journalStores ->
                 journalStores
                     .events()
-                    .head(id)
-                    .thenApply(head -> journalStores.events().replay(id, head, from, to)));
-    return ResultCursor.flatten(() -> replay.hasNext() ? of(id, await(it -> replay.next())) : null);
+                    .readHead(persistenceId)
+                    .thenApply(
+                        head ->
+                            journalStores
+                                .events()
+                                .replay(persistenceId, head, fromSequenceNr, toSequenceNr)));
+    return ResultCursor.flatten(
+        () -> replay.hasNext() ? toEntityEvents(persistenceId, await(it -> replay.next())) : null);
   }
 
   /** Returns the events up to the end of the last scan, merging the partitions by timestamp. */
   @Override
-  public ResultCursor<EntityEvent> inOrder(Map<String, Long> after) {
-    record Next(EntityEvent first, ResultCursor<EntityEvent> rest) {}
-    PriorityQueue<Next> heads =
+  public ResultCursor<EntityEvent> readEventsInGlobalOrder(Map<String, Long> afterSequenceNrs) {
+    record PartitionHead(EntityEvent first, ResultCursor<EntityEvent> rest) {}
+    PriorityQueue<PartitionHead> heads =
         new PriorityQueue<>(Comparator.comparingLong(it -> it.first().event().timestamp()));
     Consumer<ResultCursor<EntityEvent>> advance =
-        rest -> Optional.ofNullable(rest.next()).ifPresent(it -> heads.add(new Next(it, rest)));
-    List<ResultCursor<?>> open = new ArrayList<>();
-    for (int partition = 0; partition < ends.length && !after.isEmpty(); partition++) {
-      var records = records(readerOf(partition), ends[partition]);
-      open.add(records);
+        rest ->
+            Optional.ofNullable(rest.next())
+                .ifPresent(it -> heads.add(new PartitionHead(it, rest)));
+    List<ResultCursor<?>> openCursors = new ArrayList<>();
+    for (int partition = 0;
+        partition < endOffsets.length && !afterSequenceNrs.isEmpty();
+        partition++) {
+      var records = readRecords(openReader(partition), endOffsets[partition]);
+      openCursors.add(records);
       advance.accept(
           ResultCursor.flatten(
               () -> Optional.ofNullable(records.next()).map(this::eventsIn).orElse(null)));
     }
     return ResultCursor.of(
         () -> {
-          Next next = heads.poll();
+          PartitionHead next = heads.poll();
           if (next == null) {
             return null;
           }
           advance.accept(next.rest());
           return next.first();
         },
-        () -> open.forEach(ResultCursor::close));
+        () -> openCursors.forEach(ResultCursor::close));
   }
 
-  /** Decodes the events in a record. Returns none if it is another kind of record, or its entity was purged afterwards. */
+  /**
+   * Decodes the events in a record. Returns none if it is another kind of record, or its entity was
+   * purged afterwards.
+   */
   private List<EntityEvent> eventsIn(ConsumerRecord<ByteBuffer, ByteBuffer> record) {
     StreamId stream = StreamId.parse(record.key());
     if (stream == null
         || stream.kind() != StreamId.Kind.EVENTS
-        || record.offset() <= purgedAt.getOrDefault(stream.persistenceId(), -1L)) {
+        || record.offset() <= purgeOffsets.getOrDefault(stream.persistenceId(), -1L)) {
       return List.of();
     }
-    JournalRecord value = JournalRecord.decode(requireNonNull(record.value(), "the scan has recorded every tombstone as a purge"));
+    JournalRecord value =
+        JournalRecord.decode(
+            requireNonNull(record.value(), "the scan has recorded every tombstone as a purge"));
     if (value instanceof JournalRecord.LargeValueCommit large) {
       value =
-          await(journalStores -> LargeValueStore.load(journalStores.streams(), stream, large))
+          await(journalStores -> LargeValueStore.load(journalStores.partitions(), stream, large))
               .map(JournalRecord::decode)
               .orElse(null);
     }
     return value instanceof JournalRecord.Events write
-        ? of(stream.persistenceId(), write.events())
+        ? toEntityEvents(stream.persistenceId(), write.events())
         : List.of();
   }
 
-  private static List<EntityEvent> of(String id, List<StoredEvent> events) {
-    return events.stream().map(it -> new EntityEvent(id, it)).toList();
+  private static List<EntityEvent> toEntityEvents(String persistenceId, List<StoredEvent> events) {
+    return events.stream().map(it -> new EntityEvent(persistenceId, it)).toList();
   }
 
   /** Opens a reader after a dummy lookup, which creates the journal's topic if it is missing. */
-  private PartitionReader readerOf(int partition) {
+  private PartitionReader openReader(int partition) {
     return await(
         journalStores ->
             journalStores
-                .streams()
-                .head(partition, "")
+                .partitions()
+                .readHead(partition, "")
                 .thenCompose(
                     exists -> journalStores.client().reader(stores.journal().topic(), partition)));
   }
 
-  /** Reads a partition's records from its start to the given offset. Closing the cursor stops the reader. */
-  private ResultCursor<ConsumerRecord<ByteBuffer, ByteBuffer>> records(
-      PartitionReader reader, long end) {
+  /**
+   * Reads a partition's records from its start to the given offset. Closing the cursor stops the
+   * reader.
+   */
+  private ResultCursor<ConsumerRecord<ByteBuffer, ByteBuffer>> readRecords(
+      PartitionReader reader, long endOffset) {
     var pages =
         reader
-            .source(0, end)
+            .source(0, endOffset)
             .groupedWeighted(
                 PAGE_BYTES,
                 record ->
-                    (long) JournalCommand.RECORD_BYTES
+                    (long) JournalCommand.RECORD_OVERHEAD_BYTES
                         + (record.value() == null ? 0 : record.value().remaining()))
             .runWith(Sink.queue(), stores.system());
     boolean[] hasEnded = {false};
     return ResultCursor.flatten(
         ResultCursor.of(
             () -> {
-              if (hasEnded[0]) { return null; } var page = await(it -> ForeignStages.detachInline(pages.pull())).orElse(null);
+              if (hasEnded[0]) {
+                return null;
+              }
+              var page = await(it -> ForeignStages.detachInline(pages.pull())).orElse(null);
               hasEnded[0] = page == null;
               return page;
             },
@@ -357,87 +404,106 @@ public final class TidemarkJournal implements StoredJournal {
   }
 
   @Override
-  public Optional<Snapshot> latestSnapshot(String id) {
+  public Optional<Snapshot> readLatestSnapshot(String persistenceId) {
     return await(
-        journalStores -> journalStores.snapshots().load(id, JournalRecord.SnapshotRange.ALL));
+        journalStores ->
+            journalStores.snapshots().load(persistenceId, JournalRecord.SnapshotRange.ALL));
   }
 
   @Override
-  public boolean storesStateOf(String id) {
+  public boolean canStoreStateOf(String persistenceId) {
     return true;
   }
 
   @Override
-  public Optional<State> state(String id) {
-    return await(journalStores -> journalStores.states().get(id));
+  public Optional<State> readState(String persistenceId) {
+    return await(journalStores -> journalStores.states().get(persistenceId));
   }
 
-  /** Appends the events, marked as copies. The appends are pipelined, which is safe because a partition runs a node's commands in order. */
+  /**
+   * Appends the events, marked as copies. The appends are pipelined, which is safe because a
+   * partition runs a node's commands in order.
+   */
   @Override
-  public void append(List<EntityEvent> events, Map<String, Long> highest) {
+  public void append(List<EntityEvent> events, Map<String, Long> previousSequenceNrs) {
 
-    Map<String, Long> last = new HashMap<>(highest);
-    List<CompletionStage<Void>> sent = new ArrayList<>();
+    Map<String, Long> lastSequenceNrs = new HashMap<>(previousSequenceNrs);
+    List<CompletionStage<Void>> inFlight = new ArrayList<>();
     for (EntityEvent event : events) {
       Entry entry =
-          started.events().migrated(event.id(), origin, event.number(), List.of(event.event()));
+          migrationStores
+              .events()
+              .encodeMigratedWrite(
+                  event.persistenceId(), sourceHash, event.sequenceNr(), List.of(event.event()));
       CompletionStage<Void> stored =
-          started.events().append(event.id(), last.put(event.id(), event.number()), List.of(entry));
-      sent.add(stored);
+          migrationStores
+              .events()
+              .append(
+                  event.persistenceId(),
+                  lastSequenceNrs.put(event.persistenceId(), event.sequenceNr()),
+                  List.of(entry));
+      inFlight.add(stored);
       // A large event is written with several commands, so wait, or the next event could overtake
       // it.
-      if (sent.size() == MAX_COMMANDS
-          || entry.value().remaining() > started.streams().maxBytes() / 2) {
-        awaitAll(sent);
+      if (inFlight.size() == MAX_IN_FLIGHT_APPENDS
+          || entry.value().remaining() > migrationStores.partitions().maxBytes() / 2) {
+        awaitAll(inFlight);
       }
     }
-    awaitAll(sent);
+    awaitAll(inFlight);
   }
 
-  private void awaitAll(List<CompletionStage<Void>> sent) {
-    sent.forEach(one -> await(it -> one));
-    sent.clear();
+  private void awaitAll(List<CompletionStage<Void>> inFlight) {
+    inFlight.forEach(pending -> await(it -> pending));
+    inFlight.clear();
   }
 
   @Override
-  public void deleteTo(String id, long number) {
-    long highest = highest(id);
-    if (highest < number) {
+  public void deleteEventsTo(String persistenceId, long toSequenceNr) {
+    long highestSequenceNr = readHighestSequenceNr(persistenceId);
+    if (highestSequenceNr < toSequenceNr) {
       await(
           journalStores ->
               journalStores
                   .events()
                   .append(
-                      id,
-                      highest,
-                      List.of(journalStores.events().migrated(id, origin, number, List.of()))));
+                      persistenceId,
+                      highestSequenceNr,
+                      List.of(
+                          journalStores
+                              .events()
+                              .encodeMigratedWrite(
+                                  persistenceId, sourceHash, toSequenceNr, List.of()))));
     }
-    await(journalStores -> journalStores.events().delete(id, number));
+    await(journalStores -> journalStores.events().delete(persistenceId, toSequenceNr));
   }
 
   @Override
-  public void save(String id, Snapshot snapshot) {
-    await(journalStores -> journalStores.snapshots().save(id, snapshot));
+  public void saveSnapshot(String persistenceId, Snapshot snapshot) {
+    await(journalStores -> journalStores.snapshots().save(persistenceId, snapshot));
   }
 
   @Override
-  public void put(String id, State state) {
-    long current = state(id).map(State::revision).orElse(0L);
-    State copy = new State(origin, state.revision(), state.timestamp(), state.tag(), state.value());
-    await(journalStores -> journalStores.states().replace(id, current, copy));
+  public void saveState(String persistenceId, State state) {
+    long currentRevision = readState(persistenceId).map(State::revision).orElse(0L);
+    State copy =
+        new State(sourceHash, state.revision(), state.timestamp(), state.tag(), state.value());
+    await(journalStores -> journalStores.states().replace(persistenceId, currentRevision, copy));
   }
 
   @Override
-  public void removeSnapshots(String id) {
-    await(journalStores -> journalStores.snapshots().delete(id, JournalRecord.SnapshotRange.ALL));
+  public void removeSnapshots(String persistenceId) {
+    await(
+        journalStores ->
+            journalStores.snapshots().delete(persistenceId, JournalRecord.SnapshotRange.ALL));
   }
 
   @Override
-  public void remove(String id) {
-    await(journalStores -> journalStores.events().purge(id));
+  public void removeEntity(String persistenceId) {
+    await(journalStores -> journalStores.events().purge(persistenceId));
   }
 
-  private <T> T await(Function<JournalStores.Started, CompletionStage<T>> call) {
-    return BlockingAwait.await(stores.system(), call.apply(started));
+  private <T> T await(Function<JournalStores.Started, CompletionStage<T>> operation) {
+    return BlockingAwait.await(stores.system(), operation.apply(migrationStores));
   }
 }

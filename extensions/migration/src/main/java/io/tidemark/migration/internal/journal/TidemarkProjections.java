@@ -39,9 +39,9 @@ public record TidemarkProjections(ActorSystem<?> system, JournalPartitions journ
   /**
    * Returns, by name, whether each projection of this journal has processed all copied entities.
    */
-  Map<String, Boolean> areAtEnd(Predicate<String> isCopied) {
+  Map<String, Boolean> checkCaughtUp(Predicate<String> isCopied) {
     ProjectionBacklog backlog = new ProjectionBacklog(journal);
-    List<StoredProjection> projections = new ArrayList<>(storedElsewhere());
+    List<StoredProjection> projections = new ArrayList<>(readRecordsIfNotDefault());
     projections.addAll(await(ProjectionOffsets.get(system).list()));
     Map<String, Boolean> result = new TreeMap<>();
     for (StoredProjection projection : projections) {
@@ -53,10 +53,14 @@ public record TidemarkProjections(ActorSystem<?> system, JournalPartitions journ
     return result;
   }
 
-  /** Returns the projection records that stay valid in another journal: pause flags, and the offsets of projections that read something other than this journal. If this is the default journal, the result is empty, because its records remain in use where they are. */
+  /**
+   * Returns the projection records that stay valid in another journal: pause flags, and the offsets
+   * of projections that read something other than this journal. If this is the default journal, the
+   * result is empty, because its records remain in use where they are.
+   */
   public Map<ProjectionRecordId, ProjectionRecord> portableRecords() {
     Map<ProjectionRecordId, ProjectionRecord> records = new HashMap<>();
-    for (StoredProjection stored : storedElsewhere()) {
+    for (StoredProjection stored : readRecordsIfNotDefault()) {
       ProjectionRecord record = stored.record();
       if (!(record.source() instanceof Query query) || !query.journal().equals(journal.journal())) {
         records.put(stored.id(), record);
@@ -67,8 +71,11 @@ public record TidemarkProjections(ActorSystem<?> system, JournalPartitions journ
     return records;
   }
 
-  /** Returns the projection records that remain in this journal from a time when it was the application's default journal. Returns none if it still is the default. */
-  private List<StoredProjection> storedElsewhere() {
+  /**
+   * Returns the projection records that remain in this journal from a time when it was the
+   * application's default journal. Returns none if it still is the default.
+   */
+  private List<StoredProjection> readRecordsIfNotDefault() {
     boolean isDefault = JournalStores.of(system).journal().equals(journal.journal());
     return isDefault ? List.of() : await(new ProjectionStore(journal).list());
   }
@@ -81,14 +88,16 @@ public record TidemarkProjections(ActorSystem<?> system, JournalPartitions journ
    *     projection has already stored in Tidemark
    */
   public void carryOver(Set<String> names, Map<ProjectionRecordId, ProjectionRecord> portable) {
-    Query everything =
+    Query allEvents =
         new Query(journal.journal(), IndexKey.all(StreamId.Kind.EVENTS), 0, StreamId.SLICES - 1);
-    List<Position> ends = everything.partitions().stream().map(this::endOf).toList();
+    List<Position> endPositions =
+        allEvents.partitions().stream().map(this::readEndPosition).toList();
     Map<ProjectionRecordId, ProjectionRecord> records = new HashMap<>(portable);
     for (String name : names) {
       records.put(
           new ProjectionRecordId.Migrated(name),
-          new ProjectionRecord(everything, Phase.SAVED, /* isPaused= */ false, ends, List.of()));
+          new ProjectionRecord(
+              allEvents, Phase.SAVED, /* isPaused= */ false, endPositions, List.of()));
     }
     if (records.isEmpty()) {
       return;
@@ -96,20 +105,26 @@ public record TidemarkProjections(ActorSystem<?> system, JournalPartitions journ
     ProjectionOffsets offsets = ProjectionOffsets.get(system);
     await(offsets.call(store -> store.register(records.keySet())));
     records.forEach(
-        (id, record) -> await(offsets.call(it -> it.takeOver(id, old -> choose(id, old, record)))));
+        (id, record) ->
+            await(offsets.call(it -> it.takeOver(id, old -> chooseRecord(id, old, record)))));
   }
 
-  /** Returns the stored record if a projection instance already uses it, and otherwise the record from the source journal. */
-  private static ProjectionRecord choose(
+  /**
+   * Returns the stored record if a projection instance already uses it, and otherwise the record
+   * from the source journal.
+   */
+  private static ProjectionRecord chooseRecord(
       ProjectionRecordId id, ProjectionRecord stored, ProjectionRecord carried) {
     boolean isInUse = !(id instanceof ProjectionRecordId.Migrated) && stored.phase() != Phase.NEW;
     return isInUse ? stored : carried;
   }
 
-  private Position endOf(int partition) {
-    ScanRequest noRecords = ScanRequest.check(LogPosition.START);
+  private Position readEndPosition(int partition) {
+    ScanRequest noRecords = ScanRequest.positionCheck(LogPosition.START);
     return new Position(
-        partition, await(journal.scan(OperationKind.READ, partition, noRecords)).end(), /* emitted= */ 0);
+        partition,
+        await(journal.scan(OperationKind.READ, partition, noRecords)).end(),
+        /* emitted= */ 0);
   }
 
   private <T> T await(CompletionStage<T> stage) {

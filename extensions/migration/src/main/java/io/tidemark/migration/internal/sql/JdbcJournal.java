@@ -1,10 +1,9 @@
 package io.tidemark.migration.internal.sql;
 
-import io.tidemark.internal.entityjournal.SerializedPayload;
-import java.nio.ByteBuffer;
 import akka.actor.typed.ActorSystem;
 import com.typesafe.config.Config;
 import io.tidemark.internal.entityjournal.JournalRecord.State;
+import io.tidemark.internal.entityjournal.SerializedPayload;
 import io.tidemark.internal.entityjournal.StoredEvent;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
@@ -14,6 +13,7 @@ import io.tidemark.migration.internal.journal.MigrationErrors;
 import io.tidemark.migration.internal.journal.PersistencePluginClient;
 import io.tidemark.migration.internal.journal.ResultCursor;
 import io.tidemark.migration.internal.sql.SqlDatabase.Update;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -33,8 +33,10 @@ public final class JdbcJournal extends SqlJournal {
   /** The only configuration path from which the JDBC plugin reads its durable state settings. */
   private static final String STATE_STORE = "jdbc-durable-state-store";
 
-  private static final String INSERT =
-      "insert into {table} (" + EVENT + ", {deleted}) values (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
+  private static final String INSERT_EVENT =
+      "insert into {table} ("
+          + EVENT_COLUMNS
+          + ", {deleted}) values (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
 
   private final Config config;
   private final PluginTable journal;
@@ -49,13 +51,13 @@ public final class JdbcJournal extends SqlJournal {
         databaseOf(journalId)
             .orElseThrow(
                 () ->
-                    MigrationErrors.ofSettings(
+                    MigrationErrors.invalidSettings(
                         "The migration needs the database's address. Set %s.slick.db.url, with user and password",
                         journalId));
-    journal = table(database, journalId + ".tables.event_journal");
-    tags = table(database, journalId + ".tables.event_tag");
-    snapshots = optionalTable(snapshotStoreId, "snapshot");
-    states = optionalTable(STATE_STORE, "durable_state");
+    journal = findTable(database, journalId + ".tables.event_journal");
+    tags = findTable(database, journalId + ".tables.event_tag");
+    snapshots = findOptionalTable(snapshotStoreId, "snapshot");
+    states = findOptionalTable(STATE_STORE, "durable_state");
     plugins =
         new PersistencePluginClient(
             system, journalId, snapshots.exists() ? snapshotStoreId : null, STATE_STORE);
@@ -68,10 +70,15 @@ public final class JdbcJournal extends SqlJournal {
 
   /** Returns the database that a plugin's Slick settings name, or nothing if they have no URL. */
   private Optional<SqlDatabase> databaseOf(String plugin) {
-    String path; if (config.hasPath(plugin + ".use-shared-db")) { path = "akka-persistence-jdbc.shared-databases."
-                + config.getString(plugin + ".use-shared-db")
-                + ".db"
-            ; } else { path = plugin + ".slick.db"; }
+    String path;
+    if (config.hasPath(plugin + ".use-shared-db")) {
+      path =
+          "akka-persistence-jdbc.shared-databases."
+              + config.getString(plugin + ".use-shared-db")
+              + ".db";
+    } else {
+      path = plugin + ".slick.db";
+    }
     Config db = config.getConfig(path);
     Map<String, String> properties = new HashMap<>();
     if (db.hasPath("properties")) {
@@ -97,46 +104,56 @@ public final class JdbcJournal extends SqlJournal {
               }
             });
     return Optional.ofNullable(properties.remove("url"))
-        .map(url -> connect(path, new SqlDatabase.Address(url, properties)));
+        .map(url -> databaseAt(path, new SqlDatabase.Address(url, properties)));
   }
 
-  private PluginTable table(SqlDatabase database, String path) {
+  private PluginTable findTable(SqlDatabase database, String path) {
     Config table = config.getConfig(path);
     Map<String, String> columns = new HashMap<>();
     table
         .getObject("columnNames")
-        .forEach((key, name) -> columns.put(key, database.quoted("" + name.unwrapped())));
+        .forEach((key, name) -> columns.put(key, database.quoteIdentifier("" + name.unwrapped())));
     String schema = table.getString("schemaName");
     return PluginTable.find(
         database,
-        PluginTable.qualified(
-            schema.isBlank() ? "" : database.quoted(schema),
-            database.quoted(table.getString("tableName"))),
+        PluginTable.qualifiedName(
+            schema.isBlank() ? "" : database.quoteIdentifier(schema),
+            database.quoteIdentifier(table.getString("tableName"))),
         columns);
   }
 
-  /** Finds the table of a plugin that the application may not use. If the plugin has no database URL, the table counts as missing, unless there are signs that it is in use: then this method throws, so that its data is not silently left behind. */
-  private PluginTable optionalTable(String plugin, String key) {
-    Optional<SqlDatabase> own = databaseOf(plugin);
-    PluginTable table = table(own.orElse(journal.database()), plugin + ".tables." + key);
-    if (own.isPresent()) {
+  /**
+   * Finds the table of a plugin that the application may not use. If the plugin has no database
+   * URL, the table counts as missing, unless there are signs that it is in use: then this method
+   * throws, so that its data is not silently left behind.
+   */
+  private PluginTable findOptionalTable(String plugin, String key) {
+    Optional<SqlDatabase> pluginDatabase = databaseOf(plugin);
+    PluginTable table =
+        findTable(pluginDatabase.orElse(journal.database()), plugin + ".tables." + key);
+    if (pluginDatabase.isPresent()) {
       return table;
     }
     if (config.hasPath(plugin + ".slick.profile")
         || config.hasPath(plugin + ".use-shared-db")
-        || table.number("select 1 from {table}") > 0) {
-      throw MigrationErrors.ofSettings(
+        || table.selectLong("select 1 from {table}") > 0) {
+      throw MigrationErrors.invalidSettings(
           "The table %s is in use, but the settings of %s lack its database. Set slick.db.url there",
           table.name(), plugin);
     }
-    return new PluginTable(table.database(), table.name(), table.columns(), /* exists= */ false, /* detectsEdits= */ true);
+    return new PluginTable(
+        table.database(),
+        table.name(),
+        table.columns(),
+        /* exists= */ false,
+        /* detectsEdits= */ true);
   }
 
   /**
    * Returns a tag that several entities use, whose event order a partitioned target would not
    * preserve.
    */
-  public Optional<String> sharedTag() {
+  public Optional<String> findSharedTag() {
     return tags.select(
             "select {tag} from {table} join "
                 + journal.sql("{table} on {ordering}")
@@ -147,8 +164,8 @@ public final class JdbcJournal extends SqlJournal {
   }
 
   @Override
-  public Set<Characteristic> traits() {
-    return Set.of(Characteristic.ORDERED, Characteristic.TIMESTAMPS);
+  public Set<Characteristic> characteristics() {
+    return Set.of(Characteristic.GLOBAL_ORDER, Characteristic.KEEPS_TIMESTAMPS);
   }
 
   @Override
@@ -163,12 +180,12 @@ public final class JdbcJournal extends SqlJournal {
   }
 
   @Override
-  PluginTable journal() {
+  PluginTable eventTable() {
     return journal;
   }
 
   @Override
-  PluginTable snapshots() {
+  PluginTable snapshotTable() {
     return snapshots;
   }
 
@@ -178,13 +195,13 @@ public final class JdbcJournal extends SqlJournal {
   }
 
   @Override
-  PluginTable statesOf(String id) {
+  PluginTable stateTableOf(String persistenceId) {
     return states;
   }
 
   @Override
-  public Map<String, Boolean> projections() {
-    return new JdbcProjectionOffsets(journal, tags, states).read(config);
+  public Map<String, Boolean> checkProjectionsCaughtUp() {
+    return new JdbcProjectionOffsets(journal, tags, states).checkCaughtUp(config);
   }
 
   @Override
@@ -193,52 +210,64 @@ public final class JdbcJournal extends SqlJournal {
   }
 
   @Override
-  String eventStamp() {
-    String ofTags =
-        tags.sql("select sum(%s) from {table} t where t.{eventId}".formatted(tags.stamp("t")));
-    if (!showsEdits()) { return "0"; } return "%s + coalesce((%s = e.{ordering}), 0)".formatted(super.eventStamp(), ofTags)
-        ;
+  String eventVersionHashSql() {
+    String tagHashSql =
+        tags.sql(
+            "select sum(%s) from {table} t where t.{eventId}"
+                .formatted(tags.rowVersionHashSql("t")));
+    if (!detectsEdits()) {
+      return "0";
+    }
+    return "%s + coalesce((%s = e.{ordering}), 0)"
+        .formatted(super.eventVersionHashSql(), tagHashSql);
   }
 
   @Override
-  public boolean showsEdits() {
-    return super.showsEdits() && tags.showsEdits();
+  public boolean detectsEdits() {
+    return super.detectsEdits() && tags.detectsEdits();
   }
 
-  /** Selects the matching events together with their tags. The join returns one row per tag, so consecutive rows of the same event are merged. */
+  /**
+   * Selects the matching events together with their tags. The join returns one row per tag, so
+   * consecutive rows of the same event are merged.
+   */
   @Override
-  ResultCursor<EntityEvent> eventsWhere(String condition, Object... parameters) {
+  ResultCursor<EntityEvent> selectEventsWhere(String condition, Object... parameters) {
     ResultCursor<EntityEvent> rows =
         journal.select(
             "select %s, %s from {table} left join %s = {ordering} where {deleted} = ? and %s"
-                .formatted(EVENT, tags.sql("{tag}"), tags.sql("{table} on {eventId}"), condition),
-            SqlJournal::event,
+                .formatted(
+                    EVENT_COLUMNS, tags.sql("{tag}"), tags.sql("{table} on {eventId}"), condition),
+            SqlJournal::readEvent,
             Stream.concat(Stream.of(false), Arrays.stream(parameters)).toArray());
-    EntityEvent[] ahead = {rows.next()};
+    EntityEvent[] lookahead = {rows.next()};
     return ResultCursor.of(
         () -> {
-          EntityEvent first = ahead[0]; if (first == null) { return null; }
-          List<String> all = new ArrayList<>();
-          while (ahead[0] != null
-              && ahead[0].number() == first.number()
-              && ahead[0].id().equals(first.id())) {
-            all.addAll(ahead[0].event().tags());
-            ahead[0] = rows.next();
+          EntityEvent first = lookahead[0];
+          if (first == null) {
+            return null;
           }
-          return first.withTags(all);
+          List<String> eventTags = new ArrayList<>();
+          while (lookahead[0] != null
+              && lookahead[0].sequenceNr() == first.sequenceNr()
+              && lookahead[0].persistenceId().equals(first.persistenceId())) {
+            eventTags.addAll(lookahead[0].event().tags());
+            lookahead[0] = rows.next();
+          }
+          return first.withTags(eventTags);
         },
         rows::close);
   }
 
   @Override
-  public void append(List<EntityEvent> events, Map<String, Long> highest) {
+  public void append(List<EntityEvent> events, Map<String, Long> previousSequenceNrs) {
     List<Object[]> eventRows = new ArrayList<>();
     List<Object[]> tagRows = new ArrayList<>();
-    for (EntityEvent one : events) {
-      StoredEvent event = one.event();
+    for (EntityEvent entityEvent : events) {
+      StoredEvent event = entityEvent.event();
       eventRows.add(
-          row(
-              one.id(),
+          toParameters(
+              entityEvent.persistenceId(),
               event.sequenceNr(),
               event.timestamp(),
               event.writer(),
@@ -246,12 +275,16 @@ public final class JdbcJournal extends SqlJournal {
               event.payload(),
               event.metadata(),
               false));
-      event.tags().forEach(tag -> tagRows.add(row(tag, one.id(), event.sequenceNr())));
+      event
+          .tags()
+          .forEach(
+              tag ->
+                  tagRows.add(toParameters(tag, entityEvent.persistenceId(), event.sequenceNr())));
     }
     journal
         .database()
         .update(
-            new Update(journal.sql(INSERT), eventRows),
+            new Update(journal.sql(INSERT_EVENT), eventRows),
             new Update(
                 tags.sql("insert into {table} ({eventId}, {tag}) ")
                     + journal.sql(
@@ -260,26 +293,39 @@ public final class JdbcJournal extends SqlJournal {
   }
 
   @Override
-  Update deletionMarker(String id, long number) {
-    long timestamp = 0; String writer = ""; String adapterManifest = "";
-var emptyPayload = new SerializedPayload(0, "", ByteBuffer.allocate(0));
-Optional<SerializedPayload> metadata = Optional.empty(); boolean isDeleted = true;
-return journal.update(INSERT, row(id, number, timestamp, writer, adapterManifest, emptyPayload, metadata, isDeleted));
+  Update prepareDeletionMarker(String persistenceId, long sequenceNr) {
+    long timestamp = 0;
+    String writer = "";
+    String adapterManifest = "";
+    var emptyPayload = new SerializedPayload(0, "", ByteBuffer.allocate(0));
+    Optional<SerializedPayload> metadata = Optional.empty();
+    boolean isDeleted = true;
+    return journal.prepareUpdate(
+        INSERT_EVENT,
+        toParameters(
+            persistenceId,
+            sequenceNr,
+            timestamp,
+            writer,
+            adapterManifest,
+            emptyPayload,
+            metadata,
+            isDeleted));
   }
 
   @Override
-  public void save(String id, Snapshot snapshot) {
+  public void saveSnapshot(String persistenceId, Snapshot snapshot) {
     snapshots
         .database()
         .update(
-            snapshots.update(
+            snapshots.prepareUpdate(
                 "delete from {table} where {persistenceId} = ? and {sequenceNumber} = ?",
-                id,
+                persistenceId,
                 snapshot.sequenceNr()),
-            snapshots.update(
-                "insert into {table} (" + SNAPSHOT + ") values (?, ?, ?, ?, ?, ?, ?, ?, ?)",
-                row(
-                    id,
+            snapshots.prepareUpdate(
+                "insert into {table} (" + SNAPSHOT_COLUMNS + ") values (?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                toParameters(
+                    persistenceId,
                     snapshot.sequenceNr(),
                     snapshot.timestamp(),
                     snapshot.state(),
@@ -287,19 +333,19 @@ return journal.update(INSERT, row(id, number, timestamp, writer, adapterManifest
   }
 
   @Override
-  public void put(String id, State state) {
+  public void saveState(String persistenceId, State state) {
     if (state.value().isEmpty()) {
-      states.remove(id);
+      states.removeEntity(persistenceId);
       return;
     }
     states
         .database()
         .update(
-            states.removal(id),
-            states.update(
-                "insert into {table} (" + STATE + ") values (?, ?, ?, ?, ?, ?, ?)",
-                row(
-                    id,
+            states.prepareRemoval(persistenceId),
+            states.prepareUpdate(
+                "insert into {table} (" + STATE_COLUMNS + ") values (?, ?, ?, ?, ?, ?, ?)",
+                toParameters(
+                    persistenceId,
                     state.revision(),
                     state.timestamp(),
                     state.tag().isEmpty() ? null : state.tag(),

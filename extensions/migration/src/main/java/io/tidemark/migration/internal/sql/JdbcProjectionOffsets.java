@@ -23,12 +23,12 @@ import java.util.stream.Stream;
  * such event, it must have reached the end of all tags.
  */
 record JdbcProjectionOffsets(PluginTable journal, PluginTable tags, PluginTable states) {
-  private record Stored(String name, String key, long offset) {}
+  private record InstanceOffset(String name, String key, long offset) {}
 
   /** Returns, by name, whether each projection has reached the last offset of all its tags. */
-  Map<String, Boolean> read(Config config) {
-    Map<String, List<Stored>> byName =
-        tables(config)
+  Map<String, Boolean> checkCaughtUp(Config config) {
+    Map<String, List<InstanceOffset>> byName =
+        projectionTables(config)
             .map(ProjectionTables::offsetTable)
             .distinct()
             .flatMap(
@@ -37,47 +37,51 @@ record JdbcProjectionOffsets(PluginTable journal, PluginTable tags, PluginTable 
                         .select(
                             "select projection_name, projection_key, current_offset from {table} where manifest = 'SEQ'",
                             row ->
-                                new Stored(
+                                new InstanceOffset(
                                     row.getString(1),
                                     row.getString(2),
                                     Long.parseLong(row.getString(3))))
                         .toList()
                         .stream())
-            .collect(Collectors.groupingBy(Stored::name));
-    Map<String, Long> ends = byName.isEmpty() ? Map.of() : ends();
+            .collect(Collectors.groupingBy(InstanceOffset::name));
+    Map<String, Long> lastOffsets = byName.isEmpty() ? Map.of() : readLastOffsetsByTag();
     Map<String, Boolean> result = new TreeMap<>();
-    byName.forEach((name, instances) -> result.put(name, isAtEnd(instances, ends)));
+    byName.forEach((name, instances) -> result.put(name, isCaughtUp(instances, lastOffsets)));
     return result;
   }
 
   /** Returns the pause flags, and the offsets that are not positions in the journal. */
   Map<ProjectionRecordId, ProjectionRecord> portableRecords(Config config) {
     Map<ProjectionRecordId, ProjectionRecord> records = new HashMap<>();
-    tables(config).forEach(tables -> records.putAll(tables.read()));
+    projectionTables(config).forEach(tables -> records.putAll(tables.readPortableRecords()));
     return records;
   }
 
-  private Stream<ProjectionTables> tables(Config config) {
+  private Stream<ProjectionTables> projectionTables(Config config) {
     return Stream.of("jdbc", "slick")
         .map(module -> "akka.projection." + module + ".offset-store")
         .map(
             store ->
                 new ProjectionTables(
                     journal.database(),
-                    tableOf(config, store, "table", "akka_projection_offset_store"),
-                    tableOf(config, store, "management-table", "akka_projection_management")))
+                    configuredTableName(config, store, "table", "akka_projection_offset_store"),
+                    configuredTableName(
+                        config, store, "management-table", "akka_projection_management")))
         .distinct();
   }
 
-  private static String tableOf(Config config, String store, String setting, String standard) {
-    if (!config.hasPath(store + "." + setting) || !config.hasPath(store + ".schema")) { return standard; } return PluginTable.qualified(
-            config.getString(store + ".schema"), config.getString(store + "." + setting))
-        ;
+  private static String configuredTableName(
+      Config config, String store, String setting, String defaultName) {
+    if (!config.hasPath(store + "." + setting) || !config.hasPath(store + ".schema")) {
+      return defaultName;
+    }
+    return PluginTable.qualifiedName(
+        config.getString(store + ".schema"), config.getString(store + "." + setting));
   }
 
   /** Reads the last offset of each tag, among both events and durable states. */
-  private Map<String, Long> ends() {
-    Map<String, Long> ends = new HashMap<>();
+  private Map<String, Long> readLastOffsetsByTag() {
+    Map<String, Long> lastOffsets = new HashMap<>();
     SqlDatabase.RowReader<Map.Entry<String, Long>> reader =
         row -> Map.entry(row.getString(1), row.getLong(2));
     tags.select(
@@ -86,41 +90,44 @@ record JdbcProjectionOffsets(PluginTable journal, PluginTable tags, PluginTable 
                 + " = {eventId} group by {tag}",
             reader,
             false)
-        .forEach(it -> ends.put(it.getKey(), it.getValue()));
+        .forEach(it -> lastOffsets.put(it.getKey(), it.getValue()));
     states
         .select(
             "select {tag}, max({globalOffset}) from {table} where {tag} is not null group by {tag}",
             reader)
-        .forEach(it -> ends.merge(it.getKey(), it.getValue(), Math::max));
-    return ends;
+        .forEach(it -> lastOffsets.merge(it.getKey(), it.getValue(), Math::max));
+    return lastOffsets;
   }
 
-  /** Returns whether a projection's instances have reached the last offset of every tag that they might read. */
-  private boolean isAtEnd(List<Stored> instances, Map<String, Long> ends) {
-    Set<String> known = families(ends.keySet());
-    Map<String, Long> handled = new HashMap<>();
-    for (Stored instance : instances) {
-      Collection<String> possible =
-          known.contains(familyOf(instance.key()))
+  /**
+   * Returns whether a projection's instances have reached the last offset of every tag that they
+   * might read.
+   */
+  private boolean isCaughtUp(List<InstanceOffset> instances, Map<String, Long> lastOffsets) {
+    Set<String> journalPatterns = tagPatternsOf(lastOffsets.keySet());
+    Map<String, Long> processedOffsets = new HashMap<>();
+    for (InstanceOffset instance : instances) {
+      Collection<String> candidateTags =
+          journalPatterns.contains(tagPatternOf(instance.key()))
               ? List.of(instance.key())
               : tagsAt(instance.offset());
-      for (String tag : possible.isEmpty() ? ends.keySet() : possible) {
-        handled.merge(tag, instance.offset(), Math::min);
+      for (String tag : candidateTags.isEmpty() ? lastOffsets.keySet() : candidateTags) {
+        processedOffsets.merge(tag, instance.offset(), Math::min);
       }
     }
     // An instance that has processed nothing has no stored offset. So if a projection reads
     // "carts-1", assume that it must also read "carts-2".
-    Set<String> own = families(handled.keySet());
-    return ends.entrySet().stream()
+    Set<String> projectionPatterns = tagPatternsOf(processedOffsets.keySet());
+    return lastOffsets.entrySet().stream()
         .allMatch(
             tagEnd ->
-                !own.contains(familyOf(tagEnd.getKey()))
-                    || handled.getOrDefault(tagEnd.getKey(), 0L) >= tagEnd.getValue());
+                !projectionPatterns.contains(tagPatternOf(tagEnd.getKey()))
+                    || processedOffsets.getOrDefault(tagEnd.getKey(), 0L) >= tagEnd.getValue());
   }
 
   /** Returns the tags of the event or durable state at this offset. */
   private List<String> tagsAt(long offset) {
-    List<String> all =
+    List<String> tagsAtOffset =
         tags.select(
                 "select {tag} from {table} where {eventId} = ?", row -> row.getString(1), offset)
             .toList();
@@ -129,16 +136,19 @@ record JdbcProjectionOffsets(PluginTable journal, PluginTable tags, PluginTable 
             "select {tag} from {table} where {globalOffset} = ? and {tag} is not null",
             row -> row.getString(1),
             offset)
-        .forEach(all::add);
-    return all;
+        .forEach(tagsAtOffset::add);
+    return tagsAtOffset;
   }
 
-  private static Set<String> families(Set<String> names) {
-    return names.stream().map(JdbcProjectionOffsets::familyOf).collect(Collectors.toSet());
+  private static Set<String> tagPatternsOf(Set<String> names) {
+    return names.stream().map(JdbcProjectionOffsets::tagPatternOf).collect(Collectors.toSet());
   }
 
-  /** Replaces the numbers in a tag with a placeholder, so that "carts-1" and "carts-2" have the same pattern. */
-  private static String familyOf(String tag) {
+  /**
+   * Replaces the numbers in a tag with a placeholder, so that "carts-1" and "carts-2" have the same
+   * pattern.
+   */
+  private static String tagPatternOf(String tag) {
     return tag.replaceAll("\\d+", "#");
   }
 }

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
  * @param columns the SQL column names, by their keys in the JDBC plugin's configuration
  * @param exists false if the table is missing, as in an application without snapshots; it then
  *     reads as empty
- * @param showsEdits whether the migration can detect that a row was updated in place, which
+ * @param detectsEdits whether the migration can detect that a row was updated in place, which
  *     requires PostgreSQL's row version column {@code xmin}
  */
 public record PluginTable(
@@ -24,17 +24,17 @@ public record PluginTable(
     String name,
     Map<String, String> columns,
     boolean exists,
-    boolean showsEdits) {
+    boolean detectsEdits) {
   /**
    * The name of the constraint that rejects all writes. It appears in the writer's error message.
    */
-  private static final String CLOSED = "closed_by_tidemark_migration";
+  private static final String CLOSED_CONSTRAINT = "closed_by_tidemark_migration";
 
-  private static final Pattern KEY = Pattern.compile("\\{(\\w+)}");
+  private static final Pattern PLACEHOLDER = Pattern.compile("\\{(\\w+)}");
 
   /** Looks up whether the table exists in the database, and whether it has row versions. */
   static PluginTable find(SqlDatabase database, String name, Map<String, String> columns) {
-    boolean exists = database.has(name);
+    boolean exists = database.hasTable(name);
     return new PluginTable(
         database, name, columns, exists, !exists || database.hasRowVersions(name));
   }
@@ -43,17 +43,18 @@ public record PluginTable(
    * Returns an SQL expression that hashes a row's version without reading its payload, given the
    * table's alias in the query.
    */
-  String stamp(String alias) {
-    return showsEdits ? "hashtext(" + alias + ".xmin::text)" : "0";
+  String rowVersionHashSql(String alias) {
+    return detectsEdits ? "hashtext(" + alias + ".xmin::text)" : "0";
   }
 
-  static String qualified(String schema, String table) {
+  static String qualifiedName(String schema, String table) {
     return schema.isBlank() ? table : schema + "." + table;
   }
 
   /** Fills the table and column names into a template's placeholders, such as "{table}". */
   String sql(String template) {
-    return KEY.matcher(template)
+    return PLACEHOLDER
+        .matcher(template)
         .replaceAll(
             placeholder ->
                 Matcher.quoteReplacement(
@@ -71,14 +72,14 @@ public record PluginTable(
   /**
    * Returns the first column of a query's first row, or 0 if there is no row or the value is null.
    */
-  long number(String template, Object... parameters) {
+  long selectLong(String template, Object... parameters) {
     return select(template, row -> row.getLong(1), parameters).first().orElse(0L);
   }
 
   /** Builds an update from a template, without running it. Throws if the table does not exist. */
-  SqlDatabase.Update update(String template, Object... parameters) {
+  SqlDatabase.Update prepareUpdate(String template, Object... parameters) {
     if (!exists) {
-      throw MigrationErrors.ofSettings(
+      throw MigrationErrors.invalidSettings(
           "The target lacks the table %s, or its plugin has no database. Create and configure it",
           name);
     }
@@ -86,24 +87,30 @@ public record PluginTable(
   }
 
   /** Builds the statement that deletes all rows of an entity. */
-  SqlDatabase.Update removal(String id) {
-    return update("delete from {table} where {persistenceId} = ?", id);
+  SqlDatabase.Update prepareRemoval(String persistenceId) {
+    return prepareUpdate("delete from {table} where {persistenceId} = ?", persistenceId);
   }
 
-  /** Throws if the table has a row that is too large for the heap; see {@link SqlDatabase#checkRowSizes}. */
+  /**
+   * Throws if the table has a row that is too large for the heap; see {@link
+   * SqlDatabase#checkRowSizes}.
+   */
   void checkRowSizes() {
     if (exists) {
       database.checkRowSizes(name);
     }
   }
 
-  void remove(String id) {
+  void removeEntity(String persistenceId) {
     if (exists) {
-      database.update(removal(id));
+      database.update(prepareRemoval(persistenceId));
     }
   }
 
-  /** Returns whether the migration can add the constraint that rejects writes, which requires owning a PostgreSQL table. */
+  /**
+   * Returns whether the migration can add the constraint that rejects writes, which requires owning
+   * a PostgreSQL table.
+   */
   public boolean canClose() {
     return database.isInCatalog(
         "pg_class where oid = to_regclass(?) and relkind in ('r', 'p') and pg_has_role(relowner, 'usage')",
@@ -112,7 +119,7 @@ public record PluginTable(
 
   public boolean isClosed() {
     return database.isInCatalog(
-        "pg_constraint where conrelid = to_regclass(?) and conname = ?", name, CLOSED);
+        "pg_constraint where conrelid = to_regclass(?) and conname = ?", name, CLOSED_CONSTRAINT);
   }
 
   /**
@@ -123,10 +130,12 @@ public record PluginTable(
     if (isClosed != isClosed()) {
       database.update(
           SqlDatabase.Update.of("set local lock_timeout = '60s'"),
-          update(
+          prepareUpdate(
               isClosed
-                  ? "alter table {table} add constraint " + CLOSED + " check (false) not valid"
-                  : "alter table {table} drop constraint " + CLOSED));
+                  ? "alter table {table} add constraint "
+                      + CLOSED_CONSTRAINT
+                      + " check (false) not valid"
+                  : "alter table {table} drop constraint " + CLOSED_CONSTRAINT));
     }
   }
 }

@@ -15,24 +15,25 @@ import java.util.stream.Stream;
  * topic.
  */
 record ProjectionTables(SqlDatabase database, String offsetTable, String managementTable) {
-  private record Row(String name, String key, String manifest, String value, boolean isMergeable) {}
+  private record OffsetRow(
+      String name, String key, String manifest, String value, boolean isMergeable) {}
 
   /** Returns the rows as the records that {@code TidemarkProjection} would have stored. */
-  Map<ProjectionRecordId, ProjectionRecord> read() {
+  Map<ProjectionRecordId, ProjectionRecord> readPortableRecords() {
     Map<ProjectionRecordId, ProjectionRecord> records = new HashMap<>();
     // A Sequence and a JournalOffset, whose serializer has the ID 77, are positions in a journal.
-    table(offsetTable)
+    findTable(offsetTable)
         .select(
             "select projection_name, projection_key, manifest, current_offset, mergeable from {table} where manifest <> 'SEQ' and manifest not like '77:%'",
             row ->
-                new Row(
+                new OffsetRow(
                     row.getString(1),
                     row.getString(2),
                     row.getString(3),
                     row.getString(4),
                     row.getBoolean(5)))
         .forEach(row -> addOffset(row, records));
-    table(managementTable)
+    findTable(managementTable)
         .select(
             "select projection_name, projection_key from {table} where paused = ?",
             row -> new ProjectionRecordId.Instance(row.getString(1), row.getString(2)),
@@ -42,7 +43,7 @@ record ProjectionTables(SqlDatabase database, String offsetTable, String managem
     return records;
   }
 
-  private static void addOffset(Row row, Map<ProjectionRecordId, ProjectionRecord> records) {
+  private static void addOffset(OffsetRow row, Map<ProjectionRecordId, ProjectionRecord> records) {
     // The key of a MergeableOffset's row is that of one entry, and does not identify an instance.
     ProjectionRecordId id =
         row.isMergeable()
@@ -56,7 +57,7 @@ record ProjectionTables(SqlDatabase database, String offsetTable, String managem
     records.put(id, old.withProgress(Phase.SAVED, List.of(), entries));
   }
 
-  private PluginTable table(String name) {
+  private PluginTable findTable(String name) {
     return PluginTable.find(database, name, Map.of());
   }
 }

@@ -39,7 +39,7 @@ import java.util.stream.Stream;
  * connects through JDBC.
  */
 public final class R2dbcJournal extends SqlJournal {
-  private static final String OFFSETS = "akka.projection.r2dbc";
+  private static final String PROJECTION_CONFIG_PATH = "akka.projection.r2dbc";
   private static final Map<String, String> COLUMNS =
       Pattern.compile("(\\w+)=(\\w+)")
           .matcher(
@@ -55,9 +55,9 @@ public final class R2dbcJournal extends SqlJournal {
           .results()
           .collect(Collectors.toUnmodifiableMap(it -> it.group(1), it -> it.group(2)));
 
-  private final Config root;
+  private final Config rootConfig;
   private final Config config;
-  private final String block;
+  private final String configPath;
   private final PluginTable journal;
   private final PluginTable snapshots;
   private final PluginTable states;
@@ -67,27 +67,27 @@ public final class R2dbcJournal extends SqlJournal {
   /**
    * Connects to the plugins' databases, and looks up their tables.
    *
-   * @param block the path of the settings that the plugins share
+   * @param configPath the path of the settings that the plugins share
    */
-  public R2dbcJournal(ActorSystem<?> system, String block) {
-    root = system.settings().config();
-    config = root.getConfig(block);
-    this.block = block;
-    journal = table("journal", config.getString("journal.table"));
-    snapshots = table("snapshot", config.getString("snapshot.table"));
-    states = table("state", config.getString("state.table"));
-    byType("custom-table")
-        .forEach((type, name) -> statesByType.put(type, table("state", "" + name)));
+  public R2dbcJournal(ActorSystem<?> system, String configPath) {
+    rootConfig = system.settings().config();
+    config = rootConfig.getConfig(configPath);
+    this.configPath = configPath;
+    journal = findTable("journal", config.getString("journal.table"));
+    snapshots = findTable("snapshot", config.getString("snapshot.table"));
+    states = findTable("state", config.getString("state.table"));
+    stateSettingByEntityType("custom-table")
+        .forEach((type, name) -> statesByType.put(type, findTable("state", "" + name)));
     plugins =
         new PersistencePluginClient(
             system,
-            block + ".journal",
-            snapshots.exists() ? block + ".snapshot" : null,
-            block + ".state");
+            configPath + ".journal",
+            snapshots.exists() ? configPath + ".snapshot" : null,
+            configPath + ".state");
   }
 
   private SqlDatabase databaseOf(String path) {
-    return connect(path, addressOf(root.getConfig(path)));
+    return databaseAt(path, addressOf(rootConfig.getConfig(path)));
   }
 
   /** Translates the settings of an R2DBC connection factory to a JDBC URL and its properties. */
@@ -115,50 +115,54 @@ public final class R2dbcJournal extends SqlJournal {
     if (url.startsWith("r2dbcs:")) {
       properties.put("ssl", "true");
     }
-    String rest = url.substring(url.indexOf("//") + 2);
-    Matcher login = Pattern.compile("([^:/]*):?([^/]*)@").matcher(rest);
-    if (login.lookingAt()) {
-      properties.put("user", URLDecoder.decode(login.group(1), UTF_8));
-      properties.put("password", URLDecoder.decode(login.group(2), UTF_8));
-      rest = rest.substring(login.end());
+    String location = url.substring(url.indexOf("//") + 2);
+    Matcher credentials = Pattern.compile("([^:/]*):?([^/]*)@").matcher(location);
+    if (credentials.lookingAt()) {
+      properties.put("user", URLDecoder.decode(credentials.group(1), UTF_8));
+      properties.put("password", URLDecoder.decode(credentials.group(2), UTF_8));
+      location = location.substring(credentials.end());
     }
     // Translate the SSL and schema options from the R2DBC driver's spelling to the JDBC driver's.
-    rest =
+    location =
         Pattern.compile("[?&]ssl\\w+=")
-            .matcher(rest)
+            .matcher(location)
             .replaceAll(it -> it.group().toLowerCase(Locale.ROOT))
             .replaceAll("([?&])schema=", "$1currentSchema=");
-    return new SqlDatabase.Address("jdbc:postgresql://" + rest, properties);
+    return new SqlDatabase.Address("jdbc:postgresql://" + location, properties);
   }
 
   /**
    * Finds a table where the plugin looks for it. Depending on its version, the plugin reads the
    * connection and the schema from the shared block, or from its own block such as "journal".
    */
-  private PluginTable table(String plugin, String name) {
-    String connection = setting(plugin + ".use-connection-factory", block + ".connection-factory");
-    String schema = setting(plugin + ".schema", config.getString("schema"));
-    return PluginTable.find(databaseOf(connection), PluginTable.qualified(schema, name), COLUMNS);
+  private PluginTable findTable(String plugin, String name) {
+    String connection =
+        settingOrDefault(plugin + ".use-connection-factory", configPath + ".connection-factory");
+    String schema = settingOrDefault(plugin + ".schema", config.getString("schema"));
+    return PluginTable.find(
+        databaseOf(connection), PluginTable.qualifiedName(schema, name), COLUMNS);
   }
 
-  private String setting(String key, String fallback) {
+  private String settingOrDefault(String key, String fallback) {
     return config.hasPath(key) ? config.getString(key) : fallback;
   }
 
-  /** Returns a durable state setting that has a value per entity type, such as {@code custom-table}. */
-  private Map<String, Object> byType(String key) {
+  /**
+   * Returns a durable state setting that has a value per entity type, such as {@code custom-table}.
+   */
+  private Map<String, Object> stateSettingByEntityType(String key) {
     return config.hasPath("state." + key) ? config.getObject("state." + key).unwrapped() : Map.of();
   }
 
   @Override
-  public Set<Characteristic> traits() {
-    Set<Characteristic> traits =
-        EnumSet.of(Characteristic.TIMESTAMPS, Characteristic.RISING_TIMESTAMPS);
+  public Set<Characteristic> characteristics() {
+    Set<Characteristic> characteristics =
+        EnumSet.of(Characteristic.KEEPS_TIMESTAMPS, Characteristic.INCREASING_TIMESTAMPS);
     // <!-- akka -->
     // Pekko's plugin removes the row of a deleted state, and would read an empty row as a state.
-    traits.add(Characteristic.DELETED_STATES);
+    characteristics.add(Characteristic.KEEPS_DELETED_STATES);
     // <!-- /akka -->
-    return traits;
+    return characteristics;
   }
 
   @Override
@@ -167,12 +171,12 @@ public final class R2dbcJournal extends SqlJournal {
   }
 
   @Override
-  PluginTable journal() {
+  PluginTable eventTable() {
     return journal;
   }
 
   @Override
-  PluginTable snapshots() {
+  PluginTable snapshotTable() {
     return snapshots;
   }
 
@@ -182,13 +186,13 @@ public final class R2dbcJournal extends SqlJournal {
   }
 
   @Override
-  PluginTable statesOf(String id) {
-    return statesByType.getOrDefault(typeOf(id), states);
+  PluginTable stateTableOf(String persistenceId) {
+    return statesByType.getOrDefault(entityTypeOf(persistenceId), states);
   }
 
   @Override
-  public Map<String, Boolean> projections() {
-    return projectionOffsets().read(journal, stateTables());
+  public Map<String, Boolean> checkProjectionsCaughtUp() {
+    return projectionOffsets().checkCaughtUp(journal, stateTables());
   }
 
   @Override
@@ -197,16 +201,20 @@ public final class R2dbcJournal extends SqlJournal {
   }
 
   private R2dbcProjectionOffsets projectionOffsets() {
-    if (!root.hasPath(OFFSETS + ".use-connection-factory")) { return new R2dbcProjectionOffsets(journal.database(), R2dbcProjectionOffsets.DEFAULTS); }
-SqlDatabase database = databaseOf(root.getString(OFFSETS + ".use-connection-factory"));
-return new R2dbcProjectionOffsets(database, root.getConfig(OFFSETS + ".offset-store"));
+    if (!rootConfig.hasPath(PROJECTION_CONFIG_PATH + ".use-connection-factory")) {
+      return new R2dbcProjectionOffsets(journal.database(), R2dbcProjectionOffsets.DEFAULTS);
+    }
+    SqlDatabase database =
+        databaseOf(rootConfig.getString(PROJECTION_CONFIG_PATH + ".use-connection-factory"));
+    return new R2dbcProjectionOffsets(
+        database, rootConfig.getConfig(PROJECTION_CONFIG_PATH + ".offset-store"));
   }
 
   @Override
-  ResultCursor<EntityEvent> eventsWhere(String condition, Object... parameters) {
+  ResultCursor<EntityEvent> selectEventsWhere(String condition, Object... parameters) {
     return journal.select(
-        "select " + EVENT + ", tags from {table} where not deleted and " + condition,
-        SqlJournal::event,
+        "select " + EVENT_COLUMNS + ", tags from {table} where not deleted and " + condition,
+        SqlJournal::readEvent,
         parameters);
   }
 
@@ -215,7 +223,7 @@ return new R2dbcProjectionOffsets(database, root.getConfig(OFFSETS + ".offset-st
    * entity. Queries by slices sort by timestamp, and could otherwise reorder the events.
    */
   @Override
-  public void append(List<EntityEvent> events, Map<String, Long> highest) {
+  public void append(List<EntityEvent> events, Map<String, Long> previousSequenceNrs) {
     String sql =
         """
         insert into {table} (slice, entity_type, %s, tags) values (?, ?, ?, ?,
@@ -223,19 +231,19 @@ return new R2dbcProjectionOffsets(database, root.getConfig(OFFSETS + ".offset-st
             where persistence_id = ? and not deleted order by seq_nr desc limit 1)),
           ?, ?, ?, ?, %s, ?, ?, ?, ?)
         """
-            .formatted(EVENT, bytesIn("journal"));
+            .formatted(EVENT_COLUMNS, payloadParameterSql("journal"));
     List<Object[]> rows = new ArrayList<>();
-    for (EntityEvent one : events) {
-      String id = one.id();
-      StoredEvent event = one.event();
+    for (EntityEvent entityEvent : events) {
+      String persistenceId = entityEvent.persistenceId();
+      StoredEvent event = entityEvent.event();
       rows.add(
-          row(
-              sliceOf(id),
-              typeOf(id),
-              id,
+          toParameters(
+              sliceOf(persistenceId),
+              entityTypeOf(persistenceId),
+              persistenceId,
               event.sequenceNr(),
-              time(event.timestamp()),
-              id,
+              toSqlTimestamp(event.timestamp()),
+              persistenceId,
               event.writer(),
               event.adapterManifest(),
               event.payload(),
@@ -246,26 +254,31 @@ return new R2dbcProjectionOffsets(database, root.getConfig(OFFSETS + ".offset-st
   }
 
   @Override
-  Update deletionMarker(String id, long number) {
-    return journal.update(
+  Update prepareDeletionMarker(String persistenceId, long sequenceNr) {
+    return journal.prepareUpdate(
         "insert into {table} (slice, entity_type, %s, deleted) values (?, ?, ?, ?, now(), '', '', ?, ?, %s, null, null, null, true)"
-            .formatted(EVENT, bytesIn("journal")),
-        row(sliceOf(id), typeOf(id), id, number, nothingIn("journal")));
+            .formatted(EVENT_COLUMNS, payloadParameterSql("journal")),
+        toParameters(
+            sliceOf(persistenceId),
+            entityTypeOf(persistenceId),
+            persistenceId,
+            sequenceNr,
+            emptyPayloadFor("journal")));
   }
 
   @Override
-  public void save(String id, Snapshot snapshot) {
+  public void saveSnapshot(String persistenceId, Snapshot snapshot) {
     snapshots
         .database()
         .update(
-            snapshots.removal(id),
-            snapshots.update(
+            snapshots.prepareRemoval(persistenceId),
+            snapshots.prepareUpdate(
                 "insert into {table} (slice, entity_type, %s) values (?, ?, ?, ?, ?, ?, ?, %s, ?, ?, ?)"
-                    .formatted(SNAPSHOT, bytesIn("snapshot")),
-                row(
-                    sliceOf(id),
-                    typeOf(id),
-                    id,
+                    .formatted(SNAPSHOT_COLUMNS, payloadParameterSql("snapshot")),
+                toParameters(
+                    sliceOf(persistenceId),
+                    entityTypeOf(persistenceId),
+                    persistenceId,
                     snapshot.sequenceNr(),
                     snapshot.timestamp(),
                     snapshot.state(),
@@ -273,60 +286,64 @@ return new R2dbcProjectionOffsets(database, root.getConfig(OFFSETS + ".offset-st
   }
 
   @Override
-  public void put(String id, State state) {
+  public void saveState(String persistenceId, State state) {
     for (String key : List.of("additional-columns", "change-handler")) {
-      if (byType(key).containsKey(typeOf(id))) {
-        throw MigrationErrors.ofSettings(
+      if (stateSettingByEntityType(key).containsKey(entityTypeOf(persistenceId))) {
+        throw MigrationErrors.invalidSettings(
             "Entity %s: the migration does not run the code in state.%s. Remove that setting for the migration, and fill its data yourself",
-            id, key);
+            persistenceId, key);
       }
     }
-    PluginTable table = statesOf(id);
-    if (state.value().isEmpty() && !traits().contains(Characteristic.DELETED_STATES)) {
-      table.remove(id);
+    PluginTable table = stateTableOf(persistenceId);
+    if (state.value().isEmpty()
+        && !characteristics().contains(Characteristic.KEEPS_DELETED_STATES)) {
+      table.removeEntity(persistenceId);
       return;
     }
     table
         .database()
         .update(
-            table.removal(id),
-            table.update(
+            table.prepareRemoval(persistenceId),
+            table.prepareUpdate(
                 "insert into {table} (slice, entity_type, %s) values (?, ?, ?, ?, ?, ?, ?, ?, %s)"
-                    .formatted(STATE, bytesIn("state")),
-                row(
-                    sliceOf(id),
-                    typeOf(id),
-                    id,
+                    .formatted(STATE_COLUMNS, payloadParameterSql("state")),
+                toParameters(
+                    sliceOf(persistenceId),
+                    entityTypeOf(persistenceId),
+                    persistenceId,
                     state.revision(),
-                    time(state.timestamp()),
+                    toSqlTimestamp(state.timestamp()),
                     state.tag().isEmpty() ? null : new String[] {state.tag()},
-                    state.value().orElseGet(() -> nothingIn("state")))));
+                    state.value().orElseGet(() -> emptyPayloadFor("state")))));
   }
 
-  private boolean hasJson(String plugin) {
+  private boolean usesJsonColumn(String plugin) {
     String key = plugin + ".payload-column-type";
     return config.hasPath(key) && !config.getString(key).equalsIgnoreCase("bytea");
   }
 
-  /** Returns the SQL expression that binds a payload's bytes, converting them if the plugin uses a JSON column. */
-  private String bytesIn(String plugin) {
-    return hasJson(plugin) ? "convert_from(?, 'UTF8')::jsonb" : "?";
+  /**
+   * Returns the SQL expression that binds a payload's bytes, converting them if the plugin uses a
+   * JSON column.
+   */
+  private String payloadParameterSql(String plugin) {
+    return usesJsonColumn(plugin) ? "convert_from(?, 'UTF8')::jsonb" : "?";
   }
 
   /** Returns the placeholder payload for a deletion marker or a deleted state. */
-  private SerializedPayload nothingIn(String plugin) {
-    return new SerializedPayload(0, "", UTF_8.encode(hasJson(plugin) ? "{}" : ""));
+  private SerializedPayload emptyPayloadFor(String plugin) {
+    return new SerializedPayload(0, "", UTF_8.encode(usesJsonColumn(plugin) ? "{}" : ""));
   }
 
-  private static Object time(long millis) {
+  private static Object toSqlTimestamp(long millis) {
     return Instant.ofEpochMilli(millis).atOffset(ZoneOffset.UTC);
   }
 
-  private static int sliceOf(String id) {
-    return StreamId.Kind.EVENTS.of(id).slice();
+  private static int sliceOf(String persistenceId) {
+    return StreamId.Kind.EVENTS.of(persistenceId).slice();
   }
 
-  private static String typeOf(String id) {
-    return StreamId.Kind.EVENTS.of(id).entityType();
+  private static String entityTypeOf(String persistenceId) {
+    return StreamId.Kind.EVENTS.of(persistenceId).entityType();
   }
 }

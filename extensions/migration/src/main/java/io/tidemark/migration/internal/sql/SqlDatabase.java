@@ -1,7 +1,7 @@
 package io.tidemark.migration.internal.sql;
 
 import static java.util.concurrent.TimeUnit.HOURS;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.migration.internal.journal.MigrationErrors;
@@ -20,6 +20,7 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the SQL statements of a journal migration on one database, through a minimal pool of JDBC
@@ -27,15 +28,16 @@ import java.util.concurrent.atomic.AtomicLong;
  * than the heap. This class is thread-safe.
  */
 final class SqlDatabase {
-  private static final int FETCH_ROWS = 200;
+  private static final int MAX_FETCH_ROWS = 200;
 
   /** The maximum size of the rows in one fetch. A driver needs several times as much heap. */
-  private static final long FETCH_BYTES = Runtime.getRuntime().maxMemory() / 16;
+  private static final long MAX_FETCH_BYTES = Runtime.getRuntime().maxMemory() / 16;
 
-  private static final int TIMEOUT_MS = (int) HOURS.toMillis(1);
+  private static final int NETWORK_TIMEOUT_MS = (int) HOURS.toMillis(1);
 
   /** The SQL states for a missing table: of PostgreSQL, of the standard, and of H2. */
-  private static final Set<String> NO_TABLE = Set.of("42P01", "42S02", "42S03", "42S04");
+  private static final Set<String> MISSING_TABLE_STATES =
+      Set.of("42P01", "42S02", "42S03", "42S04");
 
   record Address(String url, Map<String, String> properties) {}
 
@@ -50,46 +52,49 @@ final class SqlDatabase {
     T read(ResultSet row) throws SQLException;
   }
 
-  private interface Call<T> {
+  private interface SqlCall<T> {
     T run() throws SQLException;
   }
 
-  private interface SqlAction { void run() throws SQLException; }
+  private interface SqlAction {
+    void run() throws SQLException;
+  }
 
-private final String setting;
+  private final String configPath;
   private final Address address;
-  private final Deque<Connection> idle = new ConcurrentLinkedDeque<>();
+  private final Deque<Connection> idleConnections = new ConcurrentLinkedDeque<>();
   private final AtomicLong largestRowBytes = new AtomicLong(1);
 
   /**
    * Creates an empty pool, which connects when the first statement runs.
    *
-   * @param setting the configuration path of the address. Error messages show it instead of the
+   * @param configPath the configuration path of the address. Error messages show it instead of the
    *     URL, which may contain a password
    */
-  SqlDatabase(String setting, Address address) {
-    this.setting = setting;
+  SqlDatabase(String configPath, Address address) {
+    this.configPath = configPath;
     this.address = address;
   }
 
   String name() {
-    Connection connection = borrow();
+    Connection connection = borrowConnection();
     return runAndCommit(connection, connection::getCatalog);
   }
 
-  String quoted(String identifier) {
-    Connection connection = borrow();
+  String quoteIdentifier(String identifier) {
+    Connection connection = borrowConnection();
     String quote =
         runAndCommit(connection, () -> connection.getMetaData().getIdentifierQuoteString());
     return quote + identifier + quote;
   }
 
-  boolean has(String table) {
+  boolean hasTable(String table) {
     try {
       select("select 1 from " + table + " where 1 = 0", row -> true).close();
       return true;
     } catch (JournalException e) {
-      if (e.getCause() instanceof SQLException it && NO_TABLE.contains("" + it.getSQLState())) {
+      if (e.getCause() instanceof SQLException it
+          && MISSING_TABLE_STATES.contains("" + it.getSQLState())) {
         return false;
       }
       throw e;
@@ -105,15 +110,16 @@ private final String setting;
   }
 
   /**
-   * Returns whether PostgreSQL's system catalog has a matching row. Returns false in other databases.
+   * Returns whether PostgreSQL's system catalog has a matching row. Returns false in other
+   * databases.
    *
-   * @param rows the part of the query after FROM
+   * @param fromClause the part of the query after FROM
    */
-  boolean isInCatalog(String rows, Object... parameters) {
-    Connection connection = borrow();
+  boolean isInCatalog(String fromClause, Object... parameters) {
+    Connection connection = borrowConnection();
     return runAndCommit(connection, () -> connection.getMetaData().getDatabaseProductName())
             .equals("PostgreSQL")
-        && select("select 1 from " + rows, row -> true, parameters).first().isPresent();
+        && select("select 1 from " + fromClause, row -> true, parameters).first().isPresent();
   }
 
   /**
@@ -133,29 +139,29 @@ private final String setting;
             row -> row.getString(1) + (row.getBoolean(2) ? "" : "::text"),
             table)
         .forEach(column -> lengths.add("coalesce(octet_length(%s), 0)::bigint".formatted(column)));
-    String size = String.join(" + ", lengths);
-    long largest =
-        select("select max(%s) from %s".formatted(size, table), row -> row.getLong(1))
+    String rowSizeSql = String.join(" + ", lengths);
+    long maxRowBytes =
+        select("select max(%s) from %s".formatted(rowSizeSql, table), row -> row.getLong(1))
             .first()
             .orElse(0L);
-    if (largest > FETCH_BYTES) {
-      throw MigrationErrors.ofSettings(
+    if (maxRowBytes > MAX_FETCH_BYTES) {
+      throw MigrationErrors.invalidSettings(
           "The table %s has a row of %s bytes, but the limit is %s, a sixteenth of the heap. If the row is damaged, repair or delete it. Otherwise, run the migration with a larger heap",
-          table, largest, FETCH_BYTES);
+          table, maxRowBytes, MAX_FETCH_BYTES);
     }
-    largestRowBytes.accumulateAndGet(largest, Math::max);
+    largestRowBytes.accumulateAndGet(maxRowBytes, Math::max);
   }
 
   /** Runs a query and streams its rows. The cursor occupies a connection until it is closed. */
   <T> ResultCursor<T> select(String sql, RowReader<T> reader, Object... parameters) {
-    Connection connection = borrow();
+    Connection connection = borrowConnection();
     ResultSet rows =
         runOrClose(
             connection,
             () -> {
               PreparedStatement statement = connection.prepareStatement(sql);
               statement.setFetchSize(
-                  (int) Math.min(FETCH_ROWS, FETCH_BYTES / largestRowBytes.get()));
+                  (int) Math.min(MAX_FETCH_ROWS, MAX_FETCH_BYTES / largestRowBytes.get()));
               bind(statement, parameters);
               return statement.executeQuery();
             });
@@ -169,13 +175,21 @@ private final String setting;
   }
 
   /** Returns the next row, or null at the end of the result. A failure closes the connection. */
-private <T> @Nullable T readNextRow(Connection connection, ResultSet rows, RowReader<T> reader) {
-try { return rows.next() ? reader.read(rows) : null; } catch (SQLException e) { throw closeAfterFailure(connection, e); } }
+  private <T> @Nullable T readNextRow(Connection connection, ResultSet rows, RowReader<T> reader) {
+    try {
+      return rows.next() ? reader.read(rows) : null;
+    } catch (SQLException e) {
+      throw closeAfterFailure(connection, e);
+    }
+  }
 
-/** Runs the updates in one transaction. */
+  /** Runs the updates in one transaction. */
   void update(Update... updates) {
-    Connection connection = borrow();
-    executeAndCommit(connection, () -> { for (Update update : updates) {
+    Connection connection = borrowConnection();
+    executeAndCommit(
+        connection,
+        () -> {
+          for (Update update : updates) {
             try (PreparedStatement statement = connection.prepareStatement(update.sql())) {
               for (Object[] row : update.rows()) {
                 bind(statement, row);
@@ -184,13 +198,15 @@ try { return rows.next() ? reader.read(rows) : null; } catch (SQLException e) { 
               statement.executeBatch();
             }
           }
-          });
+        });
   }
 
   /** Closes the idle connections. Later statements open new connections. */
   void disconnect() {
-    for (Connection connection = idle.poll(); connection != null; connection = idle.poll()) {
-      close(connection);
+    for (Connection connection = idleConnections.poll();
+        connection != null;
+        connection = idleConnections.poll()) {
+      closeQuietly(connection);
     }
   }
 
@@ -201,17 +217,17 @@ try { return rows.next() ? reader.read(rows) : null; } catch (SQLException e) { 
   }
 
   /** Takes an idle connection from the pool, or opens a new connection if there is none. */
-  private Connection borrow() {
-    Connection known = idle.poll();
-    if (known != null) {
-      return known;
+  private Connection borrowConnection() {
+    Connection pooled = idleConnections.poll();
+    if (pooled != null) {
+      return pooled;
     }
     try {
       DriverManager.getDriver(address.url());
     } catch (SQLException e) {
-      throw MigrationErrors.ofSettings(
+      throw MigrationErrors.invalidSettings(
           "The class path has no JDBC driver for the database of %s. For PostgreSQL, add org.postgresql:postgresql",
-          setting);
+          configPath);
     }
     try {
       Properties properties = new Properties();
@@ -219,15 +235,15 @@ try { return rows.next() ? reader.read(rows) : null; } catch (SQLException e) { 
       Connection connection = DriverManager.getConnection(address.url(), properties);
       // Outside of a transaction, PostgreSQL's driver loads a whole result at once.
       connection.setAutoCommit(false);
-      connection.setNetworkTimeout(Runnable::run, TIMEOUT_MS);
+      connection.setNetworkTimeout(Runnable::run, NETWORK_TIMEOUT_MS);
       return connection;
     } catch (SQLException e) {
-      throw failure(e);
+      throw toJournalException(e);
     }
   }
 
   /** Runs the call, commits the transaction, and returns the connection to the pool. */
-  private <T> T runAndCommit(Connection connection, Call<T> call) {
+  private <T> T runAndCommit(Connection connection, SqlCall<T> call) {
     return runOrClose(
         connection,
         () -> {
@@ -237,33 +253,50 @@ try { return rows.next() ? reader.read(rows) : null; } catch (SQLException e) { 
         });
   }
 
-  /** Runs an action without a result, commits the transaction, and returns the connection to the pool. */
-private void executeAndCommit(Connection connection, SqlAction action) {
-try { action.run(); commitAndRelease(connection); } catch (SQLException e) { throw closeAfterFailure(connection, e); } }
+  /**
+   * Runs an action without a result, commits the transaction, and returns the connection to the
+   * pool.
+   */
+  private void executeAndCommit(Connection connection, SqlAction action) {
+    try {
+      action.run();
+      commitAndRelease(connection);
+    } catch (SQLException e) {
+      throw closeAfterFailure(connection, e);
+    }
+  }
 
-private void commitAndRelease(Connection connection) throws SQLException { connection.commit(); idle.push(connection); }
+  private void commitAndRelease(Connection connection) throws SQLException {
+    connection.commit();
+    idleConnections.push(connection);
+  }
 
-/** Runs the call, and closes the connection if the database reports an error. */
-private <T> T runOrClose(Connection connection, Call<T> call) {
+  /** Runs the call, and closes the connection if the database reports an error. */
+  private <T> T runOrClose(Connection connection, SqlCall<T> call) {
     try {
       return call.run();
     } catch (SQLException e) {
-      throw closeAfterFailure(connection, e); } }
+      throw closeAfterFailure(connection, e);
+    }
+  }
 
-/** Closes a connection that must not be reused, and returns the exception to throw. */
-private JournalException closeAfterFailure(Connection connection, SQLException cause) { close(connection); return failure(cause); }
+  /** Closes a connection that must not be reused, and returns the exception to throw. */
+  private JournalException closeAfterFailure(Connection connection, SQLException cause) {
+    closeQuietly(connection);
+    return toJournalException(cause);
+  }
 
-  private JournalException failure(SQLException cause) {
+  private JournalException toJournalException(SQLException cause) {
     // Prefer the nested exception, because a batch's own message would leak an event's content.
     String reason = Objects.requireNonNullElse(cause.getNextException(), cause).getMessage();
     return new JournalException(
         ErrorCode.EXTERNAL_JOURNAL_FAILED,
         "The database of %s has failed: %s. Fix that, and run the migration again"
-            .formatted(setting, reason),
+            .formatted(configPath, reason),
         cause);
   }
 
-  private static void close(Connection connection) {
+  private static void closeQuietly(Connection connection) {
     try {
       connection.close();
     } catch (SQLException ignored) {

@@ -1,6 +1,5 @@
 package io.tidemark.migration.internal.sql;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.entityjournal.JournalRecord.State;
 import io.tidemark.internal.entityjournal.SerializedPayload;
 import io.tidemark.internal.entityjournal.StoredEvent;
@@ -27,6 +26,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The base class through which a journal migration reads and writes the tables of the Akka
@@ -37,88 +37,93 @@ import java.util.stream.Stream;
  * here, and the subclasses supply the table names, column names and inserts.
  */
 public abstract class SqlJournal implements StoredJournal {
-  static final String METADATA = "{metaSerId}, {metaSerManifest}, {metaPayload}";
-  static final String EVENT =
+  static final String METADATA_COLUMNS = "{metaSerId}, {metaSerManifest}, {metaPayload}";
+  static final String EVENT_COLUMNS =
       "{persistenceId}, {sequenceNumber}, {writeTimestamp}, {writer}, {adapterManifest}, {eventSerId}, {eventSerManifest}, {eventPayload}, "
-          + METADATA;
-  static final String SNAPSHOT =
+          + METADATA_COLUMNS;
+  static final String SNAPSHOT_COLUMNS =
       "{persistenceId}, {sequenceNumber}, {created}, {snapshotSerId}, {snapshotSerManifest}, {snapshotPayload}, "
-          + METADATA;
-  static final String STATE =
+          + METADATA_COLUMNS;
+  static final String STATE_COLUMNS =
       "{persistenceId}, {revision}, {stateTimestamp}, {tag}, {stateSerId}, {stateSerManifest}, {statePayload}";
 
   private final Map<SqlDatabase.Address, SqlDatabase> databases = new ConcurrentHashMap<>();
 
-  abstract PluginTable journal();
+  abstract PluginTable eventTable();
 
-  abstract PluginTable snapshots();
+  abstract PluginTable snapshotTable();
 
   abstract List<PluginTable> stateTables();
 
-  abstract PluginTable statesOf(String id);
+  abstract PluginTable stateTableOf(String persistenceId);
 
   /**
    * Selects the undeleted events that match an SQL condition, which includes the ORDER BY clause.
    */
-  abstract ResultCursor<EntityEvent> eventsWhere(String condition, Object... parameters);
+  abstract ResultCursor<EntityEvent> selectEventsWhere(String condition, Object... parameters);
 
   /**
-   * Builds the statement that inserts the row that preserves the highest deleted sequence number. Replays and queries ignore that row.
+   * Builds the statement that inserts the row that preserves the highest deleted sequence number.
+   * Replays and queries ignore that row.
    */
-  abstract Update deletionMarker(String id, long number);
+  abstract Update prepareDeletionMarker(String persistenceId, long sequenceNr);
 
-  /** Returns, by name, whether each projection with offsets in this database has processed all its events. */
-  public abstract Map<String, Boolean> projections();
+  /**
+   * Returns, by name, whether each projection with offsets in this database has processed all its
+   * events.
+   */
+  public abstract Map<String, Boolean> checkProjectionsCaughtUp();
 
   /** Returns the projections' pause flags, and the offsets that are not positions in a journal. */
   public abstract Map<ProjectionRecordId, ProjectionRecord> portableProjectionRecords();
 
   /** Returns the connection pool for an address, which all tables in that database share. */
-  SqlDatabase connect(String setting, SqlDatabase.Address address) {
-    return databases.computeIfAbsent(address, it -> new SqlDatabase(setting, it));
+  SqlDatabase databaseAt(String configPath, SqlDatabase.Address address) {
+    return databases.computeIfAbsent(address, it -> new SqlDatabase(configPath, it));
   }
 
   /** Throws if a row would not fit into the heap. Scans each table once. */
   public void checkRowSizes() {
-    Stream.concat(Stream.of(journal(), snapshots()), stateTables().stream())
+    Stream.concat(Stream.of(eventTable(), snapshotTable()), stateTables().stream())
         .forEach(PluginTable::checkRowSizes);
   }
 
   @Override
   public String name() {
-    return journal().database().name() + "/" + journal().name();
+    return eventTable().database().name() + "/" + eventTable().name();
   }
 
   @Override
-  public Map<String, EntityFingerprint> versions() {
-    if (!journal().exists()) {
-      throw MigrationErrors.ofSettings(
+  public Map<String, EntityFingerprint> readFingerprints() {
+    if (!eventTable().exists()) {
+      throw MigrationErrors.invalidSettings(
           "The table %s does not exist. Check the plugin's settings", name());
     }
-    Map<String, EntityFingerprint> all = new HashMap<>();
-    journal()
+    Map<String, EntityFingerprint> fingerprints = new HashMap<>();
+    eventTable()
         .select(
             "select {persistenceId}, max({sequenceNumber}), sum(case when {deleted} = ? then 1 else 0 end), max({writeTimestamp}), sum(%s) from {table} e group by {persistenceId}"
-                .formatted(eventStamp()),
+                .formatted(eventVersionHashSql()),
             row ->
                 Map.entry(
                     row.getString(1),
-                    new EntityFingerprint(row.getLong(2), row.getLong(3), millis(row, 4), 0)
-                        .stamped(row.getLong(5))),
+                    new EntityFingerprint(
+                            row.getLong(2), row.getLong(3), readEpochMillis(row, 4), 0)
+                        .withRowVersions(row.getLong(5))),
             false)
-        .forEach(it -> all.put(it.getKey(), it.getValue()));
+        .forEach(it -> fingerprints.put(it.getKey(), it.getValue()));
     addToFingerprints(
-        all,
-        snapshots(),
+        fingerprints,
+        snapshotTable(),
         "select {persistenceId}, {sequenceNumber}, {created}, %s from {table} s where {sequenceNumber} = (select max({sequenceNumber}) from {table} t where t.{persistenceId} = s.{persistenceId})");
     stateTables()
         .forEach(
             table ->
                 addToFingerprints(
-                    all,
+                    fingerprints,
                     table,
                     "select {persistenceId}, {revision}, {stateTimestamp}, %s from {table} s"));
-    return all;
+    return fingerprints;
   }
 
   /**
@@ -126,20 +131,21 @@ public abstract class SqlJournal implements StoredJournal {
    * that is not in the table configured for its entity type.
    */
   private void addToFingerprints(
-      Map<String, EntityFingerprint> all, PluginTable table, String query) {
+      Map<String, EntityFingerprint> fingerprints, PluginTable table, String query) {
     table
         .select(
-            query.formatted(table.stamp("s")),
+            query.formatted(table.rowVersionHashSql("s")),
             row ->
                 Map.entry(
                     row.getString(1),
-                    all.getOrDefault(row.getString(1), EntityFingerprint.NONE)
-                        .with(row.getLong(2), millis(row, 3))
-                        .stamped(row.getLong(4))))
+                    fingerprints
+                        .getOrDefault(row.getString(1), EntityFingerprint.NONE)
+                        .withSnapshotOrState(row.getLong(2), readEpochMillis(row, 3))
+                        .withRowVersions(row.getLong(4))))
         .forEach(
             entity -> {
-              if (table == snapshots() || table.equals(statesOf(entity.getKey()))) {
-                all.put(entity.getKey(), entity.getValue());
+              if (table == snapshotTable() || table.equals(stateTableOf(entity.getKey()))) {
+                fingerprints.put(entity.getKey(), entity.getValue());
               }
             });
   }
@@ -148,25 +154,25 @@ public abstract class SqlJournal implements StoredJournal {
    * Returns an SQL expression that hashes the versions of an event's rows. The query must give the
    * event table the alias "e".
    */
-  String eventStamp() {
-    return journal().stamp("e");
+  String eventVersionHashSql() {
+    return eventTable().rowVersionHashSql("e");
   }
 
   @Override
-  public boolean showsEdits() {
-    return journal().showsEdits()
-        && snapshots().showsEdits()
-        && stateTables().stream().allMatch(PluginTable::showsEdits);
+  public boolean detectsEdits() {
+    return eventTable().detectsEdits()
+        && snapshotTable().detectsEdits()
+        && stateTables().stream().allMatch(PluginTable::detectsEdits);
   }
 
   @Override
-  public long stamp(String id, long to) {
-    return journal()
-        .number(
+  public long readEditHash(String persistenceId, long toSequenceNr) {
+    return eventTable()
+        .selectLong(
             "select sum(%s) from {table} e where {persistenceId} = ? and {sequenceNumber} <= ?"
-                .formatted(eventStamp()),
-            id,
-            to);
+                .formatted(eventVersionHashSql()),
+            persistenceId,
+            toSequenceNr);
   }
 
   /**
@@ -174,50 +180,55 @@ public abstract class SqlJournal implements StoredJournal {
    * excluded, because they are derived from events.
    */
   public Stream<PluginTable> tablesToClose() {
-    return Stream.concat(Stream.of(journal()), stateTables().stream()).filter(PluginTable::exists);
+    return Stream.concat(Stream.of(eventTable()), stateTables().stream())
+        .filter(PluginTable::exists);
   }
 
   @Override
-  public void setClosed(boolean isClosed) {
+  public void setClosedToWrites(boolean isClosed) {
     tablesToClose().forEach(it -> it.setClosed(isClosed));
   }
 
   @Override
-  public long highest(String id) {
-    return journal()
-        .number("select max({sequenceNumber}) from {table} where {persistenceId} = ?", id);
+  public long readHighestSequenceNr(String persistenceId) {
+    return eventTable()
+        .selectLong(
+            "select max({sequenceNumber}) from {table} where {persistenceId} = ?", persistenceId);
   }
 
   @Override
-  public long deletedTo(String id, long highest) {
-    long first =
-        journal()
-            .number(
+  public long readDeletedTo(String persistenceId, long highestSequenceNr) {
+    long firstSequenceNr =
+        eventTable()
+            .selectLong(
                 "select min({sequenceNumber}) from {table} where {persistenceId} = ? and {deleted} = ?",
-                id,
+                persistenceId,
                 false);
-    return first == 0 ? highest : Math.min(first - 1, highest);
+    return firstSequenceNr == 0
+        ? highestSequenceNr
+        : Math.min(firstSequenceNr - 1, highestSequenceNr);
   }
 
   @Override
-  public ResultCursor<EntityEvent> events(String id, long from, long to) {
-    return eventsWhere(
+  public ResultCursor<EntityEvent> readEvents(
+      String persistenceId, long fromSequenceNr, long toSequenceNr) {
+    return selectEventsWhere(
         "{persistenceId} = ? and {sequenceNumber} between ? and ? order by {sequenceNumber}",
-        id,
-        from,
-        to);
+        persistenceId,
+        fromSequenceNr,
+        toSequenceNr);
   }
 
   @Override
-  public ResultCursor<EntityEvent> inOrder(Map<String, Long> after) {
-    String first =
+  public ResultCursor<EntityEvent> readEventsInGlobalOrder(Map<String, Long> afterSequenceNrs) {
+    String firstOrderingSql =
         "select {ordering} from {table} where {persistenceId} = ? and {sequenceNumber} = (select min({sequenceNumber}) from {table} where {persistenceId} = ? and {sequenceNumber} > ?)";
-    return after.entrySet().stream()
+    return afterSequenceNrs.entrySet().stream()
         .flatMap(
             entity ->
-                journal()
+                eventTable()
                     .select(
-                        first,
+                        firstOrderingSql,
                         row -> row.getObject(1),
                         entity.getKey(),
                         entity.getKey(),
@@ -226,67 +237,71 @@ public abstract class SqlJournal implements StoredJournal {
                     .stream())
         .sorted()
         .findFirst()
-        .map(it -> eventsWhere("{ordering} >= ? order by {ordering}, {sequenceNumber}", it))
+        .map(it -> selectEventsWhere("{ordering} >= ? order by {ordering}, {sequenceNumber}", it))
         .orElseGet(ResultCursor::empty);
   }
 
   @Override
-  public Optional<Snapshot> latestSnapshot(String id) {
-    return snapshots()
+  public Optional<Snapshot> readLatestSnapshot(String persistenceId) {
+    return snapshotTable()
         .select(
             "select "
-                + SNAPSHOT
+                + SNAPSHOT_COLUMNS
                 + " from {table} where {persistenceId} = ? and {sequenceNumber} = (select max({sequenceNumber}) from {table} where {persistenceId} = ?)",
             row ->
                 new Snapshot(
-                    row.getLong(2), row.getLong(3), payload(row, 4).orElseThrow(), payload(row, 7)),
-            id,
-            id)
+                    row.getLong(2),
+                    row.getLong(3),
+                    readPayload(row, 4).orElseThrow(),
+                    readPayload(row, 7)),
+            persistenceId,
+            persistenceId)
         .first();
   }
 
   @Override
-  public boolean storesStateOf(String id) {
-    return statesOf(id).exists();
+  public boolean canStoreStateOf(String persistenceId) {
+    return stateTableOf(persistenceId).exists();
   }
 
   @Override
-  public Optional<State> state(String id) {
-    return statesOf(id)
+  public Optional<State> readState(String persistenceId) {
+    return stateTableOf(persistenceId)
         .select(
-            "select " + STATE + " from {table} where {persistenceId} = ?",
+            "select " + STATE_COLUMNS + " from {table} where {persistenceId} = ?",
             row ->
                 new State(
                     0,
                     row.getLong(2),
-                    millis(row, 3),
-                    tags(row, 4).stream().findFirst().orElse(""),
-                    payload(row, 5).filter(it -> it.serializerId() != 0)),
-            id)
+                    readEpochMillis(row, 3),
+                    readTags(row, 4).stream().findFirst().orElse(""),
+                    readPayload(row, 5).filter(it -> it.serializerId() != 0)),
+            persistenceId)
         .first();
   }
 
   @Override
-  public void deleteTo(String id, long number) {
-    journal()
+  public void deleteEventsTo(String persistenceId, long toSequenceNr) {
+    eventTable()
         .database()
         .update(
-            journal()
-                .update(
+            eventTable()
+                .prepareUpdate(
                     "delete from {table} where {persistenceId} = ? and {sequenceNumber} <= ?",
-                    id,
-                    number),
-            deletionMarker(id, number));
+                    persistenceId,
+                    toSequenceNr),
+            prepareDeletionMarker(persistenceId, toSequenceNr));
   }
 
   @Override
-  public void removeSnapshots(String id) {
-    snapshots().remove(id);
+  public void removeSnapshots(String persistenceId) {
+    snapshotTable().removeEntity(persistenceId);
   }
 
   @Override
-  public void remove(String id) {
-    List.of(snapshots(), journal(), statesOf(id)).forEach(it -> it.remove(id));
+  public void removeEntity(String persistenceId) {
+    List.of(snapshotTable(), eventTable(), stateTableOf(persistenceId))
+        .forEach(it -> it.removeEntity(persistenceId));
   }
 
   @Override
@@ -294,49 +309,62 @@ public abstract class SqlJournal implements StoredJournal {
     databases.values().forEach(SqlDatabase::disconnect);
   }
 
-  /** Reads an event from a row that has the columns of {@link #EVENT}, followed by a column with the tags. */
-  static EntityEvent event(ResultSet row) throws SQLException {
+  /**
+   * Reads an event from a row that has the columns of {@link #EVENT_COLUMNS}, followed by a column
+   * with the tags.
+   */
+  static EntityEvent readEvent(ResultSet row) throws SQLException {
     return new EntityEvent(
         row.getString(1),
         new StoredEvent(
             row.getLong(2),
-            millis(row, 3),
-            text(row, 4),
-            text(row, 5),
-            tags(row, 12),
-            payload(row, 6).orElseThrow(),
-            payload(row, 9)));
+            readEpochMillis(row, 3),
+            readStringOrEmpty(row, 4),
+            readStringOrEmpty(row, 5),
+            readTags(row, 12),
+            readPayload(row, 6).orElseThrow(),
+            readPayload(row, 9)));
   }
 
   /**
    * Builds a statement's parameters, expanding each payload into serializer ID, manifest and bytes.
    */
-  static Object[] row(@Nullable Object... values) {
-    List<Object> all = new ArrayList<>();
+  static Object[] toParameters(@Nullable Object... values) {
+    List<Object> parameters = new ArrayList<>();
     for (Object value : values) {
       Object content = value instanceof Optional<?> optional ? optional.orElse(null) : value;
-if (content instanceof SerializedPayload payload) {
+      if (content instanceof SerializedPayload payload) {
         byte[] bytes = new byte[payload.bytes().remaining()];
         payload.bytes().duplicate().get(bytes);
-        Collections.addAll(all, payload.serializerId(), payload.manifest(), bytes);
+        Collections.addAll(parameters, payload.serializerId(), payload.manifest(), bytes);
       } else if (value instanceof Optional) {
         // An absent payload leaves all three of its columns null.
-all.addAll(Collections.nCopies(3, null));
+        parameters.addAll(Collections.nCopies(3, null));
       } else {
-        all.add(value);
+        parameters.add(value);
       }
     }
-    return all.toArray();
+    return parameters.toArray();
   }
 
-  /** Reads a payload from three consecutive columns: serializer ID, manifest and bytes. Returns nothing if the bytes are null. */
-  private static Optional<SerializedPayload> payload(ResultSet row, int first) throws SQLException {
-    byte[] bytes = row.getBytes(first + 2);
-    if (bytes == null) { return Optional.empty(); } return Optional.of(
-            new SerializedPayload(row.getInt(first), text(row, first + 1), ByteBuffer.wrap(bytes)));
+  /**
+   * Reads a payload from three consecutive columns: serializer ID, manifest and bytes. Returns
+   * nothing if the bytes are null.
+   */
+  private static Optional<SerializedPayload> readPayload(ResultSet row, int firstColumn)
+      throws SQLException {
+    byte[] bytes = row.getBytes(firstColumn + 2);
+    if (bytes == null) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new SerializedPayload(
+            row.getInt(firstColumn),
+            readStringOrEmpty(row, firstColumn + 1),
+            ByteBuffer.wrap(bytes)));
   }
 
-  private static List<String> tags(ResultSet row, int column) throws SQLException {
+  private static List<String> readTags(ResultSet row, int column) throws SQLException {
     Object tags = row.getObject(column);
     if (tags instanceof Array array) {
       return List.of((String[]) array.getArray());
@@ -344,13 +372,13 @@ all.addAll(Collections.nCopies(3, null));
     return tags == null ? List.of() : List.of(row.getString(column));
   }
 
-  private static long millis(ResultSet row, int column) throws SQLException {
+  private static long readEpochMillis(ResultSet row, int column) throws SQLException {
     return row.getObject(column) instanceof Timestamp it
         ? it.toInstant().toEpochMilli()
         : row.getLong(column);
   }
 
-  private static String text(ResultSet row, int column) throws SQLException {
+  private static String readStringOrEmpty(ResultSet row, int column) throws SQLException {
     return Objects.requireNonNullElse(row.getString(column), "");
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.testkit.internal.faults;
 
-import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.objectweb.asm.Opcodes.ASM9;
 import static org.objectweb.asm.Opcodes.V17;
@@ -14,6 +13,7 @@ import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 import org.objectweb.asm.ClassReader;
 import org.objectweb.asm.ClassVisitor;
 import org.objectweb.asm.ClassWriter;
@@ -30,34 +30,35 @@ import org.objectweb.asm.MethodVisitor;
 final class FaultHookTransformer implements ClassFileTransformer {
   private static final int VERSION_POSITION = 6;
 
-  private final Set<String> owners = new HashSet<>();
-  private final Set<InterceptedMethod> applied = ConcurrentHashMap.newKeySet();
+  private final Set<String> interceptedClasses = new HashSet<>();
+  private final Set<InterceptedMethod> instrumentedMethods = ConcurrentHashMap.newKeySet();
 
   private FaultHookTransformer() {
     for (InterceptedMethod method : InterceptedMethod.values()) {
-      owners.add(method.owner());
+      interceptedClasses.add(method.owner());
     }
   }
 
   /**
-   * Instruments all intercepted methods, and redirects the clock calls of classes that are loaded from now on.
+   * Instruments all intercepted methods, and redirects the clock calls of classes that are loaded
+   * from now on.
    *
    * @throws IllegalStateException if a method cannot be instrumented, because its fault would
    *     otherwise silently have no effect
    */
-  static void install(Instrumentation jvm)
+  static void install(Instrumentation instrumentation)
       throws ClassNotFoundException, UnmodifiableClassException {
     FaultHookTransformer transformer = new FaultHookTransformer();
     Set<Class<?>> classes = new HashSet<>();
-    for (String owner : transformer.owners) {
+    for (String owner : transformer.interceptedClasses) {
       classes.add(
           Class.forName(
               owner.replace('/', '.'), false, FaultHookTransformer.class.getClassLoader()));
     }
-    jvm.addTransformer(transformer, true);
-    jvm.retransformClasses(classes.toArray(new Class<?>[0]));
+    instrumentation.addTransformer(transformer, true);
+    instrumentation.retransformClasses(classes.toArray(new Class<?>[0]));
     Set<InterceptedMethod> missing = EnumSet.allOf(InterceptedMethod.class);
-    missing.removeAll(transformer.applied);
+    missing.removeAll(transformer.instrumentedMethods);
     if (!missing.isEmpty()) {
       throw new IllegalStateException(
           "cannot intercept %s in Java %s; use Java 17, or adapt the class InterceptedMethod"
@@ -67,11 +68,17 @@ final class FaultHookTransformer implements ClassFileTransformer {
 
   @Override
   public byte @Nullable [] transform(
-      @Nullable ClassLoader loader, String name, @Nullable Class<?> loaded, ProtectionDomain domain, byte[] bytes) {
+      @Nullable ClassLoader loader,
+      String name,
+      @Nullable Class<?> redefinedClass,
+      ProtectionDomain domain,
+      byte[] bytes) {
     // Classes of the bootstrap loader keep the real clock. They include FaultHooks, which would
-// otherwise call itself.
-boolean mayReadClock = loader != null && mayReadClock(bytes);
-    return mayReadClock || owners.contains(name) ? rewrite(name, bytes, mayReadClock) : null;
+    // otherwise call itself.
+    boolean mayReadClock = loader != null && mayReadClock(bytes);
+    return mayReadClock || interceptedClasses.contains(name)
+        ? rewrite(name, bytes, mayReadClock)
+        : null;
   }
 
   /**
@@ -86,10 +93,10 @@ boolean mayReadClock = loader != null && mayReadClock(bytes);
   private byte[] rewrite(String className, byte[] bytes, boolean shiftsClock) {
     // Lower the class file version during the rewrite. ASM rejects the classes of a newer JDK,
     // although they use the same instructions.
-    ByteBuffer older = ByteBuffer.wrap(bytes.clone());
-    short version = older.getShort(VERSION_POSITION);
-    older.putShort(VERSION_POSITION, (short) Math.min(version, V17));
-    ClassReader reader = new ClassReader(older.array());
+    ByteBuffer downgraded = ByteBuffer.wrap(bytes.clone());
+    short version = downgraded.getShort(VERSION_POSITION);
+    downgraded.putShort(VERSION_POSITION, (short) Math.min(version, V17));
+    ClassReader reader = new ClassReader(downgraded.array());
     ClassWriter writer = new ClassWriter(reader, ClassWriter.COMPUTE_MAXS);
     reader.accept(
         new ClassVisitor(ASM9, writer) {
@@ -99,26 +106,27 @@ boolean mayReadClock = loader != null && mayReadClock(bytes);
             MethodVisitor code = super.visitMethod(access, name, descriptor, signature, exceptions);
             for (InterceptedMethod method : InterceptedMethod.values()) {
               if (method.matches(className, name.concat(descriptor))) {
-                applied.add(method);
-                code = method.applyTo(code);
+                instrumentedMethods.add(method);
+                code = method.instrument(code);
               }
             }
-            return shiftsClock ? new ClockCalls(code) : code;
+            return shiftsClock ? new ClockCallRedirector(code) : code;
           }
         },
         0);
     return ByteBuffer.wrap(writer.toByteArray()).putShort(VERSION_POSITION, version).array();
   }
 
-  private static final class ClockCalls extends MethodVisitor {
-    ClockCalls(MethodVisitor code) {
+  private static final class ClockCallRedirector extends MethodVisitor {
+    ClockCallRedirector(MethodVisitor code) {
       super(ASM9, code);
     }
 
     @Override
     public void visitMethodInsn(
         int opcode, String owner, String name, String descriptor, boolean isInterface) {
-      String target = isClock(owner, name, descriptor) ? InterceptedMethod.HOOKS : owner;
+      String target =
+          isClockMethod(owner, name, descriptor) ? InterceptedMethod.HOOKS_CLASS : owner;
       super.visitMethodInsn(opcode, target, name, descriptor, isInterface);
     }
 
@@ -128,11 +136,11 @@ boolean mayReadClock = loader != null && mayReadClock(bytes);
         String name, String descriptor, Handle bootstrap, Object... arguments) {
       for (int i = 0; i < arguments.length; i++) {
         if (arguments[i] instanceof Handle handle
-            && isClock(handle.getOwner(), handle.getName(), handle.getDesc())) {
+            && isClockMethod(handle.getOwner(), handle.getName(), handle.getDesc())) {
           arguments[i] =
               new Handle(
                   handle.getTag(),
-                  InterceptedMethod.HOOKS,
+                  InterceptedMethod.HOOKS_CLASS,
                   handle.getName(),
                   handle.getDesc(),
                   false);
@@ -141,10 +149,12 @@ boolean mayReadClock = loader != null && mayReadClock(bytes);
       super.visitInvokeDynamicInsn(name, descriptor, bootstrap, arguments);
     }
 
-    private static boolean isClock(String owner, String name, String descriptor) {
-      boolean isCurrentTimeMillis = owner.equals("java/lang/System") && name.equals("currentTimeMillis");
-boolean isInstantNow = owner.equals("java/time/Instant") && name.equals("now") && descriptor.startsWith("()");
-return isCurrentTimeMillis || isInstantNow;
+    private static boolean isClockMethod(String owner, String name, String descriptor) {
+      boolean isCurrentTimeMillis =
+          owner.equals("java/lang/System") && name.equals("currentTimeMillis");
+      boolean isInstantNow =
+          owner.equals("java/time/Instant") && name.equals("now") && descriptor.startsWith("()");
+      return isCurrentTimeMillis || isInstantNow;
     }
   }
 }

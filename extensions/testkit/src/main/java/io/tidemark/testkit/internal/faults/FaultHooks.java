@@ -1,6 +1,5 @@
 package io.tidemark.testkit.internal.faults;
 
-import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.nio.ByteBuffer;
@@ -10,6 +9,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the faults that a test has requested inside a node's JVM, for example by blocking a disk
@@ -34,24 +34,27 @@ public final class FaultHooks {
   private static final LongAdder MESSAGES = new LongAdder();
   private static final LongAdder FRAMES = new LongAdder();
 
-  /** The active faults by name. The value is the size of a delay or clock shift, and otherwise 1. */
-  private static volatile Map<String, Long> faults = Map.of();
-  private static volatile @Nullable UnaryOperator<SocketAddress> route;
+  /**
+   * The active faults by name. The value is the size of a delay or clock shift, and otherwise 1.
+   */
+  private static volatile Map<String, Long> activeFaults = Map.of();
+
+  private static volatile @Nullable UnaryOperator<SocketAddress> connectionRouter;
   private static volatile @Nullable Object node;
 
   private FaultHooks() {}
 
-  public static void setFaults(Map<String, Long> current) {
-    faults = current;
+  public static void setFaults(Map<String, Long> faults) {
+    activeFaults = faults;
   }
 
   /** Sets the function that redirects the node's outgoing connections to a relay. */
-  public static void setRoute(UnaryOperator<SocketAddress> newRoute) {
-    route = newRoute;
+  public static void setConnectionRouter(UnaryOperator<SocketAddress> router) {
+    connectionRouter = router;
   }
 
-  public static void setNode(Object started) {
-    node = started;
+  public static void setNode(Object startedNode) {
+    node = startedNode;
   }
 
   /** Returns the node that this process started most recently, or null if it has started none. */
@@ -60,17 +63,20 @@ public final class FaultHooks {
   }
 
   /** Returns how often this process has flushed a file or directory. */
-  public static long flushes() {
+  public static long flushCount() {
     return FLUSHES.sum();
   }
 
-  /** Returns how many messages this process's actors have handled, except for the messages of Akka's streams, transport and cluster membership. */
-  public static long messages() {
+  /**
+   * Returns how many messages this process's actors have handled, except for the messages of Akka's
+   * streams, transport and cluster membership.
+   */
+  public static long messageCount() {
     return MESSAGES.sum();
   }
 
   /** Returns how many frames this process has sent on Tidemark's own connections. */
-  public static long frames() {
+  public static long frameCount() {
     return FRAMES.sum();
   }
 
@@ -78,61 +84,70 @@ public final class FaultHooks {
     FRAMES.increment();
   }
 
-  public static boolean isOn(String fault) {
-    return faults.containsKey(fault);
+  public static boolean isActive(String fault) {
+    return activeFaults.containsKey(fault);
   }
 
   /** Blocks until the fault has ended. Like a system call, it ignores interrupts. */
-  public static void awaitEnd(String fault) {
-    waitWhile(fault, Long.MAX_VALUE);
+  public static void awaitFaultEnd(String fault) {
+    blockWhileActive(fault, Long.MAX_VALUE);
   }
 
   /** Counts a flush, and blocks or delays it if a disk fault is active. */
   public static void beforeFlush() {
     FLUSHES.increment();
-    awaitEnd(DISK_HANGS);
-    waitWhile(FLUSH_DELAY_MS, valueOf(FLUSH_DELAY_MS));
+    awaitFaultEnd(DISK_HANGS);
+    blockWhileActive(FLUSH_DELAY_MS, faultValue(FLUSH_DELAY_MS));
   }
 
-  /** Blocks a positional write while the disk hangs, and fails it if it would enlarge the file on a full disk. */
+  /**
+   * Blocks a positional write while the disk hangs, and fails it if it would enlarge the file on a
+   * full disk.
+   */
   public static void beforeWrite(FileChannel file, ByteBuffer bytes, long position)
       throws IOException {
-    awaitEnd(DISK_HANGS);
-    if (isOn(DISK_IS_FULL) && position + bytes.remaining() > file.size()) {
+    awaitFaultEnd(DISK_HANGS);
+    if (isActive(DISK_IS_FULL) && position + bytes.remaining() > file.size()) {
       throw new IOException("No space left on device");
     }
   }
 
-  /** Blocks a sequential write while the disk hangs, and fails it if it appends to the file on a full disk. */
+  /**
+   * Blocks a sequential write while the disk hangs, and fails it if it appends to the file on a
+   * full disk.
+   */
   public static void beforeWrite(FileChannel file) throws IOException {
-    awaitEnd(DISK_HANGS);
-    if (isOn(DISK_IS_FULL) && file.position() >= file.size()) {
+    awaitFaultEnd(DISK_HANGS);
+    if (isActive(DISK_IS_FULL) && file.position() >= file.size()) {
       throw new IOException("No space left on device");
     }
   }
 
   /** Returns the disk's real usable space, or 0 while the test simulates a full disk. */
   public static long usableSpace(long bytes) {
-    return isOn(DISK_IS_FULL) ? 0 : bytes;
+    return isActive(DISK_IS_FULL) ? 0 : bytes;
   }
 
   /** Delays a DNS lookup while the test simulates slow DNS. */
   public static void beforeLookUp() {
-    waitWhile(DNS_DELAY_MS, valueOf(DNS_DELAY_MS));
+    blockWhileActive(DNS_DELAY_MS, faultValue(DNS_DELAY_MS));
   }
 
   /** Blocks a thread of Akka's default dispatcher while the test simulates thread starvation. */
   public static void beforeTask() {
-    if (isOn(DISPATCHER_IS_BLOCKED)
+    if (isActive(DISPATCHER_IS_BLOCKED)
         && Thread.currentThread().getName().contains("actor.default-dispatcher")) {
-      awaitEnd(DISPATCHER_IS_BLOCKED);
+      awaitFaultEnd(DISPATCHER_IS_BLOCKED);
     }
   }
 
-  /** Returns the address to which a socket really connects, which may be a relay in front of the target. */
-  public static SocketAddress beforeConnect(SocketAddress to) {
-    UnaryOperator<SocketAddress> current = route;
-    return current == null ? to : current.apply(to);
+  /**
+   * Returns the address to which a socket really connects, which may be a relay in front of the
+   * target.
+   */
+  public static SocketAddress beforeConnect(SocketAddress target) {
+    UnaryOperator<SocketAddress> router = connectionRouter;
+    return router == null ? target : router.apply(target);
   }
 
   /**
@@ -141,37 +156,41 @@ public final class FaultHooks {
    */
   public static void beforeMessage(Object message) {
     String type = message.getClass().getName();
-    boolean isAkkas =
+    boolean isAkkaInternal =
         type.startsWith("akka.")
             && (type.contains(".stream.")
                 || type.contains(".io.")
                 || type.contains(".remote.")
                 || (type.contains(".cluster.") && !type.contains(".sharding.")));
-    if (!isAkkas) {
+    if (!isAkkaInternal) {
       MESSAGES.increment();
     }
   }
 
   public static long currentTimeMillis() {
-    return System.currentTimeMillis() + valueOf(CLOCK_SHIFT_MS);
+    return System.currentTimeMillis() + faultValue(CLOCK_SHIFT_MS);
   }
 
   public static Instant now() {
-    return Instant.now().plusMillis(valueOf(CLOCK_SHIFT_MS));
+    return Instant.now().plusMillis(faultValue(CLOCK_SHIFT_MS));
   }
 
-  private static long valueOf(String fault) {
-    return faults.getOrDefault(fault, 0L);
+  private static long faultValue(String fault) {
+    return activeFaults.getOrDefault(fault, 0L);
   }
 
-  /** Blocks while the fault is active, but at most for the given time. An interrupt is deferred until then. */
-  private static void waitWhile(String fault, long mostMillis) {
-    if (!isOn(fault)) {
+  /**
+   * Blocks while the fault is active, but at most for the given time. An interrupt is deferred
+   * until then.
+   */
+  private static void blockWhileActive(String fault, long maxWaitMs) {
+    if (!isActive(fault)) {
       return;
     }
-    long start = System.nanoTime();
+    long startNanos = System.nanoTime();
     boolean interrupted = false;
-    while (isOn(fault) && TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start) < mostMillis) {
+    while (isActive(fault)
+        && TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) < maxWaitMs) {
       try {
         Thread.sleep(POLL_MILLIS);
       } catch (InterruptedException e) {

@@ -1,6 +1,5 @@
 package io.tidemark.testkit.internal.faults;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.cluster.internal.node.Node;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
@@ -22,6 +21,7 @@ import java.util.jar.Attributes;
 import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The Java agent that lets a test inject faults into a node running in another JVM.
@@ -34,10 +34,10 @@ import java.util.jar.Manifest;
  */
 public final class FaultInjectionAgent {
   /** The key for the PID of the parent process, whose exit halts this JVM. */
-  static final String PARENT = "parent";
+  static final String PARENT_PID_KEY = "parent";
 
   /** The key for the sequence number of the test's latest readiness query. */
-  static final String QUESTION = "question";
+  static final String READINESS_QUERY_KEY = "question";
 
   private static final String JAR = "agent.jar";
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -53,7 +53,7 @@ public final class FaultInjectionAgent {
     Path jar = directory.resolve(JAR).toAbsolutePath();
     try {
       if (!Files.exists(jar)) {
-        write(jar);
+        writeAgentJar(jar);
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -61,14 +61,14 @@ public final class FaultInjectionAgent {
     return "-javaagent:" + jar;
   }
 
-  private static void write(Path jar) throws IOException {
+  private static void writeAgentJar(Path jar) throws IOException {
     Manifest manifest = new Manifest();
     Attributes attributes = manifest.getMainAttributes();
     attributes.put(Attributes.Name.MANIFEST_VERSION, "1.0");
     attributes.putValue("Premain-Class", FaultInjectionAgent.class.getName());
     attributes.putValue("Boot-Class-Path", JAR);
     attributes.putValue("Can-Retransform-Classes", "true");
-    String hooks = InterceptedMethod.HOOKS + ".class";
+    String hooks = InterceptedMethod.HOOKS_CLASS + ".class";
     Files.createDirectories(jar.getParent());
     try (JarOutputStream out = new JarOutputStream(Files.newOutputStream(jar), manifest);
         InputStream in = FaultInjectionAgent.class.getResourceAsStream("/" + hooks)) {
@@ -78,24 +78,25 @@ public final class FaultInjectionAgent {
   }
 
   /**
-   * Installs the hooks and starts polling the fault file. The JVM calls it before the node's main method.
+   * Installs the hooks and starts polling the fault file. The JVM calls it before the node's main
+   * method.
    *
-   * @param file the path of the file that lists the active faults, or null to inject no faults
+   * @param faultFile the path of the file that lists the active faults, or null to inject no faults
    */
-  public static void premain(@Nullable String file, Instrumentation jvm)
+  public static void premain(@Nullable String faultFile, Instrumentation instrumentation)
       throws ClassNotFoundException, UnmodifiableClassException {
-    Map<String, Long> first = file == null ? Map.of() : read(file);
-    Long parent = first.get(PARENT);
-    if (parent != null) {
-      startThread("faults-parent", () -> haltWhenParentExits(parent));
+    Map<String, Long> initialFaults = faultFile == null ? Map.of() : readFaults(faultFile);
+    Long parentPid = initialFaults.get(PARENT_PID_KEY);
+    if (parentPid != null) {
+      startThread("faults-parent", () -> haltWhenParentExits(parentPid));
     }
-    FaultHooks.setFaults(first);
-    if (FaultHooks.isOn(ConnectionRelay.ENABLED)) {
-      FaultHooks.setRoute(ConnectionRelay::route);
+    FaultHooks.setFaults(initialFaults);
+    if (FaultHooks.isActive(ConnectionRelay.ENABLED)) {
+      FaultHooks.setConnectionRouter(ConnectionRelay::route);
     }
-    FaultHookTransformer.install(jvm);
-    if (file != null) {
-      startThread("faults", () -> pollFaults(file));
+    FaultHookTransformer.install(instrumentation);
+    if (faultFile != null) {
+      startThread("faults", () -> pollFaults(faultFile));
     }
   }
 
@@ -109,26 +110,29 @@ public final class FaultInjectionAgent {
    * Halts this JVM when its parent exits. It watches for a change of parent, because an exited
    * process still looks alive until it is reaped.
    */
-  private static void haltWhenParentExits(long parent) {
+  private static void haltWhenParentExits(long parentPid) {
     ProcessHandle self = ProcessHandle.current();
-    while (self.parent().filter(it -> it.pid() == parent).isPresent()) {
+    while (self.parent().filter(it -> it.pid() == parentPid).isPresent()) {
       LockSupport.parkNanos(10 * POLL_NANOS);
     }
     self.descendants().forEach(ProcessHandle::destroyForcibly);
     Runtime.getRuntime().halt(1);
   }
 
-  /** Applies the fault file every 20 ms, and then responds to any new readiness query in it. A response therefore confirms that the earlier faults are in effect. */
-  private static void pollFaults(String file) {
-    long answered = 0;
+  /**
+   * Applies the fault file every 20 ms, and then responds to any new readiness query in it. A
+   * response therefore confirms that the earlier faults are in effect.
+   */
+  private static void pollFaults(String faultFile) {
+    long lastQueryId = 0;
     while (true) {
       LockSupport.parkNanos(POLL_NANOS);
-      Map<String, Long> faults = read(file);
+      Map<String, Long> faults = readFaults(faultFile);
       FaultHooks.setFaults(faults);
-      long question = faults.getOrDefault(QUESTION, 0L);
-      if (question != answered) {
-        report(file, question);
-        answered = question;
+      long queryId = faults.getOrDefault(READINESS_QUERY_KEY, 0L);
+      if (queryId != lastQueryId) {
+        writeReadinessResponse(faultFile, queryId);
+        lastQueryId = queryId;
       }
     }
   }
@@ -137,30 +141,30 @@ public final class FaultInjectionAgent {
    * Writes the response to a readiness query. It avoids {@code FileChannel}, which an injected disk
    * fault could block.
    */
-  private static void report(String file, long question) {
-    try (OutputStream out = new FileOutputStream(reportOf(file))) {
-      out.write((question + " " + isReady() + "\n").getBytes(StandardCharsets.US_ASCII));
+  private static void writeReadinessResponse(String faultFile, long queryId) {
+    try (OutputStream out = new FileOutputStream(responseFileOf(faultFile))) {
+      out.write((queryId + " " + isNodeReady() + "\n").getBytes(StandardCharsets.US_ASCII));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
   /** Returns the path of the file to which the agent writes its responses to readiness queries. */
-  static String reportOf(String file) {
-    return file + ".report";
+  static String responseFileOf(String faultFile) {
+    return faultFile + ".report";
   }
 
-  private static boolean isReady() {
+  private static boolean isNodeReady() {
     return FaultHooks.node() instanceof Node node
         && !node.system().whenTerminated().isCompleted()
         && node.isReady()
-        && !node.awaitsVote()
+        && !node.isPendingVoter()
         && node.runsAllReplicas();
   }
 
-  private static Map<String, Long> read(String file) {
+  private static Map<String, Long> readFaults(String faultFile) {
     Properties properties = new Properties();
-    try (InputStream in = new FileInputStream(file)) {
+    try (InputStream in = new FileInputStream(faultFile)) {
       properties.load(in);
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -18,127 +18,129 @@ import org.objectweb.asm.MethodVisitor;
 enum InterceptedMethod {
   FLUSH("sun/nio/ch/FileChannelImpl", "force(") {
     @Override
-    void atStart(MethodVisitor code) {
-      call(code, "beforeFlush", "()V");
+    void emitAtEntry(MethodVisitor code) {
+      emitHookCall(code, "beforeFlush", "()V");
     }
   },
 
   WRITE_AT("sun/nio/ch/FileChannelImpl", "write(Ljava/nio/ByteBuffer;J)") {
     @Override
-    void atStart(MethodVisitor code) {
+    void emitAtEntry(MethodVisitor code) {
       code.visitVarInsn(ALOAD, 0);
       code.visitVarInsn(ALOAD, 1);
       code.visitVarInsn(LLOAD, 2);
-      call(code, "beforeWrite", "(Ljava/nio/channels/FileChannel;Ljava/nio/ByteBuffer;J)V");
+      emitHookCall(code, "beforeWrite", "(Ljava/nio/channels/FileChannel;Ljava/nio/ByteBuffer;J)V");
     }
   },
 
   WRITE("sun/nio/ch/FileChannelImpl", "write(Ljava/nio/ByteBuffer;)") {
     @Override
-    void atStart(MethodVisitor code) {
+    void emitAtEntry(MethodVisitor code) {
       code.visitVarInsn(ALOAD, 0);
-      call(code, "beforeWrite", "(Ljava/nio/channels/FileChannel;)V");
+      emitHookCall(code, "beforeWrite", "(Ljava/nio/channels/FileChannel;)V");
     }
   },
 
   WRITE_MANY("sun/nio/ch/FileChannelImpl", "write([") {
     @Override
-    void atStart(MethodVisitor code) {
-      WRITE.atStart(code);
+    void emitAtEntry(MethodVisitor code) {
+      WRITE.emitAtEntry(code);
     }
   },
 
   USABLE_SPACE("sun/nio/fs/UnixFileStore", "getUsableSpace(") {
     @Override
-    void atReturnOfLong(MethodVisitor code) {
-      call(code, "usableSpace", "(J)J");
+    void emitBeforeLongReturn(MethodVisitor code) {
+      emitHookCall(code, "usableSpace", "(J)J");
     }
   },
 
   LOOK_UP("java/net/InetAddress", "getAddressesFromNameService(") {
     @Override
-    void atStart(MethodVisitor code) {
-      call(code, "beforeLookUp", "()V");
+    void emitAtEntry(MethodVisitor code) {
+      emitHookCall(code, "beforeLookUp", "()V");
     }
   },
 
   TASK("java/util/concurrent/ForkJoinTask", "doExec(") {
     @Override
-    void atStart(MethodVisitor code) {
-      call(code, "beforeTask", "()V");
+    void emitAtEntry(MethodVisitor code) {
+      emitHookCall(code, "beforeTask", "()V");
     }
   },
 
   CONNECT("sun/nio/ch/SocketChannelImpl", "connect(Ljava/net/SocketAddress;)") {
     @Override
-    void atStart(MethodVisitor code) {
+    void emitAtEntry(MethodVisitor code) {
       code.visitVarInsn(ALOAD, 1);
-      call(code, "beforeConnect", "(Ljava/net/SocketAddress;)Ljava/net/SocketAddress;");
+      emitHookCall(code, "beforeConnect", "(Ljava/net/SocketAddress;)Ljava/net/SocketAddress;");
       code.visitVarInsn(ASTORE, 1);
     }
   },
 
   NODE("io/tidemark/cluster/Tidemark", "<init>(") {
     @Override
-    void atStart(MethodVisitor code) {
+    void emitAtEntry(MethodVisitor code) {
       code.visitVarInsn(ALOAD, 1);
-      call(code, "setNode", "(Ljava/lang/Object;)V");
+      emitHookCall(code, "setNode", "(Ljava/lang/Object;)V");
     }
   },
 
   FRAME("io/tidemark/internal/channel/socket/SocketWriteQueue", "addIgnoringLimit(") {
     @Override
-    void atStart(MethodVisitor code) {
-      call(code, "beforeFrame", "()V");
+    void emitAtEntry(MethodVisitor code) {
+      emitHookCall(code, "beforeFrame", "()V");
     }
   },
   MESSAGE("akka.actor.ActorCell".replace('.', '/'), "invoke(") {
     @Override
-    void atStart(MethodVisitor code) {
+    void emitAtEntry(MethodVisitor code) {
       String envelope = "akka.dispatch.Envelope".replace('.', '/');
       code.visitVarInsn(ALOAD, 1);
       code.visitMethodInsn(INVOKEVIRTUAL, envelope, "message", "()Ljava/lang/Object;", false);
-      call(code, "beforeMessage", "(Ljava/lang/Object;)V");
+      emitHookCall(code, "beforeMessage", "(Ljava/lang/Object;)V");
     }
   };
 
-  static final String HOOKS = "io/tidemark/testkit/internal/faults/FaultHooks";
+  static final String HOOKS_CLASS = "io/tidemark/testkit/internal/faults/FaultHooks";
 
   private final String owner;
-  private final String method;
+  private final String signaturePrefix;
 
   /**
    * Identifies a method by its class and the beginning of its signature.
    *
-   * @param method the method's name, followed by a prefix of its JVM descriptor
+   * @param signaturePrefix the method's name, followed by a prefix of its JVM descriptor
    */
-  InterceptedMethod(String owner, String method) {
+  InterceptedMethod(String owner, String signaturePrefix) {
     this.owner = owner;
-    this.method = method;
+    this.signaturePrefix = signaturePrefix;
   }
 
-  /** Returns the JVM's internal name of the method's class, such as {@code java/net/InetAddress}. */
+  /**
+   * Returns the JVM's internal name of the method's class, such as {@code java/net/InetAddress}.
+   */
   String owner() {
     return owner;
   }
 
   boolean matches(String className, String nameAndDescriptor) {
-    return owner.equals(className) && nameAndDescriptor.startsWith(method);
+    return owner.equals(className) && nameAndDescriptor.startsWith(signaturePrefix);
   }
 
   /** Returns a visitor that copies the method's bytecode, and inserts the call of the hook. */
-  MethodVisitor applyTo(MethodVisitor original) {
+  MethodVisitor instrument(MethodVisitor original) {
     return new MethodVisitor(ASM9, original) {
       @Override
       public void visitCode() {
         super.visitCode();
-        atStart(original);
+        emitAtEntry(original);
       }
 
       @Override
       public void visitInsn(int opcode) {
         if (opcode == LRETURN) {
-          atReturnOfLong(original);
+          emitBeforeLongReturn(original);
         }
         super.visitInsn(opcode);
       }
@@ -146,12 +148,15 @@ enum InterceptedMethod {
   }
 
   /** Emits the instructions that run before the method's own code. */
-  void atStart(MethodVisitor code) {}
+  void emitAtEntry(MethodVisitor code) {}
 
-  /** Emits the instructions that run before the method returns a {@code long}, which they may replace. */
-  void atReturnOfLong(MethodVisitor code) {}
+  /**
+   * Emits the instructions that run before the method returns a {@code long}, which they may
+   * replace.
+   */
+  void emitBeforeLongReturn(MethodVisitor code) {}
 
-  private static void call(MethodVisitor code, String hook, String descriptor) {
-    code.visitMethodInsn(INVOKESTATIC, HOOKS, hook, descriptor, false);
+  private static void emitHookCall(MethodVisitor code, String hook, String descriptor) {
+    code.visitMethodInsn(INVOKESTATIC, HOOKS_CLASS, hook, descriptor, false);
   }
 }

@@ -24,10 +24,10 @@ import java.util.regex.Pattern;
  * a restart of the node. Each method that starts a fault returns the action that ends it.
  */
 public final class NodeFaults {
-  private static final Pattern REPORT = Pattern.compile("(\\d+) (true|false)\n");
+  private static final Pattern READINESS_RESPONSE = Pattern.compile("(\\d+) (true|false)\n");
 
   private final Path directory;
-  private final Path file;
+  private final Path faultFile;
   private final Map<String, Long> faults = new TreeMap<>();
 
   /**
@@ -38,19 +38,22 @@ public final class NodeFaults {
    */
   public NodeFaults(Path directory) {
     this.directory = directory;
-    this.file = directory.resolve("faults").toAbsolutePath();
-    publish();
+    this.faultFile = directory.resolve("faults").toAbsolutePath();
+    writeFaultFile();
   }
 
-  /** Routes the node's outgoing connections through relays, which {@link #cutLink} needs and which cost two threads per connection. Call it before the process starts. */
-  public NodeFaults withLinks() {
-    begin(List.of(ConnectionRelay.ENABLED), 1);
+  /**
+   * Routes the node's outgoing connections through relays, which {@link #blockTrafficTo} needs and
+   * which cost two threads per connection. Call it before the process starts.
+   */
+  public NodeFaults withNetworkFaults() {
+    startFaults(List.of(ConnectionRelay.ENABLED), 1);
     return this;
   }
 
   /** Makes the node's JVM halt when the test's JVM exits. Call it before the node starts. */
-  public NodeFaults endingWithThisProcess() {
-    begin(List.of(FaultInjectionAgent.PARENT), ProcessHandle.current().pid());
+  public NodeFaults withHaltOnParentExit() {
+    startFaults(List.of(FaultInjectionAgent.PARENT_PID_KEY), ProcessHandle.current().pid());
     return this;
   }
 
@@ -60,20 +63,27 @@ public final class NodeFaults {
    * @return a supplier to poll, whose result is empty until the agent has responded. By then, the
    *     agent has applied all faults that were requested before this call
    */
-  public synchronized Supplier<Optional<Boolean>> askIfReady() {
-    long question = faults.merge(FaultInjectionAgent.QUESTION, 1L, Long::sum);
-    publish();
-    return () -> answerTo(question);
+  public synchronized Supplier<Optional<Boolean>> requestReadiness() {
+    long queryId = faults.merge(FaultInjectionAgent.READINESS_QUERY_KEY, 1L, Long::sum);
+    writeFaultFile();
+    return () -> readReadinessResponse(queryId);
   }
 
-  /** Returns whether the node is ready, or an empty result if the agent has not yet responded to this query or a later one. */
-  private Optional<Boolean> answerTo(long question) {
-    Path report = Path.of(FaultInjectionAgent.reportOf(file.toString()));
+  /**
+   * Returns whether the node is ready, or an empty result if the agent has not yet responded to
+   * this query or a later one.
+   */
+  private Optional<Boolean> readReadinessResponse(long queryId) {
+    Path responseFile = Path.of(FaultInjectionAgent.responseFileOf(faultFile.toString()));
     try {
-      Matcher answer = REPORT.matcher(Files.exists(report) ? Files.readString(report) : "");
+      Matcher response =
+          READINESS_RESPONSE.matcher(
+              Files.exists(responseFile) ? Files.readString(responseFile) : "");
       // The agent does not write the file atomically, so the text may still be incomplete.
-if (!answer.matches() || Long.parseLong(answer.group(1)) < question) { return Optional.empty(); }
-return Optional.of(Boolean.parseBoolean(answer.group(2)));
+      if (!response.matches() || Long.parseLong(response.group(1)) < queryId) {
+        return Optional.empty();
+      }
+      return Optional.of(Boolean.parseBoolean(response.group(2)));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -82,12 +92,12 @@ return Optional.of(Boolean.parseBoolean(answer.group(2)));
   public List<String> jvmOptions() {
     // Shorten the JVM's 30-second DNS cache, which would hide an injected DNS delay.
     return List.of(
-        FaultInjectionAgent.jvmOption(directory) + "=" + file, "-Dsun.net.inetaddr.ttl=1");
+        FaultInjectionAgent.jvmOption(directory) + "=" + faultFile, "-Dsun.net.inetaddr.ttl=1");
   }
 
   /** Delays every disk flush by the given duration. */
   public Runnable slowDisk(Duration delay) {
-    return begin(List.of(FaultHooks.FLUSH_DELAY_MS), delay.toMillis());
+    return startFaults(List.of(FaultHooks.FLUSH_DELAY_MS), delay.toMillis());
   }
 
   /**
@@ -95,7 +105,7 @@ return Optional.of(Boolean.parseBoolean(answer.group(2)));
    * came from the page cache.
    */
   public Runnable hangDisk() {
-    return begin(List.of(FaultHooks.DISK_HANGS), 1);
+    return startFaults(List.of(FaultHooks.DISK_HANGS), 1);
   }
 
   /**
@@ -103,46 +113,51 @@ return Optional.of(Boolean.parseBoolean(answer.group(2)));
    * files frees no space.
    */
   public Runnable fillDisk() {
-    return begin(List.of(FaultHooks.DISK_IS_FULL), 1);
+    return startFaults(List.of(FaultHooks.DISK_IS_FULL), 1);
   }
 
-  /** Delays every lookup of a host name by the given duration. Numeric addresses are not affected. */
+  /**
+   * Delays every lookup of a host name by the given duration. Numeric addresses are not affected.
+   */
   public Runnable slowDns(Duration delay) {
-    return begin(List.of(FaultHooks.DNS_DELAY_MS), delay.toMillis());
+    return startFaults(List.of(FaultHooks.DNS_DELAY_MS), delay.toMillis());
   }
 
   /** Blocks each thread of Akka's default dispatcher when it begins its next task. */
   public Runnable blockDispatcher() {
-    return begin(List.of(FaultHooks.DISPATCHER_IS_BLOCKED), 1);
+    return startFaults(List.of(FaultHooks.DISPATCHER_IS_BLOCKED), 1);
   }
 
   /** Shifts the node's wall clock until the fault ends. {@code System.nanoTime} is not affected. */
   public Runnable shiftClock(Duration shift) {
-    return begin(List.of(FaultHooks.CLOCK_SHIFT_MS), shift.toMillis());
+    return startFaults(List.of(FaultHooks.CLOCK_SHIFT_MS), shift.toMillis());
   }
 
   /**
    * Holds back all bytes from this node to the other one, whichever of them has opened the
-   * connection. Both need {@link #withLinks}.
+   * connection. Both need {@link #withNetworkFaults}.
    *
    * @param ports the ports on which this node listens
    * @param otherPorts the ports on which the other node listens
    */
-  public Runnable cutLink(List<Integer> ports, NodeFaults other, List<Integer> otherPorts) {
-    Runnable here = begin(otherPorts.stream().map(ConnectionRelay::cutTo).toList(), 1);
-    Runnable there = other.begin(ports.stream().map(ConnectionRelay::cutFrom).toList(), 1);
+  public Runnable blockTrafficTo(List<Integer> ports, NodeFaults other, List<Integer> otherPorts) {
+    Runnable unblockSender =
+        startFaults(otherPorts.stream().map(ConnectionRelay::outboundBlockFault).toList(), 1);
+    Runnable unblockReceiver =
+        other.startFaults(ports.stream().map(ConnectionRelay::inboundBlockFault).toList(), 1);
     return () -> {
-      here.run();
-      there.run();
+      unblockSender.run();
+      unblockReceiver.run();
     };
   }
 
   /**
-   * Makes the node connect to these ports directly. The relay for {@link #cutLink} accepts every
-   * connection at once, and would hide that an attempt to reach an unresponsive host times out.
+   * Makes the node connect to these ports directly. The relay for {@link #blockTrafficTo} accepts
+   * every connection at once, and would hide that an attempt to reach an unresponsive host times
+   * out.
    */
   public Runnable bypassRelay(List<InetSocketAddress> targets) {
-    return begin(targets.stream().map(ConnectionRelay::bypassFor).toList(), 1);
+    return startFaults(targets.stream().map(ConnectionRelay::bypassFault).toList(), 1);
   }
 
   /** Ends all faults of the node. */
@@ -151,29 +166,31 @@ return Optional.of(Boolean.parseBoolean(answer.group(2)));
         .keySet()
         .retainAll(
             List.of(
-                ConnectionRelay.ENABLED, FaultInjectionAgent.PARENT, FaultInjectionAgent.QUESTION));
-    publish();
+                ConnectionRelay.ENABLED,
+                FaultInjectionAgent.PARENT_PID_KEY,
+                FaultInjectionAgent.READINESS_QUERY_KEY));
+    writeFaultFile();
   }
 
   /** Activates the named faults, and returns the action that ends them. */
-  private synchronized Runnable begin(List<String> names, long value) {
+  private synchronized Runnable startFaults(List<String> names, long value) {
     names.forEach(name -> faults.put(name, value));
-    publish();
-    return () -> end(names);
+    writeFaultFile();
+    return () -> endFaults(names);
   }
 
-  private synchronized void end(List<String> names) {
+  private synchronized void endFaults(List<String> names) {
     names.forEach(faults::remove);
-    publish();
+    writeFaultFile();
   }
 
   /** Replaces the fault file atomically, so that the agent never reads a partial list. */
-  private void publish() {
-    Path next = file.resolveSibling("faults.next");
+  private void writeFaultFile() {
+    Path temporaryFile = faultFile.resolveSibling("faults.next");
     try {
       Files.createDirectories(directory);
-      Files.write(next, faults.entrySet().stream().map(Object::toString).toList());
-      Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+      Files.write(temporaryFile, faults.entrySet().stream().map(Object::toString).toList());
+      Files.move(temporaryFile, faultFile, StandardCopyOption.ATOMIC_MOVE);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -37,14 +37,22 @@ public record ApplicationLaunchSpec(
     @Nullable String seedSystem,
     List<Path> release) {
 
-  /** Creates a specification with no arguments or options, after checking that the class has a main method. For a Scala object, it uses the class with the static forwarders. */
+  /**
+   * Creates a specification with no arguments or options, after checking that the class has a main
+   * method. For a Scala object, it uses the class with the static forwarders.
+   */
   public static ApplicationLaunchSpec of(Class<?> main) {
     try {
       String name = main.getName().replaceFirst("\\$$", "");
-      Class<?> launched = Class.forName(name, false, main.getClassLoader());
-      launched.getMethod("main", String[].class);
+      Class<?> launchedClass = Class.forName(name, false, main.getClassLoader());
+      launchedClass.getMethod("main", String[].class);
       return new ApplicationLaunchSpec(
-          launched, /* arguments= */ id -> List.of(), /* jvmOptions= */ List.of(), /* ports= */ List.of(), /* seedSystem= */ null, /* release= */ List.of());
+          launchedClass,
+          /* arguments= */ id -> List.of(),
+          /* jvmOptions= */ List.of(),
+          /* ports= */ List.of(),
+          /* seedSystem= */ null,
+          /* release= */ List.of());
     } catch (ReflectiveOperationException e) {
       throw new IllegalArgumentException(
           main.getName()
@@ -53,18 +61,18 @@ public record ApplicationLaunchSpec(
     }
   }
 
-  public ApplicationLaunchSpec withArguments(IntFunction<List<String>> ofNode) {
-    return new ApplicationLaunchSpec(main, ofNode, jvmOptions, ports, seedSystem, release);
+  public ApplicationLaunchSpec withArguments(IntFunction<List<String>> argumentsByNode) {
+    return new ApplicationLaunchSpec(main, argumentsByNode, jvmOptions, ports, seedSystem, release);
   }
 
-  public ApplicationLaunchSpec plusJvmOptions(String... more) {
+  public ApplicationLaunchSpec plusJvmOptions(String... additional) {
     return new ApplicationLaunchSpec(
-        main, arguments, plus(jvmOptions, more), ports, seedSystem, release);
+        main, arguments, concat(jvmOptions, additional), ports, seedSystem, release);
   }
 
   public ApplicationLaunchSpec plusPort(String setting) {
     return new ApplicationLaunchSpec(
-        main, arguments, jvmOptions, plus(ports, setting), seedSystem, release);
+        main, arguments, jvmOptions, concat(ports, setting), seedSystem, release);
   }
 
   public ApplicationLaunchSpec withSeedSystem(String name) {
@@ -86,18 +94,21 @@ public record ApplicationLaunchSpec(
         main, arguments, jvmOptions, ports, seedSystem, List.of(entries));
   }
 
-  private static List<String> plus(List<String> known, String... more) {
-    return Stream.concat(known.stream(), List.of(more).stream()).toList();
+  private static List<String> concat(List<String> existing, String... additional) {
+    return Stream.concat(existing.stream(), List.of(additional).stream()).toList();
   }
 
-  /** Returns a node's class path, in which the entries of the chosen release precede those of the test. */
+  /**
+   * Returns a node's class path, in which the entries of the chosen release precede those of the
+   * test.
+   */
   public String classPath() {
     Set<String> entries = new LinkedHashSet<>();
     release.forEach(it -> entries.add(it.toString()));
     // Some build tools, such as sbt, load tests with a class loader of their own.
     for (ClassLoader loader = main.getClassLoader(); loader != null; loader = loader.getParent()) {
-      if (loader instanceof URLClassLoader own) {
-        for (URL url : own.getURLs()) {
+      if (loader instanceof URLClassLoader urlLoader) {
+        for (URL url : urlLoader.getURLs()) {
           entries.add(pathOf(url));
         }
       }
@@ -110,7 +121,7 @@ public record ApplicationLaunchSpec(
    * Returns the path of this JVM's executable and the options common to all nodes, without a class
    * path.
    */
-  public static List<String> java() {
+  public static List<String> javaCommand() {
     return List.of(
         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
         // The optimizing compiler costs a test more than it saves.
@@ -132,14 +143,19 @@ public record ApplicationLaunchSpec(
    *
    * @throws IllegalArgumentException if a system property cannot express a setting
    */
-  static List<String> properties(Config settings) {
+  static List<String> toSystemProperties(Config settings) {
     List<String> options = new ArrayList<>();
-    settings.resolve().entrySet().forEach(it -> add(it.getKey(), it.getValue(), options));
+    settings
+        .resolve()
+        .entrySet()
+        .forEach(it -> addSystemProperties(it.getKey(), it.getValue(), options));
     return options.stream().sorted().toList();
   }
 
-  /** Adds the {@code -D} options for one setting. A list or object needs an option for each element. */
-  private static void add(String path, ConfigValue value, List<String> options) {
+  /**
+   * Adds the {@code -D} options for one setting. A list or object needs an option for each element.
+   */
+  private static void addSystemProperties(String path, ConfigValue value, List<String> options) {
     // Check the unquoted keys. A path quotes every key that is not a plain word, but only dots and
     // equals signs cannot be expressed in a system property's name.
     List<String> keys = ConfigUtil.splitPath(path);
@@ -152,13 +168,13 @@ public record ApplicationLaunchSpec(
     }
     if (value instanceof ConfigList list) {
       for (int i = 0; i < list.size(); i++) {
-        add(path + "." + i, list.get(i), options);
+        addSystemProperties(path + "." + i, list.get(i), options);
       }
     } else if (value instanceof ConfigObject object) {
       object
           .toConfig()
           .entrySet()
-          .forEach(it -> add(path + "." + it.getKey(), it.getValue(), options));
+          .forEach(it -> addSystemProperties(path + "." + it.getKey(), it.getValue(), options));
     } else {
       options.add("-D" + String.join(".", keys) + "=" + value.unwrapped());
     }

@@ -33,15 +33,16 @@ import org.jspecify.annotations.Nullable;
  * <p>It gives each node its ID, ports and storage directory through system properties, and installs
  * a Java agent through which the test injects faults such as network partitions. Like a process
  * supervisor in production, it restarts a node that the split-brain resolver may have downed after
- * an injected fault. Any other exit that the test has not requested makes {@link #check} fail.
+ * an injected fault. Any other exit that the test has not requested makes {@link
+ * #checkNoUnexpectedExit} fail.
  */
 public final class ApplicationNodes {
   public static final String HOST = "127.0.0.1";
 
-  private static final int VOTERS = 3;
+  private static final int MAX_VOTERS = 3;
 
   /** The exit code of a node that was downed. */
-  private static final int DOWNED = 255;
+  private static final int DOWNED_EXIT_CODE = 255;
 
   private final NodeProcesses processes;
   private final List<Integer> ids = new CopyOnWriteArrayList<>();
@@ -50,10 +51,10 @@ public final class ApplicationNodes {
    * The application's own ports, ordered by node ID and then as in {@link
    * ApplicationLaunchSpec#ports}.
    */
-  private final List<Integer> ports = new CopyOnWriteArrayList<>();
+  private final List<Integer> applicationPorts = new CopyOnWriteArrayList<>();
 
   private final List<NodeFaults> faults = new CopyOnWriteArrayList<>();
-  private final Map<Integer, NodeProcessOutput> logs = new HashMap<>();
+  private final Map<Integer, NodeProcessOutput> outputs = new HashMap<>();
 
   /**
    * The nodes that were running during a network partition, a pause or the loss of the majority.
@@ -62,7 +63,7 @@ public final class ApplicationNodes {
   private final Set<Integer> mayBeDowned = new HashSet<>();
 
   // Changes to these two fields take effect when a node next starts.
-  private volatile ApplicationLaunchSpec application;
+  private volatile ApplicationLaunchSpec launchSpec;
   private volatile TestNodeSettings settings;
 
   /**
@@ -72,83 +73,98 @@ public final class ApplicationNodes {
   private volatile @Nullable IntConsumer onDowned;
 
   public ApplicationNodes(
-      Path dir, int count, ApplicationLaunchSpec application, TestNodeSettings settings) {
-    this.application = application;
+      Path dir, int count, ApplicationLaunchSpec launchSpec, TestNodeSettings settings) {
+    this.launchSpec = launchSpec;
     this.settings = settings;
     this.processes =
         new NodeProcesses(
             dir,
             0,
             new NodeProcesses.Launch(
-                ApplicationLaunchSpec.java(), application.main(), this::optionsOf));
-    IntStream.range(0, count).forEach(it -> add());
+                ApplicationLaunchSpec.javaCommand(), launchSpec.main(), this::jvmOptionsOf));
+    IntStream.range(0, count).forEach(it -> addNode());
   }
 
-  public ApplicationLaunchSpec launchSpec() { return application; }
+  public ApplicationLaunchSpec launchSpec() {
+    return launchSpec;
+  }
 
-public TestNodeSettings settings() { return settings; }
+  public TestNodeSettings settings() {
+    return settings;
+  }
 
-/** Puts another release of the application first on each node's class path, from its next start. */
-public void useRelease(Path... classPath) { application = application.withRelease(classPath); }
+  /**
+   * Puts another release of the application first on each node's class path, from its next start.
+   */
+  public void useRelease(Path... classPath) {
+    launchSpec = launchSpec.withRelease(classPath);
+  }
 
-/** Replaces the settings that each node gets from its next start. */
-public void useSettings(TestNodeSettings newSettings) { settings = newSettings; }
+  /** Replaces the settings that each node gets from its next start. */
+  public void useSettings(TestNodeSettings newSettings) {
+    settings = newSettings;
+  }
 
-/** From now on, restarts each node whose exit code says that it was downed, after passing its ID to the listener. */
-public void restartWhenDowned(IntConsumer listener) { onDowned = listener; }
+  /**
+   * From now on, restarts each node whose exit code says that it was downed, after passing its ID
+   * to the listener.
+   */
+  public void restartWhenDowned(IntConsumer listener) {
+    onDowned = listener;
+  }
 
-/** Adds a node without starting it, and returns its ID. */
-  public synchronized int add() {
-    int id = processes.add();
-    ports.addAll(FreePorts.find(application.ports().size()));
+  /** Adds a node without starting it, and returns its ID. */
+  public synchronized int addNode() {
+    int id = processes.addNode();
+    applicationPorts.addAll(FreePorts.find(launchSpec.ports().size()));
     faults.add(
         new NodeFaults(processes.directoryOf(id).resolve("agent"))
-            .withLinks()
-            .endingWithThisProcess());
+            .withNetworkFaults()
+            .withHaltOnParentExit());
     ids.add(id);
     return id;
   }
 
   /** Kills the node if it is running, deletes its data, and removes it from {@link #ids}. */
-  public synchronized void remove(int id) {
-    wipe(List.of(id));
+  public synchronized void removeNode(int id) {
+    killAndDeleteData(List.of(id));
     ids.remove(Integer.valueOf(id));
   }
 
-  /** Returns the node's JVM options, which include its settings as system properties. It throws if the test overrides a setting that the test kit manages, such as a port. */
-  private List<String> optionsOf(int id) {
+  /**
+   * Returns the node's JVM options, which include its settings as system properties. It throws if
+   * the test overrides a setting that the test kit manages, such as a port.
+   */
+  private List<String> jvmOptionsOf(int id) {
     Map<String, Object> managedSettings = new HashMap<>();
     managedSettings.put("tidemark.broker.id", id);
-    managedSettings.put("tidemark.storage.directory", processes.dataOf(id).toString());
+    managedSettings.put("tidemark.storage.directory", processes.dataDirectoryOf(id).toString());
     managedSettings.put(
         "tidemark.controller.voters",
-        ids.stream().limit(VOTERS).map(it -> HOST + ":" + processes.arteryPortOf(it)).toList());
+        ids.stream().limit(MAX_VOTERS).map(it -> HOST + ":" + processes.arteryPortOf(it)).toList());
     managedSettings.put("akka.remote.artery.canonical.hostname", HOST);
     managedSettings.put("akka.remote.artery.canonical.port", processes.arteryPortOf(id));
-    application.ports().forEach(setting -> managedSettings.put(setting, port(id, setting)));
-    if (application.seedSystem() != null) {
+    launchSpec.ports().forEach(setting -> managedSettings.put(setting, port(id, setting)));
+    if (launchSpec.seedSystem() != null) {
       managedSettings.put(
           "akka.cluster.seed-nodes",
           ids.stream()
               .map(
                   seedId ->
                       new Address(
-                              "akka",
-                              application.seedSystem(),
-                              HOST,
-                              processes.arteryPortOf(seedId))
+                              "akka", launchSpec.seedSystem(), HOST, processes.arteryPortOf(seedId))
                           .toString())
               .toList());
     }
     Config testSettings =
         settings
-            .of(id)
+            .forNode(id)
             .withFallback(ConfigFactory.parseMap(Map.of("tidemark.broker.rack", "rack-" + id)))
             .resolve();
     for (String setting :
         Stream.concat(
                 managedSettings.keySet().stream(),
-                Stream.of(PortKind.values()).map(PortKind::setting))
+                Stream.of(PortKind.values()).map(PortKind::settingPath))
             .toList()) {
       if (testSettings.hasPath(setting)) {
         throw new IllegalArgumentException(
@@ -164,29 +180,29 @@ public void restartWhenDowned(IntConsumer listener) { onDowned = listener; }
     // typo.
     SettingNameValidator.check(testSettings);
     List<String> options = new ArrayList<>(faults(id).jvmOptions());
-    options.addAll(List.of("-cp", application.classPath()));
+    options.addAll(List.of("-cp", launchSpec.classPath()));
     options.addAll(
-        ApplicationLaunchSpec.properties(
+        ApplicationLaunchSpec.toSystemProperties(
             ConfigFactory.parseMap(managedSettings).withFallback(testSettings)));
     // Keep the node running after an OutOfMemoryError, so that a handler that allocates an
     // oversized array fails only its own request.
     options.add("-XX:-ExitOnOutOfMemoryError");
-    options.addAll(application.jvmOptions());
+    options.addAll(launchSpec.jvmOptions());
     return options;
   }
 
   public int port(int id, String setting) {
-    int index = application.ports().indexOf(setting);
+    int index = launchSpec.ports().indexOf(setting);
     if (index < 0) {
       throw new IllegalArgumentException(
           "%s has no port; add withPort(\"%s\"). These have one: %s"
-              .formatted(setting, setting, application.ports()));
+              .formatted(setting, setting, launchSpec.ports()));
     }
-    return ports.get((id - 1) * application.ports().size() + index);
+    return applicationPorts.get((id - 1) * launchSpec.ports().size() + index);
   }
 
   public List<Integer> applicationPortsOf(int id) {
-    return application.ports().stream().map(setting -> port(id, setting)).toList();
+    return launchSpec.ports().stream().map(setting -> port(id, setting)).toList();
   }
 
   public List<Integer> ids() {
@@ -201,8 +217,8 @@ public void restartWhenDowned(IntConsumer listener) { onDowned = listener; }
     return faults.get(id - 1);
   }
 
-  public synchronized NodeProcessOutput log(int id) {
-    return requireNonNull(logs.get(id), "a node has output only after its first start");
+  public synchronized NodeProcessOutput outputOf(int id) {
+    return requireNonNull(outputs.get(id), "a node has output only after its first start");
   }
 
   /** Starts the node, unless it is already running. */
@@ -211,22 +227,24 @@ public void restartWhenDowned(IntConsumer listener) { onDowned = listener; }
       return;
     }
     mayBeDowned.remove(id);
-    logs.put(id, NodeProcessOutput.atEndOf(processes.logOf(id)));
+    outputs.put(id, NodeProcessOutput.atEndOf(processes.logFileOf(id)));
     try {
-      processes.start(id, application.arguments().apply(id));
+      processes.start(id, launchSpec.arguments().apply(id));
     } catch (IOException e) {
       throw new UncheckedIOException("cannot start node " + id, e);
     }
     // Use a new thread to avoid a deadlock. The common pool reports process exits, so it must not
     // block on this object's lock, whose holder may be waiting for an exit.
-    process(id).onExit()
-        .thenRunAsync(this::supervise, task -> new Thread(task, "tidemark-supervisor").start());
+    process(id)
+        .onExit()
+        .thenRunAsync(
+            this::restartDownedNodes, task -> new Thread(task, "tidemark-supervisor").start());
   }
 
-  private synchronized void supervise() {
+  private synchronized void restartDownedNodes() {
     IntConsumer listener = onDowned;
     for (int id : ids) {
-      if (hasExited(id) && startsAgain(id)) {
+      if (hasExitedByItself(id) && shouldRestart(id)) {
         if (listener != null) {
           listener.accept(id);
         }
@@ -236,30 +254,34 @@ public void restartWhenDowned(IntConsumer listener) { onDowned = listener; }
   }
 
   /** Returns whether a node that has exited counts as downed, and must therefore be restarted. */
-  private boolean startsAgain(int id) {
-    return onDowned == null ? mayBeDowned.contains(id) : process(id).exitValue() == DOWNED;
+  private boolean shouldRestart(int id) {
+    return onDowned == null
+        ? mayBeDowned.contains(id)
+        : process(id).exitValue() == DOWNED_EXIT_CODE;
   }
 
   private boolean isAlive(int id) {
-    Process process = processes.process(id); return process != null && process.isAlive();
+    Process process = processes.process(id);
+    return process != null && process.isAlive();
   }
 
-  private boolean hasExited(int id) {
-    Process process = processes.process(id); return process != null && !process.isAlive();
+  private boolean hasExitedByItself(int id) {
+    Process process = processes.process(id);
+    return process != null && !process.isAlive();
   }
 
   /** Returns whether the node's process is running and is not paused. */
-  public synchronized boolean canAnswer(int id) {
+  public synchronized boolean canRespond(int id) {
     return isAlive(id) && !processes.isPaused(id);
   }
 
   /** Throws if a node has exited unexpectedly and will not be restarted. */
-  public synchronized void check() {
+  public synchronized void checkNoUnexpectedExit() {
     for (int id : ids) {
-      if (hasExited(id) && !startsAgain(id)) {
+      if (hasExitedByItself(id) && !shouldRestart(id)) {
         throw new IllegalStateException(
             "Node %s has exited with code %s. See %s"
-                .formatted(id, process(id).exitValue(), log(id)));
+                .formatted(id, process(id).exitValue(), outputOf(id)));
       }
     }
   }
@@ -283,28 +305,31 @@ public void restartWhenDowned(IntConsumer listener) { onDowned = listener; }
       children.forEach(ProcessHandle::destroyForcibly);
     }
     // Without a majority, the split-brain resolver may down the surviving nodes.
-if (2 * ids.stream().filter(this::isAlive).count() <= ids.size()) {
+    if (2 * ids.stream().filter(this::isAlive).count() <= ids.size()) {
       expectDowning();
     }
   }
 
-  /** Shuts the node down gracefully. If it has not exited after a minute, this method kills it and throws. */
+  /**
+   * Shuts the node down gracefully. If it has not exited after a minute, this method kills it and
+   * throws.
+   */
   public synchronized void stop(int id) {
     List<ProcessHandle> children = process(id).descendants().toList();
     // A paused process could not react to SIGTERM.
-processes.resume(id);
+    processes.resume(id);
     Process process = processes.beginStop(id);
     process
         .onExit()
         .completeOnTimeout(process, ConditionPoller.TIMEOUT.toSeconds(), TimeUnit.SECONDS)
         .join();
-    boolean hangs = process.isAlive();
+    boolean timedOut = process.isAlive();
     process.destroyForcibly().onExit().join();
     children.forEach(ProcessHandle::destroyForcibly);
-    if (hangs) {
+    if (timedOut) {
       throw new IllegalStateException(
           "Node %s did not exit within %s s after SIGTERM, and was killed. See %s"
-              .formatted(id, ConditionPoller.TIMEOUT.toSeconds(), log(id)));
+              .formatted(id, ConditionPoller.TIMEOUT.toSeconds(), outputOf(id)));
     }
   }
 
@@ -322,10 +347,10 @@ processes.resume(id);
     processes.resume(id);
   }
 
-  public synchronized void cut(int one, int other) {
+  public synchronized void disconnect(int firstId, int secondId) {
     expectDowning();
-    faults(one).cutLink(portsOf(one), faults(other), portsOf(other));
-    faults(other).cutLink(portsOf(other), faults(one), portsOf(one));
+    faults(firstId).blockTrafficTo(portsOf(firstId), faults(secondId), portsOf(secondId));
+    faults(secondId).blockTrafficTo(portsOf(secondId), faults(firstId), portsOf(firstId));
   }
 
   /** Notes that any running node may now be downed, so that its exit does not fail the test. */
@@ -338,13 +363,13 @@ processes.resume(id);
   }
 
   /** Kills the nodes and deletes their storage directories, but keeps their console output. */
-  public synchronized void wipe(List<Integer> lost) {
-    lost.stream().filter(id -> processes.process(id) != null).forEach(this::kill);
-    lost.forEach(id -> TestDirectory.delete(processes.dataOf(id)));
+  public synchronized void killAndDeleteData(List<Integer> nodeIds) {
+    nodeIds.stream().filter(id -> processes.process(id) != null).forEach(this::kill);
+    nodeIds.forEach(id -> TestDirectory.deleteRecursively(processes.dataDirectoryOf(id)));
   }
 
   public synchronized void close() {
-    wipe(ids);
-    processes.discard();
+    killAndDeleteData(ids);
+    processes.killAllAndClose();
   }
 }

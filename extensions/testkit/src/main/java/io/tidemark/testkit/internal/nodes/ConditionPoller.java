@@ -11,39 +11,40 @@ import java.util.function.Supplier;
 public final class ConditionPoller {
   public static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  private static final Duration PAUSE = Duration.ofMillis(20);
+  private static final Duration MIN_POLL_INTERVAL = Duration.ofMillis(20);
 
   private ConditionPoller() {}
 
   /**
    * Polls a value until it meets the condition, and returns that value.
    *
-   * @param what names the awaited condition in the error message
+   * @param conditionName names the awaited condition in the error message
    * @throws IllegalStateException after {@link #TIMEOUT}
    */
-  public static <T> T until(String what, Supplier<T> ask, Predicate<T> condition) {
-    return until(what, TIMEOUT, ask, condition);
+  public static <T> T pollUntil(String conditionName, Supplier<T> source, Predicate<T> condition) {
+    return pollUntil(conditionName, TIMEOUT, source, condition);
   }
 
-  public static <T> T until(
-      String what, Duration timeout, Supplier<T> ask, Predicate<T> condition) {
-    long start = System.nanoTime();
+  public static <T> T pollUntil(
+      String conditionName, Duration timeout, Supplier<T> source, Predicate<T> condition) {
+    long startNanos = System.nanoTime();
     while (true) {
-      T found = ask.get();
-      if (condition.test(found)) {
-        return found;
+      T value = source.get();
+      if (condition.test(value)) {
+        return value;
       }
-      if (System.nanoTime() - start > timeout.toNanos()) {
+      if (System.nanoTime() - startNanos > timeout.toNanos()) {
         throw new IllegalStateException(
-            "Waited %s s for %s. Last seen: %s".formatted(timeout.toSeconds(), what, found));
+            "Waited %s s for %s. Last seen: %s"
+                .formatted(timeout.toSeconds(), conditionName, value));
       }
       try {
         // Poll less often over time, because polling takes CPU time away from starting nodes.
-        long waited = Duration.ofNanos(System.nanoTime() - start).toMillis();
-        Thread.sleep(PAUSE.toMillis() + waited / 50);
+        long elapsedMs = Duration.ofNanos(System.nanoTime() - startNanos).toMillis();
+        Thread.sleep(MIN_POLL_INTERVAL.toMillis() + elapsedMs / 50);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        throw new IllegalStateException("Interrupted while waiting for " + what, e);
+        throw new IllegalStateException("Interrupted while waiting for " + conditionName, e);
       }
     }
   }

@@ -1,6 +1,5 @@
 package io.tidemark.testkit.internal.nodes;
 
-import java.util.function.BiFunction;
 import akka.actor.Address;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
@@ -25,6 +24,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,74 +38,80 @@ import org.slf4j.Logger;
  * restarted node.
  */
 public final class InProcessNodes {
-  public static final int CLIENT = 0;
+  public static final int CLIENT_ID = 0;
 
   private static final Logger LOG = EscapingLogger.of(InProcessNodes.class);
-  private static final String NAME = "tidemark";
+  private static final String SYSTEM_NAME = "tidemark";
   private static final String SYSTEM_CONFIG = "tidemark-testkit-system.conf";
   private static final String HOST = "127.0.0.1";
-  private static final String CLIENT_PORT = "tidemark.ports.client";
-  private static final List<String> OTHER_PORTS =
+  private static final String CLIENT_PORT_SETTING = "tidemark.ports.client";
+  private static final List<String> OTHER_PORT_SETTINGS =
       List.of("tidemark.ports.data", "tidemark.ports.liveness", "tidemark.kafka.port");
   private static final long TIMEOUT_SECONDS = 60;
 
   /** A blocked link between two actor systems, with the lower ID first. */
-  private record NetworkPartition(int one, int other) {}
+  private record NetworkPartition(int firstId, int secondId) {}
 
   private final Path dir;
   private final TestNodeSettings settings;
   private final boolean networkFaults;
-  private final BiConsumer<Integer, ActorSystem<Void>> application;
+  private final BiConsumer<Integer, ActorSystem<Void>> startupFunction;
+
   /** The remoting port of each actor system by ID, beginning with the client's. */
-  private final List<Integer> ports;
+  private final List<Integer> remotingPorts;
+
   private final List<Integer> clientPorts;
 
   /** The actor systems that the test has started and not yet stopped, by ID. */
-  private final Map<Integer, ActorSystem<Void>> running = new ConcurrentHashMap<>();
+  private final Map<Integer, ActorSystem<Void>> runningSystems = new ConcurrentHashMap<>();
 
   /**
    * By node ID, a future that completes when the test's startup functions have run in the node's
    * current actor system.
    */
-  private final Map<Integer, CompletableFuture<Void>> applications = new ConcurrentHashMap<>();
+  private final Map<Integer, CompletableFuture<Void>> applicationStartups =
+      new ConcurrentHashMap<>();
 
-  /** The links that are currently blocked. The set is guarded by its own lock, which is also held while a node starts, so that the node misses no change. */
+  /**
+   * The links that are currently blocked. The set is guarded by its own lock, which is also held
+   * while a node starts, so that the node misses no change.
+   */
   private final Set<NetworkPartition> networkPartitions = new HashSet<>();
 
   /**
    * Chooses free ports for the nodes, without starting them.
    *
    * @param settings the test's settings, which override the test kit's defaults
-   * @param networkFaults whether to enable Artery's test mode, without which {@link #cut} has no
-   *     effect
+   * @param networkFaults whether to enable Artery's test mode, without which {@link #disconnect}
+   *     has no effect
    */
   public InProcessNodes(
       Path dir,
-      int nodes,
+      int nodeCount,
       TestNodeSettings settings,
       boolean networkFaults,
-      BiConsumer<Integer, ActorSystem<Void>> application) {
+      BiConsumer<Integer, ActorSystem<Void>> startupFunction) {
     this.dir = dir;
     this.settings = settings;
     this.networkFaults = networkFaults;
-    this.application = application;
-    List<Integer> free = FreePorts.find(2 * nodes + 1);
-    this.ports = free.subList(0, nodes + 1);
-    this.clientPorts = free.subList(nodes + 1, free.size());
+    this.startupFunction = startupFunction;
+    List<Integer> freePorts = FreePorts.find(2 * nodeCount + 1);
+    this.remotingPorts = freePorts.subList(0, nodeCount + 1);
+    this.clientPorts = freePorts.subList(nodeCount + 1, freePorts.size());
   }
 
-  int count() {
-    return ports.size() - 1;
+  int nodeCount() {
+    return remotingPorts.size() - 1;
   }
 
   /** Returns each node's remoting address as {@code host:port}, ordered by node ID. */
-  public List<String> addresses() {
-    return ports.stream().skip(1).map(port -> HOST + ":" + port).toList();
+  public List<String> remotingAddresses() {
+    return remotingPorts.stream().skip(1).map(port -> HOST + ":" + port).toList();
   }
 
   public List<String> clientAddresses() {
-    return IntStream.rangeClosed(1, count())
-        .mapToObj(id -> HOST + ":" + portOf(CLIENT_PORT, id, clientPorts.get(id - 1)))
+    return IntStream.rangeClosed(1, nodeCount())
+        .mapToObj(id -> HOST + ":" + portOf(CLIENT_PORT_SETTING, id, clientPorts.get(id - 1)))
         .toList();
   }
 
@@ -113,13 +119,13 @@ public final class InProcessNodes {
    * Returns a node's port. Because the nodes share a host, a port in the common settings applies to
    * node 1, and the other nodes use the following numbers.
    */
-  private int portOf(String setting, int id, int otherwise) {
-    int own = portIn(settings.ofNode().apply(id), setting);
-    int first = portIn(settings.common(), setting);
-    if (own > 0) {
-      return own;
+  private int portOf(String setting, int id, int defaultPort) {
+    int nodePort = portIn(settings.perNode().apply(id), setting);
+    int basePort = portIn(settings.common(), setting);
+    if (nodePort > 0) {
+      return nodePort;
     }
-    return first > 0 ? first + id - 1 : otherwise;
+    return basePort > 0 ? basePort + id - 1 : defaultPort;
   }
 
   /** Returns the port that the configuration has for the setting, or 0 if it has none. */
@@ -128,24 +134,26 @@ public final class InProcessNodes {
     return resolved.hasPath(setting) ? resolved.getInt(setting) : 0;
   }
 
-  private Config portsOf(int id) {
-    Map<String, Integer> own = new HashMap<>();
-    own.put(CLIENT_PORT, portOf(CLIENT_PORT, id, clientPorts.get(id - 1)));
-    OTHER_PORTS.forEach(setting -> own.put(setting, portOf(setting, id, 0)));
-    own.values().removeIf(port -> port == 0);
-    return ConfigFactory.parseMap(own);
+  private Config portConfigOf(int id) {
+    Map<String, Integer> portsBySetting = new HashMap<>();
+    portsBySetting.put(
+        CLIENT_PORT_SETTING, portOf(CLIENT_PORT_SETTING, id, clientPorts.get(id - 1)));
+    OTHER_PORT_SETTINGS.forEach(setting -> portsBySetting.put(setting, portOf(setting, id, 0)));
+    portsBySetting.values().removeIf(port -> port == 0);
+    return ConfigFactory.parseMap(portsBySetting);
   }
 
   private Address address(int id) {
-    return new Address("akka", NAME, HOST, ports.get(id));
+    return new Address("akka", SYSTEM_NAME, HOST, remotingPorts.get(id));
   }
 
   Config config(int id) {
-    Config own = ConfigFactory.parseMap(Map.of("akka.remote.artery.canonical.port", ports.get(id)));
+    Config remotingPort =
+        ConfigFactory.parseMap(Map.of("akka.remote.artery.canonical.port", remotingPorts.get(id)));
     Config testMode =
         ConfigFactory.parseMap(Map.of(ArteryNetworkPartitions.TEST_MODE, networkFaults));
-    if (id == CLIENT) {
-      return own.withFallback(testMode).withFallback(clientConfig(settings.common()));
+    if (id == CLIENT_ID) {
+      return remotingPort.withFallback(testMode).withFallback(clientConfig(settings.common()));
     }
     Config node =
         ConfigFactory.parseMap(
@@ -157,9 +165,10 @@ public final class InProcessNodes {
                 "tidemark.storage.directory",
                 dir.resolve("node-" + id).toString(),
                 "tidemark.controller.voters",
-                addresses()));
-    return own.withFallback(portsOf(id))
-        .withFallback(settings.of(id))
+                remotingAddresses()));
+    return remotingPort
+        .withFallback(portConfigOf(id))
+        .withFallback(settings.forNode(id))
         .withFallback(node)
         .withFallback(testMode)
         .withFallback(ConfigFactory.parseResources(SYSTEM_CONFIG))
@@ -168,8 +177,8 @@ public final class InProcessNodes {
         .withFallback(defaults());
   }
 
-  public static Config clientConfig(Config given) {
-    return given
+  public static Config clientConfig(Config testSettings) {
+    return testSettings
         .withFallback(ConfigFactory.parseResources(SYSTEM_CONFIG))
         .withFallback(ConfigFactory.parseResources("tidemark-client.conf"))
         .withFallback(defaults());
@@ -188,37 +197,38 @@ public final class InProcessNodes {
    * would wait for each other to load the same classes.
    */
   public void startAll() {
-    IntStream.rangeClosed(CLIENT + 1, count()).forEach(this::start);
+    IntStream.rangeClosed(CLIENT_ID + 1, nodeCount()).forEach(this::start);
   }
 
   /** Returns the client's actor system. It starts on first use, because a test may not need it. */
-  public ActorSystem<Void> client() {
-    start(CLIENT);
-    return get(CLIENT);
+  public ActorSystem<Void> clientSystem() {
+    start(CLIENT_ID);
+    return systemOf(CLIENT_ID);
   }
 
   /** Starts the actor system with this ID, unless it is already running. */
   public void start(int id) {
     synchronized (networkPartitions) {
-      running.computeIfAbsent(id, this::create);
+      runningSystems.computeIfAbsent(id, this::createSystem);
     }
   }
 
-  private ActorSystem<Void> create(int id) {
+  private ActorSystem<Void> createSystem(int id) {
     Config config = config(id).resolve();
     checkTestMode(id, config);
-    ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), NAME, config);
+    ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), SYSTEM_NAME, config);
     try {
-      for (NetworkPartition cut : networkPartitions) {
-        if (cut.one() == id || cut.other() == id) {
+      for (NetworkPartition partition : networkPartitions) {
+        if (partition.firstId() == id || partition.secondId() == id) {
           await(
               ArteryNetworkPartitions.cut(
-                  system, address(cut.one() == id ? cut.other() : cut.one())));
+                  system,
+                  address(partition.firstId() == id ? partition.secondId() : partition.firstId())));
         }
       }
-      if (id != CLIENT) {
+      if (id != CLIENT_ID) {
         Tidemark.get(system).joinCluster(system::terminate);
-        applications.put(id, startApplication(id, system));
+        applicationStartups.put(id, startApplication(id, system));
       }
     } catch (RuntimeException e) {
       system.terminate();
@@ -251,10 +261,13 @@ public final class InProcessNodes {
     }
   }
 
-  /** Runs the test's startup functions on a new thread, because they may wait for nodes that have not started yet. */
+  /**
+   * Runs the test's startup functions on a new thread, because they may wait for nodes that have
+   * not started yet.
+   */
   private CompletableFuture<Void> startApplication(int id, ActorSystem<Void> system) {
     return CompletableFuture.runAsync(
-        () -> application.accept(id, system),
+        () -> startupFunction.accept(id, system),
         task -> {
           Thread thread = new Thread(task, "tidemark-testkit-start-" + id);
           thread.setDaemon(true);
@@ -263,21 +276,21 @@ public final class InProcessNodes {
   }
 
   public boolean isReady(int id) {
-    ActorSystem<Void> system = running.get(id);
-    CompletableFuture<Void> started = applications.get(id);
+    ActorSystem<Void> system = runningSystems.get(id);
+    CompletableFuture<Void> startup = applicationStartups.get(id);
     return system != null
-        && started != null
-        && started.isDone()
-        && !started.isCompletedExceptionally()
+        && startup != null
+        && startup.isDone()
+        && !startup.isCompletedExceptionally()
         && Tidemark.get(system).isReady();
   }
 
   /** Throws if the application could not start on a node that is meant to run. */
   public void checkApplications() {
-    applications.forEach(
-        (id, started) -> {
+    applicationStartups.forEach(
+        (id, startup) -> {
           try {
-            started.getNow(null);
+            startup.getNow(null);
           } catch (CompletionException e) {
             throw new IllegalStateException("onStart failed on node " + id, e.getCause());
           }
@@ -288,7 +301,7 @@ public final class InProcessNodes {
   private void restartIfUnexpected(int id, ActorSystem<Void> system) {
     synchronized (networkPartitions) {
       // Compare by identity, because all actor systems with the same name are equal.
-      if (running.get(id) != system) {
+      if (runningSystems.get(id) != system) {
         return;
       }
       try {
@@ -300,11 +313,11 @@ public final class InProcessNodes {
     }
   }
 
-  public ActorSystem<Void> get(int id) {
-    return running(id, running.get(id));
+  public ActorSystem<Void> systemOf(int id) {
+    return requireRunning(id, runningSystems.get(id));
   }
 
-  private static ActorSystem<Void> running(int id, @Nullable ActorSystem<Void> system) {
+  private static ActorSystem<Void> requireRunning(int id, @Nullable ActorSystem<Void> system) {
     if (system == null) {
       throw new IllegalStateException("node " + id + " does not run");
     }
@@ -312,8 +325,8 @@ public final class InProcessNodes {
   }
 
   private ActorSystem<Void> remove(int id) {
-    applications.remove(id);
-    return running(id, running.remove(id));
+    applicationStartups.remove(id);
+    return requireRunning(id, runningSystems.remove(id));
   }
 
   public void kill(int id) {
@@ -331,36 +344,42 @@ public final class InProcessNodes {
   }
 
   public void killAll() {
-    List<ActorSystem<Void>> ending = new ArrayList<>();
+    List<ActorSystem<Void>> systems = new ArrayList<>();
     synchronized (networkPartitions) {
-      ending.addAll(running.values());
-      running.clear();
+      systems.addAll(runningSystems.values());
+      runningSystems.clear();
     }
-    ending.forEach(ActorSystem::terminate);
-    ending.forEach(system -> await(ForeignStages.detachInline(system.getWhenTerminated())));
+    systems.forEach(ActorSystem::terminate);
+    systems.forEach(system -> await(ForeignStages.detachInline(system.getWhenTerminated())));
   }
 
-  public void cut(int one, int other) {
+  public void disconnect(int firstId, int secondId) {
     synchronized (networkPartitions) {
-      if (networkPartitions.add(new NetworkPartition(Math.min(one, other), Math.max(one, other)))) {
-        apply(one, other, ArteryNetworkPartitions::cut);
+      if (networkPartitions.add(
+          new NetworkPartition(Math.min(firstId, secondId), Math.max(firstId, secondId)))) {
+        changeLink(firstId, secondId, ArteryNetworkPartitions::cut);
       }
     }
   }
 
   public void heal() {
     synchronized (networkPartitions) {
-      networkPartitions.forEach(cut -> apply(cut.one(), cut.other(), ArteryNetworkPartitions::heal));
+      networkPartitions.forEach(
+          partition ->
+              changeLink(partition.firstId(), partition.secondId(), ArteryNetworkPartitions::heal));
       networkPartitions.clear();
     }
   }
 
   /** Blocks or restores the link between two actor systems, on each side that is running. */
-  private void apply(int one, int other, BiFunction<ActorSystem<?>, Address, CompletionStage<Object>> change) {
-    for (int id : List.of(one, other)) {
-      ActorSystem<Void> system = running.get(id);
+  private void changeLink(
+      int firstId,
+      int secondId,
+      BiFunction<ActorSystem<?>, Address, CompletionStage<Object>> change) {
+    for (int id : List.of(firstId, secondId)) {
+      ActorSystem<Void> system = runningSystems.get(id);
       if (system != null) {
-        Address peer = address(id == one ? other : one);
+        Address peer = address(id == firstId ? secondId : firstId);
         await(change.apply(system, peer));
       }
     }

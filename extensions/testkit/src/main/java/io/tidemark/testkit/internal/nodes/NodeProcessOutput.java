@@ -13,9 +13,9 @@ import java.util.List;
  * Reads the console output of a node's current process in a multi-JVM test. A restarted node
  * appends to the same log file, so this record skips what earlier processes have written.
  *
- * @param start the file's size in bytes when the process started
+ * @param startPosition the file's size in bytes when the process started
  */
-public record NodeProcessOutput(Path file, long start) {
+public record NodeProcessOutput(Path file, long startPosition) {
   private static final int LAST_LINES = 25;
 
   static NodeProcessOutput atEndOf(Path file) {
@@ -24,14 +24,16 @@ public record NodeProcessOutput(Path file, long start) {
 
   public String text() {
     try (InputStream in = new FileInputStream(file.toFile())) {
-      in.skipNBytes(start);
+      in.skipNBytes(startPosition);
       return new String(in.readAllBytes(), UTF_8);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  /** Returns the last lines of the output for an error message, without the frames of stack traces. */
+  /**
+   * Returns the last lines of the output for an error message, without the frames of stack traces.
+   */
   @Override
   public String toString() {
     List<String> lines = text().lines().filter(it -> !it.startsWith("\tat ")).toList();

@@ -26,17 +26,17 @@ public final class TestDirectory implements AutoCloseable {
 
   @Override
   public void close() {
-    delete(path);
+    deleteRecursively(path);
   }
 
-  static void delete(Path path) {
+  static void deleteRecursively(Path path) {
     if (!Files.exists(path)) {
       return;
     }
-    try (Stream<Path> all = Files.walk(path)) {
-      List<Path> deepestFirst = all.sorted(Comparator.reverseOrder()).toList();
-      for (Path each : deepestFirst) {
-        Files.deleteIfExists(each);
+    try (Stream<Path> paths = Files.walk(path)) {
+      List<Path> deepestFirst = paths.sorted(Comparator.reverseOrder()).toList();
+      for (Path entry : deepestFirst) {
+        Files.deleteIfExists(entry);
       }
     } catch (IOException e) {
       throw new UncheckedIOException("cannot delete " + path, e);

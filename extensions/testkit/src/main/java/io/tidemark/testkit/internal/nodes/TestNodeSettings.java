@@ -12,24 +12,24 @@ import java.util.function.IntFunction;
  * earlier ones.
  *
  * @param common the settings for all nodes and for the test's client
- * @param ofNode the settings for individual nodes, by node ID
+ * @param perNode the settings for individual nodes, by node ID
  */
-public record TestNodeSettings(Config common, IntFunction<Config> ofNode) {
+public record TestNodeSettings(Config common, IntFunction<Config> perNode) {
   public static final TestNodeSettings NONE =
       new TestNodeSettings(ConfigFactory.empty(), id -> ConfigFactory.empty());
 
   public TestNodeSettings plus(String settings) {
-    return new TestNodeSettings(parse(settings).withFallback(common), ofNode);
+    return new TestNodeSettings(parse(settings).withFallback(common), perNode);
   }
 
   public TestNodeSettings plus(IntFunction<String> settings) {
     requireNonNull(settings, "settings");
     return new TestNodeSettings(
-        common, id -> parse(settings.apply(id)).withFallback(ofNode.apply(id)));
+        common, id -> parse(settings.apply(id)).withFallback(perNode.apply(id)));
   }
 
-  Config of(int id) {
-    return ofNode.apply(id).withFallback(common);
+  Config forNode(int id) {
+    return perNode.apply(id).withFallback(common);
   }
 
   private static Config parse(String settings) {

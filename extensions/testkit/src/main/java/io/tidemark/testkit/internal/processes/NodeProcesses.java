@@ -1,6 +1,5 @@
 package io.tidemark.testkit.internal.processes;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.internal.channel.handshake.PortKind;
 import java.io.IOException;
@@ -19,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Starts, pauses, stops and kills the nodes of a local cluster as child JVMs, so that tests,
@@ -31,21 +31,22 @@ import java.util.stream.IntStream;
  * standalone tuning, unless the caller asks for that with {@link #withStandaloneTuning}.
  */
 public final class NodeProcesses implements AutoCloseable {
-  private static final int CONNECT_MILLIS = 1000;
-  private static final long STOP_SECONDS = 20;
-  private static final Pattern COLLECTOR = Pattern.compile("-XX:\\+Use\\w*GC\\b");
+  private static final int CONNECT_TIMEOUT_MS = 1000;
+  private static final long STOP_TIMEOUT_SECONDS = 20;
+  private static final Pattern GARBAGE_COLLECTOR_OPTION = Pattern.compile("-XX:\\+Use\\w*GC\\b");
 
   /**
    * Describes the Java command that starts a node.
    *
-   * @param java the executable and the JVM options that all nodes share
+   * @param javaCommand the executable and the JVM options that all nodes share
    * @param main the main class of Tidemark's command line or of an application
-   * @param jvm returns the additional JVM options for a node ID
+   * @param jvmOptions returns the additional JVM options for a node ID
    */
-  public record Launch(List<String> java, Class<?> main, IntFunction<List<String>> jvm) {
+  public record Launch(
+      List<String> javaCommand, Class<?> main, IntFunction<List<String>> jvmOptions) {
     /** Creates a command that uses this JVM's executable and class path. */
-    public Launch(Class<?> main, IntFunction<List<String>> jvm) {
-      this(javaOfThisProcess(), main, jvm);
+    public Launch(Class<?> main, IntFunction<List<String>> jvmOptions) {
+      this(currentJavaCommand(), main, jvmOptions);
     }
   }
 
@@ -63,23 +64,26 @@ public final class NodeProcesses implements AutoCloseable {
 
   private final Map<Integer, ProcessPause> pauses = new HashMap<>();
 
-  /** The processes that {@link #abandon} has suspended permanently, and that must be killed on closing. */
+  /**
+   * The processes that {@link #abandon} has suspended permanently, and that must be killed on
+   * closing.
+   */
   private final List<Process> abandoned = new ArrayList<>();
 
   private final List<String> arguments = new ArrayList<>();
   private IntFunction<String> hosts = id -> "127.0.0.1";
-  private boolean http;
+  private boolean hasManagementPorts;
   private boolean standaloneTuning;
   private boolean closed;
 
   public NodeProcesses(Path dir, int count, Launch launch) {
     this.dir = dir;
     this.launch = launch;
-    IntStream.range(0, count).forEach(it -> add());
+    IntStream.range(0, count).forEach(it -> addNode());
   }
 
   /** Adds a node with free ports, without starting it, and returns its ID. */
-  public synchronized int add() {
+  public synchronized int addNode() {
     ports.add(FreePorts.find(3 + PortKind.values().length));
     return count();
   }
@@ -95,14 +99,17 @@ public final class NodeProcesses implements AutoCloseable {
 
   /** Returns the node's remoting port and its port for each {@link PortKind}. */
   public List<Integer> portsOf(int id) {
-    List<Integer> all = new ArrayList<>(List.of(arteryPortOf(id)));
+    List<Integer> nodePorts = new ArrayList<>(List.of(arteryPortOf(id)));
     for (PortKind port : PortKind.values()) {
-      all.add(portOf(id, port));
+      nodePorts.add(portOf(id, port));
     }
-    return all;
+    return nodePorts;
   }
 
-  /** Returns the port that is reserved for Kafka's clients. The node opens it only if the caller sets it as {@code tidemark.kafka.port}. */
+  /**
+   * Returns the port that is reserved for Kafka's clients. The node opens it only if the caller
+   * sets it as {@code tidemark.kafka.port}.
+   */
   public int kafkaPortOf(int id) {
     return ports.get(id - 1).get(1);
   }
@@ -117,7 +124,7 @@ public final class NodeProcesses implements AutoCloseable {
         .toList();
   }
 
-  public synchronized List<String> addresses() {
+  public synchronized List<String> remotingAddresses() {
     return IntStream.rangeClosed(1, count())
         .mapToObj(id -> hostOf(id) + ":" + arteryPortOf(id))
         .toList();
@@ -138,23 +145,29 @@ public final class NodeProcesses implements AutoCloseable {
     arguments.add("--config=" + Files.writeString(dir.resolve("nodes.conf"), settings));
   }
 
-  /** Adds an argument to every node's {@code tidemark node} command. Call it before the nodes start. */
+  /**
+   * Adds an argument to every node's {@code tidemark node} command. Call it before the nodes start.
+   */
   public synchronized void withArgument(String argument) {
     arguments.add(argument);
   }
 
-  /** Gives the nodes the settings that {@code tidemark node} normally uses, including its shorter timeouts, instead of an embedding application's settings. This is for the demo and for tests of that command. Call it before the nodes start. */
+  /**
+   * Gives the nodes the settings that {@code tidemark node} normally uses, including its shorter
+   * timeouts, instead of an embedding application's settings. This is for the demo and for tests of
+   * that command. Call it before the nodes start.
+   */
   public synchronized void withStandaloneTuning() {
     standaloneTuning = true;
   }
 
   /** Gives each node a management port. Call it before they start. */
   public synchronized void withHttp() {
-    http = true;
+    hasManagementPorts = true;
   }
 
   /** Returns the address of a node's management port as {@code host:port}. */
-  public String httpOf(int id) {
+  public String httpAddressOf(int id) {
     return "127.0.0.1:" + httpPortOf(id);
   }
 
@@ -162,22 +175,24 @@ public final class NodeProcesses implements AutoCloseable {
    * Returns whether all management ports accept connections, or true if they are disabled. This
    * needs its own check, because a node can be in service before its management port is open.
    */
-  public boolean acceptHttp() {
+  public boolean areManagementPortsOpen() {
     synchronized (this) {
-      if (!http) {
+      if (!hasManagementPorts) {
         return true;
       }
     }
-    return IntStream.rangeClosed(1, count()).map(this::httpPortOf).allMatch(NodeProcesses::accepts);
+    return IntStream.rangeClosed(1, count())
+        .map(this::httpPortOf)
+        .allMatch(NodeProcesses::acceptsConnections);
   }
 
   /** Returns whether a port of the loopback address accepts connections. */
   @SuppressWarnings("AddressSelection") // A literal IP address needs no lookup.
-  public static boolean accepts(int port) {
+  public static boolean acceptsConnections(int port) {
     try (Socket socket = new Socket()) {
-      socket.connect(new InetSocketAddress("127.0.0.1", port), CONNECT_MILLIS);
+      socket.connect(new InetSocketAddress("127.0.0.1", port), CONNECT_TIMEOUT_MS);
       return true;
-    } catch (IOException notYet) {
+    } catch (IOException unavailable) {
       return false;
     }
   }
@@ -198,14 +213,14 @@ public final class NodeProcesses implements AutoCloseable {
    * @throws IllegalStateException if the cluster has been closed
    */
   public synchronized void start(int id) throws IOException {
-    List<String> node =
+    List<String> nodeArguments =
         new ArrayList<>(
             List.of(
                 "node",
                 "--id",
                 String.valueOf(id),
                 "--dir",
-                dataOf(id).toString(),
+                dataDirectoryOf(id).toString(),
                 "--host",
                 hostOf(id),
                 "--port",
@@ -215,15 +230,15 @@ public final class NodeProcesses implements AutoCloseable {
                 "--parent-pid",
                 String.valueOf(ProcessHandle.current().pid()),
                 "--seed"));
-    node.addAll(addresses());
-    node.addAll(arguments);
+    nodeArguments.addAll(remotingAddresses());
+    nodeArguments.addAll(arguments);
     if (!standaloneTuning) {
-      node.add("--application-settings");
+      nodeArguments.add("--application-settings");
     }
-    if (http) {
-      node.add("--http=" + httpPortOf(id));
+    if (hasManagementPorts) {
+      nodeArguments.add("--http=" + httpPortOf(id));
     }
-    start(id, node);
+    start(id, nodeArguments);
   }
 
   /** Starts a node by running the main class with the given arguments. */
@@ -234,19 +249,19 @@ public final class NodeProcesses implements AutoCloseable {
     }
 
     Files.createDirectories(directoryOf(id));
-    List<String> command = new ArrayList<>(launch.java());
+    List<String> command = new ArrayList<>(launch.javaCommand());
     for (PortKind port : PortKind.values()) {
-      command.add("-D" + port.setting() + "=" + portOf(id, port));
+      command.add("-D" + port.settingPath() + "=" + portOf(id, port));
     }
     command.add("-XX:+ExitOnOutOfMemoryError");
-    command.addAll(launch.jvm().apply(id));
+    command.addAll(launch.jvmOptions().apply(id));
     command.add(launch.main().getName());
     command.addAll(mainArguments);
     processes.put(
         id,
         new ProcessBuilder(command)
             .redirectErrorStream(true)
-            .redirectOutput(ProcessBuilder.Redirect.appendTo(logOf(id).toFile()))
+            .redirectOutput(ProcessBuilder.Redirect.appendTo(logFileOf(id).toFile()))
             .start());
   }
 
@@ -254,16 +269,17 @@ public final class NodeProcesses implements AutoCloseable {
    * Returns a Java command with this JVM's class path. It passes on any class data sharing archive,
    * so that the nodes start faster.
    */
-  private static List<String> javaOfThisProcess() {
+  private static List<String> currentJavaCommand() {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(ofClassArchive(ManagementFactory.getRuntimeMXBean().getInputArguments()));
+    command.addAll(
+        classDataSharingOptions(ManagementFactory.getRuntimeMXBean().getInputArguments()));
     command.addAll(List.of("-cp", System.getProperty("java.class.path")));
     return command;
   }
 
   /** Returns those JVM options that configure class data sharing. */
-  static List<String> ofClassArchive(List<String> jvmOptions) {
+  static List<String> classDataSharingOptions(List<String> jvmOptions) {
     return jvmOptions.stream()
         .filter(it -> it.startsWith("-XX:SharedArchiveFile=") || it.startsWith("-Xlog:cds"))
         .toList();
@@ -274,8 +290,8 @@ public final class NodeProcesses implements AutoCloseable {
    *
    * @param jvmOptions the options as one string, or null if there are none
    */
-  public static boolean namesCollector(@Nullable String jvmOptions) {
-    return jvmOptions != null && COLLECTOR.matcher(jvmOptions).find();
+  public static boolean selectsGarbageCollector(@Nullable String jvmOptions) {
+    return jvmOptions != null && GARBAGE_COLLECTOR_OPTION.matcher(jvmOptions).find();
   }
 
   /** Returns the node's process, or null if it was never started or was deliberately stopped. */
@@ -285,7 +301,7 @@ public final class NodeProcesses implements AutoCloseable {
 
   /** Kills the node with SIGKILL, and waits until it has exited. */
   public void kill(int id) throws InterruptedException {
-    Process process = remove(id);
+    Process process = removeProcess(id);
     process.destroyForcibly();
     process.waitFor();
   }
@@ -300,7 +316,7 @@ public final class NodeProcesses implements AutoCloseable {
    * so the caller must ensure that it exits.
    */
   public Process beginStop(int id) {
-    Process process = remove(id);
+    Process process = removeProcess(id);
     process.destroy();
     return process;
   }
@@ -314,36 +330,44 @@ public final class NodeProcesses implements AutoCloseable {
   }
 
   public synchronized boolean isPaused(int id) {
-    ProcessPause pause = pauses.get(id); return pause != null && pause.holds(process(id));
+    ProcessPause pause = pauses.get(id);
+    return pause != null && pause.isSuspending(process(id));
   }
 
   public synchronized void resume(int id) {
     ProcessPause pause = pauses.remove(id);
     if (pause != null) {
-      pause.end();
+      pause.resume();
     }
   }
 
   /**
-   * Suspends the node's process permanently, so that it neither responds nor closes its connections.
-   * The node then counts as stopped. The process is killed by {@link #close} at the latest.
+   * Suspends the node's process permanently, so that it neither responds nor closes its
+   * connections. The node then counts as stopped. The process is killed by {@link #close} at the
+   * latest.
    */
   public synchronized Process abandon(int id) throws IOException {
     pause(id);
     pauses.remove(id);
-    Process process = remove(id);
+    Process process = removeProcess(id);
     abandoned.removeIf(it -> !it.isAlive());
     abandoned.add(process);
     return process;
   }
 
-  private synchronized Process remove(int id) {
-    Process process = requireProcess(id); processes.remove(id); return process; }
+  private synchronized Process removeProcess(int id) {
+    Process process = requireProcess(id);
+    processes.remove(id);
+    return process;
+  }
 
-private Process requireProcess(int id) {
-Process process = process(id);
-if (process == null) { throw new IllegalStateException("node " + id + " was never started, or has already been stopped"); }
-return process;
+  private Process requireProcess(int id) {
+    Process process = process(id);
+    if (process == null) {
+      throw new IllegalStateException(
+          "node " + id + " was never started, or has already been stopped");
+    }
+    return process;
   }
 
   public synchronized void killAll() throws InterruptedException {
@@ -369,19 +393,19 @@ return process;
   }
 
   /** Returns the node's storage directory. */
-  public Path dataOf(int id) {
+  public Path dataDirectoryOf(int id) {
     return directoryOf(id).resolve("data");
   }
 
   /** Returns the file with the node's standard output and standard error. */
-  public Path logOf(int id) {
+  public Path logFileOf(int id) {
     return directoryOf(id).resolve("node.log");
   }
 
   /**
    * Kills all nodes. Use it instead of a graceful shutdown if their data will be deleted anyway.
    */
-  public synchronized void discard() {
+  public synchronized void killAllAndClose() {
     processes.values().forEach(Process::destroyForcibly);
     close();
   }
@@ -392,10 +416,10 @@ return process;
     closed = true;
     abandoned.forEach(process -> process.destroyForcibly().onExit().join());
     processes.values().forEach(Process::destroy);
-    long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(STOP_SECONDS);
+    long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(STOP_TIMEOUT_SECONDS);
     for (Process process : processes.values()) {
       try {
-        process.waitFor(Math.max(1, until - System.nanoTime()), TimeUnit.NANOSECONDS);
+        process.waitFor(Math.max(1, deadlineNanos - System.nanoTime()), TimeUnit.NANOSECONDS);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }

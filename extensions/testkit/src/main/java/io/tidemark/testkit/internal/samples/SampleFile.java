@@ -1,6 +1,5 @@
 package io.tidemark.testkit.internal.samples;
 
-import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.machine.internal.core.model.Payload;
@@ -17,6 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Maintains the file with which {@code MachineTestKit} checks that an application can still read
@@ -45,9 +45,12 @@ public final class SampleFile {
       return new Line(columns[0], Integer.parseInt(columns[1]), sample, columns[5]);
     }
 
-    /** Identifies the schema version, kind and classes that this line covers, regardless of its value. */
-    String key() {
-      return machineType + ' ' + version + ' ' + sample.key();
+    /**
+     * Identifies the schema version, kind and classes that this line covers, regardless of its
+     * value.
+     */
+    String coverageKey() {
+      return machineType + ' ' + version + ' ' + sample.coverageKey();
     }
 
     String text() {
@@ -73,33 +76,34 @@ public final class SampleFile {
    *
    * @param readers the reader for each state machine type, by the type's name
    */
-  public static void check(Path file, Map<String, SampleReader<?>> readers) {
+  public static void verifyAndExtend(Path file, Map<String, SampleReader<?>> readers) {
     try {
-      List<String> stored = Files.exists(file) ? Files.readAllLines(file) : List.of();
-      Set<String> known = verify(file, stored, readers);
-      List<String> all = new ArrayList<>(stored);
+      List<String> storedLines = Files.exists(file) ? Files.readAllLines(file) : List.of();
+      Set<String> coveredKeys = verifyLines(file, storedLines, readers);
+      List<String> allLines = new ArrayList<>(storedLines);
       readers.forEach(
-          (name, reader) -> {
-            List<Line> recorded = recordedLines(name, reader);
-            if (!recorded.stream().map(Line::key).allMatch(known::contains)) {
-              recorded.forEach(it -> all.add(it.text()));
+          (typeName, reader) -> {
+            List<Line> recorded = recordedLines(typeName, reader);
+            if (!recorded.stream().map(Line::coverageKey).allMatch(coveredKeys::contains)) {
+              recorded.forEach(it -> allLines.add(it.text()));
             }
           });
-      if (all.size() > stored.size()) {
+      if (allLines.size() > storedLines.size()) {
         Files.createDirectories(file.toAbsolutePath().getParent());
-        Files.writeString(file, String.join("\n", all) + '\n');
+        Files.writeString(file, String.join("\n", allLines) + '\n');
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  private static List<Line> recordedLines(String name, SampleReader<?> reader) {
+  private static List<Line> recordedLines(String typeName, SampleReader<?> reader) {
     List<Line> lines = new ArrayList<>();
     for (Sample sample : reader.recorder.samples()) {
       String contents = reader.read(sample);
-      boolean isBinary = sample.usesAkkaSerializer() || ResultCommand.isOne(sample.payload());
-      lines.add(new Line(name, reader.version(), sample, isBinary ? contents : ""));
+      boolean isBinary =
+          sample.usesAkkaSerializer() || ResultCommand.isResultCommand(sample.payload());
+      lines.add(new Line(typeName, reader.version(), sample, isBinary ? contents : ""));
     }
     return lines;
   }
@@ -108,15 +112,15 @@ public final class SampleFile {
    * Checks every line with the current code, and returns keys for the versions and classes that the
    * file already covers.
    */
-  private static Set<String> verify(
+  private static Set<String> verifyLines(
       Path file, List<String> lines, Map<String, SampleReader<?>> readers) {
-    Set<String> known = new HashSet<>();
+    Set<String> coveredKeys = new HashSet<>();
     for (int i = 0; i < lines.size(); i++) {
       try {
         if (!lines.get(i).isBlank()) {
           Line line = Line.parse(lines.get(i));
-          verify(line, readers.get(line.machineType()));
-          known.add(line.key());
+          verifyLine(line, readers.get(line.machineType()));
+          coveredKeys.add(line.coverageKey());
         }
       } catch (RuntimeException e) {
         throw new AssertionError(
@@ -125,10 +129,10 @@ public final class SampleFile {
             e);
       }
     }
-    return known;
+    return coveredKeys;
   }
 
-  private static void verify(Line line, @Nullable SampleReader<?> reader) {
+  private static void verifyLine(Line line, @Nullable SampleReader<?> reader) {
     if (reader == null) {
       throw new IllegalArgumentException(
           "the kit has no type '%s'; add it to MachineTestKit.of, or delete its lines"

@@ -1,11 +1,11 @@
 package io.tidemark.testkit.internal.samples;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.machine.internal.MachineTypeLogic;
 import io.tidemark.machine.internal.codec.schema.StructuralEquality;
 import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.testkit.internal.samples.SampleRecorder.Sample;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks that the current code of a state machine type understands the serialized values that
@@ -20,27 +20,29 @@ import java.util.function.Function;
 public final class SampleReader<S> {
   final SampleRecorder<S> recorder;
   private final MachineTypeLogic<S> logic;
-  private final Function<Payload, Object> externalCalls;
+  private final Function<Payload, Object> externalCallDecoder;
   private final Function<@Nullable Object, String> dump;
+
   /** The state that results from the samples read so far. */
   private S state;
 
   /** The last command or query, which declares the type of its reply. */
-  private Payload request = Payload.NONE;
+  private Payload lastRequest = Payload.NONE;
 
   /**
    * Creates a reader for the recorder's state machine type.
    *
-   * @param externalCalls deserializes an external call, whose class may only be known from its stub
+   * @param externalCallDecoder deserializes an external call, whose class may only be known from
+   *     its stub
    * @param dump describes the contents of a value
    */
   public SampleReader(
       SampleRecorder<S> recorder,
-      Function<Payload, Object> externalCalls,
+      Function<Payload, Object> externalCallDecoder,
       Function<@Nullable Object, String> dump) {
     this.recorder = recorder;
     this.logic = recorder.logic;
-    this.externalCalls = externalCalls;
+    this.externalCallDecoder = externalCallDecoder;
     this.dump = dump;
     this.state = logic.empty();
   }
@@ -51,14 +53,17 @@ public final class SampleReader<S> {
 
   /** Checks the next sample, and describes its value in one line. */
   String read(Sample sample) {
-    return textOf(valueOf(sample.kind(), sample.payload()));
+    return describe(decodeAndReplay(sample.kind(), sample.payload()));
   }
 
-  /** Deserializes a sample and returns its value. An event is also applied, and a resulting state or query reply is compared with what the current code computes. */
-  private @Nullable Object valueOf(String kind, Payload sample) {
+  /**
+   * Deserializes a sample and returns its value. An event is also applied, and a resulting state or
+   * query reply is compared with what the current code computes.
+   */
+  private @Nullable Object decodeAndReplay(String kind, Payload sample) {
     return switch (kind) {
       case "empty" -> {
-        if (!logic.wasEmpty(sample)) {
+        if (!logic.isCurrentOrFormerEmptyState(sample)) {
           throw new IllegalArgumentException(
               "the empty state has changed; declare SchemaChange.changeEmptyState");
         }
@@ -69,7 +74,7 @@ public final class SampleReader<S> {
         yield state;
       }
       case "command", "query" -> {
-        request = sample;
+        lastRequest = sample;
         yield logic.decodeCall(sample);
       }
       case "event" -> {
@@ -77,34 +82,36 @@ public final class SampleReader<S> {
         yield logic.decodeEvent(sample);
       }
       case "timer", "result" -> logic.decodeCall(sample);
-      case "call" -> externalCalls.apply(sample);
-      case "reply" -> replyOf(sample);
+      case "call" -> externalCallDecoder.apply(sample);
+      case "reply" -> decodeReply(sample);
       case "state" -> requireSame("the events give", state, logic.restore(sample));
       case "answer" ->
-          requireSame("the query gives", replyOf(logic.query(state, request)), replyOf(sample));
+          requireSame(
+              "the query gives", decodeReply(logic.query(state, lastRequest)), decodeReply(sample));
       default -> throw new IllegalArgumentException("'" + kind + "' is not a kind of sample");
     };
   }
 
-  private @Nullable Object replyOf(Payload reply) {
-    return logic.decodeReply(logic.decodeCall(request), reply);
+  private @Nullable Object decodeReply(Payload reply) {
+    return logic.decodeReply(logic.decodeCall(lastRequest), reply);
   }
 
   /**
    * Returns the stored value, or throws if the current code has produced a different one.
    *
-   * @param source begins the error message, as in "the events give"
+   * @param messagePrefix begins the error message, as in "the events give"
    */
-  @Nullable Object requireSame(String source, @Nullable Object now, @Nullable Object stored) {
-    if (!StructuralEquality.CONTENT.using(logic.converters()).match(now, stored)) {
+  @Nullable Object requireSame(
+      String messagePrefix, @Nullable Object current, @Nullable Object stored) {
+    if (!StructuralEquality.CONTENT.withConverters(logic.converters()).areEqual(current, stored)) {
       throw new IllegalArgumentException(
           "%s %s instead of %s; if you intend that, delete the line"
-              .formatted(source, textOf(now), textOf(stored)));
+              .formatted(messagePrefix, describe(current), describe(stored)));
     }
     return stored;
   }
 
-  private String textOf(@Nullable Object value) {
+  private String describe(@Nullable Object value) {
     return dump.apply(value).replaceAll("[\\s\\p{Cs}]", " ").strip();
   }
 }

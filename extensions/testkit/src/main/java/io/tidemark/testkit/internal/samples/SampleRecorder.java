@@ -23,11 +23,14 @@ import java.util.Set;
  * @param <S> the type of the state
  */
 public final class SampleRecorder<S> {
-  /** The number of steps after which a further step is kept only if it contains a class that no earlier step has. */
+  /**
+   * The number of steps after which a further step is kept only if it contains a class that no
+   * earlier step has.
+   */
   private static final int MAX_STEPS = 500;
 
   record Sample(String kind, Payload payload) {
-    String key() {
+    String coverageKey() {
       return kind + ' ' + classNames();
     }
 
@@ -36,8 +39,8 @@ public final class SampleRecorder<S> {
      * for its outcome.
      */
     String classNames() {
-      return ResultCommand.isOne(payload)
-          ? payload.type() + ' ' + ResultCommand.of(payload).reply().type()
+      return ResultCommand.isResultCommand(payload)
+          ? payload.type() + ' ' + ResultCommand.decode(payload).reply().type()
           : payload.type();
     }
 
@@ -48,53 +51,61 @@ public final class SampleRecorder<S> {
 
   final MachineTypeLogic<S> logic;
   private final Set<List<Sample>> steps = new LinkedHashSet<>();
-  private final Set<String> keys = new HashSet<>();
+  private final Set<String> coveredKeys = new HashSet<>();
 
   public SampleRecorder(MachineTypeLogic<S> logic) {
     this.logic = logic;
-    add(List.of(sample("empty", logic.snapshot(logic.empty()))));
+    addStep(List.of(copyToSample("empty", logic.snapshot(logic.empty()))));
   }
 
-  /** Records a step with a command, or with the result or failure of a message or external call, together with its effects. A message between state machines is recorded as its receiver's command. */
+  /**
+   * Records a step with a command, or with the result or failure of a message or external call,
+   * together with its effects. A message between state machines is recorded as its receiver's
+   * command.
+   */
   public void addCommand(S before, Payload command, Decision<S> decision, Payload reply, S after) {
-    boolean isResult = ResultCommand.isOne(command);
+    boolean isResult = ResultCommand.isResultCommand(command);
     List<Sample> step = new ArrayList<>();
-    step.add(sample("given", logic.snapshot(before)));
-    step.add(sample(isResult ? "result" : "command", command));
-    decision.events().forEach(it -> step.add(sample("event", it)));
+    step.add(copyToSample("given", logic.snapshot(before)));
+    step.add(copyToSample(isResult ? "result" : "command", command));
+    decision.events().forEach(it -> step.add(copyToSample("event", it)));
     decision.timers().stream()
         .filter(it -> it.command() != null)
-        .forEach(it -> step.add(sample("timer", it.command())));
+        .forEach(it -> step.add(copyToSample("timer", it.command())));
     decision.calls().stream()
         .filter(it -> it.request() != null)
-        .forEach(it -> step.add(sample("call", it.requireRequest())));
+        .forEach(it -> step.add(copyToSample("call", it.requireRequest())));
     if (!isResult) {
-      step.add(sample("reply", reply));
+      step.add(copyToSample("reply", reply));
     }
-    step.add(sample("state", logic.snapshot(after)));
-    add(step);
+    step.add(copyToSample("state", logic.snapshot(after)));
+    addStep(step);
   }
 
-  public void addQuery(S state, Payload query, Payload answer) {
-    add(
+  public void addQuery(S state, Payload query, Payload reply) {
+    addStep(
         List.of(
-            sample("given", logic.snapshot(state)),
-            sample("query", query),
-            sample("answer", answer)));
+            copyToSample("given", logic.snapshot(state)),
+            copyToSample("query", query),
+            copyToSample("answer", reply)));
   }
 
   List<Sample> samples() {
     return steps.stream().flatMap(List::stream).toList();
   }
 
-  private void add(List<Sample> step) {
-    if (keys.addAll(step.stream().map(Sample::key).toList()) || steps.size() < MAX_STEPS) {
+  private void addStep(List<Sample> step) {
+    if (coveredKeys.addAll(step.stream().map(Sample::coverageKey).toList())
+        || steps.size() < MAX_STEPS) {
       steps.add(step);
     }
   }
 
-  /** Creates a sample with a copy of the bytes, because they may be a view of a buffer that the runtime reuses. */
-  private static Sample sample(String kind, Payload payload) {
+  /**
+   * Creates a sample with a copy of the bytes, because they may be a view of a buffer that the
+   * runtime reuses.
+   */
+  private static Sample copyToSample(String kind, Payload payload) {
     return new Sample(
         kind, new Payload(payload.type(), ByteBuffer.wrap(ScalarFormat.bytesOf(payload.bytes()))));
   }

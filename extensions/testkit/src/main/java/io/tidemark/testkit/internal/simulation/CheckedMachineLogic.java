@@ -1,6 +1,5 @@
 package io.tidemark.testkit.internal.simulation;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.machine.internal.core.call.ExternalCallPolicy;
 import io.tidemark.machine.internal.core.call.ExternalCallProgress;
 import io.tidemark.machine.internal.core.model.MachineLogic;
@@ -17,6 +16,7 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Wraps the application's state machine handlers on a node of the test kit's simulation. The
@@ -26,7 +26,7 @@ import java.util.function.Supplier;
  * @param stubs the stubs for external calls, or null if such calls never complete
  */
 record CheckedMachineLogic<S>(
-    int node,
+    int nodeId,
     MachineLogic<S> logic,
     MachineSettings settings,
     HandlerChecks<S> checks,
@@ -54,8 +54,8 @@ record CheckedMachineLogic<S>(
   }
 
   @Override
-  public boolean wasEmpty(Payload snapshot) {
-    return logic.wasEmpty(snapshot);
+  public boolean isCurrentOrFormerEmptyState(Payload snapshot) {
+    return logic.isCurrentOrFormerEmptyState(snapshot);
   }
 
   @Override
@@ -65,22 +65,29 @@ record CheckedMachineLogic<S>(
 
   @Override
   public Decision<S> decide(S state, Payload command, Context context) {
-    return checks.decide(node, state, command, context);
+    return checks.decide(nodeId, state, command, context);
   }
 
   @Override
   public CallClass callClassOf(Payload request) {
     ExternalCallStubs testStubs = stubs;
-if (testStubs == null) { return new CallClass(request.type(), ExternalCallPolicy.DEFAULT.withConcurrency(1)); }
-return checks.guarded(() -> "Finding a stub for " + request.type() + " in withExternalCalls", () -> testStubs.callClassOf(checks.release, request));
+    if (testStubs == null) {
+      return new CallClass(request.type(), ExternalCallPolicy.DEFAULT.withConcurrency(1));
+    }
+    return checks.runOrFailTest(
+        () -> "Finding a stub for " + request.type() + " in withExternalCalls",
+        () -> testStubs.callClassOf(checks.release, request));
   }
 
   @Override
-  public Runnable attempt(
+  public Runnable attemptExternalCall(
       ExternalCallAction call,
       ExternalCallProgress progress,
       BiConsumer<@Nullable Payload, @Nullable Throwable> outcome) {
-    if (stubs == null) { return () -> {}; } return stubs.attempt(checks.release, call, progress, outcome);
+    if (stubs == null) {
+      return () -> {};
+    }
+    return stubs.attempt(checks.release, call, progress, outcome);
   }
 
   @Override
@@ -101,30 +108,31 @@ return checks.guarded(() -> "Finding a stub for " + request.type() + " in withEx
   @Override
   public Payload query(S state, Payload query) {
     if (!query.type().isEmpty()) {
-      Payload answer =
-          checks.guarded(() -> "The handler of " + query.type(), () -> logic.query(state, query));
-      checks.recordQuerySample(state, query, answer);
-      return answer;
+      Payload reply =
+          checks.runOrFailTest(
+              () -> "The handler of " + query.type(), () -> logic.query(state, query));
+      checks.recordQuerySample(state, query, reply);
+      return reply;
     }
     return new Payload("", StandardCharsets.UTF_8.encode(checks.dump(state)));
   }
 
   @Override
   public Payload snapshot(S state) {
-    return serializing(() -> logic.snapshot(state));
+    return runSnapshotOperation(() -> logic.snapshot(state));
   }
 
   @Override
   public S restore(Payload snapshot) {
-    return serializing(() -> logic.restore(snapshot));
+    return runSnapshotOperation(() -> logic.restore(snapshot));
   }
 
   @Override
-  public boolean matches(S state, Payload snapshot) {
-    return serializing(() -> logic.matches(state, snapshot));
+  public boolean matchesSnapshot(S state, Payload snapshot) {
+    return runSnapshotOperation(() -> logic.matchesSnapshot(state, snapshot));
   }
 
-  private <T> T serializing(Supplier<T> step) {
-    return checks.guarded(() -> "A snapshot", step);
+  private <T> T runSnapshotOperation(Supplier<T> operation) {
+    return checks.runOrFailTest(() -> "A snapshot", operation);
   }
 }

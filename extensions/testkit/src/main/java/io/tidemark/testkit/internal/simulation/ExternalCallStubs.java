@@ -1,6 +1,5 @@
 package io.tidemark.testkit.internal.simulation;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.machine.ExternalCalls;
 import io.tidemark.machine.internal.MachineTypeLogic;
 import io.tidemark.machine.internal.core.call.ExternalCallProgress;
@@ -17,6 +16,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the external calls of simulated state machines, such as a payment request, against the stub
@@ -29,41 +29,53 @@ import java.util.function.Supplier;
 final class ExternalCallStubs {
   private static final int MAX_DELAY_MS = 2_000;
 
-  
-
   private final VirtualTime time;
   private final Supplier<ExternalCalls> testStubs;
-  private final Map<ReleaseUnderTest<?>, MachineTypeLogic<?>> logics = new HashMap<>();
+  private final Map<ReleaseUnderTest<?>, MachineTypeLogic<?>> logicByRelease = new HashMap<>();
 
   /**
    * Hands the stubs' results to the test's thread. Any thread may complete a stub's stage, but the
    * simulation is not thread-safe.
    */
-  private final Queue<Runnable> completed = new ConcurrentLinkedQueue<>();
+  private final Queue<Runnable> completedResults = new ConcurrentLinkedQueue<>();
 
-  /** The stubs for which {@link #logics} was filled, or null before the first external call. */
-private @Nullable ExternalCalls current;
+  /**
+   * The stubs for which {@link #logicByRelease} was filled, or null before the first external call.
+   */
+  private @Nullable ExternalCalls currentStubs;
 
-private boolean hasFaults;
+  private boolean hasFaults;
+
   /** The number of attempts and results whose simulated delivery is still pending. */
-  private int inFlight;
+  private int deliveriesInFlight;
 
   ExternalCallStubs(VirtualTime time, Supplier<ExternalCalls> testStubs) {
     this.time = time;
     this.testStubs = testStubs;
-    this.hasFaults = !time.isCalm;
+    this.hasFaults = !time.isFaultFree;
   }
 
-  boolean hasFaults() { return hasFaults; }
+  boolean hasFaults() {
+    return hasFaults;
+  }
 
-/** Stops delaying and duplicating attempts and losing results, so that pending calls can finish. */
-void stopFaults() { hasFaults = false; }
+  /**
+   * Stops delaying and duplicating attempts and losing results, so that pending calls can finish.
+   */
+  void stopFaults() {
+    hasFaults = false;
+  }
 
-/** Returns the release's handlers with the current stubs, which the test may replace at any time. */
-MachineTypeLogic<?> logicOf(ReleaseUnderTest<?> release) {
-ExternalCalls stubs = testStubs.get();
-if (!stubs.equals(current)) { current = stubs; logics.clear(); }
-return logics.computeIfAbsent(release, it -> it.logicWith(stubs));
+  /**
+   * Returns the release's handlers with the current stubs, which the test may replace at any time.
+   */
+  MachineTypeLogic<?> logicOf(ReleaseUnderTest<?> release) {
+    ExternalCalls stubs = testStubs.get();
+    if (!stubs.equals(currentStubs)) {
+      currentStubs = stubs;
+      logicByRelease.clear();
+    }
+    return logicByRelease.computeIfAbsent(release, it -> it.logicWith(stubs));
   }
 
   MachineLogic.CallClass callClassOf(ReleaseUnderTest<?> release, Payload request) {
@@ -77,78 +89,89 @@ return logics.computeIfAbsent(release, it -> it.logicWith(stubs));
       ExternalCallProgress progress,
       BiConsumer<@Nullable Payload, @Nullable Throwable> outcome) {
     MachineTypeLogic<?> logic = logicOf(release);
-    BiConsumer<@Nullable Payload, @Nullable Throwable> lost = (reply, failure) -> {};
-    boolean isLost = happens(10);
+    BiConsumer<@Nullable Payload, @Nullable Throwable> discardOutcome = (reply, failure) -> {};
+    boolean isResultLost = shouldInjectFault(10);
     List<Runnable> cancellations = new ArrayList<>();
-    transmit(() -> cancellations.add(run(logic, call, progress, isLost ? lost : outcome)));
-    if (isLost) {
+    transmit(
+        () ->
+            cancellations.add(
+                invokeStub(logic, call, progress, isResultLost ? discardOutcome : outcome)));
+    if (isResultLost) {
       transmit(() -> outcome.accept(null, new IOException("the simulation has lost the result")));
     }
-    if (happens(10)) {
+    if (shouldInjectFault(10)) {
       // Duplicate the attempt, as a deposed leader might. The duplicate can arrive after the call
       // has completed (E10).
-      delay(MAX_DELAY_MS, () -> run(logic, call, progress, lost));
+      scheduleDelivery(MAX_DELAY_MS, () -> invokeStub(logic, call, progress, discardOutcome));
     }
     return () -> cancellations.forEach(Runnable::run);
   }
 
   /** Invokes the stub for an external call, and returns the action that cancels the attempt. */
-  private Runnable run(
+  private Runnable invokeStub(
       MachineTypeLogic<?> logic,
       ExternalCallAction call,
       ExternalCallProgress progress,
       BiConsumer<@Nullable Payload, @Nullable Throwable> outcome) {
-    time.step(() -> "the stub gets " + ObjectDump.of(logic.decodeRequest(call.requireRequest())));
+    time.trace(
+        () -> "the stub gets " + ObjectDump.of(logic.decodeExternalCall(call.requireRequest())));
     Runnable cancellation = () -> {};
     try {
       cancellation =
-          logic.attempt(
+          logic.attemptExternalCall(
               call,
               progress,
-              (reply, failure) -> completed.add(() -> end(outcome, reply, failure)));
+              (reply, failure) ->
+                  completedResults.add(() -> completeAttempt(outcome, reply, failure)));
     } catch (Throwable e) {
-      end(outcome, null, e);
+      completeAttempt(outcome, null, e);
     }
-    collect();
+    drainResults();
     return cancellation;
   }
 
-  /** Schedules the delivery of a stub's reply or failure. A failed assertion in the stub also fails the test, because the runtime would merely retry the call. */
-  private void end(BiConsumer<@Nullable Payload, @Nullable Throwable> outcome, @Nullable Payload reply, @Nullable Throwable failure) {
+  /**
+   * Schedules the delivery of a stub's reply or failure. A failed assertion in the stub also fails
+   * the test, because the runtime would merely retry the call.
+   */
+  private void completeAttempt(
+      BiConsumer<@Nullable Payload, @Nullable Throwable> outcome,
+      @Nullable Payload reply,
+      @Nullable Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     if (cause instanceof AssertionError) {
-      time.fail("A stub has failed: " + cause, cause);
+      time.recordFailure("A stub has failed: " + cause, cause);
     }
     transmit(() -> outcome.accept(reply, failure));
   }
 
   /** Schedules the delivery of all results that the stubs have produced since the last call. */
-  void collect() {
-    while (!completed.isEmpty()) {
-      completed.remove().run();
+  void drainResults() {
+    while (!completedResults.isEmpty()) {
+      completedResults.remove().run();
     }
   }
 
   boolean isIdle() {
-    return inFlight == 0;
+    return deliveriesInFlight == 0;
   }
 
   private void transmit(Runnable message) {
-    delay(happens(15) ? MAX_DELAY_MS : 10, message);
+    scheduleDelivery(shouldInjectFault(15) ? MAX_DELAY_MS : 10, message);
   }
 
-  private void delay(int maxMs, Runnable message) {
-    inFlight++;
-    time.within(
-        maxMs,
+  private void scheduleDelivery(int maxDelayMs, Runnable message) {
+    deliveriesInFlight++;
+    time.scheduleWithin(
+        maxDelayMs,
         () -> {
-          inFlight--;
+          deliveriesInFlight--;
           message.run();
         });
   }
 
   /** Returns true with the given probability while faults are enabled, and otherwise false. */
-  private boolean happens(int percent) {
+  private boolean shouldInjectFault(int percent) {
     return hasFaults && time.random.nextInt(100) < percent;
   }
 }

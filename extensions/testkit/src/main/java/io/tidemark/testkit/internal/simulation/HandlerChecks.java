@@ -1,8 +1,5 @@
 package io.tidemark.testkit.internal.simulation;
 
-import org.jspecify.annotations.Nullable;
-import java.util.function.Predicate;
-import java.util.Optional;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.internal.MachineTypeLogic;
 import io.tidemark.machine.internal.core.model.MachineLogic;
@@ -17,9 +14,12 @@ import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Invokes the application's state machine handlers during one simulation of the test kit, and fails
@@ -33,194 +33,240 @@ import java.util.stream.Collectors;
  * event's result.
  */
 final class HandlerChecks<S> {
-  private static final int MAX_REPEATED = 20;
+  private static final int MAX_SAMPLES_TO_REPEAT = 20;
 
   /** All timers that handlers have started. In an upgrade test, both releases share this list. */
-  final List<MachineLogic.Timer> timers;
+  final List<MachineLogic.Timer> startedTimers;
 
   final MachineTypeLogic<S> logic;
   final ReleaseUnderTest<S> release;
   private final VirtualTime time;
 
-  /** The recorder of serialized values for {@code MachineTestKit.checkSamples}, or null in other tests. */
-  private @Nullable SampleRecorder<S> samples;
+  /**
+   * The recorder of serialized values for {@code MachineTestKit.checkSamples}, or null in other
+   * tests.
+   */
+  private @Nullable SampleRecorder<S> sampleRecorder;
 
   /**
    * In an upgrade test, the checks of the newer release, which must be able to read all that this
    * release writes. Null if this is the newer or only release.
    */
-  private final @Nullable HandlerChecks<?> newer;
+  private final @Nullable HandlerChecks<?> newerChecks;
 
   /** A dump of each state object from when it was first seen, for detecting later mutation. */
-  private final IdentityHashMap<S, String> contents = new IdentityHashMap<>();
+  private final IdentityHashMap<S, String> originalDumps = new IdentityHashMap<>();
 
   /** A sample of events to apply again later, each with a state to which it was applied. */
-  private final Map<Payload, S> applied = new LinkedHashMap<>();
+  private final Map<Payload, S> sampledEvents = new LinkedHashMap<>();
 
   /** A sample of states on which the conditions of lists are evaluated again later. */
-  private final Map<String, S> tested = new LinkedHashMap<>();
+  private final Map<String, S> sampledListStates = new LinkedHashMap<>();
 
-  HandlerChecks(VirtualTime time, ReleaseUnderTest<S> release, @Nullable HandlerChecks<?> newer) {
+  HandlerChecks(
+      VirtualTime time, ReleaseUnderTest<S> release, @Nullable HandlerChecks<?> newerChecks) {
     this.time = time;
     this.release = release;
     this.logic = release.logic;
-    this.newer = newer;
-    this.timers = newer == null ? new ArrayList<>() : newer.timers;
+    this.newerChecks = newerChecks;
+    this.startedTimers = newerChecks == null ? new ArrayList<>() : newerChecks.startedTimers;
   }
 
-  /** Starts recording the serialized values of all commands and queries, and returns the recorder. */
-SampleRecorder<S> startRecordingSamples() { samples = new SampleRecorder<>(logic); return samples; }
+  /**
+   * Starts recording the serialized values of all commands and queries, and returns the recorder.
+   */
+  SampleRecorder<S> startRecordingSamples() {
+    sampleRecorder = new SampleRecorder<>(logic);
+    return sampleRecorder;
+  }
 
-void recordQuerySample(S state, Payload query, Payload reply) { if (samples != null) { samples.addQuery(state, query, reply); } }
+  void recordQuerySample(S state, Payload query, Payload reply) {
+    if (sampleRecorder != null) {
+      sampleRecorder.addQuery(state, query, reply);
+    }
+  }
 
-/** Generates a random command with the test's generator, and serializes it. */
-Payload newCommand() {
-    return guarded(
+  /** Generates a random command with the test's generator, and serializes it. */
+  Payload generateCommand() {
+    return runOrFailTest(
         () -> "Creating a command",
         () -> logic.encodeCall(release.spec.requireCommands().apply(time.random)));
   }
 
-  /** Runs a command handler, and checks that it has not mutated the state. The test's rules and queries run later, when the runtime computes the reply from the new state. */
-  Decision<S> decide(int node, S state, Payload command, Context context) {
-    String before = contentsOf(state);
-    Object call = read(command);
-    Supplier<String> handler = () -> "The handler of " + ObjectDump.of(call);
-    Decision<S> decision = guarded(handler, () -> logic.decide(state, command, context));
-    time.step(
+  /**
+   * Runs a command handler, and checks that it has not mutated the state. The test's rules and
+   * queries run later, when the runtime computes the reply from the new state.
+   */
+  Decision<S> decide(int nodeId, S state, Payload command, Context context) {
+    String originalDump = originalDumpOf(state);
+    Object request = decodeRequest(command);
+    Supplier<String> handlerName = () -> "The handler of " + ObjectDump.of(request);
+    Decision<S> decision = runOrFailTest(handlerName, () -> logic.decide(state, command, context));
+    time.trace(
         () ->
             "%s '%s' on node %s runs %s, with the events %s%s"
                 .formatted(
                     logic.name(),
                     context.machineId(),
-                    node,
-                    ObjectDump.of(call),
-                    decision.events().stream().map(this::nameOf).toList(),
+                    nodeId,
+                    ObjectDump.of(request),
+                    decision.events().stream().map(this::describeEvent).toList(),
                     decision.messages().stream()
-                        .map(it -> ", sends %s to '%s'".formatted(it.command().type(), it.id()))
+                        .map(
+                            it ->
+                                ", sends %s to '%s'"
+                                    .formatted(it.command().type(), it.receiverId()))
                         .collect(Collectors.joining())));
-    requireUnchanged(handler, state, before);
-    decision.timers().stream().filter(it -> it.command() != null).forEach(timers::add);
+    requireUnchanged(handlerName, state, originalDump);
+    decision.timers().stream().filter(it -> it.command() != null).forEach(startedTimers::add);
     return new Decision<>(
         decision.events(),
         decision.timers(),
         decision.messages(),
         decision.calls(),
         after -> {
-          Payload reply = guarded(handler, () -> decision.reply().apply(after));
-          requireUnchanged(handler, after, contentsOf(after));
-          checkRules(state, call, reply, after);
-          if (samples != null) {
-            samples.addCommand(state, command, decision, reply, after);
+          Payload reply = runOrFailTest(handlerName, () -> decision.reply().apply(after));
+          requireUnchanged(handlerName, after, originalDumpOf(after));
+          checkRules(state, request, reply, after);
+          if (sampleRecorder != null) {
+            sampleRecorder.addCommand(state, command, decision, reply, after);
           }
-          query(after);
+          runQueries(after);
           return reply;
         });
   }
 
-  private Object read(Payload call) {
-    return guarded(() -> "Reading " + call.type(), () -> logic.decodeCall(call));
+  private Object decodeRequest(Payload request) {
+    return runOrFailTest(() -> "Reading " + request.type(), () -> logic.decodeCall(request));
   }
 
-  /** Runs the test's queries on a state, and checks that they leave it unchanged and meet the test's rules. */
-  void query(S state) {
-    String before = contentsOf(state);
-    for (Object query : guarded(() -> "Creating a query", () -> release.queries(time.random))) {
-      Supplier<String> handler = () -> "The handler of " + ObjectDump.of(query);
-      Payload call = guarded(handler, () -> logic.encodeCall(query));
-      Payload answer = guarded(handler, () -> logic.query(state, call));
-      requireUnchanged(handler, state, before);
-      checkRules(state, query, answer, state);
-      if (newer != null) {
-        newer.read(call);
+  /**
+   * Runs the test's queries on a state, and checks that they leave it unchanged and meet the test's
+   * rules.
+   */
+  void runQueries(S state) {
+    String originalDump = originalDumpOf(state);
+    for (Object query :
+        runOrFailTest(() -> "Creating a query", () -> release.generateQueries(time.random))) {
+      Supplier<String> handlerName = () -> "The handler of " + ObjectDump.of(query);
+      Payload encodedQuery = runOrFailTest(handlerName, () -> logic.encodeCall(query));
+      Payload reply = runOrFailTest(handlerName, () -> logic.query(state, encodedQuery));
+      requireUnchanged(handlerName, state, originalDump);
+      checkRules(state, query, reply, state);
+      if (newerChecks != null) {
+        newerChecks.decodeRequest(encodedQuery);
       }
     }
   }
 
-  /** Checks the test's rules that apply to a command or query. The result of a message or external call has no reply, so only the rules for all commands apply to it. */
-  private void checkRules(S before, Object call, Payload bytes, S after) {
-    boolean isResult = call instanceof MachineTypeLogic.RequestWithReply;
+  /**
+   * Checks the test's rules that apply to a command or query. The result of a message or external
+   * call has no reply, so only the rules for all commands apply to it.
+   */
+  private void checkRules(S before, Object request, Payload encodedReply, S after) {
+    boolean isResult = request instanceof MachineTypeLogic.RequestWithReply;
     Object reply = null;
-if (!isResult) { reply = guarded(() -> "Reading the reply to " + ObjectDump.of(call), () -> Optional.ofNullable(logic.decodeReply(call, bytes))).orElse(null); }
-    MachineSpec.Step<S> step = new MachineSpec.Step<>(before, call, reply, after);
+    if (!isResult) {
+      reply =
+          runOrFailTest(
+                  () -> "Reading the reply to " + ObjectDump.of(request),
+                  () -> Optional.ofNullable(logic.decodeReply(request, encodedReply)))
+              .orElse(null);
+    }
+    MachineSpec.Step<S> step = new MachineSpec.Step<>(before, request, reply, after);
     for (MachineSpec.Rule<S> rule : release.spec.rules()) {
-      boolean applies = isResult ? rule.calls() == Command.class : rule.calls().isInstance(call);
-if (applies) {
+      boolean applies =
+          isResult ? rule.requestClass() == Command.class : rule.requestClass().isInstance(request);
+      if (applies) {
         release.unusedRules.remove(rule);
-        if (!guarded(rule::name, () -> rule.holds().test(step))) {
-          time.fail(
+        if (!runOrFailTest(rule::name, () -> rule.condition().test(step))) {
+          time.recordFailure(
               "%s is false after %s.%nBefore: %s%nAfter:  %s%nReply:  %s"
                   .formatted(
                       rule.name(),
-                      ObjectDump.of(call),
-                      contentsOf(before),
-                      contentsOf(after),
+                      ObjectDump.of(request),
+                      originalDumpOf(before),
+                      originalDumpOf(after),
                       ObjectDump.of(reply)));
         }
       }
     }
   }
 
-  /** Runs an event handler, and returns the new state. The test fails if the handler mutates the old state, or has computed a different result from the same input before. */
+  /**
+   * Runs an event handler, and returns the new state. The test fails if the handler mutates the old
+   * state, or has computed a different result from the same input before.
+   */
   S apply(S state, Payload event) {
-    String before = contentsOf(state);
-    Supplier<String> handler = () -> "The handler of " + nameOf(event);
-    S after = guarded(handler, () -> logic.apply(state, event));
-    requireUnchanged(handler, state, before);
-    String earlier = release.firstResult(before, event, contentsOf(after));
-    if (!earlier.equals(contentsOf(after))) {
-      time.fail(
+    String originalDump = originalDumpOf(state);
+    Supplier<String> handlerName = () -> "The handler of " + describeEvent(event);
+    S after = runOrFailTest(handlerName, () -> logic.apply(state, event));
+    requireUnchanged(handlerName, state, originalDump);
+    String firstResult = release.recordResultIfAbsent(originalDump, event, originalDumpOf(after));
+    if (!firstResult.equals(originalDumpOf(after))) {
+      time.recordFailure(
           "%s is not deterministic. Read clocks, time zones and random numbers in the command handler, and put them into the event.%nState:  %s%nFirst:  %s%nSecond: %s"
-              .formatted(handler.get(), before, earlier, contentsOf(after)));
+              .formatted(handlerName.get(), originalDump, firstResult, originalDumpOf(after)));
     }
-    if (applied.size() < MAX_REPEATED) {
-      applied.put(event, state);
+    if (sampledEvents.size() < MAX_SAMPLES_TO_REPEAT) {
+      sampledEvents.put(event, state);
     }
-    if (newer != null) {
-      newer.requireSameResult(snapshotOf(state), event, snapshotOf(after));
+    if (newerChecks != null) {
+      newerChecks.requireSameResult(snapshotOf(state), event, snapshotOf(after));
     }
     return after;
   }
 
   /**
-   * Returns whether a state belongs in the named list (a secondary index), and fails the test if the same state gave another result before.
-   * Nodes evaluate conditions only after events, so any other input would leave the list stale.
+   * Returns whether a state belongs in the named list (a secondary index), and fails the test if
+   * the same state gave another result before. Nodes evaluate conditions only after events, so any
+   * other input would leave the list stale.
    */
-  boolean isListed(String list, S state) {
-    String name = "The condition of the list '" + list + "'";
-    String before = contentsOf(state);
-    boolean isListed = guarded(() -> name, () -> conditionOf(list).test(state));
+  boolean isListed(String listName, S state) {
+    String name = "The condition of the list '" + listName + "'";
+    String originalDump = originalDumpOf(state);
+    boolean isListed = runOrFailTest(() -> name, () -> conditionOf(listName).test(state));
     String result = String.valueOf(isListed);
     if (!result.equals(
-        release.firstResult(before, new Payload(name, Payload.NONE.bytes()), result))) {
-      time.fail(
+        release.recordResultIfAbsent(
+            originalDump, new Payload(name, Payload.NONE.bytes()), result))) {
+      time.recordFailure(
           "%s is not deterministic. It may use only the state; let a timer change that.%nState: %s"
-              .formatted(name, before));
+              .formatted(name, originalDump));
     }
-    if (tested.size() < MAX_REPEATED) {
-      tested.putIfAbsent(before, state);
+    if (sampledListStates.size() < MAX_SAMPLES_TO_REPEAT) {
+      sampledListStates.putIfAbsent(originalDump, state);
     }
     return isListed;
   }
 
-/** Returns the condition that a state must meet to be in the named list, or throws if the type has no such list. */
-Predicate<? super S> conditionOf(String list) {
-Predicate<? super S> condition = logic.lists().get(list);
-if (condition == null) { throw new IllegalArgumentException("type '%s' has no list '%s'; it has %s".formatted(logic.name(), list, logic.lists().keySet())); }
-return condition;
-}
+  /**
+   * Returns the condition that a state must meet to be in the named list, or throws if the type has
+   * no such list.
+   */
+  Predicate<? super S> conditionOf(String listName) {
+    Predicate<? super S> condition = logic.lists().get(listName);
+    if (condition == null) {
+      throw new IllegalArgumentException(
+          "type '%s' has no list '%s'; it has %s"
+              .formatted(logic.name(), listName, logic.lists().keySet()));
+    }
+    return condition;
+  }
 
   /**
    * Applies an event to the state with this ID, and removes the entry if the result is the empty
    * state.
    */
-  void replay(Map<String, S> states, String id, Payload event) {
+  void replayEvent(Map<String, S> states, String id, Payload event) {
     S after = apply(states.getOrDefault(id, logic.empty()), event);
     states.compute(
-        id, (key, old) -> contentsOf(after).equals(contentsOf(logic.empty())) ? null : after);
+        id,
+        (key, old) -> originalDumpOf(after).equals(originalDumpOf(logic.empty())) ? null : after);
   }
 
   private Payload snapshotOf(S state) {
-    return guarded(() -> "A snapshot", () -> logic.snapshot(state));
+    return runOrFailTest(() -> "A snapshot", () -> logic.snapshot(state));
   }
 
   /**
@@ -228,12 +274,15 @@ return condition;
    * Otherwise, the state after an upgrade would depend on when the last snapshot was taken.
    */
   private void requireSameResult(Payload before, Payload event, Payload after) {
-    Supplier<String> reading = () -> "Reading a state of the older release";
-    S computed = apply(guarded(reading, () -> logic.restore(before)), event);
-    if (!guarded(reading, () -> logic.matches(computed, after))) {
-      time.fail(
+    Supplier<String> description = () -> "Reading a state of the older release";
+    S computed = apply(runOrFailTest(description, () -> logic.restore(before)), event);
+    if (!runOrFailTest(description, () -> logic.matchesSnapshot(computed, after))) {
+      time.recordFailure(
           "The releases disagree on %s. Use a new event for a new effect.%nOlder: %s%nNewer: %s"
-              .formatted(nameOf(event), ObjectDump.of(logic.restore(after)), contentsOf(computed)));
+              .formatted(
+                  describeEvent(event),
+                  ObjectDump.of(logic.restore(after)),
+                  originalDumpOf(computed)));
     }
   }
 
@@ -242,10 +291,11 @@ return condition;
    * reads the current date.
    */
   void repeatOnOtherDates() {
-    Map<Payload, S> some = new LinkedHashMap<>(applied);
-    ThreadLocalTimeZone.onTwoDates(() -> some.forEach((event, state) -> apply(state, event)));
-    for (String list : new TreeSet<>(logic.lists().keySet())) {
-      ThreadLocalTimeZone.onTwoDates(() -> tested.values().forEach(it -> isListed(list, it)));
+    Map<Payload, S> events = new LinkedHashMap<>(sampledEvents);
+    ThreadLocalTimeZone.runOnTwoDates(() -> events.forEach((event, state) -> apply(state, event)));
+    for (String listName : new TreeSet<>(logic.lists().keySet())) {
+      ThreadLocalTimeZone.runOnTwoDates(
+          () -> sampledListStates.values().forEach(it -> isListed(listName, it)));
     }
   }
 
@@ -253,32 +303,32 @@ return condition;
    * Repeats the sampled events with other iteration orders of {@code Set.of} and {@code Map.of}.
    * The order differs between real nodes, but not between simulated nodes, which share a JVM.
    */
-  void repeatInOtherOrders() {
-    applied.forEach(
+  void repeatInOtherIterationOrders() {
+    sampledEvents.forEach(
         (event, state) -> {
-          Supplier<String> handler = () -> "The handler of " + nameOf(event);
-          S usual = guarded(handler, () -> logic.apply(state, event));
-          int expected = StateFingerprint.of(usual, 0, logic.converters());
-          for (S other :
-              guarded(
-                  handler,
-                  () -> IterationOrderVariation.resultsOf(() -> logic.apply(state, event)))) {
+          Supplier<String> handlerName = () -> "The handler of " + describeEvent(event);
+          S usualResult = runOrFailTest(handlerName, () -> logic.apply(state, event));
+          int expectedFingerprint = StateFingerprint.of(usualResult, 0, logic.converters());
+          for (S otherResult :
+              runOrFailTest(
+                  handlerName,
+                  () -> IterationOrderVariation.runInEachOrder(() -> logic.apply(state, event)))) {
             // Compare fingerprints, as real replicas do, so that the mere order of a set in the
             // state is not reported.
-            if (expected != StateFingerprint.of(other, 0, logic.converters())) {
-              time.fail(
+            if (expectedFingerprint != StateFingerprint.of(otherResult, 0, logic.converters())) {
+              time.recordFailure(
                   "%s is not deterministic. Does it use the order of Set.of, Map.of or their copyOf? That differs between JVMs, so sort first.%nState:  %s%nFirst:  %s%nSecond: %s"
                       .formatted(
-                          handler.get(),
-                          contentsOf(state),
-                          ObjectDump.of(usual),
-                          ObjectDump.of(other)));
+                          handlerName.get(),
+                          originalDumpOf(state),
+                          ObjectDump.of(usualResult),
+                          ObjectDump.of(otherResult)));
             }
           }
         });
   }
 
-  private String nameOf(Payload event) {
+  private String describeEvent(Payload event) {
     try {
       return ObjectDump.of(logic.decodeEvent(event));
     } catch (IllegalArgumentException unreadable) {
@@ -287,38 +337,39 @@ return condition;
   }
 
   /** Returns a dump of the state as it was when this object was first seen. */
-  private String contentsOf(S state) {
-    return contents.computeIfAbsent(state, this::dump);
+  private String originalDumpOf(S state) {
+    return originalDumps.computeIfAbsent(state, this::dump);
   }
 
   String dump(@Nullable Object state) {
     return ObjectDump.of(state, logic.converters());
   }
 
-  private void requireUnchanged(Supplier<String> handler, S state, String before) {
-    String now = dump(state);
-    if (!now.equals(before)) {
-      time.fail(
+  private void requireUnchanged(Supplier<String> handlerName, S state, String originalDump) {
+    String currentDump = dump(state);
+    if (!currentDump.equals(originalDump)) {
+      time.recordFailure(
           "%s has changed its state. States must be immutable.%nBefore: %s%nAfter:  %s"
-              .formatted(handler.get(), before, now));
+              .formatted(handlerName.get(), originalDump, currentDump));
     }
   }
 
   /**
-   * Runs application code and returns its result. If the code throws, this method also records a test failure, because the runtime would catch the exception.
+   * Runs application code and returns its result. If the code throws, this method also records a
+   * test failure, because the runtime would catch the exception.
    *
-   * @param what names the code in the failure message
+   * @param description names the code in the failure message
    */
-  <T> T guarded(Supplier<String> what, Supplier<T> step) {
+  <T> T runOrFailTest(Supplier<String> description, Supplier<T> code) {
     try {
-      return step.get();
+      return code.get();
     } catch (RuntimeException | AssertionError e) {
       // During an upgrade, the older release may meet data that it cannot read. The runtime handles
       // that, so it is no test failure.
-      if (newer != null && e instanceof UnreadablePayloadException) {
+      if (newerChecks != null && e instanceof UnreadablePayloadException) {
         throw e;
       }
-      time.fail(what.get() + " has failed: " + e, e);
+      time.recordFailure(description.get() + " has failed: " + e, e);
       throw new IllegalStateException(e);
     }
   }

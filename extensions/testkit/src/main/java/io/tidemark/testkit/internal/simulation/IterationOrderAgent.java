@@ -1,6 +1,5 @@
 package io.tidemark.testkit.internal.simulation;
 
-import org.jspecify.annotations.Nullable;
 import com.sun.tools.attach.VirtualMachine;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
@@ -15,6 +14,7 @@ import java.security.ProtectionDomain;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A Java agent that changes the iteration order of {@code Set.of} and {@code Map.of} for one
@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  * nested classes.
  */
 public final class IterationOrderAgent implements ClassFileTransformer {
-  private static final String OWNER = "java.util.ImmutableCollections";
+  private static final String IMMUTABLE_COLLECTIONS = "java.util.ImmutableCollections";
   private static final int UTF8 = 1;
   private static final int LONG = 5;
   private static final int DOUBLE = 6;
@@ -35,7 +35,7 @@ public final class IterationOrderAgent implements ClassFileTransformer {
   private static final int FIELD = 9;
   private static final int METHOD = 10;
   private static final int NAME_AND_TYPE = 12;
-  private static final int POOL_COUNT_AT = 8;
+  private static final int POOL_COUNT_POSITION = 8;
   private static final int ADDED_CONSTANTS = 6;
   private static final byte GETSTATIC = (byte) 0xB2;
   private static final byte INVOKESTATIC = (byte) 0xB8;
@@ -44,16 +44,18 @@ public final class IterationOrderAgent implements ClassFileTransformer {
    * The size in bytes of each kind of constant pool entry, indexed by tag (JVMS 4.4). For a UTF-8
    * entry, the string's length must be added.
    */
-  private static final int[] SIZES = {
+  private static final int[] CONSTANT_SIZES = {
     0, 3, 0, 5, 5, 9, 9, 3, 3, 5, 5, 5, 5, 0, 0, 4, 3, 5, 5, 3, 3
   };
 
-  private static volatile long usualSalt;
-  private static volatile boolean usualReverse;
+  private static volatile long originalSalt;
+  private static volatile boolean originalReverse;
+
   /** The thread for which the iteration order is currently changed, or null. */
-  private static volatile @Nullable Thread thread;
+  private static volatile @Nullable Thread affectedThread;
+
   /** Which of the four iteration orders that thread sees, from 0 to 3. */
-  private static int order;
+  private static int orderIndex;
 
   private IterationOrderAgent() {}
 
@@ -68,36 +70,38 @@ public final class IterationOrderAgent implements ClassFileTransformer {
   }
 
   /** Rewrites the JDK's immutable sets and maps. The JVM calls it when the agent is attached. */
-  public static void agentmain(String arguments, Instrumentation jvm) throws Exception {
+  public static void agentmain(String arguments, Instrumentation instrumentation) throws Exception {
     if (IterationOrderAgent.class.getClassLoader() != null) {
       throw new IllegalStateException("the test kit is not on the class path");
     }
-    Class<?> owner = Class.forName(OWNER);
-    Module own = IterationOrderAgent.class.getModule();
-    jvm.redefineModule(
+    Class<?> owner = Class.forName(IMMUTABLE_COLLECTIONS);
+    Module agentModule = IterationOrderAgent.class.getModule();
+    instrumentation.redefineModule(
         owner.getModule(),
-        Set.of(own),
+        Set.of(agentModule),
         Map.of(),
-        Map.of("java.util", Set.of(own)),
+        Map.of("java.util", Set.of(agentModule)),
         Set.of(),
         Map.of());
-    usualSalt = (long) constant(owner, "SALT32L");
-    usualReverse = (boolean) constant(owner, "REVERSE");
-    Class<?>[] users =
+    originalSalt = (long) readStaticField(owner, "SALT32L");
+    originalReverse = (boolean) readStaticField(owner, "REVERSE");
+    Class<?>[] collectionClasses =
         Stream.of(owner.getNestMembers())
-            .filter(it -> isUser(it.getName()))
+            .filter(it -> isImmutableSetOrMap(it.getName()))
             .toArray(Class<?>[]::new);
     IterationOrderAgent agent = new IterationOrderAgent();
-    jvm.addTransformer(agent, true);
-    jvm.retransformClasses(users);
-    jvm.removeTransformer(agent);
+    instrumentation.addTransformer(agent, true);
+    instrumentation.retransformClasses(collectionClasses);
+    instrumentation.removeTransformer(agent);
   }
 
-  private static boolean isUser(String name) {
-    return name.startsWith(OWNER + "$Set") || name.startsWith(OWNER + "$Map");
+  private static boolean isImmutableSetOrMap(String name) {
+    return name.startsWith(IMMUTABLE_COLLECTIONS + "$Set")
+        || name.startsWith(IMMUTABLE_COLLECTIONS + "$Map");
   }
 
-  private static Object constant(Class<?> owner, String name) throws ReflectiveOperationException {
+  private static Object readStaticField(Class<?> owner, String name)
+      throws ReflectiveOperationException {
     Field field = owner.getDeclaredField(name);
     field.setAccessible(true);
     return field.get(null);
@@ -108,32 +112,48 @@ public final class IterationOrderAgent implements ClassFileTransformer {
    * collection's hash table, and going forwards or backwards.
    */
   public static synchronized void inEachOrder(Runnable code) {
-    thread = Thread.currentThread();
+    affectedThread = Thread.currentThread();
     try {
-      for (order = 0; order < 4; order++) {
+      for (orderIndex = 0; orderIndex < 4; orderIndex++) {
         code.run();
       }
     } finally {
-      thread = null;
+      affectedThread = null;
     }
   }
 
-  /** Returns the value that replaces the JDK's {@code SALT32L}, which selects where an iteration starts. */
+  /**
+   * Returns the value that replaces the JDK's {@code SALT32L}, which selects where an iteration
+   * starts.
+   */
   public static long salt() {
-    return Thread.currentThread().equals(thread) ? (order / 2L) << 31 : usualSalt;
+    return Thread.currentThread().equals(affectedThread) ? (orderIndex / 2L) << 31 : originalSalt;
   }
 
-  /** Returns the value that replaces the JDK's {@code REVERSE}, which selects the direction of an iteration. */
+  /**
+   * Returns the value that replaces the JDK's {@code REVERSE}, which selects the direction of an
+   * iteration.
+   */
   public static boolean reverse() {
-    return Thread.currentThread().equals(thread) ? order % 2 == 1 : usualReverse;
+    return Thread.currentThread().equals(affectedThread) ? orderIndex % 2 == 1 : originalReverse;
   }
 
   @Override
   public byte @Nullable [] transform(
-      @Nullable ClassLoader loader, String name, @Nullable Class<?> type, ProtectionDomain domain, byte[] bytes) {
-    if (type == null || !isUser(type.getName())) { return null; }
-try { byte[] saltRedirected = redirect(bytes, /* field= */ "SALT32L", /* method= */ "salt", /* signature= */ "()J");
-return redirect(saltRedirected, /* field= */ "REVERSE", /* method= */ "reverse", /* signature= */ "()Z");
+      @Nullable ClassLoader loader,
+      String name,
+      @Nullable Class<?> type,
+      ProtectionDomain domain,
+      byte[] bytes) {
+    if (type == null || !isImmutableSetOrMap(type.getName())) {
+      return null;
+    }
+    try {
+      byte[] saltRedirected =
+          redirectFieldReads(
+              bytes, /* field= */ "SALT32L", /* method= */ "salt", /* signature= */ "()J");
+      return redirectFieldReads(
+          saltRedirected, /* field= */ "REVERSE", /* method= */ "reverse", /* signature= */ "()Z");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -143,31 +163,33 @@ return redirect(saltRedirected, /* field= */ "REVERSE", /* method= */ "reverse",
    * Rewrites a class file so that each read of the static field calls a method of this agent
    * instead. Both instructions have the same length and stack effect, so no jump offsets change.
    */
-  private static byte[] redirect(byte[] bytes, String field, String method, String signature)
-      throws IOException {
+  private static byte[] redirectFieldReads(
+      byte[] bytes, String field, String method, String signature) throws IOException {
     byte[] copy = bytes.clone();
     ByteBuffer file = ByteBuffer.wrap(copy);
-    int[] starts = constantsOf(file);
-    int count = starts.length - 1;
-    int end = starts[count];
-    for (int at = end; at + 2 < bytes.length; at++) {
-      if (bytes[at] == GETSTATIC && field.equals(fieldOf(file, starts, file.getChar(at + 1)))) {
-        file.put(at, INVOKESTATIC).putChar(at + 1, (char) (count + ADDED_CONSTANTS - 1));
+    int[] constantPositions = findConstantPositions(file);
+    int constantCount = constantPositions.length - 1;
+    int poolEnd = constantPositions[constantCount];
+    for (int position = poolEnd; position + 2 < bytes.length; position++) {
+      if (bytes[position] == GETSTATIC
+          && field.equals(fieldNameAt(file, constantPositions, file.getChar(position + 1)))) {
+        file.put(position, INVOKESTATIC)
+            .putChar(position + 1, (char) (constantCount + ADDED_CONSTANTS - 1));
       }
     }
-    file.putChar(POOL_COUNT_AT, (char) (count + ADDED_CONSTANTS));
+    file.putChar(POOL_COUNT_POSITION, (char) (constantCount + ADDED_CONSTANTS));
     ByteArrayOutputStream result = new ByteArrayOutputStream();
     DataOutputStream out = new DataOutputStream(result);
-    out.write(copy, 0, end);
+    out.write(copy, 0, poolEnd);
     for (String text :
         new String[] {IterationOrderAgent.class.getName().replace('.', '/'), method, signature}) {
       out.write(UTF8);
       out.writeUTF(text);
     }
-    writeConstant(out, CLASS, count);
-    writeConstant(out, NAME_AND_TYPE, count + 1, count + 2);
-    writeConstant(out, METHOD, count + 3, count + 4);
-    out.write(copy, end, bytes.length - end);
+    writeConstant(out, CLASS, constantCount);
+    writeConstant(out, NAME_AND_TYPE, constantCount + 1, constantCount + 2);
+    writeConstant(out, METHOD, constantCount + 3, constantCount + 4);
+    out.write(copy, poolEnd, bytes.length - poolEnd);
     return result.toByteArray();
   }
 
@@ -180,30 +202,32 @@ return redirect(saltRedirected, /* field= */ "REVERSE", /* method= */ "reverse",
   }
 
   /** Returns the byte position of each constant pool entry, followed by the end of the pool. */
-  private static int[] constantsOf(ByteBuffer file) {
-    int[] starts = new int[file.getChar(POOL_COUNT_AT) + 1];
+  private static int[] findConstantPositions(ByteBuffer file) {
+    int[] constantPositions = new int[file.getChar(POOL_COUNT_POSITION) + 1];
     int index = 1;
-    starts[index] = POOL_COUNT_AT + 2;
-    while (index < starts.length - 1) {
-      int at = starts[index];
-      int tag = file.get(at);
+    constantPositions[index] = POOL_COUNT_POSITION + 2;
+    while (index < constantPositions.length - 1) {
+      int position = constantPositions[index];
+      int tag = file.get(position);
       // An eight-byte constant occupies two indexes of the pool (JVMS 4.4.5).
-int slots = (tag == LONG || tag == DOUBLE) ? 2 : 1; index += slots;
-      starts[index] = at + SIZES[tag] + (tag == UTF8 ? file.getChar(at + 1) : 0);
+      int slots = (tag == LONG || tag == DOUBLE) ? 2 : 1;
+      index += slots;
+      constantPositions[index] =
+          position + CONSTANT_SIZES[tag] + (tag == UTF8 ? file.getChar(position + 1) : 0);
     }
-    return starts;
+    return constantPositions;
   }
 
   /**
    * Returns the name of the field to which a constant pool entry refers, or an empty string if the
    * entry is not a field reference.
    */
-  private static String fieldOf(ByteBuffer file, int[] starts, int index) {
-    if (index >= starts.length - 1 || file.get(starts[index]) != FIELD) {
+  private static String fieldNameAt(ByteBuffer file, int[] constantPositions, int index) {
+    if (index >= constantPositions.length - 1 || file.get(constantPositions[index]) != FIELD) {
       return "";
     }
-    int nameAndType = starts[file.getChar(starts[index] + 3)];
-    int name = starts[file.getChar(nameAndType + 1)];
+    int nameAndType = constantPositions[file.getChar(constantPositions[index] + 3)];
+    int name = constantPositions[file.getChar(nameAndType + 1)];
     return StandardCharsets.UTF_8.decode(file.slice(name + 3, file.getChar(name + 1))).toString();
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.testkit.internal.simulation;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.io.InputStream;
@@ -17,6 +16,7 @@ import java.util.jar.Attributes;
 import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs an event handler several times, each with a different iteration order of {@code Set.of} and
@@ -31,16 +31,19 @@ final class IterationOrderVariation {
    * The agent's class name. A class literal would load the agent with the application's class
    * loader instead of the bootstrap class loader.
    */
-  private static final String AGENT =
+  private static final String AGENT_CLASS =
       IterationOrderVariation.class.getPackageName() + ".IterationOrderAgent";
 
   /** The agent's method that varies the order, or null if the agent could not be attached. */
-  private static final @Nullable Method IN_EACH_ORDER = install();
+  private static final @Nullable Method IN_EACH_ORDER = installAgent();
 
   private IterationOrderVariation() {}
 
-  /** Runs the code once in each iteration order, and returns the results. The list is empty if the agent could not be attached. */
-  static <T> List<T> resultsOf(Supplier<T> code) {
+  /**
+   * Runs the code once in each iteration order, and returns the results. The list is empty if the
+   * agent could not be attached.
+   */
+  static <T> List<T> runInEachOrder(Supplier<T> code) {
     List<T> results = new ArrayList<>();
     try {
       if (IN_EACH_ORDER != null) {
@@ -52,10 +55,10 @@ final class IterationOrderVariation {
     return results;
   }
 
-  private static @Nullable Method install() {
+  private static @Nullable Method installAgent() {
     try {
       attach(writeJar());
-      return Class.forName(AGENT, true, null).getMethod("inEachOrder", Runnable.class);
+      return Class.forName(AGENT_CLASS, true, null).getMethod("inEachOrder", Runnable.class);
     } catch (IOException | ReflectiveOperationException e) {
       EscapingLogger.of(IterationOrderVariation.class)
           .warn(
@@ -69,12 +72,12 @@ final class IterationOrderVariation {
     Path jar = Files.createTempFile("tidemark-orders", ".jar");
     jar.toFile().deleteOnExit();
     Manifest manifest = new Manifest();
-    Attributes main = manifest.getMainAttributes();
-    main.putValue("Manifest-Version", "1.0");
-    main.putValue("Agent-Class", AGENT);
-    main.putValue("Boot-Class-Path", jar.getFileName().toString());
-    main.putValue("Can-Retransform-Classes", "true");
-    String entry = AGENT.replace('.', '/') + ".class";
+    Attributes attributes = manifest.getMainAttributes();
+    attributes.putValue("Manifest-Version", "1.0");
+    attributes.putValue("Agent-Class", AGENT_CLASS);
+    attributes.putValue("Boot-Class-Path", jar.getFileName().toString());
+    attributes.putValue("Can-Retransform-Classes", "true");
+    String entry = AGENT_CLASS.replace('.', '/') + ".class";
     try (JarOutputStream out = new JarOutputStream(Files.newOutputStream(jar), manifest);
         InputStream in = IterationOrderVariation.class.getResourceAsStream('/' + entry)) {
       out.putNextEntry(new JarEntry(entry));
@@ -85,9 +88,9 @@ final class IterationOrderVariation {
 
   private static void attach(Path jar) throws IOException {
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-    String self = Long.toString(ProcessHandle.current().pid());
+    String pid = Long.toString(ProcessHandle.current().pid());
     ProcessBuilder builder =
-        new ProcessBuilder(java, "-cp", jar.toString(), AGENT, self, jar.toString());
+        new ProcessBuilder(java, "-cp", jar.toString(), AGENT_CLASS, pid, jar.toString());
     // These variables may configure a debugger port, which the child process could not bind again.
     builder.environment().keySet().removeAll(Set.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS"));
     Process process = builder.redirectErrorStream(true).start();

@@ -1,7 +1,7 @@
 package io.tidemark.testkit.internal.simulation;
 
-import org.jspecify.annotations.Nullable;
 import static java.util.Objects.requireNonNull;
+
 import akka.actor.typed.ActorSystem;
 import io.tidemark.machine.MachineType;
 import java.util.List;
@@ -9,6 +9,7 @@ import java.util.Random;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The immutable configuration of the test kit's randomized test of a state machine type ({@code
@@ -28,28 +29,34 @@ public record MachineSpec<S>(
     List<Rule<S>> rules,
     @Nullable ActorSystem<?> system) {
   /** A command or query that has run, with its reply and the states before and after it. */
-  public record Step<S>(S before, Object call, @Nullable Object reply, S after) {}
+  public record Step<S>(S before, Object request, @Nullable Object reply, S after) {}
 
   /** An invariant that must hold after every command or query of the given class. */
-  public record Rule<S>(String name, Class<?> calls, Predicate<Step<S>> holds) {}
+  public record Rule<S>(String name, Class<?> requestClass, Predicate<Step<S>> condition) {}
 
-  public static <S> MachineSpec<S> of(MachineType<?, S> type, @Nullable Function<Random, ?> commands) {
-    return new MachineSpec<>(type, commands, /* queries= */ null, /* rules= */ List.of(), /* system= */ null); }
-
-/** Returns the generator of random commands, which every randomized test must have. */
-Function<Random, ?> requireCommands() { return requireNonNull(commands, "a randomized test needs a generator of commands"); }
-
-  public MachineSpec<S> withRule(String name, Class<?> calls, Predicate<Step<S>> holds) {
-    List<Rule<S>> all =
-        Stream.concat(rules.stream(), Stream.of(new Rule<>(name, calls, holds))).toList();
-    return new MachineSpec<>(type, commands, queries, all, system);
+  public static <S> MachineSpec<S> of(
+      MachineType<?, S> type, @Nullable Function<Random, ?> commands) {
+    return new MachineSpec<>(
+        type, commands, /* queries= */ null, /* rules= */ List.of(), /* system= */ null);
   }
 
-  public MachineSpec<S> withQueries(Function<Random, ?> others) {
-    return new MachineSpec<>(type, commands, others, rules, system);
+  /** Returns the generator of random commands, which every randomized test must have. */
+  Function<Random, ?> requireCommands() {
+    return requireNonNull(commands, "a randomized test needs a generator of commands");
   }
 
-  public MachineSpec<S> withSystem(ActorSystem<?> other) {
-    return new MachineSpec<>(type, commands, queries, rules, other);
+  public MachineSpec<S> withRule(String name, Class<?> requestClass, Predicate<Step<S>> condition) {
+    List<Rule<S>> allRules =
+        Stream.concat(rules.stream(), Stream.of(new Rule<>(name, requestClass, condition)))
+            .toList();
+    return new MachineSpec<>(type, commands, queries, allRules, system);
+  }
+
+  public MachineSpec<S> withQueries(Function<Random, ?> newQueries) {
+    return new MachineSpec<>(type, commands, newQueries, rules, system);
+  }
+
+  public MachineSpec<S> withSystem(ActorSystem<?> newSystem) {
+    return new MachineSpec<>(type, commands, queries, rules, newSystem);
   }
 }

@@ -1,8 +1,7 @@
 package io.tidemark.testkit.internal.simulation;
 
-
-
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import akka.actor.typed.ActorSystem;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.machine.ExternalCalls;
@@ -13,7 +12,6 @@ import io.tidemark.machine.internal.core.messaging.MessagesStatus;
 import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
 import io.tidemark.testkit.internal.samples.SampleFile;
 import io.tidemark.testkit.internal.samples.SampleReader;
-import io.tidemark.testkit.internal.samples.SampleRecorder;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -43,36 +41,42 @@ import org.jspecify.annotations.Nullable;
 public final class ModelApplication {
   private static final Duration YEAR = Duration.ofDays(365);
 
-  /** The maximum number of clock jumps while waiting for work to finish, which periodic timers never do. */
-  private static final int ROUNDS = 64;
+  /**
+   * The maximum number of clock jumps while waiting for work to finish, which periodic timers never
+   * do.
+   */
+  private static final int MAX_CLOCK_JUMPS = 64;
 
   /** The number of clock jumps after which the minimum length of a jump doubles each time. */
-  private static final int EXACT_ROUNDS = 24;
+  private static final int EXACT_CLOCK_JUMPS = 24;
+
   /** The maximum number of further clock jumps if a rule fails while timers are still pending. */
-  private static final int EXTRA_ROUNDS = 2_000;
+  private static final int EXTRA_CLOCK_JUMPS = 2_000;
+
   private static final long MIN_RETRY_JUMP_MS = 100;
-private static final int MAX_STATES_SHOWN = 50;
+  private static final int MAX_STATES_SHOWN = 50;
   private static final int MAX_PARKED_SHOWN = 5;
 
   private final VirtualTime time;
   private final ExternalCallStubs stubs;
   private final Collection<ModelCluster> partitions;
-  private final Map<String, ModelMachines<?>> types = new LinkedHashMap<>();
+  private final Map<String, ModelMachines<?>> machinesByType = new LinkedHashMap<>();
 
   private ModelApplication(
-      VirtualTime time, List<ReleaseUnderTest<?>> releases, Supplier<ExternalCalls> calls) {
+      VirtualTime time, List<ReleaseUnderTest<?>> releases, Supplier<ExternalCalls> testStubs) {
     this.time = time;
-    stubs = new ExternalCallStubs(time, calls);
+    stubs = new ExternalCallStubs(time, testStubs);
     ModelTopics topics = new ModelTopics(time);
     Map<PartitionId, ModelCluster> clusters = new LinkedHashMap<>();
     releases.forEach(
-        it -> types.put(it.logic.name(), new ModelMachines<>(topics, clusters, it, stubs)));
+        it ->
+            machinesByType.put(it.logic.name(), new ModelMachines<>(topics, clusters, it, stubs)));
     partitions = clusters.values();
-    types.forEach((name, it) -> time.runUntil(name + " has started", it::hasStarted));
-    if (!time.isCalm) {
+    machinesByType.forEach((name, it) -> time.runUntil(name + " has started", it::hasStarted));
+    if (!time.isFaultFree) {
       partitions.forEach(it -> it.startFaults(400 * partitions.size()));
       if (time.random.nextBoolean()) {
-        time.repeat(1_500, stubs::hasFaults, this::jumpToTimer);
+        time.repeatWhile(1_500, stubs::hasFaults, this::advanceToNextTimer);
       }
     }
   }
@@ -88,32 +92,37 @@ private static final int MAX_STATES_SHOWN = 50;
     CodecContext codec =
         ReleaseUnderTest.codecOf(system, Thread.currentThread().getContextClassLoader());
     List<ReleaseUnderTest<?>> releases = new ArrayList<>();
-    types.forEach(it -> releases.add(new ReleaseUnderTest<>(MachineSpec.of(it, /* commands= */ null), codec)));
-    return (time, calls) -> new ModelApplication(time, releases, calls);
+    types.forEach(
+        it ->
+            releases.add(new ReleaseUnderTest<>(MachineSpec.of(it, /* commands= */ null), codec)));
+    return (time, testStubs) -> new ModelApplication(time, releases, testStubs);
   }
 
   @SuppressWarnings("unchecked") // As on a node, the name identifies a type.
   public <S> ModelMachines<S> machines(MachineType<?, S> type) {
-    if (!types.containsKey(type.name())) {
-      throw new IllegalArgumentException(missing(type.name()));
+    if (!machinesByType.containsKey(type.name())) {
+      throw new IllegalArgumentException(unknownTypeMessage(type.name()));
     }
-    return (ModelMachines<S>) types.get(type.name());
+    return (ModelMachines<S>) machinesByType.get(type.name());
   }
 
   /** Records the values of a scenario, and then verifies and extends the sample file. */
   public void checkSamples(Path file, Runnable scenario) {
     Map<String, SampleReader<?>> readers = new LinkedHashMap<>();
-    types.forEach((name, machines) -> readers.put(name, startRecording(machines.checks)));
+    machinesByType.forEach((name, machines) -> readers.put(name, startRecording(machines.checks)));
     scenario.run();
     settle();
-    SampleFile.check(file, readers);
+    SampleFile.verifyAndExtend(file, readers);
   }
 
   private <S> SampleReader<S> startRecording(HandlerChecks<S> checks) {
-    return new SampleReader<>(checks.startRecordingSamples(), call -> stubs.logicOf(checks.release).decodeRequest(call), checks::dump);
+    return new SampleReader<>(
+        checks.startRecordingSamples(),
+        call -> stubs.logicOf(checks.release).decodeExternalCall(call),
+        checks::dump);
   }
 
-  private static String missing(String type) {
+  private static String unknownTypeMessage(String type) {
     return "The kit has no type '%s'; add it to MachineTestKit.of".formatted(type);
   }
 
@@ -123,8 +132,8 @@ private static final int MAX_STATES_SHOWN = 50;
 
   /** Runs the pending work, and returns true unless an external call is still pending. */
   public boolean settle() {
-    jumpWhile(() -> !time.isCalm && hasCalls());
-    return !hasCalls();
+    advanceClockWhile(() -> !time.isFaultFree && hasPendingExternalCalls());
+    return !hasPendingExternalCalls();
   }
 
   /**
@@ -132,18 +141,18 @@ private static final int MAX_STATES_SHOWN = 50;
    * the handlers are deterministic.
    */
   public void finish() {
-    jumpWhile(this::hasWork);
-    if (hasCalls() && !settle()) {
+    advanceClockWhile(this::hasPendingTimersOrCalls);
+    if (hasPendingExternalCalls() && !settle()) {
       throw new AssertionError(
           "An external call never completes. Let its stub answer, limit its attempts and add an onFailure handler, or end it with a timer. "
-              + parked());
+              + describeParkedWork());
     }
     stubs.stopFaults();
-    for (ModelMachines<?> machines : types.values()) {
+    for (ModelMachines<?> machines : machinesByType.values()) {
       machines.checks.repeatOnOtherDates();
-      machines.checks.repeatInOtherOrders();
+      machines.checks.repeatInOtherIterationOrders();
     }
-    time.requireNoFailure();
+    time.throwIfFailed();
   }
 
   /**
@@ -151,46 +160,53 @@ private static final int MAX_STATES_SHOWN = 50;
    * and running it for every seed would be too slow. So further timers run only if the rules fail,
    * and if the chain then ends, the rules are checked again.
    */
-  public void checkAtEnd(Runnable rules) {
+  public void checkRulesAtEnd(Runnable rules) {
     try {
       rules.run();
-    } catch (AssertionError | RuntimeException early) {
-      if (!hasWork()) {
-        throw early;
+    } catch (AssertionError | RuntimeException firstFailure) {
+      if (!hasPendingTimersOrCalls()) {
+        throw firstFailure;
       }
-      time.endStory("timers remain, and get up to " + EXTRA_ROUNDS + " more rounds");
-      for (int round = 0; round < EXTRA_ROUNDS && hasWork(); round++) {
-        jump(Math.min(msToNextTimer(), YEAR.toMillis()));
+      time.endTrace("timers remain, and get up to " + EXTRA_CLOCK_JUMPS + " more rounds");
+      for (int round = 0; round < EXTRA_CLOCK_JUMPS && hasPendingTimersOrCalls(); round++) {
+        advanceClock(Math.min(msToNextTimer(), YEAR.toMillis()));
         runUntilIdle();
       }
-      if (hasWork()) {
-        throw early;
+      if (hasPendingTimersOrCalls()) {
+        throw firstFailure;
       }
       rules.run();
     }
   }
 
-  private boolean hasWork() {
-    return hasCalls() || any(it -> it.timers() > 0);
+  private boolean hasPendingTimersOrCalls() {
+    return hasPendingExternalCalls() || anyLeaderStatusMatches(it -> it.timers() > 0);
   }
 
-  /** Runs the pending work, and then repeatedly advances the clock to the next timer or retry while the condition holds. It gives up after {@link #ROUNDS} jumps. */
-  private void jumpWhile(BooleanSupplier waits) {
+  /**
+   * Runs the pending work, and then repeatedly advances the clock to the next timer or retry while
+   * the condition holds. It gives up after {@link #MAX_CLOCK_JUMPS} jumps.
+   */
+  private void advanceClockWhile(BooleanSupplier condition) {
     runUntilIdle();
-    for (int round = 0; round < ROUNDS && waits.getAsBoolean(); round++) {
-      if (round >= EXACT_ROUNDS) { stubs.stopFaults(); }
-      long retryMs = hasCalls() ? 1_000L << Math.min(2 * round, 24) : Long.MAX_VALUE;
-      long leastMs = 1L << Math.max(0, round - EXACT_ROUNDS);
-      long ms = Math.max(leastMs, Math.min(retryMs, msToNextTimer()));
-      jump(Math.min(ms, YEAR.toMillis()) + time.random.nextInt(500));
+    for (int round = 0; round < MAX_CLOCK_JUMPS && condition.getAsBoolean(); round++) {
+      if (round >= EXACT_CLOCK_JUMPS) {
+        stubs.stopFaults();
+      }
+      long retryMs = hasPendingExternalCalls() ? 1_000L << Math.min(2 * round, 24) : Long.MAX_VALUE;
+      long minJumpMs = 1L << Math.max(0, round - EXACT_CLOCK_JUMPS);
+      long jumpMs = Math.max(minJumpMs, Math.min(retryMs, msToNextTimer()));
+      advanceClock(Math.min(jumpMs, YEAR.toMillis()) + time.random.nextInt(500));
       runUntilIdle();
     }
   }
 
-  /** Advances the clock by the duration, stopping at each timer and retry to run the resulting work. */
+  /**
+   * Advances the clock by the duration, stopping at each timer and retry to run the resulting work.
+   */
   public void advance(Duration duration) {
     if (duration.isNegative()
-        || duration.compareTo(YEAR.multipliedBy(101).minusNanos(time.now())) > 0) {
+        || duration.compareTo(YEAR.multipliedBy(101).minusNanos(time.nowNanos())) > 0) {
       throw new IllegalArgumentException(
           "duration = " + duration + "; allowed: from zero, and 100 years in all");
     }
@@ -199,11 +215,17 @@ private static final int MAX_STATES_SHOWN = 50;
     // duration would otherwise not fire.
     long endMs = time.nowMs() + duration.toMillis() + 1;
     for (long retryMs = MIN_RETRY_JUMP_MS; time.nowMs() < endMs; ) {
-      long ms = Math.max(1, Math.min(endMs - time.nowMs(), msToNextTimer()));
-      if (hasCalls() && retryMs < ms) { jump(retryMs);
-      // Lengthen the jumps between retries, so that an external call that fails for a month is not
-      // attempted 40,000 times.
-      retryMs += retryMs / 16; } else { jump(ms); retryMs = MIN_RETRY_JUMP_MS; }
+      long jumpMs = Math.max(1, Math.min(endMs - time.nowMs(), msToNextTimer()));
+      if (hasPendingExternalCalls() && retryMs < jumpMs) {
+        advanceClock(retryMs);
+        // Lengthen the jumps between retries, so that an external call that fails for a month is
+        // not
+        // attempted 40,000 times.
+        retryMs += retryMs / 16;
+      } else {
+        advanceClock(jumpMs);
+        retryMs = MIN_RETRY_JUMP_MS;
+      }
       runUntilIdle();
     }
   }
@@ -212,19 +234,22 @@ private static final int MAX_STATES_SHOWN = 50;
    * Jumps to the next timer, so that it races with results that are still in flight. It does not
    * jump while a command is waiting for its reply, because the command would time out.
    */
-  private void jumpToTimer() {
+  private void advanceToNextTimer() {
     if (hasAllReplies() && msToNextTimer() < YEAR.toMillis()) {
-      jump(msToNextTimer());
+      advanceClock(msToNextTimer());
     }
   }
 
-  private void jump(long ms) {
-    time.step(() -> ms + " ms pass");
-    time.skip(Math.max(0, Math.min(MILLISECONDS.toNanos(ms), time.maxSkipNanos())));
-    types.values().forEach(ModelMachines::dropCallers);
+  private void advanceClock(long jumpMs) {
+    time.trace(() -> jumpMs + " ms pass");
+    time.skip(Math.max(0, Math.min(MILLISECONDS.toNanos(jumpMs), time.maxSkipNanos())));
+    machinesByType.values().forEach(ModelMachines::discardClients);
   }
 
-  /** Returns the time until the earliest timer of any partition, or {@code Long.MAX_VALUE} if there is none. */
+  /**
+   * Returns the time until the earliest timer of any partition, or {@code Long.MAX_VALUE} if there
+   * is none.
+   */
   private long msToNextTimer() {
     return leaders()
         .filter(ModelNode::hasRuntime)
@@ -235,45 +260,51 @@ private static final int MAX_STATES_SHOWN = 50;
   }
 
   /**
-   * Runs the simulation until only a clock jump or a stub's result can cause more work. It throws if the runtime has parked anything other than an external call, that is, set it aside after a failure.
+   * Runs the simulation until only a clock jump or a stub's result can cause more work. It throws
+   * if the runtime has parked anything other than an external call, that is, set it aside after a
+   * failure.
    */
   private void runUntilIdle() {
-    stubs.collect();
+    stubs.drainResults();
     leaders().forEach(ModelNode::tickNow);
     time.runUntil(
         "the state machines stop sending messages and making external calls", this::isIdle);
-    if (any(it -> it.messages().parked() > 0 || it.parked() > it.calls().pending())
+    if (anyLeaderStatusMatches(
+            it -> it.messages().parked() > 0 || it.parked() > it.calls().pending())
         || parkedWork().anyMatch(it -> !it.isExternalCall())) {
-      throw new AssertionError("Work is parked. " + parked());
+      throw new AssertionError("Work is parked. " + describeParkedWork());
     }
   }
 
-  /** Returns whether no request, write or message is in flight. A message to a type that the kit does not run would wait forever, so it fails the test. */
+  /**
+   * Returns whether no request, write or message is in flight. A message to a type that the kit
+   * does not run would wait forever, so it fails the test.
+   */
   private boolean isIdle() {
-    if (!stubs.isIdle() || !hasAllReplies() || !leaders().allMatch(ModelNode::leadsIdly)) {
+    if (!stubs.isIdle() || !hasAllReplies() || !leaders().allMatch(ModelNode::isIdleLeader)) {
       return false;
     }
-    List<MessagesStatus> all = statuses().map(MachinesStatus::messages).toList();
-    all.stream()
+    List<MessagesStatus> messageStatuses = leaderStatuses().map(MachinesStatus::messages).toList();
+    messageStatuses.stream()
         .flatMap(it -> it.waiting().keySet().stream())
-        .filter(it -> !types.containsKey(it))
-        .forEach(it -> time.fail(missing(it)));
-    return all.stream().allMatch(it -> it.pending() == 0);
+        .filter(it -> !machinesByType.containsKey(it))
+        .forEach(it -> time.recordFailure(unknownTypeMessage(it)));
+    return messageStatuses.stream().allMatch(it -> it.pending() == 0);
   }
 
   private boolean hasAllReplies() {
-    return types.values().stream().allMatch(ModelMachines::hasAllReplies);
+    return machinesByType.values().stream().allMatch(ModelMachines::hasAllReplies);
   }
 
-  private boolean hasCalls() {
-    return any(it -> it.calls().pending() > 0);
+  private boolean hasPendingExternalCalls() {
+    return anyLeaderStatusMatches(it -> it.calls().pending() > 0);
   }
 
-  private boolean any(Predicate<MachinesStatus> condition) {
-    return statuses().anyMatch(condition);
+  private boolean anyLeaderStatusMatches(Predicate<MachinesStatus> condition) {
+    return leaderStatuses().anyMatch(condition);
   }
 
-  private Stream<MachinesStatus> statuses() {
+  private Stream<MachinesStatus> leaderStatuses() {
     return leaders().map(it -> it.machineHost().status());
   }
 
@@ -286,10 +317,10 @@ private static final int MAX_STATES_SHOWN = 50;
   }
 
   /**
-   * Describes the failed timers, messages and external calls that the runtime has parked, for a failure message. External calls come last, because a test often
-   * makes them fail on purpose.
+   * Describes the failed timers, messages and external calls that the runtime has parked, for a
+   * failure message. External calls come last, because a test often makes them fail on purpose.
    */
-  private String parked() {
+  private String describeParkedWork() {
     return parkedWork()
         .sorted(Comparator.comparing(ParkedWorkEntry::isExternalCall))
         .limit(MAX_PARKED_SHOWN)
@@ -298,9 +329,9 @@ private static final int MAX_STATES_SHOWN = 50;
   }
 
   /** Describes a limited number of states per type for a failure message, one per line. */
-  public String describe() {
+  public String describeStates() {
     StringBuilder text = new StringBuilder();
-    for (var type : types.entrySet()) {
+    for (var type : machinesByType.entrySet()) {
       type.getValue().states().entrySet().stream()
           .limit(MAX_STATES_SHOWN)
           .map(

@@ -1,12 +1,10 @@
 package io.tidemark.testkit.internal.simulation;
 
-
-
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.time.Deadlines.NEVER;
 import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.client.internal.core.session.SessionCore;
 import io.tidemark.client.internal.core.session.SessionOperation;
 import io.tidemark.common.ErrorCode;
@@ -33,6 +31,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.ObjLongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Simulates three nodes that replicate one partition of a state machine type, together with the
@@ -44,7 +43,7 @@ import java.util.function.ObjLongConsumer;
  * generator, so a run can be reproduced.
  */
 public final class ModelCluster {
-  private static final long CALL_NANOS = SECONDS.toNanos(30);
+  private static final long REQUEST_TIMEOUT_NANOS = SECONDS.toNanos(30);
   private static final int MAX_BATCH_BYTES = 1 << 20;
 
   /**
@@ -87,26 +86,29 @@ public final class ModelCluster {
     this.partition = partition;
     this.clusters = clusters;
     clusters.put(partition.id, this);
-    for (int id : ModelPartition.NODES) {
-      nodes.add(new ModelNode(id, partition, new Links(), () -> logicOfNode.apply(id)));
+    for (int id : ModelPartition.NODE_IDS) {
+      nodes.add(new ModelNode(id, partition, new SimulatedNetwork(), () -> logicOfNode.apply(id)));
     }
     nodes.forEach(ModelNode::start);
-    elect();
+    electRandomLeader();
   }
 
   void startFaults(int maxIntervalMs) {
     hasFaults = true;
-    time.repeat(maxIntervalMs, () -> hasFaults, this::injectFault);
+    time.repeatWhile(maxIntervalMs, () -> hasFaults, this::injectFault);
   }
 
-  /** Adds a line to the trace that a failed test shows. The line names the partition if there are several. */
-  private void step(String text) {
+  /**
+   * Adds a line to the trace that a failed test shows. The line names the partition if there are
+   * several.
+   */
+  private void trace(String text) {
     String name = topic.substring(TopicName.MACHINES.length()) + "-" + partition.id.partition();
-    time.step(() -> clusters.size() == 1 ? text : name + ": " + text);
+    time.trace(() -> clusters.size() == 1 ? text : name + ": " + text);
   }
 
   /** Stops injecting faults. Crashed and isolated nodes still recover at their scheduled times. */
-  public void heal() {
+  public void stopFaults() {
     hasFaults = false;
   }
 
@@ -124,15 +126,15 @@ public final class ModelCluster {
       node.crash();
       node.start();
       if (node == leader()) {
-        elect();
+        electRandomLeader();
       }
-      node.learn();
+      node.refreshMetadata();
     }
   }
 
   /** From now on, replaces a leader that cannot load the state, as the real controller would. */
-  void followDeclines() {
-    time.repeat(
+  void startReplacingUnloadedLeaders() {
+    time.repeatWhile(
         500,
         () -> true,
         () -> {
@@ -143,93 +145,100 @@ public final class ModelCluster {
   }
 
   private void injectFault() {
-    ModelNode node = time.random.nextBoolean() ? leader() : anyOf(nodes);
+    ModelNode node = time.random.nextBoolean() ? leader() : chooseRandomNode(nodes);
     // Keep at least one node healthy, so that a leader can always be elected.
-    if (healthy().size() < 2 || !node.isHealthy()) {
+    if (healthyNodes().size() < 2 || !node.isHealthy()) {
       return;
     }
     switch (time.random.nextInt(5)) {
       case 0, 1 -> {
         node.crash();
-        fail(node, "crashes", "restarts", node::start);
+        scheduleRecovery(node, "crashes", "restarts", node::start);
       }
       case 2 -> {
         node.isolate();
-        fail(
-            node,
-            "is isolated by a network partition",
-            "is connected again",
-            node::reconnect);
+        scheduleRecovery(
+            node, "is isolated by a network partition", "is connected again", node::reconnect);
       }
-      case 3 -> elect();
+      case 3 -> electRandomLeader();
       default -> {
-        step("the logs are compacted");
+        trace("the logs are compacted");
         nodes.forEach(it -> it.log.compact());
       }
     }
   }
 
-  /** Records that a node has crashed or is isolated, and schedules its recovery. If the node is the leader, an election is scheduled, too. */
-  private void fail(ModelNode node, String fault, String cure, Runnable end) {
-    step("node " + node.id + " " + fault);
+  /**
+   * Records that a node has crashed or is isolated, and schedules its recovery. If the node is the
+   * leader, an election is scheduled, too.
+   */
+  private void scheduleRecovery(
+      ModelNode node, String faultDescription, String recoveryDescription, Runnable recovery) {
+    trace("node " + node.id + " " + faultDescription);
     if (node == leader()) {
-      time.within(50, this::elect);
+      time.scheduleWithin(50, this::electRandomLeader);
     }
-    time.within(
+    time.scheduleWithin(
         500,
         () -> {
-          step("node " + node.id + " " + cure);
-          end.run();
-          node.learn();
+          trace("node " + node.id + " " + recoveryDescription);
+          recovery.run();
+          node.refreshMetadata();
         });
   }
 
-  private void elect() {
-    elect(anyOf(healthy()).id);
+  private void electRandomLeader() {
+    elect(chooseRandomNode(healthyNodes()).id);
   }
 
-  /** Makes the node the leader. The replicas, and the leaders of other partitions, learn of it after random delays. */
+  /**
+   * Makes the node the leader. The replicas, and the leaders of other partitions, learn of it after
+   * random delays.
+   */
   void elect(int leader) {
-    step("node " + leader + " becomes the leader");
+    trace("node " + leader + " becomes the leader");
     partition.elect(leader, time.random.nextBoolean());
-    nodes.forEach(it -> time.within(it.id == leader ? 5 : 100, it::learn));
+    nodes.forEach(it -> time.scheduleWithin(it.id == leader ? 5 : 100, it::refreshMetadata));
     clusters.values().stream()
         .filter(it -> it != this)
-        .forEach(it -> time.within(100, it.leader()::learn));
+        .forEach(it -> time.scheduleWithin(100, it.leader()::refreshMetadata));
   }
 
   ModelNode leader() {
     return nodes.get(partition.state().leader() - 1);
   }
 
-  private List<ModelNode> healthy() {
+  private List<ModelNode> healthyNodes() {
     return nodes.stream().filter(ModelNode::isHealthy).toList();
   }
 
-  private ModelNode anyOf(List<ModelNode> some) {
-    return some.get(time.random.nextInt(some.size()));
+  private ModelNode chooseRandomNode(List<ModelNode> candidates) {
+    return candidates.get(time.random.nextInt(candidates.size()));
   }
 
   /** Returns true with the given probability while faults are enabled, and otherwise false. */
-  private boolean happens(int percent) {
+  private boolean shouldInjectFault(int percent) {
     return hasFaults && time.random.nextInt(100) < percent;
   }
 
-  /** Delivers a message after a random delay. While faults are enabled, it may be lost or duplicated. */
+  /**
+   * Delivers a message after a random delay. While faults are enabled, it may be lost or
+   * duplicated.
+   */
   private void transmit(Runnable message) {
-    if (!happens(1)) {
-      time.within(happens(5) ? 200 : 3, message);
+    if (!shouldInjectFault(1)) {
+      time.scheduleWithin(shouldInjectFault(5) ? 200 : 3, message);
     }
-    if (happens(3)) {
-      time.within(300, message);
+    if (shouldInjectFault(3)) {
+      time.scheduleWithin(300, message);
     }
   }
 
-  private final class Links implements ModelNode.Network {
+  private final class SimulatedNetwork implements ModelNode.Network {
     @Override
-    public void produce(ProduceRequest request, Consumer<? super Response> answer) {
-      partition.produce(request, answer::accept);
-      time.within(happens(10) ? 100 : 5, this::commit);
+    public void produce(ProduceRequest request, Consumer<? super Response> onResponse) {
+      partition.produce(request, onResponse::accept);
+      time.scheduleWithin(shouldInjectFault(10) ? 100 : 5, this::commit);
     }
 
     /**
@@ -238,37 +247,45 @@ public final class ModelCluster {
      */
     private void commit() {
       if (leader().isHealthy()) {
-        partition.commit();
-        leader().follow();
-        nodes.forEach(it -> time.within(happens(5) ? 200 : 5, it::follow));
+        partition.commitPendingAppends();
+        leader().replicateCommitted();
+        nodes.forEach(
+            it -> time.scheduleWithin(shouldInjectFault(5) ? 200 : 5, it::replicateCommitted));
       }
     }
 
     @Override
-    public void ask(ModelNode from, int to, ReplicaRequest<?> request, Consumer<Response> answer) {
-      ModelCluster targetCluster = requireNonNull(clusters.get(request.partition()), "every partition in the metadata has a cluster");
-ModelNode receiver = targetCluster.node(to);
+    public void sendRequest(
+        ModelNode sender,
+        int receiverId,
+        ReplicaRequest<?> request,
+        Consumer<Response> onResponse) {
+      ModelCluster targetCluster =
+          requireNonNull(
+              clusters.get(request.partition()), "every partition in the metadata has a cluster");
+      ModelNode receiver = targetCluster.node(receiverId);
       Runnable arrival =
           () -> {
-            if (!from.isHealthy() || !receiver.isHealthy()) {
+            if (!sender.isHealthy() || !receiver.isHealthy()) {
               return;
             }
             if (request instanceof ListOffsetsRequest) {
-              answer.accept(partition.latest(to));
+              onResponse.accept(partition.listLatestOffset(receiverId));
             } else if (request instanceof PushHighWatermarkRequest) {
               // The model's followers learn of every commit without a push.
-              answer.accept(new PushHighWatermarkResponse(ErrorCode.NONE));
+              onResponse.accept(new PushHighWatermarkResponse(ErrorCode.NONE));
             } else {
-              receiver.asked((SessionRequest) request, it -> transmit(() -> answer.accept(it)));
+              receiver.handleRequest(
+                  (SessionRequest) request, it -> transmit(() -> onResponse.accept(it)));
             }
           };
       if (request instanceof DeliverMessages
           && slowDeliveries < MAX_SLOW_DELIVERIES
-          && happens(30)) {
+          && shouldInjectFault(30)) {
         // Delay this message between state machines, so that timers and other messages can overtake
         // it.
         slowDeliveries++;
-        time.within(1_000, arrival);
+        time.scheduleWithin(1_000, arrival);
       } else {
         transmit(arrival);
       }
@@ -276,9 +293,9 @@ ModelNode receiver = targetCluster.node(to);
   }
 
   /** A simulated client, which uses the production {@link SessionCore} for sessions and retries. */
-  public final class Caller {
+  public final class Client {
     private final SessionCore core;
-    private int waiting;
+    private int pendingRequests;
     private boolean isTicking;
 
     /**
@@ -286,7 +303,7 @@ ModelNode receiver = targetCluster.node(to);
      *
      * @param node the ID of the node that should serve this client's reads, or −1 for no preference
      */
-    public Caller(int node) {
+    public Client(int node) {
       core =
           new SessionCore(
               new SessionCore.Setup(
@@ -295,45 +312,46 @@ ModelNode receiver = targetCluster.node(to);
     }
 
     /** Returns the number of this client's requests that have not completed. */
-    public int waiting() {
-      return waiting;
+    public int pendingRequests() {
+      return pendingRequests;
     }
 
     /**
      * Sends a command or query, and retries it for up to 30 seconds of virtual time.
      *
-     * @param result receives the reply and its log position, or null and −1 if the request has
+     * @param onResult receives the reply and its log position, or null and −1 if the request has
      *     failed or timed out
      */
-    public void call(OperationKind kind, MachineCall call, ObjLongConsumer<@Nullable MachineReply> result) {
-      waiting++;
+    public void send(
+        OperationKind kind, MachineCall call, ObjLongConsumer<@Nullable MachineReply> onResult) {
+      pendingRequests++;
       SessionOperation.Callback callback =
           new SessionOperation.Callback() {
             @Override
-            public void replied(ByteBuffer reply, long position) {
-              end(MachineReply.decode(reply), position);
+            public void onReply(ByteBuffer reply, long position) {
+              complete(MachineReply.decode(reply), position);
             }
 
             @Override
-            public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
+            public void onFailure(ErrorCode error, boolean outcomeUnknown, String reason) {
               if (error == ErrorCode.MESSAGE_TOO_LARGE) {
-                time.fail("A command is too large: " + reason);
+                time.recordFailure("A command is too large: " + reason);
               }
-              end(null, -1);
+              complete(null, -1);
             }
 
-            private void end(@Nullable MachineReply reply, long position) {
-              time.after(
+            private void complete(@Nullable MachineReply reply, long position) {
+              time.schedule(
                   0,
                   () -> {
-                    waiting--;
-                    result.accept(reply, position);
+                    pendingRequests--;
+                    onResult.accept(reply, position);
                   });
             }
           };
       core.submit(
-          new SessionOperation(kind, count -> 0, call.encode(), 0, CALL_NANOS, callback),
-          time.now());
+          new SessionOperation(kind, count -> 0, call.encode(), 0, REQUEST_TIMEOUT_NANOS, callback),
+          time.nowNanos());
       flush();
       if (!isTicking) {
         tick();
@@ -342,18 +360,19 @@ ModelNode receiver = targetCluster.node(to);
 
     /** Sends the queued requests, and schedules another flush if the session has held some back. */
     private void flush() {
-      core.flush(time.now());
+      core.flush(time.nowNanos());
       if (core.nextDeadline() != NEVER) {
-        time.after(Math.max(1, core.nextDeadline() - time.now()), () -> core.flush(time.now()));
+        time.schedule(
+            Math.max(1, core.nextDeadline() - time.nowNanos()), () -> core.flush(time.nowNanos()));
       }
     }
 
     /** Lets the session handle its timeouts, every 20 ms for as long as requests are pending. */
     private void tick() {
-      core.timePassed(time.now());
-      isTicking = waiting > 0;
+      core.handleTimePassed(time.nowNanos());
+      isTicking = pendingRequests > 0;
       if (isTicking) {
-        time.after(MILLISECONDS.toNanos(20), this::tick);
+        time.schedule(MILLISECONDS.toNanos(20), this::tick);
       }
     }
 
@@ -364,27 +383,27 @@ ModelNode receiver = targetCluster.node(to);
             () ->
                 nodes
                     .get(broker - 1)
-                    .asked(request, it -> transmit(() -> answered(requestId, it))));
+                    .handleRequest(request, it -> transmit(() -> handleResponse(requestId, it))));
       }
 
-      private void answered(long requestId, Response response) {
-        core.answered(requestId, (SessionResponse) response, time.now());
+      private void handleResponse(long requestId, Response response) {
+        core.handleResponse(requestId, (SessionResponse) response, time.nowNanos());
         flush();
       }
 
       @Override
-      public void describe() {
-        var described =
-            new SessionCore.Described(
+      public void requestMetadata() {
+        var metadata =
+            new SessionCore.MetadataResponse(
                 ErrorCode.NONE,
                 partition.id.topicId(),
                 MAX_BATCH_BYTES,
                 List.of(partition.state()));
-        transmit(() -> core.described(described, time.now()));
+        transmit(() -> core.handleMetadata(metadata, time.nowNanos()));
       }
 
       @Override
-      public void seen(int index, int partitions, long position) {}
+      public void updateSeenOffset(int index, int partitions, long position) {}
     }
   }
 }

@@ -1,9 +1,7 @@
 package io.tidemark.testkit.internal.simulation;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.security.Caller;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineReply;
@@ -15,6 +13,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Gives {@code MachineTestKit} access to all simulated state machines of one type. It creates the
@@ -29,11 +28,13 @@ public final class ModelMachines<S> {
 
   private final VirtualTime time;
   private final List<ModelCluster> partitions = new ArrayList<>();
-  private final Map<ModelCluster, ModelCluster.Caller> callers = new HashMap<>();
+  private final Map<ModelCluster, ModelCluster.Client> clients = new HashMap<>();
   private final SortedMap<String, S> states = new TreeMap<>();
+
   /** For each partition, the offset up to which its events have been applied to {@link #states}. */
-  private final Map<ModelCluster, Long> replayed = new HashMap<>();
-  private int waiting;
+  private final Map<ModelCluster, Long> replayedOffsets = new HashMap<>();
+
+  private int pendingRequests;
 
   ModelMachines(
       ModelTopics topics,
@@ -46,9 +47,13 @@ public final class ModelMachines<S> {
         checks.logic.settings().withSnapshots(1 + time.random.nextInt(300), 64 << 10);
     // Messages overtake each other only if they travel between different pairs of partitions. Vary
     // the partition count, so that two IDs do not share a partition under every seed.
-    int count = 1;
-if (!time.isCalm) { int maxCount = time.random.nextBoolean() ? 2 : 7; count += time.random.nextInt(maxCount); }
-    for (ModelPartition partition : ModelPartition.create(topics, checks.logic.name(), count)) {
+    int partitionCount = 1;
+    if (!time.isFaultFree) {
+      int maxCount = time.random.nextBoolean() ? 2 : 7;
+      partitionCount += time.random.nextInt(maxCount);
+    }
+    for (ModelPartition partition :
+        ModelPartition.create(topics, checks.logic.name(), partitionCount)) {
       partitions.add(
           new ModelCluster(
               partition,
@@ -57,24 +62,29 @@ if (!time.isCalm) { int maxCount = time.random.nextBoolean() ? 2 : 7; count += t
     }
   }
 
-  /** Returns whether each partition has an idle leader, and its replicas have agreed on the type's schema version. */
+  /**
+   * Returns whether each partition has an idle leader, and its replicas have agreed on the type's
+   * schema version.
+   */
   boolean hasStarted() {
     int version = checks.logic.settings().version();
     return partitions.stream()
         .map(ModelCluster::leader)
-        .allMatch(it -> it.leadsIdly() && it.hasReachedVersion(version));
+        .allMatch(it -> it.isIdleLeader() && it.hasReachedVersion(version));
   }
 
-  /** Sends a command or query, runs the simulation until the reply arrives, and returns the reply. */
-  public @Nullable Object ask(String id, Object call) {
+  /**
+   * Sends a command or query, runs the simulation until the reply arrives, and returns the reply.
+   */
+  public @Nullable Object ask(String id, Object request) {
     List<@Nullable MachineReply> replies = new ArrayList<>();
-    send(id, call, replies::add);
+    send(id, request, replies::add);
     time.runUntil("state machine '" + id + "' replies", () -> !replies.isEmpty());
     MachineReply reply = replies.get(0);
     if (reply == null || reply.value() == null) {
-      throw new AssertionError(failureOf(id, call, reply));
+      throw new AssertionError(describeFailure(id, request, reply));
     }
-    return checks.logic.decodeReply(call, reply.value());
+    return checks.logic.decodeReply(request, reply.value());
   }
 
   /** Sends a command without waiting for its reply. If the command fails later, the test fails. */
@@ -84,43 +94,44 @@ if (!time.isCalm) { int maxCount = time.random.nextBoolean() ? 2 : 7; count += t
         command,
         reply -> {
           if (reply == null || reply.value() == null) {
-            time.fail(failureOf(id, command, reply));
+            time.recordFailure(describeFailure(id, command, reply));
           }
         });
   }
 
-  private String failureOf(String id, Object call, @Nullable MachineReply reply) {
+  private String describeFailure(String id, Object request, @Nullable MachineReply reply) {
     return "%.200s to %s '%s' has failed: %s"
         .formatted(
-            ObjectDump.of(call),
+            ObjectDump.of(request),
             checks.logic.name(),
             id,
             reply == null ? "it has no reply" : reply.reason());
   }
 
-  private void send(String id, Object call, Consumer<@Nullable MachineReply> then) {
+  private void send(String id, Object request, Consumer<@Nullable MachineReply> onReply) {
     var encoded =
-        new MachineCall(MachineCall.checked("machine ID", id), "", checks.logic.encodeCall(call));
+        new MachineCall(
+            MachineCall.validateKeyPart("machine ID", id), "", checks.logic.encodeCall(request));
     ModelCluster partition = partitions.get(MachineCall.partitionOf(id, partitions.size()));
-    waiting++;
-    callers
-        .computeIfAbsent(partition, it -> it.new Caller(-1))
-        .call(
-            call instanceof Command ? OperationKind.COMMAND : OperationKind.READ,
+    pendingRequests++;
+    clients
+        .computeIfAbsent(partition, it -> it.new Client(-1))
+        .send(
+            request instanceof Command ? OperationKind.COMMAND : OperationKind.READ,
             encoded,
             (reply, position) -> {
-              waiting--;
-              then.accept(reply);
+              pendingRequests--;
+              onReply.accept(reply);
             });
   }
 
   boolean hasAllReplies() {
-    return waiting == 0;
+    return pendingRequests == 0;
   }
 
   /** Discards the clients after a clock jump, because their sessions may have expired. */
-  void dropCallers() {
-    callers.clear();
+  void discardClients() {
+    clients.clear();
   }
 
   public S state(String id) {
@@ -133,10 +144,12 @@ if (!time.isCalm) { int maxCount = time.random.nextBoolean() ? 2 : 7; count += t
    */
   public SortedMap<String, S> states() {
     for (ModelCluster cluster : partitions) {
-      long end = cluster.partition.end();
+      long endOffset = cluster.partition.endOffset();
       cluster.partition.replay(
-          replayed.getOrDefault(cluster, 0L), end, (id, event) -> checks.replay(states, id, event));
-      replayed.put(cluster, end);
+          replayedOffsets.getOrDefault(cluster, 0L),
+          endOffset,
+          (id, event) -> checks.replayEvent(states, id, event));
+      replayedOffsets.put(cluster, endOffset);
     }
     return states;
   }
@@ -144,9 +157,13 @@ if (!time.isCalm) { int maxCount = time.random.nextBoolean() ? 2 : 7; count += t
   /** Returns the IDs in the named list, by evaluating its condition on the current states. */
   public List<String> list(String name) {
     // Reject an unknown list even if there are no states.
-checks.conditionOf(name);
-var ids = states().entrySet().stream().filter(it -> checks.isListed(name, it.getValue())).map(Map.Entry::getKey).toList();
-    time.requireNoFailure();
+    checks.conditionOf(name);
+    var ids =
+        states().entrySet().stream()
+            .filter(it -> checks.isListed(name, it.getValue()))
+            .map(Map.Entry::getKey)
+            .toList();
+    time.throwIfFailed();
     return ids;
   }
 }

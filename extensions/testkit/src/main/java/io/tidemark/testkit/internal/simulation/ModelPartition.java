@@ -31,16 +31,16 @@ import java.util.function.Consumer;
  * are reported as failed but may still be committed, as in a real cluster.
  */
 final class ModelPartition {
-  static final List<Integer> NODES = List.of(1, 2, 3);
+  static final List<Integer> NODE_IDS = List.of(1, 2, 3);
 
-  private record Append(ProduceRequest request, Consumer<ProduceResponse> answer) {}
+  private record Append(ProduceRequest request, Consumer<ProduceResponse> onResponse) {}
 
-  final List<RecordBatch> committed = new ArrayList<>();
+  final List<RecordBatch> committedBatches = new ArrayList<>();
   final ModelTopics topics;
   final PartitionId id;
 
-  private final Deque<Append> appends = new ArrayDeque<>();
-  private int epoch = -1;
+  private final Deque<Append> pendingAppends = new ArrayDeque<>();
+  private int leaderEpoch = -1;
 
   ModelPartition(ModelTopics topics, PartitionId id) {
     this.topics = topics;
@@ -48,7 +48,9 @@ final class ModelPartition {
   }
 
   static List<ModelPartition> create(ModelTopics topics, String type, int count) {
-    return topics.create(type, count).stream().map(it -> new ModelPartition(topics, it)).toList();
+    return topics.createTopic(type, count).stream()
+        .map(it -> new ModelPartition(topics, it))
+        .toList();
   }
 
   PartitionState state() {
@@ -61,37 +63,46 @@ final class ModelPartition {
    * @param keepsAppends whether the new leader has the uncommitted batches of the old one
    */
   void elect(int leader, boolean keepsAppends) {
-    for (Append append : appends) {
+    for (Append append : pendingAppends) {
       if (keepsAppends) {
-        add(append);
+        commitBatch(append);
       }
-      append.answer().accept(notLeader());
+      append.onResponse().accept(notLeaderResponse());
     }
-    appends.clear();
-    epoch++;
+    pendingAppends.clear();
+    leaderEpoch++;
     topics.apply(
         new MetadataRecord.PartitionChanged(
-            id, new PartitionState(NODES, NODES, List.of(), leader, epoch, epoch, false)));
+            id,
+            new PartitionState(
+                NODE_IDS, NODE_IDS, List.of(), leader, leaderEpoch, leaderEpoch, false)));
   }
 
-  /** Queues an append for the next {@link #commit}, or rejects it if it has an outdated leader epoch. */
-  void produce(ProduceRequest request, Consumer<ProduceResponse> answer) {
-    if (request.leaderEpoch() == epoch) {
-      appends.add(new Append(request, answer));
+  /**
+   * Queues an append for the next {@link #commitPendingAppends}, or rejects it if it has an
+   * outdated leader epoch.
+   */
+  void produce(ProduceRequest request, Consumer<ProduceResponse> onResponse) {
+    if (request.leaderEpoch() == leaderEpoch) {
+      pendingAppends.add(new Append(request, onResponse));
     } else {
-      answer.accept(notLeader());
+      onResponse.accept(notLeaderResponse());
     }
   }
 
-  private static ProduceResponse notLeader() {
-    return ProduceResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, /* leaderId= */ -1, /* leaderEpoch= */ -1, "another node leads");
+  private static ProduceResponse notLeaderResponse() {
+    return ProduceResponse.failed(
+        ErrorCode.NOT_LEADER_OR_FOLLOWER,
+        /* leaderId= */ -1,
+        /* leaderEpoch= */ -1,
+        "another node leads");
   }
 
-  void commit() {
-    for (Append append = appends.poll(); append != null; append = appends.poll()) {
-      long offset = add(append);
+  void commitPendingAppends() {
+    for (Append append = pendingAppends.poll(); append != null; append = pendingAppends.poll()) {
+      long offset = commitBatch(append);
       append
-          .answer()
+          .onResponse()
           .accept(new ProduceResponse(ErrorCode.NONE, offset, 0, CurrentLeader.UNKNOWN, ""));
     }
   }
@@ -100,43 +111,47 @@ final class ModelPartition {
    * Commits a batch and returns its base offset. The offset can simply be written into the batch's
    * first field, which the checksum does not cover.
    */
-  private long add(Append append) {
-    long offset = end();
+  private long commitBatch(Append append) {
+    long offset = endOffset();
     ByteBuffer batch = append.request().batches();
     ByteBuffer copy = ByteBuffer.allocate(batch.remaining()).put(batch.duplicate()).flip();
-    committed.add(RecordBatch.at(copy.putLong(0, offset), 0));
+    committedBatches.add(RecordBatch.at(copy.putLong(0, offset), 0));
     return offset;
   }
 
   /** Returns whether no append is pending, and the committed log ends at the given offset. */
-  boolean endsAt(long offset) {
-    return appends.isEmpty() && end() == offset;
+  boolean isIdleAt(long offset) {
+    return pendingAppends.isEmpty() && endOffset() == offset;
   }
 
   /**
    * Passes each committed event in the offset range to the callback, with its state machine's ID.
    */
-  void replay(long from, long until, BiConsumer<String, Payload> events) {
-    for (RecordBatch batch : committed) {
-      if (batch.nextOffset() > from) {
+  void replay(long startOffset, long endOffset, BiConsumer<String, Payload> onEvent) {
+    for (RecordBatch batch : committedBatches) {
+      if (batch.nextOffset() > startOffset) {
         for (Record record : batch.records()) {
           Payload event = MachineRecords.eventOf(record.value(), record.headers());
-          if (event != null && record.offset() >= from && record.offset() < until) {
-            events.accept(UTF_8.decode(record.requireKey().duplicate()).toString(), event);
+          if (event != null && record.offset() >= startOffset && record.offset() < endOffset) {
+            onEvent.accept(UTF_8.decode(record.requireKey().duplicate()).toString(), event);
           }
         }
       }
     }
   }
 
-  long end() {
-    return committed.isEmpty() ? 0 : committed.get(committed.size() - 1).nextOffset();
+  long endOffset() {
+    return committedBatches.isEmpty()
+        ? 0
+        : committedBatches.get(committedBatches.size() - 1).nextOffset();
   }
 
-  /** Returns a node's response to a request for the latest offset, which only the leader accepts. */
-  ListOffsetsResponse latest(int node) {
-    return node == state().leader()
-        ? ListOffsetsResponse.of(end(), CurrentLeader.UNKNOWN)
+  /**
+   * Returns a node's response to a request for the latest offset, which only the leader accepts.
+   */
+  ListOffsetsResponse listLatestOffset(int nodeId) {
+    return nodeId == state().leader()
+        ? ListOffsetsResponse.of(endOffset(), CurrentLeader.UNKNOWN)
         : ListOffsetsResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, CurrentLeader.UNKNOWN);
   }
 }

@@ -21,12 +21,14 @@ final class ModelTopics {
     this.time = time;
   }
 
-  MetadataImage image() { return image; }
+  MetadataImage image() {
+    return image;
+  }
 
-List<PartitionId> create(String type, int partitions) {
+  List<PartitionId> createTopic(String typeName, int partitionCount) {
     UUID id = new UUID(1, image.nextOffset() + 1);
-    apply(new MetadataRecord.TopicCreated(TopicName.MACHINES + type, id, Map.of()));
-    return IntStream.range(0, partitions).mapToObj(it -> new PartitionId(id, it)).toList();
+    apply(new MetadataRecord.TopicCreated(TopicName.MACHINES + typeName, id, Map.of()));
+    return IntStream.range(0, partitionCount).mapToObj(it -> new PartitionId(id, it)).toList();
   }
 
   void apply(MetadataRecord record) {

@@ -1,6 +1,5 @@
 package io.tidemark.testkit.internal.simulation;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.machine.internal.reflect.DataFields;
 import io.tidemark.machine.internal.reflect.ValueConverters;
 import java.lang.reflect.Array;
@@ -14,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
@@ -32,8 +32,10 @@ public final class ObjectDump {
         @Override
         protected List<Field> computeValue(Class<?> type) {
           List<Field> fields = new ArrayList<>();
-          for (Class<?> each = type; each != null; each = each.getSuperclass()) {
-            for (Field field : each.getDeclaredFields()) {
+          for (Class<?> declaringClass = type;
+              declaringClass != null;
+              declaringClass = declaringClass.getSuperclass()) {
+            for (Field field : declaringClass.getDeclaredFields()) {
               if (DataFields.holdsData(field) && !field.isSynthetic() && field.trySetAccessible()) {
                 fields.add(field);
               }
@@ -61,22 +63,29 @@ public final class ObjectDump {
    * may be caches, which would make equal values look different.
    */
   static String of(@Nullable Object value, ValueConverters converters) {
-    return new ObjectDump(converters).text(value);
+    return new ObjectDump(converters).render(value);
   }
 
-  private String text(@Nullable Object value) {
+  private String render(@Nullable Object value) {
     if (value == null
         || value instanceof Integer
         || value instanceof Boolean
         || value instanceof Enum) {
       return String.valueOf(value);
     }
-    if (value instanceof Long) { return value + "L"; } if (value instanceof String) { return "\"" + value + "\""; }
+    if (value instanceof Long) {
+      return value + "L";
+    }
+    if (value instanceof String) {
+      return "\"" + value + "\"";
+    }
     if (!path.add(value)) {
       return "(cycle)";
     }
     String text =
-        converters.hides(value) ? text(converters.contentsOf(value)) : parts(withoutScala(value));
+        converters.isOpaque(value)
+            ? render(converters.contentsOf(value))
+            : renderContents(convertScalaContainer(value));
     path.remove(value);
     return text;
   }
@@ -85,15 +94,15 @@ public final class ObjectDump {
    * Converts Scala's containers to Java collections. Equal Scala collections can differ in class
    * and iteration order, which must not affect the text.
    */
-  private static Object withoutScala(Object value) {
+  private static Object convertScalaContainer(Object value) {
     if (value instanceof scala.collection.Map<?, ?> map) {
       return CollectionConverters.asJava(map);
     }
     if (value instanceof scala.collection.Set<?> set) {
       return CollectionConverters.asJava(set);
     }
-    if (value instanceof scala.collection.Iterable<?> all) {
-      return CollectionConverters.asJavaCollection(all);
+    if (value instanceof scala.collection.Iterable<?> iterable) {
+      return CollectionConverters.asJavaCollection(iterable);
     }
     if (value instanceof scala.Product product
         && product.getClass().getName().startsWith("scala.")) {
@@ -103,28 +112,28 @@ public final class ObjectDump {
     return value;
   }
 
-  private String parts(Object value) {
+  private String renderContents(Object value) {
     List<String> parts = new ArrayList<>();
     if (value instanceof Map<?, ?> map) {
-      map.forEach((key, each) -> parts.add(text(key) + "=" + text(each)));
+      map.forEach((key, entryValue) -> parts.add(render(key) + "=" + render(entryValue)));
     } else if (value instanceof Collection<?> collection) {
-      collection.forEach(it -> parts.add(text(it)));
+      collection.forEach(it -> parts.add(render(it)));
     } else if (value instanceof Optional<?> optional) {
-      optional.ifPresent(it -> parts.add(text(it)));
+      optional.ifPresent(it -> parts.add(render(it)));
     } else if (value instanceof ByteBuffer bytes) {
       for (int i = bytes.position(); i < bytes.limit(); i++) {
         parts.add(String.valueOf(bytes.get(i)));
       }
     } else if (value.getClass().isArray()) {
       for (int i = 0; i < Array.getLength(value); i++) {
-        parts.add(text(Array.get(value, i)));
+        parts.add(render(Array.get(value, i)));
       }
-    } else if (isOfLibrary(value.getClass().getName())) {
+    } else if (isLibraryClass(value.getClass().getName())) {
       return value.toString();
     } else {
       FIELDS
           .get(value.getClass())
-          .forEach(it -> parts.add(it.getName() + "=" + text(read(it, value))));
+          .forEach(it -> parts.add(it.getName() + "=" + render(readField(it, value))));
       return value.getClass().getSimpleName() + parts;
     }
     if (value instanceof Map || value instanceof Set) {
@@ -137,11 +146,11 @@ public final class ObjectDump {
    * Returns whether a class is rendered with its own text instead of by reflection. The fields of
    * these libraries' classes may be inaccessible, be caches, or refer to a whole actor system.
    */
-  private static boolean isOfLibrary(String name) {
+  private static boolean isLibraryClass(String name) {
     return name.startsWith("java.") || name.startsWith("scala.") || name.startsWith("akka.");
   }
 
-  private static @Nullable Object read(Field field, Object value) {
+  private static @Nullable Object readField(Field field, Object value) {
     try {
       return field.get(value);
     } catch (IllegalAccessException e) {

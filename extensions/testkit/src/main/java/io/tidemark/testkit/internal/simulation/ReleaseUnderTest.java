@@ -1,6 +1,5 @@
 package io.tidemark.testkit.internal.simulation;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorSystem;
 import io.tidemark.machine.ExternalCalls;
 import io.tidemark.machine.internal.CodecContext;
@@ -17,6 +16,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Holds one version of an application's state machine type for all runs of a simulation test, each
@@ -29,10 +29,13 @@ import java.util.stream.Stream;
  * exercised yet, so that a test cannot pass without checking them.
  */
 final class ReleaseUnderTest<S> {
-  /** The size at which the remembered results are discarded, so that a long test does not run out of memory. */
+  /**
+   * The size at which the remembered results are discarded, so that a long test does not run out of
+   * memory.
+   */
   private static final int MAX_RESULT_CHARS = 10_000_000;
 
-private static final int ENTRY_OVERHEAD_CHARS = 200;
+  private static final int ENTRY_OVERHEAD_CHARS = 200;
 
   private record Input(String state, Payload event) {}
 
@@ -46,13 +49,13 @@ private static final int ENTRY_OVERHEAD_CHARS = 200;
   final Set<MachineSpec.Rule<S>> unusedRules;
 
   private final CodecContext codec;
-  private final List<?> plainQueries;
+  private final List<?> queriesWithoutFields;
 
   /**
    * The first result of applying each event to each state. It is kept between runs, because one run
    * can be so short that a handler that reads the system clock always sees the same time.
    */
-  private final Map<Input, String> results = new HashMap<>();
+  private final Map<Input, String> firstResults = new HashMap<>();
 
   private long resultChars;
 
@@ -65,10 +68,10 @@ private static final int ENTRY_OVERHEAD_CHARS = 200;
     this.codec = codec;
     this.logic = MachineTypeAccess.logicOf(spec.type(), codec);
     this.unusedRules = new LinkedHashSet<>(spec.rules());
-    this.plainQueries =
-        logic.queries().stream()
+    this.queriesWithoutFields =
+        logic.queryClasses().stream()
             .sorted(Comparator.comparing(Class::getName))
-            .flatMap(ReleaseUnderTest::withoutFields)
+            .flatMap(ReleaseUnderTest::instancesWithoutFields)
             .toList();
   }
 
@@ -77,12 +80,15 @@ private static final int ENTRY_OVERHEAD_CHARS = 200;
   }
 
   /** Returns the handlers with the test's stubs attached, for running external calls only. */
-  MachineTypeLogic<S> logicWith(ExternalCalls calls) {
-    return MachineTypeAccess.logicOf(spec.type(), calls, new CodecContext(codec.bindings()));
+  MachineTypeLogic<S> logicWith(ExternalCalls stubs) {
+    return MachineTypeAccess.logicOf(spec.type(), stubs, new CodecContext(codec.bindings()));
   }
 
-  /** Returns the instances of a query class that need no arguments: the constants of an enum, a Scala object, or a new instance of a class without fields. */
-  private static Stream<?> withoutFields(Class<?> type) {
+  /**
+   * Returns the instances of a query class that need no arguments: the constants of an enum, a
+   * Scala object, or a new instance of a class without fields.
+   */
+  private static Stream<?> instancesWithoutFields(Class<?> type) {
     if (type.isEnum()) {
       return Stream.of(type.getEnumConstants());
     }
@@ -101,23 +107,28 @@ private static final int ENTRY_OVERHEAD_CHARS = 200;
     }
   }
 
-  /** Returns one query from the test's generator, or all queries without fields if there is no generator. */
-  List<?> queries(Random random) {
-    return spec.queries() == null ? plainQueries : List.of(spec.queries().apply(random));
+  /**
+   * Returns one query from the test's generator, or all queries without fields if there is no
+   * generator.
+   */
+  List<?> generateQueries(Random random) {
+    return spec.queries() == null ? queriesWithoutFields : List.of(spec.queries().apply(random));
   }
 
   /**
    * Returns the result that was first recorded for this state and event. If there is none, records
    * and returns the given result.
    */
-  String firstResult(String state, Payload event, String result) {
+  String recordResultIfAbsent(String state, Payload event, String result) {
     if (resultChars > MAX_RESULT_CHARS) {
-      results.clear();
+      firstResults.clear();
       resultChars = 0;
     }
-    String first = results.putIfAbsent(new Input(state, event), result);
-    if (first != null) { return first; }
-resultChars += ENTRY_OVERHEAD_CHARS + state.length() + result.length();
-return result;
+    String first = firstResults.putIfAbsent(new Input(state, event), result);
+    if (first != null) {
+      return first;
+    }
+    resultChars += ENTRY_OVERHEAD_CHARS + state.length() + result.length();
+    return result;
   }
 }

@@ -1,11 +1,12 @@
 package io.tidemark.testkit.internal.simulation;
 
-import org.jspecify.annotations.Nullable;
 import static java.util.Objects.requireNonNull;
+
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.Date;
 import java.util.TimeZone;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Temporarily changes the JVM's default time zone for the calling thread only, so that parallel
@@ -15,7 +16,11 @@ import java.util.TimeZone;
 final class ThreadLocalTimeZone extends TimeZone {
   private final transient Thread thread = Thread.currentThread();
   private final TimeZone original;
-  /** The zone that {@link #thread} sees, or null while this instance is being installed as the default. */
+
+  /**
+   * The zone that {@link #thread} sees, or null while this instance is being installed as the
+   * default.
+   */
   private transient volatile @Nullable TimeZone override;
 
   private ThreadLocalTimeZone(TimeZone original) {
@@ -24,7 +29,7 @@ final class ThreadLocalTimeZone extends TimeZone {
   }
 
   /** Runs the code in two zones that never have the same date. */
-  static synchronized void onTwoDates(Runnable code) {
+  static synchronized void runOnTwoDates(Runnable code) {
     ThreadLocalTimeZone zone = new ThreadLocalTimeZone(TimeZone.getDefault());
     TimeZone.setDefault(zone);
     try {
@@ -38,9 +43,11 @@ final class ThreadLocalTimeZone extends TimeZone {
     }
   }
 
-  private TimeZone current() {
-    if (!Thread.currentThread().equals(thread)) { return original; }
-return requireNonNull(override, "the zone is chosen before any handler runs");
+  private TimeZone zoneOfCurrentThread() {
+    if (!Thread.currentThread().equals(thread)) {
+      return original;
+    }
+    return requireNonNull(override, "the zone is chosen before any handler runs");
   }
 
   /**
@@ -50,22 +57,22 @@ return requireNonNull(override, "the zone is chosen before any handler runs");
   @Override
   public Object clone() {
     boolean isBeingInstalled = Thread.currentThread().equals(thread) && override == null;
-return isBeingInstalled ? this : current().clone();
+    return isBeingInstalled ? this : zoneOfCurrentThread().clone();
   }
 
   @Override
   public ZoneId toZoneId() {
-    return current().toZoneId();
+    return zoneOfCurrentThread().toZoneId();
   }
 
   @Override
   public int getOffset(int era, int year, int month, int day, int weekday, int ms) {
-    return current().getOffset(era, year, month, day, weekday, ms);
+    return zoneOfCurrentThread().getOffset(era, year, month, day, weekday, ms);
   }
 
   @Override
   public int getRawOffset() {
-    return current().getRawOffset();
+    return zoneOfCurrentThread().getRawOffset();
   }
 
   @Override
@@ -75,11 +82,11 @@ return isBeingInstalled ? this : current().clone();
 
   @Override
   public boolean useDaylightTime() {
-    return current().useDaylightTime();
+    return zoneOfCurrentThread().useDaylightTime();
   }
 
   @Override
   public boolean inDaylightTime(Date date) {
-    return current().inDaylightTime(date);
+    return zoneOfCurrentThread().inDaylightTime(date);
   }
 }

@@ -43,8 +43,8 @@ import org.junit.jupiter.api.io.TempDir;
 class NodeFaultsTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final Duration DAY = Duration.ofDays(1);
-  private static final String ANSWER = "answer ";
-  private static final BlockingQueue<String> ANSWERS = new LinkedBlockingQueue<>();
+  private static final String RESPONSE = "answer ";
+  private static final BlockingQueue<String> RESPONSES = new LinkedBlockingQueue<>();
 
   @TempDir private static Path dir;
   private static NodeFaults faults;
@@ -53,17 +53,17 @@ class NodeFaultsTest {
 
   @BeforeAll
   static void start() throws IOException {
-    faults = new NodeFaults(dir).withLinks();
+    faults = new NodeFaults(dir).withNetworkFaults();
     List<String> options = new ArrayList<>(faults.jvmOptions());
     options.addAll(List.of("-Dsun.net.inetaddr.ttl=0", "-Dakka.fail-mixed-versions=off"));
     process = JavaCommand.of(options, Subject.class).directory(dir.toFile()).start();
-    process.onExit().thenRun(() -> ANSWERS.add("the process has ended"));
+    process.onExit().thenRun(() -> RESPONSES.add("the process has ended"));
     new Thread(() -> process.inputReader().lines().forEach(NodeFaultsTest::received)).start();
   }
 
   private static void received(String line) {
-    if (line.startsWith(ANSWER)) {
-      ANSWERS.add(line.substring(ANSWER.length()));
+    if (line.startsWith(RESPONSE)) {
+      RESPONSES.add(line.substring(RESPONSE.length()));
     } else {
       System.out.println(line);
     }
@@ -85,7 +85,7 @@ class NodeFaultsTest {
     Runnable end = faults.slowDisk(DAY);
     awaitFollowed();
 
-    assertEquals("done", ask("append"));
+    assertEquals("done", sendCommand("append"));
     assertBlocksUntil(end, "flush");
   }
 
@@ -98,13 +98,13 @@ class NodeFaultsTest {
   @Test
   void a_full_disk_reports_no_free_space_and_fails_appends_but_allows_overwrites()
       throws Exception {
-    ask("append");
+    sendCommand("append");
     faults.fillDisk();
     awaitFollowed();
 
-    assertEquals("0", ask("space"));
-    assertEquals("IOException", ask("append"));
-    assertEquals("done", ask("overwrite"));
+    assertEquals("0", sendCommand("space"));
+    assertEquals("IOException", sendCommand("append"));
+    assertEquals("done", sendCommand("overwrite"));
   }
 
   @Test
@@ -114,7 +114,7 @@ class NodeFaultsTest {
 
   @Test
   void a_blocked_dispatcher_runs_no_task() throws Exception {
-    assertEquals("done", ask("task"));
+    assertEquals("done", sendCommand("task"));
     assertBlocksUntil(faults.blockDispatcher(), "task");
   }
 
@@ -125,7 +125,7 @@ class NodeFaultsTest {
     awaitFollowed();
     long earliest = System.currentTimeMillis() + DAY.toMillis();
 
-    assertThat(Long.parseLong(ask("clock"))).isGreaterThanOrEqualTo(earliest);
+    assertThat(Long.parseLong(sendCommand("clock"))).isGreaterThanOrEqualTo(earliest);
   }
 
   @Test
@@ -136,62 +136,63 @@ class NodeFaultsTest {
     int port;
     try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       port = server.getLocalPort();
-      assertEquals("done", ask("connect " + port));
+      assertEquals("done", sendCommand("connect " + port));
       try (Socket socket = server.accept()) {
         socket.setSoTimeout((int) TIMEOUT.toMillis());
-        Runnable end = peer.cutLink(List.of(port), faults, List.of());
+        Runnable end = peer.blockTrafficTo(List.of(port), faults, List.of());
         awaitFollowed();
         socket.getOutputStream().write(2);
 
-        ask("send");
+        sendCommand("send");
         assertEquals(1, socket.getInputStream().read());
         assertBlocksUntil(end, "receive");
 
-        end = faults.cutLink(List.of(), peer, List.of(port));
+        end = faults.blockTrafficTo(List.of(), peer, List.of(port));
         awaitFollowed();
-        ask("send");
+        sendCommand("send");
         socket.getOutputStream().write(2);
 
-        assertEquals("done", ask("receive"));
+        assertEquals("done", sendCommand("receive"));
         assertEquals(0, socket.getInputStream().available());
         end.run();
         assertEquals(1, socket.getInputStream().read());
       }
     }
-    assertEquals("ConnectException", ask("connect " + port));
+    assertEquals("ConnectException", sendCommand("connect " + port));
   }
 
   @Test
   void a_connection_to_a_bypassed_port_does_not_pass_through_the_relay() throws Exception {
     try (ServerSocket server = new ServerSocket(0, 2, InetAddress.getLoopbackAddress())) {
       String port = String.valueOf(server.getLocalPort());
-      ask("connect " + port);
-      assertThat(ask("peer-port")).isNotEqualTo(port);
+      sendCommand("connect " + port);
+      assertThat(sendCommand("peer-port")).isNotEqualTo(port);
 
       faults.bypassRelay(List.of((InetSocketAddress) server.getLocalSocketAddress()));
       awaitFollowed();
-      ask("connect " + port);
+      sendCommand("connect " + port);
 
-      assertEquals(port, ask("peer-port"));
+      assertEquals(port, sendCommand("peer-port"));
     }
   }
 
   private static void assertBlocksUntil(Runnable end, String command) throws Exception {
     awaitFollowed();
     send(command);
-    assertNull(ANSWERS.poll(200, MILLISECONDS));
+    assertNull(RESPONSES.poll(200, MILLISECONDS));
     end.run();
-    assertEquals("done", ANSWERS.poll(TIMEOUT.toSeconds(), SECONDS));
+    assertEquals("done", RESPONSES.poll(TIMEOUT.toSeconds(), SECONDS));
   }
 
   /** All faults are in one file, so the process has the earlier ones when it has this marker. */
   private static void awaitFollowed() {
     int marker = ++lastMarker;
-    faults.cutLink(List.of(), faults, List.of(marker));
+    faults.blockTrafficTo(List.of(), faults, List.of(marker));
     await()
         .atMost(TIMEOUT)
         .pollInterval(10, MILLISECONDS)
-        .until(() -> ask("has " + ConnectionRelay.cutTo(marker)).equals("true"));
+        .until(
+            () -> sendCommand("has " + ConnectionRelay.outboundBlockFault(marker)).equals("true"));
   }
 
   private static void send(String command) throws IOException {
@@ -199,9 +200,9 @@ class NodeFaultsTest {
     process.getOutputStream().flush();
   }
 
-  private static String ask(String command) throws Exception {
+  private static String sendCommand(String command) throws Exception {
     send(command);
-    return ANSWERS.poll(TIMEOUT.toSeconds(), SECONDS);
+    return RESPONSES.poll(TIMEOUT.toSeconds(), SECONDS);
   }
 
   /** The process with the agent. It executes one command a line. */
@@ -216,9 +217,9 @@ class NodeFaultsTest {
       BufferedReader in = new BufferedReader(new InputStreamReader(System.in, UTF_8));
       for (String line; (line = in.readLine()) != null; ) {
         try {
-          System.out.println(ANSWER + execute(line.split(" ")));
+          System.out.println(RESPONSE + execute(line.split(" ")));
         } catch (IOException e) {
-          System.out.println(ANSWER + e.getClass().getSimpleName());
+          System.out.println(RESPONSE + e.getClass().getSimpleName());
         }
       }
       System.exit(0);
@@ -249,7 +250,7 @@ class NodeFaultsTest {
     private static Object query(String[] words) throws IOException {
       LongSupplier reference = System::currentTimeMillis;
       return switch (words[0]) {
-        case "has" -> FaultHooks.isOn(words[1]);
+        case "has" -> FaultHooks.isActive(words[1]);
         case "peer-port" -> socket.socket().getPort();
         case "space" -> Files.getFileStore(Path.of(".")).getUsableSpace();
         case "clock" ->

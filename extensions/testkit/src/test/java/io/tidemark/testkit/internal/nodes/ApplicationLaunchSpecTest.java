@@ -20,7 +20,7 @@ class ApplicationLaunchSpecTest {
   void settings_including_lists_and_nested_objects_are_converted_to_system_properties() {
     assertEquals(
         List.of("-Da.0=x y", "-Da.1.b.c=2", "-Dd=5 s", "-De./f=5 s"),
-        ApplicationLaunchSpec.properties(
+        ApplicationLaunchSpec.toSystemProperties(
             ConfigFactory.parseString("a = [x y, {b.c = 2}], d = 5 s, e.\"/f\" = ${d}")));
   }
 

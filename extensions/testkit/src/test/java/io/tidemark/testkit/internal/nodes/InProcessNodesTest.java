@@ -44,14 +44,14 @@ class InProcessNodesTest {
 
   @Test
   void settings_cannot_enable_the_test_mode_without_network_faults() {
-    assertStartIsRefused(
+    assertStartIsRejected(
         TidemarkTestKit.singleNode().withSettings(ArteryNetworkPartitions.TEST_MODE + " = on"),
         "call withNetworkFaults() on the test kit instead");
   }
 
   @Test
   void settings_cannot_disable_the_test_mode_that_network_faults_need() {
-    assertStartIsRefused(
+    assertStartIsRejected(
         TidemarkTestKit.singleNode()
             .withNetworkFaults()
             .withSettings(id -> ArteryNetworkPartitions.TEST_MODE + " = off")
@@ -59,7 +59,7 @@ class InProcessNodesTest {
         "withNetworkFaults() needs that mode");
   }
 
-  private static void assertStartIsRefused(TidemarkTestKit kit, String advice) {
+  private static void assertStartIsRejected(TidemarkTestKit kit, String advice) {
     try (kit) {
       String message = assertThrows(IllegalArgumentException.class, kit::start).getMessage();
       assertTrue(

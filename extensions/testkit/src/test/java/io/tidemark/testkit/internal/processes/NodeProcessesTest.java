@@ -12,7 +12,7 @@ class NodeProcessesTest {
   void nodes_inherit_only_the_class_archive_options_of_their_parent() {
     assertEquals(
         List.of("-XX:SharedArchiveFile=classes.jsa", "-Xlog:cds=off"),
-        NodeProcesses.ofClassArchive(
+        NodeProcesses.classDataSharingOptions(
             List.of(
                 "-Xmx1g",
                 "-XX:SharedArchiveFile=classes.jsa",
@@ -22,9 +22,9 @@ class NodeProcessesTest {
 
   @Test
   void a_garbage_collector_in_the_java_options_is_detected() {
-    assertTrue(NodeProcesses.namesCollector("-Xmx1g -XX:+UseZGC"));
-    assertTrue(NodeProcesses.namesCollector("-XX:+UseParallelGC"));
-    assertFalse(NodeProcesses.namesCollector("-XX:+UseStringDeduplication -Xlog:gc"));
-    assertFalse(NodeProcesses.namesCollector(null));
+    assertTrue(NodeProcesses.selectsGarbageCollector("-Xmx1g -XX:+UseZGC"));
+    assertTrue(NodeProcesses.selectsGarbageCollector("-XX:+UseParallelGC"));
+    assertFalse(NodeProcesses.selectsGarbageCollector("-XX:+UseStringDeduplication -Xlog:gc"));
+    assertFalse(NodeProcesses.selectsGarbageCollector(null));
   }
 }

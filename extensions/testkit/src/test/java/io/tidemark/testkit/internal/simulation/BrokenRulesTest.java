@@ -39,7 +39,7 @@ class BrokenRulesTest {
   private final VirtualTime time = new VirtualTime(1);
   private final Map<Integer, MachineTypeLogic<?>> code = new HashMap<>();
   private ModelCluster cluster;
-  private ModelCluster.Caller caller;
+  private ModelCluster.Client caller;
 
   private static <S> MachineType<WasPut, S> type(S empty, BiFunction<S, String, S> next) {
     return MachineType.<WasPut, S>of("cart", empty)
@@ -51,7 +51,7 @@ class BrokenRulesTest {
 
   /** Starts or restarts all nodes. The first one leads. */
   private void deploy(IntFunction<MachineType<?, ?>> types) {
-    ModelPartition.NODES.forEach(
+    ModelPartition.NODE_IDS.forEach(
         it ->
             code.put(
                 it,
@@ -59,26 +59,26 @@ class BrokenRulesTest {
                     types.apply(it), new CodecContext(getClass().getClassLoader()))));
     if (cluster == null) {
       cluster = new ModelCluster(time, code::get);
-      cluster.heal();
-      caller = cluster.new Caller(-1);
+      cluster.stopFaults();
+      caller = cluster.new Client(-1);
     } else {
       pass();
-      ModelPartition.NODES.forEach(it -> cluster.node(it).log.compact());
-      ModelPartition.NODES.forEach(cluster::restart);
+      ModelPartition.NODE_IDS.forEach(it -> cluster.node(it).log.compact());
+      ModelPartition.NODE_IDS.forEach(cluster::restart);
     }
     cluster.elect(1);
     pass();
   }
 
   private void pass() {
-    long end = time.now() + SECONDS.toNanos(3);
-    time.runUntil("time has passed", () -> time.now() >= end);
+    long end = time.nowNanos() + SECONDS.toNanos(3);
+    time.runUntil("time has passed", () -> time.nowNanos() >= end);
   }
 
   private List<MachineReply> send(String id, Object... calls) {
     List<MachineReply> replies = new ArrayList<>();
     for (Object it : calls) {
-      caller.call(
+      caller.send(
           it instanceof Command ? OperationKind.COMMAND : OperationKind.READ,
           new MachineCall(id, "", code.get(1).encodeCall(it)),
           (reply, position) -> replies.add(reply));

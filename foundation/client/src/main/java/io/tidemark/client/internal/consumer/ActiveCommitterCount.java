@@ -8,20 +8,20 @@ package io.tidemark.client.internal.consumer;
  * of the stream, but not after a kill switch at its end.
  */
 public final class ActiveCommitterCount {
-  private int running;
-  private boolean haveEnded;
+  private int runningCount;
+  private boolean haveAllStopped;
 
   /** Adjusts the number of running stages, by 1 when a stage registers and by −1 when it stops. */
-  public synchronized void add(int stages) {
-    running += stages;
-    haveEnded = running == 0;
+  public synchronized void add(int delta) {
+    runningCount += delta;
+    haveAllStopped = runningCount == 0;
   }
 
   /**
    * Returns whether all committing stages have stopped. The result is false if no stage ever ran,
    * because the application may be committing offsets directly.
    */
-  public synchronized boolean haveEnded() {
-    return haveEnded;
+  public synchronized boolean haveAllStopped() {
+    return haveAllStopped;
   }
 }

@@ -24,11 +24,11 @@ public final class CommitterConfig {
    * @throws IllegalArgumentException when a setting is wrong
    */
   public CommitterConfig(Config config) {
-    SettingsReader read = new SettingsReader(config.atPath(CONFIG_PATH));
-    this.maxBatch = read.number(PATH + "max-batch", 1, 1_000_000);
+    SettingsReader reader = new SettingsReader(config.atPath(CONFIG_PATH));
+    this.maxBatch = reader.getInt(PATH + "max-batch", 1, 1_000_000);
     this.maxInterval =
         Duration.ofMillis(
-            read.millis(PATH + "max-interval", Duration.ofMillis(1), Duration.ofHours(1)));
+            reader.getMillis(PATH + "max-interval", Duration.ofMillis(1), Duration.ofHours(1)));
   }
 
   public int maxBatch() {

@@ -38,39 +38,41 @@ public final class ConsumerConfig {
    * @throws IllegalArgumentException when a setting is wrong
    */
   public ConsumerConfig(Config config) {
-    SettingsReader read = new SettingsReader(config.atPath(CONFIG_PATH));
-    this.groupId = read.text(PATH + "group-id");
-    this.rack = read.text(PATH + "rack");
+    SettingsReader reader = new SettingsReader(config.atPath(CONFIG_PATH));
+    this.groupId = reader.getString(PATH + "group-id");
+    this.rack = reader.getString(PATH + "rack");
     this.isolation =
         IsolationLevel.valueOf(
-            read.oneOf(PATH + "isolation-level", List.of("read_uncommitted", "read_committed"))
+            reader
+                .getOneOf(PATH + "isolation-level", List.of("read_uncommitted", "read_committed"))
                 .toUpperCase(Locale.ROOT));
-    this.offsetReset = read.oneOf(PATH + "offset-reset", List.of("earliest", "latest", "fail"));
-    this.badRecords = read.oneOf(PATH + "bad-records", List.of("stop", "skip", "dead-letter"));
-    this.deadLetterTopic = read.text(PATH + "dead-letter-topic");
+    this.offsetReset =
+        reader.getOneOf(PATH + "offset-reset", List.of("earliest", "latest", "fail"));
+    this.badRecords = reader.getOneOf(PATH + "bad-records", List.of("stop", "skip", "dead-letter"));
+    this.deadLetterTopic = reader.getString(PATH + "dead-letter-topic");
     if (badRecords.equals("dead-letter") && deadLetterTopic.isEmpty()) {
       throw new IllegalArgumentException(
           PATH + "dead-letter-topic is empty, but bad-records = dead-letter needs a topic");
     }
-    this.fetchMaxBytes = (int) read.bytes(PATH + "fetch-max-bytes", 1 << 10, 1 << 30);
-    this.prefetch = read.number(PATH + "prefetch", 1, 1_000);
-    this.bufferMemory = read.bytes(PATH + "buffer-memory", 1 << 20, 1L << 40);
+    this.fetchMaxBytes = (int) reader.getBytes(PATH + "fetch-max-bytes", 1 << 10, 1 << 30);
+    this.prefetch = reader.getInt(PATH + "prefetch", 1, 1_000);
+    this.bufferMemory = reader.getBytes(PATH + "buffer-memory", 1 << 20, 1L << 40);
     this.sessionTimeoutMs =
         (int)
-            read.millis(
+            reader.getMillis(
                 PATH + "session-timeout",
                 Duration.ofMillis(GroupRequestRules.MIN_SESSION_TIMEOUT_MS),
                 Duration.ofMillis(GroupRequestRules.MAX_SESSION_TIMEOUT_MS));
     this.heartbeatIntervalMs =
         (int)
-            read.millis(
+            reader.getMillis(
                 PATH + "heartbeat-interval",
                 Duration.ofMillis(50),
                 Duration.ofMillis(sessionTimeoutMs / 2));
     this.drainTimeoutMs =
-        (int) read.millis(PATH + "drain-timeout", Duration.ZERO, Duration.ofHours(1));
+        (int) reader.getMillis(PATH + "drain-timeout", Duration.ZERO, Duration.ofHours(1));
     this.commitTimeoutMs =
-        (int) read.millis(PATH + "commit-timeout", Duration.ofSeconds(1), Duration.ofHours(1));
+        (int) reader.getMillis(PATH + "commit-timeout", Duration.ofSeconds(1), Duration.ofHours(1));
   }
 
   public String groupId() {

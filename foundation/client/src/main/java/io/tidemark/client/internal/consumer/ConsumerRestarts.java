@@ -35,7 +35,7 @@ public final class ConsumerRestarts<C> {
   private static final Logger LOG = EscapingLogger.of(LoggerNames.CONSUMER);
 
   private final Consumer<C> shutdown;
-  private final SharedKillSwitch kill = KillSwitches.shared("consumer-restarts");
+  private final SharedKillSwitch killSwitch = KillSwitches.shared("consumer-restarts");
   private final CompletableFuture<Done> streamEnded = new CompletableFuture<>();
 
   /**
@@ -59,11 +59,11 @@ public final class ConsumerRestarts<C> {
       RestartSettings settings, Supplier<Source<T, C>> consumer, Consumer<C> shutdown) {
     return Source.<T, ConsumerRestarts<C>>fromMaterializer(
             (materializer, attributes) ->
-                new ConsumerRestarts<>(shutdown).restart(settings, consumer))
+                new ConsumerRestarts<>(shutdown).restartingSource(settings, consumer))
         .mapMaterializedValue(ForeignStages::detach);
   }
 
-  private <T> Source<T, ConsumerRestarts<C>> restart(
+  private <T> Source<T, ConsumerRestarts<C>> restartingSource(
       RestartSettings settings, Supplier<Source<T, C>> consumer) {
     return RestartSource.onFailuresWithBackoff(
             withoutWarning(settings),
@@ -71,17 +71,21 @@ public final class ConsumerRestarts<C> {
                 consumer
                     .get()
                     .watchTermination(
-                        (control, end) -> started(control, ForeignStages.detach(end))))
-        .via(kill.flow())
+                        (control, termination) ->
+                            handleConsumerStarted(control, ForeignStages.detach(termination))))
+        .via(killSwitch.flow())
         .watchTermination(
-            (notUsed, end) -> {
-              ForeignStages.detach(end)
+            (notUsed, termination) -> {
+              ForeignStages.detach(termination)
                   .whenComplete((done, failure) -> streamEnded.complete(Done.getInstance()));
               return this;
             });
   }
 
-  /** Lowers Akka's restart warning to the debug level, because it has a long stack trace even for a bad record. {@link #warn} logs the failure instead. */
+  /**
+   * Lowers Akka's restart warning to the debug level, because it has a long stack trace even for a
+   * bad record. {@link #logFailure} logs the failure instead.
+   */
   private static RestartSettings withoutWarning(RestartSettings settings) {
     RestartSettings.LogSettings log = settings.logSettings();
     return log.logLevel() == Logging.WarningLevel()
@@ -89,56 +93,60 @@ public final class ConsumerRestarts<C> {
         : settings;
   }
 
-  private static void warn(Throwable thrown) {
-    Throwable failure = FailureCauses.cause(thrown);
-    if (failure instanceof SerializationException bad) {
+  private static void logFailure(Throwable thrown) {
+    Throwable failure = FailureCauses.unwrap(thrown);
+    if (failure instanceof SerializationException badRecord) {
       LOG.warn(
           "Within restartOnFailures, a consumer has failed at a bad record of topic {}",
-          bad.topic());
+          badRecord.topic());
     } else {
       LOG.warn("Within restartOnFailures, a consumer has failed", failure);
     }
   }
 
-  private synchronized NotUsed started(C consumer, CompletionStage<Done> end) {
+  private synchronized NotUsed handleConsumerStarted(
+      C consumer, CompletionStage<Done> termination) {
     current = consumer;
     isRunning = true;
-    end.whenComplete(
+    termination.whenComplete(
         (done, failure) -> {
           if (failure != null) {
-            warn(failure);
-            failed(consumer);
+            logFailure(failure);
+            handleConsumerFailed(consumer);
           }
         });
     return NotUsed.getInstance();
   }
 
-  private synchronized void failed(C consumer) {
+  private synchronized void handleConsumerFailed(C consumer) {
     // A consumer that was stopped does not leave its group by itself.
     shutdown.accept(consumer);
     if (current == consumer) {
       isRunning = false;
       if (isStopped) {
-        kill.shutdown();
+        killSwitch.shutdown();
       }
     }
   }
 
   /** Prevents further restarts, and stops the current consumer with the given action. */
-  public synchronized CompletionStage<Done> end(Function<C, CompletionStage<Done>> how) {
+  public synchronized CompletionStage<Done> stop(Function<C, CompletionStage<Done>> stopAction) {
     isStopped = true;
     if (!isRunning) {
-      kill.shutdown();
+      killSwitch.shutdown();
     }
-    return askCurrent(how);
+    return applyToCurrent(stopAction);
   }
 
-  /** Applies an action to the latest consumer, or completes immediately if no consumer has started yet. */
-  public synchronized CompletionStage<Done> askCurrent(
-      Function<C, CompletionStage<Done>> question) {
+  /**
+   * Applies an action to the latest consumer, or completes immediately if no consumer has started
+   * yet.
+   */
+  public synchronized CompletionStage<Done> applyToCurrent(
+      Function<C, CompletionStage<Done>> action) {
     return current == null
         ? CompletableFuture.completedFuture(Done.getInstance())
-        : question.apply(current);
+        : action.apply(current);
   }
 
   public CompletionStage<Done> streamEnded() {

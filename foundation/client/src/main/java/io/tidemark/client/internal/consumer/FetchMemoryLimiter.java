@@ -20,35 +20,35 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class FetchMemoryLimiter {
   /** The minimum fetch size, below which a fetch is not worth a request. */
-  private static final int LEAST_BYTES = 64 << 10;
+  private static final int MIN_FETCH_BYTES = 64 << 10;
 
-  private final long limit;
-  private final AtomicLong held = new AtomicLong();
-  private final AtomicInteger partitions = new AtomicInteger();
+  private final long limitBytes;
+  private final AtomicLong bufferedBytes = new AtomicLong();
+  private final AtomicInteger partitionCount = new AtomicInteger();
 
-  public FetchMemoryLimiter(long limit) {
-    this.limit = limit;
+  public FetchMemoryLimiter(long limitBytes) {
+    this.limitBytes = limitBytes;
   }
 
-  long held() {
-    return held.get();
+  long bufferedBytes() {
+    return bufferedBytes.get();
   }
 
   /** Registers a partition, and returns the object that accounts for its buffered records. */
-  public Share open() {
-    partitions.incrementAndGet();
+  public Share openShare() {
+    partitionCount.incrementAndGet();
     return new Share();
   }
 
   /** Accounts for the buffered fetch responses of one partition. This class is thread-safe. */
   public final class Share {
-    private record Answer(long lastOffset, int bytes) {}
+    private record BufferedResponse(long lastOffset, int bytes) {}
 
     /**
      * The fetch responses that are not fully emitted yet, in log order. Guarded by this object's
      * lock.
      */
-    private final Deque<Answer> waiting = new ArrayDeque<>();
+    private final Deque<BufferedResponse> responses = new ArrayDeque<>();
 
     private CompletableFuture<Done> emptied = CompletableFuture.completedFuture(Done.getInstance());
     private boolean closed;
@@ -57,50 +57,57 @@ public final class FetchMemoryLimiter {
      * The last offset of the oldest buffered response. Emitting a lower offset frees no memory, and
      * so needs no lock.
      */
-    private volatile long oldestEnd = Long.MAX_VALUE;
+    private volatile long oldestLastOffset = Long.MAX_VALUE;
 
     /**
-     * Returns how many bytes the next fetch should request, so that all partitions get an equal share of the memory.
+     * Returns how many bytes the next fetch should request, so that all partitions get an equal
+     * share of the memory.
      *
-     * @param most the configured maximum fetch size
-     * @param answers the maximum number of buffered responses per partition
+     * @param maxBytes the configured maximum fetch size
+     * @param maxBufferedResponses the maximum number of buffered responses per partition
      */
-    public int fetchBytes(int most, int answers) {
-      long equal = limit / ((long) answers * Math.max(1, partitions.get()));
-      return (int) Math.min(most, Math.max(LEAST_BYTES, equal));
+    public int nextFetchBytes(int maxBytes, int maxBufferedResponses) {
+      long equalShare =
+          limitBytes / ((long) maxBufferedResponses * Math.max(1, partitionCount.get()));
+      return (int) Math.min(maxBytes, Math.max(MIN_FETCH_BYTES, equalShare));
     }
 
-    /** Returns a stage that completes when the next fetch may start. If the consumer has reached its memory limit, that is when this partition has emitted all its buffered records. */
-    public synchronized CompletionStage<Done> mayFetch() {
-      return held.get() < limit ? CompletableFuture.completedFuture(Done.getInstance()) : emptied;
+    /**
+     * Returns a stage that completes when the next fetch may start. If the consumer has reached its
+     * memory limit, that is when this partition has emitted all its buffered records.
+     */
+    public synchronized CompletionStage<Done> whenFetchAllowed() {
+      return bufferedBytes.get() < limitBytes
+          ? CompletableFuture.completedFuture(Done.getInstance())
+          : emptied;
     }
 
     /** Counts a fetch response against the limit until its last offset has been emitted. */
-    public synchronized void fetched(long lastOffset, int bytes) {
+    public synchronized void addResponse(long lastOffset, int bytes) {
       if (closed) {
         return;
       }
-      if (waiting.isEmpty()) {
+      if (responses.isEmpty()) {
         emptied = new CompletableFuture<>();
-        oldestEnd = lastOffset;
+        oldestLastOffset = lastOffset;
       }
-      waiting.add(new Answer(lastOffset, bytes));
-      held.addAndGet(bytes);
+      responses.add(new BufferedResponse(lastOffset, bytes));
+      bufferedBytes.addAndGet(bytes);
     }
 
     /** Records that all records up to this offset have been emitted. */
     public void markEmitted(long offset) {
-      if (offset >= oldestEnd) {
-        release(offset);
+      if (offset >= oldestLastOffset) {
+        releaseUpTo(offset);
       }
     }
 
-    private synchronized void release(long offset) {
-      while (!waiting.isEmpty() && waiting.peek().lastOffset() <= offset) {
-        held.addAndGet(-waiting.remove().bytes());
+    private synchronized void releaseUpTo(long offset) {
+      while (!responses.isEmpty() && responses.peek().lastOffset() <= offset) {
+        bufferedBytes.addAndGet(-responses.remove().bytes());
       }
-      oldestEnd = waiting.isEmpty() ? Long.MAX_VALUE : waiting.peek().lastOffset();
-      if (waiting.isEmpty()) {
+      oldestLastOffset = responses.isEmpty() ? Long.MAX_VALUE : responses.peek().lastOffset();
+      if (responses.isEmpty()) {
         emptied.complete(Done.getInstance());
       }
     }
@@ -109,8 +116,8 @@ public final class FetchMemoryLimiter {
     public synchronized void close() {
       if (!closed) {
         closed = true;
-        release(Long.MAX_VALUE);
-        partitions.decrementAndGet();
+        releaseUpTo(Long.MAX_VALUE);
+        partitionCount.decrementAndGet();
       }
     }
   }

@@ -10,27 +10,36 @@ import java.util.concurrent.atomic.AtomicLong;
  * transactions leave gaps in them. This class therefore numbers the emitted records consecutively.
  */
 public final class OffsetGapDetector {
-  private final AtomicLong passed = new AtomicLong();
-  private final AtomicBoolean hasBeenLate = new AtomicBoolean();
-  private long emitted;
+  private final AtomicLong lastProcessed = new AtomicLong();
+  private final AtomicBoolean hasWarned = new AtomicBoolean();
+  private long emittedCount;
 
   /** Numbers the next emitted record. Only the stream that emits the records may call this. */
-  public long next() {
-    return ++emitted;
+  public long nextSequenceNumber() {
+    return ++emittedCount;
   }
 
-  /** Returns whether any record before the one with this sequence number has not been marked as processed. */
-  public boolean hasGapBefore(long number) {
-    return number > passed.get() + 1;
+  /**
+   * Returns whether any record before the one with this sequence number has not been marked as
+   * processed.
+   */
+  public boolean hasGapBefore(long sequenceNumber) {
+    return sequenceNumber > lastProcessed.get() + 1;
   }
 
-  /** Returns whether to warn that this record had already been marked as processed. The result is true at most once per detector, so that the warning is not repeated. */
-  public boolean isFirstLate(long number) {
-    return number <= passed.get() && !hasBeenLate.getAndSet(true);
+  /**
+   * Returns whether to warn that this record had already been marked as processed. The result is
+   * true at most once per detector, so that the warning is not repeated.
+   */
+  public boolean shouldWarnAlreadyProcessed(long sequenceNumber) {
+    return sequenceNumber <= lastProcessed.get() && !hasWarned.getAndSet(true);
   }
 
-  /** Records that the application has processed all records up to and including this sequence number. */
-  public void pass(long number) {
-    passed.accumulateAndGet(number, Math::max);
+  /**
+   * Records that the application has processed all records up to and including this sequence
+   * number.
+   */
+  public void markProcessed(long sequenceNumber) {
+    lastProcessed.accumulateAndGet(sequenceNumber, Math::max);
   }
 }

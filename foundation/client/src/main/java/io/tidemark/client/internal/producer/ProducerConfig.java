@@ -30,18 +30,19 @@ public final class ProducerConfig {
    * @throws IllegalArgumentException when a setting is wrong
    */
   public ProducerConfig(Config config) {
-    SettingsReader read = new SettingsReader(config.atPath(CONFIG_PATH));
-    this.core = ProducerCoreSettings.from(read, PATH);
-    this.bufferMemory = read.bytes(PATH + "buffer-memory", core.batchBytes(), 1L << 40);
-    this.parallelism = read.number(PATH + "parallelism", 1, 1_000_000);
-    this.transactionalId = read.text(PATH + "transactional-id");
+    SettingsReader reader = new SettingsReader(config.atPath(CONFIG_PATH));
+    this.core = ProducerCoreSettings.from(reader, PATH);
+    this.bufferMemory = reader.getBytes(PATH + "buffer-memory", core.batchBytes(), 1L << 40);
+    this.parallelism = reader.getInt(PATH + "parallelism", 1, 1_000_000);
+    this.transactionalId = reader.getString(PATH + "transactional-id");
     this.transactionTimeoutMs =
         (int)
-            read.millis(
+            reader.getMillis(
                 PATH + "transaction-timeout", Duration.ofMillis(100), Duration.ofMinutes(15));
     this.commitInterval =
         Duration.ofMillis(
-            read.millis(PATH + "eos-commit-interval", Duration.ofMillis(1), Duration.ofMinutes(1)));
+            reader.getMillis(
+                PATH + "eos-commit-interval", Duration.ofMillis(1), Duration.ofMinutes(1)));
     if (transactionalId.length() > TransactionalProducer.MAX_ID_LENGTH) {
       throw new IllegalArgumentException(
           PATH

@@ -18,10 +18,10 @@ public final class ProducerMemoryLimiter {
   private record Waiter(long bytes, CompletableFuture<Boolean> granted) {}
 
   /** Size of a cache line, as a number of longs; some processors use two lines together. */
-  private static final int LINE = 16;
+  private static final int CACHE_LINE_LONGS = 16;
 
-  private static final int RESERVED = LINE;
-  private static final int RELEASED = 3 * LINE;
+  private static final int RESERVED_INDEX = CACHE_LINE_LONGS;
+  private static final int RELEASED_INDEX = 3 * CACHE_LINE_LONGS;
 
   private final long limit;
 
@@ -29,17 +29,20 @@ public final class ProducerMemoryLimiter {
    * Total of reserved and of released bytes, each in its own cache line. Different threads update
    * them, and would slow each other down on a shared line.
    */
-  private final AtomicLongArray counts = new AtomicLongArray(4 * LINE);
+  private final AtomicLongArray totals = new AtomicLongArray(4 * CACHE_LINE_LONGS);
 
   /** The released total at its last read; never more than the actual total. */
-  private volatile long releasedBefore;
+  private volatile long cachedReleasedTotal;
 
-  private final CompletableFuture<Void> empty = new CompletableFuture<>();
+  private final CompletableFuture<Void> drained = new CompletableFuture<>();
 
-  /** The reservations that wait for memory, in order of arrival. Access is synchronized on this queue. */
+  /**
+   * The reservations that wait for memory, in order of arrival. Access is synchronized on this
+   * queue.
+   */
   private final Deque<Waiter> waiters = new ArrayDeque<>();
 
-  private volatile boolean anyWaits;
+  private volatile boolean hasWaiters;
   private volatile boolean closed;
 
   public ProducerMemoryLimiter(long limit) {
@@ -50,20 +53,23 @@ public final class ProducerMemoryLimiter {
     return limit;
   }
 
-  long used() {
+  long usedBytes() {
     // In the other order, a reservation that is made and released between the two reads would count
     // only as released, and the buffer could look empty while it still has records.
-    long released = counts.get(RELEASED);
-    return counts.get(RESERVED) - released;
+    long releasedTotal = totals.get(RELEASED_INDEX);
+    return totals.get(RESERVED_INDEX) - releasedTotal;
   }
 
   public boolean isClosed() {
     return closed;
   }
 
-  /** Reserves memory without waiting. Returns false if the buffer is full or closed, or if earlier callers are waiting for memory. */
+  /**
+   * Reserves memory without waiting. Returns false if the buffer is full or closed, or if earlier
+   * callers are waiting for memory.
+   */
   public boolean tryReserve(long bytes) {
-    if (anyWaits || !take(bytes)) {
+    if (hasWaiters || !tryAddReservation(bytes)) {
       return false;
     }
     if (closed) {
@@ -74,30 +80,37 @@ public final class ProducerMemoryLimiter {
     return true;
   }
 
-  /** Adds to the reserved total unless the buffer is closed or too full, regardless of any waiting callers. */
-  private boolean take(long bytes) {
+  /**
+   * Adds to the reserved total unless the buffer is closed or too full, regardless of any waiting
+   * callers.
+   */
+  private boolean tryAddReservation(long bytes) {
     long before;
     do {
-      before = counts.get(RESERVED);
+      before = totals.get(RESERVED_INDEX);
       if (closed || !hasRoom(before + bytes)) {
         return false;
       }
-    } while (!counts.compareAndSet(RESERVED, before, before + bytes));
+    } while (!totals.compareAndSet(RESERVED_INDEX, before, before + bytes));
     return true;
   }
 
-  /** Returns whether this reserved total is within the limit. It tries the cached released total first, to avoid reading a cache line that other threads write. */
-  private boolean hasRoom(long reserved) {
-    if (reserved - releasedBefore <= limit) {
+  /**
+   * Returns whether this reserved total is within the limit. It tries the cached released total
+   * first, to avoid reading a cache line that other threads write.
+   */
+  private boolean hasRoom(long reservedTotal) {
+    if (reservedTotal - cachedReleasedTotal <= limit) {
       return true;
     }
-    long released = counts.get(RELEASED);
-    releasedBefore = released;
-    return reserved - released <= limit;
+    long releasedTotal = totals.get(RELEASED_INDEX);
+    cachedReleasedTotal = releasedTotal;
+    return reservedTotal - releasedTotal <= limit;
   }
 
   /**
-   * Reserves memory as soon as it is available. The stage completes with true on success, or with false if the buffer is closed first.
+   * Reserves memory as soon as it is available. The stage completes with true on success, or with
+   * false if the buffer is closed first.
    *
    * @param bytes not more than the buffer's limit
    */
@@ -108,38 +121,41 @@ public final class ProducerMemoryLimiter {
     Waiter waiter = new Waiter(bytes, new CompletableFuture<>());
     synchronized (waiters) {
       waiters.add(waiter);
-      anyWaits = true;
+      hasWaiters = true;
     }
     // Memory may have been released, or the buffer closed, before this waiter was in the queue.
-    grant();
+    grantToWaiters();
     return waiter.granted();
   }
 
   public void release(long bytes) {
-    long released = counts.addAndGet(RELEASED, bytes);
-    if (anyWaits) {
-      grant();
+    long releasedTotal = totals.addAndGet(RELEASED_INDEX, bytes);
+    if (hasWaiters) {
+      grantToWaiters();
     }
-    if (closed && released == counts.get(RESERVED)) {
-      empty.complete(null);
+    if (closed && releasedTotal == totals.get(RESERVED_INDEX)) {
+      drained.complete(null);
     }
   }
 
-  /** Reserves memory for the waiting callers in order, as far as it lasts, or rejects them if the buffer is closed. Their futures are completed outside the lock. */
-  private void grant() {
-    List<Runnable> answers = new ArrayList<>();
+  /**
+   * Reserves memory for the waiting callers in order, as far as it lasts, or rejects them if the
+   * buffer is closed. Their futures are completed outside the lock.
+   */
+  private void grantToWaiters() {
+    List<Runnable> completions = new ArrayList<>();
     synchronized (waiters) {
       while (!waiters.isEmpty()) {
-        boolean taken = take(waiters.peek().bytes());
-        if (!taken && !closed) {
+        boolean isReserved = tryAddReservation(waiters.peek().bytes());
+        if (!isReserved && !closed) {
           break;
         }
         CompletableFuture<Boolean> granted = waiters.poll().granted();
-        answers.add(() -> granted.complete(taken));
+        completions.add(() -> granted.complete(isReserved));
       }
-      anyWaits = !waiters.isEmpty();
+      hasWaiters = !waiters.isEmpty();
     }
-    answers.forEach(Runnable::run);
+    completions.forEach(Runnable::run);
   }
 
   /** Rejects further reservations. Completes when all reserved memory is released. */
@@ -148,10 +164,10 @@ public final class ProducerMemoryLimiter {
     synchronized (waiters) {
       closed = true;
     }
-    grant();
-    if (used() == 0) {
-      empty.complete(null);
+    grantToWaiters();
+    if (usedBytes() == 0) {
+      drained.complete(null);
     }
-    return empty;
+    return drained;
   }
 }

@@ -1,11 +1,11 @@
 package io.tidemark.client.internal.producer;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.client.internal.core.producer.SendQueueItem;
 import io.tidemark.internal.protocol.TransactionalProducer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Passes records and flush requests from application threads to the producer's actor for one topic.
@@ -15,7 +15,7 @@ import java.util.function.Consumer;
  */
 public final class SendQueue {
   /** Number of items that the actor processes before other actors may use its thread. */
-  private static final int MAX_AT_ONCE = 1_000;
+  private static final int MAX_ITEMS_PER_DRAIN = 1_000;
 
   public static final class Flush extends SendQueueItem {
     /** Completes when all earlier records have a result. */
@@ -27,41 +27,44 @@ public final class SendQueue {
   }
 
   /** Marks the start of a transaction, to which the following records belong. */
-  public static final class Begin extends SendQueueItem {
+  public static final class BeginTransaction extends SendQueueItem {
     public final TransactionalProducer producer;
 
-    public Begin(TransactionalProducer producer) {
+    public BeginTransaction(TransactionalProducer producer) {
       this.producer = producer;
     }
   }
 
   /** Marks the end of the queue after the actor has stopped. */
-  private static final class End extends SendQueueItem {
-    final Consumer<SendQueueItem> refuse;
+  private static final class Closed extends SendQueueItem {
+    final Consumer<SendQueueItem> reject;
 
-    End(Consumer<SendQueueItem> refuse) {
-      this.refuse = refuse;
+    Closed(Consumer<SendQueueItem> reject) {
+      this.reject = reject;
     }
   }
 
   /** The newest item, linked to all earlier ones that the actor has not taken; null for none. */
-  private final AtomicReference<SendQueueItem> last = new AtomicReference<>();
+  private final AtomicReference<SendQueueItem> newest = new AtomicReference<>();
 
   /** The items that the actor has taken, oldest first. Only the actor uses it. */
-  private @Nullable SendQueueItem seen;
+  private @Nullable SendQueueItem detached;
 
-  /** Adds an item, or rejects it if the actor has stopped. Returns whether the caller must wake the actor, because the queue was empty. */
+  /**
+   * Adds an item, or rejects it if the actor has stopped. Returns whether the caller must wake the
+   * actor, because the queue was empty.
+   */
   public boolean add(SendQueueItem item) {
-    SendQueueItem before;
+    SendQueueItem previous;
     do {
-      before = last.get();
-      if (before instanceof End end) {
-        end.refuse.accept(item);
+      previous = newest.get();
+      if (previous instanceof Closed closed) {
+        closed.reject.accept(item);
         return false;
       }
-      item.linkTo(before);
-    } while (!last.compareAndSet(before, item));
-    return before == null;
+      item.linkTo(previous);
+    } while (!newest.compareAndSet(previous, item));
+    return previous == null;
   }
 
   /**
@@ -69,39 +72,46 @@ public final class SendQueue {
    *
    * @return whether there are more items, so that the actor must notify itself
    */
-  public boolean take(Consumer<SendQueueItem> receiver) {
-    if (seen == null) {
-      seen = oldestFirst(last.getAndSet(null));
+  public boolean drain(Consumer<SendQueueItem> receiver) {
+    if (detached == null) {
+      detached = reverse(newest.getAndSet(null));
     }
-    takeSeen(MAX_AT_ONCE, receiver);
-    return seen != null;
+    drainDetached(MAX_ITEMS_PER_DRAIN, receiver);
+    return detached != null;
   }
 
-  /** Passes items that the actor has already detached from the shared list to the receiver, oldest first. */
-  private void takeSeen(int most, Consumer<SendQueueItem> receiver) {
-    for (int i = 0; i < most && seen != null; i++) {
-      SendQueueItem item = seen;
+  /**
+   * Passes items that the actor has already detached from the shared list to the receiver, oldest
+   * first.
+   */
+  private void drainDetached(int maxItems, Consumer<SendQueueItem> receiver) {
+    for (int i = 0; i < maxItems && detached != null; i++) {
+      SendQueueItem item = detached;
       // If the link stayed, an old item would keep all later items in memory.
-seen = item.unlink();
+      detached = item.unlink();
       receiver.accept(item);
     }
   }
 
-  /** Reverses a list that starts with the newest item, and returns the oldest item, or null if the list is empty. */
-  private static @Nullable SendQueueItem oldestFirst(@Nullable SendQueueItem youngest) {
+  /**
+   * Reverses a list that starts with the newest item, and returns the oldest item, or null if the
+   * list is empty.
+   */
+  private static @Nullable SendQueueItem reverse(@Nullable SendQueueItem head) {
     SendQueueItem oldest = null;
-    for (SendQueueItem item = youngest; item != null; ) {
-      SendQueueItem before = item.unlink(); item.linkTo(oldest);
+    for (SendQueueItem item = head; item != null; ) {
+      SendQueueItem previous = item.unlink();
+      item.linkTo(oldest);
       oldest = item;
-      item = before;
+      item = previous;
     }
     return oldest;
   }
 
   /** Rejects all remaining and later items. The actor calls this when it stops. */
-  public void end(Consumer<SendQueueItem> refuse) {
-    takeSeen(Integer.MAX_VALUE, refuse);
-    seen = oldestFirst(last.getAndSet(new End(refuse)));
-    takeSeen(Integer.MAX_VALUE, refuse);
+  public void close(Consumer<SendQueueItem> reject) {
+    drainDetached(Integer.MAX_VALUE, reject);
+    detached = reverse(newest.getAndSet(new Closed(reject)));
+    drainDetached(Integer.MAX_VALUE, reject);
   }
 }

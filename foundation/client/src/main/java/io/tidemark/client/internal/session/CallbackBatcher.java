@@ -29,31 +29,46 @@ final class CallbackBatcher {
     this.orderedLane = pool.newOrderedLane();
   }
 
-  /** Returns the ID of the pool's task that the current thread is running, or 0 if the thread is not in the pool. */
-  long caller() {
-    return pool.currentTask();
+  /**
+   * Returns the ID of the pool's task that the current thread is running, or 0 if the thread is not
+   * in the pool.
+   */
+  long currentTaskId() {
+    return pool.currentTaskId();
   }
 
-  /** Returns whether the task that sent a request is still running, and so may be blocked on the reply. */
-  boolean isAwaited(long caller) {
-    return pool.isRunning(caller);
+  /**
+   * Returns whether the task that sent a request is still running, and so may be blocked on the
+   * reply.
+   */
+  boolean isCallerRunning(long callerTaskId) {
+    return pool.isRunning(callerTaskId);
   }
 
-  /** Keeps a callback until the next {@link #deliver}, or runs it immediately if its delivery is {@code DIRECT}. */
-  void add(Runnable result, Delivery delivery, long caller) {
+  /**
+   * Keeps a callback until the next {@link #deliver}, or runs it immediately if its delivery is
+   * {@code DIRECT}.
+   */
+  void add(Runnable callback, Delivery delivery, long callerTaskId) {
     if (delivery == Delivery.DIRECT) {
-      result.run();
+      callback.run();
       return;
     }
     synchronized (this) {
-      if (delivery == Delivery.ORDERED) { ordered.add(result); } else if (isAwaited(caller)) { urgent.add(result); } else { pooled.add(result); }
+      if (delivery == Delivery.ORDERED) {
+        ordered.add(callback);
+      } else if (isCallerRunning(callerTaskId)) {
+        urgent.add(callback);
+      } else {
+        pooled.add(callback);
+      }
     }
   }
 
   /** Hands the collected callbacks to the thread pool. */
   synchronized void deliver() {
-    pool.urgent().drain(urgent);
-    pooledLane.drain(pooled);
-    orderedLane.drain(ordered);
+    pool.urgentLane().drainFrom(urgent);
+    pooledLane.drainFrom(pooled);
+    orderedLane.drainFrom(ordered);
   }
 }

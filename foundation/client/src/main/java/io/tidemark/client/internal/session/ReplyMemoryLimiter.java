@@ -16,20 +16,23 @@ import java.util.concurrent.atomic.AtomicInteger;
  * with a timeout. A reply is not dropped while the callback that requested it is still running.
  */
 final class ReplyMemoryLimiter {
-  static final String REASON =
+  static final String DROP_REASON =
       "there is no memory for its reply, because the callbacks of earlier requests block";
 
   /**
    * How long sending stays paused without progress: one second. It is counted in ticks, so that a
    * JVM pause is not mistaken for a blocked callback.
    */
-  static final int PATIENT_TICKS = 50;
+  static final int MAX_PAUSE_TICKS = 50;
 
-  /** The size from which a reply is counted. The limit on pending operations already bounds the smaller replies. */
-  private static final int LARGE_BYTES = 512;
+  /**
+   * The size from which a reply is counted. The limit on pending operations already bounds the
+   * smaller replies.
+   */
+  private static final int LARGE_REPLY_BYTES = 512;
 
-  private static final long MIN_BYTES = 4 << 20;
-  private static final long DROP_BYTES = 32 << 20;
+  private static final long PAUSE_THRESHOLD_BYTES = 4 << 20;
+  private static final long DROP_THRESHOLD_BYTES = 32 << 20;
 
   private final MemoryAccount memory;
   private final AtomicInteger ticksWithoutProgress = new AtomicInteger();
@@ -43,21 +46,29 @@ final class ReplyMemoryLimiter {
    * pool, for loading state and recovering entities.
    */
   private boolean isFull() {
-    return memory.bytes() >= MIN_BYTES && !memory.hasRoom(memory.bytes());
+    return memory.bytes() >= PAUSE_THRESHOLD_BYTES && !memory.hasRoom(memory.bytes());
   }
 
-  /** Returns whether the client should stop sending until callbacks have freed memory. The pause ends after one second without progress, in case it is causing a deadlock. */
-  boolean pausesCalls() {
-    return isFull() && ticksWithoutProgress.get() < PATIENT_TICKS;
+  /**
+   * Returns whether the client should stop sending until callbacks have freed memory. The pause
+   * ends after one second without progress, in case it is causing a deadlock.
+   */
+  boolean shouldPauseSending() {
+    return isFull() && ticksWithoutProgress.get() < MAX_PAUSE_TICKS;
   }
 
-  /** Returns whether large replies must be dropped, because blocked callbacks have let at least 32 MiB of replies accumulate. */
+  /**
+   * Returns whether large replies must be dropped, because blocked callbacks have let at least 32
+   * MiB of replies accumulate.
+   */
   boolean isDropping() {
-    return ticksWithoutProgress.get() == PATIENT_TICKS && memory.bytes() >= DROP_BYTES && isFull();
+    return ticksWithoutProgress.get() == MAX_PAUSE_TICKS
+        && memory.bytes() >= DROP_THRESHOLD_BYTES
+        && isFull();
   }
 
   static boolean isLarge(int bytes) {
-    return bytes >= LARGE_BYTES;
+    return bytes >= LARGE_REPLY_BYTES;
   }
 
   void add(int bytes) {
@@ -78,7 +89,7 @@ final class ReplyMemoryLimiter {
    * made are pending.
    */
   void tick() {
-    if (pausesCalls()) {
+    if (shouldPauseSending()) {
       ticksWithoutProgress.incrementAndGet();
     }
   }

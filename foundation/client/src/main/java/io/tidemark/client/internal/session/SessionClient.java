@@ -1,7 +1,7 @@
 package io.tidemark.client.internal.session;
 
-import org.jspecify.annotations.Nullable;
 import static java.util.Objects.requireNonNull;
+
 import akka.Done;
 import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
@@ -42,6 +42,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.IntUnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The client that sends serialized commands and queries to the partitions of one state machine
@@ -58,11 +59,11 @@ public final class SessionClient {
    * The most operations that the actor takes from the queue per message, so that a flood of them
    * cannot keep it from handling replies.
    */
-  private static final int MAX_SUBMITTED = 4_096;
+  private static final int MAX_OPERATIONS_PER_DRAIN = 4_096;
 
-  private static final Duration TICK = Duration.ofMillis(20);
-  private static final Duration IDLE_TICK = Duration.ofSeconds(1);
-  private static final String ENDED =
+  private static final Duration TICK_INTERVAL = Duration.ofMillis(20);
+  private static final Duration IDLE_TICK_INTERVAL = Duration.ofSeconds(1);
+  private static final String CLOSED_REASON =
       "the client was stopped or has failed, or its actor system is terminated or shutting down";
 
   private record Wake() implements DeadLetterSuppression {}
@@ -72,18 +73,18 @@ public final class SessionClient {
   private record Tick() implements DeadLetterSuppression {}
 
   private final SubmissionQueue<SessionOperation> queue = new SubmissionQueue<>(this::reject);
-  private final OperationMemoryLimiter waiting;
-  private final ReplyMemoryLimiter replies;
+  private final OperationMemoryLimiter operationMemory;
+  private final ReplyMemoryLimiter replyMemory;
 
   /**
-   * The number of pending operations that were submitted from the callback pool. A blocked
-   * callback may be waiting for one of them.
+   * The number of pending operations that were submitted from the callback pool. A blocked callback
+   * may be waiting for one of them.
    */
-  private final AtomicInteger nested = new AtomicInteger();
+  private final AtomicInteger pendingFromCallbacks = new AtomicInteger();
 
-  private final CallbackBatcher results;
+  private final CallbackBatcher callbacks;
   private final ActorRef<Object> actor;
-  private volatile AtomicLongArray positions = new AtomicLongArray(0);
+  private volatile AtomicLongArray seenOffsets = new AtomicLongArray(0);
   private final CompletableFuture<Done> stopped = new CompletableFuture<>();
 
   /**
@@ -99,10 +100,11 @@ public final class SessionClient {
             UUID.randomUUID().getLeastSignificantBits(),
             SessionRequest.SESSION_TIMEOUT_NANOS);
     MemoryBudget memory = MemoryBudgetExtension.of(system);
-    boolean isJournal = TopicName.isOfJournal(topic);
-    this.waiting = new OperationMemoryLimiter(memory.open(MemoryCategory.WRITES, topic), isJournal);
-    this.replies = new ReplyMemoryLimiter(memory.open(MemoryCategory.READS, topic));
-    this.results = new CallbackBatcher(ApplicationDispatcher.pool(system));
+    boolean isJournal = TopicName.isJournalTopic(topic);
+    this.operationMemory =
+        new OperationMemoryLimiter(memory.open(MemoryCategory.WRITES, topic), isJournal);
+    this.replyMemory = new ReplyMemoryLimiter(memory.open(MemoryCategory.READS, topic));
+    this.callbacks = new CallbackBatcher(ApplicationDispatcher.pool(system));
     this.actor =
         system.systemActorOf(
             ActorFailurePolicy.FAIL_NODE.supervise(
@@ -119,15 +121,15 @@ public final class SessionClient {
    * Submits a command or query. The commands that one thread submits to one partition run in that
    * order.
    */
-  public void call(SessionOperation call) {
-    int waitsIn = waiting.queueOf(call, positions.length());
-    String refusal = waiting.refusal(call, waitsIn);
-    if (refusal != null) {
-      call.callback().failed(ErrorCode.OVERLOADED, false, refusal);
+  public void submit(SessionOperation operation) {
+    int queueIndex = operationMemory.queueOf(operation, seenOffsets.length());
+    String rejectionReason = operationMemory.rejectionReason(operation, queueIndex);
+    if (rejectionReason != null) {
+      operation.callback().onFailure(ErrorCode.OVERLOADED, false, rejectionReason);
       return;
     }
-    waiting.add(waitsIn, OperationMemoryLimiter.sizeOf(call));
-    if (queue.add(call.with(new MemoryTrackingCallback(call, waitsIn)))) {
+    operationMemory.add(queueIndex, OperationMemoryLimiter.sizeOf(operation));
+    if (queue.add(operation.withCallback(new MemoryTrackingCallback(operation, queueIndex)))) {
       Uninterruptibly.tell(actor, new Wake());
     }
   }
@@ -137,8 +139,8 @@ public final class SessionClient {
    * partition, or 0 if there was no reply yet.
    */
   public long position(IntUnaryOperator partitionOf) {
-    AtomicLongArray known = positions;
-    return known.length() == 0 ? 0 : known.get(partitionOf.applyAsInt(known.length()));
+    AtomicLongArray offsets = seenOffsets;
+    return offsets.length() == 0 ? 0 : offsets.get(partitionOf.applyAsInt(offsets.length()));
   }
 
   /** Fails all pending and later operations, and completes when the actor has stopped. */
@@ -147,9 +149,9 @@ public final class SessionClient {
     return stopped.copy();
   }
 
-  private void reject(SessionOperation call) {
-    call.callback().failed(ErrorCode.CLIENT_CLOSED, false, ENDED);
-    results.deliver();
+  private void reject(SessionOperation operation) {
+    operation.callback().onFailure(ErrorCode.CLIENT_CLOSED, false, CLOSED_REASON);
+    callbacks.deliver();
   }
 
   /**
@@ -159,41 +161,44 @@ public final class SessionClient {
   private final class MemoryTrackingCallback implements SessionOperation.Callback, Runnable {
     private final SessionOperation.Callback callback;
     private final int size;
-    private final int waitsIn;
+    private final int queueIndex;
     private final boolean isCommand;
-    private final long caller = results.caller();
+    private final long callerTaskId = callbacks.currentTaskId();
     private @Nullable ByteBuffer reply;
     private long position;
 
-    MemoryTrackingCallback(SessionOperation call, int waitsIn) {
-      this.callback = call.callback();
-      this.size = OperationMemoryLimiter.sizeOf(call);
-      this.waitsIn = waitsIn;
-      this.isCommand = call.kind() == OperationKind.COMMAND;
-      countNested(1);
+    MemoryTrackingCallback(SessionOperation operation, int queueIndex) {
+      this.callback = operation.callback();
+      this.size = OperationMemoryLimiter.sizeOf(operation);
+      this.queueIndex = queueIndex;
+      this.isCommand = operation.kind() == OperationKind.COMMAND;
+      adjustPendingFromCallbacks(1);
     }
 
-    /** Adjusts the number of pending operations that callbacks have submitted, if this is such an operation. */
-    private void countNested(int change) {
-      if (caller != 0) {
-        nested.addAndGet(change);
+    /**
+     * Adjusts the number of pending operations that callbacks have submitted, if this is such an
+     * operation.
+     */
+    private void adjustPendingFromCallbacks(int delta) {
+      if (callerTaskId != 0) {
+        pendingFromCallbacks.addAndGet(delta);
       }
     }
 
     @Override
-    public void replied(ByteBuffer reply, long position) {
-      boolean isDropping = replies.isDropping() && !results.isAwaited(caller);
+    public void onReply(ByteBuffer reply, long position) {
+      boolean isDropping = replyMemory.isDropping() && !callbacks.isCallerRunning(callerTaskId);
       if (isDropping && ReplyMemoryLimiter.isLarge(reply.remaining())) {
-        failed(ErrorCode.REQUEST_TIMED_OUT, isCommand, ReplyMemoryLimiter.REASON);
+        onFailure(ErrorCode.REQUEST_TIMED_OUT, isCommand, ReplyMemoryLimiter.DROP_REASON);
         return;
       }
-      countNested(-1);
-      replies.add(reply.remaining());
+      adjustPendingFromCallbacks(-1);
+      replyMemory.add(reply.remaining());
       // While replies are being dropped, copy this one. A view would keep the whole response in
       // memory, including the dropped replies.
       this.reply = isDropping ? LengthPrefixedList.copyOf(reply) : reply;
       this.position = position;
-      results.add(this, callback.delivery(), caller);
+      callbacks.add(this, callback.delivery(), callerTaskId);
     }
 
     @Override
@@ -202,20 +207,23 @@ public final class SessionClient {
     }
 
     @Override
-    public void run() { ByteBuffer storedReply = requireNonNull(reply, "this task is scheduled only after the reply is stored");
-      waiting.add(waitsIn, -size);
-      replies.remove(storedReply.remaining()); callback.replied(storedReply, position);
+    public void run() {
+      ByteBuffer storedReply =
+          requireNonNull(reply, "this task is scheduled only after the reply is stored");
+      operationMemory.add(queueIndex, -size);
+      replyMemory.remove(storedReply.remaining());
+      callback.onReply(storedReply, position);
     }
 
     @Override
-    public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
-      countNested(-1);
+    public void onFailure(ErrorCode error, boolean outcomeUnknown, String reason) {
+      adjustPendingFromCallbacks(-1);
       Runnable fail =
           () -> {
-            waiting.add(waitsIn, -size);
-            callback.failed(error, outcomeUnknown, reason);
+            operationMemory.add(queueIndex, -size);
+            callback.onFailure(error, outcomeUnknown, reason);
           };
-      results.add(fail, callback.delivery(), caller);
+      callbacks.add(fail, callback.delivery(), callerTaskId);
     }
   }
 
@@ -224,13 +232,13 @@ public final class SessionClient {
     private final ClusterNodes nodes;
     private final String topic;
     private final SessionCore core;
-    private final PreciseTimer<Object> deadline;
+    private final PreciseTimer<Object> pacingTimer;
 
-    private final long origin = System.nanoTime();
-    private Map<Integer, String> brokers = Map.of();
+    private final long originNanos = System.nanoTime();
+    private Map<Integer, String> brokerAddresses = Map.of();
 
     /** The delay of the scheduled tick, or null if none is scheduled. */
-    private @Nullable Duration tick;
+    private @Nullable Duration scheduledTickDelay;
 
     SessionActor(
         ActorContext<Object> context,
@@ -239,7 +247,7 @@ public final class SessionClient {
         SessionCore.Setup setup) {
       super(context);
       this.timers = timers;
-      this.deadline = new PreciseTimer<>(context.getSelf(), new Wake());
+      this.pacingTimer = new PreciseTimer<>(context.getSelf(), new Wake());
       this.nodes = nodes;
       this.topic = setup.topic();
       this.core = new SessionCore(setup, this);
@@ -251,36 +259,36 @@ public final class SessionClient {
           .onMessage(ReplicaMessage.Reply.class, this::onReply)
           .onMessage(Wake.class, wake -> flush())
           .onMessage(Tick.class, this::onTick)
-          .onMessage(TopicDescribed.class, this::onDescribed)
+          .onMessage(TopicDescribed.class, this::onTopicDescribed)
           .onMessage(Stop.class, stop -> Behaviors.stopped())
           .onSignal(PostStop.class, this::onPostStop)
           .build();
     }
 
     private Behavior<Object> onReply(ReplicaMessage.Reply reply) {
-      core.answered(reply.requestId(), (SessionResponse) reply.response(), now());
+      core.handleResponse(reply.requestId(), (SessionResponse) reply.response(), now());
       return flush();
     }
 
-    private Behavior<Object> onTick(Tick due) {
-      tick = null;
-      if (nested.get() > 0) {
-        replies.tick();
+    private Behavior<Object> onTick(Tick tick) {
+      scheduledTickDelay = null;
+      if (pendingFromCallbacks.get() > 0) {
+        replyMemory.tick();
       }
 
       if (nodes.isRestoring()) {
-        core.restoring(now());
+        core.extendTimeoutsDuringRestore(now());
       }
-      core.timePassed(now());
+      core.handleTimePassed(now());
       return flush();
     }
 
-    private Behavior<Object> onDescribed(TopicDescribed described) {
+    private Behavior<Object> onTopicDescribed(TopicDescribed described) {
       if (described.error() == ErrorCode.NONE) {
-        brokers = described.brokers();
+        brokerAddresses = described.brokers();
       }
-      core.described(
-          new SessionCore.Described(
+      core.handleMetadata(
+          new SessionCore.MetadataResponse(
               described.error(),
               described.topicId(),
               described.maxBatchBytes(),
@@ -290,30 +298,33 @@ public final class SessionClient {
     }
 
     private Behavior<Object> onPostStop(PostStop signal) {
-      waiting.close();
-      replies.close();
-      core.failAll(ErrorCode.CLIENT_CLOSED, ENDED);
+      operationMemory.close();
+      replyMemory.close();
+      core.failAll(ErrorCode.CLIENT_CLOSED, CLOSED_REASON);
       queue.close();
-      results.deliver();
+      callbacks.deliver();
       stopped.complete(Done.done());
       return this;
     }
 
-    /** Passes newly submitted operations to the core, lets the core send, delivers the results, and schedules the timers. */
+    /**
+     * Passes newly submitted operations to the core, lets the core send, delivers the results, and
+     * schedules the timers.
+     */
     private Behavior<Object> flush() {
       long now = now();
-      if (queue.take(MAX_SUBMITTED, call -> core.submit(call, now))) {
+      if (queue.drain(MAX_OPERATIONS_PER_DRAIN, operation -> core.submit(operation, now))) {
         getContext().getSelf().tell(new Wake());
       }
-      waiting.updateAccount();
-      core.setPaused(replies.pausesCalls());
+      operationMemory.updateAccount();
+      core.setPaused(replyMemory.shouldPauseSending());
       core.flush(now);
-      results.deliver();
-      deadline.scheduleBy(core.nextDeadline(), now);
-      Duration wanted = waiting.isEmpty() ? IDLE_TICK : TICK;
-      if (tick == null || wanted.compareTo(tick) < 0) {
-        tick = wanted;
-        timers.startSingleTimer(new Tick(), wanted);
+      callbacks.deliver();
+      pacingTimer.scheduleBy(core.nextDeadline(), now);
+      Duration tickDelay = operationMemory.isEmpty() ? IDLE_TICK_INTERVAL : TICK_INTERVAL;
+      if (scheduledTickDelay == null || tickDelay.compareTo(scheduledTickDelay) < 0) {
+        scheduledTickDelay = tickDelay;
+        timers.startSingleTimer(new Tick(), tickDelay);
       }
       return this;
     }
@@ -321,25 +332,25 @@ public final class SessionClient {
     @Override
     public void send(int broker, long requestId, SessionRequest request) {
       nodes.tellReplica(
-          brokers.get(broker),
+          brokerAddresses.get(broker),
           new ReplicaMessage.Ask(requestId, request, getContext().getSelf().narrow()));
     }
 
     @Override
-    public void describe() {
+    public void requestMetadata() {
       nodes.describe(topic, getContext().getSelf().narrow());
     }
 
     @Override
-    public void seen(int partition, int partitions, long position) {
-      if (positions.length() != partitions) {
-        positions = new AtomicLongArray(partitions);
+    public void updateSeenOffset(int partition, int partitionCount, long position) {
+      if (seenOffsets.length() != partitionCount) {
+        seenOffsets = new AtomicLongArray(partitionCount);
       }
-      positions.set(partition, position);
+      seenOffsets.set(partition, position);
     }
 
     private long now() {
-      return System.nanoTime() - origin;
+      return System.nanoTime() - originNanos;
     }
   }
 }

@@ -13,7 +13,7 @@ import java.util.function.Consumer;
  */
 final class SubmissionQueue<T> {
   private final Queue<T> queue = new ConcurrentLinkedQueue<>();
-  private final AtomicBoolean woken = new AtomicBoolean();
+  private final AtomicBoolean isWakeUpPending = new AtomicBoolean();
   private final Consumer<T> reject;
   private volatile boolean closed;
 
@@ -33,8 +33,8 @@ final class SubmissionQueue<T> {
   }
 
   /** Passes waiting operations to the actor, and returns whether it must wake itself for more. */
-  boolean take(int limit, Consumer<T> receiver) {
-    woken.set(false);
+  boolean drain(int limit, Consumer<T> receiver) {
+    isWakeUpPending.set(false);
     for (int i = 0; i < limit && !queue.isEmpty(); i++) {
       receiver.accept(queue.remove());
     }
@@ -47,9 +47,12 @@ final class SubmissionQueue<T> {
     rejectAll();
   }
 
-  /** Returns true to exactly one caller after each drain of the queue. That caller must wake the actor. */
+  /**
+   * Returns true to exactly one caller after each drain of the queue. That caller must wake the
+   * actor.
+   */
   private boolean claimWakeUp() {
-    return !woken.get() && woken.compareAndSet(false, true);
+    return !isWakeUpPending.get() && isWakeUpPending.compareAndSet(false, true);
   }
 
   private void rejectAll() {

@@ -28,19 +28,20 @@ import java.util.function.Function;
  * ClientPortTransport}.
  */
 public final class ActorTransport implements BrokerTransport {
-  private static final String ABSENT = "no broker runs at %s; its node may be starting or stopping";
+  private static final String NO_BROKER_MESSAGE =
+      "no broker runs at %s; its node may be starting or stopping";
 
   private final BrokerActorLookup brokers;
   private final DataChannels channels;
 
   /** Runs the callbacks of an ask, so that the responding actor does not wait for them. */
-  private final Executor answers;
+  private final Executor responseExecutor;
 
   public ActorTransport(ActorSystem<?> system) {
-    ActorSystemIdentity.get(system).newClient();
+    ActorSystemIdentity.get(system).resetClientCheck();
     this.brokers = new BrokerActorLookup(system);
     this.channels = DataChannels.get(system);
-    this.answers =
+    this.responseExecutor =
         system.dispatchers().lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"));
   }
 
@@ -51,17 +52,19 @@ public final class ActorTransport implements BrokerTransport {
 
   @Override
   public <T> CompletionStage<Object> ask(
-      String address, Function<ActorRef<T>, BrokerMessage> question, Duration timeout) {
-    ActorSelection broker = brokers.at(address);
+      String address, Function<ActorRef<T>, BrokerMessage> createRequest, Duration timeout) {
+    ActorSelection broker = brokers.selectBroker(address);
     // Check for the broker before sending the request. In the other order, a broker that starts in
     // between would look present although the request was lost.
-    CompletableFuture<Object> absence = absence(broker, address, timeout);
-    CompletionStage<Object> answer =
+    CompletableFuture<Object> absence = failIfBrokerAbsent(broker, address, timeout);
+    CompletionStage<Object> response =
         ForeignStages.detachInline(
             Patterns.askWithReplyTo(
-                broker, replyTo -> question.apply(Adapter.toTyped(replyTo)), timeout));
+                broker, replyTo -> createRequest.apply(Adapter.toTyped(replyTo)), timeout));
     return CompletableFuture.anyOf(
-        answer.thenApplyAsync(ActorTransport::ofOwnCluster, answers).toCompletableFuture(),
+        response
+            .thenApplyAsync(ActorTransport::requireOwnCluster, responseExecutor)
+            .toCompletableFuture(),
         absence);
   }
 
@@ -69,32 +72,36 @@ public final class ActorTransport implements BrokerTransport {
    * Fails if the response came from another cluster, which the serializer signals by replacing it
    * with an {@link Identify}.
    */
-  private static Object ofOwnCluster(Object answer) {
-    if (answer instanceof Identify dropped) {
+  private static Object requireOwnCluster(Object response) {
+    if (response instanceof Identify dropped) {
       throw new NoResponseException(ErrorCode.BROKER_NOT_AVAILABLE, dropped.messageId().toString());
     }
-    return answer;
+    return response;
   }
 
   @Override
   public void tellReplica(String address, ReplicaMessage.Ask ask) {
-    channels.ask(address, ask);
+    channels.sendRequest(address, ask);
   }
 
-  /** Probes for the broker's actor, and returns a future that fails if there is none, for example because the node is still starting. A request is then lost, so waiting for its response is useless. If the actor exists, the future never completes. */
-  private CompletableFuture<Object> absence(
+  /**
+   * Probes for the broker's actor, and returns a future that fails if there is none, for example
+   * because the node is still starting. A request is then lost, so waiting for its response is
+   * useless. If the actor exists, the future never completes.
+   */
+  private CompletableFuture<Object> failIfBrokerAbsent(
       ActorSelection broker, String address, Duration timeout) {
     CompletableFuture<Object> absence = new CompletableFuture<>();
     ForeignStages.detachInline(Patterns.ask(broker, new Identify(address), timeout))
         .thenAcceptAsync(
-            found -> {
-              if (((ActorIdentity) found).getActorRef().isEmpty()) {
+            identity -> {
+              if (((ActorIdentity) identity).getActorRef().isEmpty()) {
                 absence.completeExceptionally(
                     new NoResponseException(
-                        ErrorCode.BROKER_NOT_AVAILABLE, ABSENT.formatted(address)));
+                        ErrorCode.BROKER_NOT_AVAILABLE, NO_BROKER_MESSAGE.formatted(address)));
               }
             },
-            answers);
+            responseExecutor);
     return absence;
   }
 }

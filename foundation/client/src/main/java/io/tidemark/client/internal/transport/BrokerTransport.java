@@ -15,12 +15,14 @@ public interface BrokerTransport {
   void tell(String address, BrokerMessage message);
 
   /**
-   * Sends a request to a broker and returns the response. The stage fails with {@link java.util.concurrent.TimeoutException} after the timeout, or with {@link NoResponseException} if the broker is known to be unavailable.
+   * Sends a request to a broker and returns the response. The stage fails with {@link
+   * java.util.concurrent.TimeoutException} after the timeout, or with {@link NoResponseException}
+   * if the broker is known to be unavailable.
    *
-   * @param question builds the request from the reference to which the broker responds
+   * @param createRequest builds the request from the reference to which the broker responds
    */
   <T> CompletionStage<Object> ask(
-      String address, Function<ActorRef<T>, BrokerMessage> question, Duration timeout);
+      String address, Function<ActorRef<T>, BrokerMessage> createRequest, Duration timeout);
 
   /** Sends a request to the broker's replica of its partition. */
   void tellReplica(String address, ReplicaMessage.Ask ask);

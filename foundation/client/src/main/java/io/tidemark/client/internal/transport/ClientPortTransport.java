@@ -1,7 +1,8 @@
 package io.tidemark.client.internal.transport;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
@@ -33,20 +34,20 @@ import java.util.function.Function;
  */
 public final class ClientPortTransport implements BrokerTransport {
   /** After a connection has ended, requests fail for this long before the next one is opened. */
-  private static final long RECONNECT_NANOS = MILLISECONDS.toNanos(100);
+  private static final long RECONNECT_BACKOFF_NANOS = MILLISECONDS.toNanos(100);
 
   /**
    * How long an address counts as unreachable after a failure. This exceeds the handshake timeout.
    */
-  private static final long DEAD_NANOS = SECONDS.toNanos(10);
+  private static final long UNREACHABLE_NANOS = SECONDS.toNanos(10);
 
   private final ConnectionsExtension connections;
-  private final Executor blocking;
-  private final Executor answers;
-  private final RetryDeduplicator pending = new RetryDeduplicator();
-  private final Map<String, BrokerConnection> brokers = new ConcurrentHashMap<>();
+  private final Executor blockingExecutor;
+  private final Executor responseExecutor;
+  private final RetryDeduplicator deduplicator = new RetryDeduplicator();
+  private final Map<String, BrokerConnection> brokerConnections = new ConcurrentHashMap<>();
 
-  private final ClientClusterCheck cluster = new ClientClusterCheck();
+  private final ClientClusterCheck clusterCheck = new ClientClusterCheck();
   private final List<String> bootstrap;
   private volatile boolean isClosed;
 
@@ -56,39 +57,39 @@ public final class ClientPortTransport implements BrokerTransport {
   public ClientPortTransport(ActorSystem<?> system, List<String> bootstrap) {
     this.bootstrap = List.copyOf(bootstrap);
     this.connections = ConnectionsExtension.get(system);
-    this.blocking =
+    this.blockingExecutor =
         system.dispatchers().lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"));
-    this.answers = system.executionContext();
+    this.responseExecutor = system.executionContext();
   }
 
   @Override
   public void tell(String address, BrokerMessage message) {
-    to(address)
-        .ask(message)
-        .thenAccept(answer -> ClientMessageCodec.kindOf(message).reply(message, answer));
+    connectionTo(address)
+        .sendRequest(message)
+        .thenAccept(response -> ClientMessageCodec.kindOf(message).reply(message, response));
   }
 
   /**
-   * Sends a request over the broker's connection. The stage is completed on another thread, so that application callbacks cannot block the selector
-   * thread.
+   * Sends a request over the broker's connection. The stage is completed on another thread, so that
+   * application callbacks cannot block the selector thread.
    */
   @Override
   public <T> CompletionStage<Object> ask(
-      String address, Function<ActorRef<T>, BrokerMessage> question, Duration timeout) {
-    return to(address)
-        .ask(question.apply(null))
+      String address, Function<ActorRef<T>, BrokerMessage> createRequest, Duration timeout) {
+    return connectionTo(address)
+        .sendRequest(createRequest.apply(null))
         .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
         .handleAsync(
-            (answer, failure) -> {
+            (response, failure) -> {
               if (failure instanceof IOException) {
                 throw new NoResponseException(
-                    ErrorCode.BROKER_NOT_AVAILABLE, lost(address, failure));
+                    ErrorCode.BROKER_NOT_AVAILABLE, connectionLostMessage(address, failure));
               } else if (failure != null) {
                 throw new CompletionException(failure);
               }
-              return answer;
+              return response;
             },
-            answers);
+            responseExecutor);
   }
 
   /**
@@ -98,34 +99,39 @@ public final class ClientPortTransport implements BrokerTransport {
   @Override
   public void tellReplica(String address, ReplicaMessage.Ask ask) {
     boolean mayRetry = !(ask.request() instanceof ProduceRequest it && it.acks() == Acks.NONE);
-    pending
-        .ask(to(address), ask)
+    deduplicator
+        .ask(connectionTo(address), ask)
         .whenComplete(
             (reply, failure) -> {
               if (failure == null) {
                 ReplicaResponse response = ((ReplicaMessage.Reply) reply).response();
                 ask.replyTo().tell(new ReplicaMessage.Reply(ask.requestId(), response));
               } else if (mayRetry) {
-                ReplicaResponse refusal =
-                    ask.request().refused(ErrorCode.REQUEST_TIMED_OUT, lost(address, failure));
-                ask.replyTo().tell(new ReplicaMessage.Reply(ask.requestId(), refusal));
+                ReplicaResponse rejection =
+                    ask.request()
+                        .errorResponse(
+                            ErrorCode.REQUEST_TIMED_OUT, connectionLostMessage(address, failure));
+                ask.replyTo().tell(new ReplicaMessage.Reply(ask.requestId(), rejection));
               }
             });
   }
 
-  private static String lost(String address, Throwable failure) {
+  private static String connectionLostMessage(String address, Throwable failure) {
     return "no connection to the broker at %s: %s".formatted(address, failure.getMessage());
   }
 
-  /** Returns the connection to a broker. A new connection is opened if there is none, or if the last one has failed and the reconnect backoff has passed. */
-  private BrokerConnection to(String address) {
-    BrokerConnection known = brokers.get(address);
-    if (known != null && !known.hasFailedFor(RECONNECT_NANOS)) {
-      return known;
+  /**
+   * Returns the connection to a broker. A new connection is opened if there is none, or if the last
+   * one has failed and the reconnect backoff has passed.
+   */
+  private BrokerConnection connectionTo(String address) {
+    BrokerConnection existing = brokerConnections.get(address);
+    if (existing != null && !existing.hasFailedFor(RECONNECT_BACKOFF_NANOS)) {
+      return existing;
     }
-    noteFailures();
-    brokers.values().removeIf(it -> it.hasFailedFor(RECONNECT_NANOS));
-    BrokerConnection connection = brokers.computeIfAbsent(address, this::connect);
+    recordBootstrapFailures();
+    brokerConnections.values().removeIf(it -> it.hasFailedFor(RECONNECT_BACKOFF_NANOS));
+    BrokerConnection connection = brokerConnections.computeIfAbsent(address, this::connect);
     // Checked afterwards, because a concurrent close() may have missed the new connection.
     if (isClosed) {
       connection.close();
@@ -137,21 +143,21 @@ public final class ClientPortTransport implements BrokerTransport {
     int colon = address.lastIndexOf(':');
     int port = Integer.parseInt(address.substring(colon + 1));
     BrokerConnection connection = new BrokerConnection();
-    blocking.execute(
+    blockingExecutor.execute(
         () ->
             connection.connect(
                 connections,
                 address.substring(0, colon),
                 port,
-                cluster.checking(() -> isClusterGone(address))));
+                clusterCheck.newConnectionCheck(() -> isClusterGone(address))));
     return connection;
   }
 
-  private void noteFailures() {
+  private void recordBootstrapFailures() {
     for (String address : bootstrap) {
-      BrokerConnection connection = brokers.get(address);
+      BrokerConnection connection = brokerConnections.get(address);
       if (connection != null && connection.hasFailedFor(0)) {
-        failedAt.put(address, connection.failedAt());
+        failedAt.put(address, connection.failedAtNanos());
       }
     }
   }
@@ -161,21 +167,23 @@ public final class ClientPortTransport implements BrokerTransport {
    * so that the client may switch to a restored cluster. It also connects to the untried addresses,
    * so that a later call can decide.
    */
-  private boolean isClusterGone(String successor) {
-    noteFailures();
+  private boolean isClusterGone(String newClusterAddress) {
+    recordBootstrapFailures();
     long now = System.nanoTime();
     List<String> untried =
         bootstrap.stream()
-            .filter(it -> !it.equals(successor))
-            .filter(it -> now - failedAt.getOrDefault(it, now - DEAD_NANOS) >= DEAD_NANOS)
+            .filter(it -> !it.equals(newClusterAddress))
+            .filter(
+                it -> now - failedAt.getOrDefault(it, now - UNREACHABLE_NANOS) >= UNREACHABLE_NANOS)
             .toList();
-    untried.forEach(this::to);
-    return untried.isEmpty() && brokers.values().stream().noneMatch(BrokerConnection::isOpen);
+    untried.forEach(this::connectionTo);
+    return untried.isEmpty()
+        && brokerConnections.values().stream().noneMatch(BrokerConnection::isOpen);
   }
 
   @Override
   public void close() {
     isClosed = true;
-    brokers.values().forEach(BrokerConnection::close);
+    brokerConnections.values().forEach(BrokerConnection::close);
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.client.internal.transport;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
+
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import io.tidemark.common.ErrorCode;
@@ -26,34 +27,36 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The entry point through which a client's producers, consumers and admin operations reach brokers.
- * Requests that any broker can serve, such as topic lookups, rotate through the bootstrap
- * addresses and avoid a broker for ten seconds after it has failed to respond. Other requests go to
- * the address that the caller gives.
+ * Requests that any broker can serve, such as topic lookups, rotate through the bootstrap addresses
+ * and avoid a broker for ten seconds after it has failed to respond. Other requests go to the
+ * address that the caller gives.
  */
 public final class ClusterNodes {
 
   /** How long other brokers are preferred to one that did not respond. */
-  private static final long SILENCE_NANOS = SECONDS.toNanos(10);
+  private static final long AVOID_UNRESPONSIVE_NANOS = SECONDS.toNanos(10);
 
-  /** How long to wait for a response before trying another broker. A later response still counts. */
-  private static final long LATE_NANOS = SECONDS.toNanos(2);
+  /**
+   * How long to wait for a response before trying another broker. A later response still counts.
+   */
+  private static final long SLOW_RESPONSE_NANOS = SECONDS.toNanos(2);
 
-  private static final Duration DESCRIBE = Duration.ofSeconds(30);
+  private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
 
-  private static final String NOT_READY =
+  private static final String NOT_READY_MESSAGE =
       "the broker at %s has found no controller since it started; check that most controller quorum voters run";
 
   private final BrokerTransport transport;
   private final BooleanSupplier isSystemTerminated;
 
   private final List<String> bootstrap;
-  private final AtomicInteger next = new AtomicInteger();
+  private final AtomicInteger rotationIndex = new AtomicInteger();
 
   /**
    * From when each broker counts as unresponsive, by address. The time lies in the future while a
    * response is pending but not yet overdue.
    */
-  private final Map<String, Long> silentSince = new ConcurrentHashMap<>();
+  private final Map<String, Long> unresponsiveSince = new ConcurrentHashMap<>();
 
   private final LastSeenLeaderEpochs epochs = new LastSeenLeaderEpochs();
   private final SharedTopicLookups sharedLookups = new SharedTopicLookups();
@@ -62,8 +65,8 @@ public final class ClusterNodes {
   private volatile long restoringUntil = System.nanoTime();
 
   /**
-   * Creates an instance that uses Akka remoting, for an actor system that is trusted like a node, such as a member of the Akka cluster. Others
-   * use {@code TidemarkClient.connect}.
+   * Creates an instance that uses Akka remoting, for an actor system that is trusted like a node,
+   * such as a member of the Akka cluster. Others use {@code TidemarkClient.connect}.
    *
    * @param bootstrap {@code host:port} of the actor systems of some brokers; at least one
    */
@@ -131,62 +134,81 @@ public final class ClusterNodes {
     if (address != null) {
       transport.tellReplica(address, ask);
     } else {
-      var refusal =
+      var rejection =
           ask.request()
-              .refused(ErrorCode.NOT_LEADER_OR_FOLLOWER, "the broker's address is unknown");
-      ask.replyTo().tell(new ReplicaMessage.Reply(ask.requestId(), refusal));
+              .errorResponse(ErrorCode.NOT_LEADER_OR_FOLLOWER, "the broker's address is unknown");
+      ask.replyTo().tell(new ReplicaMessage.Reply(ask.requestId(), rejection));
     }
   }
 
-  /** Requests a topic's metadata from one bootstrap broker after another, and sends the first usable response to {@code replyTo}. Nothing is sent if all brokers fail. */
+  /**
+   * Requests a topic's metadata from one bootstrap broker after another, and sends the first usable
+   * response to {@code replyTo}. Nothing is sent if all brokers fail.
+   */
   public void describe(String topic, ActorRef<TopicDescribed> replyTo) {
-    lookupThrottle.get(topic, System.nanoTime()).thenAccept(replyTo::tell);
+    lookupThrottle.request(topic, System.nanoTime()).thenAccept(replyTo::tell);
   }
 
-  /** Requests a topic's metadata like {@link #describe}, but reuses a lookup that began within the last 20 ms. */
+  /**
+   * Requests a topic's metadata like {@link #describe}, but reuses a lookup that began within the
+   * last 20 ms.
+   */
   public void describeShared(String topic, ActorRef<TopicDescribed> replyTo) {
     sharedLookups
-        .get(topic, System.nanoTime(), () -> lookupThrottle.get(topic, System.nanoTime()))
+        .getOrStart(
+            topic, System.nanoTime(), () -> lookupThrottle.request(topic, System.nanoTime()))
         .thenAccept(replyTo::tell);
   }
 
-  /** Requests a topic's metadata from the next broker, and tries a further broker if the response is late or the request fails. The first response completes {@code found}. */
+  /**
+   * Requests a topic's metadata from the next broker, and tries a further broker if the response is
+   * late or the request fails. The first response completes {@code result}.
+   */
   private CompletionStage<TopicDescribed> lookUp(
-      String topic, int brokers, CompletableFuture<TopicDescribed> found) {
-    if (brokers > 0 && !found.isDone()) {
-      var answer = askAny(TopicDescribed.class, it -> new DescribeTopic(topic, it), DESCRIBE);
-      answer.thenAccept(found::complete);
-      answer
+      String topic, int remainingAttempts, CompletableFuture<TopicDescribed> result) {
+    if (remainingAttempts > 0 && !result.isDone()) {
+      var response =
+          askAny(TopicDescribed.class, it -> new DescribeTopic(topic, it), METADATA_TIMEOUT);
+      response.thenAccept(result::complete);
+      response
           .toCompletableFuture()
           .copy()
-          .orTimeout(LATE_NANOS, TimeUnit.NANOSECONDS)
-          .exceptionallyCompose(failure -> lookUp(topic, brokers - 1, found));
+          .orTimeout(SLOW_RESPONSE_NANOS, TimeUnit.NANOSECONDS)
+          .exceptionallyCompose(failure -> lookUp(topic, remainingAttempts - 1, result));
     }
-    return found;
+    return result;
   }
 
-  /** Sends a request to the next bootstrap broker in the rotation, and returns the response like {@link #ask}. */
+  /**
+   * Sends a request to the next bootstrap broker in the rotation, and returns the response like
+   * {@link #ask}.
+   */
   public <T> CompletionStage<T> askAny(
-      Class<T> answer, Function<ActorRef<T>, BrokerMessage> question, Duration timeout) {
-    return ask(nextAddress(), answer, question, timeout);
+      Class<T> responseType, Function<ActorRef<T>, BrokerMessage> createRequest, Duration timeout) {
+    return ask(nextAddress(), responseType, createRequest, timeout);
   }
 
-  /** Sends a request to one broker, without retries, and returns the response. The stage fails with {@link NoResponseException} if the request times out, the broker is not ready, or the cluster is being restored. */
+  /**
+   * Sends a request to one broker, without retries, and returns the response. The stage fails with
+   * {@link NoResponseException} if the request times out, the broker is not ready, or the cluster
+   * is being restored.
+   */
   public <T> CompletionStage<T> ask(
       String address,
-      Class<T> answer,
-      Function<ActorRef<T>, BrokerMessage> question,
+      Class<T> responseType,
+      Function<ActorRef<T>, BrokerMessage> createRequest,
       Duration timeout) {
     if (isClosed) {
       return CompletableFuture.failedFuture(
           new IllegalStateException(
               "This TidemarkClient was stopped. Connect a new client to send further requests."));
     }
-    silentSince.putIfAbsent(address, System.nanoTime() + Math.min(LATE_NANOS, timeout.toNanos()));
-    return askUnlessTerminated(address, question, timeout)
+    unresponsiveSince.putIfAbsent(
+        address, System.nanoTime() + Math.min(SLOW_RESPONSE_NANOS, timeout.toNanos()));
+    return askUnlessTerminated(address, createRequest, timeout)
         .handle(
-            (answered, failure) -> {
-              if (FailureCauses.cause(failure) instanceof TimeoutException) {
+            (response, failure) -> {
+              if (FailureCauses.unwrap(failure) instanceof TimeoutException) {
                 return CompletableFuture.<T>failedFuture(
                     new NoResponseException(
                         ErrorCode.REQUEST_TIMED_OUT,
@@ -194,32 +216,32 @@ public final class ClusterNodes {
                             .formatted(address, timeout)));
               }
               if (failure == null) {
-                silentSince.remove(address);
+                unresponsiveSince.remove(address);
               } else {
-                silentSince.put(address, System.nanoTime());
+                unresponsiveSince.put(address, System.nanoTime());
               }
-              if (errorOf(answered) == ErrorCode.RESTORING) {
-                restoringUntil = System.nanoTime() + SILENCE_NANOS;
+              if (errorOf(response) == ErrorCode.RESTORING) {
+                restoringUntil = System.nanoTime() + AVOID_UNRESPONSIVE_NANOS;
                 return CompletableFuture.<T>failedFuture(
                     new NoResponseException(ErrorCode.RESTORING, "the cluster is being restored"));
               }
-              if (isNotReady(answered)) {
+              if (isNotReady(response)) {
                 return CompletableFuture.<T>failedFuture(
                     new NoResponseException(
-                        ErrorCode.BROKER_NOT_AVAILABLE, NOT_READY.formatted(address)));
+                        ErrorCode.BROKER_NOT_AVAILABLE, NOT_READY_MESSAGE.formatted(address)));
               }
               return failure == null
-                  ? CompletableFuture.completedFuture(answer.cast(answered))
+                  ? CompletableFuture.completedFuture(responseType.cast(response))
                   : CompletableFuture.<T>failedFuture(failure);
             })
         .thenCompose(Function.identity());
   }
 
   private <T> CompletionStage<Object> askUnlessTerminated(
-      String address, Function<ActorRef<T>, BrokerMessage> question, Duration timeout) {
+      String address, Function<ActorRef<T>, BrokerMessage> createRequest, Duration timeout) {
     try {
       if (!isSystemTerminated.getAsBoolean()) {
-        return transport.ask(address, question, timeout);
+        return transport.ask(address, createRequest, timeout);
       }
     } catch (IllegalStateException e) {
       // The scheduler stops shortly before the termination is reported. Only the message
@@ -242,20 +264,20 @@ public final class ClusterNodes {
     return restoringUntil - System.nanoTime() > 0;
   }
 
-  private static ErrorCode errorOf(@Nullable Object answered) {
-    if (answered instanceof ControllerAnswered controller) {
+  private static ErrorCode errorOf(@Nullable Object response) {
+    if (response instanceof ControllerAnswered controller) {
       return controller.response().error();
     }
-    if (answered instanceof TopicsListed listed) {
+    if (response instanceof TopicsListed listed) {
       return listed.error();
     }
-    return answered instanceof TopicDescribed it ? it.error() : ErrorCode.NONE;
+    return response instanceof TopicDescribed it ? it.error() : ErrorCode.NONE;
   }
 
   /** Returns whether a response says that the broker has no metadata to serve yet. */
-  private static boolean isNotReady(@Nullable Object answered) {
-    return (answered instanceof TopicDescribed topic && topic.error().isRetriable())
-        || (answered instanceof TopicsListed topics && topics.error() != ErrorCode.NONE);
+  private static boolean isNotReady(@Nullable Object response) {
+    return (response instanceof TopicDescribed topic && topic.error().isRetriable())
+        || (response instanceof TopicsListed topics && topics.error() != ErrorCode.NONE);
   }
 
   /**
@@ -270,17 +292,20 @@ public final class ClusterNodes {
     return bootstrap;
   }
 
-  public LastSeenLeaderEpochs epochs() {
+  public LastSeenLeaderEpochs lastSeenEpochs() {
     return epochs;
   }
 
-  /** Returns the next bootstrap address in the rotation. It skips brokers that have recently failed to respond, unless all of them have. */
+  /**
+   * Returns the next bootstrap address in the rotation. It skips brokers that have recently failed
+   * to respond, unless all of them have.
+   */
   private String nextAddress() {
     long now = System.nanoTime();
-    silentSince.values().removeIf(since -> now - since >= SILENCE_NANOS);
+    unresponsiveSince.values().removeIf(since -> now - since >= AVOID_UNRESPONSIVE_NANOS);
     for (int i = 0; i < bootstrap.size(); i++) {
       String address = nextInRotation();
-      if (silentSince.getOrDefault(address, now + 1) - now > 0) {
+      if (unresponsiveSince.getOrDefault(address, now + 1) - now > 0) {
         return address;
       }
     }
@@ -288,6 +313,6 @@ public final class ClusterNodes {
   }
 
   private String nextInRotation() {
-    return bootstrap.get(Math.floorMod(next.getAndIncrement(), bootstrap.size()));
+    return bootstrap.get(Math.floorMod(rotationIndex.getAndIncrement(), bootstrap.size()));
   }
 }

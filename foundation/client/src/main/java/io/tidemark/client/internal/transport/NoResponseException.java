@@ -18,7 +18,10 @@ public final class NoResponseException extends TidemarkException {
     super(error, message);
   }
 
-  /** Returns {@code CLIENT_CLOSED} if that is this exception's error, and otherwise {@code REQUEST_TIMED_OUT}. It serves operations that report every unavailable broker as a timeout. */
+  /**
+   * Returns {@code CLIENT_CLOSED} if that is this exception's error, and otherwise {@code
+   * REQUEST_TIMED_OUT}. It serves operations that report every unavailable broker as a timeout.
+   */
   public ErrorCode timedOutOrClosed() {
     return error() == ErrorCode.CLIENT_CLOSED ? error() : ErrorCode.REQUEST_TIMED_OUT;
   }

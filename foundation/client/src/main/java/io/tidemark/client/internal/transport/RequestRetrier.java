@@ -1,7 +1,7 @@
 package io.tidemark.client.internal.transport;
 
 import static java.util.concurrent.TimeUnit.MINUTES;
-import org.jspecify.annotations.Nullable;
+
 import akka.actor.typed.ActorRef;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.dispatch.FailureCauses;
@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Retries a client's metadata or admin request, on other brokers if necessary, until it gets a
@@ -24,110 +25,123 @@ import java.util.function.Supplier;
  * application waits for the restore.
  */
 public final class RequestRetrier {
-  private static final long PAUSE_MS = 50;
+  private static final long BACKOFF_MS = 50;
 
   /**
    * The longest timeout of one attempt, which bounds the number of open attempts. A broker takes
    * less time for any response.
    */
-  private static final long MAX_OPEN_NANOS = MINUTES.toNanos(1);
+  private static final long MAX_ATTEMPT_TIMEOUT_NANOS = MINUTES.toNanos(1);
 
   /**
    * The timeout is divided among at least this many attempts, so that one unresponsive broker
    * cannot use it up.
    */
-  private static final int LEAST_ATTEMPTS = 3;
+  private static final int MIN_ATTEMPTS = 3;
 
-  private static final Executor LATER =
-      CompletableFuture.delayedExecutor(PAUSE_MS, TimeUnit.MILLISECONDS, Runnable::run);
+  private static final Executor BACKOFF_EXECUTOR =
+      CompletableFuture.delayedExecutor(BACKOFF_MS, TimeUnit.MILLISECONDS, Runnable::run);
 
   private final ClusterNodes nodes;
-  private final Duration limit;
+  private final Duration timeout;
 
   /**
    * Creates a retrier that all requests of a client can share.
    *
-   * @param limit the timeout for one request, including all its retries
+   * @param timeout the timeout for one request, including all its retries
    */
-  public RequestRetrier(ClusterNodes nodes, Duration limit) {
+  public RequestRetrier(ClusterNodes nodes, Duration timeout) {
     this.nodes = nodes;
-    this.limit = limit;
+    this.timeout = timeout;
   }
 
   /**
-   * Sends a request to one broker after another until a response needs no retry. The request must be safe to repeat. The stage fails with {@link NoResponseException} if no broker responds.
+   * Sends a request to one broker after another until a response needs no retry. The request must
+   * be safe to repeat. The stage fails with {@link NoResponseException} if no broker responds.
    *
-   * @param repeatAfter how long an attempt is awaited before the next one begins
-   * @param isFinal tests whether a response needs no retry. When the timeout expires, the last response is returned even if it fails this test
+   * @param retryAfter how long an attempt is awaited before the next one begins
+   * @param isFinal tests whether a response needs no retry. When the timeout expires, the last
+   *     response is returned even if it fails this test
    */
-  public <T> CompletionStage<T> any(
-      Class<T> answer,
-      Function<ActorRef<T>, BrokerMessage> question,
-      Duration repeatAfter,
+  public <T> CompletionStage<T> askAnyBroker(
+      Class<T> responseType,
+      Function<ActorRef<T>, BrokerMessage> createRequest,
+      Duration retryAfter,
       Predicate<T> isFinal) {
-    return retryUntilFinal(left -> nodes.askAny(answer, question, left.get()), repeatAfter, isFinal)
+    return retryUntilFinal(
+            remainingTime -> nodes.askAny(responseType, createRequest, remainingTime.get()),
+            retryAfter,
+            isFinal)
         .exceptionallyCompose(
             failure ->
-                CompletableFuture.failedFuture(withTimeoutDetails(FailureCauses.cause(failure))));
+                CompletableFuture.failedFuture(withTimeoutDetails(FailureCauses.unwrap(failure))));
   }
 
-  public static Duration least(Duration one, Duration other) {
+  public static Duration min(Duration one, Duration other) {
     return one.compareTo(other) < 0 ? one : other;
   }
 
-  /** Replaces the last attempt's timeout with an exception that names the overall timeout and all bootstrap addresses. Other failures are returned unchanged. */
+  /**
+   * Replaces the last attempt's timeout with an exception that names the overall timeout and all
+   * bootstrap addresses. Other failures are returned unchanged.
+   */
   private Throwable withTimeoutDetails(Throwable failure) {
-    if (failure instanceof NoResponseException silence && silence.error() == ErrorCode.REQUEST_TIMED_OUT) { return new NoResponseException(
-            ErrorCode.REQUEST_TIMED_OUT,
-            "no broker answered within %s; tried %s. Check that these brokers run and can be reached, and that most controller quorum voters run"
-                .formatted(limit, nodes.bootstrap())); }
-return failure;
+    if (failure instanceof NoResponseException noResponse
+        && noResponse.error() == ErrorCode.REQUEST_TIMED_OUT) {
+      return new NoResponseException(
+          ErrorCode.REQUEST_TIMED_OUT,
+          "no broker answered within %s; tried %s. Check that these brokers run and can be reached, and that most controller quorum voters run"
+              .formatted(timeout, nodes.bootstrap()));
+    }
+    return failure;
   }
 
   /**
-   * Repeats the request until it has a final response, times out, or fails with something other than
-   * {@link NoResponseException}. The retries also end when the actor system has terminated.
+   * Repeats the request until it has a final response, times out, or fails with something other
+   * than {@link NoResponseException}. The retries also end when the actor system has terminated.
    *
    * @param attempt sends the request once. Its argument supplies the remaining time, which is zero
    *     once the request has a result
    */
   public <T> CompletionStage<T> retryUntilFinal(
       Function<Supplier<Duration>, CompletionStage<T>> attempt,
-      Duration repeatAfter,
+      Duration retryAfter,
       Predicate<T> isFinal) {
-    long repeatNanos = least(repeatAfter, limit.dividedBy(LEAST_ATTEMPTS)).toNanos();
+    long retryAfterNanos = min(retryAfter, timeout.dividedBy(MIN_ATTEMPTS)).toNanos();
     CompletableFuture<T> result = new CompletableFuture<>();
-    new Call<>(attempt, isFinal, repeatNanos, new Deadline(limit), result).send();
+    new RetryingRequest<>(attempt, isFinal, retryAfterNanos, new Deadline(timeout), result).send();
     return result;
   }
 
   private static final class Deadline {
-    private final Duration limit;
-    private volatile long began = System.nanoTime();
+    private final Duration timeout;
+    private volatile long startedAtNanos = System.nanoTime();
 
-    Deadline(Duration limit) {
-      this.limit = limit;
+    Deadline(Duration timeout) {
+      this.timeout = timeout;
     }
 
     void restart() {
-      began = System.nanoTime();
+      startedAtNanos = System.nanoTime();
     }
 
     long nanosLeft() {
-      return limit.toNanos() - (System.nanoTime() - began);
+      return timeout.toNanos() - (System.nanoTime() - startedAtNanos);
     }
   }
 
-  private record Call<T>(
+  private record RetryingRequest<T>(
       Function<Supplier<Duration>, CompletionStage<T>> attempt,
       Predicate<T> isFinal,
-      long repeatNanos,
-      Deadline until,
+      long retryAfterNanos,
+      Deadline deadline,
       CompletableFuture<T> result) {
 
-    /** Returns the timeout for the next attempt, which is zero only once the request has a result. */
-    Duration left() {
-      long nanos = Math.max(1, Math.min(MAX_OPEN_NANOS, until.nanosLeft()));
+    /**
+     * Returns the timeout for the next attempt, which is zero only once the request has a result.
+     */
+    Duration remainingTime() {
+      long nanos = Math.max(1, Math.min(MAX_ATTEMPT_TIMEOUT_NANOS, deadline.nanosLeft()));
       return Duration.ofNanos(result.isDone() ? 0 : nanos);
     }
 
@@ -137,47 +151,57 @@ return failure;
       }
       // The timeout completes a copy, so that a later response is still handled.
       attempt
-          .apply(this::left)
-          .handle(this::answered)
+          .apply(this::remainingTime)
+          .handle(this::handleAttemptResult)
           .toCompletableFuture()
           .copy()
-          .completeOnTimeout(false, repeatNanos, TimeUnit.NANOSECONDS)
+          .completeOnTimeout(false, retryAfterNanos, TimeUnit.NANOSECONDS)
           .thenCompose(
-              ended ->
-                  ended
+              isCompleted ->
+                  isCompleted
                       ? CompletableFuture.<Void>completedFuture(null)
-                      : CompletableFuture.runAsync(this::send, LATER))
-          .whenComplete((sent, failure) -> { if (failure != null) { result.completeExceptionally(failure); } });
+                      : CompletableFuture.runAsync(this::send, BACKOFF_EXECUTOR))
+          .whenComplete(
+              (sent, failure) -> {
+                if (failure != null) {
+                  result.completeExceptionally(failure);
+                }
+              });
     }
 
     /** Handles the outcome of one attempt, and returns whether the request now has its result. */
-    boolean answered(@Nullable T answer, @Nullable Throwable failure) { if (failure != null &&FailureCauses.cause(failure) instanceof NoResponseException cause
+    boolean handleAttemptResult(@Nullable T response, @Nullable Throwable failure) {
+      if (failure != null
+          && FailureCauses.unwrap(failure) instanceof NoResponseException cause
           && cause.error() == ErrorCode.RESTORING) {
-        until.restart();
+        deadline.restart();
       }
-      boolean isLate = left().toMillis() < PAUSE_MS;
-      if (failure == null && (isLate || isFinal.test(answer))) {
-        result.complete(answer);
-      } else if (failure != null && (isLate || !isRetriable(failure))) {
-        result.completeExceptionally(FailureCauses.cause(failure));
+      boolean isOutOfTime = remainingTime().toMillis() < BACKOFF_MS;
+      if (failure == null && (isOutOfTime || isFinal.test(response))) {
+        result.complete(response);
+      } else if (failure != null && (isOutOfTime || !isRetriable(failure))) {
+        result.completeExceptionally(FailureCauses.unwrap(failure));
       }
       return result.isDone();
     }
 
     private static boolean isRetriable(Throwable failure) {
-      return FailureCauses.cause(failure) instanceof NoResponseException cause
+      return FailureCauses.unwrap(failure) instanceof NoResponseException cause
           && cause.error() != ErrorCode.CLIENT_CLOSED;
     }
   }
 
-  /** Returns a stage in which a {@link NoResponseException} is replaced with the exception that the function creates. Results and other failures are passed on. */
-  public static <T> CompletionStage<T> orFail(
-      CompletionStage<T> stage, Function<NoResponseException, RuntimeException> failure) {
+  /**
+   * Returns a stage in which a {@link NoResponseException} is replaced with the exception that the
+   * function creates. Results and other failures are passed on.
+   */
+  public static <T> CompletionStage<T> mapNoResponse(
+      CompletionStage<T> stage, Function<NoResponseException, RuntimeException> toException) {
     return stage.exceptionallyCompose(
         thrown ->
             CompletableFuture.failedFuture(
-                FailureCauses.cause(thrown) instanceof NoResponseException silence
-                    ? failure.apply(silence)
-                    : FailureCauses.cause(thrown)));
+                FailureCauses.unwrap(thrown) instanceof NoResponseException noResponse
+                    ? toException.apply(noResponse)
+                    : FailureCauses.unwrap(thrown)));
   }
 }

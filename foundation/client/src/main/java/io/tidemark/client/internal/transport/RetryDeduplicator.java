@@ -1,6 +1,5 @@
 package io.tidemark.client.internal.transport;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorRef;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
@@ -14,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a client from resending a fetch request, or a produce request with {@code acks = all},
@@ -31,7 +31,10 @@ final class RetryDeduplicator {
    */
   private record Key(
       BrokerConnection connection, ActorRef<?> requester, int partition, Object content) {
-    /** Hashes only the requester and the partition, because the content is costly to hash, and few requests wait for one partition. */
+    /**
+     * Hashes only the requester and the partition, because the content is costly to hash, and few
+     * requests wait for one partition.
+     */
     @Override
     public int hashCode() {
       return 31 * requester.hashCode() + partition;
@@ -40,11 +43,14 @@ final class RetryDeduplicator {
 
   private final Map<Key, CompletableFuture<Object>> pending = new ConcurrentHashMap<>();
 
-  /** Sends a request unless an earlier attempt of it is still pending on this connection, and returns the reply. The reply may carry that earlier attempt's request ID. */
+  /**
+   * Sends a request unless an earlier attempt of it is still pending on this connection, and
+   * returns the reply. The reply may carry that earlier attempt's request ID.
+   */
   CompletableFuture<Object> ask(BrokerConnection connection, ReplicaMessage.Ask ask) {
-    Object content = contentOf(ask.request());
+    Object content = deduplicationKeyOf(ask.request());
     if (content == null) {
-      return connection.ask(ask);
+      return connection.sendRequest(ask);
     }
     Key key = new Key(connection, ask.replyTo(), ask.request().partition().partition(), content);
     CompletableFuture<Object> earlier = pending.get(key);
@@ -57,17 +63,17 @@ final class RetryDeduplicator {
                   ? earlier
                   : ask(connection, ask));
     }
-    CompletableFuture<Object> answer = connection.ask(ask);
-    pending.put(key, answer);
-    answer.whenComplete((reply, failure) -> pending.remove(key, answer));
-    return answer;
+    CompletableFuture<Object> response = connection.sendRequest(ask);
+    pending.put(key, response);
+    response.whenComplete((reply, failure) -> pending.remove(key, response));
+    return response;
   }
 
   /**
    * Returns a value that is equal for a request and its retries, or null if the request must always
    * be sent. Record batches can be recognized only with acks=all, where they have sequence numbers.
    */
-  private static @Nullable Object contentOf(ReplicaRequest<?> request) {
+  private static @Nullable Object deduplicationKeyOf(ReplicaRequest<?> request) {
     if (request instanceof ProduceRequest produce && produce.acks() == Acks.ALL) {
       RecordBatch batch = RecordBatch.at(produce.batches(), produce.batches().position());
       return List.of(

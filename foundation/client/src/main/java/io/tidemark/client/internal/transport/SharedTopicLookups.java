@@ -1,6 +1,7 @@
 package io.tidemark.client.internal.transport;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
 import java.util.HashMap;
 import java.util.Map;
@@ -18,21 +19,24 @@ public final class SharedTopicLookups {
    * Readers share a lookup for this long after it has started. So they may learn of a new leader
    * this much later.
    */
-  public static final long SHARED_NANOS = MILLISECONDS.toNanos(20);
+  public static final long SHARING_WINDOW_NANOS = MILLISECONDS.toNanos(20);
 
-  private record Lookup(long startedAt, CompletionStage<TopicDescribed> answer) {}
+  private record Lookup(long startedAt, CompletionStage<TopicDescribed> response) {}
 
-  private final Map<String, Lookup> recent = new HashMap<>();
+  private final Map<String, Lookup> recentLookups = new HashMap<>();
 
   /**
-   * Returns the topic's lookup that began within the last 20 ms, or starts a new lookup if there is none.
+   * Returns the topic's lookup that began within the last 20 ms, or starts a new lookup if there is
+   * none.
    *
    * @param now monotonic time in nanoseconds
-   * @param start starts a new lookup, and must not block
+   * @param startLookup starts a new lookup, and must not block
    */
-  synchronized CompletionStage<TopicDescribed> get(
-      String topic, long now, Supplier<CompletionStage<TopicDescribed>> start) {
-    recent.values().removeIf(it -> now - it.startedAt() >= SHARED_NANOS);
-    return recent.computeIfAbsent(topic, it -> new Lookup(now, start.get())).answer();
+  synchronized CompletionStage<TopicDescribed> getOrStart(
+      String topic, long now, Supplier<CompletionStage<TopicDescribed>> startLookup) {
+    recentLookups.values().removeIf(it -> now - it.startedAt() >= SHARING_WINDOW_NANOS);
+    return recentLookups
+        .computeIfAbsent(topic, it -> new Lookup(now, startLookup.get()))
+        .response();
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.client.internal.transport;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
 import java.util.HashMap;
 import java.util.Map;
@@ -25,29 +26,31 @@ final class TopicLookupThrottle {
   static final int PARTITIONS_PER_SECOND = 5_000;
 
   /** How much unused time the rate limit saves up for a burst of lookups. */
-private static final long MAX_BURST_NANOS = SECONDS.toNanos(1);
+  private static final long MAX_BURST_NANOS = SECONDS.toNanos(1);
 
   /** The fixed cost of a lookup, expressed as a number of partitions. */
-  private static final int REQUEST_PARTITIONS = 5;
+  private static final int REQUEST_COST_IN_PARTITIONS = 5;
 
   private static final int MAX_TOPICS = 20_000;
 
   private final Function<String, CompletionStage<TopicDescribed>> lookUp;
-  private final LongFunction<Executor> later;
-  private final Map<String, Integer> sizes = new HashMap<>();
-  private final Map<String, CompletionStage<TopicDescribed>> waiting = new HashMap<>();
-  private long freeAt;
+  private final LongFunction<Executor> delayedExecutor;
+  private final Map<String, Integer> partitionCounts = new HashMap<>();
+  private final Map<String, CompletionStage<TopicDescribed>> delayedLookups = new HashMap<>();
+  private long nextPermitAt;
 
   /**
    * Creates a throttle around the function that performs the lookups.
    *
    * @param lookUp starts a lookup, and must not block
-   * @param later returns an executor that delays its tasks by the given number of nanoseconds
+   * @param delayedExecutor returns an executor that delays its tasks by the given number of
+   *     nanoseconds
    */
   TopicLookupThrottle(
-      Function<String, CompletionStage<TopicDescribed>> lookUp, LongFunction<Executor> later) {
+      Function<String, CompletionStage<TopicDescribed>> lookUp,
+      LongFunction<Executor> delayedExecutor) {
     this.lookUp = lookUp;
-    this.later = later;
+    this.delayedExecutor = delayedExecutor;
   }
 
   /**
@@ -56,41 +59,42 @@ private static final long MAX_BURST_NANOS = SECONDS.toNanos(1);
    *
    * @param now monotonic time in nanoseconds
    */
-  synchronized CompletionStage<TopicDescribed> get(String topic, long now) {
-    CompletionStage<TopicDescribed> next = waiting.get(topic);
-    if (next != null) {
-      return next;
+  synchronized CompletionStage<TopicDescribed> request(String topic, long now) {
+    CompletionStage<TopicDescribed> delayedLookup = delayedLookups.get(topic);
+    if (delayedLookup != null) {
+      return delayedLookup;
     }
-    Integer size = sizes.get(topic);
-    if (sizes.isEmpty() || now - freeAt > MAX_BURST_NANOS) {
-      freeAt = now - MAX_BURST_NANOS;
+    Integer partitionCount = partitionCounts.get(topic);
+    if (partitionCounts.isEmpty() || now - nextPermitAt > MAX_BURST_NANOS) {
+      nextPermitAt = now - MAX_BURST_NANOS;
     }
-    if (size == null) {
-      return start(topic);
+    if (partitionCount == null) {
+      return startLookup(topic);
     }
-    long wait = freeAt - now;
-    freeAt += SECONDS.toNanos(REQUEST_PARTITIONS + size) / PARTITIONS_PER_SECOND;
-    if (wait <= 0) {
-      return start(topic);
+    long delayNanos = nextPermitAt - now;
+    nextPermitAt +=
+        SECONDS.toNanos(REQUEST_COST_IN_PARTITIONS + partitionCount) / PARTITIONS_PER_SECOND;
+    if (delayNanos <= 0) {
+      return startLookup(topic);
     }
-    CompletableFuture<String> due = new CompletableFuture<>();
-    next = due.thenCompose(this::start);
-    waiting.put(topic, next);
-    later.apply(wait).execute(() -> due.complete(topic));
-    return next;
+    CompletableFuture<String> trigger = new CompletableFuture<>();
+    delayedLookup = trigger.thenCompose(this::startLookup);
+    delayedLookups.put(topic, delayedLookup);
+    delayedExecutor.apply(delayNanos).execute(() -> trigger.complete(topic));
+    return delayedLookup;
   }
 
-  private synchronized CompletionStage<TopicDescribed> start(String topic) {
-    waiting.remove(topic);
-    if (sizes.size() >= MAX_TOPICS) {
-      sizes.clear();
+  private synchronized CompletionStage<TopicDescribed> startLookup(String topic) {
+    delayedLookups.remove(topic);
+    if (partitionCounts.size() >= MAX_TOPICS) {
+      partitionCounts.clear();
     }
-    sizes.putIfAbsent(topic, 0);
-    return lookUp.apply(topic).thenApply(found -> remember(topic, found));
+    partitionCounts.putIfAbsent(topic, 0);
+    return lookUp.apply(topic).thenApply(metadata -> recordPartitionCount(topic, metadata));
   }
 
-  private synchronized TopicDescribed remember(String topic, TopicDescribed found) {
-    sizes.replace(topic, found.partitions().size());
-    return found;
+  private synchronized TopicDescribed recordPartitionCount(String topic, TopicDescribed metadata) {
+    partitionCounts.replace(topic, metadata.partitions().size());
+    return metadata;
   }
 }

@@ -23,67 +23,67 @@ class FetchMemoryLimiterTest {
 
   @Test
   void the_fetch_size_per_partition_shrinks_as_partitions_are_added() {
-    FetchMemoryLimiter.Share first = memory.open();
-    assertEquals(MIB, first.fetchBytes(MIB, 3));
+    FetchMemoryLimiter.Share first = memory.openShare();
+    assertEquals(MIB, first.nextFetchBytes(MIB, 3));
 
     List<FetchMemoryLimiter.Share> others =
-        IntStream.range(0, 9).mapToObj(i -> memory.open()).toList();
-    assertEquals(10 * MIB / 30, first.fetchBytes(MIB, 3));
+        IntStream.range(0, 9).mapToObj(i -> memory.openShare()).toList();
+    assertEquals(10 * MIB / 30, first.nextFetchBytes(MIB, 3));
     for (int i = 0; i < 1_000; i++) {
-      memory.open();
+      memory.openShare();
     }
-    assertEquals(64 * KIB, first.fetchBytes(MIB, 3));
-    assertEquals(KIB, first.fetchBytes(KIB, 3), "what is asked for is the most");
+    assertEquals(64 * KIB, first.nextFetchBytes(MIB, 3));
+    assertEquals(KIB, first.nextFetchBytes(KIB, 3), "what is asked for is the most");
     assertEquals(9, others.size());
   }
 
   @Test
   void a_revoked_partition_releases_its_share_to_the_others() {
-    FetchMemoryLimiter.Share a = memory.open();
+    FetchMemoryLimiter.Share a = memory.openShare();
     List<FetchMemoryLimiter.Share> others = new ArrayList<>();
     for (int i = 0; i < 99; i++) {
-      others.add(memory.open());
+      others.add(memory.openShare());
     }
-    others.get(0).fetched(9, 3 * MIB);
-    assertEquals(3 * MIB, memory.held());
+    others.get(0).addResponse(9, 3 * MIB);
+    assertEquals(3 * MIB, memory.bufferedBytes());
 
     others.forEach(FetchMemoryLimiter.Share::close);
     others.forEach(FetchMemoryLimiter.Share::close);
 
-    assertEquals(0, memory.held());
-    assertEquals(MIB, a.fetchBytes(MIB, 3));
+    assertEquals(0, memory.bufferedBytes());
+    assertEquals(MIB, a.nextFetchBytes(MIB, 3));
   }
 
   @Test
   void memory_is_released_with_the_last_record_of_its_response() {
-    FetchMemoryLimiter.Share share = memory.open();
-    share.fetched(9, 100);
-    share.fetched(19, 50);
+    FetchMemoryLimiter.Share share = memory.openShare();
+    share.addResponse(9, 100);
+    share.addResponse(19, 50);
 
     share.markEmitted(8);
-    assertEquals(150, memory.held());
+    assertEquals(150, memory.bufferedBytes());
     share.markEmitted(9);
-    assertEquals(50, memory.held());
+    assertEquals(50, memory.bufferedBytes());
     share.markEmitted(10);
-    assertEquals(50, memory.held());
+    assertEquals(50, memory.bufferedBytes());
     share.markEmitted(19);
-    assertEquals(0, memory.held());
+    assertEquals(0, memory.bufferedBytes());
   }
 
   @Test
   void when_memory_is_full_a_partition_with_buffered_records_waits_until_they_are_emitted() {
-    FetchMemoryLimiter.Share a = memory.open();
-    FetchMemoryLimiter.Share b = memory.open();
-    a.fetched(9, 4 * MIB);
-    assertTrue(isDone(a.mayFetch()));
-    a.fetched(19, 6 * MIB);
+    FetchMemoryLimiter.Share a = memory.openShare();
+    FetchMemoryLimiter.Share b = memory.openShare();
+    a.addResponse(9, 4 * MIB);
+    assertTrue(isDone(a.whenFetchAllowed()));
+    a.addResponse(19, 6 * MIB);
 
-    CompletionStage<Done> next = a.mayFetch();
+    CompletionStage<Done> next = a.whenFetchAllowed();
     assertFalse(isDone(next));
-    assertTrue(isDone(b.mayFetch()), "it has nothing");
+    assertTrue(isDone(b.whenFetchAllowed()), "it has nothing");
     a.markEmitted(9);
     assertFalse(isDone(next));
-    assertTrue(isDone(a.mayFetch()), "there is room again");
+    assertTrue(isDone(a.whenFetchAllowed()), "there is room again");
     a.markEmitted(19);
 
     assertTrue(isDone(next));
@@ -91,15 +91,15 @@ class FetchMemoryLimiterTest {
 
   @Test
   void a_waiting_fetch_completes_when_its_partition_is_revoked() {
-    FetchMemoryLimiter.Share share = memory.open();
-    share.fetched(9, 20 * MIB);
-    CompletionStage<Done> next = share.mayFetch();
+    FetchMemoryLimiter.Share share = memory.openShare();
+    share.addResponse(9, 20 * MIB);
+    CompletionStage<Done> next = share.whenFetchAllowed();
     assertFalse(isDone(next));
 
     share.close();
-    share.fetched(19, 20 * MIB);
+    share.addResponse(19, 20 * MIB);
 
     assertTrue(isDone(next));
-    assertEquals(0, memory.held());
+    assertEquals(0, memory.bufferedBytes());
   }
 }

@@ -24,7 +24,7 @@ class ProducerMemoryLimiterTest {
     assertTrue(memory.tryReserve(60));
     assertFalse(memory.tryReserve(41));
     assertTrue(memory.tryReserve(40));
-    assertEquals(100, memory.used());
+    assertEquals(100, memory.usedBytes());
   }
 
   @Test
@@ -40,7 +40,7 @@ class ProducerMemoryLimiterTest {
 
     assertTrue(large.getNow(false));
     assertTrue(small.getNow(false));
-    assertEquals(100, memory.used());
+    assertEquals(100, memory.usedBytes());
   }
 
   @Test
@@ -84,7 +84,7 @@ class ProducerMemoryLimiterTest {
 
     CompletableFuture.allOf(threads.toArray(CompletableFuture[]::new)).get(60, TimeUnit.SECONDS);
 
-    assertEquals(0, memory.used());
+    assertEquals(0, memory.usedBytes());
     assertThat(most.get()).as("at one time: " + most).isLessThanOrEqualTo(90);
   }
 }

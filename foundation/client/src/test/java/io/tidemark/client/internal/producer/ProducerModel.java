@@ -43,17 +43,17 @@ public final class ProducerModel {
   private static final int MAX_BATCH_BYTES = 1_500;
   private static final long MEMORY = 20_000;
   private static final long MS = 1_000_000;
-  private static final Set<ErrorCode> REFUSALS =
+  private static final Set<ErrorCode> IMMEDIATE_REJECTIONS =
       Set.of(ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
   private static final UUID TOPIC = new UUID(7, 7);
 
   /** What is sent and not settled: what it takes, and where it has to go, −1 for anywhere. */
   private record Sent(long bytes, int partition) {}
 
-  private record Answer(long requestId, ProduceResponse response) {}
+  private record QueuedResponse(long requestId, ProduceResponse response) {}
 
   /** An answer that waits until the log is committed that far. */
-  private record Held(int partition, long end, Answer answer) {}
+  private record UncommittedResponse(int partition, long end, QueuedResponse queued) {}
 
   private final Random random;
   private final Acks acks;
@@ -65,8 +65,8 @@ public final class ProducerModel {
   private final ProducerMemoryLimiter memory = new ProducerMemoryLimiter(MEMORY);
   private final List<ModelLog> logs = new ArrayList<>();
   private final Map<Integer, Deque<ProducerEffect.SendBatch>> requests = new HashMap<>();
-  private final Deque<Answer> answers = new ArrayDeque<>();
-  private final List<Held> held = new ArrayList<>();
+  private final Deque<QueuedResponse> responses = new ArrayDeque<>();
+  private final List<UncommittedResponse> awaitingCommit = new ArrayList<>();
   private final Map<Long, Sent> unsettled = new HashMap<>();
   private final Map<Long, Set<Long>> flushes = new HashMap<>();
   private final Map<Integer, Map<Long, Long>> succeeded = new HashMap<>();
@@ -74,12 +74,12 @@ public final class ProducerModel {
   private long nextToken;
   private long nextProducerId;
   private long now;
-  private boolean topicAsked;
-  private boolean idAsked;
+  private boolean topicRequested;
+  private boolean producerIdRequested;
   private long idRequest;
   public int acknowledged;
   public int failed;
-  public int refused;
+  public int rejected;
 
   public ProducerModel(long seed) {
     random = new Random(seed);
@@ -116,11 +116,11 @@ public final class ProducerModel {
           send(random.nextInt(logs.size() + (happens(0.02) ? 1 : 0)));
         }
       }
-      case 3, 4 -> deliver(random.nextInt(BROKERS), true);
-      case 5 -> answer(true);
+      case 3, 4 -> deliverRequest(random.nextInt(BROKERS), true);
+      case 5 -> deliverResponse(true);
       case 6 -> commit(random.nextInt(logs.size()));
-      case 7 -> pass(random.nextInt(happens(0.02) ? 400 : 20));
-      case 8 -> metadata(happens(0.3));
+      case 7 -> advanceMillis(random.nextInt(happens(0.02) ? 400 : 20));
+      case 8 -> deliverMetadata(happens(0.3));
       default -> {
         if (happens(0.2)) {
           changeLeader();
@@ -136,7 +136,7 @@ public final class ProducerModel {
     ByteBuffer key = happens(0.3) ? ByteBuffer.allocate(4).putInt(0, random.nextInt(20)) : null;
     int size = Long.BYTES + random.nextInt(happens(0.02) ? 2_000 : 300);
     if (!memory.tryReserve(size)) {
-      refused++;
+      rejected++;
       return;
     }
     send(explicit, key, size);
@@ -163,7 +163,7 @@ public final class ProducerModel {
     perform(core.flush(token, now));
   }
 
-  private void deliver(int broker, boolean mayFail) {
+  private void deliverRequest(int broker, boolean mayFail) {
     ProducerEffect.SendBatch request = requests.get(broker).poll();
     if (request == null || (mayFail && happens(0.05))) {
       return;
@@ -171,12 +171,12 @@ public final class ProducerModel {
     int partition = request.request().partition().partition();
     ModelLog log = logs.get(partition);
     if (log.leader != broker) {
-      refuse(request, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+      reject(request, ErrorCode.NOT_LEADER_OR_FOLLOWER);
       return;
     }
     if (mayFail && happens(0.05)) {
       boolean isPermanent = !neverTimesOut && happens(0.3);
-      refuse(request, isPermanent ? ErrorCode.CORRUPT_MESSAGE : ErrorCode.NOT_ENOUGH_REPLICAS);
+      reject(request, isPermanent ? ErrorCode.CORRUPT_MESSAGE : ErrorCode.NOT_ENOUGH_REPLICAS);
       return;
     }
     RecordBatch batch = RecordBatch.at(request.request().batches(), 0);
@@ -185,34 +185,35 @@ public final class ProducerModel {
         .isLessThanOrEqualTo(MAX_BATCH_BYTES);
     List<Long> tokens =
         batch.records().stream().map(Record::value).map(it -> it.getLong(it.position())).toList();
-    ModelLog.Verdict verdict = log.append(batch, tokens);
+    ModelLog.AppendResult verdict = log.append(batch, tokens);
     if (verdict.error() != ErrorCode.NONE) {
-      refuse(request, verdict.error());
+      reject(request, verdict.error());
       return;
     }
     CurrentLeader leader = new CurrentLeader(broker, log.epoch);
-    Answer answer =
-        new Answer(
+    QueuedResponse queued =
+        new QueuedResponse(
             request.requestId(),
             new ProduceResponse(ErrorCode.NONE, verdict.offset(), 0, leader, ""));
     if (acks == Acks.ALL && verdict.end() > log.committed()) {
-      held.add(new Held(partition, verdict.end(), answer));
+      awaitingCommit.add(new UncommittedResponse(partition, verdict.end(), queued));
     } else {
-      answers.add(answer);
+      responses.add(queued);
     }
   }
 
-  private void refuse(ProducerEffect.SendBatch request, ErrorCode error) {
-    answers.add(
-        new Answer(request.requestId(), ProduceResponse.failed(error, -1, -1, "by the model")));
+  private void reject(ProducerEffect.SendBatch request, ErrorCode error) {
+    responses.add(
+        new QueuedResponse(
+            request.requestId(), ProduceResponse.failed(error, -1, -1, "by the model")));
   }
 
-  private void answer(boolean mayFail) {
-    Answer answer = answers.poll();
-    if (answer != null && !(mayFail && happens(0.05))) {
-      perform(core.answered(answer.requestId(), answer.response(), now));
+  private void deliverResponse(boolean mayFail) {
+    QueuedResponse queued = responses.poll();
+    if (queued != null && !(mayFail && happens(0.05))) {
+      perform(core.handleProduceResponse(queued.requestId(), queued.response(), now));
       if (mayFail && happens(0.02)) {
-        perform(core.answered(answer.requestId(), answer.response(), now));
+        perform(core.handleProduceResponse(queued.requestId(), queued.response(), now));
       }
     }
   }
@@ -220,23 +221,23 @@ public final class ProducerModel {
   private void commit(int partition) {
     logs.get(partition).commit();
     long committed = logs.get(partition).committed();
-    for (Held it : List.copyOf(held)) {
+    for (UncommittedResponse it : List.copyOf(awaitingCommit)) {
       if (it.partition() == partition && it.end() <= committed) {
-        held.remove(it);
-        answers.add(it.answer());
+        awaitingCommit.remove(it);
+        responses.add(it.queued());
       }
     }
   }
 
-  private void pass(int millis) {
+  private void advanceMillis(int millis) {
     now += millis * MS;
-    perform(core.timePassed(now));
+    perform(core.handleTimePassed(now));
   }
 
   /** What one of the brokers knows: not always the newest, and not always anything. */
-  private void metadata(boolean unknown) {
-    if (topicAsked) {
-      topicAsked = false;
+  private void deliverMetadata(boolean unknown) {
+    if (topicRequested) {
+      topicRequested = false;
       List<PartitionState> states = new ArrayList<>();
       for (ModelLog log : logs) {
         boolean old = unknown && log.epoch > 1;
@@ -248,13 +249,13 @@ public final class ProducerModel {
       }
       perform(
           unknown && happens(0.3)
-              ? core.topicDescribed(null, 0, List.of(), now)
-              : core.topicDescribed(TOPIC, MAX_BATCH_BYTES, states, now));
+              ? core.handleMetadata(null, 0, List.of(), now)
+              : core.handleMetadata(TOPIC, MAX_BATCH_BYTES, states, now));
     }
-    if (idAsked) {
-      idAsked = false;
+    if (producerIdRequested) {
+      producerIdRequested = false;
       perform(
-          core.idAnswered(
+          core.handleProducerIdResponse(
               idRequest,
               unknown && happens(0.3)
                   ? new ControllerResponse.Failed(ErrorCode.NOT_CONTROLLER, "")
@@ -267,9 +268,9 @@ public final class ProducerModel {
   private void changeLeader() {
     int partition = random.nextInt(logs.size());
     ModelLog log = logs.get(partition);
-    int most = acks == Acks.ALL ? log.uncommittedBatches() : 0;
-    log.leaderIs(random.nextInt(BROKERS), random.nextInt(most + 1));
-    held.removeIf(it -> it.partition() == partition);
+    int maxLostBatches = acks == Acks.ALL ? log.uncommittedBatches() : 0;
+    log.changeLeader(random.nextInt(BROKERS), random.nextInt(maxLostBatches + 1));
+    awaitingCommit.removeIf(it -> it.partition() == partition);
   }
 
   private ProducerEffect.Failed lastFailure;
@@ -278,16 +279,17 @@ public final class ProducerModel {
     for (ProducerEffect effect : effects) {
       if (effect instanceof ProducerEffect.SendBatch send) {
         requests.get(send.leaderId()).add(send);
-      } else if (effect instanceof ProducerEffect.AskTopic) {
-        topicAsked = true;
-      } else if (effect instanceof ProducerEffect.AskProducerId ask) {
-        idRequest = ask.requestId();
-        idAsked = true;
+      } else if (effect instanceof ProducerEffect.RequestMetadata) {
+        topicRequested = true;
+      } else if (effect instanceof ProducerEffect.RequestProducerId request) {
+        idRequest = request.requestId();
+        producerIdRequested = true;
       } else if (effect instanceof ProducerEffect.Succeeded success) {
         onSucceeded(success);
       } else if (effect instanceof ProducerEffect.Failed failure) {
         lastFailure = failure;
-        assertTrue(!neverTimesOut || REFUSALS.contains(failure.error()), failure.toString());
+        assertTrue(
+            !neverTimesOut || IMMEDIATE_REJECTIONS.contains(failure.error()), failure.toString());
         for (long token : ProducerFixture.numbers(failure.records())) {
           settle(token, failure.partition(), false);
           failed++;
@@ -327,32 +329,32 @@ public final class ProducerModel {
 
   /** No faults any more: what is on its way comes to its end, and new records are written. */
   public void heal() {
-    comeToAnEnd();
+    runUntilIdle();
     int before = acknowledged;
     for (int partition = 0; partition < logs.size(); partition++) {
       assertTrue(memory.tryReserve(Long.BYTES), "memory that never came back");
       send(partition, null, Long.BYTES);
     }
-    comeToAnEnd();
+    runUntilIdle();
     assertEquals(
         before + logs.size(), acknowledged, () -> "new records are not written: " + lastFailure);
   }
 
-  private void comeToAnEnd() {
+  private void runUntilIdle() {
     for (int round = 0; round < 2_000 && !(core.isIdle() && flushes.isEmpty()); round++) {
       for (int broker = 0; broker < BROKERS; broker++) {
         while (!requests.get(broker).isEmpty()) {
-          deliver(broker, false);
+          deliverRequest(broker, false);
         }
       }
       for (int partition = 0; partition < logs.size(); partition++) {
         commit(partition);
       }
-      while (!answers.isEmpty()) {
-        answer(false);
+      while (!responses.isEmpty()) {
+        deliverResponse(false);
       }
-      metadata(false);
-      pass(5);
+      deliverMetadata(false);
+      advanceMillis(5);
     }
   }
 
@@ -360,7 +362,7 @@ public final class ProducerModel {
     assertTrue(core.isIdle(), "the core waits for something that never comes");
     assertEquals(Map.of(), unsettled, "sent, and never settled");
     assertEquals(Map.of(), flushes, "flushes that never ended");
-    assertEquals(0, memory.used(), "memory that never came back");
+    assertEquals(0, memory.usedBytes(), "memory that never came back");
     if (acks == Acks.ALL) {
       for (int partition = 0; partition < logs.size(); partition++) {
         check(logs.get(partition).tokens(), succeeded.getOrDefault(partition, Map.of()));

@@ -32,7 +32,7 @@ class SendQueueTest {
   }
 
   private static long numberOf(SendQueueItem item) {
-    return ((ProducerFixture.Numbered) ((OutgoingRecord) item).callback).number();
+    return ((ProducerFixture.NumberedCallback) ((OutgoingRecord) item).callback).number();
   }
 
   @Test
@@ -40,7 +40,7 @@ class SendQueueTest {
     assertTrue(queue.add(send(0, 1)));
     assertFalse(queue.add(send(0, 2)));
 
-    assertFalse(queue.take(taken::add));
+    assertFalse(queue.drain(taken::add));
 
     assertEquals(2, taken.size());
     assertTrue(queue.add(send(0, 3)));
@@ -52,7 +52,7 @@ class SendQueueTest {
       queue.add(send(0, i));
     }
     int turns = 1;
-    while (queue.take(taken::add)) {
+    while (queue.drain(taken::add)) {
       turns++;
     }
 
@@ -65,12 +65,12 @@ class SendQueueTest {
     for (int i = 0; i < MANY; i++) {
       queue.add(send(0, i));
     }
-    assertTrue(queue.take(taken::add));
+    assertTrue(queue.drain(taken::add));
     assertTrue(queue.add(send(0, MANY)));
     assertFalse(queue.add(send(0, MANY + 1)));
 
     while (taken.size() < MANY + 2) {
-      queue.take(taken::add);
+      queue.drain(taken::add);
     }
 
     assertEquals(
@@ -83,13 +83,13 @@ class SendQueueTest {
     for (int i = 0; i < MANY; i++) {
       queue.add(send(0, i));
     }
-    queue.take(taken::add);
+    queue.drain(taken::add);
     queue.add(send(0, MANY));
-    List<SendQueueItem> refused = new ArrayList<>();
+    List<SendQueueItem> rejected = new ArrayList<>();
 
-    queue.end(refused::add);
+    queue.close(rejected::add);
 
-    taken.addAll(refused);
+    taken.addAll(rejected);
     assertEquals(
         LongStream.rangeClosed(0, MANY).boxed().toList(),
         taken.stream().map(SendQueueTest::numberOf).toList());
@@ -101,7 +101,7 @@ class SendQueueTest {
     Flush after = new Flush(new CompletableFuture<>());
     queue.add(before);
 
-    queue.end(taken::add);
+    queue.close(taken::add);
     queue.add(after);
 
     assertEquals(List.of(before, after), taken);
@@ -114,7 +114,7 @@ class SendQueueTest {
     SendQueueItem second = send(0, 2);
     List.of(first, flush, second).forEach(queue::add);
 
-    queue.take(taken::add);
+    queue.drain(taken::add);
 
     assertEquals(List.of(first, flush, second), taken);
   }
@@ -123,7 +123,7 @@ class SendQueueTest {
   void sends_after_the_actor_stopped_are_rejected() {
     queue.add(send(0, 1));
 
-    queue.end(taken::add);
+    queue.close(taken::add);
 
     assertEquals(1, taken.size());
     assertFalse(queue.add(send(0, 2)));
@@ -155,7 +155,7 @@ class SendQueueTest {
         () -> {
           while (taken.size() < senders * 20 * MANY) {
             reported.acquire();
-            if (queue.take(taken::add)) {
+            if (queue.drain(taken::add)) {
               reported.release();
             }
           }

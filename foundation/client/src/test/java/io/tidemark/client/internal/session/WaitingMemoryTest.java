@@ -20,9 +20,16 @@ class WaitingMemoryTest {
 
   /** Returns how many calls found room. */
   private static int fill(OperationMemoryLimiter calls, OperationKind kind, int partition) {
-    SessionOperation call = new SessionOperation(kind, count -> partition, BODY, /* position= */ 0, /* timeoutNanos= */ 1, /* callback= */ null);
+    SessionOperation call =
+        new SessionOperation(
+            kind,
+            count -> partition,
+            BODY,
+            /* position= */ 0,
+            /* timeoutNanos= */ 1,
+            /* callback= */ null);
     int taken = 0;
-    for (; calls.refusal(call, calls.queueOf(call, 3)) == null; taken++) {
+    for (; calls.rejectionReason(call, calls.queueOf(call, 3)) == null; taken++) {
       calls.add(calls.queueOf(call, 3), OperationMemoryLimiter.sizeOf(call));
     }
     return taken;
@@ -43,18 +50,18 @@ class WaitingMemoryTest {
   void slow_callbacks_pause_new_requests_and_only_blocked_callbacks_cause_replies_to_be_dropped() {
     ReplyMemoryLimiter replies = new ReplyMemoryLimiter(memory.open(MemoryCategory.READS, "a"));
     replies.add(40 << 20);
-    for (int i = 0; i < 2 * ReplyMemoryLimiter.PATIENT_TICKS; i++) {
+    for (int i = 0; i < 2 * ReplyMemoryLimiter.MAX_PAUSE_TICKS; i++) {
       replies.tick();
-      assertTrue(replies.pausesCalls() && !replies.isDropping());
+      assertTrue(replies.shouldPauseSending() && !replies.isDropping());
       replies.remove(1_000);
     }
 
-    for (int i = 0; i < 2 * ReplyMemoryLimiter.PATIENT_TICKS; i++) {
+    for (int i = 0; i < 2 * ReplyMemoryLimiter.MAX_PAUSE_TICKS; i++) {
       replies.tick();
     }
-    assertTrue(!replies.pausesCalls() && replies.isDropping());
+    assertTrue(!replies.shouldPauseSending() && replies.isDropping());
 
     replies.remove(39 << 20);
-    assertFalse(replies.pausesCalls() || replies.isDropping());
+    assertFalse(replies.shouldPauseSending() || replies.isDropping());
   }
 }

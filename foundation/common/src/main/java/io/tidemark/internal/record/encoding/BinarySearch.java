@@ -10,8 +10,11 @@ import java.util.function.Predicate;
 public final class BinarySearch {
   private BinarySearch() {}
 
-  /** Returns the index of the first element that satisfies the condition, or the list's size if none does. All later elements must satisfy the condition too. */
-  public static <T> int first(List<T> list, Predicate<T> condition) {
+  /**
+   * Returns the index of the first element that satisfies the condition, or the list's size if none
+   * does. All later elements must satisfy the condition too.
+   */
+  public static <T> int firstIndex(List<T> list, Predicate<T> condition) {
     int low = 0;
     int high = list.size();
     while (low < high) {

@@ -7,8 +7,8 @@ package io.tidemark.internal.record.encoding;
 public interface ByteArrayPool {
 
   /** Returns an array of at least this size, with arbitrary content. */
-  byte[] take(int bytes);
+  byte[] acquire(int minBytes);
 
   /** Returns an array to the pool. Nobody may use it afterwards. */
-  void give(byte[] array);
+  void release(byte[] array);
 }

@@ -13,7 +13,7 @@ import java.util.zip.CRC32C;
  */
 public final class Crc32cCombiner {
   /** Below this size, reading the bytes again is faster than joining two checksums. */
-  public static final int WORTH_JOINING = 16 * 1024;
+  public static final int MIN_BYTES_TO_COMBINE = 16 * 1024;
 
   private static final int CASTAGNOLI = 0x82f63b78;
   private static final int ONE = 1 << 31;
@@ -32,7 +32,7 @@ public final class Crc32cCombiner {
   private Crc32cCombiner() {}
 
   /** Computes the checksum of a buffer's bytes between two absolute positions. */
-  public static int of(ByteBuffer bytes, int from, int to) {
+  public static int checksum(ByteBuffer bytes, int from, int to) {
     CRC32C crc = new CRC32C();
     crc.update(bytes.slice(from, to - from));
     return (int) crc.getValue();
@@ -41,16 +41,16 @@ public final class Crc32cCombiner {
   /**
    * Computes the checksum of two adjacent parts from their separate checksums.
    *
-   * @param length length of the second part in bytes
+   * @param secondLength length of the second part in bytes
    */
-  public static int join(int first, int second, int length) {
-    int shifted = first;
-    for (int i = 0, left = length; left != 0; i++, left >>>= 1) {
-      if ((left & 1) != 0) {
+  public static int combine(int firstCrc, int secondCrc, int secondLength) {
+    int shifted = firstCrc;
+    for (int i = 0, remaining = secondLength; remaining != 0; i++, remaining >>>= 1) {
+      if ((remaining & 1) != 0) {
         shifted = multiply(shifted, POWERS[i]);
       }
     }
-    return shifted ^ second;
+    return shifted ^ secondCrc;
   }
 
   /** Multiplies two polynomials modulo Castagnoli's polynomial. */

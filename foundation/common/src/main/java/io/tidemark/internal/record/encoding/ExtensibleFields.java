@@ -18,21 +18,22 @@ public final class ExtensibleFields {
   /**
    * Writes a value's fields, preceded by their total length.
    *
-   * @param fields writes all fields, in an order that must never change
+   * @param writeFields writes all fields, in an order that must never change
    */
-  public static <T> void write(ByteBuffer out, T value, BiConsumer<ByteBuffer, T> fields) {
-    int begin = out.position();
-    fields.accept(out.putInt(0), value);
-    out.putInt(begin, out.position() - begin - Integer.BYTES);
+  public static <T> void write(ByteBuffer out, T value, BiConsumer<ByteBuffer, T> writeFields) {
+    int lengthPosition = out.position();
+    writeFields.accept(out.putInt(0), value);
+    out.putInt(lengthPosition, out.position() - lengthPosition - Integer.BYTES);
   }
 
   /**
-   * Reads a value from its length-prefixed fields, and skips any fields that a later release has appended.
+   * Reads a value from its length-prefixed fields, and skips any fields that a later release has
+   * appended.
    *
-   * @param fields reads the fields from a buffer whose limit is at their end
+   * @param readFields reads the fields from a buffer whose limit is at their end
    * @throws IllegalArgumentException when the buffer ends before the fields do
    */
-  public static <T> T read(ByteBuffer in, Function<ByteBuffer, T> fields) {
+  public static <T> T read(ByteBuffer in, Function<ByteBuffer, T> readFields) {
     int length = in.getInt();
     if (length < 0 || length > in.remaining()) {
       throw new IllegalArgumentException(
@@ -40,7 +41,7 @@ public final class ExtensibleFields {
     }
     int limit = in.limit();
     int end = in.position() + length;
-    T value = fields.apply(in.limit(end));
+    T value = readFields.apply(in.limit(end));
     in.limit(limit).position(end);
     return value;
   }

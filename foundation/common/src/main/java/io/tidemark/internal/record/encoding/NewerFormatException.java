@@ -7,33 +7,33 @@ package io.tidemark.internal.record.encoding;
 public final class NewerFormatException extends IllegalArgumentException {
   private static final long serialVersionUID = 1L;
 
-  private NewerFormatException(String what) {
+  private NewerFormatException(String description) {
     super(
-        what
+        description
             + ". A later release of Tidemark wrote this data. It is not damaged; run that release to read it");
   }
 
   /**
    * Checks that this release can read the given version of a format.
    *
-   * @param what the name of the format, as in "log event"
-   * @param known the latest version that this release can read
+   * @param formatName the name of the format, as in "log event"
+   * @param maxSupportedVersion the latest version that this release can read
    * @throws NewerFormatException when the version is above the latest known one
    */
-  public static void check(String what, int version, int known) {
-    if (version > known) {
+  public static void checkVersion(String formatName, int version, int maxSupportedVersion) {
+    if (version > maxSupportedVersion) {
       throw new NewerFormatException(
           "%s has version %s, but this release reads versions up to %s"
-              .formatted(what, version, known));
+              .formatted(formatName, version, maxSupportedVersion));
     }
   }
 
   /**
    * Creates the exception for an entry whose type tag this release does not know.
    *
-   * @param what the name of the format in which the unknown kind occurred, as in "log event"
+   * @param formatName the name of the format in which the unknown kind occurred, as in "log event"
    */
-  public static NewerFormatException ofKind(String what, Object kind) {
-    return new NewerFormatException("%s of unknown kind %s".formatted(what, kind));
+  public static NewerFormatException unknownKind(String formatName, Object kind) {
+    return new NewerFormatException("%s of unknown kind %s".formatted(formatName, kind));
   }
 }

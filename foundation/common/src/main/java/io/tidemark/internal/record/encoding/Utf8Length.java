@@ -7,7 +7,10 @@ package io.tidemark.internal.record.encoding;
 public final class Utf8Length {
   private Utf8Length() {}
 
-  /** Returns the length that {@code text.getBytes(UTF_8)} would have. An unpaired surrogate counts as one byte, because it is encoded as '?'. */
+  /**
+   * Returns the length that {@code text.getBytes(UTF_8)} would have. An unpaired surrogate counts
+   * as one byte, because it is encoded as '?'.
+   */
   public static int length(String text) {
     int bytes = 0;
     for (int i = 0; i < text.length(); i++) {

@@ -62,8 +62,8 @@ public final class Varint {
 
   /** Returns the number of bytes that a zig-zag encoded value takes. */
   private static int sizeOfRaw(long raw) {
-    int highest = 63 - Long.numberOfLeadingZeros(raw | 1);
+    int highestBit = 63 - Long.numberOfLeadingZeros(raw | 1);
     // This equals the highest bit's position divided by 7, plus 1, but needs no division.
-return (highest * 9 + 73) >>> 6;
+    return (highestBit * 9 + 73) >>> 6;
   }
 }

@@ -22,9 +22,9 @@ class Crc32cCombinerTest {
     ByteBuffer buffer = ByteBuffer.wrap(bytes);
 
     int joined =
-        Crc32cCombiner.join(
-            Crc32cCombiner.of(buffer, 0, first),
-            Crc32cCombiner.of(buffer, first, bytes.length),
+        Crc32cCombiner.combine(
+            Crc32cCombiner.checksum(buffer, 0, first),
+            Crc32cCombiner.checksum(buffer, first, bytes.length),
             bytes.length - first);
 
     assertEquals((int) whole.getValue(), joined);

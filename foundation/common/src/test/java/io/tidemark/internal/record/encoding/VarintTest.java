@@ -21,6 +21,6 @@ class VarintTest {
   private static int written(long value) {
     GrowableByteArray bytes = new GrowableByteArray(0, 0);
     bytes.writeVarlong(value);
-    return bytes.written();
+    return bytes.writtenBytes();
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.channel.artery;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.Address;
 import akka.actor.ExtendedActorSystem;
 import akka.actor.typed.ActorSystem;
@@ -31,6 +30,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import scala.Option;
 import scala.jdk.javaapi.CollectionConverters;
@@ -56,11 +56,11 @@ public final class ArteryConnectionMonitor {
   /**
    * The result of a DNS lookup of a peer's host name.
    *
-   * @param open the IP address of each connection that was open before the lookup began
+   * @param openConnections the IP address of each connection that was open before the lookup began
    * @param ipAddresses empty if the lookup has failed
    */
   private record Resolved(
-      Address peer, Map<OutgoingConnection, String> open, Set<String> ipAddresses)
+      Address peer, Map<OutgoingConnection, String> openConnections, Set<String> ipAddresses)
       implements Command {}
 
   /** Spawns the actor only once in each actor system. */
@@ -69,7 +69,7 @@ public final class ArteryConnectionMonitor {
 
     @Override
     public Extension createExtension(ActorSystem<?> system) {
-      if (classic(system).provider() instanceof RemoteActorRefProvider provider
+      if (toClassic(system).provider() instanceof RemoteActorRefProvider provider
           && provider.transport() instanceof ArteryTransport artery
           && system.settings().config().getString("akka.remote.artery.transport").endsWith("tcp")) {
         system.systemActorOf(
@@ -86,11 +86,11 @@ public final class ArteryConnectionMonitor {
   private final ArteryTransport artery;
   private final Map<Address, StaleConnectionDetector<OutgoingConnection>> detectors =
       new HashMap<>();
-  private final Set<Address> resolving = new HashSet<>();
+  private final Set<Address> peersBeingResolved = new HashSet<>();
 
   private ArteryConnectionMonitor(ActorContext<Command> context, ArteryTransport artery) {
     this.context = context;
-    this.system = classic(context.getSystem());
+    this.system = toClassic(context.getSystem());
     this.artery = artery;
   }
 
@@ -99,7 +99,7 @@ public final class ArteryConnectionMonitor {
     Id.INSTANCE.apply(system);
   }
 
-  private static ExtendedActorSystem classic(ActorSystem<?> system) {
+  private static ExtendedActorSystem toClassic(ActorSystem<?> system) {
     return (ExtendedActorSystem) system.classicSystem();
   }
 
@@ -139,11 +139,12 @@ public final class ArteryConnectionMonitor {
   }
 
   /**
-   * Closes the connections to a peer whose process has been replaced. If the peer may have moved to another IP address instead, starts a DNS lookup.
+   * Closes the connections to a peer whose process has been replaced. If the peer may have moved to
+   * another IP address instead, starts a DNS lookup.
    *
-   * @param open the IP address of each connection to the peer
+   * @param openConnections the IP address of each connection to the peer
    */
-  private void inspect(Address peer, Map<OutgoingConnection, String> open) {
+  private void inspect(Address peer, Map<OutgoingConnection, String> openConnections) {
     Option<UniqueAddress> process =
         artery.association(peer).associationState().uniqueRemoteAddress();
     long uid = process.isEmpty() ? StaleConnectionDetector.UNKNOWN_PROCESS : process.get().uid();
@@ -154,28 +155,29 @@ public final class ArteryConnectionMonitor {
         detectors.computeIfAbsent(peer, it -> new StaleConnectionDetector<>());
     long now = System.nanoTime();
     List<OutgoingConnection> stale =
-        detector.ofReplacedProcess(uid, isReachable, open.keySet(), now);
-    detector.recordAddresses(isReachable, Set.copyOf(open.values()), now);
+        detector.findConnectionsToReplacedProcess(uid, isReachable, openConnections.keySet(), now);
+    detector.recordAddresses(isReachable, Set.copyOf(openConnections.values()), now);
     if (!stale.isEmpty()) {
-      close(peer, stale, "a new process has started at that address");
-    } else if (StaleConnectionDetector.needsLookup(isReachable, open) && resolving.add(peer)) {
+      closeStale(peer, stale, "a new process has started at that address");
+    } else if (StaleConnectionDetector.needsLookup(isReachable, openConnections)
+        && peersBeingResolved.add(peer)) {
       context.pipeToSelf(
           ForeignStages.detachInline(
               Patterns.ask(
                   Dns.get(system).manager(), DnsProtocol.resolve(hostOf(peer)), LOOKUP_TIMEOUT)),
-          (response, failure) -> new Resolved(peer, open, ipAddressesIn(response)));
+          (response, failure) -> new Resolved(peer, openConnections, ipAddressesIn(response)));
     }
   }
 
   /** Closes the connections to IP addresses that the peer's host name no longer has. */
   private Behavior<Command> onResolved(Resolved lookup) {
-    resolving.remove(lookup.peer());
+    peersBeingResolved.remove(lookup.peer());
     // Without a detector, all connections to the peer have closed during the lookup.
     StaleConnectionDetector<OutgoingConnection> detector = detectors.get(lookup.peer());
     if (detector != null) {
-      close(
+      closeStale(
           lookup.peer(),
-          detector.toFormerAddresses(lookup.open(), lookup.ipAddresses()),
+          detector.findConnectionsToFormerAddresses(lookup.openConnections(), lookup.ipAddresses()),
           "its host name now resolves to " + lookup.ipAddresses());
     }
     return Behaviors.same();
@@ -196,7 +198,7 @@ public final class ArteryConnectionMonitor {
     return addresses;
   }
 
-  private static void close(Address peer, List<OutgoingConnection> stale, String reason) {
+  private static void closeStale(Address peer, List<OutgoingConnection> stale, String reason) {
     if (stale.stream().anyMatch(it -> it.socket().isConnected())) {
       LOG.info("Reconnecting to {}, because {}", peer, reason);
     }

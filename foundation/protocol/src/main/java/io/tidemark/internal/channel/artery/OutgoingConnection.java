@@ -27,13 +27,13 @@ record OutgoingConnection(
 
   /** Returns the actor system's outgoing connections whose host names have been resolved. */
   static List<OutgoingConnection> listAll(ActorSystem system) {
-    List<OutgoingConnection> found = new ArrayList<>();
-    collect(Tcp.get(system).manager(), found);
-    return found;
+    List<OutgoingConnection> connections = new ArrayList<>();
+    collect(Tcp.get(system).manager(), connections);
+    return connections;
   }
 
   /** Searches an actor and its descendants for outgoing connections, and adds them to the list. */
-  private static void collect(ActorRef ref, List<OutgoingConnection> found) {
+  private static void collect(ActorRef ref, List<OutgoingConnection> connections) {
     if (!(ref instanceof ActorRefWithCell parent)) {
       return;
     }
@@ -42,13 +42,13 @@ record OutgoingConnection(
       InetAddress address = connection.channel().socket().getInetAddress();
       for (Object argument : CollectionConverters.asJava(cell.props().args())) {
         if (address != null && argument instanceof Tcp.Connect request) {
-          found.add(
+          connections.add(
               new OutgoingConnection(
                   ref, connection.channel(), request.remoteAddress(), address.getHostAddress()));
         }
       }
     } else {
-      CollectionConverters.asJava(parent.children()).forEach(child -> collect(child, found));
+      CollectionConverters.asJava(parent.children()).forEach(child -> collect(child, connections));
     }
   }
 

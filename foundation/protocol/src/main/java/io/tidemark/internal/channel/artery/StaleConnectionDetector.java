@@ -1,6 +1,7 @@
 package io.tidemark.internal.channel.artery;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
+
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -31,7 +32,8 @@ import java.util.Set;
 final class StaleConnectionDetector<C> {
 
   /**
-   * How long a connection must have been in use to be attributed to the peer's current process. A younger connection may be the one through which the new process has just been reached. If it
+   * How long a connection must have been in use to be attributed to the peer's current process. A
+   * younger connection may be the one through which the new process has just been reached. If it
    * belongs to the old process after all, then the IP address reveals that, or the new host resets
    * it.
    */
@@ -41,14 +43,14 @@ final class StaleConnectionDetector<C> {
   static final long UNKNOWN_PROCESS = 0;
 
   /** When each open connection was first seen while the current process was reachable. */
-  private final Map<C, Long> usedSince = new HashMap<>();
+  private final Map<C, Long> usedSinceNanos = new HashMap<>();
 
-  private long process = UNKNOWN_PROCESS;
+  private long processUid = UNKNOWN_PROCESS;
 
   /** The IP addresses of the open connections, and since when they have been the same. */
   private Set<String> addresses = Set.of();
 
-  private long addressesSince;
+  private long addressesSinceNanos;
 
   /** The IP address at which the current process has responded to heartbeats, if that is known. */
   private Optional<String> provenAddress = Optional.empty();
@@ -60,19 +62,22 @@ final class StaleConnectionDetector<C> {
    * @param isReachable whether the peer is a cluster member that responds to heartbeats
    * @param now a monotonic time in nanoseconds
    */
-  List<C> ofReplacedProcess(long uid, boolean isReachable, Set<C> open, long now) {
-    usedSince.keySet().retainAll(open);
-    if (uid != process) {
+  List<C> findConnectionsToReplacedProcess(
+      long uid, boolean isReachable, Set<C> openConnections, long now) {
+    usedSinceNanos.keySet().retainAll(openConnections);
+    if (uid != processUid) {
       List<C> stale =
-          usedSince.entrySet().stream().filter(entry -> now - entry.getValue() >= MIN_AGE_NANOS).map(Map.Entry::getKey)
+          usedSinceNanos.entrySet().stream()
+              .filter(entry -> now - entry.getValue() >= MIN_AGE_NANOS)
+              .map(Map.Entry::getKey)
               .toList();
-      usedSince.clear();
+      usedSinceNanos.clear();
       forgetAddresses();
-      process = uid;
+      processUid = uid;
       return stale;
     }
-    if (isReachable && process != UNKNOWN_PROCESS) {
-      open.forEach(connection -> usedSince.putIfAbsent(connection, now));
+    if (isReachable && processUid != UNKNOWN_PROCESS) {
+      openConnections.forEach(connection -> usedSinceNanos.putIfAbsent(connection, now));
     }
     return List.of();
   }
@@ -81,13 +86,13 @@ final class StaleConnectionDetector<C> {
    * Records the IP addresses of the open connections. If they stay at a single address while the
    * peer is reachable, then heartbeats get through to that address, which proves more than DNS.
    */
-  void recordAddresses(boolean isReachable, Set<String> current, long now) {
+  void recordAddresses(boolean isReachable, Set<String> currentAddresses, long now) {
     if (!isReachable) {
       forgetAddresses();
-    } else if (!current.equals(addresses)) {
-      addresses = current;
-      addressesSince = now;
-    } else if (addresses.size() == 1 && now - addressesSince >= MIN_AGE_NANOS) {
+    } else if (!currentAddresses.equals(addresses)) {
+      addresses = currentAddresses;
+      addressesSinceNanos = now;
+    } else if (addresses.size() == 1 && now - addressesSinceNanos >= MIN_AGE_NANOS) {
       provenAddress = addresses.stream().findAny();
     }
   }
@@ -101,25 +106,28 @@ final class StaleConnectionDetector<C> {
    * Returns whether the peer's host name should be resolved again. Each of Artery's streams
    * resolves the name by itself, so heartbeats can arrive while another stream has the old address.
    *
-   * @param open the IP address of each connection
+   * @param openConnections the IP address of each connection
    */
-  static boolean needsLookup(boolean isReachable, Map<?, String> open) {
-    return !isReachable || open.values().stream().distinct().count() > 1;
+  static boolean needsLookup(boolean isReachable, Map<?, String> openConnections) {
+    return !isReachable || openConnections.values().stream().distinct().count() > 1;
   }
 
   /**
    * Returns the connections to IP addresses that the peer's host name no longer has, except for an
    * address at which the peer is known to respond.
    *
-   * @param open the IP address of each connection that was open before the lookup began
-   * @param resolved the result of the lookup, which proves nothing if it is empty
+   * @param openConnections the IP address of each connection that was open before the lookup began
+   * @param resolvedAddresses the result of the lookup, which proves nothing if it is empty
    */
-  List<C> toFormerAddresses(Map<C, String> open, Set<String> resolved) {
-    if (resolved.isEmpty()) {
+  List<C> findConnectionsToFormerAddresses(
+      Map<C, String> openConnections, Set<String> resolvedAddresses) {
+    if (resolvedAddresses.isEmpty()) {
       return List.of();
     }
-    Set<String> valid = new HashSet<>(resolved);
-    provenAddress.ifPresent(valid::add);
-    return open.keySet().stream().filter(it -> !valid.contains(open.get(it))).toList();
+    Set<String> validAddresses = new HashSet<>(resolvedAddresses);
+    provenAddress.ifPresent(validAddresses::add);
+    return openConnections.keySet().stream()
+        .filter(it -> !validAddresses.contains(openConnections.get(it)))
+        .toList();
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.channel.handshake;
 
-import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.internal.channel.socket.FrameFormat;
@@ -11,6 +10,7 @@ import io.tidemark.internal.protocol.NodeIdentity;
 import io.tidemark.internal.security.SecuritySettings;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Performs the handshake for the side that opens one of Tidemark's own TCP connections. That side
@@ -24,43 +24,46 @@ public final class ClientHandshake implements FramedConnection.Handler {
   private final FramedConnection connection;
   private final HandshakeCredentials credentials;
   private final ConnectionTarget target;
-  private final Consumer<FramedConnection> opened;
+  private final Consumer<FramedConnection> onAuthenticated;
   private final String secret;
   private final FrameFormat.Hello hello;
   private final IdentityCheck identity;
-  private @Nullable NodeIdentity peer;
+  private @Nullable NodeIdentity peerIdentity;
   private @Nullable SharedSecretProof proof;
-  private boolean greeted;
+  private boolean helloSent;
 
   public ClientHandshake(
       FramedConnection connection,
-      HandshakeCredentials own,
+      HandshakeCredentials credentials,
       ConnectionTarget target,
-      Consumer<FramedConnection> opened) {
+      Consumer<FramedConnection> onAuthenticated) {
     boolean isClient = target.port() == PortKind.CLIENT;
-    SecuritySettings.Login login = own.settings().login();
+    SecuritySettings.Login login = credentials.settings().login();
     this.connection = connection;
-    this.credentials = own;
+    this.credentials = credentials;
     this.target = target;
-    this.identity = own.identity();
-    this.opened = opened;
-    this.secret = isClient ? login.secret() : own.settings().secret();
+    this.identity = credentials.identity();
+    this.onAuthenticated = onAuthenticated;
+    this.secret = isClient ? login.secret() : credentials.settings().secret();
     this.hello =
         new FrameFormat.Hello(
             target.port().toString(),
-            isClient ? login.user() : own.self(),
+            isClient ? login.user() : credentials.selfAddress(),
             target.node(),
-            secret.isEmpty() ? "" : SharedSecretProof.nonce(),
-            own.versions(),
+            secret.isEmpty() ? "" : SharedSecretProof.newNonce(),
+            credentials.versions(),
             identity.self());
-    connection.speaks(own.versions().highest());
+    connection.setProtocolVersion(credentials.versions().highest());
   }
 
-  /** Sends the first frame of the handshake as soon as the connection is ready. With TLS, checks the server's certificate first. */
+  /**
+   * Sends the first frame of the handshake as soon as the connection is ready. With TLS, checks the
+   * server's certificate first.
+   */
   @Override
-  public void progressed() {
+  public void handleProgress() {
     TlsSession tls = connection.tls();
-    if (greeted || (tls != null && !tls.isEstablished())) {
+    if (helloSent || (tls != null && !tls.isEstablished())) {
       return;
     }
     if (tls != null) {
@@ -71,14 +74,14 @@ public final class ClientHandshake implements FramedConnection.Handler {
         credentials.requireCertificates().checkPeerNode(tls.session(), host, true);
       }
     }
-    greeted = true;
-    connection.send(FrameFormat.hello(hello));
+    helloSent = true;
+    connection.send(FrameFormat.encodeHello(hello));
   }
 
   @Override
-  public void received(byte kind, ByteBuffer body) {
-    if (kind == FrameFormat.VERSIONS && greeted && proof == null) {
-      connection.speaks(hello.versions().agreeWith(FrameFormat.decodeVersions(body)));
+  public void handleFrame(byte kind, ByteBuffer body) {
+    if (kind == FrameFormat.VERSIONS && helloSent && proof == null) {
+      connection.setProtocolVersion(hello.versions().negotiate(FrameFormat.decodeVersions(body)));
     } else if (kind == FrameFormat.CHALLENGE && proof == null) {
       if (secret.isEmpty()) {
         throw new IllegalArgumentException(
@@ -86,18 +89,18 @@ public final class ClientHandshake implements FramedConnection.Handler {
                 + (target.port() == PortKind.CLIENT ? "login" : "secret"));
       }
       proof = new SharedSecretProof(secret, hello, UTF_8.decode(body).toString());
-      connection.send(FrameFormat.of(FrameFormat.RESPONSE, proof.bytes(FrameFormat.RESPONSE)));
-    } else if (kind == FrameFormat.IDENTITY && greeted && peer == null) {
-      peer = NodeIdentity.decode(body);
-    } else if (kind == FrameFormat.WELCOME && greeted) {
+      connection.send(FrameFormat.of(FrameFormat.RESPONSE, proof.compute(FrameFormat.RESPONSE)));
+    } else if (kind == FrameFormat.IDENTITY && helloSent && peerIdentity == null) {
+      peerIdentity = NodeIdentity.decode(body);
+    } else if (kind == FrameFormat.WELCOME && helloSent) {
       if (proof != null) {
-        proof.check(kind, body);
+        proof.verify(kind, body);
       } else if (!secret.isEmpty()) {
-// Otherwise an impostor could avoid proving the secret by sending no challenge.
+        // Otherwise an impostor could avoid proving the secret by sending no challenge.
         throw new IllegalArgumentException("the node has no secret, but this side has one");
       }
-      if (connection.admit(peer, identity)) {
-        opened.accept(connection);
+      if (connection.admitPeer(peerIdentity, identity)) {
+        onAuthenticated.accept(connection);
       }
     } else {
       throw new IllegalArgumentException("a frame of kind " + kind + " is no part of a greeting");

@@ -34,7 +34,7 @@ public final class MutualTls {
   private static final Integer IP_ADDRESS = 7;
 
   /** Matches IP address literals, which Java parses without a DNS lookup that could block. */
-  private static final Pattern LITERAL =
+  private static final Pattern IP_LITERAL =
       Pattern.compile(
           "((25[0-5]|2[0-4]\\d|1?\\d?\\d)(\\.(?!$)|$)){4}|\\[?[0-9a-fA-F]*:[0-9a-fA-F:.]+]?");
 
@@ -50,7 +50,7 @@ public final class MutualTls {
             .setup()
             .get(SSLEngineProviderSetup.class)
             .map(setup -> setup.sslEngineProvider().apply(system))
-            .orElseGet(() -> configured(system));
+            .orElseGet(() -> loadConfiguredProvider(system));
     // Create one engine now, so that unreadable keys fail the startup instead of each connection.
     String hostCheck =
         provider
@@ -60,7 +60,7 @@ public final class MutualTls {
     this.verifiesHosts = hostCheck != null && !hostCheck.isEmpty();
   }
 
-  private static SSLEngineProvider configured(ExtendedActorSystem system) {
+  private static SSLEngineProvider loadConfiguredProvider(ExtendedActorSystem system) {
     String name = system.settings().config().getString(PROVIDER);
     try {
       return Class.forName(name, true, system.dynamicAccess().classLoader())
@@ -72,36 +72,41 @@ public final class MutualTls {
     }
   }
 
-  public TlsSession calling(InetSocketAddress peer) {
+  public TlsSession newClientSession(InetSocketAddress peer) {
     return new TlsSession(
-        () -> restricted(provider.createClientSSLEngine(peer.getHostString(), peer.getPort())));
+        () ->
+            restrictToTls13(provider.createClientSSLEngine(peer.getHostString(), peer.getPort())));
   }
 
-  TlsSession accepting(InetSocketAddress peer) {
-    return new TlsSession(() -> restricted(mutual(peer.getHostString(), peer.getPort())));
+  TlsSession newServerSession(InetSocketAddress peer) {
+    return new TlsSession(
+        () -> restrictToTls13(newServerEngine(peer.getHostString(), peer.getPort())));
   }
 
   /**
    * Creates the proxy's client session to Artery, with the TLS versions and ciphers that are
    * configured for Artery.
    */
-  public TlsSession callingArtery(String host, int port) {
+  public TlsSession newArteryClientSession(String host, int port) {
     return new TlsSession(() -> provider.createClientSSLEngine(host, port));
   }
 
-  /** Creates the session for a connection that the proxy in front of Artery has accepted, with the TLS versions and ciphers that are configured for Artery. */
-  public TlsSession acceptingArtery(String host, int port) {
-    return new TlsSession(() -> mutual(host, port));
+  /**
+   * Creates the session for a connection that the proxy in front of Artery has accepted, with the
+   * TLS versions and ciphers that are configured for Artery.
+   */
+  public TlsSession newArteryServerSession(String host, int port) {
+    return new TlsSession(() -> newServerEngine(host, port));
   }
 
   /** Creates a server's engine that requires a certificate from the client. */
-  private SSLEngine mutual(String host, int port) {
+  private SSLEngine newServerEngine(String host, int port) {
     SSLEngine engine = provider.createServerSSLEngine(host, port);
     engine.setNeedClientAuth(true);
     return engine;
   }
 
-  private static SSLEngine restricted(SSLEngine engine) {
+  private static SSLEngine restrictToTls13(SSLEngine engine) {
     SSLParameters parameters = engine.getSSLParameters();
     parameters.setProtocols(new String[] {"TLSv1.3"});
     parameters.setCipherSuites(new String[] {"TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384"});
@@ -113,7 +118,7 @@ public final class MutualTls {
 
   /** Returns the subject of the peer's certificate, such as {@code CN=billing,O=Shop}. */
   static String subjectOf(SSLSession session) {
-    return certificateOf(session).getSubjectX500Principal().getName();
+    return peerCertificateOf(session).getSubjectX500Principal().getName();
   }
 
   /**
@@ -121,8 +126,8 @@ public final class MutualTls {
    * Artery verifies host names too, because a node may have just an IP address that changes with
    * each start, which a certificate cannot name in advance.
    */
-  void checkPeerNode(SSLSession session, String host, boolean isCaller) {
-    checkIsNode(session, host, isCaller);
+  void checkPeerNode(SSLSession session, String host, boolean isOutgoing) {
+    checkIsNode(session, host, isOutgoing);
     if (verifiesHosts) {
       checkHost(session, host);
     }
@@ -131,27 +136,27 @@ public final class MutualTls {
   /**
    * Checks that Artery would accept the peer's certificate as that of a node.
    *
-   * @param isCaller whether this side has opened the connection
+   * @param isOutgoing whether this side has opened the connection
    * @throws IllegalArgumentException if Artery would reject the certificate
    */
-  public void checkIsNode(SSLSession session, String host, boolean isCaller) {
-    scala.Option<Throwable> refusal =
-        isCaller
+  public void checkIsNode(SSLSession session, String host, boolean isOutgoing) {
+    scala.Option<Throwable> rejection =
+        isOutgoing
             ? provider.verifyClientSession(host, session)
             : provider.verifyServerSession(host, session);
-    if (refusal.isDefined()) {
+    if (rejection.isDefined()) {
       throw new IllegalArgumentException(
           "the certificate of %s is not that of a node: %s"
-              .formatted(subjectOf(session), refusal.get().getMessage()));
+              .formatted(subjectOf(session), rejection.get().getMessage()));
     }
   }
 
   /** Checks that the peer's certificate has the host among its alternative names. */
   static void checkHost(SSLSession session, String host) {
     try {
-      Collection<List<?>> names = certificateOf(session).getSubjectAlternativeNames();
+      Collection<List<?>> names = peerCertificateOf(session).getSubjectAlternativeNames();
       for (List<?> name : names == null ? List.<List<?>>of() : names) {
-        if (matches(name.get(0), name.get(1).toString(), host)) {
+        if (matchesHost(name.get(0), name.get(1).toString(), host)) {
           return;
         }
       }
@@ -164,12 +169,14 @@ public final class MutualTls {
   }
 
   /**
-   * Returns whether a subject alternative name covers the host. A wildcard stands for exactly one label of a DNS name.
+   * Returns whether a subject alternative name covers the host. A wildcard stands for exactly one
+   * label of a DNS name.
    *
    * @param type the name's type, as numbered in RFC 5280
    */
-  public static boolean matches(Object type, String name, String host) throws UnknownHostException {
-    if (LITERAL.matcher(host).matches()) {
+  public static boolean matchesHost(Object type, String name, String host)
+      throws UnknownHostException {
+    if (IP_LITERAL.matcher(host).matches()) {
       return type.equals(IP_ADDRESS)
           && InetAddress.getByName(name).equals(InetAddress.getByName(host));
     }
@@ -179,7 +186,7 @@ public final class MutualTls {
             || (dot > 0 && name.equalsIgnoreCase("*" + host.substring(dot))));
   }
 
-  private static X509Certificate certificateOf(SSLSession session) {
+  private static X509Certificate peerCertificateOf(SSLSession session) {
     try {
       return (X509Certificate) session.getPeerCertificates()[0];
     } catch (SSLPeerUnverifiedException e) {

@@ -22,12 +22,12 @@ public enum PortKind {
    *
    * @throws IllegalArgumentException if the setting is not a valid port number
    */
-  public int number(Config config) {
-    return new SettingsReader(config).number(setting(), 0, 65_535);
+  public int configuredPort(Config config) {
+    return new SettingsReader(config).getInt(settingPath(), 0, 65_535);
   }
 
   /** Returns the path of the setting for this port, such as {@code tidemark.ports.data}. */
-  public String setting() {
+  public String settingPath() {
     return "tidemark.ports." + this;
   }
 

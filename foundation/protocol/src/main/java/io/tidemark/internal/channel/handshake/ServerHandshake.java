@@ -1,6 +1,5 @@
 package io.tidemark.internal.channel.handshake;
 
-import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.internal.channel.socket.ActorRefTable;
@@ -11,6 +10,7 @@ import io.tidemark.internal.protocol.NodeIdentity;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Performs the handshake for the side that accepts one of Tidemark's own TCP connections. It agrees
@@ -23,78 +23,89 @@ public final class ServerHandshake implements FramedConnection.Handler {
   private static final String ANONYMOUS = "ANONYMOUS";
 
   private final FramedConnection connection;
-  private final HandshakeCredentials own;
+  private final HandshakeCredentials credentials;
   private final PortKind port;
-  private final Consumer<String> opened;
+  private final Consumer<String> onAuthenticated;
   private @Nullable SharedSecretProof proof;
-  private @Nullable NodeIdentity peer;
+  private @Nullable NodeIdentity peerIdentity;
 
   /**
    * Creates the handshake for a connection that has just been accepted.
    *
-   * @param opened receives the node's address or the client's principal if the handshake succeeds
+   * @param onAuthenticated receives the node's address or the client's principal if the handshake
+   *     succeeds
    */
   ServerHandshake(
       FramedConnection connection,
-      HandshakeCredentials own,
+      HandshakeCredentials credentials,
       PortKind port,
-      Consumer<String> opened) {
+      Consumer<String> onAuthenticated) {
     this.connection = connection;
-    this.own = own;
+    this.credentials = credentials;
     this.port = port;
-    this.opened = opened;
+    this.onAuthenticated = onAuthenticated;
   }
 
   /** Returns the setup with which a listener runs this handshake on each accepted connection. */
-  public static PortListener.Protocol protocol(HandshakeCredentials own, PortKind port) {
+  public static PortListener.Protocol protocol(HandshakeCredentials credentials, PortKind port) {
     return new PortListener.Protocol(
-        peer -> own.certificates() == null ? null : own.certificates().accepting(peer),
-        (connection, authenticated) -> new ServerHandshake(connection, own, port, authenticated));
+        peerAddress ->
+            credentials.certificates() == null
+                ? null
+                : credentials.certificates().newServerSession(peerAddress),
+        (connection, onAuthenticated) ->
+            new ServerHandshake(connection, credentials, port, onAuthenticated));
   }
 
   @Override
-  public void received(byte kind, ByteBuffer body) {
+  public void handleFrame(byte kind, ByteBuffer body) {
     if (kind == FrameFormat.HELLO && proof == null) {
-      greeted(FrameFormat.decodeHello(body));
+      handleHello(FrameFormat.decodeHello(body));
     } else if (kind == FrameFormat.RESPONSE && proof != null) {
-      proof.check(kind, body);
-      welcome(proof.hello().from(), proof.bytes(FrameFormat.WELCOME));
+      proof.verify(kind, body);
+      completeHandshake(proof.hello().from(), proof.compute(FrameFormat.WELCOME));
     } else {
       throw new IllegalArgumentException("the connection did not begin with a greeting");
     }
   }
 
-  /** Handles the peer's first frame, and agrees on a protocol version. Then completes the handshake, unless the peer must first prove that it knows the shared secret. */
-  private void greeted(FrameFormat.Hello hello) {
+  /**
+   * Handles the peer's first frame, and agrees on a protocol version. Then completes the handshake,
+   * unless the peer must first prove that it knows the shared secret.
+   */
+  private void handleHello(FrameFormat.Hello hello) {
     // Check the intended receiver, because the caller may expect a node that used this port before.
-    boolean isForOtherNode = !hello.to().isEmpty() && !hello.to().equals(own.self());
-if (!hello.port().equals(port.toString()) || isForOtherNode) {
+    boolean isForOtherNode = !hello.to().isEmpty() && !hello.to().equals(credentials.selfAddress());
+    if (!hello.port().equals(port.toString()) || isForOtherNode) {
       throw new IllegalArgumentException(
           "the greeting is for the %s port of '%s'".formatted(hello.port(), hello.to()));
     }
-    if (hello.versions().highest() > own.versions().highest()
-        || hello.versions().highest() < own.versions().lowest()) {
-      connection.send(FrameFormat.versions(own.versions()));
+    if (hello.versions().highest() > credentials.versions().highest()
+        || hello.versions().highest() < credentials.versions().lowest()) {
+      connection.send(FrameFormat.encodeVersions(credentials.versions()));
     }
-    connection.speaks(own.versions().agreeWith(hello.versions()));
-    peer = hello.identity();
+    connection.setProtocolVersion(credentials.versions().negotiate(hello.versions()));
+    peerIdentity = hello.identity();
     if (connection.tls() != null) {
-      welcome(certified(hello, connection.tls().session()), new byte[0]);
-    } else if (own.settings().secret().isEmpty()) {
-      welcome(port == PortKind.CLIENT ? ANONYMOUS : hello.from(), new byte[0]);
+      completeHandshake(authenticateByCertificate(hello, connection.tls().session()), new byte[0]);
+    } else if (credentials.settings().secret().isEmpty()) {
+      completeHandshake(port == PortKind.CLIENT ? ANONYMOUS : hello.from(), new byte[0]);
     } else {
-      proof = new SharedSecretProof(secretOf(hello.from()), hello, SharedSecretProof.nonce());
+      proof = new SharedSecretProof(secretOf(hello.from()), hello, SharedSecretProof.newNonce());
       connection.send(FrameFormat.of(FrameFormat.CHALLENGE, proof.challenge().getBytes(UTF_8)));
     }
   }
 
-  /** Returns the name of a peer that uses TLS. For a client, that is the subject of its certificate. For a node, it is the address that the node has sent, once its certificate has been checked. */
-  private String certified(FrameFormat.Hello hello, SSLSession session) {
+  /**
+   * Returns the name of a peer that uses TLS. For a client, that is the subject of its certificate.
+   * For a node, it is the address that the node has sent, once its certificate has been checked.
+   */
+  private String authenticateByCertificate(FrameFormat.Hello hello, SSLSession session) {
     if (port == PortKind.CLIENT) {
       return MutualTls.subjectOf(session);
     }
-    String host = ActorRefTable.addressOf(hello.from()).getHost().orElseThrow();
-    own.requireCertificates().checkPeerNode(session, host, false);
+    String host = ActorRefTable.parseAddress(hello.from()).getHost().orElseThrow();
+    credentials.requireCertificates().checkPeerNode(session, host, false);
     return hello.from();
   }
 
@@ -102,10 +113,10 @@ if (!hello.port().equals(port.toString()) || isForOtherNode) {
    * Returns the secret that the peer must prove. An unknown user gets a random secret instead of an
    * early rejection, so that nobody can find out which users exist.
    */
-  private String secretOf(String caller) {
+  private String secretOf(String peerName) {
     return port == PortKind.CLIENT
-        ? own.settings().users().getOrDefault(caller, SharedSecretProof.nonce())
-        : own.settings().secret();
+        ? credentials.settings().users().getOrDefault(peerName, SharedSecretProof.newNonce())
+        : credentials.settings().secret();
   }
 
   /**
@@ -113,20 +124,20 @@ if (!hello.port().equals(port.toString()) || isForOtherNode) {
    *
    * @param ownProof this side's proof of the shared secret, or an empty array if there is no secret
    */
-  private void welcome(String caller, byte[] ownProof) {
+  private void completeHandshake(String peerName, byte[] ownProof) {
     // Check the cluster identity only for nodes. A client does this check on its side, so that its
     // errors can give the reason.
-    if (port != PortKind.CLIENT && !connection.admit(peer, own.identity())) {
+    if (port != PortKind.CLIENT && !connection.admitPeer(peerIdentity, credentials.identity())) {
       return;
     }
-    if (peer != null) {
-      NodeIdentity self = own.identity().self();
+    if (peerIdentity != null) {
+      NodeIdentity self = credentials.identity().self();
       connection.send(
           FrameFormat.of(
               FrameFormat.IDENTITY, (port == PortKind.CLIENT ? self.forClient() : self).encode()));
     }
     connection.send(FrameFormat.of(FrameFormat.WELCOME, ownProof));
-    connection.presented(peer);
-    opened.accept(caller);
+    connection.setPeerIdentity(peerIdentity);
+    onAuthenticated.accept(peerName);
   }
 }

@@ -21,7 +21,7 @@ record SharedSecretProof(String secret, FrameFormat.Hello hello, String challeng
   private static final int NONCE_BYTES = 16;
   private static final SecureRandom RANDOM = new SecureRandom();
 
-  static String nonce() {
+  static String newNonce() {
     byte[] bytes = new byte[NONCE_BYTES];
     RANDOM.nextBytes(bytes);
     return HexFormat.of().formatHex(bytes);
@@ -30,15 +30,15 @@ record SharedSecretProof(String secret, FrameFormat.Hello hello, String challeng
   /**
    * Computes the proof.
    *
-   * @param kind the type of the frame that carries the proof, which distinguishes the two
+   * @param frameKind the type of the frame that carries the proof, which distinguishes the two
    *     directions
    */
-  byte[] bytes(byte kind) {
+  byte[] compute(byte frameKind) {
     try {
       Mac mac = Mac.getInstance(ALGORITHM);
       mac.init(new SecretKeySpec(secret.getBytes(UTF_8), ALGORITHM));
-      mac.update(kind);
-      mac.update(FrameFormat.hello(hello).head());
+      mac.update(frameKind);
+      mac.update(FrameFormat.encodeHello(hello).head());
       return mac.doFinal(challenge.getBytes(UTF_8));
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("this Java has no " + ALGORITHM, e);
@@ -50,8 +50,9 @@ record SharedSecretProof(String secret, FrameFormat.Hello hello, String challeng
    *
    * @throws IllegalArgumentException if the peer has used another secret
    */
-  void check(byte kind, ByteBuffer received) {
-    if (!MessageDigest.isEqual(bytes(kind), FrameFormat.copy(received).array())) {
+  void verify(byte frameKind, ByteBuffer receivedProof) {
+    if (!MessageDigest.isEqual(
+        compute(frameKind), FrameFormat.copyRemaining(receivedProof).array())) {
       throw new IllegalArgumentException(
           "the secret of '%s' differs between the two sides; check tidemark.security on both"
               .formatted(hello.from()));

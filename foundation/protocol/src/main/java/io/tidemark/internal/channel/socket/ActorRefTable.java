@@ -20,37 +20,37 @@ import java.util.function.Consumer;
  *
  * <p>Invariant: a path is sent before any message that uses its number.
  */
-public final class ActorRefTable implements DataMessageCodec.Refs {
+public final class ActorRefTable implements DataMessageCodec.ActorRefCodec {
   /**
    * After this many refs, a new connection replaces the old one, because most of the refs belong to
    * stopped actors by then.
    */
-  public static final int MAX = 50_000;
+  public static final int MAX_REFS = 50_000;
 
   private static final int MAX_PATH_BYTES = 1 << 10;
 
   private final ActorRefResolver resolver;
   private final List<Address> endpoints;
-  private final Consumer<FrameFormat.Frame> send;
+  private final Consumer<FrameFormat.Frame> frameSender;
   private final Map<ActorRef<?>, Integer> sentRefs = new ConcurrentHashMap<>();
-  private final AtomicInteger next = new AtomicInteger();
-  private final List<ActorRef<?>> received = new ArrayList<>();
+  private final AtomicInteger nextNumber = new AtomicInteger();
+  private final List<ActorRef<?>> receivedRefs = new ArrayList<>();
 
   /**
    * Creates the empty table for a new connection.
    *
    * @param endpoints the two nodes; a connection accepts only refs of their actors
-   * @param send sends a frame after all earlier ones; any thread calls it
+   * @param frameSender sends a frame after all earlier ones; any thread calls it
    */
   public ActorRefTable(
-      ActorRefResolver resolver, List<Address> endpoints, Consumer<FrameFormat.Frame> send) {
+      ActorRefResolver resolver, List<Address> endpoints, Consumer<FrameFormat.Frame> frameSender) {
     this.endpoints = endpoints;
     this.resolver = resolver;
-    this.send = send;
+    this.frameSender = frameSender;
   }
 
   public boolean isFull() {
-    return next.get() >= MAX;
+    return nextNumber.get() >= MAX_REFS;
   }
 
   @Override
@@ -59,13 +59,15 @@ public final class ActorRefTable implements DataMessageCodec.Refs {
     out.putInt(number != null ? number : announce(ref));
   }
 
-  /** Assigns the next number to an actor ref, sends its path to the peer, and returns the number. */
+  /**
+   * Assigns the next number to an actor ref, sends its path to the peer, and returns the number.
+   */
   private synchronized int announce(ActorRef<?> ref) {
     return sentRefs.computeIfAbsent(
         ref,
         newRef -> {
-          send.accept(FrameFormat.ref(resolver.toSerializationFormat(newRef)));
-          return next.getAndIncrement();
+          frameSender.accept(FrameFormat.encodeRef(resolver.toSerializationFormat(newRef)));
+          return nextNumber.getAndIncrement();
         });
   }
 
@@ -73,11 +75,11 @@ public final class ActorRefTable implements DataMessageCodec.Refs {
    * Registers the next actor ref that the peer has announced. Only the reading thread calls this
    * method.
    */
-  public void received(ByteBuffer body) {
+  public void handleAnnouncement(ByteBuffer body) {
     // Bound the memory that a peer can use. The margin is for refs that its threads send before
     // they notice that the table is full.
-    if (received.size() > MAX + 1_000) {
-      throw new IllegalArgumentException("the other side uses more than " + MAX + " refs");
+    if (receivedRefs.size() > MAX_REFS + 1_000) {
+      throw new IllegalArgumentException("the other side uses more than " + MAX_REFS + " refs");
     }
     if (body.remaining() > MAX_PATH_BYTES) {
       throw new IllegalArgumentException("a ref has " + body.remaining() + " bytes");
@@ -86,7 +88,7 @@ public final class ActorRefTable implements DataMessageCodec.Refs {
     if (!path.startsWith(endpoints.get(0) + "/") && !path.startsWith(endpoints.get(1) + "/")) {
       throw new IllegalArgumentException("the ref " + path + " is of a third node");
     }
-    received.add(resolver.resolveActorRef(path));
+    receivedRefs.add(resolver.resolveActorRef(path));
   }
 
   /**
@@ -94,7 +96,7 @@ public final class ActorRefTable implements DataMessageCodec.Refs {
    *
    * @throws IllegalArgumentException when the text is not the address of a node
    */
-  public static Address addressOf(String text) {
+  public static Address parseAddress(String text) {
     scala.Option<Address> address = AddressFromURIString.unapply(text);
     if (address.isEmpty() || address.get().hasLocalScope()) {
       throw new IllegalArgumentException("'" + text + "' is not the address of a node");
@@ -106,9 +108,9 @@ public final class ActorRefTable implements DataMessageCodec.Refs {
   @Override
   public <T> ActorRef<T> get(ByteBuffer in) {
     int number = in.getInt();
-    if (number < 0 || number >= received.size()) {
+    if (number < 0 || number >= receivedRefs.size()) {
       throw new IllegalArgumentException("the other side did not send ref number " + number);
     }
-    return (ActorRef<T>) received.get(number);
+    return (ActorRef<T>) receivedRefs.get(number);
   }
 }

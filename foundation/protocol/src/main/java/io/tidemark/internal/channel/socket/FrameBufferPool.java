@@ -26,7 +26,7 @@ public final class FrameBufferPool implements ByteArrayPool {
    * The free arrays, with the most recently returned one first, because it may still be in the CPU
    * cache.
    */
-  private final Deque<byte[]> free = new ArrayDeque<>();
+  private final Deque<byte[]> freeArrays = new ArrayDeque<>();
 
   private final MemoryAccount memory;
 
@@ -35,17 +35,17 @@ public final class FrameBufferPool implements ByteArrayPool {
   }
 
   @Override
-  public byte[] take(int bytes) {
+  public byte[] acquire(int bytes) {
     if (bytes < MIN_BYTES) {
       return new byte[bytes];
     }
     int step = Integer.highestOneBit(bytes) / 8;
     int size = (bytes + step - 1) / step * step;
     synchronized (this) {
-      for (Iterator<byte[]> all = free.iterator(); all.hasNext(); ) {
-        byte[] array = all.next();
+      for (Iterator<byte[]> iterator = freeArrays.iterator(); iterator.hasNext(); ) {
+        byte[] array = iterator.next();
         if (array.length == size) {
-          all.remove();
+          iterator.remove();
           memory.add(-size);
           return array;
         }
@@ -55,11 +55,11 @@ public final class FrameBufferPool implements ByteArrayPool {
   }
 
   @Override
-  public synchronized void give(byte[] array) {
-    free.addFirst(array);
+  public synchronized void release(byte[] array) {
+    freeArrays.addFirst(array);
     memory.add(array.length);
     while (memory.bytes() > Math.min(MAX_FREE_BYTES, memory.limit() / 4)) {
-      memory.add(-free.removeLast().length);
+      memory.add(-freeArrays.removeLast().length);
     }
   }
 }

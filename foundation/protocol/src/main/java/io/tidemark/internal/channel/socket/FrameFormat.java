@@ -1,6 +1,5 @@
 package io.tidemark.internal.channel.socket;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.NodeIdentity;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.record.FileRegion;
@@ -13,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Defines the frames on Tidemark's TCP connections, and encodes those of Tidemark's own handshake,
@@ -23,7 +23,11 @@ import java.util.function.Consumer;
  * define the types of requests and responses.
  */
 public final class FrameFormat {
-  /** The first frame from the side that connects: the magic number, its highest protocol version, the strings of {@link Hello}, its lowest version, and its identity. This layout never changes, because every version must understand it. */
+  /**
+   * The first frame from the side that connects: the magic number, its highest protocol version,
+   * the strings of {@link Hello}, its lowest version, and its identity. This layout never changes,
+   * because every version must understand it.
+   */
   public static final byte HELLO = 0;
 
   /** Shows that the sender is alive. */
@@ -56,7 +60,7 @@ public final class FrameFormat {
   public static final int LENGTH_BYTES = 4;
   private static final int MAGIC = 0x7469_6465;
 
-  private static final ThreadLocal<ByteBuffer> HEAD =
+  private static final ThreadLocal<ByteBuffer> HEAD_BUFFER =
       ThreadLocal.withInitial(() -> ByteBuffer.allocate(WireSerializer.OVERHEAD_BYTES));
 
   /**
@@ -70,8 +74,8 @@ public final class FrameFormat {
       this(head, tail, List.of());
     }
 
-    public int bytes() {
-      return head.remaining() + tail.remaining() + FileRegion.bytesOf(regions);
+    public int sizeInBytes() {
+      return head.remaining() + tail.remaining() + FileRegion.totalBytes(regions);
     }
   }
 
@@ -82,7 +86,8 @@ public final class FrameFormat {
    * @param from the address of the connecting node, or a client's user name
    * @param to the address of the expected node; empty for any node
    * @param nonce the sender's random challenge; empty without a shared secret
-   * @param identity the sender's cluster identity. If it is null, the listener does not send its own
+   * @param identity the sender's cluster identity. If it is null, the listener does not send its
+   *     own
    */
   public record Hello(
       String port,
@@ -92,24 +97,24 @@ public final class FrameFormat {
       ProtocolVersions versions,
       @Nullable NodeIdentity identity) {}
 
-  public static final ByteBuffer NOTHING = ByteBuffer.allocate(0).asReadOnlyBuffer();
+  public static final ByteBuffer EMPTY_BUFFER = ByteBuffer.allocate(0).asReadOnlyBuffer();
 
   private FrameFormat() {}
 
-  public static Frame hello(Hello hello) {
+  public static Frame encodeHello(Hello hello) {
     return of(
         HELLO,
         out -> {
           out.putInt(MAGIC).put((byte) hello.versions().highest());
           for (String text : List.of(hello.port(), hello.from(), hello.to(), hello.nonce())) {
-            out.putInt(bytes(text).length).put(bytes(text));
+            out.putInt(toUtf8(text).length).put(toUtf8(text));
           }
           out.put((byte) hello.versions().lowest());
           if (hello.identity() != null) {
             out.put(hello.identity().encode());
           }
         },
-        NOTHING);
+        EMPTY_BUFFER);
   }
 
   /**
@@ -123,16 +128,16 @@ public final class FrameFormat {
     }
     int highest = Byte.toUnsignedInt(body.get());
     return new Hello(
-        text(body),
-        text(body),
-        text(body),
-        text(body),
+        readString(body),
+        readString(body),
+        readString(body),
+        readString(body),
         new ProtocolVersions(
             body.hasRemaining() ? Byte.toUnsignedInt(body.get()) : highest, highest),
         body.hasRemaining() ? NodeIdentity.decode(body) : null);
   }
 
-  public static Frame versions(ProtocolVersions versions) {
+  public static Frame encodeVersions(ProtocolVersions versions) {
     return of(VERSIONS, new byte[] {(byte) versions.lowest(), (byte) versions.highest()});
   }
 
@@ -140,34 +145,39 @@ public final class FrameFormat {
     return new ProtocolVersions(Byte.toUnsignedInt(body.get()), Byte.toUnsignedInt(body.get()));
   }
 
-  /** Encodes a request to a replica, or its response, for the client port. The frame's content starts with the correlation ID, which a response repeats. */
-  public static Frame call(int number, Data message) {
+  /**
+   * Encodes a request to a replica, or its response, for the client port. The frame's content
+   * starts with the correlation ID, which a response repeats.
+   */
+  public static Frame encodeForClientPort(int correlationId, Data message) {
     Frame frame =
         of(
             DataMessageCodec.kindOf(message),
             head ->
                 DataMessageCodec.writeHead(
-                    message, head.putInt(number), ClientMessageCodec.NO_REFS),
+                    message, head.putInt(correlationId), ClientMessageCodec.NO_REFS),
             DataMessageCodec.tailOf(message));
     if (message instanceof ReplicaMessage.Reply reply
-        && reply.response() instanceof FetchResponse fetched) {
-      frame = new Frame(frame.head(), frame.tail(), fetched.regions());
-      frame.head().putInt(0, frame.bytes() - LENGTH_BYTES);
+        && reply.response() instanceof FetchResponse fetchResponse) {
+      frame = new Frame(frame.head(), frame.tail(), fetchResponse.regions());
+      frame.head().putInt(0, frame.sizeInBytes() - LENGTH_BYTES);
     }
     return frame;
   }
 
   /** Encodes a request to the broker itself, or its response, as CBOR for the client port. */
-  public static Frame call(int number, ClientMessageCodec.Kind<?, ?> kind, Object message) {
-    return of((byte) kind.code(), head -> head.putInt(number), ClientMessageCodec.write(message));
+  public static Frame encodeForClientPort(
+      int correlationId, ClientMessageCodec.Kind<?, ?> kind, Object message) {
+    return of(
+        (byte) kind.code(), head -> head.putInt(correlationId), ClientMessageCodec.write(message));
   }
 
-  static Frame ping() {
+  static Frame encodePing() {
     return of(PING, new byte[0]);
   }
 
-  static Frame ref(String path) {
-    return of(REF, bytes(path));
+  static Frame encodeRef(String path) {
+    return of(REF, toUtf8(path));
   }
 
   static String decodeRef(ByteBuffer body) {
@@ -175,28 +185,29 @@ public final class FrameFormat {
   }
 
   /**
-   * Creates a frame from a small head, which the given function writes, and a tail, which is not copied.
+   * Creates a frame from a small head, which the given function writes, and a tail, which is not
+   * copied.
    *
    * @throws java.nio.BufferOverflowException when the head is too large
    */
-  public static Frame of(byte kind, Consumer<ByteBuffer> head, ByteBuffer tail) {
-    ByteBuffer out = HEAD.get().clear().position(LENGTH_BYTES).put(kind);
-    head.accept(out);
+  public static Frame of(byte kind, Consumer<ByteBuffer> headWriter, ByteBuffer tail) {
+    ByteBuffer out = HEAD_BUFFER.get().clear().position(LENGTH_BYTES).put(kind);
+    headWriter.accept(out);
     out.putInt(0, out.position() - LENGTH_BYTES + tail.remaining());
-    return new Frame(copy(out.flip()), tail);
+    return new Frame(copyRemaining(out.flip()), tail);
   }
 
   public static Frame of(byte kind, byte[] body) {
     ByteBuffer frame = ByteBuffer.allocate(LENGTH_BYTES + 1 + body.length);
     frame.putInt(1 + body.length).put(kind).put(body).flip();
-    return new Frame(frame, NOTHING);
+    return new Frame(frame, EMPTY_BUFFER);
   }
 
-  private static byte[] bytes(String text) {
+  private static byte[] toUtf8(String text) {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  private static String text(ByteBuffer in) {
+  private static String readString(ByteBuffer in) {
     int length = in.getInt();
     if (length < 0 || length > in.remaining()) {
       throw new IllegalArgumentException(
@@ -208,17 +219,17 @@ public final class FrameFormat {
   }
 
   /** Consumes the remaining bytes of a buffer, and returns them in a new buffer. */
-  public static ByteBuffer copy(ByteBuffer from) {
-    return ByteBuffer.allocate(from.remaining()).put(from).flip();
+  public static ByteBuffer copyRemaining(ByteBuffer source) {
+    return ByteBuffer.allocate(source.remaining()).put(source).flip();
   }
 
   /** Copies as many bytes as fit into the target, and advances the positions of both buffers. */
-  static void move(ByteBuffer from, ByteBuffer to) {
-    int bytes = Math.min(from.remaining(), to.remaining());
+  static void moveBytes(ByteBuffer source, ByteBuffer target) {
+    int bytes = Math.min(source.remaining(), target.remaining());
     if (bytes > 0) {
-      to.put(to.position(), from, from.position(), bytes);
-      to.position(to.position() + bytes);
-      from.position(from.position() + bytes);
+      target.put(target.position(), source, source.position(), bytes);
+      target.position(target.position() + bytes);
+      source.position(source.position() + bytes);
     }
   }
 }

@@ -1,12 +1,12 @@
 package io.tidemark.internal.channel.socket;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.memory.DirectMemory;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Splits the bytes from one socket into length-prefixed frames.
@@ -37,10 +37,11 @@ final class FrameReader {
   private final Source socket;
   private final ByteBuffer header = ByteBuffer.allocate(FrameFormat.LENGTH_BYTES);
   private int maxFrameBytes;
-  private long received;
-  private IntFunction<byte[]> arrays = byte[]::new;
+  private long totalBytesReceived;
+  private IntFunction<byte[]> allocator = byte[]::new;
+
   /** The partly received frame, or null between two frames. */
-  private volatile @Nullable ByteBuffer frame;
+  private volatile @Nullable ByteBuffer partialFrame;
 
   /**
    * Creates a reader for one socket.
@@ -53,7 +54,7 @@ final class FrameReader {
   }
 
   /** Changes the maximum frame size, from the next frame on. */
-  void allow(int frameBytes) {
+  void setMaxFrameBytes(int frameBytes) {
     maxFrameBytes = frameBytes;
   }
 
@@ -61,18 +62,19 @@ final class FrameReader {
    * Sets where the arrays for subsequent frames come from. An array may be larger than requested,
    * and need not be zeroed.
    */
-  void takeArraysFrom(IntFunction<byte[]> source) {
-    arrays = source;
+  void setAllocator(IntFunction<byte[]> newAllocator) {
+    allocator = newAllocator;
   }
 
   /** Returns the memory that a partly received frame occupies. Any thread may call this method. */
   int bufferedBytes() {
-    ByteBuffer incomplete = frame;
+    ByteBuffer incomplete = partialFrame;
     return incomplete == null ? 0 : incomplete.capacity();
   }
 
   /**
-   * Reads from the socket once, and passes each completed frame to the receiver. Returns whether the socket probably has more data.
+   * Reads from the socket once, and passes each completed frame to the receiver. Returns whether
+   * the socket probably has more data.
    *
    * @throws EOFException when the other side has closed the connection
    * @throws IllegalArgumentException when a length is out of range
@@ -81,18 +83,23 @@ final class FrameReader {
     ByteBuffer buffer = readBytes(BUFFER_BYTES);
     // Three quarters count as full, because a read through TLS never fills the whole buffer.
     boolean wasFull = buffer.remaining() >= BUFFER_BYTES * 3 / 4;
-    received += buffer.remaining();
-    for (ByteBuffer whole = takeFrame(buffer); whole != null; whole = takeFrame(buffer)) {
-      frame = null;
+    totalBytesReceived += buffer.remaining();
+    for (ByteBuffer completeFrame = fillFrame(buffer);
+        completeFrame != null;
+        completeFrame = fillFrame(buffer)) {
+      partialFrame = null;
       header.clear();
-      receiver.accept(whole.flip());
+      receiver.accept(completeFrame.flip());
     }
     return wasFull;
   }
 
-  /** Reads raw bytes from the socket once, without splitting them into frames. The returned buffer is valid until this thread reads again. */
-  ByteBuffer readBytes(int most) throws IOException {
-    ByteBuffer buffer = BUFFER.get().clear().limit(most);
+  /**
+   * Reads raw bytes from the socket once, without splitting them into frames. The returned buffer
+   * is valid until this thread reads again.
+   */
+  ByteBuffer readBytes(int maxBytes) throws IOException {
+    ByteBuffer buffer = BUFFER.get().clear().limit(maxBytes);
     if (socket.read(buffer) < 0) {
       throw new EOFException("the other side closed the connection");
     }
@@ -100,7 +107,7 @@ final class FrameReader {
   }
 
   /** Moves bytes into the current frame. Returns that frame if it is now complete, or else null. */
-  private @Nullable ByteBuffer takeFrame(ByteBuffer buffer) {
+  private @Nullable ByteBuffer fillFrame(ByteBuffer buffer) {
     while (header.hasRemaining() && buffer.hasRemaining()) {
       header.put(buffer.get());
     }
@@ -113,13 +120,13 @@ final class FrameReader {
           "a frame has " + length + " bytes; allowed: 1 to " + maxFrameBytes + " bytes");
     }
     // Do not trust the declared length, or a peer could reserve memory without sending any data.
-int capacity = (int) Math.min(length, 2 * received);
-    if (frame == null) {
-      frame = ByteBuffer.wrap(arrays.apply(capacity)).slice(0, capacity);
-    } else if (frame.capacity() < length && frame.remaining() < buffer.remaining()) {
-      frame = ByteBuffer.allocate(capacity).put(frame.flip());
+    int capacity = (int) Math.min(length, 2 * totalBytesReceived);
+    if (partialFrame == null) {
+      partialFrame = ByteBuffer.wrap(allocator.apply(capacity)).slice(0, capacity);
+    } else if (partialFrame.capacity() < length && partialFrame.remaining() < buffer.remaining()) {
+      partialFrame = ByteBuffer.allocate(capacity).put(partialFrame.flip());
     }
-    FrameFormat.move(buffer, frame);
-    return frame.position() == length ? frame : null;
+    FrameFormat.moveBytes(buffer, partialFrame);
+    return partialFrame.position() == length ? partialFrame : null;
   }
 }

@@ -1,8 +1,7 @@
 package io.tidemark.internal.channel.socket;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.tidemark.internal.channel.socket.FrameFormat.Frame;
 import io.tidemark.internal.dispatch.Trampoline;
@@ -23,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A non-blocking TCP connection that carries length-prefixed frames in both directions, optionally
@@ -39,7 +39,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
    * A connection is closed when the other side has sent nothing for this long, not even a ping.
    * This bounds how long a client waits for a vanished host before it looks for the replacement.
    */
-  private static final long SILENCE_NANOS = SECONDS.toNanos(6);
+  private static final long IDLE_TIMEOUT_NANOS = SECONDS.toNanos(6);
 
   /**
    * The maximum number of consecutive reads, so that a busy connection cannot starve the others on
@@ -50,22 +50,28 @@ public final class FramedConnection implements SelectorLoop.Selectable {
   /** Bounds the time for which an unauthenticated peer can keep a connection by sending slowly. */
   private static final int MAX_TLS_HANDSHAKE_PERIODS = 3;
 
-  /** The maximum size of a proxy's read without TLS. It is small, because an unauthenticated peer can make each connection buffer one such read. */
-  private static final int UNFRAMED_BYTES = 32 << 10;
+  /**
+   * The maximum size of a proxy's read without TLS. It is small, because an unauthenticated peer
+   * can make each connection buffer one such read.
+   */
+  private static final int MAX_UNFRAMED_READ_BYTES = 32 << 10;
 
-  /** The number of queued bytes at which a write is no longer deferred, because sharing a system call would save less than the delay costs. */
+  /**
+   * The number of queued bytes at which a write is no longer deferred, because sharing a system
+   * call would save less than the delay costs.
+   */
   private static final int MAX_DEFERRED_BYTES = 64 << 10;
 
   /** Receives the frames, on the loop's thread. An exception closes the connection. */
   public interface Handler {
     /** Handles a complete frame with this type byte and content. */
-    void received(byte kind, ByteBuffer body);
+    void handleFrame(byte kind, ByteBuffer body);
 
     /** Lets the handler act after the socket has connected, and after each read. */
-    default void progressed() {}
+    default void handleProgress() {}
 
     /** Returns how long to delay the next read for backpressure, or 0 to read now. */
-    default long waitNanos(long now) {
+    default long readDelayNanos(long now) {
       return 0;
     }
 
@@ -74,23 +80,23 @@ public final class FramedConnection implements SelectorLoop.Selectable {
   }
 
   /** Receives the bytes of a foreign protocol, which has none of our frames and pings. */
-  public interface Unframed extends Handler {
+  public interface UnframedHandler extends Handler {
     /** Handles the bytes of one read. The buffer is valid only during the call. */
-    void received(ByteBuffer bytes);
+    void handleBytes(ByteBuffer bytes);
 
     @Override
-    default void received(byte kind, ByteBuffer body) {
+    default void handleFrame(byte kind, ByteBuffer body) {
       throw new IllegalStateException("this connection has no frames");
     }
   }
 
   private final SocketChannel socket;
   private final @Nullable TlsSession tls;
-  private final Consumer<String> faults;
+  private final Consumer<String> faultReporter;
   private final SocketWriteQueue writeQueue;
   private final FrameReader frameReader;
   private final CompletableFuture<String> closed = new CompletableFuture<>();
-  private final Runnable flush = this::flush;
+  private final Runnable flushTask = this::flush;
   private volatile @Nullable Handler handler;
   private volatile @Nullable SelectorLoop loop;
 
@@ -98,38 +104,40 @@ public final class FramedConnection implements SelectorLoop.Selectable {
   private volatile @Nullable SelectorLoop servingLoop;
 
   private @Nullable SelectionKey key;
-  private volatile Runnable cancelDeadline = () -> {};
-  private volatile long lastReceivedAt;
+  private volatile Runnable cancelHandshakeDeadline = () -> {};
+  private volatile long lastReceivedAtNanos;
   private volatile boolean connected;
-  private volatile boolean refused;
-  private volatile boolean rejected;
-  private volatile int version;
+  private volatile boolean connectionRefused;
+  private volatile boolean peerRejected;
+  private volatile int protocolVersion;
 
   /** The peer's cluster identity, or null if it has not presented one. */
-  private volatile @Nullable NodeIdentity peer;
+  private volatile @Nullable NodeIdentity peerIdentity;
 
   /**
    * Wraps a socket that has just been accepted, or is yet to be connected.
    *
    * @param tls the TLS session, or null for plain TCP
-   * @param faults receives a description of each fault, such as a protocol violation by the peer
+   * @param faultReporter receives a description of each fault, such as a protocol violation by the
+   *     peer
    */
-  public FramedConnection(SocketChannel socket, @Nullable TlsSession tls, Consumer<String> faults) {
+  public FramedConnection(
+      SocketChannel socket, @Nullable TlsSession tls, Consumer<String> faultReporter) {
     this.socket = socket;
     this.tls = tls;
-    this.faults = faults;
+    this.faultReporter = faultReporter;
     this.writeQueue = new SocketWriteQueue(socket, tls);
-    this.frameReader = new FrameReader(sourceOf(socket, tls), ConnectionLimits.GREETING_BYTES);
+    this.frameReader = new FrameReader(sourceOf(socket, tls), ConnectionLimits.MAX_HANDSHAKE_BYTES);
   }
 
   /**
    * Registers the socket with the loop that runs the handshake. Call this method before any other.
    */
-  public void join(SelectorLoop handshakeLoop) {
+  public void registerWith(SelectorLoop handshakeLoop) {
     try {
       moveTo(handshakeLoop);
     } catch (IOException | CancelledKeyException e) {
-      failed(e);
+      handleException(e);
     }
   }
 
@@ -138,19 +146,19 @@ public final class FramedConnection implements SelectorLoop.Selectable {
    *
    * @param target where to connect; null for an accepted socket
    */
-  public void greet(Handler greeting, @Nullable InetSocketAddress target) {
-    handler = greeting;
+  public void startHandshake(Handler handshake, @Nullable InetSocketAddress target) {
+    handler = handshake;
     scheduleHandshakeDeadline(1);
-    closed.thenRun(() -> cancelDeadline.run());
+    closed.thenRun(() -> cancelHandshakeDeadline.run());
     try {
       socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
       socket.setOption(StandardSocketOptions.SO_KEEPALIVE, true);
       changeInterest(target == null ? SelectionKey.OP_READ : SelectionKey.OP_CONNECT, 0);
       if (target != null && socket.connect(target)) {
-        connected();
+        handleConnected();
       }
     } catch (IOException | RuntimeException e) {
-      failed(e);
+      handleException(e);
     }
   }
 
@@ -160,74 +168,92 @@ public final class FramedConnection implements SelectorLoop.Selectable {
    * CPU time runs dozens of handshakes at once, and abandoning them would only add to its work.
    */
   private void scheduleHandshakeDeadline(int period) {
-    long receivedAtBefore = lastReceivedAt;
-    cancelDeadline =
-        currentLoop().schedule(
-            ConnectionLimits.GREETING_NANOS,
-            () -> {
-              boolean isProgressing = tls != null && lastReceivedAt != receivedAtBefore;
-              if (isProgressing && period < MAX_TLS_HANDSHAKE_PERIODS && !closed.isDone()) {
-                scheduleHandshakeDeadline(period + 1);
-              } else {
-                long seconds = NANOSECONDS.toSeconds(period * ConnectionLimits.GREETING_NANOS);
-                fail("no greeting within " + seconds + " s");
-              }
-            });
+    long receivedAtBefore = lastReceivedAtNanos;
+    cancelHandshakeDeadline =
+        currentLoop()
+            .schedule(
+                ConnectionLimits.HANDSHAKE_TIMEOUT_NANOS,
+                () -> {
+                  boolean isProgressing = tls != null && lastReceivedAtNanos != receivedAtBefore;
+                  if (isProgressing && period < MAX_TLS_HANDSHAKE_PERIODS && !closed.isDone()) {
+                    scheduleHandshakeDeadline(period + 1);
+                  } else {
+                    long seconds =
+                        NANOSECONDS.toSeconds(period * ConnectionLimits.HANDSHAKE_TIMEOUT_NANOS);
+                    fail("no greeting within " + seconds + " s");
+                  }
+                });
   }
 
   /** Makes the connection read frames into pooled arrays. Call this method before {@link #open}. */
-  public void readInto(FrameBufferPool frames) {
-    frameReader.takeArraysFrom(frames::take);
+  public void useBufferPool(FrameBufferPool pool) {
+    frameReader.setAllocator(pool::acquire);
   }
 
-  /** Ends the handshake, and installs the handler and the frame size limit for normal traffic. The connection moves to the given loop after the current read. */
-  public void open(SelectorLoop serving, Handler next, int maxFrameBytes) {
-    cancelDeadline.run();
-    frameReader.allow(maxFrameBytes);
-    handler = next;
-    servingLoop = serving;
+  /**
+   * Ends the handshake, and installs the handler and the frame size limit for normal traffic. The
+   * connection moves to the given loop after the current read.
+   */
+  public void open(SelectorLoop newLoop, Handler newHandler, int maxFrameBytes) {
+    cancelHandshakeDeadline.run();
+    frameReader.setMaxFrameBytes(maxFrameBytes);
+    handler = newHandler;
+    servingLoop = newLoop;
   }
 
   /** Ends the handshake of a connection that is used only to detect a crash of the peer. */
   public void keepIdle() {
-    open(currentLoop(), (kind, body) -> {
-          throw new IllegalArgumentException("this port accepts only pings"); }, /* maxFrameBytes= */ 1);
+    open(
+        currentLoop(),
+        (kind, body) -> {
+          throw new IllegalArgumentException("this port accepts only pings");
+        },
+        /* maxFrameBytes= */ 1);
   }
 
   /** Registers the socket with another selector loop, for the same events as before. */
-  private synchronized void moveTo(SelectorLoop other) throws IOException {
+  private synchronized void moveTo(SelectorLoop newLoop) throws IOException {
     int interests = 0;
     if (key != null) {
       interests = key.interestOps();
       key.cancel();
     }
-    loop = other;
-    key = other.register(socket, this);
+    loop = newLoop;
+    key = newLoop.register(socket, this);
     changeInterest(interests, 0);
   }
 
-  /** Adds and removes the {@link SelectionKey} operations for which the selector watches the socket. */
-  private synchronized void changeInterest(int added, int removed) {
-    if (key == null) { throw new IllegalStateException("the socket must first be registered with a selector loop"); }
-try { key.interestOps((key.interestOps() & ~removed) | added); currentLoop().wakeUp();
+  /**
+   * Adds and removes the {@link SelectionKey} operations for which the selector watches the socket.
+   */
+  private synchronized void changeInterest(int addedOps, int removedOps) {
+    if (key == null) {
+      throw new IllegalStateException("the socket must first be registered with a selector loop");
+    }
+    try {
+      key.interestOps((key.interestOps() & ~removedOps) | addedOps);
+      currentLoop().wakeUp();
     } catch (CancelledKeyException e) {
       // Another thread has closed the connection.
       return;
     }
   }
 
-  /** Sends a frame without blocking. The frame is lost if the connection closes first, or if the write queue is full because the peer does not read. */
+  /**
+   * Sends a frame without blocking. The frame is lost if the connection closes first, or if the
+   * write queue is full because the peer does not read.
+   */
   public void send(Frame frame) {
     if (closed.isDone()) {
       return;
     }
     if (!writeQueue.add(frame)) {
-      faults.accept("the other side does not read its data, so messages to it are dropped");
+      faultReporter.accept("the other side does not read its data, so messages to it are dropped");
       return;
     }
     if (servingLoop != null && writeQueue.bufferedBytes() < MAX_DEFERRED_BYTES) {
       // The frames of several partitions then share one system call, and one wake-up of the peer.
-      Trampoline.defer(flush);
+      Trampoline.defer(flushTask);
     } else {
       flush();
     }
@@ -240,20 +266,20 @@ try { key.interestOps((key.interestOps() & ~removed) | added); currentLoop().wak
         changeInterest(SelectionKey.OP_WRITE, 0);
       }
     } catch (IOException e) {
-      failed(e);
+      handleException(e);
     }
   }
 
   /** Queues a small frame even if the write queue is full. It is written with the next frame. */
   public void sendWithNext(Frame frame) {
-    writeQueue.addAnyway(frame);
+    writeQueue.addIgnoringLimit(frame);
   }
 
   @Override
-  public void ready(SelectionKey selected, long now) {
+  public void handleReady(SelectionKey selected, long now) {
     try {
       if (selected.isConnectable() && socket.finishConnect()) {
-        connected();
+        handleConnected();
       }
       if (selected.isWritable()) {
         // Clear the interest before resuming. Afterwards another thread may write and set it again,
@@ -267,94 +293,106 @@ try { key.interestOps((key.interestOps() & ~removed) | added); currentLoop().wak
         read(now);
       }
     } catch (IOException | RuntimeException e) {
-      failed(e);
+      handleException(e);
     }
   }
 
-  private void connected() throws IOException {
+  private void handleConnected() throws IOException {
     connected = true;
     changeInterest(SelectionKey.OP_READ, SelectionKey.OP_CONNECT);
     if (tls != null) {
-      tls.begin();
+      tls.beginHandshake();
     }
-    progressed();
+    notifyProgress();
   }
 
-  /** Reads the available data and passes it to the handler, or pauses reading if the handler applies backpressure. */
+  /**
+   * Reads the available data and passes it to the handler, or pauses reading if the handler applies
+   * backpressure.
+   */
   private void read(long now) throws IOException {
-    boolean more = true;
-    for (int i = 0; more && i < MAX_READS; i++) {
-      long wait = Math.min(currentHandler().waitNanos(now), SILENCE_NANOS);
+    boolean hasMore = true;
+    for (int i = 0; hasMore && i < MAX_READS; i++) {
+      long delayNanos = Math.min(currentHandler().readDelayNanos(now), IDLE_TIMEOUT_NANOS);
       // A pause for backpressure must not count as silence of the peer.
-lastReceivedAt = now + wait;
-      if (wait > 0) {
+      lastReceivedAtNanos = now + delayNanos;
+      if (delayNanos > 0) {
         changeInterest(0, SelectionKey.OP_READ);
-        currentLoop().schedule(wait, () -> changeInterest(SelectionKey.OP_READ, 0));
+        currentLoop().schedule(delayNanos, () -> changeInterest(SelectionKey.OP_READ, 0));
         break;
       }
-      if (handler instanceof Unframed unframed) {
-        unframed.received(
-            frameReader.readBytes(tls == null ? UNFRAMED_BYTES : FrameReader.BUFFER_BYTES));
-        more = false;
+      if (handler instanceof UnframedHandler unframed) {
+        unframed.handleBytes(
+            frameReader.readBytes(
+                tls == null ? MAX_UNFRAMED_READ_BYTES : FrameReader.BUFFER_BYTES));
+        hasMore = false;
       } else {
-        more = frameReader.read(this::receive);
+        hasMore = frameReader.read(this::dispatchFrame);
       }
-      progressed();
+      notifyProgress();
     }
     if (servingLoop != null && servingLoop != loop) {
       moveTo(servingLoop);
     }
   }
 
-  /** Sends any pending TLS messages, and tells the handler that the socket has connected or was read. */
-  private void progressed() {
+  /**
+   * Sends any pending TLS messages, and tells the handler that the socket has connected or was
+   * read.
+   */
+  private void notifyProgress() {
     if (tls != null && tls.hasOutput()) {
-      send(new Frame(FrameFormat.NOTHING, FrameFormat.NOTHING));
+      send(new Frame(FrameFormat.EMPTY_BUFFER, FrameFormat.EMPTY_BUFFER));
     }
-    currentHandler().progressed();
+    currentHandler().handleProgress();
   }
 
-  private void receive(ByteBuffer frame) {
+  private void dispatchFrame(ByteBuffer frame) {
     byte kind = frame.get();
     boolean isPing = kind == FrameFormat.PING && servingLoop != null && !frame.hasRemaining();
     if (!isPing && !closed.isDone()) {
-      currentHandler().received(kind, frame);
+      currentHandler().handleFrame(kind, frame);
     }
   }
 
   @Override
   public void tick(long now) {
-    if (tls != null && tls.hasEnded()) {
+    if (tls != null && tls.isClosedByPeer()) {
       close("the other side ended TLS");
     }
-    if (servingLoop == null || handler instanceof Unframed) {
+    if (servingLoop == null || handler instanceof UnframedHandler) {
       return;
     }
-    if (now - lastReceivedAt > SILENCE_NANOS) {
-      close("no data received for " + NANOSECONDS.toSeconds(SILENCE_NANOS) + " s");
+    if (now - lastReceivedAtNanos > IDLE_TIMEOUT_NANOS) {
+      close("no data received for " + NANOSECONDS.toSeconds(IDLE_TIMEOUT_NANOS) + " s");
     } else {
-      send(FrameFormat.ping());
+      send(FrameFormat.encodePing());
       currentHandler().tick(now);
     }
   }
 
-  /** Closes the connection after an exception, and reports a fault unless the connection was simply lost. */
-  private void failed(Exception e) {
-    refused |= e instanceof ConnectException;
-    boolean isNetworkError = e instanceof IOException && !(e instanceof SSLException || e instanceof FileSystemException);
-if (isNetworkError || e instanceof CancelledKeyException) {
-close(e.toString());
-} else if (e.getClass() == IllegalArgumentException.class) {
-fail(String.valueOf(e.getMessage()));
-} else {
-fail(e.toString());
-}
+  /**
+   * Closes the connection after an exception, and reports a fault unless the connection was simply
+   * lost.
+   */
+  private void handleException(Exception e) {
+    connectionRefused |= e instanceof ConnectException;
+    boolean isNetworkError =
+        e instanceof IOException
+            && !(e instanceof SSLException || e instanceof FileSystemException);
+    if (isNetworkError || e instanceof CancelledKeyException) {
+      close(e.toString());
+    } else if (e.getClass() == IllegalArgumentException.class) {
+      fail(String.valueOf(e.getMessage()));
+    } else {
+      fail(e.toString());
+    }
   }
 
   /** Reports a fault of the peer, and closes the connection. */
   public void fail(String reason) {
     if (!closed.isDone()) {
-      faults.accept("closed: " + reason);
+      faultReporter.accept("closed: " + reason);
     }
     close(reason);
   }
@@ -401,7 +439,7 @@ fail(e.toString());
    * the port.
    */
   public boolean wasRefused() {
-    return refused;
+    return connectionRefused;
   }
 
   /** Returns the memory that partly received and unsent frames occupy, or 0 after closing. */
@@ -413,14 +451,15 @@ fail(e.toString());
    * Records and checks the peer's cluster identity. If the peer is rejected, closes the connection
    * and returns false.
    */
-  public boolean admit(@Nullable NodeIdentity presented, IdentityCheck own) {
-    peer = presented;
-    var rejection = own.check(presented == null ? NodeIdentity.UNKNOWN : presented).orElse(null);
+  public boolean admitPeer(@Nullable NodeIdentity presented, IdentityCheck identityCheck) {
+    peerIdentity = presented;
+    var rejection =
+        identityCheck.check(presented == null ? NodeIdentity.UNKNOWN : presented).orElse(null);
     if (rejection == null) {
       return true;
     }
-    rejected = true;
-    if (rejection.lasts()) {
+    peerRejected = true;
+    if (rejection.isPermanent()) {
       fail(rejection.reason());
     } else {
       close(rejection.reason());
@@ -428,31 +467,31 @@ fail(e.toString());
     return false;
   }
 
-  public void presented(@Nullable NodeIdentity identity) {
-    peer = identity;
+  public void setPeerIdentity(@Nullable NodeIdentity identity) {
+    peerIdentity = identity;
   }
 
   /** Returns the peer's cluster identity, or null if it has not presented one. */
-  public @Nullable NodeIdentity peer() {
-    return peer;
+  public @Nullable NodeIdentity peerIdentity() {
+    return peerIdentity;
   }
 
   /** Returns whether this side has closed the connection because of the peer's cluster identity. */
   public boolean wasRejected() {
-    return rejected;
+    return peerRejected;
   }
 
-  public void speaks(int agreed) {
-    version = agreed;
+  public void setProtocolVersion(int agreedVersion) {
+    protocolVersion = agreedVersion;
   }
 
   /** Returns the protocol version on which the handshake has agreed. */
-  public int version() {
-    return version;
+  public int protocolVersion() {
+    return protocolVersion;
   }
 
   /** Returns the peer's IP address. */
-  public String host() {
+  public String peerHost() {
     return socket.socket().getInetAddress().getHostAddress();
   }
 
@@ -467,15 +506,19 @@ fail(e.toString());
     return tls == null ? raw : plain -> tls.read(raw, plain);
   }
 
-private SelectorLoop currentLoop() {
-SelectorLoop current = loop;
-if (current == null) { throw new IllegalStateException("the socket must first be registered with a selector loop"); }
-return current;
-}
+  private SelectorLoop currentLoop() {
+    SelectorLoop current = loop;
+    if (current == null) {
+      throw new IllegalStateException("the socket must first be registered with a selector loop");
+    }
+    return current;
+  }
 
-private Handler currentHandler() {
-Handler current = handler;
-if (current == null) { throw new IllegalStateException("a connection has no events before its handshake starts"); }
-return current;
-}
+  private Handler currentHandler() {
+    Handler current = handler;
+    if (current == null) {
+      throw new IllegalStateException("a connection has no events before its handshake starts");
+    }
+    return current;
+  }
 }

@@ -17,7 +17,7 @@ public record ProtocolVersions(int lowest, int highest) {
    *
    * @throws IllegalArgumentException when there is none
    */
-  public int agreeWith(ProtocolVersions other) {
+  public int negotiate(ProtocolVersions other) {
     int common = Math.min(highest, other.highest);
     if (common < Math.max(lowest, other.lowest)) {
       throw new IllegalArgumentException(

@@ -2,6 +2,7 @@ package io.tidemark.internal.channel.socket;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.internal.dispatch.Trampoline;
 import io.tidemark.internal.security.RateLimitedLogger;
 import io.tidemark.internal.text.EscapingLogger;
@@ -24,12 +25,12 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class SelectorLoop implements AutoCloseable {
   private static final long TICK_NANOS = SECONDS.toNanos(1);
-  private static final long END_MILLIS = SECONDS.toMillis(3);
+  private static final long SHUTDOWN_TIMEOUT_MS = SECONDS.toMillis(3);
 
   /** The owner of a registered socket. The loop calls it on the selector thread. */
   interface Selectable {
     /** Handles the I/O events that the selector has reported for the socket. */
-    void ready(SelectionKey key, long now);
+    void handleReady(SelectionKey key, long now);
 
     /** Runs periodic checks, once a second. */
     default void tick(long now) {}
@@ -37,14 +38,18 @@ public final class SelectorLoop implements AutoCloseable {
     void close(String reason);
   }
 
-  private record Timer(long at, long number, Runnable task) implements Comparable<Timer> {
+  private record Timer(long deadlineNanos, long sequence, Runnable task)
+      implements Comparable<Timer> {
     @Override
     public int compareTo(Timer other) {
-      return Long.signum(at == other.at ? number - other.number : at - other.at);
+      return Long.signum(
+          deadlineNanos == other.deadlineNanos
+              ? sequence - other.sequence
+              : deadlineNanos - other.deadlineNanos);
     }
   }
 
-  private final RateLimitedLogger errors =
+  private final RateLimitedLogger log =
       new RateLimitedLogger(EscapingLogger.of(SelectorLoop.class));
   private final boolean runsActors;
   private final Selector selector;
@@ -56,14 +61,16 @@ public final class SelectorLoop implements AutoCloseable {
    */
   private final NavigableSet<Timer> timers = new ConcurrentSkipListSet<>();
 
-  private final AtomicLong timerNumbers = new AtomicLong();
+  private final AtomicLong timerSequence = new AtomicLong();
   private volatile boolean closed;
 
   /**
    * Opens a selector and starts its thread.
    *
-   * @param threads the actor system's thread factory, so that fatal errors are handled according to its settings
-   * @param runsActors whether receiving actors may run on this thread. Pass false if a slow message would delay the actors that wait for the thread
+   * @param threads the actor system's thread factory, so that fatal errors are handled according to
+   *     its settings
+   * @param runsActors whether receiving actors may run on this thread. Pass false if a slow message
+   *     would delay the actors that wait for the thread
    */
   public SelectorLoop(ThreadFactory threads, String name, boolean runsActors) throws IOException {
     this.runsActors = runsActors;
@@ -77,13 +84,15 @@ public final class SelectorLoop implements AutoCloseable {
 
   /** Runs the task on this loop's thread, and returns an action that cancels it. */
   public Runnable schedule(long delayNanos, Runnable task) {
-    Timer timer = new Timer(System.nanoTime() + delayNanos, timerNumbers.incrementAndGet(), task);
+    Timer timer = new Timer(System.nanoTime() + delayNanos, timerSequence.incrementAndGet(), task);
     timers.add(timer);
     wakeUp();
     return () -> timers.remove(timer);
   }
 
-  /** Registers a socket with the selector, initially for no events. Any thread may call this method. */
+  /**
+   * Registers a socket with the selector, initially for no events. Any thread may call this method.
+   */
   synchronized SelectionKey register(SelectableChannel socket, Selectable owner)
       throws IOException {
     if (closed) {
@@ -92,7 +101,10 @@ public final class SelectorLoop implements AutoCloseable {
     return socket.configureBlocking(false).register(selector, 0, owner);
   }
 
-  /** Wakes the selector thread, so that it notices new timers, changed interest sets and closed sockets. */
+  /**
+   * Wakes the selector thread, so that it notices new timers, changed interest sets and closed
+   * sockets.
+   */
   void wakeUp() {
     if (Thread.currentThread() != thread) {
       selector.wakeup();
@@ -103,15 +115,15 @@ public final class SelectorLoop implements AutoCloseable {
     while (!closed) {
       try {
         // Round up, because a timeout of 0 would make the selector wait forever.
-selector.select(1 + NANOSECONDS.toMillis(runTimers()));
+        selector.select(1 + NANOSECONDS.toMillis(runTimers()));
         if (runsActors) {
-          Trampoline.run(this::readyAll);
+          Trampoline.run(this::processSelectedKeys);
         } else {
-          readyAll();
+          processSelectedKeys();
         }
       } catch (IOException | RuntimeException | Error e) {
         // Keep running, because this thread serves all connections.
-        errors.warn(
+        log.warn(
             () ->
                 "Error in thread %s, which keeps running: %s at %s"
                     .formatted(thread.getName(), e, Arrays.toString(e.getStackTrace())));
@@ -125,9 +137,9 @@ selector.select(1 + NANOSECONDS.toMillis(runTimers()));
   private long runTimers() {
     while (true) {
       Timer next = timers.first();
-      long left = next.at() - System.nanoTime();
-      if (left > 0) {
-        return left;
+      long remainingNanos = next.deadlineNanos() - System.nanoTime();
+      if (remainingNanos > 0) {
+        return remainingNanos;
       }
       if (timers.remove(next)) {
         next.task().run();
@@ -135,11 +147,11 @@ selector.select(1 + NANOSECONDS.toMillis(runTimers()));
     }
   }
 
-  private void readyAll() {
+  private void processSelectedKeys() {
     for (Iterator<SelectionKey> keys = selector.selectedKeys().iterator(); keys.hasNext(); ) {
       SelectionKey key = keys.next();
       keys.remove();
-      ownerOf(key).ready(key, System.nanoTime());
+      ownerOf(key).handleReady(key, System.nanoTime());
     }
   }
 
@@ -165,7 +177,10 @@ selector.select(1 + NANOSECONDS.toMillis(runTimers()));
     }
   }
 
-  /** Stops the thread, and waits up to three seconds until it has closed all sockets, so that a new actor system can use the same ports. */
+  /**
+   * Stops the thread, and waits up to three seconds until it has closed all sockets, so that a new
+   * actor system can use the same ports.
+   */
   @Override
   public void close() {
     synchronized (this) {
@@ -173,7 +188,7 @@ selector.select(1 + NANOSECONDS.toMillis(runTimers()));
     }
     selector.wakeup();
     try {
-      thread.join(END_MILLIS);
+      thread.join(SHUTDOWN_TIMEOUT_MS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.channel.socket;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.channel.socket.FrameFormat.Frame;
 import io.tidemark.internal.memory.DirectMemory;
 import io.tidemark.internal.record.FileRegion;
@@ -12,6 +11,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Queues the outgoing frames of one non-blocking socket, up to a memory limit.
@@ -23,36 +23,42 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>Invariant: only one thread writes at a time, namely the one that holds {@code writeLock}.
  */
 public final class SocketWriteQueue {
-  /** The maximum size of the queued frames. Further frames are dropped, so that a peer that does not read cannot fill the memory. */
+  /**
+   * The maximum size of the queued frames. Further frames are dropped, so that a peer that does not
+   * read cannot fill the memory.
+   */
   public static final long MAX_BYTES = 64L << 20;
 
   /** The minimum memory that is charged for a queued frame, to account for its objects. */
   private static final int MIN_FRAME_BYTES = 256;
 
-  /** The write buffer. All connections of a thread share it, so an idle connection needs no memory. */
+  /**
+   * The write buffer. All connections of a thread share it, so an idle connection needs no memory.
+   */
   private static final ThreadLocal<ByteBuffer> BUFFER =
       ThreadLocal.withInitial(() -> DirectMemory.allocate(FrameReader.BUFFER_BYTES));
 
   /** Maximum number of bytes that a sender writes before it continues its own work. */
-  private static final int SENDER_BYTES = 1 << 20;
+  private static final int MAX_BYTES_PER_WRITE = 1 << 20;
 
   private final WritableByteChannel socket;
   private final Queue<Frame> queue = new ConcurrentLinkedQueue<>();
   private final AtomicLong queuedBytes = new AtomicLong();
-  private final AtomicBoolean turn = new AtomicBoolean();
+  private final AtomicBoolean writeLock = new AtomicBoolean();
 
   /** The TLS session, or null for plain TCP. */
   private final @Nullable TlsSession tls;
 
   /** The bytes that a full socket did not accept. */
-  private volatile ByteBuffer unsent = FrameFormat.NOTHING;
+  private volatile ByteBuffer unsent = FrameFormat.EMPTY_BUFFER;
 
   /** The partly written frame, or null between two frames. */
-  private @Nullable Frame current;
-  private int currentBytes;
+  private @Nullable Frame currentFrame;
+
+  private int currentFrameMemory;
 
   /** How many bytes of the current frame's regions are written. */
-  private int transferred;
+  private int transferredRegionBytes;
 
   /** Whether the connection is being closed. Guarded by this object's lock. */
   private boolean discarded;
@@ -69,26 +75,35 @@ public final class SocketWriteQueue {
 
   private static int memoryOf(Frame frame) {
     // File regions count too. Otherwise a client that never reads could cause endless disk reads.
-    return Math.max(MIN_FRAME_BYTES, frame.bytes());
+    return Math.max(MIN_FRAME_BYTES, frame.sizeInBytes());
   }
 
-  /** Drops the queued frames, and prevents further file transfers. Call this method before closing the socket. */
+  /**
+   * Drops the queued frames, and prevents further file transfers. Call this method before closing
+   * the socket.
+   */
   synchronized void discard() {
     discarded = true;
     queue.clear();
   }
 
-  /** Queues a frame, or returns false if that would exceed the memory limit. Concurrent threads may each exceed the limit by one frame. */
+  /**
+   * Queues a frame, or returns false if that would exceed the memory limit. Concurrent threads may
+   * each exceed the limit by one frame.
+   */
   boolean add(Frame frame) {
-    if (queuedBytes.get() + frame.bytes() > MAX_BYTES) {
+    if (queuedBytes.get() + frame.sizeInBytes() > MAX_BYTES) {
       return false;
     }
-    addAnyway(frame);
+    addIgnoringLimit(frame);
     return true;
   }
 
-  /** Queues a frame regardless of the memory limit. Use this only for small frames that must not be lost. */
-  void addAnyway(Frame frame) {
+  /**
+   * Queues a frame regardless of the memory limit. Use this only for small frames that must not be
+   * lost.
+   */
+  void addIgnoringLimit(Frame frame) {
     queuedBytes.addAndGet(memoryOf(frame));
     queue.add(frame);
   }
@@ -96,71 +111,78 @@ public final class SocketWriteQueue {
   /**
    * Writes the queued frames, unless another thread is doing so.
    *
-   * @return false if the socket is full or this call has written 1 MiB. The write lock then stays held, and the selector thread must call {@link #resume}
+   * @return false if the socket is full or this call has written 1 MiB. The write lock then stays
+   *     held, and the selector thread must call {@link #resume}
    */
   boolean flush() throws IOException {
-    while (!queue.isEmpty() && turn.compareAndSet(false, true)) {
+    while (!queue.isEmpty() && writeLock.compareAndSet(false, true)) {
       if (!write()) {
         return false;
       }
-      turn.set(false);
+      writeLock.set(false);
     }
     return true;
   }
 
-  /** Continues an incomplete {@link #flush} once the socket is writable, and takes over its write lock. Returns false if it must be called again. */
+  /**
+   * Continues an incomplete {@link #flush} once the socket is writable, and takes over its write
+   * lock. Returns false if it must be called again.
+   */
   boolean resume() throws IOException {
     if (!write()) {
       return false;
     }
-    turn.set(false);
+    writeLock.set(false);
     return flush();
   }
 
-  /** Writes frames until the socket is full or about 1 MiB is written, and returns whether nothing is left. The caller must hold the write lock. */
+  /**
+   * Writes frames until the socket is full or about 1 MiB is written, and returns whether nothing
+   * is left. The caller must hold the write lock.
+   */
   private boolean write() throws IOException {
     if (unsent.hasRemaining()) {
-      send(unsent);
+      writeToSocket(unsent);
       if (unsent.hasRemaining()) {
         return false;
       }
-      unsent = FrameFormat.NOTHING;
+      unsent = FrameFormat.EMPTY_BUFFER;
     }
-    for (int written = 0; written < SENDER_BYTES; ) {
-      if (current == null && queue.isEmpty()) {
+    for (int written = 0; written < MAX_BYTES_PER_WRITE; ) {
+      if (currentFrame == null && queue.isEmpty()) {
         return true;
       }
-      if (tls == null && current != null && isAtRegions(current)) {
-        written += current.bytes() - transferred;
-        if (!transfer(current, this::sendFile)) {
+      if (tls == null && currentFrame != null && hasOnlyFileRegionsLeft(currentFrame)) {
+        written += currentFrame.sizeInBytes() - transferredRegionBytes;
+        if (!transferFileRegions(currentFrame, this::sendFile)) {
           return false;
         }
         continue;
       }
-      ByteBuffer bytes = tls == null ? fill() : tls.encrypt(fill());
-      written += send(bytes);
+      ByteBuffer bytes = tls == null ? fillWriteBuffer() : tls.encrypt(fillWriteBuffer());
+      written += writeToSocket(bytes);
       if (bytes.hasRemaining()) {
-        unsent = FrameFormat.copy(bytes);
+        unsent = FrameFormat.copyRemaining(bytes);
         return false;
       }
     }
-    return current == null && queue.isEmpty();
+    return currentFrame == null && queue.isEmpty();
   }
 
-  private int send(ByteBuffer bytes) throws IOException {
-    return DirectMemory.transfer(bytes, (slice, done) -> socket.write(slice));
+  private int writeToSocket(ByteBuffer bytes) throws IOException {
+    return DirectMemory.transfer(bytes, (slice, bytesDone) -> socket.write(slice));
   }
 
-  private static boolean isAtRegions(Frame frame) {
-return !frame.head().hasRemaining() && !frame.tail().hasRemaining();
+  private static boolean hasOnlyFileRegionsLeft(Frame frame) {
+    return !frame.head().hasRemaining() && !frame.tail().hasRemaining();
   }
 
   /**
    * Transfers more of the current frame's file regions, and returns whether the frame is complete.
    */
-  private boolean transfer(Frame frame, FileRegion.Target target) throws IOException {
-    transferred += FileRegion.transfer(frame.regions(), transferred, target);
-    if (transferred < frame.bytes()) {
+  private boolean transferFileRegions(Frame frame, FileRegion.Target target) throws IOException {
+    transferredRegionBytes += FileRegion.transfer(frame.regions(), transferredRegionBytes, target);
+    if (transferredRegionBytes < frame.sizeInBytes()) {
       return false;
     }
     finishFrame();
@@ -168,12 +190,16 @@ return !frame.head().hasRemaining() && !frame.tail().hasRemaining();
   }
 
   private void finishFrame() {
-    current = null;
-    transferred = 0;
-    queuedBytes.addAndGet(-currentBytes);
+    currentFrame = null;
+    transferredRegionBytes = 0;
+    queuedBytes.addAndGet(-currentFrameMemory);
   }
 
-  /** Transfers a file region to the socket without copying it. This is synchronized with {@link #discard}, because {@code transferTo} does not lock the socket. If the socket closed meanwhile, the bytes could go to a file that has reused its descriptor. */
+  /**
+   * Transfers a file region to the socket without copying it. This is synchronized with {@link
+   * #discard}, because {@code transferTo} does not lock the socket. If the socket closed meanwhile,
+   * the bytes could go to a file that has reused its descriptor.
+   */
   private synchronized long sendFile(FileChannel file, long position, long count)
       throws IOException {
     if (discarded) {
@@ -188,32 +214,36 @@ return !frame.head().hasRemaining() && !frame.tail().hasRemaining();
    */
   private static long readFile(FileChannel file, long position, long count) throws IOException {
     ByteBuffer buffer = BUFFER.get();
-    int read =
+    int bytesRead =
         DirectMemory.transfer(
             buffer.limit((int) Math.min(buffer.capacity(), buffer.position() + count)),
-            (slice, done) -> file.read(slice, position + done));
+            (slice, bytesDone) -> file.read(slice, position + bytesDone));
     buffer.limit(buffer.capacity());
-    return read;
+    return bytesRead;
   }
 
-  /** Copies queued frames into the thread's write buffer, and returns that buffer. Without TLS, it stops at a frame's file regions, which are sent without a copy. */
-  private ByteBuffer fill() throws IOException {
+  /**
+   * Copies queued frames into the thread's write buffer, and returns that buffer. Without TLS, it
+   * stops at a frame's file regions, which are sent without a copy.
+   */
+  private ByteBuffer fillWriteBuffer() throws IOException {
     ByteBuffer buffer = BUFFER.get().clear();
     while (buffer.hasRemaining()) {
-      if (current == null) {
-        current = queue.poll();
-        if (current == null) {
+      if (currentFrame == null) {
+        currentFrame = queue.poll();
+        if (currentFrame == null) {
           break;
         }
-        currentBytes = memoryOf(current);
+        currentFrameMemory = memoryOf(currentFrame);
       }
-      FrameFormat.move(current.head(), buffer);
-      FrameFormat.move(current.tail(), buffer);
-      if (current.bytes() == 0) {
+      FrameFormat.moveBytes(currentFrame.head(), buffer);
+      FrameFormat.moveBytes(currentFrame.tail(), buffer);
+      if (currentFrame.sizeInBytes() == 0) {
         finishFrame();
       } else if (tls == null) {
         break;
-      } else if (isAtRegions(current)) { transfer(current,SocketWriteQueue::readFile);
+      } else if (hasOnlyFileRegionsLeft(currentFrame)) {
+        transferFileRegions(currentFrame, SocketWriteQueue::readFile);
       }
     }
     return buffer.flip();

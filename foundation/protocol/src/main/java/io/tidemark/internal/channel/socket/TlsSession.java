@@ -1,6 +1,5 @@
 package io.tidemark.internal.channel.socket;
 
-import org.jspecify.annotations.Nullable;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -11,6 +10,7 @@ import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLEngineResult.Status;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encrypts and decrypts the bytes of one non-blocking connection with an {@code SSLEngine}. Reading
@@ -18,7 +18,10 @@ import javax.net.ssl.SSLSession;
  * the result of the next {@link #encrypt}.
  */
 public final class TlsSession {
-  /** The maximum size of a TLS handshake. It exceeds the limit for Tidemark's own handshake, because TLS exchanges certificates. */
+  /**
+   * The maximum size of a TLS handshake. It exceeds the limit for Tidemark's own handshake, because
+   * TLS exchanges certificates.
+   */
   private static final int MAX_HANDSHAKE_BYTES = 32 << 10;
 
   /**
@@ -34,30 +37,37 @@ public final class TlsSession {
       ThreadLocal.withInitial(
           () -> ByteBuffer.allocate(FrameReader.BUFFER_BYTES + 2 * MAX_HANDSHAKE_BYTES));
 
-  private final Supplier<SSLEngine> engines;
+  private final Supplier<SSLEngine> engineFactory;
 
-  /** The engine, or null before the handshake. A server creates it only when the first bytes arrive, so that idle unauthenticated connections stay cheap. */
+  /**
+   * The engine, or null before the handshake. A server creates it only when the first bytes arrive,
+   * so that idle unauthenticated connections stay cheap.
+   */
   private @Nullable SSLEngine engine;
 
   private ByteBuffer incompleteRecord = ByteBuffer.allocate(0);
+
   /** The messages of the TLS protocol itself that have not been sent yet. */
-  private volatile ByteBuffer output = ByteBuffer.allocate(0);
+  private volatile ByteBuffer pendingOutput = ByteBuffer.allocate(0);
+
   private int handshakeBytes;
   private volatile boolean established;
 
-  public TlsSession(Supplier<SSLEngine> engines) {
-    this.engines = engines;
+  public TlsSession(Supplier<SSLEngine> engineFactory) {
+    this.engineFactory = engineFactory;
   }
 
   /** Starts the TLS handshake or, on an established session, a key update. */
-  public synchronized void begin() throws SSLException {
-    if (engine == null) { engine = engines.get(); }
+  public synchronized void beginHandshake() throws SSLException {
+    if (engine == null) {
+      engine = engineFactory.get();
+    }
     engine.beginHandshake();
-    advance();
+    advanceHandshake();
   }
 
   /** Returns whether the other side has ended TLS. */
-  boolean hasEnded() {
+  boolean isClosedByPeer() {
     return established && startedEngine().isInboundDone();
   }
 
@@ -67,7 +77,7 @@ public final class TlsSession {
 
   /** Returns whether TLS has messages of its own to send. */
   boolean hasOutput() {
-    return output.hasRemaining();
+    return pendingOutput.hasRemaining();
   }
 
   public SSLSession session() {
@@ -75,57 +85,65 @@ public final class TlsSession {
   }
 
   /**
-   * Reads from the socket once, and decrypts all complete TLS records. Returns the number of plaintext bytes, or −1 at the end of the stream.
+   * Reads from the socket once, and decrypts all complete TLS records. Returns the number of
+   * plaintext bytes, or −1 at the end of the stream.
    *
-   * @param plain has room for {@link FrameReader#BUFFER_BYTES}
+   * @param plaintext has room for {@link FrameReader#BUFFER_BYTES}
    */
-  int read(FrameReader.Source socket, ByteBuffer plain) throws IOException {
-    ByteBuffer received = RECEIVED.get().clear().put(incompleteRecord);
-    if (socket.read(received) < 0) {
+  int read(FrameReader.Source socket, ByteBuffer plaintext) throws IOException {
+    ByteBuffer ciphertext = RECEIVED.get().clear().put(incompleteRecord);
+    if (socket.read(ciphertext) < 0) {
       return -1;
     }
     if (engine == null) {
-      begin();
+      beginHandshake();
     }
-    received.flip();
-    boolean isWhole = true;
-    while (isWhole && received.hasRemaining()) {
-      isWhole = decrypt(received, plain);
+    ciphertext.flip();
+    boolean wasRecordComplete = true;
+    while (wasRecordComplete && ciphertext.hasRemaining()) {
+      wasRecordComplete = decrypt(ciphertext, plaintext);
     }
-    incompleteRecord = FrameFormat.copy(received);
-    return plain.position();
+    incompleteRecord = FrameFormat.copyRemaining(ciphertext);
+    return plaintext.position();
   }
 
-  /** Decrypts the next TLS record. Returns false if that record is incomplete, or ends the session. */
-  private synchronized boolean decrypt(ByteBuffer received, ByteBuffer plain) throws IOException {
-    SSLEngineResult result = startedEngine().unwrap(received, plain);
+  /**
+   * Decrypts the next TLS record. Returns false if that record is incomplete, or ends the session.
+   */
+  private synchronized boolean decrypt(ByteBuffer ciphertext, ByteBuffer plaintext)
+      throws IOException {
+    SSLEngineResult result = startedEngine().unwrap(ciphertext, plaintext);
     if (result.getStatus() == Status.BUFFER_UNDERFLOW) {
       return false;
     }
     if (result.getStatus() == Status.CLOSED) {
-      if (plain.position() > 0) {
+      if (plaintext.position() > 0) {
         // Do not throw yet, or the bytes that were decrypted before the close would be lost.
         return false;
       }
       throw new EOFException("the other side ended TLS");
     }
-    if (!established) { handshakeBytes += result.bytesConsumed(); }
-    check(result);
-    advance();
+    if (!established) {
+      handshakeBytes += result.bytesConsumed();
+    }
+    checkResult(result);
+    advanceHandshake();
     return true;
   }
 
-  /** Runs the engine's handshake steps until it needs more input, and collects the messages to send. */
-  private void advance() throws SSLException {
+  /**
+   * Runs the engine's handshake steps until it needs more input, and collects the messages to send.
+   */
+  private void advanceHandshake() throws SSLException {
     while (true) {
       HandshakeStatus status = startedEngine().getHandshakeStatus();
       if (status == HandshakeStatus.NEED_TASK) {
         startedEngine().getDelegatedTask().run();
       } else if (status == HandshakeStatus.NEED_WRAP) {
-        ByteBuffer all = ENCRYPTED.get().clear().put(output);
-        SSLEngineResult result = startedEngine().wrap(ByteBuffer.allocate(0), all);
-        output = FrameFormat.copy(all.flip());
-        check(result);
+        ByteBuffer buffer = ENCRYPTED.get().clear().put(pendingOutput);
+        SSLEngineResult result = startedEngine().wrap(ByteBuffer.allocate(0), buffer);
+        pendingOutput = FrameFormat.copyRemaining(buffer.flip());
+        checkResult(result);
       } else {
         return;
       }
@@ -136,11 +154,11 @@ public final class TlsSession {
    * Returns any pending TLS messages followed by the encrypted bytes. The buffer is valid only
    * until this thread uses any session again.
    */
-  synchronized ByteBuffer encrypt(ByteBuffer plain) throws SSLException {
-    ByteBuffer encrypted = ENCRYPTED.get().clear().put(output);
-    while (plain.hasRemaining()) {
-      SSLEngineResult result = startedEngine().wrap(plain, encrypted);
-      check(result);
+  synchronized ByteBuffer encrypt(ByteBuffer plaintext) throws SSLException {
+    ByteBuffer encrypted = ENCRYPTED.get().clear().put(pendingOutput);
+    while (plaintext.hasRemaining()) {
+      SSLEngineResult result = startedEngine().wrap(plaintext, encrypted);
+      checkResult(result);
       if (result.bytesProduced() == 0) {
         throw new SSLException("TLS accepts no data: " + result);
       }
@@ -148,12 +166,15 @@ public final class TlsSession {
     return encrypted.flip();
   }
 
-  /** Throws if an engine operation has failed or the handshake is too large, and records when the handshake has finished. */
-  private void check(SSLEngineResult result) throws SSLException {
+  /**
+   * Throws if an engine operation has failed or the handshake is too large, and records when the
+   * handshake has finished.
+   */
+  private void checkResult(SSLEngineResult result) throws SSLException {
     if (result.getStatus() != Status.OK) {
       throw new SSLException("TLS failed: " + result);
     }
-    if (Math.max(handshakeBytes, output.remaining()) > MAX_HANDSHAKE_BYTES) {
+    if (Math.max(handshakeBytes, pendingOutput.remaining()) > MAX_HANDSHAKE_BYTES) {
       throw new SSLException("the TLS handshake has more than " + MAX_HANDSHAKE_BYTES + " bytes");
     }
     if (result.getHandshakeStatus() == HandshakeStatus.FINISHED) {
@@ -161,8 +182,10 @@ public final class TlsSession {
     }
   }
 
-private SSLEngine startedEngine() {
-if (engine == null) { throw new IllegalStateException("the TLS handshake has not begun"); }
-return engine;
-}
+  private SSLEngine startedEngine() {
+    if (engine == null) {
+      throw new IllegalStateException("the TLS handshake has not begun");
+    }
+    return engine;
+  }
 }

@@ -27,19 +27,19 @@ import java.util.Map;
 public final class CborCodec<T> {
   private static final byte VERSION = 1;
 
-  private final String kind;
+  private final String recordName;
   private final ObjectReader reader;
   private final ObjectWriter writer;
 
   /**
    * Creates a codec for one type of record.
    *
-   * @param kind what error messages call these records, such as "metadata"
-   * @param shapes the Jackson mix-in for each class that needs one
+   * @param recordName what error messages call these records, such as "metadata"
+   * @param mixIns the Jackson mix-in for each class that needs one
    */
-  public CborCodec(String kind, Class<T> type, Map<Class<?>, Class<?>> shapes) {
+  public CborCodec(String recordName, Class<T> type, Map<Class<?>, Class<?>> mixIns) {
     CBORMapper.Builder mapper =
-        CBORMapper.builder(CborTagCheck.factory())
+        CBORMapper.builder(CborTagCheck.newFactory())
 
             // An unpaired surrogate in a client's string must not make the log's writer throw.
             .enable(CBORGenerator.Feature.LENIENT_UTF_ENCODING)
@@ -49,8 +49,8 @@ public final class CborCodec<T> {
             .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
             .annotationIntrospector(new StoredRecordIntrospector())
             .defaultSetterInfo(JsonSetter.Value.forContentNulls(Nulls.FAIL));
-    shapes.forEach(mapper::addMixIn);
-    this.kind = kind;
+    mixIns.forEach(mapper::addMixIn);
+    this.recordName = recordName;
     this.reader = mapper.build().readerFor(type);
     this.writer = mapper.build().writerFor(type);
   }
@@ -75,27 +75,29 @@ public final class CborCodec<T> {
    */
   public T decode(byte[] bytes) {
     if (bytes.length == 0) {
-      throw new IllegalArgumentException("an empty " + kind + " record");
+      throw new IllegalArgumentException("an empty " + recordName + " record");
     }
-    NewerFormatException.check(kind + " record", bytes[0], VERSION);
+    NewerFormatException.checkVersion(recordName + " record", bytes[0], VERSION);
     T record;
     try {
       CborTagCheck.check(ByteBuffer.wrap(bytes, 1, bytes.length - 1));
       record = reader.readValue(bytes, 1, bytes.length - 1);
     } catch (InvalidTypeIdException e) {
-      if (e.getTypeId() == null) { throw new IllegalArgumentException(notARecord(bytes), e); }
-throw NewerFormatException.ofKind(kind + " record", e.getTypeId());
+      if (e.getTypeId() == null) {
+        throw new IllegalArgumentException(invalidRecordMessage(bytes), e);
+      }
+      throw NewerFormatException.unknownKind(recordName + " record", e.getTypeId());
     } catch (IOException | IllegalArgumentException e) {
-      throw new IllegalArgumentException(notARecord(bytes), e);
+      throw new IllegalArgumentException(invalidRecordMessage(bytes), e);
     }
     if (record == null) { // a CBOR null
-      throw new IllegalArgumentException(notARecord(bytes));
+      throw new IllegalArgumentException(invalidRecordMessage(bytes));
     }
     return record;
   }
 
-  private String notARecord(byte[] bytes) {
+  private String invalidRecordMessage(byte[] bytes) {
     return "not a %s record: %s"
-        .formatted(kind, Arrays.toString(Arrays.copyOf(bytes, Math.min(16, bytes.length))));
+        .formatted(recordName, Arrays.toString(Arrays.copyOf(bytes, Math.min(16, bytes.length))));
   }
 }

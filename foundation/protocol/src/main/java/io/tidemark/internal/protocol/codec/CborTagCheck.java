@@ -22,13 +22,15 @@ public final class CborTagCheck {
   /** In the lower five bits, this begins an item of unknown length, or ends it with type SIMPLE. */
   private static final int INDEFINITE = 31;
 
-  /** The maximum nesting depth. No message or record is recursive, and none comes near this depth. */
+  /**
+   * The maximum nesting depth. No message or record is recursive, and none comes near this depth.
+   */
   private static final int MAX_DEPTH = 32;
 
   /** From this value of an item's lower five bits on, 1, 2, 4 or 8 bytes of argument follow. */
-  private static final int ARGUMENT = 24;
+  private static final int ONE_BYTE_ARGUMENT = 24;
 
-  private static final int LONGEST_ARGUMENT = 27;
+  private static final int EIGHT_BYTE_ARGUMENT = 27;
 
   private CborTagCheck() {}
 
@@ -36,7 +38,7 @@ public final class CborTagCheck {
    * Creates a factory whose parsers do not intern field names. An attacker could otherwise fill the
    * JVM's string table with names whose hash codes collide.
    */
-  public static CBORFactory factory() {
+  public static CBORFactory newFactory() {
     return CBORFactory.builder()
         .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
         // An old Jackson would keep names of any length in the factory's own table.
@@ -53,32 +55,34 @@ public final class CborTagCheck {
    */
   public static void check(ByteBuffer cbor) {
     Nesting nesting = new Nesting();
-    for (int at = cbor.position(); at < cbor.limit(); ) {
-      int type = (cbor.get(at) & 0xff) >> 5;
-      int low = cbor.get(at++) & 0x1f;
-      long argument = low < ARGUMENT ? low : 0;
-      if (low >= ARGUMENT && low <= LONGEST_ARGUMENT) {
-        for (int left = 1 << (low - ARGUMENT); left > 0 && at < cbor.limit(); left--) {
-          argument = (argument << 8) | (cbor.get(at++) & 0xff);
+    for (int position = cbor.position(); position < cbor.limit(); ) {
+      int majorType = (cbor.get(position) & 0xff) >> 5;
+      int additionalInfo = cbor.get(position++) & 0x1f;
+      long argument = additionalInfo < ONE_BYTE_ARGUMENT ? additionalInfo : 0;
+      if (additionalInfo >= ONE_BYTE_ARGUMENT && additionalInfo <= EIGHT_BYTE_ARGUMENT) {
+        for (int remainingBytes = 1 << (additionalInfo - ONE_BYTE_ARGUMENT);
+            remainingBytes > 0 && position < cbor.limit();
+            remainingBytes--) {
+          argument = (argument << 8) | (cbor.get(position++) & 0xff);
         }
       }
-      if (type == TAG) {
+      if (majorType == TAG) {
         throw new IllegalArgumentException("CBOR with the tag " + argument + "; allowed: no tags");
-      } else if (type == BYTES || type == TEXT) {
-        if (argument < 0 || argument > cbor.limit() - at) {
+      } else if (majorType == BYTES || majorType == TEXT) {
+        if (argument < 0 || argument > cbor.limit() - position) {
           throw new IllegalArgumentException(
               "CBOR declares %s bytes, but only %s are left"
-                  .formatted(argument, cbor.limit() - at));
+                  .formatted(argument, cbor.limit() - position));
         }
-        at += (int) argument;
+        position += (int) argument;
       }
-      nesting.next(type, low == INDEFINITE, argument);
+      nesting.addItem(majorType, additionalInfo == INDEFINITE, argument);
     }
   }
 
   /** Counts the items that each open array, map or chunked text still expects. */
   private static final class Nesting {
-    private final int[] expected = new int[MAX_DEPTH + 1];
+    private final int[] remainingItems = new int[MAX_DEPTH + 1];
     private int depth;
 
     /**
@@ -86,20 +90,20 @@ public final class CborTagCheck {
      *
      * @throws IllegalArgumentException if the nesting becomes too deep
      */
-    void next(int type, boolean isIndefinite, long length) {
-      expected[depth]--;
-      if (isIndefinite && type == SIMPLE) {
-        expected[depth] = 0;
-      } else if (isIndefinite || type == ARRAY || type == MAP) {
+    void addItem(int majorType, boolean isIndefinite, long length) {
+      remainingItems[depth]--;
+      if (isIndefinite && majorType == SIMPLE) {
+        remainingItems[depth] = 0;
+      } else if (isIndefinite || majorType == ARRAY || majorType == MAP) {
         if (++depth > MAX_DEPTH) {
           throw new IllegalArgumentException(
               "CBOR is nested more than " + MAX_DEPTH + " levels deep");
         }
-        boolean isEndless = isIndefinite || length < 0 || length > Integer.MAX_VALUE / 2;
-        int itemsPerEntry = type == MAP ? 2 : 1;
-expected[depth] = isEndless ? Integer.MAX_VALUE : (int) length * itemsPerEntry;
+        boolean isUnbounded = isIndefinite || length < 0 || length > Integer.MAX_VALUE / 2;
+        int itemsPerEntry = majorType == MAP ? 2 : 1;
+        remainingItems[depth] = isUnbounded ? Integer.MAX_VALUE : (int) length * itemsPerEntry;
       }
-      while (depth > 0 && expected[depth] == 0) {
+      while (depth > 0 && remainingItems[depth] == 0) {
         depth--;
       }
     }

@@ -33,9 +33,10 @@ final class StoredRecordIntrospector extends JacksonAnnotationIntrospector {
 
   @Override
   public String findImplicitPropertyName(AnnotatedMember member) {
-    if (member instanceof AnnotatedParameter parameter && parameter.getDeclaringClass().isRecord()) {
-return parameter.getDeclaringClass().getRecordComponents()[parameter.getIndex()].getName();
-}
-return super.findImplicitPropertyName(member);
+    if (member instanceof AnnotatedParameter parameter
+        && parameter.getDeclaringClass().isRecord()) {
+      return parameter.getDeclaringClass().getRecordComponents()[parameter.getIndex()].getName();
+    }
+    return super.findImplicitPropertyName(member);
   }
 }

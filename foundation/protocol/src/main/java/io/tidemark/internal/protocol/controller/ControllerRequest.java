@@ -1,6 +1,5 @@
 package io.tidemark.internal.protocol.controller;
 
-import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.common.Acl;
@@ -26,6 +25,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The requests that brokers and clients send to the active controller, for example to register a
@@ -94,7 +94,7 @@ import java.util.UUID;
 public sealed interface ControllerRequest extends Request<ControllerResponse> {
 
   /** Returns the permission that the sender of this request needs. */
-  RequiredPermission access();
+  RequiredPermission requiredPermission();
 
   /** Returns whether the controller only checks the request, and changes nothing. */
   default boolean validateOnly() {
@@ -102,7 +102,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   }
 
   @Override
-  default ControllerResponse refused(ErrorCode error, String reason) {
+  default ControllerResponse errorResponse(ErrorCode error, String reason) {
     return new ControllerResponse.Failed(error, reason);
   }
 
@@ -147,12 +147,14 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       RestoreOrder restore)
       implements ControllerRequest {
 
-    public BuildVersion build() {
+    public BuildVersion buildVersion() {
       return new BuildVersion(version, minLevel, maxLevel);
     }
 
-    /** Returns a copy that reports the broker as having applied the metadata log up to this offset. */
-    public RegisterBroker at(long offset) {
+    /**
+     * Returns a copy that reports the broker as having applied the metadata log up to this offset.
+     */
+    public RegisterBroker withMetadataOffset(long offset) {
       return new RegisterBroker(
           brokerId,
           incarnation,
@@ -175,7 +177,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
     }
 
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.CLUSTER_ACTION;
     }
   }
@@ -211,7 +213,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
     }
 
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.CLUSTER_ACTION;
     }
   }
@@ -219,7 +221,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   /** Reports that another node has detected that this broker's process has exited. */
   record BrokerDied(int brokerId, UUID incarnation) implements ControllerRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.CLUSTER_ACTION;
     }
   }
@@ -231,7 +233,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    */
   record ConfirmSession(int brokerId, UUID incarnation) implements ControllerRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.CLUSTER_ACTION;
     }
   }
@@ -241,11 +243,12 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    *
    * @param heirId a broker that stays in service
    * @param metadataOffset how much of the metadata log the sender had applied when it decided. The
-   *     controller rejects the request if either broker, or the controller itself, has changed since
+   *     controller rejects the request if either broker, or the controller itself, has changed
+   *     since
    */
   record RevokeLease(int brokerId, int heirId, long metadataOffset) implements ControllerRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.CLUSTER_ACTION;
     }
   }
@@ -274,7 +277,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       boolean hasFastFailover)
       implements ControllerRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.CLUSTER_ACTION;
     }
   }
@@ -287,7 +290,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    */
   record AddClusterMember(long uid, long knownMember) implements ControllerRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.CLUSTER_ACTION;
     }
   }
@@ -300,7 +303,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    */
   record RemoveClusterMembers(long uid, List<Long> removed) implements ControllerRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.CLUSTER_ACTION;
     }
   }
@@ -316,7 +319,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   record StepAside(int brokerId, long brokerEpoch, boolean keepsMinInsync)
       implements ControllerRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.CLUSTER_ACTION;
     }
   }
@@ -324,7 +327,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   /** Makes the controller resign if it runs on this broker, whose disk hangs. */
   record ResignController(int brokerId) implements ControllerRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.CLUSTER_ACTION;
     }
   }
@@ -346,7 +349,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
     public static final int MAX_REPLICAS = 500;
 
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.CLUSTER_ACTION;
     }
   }
@@ -383,7 +386,14 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
         int partitions,
         int replicationFactor,
         Map<String, String> configs) {
-      this(topicId, name, partitions, replicationFactor, configs, /* assignment= */ List.of(), /* validateOnly= */ false);
+      this(
+          topicId,
+          name,
+          partitions,
+          replicationFactor,
+          configs,
+          /* assignment= */ List.of(),
+          /* validateOnly= */ false);
     }
 
     /** Creates a request for a topic whose replication factor does not grow with the cluster. */
@@ -398,19 +408,24 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       this(topicId, name, partitions, replicationFactor, configs, assignment, validateOnly, 0);
     }
 
-    /** Returns a copy for a topic that gains replicas, up to this number, as nodes join the cluster. */
-    public CreateTopic growingTo(int wanted) {
+    /**
+     * Returns a copy for a topic that gains replicas, up to this number, as nodes join the cluster.
+     */
+    public CreateTopic withWantedReplicas(int wanted) {
       return withReplicas(replicationFactor, wanted);
     }
 
-    /** Returns a copy with this initial replication factor, which grows to {@code wanted} as nodes join. */
+    /**
+     * Returns a copy with this initial replication factor, which grows to {@code wanted} as nodes
+     * join.
+     */
     public CreateTopic withReplicas(int initial, int wanted) {
       return new CreateTopic(
           topicId, name, partitions, initial, configs, assignment, validateOnly, wanted);
     }
 
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.topic(Operation.CREATE, name);
     }
   }
@@ -431,7 +446,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
     public static final int PARTITIONS = 8;
 
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.CLUSTER_ACTION;
     }
   }
@@ -452,7 +467,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       boolean recovering)
       implements ControllerRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.CLUSTER_ACTION;
     }
   }
@@ -468,7 +483,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
     public static final int MAX_PROPOSALS = 400;
 
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.CLUSTER_ACTION;
     }
   }
@@ -477,17 +492,18 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   record IsrMember(int brokerId, long brokerEpoch) {}
 
   /**
-   * Moves a partition to other brokers (KIP-455). The controller responds when the move has started; the
-   * partition's state shows its progress.
+   * Moves a partition to other brokers (KIP-455). The controller responds when the move has
+   * started; the partition's state shows its progress.
    *
    * @param topic name of the topic, because only the controller may know the ID of a new topic
    * @param replicas the target brokers with the preferred leader first; null cancels the current
    *     reassignment
    */
-  record AlterPartitionReassignment(String topic, int partition, @MayBeNull @Nullable List<Integer> replicas)
+  record AlterPartitionReassignment(
+      String topic, int partition, @MayBeNull @Nullable List<Integer> replicas)
       implements ControllerRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.cluster(Operation.ALTER);
     }
   }
@@ -499,7 +515,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
     }
 
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.topic(Operation.DELETE, topic);
     }
   }
@@ -518,7 +534,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
     }
 
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.topic(Operation.ALTER, topic);
     }
   }
@@ -532,12 +548,12 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       String topic, Map<String, String> set, List<String> reset, boolean validateOnly)
       implements ControllerRequest {
     public AlterTopicConfigs {
-      set = CollisionSafeMaps.of(set);
+      set = CollisionSafeMaps.copyOf(set);
       reset = List.copyOf(reset);
     }
 
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.topic(Operation.ALTER_CONFIGS, topic);
     }
   }
@@ -551,7 +567,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   record ConfirmForeignEpoch(String topic, PartitionId partition, int leaderEpoch)
       implements ControllerRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.topic(Operation.READ, topic);
     }
   }
@@ -559,7 +575,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   /** Requests the settings of a topic. */
   record DescribeTopicConfigs(String topic) implements ControllerRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.topic(Operation.DESCRIBE_CONFIGS, topic);
     }
   }
@@ -572,7 +588,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    */
   record ElectLeader(String topic, int partition, boolean unclean) implements ControllerRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.cluster(Operation.ALTER);
     }
   }
@@ -580,7 +596,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   /** Moves a broker's replicas and its vote to other brokers, and gives it no new ones. */
   record DrainBroker(int brokerId) implements ControllerRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.cluster(Operation.ALTER);
     }
   }
@@ -588,7 +604,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   /** Undoes {@link DrainBroker}. */
   record ActivateBroker(int brokerId) implements ControllerRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.cluster(Operation.ALTER);
     }
   }
@@ -600,7 +616,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
     }
 
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.CLUSTER_ACTION;
     }
   }
@@ -608,7 +624,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   /** Lets the controller move the topic's replicas for balance, although an operator chose them. */
   record UnpinTopic(String topic) implements ControllerRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.cluster(Operation.ALTER);
     }
   }
@@ -622,12 +638,14 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   record AlterSettings(
       SettingsOwner owner, Map<String, String> set, List<String> reset, boolean validateOnly)
       implements ControllerRequest {
-    /** The name of the cluster-wide setting that pauses the controller's automatic reassignments. */
+    /**
+     * The name of the cluster-wide setting that pauses the controller's automatic reassignments.
+     */
     public static final String MOVES_PAUSED = "tidemark.moves.paused";
 
     public AlterSettings {
       Objects.requireNonNull(owner, "owner");
-      set = CollisionSafeMaps.of(set);
+      set = CollisionSafeMaps.copyOf(set);
       reset = List.copyOf(reset);
     }
 
@@ -638,7 +656,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
     }
 
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.cluster(
           owner.kind() == SettingsOwner.Kind.SCRAM ? Operation.ALTER : Operation.ALTER_CONFIGS);
     }
@@ -654,7 +672,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   /** Raises the cluster's feature level to the highest one that all nodes support (KIP-778). */
   record RaiseLevel() implements ControllerRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.cluster(Operation.ALTER);
     }
   }
@@ -662,7 +680,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   /** Requests the state of the controller quorum. */
   record DescribeQuorum() implements ControllerRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.cluster(Operation.DESCRIBE);
     }
   }
@@ -670,7 +688,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   /** Removes the registration of a broker that has stopped for good, and has no replicas. */
   record UnregisterBroker(int brokerId) implements ControllerRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.cluster(Operation.ALTER);
     }
   }
@@ -678,7 +696,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   /** Makes a registered broker a voter in the controller quorum (KIP-853). */
   record AddVoter(int brokerId) implements ControllerRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.cluster(Operation.ALTER);
     }
   }
@@ -686,7 +704,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   /** Removes a voter from the controller quorum (KIP-853). */
   record RemoveVoter(int brokerId) implements ControllerRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.cluster(Operation.ALTER);
     }
   }
@@ -694,7 +712,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   /** Requests a producer ID that was never used before. */
   record InitProducerId() implements ControllerRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.cluster(Operation.IDEMPOTENT_WRITE);
     }
   }
@@ -707,7 +725,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
     }
 
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.cluster(Operation.ALTER);
     }
   }
@@ -719,7 +737,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    */
   record ListAcls(@MayBeNull @Nullable Acl after) implements ControllerRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.cluster(Operation.DESCRIBE);
     }
   }
@@ -743,16 +761,16 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
      * has a URL, because a URL can make the nodes read any location.
      */
     @Override
-    public RequiredPermission access() {
-      boolean describes = task.kind() == BackupTask.Kind.LIST && task.url().isEmpty();
-      return RequiredPermission.cluster(describes ? Operation.DESCRIBE : Operation.ALTER);
+    public RequiredPermission requiredPermission() {
+      boolean listsOwnStore = task.kind() == BackupTask.Kind.LIST && task.url().isEmpty();
+      return RequiredPermission.cluster(listsOwnStore ? Operation.DESCRIBE : Operation.ALTER);
     }
   }
 
   /** Requests the state of the continuous backup. */
   record DescribeBackups() implements ControllerRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.cluster(Operation.DESCRIBE);
     }
   }
@@ -760,7 +778,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   /** Resumes the work that a restore has paused, such as retention, compaction and timers. */
   record FinishRestore() implements ControllerRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.cluster(Operation.ALTER);
     }
   }
@@ -772,7 +790,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    */
   record HostState(CreateTopic topic, StateMachineHosts.Host host) implements ControllerRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.CLUSTER_ACTION;
     }
   }
@@ -783,7 +801,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    */
   record CheckMachineTypeRemoval(String type, UUID topicId) implements ControllerRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.topic(Operation.DELETE, TopicName.MACHINES + type);
     }
   }
@@ -802,7 +820,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
     }
 
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.topic(Operation.DELETE, TopicName.MACHINES + type);
     }
   }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.protocol.controller;
 
-import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.common.Acl;
@@ -14,6 +13,7 @@ import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The active controller's responses to a {@link ControllerRequest}. A change of the metadata is

@@ -10,5 +10,6 @@ package io.tidemark.internal.protocol.controller;
  *     time
  */
 public record MedianTime(long earliestMs, long latestMs, int clocks) {
-  public static final MedianTime NONE = new MedianTime(/* earliestMs= */ 0, /* latestMs= */ 0, /* clocks= */ 0);
+  public static final MedianTime NONE =
+      new MedianTime(/* earliestMs= */ 0, /* latestMs= */ 0, /* clocks= */ 0);
 }

@@ -1,8 +1,8 @@
 package io.tidemark.internal.protocol.controller;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The messages with which members of the controller quorum discover each other and elect a leader
@@ -110,7 +110,8 @@ public sealed interface QuorumMessage {
    * What the sender knows about the receiver's past. It lets a quorum member detect that its data
    * directory is out of date, for example because it was restored from an old disk image.
    *
-   * @param generation the sender's generation; each forced recovery of the quorum begins a higher one
+   * @param generation the sender's generation; each forced recovery of the quorum begins a higher
+   *     one
    * @param directoryId the directory to which the offset applies; null for none
    * @param endOffset this directory's log has had all records below it
    */

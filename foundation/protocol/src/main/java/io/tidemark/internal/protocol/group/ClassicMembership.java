@@ -25,7 +25,7 @@ public record ClassicMembership(
    * The name of the assignor of Kafka Streams, whose members cannot use the coordinator's
    * assignment.
    */
-  private static final String STREAMS = "stream";
+  private static final String STREAMS_ASSIGNOR = "stream";
 
   public ClassicMembership {
     Stream.of(id, clientId, host).forEach(Objects::requireNonNull);
@@ -53,17 +53,23 @@ public record ClassicMembership(
         .findFirst();
   }
 
-  /** Decodes the metadata of the member's preferred assignor as a consumer's subscription. Returns empty if that is not possible. */
+  /**
+   * Decodes the metadata of the member's preferred assignor as a consumer's subscription. Returns
+   * empty if that is not possible.
+   */
   public Optional<ConsumerProtocol.Subscription> subscription() {
     return protocols.stream()
         .findFirst()
-        .flatMap(it -> ConsumerProtocol.subscription(it.metadata()));
+        .flatMap(it -> ConsumerProtocol.decodeSubscription(it.metadata()));
   }
 
-  /** Returns whether this member is an ordinary consumer, to which the coordinator can assign partitions in place of a client-side assignor. */
+  /**
+   * Returns whether this member is an ordinary consumer, to which the coordinator can assign
+   * partitions in place of a client-side assignor.
+   */
   public boolean acceptsAnyAssignor(String protocolType) {
     return protocolType.equals(ConsumerProtocol.TYPE)
-        && metadata(STREAMS).isEmpty()
+        && metadata(STREAMS_ASSIGNOR).isEmpty()
         && subscription().isPresent();
   }
 

@@ -30,7 +30,7 @@ public record CommittedOffset(
   }
 
   /** Returns the later of two positions in the same partition, as defined by {@link #isBeyond}. */
-  public static CommittedOffset further(CommittedOffset one, CommittedOffset other) {
+  public static CommittedOffset laterOf(CommittedOffset one, CommittedOffset other) {
     return other.isBeyond(one) ? other : one;
   }
 }

@@ -1,11 +1,11 @@
 package io.tidemark.internal.protocol.group;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.EncodedStringSize;
 import io.tidemark.internal.protocol.MayBeNull;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The subscription and settings that a Kafka consumer declares under the group protocol of KIP-848.
@@ -30,19 +30,29 @@ public record ConsumerMembership(
 
   public ConsumerMembership {
     Stream.of(id, instanceId, clientId, host).forEach(Objects::requireNonNull);
-    if (topics != null) { topics = List.copyOf(topics); }
+    if (topics != null) {
+      topics = List.copyOf(topics);
+    }
   }
 
   /**
    * Returns the membership that a first heartbeat declares, with defaults for the omitted fields.
    */
-  public ConsumerMembership joining() {
-    return new ConsumerMembership(id, instanceId, clientId, host, /* rebalanceTimeoutMs= */ -1, /* assignor= */ "", /* topics= */ List.of(), /* pattern= */ "")
-        .after(this);
+  public ConsumerMembership withDefaults() {
+    return new ConsumerMembership(
+            id,
+            instanceId,
+            clientId,
+            host,
+            /* rebalanceTimeoutMs= */ -1,
+            /* assignor= */ "",
+            /* topics= */ List.of(),
+            /* pattern= */ "")
+        .updatedWith(this);
   }
 
   /** Returns this membership, updated with the fields that a heartbeat has not omitted. */
-  public ConsumerMembership after(ConsumerMembership heartbeat) {
+  public ConsumerMembership updatedWith(ConsumerMembership heartbeat) {
     return new ConsumerMembership(
         id,
         instanceId,
@@ -57,23 +67,31 @@ public record ConsumerMembership(
   /** Returns an upper estimate of this member's encoded size in a log record. */
   public int estimatedBytes() {
     return 16
-        + EncodedStringSize.of(List.of(id, instanceId, clientId, host, requireAssignor(), requirePattern()))
+        + EncodedStringSize.of(
+            List.of(id, instanceId, clientId, host, requireAssignor(), requirePattern()))
         + EncodedStringSize.of(requireTopics());
   }
 
-/** Returns the assignor of a member that has joined. Only a heartbeat may omit this field. */
-public String requireAssignor() { return requirePresent(assignor, "assignor"); }
+  /** Returns the assignor of a member that has joined. Only a heartbeat may omit this field. */
+  public String requireAssignor() {
+    return requirePresent(assignor, "assignor");
+  }
 
-/** Returns the topics of a member that has joined. Only a heartbeat may omit this field. */
-public List<String> requireTopics() { return requirePresent(topics, "topics"); }
+  /** Returns the topics of a member that has joined. Only a heartbeat may omit this field. */
+  public List<String> requireTopics() {
+    return requirePresent(topics, "topics");
+  }
 
-/** Returns the pattern of a member that has joined. Only a heartbeat may omit this field. */
-public String requirePattern() { return requirePresent(pattern, "pattern"); }
+  /** Returns the pattern of a member that has joined. Only a heartbeat may omit this field. */
+  public String requirePattern() {
+    return requirePresent(pattern, "pattern");
+  }
 
-private <T> T requirePresent(@Nullable T value, String field) {
-if (value == null) {
-throw new IllegalStateException("member '%s' has no %s, which only a heartbeat may omit".formatted(id, field));
-}
-return value;
-}
+  private <T> T requirePresent(@Nullable T value, String field) {
+    if (value == null) {
+      throw new IllegalStateException(
+          "member '%s' has no %s, which only a heartbeat may omit".formatted(id, field));
+    }
+    return value;
+  }
 }

@@ -35,7 +35,7 @@ public final class ConsumerProtocol {
   private ConsumerProtocol() {}
 
   /** Decodes a subscription, or returns empty if the bytes are malformed or too large. */
-  public static Optional<Subscription> subscription(ByteBuffer metadata) {
+  public static Optional<Subscription> decodeSubscription(ByteBuffer metadata) {
     if (metadata.remaining() > MAX_BYTES) {
       return Optional.empty();
     }
@@ -43,10 +43,11 @@ public final class ConsumerProtocol {
     try {
       short version = in.getShort();
       Set<String> topics = new TreeSet<>();
-      for (int left = in.getInt(); left > 0; left--) {
-        topics.add(string(in));
+      for (int remaining = in.getInt(); remaining > 0; remaining--) {
+        topics.add(readString(in));
       }
-      return Optional.of(new Subscription(List.copyOf(topics), version < 1 ? Map.of() : owned(in)));
+      return Optional.of(
+          new Subscription(List.copyOf(topics), version < 1 ? Map.of() : readOwnedPartitions(in)));
     } catch (BufferUnderflowException e) {
       return Optional.empty();
     }
@@ -56,10 +57,10 @@ public final class ConsumerProtocol {
    * Decodes the partitions that the member owns. A missing field counts as no partitions, because
    * some clients declare a newer format version than they write.
    */
-  private static Map<String, List<Integer>> owned(ByteBuffer in) {
+  private static Map<String, List<Integer>> readOwnedPartitions(ByteBuffer in) {
     try {
-      take(in, Math.max(0, in.getInt())); // the assignor's own data
-      return partitions(in);
+      readSlice(in, Math.max(0, in.getInt())); // the assignor's own data
+      return readPartitions(in);
     } catch (BufferUnderflowException e) {
       return Map.of();
     }
@@ -69,39 +70,42 @@ public final class ConsumerProtocol {
    * Decodes an assignment into partition numbers by topic. The map is empty if the bytes are
    * malformed.
    */
-  public static Map<String, List<Integer>> assignment(ByteBuffer assignment) {
+  public static Map<String, List<Integer>> decodeAssignment(ByteBuffer assignment) {
     ByteBuffer in = assignment.duplicate();
     try {
       in.getShort();
-      return partitions(in);
+      return readPartitions(in);
     } catch (BufferUnderflowException e) {
       return Map.of();
     }
   }
 
-  private static Map<String, List<Integer>> partitions(ByteBuffer in) {
-    Map<String, List<Integer>> all = new TreeMap<>();
+  private static Map<String, List<Integer>> readPartitions(ByteBuffer in) {
+    Map<String, List<Integer>> partitionsByTopic = new TreeMap<>();
     for (int topics = in.getInt(); topics > 0; topics--) {
-      List<Integer> numbers = all.computeIfAbsent(string(in), name -> new ArrayList<>());
-      for (int left = in.getInt(); left > 0; left--) {
-        numbers.add(in.getInt());
+      List<Integer> partitionNumbers =
+          partitionsByTopic.computeIfAbsent(readString(in), name -> new ArrayList<>());
+      for (int remaining = in.getInt(); remaining > 0; remaining--) {
+        partitionNumbers.add(in.getInt());
       }
     }
-    return all;
+    return partitionsByTopic;
   }
 
-  private static String string(ByteBuffer in) {
-    return StandardCharsets.UTF_8.decode(take(in, Short.toUnsignedInt(in.getShort()))).toString();
+  private static String readString(ByteBuffer in) {
+    return StandardCharsets.UTF_8
+        .decode(readSlice(in, Short.toUnsignedInt(in.getShort())))
+        .toString();
   }
 
   /** Consumes this many bytes, and returns them as a view of the buffer. */
-  private static ByteBuffer take(ByteBuffer in, int bytes) {
+  private static ByteBuffer readSlice(ByteBuffer in, int bytes) {
     if (bytes > in.remaining()) {
       throw new BufferUnderflowException();
     }
-    ByteBuffer taken = in.slice(in.position(), bytes);
+    ByteBuffer slice = in.slice(in.position(), bytes);
     in.position(in.position() + bytes);
-    return taken;
+    return slice;
   }
 
   /** Encodes an assignment in version 0, which all clients read. */
@@ -112,10 +116,10 @@ public final class ConsumerProtocol {
     }
     ByteBuffer out = ByteBuffer.allocate(bytes).putShort((short) 0).putInt(partitions.size());
     partitions.forEach(
-        (topic, numbers) -> {
+        (topic, partitionNumbers) -> {
           byte[] name = topic.getBytes(StandardCharsets.UTF_8);
-          out.putShort((short) name.length).put(name).putInt(numbers.size());
-          numbers.forEach(out::putInt);
+          out.putShort((short) name.length).put(name).putInt(partitionNumbers.size());
+          partitionNumbers.forEach(out::putInt);
         });
     return out.putInt(-1).flip();
   }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.protocol.group;
 
-import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.common.Acl;
@@ -19,6 +18,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The requests to a consumer group's coordinator. They come from Tidemark's own consumers, from
@@ -53,12 +53,12 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
   String groupId();
 
   /** Returns the permission that the sender of this request needs. */
-  default RequiredPermission access() {
+  default RequiredPermission requiredPermission() {
     return RequiredPermission.group(Acl.Operation.READ, groupId());
   }
 
   @Override
-  default GroupResponse refused(ErrorCode error, String reason) {
+  default GroupResponse errorResponse(ErrorCode error, String reason) {
     return new GroupResponse.Failed(error, reason);
   }
 
@@ -124,7 +124,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
       NATIVE_CLIENT,
       /** See {@link CommitOffsets#ofKafka}. */
       KAFKA_CLIENT,
-      /** See {@link CommitOffsets#first}. */
+      /** See {@link CommitOffsets#ofInitialOffsets}. */
       INITIAL_POSITION
     }
 
@@ -148,7 +148,8 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
           sequence,
           offsets,
           Origin.NATIVE_CLIENT,
-          /* instanceId= */ "", /* legacy= */ false);
+          /* instanceId= */ "",
+          /* legacy= */ false);
     }
 
     private CommitOffsets(
@@ -165,7 +166,8 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
           /* sequence= */ 0,
           offsets,
           origin,
-          /* instanceId= */ "", /* legacy= */ false);
+          /* instanceId= */ "",
+          /* legacy= */ false);
     }
 
     /**
@@ -183,14 +185,15 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
      * Creates a commit of the offsets at which a group starts in a topic. It needs no membership,
      * and has no effect if the group already has an offset in that topic.
      */
-    public static CommitOffsets first(String groupId, List<CommittedOffset> offsets) {
+    public static CommitOffsets ofInitialOffsets(String groupId, List<CommittedOffset> offsets) {
       return new CommitOffsets(groupId, "", 0, offsets, Origin.INITIAL_POSITION);
     }
 
     /**
-     * Returns whether this commit sets a group's initial offsets in a topic (see {@link #first}).
+     * Returns whether this commit sets a group's initial offsets in a topic (see {@link
+     * #ofInitialOffsets}).
      */
-    public boolean beginsTopic() {
+    public boolean setsInitialOffsets() {
       return origin == Origin.INITIAL_POSITION;
     }
 
@@ -199,18 +202,18 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
       return origin == Origin.KAFKA_CLIENT;
     }
 
-    public CommitOffsets with(List<CommittedOffset> others) {
+    public CommitOffsets withOffsets(List<CommittedOffset> newOffsets) {
       return new CommitOffsets(
-          groupId, memberId, generation, version, sequence, others, origin, instanceId, legacy);
+          groupId, memberId, generation, version, sequence, newOffsets, origin, instanceId, legacy);
     }
 
     /**
      * Returns a copy with details about the Kafka client that has sent the commit.
      *
-     * @param instance the client's {@code group.instance.id}, or null if it has none
+     * @param groupInstanceId the client's {@code group.instance.id}, or null if it has none
      * @param legacyVersion whether the version of the request predates the error codes of KIP-848
      */
-    public CommitOffsets sentBy(@Nullable String instance, boolean legacyVersion) {
+    public CommitOffsets withKafkaSender(@Nullable String groupInstanceId, boolean legacyVersion) {
       return new CommitOffsets(
           groupId,
           memberId,
@@ -218,7 +221,9 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
           version,
           sequence,
           offsets,
-          origin, Objects.requireNonNullElse(instance, ""), legacyVersion);
+          origin,
+          Objects.requireNonNullElse(groupInstanceId, ""),
+          legacyVersion);
     }
   }
 
@@ -244,7 +249,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
     }
 
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.topic(Operation.READ, TopicName.GROUPS);
     }
   }
@@ -257,7 +262,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
     }
 
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.CLUSTER_ACTION;
     }
   }
@@ -275,7 +280,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
     }
 
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.CLUSTER_ACTION;
     }
   }
@@ -283,7 +288,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
   /** Requests the group's committed offsets. */
   record FetchOffsets(String groupId) implements GroupRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.group(Acl.Operation.DESCRIBE, groupId);
     }
   }
@@ -302,14 +307,14 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
     }
 
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.cluster(Operation.DESCRIBE);
     }
   }
 
   /**
-   * Joins a group by Kafka's classic protocol. The coordinator responds when all classic members have
-   * joined.
+   * Joins a group by Kafka's classic protocol. The coordinator responds when all classic members
+   * have joined.
    *
    * @param isNew whether the member's ID is used for the first time, and was not reserved
    * @param protocolType the kind of work, such as {@code connect}
@@ -332,7 +337,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
       implements GroupRequest {
     public SyncGroup {
       Objects.requireNonNull(memberId, "memberId");
-      assignments = CollisionSafeMaps.of(assignments);
+      assignments = CollisionSafeMaps.copyOf(assignments);
     }
   }
 
@@ -408,7 +413,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
   /** Requests the group's state and members. */
   record DescribeGroup(String groupId) implements GroupRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.group(Operation.DESCRIBE, groupId);
     }
   }
@@ -416,7 +421,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
   /** Deletes a group without members, and its offsets. */
   record DeleteGroup(String groupId) implements GroupRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.group(Operation.DELETE, groupId);
     }
   }
@@ -428,7 +433,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
     }
 
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.group(Operation.DELETE, groupId);
     }
   }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.protocol.group;
 
-import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.common.ErrorCode;
@@ -11,6 +10,7 @@ import io.tidemark.internal.protocol.replica.DescribeProducersResponse;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A group coordinator's responses to a {@link GroupRequest}. A response is sent only after the

@@ -1,8 +1,8 @@
 package io.tidemark.internal.protocol.metadata;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Acl;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Validates ACL entries. The controller and the handler of Kafka's admin requests share this class,
@@ -15,7 +15,7 @@ public final class AclRules {
   private AclRules() {}
 
   /** Returns an error message that says why the ACL is invalid, or null if it is valid. */
-  public static @Nullable String problemOf(Acl acl) {
+  public static @Nullable String validationErrorOf(Acl acl) {
     String name = acl.name();
     String principal = acl.principal();
     if (name.isEmpty() || Math.max(name.length(), principal.length()) > MAX_NAME_LENGTH) {

@@ -17,7 +17,13 @@ public record BackupStatus(
     long sinceMs, long lastCompleteMs, long overdueMs, long holdMs, String problem)
     implements ContinuousBackupStatus {
 
-  public static final BackupStatus OFF = new BackupStatus(/* sinceMs= */ 0, /* lastCompleteMs= */ 0, /* overdueMs= */ 0, /* holdMs= */ 0, /* problem= */ "");
+  public static final BackupStatus OFF =
+      new BackupStatus(
+          /* sinceMs= */ 0,
+          /* lastCompleteMs= */ 0,
+          /* overdueMs= */ 0,
+          /* holdMs= */ 0,
+          /* problem= */ "");
 
   @Override
   public boolean enabled() {
@@ -26,10 +32,12 @@ public record BackupStatus(
 
   @Override
   public long ageMs(long nowMs) {
-    if (!enabled()) { return -1; }
-// Until the first backup is complete, the age counts from when backups were enabled.
-long startMs = lastCompleteMs > 0 ? lastCompleteMs : sinceMs;
-return Math.max(0, nowMs - startMs);
+    if (!enabled()) {
+      return -1;
+    }
+    // Until the first backup is complete, the age counts from when backups were enabled.
+    long startMs = lastCompleteMs > 0 ? lastCompleteMs : sinceMs;
+    return Math.max(0, nowMs - startMs);
   }
 
   @Override

@@ -1,9 +1,9 @@
 package io.tidemark.internal.protocol.metadata;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.MayBeNull;
 import java.util.Objects;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Describes an operation that an operator asks the controller to perform on backups: take, list,
@@ -19,9 +19,14 @@ import java.util.UUID;
  * @param newName the name under which that single topic is restored
  */
 public record BackupTask(
-    Kind kind, String url, @MayBeNull @Nullable UUID clusterId, long timeMs, String topic, String newName) {
+    Kind kind,
+    String url,
+    @MayBeNull @Nullable UUID clusterId,
+    long timeMs,
+    String topic,
+    String newName) {
 
-  private static final int MAX_TEXT = 2_000;
+  private static final int MAX_TEXT_LENGTH = 2_000;
 
   public enum Kind {
     TAKE,
@@ -33,14 +38,21 @@ public record BackupTask(
 
   public BackupTask {
     Objects.requireNonNull(kind, "kind");
-    if (url.length() + topic.length() + newName.length() > MAX_TEXT) {
+    if (url.length() + topic.length() + newName.length() > MAX_TEXT_LENGTH) {
       throw new IllegalArgumentException(
-          "the URL and the names of topics have more than %s characters".formatted(MAX_TEXT));
+          "the URL and the names of topics have more than %s characters"
+              .formatted(MAX_TEXT_LENGTH));
     }
   }
 
   /** Creates a task that selects no particular cluster, time or topic. */
   public BackupTask(Kind kind, String url) {
-    this(kind, url, /* clusterId= */ null, /* timeMs= */ Long.MAX_VALUE, /* topic= */ "", /* newName= */ "");
+    this(
+        kind,
+        url,
+        /* clusterId= */ null,
+        /* timeMs= */ Long.MAX_VALUE,
+        /* topic= */ "",
+        /* newName= */ "");
   }
 }

@@ -11,7 +11,8 @@ package io.tidemark.internal.protocol.metadata;
  *     detect duplicates
  */
 public record DeclaredRetention(int version, long eventsMs, long idempotencyMs) {
-  public static final DeclaredRetention NONE = new DeclaredRetention(/* version= */ 0, /* eventsMs= */ 0, /* idempotencyMs= */ 0);
+  public static final DeclaredRetention NONE =
+      new DeclaredRetention(/* version= */ 0, /* eventsMs= */ 0, /* idempotencyMs= */ 0);
 
   /**
    * Returns the higher version and the longer of each retention time, which satisfies both

@@ -42,7 +42,7 @@ public sealed interface MetadataRecord {
       @OptionalField @JsonInclude(Include.NON_DEFAULT) int maxLevel)
       implements MetadataRecord {
 
-    public BuildVersion build() {
+    public BuildVersion buildVersion() {
       return new BuildVersion(version, minLevel, maxLevel);
     }
   }
@@ -94,7 +94,7 @@ public sealed interface MetadataRecord {
       @OptionalField @JsonInclude(Include.NON_DEFAULT) int minLevel,
       @OptionalField @JsonInclude(Include.NON_DEFAULT) int maxLevel)
       implements MetadataRecord {
-    public BuildVersion build() {
+    public BuildVersion buildVersion() {
       return new BuildVersion(version, minLevel, maxLevel);
     }
   }

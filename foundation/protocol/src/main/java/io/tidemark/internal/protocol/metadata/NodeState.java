@@ -63,8 +63,11 @@ public record NodeState(Mode mode, boolean lost, Disk disk, int takesVoteOf, Vot
     }
   }
 
-  /** Returns whether the node keeps its replicas and its place in the quorum, because it is active and has not been down for too long. */
-  public boolean stays() {
+  /**
+   * Returns whether the node keeps its replicas and its place in the quorum, because it is active
+   * and has not been down for too long.
+   */
+  public boolean staysInCluster() {
     return mode == Mode.ACTIVE && !lost;
   }
 
@@ -85,7 +88,7 @@ public record NodeState(Mode mode, boolean lost, Disk disk, int takesVoteOf, Vot
   }
 
   /** Returns a copy in which this node is to replace the given voter in the controller quorum. */
-  public NodeState takingVoteOf(int voter) {
-    return new NodeState(mode, lost, disk, voter, vote);
+  public NodeState replacingVoter(int voterId) {
+    return new NodeState(mode, lost, disk, voterId, vote);
   }
 }

@@ -70,7 +70,10 @@ public record PartitionState(
     lastKnownElr = List.copyOf(lastKnownElr);
   }
 
-  /** Creates the state of a partition whose replicas the controller has chosen, and that has had no unclean election before this epoch. */
+  /**
+   * Creates the state of a partition whose replicas the controller has chosen, and that has had no
+   * unclean election before this epoch.
+   */
   public PartitionState(
       List<Integer> replicas,
       List<Integer> isr,
@@ -93,7 +96,9 @@ public record PartitionState(
         adding,
         removing,
         offline,
-        /* uncleanEpoch= */ recovering ? leaderEpoch : 0, /* pinned= */ false, /* lastKnownElr= */ List.of(),
+        /* uncleanEpoch= */ recovering ? leaderEpoch : 0,
+        /* pinned= */ false,
+        /* lastKnownElr= */ List.of(),
         /* provisional= */ false);
   }
 
@@ -114,11 +119,16 @@ public record PartitionState(
         leaderEpoch,
         partitionEpoch,
         recovering,
-        /* adding= */ List.of(), /* removing= */ List.of(), /* offline= */ List.of());
+        /* adding= */ List.of(),
+        /* removing= */ List.of(),
+        /* offline= */ List.of());
   }
 
-  /** Returns the state of the next partition epoch, with these offline replicas. The caller must still update the leader and the ISR. */
-  public PartitionState withOffline(List<Integer> replicasOffline) {
+  /**
+   * Returns the state of the next partition epoch, with these offline replicas. The caller must
+   * still update the leader and the ISR.
+   */
+  public PartitionState withOffline(List<Integer> offlineReplicas) {
     return new PartitionState(
         replicas,
         isr,
@@ -129,7 +139,7 @@ public record PartitionState(
         recovering,
         adding,
         removing,
-        replicasOffline,
+        offlineReplicas,
         uncleanEpoch,
         pinned,
         lastKnownElr,
@@ -159,7 +169,7 @@ public record PartitionState(
    * Returns whether the replica is in the ISR or the ELR, and so has all committed records unless
    * its disk has lost some unnoticed.
    */
-  public boolean isComplete(int replica) {
+  public boolean hasAllCommittedRecords(int replica) {
     return isr.contains(replica) || elr.contains(replica);
   }
 

@@ -40,7 +40,9 @@ public record RecognizedCluster(
     return new RecognizedCluster(epoch, union(members, List.of(uid)), excluded, awaitsOldLeases);
   }
 
-  /** Returns a copy in which these actor systems are no longer members, and are listed as excluded. */
+  /**
+   * Returns a copy in which these actor systems are no longer members, and are listed as excluded.
+   */
   public RecognizedCluster excluding(List<Long> uids) {
     List<Long> remaining = members.stream().filter(uid -> !uids.contains(uid)).toList();
     return new RecognizedCluster(epoch, remaining, union(excluded, uids), awaitsOldLeases);
@@ -51,8 +53,11 @@ public record RecognizedCluster(
     return new RecognizedCluster(epoch + 1, List.of(uid), union(excluded, members), epoch > 0);
   }
 
-  /** Returns a copy whose members may get leases, because those of the previous cluster have expired. */
-  public RecognizedCluster afterOldLeases() {
+  /**
+   * Returns a copy whose members may get leases, because those of the previous cluster have
+   * expired.
+   */
+  public RecognizedCluster withOldLeasesExpired() {
     return new RecognizedCluster(epoch, members, excluded, false);
   }
 

@@ -11,23 +11,32 @@ package io.tidemark.internal.protocol.metadata;
  */
 public record ReplicaCount(int initial, int wanted) {
   /** The fewest replicas, and the fewest voters, with which any one node may fail. */
-  public static final int SAFE = 3;
+  public static final int MIN_FAULT_TOLERANT = 3;
 
   /** Keeps each partition at its current number of replicas. */
   public static final ReplicaCount FIXED = new ReplicaCount(Integer.MAX_VALUE, 0);
 
-  /** Returns how many replicas the partition still needs to reach the wanted number, once any running reassignment has finished. */
-  public int missingIn(PartitionState state) {
+  /**
+   * Returns how many replicas the partition still needs to reach the wanted number, once any
+   * running reassignment has finished.
+   */
+  public int missingReplicas(PartitionState state) {
     return state.pinned() ? 0 : Math.max(0, wanted - targetSize(state));
   }
 
-  /** Returns the minimum number of replicas that the partition must keep when one of its nodes is drained. */
-  public int fewestIn(PartitionState state) {
-    int present = targetSize(state);
-    return state.pinned() || present > wanted ? present : Math.min(initial, present);
+  /**
+   * Returns the minimum number of replicas that the partition must keep when one of its nodes is
+   * drained.
+   */
+  public int minReplicasAfterDrain(PartitionState state) {
+    int replicaCount = targetSize(state);
+    return state.pinned() || replicaCount > wanted ? replicaCount : Math.min(initial, replicaCount);
   }
 
-  /** Returns the number of replicas that the partition has once any running reassignment has finished. */
+  /**
+   * Returns the number of replicas that the partition has once any running reassignment has
+   * finished.
+   */
   private static int targetSize(PartitionState state) {
     return state.replicas().size() - state.removing().size();
   }

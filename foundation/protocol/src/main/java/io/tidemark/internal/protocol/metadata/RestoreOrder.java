@@ -1,8 +1,8 @@
 package io.tidemark.internal.protocol.metadata;
 
-import org.jspecify.annotations.Nullable;
 import java.util.Objects;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A node's {@code tidemark.restore} settings, which tell a new cluster which backup to restore.
@@ -30,17 +30,20 @@ public record RestoreOrder(String url, UUID clusterId, long timeMs, boolean dril
   }
 
   /** Returns whether the settings specify the ID of the cluster whose backup is to be restored. */
-  public boolean namesCluster() {
+  public boolean hasClusterId() {
     return !clusterId.equals(NO_CLUSTER);
   }
 
-  /** Creates the task that restores the given cluster's backup from the configured store and time. */
+  /**
+   * Creates the task that restores the given cluster's backup from the configured store and time.
+   */
   public BackupTask taskFor(@Nullable UUID cluster) {
-    return new BackupTask(BackupTask.Kind.RESTORE, url, cluster, timeMs, /* topic= */ "", /* newName= */ "");
+    return new BackupTask(
+        BackupTask.Kind.RESTORE, url, cluster, timeMs, /* topic= */ "", /* newName= */ "");
   }
 
   /** Returns whether the other settings specify the same store, cluster and point in time. */
-  public boolean asksSameAs(RestoreOrder other) {
+  public boolean selectsSameBackupAs(RestoreOrder other) {
     return taskFor(clusterId).equals(other.taskFor(other.clusterId));
   }
 }

@@ -40,7 +40,7 @@ public record RestoreOrigin(
   }
 
   /** Returns a copy with these restore settings, in which side effects are paused or not. */
-  public RestoreOrigin with(RestoreOrder newOrder, boolean isPaused) {
+  public RestoreOrigin withOrder(RestoreOrder newOrder, boolean isPaused) {
     return new RestoreOrigin(root, parent, sinceMs, replaced, newOrder, isPaused);
   }
 }

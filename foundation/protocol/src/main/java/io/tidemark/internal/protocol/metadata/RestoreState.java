@@ -30,7 +30,13 @@ public record RestoreState(
 
   public static final RestoreState NONE =
       new RestoreState(
-          Phase.NONE, /* url= */ "", new Backup(new UUID(0, 0), /* id= */ 0, /* timeMs= */ 0), /* askedMs= */ 0, TopicCopy.NONE, /* tiers= */ false, /* fencedBelow= */ 0);
+          Phase.NONE,
+          /* url= */ "",
+          new Backup(new UUID(0, 0), /* id= */ 0, /* timeMs= */ 0),
+          /* askedMs= */ 0,
+          TopicCopy.NONE,
+          /* tiers= */ false,
+          /* fencedBelow= */ 0);
 
   public static final String CANCELLED_TEXT =
       "the restore was cancelled, so this cluster lacks data and serves no requests. Start its nodes again with empty directories";
@@ -76,17 +82,19 @@ public record RestoreState(
   }
 
   /** Returns whether leaders reject writes, and the controller creates no other topics. */
-  public boolean seals() {
+  public boolean blocksWrites() {
     return phase == Phase.CHECKING || phase == Phase.CREATING || cancelled();
   }
 
   /** Returns whether the restore covers the whole cluster rather than a single topic. */
-  public boolean whole() {
+  public boolean coversWholeCluster() {
     return copy.topic().isEmpty();
   }
 
-  /** Returns a copy in the given phase, which rejects the producer IDs below {@code newFencedBelow}. */
-  public RestoreState in(Phase next, long newFencedBelow) {
-    return new RestoreState(next, url, backup, askedMs, copy, tiers, newFencedBelow);
+  /**
+   * Returns a copy in the given phase, which rejects the producer IDs below {@code newFencedBelow}.
+   */
+  public RestoreState withPhase(Phase nextPhase, long newFencedBelow) {
+    return new RestoreState(nextPhase, url, backup, askedMs, copy, tiers, newFencedBelow);
   }
 }

@@ -1,8 +1,8 @@
 package io.tidemark.internal.protocol.metadata;
 
-import org.jspecify.annotations.Nullable;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The part of the cluster's metadata that says whether the cluster may write to its backup folder
@@ -35,7 +35,7 @@ public record StoreOwnership(
       new StoreOwnership(List.of(new FencingToken(0, 0)), List.of(), List.of(), Status.NORMAL, "");
 
   /** The number of controller processes whose last fencing token is remembered. */
-  private static final int MAX_TERMS = 16;
+  private static final int MAX_TOKENS = 16;
 
   /**
    * A value that the controller writes to the store to claim the cluster's folder.
@@ -61,57 +61,67 @@ public record StoreOwnership(
   }
 
   /** Returns the newest fencing token that this cluster has recorded. */
-  public FencingToken mark() {
+  public FencingToken currentToken() {
     return marks.get(marks.size() - 1);
   }
 
-  /** Returns whether this cluster has issued a fencing token, which means that it has recorded the same or a later token of the same controller process. */
-  public boolean knows(FencingToken mark) {
-    return marks.stream().anyMatch(it -> it.term() == mark.term() && it.number() >= mark.number());
+  /**
+   * Returns whether this cluster has issued a fencing token, which means that it has recorded the
+   * same or a later token of the same controller process.
+   */
+  public boolean hasIssued(FencingToken token) {
+    return marks.stream()
+        .anyMatch(it -> it.term() == token.term() && it.number() >= token.number());
   }
 
   /** Returns whether the node process with this ID may write to the backup folder. */
-  public boolean admits(long process) {
-    return processes.contains(process);
+  public boolean mayWrite(long processId) {
+    return processes.contains(processId);
   }
 
   /** Returns a copy in which the current fencing token has at least this number. */
   public StoreOwnership advancedTo(long number) {
-    List<FencingToken> all = new ArrayList<>(marks);
-    all.set(all.size() - 1, new FencingToken(Math.max(number, mark().number()), mark().term()));
-    return new StoreOwnership(all, processes, addresses, standing, rival);
+    List<FencingToken> tokens = new ArrayList<>(marks);
+    tokens.set(
+        tokens.size() - 1,
+        new FencingToken(Math.max(number, currentToken().number()), currentToken().term()));
+    return new StoreOwnership(tokens, processes, addresses, standing, rival);
   }
 
   /**
-   * Returns a copy with the first token of a controller's new claim to the folder. No process may write yet.
+   * Returns a copy with the first token of a controller's new claim to the folder. No process may
+   * write yet.
    *
-   * @param stored the token that is currently in the store, which must not be forgotten; null for
-   *     none
+   * @param storedToken the token that is currently in the store, which must not be forgotten; null
+   *     for none
    */
-  public StoreOwnership beginning(FencingToken first, @Nullable FencingToken stored) {
-    List<FencingToken> all = new ArrayList<>(marks);
-    all.removeIf(it -> it.term() == first.term());
-    if (all.size() == MAX_TERMS) {
+  public StoreOwnership withNewClaim(FencingToken firstToken, @Nullable FencingToken storedToken) {
+    List<FencingToken> tokens = new ArrayList<>(marks);
+    tokens.removeIf(it -> it.term() == firstToken.term());
+    if (tokens.size() == MAX_TOKENS) {
       // Forgetting the token in the store would make it look like the token of another cluster.
-boolean isOldestInStore = stored != null && all.get(0).term() == stored.term();
-all.remove(isOldestInStore ? 1 : 0);
+      boolean isOldestInStore = storedToken != null && tokens.get(0).term() == storedToken.term();
+      tokens.remove(isOldestInStore ? 1 : 0);
     }
-    all.add(first);
-    return new StoreOwnership(all, List.of(), addresses, standing, rival);
+    tokens.add(firstToken);
+    return new StoreOwnership(tokens, List.of(), addresses, standing, rival);
   }
 
   /**
    * Returns a copy in which exactly these node processes may write to the backup folder.
    *
-   * @param otherCluster the address of a node in another cluster that wants the folder, or empty
+   * @param rivalAddress the address of a node in another cluster that wants the folder, or empty
    */
-  public StoreOwnership admitting(
-      List<Long> running, List<Integer> theirAddresses, String otherCluster) {
-    return new StoreOwnership(marks, running, theirAddresses, Status.NORMAL, otherCluster);
+  public StoreOwnership withWriters(
+      List<Long> processIds, List<Integer> addressHashes, String rivalAddress) {
+    return new StoreOwnership(marks, processIds, addressHashes, Status.NORMAL, rivalAddress);
   }
 
-  /** Returns the state after another cluster has taken over the folder, in which no process may write. */
-  public StoreOwnership fenced() {
+  /**
+   * Returns the state after another cluster has taken over the folder, in which no process may
+   * write.
+   */
+  public StoreOwnership asFenced() {
     return new StoreOwnership(marks, List.of(), addresses, Status.FENCED, "");
   }
 
@@ -119,12 +129,14 @@ all.remove(isOldestInStore ? 1 : 0);
    * Returns the state after a forced recovery of the quorum. A fenced cluster stays fenced, because
    * the folder holds another cluster's records under the same leader epochs.
    *
-   * @param registered the hashes of the nodes' addresses before the recovery. They are used if the
-   *     surviving node's metadata has never recorded a permission to write
+   * @param registeredAddresses the hashes of the nodes' addresses before the recovery. They are
+   *     used if the surviving node's metadata has never recorded a permission to write
    */
-  public StoreOwnership recovered(List<Integer> registered) {
-    if (standing == Status.FENCED) { return this; }
-List<Integer> knownAddresses = addresses.isEmpty() ? registered : addresses;
-return new StoreOwnership(marks, List.of(), knownAddresses, Status.RECOVERED, rival);
+  public StoreOwnership afterQuorumRecovery(List<Integer> registeredAddresses) {
+    if (standing == Status.FENCED) {
+      return this;
+    }
+    List<Integer> knownAddresses = addresses.isEmpty() ? registeredAddresses : addresses;
+    return new StoreOwnership(marks, List.of(), knownAddresses, Status.RECOVERED, rival);
   }
 }

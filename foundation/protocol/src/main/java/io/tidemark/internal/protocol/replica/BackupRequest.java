@@ -39,12 +39,13 @@ public sealed interface BackupRequest extends ReplicaRequest<BackupResponse> {
   record DescribeRestore(PartitionId partition, int leaderEpoch) implements BackupRequest {}
 
   @Override
-  default RequiredPermission access(String topic) {
+  default RequiredPermission requiredPermission(String topic) {
     return RequiredPermission.CLUSTER_ACTION;
   }
 
   @Override
-  default BackupResponse refused(ErrorCode error, CurrentLeader currentLeader, String reason) {
+  default BackupResponse errorResponse(
+      ErrorCode error, CurrentLeader currentLeader, String reason) {
     return new BackupResponse.Failed(error, reason);
   }
 }

@@ -36,8 +36,8 @@ public sealed interface BackupResponse extends ReplicaResponse {
       boolean sealed,
       ByteBuffer epochs)
       implements BackupResponse {
-    public LogOffsets withEpochs(ByteBuffer others) {
-      return new LogOffsets(startOffset, stableOffset, highWatermark, endOffset, sealed, others);
+    public LogOffsets withEpochs(ByteBuffer newEpochs) {
+      return new LogOffsets(startOffset, stableOffset, highWatermark, endOffset, sealed, newEpochs);
     }
   }
 
@@ -72,12 +72,14 @@ public sealed interface BackupResponse extends ReplicaResponse {
 
     /** Reports that the replica has restored its whole log, which ends at this offset. */
     public static RestoreProgress completeAt(long endOffset) {
-      return new RestoreProgress(endOffset, /* complete= */ true, /* lost= */ false, /* failure= */ "");
+      return new RestoreProgress(
+          endOffset, /* complete= */ true, /* lost= */ false, /* failure= */ "");
     }
 
     /** Reports that the replica has restored its log up to this offset, and is still copying. */
     public static RestoreProgress copyingAt(long endOffset) {
-      return new RestoreProgress(endOffset, /* complete= */ false, /* lost= */ false, /* failure= */ "");
+      return new RestoreProgress(
+          endOffset, /* complete= */ false, /* lost= */ false, /* failure= */ "");
     }
   }
 

@@ -16,12 +16,13 @@ import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 public record CompactRequest(PartitionId partition, int leaderEpoch)
     implements ReplicaRequest<CompactResponse> {
   @Override
-  public RequiredPermission access(String topic) {
+  public RequiredPermission requiredPermission(String topic) {
     return RequiredPermission.topic(Operation.ALTER, topic);
   }
 
   @Override
-  public CompactResponse refused(ErrorCode error, CurrentLeader currentLeader, String reason) {
+  public CompactResponse errorResponse(
+      ErrorCode error, CurrentLeader currentLeader, String reason) {
     return new CompactResponse(error, reason, 0, 0, currentLeader);
   }
 }

@@ -15,12 +15,12 @@ public record ConfirmEpochRequest(PartitionId partition, int leaderEpoch)
     implements ReplicaRequest<ConfirmEpochResponse> {
 
   @Override
-  public RequiredPermission access(String topic) {
+  public RequiredPermission requiredPermission(String topic) {
     return RequiredPermission.CLUSTER_ACTION;
   }
 
   @Override
-  public ConfirmEpochResponse refused(
+  public ConfirmEpochResponse errorResponse(
       ErrorCode error, FetchResponse.CurrentLeader currentLeader, String reason) {
     return ConfirmEpochResponse.failed(error);
   }

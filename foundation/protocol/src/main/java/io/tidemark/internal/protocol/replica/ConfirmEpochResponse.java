@@ -21,7 +21,9 @@ public record ConfirmEpochResponse(ErrorCode error, int replicaId, int leaderEpo
    * Returns whether the given replica has confirmed the given epoch. An error never confirms
    * anything, because code that knows nothing of the replica's epoch can also reject a request.
    */
-  public boolean confirms(int askedReplica, int askedEpoch) {
-    return error == ErrorCode.NONE && replicaId == askedReplica && leaderEpoch == askedEpoch;
+  public boolean confirms(int expectedReplicaId, int expectedEpoch) {
+    return error == ErrorCode.NONE
+        && replicaId == expectedReplicaId
+        && leaderEpoch == expectedEpoch;
   }
 }

@@ -18,12 +18,13 @@ public record CoordinatorRequest(PartitionId partition, TransactionRequest body)
   }
 
   @Override
-  public RequiredPermission access(String topic) {
-    return body.access();
+  public RequiredPermission requiredPermission(String topic) {
+    return body.requiredPermission();
   }
 
   @Override
-  public TransactionResponse refused(ErrorCode error, CurrentLeader currentLeader, String reason) {
-    return body.refused(error.isRetriable() ? ErrorCode.NOT_COORDINATOR : error, reason);
+  public TransactionResponse errorResponse(
+      ErrorCode error, CurrentLeader currentLeader, String reason) {
+    return body.errorResponse(error.isRetriable() ? ErrorCode.NOT_COORDINATOR : error, reason);
   }
 }

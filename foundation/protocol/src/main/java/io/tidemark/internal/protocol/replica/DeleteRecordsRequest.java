@@ -22,12 +22,12 @@ public record DeleteRecordsRequest(PartitionId partition, int leaderEpoch, long 
   }
 
   @Override
-  public RequiredPermission access(String topic) {
+  public RequiredPermission requiredPermission(String topic) {
     return RequiredPermission.topic(Operation.DELETE, topic);
   }
 
   @Override
-  public DeleteRecordsResponse refused(
+  public DeleteRecordsResponse errorResponse(
       ErrorCode error, FetchResponse.CurrentLeader currentLeader, String reason) {
     return DeleteRecordsResponse.failed(error, currentLeader);
   }

@@ -18,12 +18,13 @@ public record DescribeProducersRequest(PartitionId partition)
   }
 
   @Override
-  public RequiredPermission access(String topic) {
+  public RequiredPermission requiredPermission(String topic) {
     return RequiredPermission.topic(Operation.READ, topic);
   }
 
   @Override
-  public DescribeProducersResponse refused(ErrorCode error, CurrentLeader leader, String reason) {
+  public DescribeProducersResponse errorResponse(
+      ErrorCode error, CurrentLeader leader, String reason) {
     return new DescribeProducersResponse(error, List.of());
   }
 }

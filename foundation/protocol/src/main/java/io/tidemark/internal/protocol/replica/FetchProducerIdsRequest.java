@@ -15,12 +15,12 @@ public record FetchProducerIdsRequest(PartitionId partition, int leaderEpoch)
     implements ReplicaRequest<FetchProducerIdsResponse> {
 
   @Override
-  public RequiredPermission access(String topic) {
+  public RequiredPermission requiredPermission(String topic) {
     return RequiredPermission.CLUSTER_ACTION;
   }
 
   @Override
-  public FetchProducerIdsResponse refused(
+  public FetchProducerIdsResponse errorResponse(
       ErrorCode error, FetchResponse.CurrentLeader currentLeader, String reason) {
     return FetchProducerIdsResponse.failed(error);
   }

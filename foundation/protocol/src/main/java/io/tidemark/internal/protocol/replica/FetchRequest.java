@@ -54,13 +54,13 @@ public record FetchRequest(
   }
 
   /** Creates a request of the {@linkplain Fetcher.Consumer#DEFAULT default consumer}. */
-  public static FetchRequest reader(
+  public static FetchRequest forConsumer(
       PartitionId partition, int leaderEpoch, long offset, int maxWaitMs, int maxBytes) {
     return of(Fetcher.Consumer.DEFAULT, partition, leaderEpoch, offset, maxWaitMs, maxBytes);
   }
 
   /** Returns the same request for a sender whose last record has this epoch (KIP-320). */
-  public FetchRequest after(int epoch) {
+  public FetchRequest withLastFetchedEpoch(int epoch) {
     return new FetchRequest(
         fetcher, partition, leaderEpoch, fetchOffset, epoch, maxWaitMs, minBytes, maxBytes);
   }
@@ -88,14 +88,14 @@ public record FetchRequest(
   }
 
   @Override
-  public RequiredPermission access(String topic) {
+  public RequiredPermission requiredPermission(String topic) {
     return fetcher instanceof Fetcher.Follower
         ? RequiredPermission.CLUSTER_ACTION
         : RequiredPermission.topic(Operation.READ, topic);
   }
 
   @Override
-  public FetchResponse refused(
+  public FetchResponse errorResponse(
       ErrorCode error, FetchResponse.CurrentLeader currentLeader, String reason) {
     return FetchResponse.failed(error, currentLeader.leaderId(), currentLeader.leaderEpoch());
   }

@@ -1,10 +1,10 @@
 package io.tidemark.internal.protocol.replica;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.record.FileRegion;
 import java.nio.ByteBuffer;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A replica's response to a {@link FetchRequest}. It contains record batches, and the offsets that
@@ -41,7 +41,10 @@ public record FetchResponse(
     Archived archived)
     implements ReplicaResponse {
 
-  /** Creates a response whose records are in memory, for a log that is neither compacted nor archived. */
+  /**
+   * Creates a response whose records are in memory, for a log that is neither compacted nor
+   * archived.
+   */
   public FetchResponse(
       ErrorCode error,
       long highWatermark,
@@ -79,7 +82,9 @@ public record FetchResponse(
    *     supersedes; 0 when unknown
    */
   public record Cleaned(long highWatermark, long pass, long tombstonesRemovedBelow, long end) {
-    public static final Cleaned NONE = new Cleaned(/* highWatermark= */ 0, /* pass= */ 0, /* tombstonesRemovedBelow= */ 0, /* end= */ 0);
+    public static final Cleaned NONE =
+        new Cleaned(
+            /* highWatermark= */ 0, /* pass= */ 0, /* tombstonesRemovedBelow= */ 0, /* end= */ 0);
   }
 
   /**
@@ -98,7 +103,12 @@ public record FetchResponse(
      */
     public static final Archived NONE = new Archived(Long.MAX_VALUE, Long.MAX_VALUE, 0, -1);
 
-    public static final Archived UNKNOWN = new Archived(/* offset= */ 0, /* stableOffset= */ 0, /* localStartOffset= */ 0, /* lastRemoteEpoch= */ -1);
+    public static final Archived UNKNOWN =
+        new Archived(
+            /* offset= */ 0,
+            /* stableOffset= */ 0,
+            /* localStartOffset= */ 0,
+            /* lastRemoteEpoch= */ -1);
   }
 
   /** The end of the highest epoch that both logs may have in common. */
@@ -115,9 +125,15 @@ public record FetchResponse(
 
   public static FetchResponse failed(ErrorCode error, int leaderId, int leaderEpoch) {
     return new FetchResponse(
-        error, /* highWatermark= */ -1, /* lastStableOffset= */ -1, /* logStartOffset= */ -1, /* diverging= */ null,
+        error,
+        /* highWatermark= */ -1,
+        /* lastStableOffset= */ -1,
+        /* logStartOffset= */ -1,
+        /* diverging= */ null,
         new CurrentLeader(leaderId, leaderEpoch),
-        List.of(), /* preferredReadReplica= */ -1, NO_RECORDS);
+        List.of(),
+        /* preferredReadReplica= */ -1,
+        NO_RECORDS);
   }
 
   /** Creates a successful response without records, for a log without open transactions. */
@@ -127,13 +143,16 @@ public record FetchResponse(
         ErrorCode.NONE,
         highWatermark,
         highWatermark,
-        logStartOffset, /* diverging= */ null,
+        logStartOffset,
+        /* diverging= */ null,
         new CurrentLeader(leaderId, leaderEpoch),
-        List.of(), /* preferredReadReplica= */ -1, NO_RECORDS);
+        List.of(),
+        /* preferredReadReplica= */ -1,
+        NO_RECORDS);
   }
 
   /** Returns a copy that reports how far the replica has compacted its log. */
-  public FetchResponse with(Cleaned part) {
+  public FetchResponse with(Cleaned progress) {
     return new FetchResponse(
         error,
         highWatermark,
@@ -145,29 +164,34 @@ public record FetchResponse(
         preferredReadReplica,
         records,
         regions,
-        part,
+        progress,
         archived);
   }
 
   /** Returns a response that reports which part of the log is in the object store. */
-  public FetchResponse with(Archived part) {
-    if (part.equals(archived)) { return this; }
-return new FetchResponse(
-            error,
-            highWatermark,
-            lastStableOffset,
-            logStartOffset,
-            diverging,
-            currentLeader,
-            abortedTransactions,
-            preferredReadReplica,
-            records,
-            regions,
-            cleaned,
-            part);
+  public FetchResponse with(Archived progress) {
+    if (progress.equals(archived)) {
+      return this;
+    }
+    return new FetchResponse(
+        error,
+        highWatermark,
+        lastStableOffset,
+        logStartOffset,
+        diverging,
+        currentLeader,
+        abortedTransactions,
+        preferredReadReplica,
+        records,
+        regions,
+        cleaned,
+        progress);
   }
 
-  /** Returns a copy that tells the fetcher that its log diverges, and where the last epoch ends that both logs may share. */
+  /**
+   * Returns a copy that tells the fetcher that its log diverges, and where the last epoch ends that
+   * both logs may share.
+   */
   public FetchResponse divergingAt(int epoch, long endOffset) {
     return new FetchResponse(
         error,
@@ -185,7 +209,7 @@ return new FetchResponse(
   }
 
   /** Returns a copy that redirects the consumer to a closer replica (KIP-392). */
-  public FetchResponse preferring(int replica) {
+  public FetchResponse withPreferredReadReplica(int replica) {
     return new FetchResponse(
         error,
         highWatermark,
@@ -221,8 +245,10 @@ return new FetchResponse(
         archived);
   }
 
-  /** Returns a copy whose batches are sent directly from these file regions instead of from memory. */
-  public FetchResponse withRegions(List<FileRegion> stored) {
+  /**
+   * Returns a copy whose batches are sent directly from these file regions instead of from memory.
+   */
+  public FetchResponse withRegions(List<FileRegion> newRegions) {
     return new FetchResponse(
         error,
         highWatermark,
@@ -233,13 +259,13 @@ return new FetchResponse(
         abortedTransactions,
         preferredReadReplica,
         NO_RECORDS,
-        stored,
+        newRegions,
         cleaned,
         archived);
   }
 
   /** Returns the size of the batches, whether they are in memory or in file regions. */
   public int sizeInBytes() {
-    return records.remaining() + FileRegion.bytesOf(regions);
+    return records.remaining() + FileRegion.totalBytes(regions);
   }
 }

@@ -36,12 +36,12 @@ public record FetchSnapshotRequest(
   }
 
   @Override
-  public RequiredPermission access(String topic) {
+  public RequiredPermission requiredPermission(String topic) {
     return RequiredPermission.CLUSTER_ACTION;
   }
 
   @Override
-  public FetchSnapshotResponse refused(
+  public FetchSnapshotResponse errorResponse(
       ErrorCode error, FetchResponse.CurrentLeader currentLeader, String reason) {
     return FetchSnapshotResponse.failed(
         error, currentLeader.leaderId(), currentLeader.leaderEpoch());

@@ -42,7 +42,11 @@ public record FetchSnapshotResponse(
     return new FetchSnapshotResponse(
         error,
         new CurrentLeader(leaderId, leaderEpoch),
-        /* snapshotEnd= */ -1, /* snapshotEpoch= */ -1, /* voters= */ List.of(), /* size= */ 0, /* position= */ 0,
+        /* snapshotEnd= */ -1,
+        /* snapshotEpoch= */ -1,
+        /* voters= */ List.of(),
+        /* size= */ 0,
+        /* position= */ 0,
         ByteBuffer.allocate(0));
   }
 }

@@ -1,8 +1,8 @@
 package io.tidemark.internal.protocol.replica;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.IsolationLevel;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The sender of a {@link FetchRequest}, with the fields that only this kind of sender has. A
@@ -97,7 +97,7 @@ public sealed interface Fetcher {
      * Creates a partition's follower whose log starts at offset 0, and is durable and committed up
      * to the given offset.
      */
-    public static Follower at(int replicaId, long brokerEpoch, long offset) {
+    public static Follower caughtUpTo(int replicaId, long brokerEpoch, long offset) {
       return new Follower(
           replicaId, brokerEpoch, /* directoryId= */ null, offset, /* logStartOffset= */ 0, offset);
     }

@@ -65,12 +65,12 @@ public record ListOffsetsRequest(
   }
 
   @Override
-  public RequiredPermission access(String topic) {
+  public RequiredPermission requiredPermission(String topic) {
     return RequiredPermission.topic(Operation.DESCRIBE, topic);
   }
 
   @Override
-  public ListOffsetsResponse refused(
+  public ListOffsetsResponse errorResponse(
       ErrorCode error, FetchResponse.CurrentLeader currentLeader, String reason) {
     return ListOffsetsResponse.failed(error, currentLeader);
   }

@@ -24,7 +24,9 @@ public record ListOffsetsResponse(
     this(error, offset, timestamp, -1, currentLeader);
   }
 
-  /** Creates a successful response without a timestamp, for an offset such as the end of the log. */
+  /**
+   * Creates a successful response without a timestamp, for an offset such as the end of the log.
+   */
   public static ListOffsetsResponse of(long offset, FetchResponse.CurrentLeader currentLeader) {
     return new ListOffsetsResponse(ErrorCode.NONE, offset, -1, currentLeader);
   }

@@ -16,12 +16,12 @@ public record OffsetsForLeaderEpochRequest(PartitionId partition, int leaderEpoc
     implements ReplicaRequest<OffsetsForLeaderEpochResponse> {
 
   @Override
-  public RequiredPermission access(String topic) {
+  public RequiredPermission requiredPermission(String topic) {
     return RequiredPermission.topic(Operation.DESCRIBE, topic);
   }
 
   @Override
-  public OffsetsForLeaderEpochResponse refused(
+  public OffsetsForLeaderEpochResponse errorResponse(
       ErrorCode error, FetchResponse.CurrentLeader currentLeader, String reason) {
     return OffsetsForLeaderEpochResponse.failed(error);
   }

@@ -17,6 +17,11 @@ public record OffsetsForLeaderEpochResponse(
     implements ReplicaResponse {
 
   public static OffsetsForLeaderEpochResponse failed(ErrorCode error) {
-    return new OffsetsForLeaderEpochResponse(error, /* epoch= */ -1, /* endOffset= */ -1, /* logStartOffset= */ -1, /* logEndOffset= */ -1);
+    return new OffsetsForLeaderEpochResponse(
+        error,
+        /* epoch= */ -1,
+        /* endOffset= */ -1,
+        /* logStartOffset= */ -1,
+        /* logEndOffset= */ -1);
   }
 }

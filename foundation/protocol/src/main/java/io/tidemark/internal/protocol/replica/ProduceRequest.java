@@ -1,6 +1,5 @@
 package io.tidemark.internal.protocol.replica;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Acks;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
@@ -8,6 +7,7 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.TransactionalProducer;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Asks a partition's leader to append record batches to its log.
@@ -46,7 +46,15 @@ public record ProduceRequest(
       Acks acks,
       ByteBuffer batches,
       @Nullable TransactionalProducer transaction) {
-    this(partition, leaderEpoch, acks, batches, transaction, /* checked= */ false, /* received= */ false, ANY_OFFSET);
+    this(
+        partition,
+        leaderEpoch,
+        acks,
+        batches,
+        transaction,
+        /* checked= */ false,
+        /* received= */ false,
+        ANY_OFFSET);
   }
 
   /** Creates a request that is not part of a transaction. */
@@ -59,21 +67,45 @@ public record ProduceRequest(
     this(partition, -1, acks, batches);
   }
 
-  /** Returns a copy with a batch that is already validated, so the leader need not validate it again. */
-  public ProduceRequest withChecked(ByteBuffer batch) {
+  /**
+   * Returns a copy with a batch that is already validated, so the leader need not validate it
+   * again.
+   */
+  public ProduceRequest withValidatedBatch(ByteBuffer batch) {
     return new ProduceRequest(
-        partition, leaderEpoch, acks, batch, transaction, /* checked= */ true, /* received= */ false, expectedOffset);
+        partition,
+        leaderEpoch,
+        acks,
+        batch,
+        transaction,
+        /* checked= */ true,
+        /* received= */ false,
+        expectedOffset);
   }
 
-  public ProduceRequest withBatches(ByteBuffer others) {
+  public ProduceRequest withBatches(ByteBuffer newBatches) {
     return new ProduceRequest(
-        partition, leaderEpoch, acks, others, transaction, /* checked= */ false, /* received= */ false, expectedOffset);
+        partition,
+        leaderEpoch,
+        acks,
+        newBatches,
+        transaction,
+        /* checked= */ false,
+        /* received= */ false,
+        expectedOffset);
   }
 
   /** Returns a copy whose batches are in a network buffer that the leader may modify and keep. */
-  public ProduceRequest withReceived(ByteBuffer frame) {
+  public ProduceRequest withReceivedBatches(ByteBuffer frame) {
     return new ProduceRequest(
-        partition, leaderEpoch, acks, frame, transaction, /* checked= */ false, /* received= */ true, expectedOffset);
+        partition,
+        leaderEpoch,
+        acks,
+        frame,
+        transaction,
+        /* checked= */ false,
+        /* received= */ true,
+        expectedOffset);
   }
 
   public ProduceRequest withExpectedOffset(long offset) {
@@ -86,12 +118,12 @@ public record ProduceRequest(
   }
 
   @Override
-  public RequiredPermission access(String topic) {
+  public RequiredPermission requiredPermission(String topic) {
     return RequiredPermission.topic(Operation.WRITE, topic);
   }
 
   @Override
-  public ProduceResponse refused(
+  public ProduceResponse errorResponse(
       ErrorCode error, FetchResponse.CurrentLeader currentLeader, String reason) {
     return ProduceResponse.failed(
         error, currentLeader.leaderId(), currentLeader.leaderEpoch(), reason);

@@ -17,12 +17,12 @@ public record PushHighWatermarkRequest(PartitionId partition)
   }
 
   @Override
-  public RequiredPermission access(String topic) {
+  public RequiredPermission requiredPermission(String topic) {
     return RequiredPermission.CLUSTER_ACTION;
   }
 
   @Override
-  public PushHighWatermarkResponse refused(
+  public PushHighWatermarkResponse errorResponse(
       ErrorCode error, FetchResponse.CurrentLeader currentLeader, String reason) {
     return new PushHighWatermarkResponse(error);
   }

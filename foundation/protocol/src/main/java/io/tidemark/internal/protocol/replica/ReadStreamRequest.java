@@ -23,7 +23,10 @@ import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 public record ReadStreamRequest(PartitionId partition, StreamWalk walk, int maxWaitMs)
     implements ReplicaRequest<ReadStreamResponse> {
 
-  /** Creates a request without a timeout for a caller on the replica's own node, which never gives up waiting for the response. */
+  /**
+   * Creates a request without a timeout for a caller on the replica's own node, which never gives
+   * up waiting for the response.
+   */
   public ReadStreamRequest(PartitionId partition, StreamWalk walk) {
     this(partition, walk, Integer.MAX_VALUE);
   }
@@ -34,12 +37,12 @@ public record ReadStreamRequest(PartitionId partition, StreamWalk walk, int maxW
   }
 
   @Override
-  public RequiredPermission access(String topic) {
+  public RequiredPermission requiredPermission(String topic) {
     return RequiredPermission.topic(Operation.READ, topic);
   }
 
   @Override
-  public ReadStreamResponse refused(ErrorCode error, CurrentLeader leader, String reason) {
+  public ReadStreamResponse errorResponse(ErrorCode error, CurrentLeader leader, String reason) {
     return ReadStreamResponse.failed(error);
   }
 }

@@ -1,9 +1,9 @@
 package io.tidemark.internal.protocol.replica;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.StreamPage;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One page of the records with one key, in response to a {@link ReadStreamRequest}.
@@ -14,7 +14,8 @@ public record ReadStreamResponse(ErrorCode error, StreamPage page) implements Re
   /**
    * Creates the response for the result of {@code StreamWalk.read}.
    *
-   * @param page the records that were read, or null if a link points to a record that does not exist
+   * @param page the records that were read, or null if a link points to a record that does not
+   *     exist
    */
   public static ReadStreamResponse of(@Nullable StreamPage page) {
     return page == null
@@ -28,6 +29,6 @@ public record ReadStreamResponse(ErrorCode error, StreamPage page) implements Re
 
   public ReadStreamResponse withBatch(ByteBuffer batch) {
     return new ReadStreamResponse(
-        error, new StreamPage(page.offset(), page.next(), page.minOffset(), batch));
+        error, new StreamPage(page.offset(), page.nextOffset(), page.minOffset(), batch));
   }
 }

@@ -42,7 +42,7 @@ public sealed interface ReplicaRequest<A extends ReplicaResponse> extends Reques
    *
    * @param topic name of the partition's topic; empty when unknown
    */
-  RequiredPermission access(String topic);
+  RequiredPermission requiredPermission(String topic);
 
   /**
    * Creates the response that rejects this request, which has then had no effect.
@@ -50,10 +50,10 @@ public sealed interface ReplicaRequest<A extends ReplicaResponse> extends Reques
    * @param currentLeader the leader that the responding replica knows
    * @param reason a human-readable error message, which some types of response omit
    */
-  A refused(ErrorCode error, CurrentLeader currentLeader, String reason);
+  A errorResponse(ErrorCode error, CurrentLeader currentLeader, String reason);
 
   @Override
-  default A refused(ErrorCode error, String reason) {
-    return refused(error, CurrentLeader.UNKNOWN, reason);
+  default A errorResponse(ErrorCode error, String reason) {
+    return errorResponse(error, CurrentLeader.UNKNOWN, reason);
   }
 }

@@ -29,7 +29,7 @@ public sealed interface SessionRequest extends ForwardedRequest<SessionResponse>
   int IDLE_REPLY_BYTES = 16 << 10;
 
   /** The time after which a replica responds to a watch even if nothing has changed. */
-  long WATCH_NANOS = SECONDS.toNanos(3);
+  long WATCH_TIMEOUT_NANOS = SECONDS.toNanos(3);
 
   /** The number of watches on one partition at which a client or a replica rejects new ones. */
   int MAX_WATCHES = 20_000;
@@ -45,7 +45,7 @@ public sealed interface SessionRequest extends ForwardedRequest<SessionResponse>
    */
   record OpenSession(PartitionId partition, long secret) implements SessionRequest {
     @Override
-    public RequiredPermission access(String topic) {
+    public RequiredPermission requiredPermission(String topic) {
       return permissionToWrite(topic);
     }
   }
@@ -70,25 +70,25 @@ public sealed interface SessionRequest extends ForwardedRequest<SessionResponse>
       ByteBuffer payload)
       implements SessionRequest {
     @Override
-    public RunCommands after(long nanos) {
+    public RunCommands minusElapsed(long elapsedNanos) {
       return new RunCommands(
           partition,
           session,
           secret,
           firstSequence,
           acknowledgedBelow,
-          timesLeft.after(nanos),
+          timesLeft.minusElapsed(elapsedNanos),
           payload);
     }
 
     @Override
-    public RunCommands withPayload(ByteBuffer other) {
+    public RunCommands withPayload(ByteBuffer newPayload) {
       return new RunCommands(
-          partition, session, secret, firstSequence, acknowledgedBelow, timesLeft, other);
+          partition, session, secret, firstSequence, acknowledgedBelow, timesLeft, newPayload);
     }
 
     @Override
-    public RequiredPermission access(String topic) {
+    public RequiredPermission requiredPermission(String topic) {
       return permissionToWrite(topic);
     }
   }
@@ -104,12 +104,12 @@ public sealed interface SessionRequest extends ForwardedRequest<SessionResponse>
   record RunQueries(PartitionId partition, boolean linearizable, long minOffset, ByteBuffer payload)
       implements SessionRequest {
     @Override
-    public RunQueries withPayload(ByteBuffer other) {
-      return new RunQueries(partition, linearizable, minOffset, other);
+    public RunQueries withPayload(ByteBuffer newPayload) {
+      return new RunQueries(partition, linearizable, minOffset, newPayload);
     }
 
     @Override
-    public RequiredPermission access(String topic) {
+    public RequiredPermission requiredPermission(String topic) {
       return RequiredPermission.topic(Operation.READ, topic);
     }
   }
@@ -124,12 +124,12 @@ public sealed interface SessionRequest extends ForwardedRequest<SessionResponse>
   record WatchQuery(PartitionId partition, long fromOffset, ByteBuffer payload)
       implements SessionRequest {
     @Override
-    public WatchQuery withPayload(ByteBuffer other) {
-      return new WatchQuery(partition, fromOffset, other);
+    public WatchQuery withPayload(ByteBuffer newPayload) {
+      return new WatchQuery(partition, fromOffset, newPayload);
     }
 
     @Override
-    public RequiredPermission access(String topic) {
+    public RequiredPermission requiredPermission(String topic) {
       return RequiredPermission.topic(Operation.READ, topic);
     }
   }
@@ -144,8 +144,8 @@ public sealed interface SessionRequest extends ForwardedRequest<SessionResponse>
   record QueryPeer(PartitionId partition, long minOffset, ByteBuffer payload)
       implements SessionRequest {
     @Override
-    public QueryPeer withPayload(ByteBuffer other) {
-      return new QueryPeer(partition, minOffset, other);
+    public QueryPeer withPayload(ByteBuffer newPayload) {
+      return new QueryPeer(partition, minOffset, newPayload);
     }
   }
 
@@ -165,23 +165,23 @@ public sealed interface SessionRequest extends ForwardedRequest<SessionResponse>
    */
   record DeliverMessages(PartitionId partition, ByteBuffer payload) implements SessionRequest {
     @Override
-    public DeliverMessages withPayload(ByteBuffer other) {
-      return new DeliverMessages(partition, other);
+    public DeliverMessages withPayload(ByteBuffer newPayload) {
+      return new DeliverMessages(partition, newPayload);
     }
   }
 
   /** Returns the encoded commands, queries or messages, which are sent without being copied. */
   default ByteBuffer payload() {
-    return LengthPrefixedList.NONE;
+    return LengthPrefixedList.EMPTY;
   }
 
   /** Returns a copy with another payload, or this request if its type has none. */
-  default SessionRequest withPayload(ByteBuffer other) {
+  default SessionRequest withPayload(ByteBuffer newPayload) {
     return this;
   }
 
   /** Returns this request with its timeouts, if any, shortened by the time that it has waited. */
-  default SessionRequest after(long nanos) {
+  default SessionRequest minusElapsed(long elapsedNanos) {
     return this;
   }
 
@@ -190,22 +190,24 @@ public sealed interface SessionRequest extends ForwardedRequest<SessionResponse>
     return -1;
   }
 
-  /** Returns the permission that only nodes have. The requests that clients may send override this. */
+  /**
+   * Returns the permission that only nodes have. The requests that clients may send override this.
+   */
   @Override
-  default RequiredPermission access(String topic) {
+  default RequiredPermission requiredPermission(String topic) {
     return RequiredPermission.CLUSTER_ACTION;
   }
 
   private static RequiredPermission permissionToWrite(String topic) {
     // Writing to a journal needs a node's permission, because an event names the serializer and
     // the class that the nodes use to read it.
-    return TopicName.isOfJournal(topic)
+    return TopicName.isJournalTopic(topic)
         ? RequiredPermission.CLUSTER_ACTION
         : RequiredPermission.topic(Operation.WRITE, topic);
   }
 
   @Override
-  default SessionResponse refused(
+  default SessionResponse errorResponse(
       ErrorCode error, FetchResponse.CurrentLeader currentLeader, String reason) {
     return SessionResponse.failed(error, reason);
   }

@@ -60,6 +60,6 @@ public sealed interface SessionResponse extends ReplicaResponse {
 
   /** Returns the length-prefixed replies. Only {@link Replied} has any. */
   default ByteBuffer replies() {
-    return LengthPrefixedList.NONE;
+    return LengthPrefixedList.EMPTY;
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.internal.protocol.replica;
 
 import static java.util.concurrent.TimeUnit.MINUTES;
+
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.common.Acl.Operation;
@@ -29,17 +30,17 @@ public sealed interface TransactionRequest extends Request<TransactionResponse> 
   String transactionalId();
 
   /** Returns the partition of {@code __transaction_state} whose leader handles this request. */
-  default int partitionOf(int partitions) {
-    return Math.floorMod(transactionalId().hashCode(), partitions);
+  default int coordinatorPartition(int partitionCount) {
+    return Math.floorMod(transactionalId().hashCode(), partitionCount);
   }
 
   /** Returns the permission that the sender of this request needs. */
-  default RequiredPermission access() {
+  default RequiredPermission requiredPermission() {
     return RequiredPermission.transactionalId(Operation.WRITE, transactionalId());
   }
 
   @Override
-  default TransactionResponse refused(ErrorCode error, String reason) {
+  default TransactionResponse errorResponse(ErrorCode error, String reason) {
     return new TransactionResponse.Failed(error, reason);
   }
 
@@ -66,8 +67,8 @@ public sealed interface TransactionRequest extends Request<TransactionResponse> 
       this(producer, timeoutMs, instance, owner, ProducerIds.NO_PRINCIPAL);
     }
 
-    public InitProducer by(int caller) {
-      return new InitProducer(producer, timeoutMs, instance, owner, caller);
+    public InitProducer withPrincipal(int principalHash) {
+      return new InitProducer(producer, timeoutMs, instance, owner, principalHash);
     }
 
     @Override
@@ -85,9 +86,14 @@ public sealed interface TransactionRequest extends Request<TransactionResponse> 
   record AddPartitions(
       TransactionalProducer producer, List<PartitionId> partitions, boolean verifyOnly)
       implements TransactionRequest {
-    /** Creates the request that a partition's leader sends before it appends a transaction's first batch. For a Kafka client from before KIP-890, which adds its partitions itself, the request only verifies that. */
-    public static AddPartitions before(TransactionalProducer producer, PartitionId written) {
-      return new AddPartitions(producer, List.of(written), producer.legacy());
+    /**
+     * Creates the request that a partition's leader sends before it appends a transaction's first
+     * batch. For a Kafka client from before KIP-890, which adds its partitions itself, the request
+     * only verifies that.
+     */
+    public static AddPartitions forFirstWrite(
+        TransactionalProducer producer, PartitionId partition) {
+      return new AddPartitions(producer, List.of(partition), producer.legacy());
     }
 
     @Override
@@ -96,14 +102,14 @@ public sealed interface TransactionRequest extends Request<TransactionResponse> 
     }
 
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.CLUSTER_ACTION;
     }
   }
 
   /**
-   * Commits or aborts the open transaction. The coordinator responds when the decision is durable, before the markers are
-   * written.
+   * Commits or aborts the open transaction. The coordinator responds when the decision is durable,
+   * before the markers are written.
    */
   record EndTransaction(TransactionalProducer producer, boolean commit)
       implements TransactionRequest {
@@ -115,7 +121,7 @@ public sealed interface TransactionRequest extends Request<TransactionResponse> 
 
   record DescribeTransaction(String transactionalId) implements TransactionRequest {
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.transactionalId(Operation.DESCRIBE, transactionalId);
     }
   }
@@ -131,12 +137,12 @@ public sealed interface TransactionRequest extends Request<TransactionResponse> 
     }
 
     @Override
-    public int partitionOf(int partitions) {
+    public int coordinatorPartition(int partitionCount) {
       return partition;
     }
 
     @Override
-    public RequiredPermission access() {
+    public RequiredPermission requiredPermission() {
       return RequiredPermission.CLUSTER_ACTION;
     }
   }

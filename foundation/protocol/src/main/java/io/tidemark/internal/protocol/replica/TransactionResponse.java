@@ -25,11 +25,11 @@ public sealed interface TransactionResponse extends ReplicaResponse {
      * is reported as a non-fatal error, so that the producer aborts, and then learns whether it was
      * replaced or its transaction has timed out.
      *
-     * @param retry the error that makes the producer repeat the write
+     * @param retriableError the error that makes the producer repeat the write
      */
-    public ErrorCode errorOfWrite(ErrorCode retry) {
+    public ErrorCode toWriteError(ErrorCode retriableError) {
       if (error.isRetriable()) {
-        return retry;
+        return retriableError;
       }
       return error == ErrorCode.PRODUCER_FENCED ? ErrorCode.INVALID_PRODUCER_EPOCH : error;
     }

@@ -14,12 +14,12 @@ public record WakeFollowerRequest(PartitionId partition, int leaderEpoch)
     implements ReplicaRequest<WakeFollowerResponse> {
 
   @Override
-  public RequiredPermission access(String topic) {
+  public RequiredPermission requiredPermission(String topic) {
     return RequiredPermission.CLUSTER_ACTION;
   }
 
   @Override
-  public WakeFollowerResponse refused(
+  public WakeFollowerResponse errorResponse(
       ErrorCode error, FetchResponse.CurrentLeader currentLeader, String reason) {
     return new WakeFollowerResponse(error);
   }

@@ -17,7 +17,7 @@ import io.tidemark.internal.record.TransactionMarker;
 public record WriteMarkerRequest(PartitionId partition, TransactionMarker marker, boolean legacy)
     implements ReplicaRequest<ProduceResponse> {
   /** Returns whether the marker may end a transaction of this producer epoch (KIP-890). */
-  public boolean mayEnd(short producerEpoch) {
+  public boolean mayEndTransactionOf(short producerEpoch) {
     return marker.producerEpoch() > producerEpoch
         || (legacy && marker.producerEpoch() == producerEpoch);
   }
@@ -28,12 +28,12 @@ public record WriteMarkerRequest(PartitionId partition, TransactionMarker marker
   }
 
   @Override
-  public RequiredPermission access(String topic) {
+  public RequiredPermission requiredPermission(String topic) {
     return RequiredPermission.CLUSTER_ACTION;
   }
 
   @Override
-  public ProduceResponse refused(ErrorCode error, CurrentLeader leader, String reason) {
+  public ProduceResponse errorResponse(ErrorCode error, CurrentLeader leader, String reason) {
     return ProduceResponse.failed(error, leader.leaderId(), leader.leaderEpoch(), reason);
   }
 }

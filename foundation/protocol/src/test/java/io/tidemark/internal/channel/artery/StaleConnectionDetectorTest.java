@@ -23,15 +23,20 @@ class StaleConnectionDetectorTest {
   void connections_to_a_replaced_process_are_reported_once() {
     useOldProcess();
 
-    assertEquals(List.of("control"), detector.ofReplacedProcess(NEW_PROCESS, false, CONTROL, HOUR));
-    assertEquals(List.of(), detector.ofReplacedProcess(NEW_PROCESS, false, CONTROL, 2 * HOUR));
+    assertEquals(
+        List.of("control"),
+        detector.findConnectionsToReplacedProcess(NEW_PROCESS, false, CONTROL, HOUR));
+    assertEquals(
+        List.of(),
+        detector.findConnectionsToReplacedProcess(NEW_PROCESS, false, CONTROL, 2 * HOUR));
   }
 
   @Test
   void connections_to_a_paused_process_stay_open() {
     useOldProcess();
 
-    assertEquals(List.of(), detector.ofReplacedProcess(OLD_PROCESS, false, CONTROL, HOUR));
+    assertEquals(
+        List.of(), detector.findConnectionsToReplacedProcess(OLD_PROCESS, false, CONTROL, HOUR));
   }
 
   @Test
@@ -39,16 +44,18 @@ class StaleConnectionDetectorTest {
     useOldProcess();
 
     assertEquals(
-        List.of(), detector.ofReplacedProcess(NEW_PROCESS, true, CONTROL, MIN_AGE_NANOS - 1));
+        List.of(),
+        detector.findConnectionsToReplacedProcess(NEW_PROCESS, true, CONTROL, MIN_AGE_NANOS - 1));
   }
 
   @Test
   void the_connection_that_waits_for_the_handshake_of_a_slowly_starting_process_stays_open() {
     useOldProcess();
-    detector.ofReplacedProcess(OLD_PROCESS, false, Set.of("reopened"), 1);
+    detector.findConnectionsToReplacedProcess(OLD_PROCESS, false, Set.of("reopened"), 1);
 
     assertEquals(
-        List.of(), detector.ofReplacedProcess(NEW_PROCESS, false, Set.of("reopened"), HOUR));
+        List.of(),
+        detector.findConnectionsToReplacedProcess(NEW_PROCESS, false, Set.of("reopened"), HOUR));
   }
 
   @Test
@@ -64,15 +71,17 @@ class StaleConnectionDetectorTest {
     Map<String, String> open = Map.of("control", "10.0.0.2", "ordinary", "10.0.0.1");
 
     assertEquals(
-        List.of("ordinary"), detector.toFormerAddresses(open, Set.of("10.0.0.2", "10.0.0.3")));
+        List.of("ordinary"),
+        detector.findConnectionsToFormerAddresses(open, Set.of("10.0.0.2", "10.0.0.3")));
   }
 
   @Test
   void a_stale_dns_answer_closes_no_connection_to_the_address_at_which_the_peer_responds() {
     Map<String, String> open = reopenOneStreamAtAStaleAddress();
 
-    assertEquals(List.of(), detector.toFormerAddresses(open, Set.of("10.0.0.1")));
-    assertEquals(List.of("large"), detector.toFormerAddresses(open, Set.of("10.0.0.2")));
+    assertEquals(List.of(), detector.findConnectionsToFormerAddresses(open, Set.of("10.0.0.1")));
+    assertEquals(
+        List.of("large"), detector.findConnectionsToFormerAddresses(open, Set.of("10.0.0.2")));
   }
 
   @Test
@@ -80,15 +89,17 @@ class StaleConnectionDetectorTest {
     Map<String, String> open = reopenOneStreamAtAStaleAddress();
     detector.recordAddresses(false, Set.copyOf(open.values()), 2 * HOUR);
 
-    assertEquals(List.of("control"), detector.toFormerAddresses(open, Set.of("10.0.0.1")));
+    assertEquals(
+        List.of("control"), detector.findConnectionsToFormerAddresses(open, Set.of("10.0.0.1")));
   }
 
   @Test
   void dns_overrides_the_last_responsive_address_after_a_handshake_with_a_new_process() {
     Map<String, String> open = reopenOneStreamAtAStaleAddress();
-    detector.ofReplacedProcess(NEW_PROCESS, true, open.keySet(), 2 * HOUR);
+    detector.findConnectionsToReplacedProcess(NEW_PROCESS, true, open.keySet(), 2 * HOUR);
 
-    assertEquals(List.of("control"), detector.toFormerAddresses(open, Set.of("10.0.0.1")));
+    assertEquals(
+        List.of("control"), detector.findConnectionsToFormerAddresses(open, Set.of("10.0.0.1")));
   }
 
   private Map<String, String> reopenOneStreamAtAStaleAddress() {
@@ -101,11 +112,13 @@ class StaleConnectionDetectorTest {
 
   @Test
   void a_failed_dns_lookup_closes_no_connection() {
-    assertEquals(List.of(), detector.toFormerAddresses(Map.of("control", "10.0.0.1"), Set.of()));
+    assertEquals(
+        List.of(),
+        detector.findConnectionsToFormerAddresses(Map.of("control", "10.0.0.1"), Set.of()));
   }
 
   private void useOldProcess() {
-    detector.ofReplacedProcess(OLD_PROCESS, false, CONTROL, 0);
-    detector.ofReplacedProcess(OLD_PROCESS, true, CONTROL, 0);
+    detector.findConnectionsToReplacedProcess(OLD_PROCESS, false, CONTROL, 0);
+    detector.findConnectionsToReplacedProcess(OLD_PROCESS, true, CONTROL, 0);
   }
 }

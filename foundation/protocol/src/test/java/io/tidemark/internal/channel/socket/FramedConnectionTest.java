@@ -18,17 +18,17 @@ class FramedConnectionTest {
         var server = ServerSocketChannel.open().bind(new InetSocketAddress("127.0.0.1", 0));
         var peer = SocketChannel.open(server.getLocalAddress())) {
       // An unframed connection sends no pings, which would also write the waiting frames.
-      FramedConnection.Unframed ignore = bytes -> {};
+      FramedConnection.UnframedHandler ignore = bytes -> {};
       var connection = new FramedConnection(server.accept(), /* tls= */ null, fault -> {});
-      connection.join(loop);
-      connection.greet(ignore, /* target= */ null);
+      connection.registerWith(loop);
+      connection.startHandshake(ignore, /* target= */ null);
       connection.open(loop, ignore, /* maxFrameBytes= */ 1);
       long idleBytes = connection.bufferedBytes();
 
       Trampoline.run(
           () -> {
-            connection.send(FrameFormat.ref("first"));
-            connection.send(FrameFormat.ref("last"));
+            connection.send(FrameFormat.encodeRef("first"));
+            connection.send(FrameFormat.encodeRef("last"));
             assertThat(connection.bufferedBytes()).isGreaterThan(idleBytes);
             connection.close("the test has ended");
           });

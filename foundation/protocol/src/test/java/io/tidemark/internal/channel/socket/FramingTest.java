@@ -27,11 +27,11 @@ class FramingTest {
   private static final int MAX_FRAME = 1 << 20;
 
   /** Takes as much as it likes at a time; often nothing. */
-  private static final class Stingy implements WritableByteChannel {
+  private static final class PartialWriteChannel implements WritableByteChannel {
     private final Random random;
     private final ByteArrayOutputStream taken = new ByteArrayOutputStream();
 
-    Stingy(Random random) {
+    PartialWriteChannel(Random random) {
       this.random = random;
     }
 
@@ -54,11 +54,11 @@ class FramingTest {
   }
 
   /** Gives as much as it likes at a time, until the end. */
-  private static final class Trickle implements ReadableByteChannel {
+  private static final class PartialReadChannel implements ReadableByteChannel {
     private final Random random;
     private final ByteBuffer left;
 
-    Trickle(Random random, byte[] bytes) {
+    PartialReadChannel(Random random, byte[] bytes) {
       this.random = random;
       this.left = ByteBuffer.wrap(bytes);
     }
@@ -88,7 +88,7 @@ class FramingTest {
     for (long seed = FIRST_SEED; seed < FIRST_SEED + RUNS; seed++) {
       Random random = new Random(seed);
       List<ByteBuffer> sent = new ArrayList<>();
-      Stingy socket = new Stingy(random);
+      PartialWriteChannel socket = new PartialWriteChannel(random);
       SocketWriteQueue outbox = new SocketWriteQueue(socket, null);
       boolean hasTurn = false;
       for (int i = 0; i < 40; i++) {
@@ -106,7 +106,8 @@ class FramingTest {
       }
       List<ByteBuffer> got = new ArrayList<>();
       FrameReader inbox =
-          new FrameReader(new Trickle(random, socket.taken.toByteArray())::read, MAX_FRAME);
+          new FrameReader(
+              new PartialReadChannel(random, socket.taken.toByteArray())::read, MAX_FRAME);
       assertThrows(
           EOFException.class,
           () -> {
@@ -122,9 +123,10 @@ class FramingTest {
   void a_frame_length_out_of_range_is_rejected_with_the_length_in_the_error() {
     for (int length : new int[] {0, -1, Integer.MIN_VALUE, MAX_FRAME + 1, Integer.MAX_VALUE}) {
       byte[] bytes = ByteBuffer.allocate(8).putInt(length).array();
-      FrameReader inbox = new FrameReader(new Trickle(new Random(1), bytes)::read, MAX_FRAME);
+      FrameReader inbox =
+          new FrameReader(new PartialReadChannel(new Random(1), bytes)::read, MAX_FRAME);
 
-      IllegalArgumentException refused =
+      IllegalArgumentException rejection =
           assertThrows(
               IllegalArgumentException.class,
               () -> {
@@ -133,14 +135,14 @@ class FramingTest {
                 }
               });
 
-      assertTrue(refused.getMessage().contains(String.valueOf(length)), refused.getMessage());
+      assertTrue(rejection.getMessage().contains(String.valueOf(length)), rejection.getMessage());
     }
   }
 
   @Test
   @Tag("long")
   void a_peer_that_does_not_read_cannot_exhaust_memory() throws IOException {
-    Stingy none = new Stingy(new Random(1));
+    PartialWriteChannel none = new PartialWriteChannel(new Random(1));
     SocketWriteQueue outbox = new SocketWriteQueue(none, null);
     ByteBuffer mebibyte = ByteBuffer.allocate(1 << 20);
     int taken = 0;
@@ -166,13 +168,24 @@ class FramingTest {
             "akka://b@host:2",
             "nonce",
             new ProtocolVersions(3, 200),
-            new NodeIdentity(/* cluster= */ new UUID(1, 2), /* generation= */ 3, /* restoredFrom= */ null, /* id= */ 4, /* directory= */ new UUID(5, 6), "host:1", /* voters= */ List.of(7, 8), /* endOffset= */ 9, new NodeIdentity.Registered(/* epoch= */ 10, /* process= */ 11, /* address= */ 12, /* until= */ 13)));
-    ByteBuffer body = FrameFormat.hello(hello).head().position(5).slice();
+            new NodeIdentity(
+                /* cluster= */ new UUID(1, 2),
+                /* generation= */ 3,
+                /* restoredFrom= */ null,
+                /* id= */ 4,
+                /* directory= */ new UUID(5, 6),
+                "host:1",
+                /* voters= */ List.of(7, 8),
+                /* endOffset= */ 9,
+                new NodeIdentity.Registered(
+                    /* epoch= */ 10, /* process= */ 11, /* address= */ 12, /* until= */ 13)));
+    ByteBuffer body = FrameFormat.encodeHello(hello).head().position(5).slice();
 
     assertEquals(hello, FrameFormat.decodeHello(body.duplicate()));
     assertThrows(RuntimeException.class, () -> FrameFormat.decodeHello(body.duplicate().limit(20)));
     assertThrows(
-        RuntimeException.class, () -> FrameFormat.decodeHello(ByteBuffer.wrap("GET / H".getBytes())));
+        RuntimeException.class,
+        () -> FrameFormat.decodeHello(ByteBuffer.wrap("GET / H".getBytes())));
   }
 
   @Test
@@ -190,8 +203,8 @@ class FramingTest {
     SocketWriteQueue outbox = new SocketWriteQueue(null, null);
     FrameFormat.Frame half =
         new FrameFormat.Frame(
-            FrameFormat.NOTHING,
-            FrameFormat.NOTHING,
+            FrameFormat.EMPTY_BUFFER,
+            FrameFormat.EMPTY_BUFFER,
             List.of(new FileRegion(null, 0, (int) SocketWriteQueue.MAX_BYTES / 2)));
 
     assertEquals(

@@ -49,12 +49,21 @@ class CborCodecTest {
   void a_later_release_reads_data_that_lacks_its_new_fields() {
     byte[] old = TODAY.encode(new Placed("a", new Point(1, 2)));
 
-    assertEquals(new PlacedLater("a", new PointLater(1, 2, /* unit= */ ""), /* labels= */ List.of(), /* weight= */ 0), LATER.decode(old));
+    assertEquals(
+        new PlacedLater(
+            "a", new PointLater(1, 2, /* unit= */ ""), /* labels= */ List.of(), /* weight= */ 0),
+        LATER.decode(old));
   }
 
   @Test
   void fields_of_a_later_release_are_skipped() {
-    byte[] later = LATER.encode(new PlacedLater("a", new PointLater(1, 2, /* unit= */ "m"), /* labels= */ List.of("b"), /* weight= */ 3));
+    byte[] later =
+        LATER.encode(
+            new PlacedLater(
+                "a",
+                new PointLater(1, 2, /* unit= */ "m"),
+                /* labels= */ List.of("b"),
+                /* weight= */ 3));
 
     assertEquals(new Placed("a", new Point(1, 2)), TODAY.decode(later));
   }
@@ -64,9 +73,9 @@ class CborCodecTest {
       a_record_kind_from_a_later_release_fails_with_a_newer_format_exception_that_names_the_kind() {
     byte[] later = LATER.encode(new Removed("a"));
 
-    String refusal =
+    String rejection =
         assertThrows(NewerFormatException.class, () -> TODAY.decode(later)).getMessage();
 
-    assertTrue(refusal.contains("place record of unknown kind removed"), refusal);
+    assertTrue(rejection.contains("place record of unknown kind removed"), rejection);
   }
 }

@@ -17,11 +17,11 @@ class CborTagCheckTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-"d901008263616263d81900", // a string, and a reference to it
-"81c24101", // a bignum
-"815a7ffffff0", // a byte string that claims to have 2 GiB
-"7bffffffffffffffff" // a text whose length overflows a long
-})
+        "d901008263616263d81900", // a string, and a reference to it
+        "81c24101", // a bignum
+        "815a7ffffff0", // a byte string that claims to have 2 GiB
+        "7bffffffffffffffff" // a text whose length overflows a long
+      })
   void string_references_bignums_and_false_lengths_are_rejected(String hex) {
     ByteBuffer cbor = ByteBuffer.wrap(HexFormat.of().parseHex(hex));
 
@@ -36,15 +36,16 @@ class CborTagCheckTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {
-"81", // an array
-"9f", // an array of indefinite length
-"a16161", // a map
-"bf6161", // a map of indefinite length
-"8280", // an array that starts with an empty array
-"829fff", // an array that starts with an array of indefinite length
-"827f6161ff" // an array that starts with a text of indefinite length
-})
+  @ValueSource(
+      strings = {
+        "81", // an array
+        "9f", // an array of indefinite length
+        "a16161", // a map
+        "bf6161", // a map of indefinite length
+        "8280", // an array that starts with an empty array
+        "829fff", // an array that starts with an array of indefinite length
+        "827f6161ff" // an array that starts with a text of indefinite length
+      })
   void deep_nesting_is_rejected_by_the_tag_check_without_relying_on_jackson(String level) {
     CborTagCheck.check(ByteBuffer.wrap(HexFormat.of().parseHex(level.repeat(30))));
     ByteBuffer deep = ByteBuffer.wrap(HexFormat.of().parseHex(level.repeat(33)));

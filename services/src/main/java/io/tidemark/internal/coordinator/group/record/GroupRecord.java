@@ -52,14 +52,14 @@ public sealed interface GroupRecord extends CoordinatorRecord {
 
     /** Returns a copy of this record that has the given members instead of its own. */
     GroupChanged with(
-        Collection<Member> others, Collection<ClassicMembership.Assigned> classicOthers) {
+        Collection<Member> newMembers, Collection<ClassicMembership.Assigned> newClassicMembers) {
       return new GroupChanged(
           epoch,
           groupId,
           generation,
-          List.copyOf(others),
+          List.copyOf(newMembers),
           memberEpoch,
-          classic.stream().map(it -> it.with(List.copyOf(classicOthers))).toList());
+          classic.stream().map(it -> it.with(List.copyOf(newClassicMembers))).toList());
     }
 
     @Override
@@ -136,8 +136,9 @@ public sealed interface GroupRecord extends CoordinatorRecord {
       boolean byCoordinator,
       List<ClassicMembership.Assigned> members) {
 
-    ClassicState with(List<ClassicMembership.Assigned> others) {
-      return new ClassicState(generation, protocolType, protocol, stable, byCoordinator, others);
+    ClassicState with(List<ClassicMembership.Assigned> newMembers) {
+      return new ClassicState(
+          generation, protocolType, protocol, stable, byCoordinator, newMembers);
     }
 
     static int sizeOf(ClassicMembership.Assigned assigned) {
@@ -230,8 +231,8 @@ public sealed interface GroupRecord extends CoordinatorRecord {
       return 104 + bytesOf(offsets);
     }
 
-    public Pending with(List<CommittedOffset> others) {
-      return new Pending(producerId, producerEpoch, coordinatorEpoch, transaction, others);
+    public Pending with(List<CommittedOffset> newOffsets) {
+      return new Pending(producerId, producerEpoch, coordinatorEpoch, transaction, newOffsets);
     }
   }
 

@@ -18,12 +18,14 @@ import java.util.TreeMap;
  */
 public final class MemberRecordReader {
   /** The members of a group that is stored in several records, as far as the log has been read. */
-  private static final class Large {
+  private static final class LargeGroup {
     final Map<String, Member> members = new TreeMap<>();
     final Map<String, Assigned> classic = new LinkedHashMap<>();
     private GroupChanged lastPart;
 
-Large(GroupChanged lastPart) { this.lastPart = lastPart; }
+    LargeGroup(GroupChanged lastPart) {
+      this.lastPart = lastPart;
+    }
 
     void apply(MembersChanged part) {
       lastPart = part.group();
@@ -33,12 +35,12 @@ Large(GroupChanged lastPart) { this.lastPart = lastPart; }
       lastPart.classicMembers().forEach(it -> classic.put(MemberRecordWriter.keyOf(it), it));
     }
 
-    GroupChanged joined() {
+    GroupChanged toRecord() {
       return lastPart.with(members.values(), classic.values());
     }
   }
 
-  private final Map<String, Large> groups = new TreeMap<>();
+  private final Map<String, LargeGroup> groups = new TreeMap<>();
   private final List<MembersChanged> parts = new ArrayList<>();
 
   /**
@@ -62,7 +64,10 @@ Large(GroupChanged lastPart) { this.lastPart = lastPart; }
     return Optional.empty();
   }
 
-  /** Collects one part of a membership change, and applies the change after its last part. Returns the group if that change lists all members. */
+  /**
+   * Collects one part of a membership change, and applies the change after its last part. Returns
+   * the group if that change lists all members.
+   */
   private Optional<GroupChanged> readPart(MembersChanged part) {
     if (part.index() == 0) {
       parts.clear();
@@ -73,19 +78,21 @@ Large(GroupChanged lastPart) { this.lastPart = lastPart; }
     }
     String id = part.group().groupId();
     if (part.whole()) {
-      groups.put(id, new Large(part.group()));
+      groups.put(id, new LargeGroup(part.group()));
     }
-    Large group = groups.get(id);
+    LargeGroup group = groups.get(id);
     // If the group is unknown, its earlier records were deleted, and a complete rewrite follows
     // later in the log.
-    if (group == null) { return Optional.empty(); }
-parts.forEach(group::apply);
-    return part.whole() ? Optional.of(group.joined()) : Optional.empty();
+    if (group == null) {
+      return Optional.empty();
+    }
+    parts.forEach(group::apply);
+    return part.whole() ? Optional.of(group.toRecord()) : Optional.empty();
   }
 
   /** Returns the current membership of each group that is stored in several records. */
   public List<GroupChanged> largeGroups() {
-    return groups.values().stream().map(Large::joined).toList();
+    return groups.values().stream().map(LargeGroup::toRecord).toList();
   }
 
   public void clear() {

@@ -27,7 +27,7 @@ import java.util.function.Function;
  * because each change is relative to the previous one.
  */
 public final class MemberRecordWriter {
-  private final int partBytes;
+  private final int maxPartBytes;
 
   /** The large groups as this coordinator has last written them. */
   private final Map<String, GroupChanged> written = new HashMap<>();
@@ -43,11 +43,11 @@ public final class MemberRecordWriter {
   /**
    * Creates a writer whose first write of each group contains all members.
    *
-   * @param partBytes the maximum total size of the members in one record; a larger member gets a
+   * @param maxPartBytes the maximum total size of the members in one record; a larger member gets a
    *     record of its own
    */
-  public MemberRecordWriter(int partBytes) {
-    this.partBytes = partBytes;
+  public MemberRecordWriter(int maxPartBytes) {
+    this.maxPartBytes = maxPartBytes;
   }
 
   /**
@@ -58,7 +58,10 @@ public final class MemberRecordWriter {
     written.remove(groupId);
   }
 
-  /** Returns the records to append for a group's new membership: the given record for a small group, and otherwise the parts of the change. */
+  /**
+   * Returns the records to append for a group's new membership: the given record for a small group,
+   * and otherwise the parts of the change.
+   */
   public List<GroupRecord> recordsOf(GroupChanged group) {
     GroupChanged last = written.remove(group.groupId());
     boolean whole =
@@ -66,7 +69,7 @@ public final class MemberRecordWriter {
             || group.members().size() + group.classicMembers().size() <= 1
             || !keepsOrder(last, group);
     GroupChanged base = last == null || whole ? group.with(List.of(), List.of()) : last;
-List<Part> parts = difference(base, group);
+    List<Part> parts = difference(base, group);
     if (whole && parts.size() == 1) {
       return List.of(group);
     }
@@ -91,7 +94,7 @@ List<Part> parts = difference(base, group);
    * the list.
    */
   static String keyOf(Assigned classic) {
-    return ClassicMemberIds.lasting(classic.member().id());
+    return ClassicMemberIds.stablePartOf(classic.member().id());
   }
 
   /**
@@ -99,30 +102,32 @@ List<Part> parts = difference(base, group);
    * determines the group leader. The reader can add new members only at the end.
    */
   private static boolean keepsOrder(GroupChanged before, GroupChanged after) {
-    List<String> wanted = after.classicMembers().stream().map(MemberRecordWriter::keyOf).toList();
+    List<String> newOrder = after.classicMembers().stream().map(MemberRecordWriter::keyOf).toList();
     List<String> kept =
         before.classicMembers().stream()
             .map(MemberRecordWriter::keyOf)
-            .filter(new HashSet<>(wanted)::contains)
+            .filter(new HashSet<>(newOrder)::contains)
             .toList();
-    return wanted.subList(0, kept.size()).equals(kept);
+    return newOrder.subList(0, kept.size()).equals(kept);
   }
 
-  /** Returns the added, changed and removed members, split into parts that each fit into a record. */
+  /**
+   * Returns the added, changed and removed members, split into parts that each fit into a record.
+   */
   private List<Part> difference(GroupChanged before, GroupChanged after) {
     List<Part> parts = new ArrayList<>(List.of(new Part()));
     compare(
         before.members(),
         after.members(),
         Member::id,
-        member -> withRoom(parts, member.estimatedBytes()).members.add(member),
-        id -> withRoom(parts, EncodedStringSize.of(List.of(id))).removed.add(id));
+        member -> reserveSpace(parts, member.estimatedBytes()).members.add(member),
+        id -> reserveSpace(parts, EncodedStringSize.of(List.of(id))).removed.add(id));
     compare(
         before.classicMembers(),
         after.classicMembers(),
         MemberRecordWriter::keyOf,
-        member -> withRoom(parts, ClassicState.sizeOf(member)).classic.add(member),
-        id -> withRoom(parts, EncodedStringSize.of(List.of(id))).removedClassic.add(id));
+        member -> reserveSpace(parts, ClassicState.sizeOf(member)).classic.add(member),
+        id -> reserveSpace(parts, EncodedStringSize.of(List.of(id))).removedClassic.add(id));
     return parts;
   }
 
@@ -133,20 +138,22 @@ List<Part> parts = difference(base, group);
       Function<T, String> key,
       Consumer<T> changed,
       Consumer<String> removed) {
-    Map<String, T> left = new LinkedHashMap<>();
-    before.forEach(it -> left.put(key.apply(it), it));
+    Map<String, T> unmatched = new LinkedHashMap<>();
+    before.forEach(it -> unmatched.put(key.apply(it), it));
     for (T each : after) {
-      if (!each.equals(left.remove(key.apply(each)))) {
+      if (!each.equals(unmatched.remove(key.apply(each)))) {
         changed.accept(each);
       }
     }
-    left.keySet().forEach(removed);
+    unmatched.keySet().forEach(removed);
   }
 
-  /** Reserves space in the last part, or in a new part if the last is full, and returns that part. */
-  private Part withRoom(List<Part> parts, int bytes) {
+  /**
+   * Reserves space in the last part, or in a new part if the last is full, and returns that part.
+   */
+  private Part reserveSpace(List<Part> parts, int bytes) {
     Part part = parts.get(parts.size() - 1);
-    if (part.bytes > 0 && part.bytes + bytes > partBytes) {
+    if (part.bytes > 0 && part.bytes + bytes > maxPartBytes) {
       part = new Part();
       parts.add(part);
     }

@@ -19,7 +19,7 @@ public final class GroupLog {
   private long committed;
 
   /** Until then too few replicas are in sync. */
-  public long refusing;
+  public long rejectsUntilNanos;
 
   /** On average, the result of one of so many appends is unknown. */
   public int appendsPerRestart = 20;
@@ -37,9 +37,9 @@ public final class GroupLog {
       sim.after(MS, coordinator::stop);
       return;
     }
-    if (sim.now < refusing) {
+    if (sim.now < rejectsUntilNanos) {
       sim.count("append-refused");
-      sim.after(MS, coordinator::refused);
+      sim.after(MS, coordinator::handleRejectedAppend);
       return;
     }
     long base = end();
@@ -60,7 +60,7 @@ public final class GroupLog {
     if (sim.random.nextInt(appendsPerRestart) == 0) {
       // It takes too long: committed later, and not reported.
       sim.after(200 * MS, () -> commitUpTo(last, batchEpoch));
-      sim.unknown(coordinator);
+      sim.handleUnknownAppendOutcome(coordinator);
       return;
     }
     commitUpTo(last, batchEpoch);
@@ -122,9 +122,9 @@ public final class GroupLog {
   }
 
   /** Committed ones only. */
-  public List<StoredRecord<GroupRecord>> read(long from, int most) {
+  public List<StoredRecord<GroupRecord>> read(long from, int maxRecords) {
     long first = Math.max(from, start);
-    long last = Math.min(committed, first + most);
+    long last = Math.min(committed, first + maxRecords);
     return first >= last
         ? List.of()
         : List.copyOf(records.subList((int) (first - start), (int) (last - start)));

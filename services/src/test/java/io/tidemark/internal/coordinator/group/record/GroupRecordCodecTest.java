@@ -25,8 +25,20 @@ class GroupRecordCodecTest {
   private static final List<GroupRecord> RECORDS =
       List.of(
           new CoordinatorStarted(7),
-          new GroupChanged(/* epoch= */ 7, "billing", /* generation= */ 4, List.of(
-                  new Member("m1", /* joined= */ 9, List.of("orders"), /* sessionTimeoutMs= */ 10_000, List.of(PARTITION), /* consumer= */ List.of())), /* memberEpoch= */ 0, /* classic= */ List.of()),
+          new GroupChanged(
+              /* epoch= */ 7,
+              "billing",
+              /* generation= */ 4,
+              List.of(
+                  new Member(
+                      "m1",
+                      /* joined= */ 9,
+                      List.of("orders"),
+                      /* sessionTimeoutMs= */ 10_000,
+                      List.of(PARTITION),
+                      /* consumer= */ List.of())),
+              /* memberEpoch= */ 0,
+              /* classic= */ List.of()),
           new OffsetsCommitted(7, "billing", List.of(new CommittedOffset(PARTITION, 42, 5))),
           new GroupRecord.GroupIdle(7, "billing", 1_700_000_000_000L),
           new GroupRecord.GroupExpired(7, "billing"));
@@ -106,7 +118,20 @@ class GroupRecordCodecTest {
   @Test
   void the_size_estimate_counts_utf_8_bytes_and_not_characters() {
     GroupRecord record =
-        new GroupChanged(/* epoch= */ 7, "g", /* generation= */ 1, List.of(new Member("m", /* joined= */ 1, List.of("€".repeat(249)), /* sessionTimeoutMs= */ 1_000, /* held= */ List.of(), /* consumer= */ List.of())), /* memberEpoch= */ 0, /* classic= */ List.of());
+        new GroupChanged(
+            /* epoch= */ 7,
+            "g",
+            /* generation= */ 1,
+            List.of(
+                new Member(
+                    "m",
+                    /* joined= */ 1,
+                    List.of("€".repeat(249)),
+                    /* sessionTimeoutMs= */ 1_000,
+                    /* held= */ List.of(),
+                    /* consumer= */ List.of())),
+            /* memberEpoch= */ 0,
+            /* classic= */ List.of());
     assertThat(GroupRecordCodec.encode(record).length).isLessThanOrEqualTo(record.estimatedBytes());
   }
 }

@@ -77,7 +77,7 @@ public class JournalAppendBenchmark extends MicroBenchmark {
       open();
     }
     sequenceNr++;
-    commit.now(List.of(codec.encode(write(), UnaryOperator.identity())));
+    commit.commitInline(List.of(codec.encode(write(), UnaryOperator.identity())));
     return sequenceNr;
   }
 
@@ -90,8 +90,8 @@ public class JournalAppendBenchmark extends MicroBenchmark {
 
   @TearDown(Level.Iteration)
   public void remove() throws IOException {
-    long appended = logs.log(ID).acknowledged();
-    logs.files().close();
+    long appended = logs.log(ID).acknowledgedSequenceNr();
+    logs.fileHandles().close();
     TemporaryDirectories.delete(directory);
     if (appended != sequenceNr) {
       throw new IllegalStateException(appended + " of " + sequenceNr + " events are there");

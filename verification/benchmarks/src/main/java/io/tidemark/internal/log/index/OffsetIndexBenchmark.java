@@ -18,7 +18,7 @@ public class OffsetIndexBenchmark extends MicroBenchmark {
   @Setup
   public void fill() {
     for (int i = 0; i < POINTS; i++) {
-      int bytes = (int) LogLayout.LARGEST_SPAN;
+      int bytes = (int) LogLayout.MAX_SPAN_BYTES;
       layout = layout.append((long) i * SPAN, i + 1L, bytes, new MaxTimestamp(i, i));
     }
   }
@@ -27,7 +27,7 @@ public class OffsetIndexBenchmark extends MicroBenchmark {
   @Benchmark
   public long byOffset() {
     offset = (offset + 1_234_567) % ((long) POINTS * SPAN);
-    return layout.placeOf(offset).from();
+    return layout.eventRangeOf(offset).fromSequenceNr();
   }
 
   @Benchmark

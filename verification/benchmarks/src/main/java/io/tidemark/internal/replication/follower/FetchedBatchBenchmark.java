@@ -21,7 +21,7 @@ public class FetchedBatchBenchmark extends MicroBenchmark {
 
   @Setup
   public void stamp() {
-    fetched = ParsedBatches.stampBuffer(SampleBatches.produced(valueBytes), 0, 1);
+    fetched = ParsedBatches.parseAndAssignOffsets(SampleBatches.produced(valueBytes), 0, 1);
     if (check() != fetched.remaining()) {
       throw new IllegalStateException("the batch is refused");
     }
@@ -30,6 +30,9 @@ public class FetchedBatchBenchmark extends MicroBenchmark {
   /** Returns how many bytes are good. */
   @Benchmark
   public int check() {
-    return FollowerLogRules.check(LogState.EMPTY, fetched, 1).good().buffer().remaining();
+    return FollowerLogRules.validateBatches(LogState.EMPTY, fetched, 1)
+        .valid()
+        .buffer()
+        .remaining();
   }
 }

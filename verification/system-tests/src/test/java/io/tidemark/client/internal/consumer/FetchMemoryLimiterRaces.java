@@ -13,7 +13,7 @@ public final class FetchMemoryLimiterRaces {
   private static final long SECOND_OFFSET = 1;
 
   private final FetchMemoryLimiter memory = new FetchMemoryLimiter(LIMIT);
-  private final FetchMemoryLimiter.Share share = memory.open();
+  private final FetchMemoryLimiter.Share share = memory.openShare();
 
   public static List<Runnable> scenarios() {
     return List.of(
@@ -23,13 +23,14 @@ public final class FetchMemoryLimiterRaces {
   }
 
   private void fetching_resumes_after_a_response_has_raced_with_the_emission_of_the_previous_one() {
-    share.fetched(FIRST_OFFSET, LIMIT);
+    share.addResponse(FIRST_OFFSET, LIMIT);
 
-    race(() -> share.markEmitted(FIRST_OFFSET), () -> share.fetched(SECOND_OFFSET, LIMIT));
-    CompletableFuture<?> nextFetch = share.mayFetch().toCompletableFuture();
+    race(() -> share.markEmitted(FIRST_OFFSET), () -> share.addResponse(SECOND_OFFSET, LIMIT));
+    CompletableFuture<?> nextFetch = share.whenFetchAllowed().toCompletableFuture();
     require(!nextFetch.isDone(), "the next fetch waits while the memory is full");
     share.markEmitted(SECOND_OFFSET);
 
-    require(nextFetch.isDone() && memory.held() == 0, "all memory is free for the next fetch");
+    require(
+        nextFetch.isDone() && memory.bufferedBytes() == 0, "all memory is free for the next fetch");
   }
 }

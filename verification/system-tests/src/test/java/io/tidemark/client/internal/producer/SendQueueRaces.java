@@ -22,9 +22,9 @@ public final class SendQueueRaces {
   private void an_item_added_while_the_actor_drains_the_queue_is_handled_once() {
     add();
 
-    race(() -> isWakeUpPending = add(), () -> queue.take(this::handle));
+    race(() -> isWakeUpPending = add(), () -> queue.drain(this::handle));
     if (isWakeUpPending) {
-      queue.take(this::handle);
+      queue.drain(this::handle);
     }
 
     require(handled.get() == 2, "the actor takes each item once");
@@ -35,7 +35,7 @@ public final class SendQueueRaces {
         this::add,
         () -> {
           add();
-          queue.end(this::handle);
+          queue.close(this::handle);
         });
 
     require(handled.get() == 2, "each item is rejected once");

@@ -23,7 +23,7 @@ public final class SubmissionQueueRaces {
   private void an_operation_added_while_the_actor_drains_the_queue_wakes_the_actor_again() {
     queue.add("first");
 
-    race(() -> wakeIf(queue.add("second")), () -> wakeIf(queue.take(1, this::handle)));
+    race(() -> wakeIf(queue.add("second")), () -> wakeIf(queue.drain(1, this::handle)));
 
     require(isWakeUpPending, "the actor is woken for the second operation");
   }

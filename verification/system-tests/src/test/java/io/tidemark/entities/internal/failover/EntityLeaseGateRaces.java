@@ -33,7 +33,7 @@ public final class EntityLeaseGateRaces {
     require(!gate.isOpen(), "the lease has expired");
     long expiry = System.nanoTime() + TimeUnit.DAYS.toNanos(1);
 
-    race(() -> isAdmitted = gate.admits(entity), () -> gate.openUntil(expiry));
+    race(() -> isAdmitted = gate.admitOrWakeLater(entity), () -> gate.openUntil(expiry));
 
     require(isAdmitted || entity.isWoken, "the entity runs, or is woken");
   }

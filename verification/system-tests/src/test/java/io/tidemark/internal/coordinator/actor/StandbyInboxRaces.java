@@ -24,7 +24,7 @@ public final class StandbyInboxRaces {
           UNUSED,
           UNUSED,
           CommandTimeouts.UNLIMITED,
-          LengthPrefixedList.NONE);
+          LengthPrefixedList.EMPTY);
 
   private final StandbyInbox inbox =
       new StandbyInbox(MemoryBudget.unlimited().open(MemoryCategory.WRITES, "orders"));

@@ -1,6 +1,5 @@
 package org.apache.kafka.common.utils.internals;
 
-import org.jspecify.annotations.Nullable;
 import java.util.AbstractCollection;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -13,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.kafka.common.utils.internals.ImplicitLinkedHashCollection.Element;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Replaces Kafka's class of the same name in this module's shaded copy of {@code kafka-clients}.
@@ -26,6 +26,7 @@ import org.apache.kafka.common.utils.internals.ImplicitLinkedHashCollection.Elem
  */
 public class ImplicitLinkedHashMultiCollection<E extends Element> extends AbstractCollection<E> {
   private final List<E> entries = new ArrayList<>();
+
   /** The entries by hash code, or null if the next lookup has to build this index. */
   private volatile @Nullable Map<Integer, List<E>> byHash;
 

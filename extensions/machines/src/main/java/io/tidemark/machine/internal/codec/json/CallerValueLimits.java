@@ -14,13 +14,22 @@ import java.util.Locale;
  * application's own code creates.
  */
 public final class CallerValueLimits {
-  /** The maximum nesting of arrays and objects. Deep nesting could overflow the stack, and each nested set hashes all of its contents again. */
+  /**
+   * The maximum nesting of arrays and objects. Deep nesting could overflow the stack, and each
+   * nested set hashes all of its contents again.
+   */
   private static final int MAX_DEPTH = 100;
 
-  /** The maximum scale and precision of a decimal. Adding 1 to the short number 1e999999999 would compute a billion digits. */
+  /**
+   * The maximum scale and precision of a decimal. Adding 1 to the short number 1e999999999 would
+   * compute a billion digits.
+   */
   private static final int MAX_DIGITS = 1_000;
 
-  /** The maximum length of a locale's language tag. The JDK caches the locales that it has parsed, so long language tags could fill the heap. */
+  /**
+   * The maximum length of a locale's language tag. The JDK caches the locales that it has parsed,
+   * so long language tags could fill the heap.
+   */
   private static final int MAX_LANGUAGE_TAG_LENGTH = 255;
 
   private CallerValueLimits() {}
@@ -32,18 +41,18 @@ public final class CallerValueLimits {
     }
     int depth = 0;
     boolean isInString = false;
-    for (int at = json.position(); at < json.limit(); at++) {
-      byte next = json.get(at);
-      if (next == '"') {
+    for (int index = json.position(); index < json.limit(); index++) {
+      byte character = json.get(index);
+      if (character == '"') {
         isInString = !isInString;
       } else if (isInString) {
-        if (next == '\\') {
-// Skip the escaped character, which may be a quote.
-at++;
-}
-      } else if (next == ']' || next == '}') {
+        if (character == '\\') {
+          // Skip the escaped character, which may be a quote.
+          index++;
+        }
+      } else if (character == ']' || character == '}') {
         depth--;
-      } else if ((next == '[' || next == '{') && ++depth > MAX_DEPTH) {
+      } else if ((character == '[' || character == '{') && ++depth > MAX_DEPTH) {
         throw new CodecException(
             "its JSON is nested more than %s levels deep; use a flatter structure", MAX_DEPTH);
       }
@@ -61,9 +70,13 @@ at++;
           format.parse().compose(CallerValueLimits::checkLanguageTag));
     }
     if (type == BigDecimal.class || type == scala.math.BigDecimal.class) {
-return new ScalarFormat(type, format.token(), format.print().compose(CallerValueLimits::checkDecimal), format.parse().andThen(CallerValueLimits::checkDecimal));
-}
-return format;
+      return new ScalarFormat(
+          type,
+          format.token(),
+          format.print().compose(CallerValueLimits::checkDecimal),
+          format.parse().andThen(CallerValueLimits::checkDecimal));
+    }
+    return format;
   }
 
   private static String checkLanguageTag(String tag) {
@@ -74,7 +87,10 @@ return format;
     return tag;
   }
 
-  /** Returns a Java or Scala decimal unchanged, or throws if its scale or precision exceeds the limit. */
+  /**
+   * Returns a Java or Scala decimal unchanged, or throws if its scale or precision exceeds the
+   * limit.
+   */
   static Object checkDecimal(Object number) {
     long digits = 0;
     if (number instanceof BigDecimal decimal) {

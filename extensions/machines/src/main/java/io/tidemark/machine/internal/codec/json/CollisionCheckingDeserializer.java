@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.codec.json;
 
-import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.DeserializationConfig;
@@ -22,6 +21,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Protects against hash flooding when Jackson's own deserializers read a client's request, as they
@@ -33,36 +33,41 @@ import java.util.Set;
 final class CollisionCheckingDeserializer extends DelegatingDeserializer {
   private static final long serialVersionUID = 1L;
 
-  private CollisionCheckingDeserializer(JsonDeserializer<?> standard) {
-    super(standard);
+  private CollisionCheckingDeserializer(JsonDeserializer<?> delegate) {
+    super(delegate);
   }
 
-  /** Returns a Jackson module that installs this check for sets, and for maps whose keys are not strings. */
+  /**
+   * Returns a Jackson module that installs this check for sets, and for maps whose keys are not
+   * strings.
+   */
   static SimpleModule module() {
     return new SimpleModule("collision-limit").setDeserializerModifier(new Installer());
   }
 
   @Override
-  protected JsonDeserializer<?> newDelegatingInstance(JsonDeserializer<?> standard) {
-    return new CollisionCheckingDeserializer(standard);
+  protected JsonDeserializer<?> newDelegatingInstance(JsonDeserializer<?> delegate) {
+    return new CollisionCheckingDeserializer(delegate);
   }
 
   @Override
   @SuppressWarnings("unchecked") // Each instantiator creates what its deserializer fills.
   public Object deserialize(JsonParser in, DeserializationContext context) throws IOException {
-    if (_delegatee instanceof CollectionDeserializer sets
-        && sets.getValueInstantiator().canCreateUsingDefault()) {
-      Collection<Object> elements = sets.deserialize(in, context, new ArrayList<>());
-      var set = (Collection<Object>) sets.getValueInstantiator().createUsingDefault(context);
+    if (_delegatee instanceof CollectionDeserializer setDeserializer
+        && setDeserializer.getValueInstantiator().canCreateUsingDefault()) {
+      Collection<Object> elements = setDeserializer.deserialize(in, context, new ArrayList<>());
+      var set =
+          (Collection<Object>) setDeserializer.getValueInstantiator().createUsingDefault(context);
       HashCollisionLimit.check(set.getClass(), elements);
       set.addAll(elements);
       return set;
     }
-    if (_delegatee instanceof MapDeserializer maps
-        && maps.getValueInstantiator().canCreateUsingDefault()) {
+    if (_delegatee instanceof MapDeserializer mapDeserializer
+        && mapDeserializer.getValueInstantiator().canCreateUsingDefault()) {
       EntryCollector collector = new EntryCollector();
-      maps.deserialize(in, context, collector);
-      var map = (Map<Object, Object>) maps.getValueInstantiator().createUsingDefault(context);
+      mapDeserializer.deserialize(in, context, collector);
+      var map =
+          (Map<Object, Object>) mapDeserializer.getValueInstantiator().createUsingDefault(context);
       HashCollisionLimit.check(map.getClass(), collector.entries);
       collector.entries.forEach(entry -> map.put(entry.getKey(), entry.getValue()));
       return map;
@@ -100,10 +105,10 @@ final class CollisionCheckingDeserializer extends DelegatingDeserializer {
         DeserializationConfig config,
         CollectionType type,
         BeanDescription bean,
-        JsonDeserializer<?> standard) {
+        JsonDeserializer<?> delegate) {
       return type.isTypeOrSubTypeOf(Set.class)
-          ? new CollisionCheckingDeserializer(standard)
-          : standard;
+          ? new CollisionCheckingDeserializer(delegate)
+          : delegate;
     }
 
     @Override
@@ -111,10 +116,10 @@ final class CollisionCheckingDeserializer extends DelegatingDeserializer {
         DeserializationConfig config,
         MapType type,
         BeanDescription bean,
-        JsonDeserializer<?> standard) {
+        JsonDeserializer<?> delegate) {
       return type.getKeyType().hasRawClass(String.class)
-          ? standard
-          : new CollisionCheckingDeserializer(standard);
+          ? delegate
+          : new CollisionCheckingDeserializer(delegate);
     }
   }
 }

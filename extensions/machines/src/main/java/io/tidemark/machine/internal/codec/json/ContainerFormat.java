@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.codec.json;
 
-import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
@@ -27,6 +26,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.Spliterator;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.pcollections.MapPBag;
 import org.pcollections.MapPSet;
 
@@ -45,69 +45,76 @@ import org.pcollections.MapPSet;
  * comparator, a wrapper names them: <code>{"&#64;TreeSet reverse":[3,2,1]}</code>.
  */
 final class ContainerFormat implements JsonFormat {
-  private static final String TAG = "@";
+  private static final String TAG_PREFIX = "@";
 
-  private final Class<?> declared;
-  /** The container classes that fit the declared type. The first is the default, which needs no tag. */
-  private final List<ContainerType> allowed;
+  private final Class<?> declaredClass;
+
+  /**
+   * The container classes that fit the declared type. The first is the default, which needs no tag.
+   */
+  private final List<ContainerType> allowedTypes;
+
   private final Class<?> keyClass;
 
   /** The format of a map's keys, or of a collection's elements. */
-  private final JsonFormat keys;
+  private final JsonFormat keyFormat;
 
   /** The format of a map's values, or null for other containers. */
-  private final @Nullable JsonFormat values;
+  private final @Nullable JsonFormat valueFormat;
 
   /** Whether the JSON may come from a client, so that hash collisions must be limited. */
-  private final boolean isOfCallers;
+  private final boolean isUntrusted;
 
-  ContainerFormat(JavaType type, Function<JavaType, JsonFormat> formats, boolean isOfCallers) {
-    this.isOfCallers = isOfCallers;
-    List<JavaType> parts = TypeIntrospection.partsOf(type);
-    declared = type.getRawClass();
-    allowed = ContainerTypes.within(declared);
-    keyClass = parts.get(0).getRawClass();
-    keys = formats.apply(parts.get(0));
-    values = parts.size() == 1 ? null : formats.apply(parts.get(1));
+  ContainerFormat(JavaType type, Function<JavaType, JsonFormat> formats, boolean isUntrusted) {
+    this.isUntrusted = isUntrusted;
+    List<JavaType> contentTypes = TypeIntrospection.contentTypesOf(type);
+    declaredClass = type.getRawClass();
+    allowedTypes = ContainerTypes.assignableTo(declaredClass);
+    keyClass = contentTypes.get(0).getRawClass();
+    keyFormat = formats.apply(contentTypes.get(0));
+    valueFormat = contentTypes.size() == 1 ? null : formats.apply(contentTypes.get(1));
   }
 
   @Override
-  public String sample(Sampler samples) {
-    return values == null
-        ? "[%s]".formatted(samples.of(keys))
-        : "[[%s,%s]]".formatted(samples.of(keys), samples.of(values));
+  public String sample(Sampler sampler) {
+    return valueFormat == null
+        ? "[%s]".formatted(sampler.sampleOf(keyFormat))
+        : "[[%s,%s]]".formatted(sampler.sampleOf(keyFormat), sampler.sampleOf(valueFormat));
   }
 
   @Override
   public void write(Object value, JsonGenerator out) throws IOException {
     ContainerType container =
-        value.getClass() == declared ? allowed.get(0) : ContainerTypes.of(value);
+        value.getClass() == declaredClass ? allowedTypes.get(0) : ContainerTypes.of(value);
     if (container == null) {
       write(standardCopyOf(value), out);
       return;
     }
     requireRestorable(value, container);
-    String order = container.order() == ContainerType.Order.SORTED ? orderOf(value) : "";
-    boolean isTagged = container != allowed.get(0) || !order.isEmpty();
+    String comparatorTag =
+        container.order() == ContainerType.Order.SORTED ? comparatorTagOf(value) : "";
+    boolean isTagged = container != allowedTypes.get(0) || !comparatorTag.isEmpty();
     if (isTagged) {
       out.writeStartObject();
-      out.writeFieldName(TAG + container.type().getSimpleName() + order);
+      out.writeFieldName(TAG_PREFIX + container.type().getSimpleName() + comparatorTag);
     }
     Collection<?> elements = ContainerType.requireElementsOf(value);
-    if (isOfCallers) {
+    if (isUntrusted) {
       HashCollisionLimit.check(container.type(), elements);
     }
-    if (values != null && keys instanceof ScalarFormat names && hasPlainKeys(elements, names)) {
+    if (valueFormat != null
+        && keyFormat instanceof ScalarFormat scalarKeyFormat
+        && keysCanBeFieldNames(elements, scalarKeyFormat)) {
       out.writeStartObject();
-      for (Object each : elements) {
-        out.writeFieldName(names.textOf(((Map.Entry<?, ?>) each).getKey()));
-        values.writeNullable(((Map.Entry<?, ?>) each).getValue(), out);
+      for (Object element : elements) {
+        out.writeFieldName(scalarKeyFormat.textOf(((Map.Entry<?, ?>) element).getKey()));
+        valueFormat.writeNullable(((Map.Entry<?, ?>) element).getValue(), out);
       }
       out.writeEndObject();
     } else {
       out.writeStartArray();
-      for (Object each : elements) {
-        writeElement(each, out);
+      for (Object element : elements) {
+        writeElement(element, out);
       }
       out.writeEndArray();
     }
@@ -117,27 +124,33 @@ final class ContainerFormat implements JsonFormat {
   }
 
   private void writeElement(Object element, JsonGenerator out) throws IOException {
-    if (values == null) {
-      keys.writeNullable(element, out);
+    if (valueFormat == null) {
+      keyFormat.writeNullable(element, out);
     } else {
       out.writeStartArray();
-      keys.writeNullable(((Map.Entry<?, ?>) element).getKey(), out);
-      values.writeNullable(((Map.Entry<?, ?>) element).getValue(), out);
+      keyFormat.writeNullable(((Map.Entry<?, ?>) element).getKey(), out);
+      valueFormat.writeNullable(((Map.Entry<?, ?>) element).getValue(), out);
       out.writeEndArray();
     }
   }
 
-  /** Copies another library's list, set or map into a standard collection. It uses only the collection's interface, and never reads its fields. */
+  /**
+   * Copies another library's list, set or map into a standard collection. It uses only the
+   * collection's interface, and never reads its fields.
+   */
   private Object standardCopyOf(Object value) {
     ContainerType substitute = ContainerTypes.substituteFor(value);
-    if (substitute == null) { throw notRestorable(value); }
-requireRestorable(value, substitute);
-    List<Object> elements = new ArrayList<>();
-    for (Object each : ContainerType.requireElementsOf(value)) {
-      // Some maps reuse one entry object during an iteration.
-      elements.add(values == null ? each : new AbstractMap.SimpleEntry<>((Map.Entry<?, ?>) each));
+    if (substitute == null) {
+      throw notRestorable(value);
     }
-    Object copy = create(substitute, ContainerType.comparatorOf(value), elements);
+    requireRestorable(value, substitute);
+    List<Object> elements = new ArrayList<>();
+    for (Object element : ContainerType.requireElementsOf(value)) {
+      // Some maps reuse one entry object during an iteration.
+      elements.add(
+          valueFormat == null ? element : new AbstractMap.SimpleEntry<>((Map.Entry<?, ?>) element));
+    }
+    Object copy = createContainer(substitute, ContainerType.comparatorOf(value), elements);
     if (OpaqueClasses.hasEquals(value.getClass()) && !value.equals(copy)) {
       throw notRestorable(value);
     }
@@ -150,12 +163,16 @@ requireRestorable(value, substitute);
         value.getClass().getTypeName());
   }
 
-  /** Throws if a collection would behave differently after being rebuilt as the given container type. */
+  /**
+   * Throws if a collection would behave differently after being rebuilt as the given container
+   * type.
+   */
   private void requireRestorable(Object value, ContainerType container) {
-    if (!allowed.contains(container)
-|| (container.order() == ContainerType.Order.NONE && hidesComparator(value))
-|| ((value instanceof EnumSet || value instanceof EnumMap) && !keyClass.isEnum())
-|| ((value instanceof MapPSet || value instanceof MapPBag) && !isInHashOrder((Collection<?>) value))) {
+    if (!allowedTypes.contains(container)
+        || (container.order() == ContainerType.Order.NONE && hidesComparator(value))
+        || ((value instanceof EnumSet || value instanceof EnumMap) && !keyClass.isEnum())
+        || ((value instanceof MapPSet || value instanceof MapPBag)
+            && !isInHashOrder((Collection<?>) value))) {
       throw notRestorable(value);
     }
     if ((container.type() == Map.class || container.type() == Set.class) && ignoresCase(value)) {
@@ -165,19 +182,24 @@ requireRestorable(value, substitute);
     }
   }
 
-  /** Returns whether a map or set looks up its string keys case-insensitively. No interface reveals that, so this method looks up the first suitable key with its case changed. */
+  /**
+   * Returns whether a map or set looks up its string keys case-insensitively. No interface reveals
+   * that, so this method looks up the first suitable key with its case changed.
+   */
   private static boolean ignoresCase(Object value) {
     Set<?> keys = value instanceof Map<?, ?> map ? map.keySet() : (Set<?>) value;
-    for (Object each : keys) {
-      if (each instanceof String key) {
+    for (Object element : keys) {
+      if (element instanceof String key) {
         String upper = key.toUpperCase(Locale.ROOT);
-        String other = upper.equals(key) ? key.toLowerCase(Locale.ROOT) : upper;
-        if (!other.equals(key) && other.equalsIgnoreCase(key)) {
+        String otherCase = upper.equals(key) ? key.toLowerCase(Locale.ROOT) : upper;
+        if (!otherCase.equals(key) && otherCase.equalsIgnoreCase(key)) {
           boolean isFound =
-              value instanceof Map<?, ?> map ? map.containsKey(other) : keys.contains(other);
-          return isFound && keys.stream().noneMatch(other::equals);
+              value instanceof Map<?, ?> map
+                  ? map.containsKey(otherCase)
+                  : keys.contains(otherCase);
+          return isFound && keys.stream().noneMatch(otherCase::equals);
         }
-      } else if (each != null) {
+      } else if (element != null) {
         return false;
       }
     }
@@ -189,10 +211,10 @@ requireRestorable(value, substitute);
    * that comparator could find different keys.
    */
   private static boolean hidesComparator(Object value) {
-    Spliterator<?> viewed = ContainerType.viewedBy(value);
-    return viewed.hasCharacteristics(Spliterator.SORTED)
-        && viewed.getComparator() != null
-        && !viewed.getComparator().equals(Comparator.reverseOrder());
+    Spliterator<?> spliterator = ContainerType.spliteratorOfView(value);
+    return spliterator.hasCharacteristics(Spliterator.SORTED)
+        && spliterator.getComparator() != null
+        && !spliterator.getComparator().equals(Comparator.reverseOrder());
   }
 
   /**
@@ -200,20 +222,25 @@ requireRestorable(value, substitute);
    * also wrap a sorted map, whose order would be lost, and only the iteration order reveals that.
    */
   private static boolean isInHashOrder(Collection<?> elements) {
-    int last = Integer.MIN_VALUE;
-    for (Object each : elements) {
-      int hash = Objects.hashCode(each);
-      if (hash < last) {
+    int previousHash = Integer.MIN_VALUE;
+    for (Object element : elements) {
+      int hash = Objects.hashCode(element);
+      if (hash < previousHash) {
         return false;
       }
-      last = hash;
+      previousHash = hash;
     }
     return true;
   }
 
-  /** Returns the part of the class tag that names a sorted collection's comparator, which is empty for the natural order. Throws for a custom comparator. */
-  private static String orderOf(Object sorted) {
-    Comparator<?> comparator = Objects.requireNonNull(ContainerType.comparatorOf(sorted), "a sorted collection has a comparator");
+  /**
+   * Returns the part of the class tag that names a sorted collection's comparator, which is empty
+   * for the natural order. Throws for a custom comparator.
+   */
+  private static String comparatorTagOf(Object sorted) {
+    Comparator<?> comparator =
+        Objects.requireNonNull(
+            ContainerType.comparatorOf(sorted), "a sorted collection has a comparator");
     if (comparator.equals(Comparator.naturalOrder())) {
       return "";
     }
@@ -232,93 +259,98 @@ requireRestorable(value, substitute);
    * Returns whether all keys can be JSON field names. A key must not look like the wrapper's class
    * tag, nor contain surrogates, since Jackson cannot read an unpaired one in a name.
    */
-  private static boolean hasPlainKeys(Collection<?> entries, ScalarFormat names) {
-    for (Object each : entries) {
-      Object key = ((Map.Entry<?, ?>) each).getKey();
+  private static boolean keysCanBeFieldNames(Collection<?> entries, ScalarFormat scalarKeyFormat) {
+    for (Object element : entries) {
+      Object key = ((Map.Entry<?, ?>) element).getKey();
       if (key == null
-          || (names.token() == ScalarFormat.Token.STRING && !isPlain(names.textOf(key)))) {
+          || (scalarKeyFormat.token() == ScalarFormat.Token.STRING
+              && !canBeFieldName(scalarKeyFormat.textOf(key)))) {
         return false;
       }
     }
     return true;
   }
 
-  private static boolean isPlain(String key) {
+  private static boolean canBeFieldName(String key) {
     for (int i = 0; i < key.length(); i++) {
       if (key.charAt(i) == 0 || Character.isSurrogate(key.charAt(i))) {
         return false;
       }
     }
-    return !key.startsWith(TAG);
+    return !key.startsWith(TAG_PREFIX);
   }
 
   @Override
   public Object read(JsonParser in) throws IOException {
-    if (!enter(in)) {
-      return create(allowed.get(0), null, readArray(in));
+    if (!tryEnterObject(in)) {
+      return createContainer(allowedTypes.get(0), null, readArray(in));
     }
-    if (in.currentToken() != JsonToken.FIELD_NAME || !in.currentName().startsWith(TAG)) {
-      return create(allowed.get(0), null, readObject(in));
+    if (in.currentToken() != JsonToken.FIELD_NAME || !in.currentName().startsWith(TAG_PREFIX)) {
+      return createContainer(allowedTypes.get(0), null, readObject(in));
     }
     String[] tag = in.currentName().substring(1).split(" ", 2);
     ContainerType container =
-        allowed.stream()
+        allowedTypes.stream()
             .filter(it -> it.type().getSimpleName().equals(tag[0]))
             .findFirst()
             .orElse(null);
     Comparator<?> comparator = tag.length == 1 ? null : ContainerTypes.COMPARATORS.get(tag[1]);
     if (container == null || (tag.length > 1 && comparator == null)) {
-      throw CodecException.changedType(in.currentName(), declared);
+      throw CodecException.typeMismatch(in.currentName(), declaredClass);
     }
     in.nextToken();
-    Object value = create(container, comparator, enter(in) ? readObject(in) : readArray(in));
-    JsonFormat.expectNext(JsonToken.END_OBJECT, in, declared);
+    Object value =
+        createContainer(container, comparator, tryEnterObject(in) ? readObject(in) : readArray(in));
+    JsonFormat.expectNext(JsonToken.END_OBJECT, in, declaredClass);
     return value;
   }
 
-  /** Advances the parser past the opening brace if a JSON object begins here, and returns whether it did. */
-  private static boolean enter(JsonParser in) throws IOException {
+  /**
+   * Advances the parser past the opening brace if a JSON object begins here, and returns whether it
+   * did.
+   */
+  private static boolean tryEnterObject(JsonParser in) throws IOException {
     return in.currentToken() == JsonToken.START_OBJECT && in.nextToken() != null;
   }
 
   /** Reads a map's entries from a JSON object whose opening brace has been consumed. */
   private List<Object> readObject(JsonParser in) throws IOException {
-    if (values == null) {
-      throw CodecException.changedType("{", declared);
+    if (valueFormat == null) {
+      throw CodecException.typeMismatch("{", declaredClass);
     }
     List<Object> entries = new ArrayList<>();
     for (; in.currentToken() == JsonToken.FIELD_NAME; in.nextToken()) {
-      Object key = keyOf(in.currentName());
+      Object key = parseKey(in.currentName());
       in.nextToken();
-      entries.add(new AbstractMap.SimpleEntry<>(key, values.readNullable(in)));
+      entries.add(new AbstractMap.SimpleEntry<>(key, valueFormat.readNullable(in)));
     }
     return entries;
   }
 
-  private Object keyOf(String name) {
-    if (keys instanceof ScalarFormat names) {
-      return names.valueOf(name);
+  private Object parseKey(String name) {
+    if (keyFormat instanceof ScalarFormat scalarKeyFormat) {
+      return scalarKeyFormat.valueOf(name);
     }
-    throw CodecException.changedType(name, keyClass);
+    throw CodecException.typeMismatch(name, keyClass);
   }
 
   /** Reads a collection's elements, or a map's key-value pairs, from a JSON array. */
   private List<Object> readArray(JsonParser in) throws IOException {
-    JsonFormat.expect(JsonToken.START_ARRAY, in, declared);
+    JsonFormat.expect(JsonToken.START_ARRAY, in, declaredClass);
     List<Object> elements = new ArrayList<>();
     while (in.nextToken() != JsonToken.END_ARRAY) {
-      elements.add(values == null ? keys.readNullable(in) : readPair(in, values));
+      elements.add(valueFormat == null ? keyFormat.readNullable(in) : readPair(in, valueFormat));
     }
     return elements;
   }
 
-  private Object readPair(JsonParser in, JsonFormat values) throws IOException {
-    JsonFormat.expect(JsonToken.START_ARRAY, in, declared);
+  private Object readPair(JsonParser in, JsonFormat valueFormat) throws IOException {
+    JsonFormat.expect(JsonToken.START_ARRAY, in, declaredClass);
     in.nextToken();
-    Object key = keys.readNullable(in);
+    Object key = keyFormat.readNullable(in);
     in.nextToken();
-    Object entry = new AbstractMap.SimpleEntry<>(key, values.readNullable(in));
-    JsonFormat.expectNext(JsonToken.END_ARRAY, in, declared);
+    Object entry = new AbstractMap.SimpleEntry<>(key, valueFormat.readNullable(in));
+    JsonFormat.expectNext(JsonToken.END_ARRAY, in, declaredClass);
     return entry;
   }
 
@@ -328,17 +360,18 @@ requireRestorable(value, substitute);
    * @param comparator null for the natural order, and for a container that is not sorted
    */
   @SuppressWarnings("unchecked") // A comparator that does not fit throws.
-  private Object create(ContainerType container, @Nullable Comparator<?> comparator, List<Object> elements) {
-    if (isOfCallers) {
+  private Object createContainer(
+      ContainerType container, @Nullable Comparator<?> comparator, List<Object> elements) {
+    if (isUntrusted) {
       HashCollisionLimit.check(container.type(), elements);
     }
     Object value =
         container
-            .create()
+            .factory()
             .apply(new ContainerType.Content(elements, (Comparator<Object>) comparator, keyClass));
     if (ContainerType.requireElementsOf(value).size() != elements.size()
         || (container.order() == ContainerType.Order.SORTED
-            && !ContainerType.hasOrder(value, elements))) {
+            && !ContainerType.iteratesInOrder(value, elements))) {
       throw new CodecException(
           "a %s would drop or reorder the elements; declare a changed type or order with SchemaChange.convert",
           container.type().getSimpleName());

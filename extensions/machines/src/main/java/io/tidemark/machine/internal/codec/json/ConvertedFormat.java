@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.codec.json;
 
-import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonGenerator;
@@ -12,6 +11,7 @@ import io.tidemark.machine.internal.codec.schema.StructuralEquality;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and writes old JSON after an application has replaced one stored class with another, and
@@ -21,100 +21,121 @@ import java.util.Objects;
  * and the caller tries a newer schema version.
  *
  * @param change holds the upgrade and downgrade functions
- * @param former the JSON reader and writer of the old class
- * @param unconverted the JSON reader of the new class, or null if it always rejects the old JSON.
- *     It is used to check that a release which has the new class, but lacks the conversion, would
- *     not silently read the written JSON as a different value
+ * @param oldFormat the JSON reader and writer of the old class
+ * @param unconvertedFormat the JSON reader of the new class, or null if it always rejects the old
+ *     JSON. It is used to check that a release which has the new class, but lacks the conversion,
+ *     would not silently read the written JSON as a different value
  */
 public record ConvertedFormat(
-    SchemaChangeStep.Converted change, JsonFormat former, @Nullable JsonFormat unconverted)
+    SchemaChangeStep.Converted change, JsonFormat oldFormat, @Nullable JsonFormat unconvertedFormat)
     implements JsonFormat {
-  /** Returns the format that stores the new class as the old one. It is a scalar format if the old class has one, because stored maps may use its values as JSON field names. */
+  /**
+   * Returns the format that stores the new class as the old one. It is a scalar format if the old
+   * class has one, because stored maps may use its values as JSON field names.
+   */
   static JsonFormat of(
-      SchemaChangeStep.Converted change, JsonFormat former, JsonFormat unconverted) {
+      SchemaChangeStep.Converted change, JsonFormat oldFormat, JsonFormat unconvertedFormat) {
     ConvertedFormat converted =
         new ConvertedFormat(
-            change, former, haveOtherNames(former, unconverted) ? null : unconverted);
-    if (former instanceof ScalarFormat text) {
-return new ScalarFormat(change.type(), text.token(), it -> converted.textOf(it, text), it -> converted.up(text.valueOf(it)));
-}
-return converted;
+            change,
+            oldFormat,
+            haveDifferentFieldNames(oldFormat, unconvertedFormat) ? null : unconvertedFormat);
+    if (oldFormat instanceof ScalarFormat scalarFormat) {
+      return new ScalarFormat(
+          change.type(),
+          scalarFormat.token(),
+          it -> converted.downgradeToText(it, scalarFormat),
+          it -> converted.upgrade(scalarFormat.valueOf(it)));
+    }
+    return converted;
   }
 
   /** Returns whether the field names differ, so that neither format accepts the other's JSON. */
-  public static boolean haveOtherNames(JsonFormat former, JsonFormat present) {
-    ObjectFormat one = fieldsOf(former);
-    ObjectFormat other = fieldsOf(present);
-    if (one != null && other != null) { return !one.names().equals(other.names()); }
-return (one != null && present instanceof ScalarFormat)
-            || (other != null && former instanceof ScalarFormat);
+  public static boolean haveDifferentFieldNames(JsonFormat oldFormat, JsonFormat newFormat) {
+    ObjectFormat oldObject = objectFormatOf(oldFormat);
+    ObjectFormat newObject = objectFormatOf(newFormat);
+    if (oldObject != null && newObject != null) {
+      return !oldObject.fieldNames().equals(newObject.fieldNames());
+    }
+    return (oldObject != null && newFormat instanceof ScalarFormat)
+        || (newObject != null && oldFormat instanceof ScalarFormat);
   }
 
-  /** Returns the format that defines the JSON object's fields, looking through any conversions, or null if values are not stored field by field. */
-  public static @Nullable ObjectFormat fieldsOf(JsonFormat format) {
+  /**
+   * Returns the format that defines the JSON object's fields, looking through any conversions, or
+   * null if values are not stored field by field.
+   */
+  public static @Nullable ObjectFormat objectFormatOf(JsonFormat format) {
     if (format instanceof ConvertedFormat it) {
-      return fieldsOf(it.former());
+      return objectFormatOf(it.oldFormat());
     }
     return format instanceof ObjectFormat it ? it : null;
   }
 
-  private Object up(Object old) {
-    return Objects.requireNonNull(change.up().apply(old), "SchemaChange.convert has returned null");
+  private Object upgrade(Object oldValue) {
+    return Objects.requireNonNull(
+        change.up().apply(oldValue), "SchemaChange.convert has returned null");
   }
 
-  /** Converts a value to the old class, and throws {@link NeedsNewerVersionException} unless upgrading the result restores the value. */
-  private Object down(Object value) {
-    Object old;
+  /**
+   * Converts a value to the old class, and throws {@link NeedsNewerVersionException} unless
+   * upgrading the result restores the value.
+   */
+  private Object downgrade(Object value) {
+    Object oldValue;
     try {
-      old = change.down().apply(value);
+      oldValue = change.down().apply(value);
     } catch (RuntimeException doesNotFit) {
-      old = null;
+      oldValue = null;
     }
-    if (old == null || !StructuralEquality.CLASSES.match(value, up(old))) {
+    if (oldValue == null || !StructuralEquality.CLASSES.areEqual(value, upgrade(oldValue))) {
       throw new NeedsNewerVersionException();
     }
-    return old;
+    return oldValue;
   }
 
   /** Downgrades a value to an old scalar class, and returns that scalar's text. */
-  private String textOf(Object value, ScalarFormat text) {
-    Object old = down(value);
-    if (unconverted != null) {
-      unmistakable(value, old, unconverted);
+  private String downgradeToText(Object value, ScalarFormat scalarFormat) {
+    Object oldValue = downgrade(value);
+    if (unconvertedFormat != null) {
+      writeUnambiguousJson(value, oldValue, unconvertedFormat);
     }
-    return text.textOf(old);
+    return scalarFormat.textOf(oldValue);
   }
 
-  /** Returns the old version's JSON, or throws {@link NeedsNewerVersionException} if code without the conversion would misread it. The check at startup uses samples, and can miss a rare value. */
-  private String unmistakable(Object value, Object old, JsonFormat unconverted) {
+  /**
+   * Returns the old version's JSON, or throws {@link NeedsNewerVersionException} if code without
+   * the conversion would misread it. The check at startup uses samples, and can miss a rare value.
+   */
+  private String writeUnambiguousJson(Object value, Object oldValue, JsonFormat unconvertedFormat) {
     String json;
     try {
-      json = new String(JsonFormatRunner.write(former, old), UTF_8);
+      json = new String(JsonFormatRunner.write(oldFormat, oldValue), UTF_8);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    if (JsonFormatRunner.misreads(unconverted, json, value)) {
+    if (JsonFormatRunner.misreads(unconvertedFormat, json, value)) {
       throw new NeedsNewerVersionException();
     }
     return json;
   }
 
   @Override
-  public String sample(Sampler samples) {
-    return former.sample(samples);
+  public String sample(Sampler sampler) {
+    return oldFormat.sample(sampler);
   }
 
   @Override
   public void write(Object value, JsonGenerator out) throws IOException {
-    if (unconverted == null) {
-      former.write(down(value), out);
+    if (unconvertedFormat == null) {
+      oldFormat.write(downgrade(value), out);
     } else {
-      out.writeRawValue(unmistakable(value, down(value), unconverted));
+      out.writeRawValue(writeUnambiguousJson(value, downgrade(value), unconvertedFormat));
     }
   }
 
   @Override
   public Object read(JsonParser in) throws IOException {
-    return up(former.read(in));
+    return upgrade(oldFormat.read(in));
   }
 }

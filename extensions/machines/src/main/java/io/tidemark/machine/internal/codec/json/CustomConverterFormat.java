@@ -17,56 +17,68 @@ import java.util.function.Function;
  * ValueConverter}, for example to store {@code Money} as a string. A converter can lose
  * information, so each value is converted back and compared with the original before it is written.
  *
- * @param declared the declared class of the values, which is the class that the converter handles
- *     or a subclass
- * @param stored the JSON reader and writer for the converted values
+ * @param declaredClass the declared class of the values, which is the class that the converter
+ *     handles or a subclass
+ * @param storedFormat the JSON reader and writer for the converted values
  * @param equality compares the copy with the original if the class does not override {@code equals}
  */
 record CustomConverterFormat(
-    Class<?> declared,
+    Class<?> declaredClass,
     ValueConverters.Converter converter,
-    JsonFormat stored,
+    JsonFormat storedFormat,
     StructuralEquality equality)
     implements JsonFormat {
-  /** Returns the format that stores a declared type through {@code converter}, which is one of the state machine type's {@code converters}. */
+  /**
+   * Returns the format that stores a declared type through {@code converter}, which is one of the
+   * state machine type's {@code converters}.
+   */
   static JsonFormat of(
-      JavaType type, ValueConverters.Converter converter, ValueConverters converters, Function<JavaType, JsonFormat> formats) {
-    
-    JavaType stored =
-        TypeIntrospection.withArgumentsOf(
+      JavaType type,
+      ValueConverters.Converter converter,
+      ValueConverters converters,
+      Function<JavaType, JsonFormat> formats) {
+
+    JavaType storedType =
+        TypeIntrospection.withTypeArgumentsOf(
             type.findSuperType(converter.type()), converter.storedType());
     return new CustomConverterFormat(
         type.getRawClass(),
         converter,
-        formats.apply(stored),
-        StructuralEquality.CONTENT.using(converters));
+        formats.apply(storedType),
+        StructuralEquality.CONTENT.withConverters(converters));
   }
 
   @Override
-  public String sample(Sampler samples) {
-    return stored.sample(samples);
+  public String sample(Sampler sampler) {
+    return storedFormat.sample(sampler);
   }
 
   @Override
   public void write(Object value, JsonGenerator out) throws IOException {
-    Object form = convert(converter.toStored(), value, Object.class);
-    Object copy = convert(converter.fromStored(), form, declared);
-    boolean isRestored = OpaqueClasses.hasEquals(value.getClass()) ? value.equals(copy) : equality.match(value, copy);
-if (!isRestored) {
+    Object storedValue = convert(converter.toStored(), value, Object.class);
+    Object copy = convert(converter.fromStored(), storedValue, declaredClass);
+    boolean isRestored =
+        OpaqueClasses.hasEquals(value.getClass())
+            ? value.equals(copy)
+            : equality.areEqual(value, copy);
+    if (!isRestored) {
       throw new CodecException(
           "the converter for %s turns %.200s into %.200s, which is not equal to it; let the converter keep everything that equals compares",
           converter.type().getName(), value, copy);
     }
-    stored.write(form, out);
+    storedFormat.write(storedValue, out);
   }
 
   @Override
   public Object read(JsonParser in) throws IOException {
-    return convert(converter.fromStored(), stored.read(in), declared);
+    return convert(converter.fromStored(), storedFormat.read(in), declaredClass);
   }
 
-  /** Applies one of the converter's functions, and throws a {@link CodecException} if it fails or does not return the expected class. */
-  private Object convert(Function<Object, Object> function, Object value, Class<?> expected) {
+  /**
+   * Applies one of the converter's functions, and throws a {@link CodecException} if it fails or
+   * does not return the expected class.
+   */
+  private Object convert(Function<Object, Object> function, Object value, Class<?> expectedClass) {
     Object result;
     try {
       result = function.apply(value);
@@ -77,12 +89,12 @@ if (!isRestored) {
           "the converter for %s failed with %.300s; correct the value or the converter",
           converter.type().getName(), e);
     }
-    if (!expected.isInstance(result)) {
+    if (!expectedClass.isInstance(result)) {
       throw new CodecException(
           "the converter for %s returned %s; it must return an instance of %s",
           converter.type().getName(),
           result == null ? null : result.getClass(),
-          expected.getName());
+          expectedClass.getName());
     }
     return result;
   }

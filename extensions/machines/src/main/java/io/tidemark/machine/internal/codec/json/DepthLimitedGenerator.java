@@ -22,7 +22,7 @@ final class DepthLimitedGenerator extends JsonGeneratorDelegate {
 
   @Override
   public void writeStartArray() throws IOException {
-    descend();
+    incrementDepth();
     super.writeStartArray();
   }
 
@@ -34,7 +34,7 @@ final class DepthLimitedGenerator extends JsonGeneratorDelegate {
 
   @Override
   public void writeStartObject() throws IOException {
-    descend();
+    incrementDepth();
     super.writeStartObject();
   }
 
@@ -44,7 +44,7 @@ final class DepthLimitedGenerator extends JsonGeneratorDelegate {
     super.writeEndObject();
   }
 
-  private void descend() {
+  private void incrementDepth() {
     if (++depth > MAX_DEPTH) {
       throw new CodecException(
           "its nesting depth exceeds %s levels; use a flatter structure without cycles", MAX_DEPTH);

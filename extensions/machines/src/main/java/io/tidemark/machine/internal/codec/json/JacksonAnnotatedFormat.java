@@ -34,25 +34,28 @@ import java.util.stream.Stream;
  * {@code JsonSerialize} or {@code JsonIgnore}. Such annotations can drop data, which would make
  * replicas compute different states, so every value is read back and compared when it is written.
  */
-record JacksonAnnotatedFormat(JavaType type, boolean isOfCallers) implements JsonFormat {
+record JacksonAnnotatedFormat(JavaType type, boolean isUntrusted) implements JsonFormat {
   /** Initializes the mappers lazily, because they load slowly and few applications need them. */
-  private static final class Mapper {
-    static final ObjectMapper JSON =
+  private static final class Mappers {
+    static final ObjectMapper TRUSTED =
         JsonMappers.create()
             .disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
             .enable(com.fasterxml.jackson.databind.SerializationFeature.WRITE_DATES_WITH_ZONE_ID)
             // This validator allows no class, so the JSON cannot choose one to instantiate.
             .setPolymorphicTypeValidator(BasicPolymorphicTypeValidator.builder().build());
 
-    static final ObjectMapper OF_CALLERS =
-        JSON.copy().registerModule(CollisionCheckingDeserializer.module());
+    static final ObjectMapper UNTRUSTED =
+        TRUSTED.copy().registerModule(CollisionCheckingDeserializer.module());
   }
 
-  /** Returns whether a class has Jackson annotations that customize its serialization or omit a field. */
-  static boolean isChosenBy(Class<?> type) {
-    return hasSerializer(type)
+  /**
+   * Returns whether a class has Jackson annotations that customize its serialization or omit a
+   * field.
+   */
+  static boolean appliesTo(Class<?> type) {
+    return hasSerializerAnnotation(type)
         || TypeIntrospection.fieldsOf(type).stream()
-            .anyMatch(it -> hasSerializer(it) || it.isAnnotationPresent(JsonIgnore.class))
+            .anyMatch(it -> hasSerializerAnnotation(it) || it.isAnnotationPresent(JsonIgnore.class))
         || Stream.of(type.getDeclaredMethods())
             .anyMatch(
                 it ->
@@ -60,60 +63,61 @@ record JacksonAnnotatedFormat(JavaType type, boolean isOfCallers) implements Jso
                         || it.isAnnotationPresent(JsonCreator.class));
   }
 
-  private static boolean hasSerializer(AnnotatedElement element) {
+  private static boolean hasSerializerAnnotation(AnnotatedElement element) {
     return element.isAnnotationPresent(JsonSerialize.class)
         || element.isAnnotationPresent(JsonDeserialize.class)
         || element.isAnnotationPresent(JsonValue.class);
   }
 
   @Override
-  public String sample(Sampler samples) {
-    return samples.guess(type);
+  public String sample(Sampler sampler) {
+    return sampler.guessSample(type);
   }
 
   @Override
   public void write(Object value, JsonGenerator out) throws IOException {
-    byte[] json = bytesOf(value);
-    StructuralEquality.requireCopy(value, valueOf(json), "check its annotations for Jackson");
+    byte[] json = serialize(value);
+    StructuralEquality.requireExactCopy(
+        value, deserialize(json), "check its annotations for Jackson");
     out.writeRawValue(new String(json, UTF_8));
   }
 
   @Override
   public Object read(JsonParser in) throws IOException {
     ByteArrayOutputStream json = new ByteArrayOutputStream();
-    try (JsonGenerator copy = Mapper.JSON.createGenerator(json)) {
+    try (JsonGenerator copy = Mappers.TRUSTED.createGenerator(json)) {
       do {
         if (in.currentToken().isNumeric()) {
           // Copy the digits as text, because a detour through double would lose precision.
-copy.writeNumber(in.getText());
+          copy.writeNumber(in.getText());
         } else {
           copy.copyCurrentEvent(in);
         }
       } while (!copy.getOutputContext().inRoot() && in.nextToken() != null);
     }
-    return valueOf(json.toByteArray());
+    return deserialize(json.toByteArray());
   }
 
-  private byte[] bytesOf(Object value) throws IOException {
-    return Mapper.JSON.writerFor(type).writeValueAsBytes(value);
+  private byte[] serialize(Object value) throws IOException {
+    return Mappers.TRUSTED.writerFor(type).writeValueAsBytes(value);
   }
 
   /** Deserializes the JSON, and detects dropped data by serializing the result and comparing. */
-  private Object valueOf(byte[] json) throws IOException {
-    Map<String, Integer> balance = new TreeMap<>();
-    count(json, 1, balance);
-    ObjectMapper mapper = isOfCallers ? Mapper.OF_CALLERS : Mapper.JSON;
+  private Object deserialize(byte[] json) throws IOException {
+    Map<String, Integer> counts = new TreeMap<>();
+    countFieldValues(json, 1, counts);
+    ObjectMapper mapper = isUntrusted ? Mappers.UNTRUSTED : Mappers.TRUSTED;
     Object value;
     try (JsonParser in = JsonFormatRunner.FACTORY.createParser(json)) {
       in.setCodec(mapper);
       value = mapper.readValue(in, type);
     }
-    count(bytesOf(value), -1, balance);
-    balance.values().removeIf(it -> it == 0);
-    if (!balance.isEmpty()) {
+    countFieldValues(serialize(value), -1, counts);
+    counts.values().removeIf(it -> it == 0);
+    if (!counts.isEmpty()) {
       throw new CodecException(
           "%s differs from the given JSON in %.200s; declare that with SchemaChange.convert",
-          type.getRawClass().getSimpleName(), balance.keySet());
+          type.getRawClass().getSimpleName(), counts.keySet());
     }
     return value;
   }
@@ -122,18 +126,19 @@ copy.writeNumber(in.getText());
    * Adds {@code sign} to the count of each pair of field name and value in the JSON. Array
    * positions are ignored, because a set may have a different order in each JVM.
    */
-  private void count(byte[] json, int sign, Map<String, Integer> balance) throws IOException {
+  private void countFieldValues(byte[] json, int sign, Map<String, Integer> counts)
+      throws IOException {
     try (JsonParser in = JsonFormatRunner.FACTORY.createParser(json)) {
       while (in.nextToken() != null) {
         if (!JacksonVersion.LIMITS_VALUES
-            && (in.currentToken().isNumeric() || (isOfCallers && looksNumeric(in.getText())))) {
-          ScalarFormat.bounded(in.getText());
+            && (in.currentToken().isNumeric() || (isUntrusted && looksNumeric(in.getText())))) {
+          ScalarFormat.checkNumberLength(in.getText());
         }
-        if (isOfCallers && in.currentToken() == JsonToken.VALUE_NUMBER_FLOAT) {
+        if (isUntrusted && in.currentToken() == JsonToken.VALUE_NUMBER_FLOAT) {
           CallerValueLimits.checkDecimal(in.getDecimalValue());
         }
         if (in.currentToken() != JsonToken.FIELD_NAME) {
-          balance.merge(
+          counts.merge(
               Objects.toString(in.currentName(), "") + '=' + in.getText(), sign, Integer::sum);
         }
       }

@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.codec.json;
 
-import io.tidemark.machine.internal.reflect.ValueConverters;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.JavaType;
@@ -13,6 +12,7 @@ import io.tidemark.machine.internal.codec.schema.ScalarFormat;
 import io.tidemark.machine.internal.codec.schema.SchemaChangeStep;
 import io.tidemark.machine.internal.codec.schema.SchemaHistory;
 import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
+import io.tidemark.machine.internal.reflect.ValueConverters;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -32,13 +32,13 @@ public final class JsonFormatResolver {
   /**
    * Identifies a cached format.
    *
-   * @param isCase whether the type is the value's exact class, rather than a declared type that may
-   *     also hold subclasses
+   * @param isExactClass whether the type is the value's exact class, rather than a declared type
+   *     that may also hold subclasses
    */
-  private record Key(JavaType type, boolean isCase) {}
+  private record Key(JavaType type, boolean isExactClass) {}
 
-  private final SchemaHistory later;
-  private final PolymorphicFormat.Others ofObject;
+  private final SchemaHistory laterChanges;
+  private final PolymorphicFormat.UndeclaredClasses undeclaredClasses;
   private final ClassLoader loader;
   private final Map<Key, JsonFormat> resolved = new ConcurrentHashMap<>();
 
@@ -48,48 +48,62 @@ public final class JsonFormatResolver {
   /**
    * Creates the resolver for one schema version.
    *
-   * @param later the changes made after the schema version that this resolver reads and writes
-   * @param ofObject which classes a field of type {@code Object} may hold
+   * @param laterChanges the changes made after the schema version that this resolver reads and
+   *     writes
+   * @param undeclaredClasses which classes a field of type {@code Object} may hold
    */
   public JsonFormatResolver(
-      SchemaHistory later, PolymorphicFormat.Others ofObject, ClassLoader loader) {
-    this.later = later;
-    this.ofObject = ofObject;
+      SchemaHistory laterChanges,
+      PolymorphicFormat.UndeclaredClasses undeclaredClasses,
+      ClassLoader loader) {
+    this.laterChanges = laterChanges;
+    this.undeclaredClasses = undeclaredClasses;
     this.loader = loader;
   }
 
-  /** Returns the format for a declared type, such as a field's, whose values may be of subclasses. */
-  public JsonFormat of(JavaType declared) {
-    return find(new Key(declared, false));
+  /**
+   * Returns the format for a declared type, such as a field's, whose values may be of subclasses.
+   */
+  public JsonFormat forDeclaredType(JavaType declared) {
+    return getOrResolve(new Key(declared, false));
   }
 
   /** Returns the format for values of exactly this class, which does not store the class's name. */
-  public JsonFormat ofCase(JavaType type) {
-    return find(new Key(type, true));
+  public JsonFormat forExactType(JavaType type) {
+    return getOrResolve(new Key(type, true));
   }
 
-  /** Returns the format for exactly this class or, if it is abstract, for all its implementations. */
-  public JsonFormat ofClass(Class<?> type) {
-    return find(new Key(TypeIntrospection.of(type), !TypeIntrospection.isAbstract(type)));
+  /**
+   * Returns the format for exactly this class or, if it is abstract, for all its implementations.
+   */
+  public JsonFormat forClass(Class<?> type) {
+    return getOrResolve(
+        new Key(TypeIntrospection.javaTypeOf(type), !TypeIntrospection.isAbstract(type)));
   }
 
-  /** Creates a format that stores each value with its class name, and has no classes declared yet. */
-  public PolymorphicFormat cases(JavaType declared, PolymorphicFormat.Others others) {
-    return new PolymorphicFormat(declared, others, later, loader, this::ofCase);
+  /**
+   * Creates a format that stores each value with its class name, and has no classes declared yet.
+   */
+  public PolymorphicFormat createPolymorphicFormat(
+      JavaType declared, PolymorphicFormat.UndeclaredClasses others) {
+    return new PolymorphicFormat(declared, others, laterChanges, loader, this::forExactType);
   }
 
-  private JsonFormat find(Key key) {
-    JsonFormat known = resolved.get(key);
-    return known != null ? known : examine(key);
+  private JsonFormat getOrResolve(Key key) {
+    JsonFormat cached = resolved.get(key);
+    return cached != null ? cached : resolve(key);
   }
 
-  /** Builds and caches a type's format, or returns a lazy reference if it is already being built. */
-  private synchronized JsonFormat examine(Key key) {
+  /**
+   * Builds and caches a type's format, or returns a lazy reference if it is already being built.
+   */
+  private synchronized JsonFormat resolve(Key key) {
     if (!resolving.add(key)) {
-      return new Recursive(() -> find(key));
+      return new RecursiveFormat(() -> getOrResolve(key));
     }
     try {
-      JsonFormat format = converted(key, later.ofKind(SchemaChangeStep.Converted.class));
+      JsonFormat format =
+          createWithConversions(key, laterChanges.stepsOfKind(SchemaChangeStep.Converted.class));
       resolved.put(key, format);
       return format;
     } finally {
@@ -98,68 +112,80 @@ public final class JsonFormatResolver {
   }
 
   /** A lazy reference to the format of a type that contains itself. */
-  private record Recursive(Supplier<JsonFormat> whole) implements JsonFormat {
+  private record RecursiveFormat(Supplier<JsonFormat> target) implements JsonFormat {
     @Override
     public void write(Object value, JsonGenerator out) throws IOException {
-      whole.get().write(value, out);
+      target.get().write(value, out);
     }
 
     @Override
     public Object read(JsonParser in) throws IOException {
-      return whole.get().read(in);
+      return target.get().read(in);
     }
   }
 
-  /** Creates a type's format, which stores values as an older class if one of the conversions replaced that class with this type. */
-  private JsonFormat converted(Key key, List<SchemaChangeStep.Converted> changes) {
-    for (int i = changes.size() - 1; i >= 0; i--) {
-      SchemaChangeStep.Converted conversion = changes.get(i);
+  /**
+   * Creates a type's format, which stores values as an older class if one of the conversions
+   * replaced that class with this type.
+   */
+  private JsonFormat createWithConversions(Key key, List<SchemaChangeStep.Converted> conversions) {
+    for (int i = conversions.size() - 1; i >= 0; i--) {
+      SchemaChangeStep.Converted conversion = conversions.get(i);
       if (key.type().hasRawClass(conversion.type())) {
         return ConvertedFormat.of(
             conversion,
-            converted(
-                new Key(TypeIntrospection.of(conversion.from()), false), changes.subList(0, i)),
-            create(key.type(), key.isCase()));
+            createWithConversions(
+                new Key(TypeIntrospection.javaTypeOf(conversion.from()), false),
+                conversions.subList(0, i)),
+            createFormat(key.type(), key.isExactClass()));
       }
     }
-    return create(key.type(), key.isCase());
+    return createFormat(key.type(), key.isExactClass());
   }
 
   /** Chooses and creates the format of a type, ignoring conversions from older classes. */
-  private JsonFormat create(JavaType type, boolean isCase) {
+  private JsonFormat createFormat(JavaType type, boolean isExactClass) {
     Class<?> raw = TypeIntrospection.boxed(type.getRawClass());
     // Only bytes that nodes have written may name any class, and are exempt from the limits.
-    boolean isOfCallers = ofObject != PolymorphicFormat.Others.ALL;
+    boolean isUntrusted = undeclaredClasses != PolymorphicFormat.UndeclaredClasses.ALL;
     ScalarFormat scalar = ScalarFormat.ALL.get(raw);
-ValueConverters.Converter converter = later.converters().find(raw);
+    ValueConverters.Converter converter = laterChanges.converters().find(raw);
     if (scalar != null) {
-      return isOfCallers ? CallerValueLimits.applyTo(scalar) : scalar;
+      return isUntrusted ? CallerValueLimits.applyTo(scalar) : scalar;
     } else if (converter != null) {
-      return CustomConverterFormat.of(type, converter, later.converters(), this::of);
-    } else if (raw.isEnum() || (isCase && EnumConstants.isEnum(raw))) {
-      return ofEnum(raw);
-    } else if (!isCase && TypeIntrospection.isVague(raw)) {
-      return cases(type, ofObject);
-    } else if (!ContainerTypes.within(raw).isEmpty() && raw != Object.class) {
-      return new ContainerFormat(type, this::of, isOfCallers);
-    } else if (!TypeIntrospection.isOfLibrary(raw) && JacksonAnnotatedFormat.isChosenBy(raw)) {
-      later.requireNoConversionIn(type);
-      return new JacksonAnnotatedFormat(type, isOfCallers);
-    } else if (!isCase
-        && (EnumConstants.isEnum(raw) || !TypeIntrospection.casesOf(raw).equals(List.of(raw)))) {
+      return CustomConverterFormat.of(
+          type, converter, laterChanges.converters(), this::forDeclaredType);
+    } else if (raw.isEnum() || (isExactClass && EnumConstants.isEnum(raw))) {
+      return createEnumFormat(raw);
+    } else if (!isExactClass && TypeIntrospection.isTooGeneral(raw)) {
+      return createPolymorphicFormat(type, undeclaredClasses);
+    } else if (!ContainerTypes.assignableTo(raw).isEmpty() && raw != Object.class) {
+      return new ContainerFormat(type, this::forDeclaredType, isUntrusted);
+    } else if (!TypeIntrospection.isPlatformClass(raw) && JacksonAnnotatedFormat.appliesTo(raw)) {
+      laterChanges.requireNoNestedConversion(type);
+      return new JacksonAnnotatedFormat(type, isUntrusted);
+    } else if (!isExactClass
+        && (EnumConstants.isEnum(raw)
+            || !TypeIntrospection.concreteClassesOf(raw).equals(List.of(raw)))) {
       // Scala enums always use this format, so that their stored values remain readable when the
       // first case with parameters is added.
-      PolymorphicFormat cases = cases(type, PolymorphicFormat.Others.NONE);
-      TypeIntrospection.casesOf(raw).forEach(it -> ofCase(cases.declare(it).type()));
+      PolymorphicFormat cases =
+          createPolymorphicFormat(type, PolymorphicFormat.UndeclaredClasses.NONE);
+      TypeIntrospection.concreteClassesOf(raw)
+          .forEach(it -> forExactType(cases.declare(it).type()));
       return cases;
     }
-    return new ObjectFormat(type, ObjectInstantiator.of(raw), later.ofFields(raw), this::of);
+    return new ObjectFormat(
+        type, ObjectInstantiator.of(raw), laterChanges.fieldChangesOf(raw), this::forDeclaredType);
   }
 
-  /** Creates a format that stores an enum's constants under the names they had in this schema version. */
-  private ScalarFormat ofEnum(Class<?> type) {
+  /**
+   * Creates a format that stores an enum's constants under the names they had in this schema
+   * version.
+   */
+  private ScalarFormat createEnumFormat(Class<?> type) {
     Map<String, Object> byName = EnumConstants.constantsOf(type);
-    for (SchemaChangeStep change : later.ofFields(type)) {
+    for (SchemaChangeStep change : laterChanges.fieldChangesOf(type)) {
       if (!(change instanceof SchemaChangeStep.RenamedField rename)
           || !byName.containsKey(rename.to())
           || byName.put(rename.from(), byName.remove(rename.to())) != null) {

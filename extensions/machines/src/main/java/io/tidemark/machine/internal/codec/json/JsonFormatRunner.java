@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.codec.json;
 
-import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonFactory;
@@ -18,6 +17,7 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.Reader;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Converts a value to or from JSON bytes by running a {@link JsonFormat} on a Jackson generator or
@@ -42,9 +42,9 @@ public final class JsonFormatRunner {
    * Parsers and generators are replaced after this many bytes, which bounds their buffers and the
    * parser's table of field names.
    */
-  private static final int REUSED_BYTES = 64 << 10;
+  private static final int MAX_REUSED_BYTES = 64 << 10;
 
-  private static final ThreadLocal<JsonFormatRunner> OF_THREAD =
+  private static final ThreadLocal<JsonFormatRunner> PER_THREAD =
       ThreadLocal.withInitial(JsonFormatRunner::new);
 
   // Each is null while it is in use, because a format or a constructor may call this class again.
@@ -73,9 +73,9 @@ public final class JsonFormatRunner {
 
   /** Serializes a value to JSON in UTF-8. */
   public static byte[] write(JsonFormat format, Object value) throws IOException {
-    JsonFormatRunner idle = OF_THREAD.get();
-    JsonGenerator out = idle.generator == null ? newGenerator() : idle.generator;
-    idle.generator = null;
+    JsonFormatRunner runner = PER_THREAD.get();
+    JsonGenerator out = runner.generator == null ? newGenerator() : runner.generator;
+    runner.generator = null;
     boolean isReusable = false;
     try {
       format.write(value, out);
@@ -83,48 +83,56 @@ public final class JsonFormatRunner {
       ByteArrayBuilder target = (ByteArrayBuilder) out.getOutputTarget();
       byte[] json = target.toByteArray();
       target.reset();
-      idle.writtenBytes += json.length;
-      isReusable = idle.writtenBytes < REUSED_BYTES;
+      runner.writtenBytes += json.length;
+      isReusable = runner.writtenBytes < MAX_REUSED_BYTES;
       return json;
     } finally {
       if (isReusable) {
-        idle.generator = out;
+        runner.generator = out;
       } else {
-        idle.writtenBytes = 0;
+        runner.writtenBytes = 0;
         out.close();
       }
     }
   }
 
-  /** Deserializes a value without changing the buffer's position. Throws unless the bytes are exactly one JSON value. */
+  /**
+   * Deserializes a value without changing the buffer's position. Throws unless the bytes are
+   * exactly one JSON value.
+   */
   public static Object read(JsonFormat format, ByteBuffer json) throws IOException {
-    if (json.remaining() >= REUSED_BYTES) {
+    if (json.remaining() >= MAX_REUSED_BYTES) {
       return readLarge(format, json);
     }
-    JsonFormatRunner idle = OF_THREAD.get();
-    ReusableJsonParser in = idle.parser == null ? newReusableParser() : idle.parser;
-    idle.parser = null;
+    JsonFormatRunner runner = PER_THREAD.get();
+    ReusableJsonParser in = runner.parser == null ? newReusableParser() : runner.parser;
+    runner.parser = null;
     boolean isReusable = false;
     try {
       Object value = in.read(format, json);
-      isReusable = in.bytes() < REUSED_BYTES;
+      isReusable = in.parsedBytes() < MAX_REUSED_BYTES;
       return value;
     } finally {
       if (isReusable) {
-        idle.parser = in;
+        runner.parser = in;
       } else {
         in.close();
       }
     }
   }
 
-  /** Creates a parser with a factory of its own. Jackson's fastest parser needs a table of field names in its factory, which is thus discarded together with the parser and stays small. */
+  /**
+   * Creates a parser with a factory of its own. Jackson's fastest parser needs a table of field
+   * names in its factory, which is thus discarded together with the parser and stays small.
+   */
   private static ReusableJsonParser newReusableParser() throws IOException {
     return new ReusableJsonParser(
         FACTORY.rebuild().enable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES).build());
   }
 
-  /** Deserializes a large value with a temporary parser, so that no thread keeps its large buffers. */
+  /**
+   * Deserializes a large value with a temporary parser, so that no thread keeps its large buffers.
+   */
   private static Object readLarge(JsonFormat format, ByteBuffer json) throws IOException {
     Reader text =
         new InputStreamReader(
@@ -138,10 +146,13 @@ public final class JsonFormatRunner {
     }
   }
 
-  /** Returns whether the format accepts the JSON, but reads something other than {@code value} from it. */
+  /**
+   * Returns whether the format accepts the JSON, but reads something other than {@code value} from
+   * it.
+   */
   public static boolean misreads(JsonFormat format, String json, Object value) {
-    Object read = tryRead(format, json);
-    return read != null && !StructuralEquality.same(value, read);
+    Object actual = tryRead(format, json);
+    return actual != null && !StructuralEquality.same(value, actual);
   }
 
   /** Deserializes a value, or returns null if the format rejects the JSON. */

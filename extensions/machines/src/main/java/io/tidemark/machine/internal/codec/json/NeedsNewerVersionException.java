@@ -7,6 +7,10 @@ package io.tidemark.machine.internal.codec.json;
  */
 public final class NeedsNewerVersionException extends RuntimeException {
   NeedsNewerVersionException() {
-    super(/* message= */ null, /* cause= */ null, /* enableSuppression= */ false, /* writableStackTrace= */ false);
+    super(
+        /* message= */ null,
+        /* cause= */ null,
+        /* enableSuppression= */ false,
+        /* writableStackTrace= */ false);
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.codec.json;
 
-import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
@@ -24,6 +23,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and writes a record, a Scala case class or a plain class as a JSON object with the fields
@@ -40,12 +40,13 @@ public final class ObjectFormat implements JsonFormat {
    * One field of the class.
    *
    * @param index the position among the current class's fields, or {@link #REMOVED}
-   * @param fixed the initial value of a field that was added later, or the substitute that is
+   * @param fixedValue the initial value of a field that was added later, or the substitute that is
    *     written for a removed field
    */
-  private record Slot(SerializedString encodedName, int index, JsonFormat format, @Nullable Object fixed) {
-    Slot(String name, int index, JsonFormat format, @Nullable Object fixed) {
-      this(new SerializedString(name), index, format, fixed);
+  private record StoredField(
+      SerializedString encodedName, int index, JsonFormat format, @Nullable Object fixedValue) {
+    StoredField(String name, int index, JsonFormat format, @Nullable Object fixedValue) {
+      this(new SerializedString(name), index, format, fixedValue);
     }
 
     String name() {
@@ -54,14 +55,16 @@ public final class ObjectFormat implements JsonFormat {
   }
 
   private final Class<?> type;
-  private final ObjectInstantiator creator;
+  private final ObjectInstantiator instantiator;
+
   /** The fields of this schema version's JSON, in the order in which they are written. */
-  private final List<Slot> stored = new ArrayList<>();
+  private final List<StoredField> storedFields = new ArrayList<>();
+
   /** The fields of the current class that this schema version does not have yet. */
-  private final List<Slot> addedLater = new ArrayList<>();
+  private final List<StoredField> fieldsAddedLater = new ArrayList<>();
 
   /** The fields that are not stored, because the constructor computes them. */
-  private final List<Field> derived;
+  private final List<Field> derivedFields;
 
   /** Whether equal stored fields are not enough to prove that a copy equals its original. */
   private final boolean needsEqualsCheck;
@@ -76,53 +79,63 @@ public final class ObjectFormat implements JsonFormat {
   /**
    * Derives the fields of one schema version from the current class.
    *
-   * @param later the changes to the class's fields after this schema version, newest first
+   * @param laterChanges the changes to the class's fields after this schema version, newest first
    */
   ObjectFormat(
       JavaType declared,
-      ObjectInstantiator creator,
-      List<SchemaChangeStep> later,
+      ObjectInstantiator instantiator,
+      List<SchemaChangeStep> laterChanges,
       Function<JavaType, JsonFormat> formats) {
     this.type = declared.getRawClass();
-    this.creator = creator;
-    this.needsEqualsCheck = creator.isSingleton() || OpaqueClasses.hasTransientFields(type);
-    this.derived =
+    this.instantiator = instantiator;
+    this.needsEqualsCheck = instantiator.isSingleton() || OpaqueClasses.hasTransientFields(type);
+    this.derivedFields =
         TypeIntrospection.fieldsOf(type).stream()
-            .filter(it -> !creator.fields().contains(it) && it.trySetAccessible())
+            .filter(it -> !instantiator.fields().contains(it) && it.trySetAccessible())
             .toList();
-    for (Field field : creator.fields()) {
+    for (Field field : instantiator.fields()) {
       try {
-        stored.add(
-            new Slot(
-                unused(ObjectInstantiator.nameOf(field, field.getName())),
-                stored.size(),
-                formats.apply(TypeIntrospection.typeOf(field, declared)),
+        storedFields.add(
+            new StoredField(
+                requireUnusedName(ObjectInstantiator.jsonNameOf(field, field.getName())),
+                storedFields.size(),
+                formats.apply(TypeIntrospection.fieldTypeOf(field, declared)),
                 null));
       } catch (IllegalArgumentException e) {
         throw CodecException.inField(type, field.getName(), e);
       }
     }
-    later.forEach(it -> undo(it, formats));
+    laterChanges.forEach(it -> undoChange(it, formats));
   }
 
   /** Reverts one renaming, addition or removal of a field in the list of stored fields. */
-  private void undo(SchemaChangeStep change, Function<JavaType, JsonFormat> formats) {
+  private void undoChange(SchemaChangeStep change, Function<JavaType, JsonFormat> formats) {
     if (change instanceof SchemaChangeStep.RenamedField rename) {
-      int at = existing(rename.to());
-      Slot slot = stored.get(at);
-      stored.set(at, new Slot(unused(rename.from()), slot.index(), slot.format(), slot.fixed()));
+      int position = requireIndexOf(rename.to());
+      StoredField storedField = storedFields.get(position);
+      storedFields.set(
+          position,
+          new StoredField(
+              requireUnusedName(rename.from()),
+              storedField.index(),
+              storedField.format(),
+              storedField.fixedValue()));
     } else if (change instanceof SchemaChangeStep.AddedField addition) {
-      Slot slot = stored.remove(existing(addition.name()));
-      if (slot.index() != REMOVED) {
-        requireFits(
-            addition.name(), creator.fields().get(slot.index()).getType(), addition.value());
-        addedLater.add(new Slot(addition.name(), slot.index(), slot.format(), addition.value()));
+      StoredField storedField = storedFields.remove(requireIndexOf(addition.name()));
+      if (storedField.index() != REMOVED) {
+        requireAssignable(
+            addition.name(),
+            instantiator.fields().get(storedField.index()).getType(),
+            addition.value());
+        fieldsAddedLater.add(
+            new StoredField(
+                addition.name(), storedField.index(), storedField.format(), addition.value()));
       } else {
-        lacksSubstitute |= !StructuralEquality.same(slot.fixed(), addition.value());
+        lacksSubstitute |= !StructuralEquality.same(storedField.fixedValue(), addition.value());
       }
     } else {
       SchemaChangeStep.RemovedField removal = (SchemaChangeStep.RemovedField) change;
-      requireFits(removal.name(), removal.declared(), removal.value());
+      requireAssignable(removal.name(), removal.declared(), removal.value());
       Collection<?> elements =
           removal.value() == null ? List.of() : ContainerType.elementsOf(removal.value());
       if (removal.declared().getTypeParameters().length > 0
@@ -132,19 +145,25 @@ public final class ObjectFormat implements JsonFormat {
             removal.name(),
             "its type is generic, so give removeField an empty value or null");
       }
-      stored.add(
-          new Slot(
-              unused(removal.name()),
+      storedFields.add(
+          new StoredField(
+              requireUnusedName(removal.name()),
               REMOVED,
-              formats.apply(TypeIntrospection.of(removal.declared())),
+              formats.apply(TypeIntrospection.javaTypeOf(removal.declared())),
               removal.value()));
     }
   }
 
-  /** Throws unless the value that a schema change gives for a field is assignable to the field's type. */
-  private void requireFits(String name, Class<?> declared, @Nullable Object value) {
-    boolean isAssignable = value == null ? !declared.isPrimitive() : TypeIntrospection.boxed(declared).isInstance(value);
-if (!isAssignable) {
+  /**
+   * Throws unless the value that a schema change gives for a field is assignable to the field's
+   * type.
+   */
+  private void requireAssignable(String name, Class<?> declared, @Nullable Object value) {
+    boolean isAssignable =
+        value == null
+            ? !declared.isPrimitive()
+            : TypeIntrospection.boxed(declared).isInstance(value);
+    if (!isAssignable) {
       throw CodecException.inField(
           type,
           name,
@@ -154,18 +173,18 @@ if (!isAssignable) {
   }
 
   /** Returns the index of the stored field with this name, or throws if there is none. */
-  private int existing(String name) {
-    int at = find(name);
-    if (at < 0) {
+  private int requireIndexOf(String name) {
+    int position = indexOf(name);
+    if (position < 0) {
       throw CodecException.inField(
           type, name, "a schema change names it, but the class does not have it in that version");
     }
-    return at;
+    return position;
   }
 
   /** Returns the name, or throws if a stored field already has it. */
-  private String unused(String name) {
-    if (find(name) >= 0) {
+  private String requireUnusedName(String name) {
+    if (indexOf(name) >= 0) {
       throw CodecException.inField(
           type, name, "it would be stored twice; check the class and its schema changes");
     }
@@ -173,36 +192,40 @@ if (!isAssignable) {
   }
 
   /** Returns the index of the stored field with this name, or −1. */
-  private int find(String name) {
-    for (int at = 0; at < stored.size(); at++) {
-      if (stored.get(at).name().equals(name)) {
-        return at;
+  private int indexOf(String name) {
+    for (int position = 0; position < storedFields.size(); position++) {
+      if (storedFields.get(position).name().equals(name)) {
+        return position;
       }
     }
     return -1;
   }
 
   @Override
-  public String sample(Sampler samples) {
-    return stored.stream()
-        .map(it -> '"' + it.name() + "\":" + samples.of(it.format()))
+  public String sample(Sampler sampler) {
+    return storedFields.stream()
+        .map(it -> '"' + it.name() + "\":" + sampler.sampleOf(it.format()))
         .collect(Collectors.joining(",", "{", "}"));
   }
 
-  Set<String> names() {
-    return stored.stream().map(Slot::name).collect(Collectors.toSet());
+  Set<String> fieldNames() {
+    return storedFields.stream().map(StoredField::name).collect(Collectors.toSet());
   }
 
-  /** Returns whether a later version's format, which has the same field names, would silently read one of this version's values into a different field. */
-  public boolean isMistakenFor(ObjectFormat later) {
+  /**
+   * Returns whether a later version's format, which has the same field names, would silently read
+   * one of this version's values into a different field.
+   */
+  public boolean isMisreadBy(ObjectFormat laterFormat) {
     boolean hasMoved = false;
-    for (Slot slot : stored) {
-      Slot other = later.stored.get(later.existing(slot.name()));
-      if (other.index() != slot.index()) {
-        if (slot.format() instanceof ScalarFormat one
-            && other.format() instanceof ScalarFormat two
-            && one.token() != two.token()) {
-// The JSON types differ, so reading would fail instead of mixing up the fields.
+    for (StoredField storedField : storedFields) {
+      StoredField other =
+          laterFormat.storedFields.get(laterFormat.requireIndexOf(storedField.name()));
+      if (other.index() != storedField.index()) {
+        if (storedField.format() instanceof ScalarFormat scalar
+            && other.format() instanceof ScalarFormat otherScalar
+            && scalar.token() != otherScalar.token()) {
+          // The JSON types differ, so reading would fail instead of mixing up the fields.
           return false;
         }
         hasMoved = true;
@@ -216,22 +239,28 @@ if (!isAssignable) {
     if (lacksSubstitute) {
       throw new NeedsNewerVersionException();
     }
-    Object[] values = valuesOf(value);
-    for (int i = 0; i < addedLater.size(); i++) {
-      Slot slot = addedLater.get(i);
-      if (!StructuralEquality.CLASSES.match(values[slot.index()], slot.fixed())) {
+    Object[] values = verifiedFieldValues(value);
+    for (int i = 0; i < fieldsAddedLater.size(); i++) {
+      StoredField storedField = fieldsAddedLater.get(i);
+      if (!StructuralEquality.CLASSES.areEqual(
+          values[storedField.index()], storedField.fixedValue())) {
         throw new NeedsNewerVersionException();
       }
     }
     out.writeStartObject();
-    for (int i = 0; i < stored.size(); i++) {
-      Slot slot = stored.get(i);
-      out.writeFieldName(slot.encodedName());
+    for (int i = 0; i < storedFields.size(); i++) {
+      StoredField storedField = storedFields.get(i);
+      out.writeFieldName(storedField.encodedName());
       try {
-        slot.format()
-            .writeNullable(slot.index() == REMOVED ? slot.fixed() : values[slot.index()], out);
+        storedField
+            .format()
+            .writeNullable(
+                storedField.index() == REMOVED
+                    ? storedField.fixedValue()
+                    : values[storedField.index()],
+                out);
       } catch (IllegalArgumentException | IOException e) {
-        throw CodecException.inField(type, slot.name(), e);
+        throw CodecException.inField(type, storedField.name(), e);
       }
     }
     out.writeEndObject();
@@ -240,28 +269,28 @@ if (!isAssignable) {
   /**
    * Returns the field values, after verifying that the constructor rebuilds the object from them.
    */
-  private Object[] valuesOf(Object value) {
-    if (TypeIntrospection.classOf(value) != type) {
+  private Object[] verifiedFieldValues(Object value) {
+    if (TypeIntrospection.storedClassOf(value) != type) {
       throw new CodecException(
           "a %s would come back as a %s; declare a sealed type%s",
           value.getClass().getName(), type.getSimpleName(), CodecException.OR_CONVERTER);
     }
-    Object[] values = new Object[creator.fields().size()];
+    Object[] values = new Object[instantiator.fields().size()];
     for (int i = 0; i < values.length; i++) {
-      values[i] = TypeIntrospection.get(creator.fields().get(i), value);
+      values[i] = TypeIntrospection.readField(instantiator.fields().get(i), value);
     }
-    Object copy = creator.create(type, values);
+    Object copy = instantiator.create(type, values);
     if (needsEqualsCheck && !value.equals(copy)) {
       throw CodecException.needsConverter(
           type,
-          creator.isSingleton()
+          instantiator.isSingleton()
               ? "is stored as a singleton, but this is a second instance; use the constant"
               : "would lose the contents of its transient fields; make them ordinary fields");
     }
-    for (int i = 0; i < derived.size(); i++) {
-      Field field = derived.get(i);
+    for (int i = 0; i < derivedFields.size(); i++) {
+      Field field = derivedFields.get(i);
       if (!StructuralEquality.same(
-          TypeIntrospection.get(field, value), TypeIntrospection.get(field, copy))) {
+          TypeIntrospection.readField(field, value), TypeIntrospection.readField(field, copy))) {
         throw CodecException.inField(
             type,
             field.getName(),
@@ -275,59 +304,63 @@ if (!isAssignable) {
   @Override
   public Object read(JsonParser in) throws IOException {
     JsonFormat.expect(JsonToken.START_OBJECT, in, type);
-    Object[] values = new Object[creator.fields().size()];
-    int count = 0;
-    while (count < stored.size() && in.nextFieldName(stored.get(count).encodedName())) {
+    Object[] values = new Object[instantiator.fields().size()];
+    int fieldsRead = 0;
+    while (fieldsRead < storedFields.size()
+        && in.nextFieldName(storedFields.get(fieldsRead).encodedName())) {
       in.nextToken();
-      readInto(values, stored.get(count++), in);
+      readField(values, storedFields.get(fieldsRead++), in);
     }
-    if (count < stored.size() || in.nextToken() != JsonToken.END_OBJECT) {
-      readInAnyOrder(values, count, in);
+    if (fieldsRead < storedFields.size() || in.nextToken() != JsonToken.END_OBJECT) {
+      readInAnyOrder(values, fieldsRead, in);
     }
-    for (int i = 0; i < addedLater.size(); i++) {
-      values[addedLater.get(i).index()] = addedLater.get(i).fixed();
+    for (int i = 0; i < fieldsAddedLater.size(); i++) {
+      values[fieldsAddedLater.get(i).index()] = fieldsAddedLater.get(i).fixedValue();
     }
-    return creator.create(type, values);
+    return instantiator.create(type, values);
   }
 
   /**
-   * Reads the remaining fields by name, after the first {@code inOrder} came in the expected order.
+   * Reads the remaining fields by name, after the first {@code fieldsRead} came in the expected
+   * order.
    */
-  private void readInAnyOrder(Object[] values, int inOrder, JsonParser in) throws IOException {
-    boolean[] seen = new boolean[stored.size()];
-    Arrays.fill(seen, 0, inOrder, true);
+  private void readInAnyOrder(Object[] values, int fieldsRead, JsonParser in) throws IOException {
+    boolean[] seen = new boolean[storedFields.size()];
+    Arrays.fill(seen, 0, fieldsRead, true);
     for (; in.currentToken() == JsonToken.FIELD_NAME; in.nextToken()) {
-      int at = find(in.currentName());
-      if (at < 0 || seen[at]) {
+      int position = indexOf(in.currentName());
+      if (position < 0 || seen[position]) {
         throw CodecException.inField(
             type,
             in.currentName(),
             "this code does not know it; run the release that wrote it, or declare SchemaChange.renameField or removeField");
       }
-      seen[at] = true;
+      seen[position] = true;
       in.nextToken();
-      readInto(values, stored.get(at), in);
+      readField(values, storedFields.get(position), in);
     }
     for (int i = 0; i < seen.length; i++) {
       if (!seen[i]) {
         throw CodecException.inField(
-            type, stored.get(i).name(), "it is missing; declare SchemaChange.addField");
+            type, storedFields.get(i).name(), "it is missing; declare SchemaChange.addField");
       }
     }
   }
 
-  /** Reads one field's value into its place in {@code values}, or skips it if the field was removed. */
-  private void readInto(Object[] values, Slot slot, JsonParser in) {
+  /**
+   * Reads one field's value into its place in {@code values}, or skips it if the field was removed.
+   */
+  private void readField(Object[] values, StoredField storedField, JsonParser in) {
     try {
-      if (slot.index() == REMOVED) {
+      if (storedField.index() == REMOVED) {
         in.skipChildren();
-      } else if (creator.fields().get(slot.index()).getType().isPrimitive()) {
-        values[slot.index()] = slot.format().read(in);
+      } else if (instantiator.fields().get(storedField.index()).getType().isPrimitive()) {
+        values[storedField.index()] = storedField.format().read(in);
       } else {
-        values[slot.index()] = slot.format().readNullable(in);
+        values[storedField.index()] = storedField.format().readNullable(in);
       }
     } catch (RuntimeException | IOException e) {
-      throw CodecException.inField(type, slot.name(), e);
+      throw CodecException.inField(type, storedField.name(), e);
     }
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.codec.json;
 
-import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
@@ -21,6 +20,7 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and writes JSON for a declared type that can hold several classes, such as a sealed
@@ -34,7 +34,7 @@ import java.util.stream.Stream;
  */
 public final class PolymorphicFormat implements JsonFormat {
   /** Which classes are accepted in addition to the declared ones. */
-  public enum Others {
+  public enum UndeclaredClasses {
     NONE,
 
     /** Numbers, texts, times and collections. */
@@ -49,7 +49,10 @@ public final class PolymorphicFormat implements JsonFormat {
     private final String name;
     private final JavaType type;
 
-    /** The class's format, or null before its first use. It is resolved lazily, because a class with its own serializer may have no JSON format. */
+    /**
+     * The class's format, or null before its first use. It is resolved lazily, because a class with
+     * its own serializer may have no JSON format.
+     */
     private volatile @Nullable JsonFormat format;
 
     private Case(String name, JavaType type) {
@@ -79,25 +82,25 @@ public final class PolymorphicFormat implements JsonFormat {
               ContainerTypes.ALL.stream().map(ContainerType::type))
           .collect(Collectors.toMap(PolymorphicFormat::standardName, it -> it));
 
-  private static final Pattern AROUND_NAME = Pattern.compile("\\$$|^.*[.$](?=.)");
+  private static final Pattern NAME_QUALIFIERS = Pattern.compile("\\$$|^.*[.$](?=.)");
 
-  private final JavaType declared;
-  private final Others others;
-  private final SchemaHistory later;
+  private final JavaType declaredType;
+  private final UndeclaredClasses undeclaredClasses;
+  private final SchemaHistory laterChanges;
   private final ClassLoader loader;
   private final Function<JavaType, JsonFormat> formats;
   private final Map<Class<?>, Case> byClass = new ConcurrentHashMap<>();
   private final Map<String, Case> byName = new ConcurrentHashMap<>();
 
   PolymorphicFormat(
-      JavaType declared,
-      Others others,
-      SchemaHistory later,
+      JavaType declaredType,
+      UndeclaredClasses undeclaredClasses,
+      SchemaHistory laterChanges,
       ClassLoader loader,
       Function<JavaType, JsonFormat> formats) {
-    this.declared = declared;
-    this.others = others;
-    this.later = later;
+    this.declaredType = declaredType;
+    this.undeclaredClasses = undeclaredClasses;
+    this.laterChanges = laterChanges;
     this.loader = loader;
     this.formats = formats;
   }
@@ -107,28 +110,31 @@ public final class PolymorphicFormat implements JsonFormat {
     return (type.getName().startsWith("scala.") ? "scala." : "") + type.getSimpleName();
   }
 
-  /** Removes the package, the enclosing classes and Scala's trailing dollar sign from a class name. */
-  private static String simple(String name) {
-    return AROUND_NAME.matcher(name).replaceAll("");
+  /**
+   * Removes the package, the enclosing classes and Scala's trailing dollar sign from a class name.
+   */
+  private static String toSimpleName(String name) {
+    return NAME_QUALIFIERS.matcher(name).replaceAll("");
   }
 
   /** Registers a class under its stored name. Call this before reading or writing any value. */
   public Case declare(Class<?> type) {
-    String name = simple(later.namesOf(type).findFirst().orElse(type.getSimpleName()));
-    Case added = new Case(name, TypeIntrospection.narrow(declared, type));
-    Case other = byName.put(name, added);
-    if (other != null) {
+    String name =
+        toSimpleName(laterChanges.formerNamesOf(type).findFirst().orElse(type.getSimpleName()));
+    Case added = new Case(name, TypeIntrospection.narrow(declaredType, type));
+    Case duplicate = byName.put(name, added);
+    if (duplicate != null) {
       throw new CodecException(
           "%s and %s have the same stored name '%s'; rename one",
-          other.type().getRawClass().getName(), type.getName(), name);
+          duplicate.type().getRawClass().getName(), type.getName(), name);
     }
     byClass.forEach(
-        (each, known) -> {
-          if (name.equals(simple(each.getSimpleName()))
-              || known.name().equals(simple(type.getSimpleName()))) {
+        (existingClass, existing) -> {
+          if (name.equals(toSimpleName(existingClass.getSimpleName()))
+              || existing.name().equals(toSimpleName(type.getSimpleName()))) {
             throw new CodecException(
                 "code without the schema change would mix up %s and %s; give a renamed class a new name",
-                each.getName(), type.getName());
+                existingClass.getName(), type.getName());
           }
         });
     byClass.put(type, added);
@@ -138,71 +144,81 @@ public final class PolymorphicFormat implements JsonFormat {
   /**
    * Returns the stored name and the format for a value.
    *
-   * @param visible the class as which the value is stored unless it has a converter, such as {@code List} for a private JDK list
+   * @param storedClass the class as which the value is stored unless it has a converter, such as
+   *     {@code List} for a private JDK list
    */
-  public Case of(Object value, Class<?> visible) {
-    ValueConverters.Converter converter = later.converters().find(value.getClass());
+  public Case caseFor(Object value, Class<?> storedClass) {
+    ValueConverters.Converter converter = laterChanges.converters().find(value.getClass());
     // The converter's class is a stable name, whereas its subclasses may be private to a library.
-    if (converter != null && !byClass.containsKey(visible) && declared.isTypeOrSuperTypeOf(converter.type())) {
-return of(converter.type());
-}
-return of(visible);
+    if (converter != null
+        && !byClass.containsKey(storedClass)
+        && declaredType.isTypeOrSuperTypeOf(converter.type())) {
+      return caseFor(converter.type());
+    }
+    return caseFor(storedClass);
   }
 
-  private Case of(Class<?> type) {
-    Case known = byClass.get(type);
-    return known != null ? known : byClass.computeIfAbsent(type, this::undeclared);
+  private Case caseFor(Class<?> type) {
+    Case existing = byClass.get(type);
+    return existing != null ? existing : byClass.computeIfAbsent(type, this::resolveUndeclared);
   }
 
-  /** Finds a name under which an undeclared class would be read back, or throws if this format does not accept the class. */
-  private Case undeclared(Class<?> type) {
+  /**
+   * Finds a name under which an undeclared class would be read back, or throws if this format does
+   * not accept the class.
+   */
+  private Case resolveUndeclared(Class<?> type) {
     return Stream.concat(
-            later.namesOf(type).limit(1), Stream.of(standardName(type), type.getName()))
-        .map(this::find)
+            laterChanges.formerNamesOf(type).limit(1),
+            Stream.of(standardName(type), type.getName()))
+        .map(this::findCase)
         .filter(it -> it != null && it.type().hasRawClass(type))
         .findFirst()
         .orElseThrow(
             () ->
                 new CodecException(
                     "%s does not declare the class %s; declare that class or a sealed type with it%s",
-                    declared.getRawClass().getSimpleName(),
+                    declaredType.getRawClass().getSimpleName(),
                     type.getName(),
                     CodecException.OR_CONVERTER));
   }
 
   /** Returns the class and format for a stored name, or throws if the name is not accepted. */
-  public Case named(String name) {
-    Case found = find(name);
-    if (found == null) {
+  public Case caseNamed(String name) {
+    Case storedCase = findCase(name);
+    if (storedCase == null) {
       throw new CodecException(
           "this code has no handler or class for '%.200s'; run the release that wrote it, or declare SchemaChange.renameClass",
           name);
     }
-    return found;
+    return storedCase;
   }
 
   /** Returns the class and format for a stored name, or null if the name is not accepted. */
-  private @Nullable Case find(String name) {
-    Case known = byName.get(name);
-    if (known != null || others == Others.NONE) {
-      return known;
+  private @Nullable Case findCase(String name) {
+    Case existing = byName.get(name);
+    if (existing != null || undeclaredClasses == UndeclaredClasses.NONE) {
+      return existing;
     }
     Class<?> type =
-        STANDARD.containsKey(name) ? STANDARD.get(name) : later.converters().classNamed(name);
-    if (type == null && others == Others.ALL) {
-      type = load(name);
+        STANDARD.containsKey(name)
+            ? STANDARD.get(name)
+            : laterChanges.converters().classNamed(name);
+    if (type == null && undeclaredClasses == UndeclaredClasses.ALL) {
+      type = loadClass(name);
     }
-    return type == null || !declared.isTypeOrSuperTypeOf(type) ? null : remember(name, type);
+    return type == null || !declaredType.isTypeOrSuperTypeOf(type) ? null : cacheCase(name, type);
   }
 
-  private Case remember(String name, Class<?> type) {
+  private Case cacheCase(String name, Class<?> type) {
     return byName.computeIfAbsent(
-        name, it -> new Case(name, TypeIntrospection.narrow(declared, type)));
+        name, it -> new Case(name, TypeIntrospection.narrow(declaredType, type)));
   }
 
   /** Loads the class with this current or former name without initializing it, or returns null. */
-  private @Nullable Class<?> load(String name) {
-    for (SchemaChangeStep.RenamedClass rename : later.ofKind(SchemaChangeStep.RenamedClass.class)) {
+  private @Nullable Class<?> loadClass(String name) {
+    for (SchemaChangeStep.RenamedClass rename :
+        laterChanges.stepsOfKind(SchemaChangeStep.RenamedClass.class)) {
       if (rename.from().equals(name)) {
         return rename.type();
       }
@@ -215,30 +231,30 @@ return of(visible);
   }
 
   @Override
-  public String sample(Sampler samples) {
-    return samples
-        .oneOf(byName.keySet().stream().sorted())
-        .map(it -> "{\"%s\":%s}".formatted(it, samples.of(named(it).format())))
+  public String sample(Sampler sampler) {
+    return sampler
+        .pickOne(byName.keySet().stream().sorted())
+        .map(it -> "{\"%s\":%s}".formatted(it, sampler.sampleOf(caseNamed(it).format())))
         .orElse("null");
   }
 
   @Override
   public void write(Object value, JsonGenerator out) throws IOException {
-    Case found = of(value, TypeIntrospection.classOf(value));
+    Case storedCase = caseFor(value, TypeIntrospection.storedClassOf(value));
     out.writeStartObject();
-    out.writeFieldName(found.name());
-    found.format().write(value, out);
+    out.writeFieldName(storedCase.name());
+    storedCase.format().write(value, out);
     out.writeEndObject();
   }
 
   @Override
   public Object read(JsonParser in) throws IOException {
-    JsonFormat.expect(JsonToken.START_OBJECT, in, declared.getRawClass());
-    JsonFormat.expectNext(JsonToken.FIELD_NAME, in, declared.getRawClass());
-    JsonFormat format = named(in.currentName()).format();
+    JsonFormat.expect(JsonToken.START_OBJECT, in, declaredType.getRawClass());
+    JsonFormat.expectNext(JsonToken.FIELD_NAME, in, declaredType.getRawClass());
+    JsonFormat format = caseNamed(in.currentName()).format();
     in.nextToken();
     Object value = format.read(in);
-    JsonFormat.expectNext(JsonToken.END_OBJECT, in, declared.getRawClass());
+    JsonFormat.expectNext(JsonToken.END_OBJECT, in, declaredType.getRawClass());
     return value;
   }
 }

@@ -18,76 +18,79 @@ import java.nio.ByteBuffer;
  */
 final class ReusableJsonParser {
   private static final OutputStream DISCARD = OutputStream.nullOutputStream();
-private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
+  private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
 
   private final Source source = new Source();
   private final JsonParser in;
-  private long bytes;
+  private long parsedBytes;
 
   ReusableJsonParser(JsonFactory factory) throws IOException {
     // Jackson guesses the charset from the first bytes, and chooses UTF-8 for an empty value.
-    source.begin(EMPTY);
+    source.setValue(EMPTY);
     in = factory.createParser(source);
   }
 
   /** Deserializes a value, and throws unless the bytes are exactly one JSON value. */
   Object read(JsonFormat format, ByteBuffer json) throws IOException {
-    bytes += json.remaining();
-    source.begin(json);
+    parsedBytes += json.remaining();
+    source.setValue(json);
     Object value = in.nextToken() == null ? null : format.read(in);
-    int unread = source.available() + in.releaseBuffered(DISCARD);
+    int unreadBytes = source.available() + in.releaseBuffered(DISCARD);
     // Do not keep the caller's buffer reachable while this parser is idle.
-source.json = EMPTY;
+    source.json = EMPTY;
     // Any unread byte besides the separating space would be parsed as part of the next value.
-    if (value == null || unread > 1 || !in.getParsingContext().inRoot()) {
+    if (value == null || unreadBytes > 1 || !in.getParsingContext().inRoot()) {
       throw new CodecException("the bytes are not one value of JSON");
     }
     return value;
   }
 
   /** Returns the total size of the values parsed so far. */
-  long bytes() {
-    return bytes;
+  long parsedBytes() {
+    return parsedBytes;
   }
 
   void close() throws IOException {
     in.close();
   }
 
-  /** Feeds the parser one value followed by a space. Without the space, the parser would reach the end of the stream after a number. */
+  /**
+   * Feeds the parser one value followed by a space. Without the space, the parser would reach the
+   * end of the stream after a number.
+   */
   private static final class Source extends InputStream {
     private ByteBuffer json = EMPTY;
     private int position;
-    private int spaceAt;
+    private int separatorIndex;
 
     /** Switches to the next value, without its trailing whitespace. */
-    void begin(ByteBuffer value) {
+    void setValue(ByteBuffer value) {
       json = value;
       position = value.position();
-      spaceAt = value.limit();
-      while (spaceAt > position && isSpace(value.get(spaceAt - 1))) {
-        spaceAt--;
+      separatorIndex = value.limit();
+      while (separatorIndex > position && isWhitespace(value.get(separatorIndex - 1))) {
+        separatorIndex--;
       }
     }
 
-    private static boolean isSpace(byte it) {
-      return it == ' ' || it == '\n' || it == '\r' || it == '\t';
+    private static boolean isWhitespace(byte character) {
+      return character == ' ' || character == '\n' || character == '\r' || character == '\t';
     }
 
     @Override
     public int available() {
-      return spaceAt + 1 - position;
+      return separatorIndex + 1 - position;
     }
 
     @Override
-    public int read(byte[] target, int from, int room) {
+    public int read(byte[] target, int offset, int maxLength) {
       if (available() == 0) {
         return -1;
       }
-      int length = Math.min(room, spaceAt - position);
-      json.get(position, target, from, length);
-      if (length < room) {
-        target[from + length++] = ' ';
+      int length = Math.min(maxLength, separatorIndex - position);
+      json.get(position, target, offset, length);
+      if (length < maxLength) {
+        target[offset + length++] = ' ';
       }
       position += length;
       return length;
@@ -95,8 +98,8 @@ source.json = EMPTY;
 
     @Override
     public int read() {
-      byte[] one = new byte[1];
-      return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+      byte[] buffer = new byte[1];
+      return read(buffer, 0, 1) < 0 ? -1 : buffer[0] & 0xff;
     }
   }
 }

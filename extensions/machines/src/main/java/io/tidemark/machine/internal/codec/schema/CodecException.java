@@ -1,7 +1,7 @@
 package io.tidemark.machine.internal.codec.schema;
 
-import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.core.JsonParseException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reports that an application's class or value cannot be serialized without loss, or that stored
@@ -29,7 +29,10 @@ public final class CodecException extends IllegalArgumentException {
     return new CodecException("%s %s%s", type.getTypeName(), problem, OR_CONVERTER);
   }
 
-  /** Returns an exception that names the field in which a failure occurred. A cause that already names a nested field is returned unchanged. */
+  /**
+   * Returns an exception that names the field in which a failure occurred. A cause that already
+   * names a nested field is returned unchanged.
+   */
   public static CodecException inField(Class<?> owner, String field, Exception cause) {
     return cause instanceof CodecException it && it.namesField
         ? it
@@ -37,17 +40,17 @@ public final class CodecException extends IllegalArgumentException {
   }
 
   public static CodecException inField(Class<?> owner, String field, String reason) {
-    CodecException refusal =
+    CodecException exception =
         new CodecException("field '%.100s' of %s: %s", field, owner.getSimpleName(), reason);
-    refusal.namesField = true;
-    return refusal;
+    exception.namesField = true;
+    return exception;
   }
 
   /** Creates the exception for a stored value that does not match its declared type. */
-  public static CodecException changedType(String stored, Class<?> declared) {
+  public static CodecException typeMismatch(String storedText, Class<?> declared) {
     return new CodecException(
         "the value '%.40s' is not a valid %s; declare a changed type with SchemaChange.convert",
-        stored, declared.getSimpleName());
+        storedText, declared.getSimpleName());
   }
 
   /** Describes a serialization failure for use in another error message. */
@@ -57,6 +60,6 @@ public final class CodecException extends IllegalArgumentException {
       return "invalid JSON: " + it.getOriginalMessage();
     }
     String message = failure.getMessage();
-return failure instanceof CodecException && message != null ? message : failure.toString();
+    return failure instanceof CodecException && message != null ? message : failure.toString();
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.codec.schema;
 
-import org.jspecify.annotations.Nullable;
 import java.lang.reflect.Array;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -21,6 +20,7 @@ import java.util.Spliterator;
 import java.util.Spliterators;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
@@ -28,7 +28,7 @@ import scala.jdk.javaapi.CollectionConverters;
  * values: whether it keeps an order, and how deserialization rebuilds it from its elements. The
  * elements of a map are its entries.
  */
-public record ContainerType(Class<?> type, Order order, Function<Content, Object> create) {
+public record ContainerType(Class<?> type, Order order, Function<Content, Object> factory) {
   public enum Order {
     /** Equal values may have different orders, for example in two JVMs. */
     NONE,
@@ -40,9 +40,10 @@ public record ContainerType(Class<?> type, Order order, Function<Content, Object
    * The deserialized contents from which a container is rebuilt.
    *
    * @param comparator null for the natural order, and for a container that is not sorted
-   * @param declared the class of the elements or keys
+   * @param elementClass the class of the elements or keys
    */
-  public record Content(List<Object> elements, @Nullable Comparator<Object> comparator, Class<?> declared) {
+  public record Content(
+      List<Object> elements, @Nullable Comparator<Object> comparator, Class<?> elementClass) {
     <C extends Collection<Object>> C addTo(C collection) {
       collection.addAll(elements);
       return collection;
@@ -63,7 +64,7 @@ public record ContainerType(Class<?> type, Order order, Function<Content, Object
     Content reversed() {
       List<Object> copy = new ArrayList<>(elements);
       Collections.reverse(copy);
-      return new Content(copy, comparator, declared);
+      return new Content(copy, comparator, elementClass);
     }
   }
 
@@ -105,24 +106,29 @@ public record ContainerType(Class<?> type, Order order, Function<Content, Object
   }
 
   /** Returns the elements of a value that is known to be a collection, map, array or optional. */
-public static Collection<?> requireElementsOf(Object container) {
-Collection<?> elements = elementsOf(container);
-if (elements == null) { throw new IllegalStateException(container.getClass().getName() + " is not a container"); }
-return elements;
-}
+  public static Collection<?> requireElementsOf(Object container) {
+    Collection<?> elements = elementsOf(container);
+    if (elements == null) {
+      throw new IllegalStateException(container.getClass().getName() + " is not a container");
+    }
+    return elements;
+  }
 
-/** Returns the comparator of a sorted set or map, or null for any other value. */
+  /** Returns the comparator of a sorted set or map, or null for any other value. */
   public static @Nullable Comparator<?> comparatorOf(Object value) {
     if (value instanceof SortedSet<?> it) {
-      return standardized(it.comparator());
+      return toStandardComparator(it.comparator());
     } else if (value instanceof SortedMap<?, ?> it) {
-      return standardized(it.comparator());
+      return toStandardComparator(it.comparator());
     }
     return value instanceof scala.collection.SortedOps<?, ?> it ? it.ordering() : null;
   }
 
-  /** Returns the JDK's comparator for the natural order or its reverse in place of null and of Guava's and Kotlin's equivalents. Other comparators are returned unchanged. */
-  private static Comparator<?> standardized(@Nullable Comparator<?> comparator) {
+  /**
+   * Returns the JDK's comparator for the natural order or its reverse in place of null and of
+   * Guava's and Kotlin's equivalents. Other comparators are returned unchanged.
+   */
+  private static Comparator<?> toStandardComparator(@Nullable Comparator<?> comparator) {
     if (comparator == null) {
       return Comparator.naturalOrder();
     }
@@ -141,22 +147,28 @@ return elements;
    * Returns the spliterator of a view such as {@code unmodifiableSet}, which is the only way to
    * learn the order of the collection behind it.
    */
-  public static Spliterator<?> viewedBy(Object value) {
+  public static Spliterator<?> spliteratorOfView(Object value) {
     Object keys = value instanceof Map<?, ?> map ? map.keySet() : value;
-    if (keys instanceof Set<?> set && value.getClass().getName().startsWith("java.util.Collections$Unmodifiable")) { return set.spliterator(); }
-return Spliterators.emptySpliterator();
+    if (keys instanceof Set<?> set
+        && value.getClass().getName().startsWith("java.util.Collections$Unmodifiable")) {
+      return set.spliterator();
+    }
+    return Spliterators.emptySpliterator();
   }
 
   /**
    * Returns whether a rebuilt container iterates over the same element or key instances in order.
    */
-  public static boolean hasOrder(Object created, Collection<?> elements) {
-    boolean isMap = isMap(created.getClass());
+  public static boolean iteratesInOrder(Object container, Collection<?> elements) {
+    boolean isMap = isMap(container.getClass());
     Iterator<?> expected = elements.iterator();
-    for (Object each : requireElementsOf(created)) {
-      Object other = expected.next();
-      boolean isSameInstance = isMap ? ((Map.Entry<?, ?>) each).getKey() == ((Map.Entry<?, ?>) other).getKey() : each == other;
-if (!isSameInstance) {
+    for (Object actual : requireElementsOf(container)) {
+      Object expectedElement = expected.next();
+      boolean isSameInstance =
+          isMap
+              ? ((Map.Entry<?, ?>) actual).getKey() == ((Map.Entry<?, ?>) expectedElement).getKey()
+              : actual == expectedElement;
+      if (!isSameInstance) {
         return false;
       }
     }

@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.codec.schema;
 
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.machine.internal.codec.schema.ContainerType.Order.INSERTED;
 import static io.tidemark.machine.internal.codec.schema.ContainerType.Order.NONE;
 import static io.tidemark.machine.internal.codec.schema.ContainerType.Order.SORTED;
@@ -38,6 +37,7 @@ import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.pcollections.AmortizedPQueue;
 import org.pcollections.ConsPStack;
 import org.pcollections.HashPMap;
@@ -61,8 +61,8 @@ import org.pcollections.TreePVector;
 @SuppressWarnings({"unchecked", "rawtypes", "JdkObsolete"}) // Applications use these classes.
 public final class ContainerTypes {
   /**
-   * The supported containers. JSON without a class tag is read as the first entry that fits the declared type. Reordering
-   * this list therefore changes the storage format.
+   * The supported containers. JSON without a class tag is read as the first entry that fits the
+   * declared type. Reordering this list therefore changes the storage format.
    */
   public static final List<ContainerType> ALL =
       Stream.concat(
@@ -77,11 +77,11 @@ public final class ContainerTypes {
                   new ContainerType(
                       NavigableSet.class,
                       SORTED,
-                      it -> Collections.unmodifiableNavigableSet(treeSet(it))),
+                      it -> Collections.unmodifiableNavigableSet(createTreeSet(it))),
                   new ContainerType(
                       NavigableMap.class,
                       SORTED,
-                      it -> Collections.unmodifiableNavigableMap(treeMap(it))),
+                      it -> Collections.unmodifiableNavigableMap(createTreeMap(it))),
                   new ContainerType(
                       Collection.class,
                       INSERTED,
@@ -96,25 +96,25 @@ public final class ContainerTypes {
                       HashSet.class,
                       NONE,
                       it ->
-                          hashed(
+                          createHashTable(
                               it,
                               n -> it.addTo(new HashSet<>(n)),
                               () -> new LinkedHashSet<>(it.elements()))),
                   new ContainerType(
                       HashMap.class,
                       NONE,
-                      it -> hashed(it, n -> it.putInto(new HashMap<>(n)), it::asMap)),
+                      it -> createHashTable(it, n -> it.putInto(new HashMap<>(n)), it::asMap)),
                   new ContainerType(
                       LinkedHashSet.class, INSERTED, it -> new LinkedHashSet<>(it.elements())),
                   new ContainerType(LinkedHashMap.class, INSERTED, Content::asMap),
-                  new ContainerType(TreeSet.class, SORTED, ContainerTypes::treeSet),
-                  new ContainerType(TreeMap.class, SORTED, ContainerTypes::treeMap),
+                  new ContainerType(TreeSet.class, SORTED, ContainerTypes::createTreeSet),
+                  new ContainerType(TreeMap.class, SORTED, ContainerTypes::createTreeMap),
                   new ContainerType(
                       EnumSet.class,
                       NONE,
-                      it -> it.addTo((Set) EnumSet.noneOf((Class) it.declared()))),
+                      it -> it.addTo((Set) EnumSet.noneOf((Class) it.elementClass()))),
                   new ContainerType(
-                      EnumMap.class, NONE, it -> it.putInto((Map) new EnumMap(it.declared()))),
+                      EnumMap.class, NONE, it -> it.putInto((Map) new EnumMap(it.elementClass()))),
                   new ContainerType(
                       Optional.class, INSERTED, it -> it.elements().stream().findFirst()),
                   new ContainerType(
@@ -154,17 +154,20 @@ public final class ContainerTypes {
                   new ContainerType(
                       IntTreePMap.class, INSERTED, it -> IntTreePMap.from((Map) it.asMap())),
                   new ContainerType(
-                      TreePSet.class, SORTED, it -> TreePSet.fromSortedSet(treeSet(it))),
+                      TreePSet.class, SORTED, it -> TreePSet.fromSortedSet(createTreeSet(it))),
                   new ContainerType(
-                      TreePMap.class, SORTED, it -> TreePMap.fromSortedMap(treeMap(it)))),
+                      TreePMap.class, SORTED, it -> TreePMap.fromSortedMap(createTreeMap(it)))),
               ScalaContainerTypes.ALL.stream())
           .toList();
 
   private static final Map<Class<?>, ContainerType> BY_CLASS =
       ALL.stream().collect(Collectors.toMap(ContainerType::type, it -> it));
 
-  /** Maps a library's private collection class, such as that of a view, to its public interface, and any other class to itself. Such collections are restored as unmodifiable ones. */
-  private static final ClassValue<Class<?>> PUBLIC =
+  /**
+   * Maps a library's private collection class, such as that of a view, to its public interface, and
+   * any other class to itself. Such collections are restored as unmodifiable ones.
+   */
+  private static final ClassValue<Class<?>> PUBLIC_CLASSES =
       new ClassValue<>() {
         @Override
         protected Class<?> computeValue(Class<?> type) {
@@ -183,7 +186,10 @@ public final class ContainerTypes {
 
   private ContainerTypes() {}
 
-  /** Returns the standard collection type that a class implements, or the class itself if there is none. */
+  /**
+   * Returns the standard collection type that a class implements, or the class itself if there is
+   * none.
+   */
   private static Class<?> interfaceOf(Class<?> type) {
     if (EnumSet.class.isAssignableFrom(type)) {
       return EnumSet.class;
@@ -207,27 +213,31 @@ public final class ContainerTypes {
   }
 
   private static Map<String, Comparator<?>> comparators() {
-    Map<String, Comparator<?>> all = new HashMap<>();
-    all.put("reverse", Comparator.reverseOrder());
-    all.put("ignoreCase", String.CASE_INSENSITIVE_ORDER);
-    all.put("ignoreCase.reverse", String.CASE_INSENSITIVE_ORDER.reversed());
-    all.putAll(ScalaContainerTypes.ORDERINGS);
-    ScalaContainerTypes.ORDERINGS.forEach((name, it) -> all.put(name + ".reverse", it.reverse()));
-    return Map.copyOf(all);
+    Map<String, Comparator<?>> byName = new HashMap<>();
+    byName.put("reverse", Comparator.reverseOrder());
+    byName.put("ignoreCase", String.CASE_INSENSITIVE_ORDER);
+    byName.put("ignoreCase.reverse", String.CASE_INSENSITIVE_ORDER.reversed());
+    byName.putAll(ScalaContainerTypes.ORDERINGS);
+    ScalaContainerTypes.ORDERINGS.forEach(
+        (name, it) -> byName.put(name + ".reverse", it.reverse()));
+    return Map.copyOf(byName);
   }
 
-  /** Returns the container type as which a value is stored, or null if it is not a supported container. */
+  /**
+   * Returns the container type as which a value is stored, or null if it is not a supported
+   * container.
+   */
   public static @Nullable ContainerType of(Object value) {
     return BY_CLASS.get(
         value instanceof scala.collection.IterableOnce
             ? ScalaContainerTypes.classOf(value)
-            : PUBLIC.get(value.getClass()));
+            : PUBLIC_CLASSES.get(value.getClass()));
   }
 
   /** Returns the containers that are assignable to the declared type, the default first. */
-  public static List<ContainerType> within(Class<?> declared) {
+  public static List<ContainerType> assignableTo(Class<?> declared) {
     if (declared.isArray()) {
-      return List.of(new ContainerType(declared, INSERTED, ContainerTypes::array));
+      return List.of(new ContainerType(declared, INSERTED, ContainerTypes::createArray));
     }
     return ALL.stream()
         .filter(
@@ -237,19 +247,19 @@ public final class ContainerTypes {
         .toList();
   }
 
-  private static Object array(Content content) {
-    Object array = Array.newInstance(content.declared(), content.elements().size());
+  private static Object createArray(Content content) {
+    Object array = Array.newInstance(content.elementClass(), content.elements().size());
     for (int i = 0; i < content.elements().size(); i++) {
       Array.set(array, i, content.elements().get(i));
     }
     return array;
   }
 
-  private static NavigableSet<Object> treeSet(Content content) {
+  private static NavigableSet<Object> createTreeSet(Content content) {
     return content.addTo(new TreeSet<>(content.comparator()));
   }
 
-  private static NavigableMap<Object, Object> treeMap(Content content) {
+  private static NavigableMap<Object, Object> createTreeMap(Content content) {
     return content.putInto(new TreeMap<>(content.comparator()));
   }
 
@@ -258,21 +268,21 @@ public final class ContainerTypes {
    * capacity and, for enums, on the JVM. If no likely capacity reproduces it, the linked subclass
    * is used.
    */
-  private static Object hashed(
-      Content content, IntFunction<Object> withCapacity, Supplier<Object> linked) {
-    Object usual = withCapacity.apply(16);
-    if (ContainerType.hasOrder(usual, content.elements())) {
-      return usual;
+  private static Object createHashTable(
+      Content content, IntFunction<Object> withCapacity, Supplier<Object> linkedFallback) {
+    Object defaultTable = withCapacity.apply(16);
+    if (ContainerType.iteratesInOrder(defaultTable, content.elements())) {
+      return defaultTable;
     }
     // Limit the capacity, or a small input could allocate a huge table.
     int size = content.elements().size();
-    int limit = Math.max(8 * size, (int) Math.min(64L * size, 1 << 16));
-    for (int capacity = Integer.highestOneBit(size); capacity <= limit; capacity *= 2) {
+    int maxCapacity = Math.max(8 * size, (int) Math.min(64L * size, 1 << 16));
+    for (int capacity = Integer.highestOneBit(size); capacity <= maxCapacity; capacity *= 2) {
       Object table = withCapacity.apply(capacity);
-      if (ContainerType.hasOrder(table, content.elements())) {
+      if (ContainerType.iteratesInOrder(table, content.elements())) {
         return table;
       }
     }
-    return linked.get();
+    return linkedFallback.get();
   }
 }

@@ -17,33 +17,33 @@ public final class EnumConstants {
   }
 
   /** Returns whether this is an anonymous class that a compiler generated for enum constants. */
-  static boolean isOfConstant(Class<?> type) {
+  static boolean isConstantClass(Class<?> type) {
     return (type.getSuperclass() != null && type.getSuperclass().isEnum())
-        || has(type, "scala.runtime.EnumValue");
+        || implementsTrait(type, "scala.runtime.EnumValue");
   }
 
   /** Returns an enum's constants by name, or an empty map if the class is not an enum. */
   public static Map<String, Object> constantsOf(Class<?> type) {
-    Map<String, Object> all = new LinkedHashMap<>();
+    Map<String, Object> constants = new LinkedHashMap<>();
     if (type.isEnum()) {
-      Stream.of(type.getEnumConstants()).forEach(it -> all.put(((Enum<?>) it).name(), it));
-    } else if (has(type, "scala.reflect.Enum")) {
-      addScalaConstants(type, all);
+      Stream.of(type.getEnumConstants()).forEach(it -> constants.put(((Enum<?>) it).name(), it));
+    } else if (implementsTrait(type, "scala.reflect.Enum")) {
+      addScalaConstants(type, constants);
     }
-    return all;
+    return constants;
   }
 
   /** Checks for a Scala 3 trait by name, because the Scala 2 library does not contain it. */
-  private static boolean has(Class<?> type, String trait) {
+  private static boolean implementsTrait(Class<?> type, String trait) {
     return Stream.of(type.getInterfaces()).anyMatch(it -> it.getName().equals(trait));
   }
 
-  private static void addScalaConstants(Class<?> type, Map<String, Object> all) {
+  private static void addScalaConstants(Class<?> type, Map<String, Object> constants) {
     try {
       Class<?> companion = Class.forName(type.getName() + '$', false, type.getClassLoader());
       for (Field field : companion.getFields()) {
         if (field.getType() == type) {
-          all.put(field.getName(), field.get(null));
+          constants.put(field.getName(), field.get(null));
         }
       }
     } catch (ReflectiveOperationException e) {

@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.codec.schema;
 
-import org.jspecify.annotations.Nullable;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -13,6 +12,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.UUID;
 import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
 import org.pcollections.PBag;
 import scala.collection.immutable.ListMap;
 import scala.collection.immutable.ListSet;
@@ -33,8 +33,11 @@ import scala.runtime.Statics;
 public final class HashCollisionLimit {
   private static final int MAX_COLLISIONS = 128;
 
-  /** The key classes for which the JDK's hash tables keep collisions in a search tree, provided that all keys have the same class. */
-  private static final Set<Class<?>> COMPARABLE =
+  /**
+   * The key classes for which the JDK's hash tables keep collisions in a search tree, provided that
+   * all keys have the same class.
+   */
+  private static final Set<Class<?>> COMPARABLE_KEY_CLASSES =
       Set.of(String.class, Integer.class, Long.class, Double.class, UUID.class);
 
   private HashCollisionLimit() {}
@@ -53,9 +56,10 @@ public final class HashCollisionLimit {
       return;
     }
     Collection<?> stored =
-        PBag.class.isAssignableFrom(container) ? withoutRepetitions(elements) : elements;
+        PBag.class.isAssignableFrom(container) ? withoutAdjacentDuplicates(elements) : elements;
     for (List<Object> group : collisionsIn(container, stored)) {
-      if (group.size() > MAX_COLLISIONS || group.size() * highestCost(group) > MAX_COLLISIONS) {
+      if (group.size() > MAX_COLLISIONS
+          || group.size() * maxComparisonCost(group) > MAX_COLLISIONS) {
         throw new CodecException(
             "a %s would compare each of its keys with over %s others, because %s; use a list or a sorted collection",
             container.getSimpleName(),
@@ -70,20 +74,23 @@ public final class HashCollisionLimit {
    * up twice, so nested entries take exponential time even without a collision.
    */
   private static void checkEntry(Map.Entry<?, ?> entry) {
-    if (entry.getValue() == null && costOf(entry) > MAX_COLLISIONS) {
+    if (entry.getValue() == null && comparisonCost(entry) > MAX_COLLISIONS) {
       throw new CodecException(
           "a map has a null value whose key is too expensive to compare; use a simpler key");
     }
   }
 
-  /** Returns a bag's (multiset's) elements without adjacent duplicates, which the bag stores under one key and which therefore are not collisions. */
-  private static List<Object> withoutRepetitions(Collection<?> bag) {
+  /**
+   * Returns a bag's (multiset's) elements without adjacent duplicates, which the bag stores under
+   * one key and which therefore are not collisions.
+   */
+  private static List<Object> withoutAdjacentDuplicates(Collection<?> bag) {
     List<Object> keys = new ArrayList<>();
     Object previous = null;
     for (Object element : bag) {
       if (keys.isEmpty()
           || Objects.hashCode(element) != Objects.hashCode(previous)
-          || costOf(element) > 1
+          || comparisonCost(element) > 1
           || !Objects.equals(element, previous)) {
         keys.add(element);
       }
@@ -96,7 +103,10 @@ public final class HashCollisionLimit {
     return container == ListSet.class || container == ListMap.class;
   }
 
-  /** Returns whether the container is an unsorted set, bag or map, which finds keys with {@code equals}. */
+  /**
+   * Returns whether the container is an unsorted set, bag or map, which finds keys with {@code
+   * equals}.
+   */
   private static boolean comparesKeysForEquality(Class<?> container) {
     return (ContainerType.isMap(container)
             || Set.class.isAssignableFrom(container)
@@ -107,7 +117,9 @@ public final class HashCollisionLimit {
         && !scala.collection.SortedOps.class.isAssignableFrom(container);
   }
 
-  /** Returns the groups of keys that the container can only tell apart by calling {@code equals}. */
+  /**
+   * Returns the groups of keys that the container can only tell apart by calling {@code equals}.
+   */
   private static List<List<Object>> collisionsIn(Class<?> container, Collection<?> elements) {
     if (elements.size() < 2 || !comparesKeysForEquality(container)) {
       return List.of();
@@ -117,10 +129,10 @@ public final class HashCollisionLimit {
       return List.of(keys);
     }
     List<List<Object>> groups = new ArrayList<>();
-    addGroups(keys, Objects::hashCode, groups);
+    addCollisionGroups(keys, Objects::hashCode, groups);
     if (container.getName().startsWith("scala.")) {
       // Scala hashes numbers differently, and its maps are built from one of the JDK's maps.
-      addGroups(keys, Statics::anyHash, groups);
+      addCollisionGroups(keys, Statics::anyHash, groups);
     }
     return groups;
   }
@@ -132,7 +144,10 @@ public final class HashCollisionLimit {
     return keys;
   }
 
-  /** Returns whether this is a JDK hash table that can sort these keys, so that collisions stay cheap. */
+  /**
+   * Returns whether this is a JDK hash table that can sort these keys, so that collisions stay
+   * cheap.
+   */
   private static boolean keepsCollisionsInTree(Class<?> container, Collection<?> elements) {
     if (elements.isEmpty()
         || !container.getPackageName().equals("java.util")
@@ -142,12 +157,12 @@ public final class HashCollisionLimit {
     List<Object> keys = keysOf(container, elements);
     Object first = keys.get(0);
     return first != null
-        && COMPARABLE.contains(first.getClass())
+        && COMPARABLE_KEY_CLASSES.contains(first.getClass())
         && keys.stream().allMatch(first.getClass()::isInstance);
   }
 
   /** Adds each group of two or more keys with the same hash code to {@code groups}. */
-  private static void addGroups(
+  private static void addCollisionGroups(
       List<Object> keys, ToIntFunction<Object> hash, List<List<Object>> groups) {
     // Each entry has a hash code in its upper half, and the key's index in its lower half.
     long[] sorted = new long[keys.size()];
@@ -164,38 +179,43 @@ public final class HashCollisionLimit {
     }
   }
 
-  /** Returns the highest {@linkplain #costOf comparison cost} of the values, capped just above the limit so that products cannot overflow. */
-  private static long highestCost(Collection<?> values) {
-    long highest = 1;
+  /**
+   * Returns the highest {@linkplain #comparisonCost comparison cost} of the values, capped just
+   * above the limit so that products cannot overflow.
+   */
+  private static long maxComparisonCost(Collection<?> values) {
+    long maxCost = 1;
     for (Object value : values) {
-      highest = Math.max(highest, costOf(value));
+      maxCost = Math.max(maxCost, comparisonCost(value));
     }
-    return Math.min(highest, MAX_COLLISIONS + 1);
+    return Math.min(maxCost, MAX_COLLISIONS + 1);
   }
 
-  /** Returns how often one call of the value's {@code equals} may visit the same part of the value. */
-  private static long costOf(@Nullable Object value) {
+  /**
+   * Returns how often one call of the value's {@code equals} may visit the same part of the value.
+   */
+  private static long comparisonCost(@Nullable Object value) {
     if (value == null || ScalarFormat.ALL.containsKey(value.getClass())) {
       return 1;
     }
     if (value instanceof Map.Entry<?, ?> entry) {
       // The equals method of a map looks up a key twice if its value is null.
       return entry.getValue() == null
-          ? 2 * costOf(entry.getKey())
-          : Math.max(costOf(entry.getKey()), costOf(entry.getValue()));
+          ? 2 * comparisonCost(entry.getKey())
+          : Math.max(comparisonCost(entry.getKey()), comparisonCost(entry.getValue()));
     }
-    Class<?> type = TypeIntrospection.classOf(value);
+    Class<?> type = TypeIntrospection.storedClassOf(value);
     Collection<?> elements = ContainerType.elementsOf(value);
     if (elements != null) {
-      return highestCost(elements)
+      return maxComparisonCost(elements)
           * collisionsIn(type, elements).stream().mapToInt(List::size).max().orElse(1);
     }
-    long highest = 1;
+    long maxCost = 1;
     if (!StructuralHash.isOpaque(type)) {
       for (Field field : TypeIntrospection.fieldsOf(type)) {
-        highest = Math.max(highest, costOf(TypeIntrospection.get(field, value)));
+        maxCost = Math.max(maxCost, comparisonCost(TypeIntrospection.readField(field, value)));
       }
     }
-    return highest;
+    return maxCost;
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.codec.schema;
 
-import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
@@ -8,6 +7,7 @@ import com.fasterxml.jackson.databind.JavaType;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and writes the JSON for one of an application's types in one schema version.
@@ -21,19 +21,19 @@ public interface JsonFormat {
   /** Supplies the values from which example JSON is built. */
   interface Sampler {
     /** Returns example JSON for a nested value, such as a field or an element. */
-    String of(JsonFormat part);
+    String sampleOf(JsonFormat format);
 
     /** Guesses example JSON for a class that has its own serializer. */
-    String guess(JavaType type);
+    String guessSample(JavaType type);
 
     /**
      * Returns candidate strings, of which the caller must select those that are valid for the
      * class.
      */
-    Stream<String> textsFor(Class<?> type);
+    Stream<String> candidateTextsFor(Class<?> type);
 
     /** Picks one of the choices, or returns empty if there are none. */
-    Optional<String> oneOf(Stream<String> choices);
+    Optional<String> pickOne(Stream<String> choices);
   }
 
   void write(Object value, JsonGenerator out) throws IOException;
@@ -42,7 +42,7 @@ public interface JsonFormat {
   Object read(JsonParser in) throws IOException;
 
   /** Returns example JSON, which the application's constructors may still reject. */
-  default String sample(Sampler samples) {
+  default String sample(Sampler sampler) {
     return "null";
   }
 
@@ -61,7 +61,7 @@ public interface JsonFormat {
   /** Throws unless the parser is at the given token. The error names the declared type. */
   static void expect(JsonToken token, JsonParser in, Class<?> declared) throws IOException {
     if (in.currentToken() != token) {
-      throw CodecException.changedType(in.getText(), declared);
+      throw CodecException.typeMismatch(in.getText(), declared);
     }
   }
 

@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.codec.schema;
 
-import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.tidemark.machine.internal.reflect.DataFields;
 import java.lang.invoke.MethodHandles;
@@ -14,6 +13,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Creates objects of one of the application's classes from deserialized field values, when a state
@@ -22,34 +22,37 @@ import java.util.stream.Stream;
  * because the object would then differ from the one that was stored.
  *
  * @param fields the fields to restore, in the order in which their values must be passed
- * @param call the function that turns an array of field values into the object, usually by invoking
- *     the constructor
+ * @param factory the function that turns an array of field values into the object, usually by
+ *     invoking the constructor
  * @param isSingleton whether the class has one shared instance, such as a Scala {@code object},
  *     which is returned instead of a new object
  */
-public record ObjectInstantiator(List<Field> fields, Call call, boolean isSingleton) {
+public record ObjectInstantiator(List<Field> fields, Factory factory, boolean isSingleton) {
   /** The class modifier bit for enums, which has no public constant in Java 17. */
-  private static final int ENUM = 0x4000;
+  private static final int ENUM_MODIFIER = 0x4000;
 
-  interface Call {
-    Object with(Object[] values) throws ReflectiveOperationException;
+  interface Factory {
+    Object create(Object[] values) throws ReflectiveOperationException;
   }
 
-  private ObjectInstantiator(List<Field> fields, Call call) {
-    this(fields, call, false);
+  private ObjectInstantiator(List<Field> fields, Factory factory) {
+    this(fields, factory, false);
   }
 
-  /** Returns the instantiator for a class, or throws if its instances cannot be restored exactly from their fields. */
+  /**
+   * Returns the instantiator for a class, or throws if its instances cannot be restored exactly
+   * from their fields.
+   */
   public static ObjectInstantiator of(Class<?> type) {
     boolean isAbstract = TypeIntrospection.isAbstract(type);
     Object singleton =
-        isAbstract || TypeIntrospection.isOfLibrary(type)
+        isAbstract || TypeIntrospection.isPlatformClass(type)
             ? null
             : SharedInstances.singletonOf(type);
     if (singleton != null) {
       return new ObjectInstantiator(List.of(), values -> singleton, true);
     }
-    String problem = OpaqueClasses.problemOf(type);
+    String problem = OpaqueClasses.findProblem(type);
     if (problem != null) {
       throw CodecException.needsConverter(type, problem);
     } else if (isAbstract) {
@@ -58,15 +61,18 @@ public record ObjectInstantiator(List<Field> fields, Call call, boolean isSingle
       throw CodecException.needsConverter(
           type, "has constants that no copy would be equal to; make it an enum, implement equals");
     }
-    ObjectInstantiator found = withBestConstructor(type);
-    if (found == null || found.mayLoseCapturedArgument(type)) {
+    ObjectInstantiator instantiator = withBestConstructor(type);
+    if (instantiator == null || instantiator.mayLoseCapturedArgument(type)) {
       throw CodecException.needsConverter(
           type, "cannot be created from its fields; make it a record in an open package");
     }
-    return found;
+    return instantiator;
   }
 
-  /** Returns whether a lazy Kotlin property may have captured a constructor argument that no field holds, and that would therefore not be stored. */
+  /**
+   * Returns whether a lazy Kotlin property may have captured a constructor argument that no field
+   * holds, and that would therefore not be stored.
+   */
   private boolean mayLoseCapturedArgument(Class<?> type) {
     return isKotlin(type)
         && Stream.of(type.getDeclaredFields()).anyMatch(DataFields::isLazy)
@@ -79,23 +85,31 @@ public record ObjectInstantiator(List<Field> fields, Call call, boolean isSingle
         .anyMatch(it -> it.annotationType().getName().equals("kotlin.Metadata"));
   }
 
-  /** Matches a constructor's parameters to fields in declaration order, or returns null if their types differ. Kotlin omits parameter names, but declares the primary constructor's properties first. */
-  private static @Nullable List<Field> fieldsByPosition(Constructor<?> constructor, List<Field> all) {
+  /**
+   * Matches a constructor's parameters to fields in declaration order, or returns null if their
+   * types differ. Kotlin omits parameter names, but declares the primary constructor's properties
+   * first.
+   */
+  private static @Nullable List<Field> fieldsByPosition(
+      Constructor<?> constructor, List<Field> allFields) {
     Class<?> type = constructor.getDeclaringClass();
     int count = constructor.getParameterCount();
     List<Field> fields =
-        count < all.size() && isKotlin(type)
-            ? all.stream().filter(it -> it.getDeclaringClass() == type).limit(count).toList()
-            : all;
+        count < allFields.size() && isKotlin(type)
+            ? allFields.stream().filter(it -> it.getDeclaringClass() == type).limit(count).toList()
+            : allFields;
     List<Class<?>> types = fields.stream().<Class<?>>map(Field::getType).toList();
     return types.equals(List.of(constructor.getParameterTypes())) ? fields : null;
   }
 
-  /** Returns an instantiator for the constructor that restores the most fields, or null if no constructor is usable. */
+  /**
+   * Returns an instantiator for the constructor that restores the most fields, or null if no
+   * constructor is usable.
+   */
   private static @Nullable ObjectInstantiator withBestConstructor(Class<?> type) {
-    List<Field> all = TypeIntrospection.fieldsOf(type);
+    List<Field> allFields = TypeIntrospection.fieldsOf(type);
     if (type.isHidden()
-        || !all.stream().allMatch(it -> !it.isSynthetic() && it.trySetAccessible())) {
+        || !allFields.stream().allMatch(it -> !it.isSynthetic() && it.trySetAccessible())) {
       return null;
     }
     return Stream.of(type.getDeclaredConstructors())
@@ -105,24 +119,28 @@ public record ObjectInstantiator(List<Field> fields, Call call, boolean isSingle
                 .thenComparing(Constructor::toString))
         .map(
             it -> {
-              List<Field> named = type.isRecord() ? null : fieldsByName(it, all);
+              List<Field> named = type.isRecord() ? null : fieldsByName(it, allFields);
               if (it.getParameterCount() == 0 && !type.isRecord()) {
                 return new ObjectInstantiator(
-                    all, values -> filled(callOf(it).with(new Object[0]), all, values));
+                    allFields,
+                    values -> setFields(factoryFor(it).create(new Object[0]), allFields, values));
               } else if (named != null) {
-                return new ObjectInstantiator(named, callOf(it));
+                return new ObjectInstantiator(named, factoryFor(it));
               }
-              List<Field> ordered = fieldsByPosition(it, all);
-              return ordered == null ? null : new ObjectInstantiator(ordered, callOf(it));
+              List<Field> ordered = fieldsByPosition(it, allFields);
+              return ordered == null ? null : new ObjectInstantiator(ordered, factoryFor(it));
             })
         .filter(Objects::nonNull)
         .reduce((best, it) -> it.fields().size() > best.fields().size() ? it : best)
         .orElse(null);
   }
 
-  /** Returns a function that invokes the constructor. For a case of a Scala 3 enum, it uses a method handle, because reflection does not instantiate classes that are marked as enums. */
-  private static Call callOf(Constructor<?> constructor) {
-    if ((constructor.getDeclaringClass().getModifiers() & ENUM) == 0) {
+  /**
+   * Returns a function that invokes the constructor. For a case of a Scala 3 enum, it uses a method
+   * handle, because reflection does not instantiate classes that are marked as enums.
+   */
+  private static Factory factoryFor(Constructor<?> constructor) {
+    if ((constructor.getDeclaringClass().getModifiers() & ENUM_MODIFIER) == 0) {
       return constructor::newInstance;
     }
     return values -> {
@@ -134,30 +152,37 @@ public record ObjectInstantiator(List<Field> fields, Call call, boolean isSingle
     };
   }
 
-  /** Returns the field with the same name and type for each of a constructor's parameters, or null if a parameter has no such field. */
-  private static @Nullable List<Field> fieldsByName(Constructor<?> constructor, List<Field> all) {
-    List<Field> found = new ArrayList<>();
+  /**
+   * Returns the field with the same name and type for each of a constructor's parameters, or null
+   * if a parameter has no such field.
+   */
+  private static @Nullable List<Field> fieldsByName(
+      Constructor<?> constructor, List<Field> allFields) {
+    List<Field> matched = new ArrayList<>();
     for (Parameter parameter : constructor.getParameters()) {
-      String name = nameOf(parameter, parameter.getName());
-      all.stream()
+      String name = jsonNameOf(parameter, parameter.getName());
+      allFields.stream()
           .filter(
               it ->
                   it.getType() == parameter.getType()
                       && (it.getName().equals(parameter.getName())
-                          || nameOf(it, it.getName()).equals(name)))
+                          || jsonNameOf(it, it.getName()).equals(name)))
           .reduce((inherited, own) -> own)
-          .ifPresent(found::add);
+          .ifPresent(matched::add);
     }
-    return found.size() == constructor.getParameterCount() ? found : null;
+    return matched.size() == constructor.getParameterCount() ? matched : null;
   }
 
-  /** Returns the name that {@code JsonProperty} gives a field or parameter, or else its declared name. */
-  public static String nameOf(AnnotatedElement element, String own) {
-    JsonProperty named = element.getAnnotation(JsonProperty.class);
-    return named == null || named.value().isEmpty() ? own : named.value();
+  /**
+   * Returns the name that {@code JsonProperty} gives a field or parameter, or else its declared
+   * name.
+   */
+  public static String jsonNameOf(AnnotatedElement element, String declaredName) {
+    JsonProperty annotation = element.getAnnotation(JsonProperty.class);
+    return annotation == null || annotation.value().isEmpty() ? declaredName : annotation.value();
   }
 
-  private static Object filled(Object target, List<Field> fields, Object[] values)
+  private static Object setFields(Object target, List<Field> fields, Object[] values)
       throws IllegalAccessException {
     for (int i = 0; i < values.length; i++) {
       fields.get(i).set(target, values[i]);
@@ -165,11 +190,13 @@ public record ObjectInstantiator(List<Field> fields, Call call, boolean isSingle
     return target;
   }
 
-  /** Creates an object from its field values, and throws if the constructor rejects or changes one. */
+  /**
+   * Creates an object from its field values, and throws if the constructor rejects or changes one.
+   */
   public Object create(Class<?> type, Object[] values) {
     Object created;
     try {
-      created = call.with(values);
+      created = factory.create(values);
     } catch (ReflectiveOperationException e) {
       throw new CodecException(
           "the constructor of %s fails: %s; let it accept stored values%s",
@@ -178,7 +205,7 @@ public record ObjectInstantiator(List<Field> fields, Call call, boolean isSingle
           CodecException.OR_CONVERTER);
     }
     for (int i = 0; i < values.length; i++) {
-      if (!holds(fields.get(i), created, values[i])) {
+      if (!fieldHasValue(fields.get(i), created, values[i])) {
         throw CodecException.inField(
             type,
             fields.get(i).getName(),
@@ -190,7 +217,7 @@ public record ObjectInstantiator(List<Field> fields, Call call, boolean isSingle
   }
 
   /** Returns whether the field has this value, without boxing ints and longs. */
-  private static boolean holds(Field field, Object owner, @Nullable Object value) {
+  private static boolean fieldHasValue(Field field, Object owner, @Nullable Object value) {
     try {
       if (field.getType() == long.class && value instanceof Long number) {
         return field.getLong(owner) == number;
@@ -200,6 +227,6 @@ public record ObjectInstantiator(List<Field> fields, Call call, boolean isSingle
     } catch (IllegalAccessException e) {
       throw new IllegalStateException(e);
     }
-    return StructuralEquality.same(value, TypeIntrospection.get(field, owner));
+    return StructuralEquality.same(value, TypeIntrospection.readField(field, owner));
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.codec.schema;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.machine.internal.reflect.DataFields;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
@@ -11,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Recognizes classes that the state machines' JSON codec must not serialize field by field, because
@@ -42,7 +42,7 @@ public final class OpaqueClasses {
           return new Traits(
               hierarchyOf(type)
                   .flatMap(it -> Stream.of(it.getDeclaredMethods()))
-                  .anyMatch(OpaqueClasses::isEquals),
+                  .anyMatch(OpaqueClasses::isEqualsMethod),
               hierarchyOf(type)
                   .flatMap(OpaqueClasses::instanceFieldsOf)
                   .anyMatch(
@@ -66,14 +66,14 @@ public final class OpaqueClasses {
   }
 
   /** Returns the reason why a class cannot be stored field by field, or null if none is known. */
-  public static @Nullable String problemOf(Class<?> type) {
+  public static @Nullable String findProblem(Class<?> type) {
     if (type.isRecord()) {
       return null;
     }
     if (Collection.class.isAssignableFrom(type) || Map.class.isAssignableFrom(type)) {
       return "is a collection that cannot be created again; use a standard collection, or a field of type List, Set or Map";
     }
-    if (TypeIntrospection.isOfLibrary(type)
+    if (TypeIntrospection.isPlatformClass(type)
         || hierarchyOf(type).anyMatch(OpaqueClasses::hidesData)) {
       return "keeps its data in a private form; use a plain value such as a string or a record";
     }
@@ -85,7 +85,10 @@ public final class OpaqueClasses {
     return null;
   }
 
-  /** Returns whether a class's fields are private details of a library, or the class customizes Java serialization, which suggests that its fields are not its contents. */
+  /**
+   * Returns whether a class's fields are private details of a library, or the class customizes Java
+   * serialization, which suggests that its fields are not its contents.
+   */
   private static boolean hidesData(Class<?> type) {
     return LIBRARIES.matcher(type.getName()).matches()
         || (type.getName().startsWith("java.") && instanceFieldsOf(type).findAny().isPresent())
@@ -93,7 +96,7 @@ public final class OpaqueClasses {
             .anyMatch(it -> SERIALIZATION_METHODS.contains(it.getName()));
   }
 
-  private static boolean isEquals(Method method) {
+  private static boolean isEqualsMethod(Method method) {
     return method.getName().equals("equals")
         && List.of(method.getParameterTypes()).equals(List.of(Object.class));
   }

@@ -32,7 +32,7 @@ import scala.math.Ordering;
  */
 final class ScalaContainerTypes {
   /** The size up to which Scala's default sets and maps keep the order of insertion. */
-  private static final int SMALL = 4;
+  private static final int MAX_ORDERED_SIZE = 4;
 
   static final List<ContainerType> ALL =
       List.of(
@@ -77,15 +77,16 @@ final class ScalaContainerTypes {
    * Returns the class in {@link #ALL} as which the value is stored, or else the value's own class.
    */
   static Class<?> classOf(Object value) {
-    for (ContainerType each : ALL) {
-      if (!each.type().isInterface() && each.type().isInstance(value)) {
-        return each.type();
+    for (ContainerType container : ALL) {
+      if (!container.type().isInterface() && container.type().isInstance(value)) {
+        return container.type();
       }
     }
     // Exclude maps with a default value and sets with a custom order, which cannot be rebuilt from
     // their elements alone.
     if (value instanceof Set<?> set && ContainerType.comparatorOf(set) == null) {
-      return set.size() <= SMALL || Set.from(set.iterator()).iterator().sameElements(set.iterator())
+      return set.size() <= MAX_ORDERED_SIZE
+              || Set.from(set.iterator()).iterator().sameElements(set.iterator())
           ? Set.class
           : set.getClass();
     }

@@ -51,7 +51,10 @@ public record ScalarFormat(
     BOOLEAN
   }
 
-  /** The maximum number of characters in a number, because parsing takes quadratic time. Newer versions of Jackson have the same limit. */
+  /**
+   * The maximum number of characters in a number, because parsing takes quadratic time. Newer
+   * versions of Jackson have the same limit.
+   */
   public static final int MAX_NUMBER_LENGTH = 1_000;
 
   private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
@@ -59,86 +62,94 @@ public record ScalarFormat(
   @SuppressWarnings("JavaUtilDate") // Applications still use java.util.Date.
   public static final Map<Class<?>, ScalarFormat> ALL =
       Stream.of(
-              text(String.class, it -> it),
-              canonical(Character.class, Token.STRING, it -> it.charAt(0)),
-              canonical(Boolean.class, Token.BOOLEAN, Boolean::valueOf),
-              canonical(Byte.class, Token.NUMBER, Byte::valueOf),
-              canonical(Short.class, Token.NUMBER, Short::valueOf),
-              canonical(Integer.class, Token.NUMBER, Integer::valueOf),
-              canonical(Long.class, Token.NUMBER, Long::valueOf),
-              canonical(BigInteger.class, Token.NUMBER, BigInteger::new),
-              canonical(scala.math.BigInt.class, Token.NUMBER, scala.math.BigInt::apply),
-              floating(Double.class, it -> ShortestDecimal.ofDouble((double) it), Double::valueOf),
-              floating(Float.class, it -> ShortestDecimal.ofFloat((float) it), Float::valueOf),
+              stringFormat(String.class, it -> it),
+              canonicalFormat(Character.class, Token.STRING, it -> it.charAt(0)),
+              canonicalFormat(Boolean.class, Token.BOOLEAN, Boolean::valueOf),
+              canonicalFormat(Byte.class, Token.NUMBER, Byte::valueOf),
+              canonicalFormat(Short.class, Token.NUMBER, Short::valueOf),
+              canonicalFormat(Integer.class, Token.NUMBER, Integer::valueOf),
+              canonicalFormat(Long.class, Token.NUMBER, Long::valueOf),
+              canonicalFormat(BigInteger.class, Token.NUMBER, BigInteger::new),
+              canonicalFormat(scala.math.BigInt.class, Token.NUMBER, scala.math.BigInt::apply),
+              floatingPointFormat(
+                  Double.class, it -> ShortestDecimal.ofDouble((double) it), Double::valueOf),
+              floatingPointFormat(
+                  Float.class, it -> ShortestDecimal.ofFloat((float) it), Float::valueOf),
               new ScalarFormat(BigDecimal.class, Token.NUMBER, Object::toString, BigDecimal::new),
-              text(
+              stringFormat(
                   scala.math.BigDecimal.class,
                   ScalarFormat::printDecimal,
                   ScalarFormat::parseDecimal),
-              text(UUID.class, UUID::fromString),
-              text(Currency.class, Currency::getInstance),
-              text(URI.class, URI::create).checked(),
-              text(Locale.class, Locale::toLanguageTag, Locale::forLanguageTag).checked(),
-              text(Instant.class, Instant::parse),
-              text(Duration.class, Duration::parse),
-              text(Period.class, Period::parse),
-              text(LocalDate.class, LocalDate::parse),
-              text(LocalTime.class, LocalTime::parse),
-              text(LocalDateTime.class, LocalDateTime::parse),
-              text(OffsetTime.class, OffsetTime::parse),
-              text(OffsetDateTime.class, OffsetDateTime::parse),
+              stringFormat(UUID.class, UUID::fromString),
+              stringFormat(Currency.class, Currency::getInstance),
+              stringFormat(URI.class, URI::create).withRoundTripCheck(),
+              stringFormat(Locale.class, Locale::toLanguageTag, Locale::forLanguageTag)
+                  .withRoundTripCheck(),
+              stringFormat(Instant.class, Instant::parse),
+              stringFormat(Duration.class, Duration::parse),
+              stringFormat(Period.class, Period::parse),
+              stringFormat(LocalDate.class, LocalDate::parse),
+              stringFormat(LocalTime.class, LocalTime::parse),
+              stringFormat(LocalDateTime.class, LocalDateTime::parse),
+              stringFormat(OffsetTime.class, OffsetTime::parse),
+              stringFormat(OffsetDateTime.class, OffsetDateTime::parse),
               // Do not require the text to print back identically, or stored values would become
               // unreadable when the rules of their time zone change.
               new ScalarFormat(
                       ZonedDateTime.class, Token.STRING, Object::toString, ZonedDateTime::parse)
-                  .checked(),
-              text(ZoneId.class, ZoneId::of),
-              text(ZoneOffset.class, ZoneOffset::of),
-              text(Year.class, it -> Year.of(Integer.parseInt(it))),
-              text(YearMonth.class, YearMonth::parse).checked(),
-              text(MonthDay.class, MonthDay::parse),
-              text(
+                  .withRoundTripCheck(),
+              stringFormat(ZoneId.class, ZoneId::of),
+              stringFormat(ZoneOffset.class, ZoneOffset::of),
+              stringFormat(Year.class, it -> Year.of(Integer.parseInt(it))),
+              stringFormat(YearMonth.class, YearMonth::parse).withRoundTripCheck(),
+              stringFormat(MonthDay.class, MonthDay::parse),
+              stringFormat(
                       Date.class,
                       it -> Instant.ofEpochMilli(it.getTime()).toString(),
                       it -> Date.from(Instant.parse(it)))
-                  .checked(),
-              text(
+                  .withRoundTripCheck(),
+              stringFormat(
                   scala.concurrent.duration.FiniteDuration.class,
                   it ->
                       scala.concurrent.duration.FiniteDuration.apply(
                           Long.parseLong(it.split(" ")[0]), it.split(" ")[1])),
-              binary(byte[].class, it -> it, it -> it),
-              binary(ByteBuffer.class, ScalarFormat::bytesOf, ByteBuffer::wrap),
-              binary(ByteString.class, it -> bytesOf(it.asByteBuffer()), ByteString::fromArray),
-              binary(BitSet.class, BitSet::toByteArray, BitSet::valueOf),
-              canonical(Done.class, Token.STRING, it -> Done.done()),
-              canonical(
+              base64Format(byte[].class, it -> it, it -> it),
+              base64Format(ByteBuffer.class, ScalarFormat::bytesOf, ByteBuffer::wrap),
+              base64Format(
+                  ByteString.class, it -> bytesOf(it.asByteBuffer()), ByteString::fromArray),
+              base64Format(BitSet.class, BitSet::toByteArray, BitSet::valueOf),
+              canonicalFormat(Done.class, Token.STRING, it -> Done.done()),
+              canonicalFormat(
                   scala.runtime.BoxedUnit.class, Token.STRING, it -> scala.runtime.BoxedUnit.UNIT))
           .collect(Collectors.toUnmodifiableMap(ScalarFormat::type, it -> it));
 
-  private static <T> ScalarFormat text(Class<T> type, Function<String, T> parse) {
-    return text(type, Object::toString, parse);
+  private static <T> ScalarFormat stringFormat(Class<T> type, Function<String, T> parse) {
+    return stringFormat(type, Object::toString, parse);
   }
 
-  private static <T> ScalarFormat text(
+  private static <T> ScalarFormat stringFormat(
       Class<T> type, Function<T, String> print, Function<String, T> parse) {
-    return canonical(type, Token.STRING, it -> print.apply(type.cast(it)), parse);
+    return canonicalFormat(type, Token.STRING, it -> print.apply(type.cast(it)), parse);
   }
 
-  private static <T> ScalarFormat binary(
-      Class<T> type, Function<T, byte[]> get, Function<byte[], T> create) {
-    return text(
+  private static <T> ScalarFormat base64Format(
+      Class<T> type, Function<T, byte[]> toBytes, Function<byte[], T> fromBytes) {
+    return stringFormat(
         type,
-        it -> Base64.getEncoder().encodeToString(get.apply(it)),
-        it -> create.apply(Base64.getDecoder().decode(it)));
+        it -> Base64.getEncoder().encodeToString(toBytes.apply(it)),
+        it -> fromBytes.apply(Base64.getDecoder().decode(it)));
   }
 
-  private static ScalarFormat canonical(Class<?> type, Token token, Function<String, ?> parse) {
-    return canonical(type, token, Object::toString, parse);
+  private static ScalarFormat canonicalFormat(
+      Class<?> type, Token token, Function<String, ?> parse) {
+    return canonicalFormat(type, token, Object::toString, parse);
   }
 
-  /** Creates a format that accepts only text that prints back identically. A lenient parser would otherwise drop information silently after a field's type has changed. */
-  private static ScalarFormat canonical(
+  /**
+   * Creates a format that accepts only text that prints back identically. A lenient parser would
+   * otherwise drop information silently after a field's type has changed.
+   */
+  private static ScalarFormat canonicalFormat(
       Class<?> type, Token token, Function<Object, String> print, Function<String, ?> parse) {
     return new ScalarFormat(
         type,
@@ -151,7 +162,7 @@ public record ScalarFormat(
   }
 
   /** Creates a floating-point format that rejects a number if parsing it would lose precision. */
-  private static ScalarFormat floating(
+  private static ScalarFormat floatingPointFormat(
       Class<?> type, Function<Object, String> print, Function<String, ?> parse) {
     return new ScalarFormat(
         type,
@@ -159,15 +170,19 @@ public record ScalarFormat(
         print,
         text -> {
           Object value = parse.apply(text);
-          String kept = print.apply(value);
-          return kept.equals(text) || new BigDecimal(kept).compareTo(new BigDecimal(text)) == 0
+          String printed = print.apply(value);
+          return printed.equals(text)
+                  || new BigDecimal(printed).compareTo(new BigDecimal(text)) == 0
               ? value
               : null;
         });
   }
 
-  /** Returns a format that also parses and compares each value that it writes, for classes with rare values whose text loses information. */
-  private ScalarFormat checked() {
+  /**
+   * Returns a format that also parses and compares each value that it writes, for classes with rare
+   * values whose text loses information.
+   */
+  private ScalarFormat withRoundTripCheck() {
     return new ScalarFormat(
         type,
         token,
@@ -182,20 +197,26 @@ public record ScalarFormat(
         parse);
   }
 
-  /** Prints a Scala decimal, followed by its {@code MathContext} unless that is the default, because the context sets the precision of later calculations. */
-  private static String printDecimal(scala.math.BigDecimal it) {
-    return bounded(it.mc().equals(MathContext.DECIMAL128) ? it.toString() : it + " " + it.mc());
+  /**
+   * Prints a Scala decimal, followed by its {@code MathContext} unless that is the default, because
+   * the context sets the precision of later calculations.
+   */
+  private static String printDecimal(scala.math.BigDecimal decimal) {
+    return checkNumberLength(
+        decimal.mc().equals(MathContext.DECIMAL128)
+            ? decimal.toString()
+            : decimal + " " + decimal.mc());
   }
 
   private static scala.math.BigDecimal parseDecimal(String text) {
-    String[] parts = bounded(text).split(" ", 2);
+    String[] parts = checkNumberLength(text).split(" ", 2);
     return new scala.math.BigDecimal(
         new BigDecimal(parts[0]),
         parts.length == 1 ? MathContext.DECIMAL128 : new MathContext(parts[1]));
   }
 
   /** Returns the text of a number, or throws if it is too long to parse. */
-  public static String bounded(String number) {
+  public static String checkNumberLength(String number) {
     if (number.length() > MAX_NUMBER_LENGTH) {
       throw new CodecException(
           "a number has %s digits; allowed: %s", number.length(), MAX_NUMBER_LENGTH);
@@ -210,40 +231,43 @@ public record ScalarFormat(
     return bytes;
   }
 
-  /** Returns a value's text without JSON quotes, or throws if the value is not of this format's class. */
+  /**
+   * Returns a value's text without JSON quotes, or throws if the value is not of this format's
+   * class.
+   */
   public String textOf(Object value) {
     if (!type.isInstance(value)) {
       throw new CodecException(
           "a %s is declared as %s", value.getClass().getName(), type.getName());
     }
-    return token == Token.NUMBER ? bounded(print.apply(value)) : print.apply(value);
+    return token == Token.NUMBER ? checkNumberLength(print.apply(value)) : print.apply(value);
   }
 
   /** Parses a value from its text, or throws if the text is not valid for this format's class. */
   public Object valueOf(String text) {
     Object value;
     try {
-      value = parse.apply(token == Token.NUMBER ? bounded(text) : text);
+      value = parse.apply(token == Token.NUMBER ? checkNumberLength(text) : text);
     } catch (CodecException e) {
       throw e;
     } catch (RuntimeException e) {
       value = null;
     }
     if (value == null) {
-      throw CodecException.changedType(text, type);
+      throw CodecException.typeMismatch(text, type);
     }
     return value;
   }
 
   @Override
-  public String sample(Sampler samples) {
-    return samples
-        .oneOf(samples.textsFor(type).filter(this::accepts))
+  public String sample(Sampler sampler) {
+    return sampler
+        .pickOne(sampler.candidateTextsFor(type).filter(this::canParse))
         .map(it -> token == Token.STRING ? '"' + it + '"' : it)
         .orElse("null");
   }
 
-  private boolean accepts(String text) {
+  private boolean canParse(String text) {
     try {
       return parse.apply(text) != null;
     } catch (RuntimeException e) {
@@ -271,12 +295,12 @@ public record ScalarFormat(
 
   @Override
   public Object read(JsonParser in) throws IOException {
-    JsonToken found = in.currentToken();
-    if (found == JsonToken.VALUE_STRING && type == String.class) {
+    JsonToken actualToken = in.currentToken();
+    if (actualToken == JsonToken.VALUE_STRING && type == String.class) {
       return in.getText();
     }
     // An old Jackson would parse a number of any length to find its type.
-    if (found == JsonToken.VALUE_NUMBER_INT && in.getTextLength() <= MAX_NUMBER_LENGTH) {
+    if (actualToken == JsonToken.VALUE_NUMBER_INT && in.getTextLength() <= MAX_NUMBER_LENGTH) {
       if (type == Long.class && in.getNumberType() != JsonParser.NumberType.BIG_INTEGER) {
         return in.getLongValue();
       }
@@ -284,14 +308,14 @@ public record ScalarFormat(
         return in.getIntValue();
       }
     }
-    boolean fits =
+    boolean isExpectedToken =
         switch (token) {
-          case STRING -> found == JsonToken.VALUE_STRING;
-          case NUMBER -> found.isNumeric() || NOT_FINITE.contains(in.getText());
-          case BOOLEAN -> found.isBoolean();
+          case STRING -> actualToken == JsonToken.VALUE_STRING;
+          case NUMBER -> actualToken.isNumeric() || NOT_FINITE.contains(in.getText());
+          case BOOLEAN -> actualToken.isBoolean();
         };
-    if (!fits) {
-      throw CodecException.changedType(in.getText(), type);
+    if (!isExpectedToken) {
+      throw CodecException.typeMismatch(in.getText(), type);
     }
     return valueOf(in.getText());
   }

@@ -1,7 +1,7 @@
 package io.tidemark.machine.internal.codec.schema;
 
-import org.jspecify.annotations.Nullable;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One change that an application has declared for its stored classes, such as adding or renaming a
@@ -23,12 +23,16 @@ public sealed interface SchemaChangeStep {
       implements SchemaChangeStep {}
 
   /** A removed field of the type {@code declared}, for which older releases read {@code value}. */
-  record RemovedField(int version, Class<?> type, String name, Class<?> declared, @Nullable Object value)
+  record RemovedField(
+      int version, Class<?> type, String name, Class<?> declared, @Nullable Object value)
       implements SchemaChangeStep {}
 
   record RenamedClass(int version, Class<?> type, String from) implements SchemaChangeStep {}
 
-  /** The replacement of the class {@code from} by {@code type}, with upgrade and downgrade functions. */
+  /**
+   * The replacement of the class {@code from} by {@code type}, with upgrade and downgrade
+   * functions.
+   */
   record Converted(
       int version,
       Class<?> type,

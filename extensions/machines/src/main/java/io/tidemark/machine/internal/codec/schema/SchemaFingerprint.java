@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * with different classes, even if the application has not raised the state machine type's version.
  */
 public final class SchemaFingerprint {
-  private final Set<Class<?>> seen = new HashSet<>();
+  private final Set<Class<?>> visitedClasses = new HashSet<>();
 
   /** Sorted, because the order of handlers and of reflection differs between JVMs. */
   private final Set<String> declarations = new TreeSet<>();
@@ -29,30 +29,34 @@ public final class SchemaFingerprint {
 
   /** Returns the hash of a state machine type's event classes, state class and schema changes. */
   public static UUID of(Collection<Class<?>> events, Class<?> state, SchemaHistory changes) {
-    SchemaFingerprint all = new SchemaFingerprint();
+    SchemaFingerprint fingerprint = new SchemaFingerprint();
     for (Class<?> event : events) {
-      all.declarations.add("event " + event.getName());
-      all.add(event);
+      fingerprint.declarations.add("event " + event.getName());
+      fingerprint.addClass(event);
     }
-    TypeIntrospection.familyOf(state).forEach(all::add);
-    for (SchemaChangeStep change : changes.all()) {
-      all.declarations.add(
+    TypeIntrospection.familyOf(state).forEach(fingerprint::addClass);
+    for (SchemaChangeStep change : changes.steps()) {
+      fingerprint.declarations.add(
           change.version()
               + change.getClass().getSimpleName()
               + change.type().getName()
-              + all.detailsOf(change));
+              + fingerprint.collectDetails(change));
     }
-    return UUID.nameUUIDFromBytes(all.declarations.toString().getBytes(StandardCharsets.UTF_8));
+    return UUID.nameUUIDFromBytes(
+        fingerprint.declarations.toString().getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Returns the strings in a schema change, such as field names, and adds the classes that it mentions to the hashed declarations. */
-  private String detailsOf(SchemaChangeStep change) {
+  /**
+   * Returns the strings in a schema change, such as field names, and adds the classes that it
+   * mentions to the hashed declarations.
+   */
+  private String collectDetails(SchemaChangeStep change) {
     StringBuilder names = new StringBuilder();
     for (Field field : TypeIntrospection.fieldsOf(change.getClass())) {
       field.setAccessible(true);
-      Object value = TypeIntrospection.get(field, change);
+      Object value = TypeIntrospection.readField(field, change);
       if (value instanceof Class<?> type) {
-        add(type);
+        addClass(type);
       } else if (value instanceof String name) {
         names.append(' ').append(name);
       }
@@ -60,25 +64,28 @@ public final class SchemaFingerprint {
     return names.toString();
   }
 
-  /** Adds the declarations of a class, and of all classes reachable from it, to those that are hashed. */
-  private void add(Class<?> type) {
-    if (!seen.add(type)) {
+  /**
+   * Adds the declarations of a class, and of all classes reachable from it, to those that are
+   * hashed.
+   */
+  private void addClass(Class<?> type) {
+    if (!visitedClasses.add(type)) {
       return;
     }
     declarations.add(type.getName());
     if (type.isArray()) {
-      add(type.getComponentType());
-    } else if (!type.isPrimitive() && !TypeIntrospection.isOfLibrary(type)) {
+      addClass(type.getComponentType());
+    } else if (!type.isPrimitive() && !TypeIntrospection.isPlatformClass(type)) {
       try {
         for (Field field : type.getDeclaredFields()) {
           if (field.isEnumConstant()
               || (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0) {
             declarations.add(field.toGenericString());
-            addWithArguments(field.getGenericType());
+            addGenericType(field.getGenericType());
           }
         }
-        Stream.ofNullable(type.getSuperclass()).forEach(this::add);
-        TypeIntrospection.casesOf(type).forEach(this::add);
+        Stream.ofNullable(type.getSuperclass()).forEach(this::addClass);
+        TypeIntrospection.concreteClassesOf(type).forEach(this::addClass);
       } catch (LinkageError | TypeNotPresentException e) {
         // A class with its own serializer may have fields from an optional library.
         declarations.add("incomplete " + type.getName());
@@ -86,14 +93,14 @@ public final class SchemaFingerprint {
     }
   }
 
-  private void addWithArguments(Type type) {
+  private void addGenericType(Type type) {
     if (type instanceof Class<?> plain) {
-      add(plain);
+      addClass(plain);
     } else if (type instanceof ParameterizedType generic) {
-      addWithArguments(generic.getRawType());
-      Stream.of(generic.getActualTypeArguments()).forEach(this::addWithArguments);
+      addGenericType(generic.getRawType());
+      Stream.of(generic.getActualTypeArguments()).forEach(this::addGenericType);
     } else if (type instanceof WildcardType wildcard) {
-      addWithArguments(wildcard.getUpperBounds()[0]);
+      addGenericType(wildcard.getUpperBounds()[0]);
     }
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.codec.schema;
 
-import org.jspecify.annotations.Nullable;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -8,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the instances that a class keeps in static fields, such as a Kotlin {@code object} or a
@@ -22,7 +22,7 @@ final class SharedInstances {
   static @Nullable Object singletonOf(Class<?> type) {
     for (Field field : type.getFields()) {
       if (field.getName().equals("MODULE$") && field.trySetAccessible()) {
-        return TypeIntrospection.get(field, null);
+        return TypeIntrospection.readField(field, null);
       }
     }
     if (type.isRecord()
@@ -31,27 +31,35 @@ final class SharedInstances {
       return null;
     }
     // A class with fields and an accessible constructor can have instances with other contents.
-    List<Field> holders = controlsInstances(type) ? holdersOf(type) : List.of();
+    List<Field> holders = controlsInstances(type) ? staticFieldsHolding(type) : List.of();
     if (!holders.stream().allMatch(SharedInstances::isFinal)) {
       return null;
     }
     List<Object> instances =
-        holders.stream().map(it -> TypeIntrospection.get(it, null)).distinct().toList();
+        holders.stream().map(it -> TypeIntrospection.readField(it, null)).distinct().toList();
     return instances.size() == 1 && type.isInstance(instances.get(0)) ? instances.get(0) : null;
   }
 
   /** Returns whether the class has constants that no copy would be equal to. */
   static boolean reliesOnIdentity(Class<?> type) {
-    return !OpaqueClasses.hasEquals(type) && controlsInstances(type) && !holdersOf(type).isEmpty();
+    return !OpaqueClasses.hasEquals(type)
+        && controlsInstances(type)
+        && !staticFieldsHolding(type).isEmpty();
   }
 
-  /** Returns whether other code cannot create instances with new contents, because the class has only private constructors or no fields. */
+  /**
+   * Returns whether other code cannot create instances with new contents, because the class has
+   * only private constructors or no fields.
+   */
   private static boolean controlsInstances(Class<?> type) {
     return hasPrivateConstructors(type) || TypeIntrospection.fieldsOf(type).isEmpty();
   }
 
-  /** Returns the static fields, in the class and in closely related classes, that hold its instances. */
-  private static List<Field> holdersOf(Class<?> type) {
+  /**
+   * Returns the static fields, in the class and in closely related classes, that hold its
+   * instances.
+   */
+  private static List<Field> staticFieldsHolding(Class<?> type) {
     List<Class<?>> owners = new ArrayList<>(List.of(type.getInterfaces()));
     owners.add(type);
     owners.add(type.getSuperclass());
@@ -72,14 +80,17 @@ final class SharedInstances {
         && field.getType().isAssignableFrom(type)
         && field.trySetAccessible()
         && (field.getType() == type
-            || (isFinal(field) && type.isInstance(TypeIntrospection.get(field, null))));
+            || (isFinal(field) && type.isInstance(TypeIntrospection.readField(field, null))));
   }
 
   private static boolean hasPrivateConstructors(Class<?> type) {
     return constructorsOf(type).allMatch(it -> Modifier.isPrivate(it.getModifiers()));
   }
 
-  /** Returns a class's constructors, without the accessible duplicates that Kotlin generates for private ones. */
+  /**
+   * Returns a class's constructors, without the accessible duplicates that Kotlin generates for
+   * private ones.
+   */
   static Stream<Constructor<?>> constructorsOf(Class<?> type) {
     return Stream.of(type.getDeclaredConstructors())
         .filter(it -> !it.isSynthetic() || Modifier.isPrivate(it.getModifiers()));

@@ -56,7 +56,7 @@ final class ShortestDecimal {
    * @param uniqueDigits the precision up to which the JDK's text is known to be the shortest
    */
   private static String shorten(
-      double value, String jdkText, int uniqueDigits, Predicate<String> denotesValue) {
+      double value, String jdkText, int uniqueDigits, Predicate<String> parsesToSameValue) {
     if (value == 0 || !Double.isFinite(value)) {
       return jdkText;
     }
@@ -65,7 +65,7 @@ final class ShortestDecimal {
       BigDecimal exact = new BigDecimal(value);
       // Stop at two digits, because Java's notation always prints at least two.
       for (int digits = shortest.precision(); digits >= 2; digits--) {
-        Optional<BigDecimal> rounded = round(exact, digits, denotesValue);
+        Optional<BigDecimal> rounded = round(exact, digits, parsesToSameValue);
         if (rounded.isEmpty()) {
           break;
         }
@@ -81,14 +81,17 @@ final class ShortestDecimal {
    * nearest does not.
    */
   private static Optional<BigDecimal> round(
-      BigDecimal exact, int digits, Predicate<String> denotesValue) {
+      BigDecimal exact, int digits, Predicate<String> parsesToSameValue) {
     return Stream.of(RoundingMode.HALF_EVEN, RoundingMode.UP)
         .map(mode -> exact.round(new MathContext(digits, mode)))
-        .filter(rounded -> denotesValue.test(rounded.toString()))
+        .filter(rounded -> parsesToSameValue.test(rounded.toString()))
         .findFirst();
   }
 
-  /** Formats a decimal as {@link Double#toString} does, with an exponent if it is very large or small. */
+  /**
+   * Formats a decimal as {@link Double#toString} does, with an exponent if it is very large or
+   * small.
+   */
   private static String inJavaNotation(BigDecimal decimal) {
     int exponent = decimal.precision() - decimal.scale() - 1;
     return exponent >= -3 && exponent < 7

@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.codec.schema;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.machine.internal.reflect.ValueConverters;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
@@ -12,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Spliterator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Compares two of an application's objects deeply, field by field, for example to verify that a
@@ -53,14 +53,19 @@ public final class StructuralEquality {
     this.hashes = new StructuralHash(converters);
   }
 
-  /** Returns the same kind of comparison, except that values with one of these converters are compared with {@code equals} or by their stored form, rather than by their fields. */
-  public StructuralEquality using(ValueConverters converters) {
+  /**
+   * Returns the same kind of comparison, except that values with one of these converters are
+   * compared with {@code equals} or by their stored form, rather than by their fields.
+   */
+  public StructuralEquality withConverters(ValueConverters converters) {
     return new StructuralEquality(mode, converters);
   }
 
-  /** Returns whether two values have the same content, even if their collections' classes differ. */
+  /**
+   * Returns whether two values have the same content, even if their collections' classes differ.
+   */
   public static boolean same(@Nullable Object one, @Nullable Object other) {
-    return CONTENT.match(one, other);
+    return CONTENT.areEqual(one, other);
   }
 
   /**
@@ -68,8 +73,8 @@ public final class StructuralEquality {
    *
    * @param remedy the advice with which the error message ends
    */
-  public static void requireCopy(Object value, Object copy, String remedy) {
-    if (!COPY.match(value, copy)) {
+  public static void requireExactCopy(Object value, Object copy, String remedy) {
+    if (!COPY.areEqual(value, copy)) {
       throw new CodecException(
           "The serializer changes %s; %s.%nWritten: %.200s%nRead:    %.200s",
           value.getClass().getSimpleName(), remedy, value, copy);
@@ -77,7 +82,7 @@ public final class StructuralEquality {
   }
 
   /** Returns whether two values are deeply equal, by this instance's rules for collections. */
-  public boolean match(@Nullable Object one, @Nullable Object other) {
+  public boolean areEqual(@Nullable Object one, @Nullable Object other) {
     if (one == other || one == null || other == null) {
       return one == other;
     }
@@ -87,11 +92,11 @@ public final class StructuralEquality {
         || one instanceof Enum) {
       return one.equals(other);
     }
-    if (converters.hides(one)) {
-      return matchConverted(one, other);
+    if (converters.isOpaque(one)) {
+      return convertedValuesEqual(one, other);
     }
-    Class<?> type = TypeIntrospection.classOf(one);
-    boolean isSameClass = type == TypeIntrospection.classOf(other);
+    Class<?> type = TypeIntrospection.storedClassOf(one);
+    boolean isSameClass = type == TypeIntrospection.storedClassOf(other);
     ScalarFormat scalar = ScalarFormat.ALL.get(type);
     if (scalar != null) {
       return isSameClass
@@ -100,40 +105,41 @@ public final class StructuralEquality {
     }
     Collection<?> elements = one instanceof Record ? null : ContainerType.elementsOf(one);
     if (elements != null) {
-      return (isSameClass || mode != Mode.CLASSES) && matchContainers(one, elements, other);
+      return (isSameClass || mode != Mode.CLASSES) && containersEqual(one, elements, other);
     }
     if (StructuralHash.isOpaque(type)) {
       return one.equals(other);
     }
     return isSameClass
-        && matchFields(TypeIntrospection.fieldsOf(type), one, other)
-        && (one instanceof Record || matchTransientFields(type, one, other));
+        && fieldsEqual(TypeIntrospection.fieldsOf(type), one, other)
+        && (one instanceof Record || transientFieldsEqual(type, one, other));
   }
 
   /**
    * Compares values that have a converter. It prefers {@code equals}, because equal values can have
    * different stored forms, for example if those list the entries of a hash table.
    */
-  private boolean matchConverted(Object one, Object other) {
+  private boolean convertedValuesEqual(Object one, Object other) {
     if (OpaqueClasses.hasEquals(one.getClass())) {
       return one.equals(other);
     }
     return one.getClass() == other.getClass()
-        && match(converters.contentsOf(one), converters.contentsOf(other));
+        && areEqual(converters.contentsOf(one), converters.contentsOf(other));
   }
 
   /**
    * Compares transient fields through {@code equals}. Without that method, {@link #CLASSES} assumes
    * a difference, because a false match would let the codec omit data.
    */
-  private boolean matchTransientFields(Class<?> type, Object one, Object other) {
+  private boolean transientFieldsEqual(Class<?> type, Object one, Object other) {
     return !OpaqueClasses.hasTransientFields(type)
         || (OpaqueClasses.hasEquals(type) ? one.equals(other) : mode != Mode.CLASSES);
   }
 
-  private boolean matchFields(List<Field> fields, Object one, Object other) {
+  private boolean fieldsEqual(List<Field> fields, Object one, Object other) {
     for (Field field : fields) {
-      if (!match(TypeIntrospection.get(field, one), TypeIntrospection.get(field, other))) {
+      if (!areEqual(
+          TypeIntrospection.readField(field, one), TypeIntrospection.readField(field, other))) {
         return false;
       }
     }
@@ -145,26 +151,32 @@ public final class StructuralEquality {
    *
    * @param elements the elements of {@code one}
    */
-  private boolean matchContainers(Object one, Collection<?> elements, Object other) {
-    Collection<?> others = ContainerType.elementsOf(other);
+  private boolean containersEqual(Object one, Collection<?> elements, Object other) {
+    Collection<?> otherElements = ContainerType.elementsOf(other);
     boolean isMap = ContainerType.isMap(one.getClass());
-    if (others == null
-        || elements.size() != others.size()
+    if (otherElements == null
+        || elements.size() != otherElements.size()
         || isMap != ContainerType.isMap(other.getClass())
         || ContainerType.isSet(one) != ContainerType.isSet(other)) {
       return false;
     }
     boolean isOrdered = keepsOrder(one) && keepsOrder(other);
-    if (isOrdered && !sortAlike(one, other)) { return false; }
-// A serializer must not turn an ordered collection into an unordered one.
-if (!isOrdered && mode == Mode.COPY && keepsOrder(one)) { return false; }
-    Iterator<?> next = others.iterator();
-    for (Iterator<?> own = elements.iterator(); own.hasNext(); ) {
-      Object each = own.next();
-      Object counterpart = next.next();
-      if (!matchElements(each, counterpart, isMap)) {
+    if (isOrdered && !haveSameComparatorClass(one, other)) {
+      return false;
+    }
+    // A serializer must not turn an ordered collection into an unordered one.
+    if (!isOrdered && mode == Mode.COPY && keepsOrder(one)) {
+      return false;
+    }
+    Iterator<?> otherIterator = otherElements.iterator();
+    for (Iterator<?> iterator = elements.iterator(); iterator.hasNext(); ) {
+      Object element = iterator.next();
+      Object counterpart = otherIterator.next();
+      if (!elementsEqual(element, counterpart, isMap)) {
         // Comparing the earlier elements again would double the time at each level of nesting.
-        return !isOrdered && matchInAnyOrder(restOf(each, own), restOf(counterpart, next), isMap);
+        return !isOrdered
+            && equalInAnyOrder(
+                restOf(element, iterator), restOf(counterpart, otherIterator), isMap);
       }
     }
     return true;
@@ -174,7 +186,7 @@ if (!isOrdered && mode == Mode.COPY && keepsOrder(one)) { return false; }
    * Compares the collections' comparators by class, because a comparator may not implement {@code
    * equals}. The caller compares the order of the elements.
    */
-  private static boolean sortAlike(Object one, Object other) {
+  private static boolean haveSameComparatorClass(Object one, Object other) {
     Comparator<?> first = ContainerType.comparatorOf(one);
     Comparator<?> second = ContainerType.comparatorOf(other);
     return first == null || second == null
@@ -191,18 +203,21 @@ if (!isOrdered && mode == Mode.COPY && keepsOrder(one)) { return false; }
     // An ordered unmodifiable view counts as ordered only when checking a serializer's copy,
     // because the JSON codec itself restores unordered sets as such views.
     if (mode == Mode.COPY
-        && ContainerType.viewedBy(value).hasCharacteristics(Spliterator.ORDERED)) {
+        && ContainerType.spliteratorOfView(value).hasCharacteristics(Spliterator.ORDERED)) {
       return true;
     }
     ContainerType container = ContainerTypes.of(value);
-    if (container != null) { return container.order() != ContainerType.Order.NONE; }
-return ContainerType.comparatorOf(value) != null || (!ContainerType.isSet(value) && !ContainerType.isMap(value.getClass()));
+    if (container != null) {
+      return container.order() != ContainerType.Order.NONE;
+    }
+    return ContainerType.comparatorOf(value) != null
+        || (!ContainerType.isSet(value) && !ContainerType.isMap(value.getClass()));
   }
 
-  private boolean matchElements(Object one, Object other, boolean isMap) {
-    return match(keyOf(one, isMap), keyOf(other, isMap))
+  private boolean elementsEqual(Object one, Object other, boolean isMap) {
+    return areEqual(keyOf(one, isMap), keyOf(other, isMap))
         && (!isMap
-            || match(((Map.Entry<?, ?>) one).getValue(), ((Map.Entry<?, ?>) other).getValue()));
+            || areEqual(((Map.Entry<?, ?>) one).getValue(), ((Map.Entry<?, ?>) other).getValue()));
   }
 
   private static Object keyOf(Object element, boolean isMap) {
@@ -217,24 +232,30 @@ return ContainerType.comparatorOf(value) != null || (!ContainerType.isSet(value)
     return rest;
   }
 
-  /** Returns whether two lists of the same size have equal elements in any order. Their first elements are known to differ, and are not compared again. */
-  private boolean matchInAnyOrder(List<?> elements, List<?> others, boolean isMap) {
-    Map<Long, List<Object>> left = new HashMap<>();
-    for (Object each : others) {
-      left.computeIfAbsent(hashes.ofElement(each, isMap), it -> new ArrayList<>(1)).add(each);
+  /**
+   * Returns whether two lists of the same size have equal elements in any order. Their first
+   * elements are known to differ, and are not compared again.
+   */
+  private boolean equalInAnyOrder(List<?> elements, List<?> otherElements, boolean isMap) {
+    Map<Long, List<Object>> unmatchedByHash = new HashMap<>();
+    for (Object element : otherElements) {
+      unmatchedByHash
+          .computeIfAbsent(hashes.hashElement(element, isMap), it -> new ArrayList<>(1))
+          .add(element);
     }
-    for (Object each : elements) {
-      List<Object> similar = left.getOrDefault(hashes.ofElement(each, isMap), List.of());
-      int at = similar.size() - 1;
-      while (at >= 0
-          && ((each == elements.get(0) && similar.get(at) == others.get(0))
-              || !matchElements(each, similar.get(at), isMap))) {
-        at--;
+    for (Object element : elements) {
+      List<Object> candidates =
+          unmatchedByHash.getOrDefault(hashes.hashElement(element, isMap), List.of());
+      int index = candidates.size() - 1;
+      while (index >= 0
+          && ((element == elements.get(0) && candidates.get(index) == otherElements.get(0))
+              || !elementsEqual(element, candidates.get(index), isMap))) {
+        index--;
       }
-      if (at < 0) {
+      if (index < 0) {
         return false;
       }
-      similar.remove(at);
+      candidates.remove(index);
     }
     return true;
   }

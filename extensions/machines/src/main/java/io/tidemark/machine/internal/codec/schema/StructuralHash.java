@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.codec.schema;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.machine.internal.reflect.ValueConverters;
 import java.lang.reflect.Field;
 import java.net.URI;
@@ -10,6 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.pcollections.PBag;
 
 /**
@@ -19,7 +19,10 @@ import org.pcollections.PBag;
  * choose values whose hash codes collide.
  */
 final class StructuralHash {
-  /** A random value that keeps clients from computing collisions. It never affects the result of a comparison. */
+  /**
+   * A random value that keeps clients from computing collisions. It never affects the result of a
+   * comparison.
+   */
   private static final long SALT = UUID.randomUUID().getLeastSignificantBits();
 
   /**
@@ -30,9 +33,9 @@ final class StructuralHash {
       new ClassValue<>() {
         @Override
         protected Boolean computeValue(Class<?> type) {
-          return TypeIntrospection.isOfLibrary(type)
+          return TypeIntrospection.isPlatformClass(type)
               || EnumConstants.isEnum(type)
-              || (OpaqueClasses.hasEquals(type) && OpaqueClasses.problemOf(type) != null)
+              || (OpaqueClasses.hasEquals(type) && OpaqueClasses.findProblem(type) != null)
               || Stream.<Class<?>>iterate(type, Objects::nonNull, Class::getSuperclass)
                   .anyMatch(it -> it.getName().contains(".protobuf"))
               || !TypeIntrospection.fieldsOf(type).stream().allMatch(Field::trySetAccessible);
@@ -45,24 +48,27 @@ final class StructuralHash {
     this.converters = converters;
   }
 
-  /** Returns whether values of the class are compared with {@code equals} rather than by their fields. */
+  /**
+   * Returns whether values of the class are compared with {@code equals} rather than by their
+   * fields.
+   */
   static boolean isOpaque(Class<?> type) {
     return OPAQUE.get(type);
   }
 
-  long of(@Nullable Object value) {
+  long hash(@Nullable Object value) {
     if (value == null) {
       return SALT;
     }
     if (value instanceof Long || value instanceof Integer) {
       return mix(value.getClass().hashCode(), ((Number) value).longValue());
     }
-    if (converters.hides(value)) {
+    if (converters.isOpaque(value)) {
       return OpaqueClasses.hasEquals(value.getClass())
           ? value.hashCode()
-          : of(converters.contentsOf(value));
+          : hash(converters.contentsOf(value));
     }
-    Class<?> type = TypeIntrospection.classOf(value);
+    Class<?> type = TypeIntrospection.storedClassOf(value);
     long hash = type.hashCode();
     ScalarFormat scalar = ScalarFormat.ALL.get(type);
     if (scalar != null) {
@@ -70,31 +76,37 @@ final class StructuralHash {
     }
     Collection<?> elements = ContainerType.elementsOf(value);
     if (elements != null) {
-      return ofContainer(value, elements);
+      return hashContainer(value, elements);
     }
     if (isOpaque(type)) {
       return value.hashCode();
     }
     for (Field field : TypeIntrospection.fieldsOf(type)) {
-      hash = mix(hash, of(TypeIntrospection.get(field, value)));
+      hash = mix(hash, hash(TypeIntrospection.readField(field, value)));
     }
     return hash;
   }
 
-  long ofElement(Object element, boolean isMap) {
+  long hashElement(Object element, boolean isMap) {
     return isMap && element instanceof Map.Entry<?, ?> entry
-        ? mix(of(entry.getKey()), of(entry.getValue()))
-        : of(element);
+        ? mix(hash(entry.getKey()), hash(entry.getValue()))
+        : hash(element);
   }
 
-  private long ofContainer(Object container, Collection<?> elements) {
+  private long hashContainer(Object container, Collection<?> elements) {
     boolean isMap = ContainerType.isMap(container.getClass());
     boolean isUnordered = isMap || ContainerType.isSet(container) || container instanceof PBag;
     // Different seeds tell empty maps, sets and lists apart.
-long hash;
-if (isMap) { hash = 1; } else if (isUnordered) { hash = 2; } else { hash = 3; }
+    long hash;
+    if (isMap) {
+      hash = 1;
+    } else if (isUnordered) {
+      hash = 2;
+    } else {
+      hash = 3;
+    }
     for (Object element : elements) {
-      long next = ofElement(element, isMap);
+      long next = hashElement(element, isMap);
       hash = isUnordered ? hash + mix(0, next) : mix(hash, next);
     }
     return hash;

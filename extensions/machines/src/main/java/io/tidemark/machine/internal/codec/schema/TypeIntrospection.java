@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.codec.schema;
 
-import org.jspecify.annotations.Nullable;
 import akka.Done;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.databind.JavaType;
@@ -17,6 +16,7 @@ import java.util.OptionalDouble;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Answers the JSON codec's reflective questions about an application's Java and Scala classes:
@@ -34,19 +34,25 @@ public final class TypeIntrospection {
           OptionalDouble.class,
           double.class);
 
-  /** Maps an implementation class, such as that of an enum constant or a heap buffer, to the public class as which its values are stored. */
-  private static final ClassValue<Class<?>> VISIBLE =
+  /**
+   * Maps an implementation class, such as that of an enum constant or a heap buffer, to the public
+   * class as which its values are stored.
+   */
+  private static final ClassValue<Class<?>> STORED_CLASSES =
       new ClassValue<>() {
         @Override
         protected Class<?> computeValue(Class<?> type) {
-          if (EnumConstants.isOfConstant(type) || (isTuple(type) && type.getName().endsWith("$sp"))) {
+          if (EnumConstants.isConstantClass(type)
+              || (isTuple(type) && type.getName().endsWith("$sp"))) {
             return type.getSuperclass();
           }
-          if (ScalarFormat.ALL.containsKey(type)) { return type; }
-return ScalarFormat.ALL.keySet().stream()
-                  .filter(it -> isAbstract(it) && it.isAssignableFrom(type))
-                  .findFirst()
-                  .orElse(type);
+          if (ScalarFormat.ALL.containsKey(type)) {
+            return type;
+          }
+          return ScalarFormat.ALL.keySet().stream()
+              .filter(it -> isAbstract(it) && it.isAssignableFrom(type))
+              .findFirst()
+              .orElse(type);
         }
       };
 
@@ -54,37 +60,40 @@ return ScalarFormat.ALL.keySet().stream()
       new ClassValue<>() {
         @Override
         protected List<Field> computeValue(Class<?> type) {
-          List<Field> all =
+          List<Field> fields =
               new ArrayList<>(type.getSuperclass() == null ? List.of() : get(type.getSuperclass()));
-          Stream.of(type.getDeclaredFields()).filter(DataFields::holdsData).forEach(all::add);
-          return List.copyOf(all);
+          Stream.of(type.getDeclaredFields()).filter(DataFields::holdsData).forEach(fields::add);
+          return List.copyOf(fields);
         }
       };
 
   private TypeIntrospection() {}
 
-  public static JavaType of(Class<?> type) {
+  public static JavaType javaTypeOf(Class<?> type) {
     return FACTORY.constructType(type);
   }
 
-  /** Returns the reply type of a command, query or external call, which is the last type argument with which it implements {@code generic}. */
-  public static JavaType replyOf(Class<?> type, Class<?> generic) {
+  /**
+   * Returns the reply type of a command, query or external call, which is the last type argument
+   * with which it implements {@code requestInterface}.
+   */
+  public static JavaType replyTypeOf(Class<?> type, Class<?> requestInterface) {
     JavaType erased =
-        of(type)
-            .findSuperType(generic)
-            .containedTypeOrUnknown(generic.getTypeParameters().length - 1);
+        javaTypeOf(type)
+            .findSuperType(requestInterface)
+            .containedTypeOrUnknown(requestInterface.getTypeParameters().length - 1);
     return ScalaSupport.FOUND
-        .map(it -> it.argumentOf(type, generic, erased, FACTORY))
+        .map(it -> it.argumentOf(type, requestInterface, erased, FACTORY))
         .orElse(erased);
   }
 
   /** Returns the class as which a value is stored, such as {@code List} for a private JDK list. */
-  public static Class<?> classOf(Object value) {
+  public static Class<?> storedClassOf(Object value) {
     if (value instanceof Record) {
       return value.getClass();
     }
     ContainerType container = ContainerTypes.of(value);
-    return container == null ? VISIBLE.get(value.getClass()) : container.type();
+    return container == null ? STORED_CLASSES.get(value.getClass()) : container.type();
   }
 
   public static Class<?> boxed(Class<?> type) {
@@ -102,7 +111,7 @@ return ScalarFormat.ALL.keySet().stream()
    * Returns whether the class belongs to the JDK, Scala or Akka, whose fields are inaccessible or
    * may change between releases.
    */
-  public static boolean isOfLibrary(Class<?> type) {
+  public static boolean isPlatformClass(Class<?> type) {
     String name = type.getName();
     return type.getClassLoader() == null
         || name.startsWith("java.")
@@ -116,8 +125,11 @@ return ScalarFormat.ALL.keySet().stream()
     return type.getName().startsWith("scala.Tuple");
   }
 
-  /** Returns whether a declared type, such as {@code Object} or {@code Number}, is too general to determine the format of its values. */
-  public static boolean isVague(Class<?> type) {
+  /**
+   * Returns whether a declared type, such as {@code Object} or {@code Number}, is too general to
+   * determine the format of its values.
+   */
+  public static boolean isTooGeneral(Class<?> type) {
     return type == Void.class
         || type == scala.runtime.Nothing$.class
         || (!ScalarFormat.ALL.containsKey(type)
@@ -125,68 +137,89 @@ return ScalarFormat.ALL.keySet().stream()
             && ScalarFormat.ALL.keySet().stream().anyMatch(type::isAssignableFrom));
   }
 
-  /** Returns the concrete classes of a sealed type, or only the class itself if it has no known subclasses. */
-  public static List<Class<?>> casesOf(Class<?> type) {
-    List<Class<?>> below = subclassesOf(type);
-    Stream<Class<?>> own = below.isEmpty() || !isAbstract(type) ? Stream.of(type) : Stream.empty();
+  /**
+   * Returns the concrete classes of a sealed type, or only the class itself if it has no known
+   * subclasses.
+   */
+  public static List<Class<?>> concreteClassesOf(Class<?> type) {
+    List<Class<?>> subclasses = subclassesOf(type);
+    Stream<Class<?>> self =
+        subclasses.isEmpty() || !isAbstract(type) ? Stream.of(type) : Stream.empty();
     return Stream.concat(
-            own, below.stream().filter(it -> it != type).flatMap(it -> casesOf(it).stream()))
+            self,
+            subclasses.stream()
+                .filter(it -> it != type)
+                .flatMap(it -> concreteClassesOf(it).stream()))
         .distinct()
         .toList();
   }
 
-  /** Returns the subclasses that a sealed Java or Scala type permits, or that {@code JsonSubTypes} lists. */
+  /**
+   * Returns the subclasses that a sealed Java or Scala type permits, or that {@code JsonSubTypes}
+   * lists.
+   */
   private static List<Class<?>> subclassesOf(Class<?> type) {
-    JsonSubTypes listed = type.getDeclaredAnnotation(JsonSubTypes.class);
+    JsonSubTypes annotation = type.getDeclaredAnnotation(JsonSubTypes.class);
     if (type == scala.util.Either.class) {
       return List.of(scala.util.Left.class, scala.util.Right.class);
-    } else if (type.isEnum() || isOfLibrary(type)) {
+    } else if (type.isEnum() || isPlatformClass(type)) {
       return List.of();
     } else if (type.isSealed()) {
       return List.of(type.getPermittedSubclasses());
-    } else if (listed != null) {
-      return Stream.of(listed.value()).<Class<?>>map(JsonSubTypes.Type::value).toList();
+    } else if (annotation != null) {
+      return Stream.of(annotation.value()).<Class<?>>map(JsonSubTypes.Type::value).toList();
     }
     return ScalaSupport.FOUND.map(it -> it.casesOf(type)).orElse(List.of()).stream()
         .filter(it -> it != type)
         .toList();
   }
 
-  /** Returns a class, its superclasses and the other implementations of its sealed supertypes, without abstract classes and those of the JDK, Scala and Akka. */
+  /**
+   * Returns a class, its superclasses and the other implementations of its sealed supertypes,
+   * without abstract classes and those of the JDK, Scala and Akka.
+   */
   public static Stream<Class<?>> familyOf(Class<?> type) {
     return Stream.concat(
-            casesOf(type).stream().filter(it -> !isAbstract(it) && !isOfLibrary(it)),
+            concreteClassesOf(type).stream().filter(it -> !isAbstract(it) && !isPlatformClass(it)),
             Stream.concat(Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
                 .flatMap(TypeIntrospection::familyOf))
         .distinct();
   }
 
-  /** Returns the generic type of a subclass, with the type arguments that follow from the declared type. */
+  /**
+   * Returns the generic type of a subclass, with the type arguments that follow from the declared
+   * type.
+   */
   public static JavaType narrow(JavaType declared, Class<?> type) {
     return declared.hasGenericTypes() && type.getTypeParameters().length > 0
         ? FACTORY.constructSpecializedType(declared, type, true)
-        : of(type);
+        : javaTypeOf(type);
   }
 
   /**
    * Gives a converter's stored class the type arguments of the converted type, if their numbers
    * match. Maps are excluded, because a {@code Multimap<K, V>} does not become a {@code Map<K, V>}.
    */
-  public static JavaType withArgumentsOf(JavaType converted, Class<?> stored) {
+  public static JavaType withTypeArgumentsOf(JavaType converted, Class<?> stored) {
     JavaType[] arguments = converted.getBindings().getTypeParameters().toArray(JavaType[]::new);
-    boolean takesSameArguments = arguments.length > 0 && arguments.length == stored.getTypeParameters().length && !ContainerType.isMap(stored);
-return takesSameArguments ? FACTORY.constructParametricType(stored, arguments) : of(stored);
+    boolean takesSameArguments =
+        arguments.length > 0
+            && arguments.length == stored.getTypeParameters().length
+            && !ContainerType.isMap(stored);
+    return takesSameArguments
+        ? FACTORY.constructParametricType(stored, arguments)
+        : javaTypeOf(stored);
   }
 
   /** Returns the types of a map's keys and values, or the type of another container's elements. */
-  public static List<JavaType> partsOf(JavaType container) {
+  public static List<JavaType> contentTypesOf(JavaType container) {
     Class<?> raw = container.getRawClass();
     if (container.isMapLikeType()) {
       return List.of(container.getKeyType(), container.getContentType());
     } else if (ContainerType.isMap(raw)) {
       return List.of(container.containedTypeOrUnknown(0), container.containedTypeOrUnknown(1));
     } else if (PRIMITIVE_OPTIONALS.containsKey(raw)) {
-      return List.of(of(PRIMITIVE_OPTIONALS.get(raw)));
+      return List.of(javaTypeOf(PRIMITIVE_OPTIONALS.get(raw)));
     }
     return List.of(
         raw.isArray() ? container.getContentType() : container.containedTypeOrUnknown(0));
@@ -198,7 +231,7 @@ return takesSameArguments ? FACTORY.constructParametricType(stored, arguments) :
   }
 
   /** Returns a field's generic type, with the owner's type arguments filled in. */
-  public static JavaType typeOf(Field field, JavaType owner) {
+  public static JavaType fieldTypeOf(Field field, JavaType owner) {
     Class<?> declaring = field.getDeclaringClass();
     JavaType erased =
         FACTORY.resolveMemberType(
@@ -213,7 +246,7 @@ return takesSameArguments ? FACTORY.constructParametricType(stored, arguments) :
    *
    * @param owner the object to read, or null for a static field
    */
-  public static @Nullable Object get(Field field, @Nullable Object owner) {
+  public static @Nullable Object readField(Field field, @Nullable Object owner) {
     // The first test only saves time: a failing test for an interface is slow.
     if (!(owner instanceof Record)
         && owner instanceof scala.Product tuple

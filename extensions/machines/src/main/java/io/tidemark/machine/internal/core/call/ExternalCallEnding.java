@@ -1,12 +1,13 @@
 package io.tidemark.machine.internal.core.call;
 
-import org.jspecify.annotations.Nullable;
 import static java.util.Objects.requireNonNull;
+
 import io.tidemark.common.Header;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Records how a state machine's external call has ended: with a result, with a failure, cancelled
@@ -28,7 +29,9 @@ public record ExternalCallEnding(Kind kind, String detail) {
   private static final String HEADER = "ended";
   private static final List<Kind> KINDS = List.of(Kind.values());
 
-  /** The ways in which work can end. The log stores the ordinal, so add new constants at the end. */
+  /**
+   * The ways in which work can end. The log stores the ordinal, so add new constants at the end.
+   */
   public enum Kind {
     /** The function has succeeded, and the result handler has run if there is one. */
     RESULT,
@@ -48,19 +51,25 @@ public record ExternalCallEnding(Kind kind, String detail) {
   /** Encodes this value as the headers of the tombstone that ends the work. */
   public List<Header> headers() {
     return List.of(
-        new Header(HEADER, new FieldWriter().number(KINDS.indexOf(kind)).text(detail).toBuffer()));
+        new Header(
+            HEADER,
+            new FieldWriter().writeVarlong(KINDS.indexOf(kind)).writeString(detail).toBuffer()));
   }
 
-  /** Decodes from a tombstone's headers how the work has ended, or returns null if they do not say. */
-  public static @Nullable ExternalCallEnding in(List<Header> headers) {
+  /**
+   * Decodes from a tombstone's headers how the work has ended, or returns null if they do not say.
+   */
+  public static @Nullable ExternalCallEnding fromHeaders(List<Header> headers) {
     if (headers.isEmpty() || !headers.get(0).key().equals(HEADER)) {
       return null;
     }
-    FieldReader in = new FieldReader(requireNonNull(headers.get(0).value(), "this header is always written with a value"));
-    long kind = in.number();
+    FieldReader in =
+        new FieldReader(
+            requireNonNull(headers.get(0).value(), "this header is always written with a value"));
+    long kind = in.readVarlong();
     if (kind < 0 || kind >= KINDS.size()) {
-      throw NewerFormatException.ofKind("end of an external call", kind);
+      throw NewerFormatException.unknownKind("end of an external call", kind);
     }
-    return new ExternalCallEnding(KINDS.get((int) kind), in.text());
+    return new ExternalCallEnding(KINDS.get((int) kind), in.readString());
   }
 }

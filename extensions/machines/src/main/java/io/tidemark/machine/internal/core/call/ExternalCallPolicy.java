@@ -1,7 +1,8 @@
 package io.tidemark.machine.internal.core.call;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
 import static java.util.concurrent.TimeUnit.MINUTES;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -19,28 +20,35 @@ public record ExternalCallPolicy(
     long maxAttempts,
     List<Class<?>> nonRetryable) {
   public static final ExternalCallPolicy DEFAULT =
-      new ExternalCallPolicy(/* concurrency= */ 64, /* timeoutMs= */ SECONDS.toMillis(30), /* initialBackoffMs= */ SECONDS.toMillis(1), /* maxBackoffMs= */ MINUTES.toMillis(1), /* maxAttempts= */ Long.MAX_VALUE, /* nonRetryable= */ List.of());
+      new ExternalCallPolicy(
+          /* concurrency= */ 64,
+          /* timeoutMs= */ SECONDS.toMillis(30),
+          /* initialBackoffMs= */ SECONDS.toMillis(1),
+          /* maxBackoffMs= */ MINUTES.toMillis(1),
+          /* maxAttempts= */ Long.MAX_VALUE,
+          /* nonRetryable= */ List.of());
 
   /** Limits the search through an exception's causes, which can form a cycle. */
   private static final int MAX_CAUSES = 16;
 
-  public ExternalCallPolicy withConcurrency(int other) {
+  public ExternalCallPolicy withConcurrency(int newConcurrency) {
     return new ExternalCallPolicy(
-        other, timeoutMs, initialBackoffMs, maxBackoffMs, maxAttempts, nonRetryable);
+        newConcurrency, timeoutMs, initialBackoffMs, maxBackoffMs, maxAttempts, nonRetryable);
   }
 
-  public ExternalCallPolicy withTimeoutMs(long other) {
+  public ExternalCallPolicy withTimeoutMs(long newTimeoutMs) {
     return new ExternalCallPolicy(
-        concurrency, other, initialBackoffMs, maxBackoffMs, maxAttempts, nonRetryable);
+        concurrency, newTimeoutMs, initialBackoffMs, maxBackoffMs, maxAttempts, nonRetryable);
   }
 
-  public ExternalCallPolicy withBackoffMs(long initial, long max) {
-    return new ExternalCallPolicy(concurrency, timeoutMs, initial, max, maxAttempts, nonRetryable);
+  public ExternalCallPolicy withBackoffMs(long initialMs, long maxMs) {
+    return new ExternalCallPolicy(
+        concurrency, timeoutMs, initialMs, maxMs, maxAttempts, nonRetryable);
   }
 
-  public ExternalCallPolicy withMaxAttempts(long other) {
+  public ExternalCallPolicy withMaxAttempts(long newMaxAttempts) {
     return new ExternalCallPolicy(
-        concurrency, timeoutMs, initialBackoffMs, maxBackoffMs, other, nonRetryable);
+        concurrency, timeoutMs, initialBackoffMs, maxBackoffMs, newMaxAttempts, nonRetryable);
   }
 
   public ExternalCallPolicy withNonRetryable(Class<?> exception) {
@@ -53,19 +61,23 @@ public record ExternalCallPolicy(
         Stream.concat(nonRetryable.stream(), Stream.of(exception)).toList());
   }
 
-  /** Returns how many retries may run at once. Retries get half of the concurrency limit, or an eighth while first attempts are waiting, but always at least one slot, so that they cannot starve. */
-  public int retryConcurrency(boolean firstAttemptsWait) {
-    return Math.max(1, concurrency / (firstAttemptsWait ? 8 : 2));
+  /**
+   * Returns how many retries may run at once. Retries get half of the concurrency limit, or an
+   * eighth while first attempts are waiting, but always at least one slot, so that they cannot
+   * starve.
+   */
+  public int retryConcurrency(boolean hasWaitingFirstAttempts) {
+    return Math.max(1, concurrency / (hasWaitingFirstAttempts ? 8 : 2));
   }
 
   /** Decides whether a failed attempt is retried and, if not, why the failure is final. */
-  public StoredFailure.Kind classify(long attempt, Throwable thrown) {
+  public StoredFailure.Kind classifyFailure(long attemptNumber, Throwable thrown) {
     if (thrown instanceof UnstorableResultException) {
       return StoredFailure.Kind.RESULT_NOT_STORED;
     } else if (nonRetryable.stream().anyMatch(it -> causesOf(thrown).anyMatch(it::isInstance))) {
       return StoredFailure.Kind.NOT_RETRYABLE;
     }
-    return attempt < maxAttempts
+    return attemptNumber < maxAttempts
         ? StoredFailure.Kind.RETRYING
         : StoredFailure.Kind.ATTEMPTS_EXHAUSTED;
   }
@@ -77,11 +89,11 @@ public record ExternalCallPolicy(
   /**
    * Returns the backoff after a failed attempt. Attempts are counted from 1.
    *
-   * @param salt a value that differs between calls and determines the jitter
+   * @param jitterSeed a value that differs between calls and determines the jitter
    */
-  public long backoffMs(long attempt, long salt) {
-    long pauseMs =
-        (long) Math.min((double) maxBackoffMs, initialBackoffMs * Math.pow(2, attempt - 1.0));
-    return pauseMs - ((salt * 0x9E3779B97F4A7C15L) >>> 24) % (pauseMs / 2 + 1);
+  public long backoffMs(long attemptNumber, long jitterSeed) {
+    long backoffMs =
+        (long) Math.min((double) maxBackoffMs, initialBackoffMs * Math.pow(2, attemptNumber - 1.0));
+    return backoffMs - ((jitterSeed * 0x9E3779B97F4A7C15L) >>> 24) % (backoffMs / 2 + 1);
   }
 }

@@ -1,9 +1,9 @@
 package io.tidemark.machine.internal.core.call;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The ID and the failed attempts of an external call. They are part of the call's log record, which
@@ -17,10 +17,19 @@ import java.util.UUID;
  * @param lastFailure why the latest attempt failed, or null if none has failed
  */
 public record ExternalCallProgress(
-    UUID id, long firstOffset, long createdMs, long retryAtMs, @Nullable StoredFailure lastFailure) {
+    UUID callId,
+    long firstOffset,
+    long createdMs,
+    long retryAtMs,
+    @Nullable StoredFailure lastFailure) {
   /** Returns the progress of a call that has no failed attempts. */
-  public static ExternalCallProgress ofNew(UUID id) {
-    return new ExternalCallProgress(id, /* firstOffset= */ -1, /* createdMs= */ -1, /* retryAtMs= */ 0, /* lastFailure= */ null);
+  public static ExternalCallProgress ofNew(UUID callId) {
+    return new ExternalCallProgress(
+        callId,
+        /* firstOffset= */ -1,
+        /* createdMs= */ -1,
+        /* retryAtMs= */ 0,
+        /* lastFailure= */ null);
   }
 
   public boolean hasFailed() {
@@ -28,22 +37,32 @@ public record ExternalCallProgress(
   }
 
   /** Returns why the latest attempt failed, for a call that is known to have a failed attempt. */
-public StoredFailure requireLastFailure() {
-if (lastFailure == null) { throw new IllegalStateException("the external call " + id + " must have a failed attempt"); }
-return lastFailure;
-}
+  public StoredFailure requireLastFailure() {
+    if (lastFailure == null) {
+      throw new IllegalStateException(
+          "the external call " + callId + " must have a failed attempt");
+    }
+    return lastFailure;
+  }
 
-public long failedAttempts() {
+  public long failedAttempts() {
     return lastFailure != null ? lastFailure.attempts() : 0;
   }
 
-  /** Creates the failure of the call's current attempt, counting one attempt more than have failed so far. */
+  /**
+   * Creates the failure of the call's current attempt, counting one attempt more than have failed
+   * so far.
+   */
   public StoredFailure nextFailure(StoredFailure.Kind kind, String exceptionClass, String message) {
-    return new StoredFailure(kind, id.toString(), failedAttempts() + 1, exceptionClass, message);
+    return new StoredFailure(
+        kind, callId.toString(), failedAttempts() + 1, exceptionClass, message);
   }
 
-  /** Creates the final failure of a call that has succeeded, but whose result does not fit into a log record. */
-  public StoredFailure resultTooLarge(long bytes, int maxBytes) {
+  /**
+   * Creates the final failure of a call that has succeeded, but whose result does not fit into a
+   * log record.
+   */
+  public StoredFailure resultTooLargeFailure(long bytes, int maxBytes) {
     return nextFailure(
         StoredFailure.Kind.RESULT_NOT_STORED,
         "",
@@ -52,10 +71,10 @@ public long failedAttempts() {
   }
 
   /** Returns the failure for a call that an operator discards, including its last exception. */
-  public StoredFailure discarded() {
+  public StoredFailure discardFailure() {
     return new StoredFailure(
         StoredFailure.Kind.DISCARDED,
-        id.toString(),
+        callId.toString(),
         failedAttempts(),
         lastFailure != null ? lastFailure.exceptionClass() : "",
         "an operator discarded the external call"
@@ -63,19 +82,21 @@ public long failedAttempts() {
   }
 
   public void writeTo(FieldWriter out) {
-    out.number(id.getMostSignificantBits())
-        .number(id.getLeastSignificantBits())
-        .number(firstOffset);
+    out.writeVarlong(callId.getMostSignificantBits())
+        .writeVarlong(callId.getLeastSignificantBits())
+        .writeVarlong(firstOffset);
     if (lastFailure != null) {
-      lastFailure.writeTo(out.number(createdMs).number(retryAtMs));
+      lastFailure.writeTo(out.writeVarlong(createdMs).writeVarlong(retryAtMs));
     }
   }
 
   public static ExternalCallProgress read(FieldReader in) {
-    UUID id = new UUID(in.number(), in.number());
-    long firstOffset = in.number();
-    if (firstOffset < 0) { return ofNew(id); }
-return new ExternalCallProgress(
-            id, firstOffset, in.number(), in.number(), StoredFailure.read(in));
+    UUID callId = new UUID(in.readVarlong(), in.readVarlong());
+    long firstOffset = in.readVarlong();
+    if (firstOffset < 0) {
+      return ofNew(callId);
+    }
+    return new ExternalCallProgress(
+        callId, firstOffset, in.readVarlong(), in.readVarlong(), StoredFailure.read(in));
   }
 }

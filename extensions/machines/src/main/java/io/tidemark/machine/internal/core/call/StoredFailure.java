@@ -19,7 +19,10 @@ public record StoredFailure(
     Kind kind, String callId, long attempts, String exceptionClass, String message) {
   private static final List<Kind> KINDS = List.of(Kind.values());
 
-  /** Whether the failure is final, and why. The log stores the ordinal, so add new constants at the end. */
+  /**
+   * Whether the failure is final, and why. The log stores the ordinal, so add new constants at the
+   * end.
+   */
   public enum Kind {
     /** Another attempt follows, so the state machine is not told. */
     RETRYING,
@@ -34,9 +37,17 @@ public record StoredFailure(
     message = "%.1000s".formatted(message);
   }
 
-  /** Creates the failure that a state machine receives when an operator discards a message whose result it awaits. */
-  public static StoredFailure ofDiscardedMessage(String message) {
-    return new StoredFailure(Kind.DISCARDED, /* callId= */ "", /* attempts= */ 0, /* exceptionClass= */ "", message);
+  /**
+   * Creates the failure that a state machine receives when an operator discards a message whose
+   * result it awaits.
+   */
+  public static StoredFailure ofDiscardedMessage(String errorMessage) {
+    return new StoredFailure(
+        Kind.DISCARDED,
+        /* callId= */ "",
+        /* attempts= */ 0,
+        /* exceptionClass= */ "",
+        errorMessage);
   }
 
   /** Returns whether no further attempt follows this failure. */
@@ -50,18 +61,19 @@ public record StoredFailure(
   }
 
   public FieldWriter writeTo(FieldWriter out) {
-    return out.number(KINDS.indexOf(kind))
-        .text(callId)
-        .number(attempts)
-        .text(exceptionClass)
-        .text(message);
+    return out.writeVarlong(KINDS.indexOf(kind))
+        .writeString(callId)
+        .writeVarlong(attempts)
+        .writeString(exceptionClass)
+        .writeString(message);
   }
 
   public static StoredFailure read(FieldReader in) {
-    long kind = in.number();
+    long kind = in.readVarlong();
     if (kind < 0 || kind >= KINDS.size()) {
-      throw NewerFormatException.ofKind("failure of an external call", kind);
+      throw NewerFormatException.unknownKind("failure of an external call", kind);
     }
-    return new StoredFailure(KINDS.get((int) kind), in.text(), in.number(), in.text(), in.text());
+    return new StoredFailure(
+        KINDS.get((int) kind), in.readString(), in.readVarlong(), in.readString(), in.readString());
   }
 }

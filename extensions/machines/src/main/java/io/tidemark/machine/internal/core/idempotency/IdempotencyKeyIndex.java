@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.core.idempotency;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.compaction.KeyHash;
 import io.tidemark.internal.stream.CheckpointReader;
 import io.tidemark.internal.stream.CheckpointWriter;
@@ -11,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Maps the idempotency keys of past commands to the log offsets of their stored replies. Keys are
@@ -28,34 +28,37 @@ final class IdempotencyKeyIndex {
   private static final int BUCKET_BYTES = 48;
 
   /**
-   * The keys whose hashes share their lowest bits. Each entry holds 32 bits of the hash in its high half, and the distance from the previous
-   * entry's offset in its low half. Entries with the hash 0 are fillers for distances beyond 32
-   * bits.
+   * The keys whose hashes share their lowest bits. Each entry holds 32 bits of the hash in its high
+   * half, and the distance from the previous entry's offset in its low half. Entries with the hash
+   * 0 are fillers for distances beyond 32 bits.
    */
   private static final class Bucket {
     private long[] entries = new long[0];
     private int size;
 
     /** The log offset to which the first entry's distance is added. */
-    private long start;
+    private long startOffset;
 
-    private long last;
+    private long lastOffset;
 
-    Bucket(long start) {
-      this.start = start;
-      this.last = start;
+    Bucket(long startOffset) {
+      this.startOffset = startOffset;
+      this.lastOffset = startOffset;
     }
   }
 
   private UUID salt;
-  private KeyHash hash;
-  private final long mask;
+  private KeyHash hasher;
+  private final long hashMask;
 
-  /** The hash buckets, of which the empty ones are null. The array itself is null while the index is empty, since most state machine types use no idempotency keys. */
+  /**
+   * The hash buckets, of which the empty ones are null. The array itself is null while the index is
+   * empty, since most state machine types use no idempotency keys.
+   */
   private Bucket @Nullable [] buckets;
 
-  private long bytes;
-  private long removedBelow;
+  private long bucketBytes;
+  private long minRetainedOffset;
 
   /**
    * Creates an empty index.
@@ -65,42 +68,47 @@ final class IdempotencyKeyIndex {
    */
   IdempotencyKeyIndex(UUID salt, int hashBits) {
     this.salt = salt;
-    this.hash = new KeyHash(salt);
-    this.mask = (1L << hashBits) - 1;
+    this.hasher = new KeyHash(salt);
+    this.hashMask = (1L << hashBits) - 1;
   }
 
   private long hashOf(ByteBuffer key) {
-    hash.hash(key);
-    return hash.first() & mask;
+    hasher.hash(key);
+    return hasher.firstHalf() & hashMask;
   }
 
-  private static int bucketOf(long hashed) {
-    return (int) hashed & ((1 << BUCKET_BITS) - 1);
+  private static int bucketOf(long keyHash) {
+    return (int) keyHash & ((1 << BUCKET_BITS) - 1);
   }
 
-  /** Returns the part of a hash that is stored in an entry. It is never 0, which marks a filler entry. */
-  private static long fingerprintOf(long hashed) {
-    return Math.max(1, hashed >>> BUCKET_BITS);
+  /**
+   * Returns the part of a hash that is stored in an entry. It is never 0, which marks a filler
+   * entry.
+   */
+  private static long fingerprintOf(long keyHash) {
+    return Math.max(1, keyHash >>> BUCKET_BITS);
   }
 
   /** Adds a key, whose offset must be higher than the offsets of all keys added so far. */
   void add(ByteBuffer key, long offset) {
-    long hashed = hashOf(key);
-    Bucket bucket = bucketAt(bucketOf(hashed), offset);
-    while (offset - bucket.last > MAX_GAP) {
+    long keyHash = hashOf(key);
+    Bucket bucket = getOrCreateBucket(bucketOf(keyHash), offset);
+    while (offset - bucket.lastOffset > MAX_GAP) {
       append(bucket, 0, MAX_GAP);
     }
-    append(bucket, fingerprintOf(hashed), offset - bucket.last);
+    append(bucket, fingerprintOf(keyHash), offset - bucket.lastOffset);
   }
 
   /** Returns a bucket, first creating it with the given start offset if it does not exist. */
-  private Bucket bucketAt(int number, long start) {
-    if (buckets == null) { buckets = new Bucket[1 << BUCKET_BITS]; }
-    if (buckets[number] == null) {
-      buckets[number] = new Bucket(start);
-      bytes += BUCKET_BYTES;
+  private Bucket getOrCreateBucket(int bucketIndex, long startOffset) {
+    if (buckets == null) {
+      buckets = new Bucket[1 << BUCKET_BITS];
     }
-    return buckets[number];
+    if (buckets[bucketIndex] == null) {
+      buckets[bucketIndex] = new Bucket(startOffset);
+      bucketBytes += BUCKET_BYTES;
+    }
+    return buckets[bucketIndex];
   }
 
   /** Appends an entry whose log offset is {@code gap} above that of the bucket's last entry. */
@@ -109,51 +117,57 @@ final class IdempotencyKeyIndex {
       resize(bucket, 0, bucket.size + bucket.size / 8 + 1);
     }
     bucket.entries[bucket.size++] = (fingerprint << Integer.SIZE) | gap;
-    bucket.last += gap;
+    bucket.lastOffset += gap;
   }
 
   /** Copies a bucket's entries, from the given index on, into an array with a new capacity. */
-  private void resize(Bucket bucket, int from, int capacity) {
-    bytes += (long) Long.BYTES * (capacity - bucket.entries.length);
-    bucket.entries = Arrays.copyOfRange(bucket.entries, from, from + capacity);
+  private void resize(Bucket bucket, int fromIndex, int capacity) {
+    bucketBytes += (long) Long.BYTES * (capacity - bucket.entries.length);
+    bucket.entries = Arrays.copyOfRange(bucket.entries, fromIndex, fromIndex + capacity);
   }
 
   /** Returns the offsets of all records that may have this key, newest first. */
   List<Long> candidates(ByteBuffer key) {
-    long hashed = hashOf(key);
-    Bucket bucket = buckets == null ? null : buckets[bucketOf(hashed)];
-    List<Long> found = new ArrayList<>(0);
+    long keyHash = hashOf(key);
+    Bucket bucket = buckets == null ? null : buckets[bucketOf(keyHash)];
+    List<Long> offsets = new ArrayList<>(0);
     if (bucket != null) {
-      long fingerprint = fingerprintOf(hashed);
+      long fingerprint = fingerprintOf(keyHash);
       long[] entries = bucket.entries;
-      long offset = bucket.last;
+      long offset = bucket.lastOffset;
       for (int i = bucket.size - 1; i >= 0; i--) {
         if ((entries[i] >>> Integer.SIZE) == fingerprint) {
-          found.add(offset);
+          offsets.add(offset);
         }
         offset -= entries[i] & MAX_GAP;
       }
     }
-    return found;
+    return offsets;
   }
 
-  /** Removes all keys whose records are below the log offset, and frees the buckets that become empty. */
+  /**
+   * Removes all keys whose records are below the log offset, and frees the buckets that become
+   * empty.
+   */
   void removeBelow(long offset) {
-    removedBelow = Math.max(removedBelow, offset);
+    minRetainedOffset = Math.max(minRetainedOffset, offset);
     for (int i = 0; buckets != null && i < buckets.length; i++) {
       if (buckets[i] != null && trim(buckets[i], offset) == 0) {
         buckets[i] = null;
-        bytes -= BUCKET_BYTES;
+        bucketBytes -= BUCKET_BYTES;
       }
     }
-    if (bytes == 0) { buckets = null; }
+    if (bucketBytes == 0) {
+      buckets = null;
+    }
   }
 
   /** Removes the bucket's entries below the offset, and returns how many entries are left. */
   private int trim(Bucket bucket, long offset) {
     int removed = 0;
-    while (removed < bucket.size && bucket.start + (bucket.entries[removed] & MAX_GAP) < offset) {
-      bucket.start += bucket.entries[removed++] & MAX_GAP;
+    while (removed < bucket.size
+        && bucket.startOffset + (bucket.entries[removed] & MAX_GAP) < offset) {
+      bucket.startOffset += bucket.entries[removed++] & MAX_GAP;
     }
     if (removed > 0) {
       bucket.size -= removed;
@@ -163,36 +177,40 @@ final class IdempotencyKeyIndex {
   }
 
   /** Returns the log offset below which all keys have been removed. */
-  long removedBelow() {
-    return removedBelow;
+  long minRetainedOffset() {
+    return minRetainedOffset;
   }
 
   /** Returns the estimated heap size of the index. */
-  long bytes() {
-    return buckets == null ? 0 : bytes + (long) Integer.BYTES * buckets.length;
+  long heapBytes() {
+    return buckets == null ? 0 : bucketBytes + (long) Integer.BYTES * buckets.length;
   }
 
   void writeCheckpoint(CheckpointWriter out) {
-    out.fields.text(salt.toString()).number(removedBelow);
+    out.fields.writeString(salt.toString()).writeVarlong(minRetainedOffset);
     for (int i = 0; buckets != null && i < buckets.length; i++) {
       Bucket bucket = buckets[i];
       if (bucket != null) {
         ByteBuffer entries = ByteBuffer.allocate(bucket.size * Long.BYTES);
         entries.asLongBuffer().put(bucket.entries, 0, bucket.size);
-        out.bulk.number(i).number(bucket.start).number(bucket.last).bytes(entries);
+        out.bulk
+            .writeVarlong(i)
+            .writeVarlong(bucket.startOffset)
+            .writeVarlong(bucket.lastOffset)
+            .writeBytes(entries);
       }
     }
-    out.bulk.number(-1);
+    out.bulk.writeVarlong(-1);
   }
 
   void readCheckpoint(CheckpointReader in) {
-    salt = UUID.fromString(in.fields.text());
-    hash = new KeyHash(salt);
-    removedBelow = in.fields.number();
-    for (long i = in.bulk.number(); i >= 0; i = in.bulk.number()) {
-      Bucket bucket = bucketAt((int) i, in.bulk.number());
-      bucket.last = in.bulk.number();
-      LongBuffer entries = in.bulk.bytes().asLongBuffer();
+    salt = UUID.fromString(in.fields.readString());
+    hasher = new KeyHash(salt);
+    minRetainedOffset = in.fields.readVarlong();
+    for (long i = in.bulk.readVarlong(); i >= 0; i = in.bulk.readVarlong()) {
+      Bucket bucket = getOrCreateBucket((int) i, in.bulk.readVarlong());
+      bucket.lastOffset = in.bulk.readVarlong();
+      LongBuffer entries = in.bulk.readBytes().asLongBuffer();
       bucket.size = entries.remaining();
       resize(bucket, 0, bucket.size);
       entries.get(bucket.entries);

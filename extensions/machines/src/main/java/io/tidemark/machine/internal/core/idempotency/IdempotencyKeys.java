@@ -1,8 +1,8 @@
 package io.tidemark.machine.internal.core.idempotency;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.KeepFromHeader;
 import io.tidemark.internal.memory.MemoryAccount;
@@ -24,6 +24,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Ensures that a command with an idempotency key runs only once within the time set by {@code
@@ -53,7 +54,7 @@ public final class IdempotencyKeys {
   }
 
   private final MachineLogic<?> logic;
-  private final ReplicatedStateContext host;
+  private final ReplicatedStateContext context;
   private final MonotonicClusterTime clusterTime;
   private final MemoryAccount memory;
   private final IdempotencyKeyIndex index;
@@ -68,197 +69,221 @@ public final class IdempotencyKeys {
    */
   private final Map<ByteBuffer, ByteBuffer> uncommitted = new HashMap<>();
 
-  private boolean isRemoving;
+  private boolean hasUncommittedRemoval;
 
   public IdempotencyKeys(
       MachineLogic<?> logic,
-      ReplicatedStateContext host,
+      ReplicatedStateContext context,
       MonotonicClusterTime clusterTime,
       UUID salt) {
     this.logic = logic;
-    this.host = host;
+    this.context = context;
     this.clusterTime = clusterTime;
-    this.memory = host.memory(MemoryCategory.KEYS);
+    this.memory = context.openMemoryAccount(MemoryCategory.KEYS);
     this.index = new IdempotencyKeyIndex(salt, logic.settings().keyHashBits());
-    this.lookup = new IdempotencyKeyLookup(host, index);
+    this.lookup = new IdempotencyKeyLookup(context, index);
   }
 
-  /** Applies a committed record, which either adds a key or, if it is a tombstone, removes the expired keys. */
+  /**
+   * Applies a committed record, which either adds a key or, if it is a tombstone, removes the
+   * expired keys.
+   */
   public void apply(Record record) {
     if (record.value() == null) {
-      long below = KeepFromHeader.of(record);
-      index.removeBelow(below);
-      periods.removeIf(it -> it.endOffset <= below);
-      isRemoving = false;
+      long keepFromOffset = KeepFromHeader.keepFromOffset(record);
+      index.removeBelow(keepFromOffset);
+      periods.removeIf(it -> it.endOffset <= keepFromOffset);
+      hasUncommittedRemoval = false;
     } else {
       add(IdempotencyKeyRecord.read(record.value()), record.offset());
     }
-    memory.set(index.bytes());
+    memory.set(index.heapBytes());
   }
 
   /** Indexes a committed key, and adds it to the newest group of keys that expire together. */
-  private void add(IdempotencyKeyRecord use, long offset) {
-    clusterTime.applied(use.usedMs());
-    index.add(use.name(), offset);
+  private void add(IdempotencyKeyRecord keyRecord, long offset) {
+    clusterTime.adoptLoggedReading(keyRecord.usedAtMs());
+    index.add(keyRecord.qualifiedKey(), offset);
     if (!uncommitted.isEmpty()) {
-      uncommitted.remove(use.name());
+      uncommitted.remove(keyRecord.qualifiedKey());
     }
     long periodMs = Math.max(MIN_PERIOD_MS, retentionMs() / PERIODS_PER_RETENTION);
-    if (periods.isEmpty() || use.usedMs() - periods.getLast().firstMs >= periodMs) {
-      periods.add(new Period(use.usedMs()));
+    if (periods.isEmpty() || keyRecord.usedAtMs() - periods.getLast().firstMs >= periodMs) {
+      periods.add(new Period(keyRecord.usedAtMs()));
     }
     Period period = periods.getLast();
-    period.latestMs = Math.max(period.latestMs, use.usedMs());
+    period.latestMs = Math.max(period.latestMs, keyRecord.usedAtMs());
     period.endOffset = offset + 1;
   }
 
   /**
    * Returns whether an earlier command may have used the key, and starts the log reads needed to
-   * find out. If true, call {@link #replyTo} instead of running the command.
+   * find out. If true, call {@link #findOriginalReply} instead of running the command.
    */
-  public boolean mayBeUsed(ByteBuffer name) {
-    if (uncommitted.containsKey(name)) {
+  public boolean mayBeDuplicate(ByteBuffer qualifiedKey) {
+    if (uncommitted.containsKey(qualifiedKey)) {
       return true;
     }
-    IdempotencyKeyLookup.Result found = lookup.find(name);
-    return found == null
-        || found.error() != ErrorCode.NONE
-        || (found.use() != null && !hasExpired(found.use().usedMs()));
+    IdempotencyKeyLookup.Result result = lookup.find(qualifiedKey);
+    return result == null
+        || result.error() != ErrorCode.NONE
+        || (result.keyRecord() != null && !hasExpired(result.keyRecord().usedAtMs()));
   }
 
   /**
-   * Returns the reply of the earlier command with the same idempotency key, or null while its record is being read. Call this only if {@link #mayBeUsed} has returned true.
+   * Returns the reply of the earlier command with the same idempotency key, or null while its
+   * record is being read. Call this only if {@link #mayBeDuplicate} has returned true.
    *
    * @throws MachineFailure if the key belongs to another command, or its record is unreadable
    */
-  public @Nullable ByteBuffer replyTo(MachineCall call, ByteBuffer name) {
-    IdempotencyKeyRecord use = lastUse(name);
-    if (use == null) {
+  public @Nullable ByteBuffer findOriginalReply(MachineCall request, ByteBuffer qualifiedKey) {
+    IdempotencyKeyRecord keyRecord = findLatestRecord(qualifiedKey);
+    if (keyRecord == null) {
       return null;
     }
-    Payload first = use.command();
-    if (use.hasBytesOf(call.message()) || (first != null && isSame(first, call.message()))) {
-      return use.reply();
+    Payload original = keyRecord.command();
+    if (keyRecord.hasIdenticalCommand(request.message())
+        || (original != null && isSameCommand(original, request.message()))) {
+      return keyRecord.reply();
     }
     throw new MachineFailure(
         ErrorCode.IDEMPOTENCY_KEY_REUSED,
         "its idempotency key '%s' belongs to a different command, which has run (%s). Give each command its own key, and repeat it unchanged"
             .formatted(
-                call.key(),
-                first == null
+                request.key(),
+                original == null
                     ? "it was too large to keep, so its bytes must be equal"
-                    : first.type()));
+                    : original.type()));
   }
 
-  /** Returns the record of the latest command with this key, or null if there is none or it is still being read. Fails if the record is unreadable. */
-  private @Nullable IdempotencyKeyRecord lastUse(ByteBuffer name) {
-    ByteBuffer uncommittedValue = uncommitted.get(name);
-if (uncommittedValue != null) { return IdempotencyKeyRecord.read(uncommittedValue);
+  /**
+   * Returns the record of the latest command with this key, or null if there is none or it is still
+   * being read. Fails if the record is unreadable.
+   */
+  private @Nullable IdempotencyKeyRecord findLatestRecord(ByteBuffer qualifiedKey) {
+    ByteBuffer uncommittedValue = uncommitted.get(qualifiedKey);
+    if (uncommittedValue != null) {
+      return IdempotencyKeyRecord.read(uncommittedValue);
     }
-    IdempotencyKeyLookup.Result found = lookup.find(name);
-    if (found != null && found.error() != ErrorCode.NONE) {
+    IdempotencyKeyLookup.Result result = lookup.find(qualifiedKey);
+    if (result != null && result.error() != ErrorCode.NONE) {
       throw new MachineFailure(
           ErrorCode.MACHINE_UNAVAILABLE,
           "an earlier command may have run with its idempotency key, and the leader cannot read that from its log: %s. Repeat the command later, with the same key"
-              .formatted(found.error()));
+              .formatted(result.error()));
     }
-    return found == null ? null : found.use();
+    return result == null ? null : result.keyRecord();
   }
 
-  /** Deserializes two commands whose bytes differ, and returns whether they have the same content. */
-  private boolean isSame(Payload first, Payload again) {
+  /**
+   * Deserializes two commands whose bytes differ, and returns whether they have the same content.
+   */
+  private boolean isSameCommand(Payload original, Payload repeated) {
     try {
-      return MachineFailure.guarded(() -> logic.isSameCommand(first, again));
+      return MachineFailure.runGuarded(() -> logic.isSameCommand(original, repeated));
     } catch (MachineFailure e) {
-      throw e.of(first, logic).of(again, logic);
+      throw e.withCapabilityIfUnreadable(original, logic)
+          .withCapabilityIfUnreadable(repeated, logic);
     }
   }
 
-  /** Fails with {@code MEMORY_FULL} unless the index has memory for the uncommitted keys and one more. */
-  public void requireRoom() {
+  /**
+   * Fails with {@code MEMORY_FULL} unless the index has memory for the uncommitted keys and one
+   * more.
+   */
+  public void requireMemory() {
     if (!memory.hasRoom(Long.BYTES * (uncommitted.size() + 1L))) {
-      throw new MachineFailure(ErrorCode.MEMORY_FULL, memory.refusal());
+      throw new MachineFailure(ErrorCode.MEMORY_FULL, memory.rejectionMessage());
     }
   }
 
   /**
    * Appends the key's record, with only a digest of the command if the command does not fit.
    *
-   * @param room how many more bytes can be committed atomically with the command's events
+   * @param remainingBytes how many more bytes can be committed atomically with the command's events
    * @return how many of those bytes are left
    */
   public long append(
-      ByteBuffer name, Payload command, ByteBuffer reply, long room, ReplicatedStateLog log) {
-    long left = room - 3L * command.type().length() - command.bytes().remaining();
-    IdempotencyKeyRecord use =
-        new IdempotencyKeyRecord(name, clusterTime.read(), reply, 0, command);
-    ByteBuffer value = (left < 0 ? use.withDigestOnly() : use).value();
+      ByteBuffer qualifiedKey,
+      Payload command,
+      ByteBuffer reply,
+      long remainingBytes,
+      ReplicatedStateLog log) {
+    long bytesAfterCommand =
+        remainingBytes - 3L * command.type().length() - command.bytes().remaining();
+    IdempotencyKeyRecord keyRecord =
+        new IdempotencyKeyRecord(qualifiedKey, clusterTime.nowMs(), reply, 0, command);
+    ByteBuffer value = (bytesAfterCommand < 0 ? keyRecord.withDigestOnly() : keyRecord).encode();
     log.append(IdempotencyKeyRecord.KEY, value, IdempotencyKeyRecord.HEADERS, null);
-    uncommitted.put(name, value);
-    return left < 0 ? room : left;
+    uncommitted.put(qualifiedKey, value);
+    return bytesAfterCommand < 0 ? remainingBytes : bytesAfterCommand;
   }
 
   /** Returns when the oldest keys expire, in monotonic cluster time. */
-  public long nextExpiry() {
-    return periods.isEmpty()
-        ? NEVER
-        : periods.getFirst().latestMs + retentionMs();
+  public long nextExpiryMs() {
+    return periods.isEmpty() ? NEVER : periods.getFirst().latestMs + retentionMs();
   }
 
-  private boolean hasExpired(long usedMs) {
-    return clusterTime.read() > usedMs + retentionMs();
+  private boolean hasExpired(long usedAtMs) {
+    return clusterTime.nowMs() > usedAtMs + retentionMs();
   }
 
   private long retentionMs() {
     // Use the longer retention, because another release may have promised it to its clients.
-    long ms =
-        Math.max(logic.settings().idempotencyMs(), host.hosting().retention().idempotencyMs());
-    return Math.min(ms, NEVER / 2);
+    long retentionMs =
+        Math.max(logic.settings().idempotencyMs(), context.hosting().retention().idempotencyMs());
+    return Math.min(retentionMs, NEVER / 2);
   }
 
-  public void timePassed() {
-    lookup.timePassed();
+  public void handleTimePassed() {
+    lookup.handleTimePassed();
   }
 
-  /** Appends a tombstone that removes the expired keys, unless an earlier such tombstone is still uncommitted. */
+  /**
+   * Appends a tombstone that removes the expired keys, unless an earlier such tombstone is still
+   * uncommitted.
+   */
   public void removeExpired(ReplicatedStateLog log) {
-    long below = 0;
+    long keepFromOffset = 0;
     for (Period period : periods) {
       if (!hasExpired(period.latestMs)) {
         break;
       }
-      below = period.endOffset;
+      keepFromOffset = period.endOffset;
     }
-    if (below > 0 && !isRemoving) {
-      isRemoving = true;
-      log.append(IdempotencyKeyRecord.KEY, null, List.of(KeepFromHeader.header(below)), null);
+    if (keepFromOffset > 0 && !hasUncommittedRemoval) {
+      hasUncommittedRemoval = true;
+      log.append(
+          IdempotencyKeyRecord.KEY, null, List.of(KeepFromHeader.header(keepFromOffset)), null);
       log.endGroup();
     }
   }
 
   public void stepDown() {
     uncommitted.clear();
-    isRemoving = false;
+    hasUncommittedRemoval = false;
   }
 
-  public long bytes() {
-    return index.bytes();
+  public long heapBytes() {
+    return index.heapBytes();
   }
 
   public void writeCheckpoint(CheckpointWriter out) {
-    out.fields.list(
-        periods, (to, it) -> to.number(it.firstMs).number(it.latestMs).number(it.endOffset));
+    out.fields.writeList(
+        periods,
+        (to, it) ->
+            to.writeVarlong(it.firstMs).writeVarlong(it.latestMs).writeVarlong(it.endOffset));
     index.writeCheckpoint(out);
   }
 
   public void readCheckpoint(CheckpointReader in) {
-    for (long left = in.fields.number(); left > 0; left--) {
-      Period period = new Period(in.fields.number());
-      period.latestMs = in.fields.number();
-      period.endOffset = in.fields.number();
+    for (long remaining = in.fields.readVarlong(); remaining > 0; remaining--) {
+      Period period = new Period(in.fields.readVarlong());
+      period.latestMs = in.fields.readVarlong();
+      period.endOffset = in.fields.readVarlong();
       periods.add(period);
     }
     index.readCheckpoint(in);
-    memory.set(index.bytes());
+    memory.set(index.heapBytes());
   }
 }

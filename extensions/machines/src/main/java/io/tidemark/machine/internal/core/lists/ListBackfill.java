@@ -1,7 +1,7 @@
 package io.tidemark.machine.internal.core.lists;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
@@ -25,6 +25,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Builds or rebuilds a list (a secondary index of the state machines whose state meets a condition)
@@ -39,7 +40,7 @@ import java.util.function.Function;
  */
 final class ListBackfill<S> {
   /** The maximum number of state machines that may be waiting for a load or a retry. */
-  private static final int MAX_OPEN = 16;
+  private static final int MAX_WAITING_MACHINES = 16;
 
   private static final int FETCH_BYTES = 256 << 10;
 
@@ -54,15 +55,15 @@ final class ListBackfill<S> {
   /**
    * The leader's components that are needed to maintain lists.
    *
-   * @param newest returns a state machine's state including uncommitted events, or null if the
-   *     state machine must be loaded first
+   * @param findLatestState returns a state machine's state including uncommitted events, or null if
+   *     the state machine must be loaded first
    */
   record Leader<S>(
       MachineLogic<S> logic,
-      ReplicatedStateContext host,
+      ReplicatedStateContext context,
       ReplicatedStateLog log,
       MachineStore<S> store,
-      Function<String, @Nullable MachineState<S>> newest,
+      Function<String, @Nullable MachineState<S>> findLatestState,
       MachineProblems problems,
       MemoryAccount memory) {}
 
@@ -75,136 +76,161 @@ final class ListBackfill<S> {
      * Adds or removes the state machine's ID according to the list's condition. May throw a {@link
      * MachineFailure}.
      */
-    void correct(MachineState<S> tip);
+    void updateEntry(MachineState<S> machine);
 
-    void note(String id, String problem);
+    void reportProblem(String machineId, String problem);
 
-    /** Ends the backfill once all state machines have been checked, and appends the list's new status. */
-    void filled();
+    /**
+     * Ends the backfill once all state machines have been checked, and appends the list's new
+     * status.
+     */
+    void completeBackfill();
   }
 
   private final Leader<S> leader;
-  private final ReplicatedStateContext host;
+  private final ReplicatedStateContext context;
   private final SortedIdSet entries;
   private final Target<S> list;
-  private final TimeSlice turn;
+  private final TimeSlice timeSlice;
 
   /** The log end when the backfill began. Later commands update the list themselves. */
-  private final long start;
+  private final long initialLogEndOffset;
 
-  private final Deque<String> queue = new ArrayDeque<>();
-  private final List<String> retries = new ArrayList<>();
+  private final Deque<String> idsToCheck = new ArrayDeque<>();
+  private final List<String> idsToRetry = new ArrayList<>();
   private final Map<String, MachineFailure> failures = new LinkedHashMap<>();
 
   /** The last existing list entry that has been checked, or null once all have been checked. */
-  private @Nullable String lastEntry = "";
+  private @Nullable String lastCheckedId = "";
 
   private long nextOffset;
-  private boolean hasReadLog;
+  private boolean hasScannedLog;
   private boolean isFetching;
-  private int loading;
-  private long retryAt;
+  private int loadsInFlight;
+  private long retryAtNanos;
   private boolean isClosed;
 
   ListBackfill(Leader<S> leader, SortedIdSet entries, Target<S> list) {
     this.leader = leader;
-    this.host = leader.host();
+    this.context = leader.context();
     this.entries = entries;
     this.list = list;
-    this.turn = leader.log().newTurn(this::advance);
-    this.start = leader.log().nextOffset();
-    this.hasReadLog = !list.isDeclared();
+    this.timeSlice = leader.log().newTimeSlice(this::advance);
+    this.initialLogEndOffset = leader.log().nextOffset();
+    this.hasScannedLog = !list.isDeclared();
   }
 
-  /** Continues the backfill, and once a second retries the state machines that could not be checked. */
-  void timePassed() {
-    if (host.now() >= retryAt) {
-      retryAt = host.now() + RETRY_NANOS;
-      retries.forEach(queue::addFirst);
-      retries.clear();
+  /**
+   * Continues the backfill, and once a second retries the state machines that could not be checked.
+   */
+  void handleTimePassed() {
+    if (context.nowNanos() >= retryAtNanos) {
+      retryAtNanos = context.nowNanos() + RETRY_NANOS;
+      idsToRetry.forEach(idsToCheck::addFirst);
+      idsToRetry.clear();
     }
     advance();
   }
 
-  /** Runs the backfill until it is complete, has used up its time slice, or must wait for a read, a load or a commit. */
+  /**
+   * Runs the backfill until it is complete, has used up its time slice, or must wait for a read, a
+   * load or a commit.
+   */
   private void advance() {
     while (!isClosed
         && !isFetching
-        && !turn.isPaused()
+        && !timeSlice.isPaused()
         && leader.log().uncommittedBytes() < MAX_UNCOMMITTED_BYTES
-        && loading + retries.size() < (hasMore() ? MAX_OPEN : 1)) {
-      turn.run(this::step);
+        && loadsInFlight + idsToRetry.size() < (hasMoreToCheck() ? MAX_WAITING_MACHINES : 1)) {
+      timeSlice.run(this::runNextStep);
     }
   }
 
-  private boolean hasMore() {
-    return !queue.isEmpty() || lastEntry != null || !hasReadLog;
+  private boolean hasMoreToCheck() {
+    return !idsToCheck.isEmpty() || lastCheckedId != null || !hasScannedLog;
   }
 
-  /** Checks the next queued state machine. If the queue is empty, refills it from the list's existing entries and then from the log, or completes the backfill. */
-  private void step() {
-    if (!queue.isEmpty()) {
-      visit(queue.remove());
-    } else if (lastEntry != null) {
-      ListPage page = entries.page("", lastEntry, ListPage.MAX_IDS, FETCH_BYTES);
-      lastEntry = page.hasMore() ? page.ids().get(page.ids().size() - 1) : null;
+  /**
+   * Checks the next queued state machine. If the queue is empty, refills it from the list's
+   * existing entries and then from the log, or completes the backfill.
+   */
+  private void runNextStep() {
+    if (!idsToCheck.isEmpty()) {
+      checkMachine(idsToCheck.remove());
+    } else if (lastCheckedId != null) {
+      ListPage page = entries.page("", lastCheckedId, ListPage.MAX_IDS, FETCH_BYTES);
+      lastCheckedId = page.hasMore() ? page.ids().get(page.ids().size() - 1) : null;
       page.ids().stream()
           .filter(it -> !list.isDeclared() || leader.store().lastOffset(it) < 0)
-          .forEach(queue::add);
-    } else if (!hasReadLog) {
+          .forEach(idsToCheck::add);
+    } else if (!hasScannedLog) {
       isFetching = true;
-      host.askLog(
-          FetchRequest.reader(host.partition(), -1, nextOffset, 0, FETCH_BYTES), this::fetched);
+      context.sendToLocalReplica(
+          FetchRequest.forConsumer(context.partition(), -1, nextOffset, 0, FETCH_BYTES),
+          this::handleFetchResponse);
     } else {
       close();
-      list.filled();
+      list.completeBackfill();
     }
   }
 
-  /** Adds or removes one state machine's entry, or starts to load the state machine. A failure is reported and retried later. */
-  private void visit(String id) {
-    MachineState<S> tip;
-if (list.isDeclared()) { tip = leader.newest().apply(id); } else {
-// No list contains an empty state, so this removes the entry without loading anything.
-tip = leader.store().empty.of(id); }
+  /**
+   * Adds or removes one state machine's entry, or starts to load the state machine. A failure is
+   * reported and retried later.
+   */
+  private void checkMachine(String machineId) {
+    MachineState<S> machine;
+    if (list.isDeclared()) {
+      machine = leader.findLatestState().apply(machineId);
+    } else {
+      // No list contains an empty state, so this removes the entry without loading anything.
+      machine = leader.store().empty.stateOf(machineId);
+    }
     try {
-      if (tip != null) {
-        list.correct(tip);
-        failures.remove(id);
-      } else if (leader.store().load(id, () -> loaded(id))) {
-        loading++;
+      if (machine != null) {
+        list.updateEntry(machine);
+        failures.remove(machineId);
+      } else if (leader.store().load(machineId, () -> handleLoaded(machineId))) {
+        loadsInFlight++;
       } else {
-        retries.add(id);
+        idsToRetry.add(machineId);
       }
     } catch (MachineFailure e) {
-      retries.add(id);
+      idsToRetry.add(machineId);
       String reason =
-          "its backfill fails at state machine '%s', and retries: %s".formatted(id, e.getMessage());
-      if (failures.put(id, new MachineFailure(e.error, reason)) == null) {
-        list.note(id, reason);
+          "its backfill fails at state machine '%s', and retries: %s"
+              .formatted(machineId, e.getMessage());
+      if (failures.put(machineId, new MachineFailure(e.error, reason)) == null) {
+        list.reportProblem(machineId, reason);
       }
     }
   }
 
-  /** Checks a state machine as soon as it is loaded, because it could be passivated again before the next time slice. */
-  private void loaded(String id) {
-    loading--;
+  /**
+   * Checks a state machine as soon as it is loaded, because it could be passivated again before the
+   * next time slice.
+   */
+  private void handleLoaded(String machineId) {
+    loadsInFlight--;
     if (!isClosed) {
-      visit(id);
+      checkMachine(machineId);
       advance();
     }
   }
 
-  /** Queues the state machines in the fetched batches, and continues the backfill. If nothing was readable, the next tick fetches again, since the broker repairs a damaged log. */
-  private void fetched(FetchResponse response) {
+  /**
+   * Queues the state machines in the fetched batches, and continues the backfill. If nothing was
+   * readable, the next tick fetches again, since the broker repairs a damaged log.
+   */
+  private void handleFetchResponse(FetchResponse response) {
     isFetching = false;
-    long before = nextOffset;
+    long fetchOffset = nextOffset;
     try {
-      for (RecordBatch batch : RecordBatches.list(response.records().duplicate())) {
+      for (RecordBatch batch : RecordBatches.parse(response.records().duplicate())) {
         if (batch.baseOffset() > nextOffset || !batch.checksumMatches()) {
           break;
         }
-        batch.records().forEach(this::found);
+        batch.records().forEach(this::enqueueIfLatestRecord);
         nextOffset = Math.max(nextOffset, batch.nextOffset());
       }
     } catch (CorruptRecordException e) {
@@ -212,19 +238,23 @@ tip = leader.store().empty.of(id); }
     }
     // Scan beyond the offset at which the backfill began, because compaction may have left only a
     // later snapshot of a state machine.
-    hasReadLog = nextOffset >= Math.max(start, host.applied());
-    if (nextOffset > before) {
+    hasScannedLog = nextOffset >= Math.max(initialLogEndOffset, context.appliedOffset());
+    if (nextOffset > fetchOffset) {
       advance();
     }
   }
 
-  /** Queues a state machine for checking if this is its latest record. Events written since the backfill began are skipped, because their commands have updated the list. */
-  private void found(Record record) {
-    if (MachineRecords.isOfMachine(record.requireKey())
-        && (record.offset() < start || MachineRecords.partOf(record.headers()) != null)) {
-      String id = MachineRecords.text(record.requireKey());
-      if (record.offset() >= leader.store().lastOffset(id)) {
-        queue.add(id);
+  /**
+   * Queues a state machine for checking if this is its latest record. Events written since the
+   * backfill began are skipped, because their commands have updated the list.
+   */
+  private void enqueueIfLatestRecord(Record record) {
+    if (MachineRecords.isMachineKey(record.requireKey())
+        && (record.offset() < initialLogEndOffset
+            || MachineRecords.snapshotPartOf(record.headers()) != null)) {
+      String machineId = MachineRecords.decodeUtf8(record.requireKey());
+      if (record.offset() >= leader.store().lastOffset(machineId)) {
+        idsToCheck.add(machineId);
       }
     }
   }

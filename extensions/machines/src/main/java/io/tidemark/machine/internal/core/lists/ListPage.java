@@ -17,32 +17,37 @@ import java.util.Optional;
 public record ListPage(List<String> ids, boolean hasMore) {
   public static final int MAX_IDS = 1_000;
 
-  /** Requests the first IDs that sort after {@code after} and begin with the prefix. */
-  public record Request(String list, String prefix, String after, int limit) {
-    public MachineCall call() {
-      ByteBuffer rest = new FieldWriter().text(prefix).text(after).number(limit).toBuffer();
-      return new MachineCall(MachineOperation.LIST, list, "", new Payload("", rest));
+  /** Requests the first IDs that sort after {@code afterId} and begin with the prefix. */
+  public record Request(String listName, String prefix, String afterId, int limit) {
+    public MachineCall toMachineCall() {
+      ByteBuffer rest =
+          new FieldWriter().writeString(prefix).writeString(afterId).writeVarlong(limit).toBuffer();
+      return new MachineCall(MachineOperation.LIST, listName, "", new Payload("", rest));
     }
 
-    static Request of(MachineCall call) {
+    static Request decode(MachineCall call) {
       FieldReader in = new FieldReader(call.message().bytes());
       return new Request(
-          call.id(), in.text(), in.text(), (int) Math.max(1, Math.min(MAX_IDS, in.number())));
+          call.id(),
+          in.readString(),
+          in.readString(),
+          (int) Math.max(1, Math.min(MAX_IDS, in.readVarlong())));
     }
   }
 
   /** Merges the pages that all partitions have returned for the same request. */
   public static ListPage merge(List<ListPage> pages, int limit) {
-    List<String> all = pages.stream().flatMap(it -> it.ids.stream()).sorted().toList();
+    List<String> sortedIds = pages.stream().flatMap(it -> it.ids.stream()).sorted().toList();
     // A page of long IDs ends early, and going beyond its end would skip that partition's next IDs.
-    Optional<String> end =
+    Optional<String> lastSafeId =
         pages.stream().filter(ListPage::hasMore).map(ListPage::lastId).min(String::compareTo);
-    List<String> first =
-        all.stream()
-            .takeWhile(id -> end.isEmpty() || id.compareTo(end.get()) <= 0)
+    List<String> pageIds =
+        sortedIds.stream()
+            .takeWhile(
+                machineId -> lastSafeId.isEmpty() || machineId.compareTo(lastSafeId.get()) <= 0)
             .limit(limit)
             .toList();
-    return new ListPage(first, end.isPresent() || first.size() < all.size());
+    return new ListPage(pageIds, lastSafeId.isPresent() || pageIds.size() < sortedIds.size());
   }
 
   public String lastId() {
@@ -51,11 +56,15 @@ public record ListPage(List<String> ids, boolean hasMore) {
 
   Payload encode() {
     return new Payload(
-        "", new FieldWriter().list(ids, FieldWriter::text).number(hasMore ? 1 : 0).toBuffer());
+        "",
+        new FieldWriter()
+            .writeList(ids, FieldWriter::writeString)
+            .writeVarlong(hasMore ? 1 : 0)
+            .toBuffer());
   }
 
   public static ListPage decode(Payload payload) {
     FieldReader in = new FieldReader(payload.bytes());
-    return new ListPage(in.list(FieldReader::text), in.number() != 0);
+    return new ListPage(in.readList(FieldReader::readString), in.readVarlong() != 0);
   }
 }

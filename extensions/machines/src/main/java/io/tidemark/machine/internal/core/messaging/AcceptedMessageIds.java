@@ -25,25 +25,31 @@ import java.util.UUID;
 public final class AcceptedMessageIds {
   public static final char KIND = 'a';
 
-  /** A message's ID: the leader epoch and the offset of its record in the sender's log. IDs are ordered by epoch first, because offsets are reused if the sender's log loses its tail. */
+  /**
+   * A message's ID: the leader epoch and the offset of its record in the sender's log. IDs are
+   * ordered by epoch first, because offsets are reused if the sender's log loses its tail.
+   */
   public record LastAcceptedId(int epoch, long offset) {
     public static final LastAcceptedId NONE = new LastAcceptedId(-1, -1);
   }
 
   private final Map<PartitionId, LastAcceptedId> lastBySender = new LinkedHashMap<>();
 
-  private static ByteBuffer keyOf(PartitionId from) {
-    return MachineRecords.key(KIND, "", from.topicId() + "/" + from.partition());
+  private static ByteBuffer keyOf(PartitionId senderPartition) {
+    return MachineRecords.key(
+        KIND, "", senderPartition.topicId() + "/" + senderPartition.partition());
   }
 
   public void apply(Record record) {
-    String[] name = MachineRecords.nameOf(record.requireKey()).split("/", 2);
-    PartitionId from = new PartitionId(UUID.fromString(name[0]), Integer.parseInt(name[1]));
+    String[] keyParts = MachineRecords.nameOf(record.requireKey()).split("/", 2);
+    PartitionId senderPartition =
+        new PartitionId(UUID.fromString(keyParts[0]), Integer.parseInt(keyParts[1]));
     if (record.value() == null) {
-      lastBySender.remove(from);
+      lastBySender.remove(senderPartition);
     } else {
       FieldReader in = new FieldReader(record.value());
-      lastBySender.put(from, new LastAcceptedId((int) in.number(), in.number()));
+      lastBySender.put(
+          senderPartition, new LastAcceptedId((int) in.readVarlong(), in.readVarlong()));
     }
   }
 
@@ -56,53 +62,65 @@ public final class AcceptedMessageIds {
     return copy;
   }
 
-  LastAcceptedId lastFrom(PartitionId from) {
-    return lastBySender.getOrDefault(from, LastAcceptedId.NONE);
+  LastAcceptedId lastAcceptedFrom(PartitionId senderPartition) {
+    return lastBySender.getOrDefault(senderPartition, LastAcceptedId.NONE);
   }
 
-  /** Returns whether this message, or a later one from the same partition, has already been accepted. */
-  boolean covers(PartitionId from, MessageEnvelope envelope) {
-    LastAcceptedId lastAccepted = lastBySender.get(from);
-    if (lastAccepted == null) { return false; }
-if (envelope.epoch() != lastAccepted.epoch()) { return envelope.epoch() < lastAccepted.epoch(); }
-return envelope.offset() <= lastAccepted.offset();
+  /**
+   * Returns whether this message, or a later one from the same partition, has already been
+   * accepted.
+   */
+  boolean isDuplicate(PartitionId senderPartition, MessageEnvelope envelope) {
+    LastAcceptedId lastAccepted = lastBySender.get(senderPartition);
+    if (lastAccepted == null) {
+      return false;
+    }
+    if (envelope.leaderEpoch() != lastAccepted.epoch()) {
+      return envelope.leaderEpoch() < lastAccepted.epoch();
+    }
+    return envelope.offset() <= lastAccepted.offset();
   }
 
-  /** Makes this message the last one accepted from the sending partition, and appends its ID to the log. */
-  void append(PartitionId from, MessageEnvelope last, ReplicatedStateLog log) {
-    lastBySender.put(from, new LastAcceptedId(last.epoch(), last.offset()));
-    ByteBuffer value = new FieldWriter().number(last.epoch()).number(last.offset()).toBuffer();
-    log.append(keyOf(from), value, List.of(), null);
+  /**
+   * Makes this message the last one accepted from the sending partition, and appends its ID to the
+   * log.
+   */
+  void append(PartitionId senderPartition, MessageEnvelope last, ReplicatedStateLog log) {
+    lastBySender.put(senderPartition, new LastAcceptedId(last.leaderEpoch(), last.offset()));
+    ByteBuffer value =
+        new FieldWriter().writeVarlong(last.leaderEpoch()).writeVarlong(last.offset()).toBuffer();
+    log.append(keyOf(senderPartition), value, List.of(), null);
   }
 
   /**
    * Forgets senders whose topic was deleted. That cannot admit duplicates, because every later
    * leader also knows of the deletion and rejects the topic's messages.
    */
-  void removeDeleted(MetadataImage image, ReplicatedStateLog log) {
-    for (PartitionId from : lastBySender.keySet().stream().filter(image::isDeleted).toList()) {
-      lastBySender.remove(from);
-      log.append(keyOf(from), null, List.of(), null);
+  void removeDeletedSenders(MetadataImage image, ReplicatedStateLog log) {
+    for (PartitionId senderPartition :
+        lastBySender.keySet().stream().filter(image::isDeleted).toList()) {
+      lastBySender.remove(senderPartition);
+      log.append(keyOf(senderPartition), null, List.of(), null);
       log.endGroup();
     }
   }
 
   public void writeCheckpoint(CheckpointWriter out) {
-    out.fields.number(lastBySender.size());
+    out.fields.writeVarlong(lastBySender.size());
     lastBySender.forEach(
-        (from, last) ->
+        (senderPartition, last) ->
             out.fields
-                .text(from.topicId().toString())
-                .number(from.partition())
-                .number(last.epoch())
-                .number(last.offset()));
+                .writeString(senderPartition.topicId().toString())
+                .writeVarlong(senderPartition.partition())
+                .writeVarlong(last.epoch())
+                .writeVarlong(last.offset()));
   }
 
   public void readCheckpoint(CheckpointReader in) {
-    in.fields.list(
+    in.fields.readList(
         it ->
             lastBySender.put(
-                new PartitionId(UUID.fromString(it.text()), (int) it.number()),
-                new LastAcceptedId((int) it.number(), it.number())));
+                new PartitionId(UUID.fromString(it.readString()), (int) it.readVarlong()),
+                new LastAcceptedId((int) it.readVarlong(), it.readVarlong())));
   }
 }

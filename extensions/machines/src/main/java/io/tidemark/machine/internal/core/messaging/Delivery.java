@@ -31,25 +31,26 @@ public record Delivery(
   private static final int VERSION = 1;
 
   /** Returns the cluster ID, or a zero UUID if the metadata does not contain one yet. */
-  static UUID clusterOf(MetadataImage image) {
+  static UUID clusterIdOf(MetadataImage image) {
     return image.clusterId() == null ? new UUID(0, 0) : image.clusterId();
   }
 
   public ByteBuffer encode() {
-    int bytes = 80 + type.length() + messages.stream().mapToInt(LengthPrefixedList::bytesOf).sum();
-    FieldWriter out = new FieldWriter(bytes).number(VERSION);
-    write(out, cluster);
-    write(out, from.topicId());
-    return out.number(from.partition())
-        .text(type)
-        .list(messages, FieldWriter::bytes)
-        .number(accepted.epoch())
-        .number(accepted.offset())
+    int bytes =
+        80 + type.length() + messages.stream().mapToInt(LengthPrefixedList::encodedSizeOf).sum();
+    FieldWriter out = new FieldWriter(bytes).writeVarlong(VERSION);
+    writeUuid(out, cluster);
+    writeUuid(out, from.topicId());
+    return out.writeVarlong(from.partition())
+        .writeString(type)
+        .writeList(messages, FieldWriter::writeBytes)
+        .writeVarlong(accepted.epoch())
+        .writeVarlong(accepted.offset())
         .toBuffer();
   }
 
-  private static void write(FieldWriter out, UUID id) {
-    out.number(id.getMostSignificantBits()).number(id.getLeastSignificantBits());
+  private static void writeUuid(FieldWriter out, UUID uuid) {
+    out.writeVarlong(uuid.getMostSignificantBits()).writeVarlong(uuid.getLeastSignificantBits());
   }
 
   /**
@@ -59,12 +60,12 @@ public record Delivery(
    */
   public static Delivery decode(ByteBuffer bytes) {
     FieldReader in = new FieldReader(bytes);
-    NewerFormatException.check("delivery of messages", (int) in.number(), VERSION);
+    NewerFormatException.checkVersion("delivery of messages", (int) in.readVarlong(), VERSION);
     return new Delivery(
-        new UUID(in.number(), in.number()),
-        new PartitionId(new UUID(in.number(), in.number()), (int) in.number()),
-        in.text(),
-        in.list(FieldReader::bytes),
-        new AcceptedMessageIds.LastAcceptedId((int) in.number(), in.number()));
+        new UUID(in.readVarlong(), in.readVarlong()),
+        new PartitionId(new UUID(in.readVarlong(), in.readVarlong()), (int) in.readVarlong()),
+        in.readString(),
+        in.readList(FieldReader::readBytes),
+        new AcceptedMessageIds.LastAcceptedId((int) in.readVarlong(), in.readVarlong()));
   }
 }

@@ -1,9 +1,9 @@
 package io.tidemark.machine.internal.core.messaging;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import org.jspecify.annotations.Nullable;
 import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.protocol.LengthPrefixedList;
@@ -30,6 +30,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Delivers state machine messages from the partition that this node leads to one receiving
@@ -46,104 +47,116 @@ public final class MessageChannel {
   private static final int MAX_CACHED_BYTES = 16 << 20;
 
   /** The heap overhead of a cached message. */
-  private static final int OWN_BYTES = 150;
+  private static final int MESSAGE_OVERHEAD_BYTES = 150;
 
-  private static final long MAX_PAUSE_NANOS = MILLISECONDS.toNanos(500);
+  private static final long MAX_BACKOFF_NANOS = MILLISECONDS.toNanos(500);
 
   /**
    * The retry backoff is the time for which deliveries have been failing, divided by this value.
    */
-  private static final int PAUSE_FRACTION = 16;
+  private static final int BACKOFF_DIVISOR = 16;
 
   private static final long STALLED_NANOS = SECONDS.toNanos(5);
 
   /** What the channels of one sending partition share. */
-  public record Sender(
+  public record SenderContext(
       String type,
-      ReplicatedStateContext host,
+      ReplicatedStateContext context,
       PendingMessages pending,
       MemoryAccount memory,
-      AcceptedMessageIds accepted) {}
+      AcceptedMessageIds acceptedIds) {}
 
-  private final Sender sender;
-  private final ReplicatedStateContext host;
-  private final @Nullable PartitionId to;
+  private final SenderContext sender;
+  private final ReplicatedStateContext context;
+  private final @Nullable PartitionId receiverPartition;
   private final Queue<Entry> queue;
-  private final Runnable acknowledged;
+  private final Runnable onAcknowledged;
   private Map<Long, ByteBuffer> cached = new HashMap<>();
   private long cachedBytes;
 
   /** Whether a read or a delivery is under way. */
-  private boolean isBusy;
+  private boolean hasRequestInFlight;
 
   private boolean isClosed;
 
   /** Why the last delivery failed, or null if it did not fail. */
   private @Nullable String failure;
 
-  private long failingSince;
-  private long retryAt;
+  private long failingSinceNanos;
+  private long retryAtNanos;
 
   /**
    * Creates the channel that delivers the messages in the queue.
    *
-   * @param to the receiving partition, or null while the receiving type has no topic
+   * @param receiverPartition the receiving partition, or null while the receiving type has no topic
    */
-  MessageChannel(Sender sender, @Nullable PartitionId to, Queue<Entry> queue, Runnable acknowledged) {
+  MessageChannel(
+      SenderContext sender,
+      @Nullable PartitionId receiverPartition,
+      Queue<Entry> queue,
+      Runnable onAcknowledged) {
     this.sender = sender;
-    this.host = sender.host();
-    this.to = to;
+    this.context = sender.context();
+    this.receiverPartition = receiverPartition;
     this.queue = queue;
-    this.acknowledged = acknowledged;
+    this.onAcknowledged = onAcknowledged;
   }
 
   /**
    * Caches a newly committed message so that it need not be read back from the log, unless memory
    * is short or deliveries are failing.
    */
-  void offer(Record message) {
-    if (failure == null && hasRoom()) {
-      keep(message.offset(), message.requireValue());
+  void maybeCache(Record message) {
+    if (failure == null && hasCacheCapacity()) {
+      addToCache(message.offset(), message.requireValue());
     }
   }
 
-  private boolean hasRoom() {
+  private boolean hasCacheCapacity() {
     return sender.memory().bytes() < MAX_CACHED_BYTES && !sender.memory().isScarce();
   }
 
-  private void keep(long offset, ByteBuffer value) {
+  private void addToCache(long offset, ByteBuffer value) {
     cached.put(offset, value);
-    count((long) OWN_BYTES + value.remaining());
+    adjustCachedBytes((long) MESSAGE_OVERHEAD_BYTES + value.remaining());
   }
 
-  private void count(long bytes) {
+  private void adjustCachedBytes(long bytes) {
     cachedBytes += bytes;
     sender.memory().add(bytes);
   }
 
-  /** Sends the next batch, unless the queue is empty, a request is in flight or the retry backoff has not elapsed. */
-  void advance() {
-    if (isBusy || queue.isEmpty() || (failure != null && host.now() < retryAt)) {
+  /**
+   * Sends the next batch, unless the queue is empty, a request is in flight or the retry backoff
+   * has not elapsed.
+   */
+  void maybeSend() {
+    if (hasRequestInFlight
+        || queue.isEmpty()
+        || (failure != null && context.nowNanos() < retryAtNanos)) {
       return;
     }
-    if (to == null) {
-      failed(
+    if (receiverPartition == null) {
+      backOff(
           "no node has started this type; call Machines.init with it. If it is gone for good, use 'tidemark machine %s --discard-messages-to TYPE'"
               .formatted(sender.type()));
     } else {
-      isBusy = true;
+      hasRequestInFlight = true;
       send(nextBatch());
     }
   }
 
-  /** Returns as many of the oldest unacknowledged messages as fit into one delivery. After a failure it returns only one, which is enough to find out whether the receiver is back. */
+  /**
+   * Returns as many of the oldest unacknowledged messages as fit into one delivery. After a failure
+   * it returns only one, which is enough to find out whether the receiver is back.
+   */
   private List<Entry> nextBatch() {
-    int most = sender.memory().hasRoom(BATCH_BYTES) ? BATCH_BYTES : BATCH_BYTES / 16;
-    int room = failure == null ? Math.min(most, host.maxBytes() / 2) : 0;
+    int maxBatchBytes = sender.memory().hasRoom(BATCH_BYTES) ? BATCH_BYTES : BATCH_BYTES / 16;
+    int remainingBytes = failure == null ? Math.min(maxBatchBytes, context.maxBytes() / 2) : 0;
     List<Entry> batch = new ArrayList<>();
     for (Entry entry : queue) {
-      room -= Integer.BYTES + entry.bytes();
-      if (room < 0 && !batch.isEmpty()) {
+      remainingBytes -= Integer.BYTES + entry.bytes();
+      if (remainingBytes < 0 && !batch.isEmpty()) {
         break;
       }
       batch.add(entry);
@@ -151,49 +164,60 @@ public final class MessageChannel {
     return batch;
   }
 
-  /** Sends a batch to the receiving partition's leader, after reading any uncached messages from the log. */
+  /**
+   * Sends a batch to the receiving partition's leader, after reading any uncached messages from the
+   * log.
+   */
   private void send(List<Entry> batch) {
     List<ByteBuffer> values = new ArrayList<>(batch.size());
     for (Entry entry : batch) {
       ByteBuffer value = cached.get(entry.offset());
       if (value == null) {
-        host.askLog(
-            FetchRequest.reader(host.partition(), -1, entry.offset(), 0, BATCH_BYTES),
-            whileOpen(it -> fetched(batch, entry.offset(), it)));
+        context.sendToLocalReplica(
+            FetchRequest.forConsumer(context.partition(), -1, entry.offset(), 0, BATCH_BYTES),
+            unlessClosed(it -> handleFetchResponse(batch, entry.offset(), it)));
         return;
       }
       values.add(value);
     }
     PartitionId receiver = requireReceiver();
-UUID cluster = Delivery.clusterOf(host.image());
-    host.deliver(receiver,
+    UUID clusterId = Delivery.clusterIdOf(context.image());
+    context.deliver(
+        receiver,
         new Delivery(
-                cluster, host.partition(), sender.type(), values, sender.accepted().lastFrom(receiver))
+                clusterId,
+                context.partition(),
+                sender.type(),
+                values,
+                sender.acceptedIds().lastAcceptedFrom(receiver))
             .encode(),
-        whileOpen(it -> answered(batch, it)));
+        unlessClosed(it -> handleDeliveryResponse(batch, it)));
   }
 
   /** Wraps a callback so that responses are ignored once the channel is closed. */
-  private <T> Consumer<T> whileOpen(Consumer<T> then) {
+  private <T> Consumer<T> unlessClosed(Consumer<T> callback) {
     return it -> {
       if (!isClosed) {
-        then.accept(it);
+        callback.accept(it);
       }
     };
   }
 
-  /** Caches the messages that were read from the log and continues to send the batch, or backs off if the message at the offset was unreadable. */
-  private void fetched(List<Entry> batch, long offset, FetchResponse response) {
+  /**
+   * Caches the messages that were read from the log and continues to send the batch, or backs off
+   * if the message at the offset was unreadable.
+   */
+  private void handleFetchResponse(List<Entry> batch, long offset, FetchResponse response) {
     if (!batch.get(0).equals(queue.peek())) {
       // A delivery in the opposite direction has acknowledged a part of the batch meanwhile.
-      isBusy = false;
-      advance();
+      hasRequestInFlight = false;
+      maybeSend();
       return;
     }
     String error = response.error() == ErrorCode.NONE ? "it is damaged" : response.error().name();
     try {
       if (response.error() == ErrorCode.NONE) {
-        keepFetched(batch, response.records());
+        cacheFetched(batch, response.records());
       }
     } catch (CorruptRecordException e) {
       error = e.getMessage();
@@ -201,53 +225,62 @@ UUID cluster = Delivery.clusterOf(host.image());
     if (cached.containsKey(offset)) {
       send(batch);
     } else {
-      failed("the sender cannot read its log at offset %s: %s".formatted(offset, error));
+      backOff("the sender cannot read its log at offset %s: %s".formatted(offset, error));
     }
   }
 
-  /** Caches those of the fetched records that the batch needs, stopping at the first wrong checksum. */
-  private void keepFetched(List<Entry> batch, ByteBuffer records) {
-    Set<Long> missing = new HashSet<>();
-    batch.stream().map(Entry::offset).filter(it -> !cached.containsKey(it)).forEach(missing::add);
-    for (RecordBatch stored : RecordBatches.list(records.duplicate())) {
+  /**
+   * Caches those of the fetched records that the batch needs, stopping at the first wrong checksum.
+   */
+  private void cacheFetched(List<Entry> batch, ByteBuffer records) {
+    Set<Long> missingOffsets = new HashSet<>();
+    batch.stream()
+        .map(Entry::offset)
+        .filter(it -> !cached.containsKey(it))
+        .forEach(missingOffsets::add);
+    for (RecordBatch stored : RecordBatches.parse(records.duplicate())) {
       if (!stored.checksumMatches()) {
         return;
       }
       for (RecordReader reader = stored.reader(); reader.next(); ) {
-        if (missing.remove(reader.offset())) {
-          keep(reader.offset(), LengthPrefixedList.copyOf(reader.record().requireValue()));
+        if (missingOffsets.remove(reader.offset())) {
+          addToCache(reader.offset(), LengthPrefixedList.copyOf(reader.record().requireValue()));
         }
       }
     }
   }
 
-  /** Removes the messages that the receiver has accepted and sends the next batch, or backs off if it has accepted none. */
-  private void answered(List<Entry> batch, SessionResponse response) {
+  /**
+   * Removes the messages that the receiver has accepted and sends the next batch, or backs off if
+   * it has accepted none.
+   */
+  private void handleDeliveryResponse(List<Entry> batch, SessionResponse response) {
     if (!(response instanceof Delivered delivered) || delivered.accepted() <= 0) {
       String reason = response.error() == ErrorCode.NONE ? "it is busy" : response.message();
-      failed("its partition %s accepts nothing: %s".formatted(requireReceiver().partition(), reason));
+      backOff(
+          "its partition %s accepts nothing: %s".formatted(requireReceiver().partition(), reason));
       return;
     }
-    long last = batch.get(Math.min(delivered.accepted(), batch.size()) - 1).offset();
-    while (!queue.isEmpty() && queue.peek().offset() <= last) {
+    long lastAcceptedOffset = batch.get(Math.min(delivered.accepted(), batch.size()) - 1).offset();
+    while (!queue.isEmpty() && queue.peek().offset() <= lastAcceptedOffset) {
       removeOldest();
     }
-    isBusy = false;
+    hasRequestInFlight = false;
     failure = null;
-    advance();
+    maybeSend();
   }
 
   /**
    * Removes the messages up to the last one that the receiver has accepted. Returns false if some
    * of them must first be read from the log, which the next delivery does.
    */
-  boolean removeThrough(AcceptedMessageIds.LastAcceptedId last) {
-    while (!queue.isEmpty() && queue.peek().offset() <= last.offset()) {
+  boolean removeThrough(AcceptedMessageIds.LastAcceptedId lastAccepted) {
+    while (!queue.isEmpty() && queue.peek().offset() <= lastAccepted.offset()) {
       ByteBuffer value = cached.get(queue.peek().offset());
       if (value == null) {
         return false;
       }
-      if (MessageEnvelope.read(value).epoch() > last.epoch()) {
+      if (MessageEnvelope.read(value).leaderEpoch() > lastAccepted.epoch()) {
         // This log has lost records, and a new message has reused the offset.
         break;
       }
@@ -256,24 +289,35 @@ UUID cluster = Delivery.clusterOf(host.image());
     return true;
   }
 
-  /** Removes the oldest message, which the receiver has acknowledged, from the queue and the cache. */
+  /**
+   * Removes the oldest message, which the receiver has acknowledged, from the queue and the cache.
+   */
   private void removeOldest() {
     long offset = queue.element().offset();
-    ByteBuffer value = requireNonNull(cached.remove(offset), "a message stays cached while it is being delivered");
-count(-((long) OWN_BYTES + value.remaining()));
+    ByteBuffer value =
+        requireNonNull(cached.remove(offset), "a message stays cached while it is being delivered");
+    adjustCachedBytes(-((long) MESSAGE_OVERHEAD_BYTES + value.remaining()));
     sender.pending().removeBelow(queue, offset + 1);
     failure = null;
-    acknowledged.run();
+    onAcknowledged.run();
   }
 
-  /** Records why a delivery has failed and schedules the retry, with a backoff that grows the longer deliveries keep failing. */
-  private void failed(String reason) {
-    if (failure == null) { failingSince = host.now(); }
+  /**
+   * Records why a delivery has failed and schedules the retry, with a backoff that grows the longer
+   * deliveries keep failing.
+   */
+  private void backOff(String reason) {
+    if (failure == null) {
+      failingSinceNanos = context.nowNanos();
+    }
     failure = reason;
-    retryAt =
-        host.now() + 1 + Math.min(MAX_PAUSE_NANOS, (host.now() - failingSince) / PAUSE_FRACTION);
-    isBusy = false;
-    if (cached.size() > 1 && stall() != null) {
+    retryAtNanos =
+        context.nowNanos()
+            + 1
+            + Math.min(
+                MAX_BACKOFF_NANOS, (context.nowNanos() - failingSinceNanos) / BACKOFF_DIVISOR);
+    hasRequestInFlight = false;
+    if (cached.size() > 1 && stallReason() != null) {
       // Free the cache of a stalled channel for the channels that can still deliver.
       clearCache();
     }
@@ -281,19 +325,24 @@ count(-((long) OWN_BYTES + value.remaining()));
 
   private void clearCache() {
     cached = new HashMap<>();
-    count(-cachedBytes);
+    adjustCachedBytes(-cachedBytes);
   }
 
   /**
    * Returns the reason if deliveries have failed for longer than a failover takes, or else null.
    */
-  @Nullable String stall() {
-    return !queue.isEmpty() && host.now() - failingSince >= STALLED_NANOS ? failure : null;
+  @Nullable String stallReason() {
+    return !queue.isEmpty() && context.nowNanos() - failingSinceNanos >= STALLED_NANOS
+        ? failure
+        : null;
   }
 
-  /** Returns whether the channel has messages for an existing receiver, and so needs frequent ticks to retry them. */
-  boolean isDueSoon() {
-    return to != null && !queue.isEmpty();
+  /**
+   * Returns whether the channel has messages for an existing receiver, and so needs frequent ticks
+   * to retry them.
+   */
+  boolean hasWorkDueSoon() {
+    return receiverPartition != null && !queue.isEmpty();
   }
 
   void close() {
@@ -301,8 +350,10 @@ count(-((long) OWN_BYTES + value.remaining()));
     clearCache();
   }
 
-private PartitionId requireReceiver() {
-if (to == null) { throw new IllegalStateException("nothing is sent until the receiving type has a topic"); }
-return to;
-}
+  private PartitionId requireReceiver() {
+    if (receiverPartition == null) {
+      throw new IllegalStateException("nothing is sent until the receiving type has a topic");
+    }
+    return receiverPartition;
+  }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.core.messaging;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.LengthPrefixedList;
@@ -34,6 +33,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends messages from one partition's state machines to other state machines, like a transactional
@@ -51,7 +51,7 @@ public final class MessageSender {
     private final Target target;
 
     /** The ID of the receiving type's topic, or null while that topic does not exist. */
-    private final @Nullable UUID topic;
+    private final @Nullable UUID topicId;
 
     private final List<MessageChannel> channels = new ArrayList<>();
 
@@ -63,61 +63,69 @@ public final class MessageSender {
 
     Route(Target target) {
       this.target = target;
-      topic = topicOf(target);
-      target.spreadOver(topic == null ? 1 : host.image().requireTopic(topic).partitions());
+      topicId = topicIdOf(target);
+      target.repartition(topicId == null ? 1 : context.image().requireTopic(topicId).partitions());
       for (Queue<PendingMessages.Entry> queue : target.queues()) {
-        PartitionId to = topic == null ? null : new PartitionId(topic, channels.size());
-        channels.add(new MessageChannel(sender, to, queue, () -> hasUnloggedAcks = true));
+        PartitionId receiverPartition =
+            topicId == null ? null : new PartitionId(topicId, channels.size());
+        channels.add(
+            new MessageChannel(sender, receiverPartition, queue, () -> hasUnloggedAcks = true));
       }
     }
 
-    /** Appends a record that says which messages the receivers have acknowledged, if that has changed. */
+    /**
+     * Appends a record that says which messages the receivers have acknowledged, if that has
+     * changed.
+     */
     void appendAcknowledgement() {
       if (hasUnloggedAcks) {
         hasUnloggedAcks = false;
-        pending.appendAcknowledgement(target, host.applied(), log);
+        pending.appendAcknowledgement(target, context.appliedOffset(), log);
       }
     }
 
-    /** Returns whether the receiving type's topic has been created, deleted or recreated since these channels were opened. */
+    /**
+     * Returns whether the receiving type's topic has been created, deleted or recreated since these
+     * channels were opened.
+     */
     boolean isOutdated() {
-      return !Objects.equals(topic, topicOf(target));
+      return !Objects.equals(topicId, topicIdOf(target));
     }
 
-    boolean isDueSoon() {
+    boolean hasWorkDueSoon() {
       return hasUnloggedAcks
           || isOutdated()
-          || channels.stream().anyMatch(MessageChannel::isDueSoon);
+          || channels.stream().anyMatch(MessageChannel::hasWorkDueSoon);
     }
   }
 
-  private final MessageChannel.Sender sender;
-  private final ReplicatedStateContext host;
+  private final MessageChannel.SenderContext sender;
+  private final ReplicatedStateContext context;
   private final PendingMessages pending;
   private final ReplicatedStateLog log;
   private final RecordLookup lookup;
   private final Map<Target, Route> routes = new LinkedHashMap<>();
-  private final Map<String, ByteBuffer> keys = new HashMap<>();
+  private final Map<String, ByteBuffer> recordKeysByType = new HashMap<>();
 
   /** The offsets of uncommitted records that discard messages. */
-  private final Set<Long> discards = new HashSet<>();
+  private final Set<Long> uncommittedDiscards = new HashSet<>();
 
-  private int uncommitted;
+  private int uncommittedCount;
   private boolean hasNewMessages;
 
-  public MessageSender(MessageChannel.Sender sender, ReplicatedStateLog log) {
+  public MessageSender(MessageChannel.SenderContext sender, ReplicatedStateLog log) {
     this.sender = sender;
-    this.host = sender.host();
+    this.context = sender.context();
     this.pending = sender.pending();
     this.log = log;
-    this.lookup = new RecordLookup(host);
+    this.lookup = new RecordLookup(context);
     pending.targets().forEach(it -> routes.put(it, new Route(it)));
-    advance();
+    maybeSend();
   }
 
   /** Returns the ID of the receiving type's topic, or null if no node has started that type. */
-  private @Nullable UUID topicOf(Target target) {
-    TopicImage topic = host.image().topicsByName().get(TopicName.MACHINES + target.type);
+  private @Nullable UUID topicIdOf(Target target) {
+    TopicImage topic = context.image().topicsByName().get(TopicName.MACHINES + target.type);
     return topic == null ? null : topic.id();
   }
 
@@ -127,39 +135,51 @@ public final class MessageSender {
    * @throws MachineFailure if a message is too large for its receiver to park, or leaves too little
    *     room for the reply
    */
-  public long checkedBytesOf(String from, List<MachineLogic.Message> messages) {
+  public long validateAndEstimateBytes(String senderId, List<MachineLogic.Message> messages) {
     long bytes = 0;
     for (int i = 0; i < messages.size(); i++) {
       MachineLogic.Message message = messages.get(i);
       Payload command = message.command();
-      long parked = ParkedMessages.bytesOf(from, message.id(), command);
+      long parkedBytes = ParkedMessages.estimateBytes(senderId, message.receiverId(), command);
       // A result repeats its request, so leave half of the maximum size for the reply.
-      int most = host.maxBytes() / (message.wantsResult() ? 2 : 1);
-      if (parked > most) {
-        String what = "its message %s to state machine '%s' of type '%s'";
+      int maxBytes = context.maxBytes() / (message.wantsResult() ? 2 : 1);
+      if (parkedBytes > maxBytes) {
+        String template = "its message %s to state machine '%s' of type '%s'";
         MachineFailure.requireFits(
-            parked, most, what.formatted(command.type(), message.id(), message.type()));
+            parkedBytes,
+            maxBytes,
+            template.formatted(command.type(), message.receiverId(), message.receiverType()));
       }
-      int texts =
-          from.length() + message.id().length() + message.type().length() + command.type().length();
-      bytes += MachineRecords.RECORD_BYTES + 3L * texts + command.bytes().remaining();
+      int textLength =
+          senderId.length()
+              + message.receiverId().length()
+              + message.receiverType().length()
+              + command.type().length();
+      bytes += MachineRecords.RECORD_OVERHEAD_BYTES + 3L * textLength + command.bytes().remaining();
     }
     return bytes;
   }
 
-  /** Appends a state machine's outgoing messages to the log. They are sent once they are committed. */
-  public void append(String from, List<MachineLogic.Message> messages) {
+  /**
+   * Appends a state machine's outgoing messages to the log. They are sent once they are committed.
+   */
+  public void append(String senderId, List<MachineLogic.Message> messages) {
     for (int i = 0; i < messages.size(); i++) {
       MachineLogic.Message message = messages.get(i);
-      int epoch = host.image().requirePartition(host.partition()).leaderEpoch();
+      int epoch = context.image().requirePartition(context.partition()).leaderEpoch();
       log.append(
-          keys.computeIfAbsent(message.type(), PendingMessages::keyOf),
+          recordKeysByType.computeIfAbsent(message.receiverType(), PendingMessages::keyOf),
           new MessageEnvelope(
-                  epoch, log.nextOffset(), from, message.id(), roleOf(message), message.command())
-              .value(),
+                  epoch,
+                  log.nextOffset(),
+                  senderId,
+                  message.receiverId(),
+                  roleOf(message),
+                  message.command())
+              .encode(),
           PendingMessages.HEADERS,
           null);
-      uncommitted++;
+      uncommittedCount++;
     }
   }
 
@@ -167,22 +187,25 @@ public final class MessageSender {
     if (message.wantsResult()) {
       return MessageEnvelope.Role.REQUEST;
     }
-    return ResultCommand.isOne(message.command())
+    return ResultCommand.isResultCommand(message.command())
         ? MessageEnvelope.Role.RESULT
         : MessageEnvelope.Role.COMMAND;
   }
 
-  /** Applies a committed record that adds a message or discards messages. Acknowledgement records are ignored, because the leader removed their messages when the receivers responded. */
-  public void committed(Record record) {
+  /**
+   * Applies a committed record that adds a message or discards messages. Acknowledgement records
+   * are ignored, because the leader removed their messages when the receivers responded.
+   */
+  public void handleCommitted(Record record) {
     if (PendingMessages.isMessage(record)) {
       Target target = pending.targetOf(record.requireKey());
       Route route = routes.computeIfAbsent(target, Route::new);
-      route.channels.get(pending.add(target, record)).offer(record);
-      uncommitted--;
+      route.channels.get(pending.add(target, record)).maybeCache(record);
+      uncommittedCount--;
       hasNewMessages = true;
-    } else if (discards.remove(record.offset())) {
+    } else if (uncommittedDiscards.remove(record.offset())) {
       pending.apply(record);
-      renewRoute(pending.targetOf(record.requireKey()));
+      recreateRoute(pending.targetOf(record.requireKey()));
     }
   }
 
@@ -190,60 +213,72 @@ public final class MessageSender {
    * Discards the oldest messages to a type that does not exist (E7), as many as can be committed
    * atomically with their failures.
    *
-   * @param failed appends the failure for a sender that awaits a result
+   * @param appendFailure appends the failure for a sender that awaits a result
    * @return a reply whose type field holds the number of discarded messages, and whose bytes are
    *     not empty if more remain; or null if the request must wait for a log read or a commit
    */
-  public @Nullable ByteBuffer discard(String type, BiConsumer<String, ResultCommand> failed) {
-    if (host.image().topicsByName().containsKey(TopicName.MACHINES + type)) {
+  public @Nullable ByteBuffer discard(
+      String receiverType, BiConsumer<String, ResultCommand> appendFailure) {
+    if (context.image().topicsByName().containsKey(TopicName.MACHINES + receiverType)) {
       throw new MachineFailure(
           ErrorCode.INVALID_REQUEST,
           "type '%s' exists, so its messages can still run; start it, or remove it first"
-              .formatted(type));
+              .formatted(receiverType));
     }
     Target target =
-        pending.targets().stream().filter(it -> it.type.equals(type)).findAny().orElse(null);
+        pending.targets().stream()
+            .filter(it -> it.type.equals(receiverType))
+            .findAny()
+            .orElse(null);
     List<Long> offsets = target == null ? List.of() : nextToDiscard(target);
     if (target == null || offsets.isEmpty()) {
-      return MachineReply.of(new Payload("0", LengthPrefixedList.NONE));
+      return MachineReply.encodeSuccess(new Payload("0", LengthPrefixedList.EMPTY));
     }
     // Until an earlier discard is committed, its messages still look pending, and would fail twice.
-    if (!discards.isEmpty()) { return null; }
-List<ByteBuffer> values = lookup.take(offsets);
+    if (!uncommittedDiscards.isEmpty()) {
+      return null;
+    }
+    List<ByteBuffer> values = lookup.tryRead(offsets);
     if (values == null) {
       return null;
     }
     Payload failure =
-        ResultCommand.replyOf(
+        ResultCommand.encodeFailure(
             StoredFailure.ofDiscardedMessage(
                 "an operator discarded the message, because its receiver's type does not exist"));
     for (ByteBuffer value : values) {
       MessageEnvelope message = MessageEnvelope.read(value);
       if (message.role() == MessageEnvelope.Role.REQUEST) {
-        failed.accept(message.from(), new ResultCommand(0, type, message.payload(), failure));
+        appendFailure.accept(
+            message.senderId(), new ResultCommand(0, receiverType, message.payload(), failure));
       }
     }
-    discards.add(
-        PendingMessages.appendFirsts(target, List.of(offsets.get(offsets.size() - 1) + 1), log));
-    host.warn("discards %s messages to type '%s' on request".formatted(offsets.size(), type));
+    uncommittedDiscards.add(
+        PendingMessages.appendFirstPendingOffsets(
+            target, List.of(offsets.get(offsets.size() - 1) + 1), log));
+    context.warn(
+        "discards %s messages to type '%s' on request".formatted(offsets.size(), receiverType));
     boolean hasMore = target.queues().stream().mapToLong(Queue::size).sum() > offsets.size();
-    return MachineReply.of(
+    return MachineReply.encodeSuccess(
         new Payload(String.valueOf(offsets.size()), ByteBuffer.allocate(hasMore ? 1 : 0)));
   }
 
-  /** Returns the offsets of the oldest messages to a type, as many as can have their failures committed in one batch. */
+  /**
+   * Returns the offsets of the oldest messages to a type, as many as can have their failures
+   * committed in one batch.
+   */
   private List<Long> nextToDiscard(Target target) {
-    long room = host.maxBytes() / 2;
-    long most = 1 + room / FAILURE_BYTES;
+    long remainingBytes = context.maxBytes() / 2;
+    long maxMessages = 1 + remainingBytes / FAILURE_BYTES;
     List<PendingMessages.Entry> oldest =
         target.queues().stream()
-            .flatMap(it -> it.stream().limit(most))
+            .flatMap(it -> it.stream().limit(maxMessages))
             .sorted(Comparator.comparingLong(PendingMessages.Entry::offset))
             .toList();
     List<Long> offsets = new ArrayList<>();
     for (PendingMessages.Entry entry : oldest) {
-      room -= FAILURE_BYTES + 2L * entry.bytes();
-      if (room < 0 && !offsets.isEmpty()) {
+      remainingBytes -= FAILURE_BYTES + 2L * entry.bytes();
+      if (remainingBytes < 0 && !offsets.isEmpty()) {
         break;
       }
       offsets.add(entry.offset());
@@ -252,7 +287,7 @@ List<ByteBuffer> values = lookup.take(offsets);
   }
 
   /** Closes the channels to a receiving type, and opens new ones for its current topic. */
-  private void renewRoute(Target target) {
+  private void recreateRoute(Target target) {
     routeOf(target).channels.forEach(MessageChannel::close);
     routes.put(target, new Route(target));
   }
@@ -261,17 +296,19 @@ List<ByteBuffer> values = lookup.take(offsets);
   public void afterApply() {
     if (hasNewMessages) {
       hasNewMessages = false;
-      advance();
+      maybeSend();
     }
   }
 
   /** Sends the next batch on each channel that is ready. */
-  private void advance() {
-    routes.values().forEach(it -> it.channels.forEach(MessageChannel::advance));
+  private void maybeSend() {
+    routes.values().forEach(it -> it.channels.forEach(MessageChannel::maybeSend));
   }
 
   /**
-   * Appends the acknowledgement of all outgoing messages to which this incoming batch may contain replies. The acknowledgement must precede the replies in the log, or a later discard would fail a request that has had its result.
+   * Appends the acknowledgement of all outgoing messages to which this incoming batch may contain
+   * replies. The acknowledgement must precede the replies in the log, or a later discard would fail
+   * a request that has had its result.
    *
    * @return false if that is not possible yet
    */
@@ -292,53 +329,62 @@ List<ByteBuffer> values = lookup.take(offsets);
    * Logs acknowledgements and retries deliveries. Unless a result has arrived, an acknowledgement
    * can wait for this tick, because losing it only causes a duplicate that the receiver drops.
    */
-  public void timePassed() {
-    lookup.timePassed();
+  public void handleTimePassed() {
+    lookup.handleTimePassed();
     for (Target target : pending.targets()) {
       Route route = routeOf(target);
-      if (!log.isBusy()) {
+      if (!log.isBacklogged()) {
         route.appendAcknowledgement();
       }
       // A type that starts now must not receive messages whose discard is about to commit.
-      if (route.isOutdated() && discards.isEmpty()) {
-        renewRoute(target);
+      if (route.isOutdated() && uncommittedDiscards.isEmpty()) {
+        recreateRoute(target);
       }
     }
-    advance();
+    maybeSend();
   }
 
-  /** Returns whether the sender needs frequent ticks, because it has messages to deliver, acknowledgements to log or channels to reopen. */
-  public boolean isDueSoon() {
-    return !routes.isEmpty() && routes.values().stream().anyMatch(Route::isDueSoon);
+  /**
+   * Returns whether the sender needs frequent ticks, because it has messages to deliver,
+   * acknowledgements to log or channels to reopen.
+   */
+  public boolean hasWorkDueSoon() {
+    return !routes.isEmpty() && routes.values().stream().anyMatch(Route::hasWorkDueSoon);
   }
 
   /** Returns the number of unacknowledged messages, including uncommitted ones. */
   public long size() {
-    return pending.size() + uncommitted;
+    return pending.size() + uncommittedCount;
   }
 
-  /** Fails with {@code MEMORY_FULL} unless there is memory to track the uncommitted messages and this many more. */
-  public void requireRoom(int more) {
-    pending.requireRoom((long) uncommitted + more);
+  /**
+   * Fails with {@code MEMORY_FULL} unless there is memory to track the uncommitted messages and
+   * this many more.
+   */
+  public void requireMemory(int additionalMessages) {
+    pending.requireMemory((long) uncommittedCount + additionalMessages);
   }
 
-  public MessagesStatus status(long parked) {
-    Map<String, String> waiting = new TreeMap<>();
+  public MessagesStatus status(long parkedCount) {
+    Map<String, String> stallReasons = new TreeMap<>();
     routes.forEach(
         (target, route) ->
             route.channels.forEach(
-                channel -> waiting.computeIfAbsent(target.type, it -> channel.stall())));
+                channel -> stallReasons.computeIfAbsent(target.type, it -> channel.stallReason())));
     long ageMs = pending.size() == 0 ? 0 : pending.oldestAgeMs(log.timestamp());
-    return new MessagesStatus(pending.size(), parked, ageMs, Collections.unmodifiableMap(waiting));
+    return new MessagesStatus(
+        pending.size(), parkedCount, ageMs, Collections.unmodifiableMap(stallReasons));
   }
 
   public void close() {
     routes.values().forEach(it -> it.channels.forEach(MessageChannel::close));
   }
 
-private Route routeOf(Target target) {
-Route route = routes.get(target);
-if (route == null) { throw new IllegalStateException("the leader must have a route to the type " + target.type); }
-return route;
-}
+  private Route routeOf(Target target) {
+    Route route = routes.get(target);
+    if (route == null) {
+      throw new IllegalStateException("the leader must have a route to the type " + target.type);
+    }
+    return route;
+  }
 }

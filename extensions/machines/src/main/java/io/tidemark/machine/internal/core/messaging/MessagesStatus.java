@@ -17,5 +17,6 @@ import java.util.Map;
  */
 public record MessagesStatus(
     long pending, long parked, long oldestPendingMs, Map<String, String> waiting) {
-  public static final MessagesStatus NONE = new MessagesStatus(/* pending= */ 0, /* parked= */ 0, /* oldestPendingMs= */ 0, Map.of());
+  public static final MessagesStatus NONE =
+      new MessagesStatus(/* pending= */ 0, /* parked= */ 0, /* oldestPendingMs= */ 0, Map.of());
 }

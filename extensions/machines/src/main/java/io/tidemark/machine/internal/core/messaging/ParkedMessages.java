@@ -47,13 +47,13 @@ public final class ParkedMessages {
    * The prefix of parked messages' timer keys. It is also the key under which the {@code
    * TimerCrashGuard} knows all received messages.
    */
-  public static final String NAME = ParkedWorkEntry.MESSAGE_KEY_PREFIX;
+  public static final String TIMER_KEY_PREFIX = ParkedWorkEntry.MESSAGE_KEY_PREFIX;
 
   /**
    * How many following messages are marked as due when a queue advances, so that their records are
    * read from the log together.
    */
-  private static final int WOKEN = 64;
+  private static final int READ_AHEAD_MESSAGES = 64;
 
   /** The sequence numbers of a queue's messages; {@code end} is exclusive. */
   private record Range(long first, long end) {
@@ -65,27 +65,27 @@ public final class ParkedMessages {
   /**
    * Identifies the queue of messages from one sender to one receiver.
    *
-   * @param id the receiver's ID
+   * @param receiverId the receiver's ID
    * @param prefix the prefix of the queue's timer keys. It contains only a hash of the sender,
    *     whose ID may be too long for a key
    */
-  private record Pair(String id, String prefix) {
-    static Pair of(ReceivedMessage message) {
-      byte[] sender = (message.type() + "/" + message.envelope().from()).getBytes(UTF_8);
+  private record QueueId(String receiverId, String prefix) {
+    static QueueId of(ReceivedMessage message) {
+      byte[] sender = (message.senderType() + "/" + message.envelope().senderId()).getBytes(UTF_8);
       String hash = Long.toHexString(UUID.nameUUIDFromBytes(sender).getLeastSignificantBits());
-      return new Pair(message.envelope().to(), NAME + "." + hash + ".");
+      return new QueueId(message.envelope().receiverId(), TIMER_KEY_PREFIX + "." + hash + ".");
     }
 
-    static Pair ofTimer(String id, String key) {
-      return new Pair(id, key.substring(0, key.lastIndexOf('.') + 1));
+    static QueueId ofTimer(String receiverId, String timerKey) {
+      return new QueueId(receiverId, timerKey.substring(0, timerKey.lastIndexOf('.') + 1));
     }
 
-    ByteBuffer key() {
-      return MachineRecords.key(KIND, id, prefix);
+    ByteBuffer recordKey() {
+      return MachineRecords.key(KIND, receiverId, prefix);
     }
 
-    ByteBuffer timerKey(long number) {
-      return TimerRecord.keyOf(id, prefix + number);
+    ByteBuffer timerRecordKey(long sequenceNumber) {
+      return TimerRecord.recordKeyOf(receiverId, prefix + sequenceNumber);
     }
   }
 
@@ -112,26 +112,27 @@ public final class ParkedMessages {
   }
 
   /** Returns whether the timer with this key is a message. */
-  public static boolean isKey(String key) {
-    return key.startsWith(NAME);
+  public static boolean isMessageKey(String timerKey) {
+    return timerKey.startsWith(TIMER_KEY_PREFIX);
   }
 
   /** Decodes the message that is stored in a timer's record. */
   public static ReceivedMessage read(TimerRecord timer) {
     FieldReader in = new FieldReader(timer.requireCommand().bytes());
-    return new ReceivedMessage(in.text(), in.number(), MessageEnvelope.read(in.rest()));
+    return new ReceivedMessage(
+        in.readString(), in.readVarlong(), MessageEnvelope.read(in.remainingBytes()));
   }
 
-  static long bytesOf(MessageEnvelope envelope) {
-    return bytesOf(envelope.from(), envelope.to(), envelope.payload());
+  static long estimateBytes(MessageEnvelope envelope) {
+    return estimateBytes(envelope.senderId(), envelope.receiverId(), envelope.payload());
   }
 
   /**
    * Returns an upper bound for the size of a parked message's records, which contain the receiver's
    * ID five times.
    */
-  static long bytesOf(String from, String to, Payload payload) {
-    long characters = from.length() + 5L * to.length() + 2L * payload.type().length();
+  static long estimateBytes(String senderId, String receiverId, Payload payload) {
+    long characters = senderId.length() + 5L * receiverId.length() + 2L * payload.type().length();
     return 1_024 + 3 * characters + payload.bytes().remaining();
   }
 
@@ -139,15 +140,15 @@ public final class ParkedMessages {
   public void apply(Record record) {
     uncommitted.computeIfPresent(
         record.requireKey(), (key, last) -> last.offset() == record.offset() ? null : last);
-    size -= committed(record.requireKey()).size();
+    size -= committedRange(record.requireKey()).size();
     if (record.value() == null) {
       queues.remove(record.requireKey());
     } else {
       FieldReader in = new FieldReader(record.value());
-      Range range = new Range(in.number(), in.number());
+      Range range = new Range(in.readVarlong(), in.readVarlong());
       queues.put(record.requireKey(), new StreamHead(range.first(), range.end()));
       size += range.size();
-      wake(new Pair(in.text(), in.text()).timerKey(range.first()), 0);
+      scheduleTimer(new QueueId(in.readString(), in.readString()).timerRecordKey(range.first()), 0);
     }
     memory.set(queues.bytes());
   }
@@ -156,80 +157,94 @@ public final class ParkedMessages {
    * Gives a message's timer a due time. Returns false if the timer is not committed or already has
    * one.
    */
-  private boolean wake(ByteBuffer key, long atMs) {
-    TimerIndexEntry due = timers.find(key);
-    if (due == null || !due.isEndless()) { return false; }
-timers.move(key, due, due.movedTo(atMs, 0));
-return true;
+  private boolean scheduleTimer(ByteBuffer key, long dueMs) {
+    TimerIndexEntry indexEntry = timers.find(key);
+    if (indexEntry == null || !indexEntry.isNeverDue()) {
+      return false;
+    }
+    timers.reschedule(key, indexEntry, indexEntry.rescheduled(dueMs, 0));
+    return true;
   }
 
-  private Range committed(ByteBuffer key) {
+  private Range committedRange(ByteBuffer key) {
     StreamHead head = queues.get(key);
-    return head.offset() < 0 ? new Range(0, 0) : new Range(head.number(), head.offset());
+    return head.offset() < 0 ? new Range(0, 0) : new Range(head.sequenceNr(), head.offset());
   }
 
-  /** Returns the sequence numbers of a queue's messages, taking uncommitted changes into account. */
-  private Range newest(Pair pair) {
-    ByteBuffer key = pair.key();
+  /**
+   * Returns the sequence numbers of a queue's messages, taking uncommitted changes into account.
+   */
+  private Range latestRange(QueueId queueId) {
+    ByteBuffer key = queueId.recordKey();
     Change last = uncommitted.get(key);
-    return last == null ? committed(key) : last.range();
+    return last == null ? committedRange(key) : last.range();
   }
 
   /** Returns whether an earlier message with the same sender and receiver is parked. */
-  public boolean holdsUp(ReceivedMessage message) {
-    return (size > 0 || !uncommitted.isEmpty()) && newest(Pair.of(message)).size() > 0;
+  public boolean hasParkedPredecessor(ReceivedMessage message) {
+    return (size > 0 || !uncommitted.isEmpty()) && latestRange(QueueId.of(message)).size() > 0;
   }
 
   /** Returns whether this timer is a message, but not the first of its queue. */
-  public boolean isBehind(String id, String key) {
-    if (!isKey(key)) {
+  public boolean isBehindEarlierMessage(String receiverId, String timerKey) {
+    if (!isMessageKey(timerKey)) {
       return false;
     }
-    Pair pair = Pair.ofTimer(id, key);
-    return !key.equals(pair.prefix() + newest(pair).first());
+    QueueId queueId = QueueId.ofTimer(receiverId, timerKey);
+    return !timerKey.equals(queueId.prefix() + latestRange(queueId).first());
   }
 
-  /** Stores a message at the end of the queue for its sender and receiver, by appending its timer and the queue's new range. */
+  /**
+   * Stores a message at the end of the queue for its sender and receiver, by appending its timer
+   * and the queue's new range.
+   */
   public void park(
       ReceivedMessage message, Consumer<TimerRecord> appendTimer, ReplicatedStateLog log) {
-    Pair pair = Pair.of(message);
-    Range range = newest(pair);
+    QueueId queueId = QueueId.of(message);
+    Range range = latestRange(queueId);
     // Never reuse a sequence number, or a repeated discard request could hit another message.
-    if (range.size() <= 0) { range = new Range(log.nextOffset(), log.nextOffset()); }
+    if (range.size() <= 0) {
+      range = new Range(log.nextOffset(), log.nextOffset());
+    }
     Payload stored =
         new Payload(
             message.envelope().payload().type(),
             new FieldWriter()
-                .text(message.type())
-                .number(message.asker())
-                .rest(message.envelope().value())
+                .writeString(message.senderType())
+                .writeVarlong(message.senderTopicHash())
+                .writeRaw(message.envelope().encode())
                 .toBuffer());
     MachineLogic.Timer timer =
-        new MachineLogic.Timer(pair.prefix() + range.end(), stored, Long.MAX_VALUE, -1);
-    appendTimer.accept(new TimerRecord(pair.id(), timer, clusterTime.read()));
-    append(pair, new Range(range.first(), range.end() + 1), log);
+        new MachineLogic.Timer(queueId.prefix() + range.end(), stored, Long.MAX_VALUE, -1);
+    appendTimer.accept(new TimerRecord(queueId.receiverId(), timer, clusterTime.nowMs()));
+    appendRange(queueId, new Range(range.first(), range.end() + 1), log);
   }
 
   /**
    * Removes the first message from its queue. The change must commit atomically with the tombstone
    * of that message's timer.
    */
-  public void removeFirst(String id, String key, ReplicatedStateLog log) {
-    Pair pair = Pair.ofTimer(id, key);
-    Range before = newest(pair);
-    append(pair, new Range(before.first() + 1, before.end()), log);
+  public void removeFirst(String receiverId, String timerKey, ReplicatedStateLog log) {
+    QueueId queueId = QueueId.ofTimer(receiverId, timerKey);
+    Range before = latestRange(queueId);
+    appendRange(queueId, new Range(before.first() + 1, before.end()), log);
     int next = 1;
-    while (next <= WOKEN && wake(pair.timerKey(before.first() + next), clusterTime.read())) {
+    while (next <= READ_AHEAD_MESSAGES
+        && scheduleTimer(queueId.timerRecordKey(before.first() + next), clusterTime.nowMs())) {
       next++;
     }
   }
 
   /** Appends a queue's new range of sequence numbers, or a tombstone if the queue is empty. */
-  private void append(Pair pair, Range range, ReplicatedStateLog log) {
-    FieldWriter out = new FieldWriter().number(range.first()).number(range.end());
+  private void appendRange(QueueId queueId, Range range, ReplicatedStateLog log) {
+    FieldWriter out = new FieldWriter().writeVarlong(range.first()).writeVarlong(range.end());
     ByteBuffer value =
-        range.size() == 0 ? null : out.text(pair.id()).text(pair.prefix()).toBuffer();
-    uncommitted.put(pair.key(), new Change(log.append(pair.key(), value, List.of(), null), range));
+        range.size() == 0
+            ? null
+            : out.writeString(queueId.receiverId()).writeString(queueId.prefix()).toBuffer();
+    uncommitted.put(
+        queueId.recordKey(),
+        new Change(log.append(queueId.recordKey(), value, List.of(), null), range));
   }
 
   public void stepDown() {
@@ -243,12 +258,12 @@ return true;
 
   public void writeCheckpoint(CheckpointWriter out) {
     out.addIndex(queues);
-    out.fields.number(size);
+    out.fields.writeVarlong(size);
   }
 
   public void readCheckpoint(CheckpointReader in) {
     in.readIndex(queues);
-    size = in.fields.number();
+    size = in.fields.readVarlong();
     memory.set(queues.bytes());
   }
 }

@@ -54,12 +54,15 @@ public final class PendingMessages {
    * Below this backlog, timers and messages may add further messages even if memory is full,
    * because so few are not the cause of the shortage.
    */
-  private static final int ASSURED_BACKLOG = 1_000;
+  private static final int GUARANTEED_BACKLOG = 1_000;
 
-  private static final int OVERDRAFT_FRACTION = 3;
+  private static final int OVERCOMMIT_DIVISOR = 3;
 
-  /** A pending message. {@code from} and {@code to} are hash codes of state machine IDs. */
-  record Entry(long offset, int from, int to, int bytes, long sentMs) {}
+  /**
+   * A pending message. {@code senderHash} and {@code receiverHash} are hash codes of state machine
+   * IDs.
+   */
+  record Entry(long offset, int senderHash, int receiverHash, int bytes, long sentMs) {}
 
   /** The messages to one type. */
   @SuppressWarnings("JdkObsolete")
@@ -76,11 +79,13 @@ public final class PendingMessages {
       this.type = type;
     }
 
-List<Queue<Entry>> queues() { return queues; }
+    List<Queue<Entry>> queues() {
+      return queues;
+    }
 
     /** Queues the message, and returns the number of the receiving partition. */
     private int add(Entry entry) {
-      int partition = MachineCall.partitionOfHash(entry.to(), queues.size());
+      int partition = MachineCall.partitionOfHash(entry.receiverHash(), queues.size());
       queues.get(partition).add(entry);
       return partition;
     }
@@ -89,10 +94,10 @@ List<Queue<Entry>> queues() { return queues; }
      * Redistributes the messages over this many queues. A type's partition count is unknown until
      * the type starts, and can change if the type is removed and recreated.
      */
-    void spreadOver(int partitions) {
-      if (partitions != queues.size()) {
+    void repartition(int partitionCount) {
+      if (partitionCount != queues.size()) {
         Stream<Entry> all = queues.stream().flatMap(Queue::stream);
-        queues = Stream.<Queue<Entry>>generate(LinkedList::new).limit(partitions).toList();
+        queues = Stream.<Queue<Entry>>generate(LinkedList::new).limit(partitionCount).toList();
         all.sorted(Comparator.comparingLong(Entry::offset)).forEachOrdered(this::add);
       }
     }
@@ -106,16 +111,20 @@ List<Queue<Entry>> queues() { return queues; }
     this.memory = memory;
   }
 
-  static ByteBuffer keyOf(String type) {
-    return MachineRecords.key(KIND, "", type);
+  static ByteBuffer keyOf(String receiverType) {
+    return MachineRecords.key(KIND, "", receiverType);
   }
 
-  /** Returns whether the record holds a message, rather than an acknowledgement with the same key. */
+  /**
+   * Returns whether the record holds a message, rather than an acknowledgement with the same key.
+   */
   public static boolean isMessage(Record record) {
     return record.headers().get(0).key().equals(KeepFromHeader.KEEP_ALL);
   }
 
-  /** Returns the queues of the receiving type that the record key names, creating them if necessary. */
+  /**
+   * Returns the queues of the receiving type that the record key names, creating them if necessary.
+   */
   Target targetOf(ByteBuffer key) {
     Target target = targets.get(key);
     if (target == null) {
@@ -129,17 +138,21 @@ List<Queue<Entry>> queues() { return queues; }
     return targets.values();
   }
 
-  /** Applies a committed record, which either adds a message or removes acknowledged or discarded messages. */
+  /**
+   * Applies a committed record, which either adds a message or removes acknowledged or discarded
+   * messages.
+   */
   public void apply(Record record) {
     Target target = targetOf(record.requireKey());
     if (isMessage(record)) {
       add(target, record);
       return;
     }
-    List<Long> firsts = new FieldReader(record.requireValue()).list(FieldReader::number);
-    target.spreadOver(firsts.size());
-    for (int i = 0; i < firsts.size(); i++) {
-      removeBelow(target.queues.get(i), firsts.get(i));
+    List<Long> firstPendingOffsets =
+        new FieldReader(record.requireValue()).readList(FieldReader::readVarlong);
+    target.repartition(firstPendingOffsets.size());
+    for (int i = 0; i < firstPendingOffsets.size(); i++) {
+      removeBelow(target.queues.get(i), firstPendingOffsets.get(i));
     }
   }
 
@@ -152,8 +165,8 @@ List<Queue<Entry>> queues() { return queues; }
     return target.add(
         new Entry(
             message.offset(),
-            envelope.from().hashCode(),
-            envelope.to().hashCode(),
+            envelope.senderId().hashCode(),
+            envelope.receiverId().hashCode(),
             bytes,
             message.timestamp()));
   }
@@ -171,31 +184,35 @@ List<Queue<Entry>> queues() { return queues; }
   }
 
   /** Appends the offset of the oldest pending message for each receiving partition. */
-  void appendAcknowledgement(Target target, long applied, ReplicatedStateLog log) {
-    List<Long> firsts =
-        target.queues.stream().map(it -> it.isEmpty() ? applied : it.peek().offset()).toList();
-    appendFirsts(target, firsts, log);
+  void appendAcknowledgement(Target target, long appliedOffset, ReplicatedStateLog log) {
+    List<Long> firstPendingOffsets =
+        target.queues.stream()
+            .map(it -> it.isEmpty() ? appliedOffset : it.peek().offset())
+            .toList();
+    appendFirstPendingOffsets(target, firstPendingOffsets, log);
     log.endGroup();
   }
 
   /**
    * Appends a record that removes each receiving partition's messages below its offset in {@code
-   * firsts}, and returns the record's offset.
+   * firstPendingOffsets}, and returns the record's offset.
    */
-  static long appendFirsts(Target target, List<Long> firsts, ReplicatedStateLog log) {
+  static long appendFirstPendingOffsets(
+      Target target, List<Long> firstPendingOffsets, ReplicatedStateLog log) {
     return log.append(
         keyOf(target.type),
-        new FieldWriter().list(firsts, FieldWriter::number).toBuffer(),
-        List.of(KeepFromHeader.header(Collections.min(firsts))),
+        new FieldWriter().writeList(firstPendingOffsets, FieldWriter::writeVarlong).toBuffer(),
+        List.of(KeepFromHeader.header(Collections.min(firstPendingOffsets))),
         null);
   }
 
   /** Fails with {@code MEMORY_FULL} unless there is memory to track this many more messages. */
-  void requireRoom(long more) {
-    if (!memory.hasRoom(ENTRY_BYTES * more)) {
+  void requireMemory(long additionalMessages) {
+    if (!memory.hasRoom(ENTRY_BYTES * additionalMessages)) {
       throw new MachineFailure(
           ErrorCode.MEMORY_FULL,
-          "its partition has %s pending messages, and %s".formatted(size, memory.refusal()));
+          "its partition has %s pending messages, and %s"
+              .formatted(size, memory.rejectionMessage()));
     }
   }
 
@@ -203,11 +220,12 @@ List<Queue<Entry>> queues() { return queues; }
    * Throws before a backlog caused by timers and messages exhausts the heap. Unlike client
    * commands, these may exceed the memory limit by a third, because they must run to free memory.
    */
-  public void requireOverdraft(long backlog, String what) {
-    if (backlog >= ASSURED_BACKLOG && !memory.hasRoom(-memory.limit() / OVERDRAFT_FRACTION)) {
+  public void requireBelowHardMemoryLimit(long backlog, String backlogKind) {
+    if (backlog >= GUARANTEED_BACKLOG && !memory.hasRoom(-memory.limit() / OVERCOMMIT_DIVISOR)) {
       throw new MachineFailure(
           ErrorCode.MEMORY_FULL,
-          "its partition has %s %s messages, and %s".formatted(backlog, what, memory.refusal()));
+          "its partition has %s %s messages, and %s"
+              .formatted(backlog, backlogKind, memory.rejectionMessage()));
     }
   }
 
@@ -215,16 +233,16 @@ List<Queue<Entry>> queues() { return queues; }
    * Maps the offsets of a state machine's pending messages to their receiving types. The result may
    * include messages from another state machine whose ID has the same hash.
    */
-  public Map<Long, String> sentBy(String id, int max) {
-    Map<Long, String> found = new TreeMap<>();
+  public Map<Long, String> findSentBy(String machineId, int maxMessages) {
+    Map<Long, String> typesByOffset = new TreeMap<>();
     for (Target target : targets()) {
       target.queues.stream()
           .flatMap(Queue::stream)
-          .filter(it -> it.from() == id.hashCode())
-          .limit((long) max - found.size())
-          .forEach(it -> found.put(it.offset(), target.type));
+          .filter(it -> it.senderHash() == machineId.hashCode())
+          .limit((long) maxMessages - typesByOffset.size())
+          .forEach(it -> typesByOffset.put(it.offset(), target.type));
     }
-    return found;
+    return typesByOffset;
   }
 
   long oldestAgeMs(long nowMs) {
@@ -239,38 +257,38 @@ List<Queue<Entry>> queues() { return queues; }
   }
 
   public void writeCheckpoint(CheckpointWriter out) {
-    out.fields.number(targets.size());
+    out.fields.writeVarlong(targets.size());
     for (Target target : targets()) {
-      out.fields.text(target.type);
+      out.fields.writeString(target.type);
       List<Entry> entries =
           target.queues.stream()
               .flatMap(Queue::stream)
               .sorted(Comparator.comparingLong(Entry::offset))
               .toList();
-      out.bulk.list(
+      out.bulk.writeList(
           entries,
           (to, it) ->
-              to.number(it.offset())
-                  .number(it.from())
-                  .number(it.to())
-                  .number(it.bytes())
-                  .number(it.sentMs()));
+              to.writeVarlong(it.offset())
+                  .writeVarlong(it.senderHash())
+                  .writeVarlong(it.receiverHash())
+                  .writeVarlong(it.bytes())
+                  .writeVarlong(it.sentMs()));
     }
   }
 
   public void readCheckpoint(CheckpointReader in) {
-    for (long left = in.fields.number(); left > 0; left--) {
-      Target target = targetOf(keyOf(in.fields.text()));
+    for (long remaining = in.fields.readVarlong(); remaining > 0; remaining--) {
+      Target target = targetOf(keyOf(in.fields.readString()));
       in.readBulkList(
           memory,
           it -> {
             target.add(
                 new Entry(
-                    it.number(),
-                    (int) it.number(),
-                    (int) it.number(),
-                    (int) it.number(),
-                    it.number()));
+                    it.readVarlong(),
+                    (int) it.readVarlong(),
+                    (int) it.readVarlong(),
+                    (int) it.readVarlong(),
+                    it.readVarlong()));
             size++;
             memory.add(ENTRY_BYTES);
           });

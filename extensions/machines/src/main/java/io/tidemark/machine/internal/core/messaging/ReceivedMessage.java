@@ -11,18 +11,18 @@ import java.util.UUID;
  * A message from another state machine, together with what the receiving partition must know about
  * the sender to address a reply.
  *
- * @param type the name of the sending state machine's type
- * @param asker a hash of the sender's topic ID. The reply carries it back, so that a type that was
- *     deleted and recreated does not receive its predecessor's replies
+ * @param senderType the name of the sending state machine's type
+ * @param senderTopicHash a hash of the sender's topic ID. The reply carries it back, so that a type
+ *     that was deleted and recreated does not receive its predecessor's replies
  * @param envelope the message, with the IDs of its sender and receiver
  */
-public record ReceivedMessage(String type, long asker, MessageEnvelope envelope) {
+public record ReceivedMessage(String senderType, long senderTopicHash, MessageEnvelope envelope) {
   /** Returns whether this is a reply to a removed type that had the same name as the receiver's. */
-  public boolean isStray(UUID topic) {
+  public boolean isReplyToRemovedType(UUID topicId) {
     Payload command = envelope.payload();
-    return ResultCommand.isOne(command)
-        && MachineFailure.parsed(() -> ResultCommand.askerIn(command))
-            != ResultCommand.askerOf(topic);
+    return ResultCommand.isResultCommand(command)
+        && MachineFailure.parseRequest(() -> ResultCommand.readRequesterTopicHash(command))
+            != ResultCommand.topicHashOf(topicId);
   }
 
   /**
@@ -30,8 +30,9 @@ public record ReceivedMessage(String type, long asker, MessageEnvelope envelope)
    *
    * @param receiverType the type of the state machine that has received the request
    */
-  public MachineLogic.Message answer(String receiverType, Payload reply) {
-    Payload result = new ResultCommand(asker, receiverType, envelope.payload(), reply).toCommand();
-    return new MachineLogic.Message(type, envelope.from(), result, false);
+  public MachineLogic.Message newResponse(String receiverType, Payload reply) {
+    Payload result =
+        new ResultCommand(senderTopicHash, receiverType, envelope.payload(), reply).toCommand();
+    return new MachineLogic.Message(senderType, envelope.senderId(), result, false);
   }
 }

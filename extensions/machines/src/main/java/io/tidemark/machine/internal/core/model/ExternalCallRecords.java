@@ -1,6 +1,7 @@
 package io.tidemark.machine.internal.core.model;
 
 import static io.tidemark.internal.time.Deadlines.NEVER;
+
 import io.tidemark.machine.internal.core.call.ExternalCallEnding;
 import io.tidemark.machine.internal.core.call.ExternalCallPolicy;
 import io.tidemark.machine.internal.core.call.ExternalCallProgress;
@@ -23,48 +24,54 @@ import java.util.UUID;
  * handler is retried. One tombstone therefore ends a call at any stage (E9).
  */
 public final class ExternalCallRecords {
-  private static final String PREFIX = "tidemark.call.";
+  private static final String KEY_PREFIX = "tidemark.call.";
 
-  /** The maximum length of a call's key. It leaves room for the prefix, so that the full key still fits into an operator's request to retry or discard the call. */
+  /**
+   * The maximum length of a call's key. It leaves room for the prefix, so that the full key still
+   * fits into an operator's request to retry or discard the call.
+   */
   private static final int MAX_KEY_LENGTH = 900;
 
   /** The prefix of the stored type name of a call whose result the state machine does not need. */
-  private static final String ONE_WAY = "one-way ";
+  private static final String ONE_WAY_TYPE_PREFIX = "one-way ";
 
   /** Starts the keys that the runtime generates for calls without a name. */
-  private static final String GENERATED = "#";
+  private static final String GENERATED_KEY_PREFIX = "#";
 
   private ExternalCallRecords() {}
 
-  /** Returns the key that the application has chosen for a call, or throws an {@link IllegalArgumentException} if the key is invalid. */
-  public static String checked(String key) {
-    if (key.startsWith(GENERATED)) {
+  /**
+   * Returns the key that the application has chosen for a call, or throws an {@link
+   * IllegalArgumentException} if the key is invalid.
+   */
+  public static String validateKey(String key) {
+    if (key.startsWith(GENERATED_KEY_PREFIX)) {
       throw new IllegalArgumentException(
           "the key '%.50s' of an external call must not start with '#', which is reserved for generated keys"
               .formatted(key));
     }
-    return MachineCall.checked("key of an external call", key, MAX_KEY_LENGTH);
+    return MachineCall.validateKeyPart("key of an external call", key, MAX_KEY_LENGTH);
   }
 
   /** Returns whether the timer with this key holds an external call or its outcome. */
-  public static boolean isKey(String timerKey) {
-    return timerKey.startsWith(PREFIX);
+  public static boolean isCallKey(String timerKey) {
+    return timerKey.startsWith(KEY_PREFIX);
   }
 
   /** Returns whether the timer key belongs to a call for which the application chose no key. */
-  public static boolean isGenerated(String timerKey) {
-    return timerKey.startsWith(PREFIX + GENERATED);
+  public static boolean isGeneratedKey(String timerKey) {
+    return timerKey.startsWith(KEY_PREFIX + GENERATED_KEY_PREFIX);
   }
 
   /** Returns whether the record key of a timer belongs to an external call. */
-  public static boolean isRecordKey(ByteBuffer key) {
-    String text = MachineRecords.text(key);
-    return text.startsWith(PREFIX, text.lastIndexOf(0) + 1);
+  public static boolean isCallRecordKey(ByteBuffer key) {
+    String text = MachineRecords.decodeUtf8(key);
+    return text.startsWith(KEY_PREFIX, text.lastIndexOf(0) + 1);
   }
 
   /** Returns the call's key without the reserved prefix. */
-  public static String keyOf(String timerKey) {
-    return timerKey.substring(PREFIX.length());
+  public static String callKeyOf(String timerKey) {
+    return timerKey.substring(KEY_PREFIX.length());
   }
 
   /**
@@ -75,24 +82,29 @@ public final class ExternalCallRecords {
    * @param origin identifies the cluster and the partition
    */
   public static List<TimerRecord> of(
-      List<ExternalCallAction> calls, MachineLogic.Context step, String origin, long nowMs) {
+      List<ExternalCallAction> calls, MachineLogic.Context context, String origin, long nowMs) {
     List<TimerRecord> records = new ArrayList<>(calls.size());
     for (ExternalCallAction call : calls) {
-      String unique =
-          GENERATED + Long.toString(step.revision(), Character.MAX_RADIX) + "-" + records.size();
+      String generatedKey =
+          GENERATED_KEY_PREFIX
+              + Long.toString(context.revision(), Character.MAX_RADIX)
+              + "-"
+              + records.size();
       Payload request = call.request();
       if (request != null && !call.wantsResult()) {
-        request = new Payload(ONE_WAY + request.type(), request.bytes());
+        request = new Payload(ONE_WAY_TYPE_PREFIX + request.type(), request.bytes());
       }
-      String key = call.key().isEmpty() ? unique : call.key();
-var timer = MachineLogic.Timer.immediate(PREFIX + key, request);
+      String key = call.key().isEmpty() ? generatedKey : call.key();
+      var timer = MachineLogic.Timer.immediate(KEY_PREFIX + key, request);
       if (request == null) {
         records.add(
-            new TimerRecord(step.machineId(), timer, nowMs, null, ExternalCallEnding.CANCELLED));
+            new TimerRecord(context.machineId(), timer, nowMs, null, ExternalCallEnding.CANCELLED));
       } else {
-        UUID id = UUID.nameUUIDFromBytes((origin + unique).getBytes(StandardCharsets.UTF_8));
+        UUID callId =
+            UUID.nameUUIDFromBytes((origin + generatedKey).getBytes(StandardCharsets.UTF_8));
         records.add(
-            new TimerRecord(step.machineId(), timer, nowMs, ExternalCallProgress.ofNew(id), null));
+            new TimerRecord(
+                context.machineId(), timer, nowMs, ExternalCallProgress.ofNew(callId), null));
       }
     }
     return records;
@@ -107,21 +119,27 @@ var timer = MachineLogic.Timer.immediate(PREFIX + key, request);
   public static TimerRecord afterFailure(
       TimerRecord call, long offset, StoredFailure failure, ExternalCallPolicy policy, long nowMs) {
     ExternalCallProgress before = call.requireProgress();
-    long retryAtMs = failure.isFinal() ? NEVER : nowMs + policy.backoffMs(failure.attempts(), offset + nowMs);
-var after =
+    long retryAtMs =
+        failure.isFinal() ? NEVER : nowMs + policy.backoffMs(failure.attempts(), offset + nowMs);
+    var after =
         new ExternalCallProgress(
-            before.id(),
+            before.callId(),
             before.hasFailed() ? before.firstOffset() : offset,
             before.hasFailed() ? before.createdMs() : call.startedMs(),
             retryAtMs,
             failure);
-    return new TimerRecord(call.id(), call.timer(), nowMs, after, null);
+    return new TimerRecord(call.machineId(), call.timer(), nowMs, after, null);
   }
 
-  /** Returns whether the record holds a pending external call, rather than an ordinary timer, a tombstone or a call's outcome. */
+  /**
+   * Returns whether the record holds a pending external call, rather than an ordinary timer, a
+   * tombstone or a call's outcome.
+   */
   public static boolean isCall(TimerRecord record) {
     Payload command = record.timer().command();
-    return isKey(record.timer().key()) && command != null && !ResultCommand.isOne(command);
+    return isCallKey(record.timer().key())
+        && command != null
+        && !ResultCommand.isResultCommand(command);
   }
 
   /** Decodes the external call in a record for which {@link #isCall} is true. */
@@ -130,10 +148,10 @@ var after =
       throw new IllegalStateException("the timer record must hold an external call");
     }
     Payload stored = record.requireCommand();
-    boolean isOneWay = stored.type().startsWith(ONE_WAY);
-    String type = stored.type().substring(isOneWay ? ONE_WAY.length() : 0);
+    boolean isOneWay = stored.type().startsWith(ONE_WAY_TYPE_PREFIX);
+    String type = stored.type().substring(isOneWay ? ONE_WAY_TYPE_PREFIX.length() : 0);
     return new ExternalCallAction(
-        keyOf(record.timer().key()), new Payload(type, stored.bytes()), !isOneWay);
+        callKeyOf(record.timer().key()), new Payload(type, stored.bytes()), !isOneWay);
   }
 
   /**
@@ -141,16 +159,19 @@ var after =
    *
    * @param call the record of the call, or of its result if the result handler has failed
    */
-  public static TimerRecord resultOf(TimerRecord call, Payload reply, long nowMs) {
+  public static TimerRecord resultTimerOf(TimerRecord call, Payload reply, long nowMs) {
     Payload request =
-        isCall(call) ? callOf(call).requireRequest() : ResultCommand.of(call.requireCommand()).request();
-    Payload result = new ResultCommand(0, ResultCommand.OUTSIDE, request, reply).toCommand();
+        isCall(call)
+            ? callOf(call).requireRequest()
+            : ResultCommand.decode(call.requireCommand()).request();
+    Payload result =
+        new ResultCommand(0, ResultCommand.EXTERNAL_RESPONDER, request, reply).toCommand();
     // The last failure is left out, because there may be no room for it beside the reply.
     return new TimerRecord(
-        call.id(),
+        call.machineId(),
         MachineLogic.Timer.immediate(call.timer().key(), result),
         nowMs,
-        ExternalCallProgress.ofNew(call.requireProgress().id()),
+        ExternalCallProgress.ofNew(call.requireProgress().callId()),
         null);
   }
 }

@@ -22,27 +22,31 @@ public record MachineCall(MachineOperation operation, String id, String key, Pay
   }
 
   /**
-   * Validates and returns a string that becomes part of a log record's key, such as a state machine's ID.
+   * Validates and returns a string that becomes part of a log record's key, such as a state
+   * machine's ID.
    *
-   * @param what names the string in the error message
-   * @throws IllegalArgumentException if the string is empty, is too long, or contains U+0000 or an unpaired surrogate
+   * @param description names the string in the error message
+   * @throws IllegalArgumentException if the string is empty, is too long, or contains U+0000 or an
+   *     unpaired surrogate
    */
-  public static String checked(String what, String text) {
-    return checked(what, text, MAX_LENGTH);
+  public static String validateKeyPart(String description, String text) {
+    return validateKeyPart(description, text, MAX_LENGTH);
   }
 
-  static String checked(String what, String text, int maxLength) {
+  static String validateKeyPart(String description, String text, int maxLength) {
     boolean isValid = !text.isEmpty() && text.length() <= maxLength;
     for (int i = 0; isValid && i < text.length(); ) {
-      int point = text.codePointAt(i);
+      int codePoint = text.codePointAt(i);
       // UTF-8 cannot encode an unpaired surrogate, so different strings could get the same key.
-      isValid = point != 0 && (point < Character.MIN_SURROGATE || point > Character.MAX_SURROGATE);
-      i += Character.charCount(point);
+      isValid =
+          codePoint != 0
+              && (codePoint < Character.MIN_SURROGATE || codePoint > Character.MAX_SURROGATE);
+      i += Character.charCount(codePoint);
     }
     if (!isValid) {
       throw new IllegalArgumentException(
           "invalid %s '%.50s'; allowed: 1 to %s characters of Unicode, except for U+0000"
-              .formatted(what, text, maxLength));
+              .formatted(description, text, maxLength));
     }
     return text;
   }
@@ -51,19 +55,20 @@ public record MachineCall(MachineOperation operation, String id, String key, Pay
    * Returns the partition that stores a state machine. This mapping must never change, or existing
    * states would no longer be found.
    */
-  public static int partitionOf(String id, int partitions) {
-    return partitionOfHash(id.hashCode(), partitions);
+  public static int partitionOf(String machineId, int partitionCount) {
+    return partitionOfHash(machineId.hashCode(), partitionCount);
   }
 
   /** Returns the partition that stores the state machine whose ID has the given hash code. */
-  public static int partitionOfHash(int hash, int partitions) {
-    return Math.floorMod((hash * 0x9E3779B9) >>> 8, partitions);
+  public static int partitionOfHash(int hash, int partitionCount) {
+    return Math.floorMod((hash * 0x9E3779B9) >>> 8, partitionCount);
   }
 
   public ByteBuffer encode() {
     // Four numbers precede the message, and each usually takes one byte.
-    int bytes = 4 + id.length() + key.length() + message.usualBytes();
-    return message.end(operation.writeTo(new FieldWriter(bytes)).text(id).text(key));
+    int bytes = 4 + id.length() + key.length() + message.estimatedBytes();
+    return message.writeAsLastField(
+        operation.writeTo(new FieldWriter(bytes)).writeString(id).writeString(key));
   }
 
   /**
@@ -74,14 +79,14 @@ public record MachineCall(MachineOperation operation, String id, String key, Pay
   public static MachineCall decode(ByteBuffer bytes) {
     FieldReader in = new FieldReader(bytes);
     MachineOperation operation = MachineOperation.readFrom(in);
-    String id = checked("machine ID", in.text());
-    String key = in.text();
+    String id = validateKeyPart("machine ID", in.readString());
+    String key = in.readString();
     Payload message = Payload.read(in);
-    if (ResultCommand.isOne(message)) {
+    if (ResultCommand.isResultCommand(message)) {
       throw new IllegalArgumentException(
           "a client cannot send the result of a message or an external call");
     }
     return new MachineCall(
-        operation, id, key.isEmpty() ? key : checked("idempotency key", key), message);
+        operation, id, key.isEmpty() ? key : validateKeyPart("idempotency key", key), message);
   }
 }

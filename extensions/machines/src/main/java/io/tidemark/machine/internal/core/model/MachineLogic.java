@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.core.model;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.machine.internal.core.call.ExternalCallPolicy;
 import io.tidemark.machine.internal.core.call.ExternalCallProgress;
 import io.tidemark.machine.internal.reflect.ValueConverters;
@@ -9,6 +8,7 @@ import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The interface through which the runtime calls an application's handlers for one state machine
@@ -35,35 +35,43 @@ public interface MachineLogic<S> {
    * @param atMs that time in milliseconds since the epoch, or −1 if the timer has a delay
    */
   record Timer(String key, @Nullable Payload command, long delayMs, long atMs) {
-/** Returns a timer that is due as soon as it is committed. */
-static Timer immediate(String key, @Nullable Payload command) { return new Timer(key, command, /* delayMs= */ 0, /* atMs= */ -1); }
-}
+    /** Returns a timer that is due as soon as it is committed. */
+    static Timer immediate(String key, @Nullable Payload command) {
+      return new Timer(key, command, /* delayMs= */ 0, /* atMs= */ -1);
+    }
+  }
 
   /**
    * A command for another state machine.
    *
    * @param command the command, serialized with the codec of the receiver's type
    */
-  record Message(String type, String id, Payload command, boolean wantsResult) {}
+  record Message(String receiverType, String receiverId, Payload command, boolean wantsResult) {}
 
   /**
    * Starts or cancels an external call.
    *
-   * @param key identifies the call within its state machine, or is empty if the runtime generates the key
+   * @param key identifies the call within its state machine, or is empty if the runtime generates
+   *     the key
    * @param request the serialized request, or null to cancel the call
    */
   record ExternalCallAction(String key, @Nullable Payload request, boolean wantsResult) {
-/** Returns the request of an action that is known to start a call. */
-public Payload requireRequest() {
-if (request == null) { throw new IllegalStateException("the cancellation of an external call has no request"); }
-return request;
-}
-}
+    /** Returns the request of an action that is known to start a call. */
+    public Payload requireRequest() {
+      if (request == null) {
+        throw new IllegalStateException("the cancellation of an external call has no request");
+      }
+      return request;
+    }
+  }
 
   /** A class of external calls, whose attempts share a concurrency limit on each node (E11). */
   record CallClass(String name, ExternalCallPolicy policy) {}
 
-  /** The effects of a command. The runtime applies the events, and then computes the reply from the new state. */
+  /**
+   * The effects of a command. The runtime applies the events, and then computes the reply from the
+   * new state.
+   */
   record Decision<S>(
       List<Payload> events,
       List<Timer> timers,
@@ -88,12 +96,18 @@ return request;
     return "";
   }
 
-  /** Returns the application's custom serialization functions. The runtime does not use reflection on the classes that they cover. */
+  /**
+   * Returns the application's custom serialization functions. The runtime does not use reflection
+   * on the classes that they cover.
+   */
   default ValueConverters converters() {
     return ValueConverters.NONE;
   }
 
-  /** Returns, by the name of each list (secondary index), the condition that a state must meet to be listed (E12). */
+  /**
+   * Returns, by the name of each list (secondary index), the condition that a state must meet to be
+   * listed (E12).
+   */
   default Map<String, Predicate<? super S>> lists() {
     return Map.of();
   }
@@ -110,9 +124,12 @@ return request;
     throw new UnreadablePayloadException("type '%s' has no operator commands".formatted(name()));
   }
 
-  /** Returns whether the snapshot holds the empty (initial) state of this release, or a state that the application has declared as the empty state of an earlier release. */
-  default boolean wasEmpty(Payload snapshot) {
-    return matches(empty(), snapshot);
+  /**
+   * Returns whether the snapshot holds the empty (initial) state of this release, or a state that
+   * the application has declared as the empty state of an earlier release.
+   */
+  default boolean isCurrentOrFormerEmptyState(Payload snapshot) {
+    return matchesSnapshot(empty(), snapshot);
   }
 
   /**
@@ -125,7 +142,7 @@ return request;
   }
 
   /** Deserializes a command, a query or a {@link ResultCommand}, without running a handler. */
-  Object decodeCall(Payload call);
+  Object decodeCall(Payload request);
 
   /**
    * Runs the command handler, and returns its effects without applying them.
@@ -147,10 +164,10 @@ return request;
    *
    * @return an action that cancels the attempt, if that is possible
    */
-  default Runnable attempt(
+  default Runnable attemptExternalCall(
       ExternalCallAction call,
       ExternalCallProgress progress,
-      BiConsumer<@Nullable Payload, @Nullable Throwable> outcome) {
+      BiConsumer<@Nullable Payload, @Nullable Throwable> onOutcome) {
     throw new UnreadablePayloadException("type '%s' makes no external calls".formatted(name()));
   }
 
@@ -175,5 +192,5 @@ return request;
   S restore(Payload snapshot);
 
   /** Returns whether the state that is serialized in the snapshot equals the given state. */
-  boolean matches(S state, Payload snapshot);
+  boolean matchesSnapshot(S state, Payload snapshot);
 }

@@ -1,11 +1,11 @@
 package io.tidemark.machine.internal.core.model;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import java.nio.ByteBuffer;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The wire format of the response to a state machine command or query: either a serialized reply or
@@ -19,28 +19,32 @@ import java.util.List;
 public record MachineReply(
     ErrorCode error, @Nullable Payload value, String reason, List<SerializedThrowable> thrown) {
   /** Returns the serialized reply of a request that is known to have succeeded. */
-public Payload requireValue() {
-if (value == null) { throw new IllegalStateException("a reply with the error " + error + " has no value"); }
-return value;
-}
-
-public static ByteBuffer of(Payload value) {
-    return value.end(new FieldWriter(1 + value.usualBytes()).number(ErrorCode.NONE.code()));
+  public Payload requireValue() {
+    if (value == null) {
+      throw new IllegalStateException("a reply with the error " + error + " has no value");
+    }
+    return value;
   }
 
-  static ByteBuffer failed(ErrorCode error, String reason, List<SerializedThrowable> thrown) {
+  public static ByteBuffer encodeSuccess(Payload value) {
+    return value.writeAsLastField(
+        new FieldWriter(1 + value.estimatedBytes()).writeVarlong(ErrorCode.NONE.code()));
+  }
+
+  static ByteBuffer encodeFailure(
+      ErrorCode error, String reason, List<SerializedThrowable> thrown) {
     return new FieldWriter()
-        .number(error.code())
-        .text("%.2000s".formatted(reason))
-        .list(thrown, SerializedThrowable::write)
+        .writeVarlong(error.code())
+        .writeString("%.2000s".formatted(reason))
+        .writeList(thrown, SerializedThrowable::write)
         .toBuffer();
   }
 
   public static MachineReply decode(ByteBuffer bytes) {
     FieldReader in = new FieldReader(bytes);
-    ErrorCode error = ErrorCode.of((short) in.number());
+    ErrorCode error = ErrorCode.of((short) in.readVarlong());
     return error == ErrorCode.NONE
         ? new MachineReply(error, Payload.read(in), "", List.of())
-        : new MachineReply(error, null, in.text(), in.list(SerializedThrowable::read));
+        : new MachineReply(error, null, in.readString(), in.readList(SerializedThrowable::read));
   }
 }

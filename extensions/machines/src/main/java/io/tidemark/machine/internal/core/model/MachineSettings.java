@@ -28,29 +28,36 @@ public record MachineSettings(
   public static final int MAX_KEY_HASH_BITS = 44;
 
   public static final MachineSettings DEFAULT =
-      new MachineSettings(/* version= */ 1, /* maxInMemory= */ Integer.MAX_VALUE, /* idempotencyMs= */ DAYS.toMillis(1), /* snapshotBytes= */ 4 << 10, /* chunkBytes= */ 128 << 10, MAX_KEY_HASH_BITS);
+      new MachineSettings(
+          /* version= */ 1,
+          /* maxInMemory= */ Integer.MAX_VALUE,
+          /* idempotencyMs= */ DAYS.toMillis(1),
+          /* snapshotBytes= */ 4 << 10,
+          /* chunkBytes= */ 128 << 10,
+          MAX_KEY_HASH_BITS);
 
-  public MachineSettings withVersion(int other) {
+  public MachineSettings withVersion(int newVersion) {
     return new MachineSettings(
-        other, maxInMemory, idempotencyMs, snapshotBytes, chunkBytes, keyHashBits);
+        newVersion, maxInMemory, idempotencyMs, snapshotBytes, chunkBytes, keyHashBits);
   }
 
-  public MachineSettings withMaxInMemory(int other) {
+  public MachineSettings withMaxInMemory(int newMaxInMemory) {
     return new MachineSettings(
-        version, other, idempotencyMs, snapshotBytes, chunkBytes, keyHashBits);
+        version, newMaxInMemory, idempotencyMs, snapshotBytes, chunkBytes, keyHashBits);
   }
 
-  public MachineSettings withIdempotencyMs(long other) {
-    return new MachineSettings(version, maxInMemory, other, snapshotBytes, chunkBytes, keyHashBits);
+  public MachineSettings withIdempotencyMs(long newIdempotencyMs) {
+    return new MachineSettings(
+        version, maxInMemory, newIdempotencyMs, snapshotBytes, chunkBytes, keyHashBits);
   }
 
-  public MachineSettings withKeyHashBits(int other) {
+  public MachineSettings withKeyHashBits(int newKeyHashBits) {
     return new MachineSettings(
-        version, maxInMemory, idempotencyMs, snapshotBytes, chunkBytes, other);
+        version, maxInMemory, idempotencyMs, snapshotBytes, chunkBytes, newKeyHashBits);
   }
 
-  public MachineSettings withSnapshots(int afterBytes, int inChunksOf) {
+  public MachineSettings withSnapshots(int newSnapshotBytes, int newChunkBytes) {
     return new MachineSettings(
-        version, maxInMemory, idempotencyMs, afterBytes, inChunksOf, keyHashBits);
+        version, maxInMemory, idempotencyMs, newSnapshotBytes, newChunkBytes, keyHashBits);
   }
 }

@@ -1,11 +1,11 @@
 package io.tidemark.machine.internal.core.model;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.protocol.MachineOperation;
 import java.nio.ByteBuffer;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the dashboard and the command line show about one state machine: its state, its pending
@@ -36,10 +36,10 @@ public record MachineView(
   /**
    * Where a page of the timeline begins.
    *
-   * @param link the offset of the page's newest event or snapshot; −1 if there is none
-   * @param before the page has only records below this offset
+   * @param linkedOffset the offset of the page's newest event or snapshot; −1 if there is none
+   * @param endOffset the page has only records below this offset
    */
-  public record Cursor(long link, long before) {
+  public record Cursor(long linkedOffset, long endOffset) {
     public static final Cursor NEWEST = new Cursor(Long.MAX_VALUE, Long.MAX_VALUE);
 
     /** Parses the result of {@link #toString}, and returns null for any other text. */
@@ -52,7 +52,7 @@ public record MachineView(
 
     @Override
     public String toString() {
-      return before + "_" + link;
+      return endOffset + "_" + linkedOffset;
     }
   }
 
@@ -76,20 +76,33 @@ public record MachineView(
       return new Entry(timeMs, kind, action, otherType, otherId, type, text);
     }
 
-    /** Returns a copy that names the other state machine, which has sent or received the message. */
-    public Entry with(String peerType, String peerId) {
+    /**
+     * Returns a copy that names the other state machine, which has sent or received the message.
+     */
+    public Entry withPeer(String peerType, String peerId) {
       return new Entry(timeMs, kind, action, peerType, peerId, type, value);
     }
 
     public ByteBuffer encode() {
-      FieldWriter out = new FieldWriter().number(timeMs).text(kind).text(action);
-      return out.text(otherType).text(otherId).text(type).text(value).toBuffer();
+      FieldWriter out =
+          new FieldWriter().writeVarlong(timeMs).writeString(kind).writeString(action);
+      return out.writeString(otherType)
+          .writeString(otherId)
+          .writeString(type)
+          .writeString(value)
+          .toBuffer();
     }
 
-    static Entry read(FieldReader all) {
-      FieldReader in = new FieldReader(all.bytes());
+    static Entry read(FieldReader outer) {
+      FieldReader in = new FieldReader(outer.readBytes());
       return new Entry(
-          in.number(), in.text(), in.text(), in.text(), in.text(), in.text(), in.text());
+          in.readVarlong(),
+          in.readString(),
+          in.readString(),
+          in.readString(),
+          in.readString(),
+          in.readString(),
+          in.readString());
     }
   }
 
@@ -110,21 +123,37 @@ public record MachineView(
       String value,
       Progress progress) {
     public ByteBuffer encode() {
-      FieldWriter out = new FieldWriter().text(name).text(key).text(otherType).text(otherId);
-      out.text(type).text(value).number(progress.sinceMs).number(progress.dueMs);
-      return out.number(progress.attempts).text(progress.reason).text(progress.trace).toBuffer();
+      FieldWriter out =
+          new FieldWriter()
+              .writeString(name)
+              .writeString(key)
+              .writeString(otherType)
+              .writeString(otherId);
+      out.writeString(type)
+          .writeString(value)
+          .writeVarlong(progress.sinceMs)
+          .writeVarlong(progress.dueMs);
+      return out.writeVarlong(progress.attempts)
+          .writeString(progress.reason)
+          .writeString(progress.trace)
+          .toBuffer();
     }
 
-    public static Work read(FieldReader all) {
-      FieldReader in = new FieldReader(all.bytes());
+    public static Work read(FieldReader outer) {
+      FieldReader in = new FieldReader(outer.readBytes());
       return new Work(
-          in.text(),
-          in.text(),
-          in.text(),
-          in.text(),
-          in.text(),
-          in.text(),
-          new Progress(in.number(), in.number(), in.number(), in.text(), in.text()));
+          in.readString(),
+          in.readString(),
+          in.readString(),
+          in.readString(),
+          in.readString(),
+          in.readString(),
+          new Progress(
+              in.readVarlong(),
+              in.readVarlong(),
+              in.readVarlong(),
+              in.readString(),
+              in.readString()));
     }
   }
 
@@ -138,33 +167,49 @@ public record MachineView(
    * @param reason why it has failed, or waits
    */
   public record Progress(long sinceMs, long dueMs, long attempts, String reason, String trace) {
-/** Returns the progress of work that has neither failed nor a due time, and waits for the given reason. */
-public static Progress waiting(String reason) { return new Progress(/* sinceMs= */ -1, /* dueMs= */ -1, /* attempts= */ 0, reason, /* trace= */ ""); }
-}
+    /**
+     * Returns the progress of work that has neither failed nor a due time, and waits for the given
+     * reason.
+     */
+    public static Progress waiting(String reason) {
+      return new Progress(
+          /* sinceMs= */ -1, /* dueMs= */ -1, /* attempts= */ 0, reason, /* trace= */ "");
+    }
+  }
 
-  /** Creates the request to inspect a state machine, with the page of its history that begins at the cursor. */
-  public static MachineCall request(String id, Cursor from) {
+  /**
+   * Creates the request to inspect a state machine, with the page of its history that begins at the
+   * cursor.
+   */
+  public static MachineCall request(String machineId, Cursor cursor) {
     Payload position =
-        new Payload("", new FieldWriter().number(from.link).number(from.before).toBuffer());
-    return new MachineCall(MachineOperation.INSPECT, id, "", position);
+        new Payload(
+            "",
+            new FieldWriter()
+                .writeVarlong(cursor.linkedOffset)
+                .writeVarlong(cursor.endOffset)
+                .toBuffer());
+    return new MachineCall(MachineOperation.INSPECT, machineId, "", position);
   }
 
   public Payload encode() {
-    FieldWriter out = new FieldWriter().text(stateType).text(state).text(problem);
-    out.list(work, (same, it) -> out.bytes(it.encode())).number(hasMoreWork ? 1 : 0);
-    out.list(timeline.entries, (same, it) -> out.bytes(it.encode()));
-    out.number(timeline.hasGaps ? 1 : 0).text(timeline.older);
+    FieldWriter out =
+        new FieldWriter().writeString(stateType).writeString(state).writeString(problem);
+    out.writeList(work, (unused, it) -> out.writeBytes(it.encode()))
+        .writeVarlong(hasMoreWork ? 1 : 0);
+    out.writeList(timeline.entries, (unused, it) -> out.writeBytes(it.encode()));
+    out.writeVarlong(timeline.hasGaps ? 1 : 0).writeString(timeline.older);
     return new Payload("", out.toBuffer());
   }
 
   public static MachineView decode(Payload reply) {
     FieldReader in = new FieldReader(reply.bytes());
     return new MachineView(
-        in.text(),
-        in.text(),
-        in.text(),
-        in.list(Work::read),
-        in.number() != 0,
-        new Timeline(in.list(Entry::read), in.number() != 0, in.text()));
+        in.readString(),
+        in.readString(),
+        in.readString(),
+        in.readList(Work::read),
+        in.readVarlong() != 0,
+        new Timeline(in.readList(Entry::read), in.readVarlong() != 0, in.readString()));
   }
 }

@@ -11,26 +11,35 @@ import java.util.List;
  * to the receiver. The leader epoch and offset of its record form the ID by which the receiver
  * detects duplicates (E2).
  *
- * @param from the ID of the sending state machine
- * @param to the ID of the receiving state machine
+ * @param senderId the ID of the sending state machine
+ * @param receiverId the ID of the receiving state machine
  */
 public record MessageEnvelope(
-    int epoch, long offset, String from, String to, Role role, Payload payload) {
+    int leaderEpoch, long offset, String senderId, String receiverId, Role role, Payload payload) {
   private static final List<Role> ROLES = List.of(Role.values());
 
-  /** The part that a message plays in an exchange. The log stores the ordinal, so add new constants at the end. */
+  /**
+   * The part that a message plays in an exchange. The log stores the ordinal, so add new constants
+   * at the end.
+   */
   public enum Role {
     /** A command whose reply is dropped. */
     COMMAND,
     /** A command whose reply returns as a result. */
     REQUEST,
     /** The reply to a request, or its failure. */
-RESULT }
+    RESULT
+  }
 
-  public ByteBuffer value() {
-    FieldWriter out = new FieldWriter(16 + from.length() + to.length() + payload.usualBytes());
-    return payload.end(
-        out.number(ROLES.indexOf(role)).number(epoch).number(offset).text(from).text(to));
+  public ByteBuffer encode() {
+    FieldWriter out =
+        new FieldWriter(16 + senderId.length() + receiverId.length() + payload.estimatedBytes());
+    return payload.writeAsLastField(
+        out.writeVarlong(ROLES.indexOf(role))
+            .writeVarlong(leaderEpoch)
+            .writeVarlong(offset)
+            .writeString(senderId)
+            .writeString(receiverId));
   }
 
   /**
@@ -40,15 +49,15 @@ RESULT }
    */
   public static MessageEnvelope read(ByteBuffer value) {
     FieldReader in = new FieldReader(value);
-    long role = in.number();
+    long role = in.readVarlong();
     if (role < 0 || role >= ROLES.size()) {
-      throw NewerFormatException.ofKind("message of a state machine", role);
+      throw NewerFormatException.unknownKind("message of a state machine", role);
     }
     return new MessageEnvelope(
-        (int) in.number(),
-        in.number(),
-        MachineCall.checked("machine ID", in.text()),
-        MachineCall.checked("machine ID", in.text()),
+        (int) in.readVarlong(),
+        in.readVarlong(),
+        MachineCall.validateKeyPart("machine ID", in.readString()),
+        MachineCall.validateKeyPart("machine ID", in.readString()),
         ROLES.get((int) role),
         Payload.read(in));
   }

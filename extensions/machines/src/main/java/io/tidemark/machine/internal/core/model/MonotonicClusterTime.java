@@ -1,9 +1,10 @@
 package io.tidemark.machine.internal.core.model;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
-import static java.util.concurrent.TimeUnit.MINUTES;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.MINUTES;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.record.Record;
@@ -28,50 +29,56 @@ import java.util.List;
  */
 public final class MonotonicClusterTime {
   public static final char KIND = 'w';
-  
 
   private static final ByteBuffer KEY = MachineRecords.key(KIND, "", "").asReadOnlyBuffer();
-  
 
   // A restart loses the time since the last logged reading. Logging this often keeps the loss to a
   // sixteenth of the shortest remaining wait, within the interval limits below.
-  private static final int CHECKPOINTS_PER_WAIT = 16;
+  private static final int READINGS_PER_WAIT = 16;
   private static final long MIN_INTERVAL_MS = SECONDS.toMillis(1);
   private static final long MAX_INTERVAL_MS = MINUTES.toMillis(1);
 
-  private final ReplicatedStateContext host;
-  /** The reading that this clock had at the local monotonic time {@link #readAt}. */
-  private long readingMs;
-  private long readAt;
-  private long checkpointMs;
-  private boolean leads;
+  private final ReplicatedStateContext context;
 
-  public MonotonicClusterTime(ReplicatedStateContext host) {
-    this.host = host;
-    this.readAt = host.now();
+  /** The reading that this clock had at the local monotonic time {@link #readAtNanos}. */
+  private long readingMs;
+
+  private long readAtNanos;
+  private long lastLoggedMs;
+  private boolean isLeader;
+
+  public MonotonicClusterTime(ReplicatedStateContext context) {
+    this.context = context;
+    this.readAtNanos = context.nowNanos();
   }
 
-  public long read() {
-    return readingMs + NANOSECONDS.toMillis(Math.max(0, host.now() - readAt));
+  public long nowMs() {
+    return readingMs + NANOSECONDS.toMillis(Math.max(0, context.nowNanos() - readAtNanos));
   }
 
   public void setLeading(boolean isLeading) {
-    leads = isLeading;
+    isLeader = isLeading;
   }
 
-  /** Sets a follower's clock to a reading from the log. That may set the clock back, which is necessary because the leader's delays count from that reading. */
-  public void applied(long ms) {
-    if (!leads) {
-      readingMs = ms;
-      readAt = host.now();
+  /**
+   * Sets a follower's clock to a reading from the log. That may set the clock back, which is
+   * necessary because the leader's delays count from that reading.
+   */
+  public void adoptLoggedReading(long loggedMs) {
+    if (!isLeader) {
+      readingMs = loggedMs;
+      readAtNanos = context.nowNanos();
     }
   }
 
-  /** Sets a follower's clock to the reading in a committed record. The leader ignores its own records. */
-  public void apply(Record checkpoint) {
-    if (!leads) {
-      checkpointMs = new FieldReader(checkpoint.requireValue()).number();
-      applied(checkpointMs);
+  /**
+   * Sets a follower's clock to the reading in a committed record. The leader ignores its own
+   * records.
+   */
+  public void apply(Record record) {
+    if (!isLeader) {
+      lastLoggedMs = new FieldReader(record.requireValue()).readVarlong();
+      adoptLoggedReading(lastLoggedMs);
     }
   }
 
@@ -79,15 +86,15 @@ public final class MonotonicClusterTime {
    * Appends the clock's reading to the log if it is time to. The readings in the records of timers
    * and idempotency keys are not enough, because compaction may remove them.
    *
-   * @param dueMs the earliest deadline on this clock, or {@code NEVER}, in which case nothing is
-   *     written
+   * @param nextDeadlineMs the earliest deadline on this clock, or {@code NEVER}, in which case
+   *     nothing is written
    */
-  public void checkpointIfDue(long dueMs, ReplicatedStateLog log) {
-    long now = read();
-    long interval = Math.max(MIN_INTERVAL_MS, (dueMs - now) / CHECKPOINTS_PER_WAIT);
-    if (dueMs != NEVER && now - checkpointMs >= Math.min(interval, MAX_INTERVAL_MS)) {
-      checkpointMs = now;
-      log.append(KEY, new FieldWriter().number(now).toBuffer(), List.of(), null);
+  public void logReadingIfDue(long nextDeadlineMs, ReplicatedStateLog log) {
+    long nowMs = nowMs();
+    long intervalMs = Math.max(MIN_INTERVAL_MS, (nextDeadlineMs - nowMs) / READINGS_PER_WAIT);
+    if (nextDeadlineMs != NEVER && nowMs - lastLoggedMs >= Math.min(intervalMs, MAX_INTERVAL_MS)) {
+      lastLoggedMs = nowMs;
+      log.append(KEY, new FieldWriter().writeVarlong(nowMs).toBuffer(), List.of(), null);
       log.endGroup();
     }
   }
@@ -96,11 +103,11 @@ public final class MonotonicClusterTime {
    * Saves the reading in the replica's checkpoint file. The time until the restart does not count.
    */
   public void writeCheckpoint(CheckpointWriter out) {
-    out.fields.number(read()).number(checkpointMs);
+    out.fields.writeVarlong(nowMs()).writeVarlong(lastLoggedMs);
   }
 
   public void readCheckpoint(CheckpointReader in) {
-    applied(in.fields.number());
-    checkpointMs = in.fields.number();
+    adoptLoggedReading(in.fields.readVarlong());
+    lastLoggedMs = in.fields.readVarlong();
   }
 }

@@ -26,13 +26,17 @@ public record ParkedWorkEntry(String id, String key, String command, long attemp
    * Returns the key that operators see. For an external call it includes the record's offset, so
    * that a late discard cannot hit a newer call or result under the same key.
    */
-  public static String shownKey(String timerKey, long offset) {
-    return ExternalCallRecords.isKey(timerKey) ? timerKey + "@" + offset : timerKey;
+  public static String displayKey(String timerKey, long offset) {
+    return ExternalCallRecords.isCallKey(timerKey) ? timerKey + "@" + offset : timerKey;
   }
 
-  /** Returns the key that operators see for the work in this record. An external call is written again after each failed attempt, but keeps the key of its first record, so that an operator's request does not race with the retries. */
-  public static String shownKey(TimerRecord work, long offset) {
-    return shownKey(
+  /**
+   * Returns the key that operators see for the work in this record. An external call is written
+   * again after each failed attempt, but keeps the key of its first record, so that an operator's
+   * request does not race with the retries.
+   */
+  public static String displayKey(TimerRecord work, long offset) {
+    return displayKey(
         work.timer().key(),
         ExternalCallRecords.isFailedCall(work) ? work.requireProgress().firstOffset() : offset);
   }
@@ -41,47 +45,59 @@ public record ParkedWorkEntry(String id, String key, String command, long attemp
    * Returns whether an external call's function has failed, rather than a state machine's handler.
    */
   public boolean isExternalCall() {
-    return ExternalCallRecords.isKey(key) && !ResultCommand.isType(command);
+    return ExternalCallRecords.isCallKey(key) && !ResultCommand.isResultCommandType(command);
   }
 
   /** Converts a key that operators see into the key of the timer that stores the work. */
-  public static String timerKey(String shownKey) {
-    return ExternalCallRecords.isKey(shownKey) ? shownKey.replaceFirst("@\\d+$", "") : shownKey;
+  public static String timerKeyOf(String displayKey) {
+    return ExternalCallRecords.isCallKey(displayKey)
+        ? displayKey.replaceFirst("@\\d+$", "")
+        : displayKey;
   }
 
   /** Returns a description of the work with this key for log lines, such as "timer 'deadline'". */
-  public static String nameOf(String key) {
-    if (key.startsWith(MESSAGE_KEY_PREFIX)) {
+  public static String describeKey(String displayKey) {
+    if (displayKey.startsWith(MESSAGE_KEY_PREFIX)) {
       return "received message";
     }
-    return ExternalCallRecords.isKey(key)
-        ? "call '" + ExternalCallRecords.keyOf(timerKey(key)) + "'"
-        : "timer '" + key + "'";
+    return ExternalCallRecords.isCallKey(displayKey)
+        ? "call '" + ExternalCallRecords.callKeyOf(timerKeyOf(displayKey)) + "'"
+        : "timer '" + displayKey + "'";
   }
 
   /** Encodes as many of the first entries as fit into half of {@code maxBytes}. */
-  public static Payload encode(List<ParkedWorkEntry> all, int maxBytes) {
+  public static Payload encode(List<ParkedWorkEntry> parkedWork, int maxBytes) {
     List<ByteBuffer> entries = new ArrayList<>();
-    int room = maxBytes / 2;
-    for (ParkedWorkEntry work : all) {
-      FieldWriter out = new FieldWriter().text(work.id).text(work.key).text(work.command);
-      ByteBuffer entry = out.number(work.attempts).text(work.reason).toBuffer();
-      room -= entry.remaining();
-      if (room < 0) {
+    int remainingBytes = maxBytes / 2;
+    for (ParkedWorkEntry work : parkedWork) {
+      FieldWriter out =
+          new FieldWriter().writeString(work.id).writeString(work.key).writeString(work.command);
+      ByteBuffer entry = out.writeVarlong(work.attempts).writeString(work.reason).toBuffer();
+      remainingBytes -= entry.remaining();
+      if (remainingBytes < 0) {
         break;
       }
       entries.add(entry);
     }
-    return new Payload("", new FieldWriter().list(entries, FieldWriter::bytes).toBuffer());
+    return new Payload(
+        "", new FieldWriter().writeList(entries, FieldWriter::writeBytes).toBuffer());
   }
 
-  /** Decodes a list of entries. Each entry is prefixed with its length, so that a later release can add fields. */
-  public static List<ParkedWorkEntry> decode(Payload list) {
-    return new FieldReader(list.bytes())
-        .list(
-            all -> {
-              FieldReader in = new FieldReader(all.bytes());
-              return new ParkedWorkEntry(in.text(), in.text(), in.text(), in.number(), in.text());
+  /**
+   * Decodes a list of entries. Each entry is prefixed with its length, so that a later release can
+   * add fields.
+   */
+  public static List<ParkedWorkEntry> decode(Payload payload) {
+    return new FieldReader(payload.bytes())
+        .readList(
+            outer -> {
+              FieldReader in = new FieldReader(outer.readBytes());
+              return new ParkedWorkEntry(
+                  in.readString(),
+                  in.readString(),
+                  in.readString(),
+                  in.readVarlong(),
+                  in.readString());
             });
   }
 }

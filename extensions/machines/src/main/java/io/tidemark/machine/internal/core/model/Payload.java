@@ -14,24 +14,27 @@ import java.nio.ByteBuffer;
  *     may be changed
  */
 public record Payload(String type, ByteBuffer bytes) {
-  public static final Payload NONE = new Payload("", LengthPrefixedList.NONE);
+  public static final Payload NONE = new Payload("", LengthPrefixedList.EMPTY);
 
   /** Writes the payload as the writer's last field, and returns the finished buffer. */
-  public ByteBuffer end(FieldWriter out) {
-    return out.text(type).rest(bytes).toBuffer();
+  public ByteBuffer writeAsLastField(FieldWriter out) {
+    return out.writeString(type).writeRaw(bytes).toBuffer();
   }
 
   /** Returns the encoded size, assuming that the type name is short and in ASCII. */
-  public int usualBytes() {
+  public int estimatedBytes() {
     return 1 + type.length() + bytes.remaining();
   }
 
   /** Reads a payload from the reader's remaining bytes, without copying them. */
   public static Payload read(FieldReader in) {
-    return new Payload(in.text(), in.rest());
+    return new Payload(in.readString(), in.remainingBytes());
   }
 
-  /** Returns a payload with its own copy of the bytes, which can be kept without retaining a larger buffer. */
+  /**
+   * Returns a payload with its own copy of the bytes, which can be kept without retaining a larger
+   * buffer.
+   */
   public Payload copy() {
     return new Payload(type, LengthPrefixedList.copyOf(bytes));
   }

@@ -14,8 +14,8 @@ public sealed interface RequiredCapability {
   /** Running at least this version of the state machine type. */
   record Version(int version) implements RequiredCapability {
     @Override
-    public ByteBuffer end(FieldWriter out) {
-      return out.number('v').number(version).toBuffer();
+    public ByteBuffer writeAsLastField(FieldWriter out) {
+      return out.writeVarlong('v').writeVarlong(version).toBuffer();
     }
   }
 
@@ -25,45 +25,50 @@ public sealed interface RequiredCapability {
    * @param hasDiverged whether the asking replica could apply the events, but computed a different
    *     state than the leader
    */
-  record State(String id, boolean hasDiverged) implements RequiredCapability {
+  record ComputeState(String machineId, boolean hasDiverged) implements RequiredCapability {
     @Override
-    public ByteBuffer end(FieldWriter out) {
-      return out.number('s').text(id).number(hasDiverged ? 1 : 0).toBuffer();
+    public ByteBuffer writeAsLastField(FieldWriter out) {
+      return out.writeVarlong('s')
+          .writeString(machineId)
+          .writeVarlong(hasDiverged ? 1 : 0)
+          .toBuffer();
     }
   }
 
   /** The ability to deserialize a command or query. */
-  record Call(Payload message) implements RequiredCapability {
+  record ReadRequest(Payload message) implements RequiredCapability {
     @Override
-    public ByteBuffer end(FieldWriter out) {
-      return message.end(out.number('c'));
+    public ByteBuffer writeAsLastField(FieldWriter out) {
+      return message.writeAsLastField(out.writeVarlong('c'));
     }
   }
 
   /** The ability to deserialize an external call and run its function. */
-  record Attempt(Payload request) implements RequiredCapability {
+  record RunExternalCall(Payload request) implements RequiredCapability {
     @Override
-    public ByteBuffer end(FieldWriter out) {
-      return request.end(out.number('a'));
+    public ByteBuffer writeAsLastField(FieldWriter out) {
+      return request.writeAsLastField(out.writeVarlong('a'));
     }
   }
 
   /** Returns whether a replica needs this capability to serve the client's request. */
-  default boolean concerns(MachineCall call) {
-    return this instanceof State it ? it.id().equals(call.id()) : equals(new Call(call.message()));
+  default boolean isNeededBy(MachineCall request) {
+    return this instanceof ComputeState state
+        ? state.machineId().equals(request.id())
+        : equals(new ReadRequest(request.message()));
   }
 
   /** Writes this capability as the last field, and returns the finished buffer. */
-  ByteBuffer end(FieldWriter out);
+  ByteBuffer writeAsLastField(FieldWriter out);
 
   static RequiredCapability read(FieldReader in) {
-    char kind = (char) in.number();
+    char kind = (char) in.readVarlong();
     return switch (kind) {
-      case 'v' -> new Version((int) in.number());
-      case 's' -> new State(in.text(), in.number() != 0);
-      case 'c' -> new Call(Payload.read(in).copy());
-      case 'a' -> new Attempt(Payload.read(in).copy());
-      default -> throw NewerFormatException.ofKind("question of a replica", kind);
+      case 'v' -> new Version((int) in.readVarlong());
+      case 's' -> new ComputeState(in.readString(), in.readVarlong() != 0);
+      case 'c' -> new ReadRequest(Payload.read(in).copy());
+      case 'a' -> new RunExternalCall(Payload.read(in).copy());
+      default -> throw NewerFormatException.unknownKind("question of a replica", kind);
     };
   }
 }

@@ -1,11 +1,11 @@
 package io.tidemark.machine.internal.core.model;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Carries the message and stack trace of an exception from a handler on the leader to the client,
@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 public record SerializedThrowable(String text, List<StackTraceElement> frames) {
   private static final int MAX_CAUSES = 5;
   private static final int MAX_FRAMES = 32;
-  private static final List<String> LIBRARIES =
+  private static final List<String> LIBRARY_PACKAGES =
       List.of("java.", "jdk.", "sun.", "scala.", "org.pcollections.", "com.fasterxml.");
 
   /** Stands for the exception, whose class the caller may not have. */
@@ -28,15 +28,18 @@ public record SerializedThrowable(String text, List<StackTraceElement> frames) {
     }
   }
 
-  /** Captures an exception, followed by its first few causes. If the exception's own methods throw, only its class name is kept. */
-  static List<SerializedThrowable> chainOf(Throwable first) {
+  /**
+   * Captures an exception, followed by its first few causes. If the exception's own methods throw,
+   * only its class name is kept.
+   */
+  static List<SerializedThrowable> chainOf(Throwable thrown) {
     try {
-      return Stream.iterate(first, Objects::nonNull, Throwable::getCause)
+      return Stream.iterate(thrown, Objects::nonNull, Throwable::getCause)
           .limit(MAX_CAUSES)
           .map(it -> new SerializedThrowable("%.700s".formatted(it), framesOf(it)))
           .toList();
     } catch (Throwable fromItsOwnMethods) {
-      return List.of(new SerializedThrowable(first.getClass().getName(), List.of()));
+      return List.of(new SerializedThrowable(thrown.getClass().getName(), List.of()));
     }
   }
 
@@ -45,7 +48,7 @@ public record SerializedThrowable(String text, List<StackTraceElement> frames) {
    * innermost frames, and beyond those only frames that are not from well-known libraries.
    */
   private static List<StackTraceElement> framesOf(Throwable thrown) {
-    List<StackTraceElement> all =
+    List<StackTraceElement> allFrames =
         Stream.of(thrown.getStackTrace())
             .takeWhile(
                 it ->
@@ -53,21 +56,26 @@ public record SerializedThrowable(String text, List<StackTraceElement> frames) {
                         .equals(SerializedThrowable.class.getPackageName() + ".MachineFailure"))
             .toList();
     return Stream.concat(
-            all.stream().limit(MAX_FRAMES / 2),
-            all.stream().skip(MAX_FRAMES / 2).filter(it -> all.size() <= MAX_FRAMES || isOwn(it)))
+            allFrames.stream().limit(MAX_FRAMES / 2),
+            allFrames.stream()
+                .skip(MAX_FRAMES / 2)
+                .filter(it -> allFrames.size() <= MAX_FRAMES || isApplicationFrame(it)))
         .limit(MAX_FRAMES)
         .toList();
   }
 
-  private static boolean isOwn(StackTraceElement frame) {
-    return LIBRARIES.stream().noneMatch(frame.getClassName()::startsWith);
+  private static boolean isApplicationFrame(StackTraceElement frame) {
+    return LIBRARY_PACKAGES.stream().noneMatch(frame.getClassName()::startsWith);
   }
 
-  /** Formats the exception's class and message, followed by the innermost stack frame of the application's code. */
+  /**
+   * Formats the exception's class and message, followed by the innermost stack frame of the
+   * application's code.
+   */
   String summary() {
     return text
         + frames.stream()
-            .filter(SerializedThrowable::isOwn)
+            .filter(SerializedThrowable::isApplicationFrame)
             .findFirst()
             .map(it -> " at " + it)
             .orElse("");
@@ -93,19 +101,22 @@ public record SerializedThrowable(String text, List<StackTraceElement> frames) {
   }
 
   static void write(FieldWriter out, SerializedThrowable thrown) {
-    out.text(thrown.text())
-        .list(
+    out.writeString(thrown.text())
+        .writeList(
             thrown.frames(),
-            (same, it) ->
-                out.text(it.getClassName())
-                    .text(it.getMethodName())
-                    .text(Objects.requireNonNullElse(it.getFileName(), ""))
-                    .number(it.getLineNumber()));
+            (unused, it) ->
+                out.writeString(it.getClassName())
+                    .writeString(it.getMethodName())
+                    .writeString(Objects.requireNonNullElse(it.getFileName(), ""))
+                    .writeVarlong(it.getLineNumber()));
   }
 
   static SerializedThrowable read(FieldReader in) {
     return new SerializedThrowable(
-        in.text(),
-        in.list(it -> new StackTraceElement(it.text(), it.text(), it.text(), (int) it.number())));
+        in.readString(),
+        in.readList(
+            it ->
+                new StackTraceElement(
+                    it.readString(), it.readString(), it.readString(), (int) it.readVarlong())));
   }
 }

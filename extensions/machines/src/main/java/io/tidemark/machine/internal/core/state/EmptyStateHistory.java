@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.core.state;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
@@ -19,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Records in a partition's log which empty (initial) state was defined by the application release
@@ -40,13 +40,14 @@ public final class EmptyStateHistory<S> {
    * The capability to serve state machines that have no records. It uses the empty ID, which no
    * real state machine can have.
    */
-  static final RequiredCapability ANY_NEW = new RequiredCapability.State("", false);
+  static final RequiredCapability SERVE_NEW_MACHINES =
+      new RequiredCapability.ComputeState("", false);
 
   /**
    * The key of the record that says which empty state deleted state machines had. Its value is the
    * log offset of that empty state.
    */
-  private static final ByteBuffer DELETED = MachineRecords.key(KIND, "", "");
+  private static final ByteBuffer DELETED_STATE_KEY = MachineRecords.key(KIND, "", "");
 
   /**
    * An empty state from the log.
@@ -55,16 +56,16 @@ public final class EmptyStateHistory<S> {
    * @param problem why the running release cannot accept it as a current or former empty state, or
    *     null if it can
    */
-  private record Stored(Payload payload, boolean isOwn, @Nullable String problem) {}
+  private record StoredEmptyState(Payload payload, boolean isOwn, @Nullable String problem) {}
 
   private final MachineLogic<S> logic;
   private final SharedEmptyState<S> shared;
-  private final NavigableMap<Long, Stored> byOffset = new TreeMap<>();
+  private final NavigableMap<Long, StoredEmptyState> byOffset = new TreeMap<>();
 
   /** The empty state that deleted state machines had, or null before the first deletion. */
-  private @Nullable Stored ofDeleted;
+  private @Nullable StoredEmptyState ofDeleted;
 
-  private long ofDeletedOffset = -1;
+  private long deletedStateOffset = -1;
 
   /**
    * On a leader, the log offset of this release's empty state, or −1 if that state does not fit
@@ -72,47 +73,61 @@ public final class EmptyStateHistory<S> {
    */
   private long ownOffset;
 
-  private boolean hasNotedDeletion;
+  private boolean hasRecordedDeletion;
 
   EmptyStateHistory(MachineLogic<S> logic) {
     this.logic = logic;
     this.shared = new SharedEmptyState<>(logic);
   }
 
-  /** Applies a committed record, which either holds an empty state or says which empty state deleted state machines had. */
+  /**
+   * Applies a committed record, which either holds an empty state or says which empty state deleted
+   * state machines had.
+   */
   public void apply(Record record) {
     FieldReader in = new FieldReader(record.requireValue());
-    if (record.requireKey().equals(DELETED)) {
-      setDeleted(in.number());
+    if (record.requireKey().equals(DELETED_STATE_KEY)) {
+      setDeletedState(in.readVarlong());
     } else {
-      byOffset.put(record.offset(), examine(Payload.read(in).copy()));
+      byOffset.put(record.offset(), checkCompatibility(Payload.read(in).copy()));
     }
   }
 
   /** Remembers that deleted state machines had the empty state at this log offset. */
-  private void setDeleted(long offset) {
-    ofDeletedOffset = offset;
+  private void setDeletedState(long offset) {
+    deletedStateOffset = offset;
     ofDeleted = byOffset.get(offset);
   }
 
-  /** Compares an empty state from the log with this release's own, and with the former empty states that this release declares. */
-  private Stored examine(Payload payload) {
+  /**
+   * Compares an empty state from the log with this release's own, and with the former empty states
+   * that this release declares.
+   */
+  private StoredEmptyState checkCompatibility(Payload payload) {
     try {
-      return MachineFailure.guarded(
+      return MachineFailure.runGuarded(
           () -> {
-            boolean isOwn = logic.matches(of("").requireState(), payload);
-            if (isOwn || logic.wasEmpty(payload)) { return new Stored(payload, isOwn, null); }
-return new Stored(payload, false, "the empty state was %.200s; run the release that had it, or declare SchemaChange.changeEmptyState"
-                        .formatted(logic.restore(payload)));
+            boolean isOwn = logic.matchesSnapshot(stateOf("").requireState(), payload);
+            if (isOwn || logic.isCurrentOrFormerEmptyState(payload)) {
+              return new StoredEmptyState(payload, isOwn, null);
+            }
+            return new StoredEmptyState(
+                payload,
+                false,
+                "the empty state was %.200s; run the release that had it, or declare SchemaChange.changeEmptyState"
+                    .formatted(logic.restore(payload)));
           });
     } catch (MachineFailure e) {
-      return new Stored(payload, false, e.getMessage());
+      return new StoredEmptyState(payload, false, e.getMessage());
     }
   }
 
-  /** Appends this release's empty state at the start of a leader epoch, unless it is already the last one in the log or exceeds {@code maxBytes}. */
-  public void lead(ReplicatedStateLog log, int maxBytes) {
-    hasNotedDeletion = ofDeleted != null && ofDeleted.isOwn();
+  /**
+   * Appends this release's empty state at the start of a leader epoch, unless it is already the
+   * last one in the log or exceeds {@code maxBytes}.
+   */
+  public void becomeLeader(ReplicatedStateLog log, int maxBytes) {
+    hasRecordedDeletion = ofDeleted != null && ofDeleted.isOwn();
     // Of several matching records, choose the oldest, which the most releases can recognize as
     // their own empty state.
     ownOffset =
@@ -122,7 +137,7 @@ return new Stored(payload, false, "the empty state was %.200s; run the release t
             .findFirst()
             .orElse(log.nextOffset());
     if (byOffset.isEmpty() || !byOffset.lastEntry().getValue().isOwn()) {
-      ByteBuffer value = shared.bytes.end(new FieldWriter());
+      ByteBuffer value = shared.serialized.writeAsLastField(new FieldWriter());
       if (value.remaining() > maxBytes) {
         ownOffset = -1;
       } else {
@@ -134,47 +149,60 @@ return new Stored(payload, false, "the empty state was %.200s; run the release t
   }
 
   /** Returns the state of a state machine that has no records. */
-  public MachineState<S> of(String id) {
-    return shared.of(id);
+  public MachineState<S> stateOf(String machineId) {
+    return shared.stateOf(machineId);
   }
 
   /**
    * Returns the empty state from which to replay a state machine whose first record has this
    * offset. Throws if this release cannot deserialize that state.
    */
-  MachineState<S> before(String id, long offset) {
-    Map.Entry<Long, Stored> inForce = byOffset.floorEntry(offset);
-    if (inForce == null || inForce.getValue().isOwn()) { return of(id); }
-return MachineFailure.guarded(
-            () ->
-                MachineState.of(
-                    id, -1, 0, logic.restore(inForce.getValue().payload()), logic.converters()));
+  MachineState<S> initialStateAt(String machineId, long offset) {
+    Map.Entry<Long, StoredEmptyState> inForce = byOffset.floorEntry(offset);
+    if (inForce == null || inForce.getValue().isOwn()) {
+      return stateOf(machineId);
+    }
+    return MachineFailure.runGuarded(
+        () ->
+            MachineState.of(
+                machineId, -1, 0, logic.restore(inForce.getValue().payload()), logic.converters()));
   }
 
-  /** Returns whether the state machine's last record was written by a release with another empty state, which this release declares as a former one. */
-  public boolean isFromFormerRelease(MachineState<S> tip) {
-    Map.Entry<Long, Stored> inForce = byOffset.floorEntry(tip.offset());
+  /**
+   * Returns whether the state machine's last record was written by a release with another empty
+   * state, which this release declares as a former one.
+   */
+  public boolean isFromFormerRelease(MachineState<S> machine) {
+    Map.Entry<Long, StoredEmptyState> inForce = byOffset.floorEntry(machine.offset());
     return inForce != null && !inForce.getValue().isOwn() && inForce.getValue().problem() == null;
   }
 
-  /** Returns whether the state equals the empty state of the release that wrote the state machine's last record. */
-  public boolean wasEmptyForWriter(MachineState<S> tip) {
-    Payload former = byOffset.floorEntry(tip.offset()).getValue().payload();
-    return MachineFailure.succeeds(() -> logic.matches(tip.requireState(), former) ? tip : null);
+  /**
+   * Returns whether the state equals the empty state of the release that wrote the state machine's
+   * last record.
+   */
+  public boolean wasEmptyForWriter(MachineState<S> machine) {
+    Payload former = byOffset.floorEntry(machine.offset()).getValue().payload();
+    return MachineFailure.succeeds(
+        () -> logic.matchesSnapshot(machine.requireState(), former) ? machine : null);
   }
 
-  /** Records that deleted state machines have the empty state of the former release that deleted one at this offset, so that this former release still works after another rollback. See also {@link #noteDeletion}. */
-  public void noteFormerDeletion(ReplicatedStateLog log, long offset) {
-    if (!hasNotedDeletion && knowsDeleted()) {
-      appendDeleted(log, byOffset.floorKey(offset));
+  /**
+   * Records that deleted state machines have the empty state of the former release that deleted one
+   * at this offset, so that this former release still works after another rollback. See also {@link
+   * #recordDeletion}.
+   */
+  public void recordFormerDeletion(ReplicatedStateLog log, long offset) {
+    if (!hasRecordedDeletion && acceptsDeletedState()) {
+      appendDeletedState(log, byOffset.floorKey(offset));
     }
   }
 
   /** Appends the record that says which empty state deleted state machines have. */
-  private static void appendDeleted(ReplicatedStateLog log, long emptyStateOffset) {
+  private static void appendDeletedState(ReplicatedStateLog log, long emptyStateOffset) {
     log.append(
-        DELETED.duplicate(),
-        new FieldWriter().number(emptyStateOffset).toBuffer(),
+        DELETED_STATE_KEY.duplicate(),
+        new FieldWriter().writeVarlong(emptyStateOffset).toBuffer(),
         List.of(),
         null);
   }
@@ -183,7 +211,7 @@ return MachineFailure.guarded(
    * Returns whether this release accepts the empty state that deleted state machines had. If not,
    * it must not serve any state machine without records, which might be a deleted one.
    */
-  boolean knowsDeleted() {
+  boolean acceptsDeletedState() {
     return ofDeleted == null || ofDeleted.problem() == null;
   }
 
@@ -191,12 +219,12 @@ return MachineFailure.guarded(
    * Returns why no handler may run for a state machine without records, or null if handlers may
    * run.
    */
-  @Nullable MachineFailure refusal() {
+  @Nullable MachineFailure findRejection() {
     if (ofDeleted != null && ofDeleted.problem() != null) {
       return new MachineFailure(
           ErrorCode.MACHINE_UNAVAILABLE,
           "it may have been deleted with another empty state: " + ofDeleted.problem(),
-          ANY_NEW,
+          SERVE_NEW_MACHINES,
           List.of());
     }
     if (ownOffset < 0) {
@@ -213,13 +241,14 @@ return MachineFailure.guarded(
   }
 
   /**
-   * Returns whether the state is empty, and a tombstone may safely replace the state machine's records.
+   * Returns whether the state is empty, and a tombstone may safely replace the state machine's
+   * records.
    *
    * @param version the highest version of the state machine type that all replicas have run
    */
   public boolean mayDelete(S state, int version) {
     return shared.isEqualTo(state)
-        && knowsDeleted()
+        && acceptsDeletedState()
         && ownOffset >= 0
         && logic.mayDelete(state, version);
   }
@@ -228,23 +257,28 @@ return MachineFailure.guarded(
    * Records which empty state deleted state machines have. Call this before appending a tombstone,
    * so that both records commit atomically.
    */
-  public void noteDeletion(ReplicatedStateLog log) {
-    if (!hasNotedDeletion) {
-      hasNotedDeletion = true;
-      appendDeleted(log, ownOffset);
+  public void recordDeletion(ReplicatedStateLog log) {
+    if (!hasRecordedDeletion) {
+      hasRecordedDeletion = true;
+      appendDeletedState(log, ownOffset);
     }
   }
 
   void writeCheckpoint(CheckpointWriter out) {
-    out.fields.list(
+    out.fields.writeList(
         byOffset.entrySet(),
-        (to, it) -> to.number(it.getKey()).bytes(it.getValue().payload().end(new FieldWriter())));
-    out.fields.number(ofDeletedOffset);
+        (to, it) ->
+            to.writeVarlong(it.getKey())
+                .writeBytes(it.getValue().payload().writeAsLastField(new FieldWriter())));
+    out.fields.writeVarlong(deletedStateOffset);
   }
 
   void readCheckpoint(CheckpointReader in) {
-    in.fields.list(
-        it -> byOffset.put(it.number(), examine(Payload.read(new FieldReader(it.bytes())).copy())));
-    setDeleted(in.fields.number());
+    in.fields.readList(
+        it ->
+            byOffset.put(
+                it.readVarlong(),
+                checkCompatibility(Payload.read(new FieldReader(it.readBytes())).copy())));
+    setDeletedState(in.fields.readVarlong());
   }
 }

@@ -16,26 +16,30 @@ public final class FullestMachineTracker {
   /**
    * State machines that use less than this share of their limit are not tracked, to save memory.
    */
-  private static final double LEAST_RATIO = 0.1;
+  private static final double MIN_TRACKED_RATIO = 0.1;
 
   private final MemoryAccount account;
-  private final Map<String, Double> ratios = new HashMap<>();
+  private final Map<String, Double> usedRatios = new HashMap<>();
 
   public FullestMachineTracker(MemoryAccount account) {
     this.account = account;
   }
 
-  /** Records how much of its limit a state uses after a command, and reports the partition's highest usage. */
-  public void ran(String id, Object state) {
+  /**
+   * Records how much of its limit a state uses after a command, and reports the partition's highest
+   * usage.
+   */
+  public void updateUsage(String machineId, Object state) {
     if (state instanceof CapacityLimited limited) {
-      ratios.compute(
-          id, (same, old) -> limited.usedRatio() < LEAST_RATIO ? null : limited.usedRatio());
-      account.report(limited.limit(), ratios.values().stream().reduce(0.0, Math::max));
+      usedRatios.compute(
+          machineId,
+          (key, old) -> limited.usedRatio() < MIN_TRACKED_RATIO ? null : limited.usedRatio());
+      account.report(limited.limit(), usedRatios.values().stream().reduce(0.0, Math::max));
     }
   }
 
   public void stepDown() {
-    ratios.clear();
+    usedRatios.clear();
     for (CapacityLimit limit : CapacityLimit.values()) {
       account.report(limit, 0);
     }

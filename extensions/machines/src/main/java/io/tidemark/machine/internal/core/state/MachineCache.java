@@ -1,7 +1,7 @@
 package io.tidemark.machine.internal.core.state;
 
 import static java.util.concurrent.TimeUnit.MINUTES;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.standby.ReplicatedStateContext;
@@ -9,6 +9,7 @@ import io.tidemark.machine.internal.core.model.MachineState;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The least-recently-used cache of the state machines that a partition replica holds in memory. It
@@ -22,52 +23,54 @@ final class MachineCache<S> {
    */
   private static final long IDLE_NANOS = MINUTES.toNanos(1);
 
-  private final ReplicatedStateContext host;
+  private final ReplicatedStateContext context;
   private final int maxCount;
   private final MemoryAccount memory;
 
   /** The cached state machines by ID, least recently used first. */
-  private final Map<String, MachineInstance<S>> machines = new LinkedHashMap<>(/* initialCapacity= */ 16, /* loadFactor= */ 0.75f, /* accessOrder= */ true);
+  private final Map<String, MachineInstance<S>> machines =
+      new LinkedHashMap<>(
+          /* initialCapacity= */ 16, /* loadFactor= */ 0.75f, /* accessOrder= */ true);
 
-  private long usedAt;
+  private long lastUsedNanos;
 
-  MachineCache(ReplicatedStateContext host, int maxCount) {
-    this.host = host;
+  MachineCache(ReplicatedStateContext context, int maxCount) {
+    this.context = context;
     this.maxCount = maxCount;
-    this.memory = host.memory(MemoryCategory.MACHINES);
+    this.memory = context.openMemoryAccount(MemoryCategory.MACHINES);
   }
 
   /** Returns a state machine and marks it as recently used, or returns null if it is not cached. */
-  @Nullable MachineInstance<S> get(String id) {
-    usedAt = host.now();
-    return machines.get(id);
+  @Nullable MachineInstance<S> get(String machineId) {
+    lastUsedNanos = context.nowNanos();
+    return machines.get(machineId);
   }
 
-  void put(String id, MachineInstance<S> machine) {
-    remove(id);
-    machines.put(id, machine);
-    changed(machine);
+  void put(String machineId, MachineInstance<S> instance) {
+    remove(machineId);
+    machines.put(machineId, instance);
+    updateHeapSize(instance);
   }
 
   /** Updates the memory account after a state machine's state has changed. */
-  void changed(MachineInstance<S> machine) {
-    usedAt = host.now();
-    memory.add(machine.weigh());
+  void updateHeapSize(MachineInstance<S> instance) {
+    lastUsedNanos = context.nowNanos();
+    memory.add(instance.updateHeapEstimate());
   }
 
-  @Nullable MachineInstance<S> remove(String id) {
-    MachineInstance<S> machine = machines.remove(id);
-    if (machine != null) {
-      memory.add(-machine.weight());
+  @Nullable MachineInstance<S> remove(String machineId) {
+    MachineInstance<S> instance = machines.remove(machineId);
+    if (instance != null) {
+      memory.add(-instance.heapBytes());
     }
-    return machine;
+    return instance;
   }
 
   /** Returns the ID of the next state machine to passivate, or null if none has to be. */
-  @Nullable String excess() {
-    int kept = host.now() - usedAt < IDLE_NANOS ? 1 : 0;
-    boolean isOverLimit = size() > maxCount || (size() > kept && memory.isAboveShare());
-return isOverLimit ? machines.keySet().iterator().next() : null;
+  @Nullable String nextToEvict() {
+    int minEntries = context.nowNanos() - lastUsedNanos < IDLE_NANOS ? 1 : 0;
+    boolean isOverLimit = size() > maxCount || (size() > minEntries && memory.isAboveShare());
+    return isOverLimit ? machines.keySet().iterator().next() : null;
   }
 
   /** Returns a copy of the cached IDs, least recently used first. */
@@ -81,6 +84,6 @@ return isOverLimit ? machines.keySet().iterator().next() : null;
 
   /** Returns the immutable committed states, without counting as a use. */
   List<MachineState<S>> states() {
-    return machines.values().stream().map(MachineInstance::tip).toList();
+    return machines.values().stream().map(MachineInstance::currentState).toList();
   }
 }

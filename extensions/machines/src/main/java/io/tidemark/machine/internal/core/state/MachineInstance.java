@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.core.state;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.StreamLinkHeader;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.record.Record;
@@ -13,6 +12,7 @@ import io.tidemark.machine.internal.reflect.HeapSizeEstimator;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Computes the committed state of one in-memory state machine by applying its events and snapshots
@@ -26,14 +26,14 @@ import java.util.List;
  */
 final class MachineInstance<S> {
   /** A snapshot, and the state that this replica had when it was taken (M16). */
-  record Snapshot<S>(MachineState<S> own, String type, List<ByteBuffer> chunks) {
+  record Snapshot<S>(MachineState<S> localState, String type, List<ByteBuffer> chunks) {
     Payload payload() {
       if (chunks.size() == 1) {
         return new Payload(type, chunks.get(0));
       }
-      ByteBuffer all = ByteBuffer.allocate(Math.toIntExact(bytes()));
-      chunks.forEach(it -> all.put(it.duplicate()));
-      return new Payload(type, all.flip());
+      ByteBuffer joined = ByteBuffer.allocate(Math.toIntExact(bytes()));
+      chunks.forEach(it -> joined.put(it.duplicate()));
+      return new Payload(type, joined.flip());
     }
 
     long bytes() {
@@ -42,65 +42,68 @@ final class MachineInstance<S> {
   }
 
   /** A snapshot without its last chunk, and the events since its beginning. */
-  private record Pending<S>(MachineState<S> begin, List<ByteBuffer> chunks, List<Event> events) {
+  private record PartialSnapshot<S>(
+      MachineState<S> stateAtBegin, List<ByteBuffer> chunks, List<Event> events) {
     long bytes() {
       return chunks.isEmpty() ? 0 : (long) chunks.size() * chunks.get(0).remaining();
     }
   }
 
-  private record Event(Payload payload, MachineRecords.Check check, long offset) {}
+  private record Event(Payload payload, MachineRecords.StateCheck check, long offset) {}
 
   /** The heap overhead of a cached state machine, without the application's state. */
-  private static final int OWN_BYTES = 240;
+  private static final int OVERHEAD_BYTES = 240;
 
   /**
    * The heap size is estimated again once the size of the state machine's records has changed by
    * the last estimate divided by this value.
    */
-  private static final int WEIGH_AGAIN = 16;
+  private static final int REESTIMATE_DIVISOR = 16;
 
   private final MachineLogic<S> logic;
-  private final EmptyStateHistory<S> empty;
-  private MachineState<S> tip;
+  private final EmptyStateHistory<S> emptyStates;
+  private MachineState<S> current;
 
   /** Why the state cannot be computed, or null while it is available. */
   private @Nullable String fault;
 
   private boolean hasDiverged;
   private boolean hasThrown;
-  private @Nullable Pending<S> pending;
-  private long weight;
-  private long weighedAt;
+  private @Nullable PartialSnapshot<S> partialSnapshot;
+  private long heapBytes;
+  private long storedBytesAtEstimate;
 
-  MachineInstance(MachineLogic<S> logic, EmptyStateHistory<S> empty, MachineState<S> tip) {
-    this.empty = empty;
+  MachineInstance(
+      MachineLogic<S> logic, EmptyStateHistory<S> emptyStates, MachineState<S> current) {
+    this.emptyStates = emptyStates;
     this.logic = logic;
-    this.tip = tip;
+    this.current = current;
   }
 
-  MachineState<S> tip() {
-    return tip;
+  MachineState<S> currentState() {
+    return current;
   }
 
-  /** Returns the heap size that {@link #weigh} last estimated. */
-  long weight() {
-    return weight;
+  /** Returns the heap size that {@link #updateHeapEstimate} last estimated. */
+  long heapBytes() {
+    return heapBytes;
   }
 
   /** Updates the estimated heap size, and returns its growth in bytes. */
-  long weigh() {
-    long before = weight;
-    long stored = tip.storedBytes() + (pending == null ? 0 : pending.bytes());
-    if (Math.abs(stored - weighedAt) >= weight / WEIGH_AGAIN) {
-      weighedAt = stored;
+  long updateHeapEstimate() {
+    long before = heapBytes;
+    long storedBytes =
+        current.storedBytes() + (partialSnapshot == null ? 0 : partialSnapshot.bytes());
+    if (Math.abs(storedBytes - storedBytesAtEstimate) >= heapBytes / REESTIMATE_DIVISOR) {
+      storedBytesAtEstimate = storedBytes;
       // The estimator samples collections and can miss a large element, so the stored size is a
       // lower bound, less the events that even a small state accumulates between snapshots.
-      long least = stored - logic.settings().snapshotBytes();
-      S state = tip.state();
-long stateBytes = state == null ? 0 : HeapSizeEstimator.of(state, stored);
-weight = OWN_BYTES + tip.id().length() + Math.max(least, stateBytes);
+      long minBytes = storedBytes - logic.settings().snapshotBytes();
+      S state = current.state();
+      long stateBytes = state == null ? 0 : HeapSizeEstimator.estimateBytes(state, storedBytes);
+      heapBytes = OVERHEAD_BYTES + current.id().length() + Math.max(minBytes, stateBytes);
     }
-    return weight - before;
+    return heapBytes - before;
   }
 
   /** Returns why the state cannot be computed, or null while it is available. */
@@ -125,23 +128,28 @@ weight = OWN_BYTES + tip.id().length() + Math.max(least, stateBytes);
    * Replaces the state, for example with one that this replica computed as the leader, and clears
    * any fault.
    */
-  void set(MachineState<S> committed) {
-    tip = committed;
+  void setState(MachineState<S> committed) {
+    current = committed;
     fault = null;
     hasDiverged = false;
     hasThrown = false;
-    pending = null;
+    partialSnapshot = null;
   }
 
-  private void fail(String what, MachineFailure cause) {
+  private void markUnavailable(String description, MachineFailure cause) {
     hasThrown = !cause.thrown.isEmpty();
-    fail(what + ": " + cause.getMessage());
+    markUnavailable(description + ": " + cause.getMessage());
   }
 
-  /** Drops the state, which makes the state machine unavailable. The reason is kept unless there is an earlier fault. */
-  void fail(String reason) {
-    if (fault == null) { fault = reason; }
-    tip = tip.with(tip.offset(), tip.number(), null);
+  /**
+   * Drops the state, which makes the state machine unavailable. The reason is kept unless there is
+   * an earlier fault.
+   */
+  void markUnavailable(String reason) {
+    if (fault == null) {
+      fault = reason;
+    }
+    current = current.withPositionAndState(current.offset(), current.sequenceNumber(), null);
   }
 
   /**
@@ -150,107 +158,131 @@ weight = OWN_BYTES + tip.id().length() + Math.max(least, stateBytes);
    */
   @Nullable Snapshot<S> apply(Record record) {
     StreamLinkHeader link = StreamLinkHeader.requireIn(record.headers());
-    if (link.previous() < 0) {
-      begin(record.offset());
-    } else if (link.previous() != tip.offset()) {
-      pending = null;
-      fail("its record at offset %s is missing".formatted(link.previous()));
+    if (link.previousOffset() < 0) {
+      resetToEmptyState(record.offset());
+    } else if (link.previousOffset() != current.offset()) {
+      partialSnapshot = null;
+      markUnavailable("its record at offset %s is missing".formatted(link.previousOffset()));
     }
     Snapshot<S> toCompare = null;
     Payload event = MachineRecords.eventOf(record.value(), record.headers());
     if (event == null) {
-      tip = tip.with(record.offset(), link.number(), tip.state());
-      toCompare = applyPart(MachineRecords.partOf(record.headers()), record);
+      current = current.withPositionAndState(record.offset(), link.sequenceNr(), current.state());
+      toCompare = applySnapshotPart(MachineRecords.snapshotPartOf(record.headers()), record);
     } else {
-      MachineRecords.Check check = MachineRecords.checkOf(record.headers());
-      if (pending != null) {
-        pending.events().add(new Event(event.copy(), check, record.offset()));
+      MachineRecords.StateCheck check = MachineRecords.stateCheckOf(record.headers());
+      if (partialSnapshot != null) {
+        partialSnapshot.events().add(new Event(event.copy(), check, record.offset()));
       }
       applyEvent(event, check, record.offset());
     }
-    if (tip.offset() != record.offset() || tip.number() != link.number()) {
-      tip = tip.with(record.offset(), link.number(), tip.state());
+    if (current.offset() != record.offset() || current.sequenceNumber() != link.sequenceNr()) {
+      current = current.withPositionAndState(record.offset(), link.sequenceNr(), current.state());
     }
     return toCompare;
   }
 
-  /** Resets the state to the empty (initial) state that was in force when the state machine's first record was written at this offset. */
-  private void begin(long offset) {
+  /**
+   * Resets the state to the empty (initial) state that was in force when the state machine's first
+   * record was written at this offset.
+   */
+  private void resetToEmptyState(long offset) {
     try {
-      set(empty.before(tip.id(), offset));
+      setState(emptyStates.initialStateAt(current.id(), offset));
     } catch (MachineFailure e) {
-      set(empty.of(tip.id()));
-      fail("the state before its first event cannot be read", e);
+      setState(emptyStates.stateOf(current.id()));
+      markUnavailable("the state before its first event cannot be read", e);
     }
   }
 
-  /** Runs the event handler, and compares the new state's hash with the leader's if both run the same version. An unavailable state machine skips the event. */
-  private void applyEvent(Payload event, MachineRecords.Check check, long offset) {
+  /**
+   * Runs the event handler, and compares the new state's hash with the leader's if both run the
+   * same version. An unavailable state machine skips the event.
+   */
+  private void applyEvent(Payload event, MachineRecords.StateCheck check, long offset) {
     if (fault != null) {
       return;
     }
     try {
-      tip =
-          MachineFailure.guarded(
-              () -> tip.afterEvent(offset, event, logic.apply(tip.requireState(), event)));
+      current =
+          MachineFailure.runGuarded(
+              () -> current.afterEvent(offset, event, logic.apply(current.requireState(), event)));
     } catch (MachineFailure e) {
-      fail("its event %s at offset %s failed".formatted(event.type(), offset), e);
+      markUnavailable("its event %s at offset %s failed".formatted(event.type(), offset), e);
       return;
     }
     if (check.version() != logic.settings().version()) {
-      tip = tip.withOtherVersion(check.version());
-    } else if (check.fingerprint() != tip.fingerprint()) {
+      current = current.withOtherVersion(check.version());
+    } else if (check.fingerprint() != current.fingerprint()) {
       hasDiverged = true;
-      fail(
+      markUnavailable(
           "its state after the event %s at offset %s differed from the leader's. Event handlers must be deterministic. If you have changed one, or the fields of %s, raise the type's version above %s with withVersion"
               .formatted(
-                  event.type(), offset, tip.requireState().getClass().getSimpleName(), check.version()));
+                  event.type(),
+                  offset,
+                  current.requireState().getClass().getSimpleName(),
+                  check.version()));
     }
   }
 
-  /** Collects one record of a snapshot. Returns the snapshot if it is now complete and should be compared with this replica's state, and otherwise null. */
-  private @Nullable Snapshot<S> applyPart(MachineRecords.@Nullable Part part, Record record) {
+  /**
+   * Collects one record of a snapshot. Returns the snapshot if it is now complete and should be
+   * compared with this replica's state, and otherwise null.
+   */
+  private @Nullable Snapshot<S> applySnapshotPart(
+      MachineRecords.@Nullable SnapshotPart part, Record record) {
     if (part == null || !part.hasKnownKind()) {
-fail("only a later release can read its record at offset " + record.offset());
-return null;
-}
-char kind = part.kind();
-if (kind == MachineRecords.BEGIN || kind == MachineRecords.WHOLE) { pending = new Pending<>(tip, new ArrayList<>(), new ArrayList<>()); }
-    if (pending == null || kind == MachineRecords.BEGIN) {
+      markUnavailable("only a later release can read its record at offset " + record.offset());
       return null;
     }
-    pending.chunks().add(LengthPrefixedList.copyOf(record.requireValue()));
-    if (kind == MachineRecords.CHUNK) { return null; }
-return complete(pending, part.type(), record.offset());
+    char kind = part.kind();
+    if (kind == MachineRecords.SNAPSHOT_BEGIN || kind == MachineRecords.SNAPSHOT_WHOLE) {
+      partialSnapshot = new PartialSnapshot<>(current, new ArrayList<>(), new ArrayList<>());
+    }
+    if (partialSnapshot == null || kind == MachineRecords.SNAPSHOT_BEGIN) {
+      return null;
+    }
+    partialSnapshot.chunks().add(LengthPrefixedList.copyOf(record.requireValue()));
+    if (kind == MachineRecords.SNAPSHOT_CHUNK) {
+      return null;
+    }
+    return completeSnapshot(partialSnapshot, part.type(), record.offset());
   }
 
-  /** Returns a complete snapshot for comparison with this replica's state. If that state is unavailable or stems from another version's events, this method instead replaces it with the snapshot and returns null. */
-  private @Nullable Snapshot<S> complete(Pending<S> all, String type, long offset) {
-    pending = null;
-    Snapshot<S> snapshot = new Snapshot<>(all.begin(), type, all.chunks());
+  /**
+   * Returns a complete snapshot for comparison with this replica's state. If that state is
+   * unavailable or stems from another version's events, this method instead replaces it with the
+   * snapshot and returns null.
+   */
+  private @Nullable Snapshot<S> completeSnapshot(
+      PartialSnapshot<S> partial, String type, long offset) {
+    partialSnapshot = null;
+    Snapshot<S> snapshot = new Snapshot<>(partial.stateAtBegin(), type, partial.chunks());
     // Compare only if this version wrote all the events. Another version may legitimately compute a
     // different state, so its snapshot is adopted below, as it would be after a restart.
-    if (fault == null && tip.otherVersion() == 0) {
-      tip = tip.withSizes(tip.eventBytes() - all.begin().eventBytes(), snapshot.bytes());
+    if (fault == null && current.otherVersion() == 0) {
+      current =
+          current.withSizes(
+              current.eventBytes() - partial.stateAtBegin().eventBytes(), snapshot.bytes());
       return snapshot;
     }
     try {
 
-      set(
-          MachineFailure.guarded(
+      setState(
+          MachineFailure.runGuarded(
                   () ->
                       MachineState.of(
-                          tip.id(),
+                          current.id(),
                           offset,
-                          all.begin().number(),
+                          partial.stateAtBegin().sequenceNumber(),
                           logic.restore(snapshot.payload()),
                           logic.converters()))
               .withSizes(0, snapshot.bytes()));
-      all.events().forEach(it -> applyEvent(it.payload(), it.check(), it.offset()));
+      partial.events().forEach(it -> applyEvent(it.payload(), it.check(), it.offset()));
     } catch (MachineFailure e) {
       fault = null;
       hasDiverged = false;
-      fail("its snapshot at offset %s cannot be read".formatted(offset), e);
+      markUnavailable("its snapshot at offset %s cannot be read".formatted(offset), e);
     }
     return null;
   }

@@ -1,8 +1,8 @@
 package io.tidemark.machine.internal.core.state;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
 import io.tidemark.internal.format.StreamWalk;
@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the records of passivated state machines from the local log when they are needed again
@@ -32,9 +33,9 @@ import java.util.function.Function;
  */
 final class MachineLoader {
   private static final int MAX_RUNNING = 32;
-  private static final int MAX_WAITERS = 50_000;
+  private static final int MAX_CALLBACKS = 50_000;
   private static final int PAGE_BYTES = 1 << 20;
-  private static final long RETRY_NANOS = SECONDS.toNanos(2);
+  private static final long RETRY_TIMEOUT_NANOS = SECONDS.toNanos(2);
 
   /** Gets the result of each load. */
   interface Receiver {
@@ -43,82 +44,90 @@ final class MachineLoader {
      *
      * @param records the records to replay, in log order and up to the state machine's latest
      */
-    void loaded(String id, Collection<Record> records);
+    void handleLoaded(String machineId, Collection<Record> records);
 
-    void failed(String id, ErrorCode error);
+    void handleLoadFailed(String machineId, ErrorCode error);
   }
 
   private static final class Load {
-    private final String id;
-    private final List<Runnable> waiting = new ArrayList<>();
+    private final String machineId;
+    private final List<Runnable> callbacks = new ArrayList<>();
     private final Deque<Record> records = new ArrayDeque<>();
-    private long head;
+    private long lastOffset;
     private long bytes;
-    private long failsAt = NEVER;
+    private long retryDeadlineNanos = NEVER;
 
-    Load(String id) {
-      this.id = id;
+    Load(String machineId) {
+      this.machineId = machineId;
     }
   }
 
-  private final ReplicatedStateContext host;
-  /** Looks up the offset of a passivated state machine's last record, and how many bytes its load reads. */
+  private final ReplicatedStateContext context;
+
+  /**
+   * Looks up the offset of a passivated state machine's last record, and how many bytes its load
+   * reads.
+   */
   private final Function<String, StreamHead> heads;
+
   private final Receiver receiver;
   private final MemoryAccount memory;
   private final Map<String, Load> loads = new HashMap<>();
   private final Deque<Load> queued = new ArrayDeque<>();
-  private final List<Load> paused = new ArrayList<>();
-  private final Queue<Runnable> ready = new ArrayDeque<>();
-  private int running;
-  private int waiters;
+  private final List<Load> loadsToRetry = new ArrayList<>();
+  private final Queue<Runnable> readyCallbacks = new ArrayDeque<>();
+  private int readsInFlight;
+  private int callbackCount;
 
   MachineLoader(
-      ReplicatedStateContext host, Function<String, StreamHead> heads, Receiver receiver) {
-    this.host = host;
+      ReplicatedStateContext context, Function<String, StreamHead> heads, Receiver receiver) {
+    this.context = context;
     this.heads = heads;
     this.receiver = receiver;
-    this.memory = host.memory(MemoryCategory.READS);
+    this.memory = context.openMemoryAccount(MemoryCategory.READS);
   }
 
   /** Returns whether fewer loads are in progress than may run at once. */
-  boolean hasRoom() {
+  boolean hasFreeSlot() {
     return loads.size() < MAX_RUNNING;
   }
 
   /**
    * Queues the load of a state machine, unless it is already being loaded.
    *
-   * @param then runs when the load has ended; may be null
+   * @param callback runs when the load has ended; may be null
    */
-  void start(String id, @Nullable Runnable then) {
-    Load load = loads.get(id);
+  void start(String machineId, @Nullable Runnable callback) {
+    Load load = loads.get(machineId);
     if (load == null) {
-      load = new Load(id);
-      loads.put(id, load);
+      load = new Load(machineId);
+      loads.put(machineId, load);
       queued.add(load);
     }
-    if (then != null) {
-      waiters++;
-      load.waiting.add(then);
+    if (callback != null) {
+      callbackCount++;
+      load.callbacks.add(callback);
     }
-    next();
+    startQueuedLoads();
   }
 
-  /** Starts queued loads as far as the concurrency and memory limits allow. One load may always run, however large it is. */
-  private void next() {
-    while (running < MAX_RUNNING && !queued.isEmpty()) {
+  /**
+   * Starts queued loads as far as the concurrency and memory limits allow. One load may always run,
+   * however large it is.
+   */
+  private void startQueuedLoads() {
+    while (readsInFlight < MAX_RUNNING && !queued.isEmpty()) {
       Load load = queued.element();
-      StreamHead head = heads.apply(load.id);
-      if (running > 0 && !memory.hasRoom(head.number())) {
+      StreamHead head = heads.apply(load.machineId);
+      if (readsInFlight > 0 && !memory.hasRoom(head.sequenceNr())) {
         return;
       }
       queued.remove();
-      if (loads.get(load.id) == load) {
+      if (loads.get(load.machineId) == load) {
         load.records.clear();
-        load.head = head.offset();
-        load.bytes = head.number();
-        read(load, new StreamWalk(load.head, 0, 0, PAGE_BYTES, Integer.MAX_VALUE));
+        load.lastOffset = head.offset();
+        load.bytes = head.sequenceNr();
+        readPage(load, new StreamWalk(load.lastOffset, 0, 0, PAGE_BYTES, Integer.MAX_VALUE));
       }
     }
   }
@@ -127,8 +136,8 @@ final class MachineLoader {
    * Adds a newly committed record to the state machine's load, which would otherwise produce a
    * stale state. Returns whether such a load is in progress.
    */
-  boolean applied(String id, Record record) {
-    Load load = loads.get(id);
+  boolean addCommittedRecord(String machineId, Record record) {
+    Load load = loads.get(machineId);
     if (load != null) {
       List<Header> headers =
           record.headers().stream()
@@ -139,77 +148,84 @@ final class MachineLoader {
                           it.value() == null ? null : LengthPrefixedList.copyOf(it.value())))
               .toList();
       load.records.add(
-          new Record(record.offset(), 0, null, LengthPrefixedList.copyOf(record.requireValue()), headers));
+          new Record(
+              record.offset(), 0, null, LengthPrefixedList.copyOf(record.requireValue()), headers));
     }
     return load != null;
   }
 
-  /** Ends any load of this state machine, and queues its callbacks for {@link #runReady}. */
-  void end(String id) {
-    Load load = loads.isEmpty() ? null : loads.remove(id);
+  /**
+   * Ends any load of this state machine, and queues its callbacks for {@link #runReadyCallbacks}.
+   */
+  void completeLoad(String machineId) {
+    Load load = loads.isEmpty() ? null : loads.remove(machineId);
     if (load != null) {
-      ready.addAll(load.waiting);
+      readyCallbacks.addAll(load.callbacks);
     }
   }
 
   /** Runs the callbacks of the loads that have ended. */
-  void runReady() {
-    for (int left = ready.size(); left > 0; left--) {
-      waiters--;
-      ready.remove().run();
+  void runReadyCallbacks() {
+    for (int remaining = readyCallbacks.size(); remaining > 0; remaining--) {
+      callbackCount--;
+      readyCallbacks.remove().run();
     }
   }
 
   /**
    * Returns whether the limit of waiting callbacks is reached, for example because the disk hangs.
    */
-  boolean isFull() {
-    return waiters >= MAX_WAITERS;
+  boolean hasTooManyCallbacks() {
+    return callbackCount >= MAX_CALLBACKS;
   }
 
-  private void read(Load load, StreamWalk walk) {
-    running++;
+  private void readPage(Load load, StreamWalk walk) {
+    readsInFlight++;
     memory.add(load.bytes);
-    host.askLog(
-        new ReadStreamRequest(host.partition(), walk),
+    context.sendToLocalReplica(
+        new ReadStreamRequest(context.partition(), walk),
         response -> {
-          running--;
+          readsInFlight--;
           memory.add(-load.bytes);
-          if (loads.get(load.id) == load) {
-            answered(load, walk, response);
+          if (loads.get(load.machineId) == load) {
+            handleReadResponse(load, walk, response);
           }
-          runReady();
-          next();
+          runReadyCallbacks();
+          startQueuedLoads();
         });
   }
 
-  /** Adds a page of records to the load, and reads the next page or completes the load. After an error, the load is retried for two seconds before it fails. */
-  private void answered(Load load, StreamWalk walk, ReadStreamResponse response) {
+  /**
+   * Adds a page of records to the load, and reads the next page or completes the load. After an
+   * error, the load is retried for two seconds before it fails.
+   */
+  private void handleReadResponse(Load load, StreamWalk walk, ReadStreamResponse response) {
     if (response.error() == ErrorCode.NONE) {
       response.page().records().forEach(load.records::addFirst);
       StreamWalk rest = walk.after(response.page());
       if (rest.hasEnded()) {
-        receiver.loaded(load.id, load.records);
-        end(load.id);
+        receiver.handleLoaded(load.machineId, load.records);
+        completeLoad(load.machineId);
       } else {
-        read(load, rest);
+        readPage(load, rest);
       }
-    } else if (heads.apply(load.id).offset() != load.head) {
+    } else if (heads.apply(load.machineId).offset() != load.lastOffset) {
       // A newer snapshot may have let compaction remove the records, so restart the load.
       queued.add(load);
-    } else if (host.now() < load.failsAt) {
-      load.failsAt = Math.min(load.failsAt, host.now() + RETRY_NANOS);
-      paused.add(load);
+    } else if (context.nowNanos() < load.retryDeadlineNanos) {
+      load.retryDeadlineNanos =
+          Math.min(load.retryDeadlineNanos, context.nowNanos() + RETRY_TIMEOUT_NANOS);
+      loadsToRetry.add(load);
     } else {
-      receiver.failed(load.id, response.error());
-      end(load.id);
+      receiver.handleLoadFailed(load.machineId, response.error());
+      completeLoad(load.machineId);
     }
   }
 
   /** Restarts the loads whose last read has failed. */
-  void timePassed() {
-    queued.addAll(paused);
-    paused.clear();
-    next();
+  void handleTimePassed() {
+    queued.addAll(loadsToRetry);
+    loadsToRetry.clear();
+    startQueuedLoads();
   }
 }

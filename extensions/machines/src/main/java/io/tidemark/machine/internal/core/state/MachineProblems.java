@@ -1,7 +1,7 @@
 package io.tidemark.machine.internal.core.state;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the problems of individual state machines on one replica, for the status report and for
@@ -18,11 +19,11 @@ import java.util.TreeMap;
  * snapshot, leaves it available.
  */
 public final class MachineProblems {
-  private static final int SHOWN = 10;
-  private static final int MAX_KEPT = 10_000;
-  private static final long WARN_NANOS = SECONDS.toNanos(1);
+  private static final int MAX_SHOWN = 10;
+  private static final int MAX_KEPT_FAULTS = 10_000;
+  private static final long WARNING_INTERVAL_NANOS = SECONDS.toNanos(1);
 
-  private final ReplicatedStateContext host;
+  private final ReplicatedStateContext context;
 
   /** The fault of each state machine that is unavailable, or was when it was passivated. */
   private final NavigableMap<String, String> faults = new TreeMap<>();
@@ -30,12 +31,12 @@ public final class MachineProblems {
   /** The newest problems that leave their state machine available. */
   private final Map<String, String> notes = new LinkedHashMap<>();
 
-  private Set<String> reported = Set.of();
-  private long warnAt;
-  private String lastTaken = "";
+  private Set<String> loggedIds = Set.of();
+  private long nextWarningNanos;
+  private String lastReturnedId = "";
 
-  public MachineProblems(ReplicatedStateContext host) {
-    this.host = host;
+  public MachineProblems(ReplicatedStateContext context) {
+    this.context = context;
   }
 
   /**
@@ -43,11 +44,11 @@ public final class MachineProblems {
    *
    * @param fault the reason, or null if the state machine is available
    */
-  void setFault(String id, @Nullable String fault) {
+  void setFault(String machineId, @Nullable String fault) {
     if (fault != null) {
-      faults.put(id, fault);
+      faults.put(machineId, fault);
     } else if (!faults.isEmpty()) {
-      faults.remove(id);
+      faults.remove(machineId);
     }
   }
 
@@ -55,14 +56,14 @@ public final class MachineProblems {
    * Forgets a passivated state machine's fault if too many faults are kept. The next load finds the
    * fault again.
    */
-  void evicted(String id) {
-    if (faults.size() > MAX_KEPT) {
-      faults.remove(id);
+  void handleEvicted(String machineId) {
+    if (faults.size() > MAX_KEPT_FAULTS) {
+      faults.remove(machineId);
     }
   }
 
-  boolean hasFault(String id) {
-    return faults.containsKey(id);
+  boolean hasFault(String machineId) {
+    return faults.containsKey(machineId);
   }
 
   /** Returns the IDs of the next few unavailable state machines, in round-robin order. */
@@ -70,21 +71,25 @@ public final class MachineProblems {
     if (faults.isEmpty()) {
       return List.of();
     }
-    List<String> ids = faults.tailMap(lastTaken, false).keySet().stream().limit(count).toList();
-    lastTaken = ids.size() < count ? "" : ids.get(count - 1);
+    List<String> ids =
+        faults.tailMap(lastReturnedId, false).keySet().stream().limit(count).toList();
+    lastReturnedId = ids.size() < count ? "" : ids.get(count - 1);
     return ids;
   }
 
-  /** Records a problem that leaves the state machine available, and logs at most one such warning per second. */
-  public void note(String id, String problem) {
-    notes.remove(id);
-    notes.put(id, problem);
-    if (notes.size() > SHOWN) {
+  /**
+   * Records a problem that leaves the state machine available, and logs at most one such warning
+   * per second.
+   */
+  public void addNote(String machineId, String problem) {
+    notes.remove(machineId);
+    notes.put(machineId, problem);
+    if (notes.size() > MAX_SHOWN) {
       notes.remove(notes.keySet().iterator().next());
     }
-    if (host.now() >= warnAt) {
-      warnAt = host.now() + WARN_NANOS;
-      host.warn("state machine '%s': %s".formatted(id, problem));
+    if (context.nowNanos() >= nextWarningNanos) {
+      nextWarningNanos = context.nowNanos() + WARNING_INTERVAL_NANOS;
+      context.warn("state machine '%s': %s".formatted(machineId, problem));
     }
   }
 
@@ -92,38 +97,43 @@ public final class MachineProblems {
    * Logs new faults once the replica has caught up. Before that, a record may be missing merely
    * because a later snapshot allowed its compaction.
    */
-  public void timePassed() {
-    if (!host.isCaughtUp() || (faults.isEmpty() && reported.isEmpty())) {
+  public void handleTimePassed() {
+    if (!context.isCaughtUp() || (faults.isEmpty() && loggedIds.isEmpty())) {
       return;
     }
-    Map<String, String> first = firstFaults();
-    first.forEach(
-        (id, fault) -> {
-          if (!reported.contains(id)) {
-            host.warn(
+    Map<String, String> shownFaults = firstFaults();
+    shownFaults.forEach(
+        (machineId, fault) -> {
+          if (!loggedIds.contains(machineId)) {
+            context.warn(
                 "state machine '%s' is unavailable here until a replay succeeds, its next snapshot, or a restart with other code: %s"
-                    .formatted(id, fault));
+                    .formatted(machineId, fault));
           }
         });
-    reported = first.keySet();
+    loggedIds = shownFaults.keySet();
   }
 
   /** Returns the faults of the first ten unavailable state machines, in the order of their IDs. */
   private Map<String, String> firstFaults() {
-    Map<String, String> first = new LinkedHashMap<>();
-    faults.entrySet().stream().limit(SHOWN).forEach(it -> first.put(it.getKey(), it.getValue()));
-    return first;
+    Map<String, String> shownFaults = new LinkedHashMap<>();
+    faults.entrySet().stream()
+        .limit(MAX_SHOWN)
+        .forEach(it -> shownFaults.put(it.getKey(), it.getValue()));
+    return shownFaults;
   }
 
-  public int unavailable() {
+  public int unavailableCount() {
     return faults.size();
   }
 
-  /** Returns the first faults and the latest notes, by state machine ID. Faults are omitted until the replica has caught up. */
-  public Map<String, String> shown() {
-    Map<String, String> all = host.isCaughtUp() ? firstFaults() : new LinkedHashMap<>();
-    notes.forEach(all::putIfAbsent);
-    return Collections.unmodifiableMap(all);
+  /**
+   * Returns the first faults and the latest notes, by state machine ID. Faults are omitted until
+   * the replica has caught up.
+   */
+  public Map<String, String> describeForStatus() {
+    Map<String, String> problems = context.isCaughtUp() ? firstFaults() : new LinkedHashMap<>();
+    notes.forEach(problems::putIfAbsent);
+    return Collections.unmodifiableMap(problems);
   }
 
   Set<String> idsWithFaults() {

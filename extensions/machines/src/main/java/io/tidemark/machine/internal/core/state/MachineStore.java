@@ -1,9 +1,8 @@
 package io.tidemark.machine.internal.core.state;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
-import java.util.Iterator;
 import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryCategory;
@@ -21,6 +20,7 @@ import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.machine.internal.core.model.RequiredCapability;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -29,6 +29,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Holds the committed states of all state machines on one partition replica, and applies committed
@@ -41,7 +42,7 @@ import java.util.function.Predicate;
  * passivated state machines.
  */
 public final class MachineStore<S> implements MachineLoader.Receiver {
-  private static final long UNREADABLE_NANOS = SECONDS.toNanos(5);
+  private static final long LOAD_RETRY_BACKOFF_NANOS = SECONDS.toNanos(5);
 
   /**
    * Limits the background comparisons of a state with the leader's snapshot, because each keeps a
@@ -49,21 +50,21 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
    */
   private static final int MAX_COMPARISONS = 2;
 
-/** The size up to which a snapshot is compared on the partition's own thread. */
-private static final int MAX_INLINE_COMPARISON_BYTES = 64 << 10;
+  /** The size up to which a snapshot is compared on the partition's own thread. */
+  private static final int MAX_INLINE_COMPARISON_BYTES = 64 << 10;
 
   /** Timers and messages may create this many state machines even if the memory is full. */
-  private static final int ASSURED_MACHINES = 1_000;
+  private static final int GUARANTEED_MACHINES = 1_000;
 
   /**
    * Timers and messages may exceed the memory limit by half when they create state machines. That
    * is more than pending messages may take, so their backlog can still drain.
    */
-  private static final int OVERDRAFT_FRACTION = 2;
+  private static final int OVERCOMMIT_DIVISOR = 2;
 
   public final EmptyStateHistory<S> empty;
   private final MachineLogic<S> logic;
-  private final ReplicatedStateContext host;
+  private final ReplicatedStateContext context;
   private final MachineProblems problems;
   private final MachineLoader loader;
   private final UncheckedMachines unchecked;
@@ -80,13 +81,13 @@ private static final int MAX_INLINE_COMPARISON_BYTES = 64 << 10;
   private final MemoryAccount indexMemory;
 
   /** For each state machine whose records could not be read, when another load may be tried. */
-  private final Map<String, Long> unreadable = new LinkedHashMap<>();
+  private final Map<String, Long> loadRetryAtNanos = new LinkedHashMap<>();
 
   private final Map<String, Set<Runnable>> watchers = new HashMap<>();
-  private long lastDeletion = -1;
-  private int comparisons;
+  private long lastDeletionOffset = -1;
+  private int runningComparisons;
   private long divergences;
-  private boolean leads;
+  private boolean isLeader;
 
   /**
    * Whether a handler has mutated a state. From then on, every state is checked before use, because
@@ -95,85 +96,95 @@ private static final int MAX_INLINE_COMPARISON_BYTES = 64 << 10;
   private boolean hasMutableStates;
 
   public MachineStore(
-      MachineLogic<S> logic, ReplicatedStateContext host, MachineProblems problems, UUID salt) {
+      MachineLogic<S> logic, ReplicatedStateContext context, MachineProblems problems, UUID salt) {
     this.logic = logic;
-    this.host = host;
+    this.context = context;
     this.empty = new EmptyStateHistory<>(logic);
     this.problems = problems;
     this.mutationDetector = new StateMutationDetector<>(logic);
-    this.cache = new MachineCache<>(host, logic.settings().maxInMemory());
+    this.cache = new MachineCache<>(context, logic.settings().maxInMemory());
     this.index = new StreamIndex(salt);
-    this.indexMemory = host.memory(MemoryCategory.INDEXES);
-    this.loader = new MachineLoader(host, this::headOf, this);
-    this.unchecked = new UncheckedMachines(loader, id -> headOf(id).offset() >= 0);
+    this.indexMemory = context.openMemoryAccount(MemoryCategory.INDEXES);
+    this.loader = new MachineLoader(context, this::headOf, this);
+    this.unchecked = new UncheckedMachines(loader, machineId -> headOf(machineId).offset() >= 0);
   }
 
-  /** Returns the index entry of a passivated state machine. Its offset is negative if the state machine is not passivated. */
-  private StreamHead headOf(String id) {
-    return index.size() == 0 ? StreamHead.NONE : index.get(MachineRecords.key(id));
+  /**
+   * Returns the index entry of a passivated state machine. Its offset is negative if the state
+   * machine is not passivated.
+   */
+  private StreamHead headOf(String machineId) {
+    return index.size() == 0 ? StreamHead.NONE : index.get(MachineRecords.key(machineId));
   }
 
   public void setLeading(boolean isLeading) {
-    leads = isLeading;
+    isLeader = isLeading;
   }
 
   /** Returns the committed state, or null if the state machine must be loaded first. */
-  public @Nullable MachineState<S> find(String id) {
-    MachineInstance<S> machine = findCached(id);
-    if (machine != null) {
-      return machine.tip();
+  public @Nullable MachineState<S> find(String machineId) {
+    MachineInstance<S> instance = findCached(machineId);
+    if (instance != null) {
+      return instance.currentState();
     }
-    return headOf(id).offset() < 0 ? empty.of(id) : null;
+    return headOf(machineId).offset() < 0 ? empty.stateOf(machineId) : null;
   }
 
-  /** Returns a state machine from the cache, or null if it is not cached. If a handler has mutated its state, it is passivated instead, so that it is reloaded from the log. */
-  private @Nullable MachineInstance<S> findCached(String id) {
-    MachineInstance<S> machine = cache.get(id);
-    if (machine != null && isSpoiled(machine.tip())) {
-      evict(id);
+  /**
+   * Returns a state machine from the cache, or null if it is not cached. If a handler has mutated
+   * its state, it is passivated instead, so that it is reloaded from the log.
+   */
+  private @Nullable MachineInstance<S> findCached(String machineId) {
+    MachineInstance<S> instance = cache.get(machineId);
+    if (instance != null && isMutated(instance.currentState())) {
+      evict(machineId);
       return null;
     }
-    return machine;
+    return instance;
   }
 
-  /** Returns whether a handler has mutated this state in place. The state is checked only once some handler has been caught mutating a state. */
-  public boolean isSpoiled(MachineState<S> tip) {
-    return hasMutableStates && !tip.isIntact();
+  /**
+   * Returns whether a handler has mutated this state in place. The state is checked only once some
+   * handler has been caught mutating a state.
+   */
+  public boolean isMutated(MachineState<S> machine) {
+    return hasMutableStates && !machine.isUnmodified();
   }
 
   /** Runs the handlers of a command or query, and fails if they mutate the state (M14). */
-  public <T> T handle(MachineState<S> tip, Payload call, Function<MachineState<S>, T> handlers) {
-    if (tip.state() == null) {
-      throw unavailable(tip.id());
+  public <T> T runHandlers(
+      MachineState<S> machine, Payload request, Function<MachineState<S>, T> handlers) {
+    if (machine.state() == null) {
+      throw unavailableFailure(machine.id());
     }
-    MachineFailure refusal = tip.offset() < 0 ? empty.refusal() : null;
-    if (refusal != null) {
-      problems.note(tip.id(), refusal.getMessage());
-      throw refusal;
+    MachineFailure rejection = machine.offset() < 0 ? empty.findRejection() : null;
+    if (rejection != null) {
+      problems.addNote(machine.id(), rejection.getMessage());
+      throw rejection;
     }
-    if (mutationDetector.findsChange(tip, call, handlers)) {
-      throw changedInPlace(tip);
+    if (mutationDetector.detectsMutation(machine, request, handlers)) {
+      throw reportMutation(machine);
     }
     T result;
     try {
-      result = MachineFailure.guarded(() -> handlers.apply(tip));
+      result = MachineFailure.runGuarded(() -> handlers.apply(machine));
     } catch (MachineFailure e) {
-      requireIntact(tip);
-      throw e.of(call, logic);
+      requireUnmodified(machine);
+      throw e.withCapabilityIfUnreadable(request, logic);
     }
-    requireIntact(tip);
+    requireUnmodified(machine);
     return result;
   }
 
   /** Tests a state outside of a command, and fails if the test throws or mutates the state. */
-  public boolean examine(MachineState<S> tip, Predicate<MachineState<S>> condition) {
-    if (tip.state() == null) {
-      throw unavailable(tip.id());
+  public boolean testState(MachineState<S> machine, Predicate<MachineState<S>> condition) {
+    if (machine.state() == null) {
+      throw unavailableFailure(machine.id());
     }
     try {
-      return MachineFailure.guarded(() -> condition.test(tip));
+      return MachineFailure.runGuarded(() -> condition.test(machine));
     } finally {
-      requireIntact(tip);
+      requireUnmodified(machine);
     }
   }
 
@@ -181,142 +192,185 @@ private static final int MAX_INLINE_COMPARISON_BYTES = 64 << 10;
    * Throws if there is no memory for the index entry that a new state machine will need when it is
    * passivated.
    */
-  public void requireRoom(boolean isOfClient) {
+  public void requireIndexMemory(boolean isFromClient) {
     boolean fits;
-if (isOfClient) { fits = indexMemory.hasRoom(index.growthFor(cache.size() + 1)); } else { fits = size() < ASSURED_MACHINES || indexMemory.hasRoom(-indexMemory.limit() / OVERDRAFT_FRACTION); }
+    if (isFromClient) {
+      fits = indexMemory.hasRoom(index.growthBytesFor(cache.size() + 1));
+    } else {
+      fits =
+          size() < GUARANTEED_MACHINES
+              || indexMemory.hasRoom(-indexMemory.limit() / OVERCOMMIT_DIVISOR);
+    }
     if (!fits) {
-      throw new MachineFailure(ErrorCode.MEMORY_FULL, indexMemory.refusal());
+      throw new MachineFailure(ErrorCode.MEMORY_FULL, indexMemory.rejectionMessage());
     }
   }
 
   /** Fails the request if a handler has mutated the state in place. */
-  public void requireIntact(MachineState<S> tip) {
-    if (!tip.isIntact()) {
+  public void requireUnmodified(MachineState<S> machine) {
+    if (!machine.isUnmodified()) {
       hasMutableStates = true;
-      throw changedInPlace(tip);
+      throw reportMutation(machine);
     }
   }
 
-  /** Tells operators that a handler has mutated a state, and returns the failure for the request. */
-  private MachineFailure changedInPlace(MachineState<S> tip) {
+  /**
+   * Tells operators that a handler has mutated a state, and returns the failure for the request.
+   */
+  private MachineFailure reportMutation(MachineState<S> machine) {
     String reason =
         "a handler has changed its state %s in place, which is undone. States must be immutable: return a new one, and make fields that only cache a value transient"
-            .formatted(tip.requireState().getClass().getSimpleName());
-    problems.note(tip.id(), reason);
+            .formatted(machine.requireState().getClass().getSimpleName());
+    problems.addNote(machine.id(), reason);
     return new MachineFailure(ErrorCode.HANDLER_FAILED, reason);
   }
 
   /**
    * Starts to load a passivated state machine.
    *
-   * @param then runs when {@link #find} can return the state; may be null
+   * @param callback runs when {@link #find} can return the state; may be null
    * @return false, without doing anything, if too many callbacks are waiting or the state machine
    *     is not passivated
    */
-  public boolean load(String id, @Nullable Runnable then) {
-    if (loader.isFull() || headOf(id).offset() < 0) {
+  public boolean load(String machineId, @Nullable Runnable callback) {
+    if (loader.hasTooManyCallbacks() || headOf(machineId).offset() < 0) {
       return false;
     }
-    loader.start(id, then);
+    loader.start(machineId, callback);
     return true;
   }
 
-  /** Runs the callbacks that were waiting for loads which the records just applied have made unnecessary. */
+  /**
+   * Runs the callbacks that were waiting for loads which the records just applied have made
+   * unnecessary.
+   */
   public void afterApply() {
-    loader.runReady();
+    loader.runReadyCallbacks();
   }
 
   /** Returns the failure for a cached state machine whose state could not be computed. */
-  public MachineFailure unavailable(String id) {
+  public MachineFailure unavailableFailure(String machineId) {
     return new MachineFailure(
         ErrorCode.MACHINE_UNAVAILABLE,
-        "its leader cannot serve it: " + requireCached(id).fault(), missingCapability(id), List.of()); }
-
-/** Returns the capability that another replica needs to serve a cached state machine which is unavailable here. */
-RequiredCapability missingCapability(String id) { return new RequiredCapability.State(id, requireCached(id).hasDiverged()); }
-
-private MachineInstance<S> requireCached(String id) {
-MachineInstance<S> machine = cache.get(id);
-if (machine == null) { throw new IllegalStateException("a state machine must be cached while its fault is reported"); }
-return machine;
-}
-
-  /** Stores a state that this replica computed as the leader, once its record is committed. A state without records deletes the state machine. */
-  public void set(MachineState<S> tip) {
-    String id = tip.id();
-    MachineInstance<S> machine = cache.get(id);
-    if (tip.offset() < 0) {
-      delete(id);
-    } else if (machine == null) {
-      add(new MachineInstance<>(logic, empty, tip));
-      loader.end(id);
-    } else {
-      machine.set(tip);
-      problems.setFault(id, null);
-      cache.changed(machine);
-      trim();
-    }
-    changed(id);
+        "its leader cannot serve it: " + requireCached(machineId).fault(),
+        missingCapability(machineId),
+        List.of());
   }
 
-  /** Applies a committed event, snapshot or tombstone that was read from the log. For a passivated state machine, it updates the index and may start a load. */
-  public void apply(Record record) {
-    String id = MachineRecords.text(record.requireKey());
-    MachineInstance<S> machine = findCached(id);
-    if (record.value() == null) {
-      delete(id);
-    } else if (machine != null) { applyToCached(machine, record, /* isNew= */ false);
-} else if (headOf(id).offset() < 0) { applyToCached(new MachineInstance<>(logic, empty, empty.of(id)), record, /* isNew= */ true);
+  /**
+   * Returns the capability that another replica needs to serve a cached state machine which is
+   * unavailable here.
+   */
+  RequiredCapability missingCapability(String machineId) {
+    return new RequiredCapability.ComputeState(machineId, requireCached(machineId).hasDiverged());
+  }
+
+  private MachineInstance<S> requireCached(String machineId) {
+    MachineInstance<S> instance = cache.get(machineId);
+    if (instance == null) {
+      throw new IllegalStateException("a state machine must be cached while its fault is reported");
+    }
+    return instance;
+  }
+
+  /**
+   * Stores a state that this replica computed as the leader, once its record is committed. A state
+   * without records deletes the state machine.
+   */
+  public void setCommitted(MachineState<S> machine) {
+    String machineId = machine.id();
+    MachineInstance<S> instance = cache.get(machineId);
+    if (machine.offset() < 0) {
+      delete(machineId);
+    } else if (instance == null) {
+      addToCache(new MachineInstance<>(logic, empty, machine));
+      loader.completeLoad(machineId);
     } else {
-      MachineRecords.Part part = MachineRecords.partOf(record.headers());
-      long before = part != null && part.kind() == MachineRecords.WHOLE ? 0 : headOf(id).number();
-      index.put(record.requireKey(), new StreamHead(before + record.value().remaining(), record.offset()));
-      if (!host.isCaughtUp() && part != null) {
+      instance.setState(machine);
+      problems.setFault(machineId, null);
+      cache.updateHeapSize(instance);
+      evictExcess();
+    }
+    notifyWatchers(machineId);
+  }
+
+  /**
+   * Applies a committed event, snapshot or tombstone that was read from the log. For a passivated
+   * state machine, it updates the index and may start a load.
+   */
+  public void apply(Record record) {
+    String machineId = MachineRecords.decodeUtf8(record.requireKey());
+    MachineInstance<S> instance = findCached(machineId);
+    if (record.value() == null) {
+      delete(machineId);
+    } else if (instance != null) {
+      applyToCached(instance, record, /* isNew= */ false);
+    } else if (headOf(machineId).offset() < 0) {
+      applyToCached(
+          new MachineInstance<>(logic, empty, empty.stateOf(machineId)), record, /* isNew= */ true);
+    } else {
+      MachineRecords.SnapshotPart part = MachineRecords.snapshotPartOf(record.headers());
+      long earlierBytes =
+          part != null && part.kind() == MachineRecords.SNAPSHOT_WHOLE
+              ? 0
+              : headOf(machineId).sequenceNr();
+      index.put(
+          record.requireKey(),
+          new StreamHead(earlierBytes + record.value().remaining(), record.offset()));
+      if (!context.isCaughtUp() && part != null) {
         // Compaction removes the records before a snapshot, so a fault seen while catching up may
         // only be due to such a gap.
-        problems.setFault(id, null);
+        problems.setFault(machineId, null);
       }
-      unchecked.add(id);
-      if (!loader.applied(id, record) && host.isCaughtUp() && loader.hasRoom()) {
+      unchecked.add(machineId);
+      if (!loader.addCommittedRecord(machineId, record)
+          && context.isCaughtUp()
+          && loader.hasFreeSlot()) {
         // Load the state machine now that it is active again, so that it is ready for a failover.
-        loader.start(id, null);
+        loader.start(machineId, null);
       }
     }
-    changed(id);
+    notifyWatchers(machineId);
   }
 
-  /** Applies a record to a state machine in memory. If the record completes a snapshot, the snapshot is compared with the local state, in the background if it is large. */
-  private void applyToCached(MachineInstance<S> machine, Record record, boolean isNew) {
-    boolean hadDiverged = machine.hasDiverged();
-    MachineInstance.Snapshot<S> snapshot = machine.apply(record);
+  /**
+   * Applies a record to a state machine in memory. If the record completes a snapshot, the snapshot
+   * is compared with the local state, in the background if it is large.
+   */
+  private void applyToCached(MachineInstance<S> instance, Record record, boolean isNew) {
+    boolean hadDiverged = instance.hasDiverged();
+    MachineInstance.Snapshot<S> snapshot = instance.apply(record);
     if (!hadDiverged) {
-      noteDivergence(machine);
+      reportIfDiverged(instance);
     }
     if (isNew) {
-      add(machine);
+      addToCache(instance);
     } else {
-      cache.changed(machine);
-      trim();
+      cache.updateHeapSize(instance);
+      evictExcess();
     }
-    problems.setFault(machine.tip().id(), machine.fault());
-    if (snapshot != null && snapshot.chunks().size() == 1 && snapshot.bytes() <= MAX_INLINE_COMPARISON_BYTES) {
-      compared(machine, record.offset(), differenceOf(snapshot));
-    } else if (snapshot != null && comparisons < MAX_COMPARISONS) {
-      comparisons++;
+    problems.setFault(instance.currentState().id(), instance.fault());
+    if (snapshot != null
+        && snapshot.chunks().size() == 1
+        && snapshot.bytes() <= MAX_INLINE_COMPARISON_BYTES) {
+      handleComparisonResult(instance, record.offset(), findDifference(snapshot));
+    } else if (snapshot != null && runningComparisons < MAX_COMPARISONS) {
+      runningComparisons++;
       long offset = record.offset();
-      host.offload(
-          () -> differenceOf(snapshot),
+      context.offload(
+          () -> findDifference(snapshot),
           difference -> {
-            comparisons--;
-            compared(machine, offset, difference);
+            runningComparisons--;
+            handleComparisonResult(instance, offset, difference);
           });
     }
   }
 
-  private void noteDivergence(MachineInstance<S> machine) {
-    if (machine.hasDiverged()) {
+  private void reportIfDiverged(MachineInstance<S> instance) {
+    if (instance.hasDiverged()) {
       divergences++;
-      problems.note(machine.tip().id(), requireNonNull(machine.fault(), "divergence is a fault"));
+      problems.addNote(
+          instance.currentState().id(), requireNonNull(instance.fault(), "divergence is a fault"));
     }
   }
 
@@ -324,11 +378,12 @@ return machine;
    * Compares the leader's snapshot with this replica's state. Returns null if they match, and
    * otherwise a message for the operator. Any thread may call this.
    */
-  private @Nullable String differenceOf(MachineInstance.Snapshot<S> snapshot) {
+  private @Nullable String findDifference(MachineInstance.Snapshot<S> snapshot) {
     try {
-      S localState = snapshot.own().requireState();
-boolean matches = MachineFailure.guarded(() -> logic.matches(localState, snapshot.payload()));
-return matches
+      S localState = snapshot.localState().requireState();
+      boolean matches =
+          MachineFailure.runGuarded(() -> logic.matchesSnapshot(localState, snapshot.payload()));
+      return matches
           ? null
           : "check that its event handlers are deterministic, and its state immutable";
     } catch (MachineFailure e) {
@@ -336,136 +391,156 @@ return matches
     }
   }
 
-  /** Reports a difference between the local state and the leader's snapshot at the offset, if there was one. A follower then reloads the state from that snapshot. */
-  private void compared(MachineInstance<S> machine, long offset, @Nullable String difference) {
-    String id = machine.tip().id();
+  /**
+   * Reports a difference between the local state and the leader's snapshot at the offset, if there
+   * was one. A follower then reloads the state from that snapshot.
+   */
+  private void handleComparisonResult(
+      MachineInstance<S> instance, long offset, @Nullable String difference) {
+    String machineId = instance.currentState().id();
     if (difference != null) {
       divergences++;
-      problems.note(
-          id,
+      problems.addNote(
+          machineId,
           "its state differed from the leader's snapshot at offset %s, and is loaded again: %s"
               .formatted(offset, difference));
-      if (!leads && cache.get(id) == machine) {
-        evict(id);
-        loader.start(id, null);
+      if (!isLeader && cache.get(machineId) == instance) {
+        evict(machineId);
+        loader.start(machineId, null);
       }
     }
   }
 
-  private void add(MachineInstance<S> machine) {
-    String id = machine.tip().id();
+  private void addToCache(MachineInstance<S> instance) {
+    String machineId = instance.currentState().id();
     if (index.size() > 0) {
-      index.remove(MachineRecords.key(id));
+      index.remove(MachineRecords.key(machineId));
     }
-    cache.put(id, machine);
-    problems.setFault(id, machine.fault());
-    trim();
+    cache.put(machineId, instance);
+    problems.setFault(machineId, instance.fault());
+    evictExcess();
   }
 
   /** Passivates a state machine whose replay threw, so that its next use tries again. */
-  void evictIfThrown(String id) {
-    MachineInstance<S> machine = cache.get(id);
-    if (machine != null && machine.hasThrown()) {
-      evict(id);
+  void evictIfThrown(String machineId) {
+    MachineInstance<S> instance = cache.get(machineId);
+    if (instance != null && instance.hasThrown()) {
+      evict(machineId);
     }
   }
 
   /** Passivates the least recently used state machines until the cache is within its limits. */
-  private void trim() {
-    for (String id = cache.excess(); id != null; id = cache.excess()) {
-      evict(id);
+  private void evictExcess() {
+    for (String machineId = cache.nextToEvict();
+        machineId != null;
+        machineId = cache.nextToEvict()) {
+      evict(machineId);
     }
   }
 
   /** Passivates a state machine by moving it from the cache to the index. */
-  private void evict(String id) {
-    MachineInstance<S> machine = requireNonNull(cache.remove(id), "only cached state machines are evicted");
-addTo(index, machine.tip());
+  private void evict(String machineId) {
+    MachineInstance<S> instance =
+        requireNonNull(cache.remove(machineId), "only cached state machines are evicted");
+    addToIndex(index, instance.currentState());
     indexMemory.set(index.bytes());
-    problems.evicted(id);
+    problems.handleEvicted(machineId);
   }
 
-  private static void addTo(StreamIndex index, MachineState<?> tip) {
-    index.put(MachineRecords.key(tip.id()), new StreamHead(tip.storedBytes(), tip.offset()));
+  private static void addToIndex(StreamIndex index, MachineState<?> machine) {
+    index.put(
+        MachineRecords.key(machine.id()), new StreamHead(machine.storedBytes(), machine.offset()));
   }
 
-  private void delete(String id) {
-    lastDeletion = host.applied() - 1;
-    if (cache.remove(id) == null) {
-      index.remove(MachineRecords.key(id));
+  private void delete(String machineId) {
+    lastDeletionOffset = context.appliedOffset() - 1;
+    if (cache.remove(machineId) == null) {
+      index.remove(MachineRecords.key(machineId));
     }
-    problems.setFault(id, null);
-    loader.end(id);
+    problems.setFault(machineId, null);
+    loader.completeLoad(machineId);
   }
 
   @Override
-  public void loaded(String id, Collection<Record> records) {
-    MachineInstance<S> machine = new MachineInstance<>(logic, empty, empty.of(id));
-    records.forEach(machine::apply);
-    if (!problems.hasFault(id)) {
-      noteDivergence(machine);
+  public void handleLoaded(String machineId, Collection<Record> records) {
+    MachineInstance<S> instance = new MachineInstance<>(logic, empty, empty.stateOf(machineId));
+    records.forEach(instance::apply);
+    if (!problems.hasFault(machineId)) {
+      reportIfDiverged(instance);
     }
-    add(machine);
+    addToCache(instance);
   }
 
-  /** Marks a state machine whose records cannot be read as unavailable, until the load may be tried again. */
+  /**
+   * Marks a state machine whose records cannot be read as unavailable, until the load may be tried
+   * again.
+   */
   @Override
-  public void failed(String id, ErrorCode error) {
-    MachineInstance<S> machine =
+  public void handleLoadFailed(String machineId, ErrorCode error) {
+    MachineInstance<S> instance =
         new MachineInstance<>(
-            logic, empty, MachineState.unavailable(id, headOf(id).offset(), logic.converters()));
-    machine.fail("its records cannot be read from the log: " + error);
-    add(machine);
-    unreadable.put(id, host.now() + UNREADABLE_NANOS);
+            logic,
+            empty,
+            MachineState.unavailable(machineId, headOf(machineId).offset(), logic.converters()));
+    instance.markUnavailable("its records cannot be read from the log: " + error);
+    addToCache(instance);
+    loadRetryAtNanos.put(machineId, context.nowNanos() + LOAD_RETRY_BACKOFF_NANOS);
   }
 
   /** Returns the offset of the state machine's last committed record, or −1 if it has none. */
-  public long lastOffset(String id) {
-    MachineState<S> tip = find(id);
-    return tip == null ? headOf(id).offset() : tip.offset();
+  public long lastOffset(String machineId) {
+    MachineState<S> machine = find(machineId);
+    return machine == null ? headOf(machineId).offset() : machine.offset();
   }
 
-  /** Runs a callback when the state machine next changes, or at once if it may have changed at or after the offset. Returns an action that cancels the watch. */
-  public Runnable watch(String id, long offset, Runnable changed) {
-    long last = lastOffset(id);
-    if ((last < 0 ? lastDeletion : last) >= offset) {
-      changed.run();
+  /**
+   * Runs a callback when the state machine next changes, or at once if it may have changed at or
+   * after the offset. Returns an action that cancels the watch.
+   */
+  public Runnable watch(String machineId, long offset, Runnable onChange) {
+    long lastOffset = lastOffset(machineId);
+    if ((lastOffset < 0 ? lastDeletionOffset : lastOffset) >= offset) {
+      onChange.run();
       return () -> {};
     }
-    Set<Runnable> all = watchers.computeIfAbsent(id, it -> new LinkedHashSet<>());
-    all.add(changed);
+    Set<Runnable> callbacks = watchers.computeIfAbsent(machineId, it -> new LinkedHashSet<>());
+    callbacks.add(onChange);
     return () -> {
-      all.remove(changed);
-      watchers.computeIfPresent(id, (it, left) -> left.isEmpty() ? null : left);
+      callbacks.remove(onChange);
+      watchers.computeIfPresent(
+          machineId, (it, remaining) -> remaining.isEmpty() ? null : remaining);
     };
   }
 
-  private void changed(String id) {
-    Set<Runnable> all = watchers.isEmpty() ? null : watchers.remove(id);
-    if (all != null) {
-      List.copyOf(all).forEach(Runnable::run);
+  private void notifyWatchers(String machineId) {
+    Set<Runnable> callbacks = watchers.isEmpty() ? null : watchers.remove(machineId);
+    if (callbacks != null) {
+      List.copyOf(callbacks).forEach(Runnable::run);
     }
   }
 
-  /** Shrinks the cache, retries failed loads, and continues to check after a restart that this release can read the state machines. */
-  public void timePassed() {
+  /**
+   * Shrinks the cache, retries failed loads, and continues to check after a restart that this
+   * release can read the state machines.
+   */
+  public void handleTimePassed() {
     // Shrink the cache even without new records, because other partitions may need the memory.
-    trim();
+    evictExcess();
     indexMemory.set(index.bytes());
-    loader.timePassed();
-    if (host.isCaughtUp()) {
+    loader.handleTimePassed();
+    if (context.isCaughtUp()) {
       unchecked.loadMore();
     }
-    Iterator<Map.Entry<String, Long>> retries = unreadable.entrySet().iterator();
-while (retries.hasNext()) {
-Map.Entry<String, Long> retry = retries.next();
-if (retry.getValue() <= host.now()) {
-String id = retry.getKey();
-retries.remove();
-// Passivate the placeholder, so that the next use reads the log again.
-MachineInstance<S> machine = cache.get(id);
-if (machine != null && machine.fault() != null) {
-          evict(id);
+    Iterator<Map.Entry<String, Long>> retries = loadRetryAtNanos.entrySet().iterator();
+    while (retries.hasNext()) {
+      Map.Entry<String, Long> retry = retries.next();
+      if (retry.getValue() <= context.nowNanos()) {
+        String machineId = retry.getKey();
+        retries.remove();
+        // Passivate the placeholder, so that the next use reads the log again.
+        MachineInstance<S> instance = cache.get(machineId);
+        if (instance != null && instance.fault() != null) {
+          evict(machineId);
         }
       }
     }
@@ -480,7 +555,7 @@ if (machine != null && machine.fault() != null) {
     return cache.ids();
   }
 
-  public int inMemory() {
+  public int inMemoryCount() {
     return cache.size();
   }
 
@@ -489,17 +564,20 @@ if (machine != null && machine.fault() != null) {
     return divergences;
   }
 
-  /** Returns whether this restarted replica must still load some state machines to find out whether its release can read them. */
+  /**
+   * Returns whether this restarted replica must still load some state machines to find out whether
+   * its release can read them.
+   */
   public boolean hasUnchecked() {
     return !unchecked.isEmpty();
   }
 
   /** Saves all state machines as passivated, so that a checkpoint contains none of their states. */
   public void writeCheckpoint(CheckpointWriter out) {
-    StreamIndex all = out.addIndex(index);
+    StreamIndex savedIndex = out.addIndex(index);
     List<MachineState<S>> cached = cache.states();
-    out.defer(() -> cached.forEach(it -> addTo(all, it)));
-    out.fields.number(lastDeletion);
+    out.defer(() -> cached.forEach(it -> addToIndex(savedIndex, it)));
+    out.fields.writeVarlong(lastDeletionOffset);
     empty.writeCheckpoint(out);
     unchecked.writeCheckpoint(out, problems.idsWithFaults());
   }
@@ -507,7 +585,7 @@ if (machine != null && machine.fault() != null) {
   public void readCheckpoint(CheckpointReader in) {
     in.readIndex(index);
     indexMemory.set(index.bytes());
-    lastDeletion = in.fields.number();
+    lastDeletionOffset = in.fields.readVarlong();
     empty.readCheckpoint(in);
     unchecked.readCheckpoint(in);
   }

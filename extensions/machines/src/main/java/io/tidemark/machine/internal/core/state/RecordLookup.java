@@ -1,19 +1,20 @@
 package io.tidemark.machine.internal.core.state;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
-import java.util.ArrayList;
-import io.tidemark.machine.internal.core.model.MachineRecords;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.protocol.replica.ReadStreamRequest;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.machine.internal.core.model.MachineFailure;
+import io.tidemark.machine.internal.core.model.MachineRecords;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads committed log records by offset for a request that a partition's leader is executing, such
@@ -22,48 +23,51 @@ import java.util.Map;
  * here. Records that nobody collects within a second are dropped.
  */
 public final class RecordLookup {
-  private static final long KEEP_NANOS = SECONDS.toNanos(1);
+  private static final long RETENTION_NANOS = SECONDS.toNanos(1);
 
   private static final class Lookup {
     /** The log's response, or null while the read is in flight. */
     @Nullable ReadStreamResponse response;
 
-    long usedAt;
+    long lastUsedNanos;
   }
 
-  private final ReplicatedStateContext host;
+  private final ReplicatedStateContext context;
   private final Map<Long, Lookup> byOffset = new HashMap<>();
 
-  public RecordLookup(ReplicatedStateContext host) {
-    this.host = host;
+  public RecordLookup(ReplicatedStateContext context) {
+    this.context = context;
   }
 
   /**
-   * Returns the values of the records at these offsets if all have been read. Otherwise it starts the missing reads and returns null, and the caller must try again later.
+   * Returns the values of the records at these offsets if all have been read. Otherwise it starts
+   * the missing reads and returns null, and the caller must try again later.
    *
    * @throws MachineFailure if a record cannot be read
    */
-  public @Nullable List<ByteBuffer> take(List<Long> offsets) {
+  public @Nullable List<ByteBuffer> tryRead(List<Long> offsets) {
     List<Lookup> lookups =
-        offsets.stream().map(it -> byOffset.computeIfAbsent(it, this::start)).toList();
-    lookups.forEach(it -> it.usedAt = host.now());
+        offsets.stream().map(it -> byOffset.computeIfAbsent(it, this::startRead)).toList();
+    lookups.forEach(it -> it.lastUsedNanos = context.nowNanos());
     List<ReadStreamResponse> responses = new ArrayList<>(lookups.size());
-for (Lookup lookup : lookups) {
-if (lookup.response == null) { return null; }
-responses.add(lookup.response);
-}
+    for (Lookup lookup : lookups) {
+      if (lookup.response == null) {
+        return null;
+      }
+      responses.add(lookup.response);
+    }
     offsets.forEach(byOffset::remove);
     return responses.stream().map(RecordLookup::valueOf).toList();
   }
 
-  private Lookup start(long offset) {
+  private Lookup startRead(long offset) {
     Lookup lookup = new Lookup();
-    StreamWalk one = MachineRecords.singleRecordWalk(offset);
-    host.askLog(
-        new ReadStreamRequest(host.partition(), one),
+    StreamWalk walk = MachineRecords.singleRecordWalk(offset);
+    context.sendToLocalReplica(
+        new ReadStreamRequest(context.partition(), walk),
         response -> {
           lookup.response = response;
-          lookup.usedAt = host.now();
+          lookup.lastUsedNanos = context.nowNanos();
         });
     return lookup;
   }
@@ -79,7 +83,10 @@ responses.add(lookup.response);
   }
 
   /** Drops the records that no request has collected within a second. */
-  public void timePassed() {
-    byOffset.values().removeIf(it -> it.response != null && host.now() - it.usedAt > KEEP_NANOS);
+  public void handleTimePassed() {
+    byOffset
+        .values()
+        .removeIf(
+            it -> it.response != null && context.nowNanos() - it.lastUsedNanos > RETENTION_NANOS);
   }
 }

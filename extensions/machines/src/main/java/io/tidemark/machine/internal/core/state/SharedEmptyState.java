@@ -14,7 +14,7 @@ final class SharedEmptyState<S> {
   private final MachineLogic<S> logic;
   private final int fingerprint;
 
-  final Payload bytes;
+  final Payload serialized;
 
   private S state;
 
@@ -22,22 +22,27 @@ final class SharedEmptyState<S> {
     this.logic = logic;
     this.state = logic.empty();
     this.fingerprint = StateFingerprint.of(state, 0, logic.converters());
-    this.bytes = logic.snapshot(state);
+    this.serialized = logic.snapshot(state);
   }
 
-  /** Returns the empty state for a new state machine, first restoring the shared object if a handler has mutated it. */
-  MachineState<S> of(String id) {
-    MachineState<S> empty =
-        MachineState.initial(id, state, fingerprint, logic.converters());
-    if (empty.isIntact()) {
+  /**
+   * Returns the empty state for a new state machine, first restoring the shared object if a handler
+   * has mutated it.
+   */
+  MachineState<S> stateOf(String machineId) {
+    MachineState<S> empty = MachineState.initial(machineId, state, fingerprint, logic.converters());
+    if (empty.isUnmodified()) {
       return empty;
     }
-    state = logic.restore(bytes);
-    return empty.with(-1, 0, state);
+    state = logic.restore(serialized);
+    return empty.withPositionAndState(-1, 0, state);
   }
 
-  /** Returns whether a state equals the empty state. Only a match is followed by the more expensive check that the shared object is unmodified. */
+  /**
+   * Returns whether a state equals the empty state. Only a match is followed by the more expensive
+   * check that the shared object is unmodified.
+   */
   boolean isEqualTo(S other) {
-    return other.equals(state) && other.equals(of("").state());
+    return other.equals(state) && other.equals(stateOf("").state());
   }
 }

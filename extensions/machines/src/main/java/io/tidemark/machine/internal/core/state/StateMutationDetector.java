@@ -22,17 +22,17 @@ import java.util.function.Function;
  * more than 256 KiB in the log are not checked in this way.
  */
 final class StateMutationDetector<S> {
-  private static final int FIRST_CALLS = 8;
+  private static final int ALWAYS_CHECKED_REQUESTS = 8;
 
   /** Larger states are not checked, because copying a state blocks the partition. */
-  private static final int MAX_BYTES = 256 << 10;
+  private static final int MAX_STATE_BYTES = 256 << 10;
 
   /** Bounds the statistics, because their keys come from clients. */
   private static final int MAX_CLASSES = 1_000;
 
   private static final class RequestStatistics {
     private long count;
-    private boolean haveChangedState;
+    private boolean hasMutatedState;
   }
 
   private final MachineLogic<S> logic;
@@ -42,45 +42,57 @@ final class StateMutationDetector<S> {
     this.logic = logic;
   }
 
-  /** Counts the request and, if it is due for a check, returns whether its handlers mutate a copy of the state. Returns false for a request that is not checked. */
-  boolean findsChange(MachineState<S> tip, Payload call, Function<MachineState<S>, ?> handlers) {
-    RequestStatistics calls = byClass.get(call.type());
-    if (calls == null) {
-      if (byClass.size() == MAX_CLASSES || !MachineFailure.canRead(logic, call)) {
+  /**
+   * Counts the request and, if it is due for a check, returns whether its handlers mutate a copy of
+   * the state. Returns false for a request that is not checked.
+   */
+  boolean detectsMutation(
+      MachineState<S> machine, Payload request, Function<MachineState<S>, ?> handlers) {
+    RequestStatistics statistics = byClass.get(request.type());
+    if (statistics == null) {
+      if (byClass.size() == MAX_CLASSES || !MachineFailure.canDeserialize(logic, request)) {
         return false;
       }
-      calls = new RequestStatistics();
-      byClass.put(call.type(), calls);
+      statistics = new RequestStatistics();
+      byClass.put(request.type(), statistics);
     }
-    calls.count++;
-    boolean isDue =
-        calls.haveChangedState || calls.count <= FIRST_CALLS || Long.bitCount(calls.count) == 1;
-    boolean changes = isDue && tip.storedBytes() <= MAX_BYTES && changesCopy(tip, handlers);
-    calls.haveChangedState |= changes;
-    return changes;
+    statistics.count++;
+    boolean isCheckDue =
+        statistics.hasMutatedState
+            || statistics.count <= ALWAYS_CHECKED_REQUESTS
+            || Long.bitCount(statistics.count) == 1;
+    boolean mutates =
+        isCheckDue && machine.storedBytes() <= MAX_STATE_BYTES && mutatesCopy(machine, handlers);
+    statistics.hasMutatedState |= mutates;
+    return mutates;
   }
 
-  /** Runs the handlers on a copy of the state, and returns whether they have changed the copy. Returns false if the state cannot be copied, or is small enough for its hash to cover it. */
-  private boolean changesCopy(MachineState<S> tip, Function<MachineState<S>, ?> handlers) {
+  /**
+   * Runs the handlers on a copy of the state, and returns whether they have changed the copy.
+   * Returns false if the state cannot be copied, or is small enough for its hash to cover it.
+   */
+  private boolean mutatesCopy(MachineState<S> machine, Function<MachineState<S>, ?> handlers) {
     try {
-      return MachineFailure.guarded(
+      return MachineFailure.runGuarded(
           () -> {
-            if (!StateFingerprint.isPartial(tip.requireState(), logic.converters())) {
+            if (!StateFingerprint.isPartial(machine.requireState(), logic.converters())) {
               return false;
             }
-            Payload before = logic.snapshot(tip.requireState());
+            Payload before = logic.snapshot(machine.requireState());
             S copy = logic.restore(before);
-            run(handlers, tip.with(tip.offset(), tip.number(), copy));
-            return !logic.matches(copy, before);
+            runIgnoringFailure(
+                handlers,
+                machine.withPositionAndState(machine.offset(), machine.sequenceNumber(), copy));
+            return !logic.matchesSnapshot(copy, before);
           });
     } catch (MachineFailure cannotBeCopied) {
       return false;
     }
   }
 
-  private void run(Function<MachineState<S>, ?> handlers, MachineState<S> copy) {
+  private void runIgnoringFailure(Function<MachineState<S>, ?> handlers, MachineState<S> copy) {
     try {
-      MachineFailure.guarded(() -> handlers.apply(copy));
+      MachineFailure.runGuarded(() -> handlers.apply(copy));
     } catch (MachineFailure e) {
       // The real run reports the failure. The copy is still compared, because the handler may have
       // mutated it before throwing.

@@ -21,58 +21,69 @@ import java.util.stream.Stream;
 final class UncheckedMachines {
   private static final int MAX_IDS = 10_000;
 
-  private final MachineLoader loads;
+  private final MachineLoader loader;
   private final Predicate<String> isPassivated;
-  private final Set<String> waiting = new LinkedHashSet<>();
-  private final Set<String> loading = new LinkedHashSet<>();
+  private final Set<String> waitingIds = new LinkedHashSet<>();
+  private final Set<String> loadingIds = new LinkedHashSet<>();
   private boolean isCollecting;
 
-  UncheckedMachines(MachineLoader loads, Predicate<String> isPassivated) {
-    this.loads = loads;
+  UncheckedMachines(MachineLoader loader, Predicate<String> isPassivated) {
+    this.loader = loader;
     this.isPassivated = isPassivated;
   }
 
-  /** Remembers a state machine for checking, if the replica is still catching up from its checkpoint. */
-  void add(String id) {
-    if (isCollecting && waiting.size() < MAX_IDS) {
-      waiting.add(id);
+  /**
+   * Remembers a state machine for checking, if the replica is still catching up from its
+   * checkpoint.
+   */
+  void add(String machineId) {
+    if (isCollecting && waitingIds.size() < MAX_IDS) {
+      waitingIds.add(machineId);
     }
   }
 
   boolean isEmpty() {
-    return waiting.isEmpty() && loading.isEmpty();
+    return waitingIds.isEmpty() && loadingIds.isEmpty();
   }
 
-  /** Stops collecting IDs, and starts to load as many unchecked state machines as the loader has capacity for. Call this once the replica has caught up. */
+  /**
+   * Stops collecting IDs, and starts to load as many unchecked state machines as the loader has
+   * capacity for. Call this once the replica has caught up.
+   */
   void loadMore() {
     isCollecting = false;
-    while (!waiting.isEmpty() && (loading.isEmpty() || loads.hasRoom())) {
-      String id = waiting.iterator().next();
-      waiting.remove(id);
-      if (isPassivated.test(id)) {
-        loading.add(id);
-        loads.start(
-            id,
+    while (!waitingIds.isEmpty() && (loadingIds.isEmpty() || loader.hasFreeSlot())) {
+      String machineId = waitingIds.iterator().next();
+      waitingIds.remove(machineId);
+      if (isPassivated.test(machineId)) {
+        loadingIds.add(machineId);
+        loader.start(
+            machineId,
             () -> {
-              loading.remove(id);
+              loadingIds.remove(machineId);
               loadMore();
             });
       }
     }
   }
 
-  /** Saves the IDs of the unreadable and the still unchecked state machines, so that they are checked after the next restart. */
-  void writeCheckpoint(CheckpointWriter out, Set<String> unreadable) {
+  /**
+   * Saves the IDs of the unreadable and the still unchecked state machines, so that they are
+   * checked after the next restart.
+   */
+  void writeCheckpoint(CheckpointWriter out, Set<String> unreadableIds) {
     // The filter also keeps the IDs of deleted state machines out of the file.
-    Stream<String> open = Stream.concat(loading.stream(), waiting.stream()).filter(isPassivated);
-    out.bulk.list(
-        Stream.concat(unreadable.stream(), open).limit(MAX_IDS).toList(), FieldWriter::text);
+    Stream<String> uncheckedIds =
+        Stream.concat(loadingIds.stream(), waitingIds.stream()).filter(isPassivated);
+    out.bulk.writeList(
+        Stream.concat(unreadableIds.stream(), uncheckedIds).limit(MAX_IDS).toList(),
+        FieldWriter::writeString);
   }
 
   void readCheckpoint(CheckpointReader in) {
     isCollecting = true;
-    for (long left = in.bulk.number(); left > 0; left--) {
-      add(in.bulk.text());
+    for (long remaining = in.bulk.readVarlong(); remaining > 0; remaining--) {
+      add(in.bulk.readString());
     }
   }
 }

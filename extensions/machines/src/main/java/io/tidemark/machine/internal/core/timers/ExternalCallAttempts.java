@@ -1,9 +1,9 @@
 package io.tidemark.machine.internal.core.timers;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import org.jspecify.annotations.Nullable;
 import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.machine.internal.core.call.ExternalCallPolicy;
 import io.tidemark.machine.internal.core.call.StoredFailure;
 import io.tidemark.machine.internal.core.model.ExternalCallRecords;
@@ -24,6 +24,7 @@ import java.util.UUID;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the application's functions that perform state machines' external calls (side effects such
@@ -43,28 +44,31 @@ public final class ExternalCallAttempts {
    * How long an outcome counts as uncommitted at most. A removed replica never reports the commit,
    * so its outcomes would otherwise be kept forever.
    */
-  private static final long COMMIT_NANOS = SECONDS.toNanos(10);
+  private static final long COMMIT_TIMEOUT_NANOS = SECONDS.toNanos(10);
 
   /** The clock and the threads. The defaults are for a simulation, which has one thread. */
-  public interface Port {
+  public interface Environment {
     /** Returns the time of a monotonic clock. */
-    long now();
+    long nowNanos();
 
-    /** Creates the executor for one class of external call. Each class has its own, so that a function that blocks does not delay the other classes. */
+    /**
+     * Creates the executor for one class of external call. Each class has its own, so that a
+     * function that blocks does not delay the other classes.
+     */
     default Consumer<Runnable> newExecutor() {
       return Runnable::run;
     }
 
     /** Runs the action under the lock that guards the queues, and returns its result. */
-    default <T> T locked(Supplier<T> step) {
-      return step.get();
+    default <T> T withLock(Supplier<T> action) {
+      return action.get();
     }
   }
 
   /**
    * How an attempt has ended.
    *
-   * @param reply the result, or a failure as in {@link ResultCommand#replyOf}
+   * @param reply the result, or a failure as in {@link ResultCommand#encodeFailure}
    * @param thrown the failure's stack traces, which are not stored; may be empty
    */
   record Outcome(Payload reply, List<SerializedThrowable> thrown) {}
@@ -77,7 +81,7 @@ public final class ExternalCallAttempts {
     final Set<Attempt> running = new LinkedHashSet<>();
 
     /** The calls whose function has not returned, although its attempt has timed out. */
-    final Set<UUID> blocked = new HashSet<>();
+    final Set<UUID> blockedCallIds = new HashSet<>();
 
     int runningRetries;
     boolean lastWasRetry;
@@ -86,25 +90,35 @@ public final class ExternalCallAttempts {
       this.executor = executor;
     }
 
-    /** Marks the next waiting attempt as running and returns it, or returns null if none may start. First attempts and retries alternate, so that neither can starve the other. */
-    @Nullable Attempt takeNext(ExternalCallPolicy policy) {
+    /**
+     * Marks the next waiting attempt as running and returns it, or returns null if none may start.
+     * First attempts and retries alternate, so that neither can starve the other.
+     */
+    @Nullable Attempt admitNext(ExternalCallPolicy policy) {
       Attempt first = oldestUnblocked(firstAttempts);
       Attempt retry = oldestUnblocked(retries);
       boolean mayRetry = retry != null && runningRetries < policy.retryConcurrency(first != null);
       boolean choosesRetry = mayRetry && (first == null || !lastWasRetry);
-Attempt next = choosesRetry ? retry : first;
-if (next == null || running.size() >= policy.concurrency()) { return null; }
-lastWasRetry = choosesRetry;
+      Attempt next = choosesRetry ? retry : first;
+      if (next == null || running.size() >= policy.concurrency()) {
+        return null;
+      }
+      lastWasRetry = choosesRetry;
       next.queue().remove(next);
       running.add(next);
-      if (choosesRetry) { runningRetries++; }
+      if (choosesRetry) {
+        runningRetries++;
+      }
       return next;
     }
 
-    /** Returns the queue's oldest attempt, or null if there is none. It skips calls whose previous attempt still blocks a thread, because their retries would use up the concurrency limit. */
+    /**
+     * Returns the queue's oldest attempt, or null if there is none. It skips calls whose previous
+     * attempt still blocks a thread, because their retries would use up the concurrency limit.
+     */
     private @Nullable Attempt oldestUnblocked(Set<Attempt> queue) {
       for (Attempt attempt : queue) {
-        if (!blocked.contains(attempt.call.requireProgress().id())) {
+        if (!blockedCallIds.contains(attempt.call.requireProgress().callId())) {
           return attempt;
         }
       }
@@ -119,10 +133,12 @@ lastWasRetry = choosesRetry;
 
     private final Pool pool;
     private @Nullable Outcome outcome;
+
     /** Receives the outcome. It is null until the attempt is queued. */
-    private @Nullable Consumer<Outcome> receiver;
-    private long deadline;
-    private long endedAt;
+    private @Nullable Consumer<Outcome> onOutcome;
+
+    private long deadlineNanos;
+    private long endedAtNanos;
     private boolean hasStarted;
     private boolean isReleased;
     private boolean hasTimedOut;
@@ -138,13 +154,13 @@ lastWasRetry = choosesRetry;
 
     /** Returns the attempt's result or failure, or null if the attempt has not ended. */
     @Nullable Outcome outcome() {
-      return port.locked(() -> outcome);
+      return environment.withLock(() -> outcome);
     }
 
     /** Queues the attempt. The consumer gets its outcome on any thread. */
     void start(Consumer<Outcome> consumer) {
-      receiver = consumer;
-      if (port.locked(() -> !isReleased && queue().add(this))) {
+      onOutcome = consumer;
+      if (environment.withLock(() -> !isReleased && queue().add(this))) {
         startNext();
       }
     }
@@ -156,7 +172,7 @@ lastWasRetry = choosesRetry;
 
     /** Prevents the attempt from starting. Returns false if it is too late for that. */
     boolean withdraw() {
-      return port.locked(
+      return environment.withLock(
           () -> {
             queue().remove(this);
             isReleased |= !hasStarted;
@@ -169,7 +185,7 @@ lastWasRetry = choosesRetry;
      * it.
      */
     void release() {
-      port.locked(
+      environment.withLock(
           () -> {
             isReleased = true;
             queue().remove(this);
@@ -177,16 +193,22 @@ lastWasRetry = choosesRetry;
           });
     }
 
-    /** Starts the next waiting attempt of the same class of call, if the concurrency limit allows it and the node is not shutting down. */
+    /**
+     * Starts the next waiting attempt of the same class of call, if the concurrency limit allows it
+     * and the node is not shutting down.
+     */
     private void startNext() {
       Attempt next =
-          port.locked(
+          environment.withLock(
               () -> {
-                if (isDraining) { return null; }
-Attempt attempt = pool.takeNext(policy);
+                if (isDraining) {
+                  return null;
+                }
+                Attempt attempt = pool.admitNext(policy);
                 if (attempt != null) {
                   attempt.hasStarted = true;
-                  attempt.deadline = port.now() + MILLISECONDS.toNanos(attempt.policy.timeoutMs());
+                  attempt.deadlineNanos =
+                      environment.nowNanos() + MILLISECONDS.toNanos(attempt.policy.timeoutMs());
                 }
                 return attempt;
               });
@@ -196,33 +218,41 @@ Attempt attempt = pool.takeNext(policy);
     }
 
     private void run() {
-      guard.run(nameOf(call), this::runFunction);
+      crashGuard.run(crashGuardNameOf(call), this::runFunction);
     }
 
-    /** Invokes the application's function, and frees the attempt's slot if the outcome is known when the function returns. */
+    /**
+     * Invokes the application's function, and frees the attempt's slot if the outcome is known when
+     * the function returns.
+     */
     private void runFunction() {
       Runnable cancellation = invoke();
       boolean hasEnded =
-          port.locked(
+          environment.withLock(
               () -> {
                 cancel = cancellation;
                 return outcome != null;
               });
       if (hasEnded) {
-        vacate();
+        freeSlot();
       }
     }
 
-    /** Calls the application's function, and returns the action that cancels its asynchronous work. An exception becomes the attempt's outcome. */
+    /**
+     * Calls the application's function, and returns the action that cancels its asynchronous work.
+     * An exception becomes the attempt's outcome.
+     */
     private Runnable invoke() {
       try {
-        return logic.attempt(
+        return logic.attemptExternalCall(
             ExternalCallRecords.callOf(call),
             call.requireProgress(),
             (reply, thrown) ->
-                end(thrown == null ? new Outcome(reply, List.of()) : failure(thrown), false));
+                complete(
+                    thrown == null ? new Outcome(reply, List.of()) : failureOutcome(thrown),
+                    false));
       } catch (Throwable e) {
-        end(failure(e), false);
+        complete(failureOutcome(e), false);
         return () -> {};
       }
     }
@@ -230,80 +260,91 @@ Attempt attempt = pool.takeNext(policy);
     /** Fails this attempt with a {@link TimeoutException}, unless it already has an outcome. */
     private void timeOut() {
       String advice =
-          port.locked(() -> cancel == null)
+          environment.withLock(() -> cancel == null)
               ? "it still blocks its thread, and is not retried on this node until it returns, so give its client a timeout, or raise RetryPolicy.withTimeout"
               : "if it needs longer, raise RetryPolicy.withTimeout";
-      end(
-          timeout(
+      complete(
+          timeoutOutcome(
               "the function gave no result within %s ms; %s".formatted(policy.timeoutMs(), advice)),
           true);
     }
 
-    private Outcome timeout(String message) {
+    private Outcome timeoutOutcome(String message) {
       TimeoutException timeout = new TimeoutException(message);
       // The runtime's own frames would only mislead the operator.
       timeout.setStackTrace(new StackTraceElement[0]);
-      return failure(timeout);
+      return failureOutcome(timeout);
     }
 
-    /** Converts an exception into an outcome, for which the retry policy decides whether it is final. */
-    private Outcome failure(Throwable thrown) {
-      MachineFailure described = MachineFailure.from(thrown);
-      StoredFailure.Kind kind = policy.classify(call.requireProgress().failedAttempts() + 1, thrown);
+    /**
+     * Converts an exception into an outcome, for which the retry policy decides whether it is
+     * final.
+     */
+    private Outcome failureOutcome(Throwable thrown) {
+      MachineFailure failure = MachineFailure.from(thrown);
+      StoredFailure.Kind kind =
+          policy.classifyFailure(call.requireProgress().failedAttempts() + 1, thrown);
       StoredFailure stored =
-          call.requireProgress().nextFailure(kind, thrown.getClass().getName(), described.getMessage());
-      return new Outcome(ResultCommand.replyOf(stored), described.thrown);
+          call.requireProgress()
+              .nextFailure(kind, thrown.getClass().getName(), failure.getMessage());
+      return new Outcome(ResultCommand.encodeFailure(stored), failure.thrown);
     }
 
     /** Completes the attempt and reports its outcome. Any outcome after the first is ignored. */
-    private void end(Outcome ending, boolean isTimeout) {
-      port.locked(() -> stepsAfter(ending, isTimeout)).forEach(Runnable::run);
+    private void complete(Outcome newOutcome, boolean isTimeout) {
+      environment.withLock(() -> recordOutcome(newOutcome, isTimeout)).forEach(Runnable::run);
     }
 
-    /** Stores the attempt's outcome unless it already has one, and returns the actions to run once the lock is released. */
-    private List<Runnable> stepsAfter(Outcome ending, boolean isTimeout) {
+    /**
+     * Stores the attempt's outcome unless it already has one, and returns the actions to run once
+     * the lock is released.
+     */
+    private List<Runnable> recordOutcome(Outcome newOutcome, boolean isTimeout) {
       if (outcome != null) {
         return List.of();
       }
-      outcome = ending;
+      outcome = newOutcome;
       hasTimedOut = isTimeout;
-      endedAt = port.now();
+      endedAtNanos = environment.nowNanos();
       if (!isReleased) {
         uncommitted.add(this);
       }
-      Consumer<Outcome> consumer = requireNonNull(receiver, "an attempt is queued before it ends");
-Runnable report = () -> consumer.accept(ending);
+      Consumer<Outcome> consumer = requireNonNull(onOutcome, "an attempt is queued before it ends");
+      Runnable report = () -> consumer.accept(newOutcome);
       if (cancel == null) {
         if (isTimeout) {
-          pool.blocked.add(call.requireProgress().id());
+          pool.blockedCallIds.add(call.requireProgress().callId());
         }
         return List.of(report);
       }
       // A cancellation runs the application's callbacks, which must not hold up a partition.
-      return List.of(report, isTimeout ? () -> pool.executor.accept(this::vacate) : this::vacate);
+      return List.of(
+          report, isTimeout ? () -> pool.executor.accept(this::freeSlot) : this::freeSlot);
     }
 
     /**
      * Frees the attempt's slot in the concurrency limit. This runs once, when the function has
      * returned and the attempt has an outcome.
      */
-    private void vacate() {
+    private void freeSlot() {
       if (hasTimedOut) {
         requireNonNull(cancel, "the function has returned").run();
       }
-      port.locked(
+      environment.withLock(
           () -> {
-            if (call.requireProgress().hasFailed()) { pool.runningRetries--; }
-            pool.blocked.remove(call.requireProgress().id());
+            if (call.requireProgress().hasFailed()) {
+              pool.runningRetries--;
+            }
+            pool.blockedCallIds.remove(call.requireProgress().callId());
             return pool.running.remove(this);
           });
       startNext();
     }
   }
 
-  public final TimerCrashGuard guard;
+  public final TimerCrashGuard crashGuard;
   private final MachineLogic<?> logic;
-  private final Port port;
+  private final Environment environment;
   private final Map<String, Pool> pools = new LinkedHashMap<>();
 
   /**
@@ -313,10 +354,11 @@ Runnable report = () -> consumer.accept(ending);
 
   private boolean isDraining;
 
-  public ExternalCallAttempts(MachineLogic<?> logic, TimerCrashGuard guard, Port port) {
+  public ExternalCallAttempts(
+      MachineLogic<?> logic, TimerCrashGuard crashGuard, Environment environment) {
     this.logic = logic;
-    this.guard = guard;
-    this.port = port;
+    this.crashGuard = crashGuard;
+    this.environment = environment;
   }
 
   /**
@@ -324,33 +366,38 @@ Runnable report = () -> consumer.accept(ending);
    *
    * @throws MachineFailure if this node cannot run the call, which does not count as an attempt
    */
-  Attempt prepare(TimerRecord call) {
-    guard.requireAllowed(nameOf(call));
+  Attempt newAttempt(TimerRecord call) {
+    crashGuard.requireNotPaused(crashGuardNameOf(call));
     Payload request = ExternalCallRecords.callOf(call).requireRequest();
     try {
-      var callClass = MachineFailure.guarded(() -> logic.callClassOf(request));
+      var callClass = MachineFailure.runGuarded(() -> logic.callClassOf(request));
       Pool pool =
-          port.locked(
-              () -> pools.computeIfAbsent(callClass.name(), it -> new Pool(port.newExecutor())));
+          environment.withLock(
+              () ->
+                  pools.computeIfAbsent(
+                      callClass.name(), it -> new Pool(environment.newExecutor())));
       return new Attempt(pool, callClass.policy(), call);
     } catch (MachineFailure e) {
       throw new MachineFailure(
-          e.error, e.getMessage(), new RequiredCapability.Attempt(request.copy()), e.thrown);
+          e.error,
+          e.getMessage(),
+          new RequiredCapability.RunExternalCall(request.copy()),
+          e.thrown);
     }
   }
 
   /** Returns whether any partition of the type has had a call since this node started. */
   public boolean isInUse() {
-    return port.locked(() -> !pools.isEmpty());
+    return environment.withLock(() -> !pools.isEmpty());
   }
 
-  private String nameOf(TimerRecord call) {
-    return TimerCrashGuard.nameOf(logic.name(), call.id(), call.timer().key());
+  private String crashGuardNameOf(TimerRecord call) {
+    return TimerCrashGuard.nameOf(logic.name(), call.machineId(), call.timer().key());
   }
 
   /** Returns whether this release has the handler for a call's result or failure. */
   boolean hasHandler(TimerRecord result) {
-    return MachineFailure.canRead(logic, result.requireCommand());
+    return MachineFailure.canDeserialize(logic, result.requireCommand());
   }
 
   /**
@@ -358,7 +405,7 @@ Runnable report = () -> consumer.accept(ending);
    * this node stopped now.
    */
   public long drain() {
-    return port.locked(
+    return environment.withLock(
         () -> {
           isDraining = true;
           return uncommitted.size()
@@ -373,22 +420,25 @@ Runnable report = () -> consumer.accept(ending);
    * Times out overdue attempts. Followers call this too, because attempts outlast the leadership
    * that started them.
    */
-  public void timePassed() {
-    port.locked(this::expire).forEach(Attempt::timeOut);
+  public void handleTimePassed() {
+    environment.withLock(this::collectOverdue).forEach(Attempt::timeOut);
   }
 
-  /** Returns the running attempts that have exceeded their timeout. It also forgets outcomes whose commit was not reported in time. */
-  private List<Attempt> expire() {
+  /**
+   * Returns the running attempts that have exceeded their timeout. It also forgets outcomes whose
+   * commit was not reported in time.
+   */
+  private List<Attempt> collectOverdue() {
     if (pools.isEmpty()) {
       return List.of();
     }
-    long now = port.now();
+    long nowNanos = environment.nowNanos();
     uncommitted.stream()
-        .takeWhile(it -> now - it.endedAt >= COMMIT_NANOS)
+        .takeWhile(it -> nowNanos - it.endedAtNanos >= COMMIT_TIMEOUT_NANOS)
         .toList()
         .forEach(uncommitted::remove);
     return pools.values().stream()
-        .flatMap(pool -> pool.running.stream().takeWhile(it -> now - it.deadline >= 0))
+        .flatMap(pool -> pool.running.stream().takeWhile(it -> nowNanos - it.deadlineNanos >= 0))
         .filter(it -> it.outcome == null)
         .toList();
   }

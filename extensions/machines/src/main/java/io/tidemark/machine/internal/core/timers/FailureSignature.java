@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.core.timers;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.machine.internal.core.model.StoredValueFormatter;
 import io.tidemark.machine.internal.core.model.TimerRecord;
 import java.nio.charset.StandardCharsets;
@@ -10,6 +9,7 @@ import java.util.List;
 import java.util.StringJoiner;
 import java.util.UUID;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Identifies why a state machine's timer, message or external call has failed, so that an operator
@@ -46,9 +46,11 @@ public record FailureSignature(
       Pattern.compile("(?i).*(http|status|code|answered|returned|responded)\\S* [1-5]\\d\\d\\W*");
 
   /**
-   * Computes the signature of a failure from its error message, masking the IDs and strings that occur in the failed work.
+   * Computes the signature of a failure from its error message, masking the IDs and strings that
+   * occur in the failed work.
    *
-   * @param work the record of the failed timer, message or call, or null if the record is unreadable
+   * @param work the record of the failed timer, message or call, or null if the record is
+   *     unreadable
    */
   static FailureSignature of(@Nullable TimerRecord work, String reason) {
     String message = summaryOf(reason);
@@ -73,20 +75,20 @@ public record FailureSignature(
   /** Shortens a reason to one line without stack frames, which differ between releases. */
   public static String summaryOf(String reason) {
     String line = STACK_FRAME.matcher(reason).replaceAll("").replace('\n', ' ');
-    String start = line.substring(0, Math.min(line.length(), MAX_MESSAGE_LENGTH));
+    String truncated = line.substring(0, Math.min(line.length(), MAX_MESSAGE_LENGTH));
     // Truncation can split a surrogate pair, which would make the node's report fail to encode. The
     // round trip through UTF-8 replaces the leftover half.
-    return new String(start.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
+    return new String(truncated.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
   }
 
   /** Returns the work's IDs and strings, longest first, because one may contain another. */
   private static List<String> valuesOf(TimerRecord work) {
-    List<String> values = new ArrayList<>(List.of(work.id()));
+    List<String> values = new ArrayList<>(List.of(work.machineId()));
     StoredWork stored = StoredWork.of(work);
     if (!stored.senderId().isEmpty()) {
       values.add(stored.senderId());
     }
-    String json = StoredValueFormatter.ofCommand(stored.command());
+    String json = StoredValueFormatter.formatCommand(stored.command());
     JSON_STRING_VALUE.matcher(json).results().forEach(it -> values.add(it.group(1)));
     values.sort(Comparator.comparingInt(String::length).reversed());
     return values;
@@ -96,7 +98,10 @@ public record FailureSignature(
     return TOKEN.matcher(message).results().map(it -> it.group()).toList();
   }
 
-  /** Replaces the words that are likely to vary, such as numbers and quoted strings, with an asterisk. Exception names and HTTP status codes are kept. */
+  /**
+   * Replaces the words that are likely to vary, such as numbers and quoted strings, with an
+   * asterisk. Exception names and HTTP status codes are kept.
+   */
   private static String maskTokens(String message) {
     StringJoiner masked = new StringJoiner(" ");
     String previous = "";
@@ -111,7 +116,10 @@ public record FailureSignature(
     return masked.toString();
   }
 
-  /** Returns the signature of the catch-all group for failures that differ from this one only in their error message. */
+  /**
+   * Returns the signature of the catch-all group for failures that differ from this one only in
+   * their error message.
+   */
   FailureSignature withoutMessage() {
     return new FailureSignature(kind, command, exceptions, null);
   }

@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.core.timers;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.machine.internal.core.model.Payload;
@@ -14,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the attempts of external calls (side effects such as HTTP requests) that this replica
@@ -26,16 +26,16 @@ import java.util.UUID;
  */
 public final class FormerLeaderAttempts {
   /** The first field of a request. The requests of {@code LeadershipHandoff} begin with 0 or 1. */
-  private static final int QUESTION = 2;
+  private static final int REQUEST_TYPE = 2;
 
   /** An upper bound for the fields that a response has for each call, apart from the reply. */
   private static final int ENTRY_BYTES = 24;
 
   /**
-   * Identifies an attempt of a call. The offset tells the attempts of a call apart, and the ID guards against a log that has
-   * diverged.
+   * Identifies an attempt of a call. The offset tells the attempts of a call apart, and the ID
+   * guards against a log that has diverged.
    */
-  record CallRef(long offset, UUID id) {}
+  record CallRef(long offset, UUID callId) {}
 
   /**
    * What a replica knows about the calls in a request. It has not attempted the calls that are
@@ -43,27 +43,31 @@ public final class FormerLeaderAttempts {
    *
    * @param hasAttempts false if there is no point in asking about other calls
    */
-  record Answer(boolean hasAttempts, Set<Long> running, Map<Long, Payload> replies) {
+  record Response(boolean hasAttempts, Set<Long> runningOffsets, Map<Long, Payload> replies) {
     ByteBuffer encode() {
       return new FieldWriter()
-          .number(hasAttempts ? 1 : 0)
-          .list(running, FieldWriter::number)
-          .list(
+          .writeVarlong(hasAttempts ? 1 : 0)
+          .writeList(runningOffsets, FieldWriter::writeVarlong)
+          .writeList(
               replies.entrySet(),
               (out, it) ->
-                  out.number(it.getKey()).text(it.getValue().type()).bytes(it.getValue().bytes()))
+                  out.writeVarlong(it.getKey())
+                      .writeString(it.getValue().type())
+                      .writeBytes(it.getValue().bytes()))
           .toBuffer();
     }
 
-    static Answer decode(ByteBuffer bytes) {
+    static Response decode(ByteBuffer bytes) {
       FieldReader in = new FieldReader(bytes);
-      Answer answer =
-          new Answer(
-              in.number() != 0, new HashSet<>(in.list(FieldReader::number)), new HashMap<>());
-      for (long left = in.number(); left > 0; left--) {
-        answer.replies.put(in.number(), new Payload(in.text(), in.bytes()).copy());
+      Response response =
+          new Response(
+              in.readVarlong() != 0,
+              new HashSet<>(in.readList(FieldReader::readVarlong)),
+              new HashMap<>());
+      for (long remaining = in.readVarlong(); remaining > 0; remaining--) {
+        response.replies.put(in.readVarlong(), new Payload(in.readString(), in.readBytes()).copy());
       }
-      return answer;
+      return response;
     }
   }
 
@@ -84,61 +88,76 @@ public final class FormerLeaderAttempts {
     }
   }
 
-  /** Returns the attempt of the call that this replica started as a leader, or null if there is none. */
+  /**
+   * Returns the attempt of the call that this replica started as a leader, or null if there is
+   * none.
+   */
   @Nullable Attempt find(CallRef call) {
     Attempt attempt = byOffset.get(call.offset());
-    return attempt != null && attempt.call.requireProgress().id().equals(call.id()) ? attempt : null;
+    return attempt != null && attempt.call.requireProgress().callId().equals(call.callId())
+        ? attempt
+        : null;
   }
 
   /** Encodes a new leader's request for the outcomes of these calls. */
-  static ByteBuffer question(List<CallRef> calls) {
+  static ByteBuffer encodeRequest(List<CallRef> calls) {
     return new FieldWriter()
-        .number(QUESTION)
-        .list(
+        .writeVarlong(REQUEST_TYPE)
+        .writeList(
             calls,
             (out, it) ->
-                out.number(it.offset())
-                    .number(it.id().getMostSignificantBits())
-                    .number(it.id().getLeastSignificantBits()))
+                out.writeVarlong(it.offset())
+                    .writeVarlong(it.callId().getMostSignificantBits())
+                    .writeVarlong(it.callId().getLeastSignificantBits()))
         .toBuffer();
   }
 
   /** Returns whether a request from another replica is about the outcomes of external calls. */
-  public static boolean isQuestion(ByteBuffer question) {
-    return new FieldReader(question).number() == QUESTION;
+  public static boolean isAttemptsRequest(ByteBuffer request) {
+    return new FieldReader(request).readVarlong() == REQUEST_TYPE;
   }
 
-  /** Returns the encoded response to a new leader, which says which of the requested calls are still running here, and holds the outcomes of those that have ended. */
-  public ByteBuffer answer(ByteBuffer question, int maxBytes) {
-    FieldReader in = new FieldReader(question);
-    in.number();
+  /**
+   * Returns the encoded response to a new leader, which says which of the requested calls are still
+   * running here, and holds the outcomes of those that have ended.
+   */
+  public ByteBuffer handleRequest(ByteBuffer request, int maxBytes) {
+    FieldReader in = new FieldReader(request);
+    in.readVarlong();
     List<CallRef> calls =
-        in.list(it -> new CallRef(it.number(), new UUID(it.number(), it.number())));
-    Answer answer = new Answer(!byOffset.isEmpty(), new HashSet<>(), new HashMap<>());
+        in.readList(
+            it -> new CallRef(it.readVarlong(), new UUID(it.readVarlong(), it.readVarlong())));
+    Response response = new Response(!byOffset.isEmpty(), new HashSet<>(), new HashMap<>());
     int capacity = maxBytes - ENTRY_BYTES * (calls.size() + 1);
-    int room = capacity;
+    int remainingBytes = capacity;
     for (CallRef call : calls) {
       Attempt attempt = find(call);
       Payload reply = attempt == null ? null : replyOf(attempt, capacity);
-      if (reply != null && reply.usualBytes() <= room) {
-        room -= reply.usualBytes();
-        answer.replies().put(call.offset(), reply);
+      if (reply != null && reply.estimatedBytes() <= remainingBytes) {
+        remainingBytes -= reply.estimatedBytes();
+        response.replies().put(call.offset(), reply);
       } else if (attempt != null) {
         // The leader asks again, so a reply that has no room now follows later.
-        answer.running().add(call.offset());
+        response.runningOffsets().add(call.offset());
       }
     }
-    return answer.encode();
+    return response.encode();
   }
 
-  /** Returns an attempt's serialized result or failure, or null while it is running. A result above {@code maxBytes} is replaced by a failure. */
+  /**
+   * Returns an attempt's serialized result or failure, or null while it is running. A result above
+   * {@code maxBytes} is replaced by a failure.
+   */
   private static @Nullable Payload replyOf(Attempt attempt, int maxBytes) {
     Outcome outcome = attempt.outcome();
     if (outcome == null) {
       return null;
     }
-    int bytes = outcome.reply().usualBytes();
-    if (bytes <= maxBytes) { return outcome.reply(); }
-return ResultCommand.replyOf(attempt.call.requireProgress().resultTooLarge(bytes, maxBytes));
+    int bytes = outcome.reply().estimatedBytes();
+    if (bytes <= maxBytes) {
+      return outcome.reply();
+    }
+    return ResultCommand.encodeFailure(
+        attempt.call.requireProgress().resultTooLargeFailure(bytes, maxBytes));
   }
 }

@@ -1,8 +1,8 @@
 package io.tidemark.machine.internal.core.timers;
 
-import org.jspecify.annotations.Nullable;
-import static java.util.Objects.requireNonNull;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.Objects.requireNonNull;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.record.Record;
@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Indexes the committed timers and external calls of a partition's state machines. Every replica
@@ -44,9 +45,9 @@ public final class MachineTimers {
    * Each queue holds one timer per this many bytes of index. A larger index is thus scanned less
    * often, and the cost per timer stays constant.
    */
-  private static final int SEARCHED_BYTES = 4 << 10;
+  private static final int INDEX_BYTES_PER_QUEUED_TIMER = 4 << 10;
 
-  final ShortTimerCache recent;
+  final ShortTimerCache shortTimerCache;
   public final PendingExternalCalls calls = new PendingExternalCalls();
   public final FormerLeaderAttempts formerAttempts = new FormerLeaderAttempts();
 
@@ -61,17 +62,17 @@ public final class MachineTimers {
   private final Map<Integer, EarliestTimersQueue> callQueues = new HashMap<>();
 
   /** The record offsets of the timers that the leader is processing. */
-  private final Set<Long> taken = new HashSet<>();
+  private final Set<Long> claimedOffsets = new HashSet<>();
 
-  private int parked;
+  private int parkedCount;
   private int callsAndResults;
-  private long heldBytes;
+  private long leaderBytes;
 
   public MachineTimers(MonotonicClusterTime clusterTime, MemoryAccount memory, UUID salt) {
-    this.index = StreamIndex.grouped(salt, MachineRecords::ownerOf);
+    this.index = StreamIndex.grouped(salt, MachineRecords::machineIdHashOf);
     this.clusterTime = clusterTime;
     this.memory = memory;
-    this.recent = new ShortTimerCache(memory);
+    this.shortTimerCache = new ShortTimerCache(memory);
     reset();
   }
 
@@ -80,143 +81,159 @@ public final class MachineTimers {
    * replica next becomes the leader.
    */
   void reset() {
-    taken.clear();
-    recent.clear();
+    claimedOffsets.clear();
+    shortTimerCache.clear();
     callQueues.clear();
     for (TimerIndexEntry.Kind kind : TimerIndexEntry.Kind.values()) {
       queues.put(kind, newQueue(it -> !it.isCall() && it.kind() == kind));
     }
-    if (parked > 0) {
-      parked = 0;
-      index.updateNumbers(
+    if (parkedCount > 0) {
+      parkedCount = 0;
+      index.updateSequenceNrs(
           (bits, offset) -> {
-            TimerIndexEntry due = new TimerIndexEntry(bits, offset);
-            return due.failures() == 0 ? bits : due.movedTo(0, 0).bits();
+            TimerIndexEntry indexEntry = new TimerIndexEntry(bits, offset);
+            return indexEntry.failures() == 0 ? bits : indexEntry.rescheduled(0, 0).bits();
           });
     }
   }
 
-  private EarliestTimersQueue newQueue(Predicate<TimerIndexEntry> has) {
+  private EarliestTimersQueue newQueue(Predicate<TimerIndexEntry> filter) {
     return new EarliestTimersQueue(
-        it -> forEach(has, it), () -> 1 + (int) (index.bytes() / SEARCHED_BYTES));
+        it -> forEachUnclaimed(filter, it),
+        () -> 1 + (int) (index.bytes() / INDEX_BYTES_PER_QUEUED_TIMER));
   }
 
-  private EarliestTimersQueue queueOf(TimerIndexEntry due) {
-    return due.isCall() ? queueOf(due.callQueue()) : timerQueueOf(due.kind());
+  private EarliestTimersQueue queueOf(TimerIndexEntry indexEntry) {
+    return indexEntry.isCall()
+        ? queueOf(indexEntry.callQueueIndex())
+        : timerQueueOf(indexEntry.kind());
   }
 
-  private EarliestTimersQueue timerQueueOf(TimerIndexEntry.Kind kind) { return requireNonNull(queues.get(kind), "every kind of timer has a queue"); }
+  private EarliestTimersQueue timerQueueOf(TimerIndexEntry.Kind kind) {
+    return requireNonNull(queues.get(kind), "every kind of timer has a queue");
+  }
 
-private EarliestTimersQueue queueOf(int callQueue) {
+  private EarliestTimersQueue queueOf(int callQueue) {
     return callQueues.computeIfAbsent(
-        callQueue, own -> newQueue(it -> it.isCall() && it.callQueue() == own));
+        callQueue, queueIndex -> newQueue(it -> it.isCall() && it.callQueueIndex() == queueIndex));
   }
 
   /** Visits the entries that match the filter, except those that the leader is processing. */
-  private void forEach(Predicate<TimerIndexEntry> has, Consumer<TimerIndexEntry> visitor) {
+  private void forEachUnclaimed(
+      Predicate<TimerIndexEntry> filter, Consumer<TimerIndexEntry> visitor) {
     index.forEach(
         entry -> {
-          TimerIndexEntry due = TimerIndexEntry.of(entry);
-          if (has.test(due) && !isTaken(due)) {
-            visitor.accept(due);
+          TimerIndexEntry indexEntry = TimerIndexEntry.of(entry);
+          if (filter.test(indexEntry) && !isClaimed(indexEntry)) {
+            visitor.accept(indexEntry);
           }
         });
   }
 
-  public boolean has(String id, String key) {
-    return find(TimerRecord.keyOf(id, key)) != null;
+  public boolean contains(String machineId, String timerKey) {
+    return find(TimerRecord.recordKeyOf(machineId, timerKey)) != null;
   }
 
   /**
    * Visits a state machine's timers and calls, and those of any other whose ID has the same hash.
    */
-  public void forEachOf(String id, Consumer<TimerIndexEntry> visitor) {
-    index.forEachIn(
-        MachineRecords.ownerOf(TimerRecord.keyOf(id, "")),
+  public void forEachOf(String machineId, Consumer<TimerIndexEntry> visitor) {
+    index.forEachInGroup(
+        MachineRecords.machineIdHashOf(TimerRecord.recordKeyOf(machineId, "")),
         it -> visitor.accept(TimerIndexEntry.of(it)));
   }
 
   /** Applies a committed record, and returns the entry that it replaces or removes, or null. */
   public @Nullable TimerIndexEntry apply(Record record) {
-    TimerIndexEntry old = find(record.requireKey());
-    if (old != null) {
-      dequeue(old);
-      recent.remove(old.offset());
-      if (old.isCall()) {
-        calls.remove(old.offset());
-        formerAttempts.remove(old.offset());
+    TimerIndexEntry replaced = find(record.requireKey());
+    if (replaced != null) {
+      dequeue(replaced);
+      shortTimerCache.remove(replaced.offset());
+      if (replaced.isCall()) {
+        calls.remove(replaced.offset());
+        formerAttempts.remove(replaced.offset());
       }
     }
-    if (ExternalCallRecords.isRecordKey(record.requireKey())) {
-      callsAndResults += Boolean.compare(record.value() != null, old != null);
+    if (ExternalCallRecords.isCallRecordKey(record.requireKey())) {
+      callsAndResults += Boolean.compare(record.value() != null, replaced != null);
     }
     if (record.value() == null) {
       index.remove(record.requireKey());
     } else {
       TimerRecord timer = TimerRecord.read(record.value());
       int bytes = record.value().remaining();
-      TimerIndexEntry due;
-if (ExternalCallRecords.isCall(timer)) {
-int callClass = calls.add(timer, record.offset());
-due = TimerIndexEntry.ofCall(timer, record.offset(), bytes, callClass);
-} else { due = TimerIndexEntry.of(timer, record.offset(), bytes); }
-      index.put(record.requireKey(), new StreamHead(due.bits(), due.offset()));
-      enqueue(due);
-      clusterTime.applied(timer.startedMs());
+      TimerIndexEntry indexEntry;
+      if (ExternalCallRecords.isCall(timer)) {
+        int callClass = calls.add(timer, record.offset());
+        indexEntry = TimerIndexEntry.ofCall(timer, record.offset(), bytes, callClass);
+      } else {
+        indexEntry = TimerIndexEntry.of(timer, record.offset(), bytes);
+      }
+      index.put(record.requireKey(), new StreamHead(indexEntry.bits(), indexEntry.offset()));
+      enqueue(indexEntry);
+      clusterTime.adoptLoggedReading(timer.startedMs());
     }
     adjustHeapBytes(0);
-    return old;
+    return replaced;
   }
 
   /**
    * Adjusts the bytes that a leader holds for running calls and parked work, and updates the memory
    * account.
    */
-  void adjustHeapBytes(long change) {
-    heldBytes += change;
-    long indexed = Math.max(index.bytes(), (long) TIMER_BYTES * size());
-    memory.set(heldBytes + calls.bytes() + recent.bytes() + indexed);
+  void adjustHeapBytes(long deltaBytes) {
+    leaderBytes += deltaBytes;
+    long indexBytes = Math.max(index.bytes(), (long) TIMER_BYTES * size());
+    memory.set(leaderBytes + calls.heapBytes() + shortTimerCache.bytes() + indexBytes);
   }
 
-  boolean hasRoom(long bytes) {
+  boolean hasMemoryFor(long bytes) {
     return memory.hasRoom(bytes);
   }
 
-  private void dequeue(TimerIndexEntry due) {
-    queueOf(due).remove(due);
-    taken.remove(due.offset());
-    parked -= Integer.signum(due.failures());
+  private void dequeue(TimerIndexEntry indexEntry) {
+    queueOf(indexEntry).remove(indexEntry);
+    claimedOffsets.remove(indexEntry.offset());
+    parkedCount -= Integer.signum(indexEntry.failures());
   }
 
-  private void enqueue(TimerIndexEntry due) {
-    queueOf(due).add(due);
-    parked += Integer.signum(due.failures());
+  private void enqueue(TimerIndexEntry indexEntry) {
+    queueOf(indexEntry).add(indexEntry);
+    parkedCount += Integer.signum(indexEntry.failures());
   }
 
   /** Returns the committed timer or call with this record key, or null. */
   public @Nullable TimerIndexEntry find(ByteBuffer key) {
     StreamHead head = index.get(key);
-return head.offset() < 0 ? null : TimerIndexEntry.of(head);
+    return head.offset() < 0 ? null : TimerIndexEntry.of(head);
   }
 
   /** Returns when the next timer of this kind is due, on the clock that the kind uses. */
-  long nextMs(TimerIndexEntry.Kind kind) {
+  long nextDueMs(TimerIndexEntry.Kind kind) {
     TimerIndexEntry first = timerQueueOf(kind).first();
-    return first == null ? NEVER : first.atMs();
+    return first == null ? NEVER : first.dueMs();
   }
 
-  /** Removes the earliest timer of this kind from its queue, and returns it for processing. It is not handed out again unless it is rescheduled. */
-  TimerIndexEntry take(TimerIndexEntry.Kind kind) {
+  /**
+   * Removes the earliest timer of this kind from its queue, and returns it for processing. It is
+   * not handed out again unless it is rescheduled.
+   */
+  TimerIndexEntry claim(TimerIndexEntry.Kind kind) {
     TimerIndexEntry first = timerQueueOf(kind).first();
-    if (first == null) { throw new IllegalStateException("a timer must be due before it is claimed"); }
-take(first);
+    if (first == null) {
+      throw new IllegalStateException("a timer must be due before it is claimed");
+    }
+    claim(first);
     return first;
   }
 
-  /** Removes a timer or call from its queue, and marks it as being processed until it is rescheduled or a committed record ends it. */
-  void take(TimerIndexEntry due) {
-    queueOf(due).remove(due);
-    taken.add(due.offset());
+  /**
+   * Removes a timer or call from its queue, and marks it as being processed until it is rescheduled
+   * or a committed record ends it.
+   */
+  void claim(TimerIndexEntry indexEntry) {
+    queueOf(indexEntry).remove(indexEntry);
+    claimedOffsets.add(indexEntry.offset());
   }
 
   /** Returns the earliest external call in the queue, or null if the queue is empty. */
@@ -225,8 +242,8 @@ take(first);
   }
 
   /** Returns whether the leader is processing this timer or call. */
-  boolean isTaken(TimerIndexEntry due) {
-    return taken.contains(due.offset());
+  boolean isClaimed(TimerIndexEntry indexEntry) {
+    return claimedOffsets.contains(indexEntry.offset());
   }
 
   /**
@@ -235,10 +252,10 @@ take(first);
    * @param key the timer's record key, or null if the record is unreadable, in which case the whole
    *     index is scanned
    */
-  public void move(@Nullable ByteBuffer key, TimerIndexEntry from, TimerIndexEntry to) {
+  public void reschedule(@Nullable ByteBuffer key, TimerIndexEntry from, TimerIndexEntry to) {
     dequeue(from);
     if (key == null) {
-      index.updateNumbers((bits, offset) -> offset == to.offset() ? to.bits() : bits);
+      index.updateSequenceNrs((bits, offset) -> offset == to.offset() ? to.bits() : bits);
     } else {
       index.put(key, new StreamHead(to.bits(), to.offset()));
     }
@@ -246,12 +263,12 @@ take(first);
   }
 
   /** Fails with {@code MEMORY_FULL} unless there is memory to index this many more timers. */
-  void requireRoom(int more) {
-    if (!memory.hasRoom((long) TIMER_BYTES * more)) {
+  void requireMemory(int additionalTimers) {
+    if (!memory.hasRoom((long) TIMER_BYTES * additionalTimers)) {
       throw new MachineFailure(
           ErrorCode.MEMORY_FULL,
           "its partition has %s timers and external calls, and %s"
-              .formatted(size(), memory.refusal()));
+              .formatted(size(), memory.rejectionMessage()));
     }
   }
 
@@ -259,26 +276,32 @@ take(first);
     return index.size();
   }
 
-  /** Returns the number of pending external calls, plus the stored outcomes whose handler has yet to succeed. */
-  public int callsAndResults() {
+  /**
+   * Returns the number of pending external calls, plus the stored outcomes whose handler has yet to
+   * succeed.
+   */
+  public int callAndResultCount() {
     return callsAndResults;
   }
 
-  /** Returns the number of entries that have failed and wait for a retry. Only a leader knows of failures. */
-  public int parked() {
-    return parked;
+  /**
+   * Returns the number of entries that have failed and wait for a retry. Only a leader knows of
+   * failures.
+   */
+  public int parkedCount() {
+    return parkedCount;
   }
 
   public void writeCheckpoint(CheckpointWriter out) {
     out.addIndex(index);
-    out.fields.number(parked).number(callsAndResults);
+    out.fields.writeVarlong(parkedCount).writeVarlong(callsAndResults);
     calls.writeCheckpoint(out);
   }
 
   public void readCheckpoint(CheckpointReader in) {
     in.readIndex(index);
-    parked = (int) in.fields.number();
-    callsAndResults = (int) in.fields.number();
+    parkedCount = (int) in.fields.readVarlong();
+    callsAndResults = (int) in.fields.readVarlong();
     calls.readCheckpoint(in, memory);
     // A leader's checkpoint contains failure counts and retry times that applied only to its epoch.
     reset();

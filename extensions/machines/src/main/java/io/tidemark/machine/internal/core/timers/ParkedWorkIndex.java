@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.core.timers;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.machine.internal.core.model.TimerRecord;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -8,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Groups a leader's parked items (timers, messages and external calls that have failed) by the
@@ -32,7 +32,7 @@ public final class ParkedWorkIndex {
   private static final int MAX_ITEMS = 100_000;
 
   /** So many items are indexed even if the memory is full, which is when they are needed most. */
-  private static final int ASSURED_ITEMS = 1_000;
+  private static final int GUARANTEED_ITEMS = 1_000;
 
   private static final int ITEM_BYTES = 180;
 
@@ -62,23 +62,24 @@ public final class ParkedWorkIndex {
   private final Map<FailureSignature, Cause> causes = new LinkedHashMap<>();
   private final Map<Long, Item> byOffset = new TreeMap<>();
   private final NavigableMap<Long, Item> byFirstOffset = new TreeMap<>();
-  private long heldBytes;
+  private long chargedBytes;
 
   ParkedWorkIndex(MachineTimers timers) {
     this.timers = timers;
   }
 
   /**
-   * Files the item at this offset under the cause of its latest failure, unless the item is new and the index is full.
+   * Files the item at this offset under the cause of its latest failure, unless the item is new and
+   * the index is full.
    *
    * @param work the item's record, or null if the record is unreadable
    */
-  void failed(long offset, @Nullable TimerRecord work, String reason) {
-    if (!byOffset.containsKey(offset) && !hasRoom()) {
+  void recordFailure(long offset, @Nullable TimerRecord work, String reason) {
+    if (!byOffset.containsKey(offset) && !canAddItem()) {
       return;
     }
     remove(offset);
-    Cause cause = causeFor(FailureSignature.of(work, reason));
+    Cause cause = getOrCreateCause(FailureSignature.of(work, reason));
 
     cause.count++;
 
@@ -90,12 +91,18 @@ public final class ParkedWorkIndex {
     updateMemory();
   }
 
-  /** Returns whether a cause needs a new example error message, because the item that supplied the last one has been removed. */
+  /**
+   * Returns whether a cause needs a new example error message, because the item that supplied the
+   * last one has been removed.
+   */
   boolean lacksExample() {
     return !causes.isEmpty() && causes.values().stream().anyMatch(it -> it.exampleOffset < 0);
   }
 
-  /** Uses the item's error message as the example that operators see for its cause, unless the item that supplied the current example is still parked. */
+  /**
+   * Uses the item's error message as the example that operators see for its cause, unless the item
+   * that supplied the current example is still parked.
+   */
   void offerExample(long offset, String reason) {
     Item item = byOffset.get(offset);
     if (item != null && item.cause.exampleOffset < 0) {
@@ -104,23 +111,31 @@ public final class ParkedWorkIndex {
     }
   }
 
-  /** Returns whether another item may be indexed. Beyond the first 1,000 items, the index grows only while as much memory is free as it already uses, so that it does not crowd out timers. */
-  private boolean hasRoom() {
-    return byOffset.size() < ASSURED_ITEMS
-        || (byOffset.size() < MAX_ITEMS && timers.hasRoom((long) ITEM_BYTES * byOffset.size()));
+  /**
+   * Returns whether another item may be indexed. Beyond the first 1,000 items, the index grows only
+   * while as much memory is free as it already uses, so that it does not crowd out timers.
+   */
+  private boolean canAddItem() {
+    return byOffset.size() < GUARANTEED_ITEMS
+        || (byOffset.size() < MAX_ITEMS
+            && timers.hasMemoryFor((long) ITEM_BYTES * byOffset.size()));
   }
 
-  /** Returns the cause with this signature, creating it if necessary. If there are too many causes, returns a catch-all cause instead. */
-  private Cause causeFor(FailureSignature exact) {
+  /**
+   * Returns the cause with this signature, creating it if necessary. If there are too many causes,
+   * returns a catch-all cause instead.
+   */
+  private Cause getOrCreateCause(FailureSignature exact) {
     Cause existing = causes.get(exact);
-if (existing != null) { return existing;
+    if (existing != null) {
+      return existing;
     }
-    FailureSignature mixed = exact.withoutMessage();
-    long similar =
+    FailureSignature catchAll = exact.withoutMessage();
+    long similarCauses =
         causes.keySet().stream()
-            .filter(it -> it.pattern() != null && it.withoutMessage().equals(mixed))
+            .filter(it -> it.pattern() != null && it.withoutMessage().equals(catchAll))
             .count();
-    FailureSignature chosen = similar < MAX_MESSAGES_PER_EXCEPTION ? exact : mixed;
+    FailureSignature chosen = similarCauses < MAX_MESSAGES_PER_EXCEPTION ? exact : catchAll;
     boolean fits = causes.size() < MAX_CAUSES || causes.containsKey(chosen);
     return causes.computeIfAbsent(fits ? chosen : FailureSignature.OTHER, Cause::new);
   }
@@ -148,9 +163,9 @@ if (existing != null) { return existing;
 
   /** Charges the items beyond the first 1,000 to the timers' memory account. */
   private void updateMemory() {
-    long bytes = (long) ITEM_BYTES * Math.max(0, byOffset.size() - ASSURED_ITEMS);
-    timers.adjustHeapBytes(bytes - heldBytes);
-    heldBytes = bytes;
+    long bytes = (long) ITEM_BYTES * Math.max(0, byOffset.size() - GUARANTEED_ITEMS);
+    timers.adjustHeapBytes(bytes - chargedBytes);
+    chargedBytes = bytes;
   }
 
   /** Returns whether the item has last failed with this cause. An empty ID matches every item. */
@@ -160,24 +175,25 @@ if (existing != null) { return existing;
   }
 
   /**
-   * Returns the offsets of the first records of matching items, beginning above {@code after}.
+   * Returns the offsets of the first records of matching items, beginning above {@code
+   * afterOffset}.
    *
    * @param causeId empty for any cause
    * @param senderId empty for any work. Only its hash code is compared
    */
-  public List<Long> find(String causeId, String senderId, long after, int limit) {
-    List<Long> found = new ArrayList<>();
-    for (Map.Entry<Long, Item> entry : byFirstOffset.tailMap(after, false).entrySet()) {
-      if (found.size() == limit) {
+  public List<Long> find(String causeId, String senderId, long afterOffset, int limit) {
+    List<Long> offsets = new ArrayList<>();
+    for (Map.Entry<Long, Item> entry : byFirstOffset.tailMap(afterOffset, false).entrySet()) {
+      if (offsets.size() == limit) {
         break;
       }
       Item item = entry.getValue();
       if ((causeId.isEmpty() || item.cause.id.equals(causeId))
           && (senderId.isEmpty() || item.senderHash == senderId.hashCode())) {
-        found.add(entry.getKey());
+        offsets.add(entry.getKey());
       }
     }
-    return found;
+    return offsets;
   }
 
   /** Returns where the item's record is now, or −1 if the item is no longer parked. */

@@ -1,9 +1,9 @@
 package io.tidemark.machine.internal.core.timers;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
-import io.tidemark.machine.internal.core.call.StoredFailure;
+
 import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.machine.internal.core.call.StoredFailure;
 import io.tidemark.machine.internal.core.model.ExternalCallRecords;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MachineView.Progress;
@@ -14,6 +14,7 @@ import io.tidemark.machine.internal.core.model.TimerRecord;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the error messages and stack traces of a leader's parked work, that is, its failed timers,
@@ -25,63 +26,80 @@ import java.util.Map;
 public final class ParkedWorkList {
 
   private static final int MAX_LISTED = 1_000;
-private static final String UNKNOWN = "?";
-  private static final long WARN_NANOS = SECONDS.toNanos(10);
+  private static final String UNKNOWN = "?";
+  private static final long WARNING_INTERVAL_NANOS = SECONDS.toNanos(10);
 
   private record Entry(ParkedWorkEntry work, String trace) {}
 
   public final ParkedWorkIndex index;
-  private final ReplicatedStateContext host;
+  private final ReplicatedStateContext context;
   private final Map<Long, Entry> byOffset = new LinkedHashMap<>();
   private String lastReason = "";
-  private String preferred = "";
-  private long warnAt = Long.MIN_VALUE;
+  private String preferredMachineId = "";
+  private long nextWarningNanos = Long.MIN_VALUE;
 
-  ParkedWorkList(ReplicatedStateContext host, MachineTimers timers) {
+  ParkedWorkList(ReplicatedStateContext context, MachineTimers timers) {
     this.index = new ParkedWorkIndex(timers);
-    this.host = host;
+    this.context = context;
   }
 
   /**
-   * Lists the failure of a timer, message or external call. It logs a rate-limited warning if this was the first attempt or the last.
+   * Lists the failure of a timer, message or external call. It logs a rate-limited warning if this
+   * was the first attempt or the last.
    *
    * @param timer the item's record, or null if the record is unreadable
    */
-  void failed(TimerIndexEntry due, @Nullable TimerRecord timer, MachineFailure failure) {
+  void recordFailure(
+      TimerIndexEntry indexEntry, @Nullable TimerRecord timer, MachineFailure failure) {
     String reason = "%.4000s".formatted(failure.getMessage());
     // Many timers usually fail for one reason, and share its text.
-    if (!reason.equals(lastReason)) { lastReason = reason; }
-StoredFailure callFailure = null;
-if (timer != null && ExternalCallRecords.isCall(timer)) { callFailure = timer.requireProgress().lastFailure(); }
+    if (!reason.equals(lastReason)) {
+      lastReason = reason;
+    }
+    StoredFailure callFailure = null;
+    if (timer != null && ExternalCallRecords.isCall(timer)) {
+      callFailure = timer.requireProgress().lastFailure();
+    }
     // After a call's last attempt, the reason has advice appended. Index the original message, or
     // the call would move to a different cause.
-    String indexedReason = callFailure != null && due.isEndless() ? callFailure.message() : reason;
-index.failed(due.offset(), timer, indexedReason);
-    Entry before = byOffset.get(due.offset());
+    String indexedReason =
+        callFailure != null && indexEntry.isNeverDue() ? callFailure.message() : reason;
+    index.recordFailure(indexEntry.offset(), timer, indexedReason);
+    Entry previous = byOffset.get(indexEntry.offset());
     long attempts;
-if (callFailure != null) { attempts = callFailure.attempts(); } else if (before != null) { attempts = before.work().attempts() + 1; } else { attempts = due.failures() + 1L; }
-ParkedWorkEntry shown = newEntry(timer, due.offset(), attempts, lastReason);
-if (before != null || byOffset.size() < MAX_LISTED || shown.id().equals(preferred)) {
+    if (callFailure != null) {
+      attempts = callFailure.attempts();
+    } else if (previous != null) {
+      attempts = previous.work().attempts() + 1;
+    } else {
+      attempts = indexEntry.failures() + 1L;
+    }
+    ParkedWorkEntry work = newEntry(timer, indexEntry.offset(), attempts, lastReason);
+    if (previous != null || byOffset.size() < MAX_LISTED || work.id().equals(preferredMachineId)) {
       byOffset.put(
-          due.offset(), new Entry(shown, shared(SerializedThrowable.traceOf(failure.thrown))));
+          indexEntry.offset(),
+          new Entry(work, deduplicateTrace(SerializedThrowable.traceOf(failure.thrown))));
     }
     if (byOffset.size() > MAX_LISTED) {
       byOffset.remove(byOffset.keySet().iterator().next());
     }
-    if ((attempts == 1 || due.isEndless()) && host.now() >= warnAt) {
-      warnAt = host.now() + WARN_NANOS;
-      host.warn(
+    if ((attempts == 1 || indexEntry.isNeverDue()) && context.nowNanos() >= nextWarningNanos) {
+      nextWarningNanos = context.nowNanos() + WARNING_INTERVAL_NANOS;
+      context.warn(
           "%s of state machine '%s' failed. It is parked%s; 'tidemark machine' lists all such work: %s"
               .formatted(
-                  ParkedWorkEntry.nameOf(shown.key()),
-                  shown.id(),
-                  due.isEndless() ? "" : " and retried",
+                  ParkedWorkEntry.describeKey(work.key()),
+                  work.id(),
+                  indexEntry.isNeverDue() ? "" : " and retried",
                   reason));
     }
   }
 
-  /** Returns an equal stack trace that is already listed, or else the given one, so that equal traces share their memory. */
-  private String shared(String trace) {
+  /**
+   * Returns an equal stack trace that is already listed, or else the given one, so that equal
+   * traces share their memory.
+   */
+  private String deduplicateTrace(String trace) {
     return byOffset.values().stream()
         .map(Entry::trace)
         .filter(trace::equals)
@@ -93,18 +111,18 @@ if (before != null || byOffset.size() < MAX_LISTED || shown.id().equals(preferre
    * Lists this state machine's next failures even if the list is full, because an operator is
    * inspecting it.
    */
-  public void prefer(String id) {
-    preferred = id;
+  public void prefer(String machineId) {
+    preferredMachineId = machineId;
   }
 
   /** Returns an item's due time and failed attempts, with its last error if the item is listed. */
-  public Progress progressOf(TimerIndexEntry due, long dueMs) {
-    Entry entry = byOffset.get(due.offset());
+  public Progress progressOf(TimerIndexEntry indexEntry, long dueMs) {
+    Entry entry = byOffset.get(indexEntry.offset());
     if (entry != null) {
       return new Progress(-1, dueMs, entry.work().attempts(), entry.work().reason(), entry.trace());
     }
-    String reason = due.failures() == 0 ? "" : "its next attempt will show the reason";
-    return new Progress(-1, dueMs, due.failures(), reason, "");
+    String reason = indexEntry.failures() == 0 ? "" : "its next attempt will show the reason";
+    return new Progress(-1, dueMs, indexEntry.failures(), reason, "");
   }
 
   /** Returns how many items have failed for each reason, with an example error message. */
@@ -116,13 +134,13 @@ if (before != null || byOffset.size() < MAX_LISTED || shown.id().equals(preferre
     return index.causes();
   }
 
-  public boolean isListed(TimerIndexEntry due) {
-    return byOffset.containsKey(due.offset());
+  public boolean isListed(TimerIndexEntry indexEntry) {
+    return byOffset.containsKey(indexEntry.offset());
   }
 
-  void remove(TimerIndexEntry due) {
-    byOffset.remove(due.offset());
-    index.remove(due.offset());
+  void remove(TimerIndexEntry indexEntry) {
+    byOffset.remove(indexEntry.offset());
+    index.remove(indexEntry.offset());
   }
 
   /** Returns the item that has been listed longest, or null if the list is empty. */
@@ -135,12 +153,20 @@ if (before != null || byOffset.size() < MAX_LISTED || shown.id().equals(preferre
   }
 
   Payload encode() {
-    return ParkedWorkEntry.encode(entries(), host.maxBytes());
+    return ParkedWorkEntry.encode(entries(), context.maxBytes());
   }
 
-/** Describes a failed item for operators, with placeholders if its record is unreadable. */
-private static ParkedWorkEntry newEntry(@Nullable TimerRecord timer, long offset, long attempts, String reason) {
-if (timer == null) { return new ParkedWorkEntry(UNKNOWN, UNKNOWN, UNKNOWN, attempts, reason); }
-return new ParkedWorkEntry(timer.id(), ParkedWorkEntry.shownKey(timer, offset), timer.requireCommand().type(), attempts, reason);
-}
+  /** Describes a failed item for operators, with placeholders if its record is unreadable. */
+  private static ParkedWorkEntry newEntry(
+      @Nullable TimerRecord timer, long offset, long attempts, String reason) {
+    if (timer == null) {
+      return new ParkedWorkEntry(UNKNOWN, UNKNOWN, UNKNOWN, attempts, reason);
+    }
+    return new ParkedWorkEntry(
+        timer.machineId(),
+        ParkedWorkEntry.displayKey(timer, offset),
+        timer.requireCommand().type(),
+        attempts,
+        reason);
+  }
 }

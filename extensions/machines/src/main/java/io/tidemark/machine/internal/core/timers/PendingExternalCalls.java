@@ -1,6 +1,7 @@
 package io.tidemark.machine.internal.core.timers;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.stream.CheckpointReader;
 import io.tidemark.internal.stream.CheckpointWriter;
@@ -30,7 +31,7 @@ public final class PendingExternalCalls {
    */
   private static final class Cohort {
     private final long startedMs;
-    private int calls;
+    private int callCount;
 
     Cohort(long startedMs) {
       this.startedMs = startedMs;
@@ -48,7 +49,7 @@ public final class PendingExternalCalls {
   private final TreeSet<Origin> originsByAge =
       new TreeSet<>(Comparator.comparingLong(Origin::offset));
 
-  private final Map<String, Integer> classes = new HashMap<>();
+  private final Map<String, Integer> classNumbers = new HashMap<>();
 
   /** The cohorts, by the offset of the first call in each. */
   private final NavigableMap<Long, Cohort> cohorts = new TreeMap<>();
@@ -76,13 +77,13 @@ public final class PendingExternalCalls {
           || call.startedMs() - cohorts.lastEntry().getValue().startedMs >= COHORT_MS) {
         cohorts.put(offset, new Cohort(call.startedMs()));
       }
-      cohorts.lastEntry().getValue().calls++;
+      cohorts.lastEntry().getValue().callCount++;
     }
     String type = call.requireCommand().type();
-    if (classes.size() < TimerIndexEntry.MAX_CALL_CLASS) {
-      classes.putIfAbsent(type, classes.size() + 1);
+    if (classNumbers.size() < TimerIndexEntry.MAX_CALL_CLASS) {
+      classNumbers.putIfAbsent(type, classNumbers.size() + 1);
     }
-    return classes.getOrDefault(type, TimerIndexEntry.MAX_CALL_CLASS);
+    return classNumbers.getOrDefault(type, TimerIndexEntry.MAX_CALL_CLASS);
   }
 
   /** Unregisters the call whose current record is at this offset. */
@@ -94,7 +95,7 @@ public final class PendingExternalCalls {
       return;
     }
     Map.Entry<Long, Cohort> cohort = cohorts.floorEntry(offset);
-    if (--cohort.getValue().calls == 0) {
+    if (--cohort.getValue().callCount == 0) {
       cohorts.remove(cohort.getKey());
     }
   }
@@ -106,15 +107,15 @@ public final class PendingExternalCalls {
   }
 
   /** Returns how many request classes have a number. The numbers begin at 1. */
-  int classes() {
-    return classes.size();
+  int classCount() {
+    return classNumbers.size();
   }
 
   public int size() {
     return size;
   }
 
-  long bytes() {
+  long heapBytes() {
     return (long) COHORT_BYTES * cohorts.size() + (long) ORIGIN_BYTES * origins.size();
   }
 
@@ -128,36 +129,40 @@ public final class PendingExternalCalls {
 
   void writeCheckpoint(CheckpointWriter out) {
     out.fields
-        .number(size)
-        .list(classes.entrySet(), (to, it) -> to.text(it.getKey()).number(it.getValue()));
-    out.bulk.list(
+        .writeVarlong(size)
+        .writeList(
+            classNumbers.entrySet(),
+            (to, it) -> to.writeString(it.getKey()).writeVarlong(it.getValue()));
+    out.bulk.writeList(
         cohorts.entrySet(),
         (to, it) ->
-            to.number(it.getValue().startedMs).number(it.getValue().calls).number(it.getKey()));
-    out.bulk.list(
+            to.writeVarlong(it.getValue().startedMs)
+                .writeVarlong(it.getValue().callCount)
+                .writeVarlong(it.getKey()));
+    out.bulk.writeList(
         origins.entrySet(),
         (to, it) ->
-            to.number(it.getValue().offset())
-                .number(it.getValue().createdMs())
-                .number(it.getKey()));
+            to.writeVarlong(it.getValue().offset())
+                .writeVarlong(it.getValue().createdMs())
+                .writeVarlong(it.getKey()));
   }
 
   void readCheckpoint(CheckpointReader in, MemoryAccount memory) {
-    size = (int) in.fields.number();
-    in.fields.list(it -> classes.put(it.text(), (int) it.number()));
+    size = (int) in.fields.readVarlong();
+    in.fields.readList(it -> classNumbers.put(it.readString(), (int) it.readVarlong()));
     in.readBulkList(
         memory,
         it -> {
-          Cohort cohort = new Cohort(it.number());
-          cohort.calls = (int) it.number();
-          cohorts.put(it.number(), cohort);
+          Cohort cohort = new Cohort(it.readVarlong());
+          cohort.callCount = (int) it.readVarlong();
+          cohorts.put(it.readVarlong(), cohort);
           memory.add(COHORT_BYTES);
         });
     in.readBulkList(
         memory,
         it -> {
-          Origin origin = new Origin(it.number(), it.number());
-          origins.put(it.number(), origin);
+          Origin origin = new Origin(it.readVarlong(), it.readVarlong());
+          origins.put(it.readVarlong(), origin);
           originsByAge.add(origin);
           memory.add(ORIGIN_BYTES);
         });

@@ -1,11 +1,12 @@
 package io.tidemark.machine.internal.core.timers;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
+
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.machine.internal.core.model.TimerRecord;
 import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Caches the records of timers that the leader has just appended with a delay of at most ten
@@ -17,13 +18,13 @@ final class ShortTimerCache {
   private static final int MAX_BYTES = 2 << 20;
 
   /** The heap overhead of a cached timer, including its map entry. */
-  private static final int OWN_BYTES = 350;
+  private static final int ENTRY_OVERHEAD_BYTES = 350;
 
   /**
    * The cache grows only while this multiple of its size is free, because entries cannot be
    * evicted.
    */
-  private static final int TIMES_FREE = 32;
+  private static final int FREE_MEMORY_FACTOR = 32;
 
   private final Map<Long, TimerRecord> byOffset = new HashMap<>();
   private final MemoryAccount memory;
@@ -32,30 +33,35 @@ final class ShortTimerCache {
   /**
    * Creates an empty cache.
    *
-   * @param memory the account that is checked for free memory. The cache's owner charges {@link #bytes} to it
+   * @param memory the account that is checked for free memory. The cache's owner charges {@link
+   *     #bytes} to it
    */
   ShortTimerCache(MemoryAccount memory) {
     this.memory = memory;
   }
 
-  /** Caches the record of a newly started timer, if its delay is short and enough memory is free. */
-  void offer(long offset, TimerRecord start) {
-    long after = bytes + bytesOf(start);
-    long delayMs = start.timer().delayMs();
+  /**
+   * Caches the record of a newly started timer, if its delay is short and enough memory is free.
+   */
+  void offer(long offset, TimerRecord record) {
+    long newBytes = bytes + heapBytesOf(record);
+    long delayMs = record.timer().delayMs();
     if (delayMs >= 0
         && delayMs <= MAX_DELAY_MS
-        && after <= MAX_BYTES
-        && memory.hasRoom(TIMES_FREE * after)) {
-      byOffset.put(offset, start);
-      bytes = after;
+        && newBytes <= MAX_BYTES
+        && memory.hasRoom(FREE_MEMORY_FACTOR * newBytes)) {
+      byOffset.put(offset, record);
+      bytes = newBytes;
     }
   }
 
   /** Removes and returns the cached timer, or returns null if it must be read from the log. */
   @Nullable TimerRecord remove(long offset) {
-    TimerRecord start = byOffset.remove(offset);
-    if (start != null) { bytes -= bytesOf(start); }
-    return start;
+    TimerRecord record = byOffset.remove(offset);
+    if (record != null) {
+      bytes -= heapBytesOf(record);
+    }
+    return record;
   }
 
   void clear() {
@@ -67,9 +73,9 @@ final class ShortTimerCache {
     return bytes;
   }
 
-  private static long bytesOf(TimerRecord record) {
-    return OWN_BYTES
-        + 2L * (record.id().length() + record.timer().key().length())
-        + record.requireCommand().usualBytes();
+  private static long heapBytesOf(TimerRecord record) {
+    return ENTRY_OVERHEAD_BYTES
+        + 2L * (record.machineId().length() + record.timer().key().length())
+        + record.requireCommand().estimatedBytes();
   }
 }

@@ -19,15 +19,18 @@ import io.tidemark.machine.internal.core.model.TimerRecord;
 public record StoredWork(String senderType, String senderId, Payload command) {
   public static StoredWork of(TimerRecord record) {
     Payload stored = record.requireCommand();
-    if (ExternalCallRecords.isCall(record)) { return new StoredWork("", "", ExternalCallRecords.callOf(record).requireRequest()); }
-if (!record.timer().key().startsWith(ParkedWorkEntry.MESSAGE_KEY_PREFIX)) { return new StoredWork("", "", stored);
+    if (ExternalCallRecords.isCall(record)) {
+      return new StoredWork("", "", ExternalCallRecords.callOf(record).requireRequest());
+    }
+    if (!record.timer().key().startsWith(ParkedWorkEntry.MESSAGE_KEY_PREFIX)) {
+      return new StoredWork("", "", stored);
     }
     // ParkedMessages writes the sender's type, a hash of its topic ID, and the envelope.
     FieldReader in = new FieldReader(stored.bytes());
-    String senderType = in.text();
-    in.number();
-    MessageEnvelope envelope = MessageEnvelope.read(in.rest());
-    return new StoredWork(senderType, envelope.from(), envelope.payload());
+    String senderType = in.readString();
+    in.readVarlong();
+    MessageEnvelope envelope = MessageEnvelope.read(in.remainingBytes());
+    return new StoredWork(senderType, envelope.senderId(), envelope.payload());
   }
 
   /** Returns the kind of work that is stored under this timer key: "message", "call" or "timer". */
@@ -35,7 +38,7 @@ if (!record.timer().key().startsWith(ParkedWorkEntry.MESSAGE_KEY_PREFIX)) { retu
     if (timerKey.startsWith(ParkedWorkEntry.MESSAGE_KEY_PREFIX)) {
       return "message";
     }
-    return ExternalCallRecords.isKey(timerKey) ? "call" : "timer";
+    return ExternalCallRecords.isCallKey(timerKey) ? "call" : "timer";
   }
 
   /**
@@ -45,9 +48,9 @@ if (!record.timer().key().startsWith(ParkedWorkEntry.MESSAGE_KEY_PREFIX)) { retu
     return switch (kindOf(timerKey)) {
       case "timer" -> "'" + timerKey + "'";
       case "call" ->
-          ExternalCallRecords.isGenerated(timerKey)
+          ExternalCallRecords.isGeneratedKey(timerKey)
               ? ""
-              : "'" + ExternalCallRecords.keyOf(timerKey) + "'";
+              : "'" + ExternalCallRecords.callKeyOf(timerKey) + "'";
       default -> "";
     };
   }

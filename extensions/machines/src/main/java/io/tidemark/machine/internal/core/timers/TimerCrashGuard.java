@@ -14,12 +14,12 @@ public interface TimerCrashGuard {
   String SETTING = "tidemark.paused-timers";
   TimerCrashGuard NONE = new TimerCrashGuard() {};
 
-  static String nameOf(String type, String id, String key) {
-    return type + "/" + id + "/" + key;
+  static String nameOf(String type, String machineId, String timerKey) {
+    return type + "/" + machineId + "/" + timerKey;
   }
 
   /** Throws if an operator has paused the timer. */
-  default void requireAllowed(String name) {
+  default void requireNotPaused(String name) {
     if (isPaused(name)) {
       throw new MachineFailure(
           ErrorCode.HANDLER_FAILED, "its leader's setting " + SETTING + " pauses this timer");

@@ -1,7 +1,8 @@
 package io.tidemark.machine.internal.core.timers;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
 import static java.util.concurrent.TimeUnit.MINUTES;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.machine.internal.core.model.TimerRecord;
 
@@ -20,12 +21,12 @@ public record TimerIndexEntry(long bits, long offset) implements Comparable<Time
   static final int MAX_CALL_CLASS = 255;
 
   private static final int MAX_FAILURES = 7;
-  private static final long FIRST_RETRY_MS = SECONDS.toMillis(1);
-  private static final long MAX_RETRY_MS = MINUTES.toMillis(1);
+  private static final long INITIAL_BACKOFF_MS = SECONDS.toMillis(1);
+  private static final long MAX_BACKOFF_MS = MINUTES.toMillis(1);
   private static final int SIZE_SHIFT = 4;
   private static final int CLASS_SHIFT = 9;
   private static final int TIME_SHIFT = 17;
-  private static final long MAX_MS = Long.MAX_VALUE >> TIME_SHIFT;
+  private static final long MAX_DUE_MS = Long.MAX_VALUE >> TIME_SHIFT;
 
   /**
    * What a timer waits for. {@link #TIME} uses wall-clock time, and the others monotonic cluster
@@ -41,58 +42,62 @@ public record TimerIndexEntry(long bits, long offset) implements Comparable<Time
   static TimerIndexEntry of(TimerRecord record, long offset, int bytes) {
     if (record.progress() != null) {
       // The result or failure of a call has no delay to wait for.
-      return new TimerIndexEntry(bitsOf(record.startedMs(), bytes), offset);
+      return new TimerIndexEntry(packTimeAndSize(record.startedMs(), bytes), offset);
     }
-    boolean hasTime = record.timer().atMs() >= 0;
+    boolean isWallClockTime = record.timer().atMs() >= 0;
     // Add 1 ms, because the start time was rounded down and a delay must never end early.
-    long atMs =
-        hasTime
+    long dueMs =
+        isWallClockTime
             ? record.timer().atMs()
-            : record.startedMs() + 1 + Math.min(record.timer().delayMs(), MAX_MS);
-    return new TimerIndexEntry(bitsOf(atMs, bytes) | (hasTime ? 1 : 0), offset);
+            : record.startedMs() + 1 + Math.min(record.timer().delayMs(), MAX_DUE_MS);
+    return new TimerIndexEntry(packTimeAndSize(dueMs, bytes) | (isWallClockTime ? 1 : 0), offset);
   }
 
   /** Creates the entry for an external call, which is due as soon as it is committed. */
   static TimerIndexEntry ofCall(TimerRecord record, long offset, int bytes, int callClass) {
     return new TimerIndexEntry(
-        bitsOf(record.startedMs(), bytes) | ((long) callClass << CLASS_SHIFT), offset);
+        packTimeAndSize(record.startedMs(), bytes) | ((long) callClass << CLASS_SHIFT), offset);
   }
 
   /** Converts the two numbers that the timer index stores into an entry. */
   static TimerIndexEntry of(StreamHead entry) {
-    return  new TimerIndexEntry(entry.number(), entry.offset());
+    return new TimerIndexEntry(entry.sequenceNr(), entry.offset());
   }
 
-  private static long bitsOf(long atMs, int bytes) {
-    long size = (long) Integer.SIZE - Integer.numberOfLeadingZeros(bytes - 1);
-    return (Math.min(atMs, MAX_MS) << TIME_SHIFT) | (size << SIZE_SHIFT);
+  private static long packTimeAndSize(long dueMs, int bytes) {
+    long sizeLog2 = (long) Integer.SIZE - Integer.numberOfLeadingZeros(bytes - 1);
+    return (Math.min(dueMs, MAX_DUE_MS) << TIME_SHIFT) | (sizeLog2 << SIZE_SHIFT);
   }
 
   /** Returns this entry with another due time, in monotonic cluster time. */
-  public TimerIndexEntry movedTo(long atMs, int failures) {
-    long kept = (long) callClass() << CLASS_SHIFT;
+  public TimerIndexEntry rescheduled(long dueMs, int failures) {
+    long callClassBits = (long) callClass() << CLASS_SHIFT;
     return new TimerIndexEntry(
-        bitsOf(atMs, bytes()) | kept | (2L * Math.min(failures, MAX_FAILURES)), offset);
+        packTimeAndSize(dueMs, bytes()) | callClassBits | (2L * Math.min(failures, MAX_FAILURES)),
+        offset);
   }
 
   /**
    * Returns the entry for the next attempt, with exponential backoff and, for external calls,
    * jitter.
    */
-  TimerIndexEntry failedAt(long nowMs) {
-    long pauseMs = Math.min(FIRST_RETRY_MS << failures(), MAX_RETRY_MS);
+  TimerIndexEntry afterFailure(long nowMs) {
+    long backoffMs = Math.min(INITIAL_BACKOFF_MS << failures(), MAX_BACKOFF_MS);
     long jitterMs =
-        isCall() ? (((offset + nowMs) * 0x9E3779B97F4A7C15L) >>> 32) % (pauseMs / 2) : 0;
-    return movedTo(nowMs + pauseMs - jitterMs, failures() + 1);
+        isCall() ? (((offset + nowMs) * 0x9E3779B97F4A7C15L) >>> 32) % (backoffMs / 2) : 0;
+    return rescheduled(nowMs + backoffMs - jitterMs, failures() + 1);
   }
 
-  public long atMs() {
+  public long dueMs() {
     return bits >> TIME_SHIFT;
   }
 
-  /** Returns whether the entry has no due time, like a message that waits behind a failed one, or a call that has no attempts left. */
-  public boolean isEndless() {
-    return atMs() == MAX_MS;
+  /**
+   * Returns whether the entry has no due time, like a message that waits behind a failed one, or a
+   * call that has no attempts left.
+   */
+  public boolean isNeverDue() {
+    return dueMs() == MAX_DUE_MS;
   }
 
   /**
@@ -103,14 +108,17 @@ public record TimerIndexEntry(long bits, long offset) implements Comparable<Time
     return (int) (bits >> CLASS_SHIFT) & MAX_CALL_CLASS;
   }
 
-  /** Returns the index of the queue in which this external call waits. Each class of call has two queues: one for first attempts, and one for retries. */
-  int callQueue() {
+  /**
+   * Returns the index of the queue in which this external call waits. Each class of call has two
+   * queues: one for first attempts, and one for retries.
+   */
+  int callQueueIndex() {
     return 2 * (callClass() - 1) + Integer.signum(failures());
   }
 
   /** Returns whether an operator has asked to retry this parked work now. */
   boolean isRetryRequested() {
-    return failures() > 0 && atMs() == 0;
+    return failures() > 0 && dueMs() == 0;
   }
 
   boolean isCall() {
@@ -136,7 +144,7 @@ public record TimerIndexEntry(long bits, long offset) implements Comparable<Time
 
   @Override
   public int compareTo(TimerIndexEntry other) {
-    int byTime = Long.compare(atMs(), other.atMs());
+    int byTime = Long.compare(dueMs(), other.dueMs());
     return byTime != 0 ? byTime : Long.compare(offset, other.offset);
   }
 }

@@ -1,8 +1,8 @@
 package io.tidemark.machine.internal.core.timers;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
 import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
 import io.tidemark.internal.protocol.LengthPrefixedList;
@@ -29,6 +29,7 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Starts, cancels and fires state machines' durable timers on a partition's leader (M13). An
@@ -49,17 +50,20 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
 
   /** Runs the commands of timers. */
   public interface Runner extends ExternalCallScheduler.Runner {
-    /** Returns whether timers may fire now. They wait while the disk is full, a restore from a backup is unfinished, or too much of the log is uncommitted. */
+    /**
+     * Returns whether timers may fire now. They wait while the disk is full, a restore from a
+     * backup is unfinished, or too much of the log is uncommitted.
+     */
     boolean mayFire();
 
     /** Returns whether the timer can fire now. Otherwise its state machine starts to load. */
-    boolean prepare(TimerRecord timer);
+    boolean ensureLoaded(TimerRecord timer);
 
     /**
-     * Runs {@code then} once the timer's state machine is loaded. Returns false, and never runs the
-     * callback, if no load can be started.
+     * Runs {@code callback} once the timer's state machine is loaded. Returns false, and never runs
+     * the callback, if no load can be started.
      */
-    boolean afterLoad(TimerRecord timer, Runnable then);
+    boolean runAfterLoad(TimerRecord timer, Runnable callback);
 
     /**
      * Appends the timer's cancellation together with the effects of its command.
@@ -69,62 +73,67 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     void fire(TimerRecord timer);
 
     /** Returns whether the timer is a message that must wait for an earlier one (E6). */
-    default boolean isBehind(String id, String key) {
+    default boolean isBehindEarlierMessage(String machineId, String key) {
       return false;
     }
 
-    /** Advances the queue of a received message that an operator has discarded, and notifies a state machine that awaits its result. Records that this appends commit atomically with the discard. */
-    default void messageDiscarded(TimerRecord message) {}
+    /**
+     * Advances the queue of a received message that an operator has discarded, and notifies a state
+     * machine that awaits its result. Records that this appends commit atomically with the discard.
+     */
+    default void handleMessageDiscarded(TimerRecord message) {}
   }
 
-  private record Change(long offset, boolean starts) {}
+  private record Change(long offset, boolean isStart) {}
 
   public final ParkedWorkList parked;
   private final TimerThrottle throttle;
-  private final ReplicatedStateContext host;
+  private final ReplicatedStateContext context;
   private final ReplicatedStateLog log;
   private final MonotonicClusterTime clusterTime;
   private final MachineTimers timers;
   private final Runner runner;
-  private final TimerRecordReader reads;
+  private final TimerRecordReader reader;
   private final ExternalCallScheduler calls;
   private final RecordLookup lookup;
 
   /** The latest uncommitted change of each timer. */
   private final Map<ByteBuffer, Change> uncommitted = new HashMap<>();
 
-  private int nextKind;
+  private int nextKindIndex;
   private int retriesLeft;
-  private boolean awaitsLoad;
+  private boolean isAwaitingLoad;
   private boolean isClosed;
 
   public TimerScheduler(
-      ReplicatedStateContext host,
+      ReplicatedStateContext context,
       ReplicatedStateLog log,
       MonotonicClusterTime clusterTime,
       MachineTimers timers,
       Runner runner) {
-    this.host = host;
+    this.context = context;
     this.log = log;
     this.clusterTime = clusterTime;
     this.timers = timers;
     this.runner = runner;
-    this.parked = new ParkedWorkList(host, timers);
-    this.throttle = new TimerThrottle(host, log, this::fireDue);
-    this.reads = new TimerRecordReader(host, this::wasRead);
-    this.calls = new ExternalCallScheduler(host, this, timers, runner, log.nextOffset());
-    this.lookup = new RecordLookup(host);
+    this.parked = new ParkedWorkList(context, timers);
+    this.throttle = new TimerThrottle(context, log, this::fireDue);
+    this.reader = new TimerRecordReader(context, this::handleReadEnded);
+    this.calls = new ExternalCallScheduler(context, this, timers, runner, log.nextOffset());
+    this.lookup = new RecordLookup(context);
   }
 
-  /** Returns whether a timer with this record key exists, taking uncommitted changes into account. */
+  /**
+   * Returns whether a timer with this record key exists, taking uncommitted changes into account.
+   */
   private boolean exists(ByteBuffer key) {
     Change last = uncommitted.get(key);
-    return last == null ? timers.find(key) != null : last.starts();
+    return last == null ? timers.find(key) != null : last.isStart();
   }
 
   /** Returns whether the record starts an external call without replacing a pending one. */
   public boolean addsCall(TimerRecord change) {
-    return ExternalCallRecords.isCall(change) && !exists(change.key());
+    return ExternalCallRecords.isCall(change) && !exists(change.recordKey());
   }
 
   /**
@@ -135,12 +144,15 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     Map<String, Boolean> pending = new HashMap<>();
     for (TimerRecord change : changes) {
       boolean isCall = ExternalCallRecords.isCall(change);
-      Boolean inThisStep = pending.put(change.timer().key(), isCall);
-      if (isCall && (inThisStep == null ? exists(change.key()) : inThisStep)) {
+      Boolean isPendingInThisCommand = pending.put(change.timer().key(), isCall);
+      if (isCall
+          && (isPendingInThisCommand == null
+              ? exists(change.recordKey())
+              : isPendingInThisCommand)) {
         throw new MachineFailure(
             ErrorCode.HANDLER_FAILED,
             "an external call with the key '%.50s' is still pending. To make both calls, use call(request) without a key. To cancel the pending call, use replaceCall"
-                .formatted(ExternalCallRecords.keyOf(change.timer().key())));
+                .formatted(ExternalCallRecords.callKeyOf(change.timer().key())));
       }
     }
   }
@@ -148,15 +160,15 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
   /**
    * Throws if the changes increase the number of timers and there is no memory for the increase.
    */
-  public void requireRoom(List<TimerRecord> changes) {
-    Map<ByteBuffer, Boolean> starts = new HashMap<>();
-    changes.forEach(it -> starts.put(it.key(), it.timer().command() != null));
-    int more = 0;
-    for (Map.Entry<ByteBuffer, Boolean> entry : starts.entrySet()) {
-      more += Boolean.compare(entry.getValue(), exists(entry.getKey()));
+  public void requireMemory(List<TimerRecord> changes) {
+    Map<ByteBuffer, Boolean> existsAfterChanges = new HashMap<>();
+    changes.forEach(it -> existsAfterChanges.put(it.recordKey(), it.timer().command() != null));
+    int additionalTimers = 0;
+    for (Map.Entry<ByteBuffer, Boolean> entry : existsAfterChanges.entrySet()) {
+      additionalTimers += Boolean.compare(entry.getValue(), exists(entry.getKey()));
     }
-    if (more > 0) {
-      timers.requireRoom(more + uncommitted.size());
+    if (additionalTimers > 0) {
+      timers.requireMemory(additionalTimers + uncommitted.size());
     }
   }
 
@@ -165,13 +177,13 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
    * even a parked one.
    */
   public void append(TimerRecord change) {
-    ByteBuffer key = change.key();
+    ByteBuffer key = change.recordKey();
     if (change.timer().command() != null) {
-      long offset = log.append(key, change.value(), MachineRecords.ALONE, null);
+      long offset = log.append(key, change.encodeValue(), MachineRecords.STANDALONE_HEADERS, null);
       uncommitted.put(key, new Change(offset, true));
-      timers.recent.offer(offset, change);
+      timers.shortTimerCache.offer(offset, change);
     } else if (exists(key)) {
-      cancel(key, change.ending() == null ? List.of() : change.ending().headers());
+      appendTombstone(key, change.ending() == null ? List.of() : change.ending().headers());
     }
   }
 
@@ -184,42 +196,46 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     return offset;
   }
 
-  private void cancel(ByteBuffer key, List<Header> headers) {
+  private void appendTombstone(ByteBuffer key, List<Header> headers) {
     uncommitted.put(key, new Change(log.append(key, null, headers, null), false));
   }
 
   /**
-   * Handles the commit of a timer's record, and forgets the failures and the attempt of the work that it replaces.
+   * Handles the commit of a timer's record, and forgets the failures and the attempt of the work
+   * that it replaces.
    *
-   * @param ended the entry that the record has replaced or removed, or null if there was none
+   * @param replaced the entry that the record has replaced or removed, or null if there was none
    */
-  public void committed(Record record, @Nullable TimerIndexEntry ended) {
+  public void handleCommitted(Record record, @Nullable TimerIndexEntry replaced) {
     uncommitted.remove(record.key(), new Change(record.offset(), record.value() != null));
-    if (ended != null) {
-      parked.remove(ended);
-      calls.replaced(ended, record);
+    if (replaced != null) {
+      parked.remove(replaced);
+      calls.handleReplaced(replaced, record);
     }
   }
 
-  /** Starts newly committed external calls, and continues with the timers that were waiting for a commit. */
+  /**
+   * Starts newly committed external calls, and continues with the timers that were waiting for a
+   * commit.
+   */
   public void afterApply() {
-    if (!reads.isEmpty() || timers.callsAndResults() > 0) {
+    if (!reader.isEmpty() || timers.callAndResultCount() > 0) {
       fireDue();
     }
   }
 
   /** Renews the budget for retries, repeats failed log reads, and fires the timers that are due. */
-  public void timePassed() {
+  public void handleTimePassed() {
     retriesLeft = RETRIES_PER_TICK;
-    reads.timePassed();
-    calls.timePassed();
-    lookup.timePassed();
+    reader.handleTimePassed();
+    calls.handleTimePassed();
+    lookup.handleTimePassed();
     fireDue();
   }
 
   @Override
   public long nowMs(TimerIndexEntry.Kind kind) {
-    return kind == TimerIndexEntry.Kind.TIME ? log.timestamp() : clusterTime.read();
+    return kind == TimerIndexEntry.Kind.TIME ? log.timestamp() : clusterTime.nowMs();
   }
 
   @Override
@@ -227,43 +243,49 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     if (isClosed || !runner.mayFire()) {
       return;
     }
-    boolean goesOn = !awaitsLoad;
-    readDue();
-    while (goesOn) {
-Read first = reads.first();
-if (first == null || !throttle.allowsMore()) { break; }
-goesOn = attempt(first);
-      readDue();
+    boolean canContinue = !isAwaitingLoad;
+    readDueTimers();
+    while (canContinue) {
+      Read first = reader.peekCompleted();
+      if (first == null || !throttle.canFireMore()) {
+        break;
+      }
+      canContinue = tryToFire(first);
+      readDueTimers();
     }
-    calls.startDue(clusterTime.read());
+    calls.startDueCalls(clusterTime.nowMs());
   }
 
   /**
    * Starts to read the records of due timers. Delays, wall-clock timers and retries take turns, so
    * that a burst of one kind cannot starve the others.
    */
-  private void readDue() {
-    for (int idle = 0; idle < KINDS.size() && reads.hasRoom(); ) {
-      TimerIndexEntry.Kind kind = KINDS.get(nextKind);
-      nextKind = (nextKind + 1) % KINDS.size();
-      idle++;
-      if (timers.nextMs(kind) <= nowMs(kind)
+  private void readDueTimers() {
+    for (int idleKinds = 0; idleKinds < KINDS.size() && reader.canStartRead(); ) {
+      TimerIndexEntry.Kind kind = KINDS.get(nextKindIndex);
+      nextKindIndex = (nextKindIndex + 1) % KINDS.size();
+      idleKinds++;
+      if (timers.nextDueMs(kind) <= nowMs(kind)
           && (kind != TimerIndexEntry.Kind.RETRY || retriesLeft-- > 0)) {
-        TimerIndexEntry due = timers.take(kind);
-        TimerRecord known = timers.recent.remove(due.offset());
-        reads.start(due, known);
-        if (known != null) {
-          runner.prepare(known);
+        TimerIndexEntry indexEntry = timers.claim(kind);
+        TimerRecord cachedRecord = timers.shortTimerCache.remove(indexEntry.offset());
+        reader.start(indexEntry, cachedRecord);
+        if (cachedRecord != null) {
+          runner.ensureLoaded(cachedRecord);
         }
-        idle = 0;
+        idleKinds = 0;
       }
     }
   }
 
-  /** Starts to load the state machine of a timer whose record has been read, and fires the timers that are ready. */
-  private void wasRead(Read read) {
+  /**
+   * Starts to load the state machine of a timer whose record has been read, and fires the timers
+   * that are ready.
+   */
+  private void handleReadEnded(Read read) {
     TimerRecord timer = read.timer();
-if (!isClosed && timer != null) { runner.prepare(timer);
+    if (!isClosed && timer != null) {
+      runner.ensureLoaded(timer);
     }
     fireDue();
   }
@@ -271,28 +293,30 @@ if (!isClosed && timer != null) { runner.prepare(timer);
   @Override
   public boolean isCurrent(Read read) {
     TimerRecord timer = read.timer();
-return timers.isTaken(read.due) && (timer == null || !uncommitted.containsKey(timer.key()));
+    return timers.isClaimed(read.indexEntry)
+        && (timer == null || !uncommitted.containsKey(timer.recordKey()));
   }
 
   /** Queues an external call's result to fire like a timer, using the call's index entry (E9). */
   @Override
-  public void deliver(TimerIndexEntry due, TimerRecord result) {
-    reads.start(due, result);
-    runner.prepare(result);
+  public void deliverOutcome(TimerIndexEntry indexEntry, TimerRecord result) {
+    reader.start(indexEntry, result);
+    runner.ensureLoaded(result);
   }
 
   @Override
-  public void awaitRetry(TimerIndexEntry due, TimerRecord call, List<SerializedThrowable> thrown) {
+  public void scheduleRetry(
+      TimerIndexEntry indexEntry, TimerRecord call, List<SerializedThrowable> thrown) {
     StoredFailure failure = call.requireProgress().requireLastFailure();
-    TimerIndexEntry retry = due.movedTo(call.requireProgress().retryAtMs(), 1);
-    calls.remove(due);
-    timers.recent.remove(due.offset());
-    timers.move(call.key(), due, retry);
+    TimerIndexEntry retry = indexEntry.rescheduled(call.requireProgress().retryAtMs(), 1);
+    calls.remove(indexEntry);
+    timers.shortTimerCache.remove(indexEntry.offset());
+    timers.reschedule(call.recordKey(), indexEntry, retry);
     String advice =
         failure.isFinal()
             ? ". No further attempt follows: retry or discard the call, or deploy an onFailure handler"
             : "";
-    parked.failed(
+    parked.recordFailure(
         retry,
         call,
         new MachineFailure(ErrorCode.HANDLER_FAILED, failure.message() + advice, null, thrown));
@@ -302,33 +326,39 @@ return timers.isTaken(read.due) && (timer == null || !uncommitted.containsKey(ti
    * Processes the first timer in line. Returns false if it, and therefore all later timers, must
    * wait for its state machine to load.
    */
-  private boolean attempt(Read read) {
+  private boolean tryToFire(Read read) {
     TimerRecord timer = read.timer();
     if (isCurrent(read)) {
-      if (timer != null && !runner.prepare(timer)) {
-        awaitsLoad = runner.afterLoad(timer, this::loaded);
+      if (timer != null && !runner.ensureLoaded(timer)) {
+        isAwaitingLoad = runner.runAfterLoad(timer, this::handleLoaded);
         return false;
       }
       throttle.run(() -> fireOrPark(read));
     }
-    reads.removeFirst();
+    reader.removeFirst();
     return true;
   }
 
-  /** Fires the first timer as soon as its state machine is loaded, because the state machine could be passivated again before the next time slice. */
-  private void loaded() {
-    awaitsLoad = false;
+  /**
+   * Fires the first timer as soon as its state machine is loaded, because the state machine could
+   * be passivated again before the next time slice.
+   */
+  private void handleLoaded() {
+    isAwaitingLoad = false;
     if (!isClosed && runner.mayFire()) {
-      attempt(requireNonNull(reads.first(), "the timer stays first in line during the load"));
+      tryToFire(
+          requireNonNull(reader.peekCompleted(), "the timer stays first in line during the load"));
       fireDue();
     }
   }
 
-  /** Runs a timer's command or the handler of a call's outcome, and parks the timer if that fails. */
+  /**
+   * Runs a timer's command or the handler of a call's outcome, and parks the timer if that fails.
+   */
   private void fireOrPark(Read read) {
     try {
-      if (read.due.isCall()) {
-        fireResult(read.timerOrFail());
+      if (read.indexEntry.isCall()) {
+        fireResult(read.timerOrThrow());
       } else {
         fire(read);
       }
@@ -343,33 +373,41 @@ return timers.isTaken(read.due) && (timer == null || !uncommitted.containsKey(ti
    * parked if it fails again.
    */
   private void fireResult(TimerRecord result) {
-try { runner.fire(result); } catch (MachineFailure e) {
+    try {
+      runner.fire(result);
+    } catch (MachineFailure e) {
       append(
           new TimerRecord(
-              result.id(), result.timer(), clusterTime.read(), result.progress(), null));
+              result.machineId(), result.timer(), clusterTime.nowMs(), result.progress(), null));
     }
   }
 
-  /** Runs a timer's command. The timer is requeued instead if it is no longer due, or holds a message that must wait for an earlier one. */
+  /**
+   * Runs a timer's command. The timer is requeued instead if it is no longer due, or holds a
+   * message that must wait for an earlier one.
+   */
   private void fire(Read read) {
-    TimerIndexEntry due = read.due;
-    TimerRecord timer = read.timerOrFail();
-TimerIndexEntry stored = TimerIndexEntry.of(timer, due.offset(), due.bytes());
+    TimerIndexEntry indexEntry = read.indexEntry;
+    TimerRecord timer = read.timerOrThrow();
+    TimerIndexEntry stored = TimerIndexEntry.of(timer, indexEntry.offset(), indexEntry.bytes());
     // Do not fire early if the clock has been set back since the timer became due.
     boolean isEarly =
-        due.failures() == 0 && !stored.isEndless() && stored.atMs() > nowMs(stored.kind());
-    if (isEarly || runner.isBehind(timer.id(), timer.timer().key())) { timers.move(timer.key(), due, stored); return; }
-runner.fire(timer);
+        indexEntry.failures() == 0 && !stored.isNeverDue() && stored.dueMs() > nowMs(stored.kind());
+    if (isEarly || runner.isBehindEarlierMessage(timer.machineId(), timer.timer().key())) {
+      timers.reschedule(timer.recordKey(), indexEntry, stored);
+      return;
+    }
+    runner.fire(timer);
   }
 
   @Override
   public void park(Read read, MachineFailure failure) {
-    TimerIndexEntry due = read.due;
+    TimerIndexEntry indexEntry = read.indexEntry;
     TimerRecord timer = read.timer();
-ByteBuffer key = timer == null ? null : timer.key();
-    calls.remove(due);
-    timers.move(key, due, due.failedAt(clusterTime.read()));
-    parked.failed(due, timer, failure);
+    ByteBuffer key = timer == null ? null : timer.recordKey();
+    calls.remove(indexEntry);
+    timers.reschedule(key, indexEntry, indexEntry.afterFailure(clusterTime.nowMs()));
+    parked.recordFailure(indexEntry, timer, failure);
   }
 
   /**
@@ -377,112 +415,137 @@ ByteBuffer key = timer == null ? null : timer.key();
    * cause, the work must have failed with that cause. Returns a reply that says whether the work
    * was found, or null if the request must wait for a log read or a commit.
    */
-  public @Nullable ByteBuffer change(MachineCall call) {
-    boolean discards = call.operation() == MachineOperation.DISCARD_TIMER;
-    require(discards || call.operation() == MachineOperation.RETRY_TIMER, call);
-    String name = ParkedWorkEntry.timerKey(call.key());
-    ByteBuffer key = TimerRecord.keyOf(call.id(), name);
-    if (ExternalCallRecords.isKey(name) && uncommitted.containsKey(key) && exists(key)) {
+  public @Nullable ByteBuffer retryOrDiscard(MachineCall request) {
+    boolean isDiscard = request.operation() == MachineOperation.DISCARD_TIMER;
+    requireExpectedOperation(
+        isDiscard || request.operation() == MachineOperation.RETRY_TIMER, request);
+    String timerKey = ParkedWorkEntry.timerKeyOf(request.key());
+    ByteBuffer key = TimerRecord.recordKeyOf(request.id(), timerKey);
+    if (ExternalCallRecords.isCallKey(timerKey) && uncommitted.containsKey(key) && exists(key)) {
       // Wait for the commit instead of reporting the call as missing, because the uncommitted
       // record may only count another failed attempt of the same call.
       return null;
     }
-    TimerIndexEntry due = uncommitted.containsKey(key) ? null : timers.find(key);
-    if (due == null || !matchesOperatorRequest(due, name, call)) { return encodeFoundReply(false); }
-if (discards) {
-      if (ExternalCallRecords.isKey(name) || name.startsWith(ParkedWorkEntry.MESSAGE_KEY_PREFIX)) {
-        List<ByteBuffer> values = lookup.take(List.of(due.offset()));
+    TimerIndexEntry indexEntry = uncommitted.containsKey(key) ? null : timers.find(key);
+    if (indexEntry == null || !matchesOperatorRequest(indexEntry, timerKey, request)) {
+      return encodeFoundReply(false);
+    }
+    if (isDiscard) {
+      if (ExternalCallRecords.isCallKey(timerKey)
+          || timerKey.startsWith(ParkedWorkEntry.MESSAGE_KEY_PREFIX)) {
+        List<ByteBuffer> values = lookup.tryRead(List.of(indexEntry.offset()));
         if (values == null) {
           return null;
         }
         discard(TimerRecord.read(values.get(0)));
       } else {
-        cancel(key, ExternalCallEnding.DISCARDED.headers());
+        appendTombstone(key, ExternalCallEnding.DISCARDED.headers());
       }
-      host.warn(
+      context.warn(
           "discards the parked %s of state machine '%s' on request"
-              .formatted(ParkedWorkEntry.nameOf(call.key()), call.id()));
-    } else if (!timers.isTaken(due)) {
-      timers.move(key, due, due.movedTo(0, due.failures()));
+              .formatted(ParkedWorkEntry.describeKey(request.key()), request.id()));
+    } else if (!timers.isClaimed(indexEntry)) {
+      timers.reschedule(key, indexEntry, indexEntry.rescheduled(0, indexEntry.failures()));
     }
     return encodeFoundReply(true);
-}
+  }
 
-/** Returns whether the entry is the work that the operator means, and may be retried or discarded now. */
-private boolean matchesOperatorRequest(TimerIndexEntry due, String timerKey, MachineCall request) {
-String displayKey = ParkedWorkEntry.shownKey(timerKey, timers.calls.firstOffsetOf(due.offset()));
-boolean isRetry = request.operation() == MachineOperation.RETRY_TIMER;
-return request.key().equals(displayKey)
-&& (due.failures() > 0 || (isRetry && isDueTimer(due)))
-&& parked.index.hasCause(due.offset(), request.message().type())
-&& !runner.isBehind(request.id(), request.key());
-}
+  /**
+   * Returns whether the entry is the work that the operator means, and may be retried or discarded
+   * now.
+   */
+  private boolean matchesOperatorRequest(
+      TimerIndexEntry indexEntry, String timerKey, MachineCall request) {
+    String displayKey =
+        ParkedWorkEntry.displayKey(timerKey, timers.calls.firstOffsetOf(indexEntry.offset()));
+    boolean isRetry = request.operation() == MachineOperation.RETRY_TIMER;
+    return request.key().equals(displayKey)
+        && (indexEntry.failures() > 0 || (isRetry && isDueTimer(indexEntry)))
+        && parked.index.hasCause(indexEntry.offset(), request.message().type())
+        && !runner.isBehindEarlierMessage(request.id(), request.key());
+  }
 
-/** Encodes the reply that tells an operator whether the work to retry or discard was found. */
-private static ByteBuffer encodeFoundReply(boolean isFound) {
-return MachineReply.of(new Payload(String.valueOf(isFound), LengthPrefixedList.NONE));
+  /** Encodes the reply that tells an operator whether the work to retry or discard was found. */
+  private static ByteBuffer encodeFoundReply(boolean isFound) {
+    return MachineReply.encodeSuccess(
+        new Payload(String.valueOf(isFound), LengthPrefixedList.EMPTY));
   }
 
   /** Discards parked work. A state machine that awaits its result gets a failure instead (E18). */
   private void discard(TimerRecord work) {
     if (work.progress() == null) {
-      append(work.endedAs(ExternalCallEnding.DISCARDED));
+      append(work.tombstone(ExternalCallEnding.DISCARDED));
       if (work.timer().key().startsWith(ParkedWorkEntry.MESSAGE_KEY_PREFIX)) {
-        runner.messageDiscarded(work);
+        runner.handleMessageDiscarded(work);
       }
       return;
     }
     TimerRecord failure =
-        ExternalCallRecords.resultOf(
-            work, ResultCommand.replyOf(work.progress().discarded()), clusterTime.read());
+        ExternalCallRecords.resultTimerOf(
+            work,
+            ResultCommand.encodeFailure(work.progress().discardFailure()),
+            clusterTime.nowMs());
     boolean isAwaited;
-if (ExternalCallRecords.isCall(work)) { isAwaited = ExternalCallRecords.callOf(work).wantsResult() || runner.attempts().hasHandler(failure); } else {
-// A discarded failure is not replaced by another one, or it could never be removed.
-isAwaited = !ResultCommand.of(work.requireCommand()).isFailure(); }
-    append(isAwaited ? failure : work.endedAs(ExternalCallEnding.DISCARDED));
+    if (ExternalCallRecords.isCall(work)) {
+      isAwaited =
+          ExternalCallRecords.callOf(work).wantsResult() || runner.attempts().hasHandler(failure);
+    } else {
+      // A discarded failure is not replaced by another one, or it could never be removed.
+      isAwaited = !ResultCommand.decode(work.requireCommand()).isFailure();
+    }
+    append(isAwaited ? failure : work.tombstone(ExternalCallEnding.DISCARDED));
   }
 
-  /** Returns whether the entry is a timer whose time has come. Scheduled jobs use a retry request to test whether their timer was discarded, so that request must also find a due timer that has not yet failed on this leader. */
-  private boolean isDueTimer(TimerIndexEntry due) {
-    return !due.isCall() && due.atMs() <= nowMs(due.kind());
+  /**
+   * Returns whether the entry is a timer whose time has come. Scheduled jobs use a retry request to
+   * test whether their timer was discarded, so that request must also find a due timer that has not
+   * yet failed on this leader.
+   */
+  private boolean isDueTimer(TimerIndexEntry indexEntry) {
+    return !indexEntry.isCall() && indexEntry.dueMs() <= nowMs(indexEntry.kind());
   }
 
-  public ByteBuffer list(MachineCall call) {
-    require(call.operation() == MachineOperation.LIST_PARKED, call);
-    return MachineReply.of(parked.encode());
+  public ByteBuffer listParkedWork(MachineCall request) {
+    requireExpectedOperation(request.operation() == MachineOperation.LIST_PARKED, request);
+    return MachineReply.encodeSuccess(parked.encode());
   }
 
   /**
    * Rejects a query's operation that was sent as a command, or the reverse, because commands and
    * queries need different permissions.
    */
-  private static void require(boolean fits, MachineCall call) {
-    if (!fits) {
+  private static void requireExpectedOperation(boolean isExpected, MachineCall request) {
+    if (!isExpected) {
       throw new MachineFailure(
-          ErrorCode.INVALID_REQUEST, call.operation() + " came in the wrong kind of request");
+          ErrorCode.INVALID_REQUEST, request.operation() + " came in the wrong kind of request");
     }
   }
 
   /** Returns when the next delay or external call backoff ends, in monotonic cluster time. */
-  public long nextDelayEnd() {
-    return Math.min(timers.nextMs(TimerIndexEntry.Kind.DELAY), calls.nextRetryMs());
+  public long nextDelayEndMs() {
+    return Math.min(timers.nextDueMs(TimerIndexEntry.Kind.DELAY), calls.nextRetryMs());
   }
 
   /** Returns whether a timer or external call is waiting to run, or is due within two seconds. */
-  public boolean isDueSoon() {
-    return !reads.isEmpty() || calls.isDueBy(clusterTime.read() + SOON_MS) || msToNext() <= SOON_MS;
+  public boolean hasWorkDueSoon() {
+    return !reader.isEmpty()
+        || calls.isDueBy(clusterTime.nowMs() + SOON_MS)
+        || msToNextTimer() <= SOON_MS;
   }
 
   /** Returns the time until the next timer is due, or 0 if one is already due. */
-  public long msToNext() {
-    long least = Long.MAX_VALUE;
+  public long msToNextTimer() {
+    long minMs = Long.MAX_VALUE;
     for (TimerIndexEntry.Kind kind : KINDS) {
-      least = Math.min(least, timers.nextMs(kind) - nowMs(kind));
+      minMs = Math.min(minMs, timers.nextDueMs(kind) - nowMs(kind));
     }
-    return Math.max(0, least);
+    return Math.max(0, minMs);
   }
 
-  /** Stops firing timers and starting calls when the leader epoch ends, including those that wait for a log read or a load. */
+  /**
+   * Stops firing timers and starting calls when the leader epoch ends, including those that wait
+   * for a log read or a load.
+   */
   public void close() {
     isClosed = true;
     calls.close();

@@ -20,39 +20,43 @@ final class TimerThrottle {
 
   private static final long MAX_BYTES = 1 << 20;
 
-  private record Written(long endOffset, long bytes) {}
+  private record UncommittedWrite(long endOffset, long timerBytes) {}
 
-  private final ReplicatedStateContext host;
+  private final ReplicatedStateContext context;
   private final ReplicatedStateLog log;
-  private final TimeSlice turn;
-  private final Queue<Written> uncommitted = new ArrayDeque<>();
-  private long bytes;
+  private final TimeSlice timeSlice;
+  private final Queue<UncommittedWrite> uncommitted = new ArrayDeque<>();
+  private long timerBytes;
 
-  TimerThrottle(ReplicatedStateContext host, ReplicatedStateLog log, Runnable nextTurn) {
-    this.host = host;
+  TimerThrottle(ReplicatedStateContext context, ReplicatedStateLog log, Runnable onResume) {
+    this.context = context;
     this.log = log;
-    this.turn = log.newTurn(nextTurn);
+    this.timeSlice = log.newTimeSlice(onResume);
   }
 
-  /** Returns whether another timer may fire: the time slice must not be used up, and the timers' uncommitted bytes must be below their limit. */
-  boolean allowsMore() {
-    while (!uncommitted.isEmpty() && uncommitted.peek().endOffset() <= host.applied()) {
-      bytes -= uncommitted.remove().bytes();
+  /**
+   * Returns whether another timer may fire: the time slice must not be used up, and the timers'
+   * uncommitted bytes must be below their limit.
+   */
+  boolean canFireMore() {
+    while (!uncommitted.isEmpty() && uncommitted.peek().endOffset() <= context.appliedOffset()) {
+      timerBytes -= uncommitted.remove().timerBytes();
     }
-    long otherBytes = log.uncommittedBytes() - bytes;
-    return !turn.isPaused() && bytes < Math.max(MIN_BYTES, Math.min(otherBytes, MAX_BYTES));
+    long otherBytes = log.uncommittedBytes() - timerBytes;
+    return !timeSlice.isPaused()
+        && timerBytes < Math.max(MIN_BYTES, Math.min(otherBytes, MAX_BYTES));
   }
 
   /** Fires one timer, whose records form their own atomic group, and counts the bytes written. */
   void run(Runnable firing) {
     log.endGroup();
-    long before = log.uncommittedBytes();
-    turn.run(firing);
+    long bytesBefore = log.uncommittedBytes();
+    timeSlice.run(firing);
     log.endGroup();
-    long written = log.uncommittedBytes() - before;
-    if (written > 0) {
-      uncommitted.add(new Written(log.nextOffset(), written));
-      bytes += written;
+    long writtenBytes = log.uncommittedBytes() - bytesBefore;
+    if (writtenBytes > 0) {
+      uncommitted.add(new UncommittedWrite(log.nextOffset(), writtenBytes));
+      timerBytes += writtenBytes;
     }
   }
 }

@@ -29,7 +29,7 @@ class JsonFormatRunnerTest {
   private static final JsonFormatResolver FORMATS =
       new JsonFormatResolver(
           SchemaHistory.NONE,
-          PolymorphicFormat.Others.STANDARD,
+          PolymorphicFormat.UndeclaredClasses.STANDARD,
           JsonFormatRunnerTest.class.getClassLoader());
   private static final byte[] DAMAGE = "{}[]\",:\\ \n\r1-.etn\0é".getBytes(UTF_8);
 
@@ -48,7 +48,7 @@ class JsonFormatRunnerTest {
     Random random = new Random(seed);
     for (int i = 0; i < 3_000; i++) {
       Object value = valueOf(random);
-      JsonFormat format = FORMATS.ofClass(value.getClass());
+      JsonFormat format = FORMATS.forClass(value.getClass());
       byte[] json = JsonFormatRunner.write(format, value);
       assertEquals(value, readReused(format, json));
 
@@ -104,8 +104,8 @@ class JsonFormatRunnerTest {
   @Test
   void a_number_with_more_than_1000_digits_is_rejected() {
     for (Class<?> type : List.of(Long.class, BigInteger.class, Amount.class)) {
-      assertNotNull(readReused(FORMATS.ofClass(type), "99".getBytes(UTF_8)));
-      assertNull(readReused(FORMATS.ofClass(type), "9".repeat(1_001).getBytes(UTF_8)));
+      assertNotNull(readReused(FORMATS.forClass(type), "99".getBytes(UTF_8)));
+      assertNull(readReused(FORMATS.forClass(type), "9".repeat(1_001).getBytes(UTF_8)));
     }
   }
 
@@ -123,7 +123,7 @@ class JsonFormatRunnerTest {
   }
 
   private static Object copyOf(Object value) {
-    JsonFormat format = FORMATS.ofClass(value.getClass());
+    JsonFormat format = FORMATS.forClass(value.getClass());
     try {
       return JsonFormatRunner.read(format, ByteBuffer.wrap(JsonFormatRunner.write(format, value)));
     } catch (IOException e) {

@@ -38,17 +38,17 @@ class IdempotencyKeyIndexTest {
         uses.headMap(below).clear();
       }
 
-      int asked = random.nextInt(30);
-      List<Long> found = index.candidates(key(asked));
+      int requested = random.nextInt(30);
+      List<Long> found = index.candidates(key(requested));
       assertTrue(uses.keySet().containsAll(found));
       assertEquals(
           uses.descendingMap().entrySet().stream()
-              .filter(it -> it.getValue() == asked)
+              .filter(it -> it.getValue() == requested)
               .map(Map.Entry::getKey)
               .toList(),
-          found.stream().filter(it -> uses.get(it) == asked).toList());
+          found.stream().filter(it -> uses.get(it) == requested).toList());
     }
     index.removeBelow(end);
-    assertEquals(0, index.bytes());
+    assertEquals(0, index.heapBytes());
   }
 }

@@ -48,7 +48,7 @@ class IdempotencyKeysTest {
   private static final long DAY_MS = 86_400_000;
   private static final Payload PAY = new Payload("Pay", MachineRecords.key("5"));
 
-  private record Read(long offset, Consumer<ReadStreamResponse> answer) {}
+  private record Read(long offset, Consumer<ReadStreamResponse> respond) {}
 
   private final Map<Long, Record> firstRecords = new HashMap<>();
   private final Queue<Record> uncommitted = new ArrayDeque<>();
@@ -103,7 +103,7 @@ class IdempotencyKeysTest {
 
   /** Stores an idempotency key, with the key's name as the reply. */
   private void use(int key) {
-    keys.requireRoom();
+    keys.requireMemory();
     keys.append(name(key), PAY, name(key), 1_000, log);
     commit();
   }
@@ -120,33 +120,34 @@ class IdempotencyKeysTest {
 
   private void pass(long ms) {
     nowMs += ms;
-    keys.timePassed();
+    keys.handleTimePassed();
     keys.removeExpired(log);
     commit();
   }
 
-  private void answerReads() {
+  private void respondToReads() {
     while (!reads.isEmpty()) {
       Read read = reads.remove();
       Record it = firstRecords.get(read.offset());
       RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 1_024);
       batch.append(0, it.key(), it.value(), it.headers());
-      read.answer()
+      read.respond()
           .accept(ReadStreamResponse.of(new StreamPage(it.offset(), -1, 0, batch.build(0, -1))));
     }
   }
 
   private void failRead(int key, ErrorCode error) {
-    assertTrue(keys.mayBeUsed(name(key)));
-    reads.remove().answer().accept(ReadStreamResponse.failed(error));
+    assertTrue(keys.mayBeDuplicate(name(key)));
+    reads.remove().respond().accept(ReadStreamResponse.failed(error));
   }
 
   /** Null if the command may run. */
   private ByteBuffer repeat(int key, Payload command) {
-    keys.mayBeUsed(name(key));
-    answerReads();
-    return keys.mayBeUsed(name(key))
-        ? Objects.requireNonNull(keys.replyTo(new MachineCall("till", "key", command), name(key)))
+    keys.mayBeDuplicate(name(key));
+    respondToReads();
+    return keys.mayBeDuplicate(name(key))
+        ? Objects.requireNonNull(
+            keys.findOriginalReply(new MachineCall("till", "key", command), name(key)))
         : null;
   }
 
@@ -156,16 +157,16 @@ class IdempotencyKeysTest {
       a_day_of_ten_keys_per_second_needs_9_bytes_per_key_and_no_log_reads_and_expires_with_one_record() {
     start(IdempotencyKeyIndex.HASH_BITS, 16 << 20);
     for (int i = 0; i < 864_000; i++, nowMs += 100) {
-      assertFalse(keys.mayBeUsed(name(i)));
+      assertFalse(keys.mayBeDuplicate(name(i)));
       use(i);
     }
-    assertThat(memory.used(MemoryCategory.KEYS)).isLessThanOrEqualTo(9 * 864_000);
+    assertThat(memory.usedBytes(MemoryCategory.KEYS)).isLessThanOrEqualTo(9 * 864_000);
     assertEquals(name(0), repeat(0, PAY));
 
     pass(DAY_MS);
 
     assertEquals(864_001, end);
-    assertEquals(0, memory.used(MemoryCategory.KEYS) + memory.used(MemoryCategory.READS));
+    assertEquals(0, memory.usedBytes(MemoryCategory.KEYS) + memory.usedBytes(MemoryCategory.READS));
   }
 
   @Test
@@ -226,15 +227,15 @@ class IdempotencyKeysTest {
     use(1);
     pass(DAY_MS / 2);
     use(2);
-    assertTrue(keys.mayBeUsed(name(1)));
+    assertTrue(keys.mayBeDuplicate(name(1)));
 
     pass(DAY_MS / 2 + 1);
-    reads.remove().answer().accept(ReadStreamResponse.failed(error));
+    reads.remove().respond().accept(ReadStreamResponse.failed(error));
 
-    assertEquals(0, memory.used(MemoryCategory.READS), "the failure is not kept");
+    assertEquals(0, memory.usedBytes(MemoryCategory.READS), "the failure is not kept");
     pass(50);
     assertTrue(reads.isEmpty(), "the read is not repeated");
-    assertFalse(keys.mayBeUsed(name(1)));
+    assertFalse(keys.mayBeDuplicate(name(1)));
     assertEquals(name(2), repeat(2, PAY), "the very next record has not expired");
   }
 

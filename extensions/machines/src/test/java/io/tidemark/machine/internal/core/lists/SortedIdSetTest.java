@@ -62,6 +62,10 @@ class SortedIdSetTest {
     IntStream.range(10_000, 20_000).forEach(it -> ids.set("customers/europe/" + it, true));
 
     assertThat(memory.bytes()).as(() -> memory.bytes() + " bytes").isLessThan(100_000);
-    assertEquals(5, ids.page(/* prefix= */ "", /* after= */ "", /* maxIds= */ 1_000, /* maxChars= */ 100).ids().size());
+    assertEquals(
+        5,
+        ids.page(/* prefix= */ "", /* afterId= */ "", /* maxIds= */ 1_000, /* maxChars= */ 100)
+            .ids()
+            .size());
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.machine.internal.core.messaging;
 
-import java.util.stream.Collectors;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -17,7 +16,7 @@ import io.tidemark.internal.protocol.replica.SessionResponse.Delivered;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.Effect;
 import io.tidemark.machine.MachineType;
-import io.tidemark.machine.internal.core.MemoryEdge;
+import io.tidemark.machine.internal.core.MemoryFiller;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineReply;
 import io.tidemark.machine.internal.core.model.Payload;
@@ -31,11 +30,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Checks the rules E1 to E7. A state machine's state is a text. The receiver of a message appends the message's text, and replies with the new length. The sender appends that result, or a marker if the message has failed. */
+/**
+ * Checks the rules E1 to E7. A state machine's state is a text. The receiver of a message appends
+ * the message's text, and replies with the new length. The sender appends that result, or a marker
+ * if the message has failed.
+ */
 class MessagesTest {
   record Send(String type, String to, String text, int times) implements Command<String, Boolean> {}
 
@@ -51,8 +55,8 @@ class MessagesTest {
 
   record Became(String text) {}
 
-/** What a state machine appends to its state when it handles {@link Shout}. */
-private static final String SHOUTED = "!";
+  /** What a state machine appends to its state when it handles {@link Shout}. */
+  private static final String SHOUTED = "!";
 
   private final Set<String> poison = new HashSet<>();
   private final Map<String, MachineType<Became, String>> types =
@@ -81,7 +85,8 @@ private static final String SHOUTED = "!";
     return older(name)
         .onFailure(
             Write.class, (s, sent, failure, e) -> e.persist(new Became(s + failureOf(sent.text()))))
-        .onCommand(Shout.class, (s, it, e) -> e.persist(new Became(s + SHOUTED)).thenReply(now -> true))
+        .onCommand(
+            Shout.class, (s, it, e) -> e.persist(new Became(s + SHOUTED)).thenReply(now -> true))
         .onCommand(
             Announce.class,
             (s, it, e) ->
@@ -116,12 +121,16 @@ private static final String SHOUTED = "!";
   }
 
   /** Returns the state of a sender that has received these results, in this order. */
-private static String results(int... lengths) { return IntStream.of(lengths).mapToObj(Integer::toString).collect(Collectors.joining()); }
+  private static String results(int... lengths) {
+    return IntStream.of(lengths).mapToObj(Integer::toString).collect(Collectors.joining());
+  }
 
-/** Returns what a sender appends to its state when its message with this text has failed. */
-private static String failureOf(String text) { return "-" + text; }
+  /** Returns what a sender appends to its state when its message with this text has failed. */
+  private static String failureOf(String text) {
+    return "-" + text;
+  }
 
-private void assertSettled() {
+  private void assertSettled() {
     assertEquals(MessagesStatus.NONE, a.status().messages());
     assertEquals(MessagesStatus.NONE, b.status().messages());
   }
@@ -129,7 +138,7 @@ private void assertSettled() {
   @Test
   void messages_and_their_results_are_delivered_in_batches_without_waiting_for_a_tick() {
     a.command("x", new Send("b", "y", "m", 9));
-    leaders.pass(0);
+    leaders.advanceMillis(0);
 
     assertEquals(results(1, 2, 3, 4, 5, 6, 7, 8, 9), a.state("x"));
     assertEquals(2, leaders.deliveries.size());
@@ -139,7 +148,7 @@ private void assertSettled() {
   @Test
   void a_state_machine_can_send_messages_to_itself() {
     a.command("x", new Send("a", "x", "m", 2));
-    leaders.pass(0);
+    leaders.advanceMillis(0);
 
     assertEquals("mm" + results(1, 2), a.state("x"));
   }
@@ -152,15 +161,15 @@ private void assertSettled() {
       for (int steps = 0; hasMore; steps++) {
         String id = "m" + run++;
         a.command(id, new Send("b", id, "m", 2));
-        hasMore = leaders.run(steps);
+        hasMore = leaders.runSteps(steps);
         fault.run();
-        leaders.pass(200);
+        leaders.advanceMillis(200);
 
         Object received = b.state(id);
-// A fault before the first step may lose the command, which is not committed yet.
-boolean isCommandLost = steps == 0 && received.equals("");
-assertEquals(isCommandLost ? "" : "mm", received, id);
-assertEquals(isCommandLost ? "" : results(1, 2), a.state(id), id);
+        // A fault before the first step may lose the command, which is not committed yet.
+        boolean isCommandLost = steps == 0 && received.equals("");
+        assertEquals(isCommandLost ? "" : "mm", received, id);
+        assertEquals(isCommandLost ? "" : results(1, 2), a.state(id), id);
         assertSettled();
       }
     }
@@ -175,20 +184,20 @@ assertEquals(isCommandLost ? "" : results(1, 2), a.state(id), id);
         String id = "m" + run++;
         poison.addAll(Set.of("p", "r"));
         send(id, id, "p", "q", "r", "s");
-        leaders.pass(100);
+        leaders.advanceMillis(100);
         poison.remove("p");
         b.elect();
-        leaders.pass(0);
+        leaders.advanceMillis(0);
         send(id, id, "t");
-        hasMore = leaders.run(steps);
+        hasMore = leaders.runSteps(steps);
         fault.run();
-        leaders.pass(200);
+        leaders.advanceMillis(200);
         assertEquals("pq", b.state(id));
 
         poison.clear();
-        leaders.pass(3_000);
+        leaders.advanceMillis(3_000);
         assertEquals("pqrst", b.state(id));
-assertEquals(results(1, 2, 3, 4, 5), a.state(id));
+        assertEquals(results(1, 2, 3, 4, 5), a.state(id));
         assertSettled();
       }
     }
@@ -197,29 +206,29 @@ assertEquals(results(1, 2, 3, 4, 5), a.state(id));
   @Test
   void replayed_deliveries_are_deduplicated_after_compaction_and_a_restart() {
     send("x", "y", "p", "q", "r");
-    leaders.pass(100);
+    leaders.advanceMillis(100);
     assertEquals(1, Collections.frequency(a.compact(), PendingMessages.KIND));
     assertEquals(1, Collections.frequency(b.compact(), AcceptedMessageIds.KIND));
     a.restart();
     b.restart();
-    leaders.pass(100);
+    leaders.advanceMillis(100);
 
     List.copyOf(leaders.deliveries)
         .forEach(it -> assertThat(((Delivered) leaders.deliver(it)).accepted()).isGreaterThan(0));
 
     assertEquals("pqr", b.state("y"));
-assertEquals(results(1, 2, 3), a.state("x"));
+    assertEquals(results(1, 2, 3), a.state("x"));
   }
 
   @Test
   void a_duplicate_message_does_not_recreate_a_deleted_state_machine() {
     send("x", "y", "p");
-    leaders.pass(100);
+    leaders.advanceMillis(100);
     b.command("y", new Clear());
-    leaders.pass(100);
+    leaders.advanceMillis(100);
     b.compact();
     b.restart();
-    leaders.pass(100);
+    leaders.advanceMillis(100);
 
     assertEquals(1, ((Delivered) leaders.deliver(leaders.deliveries.get(0))).accepted());
     assertEquals(0, b.status().machines());
@@ -229,21 +238,21 @@ assertEquals(results(1, 2, 3), a.state("x"));
   void
       a_leader_on_an_older_release_parks_unknown_messages_and_timers_and_runs_them_after_its_upgrade() {
     b.command("timed", new ShoutLater());
-    leaders.pass(0);
+    leaders.advanceMillis(0);
     assertEquals("", a.command("x", new Announce("y")).reason());
     b.update(older("b"));
     a.command("x", new Send("b", "y", "p", 200));
     send("neighbour", "y", "n");
     send("x", "neighbour", "n");
-    leaders.pass(2_000);
+    leaders.advanceMillis(2_000);
     assertEquals("n", b.state("y"));
-assertEquals("n", b.state("neighbour"));
+    assertEquals("n", b.state("neighbour"));
     assertEquals(2, b.status().parked());
     assertEquals(201, b.status().messages().parked());
 
     b.compact();
     b.update(types.get("b"));
-    leaders.pass(2_000);
+    leaders.advanceMillis(2_000);
 
     assertEquals("n" + SHOUTED + "p".repeat(200), b.state("y"));
     assertEquals(SHOUTED, b.state("timed"));
@@ -255,16 +264,16 @@ assertEquals("n", b.state("neighbour"));
   void
       a_replica_that_cannot_decode_a_result_declines_to_lead_until_the_replying_type_starts_on_its_node() {
     leaders.replicas = List.of(1, 2);
-    leaders.hasAblerPeer = true;
+    leaders.hasMoreCapablePeer = true;
     a.elect();
-    leaders.pass(100);
+    leaders.advanceMillis(100);
     send("x", "y", "p");
-    var replier = leaders.codec.started().remove("b");
-    leaders.pass(2_000);
+    var replier = leaders.codec.startedTypes().remove("b");
+    leaders.advanceMillis(2_000);
     assertFalse(a.isFitToLead());
 
-    leaders.codec.started().put("b", replier);
-    leaders.pass(2_000);
+    leaders.codec.startedTypes().put("b", replier);
+    leaders.advanceMillis(2_000);
 
     assertTrue(a.isFitToLead());
   }
@@ -273,35 +282,35 @@ assertEquals("n", b.state("neighbour"));
   void discarding_a_parked_message_notifies_the_sender_and_unblocks_later_messages() {
     poison.add("p");
     send("x", "y", "p", "q");
-    leaders.pass(100);
+    leaders.advanceMillis(100);
     String key = b.status().oldestParked().key();
     MachineCall discard = new MachineCall(MachineOperation.DISCARD_TIMER, "y", key, Payload.NONE);
 
     assertEquals("true", b.call(discard).value().type());
     assertEquals("false", b.call(discard).value().type());
-    leaders.pass(100);
+    leaders.advanceMillis(100);
 
     assertEquals("q", b.state("y"));
-assertEquals(failureOf("p") + results(1), a.state("x"));
+    assertEquals(failureOf("p") + results(1), a.state("x"));
     assertSettled();
   }
 
   @Test
   void a_discarded_result_is_delivered_to_the_failure_handler_of_the_sender() {
     send("x", "y", "p");
-    leaders.isCut = true;
-    leaders.pass(100);
+    leaders.isNetworkPartitioned = true;
+    leaders.advanceMillis(100);
     a.update(MachineType.<Became, String>of("a", ""));
-    leaders.isCut = false;
-    leaders.pass(500);
+    leaders.isNetworkPartitioned = false;
+    leaders.advanceMillis(500);
 
     a.call(
         new MachineCall(
             MachineOperation.DISCARD_TIMER, "x", a.status().oldestParked().key(), Payload.NONE));
-    leaders.pass(100);
+    leaders.advanceMillis(100);
     assertThat(a.status().oldestParked().reason()).contains("onFailure");
     a.update(types.get("a"));
-    leaders.pass(200);
+    leaders.advanceMillis(200);
 
     assertEquals(failureOf("p"), a.state("x"));
     assertSettled();
@@ -311,12 +320,12 @@ assertEquals(failureOf("p") + results(1), a.state("x"));
   void each_discarded_message_to_a_removed_type_fails_once_even_without_the_code_of_that_type() {
     leaders.remove(b);
     a.command("x", new Send("b", "y", "", 500));
-    leaders.pass(100);
-    leaders.codec.started().remove("b");
+    leaders.advanceMillis(100);
+    leaders.codec.startedTypes().remove("b");
 
     assertThat(discardTo("b").value().bytes().hasRemaining()).isTrue();
     assertThat(discardTo("b").value().bytes().hasRemaining()).isFalse();
-    leaders.pass(500);
+    leaders.advanceMillis(500);
 
     assertEquals(failureOf("").repeat(500), a.state("x"));
   }
@@ -326,7 +335,7 @@ assertEquals(failureOf("p") + results(1), a.state("x"));
     b.update(types.get("b").withMaxInMemory(1));
     for (String text : List.of("p", "q")) {
       IntStream.range(0, 50).forEach(i -> send("x", "y" + i, text));
-      leaders.pass(200);
+      leaders.advanceMillis(200);
     }
 
     assertSettled();
@@ -338,14 +347,14 @@ assertEquals(failureOf("p") + results(1), a.state("x"));
     for (int partitions : List.of(3, 2)) {
       IntStream.range(0, 20)
           .forEach(i -> a.command("x", new Send("c", "y" + i % 10, "" + i / 10, 1)));
-      leaders.pass(6_000);
+      leaders.advanceMillis(6_000);
       assertThat(a.status().messages().waiting().get("c")).contains("no node has started");
       assertEquals(6_000, a.status().messages().oldestPendingMs());
       a.compact();
       a.restart();
 
       Partition c = leaders.start(types.get("c"), partitions);
-      leaders.pass(200);
+      leaders.advanceMillis(200);
 
       IntStream.range(0, 10).forEach(i -> assertEquals("01", c.state("y" + i)));
       leaders.remove(c);
@@ -355,9 +364,9 @@ assertEquals(failureOf("p") + results(1), a.state("x"));
   @Test
   void removing_a_sender_type_deletes_its_last_accepted_ids_and_rejects_its_late_deliveries() {
     send("x", "y", "p");
-    leaders.pass(100);
+    leaders.advanceMillis(100);
     leaders.remove(a);
-    leaders.pass(100);
+    leaders.advanceMillis(100);
 
     assertFalse(b.compact().contains(AcceptedMessageIds.KIND));
     assertEquals(
@@ -371,16 +380,17 @@ assertEquals(failureOf("p") + results(1), a.state("x"));
     for (int steps = 0; hasMore; steps++) {
       String id = "m" + steps;
       send(id, id, "p");
-      hasMore = leaders.run(steps);
+      hasMore = leaders.runSteps(steps);
       leaders.remove(receiver);
       a.restart();
-      leaders.pass(200);
+      leaders.advanceMillis(200);
       discardTo("b");
-      leaders.pass(200);
+      leaders.advanceMillis(200);
 
-      assertThat(a.state(id)).isIn(hasMore ? List.of("", results(1), failureOf("p")) : List.of(results(1)));
+      assertThat(a.state(id))
+          .isIn(hasMore ? List.of("", results(1), failureOf("p")) : List.of(results(1)));
       receiver = leaders.start(types.get("b"), 1);
-      leaders.pass(200);
+      leaders.advanceMillis(200);
     }
   }
 
@@ -394,19 +404,19 @@ assertEquals(failureOf("p") + results(1), a.state("x"));
     assertEquals(ErrorCode.INVALID_REQUEST, discardTo("b").error());
     leaders.remove(b);
     send("x", "y", "p", "q");
-    leaders.pass(100);
+    leaders.advanceMillis(100);
     discardTo("b");
     a.elect();
-    leaders.pass(6_000);
+    leaders.advanceMillis(6_000);
     assertEquals("2", discardTo("b").value().type());
-    leaders.pass(0);
+    leaders.advanceMillis(0);
     assertEquals(MessagesStatus.NONE, a.status().messages());
 
     send("x", "y", "r");
-    leaders.pass(100);
+    leaders.advanceMillis(100);
     a.restart();
     Partition again = leaders.start(types.get("b"), 3);
-    leaders.pass(200);
+    leaders.advanceMillis(200);
     assertEquals("r", again.state("y"));
   }
 
@@ -414,13 +424,13 @@ assertEquals(failureOf("p") + results(1), a.state("x"));
   void a_recreated_type_receives_no_results_addressed_to_the_removed_type_of_the_same_name() {
     poison.add("p");
     send("x", "y", "p");
-    leaders.pass(100);
+    leaders.advanceMillis(100);
     leaders.remove(a);
     Partition again = leaders.start(types.get("a"), 1);
     poison.clear();
-    leaders.pass(3_000);
+    leaders.advanceMillis(3_000);
     assertEquals("p", b.state("y"));
-assertEquals("", again.state("x"));
+    assertEquals("", again.state("x"));
     assertEquals(MessagesStatus.NONE, b.status().messages());
   }
 
@@ -432,15 +442,15 @@ assertEquals("", again.state("x"));
     b.update(types.get("b").withList("all", it -> true));
     for (int i = 0; i < 2_500; i++) {
       a.command("x", new Announce(i + "y".repeat(200)));
-      leaders.pass(i % 100 == 0 ? 50 : 0);
+      leaders.advanceMillis(i % 100 == 0 ? 50 : 0);
     }
-    leaders.pass(1_000);
+    leaders.advanceMillis(1_000);
     assertThat(b.status().machines()).as(b.status().machines() + " machines").isLessThan(1_500);
     assertThat(b.status().oldestParked().reason()).contains("no memory");
 
     leaders.memory = MemoryBudget.unlimited();
     b.restart();
-    leaders.pass(20_000);
+    leaders.advanceMillis(20_000);
     assertSettled();
     assertEquals(2_500, b.status().machines());
   }
@@ -461,13 +471,13 @@ assertEquals("", again.state("x"));
                             .send(types.get("b"), "y", it)
                             .thenReply(now -> true)));
     a.command("x", new Announce("y"));
-    leaders.pass(8_000);
+    leaders.advanceMillis(8_000);
     assertThat(left[0]).isGreaterThan(0);
     assertThat(b.status().messages().waiting().get("b")).contains("no memory");
 
     long sent = 1 + 2 * (b.status().commands() - b.status().failedCommands());
     left[0] = 0;
-    leaders.pass(20_000);
+    leaders.advanceMillis(20_000);
     assertSettled();
     assertEquals(sent, b.status().commands() - b.status().failedCommands());
   }
@@ -476,28 +486,28 @@ assertEquals("", again.state("x"));
   void new_messages_are_still_delivered_after_the_sending_partition_has_lost_records() {
     int batches = a.log.size();
     a.command("x", new Send("b", "y", "p", 9));
-    leaders.pass(100);
+    leaders.advanceMillis(100);
     a.log.subList(batches, a.log.size()).clear();
     a.restart();
-    leaders.pass(100);
+    leaders.advanceMillis(100);
 
     send("x", "z", "q");
-    leaders.pass(100);
+    leaders.advanceMillis(100);
 
     assertEquals("q", b.state("z"));
   }
 
   @Test
   void malformed_deliveries_and_deliveries_from_another_cluster_are_rejected() {
-    leaders.isCut = true;
+    leaders.isNetworkPartitioned = true;
     send("x", "y", "p");
-    leaders.pass(0);
+    leaders.advanceMillis(0);
     SessionRequest request = leaders.deliveries.get(0);
     Delivery own = Delivery.decode(request.payload().slice());
     ByteBuffer foreign =
         new Delivery(new UUID(7, 7), own.from(), "a", own.messages(), own.accepted()).encode();
 
-    for (ByteBuffer payload : List.of(foreign, LengthPrefixedList.NONE)) {
+    for (ByteBuffer payload : List.of(foreign, LengthPrefixedList.EMPTY)) {
       assertEquals(
           ErrorCode.INVALID_REQUEST, leaders.deliver(request.withPayload(payload)).error());
     }
@@ -507,7 +517,7 @@ assertEquals("", again.state("x"));
   @Test
   void a_message_that_is_too_large_fails_its_command() {
     MachineReply reply = a.command("x", new Send("b", "y", "p".repeat(500_000), 1));
-    leaders.pass(100);
+    leaders.advanceMillis(100);
 
     assertEquals(ErrorCode.MESSAGE_TOO_LARGE, reply.error());
     assertTrue(reply.reason().contains("to state machine 'y' of type 'b'"), reply.reason());
@@ -518,35 +528,35 @@ assertEquals("", again.state("x"));
   @Tag("long")
   void
       partitions_at_the_pending_message_limit_reject_sends_by_clients_but_accept_messages_from_each_other() {
-    leaders.isCut = true;
+    leaders.isNetworkPartitioned = true;
     for (int i = 0; i < 1_000; i++) {
       assertEquals("", a.command("x", new Send("b", "x", "", 100)).reason());
       assertEquals("", b.command("x", new Send("a", "x", "", 100)).reason());
-      leaders.pass(0);
+      leaders.advanceMillis(0);
     }
     assertEquals(ErrorCode.OVERLOADED, a.command("x", new Send("b", "x", "", 1)).error());
     assertEquals(ErrorCode.NONE, a.command("x", new Write("p")).error());
 
-    leaders.isCut = false;
-    leaders.pass(2_000);
+    leaders.isNetworkPartitioned = false;
+    leaders.advanceMillis(2_000);
 
     assertSettled();
     assertEquals(201_000, b.status().commands());
     assertEquals(1, Collections.frequency(a.compact(), PendingMessages.KIND));
-    assertEquals(0, a.keptBytes());
+    assertEquals(0, a.pendingMessageBytes());
   }
 
   @Test
   void messages_stay_pending_at_the_sender_while_the_disk_of_the_receiver_is_full() {
     send("x", "y", "m");
     leaders.diskFull = "the disk is full";
-    leaders.pass(1_000);
+    leaders.advanceMillis(1_000);
     assertEquals(ErrorCode.DISK_FULL, leaders.deliver(leaders.deliveries.get(0)).error());
     assertEquals("", b.state("y"));
     assertEquals(1, a.status().messages().pending());
 
     leaders.diskFull = null;
-    leaders.pass(60_000);
+    leaders.advanceMillis(60_000);
     assertEquals("m", b.state("y"));
     assertSettled();
   }
@@ -556,18 +566,18 @@ assertEquals("", again.state("x"));
     int bytesPerMessage = 64;
     leaders.memory = new MemoryBudget(1 << 20);
     a.restart();
-    leaders.pass(100);
+    leaders.advanceMillis(100);
     MemoryAccount filler = leaders.memory.open(MemoryCategory.TIMERS, types.get("a").topic());
     Send threeMessages = new Send("b", "y", "m", 3);
 
-    MemoryEdge.leaveRoomFor(3 * bytesPerMessage - 1, filler);
+    MemoryFiller.leaveRoomFor(3 * bytesPerMessage - 1, filler);
     assertEquals(ErrorCode.MEMORY_FULL, a.command("x", threeMessages).error());
 
-    MemoryEdge.leaveRoomFor(3 * bytesPerMessage, filler);
+    MemoryFiller.leaveRoomFor(3 * bytesPerMessage, filler);
     assertEquals(ErrorCode.NONE, a.command("x", threeMessages).error());
 
     filler.close();
-    leaders.pass(100);
+    leaders.advanceMillis(100);
     assertEquals("mmm", b.state("y"));
   }
 }

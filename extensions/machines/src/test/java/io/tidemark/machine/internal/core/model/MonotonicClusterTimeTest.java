@@ -19,13 +19,13 @@ class MonotonicClusterTimeTest {
   /** Otherwise a lock that the restarted leader has granted would end early on this replica. */
   @Test
   void a_follower_adopts_the_time_in_a_record_of_the_leader_even_if_that_time_is_earlier() {
-    stopwatch.applied(1_000);
+    stopwatch.adoptLoggedReading(1_000);
     nowMs += 60_000;
 
-    stopwatch.applied(1_500);
+    stopwatch.adoptLoggedReading(1_500);
     nowMs += 100;
 
-    assertEquals(1_600, stopwatch.read());
+    assertEquals(1_600, stopwatch.nowMs());
   }
 
   @Test
@@ -33,8 +33,8 @@ class MonotonicClusterTimeTest {
     stopwatch.setLeading(true);
     nowMs += 100;
 
-    stopwatch.applied(0);
+    stopwatch.adoptLoggedReading(0);
 
-    assertEquals(100, stopwatch.read());
+    assertEquals(100, stopwatch.nowMs());
   }
 }

@@ -37,16 +37,16 @@ class CallFailuresTest {
 
   private static final String NO_KEY = "";
 
-// These URLs select how the endpoint behaves. Any other URL is returned as the result.
-private static final String EMPTY_RESULT = "";
-private static final String UNAVAILABLE = "down";
-private static final String INVALID_REQUEST = "invalid";
-private static final String NEVER_RESPONDS = "mute";
-private static final String UNCANCELLABLE = "uncancellable";
-private static final String UNSERIALIZABLE_RESULT = "unserializable";
-private static final String OVERSIZED_RESULT = "huge";
+  // These URLs select how the endpoint behaves. Any other URL is returned as the result.
+  private static final String EMPTY_RESULT = "";
+  private static final String UNAVAILABLE = "down";
+  private static final String INVALID_REQUEST = "invalid";
+  private static final String NEVER_RESPONDS = "mute";
+  private static final String UNCANCELLABLE = "uncancellable";
+  private static final String UNSERIALIZABLE_RESULT = "unserializable";
+  private static final String OVERSIZED_RESULT = "huge";
 
-private static final RetryPolicy THREE_ATTEMPTS = RetryPolicy.defaults().withMaxAttempts(3);
+  private static final RetryPolicy THREE_ATTEMPTS = RetryPolicy.defaults().withMaxAttempts(3);
 
   private static final MachineType<String, String> WITHOUT_HANDLER =
       MachineType.<String, String>of("webhook", "")
@@ -97,16 +97,22 @@ private static final RetryPolicy THREE_ATTEMPTS = RetryPolicy.defaults().withMax
     };
   }
 
-  private void startCall(String url) { startCalls(1, url); }
+  private void startCall(String url) {
+    startCalls(1, url);
+  }
 
-private String startCalls(int count, String url) { return send(NO_KEY, url, count); }
+  private String startCalls(int count, String url) {
+    return send(NO_KEY, url, count);
+  }
 
-private String startCallWithKey(String key, String url) { return send(key, url, /* times= */ 1); }
+  private String startCallWithKey(String key, String url) {
+    return send(key, url, /* times= */ 1);
+  }
 
-/** Runs a command that starts external calls. Returns why it failed, or "" if it succeeded. */
-private String send(String key, String url, int times) {
+  /** Runs a command that starts external calls. Returns why it failed, or "" if it succeeded. */
+  private String send(String key, String url, int times) {
     String reason = webhooks.command("a", new Send(key, url, times)).reason();
-    leaders.pass(50);
+    leaders.advanceMillis(50);
     return reason;
   }
 
@@ -117,11 +123,11 @@ private String send(String key, String url, int times) {
   private void operate(MachineOperation operation, String key) {
     assertThat(webhooks.call(new MachineCall(operation, "a", key, Payload.NONE)).value().type())
         .isEqualTo("true");
-    leaders.pass(100);
+    leaders.advanceMillis(100);
   }
 
   private void assertEnded(String state, int attemptCount) {
-    leaders.pass(61_000);
+    leaders.advanceMillis(61_000);
     assertThat(webhooks.state("a")).isEqualTo(state);
     assertThat(attempts).hasSize(attemptCount);
     assertThat(webhooks.status().calls().pending() + webhooks.status().timers()).isZero();
@@ -135,7 +141,7 @@ private String send(String key, String url, int times) {
     startCallWithKey("key", EMPTY_RESULT);
     webhooks.compact();
     webhooks.restart();
-    leaders.pass(100);
+    leaders.advanceMillis(100);
     startCallWithKey("key", EMPTY_RESULT);
 
     assertEnded("", 22);
@@ -160,7 +166,7 @@ private String send(String key, String url, int times) {
 
     webhooks.compact();
     webhooks.restart();
-    leaders.pass(5_000);
+    leaders.advanceMillis(5_000);
 
     assertThat(attempts).hasSize(1);
     assertThat(parked().reason()).contains("503");
@@ -184,7 +190,7 @@ private String send(String key, String url, int times) {
     startCall(UNSERIALIZABLE_RESULT);
     startCall(OVERSIZED_RESULT);
     webhooks.restart();
-    leaders.pass(61_000);
+    leaders.advanceMillis(61_000);
     assertThat(webhooks.status().parked()).isEqualTo(2);
     assertThat(parked().reason()).contains("succeeded", "onFailure");
 
@@ -199,10 +205,10 @@ private String send(String key, String url, int times) {
     start(WITHOUT_HANDLER, THREE_ATTEMPTS);
     startCall(UNAVAILABLE);
     String key = parked().key();
-    leaders.pass(61_000);
+    leaders.advanceMillis(61_000);
 
     operate(MachineOperation.RETRY_TIMER, key);
-    leaders.pass(61_000);
+    leaders.advanceMillis(61_000);
     operate(MachineOperation.DISCARD_TIMER, key);
 
     assertThat(parked().reason()).contains("onFailure");
@@ -224,7 +230,7 @@ private String send(String key, String url, int times) {
     assertThat(
             webhooks
                 .records()
-                .map(it -> ExternalCallEnding.in(it.headers()))
+                .map(it -> ExternalCallEnding.fromHeaders(it.headers()))
                 .filter(Objects::nonNull))
         .extracting(it -> it.kind().name())
         .containsExactly("RESULT", "FAILURE", "CANCELLED");
@@ -234,7 +240,7 @@ private String send(String key, String url, int times) {
   void a_slow_external_call_that_completes_within_its_timeout_is_not_retried() {
     start(TYPE, THREE_ATTEMPTS.withTimeout(Duration.ofMinutes(2)));
     startCall(UNCANCELLABLE);
-    leaders.pass(70_000);
+    leaders.advanceMillis(70_000);
 
     slow.complete("done");
 
@@ -245,7 +251,7 @@ private String send(String key, String url, int times) {
   void a_late_result_of_an_uncancellable_attempt_is_ignored_after_the_call_has_failed() {
     start(TYPE, THREE_ATTEMPTS.withConcurrency(1));
     startCall(UNCANCELLABLE);
-    leaders.pass(100_000);
+    leaders.advanceMillis(100_000);
 
     slow.complete("late");
 
@@ -256,7 +262,7 @@ private String send(String key, String url, int times) {
   void a_backlog_of_retries_does_not_delay_a_first_attempt() {
     start(TYPE, RetryPolicy.defaults().withTimeout(Duration.ofSeconds(10)));
     startCalls(600, NEVER_RESPONDS);
-    leaders.pass(115_000);
+    leaders.advanceMillis(115_000);
 
     startCall("healthy");
 
@@ -273,7 +279,7 @@ private String send(String key, String url, int times) {
     startCall(" next");
     slow.complete("done");
     assertThat(webhooks.attempts.drain()).isOne();
-    leaders.pass(0);
+    leaders.advanceMillis(0);
 
     assertThat(webhooks.attempts.drain()).isZero();
     assertThat(attempts).hasSize(1);

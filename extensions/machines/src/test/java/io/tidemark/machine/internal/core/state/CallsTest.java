@@ -99,16 +99,16 @@ class CallsTest {
 
   private void charge(String id) {
     act(id, it -> it.replaceCall("card", new Charge("visa")));
-    leaders.pass(0);
+    leaders.advanceMillis(0);
   }
 
-  private void answer(int attempt, String result) {
+  private void completeAttempt(int attempt, String result) {
     charges.get(attempt).complete(result);
-    leaders.pass(100);
+    leaders.advanceMillis(100);
   }
 
   private void assertEnds(String state, int attempts) {
-    leaders.pass(61_000);
+    leaders.advanceMillis(61_000);
     assertEquals(state, orders.state("a"));
     assertEquals(attempts, charges.size());
     assertEquals(ExternalCallsStatus.NONE, orders.status().calls());
@@ -123,7 +123,7 @@ class CallsTest {
 
     charge("a");
     charges.get(0).complete("paid");
-    leaders.pass(0);
+    leaders.advanceMillis(0);
 
     assertEquals("paid", orders.state("a"));
     assertEnds("paid", 1);
@@ -133,8 +133,8 @@ class CallsTest {
   void a_release_without_the_result_handler_runs_the_call_and_parks_the_result_until_an_upgrade() {
     charge("a");
     orders.update(MachineType.<Noted, String>of("order", ""));
-    leaders.pass(100);
-    answer(1, "paid");
+    leaders.advanceMillis(100);
+    completeAttempt(1, "paid");
     assertEquals(1, orders.status().parked());
     orders.update(type());
     assertEnds("paid", 2);
@@ -147,14 +147,14 @@ class CallsTest {
     ExternalCalls newer = leaders.calls;
     leaders.replicas = List.of(1, 2);
     leaders.calls = ExternalCalls.none();
-    assertEquals(PeerCapabilityPoller.LACKS, answerToFirstPoll());
+    assertEquals(PeerCapabilityPoller.LACKS, responseToFirstPoll());
     leaders.calls = newer;
-    assertEquals(PeerCapabilityPoller.WOULD_LEAD, answerToFirstPoll());
+    assertEquals(PeerCapabilityPoller.WOULD_LEAD, responseToFirstPoll());
   }
 
-  private byte answerToFirstPoll() {
+  private byte responseToFirstPoll() {
     orders.update(type());
-    leaders.pass(100);
+    leaders.advanceMillis(100);
     SessionResponse response = leaders.deliver(leaders.deliveries.get(0));
     return LengthPrefixedList.split(response.replies()).get(0).get();
   }
@@ -163,9 +163,9 @@ class CallsTest {
   void a_failing_external_call_appears_in_the_status_and_is_retried_with_exponential_backoff() {
     hasBug = true;
     act("a", it -> it.call("mail", new Mail()));
-    leaders.pass(0);
+    leaders.advanceMillis(0);
 
-    leaders.pass(60_000);
+    leaders.advanceMillis(60_000);
 
     assertThat(mails).isBetween(6, 7);
     assertEquals(mails, orders.status().oldestParked().attempts());
@@ -182,7 +182,7 @@ class CallsTest {
       act("m" + i, it -> it.call("mail", new Mail()));
     }
 
-    leaders.pass(750);
+    leaders.advanceMillis(750);
 
     assertThat(mails).as(mails + " attempts").isGreaterThan(55).isLessThan(95);
   }
@@ -190,15 +190,15 @@ class CallsTest {
   @Test
   void a_timeout_cancels_the_attempt_before_its_retry() {
     charge("a");
-    leaders.pass(29_950);
+    leaders.advanceMillis(29_950);
     assertFalse(charges.get(0).isDone());
 
-    leaders.pass(100);
+    leaders.advanceMillis(100);
     assertTrue(charges.get(0).isCancelled());
     assertThat(orders.status().oldestParked().reason()).contains("RetryPolicy.withTimeout");
 
-    leaders.pass(1_100);
-    answer(1, "second");
+    leaders.advanceMillis(1_100);
+    completeAttempt(1, "second");
     assertEnds("second", 2);
   }
 
@@ -206,11 +206,11 @@ class CallsTest {
   void the_result_of_a_replaced_call_is_dropped_before_and_after_the_replacement_is_committed() {
     charge("a");
     charge("a");
-    answer(0, "first");
+    completeAttempt(0, "first");
     charges.get(1).complete("second");
     charge("a");
 
-    answer(2, "third");
+    completeAttempt(2, "third");
 
     assertEnds("third", 3);
   }
@@ -220,10 +220,10 @@ class CallsTest {
     charge("a");
     orders.compact();
     orders.restart();
-    leaders.pass(100);
+    leaders.advanceMillis(100);
 
-    answer(0, "of the crashed leader");
-    answer(1, "paid");
+    completeAttempt(0, "of the crashed leader");
+    completeAttempt(1, "paid");
 
     assertEnds("paid", 2);
   }
@@ -232,9 +232,9 @@ class CallsTest {
   void a_reelected_leader_waits_for_its_running_attempt_instead_of_starting_another() {
     charge("a");
     orders.elect();
-    leaders.pass(5_000);
+    leaders.advanceMillis(5_000);
 
-    answer(0, "paid");
+    completeAttempt(0, "paid");
 
     assertEnds("paid", 1);
   }
@@ -246,11 +246,11 @@ class CallsTest {
     for (int i = 0; i < 500; i++) {
       act("m" + i, it -> it.call("mail", new Mail()));
     }
-    leaders.pass(100);
+    leaders.advanceMillis(100);
 
     leaders.commits = false;
     leaders.setSideEffectsPaused(false);
-    leaders.pass(1_000);
+    leaders.advanceMillis(1_000);
     leaders.commits = true;
     orders.restart();
 
@@ -261,12 +261,12 @@ class CallsTest {
   @Test
   void the_result_of_a_call_reloads_its_passivated_state_machine() {
     charge("a");
-    answer(0, "one ");
+    completeAttempt(0, "one ");
     charge("a");
     charge("b");
-    answer(2, "evicts a");
+    completeAttempt(2, "evicts a");
 
-    answer(1, "two");
+    completeAttempt(1, "two");
 
     assertEnds("one two", 3);
   }
@@ -275,9 +275,9 @@ class CallsTest {
   void a_parked_result_survives_a_restart_and_its_call_is_not_repeated() {
     hasBug = true;
     charge("a");
-    answer(0, "paid");
+    completeAttempt(0, "paid");
     orders.restart();
-    leaders.pass(500);
+    leaders.advanceMillis(500);
     assertEquals(1, orders.status().parked());
 
     hasBug = false;
@@ -290,14 +290,14 @@ class CallsTest {
     for (int steps = 0; steps < 4; steps++) {
       charge("m" + steps);
       orders.command("m" + steps, new Expire());
-      leaders.run(steps);
-      answer(steps, "paid");
+      leaders.runSteps(steps);
+      completeAttempt(steps, "paid");
       assertEquals("expired", orders.state("m" + steps));
     }
     act("a", it -> it.startTimer("deadline", new Expire(), Duration.ZERO));
     charge("a");
 
-    answer(4, "paid");
+    completeAttempt(4, "paid");
 
     assertEnds("paid", 5);
   }
@@ -311,13 +311,13 @@ class CallsTest {
     assertFalse(discard(key));
 
     orders.elect();
-    leaders.pass(100);
+    leaders.advanceMillis(100);
     assertFalse(discard(key));
 
     charges.get(0).completeExceptionally(new IllegalStateException("down"));
     String own = parkedKey();
     assertFalse(discard(key));
-    assertEquals("call 'card'", ParkedWorkEntry.nameOf(own));
+    assertEquals("call 'card'", ParkedWorkEntry.describeKey(own));
     assertEquals(
         own,
         MachineView.decode(orders.read(MachineView.request("a", MachineView.Cursor.NEWEST)).value())
@@ -333,9 +333,9 @@ class CallsTest {
   void a_new_leader_rejects_the_discard_of_a_timer_that_it_has_not_yet_tried_to_fire() {
     act("a", it -> it.startTimerAt("deadline", new Expire(), Instant.EPOCH));
     leaders.setSideEffectsPaused(true);
-    leaders.pass(100);
+    leaders.advanceMillis(100);
     orders.elect();
-    leaders.pass(100);
+    leaders.advanceMillis(100);
 
     assertFalse(discard("deadline"));
     leaders.setSideEffectsPaused(false);
@@ -343,7 +343,7 @@ class CallsTest {
   }
 
   private String parkedKey() {
-    leaders.pass(100);
+    leaders.advanceMillis(100);
     return orders.status().oldestParked().key();
   }
 
@@ -357,7 +357,7 @@ class CallsTest {
     hasBug = true;
     charge("a");
     act("a", it -> it.startTimer("deadline", new Expire(), Duration.ofMillis(500)));
-    answer(0, "paid");
+    completeAttempt(0, "paid");
     assertEquals(1, orders.status().parked());
 
     hasBug = false;
@@ -370,11 +370,11 @@ class CallsTest {
     for (int i = 0; i < 200; i++) {
       act("m" + i, it -> it.call("card", new Charge("visa")).call("mail", new Mail()));
     }
-    leaders.pass(500);
+    leaders.advanceMillis(500);
     assertEquals(List.of(3, 200), List.of(charges.size(), mails));
 
     for (int i = 0; i < 200; i++) {
-      answer(i, "paid");
+      completeAttempt(i, "paid");
     }
 
     assertEnds("", 200);
@@ -386,7 +386,7 @@ class CallsTest {
       charge("m" + i);
     }
 
-    leaders.pass(400_000);
+    leaders.advanceMillis(400_000);
 
     assertEquals(3, charges.stream().filter(it -> !it.isCancelled()).count());
     assertTrue(charges.get(0).isCancelled());
@@ -397,7 +397,7 @@ class CallsTest {
     List<Runnable> blocked = new ArrayList<>();
     leaders.callThreads = blocked::add;
     charge("blocks");
-    leaders.pass(200_000);
+    leaders.advanceMillis(200_000);
 
     leaders.callThreads = Runnable::run;
     charge("a");
@@ -407,11 +407,11 @@ class CallsTest {
     assertEquals(1, orders.status().oldestParked().attempts());
     blocked.get(0).run();
     assertTrue(charges.get(1).isCancelled());
-    answer(0, "paid");
+    completeAttempt(0, "paid");
     while (charges.size() < 3) {
-      leaders.pass(1_000);
+      leaders.advanceMillis(1_000);
     }
-    answer(2, "retried");
+    completeAttempt(2, "retried");
     assertEquals("retried", orders.state("blocks"));
   }
 
@@ -420,12 +420,12 @@ class CallsTest {
       a_replaced_call_counts_towards_the_concurrency_limit_if_running_and_never_starts_if_still_queued() {
     for (int i = 0; i < 10; i++) {
       charge("a");
-      leaders.pass(50);
+      leaders.advanceMillis(50);
     }
     assertEquals(3, charges.size());
 
-    answer(0, "replaced");
-    answer(3, "paid");
+    completeAttempt(0, "replaced");
+    completeAttempt(3, "paid");
 
     assertEnds("paid", 4);
   }
@@ -435,12 +435,12 @@ class CallsTest {
     leaders.setSideEffectsPaused(true);
     charge("a");
     orders.restart();
-    leaders.pass(5_000);
+    leaders.advanceMillis(5_000);
     assertEquals(0, charges.size());
 
     leaders.setSideEffectsPaused(false);
-    leaders.pass(50);
-    answer(0, "paid");
+    leaders.advanceMillis(50);
+    completeAttempt(0, "paid");
 
     assertEnds("paid", 1);
   }
@@ -451,27 +451,27 @@ class CallsTest {
     ExternalCalls newer = leaders.calls;
     leaders.calls = ExternalCalls.none();
     orders.update(type());
-    leaders.pass(500);
+    leaders.advanceMillis(500);
     assertThat(orders.status().oldestParked().reason()).contains("ExternalCalls.on(Charge.class");
 
     leaders.calls = newer;
     orders.update(type());
-    leaders.pass(100);
-    answer(1, "paid");
+    leaders.advanceMillis(100);
+    completeAttempt(1, "paid");
 
     assertEnds("paid", 2);
   }
 
   @Test
   void a_call_that_cannot_be_stored_or_run_fails_its_whole_command() {
-    assertRefused(new Charge("x".repeat(2 << 20)), "bytes; allowed");
-    assertRefused(new Charge(Thread.currentThread()), "cannot store a call");
-    assertRefused(new Unknown(), "no function for the external call Unknown");
+    assertRejected(new Charge("x".repeat(2 << 20)), "bytes; allowed");
+    assertRejected(new Charge(Thread.currentThread()), "cannot store a call");
+    assertRejected(new Unknown(), "no function for the external call Unknown");
 
     assertEnds("", 0);
   }
 
-  private void assertRefused(ExternalCall<?> call, String text) {
+  private void assertRejected(ExternalCall<?> call, String text) {
     String reason = act("a", it -> it.call("good", new Charge("visa")).call("bad", call)).reason();
     assertTrue(reason.contains(text), reason);
   }
@@ -506,7 +506,7 @@ class CallsTest {
                   }
                   return e.persist(new Noted("kept")).thenReply(after -> true);
                 }));
-    leaders.pass(100);
+    leaders.advanceMillis(100);
 
     assertEquals(ErrorCode.HANDLER_FAILED, orders.command("a", new Drop(false)).error());
     assertThat(orders.command("a", new Drop(false)).reason()).contains("the message Expire");
@@ -517,7 +517,8 @@ class CallsTest {
   @Test
   void a_call_result_forged_by_a_client_is_rejected() {
     Payload forged =
-        new ResultCommand(0, ResultCommand.OUTSIDE, Payload.NONE, Payload.NONE).toCommand();
+        new ResultCommand(0, ResultCommand.EXTERNAL_RESPONDER, Payload.NONE, Payload.NONE)
+            .toCommand();
 
     assertEquals(ErrorCode.INVALID_REQUEST, orders.call(new MachineCall("a", "", forged)).error());
   }
@@ -528,13 +529,13 @@ class CallsTest {
     for (int i = 0; i < 100_000; i++) {
       act("m" + i, it -> it.call("card", new Charge("visa")));
       if (i % 1_000 == 999) {
-        leaders.pass(50);
+        leaders.advanceMillis(50);
       }
     }
 
     assertEquals(ErrorCode.OVERLOADED, act("a", it -> it.call("card", new Mail())).error());
     assertEquals(ErrorCode.NONE, act("m7", it -> it.replaceCall("card", new Mail())).error());
-    leaders.pass(100);
+    leaders.advanceMillis(100);
     assertEquals(ErrorCode.NONE, act("a", it -> it.call("card", new Mail())).error());
   }
 }

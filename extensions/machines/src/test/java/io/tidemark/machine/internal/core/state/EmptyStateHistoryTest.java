@@ -29,8 +29,8 @@ class EmptyStateHistoryTest {
 
   private static String longestEmptyState() {
     MachineHostComponents<String> parts = withEmptyState("").host.parts;
-    int overhead = parts.logic.snapshot("").end(new FieldWriter()).remaining();
-    return "x".repeat(parts.host.maxBytes() - CommandExecutor.RESERVE_BYTES - overhead);
+    int overhead = parts.logic.snapshot("").writeAsLastField(new FieldWriter()).remaining();
+    return "x".repeat(parts.context.maxBytes() - CommandExecutor.RESERVED_BYTES - overhead);
   }
 
   @Test

@@ -56,16 +56,16 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** The standbys of several partitions, with logs, a network and a clock that the test controls. */
-public final class Leaders implements ExternalCallAttempts.Port {
+public final class Leaders implements ExternalCallAttempts.Environment {
   public final List<SessionRequest> deliveries = new ArrayList<>();
   public final CodecContext codec = new CodecContext(getClass().getClassLoader());
   private final Map<PartitionId, Partition> partitions = new LinkedHashMap<>();
   private final Queue<Runnable> steps = new ArrayDeque<>();
   private MetadataImage image = MetadataImage.EMPTY;
   private long nowMs;
-  public boolean isCut;
+  public boolean isNetworkPartitioned;
   boolean commits = true;
-  public boolean hasAblerPeer;
+  public boolean hasMoreCapablePeer;
   public String diskFull;
   public List<Integer> replicas = List.of(1);
   public MemoryBudget memory = MemoryBudget.unlimited();
@@ -73,7 +73,7 @@ public final class Leaders implements ExternalCallAttempts.Port {
   Consumer<Runnable> callThreads = Runnable::run;
 
   @Override
-  public long now() {
+  public long nowNanos() {
     return nowMs * 1_000_000;
   }
 
@@ -92,7 +92,7 @@ public final class Leaders implements ExternalCallAttempts.Port {
       partitions.put(it.id, it);
       it.restart();
     }
-    pass(100);
+    advanceMillis(100);
     return partitions.get(new PartitionId(topic, 0));
   }
 
@@ -104,36 +104,36 @@ public final class Leaders implements ExternalCallAttempts.Port {
   public void setSideEffectsPaused(boolean isOn) {
     change(
         new MetadataRecord.OriginChanged(
-            RestoreOrigin.NONE.with(RestoreOrigin.NONE.order(), isOn)));
+            RestoreOrigin.NONE.withOrder(RestoreOrigin.NONE.order(), isOn)));
   }
 
   void change(MetadataRecord record) {
     image = image.apply(image.nextOffset(), record);
-    partitions.values().forEach(it -> it.input(core -> core.imageChanged(image)));
+    partitions.values().forEach(it -> it.input(core -> core.handleMetadataChange(image)));
   }
 
   /** Runs commits, requests and answers, without a tick. Returns whether more wait. */
-  public boolean run(int count) {
+  public boolean runSteps(int count) {
     for (int i = 0; i < count && !steps.isEmpty(); i++) {
       steps.remove().run();
     }
     return !steps.isEmpty();
   }
 
-  public void pass(long ms) {
-    run(Integer.MAX_VALUE);
+  public void advanceMillis(long ms) {
+    runSteps(Integer.MAX_VALUE);
     for (long end = nowMs + ms; nowMs < end; ) {
       nowMs += 50;
-      partitions.values().forEach(it -> it.input(Standby::timePassed));
-      run(Integer.MAX_VALUE);
+      partitions.values().forEach(it -> it.input(Standby::handleTimePassed));
+      runSteps(Integer.MAX_VALUE);
     }
   }
 
   public SessionResponse deliver(SessionRequest request) {
-    List<Response> answers = new ArrayList<>();
-    partitions.get(request.partition()).input(it -> it.asked(request, answers::add));
-    pass(100);
-    return (SessionResponse) answers.get(0);
+    List<Response> responses = new ArrayList<>();
+    partitions.get(request.partition()).input(it -> it.handleRequest(request, responses::add));
+    advanceMillis(100);
+    return (SessionResponse) responses.get(0);
   }
 
   public final class Partition {
@@ -185,27 +185,27 @@ public final class Leaders implements ExternalCallAttempts.Port {
     }
 
     public MachineReply call(MachineCall call) {
-      ByteBuffer reply = machines.command(call.encode());
-      input(Standby::deadlineReached);
+      ByteBuffer reply = machines.handleCommand(call.encode());
+      input(Standby::handleDeadline);
       // Like the runtime, it calls again when the command has waited for the log.
-      return reply == null && run(0) ? callAfterSteps(call) : MachineReply.decode(reply);
+      return reply == null && runSteps(0) ? callAfterSteps(call) : MachineReply.decode(reply);
     }
 
     private MachineReply callAfterSteps(MachineCall call) {
-      pass(0);
+      advanceMillis(0);
       return call(call);
     }
 
     public MachineReply read(MachineCall call) {
-      List<ByteBuffer> answers = new ArrayList<>();
-      startRead(call, answers::add);
-      pass(50);
-      return MachineReply.decode(answers.get(0));
+      List<ByteBuffer> responses = new ArrayList<>();
+      startRead(call, responses::add);
+      advanceMillis(50);
+      return MachineReply.decode(responses.get(0));
     }
 
     /** If the query has to read the log, it is answered only when the test lets time pass. */
-    public void startRead(MachineCall call, Consumer<ByteBuffer> answer) {
-      machines.query(call.encode(), answer);
+    public void startRead(MachineCall call, Consumer<ByteBuffer> respond) {
+      machines.handleQuery(call.encode(), respond);
     }
 
     /** Of a machine in any partition of this type. */
@@ -214,7 +214,7 @@ public final class Leaders implements ExternalCallAttempts.Port {
       Partition own =
           partitions.get(new PartitionId(id.topicId(), MachineCall.partitionOf(machine, count)));
       if (own.machines.parts.store.load(machine, null)) {
-        pass(50);
+        advanceMillis(50);
       }
       return own.machines.parts.store.find(machine).state();
     }
@@ -223,8 +223,8 @@ public final class Leaders implements ExternalCallAttempts.Port {
       return machines.isHealthy();
     }
 
-    public long keptBytes() {
-      return machines.parts.sender.memory().bytes();
+    public long pendingMessageBytes() {
+      return machines.parts.senderContext.memory().bytes();
     }
 
     public MachinesStatus status() {
@@ -234,12 +234,14 @@ public final class Leaders implements ExternalCallAttempts.Port {
     /** Returns the kinds of the records that are left. */
     public List<Character> compact() {
       Map<ByteBuffer, Long> keepFrom = new HashMap<>();
-      records().forEach(it -> keepFrom.merge(it.key(), KeepFromHeader.of(it), Math::max));
+      records()
+          .forEach(it -> keepFrom.merge(it.key(), KeepFromHeader.keepFromOffset(it), Math::max));
       log.replaceAll(
           batch -> {
             BatchRewriter rest = new BatchRewriter(batch.baseOffset(), Integer.MAX_VALUE);
-            rest.keepHeader(batch, it -> it.hasValue() && it.offset() >= keepFrom.get(it.key()));
-            return rest.take(Integer.MAX_VALUE).list().get(0);
+            rest.filterKeepingHeader(
+                batch, it -> it.hasValue() && it.offset() >= keepFrom.get(it.key()));
+            return rest.takeFinished(Integer.MAX_VALUE).list().get(0);
           });
       return records().map(it -> MachineRecords.kindOf(it.key())).toList();
     }
@@ -258,48 +260,49 @@ public final class Leaders implements ExternalCallAttempts.Port {
 
     private void input(Function<Standby, List<CoordinatorRuntimeEffect>> input) {
       Standby own = core;
-      for (var effect : input.apply(own.at(nowMs * 1_000_000, AgreedTime.exactly(nowMs)))) {
+      for (var effect : input.apply(own.atTime(nowMs * 1_000_000, AgreedTime.exactly(nowMs)))) {
         if (effect instanceof CoordinatorRuntimeEffect.Send it) {
-          steps.add(() -> serve(it.request(), answerTo(own, it.requestId())));
+          steps.add(() -> serve(it.request(), responderFor(own, it.requestId())));
         } else if (effect instanceof CoordinatorRuntimeEffect.Launch it) {
-          it.work().accept(answerTo(own, it.requestId()));
+          it.work().accept(responderFor(own, it.requestId()));
         } else if (effect instanceof CoordinatorRuntimeEffect.Offload it) {
-          answerTo(own, it.requestId()).accept(it.work().get());
+          responderFor(own, it.requestId()).accept(it.work().get());
         } else if (effect instanceof CoordinatorRuntimeEffect.Fault it) {
           throw it.cause();
         }
       }
     }
 
-    private Consumer<Response> answerTo(Standby own, long request) {
-      return answer ->
-          steps.add(() -> input(it -> it == own ? it.answered(request, answer) : List.of()));
+    private Consumer<Response> responderFor(Standby own, long request) {
+      return response ->
+          steps.add(
+              () -> input(it -> it == own ? it.handleResponse(request, response) : List.of()));
     }
 
-    private void serve(Object request, Consumer<Response> answer) {
+    private void serve(Object request, Consumer<Response> respond) {
       if (request instanceof SessionRequest it) {
         deliveries.add(it);
-        if (hasAblerPeer && it instanceof QueryPeer) {
-          answer.accept(
+        if (hasMoreCapablePeer && it instanceof QueryPeer) {
+          respond.accept(
               Replied.of(
                   0, List.of(ByteBuffer.wrap(new byte[] {PeerCapabilityPoller.WOULD_LEAD}))));
-        } else if (!isCut && partitions.containsKey(it.partition())) {
-          partitions.get(it.partition()).input(other -> other.asked(it, answer));
+        } else if (!isNetworkPartitioned && partitions.containsKey(it.partition())) {
+          partitions.get(it.partition()).input(other -> other.handleRequest(it, respond));
         }
       } else if (request instanceof ProduceRequest it && it.leaderEpoch() == epoch && commits) {
-        answer.accept(
+        respond.accept(
             new ProduceResponse(ErrorCode.NONE, end(), 0, FetchResponse.CurrentLeader.UNKNOWN, ""));
         log.add(RecordBatch.at(LengthPrefixedList.copyOf(it.batches()).putLong(0, end()), 0));
         steps.addAll(fetches);
         fetches.clear();
       } else if (request instanceof FetchRequest it && it.fetchOffset() >= end()) {
-        fetches.add(() -> serve(it, answer));
+        fetches.add(() -> serve(it, respond));
       } else if (request instanceof FetchRequest it) {
         ByteBuffer one = RecordBatches.join(List.of(batchAt(it.fetchOffset())));
-        answer.accept(FetchResponse.of(end(), 0, -1, -1).withRecords(one));
+        respond.accept(FetchResponse.of(end(), 0, -1, -1).withRecords(one));
       } else if (request instanceof ReadStreamRequest it) {
         try {
-          answer.accept(ReadStreamResponse.of(it.walk().read(this::batchAt)));
+          respond.accept(ReadStreamResponse.of(it.walk().readPage(this::batchAt)));
         } catch (IOException e) {
           throw new UncheckedIOException(e);
         }

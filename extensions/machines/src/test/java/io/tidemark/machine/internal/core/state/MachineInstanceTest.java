@@ -89,11 +89,11 @@ class MachineInstanceTest {
 
     @Override
     public String restore(Payload snapshot) {
-      return MachineRecords.text(snapshot.bytes());
+      return MachineRecords.decodeUtf8(snapshot.bytes());
     }
 
     @Override
-    public boolean matches(String state, Payload snapshot) {
+    public boolean matchesSnapshot(String state, Payload snapshot) {
       return state.equals(restore(snapshot));
     }
   }
@@ -151,23 +151,26 @@ class MachineInstanceTest {
 
   private void event(String letter) {
     leaders += letter;
-    MachineRecords.Check check = new MachineRecords.Check(1, StateFingerprint.of(leaders, 0));
+    MachineRecords.StateCheck check =
+        new MachineRecords.StateCheck(1, StateFingerprint.of(leaders, 0));
     apply(letter, MachineRecords.eventHeaders(link(), "letter", check));
   }
 
   private Record part(char kind, String value) {
     return apply(
-        value, MachineRecords.snapshotHeaders(link(), new MachineRecords.Part(kind, "text"), next));
+        value,
+        MachineRecords.snapshotHeaders(
+            link(), new MachineRecords.SnapshotPart(kind, "text"), next));
   }
 
   /** Null if the follower sends the client to the leader. */
   private String state() {
-    List<ByteBuffer> answers = new ArrayList<>();
-    follower.query(
-        new MachineCall("a", "", new Payload("", LengthPrefixedList.NONE)).encode(), answers::add);
-    return answers.get(0) == null
+    List<ByteBuffer> replies = new ArrayList<>();
+    follower.handleQuery(
+        new MachineCall("a", "", new Payload("", LengthPrefixedList.EMPTY)).encode(), replies::add);
+    return replies.get(0) == null
         ? null
-        : MachineRecords.text(MachineReply.decode(answers.get(0)).value().bytes());
+        : MachineRecords.decodeUtf8(MachineReply.decode(replies.get(0)).value().bytes());
   }
 
   @Test
@@ -175,13 +178,13 @@ class MachineInstanceTest {
     event("a");
     next++;
     event("c");
-    follower.timePassed();
+    follower.handleTimePassed();
 
     assertNull(state());
     assertFalse(follower.isHealthy());
     assertTrue(warnings.get(0).contains("offset 1 is missing"), warnings::toString);
 
-    part(MachineRecords.WHOLE, "abc");
+    part(MachineRecords.SNAPSHOT_WHOLE, "abc");
     assertEquals("abc", state());
     assertTrue(follower.isHealthy());
   }
@@ -190,14 +193,14 @@ class MachineInstanceTest {
   void a_chunked_snapshot_repairs_a_failed_state_machine_and_keeps_the_events_between_its_chunks() {
     leaders = "a";
     event("!");
-    part(MachineRecords.BEGIN, "");
+    part(MachineRecords.SNAPSHOT_BEGIN, "");
     event("x");
-    part(MachineRecords.CHUNK, "a");
+    part(MachineRecords.SNAPSHOT_CHUNK, "a");
     event("y");
     assertNull(state());
     assertThat(follower.status().problems().get("a")).contains("NoClassDefFoundError");
 
-    part(MachineRecords.END, "!");
+    part(MachineRecords.SNAPSHOT_END, "!");
 
     assertEquals("a!xy", state());
   }
@@ -205,9 +208,9 @@ class MachineInstanceTest {
   @Test
   void a_snapshot_that_lacks_a_chunk_is_ignored() {
     event("!");
-    part(MachineRecords.BEGIN, "");
+    part(MachineRecords.SNAPSHOT_BEGIN, "");
     next++;
-    part(MachineRecords.END, "half");
+    part(MachineRecords.SNAPSHOT_END, "half");
 
     assertNull(state());
   }
@@ -216,10 +219,10 @@ class MachineInstanceTest {
   void
       a_follower_whose_state_differs_from_a_snapshot_reports_the_divergence_and_adopts_the_snapshot() {
     event("a");
-    part(MachineRecords.WHOLE, "a");
+    part(MachineRecords.SNAPSHOT_WHOLE, "a");
     assertEquals(List.of(), warnings);
 
-    Record snapshot = part(MachineRecords.WHOLE, "b");
+    Record snapshot = part(MachineRecords.SNAPSHOT_WHOLE, "b");
     leaders = "b";
     event("c");
     RecordBatchBuilder page = new RecordBatchBuilder(Compression.NONE, 256);
@@ -238,7 +241,7 @@ class MachineInstanceTest {
   void the_partitioning_of_ids_and_the_encoding_of_requests_are_stable() {
     ByteBuffer call = new MachineCall("a", "k", new Payload("T", MachineRecords.key("x"))).encode();
 
-    assertEquals("\2\0\2a\2k\2Tx", MachineRecords.text(call));
+    assertEquals("\2\0\2a\2k\2Tx", MachineRecords.decodeUtf8(call));
     assertEquals(
         List.of(15, 8, 6),
         Stream.of("a", "b", "visits").map(it -> MachineCall.partitionOf(it, 16)).toList());
@@ -260,7 +263,7 @@ class MachineInstanceTest {
     for (String id : List.of("a", "b", "a", "a")) {
       writer.appendEvent(
           MachineState.of(id, -1, 0, "", ValueConverters.NONE),
-          new Payload("", LengthPrefixedList.NONE),
+          new Payload("", LengthPrefixedList.EMPTY),
           MachineState.of(id, next, 1, "x", ValueConverters.NONE));
     }
 

@@ -10,7 +10,7 @@ import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.internal.core.HostedPartition;
-import io.tidemark.machine.internal.core.MemoryEdge;
+import io.tidemark.machine.internal.core.MemoryFiller;
 import io.tidemark.machine.internal.core.model.RequiredCapability;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -36,7 +36,7 @@ class MachineLoaderTest {
 
   private final HostedPartition<Long> partition = new HostedPartition<>();
   private final List<String> loaded = new ArrayList<>();
-  private final List<ByteBuffer> answers = new ArrayList<>();
+  private final List<ByteBuffer> responses = new ArrayList<>();
   private final MachineStore<Long> store;
   private final MemoryAccount filler;
   private final long bytesPerMachine;
@@ -56,16 +56,18 @@ class MachineLoaderTest {
   }
 
   /** Another replica asks whether this one has the state of the machine "a". */
-  private void askAsPeer() {
-    ByteBuffer question = new RequiredCapability.State("a", false).end(new FieldWriter().number(0));
-    partition.host.askedByPeer(question, answers::add);
+  private void queryAsPeer() {
+    ByteBuffer request =
+        new RequiredCapability.ComputeState("a", false)
+            .writeAsLastField(new FieldWriter().writeVarlong(0));
+    partition.host.handlePeerQuery(request, responses::add);
   }
 
   @ParameterizedTest
   @CsvSource({"0, 2", "1, 1"})
   void a_second_load_starts_only_if_the_records_of_both_fit_into_memory(
       int missingBytes, int runningLoads) {
-    MemoryEdge.leaveRoomFor(2 * bytesPerMachine - missingBytes, filler);
+    MemoryFiller.leaveRoomFor(2 * bytesPerMachine - missingBytes, filler);
 
     loadAll();
 
@@ -74,7 +76,7 @@ class MachineLoaderTest {
 
   @Test
   void with_full_memory_machines_are_loaded_one_after_the_other() {
-    filler.set(partition.memory.total());
+    filler.set(partition.memory.totalBytes());
 
     loadAll();
 
@@ -87,25 +89,25 @@ class MachineLoaderTest {
 
   @Test
   void a_peer_request_about_a_passivated_state_machine_gets_its_response_after_the_load() {
-    askAsPeer();
-    assertEquals(List.of(), answers);
+    queryAsPeer();
+    assertEquals(List.of(), responses);
 
     partition.settle();
 
-    assertEquals(List.of(WOULD_LEAD), answers);
+    assertEquals(List.of(WOULD_LEAD), responses);
   }
 
   @Test
   void a_peer_request_is_rejected_immediately_when_too_many_requests_wait_for_a_load() {
     for (int i = 0; i < MAX_WAITERS; i++) {
-      askAsPeer();
+      queryAsPeer();
     }
-    assertTrue(answers.isEmpty());
+    assertTrue(responses.isEmpty());
 
-    askAsPeer();
-    assertEquals(Collections.singletonList(null), answers);
+    queryAsPeer();
+    assertEquals(Collections.singletonList(null), responses);
 
     partition.settle();
-    assertEquals(MAX_WAITERS, Collections.frequency(answers, WOULD_LEAD));
+    assertEquals(MAX_WAITERS, Collections.frequency(responses, WOULD_LEAD));
   }
 }

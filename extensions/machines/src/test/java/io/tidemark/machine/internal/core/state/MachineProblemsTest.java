@@ -16,15 +16,15 @@ class MachineProblemsTest {
   void the_faults_of_passivated_machines_are_remembered_only_up_to_a_limit() {
     for (int i = 1; i <= MAX_KEPT; i++) {
       problems.setFault("m" + i, "its event failed");
-      problems.evicted("m" + i);
+      problems.handleEvicted("m" + i);
     }
-    assertEquals(MAX_KEPT, problems.unavailable());
+    assertEquals(MAX_KEPT, problems.unavailableCount());
 
     problems.setFault("one more", "its event failed");
     assertTrue(problems.hasFault("one more"), "a machine in memory always keeps its fault");
-    problems.evicted("one more");
+    problems.handleEvicted("one more");
 
     assertFalse(problems.hasFault("one more"));
-    assertEquals(MAX_KEPT, problems.unavailable());
+    assertEquals(MAX_KEPT, problems.unavailableCount());
   }
 }

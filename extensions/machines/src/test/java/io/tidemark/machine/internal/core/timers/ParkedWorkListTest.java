@@ -25,19 +25,19 @@ class ParkedWorkListTest {
   ParkedWorkListTest() {
     HostedPartition<Integer> partition = new HostedPartition<>();
     partition.lead(MachineType.<Object, Integer>of("counter", 0));
-    var host = partition.host.parts.host;
+    var host = partition.host.parts.context;
     parked =
         new ParkedWorkList(
             host,
             new MachineTimers(
                 new MonotonicClusterTime(host),
-                host.memory(MemoryCategory.TIMERS),
+                host.openMemoryAccount(MemoryCategory.TIMERS),
                 new UUID(1, 2)));
   }
 
   private void failTimerOf(int machine) {
     var timer = new MachineLogic.Timer("reminder", Payload.NONE, 0, -1);
-    parked.failed(
+    parked.recordFailure(
         new TimerIndexEntry(0, machine),
         new TimerRecord("m" + machine, timer, 0),
         new MachineFailure(ErrorCode.HANDLER_FAILED, "a bug"));

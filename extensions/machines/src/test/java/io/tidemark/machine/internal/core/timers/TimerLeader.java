@@ -85,7 +85,7 @@ final class TimerLeader implements TimerScheduler.Runner {
 
   private long append(ByteBuffer key, ByteBuffer value) {
     uncommittedBytes += 100;
-    records.add(new Record(records.size(), 0, key, value, MachineRecords.ALONE));
+    records.add(new Record(records.size(), 0, key, value, MachineRecords.STANDALONE_HEADERS));
     return records.size() - 1;
   }
 
@@ -99,7 +99,7 @@ final class TimerLeader implements TimerScheduler.Runner {
   }
 
   void change(TimerRecord change) {
-    due.requireRoom(List.of(change));
+    due.requireMemory(List.of(change));
     due.append(change);
   }
 
@@ -108,7 +108,7 @@ final class TimerLeader implements TimerScheduler.Runner {
     uncommittedBytes = 0;
     while (applied < records.size()) {
       Record record = records.get(applied++);
-      due.committed(record, timers.apply(record));
+      due.handleCommitted(record, timers.apply(record));
     }
     due.afterApply();
   }
@@ -116,7 +116,7 @@ final class TimerLeader implements TimerScheduler.Runner {
   void tick(long ms) {
     clockMs += ms;
     inputMs = clockMs;
-    due.timePassed();
+    due.handleTimePassed();
   }
 
   /** Handles the inputs that a call would wait for if it came now. */
@@ -124,14 +124,14 @@ final class TimerLeader implements TimerScheduler.Runner {
     for (int left = mailbox.size(); left > 0; left--) {
       inputMs = clockMs;
       mailbox.remove().run();
-      for (CoordinatorRuntimeEffect effect : calls.takeEffects()) {
+      for (CoordinatorRuntimeEffect effect : calls.drainEffects()) {
         var next = (CoordinatorRuntimeEffect.Yield) effect;
-        mailbox.add(() -> calls.answered(next.requestId(), next.answer()));
+        mailbox.add(() -> calls.handleResponse(next.requestId(), next.response()));
       }
     }
   }
 
-  void pass(long ms) {
+  void advanceMillis(long ms) {
     commit();
     tick(ms);
     while (!mailbox.isEmpty()) {
@@ -142,7 +142,7 @@ final class TimerLeader implements TimerScheduler.Runner {
 
   @Override
   public ExternalCallAttempts attempts() {
-    return new ExternalCallAttempts(null, TimerCrashGuard.NONE, host::now);
+    return new ExternalCallAttempts(null, TimerCrashGuard.NONE, host::nowNanos);
   }
 
   @Override
@@ -151,19 +151,19 @@ final class TimerLeader implements TimerScheduler.Runner {
   }
 
   @Override
-  public boolean prepare(TimerRecord timer) {
+  public boolean ensureLoaded(TimerRecord timer) {
     return true;
   }
 
   @Override
-  public boolean afterLoad(TimerRecord timer, Runnable then) {
+  public boolean runAfterLoad(TimerRecord timer, Runnable then) {
     throw new UnsupportedOperationException("all machines are loaded");
   }
 
   @Override
   public void fire(TimerRecord timer) {
     handler.accept(timer);
-    change(timer.cancellation());
-    fired.add(timer.id());
+    change(timer.tombstoneAfterFiring());
+    fired.add(timer.machineId());
   }
 }

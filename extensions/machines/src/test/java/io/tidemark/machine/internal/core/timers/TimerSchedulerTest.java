@@ -25,13 +25,17 @@ import org.junit.jupiter.api.Test;
 
 class TimerSchedulerTest {
   private static final long SHORT_DELAY_MS = 5;
-private static final int MACHINE_WITHOUT_TIMER = -1;
+  private static final int MACHINE_WITHOUT_TIMER = -1;
 
-private final TimerLeader leader = new TimerLeader();
+  private final TimerLeader leader = new TimerLeader();
 
-private static TimerRecord timerAfter(int machine, long delayMs) { return timer(machine, delayMs, /* atMs= */ -1, /* bytes= */ 0); }
+  private static TimerRecord timerAfter(int machine, long delayMs) {
+    return timer(machine, delayMs, /* atMs= */ -1, /* bytes= */ 0);
+  }
 
-private static TimerRecord timerAt(int machine, long atMs, int bytes) { return timer(machine, /* delayMs= */ -1, atMs, bytes); }
+  private static TimerRecord timerAt(int machine, long atMs, int bytes) {
+    return timer(machine, /* delayMs= */ -1, atMs, bytes);
+  }
 
   private static TimerRecord timer(int machine, long delayMs, long atMs, int bytes) {
     Payload command = new Payload("Ring", ByteBuffer.allocate(bytes));
@@ -59,8 +63,8 @@ private static TimerRecord timerAt(int machine, long atMs, int bytes) { return t
     leader.handler =
         it -> {
           var first = Collections.min(expected.entrySet(), Map.Entry.comparingByValue());
-          assertEquals(first, Map.entry(it.id(), it.timer().atMs()));
-          assertThat(expected.remove(it.id())).isLessThanOrEqualTo(leader.clockMs);
+          assertEquals(first, Map.entry(it.machineId(), it.timer().atMs()));
+          assertThat(expected.remove(it.machineId())).isLessThanOrEqualTo(leader.clockMs);
         };
     for (int i = 0; i < 8_000; i++) {
       long atMs = leader.clockMs + 1 + random.nextInt(300);
@@ -73,17 +77,17 @@ private static TimerRecord timerAt(int machine, long atMs, int bytes) { return t
           leader.tick(random.nextInt(10));
         }
         case 3, 4 -> {
-          leader.change(timer.cancellation());
-          expected.remove(timer.id());
+          leader.change(timer.tombstoneAfterFiring());
+          expected.remove(timer.machineId());
         }
         default -> {
           leader.change(timer);
-          expected.remove(timer.id());
-          expected.put(timer.id(), atMs);
+          expected.remove(timer.machineId());
+          expected.put(timer.machineId(), atMs);
         }
       }
     }
-    leader.pass(1_000);
+    leader.advanceMillis(1_000);
     assertEquals(Map.of(), expected);
   }
 
@@ -91,42 +95,44 @@ private static TimerRecord timerAt(int machine, long atMs, int bytes) { return t
   void
       large_timer_commands_are_not_kept_in_memory_and_at_most_four_are_read_from_the_log_at_a_time() {
     start(200, 100_000);
-    assertEquals(200 * 50, leader.memory.used(MemoryCategory.TIMERS));
+    assertEquals(200 * 50, leader.memory.usedBytes(MemoryCategory.TIMERS));
     leader.tick(10);
     assertEquals(4, leader.mailbox.size());
-    leader.pass(0);
+    leader.advanceMillis(0);
     assertEquals(200, leader.fired.size());
-    assertThat(leader.memory.used(MemoryCategory.TIMERS)).isLessThan(1_024);
+    assertThat(leader.memory.usedBytes(MemoryCategory.TIMERS)).isLessThan(1_024);
   }
 
   @Test
   void
       timers_with_short_delays_fire_from_a_bounded_cache_and_stay_in_order_with_timers_read_from_the_log() {
     IntStream.range(0, 100).forEach(i -> leader.change(timerAfter(i, SHORT_DELAY_MS)));
-    leader.change(timerAfter(0, SHORT_DELAY_MS).cancellation());
+    leader.change(timerAfter(0, SHORT_DELAY_MS).tombstoneAfterFiring());
     leader.commit();
 
     leader.tick(10);
     assertEquals("m1", leader.fired.get(0));
     assertThat(leader.mailbox.size()).isGreaterThan(50);
 
-    leader.pass(0);
+    leader.advanceMillis(0);
     assertEquals(IntStream.range(1, 100).mapToObj(i -> "m" + i).toList(), leader.fired);
-    assertEquals(0, leader.timers.recent.bytes());
+    assertEquals(0, leader.timers.shortTimerCache.bytes());
   }
 
   @Test
   void full_memory_rejects_additional_timers_but_allows_replacing_and_cancelling_timers() {
-    MachineFailure refusal = assertThrows(MachineFailure.class, () -> start(20_000, 0));
-    assertEquals(ErrorCode.MEMORY_FULL, refusal.error);
+    MachineFailure rejection = assertThrows(MachineFailure.class, () -> start(20_000, 0));
+    assertEquals(ErrorCode.MEMORY_FULL, rejection.error);
     leader.commit();
-    assertThat(leader.memory.used(MemoryCategory.TIMERS))
+    assertThat(leader.memory.usedBytes(MemoryCategory.TIMERS))
         .isLessThan(leader.memory.limit(MemoryCategory.TIMERS));
-    assertThrows(MachineFailure.class, () -> leader.change(timerAfter(MACHINE_WITHOUT_TIMER, SHORT_DELAY_MS)));
+    assertThrows(
+        MachineFailure.class,
+        () -> leader.change(timerAfter(MACHINE_WITHOUT_TIMER, SHORT_DELAY_MS)));
 
     leader.change(timerAfter(0, SHORT_DELAY_MS));
-    leader.change(timerAfter(1, SHORT_DELAY_MS).cancellation());
-    leader.pass(10);
+    leader.change(timerAfter(1, SHORT_DELAY_MS).tombstoneAfterFiring());
+    leader.advanceMillis(10);
     assertEquals(0, leader.timers.size());
     leader.change(timerAfter(MACHINE_WITHOUT_TIMER, SHORT_DELAY_MS));
   }
@@ -152,7 +158,7 @@ private static TimerRecord timerAt(int machine, long atMs, int bytes) { return t
       leader.handleWaiting();
     }
     assertEquals(64, leader.uncommittedBytes >> 10);
-    leader.pass(0);
+    leader.advanceMillis(0);
     assertEquals(2_000, leader.fired.size());
   }
 
@@ -160,29 +166,29 @@ private static TimerRecord timerAt(int machine, long atMs, int bytes) { return t
   void all_parked_timers_are_counted_at_most_1000_are_listed_and_the_next_leader_fires_all() {
     start(1_500, 0);
     breakHandler();
-    leader.pass(10);
-    assertEquals(1_500, leader.timers.parked());
+    leader.advanceMillis(10);
+    assertEquals(1_500, leader.timers.parkedCount());
     assertEquals(1_000, ParkedWorkEntry.decode(leader.due.parked.encode()).size());
 
     leader.handler = it -> {};
     leader.due.close();
     leader.lead();
-    leader.pass(0);
+    leader.advanceMillis(0);
     assertEquals(1_500, leader.fired.size());
-    assertEquals(0, leader.timers.parked());
+    assertEquals(0, leader.timers.parkedCount());
   }
 
   @Test
   void a_new_leader_does_not_fire_a_parked_timer_early_if_the_clock_has_gone_back() {
     start(1, 0);
     breakHandler();
-    leader.pass(10);
+    leader.advanceMillis(10);
     leader.handler = it -> {};
     leader.due.close();
     leader.lead();
-    leader.pass(-5);
+    leader.advanceMillis(-5);
     assertEquals(List.of(), leader.fired);
-    leader.pass(5);
+    leader.advanceMillis(5);
     assertEquals(List.of("m0"), leader.fired);
   }
 
@@ -190,18 +196,18 @@ private static TimerRecord timerAt(int machine, long atMs, int bytes) { return t
   void an_unreadable_timer_is_parked_and_the_others_fire() {
     start(2, 0);
     leader.unreadable = 0;
-    leader.pass(10);
-    leader.pass(2_000);
-    assertEquals(1, leader.timers.parked());
+    leader.advanceMillis(10);
+    leader.advanceMillis(2_000);
+    assertEquals(1, leader.timers.parkedCount());
     leader.unreadable = -1;
-    leader.pass(1_000);
+    leader.advanceMillis(1_000);
     assertEquals(List.of("m1", "m0"), leader.fired);
   }
 
   @Test
   void the_longest_delay_does_not_overflow() {
     leader.change(timerAfter(0, Long.MAX_VALUE));
-    leader.pass(10);
+    leader.advanceMillis(10);
     assertEquals(List.of(), leader.fired);
   }
 
@@ -213,6 +219,6 @@ private static TimerRecord timerAt(int machine, long atMs, int bytes) { return t
 
     var retry = new MachineCall(MachineOperation.RETRY_TIMER, "m0", "t", Payload.NONE);
 
-    assertEquals("true", MachineReply.decode(leader.due.change(retry)).value().type());
+    assertEquals("true", MachineReply.decode(leader.due.retryOrDiscard(retry)).value().type());
   }
 }

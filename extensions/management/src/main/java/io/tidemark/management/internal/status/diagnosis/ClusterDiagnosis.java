@@ -33,112 +33,121 @@ final class ClusterDiagnosis {
 
   private ClusterDiagnosis() {}
 
-  /** Runs all checks, and returns the cluster's problems with likely causes before their effects. */
-  static List<Problem> problems(ClusterView view, ClusterHealth counts, List<GroupLag> stalled) {
-    List<Problem> found = new ArrayList<>();
-    view.image().brokers().values().forEach(it -> found.addAll(NodeDiagnosis.of(view, it)));
-    checkQuorum(view, found);
-    found.addAll(ReassignmentDiagnosis.of(view));
-    found.addAll(RedundancyDiagnosis.of(view));
-    found.addAll(MachineDiagnosis.of(view));
-    found.addAll(ParkedWorkDiagnosis.of(view));
-    checkBackups(view, found);
+  /**
+   * Runs all checks, and returns the cluster's problems with likely causes before their effects.
+   */
+  static List<Problem> findProblems(
+      ClusterView view, ClusterHealth counts, List<GroupLag> stalledGroups) {
+    List<Problem> problems = new ArrayList<>();
+    view.image()
+        .brokers()
+        .values()
+        .forEach(it -> problems.addAll(NodeDiagnosis.findProblems(view, it)));
+    checkQuorum(view, problems);
+    problems.addAll(ReassignmentDiagnosis.findProblems(view));
+    problems.addAll(RedundancyDiagnosis.findProblems(view));
+    problems.addAll(MachineDiagnosis.findProblems(view));
+    problems.addAll(ParkedWorkDiagnosis.findProblems(view));
+    checkBackups(view, problems);
     if (counts.offline() > 0) {
-      checkLosses(view.image(), found);
-      found.add(
+      checkLostPartitions(view.image(), problems);
+      problems.add(
           Kind.PARTITIONS_OFFLINE.of(
               "Reads and writes fail in %s without a leader.",
               QuantityFormatter.count(counts.offline(), "partition")));
     }
     if (counts.underMinIsr() > counts.offline()) {
-      found.add(
+      problems.add(
           Kind.UNDER_MIN_ISR.of(
               "Writes with acks = all fail in %s with too few replicas in sync.",
               QuantityFormatter.count(counts.underMinIsr() - counts.offline(), "partition")));
     }
-    stalled.stream()
+    stalledGroups.stream()
         .sorted(
             Comparator.comparing((GroupLag it) -> it.members().isEmpty())
                 .thenComparingLong(it -> -it.lag()))
         .limit(MAX_GROUPS)
-        .forEach(it -> found.add(problemOf(it)));
-    found.sort(Comparator.comparing(Problem::kind));
-    return found;
+        .forEach(it -> problems.add(describeStalledGroup(it)));
+    problems.sort(Comparator.comparing(Problem::kind));
+    return problems;
   }
 
   /** Adds problems for overdue or failing backups, and for a restore that has not been finished. */
-  private static void checkBackups(ClusterView view, List<Problem> found) {
+  private static void checkBackups(ClusterView view, List<Problem> problems) {
     BackupStatus status = view.image().backups().status();
     RestoreState restore = view.image().backups().restore();
     if (status.overdue(view.wallClockMs())) {
-      found.add(
+      problems.add(
           Kind.BACKUP_OVERDUE.of(
               "No backup has completed for %s%s.",
               QuantityFormatter.duration(status.ageMs(view.wallClockMs())),
               status.problem().isEmpty() ? "" : ": " + status.problem()));
     } else if (!status.problem().isEmpty()) {
-      found.add(Kind.BACKUP_FAILED.of("Backups have a problem: %s.", status.problem()));
+      problems.add(Kind.BACKUP_FAILED.of("Backups have a problem: %s.", status.problem()));
     } else if (status.enabled() && status.lastCompleteMs() == 0 && !restore.running()) {
-      found.add(Kind.BACKUP_OVERDUE.of("The first backup is not complete yet."));
+      problems.add(Kind.BACKUP_OVERDUE.of("The first backup is not complete yet."));
     }
     if (restore.cancelled()) {
-      found.add(
+      problems.add(
           Kind.RESTORE_CANCELLED.of(
               "The restore was cancelled, so the cluster serves no requests."));
     } else if (restore.running()) {
-      found.add(
+      problems.add(
           Kind.RESTORING.of(
               "The backup of %s is being restored. Its topics have no leaders yet.",
               restore.backup().time()));
-    } else if (view.image().backups().isClosed()) {
-      found.add(
+    } else if (view.image().backups().isClosedForRestore()) {
+      problems.add(
           Kind.RESTORE_PENDING.of(
               "The cluster serves no requests until tidemark.restore.from has filled it."));
     } else if (view.image().backups().pausesSideEffects()) {
-      found.add(
+      problems.add(
           Kind.RESTORE_UNFINISHED.of(
               "Timers, external calls, jobs, outboxes, projections%s are paused until you confirm this restored or forked cluster.",
-              view.image().backups().topics().isEmpty()
+              view.image().backups().restoredTopics().isEmpty()
                   ? " and elections"
                   : ", elections, retention and compaction"));
-    } else if (!view.image().backups().topics().isEmpty()) {
-      found.add(
+    } else if (!view.image().backups().restoredTopics().isEmpty()) {
+      problems.add(
           Kind.RESTORE_UNFINISHED.of(
               "Retention and compaction wait in %s, because a restore is not finished.",
-              QuantityFormatter.count(view.image().backups().topics().size(), "topic")));
+              QuantityFormatter.count(view.image().backups().restoredTopics().size(), "topic")));
     }
   }
 
   /** Adds a problem if there are partitions whose committed records no replica is known to have. */
-  private static void checkLosses(MetadataImage image, List<Problem> found) {
+  private static void checkLostPartitions(MetadataImage image, List<Problem> problems) {
     List<String> lost =
         image.partitions().keySet().stream().filter(image::isLost).map(image::nameOf).toList();
     if (!lost.isEmpty()) {
-      found.add(
+      problems.add(
           Kind.PARTITIONS_LOST.of(
               "No replica is known to have the records of %s, such as %s.",
               QuantityFormatter.count(lost.size(), "partition"), Collections.min(lost)));
     }
   }
 
-  /** Adds problems for a missing active controller, and for voters that are not registered or cannot vote. */
-  private static void checkQuorum(ClusterView view, List<Problem> found) {
+  /**
+   * Adds problems for a missing active controller, and for voters that are not registered or cannot
+   * vote.
+   */
+  private static void checkQuorum(ClusterView view, List<Problem> problems) {
     if (view.controller() < 0) {
-      found.add(
+      problems.add(
           Kind.NO_CONTROLLER.of(
               "Node %s knows no controller. Leaders cannot move, and this view may be out of date.",
               view.self()));
     } else if (!view.image().brokers().containsKey(view.self())) {
-      found.add(Kind.NODE_FENCED.of("Node %s is not registered.", view.self()));
+      problems.add(Kind.NODE_FENCED.of("Node %s is not registered.", view.self()));
       return;
     }
     for (Voter voter : view.voters()) {
       RegisteredBroker broker = view.image().brokers().get(voter.id());
       if (broker == null) {
-        found.add(
+        problems.add(
             Kind.NODE_DOWN.of("Voter %s (%s) is not registered.", voter.id(), voter.address()));
       } else if (!broker.directoryId().equals(voter.directoryId())) {
-        found.add(
+        problems.add(
             Kind.VOTER_LOST.of(
                 "The controller quorum has lost voter %s of its %s voters. That node has a new directory, so it cannot vote yet.",
                 voter.id(), view.voters().size()));
@@ -151,14 +160,14 @@ final class ClusterDiagnosis {
             (id, node) -> {
               if (node.takesVoteOf() == id
                   && view.voters().stream().noneMatch(it -> it.id() == id)) {
-                found.add(
+                problems.add(
                     Kind.VOTER_LOST.of(
                         "Node %s is meant to be a voter, but does not vote yet.", id));
               }
             });
   }
 
-  private static Problem problemOf(GroupLag group) {
+  private static Problem describeStalledGroup(GroupLag group) {
     String lag = QuantityFormatter.count(group.lag(), "record");
     String time = QuantityFormatter.duration(group.stalledMs());
     if (group.members().isEmpty()) {
@@ -180,60 +189,69 @@ final class ClusterDiagnosis {
   }
 
   /**
-   * Returns the status's headline, such as "Node 2 is down. 3 of 12 partitions are under-replicated".
+   * Returns the status's headline, such as "Node 2 is down. 3 of 12 partitions are
+   * under-replicated".
    *
-   * @param problems the number of problems that are more severe than INFO
+   * @param problemCount the number of problems that are more severe than INFO
    */
-  static String summary(ClusterView view, ClusterHealth counts, long problems) {
-    List<String> parts = new ArrayList<>();
-    addNodes(view.nodesThatAre(State.DOWN), "down", parts);
-    addNodes(view.nodesThatAre(State.UNREACHABLE), "unreachable", parts);
+  static String summarize(ClusterView view, ClusterHealth counts, long problemCount) {
+    List<String> sentences = new ArrayList<>();
+    addNodeSentence(view.nodesInState(State.DOWN), "down", sentences);
+    addNodeSentence(view.nodesInState(State.UNREACHABLE), "unreachable", sentences);
     if (view.controller() < 0) {
-      parts.add("Node %s knows no controller".formatted(view.self()));
+      sentences.add("Node %s knows no controller".formatted(view.self()));
     } else if (counts.offline() > 0) {
-      parts.add(share(counts.offline(), counts, "has", "have") + " no leader");
+      sentences.add(formatPartitionShare(counts.offline(), counts, "has", "have") + " no leader");
     } else if (counts.underMinIsr() > 0) {
-      parts.add(share(counts.underMinIsr(), counts, "rejects", "reject") + " writes");
+      sentences.add(
+          formatPartitionShare(counts.underMinIsr(), counts, "rejects", "reject") + " writes");
     } else if (counts.underReplicated() > 0) {
-      parts.add(share(counts.underReplicated(), counts, "is", "are") + " under-replicated");
-    } else if (parts.isEmpty()) {
-      String but =
-          problems == 1 ? ", but there is a problem" : ", but there are " + problems + " problems";
-      parts.add(inSync(counts) + (problems == 0 ? "" : but));
+      sentences.add(
+          formatPartitionShare(counts.underReplicated(), counts, "is", "are")
+              + " under-replicated");
+    } else if (sentences.isEmpty()) {
+      String problemClause =
+          problemCount == 1
+              ? ", but there is a problem"
+              : ", but there are " + problemCount + " problems";
+      sentences.add(describeAllInSync(counts) + (problemCount == 0 ? "" : problemClause));
     }
-    return String.join(". ", parts);
+    return String.join(". ", sentences);
   }
 
   /** Adds a sentence such as "Nodes 2 and 3 are down", unless there are no such nodes. */
-  private static void addNodes(List<Integer> ids, String state, List<String> parts) {
+  private static void addNodeSentence(List<Integer> ids, String state, List<String> sentences) {
     if (!ids.isEmpty()) {
-      parts.add(
-          QuantityFormatter.capital(QuantityFormatter.nodes(ids))
+      sentences.add(
+          QuantityFormatter.capitalize(QuantityFormatter.nodes(ids))
               + (ids.size() == 1 ? " is " : " are ")
               + state);
     }
   }
 
   /** Formats the start of a sentence, such as "3 of 12 partitions have". */
-  private static String share(long some, ClusterHealth counts, String singular, String plural) {
+  private static String formatPartitionShare(
+      long affected, ClusterHealth counts, String singularVerb, String pluralVerb) {
     return String.format(
         Locale.ROOT,
         "%,d of %s %s",
-        some,
+        affected,
         QuantityFormatter.count(counts.partitions(), "partition"),
-        some == 1 ? singular : plural);
+        affected == 1 ? singularVerb : pluralVerb);
   }
 
   /** Returns the headline for a cluster in which all partitions are in sync. */
-  private static String inSync(ClusterHealth counts) {
+  private static String describeAllInSync(ClusterHealth counts) {
     String nodes = QuantityFormatter.count(counts.brokers() - counts.fenced(), "node");
     if (counts.partitions() == 0) {
       return "The cluster runs on " + nodes + " and has no topics yet";
     }
-    if (counts.partitions() == 1) { return "The only partition is in sync on " + nodes; }
-return "All "
-            + QuantityFormatter.count(counts.partitions(), "partition")
-            + " are in sync on "
-            + nodes;
+    if (counts.partitions() == 1) {
+      return "The only partition is in sync on " + nodes;
+    }
+    return "All "
+        + QuantityFormatter.count(counts.partitions(), "partition")
+        + " are in sync on "
+        + nodes;
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.management.internal.status.diagnosis;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.metadata.BackupStatus;
@@ -17,6 +16,7 @@ import io.tidemark.management.internal.status.NodeReport;
 import io.tidemark.management.internal.status.ProjectionSummary;
 import io.tidemark.management.internal.status.Severity;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The overall status of a cluster as one node sees it, including its problems, nodes and recent
@@ -84,32 +84,33 @@ public record ClusterStatusReport(
   /**
    * Diagnoses the cluster's problems, and assembles its status.
    *
-   * @param stalled the consumer groups that have unread records but have not committed for too long
+   * @param stalledGroups the consumer groups that have unread records but have not committed for
+   *     too long
    */
   public static ClusterStatusReport of(
       ClusterView view,
-      List<GroupLag> stalled,
+      List<GroupLag> stalledGroups,
       ClusterHistory history,
       List<EntityFailoverEvent> failovers,
       List<ProjectionSummary> projections) {
     ClusterHealth counts = ClusterHealth.of(view.image());
-    List<Problem> problems = ClusterDiagnosis.problems(view, counts, stalled);
-    long serious = problems.stream().filter(it -> it.severity() != Severity.INFO).count();
+    List<Problem> problems = ClusterDiagnosis.findProblems(view, counts, stalledGroups);
+    long seriousProblems = problems.stream().filter(it -> it.severity() != Severity.INFO).count();
     long records =
         view.image().partitions().keySet().stream()
             .filter(it -> !TopicName.isInternal(view.topicOf(it)))
-            .mapToLong(it -> Math.max(0, view.furthest(it).highWatermark()))
+            .mapToLong(it -> Math.max(0, view.mostAdvancedReplica(it).highWatermark()))
             .sum();
     return new ClusterStatusReport(
-        serious == 0 && counts.underReplicated() == 0,
-        ClusterDiagnosis.summary(view, counts, serious),
+        seriousProblems == 0 && counts.underReplicated() == 0,
+        ClusterDiagnosis.summarize(view, counts, seriousProblems),
         problems,
         view.self(),
         counts,
         records,
-        view.image().versions().level().number(),
-        view.image().versions().commonLevel(),
-        view.image().brokers().values().stream().map(it -> nodeOf(view, it)).toList(),
+        view.image().features().level().number(),
+        view.image().features().commonLevel(),
+        view.image().brokers().values().stream().map(it -> describeNode(view, it)).toList(),
         history.events(view, failovers),
         lastBackupOf(view),
         failovers,
@@ -120,11 +121,11 @@ public record ClusterStatusReport(
   /**
    * Returns a copy whose problems quote no application data, for users who may not read that data.
    */
-  public ClusterStatusReport withoutData() {
+  public ClusterStatusReport withoutApplicationData() {
     return new ClusterStatusReport(
         healthy,
         summary,
-        problems.stream().map(Problem::withoutData).toList(),
+        problems.stream().map(Problem::withoutApplicationData).toList(),
         reportedBy,
         counts,
         records,
@@ -135,7 +136,7 @@ public record ClusterStatusReport(
         backup,
         failovers,
         machines,
-        projections.stream().map(ProjectionSummary::withoutData).toList());
+        projections.stream().map(ProjectionSummary::withoutApplicationData).toList());
   }
 
   /** Returns the age and time of the last complete backup, or null if backups are disabled. */
@@ -146,7 +147,7 @@ public record ClusterStatusReport(
         : null;
   }
 
-  private static Node nodeOf(ClusterView view, RegisteredBroker broker) {
+  private static Node describeNode(ClusterView view, RegisteredBroker broker) {
     int id = broker.id();
     NodeReport report = view.peer(id).report();
     List<PartitionState> states =
@@ -154,11 +155,11 @@ public record ClusterStatusReport(
     return new Node(
         id,
         broker.address(),
-        view.image().versions().of(id).version(),
-        view.image().versions().of(id).maxLevel(),
+        view.image().features().buildOf(id).version(),
+        view.image().features().buildOf(id).maxLevel(),
         view.stateOf(broker),
-        view.image().nodes().of(id).mode(),
-        view.image().nodes().of(id).mode() == NodeState.Mode.DRAINING && view.mayStop(id),
+        view.image().nodes().stateOf(id).mode(),
+        view.image().nodes().stateOf(id).mode() == NodeState.Mode.DRAINING && view.mayStop(id),
         view.controller() == id,
         view.isVoter(id),
         states.stream().filter(it -> it.leader() == id).count(),

@@ -27,13 +27,13 @@ import java.util.stream.Collectors;
  * per state machine type, with a list of the affected nodes.
  */
 final class MachineDiagnosis {
-  private static final long BLOCKED_MS = 10_000;
+  private static final long BLOCKED_AFTER_MS = 10_000;
 
   /**
    * How long after a node's start the application may take to initialize its state machine types
    * before they are reported as missing.
    */
-  private static final long START_MS = 30_000;
+  private static final long STARTUP_GRACE_MS = 30_000;
 
   private record Replica(int node, MachineReplicaReport report) {
     MachinesStatus state() {
@@ -43,7 +43,7 @@ final class MachineDiagnosis {
 
   private MachineDiagnosis() {}
 
-  static List<Problem> of(ClusterView view) {
+  static List<Problem> findProblems(ClusterView view) {
     List<Replica> replicas = new ArrayList<>();
     Map<String, List<Integer>> notStarted = new TreeMap<>();
     for (int node : view.image().brokers().keySet()) {
@@ -54,40 +54,41 @@ final class MachineDiagnosis {
             .forEach(type -> notStarted.computeIfAbsent(type, it -> new ArrayList<>()).add(node));
       }
     }
-    List<Problem> found = new ArrayList<>();
-    byType(replicas, it -> it.state().unavailable() > 0)
-        .forEach((type, all) -> found.add(unavailable(type, all)));
-    byType(replicas, it -> it.state().divergences() > 0)
-        .forEach((type, all) -> found.add(diverged(type, all)));
-    byType(replicas, it -> it.report.silentMs() > BLOCKED_MS)
-        .forEach((type, all) -> found.add(blocked(type, all)));
-    byType(replicas, it -> !it.state().messages().waiting().isEmpty())
-        .forEach((type, all) -> addWaiting(type, all, found));
+    List<Problem> problems = new ArrayList<>();
+    groupFaultyByType(replicas, it -> it.state().unavailable() > 0)
+        .forEach((type, affected) -> problems.add(describeUnavailable(type, affected)));
+    groupFaultyByType(replicas, it -> it.state().divergences() > 0)
+        .forEach((type, affected) -> problems.add(describeDiverged(type, affected)));
+    groupFaultyByType(replicas, it -> it.report.silentMs() > BLOCKED_AFTER_MS)
+        .forEach((type, affected) -> problems.add(describeBlocked(type, affected)));
+    groupFaultyByType(replicas, it -> !it.state().messages().waiting().isEmpty())
+        .forEach((type, affected) -> addWaitingMessageProblems(type, affected, problems));
     notStarted.forEach(
         (type, nodes) ->
-            found.add(
+            problems.add(
                 Kind.MACHINES_NOT_STARTED.of(
                     nodes.size() == 1
                         ? "%s has replicas of machine type '%s', but does not run that type."
                         : "%s have replicas of machine type '%s', but do not run that type.",
-                    QuantityFormatter.capital(QuantityFormatter.nodes(nodes)),
+                    QuantityFormatter.capitalize(QuantityFormatter.nodes(nodes)),
                     type)));
-    return found;
+    return problems;
   }
 
   /** Groups the replicas that match the predicate by their state machine type. */
-  private static Map<String, List<Replica>> byType(List<Replica> all, Predicate<Replica> isFaulty) {
-    return all.stream()
+  private static Map<String, List<Replica>> groupFaultyByType(
+      List<Replica> replicas, Predicate<Replica> isFaulty) {
+    return replicas.stream()
         .filter(isFaulty)
         .collect(Collectors.groupingBy(it -> it.state().type(), TreeMap::new, Collectors.toList()));
   }
 
-  private static String nodesOf(List<Replica> replicas) {
+  private static String formatNodes(List<Replica> replicas) {
     return QuantityFormatter.nodes(replicas.stream().map(Replica::node).distinct().toList());
   }
 
   /** Describes the problem that these replicas cannot serve some of a type's state machines. */
-  private static Problem unavailable(String type, List<Replica> replicas) {
+  private static Problem describeUnavailable(String type, List<Replica> replicas) {
     // The replicas of a partition usually fail for the same state machines, so take the maximum per
     // partition to avoid counting them repeatedly.
     Map<PartitionId, Integer> counts = new HashMap<>();
@@ -98,38 +99,44 @@ final class MachineDiagnosis {
     return Kind.MACHINE_FAILED
         .of(
             "%s cannot serve %s of type '%s'.",
-            QuantityFormatter.capital(nodesOf(replicas)),
+            QuantityFormatter.capitalize(formatNodes(replicas)),
             QuantityFormatter.count(machines, "state machine"),
             type)
-        .withData(example(replicas.get(0).report));
+        .withDetails(describeExampleFailure(replicas.get(0).report));
   }
 
   /** Describes the problem that the state on these replicas has differed from the leader's. */
-  private static Problem diverged(String type, List<Replica> replicas) {
+  private static Problem describeDiverged(String type, List<Replica> replicas) {
     long comparisons = replicas.stream().mapToLong(it -> it.state().divergences()).sum();
     return Kind.MACHINE_DIVERGED
         .of(
             "On %s, state machines of type '%s' differed from the leader's in %s.",
-            nodesOf(replicas), type, QuantityFormatter.count(comparisons, "comparison"))
-        .withData(example(replicas.get(0).report));
+            formatNodes(replicas), type, QuantityFormatter.count(comparisons, "comparison"))
+        .withDetails(describeExampleFailure(replicas.get(0).report));
   }
 
-  /** Describes the problem that the threads of these replicas have stopped updating their status. */
-  private static Problem blocked(String type, List<Replica> replicas) {
+  /**
+   * Describes the problem that the threads of these replicas have stopped updating their status.
+   */
+  private static Problem describeBlocked(String type, List<Replica> replicas) {
     List<Integer> partitions =
         replicas.stream().map(it -> it.report.partition().partition()).distinct().toList();
     long silentMs = replicas.stream().mapToLong(it -> it.report.silentMs()).min().orElseThrow();
     return Kind.MACHINES_BLOCKED.of(
         "On %s, %s of machine type '%s' %s been blocked for %s.",
-        nodesOf(replicas),
+        formatNodes(replicas),
         QuantityFormatter.partitions(partitions.size(), "partition " + partitions.get(0)),
         type,
         partitions.size() == 1 ? "has" : "have",
         QuantityFormatter.duration(silentMs));
   }
 
-  /** Adds a problem for each state machine type to which these senders cannot deliver their messages. */
-  private static void addWaiting(String type, List<Replica> senders, List<Problem> found) {
+  /**
+   * Adds a problem for each state machine type to which these senders cannot deliver their
+   * messages.
+   */
+  private static void addWaitingMessageProblems(
+      String type, List<Replica> senders, List<Problem> problems) {
     Map<String, List<String>> reasons = new TreeMap<>();
     for (Replica sender : senders) {
       sender
@@ -141,19 +148,25 @@ final class MachineDiagnosis {
                   reasons.computeIfAbsent(receiver, it -> new ArrayList<>()).add(reason));
     }
     reasons.forEach(
-        (receiver, all) ->
-            found.add(
+        (receiver, partitionReasons) ->
+            problems.add(
                 Kind.MESSAGES_WAITING.of(
                     "In %s, messages of type '%s' wait for type '%s': %s.",
-                    QuantityFormatter.count(all.size(), "partition"), type, receiver, all.get(0))));
+                    QuantityFormatter.count(partitionReasons.size(), "partition"),
+                    type,
+                    receiver,
+                    partitionReasons.get(0))));
   }
 
-  /** Returns the state machine types that a node does not run, although it stores records of them. The list is empty while the node is still starting. */
+  /**
+   * Returns the state machine types that a node does not run, although it stores records of them.
+   * The list is empty while the node is still starting.
+   */
   private static List<String> typesNotStarted(ClusterView view, int node, NodeReport report) {
     Set<PartitionId> running =
         report.machines().stream().map(MachineReplicaReport::partition).collect(Collectors.toSet());
     return view.image().partitionsOn(node).stream()
-        .filter(it -> report.uptimeMs() > START_MS && !running.contains(it))
+        .filter(it -> report.uptimeMs() > STARTUP_GRACE_MS && !running.contains(it))
         .filter(it -> view.replica(it, node).endOffset() > 0)
         .map(view::topicOf)
         .filter(it -> it.startsWith(TopicName.MACHINES))
@@ -162,8 +175,11 @@ final class MachineDiagnosis {
         .toList();
   }
 
-  /** Describes one of the replica's failing state machines, or returns an empty string if there is none. */
-  private static String example(MachineReplicaReport replica) {
+  /**
+   * Describes one of the replica's failing state machines, or returns an empty string if there is
+   * none.
+   */
+  private static String describeExampleFailure(MachineReplicaReport replica) {
     return replica.state().problems().entrySet().stream()
         .findFirst()
         .map(it -> "State machine '%s': %s".formatted(it.getKey(), it.getValue()))

@@ -30,29 +30,33 @@ final class ParkedWorkDiagnosis {
 
   private ParkedWorkDiagnosis() {}
 
-  static List<Problem> of(ClusterView view) {
-    List<Problem> found = new ArrayList<>();
+  static List<Problem> findProblems(ClusterView view) {
+    List<Problem> problems = new ArrayList<>();
     MachineSummary.leadersOf(view).stream()
         .map(MachineReplicaReport::state)
         .filter(it -> it.parked() > 0)
         .collect(Collectors.groupingBy(MachinesStatus::type, TreeMap::new, Collectors.toList()))
-        .forEach((type, partitions) -> addProblems(type, partitions, found));
-    return found;
+        .forEach((type, partitions) -> addProblems(type, partitions, problems));
+    return problems;
   }
 
-  /** Adds a problem for each of the main causes of a type's parked work, and one more that counts the remaining items. */
+  /**
+   * Adds a problem for each of the main causes of a type's parked work, and one more that counts
+   * the remaining items.
+   */
   private static void addProblems(
-      String type, List<MachinesStatus> partitions, List<Problem> found) {
-    long others = partitions.stream().mapToLong(MachinesStatus::parked).sum();
-    for (ParkedWorkCause cause : mainCausesIn(partitions)) {
-      found.add(problemOf(type, cause).withWork(new Problem.Work(type, cause.id(), cause.count())));
-      others -= cause.count();
+      String type, List<MachinesStatus> partitions, List<Problem> problems) {
+    long unreportedItems = partitions.stream().mapToLong(MachinesStatus::parked).sum();
+    for (ParkedWorkCause cause : selectMainCauses(partitions)) {
+      problems.add(
+          describeCause(type, cause).withWork(new Problem.Work(type, cause.id(), cause.count())));
+      unreportedItems -= cause.count();
     }
-    if (others > 0) {
-      found.add(
+    if (unreportedItems > 0) {
+      problems.add(
           Kind.WORK_PARKED.of(
               "Type '%s' has %s with causes that are not shown here.",
-              type, QuantityFormatter.count(others, "more parked item")));
+              type, QuantityFormatter.count(unreportedItems, "more parked item")));
     }
   }
 
@@ -60,16 +64,16 @@ final class ParkedWorkDiagnosis {
    * Selects the causes to report. The most frequent cause of each command class has priority, so
    * that one class with many different failures cannot crowd out the others.
    */
-  private static List<ParkedWorkCause> mainCausesIn(List<MachinesStatus> partitions) {
+  private static List<ParkedWorkCause> selectMainCauses(List<MachinesStatus> partitions) {
     Map<String, ParkedWorkCause> byId = new TreeMap<>();
     partitions.forEach(
         status ->
             status.parkedCauses().forEach(it -> byId.merge(it.id(), it, ParkedWorkCause::plus)));
     List<ParkedWorkCause> bySize =
         byId.values().stream().sorted(Comparator.comparingLong(it -> -it.count())).toList();
-    Map<String, ParkedWorkCause> largest = new LinkedHashMap<>();
-    bySize.forEach(it -> largest.putIfAbsent(it.command(), it));
-    return Stream.concat(largest.values().stream(), bySize.stream())
+    Map<String, ParkedWorkCause> largestByCommand = new LinkedHashMap<>();
+    bySize.forEach(it -> largestByCommand.putIfAbsent(it.command(), it));
+    return Stream.concat(largestByCommand.values().stream(), bySize.stream())
         .distinct()
         .limit(MAX_CAUSES_PER_TYPE)
         // Sort by name, because sorting by count would move the dashboard's buttons whenever the
@@ -78,7 +82,7 @@ final class ParkedWorkDiagnosis {
         .toList();
   }
 
-  private static Problem problemOf(String type, ParkedWorkCause cause) {
+  private static Problem describeCause(String type, ParkedWorkCause cause) {
     String verb = cause.count() == 1 ? "is" : "are";
     String label = cause.count() == 1 ? "Reason: " : "For example: ";
     if (type.equals(TopicName.JOBS_TYPE)) {
@@ -89,7 +93,7 @@ final class ParkedWorkDiagnosis {
               : Kind.WORK_PARKED.of("%s %s failing.", jobs, verb);
       // Omit the exception's class, which says nothing about the failure. The job's timer throws it
       // only in order to be parked.
-      return problem.withData(
+      return problem.withDetails(
           label + cause.example().replaceFirst("^java.lang.IllegalStateException: ", ""));
     }
     return Kind.WORK_PARKED
@@ -100,6 +104,6 @@ final class ParkedWorkDiagnosis {
             type,
             verb,
             cause.isMixed() ? " for various reasons" : "")
-        .withData(label + cause.example());
+        .withDetails(label + cause.example());
   }
 }

@@ -1,8 +1,8 @@
 package io.tidemark.management.internal.status.diagnosis;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.management.internal.status.Severity;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A current problem of the cluster, such as a full disk, together with advice for the operator. The
@@ -20,13 +20,16 @@ public record Problem(
   /** The parked work of one state machine type that has the same cause. */
   public record Work(String type, String cause, long count) {}
 
-  /** Returns a copy that offers the operator this parked work to retry or discard, or nothing if it is null. */
+  /**
+   * Returns a copy that offers the operator this parked work to retry or discard, or nothing if it
+   * is null.
+   */
   Problem withWork(@Nullable Work parked) {
     return new Problem(kind, severity, summary, text, advice, parked);
   }
 
   /** Adds details that only callers who may read the application's data are allowed to see. */
-  Problem withData(String details) {
+  Problem withDetails(String details) {
     return details.isEmpty()
         ? this
         : new Problem(kind, severity, summary, summary + " " + details, advice, work);
@@ -36,11 +39,13 @@ public record Problem(
    * Returns this problem without its details, because IDs and exception messages may reveal the
    * application's data.
    */
-  Problem withoutData() {
+  Problem withoutApplicationData() {
     boolean hasDetails = text.length() != summary.length();
-if (!hasDetails) { return this; }
-return withData("The details need a login that may read state machines and entities.")
-            .withWork(null);
+    if (!hasDetails) {
+      return this;
+    }
+    return withDetails("The details need a login that may read state machines and entities.")
+        .withWork(null);
   }
 
   /**

@@ -21,20 +21,20 @@ import java.util.List;
 final class ReassignmentDiagnosis {
   private ReassignmentDiagnosis() {}
 
-  static List<Problem> of(ClusterView view) {
-    List<Problem> found = new ArrayList<>();
+  static List<Problem> findProblems(ClusterView view) {
+    List<Problem> problems = new ArrayList<>();
     view.image()
         .nodes()
         .states()
         .forEach(
-            (id, node) -> {
+            (nodeId, node) -> {
               if (node.mode() == NodeState.Mode.DRAINING) {
-                found.add(drainOf(id, view));
+                problems.add(describeDrain(nodeId, view));
               }
             });
     ReassignmentPlan plan = ReassignmentPlanner.plan(view.image());
     if (plan.running() > 0) {
-      found.add(
+      problems.add(
           Kind.REASSIGNMENT_IN_PROGRESS.of(
               "Moving %s. The new replicas still lack %s.",
               QuantityFormatter.count(plan.running(), "partition"),
@@ -43,42 +43,48 @@ final class ReassignmentDiagnosis {
     plan.waiting()
         .forEach(
             (obstacle, count) ->
-                found.add(
+                problems.add(
                     Kind.REASSIGNMENT_WAITING.of(
-                        "%s, because %s.", waits(count), obstacle.text())));
+                        "%s, because %s.", formatWaitingMoves(count), obstacle.text())));
     if (plan.running() == 0
         && !plan.moves().isEmpty()
         && !plan.moves().get(0).purpose().isUrgent()) {
-      found.add(
+      problems.add(
           Kind.REASSIGNMENT_WAITING.of(
               "%s until the same nodes have run for tidemark.healing.rebalance-delay.",
-              waits(plan.moves().size())));
+              formatWaitingMoves(plan.moves().size())));
     }
-    return found;
+    return problems;
   }
 
   /** Formats a number of waiting reassignments, such as "3 moves wait". */
-  private static String waits(int moves) {
+  private static String formatWaitingMoves(int moves) {
     return QuantityFormatter.count(moves, "move") + (moves == 1 ? " waits" : " wait");
   }
 
-  /** Describes how far a node's drain has progressed, and warns if the drained node is still running. */
-  private static Problem drainOf(int id, ClusterView view) {
-    long replicas = ClusterHealth.replicasOn(id, view.image());
-    if (view.mayStop(id)) {
+  /**
+   * Describes how far a node's drain has progressed, and warns if the drained node is still
+   * running.
+   */
+  private static Problem describeDrain(int nodeId, ClusterView view) {
+    long replicas = ClusterHealth.countReplicasOn(nodeId, view.image());
+    if (view.mayStop(nodeId)) {
       // A pod that returns after scaling down is ready and looks healthy, but stays empty.
-      RegisteredBroker broker = view.image().brokers().get(id);
+      RegisteredBroker broker = view.image().brokers().get(nodeId);
       if (broker != null && view.stateOf(broker) == ClusterView.State.UP) {
         return Kind.DRAINED_NODE_RUNS.of(
-            "Node %s is drained, but still runs: it gets no replicas and no vote.", id);
+            "Node %s is drained, but still runs: it gets no replicas and no vote.", nodeId);
       }
-      return Kind.DRAINING.of("Node %s is drained: it has no replicas and no vote.", id);
+      return Kind.DRAINING.of("Node %s is drained: it has no replicas and no vote.", nodeId);
     }
-    if (replicas > 0) { return Kind.DRAINING.of(
-            "Node %s is draining, and still has %s.",
-            id, QuantityFormatter.count(replicas, "replica")); } return Kind.DRAINING.of(
-            "Node %s is draining, and has only its vote left. If all other nodes vote already, add a node or remove this voter.",
-            id);
+    if (replicas > 0) {
+      return Kind.DRAINING.of(
+          "Node %s is draining, and still has %s.",
+          nodeId, QuantityFormatter.count(replicas, "replica"));
+    }
+    return Kind.DRAINING.of(
+        "Node %s is draining, and has only its vote left. If all other nodes vote already, add a node or remove this voter.",
+        nodeId);
   }
 
   /** Returns the total lag of the replicas that reassignments are adding. */

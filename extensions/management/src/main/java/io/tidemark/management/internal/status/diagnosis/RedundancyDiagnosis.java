@@ -27,33 +27,33 @@ import java.util.function.BiPredicate;
  * during an outage.
  */
 final class RedundancyDiagnosis {
-  private static final int MAX_NAMES = 3;
+  private static final int MAX_TOPIC_NAMES = 3;
 
   private final ClusterView view;
   private final MetadataImage image;
-  private final List<Problem> found = new ArrayList<>();
+  private final List<Problem> problems = new ArrayList<>();
 
   private RedundancyDiagnosis(ClusterView view) {
     this.view = view;
     this.image = view.image();
   }
 
-  static List<Problem> of(ClusterView view) {
-    List<Integer> needed =
+  static List<Problem> findProblems(ClusterView view) {
+    List<Integer> neededNodes =
         view.image().brokers().values().stream()
             .map(RegisteredBroker::id)
             .filter(it -> !view.mayStop(it))
             .toList();
-    if (needed.size() == 1 && view.voters().size() == 1) {
+    if (neededNodes.size() == 1 && view.voters().size() == 1) {
       return List.of(
           Kind.SINGLE_NODE.of(
-              "Node %s is alone: no other node has a copy of its data.", needed.get(0)));
+              "Node %s is alone: no other node has a copy of its data.", neededNodes.get(0)));
     }
-    RedundancyDiagnosis cluster = new RedundancyDiagnosis(view);
-    cluster.checkVoters();
-    cluster.checkReplicas();
-    cluster.checkRacks();
-    return cluster.found;
+    RedundancyDiagnosis diagnosis = new RedundancyDiagnosis(view);
+    diagnosis.checkVoters();
+    diagnosis.checkReplicas();
+    diagnosis.checkRacks();
+    return diagnosis.problems;
   }
 
   /**
@@ -69,17 +69,17 @@ final class RedundancyDiagnosis {
             .mapToInt(it -> it.broker().voters().size())
             .filter(it -> it > 0)
             .reduce(view.voters().size(), Math::min);
-    if (voters > 0 && voters < ReplicaCount.SAFE) {
-      found.add(
+    if (voters > 0 && voters < ReplicaCount.MIN_FAULT_TOLERANT) {
+      problems.add(
           Kind.TOO_FEW_VOTERS.of(
               "The controller quorum has %s, and needs %s to survive the loss of one.",
-              QuantityFormatter.count(voters, "voter"), ReplicaCount.SAFE));
+              QuantityFormatter.count(voters, "voter"), ReplicaCount.MIN_FAULT_TOLERANT));
     }
     view.peers()
         .forEach(
             (id, peer) -> {
               if (peer.report() != null && peer.report().hasOutdatedVoters()) {
-                found.add(
+                problems.add(
                     Kind.VOTERS_SETTING_OUTDATED.of(
                         "Node %s names no other active node in tidemark.controller.voters. With an empty directory, it may not find the cluster, or form a new one.",
                         id));
@@ -89,18 +89,18 @@ final class RedundancyDiagnosis {
 
   /** Reports the topics that would lose records or become unavailable if one node failed. */
   private void checkReplicas() {
-    check(
+    reportTopicsAtRisk(
         Kind.TOO_FEW_REPLICAS,
         "The loss of one node would lose records of %s, with only one replica.",
         (topic, id) -> image.requirePartition(id).replicationFactor() == 1);
-    check(
+    reportTopicsAtRisk(
         Kind.TOO_FEW_REPLICAS,
         "The loss of one node would stop writes to %s, where min-insync-replicas needs all replicas.",
         (topic, id) -> {
           int replicas = image.requirePartition(id).replicationFactor();
           return replicas > 1 && topic.config().minIsr(replicas) == replicas;
         });
-    check(
+    reportTopicsAtRisk(
         Kind.NO_STANDBY,
         "The loss of one node would stop requests to %s: fewer than two replicas have loaded the state.",
         this::lacksStandby);
@@ -122,17 +122,20 @@ final class RedundancyDiagnosis {
     }
   }
 
-  /** Reports a rack whose loss would leave the controller quorum without a majority, or a partition below its min ISR. */
+  /**
+   * Reports a rack whose loss would leave the controller quorum without a majority, or a partition
+   * below its min ISR.
+   */
   private void checkRack(String rack, Set<Integer> nodes) {
     long voters = view.voters().stream().filter(it -> nodes.contains(it.id())).count();
     if (voters > 1 && 2 * voters >= view.voters().size()) {
-      found.add(
+      problems.add(
           Kind.CRITICAL_RACK.of(
               "The loss of rack '%s' would stop the cluster, because it has %s of the %s controller voters.",
               rack, voters, view.voters().size()));
       return;
     }
-    topicsWhere(
+    formatTopicsAtRisk(
             (topic, id) -> {
               PartitionState state = image.requirePartition(id);
               List<Integer> replicas = ReplicaAssignment.of(state).original();
@@ -145,7 +148,7 @@ final class RedundancyDiagnosis {
                 Kind.CRITICAL_RACK.of(
                     "The loss of rack '%s' would stop writes to %s, because the other racks have fewer replicas than min-insync-replicas.",
                     rack, topics))
-        .ifPresent(found::add);
+        .ifPresent(problems::add);
   }
 
   /**
@@ -167,14 +170,15 @@ final class RedundancyDiagnosis {
   /**
    * Adds one problem that names the topics with a partition at risk, if there are any.
    *
-   * @param text the problem's summary, with {@code %s} in place of the topics
+   * @param format the problem's summary, with {@code %s} in place of the topics
    */
-  private void check(Kind kind, String text, BiPredicate<TopicImage, PartitionId> isAtRisk) {
-    topicsWhere(isAtRisk).ifPresent(topics -> found.add(kind.of(text, topics)));
+  private void reportTopicsAtRisk(
+      Kind kind, String format, BiPredicate<TopicImage, PartitionId> isAtRisk) {
+    formatTopicsAtRisk(isAtRisk).ifPresent(topics -> problems.add(kind.of(format, topics)));
   }
 
   /** Names the first few topics that have a partition at risk. */
-  private Optional<String> topicsWhere(BiPredicate<TopicImage, PartitionId> isAtRisk) {
+  private Optional<String> formatTopicsAtRisk(BiPredicate<TopicImage, PartitionId> isAtRisk) {
     List<String> names =
         image.topicsByName().values().stream()
             .filter(
@@ -187,7 +191,7 @@ final class RedundancyDiagnosis {
     if (names.isEmpty()) {
       return Optional.empty();
     }
-    int shown = Math.min(MAX_NAMES, names.size());
+    int shown = Math.min(MAX_TOPIC_NAMES, names.size());
     String more = shown < names.size() ? " and %s more".formatted(names.size() - shown) : "";
     return Optional.of(
         (shown == 1 ? "topic " : "topics ") + String.join(", ", names.subList(0, shown)) + more);

@@ -66,10 +66,31 @@ class ClusterStatusReportTest {
 
   private static final PartitionId ORDERS = new PartitionId(new UUID(1, 1), 0);
   private static final PartitionId SHOWS = new PartitionId(new UUID(1, 2), 0);
-  private static final Disk SOUND = new Disk("/data", /* freeBytes= */ 500, /* sizeBytes= */ 1_000, /* full= */ false, /* flushMs= */ 1, /* failure= */ null);
-private static final Disk FULL_DISK = new Disk("/data", /* freeBytes= */ 0, /* sizeBytes= */ 1_000, /* full= */ true, /* flushMs= */ 1, /* failure= */ null);
-private static final Disk FAILED_DISK = new Disk("/data", /* freeBytes= */ 0, /* sizeBytes= */ 0, /* full= */ false, /* flushMs= */ 0, /* failure= */ "is gone");
-  private static final ReplicaStatus WHOLE = replicaEndingAt(ORDERS, 100);
+  private static final Disk HEALTHY_DISK =
+      new Disk(
+          "/data",
+          /* freeBytes= */ 500,
+          /* sizeBytes= */ 1_000,
+          /* full= */ false,
+          /* flushMs= */ 1,
+          /* failure= */ null);
+  private static final Disk FULL_DISK =
+      new Disk(
+          "/data",
+          /* freeBytes= */ 0,
+          /* sizeBytes= */ 1_000,
+          /* full= */ true,
+          /* flushMs= */ 1,
+          /* failure= */ null);
+  private static final Disk FAILED_DISK =
+      new Disk(
+          "/data",
+          /* freeBytes= */ 0,
+          /* sizeBytes= */ 0,
+          /* full= */ false,
+          /* flushMs= */ 0,
+          /* failure= */ "is gone");
+  private static final ReplicaStatus CAUGHT_UP = replicaEndingAt(ORDERS, 100);
 
   private final Map<Integer, NodeObservation> peers = new TreeMap<>();
   private final List<Voter> voters = new ArrayList<>();
@@ -89,7 +110,7 @@ private static final Disk FAILED_DISK = new Disk("/data", /* freeBytes= */ 0, /*
       register(id, uuid, /* rack= */ "");
       apply(new MetadataRecord.BrokerUnfenced(id, image.brokers().get(id).epoch()));
       voters.add(new Voter(id, uuid, "n" + id + ":1"));
-      reports(id, SOUND, WHOLE);
+      reportNode(id, HEALTHY_DISK, CAUGHT_UP);
     }
     apply(new MetadataRecord.TopicCreated("orders", ORDERS.topicId(), Map.of()));
     ledBy(1, /* isr= */ List.of(1, 2, 3));
@@ -104,10 +125,16 @@ private static final Disk FAILED_DISK = new Disk("/data", /* freeBytes= */ 0, /*
         new MetadataRecord.PartitionChanged(
             ORDERS,
             new PartitionState(
-                List.of(1, 2, 3), isr, /* elr= */ List.of(), leader, /* leaderEpoch= */ leader, /* partitionEpoch= */ 0, /* recovering= */ false)));
+                List.of(1, 2, 3),
+                isr,
+                /* elr= */ List.of(),
+                leader,
+                /* leaderEpoch= */ leader,
+                /* partitionEpoch= */ 0,
+                /* recovering= */ false)));
   }
 
-  private void reports(int id, Disk disk, ReplicaStatus replica, Integer... silent) {
+  private void reportNode(int id, Disk disk, ReplicaStatus replica, Integer... silent) {
     BrokerStatus broker = brokerStatus(List.of(replica), /* notices= */ List.of());
     peers.put(
         id,
@@ -136,9 +163,7 @@ private static final Disk FAILED_DISK = new Disk("/data", /* freeBytes= */ 0, /*
 
   @Test
   void an_old_backup_and_an_unfinished_restore_are_problems() {
-    apply(
-        new MetadataRecord.BackupsChanged(
-            lastBackup(/* minutesAgo= */ 20, "no bucket")));
+    apply(new MetadataRecord.BackupsChanged(lastBackup(/* minutesAgo= */ 20, "no bucket")));
     assertOnly(Kind.BACKUP_OVERDUE, "for 20 min: no bucket");
 
     apply(new MetadataRecord.BackupsChanged(lastBackup(/* minutesAgo= */ 1, /* problem= */ "")));
@@ -148,7 +173,7 @@ private static final Disk FAILED_DISK = new Disk("/data", /* freeBytes= */ 0, /*
 
   @Test
   void a_forked_cluster_reports_an_unfinished_restore_with_paused_projections_and_elections() {
-    apply(new MetadataRecord.OriginChanged(RestoreOrigin.NONE.with(RestoreOrder.NONE, true)));
+    apply(new MetadataRecord.OriginChanged(RestoreOrigin.NONE.withOrder(RestoreOrder.NONE, true)));
 
     assertOnly(Kind.RESTORE_UNFINISHED, "projections and elections are paused");
   }
@@ -169,7 +194,7 @@ private static final Disk FAILED_DISK = new Disk("/data", /* freeBytes= */ 0, /*
     UUID uuid = new UUID(0, id);
     register(id, uuid, rack);
     apply(new MetadataRecord.BrokerUnfenced(id, image.brokers().get(id).epoch()));
-    reports(id, SOUND, WHOLE);
+    reportNode(id, HEALTHY_DISK, CAUGHT_UP);
   }
 
   @Test
@@ -195,7 +220,7 @@ private static final Disk FAILED_DISK = new Disk("/data", /* freeBytes= */ 0, /*
 
   @Test
   void a_dead_process_is_shown_as_down_before_the_controller_detects_it() {
-    peers.put(3, NodeObservation.without(Contact.ENDED));
+    peers.put(3, NodeObservation.withoutReport(Contact.EXITED));
     assertOnly(Kind.NODE_DOWN, "2 of 3 left, and needs 2");
     assertEquals("Node 3 is down", status().summary());
   }
@@ -203,56 +228,47 @@ private static final Disk FAILED_DISK = new Disk("/data", /* freeBytes= */ 0, /*
   @Test
   void a_fenced_node_that_does_not_respond_is_reported_as_unreachable() {
     apply(new MetadataRecord.BrokerFenced(3, image.brokers().get(3).epoch(), true));
-    peers.put(3, NodeObservation.without(Contact.SILENT));
+    peers.put(3, NodeObservation.withoutReport(Contact.UNRESPONSIVE));
     assertOnly(Kind.NODE_UNREACHABLE, "there is a network partition");
   }
 
   @Test
   void a_broken_link_between_two_other_nodes_is_shown_only_when_both_report_it() {
-    reports(2, SOUND, WHOLE, 3);
+    reportNode(2, HEALTHY_DISK, CAUGHT_UP, 3);
     assertTrue(status().healthy());
-    reports(3, SOUND, WHOLE, 2);
+    reportNode(3, HEALTHY_DISK, CAUGHT_UP, 2);
     assertOnly(Kind.NODE_UNREACHABLE, "Nodes 2 and 3");
   }
 
   @Test
   void a_replica_outside_the_isr_is_reported_as_lagging_disk_full_disk_failed_or_damaged() {
     ledBy(1, /* isr= */ List.of(1, 2));
-    reports(3, SOUND, replicaEndingAt(ORDERS, 40));
+    reportNode(3, HEALTHY_DISK, replicaEndingAt(ORDERS, 40));
     assertOnly(Kind.FOLLOWER_BEHIND, "60 records behind");
-    reports(3, FULL_DISK, WHOLE);
+    reportNode(3, FULL_DISK, CAUGHT_UP);
     assertOnly(Kind.DISK_FULL, "node 3");
-    reports(3, FAILED_DISK, WHOLE);
+    reportNode(3, FAILED_DISK, CAUGHT_UP);
     assertOnly(Kind.DISK_FAILED, "/data is gone");
-    reports(3, SOUND, failedReplica("I/O error", /* damaged= */ false));
+    reportNode(3, HEALTHY_DISK, failedReplica("I/O error", /* damaged= */ false));
     assertOnly(Kind.DISK_FAILED, "I/O error");
-    reports(3, SOUND, failedReplica("checksum", /* damaged= */ true));
+    reportNode(3, HEALTHY_DISK, failedReplica("checksum", /* damaged= */ true));
     assertOnly(Kind.LOG_DAMAGED, "partition 0 of topic 'orders' on node 3");
   }
 
   @Test
   void a_failed_or_overdue_compaction_is_reported_with_its_reason() {
     var failed = compaction("no space", /* overdueMs= */ 0, /* overdueReason= */ null);
-    reports(
-        3,
-        SOUND,
-        caughtUpReplica( failed, ArchiveStatus.NONE));
+    reportNode(3, HEALTHY_DISK, caughtUpReplica(failed, ArchiveStatus.NONE));
     assertOnly(Kind.COMPACTION_FAILED, "cannot compact partition 0 of topic 'orders': no space");
     var overdue = compaction(/* failure= */ null, MINUTES.toMillis(5), "a transaction is open");
-    reports(
-        3,
-        SOUND,
-        caughtUpReplica( overdue, ArchiveStatus.NONE));
+    reportNode(3, HEALTHY_DISK, caughtUpReplica(overdue, ArchiveStatus.NONE));
     assertOnly(Kind.COMPACTION_OVERDUE, "on node 3 is 5 min overdue: a transaction is open");
   }
 
   @Test
   void a_replica_that_cannot_use_the_object_store_is_a_problem() {
     var missing = new ArchiveStatus(50, "the object /backup/a is missing");
-    reports(
-        3,
-        SOUND,
-        caughtUpReplica( CompactionStatus.NONE, missing));
+    reportNode(3, HEALTHY_DISK, caughtUpReplica(CompactionStatus.NONE, missing));
 
     assertOnly(Kind.OBJECT_STORE_FAILED, "topic 'orders': the object /backup/a is missing");
   }
@@ -260,7 +276,7 @@ private static final Disk FAILED_DISK = new Disk("/data", /* freeBytes= */ 0, /*
   @Test
   void failing_background_work_of_another_node_is_a_problem() {
     failures.add(new BackgroundFailures.Failure("Outbox 'orders'", "no topic"));
-    reports(3, SOUND, WHOLE);
+    reportNode(3, HEALTHY_DISK, CAUGHT_UP);
 
     assertOnly(Kind.BACKGROUND_TASK_FAILED, "Outbox 'orders' fails on node 3. Cause: no topic");
   }
@@ -269,8 +285,15 @@ private static final Disk FAILED_DISK = new Disk("/data", /* freeBytes= */ 0, /*
   void a_projection_shows_its_failing_event_only_to_users_who_may_read_data() {
     String instance = new ProjectionRecordId.Instance("totals", "0-511").describe();
     failures.add(new BackgroundFailures.Failure(instance, "event 7 of Cart|anna"));
-    reports(3, SOUND, WHOLE);
-    ProjectionSummary similarName = new ProjectionSummary("total", /* lag= */ 0, /* lagMs= */ 0, /* paused= */ 0, /* failing= */ 0, /* failure= */ null);
+    reportNode(3, HEALTHY_DISK, CAUGHT_UP);
+    ProjectionSummary similarName =
+        new ProjectionSummary(
+            "total",
+            /* lag= */ 0,
+            /* lagMs= */ 0,
+            /* paused= */ 0,
+            /* failing= */ 0,
+            /* failure= */ null);
     List<ProjectionSummary> projections =
         List.of(
             similarName.withFailuresIn(view()),
@@ -280,24 +303,31 @@ private static final Disk FAILED_DISK = new Disk("/data", /* freeBytes= */ 0, /*
         ClusterStatusReport.of(view(), stalled, new ClusterHistory(), List.of(), projections);
 
     assertEquals(
-        List.of(
-            similarName, totalsProjection(/* failing= */ 1, "event 7 of Cart|anna")),
+        List.of(similarName, totalsProjection(/* failing= */ 1, "event 7 of Cart|anna")),
         status.projections());
     assertEquals(
         List.of(similarName, totalsProjection(/* failing= */ 1, /* failure= */ null)),
-        status.withoutData().projections());
+        status.withoutApplicationData().projections());
   }
 
-  private void assign(Integer... nodes) {
+  private void assignReplicas(Integer... nodes) {
     List<Integer> all = List.of(nodes);
     apply(
         new MetadataRecord.PartitionChanged(
-            ORDERS, new PartitionState(all, all, /* elr= */ List.of(), /* leader= */ 1, /* leaderEpoch= */ 1, /* partitionEpoch= */ 1, /* recovering= */ false)));
+            ORDERS,
+            new PartitionState(
+                all,
+                all,
+                /* elr= */ List.of(),
+                /* leader= */ 1,
+                /* leaderEpoch= */ 1,
+                /* partitionEpoch= */ 1,
+                /* recovering= */ false)));
   }
 
   @Test
   void a_cluster_with_one_storage_node_reports_only_the_single_node_problem() {
-    assign(1);
+    assignReplicas(1);
     voters.subList(1, 3).clear();
     for (int id = 2; id <= 3; id++) {
       apply(new MetadataRecord.NodeChanged(id, NodeState.ACTIVE.with(NodeState.Mode.NO_STORAGE)));
@@ -308,11 +338,11 @@ private static final Disk FAILED_DISK = new Disk("/data", /* freeBytes= */ 0, /*
 
   @Test
   void too_few_replicas_or_voters_to_tolerate_a_node_failure_are_reported() {
-    assign(1);
+    assignReplicas(1);
     assertOnly(Kind.TOO_FEW_REPLICAS, "lose records of topic 'orders'");
-    assign(1, 2);
+    assignReplicas(1, 2);
     assertOnly(Kind.TOO_FEW_REPLICAS, "stop writes to topic 'orders'");
-    assign(1, 2, 3);
+    assignReplicas(1, 2, 3);
     voters.remove(2);
     assertOnly(Kind.TOO_FEW_VOTERS, "has 2 voters");
   }
@@ -320,7 +350,7 @@ private static final Disk FAILED_DISK = new Disk("/data", /* freeBytes= */ 0, /*
   @Test
   void an_outdated_voters_setting_is_reported() {
     hasOutdatedVoters = true;
-    reports(1, SOUND, WHOLE);
+    reportNode(1, HEALTHY_DISK, CAUGHT_UP);
 
     assertEquals(Kind.VOTERS_SETTING_OUTDATED, status().problems().get(0).kind());
   }
@@ -336,40 +366,59 @@ private static final Disk FAILED_DISK = new Disk("/data", /* freeBytes= */ 0, /*
         new MetadataRecord.HostingChanged(
             "__journal", new StateMachineHosts(0, DeclaredRetention.NONE, List.of(host))));
     loaded = Set.of(SHOWS);
-    reports(1, SOUND, WHOLE);
+    reportNode(1, HEALTHY_DISK, CAUGHT_UP);
     assertOnly(Kind.NO_STANDBY, "topic '__journal'");
 
-    reports(3, SOUND, WHOLE);
+    reportNode(3, HEALTHY_DISK, CAUGHT_UP);
     assertTrue(status().healthy());
   }
 
   private ParkedWorkCause parked;
   private MessagesStatus messages = MessagesStatus.NONE;
 
-  private void reportHealthyStandby(int id, boolean leads) { runs(id, leads, /* silentMs= */ 0, /* divergences= */ 0, /* unavailable= */ 0); }
+  private void reportHealthyStandby(int id, boolean leads) {
+    reportStandby(id, leads, /* silentMs= */ 0, /* divergences= */ 0, /* unavailable= */ 0);
+  }
 
-private void reportUnavailableMachine(int id) { runs(id, /* leads= */ false, /* silentMs= */ 0, /* divergences= */ 0, /* unavailable= */ 1); }
+  private void reportUnavailableMachine(int id) {
+    reportStandby(
+        id, /* leads= */ false, /* silentMs= */ 0, /* divergences= */ 0, /* unavailable= */ 1);
+  }
 
-private void reportDivergedMachine(int id) { runs(id, /* leads= */ false, /* silentMs= */ 0, /* divergences= */ 1, /* unavailable= */ 0); }
+  private void reportDivergedMachine(int id) {
+    reportStandby(
+        id, /* leads= */ false, /* silentMs= */ 0, /* divergences= */ 1, /* unavailable= */ 0);
+  }
 
-private void reportBlockedStandby(int id, long silentMs) { runs(id, /* leads= */ false, silentMs, /* divergences= */ 0, /* unavailable= */ 0); }
+  private void reportBlockedStandby(int id, long silentMs) {
+    reportStandby(id, /* leads= */ false, silentMs, /* divergences= */ 0, /* unavailable= */ 0);
+  }
 
-private void runs(int id, boolean leads, long silentMs, int divergences, int unavailable) {
+  private void reportStandby(
+      int id, boolean leads, long silentMs, int divergences, int unavailable) {
     var state =
         new MachinesStatus(
-            "show", /* machines= */ 7, /* inMemory= */ 5, /* timers= */ 2, /* parked= */ parked == null ? 0 : 2, /* oldestParked= */ null,
+            "show",
+            /* machines= */ 7,
+            /* inMemory= */ 5,
+            /* timers= */ 2,
+            /* parked= */ parked == null ? 0 : 2,
+            /* oldestParked= */ null,
             parked == null ? List.of() : List.of(parked),
-            /* commands= */ 0, /* failedCommands= */ 0, /* snapshots= */ 0, divergences,
+            /* commands= */ 0,
+            /* failedCommands= */ 0,
+            /* snapshots= */ 0,
+            divergences,
             unavailable,
             Map.of("hamlet", "no handler"),
             messages,
             ExternalCallsStatus.NONE);
-    reportsShows(
+    reportMachineReplicas(
         id, List.of(new MachineReplicaReport(SHOWS, leads, unavailable == 0, silentMs, state)));
   }
 
-  private void reportsShows(int id, List<MachineReplicaReport> machines) {
-    var replicas = List.of(WHOLE, replicaEndingAt(SHOWS, 9));
+  private void reportMachineReplicas(int id, List<MachineReplicaReport> machines) {
+    var replicas = List.of(CAUGHT_UP, replicaEndingAt(SHOWS, 9));
     var broker = brokerStatus(replicas, /* notices= */ List.of());
     peers.put(
         id,
@@ -377,7 +426,7 @@ private void runs(int id, boolean leads, long silentMs, int divergences, int una
             new NodeReport(
                 600_000,
                 broker,
-                SOUND,
+                HEALTHY_DISK,
                 List.of(),
                 List.of(),
                 machines,
@@ -395,12 +444,25 @@ private void runs(int id, boolean leads, long silentMs, int divergences, int una
     List.of(1, 2, 3).forEach(id -> reportHealthyStandby(id, /* leads= */ id < 3));
     assertTrue(status().healthy());
     assertEquals(
-        List.of(new MachineSummary("show", /* machines= */ 7, /* inMemory= */ 5, /* timers= */ 2, /* pending= */ 0, /* parked= */ 0, /* led= */ 1, /* partitions= */ 1, /* loaded= */ 3, /* replicas= */ 3)), status().machines());
+        List.of(
+            new MachineSummary(
+                "show",
+                /* machines= */ 7,
+                /* inMemory= */ 5,
+                /* timers= */ 2,
+                /* pending= */ 0,
+                /* parked= */ 0,
+                /* led= */ 1,
+                /* partitions= */ 1,
+                /* loaded= */ 3,
+                /* replicas= */ 3)),
+        status().machines());
 
     reportUnavailableMachine(3);
     assertOnly(
         Kind.MACHINE_FAILED, "1 state machine of type 'show'. State machine 'hamlet': no handler");
-    assertThat(status().withoutData().toString()).doesNotMatch("(?s).*(hamlet|no handler).*");
+    assertThat(status().withoutApplicationData().toString())
+        .doesNotMatch("(?s).*(hamlet|no handler).*");
     assertEquals(2, status().machines().get(0).loaded());
     reportDivergedMachine(3);
     assertOnly(Kind.MACHINE_DIVERGED, "On node 3, state machines of type 'show' differed");
@@ -413,13 +475,19 @@ private void runs(int id, boolean leads, long silentMs, int divergences, int una
     assertOnly(
         Kind.WORK_PARKED, "2 timers (Expire) of type 'show' are parked. For example: no handler");
     assertEquals(new Problem.Work("show", "c1", 2), status().problems().get(0).work());
-    assertThat(status().withoutData().toString()).doesNotMatch("(?s).*(hamlet|no handler).*");
+    assertThat(status().withoutApplicationData().toString())
+        .doesNotMatch("(?s).*(hamlet|no handler).*");
     parked = null;
     List.of(1, 2).forEach(id -> reportHealthyStandby(id, /* leads= */ id == 1));
-    messages = new MessagesStatus(/* pending= */ 4, /* parked= */ 0, /* oldestPendingMs= */ 9_000, Map.of("stock", "not started"));
+    messages =
+        new MessagesStatus(
+            /* pending= */ 4,
+            /* parked= */ 0,
+            /* oldestPendingMs= */ 9_000,
+            Map.of("stock", "not started"));
     reportHealthyStandby(3, /* leads= */ true);
     assertOnly(Kind.MESSAGES_WAITING, "messages of type 'show' wait for type 'stock': not started");
-    reportsShows(3, List.of());
+    reportMachineReplicas(3, List.of());
     assertOnly(Kind.MACHINES_NOT_STARTED, "Node 3 has replicas of machine type 'show'");
   }
 
@@ -429,10 +497,10 @@ private void runs(int id, boolean leads, long silentMs, int divergences, int una
     register(4, uuid, /* rack= */ "");
     apply(new MetadataRecord.BrokerUnfenced(4, image.brokers().get(4).epoch()));
     apply(new MetadataRecord.NodeChanged(4, NodeState.ACTIVE.with(NodeState.Mode.DRAINING)));
-    reports(4, SOUND, WHOLE);
+    reportNode(4, HEALTHY_DISK, CAUGHT_UP);
     assertOnly(Kind.DRAINED_NODE_RUNS, "Node 4 is drained, but still runs");
 
-    peers.put(4, NodeObservation.without(Contact.ENDED));
+    peers.put(4, NodeObservation.withoutReport(Contact.EXITED));
     assertTrue(status().healthy(), status().problems()::toString);
   }
 
@@ -457,7 +525,15 @@ private void runs(int id, boolean leads, long silentMs, int divergences, int una
         1,
         NodeObservation.of(
             new NodeReport(
-                600_000, broker, SOUND, List.of(), List.of(), List.of(), skew, List.of(), loaded,
+                600_000,
+                broker,
+                HEALTHY_DISK,
+                List.of(),
+                List.of(),
+                List.of(),
+                skew,
+                List.of(),
+                loaded,
                 false),
             0));
     assertOnly(Kind.CLOCK_SKEW, "node 1 is 5 min ahead");
@@ -484,7 +560,7 @@ private void runs(int id, boolean leads, long silentMs, int divergences, int una
     assertOnly(Kind.GROUP_STALLED, "for 90 s in partition 0 of topic 'orders', at offset 40");
     assertEquals(0, groupAt(41, 100_000).stalledMs());
     groupAt(100, 110_000);
-    reports(1, SOUND, replicaEndingAt(ORDERS, 101));
+    reportNode(1, HEALTHY_DISK, replicaEndingAt(ORDERS, 101));
     assertEquals(0, groupAt(100, 900_000).stalledMs());
   }
 
@@ -522,7 +598,7 @@ private void runs(int id, boolean leads, long silentMs, int divergences, int una
     assertEquals(0, groupAt(90, 180_000).lag());
     unread = GroupLagTracker.Content.RECORDS;
     assertEquals(0, groupAt(90, 270_000).lag());
-    reports(1, SOUND, replicaEndingAt(ORDERS, 101));
+    reportNode(1, HEALTHY_DISK, replicaEndingAt(ORDERS, 101));
     assertEquals(1, groupAt(90, 280_000).lag());
     assertEquals(70_000, groupAt(90, 350_000).stalledMs());
   }
@@ -530,7 +606,7 @@ private void runs(int id, boolean leads, long silentMs, int divergences, int una
   @Test
   void a_node_that_has_just_registered_is_reported_as_fenced_and_not_as_unreachable() {
     register(3, /* incarnation= */ new UUID(7, 7), /* rack= */ "");
-    peers.put(3, NodeObservation.without(Contact.AWAITED));
+    peers.put(3, NodeObservation.withoutReport(Contact.PENDING));
     assertOnly(Kind.NODE_FENCED, "not in service yet");
   }
 
@@ -546,7 +622,7 @@ private void runs(int id, boolean leads, long silentMs, int divergences, int una
             new NodeReport(
                 0,
                 brokerStatus(/* replicas= */ List.of(), notices),
-                SOUND,
+                HEALTHY_DISK,
                 List.of(),
                 List.of(),
                 List.of(),
@@ -562,11 +638,11 @@ private void runs(int id, boolean leads, long silentMs, int divergences, int una
 
   @Test
   void redaction_hides_application_data_regardless_of_punctuation_in_the_problem_text() {
-    Problem problem = Kind.BACKGROUND_TASK_FAILED.of("Job 'a: b. c' fails.").withData("secret");
+    Problem problem = Kind.BACKGROUND_TASK_FAILED.of("Job 'a: b. c' fails.").withDetails("secret");
 
     assertEquals(
         "Job 'a: b. c' fails. The details need a login that may read state machines and entities.",
-        problem.withoutData().text());
+        problem.withoutApplicationData().text());
   }
 
   @Test
@@ -589,7 +665,20 @@ private void runs(int id, boolean leads, long silentMs, int divergences, int una
     var truncation = new ReplicationDetails.Truncation(60_000, "Node 3 truncated offset 7");
     var details = new ReplicationDetails(List.of(), List.of(), List.of(truncation));
     var replica =
-        new ReplicaMessage.Described(ORDERS, /* brokerId= */ 3, /* leader= */ false, /* leaderEpoch= */ 1, /* lastEpoch= */ 1, /* startOffset= */ 0, /* endOffset= */ 100, /* highWatermark= */ 100, /* truncatedRecords= */ 1, /* refusedBatches= */ 0, /* failure= */ null, /* bytes= */ 0, details);
+        new ReplicaMessage.Described(
+            ORDERS,
+            /* brokerId= */ 3,
+            /* leader= */ false,
+            /* leaderEpoch= */ 1,
+            /* lastEpoch= */ 1,
+            /* startOffset= */ 0,
+            /* endOffset= */ 100,
+            /* highWatermark= */ 100,
+            /* truncatedRecords= */ 1,
+            /* refusedBatches= */ 0,
+            /* failure= */ null,
+            /* bytes= */ 0,
+            details);
     var change = new ClusterHistoryEvent(NOW_MS, Severity.WARNING, "Node 3 left the ISR");
 
     PartitionReport report =
@@ -602,19 +691,91 @@ private void runs(int id, boolean leads, long silentMs, int divergences, int una
         .hasSize(21);
   }
 
-private void register(int id, UUID incarnation, String rack) { apply(new MetadataRecord.BrokerRegistered(id, incarnation, /* directoryId= */ new UUID(0, id), "n" + id + ":1", /* livenessPort= */ 0, rack, /* maxMessageBytes= */ 1 << 20, /* kafkaAddress= */ "", /* clientPort= */ 0, /* version= */ "", /* minLevel= */ 0, /* maxLevel= */ 0)); }
+  private void register(int id, UUID incarnation, String rack) {
+    apply(
+        new MetadataRecord.BrokerRegistered(
+            id,
+            incarnation,
+            /* directoryId= */ new UUID(0, id),
+            "n" + id + ":1",
+            /* livenessPort= */ 0,
+            rack,
+            /* maxMessageBytes= */ 1 << 20,
+            /* kafkaAddress= */ "",
+            /* clientPort= */ 0,
+            /* version= */ "",
+            /* minLevel= */ 0,
+            /* maxLevel= */ 0));
+  }
 
-private BrokerStatus brokerStatus(List<ReplicaStatus> replicas, List<BrokerStatus.Notice> notices) { return new BrokerStatus(/* controller= */ 1, voters, replicas, notices, /* truncatedRecords= */ 0, /* maxFollowerLagMs= */ 0); }
+  private BrokerStatus brokerStatus(
+      List<ReplicaStatus> replicas, List<BrokerStatus.Notice> notices) {
+    return new BrokerStatus(
+        /* controller= */ 1,
+        voters,
+        replicas,
+        notices,
+        /* truncatedRecords= */ 0,
+        /* maxFollowerLagMs= */ 0);
+  }
 
-private static ReplicaStatus replicaEndingAt(PartitionId partition, long endOffset) { return new ReplicaStatus(partition, /* startOffset= */ 0, endOffset, /* highWatermark= */ endOffset, /* failure= */ null, /* damaged= */ false); }
+  private static ReplicaStatus replicaEndingAt(PartitionId partition, long endOffset) {
+    return new ReplicaStatus(
+        partition,
+        /* startOffset= */ 0,
+        endOffset,
+        /* highWatermark= */ endOffset,
+        /* failure= */ null,
+        /* damaged= */ false);
+  }
 
-private static ReplicaStatus failedReplica(String failure, boolean damaged) { return new ReplicaStatus(ORDERS, /* startOffset= */ -1, /* endOffset= */ -1, /* highWatermark= */ -1, failure, damaged); }
+  private static ReplicaStatus failedReplica(String failure, boolean damaged) {
+    return new ReplicaStatus(
+        ORDERS,
+        /* startOffset= */ -1,
+        /* endOffset= */ -1,
+        /* highWatermark= */ -1,
+        failure,
+        damaged);
+  }
 
-private static ReplicaStatus caughtUpReplica(CompactionStatus compaction, ArchiveStatus archive) { return new ReplicaStatus(ORDERS, /* startOffset= */ 0, /* endOffset= */ 100, /* highWatermark= */ 100, /* bytes= */ 0, /* failure= */ null, /* damaged= */ false, compaction, /* aheadOfLeader= */ false, archive); }
+  private static ReplicaStatus caughtUpReplica(CompactionStatus compaction, ArchiveStatus archive) {
+    return new ReplicaStatus(
+        ORDERS,
+        /* startOffset= */ 0,
+        /* endOffset= */ 100,
+        /* highWatermark= */ 100,
+        /* bytes= */ 0,
+        /* failure= */ null,
+        /* damaged= */ false,
+        compaction,
+        /* aheadOfLeader= */ false,
+        archive);
+  }
 
-private static CompactionStatus compaction(String failure, long overdueMs, String overdueReason) { return new CompactionStatus(failure, overdueMs, overdueReason, /* passes= */ 0, /* freedBytes= */ 0, /* cleanedBytes= */ 0, /* logBytes= */ 0, /* deadBytes= */ 0); }
+  private static CompactionStatus compaction(String failure, long overdueMs, String overdueReason) {
+    return new CompactionStatus(
+        failure,
+        overdueMs,
+        overdueReason,
+        /* passes= */ 0,
+        /* freedBytes= */ 0,
+        /* cleanedBytes= */ 0,
+        /* logBytes= */ 0,
+        /* deadBytes= */ 0);
+  }
 
-private static BackupStatus lastBackup(int minutesAgo, String problem) { return new BackupStatus(/* sinceMs= */ 1, /* lastCompleteMs= */ NOW_MS - MINUTES.toMillis(minutesAgo), /* overdueMs= */ MINUTES.toMillis(15), /* holdMs= */ 0, problem); }
+  private static BackupStatus lastBackup(int minutesAgo, String problem) {
+    return new BackupStatus(
+        /* sinceMs= */ 1,
+        /* lastCompleteMs= */ NOW_MS - MINUTES.toMillis(minutesAgo),
+        /* overdueMs= */ MINUTES.toMillis(15),
+        /* holdMs= */ 0,
+        problem);
+  }
 
-private static ProjectionSummary totalsProjection(int failing, String failure) { return new ProjectionSummary("totals", /* lag= */ 5, /* lagMs= */ 1_000, /* paused= */ 0, failing, failure); }
+  private static ProjectionSummary totalsProjection(int failing, String failure) {
+    return new ProjectionSummary(
+        "totals", /* lag= */ 5, /* lagMs= */ 1_000, /* paused= */ 0, failing, failure);
+  }
 }

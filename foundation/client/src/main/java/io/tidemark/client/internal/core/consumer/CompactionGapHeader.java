@@ -1,11 +1,11 @@
 package io.tidemark.client.internal.core.consumer;
 
-import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.common.Header;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A record header that tells a consumer of a state machine's topic that compaction has removed

@@ -1,10 +1,10 @@
 package io.tidemark.client.internal.core.consumer;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import org.jspecify.annotations.Nullable;
-import static java.util.Objects.requireNonNull;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.client.internal.core.consumer.GroupMemberEffect.CommitFailed;
 import io.tidemark.client.internal.core.consumer.GroupMemberEffect.Committed;
 import io.tidemark.client.internal.core.consumer.GroupMemberEffect.FindCoordinator;
@@ -32,6 +32,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implements a consumer's side of the group protocol: joining, heartbeats, offset commits and
@@ -48,10 +49,10 @@ import java.util.Set;
  * reads nor commits a partition that it has reported as given up.
  */
 public final class GroupMemberCore {
-  
-  private static final long LONGEST_ANSWER_NANOS = SECONDS.toNanos(2);
+
+  private static final long MAX_REQUEST_TIMEOUT_NANOS = SECONDS.toNanos(2);
   private static final long BACKOFF_NANOS = MILLISECONDS.toNanos(100);
-  private static final long LOOKUP_NANOS = MILLISECONDS.toNanos(200);
+  private static final long COORDINATOR_LOOKUP_INTERVAL_NANOS = MILLISECONDS.toNanos(200);
 
   /**
    * How long the request to leave the group is retried. This outlasts the failover from a
@@ -59,53 +60,58 @@ public final class GroupMemberCore {
    */
   private static final long LEAVE_TIMEOUT_NANOS = SECONDS.toNanos(8);
 
-/** How many times more often heartbeats are sent during a rebalance. */
-private static final int REBALANCE_HEARTBEAT_SPEEDUP = 5;
+  /** How many times more often heartbeats are sent during a rebalance. */
+  private static final int REBALANCE_HEARTBEAT_SPEEDUP = 5;
 
   /** The state of a partition that this member owns, from its assignment until its release. */
-  private static final class Reading {
+  private static final class Ownership {
     private boolean revoked;
-    private long releaseAt = NEVER;
+    private long releaseDeadline = NEVER;
 
     /**
      * The position after the last emitted record; null while reading, or when no commit must be
      * awaited.
      */
-    private @Nullable CommittedOffset end;
+    private @Nullable CommittedOffset finalPosition;
 
     private boolean stopped;
   }
 
   private final GroupMemberSettings settings;
-  private final Map<PartitionId, Reading> held = new LinkedHashMap<>();
+  private final Map<PartitionId, Ownership> owned = new LinkedHashMap<>();
   private final PendingCommits commits = new PendingCommits();
-  private int coordinator = -1;
+  private int coordinatorId = -1;
   private int coordinatorEpoch = -1;
-  private long lookupAt;
+  private long nextLookupAt;
   private int generation = Heartbeat.JOIN;
-  private long version;
-  private final RequestIdGenerator ids = new RequestIdGenerator(1);
-  private final RetryState heartbeat = new RetryState(ids);
-  private final RetryState committing = new RetryState(ids);
-  private final RetryState leaveRequest = new RetryState(ids);
+  private long assignmentVersion;
+  private final RequestIdGenerator requestIds = new RequestIdGenerator(1);
+  private final RetryState heartbeat = new RetryState(requestIds);
+  private final RetryState commitRetry = new RetryState(requestIds);
+  private final RetryState leaveRequest = new RetryState(requestIds);
 
   /** The last commit request that was sent, kept in order to resend it after a timeout. */
-  private @Nullable CommitOffsets commit;
+  private @Nullable CommitOffsets lastCommitRequest;
 
   private long commitSequence;
 
   /** The error of the last commit; empty after a success. */
-  private String lastRefusal = "";
+  private String lastCommitError = "";
 
   private boolean transactional;
   private boolean leaving;
-  /** The deadline of the current step of leaving: first for the last commits, and then for the leave request. */
-  private long leaveAt = NEVER;
-  private boolean left;
-  private long drainsEndAt = NEVER;
+
+  /**
+   * The deadline of the current step of leaving: first for the last commits, and then for the leave
+   * request.
+   */
+  private long leaveDeadline = NEVER;
+
+  private boolean hasLeft;
+  private long drainDeadline = NEVER;
 
   /** Since when a request has been waiting without any response from the coordinator. */
-  private long waitsSince = NEVER;
+  private long awaitingResponseSince = NEVER;
 
   public GroupMemberCore(GroupMemberSettings settings) {
     this.settings = settings;
@@ -121,16 +127,23 @@ private static final int REBALANCE_HEARTBEAT_SPEEDUP = 5;
     return member;
   }
 
-  /** Returns a commit request without offsets, with which a transaction identifies this member to the coordinator. */
+  /**
+   * Returns a commit request without offsets, with which a transaction identifies this member to
+   * the coordinator.
+   */
   public CommitOffsets membership() {
     return new CommitOffsets(
-        settings.groupId(), settings.memberId(), generation, version, 0, List.of());
+        settings.groupId(), settings.memberId(), generation, assignmentVersion, 0, List.of());
   }
 
-  /** Records offsets that a transaction has committed, which may allow revoked partitions to be released. */
-  public List<GroupMemberEffect> committedByTransaction(List<CommittedOffset> offsets, long now) {
-    offsets.forEach(commits::committedByTransaction);
-    return timePassed(now);
+  /**
+   * Records offsets that a transaction has committed, which may allow revoked partitions to be
+   * released.
+   */
+  public List<GroupMemberEffect> handleTransactionCommitted(
+      List<CommittedOffset> offsets, long now) {
+    offsets.forEach(commits::recordTransactionCommit);
+    return handleTimePassed(now);
   }
 
   /**
@@ -142,78 +155,85 @@ private static final int REBALANCE_HEARTBEAT_SPEEDUP = 5;
   }
 
   /** Returns the partitions that are assigned to this member and are not being revoked. */
-  public Set<PartitionId> reading() {
-    Set<PartitionId> all = new HashSet<>();
-    held.forEach(
-        (partition, reading) -> {
-          if (!reading.revoked) {
-            all.add(partition);
+  public Set<PartitionId> activePartitions() {
+    Set<PartitionId> active = new HashSet<>();
+    owned.forEach(
+        (partition, ownership) -> {
+          if (!ownership.revoked) {
+            active.add(partition);
           }
         });
-    return all;
+    return active;
   }
 
   /**
-   * Handles the result of a coordinator lookup. If the leader epoch is newer than the known one, the outstanding requests are sent again to that coordinator.
+   * Handles the result of a coordinator lookup. If the leader epoch is newer than the known one,
+   * the outstanding requests are sent again to that coordinator.
    *
    * @param broker the leader of the group's partition in the internal topic, or −1 if it has none
    * @param leaderEpoch that partition's leader epoch
    */
-  public List<GroupMemberEffect> coordinatorFound(int broker, int leaderEpoch, long now) {
-    List<GroupMemberEffect> out = new ArrayList<>();
+  public List<GroupMemberEffect> handleCoordinatorFound(int broker, int leaderEpoch, long now) {
+    List<GroupMemberEffect> effects = new ArrayList<>();
     if (leaderEpoch > coordinatorEpoch) {
-      coordinator = broker;
+      coordinatorId = broker;
       coordinatorEpoch = leaderEpoch;
-      heartbeat.end(now);
-      if (committing.isOpen()) {
-        requeueCommit(out);
+      heartbeat.complete(now);
+      if (commitRetry.isOpen()) {
+        requeueCommit(effects);
       }
-      committing.retryAt(now);
+      commitRetry.retryAt(now);
       leaveRequest.retryAt(now);
     }
-    return step(now, out);
+    return runDueActions(now, effects);
   }
 
-  public List<GroupMemberEffect> timePassed(long now) {
-    return step(now, new ArrayList<>());
-  }
-
-  /** Registers a manually assigned partition, so that {@link #leave} also waits for its last commit. */
-  public void assignManually(PartitionId partition) {
-    held.putIfAbsent(partition, new Reading());
+  public List<GroupMemberEffect> handleTimePassed(long now) {
+    return runDueActions(now, new ArrayList<>());
   }
 
   /**
-   * Records that the consumer has stopped reading a revoked partition. The partition is released when {@code end} has been committed, or after the drain timeout.
-   *
-   * @param end the position after the last emitted record; null when no commit must be awaited
+   * Registers a manually assigned partition, so that {@link #leave} also waits for its last commit.
    */
-  public List<GroupMemberEffect> stopped(PartitionId partition, @Nullable CommittedOffset end, long now) {
-    Reading reading = held.get(partition);
-    if (reading != null) {
-      reading.stopped = true;
-      reading.end = end;
-    }
-    return step(now, new ArrayList<>());
+  public void assignManually(PartitionId partition) {
+    owned.putIfAbsent(partition, new Ownership());
   }
 
   /**
-   * Queues offsets for the next commit request. Offsets of partitions that the member no longer owns are dropped, because the new owners read those records again.
+   * Records that the consumer has stopped reading a revoked partition. The partition is released
+   * when {@code finalPosition} has been committed, or after the drain timeout.
+   *
+   * @param finalPosition the position after the last emitted record; null when no commit must be
+   *     awaited
+   */
+  public List<GroupMemberEffect> handlePartitionStopped(
+      PartitionId partition, @Nullable CommittedOffset finalPosition, long now) {
+    Ownership ownership = owned.get(partition);
+    if (ownership != null) {
+      ownership.stopped = true;
+      ownership.finalPosition = finalPosition;
+    }
+    return runDueActions(now, new ArrayList<>());
+  }
+
+  /**
+   * Queues offsets for the next commit request. Offsets of partitions that the member no longer
+   * owns are dropped, because the new owners read those records again.
    *
    * @param token identifies the caller in the resulting {@link Committed} or {@link CommitFailed}
    */
   public List<GroupMemberEffect> commit(long token, List<CommittedOffset> offsets, long now) {
-    List<GroupMemberEffect> out = new ArrayList<>();
-    List<CommittedOffset> own = new ArrayList<>();
+    List<GroupMemberEffect> effects = new ArrayList<>();
+    List<CommittedOffset> ownedOffsets = new ArrayList<>();
     for (CommittedOffset offset : offsets) {
-      if (settings.isAlone() || held.containsKey(offset.partition())) {
-        own.add(offset);
+      if (settings.isStandalone() || owned.containsKey(offset.partition())) {
+        ownedOffsets.add(offset);
       }
     }
-    if (!commits.add(token, own, now + MILLISECONDS.toNanos(settings.commitTimeoutMs()))) {
-      out.add(new Committed(token));
+    if (!commits.add(token, ownedOffsets, now + MILLISECONDS.toNanos(settings.commitTimeoutMs()))) {
+      effects.add(new Committed(token));
     }
-    return step(now, out);
+    return runDueActions(now, effects);
   }
 
   /**
@@ -224,366 +244,412 @@ private static final int REBALANCE_HEARTBEAT_SPEEDUP = 5;
     commits.forget(partition);
   }
 
-  /** Sets a deadline after which revoked partitions stop waiting for commits, even if their drain timeout has not expired. */
-  public void endDrainsAt(long time) {
-    drainsEndAt = time;
+  /**
+   * Sets a deadline after which revoked partitions stop waiting for commits, even if their drain
+   * timeout has not expired.
+   */
+  public void setDrainDeadline(long deadlineNanos) {
+    drainDeadline = deadlineNanos;
   }
 
   /** Revokes all partitions and then leaves the group. */
   public List<GroupMemberEffect> leave(long now) {
-    List<GroupMemberEffect> out = new ArrayList<>();
+    List<GroupMemberEffect> effects = new ArrayList<>();
     if (!leaving) {
       leaving = true;
-      leaveAt = now + MILLISECONDS.toNanos(settings.drainTimeoutMs());
-      held.forEach((partition, reading) -> revoke(partition, reading, now, out));
+      leaveDeadline = now + MILLISECONDS.toNanos(settings.drainTimeoutMs());
+      owned.forEach((partition, ownership) -> revoke(partition, ownership, now, effects));
     }
-    return step(now, out);
+    return runDueActions(now, effects);
   }
 
   private void revoke(
-      PartitionId partition, Reading reading, long now, List<GroupMemberEffect> out) {
-    if (!reading.revoked) {
-      reading.revoked = true;
-      reading.releaseAt = now + MILLISECONDS.toNanos(settings.drainTimeoutMs());
-      out.add(new Revoke(partition));
+      PartitionId partition, Ownership ownership, long now, List<GroupMemberEffect> effects) {
+    if (!ownership.revoked) {
+      ownership.revoked = true;
+      ownership.releaseDeadline = now + MILLISECONDS.toNanos(settings.drainTimeoutMs());
+      effects.add(new Revoke(partition));
     }
   }
 
-  /** Handles the coordinator's response to a heartbeat, a commit or a leave request. The content of a response to a superseded request is ignored. */
-  public List<GroupMemberEffect> answered(long requestId, GroupResponse response, long now) {
-    List<GroupMemberEffect> out = new ArrayList<>();
-    if (left) {
-      return out;
+  /**
+   * Handles the coordinator's response to a heartbeat, a commit or a leave request. The content of
+   * a response to a superseded request is ignored.
+   */
+  public List<GroupMemberEffect> handleResponse(long requestId, GroupResponse response, long now) {
+    List<GroupMemberEffect> effects = new ArrayList<>();
+    if (hasLeft) {
+      return effects;
     }
-    waitsSince = NEVER;
-    if (heartbeat.awaits(requestId)) {
-      heartbeat.end(now);
-      heartbeatAnswered(response, now, out);
-    } else if (committing.awaits(requestId)) {
-      committing.end(committing.dueAt());
-      commitAnswered(response, now, out);
-    } else if (leaveRequest.awaits(requestId) && response.error().isRetriable()) {
+    awaitingResponseSince = NEVER;
+    if (heartbeat.awaitsResponse(requestId)) {
+      heartbeat.complete(now);
+      handleHeartbeatResponse(response, now, effects);
+    } else if (commitRetry.awaitsResponse(requestId)) {
+      commitRetry.complete(commitRetry.nextSendAt());
+      handleCommitResponse(response, now, effects);
+    } else if (leaveRequest.awaitsResponse(requestId) && response.error().isRetriable()) {
       leaveRequest.retryAt(now + BACKOFF_NANOS);
-    } else if (leaveRequest.awaits(requestId)) {
-      left(out);
+    } else if (leaveRequest.awaitsResponse(requestId)) {
+      completeLeave(effects);
     }
-    return step(now, out);
+    return runDueActions(now, effects);
   }
 
-  private void heartbeatAnswered(GroupResponse response, long now, List<GroupMemberEffect> out) {
+  private void handleHeartbeatResponse(
+      GroupResponse response, long now, List<GroupMemberEffect> effects) {
     if (response instanceof Assigned assigned) {
       if (assigned.generation() < generation) {
         // The response comes from an old coordinator that does not know about its successor yet.
-        retry(ErrorCode.NOT_COORDINATOR, now, out);
+        backOff(ErrorCode.NOT_COORDINATOR, now, effects);
         return;
       }
       generation = assigned.generation();
-      boolean isStable = assigned.settled() && held.values().stream().noneMatch(it -> it.revoked);
-int pace = isStable ? 1 : REBALANCE_HEARTBEAT_SPEEDUP;
-      heartbeat.retryAt(now + MILLISECONDS.toNanos(settings.heartbeatIntervalMs()) / pace);
-      if (assigned.partitions() != null && assigned.version() > version) {
-        version = assigned.version();
-        take(assigned.partitions(), now, out);
+      boolean isStable = assigned.settled() && owned.values().stream().noneMatch(it -> it.revoked);
+      int speedup = isStable ? 1 : REBALANCE_HEARTBEAT_SPEEDUP;
+      heartbeat.retryAt(now + MILLISECONDS.toNanos(settings.heartbeatIntervalMs()) / speedup);
+      if (assigned.partitions() != null && assigned.version() > assignmentVersion) {
+        assignmentVersion = assigned.version();
+        applyAssignment(assigned.partitions(), now, effects);
       }
       return;
     }
-    refused((Failed) response, now, out);
+    handleRejection((Failed) response, now, effects);
   }
 
-  /** Starts the newly assigned partitions, revokes those that the assignment no longer lists, and schedules an immediate heartbeat to acknowledge the assignment. */
-  private void take(List<AssignedPartition> partitions, long now, List<GroupMemberEffect> out) {
+  /**
+   * Starts the newly assigned partitions, revokes those that the assignment no longer lists, and
+   * schedules an immediate heartbeat to acknowledge the assignment.
+   */
+  private void applyAssignment(
+      List<AssignedPartition> partitions, long now, List<GroupMemberEffect> effects) {
     Set<PartitionId> targetPartitions = new HashSet<>();
-    for (AssignedPartition each : partitions) {
-      targetPartitions.add(each.partition());
-      if (!held.containsKey(each.partition()) && !leaving) {
-        held.put(each.partition(), new Reading());
-        commits.begin(new CommittedOffset(each.partition(), each.offset(), each.leaderEpoch()));
-        out.add(new Start(commits.startOf(each)));
+    for (AssignedPartition assigned : partitions) {
+      targetPartitions.add(assigned.partition());
+      if (!owned.containsKey(assigned.partition()) && !leaving) {
+        owned.put(assigned.partition(), new Ownership());
+        commits.setInitialOffset(
+            new CommittedOffset(assigned.partition(), assigned.offset(), assigned.leaderEpoch()));
+        effects.add(new Start(commits.withStartOffset(assigned)));
       }
     }
-    held.forEach(
-        (partition, reading) -> {
+    owned.forEach(
+        (partition, ownership) -> {
           if (!targetPartitions.contains(partition)) {
-            revoke(partition, reading, now, out);
+            revoke(partition, ownership, now, effects);
           }
         });
     heartbeat.retryAt(now);
   }
 
-  /** Handles a rejected heartbeat or commit. Depending on the error, the member joins the group again, retries, or fails permanently. */
-  private void refused(Failed failure, long now, List<GroupMemberEffect> out) {
+  /**
+   * Handles a rejected heartbeat or commit. Depending on the error, the member joins the group
+   * again, retries, or fails permanently.
+   */
+  private void handleRejection(Failed failure, long now, List<GroupMemberEffect> effects) {
     if (failure.error() == ErrorCode.UNKNOWN_MEMBER_ID && !transactional) {
-      loseAll(out);
+      loseAllPartitions(effects);
     } else if (failure.error().isRetriable()) {
-      retry(failure.error(), now, out);
+      backOff(failure.error(), now, effects);
     } else {
-      failCommits(commits.refused(), failure, out);
-      loseAll(out);
-      out.add(new Rejected(failure.error(), failure.message()));
-      left(out);
+      failCommits(commits.discardAll(), failure, effects);
+      loseAllPartitions(effects);
+      effects.add(new Rejected(failure.error(), failure.message()));
+      completeLeave(effects);
     }
   }
 
-  /** Delays the next heartbeat and commit after a retriable error, and looks up the coordinator if it has moved. */
-  private void retry(ErrorCode error, long now, List<GroupMemberEffect> out) {
+  /**
+   * Delays the next heartbeat and commit after a retriable error, and looks up the coordinator if
+   * it has moved.
+   */
+  private void backOff(ErrorCode error, long now, List<GroupMemberEffect> effects) {
     if (!heartbeat.isOpen()) {
       heartbeat.retryAt(now + BACKOFF_NANOS);
     }
-    if (!committing.isOpen()) {
-      committing.retryAt(now + BACKOFF_NANOS);
+    if (!commitRetry.isOpen()) {
+      commitRetry.retryAt(now + BACKOFF_NANOS);
     }
     if (error == ErrorCode.NOT_COORDINATOR) {
-      lookUp(now, out);
+      maybeFindCoordinator(now, effects);
     }
   }
 
   /** Stops reading all partitions immediately, because other members may already have them. */
-  private void loseAll(List<GroupMemberEffect> out) {
-    held.keySet().forEach(partition -> out.add(new Lost(partition)));
-    held.clear();
+  private void loseAllPartitions(List<GroupMemberEffect> effects) {
+    owned.keySet().forEach(partition -> effects.add(new Lost(partition)));
+    owned.clear();
     generation = Heartbeat.JOIN;
-    version = 0;
-    heartbeat.end(0);
-    requeueCommit(out);
+    assignmentVersion = 0;
+    heartbeat.complete(0);
+    requeueCommit(effects);
   }
 
   /**
    * Prepares to repeat the commit in progress, without partitions that the member no longer has.
    */
-  private void requeueCommit(List<GroupMemberEffect> out) {
-    committing.end(committing.dueAt());
-    commits.notCommitted();
-    dropUnassigned(out);
-  }
-
-  /** Discards the pending offsets of partitions that the member no longer owns. If no queued offsets remain, their callers are told of success. */
-  private void dropUnassigned(List<GroupMemberEffect> out) {
-    if (!settings.isAlone()) {
-      commits
-          .drop(partition -> !held.containsKey(partition))
-          .forEach(token -> out.add(new Committed(token)));
-    }
-  }
-
-  private void commitAnswered(GroupResponse response, long now, List<GroupMemberEffect> out) {
-    lastRefusal = response instanceof Failed failure ? failure.message() : "";
-    if (response.error() == ErrorCode.NONE) {
-      committing.retryAt(now);
-      commits.committed().forEach(token -> out.add(new Committed(token)));
-      return;
-    }
-    requeueCommit(out);
-    if (response.error() == ErrorCode.ILLEGAL_GENERATION) {
-      committing.retryAt(now + BACKOFF_NANOS);
-      if (!heartbeat.isOpen()) {
-        heartbeat.retryAt(now);
-      }
-    } else if (response.error() == ErrorCode.UNKNOWN_MEMBER_ID && settings.isAlone()) {
-      failCommits(commits.refused(), (Failed) response, out);
-    } else {
-      refused((Failed) response, now, out);
-    }
-  }
-
-  private static void failCommits(List<Long> tokens, Failed failure, List<GroupMemberEffect> out) {
-    tokens.forEach(token -> out.add(new CommitFailed(token, failure.error(), failure.message())));
-  }
-
-  /** Runs all actions that are due, in the order in which they depend on each other. */
-  private List<GroupMemberEffect> step(long now, List<GroupMemberEffect> out) {
-    if (left) {
-      return out;
-    }
-    failCommits(
-        commits.overdue(now),
-        new Failed(
-            ErrorCode.REQUEST_TIMED_OUT,
-            "the group's coordinator did not accept the commit within %s ms: %s"
-                .formatted(settings.commitTimeoutMs(), lastFailure())),
-        out);
-    expireUnanswered(now, out);
-    release(now, out);
-    if (coordinator < 0) {
-      lookUp(now, out);
-    }
-    sendCommit(now, out);
-    sendHeartbeat(now, out);
-    sendLeave(now, out);
-    watchCoordinator(now, out);
-    return out;
+  private void requeueCommit(List<GroupMemberEffect> effects) {
+    commitRetry.complete(commitRetry.nextSendAt());
+    commits.requeueInFlight();
+    dropUnownedOffsets(effects);
   }
 
   /**
-   * Looks up the coordinator again while a request awaits its response, because a crashed coordinator is
-   * replaced long before the request times out.
+   * Discards the pending offsets of partitions that the member no longer owns. If no queued offsets
+   * remain, their callers are told of success.
    */
-  private void watchCoordinator(long now, List<GroupMemberEffect> out) {
-    boolean waits = !left && (heartbeat.isOpen() || committing.isOpen() || leaveRequest.isOpen());
-    waitsSince = waits ? Math.min(waitsSince, now) : NEVER;
-    if (waits && now - waitsSince >= LOOKUP_NANOS) {
-      lookUp(now, out);
+  private void dropUnownedOffsets(List<GroupMemberEffect> effects) {
+    if (!settings.isStandalone()) {
+      commits
+          .drop(partition -> !owned.containsKey(partition))
+          .forEach(token -> effects.add(new Committed(token)));
     }
   }
 
-  private String lastFailure() {
-    if (coordinator < 0) {
+  private void handleCommitResponse(
+      GroupResponse response, long now, List<GroupMemberEffect> effects) {
+    lastCommitError = response instanceof Failed failure ? failure.message() : "";
+    if (response.error() == ErrorCode.NONE) {
+      commitRetry.retryAt(now);
+      commits.completeRequest().forEach(token -> effects.add(new Committed(token)));
+      return;
+    }
+    requeueCommit(effects);
+    if (response.error() == ErrorCode.ILLEGAL_GENERATION) {
+      commitRetry.retryAt(now + BACKOFF_NANOS);
+      if (!heartbeat.isOpen()) {
+        heartbeat.retryAt(now);
+      }
+    } else if (response.error() == ErrorCode.UNKNOWN_MEMBER_ID && settings.isStandalone()) {
+      failCommits(commits.discardAll(), (Failed) response, effects);
+    } else {
+      handleRejection((Failed) response, now, effects);
+    }
+  }
+
+  private static void failCommits(
+      List<Long> tokens, Failed failure, List<GroupMemberEffect> effects) {
+    tokens.forEach(
+        token -> effects.add(new CommitFailed(token, failure.error(), failure.message())));
+  }
+
+  /** Runs all actions that are due, in the order in which they depend on each other. */
+  private List<GroupMemberEffect> runDueActions(long now, List<GroupMemberEffect> effects) {
+    if (hasLeft) {
+      return effects;
+    }
+    failCommits(
+        commits.removeExpiredCallers(now),
+        new Failed(
+            ErrorCode.REQUEST_TIMED_OUT,
+            "the group's coordinator did not accept the commit within %s ms: %s"
+                .formatted(settings.commitTimeoutMs(), describeLastFailure())),
+        effects);
+    handleRequestTimeouts(now, effects);
+    releaseDrainedPartitions(now, effects);
+    if (coordinatorId < 0) {
+      maybeFindCoordinator(now, effects);
+    }
+    maybeSendCommit(now, effects);
+    maybeSendHeartbeat(now, effects);
+    maybeSendLeave(now, effects);
+    checkForNewCoordinator(now, effects);
+    return effects;
+  }
+
+  /**
+   * Looks up the coordinator again while a request awaits its response, because a crashed
+   * coordinator is replaced long before the request times out.
+   */
+  private void checkForNewCoordinator(long now, List<GroupMemberEffect> effects) {
+    boolean isAwaitingResponse =
+        !hasLeft && (heartbeat.isOpen() || commitRetry.isOpen() || leaveRequest.isOpen());
+    awaitingResponseSince = isAwaitingResponse ? Math.min(awaitingResponseSince, now) : NEVER;
+    if (isAwaitingResponse && now - awaitingResponseSince >= COORDINATOR_LOOKUP_INTERVAL_NANOS) {
+      maybeFindCoordinator(now, effects);
+    }
+  }
+
+  private String describeLastFailure() {
+    if (coordinatorId < 0) {
       return "no coordinator found; check that the brokers run and can be reached";
     }
-    return lastRefusal.isEmpty()
-        ? "broker %s does not answer".formatted(coordinator)
-        : "broker %s answered: %s".formatted(coordinator, lastRefusal);
+    return lastCommitError.isEmpty()
+        ? "broker %s does not answer".formatted(coordinatorId)
+        : "broker %s answered: %s".formatted(coordinatorId, lastCommitError);
   }
 
-  /** Retries a commit that has timed out, and looks up the coordinator after a commit or heartbeat has timed out. */
-  private void expireUnanswered(long now, List<GroupMemberEffect> out) {
-    boolean unanswered = heartbeat.isLate(now);
-    if (committing.isLate(now)) {
-      CommitOffsets request = requireNonNull(commit, "only a commit that was sent can time out");
-if (commits.isInFlight(request.offsets())) { out.add(new Send(committing.send(now + requestTimeoutNanos()), coordinator, request));
+  /**
+   * Retries a commit that has timed out, and looks up the coordinator after a commit or heartbeat
+   * has timed out.
+   */
+  private void handleRequestTimeouts(long now, List<GroupMemberEffect> effects) {
+    boolean hasTimedOut = heartbeat.isRetryDue(now);
+    if (commitRetry.isRetryDue(now)) {
+      CommitOffsets request =
+          requireNonNull(lastCommitRequest, "only a commit that was sent can time out");
+      if (commits.areAllInFlight(request.offsets())) {
+        effects.add(
+            new Send(
+                commitRetry.beginAttempt(now + requestTimeoutNanos()), coordinatorId, request));
       } else {
-        requeueCommit(out);
+        requeueCommit(effects);
       }
-      unanswered = true;
+      hasTimedOut = true;
     }
-    if (unanswered) {
-      lookUp(now, out);
+    if (hasTimedOut) {
+      maybeFindCoordinator(now, effects);
     }
   }
 
-  /** Gives up the stopped partitions whose emitted records are committed, or whose drain timeout has expired. */
-  private void release(long now, List<GroupMemberEffect> out) {
-    Set<PartitionId> free = new HashSet<>();
-    held.forEach(
-        (partition, reading) -> {
-          if (reading.stopped
-              && (isDrained(reading) || now >= Math.min(reading.releaseAt, drainsEndAt))) {
-            free.add(partition);
+  /**
+   * Gives up the stopped partitions whose emitted records are committed, or whose drain timeout has
+   * expired.
+   */
+  private void releaseDrainedPartitions(long now, List<GroupMemberEffect> effects) {
+    Set<PartitionId> releasable = new HashSet<>();
+    owned.forEach(
+        (partition, ownership) -> {
+          if (ownership.stopped
+              && (isDrained(ownership)
+                  || now >= Math.min(ownership.releaseDeadline, drainDeadline))) {
+            releasable.add(partition);
           }
         });
     // If a partition with uncommitted records were assigned to this transactional member again, the
     // member would process them twice. It therefore leaves the group, and releases all its
     // partitions at once.
-    boolean undrained = transactional && !free.stream().map(held::get).allMatch(this::isDrained);
-    boolean waitsForOtherPartitions = transactional && leaving && free.size() < held.size();
-if (undrained && !leaving) {
+    boolean hasUncommittedRecords =
+        transactional && !releasable.stream().map(owned::get).allMatch(this::isDrained);
+    boolean waitsForOtherPartitions = transactional && leaving && releasable.size() < owned.size();
+    if (hasUncommittedRecords && !leaving) {
       String reason =
           "no transaction committed the last records of a revoked partition within the drain timeout";
-      out.add(new Rejected(ErrorCode.REQUEST_TIMED_OUT, reason));
-      out.addAll(leave(now));
-    } else if (!free.isEmpty() && !waitsForOtherPartitions) {
-      held.keySet().removeAll(free);
-      dropUnassigned(out);
+      effects.add(new Rejected(ErrorCode.REQUEST_TIMED_OUT, reason));
+      effects.addAll(leave(now));
+    } else if (!releasable.isEmpty() && !waitsForOtherPartitions) {
+      owned.keySet().removeAll(releasable);
+      dropUnownedOffsets(effects);
       if (!heartbeat.isOpen()) {
         heartbeat.retryAt(now);
       }
     }
   }
 
-  /** Returns whether a stopped partition has no emitted records whose commit must still be awaited. */
-  private boolean isDrained(Reading reading) {
-    return reading.end == null || commits.isCommitted(reading.end);
+  /**
+   * Returns whether a stopped partition has no emitted records whose commit must still be awaited.
+   */
+  private boolean isDrained(Ownership ownership) {
+    return ownership.finalPosition == null || commits.isCommitted(ownership.finalPosition);
   }
 
   /**
    * Returns a request timeout that is short enough for the session to survive one lost heartbeat.
    */
   private long requestTimeoutNanos() {
-    return Math.min(LONGEST_ANSWER_NANOS, MILLISECONDS.toNanos(settings.sessionTimeoutMs()) / 3);
+    return Math.min(
+        MAX_REQUEST_TIMEOUT_NANOS, MILLISECONDS.toNanos(settings.sessionTimeoutMs()) / 3);
   }
 
-  private void lookUp(long now, List<GroupMemberEffect> out) {
-    if (now >= lookupAt) {
-      lookupAt = now + LOOKUP_NANOS;
-      out.add(new FindCoordinator());
+  private void maybeFindCoordinator(long now, List<GroupMemberEffect> effects) {
+    if (now >= nextLookupAt) {
+      nextLookupAt = now + COORDINATOR_LOOKUP_INTERVAL_NANOS;
+      effects.add(new FindCoordinator());
     }
   }
 
-  private void sendCommit(long now, List<GroupMemberEffect> out) {
-    boolean mayCommit = settings.isAlone() || generation != Heartbeat.JOIN;
+  private void maybeSendCommit(long now, List<GroupMemberEffect> effects) {
+    boolean mayCommit = settings.isStandalone() || generation != Heartbeat.JOIN;
     if (mayCommit
-        && coordinator >= 0
-        && !committing.isOpen()
-        && commits.hasNext()
-        && committing.isDue(now)) {
-      commit =
+        && coordinatorId >= 0
+        && !commitRetry.isOpen()
+        && commits.hasQueuedOffsets()
+        && commitRetry.isDue(now)) {
+      lastCommitRequest =
           new CommitOffsets(
               settings.groupId(),
               settings.memberId(),
               generation,
-              version,
+              assignmentVersion,
               ++commitSequence,
-              commits.send());
-      out.add(new Send(committing.send(now + requestTimeoutNanos()), coordinator, commit));
+              commits.startRequest());
+      effects.add(
+          new Send(
+              commitRetry.beginAttempt(now + requestTimeoutNanos()),
+              coordinatorId,
+              lastCommitRequest));
     }
   }
 
-  private void sendHeartbeat(long now, List<GroupMemberEffect> out) {
+  private void maybeSendHeartbeat(long now, List<GroupMemberEffect> effects) {
     if (!heartbeat.isDue(now)) {
       return;
     }
-    if (settings.isAlone()
-        || coordinator < 0
+    if (settings.isStandalone()
+        || coordinatorId < 0
         || leaveRequest.isOpen()
-        || (leaving && held.isEmpty())) {
-      heartbeat.end(now);
+        || (leaving && owned.isEmpty())) {
+      heartbeat.complete(now);
     } else {
-      out.add(
+      effects.add(
           new Send(
-              heartbeat.send(now + requestTimeoutNanos()),
-              coordinator,
+              heartbeat.beginAttempt(now + requestTimeoutNanos()),
+              coordinatorId,
               new Heartbeat(
                   settings.groupId(),
                   settings.memberId(),
                   generation,
-                  version,
-                  List.copyOf(held.keySet()),
+                  assignmentVersion,
+                  List.copyOf(owned.keySet()),
                   settings.topics(),
                   settings.sessionTimeoutMs())));
     }
   }
 
   /**
-   * Asks to leave the group once all partitions are released, and retries until a coordinator responds or the leave timeout passes. After a lost request, nobody would read the member's
+   * Asks to leave the group once all partitions are released, and retries until a coordinator
+   * responds or the leave timeout passes. After a lost request, nobody would read the member's
    * partitions until its session timed out, and each new coordinator restarts that timeout.
    */
-  private void sendLeave(long now, List<GroupMemberEffect> out) {
+  private void maybeSendLeave(long now, List<GroupMemberEffect> effects) {
     if (leaveRequest.isOpen()) {
-      repeatLeave(now, out);
+      maybeRetryLeave(now, effects);
     } else if (leaving
-        && held.isEmpty()
-        && (commits.isIdle() || now >= Math.min(leaveAt, drainsEndAt))) {
-      if (settings.isAlone() || coordinatorEpoch < 0) {
-        left(out);
+        && owned.isEmpty()
+        && (commits.isIdle() || now >= Math.min(leaveDeadline, drainDeadline))) {
+      if (settings.isStandalone() || coordinatorEpoch < 0) {
+        completeLeave(effects);
       } else {
-        leaveAt = now + LEAVE_TIMEOUT_NANOS;
-        askToLeave(now, out);
+        leaveDeadline = now + LEAVE_TIMEOUT_NANOS;
+        sendLeaveRequest(now, effects);
       }
     }
   }
 
-  private void repeatLeave(long now, List<GroupMemberEffect> out) {
-    if (now >= leaveAt) {
-      left(out);
+  private void maybeRetryLeave(long now, List<GroupMemberEffect> effects) {
+    if (now >= leaveDeadline) {
+      completeLeave(effects);
     } else if (leaveRequest.isDue(now)) {
-      lookUp(now, out);
-      askToLeave(now, out);
+      maybeFindCoordinator(now, effects);
+      sendLeaveRequest(now, effects);
     }
   }
 
-  private void askToLeave(long now, List<GroupMemberEffect> out) {
-    long id = leaveRequest.send(now + requestTimeoutNanos() / 2);
-    if (coordinator >= 0) {
-      out.add(new Send(id, coordinator, new Leave(settings.groupId(), settings.memberId())));
+  private void sendLeaveRequest(long now, List<GroupMemberEffect> effects) {
+    long requestId = leaveRequest.beginAttempt(now + requestTimeoutNanos() / 2);
+    if (coordinatorId >= 0) {
+      effects.add(
+          new Send(requestId, coordinatorId, new Leave(settings.groupId(), settings.memberId())));
     }
   }
 
   /** Ends the membership, and fails the commits that are still pending. */
-  private void left(List<GroupMemberEffect> out) {
-    left = true;
+  private void completeLeave(List<GroupMemberEffect> effects) {
+    hasLeft = true;
     failCommits(
-        commits.refused(),
+        commits.discardAll(),
         new Failed(ErrorCode.CLIENT_CLOSED, "the consumer stopped before the offset was committed"),
-        out);
-    out.add(new Left());
+        effects);
+    effects.add(new Left());
   }
 }

@@ -11,7 +11,10 @@ import io.tidemark.internal.protocol.group.GroupResponse.AssignedPartition;
  */
 public sealed interface GroupMemberEffect {
 
-  /** Looks up the group's coordinator, which is the leader of the group's partition in the internal topic. */
+  /**
+   * Looks up the group's coordinator, which is the leader of the group's partition in the internal
+   * topic.
+   */
   record FindCoordinator() implements GroupMemberEffect {}
 
   record Send(long requestId, int broker, GroupRequest request) implements GroupMemberEffect {}
@@ -19,7 +22,10 @@ public sealed interface GroupMemberEffect {
   /** Starts reading this partition at the group's committed position. */
   record Start(AssignedPartition partition) implements GroupMemberEffect {}
 
-  /** Stops reading this partition. The actor must then report the position after the last emitted record to {@code handlePartitionStopped}. */
+  /**
+   * Stops reading this partition. The actor must then report the position after the last emitted
+   * record to {@code handlePartitionStopped}.
+   */
   record Revoke(PartitionId partition) implements GroupMemberEffect {}
 
   /** Stops reading this partition immediately, because another member may already read it. */

@@ -25,7 +25,7 @@ public record GroupMemberSettings(
     int commitTimeoutMs) {
 
   /** Returns whether the consumer only stores offsets in the group, without joining it. */
-  boolean isAlone() {
+  boolean isStandalone() {
     return memberId.isEmpty();
   }
 }

@@ -18,42 +18,53 @@ import java.util.function.Predicate;
  */
 final class PendingCommits {
   /** The deadline of each caller that waits for the next commit request, by the caller's token. */
-  private final Map<Long, Long> gathered = new LinkedHashMap<>();
+  private final Map<Long, Long> queuedCallers = new LinkedHashMap<>();
 
   /** The deadline of each caller that waits for the request in flight, by the caller's token. */
-  private final Map<Long, Long> sent = new LinkedHashMap<>();
-  private final Map<PartitionId, CommittedOffset> next = new LinkedHashMap<>();
-  private final Map<PartitionId, CommittedOffset> inFlight = new LinkedHashMap<>();
-  private final Map<PartitionId, CommittedOffset> done = new HashMap<>();
-  private final Map<PartitionId, CommittedOffset> byTransactions = new HashMap<>();
+  private final Map<Long, Long> inFlightCallers = new LinkedHashMap<>();
+
+  private final Map<PartitionId, CommittedOffset> queuedOffsets = new LinkedHashMap<>();
+  private final Map<PartitionId, CommittedOffset> inFlightOffsets = new LinkedHashMap<>();
+  private final Map<PartitionId, CommittedOffset> committedOffsets = new HashMap<>();
+  private final Map<PartitionId, CommittedOffset> transactionOffsets = new HashMap<>();
 
   /**
-   * Records the group's committed offset in a newly assigned partition. If this member owned the partition before, a late commit from that time then cannot move the offset back.
+   * Records the group's committed offset in a newly assigned partition. If this member owned the
+   * partition before, a late commit from that time then cannot move the offset back.
    *
-   * @param from where reading begins
+   * @param offset where reading begins
    */
-  void begin(CommittedOffset from) {
-    done.put(from.partition(), from);
+  void setInitialOffset(CommittedOffset offset) {
+    committedOffsets.put(offset.partition(), offset);
   }
 
   /** Forgets a partition's committed offset, so that a lower offset can be committed. */
   void forget(PartitionId partition) {
-    done.remove(partition);
-    byTransactions.remove(partition);
+    committedOffsets.remove(partition);
+    transactionOffsets.remove(partition);
   }
 
   /** Records that a transaction has committed this offset. */
-  void committedByTransaction(CommittedOffset offset) {
-    done.merge(offset.partition(), offset, CommittedOffset::further);
-    byTransactions.put(offset.partition(), offset);
+  void recordTransactionCommit(CommittedOffset offset) {
+    committedOffsets.merge(offset.partition(), offset, CommittedOffset::laterOf);
+    transactionOffsets.put(offset.partition(), offset);
   }
 
-  /** Returns the assignment with the offset at which to start reading. A higher offset that this member's own transaction has committed takes precedence, because the coordinator may have sent the assignment before that transaction ended. */
-  AssignedPartition startOf(AssignedPartition assigned) {
-    CommittedOffset own = byTransactions.get(assigned.partition());
-    if (own == null || own.offset() <= assigned.offset()) { return assigned; }
-return new AssignedPartition(
-            assigned.partition(), assigned.topic(), own.offset(), own.leaderEpoch());
+  /**
+   * Returns the assignment with the offset at which to start reading. A higher offset that this
+   * member's own transaction has committed takes precedence, because the coordinator may have sent
+   * the assignment before that transaction ended.
+   */
+  AssignedPartition withStartOffset(AssignedPartition assigned) {
+    CommittedOffset transactionOffset = transactionOffsets.get(assigned.partition());
+    if (transactionOffset == null || transactionOffset.offset() <= assigned.offset()) {
+      return assigned;
+    }
+    return new AssignedPartition(
+        assigned.partition(),
+        assigned.topic(),
+        transactionOffset.offset(),
+        transactionOffset.leaderEpoch());
   }
 
   /**
@@ -61,48 +72,53 @@ return new AssignedPartition(
    *
    * @return false if all offsets are already committed, so that the caller has nothing to wait for
    */
-  boolean add(long token, List<CommittedOffset> offsets, long expiresAt) {
+  boolean add(long token, List<CommittedOffset> offsets, long deadlineNanos) {
     boolean added = false;
     for (CommittedOffset offset : offsets) {
       if (!isCommitted(offset)) {
-        next.merge(offset.partition(), offset, CommittedOffset::further);
+        queuedOffsets.merge(offset.partition(), offset, CommittedOffset::laterOf);
         added = true;
       }
     }
     if (added) {
-      gathered.put(token, expiresAt);
+      queuedCallers.put(token, deadlineNanos);
     }
     return added;
   }
 
-  boolean hasNext() {
-    return !next.isEmpty();
+  boolean hasQueuedOffsets() {
+    return !queuedOffsets.isEmpty();
   }
 
   /** Returns whether none of the offsets that were sent last has been dropped since. */
-  boolean isInFlight(List<CommittedOffset> sentLast) {
-    return inFlight.size() == sentLast.size();
+  boolean areAllInFlight(List<CommittedOffset> lastSentOffsets) {
+    return inFlightOffsets.size() == lastSentOffsets.size();
   }
 
   boolean isIdle() {
-    return next.isEmpty() && inFlight.isEmpty();
+    return queuedOffsets.isEmpty() && inFlightOffsets.isEmpty();
   }
 
   /** Marks the queued offsets and their callers as in flight, and returns the offsets to send. */
-  List<CommittedOffset> send() {
-    inFlight.putAll(next);
-    next.clear();
-    sent.putAll(gathered);
-    gathered.clear();
-    return List.copyOf(inFlight.values());
+  List<CommittedOffset> startRequest() {
+    inFlightOffsets.putAll(queuedOffsets);
+    queuedOffsets.clear();
+    inFlightCallers.putAll(queuedCallers);
+    queuedCallers.clear();
+    return List.copyOf(inFlightOffsets.values());
   }
 
-  /** Records that the request in flight has succeeded, and returns the tokens of the callers that were waiting for it. */
-  List<Long> committed() {
-    inFlight.values().forEach(it -> done.merge(it.partition(), it, CommittedOffset::further));
-    inFlight.clear();
-    List<Long> tokens = List.copyOf(sent.keySet());
-    sent.clear();
+  /**
+   * Records that the request in flight has succeeded, and returns the tokens of the callers that
+   * were waiting for it.
+   */
+  List<Long> completeRequest() {
+    inFlightOffsets
+        .values()
+        .forEach(it -> committedOffsets.merge(it.partition(), it, CommittedOffset::laterOf));
+    inFlightOffsets.clear();
+    List<Long> tokens = List.copyOf(inFlightCallers.keySet());
+    inFlightCallers.clear();
     return tokens;
   }
 
@@ -110,11 +126,13 @@ return new AssignedPartition(
    * Moves the offsets and callers of the request in flight into the next request, in order to retry
    * them.
    */
-  void notCommitted() {
-    inFlight.values().forEach(it -> next.merge(it.partition(), it, CommittedOffset::further));
-    inFlight.clear();
-    gathered.putAll(sent);
-    sent.clear();
+  void requeueInFlight() {
+    inFlightOffsets
+        .values()
+        .forEach(it -> queuedOffsets.merge(it.partition(), it, CommittedOffset::laterOf));
+    inFlightOffsets.clear();
+    queuedCallers.putAll(inFlightCallers);
+    inFlightCallers.clear();
   }
 
   /**
@@ -122,15 +140,15 @@ return new AssignedPartition(
    *
    * @return the tokens of the callers that were waiting
    */
-  List<Long> refused() {
-    next.clear();
-    inFlight.clear();
-    return overdue(Long.MAX_VALUE);
+  List<Long> discardAll() {
+    queuedOffsets.clear();
+    inFlightOffsets.clear();
+    return removeExpiredCallers(Long.MAX_VALUE);
   }
 
   /** Returns whether the group's committed offset is known to be at or beyond this offset. */
   boolean isCommitted(CommittedOffset offset) {
-    CommittedOffset furthest = done.get(offset.partition());
+    CommittedOffset furthest = committedOffsets.get(offset.partition());
     return furthest != null && !offset.isBeyond(furthest);
   }
 
@@ -141,26 +159,30 @@ return new AssignedPartition(
    * @return the callers that have no other offsets to wait for
    */
   List<Long> drop(Predicate<PartitionId> partitions) {
-    next.keySet().removeIf(partitions);
-    inFlight.keySet().removeIf(partitions);
-    done.keySet().removeIf(partitions);
-    List<Long> free = new ArrayList<>();
-    if (next.isEmpty()) {
-      free.addAll(gathered.keySet());
-      gathered.clear();
+    queuedOffsets.keySet().removeIf(partitions);
+    inFlightOffsets.keySet().removeIf(partitions);
+    committedOffsets.keySet().removeIf(partitions);
+    List<Long> completedTokens = new ArrayList<>();
+    if (queuedOffsets.isEmpty()) {
+      completedTokens.addAll(queuedCallers.keySet());
+      queuedCallers.clear();
     }
-    return free;
+    return completedTokens;
   }
 
-  /** Removes the callers whose deadlines have passed, and returns their tokens. Their offsets stay pending. */
-  List<Long> overdue(long now) {
+  /**
+   * Removes the callers whose deadlines have passed, and returns their tokens. Their offsets stay
+   * pending.
+   */
+  List<Long> removeExpiredCallers(long now) {
     List<Long> tokens = new ArrayList<>();
-    for (Map<Long, Long> waiting : List.of(gathered, sent)) {
-      for (Iterator<Map.Entry<Long, Long>> all = waiting.entrySet().iterator(); all.hasNext(); ) {
-        Map.Entry<Long, Long> each = all.next();
-        if (each.getValue() <= now) {
-          tokens.add(each.getKey());
-          all.remove();
+    for (Map<Long, Long> callers : List.of(queuedCallers, inFlightCallers)) {
+      for (Iterator<Map.Entry<Long, Long>> iterator = callers.entrySet().iterator();
+          iterator.hasNext(); ) {
+        Map.Entry<Long, Long> caller = iterator.next();
+        if (caller.getValue() <= now) {
+          tokens.add(caller.getKey());
+          iterator.remove();
         }
       }
     }

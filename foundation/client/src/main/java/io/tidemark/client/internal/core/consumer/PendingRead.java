@@ -12,25 +12,27 @@ import java.nio.ByteBuffer;
  * retry or a new leader.
  */
 sealed interface PendingRead {
-  record Records(long offset, int lastEpoch, int maxBytes) implements PendingRead {
+  record Fetch(long offset, int lastEpoch, int maxBytes) implements PendingRead {
     /**
      * Truncates a response at the first gap between its batches. A gap at the requested offset
      * becomes a storage error, because this replica has lost records that other replicas may still
      * have.
      */
-    FetchResponse withoutGap(FetchResponse response) {
-      ByteBuffer whole = RecordBatches.upToGap(response.records(), offset);
+    FetchResponse truncateAtGap(FetchResponse response) {
+      ByteBuffer contiguous = RecordBatches.upToGap(response.records(), offset);
       FetchResponse.CurrentLeader leader = response.currentLeader();
-      if (whole.remaining() == response.records().remaining()) {
+      if (contiguous.remaining() == response.records().remaining()) {
         return response;
       }
-      if (whole.hasRemaining()) { return response.withRecords(whole); }
-return FetchResponse.failed(
-              ErrorCode.KAFKA_STORAGE_ERROR, leader.leaderId(), leader.leaderEpoch());
+      if (contiguous.hasRemaining()) {
+        return response.withRecords(contiguous);
+      }
+      return FetchResponse.failed(
+          ErrorCode.KAFKA_STORAGE_ERROR, leader.leaderId(), leader.leaderEpoch());
     }
   }
 
-  record Offset(Position position, long timestamp) implements PendingRead {}
+  record OffsetLookup(Position position, long timestamp) implements PendingRead {}
 
   record Deletion(long offset) implements PendingRead {}
 }

@@ -1,9 +1,9 @@
 package io.tidemark.client.internal.core.consumer;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.protocol.PartitionId;
@@ -25,6 +25,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which replica a reader of one partition sends its requests to, and when it retries. It
@@ -44,14 +45,14 @@ import java.util.UUID;
  * cluster.
  */
 public final class ReaderCore {
-  private static final long LOOKUP_NANOS = MILLISECONDS.toNanos(200);
+  private static final long METADATA_INTERVAL_NANOS = MILLISECONDS.toNanos(200);
 
   /** How long a reader waits for a response before it checks whether the leader has changed. */
-  private static final long LATE_NANOS = MILLISECONDS.toNanos(100);
+  private static final long SLOW_RESPONSE_NANOS = MILLISECONDS.toNanos(100);
 
   private static final long BACKOFF_NANOS = MILLISECONDS.toNanos(50);
   private static final int MAX_WAIT_MS = 500;
-  private static final long ANSWER_NANOS = SECONDS.toNanos(2);
+  private static final long REQUEST_TIMEOUT_NANOS = SECONDS.toNanos(2);
 
   /** How long a request is pending before the reader logs a warning. A failover takes less time. */
   private static final long WARN_AFTER_NANOS = SECONDS.toNanos(5);
@@ -60,20 +61,22 @@ public final class ReaderCore {
    * How long a missing partition is tolerated, because a topic may be created after its readers
    * start.
    */
-  private static final long MISSING_NANOS = SECONDS.toNanos(30);
+  private static final long UNKNOWN_PARTITION_TIMEOUT_NANOS = SECONDS.toNanos(30);
 
   /** How long a preferred read replica is used before the leader chooses one again. */
-  private static final long PREFERENCE_NANOS = SECONDS.toNanos(30);
+  private static final long PREFERRED_REPLICA_EXPIRY_NANOS = SECONDS.toNanos(30);
 
   /** How long the leader is used after a closer replica has failed. */
   private static final long LEADER_ONLY_NANOS = SECONDS.toNanos(10);
 
   private final int partition;
-  private final int onlyBroker;
+  private final int fixedBrokerId;
   private final String rack;
   private IsolationLevel isolation = IsolationLevel.READ_UNCOMMITTED;
+
   /** The follower to fetch from instead of the leader, or −1 if there is none. */
-  private int preferred = -1;
+  private int preferredReplica = -1;
+
   private long preferredUntil;
   private long leaderOnlyUntil;
 
@@ -88,35 +91,38 @@ public final class ReaderCore {
    * The ID of the topic that the caller's offsets belong to, or null if the caller has received
    * none yet.
    */
-  private @Nullable UUID readFrom;
+  private @Nullable UUID positionTopicId;
 
   /**
    * Whether the topic was created again since the last read, so that the caller's offsets are old.
    */
-  private boolean recreated;
+  private boolean isTopicRecreated;
 
-  /** The newest leader epoch that is known to exist. No request is sent while the metadata has an older epoch. */
-  private int leastEpoch = -1;
+  /**
+   * The newest leader epoch that is known to exist. No request is sent while the metadata has an
+   * older epoch.
+   */
+  private int minLeaderEpoch = -1;
 
   /** When brokers first reported that the partition does not exist; −1 while it exists. */
   private long missingSince = -1;
 
-  private final RetryState request = new RetryState(new RequestIdGenerator(1));
-  private int askedBroker;
-  private long lookupAt;
+  private final RetryState retryState = new RetryState(new RequestIdGenerator(1));
+  private int targetBroker;
+  private long nextMetadataRequestAt;
   private long pendingSince;
 
   /**
    * Since when the reader has waited for a result, including the time of cancelled requests; −1
    * after a result.
    */
-  private long unansweredSince = -1;
+  private long awaitingResultSince = -1;
 
-  private boolean describedInThisCall;
+  private boolean hasMetadataSinceRequestStart;
   private boolean hasWarned;
 
   /** Whether any broker has responded to a metadata request. */
-  private boolean hasReceivedResponse;
+  private boolean hasReceivedMetadata;
 
   /** The last error after which the current request was retried. */
   private ErrorCode lastError = ErrorCode.NONE;
@@ -124,37 +130,38 @@ public final class ReaderCore {
   /**
    * Creates an idle reader for one partition.
    *
-   * @param onlyBroker the replica to read from; −1 for the leader
+   * @param fixedBrokerId the replica to read from; −1 for the leader
    * @param rack the reader's rack; empty to read from the leader
    */
-  public ReaderCore(int partition, int onlyBroker, String rack) {
+  public ReaderCore(int partition, int fixedBrokerId, String rack) {
     this.partition = partition;
-    this.onlyBroker = onlyBroker;
+    this.fixedBrokerId = fixedBrokerId;
     this.rack = rack;
   }
 
   /**
-   * Starts a fetch at an offset. The offset is reported as out of range if the topic has been recreated since the caller obtained it.
+   * Starts a fetch at an offset. The offset is reported as out of range if the topic has been
+   * recreated since the caller obtained it.
    *
    * @param lastEpoch leader epoch of the record before the offset; −1 when unknown
    */
   public List<ReaderEffect> read(long offset, int lastEpoch, int maxBytes, long now) {
-    if (readFrom != null && !readFrom.equals(topicId)) {
-      readFrom = null;
+    if (positionTopicId != null && !positionTopicId.equals(topicId)) {
+      positionTopicId = null;
       return List.of(new ReaderEffect.OutOfRange(offset));
     }
-    pendingRead = new PendingRead.Records(offset, lastEpoch, maxBytes);
-    return step(now);
+    pendingRead = new PendingRead.Fetch(offset, lastEpoch, maxBytes);
+    return startRequest(now);
   }
 
   /**
    * Records that this leader epoch has appeared in metadata, here or at another reader. Leaders of
    * older epochs are then ignored.
    */
-  public void notBefore(int leaderEpoch) {
-    leastEpoch = Math.max(leastEpoch, leaderEpoch);
+  public void raiseMinLeaderEpoch(int leaderEpoch) {
+    minLeaderEpoch = Math.max(minLeaderEpoch, leaderEpoch);
     if (isLeaderEpochStale()) {
-      request.end(request.dueAt());
+      retryState.complete(retryState.nextSendAt());
     }
   }
 
@@ -167,16 +174,16 @@ public final class ReaderCore {
    * again. Call this method before reporting the topic's leader epochs, because they start over in
    * a new topic.
    */
-  public void topicIs(UUID id) {
-    if (topicId != null && !topicId.equals(id)) {
+  public void resetIfTopicRecreated(UUID newTopicId) {
+    if (topicId != null && !topicId.equals(newTopicId)) {
       cancelRead();
-      leastEpoch = -1;
-      recreated = true;
+      minLeaderEpoch = -1;
+      isTopicRecreated = true;
     }
   }
 
-  public int leastEpoch() {
-    return leastEpoch;
+  public int minLeaderEpoch() {
+    return minLeaderEpoch;
   }
 
   /**
@@ -184,81 +191,88 @@ public final class ReaderCore {
    *
    * @param timestamp only for {@link Position#AT_TIME}, in ms since the epoch
    */
-  public List<ReaderEffect> find(Position position, long timestamp, long now) {
-    pendingRead = new PendingRead.Offset(position, timestamp);
-    return step(now);
+  public List<ReaderEffect> listOffset(Position position, long timestamp, long now) {
+    pendingRead = new PendingRead.OffsetLookup(position, timestamp);
+    return startRequest(now);
   }
 
   /** Deletes the records before the offset; −1 deletes all committed records. */
   public List<ReaderEffect> deleteBefore(long offset, long now) {
-    if (recreated) {
-// The offset may belong to the old topic, and must not delete records of the new topic.
+    if (isTopicRecreated) {
+      // The offset may belong to the old topic, and must not delete records of the new topic.
       return List.of(new ReaderEffect.OutOfRange(offset));
     }
     pendingRead = new PendingRead.Deletion(offset);
-    return step(now);
+    return startRequest(now);
   }
 
-  private List<ReaderEffect> step(long now) {
-    List<ReaderEffect> out = new ArrayList<>();
-    request.end(now);
+  private List<ReaderEffect> startRequest(long now) {
+    List<ReaderEffect> effects = new ArrayList<>();
+    retryState.complete(now);
     pendingSince = now;
-    if (unansweredSince < 0) { unansweredSince = now; }
-    describedInThisCall = false;
+    if (awaitingResultSince < 0) {
+      awaitingResultSince = now;
+    }
+    hasMetadataSinceRequestStart = false;
     lastError = ErrorCode.NONE;
     failedReplicas.clear();
-    send(now, out);
-    return out;
+    maybeSend(now, effects);
+    return effects;
   }
 
   /** Drops the current request, because the caller no longer waits. */
   public void cancelRead() {
     pendingRead = null;
-    request.end(NEVER);
+    retryState.complete(NEVER);
   }
 
-  private void settled() {
+  private void completeRequest() {
     pendingRead = null;
-    unansweredSince = -1;
+    awaitingResultSince = -1;
     hasWarned = false;
   }
 
-  /** Sends the pending request if an attempt is due. If no suitable replica is known, it requests metadata instead. */
-  private void send(long now, List<ReaderEffect> out) {
-    if (pendingRead == null || !request.isDue(now)) {
+  /**
+   * Sends the pending request if an attempt is due. If no suitable replica is known, it requests
+   * metadata instead.
+   */
+  private void maybeSend(long now, List<ReaderEffect> effects) {
+    if (pendingRead == null || !retryState.isDue(now)) {
       return;
     }
-    int broker = broker(now);
+    int broker = selectBroker(now);
     if (broker < 0) {
-      lookUp(now, out);
+      maybeRequestMetadata(now, effects);
       // Usually the metadata is only late, so allow time for news of a failover first.
-      if (isPositionAhead() && now - unansweredSince >= WARN_AFTER_NANOS) {
-        out.add(
-            new ReaderEffect.AskController(
-                request.send(now + ANSWER_NANOS),
+      if (isPositionAhead() && now - awaitingResultSince >= WARN_AFTER_NANOS) {
+        effects.add(
+            new ReaderEffect.CheckEpochWithController(
+                retryState.beginAttempt(now + REQUEST_TIMEOUT_NANOS),
                 partitionId(),
                 positionEpoch()));
       }
       return;
     }
-    if (broker != askedBroker) {
-      request.end(now);
+    if (broker != targetBroker) {
+      retryState.complete(now);
     }
-    askedBroker = broker;
-    long requestId = request.send(now + ANSWER_NANOS + MILLISECONDS.toNanos(MAX_WAIT_MS));
-    out.add(new ReaderEffect.Send(requestId, broker, request(broker, now)));
+    targetBroker = broker;
+    long requestId =
+        retryState.beginAttempt(now + REQUEST_TIMEOUT_NANOS + MILLISECONDS.toNanos(MAX_WAIT_MS));
+    effects.add(new ReaderEffect.Send(requestId, broker, buildRequest(broker, now)));
   }
 
-  private ReplicaRequest<?> request(int broker, long now) {
+  private ReplicaRequest<?> buildRequest(int broker, long now) {
     PartitionId id = partitionId();
     int epoch = requireState().leaderEpoch();
-boolean isLeader = broker == requireState().leader();
-    if (pendingRead instanceof PendingRead.Records records) {
+    boolean isLeader = broker == requireState().leader();
+    if (pendingRead instanceof PendingRead.Fetch pendingFetch) {
       boolean acceptsRedirect = now >= leaderOnlyUntil && isLeader;
       var consumer = new Fetcher.Consumer(acceptsRedirect ? rack : "", isolation);
-      return FetchRequest.of(consumer, id, epoch, records.offset(), MAX_WAIT_MS, records.maxBytes())
-          .after(isLeader ? records.lastEpoch() : -1);
-    } else if (pendingRead instanceof PendingRead.Offset offset) {
+      return FetchRequest.of(
+              consumer, id, epoch, pendingFetch.offset(), MAX_WAIT_MS, pendingFetch.maxBytes())
+          .withLastFetchedEpoch(isLeader ? pendingFetch.lastEpoch() : -1);
+    } else if (pendingRead instanceof PendingRead.OffsetLookup offset) {
       return new ListOffsetsRequest(id, epoch, offset.position(), offset.timestamp(), isolation);
     } else if (pendingRead instanceof PendingRead.Deletion deletion) {
       return new DeleteRecordsRequest(id, epoch, deletion.offset());
@@ -267,12 +281,15 @@ boolean isLeader = broker == requireState().leader();
   }
 
   private boolean isLeaderEpochStale() {
-    return state != null && state.leaderEpoch() < leastEpoch;
+    return state != null && state.leaderEpoch() < minLeaderEpoch;
   }
 
-  /** Returns the leader epoch of the record before the fetch offset, or −1 if it is unknown or no fetch is pending. */
+  /**
+   * Returns the leader epoch of the record before the fetch offset, or −1 if it is unknown or no
+   * fetch is pending.
+   */
   private int positionEpoch() {
-    return pendingRead instanceof PendingRead.Records records ? records.lastEpoch() : -1;
+    return pendingRead instanceof PendingRead.Fetch pendingFetch ? pendingFetch.lastEpoch() : -1;
   }
 
   /** Returns whether the caller's position has a newer epoch than the known leader. */
@@ -280,250 +297,282 @@ boolean isLeader = broker == requireState().leader();
     return state != null && state.leaderEpoch() < positionEpoch();
   }
 
-  /** Returns the broker that should get the pending request, or −1 if newer metadata is needed first. */
-  private int broker(long now) {
+  /**
+   * Returns the broker that should get the pending request, or −1 if newer metadata is needed
+   * first.
+   */
+  private int selectBroker(long now) {
     if (state == null || isLeaderEpochStale() || isPositionAhead()) {
       return -1;
     }
-    if (isFixed()) {
-      return state.replicas().contains(onlyBroker) ? onlyBroker : -1;
+    if (usesFixedBroker()) {
+      return state.replicas().contains(fixedBrokerId) ? fixedBrokerId : -1;
     }
     boolean isPreferred =
-        preferred >= 0 && now < preferredUntil && pendingRead instanceof PendingRead.Records;
-    return isPreferred ? preferred : state.leader();
+        preferredReplica >= 0 && now < preferredUntil && pendingRead instanceof PendingRead.Fetch;
+    return isPreferred ? preferredReplica : state.leader();
   }
 
-  /** Returns whether the pending request must go to the broker for which this reader was created. This applies only to fetches, because all other requests need the leader. */
-  private boolean isFixed() {
-    return onlyBroker >= 0 && pendingRead instanceof PendingRead.Records;
+  /**
+   * Returns whether the pending request must go to the broker for which this reader was created.
+   * This applies only to fetches, because all other requests need the leader.
+   */
+  private boolean usesFixedBroker() {
+    return fixedBrokerId >= 0 && pendingRead instanceof PendingRead.Fetch;
   }
 
-  private boolean askedPreferred() {
-    return preferred >= 0 && askedBroker == preferred;
+  private boolean wasSentToPreferredReplica() {
+    return preferredReplica >= 0 && targetBroker == preferredReplica;
   }
 
-  /** Returns to the leader after the preferred read replica has failed, and accepts no new redirect for ten seconds. */
-  private void dropPreferred(long now) {
+  /**
+   * Returns to the leader after the preferred read replica has failed, and accepts no new redirect
+   * for ten seconds.
+   */
+  private void clearPreferredReplica(long now) {
     if (!failedReplicas.isEmpty()) {
-      failedReplicas.add(preferred);
+      failedReplicas.add(preferredReplica);
     }
-    preferred = -1;
+    preferredReplica = -1;
     leaderOnlyUntil = now + LEADER_ONLY_NANOS;
   }
 
-  private void lookUp(long now, List<ReaderEffect> out) {
-    if (now >= lookupAt) {
-      lookupAt = now + LOOKUP_NANOS;
-      out.add(new ReaderEffect.AskTopic(request.isOpen() && !request.isDue(now)));
+  private void maybeRequestMetadata(long now, List<ReaderEffect> effects) {
+    if (now >= nextMetadataRequestAt) {
+      nextMetadataRequestAt = now + METADATA_INTERVAL_NANOS;
+      effects.add(new ReaderEffect.RequestMetadata(retryState.isOpen() && !retryState.isDue(now)));
     }
   }
 
   /**
-   * Applies a broker's metadata for the partition unless it is outdated, and sends the pending request if it was waiting for metadata or the leader has changed.
+   * Applies a broker's metadata for the partition unless it is outdated, and sends the pending
+   * request if it was waiting for metadata or the leader has changed.
    *
-   * @param id the topic's ID, or null if the broker does not know the topic
+   * @param newTopicId the topic's ID, or null if the broker does not know the topic
    * @param newState null if the broker does not know the topic or the partition
    */
-  public List<ReaderEffect> described(@Nullable UUID id, @Nullable PartitionState newState, long now) {
-    List<ReaderEffect> out = new ArrayList<>();
-    hasReceivedResponse = true;
-    describedInThisCall = true;
-    if (id == null || newState == null) {
-      if (missingSince < 0) { missingSince = now; }
-      return out;
+  public List<ReaderEffect> handleMetadata(
+      @Nullable UUID newTopicId, @Nullable PartitionState newState, long now) {
+    List<ReaderEffect> effects = new ArrayList<>();
+    hasReceivedMetadata = true;
+    hasMetadataSinceRequestStart = true;
+    if (newTopicId == null || newState == null) {
+      if (missingSince < 0) {
+        missingSince = now;
+      }
+      return effects;
     }
     missingSince = -1;
-    boolean moved =
-        state == null || state.leaderEpoch() < newState.leaderEpoch() || !id.equals(topicId);
-    topicId = id;
-    if (moved) {
-      preferred = -1;
-      request.end(now);
+    boolean hasLeaderChanged =
+        state == null
+            || state.leaderEpoch() < newState.leaderEpoch()
+            || !newTopicId.equals(topicId);
+    topicId = newTopicId;
+    if (hasLeaderChanged) {
+      preferredReplica = -1;
+      retryState.complete(now);
     }
-    if (moved || requireState().partitionEpoch() < newState.partitionEpoch()) {
+    if (hasLeaderChanged || requireState().partitionEpoch() < newState.partitionEpoch()) {
       state = newState;
     }
-    if (!request.isOpen()) {
-      send(now, out);
+    if (!retryState.isOpen()) {
+      maybeSend(now, effects);
     }
-    return out;
+    return effects;
   }
 
   /** Handles a replica's response. Responses to earlier requests are ignored. */
-  public List<ReaderEffect> answered(long answeredId, ReplicaResponse response, long now) {
-    if (!request.awaits(answeredId)) {
+  public List<ReaderEffect> handleResponse(long requestId, ReplicaResponse response, long now) {
+    if (!retryState.awaitsResponse(requestId)) {
       return List.of();
     }
-    request.end(now);
+    retryState.complete(now);
     if (response instanceof FetchResponse fetch
-        && pendingRead instanceof PendingRead.Records asked) {
-      return fetched(asked, fetch, now);
+        && pendingRead instanceof PendingRead.Fetch pending) {
+      return handleFetchResponse(pending, fetch, now);
     } else if (response instanceof ListOffsetsResponse list) {
-      return listed(list, now);
+      return handleListOffsetsResponse(list, now);
     } else if (response instanceof DeleteRecordsResponse deletion
-        && pendingRead instanceof PendingRead.Deletion asked) {
-      return deleted(asked, deletion, now);
+        && pendingRead instanceof PendingRead.Deletion pending) {
+      return handleDeleteRecordsResponse(pending, deletion, now);
     }
     throw new IllegalArgumentException("unexpected answer " + response);
   }
 
   /**
-   * Handles the response to {@link ReaderEffect.AskController}. Only a confirmation marks the
-   * position as invalid, so an error never causes an offset reset.
+   * Handles the response to {@link ReaderEffect.CheckEpochWithController}. Only a confirmation
+   * marks the position as invalid, so an error never causes an offset reset.
    */
-  public List<ReaderEffect> controllerAnswered(long answeredId, ErrorCode error, long now) {
-    if (!request.awaits(answeredId) || !(pendingRead instanceof PendingRead.Records asked)) {
+  public List<ReaderEffect> handleControllerResponse(long requestId, ErrorCode error, long now) {
+    if (!retryState.awaitsResponse(requestId)
+        || !(pendingRead instanceof PendingRead.Fetch pending)) {
       return List.of();
     }
     if (error != ErrorCode.NONE && error != ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
       return List.of(); // The request is repeated until a newer leader appears.
     }
-    request.end(now);
-    settled();
+    retryState.complete(now);
+    completeRequest();
     return List.of(
         error == ErrorCode.NONE
-            ? new ReaderEffect.ForeignOffset(asked.offset(), asked.lastEpoch())
+            ? new ReaderEffect.ForeignOffset(pending.offset(), pending.lastEpoch())
             : new ReaderEffect.Rejected(error));
   }
 
-  private List<ReaderEffect> fetched(PendingRead.Records records, FetchResponse answer, long now) {
-    List<ReaderEffect> out = new ArrayList<>();
-    FetchResponse response = records.withoutGap(answer);
-    if (response.error() != ErrorCode.NONE && askedPreferred()) {
-      dropPreferred(now);
+  private List<ReaderEffect> handleFetchResponse(
+      PendingRead.Fetch pendingFetch, FetchResponse rawResponse, long now) {
+    List<ReaderEffect> effects = new ArrayList<>();
+    FetchResponse response = pendingFetch.truncateAtGap(rawResponse);
+    if (response.error() != ErrorCode.NONE && wasSentToPreferredReplica()) {
+      clearPreferredReplica(now);
       if (response.error() != ErrorCode.OFFSET_OUT_OF_RANGE) {
-        lookUp(now, out);
+        maybeRequestMetadata(now, effects);
       }
-      send(now, out);
-      return out;
+      maybeSend(now, effects);
+      return effects;
     }
     switch (response.error()) {
       case NONE -> {
         if (response.diverging() != null) {
-          settled();
-          out.add(
+          completeRequest();
+          effects.add(
               new ReaderEffect.Truncated(
-                  records.offset(),
+                  pendingFetch.offset(),
                   response.diverging().endOffset(),
                   response.diverging().epoch()));
         } else if (response.preferredReadReplica() >= 0 && !response.records().hasRemaining()) {
-          preferred = response.preferredReadReplica();
-          preferredUntil = now + PREFERENCE_NANOS;
-          send(now, out);
+          preferredReplica = response.preferredReadReplica();
+          preferredUntil = now + PREFERRED_REPLICA_EXPIRY_NANOS;
+          maybeSend(now, effects);
         } else {
-          settled();
-          readFrom = topicId;
-          recreated = false;
-          out.add(new ReaderEffect.Deliver(response, askedBroker));
+          completeRequest();
+          positionTopicId = topicId;
+          isTopicRecreated = false;
+          effects.add(new ReaderEffect.Deliver(response, targetBroker));
         }
       }
       case OFFSET_OUT_OF_RANGE -> {
-        settled();
-        out.add(new ReaderEffect.OutOfRange(records.offset()));
+        completeRequest();
+        effects.add(new ReaderEffect.OutOfRange(pendingFetch.offset()));
       }
       case KAFKA_STORAGE_ERROR -> {
-        if (onlyBroker < 0) {
-          readFromFollower(now);
+        if (fixedBrokerId < 0) {
+          selectFallbackReplica(now);
         }
-        if (preferred >= 0) {
-          send(now, out);
-        } else if (onlyBroker < 0
-            && !describedInThisCall
-            && isUnderReplicated()) {
+        if (preferredReplica >= 0) {
+          maybeSend(now, effects);
+        } else if (fixedBrokerId < 0 && !hasMetadataSinceRequestStart && isUnderReplicated()) {
           // Other replicas may have come into sync since the last lookup.
-          retry(response.error(), now, out);
+          scheduleRetry(response.error(), now, effects);
         } else {
-          retryOrFail(response.error(), now, out);
+          retryOrFail(response.error(), now, effects);
         }
       }
-      default -> retryOrFail(response.error(), now, out);
+      default -> retryOrFail(response.error(), now, effects);
     }
-    return out;
+    return effects;
   }
 
-  /** Selects an in-sync replica that has not failed yet, if any, for the next fetch after a storage error. Every in-sync replica has all committed records. */
-  private void readFromFollower(long now) {
-    failedReplicas.add(askedBroker);
-    preferred =
-        requireState().isr().stream().filter(id -> !failedReplicas.contains(id)).findFirst().orElse(-1);
-    preferredUntil = now + PREFERENCE_NANOS;
+  /**
+   * Selects an in-sync replica that has not failed yet, if any, for the next fetch after a storage
+   * error. Every in-sync replica has all committed records.
+   */
+  private void selectFallbackReplica(long now) {
+    failedReplicas.add(targetBroker);
+    preferredReplica =
+        requireState().isr().stream()
+            .filter(id -> !failedReplicas.contains(id))
+            .findFirst()
+            .orElse(-1);
+    preferredUntil = now + PREFERRED_REPLICA_EXPIRY_NANOS;
   }
 
-  private List<ReaderEffect> listed(ListOffsetsResponse response, long now) {
-    List<ReaderEffect> out = new ArrayList<>();
+  private List<ReaderEffect> handleListOffsetsResponse(ListOffsetsResponse response, long now) {
+    List<ReaderEffect> effects = new ArrayList<>();
     switch (response.error()) {
       case NONE -> {
-        settled();
-        if (readFrom == null) { readFrom = topicId; }
-        out.add(new ReaderEffect.DeliverOffset(response.offset()));
+        completeRequest();
+        if (positionTopicId == null) {
+          positionTopicId = topicId;
+        }
+        effects.add(new ReaderEffect.DeliverOffset(response.offset()));
       }
-      default -> retryOrFail(response.error(), now, out);
+      default -> retryOrFail(response.error(), now, effects);
     }
-    return out;
+    return effects;
   }
 
-  private List<ReaderEffect> deleted(
+  private List<ReaderEffect> handleDeleteRecordsResponse(
       PendingRead.Deletion deletion, DeleteRecordsResponse response, long now) {
-    List<ReaderEffect> out = new ArrayList<>();
+    List<ReaderEffect> effects = new ArrayList<>();
     switch (response.error()) {
       case NONE -> {
-        settled();
-        if (readFrom == null) { readFrom = topicId; }
-        out.add(new ReaderEffect.DeliverOffset(response.logStartOffset()));
+        completeRequest();
+        if (positionTopicId == null) {
+          positionTopicId = topicId;
+        }
+        effects.add(new ReaderEffect.DeliverOffset(response.logStartOffset()));
       }
       case OFFSET_OUT_OF_RANGE -> {
-        settled();
-        out.add(new ReaderEffect.OutOfRange(deletion.offset()));
+        completeRequest();
+        effects.add(new ReaderEffect.OutOfRange(deletion.offset()));
       }
-      default -> retryOrFail(response.error(), now, out);
+      default -> retryOrFail(response.error(), now, effects);
     }
-    return out;
+    return effects;
   }
 
-  private void retryOrFail(ErrorCode error, long now, List<ReaderEffect> out) {
+  private void retryOrFail(ErrorCode error, long now, List<ReaderEffect> effects) {
     if (error.isRetriable()) {
-      retry(error, now, out);
+      scheduleRetry(error, now, effects);
     } else {
-      settled();
-      out.add(new ReaderEffect.Rejected(error));
+      completeRequest();
+      effects.add(new ReaderEffect.Rejected(error));
     }
   }
 
-  private void retry(ErrorCode error, long now, List<ReaderEffect> out) {
+  private void scheduleRetry(ErrorCode error, long now, List<ReaderEffect> effects) {
     lastError = error;
-    request.retryAt(now + BACKOFF_NANOS);
-    lookUp(now, out);
+    retryState.retryAt(now + BACKOFF_NANOS);
+    maybeRequestMetadata(now, effects);
   }
 
-  /** Retries the pending request and refreshes the metadata when they are due. It warns once about a slow request, and fails the request if the partition stays unknown for 30 seconds. */
-  public List<ReaderEffect> timePassed(long now) {
-    List<ReaderEffect> out = new ArrayList<>();
+  /**
+   * Retries the pending request and refreshes the metadata when they are due. It warns once about a
+   * slow request, and fails the request if the partition stays unknown for 30 seconds.
+   */
+  public List<ReaderEffect> handleTimePassed(long now) {
+    List<ReaderEffect> effects = new ArrayList<>();
     if (pendingRead == null) {
-      return out;
+      return effects;
     }
-    if (request.isLate(now) && askedPreferred()) {
-      dropPreferred(now);
+    if (retryState.isRetryDue(now) && wasSentToPreferredReplica()) {
+      clearPreferredReplica(now);
     }
     boolean isMissing = state == null && missingSince >= 0;
-    if (isMissing && now - Math.max(missingSince, pendingSince) >= MISSING_NANOS) {
-      settled();
-      out.add(new ReaderEffect.Rejected(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION));
-      return out;
+    if (isMissing
+        && now - Math.max(missingSince, pendingSince) >= UNKNOWN_PARTITION_TIMEOUT_NANOS) {
+      completeRequest();
+      effects.add(new ReaderEffect.Rejected(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION));
+      return effects;
     }
     if (!hasWarned && now - pendingSince >= WARN_AFTER_NANOS) {
       hasWarned = true;
-      out.add(new ReaderEffect.ReportError(lastFailure()));
+      effects.add(new ReaderEffect.ReportError(lastFailure()));
     }
-    if (!request.isOpen() || now - unansweredSince >= LATE_NANOS) {
-      lookUp(now, out);
+    if (!retryState.isOpen() || now - awaitingResultSince >= SLOW_RESPONSE_NANOS) {
+      maybeRequestMetadata(now, effects);
     }
-    send(now, out);
-    return out;
+    maybeSend(now, effects);
+    return effects;
   }
 
-  /** Returns the most likely reason why the current request has no result yet, for warnings and timeout errors. */
+  /**
+   * Returns the most likely reason why the current request has no result yet, for warnings and
+   * timeout errors.
+   */
   public ReaderEffect.ReadError lastFailure() {
-    if (!hasReceivedResponse) {
+    if (!hasReceivedMetadata) {
       return new ReaderEffect.ReadError(
           ErrorCode.REQUEST_TIMED_OUT,
           "no broker answers; check the brokers' addresses and that they run");
@@ -538,43 +587,59 @@ boolean isLeader = broker == requireState().leader();
           ErrorCode.UNKNOWN_LEADER_EPOCH,
           ("records of leader epoch %s were read before, but the brokers that answer only know epoch %s;"
                   + " check that all brokers run and can be reached")
-              .formatted(Math.max(leastEpoch, positionEpoch()), state.leaderEpoch()));
+              .formatted(Math.max(minLeaderEpoch, positionEpoch()), state.leaderEpoch()));
     }
-    if (isFixed() && !state.replicas().contains(onlyBroker)) {
+    if (usesFixedBroker() && !state.replicas().contains(fixedBrokerId)) {
       return new ReaderEffect.ReadError(
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
           "broker %s has no replica of this partition; the brokers %s have one"
-              .formatted(onlyBroker, state.replicas()));
+              .formatted(fixedBrokerId, state.replicas()));
     }
-    if (!isFixed() && state.leader() == PartitionState.NO_LEADER) {
+    if (!usesFixedBroker() && state.leader() == PartitionState.NO_LEADER) {
       return new ReaderEffect.ReadError(
           ErrorCode.LEADER_NOT_AVAILABLE,
-          "the partition has no leader; start one of the brokers %s".formatted(candidates(state)));
+          "the partition has no leader; start one of the brokers %s"
+              .formatted(leaderCandidates(state)));
     }
-    int broker = isFixed() ? onlyBroker : state.leader();
-    if (lastError != ErrorCode.NONE) { return new ReaderEffect.ReadError(
-            lastError,
-            "broker %s returned this error; see its log for the reason".formatted(broker)); }
-return new ReaderEffect.ReadError(
-            ErrorCode.REQUEST_TIMED_OUT,
-            "the replica on broker %s does not answer; it is starting, or its node is down or unreachable"
-                .formatted(broker));
+    int broker = usesFixedBroker() ? fixedBrokerId : state.leader();
+    if (lastError != ErrorCode.NONE) {
+      return new ReaderEffect.ReadError(
+          lastError, "broker %s returned this error; see its log for the reason".formatted(broker));
+    }
+    return new ReaderEffect.ReadError(
+        ErrorCode.REQUEST_TIMED_OUT,
+        "the replica on broker %s does not answer; it is starting, or its node is down or unreachable"
+            .formatted(broker));
   }
 
-  /** Returns the replicas that can be elected as leader, because they have all committed records. */
-  private static List<Integer> candidates(PartitionState state) {
-    List<Integer> all = new ArrayList<>(state.isr());
-    all.addAll(state.elr());
-    return all;
+  /**
+   * Returns the replicas that can be elected as leader, because they have all committed records.
+   */
+  private static List<Integer> leaderCandidates(PartitionState state) {
+    List<Integer> candidates = new ArrayList<>(state.isr());
+    candidates.addAll(state.elr());
+    return candidates;
   }
 
   public boolean isIdle() {
     return pendingRead == null;
   }
 
-private boolean isUnderReplicated() { return !requireState().isr().containsAll(requireState().replicas()); }
+  private boolean isUnderReplicated() {
+    return !requireState().isr().containsAll(requireState().replicas());
+  }
 
-private PartitionState requireState() { if (state == null) { throw new IllegalStateException("the partition's metadata is known before a request is sent"); } return state; }
+  private PartitionState requireState() {
+    if (state == null) {
+      throw new IllegalStateException("the partition's metadata is known before a request is sent");
+    }
+    return state;
+  }
 
-private PartitionId partitionId() { if (topicId == null) { throw new IllegalStateException("the topic ID is known before a request is sent"); } return new PartitionId(topicId, partition); }
+  private PartitionId partitionId() {
+    if (topicId == null) {
+      throw new IllegalStateException("the topic ID is known before a request is sent");
+    }
+    return new PartitionId(topicId, partition);
+  }
 }

@@ -20,15 +20,19 @@ public sealed interface ReaderEffect {
   /**
    * Requests the topic's metadata.
    *
-   * @param routine whether this is only a periodic check while a request awaits its response. The reader may then share a recent lookup of another reader
+   * @param routine whether this is only a periodic check while a request awaits its response. The
+   *     reader may then share a recent lookup of another reader
    */
-  record AskTopic(boolean routine) implements ReaderEffect {}
+  record RequestMetadata(boolean routine) implements ReaderEffect {}
 
   /** Asks the controller quorum to confirm that the partition has never reached this epoch. */
-  record AskController(long requestId, PartitionId partition, int leaderEpoch)
+  record CheckEpochWithController(long requestId, PartitionId partition, int leaderEpoch)
       implements ReaderEffect {}
 
-  /** Delivers a fetch response to the caller. It has no records if none arrived within the fetch's wait time. */
+  /**
+   * Delivers a fetch response to the caller. It has no records if none arrived within the fetch's
+   * wait time.
+   */
   record Deliver(FetchResponse response, int broker) implements ReaderEffect {}
 
   record DeliverOffset(long offset) implements ReaderEffect {}
@@ -53,7 +57,10 @@ public sealed interface ReaderEffect {
   /** The request failed, and repeating it would not help. */
   record Rejected(ErrorCode error) implements ReaderEffect {}
 
-  /** Logs a warning that a request is taking long, while the reader keeps trying. It is not repeated until a request has completed. */
+  /**
+   * Logs a warning that a request is taking long, while the reader keeps trying. It is not repeated
+   * until a request has completed.
+   */
   record ReportError(ReadError lastFailure) implements ReaderEffect {}
 
   /** The reason why a request has no result yet. */

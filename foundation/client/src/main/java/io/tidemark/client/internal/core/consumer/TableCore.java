@@ -1,11 +1,11 @@
 package io.tidemark.client.internal.core.consumer;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.retry.Backoff;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides how a {@code Table}, the in-memory map of each key's latest value in a topic, is loaded
@@ -35,159 +35,184 @@ public final class TableCore<K, V> {
   private boolean isLoaded;
 
   /** The sequence number of the latest request to catch up, starting at 1. */
-  private long calls;
+  private long latestCatchUp;
 
-  private long answeredCalls;
+  private long lastCompletedCatchUp;
 
   /**
    * The latest catch-up request that preceded the running topic lookup, or NONE if no lookup is
    * running.
    */
-  private long lookUpFor = NONE;
+  private long catchUpAtLookup = NONE;
 
-  /** The latest catch-up request that completes when the table reaches {@link #ends}. */
-  private long endsFor = NONE;
+  /** The latest catch-up request that completes when the table reaches {@link #endOffsets}. */
+  private long catchUpAtEndOffsets = NONE;
 
   /**
    * The end offset that the table must reach in each partition, or null while the offsets are
    * unknown.
    */
-  private @Nullable List<Long> ends;
+  private @Nullable List<Long> endOffsets;
 
-  private long seconds;
+  private long nowSeconds;
   private long missingSince = NONE;
   private long pausedUntil;
-  private final Backoff pauseSeconds = new Backoff(1, 32);
+  private final Backoff reloadBackoffSeconds = new Backoff(1, 32);
 
   /**
    * Advances the clock, and looks up the topic to discover added partitions. Call this method at
    * the start, and then every second.
    */
-  public List<TableEffect<K, V>> secondPassed() {
-    seconds++;
-    return lookUp(new ArrayList<>());
+  public List<TableEffect<K, V>> handleTick() {
+    nowSeconds++;
+    return maybeRequestMetadata(new ArrayList<>());
   }
 
   /**
    * Registers the catch-up request with this sequence number, which waits for all records that are
    * committed now.
    */
-  public List<TableEffect<K, V>> catchUp(long call) {
-    calls = Math.max(calls, call);
-    return lookUpForCalls(new ArrayList<>());
-  }
-
-  /** Requests the topic's metadata if catch-up requests are waiting and no earlier catch-up is in progress. */
-  private List<TableEffect<K, V>> lookUpForCalls(List<TableEffect<K, V>> out) {
-    return endsFor == NONE && calls > answeredCalls ? lookUp(out) : out;
-  }
-
-  private List<TableEffect<K, V>> lookUp(List<TableEffect<K, V>> out) {
-    if (lookUpFor == NONE && seconds >= pausedUntil) {
-      lookUpFor = calls;
-      out.add(new TableEffect.LookUp<>());
-    }
-    return out;
-  }
-
-  /** Records that the metadata request has failed, so that the next tick repeats it. */
-  public void lookUpFailed() {
-    lookUpFor = NONE;
+  public List<TableEffect<K, V>> catchUp(long sequenceNumber) {
+    latestCatchUp = Math.max(latestCatchUp, sequenceNumber);
+    return maybeStartCatchUp(new ArrayList<>());
   }
 
   /**
-   * Applies the topic's metadata. It starts reading new partitions, starts over if the topic was recreated, and requests the end offsets if the load or a catch-up request needs them.
-   *
-   * @param id null when the broker does not know the topic
+   * Requests the topic's metadata if catch-up requests are waiting and no earlier catch-up is in
+   * progress.
    */
-  public List<TableEffect<K, V>> described(@Nullable UUID id, int partitions) {
-    long covered = lookUpFor;
-    lookUpFor = NONE;
-    List<TableEffect<K, V>> out = new ArrayList<>();
-    if (id == null) {
-      if (missingSince == NONE) { missingSince = seconds; }
-      boolean isTypo = topicId == null && seconds - missingSince >= MAX_MISSING_SECONDS;
-      return isTypo ? List.of(new TableEffect.NoSuchTopic<>()) : out;
+  private List<TableEffect<K, V>> maybeStartCatchUp(List<TableEffect<K, V>> effects) {
+    return catchUpAtEndOffsets == NONE && latestCatchUp > lastCompletedCatchUp
+        ? maybeRequestMetadata(effects)
+        : effects;
+  }
+
+  private List<TableEffect<K, V>> maybeRequestMetadata(List<TableEffect<K, V>> effects) {
+    if (catchUpAtLookup == NONE && nowSeconds >= pausedUntil) {
+      catchUpAtLookup = latestCatchUp;
+      effects.add(new TableEffect.RequestMetadata<>());
     }
-    if (rows != null && !id.equals(topicId)) {
-      out.add(stop("the topic was deleted and created again"));
+    return effects;
+  }
+
+  /** Records that the metadata request has failed, so that the next tick repeats it. */
+  public void handleMetadataFailure() {
+    catchUpAtLookup = NONE;
+  }
+
+  /**
+   * Applies the topic's metadata. It starts reading new partitions, starts over if the topic was
+   * recreated, and requests the end offsets if the load or a catch-up request needs them.
+   *
+   * @param newTopicId null when the broker does not know the topic
+   */
+  public List<TableEffect<K, V>> handleMetadata(@Nullable UUID newTopicId, int partitionCount) {
+    long coveredCatchUp = catchUpAtLookup;
+    catchUpAtLookup = NONE;
+    List<TableEffect<K, V>> effects = new ArrayList<>();
+    if (newTopicId == null) {
+      if (missingSince == NONE) {
+        missingSince = nowSeconds;
+      }
+      boolean hasTimedOut = topicId == null && nowSeconds - missingSince >= MAX_MISSING_SECONDS;
+      return hasTimedOut ? List.of(new TableEffect.NoSuchTopic<>()) : effects;
     }
-    topicId = id;
-    if (rows == null) { rows = new TableRows<>(); }
-    while (rows.partitions() < partitions) {
-      out.add(new TableEffect.Read<>(id, rows.partitions()));
+    if (rows != null && !newTopicId.equals(topicId)) {
+      effects.add(discardRowsAndStopReading("the topic was deleted and created again"));
+    }
+    topicId = newTopicId;
+    if (rows == null) {
+      rows = new TableRows<>();
+    }
+    while (rows.partitionCount() < partitionCount) {
+      effects.add(new TableEffect.Read<>(newTopicId, rows.partitionCount()));
       rows.addPartition();
     }
-    if (endsFor == NONE && (!isLoaded || covered > answeredCalls)) {
-      endsFor = covered;
-      out.add(new TableEffect.FindEnds<>());
+    if (catchUpAtEndOffsets == NONE && (!isLoaded || coveredCatchUp > lastCompletedCatchUp)) {
+      catchUpAtEndOffsets = coveredCatchUp;
+      effects.add(new TableEffect.FindEndOffsets<>());
     }
-    return lookUpForCalls(out);
+    return maybeStartCatchUp(effects);
   }
 
-  /** Sets the offsets, indexed by partition, that the table must reach in order to count as caught up. */
-  public List<TableEffect<K, V>> endsFound(List<Long> offsets) {
-    ends = offsets;
-    return advance(new ArrayList<>());
+  /**
+   * Sets the offsets, indexed by partition, that the table must reach in order to count as caught
+   * up.
+   */
+  public List<TableEffect<K, V>> handleEndOffsets(List<Long> offsets) {
+    endOffsets = offsets;
+    return maybeCompleteCatchUp(new ArrayList<>());
   }
 
-  /** Applies fetched rows, and publishes the changes if the table is loaded. The table reloads instead if compaction may have removed a tombstone before it was read. */
-  public List<TableEffect<K, V>> fetched(TableRows.Fetch<K, V> fetch) {
+  /**
+   * Applies fetched rows, and publishes the changes if the table is loaded. The table reloads
+   * instead if compaction may have removed a tombstone before it was read.
+   */
+  public List<TableEffect<K, V>> handleFetch(TableRows.Fetch<K, V> fetch) {
     if (requireRows().mayMissTombstone(fetch)) {
-      return readFailed(
+      return handleReadFailure(
           "tombstones of partition %s expired before they were read; raise delete.retention.ms"
               .formatted(fetch.partition()));
     }
-    List<TableEffect<K, V>> out = new ArrayList<>();
+    List<TableEffect<K, V>> effects = new ArrayList<>();
     Map<K, V> changes = requireRows().apply(fetch);
     if (isLoaded && !changes.isEmpty()) {
-      out.add(new TableEffect.Changed<>(changes));
+      effects.add(new TableEffect.Changed<>(changes));
     }
-    return advance(out);
+    return maybeCompleteCatchUp(effects);
   }
 
   /**
    * Sets the read position to the partition's first offset, so that an empty partition counts as
    * loaded without a fetch.
    */
-  public List<TableEffect<K, V>> startFound(int partition, long offset) {
-    requireRows().apply(new TableRows.Fetch<>(partition, List.of(), offset, TableRows.Log.NOTHING_REMOVED));
-    return advance(new ArrayList<>());
+  public List<TableEffect<K, V>> handleStartOffset(int partition, long offset) {
+    requireRows()
+        .apply(new TableRows.Fetch<>(partition, List.of(), offset, TableRows.Log.NOTHING_REMOVED));
+    return maybeCompleteCatchUp(new ArrayList<>());
   }
 
-  /** Completes the load and the current catch-up requests if every partition has reached its end offset. */
-  private List<TableEffect<K, V>> advance(List<TableEffect<K, V>> out) {
-    if (ends == null || !requireRows().hasReached(ends)) {
-      return out;
+  /**
+   * Completes the load and the current catch-up requests if every partition has reached its end
+   * offset.
+   */
+  private List<TableEffect<K, V>> maybeCompleteCatchUp(List<TableEffect<K, V>> effects) {
+    if (endOffsets == null || !requireRows().hasReached(endOffsets)) {
+      return effects;
     }
     if (!isLoaded) {
       isLoaded = true;
-      pauseSeconds.reset();
-      out.add(new TableEffect.Loaded<>(requireRows().values()));
+      reloadBackoffSeconds.reset();
+      effects.add(new TableEffect.Loaded<>(requireRows().values()));
     }
-    answeredCalls = endsFor;
-    out.add(new TableEffect.CaughtUp<>(answeredCalls));
-    endsFor = NONE;
-    ends = null;
-    return lookUpForCalls(out);
+    lastCompletedCatchUp = catchUpAtEndOffsets;
+    effects.add(new TableEffect.CaughtUp<>(lastCompletedCatchUp));
+    catchUpAtEndOffsets = NONE;
+    endOffsets = null;
+    return maybeStartCatchUp(effects);
   }
 
   /**
    * Stops reading, because the table cannot continue at its position. The table reloads after a
    * backoff that grows with each failed load.
    */
-  public List<TableEffect<K, V>> readFailed(String reason) {
-    pausedUntil = seconds + pauseSeconds.next();
-    return List.of(stop(reason));
+  public List<TableEffect<K, V>> handleReadFailure(String reason) {
+    pausedUntil = nowSeconds + reloadBackoffSeconds.nextDelay();
+    return List.of(discardRowsAndStopReading(reason));
   }
 
-  private TableEffect<K, V> stop(String reason) {
+  private TableEffect<K, V> discardRowsAndStopReading(String reason) {
     rows = null;
     isLoaded = false;
-    endsFor = NONE;
-    ends = null;
+    catchUpAtEndOffsets = NONE;
+    endOffsets = null;
     return new TableEffect.StopReading<>(reason);
   }
 
-private TableRows<K, V> requireRows() { if (rows == null) { throw new IllegalStateException("read results are delivered only while the table is reading"); } return rows; }
+  private TableRows<K, V> requireRows() {
+    if (rows == null) {
+      throw new IllegalStateException("read results are delivered only while the table is reading");
+    }
+    return rows;
+  }
 }

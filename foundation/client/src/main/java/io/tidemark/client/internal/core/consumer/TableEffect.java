@@ -1,8 +1,8 @@
 package io.tidemark.client.internal.core.consumer;
 
-import org.jspecify.annotations.Nullable;
 import java.util.Map;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An action that {@link TableCore} asks its actor to perform: reading from the topic, or publishing
@@ -10,7 +10,7 @@ import java.util.UUID;
  */
 public sealed interface TableEffect<K, V> {
   /** Requests the topic's metadata. */
-  record LookUp<K, V>() implements TableEffect<K, V> {}
+  record RequestMetadata<K, V>() implements TableEffect<K, V> {}
 
   /**
    * Reads the partition from its start. The topic ID prevents reading a new topic of the same name.
@@ -18,7 +18,7 @@ public sealed interface TableEffect<K, V> {
   record Read<K, V>(UUID topicId, int partition) implements TableEffect<K, V> {}
 
   /** Finds the last stable offset of each partition that is being read. */
-  record FindEnds<K, V>() implements TableEffect<K, V> {}
+  record FindEndOffsets<K, V>() implements TableEffect<K, V> {}
 
   /** Stops all reads, and discards their late responses. */
   record StopReading<K, V>(String reason) implements TableEffect<K, V> {}
@@ -34,7 +34,7 @@ public sealed interface TableEffect<K, V> {
   record Changed<K, V>(Map<K, @Nullable V> values) implements TableEffect<K, V> {}
 
   /** Completes the catch-up requests up to this sequence number. */
-  record CaughtUp<K, V>(long calls) implements TableEffect<K, V> {}
+  record CaughtUp<K, V>(long sequenceNumber) implements TableEffect<K, V> {}
 
   /** Fails the table, because its topic was never found. */
   record NoSuchTopic<K, V>() implements TableEffect<K, V> {}

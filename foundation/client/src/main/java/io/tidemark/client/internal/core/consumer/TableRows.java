@@ -1,6 +1,5 @@
 package io.tidemark.client.internal.core.consumer;
 
-import org.jspecify.annotations.Nullable;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -8,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the latest record of each key for a {@code Table}, the in-memory map of a topic's latest
@@ -42,20 +42,22 @@ public final class TableRows<K, V> {
   /**
    * The state of the log that a fetch was read from.
    *
-   * @param cleanedEnd the offset below which compaction has removed the records that tombstones
+   * @param compactedEnd the offset below which compaction has removed the records that tombstones
    *     delete
    * @param tombstonesRemovedBelow the offset below which compaction may have removed tombstones
    */
-  public record Log(long startOffset, long cleanedEnd, long tombstonesRemovedBelow) {
-/** A log from which neither retention nor compaction has removed anything. */
-static final Log NOTHING_REMOVED = new Log(/* startOffset= */ 0, /* compactedEnd= */ 0, /* tombstonesRemovedBelow= */ 0); }
+  public record Log(long startOffset, long compactedEnd, long tombstonesRemovedBelow) {
+    /** A log from which neither retention nor compaction has removed anything. */
+    static final Log NOTHING_REMOVED =
+        new Log(/* startOffset= */ 0, /* compactedEnd= */ 0, /* tombstonesRemovedBelow= */ 0);
+  }
 
   /**
    * The deserialized records of one fetch response.
    *
-   * @param next the offset after the fetch
+   * @param nextOffset the offset after the fetch
    */
-  public record Fetch<K, V>(int partition, List<Row<K, V>> rows, long next, Log log) {}
+  public record Fetch<K, V>(int partition, List<Row<K, V>> rows, long nextOffset, Log log) {}
 
   private static final class Progress {
     private long position = -1;
@@ -63,16 +65,17 @@ static final Log NOTHING_REMOVED = new Log(/* startOffset= */ 0, /* compactedEnd
     private long tombstonesRemovedBelow;
 
     /**
-     * The lowest end offset of the log's compacted part in any fetch that returned rows. A tombstone below this offset is safe
-     * to miss, because the records that it deletes were gone before they could be read.
+     * The lowest end offset of the log's compacted part in any fetch that returned rows. A
+     * tombstone below this offset is safe to miss, because the records that it deletes were gone
+     * before they could be read.
      */
-    private long leastCleanedEnd = Long.MAX_VALUE;
+    private long minCompactedEnd = Long.MAX_VALUE;
   }
 
   private final Map<K, Row<K, V>> rows = new HashMap<>();
   private final List<Progress> partitions = new ArrayList<>();
 
-  int partitions() {
+  int partitionCount() {
     return partitions.size();
   }
 
@@ -82,47 +85,55 @@ static final Log NOTHING_REMOVED = new Log(/* startOffset= */ 0, /* compactedEnd
 
   /** Returns whether the log may have lost an unread tombstone of a key that was read. */
   boolean mayMissTombstone(Fetch<K, V> fetch) {
-    Progress read = partitions.get(fetch.partition());
-    return fetch.log().tombstonesRemovedBelow() > Math.max(read.position, read.leastCleanedEnd);
+    Progress progress = partitions.get(fetch.partition());
+    return fetch.log().tombstonesRemovedBelow()
+        > Math.max(progress.position, progress.minCompactedEnd);
   }
 
-  /** Applies a fetch's rows and advances the read position. Returns the new value of each changed key, which is null if the key was deleted. */
+  /**
+   * Applies a fetch's rows and advances the read position. Returns the new value of each changed
+   * key, which is null if the key was deleted.
+   */
   Map<K, V> apply(Fetch<K, V> fetch) {
-    Progress read = partitions.get(fetch.partition());
+    Progress progress = partitions.get(fetch.partition());
     Log log = fetch.log();
-    // A log that was copied from another replica reports no compacted part. It is still compacted as
+    // A log that was copied from another replica reports no compacted part. It is still compacted
+    // as
     // far as tombstones were removed, because a tombstone outlives the records that it deletes.
-    long cleanedEnd = Math.max(log.cleanedEnd(), log.tombstonesRemovedBelow());
+    long compactedEnd = Math.max(log.compactedEnd(), log.tombstonesRemovedBelow());
     Map<K, V> changes = new LinkedHashMap<>();
     for (Row<K, V> row : fetch.rows()) {
-      read.leastCleanedEnd = Math.min(read.leastCleanedEnd, cleanedEnd);
+      progress.minCompactedEnd = Math.min(progress.minCompactedEnd, compactedEnd);
       if (rows.merge(row.key(), row, (old, it) -> it.replaces(old) ? it : old) == row) {
         changes.put(row.key(), row.value());
       }
     }
     boolean hasShrunk =
-        log.startOffset() > read.startOffset
-            || log.tombstonesRemovedBelow() > read.tombstonesRemovedBelow;
-    read.position = fetch.next();
-    read.startOffset = Math.max(read.startOffset, log.startOffset());
-    read.tombstonesRemovedBelow =
-        Math.max(read.tombstonesRemovedBelow, log.tombstonesRemovedBelow());
+        log.startOffset() > progress.startOffset
+            || log.tombstonesRemovedBelow() > progress.tombstonesRemovedBelow;
+    progress.position = fetch.nextOffset();
+    progress.startOffset = Math.max(progress.startOffset, log.startOffset());
+    progress.tombstonesRemovedBelow =
+        Math.max(progress.tombstonesRemovedBelow, log.tombstonesRemovedBelow());
     if (hasShrunk) {
       dropRemoved(changes);
     }
     return changes;
   }
 
-  /** Drops the rows that retention has deleted and the tombstones that compaction has removed. The keys that retention has deleted are added to {@code changes}. */
+  /**
+   * Drops the rows that retention has deleted and the tombstones that compaction has removed. The
+   * keys that retention has deleted are added to {@code changes}.
+   */
   private void dropRemoved(Map<K, V> changes) {
-    for (Iterator<Row<K, V>> all = rows.values().iterator(); all.hasNext(); ) {
-      Row<K, V> row = all.next();
-      Progress read = partitions.get(row.partition());
-      if (row.offset() < read.startOffset) {
-        all.remove();
+    for (Iterator<Row<K, V>> iterator = rows.values().iterator(); iterator.hasNext(); ) {
+      Row<K, V> row = iterator.next();
+      Progress progress = partitions.get(row.partition());
+      if (row.offset() < progress.startOffset) {
+        iterator.remove();
         changes.put(row.key(), null);
-      } else if (row.value() == null && row.offset() < read.tombstonesRemovedBelow) {
-        all.remove();
+      } else if (row.value() == null && row.offset() < progress.tombstonesRemovedBelow) {
+        iterator.remove();
       }
     }
   }
@@ -131,8 +142,9 @@ static final Log NOTHING_REMOVED = new Log(/* startOffset= */ 0, /* compactedEnd
    * Returns whether the table has read up to these offsets, which are indexed by partition.
    * Partitions that were added later are ignored.
    */
-  boolean hasReached(List<Long> ends) {
-    return IntStream.range(0, ends.size()).allMatch(i -> partitions.get(i).position >= ends.get(i));
+  boolean hasReached(List<Long> endOffsets) {
+    return IntStream.range(0, endOffsets.size())
+        .allMatch(i -> partitions.get(i).position >= endOffsets.get(i));
   }
 
   /** Returns a copy of each key's latest value, without the deleted keys. */

@@ -21,23 +21,23 @@ final class BufferPool implements ByteArrayPool {
   static final int MAX_FREE_BYTES = 32 << 20;
 
   /** Free arrays, by the largest power of two that fits into them. */
-  private final List<Deque<byte[]>> free = new ArrayList<>();
+  private final List<Deque<byte[]>> freeArrays = new ArrayList<>();
 
   private long freeBytes;
 
   BufferPool() {
     for (int i = 0; i < Integer.SIZE; i++) {
-      free.add(new ArrayDeque<>());
+      freeArrays.add(new ArrayDeque<>());
     }
   }
 
   @Override
-  public byte[] take(int bytes) {
+  public byte[] acquire(int bytes) {
     if (bytes < MIN_BYTES || bytes > MAX_FREE_BYTES) {
       return new byte[bytes];
     }
     int power = Integer.SIZE - Integer.numberOfLeadingZeros(bytes - 1);
-    byte[] array = free.get(power).pollLast();
+    byte[] array = freeArrays.get(power).pollLast();
     if (array == null) {
       return new byte[1 << power];
     }
@@ -46,15 +46,15 @@ final class BufferPool implements ByteArrayPool {
   }
 
   @Override
-  public void give(byte[] array) {
+  public void release(byte[] array) {
     if (array.length >= MIN_BYTES && freeBytes + array.length <= MAX_FREE_BYTES) {
-      free.get(Integer.SIZE - 1 - Integer.numberOfLeadingZeros(array.length)).add(array);
+      freeArrays.get(Integer.SIZE - 1 - Integer.numberOfLeadingZeros(array.length)).add(array);
       freeBytes += array.length;
     }
   }
 
   void clear() {
-    free.forEach(Deque::clear);
+    freeArrays.forEach(Deque::clear);
     freeBytes = 0;
   }
 }

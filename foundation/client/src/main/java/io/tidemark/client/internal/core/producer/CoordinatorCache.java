@@ -1,7 +1,5 @@
 package io.tidemark.client.internal.core.producer;
 
-import org.jspecify.annotations.Nullable;
-import java.util.ArrayList;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.Request;
 import io.tidemark.internal.protocol.TopicName;
@@ -9,10 +7,12 @@ import io.tidemark.internal.protocol.group.GroupRequest;
 import io.tidemark.internal.protocol.group.GroupRequestRules;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.TransactionRequest;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tells a transactional producer which broker is its transaction coordinator, and which broker
@@ -24,34 +24,42 @@ final class CoordinatorCache {
   record Leader(PartitionId partition, int broker, int epoch) {}
 
   /** The leaders of each internal topic, indexed by partition. */
-  private final Map<String, List<Leader>> topics = new HashMap<>();
+  private final Map<String, List<Leader>> leadersByTopic = new HashMap<>();
 
   /** Returns the internal topic whose partition leaders coordinate this kind of request. */
   static String topicOf(Request<?> request) {
     return request instanceof GroupRequest ? TopicName.GROUPS : TopicName.TRANSACTIONS;
   }
 
-  void described(String topic, UUID id, List<PartitionState> partitions) {
+  void update(String topic, UUID topicId, List<PartitionState> partitions) {
     for (int i = 0; i < partitions.size(); i++) {
       Leader leader =
           new Leader(
-              new PartitionId(id, i), partitions.get(i).leader(), partitions.get(i).leaderEpoch());
-      List<Leader> leaders = topics.computeIfAbsent(topic, name -> new ArrayList<>());
-if (i == leaders.size()) { leaders.add(leader); } else if (leader.epoch() >= leaders.get(i).epoch()) { leaders.set(i, leader); }
+              new PartitionId(topicId, i),
+              partitions.get(i).leader(),
+              partitions.get(i).leaderEpoch());
+      List<Leader> leaders = leadersByTopic.computeIfAbsent(topic, name -> new ArrayList<>());
+      if (i == leaders.size()) {
+        leaders.add(leader);
+      } else if (leader.epoch() >= leaders.get(i).epoch()) {
+        leaders.set(i, leader);
+      }
     }
   }
 
-  /** Returns the coordinator for a request, or null if it is unknown or its partition has no leader. */
-  @Nullable Leader of(Request<?> request) {
-    List<Leader> all = topics.get(topicOf(request));
-    if (all == null) {
+  /**
+   * Returns the coordinator for a request, or null if it is unknown or its partition has no leader.
+   */
+  @Nullable Leader coordinatorFor(Request<?> request) {
+    List<Leader> leaders = leadersByTopic.get(topicOf(request));
+    if (leaders == null) {
       return null;
     }
     Leader leader =
-        all.get(
+        leaders.get(
             request instanceof GroupRequest group
-                ? GroupRequestRules.partitionOf(group.groupId(), all.size())
-                : ((TransactionRequest) request).partitionOf(all.size()));
+                ? GroupRequestRules.partitionOf(group.groupId(), leaders.size())
+                : ((TransactionRequest) request).coordinatorPartition(leaders.size()));
     return leader.broker() == PartitionState.NO_LEADER ? null : leader;
   }
 }

@@ -1,11 +1,11 @@
 package io.tidemark.client.internal.core.producer;
 
-import org.jspecify.annotations.Nullable;
-import io.tidemark.client.internal.core.producer.ProducerEffect.Settled;
+import io.tidemark.client.internal.core.producer.ProducerEffect.CompletedRecords;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A batch of records that a producer is filling or sending to one partition, together with the
@@ -16,23 +16,24 @@ final class OutgoingBatch {
   private final List<Object> callbacks;
   private long reservedBytes;
   final long createdAt;
+
   /** The records that have been added so far, or null once the batch is sealed. */
-private @Nullable RecordBatchBuilder builder;
+  private @Nullable RecordBatchBuilder builder;
 
-/** The encoded batch, or null until the batch is sealed. */
-private @Nullable ByteBuffer bytes;
+  /** The encoded batch, or null until the batch is sealed. */
+  private @Nullable ByteBuffer bytes;
 
-private long latestRequestId = -1;
+  private long latestRequestId = -1;
 
   /** How often the batch has been sent. Any of these attempts may have written it. */
   private int attempts;
 
-  private long sentAt;
+  private long lastSentAt;
 
   /** The base offset; −1 until it is known. */
-  private long offset = -1;
+  private long baseOffset = -1;
 
-  private boolean settled;
+  private boolean isCompleted;
 
   OutgoingBatch(RecordBatchBuilder builder, int expectedRecords, long createdAt) {
     this.builder = builder;
@@ -47,42 +48,72 @@ private long latestRequestId = -1;
   }
 
   /** Returns the builder of a batch that is still being filled. */
-RecordBatchBuilder builder() { if (builder == null) { throw new IllegalStateException("a sealed batch cannot be changed"); } return builder; }
-
-/** Encodes the batch for sending, after which no record can be added. */
-void seal(boolean isTransactional) { bytes = isTransactional ? builder().buildTransactional() : builder().build(0, -1); builder = null; }
-
-ByteBuffer bytes() { if (bytes == null) { throw new IllegalStateException("a batch is sealed before it is sent"); } return bytes; }
-
-/** Records that the batch is being sent in the request with this ID. */
-void recordAttempt(long requestId, long now) { latestRequestId = requestId; sentAt = now; attempts++; }
-
-long latestRequestId() { return latestRequestId; }
-
-int attempts() { return attempts; }
-
-long lastSentAt() { return sentAt; }
-
-/** Records that the leader has acknowledged the batch at this base offset. */
-void markWritten(long assignedOffset) { offset = assignedOffset; }
-
-long baseOffset() { return offset; }
-
-boolean isWritten() {
-    return offset >= 0;
+  RecordBatchBuilder builder() {
+    if (builder == null) {
+      throw new IllegalStateException("a sealed batch cannot be changed");
+    }
+    return builder;
   }
 
-  int count() {
+  /** Encodes the batch for sending, after which no record can be added. */
+  void seal(boolean isTransactional) {
+    bytes = isTransactional ? builder().buildTransactional() : builder().build(0, -1);
+    builder = null;
+  }
+
+  ByteBuffer bytes() {
+    if (bytes == null) {
+      throw new IllegalStateException("a batch is sealed before it is sent");
+    }
+    return bytes;
+  }
+
+  /** Records that the batch is being sent in the request with this ID. */
+  void recordAttempt(long requestId, long now) {
+    latestRequestId = requestId;
+    lastSentAt = now;
+    attempts++;
+  }
+
+  long latestRequestId() {
+    return latestRequestId;
+  }
+
+  int attempts() {
+    return attempts;
+  }
+
+  long lastSentAt() {
+    return lastSentAt;
+  }
+
+  /** Records that the leader has acknowledged the batch at this base offset. */
+  void markWritten(long assignedOffset) {
+    baseOffset = assignedOffset;
+  }
+
+  long baseOffset() {
+    return baseOffset;
+  }
+
+  boolean isWritten() {
+    return baseOffset >= 0;
+  }
+
+  int recordCount() {
     return callbacks.size();
   }
 
-  /** Marks the batch as having its final result, and returns its records' callbacks and reserved memory. */
-  Settled settle() {
-    settled = true;
-    return new Settled(callbacks, reservedBytes);
+  /**
+   * Marks the batch as having its final result, and returns its records' callbacks and reserved
+   * memory.
+   */
+  CompletedRecords complete() {
+    isCompleted = true;
+    return new CompletedRecords(callbacks, reservedBytes);
   }
 
-  boolean isSettled() {
-    return settled;
+  boolean isCompleted() {
+    return isCompleted;
   }
 }

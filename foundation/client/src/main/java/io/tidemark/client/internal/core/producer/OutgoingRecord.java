@@ -1,10 +1,10 @@
 package io.tidemark.client.internal.core.producer;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Header;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A serialized record on its way from a producer's {@code send} method to a record batch. The batch
@@ -44,6 +44,6 @@ public final class OutgoingRecord extends SendQueueItem {
     this.value = value;
     this.headers = headers;
     this.callback = callback;
-    this.bytes = RecordBatchBuilder.bytesOfOne(key, value, headers);
+    this.bytes = RecordBatchBuilder.maxBytesForRecord(key, value, headers);
   }
 }

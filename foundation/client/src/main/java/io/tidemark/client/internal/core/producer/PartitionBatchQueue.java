@@ -1,8 +1,8 @@
 package io.tidemark.client.internal.core.producer;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.client.internal.core.producer.ProducerEffect.Failed;
 import io.tidemark.client.internal.core.producer.ProducerEffect.SendBatch;
 import io.tidemark.client.internal.core.producer.ProducerEffect.Succeeded;
@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Batches, sends and retries a producer's records for one partition. A batch stays here until it is
@@ -43,9 +44,9 @@ final class PartitionBatchQueue {
   private static final int BACKLOG_GROWTH_FACTOR = 4;
 
   /** Maximum size of a batch with several records, and of the setting for the batch size. */
-  private static final int MAX_GATHERED_BYTES = 1 << 20;
+  private static final int MAX_BATCH_BYTES = 1 << 20;
 
-  private static final long LONGEST_PAUSE_NANOS = SECONDS.toNanos(1);
+  private static final long MAX_BACKOFF_NANOS = SECONDS.toNanos(1);
 
   /**
    * Whether batches carry sequence numbers. These prevent duplicates only with acks=all, and would
@@ -59,9 +60,9 @@ final class PartitionBatchQueue {
   private final ProducerCoreSettings settings;
   private final BufferPool pool;
   private final LongSupplier requestIds;
-  private final Deque<OutgoingBatch> waiting = new ArrayDeque<>();
+  private final Deque<OutgoingBatch> unsent = new ArrayDeque<>();
   private final Deque<OutgoingBatch> inFlight = new ArrayDeque<>();
-  private final Map<Long, OutgoingBatch> byRequest = new HashMap<>();
+  private final Map<Long, OutgoingBatch> batchesByRequestId = new HashMap<>();
   private long producerId = -1;
 
   /** The producer ID and epoch of the latest transaction, or null if none has begun. */
@@ -71,9 +72,9 @@ final class PartitionBatchQueue {
   private boolean hasSequenceGap;
 
   /** Uncompressed size of the last batch, as an estimate for the next one. */
-  private int lastBytes = 1_024;
+  private int lastBatchBytes = 1_024;
 
-  private int lastCount = 8;
+  private int lastRecordCount = 8;
 
   /**
    * Whether the leader is known to have a batch of this producer ID. A leader without one accepts
@@ -84,7 +85,7 @@ final class PartitionBatchQueue {
 
   private long retryAt;
   private long failingSince = NEVER;
-  private boolean resend;
+  private boolean needsResend;
   private int leaderId = -1;
   private int leaderEpoch = -1;
 
@@ -103,23 +104,24 @@ final class PartitionBatchQueue {
    * Adds a record to the newest batch or to a new one.
    *
    * @param maxBatchBytes the topic's maximum batch size
-   * @param mayBegin whether a new batch may be created
+   * @param mayStartBatch whether a new batch may be created
    * @return false when the record was not added because it needs a new batch
    */
-  boolean add(OutgoingRecord record, int maxBatchBytes, boolean mayBegin, long now) {
-    OutgoingBatch last = waiting.peekLast();
+  boolean add(OutgoingRecord record, int maxBatchBytes, boolean mayStartBatch, long now) {
+    OutgoingBatch last = unsent.peekLast();
     boolean fits =
         last != null
             && last.builder().estimatedBytesWith(record.bytes)
                 <= Math.min(targetBatchBytes(), maxBatchBytes);
-    if (!fits && !mayBegin) {
+    if (!fits && !mayStartBatch) {
       return false;
     }
     if (!fits) {
-      int room = Math.min(targetBatchBytes(), lastBytes + lastBytes / 8);
-      RecordBatchBuilder builder = new RecordBatchBuilder(settings.compression(), pool, room);
-      last = new OutgoingBatch(builder, lastCount + lastCount / 8, now);
-      waiting.add(last);
+      int initialCapacity = Math.min(targetBatchBytes(), lastBatchBytes + lastBatchBytes / 8);
+      RecordBatchBuilder builder =
+          new RecordBatchBuilder(settings.compression(), pool, initialCapacity);
+      last = new OutgoingBatch(builder, lastRecordCount + lastRecordCount / 8, now);
+      unsent.add(last);
     }
     last.add(record);
     return true;
@@ -131,10 +133,10 @@ final class PartitionBatchQueue {
    * less. In a transaction, records wait for the commit anyway.
    */
   private int targetBatchBytes() {
-    int usual = settings.batchBytes();
+    int batchSize = settings.batchBytes();
     return transaction == null && inFlight.size() < maxInFlight
-        ? usual
-        : Math.max(usual, Math.min(BACKLOG_GROWTH_FACTOR * usual, MAX_GATHERED_BYTES));
+        ? batchSize
+        : Math.max(batchSize, Math.min(BACKLOG_GROWTH_FACTOR * batchSize, MAX_BATCH_BYTES));
   }
 
   boolean hasLeader() {
@@ -142,25 +144,25 @@ final class PartitionBatchQueue {
   }
 
   /** Returns the batches that have no result yet, oldest first. */
-  Stream<OutgoingBatch> unsettled() {
-    return Stream.concat(inFlight.stream(), waiting.stream());
+  Stream<OutgoingBatch> incompleteBatches() {
+    return Stream.concat(inFlight.stream(), unsent.stream());
   }
 
   boolean isIdle() {
-    return waiting.isEmpty() && inFlight.isEmpty();
+    return unsent.isEmpty() && inFlight.isEmpty();
   }
 
   boolean needsProducerId() {
     return idempotent
         && transaction == null
         && producerId < 0
-        && !waiting.isEmpty()
+        && !unsent.isEmpty()
         && inFlight.isEmpty();
   }
 
   /** Switches to a new producer ID, whose sequence numbers start at 0. */
-  void producerIdGiven(long id) {
-    producerId = id;
+  void setProducerId(long newProducerId) {
+    producerId = newProducerId;
     nextSequence = 0;
     hasSequenceGap = false;
     leaderKnowsProducer = false;
@@ -170,8 +172,8 @@ final class PartitionBatchQueue {
    * Starts a transaction. The leader requires its sequence numbers to start at 0, so the first
    * batch need not be sent alone.
    */
-  void begin(TransactionalProducer producer) {
-    producerIdGiven(producer.producerId());
+  void beginTransaction(TransactionalProducer producer) {
+    setProducerId(producer.producerId());
     transaction = producer;
     leaderKnowsProducer = true;
   }
@@ -180,92 +182,109 @@ final class PartitionBatchQueue {
    * Forgets the leader after the topic was deleted and created again, because leader epochs then
    * start over.
    */
-  void topicIsNew() {
+  void handleTopicRecreated() {
     leaderId = -1;
     leaderEpoch = -1;
     leaderKnowsProducer = false;
   }
 
   /**
-   * Sets the leader. After a change, all unacknowledged batches are sent to the new leader immediately.
+   * Sets the leader. After a change, all unacknowledged batches are sent to the new leader
+   * immediately.
    */
-  void leaderIs(int leader, int epoch, long now) {
+  void updateLeader(int leader, int epoch, long now) {
     if (epoch < leaderEpoch || (epoch == leaderEpoch && leader == leaderId)) {
       return;
     }
     leaderId = leader;
     leaderEpoch = epoch;
     failingSince = NEVER;
-    resend = !inFlight.isEmpty() && settings.acks() != Acks.NONE;
+    needsResend = !inFlight.isEmpty() && settings.acks() != Acks.NONE;
     retryAt = now;
   }
 
-  /** Resends the unacknowledged batches if a retry is due, and then sends the new batches that are ready. */
-  void send(PartitionId id, boolean flushing, long now, List<ProducerEffect> out) {
+  /**
+   * Resends the unacknowledged batches if a retry is due, and then sends the new batches that are
+   * ready.
+   */
+  void sendReadyBatches(
+      PartitionId partitionId, boolean flushing, long now, List<ProducerEffect> effects) {
     if (transaction != null && hasSequenceGap) {
       failPending(
-          ErrorCode.TRANSACTION_ABORTABLE, "an earlier record of the transaction has failed", out);
+          ErrorCode.TRANSACTION_ABORTABLE,
+          "an earlier record of the transaction has failed",
+          effects);
     }
     if (leaderId < 0 || now < retryAt) {
       return;
     }
-    if (resend) {
-      resend = false;
-      inFlight.stream().filter(b -> !b.isWritten()).forEach(b -> transmit(b, id, now, out));
+    if (needsResend) {
+      needsResend = false;
+      inFlight.stream()
+          .filter(b -> !b.isWritten())
+          .forEach(b -> sendBatch(b, partitionId, now, effects));
     }
     while (maySendNext(flushing, now)) {
-      OutgoingBatch batch = waiting.poll();
+      OutgoingBatch batch = unsent.poll();
       if (idempotent) {
-        batch.builder().producer(
-            producerId, transaction == null ? 0 : transaction.epoch(), nextSequence);
+        batch
+            .builder()
+            .setProducer(producerId, transaction == null ? 0 : transaction.epoch(), nextSequence);
       }
       // A flush sends a batch before it is full, so it lowers the size estimate only gradually.
-      lastBytes = Math.max(batch.builder().estimatedBytes(), flushing ? lastBytes * 7 / 8 : 0);
-      lastCount = batch.count();
+      lastBatchBytes =
+          Math.max(batch.builder().estimatedBytes(), flushing ? lastBatchBytes * 7 / 8 : 0);
+      lastRecordCount = batch.recordCount();
       batch.seal(transaction != null);
-      nextSequence = (int) ((nextSequence + (long) batch.count()) & Integer.MAX_VALUE);
-      transmit(batch, id, now, out);
+      nextSequence = (int) ((nextSequence + (long) batch.recordCount()) & Integer.MAX_VALUE);
+      sendBatch(batch, partitionId, now, effects);
       inFlight.add(batch);
     }
   }
 
   /**
-   * Returns whether {@link #send} would send something. It is called for each record and is usually
-   * false.
+   * Returns whether {@link #sendReadyBatches} would send something. It is called for each record
+   * and is usually false.
    */
   boolean canSend(boolean flushing, long now) {
-    return leaderId >= 0 && now >= retryAt && (resend || maySendNext(flushing, now));
+    return leaderId >= 0 && now >= retryAt && (needsResend || maySendNext(flushing, now));
   }
 
   /**
-   * Returns when the next batch's linger time ends, or {@code NEVER} if no batch is
-   * waiting only for that.
+   * Returns when the next batch's linger time ends, or {@code NEVER} if no batch is waiting only
+   * for that.
    */
-  long lingersUntil(long now) {
+  long lingerDeadline(long now) {
     boolean onlyLingers =
-        !waiting.isEmpty()
+        !unsent.isEmpty()
             && inFlight.isEmpty()
             && leaderId >= 0
             && now >= retryAt
-            && hasIdentity();
-    return onlyLingers ? waiting.peek().createdAt + settings.linger().toNanos() : NEVER;
+            && hasUsableProducerId();
+    return onlyLingers ? unsent.peek().createdAt + settings.linger().toNanos() : NEVER;
   }
 
   private boolean maySendNext(boolean flushing, long now) {
-    return !waiting.isEmpty()
+    return !unsent.isEmpty()
         && inFlight.size() < (idempotent && !leaderKnowsProducer ? 1 : maxInFlight)
-        && hasIdentity()
-        && isDue(waiting.peek(), flushing, now);
+        && hasUsableProducerId()
+        && isReady(unsent.peek(), flushing, now);
   }
 
-  /** Returns whether the queue has a producer ID without a gap in its sequence numbers, or needs no ID because it is not idempotent. */
-  private boolean hasIdentity() {
+  /**
+   * Returns whether the queue has a producer ID without a gap in its sequence numbers, or needs no
+   * ID because it is not idempotent.
+   */
+  private boolean hasUsableProducerId() {
     return !idempotent || (producerId >= 0 && !hasSequenceGap);
   }
 
-  /** Returns whether a batch should stop waiting for more records, because it is full, its linger time has passed or it is being flushed. */
-  private boolean isDue(OutgoingBatch batch, boolean flushing, long now) {
-    boolean isFull = waiting.size() > 1 || batch.builder().estimatedBytes() >= targetBatchBytes();
+  /**
+   * Returns whether a batch should stop waiting for more records, because it is full, its linger
+   * time has passed or it is being flushed.
+   */
+  private boolean isReady(OutgoingBatch batch, boolean flushing, long now) {
+    boolean isFull = unsent.size() > 1 || batch.builder().estimatedBytes() >= targetBatchBytes();
     boolean hasWaited = flushing || now - batch.createdAt >= settings.linger().toNanos();
     // A batch that is not full waits while another is in flight. Under load, fewer small batches
     // make all of them faster. At the end of a transaction no record follows, so waiting gains
@@ -273,52 +292,55 @@ final class PartitionBatchQueue {
     return isFull || (hasWaited && inFlight.isEmpty()) || (flushing && transaction != null);
   }
 
-  private void transmit(OutgoingBatch batch, PartitionId id, long now, List<ProducerEffect> out) {
+  private void sendBatch(
+      OutgoingBatch batch, PartitionId partitionId, long now, List<ProducerEffect> effects) {
     batch.recordAttempt(requestIds.getAsLong(), now);
-    byRequest.put(batch.latestRequestId(), batch);
-    out.add(
+    batchesByRequestId.put(batch.latestRequestId(), batch);
+    effects.add(
         new SendBatch(
             batch.latestRequestId(),
             leaderId,
-            new ProduceRequest(id, -1, settings.acks(), batch.bytes(), transaction)));
+            new ProduceRequest(partitionId, -1, settings.acks(), batch.bytes(), transaction)));
   }
 
   /**
-   * Handles a produce response by acknowledging, retrying or failing its batch. A success counts for any attempt, whereas an error counts only for the latest attempt.
+   * Handles a produce response by acknowledging, retrying or failing its batch. A success counts
+   * for any attempt, whereas an error counts only for the latest attempt.
    *
    * @return whether to look up the leader
    */
-  boolean answered(long requestId, ProduceResponse response, long now, List<ProducerEffect> out) {
-    OutgoingBatch batch = byRequest.get(requestId);
+  boolean handleProduceResponse(
+      long requestId, ProduceResponse response, long now, List<ProducerEffect> effects) {
+    OutgoingBatch batch = batchesByRequestId.get(requestId);
     if (batch == null) {
       return false;
     }
     if (settings.acks() == Acks.NONE) {
-      releaseBatch(batch, out);
+      completeWithoutAck(batch, effects);
       return response.error() != ErrorCode.NONE;
     }
     if (response.error() == ErrorCode.NONE) {
       batch.markWritten(response.baseOffset());
       failingSince = NEVER;
       leaderKnowsProducer = true;
-      forget(batch);
-      if (batch != inFlight.peek() && !resend) {
+      forgetRequestIds(batch);
+      if (batch != inFlight.peek() && !needsResend) {
         // The leader responds in order, so the response to an older batch was lost.
-        resendAfterPause(now);
+        scheduleRetry(now);
       }
-      acknowledge(out);
+      completeWrittenBatches(effects);
       return false;
     }
     if (requestId != batch.latestRequestId()) {
       return false;
     }
     // This batch may only have overtaken an earlier one, in which case resending both succeeds.
-boolean behindUnsettled =
+    boolean mayHaveOvertaken =
         response.error() == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER && batch != inFlight.peek();
-    if (response.error().isRetriable() || behindUnsettled) {
-      resendAfterPause(now);
+    if (response.error().isRetriable() || mayHaveOvertaken) {
+      scheduleRetry(now);
     } else {
-      fail(batch, response.error(), batch.attempts() > 1, response.message(), out);
+      failBatch(batch, response.error(), batch.attempts() > 1, response.message(), effects);
     }
     return true;
   }
@@ -327,107 +349,122 @@ boolean behindUnsettled =
    * Schedules a retry after a backoff that grows the longer the failures last (as in KIP-580). A
    * change of leader ends the backoff.
    */
-  private void resendAfterPause(long now) {
-    resend = true;
+  private void scheduleRetry(long now) {
+    needsResend = true;
     failingSince = Math.min(failingSince, now);
-    long grown = Math.min((now - failingSince) / 4, LONGEST_PAUSE_NANOS);
-    retryAt = Math.max(retryAt, now + Math.max(grown, settings.retryBackoff().toNanos()));
+    long backoffNanos = Math.min((now - failingSince) / 4, MAX_BACKOFF_NANOS);
+    retryAt = Math.max(retryAt, now + Math.max(backoffNanos, settings.retryBackoff().toNanos()));
   }
 
-  /** Reports the written batches at the head of the queue as successful. Results thus follow the order of the sequence numbers, even if the responses do not. */
+  /**
+   * Reports the written batches at the head of the queue as successful. Results thus follow the
+   * order of the sequence numbers, even if the responses do not.
+   */
   @SuppressWarnings("ByteBufferBackingArray") // The pool gets back the whole array.
-  private void acknowledge(List<ProducerEffect> out) {
+  private void completeWrittenBatches(List<ProducerEffect> effects) {
     while (!inFlight.isEmpty() && inFlight.peek().isWritten()) {
       OutgoingBatch batch = inFlight.poll();
-      out.add(new Succeeded(batch.settle(), partition, batch.baseOffset()));
+      effects.add(new Succeeded(batch.complete(), partition, batch.baseOffset()));
       if (batch.attempts() == 1) {
         // The leader's response shows that it has read the whole batch. With several attempts,
         // another copy may still be in transit.
-        pool.give(batch.bytes().array());
+        pool.release(batch.bytes().array());
       }
     }
-    dropIdentity();
+    maybeResetProducerId();
   }
 
-  /** Reports a batch as successful without an offset. With {@code acks = 0}, this happens whether or not the leader has written the batch. */
-  private void releaseBatch(OutgoingBatch batch, List<ProducerEffect> out) {
-    forget(batch);
+  /**
+   * Reports a batch as successful without an offset. With {@code acks = 0}, this happens whether or
+   * not the leader has written the batch.
+   */
+  private void completeWithoutAck(OutgoingBatch batch, List<ProducerEffect> effects) {
+    forgetRequestIds(batch);
     inFlight.remove(batch);
-    out.add(new Succeeded(batch.settle(), partition, -1));
+    effects.add(new Succeeded(batch.complete(), partition, -1));
   }
 
-  private void forget(OutgoingBatch batch) {
-    byRequest.values().removeIf(sent -> sent == batch);
+  private void forgetRequestIds(OutgoingBatch batch) {
+    batchesByRequestId.values().removeIf(sent -> sent == batch);
   }
 
   /** Fails an in-flight batch permanently, which leaves a gap in the sequence numbers. */
-  private void fail(
+  private void failBatch(
       OutgoingBatch batch,
       ErrorCode error,
       boolean mayBeWritten,
       String reason,
-      List<ProducerEffect> out) {
-    forget(batch);
+      List<ProducerEffect> effects) {
+    forgetRequestIds(batch);
     inFlight.remove(batch);
     failingSince = NEVER;
-    out.add(new Failed(batch.settle(), error, partition, mayBeWritten, reason));
+    effects.add(new Failed(batch.complete(), error, partition, mayBeWritten, reason));
     hasSequenceGap = true;
-    acknowledge(out);
+    completeWrittenBatches(effects);
   }
 
   /**
    * Discards the producer ID if its sequence numbers have a gap and no batch is in flight any more.
    */
-  private void dropIdentity() {
+  private void maybeResetProducerId() {
     if (hasSequenceGap && inFlight.isEmpty()) {
       producerId = -1;
     }
   }
 
-  /** Fails the batches whose delivery timeout has expired, and schedules a retry if a request has timed out. */
-  void timePassed(long now, List<ProducerEffect> out) {
-    long oldest = now - settings.deliveryTimeout().toNanos();
-    while (!inFlight.isEmpty() && inFlight.peek().createdAt <= oldest) {
-      fail(inFlight.peek(), ErrorCode.REQUEST_TIMED_OUT, true, timedOut(), out);
+  /**
+   * Fails the batches whose delivery timeout has expired, and schedules a retry if a request has
+   * timed out.
+   */
+  void handleTimePassed(long now, List<ProducerEffect> effects) {
+    long createdAtOrBefore = now - settings.deliveryTimeout().toNanos();
+    while (!inFlight.isEmpty() && inFlight.peek().createdAt <= createdAtOrBefore) {
+      failBatch(
+          inFlight.peek(), ErrorCode.REQUEST_TIMED_OUT, true, deliveryTimeoutMessage(), effects);
     }
-    if (!waiting.isEmpty() && waiting.peek().createdAt <= oldest) {
-      failWaiting(oldest, ErrorCode.REQUEST_TIMED_OUT, timedOut(), out);
+    if (!unsent.isEmpty() && unsent.peek().createdAt <= createdAtOrBefore) {
+      failUnsent(createdAtOrBefore, ErrorCode.REQUEST_TIMED_OUT, deliveryTimeoutMessage(), effects);
     }
     if (settings.acks() == Acks.NONE) {
-      releaseUnanswered(now, out);
+      completeTimedOutWithoutAck(now, effects);
     } else {
       for (OutgoingBatch batch : inFlight) {
-        resend |= !batch.isWritten() && now - batch.lastSentAt() >= settings.requestTimeout().toNanos();
+        needsResend |=
+            !batch.isWritten() && now - batch.lastSentAt() >= settings.requestTimeout().toNanos();
       }
     }
-    dropIdentity();
+    maybeResetProducerId();
   }
 
-  /** Completes the batches whose request has timed out, because they are never retried with {@code acks = 0}. */
-  private void releaseUnanswered(long now, List<ProducerEffect> out) {
-    long unanswered = now - settings.requestTimeout().toNanos();
+  /**
+   * Completes the batches whose request has timed out, because they are never retried with {@code
+   * acks = 0}.
+   */
+  private void completeTimedOutWithoutAck(long now, List<ProducerEffect> effects) {
+    long sentAtOrBefore = now - settings.requestTimeout().toNanos();
     inFlight.stream()
-        .filter(batch -> batch.lastSentAt() <= unanswered)
+        .filter(batch -> batch.lastSentAt() <= sentAtOrBefore)
         .toList()
-        .forEach(batch -> releaseBatch(batch, out));
+        .forEach(batch -> completeWithoutAck(batch, effects));
   }
 
   /** Fails all batches, because the producer has stopped or their transaction has failed. */
-  void failPending(ErrorCode error, String reason, List<ProducerEffect> out) {
+  void failPending(ErrorCode error, String reason, List<ProducerEffect> effects) {
     while (!inFlight.isEmpty()) {
-      fail(inFlight.peek(), error, true, reason, out);
+      failBatch(inFlight.peek(), error, true, reason, effects);
     }
-    failWaiting(Long.MAX_VALUE, error, reason, out);
+    failUnsent(Long.MAX_VALUE, error, reason, effects);
   }
 
   /** Fails the unsent batches that were created at or before the given time. */
-  void failWaiting(long oldest, ErrorCode error, String reason, List<ProducerEffect> out) {
-    while (!waiting.isEmpty() && waiting.peek().createdAt <= oldest) {
-      out.add(new Failed(waiting.poll().settle(), error, partition, false, reason));
+  void failUnsent(
+      long createdAtOrBefore, ErrorCode error, String reason, List<ProducerEffect> effects) {
+    while (!unsent.isEmpty() && unsent.peek().createdAt <= createdAtOrBefore) {
+      effects.add(new Failed(unsent.poll().complete(), error, partition, false, reason));
     }
   }
 
-  private String timedOut() {
+  private String deliveryTimeoutMessage() {
     return "no acknowledgement within the delivery timeout of " + settings.deliveryTimeout();
   }
 }

@@ -12,49 +12,55 @@ public final class Partitioner {
   private static final int SEED = 0x9747b28c;
   private static final int M = 0x5bd1e995;
 
-  private int sticky;
+  private int stickyPartition;
 
   /**
    * Creates the partitioner for one producer and topic.
    *
-   * @param first the first partition for records without a key, from 0. It differs between
+   * @param firstPartition the first partition for records without a key, from 0. It differs between
    *     producers, so that the records of many short-lived producers are distributed
    */
-  Partitioner(int first) {
-    this.sticky = first;
+  Partitioner(int firstPartition) {
+    this.stickyPartition = firstPartition;
   }
 
-  /** Returns whether the record may go to any partition, because it has neither a key nor an explicit partition. */
-  static boolean isFree(OutgoingRecord record) {
+  /**
+   * Returns whether the record may go to any partition, because it has neither a key nor an
+   * explicit partition.
+   */
+  static boolean usesStickyPartition(OutgoingRecord record) {
     return record.key == null && record.partition < 0;
   }
 
-  /** Returns the record's explicit partition, or else the partition of its key, or else the current sticky partition. */
-  int choose(OutgoingRecord record, int partitions, IntPredicate hasLeader) {
+  /**
+   * Returns the record's explicit partition, or else the partition of its key, or else the current
+   * sticky partition.
+   */
+  int choose(OutgoingRecord record, int partitionCount, IntPredicate hasLeader) {
     if (record.partition >= 0) {
       return record.partition;
     }
     if (record.key != null) {
-      return (murmur2(record.key) & Integer.MAX_VALUE) % partitions;
+      return (murmur2(record.key) & Integer.MAX_VALUE) % partitionCount;
     }
-    int now = sticky % partitions;
-    return hasLeader.test(now) ? now : next(partitions, hasLeader);
+    int current = stickyPartition % partitionCount;
+    return hasLeader.test(current) ? current : advanceStickyPartition(partitionCount, hasLeader);
   }
 
   /**
    * Returns the next partition for records without a key. It skips partitions without a leader,
    * unless none has one.
    */
-  int next(int partitions, IntPredicate hasLeader) {
-    int last = sticky % partitions;
-    for (int i = 1; i <= partitions; i++) {
-      sticky = (last + i) % partitions;
-      if (hasLeader.test(sticky)) {
-        return sticky;
+  int advanceStickyPartition(int partitionCount, IntPredicate hasLeader) {
+    int last = stickyPartition % partitionCount;
+    for (int i = 1; i <= partitionCount; i++) {
+      stickyPartition = (last + i) % partitionCount;
+      if (hasLeader.test(stickyPartition)) {
+        return stickyPartition;
       }
     }
-    sticky = (last + 1) % partitions;
-    return sticky;
+    stickyPartition = (last + 1) % partitionCount;
+    return stickyPartition;
   }
 
   /** Computes Austin Appleby's 32-bit MurmurHash2 of a key, with Kafka's seed. */
@@ -62,21 +68,21 @@ public final class Partitioner {
     int start = key.position();
     int length = key.remaining();
     int h = SEED ^ length;
-    int at = start;
-    for (; at + 4 <= start + length; at += 4) {
+    int position = start;
+    for (; position + 4 <= start + length; position += 4) {
       int k =
-          (key.get(at) & 0xff)
-              | ((key.get(at + 1) & 0xff) << 8)
-              | ((key.get(at + 2) & 0xff) << 16)
-              | ((key.get(at + 3) & 0xff) << 24);
+          (key.get(position) & 0xff)
+              | ((key.get(position + 1) & 0xff) << 8)
+              | ((key.get(position + 2) & 0xff) << 16)
+              | ((key.get(position + 3) & 0xff) << 24);
       k *= M;
       k ^= k >>> 24;
       h = (h * M) ^ (k * M);
     }
-    int left = start + length - at;
-    if (left > 0) {
-      for (int i = left - 1; i >= 0; i--) {
-        h ^= (key.get(at + i) & 0xff) << (8 * i);
+    int remaining = start + length - position;
+    if (remaining > 0) {
+      for (int i = remaining - 1; i >= 0; i--) {
+        h ^= (key.get(position + i) & 0xff) << (8 * i);
       }
       h *= M;
     }

@@ -13,36 +13,36 @@ import java.util.List;
  * sending.
  */
 final class PendingFlushes {
-  private record Waiting(long token, Deque<OutgoingBatch> batches) {
+  private record PendingFlush(long token, Deque<OutgoingBatch> batches) {
     boolean isDone() {
-      while (!batches.isEmpty() && batches.peek().isSettled()) {
+      while (!batches.isEmpty() && batches.peek().isCompleted()) {
         batches.poll();
       }
       return batches.isEmpty();
     }
   }
 
-  private final List<Waiting> waiting = new ArrayList<>();
+  private final List<PendingFlush> flushes = new ArrayList<>();
 
   /**
    * Registers a flush that completes when all of these batches have a result.
    *
-   * @param unsettled the batches to wait for
+   * @param incompleteBatches the batches to wait for
    */
-  void add(long token, List<OutgoingBatch> unsettled) {
-    waiting.add(new Waiting(token, new ArrayDeque<>(unsettled)));
+  void add(long token, List<OutgoingBatch> incompleteBatches) {
+    flushes.add(new PendingFlush(token, new ArrayDeque<>(incompleteBatches)));
   }
 
   boolean isAnyWaiting() {
-    return !waiting.isEmpty();
+    return !flushes.isEmpty();
   }
 
   /** Adds an effect for each flush that is now complete. */
-  void settle(List<ProducerEffect> effects) {
-    for (Iterator<Waiting> all = waiting.iterator(); all.hasNext(); ) {
-      Waiting flush = all.next();
+  void completeFinished(List<ProducerEffect> effects) {
+    for (Iterator<PendingFlush> iterator = flushes.iterator(); iterator.hasNext(); ) {
+      PendingFlush flush = iterator.next();
       if (flush.isDone()) {
-        all.remove();
+        iterator.remove();
         effects.add(new Flushed(flush.token()));
       }
     }

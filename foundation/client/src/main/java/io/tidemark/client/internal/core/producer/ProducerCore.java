@@ -1,13 +1,13 @@
 package io.tidemark.client.internal.core.producer;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.time.Deadlines.NEVER;
-import io.tidemark.client.internal.core.producer.ProducerEffect.AskProducerId;
-import io.tidemark.client.internal.core.producer.ProducerEffect.AskTopic;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
+import io.tidemark.client.internal.core.producer.ProducerEffect.CompletedRecords;
 import io.tidemark.client.internal.core.producer.ProducerEffect.Failed;
-import io.tidemark.client.internal.core.producer.ProducerEffect.Settled;
+import io.tidemark.client.internal.core.producer.ProducerEffect.RequestMetadata;
+import io.tidemark.client.internal.core.producer.ProducerEffect.RequestProducerId;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TransactionalProducer;
@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implements a producer's logic for one topic. It assigns records to partitions, requests metadata
@@ -37,19 +38,22 @@ import java.util.function.IntPredicate;
  */
 public final class ProducerCore {
   /** The interval between metadata requests while records are unacknowledged. */
-  private static final long LOOKUP_NANOS = MILLISECONDS.toNanos(200);
+  private static final long METADATA_INTERVAL_NANOS = MILLISECONDS.toNanos(200);
 
-  private static final long ID_ANSWER_NANOS = SECONDS.toNanos(1);
-  private static final long MIN_AGE_MS = 5_000;
+  private static final long PRODUCER_ID_TIMEOUT_NANOS = SECONDS.toNanos(1);
+  private static final long MIN_METADATA_AGE_MS = 5_000;
 
-  /** How much each partition adds to the metadata's maximum age, so that large metadata is refreshed less often. */
-  private static final long AGE_PER_PARTITION_MS = 10;
+  /**
+   * How much each partition adds to the metadata's maximum age, so that large metadata is refreshed
+   * less often.
+   */
+  private static final long METADATA_AGE_PER_PARTITION_MS = 10;
 
   /**
    * A request ID modulo this value is the partition, so routing a response needs no map in which
    * unanswered requests would accumulate.
    */
-  private static final long REQUEST_STRIDE = 1 << 16;
+  private static final long REQUEST_ID_STRIDE = 1 << 16;
 
   /**
    * A record whose topic or partition is not known yet, perhaps because it was only just created,
@@ -58,17 +62,18 @@ public final class ProducerCore {
    */
   private sealed interface AwaitingMetadata {}
 
-  private record EarlyRecord(OutgoingRecord record, long at) implements AwaitingMetadata {}
+  private record DeferredRecord(OutgoingRecord record, long submittedAt)
+      implements AwaitingMetadata {}
 
-  private record EarlyFlush(long token) implements AwaitingMetadata {}
+  private record DeferredFlush(long token) implements AwaitingMetadata {}
 
   private final ProducerCoreSettings settings;
   private final String topic;
   private final Partitioner partitioner;
-  private final IntPredicate withLeader = this::hasLeader;
+  private final IntPredicate hasLeader = this::hasLeader;
   private final List<PartitionBatchQueue> queues = new ArrayList<>();
   private final Deque<AwaitingMetadata> awaitingMetadata = new ArrayDeque<>();
-  private final Set<PartitionBatchQueue> withoutId = new LinkedHashSet<>();
+  private final Set<PartitionBatchQueue> queuesNeedingProducerId = new LinkedHashSet<>();
   private final PendingFlushes flushes = new PendingFlushes();
   private final BufferPool pool = new BufferPool();
   private @Nullable UUID topicId;
@@ -82,14 +87,15 @@ public final class ProducerCore {
   private int partitionCount;
 
   private long nextRequestId;
-  private long lookupAt;
-  private final RetryState idRequest = new RetryState(new RequestIdGenerator(1));
-  private long lingersUntil = NEVER;
+  private long nextMetadataRequestAt;
+  private final RetryState producerIdRequest = new RetryState(new RequestIdGenerator(1));
+  private long lingerDeadline = NEVER;
 
   /**
    * Creates the core for one topic, whose metadata is requested when the first record arrives.
    *
-   * @param firstPartition selects the first partition for records without a key, modulo the number of partitions
+   * @param firstPartition selects the first partition for records without a key, modulo the number
+   *     of partitions
    */
   public ProducerCore(String topic, ProducerCoreSettings settings, int firstPartition) {
     this.topic = topic;
@@ -97,229 +103,257 @@ public final class ProducerCore {
     this.settings = settings;
   }
 
-  /** Makes the following records part of a new transaction. All earlier records must already have a result. */
-  public void begin(TransactionalProducer producer) {
+  /**
+   * Makes the following records part of a new transaction. All earlier records must already have a
+   * result.
+   */
+  public void beginTransaction(TransactionalProducer producer) {
     transaction = producer;
-    queues.forEach(queue -> queue.begin(producer));
+    queues.forEach(queue -> queue.beginTransaction(producer));
   }
 
-  /** Adds a record to a batch, and sends the batch if it is ready. A record whose topic or partition is unknown waits for metadata first. */
+  /**
+   * Adds a record to a batch, and sends the batch if it is ready. A record whose topic or partition
+   * is unknown waits for metadata first.
+   */
   public List<ProducerEffect> send(OutgoingRecord record, long now) {
     if (topicId == null || record.partition >= partitionCount) {
-      awaitingMetadata.add(new EarlyRecord(record, now));
-      List<ProducerEffect> out = new ArrayList<>();
-      lookUp(now, out);
-      return out;
+      awaitingMetadata.add(new DeferredRecord(record, now));
+      List<ProducerEffect> effects = new ArrayList<>();
+      maybeRequestMetadata(now, effects);
+      return effects;
     }
-    return accept(record, now);
+    return append(record, now);
   }
 
   /** Chooses the record's partition and appends the record to a batch, unless it is too large. */
-  private List<ProducerEffect> accept(OutgoingRecord record, long now) {
-    int partition = partitioner.choose(record, partitionCount, withLeader);
+  private List<ProducerEffect> append(OutgoingRecord record, long now) {
+    int partition = partitioner.choose(record, partitionCount, hasLeader);
     if (record.bytes > maxBatchBytes) {
       String reason =
           ("the record needs %s bytes, but the limit is %s; it follows from the topic's max-message-bytes, and from"
                   + " akka.remote.artery.advanced.maximum-frame-size on this client and the brokers")
               .formatted(record.bytes, maxBatchBytes);
-      return List.of(refusal(record, partition, ErrorCode.MESSAGE_TOO_LARGE, reason));
+      return List.of(rejectionOf(record, partition, ErrorCode.MESSAGE_TOO_LARGE, reason));
     }
     // When the sticky partition would need a new batch, records without a key move on (KIP-480).
-boolean mayBegin = !Partitioner.isFree(record);
-    if (!queues.get(partition).add(record, maxBatchBytes, mayBegin, now)) {
-      partition = partitioner.next(partitionCount, withLeader);
+    boolean mayStartBatch = !Partitioner.usesStickyPartition(record);
+    if (!queues.get(partition).add(record, maxBatchBytes, mayStartBatch, now)) {
+      partition = partitioner.advanceStickyPartition(partitionCount, hasLeader);
       queues.get(partition).add(record, maxBatchBytes, true, now);
     }
     PartitionBatchQueue queue = queues.get(partition);
     if (!queue.needsProducerId() && !queue.canSend(flushes.isAnyWaiting(), now)) {
-      lingersUntil = Math.min(lingersUntil, queue.lingersUntil(now));
+      lingerDeadline = Math.min(lingerDeadline, queue.lingerDeadline(now));
       return List.of();
     }
-    List<ProducerEffect> out = new ArrayList<>();
-    sendDueBatches(queue, partition, now, out);
-    return out;
+    List<ProducerEffect> effects = new ArrayList<>();
+    sendDueBatches(queue, partition, now, effects);
+    return effects;
   }
 
   private boolean hasLeader(int partition) {
     return queues.get(partition).hasLeader();
   }
 
-  private static Failed refusal(
+  private static Failed rejectionOf(
       OutgoingRecord record, int partition, ErrorCode error, String reason) {
-    Settled alone = new Settled(List.of(record.callback), record.bytes);
-    return new Failed(alone, error, partition, false, reason);
+    CompletedRecords records = new CompletedRecords(List.of(record.callback), record.bytes);
+    return new Failed(records, error, partition, false, reason);
   }
 
   private void sendDueBatches(
-      PartitionBatchQueue queue, int partition, long now, List<ProducerEffect> out) {
+      PartitionBatchQueue queue, int partition, long now, List<ProducerEffect> effects) {
     if (queue.needsProducerId()) {
-      withoutId.add(queue);
-      askId(now, out);
+      queuesNeedingProducerId.add(queue);
+      maybeRequestProducerId(now, effects);
     }
-    queue.send(partitionId(partition), flushes.isAnyWaiting(), now, out);
-    lingersUntil = Math.min(lingersUntil, queue.lingersUntil(now));
+    queue.sendReadyBatches(partitionId(partition), flushes.isAnyWaiting(), now, effects);
+    lingerDeadline = Math.min(lingerDeadline, queue.lingerDeadline(now));
   }
 
-  private PartitionId partitionId(int partition) { if (topicId == null) { throw new IllegalStateException("partition queues exist only after the topic ID is known"); } return new PartitionId(topicId, partition); }
+  private PartitionId partitionId(int partition) {
+    if (topicId == null) {
+      throw new IllegalStateException("partition queues exist only after the topic ID is known");
+    }
+    return new PartitionId(topicId, partition);
+  }
 
-private void askId(long now, List<ProducerEffect> out) {
-    if (idRequest.isDue(now)) {
-      out.add(new AskProducerId(idRequest.send(now + ID_ANSWER_NANOS)));
+  private void maybeRequestProducerId(long now, List<ProducerEffect> effects) {
+    if (producerIdRequest.isDue(now)) {
+      effects.add(
+          new RequestProducerId(producerIdRequest.beginAttempt(now + PRODUCER_ID_TIMEOUT_NANOS)));
     }
   }
 
-  /** Handles the controller's response to {@link AskProducerId}. */
-  public List<ProducerEffect> idAnswered(long requestId, ControllerResponse response, long now) {
-    if (!idRequest.awaits(requestId)) {
+  /** Handles the controller's response to {@link RequestProducerId}. */
+  public List<ProducerEffect> handleProducerIdResponse(
+      long requestId, ControllerResponse response, long now) {
+    if (!producerIdRequest.awaitsResponse(requestId)) {
       return List.of();
     }
     if (response instanceof ControllerResponse.ProducerIdGiven given
         && given.error() == ErrorCode.NONE) {
-      return producerIdGiven(given.producerId(), now);
+      return assignProducerId(given.producerId(), now);
     }
     // The next tick asks again, if a partition still needs an ID.
-    idRequest.end(now);
-    if (response instanceof ControllerResponse.Failed failed && failed.error() == ErrorCode.CLUSTER_AUTHORIZATION_FAILED) { return denied(failed.error(), failed.message()); }
-return List.of();
+    producerIdRequest.complete(now);
+    if (response instanceof ControllerResponse.Failed failed
+        && failed.error() == ErrorCode.CLUSTER_AUTHORIZATION_FAILED) {
+      return handleAuthorizationFailure(failed.error(), failed.message());
+    }
+    return List.of();
   }
 
   /**
-   * Sets a new producer ID for all partitions that need one. Each partition has its own sequence numbers.
+   * Sets a new producer ID for all partitions that need one. Each partition has its own sequence
+   * numbers.
    */
-  List<ProducerEffect> producerIdGiven(long id, long now) {
-    List<ProducerEffect> out = new ArrayList<>();
-    idRequest.end(0);
-    List<PartitionBatchQueue> waiting = List.copyOf(withoutId);
-    withoutId.clear();
+  List<ProducerEffect> assignProducerId(long producerId, long now) {
+    List<ProducerEffect> effects = new ArrayList<>();
+    producerIdRequest.complete(0);
+    List<PartitionBatchQueue> waiting = List.copyOf(queuesNeedingProducerId);
+    queuesNeedingProducerId.clear();
     for (PartitionBatchQueue queue : waiting) {
-      queue.producerIdGiven(id);
-      sendDueBatches(queue, queues.indexOf(queue), now, out);
+      queue.setProducerId(producerId);
+      sendDueBatches(queue, queues.indexOf(queue), now, effects);
     }
-    flushes.settle(out);
-    return out;
+    flushes.completeFinished(effects);
+    return effects;
   }
 
   /**
-   * Updates the partitions and their leaders from a broker's metadata, and sends the records that were waiting for it.
+   * Updates the partitions and their leaders from a broker's metadata, and sends the records that
+   * were waiting for it.
    *
-   * @param id null when the broker does not know the topic
+   * @param newTopicId null when the broker does not know the topic
    */
-  public List<ProducerEffect> topicDescribed(
-      @Nullable UUID id, int newMaxBatchBytes, List<PartitionState> partitions, long now) {
-    List<ProducerEffect> out = new ArrayList<>();
-    if (id == null || partitions.isEmpty()) {
-      return out;
+  public List<ProducerEffect> handleMetadata(
+      @Nullable UUID newTopicId, int newMaxBatchBytes, List<PartitionState> partitions, long now) {
+    List<ProducerEffect> effects = new ArrayList<>();
+    if (newTopicId == null || partitions.isEmpty()) {
+      return effects;
     }
-    if (topicId != null && !topicId.equals(id)) {
-      queues.forEach(PartitionBatchQueue::topicIsNew);
+    if (topicId != null && !topicId.equals(newTopicId)) {
+      queues.forEach(PartitionBatchQueue::handleTopicRecreated);
     }
-    partitionCount = Math.max(id.equals(topicId) ? partitionCount : 0, partitions.size());
-    topicId = id;
+    partitionCount = Math.max(newTopicId.equals(topicId) ? partitionCount : 0, partitions.size());
+    topicId = newTopicId;
     maxBatchBytes = newMaxBatchBytes;
     while (queues.size() < partitions.size()) {
       int partition = queues.size();
       queues.add(
           new PartitionBatchQueue(
-              partition, settings, pool, () -> nextRequestId++ * REQUEST_STRIDE + partition));
+              partition, settings, pool, () -> nextRequestId++ * REQUEST_ID_STRIDE + partition));
       if (transaction != null) {
-        queues.get(partition).begin(transaction);
+        queues.get(partition).beginTransaction(transaction);
       }
     }
     for (int i = 0; i < partitions.size(); i++) {
-      queues.get(i).leaderIs(partitions.get(i).leader(), partitions.get(i).leaderEpoch(), now);
+      queues.get(i).updateLeader(partitions.get(i).leader(), partitions.get(i).leaderEpoch(), now);
     }
-    acceptEarly(now, out);
-    sendAllDueBatches(now, out);
-    flushes.settle(out);
-    return out;
+    appendDeferred(now, effects);
+    sendAllDueBatches(now, effects);
+    flushes.completeFinished(effects);
+    return effects;
   }
 
   /**
    * Queues the waiting records whose partitions are now known. The other records fail only after
    * the request timeout, because this broker's metadata may be out of date.
    */
-  private void acceptEarly(long now, List<ProducerEffect> out) {
+  private void appendDeferred(long now, List<ProducerEffect> effects) {
     List<AwaitingMetadata> waiting = List.copyOf(awaitingMetadata);
     awaitingMetadata.clear();
     for (AwaitingMetadata next : waiting) {
-      if (next instanceof EarlyRecord sent && sent.record().partition < partitionCount) {
-        out.addAll(accept(sent.record(), now));
-      } else if (next instanceof EarlyFlush flush && awaitingMetadata.isEmpty()) {
-        flushes.add(flush.token(), unsettled());
+      if (next instanceof DeferredRecord deferred && deferred.record().partition < partitionCount) {
+        effects.addAll(append(deferred.record(), now));
+      } else if (next instanceof DeferredFlush flush && awaitingMetadata.isEmpty()) {
+        flushes.add(flush.token(), incompleteBatches());
       } else {
         awaitingMetadata.add(next);
       }
     }
     if (!awaitingMetadata.isEmpty()) {
-      failEarly(
+      failDeferred(
           now - settings.requestTimeout().toNanos(),
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-          notFound(),
-          out);
+          notFoundMessage(),
+          effects);
     }
   }
 
-  private String notFound() {
-    if (topicId == null) { return "topic '%s' was not found within the delivery timeout of %s; create it, or check the name"
-            .formatted(topic, settings.deliveryTimeout()); }
-return "topic '%s' only has partitions 0 to %s".formatted(topic, partitionCount - 1);
+  private String notFoundMessage() {
+    if (topicId == null) {
+      return "topic '%s' was not found within the delivery timeout of %s; create it, or check the name"
+          .formatted(topic, settings.deliveryTimeout());
+    }
+    return "topic '%s' only has partitions 0 to %s".formatted(topic, partitionCount - 1);
   }
 
   /**
-   * Returns how often to refresh the topic's metadata, even while idle, so that producers agree on the partition of a
-   * key after partitions were added.
+   * Returns how often to refresh the topic's metadata, even while idle, so that producers agree on
+   * the partition of a key after partitions were added.
    */
   public Duration metadataMaxAge() {
-    return Duration.ofMillis(Math.max(MIN_AGE_MS, AGE_PER_PARTITION_MS * partitionCount));
+    return Duration.ofMillis(
+        Math.max(MIN_METADATA_AGE_MS, METADATA_AGE_PER_PARTITION_MS * partitionCount));
   }
 
-  public List<ProducerEffect> answered(long requestId, ProduceResponse response, long now) {
-    List<ProducerEffect> out = new ArrayList<>();
-    int partition = (int) (requestId % REQUEST_STRIDE);
+  public List<ProducerEffect> handleProduceResponse(
+      long requestId, ProduceResponse response, long now) {
+    List<ProducerEffect> effects = new ArrayList<>();
+    int partition = (int) (requestId % REQUEST_ID_STRIDE);
     PartitionBatchQueue queue = queues.get(partition);
-    if (queue.answered(requestId, response, now, out)) {
-      lookUp(now, out);
+    if (queue.handleProduceResponse(requestId, response, now, effects)) {
+      maybeRequestMetadata(now, effects);
     }
-    sendDueBatches(queue, partition, now, out);
-    flushes.settle(out);
-    return out;
+    sendDueBatches(queue, partition, now, effects);
+    flushes.completeFinished(effects);
+    return effects;
   }
 
-  /** Starts a flush, which ends the batches' linger time. A {@link ProducerEffect.Flushed} with this token follows when all earlier records have a result. */
+  /**
+   * Starts a flush, which ends the batches' linger time. A {@link ProducerEffect.Flushed} with this
+   * token follows when all earlier records have a result.
+   */
   public List<ProducerEffect> flush(long token, long now) {
-    List<ProducerEffect> out = new ArrayList<>();
+    List<ProducerEffect> effects = new ArrayList<>();
     if (awaitingMetadata.isEmpty()) {
-      flushes.add(token, unsettled());
+      flushes.add(token, incompleteBatches());
     } else {
-      awaitingMetadata.add(new EarlyFlush(token));
+      awaitingMetadata.add(new DeferredFlush(token));
     }
-    sendAllDueBatches(now, out);
-    flushes.settle(out);
-    return out;
+    sendAllDueBatches(now, effects);
+    flushes.completeFinished(effects);
+    return effects;
   }
 
-  /** Fails the records whose delivery timeout has expired, refreshes the metadata while records are pending, and sends the batches and retries that are due. */
-  public List<ProducerEffect> timePassed(long now) {
-    List<ProducerEffect> out = new ArrayList<>();
-    lingersUntil = NEVER;
-    boolean waits = !awaitingMetadata.isEmpty();
+  /**
+   * Fails the records whose delivery timeout has expired, refreshes the metadata while records are
+   * pending, and sends the batches and retries that are due.
+   */
+  public List<ProducerEffect> handleTimePassed(long now) {
+    List<ProducerEffect> effects = new ArrayList<>();
+    lingerDeadline = NEVER;
+    boolean hasPendingRecords = !awaitingMetadata.isEmpty();
     for (PartitionBatchQueue queue : queues) {
-      queue.timePassed(now, out);
-      waits |= !queue.isIdle();
+      queue.handleTimePassed(now, effects);
+      hasPendingRecords |= !queue.isIdle();
     }
     if (!awaitingMetadata.isEmpty()) {
-      failEarly(
+      failDeferred(
           now - settings.deliveryTimeout().toNanos(),
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-          notFound(),
-          out);
+          notFoundMessage(),
+          effects);
     }
-    if (waits && now >= lookupAt) {
-      lookUp(now, out);
+    if (hasPendingRecords && now >= nextMetadataRequestAt) {
+      maybeRequestMetadata(now, effects);
     }
-    sendAllDueBatches(now, out);
-    flushes.settle(out);
-    return out;
+    sendAllDueBatches(now, effects);
+    flushes.completeFinished(effects);
+    return effects;
   }
 
   /**
@@ -332,23 +366,28 @@ return "topic '%s' only has partitions 0 to %s".formatted(topic, partitionCount 
     }
   }
 
-  private List<OutgoingBatch> unsettled() {
-    return queues.stream().flatMap(PartitionBatchQueue::unsettled).toList();
+  private List<OutgoingBatch> incompleteBatches() {
+    return queues.stream().flatMap(PartitionBatchQueue::incompleteBatches).toList();
   }
 
   /**
-   * Fails the records that have been waiting for metadata since {@code oldest} or earlier. A flush
-   * that was queued behind them goes on to wait for the existing batches.
+   * Fails the records that have been waiting for metadata since {@code cutoffNanos} or earlier. A
+   * flush that was queued behind them goes on to wait for the existing batches.
    */
-  private void failEarly(long oldest, ErrorCode error, String reason, List<ProducerEffect> out) {
+  private void failDeferred(
+      long cutoffNanos, ErrorCode error, String reason, List<ProducerEffect> effects) {
     for (AwaitingMetadata next = awaitingMetadata.peek();
         next != null;
         next = awaitingMetadata.peek()) {
-      if (next instanceof EarlyFlush flush) {
-        flushes.add(flush.token(), unsettled());
-      } else if (next instanceof EarlyRecord sent && sent.at() <= oldest) {
-        out.add(
-            refusal(sent.record(), topicId == null ? -1 : sent.record().partition, error, reason));
+      if (next instanceof DeferredFlush flush) {
+        flushes.add(flush.token(), incompleteBatches());
+      } else if (next instanceof DeferredRecord deferred && deferred.submittedAt() <= cutoffNanos) {
+        effects.add(
+            rejectionOf(
+                deferred.record(),
+                topicId == null ? -1 : deferred.record().partition,
+                error,
+                reason));
       } else {
         return;
       }
@@ -357,46 +396,52 @@ return "topic '%s' only has partitions 0 to %s".formatted(topic, partitionCount 
   }
 
   /** Fails the records that are not sent yet, because the client is not authorized. */
-  public List<ProducerEffect> denied(ErrorCode error, String reason) {
-    List<ProducerEffect> out = new ArrayList<>();
-    failEarly(Long.MAX_VALUE, error, reason, out);
-    queues.forEach(queue -> queue.failWaiting(Long.MAX_VALUE, error, reason, out));
-    withoutId.clear();
-    flushes.settle(out);
-    return out;
+  public List<ProducerEffect> handleAuthorizationFailure(ErrorCode error, String reason) {
+    List<ProducerEffect> effects = new ArrayList<>();
+    failDeferred(Long.MAX_VALUE, error, reason, effects);
+    queues.forEach(queue -> queue.failUnsent(Long.MAX_VALUE, error, reason, effects));
+    queuesNeedingProducerId.clear();
+    flushes.completeFinished(effects);
+    return effects;
   }
 
   /** Fails all unacknowledged records, because the producer has ended. */
   public List<ProducerEffect> failPending(String reason) {
-    List<ProducerEffect> out = new ArrayList<>();
+    List<ProducerEffect> effects = new ArrayList<>();
     String notFound =
         "%s before topic '%s' was found; check that it exists".formatted(reason, topic);
-    failEarly(Long.MAX_VALUE, ErrorCode.CLIENT_CLOSED, topicId == null ? notFound : reason, out);
-    queues.forEach(queue -> queue.failPending(ErrorCode.CLIENT_CLOSED, reason, out));
-    flushes.settle(out);
-    return out;
+    failDeferred(
+        Long.MAX_VALUE, ErrorCode.CLIENT_CLOSED, topicId == null ? notFound : reason, effects);
+    queues.forEach(queue -> queue.failPending(ErrorCode.CLIENT_CLOSED, reason, effects));
+    flushes.completeFinished(effects);
+    return effects;
   }
 
-  private void lookUp(long now, List<ProducerEffect> out) {
-    if (now >= lookupAt || lookupAt - now > LOOKUP_NANOS) {
-      lookupAt = now + LOOKUP_NANOS;
-      out.add(new AskTopic());
+  private void maybeRequestMetadata(long now, List<ProducerEffect> effects) {
+    if (now >= nextMetadataRequestAt || nextMetadataRequestAt - now > METADATA_INTERVAL_NANOS) {
+      nextMetadataRequestAt = now + METADATA_INTERVAL_NANOS;
+      effects.add(new RequestMetadata());
     }
   }
 
-  private void sendAllDueBatches(long now, List<ProducerEffect> out) {
+  private void sendAllDueBatches(long now, List<ProducerEffect> effects) {
     for (int i = 0; i < queues.size(); i++) {
-      sendDueBatches(queues.get(i), i, now, out);
+      sendDueBatches(queues.get(i), i, now, effects);
     }
-  }
-
-  /** Returns when the next batch's linger time ends, or {@code NEVER} if no batch is lingering. Call {@link #timePassed} precisely then, whereas all other timeouts may be handled about 10 ms late. */
-  public long lingersUntil() {
-    return lingersUntil;
   }
 
   /**
-   * Returns whether no record is unacknowledged, so that {@link #timePassed} need not be called.
+   * Returns when the next batch's linger time ends, or {@code NEVER} if no batch is lingering. Call
+   * {@link #handleTimePassed} precisely then, whereas all other timeouts may be handled about 10 ms
+   * late.
+   */
+  public long lingerDeadline() {
+    return lingerDeadline;
+  }
+
+  /**
+   * Returns whether no record is unacknowledged, so that {@link #handleTimePassed} need not be
+   * called.
    */
   public boolean isIdle() {
     if (!awaitingMetadata.isEmpty()) {

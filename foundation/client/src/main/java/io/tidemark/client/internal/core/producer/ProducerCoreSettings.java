@@ -6,7 +6,6 @@ import io.tidemark.internal.settings.SettingsReader;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 
 /**
  * The settings that control how a producer batches records and retries produce requests.
@@ -28,26 +27,33 @@ public record ProducerCoreSettings(
     Duration requestTimeout,
     Duration retryBackoff) {
 
-  
-
-  public static ProducerCoreSettings from(SettingsReader read, String path) {
-    Duration delivery =
-        millis(read, path + "delivery-timeout", Duration.ofMillis(1), Duration.ofDays(1));
+  public static ProducerCoreSettings from(SettingsReader reader, String path) {
+    Duration deliveryTimeout =
+        readDuration(reader, path + "delivery-timeout", Duration.ofMillis(1), Duration.ofDays(1));
     return new ProducerCoreSettings(
-        readAcks(read, path + "acks"),
-        (int) read.bytes(path + "batch-size", 1 << 10, 1 << 20),
-        millis(read, path + "linger", Duration.ZERO, delivery),
+        readAcks(reader, path + "acks"),
+        (int) reader.getBytes(path + "batch-size", 1 << 10, 1 << 20),
+        readDuration(reader, path + "linger", Duration.ZERO, deliveryTimeout),
         Compression.valueOf(
-            read.oneOf(path + "compression", List.of("none", "gzip", "snappy", "lz4", "zstd"))
+            reader
+                .getOneOf(path + "compression", List.of("none", "gzip", "snappy", "lz4", "zstd"))
                 .toUpperCase(Locale.ROOT)),
-        delivery,
-        millis(read, path + "request-timeout", Duration.ofMillis(10), Duration.ofMinutes(5)),
-        millis(read, path + "retry-backoff", Duration.ofMillis(1), Duration.ofMinutes(1)));
+        deliveryTimeout,
+        readDuration(
+            reader, path + "request-timeout", Duration.ofMillis(10), Duration.ofMinutes(5)),
+        readDuration(reader, path + "retry-backoff", Duration.ofMillis(1), Duration.ofMinutes(1)));
   }
 
-  private static Duration millis(SettingsReader read, String path, Duration least, Duration most) {
-    return Duration.ofMillis(read.millis(path, least, most));
+  private static Duration readDuration(
+      SettingsReader reader, String path, Duration min, Duration max) {
+    return Duration.ofMillis(reader.getMillis(path, min, max));
   }
 
-private static Acks readAcks(SettingsReader read, String path) { return switch (read.oneOf(path, List.of("all", "1", "0"))) { case "0" -> Acks.NONE; case "1" -> Acks.LEADER; default -> Acks.ALL; }; }
+  private static Acks readAcks(SettingsReader reader, String path) {
+    return switch (reader.getOneOf(path, List.of("all", "1", "0"))) {
+      case "0" -> Acks.NONE;
+      case "1" -> Acks.LEADER;
+      default -> Acks.ALL;
+    };
+  }
 }

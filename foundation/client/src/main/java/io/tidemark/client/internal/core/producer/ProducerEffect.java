@@ -16,9 +16,9 @@ public sealed interface ProducerEffect {
   record SendBatch(long requestId, int leaderId, ProduceRequest request)
       implements ProducerEffect {}
 
-  record AskTopic() implements ProducerEffect {}
+  record RequestMetadata() implements ProducerEffect {}
 
-  record AskProducerId(long requestId) implements ProducerEffect {}
+  record RequestProducerId(long requestId) implements ProducerEffect {}
 
   /**
    * Records with the same result.
@@ -26,14 +26,15 @@ public sealed interface ProducerEffect {
    * @param callbacks the callbacks in the order of the records
    * @param reservedBytes total memory of the records in the producer's buffer
    */
-  record Settled(List<Object> callbacks, long reservedBytes) {}
+  record CompletedRecords(List<Object> callbacks, long reservedBytes) {}
 
   /**
    * Consecutive records that were written.
    *
    * @param baseOffset offset of the first record; −1 when unknown, as with acks=0
    */
-  record Succeeded(Settled records, int partition, long baseOffset) implements ProducerEffect {
+  record Succeeded(CompletedRecords records, int partition, long baseOffset)
+      implements ProducerEffect {
     /** Returns the offset of the record at this index, or −1 if the offsets are unknown. */
     public long offset(int index) {
       return baseOffset < 0 ? -1 : baseOffset + index;
@@ -41,7 +42,7 @@ public sealed interface ProducerEffect {
   }
 
   record Failed(
-      Settled records, ErrorCode error, int partition, boolean mayBeWritten, String reason)
+      CompletedRecords records, ErrorCode error, int partition, boolean mayBeWritten, String reason)
       implements ProducerEffect {}
 
   /** All records that were sent before the flush have a result. */

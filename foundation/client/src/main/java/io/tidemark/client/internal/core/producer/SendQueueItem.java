@@ -11,9 +11,15 @@ public abstract class SendQueueItem {
   /** The next item in the list. There is only one link, so an item must not be queued twice. */
   private @Nullable SendQueueItem next;
 
-/** Sets the item that follows this one. Only the queue may call this method. */
-public final void linkTo(@Nullable SendQueueItem item) { next = item; }
+  /** Sets the item that follows this one. Only the queue may call this method. */
+  public final void linkTo(@Nullable SendQueueItem item) {
+    next = item;
+  }
 
-/** Clears the link, and returns the item that followed this one, if any. */
-public final @Nullable SendQueueItem unlink() { SendQueueItem item = next; next = null; return item; }
+  /** Clears the link, and returns the item that followed this one, if any. */
+  public final @Nullable SendQueueItem unlink() {
+    SendQueueItem item = next;
+    next = null;
+    return item;
+  }
 }

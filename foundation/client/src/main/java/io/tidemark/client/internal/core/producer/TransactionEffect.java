@@ -11,12 +11,13 @@ import io.tidemark.internal.protocol.replica.CoordinatorRequest;
  */
 public sealed interface TransactionEffect {
   /** Looks up the leaders of an internal topic. */
-  record AskTopic(String topic) implements TransactionEffect {}
+  record RequestMetadata(String topic) implements TransactionEffect {}
 
-  record AskCoordinator(long requestId, int broker, CoordinatorRequest request)
+  record SendTransactionRequest(long requestId, int broker, CoordinatorRequest request)
       implements TransactionEffect {}
 
-  record AskGroup(long requestId, int broker, GroupRequest request) implements TransactionEffect {}
+  record SendGroupRequest(long requestId, int broker, GroupRequest request)
+      implements TransactionEffect {}
 
   /** The outcome of a begin, commit or abort. */
   sealed interface Result extends TransactionEffect {}

@@ -1,8 +1,8 @@
 package io.tidemark.client.internal.core.session;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import org.jspecify.annotations.Nullable;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.client.internal.core.session.PartitionRequestSender.InFlightRequest;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.CommandTimeouts;
@@ -20,6 +20,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends a client's commands, in order and in batches, to the state machines or the replicated
@@ -35,18 +36,27 @@ final class CommandQueue {
 
   private static final int MAX_REQUEST_BYTES = 128 << 10;
   private static final long NO_SESSION = -1;
+
   /** How long an idle client waits before it acknowledges large replies with an empty request. */
-  private static final long ACKNOWLEDGE_NANOS = MILLISECONDS.toNanos(500);
+  private static final long ACKNOWLEDGE_DELAY_NANOS = MILLISECONDS.toNanos(500);
 
   /** A request whose response has not been handled yet, with the number of commands in it. */
-  private static final class Sent {
-    private @Nullable InFlightRequest flight;
-    private int count;
+  private static final class SentBatch {
+    private @Nullable InFlightRequest inFlightRequest;
+    private int commandCount;
 
-    /** The response, which is held here until the responses to all earlier requests have been handled. */
+    /**
+     * The response, which is held here until the responses to all earlier requests have been
+     * handled.
+     */
     private @Nullable SessionResponse response;
 
-InFlightRequest inFlightRequest() { if (flight == null) { throw new IllegalStateException("no response is handled while its request is being sent"); } return flight; }
+    InFlightRequest inFlightRequest() {
+      if (inFlightRequest == null) {
+        throw new IllegalStateException("no response is handled while its request is being sent");
+      }
+      return inFlightRequest;
+    }
   }
 
   private final PartitionRequestSender sender;
@@ -59,31 +69,31 @@ InFlightRequest inFlightRequest() { if (flight == null) { throw new IllegalState
    * The queued commands in order. A command that fails after it was sent keeps its place until the
    * earlier ones are removed, because its index determines its sequence number.
    */
-  private final List<PendingOperation> calls = new ArrayList<>();
+  private final List<PendingOperation> commands = new ArrayList<>();
 
-  private final Deque<Sent> sent = new ArrayDeque<>();
+  private final Deque<SentBatch> sentBatches = new ArrayDeque<>();
 
   /**
    * How many commands at the head of the queue have been given a sequence number by being sent.
-   * After a rewind, this can exceed the number of commands in {@link #sent}.
+   * After a rewind, this can exceed the number of commands in {@link #sentBatches}.
    */
-  private int numbered;
+  private int sequencedCount;
 
-  private int inFlight;
+  private int inFlightCount;
 
   /** The sequence number of the command at the head of the queue. */
   private long firstSequenceNumber;
 
-  private long session = NO_SESSION;
+  private long sessionId = NO_SESSION;
 
   /**
    * When the latest successful request was first sent. The leader has renewed the session at some
    * later time.
    */
-  private long heardAt;
+  private long sessionRenewedAt;
 
-  private long sendAt;
-  private long added;
+  private long nextSendAt;
+  private long addedCount;
 
   /**
    * The size of the replies since the last request without commands. Replicas keep a reply for
@@ -95,9 +105,9 @@ InFlightRequest inFlightRequest() { if (flight == null) { throw new IllegalState
    * Limits how often timed-out commands are skipped. Skipping cancels the requests in flight, so
    * without a backoff, continuous timeouts would keep any response from arriving.
    */
-  private final Backoff skips = new Backoff(MILLISECONDS.toNanos(250), SECONDS.toNanos(8));
+  private final Backoff skipBackoff = new Backoff(MILLISECONDS.toNanos(250), SECONDS.toNanos(8));
 
-  private long skipAt = Long.MIN_VALUE;
+  private long nextSkipAt = Long.MIN_VALUE;
 
   CommandQueue(
       PartitionRequestSender sender,
@@ -112,66 +122,73 @@ InFlightRequest inFlightRequest() { if (flight == null) { throw new IllegalState
   }
 
   int size() {
-    return calls.size();
+    return commands.size();
   }
 
   /**
    * Queues a command, unless admission control rejects it.
    *
-   * @param inAllQueues the number of operations in all queues of this client
+   * @param totalQueued the number of operations in all queues of this client
    */
-  void add(PendingOperation call, int inAllQueues) {
-    admission.arrived(calls.size(), inAllQueues);
-    if (call.shed(admission, calls.size(), sender.now())) {
+  void add(PendingOperation command, int totalQueued) {
+    admission.recordArrival(commands.size(), totalQueued);
+    if (command.rejectIfOverloaded(admission, commands.size(), sender.now())) {
       return;
     }
-    call.orderAfter(added++);
-    calls.add(call);
+    command.orderAfter(addedCount++);
+    commands.add(command);
   }
 
   boolean isEmpty() {
-    return calls.isEmpty();
+    return commands.isEmpty();
   }
 
   /** Returns how many commands have ever been added to this queue. */
-  long added() {
-    return added;
+  long addedCount() {
+    return addedCount;
   }
 
   /**
    * Returns how many of the commands ever added precede the oldest one that is still queued.
    * Linearizable queries use this count to wait for earlier commands.
    */
-  long ended() {
-    return calls.isEmpty() ? added : calls.get(0).precedingCommands();
+  long completedCount() {
+    return commands.isEmpty() ? addedCount : commands.get(0).precedingCommands();
   }
 
-  /** Sends as many queued commands as pacing allows. It opens a session first if there is none, and sends an empty request to keep an idle session alive. */
+  /**
+   * Sends as many queued commands as pacing allows. It opens a session first if there is none, and
+   * sends an empty request to keep an idle session alive.
+   */
   void send(long now) {
-    boolean acknowledges =
-        replyBytes > SessionRequest.IDLE_REPLY_BYTES && now - heardAt >= ACKNOWLEDGE_NANOS;
+    boolean shouldAcknowledge =
+        replyBytes > SessionRequest.IDLE_REPLY_BYTES
+            && now - sessionRenewedAt >= ACKNOWLEDGE_DELAY_NANOS;
     boolean needsKeepAlive =
-        session != NO_SESSION && (acknowledges || now - heardAt >= sessionTimeoutNanos / 4);
-    boolean hasNothingToSend = calls.size() == inFlight && !needsKeepAlive;
-if (hasNothingToSend || now < sendAt || !sender.hasLeader()) {
+        sessionId != NO_SESSION
+            && (shouldAcknowledge || now - sessionRenewedAt >= sessionTimeoutNanos / 4);
+    boolean hasNothingToSend = commands.size() == inFlightCount && !needsKeepAlive;
+    if (hasNothingToSend || now < nextSendAt || !sender.hasLeader()) {
       return;
     }
     // After a long idle time, check the session with an empty request first. Commands that are sent
     // in an expired session would fail with an unknown outcome.
-    boolean mayHaveExpired = numbered == 0 && now - heardAt >= sessionTimeoutNanos / 2;
-    if (session == NO_SESSION || mayHaveExpired || calls.isEmpty()) {
-      if (sent.isEmpty()) {
+    boolean mayHaveExpired =
+        sequencedCount == 0 && now - sessionRenewedAt >= sessionTimeoutNanos / 2;
+    if (sessionId == NO_SESSION || mayHaveExpired || commands.isEmpty()) {
+      if (sentBatches.isEmpty()) {
         replyBytes = 0;
-        if (session == NO_SESSION) {
-          transmit(new OpenSession(sender.partition, secret), 0);
+        if (sessionId == NO_SESSION) {
+          sendToLeader(new OpenSession(sender.partition, secret), 0);
         } else {
           sendCommands(List.of());
         }
       }
       return;
     }
-    while (inFlight < calls.size() && pacer.tryStart(calls.size() - inFlight, hasFullSize(), now)) {
-      sendCommands(nextBodies());
+    while (inFlightCount < commands.size()
+        && pacer.tryStart(commands.size() - inFlightCount, hasFullBatch(), now)) {
+      sendCommands(prepareNextBatch());
     }
   }
 
@@ -179,131 +196,165 @@ if (hasNothingToSend || now < sendAt || !sender.hasLeader()) {
    * Estimates whether the unsent commands fill a request, assuming that all are as large as the
    * newest.
    */
-  private boolean hasFullSize() {
-    long each = calls.get(calls.size() - 1).call.body().remaining();
-    return each * (calls.size() - inFlight) >= MAX_REQUEST_BYTES;
+  private boolean hasFullBatch() {
+    long bytesPerCommand = commands.get(commands.size() - 1).operation.body().remaining();
+    return bytesPerCommand * (commands.size() - inFlightCount) >= MAX_REQUEST_BYTES;
   }
 
-  /** Returns the bodies of as many unsent commands as fit into one request, and counts an attempt for each of them. */
-  private List<ByteBuffer> nextBodies() {
+  /**
+   * Returns the bodies of as many unsent commands as fit into one request, and counts an attempt
+   * for each of them.
+   */
+  private List<ByteBuffer> prepareNextBatch() {
     List<ByteBuffer> bodies = new ArrayList<>();
-    int room = Math.min(MAX_REQUEST_BYTES, sender.maxCallBytes());
-    for (int i = inFlight; i < calls.size() && bodies.size() < LengthPrefixedList.MAX_COUNT; i++) {
-      PendingOperation call = calls.get(i);
-      room -= LengthPrefixedList.bytesOf(call.call.body());
-      if (room < 0 && !bodies.isEmpty()) {
+    int remainingBytes = Math.min(MAX_REQUEST_BYTES, sender.maxOperationBytes());
+    for (int i = inFlightCount;
+        i < commands.size() && bodies.size() < LengthPrefixedList.MAX_COUNT;
+        i++) {
+      PendingOperation command = commands.get(i);
+      remainingBytes -= LengthPrefixedList.encodedSizeOf(command.operation.body());
+      if (remainingBytes < 0 && !bodies.isEmpty()) {
         break;
       }
-      call.recordAttempt();
-      bodies.add(call.call.body());
+      command.recordAttempt();
+      bodies.add(command.operation.body());
     }
     return bodies;
   }
 
   private void sendCommands(List<ByteBuffer> bodies) {
-    CommandTimeouts times =
+    CommandTimeouts timeouts =
         CommandTimeouts.of(
-            bodies.size(), it -> calls.get(inFlight + it).timeLeft(admission, sender.now()));
+            bodies.size(),
+            it -> commands.get(inFlightCount + it).nanosLeftToStart(admission, sender.now()));
     SessionRequest request =
         new RunCommands(
             sender.partition,
-            session,
+            sessionId,
             secret,
-            firstSequenceNumber + inFlight,
+            firstSequenceNumber + inFlightCount,
             firstSequenceNumber,
-            times,
+            timeouts,
             LengthPrefixedList.join(bodies));
-    transmit(request, bodies.size());
+    sendToLeader(request, bodies.size());
   }
 
-  private void transmit(SessionRequest request, int commands) {
-    Sent batch = new Sent();
-    batch.count = commands;
-    inFlight += batch.count;
-    numbered = Math.max(numbered, inFlight);
-    sent.add(batch);
-    batch.flight =
+  private void sendToLeader(SessionRequest request, int commandCount) {
+    SentBatch batch = new SentBatch();
+    batch.commandCount = commandCount;
+    inFlightCount += batch.commandCount;
+    sequencedCount = Math.max(sequencedCount, inFlightCount);
+    sentBatches.add(batch);
+    batch.inFlightRequest =
         sender.send(
             sender.leader(),
             request,
-            (flight, response) -> {
+            (inFlightRequest, response) -> {
               batch.response = response;
               handleResponsesInOrder();
             });
   }
 
-  /** Handles the received responses in the order of their requests, up to the first request that has no response yet. */
-private void handleResponsesInOrder() { while (!sent.isEmpty()) { SessionResponse response = sent.element().response; if (response == null) { return; } answered(sent.remove(), response); } }
+  /**
+   * Handles the received responses in the order of their requests, up to the first request that has
+   * no response yet.
+   */
+  private void handleResponsesInOrder() {
+    while (!sentBatches.isEmpty()) {
+      SessionResponse response = sentBatches.element().response;
+      if (response == null) {
+        return;
+      }
+      handleResponse(sentBatches.remove(), response);
+    }
+  }
 
-/** Completes the commands that a response has replies for, and resends the others. If the session has expired, the commands that were sent in it fail. Any other permanent error fails all queued commands. */
-private void answered(Sent batch, SessionResponse response) {
+  /**
+   * Completes the commands that a response has replies for, and resends the others. If the session
+   * has expired, the commands that were sent in it fail. Any other permanent error fails all queued
+   * commands.
+   */
+  private void handleResponse(SentBatch batch, SessionResponse response) {
     ErrorCode error = response.error();
     if (error == ErrorCode.NONE) {
-      skips.reset();
-      skipAt = Long.MIN_VALUE;
-      heardAt = Math.max(heardAt, batch.inFlightRequest().firstSentAt);
+      skipBackoff.reset();
+      nextSkipAt = Long.MIN_VALUE;
+      sessionRenewedAt = Math.max(sessionRenewedAt, batch.inFlightRequest().firstSentAt);
       if (response instanceof Opened opened) {
-        session = opened.session();
+        sessionId = opened.session();
       }
       replyBytes += response.replies().remaining();
       List<ByteBuffer> replies = LengthPrefixedList.split(response.replies());
       for (int i = 0; i < replies.size(); i++) {
-        end(calls.get(i), replies.get(i), batch, response);
+        completeCommand(commands.get(i), replies.get(i), batch, response);
       }
       removeFirst(replies.size());
-      pacer.ended(batch.inFlightRequest().firstSentAt, replies.size(), calls.size() - inFlight, sender.now());
-      if (replies.size() < batch.count) {
-        pacer.receiverIsBusy(sender.now());
+      pacer.completeRound(
+          batch.inFlightRequest().firstSentAt,
+          replies.size(),
+          commands.size() - inFlightCount,
+          sender.now());
+      if (replies.size() < batch.commandCount) {
+        pacer.markReceiverBusy(sender.now());
         rewind();
       }
     } else if (error == ErrorCode.SESSION_EXPIRED) {
-      calls.subList(0, numbered).forEach(it -> it.fail(error, response.message()));
-      removeFirst(numbered);
+      commands.subList(0, sequencedCount).forEach(it -> it.fail(error, response.message()));
+      removeFirst(sequencedCount);
       rewind();
-      session = NO_SESSION;
+      sessionId = NO_SESSION;
       firstSequenceNumber = 0;
     } else if (error.isRetriable()) {
       rewind();
-      sendAt = sender.now() + sender.backoffNanos();
+      nextSendAt = sender.now() + sender.backoffNanos();
     } else {
       if (batch.inFlightRequest().attempts() == 1) {
         // The request was sent only once and was rejected, so this attempt cannot have run the
         // commands.
-        calls.subList(0, batch.count).forEach(PendingOperation::retractAttempt);
+        commands.subList(0, batch.commandCount).forEach(PendingOperation::retractAttempt);
       }
       failAll(error, response.message());
-      if (batch.count == 0) {
-// Otherwise, a rejected keep-alive would be due again immediately.
-heardAt = sender.now(); }
+      if (batch.commandCount == 0) {
+        // Otherwise, a rejected keep-alive would be due again immediately.
+        sessionRenewedAt = sender.now();
+      }
     }
   }
 
-  /** Delivers a command's reply. An empty reply means that the leader has skipped the command, which therefore fails. */
-  private void end(PendingOperation call, ByteBuffer reply, Sent batch, SessionResponse response) {
+  /**
+   * Delivers a command's reply. An empty reply means that the leader has skipped the command, which
+   * therefore fails.
+   */
+  private void completeCommand(
+      PendingOperation command, ByteBuffer reply, SentBatch batch, SessionResponse response) {
     long now = sender.now();
     if (reply.hasRemaining()) {
-      admission.answered(call.waited(now), now - batch.inFlightRequest().firstSentAt, now);
-      call.reply(reply, ((Replied) response).position());
+      admission.recordReply(
+          command.waitedNanos(now), now - batch.inFlightRequest().firstSentAt, now);
+      command.complete(reply, ((Replied) response).position());
     } else {
-      call.skipped(admission.skipped(now));
+      command.failAsSkipped(admission.recordSkipped(now));
     }
   }
 
-  /** Removes commands from the head of the queue, and advances the first sequence number past those that had one. */
+  /**
+   * Removes commands from the head of the queue, and advances the first sequence number past those
+   * that had one.
+   */
   private void removeFirst(int count) {
-    calls.subList(0, count).clear();
-    int withNumbers = Math.min(count, numbered);
-    firstSequenceNumber += withNumbers;
-    numbered -= withNumbers;
-    inFlight = Math.max(0, inFlight - count);
+    commands.subList(0, count).clear();
+    int sequencedRemoved = Math.min(count, sequencedCount);
+    firstSequenceNumber += sequencedRemoved;
+    sequencedCount -= sequencedRemoved;
+    inFlightCount = Math.max(0, inFlightCount - count);
   }
 
   /** Forgets the requests in flight. Their commands are sent again. */
   private void rewind() {
-    sent.forEach(it -> sender.cancel(it.inFlightRequest()));
-    sent.clear();
-    pacer.droppedAll();
-    inFlight = 0;
+    sentBatches.forEach(it -> sender.cancel(it.inFlightRequest()));
+    sentBatches.clear();
+    pacer.abandonAllRounds();
+    inFlightCount = 0;
   }
 
   /**
@@ -312,18 +363,20 @@ heardAt = sender.now(); }
    * no longer run them, which keeps them from running after a later command.
    */
   void expire(long now) {
-    int ahead = numbered;
-    for (PendingOperation call : calls.subList(numbered, calls.size())) {
-      if (!call.shed(admission, ahead, now)) { ahead++; }
+    int commandsAhead = sequencedCount;
+    for (PendingOperation command : commands.subList(sequencedCount, commands.size())) {
+      if (!command.rejectIfOverloaded(admission, commandsAhead, now)) {
+        commandsAhead++;
+      }
     }
-    calls.forEach(it -> sender.expire(it, now));
-    calls.subList(numbered, calls.size()).removeIf(PendingOperation::hasEnded);
+    commands.forEach(it -> sender.expire(it, now));
+    commands.subList(sequencedCount, commands.size()).removeIf(PendingOperation::isCompleted);
     int count = 0;
-    while (count < numbered && calls.get(count).hasEnded()) {
+    while (count < sequencedCount && commands.get(count).isCompleted()) {
       count++;
     }
-    if (count > 0 && (count >= inFlight || now >= skipAt)) {
-      skipAt = now + skips.next();
+    if (count > 0 && (count >= inFlightCount || now >= nextSkipAt)) {
+      nextSkipAt = now + skipBackoff.nextDelay();
       removeFirst(count);
       rewind();
     }
@@ -335,8 +388,8 @@ heardAt = sender.now(); }
   }
 
   void failAll(ErrorCode error, String reason) {
-    calls.forEach(it -> it.fail(error, reason));
-    removeFirst(calls.size());
+    commands.forEach(it -> it.fail(error, reason));
+    removeFirst(commands.size());
     rewind();
   }
 }

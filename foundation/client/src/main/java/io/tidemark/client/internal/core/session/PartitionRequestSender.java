@@ -1,9 +1,9 @@
 package io.tidemark.client.internal.core.session;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.PartitionState;
@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends a client's batches of commands and queries, for state machines or the replicated journal,
@@ -26,15 +27,14 @@ import java.util.function.LongConsumer;
  * still counts.
  */
 final class PartitionRequestSender {
-  
-  private static final long REPEAT_NANOS = SECONDS.toNanos(1);
+
+  private static final long RETRY_AFTER_NANOS = SECONDS.toNanos(1);
 
   /** How long the client waits for a response before it checks whether the leader has changed. */
-  private static final long SUSPECT_NANOS = MILLISECONDS.toNanos(60);
+  private static final long SLOW_RESPONSE_NANOS = MILLISECONDS.toNanos(60);
 
   private static final long BACKOFF_NANOS = MILLISECONDS.toNanos(15);
   private static final long MAX_BACKOFF_NANOS = MILLISECONDS.toNanos(500);
-  
 
   /** The messaging and the clock that {@code SessionCore} provides. */
   interface Wire {
@@ -64,9 +64,11 @@ final class PartitionRequestSender {
       this.firstSentAt = now;
     }
 
-    int attempts() { return attempts; }
+    int attempts() {
+      return attempts;
+    }
 
-int broker() {
+    int broker() {
       return broker;
     }
   }
@@ -74,36 +76,46 @@ int broker() {
   final PartitionId partition;
   final RoundPacerSettings pacing;
   private final Wire wire;
-  private final LongConsumer seenObserver;
-  private final Set<InFlightRequest> flights = new LinkedHashSet<>();
+  private final LongConsumer seenOffsetListener;
+  private final Set<InFlightRequest> inFlightRequests = new LinkedHashSet<>();
   private @Nullable PartitionState state;
   private int maxBatchBytes;
-  private long seen;
-  private boolean suspects;
+  private long seenOffset;
+  private boolean needsMetadata;
   private long loadingSince = NEVER;
-  /** The reason to report for timeouts while the topic is unknown to a broker, and otherwise null. */
-  private @Nullable String missing;
+
+  /**
+   * The reason to report for timeouts while the topic is unknown to a broker, and otherwise null.
+   */
+  private @Nullable String missingTopicReason;
+
   private String lastProblem = "";
 
   PartitionRequestSender(
-      PartitionId partition, Wire wire, RoundPacerSettings pacing, LongConsumer seenObserver) {
+      PartitionId partition,
+      Wire wire,
+      RoundPacerSettings pacing,
+      LongConsumer seenOffsetListener) {
     this.pacing = pacing;
     this.partition = partition;
     this.wire = wire;
-    this.seenObserver = seenObserver;
+    this.seenOffsetListener = seenOffsetListener;
   }
 
-  /** Applies the partition's metadata unless it is outdated, and resends the requests in flight if there is a new leader. */
-  void described(PartitionState newer, int batchBytes) {
+  /**
+   * Applies the partition's metadata unless it is outdated, and resends the requests in flight if
+   * there is a new leader.
+   */
+  void handleMetadata(PartitionState newState, int batchBytes) {
     maxBatchBytes = batchBytes;
-    missing = null;
-    PartitionState older = state;
-    if (older != null && newer.partitionEpoch() < older.partitionEpoch()) {
+    missingTopicReason = null;
+    PartitionState oldState = state;
+    if (oldState != null && newState.partitionEpoch() < oldState.partitionEpoch()) {
       return;
     }
-    state = newer;
-    if (older != null && newer.leaderEpoch() != older.leaderEpoch() && hasLeader()) {
-      flights.forEach(it -> transmit(it, leader()));
+    state = newState;
+    if (oldState != null && newState.leaderEpoch() != oldState.leaderEpoch() && hasLeader()) {
+      inFlightRequests.forEach(it -> sendAttempt(it, leader()));
     }
   }
 
@@ -111,21 +123,26 @@ int broker() {
    * Records that a broker does not know the topic, as the reason to report for timeouts. Requests
    * continue, because that broker's metadata may be stale.
    */
-  void setMissing(String reason) {
-    missing = reason;
+  void markTopicMissing(String reason) {
+    missingTopicReason = reason;
   }
 
   /**
    * Returns whether the partition has a leader, and otherwise marks the leader for a new lookup.
    */
   boolean hasLeader() {
-    suspects |= leader() == PartitionState.NO_LEADER;
+    needsMetadata |= leader() == PartitionState.NO_LEADER;
     return leader() != PartitionState.NO_LEADER;
   }
 
-  private PartitionState requireState() { if (state == null) { throw new IllegalStateException("a sender gets its partition's metadata before it is used"); } return state; }
+  private PartitionState requireState() {
+    if (state == null) {
+      throw new IllegalStateException("a sender gets its partition's metadata before it is used");
+    }
+    return state;
+  }
 
-int leader() {
+  int leader() {
     return requireState().leader();
   }
 
@@ -137,8 +154,11 @@ int leader() {
     return requireState().isr().contains(broker);
   }
 
-  /** Returns the maximum size of a command or query, which is three quarters of the topic's maximum batch size. */
-  int maxCallBytes() {
+  /**
+   * Returns the maximum size of a command or query, which is three quarters of the topic's maximum
+   * batch size.
+   */
+  int maxOperationBytes() {
     return maxBatchBytes / 4 * 3;
   }
 
@@ -146,9 +166,12 @@ int leader() {
     return wire.now();
   }
 
-  /** Returns how long to wait before resending a rejected request. The backoff grows while the replica keeps reporting that it is loading its state. */
+  /**
+   * Returns how long to wait before resending a rejected request. The backoff grows while the
+   * replica keeps reporting that it is loading its state.
+   */
   long backoffNanos() {
-    return pauseAfter(now() - Math.min(loadingSince, now()), BACKOFF_NANOS);
+    return backoffAfter(now() - Math.min(loadingSince, now()), BACKOFF_NANOS);
   }
 
   /**
@@ -156,50 +179,63 @@ int leader() {
    * pauses, the clients of many state machine types would take CPU time from the nodes that are
    * still loading them.
    */
-  static long pauseAfter(long waitedNanos, long leastNanos) {
-    return Math.max(leastNanos, Math.min(MAX_BACKOFF_NANOS, waitedNanos / 8));
+  static long backoffAfter(long waitedNanos, long minNanos) {
+    return Math.max(minNanos, Math.min(MAX_BACKOFF_NANOS, waitedNanos / 8));
   }
 
-  /** Returns the offset below which the replies to this client have reflected all records of the partition. */
-  long seen() {
-    return seen;
+  /**
+   * Returns the offset below which the replies to this client have reflected all records of the
+   * partition.
+   */
+  long seenOffset() {
+    return seenOffset;
   }
 
-  /** Returns whether an error, a late response or a missing leader suggests that the metadata is outdated. */
-  boolean suspectsLeader() {
-    return suspects;
+  /**
+   * Returns whether an error, a late response or a missing leader suggests that the metadata is
+   * outdated.
+   */
+  boolean needsMetadata() {
+    return needsMetadata;
   }
 
-  void lookedUp() {
-    suspects = false;
+  void markMetadataRequested() {
+    needsMetadata = false;
   }
 
-  /** Sends a request, which is retried until a response arrives or the request is cancelled. The handler receives the first response. */
+  /**
+   * Sends a request, which is retried until a response arrives or the request is cancelled. The
+   * handler receives the first response.
+   */
   InFlightRequest send(
       int broker, SessionRequest request, BiConsumer<InFlightRequest, SessionResponse> handler) {
-    InFlightRequest flight = new InFlightRequest(request, wire.now());
-    flight.id =
+    InFlightRequest inFlight = new InFlightRequest(request, wire.now());
+    inFlight.id =
         wire.register(
             response -> {
-              flights.remove(flight);
-              note(request, response);
-              handler.accept(flight, response);
+              inFlightRequests.remove(inFlight);
+              recordResponse(request, response);
+              handler.accept(inFlight, response);
             });
-    flights.add(flight);
-    transmit(flight, broker);
-    return flight;
+    inFlightRequests.add(inFlight);
+    sendAttempt(inFlight, broker);
+    return inFlight;
   }
 
-  private void transmit(InFlightRequest flight, int broker) {
-    flight.broker = broker;
-    flight.sentAt = wire.now();
-    flight.attempts++;
-    wire.send(broker, flight.id, flight.request.after(flight.sentAt - flight.firstSentAt));
+  private void sendAttempt(InFlightRequest inFlight, int broker) {
+    inFlight.broker = broker;
+    inFlight.sentAt = wire.now();
+    inFlight.attempts++;
+    wire.send(
+        broker, inFlight.id, inFlight.request.minusElapsed(inFlight.sentAt - inFlight.firstSentAt));
   }
 
-  /** Remembers a response's error for backoffs and error messages, and updates the log position that this client has seen. */
-  private void note(SessionRequest request, SessionResponse response) {
-    suspects |= response.error() != ErrorCode.NONE;
+  /**
+   * Remembers a response's error for backoffs and error messages, and updates the log position that
+   * this client has seen.
+   */
+  private void recordResponse(SessionRequest request, SessionResponse response) {
+    needsMetadata |= response.error() != ErrorCode.NONE;
     boolean isLoading = response.error() == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
     loadingSince = isLoading ? Math.min(loadingSince, now()) : NEVER;
     lastProblem = response.message();
@@ -211,29 +247,29 @@ int leader() {
     boolean wasLost =
         request instanceof RunQueries queries
             && replied.position() < queries.minOffset()
-            && queries.minOffset() == seen;
-    if (replied.position() > seen || wasLost) {
-      seen = replied.position();
-      seenObserver.accept(seen);
+            && queries.minOffset() == seenOffset;
+    if (replied.position() > seenOffset || wasLost) {
+      seenOffset = replied.position();
+      seenOffsetListener.accept(seenOffset);
     }
   }
 
-  void cancel(InFlightRequest flight) {
-    flights.remove(flight);
-    wire.cancel(flight.id);
+  void cancel(InFlightRequest inFlight) {
+    inFlightRequests.remove(inFlight);
+    wire.cancel(inFlight.id);
   }
 
   /**
    * Retries overdue requests at the leader, because a network partition may separate the replica
    * that was asked first from the leader.
    */
-  void timePassed(long now) {
-    for (InFlightRequest flight : flights) {
-      boolean isWatch = flight.request instanceof WatchQuery;
-      long late = now - flight.sentAt - (isWatch ? SessionRequest.WATCH_NANOS : 0);
-      suspects |= late >= SUSPECT_NANOS;
-      if (late >= REPEAT_NANOS && hasLeader()) {
-        transmit(flight, leader());
+  void handleTimePassed(long now) {
+    for (InFlightRequest inFlight : inFlightRequests) {
+      boolean isWatch = inFlight.request instanceof WatchQuery;
+      long waitedNanos = now - inFlight.sentAt - (isWatch ? SessionRequest.WATCH_TIMEOUT_NANOS : 0);
+      needsMetadata |= waitedNanos >= SLOW_RESPONSE_NANOS;
+      if (waitedNanos >= RETRY_AFTER_NANOS && hasLeader()) {
+        sendAttempt(inFlight, leader());
       }
     }
   }
@@ -242,15 +278,15 @@ int leader() {
    * Fails an operation that has timed out, with the last known problem as the reason. Returns
    * whether the operation has a result.
    */
-  boolean expire(PendingOperation call, long now) {
+  boolean expire(PendingOperation operation, long now) {
     String problem = lastProblem;
-    if (missing != null) {
-      problem = missing;
+    if (missingTopicReason != null) {
+      problem = missingTopicReason;
     } else if (leader() == PartitionState.NO_LEADER) {
       problem = "its partition has no leader";
     } else if (problem.isEmpty()) {
       problem = "the leader does not answer; a handler may block, or replicas are missing";
     }
-    return call.expire(now, problem);
+    return operation.expire(now, problem);
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.client.internal.core.session;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
 import io.tidemark.common.ErrorCode;
 import java.nio.ByteBuffer;
 
@@ -10,14 +11,14 @@ import java.nio.ByteBuffer;
  * says whether the command may have run.
  */
 final class PendingOperation {
-  final SessionOperation call;
-  private long deadline;
+  final SessionOperation operation;
+  private long deadlineNanos;
 
   /**
    * The number of commands that were queued for the partition before this operation; 0 for a query
    * that does not wait for them.
    */
-  private long afterCommands;
+  private long precedingCommands;
 
   /**
    * How many attempts may have run this command. If there are any, a failure has an unknown
@@ -25,43 +26,54 @@ final class PendingOperation {
    */
   private int attempts;
 
-  private boolean ended;
+  private boolean isCompleted;
 
-  PendingOperation(SessionOperation call, long deadline) {
-    this.call = call;
-    this.deadline = deadline;
+  PendingOperation(SessionOperation operation, long deadlineNanos) {
+    this.operation = operation;
+    this.deadlineNanos = deadlineNanos;
   }
 
   /** Orders this operation after the given number of commands to its partition. */
-void orderAfter(long commandCount) { afterCommands = commandCount; }
-
-long precedingCommands() { return afterCommands; }
-
-/** Records that this command is being sent, so that it may run. */
-void recordAttempt() { attempts++; }
-
-/** Undoes {@link #recordAttempt} for an attempt that the leader has rejected without running the command. */
-void retractAttempt() { attempts--; }
-
-void restartTime(long now) {
-    deadline = now + call.timeoutNanos();
+  void orderAfter(long commandCount) {
+    precedingCommands = commandCount;
   }
 
-  boolean hasEnded() {
-    return ended;
+  long precedingCommands() {
+    return precedingCommands;
   }
 
-  void reply(ByteBuffer reply, long position) {
-    if (!ended) {
-      ended = true;
-      call.callback().replied(reply, position);
+  /** Records that this command is being sent, so that it may run. */
+  void recordAttempt() {
+    attempts++;
+  }
+
+  /**
+   * Undoes {@link #recordAttempt} for an attempt that the leader has rejected without running the
+   * command.
+   */
+  void retractAttempt() {
+    attempts--;
+  }
+
+  void restartTimeout(long now) {
+    deadlineNanos = now + operation.timeoutNanos();
+  }
+
+  boolean isCompleted() {
+    return isCompleted;
+  }
+
+  void complete(ByteBuffer reply, long position) {
+    if (!isCompleted) {
+      isCompleted = true;
+      operation.callback().onReply(reply, position);
     }
   }
 
   void fail(ErrorCode error, String reason) {
-    if (!ended) {
-      ended = true;
-      call.callback().failed(error, attempts > 0, reason);
+    if (!isCompleted) {
+      isCompleted = true;
+      operation.callback().onFailure(error, attempts > 0, reason);
     }
   }
 
@@ -69,48 +81,52 @@ void restartTime(long now) {
    * Fails this unsent operation if admission control rejects it. Returns whether the operation has
    * a result.
    */
-  boolean shed(AdmissionControl admission, int ahead, long now) {
-    if (!ended && admission.refuses(ahead, deadline, call.timeoutNanos(), now)) {
-      fail(ErrorCode.OVERLOADED, AdmissionControl.REASON);
+  boolean rejectIfOverloaded(AdmissionControl admission, int requestsAhead, long now) {
+    if (!isCompleted
+        && admission.shouldReject(requestsAhead, deadlineNanos, operation.timeoutNanos(), now)) {
+      fail(ErrorCode.OVERLOADED, AdmissionControl.REJECTION_REASON);
     }
-    return ended;
+    return isCompleted;
   }
 
   /**
    * Returns the nanoseconds within which the leader must start this command, or 0 if nobody waits
    * for the reply any more.
    */
-  long timeLeft(AdmissionControl admission, long now) {
-    return ended || call.callback().isAbandoned()
+  long nanosLeftToStart(AdmissionControl admission, long now) {
+    return isCompleted || operation.callback().isAbandoned()
         ? 0
-        : admission.startBy(deadline, call.timeoutNanos(), now) - now;
+        : admission.latestStartTime(deadlineNanos, operation.timeoutNanos(), now) - now;
   }
 
   /**
    * Fails a command that the leader has skipped. That decision is committed, so the command is
    * known never to run.
    */
-  void skipped(boolean isOverload) {
+  void failAsSkipped(boolean isOverload) {
     attempts = 0;
     if (isOverload) {
-      fail(ErrorCode.OVERLOADED, AdmissionControl.REASON);
+      fail(ErrorCode.OVERLOADED, AdmissionControl.REJECTION_REASON);
     } else {
       String reason = "the leader could not start it early enough to reply within %s ms";
-      fail(ErrorCode.REQUEST_TIMED_OUT, reason.formatted(NANOSECONDS.toMillis(call.timeoutNanos())));
+      fail(
+          ErrorCode.REQUEST_TIMED_OUT,
+          reason.formatted(NANOSECONDS.toMillis(operation.timeoutNanos())));
     }
   }
 
-  long waited(long now) {
-    return now - deadline + call.timeoutNanos();
+  long waitedNanos(long now) {
+    return now - deadlineNanos + operation.timeoutNanos();
   }
 
   /** Fails the operation if it has timed out. Returns whether the operation has a result. */
   boolean expire(long now, String lastProblem) {
-    if (!ended && now >= deadline) {
+    if (!isCompleted && now >= deadlineNanos) {
       fail(
           ErrorCode.REQUEST_TIMED_OUT,
-          "no reply within %s ms: %s".formatted(NANOSECONDS.toMillis(call.timeoutNanos()), lastProblem));
+          "no reply within %s ms: %s"
+              .formatted(NANOSECONDS.toMillis(operation.timeoutNanos()), lastProblem));
     }
-    return ended;
+    return isCompleted;
   }
 }

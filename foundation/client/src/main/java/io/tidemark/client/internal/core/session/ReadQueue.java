@@ -1,8 +1,8 @@
 package io.tidemark.client.internal.core.session;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import org.jspecify.annotations.Nullable;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.client.internal.core.session.PartitionRequestSender.InFlightRequest;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.LengthPrefixedList;
@@ -21,6 +21,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Batches and sends a client's queries to the state machines or the replicated journal of one
@@ -35,11 +36,11 @@ import java.util.Map;
 final class ReadQueue {
 
   private static final int MAX_REQUEST_BYTES = 128 << 10;
-  private static final long AVOID_NANOS = SECONDS.toNanos(1);
+  private static final long AVOID_LOCAL_REPLICA_NANOS = SECONDS.toNanos(1);
 
   // Watches are sent in bursts with pauses, so that a command or query does not queue behind
   // thousands of them.
-  private static final int WATCHES_AT_ONCE = 256;
+  private static final int WATCHES_PER_BURST = 256;
   private static final long WATCH_PAUSE_NANOS = MILLISECONDS.toNanos(20);
 
   private final OperationKind kind;
@@ -48,12 +49,12 @@ final class ReadQueue {
   private final RoundPacer pacer;
   private final int localBroker;
   private final Deque<PendingOperation> unsent = new ArrayDeque<>();
-  private final Map<InFlightRequest, List<PendingOperation>> sent = new LinkedHashMap<>();
-  private long sendAt;
-  private long localAt;
-  private int inFlight;
-  private int portion;
-  private long portionAt;
+  private final Map<InFlightRequest, List<PendingOperation>> sentBatches = new LinkedHashMap<>();
+  private long nextSendAt;
+  private long avoidLocalUntil;
+  private int inFlightCount;
+  private int watchesInBurst;
+  private long burstStartedAt;
 
   ReadQueue(
       OperationKind kind,
@@ -72,162 +73,187 @@ final class ReadQueue {
   }
 
   boolean isEmpty() {
-    return unsent.isEmpty() && sent.isEmpty();
+    return unsent.isEmpty() && sentBatches.isEmpty();
   }
 
   int size() {
-    return unsent.size() + inFlight;
+    return unsent.size() + inFlightCount;
   }
 
   /**
-   * Queues a query or watch, unless admission control rejects it or a new watch would exceed the limit on watches.
+   * Queues a query or watch, unless admission control rejects it or a new watch would exceed the
+   * limit on watches.
    *
-   * @param inAllQueues the number of operations in all queues of this client
+   * @param totalQueued the number of operations in all queues of this client
    */
-  void add(PendingOperation call, int inAllQueues) {
+  void add(PendingOperation query, int totalQueued) {
     int queued = size();
-    admission.arrived(queued, inAllQueues);
+    admission.recordArrival(queued, totalQueued);
     if (kind == OperationKind.WATCH
-        && call.call.position() == 0
+        && query.operation.position() == 0
         && queued >= SessionRequest.MAX_WATCHES) {
-      call.fail(ErrorCode.OVERLOADED, SessionRequest.TOO_MANY_WATCHES);
-    } else if (!call.shed(admission, queued, sender.now())) {
-      unsent.add(call);
+      query.fail(ErrorCode.OVERLOADED, SessionRequest.TOO_MANY_WATCHES);
+    } else if (!query.rejectIfOverloaded(admission, queued, sender.now())) {
+      unsent.add(query);
     }
   }
 
   /**
    * Sends the queries that are due.
    *
-   * @param unended the index of the partition's oldest pending command. Linearizable queries that
-   *     were submitted after that command keep waiting
+   * @param completedCommands the index of the partition's oldest pending command. Linearizable
+   *     queries that were submitted after that command keep waiting
    */
-  void send(long unended, long now) {
-    while (now >= sendAt && isDue(unsent.peek(), unended)) {
-      if (unsent.peek().shed(admission, 0, now)) {
+  void send(long completedCommands, long now) {
+    while (now >= nextSendAt && isReady(unsent.peek(), completedCommands)) {
+      if (unsent.peek().rejectIfOverloaded(admission, 0, now)) {
         unsent.remove();
         continue;
       }
-      boolean isLocal =
-          now >= localAt && canReadLocally();
+      boolean isLocal = now >= avoidLocalUntil && canReadLocally();
       if (!isLocal && !sender.hasLeader()) {
         return;
       }
       if (kind != OperationKind.WATCH && !pacer.tryStart(unsent.size(), false, now)) {
         return;
       }
-      send(isLocal ? localBroker : sender.leader(), take(unended));
-      if (kind == OperationKind.WATCH && ++portion == WATCHES_AT_ONCE) {
-        sendAt = Math.max(now, portionAt + WATCH_PAUSE_NANOS);
-        portionAt = sendAt;
-        portion = 0;
+      send(isLocal ? localBroker : sender.leader(), pollBatch(completedCommands));
+      if (kind == OperationKind.WATCH && ++watchesInBurst == WATCHES_PER_BURST) {
+        nextSendAt = Math.max(now, burstStartedAt + WATCH_PAUSE_NANOS);
+        burstStartedAt = nextSendAt;
+        watchesInBurst = 0;
       }
     }
   }
 
-  /** Returns whether this node has a replica that can serve this queue. The replica must be in sync, unless the queries accept stale data. */
-private boolean canReadLocally() { return kind == OperationKind.READ_LOCAL ? sender.hasReplicaOn(localBroker) : sender.isInSync(localBroker); }
+  /**
+   * Returns whether this node has a replica that can serve this queue. The replica must be in sync,
+   * unless the queries accept stale data.
+   */
+  private boolean canReadLocally() {
+    return kind == OperationKind.READ_LOCAL
+        ? sender.hasReplicaOn(localBroker)
+        : sender.isInSync(localBroker);
+  }
 
-/** Returns whether there is a query, and all commands that it must wait for have completed. */
-private static boolean isDue(@Nullable PendingOperation call, long unended) {
-    return call != null && call.precedingCommands() <= unended;
+  /** Returns whether there is a query, and all commands that it must wait for have completed. */
+  private static boolean isReady(@Nullable PendingOperation query, long completedCommands) {
+    return query != null && query.precedingCommands() <= completedCommands;
   }
 
   /**
    * Removes the next batch from the queue. A batch has only queries with the same minimum offset,
    * so that a query that waits for a higher offset does not delay the others.
    */
-  private List<PendingOperation> take(long unended) {
-    List<PendingOperation> calls = new ArrayList<>(List.of(unsent.remove()));
-    int room = Math.min(MAX_REQUEST_BYTES, sender.maxCallBytes());
-    room -= LengthPrefixedList.bytesOf(calls.get(0).call.body());
+  private List<PendingOperation> pollBatch(long completedCommands) {
+    List<PendingOperation> queries = new ArrayList<>(List.of(unsent.remove()));
+    int remainingBytes = Math.min(MAX_REQUEST_BYTES, sender.maxOperationBytes());
+    remainingBytes -= LengthPrefixedList.encodedSizeOf(queries.get(0).operation.body());
     while (kind != OperationKind.WATCH
-        && calls.size() < LengthPrefixedList.MAX_COUNT
-        && isDue(unsent.peek(), unended)) {
-      room -= LengthPrefixedList.bytesOf(unsent.peek().call.body());
-      if (room < 0 || positionOf(unsent.peek()) != positionOf(calls.get(0))) {
+        && queries.size() < LengthPrefixedList.MAX_COUNT
+        && isReady(unsent.peek(), completedCommands)) {
+      remainingBytes -= LengthPrefixedList.encodedSizeOf(unsent.peek().operation.body());
+      if (remainingBytes < 0 || minOffsetOf(unsent.peek()) != minOffsetOf(queries.get(0))) {
         break;
       }
-      calls.add(unsent.remove());
+      queries.add(unsent.remove());
     }
-    return calls;
+    return queries;
   }
 
-  /** Returns the offset up to which a replica must have applied the log to serve a query, so that the client never sees older state than before. For a watch, it returns the offset from which changes count. */
-  private long positionOf(PendingOperation call) {
-    return Math.max(call.call.position(), kind == OperationKind.WATCH ? 0 : sender.seen());
+  /**
+   * Returns the offset up to which a replica must have applied the log to serve a query, so that
+   * the client never sees older state than before. For a watch, it returns the offset from which
+   * changes count.
+   */
+  private long minOffsetOf(PendingOperation query) {
+    return Math.max(
+        query.operation.position(), kind == OperationKind.WATCH ? 0 : sender.seenOffset());
   }
 
-  private void send(int broker, List<PendingOperation> calls) {
-    inFlight += calls.size();
-    InFlightRequest sentRequest = sender.send(broker, requestFor(calls), (flight, response) -> answered(flight, calls, response));
-sent.put(sentRequest, calls);
+  private void send(int broker, List<PendingOperation> queries) {
+    inFlightCount += queries.size();
+    InFlightRequest sentRequest =
+        sender.send(
+            broker,
+            requestFor(queries),
+            (request, response) -> handleResponse(request, queries, response));
+    sentBatches.put(sentRequest, queries);
   }
 
-  private SessionRequest requestFor(List<PendingOperation> calls) {
-    PendingOperation first = calls.get(0);
+  private SessionRequest requestFor(List<PendingOperation> queries) {
+    PendingOperation first = queries.get(0);
     if (kind == OperationKind.WATCH) {
-      return new WatchQuery(sender.partition, positionOf(first), first.call.body());
+      return new WatchQuery(sender.partition, minOffsetOf(first), first.operation.body());
     }
-    ByteBuffer bodies = LengthPrefixedList.join(calls.stream().map(it -> it.call.body()).toList());
-    return new RunQueries(sender.partition, kind.isLinearizableRead(), positionOf(first), bodies);
+    ByteBuffer bodies =
+        LengthPrefixedList.join(queries.stream().map(it -> it.operation.body()).toList());
+    return new RunQueries(sender.partition, kind.isLinearizableRead(), minOffsetOf(first), bodies);
   }
 
-  /** Delivers a response's replies, and queues the remaining queries of its batch again. They fail instead if the error is permanent or the replica is overloaded. */
-  private void answered(InFlightRequest flight, List<PendingOperation> calls, SessionResponse response) { sent.remove(flight);
-    inFlight -= calls.size();
+  /**
+   * Delivers a response's replies, and queues the remaining queries of its batch again. They fail
+   * instead if the error is permanent or the replica is overloaded.
+   */
+  private void handleResponse(
+      InFlightRequest request, List<PendingOperation> queries, SessionResponse response) {
+    sentBatches.remove(request);
+    inFlightCount -= queries.size();
     long now = sender.now();
     ErrorCode error = response.error();
     List<ByteBuffer> replies = LengthPrefixedList.split(response.replies());
     if (error == ErrorCode.NONE) {
-      pacer.ended(flight.firstSentAt, replies.size(), unsent.size(), now);
-      if (replies.size() < calls.size()) {
-        pacer.receiverIsBusy(now);
+      pacer.completeRound(request.firstSentAt, replies.size(), unsent.size(), now);
+      if (replies.size() < queries.size()) {
+        pacer.markReceiverBusy(now);
       }
     } else {
-      pacer.dropped(flight.firstSentAt);
+      pacer.abandonRound(request.firstSentAt);
     }
     for (int i = 0; i < replies.size(); i++) {
-      admission.answered(calls.get(i).waited(now), now - flight.firstSentAt, now);
-      calls.get(i).reply(replies.get(i), ((Replied) response).position());
+      admission.recordReply(queries.get(i).waitedNanos(now), now - request.firstSentAt, now);
+      queries.get(i).complete(replies.get(i), ((Replied) response).position());
     }
     if (error == ErrorCode.OVERLOADED) {
-      calls.forEach(it -> it.fail(error, response.message()));
+      queries.forEach(it -> it.fail(error, response.message()));
       return;
     }
     if (error != ErrorCode.NONE && !error.isRetriable()) {
-      calls.forEach(it -> it.fail(error, response.message()));
+      queries.forEach(it -> it.fail(error, response.message()));
     }
-    for (int i = calls.size() - 1; i >= replies.size(); i--) {
-      if (!calls.get(i).hasEnded()) {
-        unsent.addFirst(calls.get(i));
+    for (int i = queries.size() - 1; i >= replies.size(); i--) {
+      if (!queries.get(i).isCompleted()) {
+        unsent.addFirst(queries.get(i));
       }
     }
-    boolean hasFailedLocally = error != ErrorCode.NONE && flight.broker() == localBroker;
-if (hasFailedLocally || flight.attempts() > 1) {
-      localAt = sender.now() + AVOID_NANOS;
+    boolean hasFailedLocally = error != ErrorCode.NONE && request.broker() == localBroker;
+    if (hasFailedLocally || request.attempts() > 1) {
+      avoidLocalUntil = sender.now() + AVOID_LOCAL_REPLICA_NANOS;
     }
     if (error != ErrorCode.NONE) {
-      sendAt = sender.now() + sender.backoffNanos();
+      nextSendAt = sender.now() + sender.backoffNanos();
     }
   }
 
-  /** Fails the queries that have timed out, and cancels each request that no query is waiting for any more. */
+  /**
+   * Fails the queries that have timed out, and cancels each request that no query is waiting for
+   * any more.
+   */
   void expire(long now) {
     unsent.removeIf(it -> sender.expire(it, now));
-    for (Iterator<Map.Entry<InFlightRequest, List<PendingOperation>>> all =
-            sent.entrySet().iterator();
-        all.hasNext(); ) {
-      Map.Entry<InFlightRequest, List<PendingOperation>> each = all.next();
-      boolean haveEnded = true;
-      for (PendingOperation call : each.getValue()) {
-        haveEnded &= sender.expire(call, now);
+    for (Iterator<Map.Entry<InFlightRequest, List<PendingOperation>>> iterator =
+            sentBatches.entrySet().iterator();
+        iterator.hasNext(); ) {
+      Map.Entry<InFlightRequest, List<PendingOperation>> batch = iterator.next();
+      boolean areAllCompleted = true;
+      for (PendingOperation query : batch.getValue()) {
+        areAllCompleted &= sender.expire(query, now);
       }
-      if (haveEnded) {
-        sender.cancel(each.getKey());
-        pacer.dropped(each.getKey().firstSentAt);
-        inFlight -= each.getValue().size();
-        all.remove();
+      if (areAllCompleted) {
+        sender.cancel(batch.getKey());
+        pacer.abandonRound(batch.getKey().firstSentAt);
+        inFlightCount -= batch.getValue().size();
+        iterator.remove();
       }
     }
   }
@@ -238,11 +264,11 @@ if (hasFailedLocally || flight.attempts() > 1) {
   }
 
   void failAll(ErrorCode error, String reason) {
-    sent.keySet().forEach(sender::cancel);
-    pacer.droppedAll();
-    sent.values().forEach(unsent::addAll);
-    sent.clear();
-    inFlight = 0;
+    sentBatches.keySet().forEach(sender::cancel);
+    pacer.abandonAllRounds();
+    sentBatches.values().forEach(unsent::addAll);
+    sentBatches.clear();
+    inFlightCount = 0;
     unsent.forEach(it -> it.fail(error, reason));
     unsent.clear();
   }

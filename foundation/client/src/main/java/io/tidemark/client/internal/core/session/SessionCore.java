@@ -1,9 +1,9 @@
 package io.tidemark.client.internal.core.session;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.protocol.PartitionId;
@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implements the client logic for one state machine type or replicated journal. It routes each
@@ -32,21 +33,30 @@ import java.util.stream.Stream;
  * implementing the callback interface {@link Port}. Times are monotonic nanoseconds.
  */
 public final class SessionCore {
-  
-  private static final long DESCRIBE_NANOS = MILLISECONDS.toNanos(40);
-  private static final long IDLE_DESCRIBE_NANOS = SECONDS.toNanos(1);
-  private static final long EXPIRY_NANOS = MILLISECONDS.toNanos(50);
+
+  private static final long METADATA_INTERVAL_NANOS = MILLISECONDS.toNanos(40);
+  private static final long IDLE_METADATA_INTERVAL_NANOS = SECONDS.toNanos(1);
+  private static final long EXPIRY_CHECK_INTERVAL_NANOS = MILLISECONDS.toNanos(50);
 
   /** Performs the core's I/O. No method may call back into the core. */
   public interface Port {
-    /** Sends a request to a broker. Pass its response, if one arrives, to {@link SessionCore#answered}. */
+    /**
+     * Sends a request to a broker. Pass its response, if one arrives, to {@link
+     * SessionCore#handleResponse}.
+     */
     void send(int broker, long requestId, SessionRequest request);
 
-    /** Requests the topic's metadata. Pass the response, if one arrives, to {@link SessionCore#described}. */
-    void describe();
+    /**
+     * Requests the topic's metadata. Pass the response, if one arrives, to {@link
+     * SessionCore#handleMetadata}.
+     */
+    void requestMetadata();
 
-    /** Reports the offset below which the replies to this client have reflected all records of a partition. */
-    void seen(int partition, int partitions, long position);
+    /**
+     * Reports the offset below which the replies to this client have reflected all records of a
+     * partition.
+     */
+    void updateSeenOffset(int partition, int partitionCount, long position);
   }
 
   /**
@@ -62,27 +72,32 @@ public final class SessionCore {
   /**
    * A broker's response to a request for the topic's metadata.
    *
-   * @param id null when the broker does not know the topic
+   * @param topicId null when the broker does not know the topic
    */
-  public record Described(
-      ErrorCode error, @Nullable UUID id, int maxBatchBytes, List<PartitionState> partitions) {}
+  public record MetadataResponse(
+      ErrorCode error,
+      @Nullable UUID topicId,
+      int maxBatchBytes,
+      List<PartitionState> partitions) {}
 
   private record Partition(
-      PartitionRequestSender link, CommandQueue commands, List<ReadQueue> reads) {}
+      PartitionRequestSender sender, CommandQueue commands, List<ReadQueue> reads) {}
 
   private final Setup setup;
   private final Port port;
   private final List<Partition> partitions = new ArrayList<>();
-  private final Map<Long, Consumer<SessionResponse>> handlers = new HashMap<>();
+  private final Map<Long, Consumer<SessionResponse>> responseHandlers = new HashMap<>();
+
   /** The operations whose partition cannot be computed until the topic's metadata arrives. */
   private final Deque<PendingOperation> unrouted = new ArrayDeque<>();
+
   private String unroutedReason = "no broker has answered";
   private RoundPacerSettings pacing = RoundPacerSettings.DEFAULT;
   private @Nullable UUID topicId;
   private long nextRequestId;
-  private long describedAt = Long.MIN_VALUE / 2;
+  private long metadataRequestedAt = Long.MIN_VALUE / 2;
   private long unroutedSince;
-  private long expireAt;
+  private long nextExpiryCheckAt;
   private long now;
   private boolean isPaused;
 
@@ -90,7 +105,7 @@ public final class SessionCore {
    * The cached number of operations in all queues. Each flush resets it to 0, which forces a
    * recount.
    */
-  private int queued;
+  private int queuedCount;
 
   public SessionCore(Setup setup, Port port) {
     this.setup = setup;
@@ -107,20 +122,25 @@ public final class SessionCore {
    * Queues an operation without sending it. Call {@link #flush} after submitting all available
    * operations, so that they are batched.
    */
-  public void submit(SessionOperation call, long at) {
-    now = at;
-    if (unrouted.isEmpty()) { unroutedSince = at; }
-    route(new PendingOperation(call, at + call.timeoutNanos()));
+  public void submit(SessionOperation operation, long nowNanos) {
+    now = nowNanos;
+    if (unrouted.isEmpty()) {
+      unroutedSince = nowNanos;
+    }
+    route(new PendingOperation(operation, nowNanos + operation.timeoutNanos()));
   }
 
-  /** Adds an operation to its partition's queue, or keeps it until the topic's metadata arrives. The operation fails if it is too large or its partition does not exist. */
+  /**
+   * Adds an operation to its partition's queue, or keeps it until the topic's metadata arrives. The
+   * operation fails if it is too large or its partition does not exist.
+   */
   private void route(PendingOperation pending) {
     if (partitions.isEmpty()) {
       unrouted.add(pending);
       return;
     }
-    SessionOperation call = pending.call;
-    int index = call.partitionOf().applyAsInt(partitions.size());
+    SessionOperation operation = pending.operation;
+    int index = operation.partitionOf().applyAsInt(partitions.size());
     if (index < 0 || index >= partitions.size()) {
       String reason = "topic '%s' has %s partitions, but the request is for partition %s";
       pending.fail(
@@ -128,79 +148,86 @@ public final class SessionCore {
       return;
     }
     Partition partition = partitions.get(index);
-    int maxBytes = partition.link().maxCallBytes();
-    if (call.body().remaining() > maxBytes) {
-      String reason = "it has %s bytes; allowed: %s".formatted(call.body().remaining(), maxBytes);
+    int maxBytes = partition.sender().maxOperationBytes();
+    if (operation.body().remaining() > maxBytes) {
+      String reason =
+          "it has %s bytes; allowed: %s".formatted(operation.body().remaining(), maxBytes);
       pending.fail(ErrorCode.MESSAGE_TOO_LARGE, reason);
-    } else if (call.kind() == OperationKind.COMMAND) {
-      partition.commands().add(pending, countQueued());
+    } else if (operation.kind() == OperationKind.COMMAND) {
+      partition.commands().add(pending, getAndIncrementQueued());
     } else {
-      if (call.kind().isLinearizableRead()) { pending.orderAfter(partition.commands().added()); }
+      if (operation.kind().isLinearizableRead()) {
+        pending.orderAfter(partition.commands().addedCount());
+      }
       for (ReadQueue reads : partition.reads()) {
-        if (reads.kind() == call.kind()) {
-          reads.add(pending, countQueued());
+        if (reads.kind() == operation.kind()) {
+          reads.add(pending, getAndIncrementQueued());
           return;
         }
       }
-      throw new IllegalArgumentException("a request cannot have the kind " + call.kind());
+      throw new IllegalArgumentException("a request cannot have the kind " + operation.kind());
     }
   }
 
   /**
    * Returns the number of operations in all queues, and then counts the one that is being added.
    */
-  private int countQueued() {
-    if (queued == 0) {
+  private int getAndIncrementQueued() {
+    if (queuedCount == 0) {
       for (Partition partition : partitions) {
-        queued += partition.commands().size();
+        queuedCount += partition.commands().size();
         for (ReadQueue reads : partition.reads()) {
-          queued += reads.size();
+          queuedCount += reads.size();
         }
       }
     }
-    return queued++;
+    return queuedCount++;
   }
 
   /**
    * Pauses or resumes the sending of queued commands and queries. Their timeouts keep running
    * during a pause.
    */
-  public void setPaused(boolean pauses) {
-    isPaused = pauses;
+  public void setPaused(boolean paused) {
+    isPaused = paused;
   }
 
-  /** Sends the queued commands and queries that are ready, and requests the topic's metadata if it is missing or may be outdated. */
-  public void flush(long at) {
-    now = at;
-    queued = 0;
-    boolean suspects = !unrouted.isEmpty();
-    boolean waits = false;
+  /**
+   * Sends the queued commands and queries that are ready, and requests the topic's metadata if it
+   * is missing or may be outdated.
+   */
+  public void flush(long nowNanos) {
+    now = nowNanos;
+    queuedCount = 0;
+    boolean needsMetadata = !unrouted.isEmpty();
+    boolean hasPendingReads = false;
     for (Partition partition : partitions) {
       // Even during a pause, an empty queue sends keep-alives so that its session does not expire.
-if (!isPaused || partition.commands().isEmpty()) {
+      if (!isPaused || partition.commands().isEmpty()) {
         partition.commands().send(now);
       }
       for (ReadQueue reads : partition.reads()) {
         if (!isPaused) {
-          reads.send(partition.commands().ended(), now);
+          reads.send(partition.commands().completedCount(), now);
         }
-        waits |= !reads.isEmpty();
+        hasPendingReads |= !reads.isEmpty();
       }
-      suspects |= partition.link().suspectsLeader();
+      needsMetadata |= partition.sender().needsMetadata();
     }
-    long pause =
-        PartitionRequestSender.pauseAfter(
-            unrouted.isEmpty() ? 0 : now - unroutedSince, DESCRIBE_NANOS);
-    if (now - describedAt >= (suspects ? pause : IDLE_DESCRIBE_NANOS) && (suspects || waits)) {
-      describedAt = now;
-      partitions.forEach(it -> it.link().lookedUp());
-      port.describe();
+    long backoffNanos =
+        PartitionRequestSender.backoffAfter(
+            unrouted.isEmpty() ? 0 : now - unroutedSince, METADATA_INTERVAL_NANOS);
+    if (now - metadataRequestedAt >= (needsMetadata ? backoffNanos : IDLE_METADATA_INTERVAL_NANOS)
+        && (needsMetadata || hasPendingReads)) {
+      metadataRequestedAt = now;
+      partitions.forEach(it -> it.sender().markMetadataRequested());
+      port.requestMetadata();
     }
   }
 
   /**
-   * Returns when {@link #flush} must next be called to send a delayed batch, or {@code NEVER} if
-   * no batch is delayed. This needs a much more precise timer than the regular tick.
+   * Returns when {@link #flush} must next be called to send a delayed batch, or {@code NEVER} if no
+   * batch is delayed. This needs a much more precise timer than the regular tick.
    */
   public long nextDeadline() {
     long next = NEVER;
@@ -213,32 +240,38 @@ if (!isPaused || partition.commands().isEmpty()) {
     return isPaused ? NEVER : next;
   }
 
-  /** Applies the topic's metadata, and sends the operations that were waiting for it. A permanent error, such as a missing permission, fails all operations. */
-  public void described(Described topic, long at) {
+  /**
+   * Applies the topic's metadata, and sends the operations that were waiting for it. A permanent
+   * error, such as a missing permission, fails all operations.
+   */
+  public void handleMetadata(MetadataResponse topic, long nowNanos) {
     if (topic.error() != ErrorCode.NONE) {
       if (!topic.error().isRetriable()) {
         failAll(topic.error(), "this client may not describe the topic '" + setup.topic() + "'");
       }
-    } else if (topic.id() == null) {
+    } else if (topic.topicId() == null) {
       unroutedReason = "topic '%s' does not exist; no node has started it".formatted(setup.topic());
       String deleted = "topic '%s' was removed, and no node has started it since";
-      partitions.forEach(it -> it.link().setMissing(deleted.formatted(setup.topic())));
+      partitions.forEach(it -> it.sender().markTopicMissing(deleted.formatted(setup.topic())));
     } else {
-      if (!topic.id().equals(topicId)) {
-        replaceTopic(topic.id(), topic.partitions().size());
+      if (!topic.topicId().equals(topicId)) {
+        resetPartitions(topic.topicId(), topic.partitions().size());
       }
       for (int i = 0; i < Math.min(partitions.size(), topic.partitions().size()); i++) {
-        partitions.get(i).link().described(topic.partitions().get(i), topic.maxBatchBytes());
+        partitions.get(i).sender().handleMetadata(topic.partitions().get(i), topic.maxBatchBytes());
       }
       while (!unrouted.isEmpty() && !partitions.isEmpty()) {
         route(unrouted.remove());
       }
     }
-    flush(at);
+    flush(nowNanos);
   }
 
-  /** Creates the queues for a topic's partitions. If the topic was recreated, the operations for the old topic fail first. */
-  private void replaceTopic(UUID newTopicId, int count) {
+  /**
+   * Creates the queues for a topic's partitions. If the topic was recreated, the operations for the
+   * old topic fail first.
+   */
+  private void resetPartitions(UUID newTopicId, int partitionCount) {
     if (topicId != null) {
       failAll(ErrorCode.UNKNOWN_TOPIC_ID, "its topic was deleted and created again");
     }
@@ -246,23 +279,23 @@ if (!isPaused || partition.commands().isEmpty()) {
     partitions.clear();
     // Never shed a journal's load. A failed write stops its entity, whose recovery would add more
     // load, and each entity has only one write outstanding anyway.
-    boolean mayRefuse = !TopicName.isOfJournal(setup.topic());
-    
-    for (int i = 0; i < count; i++) {
+    boolean mayReject = !TopicName.isJournalTopic(setup.topic());
+
+    for (int i = 0; i < partitionCount; i++) {
       int index = i;
-      PartitionRequestSender link =
+      PartitionRequestSender sender =
           new PartitionRequestSender(
               new PartitionId(newTopicId, i),
               new Wire(),
               pacing.alwaysOverlapping(),
-              seen -> port.seen(index, count, seen));
-      port.seen(i, count, 0);
+              seenOffset -> port.updateSeenOffset(index, partitionCount, seenOffset));
+      port.updateSeenOffset(i, partitionCount, 0);
       partitions.add(
           new Partition(
-              link,
+              sender,
               new CommandQueue(
-                  link,
-                  new AdmissionControl(mayRefuse),
+                  sender,
+                  new AdmissionControl(mayReject),
                   setup.secret(),
                   setup.sessionTimeoutNanos()),
               Stream.of(
@@ -274,17 +307,20 @@ if (!isPaused || partition.commands().isEmpty()) {
                       kind ->
                           new ReadQueue(
                               kind,
-                              link,
-                              new AdmissionControl(mayRefuse && kind != OperationKind.WATCH),
+                              sender,
+                              new AdmissionControl(mayReject && kind != OperationKind.WATCH),
                               kind == OperationKind.READ_LEADER ? -1 : setup.localBroker()))
                   .toList()));
     }
   }
 
-  /** Passes a response to the queue that sent the request. Duplicate responses and responses to cancelled requests are ignored. */
-  public void answered(long requestId, SessionResponse response, long at) {
-    now = at;
-    Consumer<SessionResponse> handler = handlers.remove(requestId);
+  /**
+   * Passes a response to the queue that sent the request. Duplicate responses and responses to
+   * cancelled requests are ignored.
+   */
+  public void handleResponse(long requestId, SessionResponse response, long nowNanos) {
+    now = nowNanos;
+    Consumer<SessionResponse> handler = responseHandlers.remove(requestId);
     if (handler != null) {
       handler.accept(response);
     }
@@ -294,25 +330,25 @@ if (!isPaused || partition.commands().isEmpty()) {
    * Restarts the timeouts of the operations that wait for the topic's metadata, because the cluster
    * is being restored from a backup.
    */
-  public void restoring(long at) {
-    unrouted.forEach(it -> it.restartTime(at));
+  public void extendTimeoutsDuringRestore(long nowNanos) {
+    unrouted.forEach(it -> it.restartTimeout(nowNanos));
   }
 
   /**
    * Handles timeouts and retries. Call this method every 20 ms while operations are pending, and
    * otherwise every second.
    */
-  public void timePassed(long at) {
-    now = at;
-    if (now >= expireAt) {
-      expireAt = now + EXPIRY_NANOS;
+  public void handleTimePassed(long nowNanos) {
+    now = nowNanos;
+    if (now >= nextExpiryCheckAt) {
+      nextExpiryCheckAt = now + EXPIRY_CHECK_INTERVAL_NANOS;
       unrouted.removeIf(it -> it.expire(now, unroutedReason));
       for (Partition partition : partitions) {
         partition.commands().expire(now);
         partition.reads().forEach(it -> it.expire(now));
       }
     }
-    partitions.forEach(it -> it.link().timePassed(now));
+    partitions.forEach(it -> it.sender().handleTimePassed(now));
     flush(now);
   }
 
@@ -328,13 +364,13 @@ if (!isPaused || partition.commands().isEmpty()) {
   private final class Wire implements PartitionRequestSender.Wire {
     @Override
     public long register(Consumer<SessionResponse> handler) {
-      handlers.put(nextRequestId, handler);
+      responseHandlers.put(nextRequestId, handler);
       return nextRequestId++;
     }
 
     @Override
     public void cancel(long requestId) {
-      handlers.remove(requestId);
+      responseHandlers.remove(requestId);
     }
 
     @Override

@@ -14,9 +14,9 @@ import java.util.function.IntUnaryOperator;
  *     to the same partition
  * @param partitionOf computes the target partition from the topic's number of partitions
  * @param body the serialized request, which only the receiver interprets. It must not be modified
- * @param position a log offset, or 0 if none applies. A query's reply reflects at least the
- *     records below this offset, and those that the client has already seen. A watch waits for a
- *     change at or above this offset
+ * @param position a log offset, or 0 if none applies. A query's reply reflects at least the records
+ *     below this offset, and those that the client has already seen. A watch waits for a change at
+ *     or above this offset
  * @param timeoutNanos the time limit for all attempts together
  */
 public record SessionOperation(
@@ -27,8 +27,8 @@ public record SessionOperation(
     long timeoutNanos,
     Callback callback) {
 
-  public SessionOperation with(Callback other) {
-    return new SessionOperation(kind, partitionOf, body, position, timeoutNanos, other);
+  public SessionOperation withCallback(Callback newCallback) {
+    return new SessionOperation(kind, partitionOf, body, position, timeoutNanos, newCallback);
   }
 
   /** Where a callback runs. */
@@ -61,13 +61,14 @@ public record SessionOperation(
      *
      * @param position the reply reflects all records below this offset
      */
-    void replied(ByteBuffer reply, long position);
+    void onReply(ByteBuffer reply, long position);
 
     /**
      * Receives the error of a failed operation.
      *
-     * @param outcomeUnknown whether the command may have run; false if it did not run and never will
+     * @param outcomeUnknown whether the command may have run; false if it did not run and never
+     *     will
      */
-    void failed(ErrorCode error, boolean outcomeUnknown, String reason);
+    void onFailure(ErrorCode error, boolean outcomeUnknown, String reason);
   }
 }

@@ -28,12 +28,12 @@ import org.junit.jupiter.api.Test;
 class ReaderCoreTest {
   private static final long MS = 1_000_000;
   private static final UUID TOPIC = new UUID(7, 7);
-private static final int UNKNOWN_EPOCH = -1;
-private static final int MAX_BYTES = 100;
-private static final PartitionState BROKER_1_LEADS_EPOCH_3 = led(1, 3);
+  private static final int UNKNOWN_EPOCH = -1;
+  private static final int MAX_BYTES = 100;
+  private static final PartitionState BROKER_1_LEADS_EPOCH_3 = ledBy(1, 3);
   private final ReaderCore reader = readerOfLeader();
 
-  private static PartitionState led(int leader, int epoch) {
+  private static PartitionState ledBy(int leader, int epoch) {
     List<Integer> all = List.of(1, 2);
     return allInSync(all, leader, epoch);
   }
@@ -43,21 +43,27 @@ private static final PartitionState BROKER_1_LEADS_EPOCH_3 = led(1, 3);
         effects.stream().filter(ReaderEffect.Send.class::isInstance).findFirst().orElseThrow();
   }
 
-  private static FetchResponse responseWithHighWatermark(long highWatermark) { return FetchResponse.of(highWatermark, /* logStartOffset= */ 0, /* leaderId= */ 1, /* leaderEpoch= */ 3); }
+  private static FetchResponse responseWithHighWatermark(long highWatermark) {
+    return FetchResponse.of(
+        highWatermark, /* logStartOffset= */ 0, /* leaderId= */ 1, /* leaderEpoch= */ 3);
+  }
 
-private void topicIsMissingAt(long now) { reader.described(/* newTopicId= */ null, /* newState= */ null, now); }
+  private void topicIsMissingAt(long now) {
+    reader.handleMetadata(/* newTopicId= */ null, /* newState= */ null, now);
+  }
 
-private static long offsetIn(List<ReaderEffect> effects) {
+  private static long offsetIn(List<ReaderEffect> effects) {
     return ((FetchRequest) fetchIn(effects).request()).fetchOffset();
   }
 
   @Test
   void a_reader_finds_the_leader_and_then_fetches_from_it() {
-    List<ReaderEffect> asked = reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
+    List<ReaderEffect> requested =
+        reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
 
-    List<ReaderEffect> sent = reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1);
+    List<ReaderEffect> sent = reader.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 1);
 
-    assertEquals(List.of(new ReaderEffect.AskTopic(false)), asked);
+    assertEquals(List.of(new ReaderEffect.RequestMetadata(false)), requested);
     assertEquals(1, fetchIn(sent).broker());
     assertEquals(5, offsetIn(sent));
     assertEquals(3, fetchIn(sent).request().leaderEpoch());
@@ -66,11 +72,12 @@ private static long offsetIn(List<ReaderEffect> effects) {
   @Test
   void a_duplicated_fetch_response_is_delivered_only_once() {
     reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
-    long id = fetchIn(reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
-    FetchResponse answer = responseWithHighWatermark(5);
+    long id = fetchIn(reader.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
+    FetchResponse response = responseWithHighWatermark(5);
 
-    assertEquals(List.of(new ReaderEffect.Deliver(answer, 1)), reader.answered(id, answer, 2));
-    assertTrue(reader.answered(id, answer, 3).isEmpty());
+    assertEquals(
+        List.of(new ReaderEffect.Deliver(response, 1)), reader.handleResponse(id, response, 2));
+    assertTrue(reader.handleResponse(id, response, 3).isEmpty());
     assertTrue(reader.isIdle());
   }
 
@@ -80,7 +87,7 @@ private static long offsetIn(List<ReaderEffect> effects) {
     return batch.build(offset, 3);
   }
 
-  private static FetchResponse holding(ByteBuffer... batches) {
+  private static FetchResponse responseWith(ByteBuffer... batches) {
     return responseWithHighWatermark(9)
         .withRecords(
             RecordBatches.join(Stream.of(batches).map(each -> RecordBatch.at(each, 0)).toList()));
@@ -89,26 +96,26 @@ private static long offsetIn(List<ReaderEffect> effects) {
   @Test
   void records_after_a_gap_are_not_delivered() {
     reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
-    long id = fetchIn(reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
+    long id = fetchIn(reader.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
 
     List<ReaderEffect> emitted =
-        reader.answered(id, holding(batchAt(5), batchAt(6), batchAt(8)), 2);
+        reader.handleResponse(id, responseWith(batchAt(5), batchAt(6), batchAt(8)), 2);
 
     ReaderEffect.Deliver delivered = (ReaderEffect.Deliver) emitted.get(0);
     assertEquals(
         List.of(5L, 6L),
-        RecordBatches.list(delivered.response().records()).stream()
+        RecordBatches.parse(delivered.response().records()).stream()
             .map(RecordBatch::baseOffset)
             .toList());
   }
 
   @Test
   void a_replica_that_skips_the_requested_offset_causes_a_storage_error() {
-    ReaderCore only = readerOfBroker(1);
-    only.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
-    long id = fetchIn(only.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
+    ReaderCore replicaReader = readerOfBroker(1);
+    replicaReader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
+    long id = fetchIn(replicaReader.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
 
-    List<ReaderEffect> emitted = only.answered(id, holding(batchAt(6)), 2);
+    List<ReaderEffect> emitted = replicaReader.handleResponse(id, responseWith(batchAt(6)), 2);
 
     assertEquals(List.of(new ReaderEffect.Rejected(ErrorCode.KAFKA_STORAGE_ERROR)), emitted);
   }
@@ -116,34 +123,35 @@ private static long offsetIn(List<ReaderEffect> effects) {
   @Test
   void after_a_leader_change_the_fetch_is_resent_at_once_and_the_old_leaders_response_is_ignored() {
     reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
-    long old = fetchIn(reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
+    long old = fetchIn(reader.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
 
-    ReaderEffect.Send repeatedFetch = fetchIn(reader.described(TOPIC, led(/* leader= */ 2, /* epoch= */ 4), 2));
+    ReaderEffect.Send repeatedFetch =
+        fetchIn(reader.handleMetadata(TOPIC, ledBy(/* leader= */ 2, /* epoch= */ 4), 2));
 
     assertEquals(2, repeatedFetch.broker());
-    assertTrue(reader.answered(old, responseWithHighWatermark(5), 3).isEmpty());
+    assertTrue(reader.handleResponse(old, responseWithHighWatermark(5), 3).isEmpty());
   }
 
   @Test
   void a_not_leader_error_makes_the_reader_look_up_the_leader_and_retry() {
     reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
-    long id = fetchIn(reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
+    long id = fetchIn(reader.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
     FetchResponse moved = FetchResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, 2, 4);
 
-    List<ReaderEffect> after = reader.answered(id, moved, 300 * MS);
+    List<ReaderEffect> after = reader.handleResponse(id, moved, 300 * MS);
 
-    assertEquals(List.of(new ReaderEffect.AskTopic(false)), after);
-    assertEquals(1, fetchIn(reader.timePassed(350 * MS)).broker());
+    assertEquals(List.of(new ReaderEffect.RequestMetadata(false)), after);
+    assertEquals(1, fetchIn(reader.handleTimePassed(350 * MS)).broker());
   }
 
   @Test
   void a_reader_that_gets_prompt_responses_does_not_refresh_its_topic_metadata() {
     reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
-    long id = fetchIn(reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
+    long id = fetchIn(reader.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
 
     for (long now = 40 * MS; now < 1_000 * MS; now += 40 * MS) {
-      assertEquals(List.of(), reader.timePassed(now));
-      reader.answered(id, holding(batchAt(5)), now);
+      assertEquals(List.of(), reader.handleTimePassed(now));
+      reader.handleResponse(id, responseWith(batchAt(5)), now);
       id = fetchIn(reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, now)).requestId();
     }
   }
@@ -151,49 +159,64 @@ private static long offsetIn(List<ReaderEffect> effects) {
   @Test
   void a_late_response_makes_the_reader_look_for_a_new_leader_repeatedly() {
     reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
-    long id = fetchIn(reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
-    reader.answered(id, holding(batchAt(5)), 2);
+    long id = fetchIn(reader.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
+    reader.handleResponse(id, responseWith(batchAt(5)), 2);
     reader.read(/* offset= */ 6, UNKNOWN_EPOCH, MAX_BYTES, 1_000 * MS);
-    assertEquals(List.of(), reader.timePassed(1_050 * MS));
+    assertEquals(List.of(), reader.handleTimePassed(1_050 * MS));
 
-    assertEquals(List.of(new ReaderEffect.AskTopic(true)), reader.timePassed(1_100 * MS));
-    assertEquals(List.of(), reader.timePassed(1_250 * MS));
-    assertEquals(List.of(new ReaderEffect.AskTopic(true)), reader.timePassed(1_300 * MS));
+    assertEquals(
+        List.of(new ReaderEffect.RequestMetadata(true)), reader.handleTimePassed(1_100 * MS));
+    assertEquals(List.of(), reader.handleTimePassed(1_250 * MS));
+    assertEquals(
+        List.of(new ReaderEffect.RequestMetadata(true)), reader.handleTimePassed(1_300 * MS));
   }
 
   @Test
   void
       cancelling_and_repeating_a_read_does_not_delay_the_metadata_refresh_for_an_unresponsive_leader() {
     reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
-    reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1);
+    reader.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 1);
     reader.cancelRead();
     reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, 200 * MS);
 
-    assertEquals(List.of(new ReaderEffect.AskTopic(true)), reader.timePassed(250 * MS));
+    assertEquals(
+        List.of(new ReaderEffect.RequestMetadata(true)), reader.handleTimePassed(250 * MS));
   }
 
   @Test
   void a_storage_error_makes_the_reader_refresh_a_stale_isr_and_try_another_replica() {
-    PartitionState alone = new PartitionState(/* replicas= */ List.of(1, 2), /* isr= */ List.of(1), /* elr= */ List.of(), /* leader= */ 1, /* leaderEpoch= */ 3, /* partitionEpoch= */ 2, /* recovering= */ false);
+    PartitionState alone =
+        new PartitionState(
+            /* replicas= */ List.of(1, 2),
+            /* isr= */ List.of(1),
+            /* elr= */ List.of(),
+            /* leader= */ 1,
+            /* leaderEpoch= */ 3,
+            /* partitionEpoch= */ 2,
+            /* recovering= */ false);
     FetchResponse lost = FetchResponse.failed(ErrorCode.KAFKA_STORAGE_ERROR, 1, 3);
     reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
-    reader.answered(fetchIn(reader.described(TOPIC, alone, 1)).requestId(), holding(batchAt(5)), 2);
-    long first = fetchIn(reader.read(/* offset= */ 6, UNKNOWN_EPOCH, MAX_BYTES, 1_000 * MS)).requestId();
+    reader.handleResponse(
+        fetchIn(reader.handleMetadata(TOPIC, alone, 1)).requestId(), responseWith(batchAt(5)), 2);
+    long first =
+        fetchIn(reader.read(/* offset= */ 6, UNKNOWN_EPOCH, MAX_BYTES, 1_000 * MS)).requestId();
 
     assertEquals(
-        List.of(new ReaderEffect.AskTopic(false)), reader.answered(first, lost, 1_001 * MS));
-    long second = fetchIn(reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1_060 * MS)).requestId();
+        List.of(new ReaderEffect.RequestMetadata(false)),
+        reader.handleResponse(first, lost, 1_001 * MS));
+    long second =
+        fetchIn(reader.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 1_060 * MS)).requestId();
 
-    assertEquals(2, fetchIn(reader.answered(second, lost, 1_061 * MS)).broker());
+    assertEquals(2, fetchIn(reader.handleResponse(second, lost, 1_061 * MS)).broker());
   }
 
   @Test
   void an_out_of_range_offset_is_reported_and_not_reset() {
     reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
-    long id = fetchIn(reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
+    long id = fetchIn(reader.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
 
     List<ReaderEffect> emitted =
-        reader.answered(id, FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 1, 3), 2);
+        reader.handleResponse(id, FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 1, 3), 2);
 
     assertEquals(List.of(new ReaderEffect.OutOfRange(5)), emitted);
   }
@@ -201,51 +224,52 @@ private static long offsetIn(List<ReaderEffect> effects) {
   @Test
   void an_unanswered_request_is_retried() {
     reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
-    reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1);
+    reader.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 1);
 
-    List<ReaderEffect> after = reader.timePassed(3_000 * MS);
+    List<ReaderEffect> after = reader.handleTimePassed(3_000 * MS);
 
     assertEquals(5, offsetIn(after));
   }
 
   @Test
   void a_latest_offset_request_is_retried_until_the_leader_can_answer_it() {
-    reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 0);
-    ReaderEffect.Send first = (ReaderEffect.Send) reader.find(Position.LATEST, -1, 1).get(0);
+    reader.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 0);
+    ReaderEffect.Send first = (ReaderEffect.Send) reader.listOffset(Position.LATEST, -1, 1).get(0);
     CurrentLeader leader = new CurrentLeader(1, 3);
-    reader.answered(
+    reader.handleResponse(
         first.requestId(),
         new ListOffsetsResponse(ErrorCode.OFFSET_NOT_AVAILABLE, -1, -1, leader),
         2);
 
     ReaderEffect.Send second =
         (ReaderEffect.Send)
-            reader.timePassed(60 * MS).stream()
+            reader.handleTimePassed(60 * MS).stream()
                 .filter(ReaderEffect.Send.class::isInstance)
                 .findFirst()
                 .orElseThrow();
 
     assertEquals(
         List.of(new ReaderEffect.DeliverOffset(9)),
-        reader.answered(
+        reader.handleResponse(
             second.requestId(), new ListOffsetsResponse(ErrorCode.NONE, 9, -1, leader), 61 * MS));
   }
 
   @Test
   void a_disk_error_on_the_only_readable_replica_is_reported_and_not_retried() {
-    ReaderCore only = readerOfBroker(1);
-    only.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
-    long id = fetchIn(only.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
+    ReaderCore replicaReader = readerOfBroker(1);
+    replicaReader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
+    long id = fetchIn(replicaReader.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
 
     List<ReaderEffect> emitted =
-        only.answered(id, FetchResponse.failed(ErrorCode.KAFKA_STORAGE_ERROR, 1, 3), 2);
+        replicaReader.handleResponse(
+            id, FetchResponse.failed(ErrorCode.KAFKA_STORAGE_ERROR, 1, 3), 2);
 
     assertEquals(List.of(new ReaderEffect.Rejected(ErrorCode.KAFKA_STORAGE_ERROR)), emitted);
-    assertTrue(only.isIdle());
+    assertTrue(replicaReader.isIdle());
   }
 
   private List<ReaderEffect.ReportError> errorsToReport(long now) {
-    return reader.timePassed(now).stream()
+    return reader.handleTimePassed(now).stream()
         .filter(ReaderEffect.ReportError.class::isInstance)
         .map(ReaderEffect.ReportError.class::cast)
         .toList();
@@ -253,7 +277,7 @@ private static long offsetIn(List<ReaderEffect> effects) {
 
   @Test
   void a_slow_request_causes_one_warning_with_the_reason() {
-    reader.find(Position.LATEST, -1, 0);
+    reader.listOffset(Position.LATEST, -1, 0);
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, reader.lastFailure().error());
     assertTrue(errorsToReport(4_900 * MS).isEmpty());
     topicIsMissingAt(4_950 * MS);
@@ -269,8 +293,8 @@ private static long offsetIn(List<ReaderEffect> effects) {
   void the_next_outage_after_a_response_causes_a_new_warning() {
     reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
     assertEquals(1, errorsToReport(5_000 * MS).size());
-    long id = fetchIn(reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 5_001 * MS)).requestId();
-    reader.answered(id, responseWithHighWatermark(5), 5_002 * MS);
+    long id = fetchIn(reader.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 5_001 * MS)).requestId();
+    reader.handleResponse(id, responseWithHighWatermark(5), 5_002 * MS);
     reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, 6_000 * MS);
 
     assertTrue(errorsToReport(10_900 * MS).isEmpty());
@@ -280,12 +304,12 @@ private static long offsetIn(List<ReaderEffect> effects) {
   @Test
   void offset_lookups_go_to_the_leader_even_when_reading_from_a_follower() {
     ReaderCore follower = readerOfBroker(2);
-    follower.find(Position.LATEST, -1, 0);
+    follower.listOffset(Position.LATEST, -1, 0);
 
-    List<ReaderEffect> sent = follower.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1);
+    List<ReaderEffect> sent = follower.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 1);
 
-    ReaderEffect.Send asked = assertInstanceOf(ReaderEffect.Send.class, sent.get(0));
-    assertEquals(1, asked.broker());
+    ReaderEffect.Send requested = assertInstanceOf(ReaderEffect.Send.class, sent.get(0));
+    assertEquals(1, requested.broker());
   }
 
   @Test
@@ -293,7 +317,7 @@ private static long offsetIn(List<ReaderEffect> effects) {
     ReaderCore other = readerOfBroker(9);
     other.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
 
-    List<ReaderEffect> sent = other.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1);
+    List<ReaderEffect> sent = other.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 1);
 
     assertTrue(sent.stream().noneMatch(ReaderEffect.Send.class::isInstance), sent::toString);
     assertTrue(other.lastFailure().reason().contains("broker 9"), other.lastFailure().reason());
@@ -302,23 +326,24 @@ private static long offsetIn(List<ReaderEffect> effects) {
   @Test
   void a_cancelled_read_does_not_affect_the_next_read() {
     reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
-    long id = fetchIn(reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
+    long id = fetchIn(reader.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
     reader.cancelRead();
     assertTrue(reader.isIdle());
 
     reader.read(/* offset= */ 7, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 2);
 
-    assertTrue(reader.answered(id, responseWithHighWatermark(5), 3).isEmpty());
+    assertTrue(reader.handleResponse(id, responseWithHighWatermark(5), 3).isEmpty());
   }
 
   @Test
   void a_reader_does_not_fetch_from_a_leader_older_than_the_last_read_epoch() {
     reader.read(/* offset= */ 20, /* lastEpoch= */ 4, MAX_BYTES, /* now= */ 0);
 
-    List<ReaderEffect> old = reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 300 * MS);
-    List<ReaderEffect> current = reader.described(TOPIC, led(/* leader= */ 2, /* epoch= */ 4), 600 * MS);
+    List<ReaderEffect> old = reader.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 300 * MS);
+    List<ReaderEffect> current =
+        reader.handleMetadata(TOPIC, ledBy(/* leader= */ 2, /* epoch= */ 4), 600 * MS);
 
-    assertEquals(List.of(new ReaderEffect.AskTopic(false)), old);
+    assertEquals(List.of(new ReaderEffect.RequestMetadata(false)), old);
     assertEquals(2, fetchIn(current).broker());
   }
 
@@ -326,23 +351,27 @@ private static long offsetIn(List<ReaderEffect> effects) {
   void a_reader_does_not_look_up_offsets_at_a_leader_older_than_the_last_read_epoch() {
     for (Position position : Position.values()) {
       ReaderCore other = readerOfLeader();
-      other.notBefore(4);
-      other.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 0);
+      other.raiseMinLeaderEpoch(4);
+      other.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 0);
 
-      assertEquals(List.of(new ReaderEffect.AskTopic(false)), other.find(position, 5, 300 * MS));
+      assertEquals(
+          List.of(new ReaderEffect.RequestMetadata(false)),
+          other.listOffset(position, 5, 300 * MS));
     }
   }
 
   @Test
   void a_response_from_the_old_leader_is_ignored_once_a_newer_leader_epoch_is_known() {
     reader.read(/* offset= */ 20, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
-    long id = fetchIn(reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
+    long id = fetchIn(reader.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
 
-    reader.notBefore(4);
+    reader.raiseMinLeaderEpoch(4);
 
     FetchResponse gone = FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 1, 3);
-    assertTrue(reader.answered(id, gone, 2).isEmpty());
-    assertEquals(2, fetchIn(reader.described(TOPIC, led(/* leader= */ 2, /* epoch= */ 4), 3)).broker());
+    assertTrue(reader.handleResponse(id, gone, 2).isEmpty());
+    assertEquals(
+        2,
+        fetchIn(reader.handleMetadata(TOPIC, ledBy(/* leader= */ 2, /* epoch= */ 4), 3)).broker());
   }
 
   @Test
@@ -351,21 +380,23 @@ private static long offsetIn(List<ReaderEffect> effects) {
     topicIsMissingAt(1);
 
     assertTrue(
-        reader.timePassed(29_000 * MS).stream().noneMatch(ReaderEffect.Rejected.class::isInstance));
+        reader.handleTimePassed(29_000 * MS).stream()
+            .noneMatch(ReaderEffect.Rejected.class::isInstance));
     assertEquals(
         List.of(new ReaderEffect.Rejected(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)),
-        reader.timePassed(30_001 * MS));
+        reader.handleTimePassed(30_001 * MS));
   }
 
   @Test
   void a_fetch_response_that_arrives_after_the_fetch_was_retried_is_delivered() {
     reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
-    long first = fetchIn(reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
-    assertEquals(5, offsetIn(reader.timePassed(3_000 * MS)));
-    FetchResponse answer = responseWithHighWatermark(5);
+    long first = fetchIn(reader.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
+    assertEquals(5, offsetIn(reader.handleTimePassed(3_000 * MS)));
+    FetchResponse response = responseWithHighWatermark(5);
 
     assertEquals(
-        List.of(new ReaderEffect.Deliver(answer, 1)), reader.answered(first, answer, 4_000 * MS));
+        List.of(new ReaderEffect.Deliver(response, 1)),
+        reader.handleResponse(first, response, 4_000 * MS));
   }
 
   /** After an unclean election, the old leader can still pass its own leadership check. */
@@ -374,55 +405,60 @@ private static long offsetIn(List<ReaderEffect> effects) {
       a_reader_with_stale_metadata_never_fetches_from_the_deposed_leader_and_waits_for_the_new_leader() {
     reader.read(/* offset= */ 20, /* lastEpoch= */ 9, MAX_BYTES, /* now= */ 0);
     for (long now = 0; now < 60_000 * MS; now += 500 * MS) {
-      assertThat(reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, now))
+      assertThat(reader.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, now))
           .doesNotHaveAnyElementsOfTypes(ReaderEffect.Send.class, ReaderEffect.ForeignOffset.class);
-      assertThat(reader.timePassed(now))
+      assertThat(reader.handleTimePassed(now))
           .doesNotHaveAnyElementsOfTypes(ReaderEffect.Send.class, ReaderEffect.ForeignOffset.class);
     }
 
-    assertEquals(20, offsetIn(reader.described(TOPIC, led(/* leader= */ 2, /* epoch= */ 9), 60_000 * MS)));
+    assertEquals(
+        20,
+        offsetIn(
+            reader.handleMetadata(TOPIC, ledBy(/* leader= */ 2, /* epoch= */ 9), 60_000 * MS)));
   }
 
-  private long readAheadUntilControllerIsAsked() {
+  private long readAheadUntilControllerRequest() {
     reader.read(/* offset= */ 20, /* lastEpoch= */ 9, MAX_BYTES, /* now= */ 0);
-    reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1);
+    reader.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 1);
     return controllerRequestAt(5_000 * MS);
   }
 
   private long controllerRequestAt(long now) {
-    List<ReaderEffect> effects = reader.timePassed(now);
-    var ask = (ReaderEffect.AskController) effects.get(effects.size() - 1);
-    assertEquals(9, ask.leaderEpoch());
-    return ask.requestId();
+    List<ReaderEffect> effects = reader.handleTimePassed(now);
+    var request = (ReaderEffect.CheckEpochWithController) effects.get(effects.size() - 1);
+    assertEquals(9, request.leaderEpoch());
+    return request.requestId();
   }
 
   @Test
   void
       an_offset_with_an_unknown_epoch_is_reported_as_from_another_log_only_after_the_controller_confirms() {
-    long first = readAheadUntilControllerIsAsked();
-    assertThat(reader.controllerAnswered(first, ErrorCode.REQUEST_TIMED_OUT, 5_001 * MS)).isEmpty();
+    long first = readAheadUntilControllerRequest();
+    assertThat(reader.handleControllerResponse(first, ErrorCode.REQUEST_TIMED_OUT, 5_001 * MS))
+        .isEmpty();
 
     long retry = controllerRequestAt(7_000 * MS);
 
-    assertThat(reader.controllerAnswered(retry, ErrorCode.NONE, 7_001 * MS))
+    assertThat(reader.handleControllerResponse(retry, ErrorCode.NONE, 7_001 * MS))
         .containsExactly(new ReaderEffect.ForeignOffset(20, 9));
     assertEquals(0, offsetIn(reader.read(/* offset= */ 0, UNKNOWN_EPOCH, MAX_BYTES, 7_002 * MS)));
   }
 
   @Test
   void the_controllers_response_to_an_epoch_check_is_ignored_after_the_read_position_has_changed() {
-    long requestId = readAheadUntilControllerIsAsked();
+    long requestId = readAheadUntilControllerRequest();
     reader.cancelRead();
     reader.read(/* offset= */ 10, /* lastEpoch= */ 4, MAX_BYTES, 5_001 * MS);
 
-    assertThat(reader.controllerAnswered(requestId, ErrorCode.NONE, 5_002 * MS)).isEmpty();
+    assertThat(reader.handleControllerResponse(requestId, ErrorCode.NONE, 5_002 * MS)).isEmpty();
   }
 
   @Test
   void an_authorization_error_from_the_controllers_epoch_check_fails_the_read() {
     ErrorCode denied = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
 
-    assertThat(reader.controllerAnswered(readAheadUntilControllerIsAsked(), denied, 5_001 * MS))
+    assertThat(
+            reader.handleControllerResponse(readAheadUntilControllerRequest(), denied, 5_001 * MS))
         .containsExactly(new ReaderEffect.Rejected(denied));
   }
 }

@@ -76,7 +76,9 @@ class PartitionerTest {
     assertEquals(1, partitioner.choose(record, 3, ALL_HAVE_LEADERS));
     assertEquals(1, partitioner.choose(record, 3, ALL_HAVE_LEADERS));
     List<Integer> following =
-        Stream.generate(() -> partitioner.next(3, ALL_HAVE_LEADERS)).limit(4).toList();
+        Stream.generate(() -> partitioner.advanceStickyPartition(3, ALL_HAVE_LEADERS))
+            .limit(4)
+            .toList();
 
     assertEquals(List.of(2, 0, 1, 2), following);
     assertEquals(2, partitioner.choose(record, 3, ALL_HAVE_LEADERS));
@@ -88,15 +90,15 @@ class PartitionerTest {
     IntPredicate led = Set.of(1, 3)::contains;
 
     assertEquals(1, partitioner.choose(record, 4, led));
-    assertEquals(3, partitioner.next(4, led));
-    assertEquals(1, partitioner.next(4, led));
+    assertEquals(3, partitioner.advanceStickyPartition(4, led));
+    assertEquals(1, partitioner.advanceStickyPartition(4, led));
     assertEquals(1, partitioner.choose(record, 4, led));
   }
 
   @Test
   void records_without_a_key_rotate_through_the_partitions_if_no_partition_has_a_leader() {
-    assertEquals(5, partitioner.next(7, partition -> false));
-    assertEquals(6, partitioner.next(7, partition -> false));
+    assertEquals(5, partitioner.advanceStickyPartition(7, partition -> false));
+    assertEquals(6, partitioner.advanceStickyPartition(7, partition -> false));
   }
 
   @Test

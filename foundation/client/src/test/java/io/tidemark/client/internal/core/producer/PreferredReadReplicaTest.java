@@ -20,36 +20,38 @@ import org.junit.jupiter.api.Test;
 class PreferredReadReplicaTest {
   private static final long MS = 1_000_000;
   private static final int LEADER = 1;
-  private static final int CLOSER = 2;
+  private static final int PREFERRED_REPLICA = 2;
 
-  private final ReaderCore reader = new ReaderCore(/* partition= */ 0, /* onlyBroker= */ -1, /* rack= */ "here");
+  private final ReaderCore reader =
+      new ReaderCore(/* partition= */ 0, /* fixedBrokerId= */ -1, /* rack= */ "here");
   private long now;
-  private ReaderEffect.Send asked;
+  private ReaderEffect.Send lastSend;
   private FetchRequest fetch;
 
-  private static PartitionState led(int leader, int epoch) {
+  private static PartitionState ledBy(int leader, int epoch) {
     List<Integer> all = List.of(1, 2, 3);
     return new PartitionState(all, all, List.of(), leader, epoch, epoch, false);
   }
 
   private static FetchResponse served() {
-    return FetchResponse.of(/* highWatermark= */ 20, /* logStartOffset= */ 0, LEADER, /* leaderEpoch= */ 3);
+    return FetchResponse.of(
+        /* highWatermark= */ 20, /* logStartOffset= */ 0, LEADER, /* leaderEpoch= */ 3);
   }
 
   private static FetchResponse failed(ErrorCode error) {
     return FetchResponse.failed(error, LEADER, 3);
   }
 
-  private List<ReaderEffect> answer(FetchResponse response) {
+  private List<ReaderEffect> respond(FetchResponse response) {
     now += MS;
-    return takeFetch(reader.answered(asked.requestId(), response, now));
+    return recordFetch(reader.handleResponse(lastSend.requestId(), response, now));
   }
 
-  private List<ReaderEffect> takeFetch(List<ReaderEffect> effects) {
+  private List<ReaderEffect> recordFetch(List<ReaderEffect> effects) {
     for (ReaderEffect effect : effects) {
       if (effect instanceof ReaderEffect.Send send
           && send.request() instanceof FetchRequest request) {
-        asked = send;
+        lastSend = send;
         fetch = request;
       }
     }
@@ -58,20 +60,20 @@ class PreferredReadReplicaTest {
 
   private List<ReaderEffect> read(long offset) {
     now += MS;
-    return takeFetch(reader.read(offset, /* lastEpoch= */ -1, /* maxBytes= */ 100, now));
+    return recordFetch(reader.read(offset, /* lastEpoch= */ -1, /* maxBytes= */ 100, now));
   }
 
   @BeforeEach
-  void theLeaderIsAsked() {
-    reader.described(new UUID(7, 7), led(LEADER, 3), now);
+  void fetchFromTheLeader() {
+    reader.handleMetadata(new UUID(7, 7), ledBy(LEADER, 3), now);
     read(12);
-    assertEquals(LEADER, asked.broker());
+    assertEquals(LEADER, lastSend.broker());
     assertEquals("here", requestedRack());
   }
 
   private void theLeaderNamesAPreferredReadReplica() {
-    answer(served().preferring(CLOSER));
-    assertEquals(CLOSER, asked.broker());
+    respond(served().withPreferredReadReplica(PREFERRED_REPLICA));
+    assertEquals(PREFERRED_REPLICA, lastSend.broker());
     assertEquals(12, fetch.fetchOffset());
   }
 
@@ -79,10 +81,10 @@ class PreferredReadReplicaTest {
   void a_reader_switches_to_the_preferred_replica_and_stays_there() {
     theLeaderNamesAPreferredReadReplica();
 
-    assertEquals(List.of(new ReaderEffect.Deliver(served(), CLOSER)), answer(served()));
+    assertEquals(List.of(new ReaderEffect.Deliver(served(), PREFERRED_REPLICA)), respond(served()));
     read(13);
 
-    assertEquals(CLOSER, asked.broker());
+    assertEquals(PREFERRED_REPLICA, lastSend.broker());
     assertEquals("", requestedRack());
   }
 
@@ -91,69 +93,69 @@ class PreferredReadReplicaTest {
       s48_offset_out_of_range_from_the_preferred_replica_is_retried_at_the_leader_without_an_offset_reset() {
     theLeaderNamesAPreferredReadReplica();
 
-    List<ReaderEffect> after = answer(failed(ErrorCode.OFFSET_OUT_OF_RANGE));
+    List<ReaderEffect> after = respond(failed(ErrorCode.OFFSET_OUT_OF_RANGE));
 
     assertTrue(
         after.stream().noneMatch(ReaderEffect.OutOfRange.class::isInstance), after::toString);
-    assertEquals(LEADER, asked.broker());
+    assertEquals(LEADER, lastSend.broker());
     assertEquals(12, fetch.fetchOffset());
     assertEquals("", requestedRack());
-    assertEquals(List.of(new ReaderEffect.Deliver(served(), LEADER)), answer(served()));
+    assertEquals(List.of(new ReaderEffect.Deliver(served(), LEADER)), respond(served()));
   }
 
   @Test
   void only_an_out_of_range_error_from_the_leader_is_final() {
     theLeaderNamesAPreferredReadReplica();
-    answer(failed(ErrorCode.OFFSET_OUT_OF_RANGE));
+    respond(failed(ErrorCode.OFFSET_OUT_OF_RANGE));
 
     assertEquals(
-        List.of(new ReaderEffect.OutOfRange(12)), answer(failed(ErrorCode.OFFSET_OUT_OF_RANGE)));
+        List.of(new ReaderEffect.OutOfRange(12)), respond(failed(ErrorCode.OFFSET_OUT_OF_RANGE)));
   }
 
   @Test
   void a_reader_leaves_a_preferred_replica_with_a_disk_error_and_continues() {
     theLeaderNamesAPreferredReadReplica();
 
-    answer(failed(ErrorCode.KAFKA_STORAGE_ERROR));
+    respond(failed(ErrorCode.KAFKA_STORAGE_ERROR));
 
-    assertEquals(LEADER, asked.broker());
+    assertEquals(LEADER, lastSend.broker());
   }
 
   @Test
   void a_disk_error_on_the_leader_makes_the_reader_use_another_in_sync_replica() {
-    answer(failed(ErrorCode.KAFKA_STORAGE_ERROR));
-    assertEquals(2, asked.broker());
-    answer(failed(ErrorCode.NOT_LEADER_OR_FOLLOWER));
-    assertEquals(LEADER, asked.broker());
-    answer(failed(ErrorCode.KAFKA_STORAGE_ERROR));
-    assertEquals(3, asked.broker());
+    respond(failed(ErrorCode.KAFKA_STORAGE_ERROR));
+    assertEquals(2, lastSend.broker());
+    respond(failed(ErrorCode.NOT_LEADER_OR_FOLLOWER));
+    assertEquals(LEADER, lastSend.broker());
+    respond(failed(ErrorCode.KAFKA_STORAGE_ERROR));
+    assertEquals(3, lastSend.broker());
 
-    assertEquals(List.of(new ReaderEffect.Deliver(served(), 3)), answer(served()));
+    assertEquals(List.of(new ReaderEffect.Deliver(served(), 3)), respond(served()));
   }
 
   @Test
   void a_replica_that_failed_for_one_offset_is_tried_again_for_the_next() {
-    answer(failed(ErrorCode.KAFKA_STORAGE_ERROR));
-    assertEquals(2, asked.broker());
+    respond(failed(ErrorCode.KAFKA_STORAGE_ERROR));
+    assertEquals(2, lastSend.broker());
     reader.cancelRead();
-    reader.described(new UUID(7, 7), led(2, 4), now);
+    reader.handleMetadata(new UUID(7, 7), ledBy(2, 4), now);
 
     read(13);
-    assertEquals(2, asked.broker());
-    answer(failed(ErrorCode.KAFKA_STORAGE_ERROR));
+    assertEquals(2, lastSend.broker());
+    respond(failed(ErrorCode.KAFKA_STORAGE_ERROR));
 
-    assertEquals(1, asked.broker());
+    assertEquals(1, lastSend.broker());
   }
 
   @Test
   void a_reader_fails_when_every_replica_has_a_disk_error() {
     for (int disk = 0; disk < 4; disk++) {
-      answer(failed(ErrorCode.KAFKA_STORAGE_ERROR));
+      respond(failed(ErrorCode.KAFKA_STORAGE_ERROR));
     }
 
     assertEquals(
         List.of(new ReaderEffect.Rejected(ErrorCode.KAFKA_STORAGE_ERROR)),
-        answer(failed(ErrorCode.KAFKA_STORAGE_ERROR)));
+        respond(failed(ErrorCode.KAFKA_STORAGE_ERROR)));
   }
 
   @Test
@@ -161,51 +163,51 @@ class PreferredReadReplicaTest {
     theLeaderNamesAPreferredReadReplica();
     now += 3_000 * MS;
 
-    takeFetch(reader.timePassed(now));
+    recordFetch(reader.handleTimePassed(now));
 
-    assertEquals(LEADER, asked.broker());
+    assertEquals(LEADER, lastSend.broker());
   }
 
   @Test
   void a_reader_sends_its_rack_again_after_a_delay() {
     theLeaderNamesAPreferredReadReplica();
-    answer(failed(ErrorCode.OFFSET_OUT_OF_RANGE));
-    answer(served());
+    respond(failed(ErrorCode.OFFSET_OUT_OF_RANGE));
+    respond(served());
     now += 10_000 * MS;
 
     read(13);
 
-    assertEquals(LEADER, asked.broker());
+    assertEquals(LEADER, lastSend.broker());
     assertEquals("here", requestedRack());
   }
 
   @Test
   void the_preferred_replica_expires_after_30_seconds_and_the_reader_fetches_from_the_leader() {
     theLeaderNamesAPreferredReadReplica();
-    answer(served());
+    respond(served());
     now += 30_000 * MS;
 
     read(13);
 
-    assertEquals(LEADER, asked.broker());
+    assertEquals(LEADER, lastSend.broker());
   }
 
   @Test
   void a_leader_change_discards_the_preferred_replica_and_the_reader_fetches_from_the_new_leader() {
     theLeaderNamesAPreferredReadReplica();
 
-    takeFetch(reader.described(new UUID(7, 7), led(3, 4), now));
+    recordFetch(reader.handleMetadata(new UUID(7, 7), ledBy(3, 4), now));
 
-    assertEquals(3, asked.broker());
+    assertEquals(3, lastSend.broker());
     assertEquals("here", requestedRack());
   }
 
   @Test
   void offset_lookups_go_to_the_leader() {
     theLeaderNamesAPreferredReadReplica();
-    answer(served());
+    respond(served());
 
-    List<ReaderEffect> sent = reader.find(Position.LATEST, -1, now);
+    List<ReaderEffect> sent = reader.listOffset(Position.LATEST, -1, now);
 
     assertEquals(LEADER, ((ReaderEffect.Send) sent.get(0)).broker());
   }

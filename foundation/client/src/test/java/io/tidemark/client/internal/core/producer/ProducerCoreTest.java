@@ -10,9 +10,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.ProducerRecord;
-import io.tidemark.client.internal.core.producer.ProducerEffect.AskProducerId;
 import io.tidemark.client.internal.core.producer.ProducerEffect.Failed;
 import io.tidemark.client.internal.core.producer.ProducerEffect.Flushed;
+import io.tidemark.client.internal.core.producer.ProducerEffect.RequestProducerId;
 import io.tidemark.client.internal.core.producer.ProducerEffect.SendBatch;
 import io.tidemark.client.internal.core.producer.ProducerEffect.Succeeded;
 import io.tidemark.common.Acks;
@@ -28,10 +28,10 @@ import org.junit.jupiter.api.Test;
 class ProducerCoreTest {
   private final ProducerFixture producer = ProducerFixture.ready(SETTINGS);
 
-  private static ProducerCoreSettings with(Acks acks) {
+  private static ProducerCoreSettings settingsWith(Acks acks) {
     return new ProducerCoreSettings(
         acks,
-        ProducerFixture.FULL_AT_ONCE,
+        ProducerFixture.ONE_RECORD_PER_BATCH,
         Duration.ZERO,
         Compression.NONE,
         Duration.ofSeconds(120),
@@ -41,21 +41,21 @@ class ProducerCoreTest {
 
   @Test
   void at_most_five_batches_are_in_flight() {
-    producer.sendEach(7);
+    producer.sendRecords(7);
 
-    assertEquals(List.of(1, 2, 3, 4, 5), sequences(producer.sent()));
+    assertEquals(List.of(1, 2, 3, 4, 5), sequences(producer.drainSentBatches()));
   }
 
   @Test
   void a_partly_filled_batch_collects_more_records_while_another_batch_is_in_flight() {
-    ProducerFixture lazy = ProducerFixture.ready(ProducerFixture.lingering(0));
-    lazy.sendEach(5);
-    List<SendBatch> first = lazy.sent();
+    ProducerFixture withoutLinger = ProducerFixture.ready(ProducerFixture.lingering(0));
+    withoutLinger.sendRecords(5);
+    List<SendBatch> first = withoutLinger.drainSentBatches();
     assertEquals(1, first.size());
 
-    lazy.ok(first.get(0), 0);
+    withoutLinger.acknowledge(first.get(0), 0);
 
-    List<SendBatch> second = lazy.sent();
+    List<SendBatch> second = withoutLinger.drainSentBatches();
     assertEquals(1, second.size());
     assertEquals(4, batchOf(second.get(0)).recordCount());
   }
@@ -66,165 +66,166 @@ class ProducerCoreTest {
     for (int i = 0; i < 40; i++) {
       busy.send("x".repeat(21_000));
     }
-    List<SendBatch> first = busy.sent();
+    List<SendBatch> first = busy.drainSentBatches();
     assertEquals(
         List.of(1, 3, 3, 3, 3), first.stream().map(it -> batchOf(it).recordCount()).toList());
 
-    busy.ok(first.get(0), 0);
+    busy.acknowledge(first.get(0), 0);
 
-    List<SendBatch> next = busy.sent();
+    List<SendBatch> next = busy.drainSentBatches();
     assertEquals(List.of(12), next.stream().map(it -> batchOf(it).recordCount()).toList());
   }
 
   @Test
   void the_first_batch_of_a_producer_id_is_sent_alone() {
     ProducerFixture fresh = new ProducerFixture(SETTINGS);
-    fresh.leader(1, /* epoch= */ 1);
+    fresh.setLeader(1, /* epoch= */ 1);
     fresh.send("first");
-    fresh.effects.addAll(fresh.core.producerIdGiven(77, fresh.now));
-    fresh.sendEach(2);
-    assertEquals(List.of(0), sequences(fresh.sent()));
+    fresh.effects.addAll(fresh.core.assignProducerId(77, fresh.now));
+    fresh.sendRecords(2);
+    assertEquals(List.of(0), sequences(fresh.drainSentBatches()));
 
     // The batch is lost. The retry must again contain only the first batch.
-    fresh.leader(2, /* epoch= */ 2);
-    List<SendBatch> again = fresh.sent();
+    fresh.setLeader(2, /* epoch= */ 2);
+    List<SendBatch> again = fresh.drainSentBatches();
     assertEquals(List.of(0), sequences(again));
-    fresh.ok(again.get(0), 0);
+    fresh.acknowledge(again.get(0), 0);
 
-    assertEquals(List.of(1, 2), sequences(fresh.sent()));
+    assertEquals(List.of(1, 2), sequences(fresh.drainSentBatches()));
   }
 
   @Test
   void a_retry_resends_all_batches_in_order() {
-    producer.sendEach(3);
-    List<SendBatch> first = producer.sent();
+    producer.sendRecords(3);
+    List<SendBatch> first = producer.drainSentBatches();
 
-    producer.refuse(first.get(1), ErrorCode.NOT_LEADER_OR_FOLLOWER);
-    assertTrue(producer.sent().isEmpty());
-    producer.pass(50);
+    producer.reject(first.get(1), ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    assertTrue(producer.drainSentBatches().isEmpty());
+    producer.advanceMillis(50);
 
-    assertEquals(List.of(1, 2, 3), sequences(producer.sent()));
+    assertEquals(List.of(1, 2, 3), sequences(producer.drainSentBatches()));
   }
 
   @Test
   void the_retry_backoff_grows_while_the_leader_rejects_a_batch_and_ends_at_a_leader_change() {
-    producer.sendEach(1);
+    producer.sendRecords(1);
     int attempts = 0;
     for (int ms = 0; ms < 10_000; ms += 10) {
-      for (SendBatch batch : producer.sent()) {
+      for (SendBatch batch : producer.drainSentBatches()) {
         attempts++;
-        producer.refuse(batch, ErrorCode.LEADER_NOT_AVAILABLE);
+        producer.reject(batch, ErrorCode.LEADER_NOT_AVAILABLE);
       }
-      producer.pass(10);
+      producer.advanceMillis(10);
     }
     assertThat(attempts)
         .as(attempts + " attempts")
         .isGreaterThanOrEqualTo(10)
         .isLessThanOrEqualTo(30);
-    producer.sent();
+    producer.drainSentBatches();
 
-    producer.leader(2, /* epoch= */ 2);
+    producer.setLeader(2, /* epoch= */ 2);
 
-    assertEquals(1, producer.sent().size());
+    assertEquals(1, producer.drainSentBatches().size());
   }
 
   @Test
   void an_out_of_order_sequence_error_is_retried_while_an_earlier_batch_is_unacknowledged() {
-    producer.sendEach(2);
-    List<SendBatch> first = producer.sent();
+    producer.sendRecords(2);
+    List<SendBatch> first = producer.drainSentBatches();
 
-    producer.refuse(first.get(1), ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
-    producer.pass(50);
+    producer.reject(first.get(1), ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    producer.advanceMillis(50);
 
-    assertTrue(producer.take(Failed.class).isEmpty());
-    assertEquals(List.of(1, 2), sequences(producer.sent()));
+    assertTrue(producer.drainEffects(Failed.class).isEmpty());
+    assertEquals(List.of(1, 2), sequences(producer.drainSentBatches()));
   }
 
   @Test
   void an_out_of_order_error_for_the_first_batch_is_fatal_and_resets_the_producer_id() {
-    producer.sendEach(2);
-    List<SendBatch> first = producer.sent();
+    producer.sendRecords(2);
+    List<SendBatch> first = producer.drainSentBatches();
 
-    producer.refuse(first.get(0), ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    producer.reject(first.get(0), ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
     producer.send("behind");
-    assertTrue(producer.sent().isEmpty());
-    producer.refuse(first.get(1), ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    assertTrue(producer.drainSentBatches().isEmpty());
+    producer.reject(first.get(1), ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
 
-    assertEquals(2, producer.take(Failed.class).size());
-    assertEquals(1, producer.take(AskProducerId.class).size());
-    producer.effects.addAll(producer.core.producerIdGiven(78, producer.now));
-    SendBatch fresh = producer.sent().get(0);
+    assertEquals(2, producer.drainEffects(Failed.class).size());
+    assertEquals(1, producer.drainEffects(RequestProducerId.class).size());
+    producer.effects.addAll(producer.core.assignProducerId(78, producer.now));
+    SendBatch fresh = producer.drainSentBatches().get(0);
     assertEquals(78, batchOf(fresh).producerId());
     assertEquals(0, batchOf(fresh).baseSequence());
   }
 
   @Test
   void an_error_response_to_a_superseded_attempt_is_ignored() {
-    producer.sendEach(1);
-    SendBatch first = producer.sent().get(0);
-    producer.leader(2, /* epoch= */ 2);
-    SendBatch second = producer.sent().get(0);
+    producer.sendRecords(1);
+    SendBatch first = producer.drainSentBatches().get(0);
+    producer.setLeader(2, /* epoch= */ 2);
+    SendBatch second = producer.drainSentBatches().get(0);
 
-    producer.refuse(first, ErrorCode.INVALID_PRODUCER_EPOCH);
-    assertTrue(producer.take(Failed.class).isEmpty());
-    producer.ok(second, 4);
+    producer.reject(first, ErrorCode.INVALID_PRODUCER_EPOCH);
+    assertTrue(producer.drainEffects(Failed.class).isEmpty());
+    producer.acknowledge(second, 4);
 
     assertEquals(
-        List.of(4L), producer.take(Succeeded.class).stream().map(Succeeded::baseOffset).toList());
+        List.of(4L),
+        producer.drainEffects(Succeeded.class).stream().map(Succeeded::baseOffset).toList());
   }
 
   @Test
   void batches_in_flight_are_resent_to_a_new_leader_at_once() {
-    producer.sendEach(2);
-    producer.refuse(producer.sent().get(0), ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    producer.sendRecords(2);
+    producer.reject(producer.drainSentBatches().get(0), ErrorCode.NOT_LEADER_OR_FOLLOWER);
 
-    producer.leader(2, /* epoch= */ 2);
+    producer.setLeader(2, /* epoch= */ 2);
 
-    List<SendBatch> again = producer.sent();
+    List<SendBatch> again = producer.drainSentBatches();
     assertEquals(List.of(1, 2), sequences(again));
     assertThat(again).allMatch(batch -> batch.leaderId() == 2);
   }
 
   @Test
   void a_request_timeout_makes_the_producer_resend() {
-    producer.sendEach(1);
-    producer.sent();
+    producer.sendRecords(1);
+    producer.drainSentBatches();
 
-    producer.pass(5_000);
+    producer.advanceMillis(5_000);
 
-    assertEquals(List.of(1), sequences(producer.sent()));
+    assertEquals(List.of(1), sequences(producer.drainSentBatches()));
   }
 
   @Test
   void
       s52_after_a_delivery_timeout_a_new_producer_id_is_requested_only_when_no_batch_is_in_flight() {
-    producer.sendEach(1);
-    producer.pass(60_000);
-    producer.sendEach(1);
-    List<SendBatch> last = producer.sent();
-    producer.pass(60_000);
+    producer.sendRecords(1);
+    producer.advanceMillis(60_000);
+    producer.sendRecords(1);
+    List<SendBatch> last = producer.drainSentBatches();
+    producer.advanceMillis(60_000);
     producer.send("behind");
 
-    Failed failed = producer.take(Failed.class).get(0);
+    Failed failed = producer.drainEffects(Failed.class).get(0);
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, failed.error());
     assertTrue(failed.mayBeWritten());
-    assertTrue(producer.take(AskProducerId.class).isEmpty());
-    List<SendBatch> again = producer.sent();
+    assertTrue(producer.drainEffects(RequestProducerId.class).isEmpty());
+    List<SendBatch> again = producer.drainSentBatches();
     SendBatch second = again.isEmpty() ? last.get(last.size() - 1) : again.get(again.size() - 1);
-    producer.refuse(second, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    producer.reject(second, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
 
-    assertEquals(1, producer.take(AskProducerId.class).size());
+    assertEquals(1, producer.drainEffects(RequestProducerId.class).size());
   }
 
   @Test
   void the_producer_follows_a_recreated_topic_although_its_leader_epochs_restart() {
-    producer.leader(1, /* epoch= */ 9);
-    producer.topicIsNew();
+    producer.setLeader(1, /* epoch= */ 9);
+    producer.recreateTopic();
 
-    producer.leader(2, /* epoch= */ 0);
-    producer.sendEach(1);
+    producer.setLeader(2, /* epoch= */ 0);
+    producer.sendRecords(1);
 
-    SendBatch sent = producer.sent().get(0);
+    SendBatch sent = producer.drainSentBatches().get(0);
     assertEquals(2, sent.leaderId());
     assertEquals(8, sent.request().partition().topicId().getLeastSignificantBits());
   }
@@ -232,23 +233,23 @@ class ProducerCoreTest {
   @Test
   void
       after_a_lost_response_new_batches_wait_so_that_the_retry_stays_in_the_leaders_deduplication_window() {
-    producer.sendEach(8);
-    List<SendBatch> first = producer.sent();
+    producer.sendRecords(8);
+    List<SendBatch> first = producer.drainSentBatches();
 
     for (int i = 1; i < first.size(); i++) {
-      producer.ok(first.get(i), i);
+      producer.acknowledge(first.get(i), i);
     }
 
-    assertTrue(sequences(producer.sent()).isEmpty());
-    producer.pass(50);
-    SendBatch retry = producer.sent().get(0);
+    assertTrue(sequences(producer.drainSentBatches()).isEmpty());
+    producer.advanceMillis(50);
+    SendBatch retry = producer.drainSentBatches().get(0);
     assertEquals(1, batchOf(retry).baseSequence());
-    assertTrue(producer.take(Succeeded.class).isEmpty());
-    producer.ok(retry, 0);
+    assertTrue(producer.drainEffects(Succeeded.class).isEmpty());
+    producer.acknowledge(retry, 0);
     assertEquals(
         List.of(0L, 1L, 2L, 3L, 4L),
-        producer.take(Succeeded.class).stream().map(Succeeded::baseOffset).toList());
-    assertEquals(List.of(6, 7, 8), sequences(producer.sent()));
+        producer.drainEffects(Succeeded.class).stream().map(Succeeded::baseOffset).toList());
+    assertEquals(List.of(6, 7, 8), sequences(producer.drainSentBatches()));
   }
 
   @Test
@@ -256,29 +257,29 @@ class ProducerCoreTest {
     ProducerFixture longTimeout = ProducerFixture.ready(lingering(5));
     longTimeout.send("a");
     longTimeout.send("b");
-    assertTrue(longTimeout.sent().isEmpty());
+    assertTrue(longTimeout.drainSentBatches().isEmpty());
 
-    longTimeout.pass(5);
+    longTimeout.advanceMillis(5);
 
-    assertEquals(2, batchOf(longTimeout.sent().get(0)).recordCount());
+    assertEquals(2, batchOf(longTimeout.drainSentBatches().get(0)).recordCount());
   }
 
   @Test
   void the_producer_reports_the_linger_deadline_of_an_otherwise_ready_batch() {
     ProducerFixture longTimeout = ProducerFixture.ready(lingering(5));
     long start = longTimeout.now;
-    assertEquals(Long.MAX_VALUE, longTimeout.core.lingersUntil());
+    assertEquals(Long.MAX_VALUE, longTimeout.core.lingerDeadline());
 
     longTimeout.send("a");
-    assertEquals(start + 5_000_000, longTimeout.core.lingersUntil());
+    assertEquals(start + 5_000_000, longTimeout.core.lingerDeadline());
 
-    longTimeout.pass(5);
-    SendBatch first = longTimeout.sent().get(0);
+    longTimeout.advanceMillis(5);
+    SendBatch first = longTimeout.drainSentBatches().get(0);
     longTimeout.send("b");
-    assertEquals(Long.MAX_VALUE, longTimeout.core.lingersUntil());
+    assertEquals(Long.MAX_VALUE, longTimeout.core.lingerDeadline());
 
-    longTimeout.ok(first, 0);
-    assertEquals(start + 10_000_000, longTimeout.core.lingersUntil());
+    longTimeout.acknowledge(first, 0);
+    assertEquals(start + 10_000_000, longTimeout.core.lingerDeadline());
   }
 
   @Test
@@ -287,17 +288,17 @@ class ProducerCoreTest {
     longTimeout.send("a");
 
     longTimeout.effects.addAll(longTimeout.core.flush(9, longTimeout.now));
-    List<SendBatch> sent = longTimeout.sent();
-    assertTrue(longTimeout.take(Flushed.class).isEmpty());
-    longTimeout.ok(sent.get(0), 3);
+    List<SendBatch> sent = longTimeout.drainSentBatches();
+    assertTrue(longTimeout.drainEffects(Flushed.class).isEmpty());
+    longTimeout.acknowledge(sent.get(0), 3);
 
-    assertEquals(List.of(new Flushed(9)), longTimeout.take(Flushed.class));
+    assertEquals(List.of(new Flushed(9)), longTimeout.drainEffects(Flushed.class));
   }
 
   @Test
   void a_flush_does_not_wait_for_later_sends() {
     producer.send("before");
-    List<SendBatch> sent = producer.sent();
+    List<SendBatch> sent = producer.drainSentBatches();
     producer.effects.addAll(producer.core.flush(1_000, producer.now));
     producer.effects.addAll(
         producer.core.send(
@@ -305,9 +306,9 @@ class ProducerCoreTest {
                 new ProducerRecord<>("topic", 0, null, ByteBuffer.allocate(1)), 1_001),
             producer.now));
 
-    producer.ok(sent.get(0), 0);
+    producer.acknowledge(sent.get(0), 0);
 
-    assertEquals(List.of(new Flushed(1_000)), producer.take(Flushed.class));
+    assertEquals(List.of(new Flushed(1_000)), producer.drainEffects(Flushed.class));
   }
 
   @Test
@@ -316,106 +317,106 @@ class ProducerCoreTest {
     early.send("x".repeat(5_000));
     early.effects.addAll(early.core.flush(9, 0));
 
-    early.leader(1, /* epoch= */ 1, /* maxBatchBytes= */ 1_000);
+    early.setLeader(1, /* epoch= */ 1, /* maxBatchBytes= */ 1_000);
 
-    assertEquals(ErrorCode.MESSAGE_TOO_LARGE, early.take(Failed.class).get(0).error());
-    assertEquals(List.of(new Flushed(9)), early.take(Flushed.class));
+    assertEquals(ErrorCode.MESSAGE_TOO_LARGE, early.drainEffects(Failed.class).get(0).error());
+    assertEquals(List.of(new Flushed(9)), early.drainEffects(Flushed.class));
   }
 
   @Test
   void a_flush_before_the_topic_lookup_waits_only_for_earlier_sends() {
     ProducerFixture early = new ProducerFixture(SETTINGS);
     early.effects.addAll(early.core.flush(1, early.now));
-    assertEquals(List.of(new Flushed(1)), early.take(Flushed.class));
+    assertEquals(List.of(new Flushed(1)), early.drainEffects(Flushed.class));
     early.send("before");
     early.effects.addAll(early.core.flush(2, early.now));
-    early.pass(1);
+    early.advanceMillis(1);
     early.send("behind");
-    assertEquals(List.of(), early.take(Flushed.class));
+    assertEquals(List.of(), early.drainEffects(Flushed.class));
 
-    early.pass(SETTINGS.deliveryTimeout().toMillis() - 1);
+    early.advanceMillis(SETTINGS.deliveryTimeout().toMillis() - 1);
 
-    assertEquals(1, early.take(Failed.class).size());
-    assertEquals(List.of(new Flushed(2)), early.take(Flushed.class));
+    assertEquals(1, early.drainEffects(Failed.class).size());
+    assertEquals(List.of(new Flushed(2)), early.drainEffects(Flushed.class));
     assertFalse(early.core.isIdle());
   }
 
   @Test
   void with_acks_0_a_flush_completes_when_the_leader_has_received_the_batch() {
-    ProducerFixture careless = new ProducerFixture(with(Acks.NONE));
-    careless.send("a");
-    careless.effects.addAll(careless.core.flush(9, 0));
+    ProducerFixture weakAcks = new ProducerFixture(settingsWith(Acks.NONE));
+    weakAcks.send("a");
+    weakAcks.effects.addAll(weakAcks.core.flush(9, 0));
 
-    careless.leader(1, /* epoch= */ 1);
-    assertTrue(careless.take(Flushed.class).isEmpty());
-    careless.ok(careless.sent().get(0), 0);
+    weakAcks.setLeader(1, /* epoch= */ 1);
+    assertTrue(weakAcks.drainEffects(Flushed.class).isEmpty());
+    weakAcks.acknowledge(weakAcks.drainSentBatches().get(0), 0);
 
-    assertEquals(List.of(new Flushed(9)), careless.take(Flushed.class));
+    assertEquals(List.of(new Flushed(9)), weakAcks.drainEffects(Flushed.class));
   }
 
   @Test
   void with_acks_0_at_most_five_batches_are_in_flight() {
-    ProducerFixture careless = ProducerFixture.ready(with(Acks.NONE));
-    careless.sendEach(7);
-    List<SendBatch> first = careless.sent();
+    ProducerFixture weakAcks = ProducerFixture.ready(settingsWith(Acks.NONE));
+    weakAcks.sendRecords(7);
+    List<SendBatch> first = weakAcks.drainSentBatches();
 
-    careless.ok(first.get(0), 0);
-    careless.refuse(first.get(1), ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    weakAcks.acknowledge(first.get(0), 0);
+    weakAcks.reject(first.get(1), ErrorCode.NOT_LEADER_OR_FOLLOWER);
 
     assertEquals(5, first.size());
-    assertEquals(2, careless.sent().size());
-    assertEquals(2, careless.take(Succeeded.class).size());
+    assertEquals(2, weakAcks.drainSentBatches().size());
+    assertEquals(2, weakAcks.drainEffects(Succeeded.class).size());
   }
 
   @Test
   void
       with_acks_0_no_batch_is_resent_and_unanswered_batches_stop_blocking_after_the_request_timeout() {
-    ProducerFixture careless = ProducerFixture.ready(with(Acks.NONE));
-    careless.sendEach(6);
-    assertEquals(5, careless.sent().size());
+    ProducerFixture weakAcks = ProducerFixture.ready(settingsWith(Acks.NONE));
+    weakAcks.sendRecords(6);
+    assertEquals(5, weakAcks.drainSentBatches().size());
 
-    careless.leader(2, /* epoch= */ 2);
-    assertTrue(careless.sent().isEmpty());
-    careless.pass(5_000);
+    weakAcks.setLeader(2, /* epoch= */ 2);
+    assertTrue(weakAcks.drainSentBatches().isEmpty());
+    weakAcks.advanceMillis(5_000);
 
-    assertEquals(1, careless.sent().size());
-    assertTrue(careless.take(Failed.class).isEmpty());
+    assertEquals(1, weakAcks.drainSentBatches().size());
+    assertTrue(weakAcks.drainEffects(Failed.class).isEmpty());
   }
 
   @Test
   void batches_carry_sequence_numbers_only_with_acks_all() {
-producer.sendEach(2);
-assertEquals(List.of(1, 2), sequences(producer.sent()));
+    producer.sendRecords(2);
+    assertEquals(List.of(1, 2), sequences(producer.drainSentBatches()));
     for (Acks acks : List.of(Acks.NONE, Acks.LEADER)) {
-      ProducerFixture careless = new ProducerFixture(with(acks));
-      careless.leader(1, /* epoch= */ 1);
+      ProducerFixture weakAcks = new ProducerFixture(settingsWith(acks));
+      weakAcks.setLeader(1, /* epoch= */ 1);
 
-      careless.send("a");
+      weakAcks.send("a");
 
-      assertFalse(batchOf(careless.sent().get(0)).hasProducerId());
-      assertTrue(careless.take(ProducerEffect.AskProducerId.class).isEmpty());
+      assertFalse(batchOf(weakAcks.drainSentBatches().get(0)).hasProducerId());
+      assertTrue(weakAcks.drainEffects(ProducerEffect.RequestProducerId.class).isEmpty());
     }
   }
 
   @Test
   void with_acks_1_only_one_batch_is_in_flight() {
-    ProducerFixture one = ProducerFixture.ready(with(Acks.LEADER));
-    one.sendEach(2);
-    List<SendBatch> first = one.sent();
+    ProducerFixture one = ProducerFixture.ready(settingsWith(Acks.LEADER));
+    one.sendRecords(2);
+    List<SendBatch> first = one.drainSentBatches();
 
-    one.ok(first.get(0), 0);
+    one.acknowledge(first.get(0), 0);
 
     assertEquals(1, first.size());
-    assertEquals(1, one.sent().size());
+    assertEquals(1, one.drainSentBatches().size());
   }
 
   @Test
   void a_record_above_the_topics_size_limit_fails_with_an_error_that_states_the_limit() {
-    producer.leader(1, /* epoch= */ 2, /* maxBatchBytes= */ 1_000);
+    producer.setLeader(1, /* epoch= */ 2, /* maxBatchBytes= */ 1_000);
 
     producer.send("x".repeat(1_000));
 
-    Failed failed = producer.take(Failed.class).get(0);
+    Failed failed = producer.drainEffects(Failed.class).get(0);
     assertEquals(ErrorCode.MESSAGE_TOO_LARGE, failed.error());
     assertTrue(failed.reason().contains("1000"), failed.reason());
     assertFalse(failed.mayBeWritten());
@@ -423,38 +424,38 @@ assertEquals(List.of(1, 2), sequences(producer.sent()));
 
   @Test
   void a_batch_rejected_after_an_unanswered_attempt_is_reported_as_possibly_written() {
-    producer.sendEach(1);
-    producer.sent();
-    producer.pass(40_000);
-    SendBatch again = producer.sent().get(0);
+    producer.sendRecords(1);
+    producer.drainSentBatches();
+    producer.advanceMillis(40_000);
+    SendBatch again = producer.drainSentBatches().get(0);
 
-    producer.refuse(again, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    producer.reject(again, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
 
-    assertTrue(producer.take(Failed.class).get(0).mayBeWritten());
+    assertTrue(producer.drainEffects(Failed.class).get(0).mayBeWritten());
   }
 
   @Test
   void batches_stay_below_the_topics_limit() {
     ProducerFixture longTimeout = new ProducerFixture(lingering(5));
-    longTimeout.leader(1, /* epoch= */ 1, /* maxBatchBytes= */ 1_000);
+    longTimeout.setLeader(1, /* epoch= */ 1, /* maxBatchBytes= */ 1_000);
     for (int i = 0; i < 10; i++) {
       longTimeout.send("x".repeat(300));
     }
 
-    longTimeout.effects.addAll(longTimeout.core.producerIdGiven(77, longTimeout.now));
+    longTimeout.effects.addAll(longTimeout.core.assignProducerId(77, longTimeout.now));
 
-    List<SendBatch> sent = longTimeout.sent();
+    List<SendBatch> sent = longTimeout.drainSentBatches();
     assertFalse(sent.isEmpty());
     assertThat(sent).allMatch(batch -> batchOf(batch).sizeInBytes() <= 1_000);
   }
 
   @Test
   void the_last_batch_of_a_transaction_does_not_wait_for_the_one_in_flight() {
-    ProducerFixture lazy = ProducerFixture.ready(ProducerFixture.lingering(0));
-    lazy.core.begin(new TransactionalProducer("id", 5, (short) 0, false));
-    lazy.sendEach(3);
-    lazy.effects.addAll(lazy.core.flush(1, lazy.now));
-    assertEquals(List.of(0, 1), sequences(lazy.sent()));
+    ProducerFixture withoutLinger = ProducerFixture.ready(ProducerFixture.lingering(0));
+    withoutLinger.core.beginTransaction(new TransactionalProducer("id", 5, (short) 0, false));
+    withoutLinger.sendRecords(3);
+    withoutLinger.effects.addAll(withoutLinger.core.flush(1, withoutLinger.now));
+    assertEquals(List.of(0, 1), sequences(withoutLinger.drainSentBatches()));
   }
 
   @Test
@@ -472,35 +473,35 @@ assertEquals(List.of(1, 2), sequences(producer.sent()));
   @Test
   void a_producer_id_that_arrives_after_the_request_was_retried_is_accepted() {
     ProducerFixture fresh = new ProducerFixture(SETTINGS);
-    fresh.leader(1, /* epoch= */ 1);
+    fresh.setLeader(1, /* epoch= */ 1);
     fresh.send("first");
-    AskProducerId first = fresh.take(AskProducerId.class).get(0);
-    fresh.pass(1_000);
-    assertEquals(List.of(first), fresh.take(AskProducerId.class));
+    RequestProducerId first = fresh.drainEffects(RequestProducerId.class).get(0);
+    fresh.advanceMillis(1_000);
+    assertEquals(List.of(first), fresh.drainEffects(RequestProducerId.class));
 
     var given = new ControllerResponse.ProducerIdGiven(ErrorCode.NONE, 78);
-    fresh.effects.addAll(fresh.core.idAnswered(first.requestId(), given, fresh.now));
+    fresh.effects.addAll(fresh.core.handleProducerIdResponse(first.requestId(), given, fresh.now));
 
-    assertEquals(78, batchOf(fresh.sent().get(0)).producerId());
+    assertEquals(78, batchOf(fresh.drainSentBatches().get(0)).producerId());
   }
 
   @Test
   void records_for_a_newly_added_partition_wait_for_fresh_metadata_and_keep_their_order() {
     ProducerFixture it = ProducerFixture.ready(ProducerFixture.SETTINGS);
     it.send(1, "first");
-    it.pass(1_000);
-    it.partitions(1);
+    it.advanceMillis(1_000);
+    it.setPartitionCount(1);
     it.send(1, "second");
 
-    it.partitions(2);
-    it.effects.addAll(it.core.producerIdGiven(78, it.now));
-    for (var sent = it.sent(); !sent.isEmpty(); sent = it.sent()) {
-      sent.forEach(batch -> it.ok(batch, 0));
+    it.setPartitionCount(2);
+    it.effects.addAll(it.core.assignProducerId(78, it.now));
+    for (var sent = it.drainSentBatches(); !sent.isEmpty(); sent = it.drainSentBatches()) {
+      sent.forEach(batch -> it.acknowledge(batch, 0));
     }
 
     assertEquals(
         List.of(0L, 1L),
-        it.take(ProducerEffect.Succeeded.class).stream()
+        it.drainEffects(ProducerEffect.Succeeded.class).stream()
             .flatMap(done -> ProducerFixture.numbers(done.records()).stream())
             .toList());
   }
@@ -509,17 +510,17 @@ assertEquals(List.of(1, 2), sequences(producer.sent()));
   void only_the_record_for_a_nonexistent_partition_fails_and_a_flush_waits_for_the_other_records() {
     ProducerFixture it = ProducerFixture.ready(ProducerFixture.SETTINGS);
     it.send(1, "missing");
-    it.pass(5_000);
+    it.advanceMillis(5_000);
     it.send(0, "known");
     it.effects.addAll(it.core.flush(1, it.now));
-    var known = it.sent().get(0);
-    assertEquals(List.of(), it.take(ProducerEffect.Failed.class));
+    var known = it.drainSentBatches().get(0);
+    assertEquals(List.of(), it.drainEffects(ProducerEffect.Failed.class));
 
-    it.partitions(1);
+    it.setPartitionCount(1);
 
-    assertEquals(1, it.take(ProducerEffect.Failed.class).get(0).partition());
-    assertEquals(List.of(), it.take(ProducerEffect.Flushed.class));
-    it.ok(known, 1);
-    assertEquals(1, it.take(ProducerEffect.Flushed.class).size());
+    assertEquals(1, it.drainEffects(ProducerEffect.Failed.class).get(0).partition());
+    assertEquals(List.of(), it.drainEffects(ProducerEffect.Flushed.class));
+    it.acknowledge(known, 1);
+    assertEquals(1, it.drainEffects(ProducerEffect.Flushed.class).size());
   }
 }

@@ -22,7 +22,7 @@ import java.util.UUID;
 /** A producer's core on a topic of one partition, with the answers in the test's hands. */
 public final class ProducerFixture {
   /** A record that was sent: the core calls no callback, it only returns each with its result. */
-  public record Numbered(long number) implements SendCallback {
+  public record NumberedCallback(long number) implements SendCallback {
     @Override
     public void onCompletion(RecordMetadata written, Throwable failure) {
       throw new AssertionError("called by the core");
@@ -32,9 +32,9 @@ public final class ProducerFixture {
   public static final long MS = 1_000_000;
 
   /** Each record fills a batch, and so leaves at once. */
-  static final int FULL_AT_ONCE = 1;
+  static final int ONE_RECORD_PER_BATCH = 1;
 
-  static final ProducerCoreSettings SETTINGS = with(FULL_AT_ONCE, 0);
+  static final ProducerCoreSettings SETTINGS = settingsWith(ONE_RECORD_PER_BATCH, 0);
 
   final ProducerCore core;
   final List<ProducerEffect> effects = new ArrayList<>();
@@ -49,21 +49,21 @@ public final class ProducerFixture {
   /** On a topic that is known, with an identity. */
   static ProducerFixture ready(ProducerCoreSettings settings) {
     ProducerFixture producer = new ProducerFixture(settings);
-    producer.leader(1, 1);
+    producer.setLeader(1, 1);
     producer.send("warm up");
-    producer.effects.addAll(producer.core.producerIdGiven(77, producer.now));
-    producer.pass(settings.linger().toMillis());
-    producer.sent().forEach(batch -> producer.ok(batch, 0));
+    producer.effects.addAll(producer.core.assignProducerId(77, producer.now));
+    producer.advanceMillis(settings.linger().toMillis());
+    producer.drainSentBatches().forEach(batch -> producer.acknowledge(batch, 0));
     producer.effects.clear();
     producer.nextToken = 0;
     return producer;
   }
 
   static ProducerCoreSettings lingering(long millis) {
-    return with(64 * 1024, millis);
+    return settingsWith(64 * 1024, millis);
   }
 
-  private static ProducerCoreSettings with(int batchBytes, long millis) {
+  private static ProducerCoreSettings settingsWith(int batchBytes, long millis) {
     return new ProducerCoreSettings(
         Acks.ALL,
         batchBytes,
@@ -74,24 +74,34 @@ public final class ProducerFixture {
         Duration.ofMillis(50));
   }
 
-  void leader(int leader, int epoch) {
-    leader(leader, epoch, 1 << 20);
+  void setLeader(int leader, int epoch) {
+    setLeader(leader, epoch, 1 << 20);
   }
 
-  void leader(int leader, int epoch, int maxBatchBytes) {
+  void setLeader(int leader, int epoch, int maxBatchBytes) {
     List<Integer> all = List.of(1, 2);
-    PartitionState state = new PartitionState(all, all, /* elr= */ List.of(), leader, epoch, epoch, /* recovering= */ false);
-    effects.addAll(core.topicDescribed(topicId, maxBatchBytes, List.of(state), now));
+    PartitionState state =
+        new PartitionState(
+            all, all, /* elr= */ List.of(), leader, epoch, epoch, /* recovering= */ false);
+    effects.addAll(core.handleMetadata(topicId, maxBatchBytes, List.of(state), now));
   }
 
   /** Deleted, and created again under the same name. */
-  void topicIsNew() {
+  void recreateTopic() {
     topicId = new UUID(7, topicId.getLeastSignificantBits() + 1);
   }
 
-  void partitions(int count) {
-    PartitionState state = new PartitionState(List.of(1), List.of(1), /* elr= */ List.of(), /* leader= */ 1, /* leaderEpoch= */ 1, /* partitionEpoch= */ 1, /* recovering= */ false);
-    effects.addAll(core.topicDescribed(topicId, 1 << 20, Collections.nCopies(count, state), now));
+  void setPartitionCount(int count) {
+    PartitionState state =
+        new PartitionState(
+            List.of(1),
+            List.of(1),
+            /* elr= */ List.of(),
+            /* leader= */ 1,
+            /* leaderEpoch= */ 1,
+            /* partitionEpoch= */ 1,
+            /* recovering= */ false);
+    effects.addAll(core.handleMetadata(topicId, 1 << 20, Collections.nCopies(count, state), now));
   }
 
   long send(String value) {
@@ -114,45 +124,45 @@ public final class ProducerFixture {
         record.key(),
         record.value(),
         record.headers(),
-        new Numbered(number));
+        new NumberedCallback(number));
   }
 
   /** The numbers of the records that share a fate. */
-  public static List<Long> numbers(ProducerEffect.Settled records) {
-    return records.callbacks().stream().map(it -> ((Numbered) it).number()).toList();
+  public static List<Long> numbers(ProducerEffect.CompletedRecords records) {
+    return records.callbacks().stream().map(it -> ((NumberedCallback) it).number()).toList();
   }
 
   /** One batch each. */
-  void sendEach(int records) {
+  void sendRecords(int records) {
     for (int i = 0; i < records; i++) {
       send("r" + i);
     }
   }
 
-  void pass(long millis) {
+  void advanceMillis(long millis) {
     now += millis * MS;
-    effects.addAll(core.timePassed(now));
+    effects.addAll(core.handleTimePassed(now));
   }
 
-  void ok(SendBatch batch, long offset) {
+  void acknowledge(SendBatch batch, long offset) {
     CurrentLeader leader = new CurrentLeader(1, 1);
-    answer(batch, new ProduceResponse(ErrorCode.NONE, offset, 0, leader, ""));
+    respond(batch, new ProduceResponse(ErrorCode.NONE, offset, 0, leader, ""));
   }
 
-  void refuse(SendBatch batch, ErrorCode error) {
-    answer(batch, ProduceResponse.failed(error, 1, 1, "refused"));
+  void reject(SendBatch batch, ErrorCode error) {
+    respond(batch, ProduceResponse.failed(error, 1, 1, "refused"));
   }
 
-  private void answer(SendBatch batch, ProduceResponse response) {
-    effects.addAll(core.answered(batch.requestId(), response, now));
+  private void respond(SendBatch batch, ProduceResponse response) {
+    effects.addAll(core.handleProduceResponse(batch.requestId(), response, now));
   }
 
   /** The batches that left since the last look. */
-  List<SendBatch> sent() {
-    return take(SendBatch.class);
+  List<SendBatch> drainSentBatches() {
+    return drainEffects(SendBatch.class);
   }
 
-  <T extends ProducerEffect> List<T> take(Class<T> kind) {
+  <T extends ProducerEffect> List<T> drainEffects(Class<T> kind) {
     List<T> found = effects.stream().filter(kind::isInstance).map(kind::cast).toList();
     effects.removeIf(kind::isInstance);
     return found;

@@ -3,7 +3,6 @@ package io.tidemark.client.internal.core.producer;
 import static io.tidemark.client.ClientFixtures.readerOfLeader;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.internal.core.consumer.ReaderCore;
 import io.tidemark.client.internal.core.consumer.ReaderEffect;
@@ -68,8 +67,6 @@ class ReaderModelTest {
     }
   }
 
-  
-
   /** What a leader knows, or one that was deposed without hearing of it. */
   private record Leader(
       int id, int epoch, List<Integer> log, TreeMap<Integer, Long> epochStarts, long start) {}
@@ -81,7 +78,7 @@ class ReaderModelTest {
     private final List<Integer> log = new ArrayList<>();
     private final TreeMap<Integer, Long> epochStarts = new TreeMap<>();
     private final TreeMap<Long, Integer> consumed = new TreeMap<>();
-    private final List<Runnable> underWay = new ArrayList<>();
+    private final List<Runnable> inFlight = new ArrayList<>();
     private int leader = 1;
     private int epoch;
     private long start;
@@ -99,8 +96,6 @@ class ReaderModelTest {
       this.reader = readerOfLeader();
       epochStarts.put(0, 0L);
     }
-
-    
 
     void run() {
       read();
@@ -163,16 +158,16 @@ class ReaderModelTest {
 
     private void step() {
       now += (1 + random.nextInt(60)) * MS;
-      if (!underWay.isEmpty()) {
-        underWay.remove(random.nextInt(underWay.size())).run();
+      if (!inFlight.isEmpty()) {
+        inFlight.remove(random.nextInt(inFlight.size())).run();
       }
-      perform(reader.timePassed(now));
+      perform(reader.handleTimePassed(now));
     }
 
-    private void arrives(Runnable answer) {
+    private void enqueueResponse(Runnable delivery) {
       int copies = healed || random.nextInt(4) > 0 ? 1 : random.nextInt(3);
       for (int i = 0; i < copies; i++) {
-        underWay.add(answer);
+        inFlight.add(delivery);
       }
     }
 
@@ -183,22 +178,32 @@ class ReaderModelTest {
     private void perform(List<ReaderEffect> effects) {
       ReaderCore requesting = reader;
       for (ReaderEffect effect : effects) {
-        if (effect instanceof ReaderEffect.AskTopic) {
+        if (effect instanceof ReaderEffect.RequestMetadata) {
           PartitionState state = state(described());
-          arrives(() -> answer(requesting, () -> reader.described(TOPIC, state, now)));
+          enqueueResponse(
+              () -> deliverResponse(requesting, () -> reader.handleMetadata(TOPIC, state, now)));
         } else if (effect instanceof ReaderEffect.Send send
             && send.request() instanceof FetchRequest request) {
           FetchResponse response = fetch(send.broker(), request);
-          arrives(() -> answer(requesting, () -> reader.answered(send.requestId(), response, now)));
+          enqueueResponse(
+              () ->
+                  deliverResponse(
+                      requesting, () -> reader.handleResponse(send.requestId(), response, now)));
         } else if (effect instanceof ReaderEffect.Send send) {
-          Leader at = leaderAt(send.broker());
-          ErrorCode error = errorOf(at, send.broker(), send.request().leaderEpoch());
+          Leader leaderView = leaderAt(send.broker());
+          ErrorCode error = errorOf(leaderView, send.broker(), send.request().leaderEpoch());
           ListOffsetsResponse response =
               new ListOffsetsResponse(
-                  error, at.start(), -1, new FetchResponse.CurrentLeader(at.id(), at.epoch()));
-          arrives(() -> answer(requesting, () -> reader.answered(send.requestId(), response, now)));
+                  error,
+                  leaderView.start(),
+                  -1,
+                  new FetchResponse.CurrentLeader(leaderView.id(), leaderView.epoch()));
+          enqueueResponse(
+              () ->
+                  deliverResponse(
+                      requesting, () -> reader.handleResponse(send.requestId(), response, now)));
         } else if (effect instanceof ReaderEffect.Deliver deliver) {
-          taken(deliver.response());
+          consume(deliver.response());
           read();
         } else if (effect instanceof ReaderEffect.DeliverOffset found) {
           position = found.offset();
@@ -209,7 +214,7 @@ class ReaderModelTest {
           if (!isAnyLost) {
             assertThat(position).as("a position that is out of range").isLessThan(start);
           }
-          perform(reader.find(Position.EARLIEST, -1, now));
+          perform(reader.listOffset(Position.EARLIEST, -1, now));
         } else if (effect instanceof ReaderEffect.ForeignOffset) {
           throw new AssertionError("the position is from this log: " + effect);
         } else if (effect instanceof ReaderEffect.Truncated truncated) {
@@ -223,14 +228,14 @@ class ReaderModelTest {
     }
 
     /** One that has made way for the next receives nothing any more. */
-    private void answer(ReaderCore requesting, Supplier<List<ReaderEffect>> answer) {
+    private void deliverResponse(ReaderCore requesting, Supplier<List<ReaderEffect>> delivery) {
       if (requesting == reader) {
-        perform(answer.get());
+        perform(delivery.get());
       }
     }
 
-    private void taken(FetchResponse response) {
-      for (RecordBatch batch : RecordBatches.list(response.records())) {
+    private void consume(FetchResponse response) {
+      for (RecordBatch batch : RecordBatches.parse(response.records())) {
         assertEquals(position, batch.baseOffset(), "a gap, or a record again");
         consumed.put(position, batch.leaderEpoch());
         position = batch.nextOffset();
@@ -248,31 +253,32 @@ class ReaderModelTest {
       return deposed != null && deposed.id() == broker && broker != leader ? deposed : current();
     }
 
-    private ErrorCode errorOf(Leader at, int broker, int leaderEpoch) {
-      if (leaderEpoch != at.epoch()) {
-        return leaderEpoch < at.epoch()
+    private ErrorCode errorOf(Leader leaderView, int broker, int leaderEpoch) {
+      if (leaderEpoch != leaderView.epoch()) {
+        return leaderEpoch < leaderView.epoch()
             ? ErrorCode.FENCED_LEADER_EPOCH
             : ErrorCode.UNKNOWN_LEADER_EPOCH;
       }
-      return broker == at.id() ? ErrorCode.NONE : ErrorCode.NOT_LEADER_OR_FOLLOWER;
+      return broker == leaderView.id() ? ErrorCode.NONE : ErrorCode.NOT_LEADER_OR_FOLLOWER;
     }
 
     /** By the checks of docs/internals/protocol.md, in their order. */
     private FetchResponse fetch(int broker, FetchRequest request) {
-      Leader at = leaderAt(broker);
-      ErrorCode error = errorOf(at, broker, request.leaderEpoch());
+      Leader leaderView = leaderAt(broker);
+      ErrorCode error = errorOf(leaderView, broker, request.leaderEpoch());
       if (error != ErrorCode.NONE) {
-        return failed(error, at);
+        return failed(error, leaderView);
       }
-      long logEnd = at.log().size();
-      FetchResponse head = FetchResponse.of(logEnd, at.start(), at.id(), at.epoch());
+      long logEnd = leaderView.log().size();
+      FetchResponse head =
+          FetchResponse.of(logEnd, leaderView.start(), leaderView.id(), leaderView.epoch());
       int lastEpoch = request.lastFetchedEpoch();
-      if (request.fetchOffset() < at.start() || lastEpoch > at.epoch()) {
-        return failed(ErrorCode.OFFSET_OUT_OF_RANGE, at);
+      if (request.fetchOffset() < leaderView.start() || lastEpoch > leaderView.epoch()) {
+        return failed(ErrorCode.OFFSET_OUT_OF_RANGE, leaderView);
       }
       if (lastEpoch >= 0) {
-        Map.Entry<Integer, Long> next = at.epochStarts().higherEntry(lastEpoch);
-        Integer found = at.epochStarts().floorKey(lastEpoch);
+        Map.Entry<Integer, Long> next = leaderView.epochStarts().higherEntry(lastEpoch);
+        Integer found = leaderView.epochStarts().floorKey(lastEpoch);
         long end = next == null ? logEnd : next.getValue();
         int epochFound = found == null ? lastEpoch : found;
         if (epochFound < lastEpoch || end < request.fetchOffset()) {
@@ -280,13 +286,13 @@ class ReaderModelTest {
         }
       }
       if (request.fetchOffset() > logEnd) {
-        return failed(ErrorCode.OFFSET_OUT_OF_RANGE, at);
+        return failed(ErrorCode.OFFSET_OUT_OF_RANGE, leaderView);
       }
       int from = (int) request.fetchOffset();
       int to = (int) Math.min(logEnd, from + 1 + random.nextInt(5));
       List<RecordBatch> batches = new ArrayList<>();
       for (int i = from; i < to; i++) {
-        batches.add(batch(i, at.log().get(i)));
+        batches.add(batch(i, leaderView.log().get(i)));
       }
       if (batches.size() > 1 && random.nextInt(10) == 0) {
         // Its file was deleted while the others were read.
@@ -301,8 +307,8 @@ class ReaderModelTest {
       return RecordBatch.at(batch.build(offset, epoch), 0);
     }
 
-    private static FetchResponse failed(ErrorCode error, Leader at) {
-      return FetchResponse.failed(error, at.id(), at.epoch());
+    private static FetchResponse failed(ErrorCode error, Leader leaderView) {
+      return FetchResponse.failed(error, leaderView.id(), leaderView.epoch());
     }
   }
 }

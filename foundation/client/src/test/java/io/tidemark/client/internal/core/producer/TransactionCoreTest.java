@@ -9,7 +9,6 @@ import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.TransactionalProducer;
-import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.TransactionRequest.InitProducer;
 import io.tidemark.internal.protocol.replica.TransactionResponse;
 import java.time.Duration;
@@ -24,7 +23,11 @@ class TransactionCoreTest {
   private final TransactionCore core =
       new TransactionCore(
           new InitProducer(
-              new TransactionalProducer("a", /* producerId= */ -1, /* epoch= */ (short) -1, /* legacy= */ false), 60_000, new UUID(1, 1), ""),
+              new TransactionalProducer(
+                  "a", /* producerId= */ -1, /* epoch= */ (short) -1, /* legacy= */ false),
+              60_000,
+              new UUID(1, 1),
+              ""),
           new ProducerCoreSettings(
               Acks.ALL,
               1,
@@ -35,21 +38,34 @@ class TransactionCoreTest {
               Duration.ofMillis(50)));
 
   private static long requestIn(List<TransactionEffect> effects) {
-    return assertInstanceOf(TransactionEffect.AskCoordinator.class, effects.get(effects.size() - 1))
+    return assertInstanceOf(
+            TransactionEffect.SendTransactionRequest.class, effects.get(effects.size() - 1))
         .requestId();
   }
 
   @Test
   void an_init_producer_response_that_arrives_after_the_request_was_retried_is_accepted() {
     core.begin(0);
-    
-    long first = requestIn(core.described(TopicName.TRANSACTIONS, new UUID(2, 2), List.of(ONLY_ON_BROKER_1), 0));
-    requestIn(core.timePassed(4 * SECOND));
 
-    var accepted = new TransactionResponse.Accepted(ErrorCode.NONE, /* producerId= */ 7, /* producerEpoch= */ (short) 0, /* coordinatorEpoch= */ 0, /* transaction= */ 0);
+    long first =
+        requestIn(
+            core.handleMetadata(
+                TopicName.TRANSACTIONS, new UUID(2, 2), List.of(ONLY_ON_BROKER_1), 0));
+    requestIn(core.handleTimePassed(4 * SECOND));
+
+    var accepted =
+        new TransactionResponse.Accepted(
+            ErrorCode.NONE,
+            /* producerId= */ 7,
+            /* producerEpoch= */ (short) 0,
+            /* coordinatorEpoch= */ 0,
+            /* transaction= */ 0);
 
     assertEquals(
-        List.of(new TransactionEffect.Begun(new TransactionalProducer("a", /* producerId= */ 7, /* epoch= */ (short) 0, /* legacy= */ false))),
-        core.answered(first, accepted, 5 * SECOND));
+        List.of(
+            new TransactionEffect.Begun(
+                new TransactionalProducer(
+                    "a", /* producerId= */ 7, /* epoch= */ (short) 0, /* legacy= */ false))),
+        core.handleResponse(first, accepted, 5 * SECOND));
   }
 }

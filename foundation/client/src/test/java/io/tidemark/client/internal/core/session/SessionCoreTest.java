@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.protocol.OperationKind;
-import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest.OpenSession;
 import io.tidemark.internal.protocol.replica.SessionRequest.RunCommands;
@@ -35,15 +34,15 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
 
   private long now;
   private int replies;
-  private int lookUps;
+  private int lookups;
   private boolean isAbandoned;
 
-  private record Request(long id, SessionRequest request, long at) {}
+  private record Request(long id, SessionRequest request, long sentAtNanos) {}
 
   private void described(UUID id) {
-    
-    core.described(
-        new SessionCore.Described(
+
+    core.handleMetadata(
+        new SessionCore.MetadataResponse(
             ErrorCode.NONE, id, 1_000, id == null ? List.of() : List.of(ONLY_ON_BROKER_1)),
         0);
   }
@@ -51,7 +50,7 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
   private void read(int partition) {
     core.submit(
         new SessionOperation(
-            OperationKind.READ, count -> partition, LengthPrefixedList.NONE, 0, SECOND, this),
+            OperationKind.READ, count -> partition, LengthPrefixedList.EMPTY, 0, SECOND, this),
         0);
     core.flush(0);
   }
@@ -72,11 +71,11 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
   void a_requests_timeout_starts_only_when_the_cluster_restore_ends() {
     read(0);
 
-    core.restoring(100 * SECOND);
-    core.timePassed(100 * SECOND);
+    core.extendTimeoutsDuringRestore(100 * SECOND);
+    core.handleTimePassed(100 * SECOND);
     assertEquals(List.of(), failures);
 
-    core.timePassed(101 * SECOND);
+    core.handleTimePassed(101 * SECOND);
     assertEquals(1, failures.size());
   }
 
@@ -87,22 +86,22 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
             OperationKind.COMMAND, count -> 0, ByteBuffer.allocate(1), 0, 60 * SECOND, this),
         0);
     for (; now < 10 * SECOND; now += SECOND / 50) {
-      core.timePassed(now);
+      core.handleTimePassed(now);
     }
-    assertThat(lookUps).as(lookUps + " look-ups").isLessThan(50);
+    assertThat(lookups).as(lookups + " look-ups").isLessThan(50);
 
     described(new UUID(1, 1));
-    int refused = 0;
+    int rejected = 0;
     for (; now < 20 * SECOND; now += SECOND / 50) {
-      for (; !requests.isEmpty(); refused++) {
-        core.answered(
+      for (; !requests.isEmpty(); rejected++) {
+        core.handleResponse(
             requests.remove().id(),
             SessionResponse.failed(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ""),
             now);
       }
-      core.timePassed(now);
+      core.handleTimePassed(now);
     }
-    assertThat(refused).as(refused + " requests").isGreaterThan(20).isLessThan(50);
+    assertThat(rejected).as(rejected + " requests").isGreaterThan(20).isLessThan(50);
   }
 
   @Test
@@ -122,18 +121,19 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
     described(new UUID(1, 1));
     core.submit(
         new SessionOperation(
-            OperationKind.COMMAND, count -> 0, LengthPrefixedList.NONE, 0, SECOND, this),
+            OperationKind.COMMAND, count -> 0, LengthPrefixedList.EMPTY, 0, SECOND, this),
         0);
     core.flush(0);
-    core.answered(requests.remove().id(), new Opened(1), 0);
+    core.handleResponse(requests.remove().id(), new Opened(1), 0);
     core.flush(0);
-    core.answered(requests.remove().id(), Replied.of(2, List.of(ByteBuffer.allocate(50_000))), 0);
+    core.handleResponse(
+        requests.remove().id(), Replied.of(2, List.of(ByteBuffer.allocate(50_000))), 0);
 
-    core.timePassed(SECOND);
+    core.handleTimePassed(SECOND);
     assertEquals(1, ((RunCommands) requests.element().request()).acknowledgedBelow());
 
-    core.answered(requests.remove().id(), Replied.of(3, List.of()), SECOND);
-    core.timePassed(3 * SECOND);
+    core.handleResponse(requests.remove().id(), Replied.of(3, List.of()), SECOND);
+    core.handleTimePassed(3 * SECOND);
     assertEquals(0, requests.size());
   }
 
@@ -143,7 +143,7 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
     read(0);
 
     described(null);
-    core.timePassed(SECOND);
+    core.handleTimePassed(SECOND);
 
     assertTrue(failures.get(0).contains("topic 'counters' was removed"), failures::toString);
   }
@@ -153,19 +153,19 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
     described(new UUID(1, 1));
     long tick = SECOND / 10;
     for (now = 0; now < 20 * SECOND; now += tick) {
-      while (!requests.isEmpty() && requests.peek().at() + 3 * tick <= now) {
+      while (!requests.isEmpty() && requests.peek().sentAtNanos() + 3 * tick <= now) {
         Request next = requests.remove();
         if (next.request() instanceof OpenSession) {
-          core.answered(next.id(), new Opened(1), now);
+          core.handleResponse(next.id(), new Opened(1), now);
         } else if (now > 5 * SECOND) {
-          core.answered(next.id(), new Replied(1, next.request().payload()), now);
+          core.handleResponse(next.id(), new Replied(1, next.request().payload()), now);
         }
       }
       core.submit(
           new SessionOperation(
               OperationKind.COMMAND, count -> 0, ByteBuffer.allocate(1), 0, 2 * SECOND, this),
           now);
-      core.timePassed(now);
+      core.handleTimePassed(now);
       core.flush(now);
     }
 
@@ -178,12 +178,12 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
     for (int i = 0; i <= SessionRequest.MAX_WATCHES; i++) {
       core.submit(
           new SessionOperation(
-              OperationKind.WATCH, count -> 0, LengthPrefixedList.NONE, 0, SECOND, this),
+              OperationKind.WATCH, count -> 0, LengthPrefixedList.EMPTY, 0, SECOND, this),
           0);
     }
     core.submit(
         new SessionOperation(
-            OperationKind.WATCH, count -> 0, LengthPrefixedList.NONE, 7, SECOND, this),
+            OperationKind.WATCH, count -> 0, LengthPrefixedList.EMPTY, 7, SECOND, this),
         0);
     core.flush(0);
 
@@ -199,15 +199,15 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
     described(new UUID(1, 1));
     core.submit(
         new SessionOperation(
-            OperationKind.COMMAND, count -> 0, LengthPrefixedList.NONE, 0, SECOND, this),
+            OperationKind.COMMAND, count -> 0, LengthPrefixedList.EMPTY, 0, SECOND, this),
         0);
     core.flush(0);
 
     isAbandoned = true;
-    core.answered(requests.remove().id(), new Opened(1), 0);
+    core.handleResponse(requests.remove().id(), new Opened(1), 0);
     core.flush(0);
 
-    assertTrue(((RunCommands) requests.remove().request()).timesLeft().isOver(0, 0));
+    assertTrue(((RunCommands) requests.remove().request()).timesLeft().hasExpired(0, 0));
   }
 
   @Override
@@ -221,20 +221,20 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
   }
 
   @Override
-  public void describe() {
-    lookUps++;
+  public void requestMetadata() {
+    lookups++;
   }
 
   @Override
-  public void seen(int partition, int partitions, long position) {}
+  public void updateSeenOffset(int partition, int partitions, long position) {}
 
   @Override
-  public void replied(ByteBuffer reply, long position) {
+  public void onReply(ByteBuffer reply, long position) {
     replies++;
   }
 
   @Override
-  public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
+  public void onFailure(ErrorCode error, boolean outcomeUnknown, String reason) {
     failures.add(reason);
   }
 }

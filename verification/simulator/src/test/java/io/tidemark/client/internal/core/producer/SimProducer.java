@@ -1,9 +1,9 @@
 package io.tidemark.client.internal.core.producer;
 
 import io.tidemark.client.ProducerRecord;
-import io.tidemark.client.internal.core.producer.ProducerEffect.AskProducerId;
-import io.tidemark.client.internal.core.producer.ProducerEffect.AskTopic;
 import io.tidemark.client.internal.core.producer.ProducerEffect.Failed;
+import io.tidemark.client.internal.core.producer.ProducerEffect.RequestMetadata;
+import io.tidemark.client.internal.core.producer.ProducerEffect.RequestProducerId;
 import io.tidemark.client.internal.core.producer.ProducerEffect.SendBatch;
 import io.tidemark.client.internal.core.producer.ProducerEffect.Succeeded;
 import io.tidemark.common.Acks;
@@ -35,9 +35,9 @@ public final class SimProducer {
 
     void failed(long token, ErrorCode error, int partition, boolean mayBeWritten);
 
-    void askTopic();
+    void requestTopicMetadata();
 
-    void askProducerId(long requestId);
+    void requestProducerId(long requestId);
   }
 
   private final String topic;
@@ -45,7 +45,8 @@ public final class SimProducer {
   private final Shell shell;
 
   /** Gives a record its key before it is sent. */
-  public UnaryOperator<ProducerRecord<ByteBuffer, ByteBuffer>> keys = UnaryOperator.identity();
+  public UnaryOperator<ProducerRecord<ByteBuffer, ByteBuffer>> keyAssigner =
+      UnaryOperator.identity();
 
   /**
    * Creates a producer for one topic, without linger time or compression.
@@ -75,27 +76,28 @@ public final class SimProducer {
   public void send(long token, int partition, long timestamp, ByteBuffer value, long now) {
     ProducerRecord<ByteBuffer, ByteBuffer> record =
         new ProducerRecord<>(topic, partition, timestamp, null, value, List.of());
-    perform(core.send(ProducerFixture.outgoing(keys.apply(record), token), now));
+    perform(core.send(ProducerFixture.outgoing(keyAssigner.apply(record), token), now));
   }
 
-  public void answered(long requestId, ProduceResponse response, long now) {
-    perform(core.answered(requestId, response, now));
+  public void handleProduceResponse(long requestId, ProduceResponse response, long now) {
+    perform(core.handleProduceResponse(requestId, response, now));
   }
 
-  public void described(UUID topic, int maxBatchBytes, List<PartitionState> partitions, long now) {
-    perform(core.topicDescribed(topic, maxBatchBytes, partitions, now));
+  public void handleTopicMetadata(
+      UUID topic, int maxBatchBytes, List<PartitionState> partitions, long now) {
+    perform(core.handleMetadata(topic, maxBatchBytes, partitions, now));
   }
 
   public void begin(TransactionalProducer producer) {
-    core.begin(producer);
+    core.beginTransaction(producer);
   }
 
-  public void idAnswered(long requestId, ControllerResponse response, long now) {
-    perform(core.idAnswered(requestId, response, now));
+  public void handleProducerIdResponse(long requestId, ControllerResponse response, long now) {
+    perform(core.handleProducerIdResponse(requestId, response, now));
   }
 
   public void timePassed(long now) {
-    perform(core.timePassed(now));
+    perform(core.handleTimePassed(now));
   }
 
   public boolean isIdle() {
@@ -115,10 +117,10 @@ public final class SimProducer {
         for (long token : ProducerFixture.numbers(failure.records())) {
           shell.failed(token, failure.error(), failure.partition(), failure.mayBeWritten());
         }
-      } else if (effect instanceof AskTopic) {
-        shell.askTopic();
-      } else if (effect instanceof AskProducerId ask) {
-        shell.askProducerId(ask.requestId());
+      } else if (effect instanceof RequestMetadata) {
+        shell.requestTopicMetadata();
+      } else if (effect instanceof RequestProducerId request) {
+        shell.requestProducerId(request.requestId());
       }
     }
   }

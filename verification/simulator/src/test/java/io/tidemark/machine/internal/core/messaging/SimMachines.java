@@ -18,7 +18,7 @@ public final class SimMachines {
     return it.key().get(it.key().position()) != 0 && it.value() == null;
   }
 
-  public static boolean isMark(ByteBuffer key) {
+  public static boolean isAcceptedIdKey(ByteBuffer key) {
     return MachineRecords.kindOf(key) == AcceptedMessageIds.KIND;
   }
 
@@ -39,16 +39,19 @@ public final class SimMachines {
    */
   public record Work(String id, String key) {}
 
-  /** Returns the timer, external call or parked message that the record stores or deletes, or null for any other record. */
+  /**
+   * Returns the timer, external call or parked message that the record stores or deletes, or null
+   * for any other record.
+   */
   public static Work workOf(Record it) {
     if (MachineRecords.kindOf(it.key()) != TimerRecord.KIND) {
       return null;
     }
-    String[] parts = MachineRecords.text(it.key()).substring(2).split("\0");
+    String[] parts = MachineRecords.decodeUtf8(it.key()).substring(2).split("\0");
     return new Work(parts[0], parts[1]);
   }
 
-  public static MessageEnvelope parkedIn(Record it) {
+  public static MessageEnvelope parkedMessageIn(Record it) {
     return ParkedMessages.read(TimerRecord.read(it.value())).envelope();
   }
 

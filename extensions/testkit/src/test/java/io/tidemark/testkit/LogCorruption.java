@@ -10,15 +10,15 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /** Damages the log of a topic's replica on a node that is stopped. */
-final class FlippedBit {
-  private FlippedBit() {}
+final class LogCorruption {
+  private LogCorruption() {}
 
   /** Of a node that runs. */
   static Path directoryOf(TidemarkTestKit tidemark, int node) {
     return Path.of(tidemark.node(node).settings().config().getString("tidemark.storage.directory"));
   }
 
-  static void in(Path directory, UUID topicId) throws IOException {
+  static void flipBit(Path directory, UUID topicId) throws IOException {
     Path segment;
     try (Stream<Path> files = Files.walk(directory.resolve("journal"))) {
       segment =
@@ -39,8 +39,8 @@ final class FlippedBit {
   }
 
   /** The node then reads the log from its start, and not only when somebody asks for records. */
-  static void withoutSnapshots(Path directory, UUID topicId) throws IOException {
-    in(directory, topicId);
+  static void flipBitAndDeleteSnapshots(Path directory, UUID topicId) throws IOException {
+    flipBit(directory, topicId);
     try (Stream<Path> files = Files.walk(directory.resolve("snapshots"))) {
       for (Path file : (Iterable<Path>) files.filter(Files::isRegularFile)::iterator) {
         if (file.toString().contains(topicId.toString())) {

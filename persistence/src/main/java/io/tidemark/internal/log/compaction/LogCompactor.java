@@ -13,21 +13,21 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Steps may run on any thread, but only one at a time.
  */
-public final class LogCleaner {
+public final class LogCompactor {
   private final CompactionPassPlan plan;
-  private final CleanerSizes sizes;
+  private final CompactionSizes sizes;
   private final ReplacedRecords replaced;
 
   /** The first phase while it runs, and otherwise null, because its key map takes much memory. */
-  private @Nullable MarkPhase mark;
+  private @Nullable MarkPhase markPhase;
 
   /** The second phase, or null until the first one is complete. */
-  private @Nullable SweepPhase sweep;
+  private @Nullable SweepPhase sweepPhase;
 
-  public LogCleaner(CompactionPassPlan plan, CleanerSizes sizes) {
+  public LogCompactor(CompactionPassPlan plan, CompactionSizes sizes) {
     this.plan = plan;
     this.sizes = sizes;
-    this.replaced = new ReplacedRecords(sizes.replacedRecords());
+    this.replaced = new ReplacedRecords(sizes.replacedRecordsBytes());
   }
 
   public CompactionPassPlan plan() {
@@ -41,17 +41,19 @@ public final class LogCleaner {
    * @param wallClockMs the current time, in ms since the epoch
    * @throws RuntimeException when the log is unreadable; the pass cannot continue
    */
-  public CleanerProgress step(BatchSource source, long wallClockMs) {
-    if (sweep != null) {
-      return sweep.step(source, wallClockMs);
+  public CompactionStepResult step(BatchSource source, long wallClockMs) {
+    if (sweepPhase != null) {
+      return sweepPhase.step(source, wallClockMs);
     }
-    if (mark == null) {
-      mark = new MarkPhase(plan, sizes, replaced);
+    if (markPhase == null) {
+      markPhase = new MarkPhase(plan, sizes, replaced);
     }
-    CleanerProgress progress = mark.step(source);
-    if (progress instanceof CleanerProgress.Marked marked) {
-      sweep = new SweepPhase(plan, sizes, replaced, marked.firstDirty(), mark.keepsProducer());
-      mark = null;
+    CompactionStepResult progress = markPhase.step(source);
+    if (progress instanceof CompactionStepResult.Marked marked) {
+      sweepPhase =
+          new SweepPhase(
+              plan, sizes, replaced, marked.firstDirtyOffset(), markPhase.producerHeadersToKeep());
+      markPhase = null;
     }
     return progress;
   }

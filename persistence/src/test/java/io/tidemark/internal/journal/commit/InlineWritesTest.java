@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.StorageMetrics;
-import io.tidemark.internal.journal.log.LogFixture;
+import io.tidemark.internal.journal.log.SegmentLogFixture;
 import io.tidemark.internal.journal.log.SegmentLogRegistry;
 import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
 import io.tidemark.internal.journal.segment.SegmentHeader;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Writes into the page cache on the caller's thread. */
-class QuickWritesTest {
+class InlineWritesTest {
   private static final SegmentSizes LARGE = new SegmentSizes(4 << 20, 4 << 20);
 
   @TempDir Path directory;
@@ -31,21 +31,21 @@ class QuickWritesTest {
   }
 
   /** What a log's file has behind its last entry, which found no space ready. */
-  private long emptyBehind(String id, int payloadBytes) throws IOException {
+  private long preallocatedBytesAfterWrite(String id, int payloadBytes) throws IOException {
     SegmentLogRegistry logs =
         new SegmentLogRegistry(directory, LARGE, 8, StorageMetrics.NONE, Runnable::run);
-    EncodedAtomicWrite fills = LogFixture.encoded(id, 1, "x".repeat(1 << 20));
-    EncodedAtomicWrite last = LogFixture.encoded(id, 2, "x".repeat(payloadBytes));
-    long end = SegmentHeader.SIZE + fills.size() + last.size();
-    commit(logs).now(List.of(fills, last));
-    logs.files().close();
-    return Files.size(LogFixture.segmentsIn(directory.resolve(id)).get(0)) - end;
+    EncodedAtomicWrite fills = SegmentLogFixture.encoded(id, 1, "x".repeat(1 << 20));
+    EncodedAtomicWrite last = SegmentLogFixture.encoded(id, 2, "x".repeat(payloadBytes));
+    long end = SegmentHeader.SIZE + fills.sizeInBytes() + last.sizeInBytes();
+    commit(logs).commitInline(List.of(fills, last));
+    logs.fileHandles().close();
+    return Files.size(SegmentLogFixture.segmentsIn(directory.resolve(id)).get(0)) - end;
   }
 
   @Test
   void space_is_zero_filled_only_after_small_writes() throws IOException {
-    assertThat(emptyBehind("small", 10_000)).isGreaterThan(100_000);
-    assertEquals(0, emptyBehind("medium", 40_000));
+    assertThat(preallocatedBytesAfterWrite("small", 10_000)).isGreaterThan(100_000);
+    assertEquals(0, preallocatedBytesAfterWrite("medium", 40_000));
   }
 
   /** An application's actor may persist hundreds of events at once. */
@@ -54,12 +54,12 @@ class QuickWritesTest {
       throws IOException {
     SegmentLogRegistry logs =
         new SegmentLogRegistry(directory, LARGE, 8, StorageMetrics.NONE, Runnable::run);
-    commit(logs).now(List.of(LogFixture.encoded("a", 1, "first")));
-    EncodedAtomicWrite one = LogFixture.encoded("a", 2, "x".repeat(1_500_000));
-    EncodedAtomicWrite another = LogFixture.encoded("a", 3, "x".repeat(1_500_000));
+    commit(logs).commitInline(List.of(SegmentLogFixture.encoded("a", 1, "first")));
+    EncodedAtomicWrite one = SegmentLogFixture.encoded("a", 2, "x".repeat(1_500_000));
+    EncodedAtomicWrite another = SegmentLogFixture.encoded("a", 3, "x".repeat(1_500_000));
 
-    assertTrue(commit(logs).isQuick(List.of(one)));
-    assertFalse(commit(logs).isQuick(List.of(one, another)));
-    logs.files().close();
+    assertTrue(commit(logs).canCommitInline(List.of(one)));
+    assertFalse(commit(logs).canCommitInline(List.of(one, another)));
+    logs.fileHandles().close();
   }
 }

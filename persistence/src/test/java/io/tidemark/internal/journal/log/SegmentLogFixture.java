@@ -1,8 +1,7 @@
 package io.tidemark.internal.journal.log;
 
-import java.util.concurrent.CompletableFuture;
-import io.tidemark.internal.journal.commit.GroupCommit;
 import io.tidemark.common.StorageMetrics;
+import io.tidemark.internal.journal.commit.GroupCommit;
 import io.tidemark.internal.journal.files.LogFolderNames;
 import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
 import io.tidemark.internal.journal.segment.EntryEncoder;
@@ -17,16 +16,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /** Logs of readable entries in a directory, reopened at will as after a restart. */
-public final class LogFixture {
-  public static final SegmentSizes SMALL = new SegmentSizes(4096, 16 * 1024);
+public final class SegmentLogFixture {
+  public static final SegmentSizes SMALL_SEGMENTS = new SegmentSizes(4096, 16 * 1024);
 
   final Path directory;
   private SegmentLogRegistry logs;
 
-  public LogFixture(Path directory) throws IOException {
+  public SegmentLogFixture(Path directory) throws IOException {
     this.directory = directory;
     restart();
   }
@@ -34,9 +34,9 @@ public final class LogFixture {
   /** All handles and memory gone, as if the process had been killed. */
   public void restart() throws IOException {
     if (logs != null) {
-      logs.files().close();
+      logs.fileHandles().close();
     }
-    logs = new SegmentLogRegistry(directory, SMALL, 8, StorageMetrics.NONE, Runnable::run);
+    logs = new SegmentLogRegistry(directory, SMALL_SEGMENTS, 8, StorageMetrics.NONE, Runnable::run);
   }
 
   public SegmentLogRegistry logs() {
@@ -47,45 +47,75 @@ public final class LogFixture {
     return logs.log(id);
   }
 
-  public EncodedAtomicWrite entries(String id, long first, String... payloads) {
-    return encoded(id, first, payloads);
+  public EncodedAtomicWrite entries(String id, long firstSequenceNr, String... payloads) {
+    return encoded(id, firstSequenceNr, payloads);
   }
 
-  public static EncodedAtomicWrite encoded(String id, long first, String... payloads) {
+  public static EncodedAtomicWrite encoded(String id, long firstSequenceNr, String... payloads) {
     EntryEncoder encoder = new EntryEncoder(new WriteBufferPool(0), 0);
     for (int i = 0; i < payloads.length; i++) {
       byte[] bytes = payloads[i].getBytes(StandardCharsets.UTF_8);
       boolean continues = i + 1 < payloads.length;
-      addEntry(encoder, first + i, continues, into -> into.put(bytes));
+      addEntry(encoder, firstSequenceNr + i, continues, into -> into.put(bytes));
     }
-    return new EncodedAtomicWrite(id, first, first + payloads.length - 1, encoder.finish());
+    return new EncodedAtomicWrite(
+        id, firstSequenceNr, firstSequenceNr + payloads.length - 1, encoder.finish());
   }
 
   /** Encodes an entry for a test in which its timestamp, serializer and writer do not matter. */
-public static void addEntry(EntryEncoder encoder, long sequenceNr, boolean continuesAtomicWrite, EntryEncoder.PayloadWriter payload) { encoder.add(sequenceNr, /* timestamp= */ 1, /* serializerId= */ 4, /* manifest= */ "m", /* eventManifest= */ "", /* writerUuid= */ "writer", continuesAtomicWrite, payload); }
+  public static void addEntry(
+      EntryEncoder encoder,
+      long sequenceNr,
+      boolean continuesAtomicWrite,
+      EntryEncoder.PayloadWriter payload) {
+    encoder.add(
+        sequenceNr,
+        /* timestamp= */ 1,
+        /* serializerId= */ 4,
+        /* manifest= */ "m",
+        /* eventManifest= */ "",
+        /* writerUuid= */ "writer",
+        continuesAtomicWrite,
+        payload);
+  }
 
-/** Returns the write of an event that could not be serialized, which only uses up its sequence number. */
-public static EncodedAtomicWrite rejectedWrite(String id, long sequenceNr) { return new EncodedAtomicWrite(id, sequenceNr, sequenceNr, /* bytes= */ null); }
+  /**
+   * Returns the write of an event that could not be serialized, which only uses up its sequence
+   * number.
+   */
+  public static EncodedAtomicWrite rejectedWrite(String id, long sequenceNr) {
+    return new EncodedAtomicWrite(id, sequenceNr, sequenceNr, /* bytes= */ null);
+  }
 
-/** Returns a task to pass directly to a group commit. Only a writer's queue would need its size and deadline. */
-public static GroupCommit.Task writeTask(List<EncodedAtomicWrite> writes) { return new GroupCommit.Task(writes, /* bytes= */ 0, /* action= */ null, new CompletableFuture<>(), /* deadlineNanos= */ 0); }
+  /**
+   * Returns a task to pass directly to a group commit. Only a writer's queue would need its size
+   * and deadline.
+   */
+  public static GroupCommit.Task writeTask(List<EncodedAtomicWrite> writes) {
+    return new GroupCommit.Task(
+        writes,
+        /* bytes= */ 0,
+        /* action= */ null,
+        new CompletableFuture<>(),
+        /* deadlineNanos= */ 0);
+  }
 
-/** Appends entries without flushing them. */
-  public void write(String id, long first, String... payloads) throws IOException {
-    log(id).append(entries(id, first, payloads), true);
+  /** Appends entries without flushing them. */
+  public void write(String id, long firstSequenceNr, String... payloads) throws IOException {
+    log(id).append(entries(id, firstSequenceNr, payloads), true);
   }
 
   /** Appends entries, flushes them, and makes them visible to readers. */
-  public void commit(String id, long first, String... payloads) throws IOException {
-    write(id, first, payloads);
-    log(id).acknowledge(log(id).force());
+  public void commit(String id, long firstSequenceNr, String... payloads) throws IOException {
+    write(id, firstSequenceNr, payloads);
+    log(id).acknowledge(log(id).flush());
   }
 
   /** Deletes entries, and gives their space back at once. */
   public static void delete(SegmentLog log, long toSequenceNr) throws IOException {
     log.deleteTo(toSequenceNr);
     for (boolean removed = true; removed; ) {
-      removed = log.removeDeleted();
+      removed = log.removeDeletedSegment();
     }
   }
 

@@ -18,26 +18,29 @@ import java.util.concurrent.CompletionStage;
  * or when the node stops. Akka takes snapshots only after persisting an event, but a full disk has
  * no room for an event per attempt, and no space can be freed until a snapshot succeeds.
  */
-final class SnapshotRetry {
-  private static final Duration REPLY_TIMEOUT = Duration.ofMinutes(10);
+final class DirectSnapshotWriter {
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofMinutes(10);
 
-  private SnapshotRetry() {}
+  private DirectSnapshotWriter() {}
 
-  /** Stores the state as a snapshot. The result fails if the snapshot store reports a failure or does not respond. */
+  /**
+   * Stores the state as a snapshot. The result fails if the snapshot store reports a failure or
+   * does not respond.
+   */
   static CompletionStage<Object> save(
-      LogState state, String persistenceId, String snapshotStore, ActorSystem<?> system) {
+      LogState state, String persistenceId, String snapshotPluginId, ActorSystem<?> system) {
     SnapshotMetadata metadata =
         new SnapshotMetadata(persistenceId, state.sequenceNr(), System.currentTimeMillis());
     return ForeignStages.detachInline(
             Patterns.ask(
                 Persistence.get(system.classicSystem())
-                    .snapshotStoreFor(snapshotStore, ConfigFactory.empty()),
+                    .snapshotStoreFor(snapshotPluginId, ConfigFactory.empty()),
                 new SaveSnapshot(metadata, state),
-                REPLY_TIMEOUT))
+                RESPONSE_TIMEOUT))
         .thenCompose(
-            answer ->
-                answer instanceof SaveSnapshotFailure failure
+            response ->
+                response instanceof SaveSnapshotFailure failure
                     ? CompletableFuture.failedFuture(failure.cause())
-                    : CompletableFuture.completedFuture(answer));
+                    : CompletableFuture.completedFuture(response));
   }
 }

@@ -1,9 +1,9 @@
 package io.tidemark.internal.replica;
 
-import org.jspecify.annotations.Nullable;
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
@@ -22,8 +22,8 @@ import io.tidemark.internal.replication.follower.FollowerCore;
 import io.tidemark.internal.replication.follower.FollowerIdentity;
 import io.tidemark.internal.replication.throttle.ReplicationThrottle;
 import java.nio.ByteBuffer;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The follower role of a partition replica during one leader epoch. {@link FollowerCore}, which the
@@ -33,7 +33,7 @@ import java.util.function.Supplier;
  * free on the disk. Tidemark's internal topics are exempt from that pause until only the space that
  * the node reserves for snapshots and deletions is left.
  */
-final class PartitionFollowerCore implements ReplicaRole.Active {
+final class PartitionFollowerRole implements ReplicaRole.Active {
   private static final long FULL_DISK_PAUSE_NANOS = SECONDS.toNanos(1);
 
   /**
@@ -48,23 +48,23 @@ final class PartitionFollowerCore implements ReplicaRole.Active {
   private final FollowerCore follower;
   private final LogWriter writer;
   private final ReplicationThrottle throttle;
-  private final DelayedFollowerReads readers = new DelayedFollowerReads();
-  private final Supplier<ReplicaInput.Disk> disk;
+  private final DelayedFollowerReads consumerFetches = new DelayedFollowerReads();
+  private final Supplier<ReplicaInput.DiskSpace> disk;
   private boolean isInternal;
 
   /**
    * A fetch response whose records were dropped because the disk is nearly full. The rest of it is
-   * processed at {@link #delayedUntil}.
+   * processed at {@link #delayedUntilNanos}.
    */
-  private ReplicaInput.@Nullable Answered delayed;
+  private ReplicaInput.@Nullable ResponseReceived delayedResponse;
 
-  private long delayedUntil = NEVER;
+  private long delayedUntilNanos = NEVER;
 
-  PartitionFollowerCore(
+  PartitionFollowerRole(
       FollowerCore follower,
       LogWriter writer,
       ReplicationThrottle throttle,
-      Supplier<ReplicaInput.Disk> disk) {
+      Supplier<ReplicaInput.DiskSpace> disk) {
     this.disk = disk;
     this.follower = follower;
     this.writer = writer;
@@ -73,17 +73,21 @@ final class PartitionFollowerCore implements ReplicaRole.Active {
 
   /** Applies the partition's metadata, and sends the first fetch. */
   void start(PartitionView view, ReplicaStep step) {
-    viewChanged(view, step);
+    handleViewChange(view, step);
     follower.start(step);
   }
 
   /** Serves a consumer's fetch from this follower's committed records (KIP-392). */
-  void read(
-      ReplicaInput.Asked ask, FetchRequest request, Fetcher.Consumer consumer, ReplicaStep step) {
-    if (!ask.internal()) {
-      follower.consumersWaitUntil(step.now() + CLIENT_PRESENCE_NANOS, step);
+  void handleConsumerFetch(
+      ReplicaInput.RequestReceived received,
+      FetchRequest request,
+      Fetcher.Consumer consumer,
+      ReplicaStep step) {
+    if (!received.internal()) {
+      follower.expectConsumersUntil(step.now() + CLIENT_PRESENCE_NANOS, step);
     }
-    readers.fetch(ask.token(), request, consumer, emptyResponse(), writer.log(), step);
+    consumerFetches.handleFetch(
+        received.token(), request, consumer, emptyResponse(), writer.log(), step);
   }
 
   /** Repeats a long-waiting fetch at the leader's request. */
@@ -91,26 +95,30 @@ final class PartitionFollowerCore implements ReplicaRole.Active {
     follower.wakeUp(step);
   }
 
-  /** Responds to the waiting consumers for whom the high watermark has advanced, or whose fetches have expired. */
-  void answerReaders(ReplicaStep step) {
-    if (!readers.isEmpty()) {
-      reportWaitingReaders(step);
-      readers.answer(this::emptyResponse, writer.log(), step);
+  /**
+   * Responds to the waiting consumers for whom the high watermark has advanced, or whose fetches
+   * have expired.
+   */
+  void completeConsumerFetches(ReplicaStep step) {
+    if (!consumerFetches.isEmpty()) {
+      reportWaitingConsumers(step);
+      consumerFetches.completeReadyFetches(this::emptyResponse, writer.log(), step);
     }
   }
 
   /**
-   * Requests prompt updates of the high watermark from the leader while a consumer's fetch waits for the next record. Each update costs two
-   * messages, so a standby that applies records in batches does without them.
+   * Requests prompt updates of the high watermark from the leader while a consumer's fetch waits
+   * for the next record. Each update costs two messages, so a standby that applies records in
+   * batches does without them.
    */
-  private void reportWaitingReaders(ReplicaStep step) {
-    if (readers.awaitNextRecord()) {
-      follower.consumersWaitUntil(step.now() + REFETCH_NANOS, step);
+  private void reportWaitingConsumers(ReplicaStep step) {
+    if (consumerFetches.hasConsumerOfNextRecord()) {
+      follower.expectConsumersUntil(step.now() + REFETCH_NANOS, step);
     }
   }
 
   private FetchResponse emptyResponse() {
-    FollowerIdentity identity = follower.following();
+    FollowerIdentity identity = follower.identity();
     return LogResponses.emptyFetch(
         writer.log(),
         highWatermark(),
@@ -118,22 +126,24 @@ final class PartitionFollowerCore implements ReplicaRole.Active {
   }
 
   @Override
-  public void answered(long requestId, ReplicaResponse response, ReplicaStep step) {
+  public void handleResponse(long requestId, ReplicaResponse response, ReplicaStep step) {
     if (response instanceof FetchResponse fetched
         && fetched.records().hasRemaining()
-        && !hasRoom()) {
+        && !hasDiskSpace()) {
       // Drop the records, but process the rest of the response after a pause. The leader's log
       // start offset may allow deletions that free disk space.
       if (follower.awaits(requestId)) {
-        delayed = new ReplicaInput.Answered(requestId, fetched.withRecords(ByteBuffer.allocate(0)));
-        delayedUntil = Math.min(delayedUntil, step.now() + FULL_DISK_PAUSE_NANOS);
+        delayedResponse =
+            new ReplicaInput.ResponseReceived(
+                requestId, fetched.withRecords(ByteBuffer.allocate(0)));
+        delayedUntilNanos = Math.min(delayedUntilNanos, step.now() + FULL_DISK_PAUSE_NANOS);
       }
     } else if (response instanceof FetchResponse fetched) {
-      follower.fetchAnswered(requestId, fetched, step);
-    } else if (response instanceof OffsetsForLeaderEpochResponse end) {
-      follower.offsetsForLeaderEpochAnswered(requestId, end, step);
+      follower.handleFetchResponse(requestId, fetched, step);
+    } else if (response instanceof OffsetsForLeaderEpochResponse epochOffsets) {
+      follower.handleOffsetsForLeaderEpochResponse(requestId, epochOffsets, step);
     } else if (response instanceof FetchProducerIdsResponse producerIds) {
-      follower.producerIdsAnswered(requestId, producerIds, step);
+      follower.handleProducerIdsResponse(requestId, producerIds, step);
     } else if (!ReplicaRole.isRequestedByAnyRole(response)) {
       throw new IllegalArgumentException("unexpected answer " + response);
     }
@@ -143,41 +153,42 @@ final class PartitionFollowerCore implements ReplicaRole.Active {
    * Returns whether fetched records may be written. Internal topics continue on a nearly full disk,
    * but must not use the space that is reserved for snapshots and deletions.
    */
-  private boolean hasRoom() {
-    ReplicaInput.Disk space = disk.get();
+  private boolean hasDiskSpace() {
+    ReplicaInput.DiskSpace space = disk.get();
     return !space.nearlyFull() || (isInternal && space.freeBytes() > 0);
   }
 
   @Override
-  public void persisted(LogEvent event, ReplicaStep step) {
-    reportWaitingReaders(step);
-    follower.persisted(step);
+  public void handlePersisted(LogEvent event, ReplicaStep step) {
+    reportWaitingConsumers(step);
+    follower.handlePersisted(step);
   }
 
   @Override
-  public void viewChanged(PartitionView newer, ReplicaStep step) {
-    int self = follower.following().self();
+  public void handleViewChange(PartitionView newView, ReplicaStep step) {
+    int self = follower.identity().self();
     ReplicationThrottle limits =
-        newer.state().adding().contains(self) ? throttle.ofMoves() : throttle;
-    follower.setInSync(newer.state().isr().contains(self), limits, step.now());
-    follower.keepCommittedSince(newer.state().uncleanEpoch());
-    isInternal = newer.topic().internal();
-    follower.setTakesPushes(isInternal);
-    follower.setCleans(newer.topic().compaction() != null);
+        newView.state().adding().contains(self) ? throttle.forReassignment() : throttle;
+    follower.setInSync(newView.state().isr().contains(self), limits, step.now());
+    follower.keepCommittedSince(newView.state().uncleanEpoch());
+    isInternal = newView.topic().internal();
+    follower.setAcceptsPushes(isInternal);
+    follower.setCompacted(newView.topic().compaction() != null);
   }
 
   @Override
-  public void timePassed(ReplicaStep step) {
-    if (delayed != null && step.now() >= delayedUntil) {
-      delayedUntil = NEVER;
-      answered(delayed.requestId(), delayed.response(), step);
+  public void handleTimePassed(ReplicaStep step) {
+    if (delayedResponse != null && step.now() >= delayedUntilNanos) {
+      delayedUntilNanos = NEVER;
+      handleResponse(delayedResponse.requestId(), delayedResponse.response(), step);
     }
-    follower.timePassed(step);
+    follower.handleTimePassed(step);
   }
 
   @Override
   public long nextDeadline(long now) {
-    return Math.min(delayedUntil, Math.min(follower.nextDeadline(), readers.nextDeadline()));
+    return Math.min(
+        delayedUntilNanos, Math.min(follower.nextDeadline(), consumerFetches.nextDeadline()));
   }
 
   @Override
@@ -189,25 +200,31 @@ final class PartitionFollowerCore implements ReplicaRole.Active {
     return follower;
   }
 
-  /** Returns whether the follower has stopped fetching, because the leader lacks committed records. */
+  /**
+   * Returns whether the follower has stopped fetching, because the leader lacks committed records.
+   */
   boolean isAheadOfLeader() {
     return follower.isAheadOfLeader();
   }
 
-  long badBatches() {
-    return follower.badBatches();
+  long rejectedBatches() {
+    return follower.rejectedBatches();
   }
 
-  /** Gives up this replica's permission to catch up, so that another replica of the node can have it. */
+  /**
+   * Gives up this replica's permission to catch up, so that another replica of the node can have
+   * it.
+   */
   void releaseTurn() {
-    follower.end();
+    follower.releaseTurn();
   }
 
   @Override
-  public void end(CurrentLeader next, String reason, ReplicaStep step) {
+  public void end(CurrentLeader nextLeader, String reason, ReplicaStep step) {
     releaseTurn();
-    readers.end(
-        FetchResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, next.leaderId(), next.leaderEpoch()),
+    consumerFetches.failAll(
+        FetchResponse.failed(
+            ErrorCode.NOT_LEADER_OR_FOLLOWER, nextLeader.leaderId(), nextLeader.leaderEpoch()),
         step);
   }
 }

@@ -12,11 +12,11 @@ import java.util.List;
 import java.util.Map;
 
 /** A log with removed offsets at its start, in its middle and at its end. */
-final class CleanedTopic {
+final class CompactedTopic {
   /** The programs in {@code kafka/programs} use these sizes, too. */
   static final List<Integer> FETCH_BYTES = List.of(1, 1 << 20);
 
-  private CleanedTopic() {}
+  private CompactedTopic() {}
 
   /** Returns the values that are left, in their order. */
   static List<String> create(ForkedCluster brokers, String topic) throws Exception {

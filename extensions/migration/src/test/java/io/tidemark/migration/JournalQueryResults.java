@@ -37,7 +37,7 @@ import java.util.stream.Stream;
  * Asks a journal everything that a reference can answer. Each comment that begins with "Differs" is
  * a row of the table in docs/how-to/journal-migration.md.
  */
-final class Answers {
+final class JournalQueryResults {
   /** Differs: Apache's R2DBC plugin removes the row of a deleted state, as the JDBC plugin does. */
   static final boolean R2DBC_KEEPS_DELETED_STATES =
       !Offset.class.getName().startsWith("org.apache.");
@@ -50,7 +50,7 @@ final class Answers {
   private final Map<String, Object> all = new TreeMap<>();
   private final Map<String, Long> deletedTo = new HashMap<>();
 
-  private Answers(AnyJournal journal, boolean isJdbc, boolean isCopy, long seed) {
+  private JournalQueryResults(AnyJournal journal, boolean isJdbc, boolean isCopy, long seed) {
     this.journal = journal;
     this.isJdbc = isJdbc;
     this.keepsDeletedStates = !isJdbc && R2DBC_KEEPS_DELETED_STATES;
@@ -63,24 +63,26 @@ final class Answers {
    * @param isCopy whether the answers have what only a migration keeps, such as timestamps
    */
   static Map<String, Object> of(AnyJournal journal, boolean isJdbc, boolean isCopy, long seed) {
-    Answers answers = new Answers(journal, isJdbc, isCopy, seed);
-    RandomChanges.IDS.forEach(answers::askEntity);
-    answers.askIds();
+    JournalQueryResults results = new JournalQueryResults(journal, isJdbc, isCopy, seed);
+    RandomChanges.IDS.forEach(results::queryEntity);
+    results.queryIds();
     if (isJdbc) {
-      RandomChanges.TAGS.forEach(answers::askTag);
+      RandomChanges.TAGS.forEach(results::queryTag);
     } else {
-      answers.askSlices();
+      results.querySlices();
     }
-    return answers.all;
+    return results.all;
   }
 
   static void assertSame(Map<String, Object> expected, Map<String, Object> found) {
-    expected.forEach((question, answer) -> assertEquals(answer, found.get(question), question));
+    expected.forEach(
+        (queryName, expectedResult) ->
+            assertEquals(expectedResult, found.get(queryName), queryName));
   }
 
-  private void askEntity(String id) {
-    PersistencePluginClient calls = journal.calls();
-    long highest = calls.highest(id);
+  private void queryEntity(String id) {
+    PersistencePluginClient calls = journal.pluginClient();
+    long highest = calls.readHighestSequenceNr(id);
     long from = random.nextLong(highest + 2);
     long to = from + random.nextLong(highest + 2);
     deletedTo.put(id, highest);
@@ -92,7 +94,8 @@ final class Answers {
         it -> deletedTo.merge(id, it.sequenceNr() - 1, Math::min));
     all.put("highest " + id, highest);
     all.put(
-        "recovery " + id, journal.notebook(id).recovered().stream().map(Answers::brief).toList());
+        "recovery " + id,
+        journal.notebook(id).recovered().stream().map(JournalQueryResults::brief).toList());
     all.put("replay " + id, replay(id, 1, Long.MAX_VALUE, Long.MAX_VALUE));
     all.put("range " + id, replay(id, from, to, Long.MAX_VALUE));
     // Differs: R2DBC's limit counts deleted events, too.
@@ -100,7 +103,7 @@ final class Answers {
     all.put(
         "snapshot " + id,
         calls
-            .latestSnapshot(id)
+            .loadLatestSnapshot(id)
             .map(
                 it ->
                     List.of(
@@ -108,7 +111,7 @@ final class Answers {
                         brief(it.snapshot()),
                         brief(it.metadata().metadata()),
                         copied(it.metadata().timestamp()))));
-    var state = calls.state(id);
+    var state = calls.loadState(id);
     all.put("state " + id, List.of(brief(state.value()), revision(state.revision())));
     all.put(
         "by ID " + id,
@@ -130,14 +133,14 @@ final class Answers {
                   .loadEnvelope(id, from)
                   .handle(
                       (it, failure) ->
-                          it != null ? describe(it) : FailureCauses.cause(failure).getClass())));
+                          it != null ? describe(it) : FailureCauses.unwrap(failure).getClass())));
     }
   }
 
   private List<Object> replay(String id, long from, long to, long max) {
     List<Object> events = new ArrayList<>();
     journal
-        .calls()
+        .pluginClient()
         .replay(
             id,
             from,
@@ -148,7 +151,7 @@ final class Answers {
     return events;
   }
 
-  private void askIds() {
+  private void queryIds() {
     // Differs: JDBC does not list an entity whose events are all deleted.
     all.put(
         "IDs",
@@ -171,7 +174,10 @@ final class Answers {
                       ((DurableStateStorePagedPersistenceIdsQuery<?>) journal.states())
                           .currentPersistenceIds(after, 5))
               .stream()
-              .filter(id -> keepsDeletedStates || journal.calls().state(id).value().isPresent())
+              .filter(
+                  id ->
+                      keepsDeletedStates
+                          || journal.pluginClient().loadState(id).value().isPresent())
               .toList());
     }
   }
@@ -186,7 +192,7 @@ final class Answers {
     return ids.stream().sorted().toList();
   }
 
-  private void askTag(String tag) {
+  private void queryTag(String tag) {
     var query = journal.query(CurrentEventsByTagQuery.class);
     all.put(
         "tag " + tag,
@@ -200,7 +206,7 @@ final class Answers {
             ((DurableStateStoreQuery<?>) journal.states()).currentChanges(tag, Offset.noOffset())));
   }
 
-  private void askSlices() {
+  private void querySlices() {
     int middle = random.nextInt(1023);
     var query = journal.query(CurrentEventsBySliceQuery.class);
     for (int[] it : new int[][] {{0, middle}, {middle + 1, 1023}}) {

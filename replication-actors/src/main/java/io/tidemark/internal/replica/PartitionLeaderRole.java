@@ -1,8 +1,8 @@
 package io.tidemark.internal.replica;
 
-import org.jspecify.annotations.Nullable;
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.archive.ArchiveSettings;
 import io.tidemark.internal.log.LogEvent;
@@ -63,6 +63,7 @@ import io.tidemark.internal.replication.throttle.TokenBucket;
 import io.tidemark.internal.retry.RequestIdGenerator;
 import java.nio.ByteBuffer;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The leader role of a partition replica during one leader epoch. It dispatches requests, completed
@@ -77,7 +78,7 @@ import java.util.Objects;
  * <p>Each epoch gets a new instance, so that followers' acknowledgements from an earlier epoch can
  * never commit records.
  */
-public final class PartitionLeaderCore implements ReplicaRole.Active {
+public final class PartitionLeaderRole implements ReplicaRole.Active {
 
   private final ReplicaSettings settings;
   private final LogWriter writer;
@@ -90,34 +91,34 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
   private final UnknownProducerPolicy unknownProducers;
   private final PendingProduces pendingProduces;
   private final PartitionTransactions transactions;
-  private final SlowLeaderDiskDetector ownDisk;
+  private final SlowLeaderDiskDetector slowDiskDetector;
 
   /** Schedules the uploads for backups and tiered storage; null without an object store. */
   private final @Nullable UploadScheduler uploads;
 
   private final HighWatermarkPause backupPause;
-  private long nextLagCheck;
+  private long nextLagCheckNanos;
 
   /**
    * When to report that the leader's disk is slow. No report is scheduled while the disk keeps up,
    * or once the current write has been reported.
    */
-  private long reportDiskAt = NEVER;
+  private long reportSlowDiskAtNanos = NEVER;
 
-  private boolean diskReported;
+  private boolean slowDiskReported;
 
-  PartitionLeaderCore(
+  PartitionLeaderRole(
       InSyncReplicas isr,
       SlowFollowerDetector slowFollowers,
       ReplicaSettings settings,
       LogWriter writer,
-      LeaderStart from) {
+      LeaderContext context) {
 
     this.settings = settings;
     this.writer = writer;
     this.isr = isr;
     this.slowFollowers = slowFollowers;
-    isr.keepOut(slowFollowers::keepsOut);
+    isr.setBarredFollowers(slowFollowers::isBarredFromIsr);
     PartitionView view = isr.view();
     int self = view.state().leader();
     int epoch = view.state().leaderEpoch();
@@ -126,26 +127,29 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
             new CurrentLeader(self, epoch),
             writer,
             isr,
-            new PartitionFetchPolicy(isr, from.throttle()),
-            from.highWatermark());
+            new PartitionFetchPolicy(isr, context.throttle()),
+            context.highWatermark());
     this.idleFollowers = new IdleFollowerNotifier(leader, isr, writer, settings);
-    this.unknownProducers = from.unknownProducers();
+    this.unknownProducers = context.unknownProducers();
     this.pendingProduces =
-        new PendingProduces(leader, isr, settings, writer, unknownProducers, from.memory());
-    this.transactions = new PartitionTransactions(pendingProduces, settings, from.ids());
+        new PendingProduces(leader, isr, settings, writer, unknownProducers, context.memory());
+    this.transactions = new PartitionTransactions(pendingProduces, settings, context.requestIds());
     this.uploads =
-        from.archive() == null ? null : new UploadScheduler(from.archive(), leader, writer);
+        context.archive() == null ? null : new UploadScheduler(context.archive(), leader, writer);
     this.logStart = new LogStartOffsetTracker(leader, isr, writer, uploads);
-    this.ownDisk = new SlowLeaderDiskDetector(writer, settings.slowWriteNanos());
+    this.slowDiskDetector = new SlowLeaderDiskDetector(writer, settings.slowWriteNanos());
     this.backupPause = new HighWatermarkPause(leader, writer);
     this.leadership =
-        new LeadershipCheck(leader, isr, slowFollowers, settings, from.ids(), from.now());
+        new LeadershipCheck(
+            leader, isr, slowFollowers, settings, context.requestIds(), context.now());
     for (int replica : view.state().replicas()) {
       if (replica != self) {
-        leader.followers().put(replica, FollowerProgress.at(from.now(), isr.contains(replica)));
+        leader
+            .followers()
+            .put(replica, FollowerProgress.initial(context.now(), isr.contains(replica)));
       }
     }
-    this.nextLagCheck = from.now() + lagCheckNanos();
+    this.nextLagCheckNanos = context.now() + lagCheckIntervalNanos();
   }
 
   /**
@@ -154,16 +158,19 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
    * @param highWatermark the high watermark that this replica knew as a follower
    * @param archive null without an object store
    */
-  record LeaderStart(
+  record LeaderContext(
       long highWatermark,
       UnknownProducerPolicy unknownProducers,
       ReplicaMemoryAccount memory,
       TokenBucket throttle,
       @Nullable ArchiveSettings archive,
-      RequestIdGenerator ids,
+      RequestIdGenerator requestIds,
       long now) {}
 
-  /** Records the start of the leader epoch in the log. Requests are served once that write is durable. */
+  /**
+   * Records the start of the leader epoch in the log. Requests are served once that write is
+   * durable.
+   */
   void start(ReplicaStep step) {
     leader.start(step);
   }
@@ -177,65 +184,70 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
   }
 
   /** Handles a request for this partition. Every request gets a response, immediately or later. */
-  void asked(ReplicaInput.Asked ask, ReplicaStep step) {
-    ReplicaRequest<?> request = ask.request();
+  void handleRequest(ReplicaInput.RequestReceived received, ReplicaStep step) {
+    ReplicaRequest<?> request = received.request();
     if (request instanceof FetchRequest fetch) {
-      fetch(ask, fetch, step);
+      handleFetch(received, fetch, step);
     } else if (request instanceof ProduceRequest produce) {
-      produce(ask, produce, step);
-    } else if (request instanceof OffsetsForLeaderEpochRequest end) {
-      leader.offsetsForLeaderEpoch(ask.token(), end, step);
+      handleProduce(received, produce, step);
+    } else if (request instanceof OffsetsForLeaderEpochRequest epochOffsets) {
+      leader.handleOffsetsForLeaderEpoch(received.token(), epochOffsets, step);
     } else if (request instanceof FetchProducerIdsRequest producerIds) {
-      leader.fetchProducerIds(ask.token(), producerIds, step);
+      leader.handleFetchProducerIds(received.token(), producerIds, step);
     } else if (request instanceof PushHighWatermarkRequest) {
-      pushHighWatermarkFor(ask, step);
-      step.answer(ask.token(), new PushHighWatermarkResponse(ErrorCode.NONE));
+      pushHighWatermarkFor(received, step);
+      step.respond(received.token(), new PushHighWatermarkResponse(ErrorCode.NONE));
     } else if (request instanceof ListOffsetsRequest list) {
-      listOffsets(ask, list, step);
+      handleListOffsets(received, list, step);
     } else if (request instanceof DeleteRecordsRequest delete) {
-      deleteRecords(ask, delete, step);
+      handleDeleteRecords(received, delete, step);
     } else if (request instanceof WriteMarkerRequest marker && !isr.view().topic().internal()) {
-      if (requireStarted(ask, step)) {
-        transactions.writeMarker(ask, marker, step);
-        leader.answerDelayed(step);
-        compareDisks(step);
+      if (checkLeaderOrReject(received, step)) {
+        transactions.handleWriteMarker(received, marker, step);
+        leader.completeDelayedFetches(step);
+        checkForSlowReplicas(step);
       }
     } else if (request instanceof WriteMarkerRequest || request instanceof ForwardedRequest) {
-      step.add(new ReplicaEffect.Forward(ask.token(), request));
+      step.add(new ReplicaEffect.Forward(received.token(), request));
     } else if (request instanceof BackupRequest backup) {
-      backup(ask, backup, step);
+      handleBackupRequest(received, backup, step);
     } else if (request instanceof DescribeProducersRequest) {
-      step.answer(ask.token(), LogResponses.describeProducers(writer.log().producers()));
+      step.respond(received.token(), LogResponses.describeProducers(writer.log().producers()));
     } else {
       throw new IllegalArgumentException("unexpected request to a partition's leader: " + request);
     }
   }
 
   /** Handles a request with which the controller takes a backup of this partition. */
-  private void backup(ReplicaInput.Asked ask, BackupRequest request, ReplicaStep step) {
-    if (!requireStarted(ask, step)) {
+  private void handleBackupRequest(
+      ReplicaInput.RequestReceived received, BackupRequest request, ReplicaStep step) {
+    if (!checkLeaderOrReject(received, step)) {
       return;
     }
     if (request instanceof UploadRecords upload) {
       if (uploads != null) {
-        uploads.onMissingUpTo(upload.endOffset(), step.now());
+        uploads.handleMissingRecords(upload.endOffset(), step.now());
       }
       uploadUpTo(upload.endOffset(), step);
     }
-    step.answer(ask.token(), respondTo(request, step.now()));
-    advance(step);
+    step.respond(received.token(), executeBackupRequest(request, step.now()));
+    advanceHighWatermark(step);
   }
 
-  /** Carries out a backup request and returns its response. It rejects the request if this leader cannot yet be sure what is committed. */
-  private BackupResponse respondTo(BackupRequest request, long now) {
+  /**
+   * Carries out a backup request and returns its response. It rejects the request if this leader
+   * cannot yet be sure what is committed.
+   */
+  private BackupResponse executeBackupRequest(BackupRequest request, long now) {
     if (request instanceof DescribeRestore) {
-      return request.refused(ErrorCode.INVALID_REQUEST, "this replica leads, and reads no backup");
-    } else if (!leader.knowsLatest()) {
-      return request.refused(
+      return request.errorResponse(
+          ErrorCode.INVALID_REQUEST, "this replica leads, and reads no backup");
+    } else if (!leader.knowsLatestOffset()) {
+      return request.errorResponse(
           ErrorCode.OFFSET_NOT_AVAILABLE, "its new leader does not know yet what is committed");
     } else if (isr.view().state().provisional() && !(request instanceof UploadRecords)) {
       // This log may lack committed records, which the backup would then leave out.
-      return request.refused(
+      return request.errorResponse(
           ErrorCode.OFFSET_NOT_AVAILABLE,
           "its new leader's log has not been compared with another");
     } else if (request instanceof DescribeLog) {
@@ -262,7 +274,10 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
         ByteBuffer.allocate(0));
   }
 
-  /** Returns how far the log has been uploaded to the object store, and why uploads fail, if they do. */
+  /**
+   * Returns how far the log has been uploaded to the object store, and why uploads fail, if they
+   * do.
+   */
   private UploadProgress uploadProgress() {
     long localStart = writer.log().localStartOffset();
     if (uploads == null) {
@@ -273,62 +288,77 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
         localStart, uploads.archivedOffset(), Objects.requireNonNullElse(uploads.failure(), ""));
   }
 
-  private void produce(ReplicaInput.Asked ask, ProduceRequest request, ReplicaStep step) {
-    if (!requireStarted(ask, step)) { return; }
-ValidatedProduce write = pendingProduces.validate(ask, request, step);
+  private void handleProduce(
+      ReplicaInput.RequestReceived received, ProduceRequest request, ReplicaStep step) {
+    if (!checkLeaderOrReject(received, step)) {
+      return;
+    }
+    ValidatedProduce write = pendingProduces.validateOrReject(received, request, step);
     if (write != null) {
-      transactions.produce(write, step);
-      leader.answerDelayed(step);
-      compareDisks(step);
+      transactions.handleProduce(write, step);
+      leader.completeDelayedFetches(step);
+      checkForSlowReplicas(step);
     }
   }
 
-  /** Returns whether this leader can serve the request. It rejects the request if the start of the epoch is not durable yet, or if the request names another epoch. */
-  private boolean requireStarted(ReplicaInput.Asked ask, ReplicaStep step) {
-    ReplicaRequest<?> request = ask.request();
+  /**
+   * Returns whether this leader can serve the request. It rejects the request if the start of the
+   * epoch is not durable yet, or if the request names another epoch.
+   */
+  private boolean checkLeaderOrReject(ReplicaInput.RequestReceived received, ReplicaStep step) {
+    ReplicaRequest<?> request = received.request();
     ErrorCode error =
         leader.isStarted()
             ? leader.checkEpoch(request.leaderEpoch())
             : ErrorCode.LEADER_NOT_AVAILABLE;
     if (error != ErrorCode.NONE) {
-      unknownProducers.refused(request, writer.log(), step.now());
+      unknownProducers.recordRejection(request, writer.log(), step.now());
       String reason = "the leader is still starting, or its epoch has changed; nothing was written";
-      step.answer(ask.token(), request.refused(error, leader.currentLeader(), reason));
+      step.respond(received.token(), request.errorResponse(error, leader.currentLeader(), reason));
     }
     return error == ErrorCode.NONE;
   }
 
-  private void fetch(ReplicaInput.Asked ask, FetchRequest request, ReplicaStep step) {
+  private void handleFetch(
+      ReplicaInput.RequestReceived received, FetchRequest request, ReplicaStep step) {
     if (request.fetcher() instanceof Fetcher.Follower follower) {
-      followerFetch(ask.token(), request, follower, step);
+      handleFollowerFetch(received.token(), request, follower, step);
     } else if (request.fetcher() instanceof Fetcher.Consumer consumer) {
-      consumerFetch(ask, request, consumer, step);
+      handleConsumerFetch(received, request, consumer, step);
     } else {
       throw new IllegalArgumentException("unknown fetcher in " + request);
     }
   }
 
-  private void consumerFetch(
-      ReplicaInput.Asked ask, FetchRequest request, Fetcher.Consumer consumer, ReplicaStep step) {
-    if (isCurrent(request) && leader.endsBefore(request)) {
+  private void handleConsumerFetch(
+      ReplicaInput.RequestReceived received,
+      FetchRequest request,
+      Fetcher.Consumer consumer,
+      ReplicaStep step) {
+    if (hasValidEpoch(request) && leader.hasDiverged(request)) {
       // The consumer may have read from a newer leader. A deposed leader must not tell it that
       // those records do not exist.
       leadership.confirm(
-          ask, later -> leader.consumerFetch(ask.token(), request, consumer, later), step);
+          received,
+          laterStep -> leader.handleConsumerFetch(received.token(), request, consumer, laterStep),
+          step);
     } else {
-      leader.consumerFetch(ask.token(), request, consumer, step);
+      leader.handleConsumerFetch(received.token(), request, consumer, step);
     }
   }
 
-  /** Serves a follower's fetch. Its acknowledgement may add the follower to the ISR, and complete waiting produce and delete requests. */
-  private void followerFetch(
+  /**
+   * Serves a follower's fetch. Its acknowledgement may add the follower to the ISR, and complete
+   * waiting produce and delete requests.
+   */
+  private void handleFollowerFetch(
       long token, FetchRequest request, Fetcher.Follower follower, ReplicaStep step) {
-    if (leader.followerFetch(token, request, follower, step)) {
-      compareDisks(step);
+    if (leader.handleFollowerFetch(token, request, follower, step)) {
+      checkForSlowReplicas(step);
       isr.maybeExpand(follower.replicaId(), leader, step);
-      leadership.fetched(follower.replicaId(), step);
-      logStart.confirm(step);
-      pendingProduces.advanced(step);
+      leadership.handleFollowerFetch(follower.replicaId(), step);
+      logStart.completeDeletions(step);
+      pendingProduces.completeAcknowledged(step);
     }
   }
 
@@ -337,23 +367,24 @@ ValidatedProduce write = pendingProduces.validate(ask, request, step);
    * is confirmed first. The log start offset needs no confirmation, because an outdated value only
    * causes another request.
    */
-  private void listOffsets(ReplicaInput.Asked ask, ListOffsetsRequest request, ReplicaStep step) {
+  private void handleListOffsets(
+      ReplicaInput.RequestReceived received, ListOffsetsRequest request, ReplicaStep step) {
     if (request.position() == Position.LATEST) {
       // A query on a follower may be waiting for the high watermark. Sending it now lets the
       // follower apply the records while the leadership is being confirmed.
-      pushHighWatermarkFor(ask, step);
+      pushHighWatermarkFor(received, step);
     }
     if (request.position() == Position.EARLIEST
         || request.position() == Position.EARLIEST_LOCAL
-        || !isCurrent(request)
-        || !leader.knowsLatest()) {
-      leader.listOffsets(ask.token(), request, step);
+        || !hasValidEpoch(request)
+        || !leader.knowsLatestOffset()) {
+      leader.handleListOffsets(received.token(), request, step);
     } else {
       leadership.confirm(
-          ask,
-          later -> {
-            pushHighWatermarkFor(ask, later);
-            leader.listOffsets(ask.token(), request, later);
+          received,
+          laterStep -> {
+            pushHighWatermarkFor(received, laterStep);
+            leader.handleListOffsets(received.token(), request, laterStep);
           },
           step);
     }
@@ -363,25 +394,25 @@ ValidatedProduce write = pendingProduces.validate(ask, request, step);
    * Sends the high watermark to the followers, unless the query that needs it runs on the leader's
    * own node.
    */
-  private void pushHighWatermarkFor(ReplicaInput.Asked ask, ReplicaStep step) {
-    if (!ask.internal()) {
+  private void pushHighWatermarkFor(ReplicaInput.RequestReceived received, ReplicaStep step) {
+    if (!received.internal()) {
       leader.pushHighWatermark(step);
     }
   }
 
   /** Returns whether this leader has started, and the request names its epoch or no epoch. */
-  private boolean isCurrent(ReplicaRequest<?> request) {
+  private boolean hasValidEpoch(ReplicaRequest<?> request) {
     return leader.checkEpoch(request.leaderEpoch()) == ErrorCode.NONE;
   }
 
   @Override
-  public void answered(long requestId, ReplicaResponse response, ReplicaStep step) {
+  public void handleResponse(long requestId, ReplicaResponse response, ReplicaStep step) {
     if (response instanceof ConfirmEpochResponse confirmation) {
-      leadership.answered(requestId, confirmation, step);
+      leadership.handleResponse(requestId, confirmation, step);
     } else if (response instanceof TransactionResponse verification) {
-      transactions.answered(requestId, verification, step);
-      leader.answerDelayed(step);
-      compareDisks(step);
+      transactions.handleVerificationResponse(requestId, verification, step);
+      leader.completeDelayedFetches(step);
+      checkForSlowReplicas(step);
     } else if (!ReplicaRole.isRequestedByAnyRole(response)) {
       throw new IllegalArgumentException("unexpected answer " + response);
     }
@@ -393,19 +424,19 @@ ValidatedProduce write = pendingProduces.validate(ask, request, step);
   }
 
   @Override
-  public void persisted(LogEvent event, ReplicaStep step) {
+  public void handlePersisted(LogEvent event, ReplicaStep step) {
     if (event instanceof LeaderEpochStarted started && started.epoch() == leader.epoch()) {
-      leader.epochStarted();
+      leader.markEpochStarted();
     }
-    ownDisk.persisted(event);
-    diskReported = false;
-    pendingProduces.persisted(event);
-    idleFollowers.persisted(step);
-    pendingProduces.flush(step);
+    slowDiskDetector.handlePersisted(event);
+    slowDiskReported = false;
+    pendingProduces.handlePersisted(event);
+    idleFollowers.handlePersisted(step);
+    pendingProduces.maybeStartWrite(step);
     // Deletions come after the pending append, which a steady stream of them would otherwise
     // starve.
-    logStart.persisted(step);
-    advance(step);
+    logStart.handlePersisted(step);
+    advanceHighWatermark(step);
   }
 
   void checkRetention(ReplicaInput.CheckRetention check, ReplicaStep step) {
@@ -414,165 +445,192 @@ ValidatedProduce write = pendingProduces.validate(ask, request, step);
     }
   }
 
-  /** Returns the scheduler of this leader's uploads. Call this only on a node with an object store. */
-  UploadScheduler uploads() { if (uploads == null) { throw new IllegalStateException("a node without an object store has no uploads"); }
+  /**
+   * Returns the scheduler of this leader's uploads. Call this only on a node with an object store.
+   */
+  UploadScheduler uploads() {
+    if (uploads == null) {
+      throw new IllegalStateException("a node without an object store has no uploads");
+    }
     return uploads;
   }
 
   /** Uploads the records below this offset without the usual delay, and whatever else is due. */
   void uploadUpTo(long offset, ReplicaStep step) {
     if (uploads != null) {
-      uploads.request(offset);
-      uploads.advance(isr.view().topic(), step);
+      uploads.requestUpload(offset);
+      uploads.maybeStartTask(isr.view().topic(), step);
     }
   }
 
-  /** Handles a finished upload or listing of the object store, which may allow deletions that were waiting for it. */
-  void archiveUsed(ReplicaInput.ArchiveUsed result, ReplicaStep step) {
-    if (uploads().ended(result, step)) {
-      logStart.uploaded(isr.view().topic(), step);
-      leader.answerDelayed(step);
+  /**
+   * Handles a finished upload or listing of the object store, which may allow deletions that were
+   * waiting for it.
+   */
+  void handleArchiveResult(ReplicaInput.ArchiveTaskCompleted result, ReplicaStep step) {
+    if (uploads().handleResult(result, step)) {
+      logStart.handleUploadProgress(isr.view().topic(), step);
+      leader.completeDelayedFetches(step);
     }
   }
 
-  /** Handles a request to delete the oldest records. If its result depends on the latest offset, the leadership is confirmed first. */
-  private void deleteRecords(
-      ReplicaInput.Asked ask, DeleteRecordsRequest request, ReplicaStep step) {
-    if (isr.view().topic().internal() && !ask.internal()) {
-      step.answer(
-          ask.token(),
+  /**
+   * Handles a request to delete the oldest records. If its result depends on the latest offset, the
+   * leadership is confirmed first.
+   */
+  private void handleDeleteRecords(
+      ReplicaInput.RequestReceived received, DeleteRecordsRequest request, ReplicaStep step) {
+    if (isr.view().topic().internal() && !received.internal()) {
+      step.respond(
+          received.token(),
           DeleteRecordsResponse.failed(ErrorCode.INVALID_TOPIC_EXCEPTION, leader.currentLeader()));
       return;
     }
     boolean needsLatest =
         request.deletesAllCommitted() || request.offset() > leader.highWatermark();
-    if (!needsLatest || !isCurrent(request)) {
-      logStart.delete(ask.token(), request, step);
-    } else if (leader.knowsLatest()) {
-      leadership.confirm(ask, later -> logStart.delete(ask.token(), request, later), step);
+    if (!needsLatest || !hasValidEpoch(request)) {
+      logStart.handleDeleteRecords(received.token(), request, step);
+    } else if (leader.knowsLatestOffset()) {
+      leadership.confirm(
+          received,
+          laterStep -> logStart.handleDeleteRecords(received.token(), request, laterStep),
+          step);
     } else {
-      step.answer(
-          ask.token(),
+      step.respond(
+          received.token(),
           DeleteRecordsResponse.failed(ErrorCode.OFFSET_NOT_AVAILABLE, leader.currentLeader()));
     }
   }
 
-  /** Updates the high watermark, and responds to the fetches and produce requests that were waiting for it. */
-  private void advance(ReplicaStep step) {
-    isr.maybeRecover(leader, step);
-    leader.advance(step);
-    compareDisks(step);
-    pendingProduces.advanced(step);
+  /**
+   * Updates the high watermark, and responds to the fetches and produce requests that were waiting
+   * for it.
+   */
+  private void advanceHighWatermark(ReplicaStep step) {
+    isr.maybeCompleteRecovery(leader, step);
+    leader.advanceHighWatermark(step);
+    checkForSlowReplicas(step);
+    pendingProduces.completeAcknowledged(step);
   }
 
   /**
    * Checks whether one replica delays the commit of records that the others already have. A slow
    * follower is removed from the ISR, and a slow local disk is reported to the broker.
    */
-  private void compareDisks(ReplicaStep step) {
+  private void checkForSlowReplicas(ReplicaStep step) {
     if (slowFollowers.maybeRemoveLate(leader, writer, step)) {
-      leader.advance(step);
-      expand(step);
-      pendingProduces.advanced(step);
+      leader.advanceHighWatermark(step);
+      maybeExpandIsr(step);
+      pendingProduces.completeAcknowledged(step);
     }
-    reportDiskAt = NEVER;
-    if (ownDisk.lags(slowFollowers.slowestEnd(leader), step.now()) && !diskReported) {
-      long due = ownDisk.slowSince() + MILLISECONDS.toNanos(settings.flushTimeMaxMs());
-      if (step.now() >= due) {
-        diskReported = true;
+    reportSlowDiskAtNanos = NEVER;
+    if (slowDiskDetector.isLagging(slowFollowers.minInSyncEndOffset(leader), step.now())
+        && !slowDiskReported) {
+      long reportAtNanos =
+          slowDiskDetector.slowSinceNanos() + MILLISECONDS.toNanos(settings.flushTimeMaxMs());
+      if (step.now() >= reportAtNanos) {
+        slowDiskReported = true;
         step.add(new ReplicaEffect.DiskIsSlow());
       } else {
-        reportDiskAt = due;
+        reportSlowDiskAtNanos = reportAtNanos;
       }
     }
   }
 
   /** Applies metadata with the same leader epoch, and keeps what is known about the followers. */
   @Override
-  public void viewChanged(PartitionView newer, ReplicaStep step) {
-    if (newer.state().partitionEpoch() > isr.view().state().partitionEpoch()) {
-      isr.adopt(newer);
-    } else if (newer.state().partitionEpoch() == isr.view().state().partitionEpoch()) {
-      isr.peersChanged(newer);
+  public void handleViewChange(PartitionView newView, ReplicaStep step) {
+    if (newView.state().partitionEpoch() > isr.view().state().partitionEpoch()) {
+      isr.applyPartitionChange(newView);
+    } else if (newView.state().partitionEpoch() == isr.view().state().partitionEpoch()) {
+      isr.applyBrokerChange(newView);
     } else {
       return;
     }
-    leadership.membersChanged(step);
-    logStart.confirm(step);
-    expand(step);
-    advance(step);
+    leadership.handleIsrChange(step);
+    logStart.completeDeletions(step);
+    maybeExpandIsr(step);
+    advanceHighWatermark(step);
   }
 
   /**
    * Proposes caught-up followers for the ISR without waiting for their next fetch, which may come
    * only seconds after they have become eligible.
    */
-  private void expand(ReplicaStep step) {
+  private void maybeExpandIsr(ReplicaStep step) {
     long endOffset = writer.log().endOffset();
     for (int replica : isr.view().state().replicas()) {
       FollowerProgress progress = leader.followers().get(replica);
-      if (progress != null && isr.isFollowing(progress, endOffset, step.now())) {
+      if (progress != null && isr.isKeepingUp(progress, endOffset, step.now())) {
         isr.maybeExpand(replica, leader, step);
       }
     }
   }
 
-  /** Handles the controller's response to a proposed ISR. An accepted ISR is applied at once, without waiting for the metadata log. */
-  void isrAnswered(long requestId, ErrorCode error, @Nullable PartitionState state, ReplicaStep step) {
-    PartitionState accepted = isr.answered(requestId, error, state, step.now());
+  /**
+   * Handles the controller's response to a proposed ISR. An accepted ISR is applied at once,
+   * without waiting for the metadata log.
+   */
+  void handleIsrResponse(
+      long requestId, ErrorCode error, @Nullable PartitionState state, ReplicaStep step) {
+    PartitionState accepted = isr.handleProposalResponse(requestId, error, state, step.now());
     if (accepted != null && accepted.leaderEpoch() == leader.epoch()) {
-      viewChanged(isr.view().with(accepted), step);
+      handleViewChange(isr.view().withState(accepted), step);
     } else {
-      advance(step);
+      advanceHighWatermark(step);
     }
   }
 
   @Override
-  public void timePassed(ReplicaStep step) {
-    if (step.now() >= nextLagCheck) {
-      nextLagCheck = step.now() + lagCheckNanos();
+  public void handleTimePassed(ReplicaStep step) {
+    if (step.now() >= nextLagCheckNanos) {
+      nextLagCheckNanos = step.now() + lagCheckIntervalNanos();
       isr.maybeShrink(leader, writer.log().endOffset(), step);
     }
-    backupPause.timePassed(step.now());
-    isr.timePassed(leader, step);
-    pendingProduces.timePassed(step);
-    transactions.timePassed(step);
-    leadership.timePassed(step);
-    idleFollowers.timePassed(step);
-    logStart.confirm(step);
-    advance(step);
+    backupPause.handleTimePassed(step.now());
+    isr.maybeRetryProposal(leader, step);
+    pendingProduces.handleTimePassed(step);
+    transactions.handleTimePassed(step);
+    leadership.handleTimePassed(step);
+    idleFollowers.handleTimePassed(step);
+    logStart.completeDeletions(step);
+    advanceHighWatermark(step);
   }
 
-  private long lagCheckNanos() {
+  private long lagCheckIntervalNanos() {
     return MILLISECONDS.toNanos(settings.lagTimeMaxMs()) / 2;
   }
 
   @Override
   public long nextDeadline(long now) {
-    long next = isr.nextSilence(leader.followers(), writer.log().endOffset(), now);
-// An idle partition needs no lag checks, and so needs no timer.
-if (!idleFollowers.allAreAtTheEnd()) { next = Math.min(next, nextLagCheck); }
-next = Math.min(next, idleFollowers.nextDeadline());
-next = Math.min(next, slowFollowers.nextDeadline());
-if (uploads != null) { next = Math.min(next, uploads.nextDeadline()); }
-next = Math.min(next, backupPause.nextDeadline());
-next = Math.min(next, ownDisk.nextDeadline());
-next = Math.min(next, reportDiskAt);
-next = Math.min(next, isr.nextDeadline());
-next = Math.min(next, transactions.nextDeadline());
-next = Math.min(next, pendingProduces.nextDeadline());
-next = Math.min(next, leadership.nextDeadline());
-next = Math.min(next, logStart.nextDeadline());
-return Math.min(next, leader.nextDeadline(now));
+    long next = isr.nextJoinTimeoutNanos(leader.followers(), writer.log().endOffset(), now);
+    // An idle partition needs no lag checks, and so needs no timer.
+    if (!idleFollowers.areAllCaughtUp()) {
+      next = Math.min(next, nextLagCheckNanos);
+    }
+    next = Math.min(next, idleFollowers.nextDeadline());
+    next = Math.min(next, slowFollowers.nextDeadline());
+    if (uploads != null) {
+      next = Math.min(next, uploads.nextDeadline());
+    }
+    next = Math.min(next, backupPause.nextDeadline());
+    next = Math.min(next, slowDiskDetector.nextDeadline());
+    next = Math.min(next, reportSlowDiskAtNanos);
+    next = Math.min(next, isr.nextDeadline());
+    next = Math.min(next, transactions.nextDeadline());
+    next = Math.min(next, pendingProduces.nextDeadline());
+    next = Math.min(next, leadership.nextDeadline());
+    next = Math.min(next, logStart.nextDeadline());
+    return Math.min(next, leader.nextDeadline(now));
   }
 
   @Override
-  public void end(CurrentLeader next, String message, ReplicaStep step) {
+  public void end(CurrentLeader nextLeader, String message, ReplicaStep step) {
     ErrorCode error = ErrorCode.NOT_LEADER_OR_FOLLOWER;
     leader.end(error, step);
-    logStart.end(error, step);
-    leadership.end(error, step);
-    transactions.end(error, message, step);
-    pendingProduces.end(error, message, step);
+    logStart.failAll(error, step);
+    leadership.failAll(error, step);
+    transactions.failAll(error, message, step);
+    pendingProduces.failAll(error, message, step);
   }
 }

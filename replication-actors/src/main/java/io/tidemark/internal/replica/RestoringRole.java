@@ -1,8 +1,7 @@
 package io.tidemark.internal.replica;
 
-import org.jspecify.annotations.Nullable;
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.protocol.metadata.RestoreState;
@@ -13,13 +12,13 @@ import io.tidemark.internal.replica.model.PartitionView;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.ReplicaEffect;
-import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.ReplicaStep;
 import io.tidemark.internal.replication.throttle.CatchUpScheduler;
 import io.tidemark.internal.retry.Backoff;
 import io.tidemark.internal.retry.RequestIdGenerator;
 import io.tidemark.internal.retry.RetryState;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The role in which a replica fills its log from a backup in the object store, while the partition
@@ -27,19 +26,19 @@ import java.util.function.Supplier;
  * failed reads with a backoff. Only a few replicas of a node restore at a time, which bounds their
  * memory usage.
  */
-final class RestoringCore implements ReplicaRole.Active {
+final class RestoringRole implements ReplicaRole.Active {
 
   private final LogWriter writer;
-  private final CatchUpScheduler turns;
-  private final Supplier<ReplicaInput.Disk> disk;
-  private final RetryState reading;
+  private final CatchUpScheduler scheduler;
+  private final Supplier<ReplicaInput.DiskSpace> disk;
+  private final RetryState pendingRead;
 
   /**
    * The restore to read from. The first read opens its backup, and this field is null afterwards.
    */
   private @Nullable RestoreState source;
 
-  private final Backoff pauseMs = new Backoff(50, 2_000);
+  private final Backoff backoffMs = new Backoff(50, 2_000);
 
   /** A downloaded event that waits for the previous write to finish; null if there is none. */
   private @Nullable LogEvent unwritten;
@@ -48,66 +47,75 @@ final class RestoringCore implements ReplicaRole.Active {
   private boolean hasTurn;
 
   /** The last read, if it has failed. */
-  private ReplicaInput.@Nullable BackupRead failed;
+  private ReplicaInput.@Nullable BackupRead failedRead;
 
-  RestoringCore(
+  RestoringRole(
       RestoreState source,
       LogWriter writer,
-      CatchUpScheduler turns,
-      Supplier<ReplicaInput.Disk> disk,
+      CatchUpScheduler scheduler,
+      Supplier<ReplicaInput.DiskSpace> disk,
       RequestIdGenerator ids) {
     this.source = source;
     this.writer = writer;
-    this.turns = turns;
+    this.scheduler = scheduler;
     this.disk = disk;
-    this.reading = new RetryState(ids);
+    this.pendingRead = new RetryState(ids);
   }
 
-  /** Handles the result of a download: the next event to write, the end of the backup, or a failure, which is retried after a backoff. */
-  void read(ReplicaInput.BackupRead read, ReplicaStep step) {
-    if (!reading.awaits(read.requestId())) {
+  /**
+   * Handles the result of a download: the next event to write, the end of the backup, or a failure,
+   * which is retried after a backoff.
+   */
+  void handleBackupRead(ReplicaInput.BackupRead read, ReplicaStep step) {
+    if (!pendingRead.awaitsResponse(read.requestId())) {
       return;
     }
-    reading.end(step.now());
-    if (read.failure() != null && failed == null) {
+    pendingRead.complete(step.now());
+    if (read.failure() != null && failedRead == null) {
       step.add(
           ReplicaEffect.Report.warning("cannot read the backup, and retries: " + read.failure()));
-      pauseMs.reset();
+      backoffMs.reset();
     }
-    failed = read.failure() == null ? null : read;
+    failedRead = read.failure() == null ? null : read;
     unwritten = read.event();
-    complete = failed == null && unwritten == null;
+    complete = failedRead == null && unwritten == null;
     if (unwritten == null) {
       releaseTurn();
-      reading.retryAt(step.now() + MILLISECONDS.toNanos(pauseMs.next()));
+      pendingRead.retryAt(step.now() + MILLISECONDS.toNanos(backoffMs.nextDelay()));
     }
-    timePassed(step);
+    handleTimePassed(step);
   }
 
   /** Returns how far the log has been restored, and why the last read failed, if it did. */
   RestoreProgress progress() {
-    long end = writer.log().endOffset();
+    long endOffset = writer.log().endOffset();
     boolean isWritten = complete && !writer.isBusy();
-    if (failed != null && failed.failure() != null) {
-      return new RestoreProgress(end, isWritten && !failed.lost(), failed.lost(), failed.failure());
+    if (failedRead != null && failedRead.failure() != null) {
+      return new RestoreProgress(
+          endOffset, isWritten && !failedRead.lost(), failedRead.lost(), failedRead.failure());
     }
-    return isWritten ? RestoreProgress.completeAt(end) : RestoreProgress.copyingAt(end);
+    return isWritten ? RestoreProgress.completeAt(endOffset) : RestoreProgress.copyingAt(endOffset);
   }
 
   @Override
-  public void timePassed(ReplicaStep step) {
+  public void handleTimePassed(ReplicaStep step) {
     if (unwritten != null && !writer.isBusy()) {
       writer.write(unwritten, step);
       unwritten = null;
     }
-    if (mayRead() && reading.isDue(step.now())) {
-      reading.retryAt(turns.opensAt(this, step.now()));
-      hasTurn = reading.isDue(step.now());
-      String full = disk.get().refusal();
-      if (reading.isDue(step.now()) && full != null) {
-        read(new ReplicaInput.BackupRead(reading.send(NEVER), null, full, false), step);
-      } else if (reading.isDue(step.now())) {
-        step.add(new ReplicaEffect.ReadBackup(reading.send(NEVER), source, writer.withInFlight()));
+    if (mayRead() && pendingRead.isDue(step.now())) {
+      pendingRead.retryAt(scheduler.requestTurn(this, step.now()));
+      hasTurn = pendingRead.isDue(step.now());
+      String diskFullReason = disk.get().rejectionReason();
+      if (pendingRead.isDue(step.now()) && diskFullReason != null) {
+        handleBackupRead(
+            new ReplicaInput.BackupRead(
+                pendingRead.beginAttempt(NEVER), null, diskFullReason, false),
+            step);
+      } else if (pendingRead.isDue(step.now())) {
+        step.add(
+            new ReplicaEffect.ReadBackup(
+                pendingRead.beginAttempt(NEVER), source, writer.withInFlight()));
         source = null;
       }
     }
@@ -125,26 +133,29 @@ final class RestoringCore implements ReplicaRole.Active {
 
   @Override
   public long nextDeadline(long now) {
-    return mayRead() ? reading.dueAt() : NEVER;
+    return mayRead() ? pendingRead.nextSendAt() : NEVER;
   }
 
   @Override
-  public void persisted(LogEvent event, ReplicaStep step) {
-    timePassed(step);
+  public void handlePersisted(LogEvent event, ReplicaStep step) {
+    handleTimePassed(step);
   }
 
   @Override
-  public void answered(long requestId, ReplicaResponse response, ReplicaStep step) {}
+  public void handleResponse(long requestId, ReplicaResponse response, ReplicaStep step) {}
 
   @Override
-  public void viewChanged(PartitionView newer, ReplicaStep step) {}
+  public void handleViewChange(PartitionView newView, ReplicaStep step) {}
 
   @Override
   public long highWatermark() {
     return writer.log().highWatermark();
   }
 
-  /** Returns whether this is one of the few replicas of the node that may download their backups now. */
+  /**
+   * Returns whether this is one of the few replicas of the node that may download their backups
+   * now.
+   */
   boolean hasTurn() {
     return hasTurn;
   }
@@ -152,11 +163,11 @@ final class RestoringCore implements ReplicaRole.Active {
   /** Gives up the permission to download, so that another replica of the node can have it. */
   void releaseTurn() {
     hasTurn = false;
-    turns.leave(this);
+    scheduler.releaseTurn(this);
   }
 
   @Override
-  public void end(CurrentLeader next, String reason, ReplicaStep step) {
+  public void end(CurrentLeader nextLeader, String reason, ReplicaStep step) {
     releaseTurn();
   }
 }

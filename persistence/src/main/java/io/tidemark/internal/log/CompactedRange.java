@@ -13,35 +13,43 @@ import java.nio.ByteBuffer;
  *
  * <p>Invariant: {@code firstDirtyOffset} ≤ {@code endOffset} ≤ {@code highWatermark}.
  *
- * @param start the log's start offset when the pass read it
- * @param end the compacted batches cover all offsets from {@code startOffset} to this one
+ * @param startOffset the log's start offset when the pass read it
+ * @param endOffset the compacted batches cover all offsets from {@code startOffset} to this one
  * @param highWatermark the cleaned high watermark: the pass relied on all records below it
- * @param firstDirty the first offset whose record has not yet been used to remove older records
- *     with the same key
+ * @param firstDirtyOffset the first offset whose record has not yet been used to remove older
+ *     records with the same key
  * @param tombstonesRemovedBelow no pass has removed an expired tombstone at or above this offset
- * @param expiring the tombstones whose retention period ({@code delete.retention.ms}) is running
+ * @param expiringTombstones the tombstones whose retention period ({@code delete.retention.ms}) is
+ *     running
  */
-public record CleanedRange(
-    long start,
-    long end,
+public record CompactedRange(
+    long startOffset,
+    long endOffset,
     long highWatermark,
-    long firstDirty,
+    long firstDirtyOffset,
     long tombstonesRemovedBelow,
-    Tombstones expiring) {
-  public static final CleanedRange NONE = new CleanedRange(/* startOffset= */ 0, /* endOffset= */ 0, /* highWatermark= */ 0, /* firstDirtyOffset= */ 0, /* tombstonesRemovedBelow= */ 0, Tombstones.NONE);
+    Tombstones expiringTombstones) {
+  public static final CompactedRange NONE =
+      new CompactedRange(
+          /* startOffset= */ 0,
+          /* endOffset= */ 0,
+          /* highWatermark= */ 0,
+          /* firstDirtyOffset= */ 0,
+          /* tombstonesRemovedBelow= */ 0,
+          Tombstones.NONE);
 
   static final int BYTES = 7 * Long.BYTES;
 
   /**
    * The tombstones below an offset. The values that they delete are already removed.
    *
-   * @param since time of that removal on this replica's clock, ms since the epoch
+   * @param sinceMs time of that removal on this replica's clock, ms since the epoch
    */
-  public record Tombstones(long below, long since) {
+  public record Tombstones(long belowOffset, long sinceMs) {
     public static final Tombstones NONE = new Tombstones(0, 0);
 
     public boolean isEmpty() {
-      return below == 0;
+      return belowOffset == 0;
     }
   }
 
@@ -49,23 +57,25 @@ public record CleanedRange(
    * Returns this range after a repair has copied batches from another replica, which may have
    * compacted further. This log then also depends on the records that the other pass relied on.
    */
-  public CleanedRange including(long otherHighWatermark, long otherTombstonesRemovedBelow) {
-    return new CleanedRange(
-        start,
-        end,
+  public CompactedRange including(long otherHighWatermark, long otherTombstonesRemovedBelow) {
+    return new CompactedRange(
+        startOffset,
+        endOffset,
         Math.max(highWatermark, otherHighWatermark),
-        firstDirty,
+        firstDirtyOffset,
         Math.max(tombstonesRemovedBelow, otherTombstonesRemovedBelow),
-        expiring);
+        expiringTombstones);
   }
 
   void put(ByteBuffer out) {
-    out.putLong(start).putLong(end).putLong(highWatermark).putLong(firstDirty);
-    out.putLong(tombstonesRemovedBelow).putLong(expiring.below()).putLong(expiring.since());
+    out.putLong(startOffset).putLong(endOffset).putLong(highWatermark).putLong(firstDirtyOffset);
+    out.putLong(tombstonesRemovedBelow)
+        .putLong(expiringTombstones.belowOffset())
+        .putLong(expiringTombstones.sinceMs());
   }
 
-  static CleanedRange get(ByteBuffer in) {
-    return new CleanedRange(
+  static CompactedRange get(ByteBuffer in) {
+    return new CompactedRange(
         in.getLong(),
         in.getLong(),
         in.getLong(),

@@ -3,8 +3,8 @@ package io.tidemark.machine.internal.core;
 import io.tidemark.internal.memory.MemoryAccount;
 
 /** Fills a memory budget to the byte, so that a test can check both sides of a limit. */
-public final class MemoryEdge {
-  private MemoryEdge() {}
+public final class MemoryFiller {
+  private MemoryFiller() {}
 
   /** Resizes the account so that its owner has room for the given bytes, and for no byte more. */
   public static void leaveRoomFor(long bytes, MemoryAccount filler) {

@@ -32,30 +32,30 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** The log of a replica on a simulated disk, without actors. */
-public final class MendedReplica {
+public final class RepairableReplica {
   public static final String ID = "a";
 
   public final SimulatedDisk disk;
   public final SegmentLogRegistry logs;
   final SnapshotFiles snapshots;
   public final QuarantineDirectory quarantine;
-  final ReplicaLogRepairer mender;
+  final ReplicaLogRepairer repairer;
 
   /** Empty until {@link #recover}, as in a new process. */
   public LogState state = LogState.EMPTY;
 
   public boolean isStopped;
 
-  public MendedReplica(SimulatedDisk disk) throws IOException {
+  public RepairableReplica(SimulatedDisk disk) throws IOException {
     this(disk, disk.path("/"));
   }
 
   /** The simulated disk cannot move a file to another folder, as a quarantine does. */
-  public MendedReplica(Path directory) throws IOException {
+  public RepairableReplica(Path directory) throws IOException {
     this(null, directory);
   }
 
-  private MendedReplica(SimulatedDisk disk, Path root) throws IOException {
+  private RepairableReplica(SimulatedDisk disk, Path root) throws IOException {
     this.disk = disk;
     this.logs =
         new SegmentLogRegistry(
@@ -66,7 +66,7 @@ public final class MendedReplica {
             work -> {});
     this.snapshots = new SnapshotFiles(root.resolve("snapshots"));
     this.quarantine = new QuarantineDirectory(root.resolve("aside"), root.resolve("snapshots"));
-    this.mender =
+    this.repairer =
         new ReplicaLogRepairer(logs, snapshots, quarantine, id -> state, (id, it) -> state = it);
   }
 
@@ -85,17 +85,25 @@ public final class MendedReplica {
     long next = state.sequenceNr() + 1;
     EntryEncoder encoder =
         new EntryEncoder(new WriteBufferPool(0), LogEventCodec.sizeOf(event) + 128);
-    encoder.add(next, /* timestamp= */ 1, LogSerializer.IDENTIFIER, /* manifest= */ "E", /* eventManifest= */ "", /* writerUuid= */ "w", /* continuesAtomicWrite= */ false, into -> LogEventCodec.encode(event, into));
+    encoder.add(
+        next,
+        /* timestamp= */ 1,
+        LogSerializer.IDENTIFIER,
+        /* manifest= */ "E",
+        /* eventManifest= */ "",
+        /* writerUuid= */ "w",
+        /* continuesAtomicWrite= */ false,
+        into -> LogEventCodec.encode(event, into));
     SegmentLog log = logs.log(ID);
     log.append(new EncodedAtomicWrite(ID, next, next, encoder.finish()), false);
-    log.acknowledge(log.force());
+    log.acknowledge(log.flush());
     state = state.apply(event);
   }
 
   /** As an orderly stop does. */
   public void saveSnapshot() throws IOException {
     SnapshotFiles.Key key = new SnapshotFiles.Key(state.sequenceNr(), 1);
-    snapshots.save(ID, key, LogStateRecovery.contentOf(state), logs.log(ID)::checkpoint);
+    snapshots.save(ID, key, LogStateRecovery.serialize(state), logs.log(ID)::checkpoint);
   }
 
   /** As the log's actor does. */
@@ -106,15 +114,15 @@ public final class MendedReplica {
       byte[] bytes = snapshots.load(ID, key).orElseThrow().payload();
       state = (LogState) new LogSerializer(null).fromBinary(bytes, "S");
     }
-    state = new LogStateRecovery(logs, snapshots).upToDate(ID, state);
+    state = new LogStateRecovery(logs, snapshots).recoverState(ID, state);
     assertEquals(highest, state.sequenceNr());
   }
 
   public List<Path> segments() throws IOException {
-    return DamagedSegment.filesIn(logs.folder(ID));
+    return DamagedSegment.listFiles(logs.folder(ID));
   }
 
-  public void flip(Path file, long position) throws IOException {
+  public void flipBit(Path file, long position) throws IOException {
     try (FileChannel channel = DurableFiles.openOrCreate(file)) {
       ByteBuffer one = ByteBuffer.allocate(1);
       channel.read(one, position);
@@ -124,33 +132,34 @@ public final class MendedReplica {
   }
 
   /** One attempt; the first source with a fitting copy supplies it. */
-  public RepairProgress mendFrom(MendedReplica... sources) throws IOException {
-    RepairProgress progress = mender.step(ID, ReplacementBatches.NONE, isStopped);
+  public RepairProgress repairFrom(RepairableReplica... sources) throws IOException {
+    RepairProgress progress = repairer.runStep(ID, ReplacementBatches.NONE, isStopped);
     while (!progress.endsAttempt()) {
       progress =
           progress instanceof RepairProgress.NeedsRecords lacks
               ? supply(lacks.range(), sources)
-              : mender.step(ID, ReplacementBatches.NONE, isStopped);
+              : repairer.runStep(ID, ReplacementBatches.NONE, isStopped);
     }
     return progress;
   }
 
-  private RepairProgress supply(MissingRange range, MendedReplica... sources) throws IOException {
-    for (MendedReplica source : sources) {
+  private RepairProgress supply(MissingRange range, RepairableReplica... sources)
+      throws IOException {
+    for (RepairableReplica source : sources) {
       ReplacementBatches batches =
-          range.batchesIn(ByteBuffer.wrap(source.mender.supply(ID, range, 50_000)));
+          range.parseResponse(ByteBuffer.wrap(source.repairer.readBatches(ID, range, 50_000)));
       if (!batches.isEmpty()) {
-        RepairProgress progress = mender.step(ID, batches, isStopped);
+        RepairProgress progress = repairer.runStep(ID, batches, isStopped);
         if (!(progress instanceof RepairProgress.Rejected)) {
           return progress;
         }
       }
     }
-    return mender.step(ID, ReplacementBatches.NONE, isStopped);
+    return repairer.runStep(ID, ReplacementBatches.NONE, isStopped);
   }
 
   /** Fetches each batch by its offset, as readers do. */
-  void assertHas(List<RecordBatch> batches, BatchReader reader) throws IOException {
+  void assertReadable(List<RecordBatch> batches, BatchReader reader) throws IOException {
     for (RecordBatch batch : batches) {
       if (batch.nextOffset() > state.startOffset()) {
         assertEquals(
@@ -161,8 +170,8 @@ public final class MendedReplica {
     }
   }
 
-  public void assertWhole(List<RecordBatch> batches) throws IOException {
-    assertHas(batches, new BatchReader(logs, ID));
+  public void assertIntact(List<RecordBatch> batches) throws IOException {
+    assertReadable(batches, new BatchReader(logs, ID));
     logs.read(ID, 1, (sequenceNr, payload) -> true);
     logs.log(ID).checkFiles();
   }

@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /** The surroundings of a controller whose leaders never answer, and that has no store. */
-public class QuietPort implements BackupPort {
+public class StubBackupPort implements BackupPort {
   public MetadataImage image = MetadataImage.EMPTY;
   public long nowMs;
   public String failure;
@@ -22,7 +22,7 @@ public class QuietPort implements BackupPort {
   }
 
   @Override
-  public int voters() {
+  public int voterCount() {
     return 1;
   }
 
@@ -40,8 +40,8 @@ public class QuietPort implements BackupPort {
   public void send(int broker, long requestId, ReplicaRequest<?> request) {}
 
   @Override
-  public void decide(MetadataDecision decision, Consumer<ControllerResponse> answer) {
-    answer.accept(decision.decide(new MetadataBatchBuilder(image)));
+  public void submitChange(MetadataDecision decision, Consumer<ControllerResponse> respond) {
+    respond.accept(decision.decide(new MetadataBatchBuilder(image)));
   }
 
   @Override
@@ -53,10 +53,10 @@ public class QuietPort implements BackupPort {
   }
 
   @Override
-  public void report(boolean warning, String message) {}
+  public void log(boolean warning, String message) {}
 
   @Override
-  public long process() {
+  public long processId() {
     return 1;
   }
 

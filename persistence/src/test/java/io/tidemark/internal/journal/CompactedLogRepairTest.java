@@ -1,6 +1,6 @@
 package io.tidemark.internal.journal;
 
-import static io.tidemark.internal.journal.repair.MendedReplica.ID;
+import static io.tidemark.internal.journal.repair.RepairableReplica.ID;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -9,14 +9,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Compression;
 import io.tidemark.internal.journal.files.SimulatedDisk;
-import io.tidemark.internal.journal.log.LogFixture;
-import io.tidemark.internal.journal.repair.MendedReplica;
+import io.tidemark.internal.journal.log.SegmentLogFixture;
+import io.tidemark.internal.journal.repair.RepairableReplica;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
-import io.tidemark.internal.log.compaction.CleanerProgress;
-import io.tidemark.internal.log.compaction.CleanerSizes;
 import io.tidemark.internal.log.compaction.CompactionPassPlan;
-import io.tidemark.internal.log.compaction.LogCleaner;
+import io.tidemark.internal.log.compaction.CompactionSizes;
+import io.tidemark.internal.log.compaction.CompactionStepResult;
+import io.tidemark.internal.log.compaction.LogCompactor;
 import io.tidemark.internal.log.read.BatchReader;
 import io.tidemark.internal.log.repair.RepairProgress;
 import io.tidemark.internal.record.RecordBatch;
@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Repairs compacted logs. Replicas compact at different offsets, so their compacted batches differ.
  */
-class CompactedMendingTest {
+class CompactedLogRepairTest {
   private static final RepairProgress FINISHED = new RepairProgress.Finished();
   private static final int BATCHES = 120;
   private static final int RECORDS = 3;
@@ -75,7 +75,7 @@ class CompactedMendingTest {
   }
 
   /** A pass begins after each of these numbers of batches, and appends go on beside it. */
-  private MendedReplica fill(MendedReplica replica, int... passes) throws IOException {
+  private RepairableReplica fill(RepairableReplica replica, int... passes) throws IOException {
     int next = 0;
     for (int begin : passes) {
       for (; next < begin; next++) {
@@ -83,16 +83,27 @@ class CompactedMendingTest {
       }
       long end = replica.state.endOffset();
       replica.write(new LogEvent.HighWatermarkCheckpointed(end));
-      replica.write(new LogEvent.CleaningStarted(false));
+      replica.write(new LogEvent.CompactionStarted(false));
       LogState log = replica.state;
-      var retained = new CompactionPassPlan.Retained(/* fromOffset= */ Long.MAX_VALUE, /* afterTimestamp= */ Long.MAX_VALUE, /* keepsAllTombstones= */ false, /* isInternalTopic= */ false);
-      var sizes = new CleanerSizes(/* keyMapBytes= */ 1 << 16, /* replacedRecordsBytes= */ 1 << 16, /* readBytes= */ 2_000, /* eventBytes= */ 1_500, /* batchBytes= */ random.nextInt(300, 900));
-      LogCleaner cleaner =
-          new LogCleaner(
+      var retained =
+          new CompactionPassPlan.Retained(
+              /* fromOffset= */ Long.MAX_VALUE,
+              /* afterTimestamp= */ Long.MAX_VALUE,
+              /* keepsAllTombstones= */ false,
+              /* isInternalTopic= */ false);
+      var sizes =
+          new CompactionSizes(
+              /* keyMapBytes= */ 1 << 16,
+              /* replacedRecordsBytes= */ 1 << 16,
+              /* readBytes= */ 2_000,
+              /* eventBytes= */ 1_500,
+              /* batchBytes= */ random.nextInt(300, 900));
+      LogCompactor cleaner =
+          new LogCompactor(
               new CompactionPassPlan(log, end, end, retained, new UUID(1, 2), false), sizes);
-      while (replica.state.cleaning().running() != null) {
+      while (replica.state.compaction().runningPass() != null) {
         if (cleaner.step((from, until, bytes) -> read(replica, log, from, until), 1)
-            instanceof CleanerProgress.Swept swept) {
+            instanceof CompactionStepResult.Swept swept) {
           replica.write(swept.event());
           if (next < begin + 5 && random.nextBoolean()) {
             replica.append(batches.subList(next, ++next));
@@ -105,15 +116,15 @@ class CompactedMendingTest {
     return replica;
   }
 
-  private MendedReplica cleanedAfter(int... passes) throws IOException {
-    return fill(new MendedReplica(new SimulatedDisk()), passes);
+  private RepairableReplica compactedAfter(int... passes) throws IOException {
+    return fill(new RepairableReplica(new SimulatedDisk()), passes);
   }
 
-  private MendedReplica uncleaned() throws IOException {
-    return cleanedAfter();
+  private RepairableReplica uncompacted() throws IOException {
+    return compactedAfter();
   }
 
-  private static ByteBuffer read(MendedReplica replica, LogState log, long from, long until) {
+  private static ByteBuffer read(RepairableReplica replica, LogState log, long from, long until) {
     try {
       return new BatchReader(replica.logs, ID).read(log, from, until, 2_000);
     } catch (IOException e) {
@@ -121,10 +132,10 @@ class CompactedMendingTest {
     }
   }
 
-  private void assertHasTheTable(MendedReplica replica) throws IOException {
+  private void assertHasTheTable(RepairableReplica replica) throws IOException {
     Map<Integer, Long> found = new HashMap<>();
     for (long next = 0; next < BATCHES * RECORDS; ) {
-      List<RecordBatch> read = RecordBatches.list(read(replica, replica.state, next, 1_000));
+      List<RecordBatch> read = RecordBatches.parse(read(replica, replica.state, next, 1_000));
       assertFalse(read.isEmpty(), "offset " + next);
       for (RecordBatch batch : read) {
         assertEquals(next, batch.baseOffset());
@@ -135,10 +146,10 @@ class CompactedMendingTest {
       }
     }
     assertEquals(table, found);
-    replica.assertWhole(List.of());
+    replica.assertIntact(List.of());
   }
 
-  private static void deleteAllSegments(MendedReplica replica) throws IOException {
+  private static void deleteAllSegments(RepairableReplica replica) throws IOException {
     for (Path segment : replica.segments()) {
       Files.delete(segment);
     }
@@ -147,16 +158,16 @@ class CompactedMendingTest {
   @Test
   void damage_in_any_event_of_a_compacted_log_is_repaired_without_stopping_the_replica()
       throws IOException {
-    MendedReplica whole = cleanedAfter(60);
-    MendedReplica sibling = cleanedAfter(60);
-    MendedReplica original = uncleaned();
+    RepairableReplica whole = compactedAfter(60);
+    RepairableReplica sibling = compactedAfter(60);
+    RepairableReplica original = uncompacted();
     for (Path segment : whole.segments()) {
-      for (int position : LogFixture.entryPositions(segment)) {
-        MendedReplica replica = new MendedReplica(whole.disk.copy());
+      for (int position : SegmentLogFixture.entryPositions(segment)) {
+        RepairableReplica replica = new RepairableReplica(whole.disk.copy());
         replica.recover();
-        replica.flip(replica.disk.path(segment.toString()), position + 20);
+        replica.flipBit(replica.disk.path(segment.toString()), position + 20);
 
-        assertEquals(FINISHED, replica.mendFrom(original, sibling));
+        assertEquals(FINISHED, replica.repairFrom(original, sibling));
 
         assertHasTheTable(replica);
       }
@@ -167,60 +178,62 @@ class CompactedMendingTest {
   void
       repair_from_a_further_compacted_replica_requires_a_stop_and_adopts_that_replicas_compaction_state()
           throws IOException {
-    MendedReplica replica = cleanedAfter(60);
-    MendedReplica later = cleanedAfter(40, 100);
+    RepairableReplica replica = compactedAfter(60);
+    RepairableReplica later = compactedAfter(40, 100);
     deleteAllSegments(replica);
-    assertEquals(new RepairProgress.NeedsStop(), replica.mendFrom(later, uncleaned()));
+    assertEquals(new RepairProgress.NeedsStop(), replica.repairFrom(later, uncompacted()));
     replica.isStopped = true;
 
-    assertEquals(FINISHED, replica.mendFrom(later, uncleaned()));
+    assertEquals(FINISHED, replica.repairFrom(later, uncompacted()));
 
-    MendedReplica restarted = new MendedReplica(replica.disk.copy());
+    RepairableReplica restarted = new RepairableReplica(replica.disk.copy());
     restarted.recover();
     assertEquals(replica.state, restarted.state);
     assertHasTheTable(restarted);
-    assertEquals(100 * RECORDS, restarted.state.cleaning().highWatermark());
-    assertThat(restarted.state.cleaning().range().tombstonesRemovedBelow()).isGreaterThan(0);
+    assertEquals(100 * RECORDS, restarted.state.compaction().highWatermark());
+    assertThat(restarted.state.compaction().range().tombstonesRemovedBelow()).isGreaterThan(0);
   }
 
   @Test
   void repair_rejects_a_less_compacted_source_that_would_resurrect_deleted_keys()
       throws IOException {
-    MendedReplica replica = cleanedAfter(90, 100);
+    RepairableReplica replica = compactedAfter(90, 100);
     deleteAllSegments(replica);
     replica.isStopped = true;
-    MendedReplica earlier = cleanedAfter(60);
+    RepairableReplica earlier = compactedAfter(60);
 
-    assertInstanceOf(RepairProgress.Impossible.class, replica.mendFrom(earlier, uncleaned()));
+    assertInstanceOf(RepairProgress.Impossible.class, replica.repairFrom(earlier, uncompacted()));
 
-    assertEquals(FINISHED, replica.mendFrom(earlier, cleanedAfter(100), uncleaned()));
+    assertEquals(FINISHED, replica.repairFrom(earlier, compactedAfter(100), uncompacted()));
     assertHasTheTable(replica);
   }
 
   @Test
   void repair_rejects_a_source_that_was_compacted_with_diverged_records() throws IOException {
-    MendedReplica replica = cleanedAfter(60);
-    MendedReplica original = uncleaned();
+    RepairableReplica replica = compactedAfter(60);
+    RepairableReplica original = uncompacted();
     for (int i = 80; i < BATCHES; i++) {
-      batches.set(i, MendedReplica.batch(80L * RECORDS + 2L * (i - 80), /* epoch= */ 9, /* bytes= */ 10));
+      batches.set(
+          i,
+          RepairableReplica.batch(80L * RECORDS + 2L * (i - 80), /* epoch= */ 9, /* bytes= */ 10));
     }
     deleteAllSegments(replica);
     replica.isStopped = true;
 
     assertInstanceOf(
-        RepairProgress.Impossible.class, replica.mendFrom(cleanedAfter(100), original));
+        RepairProgress.Impossible.class, replica.repairFrom(compactedAfter(100), original));
   }
 
   @Test
   void a_quarantined_log_supplies_its_compacted_batches_for_the_repair_of_another_replica(
       @TempDir Path directory) throws IOException {
-    MendedReplica source = fill(new MendedReplica(directory), 60);
-    source.quarantine.take(source.logs.log(ID));
+    RepairableReplica source = fill(new RepairableReplica(directory), 60);
+    source.quarantine.quarantine(source.logs.log(ID));
     source.state = LogState.EMPTY;
-    MendedReplica replica = cleanedAfter(60);
+    RepairableReplica replica = compactedAfter(60);
     deleteAllSegments(replica);
 
-    assertEquals(FINISHED, replica.mendFrom(source));
+    assertEquals(FINISHED, replica.repairFrom(source));
 
     assertHasTheTable(replica);
   }
